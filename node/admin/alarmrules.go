@@ -39,7 +39,7 @@ func (a alarmRules) routes() []route {
 		{id: "replaceAlarmRule", method: "PUT", path: one, serve: need(writes, a.replace),
 			summary: "Replace an alarm rule; open alarms that still pass a limit stay", body: ruleRequestSchema, example: "{" + levels, answer: alarmRuleSchema},
 		{id: "deleteAlarmRule", method: "DELETE", path: one, serve: need(writes, a.remove), summary: "Remove an alarm rule, and clear its alarms"},
-		{id: "listBlindDevices", method: "GET", path: one + "/blind", serve: need(readsRules, a.blind), query: pagingParams,
+		{id: "listBlindDevices", method: "GET", path: one + "/blind", serve: need(readsRules, withInput(pagingOf, a.blind)), query: pagingParams,
 			summary: "List the devices that an alarm rule cannot judge, with the reasons", answer: pageSchema("devices", blindDeviceSchema)},
 		{id: "shelveAlarmRule", method: "POST", path: one + "/shelve", serve: need(access.DataWrite, a.shelve), quotaFree: true,
 			summary: "Acknowledge the alarms of a rule, and raise none for some time; a caller who may not read rules gets no body",
@@ -125,11 +125,7 @@ func (a alarmRules) preview(w http.ResponseWriter, r *http.Request) (answer, err
 	return jsonAnswer("", preview, err)
 }
 
-func (a alarmRules) blind(_ http.ResponseWriter, r *http.Request) (answer, error) {
-	g, err := pagingOf(r)
-	if err != nil {
-		return answer{}, err
-	}
+func (a alarmRules) blind(_ http.ResponseWriter, r *http.Request, g paging) (answer, error) {
 	list, err := a.of(r).Blind(r.Context(), r.PathValue("alarmRule"), g.page())
 	return pageOf(r, "devices", "", g, list, appendJSON[alarmrules.BlindDevice]), err
 }

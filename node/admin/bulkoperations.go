@@ -37,14 +37,14 @@ func (b bulkOperations) routes(*site) []route {
 			summary: "Create one operation for each device of a group, a filter or a list", body: bulkRequestSchema,
 			example: `{"filter":"state:late","creationRamp":0.5,"operationPrototype":{"c8y_Command":{"text":"read /3/0/9"}}}`, status: http.StatusCreated,
 			answer: bulkOperationSchema, audit: "bulkOperation.created"},
-		{id: "getBulkOperation", method: "GET", path: platform.BulkOperationsPath + "/{bulk}", serve: need(access.OperationRead, b.get),
+		{id: "getBulkOperation", method: "GET", path: platform.BulkOperationsPath + "/{bulk}", serve: need(access.OperationRead, withInput(bulkOperationID, b.get)),
 			summary: "Show a bulk operation with its counts", answer: bulkOperationSchema},
-		{id: "updateBulkOperation", method: "PUT", path: platform.BulkOperationsPath + "/{bulk}", serve: need(access.OperationCreate, b.update),
+		{id: "updateBulkOperation", method: "PUT", path: platform.BulkOperationsPath + "/{bulk}", serve: need(access.OperationCreate, withInput(bulkOperationID, b.update)),
 			summary: "Change a bulk operation; one that has begun is replaced by a new one for the remaining devices", body: bulkRequestSchema,
-			example: `{"creationRamp":2}`, answer: bulkOperationSchema, audit: "bulkOperation.changed", before: b.get},
-		{id: "cancelBulkOperation", method: "DELETE", path: platform.BulkOperationsPath + "/{bulk}", serve: need(access.OperationCreate, b.cancel),
-			summary: "Cancel a bulk operation, and its operations that are PENDING", audit: "bulkOperation.cancelled", before: b.get},
-		{id: "listBulkOperationDevices", method: "GET", path: platform.BulkOperationsPath + "/{bulk}/devices", serve: need(access.OperationRead, b.devices),
+			example: `{"creationRamp":2}`, answer: bulkOperationSchema, audit: "bulkOperation.changed", before: withInput(bulkOperationID, b.get)},
+		{id: "cancelBulkOperation", method: "DELETE", path: platform.BulkOperationsPath + "/{bulk}", serve: need(access.OperationCreate, withInput(bulkOperationID, b.cancel)),
+			summary: "Cancel a bulk operation, and its operations that are PENDING", audit: "bulkOperation.cancelled", before: withInput(bulkOperationID, b.get)},
+		{id: "listBulkOperationDevices", method: "GET", path: platform.BulkOperationsPath + "/{bulk}/devices", serve: need(access.OperationRead, withInput(bulkOperationID, b.devices)),
 			summary: "List the devices of a bulk operation with their results; by cursor, without totals", query: pagingParams,
 			parameters: statusParameter(bulkDeviceStatuses), answer: pageSchema("devices", bulkDeviceSchema)},
 	})
@@ -142,20 +142,12 @@ func (b bulkOperations) create(w http.ResponseWriter, r *http.Request) (answer, 
 	return a, err
 }
 
-func (b bulkOperations) get(_ http.ResponseWriter, r *http.Request) (answer, error) {
-	id, err := bulkOperationID(r)
-	if err != nil {
-		return answer{}, err
-	}
+func (b bulkOperations) get(_ http.ResponseWriter, r *http.Request, id int64) (answer, error) {
 	found, err := b.of(r).Get(r.Context(), id)
 	return bulkOperationAnswer(r, http.StatusOK, &found), err
 }
 
-func (b bulkOperations) update(w http.ResponseWriter, r *http.Request) (answer, error) {
-	id, err := bulkOperationID(r)
-	if err != nil {
-		return answer{}, err
-	}
+func (b bulkOperations) update(w http.ResponseWriter, r *http.Request, id int64) (answer, error) {
 	wanted, err := parseBody(w, r, platform.ParseBulkRequest)
 	if err != nil {
 		return answer{}, err
@@ -164,19 +156,11 @@ func (b bulkOperations) update(w http.ResponseWriter, r *http.Request) (answer, 
 	return bulkOperationAnswer(r, http.StatusOK, &changed), err
 }
 
-func (b bulkOperations) cancel(_ http.ResponseWriter, r *http.Request) (answer, error) {
-	id, err := bulkOperationID(r)
-	if err != nil {
-		return answer{}, err
-	}
+func (b bulkOperations) cancel(_ http.ResponseWriter, r *http.Request, id int64) (answer, error) {
 	return answer{}, b.of(r).Cancel(r.Context(), id)
 }
 
-func (b bulkOperations) devices(_ http.ResponseWriter, r *http.Request) (answer, error) {
-	id, err := bulkOperationID(r)
-	if err != nil {
-		return answer{}, err
-	}
+func (b bulkOperations) devices(_ http.ResponseWriter, r *http.Request, id int64) (answer, error) {
 	q := parseQuery(r.URL.RawQuery)
 	g, statuses := q.paging(defaultDevicePageSize), q.list("status")
 	if p := g.page(); p.Total || p.Skip > 0 && p.Cursor == "" {

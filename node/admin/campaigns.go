@@ -55,21 +55,21 @@ func (h campaignHandlers) routes() []route {
 		{id: "previewCampaign", method: "POST", path: campaign.Path + "/preview", serve: need(choosesDevices, h.preview), quotaFree: true,
 			summary: "Say how many devices fit a plan, and when it would end", parameters: campaignPreviewParameters,
 			body: campaignRequestSchema, example: campaignExample, answer: campaignPreviewSchema},
-		{id: "getCampaign", method: "GET", path: one, serve: need(access.OperationRead, h.get),
+		{id: "getCampaign", method: "GET", path: one, serve: need(access.OperationRead, withInput(h.current, h.get)),
 			summary: "Show a campaign with its counts, causes and forecast", answer: campaignSchema},
 		{id: "updateCampaign", method: "PUT", path: one, serve: need(access.OperationCreate, h.update), freeMembers: "limits window stop end",
 			summary: "Change a plan; after the start only name, note, limits, window, stop and end", body: campaignRequestSchema,
 			example: `{"limits":{"startsPerMinute":120}}`, answer: campaignSchema},
-		{id: "deleteCampaign", method: "DELETE", path: one, serve: need(access.OperationCreate, h.remove),
+		{id: "deleteCampaign", method: "DELETE", path: one, serve: need(access.OperationCreate, withInput(h.current, h.remove)),
 			summary: "Remove a draft, or a campaign that has ended"},
 
 		action("start", h.act("campaign.started", withoutReason(campaign.Service.Start)), false, "Look the devices of a draft up, and open its canary"),
 		action("pause", h.act("campaign.paused", campaign.Service.Pause), true, "Hold a campaign; after 10 s no device is told to install"),
 		action("resume", h.act("campaign.resumed", withoutReason(campaign.Service.Resume)), true, "Go on; the stop rule no longer counts the devices that are bad so far"),
 		action("stop", h.act("campaign.stopped", withoutReason(campaign.Service.Stop)), true, "Cancel all devices that were not told to install"),
-		{id: "openCampaignWave", method: "POST", path: one + "/next", serve: need(access.OperationCreate, h.openWave),
+		{id: "openCampaignWave", method: "POST", path: one + "/next", serve: need(access.OperationCreate, withInput(campaignID, h.openWave)),
 			summary: "Open a wave, whatever its gate waits for; 409 unless it is the next", body: nextWaveSchema, example: nextWaveExample, answer: campaignSchema},
-		{id: "excludeFromCampaign", method: "POST", path: one + "/exclude", serve: need(access.OperationCreate, h.exclude), quotaFree: true,
+		{id: "excludeFromCampaign", method: "POST", path: one + "/exclude", serve: need(access.OperationCreate, withInput(campaignID, h.exclude)), quotaFree: true,
 			summary: "Take devices out of a campaign", body: exclusionSchema, example: `{"filter":"hw:C"}`, answer: campaignSchema},
 		{id: "retryCampaign", method: "POST", path: one + "/retry", serve: need(choosesDevices, h.retry),
 			summary: "Make a new draft with the same plan, for the devices that have failed", status: http.StatusCreated, answer: campaignSchema},
@@ -215,11 +215,7 @@ func (h campaignHandlers) created(r *http.Request, c *campaign.Campaign) answer 
 	return a
 }
 
-func (h campaignHandlers) get(_ http.ResponseWriter, r *http.Request) (answer, error) {
-	c, err := h.current(r)
-	if err != nil {
-		return answer{}, err
-	}
+func (h campaignHandlers) get(_ http.ResponseWriter, r *http.Request, c campaign.Campaign) (answer, error) {
 	return campaignAnswer(r, &c), nil
 }
 
@@ -256,12 +252,8 @@ func checkDraftChange(r *http.Request, was *campaign.Plan, body []byte) error {
 	return checkPlan(r, &wanted)
 }
 
-func (h campaignHandlers) remove(_ http.ResponseWriter, r *http.Request) (answer, error) {
-	c, err := h.current(r)
-	if err == nil {
-		err = h.of(r).Remove(r.Context(), c.ID)
-	}
-	if err != nil {
+func (h campaignHandlers) remove(_ http.ResponseWriter, r *http.Request, c campaign.Campaign) (answer, error) {
+	if err := h.of(r).Remove(r.Context(), c.ID); err != nil {
 		return answer{}, err
 	}
 	h.audited(r, &c, access.Record{Activity: "campaign.removed", Before: auditedPlan(&c)})
@@ -294,13 +286,9 @@ type auditedAction struct {
 
 // act returns the handler of an action. activity is that of its audit entry.
 func (h campaignHandlers) act(activity string, do campaignAction) handler {
-	return func(w http.ResponseWriter, r *http.Request) (answer, error) {
+	return withInput(campaignID, func(w http.ResponseWriter, r *http.Request, id int64) (answer, error) {
 		var body actionRequest
-		id, err := campaignID(r)
-		if err == nil {
-			err = readOptionalJSON(w, r, reasonExample, &body)
-		}
-		if err != nil {
+		if err := readOptionalJSON(w, r, reasonExample, &body); err != nil {
 			return answer{}, err
 		}
 		if utf8.RuneCountInString(body.Reason) > maxCampaignReason {
@@ -311,7 +299,7 @@ func (h campaignHandlers) act(activity string, do campaignAction) handler {
 			return answer{}, err
 		}
 		return h.audited(r, &c, access.Record{Activity: activity, After: auditedAction{Name: c.Name, Reason: body.Reason}}), nil
-	}
+	})
 }
 
 // nextWaveRequest names the wave, so that a request that is repeated or late opens no further one.
@@ -319,13 +307,9 @@ type nextWaveRequest struct {
 	Wave *int `json:"wave"`
 }
 
-func (h campaignHandlers) openWave(w http.ResponseWriter, r *http.Request) (answer, error) {
+func (h campaignHandlers) openWave(w http.ResponseWriter, r *http.Request, id int64) (answer, error) {
 	var body nextWaveRequest
-	id, err := campaignID(r)
-	if err == nil {
-		err = readOptionalJSON(w, r, nextWaveExample, &body)
-	}
-	if err != nil {
+	if err := readOptionalJSON(w, r, nextWaveExample, &body); err != nil {
 		return answer{}, err
 	}
 	if body.Wave == nil {
@@ -338,11 +322,7 @@ func (h campaignHandlers) openWave(w http.ResponseWriter, r *http.Request) (answ
 	return h.audited(r, &c, access.Record{Activity: "campaign.advanced", After: auditedAction{Name: c.Name, Wave: *body.Wave}}), nil
 }
 
-func (h campaignHandlers) exclude(w http.ResponseWriter, r *http.Request) (answer, error) {
-	id, err := campaignID(r)
-	if err != nil {
-		return answer{}, err
-	}
+func (h campaignHandlers) exclude(w http.ResponseWriter, r *http.Request, id int64) (answer, error) {
 	e, err := parseBody(w, r, campaign.ParseExclusion)
 	if err == nil {
 		err = checkFilterPermission(r, e.Filter)

@@ -5,6 +5,7 @@ import (
 	"strconv"
 
 	"dormouse/actors/access"
+	"dormouse/codec/ids"
 	"dormouse/codec/platform"
 	"dormouse/node/internal/pki/certwatch"
 )
@@ -22,7 +23,7 @@ func CertificateUsageRoutes(service *certwatch.Service) RouteSet {
 			{id: "getCertificateUsage", method: "GET", path: platform.TenantsPath + "/{owner}/certificate-usage",
 				serve:   need(access.TenantRead|access.InventoryRead, trustHandlers{site: s}.inTenant(h.usage)),
 				summary: "Count the devices under each trusted certificate, and list those whose certificates end soon", answer: certificateUsageSchema},
-			{id: "getSessionCertificate", method: "GET", path: certwatch.SessionPath("{id}"), serve: need(access.InventoryRead, h.session),
+			{id: "getSessionCertificate", method: "GET", path: certwatch.SessionPath("{id}"), serve: need(access.InventoryRead, onObject(h.session)),
 				summary: "Show the CA and the end of the certificate that a device's session has", answer: sessionCertificateSchema},
 		})
 	}}
@@ -47,12 +48,8 @@ func (h certificateUsageHandlers) usage(_ http.ResponseWriter, r *http.Request, 
 	return jsonAnswer("", usage, err)
 }
 
-func (h certificateUsageHandlers) session(_ http.ResponseWriter, r *http.Request) (answer, error) {
-	id, err := objectID(r)
-	if err == nil {
-		_, err = h.in(r).Object(r.Context(), id)
-	}
-	if err != nil {
+func (h certificateUsageHandlers) session(_ http.ResponseWriter, r *http.Request, id ids.Object) (answer, error) {
+	if _, err := h.in(r).Object(r.Context(), id); err != nil {
 		return answer{}, err
 	}
 	session, err := h.service.Session(callerOf(r).Tenant, id)

@@ -23,7 +23,7 @@ func (s *site) compareRoutes() []route {
 	return inArea("lwm2m", []route{
 		{id: "compareDevice", method: "GET", path: platform.DevicesPath + "/{id}/compare", serve: need(access.InventoryRead|access.DataRead, s.compareDevice),
 			summary: "Compare the settings of a device with those of another device or a profile", query: "with withReadOnly", answer: comparisonSchema},
-		{id: "listProfiles", method: "GET", path: backend.ProfilesPath, serve: need(access.DataRead, s.listProfiles),
+		{id: "listProfiles", method: "GET", path: backend.ProfilesPath, serve: need(access.DataRead, withInput(pagingOf, s.listProfiles)),
 			summary: "List the profiles, without their values", query: pagingParams, answer: pageSchema("profiles", profileSchema)},
 		{id: "saveProfile", method: "POST", path: backend.ProfilesPath, serve: need(access.InventoryWrite|access.DataRead, s.saveProfile),
 			summary: "Save the settings of a device, or given values, as a profile", body: shared("NewProfile"),
@@ -111,11 +111,7 @@ func (s *site) deviceSide(r *http.Request, name string) (side compare.Side, name
 	return side, named, backend.Refuse(backend.ErrUnprocessable, "%q has more than the %d values that can be compared.", m.Name, compare.MaxValues)
 }
 
-func (s *site) listProfiles(_ http.ResponseWriter, r *http.Request) (answer, error) {
-	g, err := pagingOf(r)
-	if err != nil {
-		return answer{}, err
-	}
+func (s *site) listProfiles(_ http.ResponseWriter, r *http.Request, g paging) (answer, error) {
 	read := func(after string, limit int) ([]compare.Profile, error) {
 		return s.profiles.List(callerOf(r), after, limit)
 	}

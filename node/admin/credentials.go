@@ -23,14 +23,14 @@ func (s *site) credentialsRoutes() []route {
 			query:   pagingParams + selectionParams, body: shared("NewCredentials"),
 			example: `{"endpointId":"urn:imei:1","lwm2mPskKey":"0f0102030405060708090a0b0c0d0e0f"}`, answer: shared("Rotation"),
 			audit: "credentials.rotated", quotaFree: true},
-		{id: "getCredentials", method: "GET", path: platform.CredentialsPath + "/{endpointId...}", serve: need(access.CredentialsRead, s.getCredentials),
+		{id: "getCredentials", method: "GET", path: platform.CredentialsPath + "/{endpointId...}", serve: need(access.CredentialsRead, withInput(credentialsEndpoint, s.getCredentials)),
 			summary: "Show the identity of an endpoint", answer: shared("Credentials")},
-		{id: "replaceCredentials", method: "PUT", path: platform.CredentialsPath + "/{endpointId...}", serve: need(access.CredentialsWrite, s.replaceCredentials),
+		{id: "replaceCredentials", method: "PUT", path: platform.CredentialsPath + "/{endpointId...}", serve: need(access.CredentialsWrite, withInput(credentialsEndpoint, s.replaceCredentials)),
 			summary: "Replace the key of an endpoint", body: shared("NewCredentials"),
 			example: `{"lwm2mPskId":"one","lwm2mPskKey":"ff0102030405060708090a0b0c0d0e0f"}`, answer: shared("Credentials"),
-			otherAnswers: answers{http.StatusCreated: shared("Credentials")}, audit: "credentials.changed", before: s.getCredentials},
-		{id: "deleteCredentials", method: "DELETE", path: platform.CredentialsPath + "/{endpointId...}", serve: need(access.CredentialsWrite, s.removeCredentials),
-			summary: "Delete the key of an endpoint, and end its session", audit: "credentials.removed", before: s.getCredentials},
+			otherAnswers: answers{http.StatusCreated: shared("Credentials")}, audit: "credentials.changed", before: withInput(credentialsEndpoint, s.getCredentials)},
+		{id: "deleteCredentials", method: "DELETE", path: platform.CredentialsPath + "/{endpointId...}", serve: need(access.CredentialsWrite, withInput(credentialsEndpoint, s.removeCredentials)),
+			summary: "Delete the key of an endpoint, and end its session", audit: "credentials.removed", before: withInput(credentialsEndpoint, s.getCredentials)},
 	})
 }
 
@@ -70,11 +70,7 @@ func (s *site) createCredentials(w http.ResponseWriter, r *http.Request) (answer
 	return s.setCredentials(w, r, "", false)
 }
 
-func (s *site) replaceCredentials(w http.ResponseWriter, r *http.Request) (answer, error) {
-	name, err := credentialsEndpoint(r)
-	if err != nil {
-		return answer{}, err
-	}
+func (s *site) replaceCredentials(w http.ResponseWriter, r *http.Request, name string) (answer, error) {
 	return s.setCredentials(w, r, name, true)
 }
 
@@ -99,11 +95,7 @@ func (s *site) setCredentials(w http.ResponseWriter, r *http.Request, name strin
 	return a, nil
 }
 
-func (s *site) getCredentials(_ http.ResponseWriter, r *http.Request) (answer, error) {
-	name, err := credentialsEndpoint(r)
-	if err != nil {
-		return answer{}, err
-	}
+func (s *site) getCredentials(_ http.ResponseWriter, r *http.Request, name string) (answer, error) {
 	c, err := s.in(r).Credentials().Get(r.Context(), name)
 	if err != nil {
 		return answer{}, err
@@ -111,10 +103,6 @@ func (s *site) getCredentials(_ http.ResponseWriter, r *http.Request) (answer, e
 	return credentialsAnswer(http.StatusOK, &c), nil
 }
 
-func (s *site) removeCredentials(_ http.ResponseWriter, r *http.Request) (answer, error) {
-	name, err := credentialsEndpoint(r)
-	if err != nil {
-		return answer{}, err
-	}
+func (s *site) removeCredentials(_ http.ResponseWriter, r *http.Request, name string) (answer, error) {
 	return answer{}, s.in(r).Credentials().Remove(r.Context(), name)
 }

@@ -24,7 +24,7 @@ func (s *site) decoderRoutes() []route {
 		return nil
 	}
 	return inArea("lwm2m", []route{
-		{id: "listDecoders", method: "GET", path: backend.DecodersPath, serve: need(access.ProtocolRead, s.listDecoders),
+		{id: "listDecoders", method: "GET", path: backend.DecodersPath, serve: need(access.ProtocolRead, withInput(pagingOf, s.listDecoders)),
 			summary: "List the decoders, own and inherited ones, without their scripts", query: pagingParams, answer: pageSchema("decoders", decoderSchema)},
 		{id: "createDecoder", method: "POST", path: backend.DecodersPath, serve: need(access.ProtocolWrite, s.createDecoder),
 			summary: "Add a decoder: a script, a service or a built-in one", body: shared("DecoderChange"),
@@ -38,7 +38,7 @@ func (s *site) decoderRoutes() []route {
 			summary: "Remove a decoder that no mapping names, and the values that wait for it"},
 		{id: "listDecoderCalls", method: "GET", path: backend.DecodersPath + "/{decoder}/calls", serve: need(access.DataRead|access.ProtocolRead, s.listDecoderCalls),
 			summary: "List the last 20 calls, the newest first", answer: listSchema("DecoderCalls", "calls", decoderCallSchema)},
-		{id: "listDeadValues", method: "GET", path: backend.DecodersPath + "/{decoder}/dead", serve: need(access.DataRead|access.ProtocolRead, s.listDeadValues),
+		{id: "listDeadValues", method: "GET", path: backend.DecodersPath + "/{decoder}/dead", serve: need(access.DataRead|access.ProtocolRead, withInput(pagingOf, s.listDeadValues)),
 			summary: "List the values that were not decoded", query: pagingParams, answer: pageSchema("dead", deadValueSchema)},
 		{id: "retryDeadValues", method: "POST", path: backend.DecodersPath + "/{decoder}/dead", serve: need(access.ProtocolWrite, s.retryDeadValues),
 			summary: "Send the values again that were not decoded, or one of them", body: shared("Retry"), example: `{}`,
@@ -97,11 +97,7 @@ type retried struct {
 }
 
 // listDecoders answers one page of the tenant's decoders, sorted by name.
-func (s *site) listDecoders(_ http.ResponseWriter, r *http.Request) (answer, error) {
-	g, err := pagingOf(r)
-	if err != nil {
-		return answer{}, err
-	}
+func (s *site) listDecoders(_ http.ResponseWriter, r *http.Request, g paging) (answer, error) {
 	all, err := s.decoders.Decoders(callerOf(r).Tenant)
 	if err != nil {
 		return answer{}, err
@@ -213,11 +209,7 @@ func (s *site) listDecoderCalls(_ http.ResponseWriter, r *http.Request) (answer,
 }
 
 // listDeadValues answers one page of the values that a decoder could not decode.
-func (s *site) listDeadValues(_ http.ResponseWriter, r *http.Request) (answer, error) {
-	g, err := pagingOf(r)
-	if err != nil {
-		return answer{}, err
-	}
+func (s *site) listDeadValues(_ http.ResponseWriter, r *http.Request, g paging) (answer, error) {
 	list, err := cut(g.page(), func(after string, most int) ([]backend.DeadValue, error) {
 		return s.decoders.DeadValues(r.Context(), callerOf(r).Tenant, r.PathValue("decoder"), after, most)
 	}, func(v *backend.DeadValue) string { return v.Cursor })

@@ -44,12 +44,12 @@ const keepExample = `{"profile":"meter","keep":true}`
 func (d desiredStates) routes() []route {
 	const path = platform.DevicesPath + "/{id}/desired"
 	return inArea("lwm2m", []route{
-		{id: "getDesiredState", method: "GET", path: path, serve: need(access.InventoryRead|access.DataRead, d.get),
+		{id: "getDesiredState", method: "GET", path: path, serve: need(access.InventoryRead|access.DataRead, withInput(d.site.deviceNamed, d.get)),
 			summary: "Show the profile that a device keeps, with its drift", answer: desiredStateSchema},
 		{id: "keepProfile", method: "PUT", path: path, serve: need(access.OperationCreate|access.DataRead, d.keep),
 			summary: "Have a device keep the present values of a profile; strikes and exemptions end", body: keepRequestSchema,
 			example: keepExample, answer: desiredStateSchema},
-		{id: "stopKeepingProfile", method: "DELETE", path: path, serve: need(access.OperationCreate, d.stop),
+		{id: "stopKeepingProfile", method: "DELETE", path: path, serve: need(access.OperationCreate, withInput(d.site.deviceNamed, d.stop)),
 			summary: "End the desired state of a device; its values stay as they are"},
 	})
 }
@@ -66,18 +66,12 @@ var (
 	}).member("keep", keepSchema).enum("state", "same unknown drifted givenUp").enum("values.state", "same unknown drifted missing exempt")
 )
 
-// device finds the device of the path, by its endpoint name or its ID.
-func (d desiredStates) device(r *http.Request) (KeepingDevices, ids.Object, error) {
-	id, err := d.site.deviceCalled(r, r.PathValue("id"))
-	return d.devices(access.Stored(callerOf(r).Tenant)), id, err
+func (d desiredStates) of(r *http.Request) KeepingDevices {
+	return d.devices(access.Stored(callerOf(r).Tenant))
 }
 
-func (d desiredStates) get(_ http.ResponseWriter, r *http.Request) (answer, error) {
-	devices, id, err := d.device(r)
-	if err != nil {
-		return answer{}, err
-	}
-	state, err := devices.DesiredState(r.Context(), id)
+func (d desiredStates) get(_ http.ResponseWriter, r *http.Request, id ids.Object) (answer, error) {
+	state, err := d.of(r).DesiredState(r.Context(), id)
 	return jsonAnswer("", state, err)
 }
 
@@ -86,7 +80,7 @@ func (d desiredStates) keep(w http.ResponseWriter, r *http.Request) (answer, err
 	if err != nil {
 		return answer{}, err
 	}
-	devices, id, err := d.device(r)
+	id, err := d.site.deviceNamed(r)
 	if err == nil {
 		_, err = d.site.in(r).Object(r.Context(), id) // a wrong ID is to store no revision
 	}
@@ -95,24 +89,19 @@ func (d desiredStates) keep(w http.ResponseWriter, r *http.Request) (answer, err
 	}
 	revision, err := d.revisions.Current(r.Context(), callerOf(r), access.Stored(callerOf(r).Tenant), profile)
 	if err == nil {
-		err = devices.KeepProfile(r.Context(), id, revision, keep.ReportOnly)
+		err = d.of(r).KeepProfile(r.Context(), id, revision, keep.ReportOnly)
 	}
 	if err != nil {
 		return answer{}, err
 	}
 	d.audit(r, id, access.Record{Activity: "desiredState.set", After: map[string]any{"profile": profile, "revision": revision.Number, "keep": keep}})
-	state, err := devices.DesiredState(r.Context(), id)
-	return jsonAnswer("", state, err)
+	return d.get(w, r, id)
 }
 
-func (d desiredStates) stop(_ http.ResponseWriter, r *http.Request) (answer, error) {
-	devices, id, err := d.device(r)
-	if err != nil {
-		return answer{}, err
-	}
-	was, err := devices.DesiredState(r.Context(), id)
+func (d desiredStates) stop(_ http.ResponseWriter, r *http.Request, id ids.Object) (answer, error) {
+	was, err := d.of(r).DesiredState(r.Context(), id)
 	if err == nil {
-		err = devices.StopKeeping(r.Context(), id)
+		err = d.of(r).StopKeeping(r.Context(), id)
 	}
 	if err == nil {
 		d.audit(r, id, access.Record{Activity: "desiredState.ended", Before: map[string]any{"profile": was.Profile, "revision": was.Revision}})

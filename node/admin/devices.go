@@ -13,9 +13,9 @@ import (
 // deviceRoutes are the addresses of what operators do with devices.
 func (s *site) deviceRoutes() []route {
 	return inArea("lwm2m", []route{
-		{id: "invalidateRegistration", method: "POST", path: platform.DevicesPath + "/{id}/invalidate", serve: need(access.DeviceAdmin, s.invalidateRegistration),
+		{id: "invalidateRegistration", method: "POST", path: platform.DevicesPath + "/{id}/invalidate", serve: need(access.DeviceAdmin, withInput(s.deviceNamed, s.invalidateRegistration)),
 			summary: "End the registration that a device made: it has to register anew", audit: "device.invalidated", quotaFree: true},
-		{id: "moveDevice", method: "POST", path: platform.DevicesPath + "/{id}/move", serve: need(access.PlatformAdmin, s.moveDevice),
+		{id: "moveDevice", method: "POST", path: platform.DevicesPath + "/{id}/move", serve: need(access.PlatformAdmin, withInput(s.deviceNamed, s.moveDevice)),
 			summary: "Give a device to another tenant, with its measurements, events and alarms", body: shared("Move"), example: `{"tenant":"management"}`,
 			answer: shared("Move"), audit: "device.moved", quotaFree: true},
 		{id: "releaseEndpoint", method: "POST", path: platform.DevicesPath + "/{id}/release", serve: need(access.DeviceAdmin, s.releaseEndpoint),
@@ -23,7 +23,7 @@ func (s *site) deviceRoutes() []route {
 			quotaFree: true},
 		{id: "getRhythm", method: "GET", path: platform.DevicesPath + "/{id}/rhythm", serve: need(access.InventoryRead, onObject(s.getRhythm)),
 			summary: "Show when a device was heard, and when it checks in next", answer: shared("Rhythm")},
-		{id: "suspendDevice", method: "PUT", path: platform.DevicesPath + "/{id}/suspension", serve: need(access.DeviceAdmin, s.suspendDevice),
+		{id: "suspendDevice", method: "PUT", path: platform.DevicesPath + "/{id}/suspension", serve: need(access.DeviceAdmin, withInput(s.deviceNamed, s.suspendDevice)),
 			summary: "Suspend a device, or let it in again", body: shared("Suspension"), example: `{"suspended":true}`, answer: shared("Suspension"),
 			audit: "device.suspension", quotaFree: true},
 		{id: "listValues", method: "GET", path: platform.DevicesPath + "/{id}/values", serve: need(access.DataRead, onObject(s.listValues)),
@@ -31,11 +31,7 @@ func (s *site) deviceRoutes() []route {
 	})
 }
 
-func (s *site) suspendDevice(w http.ResponseWriter, r *http.Request) (answer, error) {
-	id, err := s.deviceNamed(r)
-	if err != nil {
-		return answer{}, err
-	}
+func (s *site) suspendDevice(w http.ResponseWriter, r *http.Request, id ids.Object) (answer, error) {
 	wanted, err := parseBody(w, r, platform.ParseSuspension)
 	if err != nil {
 		return answer{}, err
@@ -56,11 +52,7 @@ func (s *site) getRhythm(_ http.ResponseWriter, r *http.Request, id ids.Object) 
 }
 
 // invalidateRegistration is about the registration that the device made.
-func (s *site) invalidateRegistration(_ http.ResponseWriter, r *http.Request) (answer, error) {
-	id, err := s.deviceNamed(r)
-	if err != nil {
-		return answer{}, err
-	}
+func (s *site) invalidateRegistration(_ http.ResponseWriter, r *http.Request, id ids.Object) (answer, error) {
 	return answer{}, s.in(r).Invalidate(r.Context(), id)
 }
 
@@ -80,11 +72,8 @@ func (s *site) releaseEndpoint(_ http.ResponseWriter, r *http.Request) (answer, 
 	return answer{}, s.in(r).Release(r.Context(), name)
 }
 
-func (s *site) moveDevice(w http.ResponseWriter, r *http.Request) (answer, error) {
-	id, err := s.deviceNamed(r) // a name of one's own tenant, an ID of any
-	if err != nil {
-		return answer{}, err
-	}
+// moveDevice takes a name of one's own tenant, or an ID of any.
+func (s *site) moveDevice(w http.ResponseWriter, r *http.Request, id ids.Object) (answer, error) {
 	tenant, err := parseBody(w, r, platform.ParseMove)
 	if err != nil {
 		return answer{}, err

@@ -61,11 +61,7 @@ const (
 // trigger makes an operation that executes a resource of the device's own account of this
 // server.
 func (s *site) trigger(resource int, what string) handler {
-	return func(_ http.ResponseWriter, r *http.Request) (answer, error) {
-		id, err := s.deviceNamed(r)
-		if err != nil {
-			return answer{}, err
-		}
+	return withInput(s.deviceNamed, func(_ http.ResponseWriter, r *http.Request, id ids.Object) (answer, error) {
 		b := s.in(r)
 		instance, err := b.ServerInstance(r.Context(), id)
 		if err != nil {
@@ -83,5 +79,5 @@ func (s *site) trigger(resource int, what string) handler {
 			return answer{}, err
 		}
 		return submitted(r, http.StatusCreated, &p), nil
-	}
+	})
 }

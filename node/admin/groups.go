@@ -33,7 +33,7 @@ var platformRoles = []struct {
 // groupRoutes list the roles, and give them to users.
 func (s *site) groupRoutes() []route {
 	return inArea("user", []route{
-		{id: "listGroups", method: "GET", path: "/user/{tenant}/groups", serve: need(access.UserRead, s.listGroups),
+		{id: "listGroups", method: "GET", path: "/user/{tenant}/groups", serve: need(access.UserRead, withInput(s.actingFor, s.listGroups)),
 			summary: "List the roles, which are groups on the platform", query: pagingParams, answer: pageSchema("groups", shared("Group"))},
 		{id: "addUserToGroup", method: "POST", path: "/user/{tenant}/groups/{group}/users", serve: need(access.UserAdmin, s.joinGroup),
 			summary: "Give a user a role", body: shared("UserReference"), example: `{"user":{"self":"/user/management/users/ann"}}`,
@@ -67,11 +67,7 @@ func groupOf(r *http.Request) (access.Roles, error) {
 }
 
 // listGroups needs no pages: there are as many as roles.
-func (s *site) listGroups(_ http.ResponseWriter, r *http.Request) (answer, error) {
-	by, err := s.actingFor(r)
-	if err != nil {
-		return answer{}, err
-	}
+func (s *site) listGroups(_ http.ResponseWriter, r *http.Request, by *access.Principal) (answer, error) {
 	g, err := pagingOf(r)
 	if err != nil {
 		return answer{}, err

@@ -229,11 +229,7 @@ func (s *site) getSeries(_ http.ResponseWriter, r *http.Request) (answer, error)
 // listSupported returns a handler that lists what a source has measured. name makes the item of a
 // series, and each item is listed once.
 func (s *site) listSupported(member string, name func(series.Series) string) handler {
-	return func(_ http.ResponseWriter, r *http.Request) (answer, error) {
-		id, err := objectID(r)
-		if err != nil {
-			return answer{}, err
-		}
+	return onObject(func(_ http.ResponseWriter, r *http.Request, id ids.Object) (answer, error) {
 		all, err := s.telemetry(r).SupportedSeries(r.Context(), id)
 		if err != nil {
 			return answer{}, err
@@ -246,5 +242,5 @@ func (s *site) listSupported(member string, name func(series.Series) string) han
 			}
 		}
 		return jsonAnswer(platform.MediaObject, map[string][]string{member: names}, nil)
-	}
+	})
 }

@@ -43,13 +43,7 @@ func objectID(r *http.Request) (ids.Object, error) {
 
 // onObject gives a handler the ID of the managed object in its path.
 func onObject(h func(http.ResponseWriter, *http.Request, ids.Object) (answer, error)) handler {
-	return func(w http.ResponseWriter, r *http.Request) (answer, error) {
-		id, err := objectID(r)
-		if err != nil {
-			return answer{}, err
-		}
-		return h(w, r, id)
-	}
+	return withInput(objectID, h)
 }
 
 func objectAnswer(r *http.Request, status int, m *platform.ManagedObject) answer {

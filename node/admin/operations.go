@@ -29,14 +29,14 @@ func (s *site) operationRoutes() []route {
 			audit: "operation.created"},
 		{id: "deleteOperations", method: "DELETE", path: platform.OperationsPath, serve: need(access.OperationCreate, s.deleteOperations),
 			summary: "Delete the operations that match; active ones end first", query: operationParams, parameters: operationStatus, audit: "operations.removed"},
-		{id: "getOperation", method: "GET", path: platform.OperationsPath + "/{id}", serve: need(access.OperationRead, s.getOperation),
+		{id: "getOperation", method: "GET", path: platform.OperationsPath + "/{id}", serve: need(access.OperationRead, withInput(operationID, s.getOperation)),
 			summary: "Show an operation with its result", answer: operationSchema},
-		{id: "updateOperation", method: "PUT", path: platform.OperationsPath + "/{id}", serve: need(access.OperationCreate, s.updateOperation),
+		{id: "updateOperation", method: "PUT", path: platform.OperationsPath + "/{id}", serve: need(access.OperationCreate, withInput(operationID, s.updateOperation)),
 			summary: "Cancel an operation; the agent of a device without LwM2M reports its progress here", body: shared("OperationChange"),
-			example: `{"status":"FAILED","failureReason":"cancelled"}`, answer: operationSchema, audit: "operation.changed", before: s.getOperation,
+			example: `{"status":"FAILED","failureReason":"cancelled"}`, answer: operationSchema, audit: "operation.changed", before: withInput(operationID, s.getOperation),
 			freeMembers: "status failureReason"},
-		{id: "deleteOperation", method: "DELETE", path: platform.OperationsPath + "/{id}", serve: need(access.OperationCreate, s.deleteOperation),
-			summary: "Delete an operation; an active one ends first", audit: "operation.removed", before: s.getOperation},
+		{id: "deleteOperation", method: "DELETE", path: platform.OperationsPath + "/{id}", serve: need(access.OperationCreate, withInput(operationID, s.deleteOperation)),
+			summary: "Delete an operation; an active one ends first", audit: "operation.removed", before: withInput(operationID, s.getOperation)},
 	})
 }
 
@@ -103,11 +103,7 @@ func (s *site) createOperation(w http.ResponseWriter, r *http.Request) (answer, 
 	return submitted(r, http.StatusCreated, &p), nil
 }
 
-func (s *site) getOperation(_ http.ResponseWriter, r *http.Request) (answer, error) {
-	id, err := operationID(r)
-	if err != nil {
-		return answer{}, err
-	}
+func (s *site) getOperation(_ http.ResponseWriter, r *http.Request, id ids.Operation) (answer, error) {
 	p, err := s.in(r).Operation(r.Context(), id)
 	if err != nil {
 		return answer{}, err
@@ -115,11 +111,7 @@ func (s *site) getOperation(_ http.ResponseWriter, r *http.Request) (answer, err
 	return operationAnswer(r, http.StatusOK, &p), nil
 }
 
-func (s *site) updateOperation(w http.ResponseWriter, r *http.Request) (answer, error) {
-	id, err := operationID(r)
-	if err != nil {
-		return answer{}, err
-	}
+func (s *site) updateOperation(w http.ResponseWriter, r *http.Request, id ids.Operation) (answer, error) {
 	change, err := parseBody(w, r, platform.ParseOperationChange)
 	if err != nil {
 		return answer{}, err
@@ -133,11 +125,7 @@ func (s *site) updateOperation(w http.ResponseWriter, r *http.Request) (answer, 
 	return a, nil
 }
 
-func (s *site) deleteOperation(_ http.ResponseWriter, r *http.Request) (answer, error) {
-	id, err := operationID(r)
-	if err != nil {
-		return answer{}, err
-	}
+func (s *site) deleteOperation(_ http.ResponseWriter, r *http.Request, id ids.Operation) (answer, error) {
 	return answer{}, s.in(r).DeleteOperation(r.Context(), id)
 }
 

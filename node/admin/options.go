@@ -26,7 +26,7 @@ func (s *site) optionRoutes(store backend.TenantOptions) []route {
 	}
 	t := tenantOptions{store}
 	return inArea("tenant", []route{
-		{id: "listOptions", method: "GET", path: optionsPath, serve: authenticated(t.list),
+		{id: "listOptions", method: "GET", path: optionsPath, serve: authenticated(withInput(pagingOf, t.list)),
 			summary: "List the options that clients have stored for the tenant", query: pagingParams, answer: pageSchema("options", shared("Option"))},
 		{id: "createOption", method: "POST", path: optionsPath, serve: need(access.TenantAdmin, t.put),
 			summary: "Store an option", body: shared("Option"), example: `{"category":"ui","key":"theme","value":"dark"}`, answer: shared("Option")},
@@ -39,11 +39,7 @@ func (s *site) optionRoutes(store backend.TenantOptions) []route {
 	})
 }
 
-func (t tenantOptions) list(_ http.ResponseWriter, r *http.Request) (answer, error) {
-	g, err := pagingOf(r)
-	if err != nil {
-		return answer{}, err
-	}
+func (t tenantOptions) list(_ http.ResponseWriter, r *http.Request, g paging) (answer, error) {
 	read := func(after string, limit int) ([]backend.Option, error) {
 		return t.store.List(callerOf(r), after, limit)
 	}

@@ -34,9 +34,9 @@ func (p ownPreferences) routes(*site) []route {
 		{id: "saveView", method: "POST", path: preferences.ViewsPath, serve: authenticated(p.saveView),
 			summary: "Save a view, or replace the one with the same page and name", body: schemaOf[preferences.NewView]("NewView", viewNotes).enum("page", viewPages),
 			example: viewExample, answer: viewSchema},
-		{id: "pinView", method: "PUT", path: preferences.ViewsPath + "/{view}", serve: authenticated(p.pinView),
+		{id: "pinView", method: "PUT", path: preferences.ViewsPath + "/{view}", serve: authenticated(withInput(viewID, p.pinView)),
 			summary: "Pin a saved view to the overview, or take it off", body: schemaOf[preferences.Pin]("ViewPin", nil), example: pinExample, answer: viewSchema},
-		{id: "deleteView", method: "DELETE", path: preferences.ViewsPath + "/{view}", serve: authenticated(p.deleteView),
+		{id: "deleteView", method: "DELETE", path: preferences.ViewsPath + "/{view}", serve: authenticated(withInput(viewID, p.deleteView)),
 			summary: "Delete a saved view"},
 	})
 }
@@ -77,11 +77,7 @@ func (p ownPreferences) saveView(w http.ResponseWriter, r *http.Request) (answer
 	return jsonAnswer(mediaPreferences, saved, err)
 }
 
-func (p ownPreferences) pinView(w http.ResponseWriter, r *http.Request) (answer, error) {
-	id, err := viewID(r)
-	if err != nil {
-		return answer{}, err
-	}
+func (p ownPreferences) pinView(w http.ResponseWriter, r *http.Request, id uint64) (answer, error) {
 	var pin preferences.Pin
 	if err := readStrictJSON(w, r, pinExample, &pin); err != nil {
 		return answer{}, err
@@ -93,11 +89,7 @@ func (p ownPreferences) pinView(w http.ResponseWriter, r *http.Request) (answer,
 	return jsonAnswer(mediaPreferences, pinned, err)
 }
 
-func (p ownPreferences) deleteView(_ http.ResponseWriter, r *http.Request) (answer, error) {
-	id, err := viewID(r)
-	if err != nil {
-		return answer{}, err
-	}
+func (p ownPreferences) deleteView(_ http.ResponseWriter, r *http.Request, id uint64) (answer, error) {
 	return answer{}, p.store.DeleteView(r.Context(), callerOf(r), id)
 }
 

@@ -34,7 +34,7 @@ func (s *site) protocolRoutes() []route {
 	file := tree{"application/xml": tree{}, "multipart/form-data": tree{"type": "object", "required": []string{"file"},
 		"properties": tree{"file": tree{"type": "string", "contentMediaType": "application/xml"}}}}
 	return inArea("lwm2m", []route{
-		{id: "listProtocols", method: "GET", path: backend.ProtocolsPath, serve: need(access.ProtocolRead, s.listProtocols),
+		{id: "listProtocols", method: "GET", path: backend.ProtocolsPath, serve: need(access.ProtocolRead, withInput(pagingOf, s.listProtocols)),
 			summary: "List the device protocols in force: own, inherited and built-in definitions of objects", query: pagingParams,
 			answer: pageSchema("deviceProtocols", shared("ProtocolSummary")), limit: noTimeout},
 		{id: "uploadProtocols", method: "POST", path: backend.ProtocolsPath, serve: need(access.ProtocolWrite, s.uploadProtocols),
@@ -94,11 +94,7 @@ func objectVersion(r *http.Request) (object uint16, v lwm2m.Version, err error) 
 }
 
 // listProtocols lists the definitions in force for the tenant, by object ID and version.
-func (s *site) listProtocols(_ http.ResponseWriter, r *http.Request) (answer, error) {
-	g, err := pagingOf(r)
-	if err != nil {
-		return answer{}, err
-	}
+func (s *site) listProtocols(_ http.ResponseWriter, r *http.Request, g paging) (answer, error) {
 	// The key is the list's cursor. Within an object, built-in definitions (Origin 0) sort last.
 	key := func(p *backend.DeviceProtocol) string {
 		o := p.Object

@@ -20,7 +20,7 @@ import (
 func (s *site) registrationRoutes() []route {
 	newRegistration, change, registration := registrationSchemas()
 	return inArea("lwm2m", []route{
-		{id: "listRegistrations", method: "GET", path: platform.RegistrationsPath, serve: need(access.InventoryRead, s.listRegistrations),
+		{id: "listRegistrations", method: "GET", path: platform.RegistrationsPath, serve: need(access.InventoryRead, withInput(pagingOf, s.listRegistrations)),
 			summary: "List the registrations of devices", query: pagingParams, answer: pageSchema("deviceRegistrations", registration)},
 		{id: "registerDevice", method: "POST", path: platform.RegistrationsPath, serve: need(access.DeviceAdmin, s.registerDevice),
 			summary: "Register a device. With dryRun the answer is 200 and lists all faults", query: "dryRun", body: newRegistration,
@@ -30,13 +30,13 @@ func (s *site) registrationRoutes() []route {
 			summary: "Show the fields of a registration as a JSON Schema", answer: shared("JSONSchema")},
 		{id: "getRegistrationTemplate", method: "GET", path: platform.RegistrationsPath + "/template", serve: need(access.InventoryRead, s.registrationTemplate),
 			summary: "Download a CSV file to fill in", query: "kind", text: mediaCSV, anyAccept: true},
-		{id: "getRegistration", method: "GET", path: platform.RegistrationsPath + "/{id...}", serve: need(access.InventoryRead, s.getRegistration),
+		{id: "getRegistration", method: "GET", path: platform.RegistrationsPath + "/{id...}", serve: need(access.InventoryRead, withInput(s.deviceNamed, s.getRegistration)),
 			summary: "Show the registration of a device, by name or ID", answer: registration},
-		{id: "updateRegistration", method: "PUT", path: platform.RegistrationsPath + "/{id...}", serve: need(access.DeviceAdmin, s.changeRegistration),
+		{id: "updateRegistration", method: "PUT", path: platform.RegistrationsPath + "/{id...}", serve: need(access.DeviceAdmin, withInput(s.deviceNamed, s.changeRegistration)),
 			summary: "Change fields of a registration", body: change, example: `{"name":"Meter 7"}`, answer: registration,
-			audit: "device.changed", before: s.getRegistration},
-		{id: "deleteRegistration", method: "DELETE", path: platform.RegistrationsPath + "/{id...}", serve: need(access.DeviceAdmin, s.removeRegistration),
-			summary: "Delete a device with its keys, measurements, events, alarms and operations", audit: "device.removed", before: s.getRegistration},
+			audit: "device.changed", before: withInput(s.deviceNamed, s.getRegistration)},
+		{id: "deleteRegistration", method: "DELETE", path: platform.RegistrationsPath + "/{id...}", serve: need(access.DeviceAdmin, withInput(s.deviceNamed, s.removeRegistration)),
+			summary: "Delete a device with its keys, measurements, events, alarms and operations", audit: "device.removed", before: withInput(s.deviceNamed, s.getRegistration)},
 	})
 }
 
@@ -94,11 +94,7 @@ func registrationAnswer(status int, g *backend.Registration, unknown ...string) 
 // it read.
 var shownBeside = []string{"id", "lastUpdated", "suspended", "unknownMembers"}
 
-func (s *site) listRegistrations(_ http.ResponseWriter, r *http.Request) (answer, error) {
-	g, err := pagingOf(r)
-	if err != nil {
-		return answer{}, err
-	}
+func (s *site) listRegistrations(_ http.ResponseWriter, r *http.Request, g paging) (answer, error) {
 	list, err := s.in(r).Registrations(r.Context(), g.page())
 	if err != nil {
 		return answer{}, err
@@ -143,11 +139,7 @@ func (s *site) registerDevice(w http.ResponseWriter, r *http.Request) (answer, e
 	return a, nil
 }
 
-func (s *site) getRegistration(_ http.ResponseWriter, r *http.Request) (answer, error) {
-	id, err := s.deviceNamed(r)
-	if err != nil {
-		return answer{}, err
-	}
+func (s *site) getRegistration(_ http.ResponseWriter, r *http.Request, id ids.Object) (answer, error) {
 	g, err := s.in(r).Registration(r.Context(), id)
 	if err != nil {
 		return answer{}, err
@@ -155,11 +147,7 @@ func (s *site) getRegistration(_ http.ResponseWriter, r *http.Request) (answer, 
 	return registrationAnswer(http.StatusOK, &g), nil
 }
 
-func (s *site) changeRegistration(w http.ResponseWriter, r *http.Request) (answer, error) {
-	id, err := s.deviceNamed(r)
-	if err != nil {
-		return answer{}, err
-	}
+func (s *site) changeRegistration(w http.ResponseWriter, r *http.Request, id ids.Object) (answer, error) {
 	body, err := readBody(w, r)
 	if err == nil {
 		err = s.checkKeys(r, id, body)
@@ -174,11 +162,7 @@ func (s *site) changeRegistration(w http.ResponseWriter, r *http.Request) (answe
 	return registrationAnswer(http.StatusOK, &g, provision.Unknown(body)...), nil
 }
 
-func (s *site) removeRegistration(_ http.ResponseWriter, r *http.Request) (answer, error) {
-	id, err := s.deviceNamed(r)
-	if err != nil {
-		return answer{}, err
-	}
+func (s *site) removeRegistration(_ http.ResponseWriter, r *http.Request, id ids.Object) (answer, error) {
 	b := s.in(r)
 	if _, err := b.Registration(r.Context(), id); err != nil {
 		return answer{}, err

@@ -37,11 +37,7 @@ func (s *site) relationRoutes() (routes []route) {
 }
 
 func (s *site) listRelated(relation platform.Relation) handler {
-	return func(_ http.ResponseWriter, r *http.Request) (answer, error) {
-		id, err := objectID(r)
-		if err != nil {
-			return answer{}, err
-		}
+	return onObject(func(_ http.ResponseWriter, r *http.Request, id ids.Object) (answer, error) {
 		q := parseQuery(r.URL.RawQuery)
 		selection, view, g := q.selection(), q.view(), q.paging(platform.DefaultPageSize)
 		if q.err != nil {
@@ -59,7 +55,7 @@ func (s *site) listRelated(relation platform.Relation) handler {
 			return platform.AppendReference(dst, id, relation, m, base)
 		}
 		return pageOf(r, platform.ReferencesList, platform.MediaReferences, g, list, item), nil
-	}
+	})
 }
 
 // related reads a page of the relation itself, unless a parameter narrows or sorts it.
@@ -75,11 +71,7 @@ func (s *site) related(r *http.Request, of ids.Object, by platform.Relation, wan
 // addChildren takes three bodies: a reference, several of them, or an object that there is
 // to be. The Content-Type tells them apart or, where it is application/json, the members.
 func (s *site) addChildren(relation platform.Relation) handler {
-	return func(w http.ResponseWriter, r *http.Request) (answer, error) {
-		id, err := objectID(r)
-		if err != nil {
-			return answer{}, err
-		}
+	return onObject(func(w http.ResponseWriter, r *http.Request, id ids.Object) (answer, error) {
 		body, err := readBody(w, r)
 		if err != nil {
 			return answer{}, err
@@ -107,7 +99,7 @@ func (s *site) addChildren(relation platform.Relation) handler {
 		}
 		self := baseOf(r) + platform.RelationAddress(id, relation)
 		return answer{status: http.StatusCreated, media: platform.MediaReferences, body: platform.AppendShown(nil, self, shown)}, nil
-	}
+	})
 }
 
 // addAllOrNone adds children to a parent. If one is refused, it takes back the references that
@@ -188,15 +180,11 @@ func (s *site) createChild(r *http.Request, parent ids.Object, relation platform
 }
 
 func (s *site) removeChild(relation platform.Relation) handler {
-	return func(_ http.ResponseWriter, r *http.Request) (answer, error) {
-		id, err := objectID(r)
-		if err != nil {
-			return answer{}, err
-		}
+	return onObject(func(_ http.ResponseWriter, r *http.Request, id ids.Object) (answer, error) {
 		child, err := ids.ParseObject(r.PathValue("child"))
 		if err != nil {
 			return answer{}, backend.Refuse(backend.ErrNotFound, "There is no managed object with ID %q.", r.PathValue("child"))
 		}
 		return answer{}, s.in(r).RemoveChild(r.Context(), id, relation, child)
-	}
+	})
 }

@@ -15,6 +15,18 @@ import (
 // handler answers one method of a resource. w serves only to bound the body.
 type handler func(w http.ResponseWriter, r *http.Request) (answer, error)
 
+// withInput gives a handler what read takes from the request, such as the ID in its path. If read
+// fails, that is the refusal.
+func withInput[T any](read func(*http.Request) (T, error), h func(http.ResponseWriter, *http.Request, T) (answer, error)) handler {
+	return func(w http.ResponseWriter, r *http.Request) (answer, error) {
+		input, err := read(r)
+		if err != nil {
+			return answer{}, err
+		}
+		return h(w, r, input)
+	}
+}
+
 // guarded is a handler with who may call it. Only need, needRaw, authenticated and public make
 // one, so no route is served without a decision about that.
 type guarded struct {

@@ -23,7 +23,7 @@ func (s *site) retentionRoutes() []route {
 		return nil
 	}
 	return inArea("retention", []route{
-		{id: "listRetentionRules", method: "GET", path: platform.RetentionPath, serve: need(access.TenantRead, s.listRetention),
+		{id: "listRetentionRules", method: "GET", path: platform.RetentionPath, serve: need(access.TenantRead, withInput(pagingOf, s.listRetention)),
 			summary: "List the retention rules", query: pagingParams, answer: pageSchema("retentionRules", shared("RetentionRule"))},
 		{id: "createRetentionRule", method: "POST", path: platform.RetentionPath, serve: need(access.TenantAdmin, s.createRetention),
 			summary: "Create a rule that keeps data for a number of days", body: shared("NewRetentionRule"),
@@ -39,11 +39,7 @@ func (s *site) retentionRoutes() []route {
 }
 
 // listRetention answers a page of the rules, each with a warning if it has no effect.
-func (s *site) listRetention(_ http.ResponseWriter, r *http.Request) (answer, error) {
-	g, err := pagingOf(r)
-	if err != nil {
-		return answer{}, err
-	}
+func (s *site) listRetention(_ http.ResponseWriter, r *http.Request, g paging) (answer, error) {
 	all, err := s.retention.Rules(callerOf(r))
 	if err != nil {
 		return answer{}, err

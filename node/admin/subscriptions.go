@@ -32,7 +32,7 @@ func SubscriptionRoutes(service *subscriptions.Service) RouteSet {
 	admin := func(do handler) guarded { return need(access.TenantAdmin, do) }
 	return RouteSet{func(*site) []route {
 		return inArea("subscriptions", []route{
-			{id: "listSubscriptions", method: "GET", path: subscriptions.Path, serve: admin(h.list),
+			{id: "listSubscriptions", method: "GET", path: subscriptions.Path, serve: admin(withInput(pagingOf, h.list)),
 				summary: "List the subscriptions with their status", query: pagingParams, answer: pageSchema("subscriptions", subscriptionSchema)},
 			{id: "createSubscription", method: "POST", path: subscriptions.Path, serve: admin(h.create),
 				summary: "Add a subscription, which gets every change from the answer on", body: subscriptionChangeSchema, example: subscriptionExample,
@@ -54,7 +54,7 @@ func SubscriptionRoutes(service *subscriptions.Service) RouteSet {
 				answer: subscriptionTestResultSchema, audit: "subscription.tested"},
 			{id: "listSentMessages", method: "GET", path: one + "/messages", serve: admin(h.listMessages),
 				summary: "List the last 20 messages that the target has acknowledged, the newest first", answer: listSchema("SentMessages", "messages", sentMessageSchema)},
-			{id: "listDeadLetters", method: "GET", path: one + "/deadLetters", serve: admin(h.listDeadLetters),
+			{id: "listDeadLetters", method: "GET", path: one + "/deadLetters", serve: admin(withInput(pagingOf, h.listDeadLetters)),
 				summary: "List the messages that the target has refused, the newest first", query: pagingParams, answer: pageSchema("deadLetters", sentMessageSchema)},
 			{id: "deleteDeadLetters", method: "DELETE", path: one + "/deadLetters", serve: admin(h.deleteDeadLetters),
 				summary: "Delete all dead letters of a subscription", audit: "deadLetters.deleted"},
@@ -118,11 +118,7 @@ func readSubscriptionJSON(w http.ResponseWriter, r *http.Request, into any) erro
 	return nil
 }
 
-func (h subscriptionHandlers) list(_ http.ResponseWriter, r *http.Request) (answer, error) {
-	g, err := pagingOf(r)
-	if err != nil {
-		return answer{}, err
-	}
+func (h subscriptionHandlers) list(_ http.ResponseWriter, r *http.Request, g paging) (answer, error) {
 	all, err := h.service.List(r.Context(), callerOf(r).Tenant)
 	if err != nil {
 		return answer{}, err
@@ -197,11 +193,7 @@ func (h subscriptionHandlers) listMessages(_ http.ResponseWriter, r *http.Reques
 	return jsonAnswer("", map[string]any{"messages": append([]subscriptions.Sent{}, list...)}, err)
 }
 
-func (h subscriptionHandlers) listDeadLetters(_ http.ResponseWriter, r *http.Request) (answer, error) {
-	g, err := pagingOf(r)
-	if err != nil {
-		return answer{}, err
-	}
+func (h subscriptionHandlers) listDeadLetters(_ http.ResponseWriter, r *http.Request, g paging) (answer, error) {
 	list, err := cut(g.page(), func(after string, limit int) ([]subscriptions.Sent, error) {
 		return h.service.DeadLetters(callerOf(r), subscriptionName(r), after, limit)
 	}, (*subscriptions.Sent).SortKey)

@@ -24,24 +24,24 @@ func (s *site) userRoutes() []route {
 		{id: "changePassword", method: "PUT", path: platform.CurrentUserPath + "/password", serve: authenticated(s.changePassword),
 			summary: "Change one's own password", body: shared("PasswordChange"),
 			example: `{"currentUserPassword":"the password of admin","newPassword":"the password of admin"}`, answer: shared("User"), quotaFree: true},
-		{id: "getUserByName", method: "GET", path: "/user/{tenant}/userByName/{id}", serve: need(access.UserRead, s.getUser),
+		{id: "getUserByName", method: "GET", path: "/user/{tenant}/userByName/{id}", serve: need(access.UserRead, withInput(s.actingFor, s.getUser)),
 			summary: "Show a user by name", answer: shared("User")},
-		{id: "listUsers", method: "GET", path: "/user/{tenant}/users", serve: need(access.UserRead, s.listUsers),
+		{id: "listUsers", method: "GET", path: "/user/{tenant}/users", serve: need(access.UserRead, withInput(s.actingFor, s.listUsers)),
 			summary: "List users", query: pagingParams + "username groups owner onlyDevices", answer: pageSchema("users", shared("User"))},
-		{id: "createUser", method: "POST", path: "/user/{tenant}/users", serve: need(access.UserAdmin, s.createUser),
+		{id: "createUser", method: "POST", path: "/user/{tenant}/users", serve: need(access.UserAdmin, withInput(s.actingFor, s.createUser)),
 			summary: "Create a user; accessRoles lists the roles", body: shared("UserChange"),
 			example: `{"userName":"ann","password":"a word that nobody guesses","accessRoles":["reader"]}`, status: http.StatusCreated,
 			answer: shared("User")},
-		{id: "getUser", method: "GET", path: "/user/{tenant}/users/{id}", serve: need(access.UserRead, s.getUser),
+		{id: "getUser", method: "GET", path: "/user/{tenant}/users/{id}", serve: need(access.UserRead, withInput(s.actingFor, s.getUser)),
 			summary: "Show a user", answer: shared("User")},
-		{id: "updateUser", method: "PUT", path: "/user/{tenant}/users/{id}", serve: need(access.UserAdmin, s.updateUser),
+		{id: "updateUser", method: "PUT", path: "/user/{tenant}/users/{id}", serve: need(access.UserAdmin, withInput(s.actingFor, s.updateUser)),
 			summary: "Change a user", body: shared("UserChange"), example: `{"email":"ann@example.com","enabled":true}`, answer: shared("User"),
 			freeMembers: "enabled password accessRoles"},
-		{id: "deleteUser", method: "DELETE", path: "/user/{tenant}/users/{id}", serve: need(access.UserAdmin, s.deleteUser),
+		{id: "deleteUser", method: "DELETE", path: "/user/{tenant}/users/{id}", serve: need(access.UserAdmin, withInput(s.actingFor, s.deleteUser)),
 			summary: "Delete a user"},
-		{id: "unlockUser", method: "DELETE", path: "/user/{tenant}/users/{id}/lock", serve: need(access.UserAdmin, s.unlockUser),
+		{id: "unlockUser", method: "DELETE", path: "/user/{tenant}/users/{id}/lock", serve: need(access.UserAdmin, withInput(s.actingFor, s.unlockUser)),
 			summary: "Unlock a user after too many failed logins"},
-		{id: "setUserPassword", method: "PUT", path: "/user/{tenant}/users/{id}/password", serve: authenticated(s.setPassword),
+		{id: "setUserPassword", method: "PUT", path: "/user/{tenant}/users/{id}/password", serve: authenticated(withInput(s.actingFor, s.setPassword)),
 			summary: "Set the password of a user", body: shared("PasswordChange"), example: `{"newPassword":"another word that nobody guesses"}`,
 			answer: shared("User"), quotaFree: true},
 	})
@@ -127,11 +127,7 @@ func accepts(r *http.Request, name string) bool {
 	return false
 }
 
-func (s *site) listUsers(_ http.ResponseWriter, r *http.Request) (answer, error) {
-	by, err := s.actingFor(r)
-	if err != nil {
-		return answer{}, err
-	}
+func (s *site) listUsers(_ http.ResponseWriter, r *http.Request, by *access.Principal) (answer, error) {
 	q := parseQuery(r.URL.RawQuery)
 	g := q.paging(platform.DefaultPageSize)
 	wanted := q.userFilter()
@@ -156,22 +152,14 @@ func (s *site) listUsers(_ http.ResponseWriter, r *http.Request) (answer, error)
 	return pageOf(r, platform.UsersList, platform.MediaUsers, g, list, item), nil
 }
 
-func (s *site) getUser(_ http.ResponseWriter, r *http.Request) (answer, error) {
-	by, err := s.actingFor(r)
-	if err != nil {
-		return answer{}, err
-	}
+func (s *site) getUser(_ http.ResponseWriter, r *http.Request, by *access.Principal) (answer, error) {
 	u, err := s.access.User(by, r.PathValue("id"))
 	return userAnswer(r, http.StatusOK, &u, err)
 }
 
 // createUser makes one without roles, unless the body has a list of their names as
 // accessRoles: a member of ours, for the platform gives them one by one (see groups).
-func (s *site) createUser(w http.ResponseWriter, r *http.Request) (answer, error) {
-	by, err := s.actingFor(r)
-	if err != nil {
-		return answer{}, err
-	}
+func (s *site) createUser(w http.ResponseWriter, r *http.Request, by *access.Principal) (answer, error) {
 	body, err := readBody(w, r)
 	if err != nil {
 		return answer{}, err
@@ -223,11 +211,7 @@ func deref[T any](p *T) (v T) {
 	return v
 }
 
-func (s *site) updateUser(w http.ResponseWriter, r *http.Request) (answer, error) {
-	by, err := s.actingFor(r)
-	if err != nil {
-		return answer{}, err
-	}
+func (s *site) updateUser(w http.ResponseWriter, r *http.Request, by *access.Principal) (answer, error) {
 	before, err := s.access.User(by, r.PathValue("id"))
 	if err != nil {
 		return answer{}, err
@@ -280,19 +264,11 @@ func other[T comparable](p *T, has T) *T {
 	return p
 }
 
-func (s *site) deleteUser(_ http.ResponseWriter, r *http.Request) (answer, error) {
-	by, err := s.actingFor(r)
-	if err != nil {
-		return answer{}, err
-	}
+func (s *site) deleteUser(_ http.ResponseWriter, r *http.Request, by *access.Principal) (answer, error) {
 	return answer{}, s.access.RemoveUser(r.Context(), by, r.PathValue("id"), 0)
 }
 
-func (s *site) unlockUser(_ http.ResponseWriter, r *http.Request) (answer, error) {
-	by, err := s.actingFor(r)
-	if err != nil {
-		return answer{}, err
-	}
+func (s *site) unlockUser(_ http.ResponseWriter, r *http.Request, by *access.Principal) (answer, error) {
 	return answer{}, s.access.UnlockUser(r.Context(), by, r.PathValue("id"))
 }
 
@@ -315,11 +291,7 @@ func (s *site) changePassword(w http.ResponseWriter, r *http.Request) (answer, e
 }
 
 // setPassword is of another user, or one's own as changePassword has it.
-func (s *site) setPassword(w http.ResponseWriter, r *http.Request) (answer, error) {
-	by, err := s.actingFor(r)
-	if err != nil {
-		return answer{}, err
-	}
+func (s *site) setPassword(w http.ResponseWriter, r *http.Request, by *access.Principal) (answer, error) {
 	if name, _ := access.ParseUserName(r.PathValue("id")); name == by.User && by.Tenant == by.Home {
 		return s.changePassword(w, r)
 	}
