@@ -127,7 +127,7 @@ func (a alarmRules) preview(w http.ResponseWriter, r *http.Request) (answer, err
 
 func (a alarmRules) blind(_ http.ResponseWriter, r *http.Request, g paging) (answer, error) {
 	list, err := a.of(r).Blind(r.Context(), r.PathValue("alarmRule"), g.page())
-	return pageOf(r, "devices", "", g, list, appendJSON[alarmrules.BlindDevice]), err
+	return pageOf(r, "devices", "", g, list, appendJSON[alarmrules.BlindDevice], err)
 }
 
 func (a alarmRules) shelve(w http.ResponseWriter, r *http.Request) (answer, error) {

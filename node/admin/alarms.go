@@ -141,10 +141,7 @@ func (s *site) listAlarms(_ http.ResponseWriter, r *http.Request) (answer, error
 		return answer{}, q.err
 	}
 	list, err := s.telemetry(r).Alarms(r.Context(), f, g.page())
-	if err != nil {
-		return answer{}, err
-	}
-	return pageOf(r, platform.AlarmsList, mediaAlarms, g, list, platform.AppendAlarm), nil
+	return pageOf(r, platform.AlarmsList, mediaAlarms, g, list, platform.AppendAlarm, err)
 }
 
 // countAlarms answers a bare number.

@@ -84,17 +84,19 @@ func baseOf(r *http.Request) string {
 	return "http://" + r.Host
 }
 
-// pageOf makes the answer of one page. Next carries both the number, which the
+// pageOf makes the answer of one page, unless err is set. Next carries both the number, which the
 // platform's clients read, and the cursor, which is cheap and exact.
-func pageOf[T any](r *http.Request, name, media string, g paging, list backend.List[T], item func([]byte, *T, string) []byte) answer {
+func pageOf[T any](r *http.Request, name, media string, g paging, list backend.List[T], item func([]byte, *T, string) []byte, err error) (answer, error) {
+	if err != nil {
+		return answer{}, err
+	}
 	base := baseOf(r)
 	c := platform.Collection{
 		Name: name, Self: base + r.URL.RequestURI(), CurrentPage: g.number, PageSize: g.size,
 		Totals: true, WithPages: g.withPages, WithElements: g.withElements, TotalElements: list.Total,
 	}
-	var err error
 	if c.Items, err = renderItems(list, func(one *T) []byte { return item(nil, one, base) }); err != nil {
-		return answer{refusal: err}
+		return answer{refusal: err}, nil
 	}
 	if list.Cursor != "" {
 		c.Next = linkTo(r, g.number+1, g.size, list.Cursor)
@@ -102,7 +104,7 @@ func pageOf[T any](r *http.Request, name, media string, g paging, list backend.L
 	if g.number > 1 {
 		c.Prev = linkTo(r, g.number-1, g.size, "")
 	}
-	return answer{status: http.StatusOK, media: media, body: platform.AppendCollection(nil, &c)}
+	return answer{status: http.StatusOK, media: media, body: platform.AppendCollection(nil, &c)}, nil
 }
 
 // linkTo is the request's own address with another page.

@@ -38,14 +38,11 @@ func (s *site) listAudit(_ http.ResponseWriter, r *http.Request) (answer, error)
 		return answer{}, q.err
 	}
 	list, err := s.auditPage(r, &filter, newest(to), g.page())
-	if err != nil {
-		return answer{}, err
-	}
 	item := func(dst []byte, e *access.Entry, base string) []byte {
 		shown := shownEntry(e)
 		return platform.AppendAuditRecord(dst, &shown, base)
 	}
-	return pageOf(r, platform.AuditRecordsList, platform.MediaAuditRecords, g, list, item), nil
+	return pageOf(r, platform.AuditRecordsList, platform.MediaAuditRecords, g, list, item, err)
 }
 
 // auditPage reads a page of the entries that are older than before. It holds no others, however

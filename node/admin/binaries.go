@@ -48,10 +48,7 @@ func (s *site) listBinaries(_ http.ResponseWriter, r *http.Request) (answer, err
 		return answer{}, q.err
 	}
 	list, err := s.in(r).Objects(r.Context(), selection, g.page())
-	if err != nil {
-		return answer{}, err
-	}
-	return pageOf(r, platform.ManagedObjects, mediaObjects, g, list, platform.AppendBinary), nil
+	return pageOf(r, platform.ManagedObjects, mediaObjects, g, list, platform.AppendBinary, err)
 }
 
 func binaryAnswer(r *http.Request, m *platform.ManagedObject) answer {

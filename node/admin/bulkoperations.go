@@ -116,7 +116,7 @@ func (b bulkOperations) list(_ http.ResponseWriter, r *http.Request) (answer, er
 		return answer{}, q.err
 	}
 	list, err := b.of(r).List(r.Context(), f, g.page())
-	return pageOf(r, platform.BulkOperationsList, mediaBulkOperations, g, list, appendBulkOperation), err
+	return pageOf(r, platform.BulkOperationsList, mediaBulkOperations, g, list, appendBulkOperation, err)
 }
 
 // create starts a bulk operation. With an Idempotency-Key, a repeated request starts no second one.
@@ -170,5 +170,5 @@ func (b bulkOperations) devices(_ http.ResponseWriter, r *http.Request, id int64
 		return answer{}, q.err
 	}
 	list, err := b.of(r).Devices(r.Context(), id, statuses, g.page())
-	return pageOf(r, "devices", mediaFound, g, list, appendJSON), err
+	return pageOf(r, "devices", mediaFound, g, list, appendJSON, err)
 }

@@ -1,6 +1,7 @@
 package admin
 
 import (
+	"cmp"
 	"context"
 	"io"
 	"maps"
@@ -73,7 +74,7 @@ func (h campaignHandlers) list(w http.ResponseWriter, r *http.Request) (answer, 
 		return answer{}, q.err
 	}
 	list, err := h.of(r).List(r.Context(), states, g.page())
-	return pageOf(r, campaign.ListName, "campaigncollection", g, list, appendCampaign), err
+	return pageOf(r, campaign.ListName, "campaigncollection", g, list, appendCampaign, err)
 }
 
 func (p *parameters) campaignDeviceFilter() (f campaign.DeviceFilter) {
@@ -122,14 +123,11 @@ func (h campaignHandlers) listDevices(w http.ResponseWriter, r *http.Request) er
 		return backend.Refuse(backend.ErrNotAcceptable, "This list comes as JSON or as CSV.")
 	}
 	list, err := readPage(g.page())
-	if err != nil {
-		return err
-	}
-	a := pageOf(r, "devices", mediaFound, g, list, appendJSON)
-	if a.refusal == nil {
+	a, err := pageOf(r, "devices", mediaFound, g, list, appendJSON, err)
+	if err = cmp.Or(err, a.refusal); err == nil {
 		a.write(w, r)
 	}
-	return a.refusal
+	return err
 }
 
 // campaignColumns are named like the members of a device's JSON.

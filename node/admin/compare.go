@@ -119,10 +119,10 @@ func (s *site) listProfiles(_ http.ResponseWriter, r *http.Request, g paging) (a
 	if err != nil {
 		return answer{}, err
 	}
-	return pageOf(r, "profiles", "", g, list, func(dst []byte, p *compare.Profile, _ string) []byte {
-		text, _ := json.Marshal(compare.Profile{Name: p.Name, Source: p.Source, Time: p.Time}) // it was read from JSON
-		return append(dst, text...)
-	}), nil
+	item := func(dst []byte, p *compare.Profile, base string) []byte {
+		return appendJSON(dst, &compare.Profile{Name: p.Name, Source: p.Source, Time: p.Time}, base)
+	}
+	return pageOf(r, "profiles", "", g, list, item, nil)
 }
 
 func (s *site) getProfile(_ http.ResponseWriter, r *http.Request) (answer, error) {

@@ -57,11 +57,8 @@ func (s *site) listCredentials(_ http.ResponseWriter, r *http.Request) (answer, 
 		return answer{}, q.err
 	}
 	list, err := s.in(r).Credentials().List(r.Context(), g.page())
-	if err != nil {
-		return answer{}, err
-	}
 	item := func(dst []byte, c *platform.Credentials, _ string) []byte { return platform.AppendCredentials(dst, c) }
-	return pageOf(r, platform.CredentialsList, mediaCredentialsList, g, list, item), nil
+	return pageOf(r, platform.CredentialsList, mediaCredentialsList, g, list, item, err)
 }
 
 // createCredentials needs no Idempotency-Key: the same body again changes

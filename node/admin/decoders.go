@@ -103,10 +103,7 @@ func (s *site) listDecoders(_ http.ResponseWriter, r *http.Request, g paging) (a
 		return answer{}, err
 	}
 	list, err := cutSorted(g.page(), all, func(d *backend.Decoder) string { return d.Name })
-	if err != nil {
-		return answer{}, err
-	}
-	return pageOf(r, "decoders", mediaDecoders, g, list, appendJSON[backend.Decoder]), nil
+	return pageOf(r, "decoders", mediaDecoders, g, list, appendJSON[backend.Decoder], err)
 }
 
 // runsInNode reports that the caller has a script or a built-in decoder of this name.
@@ -213,10 +210,7 @@ func (s *site) listDeadValues(_ http.ResponseWriter, r *http.Request, g paging) 
 	list, err := cut(g.page(), func(after string, most int) ([]backend.DeadValue, error) {
 		return s.decoders.DeadValues(r.Context(), callerOf(r).Tenant, r.PathValue("decoder"), after, most)
 	}, func(v *backend.DeadValue) string { return v.Cursor })
-	if err != nil {
-		return answer{}, err
-	}
-	return pageOf(r, "dead", mediaDecoders, g, list, appendJSON[backend.DeadValue]), nil
+	return pageOf(r, "dead", mediaDecoders, g, list, appendJSON[backend.DeadValue], err)
 }
 
 // retryDeadValues sends the dead letter with the body's ID to the decoder again, or all without an ID.

@@ -38,10 +38,7 @@ func (s *site) listEvents(_ http.ResponseWriter, r *http.Request) (answer, error
 		return answer{}, q.err
 	}
 	list, err := s.in(r).Events(r.Context(), f, g.page())
-	if err != nil {
-		return answer{}, err
-	}
-	return pageOf(r, platform.EventsList, platform.MediaEvents, g, list, platform.AppendEvent), nil
+	return pageOf(r, platform.EventsList, platform.MediaEvents, g, list, platform.AppendEvent, err)
 }
 
 func (s *site) getEvent(_ http.ResponseWriter, r *http.Request) (answer, error) {

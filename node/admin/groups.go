@@ -73,13 +73,10 @@ func (s *site) listGroups(_ http.ResponseWriter, r *http.Request, by *access.Pri
 		return answer{}, err
 	}
 	list, err := cutSorted(g.page(), groupsOf(access.AllRoles), func(g *platform.Group) string { return strconv.FormatInt(g.ID, 10) })
-	if err != nil {
-		return answer{}, err
-	}
 	item := func(dst []byte, g *platform.Group, base string) []byte {
 		return platform.AppendGroup(dst, g, by.Tenant, base)
 	}
-	return pageOf(r, platform.GroupsList, platform.MediaGroups, g, list, item), nil
+	return pageOf(r, platform.GroupsList, platform.MediaGroups, g, list, item, err)
 }
 
 // joinGroup gives a role to the user whose address is in the body.

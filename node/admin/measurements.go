@@ -90,12 +90,9 @@ func (s *site) listMeasurements(w http.ResponseWriter, r *http.Request) (answer,
 		return s.measurementTable(r, form, f, g, cmp.Or(zone, time.UTC), q.text("pageSize") == "")
 	}
 	list, err := s.telemetry(r).Measurements(r.Context(), f, g.page())
-	if err != nil {
-		return answer{}, err
-	}
-	a := pageOf(r, platform.MeasurementsList, mediaMeasurements, g, list, platform.AppendMeasurement)
+	a, err := pageOf(r, platform.MeasurementsList, mediaMeasurements, g, list, platform.AppendMeasurement, err)
 	a.form = form
-	return a, nil
+	return a, err
 }
 
 // createMeasurement stores one measurement or a list of them, and answers in the same form.

@@ -122,7 +122,7 @@ func (n notifications) list(_ http.ResponseWriter, r *http.Request) (answer, err
 			more = pager.Add(all[i], func() string { return all[i].ID })
 		}
 	}
-	return pageOf(r, "subscriptions", "subscriptioncollection", g, list, appendNotification), err
+	return pageOf(r, "subscriptions", "subscriptioncollection", g, list, appendNotification, err)
 }
 
 func (n notifications) create(w http.ResponseWriter, r *http.Request) (answer, error) {

@@ -57,13 +57,13 @@ func (s *site) listObjects(_ http.ResponseWriter, r *http.Request) (answer, erro
 		return answer{}, q.err
 	}
 	list, err := s.in(r).Objects(r.Context(), selection, g.page())
+	if err == nil {
+		err = s.applyView(r, view, list.Items)
+	}
 	if err != nil {
 		return answer{}, err
 	}
-	if err := s.applyView(r, view, list.Items); err != nil {
-		return answer{}, err
-	}
-	return pageOf(r, platform.ManagedObjects, mediaObjects, g, list, platform.AppendManagedObject), nil
+	return pageOf(r, platform.ManagedObjects, mediaObjects, g, list, platform.AppendManagedObject, nil)
 }
 
 // countObjects answers with a bare number.

@@ -69,10 +69,7 @@ func (s *site) listOperations(_ http.ResponseWriter, r *http.Request) (answer, e
 		return answer{}, q.err
 	}
 	list, err := s.in(r).Operations(r.Context(), filter, g.page())
-	if err != nil {
-		return answer{}, err
-	}
-	return pageOf(r, platform.Operations, mediaOperations, g, list, platform.AppendOperation), nil
+	return pageOf(r, platform.Operations, mediaOperations, g, list, platform.AppendOperation, err)
 }
 
 func (s *site) createOperation(w http.ResponseWriter, r *http.Request) (answer, error) {

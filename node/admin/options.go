@@ -44,10 +44,7 @@ func (t tenantOptions) list(_ http.ResponseWriter, r *http.Request, g paging) (a
 		return t.store.List(callerOf(r), after, limit)
 	}
 	list, err := cut(g.page(), read, (*backend.Option).Name)
-	if err != nil {
-		return answer{}, err
-	}
-	return pageOf(r, "options", mediaOptions, g, list, appendOption), nil
+	return pageOf(r, "options", mediaOptions, g, list, appendOption, err)
 }
 
 func (t tenantOptions) get(_ http.ResponseWriter, r *http.Request) (answer, error) {

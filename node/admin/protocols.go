@@ -112,9 +112,10 @@ func (s *site) listProtocols(_ http.ResponseWriter, r *http.Request, g paging) (
 	if err != nil {
 		return answer{}, err
 	}
-	return pageOf(r, protocolsList, mediaProtocols, g, list, func(dst []byte, p *backend.DeviceProtocol, _ string) []byte {
+	item := func(dst []byte, p *backend.DeviceProtocol, _ string) []byte {
 		return protocol.AppendSummary(dst, p.Protocol, p.Created, p.Updated)
-	}), nil
+	}
+	return pageOf(r, protocolsList, mediaProtocols, g, list, item, nil)
 }
 
 func (s *site) getProtocol(_ http.ResponseWriter, r *http.Request) (answer, error) {

@@ -96,10 +96,7 @@ var shownBeside = []string{"id", "lastUpdated", "suspended", "unknownMembers"}
 
 func (s *site) listRegistrations(_ http.ResponseWriter, r *http.Request, g paging) (answer, error) {
 	list, err := s.in(r).Registrations(r.Context(), g.page())
-	if err != nil {
-		return answer{}, err
-	}
-	return pageOf(r, platform.Registrations, mediaRegistrations, g, list, appendRegistration), nil
+	return pageOf(r, platform.Registrations, mediaRegistrations, g, list, appendRegistration, err)
 }
 
 // registerDevice needs no Idempotency-Key, for a device is registered once; with one the

@@ -48,13 +48,10 @@ func (s *site) listRelated(relation platform.Relation) handler {
 		if err == nil {
 			err = s.applyView(r, view, list.Items)
 		}
-		if err != nil {
-			return answer{}, err
-		}
 		item := func(dst []byte, m *platform.ManagedObject, base string) []byte {
 			return platform.AppendReference(dst, id, relation, m, base)
 		}
-		return pageOf(r, platform.ReferencesList, platform.MediaReferences, g, list, item), nil
+		return pageOf(r, platform.ReferencesList, platform.MediaReferences, g, list, item, err)
 	})
 }
 

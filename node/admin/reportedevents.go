@@ -58,10 +58,7 @@ func (s *site) listReportedEvents(_ http.ResponseWriter, r *http.Request) (answe
 		return answer{}, q.err
 	}
 	list, err := s.telemetry(r).Reported(r.Context(), f, g.page())
-	if err != nil {
-		return answer{}, err
-	}
-	return pageOf(r, platform.EventsList, platform.MediaEvents, g, list, platform.AppendEvent), nil
+	return pageOf(r, platform.EventsList, platform.MediaEvents, g, list, platform.AppendEvent, err)
 }
 
 func eventAnswer(r *http.Request, status int, e *platform.Event) answer {

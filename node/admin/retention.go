@@ -45,13 +45,10 @@ func (s *site) listRetention(_ http.ResponseWriter, r *http.Request, g paging) (
 		return answer{}, err
 	}
 	list, err := cutSorted(g.page(), all, func(rule *platform.RetentionRule) string { return rule.ID })
-	if err != nil {
-		return answer{}, err
-	}
 	for i := range list.Items {
 		s.warnIfSourceMissing(r, &list.Items[i])
 	}
-	return pageOf(r, platform.RetentionList, mediaRetentions, g, list, platform.AppendRetentionRule), nil
+	return pageOf(r, platform.RetentionList, mediaRetentions, g, list, platform.AppendRetentionRule, err)
 }
 
 // warnIfSourceMissing adds a warning to a rule whose source names a managed object that does not exist.

@@ -84,7 +84,7 @@ func (s *site) rotateSelected(r *http.Request) (answer, error) {
 		})
 	}
 	wait.Wait()
-	return pageOf(r, "devices", mediaRotated, g, list, s.appendRotated), nil
+	return pageOf(r, "devices", mediaRotated, g, list, s.appendRotated, nil)
 }
 
 func renew(ctx context.Context, b backend.Backend, m *platform.ManagedObject, by string) error {

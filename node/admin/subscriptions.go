@@ -124,10 +124,7 @@ func (h subscriptionHandlers) list(_ http.ResponseWriter, r *http.Request, g pag
 		return answer{}, err
 	}
 	list, err := cutSorted(g.page(), all, func(s *subscriptions.Subscription) string { return s.Name })
-	if err != nil {
-		return answer{}, err
-	}
-	return pageOf(r, "subscriptions", "", g, list, appendJSON[subscriptions.Subscription]), nil
+	return pageOf(r, "subscriptions", "", g, list, appendJSON[subscriptions.Subscription], err)
 }
 
 func (h subscriptionHandlers) create(w http.ResponseWriter, r *http.Request) (answer, error) {
@@ -197,10 +194,7 @@ func (h subscriptionHandlers) listDeadLetters(_ http.ResponseWriter, r *http.Req
 	list, err := cut(g.page(), func(after string, limit int) ([]subscriptions.Sent, error) {
 		return h.service.DeadLetters(callerOf(r), subscriptionName(r), after, limit)
 	}, (*subscriptions.Sent).SortKey)
-	if err != nil {
-		return answer{}, err
-	}
-	return pageOf(r, "deadLetters", "", g, list, appendJSON[subscriptions.Sent]), nil
+	return pageOf(r, "deadLetters", "", g, list, appendJSON[subscriptions.Sent], err)
 }
 
 func (h subscriptionHandlers) deleteDeadLetters(_ http.ResponseWriter, r *http.Request) (answer, error) {

@@ -101,14 +101,11 @@ func (s *site) listTenants(_ http.ResponseWriter, r *http.Request) (answer, erro
 		}), err
 	}
 	list, err := cut(g.page(), read, func(t *access.Tenant) string { return t.ID })
-	if err != nil {
-		return answer{}, err
-	}
 	item := func(dst []byte, t *access.Tenant, base string) []byte {
 		shown := shownTenant(t)
 		return platform.AppendTenant(dst, &shown, base)
 	}
-	return pageOf(r, platform.TenantsList, platform.MediaTenants, g, list, item), nil
+	return pageOf(r, platform.TenantsList, platform.MediaTenants, g, list, item, err)
 }
 
 func (s *site) getTenant(_ http.ResponseWriter, r *http.Request) (answer, error) {

@@ -52,14 +52,7 @@ func (s *site) listTokens(_ http.ResponseWriter, r *http.Request) (answer, error
 		}
 		return list, err
 	}, func(t *access.Token) string { return t.ID.String() })
-	if err != nil {
-		return answer{}, err
-	}
-	item := func(dst []byte, t *access.Token, _ string) []byte {
-		b, _ := json.Marshal(t) // texts and times
-		return append(dst, b...)
-	}
-	return pageOf(r, "tokens", mediaTokens, g, list, item), nil
+	return pageOf(r, "tokens", mediaTokens, g, list, appendJSON, err)
 }
 
 // createToken answers with the token's text, this once.

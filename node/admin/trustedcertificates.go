@@ -154,7 +154,7 @@ func (h trustHandlers) list(_ http.ResponseWriter, r *http.Request, by *access.P
 		all = slices.DeleteFunc(all, func(c trust.Certificate) bool { return c.Fingerprint <= after || onlyOwn && !c.Own })
 		return all[:min(len(all), limit)], err
 	}, func(c *trust.Certificate) string { return c.Fingerprint })
-	return pageOf(r, "certificates", mediaTrustedCertificates, g, list, appendTrustedCertificate), err
+	return pageOf(r, "certificates", mediaTrustedCertificates, g, list, appendTrustedCertificate, err)
 }
 
 // trustedChange is the body of a change. A client may send back all that it has read.
@@ -246,7 +246,7 @@ func (h trustHandlers) listRevocations(_ http.ResponseWriter, r *http.Request) (
 	pager.Page.Cursor, pager.Page.Skip = "", (g.number-1)*g.size // the list only grows at its end, so the number of a page is exact
 	for i := 0; i < len(all) && pager.Add(all[i], func() string { return "more" }); i++ {
 	}
-	return pageOf(r, "crls", mediaFound, g, list, appendJSON), nil
+	return pageOf(r, "crls", mediaFound, g, list, appendJSON, nil)
 }
 
 func (h trustHandlers) revoke(w http.ResponseWriter, r *http.Request) (answer, error) {

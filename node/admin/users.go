@@ -142,14 +142,11 @@ func (s *site) listUsers(_ http.ResponseWriter, r *http.Request, by *access.Prin
 		return slices.DeleteFunc(list, func(u access.User) bool { return wanted != nil && !wanted(&u) }), err
 	}
 	list, err := cut(g.page(), read, func(u *access.User) string { return u.Name })
-	if err != nil {
-		return answer{}, err
-	}
 	item := func(dst []byte, u *access.User, base string) []byte {
 		shown := shownUser(u)
 		return platform.AppendUser(dst, &shown, base)
 	}
-	return pageOf(r, platform.UsersList, platform.MediaUsers, g, list, item), nil
+	return pageOf(r, platform.UsersList, platform.MediaUsers, g, list, item, err)
 }
 
 func (s *site) getUser(_ http.ResponseWriter, r *http.Request, by *access.Principal) (answer, error) {

@@ -16,9 +16,6 @@ func (s *site) listValues(_ http.ResponseWriter, r *http.Request, id ids.Object)
 		return answer{}, q.err
 	}
 	list, err := s.in(r).Values(r.Context(), id, below, g.page())
-	if err != nil {
-		return answer{}, err
-	}
 	item := func(dst []byte, v *platform.LastValue, _ string) []byte { return platform.AppendLastValue(dst, v) }
-	return pageOf(r, platform.Values, mediaValues, g, list, item), nil
+	return pageOf(r, platform.Values, mediaValues, g, list, item, err)
 }
