@@ -8,7 +8,6 @@ import (
 	"io"
 	"net/http"
 	"net/url"
-	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -204,28 +203,6 @@ func describePlan(p *campaign.Plan) [][]string {
 
 func describeForecast(f *campaign.Forecast) []string {
 	return []string{"forecast", cmp.Or(f, new(campaign.Forecast)).Text}
-}
-
-// printFacts prints labels with their texts, except those whose text is empty.
-func (c *campaignsCommand) printFacts(facts [][]string) error {
-	return c.printRows(slices.DeleteFunc(facts, func(fact []string) bool { return fact[1] == "" }))
-}
-
-// printSection prints a table after an empty line, unless it has only its header.
-func (c *campaignsCommand) printSection(rows [][]string) error {
-	if len(rows) == 1 {
-		return nil
-	}
-	fmt.Fprintln(c.Out)
-	return c.printRows(rows)
-}
-
-func (c *campaignsCommand) printRows(rows [][]string) (err error) {
-	out := columns{out: c.Out}
-	for _, row := range rows {
-		err = cmp.Or(err, out.row(row...))
-	}
-	return out.end(err)
 }
 
 func (c *campaignsCommand) printCampaign(got *campaign.Campaign) error {

@@ -132,13 +132,12 @@ func (c *certificatesCommand) list() error {
 	if err != nil {
 		return err
 	}
-	out := columns{out: c.Out}
-	err = out.row("FINGERPRINT", "NAME", "STATUS", "ENDS", "DEVICES", "REGISTERS DEVICES", "SUBJECT")
+	rows := [][]string{{"FINGERPRINT", "NAME", "STATUS", "ENDS", "DEVICES", "REGISTERS DEVICES", "SUBJECT"}}
 	for _, ca := range list {
-		err = cmp.Or(err, out.row(ca.Fingerprint, shown(ca.Name), certificateStatus(&ca), ca.NotAfter.Format(time.DateOnly),
-			fmt.Sprint(usage.Devices(ca.Fingerprint)), registrationStatus(&ca), shown(ca.Subject)))
+		rows = append(rows, []string{ca.Fingerprint, shown(ca.Name), certificateStatus(&ca), ca.NotAfter.Format(time.DateOnly),
+			fmt.Sprint(usage.Devices(ca.Fingerprint)), registrationStatus(&ca), shown(ca.Subject)})
 	}
-	return out.end(err)
+	return c.printRows(rows)
 }
 
 func certificateStatus(ca *trust.Certificate) string {

@@ -1,7 +1,6 @@
 package cli
 
 import (
-	"cmp"
 	"fmt"
 	"net/http"
 	"strings"
@@ -29,12 +28,11 @@ func (c *certificatesCommand) listEnding() error {
 	if err != nil {
 		return err
 	}
-	out := columns{out: c.Out}
-	err = out.row("DEVICE", "ENDS", "CA")
+	rows := [][]string{{"DEVICE", "ENDS", "CA"}}
 	for _, d := range usage.EndingDevices {
-		err = cmp.Or(err, out.row(shown(d.Endpoint), d.NotAfter.Format(time.RFC3339), d.Fingerprint))
+		rows = append(rows, []string{shown(d.Endpoint), d.NotAfter.Format(time.RFC3339), d.Fingerprint})
 	}
-	if err = out.end(err); err == nil && usage.Ending > int64(len(usage.EndingDevices)) {
+	if err = c.printRows(rows); err == nil && usage.Ending > int64(len(usage.EndingDevices)) {
 		fmt.Fprintf(c.Err, "These are the first of %d devices.\n", usage.Ending)
 	}
 	return err

@@ -74,3 +74,28 @@ func (c *columns) flush() error {
 	}
 	return nil
 }
+
+// printRows prints a table that is at hand as a whole.
+func (s System) printRows(rows [][]string) error {
+	out := columns{out: s.Out}
+	for _, row := range rows {
+		if err := out.row(row...); err != nil {
+			return err
+		}
+	}
+	return out.flush()
+}
+
+// printFacts prints labels with their texts, except those whose text is empty.
+func (s System) printFacts(facts [][]string) error {
+	return s.printRows(slices.DeleteFunc(facts, func(fact []string) bool { return fact[1] == "" }))
+}
+
+// printSection prints a table after an empty line, unless it has only its header.
+func (s System) printSection(rows [][]string) error {
+	if len(rows) == 1 {
+		return nil
+	}
+	fmt.Fprintln(s.Out)
+	return s.printRows(rows)
+}

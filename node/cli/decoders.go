@@ -226,14 +226,7 @@ func (d *decodersCommand) show() error {
 	if one.LastRedecode != nil {
 		fmt.Fprintf(d.Out, "redecode of %s: %s\n", one.LastRedecode.Started.UTC().Format(time.DateTime), describeRedecode(&one))
 	}
-	if len(last.Calls) == 0 {
-		return nil
-	}
-	out := columns{out: d.Out}
-	fmt.Fprintln(d.Out)
-	if err := out.row("TIME", "DEVICE", "PATH", "BYTES", "TRY", "STATUS", "MS", "ANSWER"); err != nil {
-		return err
-	}
+	rows := [][]string{{"TIME", "DEVICE", "PATH", "BYTES", "TRY", "STATUS", "MS", "ANSWER"}}
 	for _, c := range last.Calls {
 		status := "-"
 		if c.Status != 0 {
@@ -243,13 +236,10 @@ func (d *decodersCommand) show() error {
 		if c.Warnings != nil && len(*c.Warnings) > 0 {
 			outcome += " warning: " + printable(strings.Join(*c.Warnings, "; "))
 		}
-		err := out.row(c.Time.Format(time.DateTime), c.Device, c.Path, strconv.Itoa(c.Bytes), strconv.Itoa(c.Attempt),
-			status, strconv.FormatInt(c.Duration, 10), outcome)
-		if err != nil {
-			return err
-		}
+		rows = append(rows, []string{c.Time.Format(time.DateTime), c.Device, c.Path, strconv.Itoa(c.Bytes), strconv.Itoa(c.Attempt),
+			status, strconv.FormatInt(c.Duration, 10), outcome})
 	}
-	return out.end(nil)
+	return d.printSection(rows)
 }
 
 func (d *decodersCommand) listDeadLetters() error {

@@ -155,14 +155,13 @@ func (d *decodersCommand) printTrial(t *decoderTrial) error {
 		_, err := fmt.Fprintf(d.Out, "The result has no fields. This would be stored: %s\n", orNone(string(t.Answer)))
 		return err
 	}
-	out := columns{out: d.Out}
-	err := out.row("FIELD", "VALUE", "BECOMES")
+	rows := [][]string{{"FIELD", "VALUE", "BECOMES"}}
 	for _, f := range t.Fields {
 		value := printable(f.Value)
 		if f.Count > 1 {
 			value += fmt.Sprintf(" and %d more", f.Count-1)
 		}
-		err = errors.Join(err, out.row(printable(f.Name), value, printable(f.Becomes)))
+		rows = append(rows, []string{printable(f.Name), value, printable(f.Becomes)})
 	}
-	return out.end(err)
+	return d.printRows(rows)
 }

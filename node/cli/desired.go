@@ -70,14 +70,11 @@ func (inv *invocation) showDesiredState(asJSON bool) error {
 		fmt.Fprintf(inv.Out, "It is repaired when it listens, from %s on.\n", localTime(s.NextRepair))
 	}
 	fmt.Fprintln(inv.Out)
-	out := columns{out: inv.Out}
-	_ = out.row("PATH", "WANTED", "SEEN", "STATE", "SINCE") // only buffered, so it cannot fail
+	rows := [][]string{{"PATH", "WANTED", "SEEN", "STATE", "SINCE"}}
 	for _, v := range s.Values {
-		if err := out.row(v.Path, desiredText(v.Wanted), desiredText(v.Seen), v.State, orNone(localTime(v.Since))); err != nil {
-			return err
-		}
+		rows = append(rows, []string{v.Path, desiredText(v.Wanted), desiredText(v.Seen), v.State, orNone(localTime(v.Since))})
 	}
-	return out.end(nil)
+	return inv.printRows(rows)
 }
 
 // desiredText shows a value of the API, a text without the quotes of JSON.

@@ -201,12 +201,9 @@ func (f *firmwareCommand) printUpdate(op listedOperation) error {
 	if f.json {
 		return f.printJSON(op.raw, nil)
 	}
-	s, out := updateStatus(op), columns{out: f.Out}
-	row := func(name, text string) {
-		if text != "" {
-			_ = out.row(name, printable(text))
-		}
-	}
+	s := updateStatus(op)
+	var facts [][]string
+	row := func(name, text string) { facts = append(facts, []string{name, printable(text)}) }
 	row("operation:", op.ID.String())
 	row("package:", packageLabel(op))
 	row("status:", strings.ToLower(string(op.Status))+". "+s.Text)
@@ -224,7 +221,7 @@ func (f *firmwareCommand) printUpdate(op listedOperation) error {
 		row("attempt:", fmt.Sprintf("%d. Before it: %s", s.Attempt, s.LastFailure))
 	}
 	row("advice:", s.Advice)
-	return out.flush()
+	return f.printFacts(facts)
 }
 
 func (f *firmwareCommand) history(t target) error {

@@ -56,8 +56,7 @@ func (f *firmwareCommand) list() error {
 	if name != "" && len(packages) == 0 {
 		return f.noPackageError(name)
 	}
-	out := columns{out: f.Out}
-	_ = out.row("NAME", "VERSION", "DEVICE TYPE", "BYTES", "UPDATES", "SHA-256 OR URL")
+	rows := [][]string{{"NAME", "VERSION", "DEVICE TYPE", "BYTES", "UPDATES", "SHA-256 OR URL"}}
 	for _, p := range packages {
 		if len(p.Versions) == 0 {
 			p.Versions = make([]backend.FirmwareVersion, 1)
@@ -69,11 +68,11 @@ func (f *firmwareCommand) list() error {
 			} else if v.File != nil {
 				size, source = strconv.FormatInt(v.File.Size, 10), v.File.SHA256
 			}
-			_ = out.row(shown(p.Name), orNone(printable(v.Version)), orNone(printable(p.DeviceType)), orNone(size),
-				strconv.FormatInt(v.Updates, 10), orNone(source))
+			rows = append(rows, []string{shown(p.Name), orNone(printable(v.Version)), orNone(printable(p.DeviceType)), orNone(size),
+				strconv.FormatInt(v.Updates, 10), orNone(source)})
 		}
 	}
-	return out.flush()
+	return f.printRows(rows)
 }
 
 // findPackage returns the only package with a name. If there is none, the result has no ID.

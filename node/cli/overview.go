@@ -119,12 +119,7 @@ func describeAlarmCounts(alarms *backend.AlarmGroups) string {
 }
 
 func (inv *invocation) printProblems(problems []backend.Problem) error {
-	if len(problems) == 0 {
-		return nil
-	}
-	fmt.Fprintln(inv.Out)
-	out := columns{out: inv.Out}
-	err := out.row("DEVICES", "PROBLEM", "IN COMMON", "PUT ASIDE BY", "FILTER")
+	rows := [][]string{{"DEVICES", "PROBLEM", "IN COMMON", "PUT ASIDE BY", "FILTER"}}
 	for _, g := range problems {
 		kind, common, asideBy := string(g.Kind), cmp.Or(causeWords[g.Cause], g.Cause), ""
 		if g.Kind == triage.Unlisted {
@@ -136,9 +131,9 @@ func (inv *invocation) printProblems(problems []backend.Problem) error {
 		if g.Aside != nil {
 			asideBy = g.Aside.By
 		}
-		err = cmp.Or(err, out.row(strconv.FormatInt(g.Count, 10), kind, orNone(common), orNone(asideBy), orNone(g.Filter)))
+		rows = append(rows, []string{strconv.FormatInt(g.Count, 10), kind, orNone(common), orNone(asideBy), orNone(g.Filter)})
 	}
-	return out.end(err)
+	return inv.printSection(rows)
 }
 
 // printAlarmGroups prints the most severe types of open alarms.
@@ -147,17 +142,16 @@ func (inv *invocation) printAlarmGroups(alarms *backend.AlarmGroups) error {
 	if len(alarms.Groups) == 0 {
 		return nil
 	}
-	fmt.Fprintln(inv.Out)
-	out, left := columns{out: inv.Out}, alarms.Total
-	err := out.row("ALARMS", "SEVERITY", "TYPE", "NEWEST TEXT")
+	left := alarms.Total
+	rows := [][]string{{"ALARMS", "SEVERITY", "TYPE", "NEWEST TEXT"}}
 	for _, g := range alarms.Groups[:min(len(alarms.Groups), mostRows)] {
 		left -= g.Count
-		err = cmp.Or(err, out.row(strconv.FormatInt(g.Count, 10), strings.ToLower(g.Severity), shown(g.Type), orNone(g.Text)))
+		rows = append(rows, []string{strconv.FormatInt(g.Count, 10), strings.ToLower(g.Severity), shown(g.Type), orNone(g.Text)})
 	}
-	if err = out.end(err); err == nil && left > 0 {
-		return inv.say("dormouse alarms list also shows the %d of further types.", left)
+	if err := inv.printSection(rows); err != nil || left <= 0 {
+		return err
 	}
-	return err
+	return inv.say("dormouse alarms list also shows the %d of further types.", left)
 }
 
 // awaitOverview polls the overview until the nodes have counted all devices. It needs no pause, because

@@ -52,14 +52,11 @@ func (inv *invocation) showProfile() error {
 	if err := inv.ask(http.MethodGet, backend.ProfilesPath+"/"+url.PathEscape(inv.arguments[0]), nil, &f); err != nil {
 		return err
 	}
-	out := columns{out: inv.Out}
-	_ = out.row("PATH", "TYPE", "VALUE") // only buffered, so it cannot fail
+	rows := [][]string{{"PATH", "TYPE", "VALUE"}}
 	for _, v := range f.Values {
-		if err := out.row(v.Path.String(), v.Value.Kind().String(), shown(v.Value.String())); err != nil {
-			return err
-		}
+		rows = append(rows, []string{v.Path.String(), v.Value.Kind().String(), shown(v.Value.String())})
 	}
-	return out.end(nil)
+	return inv.printRows(rows)
 }
 
 func (inv *invocation) removeProfile() error {

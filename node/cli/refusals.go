@@ -30,8 +30,7 @@ func (inv *invocation) listRefusals() error {
 	for _, m := range all.Missing {
 		_ = inv.say("What node %s refused is missing: %s", shown(m.Node), shown(m.Reason))
 	}
-	out := columns{out: inv.Out}
-	_ = out.row("TIME", "ENDPOINT", "PSK ID", "ADDRESS", "PORT OF", "TIMES", "REASON") // only buffered, so it cannot fail
+	rows := [][]string{{"TIME", "ENDPOINT", "PSK ID", "ADDRESS", "PORT OF", "TIMES", "REASON"}}
 	for _, r := range all.List {
 		searched := strings.Join([]string{r.Endpoint, r.Identity, r.Subject, r.Address, r.Device}, "\n")
 		if len(inv.arguments) > 0 && !strings.Contains(searched, inv.arguments[0]) {
@@ -41,9 +40,7 @@ func (inv *invocation) listRefusals() error {
 		if r.Subject != "" {
 			reason += " Subject: " + r.Subject
 		}
-		if err := out.row(r.Time.Format(time.RFC3339), orNone(r.Endpoint), orNone(r.Identity), r.Address, r.Listener, strconv.Itoa(r.Count), reason); err != nil {
-			return err
-		}
+		rows = append(rows, []string{r.Time.Format(time.RFC3339), orNone(r.Endpoint), orNone(r.Identity), r.Address, r.Listener, strconv.Itoa(r.Count), reason})
 	}
-	return out.end(nil)
+	return inv.printRows(rows)
 }

@@ -62,13 +62,12 @@ func (c *rulesCommand) list() error {
 	if len(all.Rules) == 0 {
 		return c.say("There are no alarm rules. dormouse rules --help has an example.")
 	}
-	out := columns{out: c.Out}
-	err := out.row("NAME", "DEVICES", "BLIND", "OPEN", "FILTER", "RAISES")
+	rows := [][]string{{"NAME", "DEVICES", "BLIND", "OPEN", "FILTER", "RAISES"}}
 	for _, r := range all.Rules {
 		s := &r.Status
-		err = errors.Join(err, out.row(r.Name, strconv.Itoa(s.Devices), strconv.Itoa(s.Blind), strconv.Itoa(s.Open), orNone(r.Filter), s.Sentence))
+		rows = append(rows, []string{r.Name, strconv.Itoa(s.Devices), strconv.Itoa(s.Blind), strconv.Itoa(s.Open), orNone(r.Filter), s.Sentence})
 	}
-	err = out.end(err)
+	err := c.printRows(rows)
 	for i := range all.Rules {
 		c.sayRemarks(&all.Rules[i])
 	}

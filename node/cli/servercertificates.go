@@ -1,7 +1,6 @@
 package cli
 
 import (
-	"cmp"
 	"encoding/json"
 	"net/http"
 	"net/url"
@@ -60,13 +59,12 @@ func (s *serverCertificatesCommand) list() error {
 	if err := s.ask(http.MethodGet, servercerts.Path, nil, &answer); err != nil {
 		return err
 	}
-	out := columns{out: s.Out}
-	err := out.row("NAME", "SERVER", "DEFAULT", "ENDS", "HOSTS", "WARNINGS")
+	rows := [][]string{{"NAME", "SERVER", "DEFAULT", "ENDS", "HOSTS", "WARNINGS"}}
 	for _, v := range answer.Certificates {
 		isDefault := map[bool]string{true: "yes", false: "no"}[v.Default]
-		err = cmp.Or(err, out.row(v.Name, string(v.Server), isDefault, v.NotAfter.Format(time.DateOnly), shown(strings.Join(v.Hosts, ",")), strings.Join(v.Warnings, " ")))
+		rows = append(rows, []string{v.Name, string(v.Server), isDefault, v.NotAfter.Format(time.DateOnly), shown(strings.Join(v.Hosts, ",")), strings.Join(v.Warnings, " ")})
 	}
-	return out.end(err)
+	return s.printRows(rows)
 }
 
 func (s *serverCertificatesCommand) show() error {
@@ -77,18 +75,15 @@ func (s *serverCertificatesCommand) show() error {
 	if s.json {
 		return json.NewEncoder(s.Out).Encode(v)
 	}
-	out := columns{out: s.Out}
-	var err error
-	for _, row := range [][2]string{
+	facts := [][]string{
 		{"server", string(v.Server)}, {"hosts", strings.Join(v.Hosts, ", ")}, {"subject", v.Subject}, {"issuer", v.Issuer},
 		{"ends", v.NotAfter.Format(time.RFC3339)}, {"SHA-256", v.SHA256}, {"warnings", strings.Join(v.Warnings, " ")},
 		{"/0/x/14 SNI", v.Object0.SNI}, {"/0/x/4 for usage 1, 3", v.Object0.Certificate}, {"/0/x/4 for usage 0, 2", v.Object0.CA}, {"/0/x/4 for raw keys", v.Object0.RawPublicKey},
-	} {
-		if row[1] != "" {
-			err = cmp.Or(err, out.row(row[0], shown(row[1])))
-		}
 	}
-	return out.end(err)
+	for _, fact := range facts {
+		fact[1] = shown(fact[1])
+	}
+	return s.printFacts(facts)
 }
 
 func (s *serverCertificatesCommand) export() error {

@@ -45,12 +45,11 @@ func (f *firmwareCommand) showSoftware(t target) error {
 	if err := f.ask(http.MethodGet, platform.ObjectsPath+"/"+t.id.String(), nil, &d); err != nil {
 		return err
 	}
-	out := columns{out: f.Out}
-	_ = out.row("NAME", "VERSION", "KIND", "INSTANCE")
+	rows := [][]string{{"NAME", "VERSION", "KIND", "INSTANCE"}}
 	for _, s := range platform.InstalledSoftwareOf(d.Members[platform.SoftwareListFragment]) {
-		_ = out.row(printable(s.Name), orNone(printable(s.Version)), orNone(printable(s.Type)), orNone(printable(s.Path)))
+		rows = append(rows, []string{printable(s.Name), orNone(printable(s.Version)), orNone(printable(s.Type)), orNone(printable(s.Path))})
 	}
-	return out.flush()
+	return f.printRows(rows)
 }
 
 func (f *firmwareCommand) updateSoftware(t target) error {

@@ -177,30 +177,22 @@ func (s *subscriptionsCommand) show() error {
 	if err != nil {
 		return s.api.explain(err)
 	}
-	out := columns{out: s.Out}
-	for _, fact := range describeSubscription(one) {
-		if fact[1] != "" && err == nil {
-			err = out.row(fact[0], fact[1])
-		}
-	}
-	if err := out.end(err); err != nil {
+	if err := s.printFacts(describeSubscription(one)); err != nil {
 		return err
 	}
 	sent, err := s.api.client().SentMessages(context.Background(), s.name())
-	if err != nil || len(sent) == 0 {
+	if err != nil {
 		return s.api.explain(err)
 	}
-	fmt.Fprintln(s.Out)
-	out = columns{out: s.Out}
-	err = out.row("SENT", "ID", "KIND", "DEVICE")
+	rows := [][]string{{"SENT", "ID", "KIND", "DEVICE"}}
 	for _, m := range sent {
-		err = cmp.Or(err, out.row(describeSent(&m)...))
+		rows = append(rows, describeSent(&m))
 	}
-	return out.end(err)
+	return s.printSection(rows)
 }
 
 // describeSubscription returns labels with their texts. An empty text is not to be shown.
-func describeSubscription(s *client.Subscription) [][2]string {
+func describeSubscription(s *client.Subscription) [][]string {
 	status := cmp.Or(s.Status, new(client.SubscriptionStatus))
 	var rate, lastError, unreachable string
 	if s.RateLimit > 0 {
@@ -212,7 +204,7 @@ func describeSubscription(s *client.Subscription) [][2]string {
 	if status.UnreachableShards > 0 {
 		unreachable = fmt.Sprintf("%d shards, which are missing from the figures", status.UnreachableShards)
 	}
-	return [][2]string{
+	return [][]string{
 		{"name", s.Name}, {"kinds", strings.Join(s.Kinds, ",")}, {"filter", s.Filter},
 		{"target", describeTarget(s.Target)}, {"options", describeTargetOptions(s.Target)}, {"secrets", strings.Join(s.Secrets, ", ")}, {"rate limit", rate},
 		{"state", describeState(status)}, {"paused because", status.PauseReason}, {"lag", describeLag(status)}, {"log left", describeLogLeft(status.HoursLeft)},

@@ -127,16 +127,11 @@ func (t *typesCommand) show() error {
 		return fmt.Errorf("reading the answer: %w", err)
 	}
 	fmt.Fprintf(t.Out, "%d %s %s, %s\n\n", o.ObjectID, shown(o.Name), o.Version, describeOrigin(o.Origin))
-	out := columns{out: t.Out}
-	if err := out.row("RESOURCE", "NAME", "ALLOWS", "TYPE", "UNIT", "BECOMES"); err != nil {
-		return err
-	}
+	rows := [][]string{{"RESOURCE", "NAME", "ALLOWS", "TYPE", "UNIT", "BECOMES"}}
 	for _, r := range o.Resources {
-		if err := out.row(strconv.Itoa(r.ID), shown(r.Name), orNone(r.Operations), orNone(r.Type), orNone(shown(r.Units)), orNone(string(r.Mapping))); err != nil {
-			return err
-		}
+		rows = append(rows, []string{strconv.Itoa(r.ID), shown(r.Name), orNone(r.Operations), orNone(r.Type), orNone(shown(r.Units)), orNone(string(r.Mapping))})
 	}
-	return out.end(nil)
+	return t.printRows(rows)
 }
 
 // printJSON prints an answer of the API unchanged, unless err is set.
