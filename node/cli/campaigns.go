@@ -273,8 +273,5 @@ func (inv *invocation) findDeviceIDs(names []string) (found []string, err error)
 }
 
 func (c *campaignsCommand) remove() error {
-	if err := c.ask(http.MethodDelete, c.path(""), nil, nil); err != nil {
-		return err
-	}
-	return c.say("Campaign %d is removed.", c.id)
+	return c.deleteAndSay(c.path(""), "Campaign %d is removed.", c.id)
 }

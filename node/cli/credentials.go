@@ -98,11 +98,7 @@ func keyOf(digits string) ([]byte, error) {
 }
 
 func (c *credentialsCommand) remove() error {
-	if _, err := c.api.do(http.MethodDelete, platform.CredentialsAddress(c.arguments[0]), nil); err != nil {
-		return err
-	}
-	fmt.Fprintf(c.Err, "%s has no credentials any more.\n", shown(c.arguments[0]))
-	return nil
+	return c.deleteAndSay(platform.CredentialsAddress(c.arguments[0]), "%s has no credentials any more.", shown(c.arguments[0]))
 }
 
 func (c *credentialsCommand) list() error {

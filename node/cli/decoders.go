@@ -269,8 +269,5 @@ func (d *decodersCommand) retry() error {
 }
 
 func (d *decodersCommand) remove() error {
-	if _, err := d.api.do(http.MethodDelete, d.decoderPath(""), nil); err != nil {
-		return err
-	}
-	return d.say("The decoder %s is removed.", shown(d.arguments[0]))
+	return d.deleteAndSay(d.decoderPath(""), "The decoder %s is removed.", shown(d.arguments[0]))
 }

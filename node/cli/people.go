@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"net/http"
 	"net/url"
 	"strings"
 )
@@ -45,6 +46,14 @@ func (p *people) ask(method, path string, v, to any) error {
 		return fmt.Errorf("reading the answer: %w", err)
 	}
 	return nil
+}
+
+// deleteAndSay deletes what is at a path, and then says the sentence.
+func (p *people) deleteAndSay(path, format string, args ...any) error {
+	if err := p.ask(http.MethodDelete, path, nil, nil); err != nil {
+		return err
+	}
+	return p.say(format, args...)
 }
 
 // table prints a list of which each item is a row.

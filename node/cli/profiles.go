@@ -60,8 +60,5 @@ func (inv *invocation) showProfile() error {
 }
 
 func (inv *invocation) removeProfile() error {
-	if err := inv.ask(http.MethodDelete, backend.ProfilesPath+"/"+url.PathEscape(inv.arguments[0]), nil, nil); err != nil {
-		return err
-	}
-	return inv.say("The profile %s is removed.", shown(inv.arguments[0]))
+	return inv.deleteAndSay(backend.ProfilesPath+"/"+url.PathEscape(inv.arguments[0]), "The profile %s is removed.", shown(inv.arguments[0]))
 }

@@ -191,10 +191,7 @@ func (c *rulesCommand) save(method string) error {
 }
 
 func (c *rulesCommand) remove() error {
-	if err := c.ask(http.MethodDelete, alarmrules.PathOf(c.arguments[0]), nil, nil); err != nil {
-		return err
-	}
-	return c.say("The rule %s is removed. Its alarms clear.", shown(c.arguments[0]))
+	return c.deleteAndSay(alarmrules.PathOf(c.arguments[0]), "The rule %s is removed. Its alarms clear.", shown(c.arguments[0]))
 }
 
 func (c *rulesCommand) shelve() error {

@@ -136,8 +136,5 @@ func (s *serverCertificatesCommand) makeDefault() error {
 }
 
 func (s *serverCertificatesCommand) remove() error {
-	if err := s.ask(http.MethodDelete, s.path(), nil, nil); err != nil {
-		return err
-	}
-	return s.say("The certificate %s is removed.", shown(s.arguments[0]))
+	return s.deleteAndSay(s.path(), "The certificate %s is removed.", shown(s.arguments[0]))
 }

@@ -163,10 +163,7 @@ func (p *people) setQuotas() error {
 }
 
 func (p *people) removeTenant() error {
-	if err := p.ask(http.MethodDelete, platform.TenantAddress(p.arguments[0]), nil, nil); err != nil {
-		return err
-	}
-	return p.say("There is no tenant %s any more.", shown(p.arguments[0]))
+	return p.deleteAndSay(platform.TenantAddress(p.arguments[0]), "There is no tenant %s any more.", shown(p.arguments[0]))
 }
 
 type listedRecord struct {

@@ -59,8 +59,5 @@ func (p *people) addToken(days int) error {
 }
 
 func (p *people) removeToken() error {
-	if err := p.ask(http.MethodDelete, tokensPath+"/"+url.PathEscape(p.arguments[0]), nil, nil); err != nil {
-		return err
-	}
-	return p.say("Token %s is revoked.", shown(p.arguments[0]))
+	return p.deleteAndSay(tokensPath+"/"+url.PathEscape(p.arguments[0]), "Token %s is revoked.", shown(p.arguments[0]))
 }

@@ -136,22 +136,16 @@ func (p *people) setPassword() error {
 
 func (p *people) unlock() error {
 	path, err := p.user()
-	if err == nil {
-		err = p.ask(http.MethodDelete, path+"/lock", nil, nil)
-	}
 	if err != nil {
 		return err
 	}
-	return p.say("%s may try again.", shown(p.arguments[0]))
+	return p.deleteAndSay(path+"/lock", "%s may try again.", shown(p.arguments[0]))
 }
 
 func (p *people) removeUser() error {
 	path, err := p.user()
-	if err == nil {
-		err = p.ask(http.MethodDelete, path, nil, nil)
-	}
 	if err != nil {
 		return err
 	}
-	return p.say("There is no user %s any more.", shown(p.arguments[0]))
+	return p.deleteAndSay(path, "There is no user %s any more.", shown(p.arguments[0]))
 }
