@@ -166,17 +166,12 @@ func (inv *invocation) groupsNamed(name, parentID string) (found []managedObject
 
 // groupsAtPath returns the groups that a path of names leads to, from parent to child.
 func (inv *invocation) groupsAtPath(path []string) (found []managedObject, err error) {
-	for i, name := range path {
-		parentIDs := []string{""}
-		if i > 0 {
-			parentIDs = nil
-			for _, g := range found {
-				parentIDs = append(parentIDs, g.ID)
-			}
-		}
+	found = []managedObject{{ID: ""}} // the first name may be anywhere
+	for _, name := range path {
+		parents := found
 		found = nil
-		for _, parentID := range parentIDs {
-			list, err := inv.groupsNamed(name, parentID)
+		for _, parent := range parents {
+			list, err := inv.groupsNamed(name, parent.ID)
 			if err != nil {
 				return nil, err
 			}

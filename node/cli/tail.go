@@ -45,12 +45,9 @@ func (inv *invocation) tail(o *tailFlags) error {
 	if len(o.kinds) == 0 || slices.Contains(o.devices, "") {
 		return wrong("--kinds or --device has an empty value")
 	}
-	for _, name := range o.devices {
-		device, err := inv.findDevice(name)
-		if err != nil {
-			return err
-		}
-		want.Devices = append(want.Devices, device.id.String())
+	var err error
+	if want.Devices, err = inv.findDeviceIDs(o.devices); err != nil {
+		return err
 	}
 	ctx, stop, err := inv.untilSignal()
 	if err != nil {
