@@ -1,7 +1,6 @@
 package admin
 
 import (
-	"bytes"
 	"encoding/json"
 	"net/http"
 	"net/url"
@@ -148,9 +147,7 @@ func (s *site) readProfile(w http.ResponseWriter, r *http.Request) (n newProfile
 	if _, err := platform.ParseFragments(body); err != nil {
 		return n, err
 	}
-	strict := json.NewDecoder(bytes.NewReader(body))
-	strict.DisallowUnknownFields()
-	if err := strict.Decode(&n); err != nil {
+	if err := unmarshalStrict(body, &n); err != nil {
 		return n, backend.Refuse(backend.ErrUnprocessable, "The profile cannot be read: %s.", explainJSONError(err))
 	}
 	if (n.Device == "") == (n.Values == nil) {

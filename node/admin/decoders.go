@@ -143,10 +143,7 @@ func (s *site) createDecoder(w http.ResponseWriter, r *http.Request) (answer, er
 		return answer{}, err
 	}
 	d, err := s.decoders.PutDecoder(r.Context(), callerOf(r), name, c, true)
-	if err != nil {
-		return answer{}, err
-	}
-	a, err := jsonAnswer(mediaDecoder, d, nil)
+	a, err := jsonAnswer(mediaDecoder, d, err)
 	a.status, a.location = http.StatusCreated, baseOf(r)+backend.DecodersPath+"/"+url.PathEscape(d.Name)
 	return a, err
 }
@@ -196,13 +193,10 @@ func (s *site) deleteDecoder(_ http.ResponseWriter, r *http.Request) (answer, er
 
 func (s *site) listDecoderCalls(_ http.ResponseWriter, r *http.Request) (answer, error) {
 	list, err := s.decoders.DecoderCalls(r.Context(), callerOf(r).Tenant, r.PathValue("decoder"))
-	if err != nil {
-		return answer{}, err
-	}
 	if list == nil {
 		list = []backend.DecoderCall{}
 	}
-	return jsonAnswer("", map[string]any{"calls": list}, nil)
+	return jsonAnswer("", map[string]any{"calls": list}, err)
 }
 
 // listDeadValues answers one page of the values that a decoder could not decode.

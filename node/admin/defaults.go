@@ -18,11 +18,7 @@ func (s *site) defaultsRoutes(store backend.DeviceDefaults) []route {
 		return answer{status: http.StatusOK, media: platform.MediaPlatform, body: values.Append(nil)}, err
 	}
 	put := func(w http.ResponseWriter, r *http.Request) (answer, error) {
-		body, err := readBody(w, r)
-		if err != nil {
-			return answer{}, err
-		}
-		change, err := platform.ParseFragments(body)
+		change, err := parseBody(w, r, platform.ParseFragments)
 		if err == nil {
 			err = store.ChangeDefaults(r.Context(), callerOf(r), change)
 		}

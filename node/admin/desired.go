@@ -131,9 +131,7 @@ func readKeepRequest(w http.ResponseWriter, r *http.Request) (profile string, ke
 	}
 	var inner named
 	if bytes.HasPrefix(body.Profile, []byte("{")) {
-		strict := json.NewDecoder(bytes.NewReader(body.Profile))
-		strict.DisallowUnknownFields()
-		err = strict.Decode(&inner)
+		err = unmarshalStrict(body.Profile, &inner)
 	} else if body.Profile != nil {
 		err = json.Unmarshal(body.Profile, &inner.Name)
 	}

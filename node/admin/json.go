@@ -61,10 +61,15 @@ func readStrictJSON(w http.ResponseWriter, r *http.Request, example string, into
 	if err != nil {
 		return err
 	}
-	decoder := json.NewDecoder(bytes.NewReader(body))
-	decoder.DisallowUnknownFields()
-	if err := decoder.Decode(into); err != nil {
+	if err := unmarshalStrict(body, into); err != nil {
 		return backend.Refuse(backend.ErrUnprocessable, "The body is not like %s: %s.", example, explainJSONError(err))
 	}
 	return nil
+}
+
+// unmarshalStrict decodes the first JSON value of a text, and fails for unknown members.
+func unmarshalStrict(text []byte, into any) error {
+	decoder := json.NewDecoder(bytes.NewReader(text))
+	decoder.DisallowUnknownFields()
+	return decoder.Decode(into)
 }

@@ -113,10 +113,7 @@ func (s *site) recordMessages(w http.ResponseWriter, r *http.Request, id ids.Obj
 		return answer{}, err
 	}
 	until, err := s.in(r).Record(r.Context(), id, on)
-	if err != nil {
-		return answer{}, err
-	}
-	return jsonAnswer(mediaRecording, recording{On: on, Until: formatTime(until)}, nil)
+	return jsonAnswer(mediaRecording, recording{On: on, Until: formatTime(until)}, err)
 }
 
 // exportMessages answers a capture file. It writes the audit entry first, because the file shows

@@ -33,10 +33,7 @@ func (s *site) getPostOperations(_ http.ResponseWriter, r *http.Request) (answer
 		return answer{}, backend.ErrNotFound
 	}
 	text, err := s.postOperations.PostOperations(callerOf(r))
-	if err != nil {
-		return answer{}, err
-	}
-	return jsonAnswer("", postOperationsBody{Text: &text}, nil)
+	return jsonAnswer("", postOperationsBody{Text: &text}, err)
 }
 
 // putPostOperations stores the commands. A dry run only lists their faults.

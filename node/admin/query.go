@@ -47,12 +47,10 @@ func (p *parameters) fault(format string, args ...any) {
 	}
 }
 
-func (p *parameters) text(name string) string { return p.get(name) }
-
 // heard is told which parameters are asked for; the test of the OpenAPI document sets it.
 var heard = func(name string) {}
 
-func (p *parameters) get(name string) string {
+func (p *parameters) text(name string) string {
 	heard(name)
 	s, err := filter.One(p.values, name)
 	if p.err == nil {
@@ -68,7 +66,7 @@ func (p *parameters) list(name string) []string {
 }
 
 func (p *parameters) bool(name string) bool {
-	switch s := p.get(name); strings.ToLower(s) {
+	switch s := p.text(name); strings.ToLower(s) {
 	case "", "false":
 	case "true":
 		return true
@@ -80,7 +78,7 @@ func (p *parameters) bool(name string) bool {
 
 // integer is the value between low and high, or absent.
 func (p *parameters) integer(name string, absent, low, high int64) int64 {
-	s := p.get(name)
+	s := p.text(name)
 	if s == "" {
 		return absent
 	}
@@ -93,7 +91,7 @@ func (p *parameters) integer(name string, absent, low, high int64) int64 {
 }
 
 func (p *parameters) time(name string) time.Time {
-	s := p.get(name)
+	s := p.text(name)
 	if s == "" {
 		return time.Time{}
 	}

@@ -16,13 +16,10 @@ func (s *site) refusalRoutes(refusals func(ctx context.Context, tenant string) (
 	}
 	list := func(_ http.ResponseWriter, r *http.Request) (answer, error) {
 		all, err := refusals(r.Context(), callerOf(r).Tenant)
-		if err != nil {
-			return answer{}, err
-		}
 		if all.List == nil {
 			all.List = []backend.Refusal{}
 		}
-		return jsonAnswer(mediaRefusals, all, nil)
+		return jsonAnswer(mediaRefusals, all, err)
 	}
 	return inArea("lwm2m", []route{
 		{id: "listRefusals", method: "GET", path: platform.RefusalsPath, serve: need(access.InventoryRead, list),

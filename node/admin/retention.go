@@ -104,11 +104,8 @@ func (s *site) putRetention(w http.ResponseWriter, r *http.Request, old *platfor
 	if err != nil {
 		return a, "", err
 	}
-	if rule.Source != "*" {
-		asQuery := &parameters{values: map[string][]string{"source": {rule.Source}}}
-		if asQuery.source("source") == 0 {
-			return a, "", backend.Refuse(backend.ErrUnprocessable, "source is the ID of a managed object, or *.")
-		}
+	if source, err := ids.ParseObject(rule.Source); rule.Source != "*" && (err != nil || source == 0) {
+		return a, "", backend.Refuse(backend.ErrUnprocessable, "source is the ID of a managed object, or *.")
 	}
 	if rule, err = s.retention.PutRule(r.Context(), callerOf(r), rule); err != nil {
 		return a, "", err

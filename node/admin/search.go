@@ -117,14 +117,14 @@ func checkFilterPermission(r *http.Request, filters ...string) error {
 // permittedSearch is search with checkFilterPermission.
 func (p *parameters) permittedSearch(r *http.Request) words.Search {
 	if p.err == nil {
-		p.err = checkFilterPermission(r, p.get("q"))
+		p.err = checkFilterPermission(r, p.text("q"))
 	}
 	return p.search()
 }
 
 // search reads the filter words of the parameter q, for a route that needs data:read.
 func (p *parameters) search() words.Search {
-	s, err := words.Parse(p.get("q"))
+	s, err := words.Parse(p.text("q"))
 	if p.err == nil {
 		p.err = err
 	}

@@ -1,8 +1,6 @@
 package admin
 
 import (
-	"bytes"
-	"encoding/json"
 	"net/http"
 	"net/url"
 	"strings"
@@ -107,9 +105,7 @@ func readSubscriptionJSON(w http.ResponseWriter, r *http.Request, into any) erro
 	if _, err := platform.ParseFragments(body); err != nil {
 		return err
 	}
-	decoder := json.NewDecoder(bytes.NewReader(body))
-	decoder.DisallowUnknownFields()
-	if err := decoder.Decode(into); err != nil {
+	if err := unmarshalStrict(body, into); err != nil {
 		return backend.Refuse(backend.ErrUnprocessable, "The body cannot be read: %s.", explainJSONError(err))
 	}
 	if change, ok := into.(*subscriptions.Change); ok {
