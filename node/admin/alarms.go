@@ -167,30 +167,20 @@ func countAnswer(r *http.Request, media string, n int64) answer {
 	return a
 }
 
-func alarmAnswer(r *http.Request, status int, a *platform.Alarm) answer {
-	return answer{status: status, media: mediaAlarm, body: platform.AppendAlarm(nil, a, baseOf(r))}
-}
-
 func (s *site) createAlarm(w http.ResponseWriter, r *http.Request) (answer, error) {
 	wanted, err := parseBody(w, r, platform.ParseAlarm)
 	if err != nil {
 		return answer{}, err
 	}
 	made, err := s.telemetry(r).CreateAlarm(r.Context(), wanted)
-	if err != nil {
-		return answer{}, err
-	}
-	a := alarmAnswer(r, http.StatusCreated, &made)
-	a.location = baseOf(r) + platform.AlarmsPath + "/" + made.ID
-	return a, nil
+	a, err := itemOf(r, mediaAlarm, &made, platform.AppendAlarm, err)
+	a.status, a.location = http.StatusCreated, baseOf(r)+platform.AlarmsPath+"/"+made.ID
+	return a, err
 }
 
 func (s *site) getAlarm(_ http.ResponseWriter, r *http.Request) (answer, error) {
 	a, err := s.telemetry(r).Alarm(r.Context(), r.PathValue("id"))
-	if err != nil {
-		return answer{}, err
-	}
-	return alarmAnswer(r, http.StatusOK, &a), nil
+	return itemOf(r, mediaAlarm, &a, platform.AppendAlarm, err)
 }
 
 func (s *site) updateAlarm(w http.ResponseWriter, r *http.Request) (answer, error) {
@@ -207,10 +197,7 @@ func (s *site) updateAlarm(w http.ResponseWriter, r *http.Request) (answer, erro
 		return answer{}, err
 	}
 	a, err := s.telemetry(r).UpdateAlarm(r.Context(), before.ID, change)
-	if err != nil {
-		return answer{}, err
-	}
-	return alarmAnswer(r, http.StatusOK, &a), nil
+	return itemOf(r, mediaAlarm, &a, platform.AppendAlarm, err)
 }
 
 // sameAsShown returns a function that reports whether a member has the same value as in the JSON

@@ -84,6 +84,14 @@ func baseOf(r *http.Request) string {
 	return "http://" + r.Host
 }
 
+// itemOf makes the answer of one item with status 200, unless err is set.
+func itemOf[T any](r *http.Request, media string, one *T, item func([]byte, *T, string) []byte, err error) (answer, error) {
+	if err != nil {
+		return answer{}, err
+	}
+	return answer{status: http.StatusOK, media: media, body: item(nil, one, baseOf(r))}, nil
+}
+
 // pageOf makes the answer of one page, unless err is set. Next carries both the number, which the
 // platform's clients read, and the cursor, which is cheap and exact.
 func pageOf[T any](r *http.Request, name, media string, g paging, list backend.List[T], item func([]byte, *T, string) []byte, err error) (answer, error) {

@@ -90,10 +90,6 @@ func appendBulkOperation(dst []byte, b *platform.BulkOperation, base string) []b
 	return appendJSON(dst, b, base)
 }
 
-func bulkOperationAnswer(r *http.Request, status int, b *platform.BulkOperation) answer {
-	return answer{status: status, media: mediaBulkOperation, body: appendBulkOperation(nil, b, baseOf(r))}
-}
-
 // generalStatuses are the values of the parameter generalStatus. No bulk operation has the last
 // two, but the platform's clients ask for them.
 var generalStatuses = []string{
@@ -137,14 +133,14 @@ func (b bulkOperations) create(w http.ResponseWriter, r *http.Request) (answer, 
 		return answer{}, err
 	}
 	made, err := b.of(r).Create(r.Context(), wanted, callerOf(r).Actor(), key)
-	a := bulkOperationAnswer(r, http.StatusCreated, &made)
-	a.location = made.Self
+	a, err := itemOf(r, mediaBulkOperation, &made, appendBulkOperation, err)
+	a.status, a.location = http.StatusCreated, made.Self
 	return a, err
 }
 
 func (b bulkOperations) get(_ http.ResponseWriter, r *http.Request, id int64) (answer, error) {
 	found, err := b.of(r).Get(r.Context(), id)
-	return bulkOperationAnswer(r, http.StatusOK, &found), err
+	return itemOf(r, mediaBulkOperation, &found, appendBulkOperation, err)
 }
 
 func (b bulkOperations) update(w http.ResponseWriter, r *http.Request, id int64) (answer, error) {
@@ -153,7 +149,7 @@ func (b bulkOperations) update(w http.ResponseWriter, r *http.Request, id int64)
 		return answer{}, err
 	}
 	changed, err := b.of(r).Update(r.Context(), id, wanted, callerOf(r).Actor())
-	return bulkOperationAnswer(r, http.StatusOK, &changed), err
+	return itemOf(r, mediaBulkOperation, &changed, appendBulkOperation, err)
 }
 
 func (b bulkOperations) cancel(_ http.ResponseWriter, r *http.Request, id int64) (answer, error) {

@@ -115,13 +115,10 @@ func (s *site) listProfiles(_ http.ResponseWriter, r *http.Request, g paging) (a
 		return s.profiles.List(callerOf(r), after, limit)
 	}
 	list, err := cut(g.page(), read, func(p *compare.Profile) string { return p.Name })
-	if err != nil {
-		return answer{}, err
-	}
 	item := func(dst []byte, p *compare.Profile, base string) []byte {
 		return appendJSON(dst, &compare.Profile{Name: p.Name, Source: p.Source, Time: p.Time}, base)
 	}
-	return pageOf(r, "profiles", "", g, list, item, nil)
+	return pageOf(r, "profiles", "", g, list, item, err)
 }
 
 func (s *site) getProfile(_ http.ResponseWriter, r *http.Request) (answer, error) {

@@ -43,10 +43,7 @@ func (s *site) listEvents(_ http.ResponseWriter, r *http.Request) (answer, error
 
 func (s *site) getEvent(_ http.ResponseWriter, r *http.Request) (answer, error) {
 	e, err := s.in(r).Event(r.Context(), r.PathValue("id"))
-	if err != nil {
-		return answer{}, err
-	}
-	return answer{status: http.StatusOK, media: platform.MediaEvent, body: platform.AppendEvent(nil, &e, baseOf(r))}, nil
+	return itemOf(r, platform.MediaEvent, &e, platform.AppendEvent, err)
 }
 
 // Resources of /1 that a server executes (OMA Core E.2).

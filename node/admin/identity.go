@@ -25,20 +25,8 @@ func (s *site) identityRoutes() []route {
 }
 
 func (s *site) getExternalID(_ http.ResponseWriter, r *http.Request) (answer, error) {
-	e, err := s.externalID(r)
-	if err != nil {
-		return answer{}, err
-	}
-	return externalIDAnswer(r, http.StatusOK, &e), nil
-}
-
-func externalIDAnswer(r *http.Request, status int, e *platform.ExternalID) answer {
-	return answer{status: status, media: mediaExternalID, body: platform.AppendExternalID(nil, e, baseOf(r))}
-}
-
-// externalID is what the address names.
-func (s *site) externalID(r *http.Request) (platform.ExternalID, error) {
-	return s.in(r).ExternalID(r.Context(), r.PathValue("type"), r.PathValue("externalId"))
+	e, err := s.in(r).ExternalID(r.Context(), r.PathValue("type"), r.PathValue("externalId"))
+	return itemOf(r, mediaExternalID, &e, platform.AppendExternalID, err)
 }
 
 func (s *site) listExternalIDs(_ http.ResponseWriter, r *http.Request, id ids.Object) (answer, error) {
@@ -58,12 +46,10 @@ func (s *site) createExternalID(w http.ResponseWriter, r *http.Request, id ids.O
 	if err != nil {
 		return answer{}, err
 	}
-	if err := s.in(r).AddExternalID(r.Context(), wanted); err != nil {
-		return answer{}, err
-	}
-	a := externalIDAnswer(r, http.StatusCreated, &wanted)
-	a.location = baseOf(r) + platform.ExternalIDAddress(wanted.Type, wanted.ID)
-	return a, nil
+	err = s.in(r).AddExternalID(r.Context(), wanted)
+	a, err := itemOf(r, mediaExternalID, &wanted, platform.AppendExternalID, err)
+	a.status, a.location = http.StatusCreated, baseOf(r)+platform.ExternalIDAddress(wanted.Type, wanted.ID)
+	return a, err
 }
 
 func (s *site) deleteExternalID(_ http.ResponseWriter, r *http.Request) (answer, error) {

@@ -145,10 +145,7 @@ func (s *site) createMeasurement(w http.ResponseWriter, r *http.Request) (answer
 
 func (s *site) getMeasurement(_ http.ResponseWriter, r *http.Request) (answer, error) {
 	m, err := s.telemetry(r).Measurement(r.Context(), r.PathValue("id"))
-	if err != nil {
-		return answer{}, err
-	}
-	return answer{status: http.StatusOK, media: mediaMeasurement, body: platform.AppendMeasurement(nil, &m, baseOf(r))}, nil
+	return itemOf(r, mediaMeasurement, &m, platform.AppendMeasurement, err)
 }
 
 func (s *site) deleteMeasurement(_ http.ResponseWriter, r *http.Request) (answer, error) {

@@ -60,10 +60,7 @@ func (s *site) listObjects(_ http.ResponseWriter, r *http.Request) (answer, erro
 	if err == nil {
 		err = s.applyView(r, view, list.Items)
 	}
-	if err != nil {
-		return answer{}, err
-	}
-	return pageOf(r, platform.ManagedObjects, mediaObjects, g, list, platform.AppendManagedObject, nil)
+	return pageOf(r, platform.ManagedObjects, mediaObjects, g, list, platform.AppendManagedObject, err)
 }
 
 // countObjects answers with a bare number.

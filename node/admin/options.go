@@ -49,7 +49,7 @@ func (t tenantOptions) list(_ http.ResponseWriter, r *http.Request, g paging) (a
 
 func (t tenantOptions) get(_ http.ResponseWriter, r *http.Request) (answer, error) {
 	o, err := t.store.Get(callerOf(r), optionOfPath(r).Name())
-	return optionAnswer(r, &o), err
+	return itemOf(r, mediaOption, &o, appendOption, err)
 }
 
 // put stores an option. It answers 200 for a new option too, as the platform does.
@@ -70,7 +70,7 @@ func (t tenantOptions) put(w http.ResponseWriter, r *http.Request) (answer, erro
 	if r.Method == http.MethodPut && o.Name() != optionOfPath(r).Name() {
 		return answer{}, backend.Refuse(backend.ErrUnprocessable, "The body names another option than the address.")
 	}
-	return optionAnswer(r, o), t.store.Put(r.Context(), callerOf(r), *o)
+	return itemOf(r, mediaOption, o, appendOption, t.store.Put(r.Context(), callerOf(r), *o))
 }
 
 func (t tenantOptions) remove(_ http.ResponseWriter, r *http.Request) (answer, error) {
@@ -80,10 +80,6 @@ func (t tenantOptions) remove(_ http.ResponseWriter, r *http.Request) (answer, e
 // optionOfPath returns an option with the category and the key of the request's path.
 func optionOfPath(r *http.Request) *backend.Option {
 	return &backend.Option{Category: r.PathValue("category"), Key: r.PathValue("key")}
-}
-
-func optionAnswer(r *http.Request, o *backend.Option) answer {
-	return answer{status: http.StatusOK, media: mediaOption, body: appendOption(nil, o, baseOf(r))}
 }
 
 func appendOption(dst []byte, o *backend.Option, base string) []byte {

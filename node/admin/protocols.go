@@ -109,13 +109,10 @@ func (s *site) listProtocols(_ http.ResponseWriter, r *http.Request, g paging) (
 		return answer{}, err
 	}
 	list, err := cutSorted(g.page(), all, key)
-	if err != nil {
-		return answer{}, err
-	}
 	item := func(dst []byte, p *backend.DeviceProtocol, _ string) []byte {
 		return protocol.AppendSummary(dst, p.Protocol, p.Created, p.Updated)
 	}
-	return pageOf(r, protocolsList, mediaProtocols, g, list, item, nil)
+	return pageOf(r, protocolsList, mediaProtocols, g, list, item, err)
 }
 
 func (s *site) getProtocol(_ http.ResponseWriter, r *http.Request) (answer, error) {

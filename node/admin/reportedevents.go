@@ -61,16 +61,9 @@ func (s *site) listReportedEvents(_ http.ResponseWriter, r *http.Request) (answe
 	return pageOf(r, platform.EventsList, platform.MediaEvents, g, list, platform.AppendEvent, err)
 }
 
-func eventAnswer(r *http.Request, status int, e *platform.Event) answer {
-	return answer{status: status, media: platform.MediaEvent, body: platform.AppendEvent(nil, e, baseOf(r))}
-}
-
 func (s *site) getReportedEvent(_ http.ResponseWriter, r *http.Request) (answer, error) {
 	e, err := s.telemetry(r).ReportedEvent(r.Context(), r.PathValue("id"))
-	if err != nil {
-		return answer{}, err
-	}
-	return eventAnswer(r, http.StatusOK, &e), nil
+	return itemOf(r, platform.MediaEvent, &e, platform.AppendEvent, err)
 }
 
 func (s *site) createEvent(w http.ResponseWriter, r *http.Request) (answer, error) {
@@ -79,12 +72,9 @@ func (s *site) createEvent(w http.ResponseWriter, r *http.Request) (answer, erro
 		return answer{}, err
 	}
 	made, err := s.telemetry(r).CreateEvent(r.Context(), wanted)
-	if err != nil {
-		return answer{}, err
-	}
-	a := eventAnswer(r, http.StatusCreated, &made)
-	a.location = baseOf(r) + platform.EventsPath + "/" + made.ID
-	return a, nil
+	a, err := itemOf(r, platform.MediaEvent, &made, platform.AppendEvent, err)
+	a.status, a.location = http.StatusCreated, baseOf(r)+platform.EventsPath+"/"+made.ID
+	return a, err
 }
 
 func (s *site) updateEvent(w http.ResponseWriter, r *http.Request) (answer, error) {
@@ -101,10 +91,7 @@ func (s *site) updateEvent(w http.ResponseWriter, r *http.Request) (answer, erro
 		return answer{}, err
 	}
 	e, err := s.telemetry(r).UpdateEvent(r.Context(), before.ID, change)
-	if err != nil {
-		return answer{}, err
-	}
-	return eventAnswer(r, http.StatusOK, &e), nil
+	return itemOf(r, platform.MediaEvent, &e, platform.AppendEvent, err)
 }
 
 func (s *site) deleteEvent(_ http.ResponseWriter, r *http.Request) (answer, error) {

@@ -124,7 +124,7 @@ func appendTrustedCertificate(dst []byte, c *trust.Certificate, base string) []b
 }
 
 func trustedCertificateAnswer(r *http.Request, c *trust.Certificate, err error) (answer, error) {
-	return answer{status: http.StatusOK, media: mediaTrustedCertificate, body: appendTrustedCertificate(nil, c, baseOf(r))}, err
+	return itemOf(r, mediaTrustedCertificate, c, appendTrustedCertificate, err)
 }
 
 func certificateStep(step func(context.Context, *access.Principal, string) (trust.Certificate, error)) trustHandler {
