@@ -59,6 +59,7 @@ func TestAsk(t *testing.T) {
 	if out, _ := run(cli.Done, "", "operations", "list", "sleeper", "--status", "pending"); strings.Count(out, "\n") != 4 || strings.Index(out, "/3/0/2") > strings.Index(out, "/3/0/0") {
 		t.Errorf("the newest first:\n%s", out)
 	}
+	says(cli.Usage, "", "", "is not an ID of an operation", "operations", "cancel", strings.TrimSpace(id), "x") // and cancels none
 	says(cli.Done, "", "", "1 cancelled.", "operations", "cancel", strings.TrimSpace(id))
 	if out, told := run(cli.Done, "", "operations", "show", strings.TrimSpace(id)); !strings.Contains(out, "status:     failed") || told != "cancelled\n" {
 		t.Error(out, told)

@@ -107,3 +107,23 @@ func TestUnits(t *testing.T) {
 		t.Errorf("%+v", a)
 	}
 }
+
+func TestANameBeforeAResultIsOnlyText(t *testing.T) {
+	var out strings.Builder
+	a := resultPrinter{invocation: new(invocation), prefix: "urn:a%20b: "}
+	a.Out = &out
+	if a.printLine("%s", "21 %"); out.String() != "urn:a%20b: 21 %\n" {
+		t.Error(out.String())
+	}
+}
+
+func TestPatternOfDeviceList(t *testing.T) {
+	for pattern, want := range map[string]string{`o'`: `'*o''*'`, `'a*'`: `'''a*'''`, `a\*b`: `'a\\*b'`} {
+		if got, err := new(deviceList).filter(pattern); err != nil || !strings.HasSuffix(got, " name eq "+want+")") {
+			t.Errorf("%s: %s, %v; want %s", pattern, got, err, want)
+		}
+	}
+	if got, want := queryLiteral(`a\*'`), `'a\\\*'''`; got != want {
+		t.Errorf("%s, want %s", got, want)
+	}
+}

@@ -34,11 +34,7 @@ func (l *deviceList) filter(pattern string) (string, error) {
 		if !strings.Contains(pattern, "*") {
 			pattern = "*" + pattern + "*"
 		}
-		parts := strings.Split(pattern, "*") // only the text between the wildcards is escaped
-		for i := range parts {
-			parts[i] = strings.Trim(queryLiteral(parts[i]), "'")
-		}
-		text := "'" + strings.Join(parts, "*") + "'"
+		text := queryPattern(pattern)
 		filter += " and (lwm2mEndpoint eq " + text + " or name eq " + text + ")"
 	}
 	switch strings.ToLower(l.state) {

@@ -101,8 +101,11 @@ func (inv *invocation) fetchObject(id ids.Object) (d managedObject, err error) {
 }
 
 // queryLiteral quotes a text for the inventory's query language, so that it has no wildcards.
-func queryLiteral(text string) string {
-	return "'" + strings.NewReplacer(`\`, `\\`, `*`, `\*`, "'", "''").Replace(text) + "'"
+func queryLiteral(text string) string { return strings.ReplaceAll(queryPattern(text), `*`, `\*`) }
+
+// queryPattern is queryLiteral, but a * stands for any text.
+func queryPattern(pattern string) string {
+	return "'" + strings.NewReplacer(`\`, `\\`, "'", "''").Replace(pattern) + "'"
 }
 
 // pageSize is how many items one request fetches. It is small enough that a long list appears while it

@@ -221,6 +221,11 @@ func (o *operationsCommand) show() error {
 // a failure.
 func (o *operationsCommand) cancel() error {
 	list := o.arguments
+	for _, id := range list {
+		if _, err := ids.ParseOperation(id); err != nil {
+			return wrong("%q is not an ID of an operation; dormouse operations list has them", id)
+		}
+	}
 	switch {
 	case len(list) == 0 && o.deviceName == "":
 		return wrong("cancel needs IDs of operations, or --device for all pending ones of a device")
@@ -245,9 +250,6 @@ func (o *operationsCommand) cancel() error {
 	cancelled := 0
 	change := platform.OperationChange{Status: platform.Failed, Reason: "cancelled"}.Append(nil)
 	for _, id := range list {
-		if _, err := ids.ParseOperation(id); err != nil {
-			return wrong("%q is not an ID of an operation; dormouse operations list has them", id)
-		}
 		op, err := o.fetchOperation(id)
 		if err == nil && hasEnded(op.Status) {
 			err = fmt.Errorf("it has ended already, %s", strings.ToLower(string(op.Status))) // the API would report success

@@ -67,7 +67,7 @@ func (a *resultPrinter) printText(op *platform.Operation) {
 }
 
 func (a *resultPrinter) printLine(format string, args ...any) {
-	fmt.Fprintf(a.Out, a.prefix+format+"\n", args...)
+	fmt.Fprintln(a.Out, a.prefix+fmt.Sprintf(format, args...))
 }
 
 // printResult prints the values that a command returned, or "done" if there are none.
