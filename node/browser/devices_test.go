@@ -53,6 +53,8 @@ func TestListOfDevices(t *testing.T) {
 	w.until("a device below the search", `document.querySelector("#hits a b").innerText === "Lamp 3"`)
 	w.fill("Find a device", "wrong key")
 	w.within("hits", "Refused devices")
+	w.fill("Find a device", "gps")
+	w.within("hits", "Map")
 	w.fill("Find a device", "locat")
 	w.within("hits", "Location, type 6")
 	w.fill("Find a device", "meter-1")

@@ -39,7 +39,7 @@ func TestAlarmsOfADevice(t *testing.T) {
 		t.Fatal(err)
 	}
 	w.press("1 new")
-	w.until("a link to the resource", `[...document.querySelectorAll("a")].some(a => a.getAttribute("href") === "/ui/types/3303/1.0#5701")`)
+	w.until("a link to the resource", `[...document.querySelectorAll("a")].some(a => a.getAttribute("href") === "/ui/types/3303/1.0?r=5701")`)
 }
 
 func TestEventsAndPlacesOfADevice(t *testing.T) {

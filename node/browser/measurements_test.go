@@ -62,7 +62,7 @@ func TestMeasurements(t *testing.T) {
 	w.visit(page + "/measurements")
 	w.see("No measurement yet")
 	w.see("20.5")
-	w.until("the switch", `[...document.querySelectorAll("a")].some(a => a.innerText === "Measure it" && a.getAttribute("href") === "/ui/types/3303/1.0#5700")`)
+	w.until("the switch", `[...document.querySelectorAll("a")].some(a => a.innerText === "Measure it" && a.getAttribute("href") === "/ui/types/3303/1.0?r=5700")`)
 
 	// Then the chart comes by itself, and its values do.
 	w.see("Live, node")

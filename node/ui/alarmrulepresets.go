@@ -75,7 +75,7 @@ func (v *visit) ruleFormOfAlarm(id string) (form url.Values, notes []linkedNote,
 		} else if above+below != "" {
 			difference = "The mapping also raises its alarm at exactly " + above + below + ". A rule does so only beyond its limit."
 		}
-		link := choice{Name: "Open the mapping", Value: typeAddress(t.ObjectID, t.Version) + "?r=" + strconv.Itoa(r.ID)}
+		link := choice{Name: "Open the mapping", Value: mappingAddress(t.ObjectID, t.Version, r.ID)}
 		notes = []linkedNote{{"The mapping goes on raising its own alarm, until you turn that off.", []choice{link}}}
 	}
 	if difference != "" {

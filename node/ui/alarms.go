@@ -219,7 +219,8 @@ func (v *visit) mappingLink(path string, d *device) (address, label string) {
 	if err != nil {
 		return Root + "types", "Upload the type of object " + object
 	}
-	return Root + "types/" + url.PathEscape(object) + "/" + t.Version + "#" + resource, "Correct it in its device type"
+	id, _ := strconv.Atoi(resource) // the page chooses another if it has none of that ID
+	return mappingAddress(t.ObjectID, t.Version, id), "Correct it in its device type"
 }
 
 // typeOfObject reads the device type of an object, in the version that a device lists.

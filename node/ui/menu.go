@@ -21,7 +21,7 @@ type menuItem struct {
 	count   func(*visit) string // what stands beside the name; may be nil
 	link    func(*visit) string // where it leads from the visit's page; nil: to address
 
-	keywords string // for searchItems: further words that find the page
+	keywords string // further words by which the search field finds the page
 }
 
 // menuItems is a menu, sorted by order.

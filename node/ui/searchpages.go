@@ -2,6 +2,7 @@ package ui
 
 import (
 	"net/url"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -24,10 +25,7 @@ func (v *visit) findPages(typed string) (hits []pageLink) {
 		}
 		hits = append(hits, pageLink{name, address})
 	}
-	for _, e := range menuLinks(v, "") {
-		offer(e.Name, e.Address, "")
-	}
-	for _, p := range searchItems {
+	for _, p := range slices.Concat(mainMenu, searchItems) {
 		if v.can(p.needs) {
 			offer(p.name, Root+p.address, p.keywords)
 		}

@@ -236,7 +236,7 @@ func (s *seriesSources) mappingCandidates(v *visit, device string) (list []mappi
 				candidate.Value = ""
 			}
 			if v.can(access.ProtocolWrite) {
-				candidate.Address = typeAddress(t.Object, t.Version) + "#" + strconv.Itoa(r.ID)
+				candidate.Address = mappingAddress(t.Object, t.Version, r.ID)
 			}
 			list = append(list, candidate)
 		}

@@ -121,6 +121,11 @@ func typeAddress(object int, version string) string {
 	return Root + "types/" + strconv.Itoa(object) + "/" + version
 }
 
+// mappingAddress returns the URL of that page with the form of one resource.
+func mappingAddress(object int, version string, resource int) string {
+	return typeAddress(object, version) + "?r=" + strconv.Itoa(resource)
+}
+
 // originLabel returns the label for the origin of a definition.
 func originLabel(origin string) string {
 	switch origin {
