@@ -12,14 +12,7 @@ const (
 
 func (r *Registration) appendAttributes(b []byte) []byte {
 	for _, a := range r.Attributes {
-		flags := byte(0)
-		if a.Pending {
-			flags = attributesPending
-		}
-		if a.Auto {
-			flags |= attributesAuto
-		}
-		b = append(b, flags)
+		b = append(b, flagIf(a.Pending, attributesPending)|flagIf(a.Auto, attributesAuto))
 		b = wire.AppendText(lwm2m.AppendPath(b, a.Path), a.Text)
 	}
 	return b

@@ -133,60 +133,36 @@ const (
 )
 
 // more is the second byte of flags, 0 where version 1 says all.
-func (c *Contact) more() (flags byte) {
-	for _, f := range [...]struct {
-		set  bool
-		flag byte
-	}{{c.Bare, contactBare}, {c.Secured, contactSecured}, {c.Unproven, contactUnproven}, {c.Session != nil, contactSession}, {c.Path.IsZero(), contactNowhere}, {c.Suspended, contactSuspended}, {c.Verbose, contactVerbose}, {len(c.Data) > 0, contactData}} {
-		if f.set {
-			flags |= f.flag
-		}
-	}
-	return flags
+func (c *Contact) more() byte {
+	return flagIf(c.Bare, contactBare) |
+		flagIf(c.Secured, contactSecured) |
+		flagIf(c.Unproven, contactUnproven) |
+		flagIf(c.Session != nil, contactSession) |
+		flagIf(c.Path.IsZero(), contactNowhere) |
+		flagIf(c.Suspended, contactSuspended) |
+		flagIf(c.Verbose, contactVerbose) |
+		flagIf(len(c.Data) > 0, contactData)
 }
 
 // last is the third byte of flags.
-func (c *Contact) last() (flags byte) {
-	if c.Unread {
-		flags |= contactUnread
-	}
-	if c.Missing {
-		flags |= contactMissing
-	}
-	if c.SignedOff {
-		flags |= contactSignedOff
-	}
-	if !c.Beats.IsZero() {
-		flags |= contactBeats
-	}
-	if c.Traced != 0 {
-		flags |= contactTraced
-	}
-	if c.Updating {
-		flags |= contactUpdating
-	}
-	return flags | byte(c.KeyPair)<<contactKeyPairShift
+func (c *Contact) last() byte {
+	return flagIf(c.Unread, contactUnread) |
+		flagIf(c.Missing, contactMissing) |
+		flagIf(c.SignedOff, contactSignedOff) |
+		flagIf(!c.Beats.IsZero(), contactBeats) |
+		flagIf(c.Traced != 0, contactTraced) |
+		flagIf(c.Updating, contactUpdating) |
+		byte(c.KeyPair)<<contactKeyPairShift
 }
 
 // fourth is the fourth byte of flags, 0 where version 3 says all.
 func (c *Contact) fourth() byte {
-	flags := byte(c.Desired)
-	if c.DesiredDue {
-		flags |= contactDesiredDue
-	}
-	if c.Campaigns {
-		flags |= contactCampaigns
-	}
-	if c.Rules {
-		flags |= contactRules
-	}
-	if c.Located {
-		flags |= contactLocated
-	}
-	if c.RulesSilence {
-		flags |= contactRulesSilence
-	}
-	return flags
+	return byte(c.Desired) |
+		flagIf(c.DesiredDue, contactDesiredDue) |
+		flagIf(c.Campaigns, contactCampaigns) |
+		flagIf(c.Rules, contactRules) |
+		flagIf(c.Located, contactLocated) |
+		flagIf(c.RulesSilence, contactRulesSilence)
 }
 
 // parseFourth reports whether it knows all flags.

@@ -15,34 +15,25 @@ const seenMarksTag = 1
 // exchanges under way. The memory keeps more while the device is awake.
 const storedAnswers = 2
 
+// flagIf returns the flag if it is set, and else 0.
+func flagIf(set bool, flag byte) byte {
+	if set {
+		return flag
+	}
+	return 0
+}
+
 // Append appends the stored form (docs/formats/endpoint.md). Times are whole
 // milliseconds; LastUpdate is kept as its distance from LastContact.
 func (c *Contact) Append(dst []byte) []byte {
-	var flags byte
-	if c.Asleep {
-		flags |= contactAsleep
-	}
-	if c.Signposted {
-		flags |= contactSignposted
-	}
-	if c.Registered {
-		flags |= contactRegistered
-	}
-	if c.Restore {
-		flags |= contactRestore
-	}
-	if c.HasWindow {
-		flags |= contactWindow
-	}
-	if c.Queue {
-		flags |= contactQueue
-	}
-	if c.Active|c.Redelivered|c.Values != 0 {
-		flags |= contactCounts
-	}
-	if len(c.Marks) > 0 {
-		flags |= contactMarks
-	}
+	flags := flagIf(c.Asleep, contactAsleep) |
+		flagIf(c.Signposted, contactSignposted) |
+		flagIf(c.Registered, contactRegistered) |
+		flagIf(c.Restore, contactRestore) |
+		flagIf(c.HasWindow, contactWindow) |
+		flagIf(c.Queue, contactQueue) |
+		flagIf(c.Active|c.Redelivered|c.Values != 0, contactCounts) |
+		flagIf(len(c.Marks) > 0, contactMarks)
 	if more, last, fourth, fifth := c.more(), c.last(), c.fourth(), c.fifth(); fifth != 0 {
 		dst = append(dst, contactVersion5, flags, more, last, fourth, fifth)
 		if c.Gateway != 0 {

@@ -194,17 +194,7 @@ func section(dst []byte, tag byte, body func([]byte) []byte) []byte {
 }
 
 func (r *Registration) appendRegistration(b []byte) []byte {
-	var flags byte
-	if r.Registered {
-		flags |= flagRegistered
-	}
-	if r.Queue {
-		flags |= flagQueue
-	}
-	if r.HasAwake {
-		flags |= flagAwake
-	}
-	b = append(b, flags)
+	b = append(b, flagIf(r.Registered, flagRegistered)|flagIf(r.Queue, flagQueue)|flagIf(r.HasAwake, flagAwake))
 	b = binary.BigEndian.AppendUint16(b, r.Count)
 	b = wire.AppendTime(b, r.Since)
 	b = append(b, r.Version.Major, r.Version.Minor)
@@ -215,11 +205,7 @@ func (r *Registration) appendRegistration(b []byte) []byte {
 
 func (r *Registration) appendExtra(b []byte) []byte {
 	for _, p := range r.Extra {
-		flag := byte(0)
-		if p.Flag {
-			flag = 1
-		}
-		b = wire.AppendText(wire.AppendText(append(b, flag), p.Name), p.Value)
+		b = wire.AppendText(wire.AppendText(append(b, flagIf(p.Flag, 1)), p.Name), p.Value)
 	}
 	return b
 }
@@ -228,11 +214,7 @@ func (s *Settings) append(b []byte) []byte {
 	if !s.HasAwake && s.RequestTimeout == 0 && s.Format == lwm2m.FormatNone && s.Interval == 0 {
 		return b
 	}
-	var flags byte
-	if s.HasAwake {
-		flags = flagAwake
-	}
-	b = append(b, flags)
+	b = append(b, flagIf(s.HasAwake, flagAwake))
 	b = binary.AppendVarint(b, int64(s.AwakeTime))
 	b = binary.AppendVarint(b, int64(s.RequestTimeout))
 	b = binary.BigEndian.AppendUint16(b, uint16(s.Format))

@@ -64,11 +64,7 @@ func (e *Endpoint) storeSides(sides []*sideSession, fx *Effects) {
 func appendSides(dst []byte, sides []*sideSession) []byte {
 	dst = append(dst, sidesVersion)
 	for _, s := range sides {
-		var flags byte
-		if s.downloads {
-			flags |= sideDownloads
-		}
-		dst = binary.AppendUvarint(append(dst, flags), s.serial)
+		dst = binary.AppendUvarint(append(dst, flagIf(s.downloads, sideDownloads)), s.serial)
 		for _, field := range [][]byte{s.path.Append(nil), s.AppendSecret(nil), s.AppendState(nil)} {
 			dst = wire.AppendText(dst, string(field))
 		}

@@ -51,13 +51,7 @@ func (v *LastValue) Time() time.Time {
 
 // Append appends the stored form (docs/formats/endpoint.md).
 func (v *LastValue) Append(dst []byte) []byte {
-	flags := byte(v.doubt) * valueDoubt
-	if v.Stamped {
-		flags |= valueStamped
-	}
-	if v.Outdated {
-		flags |= valueOutdated
-	}
+	flags := byte(v.doubt)*valueDoubt | flagIf(v.Stamped, valueStamped) | flagIf(v.Outdated, valueOutdated)
 	dst = append(dst, flags)
 	dst = wire.AppendTime(dst, v.Received)
 	if v.Stamped {
