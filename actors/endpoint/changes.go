@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"dormouse/codec/ids"
+	"dormouse/codec/platform"
 	"dormouse/internal/changelog"
 )
 
@@ -45,8 +46,11 @@ func (e *Endpoint) subject(now time.Time) *changelog.Subject {
 }
 
 // objectName is the name of the device's managed object.
-func (r *Registration) objectName() string {
-	if name, _ := storedFragments(r.Settings.Fragments).Text("name"); name != "" {
+func (r *Registration) objectName() string { return r.nameIn(storedFragments(r.Settings.Fragments)) }
+
+// nameIn is objectName for a caller that has parsed the fragments.
+func (r *Registration) nameIn(fragments platform.Fragments) string {
+	if name, _ := fragments.Text("name"); name != "" {
 		return name
 	}
 	return r.Name

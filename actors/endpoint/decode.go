@@ -193,16 +193,11 @@ func (e *Endpoint) take(now time.Time, a *decoder.Answer, fx *Effects) error {
 }
 
 func (e *Endpoint) takeReports(now time.Time, r *history.Recorder, a *decoder.Answer, b *wire.Batch) error {
-	name, fragments := e.reg().Name, platform.Fragments(nil)
-	if stored := e.reg().Settings.Fragments; stored != "" {
-		var err error
-		if fragments, err = platform.ParseFragments([]byte(stored)); err != nil {
-			return err
-		}
-		if given, _ := fragments.Text("name"); given != "" {
-			name = given
-		}
+	fragments, err := e.reg().Settings.parseFragments()
+	if err != nil {
+		return err
 	}
+	name := e.reg().nameIn(fragments)
 	all := make([]history.Measurement, len(a.Measurements))
 	for i := range all {
 		x := &a.Measurements[i]
@@ -255,12 +250,9 @@ func (s Settings) withMembers(change platform.Fragments) (Settings, error) {
 	if len(change) == 0 {
 		return s, nil
 	}
-	stored := platform.Fragments(nil)
-	if s.Fragments != "" {
-		var err error
-		if stored, err = platform.ParseFragments([]byte(s.Fragments)); err != nil {
-			return s, err
-		}
+	stored, err := s.parseFragments()
+	if err != nil {
+		return s, err
 	}
 	whole := platform.Fragments(nil)
 	for _, f := range change {
@@ -284,10 +276,7 @@ func (s Settings) withMembers(change platform.Fragments) (Settings, error) {
 
 // setMember returns a JSON object with a value at a path such as member/member.
 func setMember(object json.RawMessage, path string, value json.RawMessage) json.RawMessage {
-	members, err := platform.ParseFragments(object)
-	if err != nil {
-		members = nil // there is none, or it is no object
-	}
+	members, _ := platform.ParseFragments(object) // nil if there is none, or it is no object
 	name, rest, nested := strings.Cut(path, "/")
 	if nested {
 		value = setMember(members.Get(name), rest, value)

@@ -1,21 +1,13 @@
 package endpoint
 
-import (
-	"encoding/json"
-	"strings"
-
-	"dormouse/codec/platform"
-)
+import "strings"
 
 // fragment is the text of one that is kept with the device, "" where it is none.
 func (s *Settings) fragment(name string) (text string) {
 	if !strings.Contains(s.Fragments, name) {
 		return ""
 	}
-	all, err := platform.ParseFragments([]byte(s.Fragments))
-	if err == nil {
-		_ = json.Unmarshal(all.Get(name), &text)
-	}
+	text, _ = storedFragments(s.Fragments).Text(name)
 	return text
 }
 
@@ -26,8 +18,5 @@ func (s *Settings) binaries() string {
 
 // restoreFormat takes back what `serialization` has set: the device's own setting holds.
 func (s *Settings) restoreFormat() {
-	raw, err := json.Marshal(s.fragment("serializationFormat"))
-	if err == nil {
-		_ = s.readFormat(raw)
-	}
+	_ = s.readFormat(storedFragments(s.Fragments).Get("serializationFormat"))
 }

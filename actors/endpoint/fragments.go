@@ -36,12 +36,9 @@ func (e *Endpoint) setFragments(now time.Time, ev *SetFragments, fx *Effects) {
 // With is the settings with members in place of their own; null removes one.
 // An error names the member, and nothing is changed.
 func (s Settings) With(change platform.Fragments) (Settings, error) {
-	var stored platform.Fragments
-	if s.Fragments != "" {
-		var err error
-		if stored, err = platform.ParseFragments([]byte(s.Fragments)); err != nil {
-			return s, fmt.Errorf("endpoint: stored fragments: %w", err)
-		}
+	stored, err := s.parseFragments()
+	if err != nil {
+		return s, fmt.Errorf("endpoint: stored fragments: %w", err)
 	}
 	change = change.Without(reserved...) // the server's own: a client sends back what it read
 	for _, f := range change {
@@ -63,6 +60,14 @@ func (s Settings) With(change platform.Fragments) (Settings, error) {
 		return s, fmt.Errorf("%w: the fragments would be %d bytes, at most %d are kept", ErrFragment, len(s.Fragments), maxFragments)
 	}
 	return s, nil
+}
+
+// parseFragments returns the stored fragments, nil for none.
+func (s *Settings) parseFragments() (platform.Fragments, error) {
+	if s.Fragments == "" {
+		return nil, nil
+	}
+	return platform.ParseFragments([]byte(s.Fragments))
 }
 
 // reserved are the fragments that the server makes itself.

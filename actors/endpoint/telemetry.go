@@ -59,9 +59,7 @@ func (e *Endpoint) report(now time.Time, nodes []lwm2m.Node, from *origin, fx *E
 	e.restampOld(now, series.MaxTime, out)
 	e.changeFragments(out.Changes)
 	e.decode(now, out, fx)
-	if err := e.record(now, out, fx); err != nil {
-		fx.fail(err)
-	}
+	fx.fail(e.record(now, out, fx))
 }
 
 // flag reports that a fragment is true.
@@ -69,11 +67,7 @@ func (s *Settings) flag(name string) bool {
 	if !strings.Contains(s.Fragments, name) {
 		return false
 	}
-	members, err := platform.ParseFragments([]byte(s.Fragments))
-	if err != nil {
-		return false
-	}
-	on, err := members.Bool(name)
+	on, err := storedFragments(s.Fragments).Bool(name)
 	return err == nil && on
 }
 
@@ -109,10 +103,7 @@ func (e *Endpoint) changeFragments(changes []mapping.Change) {
 		return
 	}
 	s := &e.reg().Settings
-	stored, err := platform.ParseFragments([]byte("{}"))
-	if s.Fragments != "" {
-		stored, err = platform.ParseFragments([]byte(s.Fragments))
-	}
+	stored, err := s.parseFragments()
 	if err != nil {
 		return
 	}
@@ -125,10 +116,7 @@ func (e *Endpoint) changeFragments(changes []mapping.Change) {
 			}
 		}
 		if c.Member != "" {
-			members, err := platform.ParseFragments(changed.Get(c.Fragment))
-			if err != nil {
-				members = nil // there is none, or it is no object
-			}
+			members, _ := platform.ParseFragments(changed.Get(c.Fragment)) // nil if there is none, or it is no object
 			raw = members.With(c.Member, raw).Append(nil)
 		}
 		changed = changed.With(c.Fragment, raw)
@@ -143,14 +131,8 @@ func (e *Endpoint) changeFragments(changes []mapping.Change) {
 
 // signalMembers are the further members of a measurement of the signal strength.
 func (e *Endpoint) signalMembers(x *mapping.Measurement) string {
-	name, mobile := e.reg().Name, json.RawMessage(nil)
-	if members, err := platform.ParseFragments([]byte(e.reg().Settings.Fragments)); err == nil {
-		if given, _ := members.Text("name"); given != "" {
-			name = given
-		}
-		mobile = members.Get("c8y_Mobile")
-	}
-	return string(x.AppendOther(nil, name, mobile))
+	fragments := storedFragments(e.reg().Settings.Fragments)
+	return string(x.AppendOther(nil, e.reg().nameIn(fragments), fragments.Get("c8y_Mobile")))
 }
 
 // hasSiblings reports whether the device may have the resource of p more than once.
