@@ -115,6 +115,15 @@ func (e *Effects) notice(kind NoticeKind, name, detail string) {
 	e.Notices = append(e.Notices, Notice{Kind: kind, Name: name, Detail: detail})
 }
 
+// callAfterCommit has f called with arg, unless the commit fails.
+func callAfterCommit[T any](f func(T), arg T, fx *Effects) {
+	fx.Replies = append(fx.Replies, func(failed error) {
+		if failed == nil {
+			f(arg)
+		}
+	})
+}
+
 // Notice is something that happened, for logs and metrics. Secrets and values
 // are never in it.
 type Notice struct {

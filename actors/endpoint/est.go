@@ -44,9 +44,5 @@ func (e *Endpoint) ServeEST(r ESTRequest, in *session.Session, m *coap.Message, 
 	}
 	r.Endpoint, r.Name, r.Tenant = e.id, e.reg().Name, e.reg().Tenant
 	r.Proof, r.MaxMessage, r.Message = in.Proof, in.MaxMessage(), m.Clone()
-	fx.Replies = append(fx.Replies, func(failed error) {
-		if failed == nil {
-			serve(r)
-		}
-	})
+	callAfterCommit(serve, r, fx)
 }

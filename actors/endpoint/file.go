@@ -101,11 +101,7 @@ func (e *Endpoint) askFile(now time.Time, op *operations.Operation, line *comman
 	}
 	e.asking = &asking{op.ID, line.File, now, e.knocks}
 	request := FileRequest{Endpoint: e.id, Operation: op.ID, Tenant: e.reg().Tenant, File: line.File}
-	fx.Replies = append(fx.Replies, func(failed error) {
-		if failed == nil {
-			bring(request)
-		}
-	})
+	callAfterCommit(bring, request, fx)
 }
 
 // patience is how long the answer to a line may take as a whole: one that goes up in

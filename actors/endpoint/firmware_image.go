@@ -67,17 +67,8 @@ func (e firmwareWork) blockBytes(now time.Time, b coap.Block, fx *Effects) []byt
 func (e firmwareWork) askHost(now time.Time, fx *Effects, ask func(FirmwareHost)) {
 	if now.Sub(e.own.firmware.asked) >= firmwareWatchdog {
 		e.own.firmware.asked = now
-		e.callHost(fx, ask)
+		callAfterCommit(ask, e.shard.Env.Firmware, fx)
 	}
-}
-
-func (e firmwareWork) callHost(fx *Effects, call func(FirmwareHost)) {
-	host := e.shard.Env.Firmware
-	fx.Replies = append(fx.Replies, func(failed error) {
-		if failed == nil {
-			call(host)
-		}
-	})
 }
 
 // hostAnswered reports that an answer of the node is for the present job.
@@ -95,7 +86,7 @@ func (e firmwareWork) hostAnswered(now time.Time, op ids.Operation) bool {
 func (e firmwareWork) releaseImage(j *firmware.Job, fx *Effects) {
 	e.own.firmware.chunk = nil
 	if holder, image := j.Holder, j.Image; !image.IsZero() {
-		e.callHost(fx, func(h FirmwareHost) { h.ReleaseImage(holder, image) })
+		callAfterCommit(func(h FirmwareHost) { h.ReleaseImage(holder, image) }, e.shard.Env.Firmware, fx)
 	}
 }
 

@@ -84,12 +84,7 @@ func (e *Endpoint) migrate(ev *Migrate, fx *Effects) {
 			break
 		}
 	}
-	fx.Replies = append(fx.Replies, func(failed error) {
-		if failed != nil {
-			err = failed
-		}
-		ev.Reply(written, err)
-	})
+	replyError(func(err error) { ev.Reply(written, err) }, err, fx)
 }
 
 func (e *Endpoint) writeAgain(class wire.Class, fx *Effects) error {

@@ -89,12 +89,7 @@ func (e *Endpoint) agree(now time.Time, said *Provision, ev *SetCredentials, fx 
 
 // replyIdentities answers with identities after the commit.
 func replyIdentities(reply func([]string, error), before []string, err error, fx *Effects) {
-	fx.Replies = append(fx.Replies, func(failed error) {
-		if failed != nil {
-			err = failed
-		}
-		reply(before, err)
-	})
+	replyError(func(err error) { reply(before, err) }, err, fx)
 }
 
 func (e *Endpoint) sameCredentials(old *Credentials, ev *SetCredentials) bool {

@@ -1,6 +1,7 @@
 package endpoint
 
 import (
+	"cmp"
 	"strconv"
 	"time"
 
@@ -40,10 +41,9 @@ type Trace struct {
 	Reply     func(until time.Time, err error)
 }
 
-func (ev *Trace) handle(e *Endpoint, now time.Time, fx *Effects) { e.setTraced(now, ev, fx) }
-func (ev *Trace) refuse(err error)                               { ev.Reply(time.Time{}, err) }
+func (ev *Trace) refuse(err error) { ev.Reply(time.Time{}, err) }
 
-func (e *Endpoint) setTraced(now time.Time, ev *Trace, fx *Effects) {
+func (ev *Trace) handle(e *Endpoint, now time.Time, fx *Effects) {
 	err := format.Require(e.shard.Env.level(), format.Second, "record messages")
 	var until time.Time
 	switch {
@@ -59,12 +59,7 @@ func (e *Endpoint) setTraced(now time.Time, ev *Trace, fx *Effects) {
 		e.at.Traced = until.UnixMilli()
 	}
 	e.saveContact = e.saveContact || err == nil
-	fx.Replies = append(fx.Replies, func(failed error) {
-		if err == nil {
-			err = failed
-		}
-		ev.Reply(until, err)
-	})
+	fx.Replies = append(fx.Replies, func(failed error) { ev.Reply(until, cmp.Or(err, failed)) })
 }
 
 // TracedUntil is until when the messages of the device are recorded, zero for not at all.
