@@ -100,20 +100,12 @@ func (e profileWork) setDesired(now time.Time, state desired.State, due bool, fx
 	switch was := e.at.Desired; {
 	case was == state:
 	case state == desired.GivenUp:
-		e.driftAlarm(now, series.Active, givenUpText(e.own.profile.Kept), fx)
+		e.recordAlarm(now, DriftAlarm, mapping.Alarm{Severity: "MINOR", Status: series.Active.String(), Text: givenUpText(e.own.profile.Kept)}, fx)
 	case was == desired.GivenUp:
-		e.driftAlarm(now, series.Cleared, "", fx)
+		e.recordAlarm(now, DriftAlarm, mapping.Alarm{Status: series.Cleared.String()}, fx)
 	}
 	e.saveContact = e.saveContact || e.at.Desired != state || e.at.DesiredDue != due
 	e.at.Desired, e.at.DesiredDue = state, due
-}
-
-func (e profileWork) driftAlarm(now time.Time, status series.Status, text string, fx *Effects) {
-	a := mapping.Alarm{Severity: "MINOR", Status: status.String(), Text: text}
-	a.Type, a.At, a.Count = DriftAlarm, now, 1
-	if err := e.record(now, &mapping.Result{Alarms: []mapping.Alarm{a}}, fx); err != nil {
-		fx.notice(ReportFailed, e.name(), err.Error())
-	}
 }
 
 // maxAlarmPaths bounds the paths that the alarm names.
@@ -157,6 +149,6 @@ func (e profileWork) dropOnMove(now time.Time, fx *Effects) {
 func (e profileWork) timerFired(now time.Time, fx *Effects) {
 	if e.at.Desired == desired.None && e.at.DesiredDue {
 		e.at.DesiredDue = false
-		e.driftAlarm(now, series.Cleared, "", fx)
+		e.recordAlarm(now, DriftAlarm, mapping.Alarm{Status: series.Cleared.String()}, fx)
 	}
 }

@@ -74,7 +74,7 @@ func (e *Endpoint) misses(now time.Time, fx *Effects) {
 	}
 	e.at.Missing = true
 	e.objectChanged()
-	e.unavailability(now, mapping.Alarm{Severity: "MAJOR", Status: "ACTIVE", Text: "The device has sent nothing within the required interval."}, fx)
+	e.recordAlarm(now, UnavailabilityAlarm, mapping.Alarm{Severity: "MAJOR", Status: "ACTIVE", Text: "The device has sent nothing within the required interval."}, fx)
 }
 
 // finds clears it where it is not any more.
@@ -87,15 +87,8 @@ func (e *Endpoint) finds(now time.Time, fx *Effects) {
 	}
 	if e.at.Missing {
 		e.objectChanged()
-		e.unavailability(now, mapping.Alarm{Status: series.Cleared.String()}, fx)
+		e.recordAlarm(now, UnavailabilityAlarm, mapping.Alarm{Status: series.Cleared.String()}, fx)
 	}
 	e.at.Missing, e.at.Overdue, e.saveContact = false, false, true
 	e.arm(now, fx)
-}
-
-func (e *Endpoint) unavailability(now time.Time, a mapping.Alarm, fx *Effects) {
-	a.Type, a.At, a.Count = UnavailabilityAlarm, now, 1
-	if err := e.record(now, &mapping.Result{Alarms: []mapping.Alarm{a}}, fx); err != nil {
-		fx.notice(ReportFailed, e.name(), err.Error())
-	}
 }

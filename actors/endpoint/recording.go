@@ -102,6 +102,14 @@ func (e *Endpoint) record(now time.Time, out *mapping.Result, fx *Effects) error
 	return e.reportRefusals(now, refused, fx)
 }
 
+// recordAlarm raises or clears an alarm of the server's own. An error does not fail the event.
+func (e *Endpoint) recordAlarm(now time.Time, kind string, a mapping.Alarm, fx *Effects) {
+	a.Type, a.At, a.Count = kind, now, 1
+	if err := e.record(now, &mapping.Result{Alarms: []mapping.Alarm{a}}, fx); err != nil {
+		fx.notice(ReportFailed, e.name(), err.Error())
+	}
+}
+
 // appendMeasurements appends the measurements of a Result as the recorder takes them.
 func (e *Endpoint) appendMeasurements(all []history.Measurement, mapped []mapping.Measurement) []history.Measurement {
 	all = slices.Grow(all, len(mapped))

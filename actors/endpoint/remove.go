@@ -93,7 +93,7 @@ func (e *Endpoint) wipe(now time.Time, also *wire.Batch, fx *Effects) error {
 	}
 	e.campaigns().leave(now, participant.Deleted, fx)
 	if e.at.Missing { // nobody would clear it later
-		e.unavailability(now, mapping.Alarm{Status: series.Cleared.String()}, fx)
+		e.recordAlarm(now, UnavailabilityAlarm, mapping.Alarm{Status: series.Cleared.String()}, fx)
 	}
 	e.profile().drop(now, fx)
 	if e.at.Rules {
