@@ -63,10 +63,7 @@ func (e postOperationWork) registered(now time.Time, _ firmware.Registered, fx *
 
 // waiting is the one that has not ended, nil for none.
 func (e postOperationWork) waiting() *operations.Operation {
-	if e.at.Active == 0 || !e.readQueue() {
-		return nil
-	}
-	for _, op := range e.queue {
+	for _, op := range e.activeOperations() {
 		if isAfter(op) {
 			return op
 		}

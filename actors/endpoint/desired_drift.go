@@ -93,7 +93,7 @@ func (e profileWork) followUnansweredLine(now time.Time, t *lineTask, fx *Effect
 // awaitsWrite reports that a line which writes or deletes went out, and has no result yet. Until it
 // has, nobody knows whether a value that differs is exempt.
 func (e *Endpoint) awaitsWrite() bool {
-	return e.at.Active > 0 && e.readQueue() && slices.ContainsFunc(e.queue, func(op *operations.Operation) bool {
+	return slices.ContainsFunc(e.activeOperations(), func(op *operations.Operation) bool {
 		if op.Attempt.Sent.IsZero() {
 			return false
 		}

@@ -92,10 +92,7 @@ func (e *Endpoint) voidAttempts(fx *Effects) {
 	e.answers = exchange.Answers{}
 	e.client = nil
 	e.gateway().visitDue(fx, func(m *member) { m.voidAttempts(fx) })
-	if e.at.Active == 0 || !e.readQueue() {
-		return
-	}
-	for _, op := range e.queue {
+	for _, op := range e.activeOperations() {
 		if op.Attempt.Token != "" {
 			op.Attempt.Token = ""
 			e.putOperation(op, fx)

@@ -29,8 +29,8 @@ func (e *Endpoint) remind(now time.Time, fx *Effects) {
 		return // it only waits for its turn
 	}
 	since := e.at.LastContact
-	if e.at.Active > 0 && e.readQueue() && len(e.queue) > 0 {
-		since = timing.Max(since, e.queue[0].Created())
+	if queue := e.activeOperations(); len(queue) > 0 {
+		since = timing.Max(since, queue[0].Created())
 	}
 	e.armFor(now, now.Add(min(max(now.Sub(since), knockFirst), knockLast)), fx)
 }

@@ -37,6 +37,14 @@ func (e *Endpoint) readQueue() bool {
 	return true
 }
 
+// activeOperations returns the queue, or nil if the store fails. It reads nothing for a device without any.
+func (e *Endpoint) activeOperations() []*operations.Operation {
+	if e.at.Active == 0 || !e.readQueue() {
+		return nil
+	}
+	return e.queue
+}
+
 // unqueue takes an operation off the queue in memory. The caller saves or deletes its record.
 func (e *Endpoint) unqueue(id ids.Operation) {
 	e.queue = slices.DeleteFunc(e.queue, func(o *operations.Operation) bool { return o.ID == id })
@@ -53,14 +61,12 @@ func (e *Endpoint) putOperation(op *operations.Operation, fx *Effects) {
 
 // active finds an operation that has not ended.
 func (e *Endpoint) active(id ids.Operation) *operations.Operation {
-	if e.at.Active == 0 || !e.readQueue() {
-		return nil
+	for _, op := range e.activeOperations() {
+		if op.ID == id {
+			return op
+		}
 	}
-	i := slices.IndexFunc(e.queue, func(o *operations.Operation) bool { return o.ID == id })
-	if i < 0 {
-		return nil
-	}
-	return e.queue[i]
+	return nil
 }
 
 func (e *Endpoint) stored(id ids.Operation) (*operations.Operation, error) {

@@ -75,10 +75,10 @@ func (e *Endpoint) sent(now time.Time, token []byte) *lineTask {
 
 // attempted is the operation whose request has that token; nil for none.
 func (e *Endpoint) attempted(token []byte) *operations.Operation {
-	if len(token) == 0 || !e.at.Registered || e.at.Active == 0 || !e.readQueue() {
+	if len(token) == 0 || !e.at.Registered {
 		return nil
 	}
-	for _, op := range e.queue {
+	for _, op := range e.activeOperations() {
 		if op.Attempt.Token == string(token) && op.Attempt.Count == e.at.Count {
 			return op
 		}

@@ -76,10 +76,7 @@ func (e operationWork) next(now time.Time, fx *Effects) bool {
 // device acknowledges and does not answer keeps its place for the next wake-up,
 // and does not keep the younger ones from going out in this one.
 func (e *Endpoint) untried() *operations.Operation {
-	if e.at.Active == 0 || !e.readQueue() {
-		return nil
-	}
-	for _, op := range e.queue {
+	for _, op := range e.activeOperations() {
 		if !e.wasTried(op.ID) && !e.firmware().waitsForJob(op) && !e.campaigns().holdsOperation(op) {
 			return op
 		}

@@ -195,11 +195,8 @@ func (e *Endpoint) dropOperation(now time.Time, ev *DropOperation, fx *Effects) 
 // sweep puts back what a crash left EXECUTING, and fails what is EXECUTING for
 // too long (platform 10: starved operations), outages of the shard not counted.
 func (e *Endpoint) sweep(now time.Time, fx *Effects) {
-	if e.at.Active == 0 || !e.readQueue() {
-		return
-	}
 	limit := e.shard.Env.Settings().StarvedAfter
-	for _, op := range slices.Clone(e.queue) {
+	for _, op := range slices.Clone(e.activeOperations()) {
 		running := e.task != nil && e.task.operation() == op
 		switch {
 		case op.Status != operations.Executing, e.firmware().runByJob(op):

@@ -225,10 +225,7 @@ func (e *Endpoint) interrupt(now time.Time, fx *Effects) {
 // device is away, and the redelivery rule decides what becomes of the line that
 // was under way.
 func (e *Endpoint) shelve(now time.Time, fx *Effects) {
-	if e.at.Active == 0 || !e.readQueue() {
-		return
-	}
-	for _, op := range e.queue {
+	for _, op := range e.activeOperations() {
 		if op.Status == operations.Executing && !e.firmware().runByJob(op) {
 			e.putBack(now, op, fx)
 		}
