@@ -14,6 +14,7 @@ import (
 	"dormouse/codec/coap"
 	"dormouse/codec/format"
 	"dormouse/codec/lwm2m"
+	"dormouse/codec/platform"
 	"dormouse/codec/wire"
 	"dormouse/internal/alarmrule"
 	"dormouse/internal/gateway"
@@ -386,5 +387,18 @@ func TestASendCostsTheSameWithManySiblings(t *testing.T) {
 		if send("s0"); r.store.reads != 1 || r.store.work > 20 || len(r.readings("s0")) != 3 {
 			t.Errorf("among %d: %d reads, and work of %d", siblings, r.store.reads, r.store.work)
 		}
+	}
+}
+
+func TestDiscoverKeepsTheListedValuesOfAnEndDevice(t *testing.T) {
+	r := newRig(t)
+	for _, step := range []string{"join A", "register", "send A"} {
+		r.play(step)
+	}
+	r.deliver(r.idOf("A"), &SetFragments{Fragments: platform.Fragments{{Name: retainOldValues, Raw: []byte("false")}}, Reply: r.expectNoError})
+	r.expectNoError(r.submit("A", "discover /3303/0"))
+	r.serve()
+	if ended, values := r.play("operations"), r.e.gateway().memberByID(r.idOf("A")).at.Values; ended != "SUCCESSFUL" || values != 1 {
+		t.Errorf("the Discover is %s, and has left %d values", ended, values)
 	}
 }

@@ -234,6 +234,9 @@ func (r *rig) answer(m *coap.Message) {
 	case m.Code != coap.GET && name != "":
 		_, text, _ := strings.Cut(string(m.Payload), "for")
 		a.Code, r.written[name] = coap.Changed, append(r.written[name], "for"+text)
+	case m.Accept() == lwm2m.FormatLink: // a Discover
+		a.Code, a.Payload = coap.Content, fmt.Appendf(nil, "</%[1]s>,</%[1]s/5700>", path)
+		a.AddUint(coap.OptContentFormat, uint32(lwm2m.FormatLink))
 	case m.Code == coap.GET:
 		if a.Payload = r.content(path); a.Payload == nil {
 			break

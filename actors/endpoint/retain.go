@@ -50,7 +50,7 @@ func (e *Endpoint) discovered(line *command.Line, m *coap.Message, fx *Effects) 
 	if len(line.Paths) != 1 || line.Depth == 0 || e.at.Values == 0 || e.settingsFor(retainOldValues).retains() {
 		return
 	}
-	found, err := link.ParseDiscover(m.Payload, e.reg().Objects.Root)
+	found, err := link.ParseDiscover(m.Payload, e.reg().root())
 	if err != nil {
 		return // the line has failed
 	}
