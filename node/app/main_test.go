@@ -77,7 +77,7 @@ func start(t *testing.T, c config.Config, o app.Options) node {
 		o.Store = small
 	}
 	if c.Cluster != "" && o.RaftTick == 0 { // a node that steps down or is taken for dead in a stall leaves the outcome of changes unknown
-		o.RaftTick, o.Suspicion = 400*time.Millisecond, 6*time.Second
+		o.RaftTick, o.Suspicion = 400*time.Millisecond, time.Minute
 	}
 	o.Audit, o.Sending, o.PasswordCost = allNodes.Seal, allNodes.Leave, apptest.PasswordCost
 	a, err := app.New(c, o)
