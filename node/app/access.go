@@ -10,6 +10,7 @@ import (
 	"dormouse/cluster/shards"
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
+	"dormouse/internal/timing"
 	"dormouse/node/access"
 	"dormouse/node/backend"
 	"dormouse/node/internal/front/preferences"
@@ -114,15 +115,9 @@ func (a *App) keepAccess(ctx context.Context) {
 				a.logger.Debug("the first administrator, or what is over of users", "error", err)
 			}
 		}
-		t := time.NewTimer(next)
-		select {
-		case <-a.governs:
-		case <-t.C:
-		case <-ctx.Done():
-			t.Stop()
+		if !timing.SleepOrWake(ctx, next, a.governs) {
 			return
 		}
-		t.Stop()
 	}
 }
 

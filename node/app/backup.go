@@ -26,12 +26,6 @@ type backupHistory struct{ a *App }
 func (h backupHistory) Mark(ctx context.Context) (int64, error) { return h.a.lastBackup.Mark(ctx) }
 func (h backupHistory) Has(mark int64) (bool, error)            { return h.a.lastBackup.Has(mark) }
 
-func (a *App) closeBackups() {
-	if a.backups != nil {
-		a.backups.Close()
-	}
-}
-
 // Backup implements backend.Cluster.
 func (o alone) Backup(ctx context.Context, request io.Reader, to io.Writer) error {
 	o.a.keepSealFile()

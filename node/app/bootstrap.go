@@ -1,9 +1,7 @@
 package app
 
 import (
-	"net"
 	"net/netip"
-	"strconv"
 
 	"dormouse/actors/bootstrap"
 	"dormouse/actors/client"
@@ -29,13 +27,11 @@ func (a *App) loader() func(*endpoint.Shard, ids.Endpoint) (shell.Cell, error) {
 // publicURI is how devices reach the first listener of a kind from outside; "" where
 // nobody said by which name, or there is no listener.
 func (a *App) publicURI(secure bool, plain, sealed func() []netip.AddrPort) string {
-	scheme, listeners := "coap://", plain
-	if secure {
-		scheme, listeners = "coaps://", sealed
-	}
-	list := listeners()
-	if a.config.PublicHost == "" || len(list) == 0 {
+	if a.config.PublicHost == "" {
 		return ""
 	}
-	return scheme + net.JoinHostPort(a.config.PublicHost, strconv.Itoa(int(list[0].Port())))
+	if secure {
+		return a.addressOf("coaps", a.config.PublicHost, sealed)
+	}
+	return a.addressOf("coap", a.config.PublicHost, plain)
 }

@@ -92,12 +92,17 @@ func (a *App) send(list []shell.Out) {
 			*out = append(*out, ingress.Out{Path: o.Path, Payload: o.Payload})
 		}
 	}
-	if a.sockets != nil {
+	a.flush(out)
+	outs.Put(out)
+}
+
+// flush sends datagrams from this node's sockets, and empties the list for its next use.
+func (a *App) flush(out *[]ingress.Out) {
+	if len(*out) > 0 && a.sockets != nil {
 		_ = a.sockets.Send(*out) // as in answer
 	}
 	clear(*out)
 	*out = (*out)[:0]
-	outs.Put(out)
 }
 
 // sendBack gives a datagram to the node that has its socket, if that is another
@@ -209,11 +214,7 @@ func (a *App) forwarded(_ wire.Node, batch []wire.Forward) {
 			a.links.take(f)
 		}
 	}
-	if len(a.links.out) > 0 && a.sockets != nil {
-		_ = a.sockets.Send(a.links.out) // as in answer
-	}
-	clear(a.links.out)
-	a.links.out = a.links.out[:0]
+	a.flush(&a.links.out)
 }
 
 // links is what takes forwarded datagrams, and those that have waited. One goroutine

@@ -132,11 +132,7 @@ func (a *App) sendBlocks(answers []endpoint.DownloadAnswer) {
 			*out = append(*out, ingress.Out{Path: to.Path, Payload: answer.Message})
 		}
 	}
-	if len(*out) > 0 && a.sockets != nil {
-		_ = a.sockets.Send(*out)
-	}
-	clear(*out)
-	*out = (*out)[:0]
+	a.flush(out)
 	outs.Put(out)
 }
 

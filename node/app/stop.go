@@ -24,7 +24,9 @@ func (a *App) close() error {
 		a.admin.Drain()
 	}
 	a.handOver()
-	a.closeBackups()
+	if a.backups != nil {
+		a.backups.Close()
+	}
 	if a.sockets != nil {
 		faults = append(faults, a.sockets.StopReading())
 	}
