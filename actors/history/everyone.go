@@ -1,6 +1,7 @@
 package history
 
 import (
+	"cmp"
 	"fmt"
 	"math"
 
@@ -35,10 +36,7 @@ func (a *Everyone) Span(classes ...wire.Class) (first, last series.Bucket, found
 				first, last = min(first, b), max(last, b)
 				return false
 			})
-			if err == nil {
-				err = scan
-			}
-			if err != nil {
+			if err = cmp.Or(err, scan); err != nil {
 				return 0, 0, false, fmt.Errorf("history: span of data in shard %d: %w", a.Shard, err)
 			}
 		}
@@ -123,10 +121,7 @@ func (a *Everyone) Alarms(visit func(*series.Alarm) bool) error {
 		failed = err
 		return err == nil && (leaving[device.Object()] || visit(alarm))
 	})
-	if failed == nil {
-		failed = scan
-	}
-	if failed != nil {
+	if failed = cmp.Or(failed, scan); failed != nil {
 		return fmt.Errorf("history: alarms of shard %d: %w", a.Shard, failed)
 	}
 	return nil

@@ -99,17 +99,12 @@ func (k *Keeper) tenant(name string, b *wire.Batch) (series.Tenant, error) {
 // newTenant is a number that none has had: data may outlive its tenant for a while.
 func (k *Keeper) newTenant() (series.Tenant, error) {
 	if k.next == 0 {
-		k.next = 1
-		from := []byte(tenantPrefix)
-		err := k.State.Scan(k.Shard, wire.ClassMeta, from, wire.PrefixEnd(from), false, func(_, value []byte) bool {
-			if len(value) == 2 {
-				k.next = max(k.next, int(binary.BigEndian.Uint16(value))+1)
-			}
-			return true
-		})
+		all, err := k.Tenants()
 		if err != nil {
-			k.next = 0
 			return 0, fmt.Errorf("history: numbers of tenants: %w", err)
+		}
+		for _, t := range all {
+			k.next = max(k.next, int(t)+1)
 		}
 	}
 	if k.next > 1<<16-1 {

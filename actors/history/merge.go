@@ -2,6 +2,7 @@ package history
 
 import (
 	"bytes"
+	"cmp"
 	"fmt"
 	"slices"
 
@@ -80,9 +81,7 @@ func (p *Place) stretchAt(point *series.Point) (s stretch, err error) {
 			k, _, err = series.ParseKey(key)
 			return err == nil && f(k, value, series.ChunkLen(value) == 1)
 		})
-		if err == nil {
-			err = scan
-		}
+		err = cmp.Or(err, scan)
 	}
 	visit(p.key(bucket.Start(), 0), behind, true, func(k series.Key, value []byte, single bool) bool {
 		switch {
@@ -211,10 +210,7 @@ func (r *Recorder) packOpen(b *wire.Batch) error {
 		points = append(points, point)
 		return failed == nil && len(points) < most
 	})
-	if err == nil {
-		err = failed
-	}
-	if err != nil {
+	if err = cmp.Or(err, failed); err != nil {
 		return fmt.Errorf("history: pack measurements of device %s: %w", p.Device, err)
 	}
 	if len(points) < most {

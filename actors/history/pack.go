@@ -1,6 +1,7 @@
 package history
 
 import (
+	"cmp"
 	"encoding/binary"
 	"fmt"
 
@@ -29,7 +30,7 @@ func (p *Place) pack(b series.Bucket, batch *wire.Batch) (*chunks, error) {
 		k, _, err := series.ParseKey(key)
 		if err == nil {
 			var points []series.Point
-			if points, err = series.ParseChunk(value, k.Time, func(uint32, int) bool { return false }); err == nil {
+			if points, err = series.ParseChunk(value, k.Time, noColumns); err == nil {
 				last := &points[len(points)-1]
 				c.after = series.Key{Device: p.Device, Time: last.Time, N: last.N}
 			}
@@ -37,10 +38,7 @@ func (p *Place) pack(b series.Bucket, batch *wire.Batch) (*chunks, error) {
 		failed = err
 		return false
 	})
-	if failed == nil {
-		failed = scan
-	}
-	return c, failed
+	return c, cmp.Or(failed, scan)
 }
 
 // add takes the next row, whose slices it keeps.
@@ -177,10 +175,7 @@ func (p *Packer) Step(budget int, batch *wire.Batch) (done bool, err error) {
 		p.at = append(p.at[:0], key...)
 		return true
 	})
-	if err == nil {
-		err = scan
-	}
-	if err != nil {
+	if err = cmp.Or(err, scan); err != nil {
 		return true, fmt.Errorf("history: pack measurements of shard %d: %w", p.Shard, err)
 	}
 	if whole {
@@ -201,11 +196,7 @@ func (p *Packer) next() (t series.Tenant, b series.Bucket, first []byte, err err
 		return tenant, series.BucketOf(k.Time), append(append([]byte(nil), p.at...), 0), err
 	}
 	for from := []byte(nil); ; {
-		var key []byte
-		err := p.State.Scan(p.Shard, wire.ClassMeasurement, from, nil, false, func(k, _ []byte) bool {
-			key = append([]byte(nil), k...)
-			return false
-		})
+		key, err := firstKey(p.State, p.Shard, wire.ClassMeasurement, from, nil)
 		if err != nil || key == nil {
 			return 0, 0, nil, err
 		}
@@ -213,7 +204,7 @@ func (p *Packer) next() (t series.Tenant, b series.Bucket, first []byte, err err
 		if err != nil || series.BucketOf(k.Time) < p.closed {
 			return tenant, series.BucketOf(k.Time), key, err
 		}
-		if from = wire.PrefixEnd(binary.BigEndian.AppendUint16(nil, uint16(tenant))); from == nil {
+		if from = wire.PrefixEnd(tenantKey(tenant)); from == nil {
 			return 0, 0, nil, nil
 		}
 	}

@@ -82,11 +82,9 @@ func (p *Place) bucket(from, to int64, reverse bool, wanted Wanted, yield func(*
 		return going
 	})
 	going = going && failed == nil && scan == nil && before(nil)
-	for _, e := range []error{failed, scan, err} {
-		if e != nil {
-			yield(nil, fmt.Errorf("history: measurements of device %s: %w", p.Device, e))
-			return false
-		}
+	if err := cmp.Or(failed, scan, err); err != nil {
+		yield(nil, fmt.Errorf("history: measurements of device %s: %w", p.Device, err))
+		return false
 	}
 	return going
 }

@@ -1,6 +1,7 @@
 package history
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 
@@ -64,10 +65,7 @@ func (p *Place) removeFrom(from, to int64, goes func(*series.Point) bool, read *
 		*read += max(1, len(point.Values))
 		return err == nil
 	})
-	if err == nil {
-		err = scan
-	}
-	if err == nil {
+	if err = cmp.Or(err, scan); err == nil {
 		start, err = p.groupStart(series.BucketOf(from).Start(), from)
 	}
 	if err != nil {
@@ -99,8 +97,5 @@ func (p *Place) removeFrom(from, to int64, goes func(*series.Point) bool, read *
 		}
 		return true
 	})
-	if err == nil {
-		err = scan
-	}
-	return behind, err
+	return behind, cmp.Or(err, scan)
 }

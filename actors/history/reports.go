@@ -2,6 +2,7 @@ package history
 
 import (
 	"bytes"
+	"cmp"
 	"errors"
 	"fmt"
 	"iter"
@@ -39,10 +40,7 @@ func (p *Place) Alarms() (alarms []*series.Alarm, err error) {
 		alarms = append(alarms, a)
 		return err == nil
 	})
-	if err == nil {
-		err = scan
-	}
-	if err != nil {
+	if err = cmp.Or(err, scan); err != nil {
 		return nil, fmt.Errorf("history: alarms of device %s: %w", p.Device, err)
 	}
 	return alarms, nil
@@ -211,10 +209,7 @@ func (p *Place) Reports(from, to int64, reverse bool) iter.Seq2[Report, error] {
 				}
 				return err == nil && going
 			})
-			if failed == nil {
-				failed = scan
-			}
-			if failed != nil {
+			if failed = cmp.Or(failed, scan); failed != nil {
 				yield(Report{}, fmt.Errorf("history: events of device %s: %w", p.Device, failed))
 				return
 			}

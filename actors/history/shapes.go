@@ -1,6 +1,7 @@
 package history
 
 import (
+	"cmp"
 	"encoding/binary"
 	"fmt"
 	"hash/fnv"
@@ -38,10 +39,7 @@ func (p *Place) Shapes() (shapes []series.Shape, err error) {
 		shapes[number-1], err = series.ParseShape(value)
 		return err == nil
 	})
-	if err == nil {
-		err = scan
-	}
-	if err != nil {
+	if err = cmp.Or(err, scan); err != nil {
 		return nil, fmt.Errorf("history: shapes of device %s: %w", p.Device, err)
 	}
 	return shapes, nil

@@ -1,6 +1,7 @@
 package history
 
 import (
+	"cmp"
 	"encoding/binary"
 	"fmt"
 	"slices"
@@ -53,10 +54,7 @@ func scanTransfers(s State, shard ids.Shard, prefix []byte) (all []Transfer, err
 		all = append(all, t)
 		return true
 	})
-	if err == nil {
-		err = scan
-	}
-	if err != nil {
+	if err = cmp.Or(err, scan); err != nil {
 		return nil, fmt.Errorf("history: transfers of shard %d: %w", shard, err)
 	}
 	return all, nil
