@@ -7,7 +7,6 @@ import (
 	"strings"
 
 	"dormouse/codec/format"
-	"dormouse/node/backend"
 )
 
 // maxAuthorization bounds the Authorization header of a decoder, in bytes.
@@ -27,7 +26,7 @@ func authorizationPlace(tenant, name string) []byte {
 func (s *Service) changeAuthorization(r *record, oldURL string, associatedData []byte, given *string) error {
 	if given == nil {
 		if r.Authorization != nil && originOf(oldURL) != originOf(r.URL) {
-			return backend.Refuse(backend.ErrUnprocessable, "authorization: the address names another server: give the header again, or remove it.")
+			return unprocessable("authorization: the address names another server: give the header again, or remove it.")
 		}
 		return nil
 	}
@@ -37,7 +36,7 @@ func (s *Service) changeAuthorization(r *record, oldURL string, associatedData [
 		r.Authorization = nil
 		return nil
 	case len(header) > maxAuthorization || !authorizationForm.MatchString(header):
-		return backend.Refuse(backend.ErrUnprocessable, "authorization: it is one line of at most %d ASCII characters, such as \"Basic dXNlcjpwYXNzd29yZA==\" or \"Bearer TOKEN\".", maxAuthorization)
+		return unprocessable("authorization: it is one line of at most %d ASCII characters, such as \"Basic dXNlcjpwYXNzd29yZA==\" or \"Bearer TOKEN\".", maxAuthorization)
 	case s.o.Env.Seal == nil:
 		return errors.New("decoders: there is nothing to seal a header with")
 	}

@@ -70,7 +70,7 @@ func checkName(name string) error {
 	forbidden := func(r rune) bool { return !unicode.IsPrint(r) || r == '/' || r == unicode.ReplacementChar }
 	emptyOrDots := strings.Trim(name, ".") == ""
 	if emptyOrDots || name != strings.TrimSpace(name) || len(name) > maxName || strings.ContainsFunc(name, forbidden) {
-		return backend.Refuse(backend.ErrUnprocessable, "name: %.80q is not 1 to %d bytes of text without a slash, and without blanks around it.", name, maxName)
+		return unprocessable("name: %.80q is not 1 to %d bytes of text without a slash, and without blanks around it.", name, maxName)
 	}
 	return nil
 }
@@ -223,19 +223,19 @@ func (s *Service) applyChange(r *record, tenant, name string, c *backend.Decoder
 		r.URL = strings.TrimSpace(*c.URL)
 	}
 	if len(r.URL) > maxURL {
-		return backend.Refuse(backend.ErrUnprocessable, "url: it has %d bytes, at most %d are taken.", len(r.URL), maxURL)
+		return unprocessable("url: it has %d bytes, at most %d are taken.", len(r.URL), maxURL)
 	}
 	address, err := decoder.Address(r.URL)
 	if err == nil {
 		err = explainTarget(outbound.CheckURL(&s.o.Guard, address))
 	}
 	if err != nil {
-		return backend.Refuse(backend.ErrUnprocessable, "url: %v.", err)
+		return unprocessable("url: %v.", err)
 	}
 	if raw := strings.TrimSpace(string(c.Timeout)); raw != "" && raw != "null" {
 		wanted, err := parseTimeout(raw)
 		if err != nil {
-			return backend.Refuse(backend.ErrUnprocessable, "timeout: %v.", err)
+			return unprocessable("timeout: %v.", err)
 		}
 		r.Timeout = wanted.Milliseconds()
 	}
@@ -244,7 +244,7 @@ func (s *Service) applyChange(r *record, tenant, name string, c *backend.Decoder
 	case *c.Secret == "":
 		r.Secret = nil
 	case len(*c.Secret) > maxSecret:
-		return backend.Refuse(backend.ErrUnprocessable, "secret: it has %d bytes, at most %d are taken.", len(*c.Secret), maxSecret)
+		return unprocessable("secret: it has %d bytes, at most %d are taken.", len(*c.Secret), maxSecret)
 	case s.o.Env.Seal == nil:
 		return errors.New("decoders: there is nothing to seal a secret with")
 	default:

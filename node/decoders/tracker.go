@@ -185,16 +185,13 @@ func (w *callTracker) resetBreaker(q decoding.Queue) {
 func (w *callTracker) trackMissing(now time.Time, q decoding.Queue, found bool) time.Time {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	calls := w.queues[q]
-	switch {
-	case found && calls == nil:
+	if found {
+		if calls := w.queues[q]; calls != nil {
+			calls.missingSince = time.Time{}
+		}
 		return time.Time{}
-	case found:
-		calls.missingSince = time.Time{}
-		return calls.missingSince
-	case calls == nil:
-		calls = w.callsOf(q)
 	}
+	calls := w.callsOf(q)
 	if calls.missingSince.IsZero() {
 		calls.missingSince = now
 	}
