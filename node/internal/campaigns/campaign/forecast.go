@@ -166,11 +166,9 @@ func (f *forecaster) runWave(standIns []*standIn, opens time.Time, before delays
 func (f *forecaster) startDistance(standIns []*standIn) (limit delay, distance time.Duration) {
 	l, slot := f.plan.Limits, cmp.Or(f.transfer, assumedAnswer)
 	distances := delays{
-		forStarts:  time.Minute / time.Duration(l.StartsPerMinute),
+		forStarts:  startDistance(l),
 		forRunning: slot / time.Duration(l.Running),
-	}
-	if l.BytesPerSecond > 0 {
-		distances[forBytes] = time.Duration(float64(f.Bytes) / float64(l.BytesPerSecond) * float64(time.Second))
+		forBytes:   transferTime(l, f.Bytes),
 	}
 	if l.PerCell > 0 {
 		distances[forCell] = time.Duration(float64(slot) / float64(l.PerCell) * shareOfFullestCell(standIns))

@@ -3,6 +3,7 @@ package campaign
 import (
 	"encoding/json"
 	"fmt"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -19,11 +20,9 @@ func (k KeepMode) MarshalJSON() ([]byte, error) { return []byte(keepModes[k]), n
 
 // UnmarshalJSON implements json.Unmarshaler.
 func (k *KeepMode) UnmarshalJSON(raw []byte) error {
-	for mode, text := range keepModes {
-		if string(raw) == text {
-			*k = KeepMode(mode)
-			return nil
-		}
+	if mode := slices.Index(keepModes[:], string(raw)); mode >= 0 {
+		*k = KeepMode(mode)
+		return nil
 	}
 	return fmt.Errorf(`expected true, false or "report", found %.40s`, raw)
 }

@@ -174,9 +174,7 @@ func (j *Job) Show() platform.BulkOperation {
 			Planned: n[Planned], Skipped: n[Skipped], Removed: n[Removed],
 		},
 	}
-	if j.Campaign != nil {
-		b.Details.Campaign = true
-	}
+	b.Details.Campaign = j.Campaign != nil
 	if j.Selection.Group != 0 {
 		b.Group = j.Selection.Group.String()
 	}
