@@ -18,6 +18,7 @@ import (
 	"dormouse/codec/series"
 	"dormouse/internal/alarmrule"
 	"dormouse/internal/reading"
+	"dormouse/internal/timing"
 	"dormouse/node/backend"
 	"dormouse/node/owner"
 	"dormouse/node/telemetry"
@@ -129,9 +130,7 @@ func (t *trial) test(now time.Time, d *device) {
 			t.part.WithoutHistory++
 			return
 		}
-		if t.args.To.Before(now) {
-			now = t.args.To
-		}
+		now = timing.Min(now, t.args.To)
 	}
 	alarms := t.rule.Replay(d, values, now)
 	t.part.Tested, t.part.Total = t.part.Tested+1, t.part.Total+len(alarms)

@@ -1,6 +1,7 @@
 package fleetseries
 
 import (
+	"cmp"
 	"slices"
 	"time"
 
@@ -36,10 +37,7 @@ func cutRange(q *Query) (Edges, series.Interval, error) {
 	if from >= to {
 		return nil, q.Interval, backend.Refuse(backend.ErrBadRequest, "dateFrom must be before dateTo, and the range must lie between the years 1970 and 4199.")
 	}
-	zone := q.Zone
-	if zone == nil {
-		zone = time.UTC
-	}
+	zone := cmp.Or(q.Zone, time.UTC)
 	if q.Interval.Count > 0 {
 		if edges := cutByInterval(from, to, q.Interval, zone, MaxBuckets); edges != nil {
 			return edges, q.Interval, nil

@@ -77,8 +77,7 @@ func (g *Grid) Map(v View) Map {
 		}
 	}
 	if m.Count > 0 {
-		bounds := g.bounds().Degrees()
-		m.Bounds = &bounds
+		m.Bounds = new(g.bounds().Degrees())
 	}
 	return m
 }

@@ -11,6 +11,7 @@
 package newest
 
 import (
+	"cmp"
 	"context"
 	"slices"
 	"sync"
@@ -163,10 +164,7 @@ func (x *Index) fill(ctx context.Context, shard ids.Shard, h *head) error {
 		h.add(k)
 		return h.floor.Time
 	})
-	if err == nil {
-		err = ctx.Err()
-	}
-	if err != nil {
+	if err = cmp.Or(err, ctx.Err()); err != nil {
 		s.mu.Lock()
 		defer s.mu.Unlock()
 		s.dropLocked(h)

@@ -96,10 +96,7 @@ func (s *Service) Start(ctx context.Context, tenant string, object uint16) {
 	var calls errgroup.Group
 	calls.SetLimit(parallelCalls)
 	for shard := range ids.Shard(s.door.Env.Shards) {
-		calls.Go(func() error {
-			_, err := startMethod.Call(ctx, s.In(access.Stored(tenant)), startArgs{shard, object})
-			return err
-		})
+		calls.Go(func() error { return startMethod.Do(ctx, s.In(access.Stored(tenant)), startArgs{shard, object}) })
 	}
 	_ = calls.Wait() // those devices begin at their next check-in
 }

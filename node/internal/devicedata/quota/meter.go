@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"math"
 	"math/bits"
 	"slices"
@@ -242,11 +243,7 @@ func (m *Meter) run(ctx context.Context, failed func(error)) {
 		m.forgetUnused()
 		c := m.next()
 		if c == nil {
-			select {
-			case <-m.wake:
-			case <-time.After(forgetAfter / 4):
-			case <-ctx.Done():
-			}
+			timing.SleepOrWake(ctx, forgetAfter/4, m.wake)
 			continue
 		}
 		begun := time.Now()
@@ -267,10 +264,6 @@ func (m *Meter) forgetUnused() {
 		return
 	}
 	now := time.Now()
-	for at, counts := range m.tenants {
-		if now.Sub(counts.asked) > forgetAfter {
-			delete(m.tenants, at)
-		}
-	}
+	maps.DeleteFunc(m.tenants, func(_ place, counts *tenantCounts) bool { return now.Sub(counts.asked) > forgetAfter })
 	m.watching.Store(len(m.tenants) > 0)
 }

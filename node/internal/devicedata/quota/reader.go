@@ -1,6 +1,7 @@
 package quota
 
 import (
+	"cmp"
 	"context"
 	"encoding/binary"
 	"errors"
@@ -33,11 +34,7 @@ type reader struct {
 	err         error
 }
 
-func (r *reader) fail(err error) {
-	if r.err == nil {
-		r.err = err
-	}
-}
+func (r *reader) fail(err error) { r.err = cmp.Or(r.err, err) }
 
 // Get implements endpoint.State.
 func (r *reader) Get(_ ids.Shard, class wire.Class, key, dst []byte) ([]byte, bool, error) {
