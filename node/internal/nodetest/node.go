@@ -14,14 +14,13 @@ import (
 	"dormouse/codec/wire"
 )
 
-// Node is an owner.Gate. Unlike actors/shell, it does not order concurrent turns of a shard,
-// unless a feed.Log reads its changes.
+// Node is an owner.Gate. It runs one turn at a time.
 type Node struct {
 	// Env has four shards and format level 3. A test may change it before the first turn.
 	Env *endpoint.Env
 
 	commit func(ids.Shard, *wire.Batch) error
-	turns  sync.Mutex // held during a turn and its commit, if Env.Logged is set
+	turns  sync.Mutex // held during a turn and its commit, because a shard is for one goroutine
 	mu     sync.Mutex // guards shards
 	shards map[ids.Shard]*endpoint.Shard
 }
@@ -68,10 +67,8 @@ func (n *Node) Do(id ids.Shard, turn func(time.Time, *endpoint.Shard, *endpoint.
 }
 
 func (n *Node) runTurn(s *endpoint.Shard, turn func(time.Time, *endpoint.Shard, *endpoint.Effects), fx *endpoint.Effects) error {
-	if n.Env.Logged != nil { // rows must be committed in the order of their numbers
-		n.turns.Lock()
-		defer n.turns.Unlock()
-	}
+	n.turns.Lock()
+	defer n.turns.Unlock()
 	now := time.Now()
 	turn(now, s, fx)
 	s.Log.MakeRows(&fx.Batch, now, n.Env.Full)
