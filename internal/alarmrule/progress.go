@@ -65,10 +65,10 @@ func (p *progress) step(r *Rule, l *limits, at int64, number float64) {
 }
 
 // doubtZero is called when a rule starts from a reading of a meter that has reported before. If that reading
-// is 0, it may be a glitch, and the rule cannot tell the return to the earlier total from consumption.
+// is 0 or invalid, it may be a glitch, and the rule cannot tell the return to the earlier total from consumption.
 func (p *progress) doubtZero(r *Rule) {
-	if r.Counter && p.reading == 0 {
-		total := counter.State{Last: counter.Reading{At: p.at}}
+	if r.Counter {
+		total := counter.State{Last: counter.Reading{At: p.at, Total: p.reading}}
 		total.DoubtLast()
 		p.memory = total.Memory
 	}
@@ -166,10 +166,10 @@ func (p *progress) extendRuns(r *Rule, l *limits, begin int64) {
 
 // deadline returns the time at which a severity level of the alarm rule becomes active or inactive through
 // the passing of time alone, without a further reading. It returns 0 if there is no such time. Only rules
-// with the setting Hold have deadlines.
+// with the setting Hold have deadlines, and none while the last reading of a counter is suspect.
 func (p *progress) deadline(r *Rule, level int) int64 {
 	switch x := &p.runs[level]; {
-	case !r.Hold:
+	case !r.Hold, p.isSuspect():
 	case x.back != 0:
 		return x.back + int64(r.ClearAfter)
 	case !x.holds && x.count >= max(1, r.Levels[level].Times):

@@ -114,9 +114,14 @@ type Step struct {
 	IsBurstMinimum bool
 }
 
-// DoubtLast makes the only reading that the State has seen suspect. Use it for a 0 that may be a glitch of a
-// meter whose earlier total is unknown. A jump from that 0 counts as nothing, unless the 0 is repeated first.
-func (s *State) DoubtLast() { s.Memory = Memory{Suspects: 1, Trusted: s.Last.At - 1} }
+// DoubtLast is for a State whose only reading comes from a meter with an unknown earlier total. If that reading
+// is 0 or marks an invalid value, it may be a glitch, so DoubtLast makes it suspect. A jump from such a 0 counts
+// as nothing, unless the 0 has been repeated often enough to be believed.
+func (s *State) DoubtLast() {
+	if s.Last.Total == 0 || isMarker(s.Last.Total) {
+		s.Memory = Memory{Suspects: 1, Trusted: s.Last.At - 1}
+	}
+}
 
 // AddSuspect is like Add for a reading that must not count before a later reading has confirmed it.
 func (s *State) AddSuspect(r Reading) {
@@ -136,7 +141,7 @@ func (s *State) AddSuspect(r Reading) {
 // time order. rollover is the total at which the counter wraps around to 0, or 0 if that is unknown. A
 // decrease from the top tenth of that range to the bottom tenth counts as a rollover.
 func (s *State) Add(r Reading, rollover float64) Step {
-	if s.Last.At == 0 {
+	if s.Last.At == 0 || isMarker(s.Last.Total) && !s.IsSuspect() { // there is no valid reading yet
 		s.Last = r
 		return Step{}
 	}
@@ -200,7 +205,7 @@ func (s *State) needsConfirmation(step *Step, total, rollover float64) bool {
 	case rollsOver(trusted.Total, total, rollover): // 0 is the most common glitch
 		return total == 0 && from == trusted
 	case trusted.At == 0 && from.Total == 0: // see DoubtLast
-		return total > 0 || from != s.Last
+		return total > 0 || from != s.Last || s.Suspects < maxSuspects
 	case total == from.Total && step.Previous == Reset && step.Burst.At == 0: // a glitch may repeat itself
 		return from != s.Last || s.Suspects < maxSuspects
 	}

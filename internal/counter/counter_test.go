@@ -42,7 +42,7 @@ func TestFalls(t *testing.T) {
 		{[]float64{2, 5002, 0, 0, 0, 0, 5004, 5006}, 0, 5006, "reset", false},
 		{[]float64{100, 50, 40, 30, 20, 10, 102}, 0, 2, "discarded", false},
 		{[]float64{100, 4294967295, 4294967295, 4294967295, 4294967295, 0, 0}, 0, 0, "", true},
-		{[]float64{4294967295, 100, 102}, 0, 2, "reset", false},
+		{[]float64{4294967295, 100, 102}, 0, 2, "", false},
 		{[]float64{50002, 0, 2, 60000, 60002}, 0, 10002, "reset reset", false}, // only the part above 50002 is certain
 		{[]float64{3002, 0, 1, 2, 3, 4, 5, 6, 7, 8, 9, 3002, 3003}, 0, 10, "reset reset", false},
 		{[]float64{3002, 0, 1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 3002}, 0, 3002, "reset", false}, // the reset is established
