@@ -25,14 +25,26 @@ func (e firmwareWork) raiseMissingPackage(now time.Time, name string, fx *Effect
 	text := fmt.Sprintf("The package %s is missing: an update uninstalled the previous version, "+
 		"and ended before the device reported the new version. Start the update again.", name)
 	e.recordAlarm(now, missingPackageAlarm+name, mapping.Alarm{Severity: "MAJOR", Status: "ACTIVE", Text: text, Lasting: true}, fx)
+	if !e.at.Unread { // the next Register reads the packages again, because someone may repair the device on site
+		e.reg().Looked, e.saveRegistration = now.Add(-basicsFor), true
+	}
 }
 
-// clearMissingPackages clears the alarms of the packages that the device's software list has gained. The
-// argument before is the previous list.
-func (e firmwareWork) clearMissingPackages(now time.Time, before []platform.InstalledSoftware, fx *Effects) {
-	for _, s := range e.installedSoftware() {
-		if s.Type == platform.SoftwareOfPackage && !hasPackage(before, s.Name) {
+// followMissingPackages raises and clears the alarms after a change of the device's software list. The argument
+// before is the previous list.
+//
+// A package that has left the list normally needs no alarm, because the update that uninstalls it raises one if
+// it fails. But if a restore has ended that update, only this change shows that it has run after the backup.
+func (e firmwareWork) followMissingPackages(now time.Time, before []platform.InstalledSoftware, fx *Effects) {
+	after := e.installedSoftware()
+	for _, s := range after {
+		if s.Type == platform.SoftwareOfPackage && !hasPackage(before, s.Name) && (e.hasAlarms() || holdsAlarms(e.Endpoint)) {
 			e.recordAlarm(now, missingPackageAlarm+s.Name, mapping.Alarm{Status: series.Cleared.String()}, fx)
+		}
+	}
+	for _, s := range before {
+		if hasPackage(before, s.Name) && !hasPackage(after, s.Name) && e.wasUpdateEndedByRestore(s.Name, fx) {
+			e.raiseMissingPackage(now, s.Name, fx)
 		}
 	}
 }

@@ -2,16 +2,13 @@ package endpoint
 
 import (
 	"encoding/json"
-	"errors"
 	"slices"
 	"strconv"
 	"strings"
 	"time"
 
-	"dormouse/actors/command"
 	"dormouse/actors/firmware"
 	"dormouse/actors/internal/participation"
-	"dormouse/actors/operations"
 	"dormouse/codec/format"
 	"dormouse/codec/ids"
 	"dormouse/codec/lwm2m"
@@ -37,10 +34,7 @@ func (e firmwareWork) noteSoftware(now time.Time, nodes []lwm2m.Node, from *orig
 	if len(news) == 0 && !complete || from.overtaken {
 		return
 	}
-	if e.hasAlarms() || holdsAlarms(e.Endpoint) {
-		defer e.clearMissingPackages(now, e.installedSoftware(), fx) // the argument is the list before the change
-	}
-	e.updateInventory(news, func(instance lwm2m.Path) bool {
+	e.updateInventory(now, news, fx, func(instance lwm2m.Path) bool {
 		isOfObject := func(n lwm2m.Node) bool { return n.Path.Len() >= 3 && n.Path.Object() == instance.Object() }
 		switch {
 		case !complete || !slices.ContainsFunc(from.paths, func(p lwm2m.Path) bool { return p.Contains(instance) }):
@@ -68,21 +62,22 @@ func (e firmwareWork) mayHaveVanished(instance lwm2m.Path) bool {
 
 // dropUnlistedSoftware follows a new object list. isRemoved reports what the list before had, and this
 // one lacks. Otherwise, a list that names only an object says nothing of its instances.
-func (e firmwareWork) dropUnlistedSoftware(isRemoved func(lwm2m.Path) bool) {
+func (e firmwareWork) dropUnlistedSoftware(now time.Time, isRemoved func(lwm2m.Path) bool, fx *Effects) {
 	if r := e.reg(); strings.Contains(r.Settings.Fragments, platform.SoftwareListFragment) {
-		e.updateInventory(nil, func(instance lwm2m.Path) bool {
+		e.updateInventory(now, nil, fx, func(instance lwm2m.Path) bool {
 			return isRemoved(instance) || !listed(&r.Objects, instance) && (!e.lists(instance.Object()) || listsInstanceOf(&r.Objects, instance.Prefix(1)))
 		})
 	}
 }
 
-func (e firmwareWork) updateInventory(nodes []lwm2m.Node, isGone func(lwm2m.Path) bool) {
+func (e firmwareWork) updateInventory(now time.Time, nodes []lwm2m.Node, fx *Effects, isGone func(lwm2m.Path) bool) {
 	if e.shard.Env.level() < format.Fourth {
 		return
 	}
 	stored := storedFragments(e.reg().Settings.Fragments).Get(platform.SoftwareListFragment)
 	if raw := firmware.UpdateInventory(stored, nodes, isGone); raw != nil {
 		e.changeFragments([]mapping.Change{{Fragment: platform.SoftwareListFragment, Raw: raw}})
+		e.followMissingPackages(now, platform.InstalledSoftwareOf(stored), fx)
 	}
 }
 
@@ -95,35 +90,6 @@ func (e firmwareWork) installedSoftware() []platform.InstalledSoftware {
 func (e firmwareWork) runsSoftware(name, version string) bool {
 	list := e.installedSoftware()
 	return slices.ContainsFunc(list, func(s platform.InstalledSoftware) bool { return s.Name == name && s.Version == version })
-}
-
-// recentOperations is how many of the device's operations wasInterrupted looks at.
-const recentOperations = 256
-
-// wasInterrupted is firmware.Device.WasInterrupted. It goes by the device's operations, because these outlast
-// a move and a restore. If they cannot be read it returns true, which costs no more than an Activate.
-func (e firmwareWork) wasInterrupted(name, version string) bool {
-	all, err := e.allOperations()
-	if err != nil {
-		return true
-	}
-	installs := func(l command.Line) bool {
-		return l.Software != nil && slices.ContainsFunc(l.Software.Items, func(i platform.SoftwareItem) bool {
-			return !i.Deletes() && i.Name == name && platform.PlainVersion(i.Version) == version
-		})
-	}
-	for _, id := range slices.Backward(all[max(len(all)-recentOperations, 0):]) {
-		switch op, err := e.stored(id); {
-		case errors.Is(err, ErrNotFound):
-		case err != nil:
-			return true
-		case op.Status.Ended() && command.UpdatesFirmware(op.Text):
-			if lines, _ := command.ParseBlanked(op.Text); slices.ContainsFunc(lines, installs) {
-				return op.Status == operations.Failed
-			}
-		}
-	}
-	return false
 }
 
 // dropJobOnMove drops the job, and leaves what the next tenant needs in its place: a note of a push that

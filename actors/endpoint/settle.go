@@ -59,5 +59,5 @@ func (e *Endpoint) settleRelisted(now time.Time, old link.ObjectList, fx *Effect
 	gone := func(p lwm2m.Path) bool { return listed(&old, p.Prefix(2)) && !listed(list, p.Prefix(2)) }
 	e.settleAlarms(now, gone, fx)
 	e.rules().dropInstances(gone, fx)
-	followObjectList(e, &old, fx)
+	followObjectList(e, now, &old, fx)
 }

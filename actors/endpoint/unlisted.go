@@ -2,6 +2,7 @@ package endpoint
 
 import (
 	"slices"
+	"time"
 
 	"dormouse/actors/firmware"
 	"dormouse/codec/link"
@@ -13,7 +14,7 @@ import (
 // reported them in its object list or in the response to a Read. The history keeps all values.
 
 // followObjectList takes the list that a Register, an Update, a Create or a Delete has replaced.
-func followObjectList(e *Endpoint, old *link.ObjectList, fx *Effects) {
+func followObjectList(e *Endpoint, now time.Time, old *link.ObjectList, fx *Effects) {
 	stays := map[lwm2m.Path]bool{}
 	for _, o := range e.reg().Objects.Objects {
 		stays[o.Path], stays[o.Path.Prefix(1)] = true, true
@@ -31,7 +32,7 @@ func followObjectList(e *Endpoint, old *link.ObjectList, fx *Effects) {
 	if len(removed) > 0 {
 		e.dropValues(fx, isRemoved)
 	}
-	e.firmware().dropUnlistedSoftware(isRemoved)
+	e.firmware().dropUnlistedSoftware(now, isRemoved, fx)
 }
 
 // dropOmittedInstances removes the last values of the instances that are missing from the response to a

@@ -106,8 +106,7 @@ func (r *restore) firmwareVersion(shard ids.Shard, j *firmware.Job) (string, err
 // mayHaveRunReason returns the failure reason that a restore gives to operations and jobs that the old cluster may
 // have carried out after the backup was taken.
 func (r *restore) mayHaveRunReason() string {
-	return fmt.Sprintf("outcome unknown: the server was restored from its backup of %s, and the command may have run since",
-		r.backup.Time.Format(time.RFC3339))
+	return fmt.Sprintf("%s of %s, and the command may have run since", operations.FailedByRestore, r.backup.Time.Format(time.RFC3339))
 }
 
 // adjustFirmwareJob adjusts the restored state of a device's firmware update, because the old cluster may have

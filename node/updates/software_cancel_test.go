@@ -142,6 +142,19 @@ func TestAMissingPackageRaisesAnAlarm(t *testing.T) {
 			})
 		}
 	}
+	playSoftware(t, "the next Register reads the packages", withParts(fota.Options{}), func(w *campaignWorld) {
+		w.env.Config.ReadAfterRegister, w.endpoint = true, nil
+		w.device.PowerCut(w.now)
+		w.run(time.Minute)
+		w.respondTo(coap.BadRequest, "PUT 9/0/2", "PUT 9/0/3")
+		w.install("evaluation 2.0")
+		w.ends("FAILED")
+		w.untilJobIsOver()
+		w.sent = nil
+		w.device.PowerCut(w.now)
+		w.run(time.Minute)
+		w.check(w.hasAlarms() && w.count("GET 9") == 1, "the packages are read, although their last Read is less than an hour ago")
+	})
 	playSoftware(t, "the device keeps the old version", withParts(fota.Options{}), func(w *campaignWorld) {
 		w.respondTo(coap.Changed, "POST 9/0/6")
 		w.install("evaluation 2.0")
