@@ -76,6 +76,9 @@ func (e firmwareWork) newJob(now time.Time, op *operations.Operation, u *platfor
 	}
 	e.setJob(j)
 	e.tellJob(now, firmware.Created{}, fx)
+	if p := e.campaigns().partOf(op.ID); p != nil && p.Terms.AfterRestore && !j.Ended() {
+		e.tellJob(now, firmware.MayHaveRun{Version: p.Terms.FirmwareAtBackup}, fx)
+	}
 }
 
 // startJob takes one step for a line whose turn has come: it makes the job, or starts it.

@@ -57,7 +57,8 @@ func (j *Job) CanDetectRepeat(version string) bool {
 
 // MayHaveRun is the event that makes a job restored from a backup check whether its update has already run.
 // The job continues only if the device shows no sign of an installation since the backup. Deliver it after
-// [Restored], if [Job.CanDetectRepeat] returns true. It can be handled without a [Device].
+// [Restored], if [Job.CanDetectRepeat] returns true, or after [Created], if the job belongs to a restored
+// campaign. It can be handled without a [Device].
 type MayHaveRun struct {
 	Version string // the last known value of Job.VersionPath in the backup
 }
@@ -79,10 +80,16 @@ func (m machine) endIfVersionChanged(a Answer) bool {
 	if !m.mayHaveRun() || m.versionNow == m.versionBefore || a.Code == coap.ServiceUnavailable {
 		return false
 	}
-	if m.lastFailure = ""; m.runsPackage() {
+	m.lastFailure = ""
+	switch {
+	case m.runsPackage():
 		m.versionBefore = m.versionNow
 		m.end(Already, "The device already runs %s.", m.versionNow)
-	} else {
+	case m.versionBefore == "":
+		m.versionBefore = m.versionNow
+		m.failFor(participant.Unverified, "The server was restored from a backup that shows no version for the device, which now runs %q. "+
+			"The update may already have run, so it is not repeated.", m.versionNow)
+	default:
 		m.failFor(participant.Unverified, "The server was restored from a backup, "+
 			"and the device's version has changed from %q to %q since the backup. "+
 			"The update may already have run, so it is not repeated.", m.versionBefore, m.versionNow)
@@ -102,7 +109,7 @@ func (m machine) endIfRunSinceBackup(r reading) bool {
 		m.end(Already, "The device already runs %s.", m.versionNow)
 	case !m.mayHaveRun(), r.state == stateUpdating:
 		return false
-	case r.state != stateDownloading && r.result == resultNotInstalled, r.state == stateIdle && r.result == resultInstalled && !m.mustShowVersion():
+	case r.state != stateDownloading && r.result == resultNotInstalled, r.state == stateIdle && r.result == resultInstalled && !m.versionShowsInstallation():
 		m.lastFailure = ""
 		m.failFor(participant.Unverified, "The server was restored from a backup, and the device reports an installation result (%d). "+
 			"The update may already have run, so it is not repeated.", r.result)
@@ -112,3 +119,7 @@ func (m machine) endIfRunSinceBackup(r reading) bool {
 	}
 	return true
 }
+
+// versionShowsInstallation reports whether an installation would have changed the version that the device
+// reports.
+func (m machine) versionShowsInstallation() bool { return m.versionNow != "" && m.mustShowVersion() }

@@ -14,7 +14,7 @@ const (
 )
 
 // Terms holds the campaign settings that the server needs in order to carry out the campaign's change on an
-// individual device. They do not change after the campaign has started.
+// individual device. Only a restore from a backup changes them after the campaign has started.
 type Terms struct {
 	Campaign int64     `json:"campaign"`
 	Kind     Kind      `json:"kind"`
@@ -29,6 +29,12 @@ type Terms struct {
 	Revision   int64 `json:"revision,omitempty"`   // the revision of the profile
 	Keep       bool  `json:"keep,omitempty"`       // keep enforcing the profile after a success
 	ReportOnly bool  `json:"reportOnly,omitempty"` // with Keep: report drift, but never write
+
+	// AfterRestore says that the campaign was restored from a backup, and may have updated the device's
+	// firmware since that backup. The update then first checks whether it has already run. FirmwareAtBackup is
+	// the version that the backup shows for the device, or "" if it shows none. Both need format level 5.
+	AfterRestore     bool   `json:"afterRestore,omitempty"`
+	FirmwareAtBackup string `json:"firmwareAtBackup,omitempty"`
 }
 
 // Dismissal is an instruction to remove a device from a campaign. If the device was already told to install,

@@ -135,6 +135,11 @@ func (r *restore) adjustContact(shard ids.Shard, key, value []byte) error {
 	if err := endpoint.RestoreVersions(r.store, shard, id, &c, r.backup.Level, r.Now, r.batch(shard)); err != nil {
 		return err
 	}
+	if c.Campaigns && r.backup.Level >= format.Fifth && !r.RerunOperations {
+		if err := endpoint.RestoreCampaigns(r.store, shard, id, r.batch(shard)); err != nil {
+			return err
+		}
+	}
 	if c.Campaigns { // wake the endpoint to report the restore's changes, even if the device is asleep
 		c.Timer = r.Now.UnixMilli()
 		r.batch(shard).Put(wire.ClassTimer, wire.TimerKey(r.Now, id), nil)

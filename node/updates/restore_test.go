@@ -7,11 +7,14 @@ import (
 
 	"dormouse/actors/endpoint"
 	"dormouse/actors/firmware"
+	"dormouse/actors/operations"
 	"dormouse/bench/device"
 	"dormouse/bench/device/fota"
+	"dormouse/codec/coap"
 	"dormouse/codec/format"
 	"dormouse/codec/lwm2m"
 	"dormouse/codec/wire"
+	"dormouse/internal/participant"
 	"dormouse/internal/storetest"
 )
 
@@ -157,4 +160,83 @@ func TestVersionsAreReadAgainAfterARestore(t *testing.T) {
 		w.run(3 * time.Hour)
 		w.check(w.count("GET 3/0") == 0, "its Updates cost no Read")
 	})
+}
+
+// A restored campaign reaches a device again that an earlier run of the same campaign may have updated.
+func TestRestoredCampaignDoesNotInstallTwice(t *testing.T) {
+	const unverified = "failed begun (unverified)"
+	for _, c := range []struct {
+		name          string
+		firmware      fota.Options
+		sinceBackup   string // the version that was sent to the device after the backup
+		atBackup      string
+		hidesVersion  bool
+		outcome       string
+		installations int
+	}{
+		{name: "untouched", atBackup: "1.0.0", outcome: "succeeded begun told watched", installations: 1},
+		{name: "updated", sinceBackup: "2.0", atBackup: "1.0.0", outcome: "succeeded begun already"},
+		{name: "newer", sinceBackup: "3.0", atBackup: "1.0.0", outcome: unverified},
+		{name: "unknown at the backup", sinceBackup: "3.0", outcome: unverified},
+		{name: "failed", firmware: fota.Options{Fail: 8}, sinceBackup: "2.0", atBackup: "1.0.0", outcome: unverified},
+		{name: "no version", sinceBackup: "2.0", hidesVersion: true, outcome: unverified},
+	} {
+		play(t, c.name, device.Options{Firmware: c.firmware}, func(w *campaignWorld) {
+			w.env.Level = func() format.Level { return format.Fifth }
+			if c.sinceBackup != "" {
+				w.update(c.sinceBackup, 600)
+				w.run(time.Hour)
+			}
+			w.sent = nil
+			if c.hidesVersion {
+				w.hideVersion(coap.Message{Code: coap.NotFound}, 100)
+			}
+			restored := w.start(participant.Firmware)
+			restored.terms.AfterRestore, restored.terms.FirmwareAtBackup = true, c.atBackup
+			restored.joinUpdate("2.0").becomes(c.outcome)
+			w.check(w.count("POST 5/0/2") == c.installations, "only an untouched device installs")
+		})
+	}
+}
+
+func TestRestoredCampaignChecksBeforeItsRetry(t *testing.T) {
+	play(t, "retry", device.Options{Firmware: fota.Options{Pull: byCoAP, NoPush: true, Fail: 4}}, func(w *campaignWorld) {
+		w.env.Level = func() format.Level { return format.Fifth }
+		c := w.rollOut(grantAll)
+		c.becomes("planned begun retrying (result-4)")
+		w.kill(time.Second)
+		var b wire.Batch
+		w.must(endpoint.RestoreCampaigns(w.disk, 0, w.id, &b))
+		w.disk.Apply(0, &b)
+		w.device.Firmware().Version = "3.0"
+		c.becomes("failed begun (unverified)")
+	})
+}
+
+// The update is still queued in the backup. The old cluster then uninstalls the package, and fails to install it.
+func TestPackageThatVanishedSinceTheBackupRaisesAnAlarm(t *testing.T) {
+	for name, failure := range map[string]string{"ended by the restore": operations.FailedByRestore, "ended before": "cancelled"} {
+		playSoftware(t, name, withParts(fota.Options{}), func(w *campaignWorld) {
+			w.env.Config.ReadAfterRegister, w.endpoint = true, nil
+			w.device.PowerCut(w.now)
+			w.run(time.Minute)
+			w.install("evaluation 2.0")
+			w.must(w.cancel())
+			w.untilJobIsOver()
+			backup, queued := w.disk.Clone(), w.operation(w.op)
+			var b wire.Batch
+			queued.Failure = failure
+			operations.Save(&b, queued)
+			backup.Apply(0, &b)
+
+			w.respondTo(coap.BadRequest, "PUT 9/0/2", "PUT 9/0/3")
+			w.install("evaluation 2.0")
+			w.ends("FAILED")
+			w.restoreDevice(backup)
+			w.untilSent("GET 9")
+			w.run(time.Minute)
+			w.has(components)
+			w.check(w.hasAlarms() == (failure == operations.FailedByRestore), "only an update that may have run raises the alarm")
+		})
+	}
 }

@@ -116,6 +116,17 @@ func (p *Part) Keeps() bool { return p.Terms.Keep && !p.superseded }
 // RetryIsDue reports whether it is time for the endpoint to create the operation for the next attempt.
 func (p *Part) RetryIsDue(now time.Time) bool { return p.phase == retrying && !now.Before(p.retryAt) }
 
+// Restored tells a part that it was restored from a backup, which shows the given firmware version for the
+// device. If the part waits for another attempt at a firmware update, that attempt may have been made after
+// the backup, so it will first check for this. Restored reports whether it has changed the part.
+func (p *Part) Restored(firmwareVersion string) bool {
+	if p.phase != retrying || p.Subjects != nil {
+		return false
+	}
+	p.Terms.AfterRestore, p.Terms.FirmwareAtBackup = true, firmwareVersion
+	return true
+}
+
 // PostponeRetry delays the creation of the operation for the next attempt until the given time.
 func (p *Part) PostponeRetry(until time.Time) { p.retryAt = until }
 

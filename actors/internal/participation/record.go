@@ -24,6 +24,9 @@ const (
 	// subjectsVersion is the version of the stored record in which each [Part] is followed by both
 	// Terms.WatchAlarms and Part.Subjects. It is used only from format level 4 on.
 	subjectsVersion = 3
+	// restoredVersion is the version of the stored record in which each [Part] is additionally followed by
+	// Terms.AfterRestore and Terms.FirmwareAtBackup. It is used only from format level 5 on.
+	restoredVersion = 4
 )
 
 var errRecord = fmt.Errorf("participation: cannot decode the stored record of a device's campaigns: %w", wire.ErrFields)
@@ -38,26 +41,39 @@ func Append(dst []byte, parts []*Part) []byte {
 	if slices.ContainsFunc(parts, func(p *Part) bool { return p.Subjects != nil }) {
 		version = subjectsVersion
 	}
+	if slices.ContainsFunc(parts, func(p *Part) bool { return p.Terms.AfterRestore }) {
+		version = restoredVersion
+	}
 	dst = append(dst, version)
 	for _, p := range parts {
 		if dst = p.append(dst); version >= alarmsVersion {
 			dst = wire.AppendText(dst, string(p.Terms.WatchAlarms))
 		}
-		if version == subjectsVersion {
+		if version >= subjectsVersion {
 			dst = append(dst, byte(len(p.Subjects))) // the subjects come from one software list, so the count fits a byte
 			for _, name := range p.Subjects {
 				dst = wire.AppendText(dst, name)
 			}
 		}
+		if version >= restoredVersion {
+			dst = appendRestored(dst, &p.Terms)
+		}
 	}
 	return dst
+}
+
+func appendRestored(dst []byte, t *participant.Terms) []byte {
+	if !t.AfterRestore {
+		return append(dst, 0)
+	}
+	return wire.AppendText(append(dst, 1), t.FirmwareAtBackup)
 }
 
 // Parse decodes the parts that Append encoded. The result does not reference b.
 func Parse(b []byte) (parts []*Part, err error) {
 	f := wire.NewFields(b)
 	version := f.Byte()
-	if version < recordVersion || version > subjectsVersion {
+	if version < recordVersion || version > restoredVersion {
 		return nil, errRecord
 	}
 	for f.Len() > 0 && len(parts) < MaxParts {
@@ -65,10 +81,13 @@ func Parse(b []byte) (parts []*Part, err error) {
 		if parts = append(parts, p); version >= alarmsVersion {
 			p.Terms.WatchAlarms = participant.AlarmChoice(f.Text())
 		}
-		if version == subjectsVersion {
+		if version >= subjectsVersion {
 			for range f.Byte() {
 				p.Subjects = append(p.Subjects, f.Text())
 			}
+		}
+		if version >= restoredVersion && f.Byte() != 0 {
+			p.Terms.AfterRestore, p.Terms.FirmwareAtBackup = true, f.Text()
 		}
 	}
 	if f.Err() != nil {

@@ -34,6 +34,9 @@ type Course struct {
 	Failure  string      `json:"failure,omitempty"` // the error text if Outcome is Broken
 	Ended    time.Time   `json:"ended,omitzero"`
 	Removed  bool        `json:"removed,omitempty"`
+	// ChecksDevices makes each device that joins the campaign check whether the firmware update has already
+	// run. It is set when the campaign resumes after a restore from a backup, and needs format level 5.
+	ChecksDevices bool `json:"checksDevices,omitempty"`
 
 	Exclusions []string `json:"exclusions,omitempty"`
 	Pins       Pins     `json:"pins,omitempty"`

@@ -19,10 +19,10 @@ import (
 const repeatWarning = "Devices may have run the operation after the backup. If the campaign continues, a command runs on them a second time, " +
 	"and a device that has got a newer version since is downgraded."
 
-// downgradeWarning ends the reason of a restored firmware campaign's pause.
-const downgradeWarning = "A device that already has the campaign's firmware version is left alone. " +
-	"Any other device gets the update, even if it has got it since the backup, and is downgraded if it now has a newer version. " +
-	"Exclude such devices before you resume."
+// checkNotice ends the reason of a restored firmware campaign's pause. Like repeatWarning, it is also the
+// stored mark of such a pause.
+const checkNotice = "When you resume, a device that shows signs of an update since the backup does not get the update again. " +
+	"Below format level 5, only a device that has the campaign's version is left alone, so first exclude the others that were updated."
 
 func (p *Pause) needsRerun() bool { return p != nil && strings.HasSuffix(p.Reason, repeatWarning) }
 
@@ -38,20 +38,22 @@ type Rerunner interface {
 
 // PauseForRestore pauses a scheduled or running campaign that was restored from a backup, and reports whether
 // it has changed the campaign. The argument repeatable says whether the campaign's operation is safe to run
-// twice. If it is not, [Course.CheckResume] fails from now on. That also applies to a campaign that was
-// already paused, because an operator may have resumed it after the backup.
+// twice. If it is not, [Course.NeedsDeviceChecks] is true from now on for a firmware campaign, and
+// [Course.CheckResume] fails for any other. That also applies to a campaign that was already paused, because an
+// operator may have resumed it after the backup.
 func (c *Course) PauseForRestore(now time.Time, repeatable bool) (changed bool) {
 	const reason = "The server was restored from a backup, so devices may have progressed further than the counts show."
 	changed = c.State == Scheduled || c.State == Running
 	if changed {
 		c.State, c.Pause = Paused, &Pause{Kind: ByRestore, Time: now, Wave: max(len(c.Opened)-1, 0), Reason: reason}
 	}
-	// A campaign for a profile or a firmware version reads what the device has, and changes only what differs.
-	isNotDue := c.Started.IsZero() && c.Plan.Start.After(now)
-	if c.Plan.Firmware != nil && changed && !isNotDue {
-		c.Pause.Reason += " " + downgradeWarning
+	mark := repeatWarning
+	if c.Plan.Firmware != nil {
+		mark = checkNotice
 	}
-	if c.State != Paused || repeatable || c.Plan.Profile != nil || c.Plan.Firmware != nil || isNotDue || c.Pause.needsRerun() {
+	isNotDue := c.Started.IsZero() && c.Plan.Start.After(now)
+	// A campaign for a profile reads what the device has, and changes only what differs.
+	if c.State != Paused || repeatable || c.Plan.Profile != nil || isNotDue || strings.HasSuffix(c.Pause.Reason, mark) {
 		return changed
 	}
 	if c.Pause.Kind != ByRestore {
@@ -60,8 +62,14 @@ func (c *Course) PauseForRestore(now time.Time, repeatable bool) (changed bool) 
 		}
 		c.Pause.Reason += reason
 	}
-	c.Pause.Reason += " " + repeatWarning
+	c.Pause.Reason += " " + mark
 	return true
+}
+
+// NeedsDeviceChecks reports whether the campaign is a firmware campaign that is paused after a restore. Before
+// it resumes, [Course.ChecksDevices] should be set.
+func (c *Course) NeedsDeviceChecks() bool {
+	return c.Pause != nil && strings.HasSuffix(c.Pause.Reason, checkNotice)
 }
 
 // CheckResume returns a conflict error if resuming the campaign could repeat a side effect, because a backup

@@ -4,11 +4,14 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 	"testing"
 	"time"
 
 	"dormouse/bench/device/fota"
+	"dormouse/codec/format"
+	"dormouse/codec/lwm2m"
 	"dormouse/codec/platform"
 	"dormouse/codec/wire"
 	"dormouse/node/backend"
@@ -101,11 +104,8 @@ func TestRemoveLeavesOnlyTheID(t *testing.T) {
 	})
 }
 
-// restoreAfterTheFirstDevice restores the record of a campaign for three devices as a backup would, and checks
-// that the campaign stays paused.
-func (w *world) restoreAfterTheFirstDevice(r rollout) campaign.Campaign {
-	w.pass(30 * time.Second)
-	r.is("RUNNING open=2 succeeded=1")
+// restoreRecordOf restarts the node that runs a campaign, and changes the campaign's record as a restore does.
+func (w *world) restoreRecordOf(r rollout) {
 	w.nodes[w.decider()].Load().stop()
 	key := wire.BulkKey(wire.BulkJob, "", r.id)
 	record, _, _ := w.disk.Get(homeShard(), wire.ClassBulk, key, nil)
@@ -114,6 +114,14 @@ func (w *world) restoreAfterTheFirstDevice(r rollout) campaign.Campaign {
 	w.disk.Put(homeShard(), wire.ClassBulk, key, record)
 	w.restart(w.decider(), time.Second)
 	w.pass(10 * time.Minute)
+}
+
+// restoreAfterTheFirstDevice restores the record of a campaign for three devices as a backup would, and checks
+// that the campaign stays paused.
+func (w *world) restoreAfterTheFirstDevice(r rollout) campaign.Campaign {
+	w.pass(30 * time.Second)
+	r.is("RUNNING open=2 succeeded=1")
+	w.restoreRecordOf(r)
 	paused := r.is("PAUSED open=2 succeeded=1")
 	w.expect(paused.Pause.Kind == campaign.ByRestore, "the restore has paused it")
 	r.hasAlarms("MAJOR ACTIVE")
@@ -125,11 +133,43 @@ func TestRestoreComesUpPaused(t *testing.T) {
 		meters := w.add(3, online)
 		r := w.start(oneWave, noWatch, oneAMinute)
 		paused := w.restoreAfterTheFirstDevice(r)
-		w.expect(strings.Contains(paused.Pause.Reason, "downgraded"), "the pause warns of a downgrade")
+		w.expect(strings.Contains(paused.Pause.Reason, "signs of an update"), "the pause explains the checks")
 		r.must(w.campaigns().Resume(w.Context(), ann, r.id))
 		r.becomes(time.Hour, "ENDED succeeded=3")
 		w.wereTold(3, meters...)
 	})
+}
+
+func TestRestoredFirmwareCampaignChecksItsDevices(t *testing.T) {
+	scenario(t, func(w *world) { w.resumeWithANewerDevice(false, "ENDED succeeded=2 failed=1") })
+}
+
+func TestRerunOfARestoredFirmwareCampaignChecksNothing(t *testing.T) {
+	scenario(t, func(w *world) { w.resumeWithANewerDevice(true, "ENDED succeeded=3") })
+}
+
+// resumeWithANewerDevice restores a campaign before its last wave opens, and resumes it. Meanwhile, one device of
+// that wave has got a newer version.
+func (w *world) resumeWithANewerDevice(rerun bool, want string) {
+	w.level.Store(uint32(format.Fifth))
+	meters := w.add(3, online)
+	r := w.start(noWatch, tolerant, `"canary":{"devices":1},"waves":[{"percent":100}],"soak":"0s"`)
+	r.becomes(time.Minute, "RUNNING planned=2 succeeded=1")
+	newer := meters[slices.IndexFunc(meters, func(m *meter) bool { return len(w.told(m)) == 0 })]
+	w.locked(func() {
+		newer.Firmware().Version = "3.0"
+		newer.Tree().Set(lwm2m.NewPath(3, 0, 3), lwm2m.String("3.0"))
+	})
+	w.restoreRecordOf(r)
+	resume := w.campaigns().Resume
+	if rerun {
+		resume = w.campaigns().Rerun
+	}
+	r.must(resume(w.Context(), ann, r.id))
+	w.pass(time.Minute)
+	r.next(1)
+	r.becomes(time.Hour, want)
+	w.expect((len(w.told(newer)) == 1) == rerun, "the device with the newer version is downgraded only by a rerun")
 }
 
 func TestRestoredCommandNeedsARerun(t *testing.T) {

@@ -12,6 +12,7 @@ import (
 	"unicode/utf8"
 
 	"dormouse/actors/access"
+	"dormouse/codec/format"
 	"dormouse/codec/ids"
 	"dormouse/codec/platform"
 	"dormouse/node/backend"
@@ -45,6 +46,9 @@ type courseChange struct {
 	By     string `json:"by,omitempty"`
 	Text   string `json:"text,omitempty"` // the reason for a pause, or the filter to exclude
 	Wave   int    `json:"wave,omitempty"`
+	// CheckDevices makes a firmware campaign that resumes after a restore skip the devices that it may have
+	// updated since the backup.
+	CheckDevices bool `json:"checkDevices,omitempty"`
 
 	// Plan is the new plan, and Prototype is the operation with its package pinned. Revision is the
 	// campaign revision from which they were derived.
@@ -82,6 +86,9 @@ func (a *courseChange) apply(now time.Time, j *jobs.Job) error {
 	case pauseCampaign:
 		return c.SetPaused(campaign.Pause{Kind: campaign.ByPerson, By: a.By, Time: now, Wave: max(len(c.Opened)-1, 0), Reason: a.Text})
 	case resumeCampaign:
+		if c.NeedsDeviceChecks() {
+			c.ChecksDevices = a.CheckDevices
+		}
 		return c.Resume(now)
 	case stopCampaign:
 		return c.Stop(campaign.Stopped)
@@ -376,7 +383,7 @@ func (c Campaigns) Pause(ctx context.Context, by *access.Principal, id int64, re
 //
 // The check for a possible repeat runs on this node, because the shard's leader may run an earlier release.
 // The check cannot be overtaken by a restore, which takes place before any node starts.
-func (c Campaigns) Resume(ctx context.Context, by *access.Principal, id int64) (campaign.Campaign, error) {
+func (c Campaigns) Resume(ctx context.Context, _ *access.Principal, id int64) (campaign.Campaign, error) {
 	j, err := c.read(c.s.State, id)
 	if err == nil {
 		err = j.Campaign.CheckResume()
@@ -384,7 +391,7 @@ func (c Campaigns) Resume(ctx context.Context, by *access.Principal, id int64) (
 	if err != nil {
 		return campaign.Campaign{}, err
 	}
-	return c.Rerun(ctx, by, id)
+	return c.change(ctx, id, courseChange{Action: resumeCampaign, CheckDevices: c.s.Env.FormatLevel() >= format.Fifth})
 }
 
 var _ campaign.Rerunner = Campaigns{}

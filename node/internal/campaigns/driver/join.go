@@ -80,6 +80,10 @@ func (p campaignShard) join(ctx context.Context, j *jobs.Job, devices []ids.Obje
 	var refused []ids.Object
 	verdicts := map[ids.Object]participant.Progress{}
 	err = jobs.InParallel(devices, endpointsAtOnce, func(_ int, device ids.Object) error {
+		terms, err := p.termsFor(j.Campaign, terms, device)
+		if err != nil {
+			return err
+		}
 		check := func() error { return p.checkUnjoined(device) }
 		verdict, err := progressOfJoinError(terms.Kind, p.campaignFleet().JoinCampaign(ctx, p.at, device, &n, terms, check))
 		if verdict.Joined() && !errors.Is(check(), errJoined) { // an existing report, such as that of a move, takes precedence
@@ -95,6 +99,20 @@ func (p campaignShard) join(ctx context.Context, j *jobs.Job, devices []ids.Obje
 		t.Apply(verdict)
 		return exists
 	}, nil))
+}
+
+// termsFor adapts the campaign's terms to one device. If the campaign was restored from a backup, it adds the
+// firmware version that the device had when it was selected. The device's own records cannot supply that
+// version, because they are updated as soon as the device contacts the restored server.
+func (p campaignShard) termsFor(c *campaign.Course, terms participant.Terms, device ids.Object) (participant.Terms, error) {
+	if !c.ChecksDevices {
+		return terms, nil
+	}
+	t, err := p.readParticipant(device)
+	if t != nil {
+		terms.AfterRestore, terms.FirmwareAtBackup = true, t.Traits.Firmware
+	}
+	return terms, err
 }
 
 // progressOfJoinError classifies an error from enrolling a device in a campaign. A permanent rejection becomes the
