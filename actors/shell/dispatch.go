@@ -149,20 +149,24 @@ func (l *loop) namesakes(s *shard, handle uint32) (found []ids.Endpoint, err err
 }
 
 func (l *loop) toSign(m *message) {
-	if l.followSign(m, l.stray) {
+	if s := l.shardOfSign(m); s != nil && l.followSign(s, m, l.stray) {
 		l.toEndpoint(ids.Endpoint(m.to.value), m)
 	}
 }
 
-// followSign follows a signpost. It reports that m now names an endpoint of this loop.
-// Otherwise it has passed m to another loop or node, or disposed of it. missing takes m if there is no signpost.
-func (l *loop) followSign(m *message, missing func(*shard, *message)) (here bool) {
+// shardOfSign returns the shard that stores the routing entry for m. If this loop does not lead that shard, it
+// forwards m and returns nil.
+func (l *loop) shardOfSign(m *message) *shard {
 	at := l.options.Env.SignShard(m.to.sign)
-	s := l.shards[at]
-	if s == nil {
+	if l.shards[at] == nil {
 		l.elsewhere(at, m)
-		return false
 	}
+	return l.shards[at]
+}
+
+// followSign follows a signpost of the shard s. It reports that m now names an endpoint of this loop.
+// Otherwise it has passed m to another loop or node, or disposed of it. missing takes m if there is no signpost.
+func (l *loop) followSign(s *shard, m *message, missing func(*shard, *message)) (here bool) {
 	id, found, err := l.signpost(s, m.to.sign)
 	if err != nil {
 		l.loadFailed(0, err)

@@ -54,7 +54,7 @@ func (h *hints) find(sign wire.Sign) (ids.Endpoint, bool) {
 
 // look is the place of the sign, nil for none.
 func (h *hints) look(sign wire.Sign) *hint {
-	places, tag := h.places(sign), tagOf(sign)
+	places, tag := h.places(sign)
 	for i := range places {
 		if places[i].tag == tag && places[i].sign == sign {
 			return &places[i]
@@ -63,16 +63,15 @@ func (h *hints) look(sign wire.Sign) *hint {
 	return nil
 }
 
-// tagOf returns the bits of a sign's hash that do not select its places.
-func tagOf(sign wire.Sign) uint8 { return uint8(sign.Slot(maxHints<<8) / maxHints) }
-
-// places are those of a sign, none in a table that is not there.
-func (h *hints) places(sign wire.Sign) []hint {
+// places returns the places in which a sign can be, and the sign's tag. The tag consists of bits of the sign's hash
+// that do not select the places. An empty table has no places.
+func (h *hints) places(sign wire.Sign) (places []hint, tag uint8) {
 	if len(h.table) == 0 {
-		return nil
+		return nil, 0
 	}
-	first := sign.Slot(len(h.table)/hintWays) * hintWays
-	return h.table[first : first+hintWays]
+	hash := sign.Slot(maxHints << 8)
+	first := hash & (len(h.table)/hintWays - 1) * hintWays
+	return h.table[first : first+hintWays], uint8(hash / maxHints)
 }
 
 func (h *hints) learn(one hint) {
@@ -83,9 +82,9 @@ func (h *hints) learn(one hint) {
 }
 
 func (h *hints) put(one hint) {
-	places := h.places(one.sign)
+	places, tag := h.places(one.sign)
 	at := -1
-	one.tag = tagOf(one.sign)
+	one.tag = tag
 	for i := len(places) - 1; i >= 0; i-- { // the first free place is found soonest
 		switch p := &places[i]; {
 		case p.tag == one.tag && p.sign == one.sign:
@@ -117,7 +116,7 @@ func (h *hints) grow() {
 }
 
 func (h *hints) forget(sign wire.Sign) {
-	places := h.places(sign)
+	places, _ := h.places(sign)
 	for i := range places {
 		if places[i].sign == sign {
 			places[i] = hint{}

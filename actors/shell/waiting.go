@@ -151,10 +151,12 @@ func (l *loop) enqueue(m *message) {
 		return
 	}
 	if m.to.kind == toSign {
-		if s := l.shards[l.options.Env.SignShard(m.to.sign)]; s != nil {
-			l.finishSigns(s)
+		s := l.shardOfSign(m)
+		if s == nil {
+			return
 		}
-		if !l.followSign(m, l.enqueueStranger) {
+		l.finishSigns(s)
+		if !l.followSign(s, m, l.enqueueStranger) {
 			return
 		}
 	}

@@ -5,6 +5,8 @@ import (
 	"runtime/debug"
 	"strings"
 	"syscall"
+
+	"dormouse/internal/hugepages"
 )
 
 // maxHugeHeap is the maximum number of heap bytes for which huge pages are requested.
@@ -28,7 +30,7 @@ func UseHugePages() {
 // be made. The result stays well below the memory limit, because the kernel may keep the free parts of
 // a huge page resident, and Go does not count that memory.
 func hugeHeap(mode, godebug string, limit int64) int64 {
-	if !strings.Contains(mode, "[madvise]") || strings.Contains(godebug, "disablethp=1") {
+	if !strings.Contains(mode, "[madvise]") || hugepages.Disabled(godebug) {
 		return 0
 	}
 	return min(maxHugeHeap, limit/2, physicalMemory()/4)

@@ -4,6 +4,8 @@ import (
 	"encoding/binary"
 	"fmt"
 	"syscall"
+
+	"dormouse/internal/hugepages"
 )
 
 // The overload queue's memory is divided into fixed-size cells, which are linked into lists to store byte
@@ -39,6 +41,7 @@ func newCells(bytes int) (cells, error) {
 	if err != nil {
 		return cells{}, fmt.Errorf("cannot reserve %d bytes for the overload queue: %w", bytes, err)
 	}
+	hugepages.Advise(memory[min(keptBytes, bytes):]) // a growing backlog would otherwise cause a page fault every 64 cells
 	return cells{memory: memory}, nil
 }
 
