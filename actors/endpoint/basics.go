@@ -36,7 +36,7 @@ func basicRead(i int) agenda.Read {
 	return r
 }
 
-var basicResources = map[uint16][]uint16{3: {0, 1, 2, 3, 9}, 4: {2, 8, 9, 10}, 6: {0, 1, 2, 5}}
+var basicResources = map[uint16][]uint16{3: {0, 1, 2, 3, 9, 18}, 4: {2, 8, 9, 10}, 6: {0, 1, 2, 5}}
 
 // basicsFor is how long they hold for a device that registers again and again with the same
 // objects.
@@ -58,7 +58,7 @@ type unread struct {
 
 // planAll plans to read them after a Register. listed says that the objects are others
 // than before.
-func (e basicsWork) planAll(now time.Time, relisted bool) {
+func (e basicsWork) planAll(now time.Time, relisted bool, fx *Effects) {
 	r := e.reg()
 	if !e.readsBasics() {
 		e.own.basics, e.at.Unread = unread{known: true}, false
@@ -66,6 +66,10 @@ func (e basicsWork) planAll(now time.Time, relisted bool) {
 	}
 	defer e.planDisturbed()
 	if age := now.Sub(r.Looked); age >= 0 && age < basicsFor && !relisted && !e.firmware().justUpdated(now) {
+		if packages := lwm2m.NewPath(firmware.PackageObject); e.hasBasic(packages) && e.firmware().missesPackage(fx) {
+			e.unreadBasics()
+			e.plan(slices.Index(basics[:], packages), true) // someone may have repaired the device on site
+		}
 		return // what is left of the plan before goes on
 	}
 	r.Looked = now

@@ -21,7 +21,12 @@ import (
 // A device that supports software packages or components is read at its next contact. A device that supports
 // only firmware updates costs no request until it registers, which it does after each installation. The
 // function does nothing for other devices, or if the server has never read the device's basic information.
-func RestoreVersions(s State, shard ids.Shard, id ids.Endpoint, c *Contact, level format.Level, now time.Time, b *wire.Batch) error {
+//
+// The argument endedUpdates holds the commands of the device's updates that the restore has marked as failed. From
+// format level 5 on, an alarm is raised if the Reads show that a package of such an update is missing.
+func RestoreVersions(s State, shard ids.Shard, id ids.Endpoint, c *Contact, endedUpdates []string,
+	level format.Level, now time.Time, b *wire.Batch,
+) error {
 	if c.Gateway != 0 {
 		return nil
 	}
@@ -38,6 +43,9 @@ func RestoreVersions(s State, shard ids.Shard, id ids.Endpoint, c *Contact, leve
 	switch {
 	case hasSoftware && level >= format.Fourth:
 		r.Looked, c.Unread = now, true
+		if level >= format.Fifth {
+			r.doubtPackages(endedUpdates)
+		}
 	case hasFirmware && now.Sub(r.Looked) < basicsFor:
 		r.Looked = now.Add(-basicsFor) // the next Register is no longer spared the Reads
 	default:

@@ -54,7 +54,7 @@ func TestDisturbedReadIsRepeated(t *testing.T) {
 				r.advance(map[string]time.Duration{"sleep": 2 * time.Minute, "day": 24 * time.Hour}[step])
 			case "restore":
 				var b wire.Batch
-				if err := RestoreVersions(r.store, r.shard.ID, r.e.id, &r.e.at, r.level, r.now, &b); err != nil {
+				if err := RestoreVersions(r.store, r.shard.ID, r.e.id, &r.e.at, nil, r.level, r.now, &b); err != nil {
 					t.Fatal(err)
 				}
 				r.e.reg().Looked, r.e.own.basics = r.now, unread{}

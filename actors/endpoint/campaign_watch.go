@@ -6,7 +6,6 @@ import (
 	"time"
 
 	"dormouse/actors/firmware"
-	"dormouse/actors/history"
 	"dormouse/actors/internal/agenda"
 	"dormouse/actors/internal/participation"
 	"dormouse/codec/coap"
@@ -26,20 +25,7 @@ func (e campaignWork) followWatch(now time.Time, p *participation.Part, fx *Effe
 		check.List(e.reg().Objects.Objects)
 	}
 	e.watchKeptProfile(now, p)
-	if mark, _ := history.ParseMark(e.at.Data); mark.Alarms == 0 {
-		return
-	}
-	opens := e.recording == nil
-	r, err := e.recorder(fx)
-	if err != nil {
-		fx.fail(err)
-		return
-	}
-	alarms, err := r.OpenAlarms()
-	if fx.fail(err); opens {
-		e.recorded()
-	}
-	for _, a := range alarms {
+	for _, a := range openAlarms(e.Endpoint, fx) {
 		if !tellsOfSilence(a) {
 			p.SawAlarm(a)
 		}

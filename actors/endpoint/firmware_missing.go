@@ -3,11 +3,14 @@ package endpoint
 import (
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
+	"dormouse/actors/command"
 	"dormouse/codec/mapping"
 	"dormouse/codec/platform"
 	"dormouse/codec/series"
+	"dormouse/codec/wire"
 )
 
 // An update can fail after the device has uninstalled the old version of a package. An alarm then says
@@ -25,9 +28,6 @@ func (e firmwareWork) raiseMissingPackage(now time.Time, name string, fx *Effect
 	text := fmt.Sprintf("The package %s is missing: an update uninstalled the previous version, "+
 		"and ended before the device reported the new version. Start the update again.", name)
 	e.recordAlarm(now, missingPackageAlarm+name, mapping.Alarm{Severity: "MAJOR", Status: "ACTIVE", Text: text, Lasting: true}, fx)
-	if !e.at.Unread { // the next Register reads the packages again, because someone may repair the device on site
-		e.reg().Looked, e.saveRegistration = now.Add(-basicsFor), true
-	}
 }
 
 // followMissingPackages raises and clears the alarms after a change of the device's software list. The argument
@@ -42,11 +42,65 @@ func (e firmwareWork) followMissingPackages(now time.Time, before []platform.Ins
 			e.recordAlarm(now, missingPackageAlarm+s.Name, mapping.Alarm{Status: series.Cleared.String()}, fx)
 		}
 	}
-	for _, s := range before {
-		if hasPackage(before, s.Name) && !hasPackage(after, s.Name) && e.wasUpdateEndedByRestore(s.Name, fx) {
-			e.raiseMissingPackage(now, s.Name, fx)
+	e.endDoubts(func(name string) bool {
+		isGone := !hasPackage(after, name)
+		if isGone {
+			e.raiseMissingPackage(now, name, fx)
+		}
+		return isGone
+	})
+}
+
+// doubtedPackages are the names of installed packages whose update a restore has ended. The update may have
+// uninstalled them after the backup, so they are in doubt until the server has read the device's packages again.
+type doubtedPackages []string
+
+func (d doubtedPackages) append(dst []byte) []byte {
+	for _, name := range d {
+		dst = wire.AppendText(dst, name)
+	}
+	return dst
+}
+
+func parseDoubtedPackages(f *wire.Fields) (d doubtedPackages) {
+	for f.Len() > 0 {
+		d = append(d, f.Text())
+	}
+	return d
+}
+
+// doubtPackages records the installed packages that the given update commands would have replaced.
+func (r *Registration) doubtPackages(updates []string) {
+	installed := platform.InstalledSoftwareOf(storedFragments(r.Settings.Fragments).Get(platform.SoftwareListFragment))
+	for _, text := range updates {
+		lines, _ := command.ParseBlanked(text) // an error gives no lines
+		for _, l := range lines {
+			if l.Software == nil {
+				continue
+			}
+			for _, i := range l.Software.Items {
+				if !i.Deletes() && hasPackage(installed, i.Name) && !slices.Contains(r.learn().doubted, i.Name) {
+					r.learned.doubted = append(r.learned.doubted, i.Name)
+				}
+			}
 		}
 	}
+}
+
+// endDoubts forgets the doubted packages for which isSettled returns true.
+func (e firmwareWork) endDoubts(isSettled func(name string) bool) {
+	if l := e.reg().learned; l != nil && len(l.doubted) > 0 {
+		l.doubted, e.saveRegistration = slices.DeleteFunc(slices.Clone(l.doubted), isSettled), true
+	}
+}
+
+// missesPackage reports whether an alarm about a missing package is open, or waits for the end of the device's
+// maintenance.
+func (e firmwareWork) missesPackage(fx *Effects) bool {
+	isHeld := func(a mapping.Alarm) bool { return strings.HasPrefix(a.Type, missingPackageAlarm) }
+	isOpen := func(a *series.Alarm) bool { return strings.HasPrefix(a.Type, missingPackageAlarm) }
+	return holdsAlarms(e.Endpoint) && slices.ContainsFunc(e.reg().learned.heldAlarms, isHeld) ||
+		slices.ContainsFunc(openAlarms(e.Endpoint, fx), isOpen)
 }
 
 // hasPackage reports whether the server has read a package with the given name from the device. Entries

@@ -2,13 +2,16 @@ package endpoint
 
 import (
 	"encoding/json"
+	"errors"
 	"slices"
 	"strconv"
 	"strings"
 	"time"
 
+	"dormouse/actors/command"
 	"dormouse/actors/firmware"
 	"dormouse/actors/internal/participation"
+	"dormouse/actors/operations"
 	"dormouse/codec/format"
 	"dormouse/codec/ids"
 	"dormouse/codec/lwm2m"
@@ -44,6 +47,9 @@ func (e firmwareWork) noteSoftware(now time.Time, nodes []lwm2m.Node, from *orig
 		}
 		return e.mayHaveVanished(instance)
 	})
+	if complete && slices.Contains(from.paths, lwm2m.NewPath(firmware.PackageObject)) {
+		e.endDoubts(func(name string) bool { return hasPackage(e.installedSoftware(), name) })
+	}
 }
 
 // mayHaveVanished reports whether an empty response to a Read is plausible for an instance of object 9 or
@@ -90,6 +96,35 @@ func (e firmwareWork) installedSoftware() []platform.InstalledSoftware {
 func (e firmwareWork) runsSoftware(name, version string) bool {
 	list := e.installedSoftware()
 	return slices.ContainsFunc(list, func(s platform.InstalledSoftware) bool { return s.Name == name && s.Version == version })
+}
+
+// recentOperations is how many of the device's operations wasInterrupted looks at.
+const recentOperations = 256
+
+// wasInterrupted is firmware.Device.WasInterrupted. It goes by the device's operations, because these outlast
+// a move and a restore. If they cannot be read it returns true, which costs no more than an Activate.
+func (e firmwareWork) wasInterrupted(name, version string) bool {
+	all, err := e.allOperations()
+	if err != nil {
+		return true
+	}
+	installs := func(l command.Line) bool {
+		return l.Software != nil && slices.ContainsFunc(l.Software.Items, func(i platform.SoftwareItem) bool {
+			return !i.Deletes() && i.Name == name && platform.PlainVersion(i.Version) == version
+		})
+	}
+	for _, id := range slices.Backward(all[max(len(all)-recentOperations, 0):]) {
+		switch op, err := e.stored(id); {
+		case errors.Is(err, ErrNotFound):
+		case err != nil:
+			return true
+		case op.Status.Ended() && command.UpdatesFirmware(op.Text):
+			if lines, _ := command.ParseBlanked(op.Text); slices.ContainsFunc(lines, installs) {
+				return op.Status == operations.Failed
+			}
+		}
+	}
+	return false
 }
 
 // dropJobOnMove drops the job, and leaves what the next tenant needs in its place: a note of a push that

@@ -24,6 +24,7 @@ type learned struct {
 	defaultPeriods renewal.Defaults // likewise
 	attempts       basicAttempts    // likewise
 	skips          decoding.Skips   // likewise
+	doubted        doubtedPackages  // likewise
 }
 
 // learn returns that part for a change, and makes it if there is none.
@@ -43,7 +44,7 @@ func (r *Registration) IsFirstInstance(p lwm2m.Path) bool {
 func (l *learned) with(stored *learned) *learned {
 	if stored != nil {
 		l.refusals, l.observe, l.endDevice, l.heldAlarms = stored.refusals, stored.observe, stored.endDevice, stored.heldAlarms
-		l.defaultPeriods, l.attempts, l.skips = stored.defaultPeriods, stored.attempts, stored.skips
+		l.defaultPeriods, l.attempts, l.skips, l.doubted = stored.defaultPeriods, stored.attempts, stored.skips, stored.doubted
 	}
 	return l
 }
@@ -60,7 +61,8 @@ func (l *learned) appendSections(dst []byte) []byte {
 	dst = section(dst, tagHeldAlarms, l.heldAlarms.Append)
 	dst = section(dst, tagDefaultPeriods, l.defaultPeriods.Append)
 	dst = section(dst, tagBasicAttempts, l.attempts.append)
-	return section(dst, tagSkips, l.skips.Append)
+	dst = section(dst, tagSkips, l.skips.Append)
+	return section(dst, tagDoubtedPackages, l.doubted.append)
 }
 
 func (l *learned) parseSection(tag byte, f *wire.Fields) {
@@ -85,5 +87,7 @@ func (l *learned) parseSection(tag byte, f *wire.Fields) {
 		copy(l.attempts[:], f.Rest())
 	case tagSkips:
 		l.skips = decoding.ParseSkips(f)
+	case tagDoubtedPackages:
+		l.doubted = parseDoubtedPackages(f)
 	}
 }

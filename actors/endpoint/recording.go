@@ -113,6 +113,26 @@ func (e *Endpoint) recordAlarm(now time.Time, kind string, a mapping.Alarm, fx *
 	}
 }
 
+// openAlarms returns the device's open alarms, which the caller must not modify. It reads nothing for a device
+// that has none.
+func openAlarms(e *Endpoint, fx *Effects) []*series.Alarm {
+	if !e.hasAlarms() {
+		return nil
+	}
+	opens := e.recording == nil
+	r, err := e.recorder(fx)
+	if err != nil {
+		fx.fail(err)
+		return nil
+	}
+	alarms, err := r.OpenAlarms()
+	fx.fail(err)
+	if opens {
+		e.recorded()
+	}
+	return alarms
+}
+
 // appendMeasurements appends the measurements of a Result as the recorder takes them.
 func (e *Endpoint) appendMeasurements(all []history.Measurement, mapped []mapping.Measurement) []history.Measurement {
 	all = slices.Grow(all, len(mapped))

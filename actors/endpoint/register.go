@@ -271,7 +271,7 @@ func (e *Endpoint) begin(now time.Time, q *query.Registration, list link.ObjectL
 	e.rests().forget()
 	r.history().Registered(now)
 	e.replan(now, fx)
-	e.basics().planAll(now, relisted)
+	e.basics().planAll(now, relisted, fx)
 	e.at.LastUpdate, e.at.SignedOff = now, false
 	e.wakesUp()
 	e.contacted(now)

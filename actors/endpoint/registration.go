@@ -121,6 +121,8 @@ const (
 	tagDefaultPeriods = 28 // from the fifth format level on
 	tagBasicAttempts  = 29 // from the fifth format level on
 	tagSkips          = 30 // from the fifth format level on
+
+	tagDoubtedPackages = 31 // from the fifth format level on
 )
 
 const (
@@ -289,7 +291,8 @@ func (r *Registration) parseSection(tag byte, f *wire.Fields) {
 		r.Settings.Changed = f.Time()
 	case tagLooked:
 		r.Looked = f.Time()
-	case tagOwners, tagRefusals, tagHistory, tagEndDevice, tagHeldAlarms, tagDefaultPeriods, tagBasicAttempts, tagSkips:
+	case tagOwners, tagRefusals, tagHistory, tagEndDevice, tagHeldAlarms, tagDefaultPeriods, tagBasicAttempts, tagSkips,
+		tagDoubtedPackages:
 		r.learn().parseSection(tag, f)
 	case tagDialect:
 		r.Dialect = command.Dialect(f.Byte())

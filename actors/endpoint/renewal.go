@@ -124,6 +124,10 @@ func (e observeWork) renewQuiet(now time.Time, fx *Effects) {
 			*s = renewal.State{}
 		default:
 			e.renew(i)
+			if e.at.Asleep && before.AwaitsHandshakeGrace(&facts) { // it has sent nothing since its handshake
+				e.summarize()
+				e.knock(now)
+			}
 		}
 		e.saveContact = e.saveContact || *s != before
 	}
@@ -132,8 +136,11 @@ func (e observeWork) renewQuiet(now time.Time, fx *Effects) {
 // armForRenewal arms the durable timer if no message of the device can be relied on to bring the next decision.
 func (e observeWork) armForRenewal(s *renewal.State, facts *renewal.Facts, fx *Effects) {
 	now, isEndDevice := facts.Now, e.at.Gateway != 0
-	if at := s.RenewAt(facts); !at.IsZero() && (isEndDevice || e.awake(now) && (facts.Window == 0 || s.AwaitsHandshakeGrace(facts))) {
-		e.armFor(now, at, fx)
+	if at := s.RenewAt(facts); !at.IsZero() {
+		isAwake, neverSleeps := e.awake(now), facts.Window == 0
+		if isEndDevice || isAwake && neverSleeps || (isAwake || neverSleeps) && s.AwaitsHandshakeGrace(facts) {
+			e.armFor(now, at, fx)
+		}
 	}
 	switch at := s.OverdueAt(facts); {
 	case at.IsZero():

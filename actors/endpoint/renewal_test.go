@@ -149,6 +149,8 @@ func TestQuietObservationsAreRenewed(t *testing.T) {
 	}{
 		{"a handshake and an Update", format.Fifth, observedFirst, online,
 			"state → OBSERVED; handshake; update; state → QUIET; failing → false; wait 2s; " + none + "; wait 2s; " + renewed + "; state → OBSERVED"},
+		{"a handshake alone", format.Fifth, observedFirst, online, "handshake; wait 2s; " + none + "; wait 2s; " + renewed + "; state → OBSERVED"},
+		{"a handshake alone in queue mode", format.Fifth, observedFirst, queue, "handshake; wait 1m; " + none + "; update; " + renewed},
 		{"a handshake and a Register", format.Fifth, observedFirst, online, "handshake; register; " + renewed + "; wait 10m; " + none},
 		{"a restart during the wait", format.Fifth, observedFirst, queue, "handshake; update; restart; wait 5s; " + renewed},
 		{"only the quiet ones, also those of users", format.Fifth, observedFirst, online,

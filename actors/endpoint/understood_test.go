@@ -270,7 +270,7 @@ func TestReadAfterRegisterGetsWhatItCan(t *testing.T) {
 		{"a bad value", map[string]string{"GET": `2.05 ct=110 payload=[{"n":"/3/0/0","vs":"Acme"},{"n":"/3/0/9","vs":"full"}]`}, 1, "/3/0/0=Acme"},
 		{"too many values", map[string]string{
 			"GET path=3/0": "5.00", "GET path=3/0/1": value("/3/0/1", `"vs":"M"`), "GET path=3/0/2": "5.00", "GET path=3/0/9": value("/3/0/9", `"v":5`),
-		}, 6, "/3/0/1=M /3/0/9=5"},
+		}, 7, "/3/0/1=M /3/0/9=5"},
 		{"broken", map[string]string{"GET": "5.00"}, 2, ""},
 		{"forbidden", map[string]string{"GET": "4.01"}, 1, ""},
 	} {

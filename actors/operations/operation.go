@@ -109,9 +109,5 @@ func (o *Operation) Add(result []byte, text, failure string, ok bool) {
 // Unknown is the failure of an operation that may have run (platform 10).
 const Unknown = "sent, answer unknown"
 
-// FailedByRestore is the beginning of the failure reason of an operation that a restore has ended, because
-// the operation may have run after the backup was made.
-const FailedByRestore = "outcome unknown: the server was restored from its backup"
-
 // IsUnknown reports that a stored failure, of an operation or of a line, begins with Unknown.
 func IsUnknown(failure string) bool { return strings.HasPrefix(failure, Unknown) }

@@ -65,7 +65,7 @@ func (p *progress) step(r *Rule, l *limits, at int64, number float64) {
 }
 
 // doubtZero is called when a rule starts from a reading of a meter that has reported before. If that reading
-// is 0 or invalid, it may be a glitch, and the rule cannot tell the return to the earlier total from consumption.
+// is not a positive total, it may be a glitch, and the rule cannot tell the return to the earlier total from consumption.
 func (p *progress) doubtZero(r *Rule) {
 	if r.Counter {
 		total := counter.State{Last: counter.Reading{At: p.at, Total: p.reading}}

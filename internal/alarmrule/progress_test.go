@@ -53,6 +53,7 @@ func TestCounterRuleDoubtsTheValueThatItStartsFrom(t *testing.T) {
 		raises bool
 	}{
 		{[]float64{0, 50008, 50010}, false},
+		{[]float64{-1, 50008, 50010}, false},
 		{[]float64{0, 0, 50008, 50010}, false},
 		{[]float64{0, 0, 0, 50008, 50010}, false},
 		{[]float64{0, 0, 0, 0, 5000, 5002}, true},

@@ -115,10 +115,10 @@ type Step struct {
 }
 
 // DoubtLast is for a State whose only reading comes from a meter with an unknown earlier total. If that reading
-// is 0 or marks an invalid value, it may be a glitch, so DoubtLast makes it suspect. A jump from such a 0 counts
+// is 0, is negative or marks an invalid value, it may be a glitch, so DoubtLast makes it suspect. A jump from such a 0 counts
 // as nothing, unless the 0 has been repeated often enough to be believed.
 func (s *State) DoubtLast() {
-	if s.Last.Total == 0 || isMarker(s.Last.Total) {
+	if s.Last.Total <= 0 || isMarker(s.Last.Total) {
 		s.Memory = Memory{Suspects: 1, Trusted: s.Last.At - 1}
 	}
 }
@@ -204,8 +204,8 @@ func (s *State) needsConfirmation(step *Step, total, rollover float64) bool {
 		return true
 	case rollsOver(trusted.Total, total, rollover): // 0 is the most common glitch
 		return total == 0 && from == trusted
-	case trusted.At == 0 && from.Total == 0: // see DoubtLast
-		return total > 0 || from != s.Last || s.Suspects < maxSuspects
+	case trusted.At == 0 && from.Total <= 0: // see DoubtLast
+		return total > from.Total || from != s.Last || s.Suspects < maxSuspects
 	case total == from.Total && step.Previous == Reset && step.Burst.At == 0: // a glitch may repeat itself
 		return from != s.Last || s.Suspects < maxSuspects
 	}

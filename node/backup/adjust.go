@@ -132,7 +132,7 @@ func (r *restore) adjustContact(shard ids.Shard, key, value []byte) error {
 	if err := endpoint.RestoreGateway(r.store, shard, id, &c, r.batch(shard)); err != nil {
 		return err
 	}
-	if err := endpoint.RestoreVersions(r.store, shard, id, &c, r.backup.Level, r.Now, r.batch(shard)); err != nil {
+	if err := endpoint.RestoreVersions(r.store, shard, id, &c, r.endedUpdates[id], r.backup.Level, r.Now, r.batch(shard)); err != nil {
 		return err
 	}
 	if c.Campaigns && r.backup.Level >= format.Fifth && !r.RerunOperations {

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"time"
 
+	"dormouse/actors/command"
 	"dormouse/actors/connector"
 	"dormouse/actors/endpoint"
 	"dormouse/actors/firmware"
@@ -48,6 +49,9 @@ func (r *restore) adjustOperation(shard ids.Shard, key, _ []byte) error {
 		op.Failure += ". " + j.Aftermath()
 	}
 	operations.Save(r.batch(shard), op)
+	if command.UpdatesFirmware(op.Text) {
+		r.endedUpdates[op.Endpoint] = append(r.endedUpdates[op.Endpoint], op.Text)
+	}
 	r.counts.OperationsFailed++
 	return nil
 }
@@ -106,7 +110,8 @@ func (r *restore) firmwareVersion(shard ids.Shard, j *firmware.Job) (string, err
 // mayHaveRunReason returns the failure reason that a restore gives to operations and jobs that the old cluster may
 // have carried out after the backup was taken.
 func (r *restore) mayHaveRunReason() string {
-	return fmt.Sprintf("%s of %s, and the command may have run since", operations.FailedByRestore, r.backup.Time.Format(time.RFC3339))
+	return fmt.Sprintf("outcome unknown: the server was restored from its backup of %s, and the command may have run since",
+		r.backup.Time.Format(time.RFC3339))
 }
 
 // adjustFirmwareJob adjusts the restored state of a device's firmware update, because the old cluster may have

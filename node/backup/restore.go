@@ -117,7 +117,7 @@ func Restore(ctx context.Context, b *archive.Backup, o RestoreOptions) (Restored
 	if err != nil {
 		return Restored{}, err
 	}
-	r := &restore{RestoreOptions: o, backup: b, pending: map[ids.Shard]*wire.Batch{}}
+	r := &restore{RestoreOptions: o, backup: b, pending: map[ids.Shard]*wire.Batch{}, endedUpdates: map[ids.Endpoint][]string{}}
 	r.store, err = store.Open(store.Options{
 		Dir: o.Dir, CacheBytes: 64 << 20, BallastBytes: -1,
 		Create: func() (ids.Shards, ids.Key, error) { return b.DeviceShards(), secrets.Key, nil },
@@ -137,6 +137,9 @@ type restore struct {
 	backup *archive.Backup
 	store  *store.Store
 	counts Restored
+
+	// endedUpdates holds the commands of the updates that the restore has marked as failed.
+	endedUpdates map[ids.Endpoint][]string
 
 	actions actionResources
 	pending map[ids.Shard]*wire.Batch // writes that flush has not stored yet

@@ -7,7 +7,6 @@ import (
 
 	"dormouse/actors/endpoint"
 	"dormouse/actors/firmware"
-	"dormouse/actors/operations"
 	"dormouse/bench/device"
 	"dormouse/bench/device/fota"
 	"dormouse/codec/coap"
@@ -97,14 +96,15 @@ func TestRerunListLeavesTheWantedVersionAlone(t *testing.T) {
 	}
 }
 
-// restoreDevice replaces the disk with a backup that has no job, and adjusts the device as a restore does.
-func (w *world) restoreDevice(backup *storetest.Store) {
+// restoreDevice replaces the disk with a backup that has no job, and adjusts the device as a restore does that
+// has ended the given updates.
+func (w *world) restoreDevice(backup *storetest.Store, endedUpdates ...string) {
 	w.kill(time.Second)
 	w.disk, w.env.State, w.sent = backup, backup, nil
 	var c endpoint.Contact
 	var b wire.Batch
 	w.must(c.Parse(w.stored(wire.ClassContact, wire.EndpointKey(w.id))))
-	w.must(endpoint.RestoreVersions(w.disk, 0, w.id, &c, format.Fifth, w.now, &b))
+	w.must(endpoint.RestoreVersions(w.disk, 0, w.id, &c, endedUpdates, format.Fifth, w.now, &b))
 	c.MessageID += 1 << 14
 	b.Put(wire.ClassContact, wire.EndpointKey(w.id), c.Append(nil))
 	w.disk.Apply(0, &b)
@@ -213,30 +213,38 @@ func TestRestoredCampaignChecksBeforeItsRetry(t *testing.T) {
 	})
 }
 
-// The update is still queued in the backup. The old cluster then uninstalls the package, and fails to install it.
+// The update is still queued in the backup, and the restore ends it.
 func TestPackageThatVanishedSinceTheBackupRaisesAnAlarm(t *testing.T) {
-	for name, failure := range map[string]string{"ended by the restore": operations.FailedByRestore, "ended before": "cancelled"} {
+	for name, c := range map[string]struct{ wasQueued, hasRun bool }{
+		"the update has run":       {true, true},
+		"the update has not run":   {true, false},
+		"no update is in question": {false, true},
+	} {
 		playSoftware(t, name, withParts(fota.Options{}), func(w *campaignWorld) {
 			w.env.Config.ReadAfterRegister, w.endpoint = true, nil
 			w.device.PowerCut(w.now)
 			w.run(time.Minute)
-			w.install("evaluation 2.0")
-			w.must(w.cancel())
-			w.untilJobIsOver()
-			backup, queued := w.disk.Clone(), w.operation(w.op)
-			var b wire.Batch
-			queued.Failure = failure
-			operations.Save(&b, queued)
-			backup.Apply(0, &b)
-
+			backup := w.disk.Clone()
 			w.respondTo(coap.BadRequest, "PUT 9/0/2", "PUT 9/0/3")
 			w.install("evaluation 2.0")
-			w.ends("FAILED")
-			w.restoreDevice(backup)
+			var ended []string
+			if c.wasQueued {
+				ended = append(ended, w.operation(w.op).Text)
+			}
+			if c.hasRun {
+				w.ends("FAILED")
+			} else {
+				w.must(w.cancel())
+			}
+			w.restoreDevice(backup, ended...)
 			w.untilSent("GET 9")
 			w.run(time.Minute)
+			if !c.hasRun {
+				w.install("-evaluation")
+				w.ends("SUCCESSFUL")
+			}
 			w.has(components)
-			w.check(w.hasAlarms() == (failure == operations.FailedByRestore), "only an update that may have run raises the alarm")
+			w.check(w.hasAlarms() == (c.wasQueued && c.hasRun), "only an update that has run since the backup raises the alarm")
 		})
 	}
 }
