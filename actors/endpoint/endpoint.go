@@ -12,6 +12,7 @@ import (
 	"dormouse/codec/exchange"
 	"dormouse/codec/ids"
 	"dormouse/codec/lwm2m"
+	"dormouse/codec/mapping"
 	"dormouse/codec/provision"
 	"dormouse/codec/wire"
 )
@@ -24,8 +25,8 @@ type Endpoint struct {
 	at    Contact
 	whole *Registration // nil: not read yet; see reg
 
-	template *template // of its kind when it woke, nil for none; see common
-	learned  *learned  // with a copy of the template's owners, until the registration is read; nil: not needed yet
+	template *template       // of its kind when it woke, nil for none; see common
+	owners   *mapping.Owners // a copy of the template's owners, until the registration is read; nil: not needed yet
 
 	answers exchange.Answers
 	upload  *exchange.Upload // nil until a body comes in blocks
@@ -162,8 +163,8 @@ func (e *Endpoint) readRegistration() {
 	if err != nil {
 		panic(fmt.Sprintf("endpoint %016x: cannot read the stored registration: %v", uint64(e.id), err))
 	}
-	if e.learned != nil {
-		e.whole.learned, e.learned = e.learned.with(e.whole.learned), nil
+	if e.owners != nil { // the mapping of the current message may be changing them
+		e.whole.learn().owners, e.owners = e.owners, nil
 	}
 }
 

@@ -15,7 +15,7 @@ import (
 // learned is the part of a Registration that most devices do not have. It stands behind a pointer
 // to keep the Registration small. It is stored from the third format level on.
 type learned struct {
-	owners   mapping.Owners // which instances keep the plain series names
+	owners   *mapping.Owners // which instances keep the plain series names; may be nil
 	refusals backoff.Counts
 	observe  autoobserve.History // what it has refused of observations and attributes
 
@@ -37,16 +37,15 @@ func (r *Registration) learn() *learned {
 
 // IsFirstInstance reports that the measurements of a path have the plain name of their series.
 func (r *Registration) IsFirstInstance(p lwm2m.Path) bool {
-	return cmp.Or(r.learned, new(learned)).owners.IsFirst(p)
+	return cmp.Or(r.owners(), new(mapping.Owners)).IsFirst(p)
 }
 
-// with completes l, which has only owners, by what is stored. Somebody may be changing its owners.
-func (l *learned) with(stored *learned) *learned {
-	if stored != nil {
-		l.refusals, l.observe, l.endDevice, l.heldAlarms = stored.refusals, stored.observe, stored.endDevice, stored.heldAlarms
-		l.defaultPeriods, l.attempts, l.skips, l.doubted = stored.defaultPeriods, stored.attempts, stored.skips, stored.doubted
+// owners returns the instances that keep the plain series names, or nil if there are none.
+func (r *Registration) owners() *mapping.Owners {
+	if r.learned == nil {
+		return nil
 	}
-	return l
+	return r.learned.owners
 }
 
 // appendSections appends the stored form.
@@ -68,10 +67,9 @@ func (l *learned) appendSections(dst []byte) []byte {
 func (l *learned) parseSection(tag byte, f *wire.Fields) {
 	switch tag {
 	case tagOwners:
-		if owners, err := mapping.ParseOwners(f.Rest()); err != nil {
+		var err error
+		if l.owners, err = mapping.ParseOwners(f.Rest()); err != nil {
 			f.Fail()
-		} else if owners != nil {
-			l.owners = *owners
 		}
 	case tagRefusals:
 		l.refusals = backoff.Parse(f)

@@ -1,6 +1,7 @@
 package endpoint
 
 import (
+	"cmp"
 	"time"
 
 	"dormouse/codec/format"
@@ -36,14 +37,15 @@ func newMappedDevice() *mappedDevice {
 func (e *Endpoint) currentOwners() *mapping.Owners {
 	r := e.common()
 	if e.whole != nil {
-		return &r.learn().owners
-	}
-	if e.learned == nil {
-		if e.learned = new(learned); r.learned != nil {
-			e.learned.owners = r.learned.owners.Clone()
+		if r.owners() == nil {
+			r.learn().owners = new(mapping.Owners)
 		}
+		return r.owners()
 	}
-	return &e.learned.owners
+	if e.owners == nil {
+		e.owners = new(cmp.Or(r.owners(), &mapping.Owners{}).Clone())
+	}
+	return e.owners
 }
 
 func (e *Endpoint) endpointName() string { return e.reg().Name }
