@@ -4,6 +4,7 @@ import (
 	"context"
 	"time"
 
+	"dormouse/actors/overload"
 	"dormouse/actors/shell"
 	"dormouse/node/vitals"
 )
@@ -24,7 +25,8 @@ func (a *App) sampleWaitingRoom(ctx context.Context) {
 		select {
 		case <-next.C:
 			room, stats := a.shell.Waiting(), a.shell.Stats()
-			a.store.GiveWay(room.Devices > 0)
+			// A new leader reads its routing entries before it queues any datagram, so the backlog counts too.
+			a.store.GiveWay(room.Devices > 0 || a.shell.Backlog() >= overload.ShareTurns)
 			a.vitals.RecordWaiting(time.Now(), vitals.RoomSample{Devices: room.Devices, Longest: room.Longest, Shed: stats.Shed, Expired: stats.Expired})
 		case <-ctx.Done():
 			return

@@ -25,10 +25,14 @@ func (s *Service) Follow() (wrote func([]wire.ShardBatch)) {
 	return s.newest.Wrote
 }
 
+// maxPrepareYield is how long prepareNewest is postponed while devices are waiting. All shards of a new leader
+// start it together, so it should wait until the leader's caches are warm.
+const maxPrepareYield = time.Minute
+
 // prepareNewest builds the index of the newest measurements for all tenants of a shard, so that the
 // first request does not have to wait. It returns the time of its next run.
 func (s *Service) prepareNewest(ctx context.Context, at owner.Here) (next time.Time, err error) {
-	if !s.Options.Door.YieldToDevices(ctx, 5*time.Second) {
+	if !s.Options.Door.YieldToDevices(ctx, maxPrepareYield) {
 		return time.Time{}, ctx.Err()
 	}
 	tenants, err := (&history.Keeper{State: s.Env.State, Shard: at.Shard()}).Tenants()
