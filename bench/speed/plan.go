@@ -61,7 +61,7 @@ type Goal struct {
 // against the release 5cdf58e. Two thirds of the datagrams arrive at a wrong node of three.
 // Notifications come last in a fleet, so that no other row pays for observations.
 var Goals = []Goal{
-	{Name: "Send from sleep, stored", Nodes: 1, Kind: load.Send, Asleep: true, InFlight: 512, Quotient: 0.8},
+	{Name: "Send from sleep, stored", Nodes: 1, Kind: load.Send, Asleep: true, InFlight: 512, Quotient: 0.85},
 	{Name: "Update from sleep", Nodes: 1, Kind: load.Update, Asleep: true, InFlight: 512},
 	{Name: "notification from sleep, stored", Nodes: 1, Kind: load.Notify, Asleep: true, InFlight: 512},
 	{Name: "alarm kept open by a Send", Nodes: 1, Kind: load.Send, Asleep: true, InFlight: 512, Case: OpenAlarm},
@@ -69,7 +69,7 @@ var Goals = []Goal{
 	{Name: "times of 4 readings in a Send", Nodes: 1, Kind: load.Send, Asleep: true, InFlight: 512, Case: OwnTimes},
 	{Name: "webhook gets a Send", Nodes: 1, Kind: load.Send, Asleep: true, InFlight: 512, Case: Webhook},
 	{Name: "undefined resource in a Send", Nodes: 1, Kind: load.Send, Asleep: true, InFlight: 512, Case: Undefined},
-	{Name: "3 nodes: Send from sleep, stored", Nodes: 3, Kind: load.Send, Asleep: true, InFlight: 512, Quotient: 0.7},
+	{Name: "3 nodes: Send from sleep, stored", Nodes: 3, Kind: load.Send, Asleep: true, InFlight: 512, Quotient: 0.85},
 	{Name: "3 nodes: Update from sleep", Nodes: 3, Kind: load.Update, Asleep: true, InFlight: 512},
 	{Name: "3 nodes: notification from sleep, stored", Nodes: 3, Kind: load.Notify, Asleep: true, InFlight: 512},
 
