@@ -66,7 +66,7 @@ func (e basicsWork) planAll(now time.Time, relisted bool, fx *Effects) {
 	}
 	defer e.planDisturbed()
 	if age := now.Sub(r.Looked); age >= 0 && age < basicsFor && !relisted && !e.firmware().justUpdated(now) {
-		if packages := lwm2m.NewPath(firmware.PackageObject); e.hasBasic(packages) && e.firmware().missesPackage(fx) {
+		if packages := lwm2m.NewPath(firmware.PackageObject); e.hasBasic(packages) && e.firmware().mayMissPackage(fx) {
 			e.unreadBasics()
 			e.plan(slices.Index(basics[:], packages), true) // someone may have repaired the device on site
 		}

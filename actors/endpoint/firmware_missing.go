@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"dormouse/actors/command"
+	"dormouse/codec/lwm2m"
 	"dormouse/codec/mapping"
 	"dormouse/codec/platform"
 	"dormouse/codec/series"
@@ -94,9 +95,22 @@ func (e firmwareWork) endDoubts(isSettled func(name string) bool) {
 	}
 }
 
-// missesPackage reports whether an alarm about a missing package is open, or waits for the end of the device's
-// maintenance.
-func (e firmwareWork) missesPackage(fx *Effects) bool {
+// confirmPackages ends the doubt about each package that is still in the software list after the response to a Read,
+// if that response has values of the package's instance.
+func (e firmwareWork) confirmPackages(values []lwm2m.Node) {
+	e.endDoubts(func(name string) bool {
+		return slices.ContainsFunc(e.installedSoftware(), func(s platform.InstalledSoftware) bool {
+			return s.Name == name && slices.ContainsFunc(values, func(n lwm2m.Node) bool { return n.Path.Prefix(2).String() == s.Path })
+		})
+	})
+}
+
+// mayMissPackage reports whether a package is in doubt, or an alarm about a missing package is open or waits for the
+// end of the device's maintenance.
+func (e firmwareWork) mayMissPackage(fx *Effects) bool {
+	if l := e.reg().learned; l != nil && len(l.doubted) > 0 {
+		return true
+	}
 	isHeld := func(a mapping.Alarm) bool { return strings.HasPrefix(a.Type, missingPackageAlarm) }
 	isOpen := func(a *series.Alarm) bool { return strings.HasPrefix(a.Type, missingPackageAlarm) }
 	return holdsAlarms(e.Endpoint) && slices.ContainsFunc(e.reg().learned.heldAlarms, isHeld) ||

@@ -47,8 +47,8 @@ func (e firmwareWork) noteSoftware(now time.Time, nodes []lwm2m.Node, from *orig
 		}
 		return e.mayHaveVanished(instance)
 	})
-	if complete && slices.Contains(from.paths, lwm2m.NewPath(firmware.PackageObject)) {
-		e.endDoubts(func(name string) bool { return hasPackage(e.installedSoftware(), name) })
+	if complete {
+		e.confirmPackages(news)
 	}
 }
 

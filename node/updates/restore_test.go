@@ -1,6 +1,7 @@
 package updates
 
 import (
+	"bytes"
 	"fmt"
 	"testing"
 	"time"
@@ -247,4 +248,32 @@ func TestPackageThatVanishedSinceTheBackupRaisesAnAlarm(t *testing.T) {
 			w.check(w.hasAlarms() == (c.wasQueued && c.hasRun), "only an update that has run since the backup raises the alarm")
 		})
 	}
+}
+
+// An empty response shows neither that the package is there nor that it is gone.
+func TestDoubtAboutAPackageOutlastsAnEmptyResponse(t *testing.T) {
+	playSoftware(t, "empty", withParts(fota.Options{}), func(w *campaignWorld) {
+		w.env.Config.ReadAfterRegister, w.endpoint = true, nil
+		w.device.PowerCut(w.now)
+		w.run(time.Minute)
+		backup := w.disk.Clone()
+		w.respondTo(coap.BadRequest, "PUT 9/0/2", "PUT 9/0/3")
+		w.install("evaluation 2.0")
+		update := w.operation(w.op).Text
+		w.ends("FAILED")
+		w.restoreDevice(backup, update)
+		w.meddle = func(d *datagram) {
+			if !d.down && d.Code == coap.Content && bytes.Contains(d.Payload, []byte("/9/")) {
+				d.Payload = []byte{0x80} // an empty SenML pack in CBOR
+			}
+		}
+		w.untilSent("GET 9")
+		w.run(time.Minute)
+		w.has("evaluation 1.0.0, " + components)
+		w.meddle = nil
+		w.device.PowerCut(w.now)
+		w.run(time.Minute)
+		w.has(components)
+		w.check(w.hasAlarms(), "the Read after the next Register raises the alarm")
+	})
 }
