@@ -34,10 +34,14 @@ func (e *Endpoint) retransmitted(d *Datagram) bool {
 
 // superseded reports a late request that must be dropped. A device that still waits for it repeats it.
 // A Register, Update or De-register would undo one of these that was handled since its arrival. A
-// confirmable Send may be the retransmission of one whose answer is forgotten.
+// confirmable Send may be the retransmission of one whose answer is forgotten. An unencrypted Send is
+// identified only by its address, so if it is older than the registration, it may be from the address's previous user.
 func (e *Endpoint) superseded(now time.Time, d *Datagram, target intake.Target) bool {
 	if !d.Late {
 		return false
+	}
+	if target == intake.Send && !d.Sealed && e.known && d.Arrived.Before(e.reg().Since) && !e.reg().Since.After(now) {
+		return true
 	}
 	if target == intake.Send {
 		return d.Message.Type == coap.Confirmable && e.answers.Between(d.Arrived, now) >= storedAnswers

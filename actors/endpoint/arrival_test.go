@@ -167,3 +167,15 @@ func TestALateRequestUndoesNothing(t *testing.T) {
 		}
 	}
 }
+
+func TestALatePlainSendFromBeforeTheRegistrationIsDropped(t *testing.T) {
+	w := newWaiter(t)
+	w.handle(w.register(9, 0))
+	w.now = w.now.Add(10 * time.Second)
+	w.handle(late(w.send(50, 11*time.Second)))
+	if values, _ := w.written(wire.ClassValue); values != 0 || len(w.fx.Sends) != 0 {
+		t.Errorf("%d last values, %d responses", values, len(w.fx.Sends))
+	}
+	w.handle(late(w.send(49, 9*time.Second)))
+	w.wantValue(49, 9*time.Second)
+}

@@ -16,8 +16,10 @@ import (
 // signpost. It is no authority: who gets that datagram asks the endpoint
 // (Cell.Knows), and goes to the signpost where it says no.
 //
-// A sign that is an address is recalled for addressHint only. Whoever has the
-// address next cannot be told from who had it before, and would be taken for it.
+// An endpoint does not learn that another device has taken its address, so it cannot detect an outdated hint for
+// that address. Such hints are therefore kept for addressHint only. A DTLS record that goes to the wrong endpoint
+// cannot be decrypted there, and the node of a handshake forgets its hint. An unencrypted Send would be stored for
+// the wrong device, so its address is only recalled under overload, from this node's own notes (see noteAddress).
 type recall struct {
 	start       time.Time
 	notingUntil atomic.Uint32 // see noteAddress
@@ -72,9 +74,15 @@ func (r *recall) find(sign wire.Sign) (id ids.Endpoint, found bool) {
 	return id, found
 }
 
-// Remember takes what an answer told: the sign leads to the endpoint.
+// Remember takes what an answer told: the sign leads to the endpoint. It ignores the addresses of plain CoAP.
 func (s *Shell) Remember(sign wire.Sign, id ids.Endpoint) {
-	s.recall.with(sign, func(h *hints) { h.learn(hint{sign: sign, at: s.recall.now(), id: id}) })
+	if sign.Class != wire.ClassAddress {
+		s.recall.learn(sign, id)
+	}
+}
+
+func (r *recall) learn(sign wire.Sign, id ids.Endpoint) {
+	r.with(sign, func(h *hints) { h.learn(hint{sign: sign, at: r.now(), id: id}) })
 }
 
 // Forget says that what was remembered of the sign is wrong.
@@ -92,8 +100,11 @@ func (s *Shell) noteAddress(to Destination, d *endpoint.Datagram) {
 	if s.Backlog() >= overload.ShareTurns {
 		s.recall.notingUntil.Store(s.recall.now() + uint32(MaxWait/time.Second))
 	}
-	if s.recall.noting() {
-		s.Remember(wire.AddressSign(d.Path.Peer), ids.Endpoint(to.value))
+	switch sign := wire.AddressSign(d.Path.Peer); {
+	case s.recall.noting():
+		s.recall.learn(sign, ids.Endpoint(to.value))
+	case s.recall.notingUntil.Load() != 0: // an earlier note must not count again at the next overload
+		s.Forget(sign)
 	}
 }
 
@@ -106,7 +117,10 @@ func (r *recall) noting() bool {
 // recalled is where a datagram of a device goes instead of the signpost: only one
 // that came in here, so that there are links left for the way by the signpost.
 func (s *Shell) recalled(to Destination, d *endpoint.Datagram) Destination {
-	if to.kind != toSign || d.Hops > 0 || s.Leads(s.shardOf(to)) && (to.sign.Class != wire.ClassAddress || d.Late || !s.recall.noting()) {
+	if to.kind != toSign || d.Hops > 0 {
+		return to
+	}
+	if isPlain := to.sign.Class == wire.ClassAddress; isPlain && (d.Late || !s.recall.noting()) || !isPlain && s.Leads(s.shardOf(to)) {
 		return to
 	}
 	id, found := s.recall.find(to.sign)
@@ -160,7 +174,7 @@ type News struct {
 // another one from there; nil: none.
 func learned(c *cell, m *message) *news {
 	d, ok := m.event.(*endpoint.Datagram)
-	if !ok || d.Hops < 2 || m.to.hint || !m.to.signposted() {
+	if !ok || d.Hops < 2 || m.to.hint || !m.to.signposted() || m.to.sign.Class == wire.ClassAddress {
 		return nil
 	}
 	return &news{d.Path, News{m.to.sign, c.id}}

@@ -72,9 +72,9 @@ func TestWhatWasToldSavesALink(t *testing.T) {
 		r.shell.Start()
 		defer r.close()
 		id, cid := r.strange()
-		plain := signOf(peer(9))
+		address := wire.SecureSign(peer(9))
 		there := r.shardOf(id)
-		for _, sign := range []wire.Sign{cid, plain} {
+		for _, sign := range []wire.Sign{cid, address} {
 			post := r.shell.options.Env.SignShard(sign)
 			r.come(ToSign(sign), 0, "r")
 			r.shell.Remember(sign, id)
@@ -88,14 +88,19 @@ func TestWhatWasToldSavesALink(t *testing.T) {
 			t.Errorf("%+v", s)
 		}
 		r.shell.Remember(cid, id)
-		r.shell.Remember(plain, id)
+		r.shell.Remember(address, id)
 		pass(addressHint - time.Second)
-		r.come(ToSign(plain), 0, "r")
+		r.come(ToSign(address), 0, "r")
 		wantWays(t, gone(), way{there, id, true})
 		pass(time.Second)
-		r.come(ToSign(plain), 0, "r") // another device may have the address
+		r.come(ToSign(address), 0, "r") // another device may have the address
 		r.come(ToSign(cid), 0, "r")
-		wantWays(t, gone(), way{shard: r.shell.options.Env.SignShard(plain)}, way{there, id, true})
+		wantWays(t, gone(), way{shard: r.shell.options.Env.SignShard(address)}, way{there, id, true})
+
+		plain := signOf(peer(9)) // an endpoint could not tell that this hint is outdated
+		r.shell.Remember(plain, id)
+		r.come(ToSign(plain), 0, "r")
+		wantWays(t, gone(), way{shard: r.shell.options.Env.SignShard(plain)})
 	})
 }
 

@@ -20,6 +20,7 @@ type reader struct {
 	text  []byte
 	batch []wire.Forward
 	nonce [nonceSize]byte
+	age   time.Duration // how long the current frame has waited in the socket's buffer
 }
 
 // read takes frames from the socket until it is closed.
@@ -27,10 +28,12 @@ func (l *Link) read() {
 	var r reader
 	buf := make([]byte, maxRead)
 	failed := false
+	readFrame := newFrameReader(l.socket)
 	for {
-		n, _, err := l.socket.ReadFromUDPAddrPort(buf)
+		n, age, err := readFrame(buf)
 		switch {
 		case err == nil:
+			r.age = age
 			l.frame(&r, buf[:n])
 		case l.isClosed() || errors.Is(err, net.ErrClosed):
 			return
@@ -52,7 +55,19 @@ func (l *Link) frame(r *reader, frame []byte) {
 		return
 	}
 	l.count.gotFrame(len(r.batch), len(frame))
+	r.addAge()
 	l.o.Receive(from, r.batch)
+}
+
+// notableAge is the time in the socket's buffer from which a frame's age is added to the waiting time of its datagrams.
+const notableAge = time.Second
+
+func (r *reader) addAge() {
+	for i := range r.batch {
+		if f := &r.batch[i]; r.age >= notableAge && f.Kind == wire.ToOwner {
+			f.Waited += r.age
+		}
+	}
 }
 
 // open asks what costs least first: strangers are to be cheap. The address that

@@ -22,8 +22,8 @@ func crossed(t *testing.T, nodes []node) (sum int) {
 
 // TestTheSecondDatagramTakesOneLink: of a session that was made at one node, and
 // goes on at a second one though a third one has the endpoint, the first datagram
-// takes two links and its answer one; from then on it is one and one. So it is
-// with Sends of plain CoAP, which are found by their address.
+// takes two links and its answer one; from then on it is one and one. A Send
+// of plain CoAP is found by its address, which may change hands, so it takes two links each time.
 func TestTheSecondDatagramTakesOneLink(t *testing.T) {
 	t.Parallel() // it waits more than it works
 	a := memberOf(t.TempDir(), "a")
@@ -68,12 +68,12 @@ func TestTheSecondDatagramTakesOneLink(t *testing.T) {
 		d := must[*apptest.Device](t)(apptest.NewDevice(nodes[0].CoAP()[0], fmt.Sprintf("device-%d", tries)))
 		t.Cleanup(func() { _ = d.Close() })
 		check(t, d.Register())
-		if got := costs(func() error { return sent(d) }); got != [2]int{3, 2} {
+		if got := costs(func() error { return sent(d) }); got != [2]int{3, 3} {
 			return fmt.Errorf("Sends took %d links", got)
 		}
 		return nil
 	}))
-	if n := nodes[0].counter(t, "dormouse_shell_hinted_total"); n < 2 {
+	if n := nodes[0].counter(t, "dormouse_shell_hinted_total"); n < 1 {
 		t.Errorf("%v datagrams went by a hint", n)
 	}
 }

@@ -1,0 +1,47 @@
+package link
+
+import (
+	"encoding/binary"
+	"net"
+	"time"
+
+	"golang.org/x/sys/unix"
+)
+
+// frameReader reads the next frame into b. It also returns how long the frame has waited in the socket's buffer, or
+// 0 if that is unknown.
+type frameReader func(b []byte) (n int, age time.Duration, err error)
+
+// newFrameReader returns a reader that takes the age of each frame from the kernel's timestamp, if s is a real
+// socket. A frame waits for long if the process was stopped, and its datagrams must then not pass for new ones.
+func newFrameReader(s Socket) frameReader {
+	conn, isReal := s.(*net.UDPConn)
+	if !isReal || !enableTimestamps(conn) {
+		return func(b []byte) (int, time.Duration, error) {
+			n, _, err := s.ReadFromUDPAddrPort(b)
+			return n, 0, err
+		}
+	}
+	control := make([]byte, unix.CmsgSpace(timestampSize))
+	return func(b []byte) (int, time.Duration, error) {
+		n, controlSize, _, _, err := conn.ReadMsgUDPAddrPort(b, control)
+		if err != nil || controlSize < unix.CmsgLen(timestampSize) {
+			return n, 0, err
+		}
+		stamp := control[unix.CmsgLen(0):] // the timestamp is the only control message that was requested
+		received := time.Unix(int64(binary.NativeEndian.Uint64(stamp)), int64(binary.NativeEndian.Uint64(stamp[8:])))
+		return n, time.Since(received), nil
+	}
+}
+
+// timestampSize is the size of struct __kernel_timespec, which has 64-bit seconds and nanoseconds on all platforms.
+const timestampSize = 16
+
+func enableTimestamps(conn *net.UDPConn) (enabled bool) {
+	if raw, err := conn.SyscallConn(); err == nil {
+		_ = raw.Control(func(fd uintptr) { // fails only for a closed socket
+			enabled = unix.SetsockoptInt(int(fd), unix.SOL_SOCKET, unix.SO_TIMESTAMPNS_NEW, 1) == nil
+		})
+	}
+	return enabled
+}
