@@ -34,13 +34,12 @@ func (e *Endpoint) retransmitted(d *Datagram) bool {
 
 // superseded reports a late request that must be dropped. A device that still waits for it repeats it.
 // A Register, Update or De-register would undo one of these that was handled since its arrival. A
-// confirmable Send may be the retransmission of one whose answer is forgotten. An unencrypted Send is
-// identified only by its address, so if it is older than the registration, it may be from the address's previous user.
+// confirmable Send may be the retransmission of one whose answer is forgotten.
 func (e *Endpoint) superseded(now time.Time, d *Datagram, target intake.Target) bool {
 	if !d.Late {
 		return false
 	}
-	if target == intake.Send && !d.Sealed && e.known && d.Arrived.Before(e.reg().Since) && !e.reg().Since.After(now) {
+	if !d.Sealed && e.mayConfuseAddressUsers(now, d, target) {
 		return true
 	}
 	if target == intake.Send {
@@ -51,4 +50,14 @@ func (e *Endpoint) superseded(now time.Time, d *Datagram, target intake.Target) 
 		last = e.at.LastContact
 	}
 	return d.Arrived.Before(last) && !last.After(now)
+}
+
+// mayConfuseAddressUsers reports whether a late unencrypted request could mix up two devices that have used its source
+// address one after the other. A Send from before the registration may be from the address's previous user. A
+// Register, or an Update from a new address, could take the address away from its next user.
+func (e *Endpoint) mayConfuseAddressUsers(now time.Time, d *Datagram, target intake.Target) bool {
+	if target == intake.Send {
+		return e.known && d.Arrived.Before(e.reg().Since) && !e.reg().Since.After(now)
+	}
+	return target == intake.Register || target == intake.Update && d.Path.Peer != e.at.Path.Peer
 }

@@ -162,8 +162,11 @@ func TestALateRequestUndoesNothing(t *testing.T) {
 			t.Errorf("%s: registration %d at %v", name, w.e.at.Count, w.e.at.Path.Peer)
 		}
 		w.now = w.now.Add(time.Minute)
-		if w.handle(late(c.old(w, 12, 30*time.Second))); w.e.at.Path.Peer.Port() != 12 {
-			t.Errorf("%s: one that nothing has overtaken is not taken", name)
+		if w.handle(late(c.old(w, 12, 30*time.Second))); w.e.at.Path.Peer.Port() != 11 {
+			t.Errorf("%s: a late one takes an address that another device may have by now", name)
+		}
+		if w.handle(c.old(w, 12, 30*time.Second)); w.e.at.Path.Peer.Port() != 12 {
+			t.Errorf("%s: one that has waited in order is not taken", name)
 		}
 	}
 }
@@ -178,4 +181,15 @@ func TestALatePlainSendFromBeforeTheRegistrationIsDropped(t *testing.T) {
 	}
 	w.handle(late(w.send(49, 9*time.Second)))
 	w.wantValue(49, 9*time.Second)
+}
+
+func TestOnlyATimelyUpdateSetsTheSignpostOfItsAddressAgain(t *testing.T) {
+	w := newWaiter(t)
+	if w.handle(w.atLocation(9, 0)); len(w.fx.Signposts) != 1 || w.fx.Signposts[0].Clear {
+		t.Errorf("an Update wants the signposts %+v", w.fx.Signposts)
+	}
+	w.now = w.now.Add(time.Minute)
+	if w.handle(late(w.atLocation(9, 30*time.Second))); len(w.fx.Signposts) != 0 || len(w.fx.Sends) != 1 {
+		t.Errorf("a late Update wants the signposts %+v, and gets %d responses", w.fx.Signposts, len(w.fx.Sends))
+	}
 }

@@ -4,7 +4,6 @@ import (
 	"dormouse/actors/firmware"
 	"dormouse/actors/internal/participation"
 	"dormouse/codec/ids"
-	"dormouse/codec/lwm2m"
 	"dormouse/codec/wire"
 )
 
@@ -12,18 +11,17 @@ import (
 // or higher, and adds the changes to b. A firmware update that was waiting for an automatic retry may have been
 // retried after the backup, so its next attempt first checks whether the update has already run.
 func RestoreCampaigns(s State, shard ids.Shard, id ids.Endpoint, b *wire.Batch) error {
-	parts, err := loadParts(s, shard, id)
+	record, _, err := s.Get(shard, wire.ClassCampaigns, wire.EndpointKey(id), nil)
 	if err != nil {
 		return err
 	}
-	raw, found, err := s.Get(shard, wire.ClassValue, wire.ValueKey(id, lwm2m.NewPath(3, 0, 3)), nil)
-	var last LastValue
-	if found {
-		last, err = ParseLastValue(raw)
-	}
+	version, _, err := s.Get(shard, wire.ClassValue, wire.ValueKey(id, firmwareVersionPath), nil)
 	if err != nil {
 		return err
 	}
+	// A damaged record is reported when the device is used, and must not stop the restore.
+	parts, _ := participation.Parse(record)
+	last, _ := ParseLastValue(version)
 	changed := false
 	for _, p := range parts {
 		changed = p.Restored(firmware.VersionText(last.Value)) || changed

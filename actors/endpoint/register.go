@@ -284,8 +284,9 @@ func (e *Endpoint) moved(path wire.ReturnPath, fx *Effects) {
 	}
 	old := e.at.Path
 	e.at.Path = path
-	if old.Peer == path.Peer && e.at.Signposted {
-		return
+	// Another device may have used the address meanwhile, so the signpost is set even if the address is the same.
+	if old.Peer == path.Peer && e.at.Signposted && e.shard.handling.late() {
+		return // the other device may be the newer user
 	}
 	if old.Peer.IsValid() && old.Peer != path.Peer {
 		fx.Signposts = append(fx.Signposts, Signpost{Sign: wire.AddressSign(old.Peer), Clear: true})
@@ -298,7 +299,7 @@ func (e *Endpoint) moved(path wire.ReturnPath, fx *Effects) {
 // another shard as a rule, and with the leadership of this one it may have been lost
 // though the record that says so was committed.
 func (e *Endpoint) signpostAgain(d *Datagram, fx *Effects) {
-	if !e.signed && e.known && e.at.Registered && e.at.Signposted && !d.Sealed && d.Path.Peer == e.at.Path.Peer {
+	if !e.signed && !d.Late && e.known && e.at.Registered && e.at.Signposted && !d.Sealed && d.Path.Peer == e.at.Path.Peer {
 		fx.Signposts = append(fx.Signposts, Signpost{Sign: wire.AddressSign(d.Path.Peer)})
 		e.signed = true
 	}

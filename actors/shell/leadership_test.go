@@ -145,6 +145,9 @@ func TestYieldIsDoneWhenAllIsAnswered(t *testing.T) {
 			t.Errorf("%d sent when it was done", before)
 		}
 		r.lead(r.shardOf(a))
+		r.sign(port, device(2)) // so that the next set has something to write
+		synctest.Wait()
+		r.desk.commit(r.signShard(port), nil)
 		moved, wrote := r.submit(a, fmt.Sprint("s", port)), r.submit(a, "w")
 		synctest.Wait()
 		r.desk.commit(r.shardOf(a), nil)

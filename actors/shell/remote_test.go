@@ -264,8 +264,15 @@ func TestOtherNodesSetSignposts(t *testing.T) {
 		if len(r.desk.shards()) != 0 {
 			t.Error("a signpost of another is cleared")
 		}
-		again := r.sign(port, a)
+		unchanged := r.sign(port, a)
+		synctest.Wait()
+		if unchanged.want(t, nil); len(r.desk.shards()) != 0 {
+			t.Error("a signpost is written although it does not change")
+		}
+		check(r.shell.ClearSign(sign, a))
+		again := r.sign(port, a)          // it must be written, because the clear is in flight
 		check(r.shell.ClearSign(sign, a)) // overtaken by the set
+		r.commit(nil)
 		r.commit(nil)
 		again.want(t, nil)
 		if !r.leads(port) {

@@ -1,6 +1,8 @@
 package shell
 
 import (
+	"slices"
+
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
 )
@@ -60,12 +62,26 @@ func (l *loop) writeSignpost(g *group, id ids.Endpoint, sign wire.Sign) {
 		l.hand(g.loop, func() { g.loop.placeSignpost(g, sign) })
 		return
 	}
+	if sign.Class == wire.ClassAddress && l.isCommitted(s, sign, id) { // each plain Update sets its signpost
+		l.hand(g.loop, func() { g.loop.settled(g, nil) })
+		return
+	}
 	s.posts.set(sign, id)
 	s.hints.forget(sign)
 	p := l.proposal(s)
 	p.batch.Put(sign.Class, sign.Key(), id.Append(l.scratch[:0]))
 	p.posts = append(p.posts, sign)
 	p.waiters = append(p.waiters, g)
+}
+
+// isCommitted reports whether the stored signpost leads to the endpoint, and no change of it is in flight.
+func (l *loop) isCommitted(s *shard, sign wire.Sign, id ids.Endpoint) bool {
+	wipes := func(p *proposal) bool { return p != nil && slices.Contains(p.wiped, sign) }
+	if _, isBeingSet := s.posts[sign]; isBeingSet || wipes(s.writes) || slices.ContainsFunc(s.flying, wipes) {
+		return false
+	}
+	named, found, err := l.signpost(s, sign)
+	return err == nil && found && named == id
 }
 
 // keepSignpost forgets that the groups in flight wanted the signpost cleared:
