@@ -39,7 +39,7 @@ func (e *Endpoint) superseded(now time.Time, d *Datagram, target intake.Target) 
 	if !d.Late {
 		return false
 	}
-	if !d.Sealed && e.mayConfuseAddressUsers(now, d, target) {
+	if !d.Sealed && mayConfuseAddressUsers(e, now, d, target) {
 		return true
 	}
 	if target == intake.Send {
@@ -55,7 +55,7 @@ func (e *Endpoint) superseded(now time.Time, d *Datagram, target intake.Target) 
 // mayConfuseAddressUsers reports whether a late unencrypted request could mix up two devices that have used its source
 // address one after the other. A Send from before the registration may be from the address's previous user. A
 // Register, or an Update from a new address, could take the address away from its next user.
-func (e *Endpoint) mayConfuseAddressUsers(now time.Time, d *Datagram, target intake.Target) bool {
+func mayConfuseAddressUsers(e *Endpoint, now time.Time, d *Datagram, target intake.Target) bool {
 	if target == intake.Send {
 		return e.known && d.Arrived.Before(e.reg().Since) && !e.reg().Since.After(now)
 	}

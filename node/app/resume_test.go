@@ -102,8 +102,16 @@ func TestARequestGoesOutAgainFromTheNextLeader(t *testing.T) {
 	shard := ids.Shards(shardsOfATrio).Of(must[ids.Endpoint](t)(apptest.EndpointOf(d.location)))
 	handOver(t, nodes, shard, nodes[0])
 	op, request := d.execute(nodes[1])
-	handOver(t, nodes, shard, nodes[2])
-	// The leadership may move on before the request is sent, so any node may be the one that sends it.
+	// The cluster may move the leadership back at any time to restore its balance, so any node may have sent the
+	// request, and any node may send it again.
+	if !pollFor(func() bool { return requests(t, nodes[0])+requests(t, nodes[1])+requests(t, nodes[2]) > 0 }) {
+		t.Fatal("the first request is not counted")
+	}
+	next := nodes[2]
+	if requests(t, next) > 0 {
+		next = nodes[0]
+	}
+	handOver(t, nodes, shard, next)
 	d.again(request, func() bool { return requests(t, nodes[0])+requests(t, nodes[1])+requests(t, nodes[2]) > 1 }, nodes[1], op)
 }
 
