@@ -188,6 +188,9 @@ func TestOnlyATimelyUpdateSetsTheSignpostOfItsAddressAgain(t *testing.T) {
 	if w.handle(w.atLocation(9, 0)); len(w.fx.Signposts) != 1 || w.fx.Signposts[0].Clear {
 		t.Errorf("an Update wants the signposts %+v", w.fx.Signposts)
 	}
+	if w.handle(late(w.atLocation(9, 30*time.Second))); len(w.fx.Sends) != 0 {
+		t.Error("a late Update is accepted although a newer Update has overtaken it")
+	}
 	w.now = w.now.Add(time.Minute)
 	if w.handle(late(w.atLocation(9, 30*time.Second))); len(w.fx.Signposts) != 0 || len(w.fx.Sends) != 1 {
 		t.Errorf("a late Update wants the signposts %+v, and gets %d responses", w.fx.Signposts, len(w.fx.Sends))

@@ -113,8 +113,8 @@ func (e *Endpoint) recordAlarm(now time.Time, kind string, a mapping.Alarm, fx *
 	}
 }
 
-// openAlarms returns the device's open alarms, which the caller must not modify. It reads nothing for a device
-// that has none.
+// openAlarms returns the device's open alarms, which the caller must not modify. It does not read the store if
+// the device has no open alarm.
 func openAlarms(e *Endpoint, fx *Effects) []*series.Alarm {
 	if !e.hasAlarms() {
 		return nil

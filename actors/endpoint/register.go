@@ -285,8 +285,9 @@ func (e *Endpoint) moved(path wire.ReturnPath, fx *Effects) {
 	old := e.at.Path
 	e.at.Path = path
 	// Another device may have used the address meanwhile, so the signpost is set even if the address is the same.
+	// A late request leaves the signpost alone, because that other device may have taken the address since.
 	if old.Peer == path.Peer && e.at.Signposted && e.shard.handling.late() {
-		return // the other device may be the newer user
+		return
 	}
 	if old.Peer.IsValid() && old.Peer != path.Peer {
 		fx.Signposts = append(fx.Signposts, Signpost{Sign: wire.AddressSign(old.Peer), Clear: true})

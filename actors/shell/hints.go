@@ -70,7 +70,7 @@ func (h *hints) places(sign wire.Sign) (places []hint, tag uint8) {
 		return nil, 0
 	}
 	hash := sign.Slot(maxHints << 8)
-	first := hash & (len(h.table)/hintWays - 1) * hintWays
+	first := (hash & (len(h.table)/hintWays - 1)) * hintWays
 	return h.table[first : first+hintWays], uint8(hash / maxHints)
 }
 

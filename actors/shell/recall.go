@@ -117,10 +117,7 @@ func (r *recall) noting() bool {
 // recalled is where a datagram of a device goes instead of the signpost: only one
 // that came in here, so that there are links left for the way by the signpost.
 func (s *Shell) recalled(to Destination, d *endpoint.Datagram) Destination {
-	if to.kind != toSign || d.Hops > 0 {
-		return to
-	}
-	if isPlain := to.sign.Class == wire.ClassAddress; isPlain && (d.Late || !s.recall.noting()) || !isPlain && s.Leads(s.shardOf(to)) {
+	if to.kind != toSign || d.Hops > 0 || !s.mayUseHint(to, d) {
 		return to
 	}
 	id, found := s.recall.find(to.sign)
@@ -130,6 +127,15 @@ func (s *Shell) recalled(to Destination, d *endpoint.Datagram) Destination {
 	d.Endpoint, d.Hinted = id, true
 	s.loopOf(s.shardOf(to)).stats.hinted.Add(1)
 	return to.Found(id, true)
+}
+
+// mayUseHint reports whether a hint may replace the signpost for d. A plain datagram uses one only to stay behind
+// a queued Register or Update. A DTLS record uses one to save a hop if another node has the signpost.
+func (s *Shell) mayUseHint(to Destination, d *endpoint.Datagram) bool {
+	if to.sign.Class == wire.ClassAddress {
+		return !d.Late && s.recall.noting()
+	}
+	return !s.Leads(s.shardOf(to))
 }
 
 // disown is for a datagram whose endpoint does not know its sign: the hint was

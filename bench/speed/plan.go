@@ -58,7 +58,7 @@ type Goal struct {
 }
 
 // Goals are those of the project, in the order of their measurements. Their quotients are set
-// against the release 5cdf58e. Two thirds of the datagrams arrive at a wrong node of three.
+// against release 0.3.0. Two thirds of the datagrams arrive at a wrong node of three.
 // Notifications come last in a fleet, so that no other row pays for observations.
 var Goals = []Goal{
 	{Name: "Send from sleep, stored", Nodes: 1, Kind: load.Send, Asleep: true, InFlight: 512, Quotient: 0.85},
