@@ -2,8 +2,10 @@ package runner
 
 import (
 	"context"
+	"maps"
 	"slices"
 	"strings"
+	"sync"
 	"sync/atomic"
 	"time"
 
@@ -20,17 +22,39 @@ const (
 // metrics reads the nodes' metrics beside the devices, which a slow API would delay.
 type metrics struct {
 	apis, names []string
-	ended       chan string                // the name of each phase as it ends
+	requests    chan reading               // readings in addition to the one in each second
+	counting    sync.Mutex                 // guards counted
 	counted     map[[2]string]float64      // each counter as last read, by API and name
 	phases      map[string]results.Figures // complete when watch has returned
 	idle        []time.Time                // when no datagram waited at any node; complete when watch has returned
 	firstDown   atomic.Bool                // the first node stays down, and is no longer read
 }
 
+// reading is a request to read the metrics now. A phase makes at most two: before its kill, and at its end.
+type reading struct {
+	endOf string        // the name of the phase that ends, if done is nil
+	done  chan struct{} // closed after the reading
+}
+
+// readSoon requests a reading without waiting for it. The returned channel is closed when it has been made.
+func (m *metrics) readSoon() <-chan struct{} {
+	done := make(chan struct{})
+	m.requests <- reading{done: done}
+	return done
+}
+
+// firstKilled records that the counters of the first node will start from zero again.
+func (m *metrics) firstKilled() {
+	m.counting.Lock()
+	defer m.counting.Unlock()
+	maps.DeleteFunc(m.counted, func(key [2]string, _ float64) bool { return key[0] == m.apis[0] })
+}
+
 func (r *run) newMetrics() *metrics {
 	m := &metrics{
-		names: []string{dropsMetric, waitingMetric, "dormouse_waiting_room_bytes"},
-		ended: make(chan string, len(r.scenario.Phases)), counted: map[[2]string]float64{}, phases: map[string]results.Figures{},
+		names:    []string{dropsMetric, waitingMetric, "dormouse_waiting_room_bytes"},
+		requests: make(chan reading, 2*len(r.scenario.Phases)),
+		counted:  map[[2]string]float64{}, phases: map[string]results.Figures{},
 	}
 	if r.scenario.LeavesNodeDown() { // r.API is that of another node
 		m.apis = append(m.apis, r.Process.API())
@@ -50,21 +74,25 @@ func (r *run) newMetrics() *metrics {
 	return m
 }
 
-// watch reads once a second and at the end of each phase, until ended is closed.
+// watch reads once a second and on request, until the channel of requests is closed.
 func (m *metrics) watch(ctx context.Context) {
 	for f, ticks := (results.Figures{}), time.Tick(time.Second); ; {
 		select {
 		case <-ticks:
 			m.read(ctx, f)
-		case phase, open := <-m.ended:
+		case request, open := <-m.requests:
 			if !open {
 				return
 			}
 			m.read(ctx, f)
+			if request.done != nil {
+				close(request.done)
+				continue
+			}
 			if drops, known := f[dropsMetric]; known {
 				f["server.drops"] = drops
 			}
-			m.phases[phase], f = f, results.Figures{}
+			m.phases[request.endOf], f = f, results.Figures{}
 		}
 	}
 }
@@ -72,6 +100,8 @@ func (m *metrics) watch(ctx context.Context) {
 // read brings the figures of a phase up to date: how much each counter has grown,
 // and each gauge with its peak. They are sums over the nodes.
 func (m *metrics) read(ctx context.Context, f results.Figures) {
+	m.counting.Lock()
+	defer m.counting.Unlock()
 	gauges, complete := results.Figures{}, true
 	apis := m.apis
 	if m.firstDown.Load() {

@@ -19,10 +19,11 @@ type outage struct {
 	due      time.Time
 	recovery results.Recovery
 
-	launched  chan int       // receives the ID of the new process
-	recovered chan time.Time // receives the time of the recovery
-	cancel    context.CancelFunc
-	running   sync.WaitGroup
+	lastReading <-chan struct{} // closed when the node's counters have been read for the last time; nil until that is due
+	launched    chan int        // receives the ID of the new process
+	recovered   chan time.Time  // receives the time of the recovery
+	cancel      context.CancelFunc
+	running     sync.WaitGroup
 }
 
 // beginOutage prepares the kill of a phase. If the node is to be restarted at the start of the
@@ -36,6 +37,7 @@ func (r *run) beginOutage(ctx context.Context, p *scenario.Phase, start time.Tim
 	if p.KillAfter > 0 || p.StayDown {
 		return o, nil
 	}
+	<-r.metrics.readSoon()
 	r.startKill(ctx, o)
 	select {
 	case pid := <-o.launched:
@@ -51,7 +53,15 @@ func (r *run) advanceOutage(ctx context.Context, o *outage, now time.Time) {
 		return
 	}
 	if o.recovery.Killed.IsZero() {
-		r.startKill(ctx, o)
+		if o.lastReading == nil {
+			o.lastReading = r.metrics.readSoon()
+		}
+		select {
+		case <-o.lastReading:
+			r.startKill(ctx, o)
+		default:
+			return
+		}
 	}
 	r.collectOutageEvents(ctx, o)
 	o.recovery.Observe(now, r.fleet.Offering(), r.recorder.Succeeded)
@@ -98,6 +108,7 @@ func (r *run) killNode(o *outage) error {
 	if err := r.Process.Kill(); err != nil || o.phase.StayDown {
 		return err
 	}
+	r.metrics.firstKilled()
 	if err := r.Process.Launch(); err != nil {
 		return err
 	}

@@ -147,7 +147,7 @@ func (r *run) watchMetrics(ctx context.Context) (finish func()) {
 	var watching sync.WaitGroup
 	watching.Go(func() { r.metrics.watch(ctx) })
 	return func() {
-		close(r.metrics.ended)
+		close(r.metrics.requests)
 		watching.Wait()
 		for phase, figures := range r.metrics.phases {
 			r.recorder.Add(phase, figures)
@@ -198,7 +198,7 @@ func (r *run) runPhase(ctx context.Context, p *scenario.Phase) error {
 	}
 	figures["pending"] = float64(r.fleet.Pending())
 	r.recorder.Add(p.Name, figures)
-	r.metrics.ended <- p.Name
+	r.metrics.requests <- reading{endOf: p.Name}
 	r.recorder.EndPhase(r.usage.read(time.Since(r.began)), timedOut)
 	r.fleet.End()
 	return err
