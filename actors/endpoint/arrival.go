@@ -54,10 +54,12 @@ func (e *Endpoint) superseded(now time.Time, d *Datagram, target intake.Target) 
 
 // mayConfuseAddressUsers reports whether a late unencrypted request could mix up two devices that have used its source
 // address one after the other. A Send from before the registration may be from the address's previous user. A
-// Register, or an Update from a new address, could take the address away from its next user.
+// Register, or an Update from a new address, could take the address away from its next user. A Send that
+// followed such a request is dropped with it, because a 4.04 would make the device register again.
 func mayConfuseAddressUsers(e *Endpoint, now time.Time, d *Datagram, target intake.Target) bool {
+	isNewAddress := d.Path.Peer != e.at.Path.Peer
 	if target == intake.Send {
-		return e.known && d.Arrived.Before(e.reg().Since) && !e.reg().Since.After(now)
+		return !e.known || !e.at.Registered || isNewAddress || d.Arrived.Before(e.reg().Since) && !e.reg().Since.After(now)
 	}
-	return target == intake.Register || target == intake.Update && d.Path.Peer != e.at.Path.Peer
+	return target == intake.Register || target == intake.Update && isNewAddress
 }

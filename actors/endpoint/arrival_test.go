@@ -9,6 +9,7 @@ import (
 
 	"dormouse/actors/overload"
 	"dormouse/codec/coap"
+	"dormouse/codec/format"
 	"dormouse/codec/exchange"
 	"dormouse/codec/lwm2m"
 	"dormouse/codec/wire"
@@ -183,16 +184,32 @@ func TestALatePlainSendFromBeforeTheRegistrationIsDropped(t *testing.T) {
 	w.wantValue(49, 9*time.Second)
 }
 
-func TestOnlyATimelyUpdateSetsTheSignpostOfItsAddressAgain(t *testing.T) {
+func TestEachAnsweredUpdateClaimsItsAddress(t *testing.T) {
 	w := newWaiter(t)
-	if w.handle(w.atLocation(9, 0)); len(w.fx.Signposts) != 1 || w.fx.Signposts[0].Clear {
-		t.Errorf("an Update wants the signposts %+v", w.fx.Signposts)
+	update := w.atLocation(9, 0)
+	for _, what := range []string{"an Update", "its retransmission"} {
+		if w.handle(update); len(w.fx.Signposts) != 1 || w.fx.Signposts[0].Clear {
+			t.Errorf("%s wants the signposts %+v", what, w.fx.Signposts)
+		}
 	}
 	if w.handle(late(w.atLocation(9, 30*time.Second))); len(w.fx.Sends) != 0 {
 		t.Error("a late Update is accepted although a newer Update has overtaken it")
 	}
-	w.now = w.now.Add(time.Minute)
-	if w.handle(late(w.atLocation(9, 30*time.Second))); len(w.fx.Signposts) != 0 || len(w.fx.Sends) != 1 {
-		t.Errorf("a late Update wants the signposts %+v, and gets %d responses", w.fx.Signposts, len(w.fx.Sends))
+	for level, want := range map[format.Level]int{format.Fourth: 0, format.Fifth: 1} {
+		w.now = w.now.Add(time.Minute)
+		w.e.shard.Env.Level = func() format.Level { return level }
+		if w.handle(late(w.atLocation(9, 30*time.Second))); len(w.fx.Signposts) != want || len(w.fx.Sends) != 1 {
+			t.Errorf("level %d: a late Update wants the signposts %+v, and gets %d responses",
+				level, w.fx.Signposts, len(w.fx.Sends))
+		}
+	}
+}
+
+func TestALateSendIsDroppedWithTheUpdateThatAnnouncesItsAddress(t *testing.T) {
+	w := newWaiter(t)
+	send := late(w.send(50, 2*time.Second))
+	send.Path = w.atLocation(10, 0).Path
+	if w.handle(late(w.atLocation(10, 3*time.Second)), send); len(w.fx.Sends) != 0 {
+		t.Errorf("%d responses", len(w.fx.Sends))
 	}
 }

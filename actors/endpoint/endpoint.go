@@ -62,7 +62,6 @@ type Endpoint struct {
 	queued                        bool // queue is read
 	knocks                        bool // a device that seems to sleep, and should not, is asked again
 	silent                        bool // an idle request got no answer: others wait for the next message
-	signed                        bool // the signpost of the address was set since it is in memory, or is about to be
 	saveRegistration, saveContact bool
 	strange                       bool // the event under way is nothing of the device's: it sets nothing going
 	wrote                         bool // something since it is in memory

@@ -285,23 +285,22 @@ func (e *Endpoint) moved(path wire.ReturnPath, fx *Effects) {
 	old := e.at.Path
 	e.at.Path = path
 	// Another device may have used the address meanwhile, so the signpost is set even if the address is the same.
-	// A late request leaves the signpost alone, because that other device may have taken the address since.
-	if old.Peer == path.Peer && e.at.Signposted && e.shard.handling.late() {
+	// The shell ignores the claim of a late request if another device has taken the address since. Below format
+	// level 5 it cannot tell another node how late the request is, so such a request makes no claim.
+	if old.Peer == path.Peer && e.at.Signposted && e.shard.handling.late() && e.shard.Env.level() < format.Fifth {
 		return
 	}
 	if old.Peer.IsValid() && old.Peer != path.Peer {
 		fx.Signposts = append(fx.Signposts, Signpost{Sign: wire.AddressSign(old.Peer), Clear: true})
 	}
 	fx.Signposts = append(fx.Signposts, Signpost{Sign: wire.AddressSign(path.Peer)})
-	e.at.Signposted, e.signed = true, true
+	e.at.Signposted = true
 }
 
-// signpostAgain sets the signpost that the answer to a duplicate presumes. It lies in
-// another shard as a rule, and with the leadership of this one it may have been lost
-// though the record that says so was committed.
+// signpostAgain claims the address for a retransmitted Register or Update. The signpost of the original request may
+// have been lost in a change of leader, or another device may have used the address in between.
 func (e *Endpoint) signpostAgain(d *Datagram, fx *Effects) {
-	if !e.signed && !d.Late && e.known && e.at.Registered && e.at.Signposted && !d.Sealed && d.Path.Peer == e.at.Path.Peer {
-		fx.Signposts = append(fx.Signposts, Signpost{Sign: wire.AddressSign(d.Path.Peer)})
-		e.signed = true
+	if e.known && e.at.Registered && e.at.Signposted && !d.Sealed && d.Path.Peer == e.at.Path.Peer {
+		e.moved(d.Path, fx)
 	}
 }

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"dormouse/actors/endpoint"
+	"dormouse/actors/intake"
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
 )
@@ -188,11 +189,14 @@ func (l *loop) flush() {
 		}
 		for i := range g.fx.Sends {
 			one := &g.fx.Sends[i]
+			out := Out{Path: one.Path, Payload: one.Payload, AwaitedByIngress: g.answersAnnouncement()}
 			if g.fx.Batch.Len() == 0 && isRefusal(one.Payload) {
-				l.sendRefusal(g.shard, Out{Path: one.Path, Payload: bytes.Clone(one.Payload)})
+				out.Payload = bytes.Clone(one.Payload)
+				l.sendRefusal(g.shard, out)
 				continue
 			}
-			l.outs = append(l.outs, Out{one.Path, one.Payload, g.newsFor(one.Path)})
+			out.News = g.newsFor(one.Path)
+			l.outs = append(l.outs, out)
 		}
 	}
 	if len(l.outs) > 0 {
@@ -205,6 +209,16 @@ func (l *loop) flush() {
 		l.released[i] = nil
 	}
 	l.released = l.released[:0]
+}
+
+// answersAnnouncement reports whether the group handles an unencrypted Register or Update.
+func (g *group) answersAnnouncement() bool {
+	for d := g.datagram; d != nil && !d.Sealed; d = d.Next {
+		if target, _ := intake.Sort(&d.Message); target == intake.Register || target == intake.Update {
+			return true
+		}
+	}
+	return false
 }
 
 func (l *loop) conclude(g *group) {

@@ -24,7 +24,7 @@ type hints struct {
 type hint struct {
 	sign wire.Sign // the zero Sign: the place is free
 	tag  uint8     // some bits of the sign's hash, which are faster to compare than the sign
-	at   uint32    // when it was learned, for those who ask
+	at   claimTime // of the newest claim to the address that this leader has seen
 	id   ids.Endpoint
 }
 

@@ -42,6 +42,10 @@ type Out struct {
 	Path    wire.ReturnPath
 	Payload []byte
 	News    *News // for the node of the path; nil: none
+
+	// AwaitedByIngress means that the node of the path must see the datagram, even if this node could send it
+	// directly. It may be the response to an unencrypted Register or Update, which that node waits for.
+	AwaitedByIngress bool
 }
 
 // Due is a durable timer that fired (wire.ClassTimer).
@@ -111,6 +115,10 @@ type Options struct {
 	// nobody's. It must not block. Loops call it concurrently. Default:
 	// endpoint.ErrElsewhere.
 	RemoteSign func(shard ids.Shard, sign wire.Sign, id ids.Endpoint, clear bool, done func(error))
+
+	// RemoteClaim replaces RemoteSign for setting the signpost of an unencrypted address (ClaimSign). It also passes
+	// on when the device's request arrived. nil: RemoteSign is used.
+	RemoteClaim func(shard ids.Shard, sign wire.Sign, id ids.Endpoint, arrived time.Time, done func(error))
 
 	// Timers gives the queue of a shard, a new one each time that the node begins
 	// to lead it. nil: no timers.

@@ -2,28 +2,20 @@ package shell
 
 import (
 	"sync"
-	"sync/atomic"
-	"time"
 
 	"dormouse/actors/endpoint"
-	"dormouse/actors/overload"
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
 )
 
-// recall is what answers of other nodes told of signs whose shards they lead: the
-// next datagram of such a sign goes to its endpoint without the way by the
-// signpost. It is no authority: who gets that datagram asks the endpoint
-// (Cell.Knows), and goes to the signpost where it says no.
+// recall holds routing hints: responses from other nodes have told this node to which endpoints some Connection IDs
+// belong. The next datagram with such a Connection ID goes straight to its endpoint, without a detour to the node that
+// has the signpost. A hint may be outdated, so the endpoint verifies it (Cell.Knows).
 //
-// An endpoint does not learn that another device has taken its address, so it cannot detect an outdated hint for
-// that address. Such hints are therefore kept for addressHint only. A DTLS record that goes to the wrong endpoint
-// cannot be decrypted there, and the node of a handshake forgets its hint. An unencrypted Send would be stored for
-// the wrong device, so its address is only recalled under overload, from this node's own notes (see noteAddress).
+// There are no hints for addresses. An endpoint does not learn that another device has taken over its address, so it
+// could not verify them.
 type recall struct {
-	start       time.Time
-	notingUntil atomic.Uint32 // see noteAddress
-	parts       [recallParts]struct {
+	parts [recallParts]struct {
 		sync.Mutex
 		hints
 	}
@@ -32,23 +24,15 @@ type recall struct {
 const (
 	recallParts = 64      // so that readers seldom meet, and a table that grows is small
 	recallLimit = 1 << 20 // signs, 32 MiB
-
-	// addressHint is far below the two minutes for which a NAT keeps the mapping of
-	// a device that was heard (RFC 4787 REQ-5), and what many keep that do not
-	// follow it.
-	addressHint = 30 * time.Second
 )
 
 func newRecall() *recall {
-	r := &recall{start: time.Now()}
+	r := new(recall)
 	for i := range r.parts {
 		r.parts[i].limit = recallLimit / recallParts
 	}
 	return r
 }
-
-// now is in whole seconds since the start.
-func (r *recall) now() uint32 { return uint32(time.Since(r.start) / time.Second) }
 
 // with runs f on the table of the sign. The part is told by other bits than the
 // place in its table.
@@ -60,29 +44,15 @@ func (r *recall) with(sign wire.Sign, f func(*hints)) {
 }
 
 func (r *recall) find(sign wire.Sign) (id ids.Endpoint, found bool) {
-	r.with(sign, func(h *hints) {
-		one := h.look(sign)
-		if one == nil {
-			return
-		}
-		if sign.Class != wire.ClassCID && r.now()-one.at >= uint32(addressHint/time.Second) {
-			h.forget(sign)
-			return
-		}
-		id, found = one.id, true
-	})
+	r.with(sign, func(h *hints) { id, found = h.find(sign) })
 	return id, found
 }
 
-// Remember takes what an answer told: the sign leads to the endpoint. It ignores the addresses of plain CoAP.
+// Remember takes what an answer told: the sign leads to the endpoint. It ignores all signs but Connection IDs.
 func (s *Shell) Remember(sign wire.Sign, id ids.Endpoint) {
-	if sign.Class != wire.ClassAddress {
-		s.recall.learn(sign, id)
+	if sign.Class == wire.ClassCID {
+		s.recall.with(sign, func(h *hints) { h.learn(hint{sign: sign, id: id}) })
 	}
-}
-
-func (r *recall) learn(sign wire.Sign, id ids.Endpoint) {
-	r.with(sign, func(h *hints) { h.learn(hint{sign: sign, at: r.now(), id: id}) })
 }
 
 // Forget says that what was remembered of the sign is wrong.
@@ -90,34 +60,10 @@ func (s *Shell) Forget(sign wire.Sign) {
 	s.recall.with(sign, func(h *hints) { h.forget(sign) })
 }
 
-// noteAddress takes a plain Register or Update that came in here. While the node is behind, that
-// may wait for a minute before it sets the signpost of its address. What follows from that address
-// must wait behind it, or it would go to the device that had the address before.
-func (s *Shell) noteAddress(to Destination, d *endpoint.Datagram) {
-	if to.kind != toEndpoint || d.Sealed || d.Hops > 0 || d.Late || d.Path.Bootstrap() {
-		return
-	}
-	if s.Backlog() >= overload.ShareTurns {
-		s.recall.notingUntil.Store(s.recall.now() + uint32(MaxWait/time.Second))
-	}
-	switch sign := wire.AddressSign(d.Path.Peer); {
-	case s.recall.noting():
-		s.recall.learn(sign, ids.Endpoint(to.value))
-	case s.recall.notingUntil.Load() != 0: // an earlier note must not count again at the next overload
-		s.Forget(sign)
-	}
-}
-
-// noting reports that addresses are remembered whoever leads their shards.
-func (r *recall) noting() bool {
-	until := r.notingUntil.Load()
-	return until != 0 && r.now() < until
-}
-
 // recalled is where a datagram of a device goes instead of the signpost: only one
 // that came in here, so that there are links left for the way by the signpost.
 func (s *Shell) recalled(to Destination, d *endpoint.Datagram) Destination {
-	if to.kind != toSign || d.Hops > 0 || !s.mayUseHint(to, d) {
+	if to.kind != toSign || to.sign.Class != wire.ClassCID || d.Hops > 0 || s.Leads(s.shardOf(to)) {
 		return to
 	}
 	id, found := s.recall.find(to.sign)
@@ -127,15 +73,6 @@ func (s *Shell) recalled(to Destination, d *endpoint.Datagram) Destination {
 	d.Endpoint, d.Hinted = id, true
 	s.loopOf(s.shardOf(to)).stats.hinted.Add(1)
 	return to.Found(id, true)
-}
-
-// mayUseHint reports whether a hint may replace the signpost for d. A plain datagram uses one only to stay behind
-// a queued Register or Update. A DTLS record uses one to save a hop if another node has the signpost.
-func (s *Shell) mayUseHint(to Destination, d *endpoint.Datagram) bool {
-	if to.sign.Class == wire.ClassAddress {
-		return !d.Late && s.recall.noting()
-	}
-	return !s.Leads(s.shardOf(to))
 }
 
 // disown is for a datagram whose endpoint does not know its sign: the hint was
@@ -160,9 +97,11 @@ func (l *loop) disown(m *message) {
 	}
 }
 
-// knows reports that the datagram may be the cell's: a hint is asked for.
+// knows reports that the datagram may be the cell's: a hint is asked for. An unencrypted datagram has a hint
+// because its sender has just announced itself as this endpoint. It stays here even if the announcement has failed,
+// because the signpost would lead to the address's previous user.
 func (l *loop) knows(c *cell, m *message) (knows bool) {
-	if !m.to.hint {
+	if !m.to.hint || m.to.sign.Class == wire.ClassAddress {
 		return true
 	}
 	l.guard(c.id, func() { knows = c.state.Knows(m.to.sign) })
@@ -180,7 +119,7 @@ type News struct {
 // another one from there; nil: none.
 func learned(c *cell, m *message) *news {
 	d, ok := m.event.(*endpoint.Datagram)
-	if !ok || d.Hops < 2 || m.to.hint || !m.to.signposted() || m.to.sign.Class == wire.ClassAddress {
+	if !ok || d.Hops < 2 || m.to.hint || m.to.sign.Class != wire.ClassCID {
 		return nil
 	}
 	return &news{d.Path, News{m.to.sign, c.id}}

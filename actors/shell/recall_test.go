@@ -6,7 +6,6 @@ import (
 	"sync"
 	"testing"
 	"testing/synctest"
-	"time"
 
 	"dormouse/actors/endpoint"
 	"dormouse/codec/ids"
@@ -72,35 +71,23 @@ func TestWhatWasToldSavesALink(t *testing.T) {
 		r.shell.Start()
 		defer r.close()
 		id, cid := r.strange()
-		address := wire.SecureSign(peer(9))
-		there := r.shardOf(id)
-		for _, sign := range []wire.Sign{cid, address} {
-			post := r.shell.options.Env.SignShard(sign)
-			r.come(ToSign(sign), 0, "r")
-			r.shell.Remember(sign, id)
-			r.come(ToSign(sign), 0, "r")
-			r.come(ToSign(sign), 1, "r")
-			r.shell.Forget(sign)
-			r.come(ToSign(sign), 0, "r")
-			wantWays(t, gone(), way{shard: post}, way{there, id, true}, way{shard: post}, way{shard: post})
-		}
-		if s := r.shell.Stats(); s.Hinted != 2 || s.Forwarded != 8 {
+		post := r.shell.options.Env.SignShard(cid)
+		r.come(ToSign(cid), 0, "r")
+		r.shell.Remember(cid, id)
+		r.come(ToSign(cid), 0, "r")
+		r.come(ToSign(cid), 1, "r")
+		r.shell.Forget(cid)
+		r.come(ToSign(cid), 0, "r")
+		wantWays(t, gone(), way{shard: post}, way{r.shardOf(id), id, true}, way{shard: post}, way{shard: post})
+		if s := r.shell.Stats(); s.Hinted != 1 || s.Forwarded != 4 {
 			t.Errorf("%+v", s)
 		}
-		r.shell.Remember(cid, id)
-		r.shell.Remember(address, id)
-		pass(addressHint - time.Second)
-		r.come(ToSign(address), 0, "r")
-		wantWays(t, gone(), way{there, id, true})
-		pass(time.Second)
-		r.come(ToSign(address), 0, "r") // another device may have the address
-		r.come(ToSign(cid), 0, "r")
-		wantWays(t, gone(), way{shard: r.shell.options.Env.SignShard(address)}, way{there, id, true})
-
-		plain := signOf(peer(9)) // an endpoint could not tell that this hint is outdated
-		r.shell.Remember(plain, id)
-		r.come(ToSign(plain), 0, "r")
-		wantWays(t, gone(), way{shard: r.shell.options.Env.SignShard(plain)})
+		// An endpoint could not tell that a hint for its address is outdated.
+		for _, address := range []wire.Sign{signOf(peer(9)), wire.SecureSign(peer(9))} {
+			r.shell.Remember(address, id)
+			r.come(ToSign(address), 0, "r")
+			wantWays(t, gone(), way{shard: r.shell.options.Env.SignShard(address)})
+		}
 	})
 }
 

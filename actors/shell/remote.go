@@ -1,6 +1,8 @@
 package shell
 
 import (
+	"time"
+
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
 )
@@ -31,10 +33,14 @@ func (l *loop) behindClear(sign wire.Sign, f func()) bool {
 }
 
 // setRemote asks the node that leads the shard of the sign; g waits.
-func (l *loop) setRemote(g *group, sign wire.Sign) {
-	l.options.RemoteSign(l.options.Env.SignShard(sign), sign, g.owner.id, false, func(err error) {
-		l.inbox.post(func() { l.settled(g, err) })
-	})
+func (l *loop) setRemote(g *group, sign wire.Sign, arrived time.Time) {
+	shard := l.options.Env.SignShard(sign)
+	done := func(err error) { l.inbox.post(func() { l.settled(g, err) }) }
+	if sign.Class == wire.ClassAddress && l.options.RemoteClaim != nil {
+		l.options.RemoteClaim(shard, sign, g.owner.id, arrived, done)
+		return
+	}
+	l.options.RemoteSign(shard, sign, g.owner.id, false, done)
 }
 
 func (l *loop) clearRemote(id ids.Endpoint, sign wire.Sign) {
@@ -64,11 +70,17 @@ func (l *loop) cleared(sign wire.Sign) {
 // is committed, with endpoint.ErrElsewhere when the shard is lost before. It must
 // not block.
 func (s *Shell) SetSign(sign wire.Sign, id ids.Endpoint, done func(error)) error {
+	return s.ClaimSign(sign, id, time.Now(), done)
+}
+
+// ClaimSign is SetSign for another node's RemoteClaim. It succeeds without a change if another endpoint is known to
+// have claimed the address with a request that arrived later.
+func (s *Shell) ClaimSign(sign wire.Sign, id ids.Endpoint, arrived time.Time, done func(error)) error {
 	return s.send(s.options.Env.SignShard(sign), &errand{func(l *loop, to *shard) {
 		g := l.newGroup(to, nil)
 		g.fx.Replies = append(g.fx.Replies, done)
 		g.pending++
-		l.writeSignpost(g, id, sign)
+		l.writeSignpost(g, id, sign, arrived)
 		l.commit(g)
 	}, done})
 }

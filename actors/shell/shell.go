@@ -117,7 +117,6 @@ func (s *Shell) Deliver(to Destination, d *endpoint.Datagram) bool {
 	if d.Arrived.IsZero() {
 		d.Arrived = time.Now()
 	}
-	s.noteAddress(to, d)
 	to = s.recalled(to, d)
 	shard := s.shardOf(to)
 	l := s.loopOf(shard)

@@ -1,7 +1,7 @@
 package shell
 
 import (
-	"slices"
+	"time"
 
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
@@ -12,11 +12,12 @@ type posts map[wire.Sign]post
 
 type post struct {
 	id    ids.Endpoint // the newest of them
+	at    claimTime
 	count int
 }
 
-func (p posts) set(sign wire.Sign, id ids.Endpoint) {
-	p[sign] = post{id, p[sign].count + 1}
+func (p posts) set(sign wire.Sign, id ids.Endpoint, at claimTime) {
+	p[sign] = post{id, at, p[sign].count + 1}
 }
 
 func (p posts) done(sign wire.Sign) {
@@ -30,7 +31,7 @@ func (p posts) done(sign wire.Sign) {
 
 // setSignpost lets a sign lead to the endpoint of g, in the shard of the sign,
 // here or on the node that leads it; g waits for that too. A signpost has no cell:
-// the last set wins.
+// the last set wins, except that claims to an address are ordered (see claim.go).
 func (l *loop) setSignpost(g *group, sign wire.Sign) {
 	if g.owner == nil {
 		return // a turn has no endpoint that a signpost could name
@@ -44,44 +45,38 @@ func (l *loop) setSignpost(g *group, sign wire.Sign) {
 func (l *loop) placeSignpost(g *group, sign wire.Sign) {
 	shard := l.options.Env.SignShard(sign)
 	target := l.shell.loopOf(shard)
-	switch id := g.owner.id; {
+	switch id, arrived := g.owner.id, g.arrival(); {
 	case g.shard.gone:
 	case !l.shell.Leads(shard):
-		l.setRemote(g, sign)
+		l.setRemote(g, sign, arrived)
 	case target == l:
-		l.writeSignpost(g, id, sign)
+		l.writeSignpost(g, id, sign, arrived)
 	default:
-		l.hand(target, func() { target.writeSignpost(g, id, sign) })
+		l.hand(target, func() { target.writeSignpost(g, id, sign, arrived) })
 	}
 }
 
-// writeSignpost runs on the loop of the sign.
-func (l *loop) writeSignpost(g *group, id ids.Endpoint, sign wire.Sign) {
+// writeSignpost runs on the loop of the sign. arrived is when the request arrived that asks for the signpost.
+func (l *loop) writeSignpost(g *group, id ids.Endpoint, sign wire.Sign, arrived time.Time) {
 	s := l.shards[l.options.Env.SignShard(sign)]
 	if s == nil { // lost on the way here from another loop
 		l.hand(g.loop, func() { g.loop.placeSignpost(g, sign) })
 		return
 	}
-	if sign.Class == wire.ClassAddress && l.isCommitted(s, sign, id) { // each plain Update sets its signpost
+	at, needsWrite := claimTime(0), true
+	if sign.Class == wire.ClassAddress {
+		at, needsWrite = l.claim(s, sign, id, arrived)
+	}
+	if !needsWrite {
 		l.hand(g.loop, func() { g.loop.settled(g, nil) })
 		return
 	}
-	s.posts.set(sign, id)
+	s.posts.set(sign, id, at)
 	s.hints.forget(sign)
 	p := l.proposal(s)
 	p.batch.Put(sign.Class, sign.Key(), id.Append(l.scratch[:0]))
 	p.posts = append(p.posts, sign)
 	p.waiters = append(p.waiters, g)
-}
-
-// isCommitted reports whether the stored signpost leads to the endpoint, and no change of it is in flight.
-func (l *loop) isCommitted(s *shard, sign wire.Sign, id ids.Endpoint) bool {
-	wipes := func(p *proposal) bool { return p != nil && slices.Contains(p.wiped, sign) }
-	if _, isBeingSet := s.posts[sign]; isBeingSet || wipes(s.writes) || slices.ContainsFunc(s.flying, wipes) {
-		return false
-	}
-	named, found, err := l.signpost(s, sign)
-	return err == nil && found && named == id
 }
 
 // keepSignpost forgets that the groups in flight wanted the signpost cleared:
@@ -167,10 +162,11 @@ func (l *loop) signpost(s *shard, sign wire.Sign) (id ids.Endpoint, found bool, 
 	return id, found, err
 }
 
-// posted ends the setting of a signpost. A new Connection ID is about to be used.
+// posted ends the setting of a signpost. A new Connection ID is about to be used, and the hint of an unencrypted
+// address keeps the time of its claim.
 func (s *shard) posted(sign wire.Sign, err error) {
-	if last := s.posts[sign]; err == nil && last.count == 1 && sign.Class == wire.ClassCID {
-		s.hints.learn(hint{sign: sign, id: last.id})
+	if last := s.posts[sign]; err == nil && last.count == 1 && sign.Class != wire.ClassSecure {
+		s.hints.learn(hint{sign: sign, at: last.at, id: last.id})
 	}
 	s.posts.done(sign)
 }

@@ -173,14 +173,16 @@ func TestWaitingRecordsKeepAllOfADatagram(t *testing.T) {
 	}
 }
 
-// An Update from an address that was another device's waits. What follows from there is its device's.
+// An Update from an address that was another device's waits. What the router sends after it is its device's,
+// even if the endpoint does not know the address.
 func TestASendFollowsTheUpdateFromItsAddress(t *testing.T) {
 	behindAHerd(t, Options{}, func(r *rig) {
 		r.desk.post(r.signShard(7), signOf(peer(7)), device(3))
+		r.denied = map[wire.Sign]bool{signOf(peer(7)): true}
 		for _, m := range []struct {
 			to   Destination
 			text string
-		}{{byLocation(2), "s7"}, {bySignpost(7), "w"}} {
+		}{{byLocation(2), "s7"}, {bySignpost(7).Found(device(2), true), "w"}} {
 			r.shell.Deliver(m.to, &endpoint.Datagram{Path: wire.ReturnPath{Peer: peer(7)}, Buffer: []byte(m.text)})
 			synctest.Wait()
 		}

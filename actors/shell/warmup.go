@@ -159,7 +159,9 @@ func (l *loop) readSignsAhead(s *shard) {
 		}
 		sign, err := wire.ParseSign(class, key)
 		id, malformed := ids.ParseEndpoint(value)
-		if _, changing := s.posts[sign]; err == nil && malformed == nil && !changing {
+		_, changing := s.posts[sign]
+		hasClaim := class == wire.ClassAddress && s.newestClaim(sign) != 0 // its time would be overwritten
+		if err == nil && malformed == nil && !changing && !hasClaim {
 			s.hints.learn(hint{sign: sign, id: id})
 		}
 		return true

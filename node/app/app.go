@@ -152,6 +152,7 @@ type App struct {
 	handshakeRate *handshakerate.Governor // likewise
 	sockets       *ingress.Sockets        // nil: no CoAP listener
 	registers     *route.RegisterQueue
+	announcements route.Announcements
 	tenantReader  *route.TenantReader
 	links         *links        // of forwarded
 	admin         *admin.Server // nil: no HTTP listener
@@ -260,6 +261,7 @@ func (a *App) openShell(o Options) (err error) {
 		a.router = remote.New(a.door)
 		a.room = a.newRoom()
 		options.Elsewhere, options.Disowned, options.RemoteSign = a.elsewhere, a.disowned, a.router.RemoteSign
+		options.RemoteClaim = a.router.RemoteClaim
 		options.ConfirmLead, options.AwaitHandOver = others{a}.Read, true
 		options.System, options.Gate = a.peers.System(), a.peers.Gate()
 	}

@@ -77,9 +77,10 @@ func guardAll(g *route.Guard, batch []ingress.In) {
 // answer sends one stateless answer.
 func (a *App) answer(path wire.ReturnPath, payload []byte) {
 	a.audit(path, payload)
-	if a.sendBack(path, payload, nil) || a.sockets == nil {
+	if a.sendBack(shell.Out{Path: path, Payload: payload}) || a.sockets == nil {
 		return
 	}
+	a.announcements.Sending(path, payload)
 	_ = a.sockets.Send([]ingress.Out{{Path: path, Payload: payload}}) // ErrClosed: nobody waits any more
 }
 
@@ -88,7 +89,7 @@ func (a *App) send(list []shell.Out) {
 	out := outs.Get().(*[]ingress.Out)
 	for _, o := range list {
 		a.audit(o.Path, o.Payload)
-		if !a.sendBack(o.Path, o.Payload, o.News) {
+		if !a.sendBack(o) {
 			*out = append(*out, ingress.Out{Path: o.Path, Payload: o.Payload})
 		}
 	}
@@ -98,6 +99,9 @@ func (a *App) send(list []shell.Out) {
 
 // flush sends datagrams from this node's sockets, and empties the list for its next use.
 func (a *App) flush(out *[]ingress.Out) {
+	for i := range *out {
+		a.announcements.Sending((*out)[i].Path, (*out)[i].Payload)
+	}
 	if len(*out) > 0 && a.sockets != nil {
 		_ = a.sockets.Send(*out) // as in answer
 	}
@@ -108,7 +112,8 @@ func (a *App) flush(out *[]ingress.Out) {
 // sendBack gives a datagram to the node that has its socket, if that is another
 // one, and this one has not the same (Config.DirectEgress). Where that is gone the
 // datagram is lost, as on any way to the device.
-func (a *App) sendBack(path wire.ReturnPath, payload []byte, news *shell.News) bool {
+func (a *App) sendBack(o shell.Out) bool {
+	path, payload, news := o.Path, o.Payload, o.News
 	if a.peers == nil || path.Node == 0 || path.Node == a.self.ID {
 		if news != nil {
 			a.shell.Remember(news.Sign, news.Endpoint)
@@ -120,7 +125,7 @@ func (a *App) sendBack(path wire.ReturnPath, payload []byte, news *shell.News) b
 		f.Endpoint = news.Endpoint
 		f.SetSign(news.Sign)
 	}
-	if a.config.DirectEgress && a.sockets != nil && a.sockets.Has(path) {
+	if a.config.DirectEgress && !o.AwaitedByIngress && a.sockets != nil && a.sockets.Has(path) {
 		a.counts.direct.Add(1)
 		if f.Datagram = nil; news != nil {
 			a.peers.Forward(path.Node, f)
@@ -239,7 +244,8 @@ func (l *links) take(f *wire.Forward) {
 }
 
 func (a *App) newRouter() *route.Router {
-	return &route.Router{Shell: a.shell, Key: a.env.Key, Answer: a.answer, Count: a.counts.fault, Refused: a.astray, Download: a.download, Registers: a.registers}
+	return &route.Router{Shell: a.shell, Key: a.env.Key, Answer: a.answer, Count: a.counts.fault, Refused: a.astray, Download: a.download, Registers: a.registers,
+		Announcements: &a.announcements}
 }
 
 var outs = sync.Pool{New: func() any { return new([]ingress.Out) }}

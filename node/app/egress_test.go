@@ -12,7 +12,6 @@ import (
 	"strings"
 	"testing"
 
-	"dormouse/codec/coap"
 	"dormouse/node/app/apptest"
 	"dormouse/node/cli"
 )
@@ -155,9 +154,9 @@ func directEgress(t *testing.T, prefix string) {
 		if err := d.Register(); err != nil {
 			return err
 		}
-		for range 3 {
-			if code, err := d.Update(); err != nil || code != coap.Changed {
-				return fmt.Errorf("an Update of device %d: %s, %w", devices, code, err)
+		for range 3 { // the responses to an unencrypted Register or Update would return through the first node
+			if err := sent(d); err != nil {
+				return fmt.Errorf("device %d: %w", devices, err)
 			}
 		}
 		if direct, err := others("dormouse_datagrams_sent_direct_total"); err != nil || direct < 20 {

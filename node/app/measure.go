@@ -62,7 +62,7 @@ func (a *App) measureShell() {
 	register(a.metrics.Counter, a.shell.Stats, []metric[shell.Stats, uint64]{
 		{"shell_forwarded_total", "Datagrams forwarded to the node that leads their shard.",
 			func(s shell.Stats) uint64 { return s.Forwarded }},
-		{"shell_hinted_total", "Datagrams routed by a cached address or Connection ID.",
+		{"shell_hinted_total", "Datagrams routed by a cached Connection ID.",
 			func(s shell.Stats) uint64 { return s.Hinted }},
 		{"shell_disowned_total", "Datagrams for which the route from a cached address or Connection ID was wrong.",
 			func(s shell.Stats) uint64 { return s.Disowned }},

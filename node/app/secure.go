@@ -85,7 +85,6 @@ func (a *App) newCID() (cid ids.CID) {
 
 // establish takes a finished handshake to the endpoint that it was made as.
 func (a *App) establish(e dtlsfront.Established, done func(error)) {
-	a.shell.Forget(wire.SecureSign(e.Path.Peer)) // another device may have used the address before
 	window := dtlsrec.Window{}
 	window.Accept(e.ReceivedSequence)
 	s, err := session.New(session.Established{

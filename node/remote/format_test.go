@@ -26,9 +26,9 @@ var requests = []struct {
 	{"find", (&findRequest{wire.ClassOnce, []ids.Shard{1, 0x203}, []byte("key")}).append(nil), "01" + "78" + "02" + "0001" + "0203" + "6b6579"},
 	{"scan", (&scanRequest{1, wire.ClassOperation, true, true, 129, []byte("a"), []byte("b")}).append(nil), "01" + "0001" + "6f" + "07" + "8101" + "0161" + "62"},
 	{"scan to the end", (&scanRequest{1, wire.ClassOperation, false, false, 512, nil, nil}).append(nil), "01" + "0001" + "6f" + "00" + "8004" + "00"},
-	{"sign", appendSign(nil, wire.SecureSign(netip.MustParseAddrPort("192.0.2.1:5684")), 0x0102030405060708, false),
+	{"sign", appendSign(nil, signChange{sign: wire.SecureSign(netip.MustParseAddrPort("192.0.2.1:5684")), id: 0x0102030405060708}),
 		"01" + "00" + "41" + "0102030405060708" + "00000000000000000000ffffc0000201" + "1634"},
-	{"clear", appendSign(nil, wire.CIDSign(ids.CID{1, 2, 3, 4, 5, 6, 7, 8}), 9, true), "01" + "01" + "43" + "0000000000000009" + "0102030405060708"},
+	{"clear", appendSign(nil, signChange{sign: wire.CIDSign(ids.CID{1, 2, 3, 4, 5, 6, 7, 8}), id: 9, clear: true}), "01" + "01" + "43" + "0000000000000009" + "0102030405060708"},
 }
 
 func TestRequestsAreGolden(t *testing.T) {
@@ -116,8 +116,8 @@ func FuzzRequests(f *testing.F) {
 				}
 			}
 		case owner.KindSign:
-			if sign, id, clear, err := parseSign(body); err == nil {
-				again = appendSign(nil, sign, id, clear)
+			if c, err := parseSign(body); err == nil && c.arrived.IsZero() { // the age of a claim grows
+				again = appendSign(nil, c)
 			}
 		case owner.KindEstablish:
 			if id, ev, err := parseEstablish(body); err == nil {

@@ -124,7 +124,8 @@ func (w *world) newNode(id ids.Node) *node {
 	var err error
 	n.shell, err = shell.New(shell.Options{
 		Env: n.env, Propose: n.propose, Send: func([]shell.Out) {}, Loops: 2, RemoteSign: n.router.RemoteSign,
-		Load: func(s *endpoint.Shard, id ids.Endpoint) (shell.Cell, error) { return endpoint.LoadFrom(s, id) },
+		RemoteClaim: n.router.RemoteClaim,
+		Load:        func(s *endpoint.Shard, id ids.Endpoint) (shell.Cell, error) { return endpoint.LoadFrom(s, id) },
 	})
 	if err != nil {
 		w.Fatal(err)

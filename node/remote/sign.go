@@ -2,7 +2,10 @@ package remote
 
 import (
 	"context"
+	"encoding/binary"
+	"time"
 
+	"dormouse/codec/format"
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
 	"dormouse/node/owner"
@@ -13,7 +16,21 @@ import (
 // late leaves a signpost that leads to an endpoint which knows the peer for a
 // stranger, or none (actors/shell, remote.go).
 func (r *Router) RemoteSign(shard ids.Shard, sign wire.Sign, id ids.Endpoint, clear bool, done func(error)) {
-	if c := (signChange{shard, sign, id, clear, done}); !r.join(c) {
+	r.changeSign(signChange{shard: shard, sign: sign, id: id, clear: clear, done: done})
+}
+
+// RemoteClaim is that of shell.Options: it sets the signpost of an address, unless another device has claimed the
+// address after the time arrived. Below format level 5 the time is not sent, and the signpost is always set.
+func (r *Router) RemoteClaim(shard ids.Shard, sign wire.Sign, id ids.Endpoint, arrived time.Time, done func(error)) {
+	c := signChange{shard: shard, sign: sign, id: id, done: done}
+	if r.Env.FormatLevel() >= format.Fifth {
+		c.arrived = arrived
+	}
+	r.changeSign(c)
+}
+
+func (r *Router) changeSign(c signChange) {
+	if !r.join(c) {
 		r.signAlone(c)
 	}
 }
@@ -22,9 +39,9 @@ func (r *Router) signAlone(c signChange) {
 	err := r.errand(func(ctx context.Context) {
 		_, err := r.Route(ctx, c.shard, owner.Trip{
 			Repeat: true,
-			Here:   func(ctx context.Context) error { return r.sign(ctx, c.sign, c.id, c.clear) },
+			Here:   func(ctx context.Context) error { return r.sign(ctx, c) },
 			There: func(ctx context.Context, to ids.Node) error {
-				_, err := r.Ask(ctx, to, owner.KindSign, appendSign(nil, c.sign, c.id, c.clear))
+				_, err := r.Ask(ctx, to, owner.KindSign, appendSign(nil, c))
 				return err
 			},
 		})
@@ -36,51 +53,89 @@ func (r *Router) signAlone(c signChange) {
 }
 
 // sign does it here: a set waits for its commit.
-func (r *Router) sign(ctx context.Context, sign wire.Sign, id ids.Endpoint, clear bool) error {
-	shell := r.parts.Load().shell
-	if clear {
-		return shell.ClearSign(sign, id)
-	}
+func (r *Router) sign(ctx context.Context, c signChange) error {
 	done := make(chan error, 1)
-	if err := shell.SetSign(sign, id, func(err error) { done <- err }); err != nil {
-		return err
-	}
+	c.apply(r.parts.Load().shell, func(err error) { done <- err })
 	return settled(ctx, done)
 }
 
-// appendSign appends version clear(1) class(1) endpoint(8) key.
-func appendSign(dst []byte, sign wire.Sign, id ids.Endpoint, clear bool) []byte {
-	flag := byte(0)
-	if clear {
-		flag = 1
+// claimer is a Shell that can order the claims to an address, as actors/shell does.
+type claimer interface {
+	ClaimSign(sign wire.Sign, id ids.Endpoint, arrived time.Time, done func(error)) error
+}
+
+// apply makes the change on this node, and calls done once: when a set has been committed, when a clear has been
+// accepted, or with an error.
+func (c signChange) apply(shell Shell, done func(error)) {
+	var err error
+	switch ordering, canOrder := shell.(claimer); {
+	case c.clear:
+		done(shell.ClearSign(c.sign, c.id))
+	case canOrder && !c.arrived.IsZero():
+		err = ordering.ClaimSign(c.sign, c.id, c.arrived, done)
+	default:
+		err = shell.SetSign(c.sign, c.id, done)
 	}
-	dst = id.Append(append(dst, owner.Version, flag, byte(sign.Class)))
-	return append(dst, sign.Key()...)
+	if err != nil {
+		done(err)
+	}
+}
+
+// The actions of an encoded signChange.
+const (
+	actionSet = iota
+	actionClear
+	actionClaim // from format level 5 on
+)
+
+// maxClaimAge is the greatest age of a claim that is sent. An older claim is sent with this age.
+const maxClaimAge = time.Hour
+
+// appendSign appends the version, the action(1), for a claim its age in milliseconds(varint), the class(1), the
+// endpoint(8) and the key. An age does not depend on the two nodes' clocks being in step, as a time would.
+func appendSign(dst []byte, c signChange) []byte {
+	dst = append(dst, owner.Version)
+	switch {
+	case c.clear:
+		dst = append(dst, actionClear)
+	case c.arrived.IsZero():
+		dst = append(dst, actionSet)
+	default:
+		age := min(max(time.Since(c.arrived), 0), maxClaimAge)
+		dst = binary.AppendUvarint(append(dst, actionClaim), uint64(age.Milliseconds()))
+	}
+	dst = c.id.Append(append(dst, byte(c.sign.Class)))
+	return append(dst, c.sign.Key()...)
 }
 
 // parseSign reads what is behind the version.
-func parseSign(b []byte) (sign wire.Sign, id ids.Endpoint, clear bool, err error) {
+func parseSign(b []byte) (c signChange, err error) {
 	f := wire.NewFields(b)
-	flag, class := f.Byte(), wire.Class(f.Byte())
-	id = ids.Endpoint(f.Uint64())
-	sign, err = wire.ParseSign(class, f.Rest())
-	if err != nil || flag > 1 {
-		return wire.Sign{}, 0, false, owner.RequestError("the request from another node to update a routing entry for device datagrams is malformed")
+	action, age := f.Byte(), uint64(0)
+	if action == actionClaim {
+		age = f.Uvarint()
+		c.arrived = time.Now().Add(-time.Duration(age) * time.Millisecond)
 	}
-	return sign, id, flag == 1, nil
+	class := wire.Class(f.Byte())
+	c.id, c.clear = ids.Endpoint(f.Uint64()), action == actionClear
+	c.sign, err = wire.ParseSign(class, f.Rest())
+	if err != nil || action > actionClaim || age > uint64(maxClaimAge.Milliseconds()) {
+		return signChange{}, owner.RequestError("the request from another node to update a routing entry for device datagrams is malformed")
+	}
+	return c, nil
 }
 
 func (r *Router) serveSign(ctx context.Context, request, dst []byte) (ids.Shard, []byte, error) {
-	sign, id, clear, err := parseSign(request)
+	c, err := parseSign(request)
 	if err != nil {
 		return 0, nil, err
 	}
-	shard := r.Env.SignShard(sign)
+	shard := r.Env.SignShard(c.sign)
 	if !r.Exists(shard) {
 		return 0, nil, owner.RequestError("the request from another node to update a datagram routing entry refers to a shard that does not exist")
 	}
 	if err := r.Leads(shard); err != nil {
 		return shard, nil, err
 	}
-	return shard, dst, r.sign(ctx, sign, id, clear)
+	return shard, dst, r.sign(ctx, c)
 }

@@ -35,6 +35,9 @@ type signChange struct {
 	id    ids.Endpoint
 	clear bool
 	done  func(error)
+
+	// arrived is when the request arrived that claims an address. It is zero for all other changes.
+	arrived time.Time
 }
 
 // signBatches holds the unsent batches of changes to routing entries (signposts), by destination node.
@@ -93,7 +96,7 @@ func appendSigns(dst []byte, list []signChange) []byte {
 	dst = append(dst, owner.Version)
 	var one []byte
 	for _, c := range list {
-		one = appendSign(one[:0], c.sign, c.id, c.clear)
+		one = appendSign(one[:0], c)
 		dst = appendBytes(dst, one[1:])
 	}
 	return dst
@@ -101,8 +104,8 @@ func appendSigns(dst []byte, list []signChange) []byte {
 
 func parseSigns(b []byte) (list []signChange, err error) {
 	for f := wire.NewFields(b); f.Len() > 0; {
-		var c signChange
-		if c.sign, c.id, c.clear, err = parseSign(f.Bytes()); err != nil || len(list) == maxSigns {
+		c, err := parseSign(f.Bytes())
+		if err != nil || len(list) == maxSigns {
 			return nil, owner.RequestError("a batch of datagram routing updates from another node is malformed or too long")
 		}
 		list = append(list, c)
@@ -121,11 +124,7 @@ func (r *Router) serveSigns(ctx context.Context, request, dst []byte) (ids.Shard
 	shell, done := r.parts.Load().shell, make(chan error, len(list))
 	answer := func(err error) { done <- err }
 	for _, c := range list {
-		if c.clear {
-			answer(shell.ClearSign(c.sign, c.id))
-		} else if err := shell.SetSign(c.sign, c.id, answer); err != nil {
-			answer(err)
-		}
+		c.apply(shell, answer)
 	}
 	for range list {
 		err = cmp.Or(err, settled(ctx, done))

@@ -2,8 +2,11 @@ package remote
 
 import (
 	"encoding/hex"
+	"net/netip"
 	"slices"
 	"testing"
+	"testing/synctest"
+	"time"
 
 	"dormouse/codec/format"
 	"dormouse/codec/ids"
@@ -55,4 +58,45 @@ func TestSignsAreGolden(t *testing.T) {
 			t.Errorf("%d bytes: %d signs, %v", n, len(list), err)
 		}
 	}
+}
+
+// A call can be stuck at a stopped node, and be repeated after another device has taken the address.
+func TestAnOldClaimDoesNotTakeAnAddressBack(t *testing.T) {
+	for level, want := range map[format.Level]ids.Endpoint{format.Fourth: 1, format.Fifth: 2} {
+		inTime(t, func(w *world) {
+			n := w.nodes[0]
+			n.env.Level = func() format.Level { return level }
+			for port := range uint16(16) { // the signposts are on this node and on others
+				sign := wire.AddressSign(netip.AddrPortFrom(netip.MustParseAddr("192.0.2.1"), port))
+				shard, done := n.env.SignShard(sign), make(chan error, 1)
+				claim := func(id ids.Endpoint, age time.Duration) {
+					n.router.RemoteClaim(shard, sign, id, time.Now().Add(-age), func(err error) { done <- err })
+					if err := <-done; err != nil {
+						t.Error(err)
+					}
+				}
+				claim(2, time.Second)
+				claim(1, 3*time.Second)
+				value, _, _ := n.router.State().Get(shard, sign.Class, sign.Key(), nil)
+				if got, _ := ids.ParseEndpoint(value); got != want {
+					t.Errorf("level %d: the signpost of port %d leads to %d, want %d", level, port, got, want)
+				}
+			}
+		})
+	}
+}
+
+func TestAClaimCarriesItsAge(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		sign := wire.AddressSign(netip.MustParseAddrPort("192.0.2.1:5683"))
+		arrived := time.Now().Add(-300 * time.Millisecond)
+		request := appendSign(nil, signChange{sign: sign, id: 9, arrived: arrived})
+		const want = "01" + "02" + "ac02" + "61" + "0000000000000009" + "00000000000000000000ffffc0000201" + "1633"
+		if got := hex.EncodeToString(request); got != want {
+			t.Error(got)
+		}
+		if c, err := parseSign(request[1:]); err != nil || c.sign != sign || c.id != 9 || !c.arrived.Equal(arrived) {
+			t.Errorf("%+v, %v", c, err)
+		}
+	})
 }

@@ -37,6 +37,9 @@ type Router struct {
 
 	// Registers, where set, takes them while the node is behind.
 	Registers *RegisterQueue
+	// Announcements, where set, keeps a device's datagrams behind its Register or Update. All routers of a node
+	// share it.
+	Announcements *Announcements
 
 	spare   *endpoint.Datagram // refused datagrams are read into the same memory
 	scratch []byte
@@ -77,11 +80,34 @@ func (r *Router) take(path wire.ReturnPath, payload []byte, f *wire.Forward) {
 	}
 	if f != nil {
 		to = forwarded(d, to, f)
+	} else if !path.Bootstrap() {
+		to = r.followAnnouncements(d, to)
 	}
 	r.spare = nil
 	if !r.Registers.hold(r.Key, d) && !r.Shell.Deliver(to, d) {
 		r.Count(intake.Overload)
 	}
+}
+
+// followAnnouncements records d if it announces its sender's address. If d is instead routed by its address, and that
+// address has an unanswered announcement, it returns the endpoint of the announcement as d's destination.
+func (r *Router) followAnnouncements(d *endpoint.Datagram, to shell.Destination) shell.Destination {
+	if to == shell.ToSign(wire.AddressSign(d.Path.Peer)) {
+		id, found := r.Announcements.find(d.Path)
+		if !found {
+			return to
+		}
+		d.Endpoint, d.Hinted = id, true
+		return to.Found(id, true)
+	}
+	switch target, _ := intake.Sort(&d.Message); target {
+	case intake.Register:
+		id, _ := named(r.Key, &d.Message)
+		r.Announcements.add(d.Path, &d.Message, id)
+	case intake.Update:
+		r.Announcements.add(d.Path, &d.Message, intake.Location(&d.Message).Endpoint)
+	}
+	return to
 }
 
 // forwarded keeps with d what the nodes before found out, and says where it goes.
@@ -100,14 +126,19 @@ func forwarded(d *endpoint.Datagram, to shell.Destination, f *wire.Forward) shel
 // request, by its header and token alone.
 func (r *Router) TooLong(path wire.ReturnPath, payload []byte) {
 	r.Count(intake.Truncated)
-	if len(payload) < 4 || payload[0]>>6 != 1 || int(payload[0]&15) > min(8, len(payload)-4) {
-		return
-	}
-	m := coap.Message{Type: coap.Type(payload[0] >> 4 & 3), Code: coap.Code(payload[1]), MessageID: uint16(payload[2])<<8 | uint16(payload[3])}
-	m.Token = payload[4 : 4+int(payload[0]&15)]
-	if m.Type == coap.Confirmable && m.Code.IsRequest() {
+	if m, ok := parseHeader(payload); ok && m.Type == coap.Confirmable && m.Code.IsRequest() {
 		r.send(path, &m, intake.Truncated)
 	}
+}
+
+// parseHeader reads only the fixed header and the token of a CoAP message (RFC 7252 section 3).
+func parseHeader(payload []byte) (m coap.Message, ok bool) {
+	if len(payload) < 4 || payload[0]>>6 != 1 || int(payload[0]&15) > min(8, len(payload)-4) {
+		return m, false
+	}
+	m = coap.Message{Type: coap.Type(payload[0] >> 4 & 3), Code: coap.Code(payload[1]), MessageID: uint16(payload[2])<<8 | uint16(payload[3])}
+	m.Token = payload[4 : 4+int(payload[0]&15)]
+	return m, true
 }
 
 // malformed rejects what is no message (RFC 7252 section 3, 4.2, 4.3).

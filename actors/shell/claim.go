@@ -1,0 +1,75 @@
+package shell
+
+import (
+	"slices"
+	"time"
+
+	"dormouse/codec/ids"
+	"dormouse/codec/wire"
+)
+
+// Each unencrypted Register or Update claims its source address for its device. Claims can reach the signpost out of
+// order, because they wait in different overload queues, for different leaders, or in a call that is repeated. The
+// address belongs to the device whose request arrived at the cluster last, so the signpost's leader remembers the
+// arrival time of the newest claim, and ignores older claims. The times are kept only in memory, beside the cached
+// signposts. A claim wins if no time is known.
+
+// claimTime is a time on a loop's clock, in milliseconds modulo 2^32 (49 days). 0 means that the time is unknown.
+type claimTime uint32
+
+func (l *loop) claimTimeOf(t time.Time) claimTime {
+	return claimTime(l.clockOf(t)/int64(time.Millisecond) + 1)
+}
+
+// isAfter reports whether t is later than other. Neither may be later than now.
+func (t claimTime) isAfter(other, now claimTime) bool { return t != 0 && now-t < now-other }
+
+// claim decides about a claim of the endpoint to an address of the shard s. It returns the time that the signpost must
+// get, and false if the signpost need not be written, because it is right or because the claim is outdated.
+func (l *loop) claim(s *shard, sign wire.Sign, id ids.Endpoint, arrived time.Time) (at claimTime, needsWrite bool) {
+	at = l.claimTimeOf(arrived)
+	holder, found, err := l.signpost(s, sign)
+	if err != nil || !found {
+		return at, true
+	}
+	if newest := s.newestClaim(sign); newest.isAfter(at, l.claimTimeOf(time.Now())) {
+		if holder != id {
+			return 0, false
+		}
+		at = newest
+	}
+	if holder != id || s.isChanging(sign) {
+		return at, true
+	}
+	s.hints.learn(hint{sign: sign, at: at, id: id})
+	return at, false
+}
+
+func (s *shard) newestClaim(sign wire.Sign) claimTime {
+	if p, found := s.posts[sign]; found {
+		return p.at
+	}
+	if h := s.hints.look(sign); h != nil {
+		return h.at
+	}
+	return 0
+}
+
+// isChanging reports whether a change of the signpost has not been committed yet.
+func (s *shard) isChanging(sign wire.Sign) bool {
+	wipes := func(p *proposal) bool { return p != nil && slices.Contains(p.wiped, sign) }
+	_, isBeingSet := s.posts[sign]
+	return isBeingSet || wipes(s.writes) || slices.ContainsFunc(s.flying, wipes)
+}
+
+// arrival returns when the last datagram of the group arrived, or the present time if the group has no datagram.
+func (g *group) arrival() time.Time {
+	d := g.datagram
+	for d != nil && d.Next != nil {
+		d = d.Next
+	}
+	if d == nil || d.Arrived.IsZero() {
+		return time.Now()
+	}
+	return d.Arrived
+}

@@ -1,0 +1,68 @@
+package shell
+
+import (
+	"fmt"
+	"math"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"dormouse/actors/endpoint"
+	"dormouse/codec/ids"
+	"dormouse/codec/wire"
+)
+
+func TestTheClaimThatArrivedLastGetsTheAddress(t *testing.T) {
+	type claim struct {
+		device int
+		age    time.Duration
+	}
+	for name, c := range map[string]struct {
+		claims []claim
+		want   int
+	}{
+		"in order":                {[]claim{{1, 9 * time.Second}, {2, 5 * time.Second}}, 2},
+		"overtaken":               {[]claim{{2, 5 * time.Second}, {1, 9 * time.Second}}, 2},
+		"at the same time":        {[]claim{{1, 0}, {2, 0}}, 2},
+		"confirmed since":         {[]claim{{2, 9 * time.Second}, {2, time.Second}, {1, 5 * time.Second}}, 2},
+		"an old confirmation":     {[]claim{{2, time.Second}, {2, 9 * time.Second}, {1, 5 * time.Second}}, 2},
+		"late but still the last": {[]claim{{1, 50 * time.Second}, {2, 40 * time.Second}, {1, 30 * time.Second}}, 1},
+	} {
+		for _, commitEach := range []bool{false, true} {
+			t.Run(fmt.Sprint(name, " ", commitEach), func(t *testing.T) {
+				in(t, Options{}, func(r *rig) {
+					if commitEach {
+						r.automatic()
+					}
+					for _, one := range c.claims {
+						r.shell.Deliver(ToEndpoint(device(one.device)), &endpoint.Datagram{
+							Path: wire.ReturnPath{Peer: peer(9)}, Buffer: []byte("s9"), Arrived: time.Now().Add(-one.age),
+						})
+						synctest.Wait()
+					}
+					r.automatic()
+					synctest.Wait()
+					value, _, _ := r.desk.Get(r.signShard(9), wire.ClassAddress, keyOf(signOf(peer(9))), nil)
+					if got, _ := ids.ParseEndpoint(value); got != device(c.want) {
+						t.Errorf("the signpost leads to %x, want %x", got, device(c.want))
+					}
+				})
+			})
+		}
+	}
+}
+
+func TestClaimTimesWrapAround(t *testing.T) {
+	for _, c := range []struct {
+		stored, claim, now claimTime
+		want               bool
+	}{
+		{5, 4, 9, true}, {5, 5, 9, false}, {5, 6, 9, false}, {0, math.MaxUint32, 9, false},
+		{5, math.MaxUint32, 9, true}, {math.MaxUint32, 5, 9, false},
+		{5, 3 << 30, 3<<30 + 1, false}, // 37 days ago
+	} {
+		if got := c.stored.isAfter(c.claim, c.now); got != c.want {
+			t.Errorf("%+v: %v", c, got)
+		}
+	}
+}
