@@ -54,6 +54,7 @@ func (e *Endpoint) adopt(now time.Time, s *session.Session, path wire.ReturnPath
 	e.at.Session = s.AppendState(nil)
 	e.at.Path, e.at.Unproven = path, false
 	e.at.Asleep, e.saveContact = true, true
+	e.knocks = false // or each handshake would restart an unanswered request without any pause
 	fx.Signposts = append(fx.Signposts, Signpost{Sign: e.sessionSign()})
 	fx.notice(SessionBegun, e.name(), s.Secrets.Suite.String())
 	e.happens(handshake(s), fx)

@@ -15,6 +15,9 @@ const (
 	knockLast  = time.Hour
 )
 
+// knockPause returns how long the server waits before it asks a device again that has been silent for the given time.
+func knockPause(silence time.Duration) time.Duration { return min(max(silence, knockFirst), knockLast) }
+
 // remind arms the timer for what is left when nothing is under way.
 func (e *Endpoint) remind(now time.Time, fx *Effects) {
 	if e.at.Restore {
@@ -32,7 +35,7 @@ func (e *Endpoint) remind(now time.Time, fx *Effects) {
 	if queue := e.activeOperations(); len(queue) > 0 {
 		since = timing.Max(since, queue[0].Created())
 	}
-	e.armFor(now, now.Add(min(max(now.Sub(since), knockFirst), knockLast)), fx)
+	e.armFor(now, now.Add(knockPause(now.Sub(since))), fx)
 }
 
 // knock begins a new wake-up of a device that is always online, and has it asked though

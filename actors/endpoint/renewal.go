@@ -7,6 +7,7 @@ import (
 
 	"dormouse/actors/internal/renewal"
 	"dormouse/actors/observe"
+	"dormouse/codec/exchange"
 	"dormouse/codec/format"
 	"dormouse/codec/lwm2m"
 	"dormouse/codec/query"
@@ -84,7 +85,8 @@ func (e observeWork) noteSign(now time.Time, sign lossSign, fx *Effects) {
 	}
 	facts := e.renewalFacts(now)
 	for i := range e.at.Marks {
-		if m := &e.at.Marks[i]; !m.At.IsZero() && !m.At.After(now) { // the others are Pending
+		// A mark without a time, or with a time in the future, belongs to a Pending observation.
+		if m := &e.at.Marks[i]; (!m.At.IsZero() || m.Renewal.IsRenewing()) && !m.At.After(now) {
 			facts.Confirmed, e.saveContact = m.At, true
 			sign(&m.Renewal, &facts)
 		}
@@ -118,6 +120,8 @@ func (e observeWork) renewQuiet(now time.Time, fx *Effects) {
 		facts.Confirmed = e.at.Marks[i].At
 		before := *s
 		switch {
+		case s.IsRenewing():
+			e.repeatRenewal(now, s, fx)
 		case !s.Advance(&facts):
 			e.armForRenewal(s, &facts, fx)
 		case i >= len(e.reg().Observations) || e.reg().Observations[i].Pending: // the server asks for it anyway
@@ -130,6 +134,40 @@ func (e observeWork) renewQuiet(now time.Time, fx *Effects) {
 			}
 		}
 		e.saveContact = e.saveContact || *s != before
+	}
+}
+
+// repeatRenewal has an unanswered renewal sent again if a handshake has called for that, or arms the durable timer
+// for the time of that repetition.
+func (e observeWork) repeatRenewal(now time.Time, s *renewal.State, fx *Effects) {
+	isDue := s.Repeat(now)
+	if isDue && e.at.Asleep { // otherwise the device has sent a message, which has led to the request
+		e.knock(now)
+	}
+	if at := s.RepeatAt(); !at.IsZero() {
+		e.armFor(now, at, fx)
+	}
+}
+
+// commit keeps the durable timer armed while a renewal is in flight to a device that never sleeps. The
+// retransmissions exist only in memory, so after a restart it is the timer that has the request sent again.
+// Except for one early check, the timer allows for the pause that follows an unanswered request.
+func (e observeWork) commit(now time.Time, fx *Effects) {
+	t, isObserving := e.task.(*observeTask)
+	if !isObserving || !e.carrier().at.online(e.shard.Env.Settings()) {
+		return
+	}
+	i := e.reg().Observations.ByToken(t.token[:])
+	if i < 0 {
+		return
+	}
+	s := e.markOf(i).Renewal
+	at := s.CheckAt()
+	if !at.After(now) {
+		at = t.since.Add(exchange.MaxTransmitWait + knockPause(t.since.Sub(e.at.LastContact)))
+	}
+	if s.IsRenewing() && at.After(now) {
+		e.armFor(now, at, fx)
 	}
 }
 

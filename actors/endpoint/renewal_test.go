@@ -327,3 +327,49 @@ func TestGoldenContactWithRenewals(t *testing.T) {
 		t.Errorf("%x, want %s; read as %+v", got, want, parsed.Marks)
 	}
 }
+
+// ignore runs steps without answering the server, and returns how many requests the server has begun meanwhile.
+func (c *dtlsClient) ignore(steps string) (requests int) {
+	for step := range strings.SplitSeq(steps, "; ") {
+		if d, err := time.ParseDuration(step); err == nil {
+			c.advance(d)
+		} else {
+			c.step(step)
+		}
+	}
+	requests, c.served = len(c.asked)-c.served, len(c.asked)
+	return requests
+}
+
+func TestAnUnansweredRenewalIsRepeated(t *testing.T) {
+	const none, renewed = "observes → end", "observes → 40000/0/1 end; state → OBSERVED; wait 30m; observes → end"
+	for _, tc := range []struct{ name, parameters, outage, afterwards string }{
+		{"a handshake after the retransmissions", "", "handshake; 100s", "handshake; wait 4s; " + renewed},
+		{"a handshake during the retransmissions", "", "handshake; 20s", "handshake; wait 4s; " + renewed},
+		{"a handshake after a long outage", "", "handshake; 40m", "handshake; wait 4s; " + renewed},
+		{"a handshake and an Update", "", "handshake; 100s", "handshake; update; " + renewed},
+		{"a restart", "", "handshake; 5s; restart", "wait 10s; " + renewed},
+		{"a late restart", "", "handshake; 30s; restart", "wait 3m; " + renewed},
+		{"a restart and a handshake", "", "handshake; 30s; restart", "handshake; wait 4s; " + renewed},
+		{"queue mode", "&Q", "handshake; update; 100s", "handshake; wait 10m; " + none + "; update; " + renewed},
+	} {
+		t.Run(tc.name, func(t *testing.T) {
+			c := newDTLSClient(t, format.Fifth, observedFirst, "lwm2m=1.1"+tc.parameters)
+			c.observes = nil
+			if c.ignore(tc.outage) == 0 {
+				t.Fatal("the server has not tried to renew the observation")
+			}
+			c.play(tc.afterwards)
+		})
+	}
+}
+
+func TestRepetitionsOfARenewalBackOff(t *testing.T) {
+	c := newDTLSClient(t, format.Fifth, observedFirst, "lwm2m=1.1")
+	for _, period := range []struct{ handshakes, most int }{{16, 7}, {100, 7}, {400, 5}} {
+		requests := c.ignore(strings.Repeat("handshake; 8s; ", period.handshakes) + "0s")
+		if requests == 0 || requests > period.most {
+			t.Errorf("%d requests for %d handshakes, want 1 to %d", requests, period.handshakes, period.most)
+		}
+	}
+}

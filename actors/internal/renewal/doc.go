@@ -25,5 +25,7 @@
 // respected its pmax for many periods stops notifying, and when a device keeps using the session of its
 // handshake for a long time.
 //
+// A handshake in the state "renewing" has the unanswered request repeated, with a backoff of its own.
+//
 // The package uses no clock and performs no I/O. It stores times in whole seconds.
 package renewal

@@ -50,12 +50,14 @@ type State struct {
 
 	// handshakeWait and periodWait are the times at which the wait after a handshake and the wait after
 	// a missed pmax end. Each is 0 unless that sign of a loss has occurred. During a backoff,
-	// handshakeWait follows the latest handshake.
+	// handshakeWait follows the latest handshake. While a renewal is unconfirmed, handshakeWait is the time
+	// at which a handshake has that renewal repeated.
 	handshakeWait, periodWait instant
 
 	renewed instant // the time of the last renewal
 	count   uint8   // number of renewals since the device registered
-	// handshakes is the number of DTLS handshakes since the last renewal, up to firstPause.
+	// handshakes is the number of DTLS handshakes since the last renewal, up to firstPause. While that
+	// renewal is unconfirmed, it counts only the handshakes that have led to a repetition, up to maxRepetitions.
 	handshakes uint8
 	flags      flags
 	assumed    bool // by Assume; it is never stored
@@ -131,6 +133,10 @@ func (s *State) twoPeriods() time.Duration { return 2 * time.Duration(s.period) 
 // Handshake records a full DTLS handshake, which is a sign that the device may have lost the
 // observation. The caller must not report resumed sessions, which are no such sign.
 func (s *State) Handshake(f *Facts) {
+	if s.IsRenewing() {
+		s.planRepetition(f)
+		return
+	}
 	if s.handshakeWait == 0 || s.renewed.time().Add(s.handshakePause(f.Lifetime)).After(f.Now) {
 		s.handshakeWait = instantOf(f.Now.Add(Grace))
 	}
@@ -146,7 +152,7 @@ func (s *State) Handshake(f *Facts) {
 // can reconnect without a DTLS handshake. Like a handshake, this suggests that the device may have lost the
 // observation. It is ignored if the observation has been confirmed since the restart.
 func (s *State) ServerRestarted(f *Facts) {
-	if f.Confirmed.Before(f.Serving) {
+	if f.Confirmed.Before(f.Serving) && !s.IsRenewing() {
 		s.Handshake(f)
 	}
 }
@@ -164,7 +170,7 @@ func (s *State) Restored(f *Facts) {
 // Nothing happens if the observation has been confirmed since this node began to serve the device, which
 // limits the cost to one renewal per restart.
 func (s *State) UnknownToken(f *Facts) {
-	if f.Confirmed.Before(f.Serving) {
+	if f.Confirmed.Before(f.Serving) && !s.IsRenewing() {
 		s.Restored(f)
 	}
 }
@@ -216,7 +222,8 @@ func (s *State) IsFailing(heard time.Time) bool {
 // only if it came more than wakeUp after the handshake. A device that performs a handshake at each wake-up
 // therefore never qualifies.
 func (s *State) IsPostponed(heard time.Time, wakeUp time.Duration) bool {
-	return s.count >= freeRenewals && s.handshakeWait != 0 && heard.After(s.handshakeWait.time().Add(wakeUp))
+	return s.count >= freeRenewals && s.handshakeWait != 0 && !s.IsRenewing() &&
+		heard.After(s.handshakeWait.time().Add(wakeUp))
 }
 
 // OverdueAt returns the time at which the observation becomes overdue, which is when twice its pmax has
@@ -232,7 +239,8 @@ func (s *State) OverdueAt(f *Facts) time.Time {
 }
 
 // Advance checks for a missed pmax, and reports whether the observation must be renewed now. If so, it
-// counts the renewal and clears the pmax until the next call of SetPeriod.
+// counts the renewal and clears the pmax until the next call of SetPeriod. While the renewal is unconfirmed,
+// call [State.Repeat] instead.
 func (s *State) Advance(f *Facts) (renew bool) {
 	switch overdue := s.OverdueAt(f); {
 	case overdue.IsZero(), s.periodWait != 0, f.Now.Before(overdue):
