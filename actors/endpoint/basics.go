@@ -261,10 +261,14 @@ func (e basicsWork) basicAnswered(now time.Time, t *basicTask, end agenda.End, f
 		}
 		return
 	}
+	attempt := e.nextAttempt(t.index)
 	e.setNextAttempt(t.index, 0)
 	switch _, otherFormat := t.take(e.Endpoint, now, end, fx); {
 	case otherFormat:
 		e.plan(t.index, true)
+	case end.Succeeded() && t.Path == lwm2m.NewPath(firmware.PackageObject) && e.firmware().hasDoubts():
+		e.setNextAttempt(t.index, attempt) // the response has left a package in doubt, so it counts as disturbed
+		e.planRetry(now, t.index)
 	case end.Succeeded() && t.split == nil:
 	case end.Succeeded():
 		e.countRefusals(now, readText(t.Path), 1) // of the whole

@@ -9,6 +9,7 @@ import (
 // A Read of basics is disturbed if the device does not respond, is busy, or sends a Register or a De-register
 // instead of the response. From format level 5 on, the server repeats such a Read when the device sends a later
 // message. Each disturbed Read also counts as a refusal, which protects a device that restarts whenever it is read.
+// A Read of the packages is also repeated if its response leaves a package in doubt after a restore.
 
 const (
 	// maxBasicAttempts limits the attempts of one Read between two Registers.

@@ -7,6 +7,8 @@ import (
 	"time"
 
 	"dormouse/actors/command"
+	"dormouse/actors/firmware"
+	"dormouse/codec/format"
 	"dormouse/codec/lwm2m"
 	"dormouse/codec/mapping"
 	"dormouse/codec/platform"
@@ -88,6 +90,53 @@ func (r *Registration) doubtPackages(updates []string) {
 	}
 }
 
+// hasDoubts reports whether any package is in doubt.
+func (e firmwareWork) hasDoubts() bool {
+	l := e.reg().learned
+	return l != nil && len(l.doubted) > 0
+}
+
+// unclearInstances returns the instances of doubted packages for which a message shows neither that the package
+// is there nor that it is gone. Such a package stays in the software list, and stays in doubt. values are the new
+// values of the message, requested are the paths that were read, and isRead reports whether the message is the
+// response to a Read of a whole instance.
+func (e firmwareWork) unclearInstances(values []lwm2m.Node, requested []lwm2m.Path, isRead func(lwm2m.Path) bool,
+) (unclear []lwm2m.Path) {
+	if e.shard.Env.level() < format.Fifth || !e.hasDoubts() {
+		return nil
+	}
+	for _, s := range e.installedSoftware() {
+		instance, err := lwm2m.ParsePath(s.Path)
+		if err != nil || s.Type != platform.SoftwareOfPackage || !slices.Contains(e.reg().learned.doubted, s.Name) {
+			continue
+		}
+		own := slices.DeleteFunc(slices.Clone(values), func(n lwm2m.Node) bool { return !instance.Contains(n.Path) })
+		isNotFound := len(own) == 0 && slices.Contains(requested, instance) // its part of a split Read got 4.04
+		if isNotFound && !e.confirmsAbsence(instance) || len(own) > 0 && firmware.HidesPackage(own, isRead(instance)) {
+			unclear = append(unclear, instance)
+		}
+	}
+	return unclear
+}
+
+// confirmsAbsence reports whether a 4.04 response for an instance proves that the instance is gone. That is the case
+// if the object list does not have the instance. If the list is as old as the backup, a second 4.04 is proof too. The
+// first one has removed the instance's last known values.
+func (e firmwareWork) confirmsAbsence(instance lwm2m.Path) bool {
+	if !listed(&e.reg().Objects, instance) {
+		return true
+	}
+	if !e.basics().isPlannedByRestore() || !e.readValues() {
+		return false
+	}
+	for p := range e.values {
+		if instance.Contains(p) {
+			return false
+		}
+	}
+	return true
+}
+
 // endDoubts forgets the doubted packages for which isSettled returns true.
 func (e firmwareWork) endDoubts(isSettled func(name string) bool) {
 	if l := e.reg().learned; l != nil && len(l.doubted) > 0 {
@@ -108,7 +157,7 @@ func (e firmwareWork) confirmPackages(values []lwm2m.Node) {
 // mayMissPackage reports whether a package is in doubt, or an alarm about a missing package is open or waits for the
 // end of the device's maintenance.
 func (e firmwareWork) mayMissPackage(fx *Effects) bool {
-	if l := e.reg().learned; l != nil && len(l.doubted) > 0 {
+	if e.hasDoubts() {
 		return true
 	}
 	isHeld := func(a mapping.Alarm) bool { return strings.HasPrefix(a.Type, missingPackageAlarm) }

@@ -25,7 +25,8 @@ import (
 
 // noteSoftware updates the software list from the values of a message. An instance that the response to a
 // Read omits is removed from the list, unless the response has no values of that object at all and the
-// device's registration contradicts it.
+// device's registration contradicts it. A package that is in doubt after a restore needs stronger evidence; see
+// unclearInstances.
 func (e firmwareWork) noteSoftware(now time.Time, nodes []lwm2m.Node, from *origin, fx *Effects) {
 	var news []lwm2m.Node
 	for i := range nodes {
@@ -37,10 +38,18 @@ func (e firmwareWork) noteSoftware(now time.Time, nodes []lwm2m.Node, from *orig
 	if len(news) == 0 && !complete || from.overtaken {
 		return
 	}
-	e.updateInventory(now, news, fx, func(instance lwm2m.Path) bool {
+	isRead := func(instance lwm2m.Path) bool {
+		return complete && slices.ContainsFunc(from.paths, func(p lwm2m.Path) bool { return p.Contains(instance) })
+	}
+	unclear, usable := e.unclearInstances(news, from.paths, isRead), news
+	if len(unclear) > 0 {
+		isUnclear := func(n lwm2m.Node) bool { return slices.Contains(unclear, n.Path.Prefix(2)) }
+		usable = slices.DeleteFunc(slices.Clone(news), isUnclear)
+	}
+	e.updateInventory(now, usable, fx, func(instance lwm2m.Path) bool {
 		isOfObject := func(n lwm2m.Node) bool { return n.Path.Len() >= 3 && n.Path.Object() == instance.Object() }
 		switch {
-		case !complete || !slices.ContainsFunc(from.paths, func(p lwm2m.Path) bool { return p.Contains(instance) }):
+		case !isRead(instance) || slices.Contains(unclear, instance):
 			return false
 		case slices.ContainsFunc(nodes, isOfObject):
 			return slices.ContainsFunc(news, isOfObject)
@@ -48,7 +57,7 @@ func (e firmwareWork) noteSoftware(now time.Time, nodes []lwm2m.Node, from *orig
 		return e.mayHaveVanished(instance)
 	})
 	if complete {
-		e.confirmPackages(news)
+		e.confirmPackages(usable)
 	}
 }
 

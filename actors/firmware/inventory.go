@@ -30,6 +30,20 @@ func FollowsSoftware(p lwm2m.Path) bool {
 	})
 }
 
+// HidesPackage reports whether the values of one instance of object 9 leave it open which package is installed
+// there, because they lack a usable name or state without showing that the instance is free. values must not be
+// empty. isWhole is true if they are the response to a Read of the whole instance, so that no resource may be absent.
+func HidesPackage(values []lwm2m.Node, isWhole bool) bool {
+	l := &layouts[packageKind]
+	r, hasState := parseReading(packageKind, values)
+	if hasState && !r.installed {
+		return false
+	}
+	lacksName := r.name == "" && (isWhole || hasResource(values, l.name))
+	lacksState := !hasState && (isWhole || hasResource(values, l.state))
+	return lacksName || lacksState
+}
+
 // UpdateInventory merges the resource values in nodes into a device's stored list of installed software (the
 // c8y_SoftwareList fragment). It returns the new list, or nil if nothing has changed. An entry is dropped if
 // isGone returns true for its instance and nodes has no values for it. Any change also drops the entries that

@@ -277,3 +277,59 @@ func TestDoubtAboutAPackageOutlastsAnEmptyResponse(t *testing.T) {
 		w.check(w.hasAlarms(), "the Read after the next Register raises the alarm")
 	})
 }
+
+func TestUnclearResponsesAfterARestoreRaiseNoAlarm(t *testing.T) {
+	notFound := func(w *campaignWorld, d *datagram) {
+		switch {
+		case d.is("GET 9"):
+			w.respond(d, coap.InternalServerError)
+		case d.is("GET 9/1"):
+			w.respond(d, coap.NotFound)
+		}
+	}
+	nameless := func(_ *campaignWorld, d *datagram) {
+		if !d.down && d.Code == coap.Content { // the name is a CBOR text string
+			d.Payload = bytes.ReplaceAll(d.Payload, []byte("\x65agent"), []byte("\x60"))
+		}
+	}
+	for name, c := range map[string]struct {
+		trouble                   func(*campaignWorld, *datagram)
+		registers, lasts, hasGone bool
+		alarm                     bool
+	}{
+		"a single 4.04":                      {trouble: notFound},
+		"a single 4.04 for a lost package":   {trouble: notFound, hasGone: true, alarm: true},
+		"4.04 against the list of a backup":  {trouble: notFound, lasts: true, alarm: true},
+		"4.04 against a new object list":     {trouble: notFound, lasts: true, registers: true},
+		"no name once":                       {trouble: nameless},
+		"no name in any of the repeat Reads": {trouble: nameless, lasts: true},
+	} {
+		playSoftware(t, name, withParts(fota.Options{}), func(w *campaignWorld) {
+			w.env.Config.ReadAfterRegister, w.endpoint = true, nil
+			w.install("agent 1.0")
+			w.ends("SUCCESSFUL")
+			w.device.PowerCut(w.now)
+			w.run(time.Minute)
+			backup := w.disk.Clone()
+			if c.hasGone {
+				w.install("-agent")
+				w.ends("SUCCESSFUL")
+			}
+			w.restoreDevice(backup, w.line("agent 2.0"))
+			w.meddle = func(d *datagram) { c.trouble(w, d) }
+			if c.registers {
+				w.device.PowerCut(w.now)
+			}
+			w.untilSent("GET 9")
+			w.run(3 * time.Second)
+			w.has("evaluation 1.0.0, agent 1.0, " + components)
+			w.check(!w.hasAlarms(), "one unclear response raises no alarm")
+			if !c.lasts {
+				w.meddle = nil
+			}
+			w.run(6 * time.Hour)
+			w.check(w.hasAlarms() == c.alarm, "only a package that is known to be gone raises the alarm")
+			w.check(w.count("GET 9") >= 2 && w.count("GET 9") <= 3, "the Read is repeated at most twice")
+		})
+	}
+}
