@@ -122,7 +122,11 @@ func (e ruleWork) apply(fx *Effects, decide func(*alarmrule.Judge)) {
 	if fx.fail(err); fx.Failed != nil {
 		return
 	}
-	j := alarmrule.Judge{Device: judgedDevice{e: e.Endpoint, fx: fx}, State: &s.State, Now: e.shard.handling.now}
+	var device interface {
+		alarmrule.Device
+		alarmrule.History
+	} = judgedDevice{e: e.Endpoint, fx: fx}
+	j := alarmrule.Judge{Device: device, History: device, State: &s.State, Now: e.shard.handling.now}
 	if decide(&j); fx.Failed != nil {
 		return
 	}

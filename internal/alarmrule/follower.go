@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"dormouse/codec/lwm2m"
+	"dormouse/internal/counter"
 	"dormouse/internal/reading"
 )
 
@@ -77,7 +78,7 @@ func (f *follower) applyThresholdChanges() {
 		if !math.IsNaN(f.last.number) {
 			isFirst := p.at == 0
 			if p.step(f.r, &f.limits, f.last.Order(), f.last.number); isFirst {
-				p.doubtZero(f.r)
+				f.resumeCounter()
 			}
 		}
 		p.restart(f.r, &f.limits, f.severity)
@@ -89,6 +90,25 @@ func (f *follower) applyThresholdChanges() {
 		}
 	}
 	f.updateAlarm(p, p.at)
+}
+
+// resumeCounter prepares a rule for a counter that starts from the last known value, which may be a glitch. The
+// stored readings before that value tell whether it is. They are not evaluated, and raise no alarm themselves.
+func (f *follower) resumeCounter() {
+	if !f.r.Counter {
+		return
+	}
+	last := counter.Reading{At: f.current.at, Total: f.current.reading}
+	var earlier []counter.Reading
+	var isStored bool
+	if f.History != nil && f.message != nil { // Review discards the state of a new rule, so it need not read anything
+		earlier, isStored = f.History.ReadingsBefore(f.r, f.path, f.last.Time, last.Total)
+	}
+	if isStored && (len(earlier) > 0 || last.Total > 0) { // a series may also have begun during a glitch
+		f.current.memory = counter.Resume(earlier, last, f.r.Rollover).Memory
+	} else {
+		f.current.doubtReading(f.r)
+	}
 }
 
 func (f *follower) passTime(until int64) {

@@ -8,6 +8,7 @@ import (
 	"dormouse/codec/ids"
 	"dormouse/codec/lwm2m"
 	"dormouse/codec/rhythm"
+	"dormouse/internal/counter"
 	"dormouse/internal/decoded"
 	"dormouse/internal/reading"
 )
@@ -25,12 +26,22 @@ type Device interface {
 	HasOpenAlarm(kind string) bool
 }
 
+// History provides a device's stored measurements to a rule that begins to evaluate a counter.
+type History interface {
+	// ReadingsBefore returns a few stored readings, oldest first, that precede the last known value which rule r
+	// evaluates at path. That value has the time at and the number last. The readings have strictly increasing times
+	// in Unix nanoseconds, all before at.Order(). isStored is false if the last known value was not stored as a
+	// measurement, so that nothing is known about the readings before it.
+	ReadingsBefore(r *Rule, path lwm2m.Path, at reading.Time, last float64) (earlier []counter.Reading, isStored bool)
+}
+
 // Judge evaluates alarm rules for one device at one point in time. It updates State and collects the
 // resulting alarm modifications in Changes. The caller must commit both together.
 type Judge struct {
-	Device Device
-	State  *State
-	Now    time.Time
+	Device  Device
+	History History // may be nil
+	State   *State
+	Now     time.Time
 	// FloodsKnown is the time up to which it is known whether there was a flood, which is a mass outage
 	// of devices. A silence that becomes overdue after this time does not raise an alarm yet.
 	FloodsKnown time.Time

@@ -54,7 +54,7 @@ func (p *progress) step(r *Rule, l *limits, at int64, number float64) {
 	case at < before.at || at-before.at > clockJump:
 		p.at, p.reading, p.memory = at, number, counter.Memory{}
 		if before.reading > 0 {
-			p.doubtZero(r)
+			p.doubtReading(r)
 		}
 	case r.Counter:
 		p.stepCounter(r, l, counter.Reading{At: at, Total: number})
@@ -64,9 +64,9 @@ func (p *progress) step(r *Rule, l *limits, at int64, number float64) {
 	}
 }
 
-// doubtZero is called when a rule starts from a reading of a meter that has reported before. If that reading
-// is not a positive total, it may be a glitch, and the rule cannot tell the return to the earlier total from consumption.
-func (p *progress) doubtZero(r *Rule) {
+// doubtReading is called when a rule starts from a reading of a meter whose earlier readings are unknown. That
+// reading may be a glitch, and the rule cannot tell the return to the earlier total from consumption.
+func (p *progress) doubtReading(r *Rule) {
 	if r.Counter {
 		total := counter.State{Last: counter.Reading{At: p.at, Total: p.reading}}
 		total.DoubtLast()

@@ -54,6 +54,11 @@ func TestCounterRuleDoubtsTheValueThatItStartsFrom(t *testing.T) {
 	}{
 		{[]float64{0, 50008, 50010}, false},
 		{[]float64{-1, 50008, 50010}, false},
+		{[]float64{5, 50008, 50010}, false},
+		{[]float64{2, 5002, 10002}, true},
+		{[]float64{2, 4, 5004, 5006}, true},
+		{[]float64{50000, 60000}, true},
+		{[]float64{95000, 5}, true}, // a rollover
 		{[]float64{0, 0, 50008, 50010}, false},
 		{[]float64{0, 0, 0, 50008, 50010}, false},
 		{[]float64{0, 0, 0, 0, 5000, 5002}, true},
@@ -64,7 +69,7 @@ func TestCounterRuleDoubtsTheValueThatItStartsFrom(t *testing.T) {
 		var p progress
 		for hour, total := range c.totals {
 			if p.step(r, &l, atHour(hour), total); hour == 0 {
-				p.doubtZero(r)
+				p.doubtReading(r)
 			}
 		}
 		if _, severity := p.mostSevere(r); (severity != 0) != c.raises {

@@ -77,7 +77,8 @@ type Memory struct {
 	// Levels are the readings from which the total has jumped away, newest first. Unused places are zero.
 	Levels [MaxLevels]Reading
 	// Suspects counts the equal suspect readings in a row that end with the last reading, up to maxSuspects.
-	// Trusted is the time of the last reading that was not suspect. Both are 0 if the last reading is not suspect.
+	// Trusted is the time of the last reading that was not suspect. Both are 0 if the last reading is not suspect,
+	// except that [State.DoubtLast] sets Trusted to just before a reading whose predecessors are unknown.
 	Suspects uint8
 	Trusted  int64
 	// Rises counts the increases since the last reset or rollover. It is 0 if no level is remembered.
@@ -114,13 +115,26 @@ type Step struct {
 	IsBurstMinimum bool
 }
 
-// DoubtLast is for a State whose only reading comes from a meter with an unknown earlier total. If that reading
-// is 0, is negative or marks an invalid value, it may be a glitch, so DoubtLast makes it suspect. A jump from such a 0 counts
-// as nothing, unless the 0 has been repeated often enough to be believed.
+// DoubtLast is for a State whose only reading comes from a meter with an unknown earlier total. That reading may be
+// a glitch, so a spike directly after it counts as nothing. If the reading is 0, is negative or marks an invalid
+// value, it also becomes suspect. Any jump from such a reading counts as nothing, unless the reading has been repeated
+// often enough to be believed.
 func (s *State) DoubtLast() {
+	s.Memory = Memory{Trusted: s.Last.At - 1}
 	if s.Last.Total <= 0 || isMarker(s.Last.Total) {
-		s.Memory = Memory{Suspects: 1, Trusted: s.Last.At - 1}
+		s.Suspects = 1
 	}
+}
+
+// Resume returns the State after the reading last, for a caller that has not followed the meter so far. earlier
+// holds the readings just before last, oldest first. They show whether last is a glitch, and from which total the
+// meter has jumped away. rollover is as for [State.Add].
+func Resume(earlier []Reading, last Reading, rollover float64) (s State) {
+	for _, r := range earlier {
+		s.Add(r, rollover)
+	}
+	s.Add(last, rollover)
+	return s
 }
 
 // AddSuspect is like Add for a reading that must not count before a later reading has confirmed it.
@@ -144,6 +158,9 @@ func (s *State) Add(r Reading, rollover float64) Step {
 	if s.Last.At == 0 || isMarker(s.Last.Total) && !s.IsSuspect() { // there is no valid reading yet
 		s.Last = r
 		return Step{}
+	}
+	if !s.IsSuspect() && s.Trusted != 0 && isSpike(s.Last.Total, r.Total) { // see DoubtLast
+		s.Suspects = 1
 	}
 	step := s.explain(r.Total, rollover)
 	if !step.Counts || s.needsConfirmation(&step, r.Total, rollover) {

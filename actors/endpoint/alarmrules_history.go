@@ -1,0 +1,80 @@
+package endpoint
+
+import (
+	"slices"
+	"time"
+
+	"dormouse/codec/link"
+	"dormouse/codec/lwm2m"
+	"dormouse/codec/protocol"
+	"dormouse/codec/series"
+	"dormouse/internal/alarmrule"
+	"dormouse/internal/counter"
+	"dormouse/internal/decoded"
+	"dormouse/internal/reading"
+)
+
+// A rule that begins to evaluate a counter looks at up to earlierReadings stored measurements, which are at most
+// earlierPeriod older than the last known value. This happens once for each rule and resource instance.
+const (
+	earlierReadings = 12
+	earlierPeriod   = 90 * 24 * time.Hour
+)
+
+// ReadingsBefore implements alarmrule.History.
+func (d judgedDevice) ReadingsBefore(r *alarmrule.Rule, path lwm2m.Path, at reading.Time, last float64,
+) (earlier []counter.Reading, isStored bool) {
+	column := d.columnOf(r, path)
+	if column.Series == "" {
+		return nil, false
+	}
+	recorder, err := d.e.recorder(d.fx)
+	if d.fx.fail(err); err != nil {
+		return nil, false
+	}
+	// A measurement has the time of its arrival or the device's timestamp, or both. The measurement of the last
+	// known value shows which of its times the rule goes by.
+	const millisecond = int64(time.Millisecond)
+	newest, byDeviceTime := at.Order()/millisecond, false
+	from, to := newest-earlierPeriod.Milliseconds(), max(at.Arrival/millisecond, newest)+1
+	visit := func(p *series.Point, value series.Number) bool {
+		if !isStored {
+			byDeviceTime = p.Time != newest
+			isStored = value.Float64() == last && (p.Time == newest || p.Device == newest)
+			return true
+		}
+		ms := p.Time
+		if byDeviceTime && p.Device != 0 {
+			ms = p.Device
+		}
+		if ms < newest && ms >= from {
+			earlier, newest = append(earlier, counter.Reading{At: ms * millisecond, Total: value.Float64()}), ms
+		}
+		return len(earlier) < earlierReadings
+	}
+	d.fx.fail(recorder.VisitRecent(column.Type, column.Fragment, column.Series, from, to, visit))
+	slices.Reverse(earlier)
+	return earlier, isStored
+}
+
+// columnOf returns the measurement series that stores the values which rule r evaluates at path. It returns the zero
+// Column if those values are not stored as measurements.
+func (d judgedDevice) columnOf(r *alarmrule.Rule, path lwm2m.Path) (c decoded.Column) {
+	if r.Field != "" {
+		var arrival int64
+		for _, f := range d.LastFields() {
+			if f.Path == path && r.ReadsField(f.Key) && f.Arrival > arrival { // several decoders may have had the field
+				c, arrival = f.Column, f.Arrival
+			}
+		}
+		return c
+	}
+	types, reg := d.e.protocols(), d.e.reg()
+	resource := types.Resource(path, link.VersionOf(path.Object(), reg.Objects.Version(path.Object()), reg.Version))
+	if resource == nil || resource.Mapping == nil || resource.Mapping.Measurement == nil {
+		return c
+	}
+	c.Type = protocol.Expand(resource.Mapping.Measurement.Type, path.Instance())
+	c.Fragment, c.Series = types.SeriesName(resource.Mapping.Measurement, path, reg.IsFirstInstance(path))
+	return c
+}
