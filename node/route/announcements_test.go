@@ -18,7 +18,7 @@ func TestASendFollowsTheUnansweredAnnouncementOfItsAddress(t *testing.T) {
 		response := build(kind, code, "", func(m *coap.Message) { m.MessageID, m.Token = id, token })
 		return func(r *Router) { r.Announcements.Sending(path, response) }
 	}
-	wait := func(d time.Duration) step { return func(*Router) { time.Sleep(d) } } // on the simulated clock
+	wait := func(d time.Duration) step { return func(*Router) { <-time.After(d) } } // on the simulated clock
 	rawUpdate := build(coap.Confirmable, coap.POST, "rd/"+location)
 	update := receive(rawUpdate)
 	register := receive(build(coap.Confirmable, coap.POST, "rd", query("ep=urn:dev:1")))
@@ -81,7 +81,7 @@ func TestAnnouncementsAreBounded(t *testing.T) {
 		if len(part.byAddress) != announcementsPerPart {
 			t.Errorf("a part holds %d announcements", len(part.byAddress))
 		}
-		time.Sleep(announcementLifetime) // on the simulated clock
+		<-time.After(announcementLifetime) // on the simulated clock
 		announce(1)
 		if len(part.byAddress) != 1 || part.hasGrown {
 			t.Errorf("%d announcements remain after their lifetime", len(part.byAddress))
