@@ -1,9 +1,11 @@
 package shell
 
 import (
+	"maps"
 	"slices"
 	"time"
 
+	"dormouse/actors/endpoint"
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
 )
@@ -13,6 +15,9 @@ import (
 // address belongs to the device whose request arrived at the cluster last, so the signpost's leader remembers the
 // arrival time of the newest claim, and ignores older claims. The times are kept only in memory, beside the cached
 // signposts. A claim wins if no time is known.
+//
+// The device that loses the address is told, so that its requests do not reach the winner. Its Sends that are still on
+// their way are dropped, so that they are not stored for the winner.
 
 // claimTime is a time on a loop's clock, in milliseconds modulo 2^32 (49 days). 0 means that the time is unknown.
 type claimTime uint32
@@ -20,6 +25,8 @@ type claimTime uint32
 func (l *loop) claimTimeOf(t time.Time) claimTime {
 	return claimTime(l.clockOf(t)/int64(time.Millisecond) + 1)
 }
+
+func (t claimTime) duration() time.Duration { return time.Duration(t) * time.Millisecond }
 
 // isAfter reports whether t is later than other. Neither may be later than now.
 func (t claimTime) isAfter(other, now claimTime) bool { return t != 0 && now-t < now-other }
@@ -34,15 +41,61 @@ func (l *loop) claim(s *shard, sign wire.Sign, id ids.Endpoint, arrived time.Tim
 	}
 	if newest := s.newestClaim(sign); newest.isAfter(at, l.claimTimeOf(time.Now())) {
 		if holder != id {
+			l.displace(id, sign)
 			return 0, false
 		}
 		at = newest
 	}
-	if holder != id || s.isChanging(sign) {
+	if holder != id {
+		l.displace(holder, sign)
+		s.takeovers.add(sign, at, l.claimTimeOf(time.Now()))
+		return at, true
+	}
+	if s.isChanging(sign) {
 		return at, true
 	}
 	s.hints.learn(hint{sign: sign, at: at, id: id})
 	return at, false
+}
+
+// displace tells an endpoint that the address is another device's. Nobody waits for that, and it is not repeated if
+// the endpoint's loop is full or its shard has no leader for long.
+func (l *loop) displace(id ids.Endpoint, sign wire.Sign) {
+	taken := &endpoint.AddressTaken{Sign: sign, At: time.Now()}
+	if l.shell.Leads(l.options.Env.Shards.Of(id)) {
+		_ = l.shell.Post(id, taken)
+	} else if l.options.RemoteDisplace != nil {
+		l.options.RemoteDisplace(id, taken)
+	}
+}
+
+// takeovers holds the addresses of a shard that have recently changed hands, with the arrival times of the claims.
+type takeovers struct {
+	since   map[wire.Sign]claimTime
+	sweptAt claimTime
+}
+
+// maxTakeovers limits the takeovers of one shard. Further takeovers are not remembered.
+const maxTakeovers = 4096
+
+func (t *takeovers) add(sign wire.Sign, at, now claimTime) {
+	if t.since == nil {
+		t.since = map[wire.Sign]claimTime{}
+	}
+	if (now - t.sweptAt).duration() >= time.Second {
+		t.sweptAt = now
+		maps.DeleteFunc(t.since, func(_ wire.Sign, at claimTime) bool { return (now - at).duration() > MaxWait })
+	}
+	if len(t.since) < maxTakeovers {
+		t.since[sign] = at
+	}
+}
+
+// precedesTakeover reports whether m is a datagram that arrived before its address changed hands.
+func (l *loop) precedesTakeover(s *shard, m *message) bool {
+	since, found := s.takeovers.since[m.to.sign]
+	d, isDatagram := m.event.(*endpoint.Datagram)
+	return found && isDatagram && since.isAfter(l.claimTimeOf(d.Arrived), l.claimTimeOf(time.Now()))
 }
 
 func (s *shard) newestClaim(sign wire.Sign) claimTime {

@@ -66,3 +66,32 @@ func TestClaimTimesWrapAround(t *testing.T) {
 		}
 	}
 }
+
+func TestTheLoserOfAnAddressIsToldAndItsSendsAreDropped(t *testing.T) {
+	told := make(chan ids.Endpoint, 2)
+	o := Options{RemoteDisplace: func(id ids.Endpoint, _ *endpoint.AddressTaken) { told <- id }}
+	in(t, o, func(r *rig) {
+		loser, winner, port := device(1), device(2), 1
+		for r.signShard(port) == r.shardOf(loser) {
+			port++
+		}
+		sign := signOf(peer(port))
+		r.automatic()
+		r.yield(r.shardOf(loser))
+		r.setSign(loser, sign)
+		pass(time.Second)
+		r.setSign(winner, sign)
+		if err := r.shell.ClaimSign(sign, loser, time.Now().Add(-time.Second), func(error) {}); err != nil {
+			t.Fatal(err)
+		}
+		synctest.Wait()
+		if len(told) != 2 || <-told != loser || <-told != loser {
+			t.Error("the loser must be told of the takeover, and of its outdated claim")
+		}
+		for _, age := range []time.Duration{time.Millisecond, 0} {
+			r.shell.Deliver(ToSign(sign), &endpoint.Datagram{Buffer: []byte("r"), Arrived: time.Now().Add(-age)})
+			synctest.Wait()
+		}
+		r.wantSent(said("read", 0, winner))
+	})
+}

@@ -177,6 +177,10 @@ func (l *loop) followSign(s *shard, m *message, missing func(*shard, *message)) 
 		missing(s, m)
 		return false
 	}
+	if l.precedesTakeover(s, m) {
+		l.discard(m, endpoint.ErrNotFound)
+		return false
+	}
 	m.to = m.to.Found(id, false)
 	signposted(m, id)
 	shard := l.options.Env.Shards.Of(id)

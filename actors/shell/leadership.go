@@ -17,16 +17,17 @@ type shard struct {
 	clockwork
 	marks
 	handOver
-	cells    places
-	hints    hints
-	warmUp   warmUp
-	contacts *contactcache.Cache
-	posts    posts
-	refusals refusals
-	writes   *proposal   // of this turn, nil for none
-	flying   []*proposal // proposed and not settled, oldest first
-	lane     lane        // of turns
-	gone     bool        // the leadership is lost
+	cells     places
+	hints     hints
+	warmUp    warmUp
+	contacts  *contactcache.Cache
+	posts     posts
+	takeovers takeovers
+	refusals  refusals
+	writes    *proposal   // of this turn, nil for none
+	flying    []*proposal // proposed and not settled, oldest first
+	lane      lane        // of turns
+	gone      bool        // the leadership is lost
 }
 
 // Lead says that the node leads the shard from now on: events for it are taken

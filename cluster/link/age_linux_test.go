@@ -24,8 +24,8 @@ func TestAFrameHasTheAgeOfItsKernelTimestamp(t *testing.T) {
 	}
 }
 
-func TestOnlyALongWaitInTheSocketCounts(t *testing.T) {
-	for age, want := range map[time.Duration]time.Duration{-time.Hour: time.Second, time.Millisecond: time.Second, time.Minute: 61 * time.Second} {
+func TestAWaitInTheSocketCounts(t *testing.T) {
+	for age, want := range map[time.Duration]time.Duration{-time.Hour: time.Second, time.Microsecond: time.Second, time.Minute: 61 * time.Second} {
 		r := reader{age: age, batch: []wire.Forward{{Kind: wire.ToOwner, Waited: time.Second}, {Kind: wire.ToIngress}}}
 		r.addAge()
 		if r.batch[0].Waited != want || r.batch[1].Waited != 0 {

@@ -60,7 +60,7 @@ func (l *Link) frame(r *reader, frame []byte) {
 }
 
 // notableAge is the time in the socket's buffer from which a frame's age is added to the waiting time of its datagrams.
-const notableAge = time.Second
+const notableAge = time.Millisecond
 
 func (r *reader) addAge() {
 	for i := range r.batch {

@@ -116,7 +116,7 @@ func FuzzRequests(f *testing.F) {
 				}
 			}
 		case owner.KindSign:
-			if c, err := parseSign(body); err == nil && c.arrived.IsZero() { // the age of a claim grows
+			if c, err := parseSign(body); err == nil && c.at.IsZero() { // the age of a claim grows
 				again = appendSign(nil, c)
 			}
 		case owner.KindEstablish:

@@ -2,9 +2,9 @@ package remote
 
 import (
 	"context"
-	"encoding/binary"
 	"time"
 
+	"dormouse/actors/endpoint"
 	"dormouse/codec/format"
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
@@ -24,9 +24,18 @@ func (r *Router) RemoteSign(shard ids.Shard, sign wire.Sign, id ids.Endpoint, cl
 func (r *Router) RemoteClaim(shard ids.Shard, sign wire.Sign, id ids.Endpoint, arrived time.Time, done func(error)) {
 	c := signChange{shard: shard, sign: sign, id: id, done: done}
 	if r.Env.FormatLevel() >= format.Fifth {
-		c.arrived = arrived
+		c.at = arrived
 	}
 	r.changeSign(c)
+}
+
+// RemoteDisplace is that of shell.Options: it tells an endpoint on another node that it has lost its address. Below
+// format level 5 it does nothing.
+func (r *Router) RemoteDisplace(id ids.Endpoint, ev *endpoint.AddressTaken) {
+	if r.Env.FormatLevel() >= format.Fifth {
+		shard := r.Env.Shards.Of(id)
+		r.changeSign(signChange{shard: shard, sign: ev.Sign, id: id, displaces: true, at: ev.At, done: func(error) {}})
+	}
 }
 
 func (r *Router) changeSign(c signChange) {
@@ -64,15 +73,17 @@ type claimer interface {
 	ClaimSign(sign wire.Sign, id ids.Endpoint, arrived time.Time, done func(error)) error
 }
 
-// apply makes the change on this node, and calls done once: when a set has been committed, when a clear has been
-// accepted, or with an error.
+// apply makes the change on this node, and calls done once: when a set has been committed, when any other change
+// has been accepted, or with an error.
 func (c signChange) apply(shell Shell, done func(error)) {
 	var err error
 	switch ordering, canOrder := shell.(claimer); {
 	case c.clear:
 		done(shell.ClearSign(c.sign, c.id))
-	case canOrder && !c.arrived.IsZero():
-		err = ordering.ClaimSign(c.sign, c.id, c.arrived, done)
+	case c.displaces:
+		done(shell.Post(c.id, &endpoint.AddressTaken{Sign: c.sign, At: c.at}))
+	case canOrder && !c.at.IsZero():
+		err = ordering.ClaimSign(c.sign, c.id, c.at, done)
 	default:
 		err = shell.SetSign(c.sign, c.id, done)
 	}
@@ -85,24 +96,26 @@ func (c signChange) apply(shell Shell, done func(error)) {
 const (
 	actionSet = iota
 	actionClear
-	actionClaim // from format level 5 on
+	actionClaim    // from format level 5 on
+	actionDisplace // likewise
 )
 
-// maxClaimAge is the greatest age of a claim that is sent. An older claim is sent with this age.
-const maxClaimAge = time.Hour
-
-// appendSign appends the version, the action(1), for a claim its age in milliseconds(varint), the class(1), the
-// endpoint(8) and the key. An age does not depend on the two nodes' clocks being in step, as a time would.
+// appendSign appends the version, the action(1), the change's time if it has one (see appendMoment), the class(1), the
+// endpoint(8) and the key.
 func appendSign(dst []byte, c signChange) []byte {
 	dst = append(dst, owner.Version)
 	switch {
 	case c.clear:
 		dst = append(dst, actionClear)
-	case c.arrived.IsZero():
+	case c.at.IsZero():
 		dst = append(dst, actionSet)
+	case c.displaces:
+		dst = append(dst, actionDisplace)
 	default:
-		age := min(max(time.Since(c.arrived), 0), maxClaimAge)
-		dst = binary.AppendUvarint(append(dst, actionClaim), uint64(age.Milliseconds()))
+		dst = append(dst, actionClaim)
+	}
+	if !c.at.IsZero() {
+		dst = appendMoment(dst, c.at)
 	}
 	dst = c.id.Append(append(dst, byte(c.sign.Class)))
 	return append(dst, c.sign.Key()...)
@@ -111,15 +124,14 @@ func appendSign(dst []byte, c signChange) []byte {
 // parseSign reads what is behind the version.
 func parseSign(b []byte) (c signChange, err error) {
 	f := wire.NewFields(b)
-	action, age := f.Byte(), uint64(0)
-	if action == actionClaim {
-		age = f.Uvarint()
-		c.arrived = time.Now().Add(-time.Duration(age) * time.Millisecond)
+	action := f.Byte()
+	if action >= actionClaim {
+		c.at = parseMoment(&f)
 	}
 	class := wire.Class(f.Byte())
-	c.id, c.clear = ids.Endpoint(f.Uint64()), action == actionClear
+	c.id, c.clear, c.displaces = ids.Endpoint(f.Uint64()), action == actionClear, action == actionDisplace
 	c.sign, err = wire.ParseSign(class, f.Rest())
-	if err != nil || action > actionClaim || age > uint64(maxClaimAge.Milliseconds()) {
+	if err != nil || f.Err() != nil || action > actionDisplace {
 		return signChange{}, owner.RequestError("the request from another node to update a routing entry for device datagrams is malformed")
 	}
 	return c, nil
@@ -131,6 +143,9 @@ func (r *Router) serveSign(ctx context.Context, request, dst []byte) (ids.Shard,
 		return 0, nil, err
 	}
 	shard := r.Env.SignShard(c.sign)
+	if c.displaces {
+		shard = r.Env.Shards.Of(c.id)
+	}
 	if !r.Exists(shard) {
 		return 0, nil, owner.RequestError("the request from another node to update a datagram routing entry refers to a shard that does not exist")
 	}

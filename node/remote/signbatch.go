@@ -36,8 +36,11 @@ type signChange struct {
 	clear bool
 	done  func(error)
 
-	// arrived is when the request arrived that claims an address. It is zero for all other changes.
-	arrived time.Time
+	// displaces means that the signpost stays as it is, and the endpoint is told that it has lost the address.
+	displaces bool
+	// at is when the request arrived that claims an address, or when the address was known to be lost. It is zero for
+	// all other changes.
+	at time.Time
 }
 
 // signBatches holds the unsent batches of changes to routing entries (signposts), by destination node.

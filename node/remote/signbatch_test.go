@@ -90,13 +90,18 @@ func TestAClaimCarriesItsAge(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		sign := wire.AddressSign(netip.MustParseAddrPort("192.0.2.1:5683"))
 		arrived := time.Now().Add(-300 * time.Millisecond)
-		request := appendSign(nil, signChange{sign: sign, id: 9, arrived: arrived})
-		const want = "01" + "02" + "ac02" + "61" + "0000000000000009" + "00000000000000000000ffffc0000201" + "1633"
+		request := appendSign(nil, signChange{sign: sign, id: 9, at: arrived})
+		const want = "01" + "02" + "ac02" + "00035d013b37e000" + "61" + "0000000000000009" + "00000000000000000000ffffc0000201" + "1633"
 		if got := hex.EncodeToString(request); got != want {
 			t.Error(got)
 		}
-		if c, err := parseSign(request[1:]); err != nil || c.sign != sign || c.id != 9 || !c.arrived.Equal(arrived) {
-			t.Errorf("%+v, %v", c, err)
+		// The call takes no time, then 2 s, then 7 s. That cannot be told from a clock that is behind.
+		for _, step := range []struct{ wait, error time.Duration }{{0, 0}, {2 * time.Second, 0}, {5 * time.Second, 4 * time.Second}} {
+			<-time.After(step.wait)
+			c, err := parseSign(request[1:])
+			if err != nil || c.sign != sign || c.id != 9 || c.at.Sub(arrived) != step.error {
+				t.Errorf("%+v, %v", c, err)
+			}
 		}
 	})
 }

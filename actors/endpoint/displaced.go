@@ -1,0 +1,31 @@
+package endpoint
+
+import (
+	"time"
+
+	"dormouse/codec/format"
+	"dormouse/codec/wire"
+)
+
+// AddressTaken tells an unencrypted device's endpoint that another device has announced itself from the same address.
+// A request does not name its device, so the other device would carry it out. The endpoint therefore sends no
+// requests until its own device's next Register or Update. It does so from format level 5 on.
+type AddressTaken struct {
+	Sign wire.Sign // of the address
+	At   time.Time // when the signpost was known to lead to the other device
+}
+
+func (*AddressTaken) refuse(error) {}
+
+func (ev *AddressTaken) handle(e *Endpoint, now time.Time, fx *Effects) {
+	hasAddress := e.known && e.at.Registered && !e.at.Displaced && e.Knows(ev.Sign)
+	hasReturned := e.at.LastUpdate.After(ev.At)
+	// Clients that share one socket on purpose tell their requests apart by their alternate paths.
+	if e.shard.Env.level() < format.Fifth || !hasAddress || hasReturned || e.reg().Objects.Root != "" {
+		e.strange = true
+		return
+	}
+	e.interrupt(now, fx)
+	e.happens("another device has taken the address", fx)
+	e.at.Displaced, e.knocks, e.saveContact = true, false, true
+}
