@@ -25,6 +25,9 @@ import (
 // rejects is not repeated. basics_retry.go repeats a disturbed Read a few times.
 var basics = [...]lwm2m.Path{lwm2m.NewPath(3, 0), lwm2m.NewPath(4, 0), lwm2m.NewPath(6, 0), lwm2m.NewPath(firmware.PackageObject), lwm2m.NewPath(firmware.ComponentObject)}
 
+// packagesIndex is the position of object 9 in basics.
+var packagesIndex = slices.Index(basics[:], lwm2m.NewPath(firmware.PackageObject))
+
 // basicRead returns the Read of one of basics. Its resources are those that the server has a use for.
 func basicRead(i int) agenda.Read {
 	r := agenda.Read{Path: basics[i], Idle: true, Stores: true}
@@ -68,7 +71,7 @@ func (e basicsWork) planAll(now time.Time, relisted bool, fx *Effects) {
 	if age := now.Sub(r.Looked); age >= 0 && age < basicsFor && !relisted && !e.firmware().justUpdated(now) {
 		if packages := lwm2m.NewPath(firmware.PackageObject); e.hasBasic(packages) && e.firmware().mayMissPackage(fx) {
 			e.unreadBasics()
-			e.plan(slices.Index(basics[:], packages), true) // someone may have repaired the device on site
+			e.plan(packagesIndex, true) // someone may have repaired the device on site
 		}
 		return // what is left of the plan before goes on
 	}
@@ -189,6 +192,7 @@ func (e basicsWork) next(now time.Time, fx *Effects) bool {
 				e.at.Unread = true // until its answer, so that a crash does not lose the last one
 				return true
 			}
+			e.endWaitForPackages(now, i, fx)
 		}
 	}
 	if e.own.basics.known && e.own.basics.set == 0 {
@@ -252,6 +256,7 @@ func (e basicsWork) planAgain(i int) (planned bool) {
 
 func (t *basicTask) answered(e *Endpoint, now time.Time, end agenda.End, fx *Effects) {
 	e.basics().basicAnswered(now, t, end, fx)
+	e.basics().endWaitForPackages(now, t.index, fx)
 }
 
 func (e basicsWork) basicAnswered(now time.Time, t *basicTask, end agenda.End, fx *Effects) {
@@ -262,8 +267,10 @@ func (e basicsWork) basicAnswered(now time.Time, t *basicTask, end agenda.End, f
 		return
 	}
 	attempt := e.nextAttempt(t.index)
+	_, otherFormat := t.take(e.Endpoint, now, end, fx)
 	e.setNextAttempt(t.index, 0)
-	switch _, otherFormat := t.take(e.Endpoint, now, end, fx); {
+	e.own.basics.set &^= 1 << t.index // the response may have planned the Read that it answers
+	switch {
 	case otherFormat:
 		e.plan(t.index, true)
 	case end.Succeeded() && t.Path == lwm2m.NewPath(firmware.PackageObject) && e.firmware().hasDoubts():

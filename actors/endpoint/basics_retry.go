@@ -82,3 +82,21 @@ func (e basicsWork) planDisturbed() {
 		}
 	}
 }
+
+// planPackages plans a Read of the packages, because the alarm for a doubted package waits for that Read. The number
+// of the attempt is stored, so the plan outlasts a restart.
+func (e basicsWork) planPackages() {
+	e.unreadBasics()
+	if !e.isRetryLeft(packagesIndex) {
+		e.setNextAttempt(packagesIndex, 1)
+	}
+	e.plan(packagesIndex, true)
+}
+
+// endWaitForPackages is called when the Read of one of basics has ended or was skipped. If that was the last attempt
+// to read the packages, the alarms that have waited for it are raised.
+func (e basicsWork) endWaitForPackages(now time.Time, i int, fx *Effects) {
+	if i == packagesIndex && e.own.basics.set&(1<<i) == 0 {
+		e.firmware().reportDoubtedPackages(now, fx)
+	}
+}

@@ -9,6 +9,7 @@ import (
 	"dormouse/actors/command"
 	"dormouse/actors/firmware"
 	"dormouse/codec/format"
+	"dormouse/codec/link"
 	"dormouse/codec/lwm2m"
 	"dormouse/codec/mapping"
 	"dormouse/codec/platform"
@@ -38,6 +39,7 @@ func (e firmwareWork) raiseMissingPackage(now time.Time, name string, fx *Effect
 //
 // A package that has left the list normally needs no alarm, because the update that uninstalls it raises one if
 // it fails. But if a restore has ended that update, only this change shows that it has run after the backup.
+// The package may then run in another instance, so the alarm waits for a Read of the instances that the device lists.
 func (e firmwareWork) followMissingPackages(now time.Time, before []platform.InstalledSoftware, fx *Effects) {
 	after := e.installedSoftware()
 	for _, s := range after {
@@ -45,8 +47,21 @@ func (e firmwareWork) followMissingPackages(now time.Time, before []platform.Ins
 			e.recordAlarm(now, missingPackageAlarm+s.Name, mapping.Alarm{Status: series.Cleared.String()}, fx)
 		}
 	}
+	isGone := func(name string) bool { return !hasPackage(after, name) }
+	switch {
+	case !e.hasDoubts() || !slices.ContainsFunc(e.reg().learned.doubted, isGone):
+	case e.basics().readsBasics() && e.basics().hasBasic(basics[packagesIndex]):
+		e.basics().planPackages()
+	default:
+		e.reportDoubtedPackages(now, fx)
+	}
+}
+
+// reportDoubtedPackages raises the alarm for each doubted package that has left the software list, and ends the
+// doubt about it. The caller must know all instances of object 9, or be unable to learn more about them.
+func (e firmwareWork) reportDoubtedPackages(now time.Time, fx *Effects) {
 	e.endDoubts(func(name string) bool {
-		isGone := !hasPackage(after, name)
+		isGone := !hasPackage(e.installedSoftware(), name)
 		if isGone {
 			e.raiseMissingPackage(now, name, fx)
 		}
@@ -110,13 +125,33 @@ func (e firmwareWork) unclearInstances(values []lwm2m.Node, requested []lwm2m.Pa
 		if err != nil || s.Type != platform.SoftwareOfPackage || !slices.Contains(e.reg().learned.doubted, s.Name) {
 			continue
 		}
-		own := slices.DeleteFunc(slices.Clone(values), func(n lwm2m.Node) bool { return !instance.Contains(n.Path) })
-		isNotFound := len(own) == 0 && slices.Contains(requested, instance) // its part of a split Read got 4.04
-		if isNotFound && !e.confirmsAbsence(instance) || len(own) > 0 && firmware.HidesPackage(own, isRead(instance)) {
+		if e.isUnclear(instance, values, requested, isRead(instance)) {
 			unclear = append(unclear, instance)
 		}
 	}
 	return unclear
+}
+
+// isUnclear reports whether a message refers to an instance of object 9, but does not show which package is installed
+// there. isWhole is true if the whole instance was read. The other arguments are those of unclearInstances.
+func (e firmwareWork) isUnclear(instance lwm2m.Path, values []lwm2m.Node, requested []lwm2m.Path, isWhole bool) bool {
+	own := slices.DeleteFunc(slices.Clone(values), func(n lwm2m.Node) bool { return !instance.Contains(n.Path) })
+	if len(own) == 0 { // if the instance was requested by itself, its part of a split Read got 4.04
+		return slices.Contains(requested, instance) && !e.confirmsAbsence(instance)
+	}
+	return firmware.HidesPackage(own, isWhole)
+}
+
+// showsAllPackages reports whether the response to a Read shows the contents of every instance of object 9 that the
+// device lists. The arguments are those of unclearInstances.
+func (e firmwareWork) showsAllPackages(values []lwm2m.Node, requested []lwm2m.Path, isRead func(lwm2m.Path) bool) bool {
+	packages := basics[packagesIndex]
+	isUnknown := func(o link.Object) bool {
+		return o.Path.IsInstance() && packages.Contains(o.Path) &&
+			(!isRead(o.Path) || e.isUnclear(o.Path, values, requested, true))
+	}
+	isEmpty := !slices.ContainsFunc(values, func(n lwm2m.Node) bool { return packages.Contains(n.Path) })
+	return !(isEmpty && slices.Contains(requested, packages)) && !slices.ContainsFunc(e.reg().Objects.Objects, isUnknown)
 }
 
 // confirmsAbsence reports whether a 4.04 response for an instance proves that the instance is gone. That is the case

@@ -46,6 +46,7 @@ func (e firmwareWork) noteSoftware(now time.Time, nodes []lwm2m.Node, from *orig
 		isUnclear := func(n lwm2m.Node) bool { return slices.Contains(unclear, n.Path.Prefix(2)) }
 		usable = slices.DeleteFunc(slices.Clone(news), isUnclear)
 	}
+	showsAll := complete && e.hasDoubts() && e.showsAllPackages(news, from.paths, isRead)
 	e.updateInventory(now, usable, fx, func(instance lwm2m.Path) bool {
 		isOfObject := func(n lwm2m.Node) bool { return n.Path.Len() >= 3 && n.Path.Object() == instance.Object() }
 		switch {
@@ -58,6 +59,9 @@ func (e firmwareWork) noteSoftware(now time.Time, nodes []lwm2m.Node, from *orig
 	})
 	if complete {
 		e.confirmPackages(usable)
+	}
+	if showsAll {
+		e.reportDoubtedPackages(now, fx)
 	}
 }
 

@@ -333,3 +333,42 @@ func TestUnclearResponsesAfterARestoreRaiseNoAlarm(t *testing.T) {
 		})
 	}
 }
+
+func TestAnAlarmAfterARestoreWaitsForTheReadOfOtherInstances(t *testing.T) {
+	for name, c := range map[string]struct{ hasMoved, rejects bool }{
+		"the package has moved":       {hasMoved: true},
+		"the package is gone":         {},
+		"the device rejects the Read": {rejects: true},
+	} {
+		playSoftware(t, name, withParts(fota.Options{}), func(w *campaignWorld) {
+			w.env.Config.ReadAfterRegister, w.endpoint = true, nil
+			w.install("agent 1.0")
+			w.ends("SUCCESSFUL")
+			w.device.PowerCut(w.now)
+			w.run(time.Minute)
+			backup := w.disk.Clone()
+			steps := []string{"-agent"}
+			if c.hasMoved {
+				steps = []string{"-agent", "-evaluation", "agent 2.0"}
+			}
+			for _, step := range steps {
+				w.install(step)
+				w.ends("SUCCESSFUL")
+			}
+			w.restoreDevice(backup, w.line("agent 2.0"))
+			w.meddle = func(d *datagram) {
+				if !d.down && bytes.Contains(d.Payload, []byte("</9/1>")) {
+					d.Payload = bytes.ReplaceAll(d.Payload, []byte(",</9/1>"), nil)
+				}
+				if c.rejects && d.is("GET 9") {
+					w.respond(d, coap.Unauthorized)
+				}
+			}
+			w.device.PowerCut(w.now)
+			w.untilSent("GET 9")
+			w.check(c.rejects || !w.hasAlarms(), "the object list alone raises no alarm")
+			w.run(time.Minute)
+			w.check(w.hasAlarms() != c.hasMoved, "only a package that is in no instance raises the alarm")
+		})
+	}
+}
