@@ -373,3 +373,44 @@ func TestRepetitionsOfARenewalBackOff(t *testing.T) {
 		}
 	}
 }
+
+// acknowledge responds to the new requests with an empty ACK, and returns their number.
+func (c *dtlsClient) acknowledge() (requests int) {
+	for ; c.served < len(c.asked); c.served++ {
+		c.say("ACK 0.00 mid=%d", c.asked[c.served].mid)
+		requests++
+	}
+	return requests
+}
+
+func TestARenewalThatIsOnlyAcknowledgedIsRepeated(t *testing.T) {
+	for _, parameters := range []string{"lwm2m=1.1&Q", "lwm2m=1.1"} {
+		start := func() *dtlsClient {
+			c := newDTLSClient(t, format.Fifth, observedFirst, parameters)
+			c.observes = nil
+			c.step("handshake")
+			c.step("update")
+			if c.advance(5 * time.Second); c.acknowledge() != 1 {
+				t.Fatalf("%s: the server has not tried to renew the observation", parameters)
+			}
+			return c
+		}
+		c := start()
+		c.play("wait 5m; update; state → OBSERVED")
+
+		c = start()
+		requests := 0
+		for i := range 100 { // a message every 2 minutes, for more than 3 hours
+			c.advance(2 * time.Minute)
+			requests += c.acknowledge()
+			if state := c.step("state"); i == 0 && state != "QUIET" {
+				t.Errorf("%s: the state after the first attempt is %s", parameters, state)
+			}
+			c.step("update")
+			requests += c.acknowledge()
+		}
+		if requests < 3 || requests > 5 {
+			t.Errorf("%s: %d repetitions, want two and then one per hour", parameters, requests)
+		}
+	}
+}

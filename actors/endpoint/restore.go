@@ -136,11 +136,15 @@ func (t *observeTask) refused(e *Endpoint, now time.Time, i int, end agenda.End,
 		e.mark(i, observe.Mark{At: again(now, end)})
 		return
 	}
-	refusal := judgeRefusal(now, end)
+	refusal, pause := judgeRefusal(now, end), pauseAfter(end)
+	if renewal := e.markOf(i).Renewal; renewal.IsRenewing() && end.Lost() {
+		// The device has accepted this request before, so an empty ACK does not mean that it needs a pause.
+		refusal.Reason, pause = autoobserve.Silent, 0
+	}
 	if refusal.Code == coap.NotAcceptable || refusal.Code == coap.UnsupportedContentFormat {
 		refusal.Tries = len(e.reg().Refused) // it was asked in each of them
 	}
-	refusal = e.observer().refusedObservation(i, refusal, pauseAfter(end))
+	refusal = e.observer().refusedObservation(i, refusal, pause)
 	if mayStillObserve(&refusal) {
 		e.observer().cancelLater(e.reg().Observations[i])
 	}

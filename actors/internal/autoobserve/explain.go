@@ -39,6 +39,8 @@ type Status struct {
 	byHand   bool // a user created the observation of Via
 	changing bool // different attributes have yet to be written to the device
 	lasting  bool // Cause or Refused is persistent enough to raise an alarm
+
+	unanswered bool // the last request got no response, and is repeated at the device's next message
 }
 
 // Explain returns the Status of each resource that is marked for automatic observation, sorted by path. The
@@ -92,8 +94,8 @@ func MarkQuiet(all []Status, set observe.Set, quiet []bool) {
 		}
 	}
 	for i := range all {
-		if s := &all[i]; (s.State == StateObserved || s.State == StateWaiting) && isQuiet[s.Via] {
-			s.State = StateQuiet
+		if s := &all[i]; (s.State == StateObserved || s.State == StateWaiting || s.unanswered) && isQuiet[s.Via] {
+			s.State, s.Next = StateQuiet, time.Time{}
 		}
 	}
 }
@@ -150,6 +152,7 @@ func (s *Status) explainGap(h *History, step *Step) {
 		s.State, s.Next, s.Cause = StateCanceled, r.Next, "a command has canceled the observation"
 	default:
 		s.State, s.Next, s.Cause, s.lasting = StateRefused, r.Next, r.cause(), r.isPersistent()
+		s.unanswered = r.Reason == Silent && !s.lasting
 	}
 }
 

@@ -43,7 +43,7 @@ const (
 	Failed                 // the device reports an internal error
 	Full                   // the device cannot observe a resource that it can read
 	Busy                   // the device asks to retry later, or acknowledges but does not respond
-	Silent                 // the device does not acknowledge the request
+	Silent                 // the device does not acknowledge the request, or does not respond to a renewal
 	Canceled               // a user has cancelled the observation
 )
 

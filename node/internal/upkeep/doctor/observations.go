@@ -30,7 +30,8 @@ func (e *exam) checkObservations() string {
 	}
 	if all.Quiet > 0 {
 		e.add(warning, "observations_quiet", all.describeDevices(all.Quiet)+" an observation that has stopped sending notifications, so values may be missing.",
-			"The server renews such observations automatically. If this warning persists, check whether the device supports pmax: "+
+			"The server renews such observations automatically. If this warning persists, check whether the device "+
+				"responds to Observe requests, and whether it respects pmax if the observation has one: "+
 				"dormouse devices show "+all.Example)
 	}
 	if all.Postponed > 0 {

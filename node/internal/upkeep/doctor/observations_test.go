@@ -1,6 +1,10 @@
 package doctor
 
-import "testing"
+import (
+	"fmt"
+	"strings"
+	"testing"
+)
 
 func TestQuietObservationsOfAllNodesAreOneWarning(t *testing.T) {
 	for want, found := range map[string][]Observations{
@@ -20,5 +24,14 @@ func TestQuietObservationsOfAllNodesAreOneWarning(t *testing.T) {
 		if got != want {
 			t.Errorf("%q, want %q", got, want)
 		}
+	}
+}
+
+func TestTheAdviceAboutQuietObservationsAssumesNoPmax(t *testing.T) {
+	e := new(exam)
+	e.reported = []Node{{Report: &Report{Observations: Observations{Quiet: 1}}}}
+	e.checkObservations()
+	if got := fmt.Sprint(e.findings[0]); !strings.Contains(got, "responds to Observe requests") {
+		t.Errorf("the finding is %s", got)
 	}
 }
