@@ -25,7 +25,7 @@ const (
 func (d judgedDevice) ReadingsBefore(r *alarmrule.Rule, path lwm2m.Path, at reading.Time, last float64,
 ) (earlier []counter.Reading, isStored bool) {
 	column := d.columnOf(r, path)
-	if column.Series == "" {
+	if column.Series == "" || d.isShared(column, r.Field, path) {
 		return nil, false
 	}
 	recorder, err := d.e.recorder(d.fx)
@@ -37,7 +37,12 @@ func (d judgedDevice) ReadingsBefore(r *alarmrule.Rule, path lwm2m.Path, at read
 	const millisecond = int64(time.Millisecond)
 	newest, byDeviceTime := at.Order()/millisecond, false
 	from, to := newest-earlierPeriod.Milliseconds(), max(at.Arrival/millisecond, newest)+1
+	ownFrom, isCut := recorder.Mark().OwnFrom, false
 	visit := func(p *series.Point, value series.Number) bool {
+		if ownFrom == 0 || p.Time < ownFrom { // another system may have supplied this measurement
+			isCut = true
+			return false
+		}
 		if !isStored {
 			byDeviceTime = p.Time != newest
 			isStored = value.Float64() == last && (p.Time == newest || p.Device == newest)
@@ -54,7 +59,29 @@ func (d judgedDevice) ReadingsBefore(r *alarmrule.Rule, path lwm2m.Path, at read
 	}
 	d.fx.fail(recorder.VisitRecent(column.Type, column.Fragment, column.Series, from, to, visit))
 	slices.Reverse(earlier)
+	if isCut && !slices.ContainsFunc(earlier, func(x counter.Reading) bool { return x.Total != last }) {
+		return nil, false // the remaining readings do not show how the meter has arrived at the last known value
+	}
 	return earlier, isStored
+}
+
+// isShared reports whether the series c also receives values from a source other than the given decoded field of the
+// resource at path. An empty field stands for the resource itself. A measurement does not record its source, so the
+// values in a shared series cannot be told apart.
+func (d judgedDevice) isShared(c decoded.Column, field string, path lwm2m.Path) bool {
+	isOtherField := func(f decoded.LastValue) bool { return f.Column == c && (f.Path != path || f.Name != field) }
+	if slices.ContainsFunc(d.LastFields(), isOtherField) {
+		return true
+	}
+	if !d.e.readValues() {
+		d.fx.fail(errValues)
+	}
+	for other := range d.e.values {
+		if (other != path || field != "") && d.mappedColumn(other) == c {
+			return true
+		}
+	}
+	return false
 }
 
 // columnOf returns the measurement series that stores the values which rule r evaluates at path. It returns the zero
@@ -69,6 +96,11 @@ func (d judgedDevice) columnOf(r *alarmrule.Rule, path lwm2m.Path) (c decoded.Co
 		}
 		return c
 	}
+	return d.mappedColumn(path)
+}
+
+// mappedColumn returns the series to which a mapping writes the resource at path, or the zero Column if there is none.
+func (d judgedDevice) mappedColumn(path lwm2m.Path) (c decoded.Column) {
 	types, reg := d.e.protocols(), d.e.reg()
 	resource := types.Resource(path, link.VersionOf(path.Object(), reg.Objects.Version(path.Object()), reg.Version))
 	if resource == nil || resource.Mapping == nil || resource.Mapping.Measurement == nil {

@@ -1,10 +1,16 @@
 package endpoint
 
 import (
+	"strconv"
 	"strings"
 	"testing"
+	"time"
 
+	"dormouse/actors/history"
 	"dormouse/codec/format"
+	"dormouse/codec/lwm2m"
+	"dormouse/codec/series"
+	"dormouse/codec/wire"
 )
 
 func TestANewCounterRuleStartsFromStoredMeasurements(t *testing.T) {
@@ -51,6 +57,52 @@ func TestANewCounterRuleStartsFromStoredMeasurements(t *testing.T) {
 			if got := r.shown(); strings.Contains(got, "MAJOR") != want {
 				t.Errorf("%s, %s: the alarms are %s", c.name, way, got)
 			}
+		}
+	}
+}
+
+// post stores a value in the series of /40000/0/1, as the HTTP API does.
+func (r *ruled) post(hour string, value int64) {
+	r.handle(&Record{Reply: func(error) {}, Do: func(_ time.Time, recorder *history.Recorder, b *wire.Batch) error {
+		c := judgedDevice{e: r.e}.mappedColumn(lwm2m.NewPath(40000, 0, 1))
+		shape := series.Shape{Type: c.Type, Series: []series.Series{{Fragment: c.Fragment, Name: c.Series}}}
+		posted := history.Measurement{Shape: shape, Time: r.hour(hour), Values: []series.Number{series.Int(value)}}
+		_, err := recorder.MeasureEvery([]history.Measurement{posted}, b)
+		return err
+	}})
+}
+
+func TestANewCounterRuleIgnoresForeignMeasurements(t *testing.T) {
+	const rule = `"path":"/40000/0/1","measure":"change","counter":true,"levels":[{"severity":"MAJOR","above":2000}]`
+	for _, c := range []struct {
+		name, steps string
+		alarm       bool
+	}{
+		{"a low posted value", "post 2; 50002@2; rule; 50004@3; 50006@4", false},
+		{"a high posted value", "100@0.5; post 5000; 102@2; rule; 5002@3; 5004@4", true},
+		{"a value posted below level 5", "level 4; post 2; level 5; 50002@2; rule; 50004@3; 50006@4", false},
+		{"the readings after a posted value", "post 2; 50000@2; 700@3; rule; 50004@4; 50006@5", false},
+		{"another resource in the series", "/40000/0/2=2@1; 50002@2; rule; 50004@3; 50006@4", false},
+	} {
+		r := newRuled(t, "")
+		r.level = format.Fifth
+		r.define(`{"1":{` + heatSeries + `},"2":{` + heatSeries + `}}`)
+		for step := range strings.SplitSeq(c.steps, "; ") {
+			verb, argument, _ := strings.Cut(step, " ")
+			switch number, _ := strconv.ParseInt(argument, 10, 64); verb {
+			case "post":
+				r.post("1", number)
+			case "level":
+				r.level = format.Level(number)
+			case "rule":
+				r.play("restart")
+				r.play("rule " + rule)
+			default:
+				r.play(step)
+			}
+		}
+		if got := r.shown(); strings.Contains(got, "MAJOR") != c.alarm {
+			t.Errorf("%s: the alarms are %s", c.name, got)
 		}
 	}
 }

@@ -1,6 +1,7 @@
 package endpoint
 
 import (
+	"cmp"
 	"slices"
 	"time"
 
@@ -104,6 +105,10 @@ func (e *Endpoint) move(now time.Time, ev *Move, fx *Effects) error {
 	e.reg().Tenant, e.saveRegistration = ev.Tenant, true
 	if l := e.reg().learned; l != nil {
 		l.skips = nil // they name decoders of the old tenant
+	}
+	if e.shard.Env.level() >= format.Fifth { // the measurements of the old tenant may follow the device
+		old, _ := history.ParseMark(e.at.Data) // a device without data has no mark
+		recorder.TrackOrigins(cmp.Or(old.OwnFrom, old.Last+1))
 	}
 	if e.recording, e.at.Data = recorder, nil; recorder != nil {
 		e.recorded()

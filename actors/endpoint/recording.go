@@ -35,10 +35,14 @@ func (e *Endpoint) openRecorder(fx *Effects) (*history.Recorder, error) {
 	}
 	mark.Counted = e.shard.handling.noAlarms
 	r, err := e.shard.Data().Recorder(e.common().Tenant, e.id.Object(), mark, &fx.Batch)
-	if err == nil {
-		e.recording = r
+	if err != nil {
+		return nil, err
 	}
-	return r, err
+	if e.shard.Env.level() >= format.Fifth {
+		r.TrackOrigins(0)
+	}
+	e.recording = r
+	return r, nil
 }
 
 // recorded keeps what the recorder must know when the device was asleep.

@@ -18,6 +18,9 @@ type Mark struct {
 	Alarms uint16 // number of uncleared alarms
 	Device int64  // newest device timestamp stored next to a server time or in a Mixed message, Unix ms; 0 if none
 	Shapes [maxKnownShapes]Known
+	// OwnFrom is the time, in Unix ms, from which on all measurements were made from the device's own messages, by
+	// mappings or decoder scripts. It is 0 if that is unknown. It is stored from format level 5 on.
+	OwnFrom int64
 	// Checked is true once a recorder has verified the mark against the data in the device's current
 	// tenant. It is stored from format level 3 on.
 	Checked bool
@@ -37,17 +40,18 @@ type Known struct {
 }
 
 // Versions of a stored Mark. Version 2 has the same layout as version 1, and means that Mark.Checked is
-// true.
+// true. Version 3 also means that Mark.OwnFrom is 1, which saves a byte in the marks of most devices.
 const (
 	markVersion        = 1
 	markVersionChecked = 2
+	markVersionAllOwn  = 3
 )
 
 const (
 	markLate = 1 << iota
 	markAlarms
 	markDevice
-	markMore = 1<<iota - 1
+	markOwnFrom
 )
 
 // IsZero reports whether m is the zero Mark, which need not be stored.
@@ -56,7 +60,10 @@ func (m *Mark) IsZero() bool { return *m == Mark{} }
 // Append appends the mark's stored form to dst and returns the extended slice.
 func (m *Mark) Append(dst []byte) []byte {
 	flags := byte(markVersion << 4)
-	if m.Checked {
+	isAllOwn := m.Checked && m.OwnFrom == 1
+	if isAllOwn {
+		flags = markVersionAllOwn << 4
+	} else if m.Checked {
 		flags = markVersionChecked << 4
 	}
 	if m.Late {
@@ -68,6 +75,9 @@ func (m *Mark) Append(dst []byte) []byte {
 	if m.Device != 0 {
 		flags |= markDevice
 	}
+	if m.OwnFrom != 0 && !isAllOwn {
+		flags |= markOwnFrom
+	}
 	dst = binary.AppendUvarint(append(dst, flags), uint64(m.Last))
 	dst = binary.AppendUvarint(binary.AppendUvarint(dst, uint64(m.N)), uint64(m.Rows))
 	if m.Alarms > 0 {
@@ -75,6 +85,9 @@ func (m *Mark) Append(dst []byte) []byte {
 	}
 	if m.Device != 0 {
 		dst = binary.AppendVarint(dst, m.Device-m.Last)
+	}
+	if flags&markOwnFrom != 0 {
+		dst = binary.AppendUvarint(dst, uint64(m.OwnFrom))
 	}
 	for _, k := range m.Shapes {
 		if k.Number == 0 {
@@ -90,7 +103,13 @@ func (m *Mark) Append(dst []byte) []byte {
 func ParseMark(b []byte) (m Mark, err error) {
 	f := wire.NewFields(b)
 	flags := f.Byte()
-	if m.Checked = flags>>4 == markVersionChecked; flags>>4 != markVersion && !m.Checked || flags&0xf&^markMore != 0 {
+	switch flags >> 4 {
+	case markVersion:
+	case markVersionChecked:
+		m.Checked = true
+	case markVersionAllOwn:
+		m.Checked, m.OwnFrom = true, 1
+	default:
 		return Mark{}, series.ErrRecord
 	}
 	m.Late = flags&markLate != 0
@@ -100,6 +119,9 @@ func ParseMark(b []byte) (m Mark, err error) {
 	}
 	if flags&markDevice != 0 {
 		m.Device = m.Last + f.Varint()
+	}
+	if flags&markOwnFrom != 0 {
+		m.OwnFrom = int64(f.Uvarint())
 	}
 	for i := 0; f.Len() > 0; i++ {
 		if i == maxKnownShapes {

@@ -37,10 +37,16 @@ func (r *Recorder) Measure(m *Measurement, b *wire.Batch) (k series.Key, repeate
 }
 
 // MeasureEvery writes all measurements to b and returns their keys. Unlike MeasureAll, it returns an
-// error if any measurement is rejected; the caller must then discard b.
+// error if any measurement is rejected; the caller must then discard b. It is meant for measurements
+// that other systems supply, so it moves [Mark.OwnFrom] past them.
 func (r *Recorder) MeasureEvery(all []Measurement, b *wire.Batch) ([]series.Key, error) {
 	keys, refused := make([]series.Key, len(all)), error(nil)
 	err := r.MeasureAll(&Message{}, all, b, func(i int, o Outcome) { keys[i], refused = o.Key, cmp.Or(refused, o.Refused) })
+	for _, k := range keys {
+		if r.mark.OwnFrom != 0 {
+			r.mark.OwnFrom = max(r.mark.OwnFrom, k.Time+1)
+		}
+	}
 	return keys, cmp.Or(err, refused)
 }
 

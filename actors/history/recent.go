@@ -1,6 +1,7 @@
 package history
 
 import (
+	"cmp"
 	"slices"
 
 	"dormouse/codec/series"
@@ -38,4 +39,11 @@ func (r *Recorder) VisitRecent(kind, fragment, name string, from, to int64,
 		}
 	}
 	return nil
+}
+
+// TrackOrigins makes the recorder maintain [Mark.OwnFrom], which needs format level 5. If it has not been maintained
+// so far, the origin of all stored measurements counts as unknown. So does the origin of any measurement before the
+// time notBefore, in Unix milliseconds.
+func (r *Recorder) TrackOrigins(notBefore int64) {
+	r.mark.OwnFrom = max(cmp.Or(r.mark.OwnFrom, r.mark.Last+1), notBefore)
 }

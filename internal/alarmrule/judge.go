@@ -31,7 +31,8 @@ type History interface {
 	// ReadingsBefore returns a few stored readings, oldest first, that precede the last known value which rule r
 	// evaluates at path. That value has the time at and the number last. The readings have strictly increasing times
 	// in Unix nanoseconds, all before at.Order(). isStored is false if the last known value was not stored as a
-	// measurement, so that nothing is known about the readings before it.
+	// measurement, or if the stored measurements may have another source, so that nothing is known about the
+	// readings before it.
 	ReadingsBefore(r *Rule, path lwm2m.Path, at reading.Time, last float64) (earlier []counter.Reading, isStored bool)
 }
 
