@@ -59,6 +59,11 @@ func (d judgedDevice) ReadingsBefore(r *alarmrule.Rule, path lwm2m.Path, at read
 	}
 	d.fx.fail(recorder.VisitRecent(column.Type, column.Fragment, column.Series, from, to, visit))
 	slices.Reverse(earlier)
+	if r.Field != "" && at.Stamp != 0 { // only decoded readings with timestamps have gaps
+		all := append(earlier, counter.Reading{At: at.Order(), Total: last})
+		kept := decoded.SinceLastGap(all)
+		earlier, isCut = kept[:len(kept)-1], isCut || len(kept) < len(all)
+	}
 	if isCut && !slices.ContainsFunc(earlier, func(x counter.Reading) bool { return x.Total != last }) {
 		return nil, false // the remaining readings do not show how the meter has arrived at the last known value
 	}

@@ -106,3 +106,34 @@ func TestANewCounterRuleIgnoresForeignMeasurements(t *testing.T) {
 		}
 	}
 }
+
+func TestTheHistoryOfADecodedFieldEndsAtAGap(t *testing.T) {
+	rule := parseRule(t, `"path":"/3303/0/5700","field":"[].n","measure":"change","counter":true,`+
+		`"levels":[{"severity":"MAJOR","above":2000}]`, time.Time{})
+	for _, c := range []struct {
+		name          string
+		hours, totals []int
+		want          int // the number of earlier readings
+	}{
+		{"no gap", []int{1, 2, 3, 4}, []int{1, 2, 3, 50004}, 3},
+		{"an increase across a gap", []int{1, 2, 3, 7}, []int{1, 2, 3, 50004}, 0},
+		{"readings after a gap", []int{1, 2, 6, 7}, []int{1, 2, 50004, 50006}, 1},
+		{"a decrease across a gap", []int{1, 2, 3, 7}, []int{50000, 50002, 50004, 700}, 3},
+		{"an unknown period", []int{1, 7}, []int{1, 50004}, 0},
+	} {
+		m := newScriptedMeter(t)
+		m.env.Level = func() format.Level { return format.Fifth }
+		for i, hour := range c.hours {
+			m.now = m.now.Add(time.Second)
+			m.send(m.pack(1, m.now, time.Second))
+			at := m.now.Truncate(time.Hour).Add(time.Duration(hour-10) * time.Hour)
+			m.decodeOldest([]int64{at.UnixMilli()}, c.totals[i])
+		}
+		d := judgedDevice{e: m.e, fx: new(Effects)}
+		last := d.LastFields()[0]
+		earlier, isStored := d.ReadingsBefore(rule, last.Path, last.Time, float64(c.totals[len(c.totals)-1]))
+		if len(earlier) != c.want || isStored != (c.want > 0) {
+			t.Errorf("%s: %v and %t, want %d readings", c.name, earlier, isStored, c.want)
+		}
+	}
+}
