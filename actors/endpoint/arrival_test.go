@@ -233,6 +233,7 @@ func TestADeviceThatHasLostItsAddressIsNotAskedUntilItReturns(t *testing.T) {
 		w.e.reg().Objects.Root = c.root
 		update := w.atLocation(9, 0)
 		w.handle(update)
+		w.now = w.now.Add(time.Second)
 		w.fx.Reset()
 		sign := wire.AddressSign(w.atLocation(c.port, 0).Path.Peer)
 		w.e.Handle(w.now, &AddressTaken{Sign: sign, At: w.now.Add(-c.age)}, &w.fx)

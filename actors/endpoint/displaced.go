@@ -12,14 +12,15 @@ import (
 // requests until its own device's next Register or Update. It does so from format level 5 on.
 type AddressTaken struct {
 	Sign wire.Sign // of the address
-	At   time.Time // when the signpost was known to lead to the other device
+	At   time.Time // when the other device's request arrived
 }
 
 func (*AddressTaken) refuse(error) {}
 
 func (ev *AddressTaken) handle(e *Endpoint, now time.Time, fx *Effects) {
 	hasAddress := e.known && e.at.Registered && !e.at.Displaced && e.Knows(ev.Sign)
-	hasReturned := e.at.LastUpdate.After(ev.At)
+	// The event may have been delayed. In doubt, the device keeps its address: the stored time is rounded down.
+	hasReturned := e.at.LastUpdate.Add(time.Millisecond).After(ev.At)
 	// Clients that share one socket on purpose tell their requests apart by their alternate paths.
 	if e.shard.Env.level() < format.Fifth || !hasAddress || hasReturned || e.reg().Objects.Root != "" {
 		e.strange = true

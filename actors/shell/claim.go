@@ -41,13 +41,13 @@ func (l *loop) claim(s *shard, sign wire.Sign, id ids.Endpoint, arrived time.Tim
 	}
 	if newest := s.newestClaim(sign); newest.isAfter(at, l.claimTimeOf(time.Now())) {
 		if holder != id {
-			l.displace(id, sign)
 			return 0, false
 		}
 		at = newest
 	}
 	if holder != id {
-		l.displace(holder, sign)
+		p := l.proposal(s)
+		p.displaced = append(p.displaced, displacement{holder, endpoint.AddressTaken{Sign: sign, At: arrived}})
 		s.takeovers.add(sign, at, l.claimTimeOf(time.Now()))
 		return at, true
 	}
@@ -58,14 +58,19 @@ func (l *loop) claim(s *shard, sign wire.Sign, id ids.Endpoint, arrived time.Tim
 	return at, false
 }
 
-// displace tells an endpoint that the address is another device's. Nobody waits for that, and it is not repeated if
-// the endpoint's loop is full or its shard has no leader for long.
-func (l *loop) displace(id ids.Endpoint, sign wire.Sign) {
-	taken := &endpoint.AddressTaken{Sign: sign, At: time.Now()}
-	if l.shell.Leads(l.options.Env.Shards.Of(id)) {
-		_ = l.shell.Post(id, taken)
+// displacement is the news for an endpoint that its address is another device's.
+type displacement struct {
+	loser ids.Endpoint
+	event endpoint.AddressTaken
+}
+
+// displace delivers the news once the new signpost has been committed, because a deposed leader decides by outdated
+// claims. Nobody waits for the delivery, and it is given up if the endpoint's loop is full or its shard has no leader.
+func (l *loop) displace(d displacement) {
+	if l.shell.Leads(l.options.Env.Shards.Of(d.loser)) {
+		_ = l.shell.Post(d.loser, &d.event)
 	} else if l.options.RemoteDisplace != nil {
-		l.options.RemoteDisplace(id, taken)
+		l.options.RemoteDisplace(d.loser, &d.event)
 	}
 }
 

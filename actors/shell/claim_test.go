@@ -68,8 +68,8 @@ func TestClaimTimesWrapAround(t *testing.T) {
 }
 
 func TestTheLoserOfAnAddressIsToldAndItsSendsAreDropped(t *testing.T) {
-	told := make(chan ids.Endpoint, 2)
-	o := Options{RemoteDisplace: func(id ids.Endpoint, _ *endpoint.AddressTaken) { told <- id }}
+	told := make(chan time.Duration, 2)
+	o := Options{RemoteDisplace: func(_ ids.Endpoint, ev *endpoint.AddressTaken) { told <- time.Since(ev.At) }}
 	in(t, o, func(r *rig) {
 		loser, winner, port := device(1), device(2), 1
 		for r.signShard(port) == r.shardOf(loser) {
@@ -79,19 +79,34 @@ func TestTheLoserOfAnAddressIsToldAndItsSendsAreDropped(t *testing.T) {
 		r.automatic()
 		r.yield(r.shardOf(loser))
 		r.setSign(loser, sign)
-		pass(time.Second)
-		r.setSign(winner, sign)
-		if err := r.shell.ClaimSign(sign, loser, time.Now().Add(-time.Second), func(error) {}); err != nil {
+		pass(time.Minute)
+		if err := r.shell.ClaimSign(sign, winner, time.Now().Add(-time.Second), func(error) {}); err != nil {
 			t.Fatal(err)
 		}
 		synctest.Wait()
-		if len(told) != 2 || <-told != loser || <-told != loser {
-			t.Error("the loser must be told of the takeover, and of its outdated claim")
+		if len(told) != 1 || <-told != time.Second {
+			t.Error("the loser must be told when the winner's request arrived, because it may have returned since")
 		}
-		for _, age := range []time.Duration{time.Millisecond, 0} {
+		for _, age := range []time.Duration{time.Second + time.Millisecond, time.Second} {
 			r.shell.Deliver(ToSign(sign), &endpoint.Datagram{Buffer: []byte("r"), Arrived: time.Now().Add(-age)})
 			synctest.Wait()
 		}
 		r.wantSent(said("read", 0, winner))
+	})
+}
+
+func TestNobodyIsDisplacedByASignpostThatIsNotCommitted(t *testing.T) {
+	o := Options{RemoteDisplace: func(ids.Endpoint, *endpoint.AddressTaken) { t.Error("the holder was displaced") }}
+	in(t, o, func(r *rig) {
+		holder, port := device(1), 1
+		for r.signShard(port) == r.shardOf(holder) {
+			port++
+		}
+		r.yield(r.shardOf(holder))
+		r.desk.post(r.signShard(port), signOf(peer(port)), holder)
+		claim := r.sign(port, device(2))
+		synctest.Wait()
+		r.commit(errDisk)
+		claim.want(t, errDisk)
 	})
 }

@@ -38,8 +38,7 @@ type signChange struct {
 
 	// displaces means that the signpost stays as it is, and the endpoint is told that it has lost the address.
 	displaces bool
-	// at is when the request arrived that claims an address, or when the address was known to be lost. It is zero for
-	// all other changes.
+	// at is when the request arrived that claims the address, or has taken it. It is zero for all other changes.
 	at time.Time
 }
 
