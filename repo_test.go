@@ -128,7 +128,7 @@ func TestImportDiamond(t *testing.T) {
 		// Pages show simulated devices.
 		"node/browser": {"bench/device", "bench/load", "bench/server"},
 		// The store in memory is compared with the real one.
-		"internal/storetest": {"persistence/store"},
+		"internal/testkit/storetest": {"persistence/store"},
 		// It looks at the program that all tests share.
 		"deploy": {"codec/release", "bench/server/servertest"},
 	}
@@ -155,15 +155,46 @@ func TestImportDiamond(t *testing.T) {
 // sharedPackage reports that a file may import a package of the top folder "internal".
 func sharedPackage(pkg string, by source) bool {
 	name, isInternal := strings.CutPrefix(pkg, "internal/")
-	forAll := inside(name, "storetest", "seedtest", "wordstest", "errortext", "pemfile", "timing", "reading", "ports")
-	forServer := inside(name, "changelog", "participant", "desired", "radiocell", "jsonobject", "devicetexts", "alarmrule", "counter", "decoded", "dropped", "gateway", "hugepages")
+	forAll := inside(name, "testkit", "util/errortext", "util/timing", "util/ports", "pemfile", "reading")
+	forServer := inside(name, "domain", "util")
 	forCodecToo := name == "omameter" && by.tree() != "bench" // simulated meters have their own encoder
 	return isInternal && (forAll || forCodecToo || forServer && inside(by.dir(), "actors", "node", "internal"))
 }
 
+// The codec tree imports these packages, so they must not depend on anything above it.
+func TestPackagesBelowCodecImportNothingAboveIt(t *testing.T) {
+	below := []string{"internal/omameter", "internal/pemfile", "internal/reading"}
+	each(t, func(s source) {
+		if s.test || !inside(s.dir(), append(below, "codec")...) {
+			return
+		}
+		for _, imported := range s.imports() {
+			pkg, ours := strings.CutPrefix(imported, "dormouse/")
+			if ours && !inside(pkg, append(below, "codec")...) {
+				t.Errorf("%s imports %s, but may import only codec and %v", s.path, pkg, below)
+			}
+		}
+	})
+}
+
+// A new package of the top folder "internal" belongs into one of its three groups.
+func TestSharedPackagesAreGrouped(t *testing.T) {
+	each(t, func(s source) {
+		name, isShared := strings.CutPrefix(s.dir(), "internal/")
+		if isShared && !inside(name, "domain", "util", "testkit", "omameter", "pemfile", "reading") {
+			t.Errorf("%s: put the package into internal/domain, internal/util or internal/testkit", s.path)
+		}
+		for _, imported := range s.imports() {
+			if inside(s.dir(), "internal/util") && inside(imported, "dormouse/internal/domain") {
+				t.Errorf("%s imports %s: a utility must not depend on domain logic", s.path, imported)
+			}
+		}
+	})
+}
+
 // Tests of all layers may use the store and the node in memory. The programs must not get them.
 func TestOnlyTestsImportFakes(t *testing.T) {
-	fakes := []string{"dormouse/internal/ports/portstest", "dormouse/internal/seedtest", "dormouse/internal/storetest", "dormouse/internal/wordstest", "dormouse/node/internal/nodetest", "dormouse/node/internal/dataout/dataouttest"}
+	fakes := []string{"dormouse/internal/util/ports/portstest", "dormouse/internal/testkit/seedtest", "dormouse/internal/testkit/storetest", "dormouse/internal/testkit/wordstest", "dormouse/node/internal/nodetest", "dormouse/node/internal/dataout/dataouttest"}
 	each(t, func(s source) {
 		for _, imported := range s.imports() {
 			if slices.Contains(fakes, imported) && !s.test && !strings.HasSuffix(s.dir(), "test") {

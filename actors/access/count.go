@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"dormouse/codec/wire"
-	"dormouse/internal/timing"
+	"dormouse/internal/util/timing"
 )
 
 // Count is what is remembered of the failures of a subject, on one node or, as a

@@ -6,7 +6,7 @@ import (
 	"testing"
 	"time"
 
-	"dormouse/internal/seedtest"
+	"dormouse/internal/testkit/seedtest"
 )
 
 // TestGuesser: somebody who tries whenever he may gets as many guesses a day as

@@ -7,7 +7,7 @@ import (
 	"slices"
 	"testing"
 
-	"dormouse/internal/seedtest"
+	"dormouse/internal/testkit/seedtest"
 )
 
 // rights is the whole table, written out: a change of the code must be one here.

@@ -12,7 +12,7 @@ import (
 	"dormouse/codec/lwm2m"
 	"dormouse/codec/provision"
 	"dormouse/codec/wire"
-	"dormouse/internal/changelog"
+	"dormouse/internal/domain/changelog"
 )
 
 // whole is what a device is asked that has its account at /0/0, and nothing else.

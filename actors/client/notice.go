@@ -8,7 +8,7 @@ import (
 	"dormouse/actors/endpoint"
 	"dormouse/actors/lifecycle"
 	"dormouse/codec/coap"
-	"dormouse/internal/changelog"
+	"dormouse/internal/domain/changelog"
 )
 
 // kinds are the notices of a bootstrap among those of the endpoint.

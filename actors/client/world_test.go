@@ -18,8 +18,8 @@ import (
 	"dormouse/codec/model"
 	"dormouse/codec/provision"
 	"dormouse/codec/wire"
-	"dormouse/internal/changelog"
-	"dormouse/internal/storetest"
+	"dormouse/internal/domain/changelog"
+	"dormouse/internal/testkit/storetest"
 )
 
 const testName = "urn:dev:1"

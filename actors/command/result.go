@@ -10,7 +10,7 @@ import (
 	"dormouse/codec/coap"
 	"dormouse/codec/link"
 	"dormouse/codec/lwm2m"
-	"dormouse/internal/errortext"
+	"dormouse/internal/util/errortext"
 )
 
 // Result is what became of one line.

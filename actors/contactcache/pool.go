@@ -5,7 +5,7 @@ import (
 	"sync/atomic"
 	"syscall"
 
-	"dormouse/internal/hugepages"
+	"dormouse/internal/util/hugepages"
 )
 
 const pageSize = 8 << 10

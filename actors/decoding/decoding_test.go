@@ -12,7 +12,7 @@ import (
 	"dormouse/codec/ids"
 	"dormouse/codec/lwm2m"
 	"dormouse/codec/wire"
-	"dormouse/internal/storetest"
+	"dormouse/internal/testkit/storetest"
 )
 
 var start = time.Date(2026, 12, 1, 12, 0, 0, 0, time.UTC)

@@ -6,7 +6,7 @@ import (
 
 	"dormouse/codec/lwm2m"
 	"dormouse/codec/wire"
-	"dormouse/internal/storetest"
+	"dormouse/internal/testkit/storetest"
 )
 
 func TestHeldPayloads(t *testing.T) {

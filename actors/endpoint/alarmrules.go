@@ -8,9 +8,9 @@ import (
 	"dormouse/codec/mapping"
 	"dormouse/codec/protocol"
 	"dormouse/codec/wire"
-	"dormouse/internal/alarmrule"
-	"dormouse/internal/changelog"
-	"dormouse/internal/decoded"
+	"dormouse/internal/domain/alarmrule"
+	"dormouse/internal/domain/changelog"
+	"dormouse/internal/domain/decoded"
 	"dormouse/internal/reading"
 )
 

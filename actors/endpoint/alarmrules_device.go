@@ -7,9 +7,9 @@ import (
 	"dormouse/codec/link"
 	"dormouse/codec/lwm2m"
 	"dormouse/codec/rhythm"
-	"dormouse/internal/alarmrule"
-	"dormouse/internal/decoded"
-	"dormouse/internal/timing"
+	"dormouse/internal/domain/alarmrule"
+	"dormouse/internal/domain/decoded"
+	"dormouse/internal/util/timing"
 )
 
 // judgedDevice is an endpoint as an alarmrule.Device. An error of the store fails the event.

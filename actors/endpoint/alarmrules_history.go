@@ -8,9 +8,9 @@ import (
 	"dormouse/codec/lwm2m"
 	"dormouse/codec/protocol"
 	"dormouse/codec/series"
-	"dormouse/internal/alarmrule"
-	"dormouse/internal/counter"
-	"dormouse/internal/decoded"
+	"dormouse/internal/domain/alarmrule"
+	"dormouse/internal/domain/counter"
+	"dormouse/internal/domain/decoded"
 	"dormouse/internal/reading"
 )
 

@@ -12,11 +12,11 @@ import (
 	"dormouse/codec/format"
 	"dormouse/codec/lwm2m"
 	"dormouse/codec/wire"
-	"dormouse/internal/alarmrule"
-	"dormouse/internal/changelog"
-	"dormouse/internal/participant"
+	"dormouse/internal/domain/alarmrule"
+	"dormouse/internal/domain/changelog"
+	"dormouse/internal/domain/participant"
 	"dormouse/internal/reading"
-	"dormouse/internal/seedtest"
+	"dormouse/internal/testkit/seedtest"
 )
 
 // Each case has steps with ";" between them. "→" says what the alarms are then, and "posts" how often data out has heard.

@@ -7,7 +7,7 @@ import (
 
 	"dormouse/codec/provision"
 	"dormouse/codec/wire"
-	"dormouse/internal/dropped"
+	"dormouse/internal/domain/dropped"
 )
 
 var (

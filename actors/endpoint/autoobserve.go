@@ -13,7 +13,7 @@ import (
 	"dormouse/codec/lwm2m"
 	"dormouse/codec/protocol"
 	"dormouse/codec/query"
-	"dormouse/internal/gateway"
+	"dormouse/internal/domain/gateway"
 )
 
 // The endpoint keeps its observations and attributes in step with the plan of package

@@ -8,7 +8,7 @@ import (
 	"dormouse/codec/exchange"
 	"dormouse/codec/format"
 	"dormouse/codec/wire"
-	"dormouse/internal/changelog"
+	"dormouse/internal/domain/changelog"
 )
 
 // window is the awake time that the device's setting or else its registration

@@ -11,7 +11,7 @@ import (
 	"dormouse/codec/lwm2m"
 	"dormouse/codec/mapping"
 	"dormouse/codec/protocol"
-	"dormouse/internal/dropped"
+	"dormouse/internal/domain/dropped"
 )
 
 const (

@@ -11,8 +11,8 @@ import (
 	"dormouse/actors/internal/participation"
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
-	"dormouse/internal/participant"
-	"dormouse/internal/radiocell"
+	"dormouse/internal/domain/participant"
+	"dormouse/internal/domain/radiocell"
 )
 
 // A device has one part in each campaign that it has joined (actors/internal/participation).

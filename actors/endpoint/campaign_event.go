@@ -4,7 +4,7 @@ import (
 	"time"
 
 	"dormouse/codec/ids"
-	"dormouse/internal/participant"
+	"dormouse/internal/domain/participant"
 )
 
 // JoinCampaign makes the device a participant of a campaign. Unless it fails, it writes a report.

@@ -13,8 +13,8 @@ import (
 	"dormouse/actors/operations"
 	"dormouse/codec/format"
 	"dormouse/codec/wire"
-	"dormouse/internal/errortext"
-	"dormouse/internal/participant"
+	"dormouse/internal/domain/participant"
+	"dormouse/internal/util/errortext"
 )
 
 // join first does all that can fail.

@@ -7,7 +7,7 @@ import (
 	"dormouse/actors/internal/participation"
 	"dormouse/actors/operations"
 	"dormouse/codec/coap"
-	"dormouse/internal/participant"
+	"dormouse/internal/domain/participant"
 )
 
 // Permits are checked in three places. holdsOperation keeps an operation from its turn, permitsJob

@@ -10,9 +10,9 @@ import (
 	"dormouse/actors/internal/participation"
 	"dormouse/actors/operations"
 	"dormouse/codec/lwm2m"
-	"dormouse/internal/desired"
-	"dormouse/internal/errortext"
-	"dormouse/internal/participant"
+	"dormouse/internal/domain/desired"
+	"dormouse/internal/domain/participant"
+	"dormouse/internal/util/errortext"
 )
 
 // The operation of a campaign for a profile begins with Reads. When its last line has ended, its

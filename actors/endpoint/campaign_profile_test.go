@@ -6,8 +6,8 @@ import (
 
 	"dormouse/actors/operations"
 	"dormouse/codec/wire"
-	"dormouse/internal/desired"
-	"dormouse/internal/participant"
+	"dormouse/internal/domain/desired"
+	"dormouse/internal/domain/participant"
 )
 
 // profileCampaign gives meterProfile to a keeper.

@@ -11,7 +11,7 @@ import (
 	"dormouse/actors/firmware"
 	"dormouse/actors/internal/participation"
 	"dormouse/actors/operations"
-	"dormouse/internal/participant"
+	"dormouse/internal/domain/participant"
 )
 
 // heard tells the parts of a message, before it counts as the last one.

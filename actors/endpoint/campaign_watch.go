@@ -11,8 +11,8 @@ import (
 	"dormouse/codec/coap"
 	"dormouse/codec/lwm2m"
 	"dormouse/codec/series"
-	"dormouse/internal/alarmrule"
-	"dormouse/internal/timing"
+	"dormouse/internal/domain/alarmrule"
+	"dormouse/internal/util/timing"
 )
 
 // followWatch shows the device's objects, drift and alarms to a part. At the end of the watch it lets the

@@ -7,8 +7,8 @@ import (
 	"testing"
 	"time"
 
-	"dormouse/internal/desired"
-	"dormouse/internal/participant"
+	"dormouse/internal/domain/desired"
+	"dormouse/internal/domain/participant"
 )
 
 // watchedProfile is a campaign whose device has got the profile, and has shown that it lives.

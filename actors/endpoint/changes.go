@@ -5,7 +5,7 @@ import (
 
 	"dormouse/codec/ids"
 	"dormouse/codec/platform"
-	"dormouse/internal/changelog"
+	"dormouse/internal/domain/changelog"
 )
 
 // handling is what is known of the event that an endpoint of the shard handles.

@@ -10,7 +10,7 @@ import (
 	"dormouse/codec/ids"
 	"dormouse/codec/platform"
 	"dormouse/codec/wire"
-	"dormouse/internal/changelog"
+	"dormouse/internal/domain/changelog"
 )
 
 // objectChanged notes that the managed object has changed. save logs it, once for the event.

@@ -11,7 +11,7 @@ import (
 	"dormouse/codec/format"
 	"dormouse/codec/lwm2m"
 	"dormouse/codec/platform"
-	"dormouse/internal/changelog"
+	"dormouse/internal/domain/changelog"
 )
 
 // newLoggedReporter is a reporter whose tenant has a reader of some kinds.

@@ -5,7 +5,7 @@ import (
 
 	"dormouse/codec/lwm2m"
 	"dormouse/codec/mapping"
-	"dormouse/internal/changelog"
+	"dormouse/internal/domain/changelog"
 	"dormouse/internal/reading"
 )
 

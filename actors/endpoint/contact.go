@@ -7,7 +7,7 @@ import (
 	"dormouse/codec/ids"
 	"dormouse/codec/rhythm"
 	"dormouse/codec/wire"
-	"dormouse/internal/desired"
+	"dormouse/internal/domain/desired"
 )
 
 // Contact is the record of an endpoint that is written with every message

@@ -15,8 +15,8 @@ import (
 	"dormouse/codec/platform"
 	"dormouse/codec/series"
 	"dormouse/codec/wire"
-	"dormouse/internal/changelog"
-	"dormouse/internal/dropped"
+	"dormouse/internal/domain/changelog"
+	"dormouse/internal/domain/dropped"
 )
 
 // Alarms about decoders; the name of one, or the path of a value, follows.

@@ -13,8 +13,8 @@ import (
 	"dormouse/codec/protocol"
 	"dormouse/codec/wire"
 	"dormouse/codec/words"
-	"dormouse/internal/devicetexts"
-	"dormouse/internal/dropped"
+	"dormouse/internal/domain/devicetexts"
+	"dormouse/internal/domain/dropped"
 )
 
 // notDecodedYet is the type of the event for a payload that arrives before the device's model is known.

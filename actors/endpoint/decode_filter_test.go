@@ -14,7 +14,7 @@ import (
 	"dormouse/codec/model"
 	"dormouse/codec/protocol"
 	"dormouse/codec/wire"
-	"dormouse/internal/dropped"
+	"dormouse/internal/domain/dropped"
 )
 
 func TestChoiceOfDecoders(t *testing.T) {

@@ -15,8 +15,8 @@ import (
 	"dormouse/codec/protocol"
 	"dormouse/codec/series"
 	"dormouse/codec/wire"
-	"dormouse/internal/changelog"
-	"dormouse/internal/decoded"
+	"dormouse/internal/domain/changelog"
+	"dormouse/internal/domain/decoded"
 	"dormouse/internal/reading"
 )
 

@@ -14,8 +14,8 @@ import (
 	"dormouse/codec/format"
 	"dormouse/codec/lwm2m"
 	"dormouse/codec/wire"
-	"dormouse/internal/decoded"
-	"dormouse/internal/seedtest"
+	"dormouse/internal/domain/decoded"
+	"dormouse/internal/testkit/seedtest"
 )
 
 // newScriptedMeter has its temperatures decoded inside the node.

@@ -12,7 +12,7 @@ import (
 	"dormouse/codec/mapping"
 	"dormouse/codec/series"
 	"dormouse/codec/wire"
-	"dormouse/internal/desired"
+	"dormouse/internal/domain/desired"
 )
 
 // A device may keep a profile. Package desired decides, and the files desired*.go connect it to the

@@ -8,7 +8,7 @@ import (
 	"dormouse/codec/ids"
 	"dormouse/codec/lwm2m"
 	"dormouse/codec/wire"
-	"dormouse/internal/desired"
+	"dormouse/internal/domain/desired"
 )
 
 // KeepProfile binds the device to a revision, in place of the one that it has kept. Strikes and

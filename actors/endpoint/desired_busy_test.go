@@ -5,7 +5,7 @@ import (
 	"testing"
 	"time"
 
-	"dormouse/internal/desired"
+	"dormouse/internal/domain/desired"
 )
 
 func TestBusyDeviceIsReadAfterAPause(t *testing.T) {

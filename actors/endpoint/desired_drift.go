@@ -10,7 +10,7 @@ import (
 	"dormouse/codec/coap"
 	"dormouse/codec/compare"
 	"dormouse/codec/lwm2m"
-	"dormouse/internal/desired"
+	"dormouse/internal/domain/desired"
 )
 
 // saw holds a value that has come against the kept profile. It ignores one that the device

@@ -11,7 +11,7 @@ import (
 	"dormouse/codec/compare"
 	"dormouse/codec/format"
 	"dormouse/codec/lwm2m"
-	"dormouse/internal/desired"
+	"dormouse/internal/domain/desired"
 )
 
 // listKeeper is a device with the multiple resource /30000/0/8. A PUT gives it the wanted instances.

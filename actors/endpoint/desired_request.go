@@ -11,8 +11,8 @@ import (
 	"dormouse/codec/coap"
 	"dormouse/codec/exchange"
 	"dormouse/codec/lwm2m"
-	"dormouse/internal/desired"
-	"dormouse/internal/timing"
+	"dormouse/internal/domain/desired"
+	"dormouse/internal/util/timing"
 )
 
 // next starts the next Read or the repair of the kept profile. It runs only while the device

@@ -4,8 +4,8 @@ import (
 	"testing"
 	"time"
 
-	"dormouse/internal/desired"
-	"dormouse/internal/participant"
+	"dormouse/internal/domain/desired"
+	"dormouse/internal/domain/participant"
 )
 
 // On a seesaw, a write of one period resets the other.

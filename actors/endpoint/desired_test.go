@@ -13,7 +13,7 @@ import (
 	"dormouse/codec/ids"
 	"dormouse/codec/lwm2m"
 	"dormouse/codec/wire"
-	"dormouse/internal/desired"
+	"dormouse/internal/domain/desired"
 )
 
 // keeper is a device with two periods, /1/0/2 and /1/0/3. Its profile wants them to be 60 and 90.

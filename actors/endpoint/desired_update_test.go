@@ -6,7 +6,7 @@ import (
 
 	"dormouse/codec/compare"
 	"dormouse/codec/lwm2m"
-	"dormouse/internal/desired"
+	"dormouse/internal/domain/desired"
 )
 
 func TestUpdateChangesAKeptSetting(t *testing.T) {

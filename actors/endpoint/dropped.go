@@ -5,7 +5,7 @@ import (
 
 	"dormouse/codec/format"
 	"dormouse/codec/wire"
-	"dormouse/internal/dropped"
+	"dormouse/internal/domain/dropped"
 )
 
 // NoteDropped records that a batch drops queued work, so that the tenant is told. Every place that

@@ -14,9 +14,9 @@ import (
 	"dormouse/codec/platform"
 	"dormouse/codec/query"
 	"dormouse/codec/wire"
-	"dormouse/internal/changelog"
-	"dormouse/internal/gateway"
-	"dormouse/internal/timing"
+	"dormouse/internal/domain/changelog"
+	"dormouse/internal/domain/gateway"
+	"dormouse/internal/util/timing"
 )
 
 // This file has what differs for an endpoint that is the end device of a gateway. It is registered while

@@ -21,9 +21,9 @@ import (
 	"dormouse/codec/protocol"
 	"dormouse/codec/provision"
 	"dormouse/codec/wire"
-	"dormouse/internal/alarmrule"
-	"dormouse/internal/changelog"
-	"dormouse/internal/desired"
+	"dormouse/internal/domain/alarmrule"
+	"dormouse/internal/domain/changelog"
+	"dormouse/internal/domain/desired"
 )
 
 // Errors that events are answered with.

@@ -8,7 +8,7 @@ import (
 	"dormouse/actors/internal/agenda"
 	"dormouse/codec/ids"
 	"dormouse/codec/link"
-	"dormouse/internal/gateway"
+	"dormouse/internal/domain/gateway"
 )
 
 // Each end device of a gateway is an Endpoint with records of its own, in the gateway's shard. It has

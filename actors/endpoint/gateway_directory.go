@@ -14,7 +14,7 @@ import (
 	"dormouse/codec/mapping"
 	"dormouse/codec/protocol"
 	"dormouse/codec/series"
-	"dormouse/internal/gateway"
+	"dormouse/internal/domain/gateway"
 )
 
 // The alarms and the event of a gateway about its end devices.

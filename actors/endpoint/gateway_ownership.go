@@ -9,8 +9,8 @@ import (
 	"dormouse/codec/ids"
 	"dormouse/codec/platform"
 	"dormouse/codec/wire"
-	"dormouse/internal/dropped"
-	"dormouse/internal/gateway"
+	"dormouse/internal/domain/dropped"
+	"dormouse/internal/domain/gateway"
 )
 
 // End devices move and are deleted with their gateway. Each has a history that other services see to. So

@@ -16,9 +16,9 @@ import (
 	"dormouse/codec/lwm2m"
 	"dormouse/codec/platform"
 	"dormouse/codec/wire"
-	"dormouse/internal/alarmrule"
-	"dormouse/internal/gateway"
-	"dormouse/internal/seedtest"
+	"dormouse/internal/domain/alarmrule"
+	"dormouse/internal/domain/gateway"
+	"dormouse/internal/testkit/seedtest"
 )
 
 // show lists what f says of each device that it says anything of.

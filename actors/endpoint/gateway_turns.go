@@ -7,7 +7,7 @@ import (
 	"dormouse/actors/internal/agenda"
 	"dormouse/actors/operations"
 	"dormouse/codec/coap"
-	"dormouse/internal/gateway"
+	"dormouse/internal/domain/gateway"
 )
 
 // A gateway has one request under way, its own or that of an end device. The end devices take turns,

@@ -12,7 +12,7 @@ import (
 	"dormouse/codec/lwm2m"
 	"dormouse/codec/mapping"
 	"dormouse/codec/nodes"
-	"dormouse/internal/gateway"
+	"dormouse/internal/domain/gateway"
 )
 
 // relayedValues are those of a Send that have a prefix.

@@ -17,7 +17,7 @@ import (
 	"dormouse/codec/lwm2m"
 	"dormouse/codec/rhythm"
 	"dormouse/codec/wire"
-	"dormouse/internal/gateway"
+	"dormouse/internal/domain/gateway"
 )
 
 // rig is a gateway with temperature sensors behind it, and its endpoint. Like Anjay it gives a new sensor

@@ -8,7 +8,7 @@ import (
 	"dormouse/codec/coap"
 	"dormouse/codec/provision"
 	"dormouse/codec/wire"
-	"dormouse/internal/changelog"
+	"dormouse/internal/domain/changelog"
 )
 
 // A device with a certificate or a raw public key has Credentials too, so all that guards a PSK

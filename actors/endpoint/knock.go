@@ -4,7 +4,7 @@ import (
 	"time"
 
 	"dormouse/actors/internal/agenda"
-	"dormouse/internal/timing"
+	"dormouse/internal/util/timing"
 )
 
 // A device that is always online may miss a request: its network was gone for a minute.

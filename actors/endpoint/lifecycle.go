@@ -13,7 +13,7 @@ import (
 	"dormouse/actors/lifecycle"
 	"dormouse/codec/provision"
 	"dormouse/codec/wire"
-	"dormouse/internal/changelog"
+	"dormouse/internal/domain/changelog"
 )
 
 // logLevels have the numbers that are stored. The first one is the default.

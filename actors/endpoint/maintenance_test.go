@@ -11,7 +11,7 @@ import (
 	"dormouse/codec/decoder"
 	"dormouse/codec/format"
 	"dormouse/codec/lwm2m"
-	"dormouse/internal/decoded"
+	"dormouse/internal/domain/decoded"
 )
 
 func TestAlarmOfAMappingOutlastsMaintenance(t *testing.T) {

@@ -18,8 +18,8 @@ import (
 	"dormouse/codec/model"
 	"dormouse/codec/protocol"
 	"dormouse/codec/wire"
-	"dormouse/internal/changelog"
-	"dormouse/internal/seedtest"
+	"dormouse/internal/domain/changelog"
+	"dormouse/internal/testkit/seedtest"
 )
 
 // sortedStore is a State of one shard whose scans cost what they read. It counts that, and can

@@ -11,9 +11,9 @@ import (
 	"dormouse/codec/format"
 	"dormouse/codec/model"
 	"dormouse/codec/wire"
-	"dormouse/internal/changelog"
-	"dormouse/internal/dropped"
-	"dormouse/internal/participant"
+	"dormouse/internal/domain/changelog"
+	"dormouse/internal/domain/dropped"
+	"dormouse/internal/domain/participant"
 )
 
 // Move gives the device with all that it has to another tenant. What the old tenant wanted of

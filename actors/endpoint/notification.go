@@ -10,7 +10,7 @@ import (
 	"dormouse/codec/exchange"
 	"dormouse/codec/format"
 	"dormouse/codec/ids"
-	"dormouse/internal/changelog"
+	"dormouse/internal/domain/changelog"
 )
 
 // fetch is a notification of which only the first block is here, or, where first is

@@ -10,7 +10,7 @@ import (
 	"dormouse/actors/operations"
 	"dormouse/codec/coap"
 	"dormouse/codec/mapping"
-	"dormouse/internal/changelog"
+	"dormouse/internal/domain/changelog"
 )
 
 // effectOf keeps what a line's success changes of the endpoint: values,

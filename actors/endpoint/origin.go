@@ -9,7 +9,7 @@ import (
 	"dormouse/codec/format"
 	"dormouse/codec/lwm2m"
 	"dormouse/codec/mapping"
-	"dormouse/internal/changelog"
+	"dormouse/internal/domain/changelog"
 )
 
 // origin says how the values of a message came. The zero origin is a Send.

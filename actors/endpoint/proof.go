@@ -7,7 +7,7 @@ import (
 
 	"dormouse/codec/provision"
 	"dormouse/codec/wire"
-	"dormouse/internal/changelog"
+	"dormouse/internal/domain/changelog"
 )
 
 // credentials are those of the endpoint, their key sealed: also those whose commit

@@ -13,8 +13,8 @@ import (
 	"dormouse/codec/coap"
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
-	"dormouse/internal/changelog"
-	"dormouse/internal/storetest"
+	"dormouse/internal/domain/changelog"
+	"dormouse/internal/testkit/storetest"
 )
 
 // faultSearch stands between a story and its endpoint. It records each event with all that the event

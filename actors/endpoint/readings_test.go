@@ -10,8 +10,8 @@ import (
 	"time"
 
 	"dormouse/codec/format"
-	"dormouse/internal/changelog"
-	"dormouse/internal/seedtest"
+	"dormouse/internal/domain/changelog"
+	"dormouse/internal/testkit/seedtest"
 )
 
 // A clock gives the stamp of a reading in SenML, "" for none.

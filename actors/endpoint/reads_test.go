@@ -17,8 +17,8 @@ import (
 	"dormouse/actors/history"
 	"dormouse/codec/format"
 	"dormouse/codec/wire"
-	"dormouse/internal/changelog"
-	"dormouse/internal/decoded"
+	"dormouse/internal/domain/changelog"
+	"dormouse/internal/domain/decoded"
 )
 
 // handleEvent is how the rigs of this package give an event to an endpoint. The search for read faults replaces it.

@@ -19,7 +19,7 @@ import (
 	"dormouse/codec/provision"
 	"dormouse/codec/query"
 	"dormouse/codec/wire"
-	"dormouse/internal/desired"
+	"dormouse/internal/domain/desired"
 )
 
 // at is a time as records keep it: whole milliseconds.

@@ -15,7 +15,7 @@ import (
 	"dormouse/codec/lwm2m"
 	"dormouse/codec/query"
 	"dormouse/codec/wire"
-	"dormouse/internal/changelog"
+	"dormouse/internal/domain/changelog"
 )
 
 // register handles POST /rd (OMA Core 6.2.1): the whole of what is known is

@@ -7,7 +7,7 @@ import (
 	"dormouse/codec/format"
 	"dormouse/codec/series"
 	"dormouse/codec/wire"
-	"dormouse/internal/changelog"
+	"dormouse/internal/domain/changelog"
 )
 
 // Release gives the endpoint's name back: its credentials, its session, its

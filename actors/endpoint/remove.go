@@ -13,10 +13,10 @@ import (
 	"dormouse/codec/provision"
 	"dormouse/codec/series"
 	"dormouse/codec/wire"
-	"dormouse/internal/changelog"
-	"dormouse/internal/desired"
-	"dormouse/internal/dropped"
-	"dormouse/internal/participant"
+	"dormouse/internal/domain/changelog"
+	"dormouse/internal/domain/desired"
+	"dormouse/internal/domain/dropped"
+	"dormouse/internal/domain/participant"
 )
 
 // Remove deletes the device with all its records, its credentials and its session: who

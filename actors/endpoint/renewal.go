@@ -11,8 +11,8 @@ import (
 	"dormouse/codec/format"
 	"dormouse/codec/lwm2m"
 	"dormouse/codec/query"
-	"dormouse/internal/gateway"
-	"dormouse/internal/timing"
+	"dormouse/internal/domain/gateway"
+	"dormouse/internal/util/timing"
 )
 
 // Package renewal decides when a quiet observation is renewed. Its state is part of the observation's

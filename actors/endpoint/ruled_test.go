@@ -16,8 +16,8 @@ import (
 	"dormouse/codec/platform"
 	"dormouse/codec/series"
 	"dormouse/codec/wire"
-	"dormouse/internal/alarmrule"
-	"dormouse/internal/changelog"
+	"dormouse/internal/domain/alarmrule"
+	"dormouse/internal/domain/changelog"
 )
 
 // ruled is a device under one alarm rule. Its hour 0 is the start of the test.

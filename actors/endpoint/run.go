@@ -13,7 +13,7 @@ import (
 	"dormouse/codec/exchange"
 	"dormouse/codec/ids"
 	"dormouse/codec/lwm2m"
-	"dormouse/internal/changelog"
+	"dormouse/internal/domain/changelog"
 )
 
 // operationWork sends the lines of operations, whoever has made them.

@@ -7,7 +7,7 @@ import (
 	"dormouse/codec/coap"
 	"dormouse/codec/exchange"
 	"dormouse/codec/lwm2m"
-	"dormouse/internal/gateway"
+	"dormouse/internal/domain/gateway"
 )
 
 // send handles POST /dp, the Send operation (OMA Core 6.4.4): from the

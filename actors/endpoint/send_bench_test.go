@@ -11,7 +11,7 @@ import (
 	"dormouse/codec/format"
 	"dormouse/codec/lwm2m"
 	"dormouse/codec/senml"
-	"dormouse/internal/changelog"
+	"dormouse/internal/domain/changelog"
 )
 
 // sleeper is a meter in a DTLS session, whose endpoint leaves memory after each message.

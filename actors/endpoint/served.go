@@ -8,7 +8,7 @@ import (
 
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
-	"dormouse/internal/timing"
+	"dormouse/internal/util/timing"
 )
 
 // ServedKey is the key of a shard's Served (wire.ClassMeta).

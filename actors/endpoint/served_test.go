@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"dormouse/codec/wire"
-	"dormouse/internal/seedtest"
+	"dormouse/internal/testkit/seedtest"
 )
 
 // s is an instant of these tests, in seconds.

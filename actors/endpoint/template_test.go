@@ -16,7 +16,7 @@ import (
 	"dormouse/codec/lwm2m"
 	"dormouse/codec/series"
 	"dormouse/codec/wire"
-	"dormouse/internal/changelog"
+	"dormouse/internal/domain/changelog"
 )
 
 // reloaded returns an endpoint as it wakes next, with its template or without.

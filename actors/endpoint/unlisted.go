@@ -7,7 +7,7 @@ import (
 	"dormouse/actors/firmware"
 	"dormouse/codec/link"
 	"dormouse/codec/lwm2m"
-	"dormouse/internal/changelog"
+	"dormouse/internal/domain/changelog"
 )
 
 // The last values and the software list show only the instances that a device has, as it has last

@@ -9,7 +9,7 @@ import (
 	"dormouse/codec/lwm2m"
 	"dormouse/codec/mapping"
 	"dormouse/codec/nodes"
-	"dormouse/internal/gateway"
+	"dormouse/internal/domain/gateway"
 )
 
 // storeNotification stores the values of a notification, and reports whether it could be read. A

@@ -14,7 +14,7 @@ import (
 	"dormouse/codec/link"
 	"dormouse/codec/lwm2m"
 	"dormouse/codec/query"
-	"dormouse/internal/changelog"
+	"dormouse/internal/domain/changelog"
 )
 
 // located reports whether the request names the registration that is alive.

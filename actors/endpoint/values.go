@@ -11,9 +11,9 @@ import (
 	"dormouse/codec/lwm2m"
 	"dormouse/codec/platform"
 	"dormouse/codec/wire"
-	"dormouse/internal/changelog"
+	"dormouse/internal/domain/changelog"
 	"dormouse/internal/reading"
-	"dormouse/internal/timing"
+	"dormouse/internal/util/timing"
 )
 
 // maxValues bounds the resources of a device whose last value is kept.

@@ -13,8 +13,8 @@ import (
 	"dormouse/codec/ids"
 	"dormouse/codec/model"
 	"dormouse/codec/wire"
-	"dormouse/internal/changelog"
-	"dormouse/internal/storetest"
+	"dormouse/internal/domain/changelog"
+	"dormouse/internal/testkit/storetest"
 )
 
 // world is one endpoint with its store, clock and counterparts.

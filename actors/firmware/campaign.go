@@ -4,7 +4,7 @@ import (
 	"time"
 
 	"dormouse/codec/lwm2m"
-	"dormouse/internal/participant"
+	"dormouse/internal/domain/participant"
 )
 
 // Summary describes the progress of a firmware job, as far as a campaign needs to know it.

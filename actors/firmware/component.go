@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strings"
 
-	"dormouse/internal/participant"
+	"dormouse/internal/domain/participant"
 )
 
 // The components (object 33629) in a list are downloaded one after another. A single Execute on the

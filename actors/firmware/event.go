@@ -8,7 +8,7 @@ import (
 
 	"dormouse/codec/coap"
 	"dormouse/codec/lwm2m"
-	"dormouse/internal/participant"
+	"dormouse/internal/domain/participant"
 )
 
 // Event is an input to a job's state machine, such as a response from the device or a timer tick. Only

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"dormouse/codec/coap"
-	"dormouse/internal/participant"
+	"dormouse/internal/domain/participant"
 )
 
 const (

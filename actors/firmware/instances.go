@@ -6,7 +6,7 @@ import (
 	"slices"
 
 	"dormouse/codec/lwm2m"
-	"dormouse/internal/participant"
+	"dormouse/internal/domain/participant"
 )
 
 // A device may renumber its object instances, for example when it restarts. Each reading therefore

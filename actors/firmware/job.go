@@ -5,7 +5,7 @@ import (
 
 	"dormouse/codec/coap"
 	"dormouse/codec/lwm2m"
-	"dormouse/internal/participant"
+	"dormouse/internal/domain/participant"
 )
 
 // Stage is the state of a job's state machine. The values are stored, so they must not change.

@@ -9,7 +9,7 @@ import (
 
 	"dormouse/codec/lwm2m"
 	"dormouse/codec/platform"
-	"dormouse/internal/participant"
+	"dormouse/internal/domain/participant"
 )
 
 // A job with a list passes through the stages once for each item: first the firmware, then the

@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"dormouse/codec/coap"
-	"dormouse/internal/participant"
+	"dormouse/internal/domain/participant"
 )
 
 // machine combines a job with the current time and the device's information while the job handles one

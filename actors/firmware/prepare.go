@@ -3,7 +3,7 @@ package firmware
 import (
 	"time"
 
-	"dormouse/internal/participant"
+	"dormouse/internal/domain/participant"
 )
 
 const (

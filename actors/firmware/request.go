@@ -6,7 +6,7 @@ import (
 	"dormouse/codec/coap"
 	"dormouse/codec/exchange"
 	"dormouse/codec/lwm2m"
-	"dormouse/internal/participant"
+	"dormouse/internal/domain/participant"
 )
 
 // Step is the kind of request that a job sends to the device. The values are stored, so they must not

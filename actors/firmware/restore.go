@@ -4,7 +4,7 @@ import (
 	"cmp"
 
 	"dormouse/codec/coap"
-	"dormouse/internal/participant"
+	"dormouse/internal/domain/participant"
 )
 
 // A job that is restored from a backup may be behind its device, because the old cluster continued

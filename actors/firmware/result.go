@@ -3,7 +3,7 @@ package firmware
 import (
 	"fmt"
 
-	"dormouse/internal/participant"
+	"dormouse/internal/domain/participant"
 )
 
 // Values of the Update Result resource (/5/0/5).

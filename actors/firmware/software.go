@@ -7,7 +7,7 @@ import (
 
 	"dormouse/codec/coap"
 	"dormouse/codec/platform"
-	"dormouse/internal/participant"
+	"dormouse/internal/domain/participant"
 )
 
 // maxItems is the maximum length of a job's list, including the removals that addRemovals adds.

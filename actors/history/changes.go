@@ -5,7 +5,7 @@ import (
 
 	"dormouse/codec/series"
 	"dormouse/codec/wire"
-	"dormouse/internal/changelog"
+	"dormouse/internal/domain/changelog"
 )
 
 // LogAs makes the recorder add its subsequent writes to the change log, which feeds data forwarding, as

@@ -7,7 +7,7 @@ import (
 	"dormouse/codec/lwm2m"
 	"dormouse/codec/series"
 	"dormouse/codec/wire"
-	"dormouse/internal/changelog"
+	"dormouse/internal/domain/changelog"
 )
 
 // Event is an event from a device's message, together with the timestamps needed to detect duplicates.

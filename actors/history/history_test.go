@@ -10,8 +10,8 @@ import (
 	"dormouse/codec/ids"
 	"dormouse/codec/series"
 	"dormouse/codec/wire"
-	"dormouse/internal/seedtest"
-	"dormouse/internal/storetest"
+	"dormouse/internal/testkit/seedtest"
+	"dormouse/internal/testkit/storetest"
 )
 
 // disk is a State that has what was committed to shard 0.

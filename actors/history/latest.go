@@ -12,7 +12,7 @@ import (
 	"dormouse/codec/platform"
 	"dormouse/codec/series"
 	"dormouse/codec/wire"
-	"dormouse/internal/changelog"
+	"dormouse/internal/domain/changelog"
 )
 
 // LatestFragment is the name of the field, in an alarm raised by a mapping, that holds the newest value

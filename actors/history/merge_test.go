@@ -11,7 +11,7 @@ import (
 
 	"dormouse/codec/series"
 	"dormouse/codec/wire"
-	"dormouse/internal/seedtest"
+	"dormouse/internal/testkit/seedtest"
 )
 
 // checkChunks fails if chunks of several rows overlap. It returns how many chunks have one row.

@@ -10,7 +10,7 @@ import (
 
 	"dormouse/codec/series"
 	"dormouse/codec/wire"
-	"dormouse/internal/changelog"
+	"dormouse/internal/domain/changelog"
 )
 
 // Receipt lists the measurements and events that were recorded for one decoded payload, so that they

@@ -7,7 +7,7 @@ import (
 
 	"dormouse/codec/lwm2m"
 	"dormouse/codec/series"
-	"dormouse/internal/changelog"
+	"dormouse/internal/domain/changelog"
 )
 
 // ErrTime is returned for a time that cannot be stored because it is before 1970 or after the year

@@ -15,8 +15,8 @@ import (
 	"dormouse/codec/mapping"
 	"dormouse/codec/series"
 	"dormouse/codec/wire"
-	"dormouse/internal/alarmrule"
-	"dormouse/internal/changelog"
+	"dormouse/internal/domain/alarmrule"
+	"dormouse/internal/domain/changelog"
 )
 
 // MaxAlarms is the maximum number of uncleared alarms per device.

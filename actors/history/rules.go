@@ -6,7 +6,7 @@ import (
 
 	"dormouse/codec/series"
 	"dormouse/codec/wire"
-	"dormouse/internal/alarmrule"
+	"dormouse/internal/domain/alarmrule"
 )
 
 // ErrOfRule is returned on an attempt to reopen a cleared alarm that an alarm rule raised. The rule

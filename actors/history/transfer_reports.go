@@ -7,7 +7,7 @@ import (
 
 	"dormouse/codec/series"
 	"dormouse/codec/wire"
-	"dormouse/internal/changelog"
+	"dormouse/internal/domain/changelog"
 )
 
 // openAlarms moves the device's uncleared alarms to the new tenant, and reports whether all have been

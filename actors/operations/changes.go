@@ -8,7 +8,7 @@ import (
 	"dormouse/codec/ids"
 	"dormouse/codec/platform"
 	"dormouse/codec/wire"
-	"dormouse/internal/changelog"
+	"dormouse/internal/domain/changelog"
 )
 
 // Log appends an operation, with its secrets redacted, to the change log that feeds data forwarding. The

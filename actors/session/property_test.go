@@ -7,7 +7,7 @@ import (
 	"testing"
 
 	"dormouse/codec/dtlsrec"
-	"dormouse/internal/seedtest"
+	"dormouse/internal/testkit/seedtest"
 )
 
 var errTwice = errors.New("twice")

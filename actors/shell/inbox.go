@@ -5,7 +5,7 @@ import (
 	"sync/atomic"
 
 	"dormouse/actors/endpoint"
-	"dormouse/internal/timing"
+	"dormouse/internal/util/timing"
 )
 
 // message is what was admitted for a loop: an event or an errand.

@@ -13,7 +13,7 @@ import (
 	"dormouse/bench/api"
 	"dormouse/bench/chaos/history"
 	"dormouse/codec/platform"
-	"dormouse/internal/timing"
+	"dormouse/internal/util/timing"
 )
 
 // auditWorkers ask at the same time.

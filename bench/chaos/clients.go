@@ -17,7 +17,7 @@ import (
 	"dormouse/bench/chaos/swarm"
 	"dormouse/codec/ids"
 	"dormouse/codec/platform"
-	"dormouse/internal/timing"
+	"dormouse/internal/util/timing"
 )
 
 const (

@@ -17,7 +17,7 @@ import (
 	"dormouse/bench/nodes"
 	"dormouse/bench/server"
 	"dormouse/codec/platform"
-	"dormouse/internal/timing"
+	"dormouse/internal/util/timing"
 )
 
 // node is a process. It is used by one goroutine at a time, but for alive.

@@ -9,7 +9,7 @@ import (
 
 	"dormouse/bench/api"
 	"dormouse/bench/chaos/history"
-	"dormouse/internal/timing"
+	"dormouse/internal/util/timing"
 )
 
 // Names of the faults that need Options.DataOut.

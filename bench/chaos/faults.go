@@ -12,7 +12,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"dormouse/bench/chaos/history"
-	"dormouse/internal/timing"
+	"dormouse/internal/util/timing"
 )
 
 // fault is one kind of trouble. A new one is added to the table below.

@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"dormouse/bench/chaos/history"
-	"dormouse/internal/timing"
+	"dormouse/internal/util/timing"
 )
 
 // possible are the faults that there can be, and in words those that there

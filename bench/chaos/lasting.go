@@ -7,7 +7,7 @@ import (
 
 	"dormouse/bench/chaos/history"
 	"dormouse/bench/chaos/lab"
-	"dormouse/internal/timing"
+	"dormouse/internal/util/timing"
 )
 
 // Faults that last for a while, in which the process goes on. How long and how

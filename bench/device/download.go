@@ -13,7 +13,7 @@ import (
 
 	"dormouse/bench/device/fota"
 	"dormouse/bench/device/secure"
-	"dormouse/internal/timing"
+	"dormouse/internal/util/timing"
 )
 
 // download carries out the pull of a fleet's device, in a goroutine and with a socket

@@ -17,7 +17,7 @@ import (
 	"os"
 	"time"
 
-	"dormouse/internal/timing"
+	"dormouse/internal/util/timing"
 )
 
 // Options of Run. The zero value of every field is a default.

@@ -3,7 +3,7 @@ package nodes
 import (
 	"net/netip"
 
-	"dormouse/internal/ports"
+	"dormouse/internal/util/ports"
 )
 
 // PortsOfNode are the ports that a node of a cluster takes from its address on.

@@ -14,7 +14,7 @@ import (
 	"time"
 
 	"dormouse/bench/server"
-	"dormouse/internal/ports"
+	"dormouse/internal/util/ports"
 )
 
 // Options of Start. Program and Count are needed.

@@ -9,7 +9,7 @@ import (
 
 	"dormouse/bench/api"
 	"dormouse/codec/ids"
-	"dormouse/internal/timing"
+	"dormouse/internal/util/timing"
 )
 
 // group is what /cluster/shards says of a shard: names of nodes.

@@ -15,7 +15,7 @@ import (
 	"dormouse/bench/api"
 	"dormouse/bench/device/secure"
 	"dormouse/codec/platform"
-	"dormouse/internal/timing"
+	"dormouse/internal/util/timing"
 )
 
 const (

@@ -9,7 +9,7 @@ import (
 	"dormouse/bench/load"
 	"dormouse/bench/server"
 	"dormouse/codec/coap"
-	"dormouse/internal/timing"
+	"dormouse/internal/util/timing"
 )
 
 // What a million sleeping devices may take.

@@ -8,7 +8,7 @@ import (
 	"os"
 	"time"
 
-	"dormouse/internal/timing"
+	"dormouse/internal/util/timing"
 )
 
 // ping is an empty Confirmable message, which every CoAP server answers with a

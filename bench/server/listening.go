@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"net"
 
-	"dormouse/internal/timing"
+	"dormouse/internal/util/timing"
 )
 
 // AwaitListening returns when the server has opened its CoAP port after Launch. Unlike Ask, it does

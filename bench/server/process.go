@@ -15,7 +15,7 @@ import (
 	"time"
 
 	"dormouse/bench/api"
-	"dormouse/internal/ports"
+	"dormouse/internal/util/ports"
 )
 
 // stopPatience is how long a server may take to end by itself.

@@ -10,7 +10,7 @@ import (
 
 	"dormouse/bench/api"
 	"dormouse/codec/lwm2m"
-	"dormouse/internal/timing"
+	"dormouse/internal/util/timing"
 )
 
 // Case is a common kind of Send, other than one calm value. Each has a fleet of its own.

@@ -13,7 +13,7 @@ import (
 	"dormouse/bench/load"
 	"dormouse/bench/nodes"
 	"dormouse/bench/provision"
-	"dormouse/internal/timing"
+	"dormouse/internal/util/timing"
 )
 
 // fleet is a program under measurement with its sleepers: devices in queue mode, with a

@@ -9,7 +9,7 @@ import (
 	"sync"
 
 	"dormouse/bench/load"
-	"dormouse/internal/timing"
+	"dormouse/internal/util/timing"
 )
 
 // The roles of fleets.

@@ -10,7 +10,7 @@ import (
 	"testing"
 
 	"dormouse/codec/wire"
-	"dormouse/internal/seedtest"
+	"dormouse/internal/testkit/seedtest"
 )
 
 var (

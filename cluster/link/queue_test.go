@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"dormouse/codec/wire"
-	"dormouse/internal/seedtest"
+	"dormouse/internal/testkit/seedtest"
 )
 
 // TestFramesAreFullButNotTooLong: every datagram is in one frame, in order, and

@@ -9,7 +9,7 @@ import (
 	"testing"
 	"time"
 
-	"dormouse/internal/seedtest"
+	"dormouse/internal/testkit/seedtest"
 )
 
 // simnet is a network in memory that loses, doubles and reorders, inside a

@@ -3,7 +3,7 @@ package link
 import (
 	"sync"
 
-	"dormouse/internal/timing"
+	"dormouse/internal/util/timing"
 )
 
 // visits are the peers for whom something waits, in the order in which it came.

@@ -6,7 +6,7 @@ import (
 	"sync"
 	"time"
 
-	"dormouse/internal/timing"
+	"dormouse/internal/util/timing"
 )
 
 // announceWait bounds how long the announcer waits for the gossip of one change

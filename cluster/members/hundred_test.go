@@ -17,7 +17,7 @@ import (
 
 	"github.com/hashicorp/memberlist"
 
-	"dormouse/internal/seedtest"
+	"dormouse/internal/testkit/seedtest"
 )
 
 // air is a network of memberlists in virtual time: a datagram takes a millisecond,

@@ -10,7 +10,7 @@ import (
 	"github.com/hashicorp/memberlist"
 
 	"dormouse/codec/ids"
-	"dormouse/internal/ports/portstest"
+	"dormouse/internal/util/ports/portstest"
 )
 
 func TestThreeNodesMeet(t *testing.T) {

@@ -8,7 +8,7 @@ import (
 
 	"github.com/hashicorp/memberlist"
 
-	"dormouse/internal/timing"
+	"dormouse/internal/util/timing"
 )
 
 // MaxMembers bounds the names that are known at a time; further nodes are

@@ -12,7 +12,7 @@ import (
 	"github.com/asynkron/protoactor-go/actor"
 
 	"dormouse/codec/ids"
-	"dormouse/internal/ports/portstest"
+	"dormouse/internal/util/ports/portstest"
 )
 
 const (

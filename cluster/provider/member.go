@@ -9,7 +9,7 @@ import (
 	"github.com/asynkron/protoactor-go/cluster"
 
 	"dormouse/codec/ids"
-	"dormouse/internal/timing"
+	"dormouse/internal/util/timing"
 )
 
 // Member is a life of a node, as the membership knows it.

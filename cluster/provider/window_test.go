@@ -6,7 +6,7 @@ import (
 
 	"github.com/asynkron/protoactor-go/actor"
 
-	"dormouse/internal/seedtest"
+	"dormouse/internal/testkit/seedtest"
 )
 
 func TestWindowAnswersAgain(t *testing.T) {

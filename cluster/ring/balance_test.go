@@ -8,7 +8,7 @@ import (
 	"testing"
 
 	"dormouse/codec/ids"
-	"dormouse/internal/seedtest"
+	"dormouse/internal/testkit/seedtest"
 )
 
 // sizes of clusters, and the zones that their nodes are dealt out to.

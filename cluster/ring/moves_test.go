@@ -8,7 +8,7 @@ import (
 	"testing"
 
 	"dormouse/codec/ids"
-	"dormouse/internal/seedtest"
+	"dormouse/internal/testkit/seedtest"
 )
 
 // group reads "1 2 3": voters, the first leads; "1 2+3": 3 is a learner.

@@ -15,7 +15,7 @@ import (
 	"dormouse/cluster/sim/disk"
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
-	"dormouse/internal/seedtest"
+	"dormouse/internal/testkit/seedtest"
 )
 
 // net is some nodes that speak to one another without loss, in the time of a

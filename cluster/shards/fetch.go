@@ -7,7 +7,7 @@ import (
 	"go.etcd.io/raft/v3"
 	pb "go.etcd.io/raft/v3/raftpb"
 
-	"dormouse/internal/timing"
+	"dormouse/internal/util/timing"
 )
 
 // A member that lags too far behind, or is new, is sent the name of a state by

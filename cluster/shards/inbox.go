@@ -7,7 +7,7 @@ import (
 
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
-	"dormouse/internal/timing"
+	"dormouse/internal/util/timing"
 )
 
 // proposal waits for its entry. One that was refused waits for its turn too, with

@@ -11,7 +11,7 @@ import (
 	"sync"
 	"time"
 
-	"dormouse/internal/timing"
+	"dormouse/internal/util/timing"
 )
 
 const (

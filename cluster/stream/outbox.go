@@ -4,7 +4,7 @@ import (
 	"errors"
 	"sync"
 
-	"dormouse/internal/timing"
+	"dormouse/internal/util/timing"
 )
 
 var errFull = errors.New("stream: the send queue for the other node is full")

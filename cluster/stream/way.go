@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"dormouse/codec/ids"
-	"dormouse/internal/timing"
+	"dormouse/internal/util/timing"
 )
 
 // Pauses between attempts to reach a peer: the first, and the longest. Each is

@@ -11,7 +11,7 @@ import (
 	"math/rand/v2"
 	"testing"
 
-	"dormouse/internal/seedtest"
+	"dormouse/internal/testkit/seedtest"
 )
 
 // sealPadded is CBCSHA256 as plainly as it can be written, with a padding of

@@ -10,7 +10,7 @@ import (
 	"testing"
 
 	"dormouse/codec/platform"
-	"dormouse/internal/seedtest"
+	"dormouse/internal/testkit/seedtest"
 )
 
 // seeded runs a property with other numbers each time, and names the seed of a

@@ -8,7 +8,7 @@ import (
 	"testing"
 	"time"
 
-	"dormouse/internal/seedtest"
+	"dormouse/internal/testkit/seedtest"
 )
 
 // testKey is that of the reference vectors of SipHash.

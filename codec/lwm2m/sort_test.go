@@ -4,7 +4,7 @@ import (
 	"slices"
 	"testing"
 
-	"dormouse/internal/seedtest"
+	"dormouse/internal/testkit/seedtest"
 )
 
 // Many nodes are sorted another way than few, with the same result.

@@ -11,7 +11,7 @@ import (
 	"testing"
 
 	"dormouse/codec/ids"
-	"dormouse/internal/seedtest"
+	"dormouse/internal/testkit/seedtest"
 )
 
 func number(t testing.TB, text string) Number {

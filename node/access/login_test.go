@@ -14,7 +14,7 @@ import (
 
 	"dormouse/actors/access"
 	"dormouse/codec/wire"
-	"dormouse/internal/seedtest"
+	"dormouse/internal/testkit/seedtest"
 )
 
 func isKind(err, target error) bool { return errors.Is(err, target) }

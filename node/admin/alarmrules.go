@@ -8,7 +8,7 @@ import (
 	"dormouse/actors/access"
 	"dormouse/codec/ids"
 	"dormouse/codec/platform"
-	"dormouse/internal/alarmrule"
+	"dormouse/internal/domain/alarmrule"
 	"dormouse/node/internal/devicedata/alarmrules"
 )
 

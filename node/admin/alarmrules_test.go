@@ -10,7 +10,7 @@ import (
 	"dormouse/codec/format"
 	"dormouse/codec/model"
 	"dormouse/codec/words"
-	"dormouse/internal/alarmrule"
+	"dormouse/internal/domain/alarmrule"
 	"dormouse/node/admin"
 	"dormouse/node/internal/devicedata/alarmrules"
 	"dormouse/node/system"

@@ -12,7 +12,7 @@ import (
 	"time"
 
 	"dormouse/codec/platform"
-	"dormouse/internal/participant"
+	"dormouse/internal/domain/participant"
 	"dormouse/node/backend"
 	"dormouse/node/internal/campaigns/campaign"
 	"dormouse/node/table"

@@ -3,7 +3,7 @@ package admin
 import (
 	"strings"
 
-	"dormouse/internal/participant"
+	"dormouse/internal/domain/participant"
 	"dormouse/node/internal/campaigns/campaign"
 )
 

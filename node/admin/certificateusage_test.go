@@ -6,7 +6,7 @@ import (
 
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
-	"dormouse/internal/storetest"
+	"dormouse/internal/testkit/storetest"
 	"dormouse/node/admin"
 	"dormouse/node/internal/nodetest"
 	"dormouse/node/internal/pki/ca/catest"

@@ -11,7 +11,7 @@ import (
 	"dormouse/actors/access"
 	"dormouse/codec/ids"
 	"dormouse/codec/platform"
-	"dormouse/internal/desired"
+	"dormouse/internal/domain/desired"
 	"dormouse/node/backend"
 )
 

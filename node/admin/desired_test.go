@@ -10,7 +10,7 @@ import (
 	"dormouse/codec/ids"
 	"dormouse/codec/model"
 	"dormouse/codec/platform"
-	"dormouse/internal/desired"
+	"dormouse/internal/domain/desired"
 	"dormouse/node/admin"
 	"dormouse/node/backend"
 	"dormouse/node/internal/campaigns/revisions"

@@ -7,7 +7,7 @@ import (
 
 	"dormouse/codec/lwm2m"
 	"dormouse/codec/platform"
-	"dormouse/internal/jsonobject"
+	"dormouse/internal/util/jsonobject"
 	"dormouse/node/backend"
 )
 

@@ -4,7 +4,7 @@ import (
 	"strings"
 	"testing"
 
-	"dormouse/internal/storetest"
+	"dormouse/internal/testkit/storetest"
 	"dormouse/node/admin"
 	"dormouse/node/internal/dataout/notification2"
 	"dormouse/node/internal/dataout/realtime"

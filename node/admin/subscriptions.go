@@ -7,7 +7,7 @@ import (
 
 	"dormouse/actors/access"
 	"dormouse/codec/platform"
-	"dormouse/internal/changelog"
+	"dormouse/internal/domain/changelog"
 	"dormouse/node/backend"
 	"dormouse/node/internal/dataout/subscriptions"
 	"dormouse/node/internal/dataout/target"

@@ -10,7 +10,7 @@ import (
 	"dormouse/cluster/shards"
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
-	"dormouse/internal/timing"
+	"dormouse/internal/util/timing"
 	"dormouse/node/access"
 	"dormouse/node/backend"
 	"dormouse/node/internal/front/preferences"

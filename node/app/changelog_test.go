@@ -11,7 +11,7 @@ import (
 
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
-	"dormouse/internal/changelog"
+	"dormouse/internal/domain/changelog"
 	"dormouse/node/app"
 	"dormouse/node/app/apptest"
 	"dormouse/node/internal/dataout/feed"

@@ -8,7 +8,7 @@ import (
 
 	"dormouse/cluster/shards"
 	"dormouse/codec/ids"
-	"dormouse/internal/timing"
+	"dormouse/internal/util/timing"
 	"dormouse/node/backend"
 	"dormouse/node/peers"
 )

@@ -12,7 +12,7 @@ import (
 
 	"dormouse/codec/coap"
 	"dormouse/codec/platform"
-	"dormouse/internal/seedtest"
+	"dormouse/internal/testkit/seedtest"
 	"dormouse/node/app"
 	"dormouse/node/app/apptest"
 	"dormouse/persistence/store"

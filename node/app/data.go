@@ -15,7 +15,7 @@ import (
 	"dormouse/codec/model"
 	"dormouse/codec/protocol"
 	"dormouse/codec/provision"
-	"dormouse/internal/desired"
+	"dormouse/internal/domain/desired"
 	"dormouse/node/backup"
 	"dormouse/node/config"
 	"dormouse/node/internal/upkeep/datadir"

@@ -10,7 +10,7 @@ import (
 	"dormouse/codec/decoder"
 	"dormouse/codec/ids"
 	"dormouse/codec/words"
-	"dormouse/internal/timing"
+	"dormouse/internal/util/timing"
 	"dormouse/node/decoders"
 	"dormouse/node/system"
 )

@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"dormouse/codec/platform"
-	"dormouse/internal/seedtest"
+	"dormouse/internal/testkit/seedtest"
 	"dormouse/node/app/apptest"
 )
 

@@ -6,7 +6,7 @@ import (
 
 	actors "dormouse/actors/access"
 	"dormouse/codec/ids"
-	"dormouse/internal/timing"
+	"dormouse/internal/util/timing"
 	"dormouse/node/internal/devicedata/losses"
 	"dormouse/node/system"
 )

@@ -20,7 +20,7 @@ import (
 	"testing"
 	"time"
 
-	"dormouse/internal/ports/portstest"
+	"dormouse/internal/util/ports/portstest"
 	"dormouse/node/app"
 	"dormouse/node/app/apptest"
 	"dormouse/node/backend"

@@ -11,7 +11,7 @@ import (
 	"strings"
 	"testing"
 
-	"dormouse/internal/ports/portstest"
+	"dormouse/internal/util/ports/portstest"
 )
 
 // process is a node in a process of its own, which can be killed.

@@ -16,7 +16,7 @@ import (
 	"dormouse/codec/lwm2m"
 	"dormouse/codec/platform"
 	filterwords "dormouse/codec/words"
-	"dormouse/internal/wordstest"
+	"dormouse/internal/testkit/wordstest"
 	"dormouse/node/app/apptest"
 )
 

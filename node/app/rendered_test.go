@@ -15,7 +15,7 @@ import (
 	"dormouse/codec/lwm2m"
 	"dormouse/codec/model"
 	"dormouse/codec/platform"
-	"dormouse/internal/changelog"
+	"dormouse/internal/domain/changelog"
 	"dormouse/node/app"
 	"dormouse/node/app/apptest"
 	"dormouse/node/backend"

@@ -9,7 +9,7 @@ import (
 	"dormouse/cluster/shards"
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
-	"dormouse/internal/timing"
+	"dormouse/internal/util/timing"
 	"dormouse/node/internal/devicedata/quota"
 	"dormouse/node/metrics"
 	"dormouse/persistence/store"

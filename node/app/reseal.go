@@ -12,7 +12,7 @@ import (
 	"dormouse/actors/endpoint"
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
-	"dormouse/internal/timing"
+	"dormouse/internal/util/timing"
 )
 
 // resealLongestPause is between two passes while other nodes have secrets under the old key.

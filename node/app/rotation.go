@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"dormouse/codec/ids"
-	"dormouse/internal/timing"
+	"dormouse/internal/util/timing"
 	"dormouse/node/backend"
 	"dormouse/node/internal/upkeep/rotation"
 	"dormouse/persistence/seal"

@@ -19,7 +19,7 @@ import (
 	"dormouse/codec/dtlsrec"
 	"dormouse/codec/ids"
 	"dormouse/codec/platform"
-	"dormouse/internal/seedtest"
+	"dormouse/internal/testkit/seedtest"
 	"dormouse/node/app"
 )
 

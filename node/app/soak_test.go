@@ -14,7 +14,7 @@ import (
 
 	"dormouse/codec/coap"
 	"dormouse/codec/lwm2m"
-	"dormouse/internal/seedtest"
+	"dormouse/internal/testkit/seedtest"
 	"dormouse/node/app"
 	"dormouse/node/app/apptest"
 )

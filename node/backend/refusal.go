@@ -12,7 +12,7 @@ import (
 	"dormouse/codec/format"
 	"dormouse/codec/platform"
 	"dormouse/codec/words"
-	"dormouse/internal/errortext"
+	"dormouse/internal/util/errortext"
 )
 
 // The kinds of errors with which a Backend rejects a request. Each kind maps to an HTTP status code.

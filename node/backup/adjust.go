@@ -11,7 +11,7 @@ import (
 	"dormouse/codec/format"
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
-	"dormouse/internal/changelog"
+	"dormouse/internal/domain/changelog"
 	"dormouse/node/internal/dataout/realtime"
 	"dormouse/node/internal/dataout/subscriptions"
 	"dormouse/node/peers"

@@ -23,7 +23,7 @@ import (
 	"dormouse/codec/format"
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
-	"dormouse/internal/changelog"
+	"dormouse/internal/domain/changelog"
 	"dormouse/persistence/archive"
 	"dormouse/persistence/seal"
 	"dormouse/persistence/store"

@@ -14,7 +14,7 @@ import (
 
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
-	"dormouse/internal/storetest"
+	"dormouse/internal/testkit/storetest"
 )
 
 // heads are the golden bytes of docs/formats/binary.md.

@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"dormouse/codec/platform"
-	"dormouse/internal/timing"
+	"dormouse/internal/util/timing"
 )
 
 const (

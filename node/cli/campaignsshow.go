@@ -12,7 +12,7 @@ import (
 	"strings"
 	"time"
 
-	"dormouse/internal/jsonobject"
+	"dormouse/internal/util/jsonobject"
 	"dormouse/node/internal/campaigns/campaign"
 )
 

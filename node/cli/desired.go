@@ -6,7 +6,7 @@ import (
 	"net/http"
 
 	"dormouse/codec/platform"
-	"dormouse/internal/desired"
+	"dormouse/internal/domain/desired"
 )
 
 // desiredVerbs returns the subcommands of `dormouse devices` that manage a device's desired state.

@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"dormouse/codec/jsontext"
-	"dormouse/internal/alarmrule"
+	"dormouse/internal/domain/alarmrule"
 	"dormouse/node/internal/devicedata/alarmrules"
 	"dormouse/node/internal/front/cmdtree"
 	"dormouse/node/internal/front/yamlfile"

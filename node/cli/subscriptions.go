@@ -10,7 +10,7 @@ import (
 	"strings"
 	"time"
 
-	"dormouse/internal/changelog"
+	"dormouse/internal/domain/changelog"
 	"dormouse/node/client"
 	"dormouse/node/internal/dataout/subscriptions"
 	"dormouse/node/internal/front/cmdtree"

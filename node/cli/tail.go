@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"dormouse/internal/changelog"
+	"dormouse/internal/domain/changelog"
 	"dormouse/node/client"
 	"dormouse/node/internal/front/cmdtree"
 )

@@ -8,7 +8,7 @@ import (
 
 	"dormouse/codec/platform"
 	"dormouse/codec/trace"
-	"dormouse/internal/timing"
+	"dormouse/internal/util/timing"
 	"dormouse/node/devicecheck"
 )
 

@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"dormouse/codec/platform"
-	"dormouse/internal/timing"
+	"dormouse/internal/util/timing"
 )
 
 // The statuses of an operation.

@@ -12,7 +12,7 @@ import (
 	"strings"
 	"time"
 
-	"dormouse/internal/timing"
+	"dormouse/internal/util/timing"
 )
 
 const (

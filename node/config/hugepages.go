@@ -6,7 +6,7 @@ import (
 	"strings"
 	"syscall"
 
-	"dormouse/internal/hugepages"
+	"dormouse/internal/util/hugepages"
 )
 
 // maxHugeHeap is the maximum number of heap bytes for which huge pages are requested.

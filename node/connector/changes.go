@@ -5,7 +5,7 @@ import (
 
 	"dormouse/actors/endpoint"
 	"dormouse/codec/wire"
-	"dormouse/internal/changelog"
+	"dormouse/internal/domain/changelog"
 	"dormouse/node/internal/present"
 )
 

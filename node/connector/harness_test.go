@@ -13,7 +13,7 @@ import (
 	"dormouse/codec/ids"
 	"dormouse/codec/platform"
 	"dormouse/codec/provision"
-	"dormouse/internal/storetest"
+	"dormouse/internal/testkit/storetest"
 	"dormouse/node/backend"
 	"dormouse/node/fleet"
 	"dormouse/node/owner"

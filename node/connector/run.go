@@ -8,7 +8,7 @@ import (
 	"dormouse/actors/connector"
 	"dormouse/actors/endpoint"
 	"dormouse/codec/ids"
-	"dormouse/internal/timing"
+	"dormouse/internal/util/timing"
 	"dormouse/node/backend"
 	"dormouse/node/owner"
 )

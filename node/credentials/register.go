@@ -13,7 +13,7 @@ import (
 	"dormouse/actors/history"
 	"dormouse/codec/provision"
 	"dormouse/codec/wire"
-	"dormouse/internal/timing"
+	"dormouse/internal/util/timing"
 	"dormouse/node/backend"
 	"dormouse/node/owner"
 )

@@ -9,7 +9,7 @@ import (
 	"dormouse/actors/claim"
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
-	"dormouse/internal/timing"
+	"dormouse/internal/util/timing"
 	"dormouse/node/owner"
 )
 

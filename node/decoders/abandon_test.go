@@ -12,8 +12,8 @@ import (
 	"dormouse/codec/format"
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
-	"dormouse/internal/dropped"
-	"dormouse/internal/storetest"
+	"dormouse/internal/domain/dropped"
+	"dormouse/internal/testkit/storetest"
 	"dormouse/node/internal/nodetest"
 	"dormouse/node/owner"
 )

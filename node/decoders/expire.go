@@ -8,7 +8,7 @@ import (
 
 	"dormouse/actors/endpoint"
 	"dormouse/codec/wire"
-	"dormouse/internal/decoded"
+	"dormouse/internal/domain/decoded"
 	"dormouse/node/owner"
 )
 

@@ -9,7 +9,7 @@ import (
 	"strings"
 
 	"dormouse/codec/format"
-	"dormouse/internal/decoded"
+	"dormouse/internal/domain/decoded"
 	"dormouse/internal/omameter"
 	"dormouse/node/backend"
 	"dormouse/node/internal/devicedata/script"

@@ -16,7 +16,7 @@ import (
 	"dormouse/codec/protocol"
 	"dormouse/codec/wire"
 	"dormouse/codec/words"
-	"dormouse/internal/devicetexts"
+	"dormouse/internal/domain/devicetexts"
 	"dormouse/node/backend"
 	"dormouse/node/owner"
 )

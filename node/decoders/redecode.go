@@ -13,8 +13,8 @@ import (
 	"dormouse/actors/endpoint"
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
-	"dormouse/internal/decoded"
-	"dormouse/internal/timing"
+	"dormouse/internal/domain/decoded"
+	"dormouse/internal/util/timing"
 	"dormouse/node/backend"
 	"dormouse/node/owner"
 )

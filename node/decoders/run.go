@@ -12,8 +12,8 @@ import (
 	"dormouse/codec/decoder"
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
-	"dormouse/internal/dropped"
-	"dormouse/internal/timing"
+	"dormouse/internal/domain/dropped"
+	"dormouse/internal/util/timing"
 	"dormouse/node/backend"
 	"dormouse/node/owner"
 )

@@ -11,7 +11,7 @@ import (
 	"dormouse/codec/format"
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
-	"dormouse/internal/dropped"
+	"dormouse/internal/domain/dropped"
 	"dormouse/node/owner"
 )
 

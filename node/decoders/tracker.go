@@ -10,7 +10,7 @@ import (
 
 	"dormouse/actors/decoding"
 	"dormouse/codec/ids"
-	"dormouse/internal/decoded"
+	"dormouse/internal/domain/decoded"
 	"dormouse/node/backend"
 	"dormouse/node/internal/outbound"
 )

@@ -15,7 +15,7 @@ import (
 	"dormouse/codec/format"
 	"dormouse/codec/ids"
 	"dormouse/codec/lwm2m"
-	"dormouse/internal/decoded"
+	"dormouse/internal/domain/decoded"
 	"dormouse/node/backend"
 )
 

@@ -21,7 +21,7 @@ import (
 	"dormouse/codec/model"
 	attribute "dormouse/codec/query"
 	"dormouse/codec/trace"
-	"dormouse/internal/seedtest"
+	"dormouse/internal/testkit/seedtest"
 )
 
 // memoryServer is a Server with one simulated device and no socket, so that whole

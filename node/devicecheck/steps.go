@@ -8,7 +8,7 @@ import (
 	"slices"
 	"time"
 
-	"dormouse/internal/timing"
+	"dormouse/internal/util/timing"
 )
 
 // maxSilences is the number of consecutive unanswered requests after which the device is considered

@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"dormouse/actors/firmware"
-	"dormouse/internal/timing"
+	"dormouse/internal/util/timing"
 )
 
 const (

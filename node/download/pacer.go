@@ -5,7 +5,7 @@ import (
 	"sync"
 	"time"
 
-	"dormouse/internal/timing"
+	"dormouse/internal/util/timing"
 )
 
 // slack is the threshold up to which the rate limiter ([pacer]) lets a caller proceed immediately instead of

@@ -12,7 +12,7 @@ import (
 	"time"
 
 	"dormouse/codec/dtlsrec"
-	"dormouse/internal/seedtest"
+	"dormouse/internal/testkit/seedtest"
 
 	"github.com/pion/dtls/v2"
 )

@@ -10,7 +10,7 @@ import (
 
 	"dormouse/codec/dtlsrec"
 	"dormouse/codec/wire"
-	"dormouse/internal/seedtest"
+	"dormouse/internal/testkit/seedtest"
 
 	"github.com/pion/dtls/v2"
 )

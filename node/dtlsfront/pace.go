@@ -4,7 +4,7 @@ import (
 	"time"
 
 	"dormouse/codec/dtlsrec"
-	"dormouse/internal/timing"
+	"dormouse/internal/util/timing"
 )
 
 // pace is a rate limiter that spaces the starts of handshakes evenly. It is not safe for concurrent

@@ -8,7 +8,7 @@ import (
 	"dormouse/codec/format"
 	"dormouse/codec/ids"
 	"dormouse/codec/platform"
-	"dormouse/internal/participant"
+	"dormouse/internal/domain/participant"
 	"dormouse/node/backend"
 	"dormouse/node/owner"
 )

@@ -11,7 +11,7 @@ import (
 	"dormouse/codec/link"
 	"dormouse/codec/platform"
 	"dormouse/codec/wire"
-	"dormouse/internal/desired"
+	"dormouse/internal/domain/desired"
 	"dormouse/node/backend"
 	"dormouse/node/owner"
 )

@@ -7,7 +7,7 @@ import (
 	"dormouse/actors/endpoint"
 	"dormouse/codec/platform"
 	"dormouse/codec/wire"
-	"dormouse/internal/dropped"
+	"dormouse/internal/domain/dropped"
 	"dormouse/node/owner"
 )
 

@@ -9,7 +9,7 @@ import (
 	"dormouse/actors/operations"
 	"dormouse/codec/ids"
 	"dormouse/codec/platform"
-	"dormouse/internal/gateway"
+	"dormouse/internal/domain/gateway"
 	"dormouse/node/backend"
 	"dormouse/node/owner"
 )

@@ -15,7 +15,7 @@ import (
 	"dormouse/codec/format"
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
-	"dormouse/internal/storetest"
+	"dormouse/internal/testkit/storetest"
 	"dormouse/node/credentials"
 	"dormouse/node/internal/nodetest"
 	"dormouse/node/owner"

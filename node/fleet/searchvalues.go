@@ -17,7 +17,7 @@ import (
 	"dormouse/codec/protocol"
 	"dormouse/codec/wire"
 	"dormouse/codec/words"
-	"dormouse/internal/timing"
+	"dormouse/internal/util/timing"
 	"dormouse/node/backend"
 	"dormouse/node/relations"
 	"dormouse/node/roster"

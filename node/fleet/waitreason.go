@@ -9,7 +9,7 @@ import (
 	"dormouse/codec/platform"
 	"dormouse/codec/rhythm"
 	"dormouse/codec/wire"
-	"dormouse/internal/participant"
+	"dormouse/internal/domain/participant"
 )
 
 // explainWait returns the reason why an LwM2M device's operation is still pending, and its position in

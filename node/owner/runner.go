@@ -9,7 +9,7 @@ import (
 
 	"dormouse/actors/endpoint"
 	"dormouse/codec/ids"
-	"dormouse/internal/timing"
+	"dormouse/internal/util/timing"
 )
 
 // Job performs a service's background work in a shard that this node leads, and returns the time at

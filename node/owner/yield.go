@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"dormouse/actors/overload"
-	"dormouse/internal/timing"
+	"dormouse/internal/util/timing"
 )
 
 // yieldStep is the interval at which YieldToDevices checks whether messages are still waiting.

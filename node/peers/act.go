@@ -11,7 +11,7 @@ import (
 	"dormouse/cluster/stream"
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
-	"dormouse/internal/timing"
+	"dormouse/internal/util/timing"
 )
 
 // Acts on a node, by the leader of the system group.

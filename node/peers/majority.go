@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"dormouse/codec/ids"
-	"dormouse/internal/timing"
+	"dormouse/internal/util/timing"
 	"dormouse/node/backend"
 )
 

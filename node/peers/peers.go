@@ -18,8 +18,8 @@ import (
 	"dormouse/codec/format"
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
-	"dormouse/internal/ports"
-	"dormouse/internal/timing"
+	"dormouse/internal/util/ports"
+	"dormouse/internal/util/timing"
 )
 
 // Peers is a node's place among others. Its methods may be called concurrently.

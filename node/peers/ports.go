@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"net/netip"
 
-	"dormouse/internal/ports"
+	"dormouse/internal/util/ports"
 )
 
 // choosePorts fills in what the addresses leave open.

@@ -13,7 +13,7 @@ import (
 	"dormouse/codec/format"
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
-	"dormouse/internal/timing"
+	"dormouse/internal/util/timing"
 )
 
 // Welcome is what a node that joins must know before it has any data:

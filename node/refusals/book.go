@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"dormouse/codec/wire"
-	"dormouse/internal/timing"
+	"dormouse/internal/util/timing"
 	"dormouse/node/backend"
 )
 

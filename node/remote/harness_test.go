@@ -19,7 +19,7 @@ import (
 	"dormouse/codec/ids"
 	"dormouse/codec/model"
 	"dormouse/codec/wire"
-	"dormouse/internal/storetest"
+	"dormouse/internal/testkit/storetest"
 	"dormouse/node/backend"
 	"dormouse/node/credentials"
 	"dormouse/node/fleet"

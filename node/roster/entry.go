@@ -8,7 +8,7 @@ import (
 	"dormouse/codec/filter"
 	"dormouse/codec/ids"
 	"dormouse/codec/words"
-	"dormouse/internal/devicetexts"
+	"dormouse/internal/domain/devicetexts"
 )
 
 // Entry gives access to one device in a Table. It holds a subset of the properties of the device's managed

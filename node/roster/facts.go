@@ -5,7 +5,7 @@ import (
 	"strconv"
 
 	"dormouse/actors/endpoint"
-	"dormouse/internal/devicetexts"
+	"dormouse/internal/domain/devicetexts"
 	"dormouse/node/internal/devicedata/geo"
 )
 

@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"dormouse/codec/ids"
-	"dormouse/internal/timing"
+	"dormouse/internal/util/timing"
 )
 
 const (

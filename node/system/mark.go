@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"dormouse/actors/access"
-	"dormouse/internal/timing"
+	"dormouse/internal/util/timing"
 )
 
 // Mark identifies a point in the history of the system group (the cluster-wide records), so that a node can

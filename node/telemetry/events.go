@@ -12,7 +12,7 @@ import (
 	"dormouse/codec/platform"
 	"dormouse/codec/series"
 	"dormouse/codec/wire"
-	"dormouse/internal/timing"
+	"dormouse/internal/util/timing"
 	"dormouse/node/backend"
 	"dormouse/node/internal/present"
 	"dormouse/node/owner"

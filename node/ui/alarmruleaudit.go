@@ -5,7 +5,7 @@ import (
 	"slices"
 	"time"
 
-	"dormouse/internal/alarmrule"
+	"dormouse/internal/domain/alarmrule"
 	"dormouse/node/ui/words"
 )
 

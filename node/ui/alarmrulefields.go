@@ -10,7 +10,7 @@ import (
 	"strconv"
 	"strings"
 
-	"dormouse/internal/alarmrule"
+	"dormouse/internal/domain/alarmrule"
 )
 
 // ruleFields describes the fields of an alarm rule. Each is named after its member, as in the API's errors.

@@ -7,7 +7,7 @@ import (
 	"strconv"
 	"strings"
 
-	"dormouse/internal/alarmrule"
+	"dormouse/internal/domain/alarmrule"
 	"dormouse/node/internal/devicedata/alarmrules"
 )
 

@@ -7,7 +7,7 @@ import (
 	"strconv"
 
 	filter "dormouse/codec/words"
-	"dormouse/internal/alarmrule"
+	"dormouse/internal/domain/alarmrule"
 	"dormouse/node/internal/devicedata/alarmrules"
 	"dormouse/node/internal/devicedata/suggest"
 	"dormouse/node/ui/words"

@@ -11,8 +11,8 @@ import (
 
 	"dormouse/actors/access"
 	"dormouse/codec/format"
-	"dormouse/internal/alarmrule"
-	"dormouse/internal/jsonobject"
+	"dormouse/internal/domain/alarmrule"
+	"dormouse/internal/util/jsonobject"
 	"dormouse/node/backend"
 	"dormouse/node/internal/devicedata/alarmrules"
 	"dormouse/node/ui/words"

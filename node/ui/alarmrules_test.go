@@ -14,7 +14,7 @@ import (
 	"dormouse/actors/access"
 	"dormouse/codec/format"
 	"dormouse/codec/platform"
-	"dormouse/internal/alarmrule"
+	"dormouse/internal/domain/alarmrule"
 	"dormouse/node/backend"
 )
 

@@ -13,7 +13,7 @@ import (
 	"dormouse/codec/lwm2m"
 	"dormouse/codec/mapping"
 	"dormouse/codec/platform"
-	"dormouse/internal/alarmrule"
+	"dormouse/internal/domain/alarmrule"
 	"dormouse/node/backend"
 	"dormouse/node/ui/words"
 )

@@ -4,8 +4,8 @@ import (
 	"strings"
 	"time"
 
-	"dormouse/internal/alarmrule"
-	"dormouse/internal/timing"
+	"dormouse/internal/domain/alarmrule"
+	"dormouse/internal/util/timing"
 	"dormouse/node/internal/devicedata/alarmrules"
 )
 

@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"dormouse/actors/access"
-	"dormouse/internal/participant"
+	"dormouse/internal/domain/participant"
 	"dormouse/node/internal/campaigns/campaign"
 	"dormouse/node/internal/front/hazard"
 	"dormouse/node/ui/words"

@@ -10,7 +10,7 @@ import (
 
 	"dormouse/actors/access"
 	"dormouse/codec/platform"
-	"dormouse/internal/participant"
+	"dormouse/internal/domain/participant"
 	"dormouse/node/internal/campaigns/campaign"
 )
 

@@ -9,7 +9,7 @@ import (
 	"strings"
 
 	"dormouse/codec/compare"
-	"dormouse/internal/participant"
+	"dormouse/internal/domain/participant"
 	"dormouse/node/internal/campaigns/campaign"
 	"dormouse/node/ui/words"
 )

@@ -4,7 +4,7 @@ import (
 	"net/url"
 
 	"dormouse/codec/platform"
-	"dormouse/internal/participant"
+	"dormouse/internal/domain/participant"
 	"dormouse/node/internal/campaigns/campaign"
 )
 

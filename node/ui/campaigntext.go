@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"dormouse/codec/platform"
-	"dormouse/internal/participant"
+	"dormouse/internal/domain/participant"
 	"dormouse/node/internal/campaigns/campaign"
 	"dormouse/node/ui/words"
 )

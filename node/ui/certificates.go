@@ -12,8 +12,8 @@ import (
 
 	"dormouse/actors/access"
 	"dormouse/codec/format"
-	"dormouse/internal/errortext"
 	"dormouse/internal/pemfile"
+	"dormouse/internal/util/errortext"
 	"dormouse/node/internal/pki/certwatch"
 	"dormouse/node/internal/pki/trust"
 	"dormouse/node/ui/words"

@@ -4,7 +4,7 @@ import (
 	"net/url"
 	"time"
 
-	"dormouse/internal/timing"
+	"dormouse/internal/util/timing"
 )
 
 // dailyRange is the range with which the charts of daily sums begin.

@@ -12,7 +12,7 @@ import (
 
 	"dormouse/actors/access"
 	filter "dormouse/codec/words"
-	"dormouse/internal/timing"
+	"dormouse/internal/util/timing"
 	"dormouse/node/internal/devicedata/fleetseries"
 	"dormouse/node/ui/words"
 )

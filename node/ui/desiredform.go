@@ -14,7 +14,7 @@ import (
 	"dormouse/codec/compare"
 	"dormouse/codec/lwm2m"
 	"dormouse/codec/platform"
-	"dormouse/internal/desired"
+	"dormouse/internal/domain/desired"
 	"dormouse/node/backend"
 	"dormouse/node/internal/campaigns/campaign"
 )

@@ -5,7 +5,7 @@ import (
 	"regexp"
 	"strings"
 
-	"dormouse/internal/errortext"
+	"dormouse/internal/util/errortext"
 )
 
 // memberLabels are the labels that forms have for members of the API, beside fieldLabels and campaignFields.

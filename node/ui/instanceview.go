@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"dormouse/codec/lwm2m"
-	"dormouse/internal/timing"
+	"dormouse/internal/util/timing"
 	"dormouse/node/client"
 	"dormouse/node/ui/words"
 )

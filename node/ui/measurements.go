@@ -8,7 +8,7 @@ import (
 
 	"dormouse/actors/access"
 	"dormouse/codec/platform"
-	"dormouse/internal/timing"
+	"dormouse/internal/util/timing"
 	"dormouse/node/ui/words"
 )
 

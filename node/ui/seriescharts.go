@@ -6,7 +6,7 @@ import (
 	"strings"
 	"time"
 
-	"dormouse/internal/timing"
+	"dormouse/internal/util/timing"
 	"dormouse/node/ui/chart"
 	"dormouse/node/ui/words"
 )

@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"dormouse/codec/platform"
-	"dormouse/internal/timing"
+	"dormouse/internal/util/timing"
 	"dormouse/node/ui/chart"
 )
 

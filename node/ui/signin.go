@@ -7,7 +7,7 @@ import (
 	"strings"
 
 	"dormouse/actors/access"
-	"dormouse/internal/errortext"
+	"dormouse/internal/util/errortext"
 	"dormouse/node/signin"
 	"dormouse/node/ui/words"
 )

@@ -12,7 +12,7 @@ import (
 	"time"
 
 	"dormouse/actors/access"
-	"dormouse/internal/timing"
+	"dormouse/internal/util/timing"
 	"dormouse/node/backend"
 	"dormouse/node/signin"
 )

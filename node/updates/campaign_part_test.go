@@ -11,7 +11,7 @@ import (
 	"dormouse/bench/device/fota"
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
-	"dormouse/internal/participant"
+	"dormouse/internal/domain/participant"
 )
 
 func TestCampaignOfACommand(t *testing.T) {

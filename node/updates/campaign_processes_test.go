@@ -20,7 +20,7 @@ import (
 	"dormouse/bench/server/servertest"
 	"dormouse/codec/ids"
 	"dormouse/codec/platform"
-	"dormouse/internal/seedtest"
+	"dormouse/internal/testkit/seedtest"
 	"dormouse/node/backend"
 	rest "dormouse/node/client"
 )

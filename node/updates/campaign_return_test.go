@@ -8,7 +8,7 @@ import (
 	"dormouse/bench/device"
 	"dormouse/bench/device/fota"
 	"dormouse/codec/coap"
-	"dormouse/internal/participant"
+	"dormouse/internal/domain/participant"
 )
 
 // registerEvery has the device send a Register at each wake-up, as Anjay does without DTLS.

@@ -13,7 +13,7 @@ import (
 	"dormouse/bench/device"
 	"dormouse/bench/device/fota"
 	"dormouse/codec/series"
-	"dormouse/internal/participant"
+	"dormouse/internal/domain/participant"
 )
 
 func TestCampaignUpdatesAndWatches(t *testing.T) {

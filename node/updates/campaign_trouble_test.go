@@ -12,7 +12,7 @@ import (
 	"dormouse/bench/device/fota"
 	"dormouse/codec/series"
 	"dormouse/codec/wire"
-	"dormouse/internal/participant"
+	"dormouse/internal/domain/participant"
 )
 
 func TestCampaignWatchSeesAlarmsRise(t *testing.T) {

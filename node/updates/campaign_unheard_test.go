@@ -10,7 +10,7 @@ import (
 	"dormouse/actors/operations"
 	"dormouse/bench/device"
 	"dormouse/codec/coap"
-	"dormouse/internal/participant"
+	"dormouse/internal/domain/participant"
 )
 
 const twoWrites = "write /1/0/2 5\nwrite /1/0/3 50"

@@ -14,8 +14,8 @@ import (
 	"dormouse/codec/format"
 	"dormouse/codec/lwm2m"
 	"dormouse/codec/wire"
-	"dormouse/internal/participant"
-	"dormouse/internal/storetest"
+	"dormouse/internal/domain/participant"
+	"dormouse/internal/testkit/storetest"
 )
 
 // restore replaces the disk with a backup, and gives its job the events of a restore.

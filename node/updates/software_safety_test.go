@@ -11,7 +11,7 @@ import (
 	"dormouse/codec/coap"
 	"dormouse/codec/lwm2m"
 	"dormouse/codec/wire"
-	"dormouse/internal/participant"
+	"dormouse/internal/domain/participant"
 )
 
 // An update never leaves a device without its software: it checks first, waits for a slow device,

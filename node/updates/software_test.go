@@ -17,8 +17,8 @@ import (
 	"dormouse/codec/format"
 	"dormouse/codec/platform"
 	"dormouse/codec/wire"
-	"dormouse/internal/participant"
-	"dormouse/internal/seedtest"
+	"dormouse/internal/domain/participant"
+	"dormouse/internal/testkit/seedtest"
 )
 
 // withParts are the options of a device with three components, and the package "evaluation" 1.0.0.

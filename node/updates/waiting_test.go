@@ -8,7 +8,7 @@ import (
 	"dormouse/bench/device"
 	"dormouse/bench/device/fota"
 	"dormouse/codec/coap"
-	"dormouse/internal/participant"
+	"dormouse/internal/domain/participant"
 )
 
 func TestOperationWaitsForTheRestartThatInstalls(t *testing.T) {

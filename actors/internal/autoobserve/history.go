@@ -7,7 +7,7 @@ import (
 	"dormouse/actors/observe"
 	"dormouse/codec/coap"
 	"dormouse/codec/lwm2m"
-	"dormouse/internal/timing"
+	"dormouse/internal/util/timing"
 )
 
 // History records which Observe and Write-Attributes requests a device has rejected, and the related

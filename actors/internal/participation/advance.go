@@ -5,8 +5,8 @@ import (
 	"time"
 
 	"dormouse/actors/firmware"
-	"dormouse/internal/participant"
-	"dormouse/internal/timing"
+	"dormouse/internal/domain/participant"
+	"dormouse/internal/util/timing"
 )
 
 // Device is a snapshot of a device's state, from which its progress in a campaign is computed. The device's

@@ -3,7 +3,7 @@ package participation
 import (
 	"testing"
 
-	"dormouse/internal/participant"
+	"dormouse/internal/domain/participant"
 )
 
 func TestDeviceThatLeavesDuringItsWatchKeepsOnlyASuccess(t *testing.T) {

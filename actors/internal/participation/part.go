@@ -5,8 +5,8 @@ import (
 
 	"dormouse/codec/ids"
 	"dormouse/codec/lwm2m"
-	"dormouse/internal/desired"
-	"dormouse/internal/participant"
+	"dormouse/internal/domain/desired"
+	"dormouse/internal/domain/participant"
 )
 
 // phase is the state of a Part's state machine. The numeric values are stored, so they must not change.

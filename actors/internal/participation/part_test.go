@@ -11,8 +11,8 @@ import (
 	"dormouse/actors/firmware"
 	"dormouse/codec/compare"
 	"dormouse/codec/lwm2m"
-	"dormouse/internal/desired"
-	"dormouse/internal/participant"
+	"dormouse/internal/domain/desired"
+	"dormouse/internal/domain/participant"
 )
 
 // Whole campaigns run in node/updates, with the real endpoint and a simulated device.

@@ -3,8 +3,8 @@ package participation
 import (
 	"time"
 
-	"dormouse/internal/participant"
-	"dormouse/internal/timing"
+	"dormouse/internal/domain/participant"
+	"dormouse/internal/util/timing"
 )
 
 // Step is an action on a device that requires a permit, which is the campaign's short-lived permission

@@ -4,7 +4,7 @@ import (
 	"time"
 
 	"dormouse/codec/lwm2m"
-	"dormouse/internal/desired"
+	"dormouse/internal/domain/desired"
 )
 
 // The monitoring period of a profile campaign ends with a desired.Check, which reads the profile's

@@ -9,8 +9,8 @@ import (
 
 	"dormouse/codec/lwm2m"
 	"dormouse/codec/wire"
-	"dormouse/internal/desired"
-	"dormouse/internal/participant"
+	"dormouse/internal/domain/desired"
+	"dormouse/internal/domain/participant"
 )
 
 // MaxParts is the maximum number of campaigns in which a device can participate at the same time.

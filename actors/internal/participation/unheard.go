@@ -4,7 +4,7 @@ import (
 	"strings"
 	"time"
 
-	"dormouse/internal/participant"
+	"dormouse/internal/domain/participant"
 )
 
 // A device has the Unheard flag, which marks an unconfirmed installation, from the first request of a

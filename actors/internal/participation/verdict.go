@@ -5,8 +5,8 @@ import (
 
 	"dormouse/actors/firmware"
 	"dormouse/codec/lwm2m"
-	"dormouse/internal/desired"
-	"dormouse/internal/participant"
+	"dormouse/internal/domain/desired"
+	"dormouse/internal/domain/participant"
 )
 
 // FollowJob updates the Part after the campaign's firmware job on the device has changed. versionPath

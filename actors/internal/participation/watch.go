@@ -7,7 +7,7 @@ import (
 	"dormouse/actors/firmware"
 	"dormouse/codec/lwm2m"
 	"dormouse/codec/series"
-	"dormouse/internal/participant"
+	"dormouse/internal/domain/participant"
 )
 
 // Registered tells a campaign's monitoring that the device has sent a Register, which may indicate a reboot.

@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"syscall"
 
-	"dormouse/internal/hugepages"
+	"dormouse/internal/util/hugepages"
 )
 
 // The overload queue's memory is divided into fixed-size cells, which are linked into lists to store byte

@@ -9,7 +9,7 @@ import (
 	"unsafe"
 
 	"dormouse/codec/dtlsrec"
-	"dormouse/internal/seedtest"
+	"dormouse/internal/testkit/seedtest"
 )
 
 // pair is a Link of a handshake that never was, and the server's cipher.

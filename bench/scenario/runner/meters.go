@@ -12,7 +12,7 @@ import (
 	"dormouse/bench/api"
 	"dormouse/bench/scenario"
 	"dormouse/bench/scenario/results"
-	"dormouse/internal/timing"
+	"dormouse/internal/util/timing"
 )
 
 const (

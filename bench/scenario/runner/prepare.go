@@ -17,7 +17,7 @@ import (
 	"dormouse/bench/scenario"
 	"dormouse/bench/scenario/virtual"
 	"dormouse/codec/ids"
-	"dormouse/internal/timing"
+	"dormouse/internal/util/timing"
 )
 
 // network is a crowd.Socket or crowd.Ports.

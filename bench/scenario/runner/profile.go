@@ -10,7 +10,7 @@ import (
 
 	"dormouse/bench/api"
 	"dormouse/bench/scenario"
-	"dormouse/internal/timing"
+	"dormouse/internal/util/timing"
 )
 
 // Profile asks for a CPU profile of the node that serves the API. The profile begins with

@@ -5,7 +5,7 @@ package systemtest
 import (
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
-	"dormouse/internal/storetest"
+	"dormouse/internal/testkit/storetest"
 )
 
 // Store implements system.Store in memory. It always acts as the leader of the system group.

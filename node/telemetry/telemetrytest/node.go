@@ -11,7 +11,7 @@ import (
 	"dormouse/actors/endpoint"
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
-	"dormouse/internal/storetest"
+	"dormouse/internal/testkit/storetest"
 	"dormouse/node/backend"
 	"dormouse/node/binaries"
 	"dormouse/node/internal/nodetest"

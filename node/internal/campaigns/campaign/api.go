@@ -4,7 +4,7 @@ import (
 	"time"
 
 	"dormouse/codec/ids"
-	"dormouse/internal/participant"
+	"dormouse/internal/domain/participant"
 )
 
 // The API path of campaigns, and the name of the JSON field that holds a list of campaigns.

@@ -4,7 +4,7 @@ import (
 	"slices"
 	"time"
 
-	"dormouse/internal/participant"
+	"dormouse/internal/domain/participant"
 	"dormouse/node/backend"
 )
 

@@ -6,7 +6,7 @@ import (
 	"testing"
 	"time"
 
-	"dormouse/internal/participant"
+	"dormouse/internal/domain/participant"
 	"dormouse/node/backend"
 )
 

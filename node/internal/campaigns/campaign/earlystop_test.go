@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"dormouse/codec/format"
-	"dormouse/internal/participant"
+	"dormouse/internal/domain/participant"
 )
 
 func TestEarlyStopIsTheDefaultOfPlansWithoutAStopRule(t *testing.T) {

@@ -7,8 +7,8 @@ import (
 	"slices"
 	"time"
 
-	"dormouse/internal/participant"
-	"dormouse/internal/timing"
+	"dormouse/internal/domain/participant"
+	"dormouse/internal/util/timing"
 )
 
 // Outlook is the input of a forecast: the current state of a campaign and a sample of its devices.

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"time"
 
-	"dormouse/internal/participant"
+	"dormouse/internal/domain/participant"
 )
 
 // These constants define when a campaign may open its next wave. In the current wave, gatePercent percent of

@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"dormouse/codec/ids"
-	"dormouse/internal/participant"
+	"dormouse/internal/domain/participant"
 )
 
 const (

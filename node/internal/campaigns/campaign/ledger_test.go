@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"dormouse/codec/ids"
-	"dormouse/internal/participant"
+	"dormouse/internal/domain/participant"
 )
 
 // firstLedger is that of the leader which has opened the canary.

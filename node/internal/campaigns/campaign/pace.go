@@ -3,7 +3,7 @@ package campaign
 import (
 	"time"
 
-	"dormouse/internal/timing"
+	"dormouse/internal/util/timing"
 )
 
 const (

@@ -5,8 +5,8 @@ import (
 	"time"
 
 	"dormouse/codec/ids"
-	"dormouse/internal/jsonobject"
-	"dormouse/internal/participant"
+	"dormouse/internal/domain/participant"
+	"dormouse/internal/util/jsonobject"
 )
 
 // Plan is the definition of a campaign as a client requested it, with all defaults filled in. Exactly

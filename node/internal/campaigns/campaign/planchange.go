@@ -9,7 +9,7 @@ import (
 	"dormouse/actors/command"
 	"dormouse/codec/ids"
 	"dormouse/codec/platform"
-	"dormouse/internal/participant"
+	"dormouse/internal/domain/participant"
 )
 
 // Kind returns the kind of change that the plan makes: firmware, a profile or a command. An operation

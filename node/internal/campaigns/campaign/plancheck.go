@@ -12,7 +12,7 @@ import (
 	"dormouse/actors/command"
 	"dormouse/codec/format"
 	"dormouse/codec/platform"
-	"dormouse/internal/participant"
+	"dormouse/internal/domain/participant"
 	"dormouse/node/backend"
 )
 

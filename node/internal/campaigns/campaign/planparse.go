@@ -12,7 +12,7 @@ import (
 	"time"
 
 	"dormouse/codec/platform"
-	"dormouse/internal/jsonobject"
+	"dormouse/internal/util/jsonobject"
 	"dormouse/node/backend"
 )
 

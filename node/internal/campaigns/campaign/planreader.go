@@ -4,7 +4,7 @@ import (
 	"errors"
 
 	"dormouse/codec/platform"
-	"dormouse/internal/jsonobject"
+	"dormouse/internal/util/jsonobject"
 	"dormouse/node/backend"
 )
 

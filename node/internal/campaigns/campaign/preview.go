@@ -8,8 +8,8 @@ import (
 	"time"
 
 	"dormouse/codec/platform"
-	"dormouse/internal/participant"
-	"dormouse/internal/timing"
+	"dormouse/internal/domain/participant"
+	"dormouse/internal/util/timing"
 )
 
 // Sample is the input for previewing a campaign: the number of devices that the campaign would target, and

@@ -8,7 +8,7 @@ import (
 	"strings"
 	"time"
 
-	"dormouse/internal/participant"
+	"dormouse/internal/domain/participant"
 )
 
 // Show returns the API representation of the campaign. It leaves out fields such as the ID and the creator,

@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"dormouse/codec/ids"
-	"dormouse/internal/participant"
+	"dormouse/internal/domain/participant"
 )
 
 // The decisions alone, against a model of sleepers, so that there can be hundreds of runs.

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"time"
 
-	"dormouse/internal/timing"
+	"dormouse/internal/util/timing"
 )
 
 // delay identifies a reason for which a simulated device waits in a forecast.

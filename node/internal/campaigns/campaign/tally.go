@@ -1,6 +1,6 @@
 package campaign
 
-import "dormouse/internal/participant"
+import "dormouse/internal/domain/participant"
 
 // Tally holds the counts of a campaign's devices by wave, state and cause. Each shard stores its own Tally,
 // and updates it atomically with each device's campaign record. The counts are therefore always consistent,

@@ -6,7 +6,7 @@ import (
 
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
-	"dormouse/internal/participant"
+	"dormouse/internal/domain/participant"
 )
 
 // Target is a campaign's record of one device: its wave, its progress, and properties such as its hardware

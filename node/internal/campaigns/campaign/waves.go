@@ -8,7 +8,7 @@ import (
 	"slices"
 
 	"dormouse/codec/platform"
-	"dormouse/internal/participant"
+	"dormouse/internal/domain/participant"
 )
 
 // Filters returns the search filters to evaluate for each device of a campaign, in this order: the plan's

@@ -10,8 +10,8 @@ import (
 
 	"dormouse/codec/ids"
 	"dormouse/codec/words"
-	"dormouse/internal/participant"
-	"dormouse/internal/seedtest"
+	"dormouse/internal/domain/participant"
+	"dormouse/internal/testkit/seedtest"
 )
 
 // withMisses answers the plan's searches by a device's traits.

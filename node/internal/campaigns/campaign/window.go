@@ -7,7 +7,7 @@ import (
 	"sync"
 	"time"
 
-	"dormouse/internal/participant"
+	"dormouse/internal/domain/participant"
 	"dormouse/node/backend"
 )
 

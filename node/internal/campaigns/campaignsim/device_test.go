@@ -10,7 +10,7 @@ import (
 	"dormouse/bench/device/fota"
 	"dormouse/codec/platform"
 	"dormouse/codec/series"
-	"dormouse/internal/participant"
+	"dormouse/internal/domain/participant"
 	"dormouse/node/backend"
 	"dormouse/node/internal/campaigns/campaign"
 )

@@ -11,7 +11,7 @@ import (
 
 	"dormouse/bench/device"
 	"dormouse/bench/device/fota"
-	"dormouse/internal/participant"
+	"dormouse/internal/domain/participant"
 	"dormouse/node/backend"
 	"dormouse/node/internal/campaigns/campaign"
 )

@@ -19,7 +19,7 @@ import (
 	"dormouse/actors/access"
 	"dormouse/codec/ids"
 	"dormouse/codec/platform"
-	"dormouse/internal/storetest"
+	"dormouse/internal/testkit/storetest"
 	"dormouse/node/backend"
 	"dormouse/node/bulkops"
 	"dormouse/node/internal/campaigns/campaign"

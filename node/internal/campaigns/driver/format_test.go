@@ -10,7 +10,7 @@ import (
 
 	"dormouse/codec/format"
 	"dormouse/codec/ids"
-	"dormouse/internal/participant"
+	"dormouse/internal/domain/participant"
 	"dormouse/node/internal/campaigns/campaign"
 	"dormouse/node/internal/campaigns/jobs"
 	"dormouse/node/owner"

@@ -11,8 +11,8 @@ import (
 
 	"dormouse/actors/endpoint"
 	"dormouse/codec/ids"
-	"dormouse/internal/participant"
-	"dormouse/internal/timing"
+	"dormouse/internal/domain/participant"
+	"dormouse/internal/util/timing"
 	"dormouse/node/backend"
 	"dormouse/node/internal/campaigns/campaign"
 	"dormouse/node/internal/campaigns/jobs"

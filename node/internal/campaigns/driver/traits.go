@@ -6,7 +6,7 @@ import (
 	"slices"
 
 	"dormouse/codec/ids"
-	"dormouse/internal/participant"
+	"dormouse/internal/domain/participant"
 	"dormouse/node/internal/campaigns/campaign"
 	"dormouse/node/internal/campaigns/jobs"
 	"dormouse/node/owner"

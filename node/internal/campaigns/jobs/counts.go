@@ -7,7 +7,7 @@ import (
 	"strings"
 
 	"dormouse/actors/firmware"
-	"dormouse/internal/participant"
+	"dormouse/internal/domain/participant"
 )
 
 // State is the status of one device in a job. The numeric values are stored on disk, and the values

@@ -11,7 +11,7 @@ import (
 	"dormouse/codec/format"
 	"dormouse/codec/lwm2m"
 	"dormouse/codec/model"
-	"dormouse/internal/desired"
+	"dormouse/internal/domain/desired"
 	"dormouse/node/backend"
 	"dormouse/node/owner"
 	"dormouse/node/profiles"

@@ -10,8 +10,8 @@ import (
 	"unicode/utf8"
 
 	"dormouse/codec/ids"
-	"dormouse/internal/changelog"
-	"dormouse/internal/timing"
+	"dormouse/internal/domain/changelog"
+	"dormouse/internal/util/timing"
 	"dormouse/node/internal/dataout/feed"
 )
 

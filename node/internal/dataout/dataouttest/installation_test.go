@@ -9,7 +9,7 @@ import (
 	"strings"
 	"testing"
 
-	"dormouse/internal/ports/portstest"
+	"dormouse/internal/util/ports/portstest"
 	"dormouse/node/app"
 	"dormouse/node/app/apptest"
 	"dormouse/node/config"

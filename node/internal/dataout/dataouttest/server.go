@@ -9,7 +9,7 @@ import (
 	"testing"
 	"time"
 
-	"dormouse/internal/ports/portstest"
+	"dormouse/internal/util/ports/portstest"
 	"dormouse/node/internal/dataout/target"
 )
 

@@ -21,7 +21,7 @@ import (
 	"dormouse/codec/decoder"
 	"dormouse/codec/ids"
 	"dormouse/codec/jsontext"
-	"dormouse/internal/changelog"
+	"dormouse/internal/domain/changelog"
 	"dormouse/node/internal/dataout/feed"
 	"dormouse/node/internal/dataout/target"
 	"dormouse/node/internal/outbound"

@@ -9,7 +9,7 @@ import (
 	"dormouse/codec/format"
 	"dormouse/codec/series"
 	"dormouse/codec/wire"
-	"dormouse/internal/changelog"
+	"dormouse/internal/domain/changelog"
 )
 
 func TestEndOfAnAlarmThatHasChanged(t *testing.T) {

@@ -8,7 +8,7 @@ import (
 	"dormouse/actors/endpoint"
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
-	"dormouse/internal/changelog"
+	"dormouse/internal/domain/changelog"
 	"dormouse/node/backend"
 	"dormouse/node/owner"
 )

@@ -11,7 +11,7 @@ import (
 
 	"dormouse/actors/access"
 	"dormouse/codec/filter"
-	"dormouse/internal/changelog"
+	"dormouse/internal/domain/changelog"
 )
 
 // Filter selects messages by a condition in the inventory's query language. The condition can refer to

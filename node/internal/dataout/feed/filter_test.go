@@ -5,7 +5,7 @@ import (
 	"testing"
 
 	"dormouse/actors/access"
-	"dormouse/internal/changelog"
+	"dormouse/internal/domain/changelog"
 )
 
 func TestFilterPasses(t *testing.T) {

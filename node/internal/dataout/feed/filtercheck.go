@@ -9,7 +9,7 @@ import (
 	"strings"
 
 	"dormouse/codec/filter"
-	"dormouse/internal/changelog"
+	"dormouse/internal/domain/changelog"
 )
 
 var (

@@ -5,7 +5,7 @@ import (
 	"strings"
 
 	"dormouse/codec/format"
-	"dormouse/internal/changelog"
+	"dormouse/internal/domain/changelog"
 )
 
 // CheckLevel returns a format.ErrUpgrade if older nodes in the cluster could evaluate the filter differently.

@@ -5,7 +5,7 @@ import (
 	"testing"
 
 	"dormouse/codec/format"
-	"dormouse/internal/changelog"
+	"dormouse/internal/domain/changelog"
 )
 
 func TestFilterLevel(t *testing.T) {

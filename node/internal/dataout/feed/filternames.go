@@ -8,7 +8,7 @@ import (
 	"strings"
 
 	"dormouse/codec/words"
-	"dormouse/internal/changelog"
+	"dormouse/internal/domain/changelog"
 )
 
 // builtIn lists, for each kind of change, the field paths that the server puts into a message's data.

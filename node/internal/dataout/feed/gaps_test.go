@@ -10,7 +10,7 @@ import (
 
 	"dormouse/codec/format"
 	"dormouse/codec/wire"
-	"dormouse/internal/changelog"
+	"dormouse/internal/domain/changelog"
 	"dormouse/node/backend"
 )
 

@@ -14,8 +14,8 @@ import (
 	"dormouse/actors/endpoint"
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
-	"dormouse/internal/changelog"
-	"dormouse/internal/storetest"
+	"dormouse/internal/domain/changelog"
+	"dormouse/internal/testkit/storetest"
 	"dormouse/node/internal/nodetest"
 	"dormouse/node/owner"
 )

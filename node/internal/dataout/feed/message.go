@@ -7,7 +7,7 @@ import (
 
 	"dormouse/codec/ids"
 	"dormouse/codec/platform"
-	"dormouse/internal/changelog"
+	"dormouse/internal/domain/changelog"
 )
 
 // Message is a change in the form in which it is sent to other systems, or a notice that changes are

@@ -9,8 +9,8 @@ import (
 	"time"
 
 	"dormouse/codec/ids"
-	"dormouse/internal/changelog"
-	"dormouse/internal/seedtest"
+	"dormouse/internal/domain/changelog"
+	"dormouse/internal/testkit/seedtest"
 	"dormouse/node/backend"
 	"dormouse/node/owner"
 )

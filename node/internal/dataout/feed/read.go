@@ -12,7 +12,7 @@ import (
 	"dormouse/actors/access"
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
-	"dormouse/internal/changelog"
+	"dormouse/internal/domain/changelog"
 	"dormouse/node/backend"
 	"dormouse/node/owner"
 )

@@ -9,7 +9,7 @@ import (
 	"dormouse/codec/format"
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
-	"dormouse/internal/changelog"
+	"dormouse/internal/domain/changelog"
 	"dormouse/node/backend"
 	"dormouse/node/owner"
 )

@@ -15,7 +15,7 @@ import (
 	"dormouse/codec/jsontext"
 	"dormouse/codec/platform"
 	"dormouse/codec/series"
-	"dormouse/internal/changelog"
+	"dormouse/internal/domain/changelog"
 	"dormouse/node/internal/present"
 )
 

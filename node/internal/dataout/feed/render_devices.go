@@ -6,7 +6,7 @@ import (
 	"dormouse/actors/endpoint"
 	"dormouse/actors/operations"
 	"dormouse/codec/platform"
-	"dormouse/internal/changelog"
+	"dormouse/internal/domain/changelog"
 	"dormouse/node/internal/present"
 )
 

@@ -23,7 +23,7 @@ import (
 	"dormouse/codec/platform"
 	"dormouse/codec/series"
 	"dormouse/codec/wire"
-	"dormouse/internal/changelog"
+	"dormouse/internal/domain/changelog"
 )
 
 var (

@@ -8,7 +8,7 @@ import (
 	"dormouse/actors/access"
 	"dormouse/codec/lwm2m"
 	"dormouse/codec/nodes"
-	"dormouse/internal/changelog"
+	"dormouse/internal/domain/changelog"
 )
 
 // appendValues appends the JSON data of a message with a device's resource values to dst. The data has

@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"dormouse/codec/ids"
-	"dormouse/internal/changelog"
+	"dormouse/internal/domain/changelog"
 	"dormouse/node/owner"
 )
 

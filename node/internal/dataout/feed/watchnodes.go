@@ -10,7 +10,7 @@ import (
 
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
-	"dormouse/internal/timing"
+	"dormouse/internal/util/timing"
 	"dormouse/node/owner"
 )
 

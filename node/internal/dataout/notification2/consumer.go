@@ -10,8 +10,8 @@ import (
 	"time"
 
 	"dormouse/codec/ids"
-	"dormouse/internal/changelog"
-	"dormouse/internal/timing"
+	"dormouse/internal/domain/changelog"
+	"dormouse/internal/util/timing"
 	"dormouse/node/backend"
 	"dormouse/node/internal/dataout/feed"
 	"dormouse/node/internal/dataout/streams"

@@ -8,7 +8,7 @@ import (
 	"strings"
 
 	"dormouse/actors/access"
-	"dormouse/internal/changelog"
+	"dormouse/internal/domain/changelog"
 	"dormouse/node/backend"
 	"dormouse/node/internal/dataout/feed"
 	"dormouse/node/system"

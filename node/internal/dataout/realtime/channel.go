@@ -6,7 +6,7 @@ import (
 
 	"dormouse/codec/ids"
 	"dormouse/codec/jsontext"
-	"dormouse/internal/changelog"
+	"dormouse/internal/domain/changelog"
 	"dormouse/node/backend"
 	"dormouse/node/internal/dataout/feed"
 	"dormouse/node/internal/dataout/streams"

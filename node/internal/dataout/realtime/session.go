@@ -13,7 +13,7 @@ import (
 	"dormouse/actors/access"
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
-	"dormouse/internal/changelog"
+	"dormouse/internal/domain/changelog"
 	"dormouse/node/backend"
 	"dormouse/node/internal/dataout/feed"
 	"dormouse/node/internal/dataout/streams"

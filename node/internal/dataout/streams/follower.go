@@ -7,8 +7,8 @@ import (
 	"time"
 
 	"dormouse/codec/ids"
-	"dormouse/internal/changelog"
-	"dormouse/internal/timing"
+	"dormouse/internal/domain/changelog"
+	"dormouse/internal/util/timing"
 	"dormouse/node/backend"
 	"dormouse/node/internal/dataout/feed"
 )

@@ -14,7 +14,7 @@ import (
 
 	actors "dormouse/actors/access"
 	"dormouse/codec/wire"
-	"dormouse/internal/changelog"
+	"dormouse/internal/domain/changelog"
 	"dormouse/node/internal/dataout/notification2"
 )
 

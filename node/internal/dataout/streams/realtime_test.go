@@ -14,7 +14,7 @@ import (
 	actors "dormouse/actors/access"
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
-	"dormouse/internal/changelog"
+	"dormouse/internal/domain/changelog"
 	"dormouse/node/internal/dataout/realtime"
 	"dormouse/node/signin"
 )

@@ -16,7 +16,7 @@ import (
 
 	actors "dormouse/actors/access"
 	"dormouse/codec/ids"
-	"dormouse/internal/changelog"
+	"dormouse/internal/domain/changelog"
 	"dormouse/node/client"
 	"dormouse/node/internal/dataout/streams"
 )

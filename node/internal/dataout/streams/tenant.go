@@ -11,7 +11,7 @@ import (
 
 	"dormouse/actors/access"
 	"dormouse/codec/ids"
-	"dormouse/internal/changelog"
+	"dormouse/internal/domain/changelog"
 	"dormouse/node/backend"
 	"dormouse/node/internal/dataout/feed"
 )

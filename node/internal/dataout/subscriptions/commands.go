@@ -7,7 +7,7 @@ import (
 
 	"dormouse/actors/access"
 	"dormouse/codec/ids"
-	"dormouse/internal/timing"
+	"dormouse/internal/util/timing"
 	"dormouse/node/internal/dataout/commands"
 	"dormouse/node/internal/dataout/feed"
 	"dormouse/node/internal/dataout/target"

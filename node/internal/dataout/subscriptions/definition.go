@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"dormouse/actors/access"
-	"dormouse/internal/changelog"
+	"dormouse/internal/domain/changelog"
 	"dormouse/node/backend"
 	"dormouse/node/internal/dataout/feed"
 	"dormouse/node/internal/dataout/target"

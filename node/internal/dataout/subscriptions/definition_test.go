@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"dormouse/actors/access"
-	"dormouse/internal/changelog"
+	"dormouse/internal/domain/changelog"
 	"dormouse/node/internal/dataout/feed"
 	"dormouse/node/internal/dataout/target"
 )

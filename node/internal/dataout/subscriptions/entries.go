@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"dormouse/codec/ids"
-	"dormouse/internal/timing"
+	"dormouse/internal/util/timing"
 	"dormouse/node/internal/dataout/feed"
 	"dormouse/node/owner"
 )

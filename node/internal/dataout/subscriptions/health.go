@@ -8,7 +8,7 @@ import (
 
 	"dormouse/actors/access"
 	"dormouse/codec/ids"
-	"dormouse/internal/changelog"
+	"dormouse/internal/domain/changelog"
 	"dormouse/node/internal/dataout/feed"
 	"dormouse/node/owner"
 )

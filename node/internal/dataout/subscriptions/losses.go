@@ -11,8 +11,8 @@ import (
 	"dormouse/actors/endpoint"
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
-	"dormouse/internal/changelog"
-	"dormouse/internal/timing"
+	"dormouse/internal/domain/changelog"
+	"dormouse/internal/util/timing"
 	"dormouse/node/internal/dataout/feed"
 	"dormouse/node/owner"
 )

@@ -6,8 +6,8 @@ import (
 
 	"dormouse/actors/access"
 	"dormouse/codec/wire"
-	"dormouse/internal/changelog"
-	"dormouse/internal/timing"
+	"dormouse/internal/domain/changelog"
+	"dormouse/internal/util/timing"
 	"dormouse/node/backend"
 	"dormouse/node/internal/dataout/alarmmail"
 	"dormouse/node/internal/dataout/feed"

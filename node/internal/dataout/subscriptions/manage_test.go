@@ -12,7 +12,7 @@ import (
 	"dormouse/actors/access"
 	"dormouse/codec/format"
 	"dormouse/codec/wire"
-	"dormouse/internal/changelog"
+	"dormouse/internal/domain/changelog"
 	"dormouse/node/backend"
 	"dormouse/node/internal/dataout/feed"
 	"dormouse/node/internal/dataout/subscriptions"

@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"dormouse/codec/ids"
-	"dormouse/internal/changelog"
+	"dormouse/internal/domain/changelog"
 	"dormouse/node/internal/dataout/feed"
 	"dormouse/node/internal/dataout/target"
 )

@@ -6,8 +6,8 @@ import (
 	"slices"
 	"time"
 
-	"dormouse/internal/changelog"
-	"dormouse/internal/timing"
+	"dormouse/internal/domain/changelog"
+	"dormouse/internal/util/timing"
 	"dormouse/node/internal/dataout/feed"
 	"dormouse/node/internal/dataout/target"
 )

@@ -8,7 +8,7 @@ import (
 
 	"dormouse/actors/endpoint"
 	"dormouse/codec/ids"
-	"dormouse/internal/timing"
+	"dormouse/internal/util/timing"
 	"dormouse/node/internal/dataout/alarmmail"
 	"dormouse/node/internal/dataout/commands"
 	"dormouse/node/internal/dataout/feed"

@@ -10,8 +10,8 @@ import (
 
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
-	"dormouse/internal/changelog"
-	"dormouse/internal/timing"
+	"dormouse/internal/domain/changelog"
+	"dormouse/internal/util/timing"
 	"dormouse/node/backend"
 	"dormouse/node/internal/dataout/feed"
 )

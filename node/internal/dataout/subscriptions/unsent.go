@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"dormouse/codec/format"
-	"dormouse/internal/changelog"
+	"dormouse/internal/domain/changelog"
 	"dormouse/node/internal/dataout/feed"
 	"dormouse/node/owner"
 )

@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"dormouse/codec/platform"
-	"dormouse/internal/alarmrule"
+	"dormouse/internal/domain/alarmrule"
 )
 
 // These are the API paths of alarm rules. The path of each rule has two subpaths: /blind lists the devices

@@ -10,8 +10,8 @@ import (
 	"dormouse/actors/endpoint"
 	"dormouse/codec/ids"
 	"dormouse/codec/lwm2m"
-	"dormouse/internal/alarmrule"
-	"dormouse/internal/decoded"
+	"dormouse/internal/domain/alarmrule"
+	"dormouse/internal/domain/decoded"
 	"dormouse/node/backend"
 	"dormouse/node/owner"
 )

@@ -11,7 +11,7 @@ import (
 	"dormouse/actors/access"
 	"dormouse/codec/lwm2m"
 	"dormouse/codec/words"
-	"dormouse/internal/alarmrule"
+	"dormouse/internal/domain/alarmrule"
 	"dormouse/node/backend"
 	"dormouse/node/owner"
 	"dormouse/node/system"

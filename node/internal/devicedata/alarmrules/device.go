@@ -17,9 +17,9 @@ import (
 	"dormouse/codec/rhythm"
 	"dormouse/codec/series"
 	"dormouse/codec/wire"
-	"dormouse/internal/alarmrule"
-	"dormouse/internal/decoded"
-	"dormouse/internal/devicetexts"
+	"dormouse/internal/domain/alarmrule"
+	"dormouse/internal/domain/decoded"
+	"dormouse/internal/domain/devicetexts"
 	"dormouse/internal/reading"
 )
 

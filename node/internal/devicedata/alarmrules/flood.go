@@ -14,8 +14,8 @@ import (
 	"dormouse/codec/ids"
 	"dormouse/codec/series"
 	"dormouse/codec/wire"
-	"dormouse/internal/alarmrule"
-	"dormouse/internal/timing"
+	"dormouse/internal/domain/alarmrule"
+	"dormouse/internal/util/timing"
 	"dormouse/node/owner"
 	"dormouse/node/system"
 )

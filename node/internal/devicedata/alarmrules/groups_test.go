@@ -12,7 +12,7 @@ import (
 	"dormouse/codec/ids"
 	"dormouse/codec/platform"
 	"dormouse/codec/words"
-	"dormouse/internal/alarmrule"
+	"dormouse/internal/domain/alarmrule"
 	"dormouse/node/internal/groupnames"
 	"dormouse/node/owner"
 	"dormouse/node/system"

@@ -7,8 +7,8 @@ import (
 	"time"
 
 	"dormouse/actors/access"
-	"dormouse/internal/alarmrule"
-	"dormouse/internal/timing"
+	"dormouse/internal/domain/alarmrule"
+	"dormouse/internal/util/timing"
 	"dormouse/node/owner"
 )
 

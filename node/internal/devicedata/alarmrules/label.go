@@ -9,7 +9,7 @@ import (
 
 	"dormouse/codec/lwm2m"
 	"dormouse/codec/protocol"
-	"dormouse/internal/alarmrule"
+	"dormouse/internal/domain/alarmrule"
 	"dormouse/internal/omameter"
 	"dormouse/node/internal/devicedata/suggest"
 )

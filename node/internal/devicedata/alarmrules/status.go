@@ -9,8 +9,8 @@ import (
 	"time"
 
 	"dormouse/codec/ids"
-	"dormouse/internal/alarmrule"
-	"dormouse/internal/timing"
+	"dormouse/internal/domain/alarmrule"
+	"dormouse/internal/util/timing"
 	"dormouse/node/backend"
 	"dormouse/node/owner"
 )

@@ -13,9 +13,9 @@ import (
 	"dormouse/actors/endpoint"
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
-	"dormouse/internal/alarmrule"
-	"dormouse/internal/radiocell"
-	"dormouse/internal/timing"
+	"dormouse/internal/domain/alarmrule"
+	"dormouse/internal/domain/radiocell"
+	"dormouse/internal/util/timing"
 	"dormouse/node/owner"
 )
 

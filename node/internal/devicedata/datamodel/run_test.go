@@ -9,7 +9,7 @@ import (
 	"strings"
 	"time"
 
-	"dormouse/internal/ports"
+	"dormouse/internal/util/ports"
 	"dormouse/node/app/apptest"
 )
 

@@ -13,7 +13,7 @@ import (
 	"dormouse/codec/ids"
 	"dormouse/codec/platform"
 	"dormouse/codec/series"
-	"dormouse/internal/seedtest"
+	"dormouse/internal/testkit/seedtest"
 	"dormouse/node/backend"
 	"dormouse/node/internal/devicedata/fleetseries"
 	"dormouse/node/telemetry"

@@ -21,7 +21,7 @@ import (
 	"dormouse/codec/platform"
 	"dormouse/codec/series"
 	"dormouse/codec/wire"
-	"dormouse/internal/dropped"
+	"dormouse/internal/domain/dropped"
 	"dormouse/node/internal/services"
 	"dormouse/node/owner"
 )

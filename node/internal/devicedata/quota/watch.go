@@ -12,7 +12,7 @@ import (
 	"dormouse/codec/ids"
 	"dormouse/codec/platform"
 	"dormouse/codec/series"
-	"dormouse/internal/timing"
+	"dormouse/internal/util/timing"
 	"dormouse/node/backend"
 )
 

@@ -11,7 +11,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"dormouse/codec/jsontext"
-	"dormouse/internal/errortext"
+	"dormouse/internal/util/errortext"
 	"dormouse/node/config"
 )
 

@@ -17,7 +17,7 @@ import (
 	"dormouse/actors/access"
 	"dormouse/actors/endpoint"
 	"dormouse/codec/format"
-	"dormouse/internal/timing"
+	"dormouse/internal/util/timing"
 	"dormouse/node/backend"
 	"dormouse/node/system"
 )

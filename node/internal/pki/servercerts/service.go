@@ -18,7 +18,7 @@ import (
 
 	"dormouse/actors/access"
 	"dormouse/codec/format"
-	"dormouse/internal/timing"
+	"dormouse/internal/util/timing"
 	"dormouse/node/backend"
 	"dormouse/node/internal/pki/ca"
 	"dormouse/node/system"

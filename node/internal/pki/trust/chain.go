@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"dormouse/actors/endpoint"
-	"dormouse/internal/timing"
+	"dormouse/internal/util/timing"
 	"dormouse/node/refusals"
 )
 

@@ -4,7 +4,7 @@ import (
 	"slices"
 	"time"
 
-	"dormouse/internal/timing"
+	"dormouse/internal/util/timing"
 )
 
 // period is a time interval during which a certificate is valid. Both of its ends are inclusive.

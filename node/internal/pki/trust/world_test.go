@@ -25,7 +25,7 @@ import (
 	"dormouse/codec/ids"
 	"dormouse/codec/provision"
 	"dormouse/codec/wire"
-	"dormouse/internal/storetest"
+	"dormouse/internal/testkit/storetest"
 	"dormouse/node/backend"
 	"dormouse/node/credentials"
 	"dormouse/node/dtlsfront"

@@ -16,7 +16,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"dormouse/internal/timing"
+	"dormouse/internal/util/timing"
 )
 
 const (

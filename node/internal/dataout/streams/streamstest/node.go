@@ -10,7 +10,7 @@ import (
 
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
-	"dormouse/internal/storetest"
+	"dormouse/internal/testkit/storetest"
 	"dormouse/node/access"
 	"dormouse/node/internal/dataout/feed"
 	"dormouse/node/internal/dataout/notification2"
