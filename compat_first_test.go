@@ -24,8 +24,8 @@ func listGoChanges(t *testing.T, source string) []string {
 
 // The packages between which types have moved since each release, with an alias left behind.
 var (
-	movedSinceFirst = regexp.MustCompile(`dormouse/node/(admin|backend|backend/backendtest|owner|system)\.| any\b`)
-	movedSinceLast  = regexp.MustCompile(`dormouse/(node/internal/[\w/]+|node/bulkops|codec/platform|internal/[\w/]+)\.`)
+	movedSinceFirst = regexp.MustCompile(`dormouse/(node/(admin|backend|backend/backendtest|owner|system)|actors/(endpoint|internal/effects))\.| any\b`)
+	movedSinceLast  = regexp.MustCompile(`dormouse/(node/internal/[\w/]+|node/bulkops|codec/platform|internal/[\w/]+|actors/endpoint|actors/internal/effects)\.`)
 )
 
 // isOnlyMoved reports that a line of apidiff differs only in the package of a type. apidiff

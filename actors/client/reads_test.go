@@ -63,7 +63,7 @@ func TestAFailedReadChangesNoBootstrap(t *testing.T) {
 			if events++; events != reloadBefore {
 				before := state.reads
 				w.env.State = state
-				handleUnlessPanic(w, ev, fx)
+				w.c.Handle(w.now, ev, fx)
 				if w.env.State = w.store; before >= failingRead || state.reads < failingRead {
 					return true
 				}
@@ -96,16 +96,4 @@ func TestAFailedReadChangesNoBootstrap(t *testing.T) {
 			t.Errorf("read %d fails in event %d:\n%q, want\n%q", read, event, got, want)
 		}
 	}
-}
-
-// handleUnlessPanic leaves fx empty if the client panics for a failed read, as the shell does.
-func handleUnlessPanic(w *world, ev endpoint.Event, fx *endpoint.Effects) {
-	defer func() {
-		if r := recover(); r != nil && !strings.Contains(fmt.Sprint(r), errDisk.Error()) {
-			panic(r)
-		} else if r != nil {
-			fx.Reset()
-		}
-	}()
-	w.c.Handle(w.now, ev, fx)
 }

@@ -52,7 +52,7 @@ func (e postOperationWork) registered(now time.Time, _ firmware.Registered, fx *
 	}
 	err := e.admit(now, &Submit{Text: text})
 	if err != nil && !errors.Is(err, ErrCommand) {
-		fx.notice(OperationFailed, e.name(), "cannot queue the commands that the tenant runs after each registration: "+err.Error())
+		fx.AddNotice(OperationFailed, e.name(), "cannot queue the commands that the tenant runs after each registration: "+err.Error())
 		return
 	}
 	op := e.newOperation(now, &Submit{Text: text, Extra: afterExtra}, fx)

@@ -119,7 +119,7 @@ func (e ruleWork) commit(now time.Time, fx *Effects) {
 // apply writes what a Judge decides: the alarms, the state and the timer.
 func (e ruleWork) apply(fx *Effects, decide func(*alarmrule.Judge)) {
 	s, err := e.state()
-	if fx.fail(err); fx.Failed != nil {
+	if fx.Fail(err); fx.Failed != nil {
 		return
 	}
 	var device interface {
@@ -130,7 +130,7 @@ func (e ruleWork) apply(fx *Effects, decide func(*alarmrule.Judge)) {
 	if decide(&j); fx.Failed != nil {
 		return
 	}
-	fx.fail(e.changeAlarms(j.Now, j.Changes, fx))
+	fx.Fail(e.changeAlarms(j.Now, j.Changes, fx))
 	if record := s.Append(nil); !bytes.Equal(record, s.stored) {
 		if s.stored = record; s.IsEmpty() {
 			fx.Batch.Delete(wire.ClassRuleState, wire.EndpointKey(e.id))

@@ -40,7 +40,7 @@ func (d judgedDevice) ManagedObject() (endpoint, fragments []byte) {
 
 func (d judgedDevice) Groups() []ids.Object {
 	groups, err := d.e.shard.Env.Groups(d.ID())
-	d.fx.fail(err)
+	d.fx.Fail(err)
 	return groups
 }
 
@@ -61,7 +61,7 @@ func (d judgedDevice) Rhythm() rhythm.Facts {
 
 func (d judgedDevice) LastValues(object uint16) (list []alarmrule.Value) {
 	if !d.e.readValues() {
-		d.fx.fail(errValues)
+		d.fx.Fail(errValues)
 	}
 	for p, v := range d.e.values {
 		if v.long { // its hash is no reading
@@ -76,10 +76,10 @@ func (d judgedDevice) LastValues(object uint16) (list []alarmrule.Value) {
 
 func (d judgedDevice) HasOpenAlarm(kind string) bool {
 	r, err := d.e.recorder(d.fx)
-	if d.fx.fail(err); err != nil {
+	if d.fx.Fail(err); err != nil {
 		return false
 	}
 	a, err := r.Alarm(kind)
-	d.fx.fail(err)
+	d.fx.Fail(err)
 	return a != nil
 }

@@ -29,7 +29,7 @@ func (d judgedDevice) ReadingsBefore(r *alarmrule.Rule, path lwm2m.Path, at read
 		return nil, false
 	}
 	recorder, err := d.e.recorder(d.fx)
-	if d.fx.fail(err); err != nil {
+	if d.fx.Fail(err); err != nil {
 		return nil, false
 	}
 	// A measurement has the time of its arrival or the device's timestamp, or both. The measurement of the last
@@ -57,7 +57,7 @@ func (d judgedDevice) ReadingsBefore(r *alarmrule.Rule, path lwm2m.Path, at read
 		}
 		return len(earlier) < earlierReadings
 	}
-	d.fx.fail(recorder.VisitRecent(column.Type, column.Fragment, column.Series, from, to, visit))
+	d.fx.Fail(recorder.VisitRecent(column.Type, column.Fragment, column.Series, from, to, visit))
 	slices.Reverse(earlier)
 	if r.Field != "" && at.Stamp != 0 { // only decoded readings with timestamps have gaps
 		all := append(earlier, counter.Reading{At: at.Order(), Total: last})
@@ -79,7 +79,7 @@ func (d judgedDevice) isShared(c decoded.Column, field string, path lwm2m.Path) 
 		return true
 	}
 	if !d.e.readValues() {
-		d.fx.fail(errValues)
+		d.fx.Fail(errValues)
 	}
 	for other := range d.e.values {
 		if (other != path || field != "") && d.mappedColumn(other) == c {

@@ -61,7 +61,7 @@ func (t *attributesTask) answered(e *Endpoint, now time.Time, end agenda.End, fx
 		a.Pending = false
 		e.reg().history().Accepted(now, refusal.Key, 0)
 	default:
-		fx.notice(ObservationEnded, e.name(), "the attributes of "+a.Path.String()+" could not be restored: "+ending(end))
+		fx.AddNotice(ObservationEnded, e.name(), "the attributes of "+a.Path.String()+" could not be restored: "+ending(end))
 		if e.keepsRefusals() {
 			e.changeHistory().Add(refusal, pauseAfter(end))
 		} else if !e.observer().pauseAttributes(again(now, end)) {

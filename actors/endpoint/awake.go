@@ -184,7 +184,7 @@ func (e *Endpoint) deadline(now time.Time, ev Deadline, fx *Effects) {
 		return
 	}
 	e.unregister(now, changelog.Expired, "the registration lifetime expired", fx)
-	fx.notice(Expired, e.name(), "")
+	fx.AddNotice(Expired, e.name(), "")
 	e.tell(now, lifecycle.DeRegistration, "the registration lifetime expired", fx)
 }
 

@@ -2,12 +2,14 @@ package endpoint
 
 import (
 	"bytes"
+	"cmp"
 	"fmt"
 	"slices"
 	"time"
 
 	"dormouse/actors/firmware"
 	"dormouse/actors/internal/agenda"
+	"dormouse/actors/internal/effects"
 	"dormouse/actors/internal/participation"
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
@@ -45,7 +47,7 @@ func (e campaignWork) campaignState() *campaignRun {
 	return e.own.campaign
 }
 
-// parts are those of the device. Like reg, it panics where the record cannot be read.
+// parts are those of the device. It aborts the event if the record cannot be read.
 func (e campaignWork) parts() []*participation.Part {
 	if !e.at.Campaigns {
 		return nil
@@ -53,8 +55,10 @@ func (e campaignWork) parts() []*participation.Part {
 	run := e.campaignState()
 	if run.parts == nil {
 		var err error
-		if run.parts, err = loadParts(e.shard.state(), e.shard.ID, e.id); err != nil || run.parts == nil {
-			panic(fmt.Sprintf("endpoint %016x: cannot read the device's campaign records: %v", uint64(e.id), err))
+		run.parts, err = loadParts(e.shard.state(), e.shard.ID, e.id)
+		if run.parts == nil || err != nil {
+			err = cmp.Or(err, ErrRecord)
+			effects.Abort(fmt.Errorf("endpoint %016x: cannot read the device's campaign records: %w", uint64(e.id), err))
 		}
 		run.stored = participation.Append(nil, run.parts)
 	}

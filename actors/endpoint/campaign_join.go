@@ -182,7 +182,7 @@ func (e campaignWork) claim(now time.Time, k participant.Kind, s participation.S
 	}
 	if s != nil {
 		claims, err := e.claimsOnSoftware()
-		fx.fail(err)
+		fx.Fail(err)
 		e.own.campaign.software = claims.With(s, c)
 		fx.Batch.Put(wire.ClassCampaigns, e.claimKey(softwareClaims), e.own.campaign.software.Append(nil))
 	}

@@ -34,7 +34,7 @@ func (e *Endpoint) datagram(now time.Time, d *Datagram, fx *Effects) bool {
 func (e *Endpoint) message(now time.Time, d *Datagram, fx *Effects) {
 	d.noted = e.hears(d, fx)
 	if e.retransmitted(d) {
-		fx.notice(Duplicate, e.name(), "")
+		fx.AddNotice(Duplicate, e.name(), "")
 		return
 	}
 	if e.Suspended() {
@@ -87,7 +87,7 @@ func (e *Endpoint) request(now time.Time, d *Datagram, target intake.Target, fx 
 			}
 		}
 		e.wakeBy(now, d)
-		fx.notice(Duplicate, e.name(), "")
+		fx.AddNotice(Duplicate, e.name(), "")
 		return
 	}
 	if e.superseded(now, d, target) {
@@ -136,7 +136,7 @@ func (e *Endpoint) reply(now time.Time, d *Datagram, a exchange.Answer, fx *Effe
 // (RFC 7252 section 5.5.2). Nothing is stored for strangers.
 func (e *Endpoint) refuse(now time.Time, d *Datagram, code coap.Code, kind NoticeKind, reason string, fx *Effects) {
 	e.reply(now, d, exchange.Answer{Code: code, Format: lwm2m.FormatNone, Payload: []byte(clip(reason, maxDiagnostic))}, fx)
-	fx.notice(kind, e.name(), code.String()+" "+reason)
+	fx.AddNotice(kind, e.name(), code.String()+" "+reason)
 	if kind == RegisterRefused || kind == UpdateRefused && code != coap.NotFound { // which has it register anew
 		e.turned(d, reason, fx)
 	}

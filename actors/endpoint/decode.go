@@ -47,7 +47,7 @@ func (e *Endpoint) decode(now time.Time, out *mapping.Result, fx *Effects) {
 				backlog.undecoded = true
 			}
 		case err != nil:
-			fx.fail(err)
+			fx.Fail(err)
 			room.Forget()
 			return
 		case !e.hasAlarms(), backlog != nil && backlog.undecoded:
@@ -59,12 +59,12 @@ func (e *Endpoint) decode(now time.Time, out *mapping.Result, fx *Effects) {
 		}
 		alarm := mapping.Alarm{Time: mapping.Time{At: now}, Path: one.Path, Type: decoderFull + one.Decoder, Status: status, Count: 1}
 		if err != nil {
-			fx.notice(ReportFailed, e.name(), err.Error())
+			fx.AddNotice(ReportFailed, e.name(), err.Error())
 			alarm.Severity = "MAJOR"
 			alarm.Text = "A value of " + resourceName(e, one.Path) + " could not be queued for its decoder: " +
 				strings.TrimPrefix(err.Error(), "decoding: ") + "."
 			if e.common().Settings.Interval < 0 { // maintenance suppresses the alarms of mappings, but the value is lost all the same
-				fx.fail(e.raiseBoundAlarm(now, alarm.Type, 1, alarm.Text, fx))
+				fx.Fail(e.raiseBoundAlarm(now, alarm.Type, 1, alarm.Text, fx))
 				continue
 			}
 		}
@@ -167,7 +167,7 @@ func (e *Endpoint) decodingAlarm(now, at time.Time, p lwm2m.Path, text string, f
 		a.Status = series.Cleared.String()
 	}
 	if err := e.record(now, &mapping.Result{Alarms: []mapping.Alarm{a}}, fx); err != nil {
-		fx.notice(ReportFailed, e.name(), err.Error())
+		fx.AddNotice(ReportFailed, e.name(), err.Error())
 	}
 }
 
@@ -189,7 +189,7 @@ func (e *Endpoint) take(now time.Time, a *decoder.Answer, fx *Effects) error {
 			return err
 		}
 		e.recorded()
-		fx.fail(holdDecoderAlarms(e, r, a))
+		fx.Fail(holdDecoderAlarms(e, r, a))
 	}
 	if settings != e.reg().Settings {
 		settings.Changed = now.Truncate(time.Millisecond)

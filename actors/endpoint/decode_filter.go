@@ -125,7 +125,7 @@ func (c *decoderChoice) hold(now time.Time, decoders []string, j *decoding.Job) 
 // failOn fails the event if err is not nil. The shard then counts its jobs again, because the event's writes are
 // discarded.
 func (c *decoderChoice) failOn(err error) {
-	c.fx.fail(err)
+	c.fx.Fail(err)
 	c.e.shard.ForgetLost(err)
 }
 
@@ -212,7 +212,7 @@ func (c *decoderChoice) describe(m *protocol.Mapping) *words.Device {
 // covers payloads that were skipped, or that arrived before the filter existed. It skips heldPaths, whose last values were held.
 func (c *decoderChoice) jobsOfLastValues(before *words.Device, heldPaths []lwm2m.Path) (jobs []mapping.Job) {
 	if !c.e.readValues() {
-		c.fx.fail(errValues)
+		c.fx.Fail(errValues)
 	}
 	for _, p := range slices.SortedFunc(maps.Keys(c.e.values), lwm2m.Path.Compare) {
 		if slices.Contains(heldPaths, p) {
@@ -237,7 +237,7 @@ func (c *decoderChoice) jobsOfLastValues(before *words.Device, heldPaths []lwm2m
 
 func (c *decoderChoice) jobOfLastValue(p lwm2m.Path, a *protocol.Action) (j mapping.Job, found bool) {
 	record, found, err := c.e.shard.state().Get(c.e.shard.ID, wire.ClassValue, wire.ValueKey(c.e.id, p), nil)
-	c.fx.fail(err)
+	c.fx.Fail(err)
 	last, malformed := ParseLastValue(record)
 	j = mapping.Job{Time: mapping.Time{At: last.Time()}, Path: p, Decoder: a.Decoder, Bytes: mapping.Payload(last.Value)}
 	return j, found && malformed == nil && (len(j.Bytes) > 0 || a.DecodeEmpty)

@@ -65,7 +65,7 @@ func (ev *DecodedInside) handle(e *Endpoint, now time.Time, fx *Effects) {
 	replyError(ev.Reply, nil, fx)
 	fx.Replies = append(fx.Replies, e.shard.ForgetLost)
 	j, isOurs, err := e.removeJob(&ev.At, fx)
-	if fx.fail(err); !isOurs {
+	if fx.Fail(err); !isOurs {
 		return
 	}
 	if ev.Result == nil {
@@ -82,8 +82,8 @@ func (ev *DecodedInside) handle(e *Endpoint, now time.Time, fx *Effects) {
 	})
 	e.followFixes(now, ev.Result.Fixes, out, fx)
 	e.restampOld(ev.Result.Arrival(), series.MaxTime, out)
-	fx.fail(e.record(now, out, fx))
-	fx.fail(e.clearDecodingAlarm(now, ev.At.Due, j.Path, fx))
+	fx.Fail(e.record(now, out, fx))
+	fx.Fail(e.clearDecodingAlarm(now, ev.At.Due, j.Path, fx))
 	if ev.Keep {
 		kept := decoded.Kept{Tenant: ev.At.Tenant, Device: j.Device, Payload: ev.Result.Payload, Receipt: receipt, Bytes: j.Value}
 		fx.Batch.Put(wire.ClassPayload, kept.Key(), kept.Append(nil))
@@ -155,7 +155,7 @@ func (ev *DecodedAgain) replace(e *Endpoint, now time.Time, fx *Effects) error {
 		return err
 	}
 	kept.Receipt = receipt
-	fx.fail(e.record(now, out, fx))
+	fx.Fail(e.record(now, out, fx))
 	fx.Batch.Put(wire.ClassPayload, ev.Key, kept.Append(nil))
 	e.changeFields(fx, func(s *decoded.State) { s.Revise(ev.Result) })
 	e.recorded()
@@ -172,7 +172,7 @@ func (e *Endpoint) receiptsAround(k *decoded.Kept, fx *Effects) iter.Seq[[]byte]
 		goesOn := true
 		for i, span := range [][2][]byte{{k.Prefix(), k.Key()}, {wire.PrefixEnd(k.Key()), wire.PrefixEnd(k.Prefix())}} {
 			count, size := 0, 0
-			fx.fail(e.shard.state().Scan(e.shard.ID, wire.ClassPayload, span[0], span[1], i == 0, func(key, record []byte) bool {
+			fx.Fail(e.shard.state().Scan(e.shard.ID, wire.ClassPayload, span[0], span[1], i == 0, func(key, record []byte) bool {
 				other, _ := decoded.ParseKept(key, record) // a damaged one lists nothing
 				goesOn, count, size = goesOn && yield(other.Receipt), count+1, size+len(record)
 				return goesOn && count < maxNeighbours && size < maxNeighbourBytes
@@ -201,7 +201,7 @@ func (e *Endpoint) historyOf(r *decoded.Result, taken int64) (*mapping.Result, [
 // readFields returns the committed record. A damaged one must not stop the payloads: it begins anew.
 func (e *Endpoint) readFields(fx *Effects) *decoded.State {
 	record, _, err := e.shard.state().Get(e.shard.ID, wire.ClassFields, wire.EndpointKey(e.id), nil)
-	fx.fail(err)
+	fx.Fail(err)
 	s, _ := decoded.ParseState(record)
 	return &s
 }
@@ -218,7 +218,7 @@ func (e *Endpoint) followFixes(now time.Time, fixes []decoded.Fix, out *mapping.
 		return
 	}
 	if !e.readValues() {
-		fx.fail(errValues)
+		fx.Fail(errValues)
 		return
 	}
 	var nodes []lwm2m.Node
@@ -245,7 +245,7 @@ const refillExtra = `{"description":"Have the meter send missing readings again"
 func (e *Endpoint) askForRefill(now time.Time, p lwm2m.Path, since time.Time, fx *Effects) bool {
 	write := &Submit{Text: "write " + p.String() + " " + strconv.FormatInt(since.Unix(), 10), Extra: refillExtra}
 	if err := e.admit(now, write); err != nil {
-		fx.notice(OperationFailed, e.name(), "cannot request the missing meter readings: "+err.Error())
+		fx.AddNotice(OperationFailed, e.name(), "cannot request the missing meter readings: "+err.Error())
 		return false
 	}
 	e.newOperation(now, write, fx)

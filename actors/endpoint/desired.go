@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"dormouse/actors/internal/agenda"
+	"dormouse/actors/internal/effects"
 	"dormouse/codec/lwm2m"
 	"dormouse/codec/mapping"
 	"dormouse/codec/series"
@@ -36,7 +37,7 @@ type keeping struct {
 	admitted bool   // Shard.spare has given a place to the requests that are due
 }
 
-// kept returns the profile that the device keeps, nil for none. It panics as reg does.
+// kept returns the profile that the device keeps, nil for none. It aborts the event if the record cannot be read.
 func (e profileWork) kept() *keeping {
 	if e.own.profile != nil || e.at.Desired == desired.None {
 		return e.own.profile
@@ -47,7 +48,7 @@ func (e profileWork) kept() *keeping {
 		k, err = desired.Parse(record)
 	}
 	if err != nil {
-		panic(fmt.Sprintf("endpoint %016x: cannot read the device's desired state: %v", uint64(e.id), err))
+		effects.Abort(fmt.Errorf("endpoint %016x: cannot read the device's desired state: %w", uint64(e.id), err))
 	}
 	e.own.profile = &keeping{Kept: k, stored: record}
 	return e.own.profile

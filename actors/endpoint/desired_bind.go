@@ -70,8 +70,8 @@ func (e profileWork) bind(now time.Time, k *desired.Kept, lastBefore ids.Operati
 // seeLastValues gives a profile something to show until the device is read.
 func (e profileWork) seeLastValues(k *desired.Kept, fx *Effects) {
 	stored, err := keptValues(e.shard.state(), e.shard.ID, e.id, k)
-	if fx.fail(err); !e.readValues() {
-		fx.fail(errValues)
+	if fx.Fail(err); !e.readValues() {
+		fx.Fail(errValues)
 	}
 	for p, known := range e.values { // these include what is not committed yet
 		v, isStored := stored[p]

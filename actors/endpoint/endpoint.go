@@ -8,6 +8,7 @@ import (
 
 	"dormouse/actors/history"
 	"dormouse/actors/internal/agenda"
+	"dormouse/actors/internal/effects"
 	"dormouse/actors/operations"
 	"dormouse/codec/exchange"
 	"dormouse/codec/ids"
@@ -143,7 +144,7 @@ func LoadInto(e *Endpoint, s *Shard, id ids.Endpoint) error {
 }
 
 // reg is the registration. Where it cannot be read the endpoint cannot go on:
-// the panic stops its actor, and the next event tries again.
+// the event is aborted, and the next event tries again.
 func (e *Endpoint) reg() *Registration {
 	if e.whole == nil {
 		e.readRegistration()
@@ -160,7 +161,7 @@ func (e *Endpoint) readRegistration() {
 		e.whole, err = ParseRegistration(raw)
 	}
 	if err != nil {
-		panic(fmt.Sprintf("endpoint %016x: cannot read the stored registration: %v", uint64(e.id), err))
+		effects.Abort(fmt.Errorf("endpoint %016x: cannot read the stored registration: %w", uint64(e.id), err))
 	}
 	if e.owners != nil { // the mapping of the current message may be changing them
 		e.whole.learn().owners, e.owners = e.owners, nil
@@ -193,19 +194,20 @@ func (e *Endpoint) apply(now time.Time, ev Event, fx *Effects) {
 		return
 	}
 	if e.strange {
-		if len(fx.said) > 0 {
+		if len(fx.Traced) > 0 {
 			e.tellTracer(now, fx)
 		}
 		fx.Wake = e.wake()
 		return
 	}
-	if e.conclude(now, heard, fx); fx.Failed != nil {
+	e.conclude(now, heard, fx)
+	if fx.Failed != nil {
 		return
 	}
 	if e.recording != nil {
-		fx.recorder, fx.recorded = e.recording, e.recording.Written()
+		fx.IncludeRecords(e.recording)
 	}
-	if len(fx.said) > 0 {
+	if len(fx.Traced) > 0 {
 		e.tellTracer(now, fx)
 	}
 	e.wrote = e.wrote || fx.Batch.Len() > 0

@@ -3,6 +3,7 @@ package endpoint
 import (
 	"time"
 
+	"dormouse/actors/internal/effects"
 	"dormouse/actors/session"
 	"dormouse/codec/coap"
 	"dormouse/codec/ids"
@@ -44,5 +45,5 @@ func (e *Endpoint) ServeEST(r ESTRequest, in *session.Session, m *coap.Message, 
 	}
 	r.Endpoint, r.Name, r.Tenant = e.id, e.reg().Name, e.reg().Tenant
 	r.Proof, r.MaxMessage, r.Message = in.Proof, in.MaxMessage(), m.Clone()
-	callAfterCommit(serve, r, fx)
+	effects.CallAfterCommit(serve, r, fx)
 }

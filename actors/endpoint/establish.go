@@ -56,7 +56,7 @@ func (e *Endpoint) adopt(now time.Time, s *session.Session, path wire.ReturnPath
 	e.at.Asleep, e.saveContact = true, true
 	e.knocks = false // or each handshake would restart an unanswered request without any pause
 	fx.Signposts = append(fx.Signposts, Signpost{Sign: e.sessionSign()})
-	fx.notice(SessionBegun, e.name(), s.Secrets.Suite.String())
+	fx.AddNotice(SessionBegun, e.name(), s.Secrets.Suite.String())
 	e.happens(handshake(s), fx)
 	e.observer().fullHandshake(now, fx)
 }
@@ -133,5 +133,5 @@ func (e *Endpoint) endSession(now time.Time, why string, fx *Effects) {
 	e.happens("session ended "+why, fx)
 	e.clearSession(fx)
 	e.at.Asleep = true
-	fx.notice(SessionEnded, e.name(), why)
+	fx.AddNotice(SessionEnded, e.name(), why)
 }

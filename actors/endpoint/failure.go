@@ -4,18 +4,12 @@ import (
 	"errors"
 	"time"
 
+	"dormouse/actors/internal/effects"
 	"dormouse/codec/coap"
 	"dormouse/codec/ids"
 )
 
 var errValues = errors.New("endpoint: the last values cannot be read")
-
-// fail notes that the event cannot be completed. A nil error changes nothing.
-func (e *Effects) fail(err error) {
-	if e.Failed == nil {
-		e.Failed = err
-	}
-}
 
 // Transact runs handle, which adds the effects of ev to fx, as all or nothing. If a read of the store
 // fails meanwhile, or a value cannot be stored, fx writes and sends nothing, and its Failed says why.
@@ -27,7 +21,16 @@ func (e *Endpoint) Transact(ev Event, fx *Effects, handle func()) {
 	s, outer := e.shard, e.shard.effects
 	s.effects = fx
 	defer func() { s.effects = outer }() // also after a panic
-	if handle(); fx.Failed != nil && outer != fx {
+	if outer == fx {                     // the outermost call deals with a failure
+		handle()
+		return
+	}
+	if effects.Run(fx, handle) {
+		// The event may have stopped before it added its reply, or in the middle of what its replies rely on.
+		s.ForgetLost(fx.Failed)
+		fx.Replies = []func(error){ev.refuse}
+	}
+	if fx.Failed != nil {
 		e.discardEffects(fx)
 	}
 }
@@ -43,7 +46,7 @@ func (e *Endpoint) discardEffects(fx *Effects) {
 	for _, reply := range replies {
 		fx.Replies = append(fx.Replies, func(error) { reply(failed) })
 	}
-	fx.notice(ReportFailed, e.name(), failed.Error())
+	fx.AddNotice(ReportFailed, e.name(), failed.Error())
 }
 
 // reload reads a failed endpoint anew, for a caller that has kept it. If that fails too, it
@@ -51,7 +54,7 @@ func (e *Endpoint) discardEffects(fx *Effects) {
 func (e *Endpoint) reload(ev Event, fx *Effects) bool {
 	stored, err := LoadFrom(e.shard, e.id)
 	if err != nil {
-		fx.fail(err)
+		fx.Fail(err)
 		ev.refuse(err)
 		return false
 	}

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"dormouse/actors/command"
+	"dormouse/actors/internal/effects"
 	"dormouse/actors/operations"
 	"dormouse/codec/coap"
 	"dormouse/codec/ids"
@@ -101,7 +102,7 @@ func (e *Endpoint) askFile(now time.Time, op *operations.Operation, line *comman
 	}
 	e.asking = &asking{op.ID, line.File, now, e.knocks}
 	request := FileRequest{Endpoint: e.id, Operation: op.ID, Tenant: e.reg().Tenant, File: line.File}
-	callAfterCommit(bring, request, fx)
+	effects.CallAfterCommit(bring, request, fx)
 }
 
 // patience is how long the answer to a line may take as a whole: one that goes up in

@@ -2,11 +2,13 @@ package endpoint
 
 import (
 	"bytes"
+	"cmp"
 	"fmt"
 	"time"
 
 	"dormouse/actors/firmware"
 	"dormouse/actors/internal/agenda"
+	"dormouse/actors/internal/effects"
 	"dormouse/codec/format"
 	"dormouse/codec/lwm2m"
 	"dormouse/codec/mapping"
@@ -61,7 +63,7 @@ type firmwareRun struct {
 // at again. So it goes on where the endpoint's memory is lost and the device says nothing.
 const firmwareWatchdog = 15 * time.Second
 
-// job is the device's firmware job, nil for none. Like reg, it panics where the record
+// job is the device's firmware job, nil for none. It aborts the event if the record
 // cannot be read.
 func (e firmwareWork) job() *firmware.Job {
 	if !e.at.Updating {
@@ -70,7 +72,7 @@ func (e firmwareWork) job() *firmware.Job {
 	if e.own.firmware == nil {
 		j, err := firmware.Load(e.shard.state(), e.shard.Env.Shards, e.id)
 		if err != nil || j == nil {
-			panic(fmt.Sprintf("endpoint %016x: cannot read the stored firmware update: %v", uint64(e.id), err))
+			effects.Abort(fmt.Errorf("endpoint %016x: cannot read the stored firmware update: %w", uint64(e.id), cmp.Or(err, ErrRecord)))
 		}
 		e.own.firmware = &firmwareRun{job: j, stored: j.Append(nil)}
 	}
@@ -204,7 +206,7 @@ func (e firmwareWork) logJob(now time.Time, j *firmware.Job, fx *Effects) {
 func (e firmwareWork) recordJobEvent(now time.Time, text string, fx *Effects) {
 	event := mapping.Event{Time: mapping.Time{At: now}, Path: lwm2m.NewPath(firmwareObject, 0), Type: firmwareEvent, Text: text}
 	if err := e.record(now, &mapping.Result{Events: []mapping.Event{event}}, fx); err != nil {
-		fx.notice(ReportFailed, e.name(), err.Error())
+		fx.AddNotice(ReportFailed, e.name(), err.Error())
 	}
 }
 

@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"dormouse/actors/firmware"
+	"dormouse/actors/internal/effects"
 	"dormouse/codec/coap"
 	"dormouse/codec/ids"
 )
@@ -67,7 +68,7 @@ func (e firmwareWork) blockBytes(now time.Time, b coap.Block, fx *Effects) []byt
 func (e firmwareWork) askHost(now time.Time, fx *Effects, ask func(FirmwareHost)) {
 	if now.Sub(e.own.firmware.asked) >= firmwareWatchdog {
 		e.own.firmware.asked = now
-		callAfterCommit(ask, e.shard.Env.Firmware, fx)
+		effects.CallAfterCommit(ask, e.shard.Env.Firmware, fx)
 	}
 }
 
@@ -86,7 +87,7 @@ func (e firmwareWork) hostAnswered(now time.Time, op ids.Operation) bool {
 func (e firmwareWork) releaseImage(j *firmware.Job, fx *Effects) {
 	e.own.firmware.chunk = nil
 	if holder, image := j.Holder, j.Image; !image.IsZero() {
-		callAfterCommit(func(h FirmwareHost) { h.ReleaseImage(holder, image) }, e.shard.Env.Firmware, fx)
+		effects.CallAfterCommit(func(h FirmwareHost) { h.ReleaseImage(holder, image) }, e.shard.Env.Firmware, fx)
 	}
 }
 

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"dormouse/actors/internal/agenda"
+	"dormouse/actors/internal/effects"
 	"dormouse/codec/ids"
 	"dormouse/codec/link"
 	"dormouse/internal/domain/gateway"
@@ -72,10 +73,10 @@ func (e gatewayWork) store() gateway.Records {
 	return gateway.Records{Store: e.shard.state(), Shard: e.shard.ID, Gateway: e.id}
 }
 
-// mustRead panics, like reg, if a record cannot be read.
+// mustRead aborts the event if a record cannot be read.
 func (e gatewayWork) mustRead(err error) {
 	if err != nil {
-		panic(fmt.Sprintf("endpoint %016x: cannot read the gateway's stored end devices: %v", uint64(e.id), err))
+		effects.Abort(fmt.Errorf("endpoint %016x: cannot read the gateway's stored end devices: %w", uint64(e.id), err))
 	}
 }
 

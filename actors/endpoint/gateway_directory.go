@@ -204,7 +204,7 @@ func (e gatewayWork) setAlarm(now time.Time, kind, text string, fx *Effects) {
 			return
 		}
 	}
-	fx.fail(e.record(now, &mapping.Result{Alarms: []mapping.Alarm{a}}, fx))
+	fx.Fail(e.record(now, &mapping.Result{Alarms: []mapping.Alarm{a}}, fx))
 }
 
 // follow takes a whole reading of /25: end devices leave and join, and the values that wait get their owners.

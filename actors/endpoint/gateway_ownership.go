@@ -57,8 +57,8 @@ func (e gatewayWork) released(now time.Time, fx *Effects) {
 // wipeEndDevices deletes those of a released gateway whose name another tenant takes, and the gateway's records.
 func (e gatewayWork) wipeEndDevices(now time.Time, fx *Effects) error {
 	e.visitAll(now, fx, func(_ gateway.Entry, m *member) {
-		fx.fail(m.archiveLifecycle(fx))
-		fx.fail(m.wipe(now, dropped.NameTaken, &wire.Batch{}, fx))
+		fx.Fail(m.archiveLifecycle(fx))
+		fx.Fail(m.wipe(now, dropped.NameTaken, &wire.Batch{}, fx))
 	})
 	if e.isGateway() {
 		e.store().Drop(&fx.Batch)

@@ -179,13 +179,13 @@ func (e gatewayWork) reportAssumedOwners(now, since time.Time, deviceIDs []strin
 		"Affected end devices: %.500s.",
 		since.UTC().Format(time.RFC3339), strings.Join(deviceIDs, ", "))
 	event := mapping.Event{Time: mapping.Time{At: now}, Path: gateway.Path, Type: endDeviceAssumed, Text: text}
-	fx.fail(e.record(now, &mapping.Result{Events: []mapping.Event{event}}, fx))
+	fx.Fail(e.record(now, &mapping.Result{Events: []mapping.Event{event}}, fx))
 }
 
 func (e gatewayWork) reportLostValues(now time.Time, prefix, why string, fx *Effects) {
 	text := fmt.Sprintf("Values that the gateway sent for the end device prefix %.80q were not stored: %s.", prefix, why)
-	fx.notice(ReportFailed, e.name(), text)
-	fx.fail(e.raiseBoundAlarm(now, endDeviceValuesLost, 1, text, fx))
+	fx.AddNotice(ReportFailed, e.name(), text)
+	fx.Fail(e.raiseBoundAlarm(now, endDeviceValuesLost, 1, text, fx))
 }
 
 // ownerOfToken returns the end device whose observation or operation has a token, nil for none.

@@ -109,7 +109,7 @@ func (e *Endpoint) proofHolds(now time.Time, fx *Effects) bool {
 		return err == nil
 	}
 	e.dropSides(fx, func(*sideSession) bool { return true })
-	fx.sendClose(e.at.Path, s)
+	fx.SendClose(e.at.Path, s)
 	refused := e.Turned(e.at.Path, &coap.Message{}, why)
 	refused.Proof = string(s.Proof)
 	e.endSession(now, why, fx)

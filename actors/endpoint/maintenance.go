@@ -86,11 +86,11 @@ func (e *Endpoint) raiseHeldAlarms(now time.Time, fx *Effects) {
 		return
 	}
 	alarmAt := func(p lwm2m.Path) *protocol.Alarm { return mappingAt(e, p).Alarm }
-	last := func(p lwm2m.Path) (lwm2m.Value, bool) { return e.readLastValue(p, fx.fail) }
+	last := func(p lwm2m.Path) (lwm2m.Value, bool) { return e.readLastValue(p, fx.Fail) }
 	alarms, state := r.learned.heldAlarms.Recheck(r.Mapped, alarmAt, last)
 	for i := range alarms {
 		alarms[i].At = now
 	}
 	r.learned.heldAlarms, r.Mapped, e.saveRegistration = nil, state, true
-	fx.fail(e.record(now, &mapping.Result{Alarms: alarms}, fx))
+	fx.Fail(e.record(now, &mapping.Result{Alarms: alarms}, fx))
 }

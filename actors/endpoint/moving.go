@@ -31,7 +31,7 @@ func (e *Endpoint) heardFrom(d *Datagram, contents []session.Content, fx *Effect
 	if !newest {
 		return false
 	}
-	fx.notice(AddressMoved, e.name(), d.Path.Peer.String())
+	fx.AddNotice(AddressMoved, e.name(), d.Path.Peer.String())
 	e.secure.left = new(e.at.Path.Peer)
 	e.at.Path, e.at.Unproven = d.Path, true
 	e.secure.heard, e.secure.sent = int32(len(d.Buffer)), 0
@@ -56,7 +56,7 @@ func (e *Endpoint) approach(m *coap.Message, fx *Effects) {
 		e.secure.ping, e.secure.pinging = e.mids.Next(), true
 		e.saveContact = true
 	}
-	fx.notice(Probed, e.name(), e.at.Path.Peer.String())
+	fx.AddNotice(Probed, e.name(), e.at.Path.Peer.String())
 	sent := e.secure.sent
 	e.transmit(e.at.Path, &coap.Message{Type: coap.Confirmable, MessageID: e.secure.ping}, fx)
 	e.secure.sent = sent // a ping is less than what made us send it

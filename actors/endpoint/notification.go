@@ -26,7 +26,7 @@ type fetch struct {
 func (e *Endpoint) response(now time.Time, d *Datagram, fx *Effects) {
 	switch {
 	case !e.known || d.Path.Peer != e.at.Path.Peer:
-		fx.notice(StrayMessage, e.name(), "the message did not come from the device's registered address")
+		fx.AddNotice(StrayMessage, e.name(), "the message did not come from the device's registered address")
 	case !e.gateway().relayResponse(now, d, fx):
 		e.takeResponse(now, d, fx)
 	}
@@ -90,7 +90,7 @@ func (e *Endpoint) stray(d *Datagram, ours bool, fx *Effects) {
 	default:
 		e.transmit(d.Path, exchange.Rst(m), fx)
 	}
-	fx.notice(StrayMessage, e.name(), "the message's token does not match any observation")
+	fx.AddNotice(StrayMessage, e.name(), "the message's token does not match any observation")
 }
 
 // notification takes one message of an observation (RFC 7641 section 3.4; OMA
@@ -102,7 +102,7 @@ func (e *Endpoint) notification(now time.Time, d *Datagram, i int, fx *Effects) 
 	switch {
 	case !m.Code.IsSuccess() || !observed:
 		e.acknowledge(d, fx)
-		fx.notice(ObservationEnded, e.name(), m.Code.String())
+		fx.AddNotice(ObservationEnded, e.name(), m.Code.String())
 		e.refusedValue(e.reg().Observations[i].Paths, m.Code, fx)
 		e.endedByDevice(now, i, m, fx)
 		return
@@ -111,7 +111,7 @@ func (e *Endpoint) notification(now time.Time, d *Datagram, i int, fx *Effects) 
 		return
 	case e.repeats(now, i, m):
 		e.acknowledge(d, fx)
-		fx.notice(NotificationOld, e.name(), "")
+		fx.AddNotice(NotificationOld, e.name(), "")
 		return
 	case !e.fresh(i, sequence, now) && sequence != e.markOf(i).Sequence:
 		e.overtaken(now, d, i, fx)
@@ -222,7 +222,7 @@ func (e *Endpoint) notified(now time.Time, i int, m *coap.Message, unprompted bo
 		from.source = changelog.ObserveResponse
 	}
 	if e.storeNotification(now, o, m, from, fx) {
-		fx.notice(Notified, e.name(), "")
+		fx.AddNotice(Notified, e.name(), "")
 	} else {
 		e.gateway().missedNotification(now, from.paths)
 	}
@@ -242,7 +242,7 @@ func (e *Endpoint) overtaken(now time.Time, d *Datagram, i int, fx *Effects) {
 		e.storeNotification(now, o, m, from, fx)
 	}
 	e.acknowledge(d, fx)
-	fx.notice(NotificationOld, e.name(), "")
+	fx.AddNotice(NotificationOld, e.name(), "")
 }
 
 // takesNotification reports whether there is room for its values. One without room is not

@@ -39,12 +39,12 @@ func (r *refusals) count(err error) error {
 
 func (e *Endpoint) reportRefusals(now time.Time, r refusals, fx *Effects) (err error) {
 	if r.alarms > 0 {
-		fx.notice(ReportFailed, e.name(), history.ErrAlarms.Error())
+		fx.AddNotice(ReportFailed, e.name(), history.ErrAlarms.Error())
 		err = e.raiseBoundAlarm(now, tooManyAlarms, r.alarms, fmt.Sprintf("Some alarms were not stored, "+
 			"because the device has reached the limit of %d uncleared alarms.", history.MaxAlarms), fx)
 	}
 	if r.ofOneTime > 0 && err == nil {
-		fx.notice(ReportFailed, e.name(), history.ErrMany.Error())
+		fx.AddNotice(ReportFailed, e.name(), history.ErrMany.Error())
 		err = e.raiseBoundAlarm(now, tooManyOfOneTime, r.ofOneTime, "Some measurements, events or alarms were not stored, "+
 			"because the device has reached the limit of 65536 with the same millisecond timestamp.", fx)
 	}
@@ -53,9 +53,9 @@ func (e *Endpoint) reportRefusals(now time.Time, r refusals, fx *Effects) (err e
 
 // valueNotKept tells that the device has no room for the last value of a further resource.
 func (e *Endpoint) valueNotKept(now time.Time, p lwm2m.Path, fx *Effects) {
-	fx.notice(ValuesFull, e.name(), p.String())
+	fx.AddNotice(ValuesFull, e.name(), p.String())
 	if e.shard.Env.level() >= format.Second {
-		fx.fail(e.raiseBoundAlarm(now, tooManyValues, 1, "The last value of "+resourceName(e, p)+" was not stored, because the device has "+
+		fx.Fail(e.raiseBoundAlarm(now, tooManyValues, 1, "The last value of "+resourceName(e, p)+" was not stored, because the device has "+
 			"reached its limit of stored last values.", fx))
 	}
 }
@@ -82,7 +82,7 @@ func (e *Endpoint) raiseBoundAlarm(now time.Time, kind string, count int, text s
 // of other resources makes up for that, but a packed payload has readings that no later one has.
 func (e *Endpoint) reportLostPayload(now time.Time, paths []lwm2m.Path, fx *Effects) {
 	if i := slices.IndexFunc(paths, func(p lwm2m.Path) bool { return !p.IsRoot() && e.hasPayload(p) }); i >= 0 {
-		fx.fail(e.raiseBoundAlarm(now, payloadLost, 1, "A payload of "+resourceName(e, paths[i])+
+		fx.Fail(e.raiseBoundAlarm(now, payloadLost, 1, "A payload of "+resourceName(e, paths[i])+
 			" was lost: the server acknowledged its first block, but the device did not deliver the remaining blocks.", fx))
 	}
 }

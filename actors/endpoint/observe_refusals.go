@@ -226,7 +226,7 @@ func (e observeWork) alarmForPlan(now time.Time, w *autoobserve.Wanted, steps []
 			alarms = append(alarms, a)
 		}
 	}
-	fx.fail(e.record(now, &mapping.Result{Alarms: alarms}, fx))
+	fx.Fail(e.record(now, &mapping.Result{Alarms: alarms}, fx))
 }
 
 func (r *Registration) attributesAt(p lwm2m.Path) (held, overrides []query.Attribute) {

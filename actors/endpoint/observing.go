@@ -57,7 +57,7 @@ func (e *Endpoint) observing(now time.Time, t *lineTask, m *coap.Message, fx *Ef
 	}
 	if i < 0 {
 		if len(e.reg().Observations) >= observe.MaxObservations {
-			fx.notice(ObservationEnded, e.name(), "the device has too many observations, so the oldest was dropped")
+			fx.AddNotice(ObservationEnded, e.name(), "the device has too many observations, so the oldest was dropped")
 			e.dropObservation(0)
 		}
 		e.reg().Observations = append(e.reg().Observations, observe.Observation{

@@ -28,7 +28,7 @@ func (e *Endpoint) markOutdated(t *lineTask, change command.InstanceChange, fx *
 		key := wire.ValueKey(e.id, p)
 		raw, _, err := e.shard.state().Get(e.shard.ID, wire.ClassValue, key, nil)
 		if err != nil {
-			fx.fail(errValues)
+			fx.Fail(errValues)
 			return
 		}
 		v, err := ParseLastValue(raw)

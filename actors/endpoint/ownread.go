@@ -50,7 +50,7 @@ func (t *ownRead) take(e *Endpoint, now time.Time, end agenda.End, fx *Effects) 
 	}
 	values, fault := t.decode(e, end)
 	if fault != nil {
-		fx.notice(ReportFailed, e.name(), t.Path.String()+": "+fault.Error())
+		fx.AddNotice(ReportFailed, e.name(), t.Path.String()+": "+fault.Error())
 	}
 	if t.Stores {
 		from := readOf(t.Path).askedByServer()

@@ -27,7 +27,7 @@ func newMappedDevice() *mappedDevice {
 	d := new(mappedDevice)
 	d.Named = func() string { return d.e.endpointName() }
 	d.Version = func(object uint16) lwm2m.Version { return d.e.versionOf(object) }
-	d.Last = func(p lwm2m.Path) (lwm2m.Value, bool) { return d.e.readLastValue(p, d.fx.fail) }
+	d.Last = func(p lwm2m.Path) (lwm2m.Value, bool) { return d.e.readLastValue(p, d.fx.Fail) }
 	d.Judged = func(object uint16) bool { return d.e.rules().inForce().Reads(object) }
 	d.judge = func(p lwm2m.Path, s lwm2m.Stamp) reading.Verdict { return d.e.judge(d.now, p, s, &d.from) }
 	return d
@@ -94,7 +94,7 @@ func (d *mappedDevice) AppendPaths(dst []lwm2m.Path) []lwm2m.Path {
 // Compare implements mapping.Past.
 func (d *mappedDevice) Compare(p lwm2m.Path, v lwm2m.Value) (known, same bool) {
 	if !d.e.readValues() {
-		d.fx.fail(errValues)
+		d.fx.Fail(errValues)
 	}
 	last, known := d.e.values[p]
 	return known, known && last.has(v)
@@ -103,11 +103,11 @@ func (d *mappedDevice) Compare(p lwm2m.Path, v lwm2m.Value) (known, same bool) {
 // Shapes implements mapping.Past.
 func (d *mappedDevice) Shapes() []series.Shape {
 	r, err := d.e.recorder(d.fx)
-	if d.fx.fail(err); err != nil {
+	if d.fx.Fail(err); err != nil {
 		return nil
 	}
 	shapes, err := r.Shapes()
-	d.fx.fail(err)
+	d.fx.Fail(err)
 	return shapes
 }
 

@@ -126,7 +126,7 @@ func (e *Endpoint) closeSession(now time.Time, why string, fx *Effects) {
 		return
 	}
 	if s, err := e.readable(); err == nil && e.awake(now) {
-		fx.sendClose(e.at.Path, s)
+		fx.SendClose(e.at.Path, s)
 	}
 	e.endSession(now, why, fx)
 }

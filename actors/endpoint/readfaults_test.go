@@ -220,11 +220,7 @@ func (p *replay) run(r recordedEvent, now time.Time, fails func(int, wire.Class)
 		}
 	})
 	var fx Effects
-	if !p.handleUnlessPanic(now, ev, &fx) {
-		p.shard.ForgetLost(errDisk)
-		Reject(ev, errDisk)
-		return p.result
-	}
+	p.e.Handle(now, ev, &fx)
 	_ = fx.Batch.Each(func(w wire.Write) error {
 		p.note(fmt.Sprintf("write %d %c %x %x", w.Kind, w.Class, w.Key, w.Value))
 		return nil
@@ -244,17 +240,6 @@ func (p *replay) run(r recordedEvent, now time.Time, fails func(int, wire.Class)
 		reply(nil)
 	}
 	return p.result
-}
-
-// handleUnlessPanic reports false if the endpoint panics for a failed read, which the shell takes as a failure.
-func (p *replay) handleUnlessPanic(now time.Time, ev Event, fx *Effects) (returned bool) {
-	defer func() {
-		if r := recover(); r != nil && !strings.Contains(fmt.Sprint(r), errDisk.Error()) {
-			panic(r)
-		}
-	}()
-	p.e.Handle(now, ev, fx)
-	return true
 }
 
 // failingState notes the class of each read, and fails some.

@@ -31,7 +31,7 @@ func (s eventState) Scan(shard ids.Shard, class wire.Class, from, to []byte, rev
 // err. It does nothing if err is nil, or between events.
 func (s *Shard) NoteReadError(err error) {
 	if err != nil && s.effects != nil {
-		s.effects.fail(readError{err})
+		s.effects.Fail(readError{err})
 	}
 }
 

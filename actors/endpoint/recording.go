@@ -113,7 +113,7 @@ func (e *Endpoint) record(now time.Time, out *mapping.Result, fx *Effects) error
 func (e *Endpoint) recordAlarm(now time.Time, kind string, a mapping.Alarm, fx *Effects) {
 	a.Type, a.At, a.Count = kind, now, 1
 	if err := e.record(now, &mapping.Result{Alarms: []mapping.Alarm{a}}, fx); err != nil {
-		fx.notice(ReportFailed, e.name(), err.Error())
+		fx.AddNotice(ReportFailed, e.name(), err.Error())
 	}
 }
 
@@ -126,11 +126,11 @@ func openAlarms(e *Endpoint, fx *Effects) []*series.Alarm {
 	opens := e.recording == nil
 	r, err := e.recorder(fx)
 	if err != nil {
-		fx.fail(err)
+		fx.Fail(err)
 		return nil
 	}
 	alarms, err := r.OpenAlarms()
-	fx.fail(err)
+	fx.Fail(err)
 	if opens {
 		e.recorded()
 	}
@@ -182,13 +182,6 @@ func (ev *Record) handle(e *Endpoint, now time.Time, fx *Effects) {
 		}
 	}
 	replyError(ev.Reply, err, fx)
-}
-
-// Committed says that Batch is in the store. It frees the endpoint's copy of what it recorded.
-func (e *Effects) Committed() {
-	if e.recorder != nil {
-		e.recorder.Committed(e.recorded)
-	}
 }
 
 // eventCause is series.Event.Cause (docs/formats/series.md), or 0 without a time of the device.

@@ -3,21 +3,13 @@ package endpoint
 import (
 	"strings"
 
+	"dormouse/actors/internal/effects"
 	"dormouse/codec/coap"
 	"dormouse/codec/wire"
 )
 
 // Refused is a device that was not let in, for those who look after it.
-type Refused struct {
-	Path     wire.ReturnPath
-	Name     string // that it is known by, or else that it gave
-	Identity string // of its session, "" without one
-	Known    bool   // somebody registered it, or its credentials
-	Tenant   string // of one that is known
-	Why      string // one of those below, or other words
-	Proof    string // of its session, "" without a certificate or raw key
-	Asked    string // the name in its request, "" for none
-}
+type Refused = effects.Refused
 
 // Why a device is refused, in the words that it is answered.
 const (

@@ -48,7 +48,7 @@ func (e *Endpoint) register(now time.Time, d *Datagram, fx *Effects) {
 		return
 	}
 	if e.reg().Registered {
-		fx.notice(Replaced, e.name(), "")
+		fx.AddNotice(Replaced, e.name(), "")
 	}
 	e.stop(agenda.Registered)
 	e.shelve(now, fx)
@@ -69,7 +69,7 @@ func (e *Endpoint) register(now time.Time, d *Datagram, fx *Effects) {
 		{ID: coap.OptLocationPath, Value: e.reg().Location(e.id).Append(nil)},
 	}}
 	e.reply(now, d, a, fx)
-	fx.notice(Registered, e.name(), "")
+	fx.AddNotice(Registered, e.name(), "")
 	text := e.registeredText(d.Path.Peer)
 	e.tell(now, lifecycle.Registration, text, fx)
 	e.objectChanged()

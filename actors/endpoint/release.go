@@ -65,7 +65,7 @@ func (e *Endpoint) invalidate(now time.Time, ev *Invalidate, fx *Effects) {
 		return
 	}
 	e.unregister(now, changelog.Deregistered, "by an operator", fx)
-	fx.notice(Deregistered, e.name(), "by an operator")
+	fx.AddNotice(Deregistered, e.name(), "by an operator")
 	e.tell(now, lifecycle.DeRegistration, "by an operator", fx)
 	replyError(ev.Reply, nil, fx)
 }

@@ -57,7 +57,7 @@ func (e *Endpoint) remove(now time.Time, ev *Remove, fx *Effects) {
 	if err == nil {
 		name := e.reg().Name
 		if err = e.wipe(now, dropped.Deleted, &also, fx); err == nil {
-			fx.notice(Removed, name, "")
+			fx.AddNotice(Removed, name, "")
 		}
 	}
 	replyIdentities(ev.Reply, before, err, fx)

@@ -51,7 +51,7 @@ func (e restWork) next(now time.Time, fx *Effects) bool {
 	}
 	request, err := lineOf(o, format).Request(e.device(now))
 	if err != nil {
-		fx.notice(NotificationBad, e.name(), err.Error())
+		fx.AddNotice(NotificationBad, e.name(), err.Error())
 		return true
 	}
 	t.request = request
@@ -75,7 +75,7 @@ func (t *restTask) answered(e *Endpoint, now time.Time, end agenda.End, fx *Effe
 	switch {
 	case i < 0:
 	case !end.Succeeded():
-		fx.notice(NotificationBad, e.name(), "the remaining blocks of the notification were not received: "+ending(end))
+		fx.AddNotice(NotificationBad, e.name(), "the remaining blocks of the notification were not received: "+ending(end))
 		if t.first != nil {
 			if end.Lost() {
 				e.reg().Restless, e.saveRegistration = true, true

@@ -76,7 +76,7 @@ func (e observeWork) restoreObservation(now time.Time, i int, fx *Effects) {
 	e.saveRegistration = true
 	request, err := lineOf(o, o.Format).Request(e.device(now))
 	if err != nil {
-		fx.notice(ObservationEnded, e.name(), err.Error())
+		fx.AddNotice(ObservationEnded, e.name(), err.Error())
 		if o.Auto && e.keepsRefusals() {
 			e.refusedObservation(i, autoobserve.Refusal{At: now, Reason: autoobserve.Rejected}, 0)
 			e.replan(now, fx)
@@ -124,7 +124,7 @@ func (t *observeTask) answered(e *Endpoint, now time.Time, end agenda.End, fx *E
 
 // refused takes an end of the request that has made no observation.
 func (t *observeTask) refused(e *Endpoint, now time.Time, i int, end agenda.End, fx *Effects) {
-	fx.notice(ObservationEnded, e.name(), "the observation could not be restored: "+ending(end))
+	fx.AddNotice(ObservationEnded, e.name(), "the observation could not be restored: "+ending(end))
 	switch m := &end.Response; {
 	case !end.Answered():
 	case m.Code.IsSuccess():

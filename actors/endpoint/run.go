@@ -291,7 +291,7 @@ func (e *Endpoint) putBack(now time.Time, op *operations.Operation, fx *Effects)
 	e.setStatus(now, op, operations.Pending, fx)
 	op.Attempt.Delivered = true
 	e.putOperation(op, fx)
-	fx.notice(OperationPending, e.name(), op.ID.String())
+	fx.AddNotice(OperationPending, e.name(), op.ID.String())
 }
 
 // end gives an operation its last status and takes it off the queue.
@@ -312,5 +312,5 @@ func (e *Endpoint) endFor(log *changelog.Subject, now time.Time, op *operations.
 	if s == operations.Failed {
 		kind = OperationFailed
 	}
-	fx.notice(kind, e.name(), op.ID.String())
+	fx.AddNotice(kind, e.name(), op.ID.String())
 }

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"dormouse/actors/intake"
+	"dormouse/actors/internal/effects"
 	"dormouse/actors/session"
 	"dormouse/codec/coap"
 	"dormouse/codec/dtlsrec"
@@ -41,7 +42,7 @@ func (s *secure) keep(c *Contact, buffer []byte, save *bool) {
 func (e *Endpoint) live() *session.Session {
 	s, err := e.readable()
 	if err != nil {
-		panic(fmt.Sprintf("endpoint %016x: cannot read the stored DTLS session: %v", uint64(e.id), err))
+		effects.Abort(fmt.Errorf("endpoint %016x: cannot read the stored DTLS session: %w", uint64(e.id), err))
 	}
 	return s
 }
@@ -94,7 +95,7 @@ func (e *Endpoint) records(now time.Time, d *Datagram, fx *Effects) (accepted bo
 		}
 	}
 	if err != nil {
-		fx.notice(RecordRefused, e.name(), err.Error())
+		fx.AddNotice(RecordRefused, e.name(), err.Error())
 	}
 	if len(contents) == 0 {
 		return s != nil && s.Dirty() // a record of the peer's that means nothing
@@ -130,7 +131,7 @@ func (e *Endpoint) opened(now time.Time, d *Datagram, contents []session.Content
 func (e *Endpoint) content(now time.Time, d *Datagram, c *session.Content, fx *Effects) {
 	if c.Type != dtlsrec.TypeApplicationData {
 		if c.Reply != nil {
-			fx.sendBytes(e.at.Path, c.Reply)
+			fx.SendBytes(e.at.Path, c.Reply)
 		}
 		return
 	}
@@ -149,7 +150,7 @@ func (e *Endpoint) content(now time.Time, d *Datagram, c *session.Content, fx *E
 // credentials. It returns the message, valid until the next one.
 func (e *Endpoint) transmit(path wire.ReturnPath, m *coap.Message, fx *Effects) []byte {
 	if e = e.carrier(); !e.at.Secured {
-		raw := fx.send(path, m)
+		raw := fx.SendMessage(path, m)
 		e.says(&path, raw, fx)
 		return raw
 	}
@@ -165,26 +166,26 @@ func (e *Endpoint) transmit(path wire.ReturnPath, m *coap.Message, fx *Effects) 
 // transmitBytes sends an encoded message. Without a session nothing is sent.
 func (e *Endpoint) transmitBytes(path wire.ReturnPath, message []byte, fx *Effects) {
 	if !e.at.Secured {
-		fx.sendBytes(path, message)
+		fx.SendBytes(path, message)
 		e.says(&path, message, fx)
 		return
 	}
 	if s := e.live(); s != nil {
 		message = exchange.ClipDiagnostic(message, s.MaxMessage())
 		e.says(&path, message, fx)
-		e.secure.sent += int32(fx.sendSealed(path, s, message))
+		e.secure.sent += int32(fx.SendSealed(path, s, message))
 	}
 }
 
 // unprotected refuses a message of plain CoAP. Nothing is kept of it.
 func (e *Endpoint) unprotected(d *Datagram, fx *Effects) {
-	fx.notice(PlainRefused, e.name(), d.Path.Peer.String())
+	fx.AddNotice(PlainRefused, e.name(), d.Path.Peer.String())
 	if d.Message.Code.IsRequest() {
 		var reply coap.Message
 		intake.Answer(&d.Message, coap.Forbidden, &reply)
 		d.raw = d.Buffer
 		e.hears(d, fx)
-		e.says(&d.Path, fx.send(d.Path, &reply), fx)
+		e.says(&d.Path, fx.SendMessage(d.Path, &reply), fx)
 		e.turned(d, "", fx)
 	}
 }

@@ -32,7 +32,7 @@ func (e *Endpoint) send(now time.Time, d *Datagram, fx *Effects) {
 	switch {
 	case code == coap.ServiceUnavailable && !e.shard.Env.Full():
 		e.reply(now, d, e.unavailable(now), fx)
-		fx.notice(SendRefused, e.name(), reason)
+		fx.AddNotice(SendRefused, e.name(), reason)
 		return
 	case reason != "":
 		e.refuse(now, d, code, SendRefused, reason, fx)
@@ -53,7 +53,7 @@ func (e *Endpoint) send(now time.Time, d *Datagram, fx *Effects) {
 
 func (e *Endpoint) confirmSend(now time.Time, d *Datagram, fx *Effects) {
 	e.reply(now, d, exchange.Answer{Code: coap.Changed, Format: lwm2m.FormatNone}, fx)
-	fx.notice(Sent, e.name(), "")
+	fx.AddNotice(Sent, e.name(), "")
 }
 
 const whyNoEndDevices = "values of end devices are not accepted until the cluster upgrade is finalized: run dormouse members finalize"
@@ -83,7 +83,7 @@ func (e *Endpoint) pushed(now time.Time, m *coap.Message, fx *Effects) (values [
 	}
 	leftOut := relayed != nil && relayed.LeftOut > 0
 	if leftOut && !e.isGateway() {
-		fx.notice(ReportFailed, e.name(), whyNoEndDevices)
+		fx.AddNotice(ReportFailed, e.name(), whyNoEndDevices)
 	} else if leftOut {
 		e.gateway().retryRefused(now)
 	}

@@ -23,7 +23,7 @@ func (e *Endpoint) settleAlarms(now time.Time, gone func(lwm2m.Path) bool, fx *E
 	if state := mapping.Settle(now, d, e.common().Mapped, out); out.Changed {
 		e.reg().Mapped, e.saveRegistration = state, true
 	}
-	fx.fail(e.record(now, out, fx))
+	fx.Fail(e.record(now, out, fx))
 }
 
 // adoptKeptAlarms looks for open alarms that a tenant has kept from an earlier device of this

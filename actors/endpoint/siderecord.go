@@ -4,6 +4,7 @@ import (
 	"encoding/binary"
 	"fmt"
 
+	"dormouse/actors/internal/effects"
 	"dormouse/actors/session"
 	"dormouse/codec/format"
 	"dormouse/codec/wire"
@@ -31,7 +32,7 @@ func (e *Endpoint) sideSessions() []*sideSession {
 	key := wire.EndpointKey(e.id)
 	sealed, found, err := e.shard.state().Get(e.shard.ID, wire.ClassSideSessions, key, nil)
 	if err != nil {
-		panic(fmt.Sprintf("endpoint %016x: cannot read the stored DTLS sessions for firmware downloads: %v", uint64(e.id), err)) // as in reg
+		effects.Abort(fmt.Errorf("endpoint %016x: cannot read the stored DTLS sessions for firmware downloads: %w", uint64(e.id), err))
 	}
 	if e.sides = &noSides; !found {
 		return nil

@@ -109,7 +109,7 @@ func (e *Endpoint) sideRecords(now time.Time, d *Datagram, side *sideSession, co
 	for i, c := range contents {
 		if c.Reply != nil {
 			e.storeSides(e.sideSessions(), fx) // Open has used a sequence number
-			fx.sendBytes(d.Path, c.Reply)
+			fx.SendBytes(d.Path, c.Reply)
 		}
 		if e.Suspended() || c.Type != dtlsrec.TypeApplicationData || coap.Parse(c.Payload, &d.Message) != nil {
 			continue
@@ -150,7 +150,7 @@ func (e *Endpoint) sendSide(side *sideSession, path wire.ReturnPath, message []b
 	if side.Reserve(sideRange) {
 		e.storeSides(e.sideSessions(), fx)
 	}
-	fx.sendSealed(path, side.Session, exchange.ClipDiagnostic(message, side.MaxMessage()))
+	fx.SendSealed(path, side.Session, exchange.ClipDiagnostic(message, side.MaxMessage()))
 }
 
 // promote makes a side session the main one, if its credentials still hold.

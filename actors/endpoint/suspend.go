@@ -67,7 +67,7 @@ func (e *Endpoint) forbid(d *Datagram, fx *Effects) {
 		intake.Answer(&d.Message, coap.Forbidden, &reply)
 		e.transmit(d.Path, &reply, fx)
 	}
-	fx.notice(SuspendedRefused, e.name(), d.Path.Peer.String())
+	fx.AddNotice(SuspendedRefused, e.name(), d.Path.Peer.String())
 	if request {
 		e.turned(d, "", fx)
 	}

@@ -61,7 +61,7 @@ func (e *Endpoint) ask(now time.Time, t task, fx *Effects) {
 	e.begun(now, t)
 	e, a := e.carrier(), t.out()
 	e.saveContact = true
-	fx.notice(RequestSent, e.name(), "")
+	fx.AddNotice(RequestSent, e.name(), "")
 	var out exchange.Out
 	if a.first != nil {
 		out = e.client.FetchRest(now, &a.request, a.first, &e.mids, e.shard.Env.Random())
@@ -191,7 +191,7 @@ func (e *Endpoint) endRequest(now time.Time, end agenda.End, fx *Effects) {
 		// Who acknowledged listens to the next request, until its window is over.
 		e.at.Asleep, e.knocks = end.Unheard() || e.at.Gateway != 0, false // an end device must let its siblings pass
 		e.saveContact = true
-		fx.notice(RequestTimedOut, e.name(), end.Outcome.String())
+		fx.AddNotice(RequestTimedOut, e.name(), end.Outcome.String())
 	}
 	e.silent = e.silent || end.Lost() && a.idle
 	if whole, continues := continueRead(e, now, t, end, fx); !continues {

@@ -61,7 +61,7 @@ func (e *Endpoint) report(now time.Time, nodes []lwm2m.Node, from *origin, fx *E
 	e.changeFragments(out.Changes)
 	chooseDecoders(e, now, out, fragments, from, fx)
 	e.decode(now, out, fx)
-	fx.fail(e.record(now, out, fx))
+	fx.Fail(e.record(now, out, fx))
 }
 
 // flag reports that a fragment is true.

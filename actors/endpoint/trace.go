@@ -137,7 +137,7 @@ func (e *Endpoint) note(path *wire.ReturnPath, m trace.Message, fx *Effects) {
 	if e.known && !m.Bootstrap {
 		m.Root = e.reg().Objects.Root
 	}
-	fx.said = append(fx.said, m)
+	fx.Traced = append(fx.Traced, m)
 }
 
 // about are the paths of the request or observation that a token is for; nil: nobody knows.
@@ -159,8 +159,8 @@ func (e *Endpoint) about(token []byte) []lwm2m.Path {
 // tellTracer hands over what was said with this event, when it is committed: before that
 // nothing has left. What the device said it said in any case.
 func (e *Endpoint) tellTracer(now time.Time, fx *Effects) {
-	said, env := fx.said, e.shard.Env
-	fx.said = nil
+	said, env := fx.Traced, e.shard.Env
+	fx.Traced = nil
 	if env.Tracer == nil {
 		return
 	}

@@ -28,7 +28,7 @@ func (e *Endpoint) decodeNotification(now time.Time, o *observe.Observation, m *
 	reader := e.reader(o.Format)
 	values, _, err := reader.Decode(o.Paths, m)
 	if err != nil {
-		fx.notice(NotificationBad, e.name(), err.Error())
+		fx.AddNotice(NotificationBad, e.name(), err.Error())
 		reader.Types = nodes.Lenient{Types: reader.Types}
 		values, _, err = reader.Decode(o.Paths, m)
 		from.unreadable = unreadablePaths(values)
@@ -39,7 +39,7 @@ func (e *Endpoint) decodeNotification(now time.Time, o *observe.Observation, m *
 	case e.readValues():
 		e.report(now, nil, &origin{unreadable: []lwm2m.Path{mapping.CommonPath(o.Paths)}}, fx)
 	default:
-		fx.fail(errValues)
+		fx.Fail(errValues)
 	}
 	return err == nil
 }

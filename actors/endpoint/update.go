@@ -57,7 +57,7 @@ func (e *Endpoint) update(now time.Time, d *Datagram, fx *Effects) {
 	for _, w := range e.agenda() {
 		w.updated(now, fx)
 	}
-	fx.notice(Updated, e.name(), "")
+	fx.AddNotice(Updated, e.name(), "")
 }
 
 // repeatSlept sends the request under way again that a device in queue mode has
@@ -181,6 +181,6 @@ func (e *Endpoint) deregister(now time.Time, d *Datagram, fx *Effects) {
 	e.reg().Observations, e.at.Marks = nil, nil
 	e.observer().forgetAttributesByHand()
 	e.reply(now, d, exchange.Answer{Code: coap.Deleted, Format: lwm2m.FormatNone}, fx)
-	fx.notice(Deregistered, e.name(), "")
+	fx.AddNotice(Deregistered, e.name(), "")
 	e.tell(now, lifecycle.DeRegistration, "by the device", fx)
 }

@@ -94,7 +94,7 @@ func (e *Endpoint) store(now time.Time, nodes []lwm2m.Node, from origin, fx *Eff
 	}
 	nodes = e.applyTimes(now, nodes, &from)
 	if len(nodes) > 0 && !e.listingSuffices(nodes, &from) && !e.readValues() {
-		fx.fail(errValues)
+		fx.Fail(errValues)
 	}
 	from.lists = e.readLists(now, nodes, &from)
 	e.firmware().noteSoftware(now, nodes, &from, fx)

@@ -1,0 +1,87 @@
+// Package effects defines the result of an event that an endpoint handles: what must be written, sent, replied and
+// logged. The endpoint, its connection and its kinds of work only add to an Effects value. The shell carries it out.
+package effects
+
+import (
+	"time"
+
+	"dormouse/actors/history"
+	"dormouse/codec/trace"
+	"dormouse/codec/wire"
+)
+
+// Effects is what one event wants done. Batch and Signposts are committed first. Then Sends leave in their order,
+// Replies are called and Notices are published. If the commit fails, Sends and Notices are discarded, Replies are called
+// with the error, and the endpoint is dropped from memory, because it is ahead of the store.
+type Effects struct {
+	Batch     wire.Batch // writes to the endpoint's own shard
+	Signposts []Signpost
+	Sends     []Send
+	Replies   []func(error)
+	Notices   []Notice
+
+	// Wake is when the endpoint wants a Tick while it is in memory, or zero for never. It replaces the time that the
+	// previous event has set.
+	Wake time.Time
+
+	// Failed says why the event could not be completed; see Fail. The effects then write and send nothing, so the
+	// device repeats its message. The endpoint must be dropped from memory.
+	Failed error
+
+	// Traced holds the messages of this event if the device's messages are being recorded.
+	Traced []trace.Message
+
+	arena []byte // the bytes of Sends
+
+	recorder *history.Recorder // nil if the event has not used one
+	recorded int               // the recorder's position at the end of Batch
+}
+
+// Signpost sets the routing entry that leads from a sign (an address or a Connection ID) to this endpoint. The entry is
+// stored in the shard of the sign. With Clear, the entry is instead removed if it still leads to this endpoint. That
+// may happen some time after the commit.
+type Signpost struct {
+	Sign  wire.Sign
+	Clear bool
+}
+
+// maxArena and maxBatch limit the memory that Reset keeps for the next use.
+const maxArena, maxBatch = 16 << 10, 64 << 10
+
+// Reset empties e and keeps its memory.
+func (e *Effects) Reset() {
+	if cap(e.Batch.Bytes()) > maxBatch {
+		e.Batch = wire.Batch{}
+	}
+	e.Batch.Reset()
+	e.Signposts = e.Signposts[:0]
+	e.Sends = e.Sends[:0]
+	clear(e.Replies)
+	e.Replies = e.Replies[:0]
+	clear(e.Notices)
+	e.Notices = e.Notices[:0]
+	e.Wake, e.Failed, e.Traced, e.recorder = time.Time{}, nil, nil, nil
+	if cap(e.arena) > maxArena {
+		e.arena = nil
+	}
+	e.arena = e.arena[:0]
+}
+
+// CallAfterCommit has f called with arg once the event has been committed. If the commit fails, f is not called.
+func CallAfterCommit[T any](f func(T), arg T, fx *Effects) {
+	fx.Replies = append(fx.Replies, func(failed error) {
+		if failed == nil {
+			f(arg)
+		}
+	})
+}
+
+// IncludeRecords notes that Batch contains everything that the recorder has written so far.
+func (e *Effects) IncludeRecords(r *history.Recorder) { e.recorder, e.recorded = r, r.Written() }
+
+// Committed must be called when Batch is in the store. It frees the recorder's copies of the records in Batch.
+func (e *Effects) Committed() {
+	if e.recorder != nil {
+		e.recorder.Committed(e.recorded)
+	}
+}
