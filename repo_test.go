@@ -479,8 +479,8 @@ func TestOwnWorkKeepsItsBorders(t *testing.T) {
 			}
 			ast.Inspect(declaration, func(n ast.Node) bool {
 				if field, ok := n.(*ast.SelectorExpr); ok && strings.HasSuffix(types.ExprString(field.X), ".own") {
-					if touched++; receiver != field.Sel.Name+"Work" {
-						t.Errorf("%s: only %sWork may touch own.%[2]s", positions.Position(n.Pos()), field.Sel.Name)
+					if touched++; receiver != field.Sel.Name+"Work" && receiver != field.Sel.Name+"Host" {
+						t.Errorf("%s: only %sWork or %[2]sHost may touch own.%[2]s", positions.Position(n.Pos()), field.Sel.Name)
 					}
 				}
 				return true

@@ -9,6 +9,7 @@ import (
 	"dormouse/actors/bootstrap"
 	"dormouse/actors/endpoint"
 	"dormouse/actors/intake"
+	"dormouse/actors/internal/effects"
 	"dormouse/actors/session"
 	"dormouse/codec/coap"
 	"dormouse/codec/exchange"
@@ -44,7 +45,7 @@ func loadAccount(c *Client) *account {
 		a.session, err = bootstrap.Load(c.sessionEnv(), c.id, a.r.Session)
 	}
 	if err != nil {
-		panic(fmt.Sprintf("endpoint %016x: cannot read the stored bootstrap record: %v", uint64(c.id), err))
+		effects.Abort(fmt.Errorf("endpoint %016x: cannot read the stored bootstrap record: %w", uint64(c.id), err))
 	}
 	return a
 }

@@ -105,7 +105,7 @@ func (c *Client) toEndpoint(now time.Time, ev endpoint.Event, fx *endpoint.Effec
 }
 
 // account is the bootstrap, read where it is not in memory. Where that cannot be done
-// the client cannot go on: the panic stops its actor, and the next event tries again.
+// the client cannot go on: the event is aborted, and the next event tries again.
 func (c *Client) account() *account {
 	if c.bootstrap == nil {
 		c.bootstrap = loadAccount(c)

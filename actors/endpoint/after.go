@@ -29,8 +29,8 @@ type postOperationWork struct{ adapter }
 
 func (e *Endpoint) postOperations() postOperationWork { return postOperationWork{adapter{e}} }
 
-// registered makes the operation of a Register, in the batch that answers it.
-func (e postOperationWork) registered(now time.Time, _ firmware.Registered, fx *Effects) {
+// Registered makes the operation of a Register, in the batch that answers it.
+func (e postOperationWork) Registered(now time.Time, _ firmware.Registered, fx *Effects) {
 	if e.shard.Env.After == nil || e.shard.Env.level() < format.Second {
 		return
 	}

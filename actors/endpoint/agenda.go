@@ -5,29 +5,13 @@ import (
 
 	"dormouse/actors/firmware"
 	"dormouse/actors/internal/agenda"
+	"dormouse/actors/internal/work/rulework"
 )
 
-// work is one kind of what the server asks a device. Its type embeds adapter, and has the methods that it needs.
-type work interface {
-	// due goes by the contact and by memory. It reads a record only if a flag of the contact points to one.
-	due() agenda.Due
-	// next starts a request or ends something, and reports that it has. Nothing is under way, the device
-	// listens, and some row is due.
-	next(now time.Time, fx *Effects) bool
-
-	// These tell of a Register, an Update and the durable timer. A device may check in when a request has long left memory.
-	registered(now time.Time, ev firmware.Registered, fx *Effects)
-	updated(now time.Time, fx *Effects)
-	timerFired(now time.Time, fx *Effects)
-
-	// commit ends each event: it writes what has changed, and arms the timer.
-	commit(now time.Time, fx *Effects)
-}
-
 // agenda is all work, the most urgent first. ARCHITECTURE.md explains each row.
-func (e *Endpoint) agenda() [12]work {
+func (e *Endpoint) agenda() [12]agenda.Work {
 	a := adapter{e}
-	return [...]work{
+	return [...]agenda.Work{
 		restWork{a},
 		resumedJobWork{a},
 		observeWork{a},
@@ -39,7 +23,7 @@ func (e *Endpoint) agenda() [12]work {
 		profileWork{a},
 		basicsWork{a},
 		postOperationWork{a},
-		ruleWork{a},
+		hosted(ruleHost{e}),
 	}
 }
 
@@ -50,25 +34,25 @@ type ownWork struct {
 	firmware *firmwareRun                 // nil: there is no job, or it is not read yet; see job
 	campaign *campaignRun                 // nil: nothing of them is read or written yet; see parts
 	profile  *keeping                     // nil: there is no kept profile, or it is not read yet; see kept
-	rule     *ruleState                   // nil: it is not read yet; see state
-	gateway  *gatewayRun                  // nil: it is none, or nothing of that is read yet; see run
+	rule     rulework.State
+	gateway  *gatewayRun // nil: it is none, or nothing of that is read yet; see run
 	basics   unread
 }
 
 // adapter connects a kind of work to its endpoint. By itself it does nothing.
 type adapter struct{ *Endpoint }
 
-func (adapter) due() agenda.Due                                     { return agenda.Nothing }
-func (adapter) next(time.Time, *Effects) bool                       { return false }
-func (adapter) registered(time.Time, firmware.Registered, *Effects) {}
-func (adapter) updated(time.Time, *Effects)                         {}
-func (adapter) timerFired(time.Time, *Effects)                      {}
-func (adapter) commit(time.Time, *Effects)                          {}
+func (adapter) Due() agenda.Due                                     { return agenda.Nothing }
+func (adapter) Next(time.Time, *Effects) bool                       { return false }
+func (adapter) Registered(time.Time, firmware.Registered, *Effects) {}
+func (adapter) Updated(time.Time, *Effects)                         {}
+func (adapter) TimerFired(time.Time, *Effects)                      {}
+func (adapter) Commit(time.Time, *Effects)                          {}
 
 // isDue reports that some work is due at least so much.
 func (e *Endpoint) isDue(least agenda.Due) bool {
 	for _, w := range e.agenda() {
-		if w.due() >= least {
+		if w.Due() >= least {
 			return true
 		}
 	}
@@ -118,10 +102,10 @@ func (e *Endpoint) isFree() bool {
 // startNext reports that it started or ended something.
 func (e *Endpoint) startNext(now time.Time, fx *Effects) bool {
 	if e.firmware().pushing() {
-		return e.firmware().next(now, fx)
+		return e.firmware().Next(now, fx)
 	}
 	for _, w := range e.agenda() {
-		if w.next(now, fx) {
+		if w.Next(now, fx) {
 			return true
 		}
 	}

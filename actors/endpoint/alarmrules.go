@@ -1,9 +1,10 @@
 package endpoint
 
 import (
-	"bytes"
 	"time"
 
+	"dormouse/actors/internal/work/rulework"
+	"dormouse/codec/ids"
 	"dormouse/codec/lwm2m"
 	"dormouse/codec/mapping"
 	"dormouse/codec/protocol"
@@ -14,173 +15,98 @@ import (
 	"dormouse/internal/reading"
 )
 
-// Package alarmrule decides what the alarm rules of a tenant make of a device. Two flags of the contact say
-// that the rules remember something of it, so that most messages read and write nothing for them.
+// ruleHost is an endpoint as a rulework.Host, which describes the methods.
+type ruleHost struct{ e *Endpoint }
 
-// ruleWork asks the device nothing. It judges readings, and what changes without one.
-type ruleWork struct{ adapter }
+func (h ruleHost) work() rulework.Work { return rulework.New(h, &h.e.own.rule) }
 
-func (e *Endpoint) rules() ruleWork { return ruleWork{adapter{e}} }
+func (e *Endpoint) rules() rulework.Work { return ruleHost{e}.work() }
 
-// ruleState is the record of wire.ClassRuleState in memory.
-type ruleState struct {
-	alarmrule.State
-	stored []byte
+func (h ruleHost) ID() ids.Endpoint                        { return h.e.id }
+func (h ruleHost) LastContact() time.Time                  { return h.e.at.LastContact }
+func (h ruleHost) HasBacklog() bool                        { return h.e.backlog != nil }
+func (h ruleHost) Rules(now time.Time) *alarmrule.Set      { return rulesInForce(h.e, now) }
+func (h ruleHost) SetTimer(now, at time.Time, fx *Effects) { h.e.armFor(now, at, fx) }
+
+func (h ruleHost) Device(fields *decoded.State, fx *Effects) rulework.Device {
+	return judgedDevice{h.e, fx, fields}
 }
 
-// inForce returns the rules for the device. One whose name was given back has none.
-func (e ruleWork) inForce() *alarmrule.Set {
+func (h ruleHost) Flags() rulework.Flags {
+	return rulework.Flags{HasState: h.e.at.Rules, HasSilence: h.e.at.RulesSilence}
+}
+
+func (h ruleHost) SetFlags(f rulework.Flags) {
+	h.e.at.Rules, h.e.at.RulesSilence, h.e.saveContact = f.HasState, f.HasSilence, true
+}
+
+func (h ruleHost) ReadState() ([]byte, error) {
+	stored, _, err := h.e.shard.state().Get(h.e.shard.ID, wire.ClassRuleState, wire.EndpointKey(h.e.id), nil)
+	return stored, err
+}
+
+func (h ruleHost) ChangeAlarms(now time.Time, changes []alarmrule.Change, fx *Effects) error {
+	r, err := h.e.recorder(fx)
+	if err != nil {
+		return err
+	}
+	defer h.e.recorded()
+	var refused refusals
+	for i := range changes {
+		err := refused.count(r.ApplyRule(now, &changes[i], &fx.Batch))
+		if err != nil {
+			return err
+		}
+	}
+	return h.e.reportRefusals(now, refused, fx)
+}
+
+// rulesInForce returns the alarm rules of the device's tenant. A device whose name has been released has none.
+func rulesInForce(e *Endpoint, now time.Time) *alarmrule.Set {
 	if e.shard.Env.AlarmRules == nil || !e.at.Registered && e.reg().Released {
 		return nil
 	}
-	return e.shard.Env.AlarmRules(e.shard.handling.now, e.common().Tenant)
+	return e.shard.Env.AlarmRules(now, e.common().Tenant)
 }
 
-// saw judges the values of a message, before they become last values.
-func (e ruleWork) saw(arrival time.Time, nodes []lwm2m.Node, from *origin, fx *Effects) {
-	concerned := e.inForce().Concerned(nodes, e.at.Rules)
-	if len(concerned) == 0 {
-		return
+// markedResources returns the resources that device types and alarm rules want observed on the device.
+func markedResources(e *Endpoint, fx *Effects) []protocol.Marked {
+	marked := e.protocols().Marked(e.common().Objects, e.common().Version)
+	if rules := rulesInForce(e, e.shard.handling.now); rules != nil {
+		return rules.Mark(marked, judgedDevice{e: e, fx: fx})
 	}
-	values := make([]alarmrule.Value, len(nodes))
-	for i, n := range nodes {
-		values[i] = alarmrule.Value{Path: n.Path, Value: n.Value, Time: timeOfReading(arrival, n.At), Verdict: e.judge(arrival, n.Path, n.At, from)}
-		if e.isAskedAgain(arrival, &n, from) {
-			values[i].Kind = reading.Repeat
-		}
-	}
-	e.apply(fx, func(j *alarmrule.Judge) {
-		for _, r := range concerned {
-			j.Readings(r, values)
-		}
-	})
+	return marked
 }
 
-// sawFields judges the readings of a decoded payload. after has them as last values, and is not committed yet.
-func (e ruleWork) sawFields(news []decoded.News, after *decoded.State, fx *Effects) {
-	for _, r := range e.inForce().Rules() {
-		if values := r.FieldValues(news); len(values) > 0 {
-			e.apply(fx, func(j *alarmrule.Judge) {
-				if r.Measure != alarmrule.OfSilence {
-					j.Readings(r, values)
-					return
-				}
-				j.Device = judgedDevice{e.Endpoint, fx, after}
-				j.Review(r)
-			})
+// evaluateRules gives the values of a message to the alarm rules, before they become the last known values.
+func evaluateRules(e *Endpoint, arrival time.Time, nodes []lwm2m.Node, from *origin, fx *Effects) {
+	readings := func() []alarmrule.Value {
+		values := make([]alarmrule.Value, len(nodes))
+		for i, n := range nodes {
+			values[i] = alarmrule.Value{
+				Path: n.Path, Value: n.Value, Time: timeOfReading(arrival, n.At),
+				Verdict: e.judge(arrival, n.Path, n.At, from),
+			}
+			if isAskedAgain(e, arrival, &n, from) {
+				values[i].Kind = reading.Repeat
+			}
 		}
+		return values
 	}
+	e.rules().EvaluateValues(e.shard.handling.now, nodes, readings, fx)
 }
 
 // sameReading is for how long an unchanged value is no new reading, if the server has only asked for it again.
 const sameReading = 10 * time.Second
 
-// isAskedAgain finds such a value. After a Register, an Observe and a Read of the instance bring the same one.
-func (e ruleWork) isAskedAgain(arrival time.Time, n *lwm2m.Node, from *origin) bool {
+// isAskedAgain reports whether n is such a value. After a Register, for example, an Observe and a Read of the instance
+// both bring the same value.
+func isAskedAgain(e *Endpoint, arrival time.Time, n *lwm2m.Node, from *origin) bool {
 	if n.At != 0 || from.source != changelog.ObserveResponse && from.cause != mapping.Surveyed || !e.readValues() {
 		return false
 	}
 	last, known := e.values[n.Path]
 	return known && last.has(n.Value) && arrival.UnixNano()-last.Arrival < int64(sameReading)
-}
-
-// dropInstances clears the alarms of instances that are gone.
-func (e ruleWork) dropInstances(gone func(lwm2m.Path) bool, fx *Effects) {
-	if e.at.Rules {
-		e.apply(fx, func(j *alarmrule.Judge) { j.DropInstances(gone) })
-	}
-}
-
-// review judges without a reading. It waits for the end of a backlog, whose last values are not the newest.
-func (e ruleWork) review(floodsKnown time.Time, fx *Effects) {
-	if rules := e.inForce(); rules != nil && e.backlog == nil {
-		e.apply(fx, func(j *alarmrule.Judge) {
-			j.FloodsKnown = floodsKnown
-			for _, r := range rules.Rules() {
-				j.Review(r)
-			}
-		})
-	}
-}
-
-func (e ruleWork) timerFired(_ time.Time, fx *Effects) {
-	if e.at.Rules {
-		e.review(time.Time{}, fx)
-	}
-}
-
-// commit lets any message clear an alarm for silence.
-func (e ruleWork) commit(now time.Time, fx *Effects) {
-	if e.at.RulesSilence && e.at.LastContact.Equal(now) {
-		e.review(time.Time{}, fx)
-	}
-}
-
-// apply writes what a Judge decides: the alarms, the state and the timer.
-func (e ruleWork) apply(fx *Effects, decide func(*alarmrule.Judge)) {
-	s, err := e.state()
-	if fx.Fail(err); fx.Failed != nil {
-		return
-	}
-	var device interface {
-		alarmrule.Device
-		alarmrule.History
-	} = judgedDevice{e: e.Endpoint, fx: fx}
-	j := alarmrule.Judge{Device: device, History: device, State: &s.State, Now: e.shard.handling.now}
-	if decide(&j); fx.Failed != nil {
-		return
-	}
-	fx.Fail(e.changeAlarms(j.Now, j.Changes, fx))
-	if record := s.Append(nil); !bytes.Equal(record, s.stored) {
-		if s.stored = record; s.IsEmpty() {
-			fx.Batch.Delete(wire.ClassRuleState, wire.EndpointKey(e.id))
-		} else {
-			fx.Batch.Put(wire.ClassRuleState, wire.EndpointKey(e.id), record)
-		}
-		e.at.Rules, e.at.RulesSilence, e.saveContact = !s.IsEmpty(), s.HasSilence(), true
-	}
-	if at := s.Deadline(e.inForce()); !at.IsZero() {
-		e.armFor(j.Now, at.Add(time.Millisecond-1), fx)
-	}
-}
-
-func (e ruleWork) state() (s *ruleState, err error) {
-	if e.own.rule != nil {
-		return e.own.rule, nil
-	}
-	if s = new(ruleState); e.at.Rules {
-		if s.stored, _, err = e.shard.state().Get(e.shard.ID, wire.ClassRuleState, wire.EndpointKey(e.id), nil); err != nil {
-			return nil, err
-		}
-		s.State, _ = alarmrule.ParseState(s.stored) // a damaged record must not stop the readings: the rules begin anew
-	}
-	e.own.rule = s
-	return s, nil
-}
-
-func (e ruleWork) changeAlarms(now time.Time, changes []alarmrule.Change, fx *Effects) error {
-	if len(changes) == 0 {
-		return nil
-	}
-	r, err := e.recorder(fx)
-	if err != nil {
-		return err
-	}
-	defer e.recorded()
-	var refused refusals
-	for i := range changes {
-		if err := refused.count(r.ApplyRule(now, &changes[i], &fx.Batch)); err != nil {
-			return err
-		}
-	}
-	return e.reportRefusals(now, refused, fx)
-}
-
-// keepOnly clears the alarms of all rules that are not in a set.
-func (e ruleWork) keepOnly(rules *alarmrule.Set, fx *Effects) {
-	if e.at.Rules {
-		e.apply(fx, func(j *alarmrule.Judge) { j.KeepOnly(rules) })
-	}
 }
 
 // ReviewRules has a device follow its tenant's alarm rules now, and not only with its next reading.
@@ -196,9 +122,9 @@ func (ev *ReviewRules) refuse(err error) { ev.Reply(err) }
 func (ev *ReviewRules) handle(e *Endpoint, now time.Time, fx *Effects) {
 	if e.known {
 		if ev.Complete {
-			e.rules().keepOnly(e.rules().inForce(), fx)
+			e.rules().KeepOnly(now, rulesInForce(e, now), fx)
 		}
-		e.rules().review(ev.FloodsKnown, fx)
+		e.rules().Review(now, ev.FloodsKnown, fx)
 		e.replan(now, fx)
 	}
 	replyError(ev.Reply, nil, fx)
@@ -209,16 +135,7 @@ type LeaveRules struct{ Reply func(error) }
 
 func (ev *LeaveRules) refuse(err error) { ev.Reply(err) }
 
-func (ev *LeaveRules) handle(e *Endpoint, _ time.Time, fx *Effects) {
-	e.rules().keepOnly(nil, fx)
+func (ev *LeaveRules) handle(e *Endpoint, now time.Time, fx *Effects) {
+	e.rules().KeepOnly(now, nil, fx)
 	replyError(ev.Reply, nil, fx)
-}
-
-// marked returns what device types and rules want observed on the device.
-func (e ruleWork) marked(fx *Effects) []protocol.Marked {
-	marked := e.protocols().Marked(e.common().Objects, e.common().Version)
-	if rules := e.inForce(); rules != nil {
-		return rules.Mark(marked, judgedDevice{e: e.Endpoint, fx: fx})
-	}
-	return marked
 }

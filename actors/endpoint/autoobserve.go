@@ -41,7 +41,7 @@ func (e observeWork) followPlan(now time.Time, fx *Effects) (*autoobserve.Wanted
 	if e.shard.Env.level() < format.Second || !r.Registered {
 		return nil, nil
 	}
-	marked := e.rules().marked(fx)
+	marked := markedResources(e.Endpoint, fx)
 	var extra []lwm2m.Path
 	if j := e.firmware().job(); j != nil && j.Observes() {
 		extra = j.Observed()

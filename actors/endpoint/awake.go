@@ -69,7 +69,7 @@ func (c *Contact) online(node *Config) bool {
 // wakesUp begins a new wake-up: what was tried in vain may go out again.
 func (e *Endpoint) wakesUp() {
 	e.at.Redelivered = 0
-	if e.tried = nil; e.gateway().due() != agenda.Nothing {
+	if e.tried = nil; e.gateway().Due() != agenda.Nothing {
 		e.gateway().wakeEndDevices()
 	}
 }
@@ -173,7 +173,7 @@ func (e *Endpoint) deadline(now time.Time, ev Deadline, fx *Effects) {
 	end := e.expiry()
 	e.misses(now, fx)
 	for _, w := range e.agenda() {
-		w.timerFired(now, fx)
+		w.TimerFired(now, fx)
 	}
 	if end.IsZero() || end.After(now) {
 		if e.at.Registered {

@@ -126,7 +126,7 @@ func (e *Endpoint) storeNextPart(now time.Time, fx *Effects) {
 	if e.dropBacklog(); b.stored != nil {
 		b.stored(now, fx)
 	}
-	e.rules().timerFired(now, fx) // one that fired meanwhile did nothing
+	e.rules().TimerFired(e.shard.handling.now, fx) // one that fired meanwhile did nothing
 }
 
 // partSize is how many nodes the next part has. It keeps the values of one time together, or

@@ -50,7 +50,7 @@ type basicsWork struct{ adapter }
 
 func (e *Endpoint) basics() basicsWork { return basicsWork{adapter{e}} }
 
-func (e basicsWork) due() agenda.Due { return agenda.WhenAwake.If(e.at.Unread) }
+func (e basicsWork) Due() agenda.Due { return agenda.WhenAwake.If(e.at.Unread) }
 
 // unread is a set of basics.
 type unread struct {
@@ -176,8 +176,8 @@ type basicTask struct {
 	index int
 }
 
-// next asks for the next one.
-func (e basicsWork) next(now time.Time, fx *Effects) bool {
+// Next asks for the next one.
+func (e basicsWork) Next(now time.Time, fx *Effects) bool {
 	if !e.at.Unread || e.silent || !e.campaigns().needBasics() && !e.onlySoftwareIsLeft() && !e.shard.spare(now) { // before anything is read: a storm passes by here
 		return false
 	}

@@ -25,7 +25,7 @@ type campaignWork struct{ adapter }
 
 func (e *Endpoint) campaigns() campaignWork { return campaignWork{adapter{e}} }
 
-func (e campaignWork) due() agenda.Due {
+func (e campaignWork) Due() agenda.Due {
 	return agenda.Awaited.If(e.at.Campaigns && e.partToRead() != nil)
 }
 
@@ -158,8 +158,8 @@ func (e campaignWork) follow(now time.Time, fx *Effects) {
 	}
 }
 
-// commit writes the reports and the record of the parts, and arms the timer.
-func (e campaignWork) commit(now time.Time, fx *Effects) {
+// Commit writes the reports and the record of the parts, and arms the timer.
+func (e campaignWork) Commit(now time.Time, fx *Effects) {
 	if !e.at.Campaigns {
 		return
 	}

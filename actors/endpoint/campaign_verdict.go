@@ -21,17 +21,17 @@ func (e campaignWork) heard(now time.Time, deregisters bool) {
 	}
 }
 
-func (e campaignWork) registered(now time.Time, ev firmware.Registered, fx *Effects) {
+func (e campaignWork) Registered(now time.Time, ev firmware.Registered, fx *Effects) {
 	for _, p := range e.parts() {
 		if p.Registered(now, ev); p.Open() && p.Terms.Kind != participant.Firmware {
 			e.countRestart(e.active(p.Progress.Operation), fx)
 		}
 	}
-	e.updated(now, fx)
+	e.Updated(now, fx)
 }
 
-// updated tells the parts of an Update, or of a Register.
-func (e campaignWork) updated(time.Time, *Effects) {
+// Updated tells the parts of an Update, or of a Register.
+func (e campaignWork) Updated(time.Time, *Effects) {
 	for _, p := range e.parts() {
 		if p.CheckedIn(); !e.at.online(e.shard.Env.Settings()) { // it may have slept, though its window was open
 			p.AskSoon()

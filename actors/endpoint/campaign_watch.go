@@ -85,8 +85,8 @@ type watchTask struct {
 	software      lwm2m.Path // the first of those; zero for another Read
 }
 
-// next sends that Read, if one is wanted.
-func (e campaignWork) next(now time.Time, fx *Effects) bool {
+// Next sends that Read, if one is wanted.
+func (e campaignWork) Next(now time.Time, fx *Effects) bool {
 	p := e.partToRead()
 	if p == nil {
 		return false

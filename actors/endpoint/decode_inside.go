@@ -77,7 +77,7 @@ func (ev *DecodedInside) handle(e *Endpoint, now time.Time, fx *Effects) {
 		var news []decoded.News
 		news, out.Alarms = s.Advance(now, ev.Result)
 		ev.withdrawStopped(s, fx)
-		e.rules().sawFields(news, s, fx)
+		e.rules().EvaluateFields(e.shard.handling.now, news, s, fx)
 		s.Refill(now, ev.Result, func(p lwm2m.Path, since time.Time) bool { return e.askForRefill(now, p, since, fx) })
 	})
 	e.followFixes(now, ev.Result.Fixes, out, fx)
@@ -233,7 +233,7 @@ func (e *Endpoint) followFixes(now time.Time, fixes []decoded.Fix, out *mapping.
 	if n := newest.Nodes[0]; e.judge(now, n.Path, n.At, from).Kind != reading.Old {
 		e.changeFragments([]mapping.Change{{Fragment: "c8y_Position", Raw: newest.Event.Position}})
 	}
-	e.rules().saw(now, nodes, from, fx)
+	evaluateRules(e, now, nodes, from, fx)
 	for _, n := range newest.Nodes {
 		e.storeOne(now, n, from, fx)
 	}

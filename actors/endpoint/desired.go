@@ -28,7 +28,7 @@ type profileWork struct{ adapter }
 
 func (e *Endpoint) profile() profileWork { return profileWork{adapter{e}} }
 
-func (e profileWork) due() agenda.Due { return agenda.WhenAwake.If(e.isConcerned()) }
+func (e profileWork) Due() agenda.Due { return agenda.WhenAwake.If(e.isConcerned()) }
 
 // keeping is the kept profile of an endpoint in memory.
 type keeping struct {
@@ -81,8 +81,8 @@ func (e profileWork) judgeValues(now time.Time, k *keeping) (judged bool) {
 	return true
 }
 
-// commit writes the record if that has changed, and arms the timer.
-func (e profileWork) commit(now time.Time, fx *Effects) {
+// Commit writes the record if that has changed, and arms the timer.
+func (e profileWork) Commit(now time.Time, fx *Effects) {
 	if !e.isConcerned() {
 		return
 	}
@@ -147,8 +147,8 @@ func (e profileWork) dropOnMove(now time.Time, fx *Effects) {
 	e.armFor(now, now, fx)
 }
 
-// timerFired clears the alarm that has moved to another tenant.
-func (e profileWork) timerFired(now time.Time, fx *Effects) {
+// TimerFired clears the alarm that has moved to another tenant.
+func (e profileWork) TimerFired(now time.Time, fx *Effects) {
 	if e.at.Desired == desired.None && e.at.DesiredDue {
 		e.at.DesiredDue = false
 		e.recordAlarm(now, DriftAlarm, mapping.Alarm{Status: series.Cleared.String()}, fx)

@@ -22,8 +22,8 @@ func (e profileWork) saw(p lwm2m.Path, v *LastValue, from *origin) {
 	}
 }
 
-// registered plans to read the settings after a Register: the device may have lost them.
-func (e profileWork) registered(now time.Time, ev firmware.Registered, fx *Effects) {
+// Registered plans to read the settings after a Register: the device may have lost them.
+func (e profileWork) Registered(now time.Time, ev firmware.Registered, fx *Effects) {
 	k := e.kept()
 	if k == nil {
 		return

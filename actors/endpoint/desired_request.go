@@ -15,9 +15,9 @@ import (
 	"dormouse/internal/util/timing"
 )
 
-// next starts the next Read or the repair of the kept profile. It runs only while the device
+// Next starts the next Read or the repair of the kept profile. It runs only while the device
 // listens and no operation can go out. So a repair is never stale, and never waits behind another.
-func (e profileWork) next(now time.Time, fx *Effects) bool {
+func (e profileWork) Next(now time.Time, fx *Effects) bool {
 	if !e.isConcerned() || e.silent {
 		return false
 	}
@@ -110,8 +110,8 @@ func (e profileWork) repair(now time.Time, k *desired.Kept, fx *Effects) bool {
 	return true
 }
 
-// updated counts a line of the repair that the device has ignored. Else a sleeper would get it at each check-in for ever.
-func (e profileWork) updated(now time.Time, fx *Effects) {
+// Updated counts a line of the repair that the device has ignored. Else a sleeper would get it at each check-in for ever.
+func (e profileWork) Updated(now time.Time, fx *Effects) {
 	if !e.isConcerned() || e.kept().Repair == 0 {
 		return
 	}

@@ -134,7 +134,7 @@ func (e *Endpoint) askAgain() {
 func (m *member) dueAtGateway() (due agenda.Due) {
 	if m.at.Registered {
 		for _, w := range m.agenda() {
-			due = max(due, w.due())
+			due = max(due, w.Due())
 		}
 	}
 	return max(due, agenda.WhenAwake.If(m.at.Overdue || m.task != nil))

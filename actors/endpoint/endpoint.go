@@ -225,7 +225,7 @@ func (e *Endpoint) conclude(now, heard time.Time, fx *Effects) {
 	}
 	e.kick(now, fx)
 	for _, w := range e.agenda() {
-		w.commit(now, fx)
+		w.Commit(now, fx)
 	}
 	e.rearm(now, fx)
 	e.save(now, fx)

@@ -38,13 +38,13 @@ type firmwareWork struct{ adapter }
 
 func (e *Endpoint) firmware() firmwareWork { return firmwareWork{adapter{e}} }
 
-func (e firmwareWork) due() agenda.Due { return agenda.Awaited.If(e.at.Updating && !e.job().Dormant()) }
+func (e firmwareWork) Due() agenda.Due { return agenda.Awaited.If(e.at.Updating && !e.job().Dormant()) }
 
-func (e firmwareWork) registered(now time.Time, ev firmware.Registered, fx *Effects) {
+func (e firmwareWork) Registered(now time.Time, ev firmware.Registered, fx *Effects) {
 	e.tellJob(now, ev, fx)
 }
-func (e firmwareWork) updated(now time.Time, fx *Effects)    { e.tellJob(now, firmware.Updated{}, fx) }
-func (e firmwareWork) timerFired(now time.Time, fx *Effects) { e.tellJob(now, firmware.Tick{}, fx) }
+func (e firmwareWork) Updated(now time.Time, fx *Effects)    { e.tellJob(now, firmware.Updated{}, fx) }
+func (e firmwareWork) TimerFired(now time.Time, fx *Effects) { e.tellJob(now, firmware.Tick{}, fx) }
 
 // firmwareRun is the job of a device while its endpoint is in memory.
 type firmwareRun struct {
@@ -210,8 +210,8 @@ func (e firmwareWork) recordJobEvent(now time.Time, text string, fx *Effects) {
 	}
 }
 
-// commit asks for the image, arms the timer and writes the record.
-func (e firmwareWork) commit(now time.Time, fx *Effects) {
+// Commit asks for the image, arms the timer and writes the record.
+func (e firmwareWork) Commit(now time.Time, fx *Effects) {
 	j := e.job()
 	if j == nil {
 		return

@@ -18,8 +18,8 @@ import (
 // fill each wake-up of a sleeper that always registers anew.
 type resumedJobWork struct{ adapter }
 
-func (e resumedJobWork) next(now time.Time, fx *Effects) bool {
-	return e.at.Restore && e.at.Updating && e.firmware().job().Resumes() && e.firmware().next(now, fx)
+func (e resumedJobWork) Next(now time.Time, fx *Effects) bool {
+	return e.at.Restore && e.at.Updating && e.firmware().job().Resumes() && e.firmware().Next(now, fx)
 }
 
 // firmwareTask is a request of the firmware job.
@@ -35,8 +35,8 @@ func (e firmwareWork) pushing() bool {
 	return e.at.Updating && e.job().Exclusive() && !(e.job().HasGap(e.shard.handling.now) && e.campaigns().holdsPush())
 }
 
-// next sends the job's next request. false: there is no job, or it waits.
-func (e firmwareWork) next(now time.Time, fx *Effects) bool {
+// Next sends the job's next request. false: there is no job, or it waits.
+func (e firmwareWork) Next(now time.Time, fx *Effects) bool {
 	if !e.at.Updating {
 		return false
 	}

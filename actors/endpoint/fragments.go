@@ -28,7 +28,7 @@ func (e *Endpoint) setFragments(now time.Time, ev *SetFragments, fx *Effects) {
 		e.reg().Settings = changed
 		e.saveRegistration = true
 		e.objectChanged()
-		e.rules().review(time.Time{}, fx)
+		e.rules().Review(now, time.Time{}, fx)
 		e.raiseHeldAlarms(now, fx)
 	}
 	replyError(ev.Reply, err, fx)

@@ -29,7 +29,7 @@ func (e *Endpoint) gateway() gatewayWork { return gatewayWork{adapter{e}} }
 
 func (e *Endpoint) isGateway() bool { return e.at.AsGateway != NoGateway }
 
-func (e gatewayWork) due() agenda.Due { return agenda.Due(max(e.at.AsGateway, 1) - 1) }
+func (e gatewayWork) Due() agenda.Due { return agenda.Due(max(e.at.AsGateway, 1) - 1) }
 
 // gatewayRun is what a gateway has read of its records, and its end devices that are in memory.
 type gatewayRun struct {
@@ -125,7 +125,7 @@ func (e gatewayWork) state() *gateway.State {
 }
 
 // isOutdated reports that nothing is believed of a prefix.
-func (e gatewayWork) isOutdated() bool { return e.due() != agenda.Nothing && e.state().Outdated }
+func (e gatewayWork) isOutdated() bool { return e.Due() != agenda.Nothing && e.state().Outdated }
 
 // stateChanged has the state written, and brings the contact into line with it.
 func (e gatewayWork) stateChanged() {
@@ -137,7 +137,7 @@ func (e gatewayWork) stateChanged() {
 	e.run().changed, e.at.AsGateway, e.saveContact = true, GatewayRole(due)+1, true
 }
 
-func (e gatewayWork) commit(now time.Time, fx *Effects) {
+func (e gatewayWork) Commit(now time.Time, fx *Effects) {
 	run := e.own.gateway
 	if run == nil {
 		return
@@ -195,7 +195,7 @@ func (e gatewayWork) visit(now time.Time, m *member, fx *Effects, change func())
 		return
 	}
 	due := m.dueAtGateway()
-	if due != agenda.Nothing || e.due() != agenda.Nothing {
+	if due != agenda.Nothing || e.Due() != agenda.Nothing {
 		if run.of(m.place).resting = false; e.state().SetDue(m.place, byte(due)) {
 			e.stateChanged()
 		}
@@ -254,7 +254,7 @@ func (e gatewayWork) visitAll(now time.Time, fx *Effects, change func(gateway.En
 
 // visitDue visits the end devices that have something to ask.
 func (e gatewayWork) visitDue(fx *Effects, change func(*member)) {
-	if e.due() == agenda.Nothing {
+	if e.Due() == agenda.Nothing {
 		return
 	}
 	for place, due := range slices.Clone(e.state().Due) {

@@ -53,7 +53,7 @@ func (e gatewayWork) adopt(now time.Time, fx *Effects) {
 	}
 }
 
-func (e directoryWork) timerFired(now time.Time, fx *Effects) { e.gateway().adopt(now, fx) }
+func (e directoryWork) TimerFired(now time.Time, fx *Effects) { e.gateway().adopt(now, fx) }
 
 // noteChange outdates the directory. A request to an end device stops, because its next datagram could reach another.
 // So does a Send in blocks, which may have the values of the one before.
@@ -135,7 +135,7 @@ func (e gatewayWork) saw(now time.Time, values []lwm2m.Node, from *origin, fx *E
 		e.follow(now, instances, asked, fx)
 	}
 	isMarked := func(m protocol.Marked) bool { return m.Object == gateway.Object }
-	return from.cause == mapping.AutoObserved && from.paths[0] == gateway.Path && !slices.ContainsFunc(e.rules().marked(fx), isMarked)
+	return from.cause == mapping.AutoObserved && from.paths[0] == gateway.Path && !slices.ContainsFunc(markedResources(e.Endpoint, fx), isMarked)
 }
 
 // directoryTask is the Read of /25.
@@ -144,10 +144,10 @@ type directoryTask struct {
 	began time.Time
 }
 
-func (e directoryWork) next(now time.Time, fx *Effects) bool {
+func (e directoryWork) Next(now time.Time, fx *Effects) bool {
 	g := e.gateway()
 	switch {
-	case g.due() == agenda.Nothing || !g.state().Unread:
+	case g.Due() == agenda.Nothing || !g.state().Unread:
 		return false
 	case !e.lists(gateway.Object):
 		g.follow(now, nil, now, fx)

@@ -49,7 +49,7 @@ func (e gatewayWork) moved(now time.Time, fx *Effects) {
 func (e gatewayWork) released(now time.Time, fx *Effects) {
 	e.visitAll(now, fx, func(x gateway.Entry, m *member) {
 		e.leave(now, x, "the endpoint name of the gateway was released", fx)
-		m.rules().keepOnly(nil, fx)
+		m.rules().KeepOnly(now, nil, fx)
 		m.reg().Released, m.saveRegistration = true, true
 	})
 }

@@ -48,8 +48,8 @@ func (e gatewayWork) wakeEndDevices() {
 	}
 }
 
-func (e gatewayWork) next(now time.Time, fx *Effects) bool {
-	if e.due() == agenda.Nothing || e.isOutdated() || e.firmware().awaitsRestart() {
+func (e gatewayWork) Next(now time.Time, fx *Effects) bool {
+	if e.Due() == agenda.Nothing || e.isOutdated() || e.firmware().awaitsRestart() {
 		return false
 	}
 	run := e.run()
@@ -93,7 +93,7 @@ func (e gatewayWork) giveTurn(now time.Time, m *member, fx *Effects) bool {
 
 // isAwaitedByEndDevice reports that one of them waits for a turn.
 func (e gatewayWork) isAwaitedByEndDevice() bool {
-	if e.due() != agenda.Awaited {
+	if e.Due() != agenda.Awaited {
 		return false
 	}
 	for place, due := range e.state().Due {

@@ -28,7 +28,7 @@ func newMappedDevice() *mappedDevice {
 	d.Named = func() string { return d.e.endpointName() }
 	d.Version = func(object uint16) lwm2m.Version { return d.e.versionOf(object) }
 	d.Last = func(p lwm2m.Path) (lwm2m.Value, bool) { return d.e.readLastValue(p, d.fx.Fail) }
-	d.Judged = func(object uint16) bool { return d.e.rules().inForce().Reads(object) }
+	d.Judged = func(object uint16) bool { return rulesInForce(d.e, d.e.shard.handling.now).Reads(object) }
 	d.judge = func(p lwm2m.Path, s lwm2m.Stamp) reading.Verdict { return d.e.judge(d.now, p, s, &d.from) }
 	return d
 }

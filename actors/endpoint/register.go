@@ -77,7 +77,7 @@ func (e *Endpoint) register(now time.Time, d *Datagram, fx *Effects) {
 	registered := firmware.Registered{Slept: slept, Lifetime: time.Duration(min(e.reg().Lifetime, maxLifetime)) * time.Second}
 	registered.CutOffRead, e.shard.handling.cutOffRead = e.shard.handling.cutOffRead, false
 	for _, w := range e.agenda() {
-		w.registered(now, registered, fx)
+		w.Registered(now, registered, fx)
 	}
 }
 

@@ -52,7 +52,7 @@ func (e *Endpoint) release(now time.Time, ev *Release, fx *Effects) {
 		if e.at.Registered {
 			e.unregister(now, changelog.Deregistered, "the endpoint name was released", fx)
 		}
-		e.rules().keepOnly(nil, fx)
+		e.rules().KeepOnly(now, nil, fx)
 		e.gateway().released(now, fx)
 		e.said, e.reg().Released, e.saveRegistration = &nothingSaid, true, true
 	}

@@ -93,7 +93,7 @@ func (e observeWork) noteSign(now time.Time, sign lossSign, fx *Effects) {
 	}
 }
 
-func (e observeWork) timerFired(now time.Time, _ *Effects) {
+func (e observeWork) TimerFired(now time.Time, _ *Effects) {
 	switch {
 	case !e.at.Registered || len(e.at.Marks) == 0:
 	case e.keepsRenewals():
@@ -149,10 +149,10 @@ func (e observeWork) repeatRenewal(now time.Time, s *renewal.State, fx *Effects)
 	}
 }
 
-// commit keeps the durable timer armed while a renewal is in flight to a device that never sleeps. The
+// Commit keeps the durable timer armed while a renewal is in flight to a device that never sleeps. The
 // retransmissions exist only in memory, so after a restart it is the timer that has the request sent again.
 // Except for one early check, the timer allows for the pause that follows an unanswered request.
-func (e observeWork) commit(now time.Time, fx *Effects) {
+func (e observeWork) Commit(now time.Time, fx *Effects) {
 	t, isObserving := e.task.(*observeTask)
 	if !isObserving || !e.carrier().at.online(e.shard.Env.Settings()) {
 		return

@@ -23,7 +23,7 @@ func (e restWork) fetches() []fetch {
 }
 
 func (e restWork) any() bool        { return len(e.fetches()) > 0 }
-func (e restWork) due() agenda.Due  { return agenda.WhenAwake.If(e.any()) }
+func (e restWork) Due() agenda.Due  { return agenda.WhenAwake.If(e.any()) }
 func (e restWork) add(f fetch)      { e.own.rest = new(append(e.fetches(), f)) }
 func (e restWork) addFirst(f fetch) { e.own.rest = new(slices.Insert(e.fetches(), 0, f)) }
 func (e restWork) forget()          { e.own.rest = nil }
@@ -34,10 +34,10 @@ type restTask struct {
 	token ids.Token // of the observation
 }
 
-// next asks for the blocks behind the first one of a notification, with
+// Next asks for the blocks behind the first one of a notification, with
 // a new token and without Observe (RFC 7959 section 3.4). Some clients do not serve
 // them, and do not say so: they are asked once, and then for the whole.
-func (e restWork) next(now time.Time, fx *Effects) bool {
+func (e restWork) Next(now time.Time, fx *Effects) bool {
 	if len(e.fetches()) == 0 {
 		return false
 	}

@@ -20,7 +20,7 @@ type observeWork struct{ adapter }
 
 func (e *Endpoint) observer() observeWork { return observeWork{adapter{e}} }
 
-func (e observeWork) due() agenda.Due { return agenda.Awaited.If(e.at.Restore) }
+func (e observeWork) Due() agenda.Due { return agenda.Awaited.If(e.at.Restore) }
 
 // lineOf is the command that makes an observation again.
 func lineOf(o *observe.Observation, f lwm2m.Format) *command.Line {
@@ -45,9 +45,9 @@ type observeTask struct {
 	token ids.Token // of the observation
 }
 
-// next sets again what the device may have forgotten when it
+// Next sets again what the device may have forgotten when it
 // registered: attributes first, that the observation starts under them.
-func (e observeWork) next(now time.Time, fx *Effects) bool {
+func (e observeWork) Next(now time.Time, fx *Effects) bool {
 	// The answer would keep a device awake that is about to sleep, so it is asked only as it speaks.
 	if at := &e.carrier().at; !e.at.Restore || !at.LastContact.Equal(now) && !at.online(e.shard.Env.Settings()) && e.retries(now) {
 		return false

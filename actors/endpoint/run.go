@@ -19,7 +19,7 @@ import (
 // operationWork sends the lines of operations, whoever has made them.
 type operationWork struct{ adapter }
 
-func (e operationWork) due() agenda.Due { return agenda.Awaited.If(e.at.Active > 0) }
+func (e operationWork) Due() agenda.Due { return agenda.Awaited.If(e.at.Active > 0) }
 
 // lineTask is a line of an operation.
 type lineTask struct {
@@ -32,10 +32,10 @@ type lineTask struct {
 
 func (t *lineTask) operation() *operations.Operation { return t.op }
 
-// next starts or ends the next line of the oldest operation that was
+// Next starts or ends the next line of the oldest operation that was
 // not tried in this wake-up; false: there is none, or the cap of redeliveries
 // is reached.
-func (e operationWork) next(now time.Time, fx *Effects) bool {
+func (e operationWork) Next(now time.Time, fx *Effects) bool {
 	op := e.untried()
 	if op == nil {
 		return false

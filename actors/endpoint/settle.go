@@ -58,6 +58,6 @@ func (e *Endpoint) settleRelisted(now time.Time, old link.ObjectList, fx *Effect
 	list := &e.reg().Objects
 	gone := func(p lwm2m.Path) bool { return listed(&old, p.Prefix(2)) && !listed(list, p.Prefix(2)) }
 	e.settleAlarms(now, gone, fx)
-	e.rules().dropInstances(gone, fx)
+	e.rules().DropInstances(now, gone, fx)
 	followObjectList(e, now, &old, fx)
 }

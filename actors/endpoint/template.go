@@ -91,7 +91,7 @@ func (e *Endpoint) templateFollowsProtocols(fx *Effects) bool {
 		return false
 	}
 	window, given := r.window(e.defaults())
-	return window == e.at.Window && given == e.at.HasWindow && len(e.rules().marked(fx)) == 0
+	return window == e.at.Window && given == e.at.HasWindow && len(markedResources(e, fx)) == 0
 }
 
 // templateOf returns the ID of the template for a registration and resources, 0 if that is too large.

@@ -55,7 +55,7 @@ func (e *Endpoint) update(now time.Time, d *Datagram, fx *Effects) {
 	e.reply(now, d, exchange.Answer{Code: coap.Changed, Format: lwm2m.FormatNone}, fx)
 	e.repeatSlept(now, fx)
 	for _, w := range e.agenda() {
-		w.updated(now, fx)
+		w.Updated(now, fx)
 	}
 	fx.AddNotice(Updated, e.name(), "")
 }

@@ -120,14 +120,14 @@ func (e *Endpoint) storePart(now time.Time, nodes []lwm2m.Node, from origin, fx 
 		e.shard.handling.recognized = recognized{}
 	}
 	e.report(now, nodes, &from, fx)
-	e.rules().saw(now, nodes, &from, fx)
+	evaluateRules(e, now, nodes, &from, fx)
 	if logged {
 		e.logValues(now, nodes, &from, e.shard.handling.recognized, fx)
 		e.shard.handling.recognized = nil
 	}
 	if from.lists != nil {
 		e.dropValues(fx, from.lists.ended)
-		e.rules().dropInstances(from.lists.ended, fx)
+		e.rules().DropInstances(e.shard.handling.now, from.lists.ended, fx)
 	}
 	if e.at.Updating && !from.overtaken {
 		e.firmware().tellJob(e.shard.handling.now, firmware.Reported{Nodes: nodes}, fx)

@@ -229,10 +229,10 @@ func kindsOfWork(t *testing.T) (kinds []string) {
 		kinds = append(kinds, fmt.Sprintf("class %c", class))
 	}
 	source := must[[]byte](t)(os.ReadFile("../../actors/endpoint/agenda.go"))
-	_, table, _ := strings.Cut(string(source), "[...]work{")
+	_, table, _ := strings.Cut(string(source), "[...]agenda.Work{")
 	table, _, _ = strings.Cut(table, "\n\t}")
-	for _, row := range regexp.MustCompile(`(\w+)\{`).FindAllStringSubmatch(table, -1) {
-		kinds = append(kinds, "agenda "+row[1])
+	for _, row := range regexp.MustCompile(`(\w+)(Work|Host)\{`).FindAllStringSubmatch(table, -1) {
+		kinds = append(kinds, "agenda "+row[1]+"Work")
 	}
 	return kinds
 }
