@@ -42,7 +42,8 @@ func (s *Session) packRequested(now time.Time, d *Datagram, fx *Effects) {
 
 // answer is reply without memory.
 func (s *Session) answer(d *Datagram, a exchange.Answer, fx *Effects) {
-	if r := exchange.Reply(&d.Message, a, &s.mids); r != nil {
+	r := s.exchanges.BuildResponse(new(exchange.Replier), &d.Message, a)
+	if r != nil {
 		fx.send(d.Path, d.Sealed, r)
 	}
 }

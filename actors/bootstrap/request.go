@@ -199,7 +199,7 @@ func (s *Session) begin(now time.Time, d *Datagram, c *Config, format lwm2m.Form
 	}
 	s.r = record{
 		Name: s.r.Name, Phase: Running, Started: now, Path: d.Path, Sealed: d.Sealed,
-		Format: format, Serial: c.Serial, Message: s.mids.Last, Known: s.r.Known,
+		Format: format, Serial: c.Serial, Message: s.exchanges.LastID(), Known: s.r.Known,
 	}
 	s.keyless = false
 	s.config, s.plan, s.read, s.tried, s.pause, s.again, s.save = c, nil, nil, nil, time.Time{}, false, true
@@ -208,7 +208,7 @@ func (s *Session) begin(now time.Time, d *Datagram, c *Config, format lwm2m.Form
 // repeated answers a message that was answered before.
 func (s *Session) repeated(now time.Time, d *Datagram, fx *Effects) bool {
 	m := &d.Message
-	answer, dup := s.answers.Lookup(now, exchange.Fingerprint(peerHash(d), m), m.MessageID)
+	answer, dup := s.exchanges.FindResponse(now, m, exchange.Fingerprint(peerHash(d), m))
 	if !dup {
 		return false
 	}
@@ -223,10 +223,11 @@ func (s *Session) repeated(now time.Time, d *Datagram, fx *Effects) bool {
 func (s *Session) reply(now time.Time, d *Datagram, a exchange.Answer, fx *Effects) {
 	m := &d.Message
 	var answer []byte
-	if r := exchange.Reply(m, a, &s.mids); r != nil {
+	r := s.exchanges.BuildResponse(new(exchange.Replier), m, a)
+	if r != nil {
 		answer = fx.send(d.Path, d.Sealed, r)
 	}
-	s.answers.Remember(now, exchange.Fingerprint(peerHash(d), m), m.MessageID, m.Type == coap.Confirmable, answer)
+	s.exchanges.KeepResponse(now, m, exchange.Fingerprint(peerHash(d), m), answer)
 }
 
 // refuse begins nothing, and leaves a session that goes on as it is.

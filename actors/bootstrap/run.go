@@ -77,7 +77,7 @@ func (s *Session) ask(now time.Time, fx *Effects) {
 	if s.request = request; s.r.Sealed {
 		s.request.MaxMessage = s.MaxMessage
 	}
-	out := s.client.Start(now, &s.request, &s.mids, s.env.Random())
+	out := s.exchanges.StartRequest(now, s.client, &s.request, s.env.Random())
 	s.r.Token, s.r.Request = string(s.request.Token), s.client.MessageID()
 	s.save = true
 	s.exchanged(now, out, fx)
@@ -133,7 +133,8 @@ func (s *Session) response(now time.Time, d *Datagram, fx *Effects) {
 	mine := false
 	if s.client != nil {
 		var out exchange.Out
-		if out, mine = s.client.Handle(now, &d.Message, &s.mids); mine {
+		out, mine = s.exchanges.MatchResponse(now, s.client, &d.Message)
+		if mine {
 			s.r.Path = d.Path // the newest way back
 			s.exchanged(now, out, fx)
 		}

@@ -6,6 +6,7 @@ import (
 	"hash/fnv"
 	"time"
 
+	"dormouse/actors/internal/conn"
 	"dormouse/codec/exchange"
 	"dormouse/codec/ids"
 	"dormouse/codec/lwm2m"
@@ -45,8 +46,8 @@ type Session struct {
 	id  ids.Endpoint
 	r   record
 
-	answers exchange.Answers
-	mids    exchange.MIDs
+	exchanges conn.Exchanges // message IDs and stored responses
+
 	client  *exchange.Client // nil until something is asked
 	request exchange.Request // what client is busy with
 	config  *Config          // nil: not asked for yet
@@ -63,7 +64,9 @@ type Session struct {
 
 // New is the session of an endpoint that has no record.
 func New(env *Env, id ids.Endpoint, name string) *Session {
-	return &Session{env: env, id: id, r: record{Name: name}, mids: exchange.MIDs{Last: uint16(env.Random())}}
+	s := &Session{env: env, id: id, r: record{Name: name}}
+	s.exchanges.SeedIDs(env.Random())
+	return s
 }
 
 // Load builds a session from its record. One that is Running goes on with its next
@@ -74,11 +77,10 @@ func Load(env *Env, id ids.Endpoint, stored []byte) (*Session, error) {
 		return nil, fmt.Errorf("cannot load the bootstrap session of endpoint %016x: %w", uint64(id), err)
 	}
 	s := &Session{env: env, id: id, r: r, again: r.Phase == Running}
-	s.answers, err = exchange.ParseAnswers(answers)
+	err = s.exchanges.Load(r.Message, answers)
 	if err != nil {
 		return nil, fmt.Errorf("cannot load the stored responses of the bootstrap session of endpoint %016x: %w", uint64(id), err)
 	}
-	s.mids.Last = r.Message
 	return s, nil
 }
 
@@ -163,17 +165,14 @@ func (s *Session) late(now time.Time, fx *Effects) bool {
 	return true
 }
 
-// storedAnswers is how many answers the record keeps.
-const storedAnswers = 2
-
 // store writes the record where it changed. A session that never began has none.
 func (s *Session) store(now time.Time, fx *Effects) {
-	if s.r.Phase == Running && s.mids.Last != s.r.Message {
+	if s.r.Phase == Running && s.exchanges.LastID() != s.r.Message {
 		s.save = true // a block that is repeated has the message ID that is stored
 	}
 	if s.save && s.r.Phase != Idle {
-		s.r.Message = s.mids.Last
-		fx.Record = s.answers.Append(s.r.append(nil), now, storedAnswers)
+		s.r.Message = s.exchanges.LastID()
+		fx.Record = s.exchanges.AppendResponses(s.r.append(nil), now)
 	}
 	s.save = false
 }
@@ -251,14 +250,10 @@ func blockSize(sealed bool) int {
 // stored, so it is the same after a restart). A DTLS session is one peer wherever it
 // sends from.
 func peerHash(d *Datagram) uint32 {
-	h := fnv.New32a()
-	if d.Sealed {
-		h.Write([]byte(d.Identity))
-		return h.Sum32()
+	if !d.Sealed {
+		return conn.HashAddress(d.Path.Peer)
 	}
-	peer := d.Path.Peer
-	address := peer.Addr().As16()
-	h.Write(address[:])
-	h.Write([]byte{byte(peer.Port() >> 8), byte(peer.Port())})
+	h := fnv.New32a()
+	h.Write([]byte(d.Identity))
 	return h.Sum32()
 }

@@ -9,10 +9,9 @@ import (
 	"dormouse/actors/bootstrap"
 	"dormouse/actors/endpoint"
 	"dormouse/actors/intake"
+	"dormouse/actors/internal/conn"
 	"dormouse/actors/internal/effects"
-	"dormouse/actors/session"
 	"dormouse/codec/coap"
-	"dormouse/codec/exchange"
 	"dormouse/codec/trace"
 	"dormouse/codec/wire"
 )
@@ -23,7 +22,7 @@ type account struct {
 	*Client
 	r       record
 	session *bootstrap.Session // nil: nothing was asked, as far as is known
-	secure  *session.Session   // nil: not read yet, or none
+	secure  conn.Session       // zero: not read yet, or none
 	at      wire.ReturnPath    // see path
 	wake    time.Time
 	own     bootstrap.Effects
@@ -114,8 +113,8 @@ func (a *account) forbid(now time.Time, d *bootstrap.Datagram, fx *endpoint.Effe
 func (a *account) turned(d *bootstrap.Datagram, why string) *endpoint.Refused {
 	r := a.endpoint.Turned(d.Path, &d.Message, why)
 	r.Identity = d.Identity
-	if d.Sealed && a.secure != nil {
-		r.Proof = string(a.secure.Proof)
+	if d.Sealed {
+		r.Proof = string(a.secure.Peer().Proof)
 	}
 	return r
 }
@@ -144,9 +143,7 @@ func encoded(m *coap.Message) []byte {
 // hand lets the session handle an event, and does what it wants.
 func (a *account) hand(now time.Time, ev bootstrap.Event, fx *endpoint.Effects) {
 	a.own.Reset()
-	if a.session.MaxMessage = 0; a.live() != nil {
-		a.session.MaxMessage = a.secure.MaxMessage()
-	}
+	a.session.MaxMessage = a.live().Peer().MaxMessage
 	a.session.Handle(now, ev, &a.own)
 	a.at = a.session.Path()
 	a.wake = a.own.Wake
@@ -170,15 +167,17 @@ func (a *account) send(now time.Time, s bootstrap.Send, fx *endpoint.Effects) {
 	plain := s.Payload
 	if s.Sealed {
 		live := a.live()
-		if live == nil {
+		if !live.Exists() {
 			return // the device makes another one, and begins anew
 		}
-		plain = exchange.ClipDiagnostic(plain, live.MaxMessage())
-		if s.Payload = live.Seal(nil, plain); len(s.Payload) == 0 {
+		var recordLength int
+		plain, recordLength = live.Send(s.Path, plain, fx)
+		if recordLength == 0 {
 			return
 		}
+	} else {
+		fx.Sends = append(fx.Sends, endpoint.Send{Path: s.Path, Payload: s.Payload})
 	}
-	fx.Sends = append(fx.Sends, endpoint.Send{Path: s.Path, Payload: s.Payload})
 	if a.endpoint.Recorded(now) {
 		a.endpoint.RecordBootstrap(now, &s.Path, trace.Message{Raw: bytes.Clone(plain)}, fx)
 	}
@@ -186,8 +185,9 @@ func (a *account) send(now time.Time, s bootstrap.Send, fx *endpoint.Effects) {
 
 // keep writes what has changed: signpost, timer, record.
 func (a *account) keep(now time.Time, fx *endpoint.Effects) {
-	if a.secure != nil && a.secure.Dirty() && a.r.State != nil {
-		a.r.State, a.save = a.secure.AppendState(nil), true
+	state, hasChanged := a.secure.AppendChangedState(nil)
+	if hasChanged {
+		a.r.State, a.save = state, true
 	}
 	a.signpost(fx)
 	a.arm(now, fx)

@@ -12,17 +12,17 @@ import (
 // session that was authenticated with a key pair. It reports whether the datagram was such a request. A
 // device may enrol before, during or after its bootstrap.
 func (a *account) serveEST(d *bootstrap.Datagram, fx *endpoint.Effects) bool {
-	if !d.Sealed || len(a.secure.Proof) == 0 || !intake.IsEST(&d.Message) {
+	if !d.Sealed || len(a.secure.Peer().Proof) == 0 || !intake.IsEST(&d.Message) {
 		return false
 	}
 	if p, found, err := a.provision(); err == nil && found {
-		a.endpoint.ServeEST(endpoint.ESTRequest{Mode: p.Device.Mode, Bootstrap: true}, a.secure, &d.Message, fx)
+		a.endpoint.ServeEST(endpoint.ESTRequest{Mode: p.Device.Mode, Bootstrap: true}, a.secure.Established(), &d.Message, fx)
 	}
 	return true
 }
 
 func (a *account) sendEST(now time.Time, answer *endpoint.ESTAnswer, fx *endpoint.Effects) {
-	if a.live() != nil && !a.path().IsZero() {
+	if a.live().Exists() && !a.path().IsZero() {
 		a.send(now, bootstrap.Send{Path: a.at, Payload: answer.Message, Sealed: true}, fx)
 		a.keep(now, fx)
 	}

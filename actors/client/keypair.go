@@ -74,7 +74,7 @@ func (c *Configs) addOurCertificate(s *bootstrap.Security, name, uri string, atB
 // authenticated with a certificate or a raw public key. Such a session is closed if that certificate or key
 // is no longer accepted, or if the device's configuration has changed.
 func (a *account) proofHolds(now time.Time, fx *endpoint.Effects) bool {
-	proof := a.secure.Proof
+	proof := a.secure.Peer().Proof
 	if len(proof) == 0 {
 		return true
 	}

@@ -7,9 +7,9 @@ import (
 
 	"dormouse/actors/bootstrap"
 	"dormouse/actors/endpoint"
+	"dormouse/actors/internal/conn"
 	"dormouse/actors/session"
 	"dormouse/codec/coap"
-	"dormouse/codec/dtlsrec"
 	"dormouse/codec/trace"
 	"dormouse/codec/wire"
 )
@@ -18,28 +18,24 @@ import (
 // and for some seconds. It hangs on the device's address, without a Connection ID, so
 // that nobody who copies a datagram can lead what is sent to another address.
 
-// place binds the sealed secret to its record.
-func (a *account) place() []byte {
-	return endpoint.SealPlace(wire.ClassBootstrap, wire.EndpointKey(a.id))
+// owner binds the sealed secret to its record.
+func (a *account) owner() conn.Owner { return conn.Owner{Class: wire.ClassBootstrap, Endpoint: a.id} }
+
+func (a *account) keys() conn.Keys {
+	return conn.Keys{Sealer: a.shard.Env.Seal, Audit: a.shard.Env.Audit}
 }
 
 // establish puts a session in the place of the one before it: see endpoint.Establish.
 func (a *account) establish(now time.Time, ev *endpoint.Establish, fx *endpoint.Effects) {
 	err := a.mayBegin(ev)
 	if err == nil {
-		a.secure = ev.Session
-		a.secure.Audit = a.shard.Env.Audit
-		a.r.Secret = a.shard.Env.Seal.Seal(nil, a.secure.AppendSecret(nil), a.place())
-		a.r.State = a.secure.AppendState(nil)
+		a.secure, a.r.Secret, a.r.State = conn.BeginSession(ev.Session, a.keys(), a.owner())
 		a.r.Heard, a.r.Serial, a.save = now, ev.Serial, true
 		a.at = ev.Path
 		a.point(wire.SecureSign(ev.Path.Peer), fx)
-		fx.Notices = append(fx.Notices, endpoint.Notice{Kind: endpoint.SessionBegun, Endpoint: a.id, Detail: a.secure.Secrets.Suite.String()})
+		fx.Notices = append(fx.Notices, endpoint.Notice{Kind: endpoint.SessionBegun, Endpoint: a.id, Detail: a.secure.CipherSuite()})
 		if a.endpoint.Recorded(now) {
-			event := fmt.Sprintf("handshake with the bootstrap server, PSK identity %q", a.secure.Identity)
-			if len(a.secure.Proof) > 0 {
-				event = "handshake with the bootstrap server, certificate or raw public key"
-			}
+			event := "handshake with the bootstrap server, " + a.secure.Credential()
 			a.endpoint.RecordBootstrap(now, &ev.Path, trace.Message{Event: event}, fx)
 		}
 		a.keep(now, fx)
@@ -67,33 +63,23 @@ func (a *account) mayBegin(ev *endpoint.Establish) error {
 	return nil
 }
 
-// live is the DTLS session, nil for none. One that cannot be read is none: the device
+// live is the DTLS session, zero for none. One that cannot be read is none: the device
 // makes another.
-func (a *account) live() *session.Session {
-	if a.secure != nil || a.r.State == nil {
-		return a.secure
+func (a *account) live() conn.Session {
+	if !a.secure.Exists() && a.r.State != nil {
+		a.secure, _ = conn.RestoreSession(a.r.Secret, a.r.State, a.keys(), a.owner(), nil)
 	}
-	secret, err := a.shard.Env.Seal.Open(nil, a.r.Secret, a.place())
-	if err != nil {
-		return nil
-	}
-	s, err := session.ParseSecret(secret)
-	if err != nil || s.ParseState(a.r.State) != nil {
-		return nil
-	}
-	s.Audit = a.shard.Env.Audit
-	a.secure = s
-	return s
+	return a.secure
 }
 
 // records opens a datagram of the session.
 func (a *account) records(now time.Time, d *endpoint.Datagram, fx *endpoint.Effects) {
 	s := a.live()
-	if s == nil || wire.SecureSign(d.Path.Peer) != a.r.Sign {
-		a.refuseRecord("no session", fx)
+	if !s.Exists() || wire.SecureSign(d.Path.Peer) != a.r.Sign {
+		a.refuseRecord(conn.ErrNoSession.Error(), fx)
 		return
 	}
-	contents, err := s.Open(d.Buffer)
+	contents, err := s.Decrypt(d.Buffer)
 	if err != nil {
 		a.refuseRecord(err.Error(), fx)
 	}
@@ -106,7 +92,7 @@ func (a *account) records(now time.Time, d *endpoint.Datagram, fx *endpoint.Effe
 			a.content(now, d, &contents[i], fx)
 		}
 	}
-	if s.Ended() && a.r.State != nil {
+	if s.HasEnded() && a.r.State != nil {
 		a.closeSecure(fx)
 	}
 }
@@ -116,17 +102,15 @@ func (a *account) refuseRecord(why string, fx *endpoint.Effects) {
 }
 
 func (a *account) content(now time.Time, d *endpoint.Datagram, c *session.Content, fx *endpoint.Effects) {
-	if c.Reply != nil {
-		fx.Sends = append(fx.Sends, endpoint.Send{Path: d.Path, Payload: c.Reply})
-	}
-	if c.Type != dtlsrec.TypeApplicationData || coap.Parse(c.Payload, &d.Message) != nil {
+	message, isMessage := conn.Unwrap(c, d.Path, fx)
+	if !isMessage || coap.Parse(message, &d.Message) != nil {
 		return
 	}
 	if d.Message.Code.IsRequest() && !a.current() {
 		a.closeSecure(fx) // the device makes a session with the key of today
 		return
 	}
-	a.message(now, &bootstrap.Datagram{Path: d.Path, Message: d.Message, Sealed: true, Identity: a.secure.Identity}, fx)
+	a.message(now, &bootstrap.Datagram{Path: d.Path, Message: d.Message, Sealed: true, Identity: a.secure.Peer().Identity}, fx)
 }
 
 // current reports that the session was made with the registration that there is.
@@ -137,12 +121,10 @@ func (a *account) current() bool {
 
 // closeSecure ends the DTLS session, and tells the device where it does not know.
 func (a *account) closeSecure(fx *endpoint.Effects) {
-	if s := a.live(); s != nil && !a.path().IsZero() {
-		if alert := s.Close(nil); len(alert) > 0 {
-			fx.Sends = append(fx.Sends, endpoint.Send{Path: a.at, Payload: alert})
-		}
+	if s := a.live(); s.Exists() && !a.path().IsZero() {
+		s.Close(a.at, fx)
 	}
-	a.secure, a.r.State, a.r.Secret, a.r.Heard, a.r.Serial = nil, nil, nil, time.Time{}, 0
+	a.secure, a.r.State, a.r.Secret, a.r.Heard, a.r.Serial = conn.Session{}, nil, nil, time.Time{}, 0
 	a.point(wire.Sign{}, fx)
 	fx.Notices = append(fx.Notices, endpoint.Notice{Kind: endpoint.SessionEnded, Endpoint: a.id, Detail: "bootstrap"})
 }
@@ -152,10 +134,10 @@ func (a *account) reseal(now time.Time, fx *endpoint.Effects) {
 	switch {
 	case a.r.State == nil || a.shard.Env.Seal.Current(a.r.Secret):
 		return
-	case a.live() == nil:
+	case !a.live().Exists():
 		a.closeSecure(fx)
 	default:
-		a.r.Secret, a.save = a.shard.Env.Seal.Seal(nil, a.secure.AppendSecret(nil), a.place()), true
+		a.r.Secret, a.save = a.secure.SealSecret(a.keys(), a.owner()), true
 	}
 	a.keep(now, fx)
 }

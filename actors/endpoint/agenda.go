@@ -70,7 +70,7 @@ func (e *Endpoint) kick(now time.Time, fx *Effects) {
 	}
 	e.giveWay(now)
 	for e.task == nil && fx.Failed == nil && e.isDue(agenda.WhenAwake) && e.mayAsk(now) {
-		if !e.proofHolds(now, fx) || !e.startNext(now, fx) {
+		if !e.conn().CheckProof(now, fx) || !e.startNext(now, fx) {
 			break
 		}
 		e.summarize()

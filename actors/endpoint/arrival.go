@@ -25,9 +25,9 @@ func (h *handling) late() bool { return h.datagram != nil && h.datagram.Late }
 // retransmitted reports that the message before it in this event was the same. One answer serves both.
 func (e *Endpoint) retransmitted(d *Datagram) bool {
 	h := &e.shard.handling
-	same := len(h.message) > 0 && bytes.Equal(h.message, d.raw)
+	same := len(h.message) > 0 && bytes.Equal(h.message, d.received.Raw)
 	if d.Next != nil {
-		h.message = append(h.message[:0], d.raw...)
+		h.message = append(h.message[:0], d.received.Raw...)
 	}
 	return same
 }
@@ -39,11 +39,11 @@ func (e *Endpoint) superseded(now time.Time, d *Datagram, target intake.Target) 
 	if !d.Late {
 		return false
 	}
-	if !d.Sealed && mayConfuseAddressUsers(e, now, d, target) {
+	if !d.received.Authenticated && mayConfuseAddressUsers(e, now, d, target) {
 		return true
 	}
 	if target == intake.Send {
-		return d.Message.Type == coap.Confirmable && e.answers.Between(d.Arrived, now) >= storedAnswers
+		return d.Message.Type == coap.Confirmable && e.conn().MayHaveForgottenResponse(d.Arrived, now)
 	}
 	last := e.at.LastUpdate
 	if e.at.SignedOff {

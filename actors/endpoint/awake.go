@@ -37,7 +37,7 @@ func (c *Contact) Listens(now time.Time, node *Config) bool {
 // credentials, and otherwise an address that no other device has taken.
 func (c *Contact) hasWayBack() bool {
 	if c.Secured {
-		return c.Session != nil
+		return c.isConnected()
 	}
 	return !c.Displaced
 }

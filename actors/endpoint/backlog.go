@@ -180,9 +180,9 @@ func sortByTime(now time.Time, nodes []lwm2m.Node) []lwm2m.Node {
 
 // confirmSendWhenStored answers a Send with the last part of its backlog.
 func (e *Endpoint) confirmSendWhenStored(d *Datagram) {
-	request := &Datagram{Path: d.Path, Message: *d.Message.Clone(), print: d.print}
+	request := &Datagram{Path: d.Path, Message: *d.Message.Clone(), received: d.received.ForLaterResponse()}
 	e.lastBacklog().stored = func(now time.Time, fx *Effects) {
-		if e.at.Secured {
+		if e.conn().Traits().TracksAddress {
 			request.Path = e.at.Path
 		}
 		e.confirmSend(now, request, fx)

@@ -120,6 +120,6 @@ func (e *Endpoint) shownState(now time.Time, whole bool) changelog.DeviceState {
 		expires = outages.Defer(c.LastUpdate, expires)
 	}
 	return changelog.DeviceState{Registration: reg.AppendAt(format.Third, nil), Contact: contact.Append(nil), Presence: changelog.Presence{
-		Silent: !late.IsZero() && !now.Before(late), Listens: c.Listens(now, settings), Session: c.Session != nil, Expires: expires,
+		Silent: !late.IsZero() && !now.Before(late), Listens: c.Listens(now, settings), Session: c.isConnected(), Expires: expires,
 	}}
 }

@@ -74,6 +74,18 @@ type Contact struct {
 	Gateway ids.Endpoint // of an end device, 0 for all others; from format level 4 on
 }
 
+// isConnected reports whether a device with credentials has a connection over which it can be reached.
+func (c *Contact) isConnected() bool { return c.Session != nil }
+
+// beforeRegistration returns the part of the contact that a device can have without a registration record: the flags of
+// its credentials, its connection and the times at which it was heard.
+func (c *Contact) beforeRegistration() Contact {
+	return Contact{
+		Secured: c.Secured, KeyPair: c.KeyPair, LastContact: c.LastContact, LastUpdate: c.LastUpdate,
+		Path: c.Path, Unproven: c.Unproven, Session: c.Session, Secret: c.Secret, SecretApart: c.SecretApart,
+	}
+}
+
 // Versions of the record. A later one is written where there is something that the one
 // before it cannot say; the third belongs to the second format level, the fourth to the third, and the fifth to the fourth.
 const (

@@ -14,10 +14,6 @@ const seenMarksTag = 1
 // renewalMarksTag is that of marks with fingerprints and the state of renewals, from format level 5 on.
 const renewalMarksTag = 2
 
-// storedAnswers is how many answers the record keeps: a device has one or two
-// exchanges under way. The memory keeps more while the device is awake.
-const storedAnswers = 2
-
 // flagIf returns the flag if it is set, and else 0.
 func flagIf(set bool, flag byte) byte {
 	if set {

@@ -8,27 +8,10 @@ import (
 	"dormouse/codec/coap"
 	"dormouse/codec/exchange"
 	"dormouse/codec/lwm2m"
-	"dormouse/codec/wire"
 )
 
 // maxBody bounds what a device may send in blocks: object lists and Sends.
 const maxBody = 1 << 20
-
-// datagram opens what is sealed. What is not is refused where the endpoint has
-// credentials: whoever knows its name could else take its place. It reports that
-// something was taken for the device's.
-func (e *Endpoint) datagram(now time.Time, d *Datagram, fx *Effects) bool {
-	switch {
-	case d.Sealed:
-		return e.records(now, d, fx)
-	case e.at.Secured:
-		e.unprotected(d, fx)
-		return false
-	}
-	d.raw = d.Buffer
-	e.message(now, d, fx)
-	return true
-}
 
 // message sorts requests of the device from answers to ours.
 func (e *Endpoint) message(now time.Time, d *Datagram, fx *Effects) {
@@ -48,15 +31,15 @@ func (e *Endpoint) message(now time.Time, d *Datagram, fx *Effects) {
 		if fault != intake.BadLocation { // that makes it register
 			e.wakeBy(now, d)
 		}
-		if fault == intake.Ping && !d.Sealed {
+		if fault == intake.Ping && !d.received.Authenticated {
 			return // the router has answered it
 		}
-		if d.Sealed && intake.IsDownload(&d.Message, fault) {
-			e.download(d, wire.Sign{}, fx)
+		if d.received.Authenticated && intake.IsDownload(&d.Message, fault) {
+			e.download(DownloadClient{Path: d.Path, MaxMessage: e.conn().MaxMessage()}, &d.Message, fx)
 			return
 		}
-		if d.Sealed && e.at.KeyPair != 0 && intake.IsEST(&d.Message) {
-			e.ServeEST(ESTRequest{Mode: e.at.SecurityMode()}, e.live(), &d.Message, fx)
+		if d.received.Authenticated && e.at.KeyPair != 0 && intake.IsEST(&d.Message) {
+			e.serveEST(ESTRequest{Mode: e.at.SecurityMode()}, e.conn().Peer(), &d.Message, fx)
 			return
 		}
 		e.faulty(d, fault, fx)
@@ -78,13 +61,10 @@ func (e *Endpoint) faulty(d *Datagram, fault intake.Fault, fx *Effects) {
 // request answers a duplicate as before, and hands the rest to its handler.
 func (e *Endpoint) request(now time.Time, d *Datagram, target intake.Target, fx *Effects) {
 	m := &d.Message
-	d.print = fingerprint(d)
-	if answer, dup := e.answers.Lookup(now, d.print, m.MessageID); dup {
-		if len(answer) > 0 {
-			e.transmitBytes(d.Path, answer, fx)
-			if target == intake.Register || target == intake.Update { // others come by it
-				e.signpostAgain(d, fx)
-			}
+	isDuplicate, isAnswered := e.conn().AnswerDuplicate(now, d.Path, m, &d.received, fx)
+	if isDuplicate {
+		if isAnswered && (target == intake.Register || target == intake.Update) { // others come by it
+			e.signpostAgain(d, fx)
 		}
 		e.wakeBy(now, d)
 		fx.AddNotice(Duplicate, e.name(), "")
@@ -109,24 +89,9 @@ func (e *Endpoint) request(now time.Time, d *Datagram, target intake.Target, fx 
 	}
 }
 
-// fingerprint tells duplicates from other messages of the same ID. Senders differ by
-// the address over plain CoAP. A session is one peer wherever it sends from, and a
-// new one forgets all answers.
-func fingerprint(d *Datagram) uint32 {
-	if d.Sealed {
-		return exchange.Fingerprint(0, &d.Message)
-	}
-	return exchange.Fingerprint(peerHash(d.Path.Peer), &d.Message)
-}
-
 // reply answers a request and remembers the answer for its duplicates.
 func (e *Endpoint) reply(now time.Time, d *Datagram, a exchange.Answer, fx *Effects) {
-	m := &d.Message
-	var answer []byte
-	if r := e.shard.replier.Reply(m, a, &e.mids); r != nil { // nil: a NON that wants no response
-		answer = e.transmit(d.Path, r, fx)
-	}
-	e.answers.Remember(now, d.print, m.MessageID, m.Type == coap.Confirmable, answer)
+	e.conn().Respond(now, d.Path, &d.Message, d.received, a, fx)
 	if e.known && e.at.Registered { // else a refusal, which may be made again
 		e.saveContact = true
 	}

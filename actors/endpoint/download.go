@@ -3,6 +3,7 @@ package endpoint
 import (
 	"time"
 
+	"dormouse/codec/coap"
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
 )
@@ -27,31 +28,23 @@ type DownloadAnswer struct {
 
 func (ev *DownloadAnswer) handle(e *Endpoint, _ time.Time, fx *Effects) {
 	if ev.Client.Side == (wire.Sign{}) {
-		if e.at.Secured {
-			e.transmitBytes(e.at.Path, ev.Message, fx)
-		}
+		e.conn().SendAuthenticated(ev.Message, fx)
 		return
 	}
 	e.strange = true // nothing of the main session changes
-	if side := e.sideOf(ev.Client.Side); side != nil {
-		e.sendSide(side, ev.Client.Path, ev.Message, fx)
-	}
+	e.conn().SendInSideSession(ev.Client.Side, ev.Client.Path, ev.Message, fx)
 }
 
 func (*DownloadAnswer) refuse(error) {}
 
 // download hands a request for firmware to Env.Download.
-func (e *Endpoint) download(d *Datagram, side wire.Sign, fx *Effects) {
+func (e *Endpoint) download(client DownloadClient, request *coap.Message, fx *Effects) {
 	serve := e.shard.Env.Download
 	if serve == nil {
 		return
 	}
-	client, m := DownloadClient{Path: d.Path, Endpoint: e.id, Side: side}, d.Message.Clone()
-	if side == (wire.Sign{}) {
-		client.MaxMessage = e.maxMessage()
-	} else {
-		client.MaxMessage = e.sideOf(side).MaxMessage()
-	}
+	client.Endpoint = e.id
+	m := request.Clone()
 	fx.Replies = append(fx.Replies, func(failed error) {
 		if failed == nil {
 			serve(client, m)

@@ -1,13 +1,12 @@
 package endpoint
 
 import (
-	"bytes"
 	"fmt"
-	"net/netip"
 	"time"
 
 	"dormouse/actors/history"
 	"dormouse/actors/internal/agenda"
+	"dormouse/actors/internal/conn"
 	"dormouse/actors/internal/effects"
 	"dormouse/actors/operations"
 	"dormouse/codec/exchange"
@@ -29,11 +28,12 @@ type Endpoint struct {
 	template *template       // of its kind when it woke, nil for none; see common
 	owners   *mapping.Owners // a copy of the template's owners, until the registration is read; nil: not needed yet
 
-	answers exchange.Answers
-	upload  *exchange.Upload // nil until a body comes in blocks
-	client  *exchange.Client // nil until something is asked
-	task    task             // what client is busy with, nil for nothing
-	own     ownWork
+	connection conn.State // see conn
+
+	upload *exchange.Upload // nil until a body comes in blocks
+	client *exchange.Client // nil until something is asked
+	task   task             // what client is busy with, nil for nothing
+	own    ownWork
 
 	queue  []*operations.Operation // those that have not ended, oldest first; nil: not read yet
 	script *script                 // the command of the oldest one; nil: not parsed
@@ -46,17 +46,12 @@ type Endpoint struct {
 	recording *history.Recorder // nil: nothing was reported since it is in memory
 	backlog   *backlog          // the oldest one that is being stored, nil for none
 
-	sides *[]*sideSession // nil: not read yet
+	proof *Credentials // as changed, or read by a handshake, since it is in memory; nil: what is stored counts
+	said  *Provision   // likewise what its operator says of it; nothingSaid: it was deleted
 
-	secure secure       // what DTLS needs, nothing for others
-	proof  *Credentials // as changed, or read by a handshake, since it is in memory; nil: what is stored counts
-	said   *Provision   // likewise what its operator says of it; nothingSaid: it was deleted
+	// The memory for at.Data of the usual size, which nearly every message replaces.
+	dataBuffer [16]byte
 
-	// The memory for at.Session and at.Data of the usual size, which nearly every message replaces.
-	sessionBuffer [8]byte
-	dataBuffer    [16]byte
-
-	mids     exchange.MIDs
 	relisted uint8 // changes of the object list since it is in memory
 
 	known                         bool // there is a record
@@ -93,7 +88,7 @@ func parseInto(e *Endpoint, s *Shard, id ids.Endpoint, contact []byte) (err erro
 	if e.known = !e.at.Bare; !e.known {
 		e.whole = New(s, id).whole
 	}
-	e.answers, err = exchange.ParseAnswers(e.at.Answers)
+	err = e.conn().Load(e.at.Answers)
 	if err != nil {
 		return fmt.Errorf("endpoint %016x: cannot decode the stored responses: %w", uint64(id), err)
 	}
@@ -102,9 +97,7 @@ func parseInto(e *Endpoint, s *Shard, id ids.Endpoint, contact []byte) (err erro
 			e.listed.resources = e.template.resources
 		}
 	}
-	e.at.Answers, e.at.Secret = nil, bytes.Clone(e.at.Secret)
-	e.at.Session, e.at.Data = copyInto(e.sessionBuffer[:0], e.at.Session), copyInto(e.dataBuffer[:0], e.at.Data)
-	e.mids.Last = e.at.MessageID
+	e.at.Answers, e.at.Data = nil, copyInto(e.dataBuffer[:0], e.at.Data)
 	return nil
 }
 
@@ -275,7 +268,7 @@ func (e *Endpoint) save(now time.Time, fx *Effects) {
 		e.saveRegistration, e.saveContact = false, false
 		return
 	}
-	e.secure.keep(&e.at, e.sessionBuffer[:0], &e.saveContact)
+	e.conn().Flush()
 	e.flushObjectChange(now, fx)
 	b := e.id.Append(e.shard.scratch[:0])
 	key := b[:len(b):len(b)]
@@ -285,12 +278,11 @@ func (e *Endpoint) save(now time.Time, fx *Effects) {
 	}
 	if e.saveContact || e.saveRegistration {
 		e.summarize()
-		e.at.MessageID = e.mids.Last
-		putSecret := separateSecret(&e.at, e.shard.Env.level())
-		b = e.answers.Append(e.at.Append(b[:len(key)]), now, storedAnswers)
+		secret, putSecret := e.conn().PrepareWrite()
+		b = e.conn().AppendResponses(e.at.Append(b[:len(key)]), now)
 		fx.Batch.Put(wire.ClassContact, key, b[len(key):])
 		if putSecret {
-			fx.Batch.Put(wire.ClassSecret, key, e.at.Secret)
+			fx.Batch.Put(wire.ClassSecret, key, secret)
 		}
 	}
 	e.shard.scratch = b[:0]
@@ -339,18 +331,6 @@ func (e *Endpoint) tick(now time.Time, fx *Effects) {
 		out = exchange.Out{Result: &exchange.Result{Outcome: exchange.NotAcknowledged}}
 	}
 	e.exchanged(now, out, e.at.Path, fx)
-}
-
-// peerHash shortens a peer address for duplicate detection (FNV-1a: it is
-// stored, so it is the same after a restart).
-func peerHash(p netip.AddrPort) uint32 {
-	b := p.Addr().As16()
-	h := uint32(2166136261)
-	for _, c := range b {
-		h = (h ^ uint32(c)) * 16777619
-	}
-	h = (h ^ uint32(p.Port()>>8)) * 16777619
-	return (h ^ uint32(p.Port()&0xff)) * 16777619
 }
 
 // summarize copies into the contact what it repeats of the registration.

@@ -8,11 +8,11 @@ import (
 
 	"dormouse/actors/decoding"
 	"dormouse/actors/history"
+	"dormouse/actors/internal/conn"
 	"dormouse/actors/operations"
 	"dormouse/actors/overload"
 	"dormouse/actors/session"
 	"dormouse/codec/coap"
-	"dormouse/codec/exchange"
 	"dormouse/codec/format"
 	"dormouse/codec/ids"
 	"dormouse/codec/link"
@@ -263,12 +263,13 @@ type Shard struct {
 	spared  time.Time // up to when places are taken: spare
 	data    *history.Keeper
 	room    *decoding.Room
-	mapped  mapping.Result   // scratch
-	message history.Message  // scratch
-	device  *mappedDevice    // scratch
-	reader  reader           // scratch
-	replier exchange.Replier // scratch
+	mapped  mapping.Result  // scratch
+	message history.Message // scratch
+	device  *mappedDevice   // scratch
+	reader  reader          // scratch
 	flags   flagCache
+
+	connScratch conn.Scratch
 
 	handling handling
 	effects  *Effects // of the event that is being handled, nil between events
@@ -276,10 +277,8 @@ type Shard struct {
 	spread overload.Spread
 
 	lastOperation ids.Operation
-	scratch       []byte    // of save
-	plain         []byte    // of transmit: the message that is sealed next
-	opened        [160]byte // of readSession
-	uploads       int       // bytes of bodies that are not whole
+	scratch       []byte // of save
+	uploads       int    // bytes of bodies that are not whole
 
 	file     *File    // the one that has come, while its event is handled
 	backlogs int      // that the endpoints are storing

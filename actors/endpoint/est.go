@@ -3,8 +3,8 @@ package endpoint
 import (
 	"time"
 
+	"dormouse/actors/internal/conn"
 	"dormouse/actors/internal/effects"
-	"dormouse/actors/session"
 	"dormouse/codec/coap"
 	"dormouse/codec/ids"
 	"dormouse/codec/provision"
@@ -30,20 +30,20 @@ type ESTAnswer struct {
 }
 
 func (ev *ESTAnswer) handle(e *Endpoint, _ time.Time, fx *Effects) {
-	if !ev.Bootstrap && e.at.Secured {
-		e.transmitBytes(e.at.Path, ev.Message, fx)
+	if !ev.Bootstrap {
+		e.conn().SendAuthenticated(ev.Message, fx)
 	}
 }
 
 func (*ESTAnswer) refuse(error) {}
 
-// ServeEST hands a request to Env.EST once the turn is committed. Of r, the caller sets Mode and Bootstrap.
-func (e *Endpoint) ServeEST(r ESTRequest, in *session.Session, m *coap.Message, fx *Effects) {
+// serveEST hands a request to Env.EST once the turn is committed. Of r, the caller sets Mode and Bootstrap.
+func (e *Endpoint) serveEST(r ESTRequest, from conn.Peer, m *coap.Message, fx *Effects) {
 	serve := e.shard.Env.EST
 	if serve == nil || !e.known {
 		return
 	}
 	r.Endpoint, r.Name, r.Tenant = e.id, e.reg().Name, e.reg().Tenant
-	r.Proof, r.MaxMessage, r.Message = in.Proof, in.MaxMessage(), m.Clone()
+	r.Proof, r.MaxMessage, r.Message = from.Proof, from.MaxMessage, m.Clone()
 	effects.CallAfterCommit(serve, r, fx)
 }

@@ -5,8 +5,9 @@ import (
 	"time"
 
 	"dormouse/actors/firmware"
+	"dormouse/actors/internal/conn"
 	"dormouse/actors/session"
-	"dormouse/codec/exchange"
+	"dormouse/codec/coap"
 	"dormouse/codec/wire"
 )
 
@@ -36,29 +37,31 @@ func (e *Endpoint) establish(now time.Time, ev *Establish, fx *Effects) {
 		c.Former = nil
 		e.putCredentials(&c, fx)
 	}
-	if !e.establishSide(ev, fx) {
-		e.adopt(now, ev.Session, ev.Path, fx)
-	}
+	isPulling := e.firmware().job() != nil && e.firmware().job().Stage == firmware.Pull
+	e.conn().Establish(now, conn.Handshake{Session: ev.Session, Path: ev.Path, Serial: ev.Serial}, isPulling, fx)
 	replyError(ev.Reply, nil, fx)
 }
 
-// adopt makes a session the main one.
-func (e *Endpoint) adopt(now time.Time, s *session.Session, path wire.ReturnPath, fx *Effects) {
-	e.interrupt(now, fx)
-	e.voidAttempts(fx)
-	e.firmware().tellJob(now, firmware.NewSession{}, fx)
-	e.clearSession(fx)
-	s.Audit = e.shard.Env.Audit
-	e.secure.session = s
-	e.sealSecret()
-	e.at.Session = s.AppendState(nil)
-	e.at.Path, e.at.Unproven = path, false
-	e.at.Asleep, e.saveContact = true, true
-	e.knocks = false // or each handshake would restart an unanswered request without any pause
-	fx.Signposts = append(fx.Signposts, Signpost{Sign: e.sessionSign()})
-	fx.AddNotice(SessionBegun, e.name(), s.Secrets.Suite.String())
-	e.happens(handshake(s), fx)
-	e.observer().fullHandshake(now, fx)
+func (h connHost) SessionBeginning(now time.Time, fx *Effects) {
+	h.e.interrupt(now, fx)
+	h.e.voidAttempts(fx)
+	h.e.firmware().tellJob(now, firmware.NewSession{}, fx)
+}
+
+func (h connHost) SessionBegun(now time.Time, fx *Effects) {
+	h.e.at.Asleep = true
+	h.e.knocks = false // or each handshake would restart an unanswered request without any pause
+	h.e.observer().fullHandshake(now, fx)
+}
+
+func (h connHost) SessionEnding(now time.Time, fx *Effects) {
+	h.e.interrupt(now, fx)
+	h.e.at.Asleep = true
+}
+
+func (h connHost) HasCredentials(s *session.Session, serial uint64) bool {
+	c, found, err := h.e.credentials()
+	return err == nil && found && c.made(s, serial)
 }
 
 // mayBegin checks the credentials again: they may have changed while the
@@ -91,7 +94,6 @@ func (c *Credentials) made(s *session.Session, serial uint64) bool {
 // voidAttempts lets the redelivery rule take operations for such as the device
 // does not recognise (platform 10: a new session voids its memory).
 func (e *Endpoint) voidAttempts(fx *Effects) {
-	e.answers = exchange.Answers{}
 	e.client = nil
 	e.gateway().visitDue(fx, func(m *member) { m.voidAttempts(fx) })
 	for _, op := range e.activeOperations() {
@@ -102,36 +104,7 @@ func (e *Endpoint) voidAttempts(fx *Effects) {
 	}
 }
 
-// sessionSign is what the session's records are found by.
-func (e *Endpoint) sessionSign() wire.Sign {
-	if s := e.secure.session; s.HasLocal {
-		return wire.CIDSign(s.Local)
-	}
-	return wire.SecureSign(e.at.Path.Peer)
-}
-
-// clearSession removes the session, if there is one.
-func (e *Endpoint) clearSession(fx *Effects) {
-	if e.at.Session == nil {
-		return
-	}
-	// One that cannot be read leaves its signpost, which leads to records that do
-	// not open.
-	if _, err := e.readable(); err == nil {
-		fx.Signposts = append(fx.Signposts, Signpost{Sign: e.sessionSign(), Clear: true})
-	}
-	e.secure = secure{}
-	e.at.Session, e.at.Unproven = nil, false
-	dropSecret(&e.at, e.id, e.shard.Env.level(), &fx.Batch)
-	e.saveContact = true
-}
-
-// endSession ends the session and not the registration: the device is out of
-// reach until it makes another.
-func (e *Endpoint) endSession(now time.Time, why string, fx *Effects) {
-	e.interrupt(now, fx)
-	e.happens("session ended "+why, fx)
-	e.clearSession(fx)
-	e.at.Asleep = true
-	fx.AddNotice(SessionEnded, e.name(), why)
+// ServeEST hands a request to Env.EST once the turn is committed. Of r, the caller sets Mode and Bootstrap.
+func (e *Endpoint) ServeEST(r ESTRequest, in *session.Session, m *coap.Message, fx *Effects) {
+	e.serveEST(r, conn.PeerOf(in), m, fx)
 }

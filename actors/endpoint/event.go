@@ -3,6 +3,7 @@ package endpoint
 import (
 	"time"
 
+	"dormouse/actors/internal/conn"
 	"dormouse/codec/coap"
 	"dormouse/codec/ids"
 	"dormouse/codec/platform"
@@ -52,9 +53,8 @@ type Datagram struct {
 
 	decrypted []byte // the memory for the payloads of its records, which is used again like Buffer
 
-	print uint32 // of Message, where it is a request: see fingerprint
-	raw   []byte // of Message, without DTLS
-	noted bool   // it is recorded
+	received conn.Received // what the connection knows about Message
+	noted    bool          // it is recorded
 }
 
 // TakeSealed copies the records of a datagram into d, whose memory is used again.

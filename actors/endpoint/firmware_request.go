@@ -46,7 +46,7 @@ func (e firmwareWork) Next(now time.Time, fx *Effects) bool {
 	}
 	t := &firmwareTask{ownRead: ownRead{outgoing: outgoing{patient: true}}, job: e.job()}
 	e.changeJob(now, fx, func(j *firmware.Job, d *firmware.Device) {
-		d.MaxBlock = exchange.BlockSizeWithin(e.maxMessage())
+		d.MaxBlock = exchange.BlockSizeWithin(e.conn().MaxMessage())
 		t.asked = j.Next(now, d)
 	})
 	if t.asked.Step == firmware.None {

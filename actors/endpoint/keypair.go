@@ -4,8 +4,6 @@ import (
 	"slices"
 	"time"
 
-	"dormouse/actors/session"
-	"dormouse/codec/coap"
 	"dormouse/codec/provision"
 	"dormouse/codec/wire"
 	"dormouse/internal/domain/changelog"
@@ -39,23 +37,6 @@ func (c *Contact) SecurityMode() provision.SecurityMode {
 	return keyPairModes[c.KeyPair]
 }
 
-// OpenProof returns the proof of the session in the contact record of an endpoint. It is nil
-// without a session, and with a pre-shared key. The caller must have called LoadSecret.
-func (c *Contact) OpenProof(s Sealer, place []byte) ([]byte, error) {
-	if c.KeyPair == 0 || c.Secret == nil {
-		return nil, nil
-	}
-	secret, err := s.Open(nil, c.Secret, SealPlace(wire.ClassContact, place))
-	if err != nil {
-		return nil, err
-	}
-	parsed, err := session.ParseSecret(secret)
-	if err != nil {
-		return nil, err
-	}
-	return parsed.Proof, nil
-}
-
 // secureByKeyPair writes the credentials of a registration with a key pair. old is zero for none.
 func (e *Endpoint) secureByKeyPair(now time.Time, ev *Announce, old *Credentials, fx *Effects) {
 	d := &ev.Device
@@ -86,7 +67,7 @@ func (e *Endpoint) installCredentials(now time.Time, c *Credentials, fx *Effects
 	switch {
 	case c.Former != nil:
 	case e.at.Secured:
-		e.closeSession(now, "the credentials were replaced", fx)
+		e.conn().Close(now, "the credentials were replaced", fx)
 	case e.known && e.at.Registered:
 		e.unregister(now, changelog.Deregistered, "credentials were added for the device", fx)
 	}
@@ -95,26 +76,6 @@ func (e *Endpoint) installCredentials(now time.Time, c *Credentials, fx *Effects
 	if e.known && e.reg().Released {
 		e.reg().Released, e.saveRegistration = false, true
 	}
-}
-
-// proofHolds reports whether the main session may go on. It ends a session whose proof has lapsed.
-// If nobody can tell, the session stays and the result is false.
-func (e *Endpoint) proofHolds(now time.Time, fx *Effects) bool {
-	if e.at.KeyPair == 0 || e.at.Session == nil {
-		return true
-	}
-	s := e.live()
-	why, err := e.shard.Env.JudgeProof(now, s.Proof)
-	if why == "" {
-		return err == nil
-	}
-	e.dropSides(fx, func(*sideSession) bool { return true })
-	fx.SendClose(e.at.Path, s)
-	refused := e.Turned(e.at.Path, &coap.Message{}, why)
-	refused.Proof = string(s.Proof)
-	e.endSession(now, why, fx)
-	fx.Notices[len(fx.Notices)-1].Refused = refused
-	return false
 }
 
 // JudgeProof asks CheckProof about the proof of a session. One with a pre-shared key has none, and holds.

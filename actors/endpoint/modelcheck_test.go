@@ -71,8 +71,8 @@ func (m *trial) checkMemory() {
 	}
 	r := e.reg()
 	if len(e.queue) > m.env.Config.MaxQueued || len(r.Observations) > observe.MaxObservations ||
-		len(e.rests().fetches()) > len(r.Observations) || e.answers.Len() > exchange.MaxAnswers || len(e.at.Marks) > len(r.Observations) {
-		m.fail("%d operations, %d observations, %d fetches, %d answers, %d marks", len(e.queue), len(r.Observations), len(e.rests().fetches()), e.answers.Len(), len(e.at.Marks))
+		len(e.rests().fetches()) > len(r.Observations) || e.conn().KeptResponses() > exchange.MaxAnswers || len(e.at.Marks) > len(r.Observations) {
+		m.fail("%d operations, %d observations, %d fetches, %d answers, %d marks", len(e.queue), len(r.Observations), len(e.rests().fetches()), e.conn().KeptResponses(), len(e.at.Marks))
 	}
 	loaded, err := LoadFrom(m.shard, e.id)
 	if err != nil {

@@ -118,7 +118,7 @@ func (e *Endpoint) move(now time.Time, ev *Move, fx *Effects) error {
 	e.endRequests(now, oldModel, leaving, fx)
 	e.profile().dropOnMove(now, fx)
 	if e.at.KeyPair != 0 {
-		e.closeSession(now, whyMoved, fx)
+		e.conn().Close(now, whyMoved, fx)
 	}
 	logObjectDeleted(leaving, e.reg(), &fx.Batch)
 	e.forgetMessages(fx)

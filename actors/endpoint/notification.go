@@ -37,7 +37,8 @@ func (e *Endpoint) takeResponse(now time.Time, d *Datagram, fx *Effects) {
 	e.firmware().noteFirstBlock(now, m, fx)
 	resumed := e.resume(now, m)
 	if c.client != nil { // it claims only what belongs to its request
-		if out, mine := c.client.Handle(now, m, &c.mids); mine {
+		out, mine := c.conn().MatchResponse(now, c.client, m)
+		if mine {
 			e.contacted(now)
 			if resumed {
 				e.executing(now, e.task.operation(), fx)
@@ -50,9 +51,9 @@ func (e *Endpoint) takeResponse(now time.Time, d *Datagram, fx *Effects) {
 		e.abandon(e.task.operation())
 	}
 	ours := c.proves(d)
-	if ours || e.pinged(d) {
+	if ours || e.conn().AnswersPing(m, d.received) {
 		e.contacted(now) // whatever becomes of the message
-	} else if m.Code == coap.Empty && m.MessageID == e.mids.Last {
+	} else if e.conn().AcknowledgesLastMessage(m) {
 		e.wakeBy(now, d) // a late ACK or Reset
 	}
 	if !m.Code.IsResponse() || e.late(now, d, fx) || e.firmware().lateForJob(now, d, fx) {
@@ -72,7 +73,7 @@ func (e *Endpoint) takeResponse(now time.Time, d *Datagram, fx *Effects) {
 // nobody else knows one.
 func (e *Endpoint) proves(d *Datagram) bool {
 	token, err := ids.ParseToken(d.Message.Token)
-	return d.Sealed || err == nil && token.Handle() == e.id.Handle()
+	return d.received.Authenticated || err == nil && token.Handle() == e.id.Handle()
 }
 
 // stray ends what nobody waits for. A notification is reset, for that ends an observation

@@ -119,18 +119,6 @@ func (e *Endpoint) putCredentials(c *Credentials, fx *Effects) {
 	e.proof = c
 }
 
-// closeSession ends the session by our will. A device that listens is told.
-func (e *Endpoint) closeSession(now time.Time, why string, fx *Effects) {
-	e.dropSides(fx, func(*sideSession) bool { return true })
-	if e.at.Session == nil {
-		return
-	}
-	if s, err := e.readable(); err == nil && e.awake(now) {
-		fx.SendClose(e.at.Path, s)
-	}
-	e.endSession(now, why, fx)
-}
-
 // dropCredentials takes the credentials away: what was proven by them ends.
 func (e *Endpoint) dropCredentials(now time.Time, ev *DropCredentials, fx *Effects) {
 	c, found, err := e.credentials()
@@ -152,7 +140,7 @@ func (e *Endpoint) dropCredentials(now time.Time, ev *DropCredentials, fx *Effec
 func (e *Endpoint) withdraw(now time.Time, c *Credentials, fx *Effects) {
 	key := wire.EndpointKey(e.id)
 	e.owned(c.Tenant, wire.ClassCredentials, uint64(e.id), false, fx)
-	e.closeSession(now, "the device's credentials were deleted", fx)
+	e.conn().Close(now, "the device's credentials were deleted", fx)
 	fx.Batch.Delete(wire.ClassCredentials, key)
 	e.proof = nil
 	if !e.known {

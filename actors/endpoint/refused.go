@@ -52,8 +52,9 @@ func Named(m *coap.Message) string {
 // turned adds who was refused to the notice that was just made of it.
 func (e *Endpoint) turned(d *Datagram, why string, fx *Effects) {
 	r := e.Turned(d.Path, &d.Message, why)
-	if s := e.secure.session; d.Sealed && s != nil {
-		r.Identity, r.Proof = s.Identity, string(s.Proof)
+	if d.received.Authenticated {
+		peer := e.conn().Peer()
+		r.Identity, r.Proof = peer.Identity, string(peer.Proof)
 	}
 	fx.Notices[len(fx.Notices)-1].Refused = r
 }

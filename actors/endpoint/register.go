@@ -93,7 +93,7 @@ func (e *Endpoint) hold(now time.Time, fx *Effects) {
 // barred tells why a device may not register, before anything of its body is
 // kept. Where the session says who it is, q need not.
 func (e *Endpoint) barred(d *Datagram, q *query.Registration) (code coap.Code, reason string) {
-	if d.Sealed {
+	if d.received.Authenticated {
 		name, err := e.boundName()
 		switch {
 		case err != nil:
@@ -110,7 +110,7 @@ func (e *Endpoint) barred(d *Datagram, q *query.Registration) (code coap.Code, r
 		return coap.Forbidden, "another endpoint name has the same hash" // once in 2^64
 	case e.known && !e.reg().Released:
 		return 0, ""
-	case !e.shard.Env.Settings().AcceptUnknown && !d.Sealed:
+	case !e.shard.Env.Settings().AcceptUnknown && !d.received.Authenticated:
 		return coap.Forbidden, WhyUnknown
 	}
 	switch e.room(e.newcomer()) {
@@ -213,10 +213,8 @@ func (e *Endpoint) create(now time.Time, name, tenant string, fx *Effects) {
 	e.countInQuota(tenant)
 	e.reg().Name, e.reg().Tenant, e.reg().Created = name, tenant, now
 	e.owned(tenant, wire.ClassObject, uint64(e.id), true, fx)
-	e.mids.Last = uint16(e.shard.Env.Random())
-	e.at = Contact{MessageID: e.mids.Last, Secured: e.at.Secured, KeyPair: e.at.KeyPair,
-		Session: e.at.Session, Secret: e.at.Secret, SecretApart: e.at.SecretApart, Path: e.at.Path, Unproven: e.at.Unproven,
-		LastContact: e.at.LastContact, LastUpdate: e.at.LastUpdate}
+	e.at = e.at.beforeRegistration()
+	e.conn().SeedIDs(e.shard.Env.Random())
 	e.reg().Count = uint16(e.shard.Env.Random()) // a device that was deleted does not get its old locations
 	if e.at.LastContact.IsZero() && e.shard.Env.Tracer != nil && e.shard.Env.level() >= format.Second {
 		e.at.Traced = traceFirst
@@ -279,7 +277,7 @@ func (e *Endpoint) begin(now time.Time, q *query.Registration, list link.ObjectL
 
 // moved takes the path that a Register or Update came by as the way back.
 func (e *Endpoint) moved(path wire.ReturnPath, fx *Effects) {
-	if e.at.Secured {
+	if e.conn().Traits().TracksAddress {
 		return // the session's path is the way back
 	}
 	old := e.at.Path
@@ -301,7 +299,7 @@ func (e *Endpoint) moved(path wire.ReturnPath, fx *Effects) {
 // signpostAgain claims the address for a retransmitted Register or Update. The signpost of the original request may
 // have been lost in a change of leader, or another device may have used the address in between.
 func (e *Endpoint) signpostAgain(d *Datagram, fx *Effects) {
-	if e.known && e.at.Registered && e.at.Signposted && !d.Sealed && d.Path.Peer == e.at.Path.Peer {
+	if e.known && e.at.Registered && e.at.Signposted && !d.received.Authenticated && d.Path.Peer == e.at.Path.Peer {
 		e.moved(d.Path, fx)
 	}
 }

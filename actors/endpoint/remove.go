@@ -103,7 +103,7 @@ func (e *Endpoint) wipe(now time.Time, cause dropped.Cause, also *wire.Batch, fx
 	if e.at.Rules {
 		fx.Batch.Delete(wire.ClassRuleState, wire.EndpointKey(e.id))
 	}
-	e.closeSession(now, "the device was removed", fx)
+	e.conn().Close(now, "the device was removed", fx)
 	if e.at.Signposted {
 		fx.Signposts = append(fx.Signposts, Signpost{Sign: wire.AddressSign(e.at.Path.Peer), Clear: true})
 	}

@@ -47,7 +47,7 @@ func (e observeWork) fullHandshake(now time.Time, fx *Effects) {
 // beforeUpdate takes note of the first Update since this node serves the shard, if the session has a
 // Connection ID. Such a device reconnects without any handshake after it has failed to reach the server.
 func (e observeWork) beforeUpdate(now time.Time, fx *Effects) {
-	if s := e.secure.session; e.at.LastUpdate.Before(e.shard.resumed) && s != nil && s.HasLocal {
+	if e.at.LastUpdate.Before(e.shard.resumed) && e.conn().Peer().CanRoam {
 		e.noteSign(now, (*renewal.State).ServerRestarted, fx)
 	}
 }

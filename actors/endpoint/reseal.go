@@ -16,13 +16,7 @@ func (ev *Reseal) refuse(err error)                             { ev.Reply(err) 
 // reseal writes the sealed records from what is in memory: what is stored may be
 // older than a session or credentials whose commit is under way.
 func (e *Endpoint) reseal(ev *Reseal, fx *Effects) {
-	if sides := e.sideSessions(); len(sides) > 0 {
-		e.storeSides(sides, fx)
-	}
-	s, err := e.readable()
-	if err == nil && s != nil {
-		e.sealSecret()
-	}
+	err := e.conn().Reseal(fx)
 	if err == nil {
 		err = e.resealCredentials(fx)
 	}
@@ -30,13 +24,6 @@ func (e *Endpoint) reseal(ev *Reseal, fx *Effects) {
 		err = e.resealProvision(fx)
 	}
 	replyError(ev.Reply, err, fx)
-}
-
-// sealSecret puts into the contact what stays the same of the session.
-func (e *Endpoint) sealSecret() {
-	place := SealPlace(wire.ClassContact, wire.EndpointKey(e.id))
-	e.at.Secret = e.shard.Env.Seal.Seal(nil, e.secure.session.AppendSecret(nil), place)
-	e.at.SecretApart, e.saveContact = false, true // the next save writes the new secret
 }
 
 // SealedClasses have records with secrets.
@@ -47,10 +34,7 @@ var SealedClasses = []wire.Class{wire.ClassContact, wire.ClassCredentials, wire.
 func Sealed(class wire.Class, value []byte) (parts [][]byte, err error) {
 	switch class {
 	case wire.ClassContact:
-		var c Contact
-		if err = c.Parse(value); c.Secret != nil {
-			parts = [][]byte{c.Secret}
-		}
+		parts, err = sealedPartsOfContact(value)
 	case wire.ClassSecret:
 		parts = [][]byte{value}
 	case wire.ClassProvision:

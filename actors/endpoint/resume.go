@@ -4,6 +4,7 @@ import (
 	"slices"
 	"time"
 
+	"dormouse/actors/internal/conn"
 	"dormouse/actors/operations"
 	"dormouse/codec/coap"
 	"dormouse/codec/exchange"
@@ -24,7 +25,7 @@ func (e *Endpoint) resume(now time.Time, m *coap.Message) bool {
 	}
 	e.begun(now, t)
 	c := e.carrier()
-	c.client.Start(now, &t.request, &c.mids, e.shard.Env.Random()) // what it sends was sent before
+	c.conn().StartRequest(now, c.client, &t.request, nil, e.shard.Env.Random()) // what it sends was sent before
 	return true
 }
 
@@ -88,8 +89,7 @@ func (e *Endpoint) attempted(token []byte) *operations.Operation {
 
 // repeat makes the request that which was sent before.
 func (t *lineTask) repeat() {
-	t.request.Token = []byte(t.op.Attempt.Token)
-	t.request.MessageID, t.request.UseMessageID = t.op.Attempt.MessageID, true
+	conn.RepeatAttempt(&t.request, &t.op.Attempt)
 	if !t.line.Idempotent() && !t.op.Retry {
 		t.once = t.op.Attempt.Sent.Add(exchange.ExchangeLifetime)
 	}

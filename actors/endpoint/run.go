@@ -8,6 +8,7 @@ import (
 	"dormouse/actors/command"
 	"dormouse/actors/firmware"
 	"dormouse/actors/internal/agenda"
+	"dormouse/actors/internal/conn"
 	"dormouse/actors/operations"
 	"dormouse/codec/coap"
 	"dormouse/codec/exchange"
@@ -138,9 +139,9 @@ func (e *Endpoint) attempt(now time.Time, t *lineTask, fx *Effects) {
 		return // it cannot be sent: the line is answered already
 	}
 	t.deadline = now.Add(t.patience(e.requestTimeout()))
-	if !t.request.UseMessageID { // else the device's memory counts from the first time
-		op.Attempt = operations.Attempt{Sent: now, Count: e.reg().Count, MessageID: e.carrier().client.MessageID(),
-			Token: string(t.request.Token), Silences: op.Attempt.Silences}
+	if !conn.IsRepeatedAttempt(&t.request) { // else the device's memory counts from the first time
+		op.Attempt = operations.Attempt{Sent: now, Count: e.reg().Count, Silences: op.Attempt.Silences}
+		conn.NoteAttempt(&op.Attempt, e.carrier().client, &t.request)
 	}
 	e.putOperation(op, fx)
 }

@@ -1,17 +1,13 @@
 package endpoint
 
 import (
-	"fmt"
-
-	"dormouse/codec/format"
+	"dormouse/actors/internal/conn"
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
 )
 
-// The secret of a DTLS session is about half of a contact record, and it changes only with a handshake. From
-// format level 5 on it therefore has a record of its own, which a message does not rewrite. A secret that was
-// stored inside the contact record moves out when that record is next written. In both places it is encrypted
-// for the contact record (see SealPlace), so it can move without being decrypted.
+// These functions serve code that reads stored contact records without loading their endpoints, such as backups and the
+// checks of certificates. conn.Record explains where the secret of a DTLS session is stored.
 
 // LoadSecret sets c.Secret from the store if the secret of the DTLS session has a record of its own. key is the
 // key of the contact record. Secret stays nil if the session has ended since c was read.
@@ -22,33 +18,21 @@ func (c *Contact) LoadSecret(state State, shard ids.Shard, key []byte) (err erro
 	return err
 }
 
-// sealedSecret returns the encrypted secret of an endpoint's DTLS session. The result is valid only until the
-// shard reads or writes another record.
-func sealedSecret(s *Shard, id ids.Endpoint, c *Contact) ([]byte, error) {
-	if c.Secret != nil || !c.SecretApart {
-		return c.Secret, nil
+// OpenProof returns the proof of the session in the contact record of an endpoint. It is nil
+// without a session, and with a pre-shared key. The caller must have called LoadSecret.
+func (c *Contact) OpenProof(s Sealer, place []byte) ([]byte, error) {
+	if c.KeyPair == 0 || c.Secret == nil {
+		return nil, nil
 	}
-	secret, found, err := s.SessionSecret(id)
-	if s.NoteReadError(err); err == nil && !found {
-		err = fmt.Errorf("%w: the secret of the DTLS session is missing", ErrRecord)
-	}
-	return secret, err
+	return conn.OpenProof(s, c.Secret, SealPlace(wire.ClassContact, place))
 }
 
-// separateSecret marks the secret of c's DTLS session as stored separately, if the format level allows that. It
-// reports whether the caller must now write the secret's own record, after the contact record.
-func separateSecret(c *Contact, level format.Level) bool {
-	if c.Session == nil || c.SecretApart || level < format.Fifth {
-		return false
+// sealedPartsOfContact implements Sealed for a contact record.
+func sealedPartsOfContact(record []byte) (parts [][]byte, err error) {
+	var c Contact
+	err = c.Parse(record)
+	if c.Secret != nil {
+		parts = [][]byte{c.Secret}
 	}
-	c.SecretApart = true
-	return true
-}
-
-// dropSecret forgets the secret of c's DTLS session, and deletes its record.
-func dropSecret(c *Contact, id ids.Endpoint, level format.Level, b *wire.Batch) {
-	c.Secret, c.SecretApart = nil, false
-	if level >= format.Fifth { // SecretApart is not enough, because sealSecret clears it until the next write
-		b.Delete(wire.ClassSecret, wire.EndpointKey(id))
-	}
+	return parts, err
 }

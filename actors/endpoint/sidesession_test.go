@@ -1,8 +1,6 @@
 package endpoint
 
 import (
-	"bytes"
-	"encoding/hex"
 	"fmt"
 	"strings"
 	"testing"
@@ -161,23 +159,6 @@ func TestWhichSessionStays(t *testing.T) {
 			w.say(download, getBlock, "2.05")
 			play(w, download)
 		})
-	}
-}
-
-// The bytes are those of docs/formats/session.md.
-func TestSideSessionsAreGolden(t *testing.T) {
-	raw, _ := hex.DecodeString("01" + "0105" + "08" + "0080c00002011634" + "2f" + "0100c0a8" + strings.Repeat("11", 40) + "000161" + "03" + "124100")
-	sides, err := parseSides(raw)
-	if err != nil || len(sides) != 1 || !bytes.Equal(appendSides(nil, sides), raw) {
-		t.Fatalf("%+v, %v", sides, err)
-	}
-	if s := sides[0]; !s.downloads || s.serial != 5 || s.Identity != "a" || s.path.Peer.String() != "192.0.2.1:5684" {
-		t.Errorf("%+v", s)
-	}
-	for cut := range raw {
-		if sides, _ := parseSides(raw[:cut]); len(sides) > 0 {
-			t.Errorf("%d bytes are read as a session", cut)
-		}
 	}
 }
 

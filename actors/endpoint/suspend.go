@@ -33,7 +33,7 @@ func (e *Endpoint) suspend(now time.Time, ev *Suspend, fx *Effects) {
 	}
 	if ev.Suspended {
 		e.interrupt(now, fx)
-		e.closeSession(now, "the device is suspended", fx)
+		e.conn().Close(now, "the device is suspended", fx)
 	}
 	e.at.Suspended, e.at.Asleep, e.saveContact = ev.Suspended, true, true // resumed, it is asked nothing before it speaks
 	e.gateway().showReach(now, fx)

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"dormouse/actors/internal/agenda"
+	"dormouse/actors/internal/conn"
 	"dormouse/actors/operations"
 	"dormouse/codec/coap"
 	"dormouse/codec/exchange"
@@ -62,12 +63,7 @@ func (e *Endpoint) ask(now time.Time, t task, fx *Effects) {
 	e, a := e.carrier(), t.out()
 	e.saveContact = true
 	fx.AddNotice(RequestSent, e.name(), "")
-	var out exchange.Out
-	if a.first != nil {
-		out = e.client.FetchRest(now, &a.request, a.first, &e.mids, e.shard.Env.Random())
-	} else {
-		out = e.client.Start(now, &a.request, &e.mids, e.shard.Env.Random())
-	}
+	out := e.conn().StartRequest(now, e.client, &a.request, a.first, e.shard.Env.Random())
 	e.exchanged(now, out, e.at.Path, fx)
 }
 
@@ -77,7 +73,7 @@ func (e *Endpoint) begun(now time.Time, t task) {
 	if e.task, a.since, a.prompt = t, now, c.at.LastContact.Equal(now); c != e {
 		c.gateway().relay(e)
 	}
-	a.deadline, a.request.MaxMessage = now.Add(e.requestTimeout()), c.maxMessage()
+	a.deadline, a.request.MaxMessage = now.Add(e.requestTimeout()), c.conn().MaxMessage()
 	if a.request.Observe != exchange.NoObserve && !e.takesObserveAttributes() {
 		a.request.Queries = nil
 	}
@@ -125,7 +121,7 @@ func (e *Endpoint) newToken() []byte {
 
 // onWire is a token as requests carry it.
 func (e *Endpoint) onWire(t ids.Token) []byte {
-	if e.carrier().at.Secured {
+	if e.carrier().conn().Traits().ShortTokens {
 		return append([]byte(nil), t.Short()...)
 	}
 	return append([]byte(nil), t[:]...)
@@ -151,16 +147,25 @@ func (e *Endpoint) exchanged(now time.Time, out exchange.Out, back wire.ReturnPa
 			continue
 		}
 		e.approach(m, fx)
-		if m.Code.IsRequest() && m.MessageID != e.client.MessageID() {
+		if conn.IsFollowUp(e.client, m) {
 			e.goesOn(fx)
 		}
 	}
-	if e.mids.Last != e.at.MessageID {
-		e.saveContact = true // a repetition has the ID that is stored
-	}
+	e.conn().SaveUsedIDs()
 	if out.Result != nil && e.task != nil {
 		e.endRequest(now, agenda.End{Result: out.Result}, fx)
 	}
+}
+
+// approach sends a message of the outstanding request, unless a campaign withholds it.
+func (e *Endpoint) approach(m *coap.Message, fx *Effects) {
+	if e.at.Campaigns {
+		if e.campaigns().withholds(m) {
+			return
+		}
+		e.campaigns().requested(e.shard.handling.now)
+	}
+	e.conn().SendRequest(m, fx)
 }
 
 // goesOn notes that a request needs more than its first datagram (blocks, Echo):

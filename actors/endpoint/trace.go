@@ -2,10 +2,8 @@ package endpoint
 
 import (
 	"cmp"
-	"strconv"
 	"time"
 
-	"dormouse/actors/session"
 	"dormouse/codec/coap"
 	"dormouse/codec/format"
 	"dormouse/codec/ids"
@@ -93,7 +91,7 @@ func (e *Endpoint) hears(d *Datagram, fx *Effects) bool {
 	if d.Message.Code.IsResponse() {
 		about = e.about(d.Message.Token)
 	}
-	e.note(&d.Path, trace.Message{Device: true, Raw: append([]byte(nil), d.raw...), About: about}, fx)
+	e.note(&d.Path, trace.Message{Device: true, Raw: append([]byte(nil), d.received.Raw...), About: about}, fx)
 	return true
 }
 
@@ -186,12 +184,4 @@ func (e *Endpoint) forgetMessages(fx *Effects) {
 		log.Forget(id)
 		fx.Replies = append(fx.Replies, func(error) { log.Forget(id) })
 	}
-}
-
-// handshake is what is told of a new session.
-func handshake(s *session.Session) string {
-	if len(s.Proof) > 0 {
-		return "handshake, certificate or raw public key"
-	}
-	return "handshake, PSK identity " + strconv.Quote(s.Identity)
 }

@@ -31,10 +31,7 @@ func (e *Endpoint) update(now time.Time, d *Datagram, fx *Effects) {
 		e.misplaced(now, d, fx)
 		return
 	}
-	changed, before := "", e.at.Path.Peer
-	if left := e.secure.left; left != nil && left.IsValid() {
-		before, e.secure.left = *left, nil
-	}
+	changed, before := "", e.conn().TakePreviousAddress()
 	if len(m.Payload) > 0 || hasQuery(m) {
 		was := e.outline()
 		if !e.change(now, d, fx) {
@@ -83,7 +80,7 @@ func (e *Endpoint) repeat(fx *Effects) {
 
 // misplaced refuses a location that is not the device's present one.
 func (e *Endpoint) misplaced(now time.Time, d *Datagram, fx *Effects) {
-	if d.Sealed && intake.Location(&d.Message).Endpoint != e.id {
+	if d.received.Authenticated && intake.Location(&d.Message).Endpoint != e.id {
 		e.refuse(now, d, coap.Forbidden, UpdateRefused, WhyForeignPlace, fx)
 		return
 	}
