@@ -5,6 +5,7 @@ import (
 
 	"dormouse/actors/firmware"
 	"dormouse/actors/internal/agenda"
+	"dormouse/actors/internal/work/observework"
 	"dormouse/actors/internal/work/rulework"
 )
 
@@ -14,7 +15,7 @@ func (e *Endpoint) agenda() [12]agenda.Work {
 	return [...]agenda.Work{
 		restWork{a},
 		resumedJobWork{a},
-		observeWork{a},
+		hosted(observeHost{e}),
 		directoryWork{a},
 		firmwareWork{a},
 		operationWork{a},
@@ -29,11 +30,11 @@ func (e *Endpoint) agenda() [12]agenda.Work {
 
 // ownWork is what the kinds of work keep in memory. Only the methods of restWork touch the field rest, and so on.
 type ownWork struct {
-	rest     *[]fetch                     // notifications whose rest is to be fetched; nil for none
-	observe  struct{ attributesAt int64 } // Unix nanoseconds; not before are attributes set again that the device refused
-	firmware *firmwareRun                 // nil: there is no job, or it is not read yet; see job
-	campaign *campaignRun                 // nil: nothing of them is read or written yet; see parts
-	profile  *keeping                     // nil: there is no kept profile, or it is not read yet; see kept
+	rest     *[]fetch // notifications whose rest is to be fetched; nil for none
+	observe  observework.State
+	firmware *firmwareRun // nil: there is no job, or it is not read yet; see job
+	campaign *campaignRun // nil: nothing of them is read or written yet; see parts
+	profile  *keeping     // nil: there is no kept profile, or it is not read yet; see kept
 	rule     rulework.State
 	gateway  *gatewayRun // nil: it is none, or nothing of that is read yet; see run
 	basics   unread

@@ -120,7 +120,7 @@ func (e *Endpoint) announced(now time.Time, ev *Announce, fx *Effects) (before [
 	}
 	e.putProvision(now, ev.Serial, d, fx)
 	e.secureAs(now, ev, &old, secured, fx)
-	e.observer().followPlan(now, fx) // its default periods may have changed
+	e.observer().ReplanWithoutAlarms(now, fx) // its default periods may have changed
 	return before, nil
 }
 

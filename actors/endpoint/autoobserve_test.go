@@ -5,18 +5,22 @@ import (
 	"reflect"
 	"testing"
 
+	"dormouse/actors/internal/work/observework"
 	"dormouse/actors/observe"
 	"dormouse/codec/format"
 	"dormouse/codec/ids"
 	"dormouse/codec/lwm2m"
+	"dormouse/codec/wire"
 )
 
 // What people have set of a path's attributes, and the device's refusals, are stored from the third level on.
 func TestPlanInTheRecord(t *testing.T) {
 	r := Registration{
 		Name: "a", Created: at, Settings: Settings{Format: lwm2m.FormatNone},
-		Attributes: []Attributes{{Path: path(t, "/3/0/9"), Text: "pmin=5&pmax=9", byHand: "pmax=9&st"}},
+		Attributes: []Attributes{{Path: path(t, "/3/0/9"), Text: "pmin=5&pmax=9"}},
 	}
+	manual := wire.NewFields(wire.AppendText(lwm2m.AppendPath(nil, path(t, "/3/0/9")), "pmax=9&st"))
+	observework.ParseManualAttributes(&manual, r.Attributes)
 	second := hex.EncodeToString(r.AppendAt(format.Second, nil))
 	r.learn().observe.Alarms[0] = 7
 	third := r.AppendAt(format.Third, nil)

@@ -77,7 +77,7 @@ func (e *Endpoint) request(now time.Time, d *Datagram, target intake.Target, fx 
 	case intake.Register:
 		e.register(now, d, fx)
 	case intake.Update:
-		e.observer().beforeUpdate(now, fx)
+		noteServerRestart(e, now, fx)
 		e.update(now, d, fx)
 	case intake.Deregister:
 		e.deregister(now, d, fx)

@@ -210,8 +210,8 @@ func (e *Endpoint) apply(now time.Time, ev Event, fx *Effects) {
 // conclude ends an event: it starts the next request, and writes what has changed. heard is the last contact before the event.
 func (e *Endpoint) conclude(now, heard time.Time, fx *Effects) {
 	e.finds(now, fx)
-	e.observer().followProtocols(now, heard, fx)
-	e.observer().renewQuiet(now, fx)
+	followProtocols(e, now, heard, fx)
+	e.observer().RenewQuiet(now, fx)
 	e.summarize()
 	if e.at.Campaigns {
 		e.campaigns().follow(now, fx)
@@ -342,6 +342,6 @@ func (e *Endpoint) summarize() {
 	e.at.Registered, e.at.Count, e.at.Lifetime = r.Registered, r.Count, r.Lifetime
 	e.at.Queue = r.Queue
 	e.at.Window, e.at.HasWindow = r.window(e.defaults())
-	e.at.Restore = e.observer().restores()
+	e.at.Restore = e.observer().HasPending()
 	e.at.Verbose = r.Settings.Log == provision.LogVerbose
 }

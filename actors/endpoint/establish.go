@@ -6,6 +6,7 @@ import (
 
 	"dormouse/actors/firmware"
 	"dormouse/actors/internal/conn"
+	"dormouse/actors/internal/work/observework"
 	"dormouse/actors/session"
 	"dormouse/codec/coap"
 	"dormouse/codec/wire"
@@ -51,7 +52,7 @@ func (h connHost) SessionBeginning(now time.Time, fx *Effects) {
 func (h connHost) SessionBegun(now time.Time, fx *Effects) {
 	h.e.at.Asleep = true
 	h.e.knocks = false // or each handshake would restart an unanswered request without any pause
-	h.e.observer().fullHandshake(now, fx)
+	noteLossSign(h.e, now, observework.FullHandshake, fx)
 }
 
 func (h connHost) SessionEnding(now time.Time, fx *Effects) {

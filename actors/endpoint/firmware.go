@@ -170,7 +170,7 @@ func (e firmwareWork) changeJob(now time.Time, fx *Effects, change func(*firmwar
 	}
 	if done := j.InstalledFirmware(); done != nil && (done != j || j.Verdict != before.Verdict) {
 		e.noteInstalled(now, done)
-		e.observer().forgetRefusals(now, fx)
+		e.observer().ForgetRefusals(now, fx)
 	}
 	if j.Verdict != before.Verdict {
 		e.reportVerdict(now, j, fx)

@@ -179,7 +179,7 @@ func (t *directoryTask) answered(e *Endpoint, now time.Time, end agenda.End, fx 
 		g.readRefused(now, "the response cannot be decoded", fx)
 		return
 	case !end.Succeeded() && !isAbsent:
-		g.readRefused(now, ending(end), fx)
+		g.readRefused(now, end.Describe(), fx)
 		return
 	}
 	if instances, ok := gateway.Instances(values); ok {

@@ -10,6 +10,7 @@ import (
 	"testing"
 	"time"
 
+	"dormouse/actors/internal/work/observework"
 	"dormouse/actors/operations"
 	"dormouse/codec/coap"
 	"dormouse/codec/format"
@@ -316,7 +317,7 @@ type newSession struct{ Tick }
 func (newSession) handle(e *Endpoint, now time.Time, fx *Effects) {
 	e.interrupt(now, fx)
 	e.voidAttempts(fx)
-	e.observer().fullHandshake(now, fx)
+	noteLossSign(e, now, observework.FullHandshake, fx)
 }
 
 func TestWhatAnEndDeviceRefuses(t *testing.T) {

@@ -161,7 +161,7 @@ func (t *checkTask) answered(e *Endpoint, now time.Time, end agenda.End, fx *Eff
 	}
 	values, _ := t.take(e, now, end, fx)
 	instances, _ := gateway.Instances(values)
-	why := "the Read of " + t.Path.String() + " ended with: " + ending(end)
+	why := "the Read of " + t.Path.String() + " ended with: " + end.Describe()
 	switch shown := slices.ContainsFunc(instances, func(x gateway.Instance) bool { return x.DeviceID != "" }); {
 	case end.Is(coap.NotFound), g.isContradicted(values):
 		why = t.Path.String() + " reports a different end device than the last Read of /25"

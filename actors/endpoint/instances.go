@@ -18,7 +18,7 @@ func (e *Endpoint) followInstances(now time.Time, t *lineTask, m *coap.Message, 
 	change := t.line.InstanceChange(t.device, t.request, m)
 	if result.OK {
 		e.markOutdated(t, change, fx)
-		e.observer().followDefaultPeriods(&t.line, changedPaths(&t.line, change))
+		e.observer().Commands().ChangedValues(&t.line, changedPaths(&t.line, change))
 		e.profile().followLine(now, t, change, fx)
 	}
 	e.changeInstances(now, change, fx)

@@ -21,7 +21,7 @@ func knockPause(silence time.Duration) time.Duration { return min(max(silence, k
 // remind arms the timer for what is left when nothing is under way.
 func (e *Endpoint) remind(now time.Time, fx *Effects) {
 	if e.at.Restore {
-		if at := e.observer().restoreAt(); at.After(now) {
+		if at := e.observer().NextRequestAt(); at.After(now) {
 			e.armFor(now, at, fx)
 		}
 	}

@@ -14,6 +14,7 @@ import (
 	"dormouse/actors/contactcache"
 	"dormouse/actors/firmware"
 	"dormouse/actors/internal/autoobserve"
+	"dormouse/actors/observe"
 	"dormouse/actors/operations"
 	"dormouse/codec/coap"
 	"dormouse/codec/format"
@@ -350,7 +351,8 @@ func (m *trial) heal() {
 			m.fail("operation %q is %s for ever", op.Text, op.Status)
 		}
 	})
-	if w := m.e.observer().dueObservation(nextRegister); w >= 0 || m.e.at.Active != 0 || len(m.e.queue) != 0 {
+	w := slices.IndexFunc(m.e.reg().Observations, func(o observe.Observation) bool { return o.Pending })
+	if w >= 0 || m.e.at.Active != 0 || len(m.e.queue) != 0 {
 		m.fail("observation %d waits, %d operations are active, %d in the queue", w, m.e.at.Active, len(m.e.queue))
 	}
 }

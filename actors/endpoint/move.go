@@ -123,7 +123,8 @@ func (e *Endpoint) move(now time.Time, ev *Move, fx *Effects) error {
 	logObjectDeleted(leaving, e.reg(), &fx.Batch)
 	e.forgetMessages(fx)
 	e.gateway().moved(now, fx)
-	if e.observer().followPlan(now, fx); !e.reg().history().IsEmpty() {
+	e.observer().ReplanWithoutAlarms(now, fx)
+	if !e.reg().history().IsEmpty() {
 		e.armFor(now, now, fx) // its alarms follow the plan when they have moved
 	}
 	return nil

@@ -4,11 +4,9 @@ import (
 	"slices"
 	"time"
 
-	"dormouse/actors/internal/autoobserve"
-	"dormouse/actors/observe"
+	"dormouse/actors/internal/work/observework"
 	"dormouse/codec/coap"
 	"dormouse/codec/exchange"
-	"dormouse/codec/format"
 	"dormouse/codec/ids"
 	"dormouse/internal/domain/changelog"
 )
@@ -64,8 +62,9 @@ func (e *Endpoint) takeResponse(now time.Time, d *Datagram, fx *Effects) {
 		return
 	}
 	e.stray(d, ours, fx)
-	if _, observed := m.Observe(); ours && observed && m.Type != coap.Acknowledgement {
-		e.observer().unknownToken(now, fx)
+	_, observed := m.Observe()
+	if ours && observed && m.Type != coap.Acknowledgement && e.observer().PredatesRestart() {
+		noteLossSign(e, now, observework.UnknownToken, fx)
 	}
 }
 
@@ -99,37 +98,32 @@ func (e *Endpoint) stray(d *Datagram, ours bool, fx *Effects) {
 // observation, an undecodable one is an alarm and no end.
 func (e *Endpoint) notification(now time.Time, d *Datagram, i int, fx *Effects) {
 	m := &d.Message
-	sequence, observed := m.Observe()
-	switch {
+	_, observed := m.Observe()
+	switch order := e.observer().OrderOf(now, i, m); {
 	case !m.Code.IsSuccess() || !observed:
 		e.acknowledge(d, fx)
 		fx.AddNotice(ObservationEnded, e.name(), m.Code.String())
 		e.refusedValue(e.reg().Observations[i].Paths, m.Code, fx)
-		e.endedByDevice(now, i, m, fx)
+		e.observer().EndedByDevice(now, i, m, fx)
 		return
 	case m.BadOption != 0:
 		e.transmit(d.Path, exchange.Rst(m), fx)
 		return
-	case e.repeats(now, i, m):
+	case order == observework.Repeated:
 		e.acknowledge(d, fx)
 		fx.AddNotice(NotificationOld, e.name(), "")
 		return
-	case !e.fresh(i, sequence, now) && sequence != e.markOf(i).Sequence:
+	case order == observework.Overtaken:
 		e.overtaken(now, d, i, fx)
 		return
 	case !e.takesNotification(i, m):
 		return
 	}
 	e.acknowledge(d, fx)
-	e.rests().drop(i)
-	if o := &e.reg().Observations[i]; o.Pending && e.mayStillHold(now, i) { // it observes after all
-		o.Pending, e.saveRegistration = false, true
-		e.reg().history().Accepted(now, autoobserve.KeyOf(o), e.held())
+	revived := e.observer().NoteNewest(now, i, m)
+	if revived {
 		defer e.replan(now, fx)
 	}
-	previous := e.markOf(i).At
-	e.mark(i, observe.Mark{Sequence: sequence, At: now, Seen: e.withSeen(e.seen(now, i), m)})
-	e.at.Marks[i].Renewal.Notified(now, previous)
 	if b, ok, err := m.Block(coap.OptBlock2); err == nil && ok && b.More {
 		f := fetch{observation: i}
 		if !e.reg().Restless {
@@ -142,77 +136,10 @@ func (e *Endpoint) notification(now time.Time, d *Datagram, i int, fx *Effects) 
 	e.notified(now, i, m, true, fx)
 }
 
-// mayStillHold reports whether a Pending observation has kept its token, because it is postponed or being renewed.
-func (e *Endpoint) mayStillHold(now time.Time, i int) bool {
-	m := e.markOf(i)
-	return m.At.After(now) || m.Renewal.IsRenewing()
-}
-
-// endedByDevice takes the notification that ends an observation. One that a person made is over,
-// unless the cause is temporary. So it is where an end device may have left.
-func (e *Endpoint) endedByDevice(now time.Time, i int, m *coap.Message, fx *Effects) {
-	auto, forGood := e.reg().Observations[i].Auto, againAfter(now, m).Equal(nextRegister)
-	switch {
-	case forGood && !auto && (e.at.Gateway == 0 || m.Code != coap.NotFound):
-		e.dropObservation(i)
-	case !e.keepsRefusals():
-		e.observer().postpone(now, i, m)
-	case !e.reg().Observations[i].Pending: // else it is a repetition
-		// The answer to the next Observe will tell the true reason.
-		e.observer().refusedObservation(i, autoobserve.Refusal{At: now, Code: m.Code, Reason: autoobserve.Busy}, maxAge(m))
-	}
-	e.replan(now, fx)
-}
-
 func (e *Endpoint) acknowledge(d *Datagram, fx *Effects) {
 	if d.Message.Type == coap.Confirmable {
 		e.transmit(d.Path, exchange.Ack(&d.Message), fx)
 	}
-}
-
-func (e *Endpoint) fresh(i int, sequence uint32, now time.Time) bool {
-	last := e.markOf(i)
-	return last.At.IsZero() || last.At.After(now) && e.reg().Observations[i].Pending || exchange.Fresher(last.Sequence, last.At, sequence, now)
-}
-
-// repeats reports a notification that came before. Below format level 4 only its number can tell.
-func (e *Endpoint) repeats(now time.Time, i int, m *coap.Message) bool {
-	if e.shard.Env.level() >= format.Fourth {
-		return e.seen(now, i).Has(m)
-	}
-	sequence, _ := m.Observe()
-	return sequence == e.markOf(i).Sequence && !e.fresh(i, sequence, now)
-}
-
-// seen are the messages of an observation that the device may still repeat.
-func (e *Endpoint) seen(now time.Time, i int) observe.Seen {
-	if last := e.markOf(i); now.Sub(last.At) < exchange.ExchangeLifetime {
-		return last.Seen
-	}
-	return observe.Seen{}
-}
-
-func (e *Endpoint) withSeen(seen observe.Seen, m *coap.Message) observe.Seen {
-	if e.shard.Env.level() < format.Fourth {
-		return seen
-	}
-	return seen.With(m)
-}
-
-// mark replaces the mark of observation i, but keeps the state of its renewals.
-func (e *Endpoint) mark(i int, m observe.Mark) {
-	for len(e.at.Marks) <= i {
-		e.at.Marks = append(e.at.Marks, observe.Mark{})
-	}
-	m.Renewal = e.at.Marks[i].Renewal
-	e.at.Marks[i] = m
-	e.saveContact = true
-}
-
-// markAccepted takes the response with which the device has accepted observation i.
-func (e *Endpoint) markAccepted(now time.Time, i int, sequence uint32, m *coap.Message) {
-	e.mark(i, observe.Mark{Sequence: sequence, At: now, Seen: e.withSeen(observe.Seen{}, m)})
-	e.at.Marks[i].Renewal.Confirm()
 }
 
 // notified keeps the values of a whole notification, or of the answer that begins an observation.
@@ -237,9 +164,9 @@ func (e *Endpoint) overtaken(now time.Time, d *Datagram, i int, fx *Effects) {
 		if !e.takesNotification(i, m) {
 			return
 		}
-		from, last := originOf(o), e.markOf(i)
-		from.overtaken, last.Seen = true, e.withSeen(last.Seen, m)
-		e.mark(i, last)
+		from := originOf(o)
+		from.overtaken = true
+		e.observer().NoteOvertaken(i, m)
 		e.storeNotification(now, o, m, from, fx)
 	}
 	e.acknowledge(d, fx)
@@ -256,16 +183,4 @@ func (e *Endpoint) takesNotification(i int, m *coap.Message) bool {
 		return false
 	}
 	return !e.shard.Env.Full() && (len(m.Payload) <= smallBody || e.takesBacklog())
-}
-
-// dropObservation forgets one; those behind it move up, with their marks and
-// fetches.
-func (e *Endpoint) dropObservation(i int) {
-	e.rests().drop(i)
-	e.reg().Observations = append(e.reg().Observations[:i:i], e.reg().Observations[i+1:]...)
-	if i < len(e.at.Marks) {
-		e.at.Marks = append(e.at.Marks[:i:i], e.at.Marks[i+1:]...)
-	}
-	e.rests().moveUp(i)
-	e.saveRegistration = true
 }

@@ -5,8 +5,6 @@ import (
 
 	"dormouse/actors/command"
 	"dormouse/actors/internal/agenda"
-	"dormouse/actors/internal/autoobserve"
-	"dormouse/actors/observe"
 	"dormouse/actors/operations"
 	"dormouse/codec/coap"
 	"dormouse/codec/mapping"
@@ -18,17 +16,16 @@ import (
 func (e *Endpoint) effectOf(now time.Time, t *lineTask, m *coap.Message, result *command.Result, fx *Effects) {
 	switch {
 	case t.line.Verb == command.CancelObservation:
-		e.ended(now, &t.line, fx) // also where the device says that it knows of none
+		e.observer().Commands().Cancel(now, &t.line, fx) // also where the device says that it knows of none
 	case !result.OK:
 		e.refusedLine(&t.line, m.Code, fx)
 		return
 	case t.line.Verb == command.Discover:
 		e.discovered(&t.line, m, fx)
 	case t.line.Verb == command.Observe || t.line.Verb == command.ObserveComposite:
-		e.observing(now, t, m, fx)
+		e.observer().Commands().Observed(now, &t.line, &t.request, e.token(t.request.Token), m, fx)
 	case t.line.Verb == command.WriteAttributes:
-		e.wroteAttributes(&t.line)
-		e.replan(now, fx)
+		e.observer().Commands().WroteAttributes(now, &t.line, fx)
 	}
 	if !result.OK {
 		return
@@ -44,75 +41,27 @@ func (e *Endpoint) effectOf(now time.Time, t *lineTask, m *coap.Message, result 
 	e.store(now, result.Nodes, from, fx)
 }
 
-// observing keeps an observation, if the answer says that it is one.
-func (e *Endpoint) observing(now time.Time, t *lineTask, m *coap.Message, fx *Effects) {
-	sequence, observed := m.Observe()
-	i := e.observationOf(&t.line)
-	if !observed {
-		if i >= 0 {
-			e.dropObservation(i)
-		}
-		e.replan(now, fx)
+// wroteObserveAttributes handles the success of a Write-Attributes request that has prepared an observe line, and has
+// the line started again.
+func (e *Endpoint) wroteObserveAttributes(now time.Time, t *lineTask, fx *Effects) {
+	err := e.observer().Commands().PreparedObserve(now, &t.line)
+	if err != nil {
+		e.answerLine(now, t, t.line.Failed(err.Error()), fx)
 		return
 	}
-	if i < 0 {
-		if len(e.reg().Observations) >= observe.MaxObservations {
-			fx.AddNotice(ObservationEnded, e.name(), "the device has too many observations, so the oldest was dropped")
-			e.dropObservation(0)
-		}
-		e.reg().Observations = append(e.reg().Observations, observe.Observation{
-			Paths: command.PathSet(t.line.Paths), Composite: t.line.Verb == command.ObserveComposite,
-		})
-		i = len(e.reg().Observations) - 1
-	}
-	o := &e.reg().Observations[i]
-	o.Token = e.token(t.request.Token)
-	o.Format, o.Query = t.request.Accept, attributesText(t.line.Attributes)
-	o.Since, o.Pending, o.Auto = now, false, false // somebody asked for it
-	e.saveRegistration = true
-	e.markAccepted(now, i, sequence, m)
-	e.reg().history().Accepted(now, autoobserve.KeyOf(o), e.held())
-	e.replan(now, fx) // one that has the same values is over
-}
-
-func (e *Endpoint) ended(now time.Time, line *command.Line, fx *Effects) {
-	if i := e.observationOf(line); i >= 0 {
-		e.endByCommand(now, i, fx)
-	}
-}
-
-// endByCommand drops an observation that a person has cancelled. The plan makes up for one that
-// a person made. One of its own stays cancelled for a while.
-func (e *Endpoint) endByCommand(now time.Time, i int, fx *Effects) {
-	o := e.reg().Observations[i]
-	e.dropObservation(i)
-	if o.Auto && !e.keepsRefusals() {
-		return
-	}
-	if o.Auto {
-		e.changeHistory().Add(autoobserve.Refusal{Key: autoobserve.KeyOf(&o), Reason: autoobserve.Canceled, At: now}, 0)
-	}
-	e.replan(now, fx)
+	t.op.Attempt = operations.Attempt{}
+	e.executing(now, t.op, fx)
 }
 
 // cancelAfter ends our observation of the path after a Write-Attributes with
 // `cancel`; the line is answered when that is done. false: nothing is observed.
 func (e *Endpoint) cancelAfter(now time.Time, t *lineTask, result command.Result, fx *Effects) bool {
-	i := e.observationOf(&t.line)
-	if i < 0 {
+	request, token, ok := e.observer().Commands().CancelAfterWrite(now, &t.line, t.device, fx)
+	if !ok {
 		return false
 	}
-	o := &e.reg().Observations[i]
-	cancel := &cancelTask{line: t, result: result}
-	request, err := cancellation(o, t.device)
-	if err != nil {
-		e.dropObservation(i)
-		return false
-	}
-	cancel.request = request
-	cancel.request.Token = e.onWire(o.Token)
-	e.wroteAttributes(&t.line)
-	e.endByCommand(now, i, fx) // from here on its notifications are reset
+	request.Token = e.onWire(token)
+	cancel := &cancelTask{outgoing: outgoing{request: request}, line: t, result: result}
 	e.ask(now, cancel, fx)
 	return true
 }

@@ -257,18 +257,10 @@ func (e *Endpoint) begin(now time.Time, q *query.Registration, list link.ObjectL
 	if relisted {
 		e.settleRelisted(now, old, fx)
 	}
-	for i := range r.Observations {
-		r.Observations[i].Pending = true
-	}
-	for i := range r.Attributes {
-		r.Attributes[i].Pending, r.Attributes[i].onDevice = r.Attributes[i].Text != "", false
-	}
-	e.observer().forgetPauses()
 	e.saveRegistration = true
 	e.client = nil
 	e.rests().forget()
-	r.history().Registered(now)
-	e.replan(now, fx)
+	e.observer().Restart(now, fx)
 	e.basics().planAll(now, relisted, fx)
 	e.at.LastUpdate, e.at.SignedOff = now, false
 	e.wakesUp()

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"dormouse/actors/command"
+	"dormouse/actors/internal/work/observework"
 	"dormouse/actors/observe"
 	"dormouse/codec/format"
 	"dormouse/codec/ids"
@@ -75,16 +76,7 @@ type Settings struct {
 
 // Attributes are what Write-Attributes set on a path, to be set again after
 // a Register.
-type Attributes struct {
-	Path    lwm2m.Path
-	Text    string // as in the query: "pmin=5&pmax=10"
-	Pending bool
-	Auto    bool // nobody asked for them: they are those of an observation that is Auto
-
-	byHand string // what people have set; "" where that is all of Text, or nothing
-	// onDevice says that the device surely has attributes on the path. It is not stored.
-	onDevice bool
-}
+type Attributes = observework.Attributes
 
 // Location is the current one.
 func (r *Registration) Location(e ids.Endpoint) ids.Location {
@@ -155,7 +147,7 @@ func (r *Registration) AppendAt(level format.Level, dst []byte) []byte {
 		if r.Dialect != 0 {
 			dst = append(dst, tagDialect, 1, byte(r.Dialect))
 		}
-		dst = section(dst, tagByHand, r.appendByHand)
+		dst = section(dst, tagByHand, func(b []byte) []byte { return observework.AppendManualAttributes(b, r.Attributes) })
 	}
 	return dst
 }
@@ -176,7 +168,7 @@ func (r *Registration) appendSections(dst []byte) []byte {
 	dst = section(dst, tagSettings, r.Settings.append)
 	dst = section(dst, tagFragments, func(b []byte) []byte { return append(b, r.Settings.Fragments...) })
 	dst = section(dst, tagObservations, r.Observations.Append)
-	dst = section(dst, tagAttributes, r.appendAttributes)
+	dst = section(dst, tagAttributes, func(b []byte) []byte { return observework.AppendAttributes(b, r.Attributes) })
 	dst = section(dst, tagRefused, func(b []byte) []byte {
 		for _, f := range r.Refused {
 			b = binary.BigEndian.AppendUint16(b, uint16(f))
@@ -276,7 +268,7 @@ func (r *Registration) parseSection(tag byte, f *wire.Fields) {
 	case tagObservations:
 		r.Observations = observe.Parse(f)
 	case tagAttributes:
-		r.parseAttributes(f)
+		r.Attributes = observework.ParseAttributes(f, r.Attributes)
 	case tagRefused:
 		for f.Len() > 0 {
 			r.Refused = append(r.Refused, lwm2m.Format(f.Uint16()))
@@ -297,7 +289,7 @@ func (r *Registration) parseSection(tag byte, f *wire.Fields) {
 	case tagDialect:
 		r.Dialect = command.Dialect(f.Byte())
 	case tagByHand:
-		r.parseByHand(f)
+		observework.ParseManualAttributes(f, r.Attributes)
 	case tagMapped:
 		var err error
 		if r.Mapped, err = mapping.ParseState(f.Rest()); err != nil {

@@ -12,3 +12,18 @@ func (Replan) handle(e *Endpoint, now time.Time, fx *Effects) {
 }
 
 func (Replan) refuse(error) {}
+
+// replan brings the observations, the attributes and the alarms about them up to date.
+func (e *Endpoint) replan(now time.Time, fx *Effects) { e.observer().Replan(now, fx) }
+
+// followProtocols applies the tenant's device types at the device's first check-in after they have changed. heard is the
+// time of the device's last message before the current event.
+func followProtocols(e *Endpoint, now, heard time.Time, fx *Effects) {
+	changed := e.shard.Env.ProtocolsChanged
+	if changed != nil && e.at.Registered && e.at.LastContact.After(heard) && heard.Before(changed(now)) {
+		if !e.templateFollowsProtocols(fx) { // a node that has just started considers all device types changed
+			e.replan(now, fx)
+		}
+		e.settleAlarms(now, nil, fx)
+	}
+}

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"dormouse/actors/internal/agenda"
+	"dormouse/actors/internal/work/observework"
 	"dormouse/codec/exchange"
 	"dormouse/codec/ids"
 	"dormouse/codec/lwm2m"
@@ -49,13 +50,13 @@ func (e restWork) Next(now time.Time, fx *Effects) bool {
 	if f.first != nil && f.first.ContentFormat() != lwm2m.FormatNone {
 		format = f.first.ContentFormat()
 	}
-	request, err := lineOf(o, format).Request(e.device(now))
+	request, err := observework.Request(o, format, e.device(now))
 	if err != nil {
 		fx.AddNotice(NotificationBad, e.name(), err.Error())
 		return true
 	}
 	t.request = request
-	if !e.takesObserveAttributes() {
+	if !e.reg().observeRecord().TakesObserveQuery() {
 		t.request.Queries = nil
 	}
 	t.request.Observe, t.request.Once = exchange.NoObserve, f.first != nil
@@ -75,7 +76,7 @@ func (t *restTask) answered(e *Endpoint, now time.Time, end agenda.End, fx *Effe
 	switch {
 	case i < 0:
 	case !end.Succeeded():
-		fx.AddNotice(NotificationBad, e.name(), "the remaining blocks of the notification were not received: "+ending(end))
+		fx.AddNotice(NotificationBad, e.name(), "the remaining blocks of the notification were not received: "+end.Describe())
 		if t.first != nil {
 			if end.Lost() {
 				e.reg().Restless, e.saveRegistration = true, true

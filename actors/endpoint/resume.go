@@ -65,7 +65,7 @@ func (e *Endpoint) sent(now time.Time, token []byte) *lineTask {
 		return nil
 	}
 	t := &lineTask{op: op, line: e.lines(op)[op.Line], device: e.device(now)}
-	request, err := e.requestOf(&t.line, t.device)
+	request, err := e.observer().Commands().Request(&t.line, t.device)
 	if err != nil {
 		return nil
 	}

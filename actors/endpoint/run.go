@@ -9,6 +9,7 @@ import (
 	"dormouse/actors/firmware"
 	"dormouse/actors/internal/agenda"
 	"dormouse/actors/internal/conn"
+	"dormouse/actors/internal/work/observework"
 	"dormouse/actors/operations"
 	"dormouse/codec/coap"
 	"dormouse/codec/exchange"
@@ -103,7 +104,7 @@ func (e *Endpoint) markTried(id ids.Operation) {
 // after that only what may run twice, or what never left.
 func (e *Endpoint) startLine(now time.Time, op *operations.Operation, line command.Line, fx *Effects) {
 	t := &lineTask{op: op, line: line, device: e.device(now)}
-	request, err := e.requestOf(&line, t.device)
+	request, err := e.observer().Commands().Request(&line, t.device)
 	if err != nil {
 		e.answerLine(now, t, line.Failed(err.Error()), fx)
 		return
@@ -181,7 +182,7 @@ func (t *lineTask) answered(e *Endpoint, now time.Time, end agenda.End, fx *Effe
 
 // settle keeps what an answer says, and goes on to the next line.
 func (t *lineTask) settle(e *Endpoint, now time.Time, m *coap.Message, fx *Effects) {
-	if observes(&t.line) && t.request.Method == coap.PUT && m.Code.IsSuccess() {
+	if observework.IsObserve(&t.line) && t.request.Method == coap.PUT && m.Code.IsSuccess() {
 		e.wroteObserveAttributes(now, t, fx)
 		return
 	}
@@ -197,7 +198,7 @@ func (t *lineTask) settle(e *Endpoint, now time.Time, m *coap.Message, fx *Effec
 		if e.isFree() && e.cancelAfter(now, t, result, fx) {
 			return
 		}
-		e.ended(now, &t.line, fx) // its next notification is reset
+		e.observer().Commands().Cancel(now, &t.line, fx) // its next notification is reset
 	}
 	backlogs := e.shard.backlogs
 	if e.effectOf(now, t, m, &result, fx); e.shard.backlogs > backlogs {
@@ -241,7 +242,7 @@ func (e *Endpoint) runLocal(now time.Time, op *operations.Operation, line *comma
 		e.reg().Refused, e.reg().Dialect = nil, 0
 		e.saveRegistration = true
 	case command.CancelObservation:
-		e.ended(now, line, fx)
+		e.observer().Commands().Cancel(now, line, fx)
 	}
 	e.answerLine(now, &lineTask{op: op, line: *line}, line.LocalResult(), fx)
 }
@@ -253,7 +254,7 @@ func (e *Endpoint) answerLine(now time.Time, t *lineTask, result command.Result,
 		e.profile().followUnansweredLine(now, t, fx)
 	}
 	op.Add(result.AppendJSON(nil), result.Text, result.Error, result.OK)
-	if !result.OK && observes(&t.line) && len(t.line.Attributes) > 0 {
+	if !result.OK && observework.IsObserve(&t.line) && len(t.line.Attributes) > 0 {
 		e.replan(now, fx) // it takes back the attributes that were written for the line
 	}
 	if p := e.campaigns().partOf(op.ID); p != nil {

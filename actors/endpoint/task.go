@@ -74,7 +74,7 @@ func (e *Endpoint) begun(now time.Time, t task) {
 		c.gateway().relay(e)
 	}
 	a.deadline, a.request.MaxMessage = now.Add(e.requestTimeout()), c.conn().MaxMessage()
-	if a.request.Observe != exchange.NoObserve && !e.takesObserveAttributes() {
+	if a.request.Observe != exchange.NoObserve && !e.reg().observeRecord().TakesObserveQuery() {
 		a.request.Queries = nil
 	}
 	if a.request.Observe == exchange.RegisterObserve {

@@ -125,14 +125,13 @@ func (e *Endpoint) setObjects(now time.Time, list link.ObjectList, fx *Effects) 
 	if list.Root == old.Root && slices.Equal(list.Formats, old.Formats) && slices.Equal(list.Objects, old.Objects) {
 		return
 	}
-	e.observer().endUnlisted(&list)
+	e.observer().DropUnlisted(&list)
 	e.reg().Objects = list
 	e.settleRelisted(now, old, fx)
 	e.basics().planNewSoftware(&old)
 	e.saveRegistration = true
 	e.relisted++
-	e.reg().history().Hasten()
-	e.replan(now, fx)
+	e.observer().ObjectsChanged(now, fx)
 }
 
 // merge sets the parameters that are given.
@@ -175,8 +174,7 @@ func (e *Endpoint) deregister(now time.Time, d *Datagram, fx *Effects) {
 	e.stop(agenda.SignedOff)
 	e.unregister(now, changelog.Deregistered, "by the device", fx)
 	e.at.SignedOff = e.shard.Env.level() >= format.Second
-	e.reg().Observations, e.at.Marks = nil, nil
-	e.observer().forgetAttributesByHand()
+	e.observer().Deregistered()
 	e.reply(now, d, exchange.Answer{Code: coap.Deleted, Format: lwm2m.FormatNone}, fx)
 	fx.AddNotice(Deregistered, e.name(), "")
 	e.tell(now, lifecycle.DeRegistration, "by the device", fx)

@@ -195,7 +195,7 @@ func (e *Endpoint) storeOne(now time.Time, n lwm2m.Node, from *origin, fx *Effec
 		e.firmware().noteRunningVersion(n.Value)
 	}
 	e.campaigns().saw(now, &n)
-	e.observer().noteDefaultPeriod(n.Path, n.Value)
+	e.observer().NoteValue(n.Path, n.Value)
 	if e.values == nil {
 		e.listed.put(n.Path, &v)
 	} else {
@@ -212,7 +212,7 @@ func (e *Endpoint) dropValue(p lwm2m.Path, fx *Effects) {
 	if k := e.profile().kept(); k != nil {
 		k.Forget(p)
 	}
-	e.observer().noteDefaultPeriod(p, lwm2m.Value{})
+	e.observer().NoteValue(p, lwm2m.Value{})
 	delete(e.values, p)
 	e.countValues()
 	fx.Batch.Delete(wire.ClassValue, wire.ValueKey(e.id, p))

@@ -52,6 +52,17 @@ func (e End) Unheard() bool { return e.Outcome == exchange.NotAcknowledged }
 // again.
 func (e End) Lost() bool { return e.Unheard() || e.Outcome == exchange.NotAnswered }
 
+// Describe says in words how the request has ended, such as "answered 4.04".
+func (e End) Describe() string {
+	switch {
+	case e.Answered():
+		return "answered " + e.Response.Code.String()
+	case e.Err != nil:
+		return e.Err.Error()
+	}
+	return e.Outcome.String()
+}
+
 // CutOff reports whether the device had enough time to respond, but sent a Register or a De-register
 // instead.
 func (e End) CutOff() bool {

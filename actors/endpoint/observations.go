@@ -1,0 +1,168 @@
+package endpoint
+
+import (
+	"time"
+
+	"dormouse/actors/command"
+	"dormouse/actors/internal/agenda"
+	"dormouse/actors/internal/autoobserve"
+	"dormouse/actors/internal/renewal"
+	"dormouse/actors/internal/work/observework"
+	"dormouse/actors/observe"
+	"dormouse/codec/coap"
+	"dormouse/codec/exchange"
+	"dormouse/codec/format"
+	"dormouse/codec/ids"
+	"dormouse/codec/lwm2m"
+	"dormouse/codec/mapping"
+	"dormouse/codec/protocol"
+	"dormouse/internal/domain/gateway"
+)
+
+// observeHost is an endpoint as an observework.Host, which describes the methods.
+type observeHost struct{ e *Endpoint }
+
+func (h observeHost) work() observework.Work { return observework.New(h, &h.e.own.observe) }
+
+func (e *Endpoint) observer() observework.Work { return observeHost{e}.work() }
+
+func (h observeHost) Level() format.Level        { return h.e.shard.Env.level() }
+func (h observeHost) RefreshStatus()             { h.e.summarize() }
+func (h observeHost) Marks() *[]observe.Mark     { return &h.e.at.Marks }
+func (h observeHost) MarksChanged()              { h.e.saveContact = true }
+func (h observeHost) Record() observework.Record { return h.e.reg().observeRecord() }
+func (h observeHost) RecordChanged()             { h.e.saveRegistration = true }
+
+func (h observeHost) Status() observework.Status {
+	c := &h.e.at
+	return observework.Status{
+		Registered: c.Registered, HasPending: c.Restore, Asleep: c.Asleep, IsEndDevice: c.Gateway != 0,
+		RecordChanged: h.e.saveRegistration, LastContact: c.LastContact, Serving: h.e.shard.resumed,
+	}
+}
+
+func (h observeHost) Learned() (*autoobserve.History, *renewal.Defaults) {
+	l := h.e.reg().learn()
+	return &l.observe, &l.defaultPeriods
+}
+
+func (h observeHost) Suspended() bool                                { return h.e.Suspended() }
+func (h observeHost) SetTimer(now, at time.Time, fx *Effects)        { h.e.armFor(now, at, fx) }
+func (h observeHost) Retry(now time.Time)                            { h.e.knock(now) }
+func (h observeHost) RetryPause(silence time.Duration) time.Duration { return knockPause(silence) }
+
+func (h observeHost) Reach(now time.Time) observework.Reach {
+	c, settings := &h.e.carrier().at, h.e.shard.Env.Settings()
+	return observework.Reach{
+		Awake: h.e.awake(now), AlwaysOnline: c.online(settings), Heard: c.LastContact, Window: c.awakeFor(settings),
+		Lifetime: time.Duration(min(c.Lifetime, maxLifetime)) * time.Second,
+	}
+}
+
+func (h observeHost) Targets(fx *Effects) (marked []protocol.Marked, extra []lwm2m.Path) {
+	e := h.e
+	marked = markedResources(e, fx)
+	if j := e.firmware().job(); j != nil && j.Observes() {
+		extra = j.Observed()
+	}
+	if e.isGateway() && e.lists(gateway.Object) {
+		extra = append(extra, gateway.Path)
+	}
+	return marked, extra
+}
+
+func (h observeHost) ConfiguredPeriods() observework.Periods {
+	configuration, err := h.e.provisioned()
+	if err != nil {
+		return observework.Periods{}
+	}
+	return configuredPeriods(configuration)
+}
+
+func (h observeHost) RecordAlarms(now time.Time, alarms []mapping.Alarm, fx *Effects) error {
+	return h.e.record(now, &mapping.Result{Alarms: alarms}, fx)
+}
+
+func (h observeHost) Device(now time.Time) *command.Device { return h.e.device(now) }
+func (h observeHost) RandomToken() ids.Token               { return h.e.randomToken() }
+func (h observeHost) NewToken() ids.Token                  { return h.e.token(h.e.newToken()) }
+
+func (h observeHost) RejectFormat(f lwm2m.Format, code coap.Code) bool {
+	return h.e.refusedFormat(f, code)
+}
+
+func (h observeHost) Send(now time.Time, r exchange.Request, token ids.Token, task observework.Task, fx *Effects) {
+	r.Token = h.e.onWire(token)
+	h.e.ask(now, &observeRequest{outgoing{request: r}, task}, fx)
+}
+
+func (h observeHost) Read(now time.Time, p lwm2m.Path, task observework.Task, fx *Effects) bool {
+	t := &observeRead{task: task}
+	isPrepared := t.prepare(h.e, now, agenda.Read{Path: p})
+	if isPrepared {
+		h.e.ask(now, t, fx)
+	}
+	return isPrepared
+}
+
+func (h observeHost) InFlight() (observework.Task, time.Time) {
+	if t, ok := h.e.task.(*observeRequest); ok {
+		return t.task, t.since
+	}
+	return nil, time.Time{}
+}
+
+func (h observeHost) StoreResponse(now time.Time, i int, response *coap.Message, fx *Effects) {
+	h.e.notified(now, i, response, false, fx)
+}
+
+func (h observeHost) ValueRefused(paths []lwm2m.Path, code coap.Code, fx *Effects) {
+	h.e.refusedValue(paths, code, fx)
+}
+
+func (h observeHost) DropBlocks(i int) { h.e.rests().drop(i) }
+func (h observeHost) Removed(i int)    { h.e.rests().moveUp(i) }
+
+// observeRequest is the endpoint's task for observeHost.Send.
+type observeRequest struct {
+	outgoing
+	task observework.Task
+}
+
+func (t *observeRequest) answered(e *Endpoint, now time.Time, end agenda.End, fx *Effects) {
+	t.task.Answered(e.observer(), now, end, fx)
+}
+
+func (t *observeRequest) stopped(e *Endpoint, now time.Time, end agenda.End) {
+	t.task.Stopped(e.observer(), now, end)
+}
+
+// observeRead is the endpoint's task for observeHost.Read.
+type observeRead struct {
+	ownRead
+	task observework.Task
+}
+
+func (t *observeRead) answered(e *Endpoint, now time.Time, end agenda.End, fx *Effects) {
+	t.task.Answered(e.observer(), now, end, fx)
+}
+
+func (t *observeRead) stopped(e *Endpoint, now time.Time, end agenda.End) {
+	t.task.Stopped(e.observer(), now, end)
+}
+
+// noteLossSign tells the observations of a device, and those of its end devices, that they may have been lost.
+func noteLossSign(e *Endpoint, now time.Time, sign observework.LossSign, fx *Effects) {
+	if !e.known || !e.at.Registered {
+		return
+	}
+	e.gateway().visitAll(now, fx, func(_ gateway.Entry, m *member) { noteLossSign(m.Endpoint, now, sign, fx) })
+	e.observer().NoteLossSign(now, sign)
+}
+
+// noteServerRestart is called before an Update is handled. It looks for the sign observework.ServerRestarted.
+func noteServerRestart(e *Endpoint, now time.Time, fx *Effects) {
+	if e.at.LastUpdate.Before(e.shard.resumed) && e.conn().Peer().CanRoam {
+		noteLossSign(e, now, observework.ServerRestarted, fx)
+	}
+}

@@ -1,0 +1,111 @@
+package endpoint
+
+import (
+	"slices"
+	"time"
+
+	"dormouse/actors/internal/autoobserve"
+	"dormouse/actors/internal/work/observework"
+	"dormouse/actors/observe"
+	"dormouse/codec/protocol"
+)
+
+// The types of the alarms about marked resources.
+const (
+	NotObservedAlarm       = observework.NotObservedAlarm
+	AttributesRefusedAlarm = observework.AttributesRefusedAlarm
+)
+
+// observeRecord returns the part of the registration that package observework may use.
+func (r *Registration) observeRecord() observework.Record {
+	view := observework.Record{
+		Observations: &r.Observations, Attributes: &r.Attributes, History: r.history(),
+		Name: r.Name, Version: r.Version, Registered: r.Registered, UnderMaintenance: r.Settings.Interval < 0,
+		Objects: &r.Objects, RejectedFormats: r.Refused,
+	}
+	if r.learned != nil {
+		view.DefaultPeriods = r.learned.defaultPeriods
+	}
+	return view
+}
+
+// history returns the observations and attributes that the device has rejected, or nil if there are none.
+func (r *Registration) history() *autoobserve.History {
+	if r.learned == nil || r.learned.observe.IsEmpty() {
+		return nil
+	}
+	return &r.learned.observe
+}
+
+// configuredPeriods returns the default notification periods in a device's configuration, which may be nil.
+func configuredPeriods(configuration *Provision) observework.Periods {
+	if configuration == nil {
+		return observework.Periods{}
+	}
+	return observework.Periods{Min: configuration.Device.MinPeriod, Max: configuration.Device.MaxPeriod}
+}
+
+// AutoObserved says how a marked resource is observed, or why it is not.
+type AutoObserved = autoobserve.Status
+
+// AutoObserved explains each resource of the device that the protocols mark with autoObserve. configuration is what an
+// operator has entered for the device, or nil.
+func (r *Registration) AutoObserved(protocols *protocol.Set, configuration *Provision) []AutoObserved {
+	return r.ExplainMarked(protocols.Marked(r.Objects, r.Version), configuration)
+}
+
+// ExplainMarked is AutoObserved for any marked resources, which may include those of alarm rules.
+func (r *Registration) ExplainMarked(marked []protocol.Marked, configuration *Provision) []AutoObserved {
+	return r.observeRecord().Explain(marked, configuredPeriods(configuration))
+}
+
+// ExplainCurrent is ExplainMarked, but a resource is not called observed if its observation is quiet.
+// quiet is the result of QuietObservations.
+func (r *Registration) ExplainCurrent(marked []protocol.Marked, configuration *Provision, quiet []bool) []AutoObserved {
+	all := r.ExplainMarked(marked, configuration)
+	if r.Registered {
+		autoobserve.MarkQuiet(all, r.Observations, quiet)
+	}
+	return all
+}
+
+// LacksPlanned reports whether the plan for the marked resources has an observation that is neither made nor pending.
+func (r *Registration) LacksPlanned(marked []protocol.Marked) bool {
+	return r.observeRecord().LacksPlanned(marked)
+}
+
+// QuietObservations reports for each observation of the registration whether the device may have lost
+// it: the device has confirmed it, but not since a handshake, or not for twice its pmax. c is the
+// device's contact record, and listens says whether the device is believed to be awake at now.
+func (r *Registration) QuietObservations(c *Contact, now time.Time, listens bool) []bool {
+	return r.observeRecord().Quiet(c.Marks, now, c.LastContact, listens)
+}
+
+// DoubtObservations makes the observations of a contact record from a backup quiet, so that they are renewed
+// when the device is next heard. It needs format level 5.
+func (c *Contact) DoubtObservations(now time.Time) {
+	if c.Registered {
+		observework.DoubtMarks(now, c.Marks)
+	}
+}
+
+// MissesNotifications reports whether the device is heard, but has not sent a notification that its pmax
+// demands, or has not confirmed a renewal. It knows that from format level 5 on.
+func (c *Contact) MissesNotifications() bool {
+	isFailing := func(m observe.Mark) bool { return m.Renewal.IsFailing(c.LastContact) }
+	return c.Registered && !c.Suspended && slices.ContainsFunc(c.Marks, isFailing)
+}
+
+// longestWakeUp is how long after a DTLS handshake the messages of a queue-mode device count as the same wake-up.
+const longestWakeUp = 2 * time.Minute
+
+// AwaitsRenewal reports whether the device may have lost an observation at a DTLS handshake, and a pause delays the
+// renewal although the device has been heard since without a further handshake. It knows that from format level 5 on.
+func (c *Contact) AwaitsRenewal() bool {
+	var wakeUp time.Duration
+	if c.Queue {
+		wakeUp = longestWakeUp
+	}
+	isPostponed := func(m observe.Mark) bool { return m.Renewal.IsPostponed(c.LastContact, wakeUp) }
+	return c.Registered && !c.Suspended && slices.ContainsFunc(c.Marks, isPostponed)
+}

@@ -1,0 +1,21 @@
+// Package observework keeps the observations and notification attributes of one device as the server wants them. It is
+// the only code that changes these lists, and the marks that describe the last notification of each observation.
+//
+// The work has two halves. The first half only edits the device's records, and sets Pending on every observation and
+// every entry of attributes for which the device needs a request. The second half, Work.Next, sends these requests one
+// at a time, and records how each of them ends:
+//
+//	plan of package autoobserve (plan.go) ──┐
+//	Register (work.go) ─────────────────────┼─▶ Pending ── Next ──▶ accepted
+//	quiet observation (renewal.go) ─────────┘      ▲         │
+//	                                               └─ pause ─┴─ rejected (refusals.go)
+//
+// An observation that the plan has made is Auto, and ends when the plan drops it. A user's commands make and cancel the
+// other observations (commands.go). Such a command is sent as an operation, and this package only records its outcome.
+//
+// The package does not acknowledge notifications, fetch their remaining blocks or store their values. The endpoint does
+// that, after asking this package whether a notification is new (notification.go).
+//
+// The stored state is split between two records. The marks are in the contact record, which is always in memory.
+// Everything else is in the registration record, which most messages must not read: see Records.Record.
+package observework

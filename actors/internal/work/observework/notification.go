@@ -1,0 +1,82 @@
+package observework
+
+import (
+	"time"
+
+	"dormouse/actors/internal/autoobserve"
+	"dormouse/actors/internal/effects"
+	"dormouse/actors/observe"
+	"dormouse/codec/coap"
+	"dormouse/codec/exchange"
+	"dormouse/codec/format"
+)
+
+// Order is the place of a notification among those that the server has already received (RFC 7641 section 3.4).
+type Order uint8
+
+const (
+	Newest    Order = iota
+	Repeated        // the same notification has arrived before
+	Overtaken       // a later notification has arrived first
+)
+
+// OrderOf classifies the notification m of observation i. It changes nothing.
+func (w Work) OrderOf(now time.Time, i int, m *coap.Message) Order {
+	sequence, _ := m.Observe()
+	last := w.mark(i)
+	isFresh := last.At.IsZero() || last.At.After(now) && w.observation(i).Pending ||
+		exchange.Fresher(last.Sequence, last.At, sequence, now)
+	isRepeated := sequence == last.Sequence && !isFresh // below format level 4, only the sequence number can tell
+	if w.host.Level() >= format.Fourth {
+		isRepeated = w.seen(now, i).Has(m)
+	}
+	switch {
+	case isRepeated:
+		return Repeated
+	case !isFresh && sequence != last.Sequence:
+		return Overtaken
+	}
+	return Newest
+}
+
+// NoteNewest records that m is now the newest notification of observation i. It reports whether the observation was
+// Pending and has turned out to exist after all. The caller must then call Replan, after it has stored the values.
+func (w Work) NoteNewest(now time.Time, i int, m *coap.Message) (revived bool) {
+	w.host.DropBlocks(i)
+	last := w.mark(i)
+	// A Pending observation has kept its token if it is paused or being renewed.
+	if o := w.observation(i); o.Pending && (last.At.After(now) || last.Renewal.IsRenewing()) {
+		o.Pending, revived = false, true
+		w.host.RecordChanged()
+		w.noteAccepted(now, o)
+	}
+	sequence, _ := m.Observe()
+	w.setMark(i, observe.Mark{Sequence: sequence, At: now, Seen: w.addSeen(w.seen(now, i), m)})
+	w.marks()[i].Renewal.Notified(now, last.At)
+	return revived
+}
+
+// NoteOvertaken records an overtaken notification of observation i, so that its retransmissions are recognized.
+func (w Work) NoteOvertaken(i int, m *coap.Message) {
+	last := w.mark(i)
+	last.Seen = w.addSeen(last.Seen, m)
+	w.setMark(i, last)
+}
+
+// EndedByDevice handles the notification m with which the device has ended observation i. An observation that a user
+// has made is over, unless the cause is temporary or an end device may have left its gateway. Any other observation is
+// requested again after a pause.
+func (w Work) EndedByDevice(now time.Time, i int, m *coap.Message, fx *effects.Effects) {
+	o, retryAt := w.observation(i), retryTimeOfResponse(now, m)
+	mayHaveLeft := w.host.Status().IsEndDevice && m.Code == coap.NotFound
+	switch {
+	case retryAt.Equal(nextRegister) && !o.Auto && !mayHaveLeft:
+		w.removeObservation(i)
+	case !w.storesRefusals():
+		w.makePending(i, retryAt)
+	case !o.Pending: // otherwise m is a retransmission
+		// The response to the next Observe will tell the true reason.
+		w.noteRefused(i, autoobserve.Refusal{At: now, Code: m.Code, Reason: autoobserve.Busy}, maxAge(m))
+	}
+	w.Replan(now, fx)
+}

@@ -1,0 +1,73 @@
+package observework
+
+import (
+	"time"
+
+	"dormouse/actors/internal/agenda"
+	"dormouse/actors/internal/autoobserve"
+	"dormouse/actors/internal/effects"
+	"dormouse/actors/observe"
+	"dormouse/codec/exchange"
+	"dormouse/codec/format"
+)
+
+// storesRefusals reports whether the registration record can store the history of refusals. If it cannot, the plan
+// remains that of a device that refuses nothing, and only retryTime decides when a request is repeated.
+func (w Work) storesRefusals() bool { return w.host.Level() >= format.Third }
+
+// editHistory returns the history of refusals for a change. Unlike history, it never returns nil.
+func (w Work) editHistory() *autoobserve.History {
+	w.host.RecordChanged()
+	history, _ := w.host.Learned()
+	return history
+}
+
+// ForgetRefusals starts the plan afresh for a device that runs new firmware.
+func (w Work) ForgetRefusals(now time.Time, fx *effects.Effects) {
+	if !w.history().IsEmpty() {
+		w.editHistory().Refusals = nil
+		w.Replan(now, fx)
+	}
+}
+
+// isConclusive reports whether the end of a request says something about the device. A missing ACK does so only if the
+// request directly followed a message from the device, because otherwise the device may have been asleep.
+func (w Work) isConclusive(end agenda.End) bool {
+	return !end.Unheard() || w.storesRefusals() && end.Prompt
+}
+
+// isRefusalByCutOff reports whether the device has left a request unanswered until it sent a Register or a De-register.
+// That counts as a refusal, because a device that often does so would otherwise be asked forever.
+func (w Work) isRefusalByCutOff(end agenda.End) bool {
+	return end.CutOff() && w.storesRefusals() && w.isConclusive(end)
+}
+
+// refusalOf describes the end of a request that has not succeeded. The caller adds the key.
+func refusalOf(now time.Time, end agenda.End) autoobserve.Refusal {
+	refusal := autoobserve.Refusal{At: now, Reason: autoobserve.Rejected}
+	switch end.Outcome {
+	case exchange.Answered:
+		refusal.Code, refusal.Reason = end.Response.Code, autoobserve.ReasonOf(end.Response.Code)
+	case exchange.NotAnswered:
+		refusal.Reason = autoobserve.Busy
+	case exchange.NotAcknowledged:
+		refusal.Reason = autoobserve.Silent
+	}
+	return refusal
+}
+
+// noteRefused records that the device has not made observation i, or has ended it. It returns the refusal as the
+// history has stored it.
+func (w Work) noteRefused(i int, refusal autoobserve.Refusal, pause time.Duration) autoobserve.Refusal {
+	o := w.observation(i)
+	w.host.DropBlocks(i)
+	o.Pending = true
+	refusal.Key, refusal.Held = autoobserve.KeyOf(o), w.record().countEstablished()
+	return w.editHistory().Add(refusal, pause)
+}
+
+// noteAccepted tells the history of refusals that the device now has the observation o.
+func (w Work) noteAccepted(now time.Time, o *observe.Observation) {
+	r := w.record()
+	r.History.Accepted(now, autoobserve.KeyOf(o), r.countEstablished())
+}
