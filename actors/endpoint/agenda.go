@@ -5,6 +5,7 @@ import (
 
 	"dormouse/actors/firmware"
 	"dormouse/actors/internal/agenda"
+	"dormouse/actors/internal/work/gatewaywork"
 	"dormouse/actors/internal/work/observework"
 	"dormouse/actors/internal/work/rulework"
 )
@@ -16,10 +17,10 @@ func (e *Endpoint) agenda() [12]agenda.Work {
 		restWork{a},
 		resumedJobWork{a},
 		hosted(observeHost{e}),
-		directoryWork{a},
+		hosted(directoryHost{e}),
 		firmwareWork{a},
 		operationWork{a},
-		gatewayWork{a},
+		hosted(gatewayHost{e}),
 		campaignWork{a},
 		profileWork{a},
 		basicsWork{a},
@@ -36,7 +37,7 @@ type ownWork struct {
 	campaign *campaignRun // nil: nothing of them is read or written yet; see parts
 	profile  *keeping     // nil: there is no kept profile, or it is not read yet; see kept
 	rule     rulework.State
-	gateway  *gatewayRun // nil: it is none, or nothing of that is read yet; see run
+	gateway  gatewaywork.State
 	basics   unread
 }
 
@@ -88,8 +89,7 @@ func (e *Endpoint) kick(now time.Time, fx *Effects) {
 // mayAsk reports that a request may go to the device now.
 func (e *Endpoint) mayAsk(now time.Time) bool {
 	if e.at.Gateway != 0 {
-		holder := e.carrier().gateway().run().holder
-		return holder != nil && holder.Endpoint == e && e.isFree() && e.at.Registered && !e.at.Asleep && !e.Suspended()
+		return e.uplink().HasTurn() && e.isFree() && e.at.Registered && !e.at.Asleep && !e.Suspended()
 	}
 	return (e.awake(now) || e.knocks) && !e.Suspended()
 }
@@ -97,7 +97,7 @@ func (e *Endpoint) mayAsk(now time.Time) bool {
 // isFree reports that the connection has no request under way, and could take one for the device.
 func (e *Endpoint) isFree() bool {
 	c := e.carrier()
-	return c.task == nil && (c == e || !c.gateway().isOutdated())
+	return c.task == nil && (c == e || !e.uplink().IsOutdated())
 }
 
 // startNext reports that it started or ended something.

@@ -49,7 +49,7 @@ func (d judgedDevice) Rhythm() rhythm.Facts {
 	facts.Suspended = d.e.Suspended()
 	if outages := facts.Defer; d.e.at.Gateway != 0 {
 		facts.Defer = func(from, deadline time.Time) time.Time {
-			at, proven := d.e.silenceCounts(from, outages(from, deadline))
+			at, proven := d.e.uplink().SilenceDeadline(from, outages(from, deadline))
 			if !proven {
 				return timing.Max(at, d.e.shard.handling.now.Add(time.Minute))
 			}

@@ -3,7 +3,6 @@ package endpoint
 import (
 	"time"
 
-	"dormouse/actors/internal/agenda"
 	"dormouse/actors/lifecycle"
 	"dormouse/codec/exchange"
 	"dormouse/codec/format"
@@ -69,9 +68,8 @@ func (c *Contact) online(node *Config) bool {
 // wakesUp begins a new wake-up: what was tried in vain may go out again.
 func (e *Endpoint) wakesUp() {
 	e.at.Redelivered = 0
-	if e.tried = nil; e.gateway().Due() != agenda.Nothing {
-		e.gateway().wakeEndDevices()
-	}
+	e.tried = nil
+	e.gateway().WakeUp()
 }
 
 // contacted takes note of a message from the device. A new wake-up begins if
@@ -87,9 +85,7 @@ func (e *Endpoint) noteContact(now time.Time) {
 	if !e.awake(now) {
 		e.wakesUp()
 	}
-	if e.isGateway() {
-		e.gateway().heardAfterSilence(now)
-	}
+	e.gateway().Heard(now)
 	e.beat(now)
 	e.at.LastContact = now
 	e.at.Asleep, e.knocks = false, false
@@ -198,7 +194,7 @@ func (e *Endpoint) unregister(now time.Time, step changelog.Step, why string, fx
 	}
 	e.saveRegistration = true
 	e.rests().forget()
-	e.gateway().showReach(now, fx)
+	e.gateway().ReachabilityChanged(now, fx)
 	if e.at.Signposted {
 		fx.Signposts = append(fx.Signposts, Signpost{Sign: wire.AddressSign(e.at.Path.Peer), Clear: true})
 		e.at.Signposted, e.at.Displaced = false, false

@@ -12,7 +12,6 @@ import (
 type handling struct {
 	now        time.Time
 	datagram   *Datagram        // nil: the event is none
-	gateway    *Endpoint        // whose end device handles it; nil: the endpoint is none
 	asked      time.Time        // when the request began whose end is handled; zero for none
 	message    []byte           // the last one that another datagram follows in this event, without DTLS
 	object     changelog.Action // what the event has done to the managed object; 0: nothing that is not logged

@@ -22,7 +22,7 @@ func (e *Endpoint) message(now time.Time, d *Datagram, fx *Effects) {
 	}
 	if e.Suspended() {
 		e.forbid(d, fx)
-		e.gateway().ignored(now)
+		e.gateway().MessagesRejected(now)
 		return
 	}
 	target, fault := intake.Sort(&d.Message)

@@ -41,16 +41,8 @@ func noteLeaving(e *Endpoint, now time.Time, cause dropped.Cause, b *wire.Batch)
 		for part := e.backlog; part != nil; part = part.next {
 			w.Values += len(part.nodes)
 		}
-		if e.isGateway() {
-			w.GatewayMessages = e.gateway().countWaiting()
-		}
+		w.GatewayMessages = e.gateway().CountWaiting()
 	}
 	noteDropped(e, now, e.reg().Tenant, cause, w, b)
 	return nil
-}
-
-// countWaiting returns how many messages wait for the next reading of /25.
-func (e gatewayWork) countWaiting() int {
-	e.state()
-	return len(e.run().waiting)
 }

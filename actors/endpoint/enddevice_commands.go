@@ -29,13 +29,13 @@ func (s *Shard) GatewayOf(id ids.Endpoint) (gateway ids.Endpoint, err error) {
 }
 
 func (ev *ForEndDevice) handle(e *Endpoint, now time.Time, fx *Effects) {
-	m := e.gateway().memberByID(ev.ID)
-	if m == nil || !m.known {
+	m := e.gateway().Find(ev.ID)
+	if m == nil || !m.Device().Status().Known {
 		replyError(ev.refuse, ErrNotFound, fx)
 		return
 	}
-	inner := ev.Event
-	if own, ok := inner.(*ForTenant); ok && m.BelongsTo(own.Tenant) {
+	device, inner := endpointOf(m.Device()), ev.Event
+	if own, ok := inner.(*ForTenant); ok && device.BelongsTo(own.Tenant) {
 		inner = own.Event
 	}
 	if err := refusalForEndDevice(inner); err != nil {
@@ -45,7 +45,7 @@ func (ev *ForEndDevice) handle(e *Endpoint, now time.Time, fx *Effects) {
 	if file, ok := inner.(*File); ok { // its turn must come while the bytes are here
 		defer file.offer(e, now, fx)
 	}
-	e.gateway().visit(now, m, fx, func() { inner.handle(m.Endpoint, now, fx) })
+	e.gateway().Visit(now, m, fx, func() { inner.handle(device, now, fx) })
 }
 
 // refusalForEndDevice says why an event makes no sense for one, or is nil.
@@ -53,16 +53,20 @@ func refusalForEndDevice(ev Event) error {
 	switch ev := ev.(type) {
 	case *Suspend:
 		if ev.Suspended {
-			return fmt.Errorf("%w: An end device cannot be suspended, because it has no connection of its own. Suspend its gateway instead", ErrStatus)
+			return fmt.Errorf("%w: An end device cannot be suspended, because it has no connection of its own. "+
+				"Suspend its gateway instead", ErrStatus)
 		}
 	case *Invalidate:
-		return fmt.Errorf("%w: An end device has no registration of its own. End the registration of its gateway instead", ErrStatus)
+		return fmt.Errorf("%w: An end device has no registration of its own. "+
+			"End the registration of its gateway instead", ErrStatus)
 	case *Trace:
 		if ev.On {
-			return fmt.Errorf("%w: An end device communicates through its gateway. Record the messages of the gateway instead", ErrStatus)
+			return fmt.Errorf("%w: An end device communicates through its gateway. "+
+				"Record the messages of the gateway instead", ErrStatus)
 		}
 	case *JoinCampaign:
-		return fmt.Errorf("%w: An end device cannot take part in campaigns. Use a bulk operation to send it a command", ErrCommand)
+		return fmt.Errorf("%w: An end device cannot take part in campaigns. "+
+			"Use a bulk operation to send it a command", ErrCommand)
 	}
 	return nil
 }
@@ -72,12 +76,14 @@ func admitForEndDevice(lines []command.Line) error {
 	for i := range lines {
 		switch l := &lines[i]; {
 		case l.Firmware != nil:
-			return errors.New("firmware and software updates are not supported for end devices: update the gateway instead")
+			return errors.New("firmware and software updates are not supported for end devices: " +
+				"update the gateway instead")
 		case l.Verb == command.ReadComposite, l.Verb == command.ObserveComposite, l.Verb == command.WriteComposite:
-			return fmt.Errorf("line %d: composite operations are not supported for end devices: use one line for each path", l.Number)
+			return fmt.Errorf("line %d: composite operations are not supported for end devices: "+
+				"use one line for each path", l.Number)
 		case l.Verb == command.Coap:
-			return fmt.Errorf("line %d: raw CoAP requests are not supported for end devices: send the request to the gateway, "+
-				"with the end device's prefix", l.Number)
+			return fmt.Errorf("line %d: raw CoAP requests are not supported for end devices: "+
+				"send the request to the gateway, with the end device's prefix", l.Number)
 		}
 	}
 	return nil
@@ -96,33 +102,8 @@ func (e *Endpoint) changesDevice(op *operations.Operation) bool {
 	return true
 }
 
-// confirmationHolds is how long a line may wait for its file after the check of the Device ID.
-const confirmationHolds = 10 * time.Second
-
-// checksIdentity has the gateway show the Device ID before a line that changes an end device. It reports that the line waits for that.
+// checksIdentity makes the gateway show the Device ID before a line that changes an end device. It reports whether the
+// line must wait for that.
 func (e *Endpoint) checksIdentity(now time.Time, op *operations.Operation, fx *Effects) bool {
-	if e.at.Gateway == 0 || !e.changesDevice(op) {
-		return false
-	}
-	g := e.carrier().gateway()
-	m := g.inMemory()[e.id]
-	if now.Sub(m.confirmed) < confirmationHolds {
-		return false
-	}
-	if !g.check(now, m, op, fx) {
-		m.failUnconfirmed(now, op, "the gateway rejected all content formats", fx)
-	}
-	return true
-}
-
-func (m *member) failUnconfirmed(now time.Time, op *operations.Operation, why string, fx *Effects) {
-	if m.active(op.ID) != op || !m.changesDevice(op) {
-		return
-	}
-	text := "not sent, because the end device's Device ID could not be verified: " + why
-	if !op.Attempt.Sent.IsZero() {
-		text = operations.Unknown + "; " + text
-	}
-	line := m.lines(op)[op.Line]
-	m.answerLine(now, &lineTask{op: op, line: line}, line.Failed(text), fx)
+	return e.at.Gateway != 0 && e.changesDevice(op) && e.uplink().AwaitConfirmation(now, op, fx)
 }

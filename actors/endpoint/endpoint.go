@@ -8,6 +8,7 @@ import (
 	"dormouse/actors/internal/agenda"
 	"dormouse/actors/internal/conn"
 	"dormouse/actors/internal/effects"
+	"dormouse/actors/internal/work/gatewaywork"
 	"dormouse/actors/operations"
 	"dormouse/codec/exchange"
 	"dormouse/codec/ids"
@@ -181,6 +182,7 @@ func (e *Endpoint) Handle(now time.Time, ev Event, fx *Effects) {
 // apply runs an event and all that follows from it. It may stop halfway if fx has failed.
 func (e *Endpoint) apply(now time.Time, ev Event, fx *Effects) {
 	e.strange, e.shard.handling = false, handling{now: now}
+	e.shard.outerEvents = e.shard.outerEvents[:0] // an aborted event may have left some
 	heard := e.at.LastContact
 	ev.handle(e, now, fx)
 	if fx.Failed != nil {
@@ -236,7 +238,7 @@ func (e *Endpoint) Timer() int64 { return e.at.Timer }
 // Busy reports state that lives in memory alone and is worth keeping: the
 // endpoint must not be passivated.
 func (e *Endpoint) Busy() bool {
-	return e.task != nil || e.rests().any() || e.backlog != nil || e.isGateway() && e.gateway().isBusy()
+	return e.task != nil || e.rests().any() || e.backlog != nil || e.isGateway() && e.gateway().Busy()
 }
 
 // Waiting reports a body that comes in blocks and is not whole. It is kept as
@@ -250,16 +252,14 @@ func (e *Endpoint) Left() {
 	for e.backlog != nil {
 		e.dropBacklog()
 	}
-	for _, m := range e.gateway().inMemory() {
-		m.Left()
-	}
+	e.gateway().EachLoaded(func(d gatewaywork.EndDevice) { endpointOf(d).Left() })
 }
 
 // Owns reports whether a message with that token may be for this endpoint.
 func (e *Endpoint) Owns(token []byte) bool {
 	_, awaited := e.firmware().awaitedByJob(token)
 	return awaited || e.client != nil && e.client.Owns(token) ||
-		e.known && (e.reg().Observations.ByToken(token) >= 0 || e.attempted(token) != nil || e.gateway().ownerOfToken(token) != nil)
+		e.known && (e.reg().Observations.ByToken(token) >= 0 || e.attempted(token) != nil || e.gateway().OwnerOfToken(token) != nil)
 }
 
 // save writes the records that changed.

@@ -271,8 +271,9 @@ type Shard struct {
 
 	connScratch conn.Scratch
 
-	handling handling
-	effects  *Effects // of the event that is being handled, nil between events
+	handling    handling
+	outerEvents []outerEvent
+	effects     *Effects // of the event that is being handled, nil between events
 
 	spread overload.Spread
 

@@ -6,6 +6,7 @@ import (
 
 	"dormouse/actors/firmware"
 	"dormouse/actors/internal/conn"
+	"dormouse/actors/internal/work/gatewaywork"
 	"dormouse/actors/internal/work/observework"
 	"dormouse/actors/session"
 	"dormouse/codec/coap"
@@ -45,7 +46,7 @@ func (e *Endpoint) establish(now time.Time, ev *Establish, fx *Effects) {
 
 func (h connHost) SessionBeginning(now time.Time, fx *Effects) {
 	h.e.interrupt(now, fx)
-	h.e.voidAttempts(fx)
+	h.e.voidAttempts(now, fx)
 	h.e.firmware().tellJob(now, firmware.NewSession{}, fx)
 }
 
@@ -94,9 +95,9 @@ func (c *Credentials) made(s *session.Session, serial uint64) bool {
 
 // voidAttempts lets the redelivery rule take operations for such as the device
 // does not recognise (platform 10: a new session voids its memory).
-func (e *Endpoint) voidAttempts(fx *Effects) {
+func (e *Endpoint) voidAttempts(now time.Time, fx *Effects) {
 	e.client = nil
-	e.gateway().visitDue(fx, func(m *member) { m.voidAttempts(fx) })
+	e.gateway().VisitDue(now, fx, func(m *gatewaywork.Member) { endpointOf(m.Device()).voidAttempts(now, fx) })
 	for _, op := range e.activeOperations() {
 		if op.Attempt.Token != "" {
 			op.Attempt.Token = ""

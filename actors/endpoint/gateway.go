@@ -1,298 +1,149 @@
 package endpoint
 
 import (
-	"fmt"
 	"slices"
 	"time"
 
 	"dormouse/actors/internal/agenda"
-	"dormouse/actors/internal/effects"
+	"dormouse/actors/internal/work/gatewaywork"
+	"dormouse/codec/coap"
+	"dormouse/codec/format"
 	"dormouse/codec/ids"
-	"dormouse/codec/link"
+	"dormouse/codec/lwm2m"
+	"dormouse/codec/mapping"
+	"dormouse/codec/protocol"
 	"dormouse/internal/domain/gateway"
 )
 
-// Each end device of a gateway is an Endpoint with records of its own, in the gateway's shard. It has
-// no cell and no connection. The gateway's endpoint loads it and runs it inside its own events, so the
-// writes of both are one batch. Contact.AsGateway says that there are any, so other devices read nothing.
+// Package gatewaywork runs the end devices of a gateway. This file connects it to the gateway's endpoint, and
+// enddevice_host.go connects it to the endpoints of the end devices.
 
-// GatewayRole says that a device is a gateway, and how much it wants to ask as one. The numbers are stored.
+// GatewayRole says whether a device is a gateway, and how urgently it wants to send a request as one. It is part of the
+// contact record, so other devices need not read a gateway's records. The numbers are stored.
 type GatewayRole uint8
 
-// NoGateway is the role of most devices. That of a gateway is 1 more than its agenda.Due.
+// NoGateway is the role of most devices. The role of a gateway is its agenda.Due plus 1.
 const NoGateway GatewayRole = 0
 
-// gatewayWork connects the end devices to their gateway. Its own requests are theirs, in turns.
-type gatewayWork struct{ adapter }
-
-func (e *Endpoint) gateway() gatewayWork { return gatewayWork{adapter{e}} }
+func gatewayRole(due agenda.Due) GatewayRole { return GatewayRole(due) + 1 }
 
 func (e *Endpoint) isGateway() bool { return e.at.AsGateway != NoGateway }
 
-func (e gatewayWork) Due() agenda.Due { return agenda.Due(max(e.at.AsGateway, 1) - 1) }
+func (e *Endpoint) gateway() gatewaywork.Work { return gatewayHost{e}.work() }
 
-// gatewayRun is what a gateway has read of its records, and its end devices that are in memory.
-type gatewayRun struct {
-	directory *gateway.Directory // nil: not read; single entries come from the store then
-	state     *gateway.State     // nil: not read
-	waiting   []gateway.Message  // read with state
-	changed   bool               // state is to be written
-	reported  time.Time          // a reading that was asked for before may be older than the last change
+// directoryHost binds the agenda's row that reads /25.
+type directoryHost struct{ e *Endpoint }
 
-	members map[ids.Endpoint]*member
-	turns
+func (h directoryHost) work() gatewaywork.DirectoryWork { return h.e.gateway().Directory() }
+
+// gatewayHost is an endpoint as a gatewaywork.Host, which describes the methods.
+type gatewayHost struct{ e *Endpoint }
+
+func (h gatewayHost) work() gatewaywork.Work { return gatewaywork.New(h, &h.e.own.gateway) }
+
+func (h gatewayHost) ListsGatewayObject() bool                    { return h.e.lists(gateway.Object) }
+func (h gatewayHost) Random() uint32                              { return h.e.shard.Env.Random() }
+func (h gatewayHost) SetTimer(now, at time.Time, fx *Effects)     { h.e.armFor(now, at, fx) }
+func (h gatewayHost) PlanObservations(now time.Time, fx *Effects) { h.e.replan(now, fx) }
+func (h gatewayHost) AwaitsRestart(now time.Time) bool            { return h.e.firmware().awaitsRestart() }
+func (h gatewayHost) DropUpload()                                 { h.e.dropUpload() }
+
+func (h gatewayHost) Role() gatewaywork.Role {
+	return gatewaywork.Role{IsGateway: h.e.isGateway(), Due: agenda.Due(max(h.e.at.AsGateway, 1) - 1)}
 }
 
-// member is an end device in memory.
-type member struct {
-	*Endpoint
-	place       uint16
-	uncommitted int // events
-
-	woke        int       // the wake-up of the gateway in which it last had a turn
-	confirmed   time.Time // when the gateway last showed its Device ID, if it was asked nothing since
-	unconfirmed int       // checks in a row that have not
+func (h gatewayHost) SetDue(due agenda.Due) {
+	h.e.at.AsGateway, h.e.saveContact = gatewayRole(due), true
 }
 
-func (e gatewayWork) run() *gatewayRun {
-	if e.own.gateway == nil {
-		e.own.gateway = &gatewayRun{members: map[ids.Endpoint]*member{}}
+func (h gatewayHost) Facts() gatewaywork.Facts {
+	c, env := &h.e.at, h.e.shard.Env
+	return gatewaywork.Facts{
+		CanBeGateway: c.Gateway == 0 && env.level() >= format.Fourth,
+		Registered:   c.Registered,
+		Suspended:    c.Suspended,
+		MayHaveSlept: c.Asleep || !c.online(env.Settings()),
+		HasRequest:   h.e.task != nil,
+		HasWritten:   h.e.wrote,
+		Missing:      c.Missing,
+		LastContact:  c.LastContact,
+		UsualSilence: time.Duration(silentMinutes(c.Lifetime)) * time.Minute,
 	}
-	return e.own.gateway
 }
 
-// inMemory returns the end devices that are.
-func (e gatewayWork) inMemory() map[ids.Endpoint]*member {
-	if e.own.gateway == nil {
-		return nil
-	}
-	return e.own.gateway.members
+func (h gatewayHost) Registration() gatewaywork.Registration {
+	r := h.e.reg()
+	return gatewaywork.Registration{Registered: r.Registered, Objects: r.Objects.Objects}
 }
 
-func (e gatewayWork) store() gateway.Records {
-	return gateway.Records{Store: e.shard.state(), Shard: e.shard.ID, Gateway: e.id}
+func (h gatewayHost) Records() gateway.Records {
+	return gateway.Records{Store: h.e.shard.state(), Shard: h.e.shard.ID, Gateway: h.e.id}
 }
 
-// mustRead aborts the event if a record cannot be read.
-func (e gatewayWork) mustRead(err error) {
+func (h gatewayHost) EndDeviceID(deviceID string) ids.Endpoint {
+	return h.e.shard.Env.Key.EndDevice(h.e.shard.Env.Shards, h.e.id, deviceID)
+}
+
+func (h gatewayHost) LoadEndDevice(id ids.Endpoint, state gatewaywork.State) (gatewaywork.EndDevice, error) {
+	device, err := LoadFrom(h.e.shard, id)
 	if err != nil {
-		effects.Abort(fmt.Errorf("endpoint %016x: cannot read the gateway's stored end devices: %w", uint64(e.id), err))
+		return nil, err
 	}
+	device.own.gateway = state
+	return endDeviceHost{device}, nil
 }
 
-func (e gatewayWork) directory() *gateway.Directory {
-	run := e.run()
-	if run.directory == nil {
-		d, err := e.store().Directory()
-		e.mustRead(err)
-		run.directory = d
+// loadedBy returns the gateway whose LoadEndDevice has loaded this endpoint.
+func (h gatewayHost) loadedBy() *Endpoint { return h.e.own.gateway.Gateway().(gatewayHost).e }
+
+func (h gatewayHost) CheckNewDevice(id ids.Endpoint) (obstacle string, err error) {
+	_, taken, err := h.e.shard.Contact(id)
+	if err != nil {
+		return "", err
 	}
-	return run.directory
+	if taken {
+		return "its Device ID has the same hash as the ID of another device", nil // once in 2^56
+	}
+	switch h.e.room(h.e.reg().Tenant) {
+	case nil:
+		return "", nil
+	case ErrQuota:
+		return "the tenant has reached its device quota", nil
+	}
+	return "the disk is full", nil
 }
 
-// readsSingly reports that an entry is to be read by itself. A gateway that stays awake reads all at once.
-func (e gatewayWork) readsSingly() bool { return e.run().directory == nil && !e.wrote }
-
-func (e gatewayWork) entryAt(place uint16) gateway.Entry {
-	if !e.readsSingly() {
-		return e.directory().At(place)
-	}
-	x, err := e.store().At(place)
-	e.mustRead(err)
-	return x
+func (h gatewayHost) DecodeSend(m *coap.Message, types lwm2m.Types) {
+	reader := h.e.reader(lwm2m.FormatNone)
+	reader.Types = types
+	_, _, _ = reader.Decode([]lwm2m.Path{{}}, m) // the payload was checked when it arrived
 }
 
-func (e gatewayWork) ownerOf(prefix string) (x gateway.Entry, known bool) {
-	if !e.readsSingly() {
-		return e.directory().Owner(prefix)
-	}
-	x, known, err := e.store().Owner(prefix)
-	e.mustRead(err)
-	return x, known
+func (h gatewayHost) Record(now time.Time, r *mapping.Result, fx *Effects) error {
+	return h.e.record(now, r, fx)
 }
 
-func (e gatewayWork) state() *gateway.State {
-	run := e.run()
-	if run.state == nil {
-		s, err := e.store().State()
-		if err == nil && s.Unread {
-			run.waiting, err = e.store().Waiting()
-		}
-		e.mustRead(err)
-		run.state = &s
-	}
-	return run.state
+func (h gatewayHost) MayHaveAlarm(alarmType string) bool {
+	return h.e.hasAlarms() || heldAlarm(h.e, alarmType) != nil
 }
 
-// isOutdated reports that nothing is believed of a prefix.
-func (e gatewayWork) isOutdated() bool { return e.Due() != agenda.Nothing && e.state().Outdated }
-
-// stateChanged has the state written, and brings the contact into line with it.
-func (e gatewayWork) stateChanged() {
-	s := e.state()
-	due := agenda.Awaited.If(s.Unread)
-	if len(s.Due) > 0 {
-		due = max(due, agenda.Due(slices.Max(s.Due)))
-	}
-	e.run().changed, e.at.AsGateway, e.saveContact = true, GatewayRole(due)+1, true
+func (h gatewayHost) ReportLoss(now time.Time, alarmType, text string, fx *Effects) error {
+	fx.AddNotice(ReportFailed, h.e.name(), text)
+	return h.e.raiseBoundAlarm(now, alarmType, 1, text, fx)
 }
 
-func (e gatewayWork) Commit(now time.Time, fx *Effects) {
-	run := e.own.gateway
-	if run == nil {
-		return
+// showValuesToGateway lets a gateway compare its own values with its directory. It reports whether the values are not to
+// be stored, because the server observes /25 only to maintain that directory. asked is as in gatewaywork.Origin.
+func showValuesToGateway(e *Endpoint, now, asked time.Time, values []lwm2m.Node, from *origin, fx *Effects) bool {
+	isSend := from.source == (origin{}).source // its values were compared when it was admitted
+	if !isSend && !from.overtaken {
+		e.gateway().ValuesReceived(now, values, gatewaywork.Origin{
+			Paths: from.paths, Asked: asked, Unprompted: from.unprompted, HasUnreadable: len(from.unreadable) > 0,
+		}, fx)
 	}
-	if m := run.interrupted; m != nil {
-		if run.interrupted = nil; m.task == nil && m.known {
-			e.visit(now, m, fx, func() { m.shelve(now, fx) })
-		}
+	if from.cause != mapping.AutoObserved || from.paths[0] != gateway.Path {
+		return false
 	}
-	if run.changed {
-		run.changed = false
-		e.store().PutState(run.state, &fx.Batch)
-	}
-}
-
-// member returns the end device of an entry. One that has no records yet is new.
-func (e gatewayWork) member(x gateway.Entry) *member {
-	run := e.run()
-	if run.members[x.ID] == nil {
-		d, err := LoadFrom(e.shard, x.ID)
-		e.mustRead(err)
-		run.members[x.ID] = &member{Endpoint: d, place: x.Place}
-	}
-	return run.members[x.ID]
-}
-
-// memberByID returns an end device of this gateway, nil for any other ID.
-func (e gatewayWork) memberByID(id ids.Endpoint) *member {
-	if m := e.inMemory()[id]; m != nil || !e.isGateway() {
-		return m
-	}
-	d, err := LoadFrom(e.shard, id)
-	if e.mustRead(err); d.at.Gateway != e.id {
-		return nil
-	}
-	e.run().members[id] = &member{Endpoint: d, place: d.reg().EndDevice().place}
-	return e.run().members[id]
-}
-
-// visit runs change as an event of an end device, inside one of the gateway.
-func (e gatewayWork) visit(now time.Time, m *member, fx *Effects, change func()) {
-	if fx.Failed != nil {
-		return
-	}
-	heard := m.at.LastContact
-	e.within(func() {
-		if change(); fx.Failed == nil {
-			m.storeBacklogs(now, fx)
-			m.conclude(now, heard, fx)
-		}
-	})
-	run := e.run()
-	if !m.known {
-		e.forget(m, fx)
-		return
-	}
-	due := m.dueAtGateway()
-	if due != agenda.Nothing || e.Due() != agenda.Nothing {
-		if run.of(m.place).resting = false; e.state().SetDue(m.place, byte(due)) {
-			e.stateChanged()
-		}
-	}
-	m.wrote = true
-	m.uncommitted++
-	recorder, recorded := m.recording, 0
-	if recorder != nil {
-		recorded = recorder.Written()
-	}
-	fx.Replies = append(fx.Replies, func(failed error) {
-		if m.uncommitted--; failed != nil {
-			return // the gateway's memory is dropped
-		}
-		if recorder != nil {
-			recorder.Committed(recorded)
-		}
-		if m.uncommitted == 0 && due == agenda.Nothing && m.task == nil && run.members[m.id] == m {
-			delete(run.members, m.id)
-			if note := e.shard.NoteTemplate; note != nil {
-				note(m.id, m.Template())
-			}
-		}
-	})
-}
-
-// within runs the code of an end device, which finds its gateway by carrier.
-func (e gatewayWork) within(f func()) {
-	h := &e.shard.handling
-	outer := *h
-	*h = handling{now: outer.now, datagram: outer.datagram, gateway: e.Endpoint}
-	f()
-	*h = outer
-}
-
-// forget frees the place of an end device that was deleted.
-func (e gatewayWork) forget(m *member, fx *Effects) {
-	e.directory().Set(gateway.Entry{Place: m.place}, &fx.Batch)
-	delete(e.run().members, m.id)
-	*e.run().of(m.place) = turn{}
-	e.state().SetDue(m.place, 0)
-	e.stateChanged()
-	e.relate(m.id, nil, fx)
-}
-
-// visitAll visits each end device, also those that have left.
-func (e gatewayWork) visitAll(now time.Time, fx *Effects, change func(gateway.Entry, *member)) {
-	if !e.isGateway() {
-		return
-	}
-	for _, x := range e.directory().Entries() {
-		m := e.member(x)
-		e.visit(now, m, fx, func() { change(x, m) })
-	}
-}
-
-// visitDue visits the end devices that have something to ask.
-func (e gatewayWork) visitDue(fx *Effects, change func(*member)) {
-	if e.Due() == agenda.Nothing {
-		return
-	}
-	for place, due := range slices.Clone(e.state().Due) {
-		if due != 0 {
-			m := e.member(e.entryAt(uint16(place)))
-			e.visit(e.shard.handling.now, m, fx, func() { change(m) })
-		}
-	}
-}
-
-// showReach marks the end devices as asleep while their gateway is suspended or not registered.
-func (e gatewayWork) showReach(now time.Time, fx *Effects) {
-	e.visitAll(now, fx, func(_ gateway.Entry, m *member) {
-		if away := e.at.Suspended || !e.reg().Registered; m.at.Registered && m.at.Asleep != away {
-			m.at.Asleep, m.saveContact = away, true
-		}
-	})
-}
-
-// isBusy reports that an end device has state that lives in memory alone.
-func (e gatewayWork) isBusy() bool {
-	for _, m := range e.inMemory() {
-		if m.Busy() {
-			return true
-		}
-	}
-	return false
-}
-
-// heardAfterSilence gives the end devices of a gateway that was missing their whole interval again.
-func (e gatewayWork) heardAfterSilence(now time.Time) {
-	usual := time.Duration(silentMinutes(e.at.Lifetime)) * time.Minute
-	if e.at.Missing || usual > 0 && now.Sub(e.at.LastContact) > usual {
-		e.state().Back = now
-		e.stateChanged()
-	}
-}
-
-func listsGateway(list *link.ObjectList) bool {
-	return slices.ContainsFunc(list.Objects, func(o link.Object) bool { return o.Path.Object() == gateway.Object })
+	isGatewayObject := func(m protocol.Marked) bool { return m.Object == gateway.Object }
+	return !slices.ContainsFunc(markedResources(e, fx), isGatewayObject)
 }

@@ -316,7 +316,7 @@ type newSession struct{ Tick }
 
 func (newSession) handle(e *Endpoint, now time.Time, fx *Effects) {
 	e.interrupt(now, fx)
-	e.voidAttempts(fx)
+	e.voidAttempts(now, fx)
 	noteLossSign(e, now, observework.FullHandshake, fx)
 }
 
@@ -406,7 +406,7 @@ func TestDiscoverKeepsTheListedValuesOfAnEndDevice(t *testing.T) {
 	r.deliver(r.idOf("A"), &SetFragments{Fragments: platform.Fragments{{Name: retainOldValues, Raw: []byte("false")}}, Reply: r.expectNoError})
 	r.expectNoError(r.submit("A", "discover /3303/0"))
 	r.serve()
-	if ended, values := r.play("operations"), r.e.gateway().memberByID(r.idOf("A")).at.Values; ended != "SUCCESSFUL" || values != 1 {
+	if ended, values := r.play("operations"), endpointOf(r.e.gateway().Find(r.idOf("A")).Device()).at.Values; ended != "SUCCESSFUL" || values != 1 {
 		t.Errorf("the Discover is %s, and has left %d values", ended, values)
 	}
 }

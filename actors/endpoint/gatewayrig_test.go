@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"dormouse/actors/history"
+	"dormouse/actors/internal/work/gatewaywork"
 	"dormouse/codec/coap"
 	"dormouse/codec/format"
 	"dormouse/codec/ids"
@@ -312,7 +313,7 @@ func (r *rig) alarms(name string) (types []string) {
 // events are those about end devices.
 func (r *rig) events(name string) (types []string) {
 	for e, err := range r.placeOf(name).Reports(0, r.now.Add(time.Hour).UnixMilli(), false) {
-		if r.expectNoError(err); e.Event != nil && e.Event.Type == endDeviceAssumed {
+		if r.expectNoError(err); e.Event != nil && e.Event.Type == gatewaywork.EventAssumed {
 			types = append(types, "assumed")
 		}
 	}

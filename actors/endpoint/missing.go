@@ -61,7 +61,7 @@ func (e *Endpoint) missingAt(now time.Time) time.Time {
 	}
 	at := Unavailable(e.reg(), &e.at, e.shard.Served.Outages)
 	if !at.IsZero() && e.at.Gateway != 0 && !e.at.Missing {
-		at, _ = e.silenceCounts(e.at.LastContact, at)
+		at, _ = e.uplink().SilenceDeadline(e.at.LastContact, at)
 	}
 	if !at.IsZero() && e.Suspended() {
 		return now.Add(time.Duration(e.reg().RequiredMinutes()) * time.Minute)

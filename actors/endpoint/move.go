@@ -51,7 +51,7 @@ func (e *Endpoint) move(now time.Time, ev *Move, fx *Effects) error {
 	case !e.readQueue():
 		return ErrBusy
 	}
-	if err := e.gateway().mayMove(ev.Tenant); err != nil {
+	if err := checkEndDevicesMoved(e, ev.Tenant); err != nil {
 		return err
 	}
 	had, err := e.allOperations()
@@ -122,7 +122,7 @@ func (e *Endpoint) move(now time.Time, ev *Move, fx *Effects) error {
 	}
 	logObjectDeleted(leaving, e.reg(), &fx.Batch)
 	e.forgetMessages(fx)
-	e.gateway().moved(now, fx)
+	e.gateway().Moved(now, fx)
 	e.observer().ReplanWithoutAlarms(now, fx)
 	if !e.reg().history().IsEmpty() {
 		e.armFor(now, now, fx) // its alarms follow the plan when they have moved

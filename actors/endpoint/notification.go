@@ -25,7 +25,7 @@ func (e *Endpoint) response(now time.Time, d *Datagram, fx *Effects) {
 	switch {
 	case !e.known || d.Path.Peer != e.at.Path.Peer:
 		fx.AddNotice(StrayMessage, e.name(), "the message did not come from the device's registered address")
-	case !e.gateway().relayResponse(now, d, fx):
+	case !relayResponse(e, now, d, fx):
 		e.takeResponse(now, d, fx)
 	}
 }
@@ -130,7 +130,7 @@ func (e *Endpoint) notification(now time.Time, d *Datagram, i int, fx *Effects) 
 			f.first = m.Clone()
 		}
 		e.rests().add(f)
-		e.gateway().missedNotification(now, e.reg().Observations[i].Paths)
+		e.gateway().NotificationMissed(now, e.reg().Observations[i].Paths)
 		return
 	}
 	e.notified(now, i, m, true, fx)
@@ -152,7 +152,7 @@ func (e *Endpoint) notified(now time.Time, i int, m *coap.Message, unprompted bo
 	if e.storeNotification(now, o, m, from, fx) {
 		fx.AddNotice(Notified, e.name(), "")
 	} else {
-		e.gateway().missedNotification(now, from.paths)
+		e.gateway().NotificationMissed(now, from.paths)
 	}
 }
 
@@ -179,7 +179,7 @@ func (e *Endpoint) takesNotification(i int, m *coap.Message) bool {
 	if e.decodersAreBehind() && slices.ContainsFunc(e.reg().Observations[i].Paths, e.hasPayload) {
 		return false
 	}
-	if g := e.carrier().gateway(); e.at.Gateway != 0 && g.isOutdated() && !g.hasRoomToWait(len(m.Payload)) {
+	if e.at.Gateway != 0 && !e.uplink().AcceptsNotification(len(m.Payload)) {
 		return false
 	}
 	return !e.shard.Env.Full() && (len(m.Payload) <= smallBody || e.takesBacklog())

@@ -7,6 +7,7 @@ import (
 	"dormouse/actors/internal/agenda"
 	"dormouse/actors/internal/autoobserve"
 	"dormouse/actors/internal/renewal"
+	"dormouse/actors/internal/work/gatewaywork"
 	"dormouse/actors/internal/work/observework"
 	"dormouse/actors/observe"
 	"dormouse/codec/coap"
@@ -156,7 +157,7 @@ func noteLossSign(e *Endpoint, now time.Time, sign observework.LossSign, fx *Eff
 	if !e.known || !e.at.Registered {
 		return
 	}
-	e.gateway().visitAll(now, fx, func(_ gateway.Entry, m *member) { noteLossSign(m.Endpoint, now, sign, fx) })
+	e.gateway().VisitAll(now, fx, func(m *gatewaywork.Member) { noteLossSign(endpointOf(m.Device()), now, sign, fx) })
 	e.observer().NoteLossSign(now, sign)
 }
 

@@ -233,7 +233,7 @@ func (e *Endpoint) countInQuota(tenant string) {
 // the device dropped its observers, attributes and duplicate detection.
 func (e *Endpoint) begin(now time.Time, q *query.Registration, list link.ObjectList, fx *Effects) {
 	r := e.reg()
-	e.gateway().relisted(now, &list, true)
+	e.gateway().ObjectListReceived(now, list.Objects, true)
 	relisted := r.Version != q.EnablerVersion() || !slices.Equal(r.Objects.Objects, list.Objects)
 	if relisted {
 		r.Dialect = 0

@@ -53,7 +53,7 @@ func (e *Endpoint) release(now time.Time, ev *Release, fx *Effects) {
 			e.unregister(now, changelog.Deregistered, "the endpoint name was released", fx)
 		}
 		e.rules().KeepOnly(now, nil, fx)
-		e.gateway().released(now, fx)
+		e.gateway().Released(now, fx)
 		e.said, e.reg().Released, e.saveRegistration = &nothingSaid, true, true
 	}
 	replyIdentities(ev.Reply, before, nil, fx)

@@ -45,7 +45,7 @@ func (e *Endpoint) remove(now time.Time, ev *Remove, fx *Effects) {
 		err = ErrNotFound
 	}
 	if err == nil {
-		err = e.gateway().mayRemove()
+		err = checkEndDevicesRemoved(e)
 	}
 	var also wire.Batch
 	if err == nil && ev.Also != nil {
@@ -89,7 +89,7 @@ func (e *Endpoint) wipe(now time.Time, cause dropped.Cause, also *wire.Batch, fx
 	if err := noteLeaving(e, now, cause, also); err != nil {
 		return err
 	}
-	if err := errors.Join(e.deleteOperations(fx), e.gateway().wipeEndDevices(now, fx)); err != nil {
+	if err := errors.Join(e.deleteOperations(fx), e.gateway().Delete(now, fx)); err != nil {
 		return err
 	}
 	if e.at.Gateway != 0 { // its gateway must not go on with its request

@@ -4,6 +4,7 @@ import (
 	"slices"
 	"time"
 
+	"dormouse/actors/internal/work/gatewaywork"
 	"dormouse/codec/coap"
 	"dormouse/codec/exchange"
 	"dormouse/codec/lwm2m"
@@ -38,7 +39,7 @@ func (e *Endpoint) send(now time.Time, d *Datagram, fx *Effects) {
 		e.refuse(now, d, code, SendRefused, reason, fx)
 		return
 	case relayed != nil:
-		e.gateway().storeSend(now, relayed, &m, fx)
+		relayed.Store(now, e.shard.handling.arrival(now), &m, fx)
 	}
 	backlogs := e.shard.backlogs
 	if len(values) > 0 {
@@ -59,7 +60,7 @@ func (e *Endpoint) confirmSend(now time.Time, d *Datagram, fx *Effects) {
 const whyNoEndDevices = "values of end devices are not accepted until the cluster upgrade is finalized: run dormouse members finalize"
 
 // pushed decodes and checks what a Send carries. relayed are the values of a gateway's end devices, nil for another device.
-func (e *Endpoint) pushed(now time.Time, m *coap.Message, fx *Effects) (values []lwm2m.Node, relayed *relayedValues, code coap.Code, reason string) {
+func (e *Endpoint) pushed(now time.Time, m *coap.Message, fx *Effects) (values []lwm2m.Node, relayed *gatewaywork.Send, code coap.Code, reason string) {
 	switch m.ContentFormat() {
 	case lwm2m.FormatSenMLJSON, lwm2m.FormatSenMLCBOR, lwm2m.FormatLwM2MCBOR, lwm2m.FormatNone:
 	default:
@@ -70,11 +71,11 @@ func (e *Endpoint) pushed(now time.Time, m *coap.Message, fx *Effects) (values [
 	}
 	hasEndDevices := e.isGateway() || e.lists(gateway.Object)
 	if hasEndDevices {
-		e.gateway().adopt(now, fx)
+		e.gateway().Adopt(now, fx)
 	}
 	reader := e.reader(lwm2m.FormatNone)
 	if hasEndDevices {
-		relayed = e.gateway().gather(reader.Types)
+		relayed = e.gateway().NewSend(reader.Types)
 		reader.Types = &relayed.Gateway
 	}
 	values, _, err := reader.Decode([]lwm2m.Path{{}}, m)
@@ -85,9 +86,9 @@ func (e *Endpoint) pushed(now time.Time, m *coap.Message, fx *Effects) (values [
 	if leftOut && !e.isGateway() {
 		fx.AddNotice(ReportFailed, e.name(), whyNoEndDevices)
 	} else if leftOut {
-		e.gateway().retryRefused(now)
+		relayed.RetryRejected(now)
 	}
-	switch isEmpty := len(values) == 0 && !relayed.hasValues(); {
+	switch isEmpty := len(values) == 0 && !relayed.HasValues(); {
 	case err != nil:
 		return nil, nil, coap.BadRequest, err.Error()
 	case isEmpty && leftOut && e.isGateway():
@@ -98,7 +99,7 @@ func (e *Endpoint) pushed(now time.Time, m *coap.Message, fx *Effects) (values [
 		return nil, nil, coap.BadRequest, "the Send contains no values"
 	}
 	if code, reason = e.admitValues(values); reason == "" && e.isGateway() {
-		code, reason = e.gateway().admitSend(now, relayed, values, len(m.Payload))
+		code, reason = relayed.Admit(now, values, len(m.Payload))
 	}
 	return values, relayed, code, reason
 }

@@ -36,8 +36,8 @@ func (e *Endpoint) suspend(now time.Time, ev *Suspend, fx *Effects) {
 		e.conn().Close(now, "the device is suspended", fx)
 	}
 	e.at.Suspended, e.at.Asleep, e.saveContact = ev.Suspended, true, true // resumed, it is asked nothing before it speaks
-	e.gateway().showReach(now, fx)
-	e.gateway().ignored(now)
+	e.gateway().ReachabilityChanged(now, fx)
+	e.gateway().MessagesRejected(now)
 	e.objectChanged()
 	replyError(ev.Reply, nil, fx)
 }

@@ -71,7 +71,7 @@ func (e *Endpoint) ask(now time.Time, t task, fx *Effects) {
 func (e *Endpoint) begun(now time.Time, t task) {
 	a, c := t.out(), e.carrier()
 	if e.task, a.since, a.prompt = t, now, c.at.LastContact.Equal(now); c != e {
-		c.gateway().relay(e)
+		c.task = &relayTask{t, e.uplink().RequestStarted()}
 	}
 	a.deadline, a.request.MaxMessage = now.Add(e.requestTimeout()), c.conn().MaxMessage()
 	if a.request.Observe != exchange.NoObserve && !e.reg().observeRecord().TakesObserveQuery() {

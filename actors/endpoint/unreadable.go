@@ -9,15 +9,14 @@ import (
 	"dormouse/codec/lwm2m"
 	"dormouse/codec/mapping"
 	"dormouse/codec/nodes"
-	"dormouse/internal/domain/gateway"
 )
 
 // storeNotification stores the values of a notification, and reports whether it could be read. A
 // device cannot be told that one is wrong. So a value of the wrong type costs no other, and an
 // alarm names what is left out.
 func (e *Endpoint) storeNotification(now time.Time, o *observe.Observation, m *coap.Message, from origin, fx *Effects) bool {
-	if g := e.carrier().gateway(); e.at.Gateway != 0 && g.isOutdated() {
-		g.keepWaiting(gateway.Message{Prefixes: []string{e.reg().EndDevice().Prefix}, Observed: e.id, Path: o.Paths[0], Accept: o.Format}, m, fx)
+	if e.at.Gateway != 0 && e.uplink().IsOutdated() {
+		e.uplink().HoldNotification(e.shard.handling.arrival(now), o, m, fx)
 		return true
 	}
 	return e.decodeNotification(now, o, m, from, fx)

@@ -108,7 +108,7 @@ func (e *Endpoint) change(now time.Time, d *Datagram, fx *Effects) bool {
 			e.refuse(now, d, code, UpdateRefused, reason, fx)
 			return false
 		}
-		e.gateway().relisted(now, &list, false)
+		e.gateway().ObjectListReceived(now, list.Objects, false)
 		e.setObjects(now, list, fx)
 	}
 	e.merge(&q)

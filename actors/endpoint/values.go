@@ -85,7 +85,7 @@ func ParseLastValue(b []byte) (v LastValue, err error) {
 // store maps the values of a message, and keeps the newest one of each resource: a
 // history that comes late never overwrites what is newer. A backlog is stored in later turns.
 func (e *Endpoint) store(now time.Time, nodes []lwm2m.Node, from origin, fx *Effects) {
-	if e.isGateway() && e.gateway().saw(now, nodes, &from, fx) {
+	if e.isGateway() && showValuesToGateway(e, now, e.shard.handling.asked, nodes, &from, fx) {
 		return
 	}
 	now = e.shard.handling.arrival(now)

@@ -1,0 +1,139 @@
+package endpoint
+
+import (
+	"slices"
+	"time"
+
+	"dormouse/actors/internal/agenda"
+	"dormouse/actors/internal/work/gatewaywork"
+	"dormouse/actors/observe"
+	"dormouse/actors/operations"
+	"dormouse/codec/coap"
+	"dormouse/codec/lwm2m"
+	"dormouse/internal/domain/gateway"
+)
+
+// endDeviceHost is an endpoint as a gatewaywork.EndDevice, which describes the methods. Those that change the
+// registration are in enddevice_lifecycle.go.
+type endDeviceHost struct{ e *Endpoint }
+
+// endpointOf returns the endpoint behind an end device that gatewayHost has loaded.
+func endpointOf(d gatewaywork.EndDevice) *Endpoint { return d.(endDeviceHost).e }
+
+func (h endDeviceHost) Status() gatewaywork.Status {
+	c := &h.e.at
+	return gatewaywork.Status{
+		Known: h.e.known, Gateway: c.Gateway, Registered: c.Registered, Asleep: c.Asleep, Overdue: c.Overdue,
+		HasRequest: h.e.task != nil, Busy: h.e.Busy(),
+	}
+}
+
+// outerEvent is an event that waits while an event of an end device runs inside it. The shard keeps a stack of them.
+// Passing the inner event to the end device as a function would be simpler, but would allocate for every message.
+type outerEvent struct {
+	handling handling
+	heard    time.Time // the end device's last contact before the inner event
+}
+
+func (h endDeviceHost) BeginEvent() {
+	s := h.e.shard
+	s.outerEvents = append(s.outerEvents, outerEvent{s.handling, h.e.at.LastContact})
+	s.handling = handling{now: s.handling.now, datagram: s.handling.datagram}
+}
+
+// resumeOuterEvent undoes the last BeginEvent.
+func resumeOuterEvent(s *Shard) {
+	last := len(s.outerEvents) - 1
+	s.handling = s.outerEvents[last].handling
+	s.outerEvents = slices.Delete(s.outerEvents, last, last+1)
+}
+
+func (h endDeviceHost) EndEvent(now time.Time, fx *Effects) gatewaywork.Outcome {
+	e, s := h.e, h.e.shard
+	if fx.Failed == nil {
+		for e.backlog != nil { // all parts are stored at once, because a message of a gateway is one batch
+			e.backlog.committing = false
+			e.storeNextPart(now, fx)
+		}
+		e.conclude(now, s.outerEvents[len(s.outerEvents)-1].heard, fx)
+	}
+	resumeOuterEvent(s)
+	if !e.known {
+		return gatewaywork.Outcome{Deleted: true}
+	}
+	e.wrote = true
+	return gatewaywork.Outcome{Due: h.due(), Recorder: e.recording}
+}
+
+// due returns how urgently the end device wants a turn.
+func (h endDeviceHost) due() (due agenda.Due) {
+	if h.e.at.Registered {
+		for _, w := range h.e.agenda() {
+			due = max(due, w.Due())
+		}
+	}
+	return max(due, agenda.WhenAwake.If(h.e.at.Overdue || h.e.task != nil))
+}
+
+func (h endDeviceHost) Unload() {
+	if note := h.e.shard.NoteTemplate; note != nil {
+		note(h.e.id, h.e.Template())
+	}
+}
+
+func (h endDeviceHost) Types() lwm2m.Types                      { return h.e.types() }
+func (h endDeviceHost) CheckSilence(now time.Time, fx *Effects) { h.e.misses(now, fx) }
+
+func (h endDeviceHost) AdmitValues(values []lwm2m.Node) (code coap.Code, reason string) {
+	return h.e.admitValues(values)
+}
+
+func (h endDeviceHost) StoreSend(arrival time.Time, values []lwm2m.Node, fx *Effects) {
+	values = slices.DeleteFunc(values, func(n lwm2m.Node) bool { return n.Path.IsRoot() })
+	values = h.e.reader(lwm2m.FormatNone).Tidy(values)
+	h.e.store(arrival, values, origin{unreadable: unreadablePaths(values)}, fx)
+}
+
+func (h endDeviceHost) StoreNotification(waited *gateway.Message, m *coap.Message, fx *Effects) {
+	o := &observe.Observation{Paths: []lwm2m.Path{waited.Path}, Format: waited.Accept}
+	from := originOf(o)
+	from.unprompted = true
+	h.e.decodeNotification(waited.Arrival, o, m, from, fx)
+}
+
+func (h endDeviceHost) OwnsToken(token []byte) bool                   { return h.e.Owns(token) }
+func (h endDeviceHost) SetAsleep(asleep bool)                         { h.e.at.Asleep, h.e.saveContact = asleep, true }
+func (h endDeviceHost) WakeUp()                                       { h.e.askAgain() }
+func (h endDeviceHost) PostponeOperations(now time.Time, fx *Effects) { h.e.shelve(now, fx) }
+
+func (h endDeviceHost) TokenUse(token []byte) gatewaywork.TokenUse {
+	op, observations := h.e.attempted(token), h.e.reg().Observations
+	i := observations.ByToken(token)
+	return gatewaywork.TokenUse{
+		Observation: i >= 0 && !observations[i].Pending,
+		Query:       op != nil && !h.e.changesDevice(op),
+	}
+}
+
+func (h endDeviceHost) EndRequest(now time.Time, end agenda.End, fx *Effects) {
+	h.e.endRequest(now, end, fx)
+}
+
+func (h endDeviceHost) AbandonRequest(now time.Time, end agenda.End) {
+	h.BeginEvent()
+	h.e.endRequest(now, end, nil)
+	resumeOuterEvent(h.e.shard)
+}
+
+func (h endDeviceHost) FailUnconfirmed(now time.Time, op *operations.Operation, why string, fx *Effects) {
+	e := h.e
+	if e.active(op.ID) != op || !e.changesDevice(op) {
+		return
+	}
+	text := "not sent, because the end device's Device ID could not be verified: " + why
+	if !op.Attempt.Sent.IsZero() {
+		text = operations.Unknown + "; " + text
+	}
+	line := e.lines(op)[op.Line]
+	e.answerLine(now, &lineTask{op: op, line: line}, line.Failed(text), fx)
+}

@@ -1,0 +1,74 @@
+package endpoint
+
+import (
+	"time"
+
+	"dormouse/actors/internal/agenda"
+	"dormouse/actors/internal/work/gatewaywork"
+	"dormouse/codec/lwm2m"
+	"dormouse/internal/domain/gateway"
+)
+
+// relayTask is the request of an end device, as its gateway sends it.
+type relayTask struct {
+	task
+	of *gatewaywork.Member
+}
+
+func (t *relayTask) answered(e *Endpoint, now time.Time, end agenda.End, fx *Effects) {
+	e.gateway().RequestEnded(now, t.of, end, fx)
+}
+
+func (t *relayTask) stopped(e *Endpoint, now time.Time, end agenda.End) {
+	e.gateway().RequestStopped(now, t.of, end)
+}
+
+// relayResponse passes a response or a notification to the end device that has its token, and reports whether there is
+// such an end device.
+func relayResponse(e *Endpoint, now time.Time, d *Datagram, fx *Effects) bool {
+	deliver := func(m *gatewaywork.Member) { endpointOf(m.Device()).takeResponse(now, d, fx) }
+	return e.gateway().RouteResponse(now, &d.Message, fx, deliver)
+}
+
+// gatewayRead is a Read of /25 or of one of its instances.
+type gatewayRead struct {
+	ownRead
+	done gatewaywork.ReadHandler
+}
+
+func (h gatewayHost) Read(now time.Time, r agenda.Read, done gatewaywork.ReadHandler, fx *Effects) bool {
+	t := &gatewayRead{done: done}
+	hasFormat := t.prepare(h.e, now, r)
+	if hasFormat {
+		h.e.ask(now, t, fx)
+	}
+	return hasFormat
+}
+
+func (h gatewayHost) StopEndDeviceRequest() {
+	_, isRelayed := h.e.task.(*relayTask)
+	read, isRead := h.e.task.(*gatewayRead)
+	if isRelayed || isRead && read.Path != gateway.Path {
+		h.e.stop(agenda.Withdrawn)
+	}
+}
+
+func (t *gatewayRead) answered(e *Endpoint, now time.Time, end agenda.End, fx *Effects) {
+	t.done(now, end, gatewayResponse{e, t, end}, fx)
+}
+
+// gatewayResponse is the end of a gatewayRead as a gatewaywork.Response.
+type gatewayResponse struct {
+	e    *Endpoint
+	read *gatewayRead
+	end  agenda.End
+}
+
+func (r gatewayResponse) Values(now time.Time, fx *Effects) []lwm2m.Node {
+	values, _ := r.read.take(r.e, now, r.end, fx)
+	return values
+}
+
+func (r gatewayResponse) NoteRejectedFormat() bool {
+	return r.end.Answered() && r.e.refusedFormat(r.read.request.Accept, r.end.Response.Code)
+}
