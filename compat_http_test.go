@@ -152,13 +152,26 @@ func listHeaders(t *testing.T, b build) surface {
 	return found
 }
 
-// listPages lists the addresses of the web interface: the keys of its map pages.
+// listPages lists the addresses of the web interface. They are the keys of the literals of type
+// map[string]web.Page, or in older releases the keys that are assigned to the map pages.
 func listPages(t *testing.T, b build) surface {
 	found := surface{}
+	add := func(key ast.Expr) {
+		if pattern, ok := stringOf(key); ok {
+			found.add("page", "/ui/"+placeholder.ReplaceAllString(pattern, "{"))
+		}
+	}
 	inspectSource(t, filepath.Join(b.source, "node", "ui"), func(_ string, n ast.Node) {
-		if index, ok := n.(*ast.IndexExpr); ok && types.ExprString(index.X) == "pages" {
-			if pattern, ok := stringOf(index.Index); ok {
-				found.add("page", "/ui/"+placeholder.ReplaceAllString(pattern, "{"))
+		switch n := n.(type) {
+		case *ast.IndexExpr:
+			if types.ExprString(n.X) == "pages" {
+				add(n.Index)
+			}
+		case *ast.CompositeLit:
+			if n.Type != nil && types.ExprString(n.Type) == "map[string]web.Page" {
+				for _, entry := range n.Elts {
+					add(entry.(*ast.KeyValueExpr).Key)
+				}
 			}
 		}
 	})

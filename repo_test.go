@@ -244,7 +244,7 @@ var homes = []home{
 	{module: "github.com/jackc/pgx/v5", home: []string{"node/internal/dataout/target", "node/internal/dataout/dataouttest"}},
 	{module: "github.com/standard-webhooks/standard-webhooks/libraries", home: []string{"node/internal/dataout/dataouttest"}},
 	{module: "github.com/wneessen/go-mail", home: []string{"node/internal/dataout/alarmmail"}},
-	{module: "github.com/tdewolff/minify/v2", home: []string{"node/ui"}},
+	{module: "github.com/tdewolff/minify/v2", home: []string{"node/ui/internal/kit/assets"}},
 	{module: "github.com/yuin/goldmark", home: []string{"node/internal/front/manual"}},
 	{module: "golang.org/x/term", home: []string{"node/cli", "bench/cli"}},
 	{module: "golang.org/x/crypto", home: []string{"actors/access"}},

@@ -1,18 +1,6 @@
 package ui
 
-import (
-	"cmp"
-	"html/template"
-	"strings"
-
-	"dormouse/node/internal/front/manual"
-)
-
-func init() {
-	pages["help"] = page{show: showManual}
-	pages["help/{page...}"] = page{show: showManual}
-	searchItems.add(menuItem{order: 190, name: "Manual", address: "help", keywords: "help documentation docs glossary"})
-}
+import "dormouse/node/internal/front/manual"
 
 // helpTopics names the part of the manual that explains each page, by the page's pattern. A row
 // also holds for the patterns below it that have none.
@@ -81,50 +69,4 @@ var helpTopics = map[string]string{
 	"types/decoders":            "decoders",
 	"types/{object}":            "mappings",
 	"views":                     "web#preferences-and-saved-views",
-}
-
-// helpTopic returns the row of helpTopics for a page's pattern, or "" if it has none.
-func helpTopic(pattern string) string {
-	for ; pattern != ""; pattern = pattern[:max(strings.LastIndex(pattern, "/"), 0)] {
-		if topic := helpTopics[pattern]; topic != "" {
-			return topic
-		}
-	}
-	return ""
-}
-
-// helpAddress returns the address of the part of the manual that explains the visit's page.
-func (v *visit) helpAddress() string {
-	return manual.Address(cmp.Or(helpTopic(strings.TrimPrefix(v.Pattern, Root)), manual.Index))
-}
-
-// manualPage is a page of the manual with its table of contents.
-type manualPage struct {
-	Title    template.HTML // the h1
-	Body     template.HTML
-	Headings []manual.Heading
-	IsIndex  bool
-}
-
-// manualSearch is what a search of the manual has found.
-type manualSearch struct {
-	Typed string
-	Hits  []manual.Hit
-	More  bool // there may be more than these
-}
-
-func showManual(v *visit) (view, error) {
-	name := cmp.Or(strings.TrimSuffix(v.PathValue("page"), ".md"), manual.Index)
-	found := manual.Find(name)
-	if found == nil {
-		return showNotFound(v)
-	}
-	v.setRefreshPause(maxRefreshPause)
-	if typed := strings.TrimSpace(v.URL.Query().Get("q")); typed != "" {
-		hits := manual.Search(typed)
-		return view{template: "manual-hits", title: "Manual search results", section: "help", data: manualSearch{typed, hits, len(hits) == manual.MaxHits}}, nil
-	}
-	title, body, _ := strings.Cut(found.HTML, "</h1>")
-	p := manualPage{Title: template.HTML(title + "</h1>"), Body: template.HTML(body), Headings: found.Headings, IsIndex: name == manual.Index} // goldmark has escaped it
-	return view{template: "manual", title: found.Title, section: "help", data: p}, nil
 }

@@ -9,7 +9,7 @@ import (
 
 func TestEveryPageHasHelp(t *testing.T) {
 	for _, pattern := range Patterns() {
-		if helpTopic(pattern) == "" {
+		if allPages().HelpTopic(pattern) == "" {
 			t.Errorf("the page %s has no part of the manual: add a row to helpTopics", pattern)
 		}
 	}

@@ -3,22 +3,23 @@ package ui
 import (
 	"context"
 	"log/slog"
+	"maps"
 	"net/http"
 	"net/netip"
-	"strings"
+	"slices"
 	"time"
 
 	"dormouse/actors/access"
 	"dormouse/codec/format"
 	"dormouse/codec/model"
 	"dormouse/node/backend"
-	"dormouse/node/internal/front/manual"
 	"dormouse/node/internal/front/preferences"
 	"dormouse/node/internal/front/sso"
+	"dormouse/node/ui/internal/kit/web"
 )
 
 // Root is the path prefix of all pages.
-const Root = "/ui/"
+const Root = web.Root
 
 // Options holds what the pages need from the node. All fields but Now and Logger are required.
 type Options struct {
@@ -62,71 +63,28 @@ type Options struct {
 // listen there.
 type Addresses struct{ CoAP, CoAPS, Bootstrap, BootstrapS string }
 
-// pageTimeout limits how long a page may take to load its data.
-const pageTimeout = 10 * time.Second
-
-// site serves the pages.
-type site struct {
-	Options
-	mux     pageRouter
-	streams chan struct{} // a semaphore that limits the open event streams
-	ending  context.Context
-}
-
-// pageRouter finds the page for a URL. A ServeMux refuses devices/import/{operation} beside
-// devices/{id}/alarms, because both match one path. So paths that begin with importPrefix get a
-// ServeMux of their own.
-type pageRouter struct {
-	*http.ServeMux
-	files *http.ServeMux
-}
-
-const importPrefix = "devices/import/"
-
-func (m pageRouter) ServeHTTP(w http.ResponseWriter, r *http.Request) {
-	if strings.HasPrefix(r.URL.Path, Root+importPrefix) {
-		m.files.ServeHTTP(w, r)
-		return
-	}
-	m.ServeMux.ServeHTTP(w, r)
-}
-
 // New returns the handler of all pages. Their event streams end when ctx ends.
 func New(ctx context.Context, o Options) http.Handler {
-	if o.Now == nil {
-		o.Now = time.Now
-	}
-	if o.Definitions == nil {
-		o.Definitions = func(string) *model.Registry { return model.Core() }
-	}
-	if o.Logger == nil {
-		o.Logger = slog.New(slog.DiscardHandler)
-	}
-	s := &site{Options: o, mux: pageRouter{http.NewServeMux(), http.NewServeMux()}, streams: make(chan struct{}, maxStreams), ending: ctx}
-	for pattern, p := range pages {
-		if strings.HasPrefix(pattern, importPrefix) {
-			s.mux.files.Handle(Root+pattern, s.pageHandler(p))
-			continue
-		}
-		s.mux.Handle(Root+pattern, s.pageHandler(p))
-	}
-	s.mux.Handle(Root, s.pageHandler(page{show: showNotFound}))
-	s.mux.HandleFunc(Root+"static/", serveStatic)
-	s.mux.HandleFunc(manual.ImageRoot, manual.ServeImage)
-	s.mux.HandleFunc("GET "+Root+"events", s.serveStream)
-	s.mountSignIn()
-	return withSecurityHeaders(s.mux)
+	return web.NewHandler(ctx, web.Options{
+		API:            o.API,
+		Access:         o.Access,
+		Node:           o.Node,
+		Source:         o.Source,
+		Devices:        func(host string) web.Addresses { return web.Addresses(o.Devices(host)) },
+		NodeSettings:   o.NodeSettings,
+		Definitions:    o.Definitions,
+		AcceptsUnknown: o.AcceptsUnknown,
+		MapTiles:       o.MapTiles,
+		MapAttribution: o.MapAttribution,
+		FormatLevel:    o.FormatLevel,
+		Preferences:    o.Preferences,
+		SingleSignOn:   o.SingleSignOn,
+		PublicURL:      o.PublicURL,
+		AwaitSession:   o.AwaitSession,
+		Now:            o.Now,
+		Logger:         o.Logger,
+	}, allPages())
 }
 
-// contentSecurityPolicy lets the browser load only the node's own files. It forbids inline scripts
-// and styles.
-const contentSecurityPolicy = "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self'; connect-src 'self'; base-uri 'none'; form-action 'self'; frame-ancestors 'none'"
-
-func withSecurityHeaders(next http.Handler) http.Handler {
-	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		h := w.Header()
-		h.Set("Content-Security-Policy", contentSecurityPolicy)
-		h.Set("Referrer-Policy", "same-origin")
-		next.ServeHTTP(w, r)
-	})
-}
+// Patterns returns the patterns of all pages below Root, in the syntax of http.ServeMux.
+func Patterns() []string { return slices.Sorted(maps.Keys(allPages().Pages)) }

@@ -1,4 +1,4 @@
-package ui
+package account
 
 import (
 	"cmp"
@@ -6,14 +6,9 @@ import (
 
 	"dormouse/actors/access"
 	"dormouse/node/internal/front/preferences"
+	"dormouse/node/ui/internal/kit/web"
 	"dormouse/node/ui/words"
 )
-
-func init() {
-	pages["me"] = page{show: showMe, actions: map[string]formAction{"password": changePassword, "taste": savePreferences}}
-	settingsTabs.add(menuItem{order: 40, name: "Your account", address: "me"})
-	searchItems.add(menuItem{order: 170, name: "Your password and sessions", address: "me", keywords: "sign out logout theme time zone"})
-}
 
 // mePage shows the signed-in user's account, sessions and display preferences.
 type mePage struct {
@@ -34,64 +29,58 @@ type sessionRow struct {
 }
 
 // showMe shows the signed-in user's account, with the sessions that have not expired.
-func showMe(v *visit) (view, error) {
-	prefs := &v.preferences
-	atHome := *v.user
+func showMe(v *web.Visit) (web.View, error) {
+	prefs := &v.Preferences
+	atHome := *v.User
 	atHome.Tenant = atHome.Home // the account is in the user's own tenant, even while they work in another
-	list, err := v.site.Access.Tokens(&atHome, "")
+	list, err := v.Site.Access.Tokens(&atHome, "")
 	if err != nil {
-		return view{}, err
+		return web.View{}, err
 	}
-	p := mePage{Name: v.user.User, Tenant: v.user.Home, Zone: prefs.TimeZone, Theme: prefs.Theme, NoShortcuts: prefs.NoShortcuts, Can: v.user.Permissions.Names(), Changed: v.URL.Query().Has("changed")}
-	p.SingleSignOn = v.usesSingleSignOn()
-	p.BrowserZone, p.Stored = loadZone(readBrowserSettings(v.Request).Zone).String(), v.site.storesPreferences()
+	p := mePage{Name: v.User.User, Tenant: v.User.Home, Zone: prefs.TimeZone, Theme: prefs.Theme, NoShortcuts: prefs.NoShortcuts, Can: v.User.Permissions.Names(), Changed: v.URL.Query().Has("changed")}
+	p.SingleSignOn = v.UsesSingleSignOn()
+	p.BrowserZone, p.Stored = web.LoadZone(web.ReadBrowserSettings(v.Request).Zone).String(), v.Site.StoresPreferences()
 	if v.PostForm.Get("do") == "taste" {
 		p.Zone, p.Theme, p.NoShortcuts = v.PostForm.Get("zone"), v.PostForm.Get("theme"), v.PostForm.Get("keys") != "on"
 	}
 	for _, token := range list {
-		if token.Session && token.Expires.After(v.clock.Now.Add(-time.Second)) {
-			p.Sessions = append(p.Sessions, sessionRow{token.Label, v.clock.Moment(token.Created), token.ID == v.user.Session})
+		if token.Session && token.Expires.After(v.Clock.Now.Add(-time.Second)) {
+			p.Sessions = append(p.Sessions, sessionRow{token.Label, v.Clock.Moment(token.Created), token.ID == v.User.Session})
 		}
 	}
-	return view{template: "account", title: "You", section: "me", data: p}, nil
-}
-
-// usesSingleSignOn reports whether the signed-in user comes from the provider.
-func (v *visit) usesSingleSignOn() bool {
-	self, err := v.site.Access.Self(v.user)
-	return err == nil && self.IsExternal()
+	return web.View{Template: "account", Title: "You", Section: "me", Data: p}, nil
 }
 
 // changePassword changes the password of the signed-in user. It does so in the user's own tenant,
 // even while they work in another.
-func changePassword(v *visit) (string, error) {
+func changePassword(v *web.Visit) (string, error) {
 	if v.PostFormValue("new") != v.PostFormValue("again") {
-		return "", invalidInput("The two new passwords do not match.")
+		return "", web.InvalidInput("The two new passwords do not match.")
 	}
-	home := *v.user
+	home := *v.User
 	home.Tenant = home.Home
-	err := v.site.Access.ChangePassword(v.Context(), &home, access.Secret(v.PostFormValue("old")), access.Secret(v.PostFormValue("new")))
-	return Root + "me?changed", err
+	err := v.Site.Access.ChangePassword(v.Context(), &home, access.Secret(v.PostFormValue("old")), access.Secret(v.PostFormValue("new")))
+	return web.Root + "me?changed", err
 }
 
 // savePreferences stores the user's choices in the cluster, or in the cookie until the cluster can.
-func savePreferences(v *visit) (string, error) {
-	zone, theme, noShortcuts := v.formText("zone"), v.PostFormValue("theme"), v.PostFormValue("keys") != "on"
+func savePreferences(v *web.Visit) (string, error) {
+	zone, theme, noShortcuts := v.FormText("zone"), v.PostFormValue("theme"), v.PostFormValue("keys") != "on"
 	change := preferences.Change{TimeZone: &zone, Theme: &theme, NoShortcuts: &noShortcuts}
 	if err := change.Check(); err != nil {
 		return "", err
 	}
-	browser := browserSettings{Zone: v.PostFormValue("browser-zone")}
-	if old := readBrowserSettings(v.Request); browser.Zone == "" && !old.ZoneChosen {
+	browser := web.BrowserSettings{Zone: v.PostFormValue("browser-zone")}
+	if old := web.ReadBrowserSettings(v.Request); browser.Zone == "" && !old.ZoneChosen {
 		browser.Zone = old.Zone
 	}
-	if v.site.storesPreferences() {
-		if err := v.changePreferences(change); err != nil {
+	if v.Site.StoresPreferences() {
+		if err := v.ChangePreferences(change); err != nil {
 			return "", err
 		}
 	} else {
-		browser = browserSettings{Zone: cmp.Or(zone, browser.Zone), ZoneChosen: zone != "", Theme: theme, NoShortcuts: noShortcuts}
+		browser = web.BrowserSettings{Zone: cmp.Or(zone, browser.Zone), ZoneChosen: zone != "", Theme: theme, NoShortcuts: noShortcuts}
 	}
-	browser.setCookie(v.responseHeader)
+	browser.SetCookie(v.ResponseHeader)
 	return "", nil
 }

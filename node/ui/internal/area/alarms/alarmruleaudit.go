@@ -1,4 +1,4 @@
-package ui
+package alarms
 
 import (
 	"encoding/json"
@@ -6,23 +6,36 @@ import (
 	"time"
 
 	"dormouse/internal/domain/alarmrule"
+	"dormouse/node/ui/internal/kit/auditlog"
 	"dormouse/node/ui/words"
 )
 
-func init() {
-	auditPhrases["alarmRuleShelf.created"] = "shelved the alarm rule"
-	auditPhrases["alarmRuleShelf.changed"] = "changed the shelving periods of the alarm rule"
-	auditPhrases["alarmRuleShelf.removed"] = "ended the shelving periods of the alarm rule"
-	auditPhrases["alarmRuleFlood.created"] = "recorded a flood (mass outage) for the alarm rule"
-	auditPhrases["alarmRuleFlood.changed"] = "recorded the start or end of a flood (mass outage) for the alarm rule"
-	auditPhrases["alarmRuleFlood.removed"] = "deleted the flood (mass outage) records of the alarm rule"
-	for _, kind := range []string{"alarmRule", "alarmRuleShelf", "alarmRuleFlood"} {
-		auditPages[kind] = "alarms/rules/"
+// AuditWording returns the wording of the audit entries about alarm rules.
+func AuditWording() auditlog.Wording {
+	return auditlog.Wording{
+		Phrases: map[string]string{
+			"alarmRuleShelf.created": "shelved the alarm rule",
+			"alarmRuleShelf.changed": "changed the shelving periods of the alarm rule",
+			"alarmRuleShelf.removed": "ended the shelving periods of the alarm rule",
+			"alarmRuleFlood.created": "recorded a flood (mass outage) for the alarm rule",
+			"alarmRuleFlood.changed": "recorded the start or end of a flood (mass outage) for the alarm rule",
+			"alarmRuleFlood.removed": "deleted the flood (mass outage) records of the alarm rule",
+		},
+		Pages: map[string]string{
+			"alarmRule": "alarms/rules/", "alarmRuleShelf": "alarms/rules/", "alarmRuleFlood": "alarms/rules/",
+		},
+		Reword: map[string]func(*auditlog.Record, string, *auditlog.Line){
+			"alarmRuleShelf": rewordShelf,
+			"alarmRuleFlood": rewordFlood,
+		},
 	}
 }
 
 // rewordShelf says which shelf an entry has added or ended. One that had run out is dropped on the way, and is no news.
-func (r *auditRecord) rewordShelf(line *auditLine) {
+func rewordShelf(r *auditlog.Record, verb string, line *auditlog.Line) {
+	if verb == "removed" {
+		return
+	}
 	var before, after []alarmrule.Shelf
 	for _, c := range r.Changes {
 		if c.Attribute == "shelves" {
@@ -42,3 +55,6 @@ func (r *auditRecord) rewordShelf(line *auditLine) {
 		}
 	}
 }
+
+// rewordFlood leaves out the details of a flood, because its alarm names the radio cells.
+func rewordFlood(_ *auditlog.Record, _ string, line *auditlog.Line) { line.Detail = "" }

@@ -1,4 +1,4 @@
-package ui
+package alarms
 
 import (
 	"cmp"
@@ -11,37 +11,42 @@ import (
 	"strings"
 
 	"dormouse/internal/domain/alarmrule"
+	"dormouse/node/ui/internal/kit/forms"
+	"dormouse/node/ui/internal/kit/jsonvalue"
+	"dormouse/node/ui/internal/kit/prose"
+	"dormouse/node/ui/internal/kit/statelook"
+	"dormouse/node/ui/internal/kit/web"
 )
 
 // ruleFields describes the fields of an alarm rule. Each is named after its member, as in the API's errors.
 // Those of a level stand here without their levelPrefix.
-var ruleFields = map[string]fieldSpec{
+var ruleFields = map[string]forms.FieldSpec{
 	"name":         {Label: "Name", Hint: "Use only letters, digits and hyphens."},
 	"filter":       {Label: "Devices", Placeholder: "all", Hint: "Device names or a search filter, such as group:Harbour. You can also filter by type, hw, hwrev, fw and cell."},
 	"path":         {Label: "Resource", Hint: "The resource path. With a wildcard, as in /3303/*/5700, each instance is evaluated separately."},
 	"field":        {Label: "Decoded field", Hint: "Only for a payload that a script or a built-in decoder decodes. Enter the field name that trying the decoder shows, such as log[].litres."},
 	"per":          {Label: "Change within", Placeholder: "1h", Hint: "The difference between two readings is converted to a rate of change per this period."},
-	"counter":      {Label: "The value is a counter", kind: switchValue, Hint: "Select this for a running total. A single drop, a reset or a rollover of the counter then does not affect the alarm."},
-	"rollover":     {Label: "The counter rolls over at", kind: numberValue, Hint: "Optional. The value at which the counter wraps to 0, such as 100000 for five digits."},
-	"area.lat":     {Label: "Latitude", kind: numberValue},
-	"area.lng":     {Label: "Longitude", kind: numberValue},
-	"area.radius":  {Label: "Radius in metres", kind: numberValue},
-	"area.polygon": {Label: "Corners", Lines: true, kind: listValue, Hint: "Enter one corner per line as latitude, longitude (such as 54.32, 10.13), in order around the area."},
-	"hysteresis":   {Label: "Hysteresis", Placeholder: "0", kind: numberValue, Hint: "How far the value must return past the limit. With an upper limit of 30 and a hysteresis of 2, the alarm clears at 28."},
+	"counter":      {Label: "The value is a counter", Kind: forms.SwitchValue, Hint: "Select this for a running total. A single drop, a reset or a rollover of the counter then does not affect the alarm."},
+	"rollover":     {Label: "The counter rolls over at", Kind: forms.NumberValue, Hint: "Optional. The value at which the counter wraps to 0, such as 100000 for five digits."},
+	"area.lat":     {Label: "Latitude", Kind: forms.NumberValue},
+	"area.lng":     {Label: "Longitude", Kind: forms.NumberValue},
+	"area.radius":  {Label: "Radius in metres", Kind: forms.NumberValue},
+	"area.polygon": {Label: "Corners", Lines: true, Kind: forms.ListValue, Hint: "Enter one corner per line as latitude, longitude (such as 54.32, 10.13), in order around the area."},
+	"hysteresis":   {Label: "Hysteresis", Placeholder: "0", Kind: forms.NumberValue, Hint: "How far the value must return past the limit. With an upper limit of 30 and a hysteresis of 2, the alarm clears at 28."},
 	"clearAfter":   {Label: "Clear after", Placeholder: "0s", Hint: "How long the value must be back to normal before the alarm clears, such as 30m."},
-	"hold":         {Label: "A value lasts until the next one", kind: switchValue, Hint: "Select this for sensors that report only changes, such as door contacts. Otherwise the rule needs another reading to confirm that a condition has lasted."},
-	"observed":     {Label: "Observe the resource", kind: switchValue, Hint: "The server asks the devices to report the value of this resource."},
+	"hold":         {Label: "A value lasts until the next one", Kind: forms.SwitchValue, Hint: "Select this for sensors that report only changes, such as door contacts. Otherwise the rule needs another reading to confirm that a condition has lasted."},
+	"observed":     {Label: "Observe the resource", Kind: forms.SwitchValue, Hint: "The server asks the devices to report the value of this resource."},
 	"observe":      {Label: "With the attributes", Hint: "Notification attributes for the observation, such as pmin=60&pmax=3600."},
-	"flood": {Label: "Flood threshold", Placeholder: strconv.Itoa(alarmrule.DefaultFlood), kind: numberValue, Hint: "If at least this many devices are silent, and they are more than half of the rule's devices in one radio cell or overall, " +
+	"flood": {Label: "Flood threshold", Placeholder: strconv.Itoa(alarmrule.DefaultFlood), Kind: forms.NumberValue, Hint: "If at least this many devices are silent, and they are more than half of the rule's devices in one radio cell or overall, " +
 		"the rule raises one alarm instead of one per device. 0 turns this off."},
 	"text": {Label: "Text", Lines: true, Hint: "You can use the placeholders {value}, {limit} and {path}. If you leave this empty, the server generates a text such as " +
 		"“Battery level is 9 %, below 10 %”."},
 
-	"severity":    {Label: "Severity", Options: []inputOption{{Value: "WARNING", Label: "Warning"}, {Value: "MINOR", Label: "Minor"}, {Value: "MAJOR", Label: "Major"}, {Value: "CRITICAL", Label: "Critical"}}},
-	"above":       {Label: "Above", kind: numberValue},
-	"below":       {Label: "Below", kind: numberValue},
+	"severity":    {Label: "Severity", Options: []forms.InputOption{{Value: "WARNING", Label: "Warning"}, {Value: "MINOR", Label: "Minor"}, {Value: "MAJOR", Label: "Major"}, {Value: "CRITICAL", Label: "Critical"}}},
+	"above":       {Label: "Above", Kind: forms.NumberValue},
+	"below":       {Label: "Below", Kind: forms.NumberValue},
 	"for":         {Label: "For"},
-	"times":       {Label: "Readings", kind: numberValue},
+	"times":       {Label: "Readings", Kind: forms.NumberValue},
 	"above.field": {Label: "Field for Above"},
 	"below.field": {Label: "Field for Below"},
 }
@@ -76,7 +81,7 @@ func ruleToForm(rule string) url.Values {
 				add(fmt.Sprintf("%s[%d]", name, i), item)
 			}
 		default:
-			form.Set(strings.TrimSuffix(name, ".default"), valueText(raw))
+			form.Set(strings.TrimSuffix(name, ".default"), jsonvalue.ResourceText(raw))
 		}
 	}
 	add("", json.RawMessage(rule))
@@ -97,7 +102,7 @@ func packLevels(form url.Values) (used int) {
 		}
 		used++
 	}
-	used, left := max(used, 1), slices.Clone(severityOrder)
+	used, left := max(used, 1), slices.Clone(statelook.SeverityOrder)
 	for i := range alarmrule.MaxLevels {
 		name := levelPrefix(i) + "severity"
 		if i >= used {
@@ -124,7 +129,7 @@ type ruleFormReader struct {
 }
 
 func (r *ruleFormReader) fail(member, format string, args ...any) {
-	r.err = cmp.Or[error](r.err, invalidInput("%s: %s", member, fmt.Sprintf(format, args...)))
+	r.err = cmp.Or[error](r.err, web.InvalidInput("%s: %s", member, fmt.Sprintf(format, args...)))
 }
 
 // members returns the values of those fields that are filled in, by their names without the prefix.
@@ -132,16 +137,16 @@ func (r *ruleFormReader) members(prefix string, names ...string) map[string]any 
 	members := map[string]any{}
 	for _, name := range names {
 		text := strings.TrimSpace(r.form.Get(prefix + name))
-		switch kind := cmp.Or(ruleFields[prefix+name].kind, ruleFields[name].kind); {
+		switch kind := cmp.Or(ruleFields[prefix+name].Kind, ruleFields[name].Kind); {
 		case text == "":
-		case kind == switchValue:
+		case kind == forms.SwitchValue:
 			members[name] = true
-		case kind == listValue:
+		case kind == forms.ListValue:
 			members[name] = r.corners(text)
-		case kind == numberValue:
+		case kind == forms.NumberValue:
 			var ok bool
 			if members[name], ok = parseDecimal(text); !ok {
-				r.fail(prefix+name, "“%s” is not a valid number. Enter a number such as 1200 or -2.5, without a comma or a unit", clipForSentence(text))
+				r.fail(prefix+name, "“%s” is not a valid number. Enter a number such as 1200 or -2.5, without a comma or a unit", prose.ClipForSentence(text))
 			}
 		default:
 			members[name] = text
@@ -158,7 +163,7 @@ func (r *ruleFormReader) corners(text string) (corners []alarmrule.Point) {
 		if line = strings.TrimSpace(line); hasLat && hasLng {
 			corners = append(corners, alarmrule.Point{Lat: lat, Lng: lng})
 		} else if line != "" {
-			r.fail("area.polygon", "“%s” is not a valid position. Enter a latitude and a longitude, such as 54.32, 10.13", clipForSentence(line))
+			r.fail("area.polygon", "“%s” is not a valid position. Enter a latitude and a longitude, such as 54.32, 10.13", prose.ClipForSentence(line))
 		}
 	}
 	return corners

@@ -1,4 +1,4 @@
-package ui
+package alarms
 
 import (
 	"net/http"
@@ -9,21 +9,19 @@ import (
 
 	"dormouse/internal/domain/alarmrule"
 	"dormouse/node/internal/devicedata/alarmrules"
+	"dormouse/node/ui/internal/kit/fleetchart"
+	"dormouse/node/ui/internal/kit/forms"
+	"dormouse/node/ui/internal/kit/jsonvalue"
+	"dormouse/node/ui/internal/kit/prose"
+	"dormouse/node/ui/internal/kit/web"
 )
-
-func init() {
-	form := page{show: showRuleForm, formTimeout: alarmrules.PreviewTime + pageTimeout, actions: map[string]formAction{
-		"preview": showFormAgain, "record": recordForRule, "save": changeAction(saveRule),
-	}}
-	pages["alarms/rules/_new"], pages["alarms/rules/{rule}/edit"] = form, form // no name has an underscore
-}
 
 // ruleFormPage is the form that makes or changes an alarm rule.
 type ruleFormPage struct {
 	About   string
-	Presets []tab
-	Notes   []linkedNote
-	Hidden  []choice
+	Presets []web.Tab
+	Notes   []fleetchart.LinkedNote
+	Hidden  []forms.Choice
 	Parts   []ruleFormPart
 	Record  *ruleRecordOffer
 	Preview *rulePreview
@@ -42,84 +40,86 @@ type ruleFormPart struct {
 // fieldRow is fields that stand side by side under a legend. Without one they stand below each other.
 type fieldRow struct {
 	Legend string
-	Fields []fieldView
+	Fields []forms.FieldView
 }
 
-func ruleDigest(r *alarmrules.Rule) string { return digestOf(map[string]any{"rule": r.Definition}) }
+func ruleDigest(r *alarmrules.Rule) string {
+	return forms.DigestOf(map[string]any{"rule": r.Definition})
+}
 
 // saveRule adds a rule or replaces one. It asks once before it replaces what the form has not shown.
-func saveRule(v *visit) (apiChange, error) {
+func saveRule(v *web.Visit) (forms.APIChange, error) {
 	body, err := formToRule(v.PostForm)
-	change := apiChange{method: http.MethodPost, path: alarmrules.Path, body: body, next: alarmRulesAddress}
+	change := forms.APIChange{Method: http.MethodPost, Path: alarmrules.Path, Body: body, Next: alarmRulesAddress}
 	if err != nil || v.PathValue("rule") == "" {
 		return change, err
 	}
-	stored, err := v.alarmRule()
-	if err == nil && ruleDigest(stored) != v.formText("shown") && !v.wantsCommand() {
+	stored, err := alarmRule(v)
+	if err == nil && ruleDigest(stored) != v.FormText("shown") && !forms.WantsCommand(v) {
 		v.PostForm.Set("shown", ruleDigest(stored))
-		err = &pageError{Status: http.StatusConflict, Message: "Someone else has changed the rule since you opened it. Save again to overwrite their change."}
+		err = &web.Error{Status: http.StatusConflict, Message: "Someone else has changed the rule since you opened it. Save again to overwrite their change."}
 	}
-	change.method, change.path = http.MethodPut, alarmrules.PathOf(stored.Name)
+	change.Method, change.Path = http.MethodPut, alarmrules.PathOf(stored.Name)
 	return change, err
 }
 
 // showRuleForm shows the form, and for a posted one also its preview.
-func showRuleForm(v *visit) (view, error) {
-	if err := v.user.Must(ruleChangeNeeds); err != nil || streamOf(v.Request) != nil {
-		return view{template: "no-live-parts"}, err
+func showRuleForm(v *web.Visit) (web.View, error) {
+	if err := v.User.Must(ruleChangeNeeds); err != nil || web.StreamOf(v.Request) != nil {
+		return web.View{Template: "no-live-parts"}, err
 	}
-	if v.alarmRuleObstacle() != "" {
-		return view{redirect: alarmRulesAddress}, nil
+	if alarmRuleObstacle(v) != "" {
+		return web.View{Redirect: alarmRulesAddress}, nil
 	}
 	p, title, isNew := &ruleFormPage{}, "New alarm rule", v.PathValue("rule") == ""
 	err := p.prefill(v)
 	if v.PostForm.Has("measure") { // the input stays, even if the rule or the alarm is gone
 		p.typed = v.PostForm
-		if v.formError == nil && !v.wantsCommand() {
-			if p.Preview, err = v.previewRule(); err != nil {
-				v.formError = asPageError(err)
+		if v.FormError == nil && !forms.WantsCommand(v) {
+			if p.Preview, err = previewRule(v); err != nil {
+				v.FormError = web.AsError(err)
 			}
 		}
 	} else if err != nil {
-		return view{}, err
+		return web.View{}, err
 	}
-	if v.formError != nil {
-		p.wrong, p.problem, _ = strings.Cut(strings.TrimPrefix(v.formError.Message, "The "), ": ")
+	if v.FormError != nil {
+		p.wrong, p.problem, _ = strings.Cut(strings.TrimPrefix(v.FormError.Message, "The "), ": ")
 	}
 	if p.Preview != nil && p.Preview.Series == "" && !p.Preview.IsSilence {
-		p.Record = v.ruleRecordOffer()
+		p.Record = loadRuleRecordOffer(v)
 	}
-	if v.formError == nil && v.PostForm.Get("do") == "record" {
-		p.Notes = append(p.Notes, linkedNote{Text: "The value will be recorded from now on. The rule has not been saved yet."})
+	if v.FormError == nil && v.PostForm.Get("do") == "record" {
+		p.Notes = append(p.Notes, fleetchart.LinkedNote{Text: "The value will be recorded from now on. The rule has not been saved yet."})
 	}
-	if p.Hidden = hiddenFields(p.typed, "measure"); !isNew {
-		title, p.Hidden = "Change "+v.PathValue("rule"), hiddenFields(p.typed, "measure", "name", "shown")
+	if p.Hidden = forms.HiddenFields(p.typed, "measure"); !isNew {
+		title, p.Hidden = "Change "+v.PathValue("rule"), forms.HiddenFields(p.typed, "measure", "name", "shown")
 	}
 	if p.addFields(isNew); p.problem != "" && p.wrong == "" {
-		v.formError = &pageError{Status: v.formError.Status, Message: "Nothing was saved. Correct the highlighted field."}
+		v.FormError = &web.Error{Status: v.FormError.Status, Message: "Nothing was saved. Correct the highlighted field."}
 	}
-	return view{template: "rule-form", title: title, section: "alarms", data: p}, nil
+	return web.View{Template: "rule-form", Title: title, Section: "alarms", Data: p}, nil
 }
 
 // prefill starts from what the URL names: a rule, an alarm or a preset.
-func (p *ruleFormPage) prefill(v *visit) (err error) {
+func (p *ruleFormPage) prefill(v *web.Visit) (err error) {
 	switch q := v.URL.Query(); {
 	case v.PathValue("rule") != "":
 		var r *alarmrules.Rule
-		r, err = v.alarmRule()
-		p.typed, p.About = ruleToForm(readableJSON(r.Definition)), "Current rule: "+r.Status.Sentence
+		r, err = alarmRule(v)
+		p.typed, p.About = ruleToForm(jsonvalue.Encode(r.Definition)), "Current rule: "+r.Status.Sentence
 		p.typed.Set("shown", ruleDigest(r))
 	case q.Has("alarm"):
 		p.About = "Unlike a mapping, a rule can wait before it raises an alarm, increase the severity, and list the devices that it cannot evaluate."
-		p.typed, p.Notes, err = v.ruleFormOfAlarm(q.Get("alarm"))
+		p.typed, p.Notes, err = ruleFormOfAlarm(v, q.Get("alarm"))
 	default:
 		chosen := rulePresets[max(0, slices.IndexFunc(rulePresets, func(r rulePreset) bool { return r.ID == q.Get("preset") }))]
 		p.typed, p.About = chosen.form(), chosen.About
 		if chosen.ID == leakPresetID {
-			p.Notes = append(p.Notes, v.adaptLeakPreset(p.typed))
+			p.Notes = append(p.Notes, adaptLeakPreset(v, p.typed))
 		}
 		for _, r := range rulePresets {
-			p.Presets = append(p.Presets, tab{Name: r.Name, Address: "?preset=" + r.ID, Here: r == chosen})
+			p.Presets = append(p.Presets, web.Tab{Name: r.Name, Address: "?preset=" + r.ID, Here: r == chosen})
 		}
 	}
 	return err
@@ -185,12 +185,12 @@ func (p *ruleFormPage) addFields(isNew bool) {
 func (p *ruleFormPage) row(legend, prefix, names string) fieldRow {
 	row := fieldRow{Legend: legend}
 	for name := range strings.FieldsSeq(names) {
-		f := fieldView{fieldSpec: ruleFields[name], Name: prefix + name, Value: p.typed.Get(prefix + name), Type: "text"} // number pads lack the minus
-		if f.kind == switchValue {
+		f := forms.FieldView{FieldSpec: ruleFields[name], Name: prefix + name, Value: p.typed.Get(prefix + name), Type: "text"} // number pads lack the minus
+		if f.Kind == forms.SwitchValue {
 			f.Type = "checkbox"
 		}
 		if f.Name == p.wrong || strings.HasPrefix(p.wrong, f.Name+"[") || strings.HasPrefix(f.Name, p.wrong+".") && f.Options == nil {
-			f.Problem, p.wrong = failureSentence(p.problem), ""
+			f.Problem, p.wrong = prose.FailureSentence(p.problem), ""
 		}
 		row.Fields = append(row.Fields, f)
 	}
@@ -207,12 +207,12 @@ func newRuleFormPart(name, hint string, rows []fieldRow) ruleFormPart {
 			case f.Name == "observed" && f.Value == "":
 				set = append(set, "Not observed")
 			case f.Name == "observed", f.Value == "", f.Options != nil:
-			case f.kind == listValue:
+			case f.Kind == forms.ListValue:
 				part.Open = true
-			case f.kind == switchValue:
+			case f.Kind == forms.SwitchValue:
 				set = append(set, f.Label)
 			default:
-				set = append(set, f.Label+": "+clipForSentence(f.Value))
+				set = append(set, f.Label+": "+prose.ClipForSentence(f.Value))
 			}
 		}
 	}

@@ -1,4 +1,4 @@
-package ui
+package alarms
 
 import (
 	"cmp"
@@ -10,6 +10,14 @@ import (
 	"dormouse/codec/lwm2m"
 	"dormouse/codec/platform"
 	"dormouse/codec/rule"
+	"dormouse/node/ui/internal/kit/alarmquery"
+	"dormouse/node/ui/internal/kit/devicepage"
+	"dormouse/node/ui/internal/kit/fleetchart"
+	"dormouse/node/ui/internal/kit/forms"
+	"dormouse/node/ui/internal/kit/jsonvalue"
+	"dormouse/node/ui/internal/kit/pageurl"
+	"dormouse/node/ui/internal/kit/typeinfo"
+	"dormouse/node/ui/internal/kit/web"
 )
 
 // rulePreset is an alarm rule from which the form starts.
@@ -37,20 +45,20 @@ func (p rulePreset) form() url.Values {
 var notInRuleName = regexp.MustCompile(`[^A-Za-z0-9]+`)
 
 // ruleFormOfAlarm fills the form from the mapping that has raised an alarm. The notes say what the rule does differently.
-func (v *visit) ruleFormOfAlarm(id string) (form url.Values, notes []linkedNote, err error) {
-	var a alarm
-	if err := v.get(platform.AlarmsPath+"/"+url.PathEscape(id), nil, &a); err != nil {
+func ruleFormOfAlarm(v *web.Visit, id string) (form url.Values, notes []fleetchart.LinkedNote, err error) {
+	var a alarmquery.Alarm
+	if err := v.Get(platform.AlarmsPath+"/"+url.PathEscape(id), nil, &a); err != nil {
 		return nil, nil, err
 	}
-	path, err := lwm2m.ParsePath(a.mappedPath())
+	path, err := lwm2m.ParsePath(a.MappedPath())
 	if err != nil || path.Len() < 3 {
-		return nil, nil, invalidInput("Cannot create a rule from this alarm, because it was not raised by a resource mapping.")
+		return nil, nil, web.InvalidInput("Cannot create a rule from this alarm, because it was not raised by a resource mapping.")
 	}
 	name := strings.Trim(notInRuleName.ReplaceAllString(strings.TrimPrefix(a.Type, "c8y_"), "-"), "-")
-	form = ruleToForm(readableJSON(map[string]string{"name": name, "path": path.String(), "levels[0].severity": a.Severity}))
-	var t deviceType
-	if d, err := v.device(a.Source.ID); err == nil {
-		t, _ = v.typeOfObject(strconv.Itoa(int(path.Object())), d) // without it the user fills in the limit
+	form = ruleToForm(jsonvalue.Encode(map[string]string{"name": name, "path": path.String(), "levels[0].severity": a.Severity}))
+	var t typeinfo.DeviceType
+	if d, err := devicepage.LoadDevice(v, a.Source.ID); err == nil {
+		t, _ = typeOfObject(v, strconv.Itoa(int(path.Object())), d) // without it the user fills in the limit
 	}
 	difference := "The mapping has no limit that can be copied into a rule. A rule compares numbers, and treats Yes as 1 and No as 0."
 	for _, r := range t.Resources {
@@ -67,7 +75,7 @@ func (v *visit) ruleFormOfAlarm(id string) (form url.Values, notes []linkedNote,
 		if text := r.Mapping.Alarm.Text; !strings.ContainsAny(strings.NewReplacer("{value}", "", "{limit}", "").Replace(text), "{}") {
 			form.Set("text", text)
 		}
-		above, below, exact := limitsOfMapping(cmp.Or(r.Mapping.Alarm.When, &mappedRule{}), r.Type)
+		above, below, exact := limitsOfMapping(cmp.Or(r.Mapping.Alarm.When, &typeinfo.MappedRule{}), r.Type)
 		form.Set("levels[0].above", above)
 		form.Set("levels[0].below", below)
 		if exact {
@@ -75,18 +83,18 @@ func (v *visit) ruleFormOfAlarm(id string) (form url.Values, notes []linkedNote,
 		} else if above+below != "" {
 			difference = "The mapping also raises its alarm when the value is exactly " + above + below + ". A rule raises an alarm only when the value is beyond its limit."
 		}
-		link := choice{Name: "Open the mapping", Value: mappingAddress(t.ObjectID, t.Version, r.ID)}
-		notes = []linkedNote{{"The mapping continues to raise its own alarm until you turn that alarm off in the mapping.", []choice{link}}}
+		link := forms.Choice{Name: "Open the mapping", Value: pageurl.Mapping(t.ObjectID, t.Version, r.ID)}
+		notes = []fleetchart.LinkedNote{{Text: "The mapping continues to raise its own alarm until you turn that alarm off in the mapping.", Links: []forms.Choice{link}}}
 	}
 	if difference != "" {
-		notes = append(notes, linkedNote{Text: difference})
+		notes = append(notes, fleetchart.LinkedNote{Text: difference})
 	}
 	return form, notes, nil
 }
 
 // limitsOfMapping returns the limits of a level for the comparison of a mapping, or none. If they are exact,
 // the same values pass both.
-func limitsOfMapping(when *mappedRule, resourceType string) (above, below string, exact bool) {
+func limitsOfMapping(when *typeinfo.MappedRule, resourceType string) (above, below string, exact bool) {
 	if yes, err := strconv.ParseBool(when.Value); err == nil && resourceType == "Boolean" && (when.Rule == rule.Equals || when.Rule == rule.EqualsNot) {
 		if yes == (when.Rule == rule.Equals) {
 			return "0", "", true

@@ -1,4 +1,4 @@
-package ui
+package alarms
 
 import (
 	"net/http"
@@ -10,6 +10,13 @@ import (
 	"dormouse/internal/domain/alarmrule"
 	"dormouse/node/internal/devicedata/alarmrules"
 	"dormouse/node/internal/devicedata/suggest"
+	"dormouse/node/ui/internal/kit/fleetchart"
+	"dormouse/node/ui/internal/kit/pageurl"
+	"dormouse/node/ui/internal/kit/prose"
+	"dormouse/node/ui/internal/kit/recording"
+	"dormouse/node/ui/internal/kit/statelook"
+	"dormouse/node/ui/internal/kit/timerange"
+	"dormouse/node/ui/internal/kit/web"
 	"dormouse/node/ui/words"
 )
 
@@ -18,40 +25,40 @@ type rulePreview struct {
 	alarmrules.Preview
 	IsSilence                bool
 	Outcome, Basis, Coverage string
-	Chart                    *fleetChart
+	Chart                    *fleetchart.Chart
 	Reasons                  map[string][]alarmrules.BlindDevice
 	Rows                     []previewAlarmRow // the newest first
 }
 
 type previewAlarmRow struct {
-	Device          pageLink
+	Device          web.Link
 	Path            string // only if the rule has several
-	Severity        state
+	Severity        statelook.Look
 	Raised, Cleared words.Moment
 }
 
 // previewRule tries the posted rule on the last week.
-func (v *visit) previewRule() (*rulePreview, error) {
+func previewRule(v *web.Visit) (*rulePreview, error) {
 	body, err := formToRule(v.PostForm)
 	if err != nil {
 		return nil, err
 	}
-	measure := alarmrule.Measure(v.formText("measure"))
+	measure := alarmrule.Measure(v.FormText("measure"))
 	p := &rulePreview{IsSilence: measure == alarmrule.OfSilence, Reasons: map[string][]alarmrules.BlindDevice{}}
-	if err := v.do(http.MethodPost, alarmrules.PreviewPath, body, &p.Preview); err != nil {
+	if err := v.Do(http.MethodPost, alarmrules.PreviewPath, body, &p.Preview); err != nil {
 		return nil, err
 	}
 	p.describe()
 	for _, d := range p.BlindDevices {
 		p.Reasons[d.Reason] = append(p.Reasons[d.Reason], d)
 	}
-	path, _ := alarmrule.ParsePattern(v.formText("path")) // some measures have none
+	path, _ := alarmrule.ParsePattern(v.FormText("path")) // some measures have none
 	for _, a := range slices.Backward(p.Alarms) {
 		if !path.HasStar() {
 			a.Path = ""
 		}
-		device := pageLink{a.Name, deviceAddress(a.Device, "measurements")}
-		p.Rows = append(p.Rows, previewAlarmRow{device, a.Path, severities[a.Worst], v.clock.Moment(a.Raised.Time), v.clock.Moment(a.Cleared.Time)})
+		device := web.Link{Name: a.Name, Address: pageurl.Device(a.Device, "measurements")}
+		p.Rows = append(p.Rows, previewAlarmRow{device, a.Path, statelook.Severities[a.Worst], v.Clock.Moment(a.Raised.Time), v.Clock.Moment(a.Cleared.Time)})
 	}
 	if measure == alarmrule.OfValue && p.Series != "" {
 		p.addChart(v, path)
@@ -78,33 +85,33 @@ func (p *rulePreview) describe() {
 		}
 		p.Basis = "The rule was tested on " + words.Number(int64(p.Tested)) + " of " + words.Count(int64(p.Devices), "device") + "."
 		if n := int64(p.WithoutHistory); n > 0 {
-			p.Basis += " " + words.Number(n) + oneOrMany(n, " has", " have") + " no recorded values in that period."
+			p.Basis += " " + words.Number(n) + prose.OneOrMany(n, " has", " have") + " no recorded values in that period."
 		}
 	}
 }
 
 // addChart draws the posted levels over the values of the devices. The preview can do without it.
-func (p *rulePreview) addChart(v *visit, path alarmrule.Pattern) {
-	search, _ := filter.Parse(v.formText("filter")) // the API has accepted it
-	q, span := url.Values{"series": {p.Series}}, rangeUntilNow(rangeIndex("7d"), v.clock.Now)
+func (p *rulePreview) addChart(v *web.Visit, path alarmrule.Pattern) {
+	search, _ := filter.Parse(v.FormText("filter")) // the API has accepted it
+	q, span := url.Values{"series": {p.Series}}, timerange.UntilNow(timerange.Index("7d"), v.Clock.Now)
 	if path.HasStar() {
 		q.Set("instances", "all")
 	}
-	c, err := v.loadChart(search, q, &span)
+	c, err := fleetchart.Load(v, search, q, &span)
 	if err != nil {
-		p.Warnings = append(p.Warnings, "The chart cannot be shown. "+asPageError(err).Message)
+		p.Warnings = append(p.Warnings, "The chart cannot be shown. "+web.AsError(err).Message)
 		return
 	}
-	var limits []limitLine
+	var limits []fleetchart.LimitLine
 	for i := range alarmrule.MaxLevels {
 		for _, side := range []string{"above", "below"} {
-			if x, ok := parseDecimal(v.formText(levelPrefix(i) + side)); ok {
-				limits = append(limits, limitLine{Severity: severities[v.formText(levelPrefix(i)+"severity")], Side: side, value: x})
+			if x, ok := parseDecimal(v.FormText(levelPrefix(i) + side)); ok {
+				limits = append(limits, fleetchart.LimitLine{Severity: statelook.Severities[v.FormText(levelPrefix(i)+"severity")], Side: side, Value: x})
 			}
 		}
 	}
-	p.Chart = newFleetChart(&c, span, v.clock, limits...)
-	for _, note := range chartNotes(&c, q) {
+	p.Chart = fleetchart.New(&c, span, v.Clock, limits...)
+	for _, note := range fleetchart.Notes(&c, q) {
 		p.Warnings = append(p.Warnings, "About the chart: "+note.Text)
 	}
 }
@@ -113,14 +120,14 @@ func (p *rulePreview) addChart(v *visit, path alarmrule.Pattern) {
 // would not help.
 type ruleRecordOffer struct{ Name, Effect string }
 
-// ruleRecordOffer returns nil if the form names no resource, or a decoded field.
-func (v *visit) ruleRecordOffer() *ruleRecordOffer {
-	pattern, err := alarmrule.ParsePattern(v.formText("path"))
-	if err != nil || v.formText("field") != "" {
+// loadRuleRecordOffer returns nil if the form names no resource, or a decoded field.
+func loadRuleRecordOffer(v *web.Visit) *ruleRecordOffer {
+	pattern, err := alarmrule.ParsePattern(v.FormText("path"))
+	if err != nil || v.FormText("field") != "" {
 		return nil
 	}
 	path := pattern.First()
-	t, err := v.record(strconv.Itoa(int(path.Object())), "", true)
+	t, err := recording.Record(v, strconv.Itoa(int(path.Object())), "", true)
 	if err == nil && (t.Created || slices.ContainsFunc(t.Resources, func(r suggest.RecordedResource) bool { return r.ID == path.Resource() && !r.Kept })) {
 		return &ruleRecordOffer{t.Name, t.Describe()}
 	}
@@ -128,13 +135,13 @@ func (v *visit) ruleRecordOffer() *ruleRecordOffer {
 }
 
 // recordForRule records the object of the form's resource, and stays in the form.
-func recordForRule(v *visit) (string, error) {
-	path, err := alarmrule.ParsePattern(v.formText("path"))
+func recordForRule(v *web.Visit) (string, error) {
+	path, err := alarmrule.ParsePattern(v.FormText("path"))
 	if err != nil {
-		return "", invalidInput("path: %v", err)
+		return "", web.InvalidInput("path: %v", err)
 	}
-	if _, err := v.record(strconv.Itoa(int(path.First().Object())), "", false); err != nil {
+	if _, err := recording.Record(v, strconv.Itoa(int(path.First().Object())), "", false); err != nil {
 		return "", err
 	}
-	return "", errShowFormAgain
+	return "", web.ErrShowFormAgain
 }

@@ -1,4 +1,4 @@
-package ui
+package alarms
 
 import (
 	"cmp"
@@ -15,37 +15,36 @@ import (
 	"dormouse/internal/util/jsonobject"
 	"dormouse/node/backend"
 	"dormouse/node/internal/devicedata/alarmrules"
+	"dormouse/node/ui/internal/kit/alarmquery"
+	"dormouse/node/ui/internal/kit/devicepage"
+	"dormouse/node/ui/internal/kit/forms"
+	"dormouse/node/ui/internal/kit/jsonvalue"
+	"dormouse/node/ui/internal/kit/pageurl"
+	"dormouse/node/ui/internal/kit/paging"
+	"dormouse/node/ui/internal/kit/prose"
+	"dormouse/node/ui/internal/kit/web"
 	"dormouse/node/ui/words"
 )
 
 const (
-	alarmRulesAddress = Root + "alarms/rules"
+	alarmRulesAddress = web.Root + "alarms/rules"
 	// ruleChangeNeeds are the permissions to add, change and remove alarm rules.
-	ruleChangeNeeds = dataNeeds | access.ProtocolWrite
-	shelveNeeds     = dataNeeds | access.DataWrite
+	ruleChangeNeeds = pageurl.DataPermissions | access.ProtocolWrite
+	shelveNeeds     = pageurl.DataPermissions | access.DataWrite
 	// maxListedShelves limits the shelves of a rule in the list. Its own page has all.
 	maxListedShelves = 3
 )
 
-func init() {
-	actions := map[string]formAction{"unshelve": endShelf}
-	pages["alarms/rules"] = page{show: showAlarmRules, actions: actions}
-	pages["alarms/rules/{rule}"] = page{show: showAlarmRule, actions: actions}
-	pages["alarms/rules/{rule}/shelve"] = page{show: showShelveForm, actions: map[string]formAction{"shelve": changeAction(shelveRule)}}
-	pages["alarms/rules/{rule}/remove"] = page{show: confirmRemoveRule, actions: map[string]formAction{"confirm": removeRule}}
-	searchItems.add(menuItem{order: 31, name: "Alarm rules", address: "alarms/rules", needs: dataNeeds, keywords: "threshold limit geofence shelve"})
-}
-
 func alarmRuleAddress(name string) string { return alarmRulesAddress + "/" + url.PathEscape(name) }
 
-func (v *visit) alarmRuleObstacle() string {
-	return v.formatObstacle(format.Fourth, "have alarm rules")
+func alarmRuleObstacle(v *web.Visit) string {
+	return v.FormatObstacle(format.Fourth, "have alarm rules")
 }
 
 // alarmRule reads the rule that the URL names.
-func (v *visit) alarmRule() (*alarmrules.Rule, error) {
+func alarmRule(v *web.Visit) (*alarmrules.Rule, error) {
 	r := &alarmrules.Rule{}
-	return r, v.get(alarmrules.PathOf(v.PathValue("rule")), nil, r)
+	return r, v.Get(alarmrules.PathOf(v.PathValue("rule")), nil, r)
 }
 
 // alarmRulesPage lists all rules, or has one with the devices that it is blind for.
@@ -56,7 +55,7 @@ type alarmRulesPage struct {
 	CanChange, CanShelve bool
 
 	Blind []alarmrules.BlindDevice
-	Pager listPager
+	Pager paging.Pager
 	JSON  string // has what the sentence leaves out
 }
 
@@ -64,9 +63,9 @@ type alarmRulesPage struct {
 type alarmRuleRow struct {
 	*alarmrules.Rule
 	Address     string
-	Open        []pageLink // one for each type of its open alarms
+	Open        []web.Link // one for each type of its open alarms
 	Coverage    string
-	Flood       pageLink
+	Flood       web.Link
 	Shelves     []shelfRow
 	MoreShelves int
 }
@@ -76,42 +75,42 @@ type shelfRow struct {
 	Until             words.Moment
 }
 
-func showAlarmRules(v *visit) (view, error) {
-	if obstacle := v.alarmRuleObstacle(); obstacle != "" {
-		return view{template: "alarm-rules", title: "Alarm rules", section: "alarms", data: alarmRulesPage{Sentence: "Alarm rules", Obstacle: obstacle}}, nil
+func showAlarmRules(v *web.Visit) (web.View, error) {
+	if obstacle := alarmRuleObstacle(v); obstacle != "" {
+		return web.View{Template: "alarm-rules", Title: "Alarm rules", Section: "alarms", Data: alarmRulesPage{Sentence: "Alarm rules", Obstacle: obstacle}}, nil
 	}
 	var list alarmrules.List
-	if err := v.get(alarmrules.Path, nil, &list); err != nil {
-		return view{}, err
+	if err := v.Get(alarmrules.Path, nil, &list); err != nil {
+		return web.View{}, err
 	}
 	p, err := newAlarmRulesPage(v, maxListedShelves, list.Rules...)
 	if p.Sentence = "No alarm rules yet"; len(list.Rules) > 0 {
 		p.Sentence = words.Count(int64(len(list.Rules)), "alarm rule")
 	}
-	return view{template: "alarm-rules", title: "Alarm rules", section: "alarms", data: p}, err
+	return web.View{Template: "alarm-rules", Title: "Alarm rules", Section: "alarms", Data: p}, err
 }
 
-func showAlarmRule(v *visit) (view, error) {
-	r, err := v.alarmRule()
+func showAlarmRule(v *web.Visit) (web.View, error) {
+	r, err := alarmRule(v)
 	if err != nil {
-		return view{}, err
+		return web.View{}, err
 	}
 	p, err := newAlarmRulesPage(v, alarmrule.MaxShelves, *r)
-	p.JSON = readableJSON(r.Definition)
-	if err == nil && streamOf(v.Request) == nil {
-		p.Blind, p.Pager, err = getPagedList[alarmrules.BlindDevice](v, alarmrules.PathOf(r.Name)+"/blind", nil, "devices")
+	p.JSON = jsonvalue.Encode(r.Definition)
+	if err == nil && web.StreamOf(v.Request) == nil {
+		p.Blind, p.Pager, err = paging.Load[alarmrules.BlindDevice](v, alarmrules.PathOf(r.Name)+"/blind", nil, "devices")
 	}
-	return view{template: "alarm-rule", title: "Alarm rule " + r.Name, section: "alarms", data: p}, err
+	return web.View{Template: "alarm-rule", Title: "Alarm rule " + r.Name, Section: "alarms", Data: p}, err
 }
 
 // newAlarmRulesPage counts the open alarms itself, because a rule's status is as old as the last sweep.
-func newAlarmRulesPage(v *visit, maxShelves int, rules ...alarmrules.Rule) (alarmRulesPage, error) {
-	p := alarmRulesPage{Presets: rulePresets, CanChange: v.can(ruleChangeNeeds), CanShelve: v.can(shelveNeeds)}
+func newAlarmRulesPage(v *web.Visit, maxShelves int, rules ...alarmrules.Rule) (alarmRulesPage, error) {
+	p := alarmRulesPage{Presets: rulePresets, CanChange: v.Can(ruleChangeNeeds), CanShelve: v.Can(shelveNeeds)}
 	var open backend.AlarmGroups
-	if err := v.get(backend.AlarmGroupsPath, nil, &open); err != nil {
+	if err := v.Get(backend.AlarmGroupsPath, nil, &open); err != nil {
 		return p, err
 	}
-	v.setRefreshPause(2*time.Second + time.Duration(open.Total)*time.Millisecond)
+	v.SetRefreshPause(2*time.Second + time.Duration(open.Total)*time.Millisecond)
 	unlisted := open.Total
 	for _, g := range open.Groups {
 		unlisted -= g.Count
@@ -120,10 +119,10 @@ func newAlarmRulesPage(v *visit, maxShelves int, rules ...alarmrules.Rule) (alar
 		row := alarmRuleRow{
 			Rule: &r, Address: alarmRuleAddress(r.Name), Open: openAlarmLinks(r.Name, open.Groups),
 			Coverage: describeCoverage(r.Status.Blind, r.Status.Devices), MoreShelves: max(0, len(r.Status.Shelves)-maxShelves),
-			Flood: pageLink{describeFlood(r.Status.Flooded), alarmFilter{Type: alarmrule.FloodPrefix + r.Name}.address("")},
+			Flood: web.Link{Name: describeFlood(r.Status.Flooded), Address: alarmquery.Filter{Type: alarmrule.FloodPrefix + r.Name}.Address("")},
 		}
 		if unlisted > 0 && row.Open == nil && r.Status.Open > 0 { // there are too many types
-			row.Open = []pageLink{{words.Count(int64(r.Status.Open), "open alarm"), Root + "alarms"}}
+			row.Open = []web.Link{{Name: words.Count(int64(r.Status.Open), "open alarm"), Address: web.Root + "alarms"}}
 		}
 		if r.Status.Counting > 0 && r.Status.Devices == 0 {
 			row.Coverage = "Counting devices…"
@@ -131,9 +130,9 @@ func newAlarmRulesPage(v *visit, maxShelves int, rules ...alarmrules.Rule) (alar
 			row.Coverage += " so far"
 		}
 		for _, s := range r.Status.Shelves[:min(len(r.Status.Shelves), maxShelves)] {
-			shelf := shelfRow{For: "all devices", By: s.By, Until: v.clock.Moment(s.Until)}
+			shelf := shelfRow{For: "all devices", By: s.By, Until: v.Clock.Moment(s.Until)}
 			if s.Device != 0 {
-				shelf.DeviceID, shelf.For = s.Device.String(), v.nameOrID(s.Device.String())
+				shelf.DeviceID, shelf.For = s.Device.String(), nameOrID(v, s.Device.String())
 			}
 			row.Shelves = append(row.Shelves, shelf)
 		}
@@ -143,8 +142,8 @@ func newAlarmRulesPage(v *visit, maxShelves int, rules ...alarmrules.Rule) (alar
 }
 
 // nameOrID names a device that may be gone.
-func (v *visit) nameOrID(id string) string {
-	if d, err := v.device(id); err == nil {
+func nameOrID(v *web.Visit, id string) string {
+	if d, err := devicepage.LoadDevice(v, id); err == nil {
 		return d.Name
 	}
 	return "the device " + id
@@ -158,7 +157,7 @@ func ruleOfAlarm(alarmType string) (rule, instance string) {
 	return rule, instance
 }
 
-func openAlarmLinks(rule string, groups []backend.AlarmGroup) (links []pageLink) {
+func openAlarmLinks(rule string, groups []backend.AlarmGroup) (links []web.Link) {
 	counts := map[string]int64{}
 	for _, g := range groups {
 		if name, _ := ruleOfAlarm(g.Type); name == rule {
@@ -170,7 +169,7 @@ func openAlarmLinks(rule string, groups []backend.AlarmGroup) (links []pageLink)
 		if _, instance := ruleOfAlarm(alarmType); instance != "" && len(counts) > 1 {
 			text += " of instance " + instance
 		}
-		links = append(links, pageLink{text, alarmFilter{Type: alarmType}.address("")})
+		links = append(links, web.Link{Name: text, Address: alarmquery.Filter{Type: alarmType}.Address("")})
 	}
 	return links
 }
@@ -192,52 +191,52 @@ func describeFlood(cells []string) string {
 	case slices.Contains(cells, alarmrule.WholeScope):
 		return "Flood (mass outage): most of the rule's devices are silent"
 	}
-	return "Flood (mass outage): most devices are silent in " + oneOrMany(int64(len(cells)), "cell ", "the cells ") + clipForSentence(strings.Join(cells, ", "))
+	return "Flood (mass outage): most devices are silent in " + prose.OneOrMany(int64(len(cells)), "cell ", "the cells ") + prose.ClipForSentence(strings.Join(cells, ", "))
 }
 
 // showShelveForm asks for how long a rule shall raise nothing. The parameter "device" offers to shelve only that one.
-func showShelveForm(v *visit) (view, error) {
-	r, err := v.alarmRule()
-	if err = cmp.Or(v.user.Must(shelveNeeds), err); err != nil {
-		return view{}, err
+func showShelveForm(v *web.Visit) (web.View, error) {
+	r, err := alarmRule(v)
+	if err = cmp.Or(v.User.Must(shelveNeeds), err); err != nil {
+		return web.View{}, err
 	}
-	scope := input{Name: "deviceId", Label: "Devices", Type: "radio", Value: v.URL.Query().Get("device")}
+	scope := forms.Input{Name: "deviceId", Label: "Devices", Type: "radio", Value: v.URL.Query().Get("device")}
 	if scope.Value != "" {
-		scope.Options = []inputOption{{scope.Value, "Only " + v.nameOrID(scope.Value), "The rule still raises alarms for other devices."}}
+		scope.Options = []forms.InputOption{{Value: scope.Value, Label: "Only " + nameOrID(v, scope.Value), Hint: "The rule still raises alarms for other devices."}}
 	}
-	scope.Options = append(scope.Options, inputOption{"", "All devices", "The rule raises no alarms for any device."})
-	form := v.newChangeForm("shelve", "Shelve", "main", scope, input{Name: "for", Label: "For", Value: "8h", Required: true, Hint: "A duration such as 30m, 8h or 7d. The maximum is 30d."})
-	return view{template: "shelve-form", title: "Shelve " + r.Name, section: "alarms", data: form}, nil
+	scope.Options = append(scope.Options, forms.InputOption{Value: "", Label: "All devices", Hint: "The rule raises no alarms for any device."})
+	form := forms.NewChangeForm(v, "shelve", "Shelve", "main", scope, forms.Input{Name: "for", Label: "For", Value: "8h", Required: true, Hint: "A duration such as 30m, 8h or 7d. The maximum is 30d."})
+	return web.View{Template: "shelve-form", Title: "Shelve " + r.Name, Section: "alarms", Data: form}, nil
 }
 
-func shelveRule(v *visit) (apiChange, error) {
-	length, err := jsonobject.ParseDuration(v.formText("for"))
+func shelveRule(v *web.Visit) (forms.APIChange, error) {
+	length, err := jsonobject.ParseDuration(v.FormText("for"))
 	if err != nil || length == 0 { // 0 would end a shelf
-		return apiChange{}, invalidInput("“%s” is not a valid duration. Enter a duration such as 30m, 8h or 7d.", clipForSentence(v.formText("for")))
+		return forms.APIChange{}, web.InvalidInput("“%s” is not a valid duration. Enter a duration such as 30m, 8h or 7d.", prose.ClipForSentence(v.FormText("for")))
 	}
 	name, body := v.PathValue("rule"), map[string]any{"for": length}
-	if id := v.formText("deviceId"); id != "" {
+	if id := v.FormText("deviceId"); id != "" {
 		body["deviceId"] = id
 	}
-	return apiChange{method: http.MethodPost, path: alarmrules.PathOf(name) + "/shelve", body: body, next: alarmRuleAddress(name)}, nil
+	return forms.APIChange{Method: http.MethodPost, Path: alarmrules.PathOf(name) + "/shelve", Body: body, Next: alarmRuleAddress(name)}, nil
 }
 
-func endShelf(v *visit) (string, error) {
-	return "", v.do(http.MethodPost, alarmrules.PathOf(v.formText("rule"))+"/shelve", alarmrules.Shelving{Device: v.formText("deviceId")}, nil)
+func endShelf(v *web.Visit) (string, error) {
+	return "", v.Do(http.MethodPost, alarmrules.PathOf(v.FormText("rule"))+"/shelve", alarmrules.Shelving{Device: v.FormText("deviceId")}, nil)
 }
 
-func confirmRemoveRule(v *visit) (view, error) {
-	r, err := v.alarmRule()
+func confirmRemoveRule(v *web.Visit) (web.View, error) {
+	r, err := alarmRule(v)
 	if err != nil {
-		return view{}, err
+		return web.View{}, err
 	}
-	return v.confirmationView(ruleChangeNeeds, "alarms", confirmation{
-		Question: "Remove the alarm rule " + r.Name + "?", Button: "Remove the rule", Back: pageLink{r.Name, alarmRuleAddress(r.Name)},
+	return forms.ConfirmationView(v, ruleChangeNeeds, "alarms", forms.Confirmation{
+		Question: "Remove the alarm rule " + r.Name + "?", Button: "Remove the rule", Back: web.Link{Name: r.Name, Address: alarmRuleAddress(r.Name)},
 		Effect:  "Removing the rule clears its open alarms, and no new ones are raised. To silence the rule temporarily, shelve it instead.",
-		Command: v.cliCommand("rules remove " + r.Name),
+		Command: v.CliCommand("rules remove " + r.Name),
 	})
 }
 
-func removeRule(v *visit) (string, error) {
-	return alarmRulesAddress, v.do(http.MethodDelete, alarmrules.PathOf(v.PathValue("rule")), nil, nil)
+func removeRule(v *web.Visit) (string, error) {
+	return alarmRulesAddress, v.Do(http.MethodDelete, alarmrules.PathOf(v.PathValue("rule")), nil, nil)
 }

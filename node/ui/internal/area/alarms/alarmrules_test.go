@@ -1,4 +1,4 @@
-package ui
+package alarms
 
 import (
 	"cmp"
@@ -16,15 +16,21 @@ import (
 	"dormouse/codec/platform"
 	"dormouse/internal/domain/alarmrule"
 	"dormouse/node/backend"
+	"dormouse/node/ui/internal/kit/forms"
+	"dormouse/node/ui/internal/kit/jsonvalue"
+	"dormouse/node/ui/internal/kit/pageurl"
+	"dormouse/node/ui/internal/kit/typeinfo"
+	"dormouse/node/ui/internal/kit/web"
+	"dormouse/node/ui/internal/kit/webtest"
 )
 
 func parseTestRule(text string) (string, error) {
 	members, malformed := platform.ParseFragments([]byte(text))
 	d, err := alarmrule.Parse(members)
-	return readableJSON(d), cmp.Or(malformed, err)
+	return jsonvalue.Encode(d), cmp.Or(malformed, err)
 }
 
-func fieldsOfRuleForm(p ruleFormPage) (fields []fieldView) {
+func fieldsOfRuleForm(p ruleFormPage) (fields []forms.FieldView) {
 	p.addFields(true)
 	for _, part := range p.Parts {
 		for _, row := range part.Rows {
@@ -59,7 +65,7 @@ func TestRuleFormKeepsEveryMember(t *testing.T) {
 			posted.Set(f.Name, strings.ReplaceAll(f.Value, "\n", "\r\n"))
 		}
 		body, unread := formToRule(posted)
-		if got, err := parseTestRule(readableJSON(body)); got != want || unread != nil || err != nil {
+		if got, err := parseTestRule(jsonvalue.Encode(body)); got != want || unread != nil || err != nil {
 			t.Errorf("got  %s (%v, %v)\nwant %s", got, unread, err, want)
 		}
 	}
@@ -95,8 +101,8 @@ func TestRuleFormMarksWhatIsWrong(t *testing.T) {
 		body, err := formToRule(p.typed)
 		message, marked := "", ""
 		if err != nil {
-			message = asPageError(err).Message
-		} else if _, err = parseTestRule(readableJSON(body)); err != nil {
+			message = web.AsError(err).Message
+		} else if _, err = parseTestRule(jsonvalue.Encode(body)); err != nil {
 			message = err.Error()
 		}
 		p.wrong, p.problem, _ = strings.Cut(strings.TrimPrefix(message, "The "), ": ")
@@ -118,7 +124,7 @@ func TestLimitsOfMapping(t *testing.T) {
 		"Boolean string equals true": "0..true", "Boolean number equalsNot 1": ".1.true", "String string greater 5": "..false",
 	} {
 		f := strings.Fields(when)
-		above, below, exact := limitsOfMapping(&mappedRule{f[1], f[2], f[3]}, f[0])
+		above, below, exact := limitsOfMapping(&typeinfo.MappedRule{Type: f[1], Rule: f[2], Value: f[3]}, f[0])
 		if got := fmt.Sprint(above, ".", below, ".", exact); got != want {
 			t.Errorf("%s: %s, want %s", when, got, want)
 		}
@@ -130,7 +136,7 @@ func TestOpenAlarmsOfARule(t *testing.T) {
 	for _, rest := range []string{"cold_1", "cold_0", "cold_0", "cold-room"} {
 		groups = append(groups, backend.AlarmGroup{Type: alarmrule.TypePrefix + rest, Count: 1})
 	}
-	want := []pageLink{{"2 open alarms of instance 0", "/ui/alarms?type=dormouse_Rule_cold_0"}, {"1 open alarm of instance 1", "/ui/alarms?type=dormouse_Rule_cold_1"}}
+	want := []web.Link{{Name: "2 open alarms of instance 0", Address: "/ui/alarms?type=dormouse_Rule_cold_0"}, {Name: "1 open alarm of instance 1", Address: "/ui/alarms?type=dormouse_Rule_cold_1"}}
 	if got := openAlarmLinks("cold", groups); !slices.Equal(got, want) {
 		t.Error(got)
 	}
@@ -142,17 +148,17 @@ func TestListOfRules(t *testing.T) {
 		format.Third:  {"Not available yet"},
 		format.Fourth: {"Cannot evaluate 34 of 38 devices so far", "7 open alarms", "dormouse_Flood_quiet", "in cell &lt;b&gt;", "No such group."},
 	} {
-		s := &site{Options: Options{
+		s := webtest.NewSite(web.Options{
 			FormatLevel: func() format.Level { return level },
 			API:         http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { fmt.Fprint(w, answer) }),
-		}}
-		v := &visit{Request: httptest.NewRequest("GET", alarmRulesAddress, nil), site: s, user: &access.Principal{Permissions: dataNeeds}}
+		})
+		v := &web.Visit{Request: httptest.NewRequest("GET", alarmRulesAddress, nil), Site: s, User: &access.Principal{Permissions: pageurl.DataPermissions}}
 		shown, err := showAlarmRules(v)
 		if err != nil {
 			t.Fatal(err)
 		}
 		w := httptest.NewRecorder()
-		s.render(w, v, shown)
+		s.Render(w, v, shown)
 		for _, text := range texts {
 			if page := w.Body.String(); !strings.Contains(page, text) || strings.Contains(page, `class="btn`) {
 				t.Errorf("at level %d a reader's page lacks %q, or has a button:\n%s", level, text, page)

@@ -1,8 +1,6 @@
-package ui
+package alarms
 
 import (
-	"cmp"
-	"encoding/json"
 	"net/http"
 	"net/url"
 	"strconv"
@@ -15,22 +13,21 @@ import (
 	"dormouse/codec/platform"
 	"dormouse/internal/domain/alarmrule"
 	"dormouse/node/backend"
+	"dormouse/node/ui/internal/kit/alarmquery"
+	"dormouse/node/ui/internal/kit/campaignview"
+	"dormouse/node/ui/internal/kit/devicepage"
+	"dormouse/node/ui/internal/kit/jsonvalue"
+	"dormouse/node/ui/internal/kit/pageurl"
+	"dormouse/node/ui/internal/kit/prose"
+	"dormouse/node/ui/internal/kit/statelook"
+	"dormouse/node/ui/internal/kit/typeinfo"
+	"dormouse/node/ui/internal/kit/web"
 	"dormouse/node/ui/words"
 )
 
-func init() {
-	pages["devices/{id}/alarms"] = page{show: withDeviceHeader("alarms", showAlarms), actions: map[string]formAction{
-		"ack": setAlarmStatus("ACKNOWLEDGED"), "reopen": setAlarmStatus("ACTIVE"), "clear": setAlarmStatus("CLEARED"), "ackall": acknowledgeAll,
-	}}
-	deviceTabs.add(menuItem{order: 30, name: "Alarms", address: "alarms", needs: access.DataRead})
-}
-
-// rowsPerList is the page size of the lists of operations, alarms and messages.
-const rowsPerList = 50
-
 // alarmsPage lists the open and the cleared alarms of a device.
 type alarmsPage struct {
-	Top       *deviceHeader
+	Top       *devicepage.Header
 	Sentence  string
 	Open      []alarmRow
 	MoreOpen  bool // there are more open alarms than the page shows
@@ -46,75 +43,33 @@ type alarmsPage struct {
 // alarmRow is an alarm as a list shows it.
 type alarmRow struct {
 	ID, Text, Type string
-	Severity       state
+	Severity       statelook.Look
 	Status         string
 	Count          int64
 	First, Last    words.Moment
 	MappingAddress string // link to the mapping that the alarm is about
 	MappingLabel   string
-	Campaign       pageLink // link to the campaign whose pause has raised it
-	RuleLinks      []pageLink
+	Campaign       web.Link // link to the campaign whose pause has raised it
+	RuleLinks      []web.Link
 	Latest         string // the newest value of a mapping's alarm
 	LatestAt       words.Moment
 	ShelvedUntil   words.Moment // zero unless its rule is shelved for the device
 }
 
-// severities holds the look of each alarm severity.
-var severities = map[string]state{
-	"CRITICAL": {Icon: "s-failed", Kind: "bad", Word: "Critical"}, "MAJOR": {Icon: "s-late", Kind: "late", Word: "Major"},
-	"MINOR": {Icon: "s-unknown", Kind: "late", Word: "Minor"}, "WARNING": {Icon: "s-note", Kind: "idle", Word: "Warning"},
-}
-
-// alarm is an alarm as the API returns it.
-type alarm struct {
-	ID, Type, Text, Severity, Status        string
-	Count                                   int64
-	Time, FirstOccurrenceTime, CreationTime time.Time
-	LastUpdated                             time.Time
-	ResourcePath                            string
-	Source                                  struct{ ID, Name string }
-	Latest                                  struct {
-		Path, Time string // users can write anything here
-		Value      json.RawMessage
-	} `json:"dormouse_Latest"`
-}
-
-// mappedPath returns the resource whose mapping has raised the alarm, or "".
-func (a *alarm) mappedPath() string {
-	if strings.HasPrefix(a.Type, "c8y_LWM2M") || strings.HasPrefix(a.Type, "dormouse_") { // the server's own alarms name resources too
-		return a.Latest.Path
-	}
-	return cmp.Or(a.Latest.Path, a.ResourcePath)
-}
-
-// loadTime returns when the browser loaded the page. Lists only count the rows that are newer, so
-// that rows do not move while the user reads them.
-func (v *visit) loadTime() time.Time {
-	q := v.URL.Query()
-	if streamOf(v.Request) != nil {
-		if at, err := time.Parse(time.RFC3339Nano, q.Get("loaded")); err == nil {
-			return at
-		}
-	}
-	q.Set("loaded", v.clock.Now.UTC().Format(time.RFC3339Nano)) // the stream's URL inherits it
-	v.URL.RawQuery = q.Encode()
-	return v.clock.Now
-}
-
 // showAlarms lists a device's alarms. While the page is open, new alarms are only counted and
 // cleared ones stay in place, so that no row moves.
-func showAlarms(v *visit, top *deviceHeader) (view, error) {
-	p := &alarmsPage{Top: top, CanChange: v.can(access.DataWrite)}
+func showAlarms(v *web.Visit, top *devicepage.Header) (web.View, error) {
+	p := &alarmsPage{Top: top, CanChange: v.Can(access.DataWrite)}
 	after := v.URL.Query().Get("after")
-	since := v.loadTime()
-	open, more, err := getListPage[alarm](v, platform.AlarmsPath, platform.AlarmsList, url.Values{"source": {top.Device.ID}, "resolved": {"false"}, "pageSize": {"50"}})
+	since := v.LoadTime()
+	open, more, err := web.GetListPage[alarmquery.Alarm](v, platform.AlarmsPath, platform.AlarmsList, url.Values{"source": {top.Device.ID}, "resolved": {"false"}, "pageSize": {"50"}})
 	if err != nil {
-		return view{}, err
+		return web.View{}, err
 	}
-	q := nonEmptyQuery("source", top.Device.ID, "resolved", "true", "pageSize", "50", "cursor", after)
-	past, next, err := getListPage[alarm](v, platform.AlarmsPath, platform.AlarmsList, q)
+	q := web.NonEmptyQuery("source", top.Device.ID, "resolved", "true", "pageSize", "50", "cursor", after)
+	past, next, err := web.GetListPage[alarmquery.Alarm](v, platform.AlarmsPath, platform.AlarmsList, q)
 	if err != nil {
-		return view{}, err
+		return web.View{}, err
 	}
 	p.MoreOpen = more != ""
 	if next != "" {
@@ -137,7 +92,7 @@ func showAlarms(v *visit, top *deviceHeader) (view, error) {
 		p.Past = append(p.Past, row)
 	}
 	p.Sentence = alarmSentence(len(open), p.MoreOpen)
-	return view{template: "alarms", title: "Alarms, " + top.Device.Name, section: "devices", data: p}, nil
+	return web.View{Template: "alarms", Title: "Alarms, " + top.Device.Name, Section: "devices", Data: p}, nil
 }
 
 // alarmSentence says how many alarms are open. If more is set, there are more than n.
@@ -152,46 +107,46 @@ func alarmSentence(n int, more bool) string {
 }
 
 // newRow builds the row of an alarm. An alarm about a mapping gets a link to that mapping.
-func (p *alarmsPage) newRow(v *visit, a *alarm) alarmRow {
+func (p *alarmsPage) newRow(v *web.Visit, a *alarmquery.Alarm) alarmRow {
 	r := newAlarmRow(v, a, &p.shelves)
-	if path, is := mappingAlarmPath(a.Type); is && v.can(access.ProtocolRead) {
-		r.MappingAddress, r.MappingLabel = v.mappingLink(path, p.Top.Device)
+	if path, is := mappingAlarmPath(a.Type); is && v.Can(access.ProtocolRead) {
+		r.MappingAddress, r.MappingLabel = mappingLink(v, path, p.Top.Device)
 	}
 	return r
 }
 
-func newAlarmRow(v *visit, a *alarm, shelves *shelfFinder) alarmRow {
-	c := v.clock
-	r := alarmRow{ID: a.ID, Text: withInstance(a.Text, a.ResourcePath), Type: a.Type, Severity: severities[a.Severity], Status: a.Status, Count: a.Count, Last: c.Moment(a.Time)}
+func newAlarmRow(v *web.Visit, a *alarmquery.Alarm, shelves *shelfFinder) alarmRow {
+	c := v.Clock
+	r := alarmRow{ID: a.ID, Text: withInstance(a.Text, a.ResourcePath), Type: a.Type, Severity: statelook.Severities[a.Severity], Status: a.Status, Count: a.Count, Last: c.Moment(a.Time)}
 	r.First, r.ShelvedUntil = r.Last, c.Moment(shelves.shelvedUntil(v, a))
 	if !a.FirstOccurrenceTime.IsZero() {
 		r.First = c.Moment(a.FirstOccurrenceTime)
 	}
 	if at, err := time.Parse(time.RFC3339, a.Latest.Time); err == nil && a.Status != "CLEARED" {
-		r.Latest, r.LatestAt = clipForSentence(valueText(a.Latest.Value)), c.Moment(at)
+		r.Latest, r.LatestAt = prose.ClipForSentence(jsonvalue.ResourceText(a.Latest.Value)), c.Moment(at)
 		if a.ResourcePath != "" && a.Latest.Path != a.ResourcePath {
 			r.Latest = withInstance(r.Latest, a.Latest.Path)
 		}
 	}
-	r.Campaign, r.RuleLinks = v.pausedCampaignLink(a.Type), v.ruleLinks(a)
+	r.Campaign, r.RuleLinks = campaignview.PausedLink(v, a.Type), ruleLinks(v, a)
 	return r
 }
 
 // ruleLinks lead from an alarm to its rule, or from a mapping's alarm to the form of a new one.
-func (v *visit) ruleLinks(a *alarm) (links []pageLink) {
+func ruleLinks(v *web.Visit, a *alarmquery.Alarm) (links []web.Link) {
 	rule, _ := ruleOfAlarm(a.Type)
 	shelve := "/shelve?device=" + a.Source.ID
 	if name, isFlood := strings.CutPrefix(a.Type, alarmrule.FloodPrefix); isFlood {
 		rule, shelve = name, "/shelve"
 	}
-	if rule != "" && v.can(dataNeeds) {
-		links = append(links, pageLink{"Open the rule", alarmRuleAddress(rule)})
+	if rule != "" && v.Can(pageurl.DataPermissions) {
+		links = append(links, web.Link{Name: "Open the rule", Address: alarmRuleAddress(rule)})
 	}
-	if rule != "" && v.can(shelveNeeds) && a.Status != "CLEARED" {
-		links = append(links, pageLink{"Shelve…", alarmRuleAddress(rule) + shelve})
+	if rule != "" && v.Can(shelveNeeds) && a.Status != "CLEARED" {
+		links = append(links, web.Link{Name: "Shelve…", Address: alarmRuleAddress(rule) + shelve})
 	}
-	if a.mappedPath() != "" && v.can(ruleChangeNeeds) && v.alarmRuleObstacle() == "" {
-		links = append(links, pageLink{"Make this a rule", alarmRulesAddress + "/_new?alarm=" + a.ID})
+	if a.MappedPath() != "" && v.Can(ruleChangeNeeds) && alarmRuleObstacle(v) == "" {
+		links = append(links, web.Link{Name: "Make this a rule", Address: alarmRulesAddress + "/_new?alarm=" + a.ID})
 	}
 	return links
 }
@@ -209,15 +164,6 @@ func withInstance(text, path string) string {
 	return text + " (instance " + strconv.Itoa(int(p.Instance())) + ")"
 }
 
-// withResource appends the resource path to the text of an event, unless the text already
-// contains it.
-func withResource(text, path string) string {
-	if strings.Contains(text, path) {
-		return text
-	}
-	return text + " (" + path + ")"
-}
-
 // mappingAlarmPath returns the resource path in the type of an alarm about a missing or failed
 // mapping. For other alarms the second result is false.
 func mappingAlarmPath(alarmType string) (path string, is bool) {
@@ -229,38 +175,38 @@ func mappingAlarmPath(alarmType string) (path string, is bool) {
 
 // mappingLink returns a link to the mapping of a resource. If the object has no device type, it
 // links to the upload of types.
-func (v *visit) mappingLink(path string, d *device) (address, label string) {
+func mappingLink(v *web.Visit, path string, d *devicepage.Device) (address, label string) {
 	part := strings.Split(path+"///", "/") // padded, so that indexing a short path cannot panic
 	object, resource := part[1], part[3]
-	t, err := v.typeOfObject(object, d)
+	t, err := typeOfObject(v, object, d)
 	if err != nil {
-		return Root + "types", "Upload the device type for object " + object
+		return web.Root + "types", "Upload the device type for object " + object
 	}
 	id, _ := strconv.Atoi(resource) // the page chooses another if it has none of that ID
-	return mappingAddress(t.ObjectID, t.Version, id), "Edit the mapping in the device type"
+	return pageurl.Mapping(t.ObjectID, t.Version, id), "Edit the mapping in the device type"
 }
 
 // typeOfObject reads the device type of an object, in the version that a device lists.
-func (v *visit) typeOfObject(object string, d *device) (found deviceType, err error) {
+func typeOfObject(v *web.Visit, object string, d *devicepage.Device) (found typeinfo.DeviceType, err error) {
 	q := url.Values{}
-	for _, t := range parseRegisteredObjects(d.Registration.Objects) {
+	for _, t := range typeinfo.ParseRegisteredObjects(d.Registration.Objects) {
 		if t.Version != "" && object == strconv.Itoa(t.Object) {
 			q.Set("version", t.Version)
 		}
 	}
-	err = v.get(backend.ProtocolsPath+"/"+url.PathEscape(object), q, &found)
+	err = v.Get(backend.ProtocolsPath+"/"+url.PathEscape(object), q, &found)
 	return found, err
 }
 
 // setAlarmStatus returns the action that gives one alarm the status.
-func setAlarmStatus(status string) formAction {
-	return func(v *visit) (string, error) {
-		return "", v.do(http.MethodPut, platform.AlarmsPath+"/"+url.PathEscape(v.PostFormValue("id")), map[string]string{"status": status}, nil)
+func setAlarmStatus(status string) web.FormAction {
+	return func(v *web.Visit) (string, error) {
+		return "", v.Do(http.MethodPut, platform.AlarmsPath+"/"+url.PathEscape(v.PostFormValue("id")), map[string]string{"status": status}, nil)
 	}
 }
 
 // acknowledgeAll acknowledges all active alarms of the device.
-func acknowledgeAll(v *visit) (string, error) {
+func acknowledgeAll(v *web.Visit) (string, error) {
 	q := url.Values{"source": {v.PathValue("id")}, "status": {"ACTIVE"}}
-	return "", v.do(http.MethodPut, platform.AlarmsPath+"?"+q.Encode(), map[string]string{"status": "ACKNOWLEDGED"}, nil)
+	return "", v.Do(http.MethodPut, platform.AlarmsPath+"?"+q.Encode(), map[string]string{"status": "ACKNOWLEDGED"}, nil)
 }

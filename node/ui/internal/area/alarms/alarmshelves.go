@@ -1,4 +1,4 @@
-package ui
+package alarms
 
 import (
 	"strings"
@@ -7,6 +7,9 @@ import (
 	"dormouse/internal/domain/alarmrule"
 	"dormouse/internal/util/timing"
 	"dormouse/node/internal/devicedata/alarmrules"
+	"dormouse/node/ui/internal/kit/alarmquery"
+	"dormouse/node/ui/internal/kit/pageurl"
+	"dormouse/node/ui/internal/kit/web"
 )
 
 // shelfFinder tells which alarms of a page are shelved. It reads the rules at most once, and only if the page has an
@@ -16,17 +19,17 @@ type shelfFinder struct {
 }
 
 // shelvedUntil returns the end of the shelving period that covers an acknowledged alarm, or the zero time.
-func (f *shelfFinder) shelvedUntil(v *visit, a *alarm) (end time.Time) {
+func (f *shelfFinder) shelvedUntil(v *web.Visit, a *alarmquery.Alarm) (end time.Time) {
 	name, _ := ruleOfAlarm(a.Type)
 	if flooded, isFlood := strings.CutPrefix(a.Type, alarmrule.FloodPrefix); isFlood {
 		name = flooded
 	}
-	if name == "" || a.Status != "ACKNOWLEDGED" || !v.can(dataNeeds) {
+	if name == "" || a.Status != "ACKNOWLEDGED" || !v.Can(pageurl.DataPermissions) {
 		return end
 	}
 	if f.rules == nil {
 		f.rules = new(alarmrules.List)
-		_ = v.get(alarmrules.Path, nil, f.rules) // without the rules, the alarm shows as acknowledged
+		_ = v.Get(alarmrules.Path, nil, f.rules) // without the rules, the alarm shows as acknowledged
 	}
 	for i := range f.rules.Rules {
 		r := &f.rules.Rules[i]

@@ -1,21 +1,10 @@
-package ui
+package alarms
 
 import (
 	"testing"
 
 	"dormouse/node/backend"
 )
-
-func TestHeadlineIsNotCalmWithAlarms(t *testing.T) {
-	all := backend.Census{By: map[string]map[string]int64{"state": {"asleep": 30}, backend.WorstAlarm: {"major": 2, "warning": 1}}}
-	if got := deviceListHeadline(parsed(t, "group:North"), backend.FoundCount{Total: 30, Exact: true}, all.By); got != "30 devices in North, 3 of them with open alarms" {
-		t.Error(got)
-	}
-	counts := countAlarmedDevices(all.By[backend.WorstAlarm], func(words string) string { return words })
-	if len(counts) != 2 || counts[1].Address != "alarm:warning -alarm:critical,major,minor" || len(parsed(t, counts[1].Address).Words) != 2 {
-		t.Errorf("%+v", counts)
-	}
-}
 
 func TestTitleOfAlarmGroup(t *testing.T) {
 	for want, g := range map[string]backend.AlarmGroup{

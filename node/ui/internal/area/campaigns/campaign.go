@@ -1,4 +1,4 @@
-package ui
+package campaigns
 
 import (
 	"cmp"
@@ -12,14 +12,12 @@ import (
 	"dormouse/codec/platform"
 	"dormouse/node/client"
 	"dormouse/node/internal/campaigns/campaign"
+	"dormouse/node/ui/internal/kit/campaignview"
+	"dormouse/node/ui/internal/kit/deviceselection"
+	"dormouse/node/ui/internal/kit/pageurl"
+	"dormouse/node/ui/internal/kit/web"
 	"dormouse/node/ui/words"
 )
-
-func init() {
-	pages["firmware/campaigns/{campaign}"] = page{show: showCampaign, actions: map[string]formAction{
-		"pause": campaignAction("pause"), "resume": resumeCampaign, "next": openNextWave, "retry": retryCampaign,
-	}}
-}
 
 const (
 	// maxUnderWayRows is how many devices under way the page of a campaign shows.
@@ -29,19 +27,19 @@ const (
 	underWayTimeout = 150 * time.Millisecond
 )
 
-func campaignPath(v *visit) string {
+func campaignPath(v *web.Visit) string {
 	return campaign.Path + "/" + url.PathEscape(v.PathValue("campaign"))
 }
 
-// campaign reads the campaign of the URL.
-func (v *visit) campaign() (*campaign.Campaign, error) {
+// loadCampaign reads the campaign of the URL.
+func loadCampaign(v *web.Visit) (*campaign.Campaign, error) {
 	c := new(campaign.Campaign)
-	return c, v.get(campaignPath(v), nil, c)
+	return c, v.Get(campaignPath(v), nil, c)
 }
 
 // campaignPage is one campaign.
 type campaignPage struct {
-	campaignRow
+	campaignview.Row
 	Title    string
 	Buttons  []campaignButton
 	Waves    waveTable
@@ -50,19 +48,19 @@ type campaignPage struct {
 	Forecast *forecastChart
 	UnderWay *underWayList // nil if no device is
 	Plan     []planFact
-	Changes  []pageLink // to the forms that change it
+	Changes  []web.Link // to the forms that change it
 }
 
 // causeRow is the devices that have one cause.
 type causeRow struct {
 	Count, Address       string
 	Text, Shared, Advice string
-	Exclude              pageLink
+	Exclude              web.Link
 }
 
 // underWayList is the first devices that have an open operation.
 type underWayList struct {
-	All     pageLink
+	All     web.Link
 	Devices []campaignDeviceRow
 	Late    bool // they could not be read in time
 }
@@ -70,43 +68,43 @@ type underWayList struct {
 // planFact is a part of the plan, in words.
 type planFact struct {
 	Label string
-	pageLink
+	web.Link
 }
 
-func showCampaign(v *visit) (view, error) {
-	c, err := v.campaign()
+func showCampaign(v *web.Visit) (web.View, error) {
+	c, err := loadCampaign(v)
 	if err != nil {
-		return view{}, err
+		return web.View{}, err
 	}
 	p := newCampaignPage(v, c)
-	if n := underWayGroup.count(&c.Counts); n > 0 {
+	if n := campaignview.UnderWayGroup.Count(&c.Counts); n > 0 {
 		p.UnderWay = readUnderWay(v, c)
 	}
-	return view{template: "campaign", title: p.Title, section: "firmware", data: p}, nil
+	return web.View{Template: "campaign", Title: p.Title, Section: "firmware", Data: p}, nil
 }
 
-func newCampaignPage(v *visit, c *campaign.Campaign) *campaignPage {
+func newCampaignPage(v *web.Visit, c *campaign.Campaign) *campaignPage {
 	n := &c.Counts
 	p := &campaignPage{
-		campaignRow: newCampaignRow(v, c), Waves: newWaveTable(c, v.clock), Plan: planFacts(v, c),
-		Forecast: newForecastChart(c.Forecast, n.Total-n.Failed-n.Skipped-n.Cancelled-n.Removed, v.clock),
+		Row: campaignview.NewRow(v, c), Waves: newWaveTable(c, v.Clock), Plan: planFacts(v, c),
+		Forecast: newForecastChart(c.Forecast, n.Total-n.Failed-n.Skipped-n.Cancelled-n.Removed, v.Clock),
 	}
 	p.Title = p.State.Word + ": " + c.Name
-	mayChange := v.can(access.OperationCreate)
+	mayChange := v.Can(access.OperationCreate)
 	if mayChange {
-		p.Buttons = campaignButtons(c, v.loadTime())
+		p.Buttons = campaignButtons(c, v.LoadTime())
 	}
 	if mayChange && mayChangePlan(c) && c.State != campaign.Draft {
-		p.Changes = []pageLink{{"Change limits", p.Address + "/edit"}, {"Exclude devices", p.Address + "/exclude"}}
+		p.Changes = []web.Link{{Name: "Change limits", Address: p.Address + "/edit"}, {Name: "Exclude devices", Address: p.Address + "/exclude"}}
 	}
 	for i := range c.Causes {
 		cause := &c.Causes[i]
 		row := causeRow{
 			Count: words.Number(cause.Count), Address: campaignDevicesAddress(c.ID, client.CampaignDeviceFilter{Cause: string(cause.Cause)}),
-			Text: cause.Text, Shared: describeShared(cause), Advice: cause.Advice,
+			Text: cause.Text, Shared: campaignview.DescribeShared(cause), Advice: cause.Advice,
 		}
 		if s := cause.Shared; s != nil && p.Changes != nil && !slices.Contains(c.Exclusions, s.Filter) {
-			row.Exclude = pageLink{"Exclude " + traitName(s) + "…", p.Address + "/exclude?q=" + url.QueryEscape(s.Filter)}
+			row.Exclude = web.Link{Name: "Exclude " + campaignview.TraitName(s) + "…", Address: p.Address + "/exclude?q=" + url.QueryEscape(s.Filter)}
 		}
 		if cause.Bad {
 			p.Failures = append(p.Failures, row)
@@ -118,45 +116,45 @@ func newCampaignPage(v *visit, c *campaign.Campaign) *campaignPage {
 }
 
 // readUnderWay reads the first devices under way, those that listen before those that sleep.
-func readUnderWay(v *visit, c *campaign.Campaign) *underWayList {
+func readUnderWay(v *web.Visit, c *campaign.Campaign) *underWayList {
 	limit := underWayTimeout
-	if streamOf(v.Request) != nil {
-		limit = sidebarTimeout
+	if web.StreamOf(v.Request) != nil {
+		limit = web.SidebarTimeout
 	}
-	v, cancel := withTimeout(v, limit)
+	v, cancel := web.WithTimeout(v, limit)
 	defer cancel()
-	all := client.CampaignDeviceFilter{States: underWayGroup.states}
-	list := &underWayList{All: pageLink{"All " + words.Number(underWayGroup.count(&c.Counts)), campaignDevicesAddress(c.ID, all)}}
+	all := client.CampaignDeviceFilter{States: campaignview.UnderWayGroup.States}
+	list := &underWayList{All: web.Link{Name: "All " + words.Number(campaignview.UnderWayGroup.Count(&c.Counts)), Address: campaignDevicesAddress(c.ID, all)}}
 	for i, count := range []int64{c.Counts.Running, c.Counts.Asleep} {
 		wanted := min(count, int64(maxUnderWayRows-len(list.Devices)))
 		if wanted == 0 {
 			continue
 		}
-		query := url.Values{"state": {underWayGroup.states[i]}, "pageSize": {strconv.FormatInt(wanted, 10)}}
-		devices, _, err := getListPage[campaign.Device](v, campaignPath(v)+"/devices", "devices", query)
-		list.Devices, list.Late = append(list.Devices, campaignDeviceRows(c, devices, v.clock)...), list.Late || err != nil
+		query := url.Values{"state": {campaignview.UnderWayGroup.States[i]}, "pageSize": {strconv.FormatInt(wanted, 10)}}
+		devices, _, err := web.GetListPage[campaign.Device](v, campaignPath(v)+"/devices", "devices", query)
+		list.Devices, list.Late = append(list.Devices, campaignDeviceRows(c, devices, v.Clock)...), list.Late || err != nil
 	}
 	return list
 }
 
 // planFacts describes the plan of a campaign, and who made it.
-func planFacts(v *visit, c *campaign.Campaign) (facts []planFact) {
+func planFacts(v *web.Visit, c *campaign.Campaign) (facts []planFact) {
 	add := func(label, text, address string) {
 		if text != "" {
-			facts = append(facts, planFact{label, pageLink{text, address}})
+			facts = append(facts, planFact{label, web.Link{Name: text, Address: address}})
 		}
 	}
 	stamp := func(t time.Time) string {
 		if t.IsZero() {
 			return ""
 		}
-		return v.clock.Stamp(t)
+		return v.Clock.Stamp(t)
 	}
-	add("Sends", describePlanChange(&c.Plan), "")
+	add("Sends", campaignview.DescribePlanChange(&c.Plan), "")
 	if c.Profile != nil {
 		add("Revision", fmt.Sprint(c.Profile.Revision, ". Later changes to the profile are not sent."), "")
-		if v.can(access.InventoryRead | access.DataRead) {
-			add("Profile", "The profile's current values, and the devices that have drifted", Root+"profiles")
+		if v.Can(access.InventoryRead | access.DataRead) {
+			add("Profile", "The profile's current values, and the devices that have drifted", web.Root+"profiles")
 		}
 	}
 	targets := describeTargets(v, &c.Targets)
@@ -166,13 +164,13 @@ func planFacts(v *visit, c *campaign.Campaign) (facts []planFact) {
 	}
 	add("Requires", c.Requires, "")
 	for _, filter := range c.Exclusions {
-		add("Without", filter, devicesAddress(filter))
+		add("Without", filter, pageurl.Devices(filter))
 	}
 	for _, fold := range campaignFolds {
 		add(fold.name, fold.describe(&c.Plan), "")
 	}
 	add("Note", c.Note, "")
-	add("Created", stamp(c.Created)+", by "+v.shortActor(c.Creator), "")
+	add("Created", stamp(c.Created)+", by "+v.ShortActor(c.Creator), "")
 	if c.State == campaign.Draft || c.State == campaign.Scheduled {
 		add("Not before", stamp(c.Start), "")
 	} else {
@@ -187,19 +185,19 @@ func planFacts(v *visit, c *campaign.Campaign) (facts []planFact) {
 }
 
 // describeTargets says how the devices were selected, with a link if there is a page for that.
-func describeTargets(v *visit, t *campaign.Targets) pageLink {
+func describeTargets(v *web.Visit, t *campaign.Targets) web.Link {
 	if t.FailedParent != 0 { // the page of a bulk operation leads on to its campaign
-		return pageLink{fmt.Sprint("the devices that failed in campaign or bulk operation ", t.FailedParent), bulkAddress(t.FailedParent)}
+		return web.Link{Name: fmt.Sprint("the devices that failed in campaign or bulk operation ", t.FailedParent), Address: pageurl.Bulk(t.FailedParent)}
 	}
 	if t.Filter == "" && t.Group == 0 {
-		return pageLink{Name: "individually selected devices"}
+		return web.Link{Name: "individually selected devices"}
 	}
 	if t.Filter != "" && t.Filter != platform.AllDevices {
-		return pageLink{"the devices that match “" + t.Filter + "”", devicesAddress(t.Filter)}
+		return web.Link{Name: "the devices that match “" + t.Filter + "”", Address: pageurl.Devices(t.Filter)}
 	}
 	b := platform.BulkOperation{Filter: t.Filter}
 	if t.Group != 0 {
 		b.Group = t.Group.String()
 	}
-	return bulkSource(v, &b)
+	return deviceselection.DescribeSource(v, &b)
 }

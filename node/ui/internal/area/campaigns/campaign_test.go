@@ -1,9 +1,8 @@
-package ui
+package campaigns
 
 import (
 	"fmt"
 	"slices"
-	"strconv"
 	"strings"
 	"testing"
 	"time"
@@ -11,6 +10,8 @@ import (
 	"dormouse/actors/access"
 	"dormouse/internal/domain/participant"
 	"dormouse/node/internal/campaigns/campaign"
+	"dormouse/node/ui/internal/kit/campaignview"
+	"dormouse/node/ui/internal/kit/web"
 	"dormouse/node/ui/words"
 )
 
@@ -49,7 +50,7 @@ func TestCampaignHeadlineAndButtons(t *testing.T) {
 		for _, b := range campaignButtons(&test.c, campaignClock.Now) {
 			buttons = append(buttons, b.Label+map[string]string{"main": "*"}[b.Style])
 		}
-		headline := campaignHeadline(&visit{clock: campaignClock, user: &access.Principal{Tenant: "north"}}, &test.c)
+		headline := campaignview.Headline(&web.Visit{Clock: campaignClock, User: &access.Principal{Tenant: "north"}}, &test.c)
 		if got := strings.Join(buttons, "; "); headline != test.headline || got != test.buttons {
 			t.Errorf("got  %s [%s]\nwant %s [%s]", headline, got, test.headline, test.buttons)
 		}
@@ -60,28 +61,20 @@ func TestCampaignHeadlineAndButtons(t *testing.T) {
 func TestCountGroupsHoldEachStateOnce(t *testing.T) {
 	n := campaign.Counts{Planned: 1, Asleep: 2, Running: 4, Silent: 8, Succeeded: 16, Failed: 32, Skipped: 64, Cancelled: 128, Removed: 256, Total: 511}
 	var sum int64
-	for _, g := range countGroups {
+	for _, g := range campaignview.CountGroups {
 		var linked int64
-		for _, name := range g.states {
+		for _, name := range g.States {
 			linked += 1 << slices.Index(participant.StateNames[:], name)
 			if participantStates[name].Icon == "" {
 				t.Errorf("%s has no look", name)
 			}
 		}
-		if sum += g.count(&n); linked != g.count(&n) {
-			t.Errorf("%s counts %b, and links to %b", g.Word, g.count(&n), linked)
+		if sum += g.Count(&n); linked != g.Count(&n) {
+			t.Errorf("%s counts %b, and links to %b", g.Word, g.Count(&n), linked)
 		}
 	}
 	if sum != n.Total {
 		t.Errorf("the figures add up to %d of %d", sum, n.Total)
-	}
-}
-
-func TestOneFailureInAMillionIsVisible(t *testing.T) {
-	bar := campaignBar(&campaign.Counts{Total: 1_000_000, Succeeded: 999_999, Failed: 1})
-	percent := func(text string) float64 { f, _ := strconv.ParseFloat(strings.TrimSuffix(text, "%"), 64); return f }
-	if len(bar) != 2 || percent(bar[1].Width) < 0.5 || percent(bar[1].X)+percent(bar[1].Width) > 100.01 {
-		t.Errorf("%v", bar)
 	}
 }
 
@@ -107,7 +100,7 @@ func TestForecastChart(t *testing.T) {
 func TestCampaignTimesAreInTheUsersZone(t *testing.T) {
 	clock := words.Clock{Now: campaignClock.Now, Zone: berlin}
 	c := &campaign.Campaign{State: campaign.Running, Plan: campaign.DefaultPlan(), Text: "It soaks until 2027-03-02 14:00 UTC.", Progress: []campaign.WaveProgress{{Opened: clock.Now}}}
-	if got, want := campaignDetail(c, clock), "It soaks until 2 Mar 2027, 15:00."; got != want {
+	if got, want := campaignview.Detail(c, clock), "It soaks until 2 Mar 2027, 15:00."; got != want {
 		t.Errorf("got %s, want %s", got, want)
 	}
 	f := &campaign.Forecast{Text: "95 % by 1 March 23:30 UTC, limited by the window.", LimitedBy: "the window", Most: clock.Now.Add(570 * time.Minute)}

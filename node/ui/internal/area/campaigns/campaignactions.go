@@ -1,4 +1,4 @@
-package ui
+package campaigns
 
 import (
 	"encoding/json"
@@ -12,32 +12,27 @@ import (
 	"dormouse/internal/domain/participant"
 	"dormouse/node/internal/campaigns/campaign"
 	"dormouse/node/internal/front/hazard"
+	"dormouse/node/ui/internal/kit/campaignview"
+	"dormouse/node/ui/internal/kit/forms"
+	"dormouse/node/ui/internal/kit/prose"
+	"dormouse/node/ui/internal/kit/web"
 	"dormouse/node/ui/words"
 )
-
-func init() {
-	const below = "firmware/campaigns/{campaign}/"
-	pages[below+"start"] = page{show: confirmCampaignStart, actions: map[string]formAction{"start": startDraft}}
-	pages[below+"next"] = page{show: confirmNextWave, actions: map[string]formAction{"confirm": openNextWave}}
-	pages[below+"stop"] = page{show: confirmCampaignStop, actions: map[string]formAction{"confirm": campaignAction("stop")}}
-	pages[below+"remove"] = page{show: confirmCampaignRemoval, actions: map[string]formAction{"confirm": removeCampaign}}
-	pages[below+"exclude"] = page{show: showExclusionForm, actions: map[string]formAction{"exclude": changeAction(excludeFromCampaign)}}
-}
 
 // campaignButton is a link to a page that asks first, or else posts the action Do.
 type campaignButton struct {
 	Label, Style string
 	Address, Do  string
-	Inputs       []input // hidden ones
+	Inputs       []forms.Input // hidden ones
 }
 
 // campaignButtons returns the buttons that suit the state of a campaign, the main one last. The
 // time at which the page was loaded makes the key against a double click.
 func campaignButtons(c *campaign.Campaign, loaded time.Time) (list []campaignButton) {
 	link := func(label, style, below string) {
-		list = append(list, campaignButton{Label: label, Style: style, Address: campaignAddress(c.ID) + below})
+		list = append(list, campaignButton{Label: label, Style: style, Address: campaignview.Address(c.ID) + below})
 	}
-	post := func(label, style, do string, inputs ...input) {
+	post := func(label, style, do string, inputs ...forms.Input) {
 		list = append(list, campaignButton{Label: label, Style: style, Do: do, Inputs: inputs})
 	}
 	switch c.State {
@@ -48,30 +43,30 @@ func campaignButtons(c *campaign.Campaign, loaded time.Time) (list []campaignBut
 	case campaign.Scheduled, campaign.Running:
 		link("Stop permanently…", "danger", "/stop")
 		if c.NextWave > 0 && !c.WaitsForPerson && c.State == campaign.Running {
-			link("Open "+waveName(c.WaveToOpen())+" now…", "", fmt.Sprint("/next?wave=", c.NextWave))
+			link("Open "+campaignview.WaveName(c.WaveToOpen())+" now…", "", fmt.Sprint("/next?wave=", c.NextWave))
 		}
 		post("Pause", "", "pause")
 		if c.NextWave > 0 && c.WaitsForPerson {
-			post("Open "+waveName(c.WaveToOpen()), "main", "next", hiddenInput("wave", strconv.Itoa(c.NextWave)))
+			post("Open "+campaignview.WaveName(c.WaveToOpen()), "main", "next", forms.HiddenInput("wave", strconv.Itoa(c.NextWave)))
 		}
 	case campaign.Paused:
 		link("Stop permanently…", "danger", "/stop")
-		seen := hiddenInput("pause", pauseStamp(c))
-		switch cause := suspectCause(c); {
+		seen := forms.HiddenInput("pause", pauseStamp(c))
+		switch cause := campaignview.SuspectCause(c); {
 		case c.MayRepeat():
-			post("Resume, even if devices get the change twice", "", "resume", seen, hiddenInput("rerun", "true"))
+			post("Resume, even if devices get the change twice", "", "resume", seen, forms.HiddenInput("rerun", "true"))
 		case c.Pause == nil || c.Pause.Kind == campaign.ByPerson || c.Pause.Kind == campaign.ByRestore || c.Pause.Kind == campaign.ByGroup:
 			post("Resume", "main", "resume", seen)
 		case cause == nil: // nothing speaks for going on, so it is no main button
 			post("Resume anyway", "", "resume", seen)
 		default:
 			post("Resume with all devices", "", "resume", seen)
-			post("Resume without "+traitName(cause.Shared), "main", "resume", seen, hiddenInput("without", cause.Shared.Filter))
+			post("Resume without "+campaignview.TraitName(cause.Shared), "main", "resume", seen, forms.HiddenInput("without", cause.Shared.Filter))
 		}
 	case campaign.Ended:
 		link("Remove…", "danger", "/remove")
 		if c.Counts.Failed > 0 {
-			post("Try the failed ones again", "", "retry", hiddenInput("once", fmt.Sprint("retry-", c.ID, "-", loaded.UnixNano())))
+			post("Try the failed ones again", "", "retry", forms.HiddenInput("once", fmt.Sprint("retry-", c.ID, "-", loaded.UnixNano())))
 		}
 	}
 	return list
@@ -85,89 +80,89 @@ func pauseStamp(c *campaign.Campaign) string {
 	return strconv.FormatInt(c.Pause.Time.UnixMilli(), 10)
 }
 
-func (v *visit) campaignPageAddress() string {
-	return campaignsAddress + strings.TrimPrefix(campaignPath(v), campaign.Path)
+func campaignPageAddress(v *web.Visit) string {
+	return campaignview.ListAddress + strings.TrimPrefix(campaignPath(v), campaign.Path)
 }
 
 // campaignAction returns the action that posts a verb without a body, and leads to the campaign.
-func campaignAction(verb string) formAction {
-	return func(v *visit) (string, error) {
-		return v.campaignPageAddress(), v.do(http.MethodPost, campaignPath(v)+"/"+verb, nil, nil)
+func campaignAction(verb string) web.FormAction {
+	return func(v *web.Visit) (string, error) {
+		return campaignPageAddress(v), v.Do(http.MethodPost, campaignPath(v)+"/"+verb, nil, nil)
 	}
 }
 
 // resumeCampaign ends the pause that the user has seen. It first excludes the devices that the field
 // "without" names, so that none of them gets a permit.
-func resumeCampaign(v *visit) (string, error) {
-	c, err := v.campaign()
+func resumeCampaign(v *web.Visit) (string, error) {
+	c, err := loadCampaign(v)
 	if err != nil {
 		return "", err
 	}
-	if now := pauseStamp(c); now != "" && now != v.formText("pause") {
-		return "", &pageError{Status: http.StatusConflict, Message: "The campaign was not resumed, because it has paused again since you loaded the page. Read the new reason before you resume it."}
+	if now := pauseStamp(c); now != "" && now != v.FormText("pause") {
+		return "", &web.Error{Status: http.StatusConflict, Message: "The campaign was not resumed, because it has paused again since you loaded the page. Read the new reason before you resume it."}
 	}
-	if without := v.formText("without"); without != "" {
-		if err := v.do(http.MethodPost, campaignPath(v)+"/exclude", map[string]string{"filter": without}, nil); err != nil {
+	if without := v.FormText("without"); without != "" {
+		if err := v.Do(http.MethodPost, campaignPath(v)+"/exclude", map[string]string{"filter": without}, nil); err != nil {
 			return "", err
 		}
 	}
-	if v.formText("rerun") != "" {
-		return v.campaignPageAddress(), v.do(http.MethodPost, campaignPath(v)+"/resume", map[string]bool{"rerunOperations": true}, nil)
+	if v.FormText("rerun") != "" {
+		return campaignPageAddress(v), v.Do(http.MethodPost, campaignPath(v)+"/resume", map[string]bool{"rerunOperations": true}, nil)
 	}
 	return campaignAction("resume")(v)
 }
 
 // openNextWave opens the wave that the form or the URL names. It is no error if that wave is open
 // already, as after a double click.
-func openNextWave(v *visit) (string, error) {
+func openNextWave(v *web.Visit) (string, error) {
 	wave, err := strconv.Atoi(v.FormValue("wave"))
 	if err != nil {
-		return "", invalidInput("The request does not specify which wave of the campaign to open.")
+		return "", web.InvalidInput("The request does not specify which wave of the campaign to open.")
 	}
-	err = v.do(http.MethodPost, campaignPath(v)+"/next", map[string]int{"wave": wave}, nil)
-	if err != nil && asPageError(err).Status == http.StatusConflict {
-		if c, _ := v.campaign(); wave > 0 && wave < len(c.Progress) && c.Progress[wave].State != campaign.WaveClosed {
+	err = v.Do(http.MethodPost, campaignPath(v)+"/next", map[string]int{"wave": wave}, nil)
+	if err != nil && web.AsError(err).Status == http.StatusConflict {
+		if c, _ := loadCampaign(v); wave > 0 && wave < len(c.Progress) && c.Progress[wave].State != campaign.WaveClosed {
 			err = nil
 		}
 	}
-	return v.campaignPageAddress(), err
+	return campaignPageAddress(v), err
 }
 
 // retryCampaign makes a draft for the devices that have failed, and leads to it.
-var retryCampaign = changeAction(func(v *visit) (apiChange, error) {
-	return apiChange{method: http.MethodPost, path: campaignPath(v) + "/retry", onAnswer: createdCampaignAddress}, nil
+var retryCampaign = forms.ChangeAction(func(v *web.Visit) (forms.APIChange, error) {
+	return forms.APIChange{Method: http.MethodPost, Path: campaignPath(v) + "/retry", OnAnswer: createdCampaignAddress}, nil
 })
 
 func createdCampaignAddress(answer []byte) (string, error) {
 	var made struct{ ID int64 }
 	err := json.Unmarshal(answer, &made)
-	return campaignAddress(made.ID), err
+	return campaignview.Address(made.ID), err
 }
 
-func removeCampaign(v *visit) (string, error) {
-	if err := v.do(http.MethodDelete, campaignPath(v), nil, nil); err != nil && !isNotFound(err) {
+func removeCampaign(v *web.Visit) (string, error) {
+	if err := v.Do(http.MethodDelete, campaignPath(v), nil, nil); err != nil && !web.IsNotFound(err) {
 		return "", err
 	}
-	return campaignsAddress, nil
+	return campaignview.ListAddress, nil
 }
 
 // confirmOnCampaign returns a page that asks before an action on the campaign of the URL.
-func confirmOnCampaign(ask func(*visit, *campaign.Campaign) confirmation) func(*visit) (view, error) {
-	return func(v *visit) (view, error) {
-		c, err := v.campaign()
+func confirmOnCampaign(ask func(*web.Visit, *campaign.Campaign) forms.Confirmation) func(*web.Visit) (web.View, error) {
+	return func(v *web.Visit) (web.View, error) {
+		c, err := loadCampaign(v)
 		if err != nil {
-			return view{}, err
+			return web.View{}, err
 		}
 		asked := ask(v, c)
-		asked.Back = pageLink{c.Name, campaignAddress(c.ID)}
-		return v.confirmationView(access.OperationCreate, "firmware", asked)
+		asked.Back = web.Link{Name: c.Name, Address: campaignview.Address(c.ID)}
+		return forms.ConfirmationView(v, access.OperationCreate, "firmware", asked)
 	}
 }
 
-var confirmCampaignStop = confirmOnCampaign(func(v *visit, c *campaign.Campaign) confirmation {
-	asked := confirmation{
-		Question: "Stop " + c.Name + " permanently?", Button: "Stop permanently", Command: v.cliCommand(fmt.Sprint("campaigns stop ", c.ID)),
-		Effect: "This cancels the campaign for up to " + words.Count(c.Counts.Planned+underWayGroup.count(&c.Counts), "device") +
+var confirmCampaignStop = confirmOnCampaign(func(v *web.Visit, c *campaign.Campaign) forms.Confirmation {
+	asked := forms.Confirmation{
+		Question: "Stop " + c.Name + " permanently?", Button: "Stop permanently", Command: v.CliCommand(fmt.Sprint("campaigns stop ", c.ID)),
+		Effect: "This cancels the campaign for up to " + words.Count(c.Counts.Planned+campaignview.UnderWayGroup.Count(&c.Counts), "device") +
 			". Devices that were already told to install will finish installing. Unlike a pause, this cannot be undone.",
 	}
 	if c.State == campaign.Draft || !mayChangePlan(c) {
@@ -176,9 +171,9 @@ var confirmCampaignStop = confirmOnCampaign(func(v *visit, c *campaign.Campaign)
 	return asked
 })
 
-var confirmCampaignRemoval = confirmOnCampaign(func(v *visit, c *campaign.Campaign) confirmation {
-	asked := confirmation{
-		Question: "Remove " + c.Name + "?", Button: "Remove the campaign", Command: v.cliCommand(fmt.Sprint("campaigns remove ", c.ID)),
+var confirmCampaignRemoval = confirmOnCampaign(func(v *web.Visit, c *campaign.Campaign) forms.Confirmation {
+	asked := forms.Confirmation{
+		Question: "Remove " + c.Name + "?", Button: "Remove the campaign", Command: v.CliCommand(fmt.Sprint("campaigns remove ", c.ID)),
 		Effect: "This deletes the campaign's plan and results, and cannot be undone. Changes already made on devices are not reverted.",
 	}
 	if c.State != campaign.Draft && c.State != campaign.Ended {
@@ -187,48 +182,48 @@ var confirmCampaignRemoval = confirmOnCampaign(func(v *visit, c *campaign.Campai
 	return asked
 })
 
-var confirmNextWave = confirmOnCampaign(func(v *visit, c *campaign.Campaign) confirmation {
+var confirmNextWave = confirmOnCampaign(func(v *web.Visit, c *campaign.Campaign) forms.Confirmation {
 	wave := c.NextWave
 	if wave < 1 || wave >= len(c.Progress) || v.URL.Query().Get("wave") != strconv.Itoa(wave) {
-		return confirmation{Question: "Open a wave of " + c.Name + "?", Obstacle: "That wave cannot be opened, because it is not the next wave. See the campaign's page for its current progress."}
+		return forms.Confirmation{Question: "Open a wave of " + c.Name + "?", Obstacle: "That wave cannot be opened, because it is not the next wave. See the campaign's page for its current progress."}
 	}
 	opens := c.WaveToOpen()
-	return confirmation{
-		Question: "Open " + waveName(opens) + " of " + c.Name + " now?", Button: "Open " + waveName(opens),
-		Effect: strings.TrimSpace(localizeSoak(c.Progress[wave-1].Waits, c, v.clock) +
+	return forms.Confirmation{
+		Question: "Open " + campaignview.WaveName(opens) + " of " + c.Name + " now?", Button: "Open " + campaignview.WaveName(opens),
+		Effect: strings.TrimSpace(campaignview.LocalizeSoak(c.Progress[wave-1].Waits, c, v.Clock) +
 			" If you open the wave now, the change is sent to up to " + words.Count(c.Progress[opens].Counts.Planned, "more device") + "."),
-		Command: v.curlCommand(http.MethodPost, campaignPath(v)+"/next", map[string]any{"wave": wave}),
+		Command: forms.CurlCommand(v, http.MethodPost, campaignPath(v)+"/next", map[string]any{"wave": wave}),
 	}
 })
 
 // campaignStepPage is a form about one campaign, with a preview if it starts a draft.
 type campaignStepPage struct {
-	Back            pageLink
+	Back            web.Link
 	Heading, Effect string
-	Form            *changeForm
+	Form            *forms.ChangeForm
 	Preview         *campaignPreview
 }
 
 // confirmCampaignStart shows what a draft would do now, and asks before it starts it.
-func confirmCampaignStart(v *visit) (view, error) {
-	v.setRefreshPause(maxRefreshPause) // it has no live part
-	c, err := v.campaignToChange()
+func confirmCampaignStart(v *web.Visit) (web.View, error) {
+	v.SetRefreshPause(web.MaxRefreshPause) // it has no live part
+	c, err := campaignToChange(v)
 	if err != nil || c.State != campaign.Draft {
-		return view{redirect: campaignAddress(c.ID)}, err
+		return web.View{Redirect: campaignview.Address(c.ID)}, err
 	}
 	p := campaignStepPage{
-		Back: pageLink{c.Name, campaignAddress(c.ID)}, Heading: "Start " + c.Name + "?",
-		Effect: "The campaign sends " + describePlanChange(&c.Plan) + ". It targets " + describeTargets(v, &c.Targets).Name + ". " + describeWaves(&c.Plan),
+		Back: web.Link{Name: c.Name, Address: campaignview.Address(c.ID)}, Heading: "Start " + c.Name + "?",
+		Effect: "The campaign sends " + campaignview.DescribePlanChange(&c.Plan) + ". It targets " + describeTargets(v, &c.Targets).Name + ". " + campaignview.DescribeWaves(&c.Plan),
 	}
 	var preview campaign.Preview
-	if streamOf(v.Request) == nil {
-		if err := v.do(http.MethodPost, campaign.Path+"/preview?draft="+strconv.FormatInt(c.ID, 10), planToPreview(c), &preview); err != nil {
-			return view{}, err
+	if web.StreamOf(v.Request) == nil {
+		if err := v.Do(http.MethodPost, campaign.Path+"/preview?draft="+strconv.FormatInt(c.ID, 10), planToPreview(c), &preview); err != nil {
+			return web.View{}, err
 		}
 	}
-	inputs := append(confirmInputs(preview.Fit, planWarning(&c.Plan)), hiddenInput("previewed", digestOfDraft(c)))
-	p.Preview, p.Form = newCampaignPreview(&preview, v.clock), v.newChangeForm("start", "Start", "main", inputs...)
-	return view{template: "campaign-step", title: p.Heading, section: "firmware", data: p}, nil
+	inputs := append(forms.ConfirmInputs(preview.Fit, planWarning(&c.Plan)), forms.HiddenInput("previewed", digestOfDraft(c)))
+	p.Preview, p.Form = newCampaignPreview(&preview, v.Clock), forms.NewChangeForm(v, "start", "Start", "main", inputs...)
+	return web.View{Template: "campaign-step", Title: p.Heading, Section: "firmware", Data: p}, nil
 }
 
 // planToPreview returns the plan of a draft for the API's preview. That would refuse a command whose
@@ -247,65 +242,65 @@ func mayChangePlan(c *campaign.Campaign) bool {
 }
 
 // campaignToChange reads the campaign of the URL, for a user who may change it.
-func (v *visit) campaignToChange() (*campaign.Campaign, error) {
-	c, err := v.campaign()
+func campaignToChange(v *web.Visit) (*campaign.Campaign, error) {
+	c, err := loadCampaign(v)
 	if err == nil {
-		err = v.user.Must(access.OperationCreate)
+		err = v.User.Must(access.OperationCreate)
 	}
 	return c, err
 }
 
 // planWarning returns the warnings about the hazardous commands of a plan, or "".
 func planWarning(p *campaign.Plan) string {
-	return clipText(strings.Join(hazard.Warnings(p.Commands(), hazard.Unknown), " "), 500)
+	return prose.Clip(strings.Join(hazard.Warnings(p.Commands(), hazard.Unknown), " "), 500)
 }
 
-// checkStart returns an error unless the user has typed what confirmInputs asks for.
-func checkStart(v *visit, p *campaign.Plan) error {
+// checkStart returns an error unless the user has typed what forms.ConfirmInputs asks for.
+func checkStart(v *web.Visit, p *campaign.Plan) error {
 	warning := planWarning(p)
-	shown, err := v.formNumber("count", "count")
-	if err != nil || v.wantsCommand() || warning == "" && shown < minCountToConfirm {
+	shown, err := forms.ParseNumber(v, "count", "count")
+	if err != nil || forms.WantsCommand(v) || warning == "" && shown < forms.MinCountToConfirm {
 		return err
 	}
-	if typed, err := v.formNumber("confirm", ""); err != nil || typed != shown {
-		return invalidInput("The campaign was not started. %s", strings.TrimSpace(warning+" To confirm, type the number of devices ("+words.Number(shown)+")."))
+	if typed, err := forms.ParseNumber(v, "confirm", ""); err != nil || typed != shown {
+		return web.InvalidInput("The campaign was not started. %s", strings.TrimSpace(warning+" To confirm, type the number of devices ("+words.Number(shown)+")."))
 	}
 	return nil
 }
 
 // digestOfDraft identifies the plan of a stored campaign.
 func digestOfDraft(c *campaign.Campaign) string {
-	return digestOf(map[string]any{"plan": c.Plan, "exclusions": c.Exclusions})
+	return forms.DigestOf(map[string]any{"plan": c.Plan, "exclusions": c.Exclusions})
 }
 
-var startDraft = changeAction(func(v *visit) (apiChange, error) {
-	c, err := v.campaign()
-	if err == nil && c.State == campaign.Draft && digestOfDraft(c) != v.formText("previewed") && !v.wantsCommand() {
-		err = &pageError{Status: http.StatusConflict, Message: "The campaign was not started, because the draft has changed since you previewed it. Check the new preview, and start it again."}
+var startDraft = forms.ChangeAction(func(v *web.Visit) (forms.APIChange, error) {
+	c, err := loadCampaign(v)
+	if err == nil && c.State == campaign.Draft && digestOfDraft(c) != v.FormText("previewed") && !forms.WantsCommand(v) {
+		err = &web.Error{Status: http.StatusConflict, Message: "The campaign was not started, because the draft has changed since you previewed it. Check the new preview, and start it again."}
 	}
 	if err == nil {
 		err = checkStart(v, &c.Plan)
 	}
-	return apiChange{method: http.MethodPost, path: campaignPath(v) + "/start", next: v.campaignPageAddress()}, err
+	return forms.APIChange{Method: http.MethodPost, Path: campaignPath(v) + "/start", Next: campaignPageAddress(v)}, err
 })
 
-func showExclusionForm(v *visit) (view, error) {
-	v.setRefreshPause(maxRefreshPause) // it has no live part
-	c, err := v.campaignToChange()
+func showExclusionForm(v *web.Visit) (web.View, error) {
+	v.SetRefreshPause(web.MaxRefreshPause) // it has no live part
+	c, err := campaignToChange(v)
 	if err != nil || v.Method != http.MethodPost && !mayChangePlan(c) {
-		return view{redirect: campaignAddress(c.ID)}, err
+		return web.View{Redirect: campaignview.Address(c.ID)}, err
 	}
 	p := campaignStepPage{
-		Back: pageLink{c.Name, campaignAddress(c.ID)}, Heading: "Exclude devices from " + c.Name,
+		Back: web.Link{Name: c.Name, Address: campaignview.Address(c.ID)}, Heading: "Exclude devices from " + c.Name,
 		Effect: "Matching devices are permanently excluded from all waves. A device that was already told to install will finish installing. " +
 			"A paused campaign stays paused.",
-		Form: v.newChangeForm("exclude", "Exclude them", "main", input{
+		Form: forms.NewChangeForm(v, "exclude", "Exclude them", "main", forms.Input{
 			Name: "filter", Label: "Filter", Required: true, Value: v.URL.Query().Get("q"), Hint: "A search filter as in the device list, such as hw:C or cell:31007.",
 		}),
 	}
-	return view{template: "campaign-step", title: p.Heading, section: "firmware", data: p}, nil
+	return web.View{Template: "campaign-step", Title: p.Heading, Section: "firmware", Data: p}, nil
 }
 
-func excludeFromCampaign(v *visit) (apiChange, error) {
-	return apiChange{method: http.MethodPost, path: campaignPath(v) + "/exclude", body: map[string]any{"filter": v.formText("filter")}, next: v.campaignPageAddress()}, nil
+func excludeFromCampaign(v *web.Visit) (forms.APIChange, error) {
+	return forms.APIChange{Method: http.MethodPost, Path: campaignPath(v) + "/exclude", Body: map[string]any{"filter": v.FormText("filter")}, Next: campaignPageAddress(v)}, nil
 }

@@ -1,29 +1,37 @@
-package ui
+package campaigns
 
 import (
 	"cmp"
 	"strconv"
 
+	"dormouse/node/ui/internal/kit/auditlog"
+	"dormouse/node/ui/internal/kit/prose"
 	"dormouse/node/ui/words"
 )
 
-func init() {
-	auditPhrases["campaign.created"] = "created a draft of the campaign"
-	auditPhrases["campaign.narrowed"] = "excluded devices from the campaign"
-	auditPages["campaign"] = "firmware/campaigns/"
+// AuditWording returns the wording of the audit entries about campaigns.
+func AuditWording() auditlog.Wording {
+	return auditlog.Wording{
+		Phrases: map[string]string{
+			"campaign.created":  "created a draft of the campaign",
+			"campaign.narrowed": "excluded devices from the campaign",
+		},
+		Pages:  map[string]string{"campaign": "firmware/campaigns/"},
+		Reword: map[string]func(*auditlog.Record, string, *auditlog.Line){"campaign": rewordCampaign},
+	}
 }
 
 // rewordCampaign names the campaign of an entry, and says which wave was opened, which devices were
 // excluded, or why it was paused.
-func (r *auditRecord) rewordCampaign(verb string, line *auditLine) {
-	line.What = clipForSentence(cmp.Or(r.value("name"), line.What))
+func rewordCampaign(r *auditlog.Record, verb string, line *auditlog.Line) {
+	line.What = prose.ClipForSentence(cmp.Or(r.Value("name"), line.What))
 	switch verb {
 	case "advanced":
-		line.Did = "opened wave " + r.value("wave") + " of the campaign"
+		line.Did = "opened wave " + r.Value("wave") + " of the campaign"
 	case "narrowed":
-		n, _ := strconv.ParseInt(r.value("devices"), 10, 64) // it is absent beside a filter
-		line.Detail = clipForSentence(cmp.Or(r.value("filter"), words.Count(n, "device")))
+		n, _ := strconv.ParseInt(r.Value("devices"), 10, 64) // it is absent beside a filter
+		line.Detail = prose.ClipForSentence(cmp.Or(r.Value("filter"), words.Count(n, "device")))
 	case "paused", "resumed", "stopped":
-		line.Detail = clipForSentence(r.value("reason"))
+		line.Detail = prose.ClipForSentence(r.Value("reason"))
 	}
 }

@@ -1,4 +1,4 @@
-package ui
+package campaigns
 
 import (
 	"maps"
@@ -12,6 +12,10 @@ import (
 	"dormouse/codec/platform"
 	"dormouse/internal/domain/participant"
 	"dormouse/node/internal/campaigns/campaign"
+	"dormouse/node/ui/internal/kit/campaignview"
+	"dormouse/node/ui/internal/kit/deviceselection"
+	"dormouse/node/ui/internal/kit/forms"
+	"dormouse/node/ui/internal/kit/web"
 )
 
 // campaignKind is a tab of the form, with the fields that name its change.
@@ -23,7 +27,7 @@ type campaignKind struct {
 
 var campaignKinds = []campaignKind{
 	{participant.Firmware, "Firmware", "firmware", 0},
-	{softwareKind, "Software", "software.version software.type", 0},
+	{campaignview.SoftwareKind, "Software", "software.version software.type", 0},
 	{participant.Command, "Command", "operationPrototype", 0},
 	{participant.Profile, "Profile", "profile.name profile.keep", access.DataRead},
 }
@@ -32,7 +36,7 @@ var campaignKinds = []campaignKind{
 func chooseCampaignKind(name string, p *campaign.Plan) campaignKind {
 	own := participant.Firmware
 	if plannedSoftware(p) != nil {
-		own = softwareKind
+		own = campaignview.SoftwareKind
 	} else if p.Prototype != nil {
 		own = participant.Command
 	} else if p.Profile != nil {
@@ -57,15 +61,15 @@ type campaignDraft struct {
 	zone         *time.Location
 }
 
-// campaignDraft reads the campaign of the URL, or begins a new one from the URL's parameters.
-func (v *visit) campaignDraft() (d *campaignDraft, err error) {
-	d = &campaignDraft{zone: zoneOf(v.clock)}
+// readCampaignDraft reads the campaign of the URL, or begins a new one from the URL's parameters.
+func readCampaignDraft(v *web.Visit) (d *campaignDraft, err error) {
+	d = &campaignDraft{zone: web.ZoneOf(v.Clock)}
 	d.shown, _ = url.ParseQuery(v.PostFormValue("shown")) // without it, each field counts as changed
-	plan, params := v.defaultCampaignPlan(), v.URL.Query()
+	plan, params := defaultCampaignPlan(v), v.URL.Query()
 	d.canStopEarly = plan.Stop.Early
 	if v.PathValue("campaign") == "" {
-		d.ticked, err = params["device"], v.user.Must(createCampaignPermissions)
-	} else if d.stored, err = v.campaignToChange(); err == nil {
+		d.ticked, err = params["device"], v.User.Must(campaignview.CreatePermissions)
+	} else if d.stored, err = campaignToChange(v); err == nil {
 		// A form that was filled before the start keeps its fields, so that the API refuses their changes.
 		plan, d.rulesOnly = d.stored.Plan, d.stored.State != campaign.Draft && !d.shown.Has("waves")
 	}
@@ -85,7 +89,7 @@ func (v *visit) campaignDraft() (d *campaignDraft, err error) {
 		d.typed.Set("firmware", params.Get("package"))
 		d.typed.Set("profile.name", params.Get("profile"))
 		d.typed.Set("profile.keep", params.Get("keep"))
-		if filter, err := bulkFilter(v); err != nil { // the preview will say what is wrong
+		if filter, err := deviceselection.ParseFilter(v); err != nil { // the preview will say what is wrong
 			d.typed.Set("targets.filter", params.Get("q"))
 		} else if filter != platform.AllDevices {
 			d.typed.Set("targets.filter", filter)
@@ -95,10 +99,10 @@ func (v *visit) campaignDraft() (d *campaignDraft, err error) {
 }
 
 // defaultCampaignPlan returns the defaults that the API gives a new plan at the format level in force.
-func (v *visit) defaultCampaignPlan() campaign.Plan {
+func defaultCampaignPlan(v *web.Visit) campaign.Plan {
 	plan := campaign.DefaultPlan()
-	if v.site.FormatLevel != nil {
-		plan.ResolveDefaults(v.site.FormatLevel())
+	if v.Site.FormatLevel != nil {
+		plan.ResolveDefaults(v.Site.FormatLevel())
 	}
 	return plan
 }
@@ -131,8 +135,8 @@ func (d *campaignDraft) body() (map[string]any, error) {
 	if err != nil || d.rulesOnly {
 		return body, err
 	}
-	if normalizeText(d.typed.Get(d.main[0])) == "" {
-		return nil, invalidInput("%s: specify what the campaign sends to the devices.", d.main[0])
+	if forms.NormalizeText(d.typed.Get(d.main[0])) == "" {
+		return nil, web.InvalidInput("%s: specify what the campaign sends to the devices.", d.main[0])
 	}
 	if body["software"] != nil {
 		delete(body, "software")
@@ -152,7 +156,7 @@ func (d *campaignDraft) targets() any {
 	if len(d.ticked) > 0 {
 		return map[string]any{"deviceIds": d.ticked}
 	}
-	t := campaign.Targets{Filter: normalizeText(d.typed.Get("targets.filter"))}
+	t := campaign.Targets{Filter: forms.NormalizeText(d.typed.Get("targets.filter"))}
 	if t.Filter == "" && d.keepsTargets() {
 		t = d.stored.Targets
 	} else if t.Filter == "" {
@@ -165,8 +169,8 @@ func (d *campaignDraft) targets() any {
 }
 
 // postedPlan returns the draft of a posted form, and its body for the API.
-func (v *visit) postedPlan() (*campaignDraft, map[string]any, error) {
-	d, err := v.campaignDraft()
+func postedPlan(v *web.Visit) (*campaignDraft, map[string]any, error) {
+	d, err := readCampaignDraft(v)
 	if err != nil {
 		return nil, nil, err
 	}

@@ -1,4 +1,4 @@
-package ui
+package campaigns
 
 import (
 	"maps"
@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"dormouse/node/internal/campaigns/campaign"
+	"dormouse/node/ui/internal/kit/jsonvalue"
 )
 
 // The form of a draft changes what the user has changed, and leaves the rest as it is.
@@ -43,8 +44,8 @@ func TestEditedDraft(t *testing.T) {
 		if err != nil {
 			t.Fatalf("%s: %v", test.typed, err)
 		}
-		if got, err := stored.Changed([]byte(readableJSON(body)), false); err != nil || !reflect.DeepEqual(got, want) {
-			t.Errorf("%s sends %s: %v\ngot  %+v\nwant %+v", test.typed, readableJSON(body), err, got, want)
+		if got, err := stored.Changed([]byte(jsonvalue.Encode(body)), false); err != nil || !reflect.DeepEqual(got, want) {
+			t.Errorf("%s sends %s: %v\ngot  %+v\nwant %+v", test.typed, jsonvalue.Encode(body), err, got, want)
 		}
 	}
 }

@@ -1,4 +1,4 @@
-package ui
+package campaigns
 
 import (
 	"maps"
@@ -7,6 +7,7 @@ import (
 
 	"dormouse/codec/format"
 	"dormouse/node/internal/campaigns/campaign"
+	"dormouse/node/ui/internal/kit/jsonvalue"
 )
 
 func TestFormSendsTheEarlyStopAsItIsShown(t *testing.T) {
@@ -20,8 +21,8 @@ func TestFormSendsTheEarlyStopAsItIsShown(t *testing.T) {
 	} {
 		typed := maps.Clone(shown)
 		typed.Set(c.field, c.text)
-		if body, err := planChanges(names, shown, typed, time.UTC); err != nil || readableJSON(body) != c.want {
-			t.Errorf("%s = %q gives %s (%v), want %s", c.field, c.text, readableJSON(body), err, c.want)
+		if body, err := planChanges(names, shown, typed, time.UTC); err != nil || jsonvalue.Encode(body) != c.want {
+			t.Errorf("%s = %q gives %s (%v), want %s", c.field, c.text, jsonvalue.Encode(body), err, c.want)
 		}
 	}
 }

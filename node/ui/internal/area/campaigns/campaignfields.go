@@ -1,4 +1,4 @@
-package ui
+package campaigns
 
 import (
 	"encoding/json"
@@ -12,54 +12,71 @@ import (
 
 	"dormouse/codec/platform"
 	"dormouse/node/internal/campaigns/campaign"
+	"dormouse/node/ui/internal/kit/campaignview"
+	"dormouse/node/ui/internal/kit/commandform"
+	"dormouse/node/ui/internal/kit/deviceselection"
+	"dormouse/node/ui/internal/kit/fieldlabel"
+	"dormouse/node/ui/internal/kit/forms"
+	"dormouse/node/ui/internal/kit/packagerepo"
+	"dormouse/node/ui/internal/kit/prose"
+	"dormouse/node/ui/internal/kit/web"
 	"dormouse/node/ui/words"
 )
 
 // campaignFields describes the fields of a campaign's form. Each is named by its member of the plan.
-var campaignFields = map[string]fieldSpec{
+var campaignFields = map[string]forms.FieldSpec{
+	"software.version": {Label: "Component or package"},
+	"software.type": {
+		Label: "Install it as", Hint: "A device that cannot install it in this way is skipped.",
+		Options: []forms.InputOption{
+			{Label: "A component if the device has one of that name, otherwise a package"},
+			{Value: platform.SoftwareOfComponent, Label: "A component only"},
+			{Value: platform.SoftwareOfPackage, Label: "A package only"},
+		},
+	},
 	"firmware":           {Label: "Package"},
 	"operationPrototype": {Label: "Commands, one per line", Lines: true, Hint: "Use the same commands as in a device's shell, such as write /1/0/1 3600."},
 	"profile.name":       {Label: "Profile"},
-	"profile.keep": {Label: "Afterwards", Options: []inputOption{
+	"profile.keep": {Label: "Afterwards", Options: []forms.InputOption{
 		{Label: "Write it once"}, {Value: "true", Label: "Keep the values: repair drift"}, {Value: "report", Label: "Write nothing, and report drift"},
 	}},
-	"targets.filter":  {Label: "Which devices", Hint: "A search filter as in the device list, such as group:North fw:<4.2.1. Leave empty for all devices."},
-	"targets.dynamic": {Label: "Also include devices that match later", kind: switchValue},
+	"targets.filter":  deviceselection.FilterField,
+	"targets.dynamic": {Label: "Also include devices that match later", Kind: forms.SwitchValue},
 	"requires":        {Label: "Requirements", Hint: "A search filter, such as hw:A,B -battery:<30. A device that does not match it when its turn comes is skipped."},
 	"name":            {Label: "Name", Hint: "If empty, the campaign is named after what it sends."},
 	"note":            {Label: "Note", Hint: "Tell other users what this campaign is for."},
 
-	"canary.devices": {Label: "Devices in the canary", kind: numberValue, Hint: "The canary is a small group of devices that gets the change first. The default is 1 % of the devices (at least 3, at most 50). Enter 0 for no canary."},
-	"canary.gate":    {Label: "After the canary", Options: []inputOption{{Value: "manual", Label: "Open wave 1 manually"}, {Value: "auto", Label: "Open wave 1 automatically"}}},
-	"waves": {Label: "Waves, one per line", Lines: true, kind: wavesValue, Hint: "Each line is a cumulative percentage of all devices, such as 50 %, or a search filter. A final wave covers the remaining devices. " +
+	"canary.devices": {Label: "Devices in the canary", Kind: forms.NumberValue, Hint: "The canary is a small group of devices that gets the change first. The default is 1 % of the devices (at least 3, at most 50). Enter 0 for no canary."},
+	"canary.gate":    {Label: "After the canary", Options: []forms.InputOption{{Value: "manual", Label: "Open wave 1 manually"}, {Value: "auto", Label: "Open wave 1 automatically"}}},
+	"waves": {Label: "Waves, one per line", Lines: true, Kind: forms.WavesValue, Hint: "Each line is a cumulative percentage of all devices, such as 50 %, or a search filter. A final wave covers the remaining devices. " +
 		"To open the following wave manually, end a line with “" + manualGateMark + "”."},
 	"watch": {Label: "Monitoring period", Hint: "How long a device is monitored after a successful change, such as 90s, 30m, 1h or 7d. The device must send a message after this period."},
 	"watchAlarms": {Label: "Alarms that fail a monitored device", Hint: "Only new major and critical alarms count. Leave empty for all alarm types. Enter -c8y_TemperatureAlarm to ignore a type, " +
 		"c8y_Boot* to count only types with that prefix, or none to ignore all alarms."},
 	"soak": {Label: "Soak time of a wave", Hint: "The minimum time for which a wave stays open before the next wave can open."},
 
-	"stop.least":   {Label: "Failed or silent devices that cause a pause", kind: numberValue, Hint: "The campaign pauses when this many devices in a wave, plus the percentage below, have failed or are silent."},
-	"stop.percent": {Label: "Plus this percentage of devices with a result", kind: percentValue, Hint: "This percentage is added to the number above. The resulting limit applies to each wave."},
-	"stop.early":   {Label: "Pause early", kind: switchValue, Hint: "Also apply the limit to all waves combined, and pause if the failed devices share a model or hardware revision on which almost no device succeeds."},
+	"stop.least":   {Label: "Failed or silent devices that cause a pause", Kind: forms.NumberValue, Hint: "The campaign pauses when this many devices in a wave, plus the percentage below, have failed or are silent."},
+	"stop.percent": {Label: "Plus this percentage of devices with a result", Kind: forms.PercentValue, Hint: "This percentage is added to the number above. The resulting limit applies to each wave."},
+	"stop.early":   {Label: "Pause early", Kind: forms.SwitchValue, Hint: "Also apply the limit to all waves combined, and pause if the failed devices share a model or hardware revision on which almost no device succeeds."},
 	"silentAfter":  {Label: "Silent after", Hint: "A device that was told to install counts as silent if it sends no message for this long."},
 	"failAfter":    {Label: "Failed after", Hint: "A device that was told to install counts as failed if it sends no message for this long."},
-	"retries":      {Label: "Retries after an interrupted download", kind: numberValue},
+	"retries":      {Label: "Retries after an interrupted download", Kind: forms.NumberValue},
 
-	"limits.startsPerMinute": {Label: "Starts per minute", kind: numberValue},
-	"limits.running":         {Label: "Transfers at once", kind: numberValue},
-	"limits.perCell":         {Label: "Transfers in one radio cell", kind: numberValue, Hint: "Enter 0 for no limit."},
-	"limits.bytesPerSecond":  {Label: "Bytes per second", kind: numberValue, Hint: "Enter 0 for no limit."},
-	"limits.unheard": {Label: "Unconfirmed installations", kind: numberValue, Hint: "The maximum number of devices that were told to install and have not sent a message since. This limits the damage from a release " +
+	"limits.startsPerMinute": {Label: "Starts per minute", Kind: forms.NumberValue},
+	"limits.running":         {Label: "Transfers at once", Kind: forms.NumberValue},
+	"limits.perCell":         {Label: "Transfers in one radio cell", Kind: forms.NumberValue, Hint: "Enter 0 for no limit."},
+	"limits.bytesPerSecond":  {Label: "Bytes per second", Kind: forms.NumberValue, Hint: "Enter 0 for no limit."},
+	"limits.unheard": {Label: "Unconfirmed installations", Kind: forms.NumberValue, Hint: "The maximum number of devices that were told to install and have not sent a message since. This limits the damage from a release " +
 		"that leaves devices unable to connect. The limit grows to a tenth of the devices that have passed their monitoring period."},
 
 	"window.from": {Label: "Each day from", Hint: "A time such as 01:00, in each device's local time. Leave empty to allow any time of day."},
 	"window.to":   {Label: "Until"},
 	"window.zone": {Label: "Time zone for devices that report none"},
-	"window.covers": {Label: "These hours apply to", Options: []inputOption{
+	"window.covers": {Label: "These hours apply to", Options: []forms.InputOption{
 		{Value: campaign.CoversInstall, Label: "The installation"}, {Value: campaign.CoversAll, Label: "The download and the installation"},
 	}},
-	"start": {Label: "Start", kind: timeValue, Hint: "In your time zone. If empty, the campaign begins as soon as you start it."},
-	"end":   {Label: "End", kind: timeValue, Hint: "The campaign stops at this time, even if it is not finished. The default is " + words.Duration(campaign.DefaultLifetime) + " after its start."},
+	"start": {Label: "Start", Kind: forms.TimeValue, Hint: "In your time zone. If empty, the campaign begins as soon as you start it."},
+	"end":   {Label: "End", Kind: forms.TimeValue, Hint: "The campaign stops at this time, even if it is not finished. The default is " + words.Duration(campaign.DefaultLifetime) + " after its start."},
 }
 
 // campaignFolds are the groups of fields that have defaults, each with its values in words.
@@ -67,11 +84,11 @@ var campaignFolds = []struct {
 	name, fields string
 	describe     func(*campaign.Plan) string
 }{
-	{"Waves", "canary.devices canary.gate waves soak", describeWaves},
-	{"Monitoring", "watch watchAlarms", describeWatch},
-	{"Stop rule", "stop.least stop.percent stop.early silentAfter failAfter retries", describeStopRule},
-	{"Limits", "limits.startsPerMinute limits.running limits.perCell limits.bytesPerSecond limits.unheard", describeLimits},
-	{"Hours", "window.from window.to window.zone window.covers start end", describeWindow},
+	{"Waves", "canary.devices canary.gate waves soak", campaignview.DescribeWaves},
+	{"Monitoring", "watch watchAlarms", campaignview.DescribeWatch},
+	{"Stop rule", "stop.least stop.percent stop.early silentAfter failAfter retries", campaignview.DescribeStopRule},
+	{"Limits", "limits.startsPerMinute limits.running limits.perCell limits.bytesPerSecond limits.unheard", campaignview.DescribeLimits},
+	{"Hours", "window.from window.to window.zone window.covers start end", campaignview.DescribeWindow},
 }
 
 // isRuleField reports whether a field can be changed after the start.
@@ -98,19 +115,19 @@ func planTexts(p campaign.Plan, names []string, zone *time.Location) url.Values 
 		if object, _ := value.(map[string]any); nested {
 			value = object[inner]
 		}
-		text := formatOption(value)
-		switch kind := campaignFields[name].kind; {
+		text := forms.FieldText(value)
+		switch kind := campaignFields[name].Kind; {
 		case value == false:
 			text = ""
 		case name == "firmware" && p.Firmware != nil:
-			text = packageChoice(p.Firmware.Name, &platform.FirmwareVersion{Version: p.Firmware.Version, URL: p.Firmware.URL})
+			text = packagerepo.PackageChoice(p.Firmware.Name, &platform.FirmwareVersion{Version: p.Firmware.Version, URL: p.Firmware.URL})
 		case name == "operationPrototype":
 			text = p.Commands()
-		case kind == timeValue:
+		case kind == forms.TimeValue:
 			if t, err := time.Parse(time.RFC3339, text); err == nil {
 				text = t.In(zone).Format(minuteLayout)
 			}
-		case kind == wavesValue:
+		case kind == forms.WavesValue:
 			text = formatWaves(p.Waves)
 		}
 		texts.Set(name, text)
@@ -125,7 +142,7 @@ func formatWaves(waves []campaign.Wave) string {
 	lines := make([]string, len(waves))
 	for i, w := range waves {
 		if lines[i] = w.Filter; w.Filter == "" {
-			lines[i] = formatOption(w.Percent) + " %"
+			lines[i] = forms.FieldText(w.Percent) + " %"
 		}
 		if w.Gate == campaign.Manual {
 			lines[i] += manualGateMark
@@ -139,7 +156,7 @@ var onlyFigures = regexp.MustCompile(`^[\d\s\p{Zs}.,;%+-]+$`)
 
 // parseWaves reads a wave from each line. "2,5" may be one share or two, so it is an error.
 func parseWaves(text string) (waves []campaign.Wave, err error) {
-	for _, line := range commandLines(text) {
+	for _, line := range commandform.CommandLines(text) {
 		var w campaign.Wave
 		line, manual := strings.CutSuffix(line, manualGateMark)
 		if manual {
@@ -160,7 +177,7 @@ var percentPattern = regexp.MustCompile(`^(\d+(?:\.\d+)?)\p{Zs}*%?$`)
 func parsePercent(text string) (float64, error) {
 	found := percentPattern.FindStringSubmatch(text)
 	if found == nil {
-		return 0, fmt.Errorf("“%s” is not a valid percentage. Enter a single value such as 2.5 %%", clipText(text, 40))
+		return 0, fmt.Errorf("“%s” is not a valid percentage. Enter a single value such as 2.5 %%", prose.Clip(text, 40))
 	}
 	return strconv.ParseFloat(found[1], 64)
 }
@@ -172,28 +189,28 @@ func parseCampaignField(name, text string, zone *time.Location) (any, error) {
 	switch {
 	case text == "":
 		return nil, nil
-	case field.kind == percentValue:
+	case field.Kind == forms.PercentValue:
 		return parsePercent(text)
-	case field.kind == wavesValue:
+	case field.Kind == forms.WavesValue:
 		return parseWaves(text)
-	case field.kind == timeValue:
+	case field.Kind == forms.TimeValue:
 		t, err := time.ParseInLocation(minuteLayout, text, zone)
 		if err != nil || t.Format(minuteLayout) != text {
-			return nil, fmt.Errorf("“%s” is not a valid time in the time zone %s", clipText(text, 40), zone)
+			return nil, fmt.Errorf("“%s” is not a valid time in the time zone %s", prose.Clip(text, 40), zone)
 		}
 		return t.Format(time.RFC3339), nil
-	case field.kind == numberValue:
+	case field.Kind == forms.NumberValue:
 		n, err := strconv.ParseUint(strings.Join(strings.Fields(text), ""), 10, 63)
 		if err != nil {
-			return nil, fmt.Errorf("“%s” is not a whole number. Use digits only", clipText(text, 40))
+			return nil, fmt.Errorf("“%s” is not a whole number. Use digits only", prose.Clip(text, 40))
 		}
 		return n, nil
 	case name == "firmware":
 		chosen, _ := url.ParseQuery(text) // the API refuses a malformed value
 		return campaign.Firmware{Name: chosen.Get("name"), Version: chosen.Get("version"), URL: chosen.Get("url")}, nil
 	case name == "operationPrototype":
-		return map[string]any{"c8y_Command": map[string]string{"text": strings.Join(commandLines(text), "\n")}}, nil
-	case field.kind == switchValue, name == "profile.keep" && text == "true":
+		return map[string]any{"c8y_Command": map[string]string{"text": strings.Join(commandform.CommandLines(text), "\n")}}, nil
+	case field.Kind == forms.SwitchValue, name == "profile.keep" && text == "true":
 		return true, nil
 	}
 	return text, nil
@@ -203,7 +220,7 @@ func parseCampaignField(name, text string, zone *time.Location) (any, error) {
 // So a form undoes no change that somebody else has made meanwhile. Errors name the field as those of
 // the API do.
 func planChanges(names []string, shown, typed url.Values, zone *time.Location) (map[string]any, error) {
-	text := func(of url.Values, name string) string { return normalizeText(of.Get(name)) }
+	text := func(of url.Values, name string) string { return forms.NormalizeText(of.Get(name)) }
 	changed := map[string]bool{}
 	for _, name := range names {
 		if text(shown, name) != text(typed, name) {
@@ -217,7 +234,7 @@ func planChanges(names []string, shown, typed url.Values, zone *time.Location) (
 		}
 		value, err := parseCampaignField(name, text(typed, name), zone)
 		if err != nil {
-			return nil, invalidInput("%s: %s.", name, err)
+			return nil, web.InvalidInput("%s: %s.", name, err)
 		}
 		setMember(body, name, value)
 	}
@@ -256,7 +273,7 @@ var waveMember = regexp.MustCompile(`^waves\[(\d+)\]`)
 
 // locatePlanError returns the field that an error is about, and the reason as a sentence. The field is
 // "" if the form does not have it. Errors of the API begin with "member: ".
-func locatePlanError(names []string, e *pageError) (field, problem string) {
+func locatePlanError(names []string, e *web.Error) (field, problem string) {
 	member, problem, found := strings.Cut(e.Message, ": ")
 	if !found || strings.Contains(member, " ") {
 		return "", ""
@@ -271,5 +288,14 @@ func locatePlanError(names []string, e *pageError) (field, problem string) {
 	if at < 0 {
 		return "", ""
 	}
-	return names[at], failureSentence(withLabels(problem))
+	return names[at], prose.FailureSentence(fieldlabel.Replace(problem, campaignLabels()))
+}
+
+// campaignLabels returns the labels of the form's fields, by their names in a plan.
+func campaignLabels() map[string]string {
+	labels := map[string]string{}
+	for name, field := range campaignFields {
+		labels[name] = field.Label
+	}
+	return labels
 }

@@ -1,4 +1,4 @@
-package ui
+package campaigns
 
 import (
 	"maps"
@@ -10,9 +10,11 @@ import (
 	"time"
 
 	"dormouse/node/internal/campaigns/campaign"
+	"dormouse/node/ui/internal/kit/jsonvalue"
+	"dormouse/node/ui/internal/kit/web"
 )
 
-var berlin = loadZone("Europe/Berlin")
+var berlin = web.LoadZone("Europe/Berlin")
 
 func foldedCampaignFields() (names []string) {
 	for _, fold := range campaignFolds {
@@ -50,12 +52,12 @@ func TestPlanChanges(t *testing.T) {
 		typed := maps.Clone(shown)
 		typed.Set(test.field, test.text)
 		body, err := planChanges(names, shown, typed, berlin)
-		got := readableJSON(body)
+		got := jsonvalue.Encode(body)
 		if err == nil {
 			_, err = base.Changed([]byte(got), false)
 		}
 		if err != nil {
-			field, problem := locatePlanError(names, asPageError(err))
+			field, problem := locatePlanError(names, web.AsError(err))
 			got = field + ": " + problem
 		}
 		if !strings.HasPrefix(got, test.want) {
@@ -80,7 +82,7 @@ func TestPlanTextsAreReadBack(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if got, err := plain.Changed([]byte(readableJSON(body)), false); err != nil || !reflect.DeepEqual(got, want) {
+	if got, err := plain.Changed([]byte(jsonvalue.Encode(body)), false); err != nil || !reflect.DeepEqual(got, want) {
 		t.Errorf("got  %+v, %v\nwant %+v", got, err, want)
 	}
 }

@@ -1,10 +1,14 @@
-package ui
+package campaigns
 
 import (
 	"fmt"
 
 	"dormouse/node/internal/campaigns/campaign"
 	"dormouse/node/ui/chart"
+	"dormouse/node/ui/internal/kit/campaignview"
+	"dormouse/node/ui/internal/kit/desiredstate"
+	"dormouse/node/ui/internal/kit/prose"
+	"dormouse/node/ui/internal/kit/timerange"
 	"dormouse/node/ui/words"
 )
 
@@ -13,7 +17,7 @@ type forecastChart struct {
 	Text  string
 	Line  string // an SVG path; "" if there is nothing to draw
 	Y     []string
-	Hours timeAxis
+	Hours timerange.Axis
 	Rows  []forecastRow
 }
 
@@ -33,11 +37,11 @@ func newForecastChart(f *campaign.Forecast, devices int64, clock words.Clock) *f
 	if f == nil {
 		return nil
 	}
-	ch := &forecastChart{Text: describeForecast(f, clock), Y: []string{formatPercent(100), formatPercent(50), "0"}}
+	ch := &forecastChart{Text: describeForecast(f, clock), Y: []string{prose.FormatPercent(100), prose.FormatPercent(50), "0"}}
 	if len(f.Points) < 2 || devices == 0 {
 		return ch
 	}
-	span := timeRange{From: f.Points[0].Time, To: f.Points[len(f.Points)-1].Time}
+	span := timerange.Range{From: f.Points[0].Time, To: f.Points[len(f.Points)-1].Time}
 	if !span.To.After(span.From) {
 		return ch
 	}
@@ -55,18 +59,18 @@ func newForecastChart(f *campaign.Forecast, devices int64, clock words.Clock) *f
 			ch.Rows = append(ch.Rows, row)
 		}
 	}
-	ch.Line, ch.Hours = fmt.Sprint(ch.Line, "H", chart.Width), newTimeAxis(span, clock)
+	ch.Line, ch.Hours = fmt.Sprint(ch.Line, "H", chart.Width), timerange.NewAxis(span, clock)
 	return ch
 }
 
 // campaignPreview says what a plan would do.
 type campaignPreview struct {
 	Sentence  string
-	Settings  []settingLine
-	Parts     []bulkReason // the devices that would not get it
+	Settings  []desiredstate.SettingLine
+	Parts     []countedReason // the devices that would not get it
 	Warnings  []string
 	Watch     string
-	Waves     []bulkReason
+	Waves     []countedReason
 	Forecast  *forecastChart
 	Estimated bool
 	Already   bool // the waves also count devices that have the change
@@ -79,20 +83,23 @@ func newCampaignPreview(p *campaign.Preview, clock words.Clock) *campaignPreview
 	}
 	shown := &campaignPreview{
 		Sentence: about + words.Number(p.Fit) + " of " + words.Count(p.Total, "device") + " would get the change",
-		Settings: settingLines(p.Settings), Warnings: p.Warnings, Watch: describeWatch(&p.Plan), Forecast: newForecastChart(p.Forecast, p.Fit+p.Already, clock), Estimated: p.Estimated, Already: p.Already > 0,
+		Settings: desiredstate.SettingLines(p.Settings), Warnings: p.Warnings, Watch: campaignview.DescribeWatch(&p.Plan), Forecast: newForecastChart(p.Forecast, p.Fit+p.Already, clock), Estimated: p.Estimated, Already: p.Already > 0,
 	}
 	if p.Already > 0 {
-		shown.Parts = append(shown.Parts, bulkReason{words.Number(p.Already), "The device already has the change."})
+		shown.Parts = append(shown.Parts, countedReason{words.Number(p.Already), "The device already has the change."})
 	}
 	for _, unfit := range p.Unfit {
-		shown.Parts = append(shown.Parts, bulkReason{words.Number(unfit.Count), unfit.Reason})
+		shown.Parts = append(shown.Parts, countedReason{words.Number(unfit.Count), unfit.Reason})
 	}
 	for wave, n := range p.Waves {
 		if wave > 0 && wave <= len(p.Plan.Waves) {
-			shown.Waves = append(shown.Waves, bulkReason{words.Number(n), fmt.Sprintf("Wave %d: %s", wave, describeWave(p.Plan.Waves[wave-1]))})
+			shown.Waves = append(shown.Waves, countedReason{words.Number(n), fmt.Sprintf("Wave %d: %s", wave, campaignview.DescribeWave(p.Plan.Waves[wave-1]))})
 		} else if n > 0 {
-			shown.Waves = append(shown.Waves, bulkReason{words.Number(n), "Canary"})
+			shown.Waves = append(shown.Waves, countedReason{words.Number(n), "Canary"})
 		}
 	}
 	return shown
 }
+
+// countedReason is a reason, with the number of devices to which it applies.
+type countedReason struct{ Count, Text string }

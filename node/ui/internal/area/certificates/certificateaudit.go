@@ -1,48 +1,63 @@
-package ui
+package certificates
 
-import "cmp"
+import (
+	"cmp"
 
-func init() {
-	for activity, phrase := range map[string]string{
-		"trustedCertificate.created": "trusted the CA", "trustedCertificate.changed": "changed the trusted CA", "trustedCertificate.removed": "removed the trusted CA",
-		"certificateRevocation.created": "revoked certificates.", "certificateRevocation.changed": "revoked certificates.",
-		"certificate authority.created": "created the key of a CA.", "certificate authority.changed": "renewed a CA.", "certificate authority.removed": "deleted the key of a CA.",
-		"server certificate.created": "added the server certificate", "server certificate.removed": "removed the server certificate",
-	} {
-		auditPhrases[activity] = phrase
+	"dormouse/node/ui/internal/kit/auditlog"
+	"dormouse/node/ui/internal/kit/devicepage"
+	"dormouse/node/ui/internal/kit/prose"
+	"dormouse/node/ui/internal/kit/web"
+)
+
+// AuditWording returns the wording of the audit entries about certificates.
+func AuditWording() auditlog.Wording {
+	return auditlog.Wording{
+		Phrases: map[string]string{
+			"trustedCertificate.created":    "trusted the CA",
+			"trustedCertificate.changed":    "changed the trusted CA",
+			"trustedCertificate.removed":    "removed the trusted CA",
+			"certificateRevocation.created": "revoked certificates.",
+			"certificateRevocation.changed": "revoked certificates.",
+			"certificate authority.created": "created the key of a CA.",
+			"certificate authority.changed": "renewed a CA.",
+			"certificate authority.removed": "deleted the key of a CA.",
+			"server certificate.created":    "added the server certificate",
+			"server certificate.removed":    "removed the server certificate",
+		},
+		Pages:    map[string]string{"trustedCertificate": "certificates/trusted/"},
+		Reword:   map[string]func(*auditlog.Record, string, *auditlog.Line){"trustedCertificate": rewordTrustedCA},
+		AddNames: nameTrustedCAs,
 	}
-	auditPages["trustedCertificate"] = "certificates/trusted/"
 }
 
 // nameTrustedCAs replaces fingerprints by the names that the CAs have now. The entry of a change has no name.
-func (v *visit) nameTrustedCAs(lines []auditLine) []auditLine {
+func nameTrustedCAs(v *web.Visit, lines []auditlog.Line) {
 	var names map[string]string
 	for i := range lines {
-		if lines[i].Address != certificatesAddress+"/trusted/"+lines[i].What {
+		if lines[i].Address != devicepage.CertificatesAddress+"/trusted/"+lines[i].What {
 			continue
 		}
 		if names == nil {
-			list, _ := v.listTrustedCAs(v.user.Tenant) // the sentence can do without it
+			list, _ := listTrustedCAs(v, v.User.Tenant) // the sentence can do without it
 			names = map[string]string{}
 			for _, c := range list {
-				names[c.Fingerprint] = clipForSentence(c.Name)
+				names[c.Fingerprint] = prose.ClipForSentence(c.Name)
 			}
 		}
 		lines[i].What = cmp.Or(names[lines[i].What], lines[i].What)
 	}
-	return lines
 }
 
 // rewordTrustedCA improves the sentence of an entry about a trusted certificate.
-func (r *auditRecord) rewordTrustedCA(verb string, line *auditLine) {
-	line.What = cmp.Or(clipForSentence(r.value("name")), line.What)
+func rewordTrustedCA(r *auditlog.Record, verb string, line *auditlog.Line) {
+	line.What = cmp.Or(prose.ClipForSentence(r.Value("name")), line.What)
 	switch {
 	case verb != "changed":
-	case r.value("proofOfPossessionValid") == "true":
+	case r.Value("proofOfPossessionValid") == "true":
 		line.Did, line.Detail = "proved possession of, or approved, the CA", ""
-	case len(r.Changes) == 1 && r.value("enabled") == "true":
+	case len(r.Changes) == 1 && r.Value("enabled") == "true":
 		line.Did, line.Detail = "enabled the CA", ""
-	case len(r.Changes) == 1 && r.value("enabled") == "false":
+	case len(r.Changes) == 1 && r.Value("enabled") == "false":
 		line.Did, line.Detail = "disabled the CA", ""
 	}
 }

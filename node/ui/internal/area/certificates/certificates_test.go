@@ -1,4 +1,4 @@
-package ui
+package certificates
 
 import (
 	"fmt"
@@ -14,28 +14,32 @@ import (
 	"dormouse/codec/format"
 	"dormouse/node/internal/pki/trust"
 	"dormouse/node/internal/pki/trust/trusttest"
+	"dormouse/node/ui/internal/kit/devicepage"
+	"dormouse/node/ui/internal/kit/jsonvalue"
+	"dormouse/node/ui/internal/kit/web"
+	"dormouse/node/ui/internal/kit/webtest"
 )
 
 // Below format level 3 the API refuses to list the servers' certificates. The page says why, and has no form.
 func TestServerCertificatesBelowLevel3(t *testing.T) {
-	s := &site{Options: Options{Now: time.Now, FormatLevel: func() format.Level { return format.Second }}}
-	v := s.newVisit(httptest.NewRequest(http.MethodGet, serverCertificatesAddress, nil), &access.Principal{Permissions: access.AllPermissions})
+	s := webtest.NewSite(web.Options{Now: time.Now, FormatLevel: func() format.Level { return format.Second }})
+	v := s.NewVisit(httptest.NewRequest(http.MethodGet, serverCertificatesAddress, nil), &access.Principal{Permissions: access.AllPermissions})
 	shown, err := showServerCertificates(v)
 	if err != nil {
 		t.Fatal(err)
 	}
 	w := httptest.NewRecorder()
-	s.render(w, v, shown)
+	s.Render(w, v, shown)
 	if page := w.Body.String(); !strings.Contains(page, "have certificates for devices") || strings.Contains(page, "Add a certificate") {
 		t.Errorf("the page is %s", page)
 	}
 }
 
-func postCertificateForm(api http.HandlerFunc, form url.Values) *visit {
-	r := httptest.NewRequest(http.MethodPost, certificatesAddress, nil)
+func postCertificateForm(api http.HandlerFunc, form url.Values) *web.Visit {
+	r := httptest.NewRequest(http.MethodPost, devicepage.CertificatesAddress, nil)
 	r.PostForm = form
-	s := &site{Options: Options{Now: time.Now, API: api}}
-	return s.newVisit(r, &access.Principal{Tenant: "acme", Permissions: access.AllPermissions})
+	s := &web.Site{Options: web.Options{Now: time.Now, API: api}}
+	return s.NewVisit(r, &access.Principal{Tenant: "acme", Permissions: access.AllPermissions})
 }
 
 func TestAnOldPageOfACASavesOnlyWhatWasChanged(t *testing.T) {
@@ -47,8 +51,8 @@ func TestAnOldPageOfACASavesOnlyWhatWasChanged(t *testing.T) {
 		posted.Set("do", "save")
 		posted.Set("name", "Meters 2")
 		c.Status, c.AutoRegistration = trust.Disabled, true
-		if change, err := saveTrustedCA(postCertificateForm(nil, posted)); err != nil || readableJSON(change.body) != `{"name":"Meters 2"}` {
-			t.Errorf("it sends %v, %v", change.body, err)
+		if change, err := saveTrustedCA(postCertificateForm(nil, posted)); err != nil || jsonvalue.Encode(change.Body) != `{"name":"Meters 2"}` {
+			t.Errorf("it sends %v, %v", change.Body, err)
 		}
 	}
 }
@@ -66,7 +70,7 @@ func TestThePageAddsOnlyTheNewCAsOfABundle(t *testing.T) {
 	if err != nil || strings.Count(string(sent), "BEGIN") != 1 || !strings.Contains(string(sent), fmt.Sprintf("%q", fresh.PEM())) {
 		t.Errorf("it sends %s, %v", sent, err)
 	}
-	if _, err := addTrustedCAs(postCertificateForm(api, url.Values{"text": {known.PEM()}})); err == nil || !strings.Contains(asPageError(err).Message, "have already been added") {
+	if _, err := addTrustedCAs(postCertificateForm(api, url.Values{"text": {known.PEM()}})); err == nil || !strings.Contains(web.AsError(err).Message, "have already been added") {
 		t.Errorf("with nothing new: %v", err)
 	}
 }
@@ -75,7 +79,7 @@ func TestThePageRefusesASerialThatMayBeDecimal(t *testing.T) {
 	var sent []byte
 	api := func(_ http.ResponseWriter, r *http.Request) { sent, _ = io.ReadAll(r.Body) }
 	_, err := revokeCertificates(postCertificateForm(api, url.Values{"text": {"1A\r\n4097"}}))
-	if err == nil || sent != nil || !strings.Contains(asPageError(err).Message, "0x4097 if it is hexadecimal, or 0x1001") {
+	if err == nil || sent != nil || !strings.Contains(web.AsError(err).Message, "0x4097 if it is hexadecimal, or 0x1001") {
 		t.Errorf("it sends %q, %v", sent, err)
 	}
 	if _, err := revokeCertificates(postCertificateForm(api, url.Values{"text": {"0x1001"}})); err != nil || string(sent) != "0x1001" {

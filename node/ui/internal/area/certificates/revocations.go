@@ -1,4 +1,4 @@
-package ui
+package certificates
 
 import (
 	"bytes"
@@ -9,20 +9,17 @@ import (
 
 	"dormouse/actors/access"
 	"dormouse/node/internal/pki/trust"
+	"dormouse/node/ui/internal/kit/paging"
+	"dormouse/node/ui/internal/kit/web"
 	"dormouse/node/ui/words"
 )
 
 const revocationsPerPage = 50
 
-func init() {
-	pages["certificates/revocations"] = page{show: showRevocations, maxUpload: maxCertificateForm, actions: map[string]formAction{"revoke": revokeCertificates}}
-	searchItems.add(menuItem{order: 152, name: "Revocations", address: "certificates/revocations", needs: certificatesNeed, keywords: "revoke certificate CRL serial"})
-}
-
 type revocationsPage struct {
 	certificatesHeader
 	Rows      []revocationRow
-	Pager     listPager
+	Pager     paging.Pager
 	CanChange bool
 }
 
@@ -31,22 +28,22 @@ type revocationRow struct {
 	At             words.Moment
 }
 
-func showRevocations(v *visit) (view, error) {
+func showRevocations(v *web.Visit) (web.View, error) {
 	var list struct {
 		Crls       []trust.Revocation
 		Statistics struct{ TotalElements int64 }
 	}
 	query := url.Values{"pageSize": {strconv.Itoa(revocationsPerPage)}, "withTotalElements": {"true"}, "currentPage": {cmp.Or(v.URL.Query().Get("page"), "1")}}
-	if err := v.get(trust.RevocationsPath, query, &list); err != nil {
-		return view{}, err
+	if err := v.Get(trust.RevocationsPath, query, &list); err != nil {
+		return web.View{}, err
 	}
-	p := revocationsPage{certificatesHeader: v.certificatesHeader("No revoked certificates"), CanChange: v.can(access.TenantAdmin)}
+	p := revocationsPage{certificatesHeader: newCertificatesHeader(v, "No revoked certificates"), CanChange: v.Can(access.TenantAdmin)}
 	total := list.Statistics.TotalElements
 	if total > 0 {
 		p.Sentence = words.Count(total, "revoked certificate")
 	}
 	for _, r := range list.Crls {
-		p.Rows = append(p.Rows, revocationRow{r.Serial, r.Issuer, v.clock.Moment(r.Date.Time)})
+		p.Rows = append(p.Rows, revocationRow{r.Serial, r.Issuer, v.Clock.Moment(r.Date.Time)})
 	}
 	number, _ := strconv.ParseInt(query.Get("currentPage"), 10, 64) // the API has accepted it
 	if number > 1 {
@@ -55,19 +52,19 @@ func showRevocations(v *visit) (view, error) {
 	if number*revocationsPerPage < total {
 		p.Pager.Next = v.URL.Path + "?page=" + strconv.FormatInt(number+1, 10)
 	}
-	return view{template: "revocations", title: "Revocations", section: "certificates", data: p}, nil
+	return web.View{Template: "revocations", Title: "Revocations", Section: "certificates", Data: p}, nil
 }
 
 // revokeCertificates sends typed serial numbers as a file too, because that may have one on each line.
-func revokeCertificates(v *visit) (string, error) {
-	data, err := v.formFileOrText()
+func revokeCertificates(v *web.Visit) (string, error) {
+	data, err := formFileOrText(v)
 	if err != nil {
 		return "", err
 	}
 	if err := trust.CheckAmbiguous(data); err != nil {
-		return "", invalidInput("Nothing was revoked, because %v.", err)
+		return "", web.InvalidInput("Nothing was revoked, because %v.", err)
 	}
-	response, err := v.api().Send(v.Context(), http.MethodPut, trust.RevocationsPath, http.Header{"Content-Type": {"application/pkix-crl"}}, bytes.NewReader(data))
+	response, err := v.API().Send(v.Context(), http.MethodPut, trust.RevocationsPath, http.Header{"Content-Type": {"application/pkix-crl"}}, bytes.NewReader(data))
 	if err != nil {
 		return "", err
 	}

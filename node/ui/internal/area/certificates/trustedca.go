@@ -1,4 +1,4 @@
-package ui
+package certificates
 
 import (
 	"crypto/x509"
@@ -11,30 +11,23 @@ import (
 	"dormouse/actors/access"
 	"dormouse/node/internal/pki/certwatch"
 	"dormouse/node/internal/pki/trust"
+	"dormouse/node/ui/internal/kit/forms"
+	"dormouse/node/ui/internal/kit/prose"
+	"dormouse/node/ui/internal/kit/web"
 	"dormouse/node/ui/words"
 )
 
-func init() {
-	const one = "certificates/trusted/{fingerprint}"
-	pages[one] = page{show: showTrustedCA, actions: map[string]formAction{
-		"save": changeAction(saveTrustedCA), "prove": changeAction(proofStep("pop")),
-		"code": changeAction(proofStep("verification-code")), "approve": changeAction(proofStep("confirmed")),
-	}}
-	pages[one+"/certificate.pem"] = page{send: sendTrustedCA}
-	pages[one+"/remove"] = page{show: confirmTrustedCARemoval, actions: map[string]formAction{"confirm": requireTypedCount(removeTrustedCA)}}
+func trustedCAPath(v *web.Visit) string {
+	return trust.Path(trustTenant(v)) + "/" + url.PathEscape(v.PathValue("fingerprint"))
 }
 
-func (v *visit) trustedCAPath() string {
-	return trust.Path(v.trustTenant()) + "/" + url.PathEscape(v.PathValue("fingerprint"))
+func trustedCAAddress(v *web.Visit, flags ...string) string {
+	return inTrustTenant(v, "/trusted/"+url.PathEscape(v.PathValue("fingerprint")), flags...)
 }
 
-func (v *visit) trustedCAAddress(flags ...string) string {
-	return v.inTrustTenant("/trusted/"+url.PathEscape(v.PathValue("fingerprint")), flags...)
-}
-
-func (v *visit) loadTrustedCA() (c trust.Certificate, usage certwatch.Usage, err error) {
-	if err = v.get(v.trustedCAPath(), nil, &c); err == nil {
-		err = v.get(certwatch.UsagePath(v.trustTenant()), nil, &usage)
+func loadTrustedCA(v *web.Visit) (c trust.Certificate, usage certwatch.Usage, err error) {
+	if err = v.Get(trustedCAPath(v), nil, &c); err == nil {
+		err = v.Get(certwatch.UsagePath(trustTenant(v)), nil, &usage)
 	}
 	return c, usage, err
 }
@@ -46,34 +39,34 @@ type trustedCAPage struct {
 	Begins, CodeEnd               words.Moment
 	SignCommand                   string // "" if the code has expired
 	Saved                         bool
-	Save, Prove, NewCode, Approve *changeForm
+	Save, Prove, NewCode, Approve *forms.ChangeForm
 }
 
-func showTrustedCA(v *visit) (view, error) {
-	c, usage, err := v.loadTrustedCA()
+func showTrustedCA(v *web.Visit) (web.View, error) {
+	c, usage, err := loadTrustedCA(v)
 	if err != nil {
-		return view{}, err
+		return web.View{}, err
 	}
 	p := trustedCAPage{
-		trustedCA: v.newTrustedCA(&c, &usage), Back: v.inTrustTenant(""), Saved: v.justSaved(),
-		Begins: v.clock.Moment(c.NotBefore.Time), CodeEnd: v.clock.Moment(c.CodeUntil.Time),
+		trustedCA: newTrustedCA(v, &c, &usage), Back: inTrustTenant(v, ""), Saved: v.JustSaved(),
+		Begins: v.Clock.Moment(c.NotBefore.Time), CodeEnd: v.Clock.Moment(c.CodeUntil.Time),
 	}
-	if v.trustTenant() != v.user.Tenant {
-		p.OtherTenant = v.trustTenant()
+	if trustTenant(v) != v.User.Tenant {
+		p.OtherTenant = trustTenant(v)
 	}
-	if v.can(access.TenantAdmin) {
-		p.Remove, p.Save = v.inTrustTenant("/trusted/"+c.Fingerprint+"/remove"), trustedCAForm(v, &c)
-		if c.Code != "" && v.clock.Now.Before(c.CodeUntil.Time) {
+	if v.Can(access.TenantAdmin) {
+		p.Remove, p.Save = inTrustTenant(v, "/trusted/"+c.Fingerprint+"/remove"), trustedCAForm(v, &c)
+		if c.Code != "" && v.Clock.Now.Before(c.CodeUntil.Time) {
 			p.SignCommand = signCommand(&c)
-			p.Prove = v.newChangeForm("prove", "Prove", "main", input{Name: "signature", Label: "What the command prints", Type: "textarea", Required: true})
+			p.Prove = forms.NewChangeForm(v, "prove", "Prove", "main", forms.Input{Name: "signature", Label: "What the command prints", Type: "textarea", Required: true})
 		} else {
-			p.NewCode = v.newChangeForm("code", "Make a code to sign", "main")
+			p.NewCode = forms.NewChangeForm(v, "code", "Make a code to sign", "main")
 		}
 	}
-	if v.can(access.PlatformAdmin) {
-		p.Approve = v.newChangeForm("approve", "Approve without a proof", "")
+	if v.Can(access.PlatformAdmin) {
+		p.Approve = forms.NewChangeForm(v, "approve", "Approve without a proof", "")
 	}
-	return view{template: "trusted-ca", title: c.Name, section: "certificates", data: p}, nil
+	return web.View{Template: "trusted-ca", Title: c.Name, Section: "certificates", Data: p}, nil
 }
 
 // signCommand returns the command that signs the verification code. Ed25519 takes no digest, and only a file.
@@ -85,17 +78,17 @@ func signCommand(c *trust.Certificate) string {
 	return "printf %s " + c.Code + " | openssl dgst -sha256 -sign ca.key | openssl base64 -A"
 }
 
-func trustedCAForm(v *visit, c *trust.Certificate) *changeForm {
-	form := v.newChangeForm("save", "Save", "main",
-		input{Name: "name", Label: "Name", Value: c.Name, Required: true},
-		input{Name: "status", Label: "Status", Type: "radio", Value: c.Status, Options: []inputOption{
-			{trust.Enabled, "Enabled", "Devices with a certificate from this CA can connect."}, {trust.Disabled, "Disabled", "Devices with a certificate from this CA are rejected, and their sessions end."},
+func trustedCAForm(v *web.Visit, c *trust.Certificate) *forms.ChangeForm {
+	form := forms.NewChangeForm(v, "save", "Save", "main",
+		forms.Input{Name: "name", Label: "Name", Value: c.Name, Required: true},
+		forms.Input{Name: "status", Label: "Status", Type: "radio", Value: c.Status, Options: []forms.InputOption{
+			{Value: trust.Enabled, Label: "Enabled", Hint: "Devices with a certificate from this CA can connect."}, {Value: trust.Disabled, Label: "Disabled", Hint: "Devices with a certificate from this CA are rejected, and their sessions end."},
 		}},
-		input{Name: "registers", Label: "Auto-registration", Type: "radio", Value: strconv.FormatBool(c.AutoRegistration), Options: []inputOption{
-			{"false", "Off", "Only devices that you have registered can connect."}, {"true", "On", "Unknown devices are registered automatically, once ownership of the CA is proven."},
+		forms.Input{Name: "registers", Label: "Auto-registration", Type: "radio", Value: strconv.FormatBool(c.AutoRegistration), Options: []forms.InputOption{
+			{Value: "false", Label: "Off", Hint: "Only devices that you have registered can connect."}, {Value: "true", Label: "On", Hint: "Unknown devices are registered automatically, once ownership of the CA is proven."},
 		}})
 	// The form remembers what it showed first, also after an error.
-	for _, in := range []input{hiddenInput("shown-name", c.Name), hiddenInput("shown-status", c.Status), hiddenInput("shown-registers", strconv.FormatBool(c.AutoRegistration))} {
+	for _, in := range []forms.Input{forms.HiddenInput("shown-name", c.Name), forms.HiddenInput("shown-status", c.Status), forms.HiddenInput("shown-registers", strconv.FormatBool(c.AutoRegistration))} {
 		if v.PostForm.Get("do") == form.Do {
 			in.Value = v.PostForm.Get(in.Name)
 		}
@@ -105,30 +98,30 @@ func trustedCAForm(v *visit, c *trust.Certificate) *changeForm {
 }
 
 // saveTrustedCA sends only the fields that the user has changed, so that an old page undoes nobody's change.
-func saveTrustedCA(v *visit) (apiChange, error) {
-	body := map[string]any{"name": v.formText("name"), "status": v.formText("status"), "autoRegistrationEnabled": v.formText("registers") == "true"}
+func saveTrustedCA(v *web.Visit) (forms.APIChange, error) {
+	body := map[string]any{"name": v.FormText("name"), "status": v.FormText("status"), "autoRegistrationEnabled": v.FormText("registers") == "true"}
 	for field, member := range map[string]string{"name": "name", "status": "status", "registers": "autoRegistrationEnabled"} {
-		if v.formText(field) == v.formText("shown-"+field) {
+		if v.FormText(field) == v.FormText("shown-"+field) {
 			delete(body, member)
 		}
 	}
-	return apiChange{method: http.MethodPut, path: v.trustedCAPath(), body: body, next: v.trustedCAAddress("saved")}, nil
+	return forms.APIChange{Method: http.MethodPut, Path: trustedCAPath(v), Body: body, Next: trustedCAAddress(v, "saved")}, nil
 }
 
 // proofStep builds a request of the proof of possession, by the last segment of its route.
-func proofStep(step string) func(*visit) (apiChange, error) {
-	return func(v *visit) (apiChange, error) {
-		c := apiChange{method: http.MethodPost, path: trust.Path(v.trustTenant()) + "-pop/" + url.PathEscape(v.PathValue("fingerprint")) + "/" + step, next: v.trustedCAAddress("saved")}
+func proofStep(step string) func(*web.Visit) (forms.APIChange, error) {
+	return func(v *web.Visit) (forms.APIChange, error) {
+		c := forms.APIChange{Method: http.MethodPost, Path: trust.Path(trustTenant(v)) + "-pop/" + url.PathEscape(v.PathValue("fingerprint")) + "/" + step, Next: trustedCAAddress(v, "saved")}
 		if step == "pop" {
-			c.body = map[string]any{"proofOfPossessionSignedVerificationCode": v.formText("signature")}
+			c.Body = map[string]any{"proofOfPossessionSignedVerificationCode": v.FormText("signature")}
 		}
 		return c, nil
 	}
 }
 
-func sendTrustedCA(v *visit, w http.ResponseWriter) error {
+func sendTrustedCA(v *web.Visit, w http.ResponseWriter) error {
 	var c trust.Certificate
-	if err := v.get(v.trustedCAPath(), nil, &c); err != nil {
+	if err := v.Get(trustedCAPath(v), nil, &c); err != nil {
 		return err
 	}
 	der, err := base64.StdEncoding.DecodeString(c.PEM)
@@ -141,13 +134,13 @@ func sendTrustedCA(v *visit, w http.ResponseWriter) error {
 	return nil
 }
 
-func confirmTrustedCARemoval(v *visit) (view, error) {
-	c, usage, err := v.loadTrustedCA()
+func confirmTrustedCARemoval(v *web.Visit) (web.View, error) {
+	c, usage, err := loadTrustedCA(v)
 	if err != nil {
-		return view{}, err
+		return web.View{}, err
 	}
 	n := usage.Devices(c.Fingerprint)
-	effect := words.Count(n, "device") + " " + oneOrMany(n, "has", "have") + " a session that relies on this CA."
+	effect := words.Count(n, "device") + " " + prose.OneOrMany(n, "has", "have") + " a session that relies on this CA."
 	if usage.MissingShards > 0 {
 		effect += " There may be more, because " + words.Count(int64(usage.MissingShards), "shard") + " did not respond."
 	}
@@ -155,11 +148,11 @@ func confirmTrustedCARemoval(v *visit) (view, error) {
 	if c.Own {
 		effect += " The CA's private key is deleted permanently, so each device must enrol again."
 	}
-	return v.confirmationView(access.TenantAdmin, "certificates", confirmation{
-		Question: "Remove the CA " + c.Name + "?", Effect: effect, Button: "Remove", Command: v.curlCommand(http.MethodDelete, v.trustedCAPath(), nil), Back: pageLink{c.Name, v.trustedCAAddress()}, Count: n,
+	return forms.ConfirmationView(v, access.TenantAdmin, "certificates", forms.Confirmation{
+		Question: "Remove the CA " + c.Name + "?", Effect: effect, Button: "Remove", Command: forms.CurlCommand(v, http.MethodDelete, trustedCAPath(v), nil), Back: web.Link{Name: c.Name, Address: trustedCAAddress(v)}, Count: n,
 	})
 }
 
-func removeTrustedCA(v *visit) (string, error) {
-	return v.inTrustTenant(""), v.do(http.MethodDelete, v.trustedCAPath(), nil, nil)
+func removeTrustedCA(v *web.Visit) (string, error) {
+	return inTrustTenant(v, ""), v.Do(http.MethodDelete, trustedCAPath(v), nil, nil)
 }

@@ -1,4 +1,4 @@
-package ui
+package cluster
 
 import (
 	"cmp"
@@ -10,18 +10,12 @@ import (
 	"slices"
 	"strings"
 
-	"dormouse/actors/access"
 	"dormouse/node/backend"
+	"dormouse/node/ui/internal/kit/clusterview"
+	"dormouse/node/ui/internal/kit/statelook"
+	"dormouse/node/ui/internal/kit/web"
 	"dormouse/node/ui/words"
 )
-
-func init() {
-	pages["cluster"] = page{show: showCluster}
-	pages["cluster/nodes/add"] = page{show: showAddNode}
-	mainMenu.add(menuItem{order: 90, name: "Cluster", address: "cluster", needs: access.PlatformAdmin, icon: "cluster", section: "cluster"})
-	searchItems.add(menuItem{order: 50, name: "Add a node", address: "cluster/nodes/add", needs: access.PlatformAdmin, keywords: "new join server"})
-	searchItems.add(menuItem{order: 60, name: "Drain, stop or remove a node", address: "cluster", needs: access.PlatformAdmin, keywords: "shards"})
-}
 
 // clusterPage shows whether all shards are served, and whether a node can safely be stopped.
 type clusterPage struct {
@@ -31,17 +25,17 @@ type clusterPage struct {
 	LastShard, Width int
 	Moves            []string
 	MoreMoves        int
-	Changes          []changeLine
+	Changes          []noteLine
 }
 
 // nodeRow is a node as the cluster page shows it. Its figures are empty if the node did not report
 // them.
 type nodeRow struct {
 	Name, Address, Where                    string
-	State                                   state
+	State                                   statelook.Look
 	Messages, Processor, Memory, Data, Free string
 	Version                                 string
-	Step                                    pageLink // the next step toward removing the node
+	Step                                    web.Link // the next step toward removing the node
 	Leads, Copies                           int64
 	LeadPath, LackPath, CopyPath            string // SVG paths; a shard is 4 units wide
 }
@@ -52,31 +46,31 @@ const (
 	maxShownMoves    = 10
 )
 
-func nodeAddress(name string) string { return Root + "cluster/" + url.PathEscape(name) }
+func nodeAddress(name string) string { return web.Root + "cluster/" + url.PathEscape(name) }
 
-func showCluster(v *visit) (view, error) {
-	c, err := v.clusterState()
+func showCluster(v *web.Visit) (web.View, error) {
+	c, err := clusterview.Load(v)
 	if err != nil {
-		return view{}, err
+		return web.View{}, err
 	}
-	p := newClusterPage(c, v.clock)
-	if err := v.get(backend.DoctorPath, nil, &p.Diagnosis); err != nil {
-		return view{}, err
+	p := newClusterPage(c, v.Clock)
+	if err := v.Get(backend.DoctorPath, nil, &p.Diagnosis); err != nil {
+		return web.View{}, err
 	}
-	return view{template: "cluster", title: "Cluster", section: "cluster", data: p}, nil
+	return web.View{Template: "cluster", Title: "Cluster", Section: "cluster", Data: p}, nil
 }
 
 // newClusterPage builds the page. If there are too many nodes to show unfolded, those with problems
 // come first.
-func newClusterPage(c *clusterState, clock words.Clock) *clusterPage {
-	shards, moves := len(c.dataShards()), c.moves()
+func newClusterPage(c *clusterview.State, clock words.Clock) *clusterPage {
+	shards, moves := len(c.DataShards()), c.Moves()
 	p := &clusterPage{
-		Sentence: c.headline(), Detail: c.advice(), LastShard: shards - 1, Width: 4 * shards,
+		Sentence: c.Headline(), Detail: c.Advice(), LastShard: shards - 1, Width: 4 * shards,
 		Moves: moves[:min(len(moves), maxShownMoves)], MoreMoves: max(0, len(moves)-maxShownMoves),
 	}
 	var well []nodeRow
 	for i := range c.Nodes {
-		if row := c.newNodeRow(&c.Nodes[i]); len(c.Nodes) > maxUnfoldedNodes && row.State.Kind == "ok" {
+		if row := newNodeRow(c, &c.Nodes[i]); len(c.Nodes) > maxUnfoldedNodes && row.State.Kind == "ok" {
 			well = append(well, row)
 		} else {
 			p.Nodes = append(p.Nodes, row)
@@ -86,22 +80,28 @@ func newClusterPage(c *clusterState, clock words.Clock) *clusterPage {
 	if len(p.Nodes) > maxUnfoldedNodes {
 		p.Nodes, p.Folded = p.Nodes[:maxUnfoldedNodes], p.Nodes[maxUnfoldedNodes:]
 	}
-	p.Changes = noteLines(c.changes(), clock)
+	p.Changes = noteLines(c.Changes(), clock)
 	return p
 }
 
-func noteLines(notes []backend.Note, c words.Clock) (lines []changeLine) {
+// noteLine is a change or a warning that the cluster has noted.
+type noteLine struct {
+	At   words.Moment
+	Text string
+}
+
+func noteLines(notes []backend.Note, c words.Clock) (lines []noteLine) {
 	for _, note := range notes {
-		lines = append(lines, changeLine{At: c.Moment(note.Time), Text: note.Text})
+		lines = append(lines, noteLine{At: c.Moment(note.Time), Text: note.Text})
 	}
 	return lines
 }
 
 // newNodeRow builds the row of a node, with the next step toward removing it: drain, stop or
 // remove.
-func (c *clusterState) newNodeRow(n *backend.Node) nodeRow {
-	status := c.statuses[n.Name]
-	r := nodeRow{Name: n.Name, Address: nodeAddress(n.Name), State: c.nodeState(n), Version: status.Version, Copies: c.countCopies(n.Name)}
+func newNodeRow(c *clusterview.State, n *backend.Node) nodeRow {
+	status := c.Statuses[n.Name]
+	r := nodeRow{Name: n.Name, Address: nodeAddress(n.Name), State: c.NodeState(n), Version: status.Version, Copies: c.CountCopies(n.Name)}
 	where := []string{n.Address, n.Zone}
 	if n.Self {
 		where = append(where, "you are here")
@@ -117,20 +117,20 @@ func (c *clusterState) newNodeRow(n *backend.Node) nodeRow {
 	switch {
 	case len(c.Nodes) == 1, n.State == "leaving":
 	case n.State == "down":
-		r.Step = pageLink{"Remove", r.Address + "/remove"}
+		r.Step = web.Link{Name: "Remove", Address: r.Address + "/remove"}
 	case n.State != "draining":
-		r.Step = pageLink{"Drain", r.Address + "/drain"}
+		r.Step = web.Link{Name: "Drain", Address: r.Address + "/drain"}
 	case r.State.Word == "Drained":
-		r.Step = pageLink{"Stop", r.Address + "/stop"}
+		r.Step = web.Link{Name: "Stop", Address: r.Address + "/stop"}
 	}
-	c.drawShards(&r)
+	drawShards(c, &r)
 	return r
 }
 
 // drawShards draws the node's shards as SVG paths: a tall bar for each that it leads, and a short
 // one for each other copy.
-func (c *clusterState) drawShards(r *nodeRow) {
-	for i, s := range c.dataShards() {
+func drawShards(c *clusterview.State, r *nodeRow) {
+	for i, s := range c.DataShards() {
 		switch {
 		case s.Leader == r.Name && c.Runs(r.Name):
 			r.Leads++
@@ -158,17 +158,17 @@ type addNodePage struct {
 
 // showAddNode fills in the command for a new node: an unused name, and the addresses of up to three
 // running nodes.
-func showAddNode(v *visit) (view, error) {
-	c, err := v.clusterState()
+func showAddNode(v *web.Visit) (web.View, error) {
+	c, err := clusterview.Load(v)
 	if err != nil {
-		return view{}, err
+		return web.View{}, err
 	}
 	if len(c.Nodes) == 0 {
-		return view{}, &pageError{Status: http.StatusServiceUnavailable, Message: "This node has not joined its cluster yet."}
+		return web.View{}, &web.Error{Status: http.StatusServiceUnavailable, Message: "This node has not joined its cluster yet."}
 	}
 	p := &addNodePage{
-		Alone: c.Nodes[0].State == "alone", Self: shellWord(v.site.Node), Cluster: shellWord(c.statuses[v.site.Node].Cluster),
-		Nodes: newClusterPage(c, v.clock).Nodes,
+		Alone: c.Nodes[0].State == "alone", Self: web.ShellWord(v.Site.Node), Cluster: web.ShellWord(c.Statuses[v.Site.Node].Cluster),
+		Nodes: newClusterPage(c, v.Clock).Nodes,
 	}
 	var join []string
 	for _, n := range c.Nodes {
@@ -176,9 +176,9 @@ func showAddNode(v *visit) (view, error) {
 			join, p.Loopback = append(join, n.Address), at.Addr().IsLoopback()
 		}
 	}
-	p.Join = shellWord(cmp.Or(strings.Join(join, ","), "FIRST_ADDRESS:7946"))
-	for i := len(c.Nodes) + 1; p.Name == "" || c.statuses[p.Name].Name != ""; i++ {
+	p.Join = web.ShellWord(cmp.Or(strings.Join(join, ","), "FIRST_ADDRESS:7946"))
+	for i := len(c.Nodes) + 1; p.Name == "" || c.Statuses[p.Name].Name != ""; i++ {
 		p.Name = fmt.Sprint("node-", i)
 	}
-	return view{template: "add-node", title: "Add a node", section: "cluster", data: p}, nil
+	return web.View{Template: "add-node", Title: "Add a node", Section: "cluster", Data: p}, nil
 }

@@ -1,4 +1,4 @@
-package ui
+package cluster
 
 import (
 	"fmt"
@@ -11,15 +11,11 @@ import (
 	"dormouse/actors/access"
 	"dormouse/node/backend"
 	"dormouse/node/ui/chart"
+	"dormouse/node/ui/internal/kit/clusterview"
+	"dormouse/node/ui/internal/kit/forms"
+	"dormouse/node/ui/internal/kit/web"
 	"dormouse/node/ui/words"
 )
-
-func init() {
-	pages["cluster/{node}"] = page{show: showNode, actions: map[string]formAction{"keep": cancelDrain}}
-	pages["cluster/{node}/drain"] = page{show: confirmNodeAction("drain", drainQuestion), actions: map[string]formAction{"confirm": drainNode}}
-	pages["cluster/{node}/stop"] = page{show: showStop, actions: map[string]formAction{"confirm": stopNode}}
-	pages["cluster/{node}/remove"] = page{show: confirmNodeAction("remove", removeQuestion), actions: map[string]formAction{"confirm": removeNode}}
-}
 
 // nodePage shows one node.
 type nodePage struct {
@@ -29,8 +25,8 @@ type nodePage struct {
 	AlsoStop    bool // offer "Stop" beside the next step
 	Started     words.Moment
 	Charts      []loadChart
-	WaitingRoom *waitingRoomView
-	Warnings    []changeLine
+	WaitingRoom *clusterview.WaitingRoomView
+	Warnings    []noteLine
 	CancelDrain string // the command that cancels the drain, or "" if the node is not draining
 }
 
@@ -40,13 +36,13 @@ type loadChart struct {
 	Y, X                []string
 }
 
-func nodePath(v *visit, below string) string {
+func nodePath(v *web.Visit, below string) string {
 	return "/cluster/nodes/" + url.PathEscape(v.PathValue("node")) + below
 }
 
 // clusterNode reads the cluster's state, and finds the node that the URL names.
-func (v *visit) clusterNode() (*clusterState, *backend.Node, error) {
-	c, err := v.clusterState()
+func clusterNode(v *web.Visit) (*clusterview.State, *backend.Node, error) {
+	c, err := clusterview.Load(v)
 	if err != nil {
 		return nil, nil, err
 	}
@@ -55,28 +51,28 @@ func (v *visit) clusterNode() (*clusterState, *backend.Node, error) {
 			return c, &c.Nodes[i], nil
 		}
 	}
-	return nil, nil, &pageError{Status: http.StatusNotFound, Message: "The cluster has no node named " + v.PathValue("node") + "."}
+	return nil, nil, &web.Error{Status: http.StatusNotFound, Message: "The cluster has no node named " + v.PathValue("node") + "."}
 }
 
 // showNode shows a node's state, its warnings and its load over the last day.
-func showNode(v *visit) (view, error) {
-	c, n, err := v.clusterNode()
+func showNode(v *web.Visit) (web.View, error) {
+	c, n, err := clusterNode(v)
 	if err != nil {
-		return view{}, err
+		return web.View{}, err
 	}
 	var status backend.NodeStatus
-	if err := v.get(nodePath(v, "/status"), nil, &status); err != nil {
-		return view{}, err
+	if err := v.Get(nodePath(v, "/status"), nil, &status); err != nil {
+		return web.View{}, err
 	}
 	p := &nodePage{
-		nodeRow: c.newNodeRow(n), Node: n, Started: v.clock.Moment(status.Started), WaitingRoom: newWaitingRoomView(v.clock, status),
-		Warnings: noteLines(status.Warnings, v.clock), Charts: loadCharts(status.Day, v.clock),
+		nodeRow: newNodeRow(c, n), Node: n, Started: v.Clock.Moment(status.Started), WaitingRoom: clusterview.NewWaitingRoomView(v.Clock, status),
+		Warnings: noteLines(status.Warnings, v.Clock), Charts: loadCharts(status.Day, v.Clock),
 	}
 	p.Sentence, p.AlsoStop = "Node "+n.Name+" is "+strings.ToLower(p.State.Word), p.Step.Name == "Drain"
 	if n.State == "draining" {
-		p.CancelDrain = v.cliCommand("members keep " + shellWord(n.Name))
+		p.CancelDrain = v.CliCommand("members keep " + web.ShellWord(n.Name))
 	}
-	return view{template: "cluster-node", title: p.Sentence, section: "cluster", data: p}, nil
+	return web.View{Template: "cluster-node", Title: p.Sentence, Section: "cluster", Data: p}, nil
 }
 
 // loadCharts draws a node's messages, processor use and memory over the last day. It needs at least
@@ -107,45 +103,45 @@ func loadCharts(day []backend.NodeLoad, c words.Clock) []loadChart {
 }
 
 // confirmNodeAction returns the function that shows the confirmation for `dormouse members VERB`.
-func confirmNodeAction(verb string, question func(c *clusterState, name string) confirmation) func(*visit) (view, error) {
-	return func(v *visit) (view, error) {
-		c, n, err := v.clusterNode()
+func confirmNodeAction(verb string, question func(c *clusterview.State, name string) forms.Confirmation) func(*web.Visit) (web.View, error) {
+	return func(v *web.Visit) (web.View, error) {
+		c, n, err := clusterNode(v)
 		if err != nil {
-			return view{}, err
+			return web.View{}, err
 		}
 		q, capital := question(c, n.Name), strings.ToUpper(verb[:1])+verb[1:]
 		q.Question, q.Button = capital+" node "+n.Name+"?", capital+" the node"
-		q.Back, q.Command = pageLink{"Node " + n.Name, nodeAddress(n.Name)}, v.cliCommand("members "+verb+" "+shellWord(n.Name))
-		return v.confirmationView(access.PlatformAdmin, "cluster", q)
+		q.Back, q.Command = web.Link{Name: "Node " + n.Name, Address: nodeAddress(n.Name)}, v.CliCommand("members "+verb+" "+web.ShellWord(n.Name))
+		return forms.ConfirmationView(v, access.PlatformAdmin, "cluster", q)
 	}
 }
 
-func drainQuestion(c *clusterState, name string) confirmation {
+func drainQuestion(c *clusterview.State, name string) forms.Confirmation {
 	heirs, _ := c.Heirs(name)
 	effect := fmt.Sprintf("Draining moves this node's %s to %s. Devices are not affected, and you can undo the drain.",
-		words.Count(c.countCopies(name), "shard"), words.Count(int64(len(heirs)), "other node"))
+		words.Count(c.CountCopies(name), "shard"), words.Count(int64(len(heirs)), "other node"))
 	if len(heirs) < 3 {
 		effect += " Fewer than three nodes will then hold data, so the next node failure will stop the service."
 	}
-	return confirmation{Effect: effect, Obstacle: c.AgainstDrain(name)}
+	return forms.Confirmation{Effect: effect, Obstacle: c.AgainstDrain(name)}
 }
 
-func stopQuestion(c *clusterState, name string) confirmation {
+func stopQuestion(c *clusterview.State, name string) forms.Confirmation {
 	effect := "The node holds no shards."
-	if n := c.countCopies(name); n > 0 {
+	if n := c.CountCopies(name); n > 0 {
 		effect = "The node is not drained. The other nodes take over, and " + words.Count(n, "shard") + " will be missing a copy until the node is back."
 	}
 	effect += " Devices and browsers that know only this node's address lose the service." +
 		" The node's process exits, and you cannot restart it from the web interface. A service manager that is set to always restart it will start it again."
 	if !c.Runs(name) {
-		return confirmation{Obstacle: "The node is not running."}
+		return forms.Confirmation{Obstacle: "The node is not running."}
 	}
-	return confirmation{Effect: effect, Obstacle: c.AgainstStop(name)}
+	return forms.Confirmation{Effect: effect, Obstacle: c.AgainstStop(name)}
 }
 
-func removeQuestion(c *clusterState, name string) confirmation {
-	q := confirmation{Effect: "A removed node can never rejoin the cluster with its current data directory. This cannot be undone."}
-	copies := c.countCopies(name)
+func removeQuestion(c *clusterview.State, name string) forms.Confirmation {
+	q := forms.Confirmation{Effect: "A removed node can never rejoin the cluster with its current data directory. This cannot be undone."}
+	copies := c.CountCopies(name)
 	if copies > 0 && c.Runs(name) {
 		q.Obstacle = "The node is running and still holds data. Drain it first."
 		return q
@@ -160,40 +156,40 @@ func removeQuestion(c *clusterState, name string) confirmation {
 	return q
 }
 
-func drainNode(v *visit) (string, error) {
-	c, n, err := v.clusterNode()
+func drainNode(v *web.Visit) (string, error) {
+	c, n, err := clusterNode(v)
 	if err != nil {
 		return "", err
 	}
 	if against := c.AgainstDrain(n.Name); against != "" { // the cluster may have changed since the confirmation page
-		return "", &pageError{Status: http.StatusConflict, Message: against}
+		return "", &web.Error{Status: http.StatusConflict, Message: against}
 	}
-	return nodeAddress(n.Name), v.do(http.MethodPost, nodePath(v, "/drain"), nil, nil)
+	return nodeAddress(n.Name), v.Do(http.MethodPost, nodePath(v, "/drain"), nil, nil)
 }
 
-func cancelDrain(v *visit) (string, error) {
-	return "", v.do(http.MethodDelete, nodePath(v, "/drain"), nil, nil)
+func cancelDrain(v *web.Visit) (string, error) {
+	return "", v.Do(http.MethodDelete, nodePath(v, "/drain"), nil, nil)
 }
 
-func removeNode(v *visit) (string, error) {
-	return Root + "cluster", v.do(http.MethodPost, nodePath(v, "/remove"), nil, nil)
+func removeNode(v *web.Visit) (string, error) {
+	return web.Root + "cluster", v.Do(http.MethodPost, nodePath(v, "/remove"), nil, nil)
 }
 
 // stopNode stops a node. If that is this node, it does not redirect, because nothing might answer
 // the next request.
-func stopNode(v *visit) (string, error) {
-	err := v.do(http.MethodPost, nodePath(v, "/stop"), nil, nil)
-	if err == nil && v.PathValue("node") == v.site.Node {
-		err = errShowFormAgain
+func stopNode(v *web.Visit) (string, error) {
+	err := v.Do(http.MethodPost, nodePath(v, "/stop"), nil, nil)
+	if err == nil && v.PathValue("node") == v.Site.Node {
+		err = web.ErrShowFormAgain
 	}
 	return nodeAddress(v.PathValue("node")), err
 }
 
 // showStop asks before it stops a node. After this node was told to stop, it shows a last page that
 // says so.
-func showStop(v *visit) (view, error) {
-	if v.Method == http.MethodPost && v.formError == nil {
-		return view{template: "node-stopping", title: "This node is stopping", section: "cluster"}, nil
+func showStop(v *web.Visit) (web.View, error) {
+	if v.Method == http.MethodPost && v.FormError == nil {
+		return web.View{Template: "node-stopping", Title: "This node is stopping", Section: "cluster"}, nil
 	}
 	return confirmNodeAction("stop", stopQuestion)(v)
 }

@@ -1,10 +1,12 @@
-package ui
+package data
 
 import (
 	"net/url"
 	"time"
 
 	"dormouse/internal/util/timing"
+	"dormouse/node/ui/internal/kit/timerange"
+	"dormouse/node/ui/internal/kit/web"
 )
 
 // dailyRange is the range with which the charts of daily sums begin.
@@ -22,28 +24,28 @@ func showsDailySums(q url.Values) bool { return q.Get("sum") == "day" }
 
 // sumLinks returns the links to the values and to their daily sums. A range of under a week
 // has too few days to compare, so the sums begin with a longer one.
-func sumLinks(q url.Values, s timeRange) []rangeLink {
+func sumLinks(q url.Values, s timerange.Range) []timerange.Link {
 	query := url.Values{}
 	for _, name := range []string{"range", "from", "to", "zone", "after"} {
 		if q.Has(name) {
 			query[name] = q[name]
 		}
 	}
-	values := rangeLink{Name: "Values", Query: "?" + query.Encode(), Here: !showsDailySums(q)}
+	values := timerange.Link{Name: "Values", Query: "?" + query.Encode(), Here: !showsDailySums(q)}
 	query.Set("sum", "day")
-	sums := rangeLink{Name: "Daily sums", Query: "?" + query.Encode(), Here: !values.Here}
-	if s.To.Sub(s.From) < offeredRanges[rangeIndex(dailyRange)].length {
-		sums.Query = queryWith(query, "range", dailyRange)
+	sums := timerange.Link{Name: "Daily sums", Query: "?" + query.Encode(), Here: !values.Here}
+	if s.To.Sub(s.From) < timerange.Offered[timerange.Index(dailyRange)].Length {
+		sums.Query = timerange.QueryWith(query, "range", dailyRange)
 	}
-	return []rangeLink{values, sums}
+	return []timerange.Link{values, sums}
 }
 
 // loadDailySums reads the sum of each day in the user's zone, and draws it at noon. A day counts
 // whole if its noon is in the range. Today is left out, because its sum would look like a drop.
-func (v *visit) loadDailySums(q url.Values, s timeRange) (*seriesTable, error) {
+func loadDailySums(v *web.Visit, q url.Values, s timerange.Range) (*seriesTable, error) {
 	hourOf := func(t time.Time, hour int) time.Time {
-		year, month, day := t.In(v.clock.Zone).Date()
-		return time.Date(year, month, day, hour, 0, 0, 0, v.clock.Zone)
+		year, month, day := t.In(v.Clock.Zone).Date()
+		return time.Date(year, month, day, hour, 0, 0, 0, v.Clock.Zone)
 	}
 	// The query covers exactly the days that are drawn, because the downloads repeat it.
 	from, until := hourOf(s.From, 0), hourOf(s.To, 0)
@@ -53,13 +55,13 @@ func (v *visit) loadDailySums(q url.Values, s timeRange) (*seriesTable, error) {
 	if !hourOf(s.To, 12).After(s.To) {
 		until = hourOf(s.To, 24)
 	}
-	until = timing.Max(from, timing.Min(until, hourOf(v.clock.Now, 0)))
+	until = timing.Max(from, timing.Min(until, hourOf(v.Clock.Now, 0)))
 	q.Set("dateFrom", from.UTC().Format(time.RFC3339))
 	q.Set("dateTo", until.UTC().Format(time.RFC3339))
 	q.Set("aggregationInterval", "1d")
 	q.Set("aggregationFunction", "sum")
-	q.Set("timeZone", v.clock.Zone.String())
-	t, err := v.querySeries(q)
+	q.Set("timeZone", v.Clock.Zone.String())
+	t, err := querySeries(v, q)
 	if err != nil {
 		return nil, err
 	}

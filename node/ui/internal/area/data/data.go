@@ -1,233 +1,172 @@
-package ui
+package data
 
 import (
 	"cmp"
-	"maps"
 	"net/http"
 	"net/url"
 	"slices"
-	"strconv"
 	"strings"
 	"time"
 
-	"dormouse/actors/access"
 	filter "dormouse/codec/words"
-	"dormouse/internal/util/timing"
 	"dormouse/node/internal/devicedata/fleetseries"
+	"dormouse/node/ui/internal/kit/devicesearch"
+	"dormouse/node/ui/internal/kit/fleetchart"
+	"dormouse/node/ui/internal/kit/forms"
+	"dormouse/node/ui/internal/kit/pageurl"
+	"dormouse/node/ui/internal/kit/timerange"
+	"dormouse/node/ui/internal/kit/typeinfo"
+	"dormouse/node/ui/internal/kit/web"
 	"dormouse/node/ui/words"
 )
-
-// dataNeeds are the permissions for a chart of many devices.
-const dataNeeds = access.InventoryRead | access.DataRead
-
-func init() {
-	pages["data"] = page{show: showData}
-	mainMenu.add(menuItem{order: 27, name: "Data", address: "data", needs: dataNeeds, icon: "chart", section: "data", keywords: "chart measurements outliers"})
-}
-
-// dataParameters are those parameters of the page that choose what is drawn, apart from the time.
-var dataParameters = []string{"q", "series", "unit", "instances"}
 
 // dataPage shows one series over the devices of a filter.
 type dataPage struct {
 	Sentence string
-	Filter   filterField
-	Series   []choice
-	Devices  string       // link to the list of these devices
-	Notes    []linkedNote // on what the chart leaves out
-	Empty    *emptyData   // why there is no chart
-	Chart    *fleetChart
+	Filter   devicesearch.FilterField
+	Series   []forms.Choice
+	Devices  string                  // link to the list of these devices
+	Notes    []fleetchart.LinkedNote // on what the chart leaves out
+	Empty    *emptyData              // why there is no chart
+	Chart    *fleetchart.Chart
 
-	Span           timeRange
-	Ranges         []rangeLink // nil until a series is chosen
-	From, To       string      // formatted for a date field
+	Span           timerange.Range
+	Ranges         []timerange.Link // nil until a series is chosen
+	From, To       string           // formatted for a date field
 	Earlier, Later string
 	Zone           string
-	Kept           []choice // hidden fields of the forms that change the time
-	KeptTime       []choice // hidden fields of the form that changes series and filter
+	Kept           []forms.Choice // hidden fields of the forms that change the time
+	KeptTime       []forms.Choice // hidden fields of the form that changes series and filter
 	CSV, Excel     string
 	Reload         string // URL to reload, set when the chart has another number of lines
 }
 
-// dataAddress returns the URL of the page for a query, with some parameters replaced. They are
-// pairs of name and value, and an empty value removes its parameter.
-func dataAddress(q url.Values, pairs ...string) string {
-	changed := url.Values{}
-	for _, name := range append([]string{"range", "from", "to", "zone"}, dataParameters...) {
-		changed.Set(name, q.Get(name))
-	}
-	for i := 0; i < len(pairs); i += 2 {
-		changed.Set(pairs[i], pairs[i+1])
-	}
-	maps.DeleteFunc(changed, func(_ string, values []string) bool { return values[0] == "" })
-	return withQuery(Root+"data", changed)
-}
-
 // compareAddress returns the URL of the chart of a series over all devices. A range that ends now
 // becomes the shortest offered one that includes it.
-func compareAddress(series string, span timeRange) string {
+func compareAddress(series string, span timerange.Range) string {
 	if !span.Open {
-		return dataAddress(nil, "series", series, "from", span.From.UTC().Format(time.RFC3339), "to", span.To.UTC().Format(time.RFC3339))
+		return pageurl.Data(nil, "series", series, "from", span.From.UTC().Format(time.RFC3339), "to", span.To.UTC().Format(time.RFC3339))
 	}
 	i := 0
-	for i < len(offeredRanges)-1 && offeredRanges[i].length < span.To.Sub(span.From) {
+	for i < len(timerange.Offered)-1 && timerange.Offered[i].Length < span.To.Sub(span.From) {
 		i++
 	}
-	return dataAddress(nil, "series", series, "range", offeredRanges[i].name)
+	return pageurl.Data(nil, "series", series, "range", timerange.Offered[i].Name)
 }
 
 // showData draws the chart that the URL describes. Without a series it takes the most frequent one.
-func showData(v *visit) (view, error) {
-	if live := streamOf(v.Request); live != nil {
-		if !live.isDue(minChartPause) {
-			return view{template: "no-live-parts"}, nil
+func showData(v *web.Visit) (web.View, error) {
+	if live := web.StreamOf(v.Request); live != nil {
+		if !live.IsDue(minChartPause) {
+			return web.View{Template: "no-live-parts"}, nil
 		}
-		defer live.restAfter(time.Now(), minChartPause)
+		defer live.RestAfter(time.Now(), minChartPause)
 	}
 	q := v.URL.Query()
 	search, err := filter.Parse(q.Get("q"))
 	if err != nil {
-		return view{}, &pageError{Status: http.StatusBadRequest, Message: filterBounds}
+		return web.View{}, &web.Error{Status: http.StatusBadRequest, Message: devicesearch.FilterLimitsMessage}
 	}
-	p := &dataPage{Sentence: "Data of many devices", Filter: newFilterField(q.Get("q"), search.Unknown), Devices: devicesAddress(q.Get("q")), Zone: zoneOf(v.clock).String()}
+	p := &dataPage{Sentence: "Data of many devices", Filter: devicesearch.NewFilterField(q.Get("q"), search.Unknown), Devices: pageurl.Devices(q.Get("q")), Zone: web.ZoneOf(v.Clock).String()}
 	for i := range p.Filter.Wrong {
 		if w := &p.Filter.Wrong[i]; w.Instead != "" {
-			corrected, _ := url.Parse(w.Address) // devicesAddress made it
-			w.Address = dataAddress(q, "q", corrected.Query().Get("q"))
+			corrected, _ := url.Parse(w.Address) // pageurl.Devices made it
+			w.Address = pageurl.Data(q, "q", corrected.Query().Get("q"))
 		}
 	}
 	search.Unknown = nil // the field marks them, and they change nothing
-	if p.Span, err = parseDataRange(q, v.clock); err != nil {
-		v.formError = asPageError(err)
+	if p.Span, err = parseDataRange(q, v.Clock); err != nil {
+		v.FormError = web.AsError(err)
 	}
 	if q.Get("range") != "" {
 		q.Set("range", p.Span.Range)
 	}
-	p.KeptTime = hiddenFields(q, "range", "from", "to", "zone")
+	p.KeptTime = forms.HiddenFields(q, "range", "from", "to", "zone")
 	if err := p.load(v, search, q); err != nil {
-		fault := asPageError(err)
+		fault := web.AsError(err)
 		if fault.Status == http.StatusForbidden {
-			return view{}, err
+			return web.View{}, err
 		}
-		v.formError = fault // the fields stay, so that the user can ask for less
+		v.FormError = fault // the fields stay, so that the user can ask for less
 	}
-	_, v.query, _ = strings.Cut(dataAddress(q), "?") // a saved view names its series and its range
+	_, v.Query, _ = strings.Cut(pageurl.Data(q), "?") // a saved view names its series and its range
 	lines := int64(0)
 	if p.Chart != nil {
 		lines = int64(len(p.Chart.Lines))
 	}
-	if v.valueAtLoad("lines", lines) != lines && v.formError == nil {
-		p.Reload = dataAddress(q)
+	if v.ValueAtLoad("lines", lines) != lines && v.FormError == nil {
+		p.Reload = pageurl.Data(q)
 	}
-	return view{template: "data", title: p.Sentence, section: "data", data: p}, nil
+	return web.View{Template: "data", Title: p.Sentence, Section: "data", Data: p}, nil
 }
 
 // minChartPause is the shortest time between two refreshes of a chart by its stream.
 const minChartPause = 5 * time.Second
 
-// parseDataRange is parseTimeRange with a day as the default. It refuses a range that it does not
+// parseDataRange is timerange.Parse with a day as the default. It refuses a range that it does not
 // know.
-func parseDataRange(q url.Values, c words.Clock) (timeRange, error) {
+func parseDataRange(q url.Values, c words.Clock) (timerange.Range, error) {
 	name := cmp.Or(q.Get("range"), "1d")
-	if name == fitRange {
+	if name == timerange.Fit {
 		name = "1d" // loadChart narrows it
 	}
-	span, _, err := parseTimeRange(url.Values{"range": {name}, "from": {q.Get("from")}, "to": {q.Get("to")}, "zone": {q.Get("zone")}}, c)
+	span, _, err := timerange.Parse(url.Values{"range": {name}, "from": {q.Get("from")}, "to": {q.Get("to")}, "zone": {q.Get("zone")}}, c)
 	switch {
 	case err != nil:
 	case span.Range != name:
-		err = invalidInput("%.40q is not a valid time range. Choose one of the ranges below.", name)
+		err = web.InvalidInput("%.40q is not a valid time range. Choose one of the ranges below.", name)
 	case q.Get("to") != "" && q.Get("from") == "":
-		err = invalidInput("A time range with an end time must also have a start time.")
+		err = web.InvalidInput("A time range with an end time must also have a start time.")
 	}
-	if q.Get("range") == fitRange {
-		span.Range = fitRange
+	if q.Get("range") == timerange.Fit {
+		span.Range = timerange.Fit
 	}
 	return span, err
 }
 
-func hiddenFields(q url.Values, names ...string) (fields []choice) {
-	for _, name := range names {
-		if q.Get(name) != "" {
-			fields = append(fields, choice{Name: name, Value: q.Get(name)})
-		}
-	}
-	return fields
-}
-
 // load reads the devices' series and the chart. It sets the series in q if that names none.
-func (p *dataPage) load(v *visit, search filter.Search, q url.Values) error {
+func (p *dataPage) load(v *web.Visit, search filter.Search, q url.Values) error {
 	p.Series = seriesOptions(nil, q.Get("series"))
-	census, err := v.countDevices(search)
+	census, err := devicesearch.Count(v, search)
 	if err != nil {
 		return err
 	}
-	p.Filter.Complete = filterSuggestions(search, census)
+	p.Filter.Complete = devicesearch.FilterSuggestions(search, census)
 	if census.Total > fleetseries.MaxDevices {
 		p.Empty = tooManyDevices(search, &census, q)
 		return nil
 	}
 	var list fleetseries.SeriesList
-	if err := v.get(fleetseries.SeriesPath, url.Values{"q": {search.String()}}, &list); err != nil {
+	if err := v.Get(fleetseries.SeriesPath, url.Values{"q": {search.String()}}, &list); err != nil {
 		return err
 	}
 	p.Series = seriesOptions(list.Series, q.Get("series"))
 	if len(list.Series) == 0 {
-		p.Empty, p.Notes = noSeries(v, search, list.Devices, q), gapNotes(list.Gaps)
+		p.Empty, p.Notes = noSeries(v, search, list.Devices, q), fleetchart.GapNotes(list.Gaps)
 		return nil
 	}
-	q.Set("series", p.Series[slices.IndexFunc(p.Series, func(o choice) bool { return o.Chosen })].Value)
-	c, err := v.loadChart(search, q, &p.Span)
+	q.Set("series", p.Series[slices.IndexFunc(p.Series, func(o forms.Choice) bool { return o.Chosen })].Value)
+	c, err := fleetchart.Load(v, search, q, &p.Span)
 	q.Set("range", p.Span.Range)
-	p.addTimeControls(q, chartQuery(search, q, p.Span, v.clock), v.clock)
+	p.addTimeControls(q, fleetchart.Query(search, q, p.Span, v.Clock), v.Clock)
 	if err != nil {
 		return err
 	}
-	p.Sentence, p.Notes = chartHeadline(&c, search), append(chartNotes(&c, q), instanceNotes(list.Series, q)...)
+	p.Sentence, p.Notes = fleetchart.Headline(&c, search), append(fleetchart.Notes(&c, q), instanceNotes(list.Series, q)...)
 	if list.Truncated {
-		p.Notes = append(p.Notes, linkedNote{Text: "These devices have more series than the list can show. Narrow the filter to see the other series."})
+		p.Notes = append(p.Notes, fleetchart.LinkedNote{Text: "These devices have more series than the list can show. Narrow the filter to see the other series."})
 	}
-	if p.Chart = newFleetChart(&c, p.Span, v.clock); p.Chart == nil {
+	if p.Chart = fleetchart.New(&c, p.Span, v.Clock); p.Chart == nil {
 		p.Empty = noValues(&c, p.Span, q)
 	}
 	return nil
 }
 
-// loadChart reads the chart for the parameters of the page. Unless they name a time, it narrows the
-// span to the values, if these leave a quarter of it empty.
-func (v *visit) loadChart(search filter.Search, q url.Values, span *timeRange) (fleetseries.Chart, error) {
-	fit := q.Get("from") == "" && cmp.Or(q.Get("range"), fitRange) == fitRange
-	// It narrows twice at most, because a bucket tells the time of its first value only roughly.
-	for narrowed := 0; ; narrowed++ {
-		var c fleetseries.Chart
-		err := v.get(fleetseries.ChartPath, chartQuery(search, q, *span, v.clock), &c)
-		if err != nil || !fit || narrowed == 2 || len(c.Rows) == 0 {
-			return c, err
-		}
-		narrow := fitted(timing.Min(c.Rows[0].Time, v.clock.Now), v.clock.Now)
-		if narrow.From.Sub(span.From) < span.To.Sub(span.From)/4 {
-			return c, nil
-		}
-		*span = narrow
-	}
-}
-
-// joinsInstances reports whether the user has chosen to draw T_1 and its like together with T.
-func joinsInstances(q url.Values) bool { return q.Get("instances") == "all" }
-
-// chartQuery returns the query to the API for the parameters of the page.
-func chartQuery(search filter.Search, q url.Values, span timeRange, c words.Clock) url.Values {
-	return nonEmptyQuery(
-		"q", search.String(), "series", q.Get("series"), "unit", q.Get("unit"), "withInstances", strconv.FormatBool(joinsInstances(q)),
-		"timeZone", zoneOf(c).String(), "dateFrom", span.From.UTC().Format(time.RFC3339Nano), "dateTo", span.To.UTC().Format(time.RFC3339Nano),
-	)
-}
-
 // addTimeControls fills in the links and forms that change the time, and the downloads.
 func (p *dataPage) addTimeControls(q, apiQuery url.Values, c words.Clock) {
-	p.Ranges, p.Kept = rangeLinksWithFit(q, p.Span, p.Span.Range == fitRange && !q.Has("from")), hiddenFields(q, append([]string{"range"}, dataParameters...)...)
-	p.From, p.To = p.Span.formValue(p.Span.From, zoneOf(c)), p.Span.formValue(p.Span.To, zoneOf(c))
-	p.Earlier, p.Later = p.Span.shiftedQuery(-1, q), p.Span.shiftedQuery(1, q)
+	p.Ranges, p.Kept = timerange.LinksWithFit(q, p.Span, p.Span.Range == timerange.Fit && !q.Has("from")), forms.HiddenFields(q, append([]string{"range"}, pageurl.DataParameters...)...)
+	p.From, p.To = p.Span.FormValue(p.Span.From, web.ZoneOf(c)), p.Span.FormValue(p.Span.To, web.ZoneOf(c))
+	p.Earlier, p.Later = p.Span.ShiftedQuery(-1, q), p.Span.ShiftedQuery(1, q)
 	file := fleetseries.ChartPath + "?" + apiQuery.Encode()
 	p.CSV, p.Excel = file+"&format=csv", file+"&format=xlsx"
 }
@@ -235,11 +174,11 @@ func (p *dataPage) addTimeControls(q, apiQuery url.Values, c words.Clock) {
 // seriesOptions returns the options for a list of series, and selects one: the chosen series, or
 // else the first. The signal comes last, because nearly all devices have it. A series of a further
 // instance follows the series of the first one.
-func seriesOptions(list []fleetseries.SeriesCount, chosen string) (options []choice) {
+func seriesOptions(list []fleetseries.SeriesCount, chosen string) (options []forms.Choice) {
 	isInstance := func(name string) bool {
 		return slices.ContainsFunc(list, func(first fleetseries.SeriesCount) bool { return fleetseries.IsInstanceOf(name, first.Series) })
 	}
-	rank := map[string]int{signalSeries: 2}
+	rank := map[string]int{typeinfo.SignalSeries: 2}
 	for _, s := range list {
 		if isInstance(s.Series) {
 			rank[s.Series] = 1
@@ -254,7 +193,7 @@ func seriesOptions(list []fleetseries.SeriesCount, chosen string) (options []cho
 		sorted = append(sorted, fleetseries.SeriesCount{Series: chosen})
 	}
 	for _, s := range sorted {
-		options = append(options, choice{s.Series, seriesTitle(s.Series) + " (" + s.Series + ")", s.Series == chosen})
+		options = append(options, forms.Choice{Value: s.Series, Name: fleetchart.SeriesTitle(s.Series) + " (" + s.Series + ")", Chosen: s.Series == chosen})
 	}
 	return options
 }

@@ -1,4 +1,4 @@
-package ui
+package data
 
 import (
 	"slices"
@@ -6,8 +6,10 @@ import (
 	"strings"
 	"time"
 
-	"dormouse/internal/util/timing"
 	"dormouse/node/ui/chart"
+	"dormouse/node/ui/internal/kit/fleetchart"
+	"dormouse/node/ui/internal/kit/recording"
+	"dormouse/node/ui/internal/kit/timerange"
 	"dormouse/node/ui/words"
 )
 
@@ -54,20 +56,20 @@ type tableRow struct {
 
 // groupSeries puts the wanted series into charts. Series share a chart if they come from the same
 // resource and have the same unit. wanted is sorted by resource.
-func groupSeries(origins *seriesSources, wanted []string, table *seriesTable) (rows []seriesRow) {
+func groupSeries(origins *recording.SeriesSources, wanted []string, table *seriesTable) (rows []seriesRow) {
 	for _, name := range wanted {
-		from := origins.sourceOf(name)
-		line, unit := chartLine{Name: from.name, Path: from.path, series: name}, ""
+		from := origins.SourceOf(name)
+		line, unit := chartLine{Name: from.Name, Path: from.Path, series: name}, ""
 		if column := slices.Index(table.names, name); column >= 0 {
 			unit, line.points = words.Unit(table.Series[column].Unit), table.points(column)
 		}
-		title := origins.titleOf(from)
+		title := origins.TitleOf(from)
 		i := slices.IndexFunc(rows, func(r seriesRow) bool {
 			sameUnit := r.Unit == unit || len(line.points) == 0 || !r.hasPoints()
-			return title != "" && r.order == from.order && sameUnit && len(r.Lines) < maxChartLines
+			return title != "" && r.order == from.Order && sameUnit && len(r.Lines) < maxChartLines
 		})
 		if i < 0 {
-			rows = append(rows, seriesRow{ID: "m" + strconv.Itoa(len(rows)), Name: from.name, Unit: unit, Lines: []chartLine{line}, order: from.order})
+			rows = append(rows, seriesRow{ID: "m" + strconv.Itoa(len(rows)), Name: from.Name, Unit: unit, Lines: []chartLine{line}, order: from.Order})
 			continue
 		}
 		if !rows[i].hasPoints() {
@@ -84,13 +86,13 @@ func (r *seriesRow) hasPoints() bool {
 
 // draw fills in the paths, labels, caption and tables of a chart. If sleepStart is not zero, it
 // shades the time from then on.
-func (r *seriesRow) draw(s timeRange, sleepStart time.Time, c words.Clock) {
+func (r *seriesRow) draw(s timerange.Range, sleepStart time.Time, c words.Clock) {
 	var all []chart.Point
 	for _, l := range r.Lines {
 		all = append(all, l.points...)
 	}
 	w := chart.Window{From: s.From, To: s.To, Scale: chart.ScaleOf(all)}
-	tableRows := maxSeriesRows
+	tableRows := fleetchart.MaxSeriesRows
 	if r.AsBars {
 		w.Scale, tableRows = chart.ScaleFromZero(all), maxDailyRows
 	}
@@ -149,15 +151,4 @@ func (l *chartLine) describe(unit string, w chart.Window, tableRows int, c words
 		l.Aggregated = l.Aggregated || p.Low != p.High
 	}
 	return l.Name + ", " + l.Range + ", last value " + strings.TrimSpace(l.Last+" "+unit) + ", " + c.At(last.At)
-}
-
-// fitRange is the value of the parameter "range" for a chart that begins with its first value.
-const fitRange = "fit"
-
-// fitted returns the part of a range, which ends now, from the first value on. It is at least
-// 15 seconds long, and moves in steps as the offered ranges do.
-func fitted(first, now time.Time) timeRange {
-	step := aggregationInterval(now.Sub(first), rangeSteps)
-	to := now.Truncate(step).Add(step)
-	return timeRange{From: timing.Min(first.Truncate(step), to.Add(-15*time.Second)), To: to, Range: fitRange, Open: true}
 }

@@ -1,4 +1,4 @@
-package ui
+package data
 
 import (
 	"cmp"
@@ -12,6 +12,8 @@ import (
 	"dormouse/codec/platform"
 	"dormouse/internal/util/timing"
 	"dormouse/node/ui/chart"
+	"dormouse/node/ui/internal/kit/timerange"
+	"dormouse/node/ui/internal/kit/web"
 )
 
 // seriesTable is the API's answer to a query for series, with its rows in order of time.
@@ -35,25 +37,25 @@ type seriesLine struct {
 
 // loadSeries reads the values of a device's series in a time range. If they are too many to draw,
 // it reads the minimum, mean and maximum of equal intervals instead.
-func (v *visit) loadSeries(device string, names []string, s timeRange) (*seriesTable, error) {
+func loadSeries(v *web.Visit, device string, names []string, s timerange.Range) (*seriesTable, error) {
 	q := url.Values{"source": {device}, "dateFrom": {s.From.UTC().Format(time.RFC3339Nano)}, "dateTo": {s.To.UTC().Format(time.RFC3339Nano)}}
 	if !slices.ContainsFunc(names, func(name string) bool { return strings.Contains(name, ",") }) { // the API splits names at commas, so with such a name ask for all series
 		q["series"] = names
 	}
 	if showsDailySums(v.URL.Query()) {
-		return v.loadDailySums(q, s)
+		return loadDailySums(v, q, s)
 	}
-	t, err := v.querySeries(q)
+	t, err := querySeries(v, q)
 	if err != nil || !t.Truncated && t.count() <= maxChartValues {
 		return t, err
 	}
-	interval := aggregationInterval(s.To.Sub(s.From), maxIntervalsPerPage/max(len(t.names), 1))
+	interval := timerange.AggregationInterval(s.To.Sub(s.From), maxIntervalsPerPage/max(len(t.names), 1))
 	q.Set("aggregationInterval", strconv.Itoa(int(interval/time.Second))+"s")
 	q.Set("aggregationFunction", "min,avg,max")
-	q.Set("timeZone", v.clock.Zone.String())
-	if t, err = v.querySeries(q); err != nil && asPageError(err).Status == http.StatusConflict { // a cluster that is being upgraded refuses timeZone
+	q.Set("timeZone", v.Clock.Zone.String())
+	if t, err = querySeries(v, q); err != nil && web.AsError(err).Status == http.StatusConflict { // a cluster that is being upgraded refuses timeZone
 		q.Del("timeZone")
-		t, err = v.querySeries(q)
+		t, err = querySeries(v, q)
 	}
 	if err != nil {
 		return nil, err
@@ -65,35 +67,14 @@ func (v *visit) loadSeries(device string, names []string, s timeRange) (*seriesT
 	return t, nil
 }
 
-// aggregationIntervals lists the intervals over which values may be aggregated.
-var aggregationIntervals = []time.Duration{
-	time.Second, 5 * time.Second, 15 * time.Second, 30 * time.Second, time.Minute, 2 * time.Minute, 5 * time.Minute, 10 * time.Minute, 15 * time.Minute, 30 * time.Minute,
-	time.Hour, 2 * time.Hour, 3 * time.Hour, 6 * time.Hour, 12 * time.Hour, 24 * time.Hour, 48 * time.Hour, 7 * 24 * time.Hour,
-}
-
-const (
-	// maxIntervalsPerChart limits the intervals of one chart.
-	maxIntervalsPerChart = 400
-	// maxIntervalsPerPage limits the intervals of all charts on a page. Each interval has three
-	// values.
-	maxIntervalsPerPage = 1200
-)
-
-// aggregationInterval returns the shortest interval that divides a window into at most limit parts.
-func aggregationInterval(window time.Duration, limit int) time.Duration {
-	limit = max(min(limit, maxIntervalsPerChart), 1)
-	for _, p := range aggregationIntervals {
-		if window/p <= time.Duration(limit) {
-			return p
-		}
-	}
-	return (window / time.Duration(limit)).Truncate(time.Second) + time.Second
-}
+// maxIntervalsPerPage limits the intervals of all charts on a page. Each interval has three
+// values.
+const maxIntervalsPerPage = 1200
 
 // querySeries sends a query for series, and sorts the answer by time.
-func (v *visit) querySeries(q url.Values) (*seriesTable, error) {
+func querySeries(v *web.Visit, q url.Values) (*seriesTable, error) {
 	t := &seriesTable{query: q}
-	if err := v.get(platform.MeasurementsPath+"/series", q, t); err != nil {
+	if err := v.Get(platform.MeasurementsPath+"/series", q, t); err != nil {
 		return nil, err
 	}
 	for _, s := range t.Series {
@@ -154,18 +135,18 @@ func (t *seriesTable) firstTime(wanted []string) time.Time {
 
 // rangeOfLastValue returns the shortest range, from the default one up, that holds the device's
 // last measurement. Without such a range it returns the default.
-func (v *visit) rangeOfLastValue(device string) (timeRange, error) {
+func rangeOfLastValue(v *web.Visit, device string) (timerange.Range, error) {
 	var last struct {
 		Measurements []struct{ Time time.Time }
 	}
 	q := url.Values{"source": {device}, "dateFrom": {"1970-01-01"}, "revert": {"true"}, "pageSize": {"1"}}
-	if err := v.get(platform.MeasurementsPath, q, &last); err != nil {
-		return timeRange{}, err
+	if err := v.Get(platform.MeasurementsPath, q, &last); err != nil {
+		return timerange.Range{}, err
 	}
-	for i := defaultRange; i < len(offeredRanges); i++ {
-		if s := rangeUntilNow(i, v.clock.Now); len(last.Measurements) > 0 && !last.Measurements[0].Time.Before(s.From) {
+	for i := timerange.Default; i < len(timerange.Offered); i++ {
+		if s := timerange.UntilNow(i, v.Clock.Now); len(last.Measurements) > 0 && !last.Measurements[0].Time.Before(s.From) {
 			return s, nil
 		}
 	}
-	return rangeUntilNow(defaultRange, v.clock.Now), nil
+	return timerange.UntilNow(timerange.Default, v.Clock.Now), nil
 }

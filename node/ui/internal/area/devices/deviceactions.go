@@ -1,59 +1,38 @@
-package ui
+package devices
 
 import (
 	"net/http"
 
 	"dormouse/actors/access"
-	"dormouse/codec/platform"
+	"dormouse/node/ui/internal/kit/devicepage"
+	"dormouse/node/ui/internal/kit/pageurl"
+	"dormouse/node/ui/internal/kit/web"
 )
-
-func init() {
-	pages["devices/{id}/delete"] = page{show: showDeletion, actions: map[string]formAction{"delete": deleteDevice}}
-}
-
-// deviceHeaderActions holds the actions of the forms in a device's header.
-var deviceHeaderActions = map[string]formAction{"name": renameDevice, "suspend": suspendDevice}
-
-// returnAddress returns the page from which a form of the header was posted, or "".
-func returnAddress(v *visit) string { return localAddress(v.PostFormValue("back")) }
-
-func renameDevice(v *visit) (string, error) {
-	name := v.PostFormValue("name")
-	if name == "" {
-		return "", invalidInput("The name must not be empty.")
-	}
-	return returnAddress(v), v.do(http.MethodPut, platform.ObjectsPath+"/"+v.PathValue("id"), map[string]string{"name": name}, nil)
-}
-
-func suspendDevice(v *visit) (string, error) {
-	how := map[string]bool{"suspended": v.PostFormValue("suspended") == "true"}
-	return returnAddress(v), v.do(http.MethodPut, platform.DeviceAddress(v.PathValue("id"), "suspension"), how, nil)
-}
 
 // deletionPage asks before a device is deleted.
 type deletionPage struct {
-	Device  *device
+	Device  *devicepage.Device
 	Back    string
 	Command string // the dormouse command that deletes the device
 
 	EndDevices string // how many go with it, such as "3 end devices"; "" for none
 }
 
-func showDeletion(v *visit) (view, error) {
-	if !v.can(access.DeviceAdmin) {
-		return view{}, &pageError{Status: http.StatusForbidden, Message: "You do not have permission to delete devices. Ask a device admin."}
+func showDeletion(v *web.Visit) (web.View, error) {
+	if !v.Can(access.DeviceAdmin) {
+		return web.View{}, &web.Error{Status: http.StatusForbidden, Message: "You do not have permission to delete devices. Ask a device admin."}
 	}
-	d, err := v.device(v.PathValue("id"))
+	d, err := devicepage.LoadDevice(v, v.PathValue("id"))
 	if err != nil {
-		return view{}, err
+		return web.View{}, err
 	}
-	p := deletionPage{Device: d, Back: deviceAddress(d.ID, ""), Command: v.cliCommand("devices remove " + d.ID)}
-	if p.EndDevices, err = v.countEndDevices(d.ID); err != nil {
-		return view{}, err
+	p := deletionPage{Device: d, Back: pageurl.Device(d.ID, ""), Command: v.CliCommand("devices remove " + d.ID)}
+	if p.EndDevices, err = countEndDevices(v, d.ID); err != nil {
+		return web.View{}, err
 	}
-	return view{template: "deletion", title: "Delete " + d.Name, section: "devices", data: p}, nil
+	return web.View{Template: "deletion", Title: "Delete " + d.Name, Section: "devices", Data: p}, nil
 }
 
-func deleteDevice(v *visit) (string, error) {
-	return Root + "devices", v.api().DeleteDevice(v.Context(), v.PathValue("id"))
+func deleteDevice(v *web.Visit) (string, error) {
+	return web.Root + "devices", v.API().DeleteDevice(v.Context(), v.PathValue("id"))
 }

@@ -1,4 +1,4 @@
-package ui
+package devices
 
 import (
 	"cmp"
@@ -9,6 +9,8 @@ import (
 	filter "dormouse/codec/words"
 	"dormouse/node/backend"
 	"dormouse/node/internal/front/devicelist"
+	"dormouse/node/ui/internal/kit/objectmodel"
+	"dormouse/node/ui/internal/kit/prose"
 	"dormouse/node/ui/words"
 )
 
@@ -32,11 +34,11 @@ const maxCellLength = 40
 
 // newValueCell shows a last value with its unit and its age. Its title has what the text leaves out.
 func newValueCell(v *backend.FoundValue, clock words.Clock) plainCell {
-	cell := plainCell{Text: clipText(formatFoundValue(v, clock), maxCellLength), At: clock.Moment(v.Time), Outdated: v.Outdated}
+	cell := plainCell{Text: prose.Clip(formatFoundValue(v, clock), maxCellLength), At: clock.Moment(v.Time), Outdated: v.Outdated}
 	if exact, _ := devicelist.ValueText(v); exact != cell.Text {
 		cell.Title = exact
 	}
-	if unit := formatUnit(v.Unit); unit != "" && cell.Text != "" {
+	if unit := objectmodel.FormatUnit(v.Unit); unit != "" && cell.Text != "" {
 		cell.Text += "\u00a0" + unit
 	}
 	return cell

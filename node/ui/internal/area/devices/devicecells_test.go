@@ -1,4 +1,4 @@
-package ui
+package devices
 
 import (
 	"encoding/json"
@@ -33,17 +33,6 @@ func TestAlarmsCell(t *testing.T) {
 	for want, alarms := range map[string]map[string]int{"4 with 1 critical": {"critical": 1, "minor": 3}, "2 major": {"major": 2}, "0 ": nil} {
 		if cell := newAlarmsCell(&backend.FoundDevice{Alarms: alarms}); cell.Text+" "+cell.Note != want {
 			t.Errorf("%+v, want %q", cell, want)
-		}
-	}
-}
-
-func TestViewsOfDevicesNameTheirColumns(t *testing.T) {
-	for _, c := range [][3]string{
-		{"devices", "q=kiel&after=x", "columns=default&q=kiel"}, {"devices", "columns=", "columns=default"},
-		{"devices", "columns=fw", "columns=fw"}, {"map", "q=kiel", "q=kiel"},
-	} {
-		if got := viewQuery(c[0], c[1]); got != c[2] {
-			t.Errorf("%q: %s", c, got)
 		}
 	}
 }

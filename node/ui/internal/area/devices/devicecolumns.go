@@ -1,4 +1,4 @@
-package ui
+package devices
 
 import (
 	"cmp"
@@ -13,6 +13,10 @@ import (
 	filter "dormouse/codec/words"
 	"dormouse/node/backend"
 	"dormouse/node/internal/front/devicelist"
+	"dormouse/node/ui/internal/kit/devicerow"
+	"dormouse/node/ui/internal/kit/pageurl"
+	"dormouse/node/ui/internal/kit/typeinfo"
+	"dormouse/node/ui/internal/kit/web"
 	"dormouse/node/ui/words"
 )
 
@@ -27,18 +31,15 @@ func mustParseColumns(text string) devicelist.Columns {
 	return list
 }
 
-// defaultColumnsName asks for defaultColumns in an address, whatever the user has chosen.
-const defaultColumnsName = "default"
-
 // columnsInAddress returns the columns that the parameter "columns" names. If chosen is false, they
 // are the default ones.
-func columnsInAddress(v *visit) (list devicelist.Columns, chosen bool, err error) {
+func columnsInAddress(v *web.Visit) (list devicelist.Columns, chosen bool, err error) {
 	text := strings.Join(v.URL.Query()["columns"], ",")
-	if text == "" || text == defaultColumnsName {
+	if text == "" || text == web.DefaultColumnsName {
 		return defaultColumns, false, nil
 	}
 	if list, err = devicelist.ParseColumns(text); err != nil {
-		return nil, false, invalidInput("%s.", err)
+		return nil, false, web.InvalidInput("%s.", err)
 	}
 	return list, true, nil
 }
@@ -59,15 +60,15 @@ func withColumns(address, columns string) string {
 }
 
 // sortsByAnyColumn reports that all nodes know the further orders, and show values and groups.
-func (s *site) sortsByAnyColumn() bool {
+func sortsByAnyColumn(s *web.Site) bool {
 	return s.FormatLevel == nil || s.FormatLevel() >= format.Third
 }
 
 // readableColumns drops the resources if the user may not read values, so that a colleague's link
 // still opens. note says so, or is empty.
-func readableColumns(v *visit, list devicelist.Columns) (_ devicelist.Columns, note string) {
+func readableColumns(v *web.Visit, list devicelist.Columns) (_ devicelist.Columns, note string) {
 	isResource := func(c devicelist.Column) bool { return c.Order == filter.ByValue }
-	if v.can(access.DataRead) || !slices.ContainsFunc(list, isResource) {
+	if v.Can(access.DataRead) || !slices.ContainsFunc(list, isResource) {
 		return list, ""
 	}
 	return slices.DeleteFunc(slices.Clone(list), isResource), "Columns with resource values are hidden, because you do not have permission to read device data."
@@ -86,7 +87,7 @@ type columnHead struct {
 var highestFirst = []filter.Order{filter.ByAlarms, filter.ByWaiting, filter.BySeen}
 
 // newColumnHead returns the head of a column. Its link sorts by the column, or reverses that order.
-func newColumnHead(v *visit, c devicelist.Column, s filter.Search, resources []backend.Resource) columnHead {
+func newColumnHead(v *web.Visit, c devicelist.Column, s filter.Search, resources []backend.Resource) columnHead {
 	h := columnHead{Title: c.Title, Class: columnClass(c)}
 	if i := slices.IndexFunc(resources, func(r backend.Resource) bool { return r.Path == c.Name }); i >= 0 {
 		h.Title, h.Path = resourceTitle(&resources[i]), c.Name
@@ -103,9 +104,9 @@ func newColumnHead(v *visit, c devicelist.Column, s filter.Search, resources []b
 	if h.Sort != "" {
 		h.Class += " sorted"
 	}
-	if next <= filter.New || v.site.sortsByAnyColumn() {
+	if next <= filter.New || sortsByAnyColumn(v.Site) {
 		sorted := s.SortedBy(next, c.Resource)
-		h.Address = devicesAddress(sorted.String())
+		h.Address = pageurl.Devices(sorted.String())
 	}
 	return h
 }
@@ -126,9 +127,9 @@ func resourceTitle(r *backend.Resource) string {
 	switch id := path.Resource(); {
 	case r.Name == "":
 		return "Resource"
-	case id == sensorValue:
+	case id == typeinfo.SensorValue:
 		return object
-	case id >= firstReusableResource && id <= lastReusableResource || path.Instance() > 0:
+	case id >= typeinfo.FirstReusableResource && id <= lastReusableResource || path.Instance() > 0:
 		return object + ": " + name
 	}
 	return name
@@ -149,15 +150,6 @@ func columnClass(c devicelist.Column) string {
 	return "opt"
 }
 
-// deviceCell is a cell of the device list.
-type deviceCell struct {
-	ID       string // set if the cell is live
-	Class    string
-	Label    string // the column's title, for narrow screens
-	Template string
-	Of       any
-}
-
 // plainCell is a text with an optional note and time below it.
 type plainCell struct {
 	Text, Title string
@@ -168,15 +160,15 @@ type plainCell struct {
 }
 
 // newDeviceCell formats what a column shows of a device. empty reports that there is nothing to show.
-func newDeviceCell(c devicelist.Column, d *backend.FoundDevice, r *deviceRow, clock words.Clock) (cell deviceCell, empty bool) {
+func newDeviceCell(c devicelist.Column, d *backend.FoundDevice, r *devicerow.Row, clock words.Clock) (cell devicerow.Cell, empty bool) {
 	var plain plainCell
 	switch c.Order {
 	case filter.ByState:
-		return deviceCell{ID: "state-" + d.ID, Template: "state-cell", Of: r.Rhythm}, false
+		return devicerow.Cell{ID: "state-" + d.ID, Template: "state-cell", Of: r.Rhythm}, false
 	case filter.Next:
-		return deviceCell{ID: "strip-" + d.ID, Template: "contact-timeline", Of: r.Strip}, r.Strip.Means == ""
+		return devicerow.Cell{ID: "strip-" + d.ID, Template: "contact-timeline", Of: r.Strip}, r.Strip.Means == ""
 	case filter.ByWaiting:
-		return deviceCell{ID: "waits-" + d.ID, Template: "waiting-count", Of: r.Waiting}, false
+		return devicerow.Cell{ID: "waits-" + d.ID, Template: "waiting-count", Of: r.Waiting}, false
 	case filter.BySeen:
 		plain.At = clock.Moment(d.LastContact)
 	case filter.ByAlarms:
@@ -195,21 +187,21 @@ func newDeviceCell(c devicelist.Column, d *backend.FoundDevice, r *deviceRow, cl
 		plain.Text = c.Text(d)
 	}
 	id := "cell-" + strings.ReplaceAll(c.Name, "/", "_") + "-" + d.ID
-	return deviceCell{ID: id, Template: "plain-cell", Of: plain}, plain.Text == "" && plain.At.Zero()
+	return devicerow.Cell{ID: id, Template: "plain-cell", Of: plain}, plain.Text == "" && plain.At.Zero()
 }
 
 // fillTable adds the heads and the rows to the page. Of the default columns it leaves out those that
 // are empty. Cells of the sorted column are not live, because rows stay where they are. It returns
 // the columns that it shows.
-func (p *devicesPage) fillTable(v *visit, columns devicelist.Columns, s filter.Search, found *backend.Found) (shown devicelist.Columns) {
+func (p *devicesPage) fillTable(v *web.Visit, columns devicelist.Columns, s filter.Search, found *backend.Found) (shown devicelist.Columns) {
 	for i := range found.Devices {
-		p.Rows = append(p.Rows, newDeviceRow(&found.Devices[i], v.clock))
+		p.Rows = append(p.Rows, devicerow.New(&found.Devices[i], v.Clock))
 	}
 	p.NameHead = newColumnHead(v, devicelist.Column{Title: "Device", Order: filter.Name}, s, nil)
 	for _, c := range columns {
-		head, cells, filled := newColumnHead(v, c, s, found.Resources), make([]deviceCell, len(p.Rows)), false
+		head, cells, filled := newColumnHead(v, c, s, found.Resources), make([]devicerow.Cell, len(p.Rows)), false
 		for i := range cells {
-			cell, empty := newDeviceCell(c, &found.Devices[i], &p.Rows[i], v.clock)
+			cell, empty := newDeviceCell(c, &found.Devices[i], &p.Rows[i], v.Clock)
 			if c.Sorts(&s) && cell.Template == "plain-cell" {
 				cell.ID = ""
 			}

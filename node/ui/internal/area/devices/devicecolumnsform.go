@@ -1,4 +1,4 @@
-package ui
+package devices
 
 import (
 	"net/url"
@@ -10,18 +10,16 @@ import (
 	"dormouse/node/backend"
 	"dormouse/node/internal/front/devicelist"
 	"dormouse/node/internal/front/preferences"
+	"dormouse/node/ui/internal/kit/devicesearch"
+	"dormouse/node/ui/internal/kit/forms"
+	"dormouse/node/ui/internal/kit/pageurl"
+	"dormouse/node/ui/internal/kit/web"
 )
-
-func init() {
-	pages["devices/columns"] = page{show: showColumnsForm, actions: map[string]formAction{
-		"save": saveColumns, "reset": resetColumns, "find": showFormAgain,
-	}}
-}
 
 // columnsForm lets a user choose the columns of the device list.
 type columnsForm struct {
 	Back        string // link to the list as it was
-	Standard    []choice
+	Standard    []forms.Choice
 	Objects     []objectChoices
 	Find        string // the name or path that the user looks for
 	NoneFound   bool
@@ -32,41 +30,41 @@ type columnsForm struct {
 // objectChoices are the resources of one object.
 type objectChoices struct {
 	Title   string
-	Choices []choice
+	Choices []forms.Choice
 }
 
 // showColumnsForm offers the standard columns, the chosen resources, and those that the listed devices
 // have values for or that have the name which the user looks for.
-func showColumnsForm(v *visit) (view, error) {
+func showColumnsForm(v *web.Visit) (web.View, error) {
 	columns, _, err := columnsInAddress(v)
 	if err != nil {
-		return view{}, err
+		return web.View{}, err
 	}
 	chosen, typed := columns.Names(), v.URL.Query().Get("q")
 	if v.PostForm.Has("do") {
 		chosen = v.PostForm["column"]
 	}
-	f := columnsForm{Back: withColumns(devicesAddress(typed), v.URL.Query().Get("columns")), Find: v.formText("find")}
+	f := columnsForm{Back: withColumns(pageurl.Devices(typed), v.URL.Query().Get("columns")), Find: v.FormText("find")}
 	for _, c := range devicelist.Standard {
-		if c.Order != filter.ByGroup || v.site.sortsByAnyColumn() {
-			f.Standard = append(f.Standard, choice{Value: c.Name, Name: c.Title, Chosen: slices.Contains(chosen, c.Name)})
+		if c.Order != filter.ByGroup || sortsByAnyColumn(v.Site) {
+			f.Standard = append(f.Standard, forms.Choice{Value: c.Name, Name: c.Title, Chosen: slices.Contains(chosen, c.Name)})
 		}
 	}
 	switch {
-	case !v.site.sortsByAnyColumn():
+	case !sortsByAnyColumn(v.Site):
 		f.Unavailable = "You can add columns for values and groups once the cluster upgrade has been finalized."
-	case !v.can(access.DataRead):
+	case !v.Can(access.DataRead):
 		f.Unavailable = "You cannot add columns for resource values, because you do not have permission to read device data."
 	default:
 		err = f.offerResources(v, typed, chosen)
 	}
-	return view{template: "device-columns", title: "Columns of the device list", section: "devices", data: f}, err
+	return web.View{Template: "device-columns", Title: "Columns of the device list", Section: "devices", Data: f}, err
 }
 
 // offerResources lists the resources by object. The chosen ones are always among them.
-func (f *columnsForm) offerResources(v *visit, typed string, chosen []string) error {
+func (f *columnsForm) offerResources(v *web.Visit, typed string, chosen []string) error {
 	var offered backend.Resources
-	if err := v.get(backend.ResourcesPath, url.Values{"q": {typed}, "resourceName": {f.Find}}, &offered); err != nil {
+	if err := v.Get(backend.ResourcesPath, url.Values{"q": {typed}, "resourceName": {f.Find}}, &offered); err != nil {
 		return err
 	}
 	list := offered.Resources
@@ -76,7 +74,7 @@ func (f *columnsForm) offerResources(v *visit, typed string, chosen []string) er
 			continue
 		}
 		described, err := describeResource(v, path.String())
-		if err != nil && asPageError(err).Status >= 500 {
+		if err != nil && web.AsError(err).Status >= 500 {
 			return err
 		}
 		list = append(list, described...) // none for a secret
@@ -90,23 +88,23 @@ func (f *columnsForm) offerResources(v *visit, typed string, chosen []string) er
 		if i < 0 {
 			i, f.Objects = len(f.Objects), append(f.Objects, objectChoices{Title: title})
 		}
-		f.Objects[i].Choices = append(f.Objects[i].Choices, choice{Value: r.Path, Name: r.Name, Chosen: slices.Contains(chosen, r.Path)})
+		f.Objects[i].Choices = append(f.Objects[i].Choices, forms.Choice{Value: r.Path, Name: r.Name, Chosen: slices.Contains(chosen, r.Path)})
 	}
 	return nil
 }
 
 // describeResource asks the API for the name of a resource. It fails for one that cannot be a column.
-func describeResource(v *visit, path string) ([]backend.Resource, error) {
-	found, err := v.findDevicesWith(mustParseColumns(path), "", "", 1)
+func describeResource(v *web.Visit, path string) ([]backend.Resource, error) {
+	found, err := devicesearch.FindWith(v, mustParseColumns(path), "", "", 1)
 	return found.Resources, err
 }
 
 // saveColumns stores the ticked columns as the user's choice, and leads to the list with them. A path
 // in the search field counts as ticked. Columns that were there keep their places.
-func saveColumns(v *visit) (string, error) {
+func saveColumns(v *web.Visit) (string, error) {
 	ticked := v.PostForm["column"]
-	if _, isPath := filter.ParseResource(v.formText("find")); isPath {
-		ticked = append(slices.Clone(ticked), v.formText("find"))
+	if _, isPath := filter.ParseResource(v.FormText("find")); isPath {
+		ticked = append(slices.Clone(ticked), v.FormText("find"))
 	}
 	before, wasChosen, _ := columnsInAddress(v) // wrong ones have no places to keep
 	if wasChosen {
@@ -114,21 +112,21 @@ func saveColumns(v *visit) (string, error) {
 	}
 	columns, err := devicelist.ParseColumns(strings.Join(ticked, ","))
 	if err != nil {
-		return "", invalidInput("%s.", err)
+		return "", web.InvalidInput("%s.", err)
 	}
-	if _, err := v.findDevicesWith(columns, "", "", 1); err != nil { // the API refuses secrets
+	if _, err := devicesearch.FindWith(v, columns, "", "", 1); err != nil { // the API refuses secrets
 		return "", err
 	}
 	return storeColumns(v, strings.Split(columnsParameter(columns), ","))
 }
 
-func resetColumns(v *visit) (string, error) { return storeColumns(v, []string{}) }
+func resetColumns(v *web.Visit) (string, error) { return storeColumns(v, []string{}) }
 
 // storeColumns makes the columns the user's own, and returns the address of the list with them. Until
 // an upgrade is finalized, they are only in that address.
-func storeColumns(v *visit, names []string) (address string, err error) {
-	if v.site.storesPreferences() {
-		err = v.changePreferences(preferences.Change{DeviceColumns: &names})
+func storeColumns(v *web.Visit, names []string) (address string, err error) {
+	if v.Site.StoresPreferences() {
+		err = v.ChangePreferences(preferences.Change{DeviceColumns: &names})
 	}
-	return withColumns(devicesAddress(v.URL.Query().Get("q")), strings.Join(names, ",")), err
+	return withColumns(pageurl.Devices(v.URL.Query().Get("q")), strings.Join(names, ",")), err
 }

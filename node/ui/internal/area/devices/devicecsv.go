@@ -1,4 +1,4 @@
-package ui
+package devices
 
 import (
 	"net/http"
@@ -8,11 +8,8 @@ import (
 	"dormouse/node/backend"
 	"dormouse/node/internal/front/devicelist"
 	"dormouse/node/table"
+	"dormouse/node/ui/internal/kit/web"
 )
-
-func init() {
-	pages["devices.csv"] = page{send: sendDevicesCSV}
-}
 
 // csvWriteTimeout limits how long the browser may take to receive the next rows.
 const csvWriteTimeout = time.Minute
@@ -22,10 +19,10 @@ var defaultCSVColumns = mustParseColumns("state,seen,next,waiting,signal,battery
 
 // sendDevicesCSV streams the devices that match the filter as a CSV file. After an error in the middle
 // it aborts the connection, so that the browser does not save an incomplete file.
-func sendDevicesCSV(v *visit, w http.ResponseWriter) error {
+func sendDevicesCSV(v *web.Visit, w http.ResponseWriter) error {
 	search, err := filter.Parse(v.URL.Query().Get("q"))
 	if err != nil {
-		return &pageError{Status: http.StatusBadRequest, Message: "The search filter has too many terms."}
+		return &web.Error{Status: http.StatusBadRequest, Message: "The search filter has too many terms."}
 	}
 	columns, _, err := columnsInAddress(v)
 	switch {
@@ -34,10 +31,10 @@ func sendDevicesCSV(v *visit, w http.ResponseWriter) error {
 	case v.URL.Query().Get("columns") == "":
 		columns = defaultCSVColumns
 	case len(search.Unknown) > 0:
-		return invalidInput("Correct the filter first. %s", search.Unknown[0].Text)
+		return web.InvalidInput("Correct the filter first. %s", search.Unknown[0].Text)
 	}
 	file := deviceFile{response: w, columns: columns.WithSearch(&search)}
-	for d, readErr := range file.columns.All(v.Context(), v.get, search) {
+	for d, readErr := range file.columns.All(v.Context(), v.Get, search) {
 		if err = readErr; err == nil {
 			err = file.writeRow(d)
 		}
@@ -52,7 +49,7 @@ func sendDevicesCSV(v *visit, w http.ResponseWriter) error {
 		err = file.close()
 	}
 	if err != nil {
-		v.site.Logger.Warn("the CSV export of the device list was interrupted", "err", err)
+		v.Site.Logger.Warn("the CSV export of the device list was interrupted", "err", err)
 		panic(http.ErrAbortHandler)
 	}
 	return nil

@@ -1,26 +1,31 @@
-package ui
+package devices
 
 import (
 	"cmp"
-	"fmt"
 	"slices"
 	"strings"
 
 	filter "dormouse/codec/words"
 	"dormouse/node/backend"
+	"dormouse/node/ui/internal/kit/devicerow"
+	"dormouse/node/ui/internal/kit/devicesearch"
+	"dormouse/node/ui/internal/kit/pageurl"
+	"dormouse/node/ui/internal/kit/prose"
+	"dormouse/node/ui/internal/kit/statelook"
+	"dormouse/node/ui/internal/kit/web"
 	"dormouse/node/ui/words"
 )
 
 // deviceListHeadline returns the heading of the device list: how many devices match, in which
 // group, and how many are late or lost.
 func deviceListHeadline(s filter.Search, count backend.FoundCount, by map[string]map[string]int64) string {
-	byState, alarmed := by[filter.State.String()], describeAlarmedDevices(by[backend.WorstAlarm], " of them")
+	byState, alarmed := by[filter.State.String()], devicerow.DescribeAlarmedDevices(by[backend.WorstAlarm], " of them")
 	devices := words.Count(count.Total, "device")
 	if !count.Exact {
 		devices = "More than " + devices
 	}
 	where := ""
-	if g := selectedGroup(s); g != "" {
+	if g := devicesearch.SelectedGroup(s); g != "" {
 		where = " in " + g
 	}
 	if count.Total == 0 && len(s.Words) > 0 {
@@ -63,87 +68,12 @@ func deviceListHeadline(s filter.Search, count backend.FoundCount, by map[string
 func describeStateFilter(w *filter.Word, many string) string {
 	var names []string
 	for _, value := range w.Values {
-		names = append(names, strings.ToLower(deviceStates[filter.States[value.Place]].Word))
+		names = append(names, strings.ToLower(statelook.Devices[filter.States[value.Place]].Word))
 	}
 	if w.Not {
 		return many + " not " + strings.Join(names, " or ")
 	}
 	return many + " " + strings.Join(names, " or ")
-}
-
-// selectedGroup returns the group name if a search selects exactly one group, and "" otherwise.
-func selectedGroup(s filter.Search) string {
-	name := ""
-	for _, w := range s.Words {
-		if w.Key == filter.Group {
-			if w.Not || len(w.Values) != 1 || name != "" {
-				return ""
-			}
-			name = w.Values[0].Text
-		}
-	}
-	return name
-}
-
-// filterField is the filter as the user typed it, with unknown words marked.
-type filterField struct {
-	Typed    string
-	Parts    []markedText
-	Wrong    []wrongWord
-	Complete []choice // suggested filters
-}
-
-type markedText struct {
-	Text  string
-	Wrong bool
-}
-
-type wrongWord struct {
-	Text    string // why the word is unknown
-	Instead string // the suggested correction, or ""
-	Address string // link to the list with that correction
-}
-
-// newFilterField marks the unknown words of a filter, and links to a corrected filter where there
-// is a suggestion.
-func newFilterField(typed string, unknown []filter.Unknown) filterField {
-	f := filterField{Typed: typed}
-	rest := typed
-	for _, u := range unknown {
-		before, after, found := strings.Cut(rest, u.Word)
-		if !found {
-			continue
-		}
-		f.Parts = append(f.Parts, markedText{before, false}, markedText{u.Word, true})
-		w := wrongWord{Text: u.Text, Instead: correctWord(u)}
-		if w.Instead != "" {
-			w.Address = devicesAddress(strings.Replace(typed, u.Word, w.Instead, 1))
-		}
-		f.Wrong, rest = append(f.Wrong, w), after
-	}
-	if len(f.Wrong) > 0 {
-		f.Parts = append(f.Parts, markedText{rest, false})
-	}
-	return f
-}
-
-// correctWord applies the parser's suggestion to the key or the value of an unknown word. It
-// returns "" if neither gives a valid word.
-func correctWord(u filter.Unknown) string {
-	key, value, found := strings.Cut(u.Word, ":")
-	if u.Suggest == "" || !found {
-		return ""
-	}
-	sign := ""
-	if strings.HasPrefix(key, "-") {
-		sign = "-"
-	}
-	for _, word := range []string{sign + u.Suggest + ":" + value, key + ":" + u.Suggest} {
-		if s, err := filter.Parse(word); err == nil && len(s.Unknown) == 0 && (s.Sorted || len(s.Words) == 1 && s.Words[0].Key != filter.Free) {
-			return word
-		}
-	}
-	return ""
 }
 
 // wordMatches says how many devices one word of a filter finds alone, and how many the other words
@@ -155,9 +85,6 @@ type wordMatches struct {
 	RestAddress string
 }
 
-// filterBounds is what a page says of a filter that is too long.
-var filterBounds = fmt.Sprintf("A search filter can have at most %d terms, and can refer to at most %d resources.", filter.MaxWords, filter.MaxResources)
-
 // maxWordsToExplain limits the filter words that are counted one by one.
 const maxWordsToExplain = 6
 
@@ -166,8 +93,8 @@ const maxDevicesToExplain = 600_000
 
 // explainEmptyResult helps when a filter finds nothing. For each word it counts the devices that
 // match that word alone, and those that match all other words.
-func (v *visit) explainEmptyResult(s filter.Search) (list []wordMatches, err error) {
-	fleet, err := v.findDevices("", "", 1)
+func explainEmptyResult(v *web.Visit, s filter.Search) (list []wordMatches, err error) {
+	fleet, err := devicesearch.Find(v, "", "", 1)
 	if err != nil {
 		return nil, err
 	}
@@ -176,18 +103,18 @@ func (v *visit) explainEmptyResult(s filter.Search) (list []wordMatches, err err
 		if 2*int64(len(explained))*fleet.Count.Total > maxDevicesToExplain { // each word takes two searches
 			return "not counted", true
 		}
-		found, failed := v.findDevices(s.String(), "", 1)
+		found, failed := devicesearch.Find(v, s.String(), "", 1)
 		err = cmp.Or(err, failed)
 		return words.Count(found.Count.Total, "device"), found.Count.Total > 0
 	}
 	for i, w := range explained {
 		one, rest := filter.Search{Words: []filter.Word{w}}, s
 		rest.Words = slices.Delete(slices.Clone(s.Words), i, i+1)
-		matches := wordMatches{Word: one.String(), Count: words.Count(0, "device"), Address: devicesAddress(one.String())}
+		matches := wordMatches{Word: one.String(), Count: words.Count(0, "device"), Address: pageurl.Devices(one.String())}
 		if len(s.Words) > 1 {
 			matches.Count, _ = count(one)
 			if text, finds := count(rest); finds {
-				matches.Rest, matches.RestAddress = text, devicesAddress(rest.String())
+				matches.Rest, matches.RestAddress = text, pageurl.Devices(rest.String())
 			}
 		}
 		list = append(list, matches)
@@ -221,7 +148,7 @@ const (
 
 // loadCommonTrait looks for a trait of the late or the lost devices, whichever are more. It returns
 // nil if they are few, if the search already selects a state, or if no trait stands out.
-func (v *visit) loadCommonTrait(s filter.Search, all backend.Census) (*commonTrait, error) {
+func loadCommonTrait(v *web.Visit, s filter.Search, all backend.Census) (*commonTrait, error) {
 	byState := all.By[filter.State.String()]
 	state := "late"
 	if byState["lost"] > byState["late"] {
@@ -232,7 +159,7 @@ func (v *visit) loadCommonTrait(s filter.Search, all backend.Census) (*commonTra
 	}
 	narrowed := s
 	narrowed.Words = append(slices.Clone(s.Words), filter.Word{Key: filter.State, Values: []filter.Value{{Text: state, Place: slices.Index(filter.States, state)}}})
-	bad, err := v.countDevices(narrowed)
+	bad, err := devicesearch.Count(v, narrowed)
 	if err != nil {
 		return nil, err
 	}
@@ -261,27 +188,27 @@ func findCommonTrait(s filter.Search, state string, bad, all backend.Census) *co
 		if n == bad.Total {
 			many = "All " + words.Number(n) + " " + state + " ones"
 		}
-		return &commonTrait{Many: many, What: k.what, Value: value, Address: devicesAddress(s.String())}
+		return &commonTrait{Many: many, What: k.what, Value: value, Address: pageurl.Devices(s.String())}
 	}
 	return nil
 }
 
 // countLackingValues counts, for each resource that the words look at, the devices that have no value
 // of it. It looks among those that the other kinds of words find.
-func (v *visit) countLackingValues(s filter.Search) (list []pageLink, err error) {
+func countLackingValues(v *web.Visit, s filter.Search) (list []web.Link, err error) {
 	for _, path := range s.Resources() {
-		lacking := withoutKey(s, filter.LastValue)
+		lacking := devicesearch.WithoutKey(s, filter.LastValue)
 		lacking.Words = append(lacking.Words, filter.Word{Key: filter.LastValue, Path: path, Not: true, Values: []filter.Value{{Open: true}}})
 		if lacking.String() == s.String() {
 			continue
 		}
-		c, err := v.countDevices(lacking)
+		c, err := devicesearch.Count(v, lacking)
 		if err != nil {
 			return nil, err
 		}
 		if c.Total > 0 {
-			text := words.Count(c.Total, "device") + oneOrMany(c.Total, " has", " have") + " no value for " + path.String()
-			list = append(list, pageLink{text, devicesAddress(lacking.String())})
+			text := words.Count(c.Total, "device") + prose.OneOrMany(c.Total, " has", " have") + " no value for " + path.String()
+			list = append(list, web.Link{Name: text, Address: pageurl.Devices(lacking.String())})
 		}
 	}
 	return list, nil

@@ -1,25 +1,24 @@
-package ui
+package devices
 
 import (
 	"encoding/json"
 	"slices"
 	"time"
 
-	"dormouse/actors/access"
 	"dormouse/codec/platform"
+	"dormouse/node/ui/internal/kit/devicepage"
+	"dormouse/node/ui/internal/kit/forms"
+	"dormouse/node/ui/internal/kit/geoposition"
+	"dormouse/node/ui/internal/kit/prose"
+	"dormouse/node/ui/internal/kit/web"
 	"dormouse/node/ui/words"
 )
 
-func init() {
-	pages["devices/{id}/events"] = page{show: withDeviceHeader("events", showEvents)}
-	deviceTabs.add(menuItem{order: 40, name: "Events", address: "events", needs: access.DataRead})
-}
-
 // eventsPage lists the events of a device, newest first.
 type eventsPage struct {
-	Top   *deviceHeader
+	Top   *devicepage.Header
 	Type  string // the selected event type, or "" for all
-	Types []choice
+	Types []forms.Choice
 	Rows  []eventRow
 	New   int
 	Next  string
@@ -45,11 +44,11 @@ type event struct {
 		Name   string
 		Length int64
 	} `json:"c8y_IsBinary"`
-	Position *position `json:"c8y_Position"`
+	Position *geoposition.Position `json:"c8y_Position"`
 }
 
 // lifecycleEvents holds the labels of the events that the server itself creates.
-var lifecycleEvents = []choice{
+var lifecycleEvents = []forms.Choice{
 	{Value: "c8y_LWM2MDeviceRegistration", Name: "Registered"}, {Value: "c8y_LWM2MDeviceRegistrationUpdate", Name: "Updated its registration"},
 	{Value: "c8y_LWM2MDeviceDeRegistration", Name: "Signed off"}, {Value: "c8y_LWM2MDeviceBootstrapStart", Name: "Bootstrap started"},
 	{Value: "c8y_LWM2MDeviceBootstrapEnd", Name: "Bootstrap completed"}, {Value: "c8y_LWM2MDeviceBootstrapFailure", Name: "Bootstrap failed"},
@@ -59,7 +58,7 @@ var lifecycleEvents = []choice{
 // lifecycleLabel returns the label of one of the server's own event types, or "" for any other
 // type.
 func lifecycleLabel(kind string) string {
-	if i := slices.IndexFunc(lifecycleEvents, func(e choice) bool { return e.Value == kind }); i >= 0 {
+	if i := slices.IndexFunc(lifecycleEvents, func(e forms.Choice) bool { return e.Value == kind }); i >= 0 {
 		return lifecycleEvents[i].Name
 	}
 	return ""
@@ -67,37 +66,37 @@ func lifecycleLabel(kind string) string {
 
 // showEvents lists one page of a device's events. Those created after the page was loaded are only
 // counted.
-func showEvents(v *visit, top *deviceHeader) (view, error) {
+func showEvents(v *web.Visit, top *devicepage.Header) (web.View, error) {
 	params := v.URL.Query()
 	p := &eventsPage{Top: top, Type: params.Get("type")}
-	since := v.loadTime()
-	q := nonEmptyQuery("source", top.Device.ID, "pageSize", "50", "type", p.Type, "cursor", params.Get("after"))
-	list, next, err := getListPage[event](v, platform.EventsPath, platform.EventsList, q)
+	since := v.LoadTime()
+	q := web.NonEmptyQuery("source", top.Device.ID, "pageSize", "50", "type", p.Type, "cursor", params.Get("after"))
+	list, next, err := web.GetListPage[event](v, platform.EventsPath, platform.EventsList, q)
 	if err != nil {
-		return view{}, err
+		return web.View{}, err
 	}
 	if next != "" {
-		p.Next = "?" + nonEmptyQuery("after", next, "type", p.Type).Encode()
+		p.Next = "?" + web.NonEmptyQuery("after", next, "type", p.Type).Encode()
 	}
 	for _, e := range list {
 		if e.CreationTime.After(since) {
 			p.New++
 			continue
 		}
-		p.Rows = append(p.Rows, newEventRow(&e, v.clock))
+		p.Rows = append(p.Rows, newEventRow(&e, v.Clock))
 	}
 	p.Types = eventTypes(list, p.Type)
-	return view{template: "events", title: "Events, " + top.Device.Name, section: "devices", data: p}, nil
+	return web.View{Template: "events", Title: "Events, " + top.Device.Name, Section: "devices", Data: p}, nil
 }
 
 // newEventRow formats an event. The server's own events get their label in place of the type.
 func newEventRow(e *event, c words.Clock) eventRow {
-	r := eventRow{At: c.Moment(e.Time), What: withResource(e.Text, e.ResourcePath), Type: e.Type}
+	r := eventRow{At: c.Moment(e.Time), What: prose.WithResource(e.Text, e.ResourcePath), Type: e.Type}
 	if label := lifecycleLabel(e.Type); label != "" {
 		r.What, r.More, r.Type = label, e.Text, ""
 	}
-	if e.Position.known() {
-		r.More = e.Position.text()
+	if e.Position.Known() {
+		r.More = e.Position.Text()
 	}
 	if f := e.File; f != nil {
 		name := f.Name
@@ -111,11 +110,11 @@ func newEventRow(e *event, c words.Clock) eventRow {
 
 // eventTypes returns the options of the filter: the server's own event types, the chosen one, and
 // those in the list.
-func eventTypes(list []event, chosen string) []choice {
+func eventTypes(list []event, chosen string) []forms.Choice {
 	types := slices.Clone(lifecycleEvents)
 	add := func(kind string) {
-		if kind != "" && !slices.ContainsFunc(types, func(t choice) bool { return t.Value == kind }) {
-			types = append(types, choice{Value: kind, Name: kind})
+		if kind != "" && !slices.ContainsFunc(types, func(t forms.Choice) bool { return t.Value == kind }) {
+			types = append(types, forms.Choice{Value: kind, Name: kind})
 		}
 	}
 	add(chosen)

@@ -1,70 +1,55 @@
-package ui
+package devices
 
 import (
 	"net/url"
 	"regexp"
 	"slices"
-	"strconv"
 	"strings"
 
 	"dormouse/codec/platform"
 	filter "dormouse/codec/words"
+	"dormouse/node/ui/internal/kit/devicesearch"
+	"dormouse/node/ui/internal/kit/web"
 	"dormouse/node/ui/words"
 )
 
 // groupNavigation holds the links to the groups above and below the selected group.
 type groupNavigation struct {
-	Above []groupLink // beginning at the top
-	Below []groupLink
-	More  []groupLink // further child groups, which are folded away
+	Above []devicesearch.GroupLink // beginning at the top
+	Below []devicesearch.GroupLink
+	More  []devicesearch.GroupLink // further child groups, which are folded away
 }
 
-type groupLink struct{ Name, Address, Count string }
+const maxUnfoldedGroups = 8
 
-const (
-	// maxGroups limits the groups that the page reads.
-	maxGroups         = 200
-	maxUnfoldedGroups = 8
-	// isGroupQuery selects groups by their type, which the API can do without reading any device.
-	isGroupQuery = "(type eq 'c8y_DeviceGroup' or type eq 'c8y_DeviceSubgroup')"
-)
-
-// groupObject is a group as the API returns it.
-type groupObject struct {
-	ID, Name string
-	Parents  struct{ References []groupReference } `json:"assetParents"`
-}
-
-type groupReference struct {
-	Object struct{ ID, Name string } `json:"managedObject"`
-}
-
-// groupNavigation reads the parents and children of the selected group, or the top-level groups if
+// loadGroupNavigation reads the parents and children of the selected group, or the top-level groups if
 // there is no filter. The map count holds the number of listed devices by group name.
-func (v *visit) groupNavigation(s filter.Search, count map[string]int64) (g groupNavigation, err error) {
-	name, childQuery := selectedGroup(s), "type eq 'c8y_DeviceGroup'"
+func loadGroupNavigation(v *web.Visit, s filter.Search, count map[string]int64) (g groupNavigation, err error) {
+	name, childQuery := devicesearch.SelectedGroup(s), "type eq 'c8y_DeviceGroup'"
 	switch {
 	case name != "":
-		list, err := v.queryGroups(isGroupQuery + " and name eq '" + strings.ReplaceAll(name, "'", "''") + "'")
+		list, err := devicesearch.QueryGroups(v, devicesearch.IsGroupQuery+" and name eq '"+strings.ReplaceAll(name, "'", "''")+"'")
 		if err != nil || len(list) != 1 { // if two groups have the name, their place in the tree is ambiguous
 			return g, err
 		}
-		if g.Above, err = v.groupsAbove(list[0].ID); err != nil {
+		if g.Above, err = groupsAbove(v, list[0].ID); err != nil {
 			return g, err
 		}
 		childQuery = "type eq 'c8y_DeviceSubgroup' and bygroupid(" + list[0].ID + ")"
 	case len(s.Words) > 0:
 		return g, nil
 	}
-	list, err := v.queryGroups(childQuery)
+	list, err := devicesearch.QueryGroups(v, childQuery)
 	for _, o := range list {
-		link := newGroupLink(o.Name)
+		link := devicesearch.NewGroupLink(o.Name)
 		if n := count[o.Name]; n > 0 {
 			link.Count = words.Number(n)
 		}
 		g.Below = append(g.Below, link)
 	}
-	slices.SortStableFunc(g.Below, func(a, b groupLink) int { return strings.Compare(naturalSortKey(a.Name), naturalSortKey(b.Name)) })
+	slices.SortStableFunc(g.Below, func(a, b devicesearch.GroupLink) int {
+		return strings.Compare(naturalSortKey(a.Name), naturalSortKey(b.Name))
+	})
 	unfolded := min(len(g.Below), maxUnfoldedGroups)
 	g.Below, g.More = g.Below[:unfolded], g.Below[unfolded:]
 	return g, err
@@ -82,28 +67,17 @@ const maxGroupDepth = 8
 
 // groupsAbove returns the ancestors of a group, beginning at the top. If a group has several
 // parents, it follows the first.
-func (v *visit) groupsAbove(id string) (list []groupLink, err error) {
+func groupsAbove(v *web.Visit, id string) (list []devicesearch.GroupLink, err error) {
 	for range maxGroupDepth {
-		var o groupObject
-		if err := v.get(platform.ObjectsPath+"/"+id, url.Values{"withParents": {"true"}, "withChildren": {"false"}}, &o); err != nil {
+		var o devicesearch.GroupObject
+		if err := v.Get(platform.ObjectsPath+"/"+id, url.Values{"withParents": {"true"}, "withChildren": {"false"}}, &o); err != nil {
 			return nil, err
 		}
 		if len(o.Parents.References) == 0 {
 			break
 		}
 		above := o.Parents.References[0].Object
-		list, id = append([]groupLink{newGroupLink(above.Name)}, list...), above.ID
+		list, id = append([]devicesearch.GroupLink{devicesearch.NewGroupLink(above.Name)}, list...), above.ID
 	}
 	return list, nil
-}
-
-func (v *visit) queryGroups(condition string) ([]groupObject, error) {
-	query := url.Values{"query": {"$filter=(" + condition + ")"}, "pageSize": {strconv.Itoa(maxGroups)}, "withChildren": {"false"}}
-	list, _, err := getListPage[groupObject](v, platform.ObjectsPath, platform.ManagedObjects, query)
-	return list, err
-}
-
-func newGroupLink(name string) groupLink {
-	s := filter.Search{Words: []filter.Word{{Key: filter.Group, Values: []filter.Value{{Text: name}}}}}
-	return groupLink{Name: name, Address: devicesAddress(s.String())}
 }

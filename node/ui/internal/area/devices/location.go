@@ -1,4 +1,4 @@
-package ui
+package devices
 
 import (
 	"encoding/json"
@@ -14,15 +14,15 @@ import (
 	"dormouse/codec/lwm2m"
 	"dormouse/codec/platform"
 	"dormouse/internal/reading"
-	"dormouse/node/internal/devicedata/geo"
 	"dormouse/node/ui/chart"
+	"dormouse/node/ui/internal/kit/devicepage"
+	"dormouse/node/ui/internal/kit/geoposition"
+	"dormouse/node/ui/internal/kit/objectmodel"
+	"dormouse/node/ui/internal/kit/pageurl"
+	"dormouse/node/ui/internal/kit/timerange"
+	"dormouse/node/ui/internal/kit/web"
 	"dormouse/node/ui/words"
 )
-
-func init() {
-	pages["devices/{id}/location"] = page{show: withDeviceHeader("location", showLocation)}
-	deviceTabs.add(menuItem{order: 90, name: "Location", address: "location", needs: access.InventoryRead})
-}
 
 // locationUpdate is the type of the events that object 6 causes.
 const locationUpdate = "c8y_LocationUpdate"
@@ -32,16 +32,16 @@ const maxTrack = 500
 
 // locationPage shows the current position of a device, and its track.
 type locationPage struct {
-	Top      *deviceHeader
+	Top      *devicepage.Header
 	Now      *placeRow // nil if the device has no position
 	Radius   float64   // accuracy of that position in metres, or 0 if unknown
 	Accuracy string
 	Nearby   string    // link to the map of all devices around it
 	Map      chart.Map // for browsers without scripts
 
-	Ranges         []rangeLink // nil if the user may not read events
-	Custom         bool        // the URL has its own range of time
-	From, To, Zone string      // for the form
+	Ranges         []timerange.Link // nil if the user may not read events
+	Custom         bool             // the URL has its own range of time
+	From, To, Zone string           // for the form
 	Heading        string
 	Rows           []placeRow // the track, the newest first
 	Earlier        string     // link to the positions before those, if the track was cut
@@ -57,33 +57,10 @@ type placeRow struct {
 	place chart.Place
 }
 
-// position is the fragment c8y_Position.
-type position struct {
-	point geo.Point
-	alt   json.Number
-}
-
-// UnmarshalJSON implements json.Unmarshaler. It takes the same values for a position as the map does.
-func (p *position) UnmarshalJSON(b []byte) error {
-	var raw struct{ Alt json.Number }
-	_ = json.Unmarshal(b, &raw) // a height that is no number stays empty
-	*p = position{geo.ParsePosition(b), raw.Alt}
-	return nil
-}
-
-func (p *position) known() bool { return p != nil && p.point.Known() }
-
-func (p *position) text() string { return formatPosition(p.point.Degrees()) }
-
-// formatPosition formats coordinates with five decimals, which is about one metre.
-func formatPosition(lat, lng float64) string { return degrees(lat) + ", " + degrees(lng) }
-
-func degrees(v float64) string { return strconv.FormatFloat(v, 'f', 5, 64) }
-
-func (p *position) row(at time.Time, c words.Clock) placeRow {
-	lat, lng := p.point.Degrees()
-	r := placeRow{At: c.Moment(at), Text: p.text(), Link: template.URL("geo:" + degrees(lat) + "," + degrees(lng)), place: chart.Place{Lat: lat, Lng: lng}}
-	if alt, err := p.alt.Float64(); err == nil {
+func row(p *geoposition.Position, at time.Time, c words.Clock) placeRow {
+	lat, lng := p.Point.Degrees()
+	r := placeRow{At: c.Moment(at), Text: p.Text(), Link: template.URL("geo:" + geoposition.Degrees(lat) + "," + geoposition.Degrees(lng)), place: chart.Place{Lat: lat, Lng: lng}}
+	if alt, err := p.Alt.Float64(); err == nil {
 		r.Height = chart.Metres(alt)
 	}
 	return r
@@ -91,41 +68,41 @@ func (p *position) row(at time.Time, c words.Clock) placeRow {
 
 // showLocation shows the position in the managed object, and the track of the device's location
 // events.
-func showLocation(v *visit, top *deviceHeader) (view, error) {
+func showLocation(v *web.Visit, top *devicepage.Header) (web.View, error) {
 	p := &locationPage{Top: top}
-	if v.can(access.DataRead) {
+	if v.Can(access.DataRead) {
 		if err := p.loadTrack(v); err != nil {
-			return view{}, err
+			return web.View{}, err
 		}
 	}
 	var places []chart.Place
 	for _, r := range slices.Backward(p.Rows) {
 		places = append(places, r.place)
 	}
-	if top.Device.Position.known() {
+	if top.Device.Position.Known() {
 		if err := p.loadCurrent(v); err != nil {
-			return view{}, err
+			return web.View{}, err
 		}
 		if p.Now.At.Zero() {
 			places = append(places, p.Now.place)
 		}
 	}
 	p.Map, _ = chart.MapOf(places, p.Radius) // without places it is empty
-	return view{template: "location", title: "Location, " + top.Device.Name, section: "devices", hasMap: true, data: p}, nil
+	return web.View{Template: "location", Title: "Location, " + top.Device.Name, Section: "devices", HasMap: true, Data: p}, nil
 }
 
 // loadCurrent fills in the device's position. Its time is known only if the track ends there.
-func (p *locationPage) loadCurrent(v *visit) (err error) {
-	now := p.Top.Device.Position.row(time.Time{}, v.clock)
+func (p *locationPage) loadCurrent(v *web.Visit) (err error) {
+	now := row(p.Top.Device.Position, time.Time{}, v.Clock)
 	if len(p.Rows) > 0 && p.Rows[0].place == now.place && !p.Custom {
 		now.At = p.Rows[0].At
 	}
 	const reach = 0.01 // degrees, about a kilometre
 	lat, lng := now.place.Lat, now.place.Lng
-	around := []string{degrees(math.Remainder(lng-reach, 360)), degrees(max(lat-reach, -90)), degrees(math.Remainder(lng+reach, 360)), degrees(min(lat+reach, 90))}
-	p.Now, p.Nearby = &now, mapAddress("bbox", strings.Join(around, ","))
-	if v.can(access.DataRead) {
-		p.Radius, err = v.accuracy(p.Top.Device.ID)
+	around := []string{geoposition.Degrees(math.Remainder(lng-reach, 360)), geoposition.Degrees(max(lat-reach, -90)), geoposition.Degrees(math.Remainder(lng+reach, 360)), geoposition.Degrees(min(lat+reach, 90))}
+	p.Now, p.Nearby = &now, pageurl.Map("bbox", strings.Join(around, ","))
+	if v.Can(access.DataRead) {
+		p.Radius, err = accuracy(v, p.Top.Device.ID)
 	}
 	if p.Radius > 0 {
 		p.Accuracy = "within " + chart.Metres(p.Radius)
@@ -134,16 +111,16 @@ func (p *locationPage) loadCurrent(v *visit) (err error) {
 }
 
 // loadTrack reads the newest location events in the range of the URL, or of all times if it has none.
-func (p *locationPage) loadTrack(v *visit) error {
+func (p *locationPage) loadTrack(v *web.Visit) error {
 	q := v.URL.Query()
-	span, limited, err := parseTimeRange(q, v.clock)
+	span, limited, err := timerange.Parse(q, v.Clock)
 	if err != nil {
 		return err
 	}
-	p.Custom, p.Zone = q.Get("from") != "", v.clock.Zone.String()
-	p.From, p.To = span.formValue(span.From, v.clock.Zone), span.formValue(span.To, v.clock.Zone)
-	p.Ranges = []rangeLink{{Name: "Latest", Query: v.URL.Path, Here: !limited}}
-	for _, link := range rangeLinks(q, span) {
+	p.Custom, p.Zone = q.Get("from") != "", v.Clock.Zone.String()
+	p.From, p.To = span.FormValue(span.From, v.Clock.Zone), span.FormValue(span.To, v.Clock.Zone)
+	p.Ranges = []timerange.Link{{Name: "Latest", Query: v.URL.Path, Here: !limited}}
+	for _, link := range timerange.Links(q, span) {
 		link.Here = link.Here && limited
 		p.Ranges = append(p.Ranges, link)
 	}
@@ -153,7 +130,7 @@ func (p *locationPage) loadTrack(v *visit) error {
 		query.Set("dateFrom", from.UTC().Format(time.RFC3339Nano))
 		query.Set("dateTo", span.To.UTC().Format(time.RFC3339Nano))
 	}
-	events, _, err := getListPage[event](v, platform.EventsPath, platform.EventsList, query)
+	events, _, err := web.GetListPage[event](v, platform.EventsPath, platform.EventsList, query)
 	if err != nil {
 		return err
 	}
@@ -162,9 +139,9 @@ func (p *locationPage) loadTrack(v *visit) error {
 		if to.Sub(from) < time.Second {
 			from = to.Add(-time.Second) // the shortest range
 		}
-		p.Earlier, events = queryWith(nil, "from", from.UTC().Format(time.RFC3339Nano), "to", to.UTC().Format(time.RFC3339Nano)), events[:maxTrack]
+		p.Earlier, events = timerange.QueryWith(nil, "from", from.UTC().Format(time.RFC3339Nano), "to", to.UTC().Format(time.RFC3339Nano)), events[:maxTrack]
 	}
-	p.Rows = trackOf(events, v.clock)
+	p.Rows = trackOf(events, v.Clock)
 	switch count := words.Count(int64(len(p.Rows)), "position"); {
 	case len(p.Rows) == 0 && limited:
 		p.Heading = "No track in this time range"
@@ -185,8 +162,8 @@ func trackOf(events []event, c words.Clock) (rows []placeRow) {
 	}
 	slices.SortStableFunc(events, func(a, b event) int { return b.Time.Compare(a.Time) })
 	for _, e := range events {
-		if e.Position.known() {
-			rows = append(rows, e.Position.row(e.Time, c))
+		if e.Position.Known() {
+			rows = append(rows, row(e.Position, e.Time, c))
 		}
 	}
 	return rows
@@ -203,9 +180,9 @@ func (e *event) takenAt() time.Time {
 
 // accuracy returns the radius in metres that a device reported with its position (/6/0/3), or 0 if
 // it reported none.
-func (v *visit) accuracy(device string) (float64, error) {
-	values, err := v.valuesBelow(device, lwm2m.NewPath(6, 0))
-	if err != nil && !isNotFound(err) {
+func accuracy(v *web.Visit, device string) (float64, error) {
+	values, err := objectmodel.LoadValuesBelow(v, device, lwm2m.NewPath(6, 0))
+	if err != nil && !web.IsNotFound(err) {
 		return 0, err
 	}
 	for _, value := range values {

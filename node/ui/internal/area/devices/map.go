@@ -1,4 +1,4 @@
-package ui
+package devices
 
 import (
 	"strconv"
@@ -7,16 +7,15 @@ import (
 	"dormouse/actors/access"
 	filter "dormouse/codec/words"
 	"dormouse/node/internal/devicedata/geo"
+	"dormouse/node/ui/internal/kit/devicerow"
+	"dormouse/node/ui/internal/kit/devicesearch"
+	"dormouse/node/ui/internal/kit/geoposition"
+	"dormouse/node/ui/internal/kit/pageurl"
+	"dormouse/node/ui/internal/kit/paging"
+	"dormouse/node/ui/internal/kit/statelook"
+	"dormouse/node/ui/internal/kit/web"
 	"dormouse/node/ui/words"
 )
-
-func init() {
-	pages["map"] = page{show: showMap}
-	mainMenu.add(menuItem{
-		order: 22, name: "Map", address: "map", needs: access.InventoryRead, icon: "map", section: "map", keywords: "location position track gps",
-		link: (*visit).mapOfFilter,
-	})
-}
 
 // mapMovedHeader marks the requests with which fleetmap.js loads another view. They need only the live
 // parts of the page.
@@ -26,7 +25,7 @@ const mapMovedHeader = "X-Map-Moved"
 // the table of clusters, so the map and the table always agree.
 type mapPage struct {
 	Sentence string
-	Filter   filterField
+	Filter   devicesearch.FilterField
 	Address  string // of this view; the script ignores updates for a view that it has left
 	Bounds   string // of the devices in the view, or ""
 	All      string // link to the map that fits all matching devices
@@ -35,20 +34,13 @@ type mapPage struct {
 	Matching, Placed int64  // the matching devices, and those of them with a position
 	InView           string // such as "12 devices"
 	Outside          string // the number of devices outside the view, or ""
-	States           []stateCount
-	Alarmed          []stateCount // the devices in the view with open alarms, by their highest severity
+	States           []statelook.StateCount
+	Alarmed          []statelook.StateCount // the devices in the view with open alarms, by their highest severity
 	Clusters         []clusterRow
 	Devices          []mapDeviceRow
 	Next, First      string
 	Missing          []string
 	Filtered, CanAdd bool
-}
-
-// stateCount is the number of devices in one state.
-type stateCount struct {
-	state
-	Count   string
-	Address string // link to the same view with only these devices
 }
 
 // clusterRow is a marker of the map.
@@ -57,35 +49,35 @@ type clusterRow struct {
 	Bounds   string
 	Name     string // of the device, or the number of devices
 	Address  string // link to the device, or to the map of the cluster
-	States   []stateCount
-	Alarmed  []stateCount
+	States   []statelook.StateCount
+	Alarmed  []statelook.StateCount
 }
 
 type mapDeviceRow struct {
 	ID, Name, Address, Position string
-	State                       state
-	Alarm                       alarmMark
+	State                       statelook.Look
+	Alarm                       devicerow.AlarmMark
 }
 
 // showMap shows the clusters and one page of the devices in the box of the URL. Without a box it
 // shows all devices.
-func showMap(v *visit) (view, error) {
+func showMap(v *web.Visit) (web.View, error) {
 	q := v.URL.Query()
 	typed, box, zoom, after := q.Get("q"), q.Get("bbox"), q.Get("zoom"), q.Get("after")
 	search, err := filter.Parse(typed)
 	if err != nil {
-		return view{}, invalidInput("%s", filterBounds)
+		return web.View{}, web.InvalidInput("%s", devicesearch.FilterLimitsMessage)
 	}
-	m, err := v.loadMap(search, box, zoom, after)
+	m, err := loadMap(v, search, box, zoom, after)
 	if err != nil {
-		return view{}, err
+		return web.View{}, err
 	}
 	p := &mapPage{
-		Filter: newFilterField(typed, search.Unknown), Address: v.URL.RequestURI(), All: mapAddress("q", typed), List: devicesAddress(typed),
+		Filter: devicesearch.NewFilterField(typed, search.Unknown), Address: v.URL.RequestURI(), All: pageurl.Map("q", typed), List: pageurl.Devices(typed),
 		Placed: m.Count + m.Outside, Matching: m.Count + m.Outside + m.WithoutPosition, InView: words.Count(m.Count, "device"),
-		Missing: describeGaps(m.Gaps), Filtered: len(search.Words) > 0, CanAdd: v.can(access.DeviceAdmin),
+		Missing: devicesearch.DescribeGaps(m.Gaps), Filtered: len(search.Words) > 0, CanAdd: v.Can(access.DeviceAdmin),
 	}
-	v.paceByDevices(p.Matching)
+	v.PaceByDevices(p.Matching)
 	p.Sentence = mapHeadline(&m, p.Filtered)
 	if m.Bounds != nil {
 		p.Bounds = m.Bounds.String()
@@ -93,50 +85,50 @@ func showMap(v *visit) (view, error) {
 	if m.Outside > 0 {
 		p.Outside = words.Number(m.Outside)
 	}
-	otherWords := withoutKey(search, filter.State)
+	otherWords := devicesearch.WithoutKey(search, filter.State)
 	p.States = countStates(m.States, func(name string) string {
-		return mapAddress("q", strings.TrimSpace(otherWords.String()+" state:"+name), "bbox", box)
+		return pageurl.Map("q", strings.TrimSpace(otherWords.String()+" state:"+name), "bbox", box)
 	})
-	p.Alarmed = countAlarmedDevices(m.Alarms, func(selection string) string {
-		return mapAddress("q", strings.TrimSpace(search.String()+" "+selection), "bbox", box)
+	p.Alarmed = devicerow.CountAlarmedDevices(m.Alarms, func(selection string) string {
+		return pageurl.Map("q", strings.TrimSpace(search.String()+" "+selection), "bbox", box)
 	})
 	for _, c := range m.Clusters {
 		p.Clusters = append(p.Clusters, newClusterRow(&c, typed))
 	}
 	for _, d := range m.Devices {
 		if d.Position != nil {
-			p.Devices = append(p.Devices, mapDeviceRow{d.ID, d.Name, deviceAddress(d.ID, "location"), formatPosition(d.Position.Lat, d.Position.Lng), deviceStates[d.State], v.newAlarmMark(&d)})
+			p.Devices = append(p.Devices, mapDeviceRow{d.ID, d.Name, pageurl.Device(d.ID, "location"), geoposition.Format(d.Position.Lat, d.Position.Lng), statelook.Devices[d.State], devicerow.NewAlarmMark(v, &d)})
 		}
 	}
 	if m.Cursor != "" {
-		p.Next = mapAddress("q", typed, "bbox", box, "after", m.Cursor)
+		p.Next = pageurl.Map("q", typed, "bbox", box, "after", m.Cursor)
 	}
 	if after != "" {
-		p.First = mapAddress("q", typed, "bbox", box)
+		p.First = pageurl.Map("q", typed, "bbox", box)
 	}
-	if streamOf(v.Request) == nil && v.Header.Get(mapMovedHeader) == "" {
-		err = v.completeMapFilter(&p.Filter, search)
+	if web.StreamOf(v.Request) == nil && v.Header.Get(mapMovedHeader) == "" {
+		err = completeMapFilter(v, &p.Filter, search)
 	}
-	return view{template: "map", title: "Map", section: "map", hasMap: true, data: p}, err
+	return web.View{Template: "map", Title: "Map", Section: "map", HasMap: true, Data: p}, err
 }
 
 // loadMap asks the API for a map. It leaves out unknown words, which the page marks. The devices
 // are listed by name unless the search has another order, so that live updates do not move them.
-func (v *visit) loadMap(search filter.Search, box, zoom, after string) (m geo.Map, err error) {
+func loadMap(v *web.Visit, search filter.Search, box, zoom, after string) (m geo.Map, err error) {
 	if search.Order == filter.Next {
 		search.Order = filter.Name
 	}
-	err = v.get(geo.MapPath, nonEmptyQuery("q", search.String(), "bbox", box, "zoom", zoom, "cursor", after, "pageSize", strconv.Itoa(pageSize)), &m)
+	err = v.Get(geo.MapPath, web.NonEmptyQuery("q", search.String(), "bbox", box, "zoom", zoom, "cursor", after, "pageSize", strconv.Itoa(paging.PageSize)), &m)
 	return m, err
 }
 
 // completeMapFilter adds suggestions to the filter field, and makes its corrections lead to the map.
-func (v *visit) completeMapFilter(f *filterField, search filter.Search) error {
+func completeMapFilter(v *web.Visit, f *devicesearch.FilterField, search filter.Search) error {
 	for i := range f.Wrong {
-		f.Wrong[i].Address = strings.Replace(f.Wrong[i].Address, Root+"devices", Root+"map", 1)
+		f.Wrong[i].Address = strings.Replace(f.Wrong[i].Address, web.Root+"devices", web.Root+"map", 1)
 	}
-	all, err := v.countDevices(withoutKey(search, filter.State))
-	f.Complete = filterSuggestions(search, all)
+	all, err := devicesearch.Count(v, devicesearch.WithoutKey(search, filter.State))
+	f.Complete = devicesearch.FilterSuggestions(search, all)
 	return err
 }
 
@@ -148,7 +140,7 @@ func mapHeadline(m *geo.Map, filtered bool) string {
 		where = " in view"
 	}
 	onMap := words.Count(placed, "device") + " on the map"
-	if alarmed := describeAlarmedDevices(m.Alarms, where); alarmed != "" {
+	if alarmed := devicerow.DescribeAlarmedDevices(m.Alarms, where); alarmed != "" {
 		onMap += ", " + alarmed
 	}
 	switch {
@@ -168,12 +160,12 @@ func mapHeadline(m *geo.Map, filtered bool) string {
 
 // countStates lists the states that have devices, those that need attention first. link returns the
 // address for a state, and may be nil.
-func countStates(counts map[string]int64, link func(name string) string) (list []stateCount) {
-	for _, name := range deviceStateOrder {
+func countStates(counts map[string]int64, link func(name string) string) (list []statelook.StateCount) {
+	for _, name := range statelook.DeviceOrder {
 		if counts[name] == 0 {
 			continue
 		}
-		s := stateCount{state: deviceStates[name], Count: words.Number(counts[name])}
+		s := statelook.StateCount{Look: statelook.Devices[name], Count: words.Number(counts[name])}
 		if link != nil {
 			s.Address = link(name)
 		}
@@ -183,27 +175,12 @@ func countStates(counts map[string]int64, link func(name string) string) (list [
 }
 
 func newClusterRow(c *geo.Cluster, typed string) clusterRow {
-	r := clusterRow{Position: formatPosition(c.Lat, c.Lng), States: countStates(c.States, nil), Alarmed: countAlarmedDevices(c.Alarms, nil)}
+	r := clusterRow{Position: geoposition.Format(c.Lat, c.Lng), States: countStates(c.States, nil), Alarmed: devicerow.CountAlarmedDevices(c.Alarms, nil)}
 	if c.Count == 1 {
-		r.Name, r.Address = c.Name, deviceAddress(c.ID, "location")
+		r.Name, r.Address = c.Name, pageurl.Device(c.ID, "location")
 		return r
 	}
 	r.Bounds = c.Bounds.String()
-	r.Name, r.Address = words.Count(c.Count, "device"), mapAddress("q", typed, "bbox", r.Bounds)
+	r.Name, r.Address = words.Count(c.Count, "device"), pageurl.Map("q", typed, "bbox", r.Bounds)
 	return r
-}
-
-// mapOfFilter returns the URL of the map. From the device list and from the chart of many devices, it
-// has their filter, without the order.
-func (v *visit) mapOfFilter() string {
-	var search filter.Search
-	if v.URL.Path == Root+"devices" || v.URL.Path == Root+"data" {
-		search, _ = filter.Parse(v.URL.Query().Get("q")) // that page tells what is wrong with it
-	}
-	return mapAddress("q", (&filter.Search{Words: search.Words}).String())
-}
-
-// mapAddress returns the URL of the map with pairs of parameter and value.
-func mapAddress(pairs ...string) string {
-	return withQuery(Root+"map", nonEmptyQuery(pairs...))
 }

@@ -1,4 +1,4 @@
-package ui
+package devices
 
 import (
 	"encoding/json"

@@ -1,4 +1,4 @@
-package ui
+package devicetypes
 
 import (
 	"cmp"
@@ -10,17 +10,11 @@ import (
 
 	"dormouse/actors/access"
 	"dormouse/node/backend"
+	"dormouse/node/ui/internal/kit/jsonvalue"
+	"dormouse/node/ui/internal/kit/prose"
+	"dormouse/node/ui/internal/kit/web"
 	"dormouse/node/ui/words"
 )
-
-func init() {
-	pages["types/decoders"] = page{show: showDecoders, actions: map[string]formAction{"add": addDecoder}}
-	pages["types/decoders/{name}"] = page{show: showDecoder, maxUpload: maxScriptForm, actions: map[string]formAction{
-		"change": changeDecoder, "remove": removeDecoder, "again": retryDeadValues, "try": tryDecoder,
-		"save": saveScript, "decode": showFormAgain, "decode-last": showFormAgain, "decode-proposed": useProposedOutput, "redecode": redecode,
-	}}
-	searchItems.add(menuItem{order: 80, name: "Decoders", address: "types/decoders", needs: access.ProtocolRead, keywords: "scripts payload"})
-}
 
 // decodersPage lists the scripts and services that decode values.
 type decodersPage struct {
@@ -32,28 +26,28 @@ type decodersPage struct {
 }
 
 // decoders reads all decoders of the tenant. They fit in one page of the API.
-func (v *visit) decoders() ([]backend.Decoder, error) {
+func decoders(v *web.Visit) ([]backend.Decoder, error) {
 	var list struct{ Decoders []backend.Decoder }
-	err := v.get(backend.DecodersPath, url.Values{"pageSize": {"2000"}}, &list)
-	if isNotFound(err) {
+	err := v.Get(backend.DecodersPath, url.Values{"pageSize": {"2000"}}, &list)
+	if web.IsNotFound(err) {
 		return nil, nil // this node does not run decoders
 	}
 	return list.Decoders, err
 }
 
-func showDecoders(v *visit) (view, error) {
-	list, err := v.decoders()
+func showDecoders(v *web.Visit) (web.View, error) {
+	list, err := decoders(v)
 	if err != nil {
-		return view{}, err
+		return web.View{}, err
 	}
-	p := decodersPage{Sentence: "No decoders yet", Obstacle: v.scriptObstacle(), CanAdd: v.can(access.ProtocolWrite), Rows: list, Typed: v.PostForm}
+	p := decodersPage{Sentence: "No decoders yet", Obstacle: scriptObstacle(v), CanAdd: v.Can(access.ProtocolWrite), Rows: list, Typed: v.PostForm}
 	if len(list) > 0 {
 		p.Sentence = words.Count(int64(len(list)), "decoder")
 	}
-	return view{template: "decoders", title: "Decoders", section: "types", data: p}, nil
+	return web.View{Template: "decoders", Title: "Decoders", Section: "types", Data: p}, nil
 }
 
-func decoderAddress(name string) string { return Root + "types/decoders/" + url.PathEscape(name) }
+func decoderAddress(name string) string { return web.Root + "types/decoders/" + url.PathEscape(name) }
 
 func decoderPath(name string) string { return backend.DecodersPath + "/" + url.PathEscape(name) }
 
@@ -82,47 +76,47 @@ func decoderChange(f url.Values) map[string]any {
 	return body
 }
 
-func addDecoder(v *visit) (string, error) {
+func addDecoder(v *web.Visit) (string, error) {
 	var made backend.Decoder
-	if err := v.do(http.MethodPost, backend.DecodersPath, decoderChange(v.PostForm), &made); err != nil {
+	if err := v.Do(http.MethodPost, backend.DecodersPath, decoderChange(v.PostForm), &made); err != nil {
 		return "", err
 	}
 	return decoderAddress(made.Name), nil
 }
 
-func changeDecoder(v *visit) (string, error) {
-	return "", v.do(http.MethodPut, decoderPath(v.PathValue("name")), decoderChange(v.PostForm), nil)
+func changeDecoder(v *web.Visit) (string, error) {
+	return "", v.Do(http.MethodPut, decoderPath(v.PathValue("name")), decoderChange(v.PostForm), nil)
 }
 
-func removeDecoder(v *visit) (string, error) {
-	return Root + "types/decoders", v.do(http.MethodDelete, decoderPath(v.PathValue("name")), nil, nil)
+func removeDecoder(v *web.Visit) (string, error) {
+	return web.Root + "types/decoders", v.Do(http.MethodDelete, decoderPath(v.PathValue("name")), nil, nil)
 }
 
 // retryDeadValues sends values that could not be decoded to the decoder again: the one that the
 // form names, or else all.
-func retryDeadValues(v *visit) (string, error) {
-	if err := v.requireSavedScript(); err != nil {
+func retryDeadValues(v *web.Visit) (string, error) {
+	if err := requireSavedScript(v); err != nil {
 		return "", err
 	}
 	name := v.PathValue("name")
-	return decoderAddress(name), v.do(http.MethodPost, decoderPath(name)+"/dead", map[string]string{"id": v.FormValue("id")}, nil)
+	return decoderAddress(name), v.Do(http.MethodPost, decoderPath(name)+"/dead", map[string]string{"id": v.FormValue("id")}, nil)
 }
 
 // tryDecoder sends a test value to the decoder, and puts the answer into the form for the page to
 // show.
-func tryDecoder(v *visit) (string, error) {
+func tryDecoder(v *web.Visit) (string, error) {
 	body := backend.TryValue{Value: strings.Join(strings.Fields(v.PostFormValue("value")), ""), Path: strings.TrimSpace(v.PostFormValue("path"))}
 	var tried backend.Tried
-	if err := v.do(http.MethodPost, decoderPath(v.PathValue("name"))+"/try", body, &tried); err != nil {
+	if err := v.Do(http.MethodPost, decoderPath(v.PathValue("name"))+"/try", body, &tried); err != nil {
 		return "", err
 	}
-	answer := formatMessage(tried.Answer)
+	answer := jsonvalue.Indent(tried.Answer)
 	v.PostForm.Set("answered", describeDecoderCall(tried.Status, time.Duration(tried.Duration)*time.Millisecond, tried.Failure))
 	v.PostForm.Set("answer", answer)
 	if tried.Failure != "" {
 		v.PostForm.Set("failed", "yes")
 	}
-	return "", errShowFormAgain
+	return "", web.ErrShowFormAgain
 }
 
 // describeDecoderCall returns the outcome of a call, such as "200 after 12 ms", with the reason if
@@ -177,28 +171,28 @@ type deadRow struct {
 	Why                        string
 }
 
-func showDecoder(v *visit) (view, error) {
-	p, err := v.loadDecoder()
+func showDecoder(v *web.Visit) (web.View, error) {
+	p, err := loadDecoder(v)
 	switch {
 	case err != nil && v.PostForm.Has("output"): // the input stays, even if the decoder is gone
-		p.Name, v.formError = v.PathValue("name"), cmp.Or(v.formError, asPageError(err))
+		p.Name, v.FormError = v.PathValue("name"), cmp.Or(v.FormError, web.AsError(err))
 		if v.PostForm.Has("script") {
 			p.Kind = backend.DecoderScript
 		}
 	case err != nil:
-		return view{}, err
+		return web.View{}, err
 	case p.URL != "":
-		return view{template: "decoder", title: p.Name, section: "types", data: p}, nil
+		return web.View{Template: "decoder", Title: p.Name, Section: "types", Data: p}, nil
 	}
-	return v.scriptView(p), nil
+	return scriptView(v, p), nil
 }
 
 // loadDecoder reads a decoder's settings. It adds calls and failed values if the user may read
 // device data.
-func (v *visit) loadDecoder() (decoderPage, error) {
+func loadDecoder(v *web.Visit) (decoderPage, error) {
 	name := v.PathValue("name")
-	p := decoderPage{CanChange: v.can(access.ProtocolWrite), CanSeeData: v.can(access.ProtocolRead | access.DataRead), Typed: v.PostForm}
-	if err := v.get(decoderPath(name), nil, &p.mappedDecoder); err != nil {
+	p := decoderPage{CanChange: v.Can(access.ProtocolWrite), CanSeeData: v.Can(access.ProtocolRead | access.DataRead), Typed: v.PostForm}
+	if err := v.Get(decoderPath(name), nil, &p.mappedDecoder); err != nil {
 		return p, err
 	}
 	p.Unused, p.Seconds = len(p.Mappings) == 0, strconv.FormatFloat(p.Timeout, 'f', -1, 64)
@@ -207,18 +201,18 @@ func (v *visit) loadDecoder() (decoderPage, error) {
 		return p, nil
 	}
 	var calls struct{ Calls []backend.DecoderCall }
-	if err := v.get(decoderPath(name)+"/calls", nil, &calls); err != nil {
+	if err := v.Get(decoderPath(name)+"/calls", nil, &calls); err != nil {
 		return p, err
 	}
 	for i := range calls.Calls {
-		p.Calls = append(p.Calls, newCallRow(&calls.Calls[i], v.clock))
+		p.Calls = append(p.Calls, newCallRow(&calls.Calls[i], v.Clock))
 	}
-	dead, cursor, err := getListPage[backend.DeadValue](v, decoderPath(name)+"/dead", "dead", url.Values{"pageSize": {"50"}})
+	dead, cursor, err := web.GetListPage[backend.DeadValue](v, decoderPath(name)+"/dead", "dead", url.Values{"pageSize": {"50"}})
 	if err != nil {
 		return p, err
 	}
 	for _, d := range dead {
-		p.Dead = append(p.Dead, deadRow{d.ID, v.clock.Moment(d.Time), d.Device, d.Path, d.Value, words.Bytes(int64(d.Bytes)), d.Failure})
+		p.Dead = append(p.Dead, deadRow{d.ID, v.Clock.Moment(d.Time), d.Device, d.Path, d.Value, words.Bytes(int64(d.Bytes)), d.Failure})
 	}
 	p.More = len(dead) == 50 && cursor != ""
 	return p, nil
@@ -248,7 +242,7 @@ func describeDecoderQueue(waiting, dead *int) string {
 	}
 	s := "No values are waiting to be decoded"
 	if n := count(waiting); n > 0 {
-		s = words.Count(n, "value") + " " + oneOrMany(n, "is", "are") + " waiting to be decoded"
+		s = words.Count(n, "value") + " " + prose.OneOrMany(n, "is", "are") + " waiting to be decoded"
 	}
 	if n := count(dead); n > 0 {
 		return s + ", " + words.Count(n, "value") + " could not be decoded"

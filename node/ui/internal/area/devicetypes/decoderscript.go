@@ -1,4 +1,4 @@
-package ui
+package devicetypes
 
 import (
 	"cmp"
@@ -13,23 +13,17 @@ import (
 	"dormouse/codec/format"
 	"dormouse/node/backend"
 	"dormouse/node/internal/front/decoderfile"
+	"dormouse/node/ui/internal/kit/forms"
+	"dormouse/node/ui/internal/kit/jsonvalue"
+	"dormouse/node/ui/internal/kit/prose"
+	"dormouse/node/ui/internal/kit/web"
 )
-
-func init() {
-	// Any name below types/decoders may be that of a decoder.
-	pages["types/script"] = page{show: showNewScript, maxUpload: maxScriptForm, actions: map[string]formAction{
-		"save": saveScript, "decode": showFormAgain, "decode-last": showFormAgain, "decode-proposed": useProposedOutput,
-	}}
-	auditPhrases["decoder.changedByManagement"] = "reports that the management tenant changed the inherited decoder"
-	auditPhrases["resourceMapping.changedByManagement"] = "reports that the management tenant changed or removed the inherited mapping"
-	auditPhrases["deviceProtocol.changedByManagement"] = "reports that the management tenant removed the inherited device type"
-}
 
 // maxScriptForm has room for the largest script, of which a form takes up to six bytes for one.
 const maxScriptForm = 2 << 20
 
 // scriptFields describes the fields of a script's page. Each is named after its member, as in the API's errors.
-var scriptFields = map[string]fieldSpec{
+var scriptFields = map[string]forms.FieldSpec{
 	"name":         {Label: "Name", Hint: "Mappings refer to the decoder by this name. You cannot change it later."},
 	"script":       {Label: "Script", Lines: true, Placeholder: "function decodeUplink(input) {\n  return {data: {level: input.bytes[0]}};\n}", Hint: "Paste the vendor's JavaScript unchanged. It must define a function named decodeUplink, Decoder or Decode."},
 	"fPort":        {Label: "Port", Placeholder: "1", Hint: "Passed to the script as fPort. Many scripts expect a specific port number."},
@@ -61,8 +55,8 @@ type scriptPage struct {
 }
 
 // Field returns a field with what was typed.
-func (p *scriptPage) Field(name string) fieldView {
-	f := fieldView{fieldSpec: scriptFields[name], Name: name, Value: p.Typed.Get(name), Type: "text"}
+func (p *scriptPage) Field(name string) forms.FieldView {
+	f := forms.FieldView{FieldSpec: scriptFields[name], Name: name, Value: p.Typed.Get(name), Type: "text"}
 	if strings.HasPrefix(name, "date") {
 		f.Type = "date"
 	}
@@ -72,24 +66,24 @@ func (p *scriptPage) Field(name string) fieldView {
 	return f
 }
 
-func (v *visit) scriptObstacle() string {
-	return v.formatObstacle(format.Fourth, "have decoder scripts")
+func scriptObstacle(v *web.Visit) string {
+	return v.FormatObstacle(format.Fourth, "have decoder scripts")
 }
 
-func showNewScript(v *visit) (view, error) {
-	if err := v.user.Must(access.ProtocolWrite); err != nil || streamOf(v.Request) != nil {
-		return view{template: "no-live-parts"}, err
+func showNewScript(v *web.Visit) (web.View, error) {
+	if err := v.User.Must(access.ProtocolWrite); err != nil || web.StreamOf(v.Request) != nil {
+		return web.View{Template: "no-live-parts"}, err
 	}
 	p := decoderPage{CanChange: true}
 	p.Kind = backend.DecoderScript
-	return v.scriptView(p), nil
+	return scriptView(v, p), nil
 }
 
 // scriptView fills the form, and runs the trial that a posted one asks for.
-func (v *visit) scriptView(stored decoderPage) view {
-	p := &scriptPage{decoderPage: stored, Address: v.URL.EscapedPath(), Saved: v.justSaved(), Progress: describeRedecode(&stored.Decoder, v.clock)}
-	p.CanEdit, p.CanReplace = p.CanChange && !p.Inherited, p.CanChange && v.can(access.DataWrite)
-	p.CanPickDevice = p.CanChange && v.can(access.DataRead|access.InventoryRead)
+func scriptView(v *web.Visit, stored decoderPage) web.View {
+	p := &scriptPage{decoderPage: stored, Address: v.URL.EscapedPath(), Saved: v.JustSaved(), Progress: describeRedecode(&stored.Decoder, v.Clock)}
+	p.CanEdit, p.CanReplace = p.CanChange && !p.Inherited, p.CanChange && v.Can(access.DataWrite)
+	p.CanPickDevice = p.CanChange && v.Can(access.DataRead|access.InventoryRead)
 	p.Typed = scriptToForm(&p.Decoder)
 	for _, name := range []string{"value", "device", "resourcePath"} { // a dead letter's button and Save put these into the URL
 		p.Typed.Set(name, cmp.Or(v.URL.Query().Get(name), v.PostForm.Get(name)))
@@ -100,27 +94,27 @@ func (v *visit) scriptView(stored decoderPage) view {
 		}
 	}
 	p.Unsaved = hasUnsavedSettings(v.PostForm, &p.Decoder)
-	if v.formError == nil && strings.HasPrefix(v.PostForm.Get("do"), "decode") {
+	if v.FormError == nil && strings.HasPrefix(v.PostForm.Get("do"), "decode") {
 		var err error
-		if p.Trial, err = v.tryScript(p.Typed); err != nil {
-			v.formError = asPageError(err)
+		if p.Trial, err = tryScript(v, p.Typed); err != nil {
+			v.FormError = web.AsError(err)
 		}
 	}
-	if p.CanPickDevice && streamOf(v.Request) == nil {
-		p.Devices = v.suggestDevices(p.Typed.Get("device"))
+	if p.CanPickDevice && web.StreamOf(v.Request) == nil {
+		p.Devices = suggestDevices(v, p.Typed.Get("device"))
 	}
 	p.markRefusedField(v)
-	return view{template: "decoder-script", title: cmp.Or(p.Name, "New decoder script"), section: "types", data: p}
+	return web.View{Template: "decoder-script", Title: cmp.Or(p.Name, "New decoder script"), Section: "types", Data: p}
 }
 
 // markRefusedField moves an error that begins with a member, such as output.fields, to its field.
-func (p *scriptPage) markRefusedField(v *visit) {
-	if v.formError == nil {
+func (p *scriptPage) markRefusedField(v *web.Visit) {
+	if v.FormError == nil {
 		return
 	}
-	member, problem, _ := strings.Cut(strings.TrimPrefix(v.formError.Message, "The "), ": ")
+	member, problem, _ := strings.Cut(strings.TrimPrefix(v.FormError.Message, "The "), ": ")
 	if strings.HasPrefix(member, `Unknown field "output.`) {
-		member, problem = "output", v.formError.Message
+		member, problem = "output", v.FormError.Message
 	}
 	field, inner, isInner := strings.Cut(member, ".")
 	if problem == "" || scriptFields[field].Label == "" || !v.PostForm.Has(field) {
@@ -129,15 +123,15 @@ func (p *scriptPage) markRefusedField(v *visit) {
 	if p.wrong, p.problem = field, problem; isInner {
 		p.problem = inner + ": " + problem
 	} else if !strings.HasSuffix(problem, "?") {
-		p.problem = failureSentence(problem)
+		p.problem = prose.FailureSentence(problem)
 	}
-	v.formError = &pageError{Status: v.formError.Status, Message: "Nothing was done. Correct the field “" + scriptFields[field].Label + "”."}
+	v.FormError = &web.Error{Status: v.FormError.Status, Message: "Nothing was done. Correct the field “" + scriptFields[field].Label + "”."}
 }
 
 func scriptToForm(d *backend.Decoder) url.Values {
 	form := url.Values{"script": {d.Script}}
 	if d.Output != nil {
-		form.Set("output", formatMessage(*d.Output))
+		form.Set("output", jsonvalue.Indent(*d.Output))
 	}
 	for name, n := range map[string]*int{"fPort": d.FPort, "keepDays": d.KeepDays} {
 		if n != nil {
@@ -169,11 +163,11 @@ func formToScript(form url.Values) (body map[string]any, err error) {
 			body[name], err = decoderfile.Output([]byte(form.Get(name)))
 		default:
 			if body[name], err = strconv.Atoi(cmp.Or(text, scriptFields[name].Placeholder)); err != nil {
-				return nil, invalidInput("%s: “%s” is not a whole number", name, clipForSentence(text))
+				return nil, web.InvalidInput("%s: “%s” is not a whole number", name, prose.ClipForSentence(text))
 			}
 		}
 		if err != nil {
-			return nil, invalidInput("%s: %v", name, err)
+			return nil, web.InvalidInput("%s: %v", name, err)
 		}
 	}
 	if form.Has("name") {
@@ -185,7 +179,7 @@ func formToScript(form url.Values) (body map[string]any, err error) {
 // maxCarriedText bounds a field of the trial that stays filled after Save, in bytes.
 const maxCarriedText = 2048
 
-func saveScript(v *visit) (string, error) {
+func saveScript(v *web.Visit) (string, error) {
 	body, err := formToScript(v.PostForm)
 	if err != nil {
 		return "", err
@@ -194,15 +188,15 @@ func saveScript(v *visit) (string, error) {
 	if name := v.PathValue("name"); name != "" {
 		method, path = http.MethodPut, decoderPath(name)
 	} else if body["name"] == "" {
-		return "", invalidInput("name: enter a name for the decoder")
+		return "", web.InvalidInput("name: enter a name for the decoder")
 	}
 	query := url.Values{"saved": {""}}
 	for _, name := range []string{"value", "device", "resourcePath"} {
-		if text := v.formText(name); text != "" && len(text) <= maxCarriedText {
+		if text := v.FormText(name); text != "" && len(text) <= maxCarriedText {
 			query.Set(name, text)
 		}
 	}
 	var saved backend.Decoder
-	err = v.do(method, path, body, &saved)
+	err = v.Do(method, path, body, &saved)
 	return decoderAddress(saved.Name) + "?" + query.Encode(), err
 }

@@ -1,4 +1,4 @@
-package ui
+package devicetypes
 
 import (
 	"net/http"
@@ -8,6 +8,10 @@ import (
 
 	"dormouse/codec/ids"
 	"dormouse/node/backend"
+	"dormouse/node/ui/internal/kit/devicesearch"
+	"dormouse/node/ui/internal/kit/jsonvalue"
+	"dormouse/node/ui/internal/kit/prose"
+	"dormouse/node/ui/internal/kit/web"
 	"dormouse/node/ui/words"
 )
 
@@ -24,13 +28,13 @@ type scriptTrial struct {
 }
 
 // useProposedOutput puts the output that the last trial proposed into the posted form, and runs that trial again.
-func useProposedOutput(v *visit) (string, error) {
+func useProposedOutput(v *web.Visit) (string, error) {
 	v.PostForm.Set("output", v.PostFormValue("proposed"))
-	return "", errShowFormAgain
+	return "", web.ErrShowFormAgain
 }
 
 // tryScript runs the posted settings on the typed bytes, or else on the last payload of the typed device.
-func (v *visit) tryScript(typed url.Values) (*scriptTrial, error) {
+func tryScript(v *web.Visit, typed url.Values) (*scriptTrial, error) {
 	body, err := formToScript(v.PostForm)
 	if err != nil {
 		return nil, err
@@ -40,46 +44,46 @@ func (v *visit) tryScript(typed url.Values) (*scriptTrial, error) {
 	switch wantsLast := v.PostForm.Get("do") == "decode-last"; {
 	case value != "" && !wantsLast:
 		body["value"] = value
-	case v.formText("device") != "":
-		if body["device"], err = v.formDevice("device"); err != nil {
+	case v.FormText("device") != "":
+		if body["device"], err = formDevice(v, "device"); err != nil {
 			return nil, err
 		}
 	case wantsLast:
-		return nil, invalidInput("device: specify the device whose last payload you want to decode")
+		return nil, web.InvalidInput("device: specify the device whose last payload you want to decode")
 	}
 	path := backend.DecodersPath
 	if name := v.PathValue("name"); name != "" {
 		path = decoderPath(name)
 	}
 	t := &scriptTrial{}
-	if err := v.do(http.MethodPost, path+"/try", body, t); err != nil {
+	if err := v.Do(http.MethodPost, path+"/try", body, t); err != nil {
 		return nil, err
 	}
 	if t.ResourcePath != "" {
 		typed.Del("value") // so the next trial takes the same payload
 	}
-	t.At, t.Returned, t.Stored = v.clock.Moment(t.Time), formatMessage(t.Result), formatMessage(t.Answer)
-	t.Proposed = formatMessage(t.ProposedOutput)
+	t.At, t.Returned, t.Stored = v.Clock.Moment(t.Time), jsonvalue.Indent(t.Result), jsonvalue.Indent(t.Answer)
+	t.Proposed = jsonvalue.Indent(t.ProposedOutput)
 	t.Outcome = words.Count(int64(len(t.Fields)), "field") + " from " + words.Count(int64(len(t.Value)/2), "byte")
 	return t, nil
 }
 
 // formDevice returns the ID of the device that a field names by endpoint name or ID, or "" for an empty field.
-func (v *visit) formDevice(field string) (string, error) {
-	text := v.formText(field)
-	if id, err := v.deviceIDByEndpoint(text); err != nil || id != "" || text == "" {
+func formDevice(v *web.Visit, field string) (string, error) {
+	text := v.FormText(field)
+	if id, err := devicesearch.IDByEndpoint(v, text); err != nil || id != "" || text == "" {
 		return id, err
 	}
 	if _, err := ids.ParseObject(text); err != nil {
-		return "", invalidInput("%s: no device has the endpoint name or the ID “%s”", field, clipForSentence(text))
+		return "", web.InvalidInput("%s: no device has the endpoint name or the ID “%s”", field, prose.ClipForSentence(text))
 	}
 	return text, nil
 }
 
 // suggestDevices returns a few devices that match what was typed. The page can do without them.
-func (v *visit) suggestDevices(typed string) []backend.FoundDevice {
-	quick, cancel := withTimeout(v, time.Second)
+func suggestDevices(v *web.Visit, typed string) []backend.FoundDevice {
+	quick, cancel := web.WithTimeout(v, time.Second)
 	defer cancel()
-	found, _ := quick.findDevices(typed, "", maxSearchHits)
+	found, _ := devicesearch.Find(quick, typed, "", devicesearch.MaxHits)
 	return found.Devices
 }

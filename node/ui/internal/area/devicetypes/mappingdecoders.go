@@ -1,4 +1,4 @@
-package ui
+package devicetypes
 
 import (
 	"cmp"
@@ -9,21 +9,18 @@ import (
 	"strings"
 
 	"dormouse/node/backend"
+	"dormouse/node/ui/internal/kit/jsonvalue"
+	"dormouse/node/ui/internal/kit/prose"
+	"dormouse/node/ui/internal/kit/typeinfo"
+	"dormouse/node/ui/internal/kit/web"
 	"dormouse/node/ui/words"
 )
-
-// mappedDecoderAction is a custom action of a mapping that sends values to a decoder.
-type mappedDecoderAction struct {
-	Decoder     string `json:"decoder"`
-	Filter      string `json:"filter,omitempty"`
-	DecodeEmpty bool   `json:"decodeEmpty,omitempty"`
-}
 
 // decoderFilterField is the name of the form field that holds the device filter of a decoder.
 func decoderFilterField(decoder string) string { return "filter." + decoder }
 
 // decodersToForm puts the decoders of a mapping into its form.
-func decodersToForm(decoders []mappedDecoderAction, f url.Values) {
+func decodersToForm(decoders []typeinfo.MappedDecoderAction, f url.Values) {
 	for _, d := range decoders {
 		f.Add("decoder", d.Decoder)
 		if f.Set(decoderFilterField(d.Decoder), d.Filter); d.DecodeEmpty {
@@ -36,8 +33,8 @@ func decodersToForm(decoders []mappedDecoderAction, f url.Values) {
 func formToDecoders(f url.Values) (actions []json.RawMessage) {
 	for _, name := range f["decoder"] {
 		if name = strings.TrimSpace(name); name != "" {
-			d := mappedDecoderAction{name, strings.TrimSpace(f.Get(decoderFilterField(name))), slices.Contains(f["decodeEmpty"], name)}
-			actions = append(actions, json.RawMessage(readableJSON(d)))
+			d := typeinfo.MappedDecoderAction{Decoder: name, Filter: strings.TrimSpace(f.Get(decoderFilterField(name))), DecodeEmpty: slices.Contains(f["decodeEmpty"], name)}
+			actions = append(actions, json.RawMessage(jsonvalue.Encode(d)))
 		}
 	}
 	return actions
@@ -45,16 +42,16 @@ func formToDecoders(f url.Values) (actions []json.RawMessage) {
 
 // decoderOption is a decoder in the form of a mapping.
 type decoderOption struct {
-	mappedDecoderAction
+	typeinfo.MappedDecoderAction
 	FilterField string
 	Chosen      bool
 }
 
 // decoderOptions returns an option for each decoder, with what the form says about it.
-func (v *visit) decoderOptions(f url.Values) (list []decoderOption, err error) {
-	all, err := v.decoders()
+func decoderOptions(v *web.Visit, f url.Values) (list []decoderOption, err error) {
+	all, err := decoders(v)
 	for _, d := range all {
-		action := mappedDecoderAction{d.Name, f.Get(decoderFilterField(d.Name)), slices.Contains(f["decodeEmpty"], d.Name)}
+		action := typeinfo.MappedDecoderAction{Decoder: d.Name, Filter: f.Get(decoderFilterField(d.Name)), DecodeEmpty: slices.Contains(f["decodeEmpty"], d.Name)}
 		list = append(list, decoderOption{action, decoderFilterField(d.Name), slices.Contains(f["decoder"], d.Name)})
 	}
 	return list, err
@@ -77,7 +74,7 @@ func describeReach(r *backend.DecoderReach) reachLine {
 	var named []string
 	rest := r.Devices
 	for _, model := range models[:min(len(models), maxNamedModels)] {
-		named, rest = append(named, words.Number(int64(r.Models[model]))+" × "+cmp.Or(clipForSentence(model), "unknown model")), rest-r.Models[model]
+		named, rest = append(named, words.Number(int64(r.Models[model]))+" × "+cmp.Or(prose.ClipForSentence(model), "unknown model")), rest-r.Models[model]
 	}
 	devices, kinds := words.Count(int64(r.Devices), "device"), words.Count(int64(len(models)), "model")
 	if rest > 0 {

@@ -1,4 +1,4 @@
-package ui
+package devicetypes
 
 import (
 	"encoding/json"
@@ -14,6 +14,10 @@ import (
 	"dormouse/codec/protocol"
 	"dormouse/codec/rule"
 	"dormouse/node/internal/devicedata/suggest"
+	"dormouse/node/ui/internal/kit/forms"
+	"dormouse/node/ui/internal/kit/objectmodel"
+	"dormouse/node/ui/internal/kit/typeinfo"
+	"dormouse/node/ui/internal/kit/web"
 )
 
 // mappingEditor is the form for the mapping of the selected resource. Fields holds the stored
@@ -23,9 +27,9 @@ type mappingEditor struct {
 	Name, Path, Means        string
 	CanChange, Reads, Writes bool
 	Fields                   url.Values
-	Severities, Statuses     []choice
+	Severities, Statuses     []forms.Choice
 	When                     []ruleList
-	Actions                  []choice
+	Actions                  []forms.Choice
 	Decoders                 []decoderOption
 	CanFilter                bool // the cluster can store a decoder's filter
 	RuleGroups               [][]ruleLine
@@ -37,14 +41,14 @@ type mappingEditor struct {
 
 // newMappingEditor builds the form for a resource's mapping, and previews what the mapping would
 // make of real values.
-func (v *visit) newMappingEditor(t *deviceType, r *typeResource) (*mappingEditor, error) {
-	m := resourceMapping{}
+func newMappingEditor(v *web.Visit, t *typeinfo.DeviceType, r *typeinfo.TypeResource) (*mappingEditor, error) {
+	m := typeinfo.ResourceMapping{}
 	if r.Mapping != nil {
 		m = *r.Mapping
 	}
-	placeholders := v.site.FormatLevel == nil || v.site.FormatLevel() >= format.Third
+	placeholders := v.Site.FormatLevel == nil || v.Site.FormatLevel() >= format.Third
 	editor := &mappingEditor{
-		ID: r.ID, Name: r.Name, Path: "/" + strconv.Itoa(t.ObjectID) + "/x/" + strconv.Itoa(r.ID), Means: r.Description, CanChange: v.can(access.ProtocolWrite),
+		ID: r.ID, Name: r.Name, Path: "/" + strconv.Itoa(t.ObjectID) + "/x/" + strconv.Itoa(r.ID), Means: r.Description, CanChange: v.Can(access.ProtocolWrite),
 		Reads: r.Operations != "E", Writes: strings.Contains(r.Operations, "W"), Fields: mappingToForm(&m, suggestedFields(t, r, placeholders)), Own: r.MappingOrigin == "OWN", Saved: v.URL.Query().Has("saved"),
 		Origin: describeMappingOrigin(t, r),
 	}
@@ -53,24 +57,24 @@ func (v *visit) newMappingEditor(t *deviceType, r *typeResource) (*mappingEditor
 	}
 	kind, _ := lwm2m.ParseKind(r.Type) // an unknown type allows all rules
 	choices, typed := rule.Choices(kind), formToMapping(editor.Fields)
-	editor.Severities = newOptions(editor.Fields["a.severity"], "CRITICAL", "Critical", "MAJOR", "Major", "MINOR", "Minor", "WARNING", "Warning")
-	editor.Statuses = newOptions(editor.Fields["a.status"], "ACTIVE", "Is raised", "ACKNOWLEDGED", "Is raised, acknowledged", "CLEARED", "Is cleared")
+	editor.Severities = forms.NewChoices(editor.Fields["a.severity"], "CRITICAL", "Critical", "MAJOR", "Major", "MINOR", "Minor", "WARNING", "Warning")
+	editor.Statuses = forms.NewChoices(editor.Fields["a.status"], "ACTIVE", "Is raised", "ACKNOWLEDGED", "Is raised, acknowledged", "CLEARED", "Is cleared")
 	editor.When = ruleLists(choices, editor.Fields.Get("a.rule"))
 	for _, name := range protocol.Predefined {
-		editor.Actions = append(editor.Actions, choice{name, actionLabels[name], slices.Contains(editor.Fields["action"], name)})
+		editor.Actions = append(editor.Actions, forms.Choice{Value: name, Name: actionLabels[name], Chosen: slices.Contains(editor.Fields["action"], name)})
 	}
 	groupToExtend := -1 // the button "ruleN" adds an empty rule to group N
 	if number, ok := strings.CutPrefix(v.PostFormValue("do"), "rule"); ok {
 		groupToExtend, _ = strconv.Atoi(number)
 	}
 	editor.RuleGroups = ruleGroups(parseRuleGroups(editor.Fields), choices, groupToExtend)
-	editor.CanFilter = v.site.FormatLevel == nil || v.site.FormatLevel() >= format.Fifth
+	editor.CanFilter = v.Site.FormatLevel == nil || v.Site.FormatLevel() >= format.Fifth
 	var err error
-	if editor.Decoders, err = v.decoderOptions(editor.Fields); err != nil {
+	if editor.Decoders, err = decoderOptions(v, editor.Fields); err != nil {
 		return nil, err
 	}
-	editor.Command = v.cliCommand(mappingCommand(t, r.ID, &typed))
-	editor.Trial, err = v.previewMapping(t, r.ID, &typed, editor.Fields)
+	editor.Command = v.CliCommand(mappingCommand(t, r.ID, &typed))
+	editor.Trial, err = previewMapping(v, t, r.ID, &typed, editor.Fields)
 	return editor, err
 }
 
@@ -83,7 +87,7 @@ var actionLabels = map[string]string{
 
 // describeMappingOrigin says from which tenant or version a mapping is inherited. It returns "" if
 // it is not inherited.
-func describeMappingOrigin(t *deviceType, r *typeResource) string {
+func describeMappingOrigin(t *typeinfo.DeviceType, r *typeinfo.TypeResource) string {
 	switch {
 	case r.Mapping == nil:
 		return ""
@@ -95,17 +99,9 @@ func describeMappingOrigin(t *deviceType, r *typeResource) string {
 	return ""
 }
 
-// newOptions builds options from pairs of value and label, and marks the chosen values.
-func newOptions(chosen []string, pairs ...string) (list []choice) {
-	for i := 0; i+1 < len(pairs); i += 2 {
-		list = append(list, choice{pairs[i], pairs[i+1], slices.Contains(chosen, pairs[i])})
-	}
-	return list
-}
-
 // suggestedFields returns the values that the form offers for the parts that a mapping lacks.
 // placeholders says that the cluster can store {instance} and its like.
-func suggestedFields(t *deviceType, r *typeResource, placeholders bool) url.Values {
+func suggestedFields(t *typeinfo.DeviceType, r *typeinfo.TypeResource, placeholders bool) url.Values {
 	object, resource := suggest.Names(uint16(t.ObjectID), t.Name, uint16(r.ID), r.Name)
 	alarmType, instance, limit := object+resource, "", ""
 	if placeholders && t.MultipleInstances {
@@ -113,14 +109,14 @@ func suggestedFields(t *deviceType, r *typeResource, placeholders bool) url.Valu
 	}
 	event := suggest.ResourceLabel(t.Name, instance, uint16(r.ID), r.Name)
 	if placeholders {
-		event, limit = strings.TrimSpace(event+" is "+protocol.ValuePlaceholder+" "+formatUnit(r.Units)), " (limit: "+protocol.LimitPlaceholder+")"
+		event, limit = strings.TrimSpace(event+" is "+protocol.ValuePlaceholder+" "+objectmodel.FormatUnit(r.Units)), " (limit: "+protocol.LimitPlaceholder+")"
 	}
 	f := url.Values{
 		"m.type": {object}, "m.series": {object + "." + resource}, "m.unit": {suggest.Unit(r.Units)},
 		"a.severity": {"MAJOR"}, "a.status": {"ACTIVE"}, "a.type": {alarmType}, "a.text": {event + limit}, "a.rule": {""}, "a.value": {""},
 		"e.type": {object + resource}, "e.text": {event},
 	}
-	hasUnits := slices.ContainsFunc(t.Resources, func(r typeResource) bool { return r.ID == protocol.SensorUnits })
+	hasUnits := slices.ContainsFunc(t.Resources, func(r typeinfo.TypeResource) bool { return r.ID == protocol.SensorUnits })
 	if placeholders && hasUnits && suggest.HasSensorUnits(uint16(r.ID)) && f.Get("m.unit") == "" {
 		f.Set("m.deviceUnit", "on")
 	}
@@ -129,7 +125,7 @@ func suggestedFields(t *deviceType, r *typeResource, placeholders bool) url.Valu
 
 // mappingToForm converts a mapping into form values. Parts that the mapping lacks keep the values of
 // f, for when the user switches them on.
-func mappingToForm(m *resourceMapping, f url.Values) url.Values {
+func mappingToForm(m *typeinfo.ResourceMapping, f url.Values) url.Values {
 	tickIf := func(name string, ticked bool) {
 		if ticked {
 			f.Set(name, "on")
@@ -145,14 +141,14 @@ func mappingToForm(m *resourceMapping, f url.Values) url.Values {
 		tickIf("alarm", true)
 		f["a.severity"], f["a.status"], f["a.type"], f["a.text"] = []string{a.Severity}, []string{a.Status}, []string{a.Type}, []string{a.Text}
 		if a.When != nil {
-			f["a.rule"], f["a.value"] = []string{a.When.key()}, []string{a.When.Value}
+			f["a.rule"], f["a.value"] = []string{a.When.Key()}, []string{a.When.Value}
 		}
 	}
 	if e := m.Event; e != nil {
 		tickIf("event", true)
 		f["e.type"], f["e.text"] = []string{e.Type}, []string{e.Text}
 	}
-	actions, decoders := m.splitActions()
+	actions, decoders := m.SplitActions()
 	f["action"] = actions
 	decodersToForm(decoders, f)
 	tickIf("actions", len(f["action"]) > 0)
@@ -164,7 +160,7 @@ func mappingToForm(m *resourceMapping, f url.Values) url.Values {
 	for i, group := range m.Validation {
 		for _, one := range group {
 			f.Add("v.group", strconv.Itoa(i))
-			f.Add("v.rule", one.key())
+			f.Add("v.rule", one.Key())
 			f.Add("v.value", one.Value)
 		}
 	}
@@ -172,10 +168,10 @@ func mappingToForm(m *resourceMapping, f url.Values) url.Values {
 }
 
 // mappingCommand returns the arguments of the dormouse command that saves the same mapping.
-func mappingCommand(t *deviceType, resource int, m *resourceMapping) string {
+func mappingCommand(t *typeinfo.DeviceType, resource int, m *typeinfo.ResourceMapping) string {
 	b, err := json.Marshal(m)
 	if err != nil {
 		return ""
 	}
-	return "types set " + strconv.Itoa(t.ObjectID) + " " + strconv.Itoa(resource) + " " + singleQuoted(string(b)) + " --version " + t.Version
+	return "types set " + strconv.Itoa(t.ObjectID) + " " + strconv.Itoa(resource) + " " + web.SingleQuoted(string(b)) + " --version " + t.Version
 }

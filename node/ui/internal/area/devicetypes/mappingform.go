@@ -1,4 +1,4 @@
-package ui
+package devicetypes
 
 import (
 	"encoding/json"
@@ -8,85 +8,32 @@ import (
 	"strings"
 
 	"dormouse/codec/rule"
+	"dormouse/node/ui/internal/kit/forms"
+	"dormouse/node/ui/internal/kit/jsonvalue"
+	"dormouse/node/ui/internal/kit/typeinfo"
 )
-
-// resourceMapping is the API's mapping of a resource, which says what the server makes of its
-// values.
-type resourceMapping struct {
-	Measurement *mappedSeries     `json:"measurement,omitempty"`
-	Alarm       *mappedAlarm      `json:"alarm,omitempty"`
-	Event       *mappedEvent      `json:"event,omitempty"`
-	Actions     []json.RawMessage `json:"customActions,omitempty"` // a name, or {"decoder":"name"}
-	IgnoreEmpty bool              `json:"ignoreEmptyValues,omitempty"`
-	Observe     bool              `json:"autoObserve,omitempty"`
-	Attributes  string            `json:"attributes,omitempty"`
-	Validation  [][]mappedRule    `json:"validation,omitempty"`
-}
-
-type mappedSeries struct {
-	Type           string `json:"type"`
-	Series         string `json:"series"`
-	Unit           string `json:"unit,omitempty"`
-	UnitFromDevice bool   `json:"unitFromDevice,omitempty"`
-}
-
-type mappedAlarm struct {
-	Severity string      `json:"severity"`
-	Type     string      `json:"type"`
-	Status   string      `json:"status"`
-	Text     string      `json:"text"`
-	When     *mappedRule `json:"when,omitempty"`
-}
-
-type mappedEvent struct {
-	Type string `json:"type"`
-	Text string `json:"text"`
-}
-
-type mappedRule struct {
-	Type  string `json:"type"`
-	Rule  string `json:"rule"`
-	Value string `json:"value"`
-}
-
-// splitActions splits the custom actions into the names of predefined actions and the decoders.
-func (m *resourceMapping) splitActions() (actions []string, decoders []mappedDecoderAction) {
-	for _, raw := range m.Actions {
-		var name string
-		var decoder mappedDecoderAction
-		if json.Unmarshal(raw, &name) == nil {
-			actions = append(actions, name)
-		} else if json.Unmarshal(raw, &decoder) == nil {
-			decoders = append(decoders, decoder)
-		}
-	}
-	return actions, decoders
-}
-
-// key joins a rule's type and comparison into the value of a select option.
-func (r *mappedRule) key() string { return r.Type + " " + r.Rule }
 
 // formToMapping reads a mapping from the form. It ignores the fields of parts that are switched
 // off, and rules without a comparison.
-func formToMapping(f url.Values) resourceMapping {
+func formToMapping(f url.Values) typeinfo.ResourceMapping {
 	text := func(name string) string { return strings.TrimSpace(f.Get(name)) }
-	m := resourceMapping{IgnoreEmpty: f.Has("ignore"), Observe: f.Has("observe")}
+	m := typeinfo.ResourceMapping{IgnoreEmpty: f.Has("ignore"), Observe: f.Has("observe")}
 	if m.Observe {
 		m.Attributes = text("attributes")
 	}
 	if f.Has("measurement") {
-		m.Measurement = &mappedSeries{text("m.type"), text("m.series"), text("m.unit"), f.Has("m.deviceUnit")}
+		m.Measurement = &typeinfo.MappedSeries{Type: text("m.type"), Series: text("m.series"), Unit: text("m.unit"), UnitFromDevice: f.Has("m.deviceUnit")}
 	}
 	if f.Has("alarm") {
-		m.Alarm = &mappedAlarm{Severity: f.Get("a.severity"), Type: text("a.type"), Status: f.Get("a.status"), Text: text("a.text")}
+		m.Alarm = &typeinfo.MappedAlarm{Severity: f.Get("a.severity"), Type: text("a.type"), Status: f.Get("a.status"), Text: text("a.text")}
 		m.Alarm.When = parseRule(f.Get("a.rule"), f.Get("a.value"))
 	}
 	if f.Has("event") {
-		m.Event = &mappedEvent{text("e.type"), text("e.text")}
+		m.Event = &typeinfo.MappedEvent{Type: text("e.type"), Text: text("e.text")}
 	}
 	if f.Has("actions") {
 		for _, name := range f["action"] {
-			m.Actions = append(m.Actions, json.RawMessage(readableJSON(name)))
+			m.Actions = append(m.Actions, json.RawMessage(jsonvalue.Encode(name)))
 		}
 	}
 	if f.Has("decoding") {
@@ -99,17 +46,17 @@ func formToMapping(f url.Values) resourceMapping {
 }
 
 // parseRule builds a rule from the value of a select option. It returns nil if none is chosen.
-func parseRule(key, value string) *mappedRule {
+func parseRule(key, value string) *typeinfo.MappedRule {
 	kind, comparison, ok := strings.Cut(key, " ")
 	if !ok {
 		return nil
 	}
-	return &mappedRule{kind, comparison, value}
+	return &typeinfo.MappedRule{Type: kind, Rule: comparison, Value: value}
 }
 
 // parseRuleGroups reads the validation rules from the form. Each rule has one value in each of
 // v.group, v.rule and v.value.
-func parseRuleGroups(f url.Values) (groups [][]mappedRule) {
+func parseRuleGroups(f url.Values) (groups [][]typeinfo.MappedRule) {
 	keys, values, lastGroup := f["v.rule"], f["v.value"], ""
 	for i, group := range f["v.group"] {
 		if i >= len(keys) || i >= len(values) {
@@ -139,7 +86,7 @@ type ruleLine struct {
 // ruleList holds the comparisons of one rule type, as a group of select options.
 type ruleList struct {
 	Name    string
-	Choices []choice
+	Choices []forms.Choice
 }
 
 // ruleLabels holds the label of each rule type and comparison.
@@ -159,7 +106,7 @@ func ruleLists(choices []rule.Choice, key string) (lists []ruleList) {
 		l := ruleList{Name: ruleTypes[c.Type]}
 		for _, comparison := range c.Comparisons {
 			one := c.Type + " " + comparison
-			l.Choices = append(l.Choices, choice{one, ruleLabels[one], one == key})
+			l.Choices = append(l.Choices, forms.Choice{Value: one, Name: ruleLabels[one], Chosen: one == key})
 		}
 		lists = append(lists, l)
 	}
@@ -169,19 +116,19 @@ func ruleLists(choices []rule.Choice, key string) (lists []ruleList) {
 // ruleGroups lays out the validation rules for the form. A value is valid if all rules of one group
 // hold. The group with the index extend gets an empty rule: len(groups) adds a new group, and -1
 // adds nothing.
-func ruleGroups(groups [][]mappedRule, choices []rule.Choice, extend int) (boxes [][]ruleLine) {
+func ruleGroups(groups [][]typeinfo.MappedRule, choices []rule.Choice, extend int) (boxes [][]ruleLine) {
 	groups = slices.Clone(groups)
 	if len(groups) == 0 || extend >= len(groups) {
-		groups = append(groups, []mappedRule{{}})
+		groups = append(groups, []typeinfo.MappedRule{{}})
 	} else if extend >= 0 {
-		groups[extend] = append(slices.Clone(groups[extend]), mappedRule{})
+		groups[extend] = append(slices.Clone(groups[extend]), typeinfo.MappedRule{})
 	}
 	line := 0
 	for i, group := range groups {
 		var box []ruleLine
 		for j, r := range group {
 			line++
-			box = append(box, ruleLine{Group: i, Value: r.Value, Lists: ruleLists(choices, r.key()), Last: j == len(group)-1, Number: strconv.Itoa(line)})
+			box = append(box, ruleLine{Group: i, Value: r.Value, Lists: ruleLists(choices, r.Key()), Last: j == len(group)-1, Number: strconv.Itoa(line)})
 		}
 		boxes = append(boxes, box)
 	}

@@ -1,12 +1,15 @@
-package ui
+package devicetypes
 
 import (
 	"encoding/json"
 	"net/url"
+	"strings"
 	"testing"
 
 	"dormouse/codec/lwm2m"
 	"dormouse/codec/rule"
+	"dormouse/node/ui/internal/kit/objectmodel"
+	"dormouse/node/ui/internal/kit/typeinfo"
 )
 
 // What is typed becomes the mapping that the API takes, and a switch that is off hides its fields.
@@ -48,8 +51,24 @@ func TestRuleWords(t *testing.T) {
 			}
 		}
 	}
-	boxes := ruleGroups([][]mappedRule{{{"number", "greater", "1"}}}, rule.Choices(lwm2m.KindFloat), 1)
+	boxes := ruleGroups([][]typeinfo.MappedRule{{{Type: "number", Rule: "greater", Value: "1"}}}, rule.Choices(lwm2m.KindFloat), 1)
 	if len(boxes) != 2 || len(boxes[0]) != 1 || boxes[1][0].Value != "" {
 		t.Errorf("%+v", boxes)
+	}
+}
+
+func TestSuggestedFields(t *testing.T) {
+	thermometer := &typeinfo.DeviceType{ListedType: typeinfo.ListedType{Name: "Temperature"}, MultipleInstances: true,
+		Resources: []typeinfo.TypeResource{{ID: 5700, Name: "Sensor Value", Units: `Defined by "Units" resource.`}, {ID: 5701}}}
+	value := &thermometer.Resources[0]
+	f := suggestedFields(thermometer, value, true)
+	if f.Get("m.unit") != "" || !f.Has("m.deviceUnit") || f.Get("a.text") != "Temperature {instance} is {value} (limit: {limit})" {
+		t.Errorf("%v", f)
+	}
+	if old := suggestedFields(thermometer, value, false); strings.Contains(old.Encode(), "%7B") || old.Has("m.deviceUnit") {
+		t.Errorf("a cluster that is being upgraded would refuse %v", old)
+	}
+	if text := describeResourceType(value) + objectmodel.FormatUnit(value.Units); text != "" {
+		t.Errorf("the unit is shown as %q", text)
 	}
 }

@@ -1,4 +1,4 @@
-package ui
+package devicetypes
 
 import (
 	"encoding/json"
@@ -11,6 +11,11 @@ import (
 	"dormouse/actors/access"
 	"dormouse/codec/platform"
 	"dormouse/node/backend"
+	"dormouse/node/ui/internal/kit/jsonvalue"
+	"dormouse/node/ui/internal/kit/pageurl"
+	"dormouse/node/ui/internal/kit/prose"
+	"dormouse/node/ui/internal/kit/typeinfo"
+	"dormouse/node/ui/internal/kit/web"
 	"dormouse/node/ui/words"
 )
 
@@ -53,19 +58,19 @@ const maxPreviewDevices = 5
 
 // previewMapping asks the API to apply a mapping to the typed value and to the last values of a few
 // devices. It stores nothing. If the mapping is invalid, the result lists the errors.
-func (v *visit) previewMapping(t *deviceType, resource int, m *resourceMapping, fields url.Values) (mappingPreview, error) {
-	preview := mappingPreview{Hidden: !v.can(access.DataRead | access.InventoryRead)}
+func previewMapping(v *web.Visit, t *typeinfo.DeviceType, resource int, m *typeinfo.ResourceMapping, fields url.Values) (mappingPreview, error) {
+	preview := mappingPreview{Hidden: !v.Can(access.DataRead | access.InventoryRead)}
 	request := struct {
-		Mapping *resourceMapping `json:"mapping"`
-		Value   *string          `json:"value,omitempty"`
-		Devices []string         `json:"devices,omitempty"`
+		Mapping *typeinfo.ResourceMapping `json:"mapping"`
+		Value   *string                   `json:"value,omitempty"`
+		Devices []string                  `json:"devices,omitempty"`
 	}{Mapping: m}
 	if value := fields.Get("try"); value != "" {
 		request.Value = &value
 	}
 	names := map[string]string{}
 	if !preview.Hidden {
-		devices, err := v.devicesWithObject(t.ObjectID, fields["on"])
+		devices, err := devicesWithObject(v, t.ObjectID, fields["on"])
 		if err != nil {
 			return preview, err
 		}
@@ -80,9 +85,9 @@ func (v *visit) previewMapping(t *deviceType, resource int, m *resourceMapping, 
 		Decoders []backend.DecoderReach
 		Faults   []struct{ Member, Text string }
 	}
-	err := v.do(http.MethodPost, t.path(resource)+"/trial?version="+url.QueryEscape(t.Version), request, &answer)
+	err := v.Do(http.MethodPost, t.Path(resource)+"/trial?version="+url.QueryEscape(t.Version), request, &answer)
 	if err != nil {
-		_ = json.Unmarshal([]byte(asPageError(err).Body), &answer) // a refusal may list the faults
+		_ = json.Unmarshal([]byte(web.AsError(err).Body), &answer) // a refusal may list the faults
 	}
 	for _, f := range answer.Faults {
 		preview.Errors = append(preview.Errors, fieldErrorPrefix(f.Member)+f.Text)
@@ -94,12 +99,12 @@ func (v *visit) previewMapping(t *deviceType, resource int, m *resourceMapping, 
 		preview.Reach = append(preview.Reach, describeReach(&answer.Decoders[i]))
 	}
 	for i := range answer.Values {
-		row := newPreviewRow(&answer.Values[i], v.clock)
+		row := newPreviewRow(&answer.Values[i], v.Clock)
 		if answer.Values[i].Source == "" {
 			preview.Typed = &row
 			continue
 		}
-		row.Device, row.Address = names[answer.Values[i].Source], deviceAddress(answer.Values[i].Source, "")
+		row.Device, row.Address = names[answer.Values[i].Source], pageurl.Device(answer.Values[i].Source, "")
 		preview.Rows = append(preview.Rows, row)
 	}
 	return preview, nil
@@ -108,7 +113,7 @@ func (v *visit) previewMapping(t *deviceType, resource int, m *resourceMapping, 
 // devicesWithObject returns a few devices that have an object. If known is not nil, it holds their
 // IDs from an earlier call. A search may have to read all devices, so it gives up after a second
 // and returns none.
-func (v *visit) devicesWithObject(object int, known []string) (list []struct{ ID, Name string }, err error) {
+func devicesWithObject(v *web.Visit, object int, known []string) (list []struct{ ID, Name string }, err error) {
 	query := url.Values{"pageSize": {strconv.Itoa(maxPreviewDevices)}}
 	if known != nil {
 		if known = known[:min(len(known), maxPreviewDevices)]; len(known) == 0 || known[0] == "" {
@@ -120,9 +125,9 @@ func (v *visit) devicesWithObject(object int, known []string) (list []struct{ ID
 		prefix := "c8y_LwM2MRegistration.objects eq '/" + strconv.Itoa(object)
 		query.Set("query", prefix+"/*' or "+prefix+"' or "+prefix+";*'")
 	}
-	quick, cancel := withTimeout(v, time.Second)
+	quick, cancel := web.WithTimeout(v, time.Second)
 	defer cancel()
-	found, _, err := getListPage[struct{ ID, Name string }](quick, platform.ObjectsPath, platform.ManagedObjects, query)
+	found, _, err := web.GetListPage[struct{ ID, Name string }](quick, platform.ObjectsPath, platform.ManagedObjects, query)
 	if err != nil && quick.Context().Err() != nil && v.Context().Err() == nil {
 		return nil, nil
 	}
@@ -153,27 +158,18 @@ func fieldErrorPrefix(member string) string {
 const maxPreviewValue = 40
 
 func newPreviewRow(t *previewValue, c words.Clock) previewRow {
-	row := previewRow{Path: t.Path, Value: clipText(unquoteJSON(t.Value), maxPreviewValue), Refused: t.Refused, Came: c.Moment(t.Time)}
+	row := previewRow{Path: t.Path, Value: prose.Clip(jsonvalue.Unquote(t.Value), maxPreviewValue), Refused: t.Refused, Came: c.Moment(t.Time)}
 	for i := range t.Becomes {
 		row.Becomes = append(row.Becomes, t.Becomes[i].label())
 	}
 	return row
 }
 
-// unquoteJSON returns a JSON string without its quotes, and any other JSON value as it is.
-func unquoteJSON(raw json.RawMessage) string {
-	var s string
-	if json.Unmarshal(raw, &s) == nil {
-		return s
-	}
-	return string(raw)
-}
-
 // label returns the icon and the text that show this output.
 func (o *previewOutput) label() outputLabel {
 	switch o.Kind {
 	case "MEASUREMENT":
-		return outputLabel{"chart", "", "Measurement", strings.TrimSpace(o.Series + " = " + unquoteJSON(o.Value) + " " + o.Unit)}
+		return outputLabel{"chart", "", "Measurement", strings.TrimSpace(o.Series + " = " + jsonvalue.Unquote(o.Value) + " " + o.Unit)}
 	case "ALARM":
 		switch {
 		case strings.HasPrefix(o.Type, "c8y_LWM2M"): // the server's own alarm about a failed mapping
@@ -187,5 +183,5 @@ func (o *previewOutput) label() outputLabel {
 	case "DECODER":
 		return outputLabel{"out", "", "To decoder " + o.Decoder, words.Bytes(int64(len(o.Bytes)))}
 	}
-	return outputLabel{"devices", "", "Kept with the device", strings.Trim(o.Fragment+"."+o.Member, ".") + " = " + clipText(unquoteJSON(o.Value), maxPreviewValue)}
+	return outputLabel{"devices", "", "Kept with the device", strings.Trim(o.Fragment+"."+o.Member, ".") + " = " + prose.Clip(jsonvalue.Unquote(o.Value), maxPreviewValue)}
 }

@@ -1,4 +1,4 @@
-package ui
+package devicetypes
 
 import (
 	"net/http"
@@ -9,13 +9,14 @@ import (
 	"dormouse/codec/platform"
 	"dormouse/node/client"
 	"dormouse/node/internal/front/hazard"
+	"dormouse/node/ui/internal/kit/commandform"
+	"dormouse/node/ui/internal/kit/operationview"
+	"dormouse/node/ui/internal/kit/pageurl"
+	"dormouse/node/ui/internal/kit/prose"
+	"dormouse/node/ui/internal/kit/statelook"
+	"dormouse/node/ui/internal/kit/web"
 	"dormouse/node/ui/words"
 )
-
-func init() {
-	pages["types/after"] = page{show: showPostOperations, actions: map[string]formAction{"save": savePostOperations, "check": showFormAgain, "try": tryPostOperations}}
-	searchItems.add(menuItem{order: 70, name: "Commands after each registration", address: "types/after", needs: access.ProtocolRead, keywords: "post-operations"})
-}
 
 // postOperationsPage edits the commands that run on each device after it has registered.
 type postOperationsPage struct {
@@ -37,110 +38,100 @@ type lineFault struct {
 // trialStatus is the status of the operation that tries the commands on one device.
 type trialStatus struct {
 	Address string // URL to poll while the operation has not ended
-	State   state
-	Device  pageLink
+	State   statelook.Look
+	Device  web.Link
 	Says    string // the answer, or why there is none
 }
 
 // showPostOperations shows the stored commands, or checks the posted ones. With the parameter
 // "operation" it shows only the status of a trial.
-func showPostOperations(v *visit) (view, error) {
+func showPostOperations(v *web.Visit) (web.View, error) {
 	if op := v.URL.Query().Get("operation"); op != "" {
-		f, err := v.trialStatus(op)
-		return view{template: "post-operations", title: "After each registration", section: "types", data: postOperationsPage{Outcome: f}}, err
+		f, err := newTrialStatus(v, op)
+		return web.View{Template: "post-operations", Title: "After each registration", Section: "types", Data: postOperationsPage{Outcome: f}}, err
 	}
 	var stored struct{ Text string }
-	if err := v.get(platform.PostOperationsPath, nil, &stored); err != nil {
-		return view{}, err
+	if err := v.Get(platform.PostOperationsPath, nil, &stored); err != nil {
+		return web.View{}, err
 	}
-	p := postOperationsPage{Text: stored.Text, Saved: v.URL.Query().Has("saved"), CanWrite: v.can(access.DeviceAdmin | access.OperationCreate)}
+	p := postOperationsPage{Text: stored.Text, Saved: v.URL.Query().Has("saved"), CanWrite: v.Can(access.DeviceAdmin | access.OperationCreate)}
 	p.Sentence = "No commands run after a device registers"
-	if n := len(commandLines(stored.Text)); n > 0 {
-		p.Sentence = words.Count(int64(n), "command") + oneOrMany(int64(n), " runs", " run") + " after each registration"
+	if n := len(commandform.CommandLines(stored.Text)); n > 0 {
+		p.Sentence = words.Count(int64(n), "command") + prose.OneOrMany(int64(n), " runs", " run") + " after each registration"
 	}
 	if v.Method == http.MethodPost {
 		p.Text, p.Device, p.Saved = v.PostFormValue("text"), v.PostFormValue("device"), false
 		var checked struct{ Faults []lineFault }
-		if err := v.do(http.MethodPut, platform.PostOperationsPath+"?dryRun=true", map[string]string{"text": p.Text}, &checked); err != nil {
-			return view{}, err
+		if err := v.Do(http.MethodPut, platform.PostOperationsPath+"?dryRun=true", map[string]string{"text": p.Text}, &checked); err != nil {
+			return web.View{}, err
 		}
-		p.Faults, p.Checked = checked.Faults, len(checked.Faults) == 0 && len(commandLines(p.Text)) > 0
+		p.Faults, p.Checked = checked.Faults, len(checked.Faults) == 0 && len(commandform.CommandLines(p.Text)) > 0
 		if do := v.PostFormValue("do"); do == "try" || do == "save" && len(p.Faults) == 0 {
-			p.Warning = v.hazardWarning(hazard.Interrupts)
+			p.Warning = commandform.HazardWarning(v, hazard.Interrupts)
 		}
 		if op := v.PostFormValue("operation"); op != "" {
-			f, err := v.trialStatus(op)
+			f, err := newTrialStatus(v, op)
 			if err != nil {
-				return view{}, err
+				return web.View{}, err
 			}
 			p.Outcome = f
 		}
 	}
-	p.Command = v.cliCommand(postOperationsCommand(p.Text))
-	return view{template: "post-operations", title: "After each registration", section: "types", data: p}, nil
-}
-
-// commandLines returns the lines of a text that are not blank, trimmed.
-func commandLines(text string) (lines []string) {
-	for line := range strings.Lines(text) {
-		if line = strings.TrimSpace(line); line != "" {
-			lines = append(lines, line)
-		}
-	}
-	return lines
+	p.Command = v.CliCommand(postOperationsCommand(p.Text))
+	return web.View{Template: "post-operations", Title: "After each registration", Section: "types", Data: p}, nil
 }
 
 // postOperationsCommand returns the arguments of the dormouse command that saves the same text.
 func postOperationsCommand(text string) string {
-	lines := commandLines(text)
+	lines := commandform.CommandLines(text)
 	if len(lines) == 0 {
 		return "post-operations clear"
 	}
 	s := "post-operations set"
 	for _, line := range lines {
-		s += " " + singleQuoted(line)
+		s += " " + web.SingleQuoted(line)
 	}
 	return s
 }
 
-func savePostOperations(v *visit) (string, error) {
-	if v.mustWarn(hazard.Interrupts) {
-		return "", errShowFormAgain
+func savePostOperations(v *web.Visit) (string, error) {
+	if commandform.MustWarn(v, hazard.Interrupts) {
+		return "", web.ErrShowFormAgain
 	}
-	return Root + "types/after?saved", v.do(http.MethodPut, platform.PostOperationsPath, map[string]string{"text": v.PostFormValue("text")}, nil)
+	return web.Root + "types/after?saved", v.Do(http.MethodPut, platform.PostOperationsPath, map[string]string{"text": v.PostFormValue("text")}, nil)
 }
 
 // tryPostOperations runs the commands of the form on one device, without saving them.
-func tryPostOperations(v *visit) (string, error) {
+func tryPostOperations(v *web.Visit) (string, error) {
 	name := strings.TrimSpace(v.PostFormValue("device"))
 	if name == "" {
-		return "", invalidInput("Enter the endpoint name of the device on which to test the commands.")
+		return "", web.InvalidInput("Enter the endpoint name of the device on which to test the commands.")
 	}
-	if v.mustWarn(hazard.Interrupts) {
-		return "", errShowFormAgain
+	if commandform.MustWarn(v, hazard.Interrupts) {
+		return "", web.ErrShowFormAgain
 	}
-	device, err := v.api().DeviceID(v.Context(), name)
-	if isNotFound(err) {
-		err = &pageError{Status: http.StatusNotFound, Message: "There is no device with the endpoint name “" + name + "”."}
+	device, err := v.API().DeviceID(v.Context(), name)
+	if web.IsNotFound(err) {
+		err = &web.Error{Status: http.StatusNotFound, Message: "There is no device with the endpoint name “" + name + "”."}
 	}
 	if err != nil {
 		return "", err
 	}
-	made, err := v.api().CreateOperation(v.Context(), device, client.Request{Command: v.PostFormValue("text"), Description: "Test of the commands that run after registration"})
+	made, err := v.API().CreateOperation(v.Context(), device, client.Request{Command: v.PostFormValue("text"), Description: "Test of the commands that run after registration"})
 	if err != nil {
 		return "", err
 	}
 	v.PostForm.Set("operation", made.ID)
-	return "", errShowFormAgain
+	return "", web.ErrShowFormAgain
 }
 
-// trialStatus reads the status of a trial's operation.
-func (v *visit) trialStatus(id string) (*trialStatus, error) {
-	op, err := v.operation(id)
+// newTrialStatus reads the status of a trial's operation.
+func newTrialStatus(v *web.Visit, id string) (*trialStatus, error) {
+	op, err := operationview.Load(v, id)
 	if err != nil {
 		return nil, err
 	}
-	status := &trialStatus{State: operationStates[op.Status], Device: pageLink{op.DeviceName, deviceAddress(op.DeviceID, "")}, Says: op.Command.Result}
+	status := &trialStatus{State: statelook.Operations[op.Status], Device: web.Link{Name: op.DeviceName, Address: pageurl.Device(op.DeviceID, "")}, Says: op.Command.Result}
 	if status.Says == "" {
 		status.Says = op.FailureReason
 		if op.Waiting != nil {
@@ -148,7 +139,7 @@ func (v *visit) trialStatus(id string) (*trialStatus, error) {
 		}
 	}
 	if !op.Ended() {
-		status.Address = Root + "types/after?operation=" + url.QueryEscape(id)
+		status.Address = web.Root + "types/after?operation=" + url.QueryEscape(id)
 	}
 	return status, nil
 }

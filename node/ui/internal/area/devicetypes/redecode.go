@@ -1,4 +1,4 @@
-package ui
+package devicetypes
 
 import (
 	"cmp"
@@ -6,46 +6,48 @@ import (
 	"time"
 
 	"dormouse/node/backend"
+	"dormouse/node/ui/internal/kit/prose"
+	"dormouse/node/ui/internal/kit/web"
 	"dormouse/node/ui/words"
 )
 
 // requireSavedScript refuses a form whose settings differ from the stored ones. Those would run
 // instead, and the typed ones would be lost.
-func (v *visit) requireSavedScript() error {
+func requireSavedScript(v *web.Visit) error {
 	if !v.PostForm.Has("output") {
 		return nil
 	}
 	var stored backend.Decoder
-	if err := v.get(decoderPath(v.PathValue("name")), nil, &stored); err != nil || !hasUnsavedSettings(v.PostForm, &stored) {
+	if err := v.Get(decoderPath(v.PathValue("name")), nil, &stored); err != nil || !hasUnsavedSettings(v.PostForm, &stored) {
 		return err
 	}
-	return &pageError{Status: http.StatusConflict, Message: "The payloads were not decoded again, because the decoder has unsaved changes that would not be used. Save the decoder first."}
+	return &web.Error{Status: http.StatusConflict, Message: "The payloads were not decoded again, because the decoder has unsaved changes that would not be used. Save the decoder first."}
 }
 
 // redecode has the kept payloads decoded again. The form's days are those of the user's zone.
-func redecode(v *visit) (string, error) {
-	from, fromErr := v.formDay("dateFrom")
-	to, toErr := v.formDay("dateTo")
-	device, deviceErr := v.formDevice("onlyDevice")
-	if err := cmp.Or(v.requireSavedScript(), fromErr, toErr, deviceErr); err != nil {
+func redecode(v *web.Visit) (string, error) {
+	from, fromErr := formDay(v, "dateFrom")
+	to, toErr := formDay(v, "dateTo")
+	device, deviceErr := formDevice(v, "onlyDevice")
+	if err := cmp.Or(requireSavedScript(v), fromErr, toErr, deviceErr); err != nil {
 		return "", err
 	}
 	if !to.IsZero() {
 		if to.Before(from) {
-			return "", invalidInput("dateTo: the end date must not be before the start date")
+			return "", web.InvalidInput("dateTo: the end date must not be before the start date")
 		}
 		to = to.AddDate(0, 0, 1)
 	}
 	name := v.PathValue("name")
-	return decoderAddress(name) + "#again", v.do(http.MethodPost, decoderPath(name)+"/redecode", backend.Redecode{From: from, To: to, Device: device}, nil)
+	return decoderAddress(name) + "#again", v.Do(http.MethodPost, decoderPath(name)+"/redecode", backend.Redecode{From: from, To: to, Device: device}, nil)
 }
 
 // formDay returns the beginning of the day in a field, or the zero time for an empty field.
-func (v *visit) formDay(field string) (time.Time, error) {
-	text := v.formText(field)
-	day, err := time.ParseInLocation(time.DateOnly, text, cmp.Or(v.clock.Zone, time.UTC))
+func formDay(v *web.Visit, field string) (time.Time, error) {
+	text := v.FormText(field)
+	day, err := time.ParseInLocation(time.DateOnly, text, cmp.Or(v.Clock.Zone, time.UTC))
 	if err != nil && text != "" {
-		return day, invalidInput("%s: “%s” is not a valid date such as 2026-01-31", field, clipForSentence(text))
+		return day, web.InvalidInput("%s: “%s” is not a valid date such as 2026-01-31", field, prose.ClipForSentence(text))
 	}
 	return day, nil
 }
@@ -67,7 +69,7 @@ func describeRedecode(d *backend.Decoder, clock words.Clock) string {
 	}
 	text += " (started " + clock.Moment(run.Started).Text + ")."
 	if n := int64(run.Failed); n > 0 {
-		text += " " + words.Number(n) + " failed, and " + oneOrMany(n, "keeps its", "keep their") + " old results: " + run.Failure
+		text += " " + words.Number(n) + " failed, and " + prose.OneOrMany(n, "keeps its", "keep their") + " old results: " + run.Failure
 	}
 	return text
 }

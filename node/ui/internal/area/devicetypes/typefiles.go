@@ -1,4 +1,4 @@
-package ui
+package devicetypes
 
 import (
 	"io"
@@ -7,6 +7,7 @@ import (
 
 	"dormouse/codec/model"
 	"dormouse/node/internal/front/ddffiles"
+	"dormouse/node/ui/internal/kit/web"
 	"dormouse/node/ui/words"
 )
 
@@ -22,14 +23,14 @@ const (
 
 // previewTypeFiles moves the uploaded files into form fields, from which showTypes builds the
 // preview.
-func previewTypeFiles(v *visit) (string, error) {
+func previewTypeFiles(v *web.Visit) (string, error) {
 	var chosen []*multipart.FileHeader
 	if form := v.MultipartForm; form != nil {
 		unwanted := func(f *multipart.FileHeader) bool { return !ddffiles.IsWanted(f.Filename) }
 		chosen = slices.Concat(form.File["file"], slices.DeleteFunc(slices.Clone(form.File["folder"]), unwanted))
 	}
 	if len(chosen) == 0 {
-		return "", invalidInput("Choose an XML object definition, or a folder or ZIP file that contains such definitions.")
+		return "", web.InvalidInput("Choose an XML object definition, or a folder or ZIP file that contains such definitions.")
 	}
 	found := ddffiles.Collection{MaxFiles: maxUploadFiles}
 	for _, head := range chosen {
@@ -42,7 +43,7 @@ func previewTypeFiles(v *visit) (string, error) {
 			return "", err
 		}
 		if err := found.Add(head.Filename, text); err != nil {
-			return "", invalidInput("The upload stopped at %s, because %v.", head.Filename, err)
+			return "", web.InvalidInput("The upload stopped at %s, because %v.", head.Filename, err)
 		}
 	}
 	var packed, names []string
@@ -50,9 +51,9 @@ func previewTypeFiles(v *visit) (string, error) {
 	for _, f := range found.Files {
 		packed, names = append(packed, packFile(f.Text)), append(names, f.Name)
 		if size += len(packed[len(packed)-1]) + len(f.Name) + confirmFieldBytes; size > maxTypeUpload {
-			return "", invalidInput("These files exceed this page's limit of %s. Upload them in smaller batches.", words.Bytes(maxTypeUpload))
+			return "", web.InvalidInput("These files exceed this page's limit of %s. Upload them in smaller batches.", words.Bytes(maxTypeUpload))
 		}
 	}
 	v.PostForm["packed"], v.PostForm["name"] = packed, names
-	return "", errShowFormAgain
+	return "", web.ErrShowFormAgain
 }

@@ -1,19 +1,16 @@
-package ui
+package devicetypes
 
 import (
 	"net/url"
 	"strconv"
-	"time"
 
 	"dormouse/actors/access"
 	"dormouse/node/backend"
+	"dormouse/node/ui/internal/kit/recording"
+	"dormouse/node/ui/internal/kit/typeinfo"
+	"dormouse/node/ui/internal/kit/web"
 	"dormouse/node/ui/words"
 )
-
-func init() {
-	pages["types"] = page{show: showTypes, actions: map[string]formAction{"look": previewTypeFiles, "create": createTypes, "record": recordFromRegistry}, maxUpload: maxTypeUpload}
-	mainMenu.add(menuItem{order: 60, name: "Device types", address: "types", needs: access.ProtocolRead, icon: "types", section: "types", gap: true})
-}
 
 // typesPerPage is how many types a page of the list has.
 const typesPerPage = 200
@@ -23,56 +20,37 @@ type typesPage struct {
 	Sentence, About string
 	CanAdd          bool
 	File            *uploadPreview // the preview of uploaded files, or nil
-	Rows            []typeRow
-	Registry        []offerGroup
+	Rows            []typeinfo.TypeRow
+	Registry        []recording.OfferGroup
 	Next            string // address of the next page
 }
 
-// typeRow is an object in the list, shown by its newest version.
-type typeRow struct {
-	Older                  []pageLink // links to older versions
-	Name, Address, Version string
-	Object                 int
-	Used                   string // how many resources have a mapping
-	Idle                   bool   // no resource has a mapping
-	Origin                 string
-	Changed                words.Moment
-}
-
-// listedType is a device protocol as the API lists it.
-type listedType struct {
-	ObjectID                   int
-	Version, Name, Origin      string
-	ResourceCount, MappedCount int
-	LastUpdated                time.Time
-}
-
 // showTypes lists one page of device types. After an upload it adds the preview of the file.
-func showTypes(v *visit) (view, error) {
-	query := nonEmptyQuery("pageSize", strconv.Itoa(typesPerPage), "cursor", v.URL.Query().Get("after"))
-	list, cursor, err := getListPage[listedType](v, backend.ProtocolsPath, "deviceProtocols", query)
+func showTypes(v *web.Visit) (web.View, error) {
+	query := web.NonEmptyQuery("pageSize", strconv.Itoa(typesPerPage), "cursor", v.URL.Query().Get("after"))
+	list, cursor, err := web.GetListPage[typeinfo.ListedType](v, backend.ProtocolsPath, "deviceProtocols", query)
 	if err != nil {
-		return view{}, err
+		return web.View{}, err
 	}
-	p := typesPage{CanAdd: v.can(access.ProtocolWrite), Rows: typeRows(list, v.clock)}
+	p := typesPage{CanAdd: v.Can(access.ProtocolWrite), Rows: typeinfo.TypeRows(list, v.Clock)}
 	if p.CanAdd {
-		p.Registry = registryOffers()
+		p.Registry = recording.RegistryOffers()
 	}
 	if len(list) == typesPerPage && cursor != "" {
-		p.Next = Root + "types?after=" + url.QueryEscape(cursor)
+		p.Next = web.Root + "types?after=" + url.QueryEscape(cursor)
 	}
 	p.Sentence, p.About = "Device types", "A device type defines an LwM2M object, and maps its values to measurements, events and alarms."
 	if v.URL.Query().Get("after") == "" && p.Next == "" {
 		p.Sentence = typeListHeadline(p.Rows)
 	}
 	if v.PostFormValue("packed") != "" {
-		p.File, err = v.previewUpload()
+		p.File, err = previewUpload(v)
 	}
-	return view{template: "types", title: "Device types", section: "types", data: p}, err
+	return web.View{Template: "types", Title: "Device types", Section: "types", Data: p}, err
 }
 
 // typeListHeadline says how many device types there are, and how many of them have a mapping.
-func typeListHeadline(rows []typeRow) string {
+func typeListHeadline(rows []typeinfo.TypeRow) string {
 	used := 0
 	for i := range rows {
 		if !rows[i].Idle {
@@ -87,52 +65,4 @@ func typeListHeadline(rows []typeRow) string {
 		return s + ", 1 with mappings"
 	}
 	return s + ", " + words.Number(int64(used)) + " with mappings"
-}
-
-// typeRows builds one row for all versions of an object that have the same origin and name. It
-// skips a built-in definition that an uploaded one hides.
-func typeRows(list []listedType, c words.Clock) (rows []typeRow) {
-	seen := map[string]bool{}
-	for _, t := range list {
-		address := typeAddress(t.ObjectID, t.Version)
-		if seen[address] {
-			continue
-		}
-		seen[address] = true
-		var older []pageLink
-		if n := len(rows); n > 0 && rows[n-1].Object == t.ObjectID && rows[n-1].Origin == originLabel(t.Origin) && rows[n-1].Name == t.Name {
-			last := rows[n-1]
-			older, rows = append(last.Older, pageLink{last.Version, last.Address}), rows[:n-1]
-		}
-		used := words.Number(int64(t.MappedCount)) + " of " + words.Number(int64(t.ResourceCount))
-		if t.MappedCount == 0 && builtInMappings[t.ObjectID] != "" {
-			used = "automatic"
-		}
-		rows = append(rows, typeRow{
-			Older: older, Used: used,
-			Name: t.Name, Address: address, Version: t.Version, Object: t.ObjectID, Origin: originLabel(t.Origin), Idle: t.MappedCount == 0,
-			Changed: c.Moment(t.LastUpdated),
-		})
-	}
-	return rows
-}
-
-func typeAddress(object int, version string) string {
-	return Root + "types/" + strconv.Itoa(object) + "/" + version
-}
-
-// mappingAddress returns the URL of that page with the form of one resource.
-func mappingAddress(object int, version string, resource int) string {
-	return typeAddress(object, version) + "?r=" + strconv.Itoa(resource)
-}
-
-// originLabel returns the label for the origin of a definition.
-func originLabel(origin string) string {
-	switch origin {
-	case "OWN":
-		return "This tenant"
-	case "MANAGEMENT":
-		return "Management"
-	}
-	return "Built in"
 }

@@ -1,4 +1,4 @@
-package ui
+package devicetypes
 
 import (
 	"bytes"
@@ -13,6 +13,8 @@ import (
 
 	"dormouse/codec/model"
 	"dormouse/node/backend"
+	"dormouse/node/ui/internal/kit/pageurl"
+	"dormouse/node/ui/internal/kit/web"
 	"dormouse/node/ui/words"
 )
 
@@ -63,7 +65,7 @@ type plannedObject struct {
 type plannedChange struct{ Resource, Member, Old, New string }
 
 // postedFiles returns the files in the hidden fields of the form, with only their names and bytes.
-func (v *visit) postedFiles() (files []filePreview) {
+func postedFiles(v *web.Visit) (files []filePreview) {
 	packed, names := v.PostForm["packed"], v.PostForm["name"]
 	for i := range min(len(packed), len(names), maxUploadFiles) {
 		files = append(files, filePreview{Name: names[i], Packed: packed[i]})
@@ -78,25 +80,25 @@ type uploadAnswer struct {
 }
 
 // sendFile posts a definition file to the API.
-func (v *visit) sendFile(f *filePreview, query string) (answer uploadAnswer, err error) {
+func sendFile(v *web.Visit, f *filePreview, query string) (answer uploadAnswer, err error) {
 	b, err := unpackFile(f.Packed)
 	if err == nil {
-		err = ignoreWrongTypes(v.post(backend.ProtocolsPath+query, "application/xml", bytes.NewReader(b), &answer))
+		err = web.IgnoreWrongTypes(v.Post(backend.ProtocolsPath+query, "application/xml", bytes.NewReader(b), &answer))
 	}
 	return answer, err
 }
 
 // createTypes stores each previewed file by itself. If they have exactly one object, it redirects to
 // that type.
-func createTypes(v *visit) (string, error) {
+func createTypes(v *web.Visit) (string, error) {
 	var stored []plannedObject
-	var refusal *pageError
+	var refusal *web.Error
 	var refused []string
-	files := v.postedFiles()
+	files := postedFiles(v)
 	for _, f := range files {
-		answer, err := v.sendFile(&f, "?replace="+strconv.FormatBool(v.PostFormValue("replace") != ""))
+		answer, err := sendFile(v, &f, "?replace="+strconv.FormatBool(v.PostFormValue("replace") != ""))
 		if err != nil {
-			refusal = asPageError(err)
+			refusal = web.AsError(err)
 			refused = append(refused, f.Name+": "+refusal.Message)
 		}
 		stored = append(stored, answer.DeviceProtocols...)
@@ -106,24 +108,24 @@ func createTypes(v *visit) (string, error) {
 		refused = append(refused, "Stored successfully: "+words.Count(int64(others), "other file")+".")
 		fallthrough
 	case refusal != nil:
-		return "", &pageError{Status: refusal.Status, Message: strings.Join(refused, " ")}
+		return "", &web.Error{Status: refusal.Status, Message: strings.Join(refused, " ")}
 	case len(stored) == 1:
-		return typeAddress(stored[0].ObjectID, stored[0].Version), nil
+		return pageurl.DeviceType(stored[0].ObjectID, stored[0].Version), nil
 	}
-	return Root + "types", nil
+	return web.Root + "types", nil
 }
 
 // previewUpload sends each file in the form to the API as a dry run, and describes the results.
-func (v *visit) previewUpload() (*uploadPreview, error) {
-	preview := &uploadPreview{Files: v.postedFiles()}
+func previewUpload(v *web.Visit) (*uploadPreview, error) {
+	preview := &uploadPreview{Files: postedFiles(v)}
 	definedIn := map[string]string{} // the file of each object version
 	var faulty []string
 	created, changed := 0, 0
 	for i := range preview.Files {
 		f := &preview.Files[i]
-		answer, err := v.sendFile(f, "?dryRun=true")
+		answer, err := sendFile(v, f, "?dryRun=true")
 		if err != nil {
-			refusal := asPageError(err)
+			refusal := web.AsError(err)
 			if refusal.Status >= http.StatusInternalServerError || refusal.Status == http.StatusForbidden {
 				return nil, err
 			}
@@ -132,7 +134,7 @@ func (v *visit) previewUpload() (*uploadPreview, error) {
 			}
 		}
 		for _, o := range answer.DeviceProtocols {
-			if other := definedIn[typeAddress(o.ObjectID, o.Version)]; other != "" {
+			if other := definedIn[pageurl.DeviceType(o.ObjectID, o.Version)]; other != "" {
 				answer.Faults = append(answer.Faults, noteRow{Object: strconv.Itoa(o.ObjectID), Text: other + " also defines version " + o.Version + "."})
 			}
 		}
@@ -141,7 +143,7 @@ func (v *visit) previewUpload() (*uploadPreview, error) {
 			continue
 		}
 		for i, o := range answer.DeviceProtocols {
-			definedIn[typeAddress(o.ObjectID, o.Version)] = f.Name
+			definedIn[pageurl.DeviceType(o.ObjectID, o.Version)] = f.Name
 			preview.Other = preview.Other || f.Objects[i].Other != ""
 		}
 		created, changed = created+f.created, changed+f.changed
@@ -247,7 +249,7 @@ func packFile(b []byte) string {
 // unpackFile reverses packFile. It reads one byte more than a definition may have, so that the API
 // refuses a file that is too large.
 func unpackFile(s string) ([]byte, error) {
-	unreadable := &pageError{Status: http.StatusBadRequest, Message: "The uploaded data is corrupted. Choose the files again."}
+	unreadable := &web.Error{Status: http.StatusBadRequest, Message: "The uploaded data is corrupted. Choose the files again."}
 	z, err := gzip.NewReader(base64.NewDecoder(base64.StdEncoding, strings.NewReader(s)))
 	if err != nil {
 		return nil, unreadable

@@ -1,4 +1,4 @@
-package ui
+package firmware
 
 import (
 	"cmp"
@@ -10,16 +10,13 @@ import (
 	"dormouse/actors/access"
 	"dormouse/codec/platform"
 	"dormouse/node/client"
+	"dormouse/node/ui/internal/kit/devicepage"
+	"dormouse/node/ui/internal/kit/web"
 )
-
-func init() {
-	pages["devices/{id}/firmware"] = page{show: withDeviceHeader("firmware", showDeviceFirmware), actions: map[string]formAction{"start": startUpdate, "cancel": cancelUpdate, "software": updateSoftware, "uninstall": uninstallSoftware}}
-	deviceTabs.add(menuItem{order: 70, name: "Firmware", address: "firmware", needs: access.InventoryRead | access.OperationRead})
-}
 
 // deviceFirmwarePage shows the firmware updates of a device, and the packages that fit it.
 type deviceFirmwarePage struct {
-	Top      *deviceHeader
+	Top      *devicepage.Header
 	Current  currentUpdate
 	History  []updateView
 	More     bool // there are older updates than those in History
@@ -44,45 +41,45 @@ const maxUpdatesShown = 20
 
 // showDeviceFirmware shows the device's current and earlier updates, and the versions that it can
 // get.
-func showDeviceFirmware(v *visit, top *deviceHeader) (_ view, err error) {
+func showDeviceFirmware(v *web.Visit, top *devicepage.Header) (_ web.View, err error) {
 	d := top.Device
 	var updates []updateOperation
 	for _, fragment := range []string{platform.FirmwareFragment, platform.SoftwareFragment} {
 		query := url.Values{"deviceId": {d.ID}, "fragmentType": {fragment}, "revert": {"true"}, "pageSize": {strconv.Itoa(maxUpdatesShown + 1)}}
-		some, _, err := getListPage[updateOperation](v, platform.OperationsPath, platform.Operations, query)
+		some, _, err := web.GetListPage[updateOperation](v, platform.OperationsPath, platform.Operations, query)
 		if err != nil {
-			return view{}, err
+			return web.View{}, err
 		}
 		updates = append(updates, some...)
 	}
 	slices.SortStableFunc(updates, func(a, b updateOperation) int { return b.Created.Compare(a.Created) })
 	p := deviceFirmwarePage{
 		Top: top, Current: currentUpdate{Runs: cmp.Or(d.Firmware.Version, d.Hardware.Revision)}, More: len(updates) > maxUpdatesShown,
-		Chosen: v.PostForm.Get("version"), NoObject: len(d.Registration.Objects) > 0 && !d.hasObject("5") && !d.hasObject("33629"),
-		CanStart: v.can(access.OperationCreate), CanAdd: v.can(addPackagePermissions),
+		Chosen: v.PostForm.Get("version"), NoObject: len(d.Registration.Objects) > 0 && !d.HasObject("5") && !d.HasObject("33629"),
+		CanStart: v.Can(access.OperationCreate), CanAdd: v.Can(addPackagePermissions),
 	}
-	p.Current.Update, p.History = updateViews(updates[:min(len(updates), maxUpdatesShown)], p.Current.Runs, v.clock)
+	p.Current.Update, p.History = updateViews(updates[:min(len(updates), maxUpdatesShown)], p.Current.Runs, v.Clock)
 	if p.Software, err = loadDeviceSoftware(v, d); err != nil {
-		return view{}, err
+		return web.View{}, err
 	}
-	if streamOf(v.Request) == nil { // a stream does not refresh the form
-		fitting, err := v.api().FirmwarePackages(v.Context(), d.Type)
+	if web.StreamOf(v.Request) == nil { // a stream does not refresh the form
+		fitting, err := v.API().FirmwarePackages(v.Context(), d.Type)
 		if err != nil {
-			return view{}, err
+			return web.View{}, err
 		}
 		p.Packages = slices.DeleteFunc(fitting.Packages, func(p platform.FirmwarePackage) bool { return len(p.Versions) == 0 })
 	}
-	return view{template: "device-firmware", title: "Firmware of " + d.Name, section: "devices", data: p}, nil
+	return web.View{Template: "device-firmware", Title: "Firmware of " + d.Name, Section: "devices", Data: p}, nil
 }
 
 // startUpdate starts an update to the chosen version. It refuses a patch that is for another
 // version than the device runs.
-func startUpdate(v *visit) (string, error) {
-	d, err := v.device(v.PathValue("id"))
+func startUpdate(v *web.Visit) (string, error) {
+	d, err := devicepage.LoadDevice(v, v.PathValue("id"))
 	if err != nil {
 		return "", err
 	}
-	fitting, err := v.api().FirmwarePackages(v.Context(), d.Type)
+	fitting, err := v.API().FirmwarePackages(v.Context(), d.Type)
 	if err != nil {
 		return "", err
 	}
@@ -92,18 +89,18 @@ func startUpdate(v *visit) (string, error) {
 				continue
 			}
 			if runs := cmp.Or(d.Firmware.Version, d.Hardware.Revision); version.Dependency != "" && version.Dependency != runs {
-				return "", &pageError{Status: http.StatusConflict, Message: "This patch requires version " + version.Dependency + ", but the device runs " + cmp.Or(runs, "an unknown version") + "."}
+				return "", &web.Error{Status: http.StatusConflict, Message: "This patch requires version " + version.Dependency + ", but the device runs " + cmp.Or(runs, "an unknown version") + "."}
 			}
 			update := platform.FirmwareUpdate{Name: p.Name, Version: version.Version, URL: version.URL, Force: v.PostForm.Has("force")}
-			_, err := v.api().CreateOperation(v.Context(), d.ID, client.Request{Firmware: &update})
+			_, err := v.API().CreateOperation(v.Context(), d.ID, client.Request{Firmware: &update})
 			return "", err
 		}
 	}
-	return "", invalidInput("That version is no longer in the repository, or is not compatible with this device. Choose another version.")
+	return "", web.InvalidInput("That version is no longer in the repository, or is not compatible with this device. Choose another version.")
 }
 
 // cancelUpdate cancels the operation that the form names. It does not cancel whichever update runs,
 // because that may by now be another one than the page showed.
-func cancelUpdate(v *visit) (string, error) {
-	return "", v.api().CancelOperation(v.Context(), v.PostForm.Get("operation"))
+func cancelUpdate(v *web.Visit) (string, error) {
+	return "", v.API().CancelOperation(v.Context(), v.PostForm.Get("operation"))
 }

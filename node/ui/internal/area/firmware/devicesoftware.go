@@ -1,4 +1,4 @@
-package ui
+package firmware
 
 import (
 	"net/url"
@@ -7,6 +7,8 @@ import (
 
 	"dormouse/codec/platform"
 	"dormouse/node/client"
+	"dormouse/node/ui/internal/kit/devicepage"
+	"dormouse/node/ui/internal/kit/web"
 )
 
 // deviceSoftware is the components and packages on the Firmware tab.
@@ -16,15 +18,15 @@ type deviceSoftware struct {
 }
 
 // loadDeviceSoftware returns nil for a device that takes neither.
-func loadDeviceSoftware(v *visit, d *device) (*deviceSoftware, error) {
-	if !d.hasObject("9") && !d.hasObject("33629") {
+func loadDeviceSoftware(v *web.Visit, d *devicepage.Device) (*deviceSoftware, error) {
+	if !d.HasObject("9") && !d.HasObject("33629") {
 		return nil, nil
 	}
 	s := &deviceSoftware{Installed: platform.InstalledSoftwareOf(d.Members[platform.SoftwareListFragment])}
-	if streamOf(v.Request) != nil { // a stream does not refresh the form
+	if web.StreamOf(v.Request) != nil { // a stream does not refresh the form
 		return s, nil
 	}
-	fitting, err := v.api().SoftwarePackages(v.Context(), d.Type)
+	fitting, err := v.API().SoftwarePackages(v.Context(), d.Type)
 	if err != nil {
 		return nil, err
 	}
@@ -33,12 +35,12 @@ func loadDeviceSoftware(v *visit, d *device) (*deviceSoftware, error) {
 }
 
 // updateSoftware starts one update with all chosen versions.
-func updateSoftware(v *visit) (string, error) {
-	d, err := v.device(v.PathValue("id"))
+func updateSoftware(v *web.Visit) (string, error) {
+	d, err := devicepage.LoadDevice(v, v.PathValue("id"))
 	if err != nil {
 		return "", err
 	}
-	fitting, err := v.api().SoftwarePackages(v.Context(), d.Type)
+	fitting, err := v.API().SoftwarePackages(v.Context(), d.Type)
 	if err != nil {
 		return "", err
 	}
@@ -52,20 +54,20 @@ func updateSoftware(v *visit) (string, error) {
 		}
 	}
 	if len(chosen) == 0 {
-		return "", invalidInput("Choose a version of at least one component or package.")
+		return "", web.InvalidInput("Choose a version of at least one component or package.")
 	} else if len(items) != len(chosen) {
-		return "", invalidInput("One of the selected versions is no longer in the repository. Select the versions again.")
+		return "", web.InvalidInput("One of the selected versions is no longer in the repository. Select the versions again.")
 	}
-	return "", v.orderSoftware(items...)
+	return "", orderSoftware(v, items...)
 }
 
-func uninstallSoftware(v *visit) (string, error) {
+func uninstallSoftware(v *web.Visit) (string, error) {
 	version, name, _ := strings.Cut(v.PostForm.Get("package"), " ") // the page has escaped the version
 	version, _ = url.QueryUnescape(version)
-	return "", v.orderSoftware(platform.SoftwareItem{Name: name, Version: version, Type: platform.SoftwareOfPackage, Action: platform.DeleteSoftware})
+	return "", orderSoftware(v, platform.SoftwareItem{Name: name, Version: version, Type: platform.SoftwareOfPackage, Action: platform.DeleteSoftware})
 }
 
-func (v *visit) orderSoftware(items ...platform.SoftwareItem) error {
-	_, err := v.api().CreateOperation(v.Context(), v.PathValue("id"), client.Request{Fragments: map[string]any{platform.SoftwareUpdateFragment: items}})
+func orderSoftware(v *web.Visit, items ...platform.SoftwareItem) error {
+	_, err := v.API().CreateOperation(v.Context(), v.PathValue("id"), client.Request{Fragments: map[string]any{platform.SoftwareUpdateFragment: items}})
 	return err
 }

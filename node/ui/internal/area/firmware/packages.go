@@ -1,4 +1,4 @@
-package ui
+package firmware
 
 import (
 	"cmp"
@@ -10,20 +10,18 @@ import (
 	"dormouse/codec/platform"
 	filter "dormouse/codec/words"
 	"dormouse/node/backend"
+	"dormouse/node/ui/internal/kit/campaignview"
+	"dormouse/node/ui/internal/kit/devicesearch"
+	"dormouse/node/ui/internal/kit/packagerepo"
+	"dormouse/node/ui/internal/kit/pageurl"
+	"dormouse/node/ui/internal/kit/web"
 	"dormouse/node/ui/words"
 )
 
-func init() {
-	pages["firmware"] = page{show: showPackages}
-	pages["software"] = pages["firmware"]
-	searchItems.add(menuItem{order: 93, name: "Software", address: "software", needs: access.InventoryRead, keywords: "components packages upload"})
-	mainMenu.add(menuItem{order: 50, name: "Firmware", address: "firmware", needs: access.InventoryRead, icon: "firmware", section: "firmware", onPhone: true, count: countActiveCampaigns})
-}
-
 // packagesPage lists the packages of a repository, and the firmware versions that devices run.
 type packagesPage struct {
-	Repository repository
-	Tabs       []tab
+	Repository packagerepo.Repository
+	Tabs       []web.Tab
 	Sentence   string
 	Rows       []packageRow
 	Truncated  bool
@@ -31,7 +29,7 @@ type packagesPage struct {
 	CanAdd     bool
 
 	CanSeeCampaigns bool
-	Campaigns       activeCampaigns
+	Campaigns       campaignview.Active
 }
 
 type packageRow struct {
@@ -59,36 +57,36 @@ const maxRunningVersions = 12
 const addPackagePermissions = access.InventoryWrite | access.BinaryWrite
 
 // showPackages lists each package with its newest version, and the versions that devices run.
-func showPackages(v *visit) (view, error) {
-	r := v.repository()
-	all, err := v.listPackages(r)
+func showPackages(v *web.Visit) (web.View, error) {
+	r := packagerepo.Requested(v)
+	all, err := packagerepo.ListPackages(v, r)
 	if err != nil {
-		return view{}, err
+		return web.View{}, err
 	}
-	p := packagesPage{Repository: r, Sentence: "No " + r.Noun + " packages yet", Truncated: all.Truncated, CanAdd: v.can(addPackagePermissions)}
-	for _, other := range repositories {
-		p.Tabs = append(p.Tabs, tab{Name: other.Title, Address: other.Address(), Here: other == r})
+	p := packagesPage{Repository: r, Sentence: "No " + r.Noun + " packages yet", Truncated: all.Truncated, CanAdd: v.Can(addPackagePermissions)}
+	for _, other := range packagerepo.All {
+		p.Tabs = append(p.Tabs, web.Tab{Name: other.Title, Address: other.Address(), Here: other == r})
 	}
 	if r.IsFirmware() {
-		census, err := v.countDevices(filter.Search{})
+		census, err := devicesearch.Count(v, filter.Search{})
 		if err != nil {
-			return view{}, err
+			return web.View{}, err
 		}
 		p.Running = newRunningVersions(census, "")
 	}
-	p.CanSeeCampaigns, p.Campaigns = v.can(access.OperationRead), v.activeCampaignsWithin(sidebarTimeout)
+	p.CanSeeCampaigns, p.Campaigns = v.Can(access.OperationRead), campaignview.LoadActiveWithin(v, web.SidebarTimeout)
 	var versions int64
 	for _, one := range all.Packages {
-		row := packageRow{FirmwarePackage: one, Address: r.packageAddress(one.ID)}
+		row := packageRow{FirmwarePackage: one, Address: r.PackageAddress(one.ID)}
 		if len(one.Versions) > 0 {
-			row.Latest, row.Added = one.Versions[0].Version, v.clock.Moment(one.Versions[0].Created)
+			row.Latest, row.Added = one.Versions[0].Version, v.Clock.Moment(one.Versions[0].Created)
 		}
 		p.Rows, versions = append(p.Rows, row), versions+int64(len(one.Versions))
 	}
 	if len(p.Rows) > 0 {
 		p.Sentence = words.Count(int64(len(p.Rows)), r.Noun+" package") + " with " + words.Count(versions, "version")
 	}
-	return view{template: "packages", title: r.Title, section: "firmware", data: p}, nil
+	return web.View{Template: "packages", Title: r.Title, Section: "firmware", Data: p}, nil
 }
 
 // firmwareSearch returns the search for devices of a type that run a version. An empty argument
@@ -105,7 +103,7 @@ func firmwareSearch(deviceType, version string) (s filter.Search) {
 
 func firmwareSearchAddress(deviceType, version string) string {
 	s := firmwareSearch(deviceType, version)
-	return devicesAddress(s.String())
+	return pageurl.Devices(s.String())
 }
 
 // newRunningVersions turns the device counts into a row for each of the commonest versions, and
@@ -133,7 +131,7 @@ func newRunningVersions(c backend.Census, deviceType string) (r runningVersions)
 	if c.Counting > 0 {
 		r.Notes = append(r.Notes, "Devices are still being counted.")
 	}
-	r.Notes = append(r.Notes, describeGaps(c.Gaps)...)
+	r.Notes = append(r.Notes, devicesearch.DescribeGaps(c.Gaps)...)
 	return r
 }
 

@@ -1,4 +1,4 @@
-package ui
+package firmware
 
 import (
 	"bufio"
@@ -12,32 +12,29 @@ import (
 	"strings"
 
 	"dormouse/codec/platform"
+	"dormouse/node/ui/internal/kit/packagerepo"
+	"dormouse/node/ui/internal/kit/web"
 )
-
-func init() {
-	pages["firmware/new"] = page{send: serveVersionForm}
-	pages["software/new"] = pages["firmware/new"]
-}
 
 // versionForm adds a version of firmware or software, and its package if that is new.
 type versionForm struct {
-	Repository repository
+	Repository packagerepo.Repository
 	Typed      url.Values
 	Packages   []platform.FirmwarePackage
 	Known      bool // the URL names an existing package
 }
 
-// serveVersionForm shows and handles the upload form. It is no formAction, because it streams the
+// serveVersionForm shows and handles the upload form. It is no web.FormAction, because it streams the
 // file to the API while it arrives.
-func serveVersionForm(v *visit, w http.ResponseWriter) error {
-	r := v.repository()
-	if !v.can(addPackagePermissions) {
-		return &pageError{Status: http.StatusForbidden, Message: "You do not have permission to add " + r.Noun + ". Ask a device admin."}
+func serveVersionForm(v *web.Visit, w http.ResponseWriter) error {
+	r := packagerepo.Requested(v)
+	if !v.Can(addPackagePermissions) {
+		return &web.Error{Status: http.StatusForbidden, Message: "You do not have permission to add " + r.Noun + ". Ask a device admin."}
 	}
-	if streamOf(v.Request) != nil {
+	if web.StreamOf(v.Request) != nil {
 		return nil // the form has no live parts
 	}
-	all, err := v.listPackages(r)
+	all, err := packagerepo.ListPackages(v, r)
 	if err != nil {
 		return err
 	}
@@ -45,17 +42,17 @@ func serveVersionForm(v *visit, w http.ResponseWriter) error {
 	form.Known = packageNamed(all.Packages, form.Typed.Get("name")) != nil
 	if v.Method == http.MethodPost {
 		var id string
-		err := v.streamForm(w, func(file *multipart.Part) (err error) {
-			id, err = v.addVersion(all.Packages, file)
+		err := v.StreamForm(w, func(file *multipart.Part) (err error) {
+			id, err = addVersion(v, all.Packages, file)
 			return err
 		})
 		if err == nil {
-			http.Redirect(w, v.Request, r.packageAddress(id), http.StatusSeeOther)
+			http.Redirect(w, v.Request, r.PackageAddress(id), http.StatusSeeOther)
 			return nil
 		}
-		form.Typed, v.formError = v.PostForm, asPageError(err)
+		form.Typed, v.FormError = v.PostForm, web.AsError(err)
 	}
-	v.site.render(w, v, view{template: "version-form", title: "Add " + r.Noun, section: "firmware", data: form})
+	v.Site.Render(w, v, web.View{Template: "version-form", Title: "Add " + r.Noun, Section: "firmware", Data: form})
 	return nil
 }
 
@@ -90,64 +87,64 @@ func checkVersion(u platform.FirmwareUpdate, hasFile bool, deviceType string, p 
 // addVersion stores the file, the version and, if it is new, the package, as managed objects like
 // those of the platform's clients. It returns the ID of the package. After an error it deletes what
 // it has created.
-func (v *visit) addVersion(all []platform.FirmwarePackage, file *multipart.Part) (id string, err error) {
+func addVersion(v *web.Visit, all []platform.FirmwarePackage, file *multipart.Part) (id string, err error) {
 	field := func(name string) string { return strings.TrimSpace(v.PostForm.Get(name)) }
 	update := platform.FirmwareUpdate{Name: field("name"), Version: field("version"), URL: field("url")}
-	pkg, r := packageNamed(all, update.Name), v.repository()
+	pkg, r := packageNamed(all, update.Name), packagerepo.Requested(v)
 	if wrong := checkVersion(update, file != nil, field("type"), pkg); wrong != "" {
-		return "", &pageError{Status: http.StatusUnprocessableEntity, Message: wrong}
+		return "", &web.Error{Status: http.StatusUnprocessableEntity, Message: wrong}
 	}
 	var binary, newPackage, version struct{ ID, Self string }
 	defer func() {
 		if err != nil {
-			v.deleteLeftovers(version.ID, newPackage.ID, binary.ID)
+			deleteLeftovers(v, version.ID, newPackage.ID, binary.ID)
 		}
 	}()
 	if file != nil {
 		content := bufio.NewReader(file)
 		if _, err := content.Peek(1); err == io.EOF {
-			return "", &pageError{Status: http.StatusUnprocessableEntity, Message: "The file " + file.FileName() + " is empty."}
+			return "", &web.Error{Status: http.StatusUnprocessableEntity, Message: "The file " + file.FileName() + " is empty."}
 		}
-		if err := v.postFile(platform.BinariesPath, file.FileName(), content, &binary); err != nil {
+		if err := v.PostFile(platform.BinariesPath, file.FileName(), content, &binary); err != nil {
 			return "", err
 		}
 		update.URL = binary.Self
 	}
 	if pkg == nil {
-		object := map[string]any{"type": r.packageType, "name": update.Name, "c8y_Global": struct{}{}}
+		object := map[string]any{"type": r.PackageType, "name": update.Name, "c8y_Global": struct{}{}}
 		maps.Copy(object, packageFields(v.PostForm))
-		if err := v.do(http.MethodPost, platform.ObjectsPath, object, &newPackage); err != nil {
+		if err := v.Do(http.MethodPost, platform.ObjectsPath, object, &newPackage); err != nil {
 			return "", err
 		}
 		pkg = &platform.FirmwarePackage{ID: newPackage.ID}
 	}
-	err = v.do(http.MethodPost, platform.ObjectsPath, map[string]any{
-		"type": r.versionType, "c8y_Global": struct{}{}, r.packageType: map[string]string{"version": update.Version, "url": update.URL},
+	err = v.Do(http.MethodPost, platform.ObjectsPath, map[string]any{
+		"type": r.VersionType, "c8y_Global": struct{}{}, r.PackageType: map[string]string{"version": update.Version, "url": update.URL},
 	}, &version)
 	if err == nil && file != nil {
-		err = v.addChildAddition(version.ID, binary.ID)
+		err = addChildAddition(v, version.ID, binary.ID)
 	}
 	if err != nil {
 		return "", err
 	}
-	return pkg.ID, v.addChildAddition(pkg.ID, version.ID)
+	return pkg.ID, addChildAddition(v, pkg.ID, version.ID)
 }
 
-func (v *visit) addChildAddition(parent, child string) error {
+func addChildAddition(v *web.Visit, parent, child string) error {
 	reference := map[string]any{"managedObject": map[string]string{"id": child}}
-	return v.do(http.MethodPost, platform.ObjectsPath+"/"+parent+"/childAdditions", reference, nil)
+	return v.Do(http.MethodPost, platform.ObjectsPath+"/"+parent+"/childAdditions", reference, nil)
 }
 
 // deleteLeftovers deletes the objects of a failed upload, even if the browser has disconnected.
-func (v *visit) deleteLeftovers(objects ...string) {
+func deleteLeftovers(v *web.Visit, objects ...string) {
 	detached := *v
 	detached.Request = v.WithContext(context.WithoutCancel(v.Context()))
 	for _, id := range objects {
 		if id == "" {
 			continue
 		}
-		if err := detached.do(http.MethodDelete, platform.ObjectsPath+"/"+id, nil, nil); err != nil {
-			v.site.Logger.Warn("cannot delete an object left over from a failed package upload", "object", id, "error", err)
+		if err := detached.Do(http.MethodDelete, platform.ObjectsPath+"/"+id, nil, nil); err != nil {
+			v.Site.Logger.Warn("cannot delete an object left over from a failed package upload", "object", id, "error", err)
 		}
 	}
 }

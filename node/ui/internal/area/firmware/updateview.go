@@ -1,4 +1,4 @@
-package ui
+package firmware
 
 import (
 	"cmp"
@@ -8,11 +8,14 @@ import (
 	"time"
 
 	"dormouse/codec/platform"
+	"dormouse/node/ui/internal/kit/fieldlabel"
+	"dormouse/node/ui/internal/kit/operationview"
+	"dormouse/node/ui/internal/kit/statelook"
 	"dormouse/node/ui/words"
 )
 
 // updateOperation is an operation that updates firmware.
-type updateOperation struct{ operation }
+type updateOperation struct{ operationview.Operation }
 
 // software is the list of an update of components and packages, nil for one of the firmware.
 func (o *updateOperation) software() *platform.SoftwareUpdate {
@@ -27,7 +30,7 @@ func (o *updateOperation) progress() *platform.FirmwareStatus {
 // updateView is a firmware update as the page shows it.
 type updateView struct {
 	ID, Name, By string
-	State        state
+	State        statelook.Look
 	Began        words.Moment
 	Text, Advice string
 	Waits        string
@@ -56,7 +59,7 @@ func (o *updateOperation) isOutdated(runs string) bool {
 // phaseView is one of the five phases of an update.
 type phaseView struct {
 	Name  string
-	State state
+	State statelook.Look
 	Began words.Moment
 	Took  string
 	Here  bool
@@ -66,11 +69,11 @@ var updatePhases = []string{"Prepare", "Download", "Check", "Install", "Report"}
 
 // These are the states that updates and phases have besides those of operations.
 var (
-	updateRuns      = state{Icon: "s-sent", Kind: "ok", Word: "Under way"}
-	updateLate      = state{Icon: "s-late", Kind: "late", Word: "Late"}
-	updateCancelled = state{Icon: "s-left", Kind: "idle", Word: "Cancelled"}
-	phaseNotBegun   = state{Icon: "s-never", Kind: "idle", Word: "Not started"}
-	phaseNotNeeded  = state{Icon: "s-never", Kind: "idle", Word: "Not needed"}
+	updateRuns      = statelook.Look{Icon: "s-sent", Kind: "ok", Word: "Under way"}
+	updateLate      = statelook.Look{Icon: "s-late", Kind: "late", Word: "Late"}
+	updateCancelled = statelook.Look{Icon: "s-left", Kind: "idle", Word: "Cancelled"}
+	phaseNotBegun   = statelook.Look{Icon: "s-never", Kind: "idle", Word: "Not started"}
+	phaseNotNeeded  = statelook.Look{Icon: "s-never", Kind: "idle", Word: "Not needed"}
 )
 
 // updateViews builds the views of updates, which are given newest first. The current one is the
@@ -94,16 +97,16 @@ func updateViews(all []updateOperation, runs string, clock words.Clock) (current
 	return &shown, slices.Delete(others, at, at+1)
 }
 
-func (o *updateOperation) state() state {
+func (o *updateOperation) state() statelook.Look {
 	switch s := o.progress(); {
-	case s.State == "CANCELLED" || o.cancelled():
+	case s.State == "CANCELLED" || o.Cancelled():
 		return updateCancelled
 	case o.Ended():
-		return operationStates[o.Status]
+		return statelook.Operations[o.Status]
 	case s.Late:
 		return updateLate
 	case s.Waiting != "" || o.Status == "PENDING":
-		return operationStates["PENDING"]
+		return statelook.Operations["PENDING"]
 	}
 	return updateRuns
 }
@@ -112,9 +115,9 @@ func (o *updateOperation) state() state {
 func (o *updateOperation) view(clock words.Clock) updateView {
 	s := o.progress()
 	u := updateView{
-		ID: o.ID, Name: cmp.Or(strings.TrimSpace(o.Firmware.Name+" "+o.Firmware.Version), withoutSecrets(o.Firmware.URL)), By: o.Creator,
-		State: o.state(), Began: clock.Moment(o.Created), Text: withSettingLabels(withLocalTimes(cmp.Or(s.Text, o.FailureReason), clock)), Advice: s.Advice, Phases: o.phases(clock),
-		Cancellable: !o.Ended() && (s.Cancellable || s.State == ""), Progress: *s, Waits: withLocalTimes(o.waitReason(), clock),
+		ID: o.ID, Name: cmp.Or(strings.TrimSpace(o.Firmware.Name+" "+o.Firmware.Version), operationview.WithoutSecrets(o.Firmware.URL)), By: o.Creator,
+		State: o.state(), Began: clock.Moment(o.Created), Text: fieldlabel.ReplaceSettings(operationview.WithLocalTimes(cmp.Or(s.Text, o.FailureReason), clock)), Advice: s.Advice, Phases: o.phases(clock),
+		Cancellable: !o.Ended() && (s.Cancellable || s.State == ""), Progress: *s, Waits: operationview.WithLocalTimes(o.waitReason(), clock),
 	}
 	if list := o.software(); list != nil {
 		u.Name, u.IsList = list.String(), true
@@ -146,19 +149,6 @@ func (o *updateOperation) waitReason() string {
 	return o.progress().Waiting
 }
 
-var timeInSentence = regexp.MustCompile(`\d{4}-\d\d-\d\d \d\d:\d\d UTC`)
-
-// withLocalTimes rewrites the UTC times in a sentence of the API in the user's time zone.
-func withLocalTimes(sentence string, clock words.Clock) string {
-	return timeInSentence.ReplaceAllStringFunc(sentence, func(text string) string {
-		at, err := time.Parse("2006-01-02 15:04 UTC", text)
-		if err != nil {
-			return text
-		}
-		return clock.Moment(at).Text
-	})
-}
-
 // phases returns all five phases with their states and durations. A phase that the update skipped
 // is shown as not needed.
 func (o *updateOperation) phases(clock words.Clock) []phaseView {
@@ -172,7 +162,7 @@ func (o *updateOperation) phases(clock words.Clock) []phaseView {
 			if i < current && inBegun+1 < len(begun) {
 				end = begun[inBegun+1].Began
 			}
-			p.State, p.Began = operationStates["SUCCESSFUL"], clock.Moment(begun[inBegun].Began)
+			p.State, p.Began = statelook.Operations["SUCCESSFUL"], clock.Moment(begun[inBegun].Began)
 			if end.After(begun[inBegun].Began) {
 				p.Took = words.Duration(end.Sub(begun[inBegun].Began))
 			}

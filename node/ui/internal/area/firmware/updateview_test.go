@@ -1,4 +1,4 @@
-package ui
+package firmware
 
 import (
 	"encoding/json"
@@ -47,20 +47,6 @@ func TestUpdateOfADeviceThatFellBack(t *testing.T) {
 		}
 		if u, _ := updateViews(all, c.runs, words.Clock{Zone: time.UTC}); u.Text != "Installed. The device "+c.want+" 2.0." || u.Outdated != (c.want == "ran") {
 			t.Errorf("%+v: %+v", c, u)
-		}
-	}
-}
-
-func TestOperationNamesAnUpdateInWords(t *testing.T) {
-	for text, want := range map[string]string{
-		"fwupdate meter;2.0;https://example.com/7#sha256=ab": "Update the firmware to meter 2.0",
-		"read /3/0\nfwupdate -f meter;2.0;":                  "read /3/0\nUpdate the firmware to meter 2.0, even if the device already runs that version",
-		"read /3/0":                                          "read /3/0",
-	} {
-		var o operation
-		o.Command.Text = text
-		if got := newOperationView(&o, words.Clock{Zone: time.UTC}); got.Text != want || !strings.HasSuffix(want, got.Lines[len(got.Lines)-1].Text) {
-			t.Errorf("%q shows as %+v", text, got)
 		}
 	}
 }

@@ -1,9 +1,7 @@
-package ui
+package forwarding
 
 import (
-	"bytes"
 	"cmp"
-	"encoding/json"
 	"net/http"
 	"net/url"
 	"strconv"
@@ -11,18 +9,15 @@ import (
 
 	"dormouse/actors/access"
 	"dormouse/node/client"
+	"dormouse/node/ui/internal/kit/forms"
+	"dormouse/node/ui/internal/kit/jsonvalue"
+	"dormouse/node/ui/internal/kit/pageurl"
+	"dormouse/node/ui/internal/kit/paging"
+	"dormouse/node/ui/internal/kit/prose"
+	"dormouse/node/ui/internal/kit/timerange"
+	"dormouse/node/ui/internal/kit/web"
 	"dormouse/node/ui/words"
 )
-
-func init() {
-	pages["out/{name}"] = page{show: showSubscription, formTimeout: testFormTimeout, actions: map[string]formAction{
-		"pause": postToSubscription("/pause"), "resume": postToSubscription("/resume"),
-		"rewind": changeAction(rewindSubscription), "test": testSubscription,
-	}}
-	pages["out/{name}/delete"] = page{show: confirmSubscriptionDeletion, actions: map[string]formAction{"confirm": deleteSubscription}}
-	pages["out/{name}/dead"] = page{show: showDeadLetters}
-	pages["out/{name}/dead/delete"] = page{show: confirmDeadLetterDeletion, actions: map[string]formAction{"confirm": deleteDeadLetters}}
-}
 
 const (
 	// testFormTimeout is longer than the API waits for the target of a test message.
@@ -53,7 +48,7 @@ type subscriptionPage struct {
 	DeadLetters []sentRow
 
 	Test      *testOutcome
-	Rewind    *changeForm
+	Rewind    *forms.ChangeForm
 	RewoundTo string
 	Saved     bool
 }
@@ -62,7 +57,7 @@ type subscriptionPage struct {
 type sentRow struct {
 	ID, Kind, Reason string
 	At               words.Moment
-	Device           pageLink
+	Device           web.Link
 	Text             string // "" if the node did not keep it
 	Whole            string // the address of the API that has all of it, if Text is cut
 }
@@ -74,35 +69,35 @@ type testOutcome struct {
 	Message         string
 }
 
-func (v *visit) subscription() (s client.Subscription, err error) {
-	err = v.get(subscriptionPath(v.PathValue("name")), nil, &s)
+func subscription(v *web.Visit) (s client.Subscription, err error) {
+	err = v.Get(subscriptionPath(v.PathValue("name")), nil, &s)
 	return s, err
 }
 
-func showSubscription(v *visit) (view, error) {
-	v.setRefreshPause(statusRefreshPause)
-	s, err := v.subscription()
+func showSubscription(v *web.Visit) (web.View, error) {
+	v.SetRefreshPause(statusRefreshPause)
+	s, err := subscription(v)
 	if err != nil {
-		return view{}, err
+		return web.View{}, err
 	}
-	p := newSubscriptionPage(&s, v.clock)
-	p.Test, p.Saved = v.tested, v.justSaved()
-	p.Rewind = v.newChangeForm("rewind", "Go back", "", input{
+	p := newSubscriptionPage(&s, v.Clock)
+	p.Test, p.Saved = postedTest(v), v.JustSaved()
+	p.Rewind = forms.NewChangeForm(v, "rewind", "Go back", "", forms.Input{
 		Name: "time", Label: "Time", Type: "datetime-local", Required: true,
-		Hint: "In the time zone " + v.clock.Zone.String() +
+		Hint: "In the time zone " + v.Clock.Zone.String() +
 			". Changes from this time on are sent again with their original IDs. Older undelivered changes are skipped.",
 	})
 	if to, err := time.Parse(time.RFC3339, v.URL.Query().Get("rewound")); err == nil && v.Method != http.MethodPost {
-		p.RewoundTo = v.clock.Stamp(to)
+		p.RewoundTo = v.Clock.Stamp(to)
 	}
-	p.Messages, err = v.sentRows(subscriptionPath(s.Name)+"/messages", "messages", nil)
+	p.Messages, err = sentRows(v, subscriptionPath(s.Name)+"/messages", "messages", nil)
 	if err == nil && p.Dead > 0 {
-		p.DeadLetters, err = v.sentRows(subscriptionPath(s.Name)+"/deadLetters", "deadLetters", url.Values{"pageSize": {strconv.Itoa(newestDeadLetters)}})
+		p.DeadLetters, err = sentRows(v, subscriptionPath(s.Name)+"/deadLetters", "deadLetters", url.Values{"pageSize": {strconv.Itoa(newestDeadLetters)}})
 	}
 	if client.StatusCode(err) == http.StatusForbidden {
-		p.Refusal, err = asPageError(err).Message, nil
+		p.Refusal, err = web.AsError(err).Message, nil
 	}
-	return view{template: "subscription", title: s.Name, section: "out", data: p}, err
+	return web.View{Template: "subscription", Title: s.Name, Section: "out", Data: p}, err
 }
 
 func newSubscriptionPage(s *client.Subscription, clock words.Clock) subscriptionPage {
@@ -122,16 +117,16 @@ func newSubscriptionPage(s *client.Subscription, clock words.Clock) subscription
 	return p
 }
 
-func (v *visit) sentRows(path, member string, query url.Values) ([]sentRow, error) {
-	list, _, err := getListPage[client.SentMessage](v, path, member, query)
-	return newSentRows(list, path+"?"+query.Encode(), v.clock), err
+func sentRows(v *web.Visit, path, member string, query url.Values) ([]sentRow, error) {
+	list, _, err := web.GetListPage[client.SentMessage](v, path, member, query)
+	return newSentRows(list, path+"?"+query.Encode(), v.Clock), err
 }
 
 // newSentRows words messages. source is the address of the API that has listed them.
 func newSentRows(list []client.SentMessage, source string, clock words.Clock) (rows []sentRow) {
 	for _, m := range list {
-		whole := formatMessage(m.Message)
-		row := sentRow{ID: m.ID, Kind: optionLabel(kindOptions, m.Kind), Reason: clipText(m.Reason, maxShownMessage), At: clock.Moment(m.Time), Text: clipText(whole, maxShownMessage)}
+		whole := jsonvalue.Indent(m.Message)
+		row := sentRow{ID: m.ID, Kind: forms.OptionLabel(kindOptions, m.Kind), Reason: prose.Clip(m.Reason, maxShownMessage), At: clock.Moment(m.Time), Text: prose.Clip(whole, maxShownMessage)}
 		if row.Text != whole {
 			row.Whole = source
 		}
@@ -139,115 +134,115 @@ func newSentRows(list []client.SentMessage, source string, clock words.Clock) (r
 			row.Device.Name = cmp.Or(m.Endpoint, m.DeviceID)
 		}
 		if m.Endpoint != "" { // other objects have no page
-			row.Device.Address = deviceAddress(url.PathEscape(m.DeviceID), "")
+			row.Device.Address = pageurl.Device(url.PathEscape(m.DeviceID), "")
 		}
 		rows = append(rows, row)
 	}
 	return rows
 }
 
-// formatMessage indents JSON without decoding it, so members keep their order and numbers their digits.
-func formatMessage(message json.RawMessage) string {
-	var b bytes.Buffer
-	if json.Indent(&b, message, "", "  ") != nil {
-		return string(message)
-	}
-	return b.String()
-}
-
-func postToSubscription(below string) formAction {
-	return func(v *visit) (string, error) {
+func postToSubscription(below string) web.FormAction {
+	return func(v *web.Visit) (string, error) {
 		name := v.PathValue("name")
-		return subscriptionAddress(name), v.do(http.MethodPost, subscriptionPath(name)+below, nil, nil)
+		return subscriptionAddress(name), v.Do(http.MethodPost, subscriptionPath(name)+below, nil, nil)
 	}
 }
 
-func rewindSubscription(v *visit) (apiChange, error) {
-	to, ok := parseFormTime(v.formText("time"), v.clock.Zone)
+func rewindSubscription(v *web.Visit) (forms.APIChange, error) {
+	to, ok := timerange.ParseFormTime(v.FormText("time"), v.Clock.Zone)
 	switch {
 	case !ok:
-		return apiChange{}, invalidInput("“%s” is not a valid time. Use the format 2027-03-01T14:30.", v.formText("time"))
-	case to.After(v.clock.Now):
-		return apiChange{}, invalidInput("The time must not be in the future. The current time in %s is %s.", v.clock.Zone, v.clock.Stamp(v.clock.Now))
+		return forms.APIChange{}, web.InvalidInput("“%s” is not a valid time. Use the format 2027-03-01T14:30.", v.FormText("time"))
+	case to.After(v.Clock.Now):
+		return forms.APIChange{}, web.InvalidInput("The time must not be in the future. The current time in %s is %s.", v.Clock.Zone, v.Clock.Stamp(v.Clock.Now))
 	}
 	name, exact := v.PathValue("name"), to.UTC().Format(time.RFC3339)
-	return apiChange{
-		method: http.MethodPost, path: subscriptionPath(name) + "/rewind", body: map[string]any{"time": exact},
-		next: subscriptionAddress(name) + "?rewound=" + url.QueryEscape(exact),
+	return forms.APIChange{
+		Method: http.MethodPost, Path: subscriptionPath(name) + "/rewind", Body: map[string]any{"time": exact},
+		Next: subscriptionAddress(name) + "?rewound=" + url.QueryEscape(exact),
 	}, nil
 }
 
-func testSubscription(v *visit) (string, error) { return "", v.testTarget(v.PathValue("name"), nil) }
+func testSubscription(v *web.Visit) (string, error) {
+	return "", testTarget(v, v.PathValue("name"), nil)
+}
 
 // testTarget sends a test message to a target, or for nil to the saved one. If the API has tried
-// it, it keeps the outcome for the page and returns errShowFormAgain.
-func (v *visit) testTarget(name string, target map[string]any) error {
-	result, err := v.api().TestSubscription(v.Context(), name, target)
+// it, it keeps the outcome for the page and returns web.ErrShowFormAgain.
+func testTarget(v *web.Visit, name string, target map[string]any) error {
+	result, err := v.API().TestSubscription(v.Context(), name, target)
 	if err != nil {
 		return err
 	}
 	took := words.Duration(time.Duration(result.Duration) * time.Millisecond)
-	v.tested = &testOutcome{result.Delivered, "Delivery of the test message failed after " + took, result.Error, formatMessage(result.Message)}
+	outcome := &testOutcome{result.Delivered, "Delivery of the test message failed after " + took, result.Error, jsonvalue.Indent(result.Message)}
+	v.FormResult = outcome
 	if result.Delivered {
-		v.tested.Sentence = "The target accepted the test message in " + took
+		outcome.Sentence = "The target accepted the test message in " + took
 	}
-	return errShowFormAgain
+	return web.ErrShowFormAgain
 }
 
-func confirmSubscriptionDeletion(v *visit) (view, error) {
-	s, err := v.subscription()
+func confirmSubscriptionDeletion(v *web.Visit) (web.View, error) {
+	s, err := subscription(v)
 	if err != nil {
-		return view{}, err
+		return web.View{}, err
 	}
 	effect := "No more data is sent to " + describeTarget(s.Target) + ". Undelivered changes are discarded, and the subscription's secrets " +
 		"and dead letters are deleted. To stop delivery temporarily, pause the subscription instead."
-	return v.confirmationView(access.TenantAdmin, "out", confirmation{
+	return forms.ConfirmationView(v, access.TenantAdmin, "out", forms.Confirmation{
 		Question: "Delete the subscription " + s.Name + "?", Effect: effect, Button: "Delete it",
-		Command: v.cliCommand("subscriptions remove " + shellWord(s.Name)), Back: pageLink{s.Name, subscriptionAddress(s.Name)},
+		Command: v.CliCommand("subscriptions remove " + web.ShellWord(s.Name)), Back: web.Link{Name: s.Name, Address: subscriptionAddress(s.Name)},
 	})
 }
 
-func deleteSubscription(v *visit) (string, error) {
-	return Root + "out", v.api().DeleteSubscription(v.Context(), v.PathValue("name"))
+func deleteSubscription(v *web.Visit) (string, error) {
+	return web.Root + "out", v.API().DeleteSubscription(v.Context(), v.PathValue("name"))
 }
 
 type deadLettersPage struct {
 	Sentence     string
-	Subscription pageLink
+	Subscription web.Link
 	Rows         []sentRow
-	Pager        listPager
+	Pager        paging.Pager
 }
 
-func showDeadLetters(v *visit) (view, error) {
-	v.setRefreshPause(maxRefreshPause) // it has no live part
-	s, err := v.subscription()
+func showDeadLetters(v *web.Visit) (web.View, error) {
+	v.SetRefreshPause(web.MaxRefreshPause) // it has no live part
+	s, err := subscription(v)
 	if err != nil {
-		return view{}, err
+		return web.View{}, err
 	}
 	path := subscriptionPath(s.Name) + "/deadLetters"
-	list, pager, err := getPagedList[client.SentMessage](v, path, nil, "deadLetters")
-	source := path + "?" + url.Values{"pageSize": {strconv.Itoa(pageSize)}, "cursor": v.URL.Query()["after"]}.Encode()
-	p := deadLettersPage{"No dead letters", pageLink{s.Name, subscriptionAddress(s.Name)}, newSentRows(list, source, v.clock), pager}
+	list, pager, err := paging.Load[client.SentMessage](v, path, nil, "deadLetters")
+	source := path + "?" + url.Values{"pageSize": {strconv.Itoa(paging.PageSize)}, "cursor": v.URL.Query()["after"]}.Encode()
+	p := deadLettersPage{"No dead letters", web.Link{Name: s.Name, Address: subscriptionAddress(s.Name)}, newSentRows(list, source, v.Clock), pager}
 	if n := max(s.Status.DeadLetters, len(list)); n > 0 {
 		p.Sentence = words.Count(int64(n), "dead letter")
 	}
-	return view{template: "dead-letters", title: "Dead letters of " + s.Name, section: "out", data: p}, err
+	return web.View{Template: "dead-letters", Title: "Dead letters of " + s.Name, Section: "out", Data: p}, err
 }
 
-func confirmDeadLetterDeletion(v *visit) (view, error) {
-	s, err := v.subscription()
+func confirmDeadLetterDeletion(v *web.Visit) (web.View, error) {
+	s, err := subscription(v)
 	if err != nil {
-		return view{}, err
+		return web.View{}, err
 	}
-	return v.confirmationView(access.TenantAdmin, "out", confirmation{
+	return forms.ConfirmationView(v, access.TenantAdmin, "out", forms.Confirmation{
 		Question: "Delete the dead letters of " + s.Name + "?", Button: "Delete them",
 		Effect: "The subscription has " + words.Count(int64(s.Status.DeadLetters), "dead letter") +
 			". The original measurements, events and alarms are not deleted.",
-		Command: v.curlCommand(http.MethodDelete, subscriptionPath(s.Name)+"/deadLetters", nil), Back: pageLink{"Dead letters", subscriptionAddress(s.Name) + "/dead"},
+		Command: forms.CurlCommand(v, http.MethodDelete, subscriptionPath(s.Name)+"/deadLetters", nil), Back: web.Link{Name: "Dead letters", Address: subscriptionAddress(s.Name) + "/dead"},
 	})
 }
 
-func deleteDeadLetters(v *visit) (string, error) {
+func deleteDeadLetters(v *web.Visit) (string, error) {
 	name := v.PathValue("name")
-	return subscriptionAddress(name), v.api().DeleteDeadLetters(v.Context(), name)
+	return subscriptionAddress(name), v.API().DeleteDeadLetters(v.Context(), name)
+}
+
+// postedTest returns the outcome of the test message that the posted form has sent, or nil.
+func postedTest(v *web.Visit) *testOutcome {
+	outcome, _ := v.FormResult.(*testOutcome)
+	return outcome
 }

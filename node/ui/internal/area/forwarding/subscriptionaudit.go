@@ -1,4 +1,4 @@
-package ui
+package forwarding
 
 import (
 	"cmp"
@@ -6,37 +6,46 @@ import (
 	"slices"
 
 	"dormouse/node/internal/dataout/subscriptions"
+	"dormouse/node/ui/internal/kit/auditlog"
+	"dormouse/node/ui/internal/kit/jsonvalue"
+	"dormouse/node/ui/internal/kit/prose"
 )
 
-func init() {
-	auditPhrases["subscription.tested"] = "sent a test message for the subscription"
-	auditPhrases["deadLetters.deleted"] = "deleted the dead letters of"
-	auditPages["subscription"], auditPages["deadLetters"] = "out/", "out/"
+// AuditWording returns the wording of the audit entries about subscriptions.
+func AuditWording() auditlog.Wording {
+	return auditlog.Wording{
+		Phrases: map[string]string{
+			"subscription.tested": "sent a test message for the subscription",
+			"deadLetters.deleted": "deleted the dead letters of",
+		},
+		Pages:  map[string]string{"subscription": "out/", "deadLetters": "out/"},
+		Reword: map[string]func(*auditlog.Record, string, *auditlog.Line){"subscription": rewordSubscription},
+	}
 }
 
 // rewordSubscription improves the sentence of an entry about a subscription. The API records a
 // pause, a resume and a rewind as changes of one member.
-func (r *auditRecord) rewordSubscription(verb string, line *auditLine) {
+func rewordSubscription(r *auditlog.Record, verb string, line *auditlog.Line) {
 	switch verb {
 	case "created", "removed":
 		var target map[string]any
-		_ = json.Unmarshal([]byte(r.value("target")), &target) // without it the sentence has no detail
-		line.Detail = clipForSentence(describeTarget(target))
-		if n := r.value("unsentChanges"); n != "" && n != "0" {
-			if r.value("countIsIncomplete") != "" {
+		_ = json.Unmarshal([]byte(r.Value("target")), &target) // without it the sentence has no detail
+		line.Detail = prose.ClipForSentence(describeTarget(target))
+		if n := r.Value("unsentChanges"); n != "" && n != "0" {
+			if r.Value("countIsIncomplete") != "" {
 				n = "at least " + n
 			}
 			line.Detail += " (unsent changes: " + n + ")"
 		}
 	case "tested":
 		line.Address = "" // a target can be tried under a name that is never saved
-		line.Detail = clipForSentence(cmp.Or(r.value("error"), r.value("url")))
+		line.Detail = prose.ClipForSentence(cmp.Or(r.Value("error"), r.Value("url")))
 	case "changed":
 		var members []string
 		var now string
 		for _, c := range r.Changes {
-			if !slices.Contains(auditNoise, c.Attribute) {
-				members, now = append(members, c.Attribute), auditValue(c.NewValue)
+			if !slices.Contains(auditlog.NoisyFields, c.Attribute) {
+				members, now = append(members, c.Attribute), jsonvalue.Format(c.NewValue)
 			}
 		}
 		switch {
@@ -47,7 +56,7 @@ func (r *auditRecord) rewordSubscription(verb string, line *auditLine) {
 		case slices.Equal(members, []string{"paused"}):
 			line.Did, line.Detail = "paused the subscription", ""
 			if !subscriptions.IsPausedByPerson(now) {
-				line.Detail = clipForSentence(now)
+				line.Detail = prose.ClipForSentence(now)
 			}
 		}
 	}

@@ -1,4 +1,4 @@
-package ui
+package forwarding
 
 import (
 	"cmp"
@@ -12,6 +12,8 @@ import (
 	"strings"
 
 	"dormouse/node/client"
+	"dormouse/node/ui/internal/kit/forms"
+	"dormouse/node/ui/internal/kit/web"
 )
 
 // storedFields returns the form as it is before the user types.
@@ -25,7 +27,7 @@ func (d *subscriptionDraft) storedFields() url.Values {
 		fields.Set("rateLimit", strconv.Itoa(s.RateLimit))
 	}
 	for _, name := range d.form.fieldNames() {
-		fields.Set(name, formatOption(s.Target[name]))
+		fields.Set(name, forms.FieldText(s.Target[name]))
 	}
 	return fields
 }
@@ -38,7 +40,7 @@ func fingerprintSubscription(s *client.Subscription) string {
 }
 
 // fieldError is an error at a field, in the form that the API gives its own.
-func fieldError(name string, reason any) error { return invalidInput("%s: %v.", name, reason) }
+func fieldError(name string, reason any) error { return web.InvalidInput("%s: %v.", name, reason) }
 
 // target builds the target from the form. The API replaces a target as a whole, so this starts from
 // the stored one: options that the form lacks or the user has not touched stay to the byte. Empty
@@ -49,18 +51,18 @@ func (d *subscriptionDraft) target() (map[string]any, error) {
 		maps.Copy(target, d.stored.Target)
 	}
 	for _, name := range d.form.fieldNames() {
-		field, text := d.form.field(name), normalizeText(d.typed.Get(name))
+		field, text := d.form.field(name), forms.NormalizeText(d.typed.Get(name))
 		if name == "password" {
 			text = d.typed.Get(name) // spaces may be part of it
 		}
 		switch {
-		case text == "" && field.kind == headersValue && d.typed.Has("remove-"+name):
+		case text == "" && field.Kind == forms.HeadersValue && d.typed.Has("remove-"+name):
 			target[name] = map[string]string{}
-		case text == normalizeText(formatOption(target[name])):
+		case text == forms.NormalizeText(forms.FieldText(target[name])):
 		case text == "":
 			delete(target, name)
 		default:
-			value, err := field.parse(text)
+			value, err := parseField(&field, text)
 			if err != nil {
 				return nil, fieldError(name, err)
 			}
@@ -79,7 +81,7 @@ func (d *subscriptionDraft) body() (body map[string]any, err error) {
 	if body["target"], err = d.target(); err != nil {
 		return nil, err
 	}
-	if filter := normalizeText(d.typed.Get("filter")); filter != normalizeText(d.storedFields().Get("filter")) {
+	if filter := forms.NormalizeText(d.typed.Get("filter")); filter != forms.NormalizeText(d.storedFields().Get("filter")) {
 		body["filter"] = filter
 	}
 	if d.isMail() {
@@ -89,9 +91,9 @@ func (d *subscriptionDraft) body() (body map[string]any, err error) {
 	if len(d.typed["kinds"]) == 0 {
 		return nil, fieldError("kinds", "choose at least one kind of data")
 	}
-	if text := normalizeText(d.typed.Get("rateLimit")); text != d.storedFields().Get("rateLimit") {
+	if text := forms.NormalizeText(d.typed.Get("rateLimit")); text != d.storedFields().Get("rateLimit") {
 		field := subscriptionFields["rateLimit"]
-		if body["rateLimit"], err = field.parse(cmp.Or(text, "0")); err != nil {
+		if body["rateLimit"], err = parseField(&field, cmp.Or(text, "0")); err != nil {
 			return nil, fieldError("rateLimit", err)
 		}
 	}
@@ -107,23 +109,23 @@ func (d *subscriptionDraft) name() string {
 
 // checkNewName refuses a name that cannot be part of a path, or that is in use. Under a name in use,
 // the API would try the target with the secrets of that subscription.
-func (v *visit) checkNewName(name string) error {
+func checkNewName(v *web.Visit, name string) error {
 	if strings.Trim(name, ".") == "" || strings.Contains(name, "/") {
 		return fieldError("name", "enter a valid name, such as plant-2")
 	}
-	switch err := v.get(subscriptionPath(name), nil, nil); {
+	switch err := v.Get(subscriptionPath(name), nil, nil); {
 	case err == nil:
 		return fieldError("name", "another subscription already has this name")
-	case !isNotFound(err):
+	case !web.IsNotFound(err):
 		return err
 	}
 	return nil
 }
 
 // postedDraft returns the posted form of a subscription with the body that would save it.
-func (v *visit) postedDraft() (d *subscriptionDraft, body map[string]any, err error) {
-	if d, err = v.subscriptionDraft(); err == nil && d.stored == nil {
-		err = v.checkNewName(d.name())
+func postedDraft(v *web.Visit) (d *subscriptionDraft, body map[string]any, err error) {
+	if d, err = readSubscriptionDraft(v); err == nil && d.stored == nil {
+		err = checkNewName(v, d.name())
 	}
 	if err == nil {
 		body, err = d.body()
@@ -131,18 +133,18 @@ func (v *visit) postedDraft() (d *subscriptionDraft, body map[string]any, err er
 	return d, body, err
 }
 
-func trySubscription(v *visit) (string, error) {
-	d, body, err := v.postedDraft()
+func trySubscription(v *web.Visit) (string, error) {
+	d, body, err := postedDraft(v)
 	if err != nil {
 		return "", err
 	}
-	return "", v.testTarget(d.name(), body["target"].(map[string]any))
+	return "", testTarget(v, d.name(), body["target"].(map[string]any))
 }
 
 // saveSubscription adds or changes a subscription. If the node has made a secret, the answer to the
 // form shows it, because a redirect would put it into a URL.
-func saveSubscription(v *visit) (string, error) {
-	d, body, err := v.postedDraft()
+func saveSubscription(v *web.Visit) (string, error) {
+	d, body, err := postedDraft(v)
 	if err != nil {
 		return "", err
 	}
@@ -150,22 +152,22 @@ func saveSubscription(v *visit) (string, error) {
 	if d.stored != nil {
 		method, path, next = http.MethodPut, subscriptionPath(d.name()), next+"?saved"
 	}
-	if v.wantsCommand() {
+	if forms.WantsCommand(v) {
 		hideSecrets(body["target"].(map[string]any))
-		v.command = v.curlCommand(method, path, body)
-		return "", errShowFormAgain
+		v.Command = forms.CurlCommand(v, method, path, body)
+		return "", web.ErrShowFormAgain
 	}
 	if d.stored != nil && d.typed.Get("seen") != fingerprintSubscription(d.stored) {
 		d.typed.Set("seen", fingerprintSubscription(d.stored))
-		return "", &pageError{Status: http.StatusConflict, Message: "Nothing was saved, because someone has changed " + d.name() +
+		return "", &web.Error{Status: http.StatusConflict, Message: "Nothing was saved, because someone has changed " + d.name() +
 			" since you opened this form. Reopen the form to see that change, or save again to overwrite it."}
 	}
 	var saved client.Subscription
-	if err := v.do(method, path, body, &saved); err != nil {
+	if err := v.Do(method, path, body, &saved); err != nil {
 		return "", err
 	}
-	if v.secret = formatOption(saved.Target["secret"]); v.secret != "" {
-		return "", errShowFormAgain
+	if v.Secret = forms.FieldText(saved.Target["secret"]); v.Secret != "" {
+		return "", web.ErrShowFormAgain
 	}
 	return next, nil
 }
@@ -177,7 +179,7 @@ func hideSecrets(target map[string]any) {
 			for header := range headers {
 				headers[header] = "..."
 			}
-		} else if subscriptionFields[name].secret {
+		} else if subscriptionFields[name].Secret {
 			target[name] = "..."
 		}
 	}

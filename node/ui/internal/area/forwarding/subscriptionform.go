@@ -1,4 +1,4 @@
-package ui
+package forwarding
 
 import (
 	"cmp"
@@ -9,12 +9,10 @@ import (
 
 	"dormouse/actors/access"
 	"dormouse/node/client"
+	"dormouse/node/ui/internal/kit/forms"
+	"dormouse/node/ui/internal/kit/prose"
+	"dormouse/node/ui/internal/kit/web"
 )
-
-func init() {
-	form := page{show: showSubscriptionForm, formTimeout: testFormTimeout, actions: map[string]formAction{"save": saveSubscription, "try": trySubscription}}
-	pages["out/_new"], pages["out/{name}/edit"] = form, form // no subscription's name begins with _
-}
 
 // subscriptionDraft is a subscription in its form: what is stored, and what the user has typed.
 type subscriptionDraft struct {
@@ -23,12 +21,12 @@ type subscriptionDraft struct {
 	typed  url.Values
 }
 
-// subscriptionDraft reads the subscription of the URL, or begins a new one. Unless the form was
+// readSubscriptionDraft reads the subscription of the URL, or begins a new one. Unless the form was
 // posted, it fills the fields with what is stored.
-func (v *visit) subscriptionDraft() (*subscriptionDraft, error) {
+func readSubscriptionDraft(v *web.Visit) (*subscriptionDraft, error) {
 	d := &subscriptionDraft{typed: v.PostForm}
 	if v.PathValue("name") != "" {
-		s, err := v.subscription()
+		s, err := subscription(v)
 		if err != nil {
 			return nil, err
 		}
@@ -36,7 +34,7 @@ func (v *visit) subscriptionDraft() (*subscriptionDraft, error) {
 	} else {
 		var known bool
 		if d.form, known = findTargetForm(cmp.Or(v.URL.Query().Get("type"), "webhook")); !known {
-			return nil, &pageError{Status: http.StatusNotFound, Message: "The target type “" + d.form.Type + "” does not exist."}
+			return nil, &web.Error{Status: http.StatusNotFound, Message: "The target type “" + d.form.Type + "” does not exist."}
 		}
 	}
 	if len(d.typed) == 0 {
@@ -48,14 +46,14 @@ func (v *visit) subscriptionDraft() (*subscriptionDraft, error) {
 // subscriptionFormPage is the form that adds or changes a subscription.
 type subscriptionFormPage struct {
 	Heading, Button string
-	Back            pageLink
-	Types           []tab // nil in a change
+	Back            web.Link
+	Types           []web.Tab // nil in a change
 	Obstacle        string
 	Seen            string // identifies the definition that the form was filled with
-	Main            []fieldView
-	Kinds           *fieldView // nil for mail, which is only for alarms
-	Filter          fieldView
-	Folds           []fieldFold
+	Main            []forms.FieldView
+	Kinds           *forms.FieldView // nil for mail, which is only for alarms
+	Filter          forms.FieldView
+	Folds           []forms.FieldFold
 	Test            *testOutcome
 	Unsigned        bool // the test was signed with a secret that the receiver cannot know
 }
@@ -63,31 +61,31 @@ type subscriptionFormPage struct {
 // madeSubscriptionPage shows a secret that the node has made, once.
 type madeSubscriptionPage struct{ Name, Address, Secret string }
 
-func showSubscriptionForm(v *visit) (view, error) {
-	v.setRefreshPause(maxRefreshPause) // it has no live part
-	if !v.can(access.TenantAdmin) {
-		return view{}, v.user.Must(access.TenantAdmin)
+func showSubscriptionForm(v *web.Visit) (web.View, error) {
+	v.SetRefreshPause(web.MaxRefreshPause) // it has no live part
+	if !v.Can(access.TenantAdmin) {
+		return web.View{}, v.User.Must(access.TenantAdmin)
 	}
-	if v.secret != "" {
-		name := cmp.Or(v.PathValue("name"), v.formText("name"))
-		return view{template: "subscription-made", title: name, section: "out", data: madeSubscriptionPage{name, subscriptionAddress(name), v.secret}}, nil
+	if v.Secret != "" {
+		name := cmp.Or(v.PathValue("name"), v.FormText("name"))
+		return web.View{Template: "subscription-made", Title: name, Section: "out", Data: madeSubscriptionPage{name, subscriptionAddress(name), v.Secret}}, nil
 	}
-	d, err := v.subscriptionDraft()
+	d, err := readSubscriptionDraft(v)
 	if err != nil {
-		return view{}, err
+		return web.View{}, err
 	}
-	wrong, problem := d.locateError(v.formError)
+	wrong, problem := d.locateError(v.FormError)
 	if wrong != "" {
-		v.formError = &pageError{Status: v.formError.Status, Message: "Nothing was saved. Correct the field “" + d.form.field(wrong).Label + "”."}
+		v.FormError = &web.Error{Status: v.FormError.Status, Message: "Nothing was saved. Correct the field “" + d.form.field(wrong).Label + "”."}
 	}
 	p := d.page(wrong, problem)
-	p.Obstacle, p.Test = v.subscriptionObstacle(), v.tested
-	return view{template: "subscription-form", title: p.Heading, section: "out", data: p}, nil
+	p.Obstacle, p.Test = subscriptionObstacle(v), postedTest(v)
+	return web.View{Template: "subscription-form", Title: p.Heading, Section: "out", Data: p}, nil
 }
 
 // locateError returns the field that an error is about, and the reason as a sentence. The field is
 // "" if the form does not have it. Errors of the API begin with "member: " or "target.member: ".
-func (d *subscriptionDraft) locateError(e *pageError) (field, problem string) {
+func (d *subscriptionDraft) locateError(e *web.Error) (field, problem string) {
 	if e == nil {
 		return "", ""
 	}
@@ -95,7 +93,7 @@ func (d *subscriptionDraft) locateError(e *pageError) (field, problem string) {
 	if e.Status != http.StatusUnprocessableEntity || !slices.Contains(d.fieldNames(), field) {
 		return "", ""
 	}
-	return field, failureSentence(problem)
+	return field, prose.FailureSentence(problem)
 }
 
 // fieldNames lists all fields that the form has.
@@ -114,7 +112,7 @@ func (d *subscriptionDraft) isMail() bool { return d.form.Type == "mail" }
 
 // page builds the form, with a problem at the field that is wrong.
 func (d *subscriptionDraft) page(wrong, problem string) subscriptionFormPage {
-	views := func(names string) (list []fieldView) {
+	views := func(names string) (list []forms.FieldView) {
 		for name := range strings.FieldsSeq(names) {
 			if !slices.Contains(d.fieldNames(), name) {
 				continue
@@ -129,24 +127,24 @@ func (d *subscriptionDraft) page(wrong, problem string) subscriptionFormPage {
 	if kinds := views("kinds"); kinds != nil {
 		p.Kinds = &kinds[0]
 	}
-	for _, fold := range []fieldFold{
+	for _, fold := range []forms.FieldFold{
 		{Name: "TLS and certificates", Fields: views(d.form.tls)},
 		{Name: "Commands from the broker", Fields: views(d.form.commands)},
 		{Name: "More options", Fields: views(d.form.more + " rateLimit")},
 	} {
-		fold.Open = slices.ContainsFunc(fold.Fields, func(f fieldView) bool { return f.Value != "" || f.Problem != "" || d.hasSecret(f.Name) })
+		fold.Open = slices.ContainsFunc(fold.Fields, func(f forms.FieldView) bool { return f.Value != "" || f.Problem != "" || d.hasSecret(f.Name) })
 		if fold.Fields != nil {
 			p.Folds = append(p.Folds, fold)
 		}
 	}
 	if d.stored != nil {
-		p.Heading, p.Button, p.Back = "Change "+d.stored.Name, "Save", pageLink{d.stored.Name, subscriptionAddress(d.stored.Name)}
+		p.Heading, p.Button, p.Back = "Change "+d.stored.Name, "Save", web.Link{Name: d.stored.Name, Address: subscriptionAddress(d.stored.Name)}
 		return p
 	}
-	p.Heading, p.Button, p.Back = d.form.Add, "Add", pageLink{"Data forwarding", Root + "out"}
+	p.Heading, p.Button, p.Back = d.form.Add, "Add", web.Link{Name: "Data forwarding", Address: web.Root + "out"}
 	p.Unsigned = d.form.Type == "webhook" && d.typed.Get("secret") == ""
 	for _, f := range targetForms {
-		p.Types = append(p.Types, tab{Name: f.Name, Address: Root + "out/_new?type=" + f.Type, Here: f.Type == d.form.Type})
+		p.Types = append(p.Types, web.Tab{Name: f.Name, Address: web.Root + "out/_new?type=" + f.Type, Here: f.Type == d.form.Type})
 	}
 	return p
 }
@@ -157,26 +155,26 @@ func (d *subscriptionDraft) hasSecret(name string) bool {
 
 // fieldView returns a field with what was typed. That includes a secret that is not saved yet, or
 // "Try it" would lose it. The API never returns a stored one.
-func (d *subscriptionDraft) fieldView(name string) fieldView {
-	f := fieldView{fieldSpec: d.form.field(name), Name: name, Value: d.typed.Get(name), Type: "text"}
+func (d *subscriptionDraft) fieldView(name string) forms.FieldView {
+	f := forms.FieldView{FieldSpec: d.form.field(name), Name: name, Value: d.typed.Get(name), Type: "text"}
 	switch {
 	case name == "kinds":
 		f.Options, f.Chosen = kindOptions, map[string]bool{}
 		for _, kind := range d.typed[name] {
 			f.Chosen[kind] = true
 		}
-	case f.secret:
+	case f.Secret:
 		f.Type = "password"
-	case f.kind == switchValue:
+	case f.Kind == forms.SwitchValue:
 		f.Type = "checkbox"
-	case f.kind == numberValue:
+	case f.Kind == forms.NumberValue:
 		f.Type = "number"
-	case f.Options != nil && !slices.ContainsFunc(f.Options, func(o inputOption) bool { return o.Value == f.Value }):
-		f.Options = append(slices.Clip(f.Options), inputOption{Value: f.Value, Label: f.Value}) // the API takes more spellings
+	case f.Options != nil && !slices.ContainsFunc(f.Options, func(o forms.InputOption) bool { return o.Value == f.Value }):
+		f.Options = append(slices.Clip(f.Options), forms.InputOption{Value: f.Value, Label: f.Value}) // the API takes more spellings
 	}
 	if d.hasSecret(name) {
 		f.Placeholder, f.Hint = "", strings.TrimSpace("A value is stored. Leave this field empty to keep it. "+f.Hint)
-		f.Removable, f.Remove = f.kind == headersValue, d.typed.Has("remove-"+name)
+		f.Removable, f.Remove = f.Kind == forms.HeadersValue, d.typed.Has("remove-"+name)
 	} else if name == "secret" {
 		f.Hint = "If you leave this empty, a secret is generated and shown once."
 	}

@@ -1,4 +1,4 @@
-package ui
+package forwarding
 
 import (
 	"cmp"
@@ -7,17 +7,14 @@ import (
 	"strings"
 	"time"
 
-	"dormouse/actors/access"
 	"dormouse/codec/format"
 	"dormouse/node/client"
+	"dormouse/node/ui/internal/kit/forms"
+	"dormouse/node/ui/internal/kit/prose"
+	"dormouse/node/ui/internal/kit/statelook"
+	"dormouse/node/ui/internal/kit/web"
 	"dormouse/node/ui/words"
 )
-
-func init() {
-	pages["out"] = page{show: showSubscriptions}
-	mainMenu.add(menuItem{order: 65, name: "Data forwarding", address: "out", needs: access.TenantAdmin, icon: "out", section: "out"})
-	searchItems.add(menuItem{order: 85, name: "Subscriptions", address: "out", needs: access.TenantAdmin, keywords: "webhook mqtt nats kafka postgresql mail"})
-}
 
 const (
 	subscriptionsPath = "/service/lwm2m-agent/subscriptions"
@@ -31,7 +28,7 @@ const (
 	maxListedError = 200
 )
 
-func subscriptionAddress(name string) string { return Root + "out/" + url.PathEscape(name) }
+func subscriptionAddress(name string) string { return web.Root + "out/" + url.PathEscape(name) }
 
 func subscriptionPath(name string) string { return subscriptionsPath + "/" + url.PathEscape(name) }
 
@@ -48,7 +45,7 @@ type subscriptionRow struct {
 	ID, Name, Address string
 	Type, Where       string
 	Kinds, Filter     string
-	State             state
+	State             statelook.Look
 	Lag               string
 	Late              bool     // the lag needs attention
 	Partial           string   // says that shards are missing from the figures
@@ -57,38 +54,28 @@ type subscriptionRow struct {
 	ErrorAt           words.Moment
 }
 
-func showSubscriptions(v *visit) (view, error) {
-	v.setRefreshPause(statusRefreshPause)
-	list, _, err := getListPage[client.Subscription](v, subscriptionsPath, "subscriptions", url.Values{"pageSize": {"2000"}})
+func showSubscriptions(v *web.Visit) (web.View, error) {
+	v.SetRefreshPause(statusRefreshPause)
+	list, _, err := web.GetListPage[client.Subscription](v, subscriptionsPath, "subscriptions", url.Values{"pageSize": {"2000"}})
 	if err != nil {
-		return view{}, err
+		return web.View{}, err
 	}
-	p := subscriptionsPage{Obstacle: v.subscriptionObstacle(), Ready: targetForms[:3], More: targetForms[3:]}
+	p := subscriptionsPage{Obstacle: subscriptionObstacle(v), Ready: targetForms[:3], More: targetForms[3:]}
 	for i := range list {
-		row := newSubscriptionRow(&list[i], v.clock)
-		row.Error = clipText(row.Error, maxListedError)
+		row := newSubscriptionRow(&list[i], v.Clock)
+		row.Error = prose.Clip(row.Error, maxListedError)
 		p.Rows = append(p.Rows, row)
 	}
 	p.Sentence = summarizeSubscriptions(list)
-	return view{template: "subscriptions", title: "Data forwarding", section: "out", data: p}, nil
+	return web.View{Template: "subscriptions", Title: "Data forwarding", Section: "out", Data: p}, nil
 }
 
 // subscriptionObstacle says why the cluster cannot have subscriptions yet, or returns "".
-func (v *visit) subscriptionObstacle() string {
-	return v.formatObstacle(format.Third, "have subscriptions")
+func subscriptionObstacle(v *web.Visit) string {
+	return v.FormatObstacle(format.Third, "have subscriptions")
 }
 
-// formatObstacle says that a feature needs a format level, or returns "" if the cluster has that.
-func (v *visit) formatObstacle(level format.Level, feature string) string {
-	if v.site.FormatLevel != nil {
-		if err := format.Require(v.site.FormatLevel(), level, feature); err != nil {
-			return err.Error()
-		}
-	}
-	return ""
-}
-
-var subscriptionStates = map[string]state{
+var subscriptionStates = map[string]statelook.Look{
 	"active":    {Icon: "s-on", Kind: "ok", Word: "Active"},
 	"failing":   {Icon: "s-failed", Kind: "bad", Word: "Failing"},
 	"paused":    {Icon: "s-held", Kind: "idle", Word: "Paused"},
@@ -100,7 +87,7 @@ func newSubscriptionRow(s *client.Subscription, clock words.Clock) subscriptionR
 	row := subscriptionRow{
 		ID: s.ID, Name: s.Name, Address: subscriptionAddress(s.Name), Type: targetFormOf(s).Name, Where: describeTarget(s.Target),
 		Kinds: describeKinds(s.Kinds), Filter: s.Filter, Lag: describeLag(status), Late: lagOf(status) >= lateLag,
-		State: cmp.Or(subscriptionStates[status.State], state{Icon: "s-unknown", Kind: "late", Word: status.State}),
+		State: cmp.Or(subscriptionStates[status.State], statelook.Look{Icon: "s-unknown", Kind: "late", Word: status.State}),
 	}
 	if n := int64(status.UnreachableShards); n > 0 {
 		row.Partial = words.Count(n, "shard") + " did not respond"
@@ -119,13 +106,13 @@ func newSubscriptionRow(s *client.Subscription, clock words.Clock) subscriptionR
 
 // describeTarget returns the URL of a target, or the recipients of its mail.
 func describeTarget(target map[string]any) string {
-	return cmp.Or(formatOption(target["url"]), strings.ReplaceAll(formatOption(target["to"]), "\n", ", "))
+	return cmp.Or(forms.FieldText(target["url"]), strings.ReplaceAll(forms.FieldText(target["to"]), "\n", ", "))
 }
 
 func describeKinds(kinds []string) string {
 	labels := make([]string, len(kinds))
 	for i, kind := range kinds {
-		labels[i] = strings.ToLower(optionLabel(kindOptions, kind))
+		labels[i] = strings.ToLower(forms.OptionLabel(kindOptions, kind))
 	}
 	return strings.Join(labels, ", ")
 }
@@ -180,5 +167,5 @@ func summarizeSubscriptions(list []client.Subscription) string {
 		}
 	}
 	total := int64(len(list))
-	return words.Count(total, "subscription") + ", " + cmp.Or(strings.Join(parts, ", "), oneOrMany(total, "up to date", "all up to date"))
+	return words.Count(total, "subscription") + ", " + cmp.Or(strings.Join(parts, ", "), prose.OneOrMany(total, "up to date", "all up to date"))
 }

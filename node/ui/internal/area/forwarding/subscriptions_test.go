@@ -1,4 +1,4 @@
-package ui
+package forwarding
 
 import (
 	"encoding/json"
@@ -11,6 +11,10 @@ import (
 	"dormouse/codec/format"
 	"dormouse/node/client"
 	"dormouse/node/internal/dataout/target"
+	"dormouse/node/ui/internal/kit/forms"
+	"dormouse/node/ui/internal/kit/jsonvalue"
+	"dormouse/node/ui/internal/kit/web"
+	"dormouse/node/ui/internal/kit/webtest"
 	"dormouse/node/ui/words"
 )
 
@@ -23,10 +27,10 @@ func TestTargetFormsAreComplete(t *testing.T) {
 		}
 		for _, member := range form.fieldNames() {
 			field := form.field(member)
-			value, _ := field.parse(map[valueKind]string{textValue: "a", numberValue: "1", switchValue: "true", listValue: "a", headersValue: "a: b"}[field.kind])
+			value, _ := parseField(&field, map[forms.ValueKind]string{forms.TextValue: "a", forms.NumberValue: "1", forms.SwitchValue: "true", forms.ListValue: "a", forms.HeadersValue: "a: b"}[field.Kind])
 			text, _ := json.Marshal(map[string]any{member: value})
 			var c target.Config
-			if err := json.Unmarshal(text, &c); err != nil || field.Label == "" || field.secret != (len(c.Names()) == 1) {
+			if err := json.Unmarshal(text, &c); err != nil || field.Label == "" || field.Secret != (len(c.Names()) == 1) {
 				t.Errorf("%s of %s: %+v, %v", member, name, field, err)
 			}
 		}
@@ -56,9 +60,9 @@ func TestSubscriptionDraftBody(t *testing.T) {
 			}
 		}
 		body, err := d.body()
-		got := readableJSON(body)
+		got := jsonvalue.Encode(body)
 		if err != nil {
-			got = asPageError(err).Message
+			got = web.AsError(err).Message
 		}
 		if !strings.HasPrefix(got, want) {
 			t.Errorf("%q: got %s, want %s", typed, got, want)
@@ -95,20 +99,20 @@ func TestSubscriptionStatusInWords(t *testing.T) {
 	if got := summarizeSubscriptions(all); got != "5 subscriptions, 1 failing, 1 paused, 1 behind, 1 with unknown lag" {
 		t.Error(got)
 	}
-	if got := formatMessage([]byte(`{"b":18446744073709551615,"a":1}`)); got != "{\n  \"b\": 18446744073709551615,\n  \"a\": 1\n}" {
+	if got := jsonvalue.Indent([]byte(`{"b":18446744073709551615,"a":1}`)); got != "{\n  \"b\": 18446744073709551615,\n  \"a\": 1\n}" {
 		t.Error(got)
 	}
 }
 
 // Before format level 3, the pages say what to do and offer no form.
 func TestDataOutBeforeTheUpgrade(t *testing.T) {
-	v := visit{site: &site{Options: Options{FormatLevel: func() format.Level { return format.Third - 1 }}}}
+	v := web.Visit{Site: &web.Site{Options: web.Options{FormatLevel: func() format.Level { return format.Third - 1 }}}}
 	for name, data := range map[string]any{
-		"subscriptions":     subscriptionsPage{Obstacle: v.subscriptionObstacle(), Ready: targetForms},
-		"subscription-form": subscriptionFormPage{Obstacle: v.subscriptionObstacle()},
+		"subscriptions":     subscriptionsPage{Obstacle: subscriptionObstacle(&v), Ready: targetForms},
+		"subscription-form": subscriptionFormPage{Obstacle: subscriptionObstacle(&v)},
 	} {
 		var b strings.Builder
-		err := templates.ExecuteTemplate(&b, name, &frame{Page: data, parts: map[string]string{}})
+		err := webtest.RenderPage(&b, name, data)
 		if got := html.UnescapeString(b.String()); err != nil || !strings.Contains(got, "dormouse members finalize") || strings.Contains(got, "_new") || strings.Contains(got, `method="post"`) {
 			t.Errorf("%s: %v: %s", name, err, got)
 		}

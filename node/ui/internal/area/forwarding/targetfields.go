@@ -1,4 +1,4 @@
-package ui
+package forwarding
 
 import (
 	"fmt"
@@ -7,6 +7,8 @@ import (
 	"strings"
 
 	"dormouse/node/client"
+	"dormouse/node/ui/internal/kit/forms"
+	"dormouse/node/ui/internal/kit/prose"
 )
 
 // targetForm describes the form for one type of target. It lists fields by their names in JSON.
@@ -64,7 +66,7 @@ func findTargetForm(typeName string) (targetForm, bool) {
 
 // targetFormOf returns the form for a subscription. That of an unknown type has no fields.
 func targetFormOf(s *client.Subscription) targetForm {
-	f, _ := findTargetForm(formatOption(s.Target["type"]))
+	f, _ := findTargetForm(forms.FieldText(s.Target["type"]))
 	return f
 }
 
@@ -72,54 +74,54 @@ func (f *targetForm) fieldNames() []string {
 	return strings.Fields(f.main + " " + f.tls + " " + f.more + " " + f.commands)
 }
 
-var subscriptionFields = map[string]fieldSpec{
+var subscriptionFields = map[string]forms.FieldSpec{
 	"name":      {Label: "Name", Hint: "Use letters, digits, dots, hyphens and underscores. The name cannot be changed later."},
 	"kinds":     {Label: "What to send"},
 	"filter":    {Label: "Filter", Lines: true, Placeholder: "endpoint eq 'meter-*'", Hint: "A condition on the message's data, endpoint, deviceId, kind or action. Leave empty to send all messages."},
-	"rateLimit": {Label: "Maximum messages per second", kind: numberValue, Hint: "The limit applies to the whole cluster. Leave empty for no limit."},
+	"rateLimit": {Label: "Maximum messages per second", Kind: forms.NumberValue, Hint: "The limit applies to the whole cluster. Leave empty for no limit."},
 
 	"url":      {Label: "Address"},
 	"user":     {Label: "User"},
-	"password": {Label: "Password", secret: true},
+	"password": {Label: "Password", Secret: true},
 	"topic":    {Label: "Topic", Hint: "You can use the placeholders {tenant}, {kind}, {deviceId} and {endpoint}."},
-	"format": {Label: "Format", Options: []inputOption{
+	"format": {Label: "Format", Options: []forms.InputOption{
 		{Label: "CloudEvent, with ID, type and time"}, {Value: "data", Label: "Data only"},
 	}},
 
-	"secret":         {Label: "Signing secret", secret: true, Hint: "To generate a new secret, run: echo whsec_$(openssl rand -base64 32)"},
-	"previousSecret": {Label: "Previous signing secret", secret: true, Hint: "During secret rotation, requests are also signed with this secret. To stop that, save a new secret and leave this field empty."},
-	"headers":        {Label: "Headers", Lines: true, kind: headersValue, secret: true, Placeholder: "Authorization: Bearer …", Hint: "One header per line. The headers are stored as secrets, and new headers replace all stored ones."},
-	"batch":          {Label: "Maximum messages per request", kind: numberValue, Hint: "If set, each request contains an array of messages. If empty, each request contains a single message."},
-	"connections":    {Label: "Concurrent requests", kind: numberValue, Hint: "The limit applies to each node. The default is 8."},
+	"secret":         {Label: "Signing secret", Secret: true, Hint: "To generate a new secret, run: echo whsec_$(openssl rand -base64 32)"},
+	"previousSecret": {Label: "Previous signing secret", Secret: true, Hint: "During secret rotation, requests are also signed with this secret. To stop that, save a new secret and leave this field empty."},
+	"headers":        {Label: "Headers", Lines: true, Kind: forms.HeadersValue, Secret: true, Placeholder: "Authorization: Bearer …", Hint: "One header per line. The headers are stored as secrets, and new headers replace all stored ones."},
+	"batch":          {Label: "Maximum messages per request", Kind: forms.NumberValue, Hint: "If set, each request contains an array of messages. If empty, each request contains a single message."},
+	"connections":    {Label: "Concurrent requests", Kind: forms.NumberValue, Hint: "The limit applies to each node. The default is 8."},
 
-	"token":       {Label: "Token", secret: true, Hint: "An alternative to user and password."},
-	"credentials": {Label: "Credentials", Lines: true, secret: true, Hint: "The contents of a .creds file, as an alternative to user and password."},
-	"brokers":     {Label: "More brokers", Lines: true, kind: listValue, Placeholder: "kafka-2.example.com:9092", Hint: "One broker per line. They are used if the first broker is down."},
-	"sasl": {Label: "Login", Options: []inputOption{
+	"token":       {Label: "Token", Secret: true, Hint: "An alternative to user and password."},
+	"credentials": {Label: "Credentials", Lines: true, Secret: true, Hint: "The contents of a .creds file, as an alternative to user and password."},
+	"brokers":     {Label: "More brokers", Lines: true, Kind: forms.ListValue, Placeholder: "kafka-2.example.com:9092", Hint: "One broker per line. They are used if the first broker is down."},
+	"sasl": {Label: "Login", Options: []forms.InputOption{
 		{Label: "None"}, {Value: "plain", Label: "SASL PLAIN"}, {Value: "scram-sha-256", Label: "SCRAM-SHA-256"}, {Value: "scram-sha-512", Label: "SCRAM-SHA-512"},
 	}},
-	"compression": {Label: "Compression", Options: []inputOption{
+	"compression": {Label: "Compression", Options: []forms.InputOption{
 		{Label: "None"}, {Value: "gzip", Label: "gzip"}, {Value: "snappy", Label: "Snappy"}, {Value: "lz4", Label: "LZ4"}, {Value: "zstd", Label: "Zstandard"},
 	}},
 	"schema": {Label: "Schema", Hint: "The schema that contains the tables. If empty, the database user's search path is used."},
-	"to": {Label: "Recipients", Lines: true, kind: listValue, Placeholder: "ops@example.com", Hint: "Up to 20 addresses, one per line, in domains that the server's operator allows. " +
+	"to": {Label: "Recipients", Lines: true, Kind: forms.ListValue, Placeholder: "ops@example.com", Hint: "Up to 20 addresses, one per line, in domains that the server's operator allows. " +
 		"The first alarm is emailed immediately, and later alarms are sent as summaries."},
 
-	"commands":     {Label: "Take commands from the broker", kind: switchValue, Hint: "Anyone who can publish to the command topic can control the devices."},
-	"commandToken": {Label: "API token for commands", secret: true, Hint: "Commands run with this token's permissions, which must include operation:create."},
+	"commands":     {Label: "Take commands from the broker", Kind: forms.SwitchValue, Hint: "Anyone who can publish to the command topic can control the devices."},
+	"commandToken": {Label: "API token for commands", Secret: true, Hint: "Commands run with this token's permissions, which must include operation:create."},
 	"commandTopic": {Label: "Topic of commands", Placeholder: "dormouse/{tenant}/commands", Hint: "Each device's commands use a subtopic one level below this topic."},
 
-	"tls": {Label: "Use TLS", kind: switchValue},
+	"tls": {Label: "Use TLS", Kind: forms.SwitchValue},
 	"ca":  {Label: "Own CA", Lines: true, Hint: "In PEM format. This CA is trusted instead of the system's CAs."},
-	"verify": {Label: "Check of the server's certificate", Hint: "Skip the host name check only if the CA is dedicated to this server, as with Cloud SQL.", Options: []inputOption{
+	"verify": {Label: "Check of the server's certificate", Hint: "Skip the host name check only if the CA is dedicated to this server, as with Cloud SQL.", Options: []forms.InputOption{
 		{Label: "CA and host name"}, {Value: "ca", Label: "CA only"},
 	}},
 	"certificate": {Label: "Client certificate", Lines: true, Hint: "In PEM format."},
-	"key":         {Label: "Key of the client certificate", Lines: true, secret: true, Hint: "In PEM format."},
+	"key":         {Label: "Key of the client certificate", Lines: true, Secret: true, Hint: "In PEM format."},
 }
 
 // field returns the description of a field, with the words of this type of target.
-func (f *targetForm) field(name string) fieldSpec {
+func (f *targetForm) field(name string) forms.FieldSpec {
 	field := subscriptionFields[name]
 	switch name {
 	case "url":
@@ -136,54 +138,32 @@ func (f *targetForm) field(name string) fieldSpec {
 	return field
 }
 
-var kindOptions = []inputOption{
-	{"measurements", "Measurements", "Numeric readings with their units"},
-	{"alarms", "Alarms", "Raised, changed and cleared"},
-	{"events", "Events", "What happened, with a text"},
-	{"values", "Values", "Resource values as devices report them"},
-	{"operations", "Operations", "Each status change, with the result"},
-	{"registrations", "Registrations", "Devices that register or deregister"},
-	{"devices", "Devices", "Added, changed and deleted"},
-	{"checkins", "Check-ins", "Every registration Update from a device"},
+var kindOptions = []forms.InputOption{
+	{Value: "measurements", Label: "Measurements", Hint: "Numeric readings with their units"},
+	{Value: "alarms", Label: "Alarms", Hint: "Raised, changed and cleared"},
+	{Value: "events", Label: "Events", Hint: "What happened, with a text"},
+	{Value: "values", Label: "Values", Hint: "Resource values as devices report them"},
+	{Value: "operations", Label: "Operations", Hint: "Each status change, with the result"},
+	{Value: "registrations", Label: "Registrations", Hint: "Devices that register or deregister"},
+	{Value: "devices", Label: "Devices", Hint: "Added, changed and deleted"},
+	{Value: "checkins", Label: "Check-ins", Hint: "Every registration Update from a device"},
 }
 
-// formatOption returns a member of the API's JSON as the text of its field.
-func formatOption(value any) string {
-	switch value := value.(type) {
-	case nil:
-		return ""
-	case float64:
-		return strconv.FormatFloat(value, 'f', -1, 64)
-	case []any:
-		lines := make([]string, len(value))
-		for i := range value {
-			lines[i] = formatOption(value[i])
-		}
-		return strings.Join(lines, "\n")
-	}
-	return fmt.Sprint(value)
-}
-
-// normalizeText removes what a browser or a clipboard adds to a text: CR, and space around it.
-func normalizeText(text string) string {
-	return strings.TrimSpace(strings.ReplaceAll(text, "\r\n", "\n"))
-}
-
-// parse returns the JSON value for a text that is not empty. Its error repeats no secret.
-func (f *fieldSpec) parse(text string) (any, error) {
-	switch f.kind {
-	case numberValue:
+// parseField returns the JSON value for a text that is not empty. Its error repeats no secret.
+func parseField(f *forms.FieldSpec, text string) (any, error) {
+	switch f.Kind {
+	case forms.NumberValue:
 		n, err := strconv.ParseUint(strings.Join(strings.Fields(text), ""), 10, 31)
 		if err != nil {
-			return nil, fmt.Errorf("“%s” is not valid: it must be a whole number of at most two billion", clipText(text, 40))
+			return nil, fmt.Errorf("“%s” is not valid: it must be a whole number of at most two billion", prose.Clip(text, 40))
 		}
 		return n, nil
-	case switchValue:
+	case forms.SwitchValue:
 		return true, nil
-	case listValue:
+	case forms.ListValue:
 		items := strings.Fields(strings.ReplaceAll(text, ",", " "))
 		return append([]string{}, items...), nil
-	case headersValue:
+	case forms.HeadersValue:
 		return parseHeaders(text)
 	}
 	return text, nil

@@ -1,23 +1,20 @@
-package ui
+package help
 
-func init() {
-	pages["keys"] = page{show: func(*visit) (view, error) {
-		return view{template: "shortcuts", title: "Keys", section: "me"}, nil
-	}}
-	pages["parts"] = page{show: showParts}
-	searchItems.add(menuItem{order: 180, name: "Keys", address: "keys", keywords: "keyboard shortcuts"})
-}
+import (
+	"dormouse/node/ui/internal/kit/statelook"
+	"dormouse/node/ui/internal/kit/web"
+)
 
 // partsPage shows every state icon, as a reference for developers of pages.
-type partsPage struct{ Devices, Operations []state }
+type partsPage struct{ Devices, Operations []statelook.Look }
 
-func showParts(*visit) (view, error) {
+func showParts(*web.Visit) (web.View, error) {
 	p := partsPage{}
-	for _, name := range deviceStateOrder {
-		p.Devices = append(p.Devices, deviceStates[name])
+	for _, name := range statelook.DeviceOrder {
+		p.Devices = append(p.Devices, statelook.Devices[name])
 	}
-	for _, name := range operationStateOrder {
-		p.Operations = append(p.Operations, operationStates[name])
+	for _, name := range statelook.OperationOrder {
+		p.Operations = append(p.Operations, statelook.Operations[name])
 	}
-	return view{template: "component-gallery", title: "Parts", data: p}, nil
+	return web.View{Template: "component-gallery", Title: "Parts", Data: p}, nil
 }

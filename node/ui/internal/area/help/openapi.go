@@ -1,4 +1,4 @@
-package ui
+package help
 
 import (
 	"bytes"
@@ -8,13 +8,9 @@ import (
 	"path"
 	"slices"
 	"strings"
-)
 
-func init() {
-	pages["help/openapi"] = page{show: showOpenAPI}
-	pages["help/openapi/{tag}"] = page{show: showOpenAPI}
-	searchItems.add(menuItem{order: 191, name: "API reference", address: "help/openapi", keywords: "help openapi http rest routes"})
-}
+	"dormouse/node/ui/internal/kit/web"
+)
 
 // openAPIPath is where the API has its OpenAPI document.
 const openAPIPath = "/service/lwm2m-agent/openapi.json"
@@ -85,12 +81,12 @@ type bodyDoc struct {
 }
 
 // showOpenAPI renders the OpenAPI document. Each tag has its own page, which keeps pages light.
-func showOpenAPI(v *visit) (view, error) {
+func showOpenAPI(v *web.Visit) (web.View, error) {
 	var d openAPIDocument
-	if err := v.get(openAPIPath, nil, &d); err != nil {
-		return view{}, err
+	if err := v.Get(openAPIPath, nil, &d); err != nil {
+		return web.View{}, err
 	}
-	v.setRefreshPause(maxRefreshPause)
+	v.SetRefreshPause(web.MaxRefreshPause)
 	p := openAPIPage{About: d.Info.Description, Document: openAPIPath, Tag: v.PathValue("tag")}
 	byTag, schemas := map[string][]operationDoc{}, &schemaWriter{used: map[string]bool{}}
 	for _, address := range slices.Sorted(maps.Keys(d.Paths)) {
@@ -107,13 +103,13 @@ func showOpenAPI(v *visit) (view, error) {
 		}
 	}
 	if p.Tag != "" && p.Operations == nil {
-		return showNotFound(v)
+		return web.ShowNotFound(v)
 	}
 	for _, name := range slices.Sorted(maps.Keys(byTag)) {
 		p.Tags = append(p.Tags, openAPITag{name, byTag[name]})
 	}
 	p.Schemas = schemas.describeUsed(d.Components.Schemas)
-	return view{template: "openapi", title: strings.TrimSuffix("API reference: "+p.Tag, ": "), section: "help", data: p}, nil
+	return web.View{Template: "openapi", Title: strings.TrimSuffix("API reference: "+p.Tag, ": "), Section: "help", Data: p}, nil
 }
 
 // withDetails adds the permission, parameters, bodies and answers of an operation to doc.

@@ -1,4 +1,4 @@
-package ui
+package help
 
 import (
 	"cmp"
@@ -8,6 +8,8 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+
+	"dormouse/node/ui/internal/kit/jsonvalue"
 )
 
 // jsonSchema is the part of a JSON Schema that the API reference shows.
@@ -55,7 +57,7 @@ func (w *schemaWriter) typeOf(s *jsonSchema) (list []typeWord) {
 		return []typeWord{{Schema: path.Base(s.Ref)}}
 	}
 	text := func(text string) { list = append(list, typeWord{Text: text}) }
-	text(strings.ReplaceAll(auditValue(s.Type), ", ", " or "))
+	text(strings.ReplaceAll(jsonvalue.Format(s.Type), ", ", " or "))
 	if items := w.typeOf(s.Items); items != nil {
 		text(" of ")
 		list = append(list, items...)
@@ -111,7 +113,7 @@ func describePattern(pattern string) string {
 func (s *jsonSchema) limits() string {
 	var values []string
 	for _, v := range s.Enum {
-		values = append(values, unquoteJSON(v))
+		values = append(values, jsonvalue.Unquote(v))
 	}
 	var b strings.Builder
 	for _, part := range [][2]string{

@@ -1,8 +1,12 @@
-package ui
+package objects
 
 import (
 	"slices"
 	"strings"
+
+	"dormouse/node/ui/internal/kit/forms"
+	"dormouse/node/ui/internal/kit/operationview"
+	"dormouse/node/ui/internal/kit/web"
 )
 
 // compositeForm builds the form that reads or observes several resources of an instance in one
@@ -11,21 +15,21 @@ func compositeForm(o *instanceView) *objectForm {
 	f := &objectForm{
 		Do: "composite", Title: "Read or observe several resources in one request", Path: o.Path, Button: "Send",
 		Hint:   "The device must support the composite operations of LwM2M 1.1.",
-		Fields: []formInput{{Name: "verb", Label: "What to do", Options: []pageLink{{"cread", "Read"}, {"cobserve", "Observe"}}}},
+		Fields: []formInput{{Name: "verb", Label: "What to do", Options: []web.Link{{Name: "cread", Address: "Read"}, {Name: "cobserve", Address: "Observe"}}}},
 	}
 	for _, row := range slices.Concat(o.Rows, o.More) {
 		if row.Read {
-			f.Ticks = append(f.Ticks, choice{Value: row.Path, Name: row.Name})
+			f.Ticks = append(f.Ticks, forms.Choice{Value: row.Path, Name: row.Name})
 		}
 	}
 	return f
 }
 
-func sendComposite(v *visit) (string, error) {
+func sendComposite(v *web.Visit) (string, error) {
 	if len(v.PostForm["paths"]) == 0 {
-		return "", invalidInput("Select at least one resource.")
+		return "", web.InvalidInput("Select at least one resource.")
 	}
-	return submitCommand(v, v.PostFormValue("verb")+" "+strings.Join(v.PostForm["paths"], " "))
+	return operationview.SubmitCommand(v, v.PostFormValue("verb")+" "+strings.Join(v.PostForm["paths"], " "))
 }
 
 // compositeView is a composite observation as the page shows it.

@@ -1,4 +1,4 @@
-package ui
+package objects
 
 import (
 	"slices"
@@ -9,6 +9,10 @@ import (
 	"dormouse/codec/lwm2m"
 	"dormouse/internal/util/timing"
 	"dormouse/node/client"
+	"dormouse/node/ui/internal/kit/devicepage"
+	"dormouse/node/ui/internal/kit/objectmodel"
+	"dormouse/node/ui/internal/kit/operationview"
+	"dormouse/node/ui/internal/kit/web"
 	"dormouse/node/ui/words"
 )
 
@@ -19,8 +23,8 @@ type instanceView struct {
 	Instance          bool // false if the device has no instance of the object
 	Known             bool // the object has a definition
 	Multiple          bool
-	Says              phrase // how old the values are
-	Outcome           *rowStatus
+	Says              web.Phrase // how old the values are
+	Outcome           *operationview.RowStatus
 	Observed          bool
 	Unconfirmed       string // why the observation of the instance cannot be called active, or ""
 	Rows, More        []resourceView
@@ -32,30 +36,30 @@ type instanceView struct {
 // resourceView is the row of a resource in an instanceView.
 type resourceView struct {
 	ID, Name, Path, About string
-	Values                []valueView
+	Values                []objectmodel.ValueView
 	Outdated              bool         // a command may have changed the value since
 	Age                   words.Moment // set if the value is older than the others
-	Outcome               *rowStatus
+	Outcome               *operationview.RowStatus
 	Read, Write, Run      bool
 	Observe, Observed     bool
 	Unconfirmed           string // why the observation cannot be called active, or ""
 	Since                 words.Moment
 	Conditions            string
-	Says                  string     // the notification attributes as text
-	AutoObserve           *rowStatus // status of the automatic observation, or nil
+	Says                  string                   // the notification attributes as text
+	AutoObserve           *operationview.RowStatus // status of the automatic observation, or nil
 	Form                  *objectForm
-	definition            resourceDefinition
+	definition            objectmodel.ResourceDefinition
 }
 
 // instanceData holds the data from which an instanceView is built.
 type instanceData struct {
-	device       *device
-	object       *deviceObject
+	device       *devicepage.Device
+	object       *objectmodel.DeviceObject
 	at           lwm2m.Path
-	values       []lastValue
-	operations   []operation
+	values       []objectmodel.LastValue
+	operations   []operationview.Operation
 	attributes   map[string]string
-	autoObserved []autoObserved
+	autoObserved []objectmodel.AutoObserved
 	clock        words.Clock
 }
 
@@ -63,9 +67,9 @@ type instanceData struct {
 // resource, it may lack that resource. Such a row goes to More, which the page folds away.
 func newInstanceView(f *instanceData) *instanceView {
 	o := &instanceView{
-		Name: objectName(f.object), Path: f.at.String(), About: f.object.Description, Number: f.object.ObjectID,
+		Name: objectmodel.ObjectName(f.object), Path: f.at.String(), About: f.object.Description, Number: f.object.ObjectID,
 		Instance: f.at.IsInstance(), Known: f.object.Name != "", Multiple: f.object.MultipleInstances,
-		Conditions: f.attributes[f.at.String()], Outcome: rowStatusAt(f.operations, f.at, f.clock),
+		Conditions: f.attributes[f.at.String()], Outcome: operationview.RowStatusAt(f.operations, f.at, f.clock),
 	}
 	if !o.Instance {
 		return o
@@ -79,7 +83,7 @@ func newInstanceView(f *instanceData) *instanceView {
 		newest = timing.Max(newest, v.Time)
 	}
 	if !newest.IsZero() {
-		o.Says = phrase{"Last values reported by the device, ", f.clock.Moment(newest), asTime, "."}
+		o.Says = web.Phrase{Before: "Last values reported by the device, ", At: f.clock.Moment(newest), As: web.AsTime, After: "."}
 	}
 	for _, r := range f.resources() {
 		row := f.newRow(&r, newest)
@@ -95,7 +99,7 @@ func newInstanceView(f *instanceData) *instanceView {
 
 // resources returns the resources of the object's definition, and any others that the device has
 // sent values for.
-func (f *instanceData) resources() []resourceDefinition {
+func (f *instanceData) resources() []objectmodel.ResourceDefinition {
 	list := slices.Clone(f.object.Resources)
 	for _, v := range f.values {
 		p, err := lwm2m.ParsePath(v.Path)
@@ -103,11 +107,11 @@ func (f *instanceData) resources() []resourceDefinition {
 			continue
 		}
 		id := int(p.Resource())
-		if !slices.ContainsFunc(list, func(r resourceDefinition) bool { return r.ID == id }) {
-			list = append(list, resourceDefinition{ID: id, Name: "Resource " + strconv.Itoa(id), Operations: "RW", MultipleInstances: p.IsResourceInstance()})
+		if !slices.ContainsFunc(list, func(r objectmodel.ResourceDefinition) bool { return r.ID == id }) {
+			list = append(list, objectmodel.ResourceDefinition{ID: id, Name: "Resource " + strconv.Itoa(id), Operations: "RW", MultipleInstances: p.IsResourceInstance()})
 		}
 	}
-	slices.SortFunc(list, func(a, b resourceDefinition) int { return a.ID - b.ID })
+	slices.SortFunc(list, func(a, b objectmodel.ResourceDefinition) int { return a.ID - b.ID })
 	return list
 }
 
@@ -116,15 +120,15 @@ func (f *instanceData) resources() []resourceDefinition {
 const staleValueAge = time.Minute
 
 // newRow builds the row of a resource, with its values, buttons, observation and last operation.
-func (f *instanceData) newRow(r *resourceDefinition, newest time.Time) resourceView {
+func (f *instanceData) newRow(r *objectmodel.ResourceDefinition, newest time.Time) resourceView {
 	path := f.at.Child(uint16(r.ID))
 	row := resourceView{
 		ID: strconv.Itoa(r.ID), Name: r.Name, Path: path.String(), About: r.Description, definition: *r,
-		Read: r.allows("R"), Write: r.allows("W"), Run: r.allows("E"), Observe: r.allows("R"),
-		Outcome: rowStatusAt(f.operations, path, f.clock), Conditions: f.attributes[path.String()],
+		Read: r.Allows("R"), Write: r.Allows("W"), Run: r.Allows("E"), Observe: r.Allows("R"),
+		Outcome: operationview.RowStatusAt(f.operations, path, f.clock), Conditions: f.attributes[path.String()],
 	}
-	row.Says, row.AutoObserve = describeAttributes(row.Conditions), autoObserveStatus(f.autoObserved, path, f.clock)
-	autoObserveFailed := slices.ContainsFunc(f.autoObserved, func(a autoObserved) bool { return a.failed() && a.Path == row.Path })
+	row.Says, row.AutoObserve = describeAttributes(row.Conditions), objectmodel.AutoObserveStatus(f.autoObserved, path, f.clock)
+	autoObserveFailed := slices.ContainsFunc(f.autoObserved, func(a objectmodel.AutoObserved) bool { return a.Failed() && a.Path == row.Path })
 	if o := f.observationOf(path); o != nil && !autoObserveFailed {
 		row.Observed, row.Since, row.Unconfirmed = true, f.clock.Moment(o.Since), f.whyUnconfirmed(o)
 	}
@@ -133,7 +137,7 @@ func (f *instanceData) newRow(r *resourceDefinition, newest time.Time) resourceV
 		if err != nil || !path.Contains(p) {
 			continue
 		}
-		shown := newValueView(&v, r.Units, f.device.ID, f.clock)
+		shown := objectmodel.NewValueView(&v, r.Units, f.device.ID, f.clock)
 		if p.IsResourceInstance() {
 			shown.Of = strconv.Itoa(int(p.ResourceInstance()))
 		}

@@ -1,14 +1,10 @@
-package ui
+package objects
 
 import (
 	"bytes"
-	"cmp"
 	"encoding/json"
-	"fmt"
 	"io"
-	"maps"
 	"mime/multipart"
-	"net/http"
 	"net/url"
 	"slices"
 	"strconv"
@@ -18,57 +14,35 @@ import (
 	"dormouse/actors/command"
 	"dormouse/codec/lwm2m"
 	"dormouse/codec/platform"
+	"dormouse/node/ui/internal/kit/desiredstate"
+	"dormouse/node/ui/internal/kit/devicepage"
+	"dormouse/node/ui/internal/kit/jsonvalue"
+	"dormouse/node/ui/internal/kit/objectmodel"
+	"dormouse/node/ui/internal/kit/operationview"
+	"dormouse/node/ui/internal/kit/recording"
+	"dormouse/node/ui/internal/kit/web"
 	"dormouse/node/ui/words"
 )
-
-// invalidInput returns a status 422 error about the user's input.
-func invalidInput(format string, args ...any) *pageError {
-	return &pageError{Status: http.StatusUnprocessableEntity, Message: fmt.Sprintf(format, args...)}
-}
 
 // maxWriteFormBytes limits a form with a file that is written to a device.
 const maxWriteFormBytes = command.MaxFile + 1<<20
 
-// operationActions holds the actions of every page that shows operations of a device.
-var operationActions = map[string]formAction{"run": runCommandLine, "back": cancelOperation}
-
 // objectActions holds all actions of the objects page.
-var objectActions = mergeActions(deviceHeaderActions, operationActions, map[string]formAction{
+var objectActions = web.MergeActions(devicepage.HeaderActions, operationview.Actions, map[string]web.FormAction{
 	"write": writeValue, "execute": executeResource, "when": setNotificationAttributes, "create": createInstance, "composite": sendComposite,
-	"record": recordOfDevice,
+	"record": recording.RecordOfDevice,
 })
 
-func mergeActions(all ...map[string]formAction) map[string]formAction {
-	list := map[string]formAction{}
-	for _, some := range all {
-		maps.Copy(list, some)
-	}
-	return list
-}
-
-// submitCommand queues a command text for the page's device. It returns the page's URL without the
-// query, which closes any open form.
-func submitCommand(v *visit, text string) (string, error) {
-	_, err := v.queueCommand(v.PathValue("id"), text)
-	return v.URL.Path, err
-}
-
-func runCommandLine(v *visit) (string, error) { return submitCommand(v, v.PostFormValue("line")) }
-
-func cancelOperation(v *visit) (string, error) {
-	return v.URL.RequestURI(), v.api().CancelOperation(v.Context(), v.PostFormValue("operation"))
-}
-
-func executeResource(v *visit) (string, error) {
-	return submitCommand(v, strings.TrimSpace("execute "+v.PostFormValue("path")+" "+v.PostFormValue("arguments")))
+func executeResource(v *web.Visit) (string, error) {
+	return operationview.SubmitCommand(v, strings.TrimSpace("execute "+v.PostFormValue("path")+" "+v.PostFormValue("arguments")))
 }
 
 // writeValue queues a write of the typed value or the uploaded file. If the resource is readable,
 // it also reads the value back.
-func writeValue(v *visit) (string, error) {
+func writeValue(v *web.Visit) (string, error) {
 	path, err := lwm2m.ParsePath(v.PostFormValue("path"))
 	if err != nil || !path.IsResource() {
-		return "", invalidInput("%q is not a valid resource path.", v.PostFormValue("path"))
+		return "", web.InvalidInput("%q is not a valid resource path.", v.PostFormValue("path"))
 	}
 	if v.PostForm.Has("keep") {
 		return keepTypedValue(v, path)
@@ -78,7 +52,7 @@ func writeValue(v *visit) (string, error) {
 		defer file.Close()
 		line, err = writeFileCommand(v, path, header.Filename, file)
 	} else {
-		line, err = writeCommand(path, v.PostFormValue("type"), formValues(v), v.clock)
+		line, err = writeCommand(path, v.PostFormValue("type"), formValues(v), v.Clock)
 	}
 	if err != nil {
 		return "", err
@@ -86,31 +60,31 @@ func writeValue(v *visit) (string, error) {
 	if v.PostFormValue("reads") == "yes" {
 		line += "\nread " + path.String()
 	}
-	return submitCommand(v, line)
+	return operationview.SubmitCommand(v, line)
 }
 
 // keepTypedValue leads to the preview of having the device keep the typed value.
-func keepTypedValue(v *visit, path lwm2m.Path) (string, error) {
-	if problem := whyNotKept(path, v.site.Definitions(v.user.Tenant)); problem != "" { // a secret must not get into a URL
-		return "", invalidInput("%s", problem)
+func keepTypedValue(v *web.Visit, path lwm2m.Path) (string, error) {
+	if problem := desiredstate.WhyNotKept(path, v.Site.Definitions(v.User.Tenant)); problem != "" { // a secret must not get into a URL
+		return "", web.InvalidInput("%s", problem)
 	}
 	params := url.Values{"device": {v.PathValue("id")}, "preview": {"yes"}}
 	for instance, typed := range formValues(v) {
 		if instance != "" && typed == "" {
 			continue
 		}
-		text, err := commandValue(v.PostFormValue("type"), typed, v.clock)
+		text, err := commandValue(v.PostFormValue("type"), typed, v.Clock)
 		if err != nil {
 			return "", err
 		}
 		params.Set(strings.TrimSuffix("value"+path.String()+"/"+instance, "/"), text)
 	}
-	return Root + "devices/keep?" + params.Encode(), nil
+	return web.Root + "devices/keep?" + params.Encode(), nil
 }
 
 // formValues returns the values of the write form by resource instance ID. A single value has the
 // key "".
-func formValues(v *visit) map[string]string {
+func formValues(v *web.Visit) map[string]string {
 	typed := map[string]string{}
 	for name := range v.PostForm {
 		if instance, is := strings.CutPrefix(name, "value."); is {
@@ -130,7 +104,7 @@ func writeCommand(path lwm2m.Path, kind string, typed map[string]string, c words
 			return "writeb " + path.String() + " " + text, err
 		}
 		if kind == "String" || text == "" || strings.ContainsAny(text, " \t\"") {
-			text = readableJSON(text)
+			text = jsonvalue.Encode(text)
 		}
 		return "write " + path.String() + " " + text, nil
 	}
@@ -164,16 +138,16 @@ func commandValue(kind, text string, c words.Clock) (string, error) {
 	case "String", "":
 		return text, nil
 	case "Time":
-		at, err := time.ParseInLocation("2006-01-02T15:04:05", withSeconds(text), zoneOf(c))
+		at, err := time.ParseInLocation("2006-01-02T15:04:05", withSeconds(text), web.ZoneOf(c))
 		if err != nil {
-			return "", invalidInput("%q is not a valid date and time.", text)
+			return "", web.InvalidInput("%q is not a valid date and time.", text)
 		}
 		return at.UTC().Format(time.RFC3339), nil
 	}
 	text = strings.TrimSpace(text)
 	known, _ := lwm2m.ParseKind(kind)
 	if _, err := command.ParseValue(known, text); err != nil {
-		return "", invalidInput("%s.", strings.TrimPrefix(err.Error(), "command: "))
+		return "", web.InvalidInput("%s.", strings.TrimPrefix(err.Error(), "command: "))
 	}
 	return text, nil
 }
@@ -193,7 +167,7 @@ func localTime(text string, c words.Clock) string {
 	if err != nil {
 		return ""
 	}
-	return at.In(zoneOf(c)).Format("2006-01-02T15:04:05")
+	return at.In(web.ZoneOf(c)).Format("2006-01-02T15:04:05")
 }
 
 // jsonValue converts a text to JSON. It is quoted if the data type is String, or if it is no valid
@@ -202,12 +176,12 @@ func jsonValue(kind, text string) json.RawMessage {
 	if kind != "String" && json.Valid([]byte(text)) {
 		return json.RawMessage(text)
 	}
-	return json.RawMessage(readableJSON(text))
+	return json.RawMessage(jsonvalue.Encode(text))
 }
 
 // writeFileCommand stores a file in the inventory, and returns the command that writes it to the
 // resource.
-func writeFileCommand(v *visit, path lwm2m.Path, name string, file io.Reader) (string, error) {
+func writeFileCommand(v *web.Visit, path lwm2m.Path, name string, file io.Reader) (string, error) {
 	var b bytes.Buffer
 	form := multipart.NewWriter(&b)
 	object, _ := json.Marshal(map[string]string{"name": name, "type": "application/octet-stream"})
@@ -217,11 +191,11 @@ func writeFileCommand(v *visit, path lwm2m.Path, name string, file io.Reader) (s
 		_, err = io.Copy(part, file)
 	}
 	if err != nil {
-		return "", invalidInput("The file cannot be read: %v.", err)
+		return "", web.InvalidInput("The file cannot be read: %v.", err)
 	}
 	_ = form.Close()
 	var stored struct{ ID string }
-	if err := v.post(platform.BinariesPath, form.FormDataContentType(), &b, &stored); err != nil {
+	if err := v.Post(platform.BinariesPath, form.FormDataContentType(), &b, &stored); err != nil {
 		return "", err
 	}
 	return "writeb " + path.String() + " binary:" + stored.ID, nil
@@ -229,7 +203,7 @@ func writeFileCommand(v *visit, path lwm2m.Path, name string, file io.Reader) (s
 
 // setNotificationAttributes queues commands that write the form's notification attributes and then
 // observe the path.
-func setNotificationAttributes(v *visit) (string, error) {
+func setNotificationAttributes(v *web.Visit) (string, error) {
 	path := v.PostFormValue("path")
 	var attributes []string
 	for _, c := range notificationAttributes {
@@ -244,16 +218,16 @@ func setNotificationAttributes(v *visit) (string, error) {
 	if len(attributes) > 0 {
 		line = "writeattr " + path + " " + strings.Join(attributes, "&") + "\n" + line
 	}
-	return submitCommand(v, line)
+	return operationview.SubmitCommand(v, line)
 }
 
 // createInstance queues the command that creates an object instance with the form's values.
-func createInstance(v *visit) (string, error) {
+func createInstance(v *web.Visit) (string, error) {
 	object, err := strconv.Atoi(strings.TrimPrefix(v.PostFormValue("path"), "/"))
 	if err != nil {
-		return "", invalidInput("%q is not a valid object path.", v.PostFormValue("path"))
+		return "", web.InvalidInput("%q is not a valid object path.", v.PostFormValue("path"))
 	}
-	found, err := v.deviceObjects(v.PathValue("id"), object)
+	found, err := objectmodel.LoadObjects(v, v.PathValue("id"), object)
 	if err != nil {
 		return "", err
 	}
@@ -261,8 +235,8 @@ func createInstance(v *visit) (string, error) {
 	if number := v.PostFormValue("id"); number != "" {
 		values["id"] = jsonValue("Integer", number)
 	}
-	var resources []resourceDefinition
-	if i := slices.IndexFunc(found.Objects, func(o deviceObject) bool { return o.ObjectID == object }); i >= 0 {
+	var resources []objectmodel.ResourceDefinition
+	if i := slices.IndexFunc(found.Objects, func(o objectmodel.DeviceObject) bool { return o.ObjectID == object }); i >= 0 {
 		resources = found.Objects[i].Resources
 	}
 	for _, r := range resources {
@@ -270,7 +244,7 @@ func createInstance(v *visit) (string, error) {
 		if typed == "" {
 			continue
 		}
-		text, err := commandValue(r.Type, typed, v.clock)
+		text, err := commandValue(r.Type, typed, v.Clock)
 		if err != nil {
 			return "", err
 		}
@@ -284,7 +258,5 @@ func createInstance(v *visit) (string, error) {
 		}
 		line += " " + string(body)
 	}
-	return submitCommand(v, line)
+	return operationview.SubmitCommand(v, line)
 }
-
-func zoneOf(c words.Clock) *time.Location { return cmp.Or(c.Zone, time.UTC) }

@@ -1,9 +1,7 @@
-package ui
+package objects
 
 import (
-	"cmp"
 	"net/url"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -11,6 +9,11 @@ import (
 	"dormouse/actors/access"
 	"dormouse/codec/lwm2m"
 	"dormouse/node/internal/front/hazard"
+	"dormouse/node/ui/internal/kit/desiredstate"
+	"dormouse/node/ui/internal/kit/forms"
+	"dormouse/node/ui/internal/kit/jsonvalue"
+	"dormouse/node/ui/internal/kit/objectmodel"
+	"dormouse/node/ui/internal/kit/web"
 	"dormouse/node/ui/words"
 )
 
@@ -23,7 +26,7 @@ type objectForm struct {
 	Type         string // data type of the value
 	Reads        bool   // read the value back after the write
 	Fields       []formInput
-	Ticks        []choice // checkboxes for paths
+	Ticks        []forms.Choice // checkboxes for paths
 	Button       string
 	Danger       bool
 	File         bool // the form accepts a file as the value
@@ -38,12 +41,12 @@ type objectForm struct {
 type formInput struct {
 	Name, Label, Kind, Value string
 	Min, Max, Step, Pattern  string
-	Options                  []pageLink // pairs of value and label
+	Options                  []web.Link // pairs of value and label
 	Size                     int
 }
 
 // openForm attaches the form that the URL names to its resource or to the instance.
-func (o *instanceView) openForm(v *visit, object *deviceObject, values []lastValue) {
+func (o *instanceView) openForm(v *web.Visit, object *objectmodel.DeviceObject, values []objectmodel.LastValue) {
 	q := v.URL.Query()
 	rows := [][]resourceView{o.Rows, o.More}
 	for _, list := range rows {
@@ -52,10 +55,10 @@ func (o *instanceView) openForm(v *visit, object *deviceObject, values []lastVal
 			switch row.ID {
 			case q.Get("write"):
 				if row.Write {
-					row.Form = writeForm(row, values, v.clock)
-					row.Form.File = row.definition.Type == "Opaque" && v.can(access.BinaryWrite)
+					row.Form = writeForm(row, values, v.Clock)
+					row.Form.File = row.definition.Type == "Opaque" && v.Can(access.BinaryWrite)
 					path, err := lwm2m.ParsePath(row.Path)
-					row.Form.CanKeep = err == nil && v.desiredFormAddress() != "" && whyNotKept(path, v.site.Definitions(v.user.Tenant)) == ""
+					row.Form.CanKeep = err == nil && desiredstate.FormAddress(v) != "" && desiredstate.WhyNotKept(path, v.Site.Definitions(v.User.Tenant)) == ""
 				}
 			case q.Get("run"):
 				if row.Run {
@@ -85,22 +88,20 @@ func (o *instanceView) openForm(v *visit, object *deviceObject, values []lastVal
 
 // restoreInput sets the form's way back, and puts the user's input back if posting it failed. The
 // form may be nil.
-func (f *objectForm) restoreInput(v *visit) {
+func (f *objectForm) restoreInput(v *web.Visit) {
 	if f == nil {
 		return
 	}
 	f.Back = v.URL.Path
 	for i := range f.Fields {
-		if typed, is := v.PostForm[f.Fields[i].Name]; is && v.formError != nil && v.PostFormValue("path") == f.Path {
+		if typed, is := v.PostForm[f.Fields[i].Name]; is && v.FormError != nil && v.PostFormValue("path") == f.Path {
 			f.Fields[i].Value = typed[0]
 		}
 	}
 }
 
-var numberRange = regexp.MustCompile(`^(-?\d+(?:\.\d+)?)(?:\.\.|-)(-?\d+(?:\.\d+)?)$`)
-
 // newValueInput returns an input field that suits the resource's data type and range.
-func newValueInput(r *resourceDefinition, name, label, value string, c words.Clock) formInput {
+func newValueInput(r *objectmodel.ResourceDefinition, name, label, value string, c words.Clock) formInput {
 	f := formInput{Name: name, Label: label, Value: value, Kind: "text", Size: 24}
 	switch r.Type {
 	case "Integer", "Unsigned Integer", "Unsigned", "Float":
@@ -108,11 +109,11 @@ func newValueInput(r *resourceDefinition, name, label, value string, c words.Clo
 		if r.Type == "Float" {
 			f.Step = "any"
 		}
-		if m := numberRange.FindStringSubmatch(r.Range); m != nil {
+		if m := objectmodel.NumberRange.FindStringSubmatch(r.Range); m != nil {
 			f.Min, f.Max = m[1], m[2]
 		}
 	case "Boolean":
-		f.Options = []pageLink{{"true", "Yes"}, {"false", "No"}}
+		f.Options = []web.Link{{Name: "true", Address: "Yes"}, {Name: "false", Address: "No"}}
 	case "Time":
 		f.Kind, f.Step, f.Value = "datetime-local", "1", localTime(value, c)
 	case "Objlnk":
@@ -125,10 +126,10 @@ func newValueInput(r *resourceDefinition, name, label, value string, c words.Clo
 
 // writeForm builds the form that writes a resource, filled in with its last value. A multiple
 // resource gets a field for each instance, and an empty one to add another.
-func writeForm(row *resourceView, values []lastValue, c words.Clock) *objectForm {
+func writeForm(row *resourceView, values []objectmodel.LastValue, c words.Clock) *objectForm {
 	r := &row.definition
 	f := &objectForm{
-		Do: "write", Title: "Write " + row.Name, Path: row.Path, Type: r.Type, Reads: row.Read, Button: "Write", Hint: describeDataType(r),
+		Do: "write", Title: "Write " + row.Name, Path: row.Path, Type: r.Type, Reads: row.Read, Button: "Write", Hint: objectmodel.DescribeDataType(r),
 		LineTemplate: "write " + row.Path + " {value}",
 	}
 	if r.Type == "Opaque" {
@@ -141,9 +142,9 @@ func writeForm(row *resourceView, values []lastValue, c words.Clock) *objectForm
 		if isInstance {
 			n, _ := strconv.Atoi(instance)
 			highest = max(highest, n)
-			f.Fields = append(f.Fields, newValueInput(r, "value."+instance, row.Name+" "+instance, valueText(v.Value), c))
+			f.Fields = append(f.Fields, newValueInput(r, "value."+instance, row.Name+" "+instance, jsonvalue.ResourceText(v.Value), c))
 		} else if v.Path == row.Path {
-			current = valueText(v.Value)
+			current = jsonvalue.ResourceText(v.Value)
 		}
 	}
 	if r.MultipleInstances {
@@ -155,25 +156,6 @@ func writeForm(row *resourceView, values []lastValue, c words.Clock) *objectForm
 	}
 	f.Fields = []formInput{newValueInput(r, "value", "New value of "+row.Name, current, c)}
 	return f
-}
-
-// describeDataType returns a hint on a resource's type, range and unit, such as "Integer, 1 to
-// 1000."
-func describeDataType(r *resourceDefinition) string {
-	text := map[string]string{
-		"": "The data type is unknown, so the text is sent as typed", "Time": "Date and time, in your time zone", "Opaque": "Bytes, two hex digits each",
-		"Objlnk": "Object ID and instance ID, such as 3:0", "Boolean": "Yes or no", "String": "Text",
-	}[r.Type]
-	text = cmp.Or(text, r.Type)
-	if m := numberRange.FindStringSubmatch(r.Range); m != nil {
-		text += ", " + m[1] + " to " + m[2]
-	} else if r.Range != "" {
-		text += ", " + r.Range
-	}
-	if r.Units != "" {
-		text += ", in " + formatUnit(r.Units)
-	}
-	return text + "."
 }
 
 func executeForm(row *resourceView) *objectForm {
@@ -209,18 +191,18 @@ func notificationForm(name, path, conditions string, observed bool) *objectForm 
 
 // createForm builds the form for a new object instance, with a field for each writable single
 // resource that is not opaque.
-func createForm(object *deviceObject) *objectForm {
+func createForm(object *objectmodel.DeviceObject) *objectForm {
 	path := "/" + strconv.Itoa(object.ObjectID)
 	f := &objectForm{
-		Do: "create", Title: "Create an instance of " + objectName(object), Path: path, Button: "Create",
+		Do: "create", Title: "Create an instance of " + objectmodel.ObjectName(object), Path: path, Button: "Create",
 		Hint: "The device chooses the instance ID and any values that you leave empty.",
 	}
 	f.Fields = append(f.Fields, formInput{Name: "id", Label: "Number", Kind: "number", Min: "0", Max: "65534", Step: "1", Size: 8})
 	for _, r := range object.Resources {
-		if r.allows("W") && !r.MultipleInstances && r.Type != "Opaque" {
+		if r.Allows("W") && !r.MultipleInstances && r.Type != "Opaque" {
 			field := newValueInput(&r, "r."+strconv.Itoa(r.ID), r.Name, "", words.Clock{})
 			if r.Type == "Boolean" {
-				field.Options = slices.Insert(field.Options, 0, pageLink{})
+				field.Options = slices.Insert(field.Options, 0, web.Link{})
 			}
 			f.Fields = append(f.Fields, field)
 		}

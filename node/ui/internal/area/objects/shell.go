@@ -1,4 +1,4 @@
-package ui
+package objects
 
 import (
 	"errors"
@@ -9,12 +9,12 @@ import (
 	"dormouse/actors/access"
 	"dormouse/actors/command"
 	"dormouse/node/internal/front/hazard"
+	"dormouse/node/ui/internal/kit/commandform"
+	"dormouse/node/ui/internal/kit/devicepage"
+	"dormouse/node/ui/internal/kit/operationview"
+	"dormouse/node/ui/internal/kit/prose"
+	"dormouse/node/ui/internal/kit/web"
 )
-
-func init() {
-	pages["devices/{id}/shell"] = page{show: showShell, actions: mergeActions(operationActions, map[string]formAction{"enter": enterCommand})}
-	deviceTabs.add(menuItem{order: 60, name: "Shell", address: "shell", needs: access.OperationCreate})
-}
 
 // These limit the operations that the shell shows, the lines of each, and the characters of a line
 // or its result. The page of an operation shows the rest.
@@ -26,19 +26,19 @@ const (
 
 // shellPage shows a device's recent commands with their results, and a field for the next one.
 type shellPage struct {
-	Top      *deviceHeader
+	Top      *devicepage.Header
 	Results  []shellEntry // newest last
 	Typed    string       // the posted text, if it was not sent
 	Wrong    *shellError
 	Warning  string // about the hazardous commands of Typed
 	Help     []shellHelp
-	SendTime phrase
-	Seen     string // see markSeen
+	SendTime web.Phrase
+	Seen     string // see devicepage.MarkSeen
 	CanAsk   bool
 }
 
 type shellEntry struct {
-	operationView
+	operationview.View
 	Hidden           int  // number of lines that are left out
 	LinesShowOutcome bool // no sentence on the operation's status is needed
 }
@@ -51,57 +51,52 @@ type shellError struct {
 
 // showShell shows the recent operations. If the posted text was not sent, it adds the requested
 // help or the syntax error.
-func showShell(v *visit) (view, error) {
-	if !v.can(access.OperationCreate) {
-		return view{}, &pageError{Status: http.StatusForbidden, Message: "You do not have permission to send commands to devices. This requires the operator role."}
+func showShell(v *web.Visit) (web.View, error) {
+	if !v.Can(access.OperationCreate) {
+		return web.View{}, &web.Error{Status: http.StatusForbidden, Message: "You do not have permission to send commands to devices. This requires the operator role."}
 	}
-	top, err := loadDeviceHeader(v, "shell")
+	top, err := devicepage.LoadHeader(v, "shell")
 	if err != nil {
-		return view{}, err
+		return web.View{}, err
 	}
-	list, err := v.deviceOperations(top.Device.ID, shellOperations)
+	list, err := operationview.LoadOfDevice(v, top.Device.ID, shellOperations)
 	if err != nil {
-		return view{}, err
+		return web.View{}, err
 	}
-	p := &shellPage{Top: top, CanAsk: true, SendTime: describeSendTime(top.Status.Rhythm, top.next, v.clock), Seen: v.markSeen(top.Device.ID, list)}
+	p := &shellPage{Top: top, CanAsk: true, SendTime: devicepage.DescribeSendTime(top.Status.Rhythm, top.Next, v.Clock), Seen: devicepage.MarkSeen(v, top.Device.ID, list)}
 	for _, o := range slices.Backward(list) {
-		p.Results = append(p.Results, newShellEntry(&o, newOperationView(&o, v.clock)))
+		p.Results = append(p.Results, newShellEntry(&o, operationview.New(&o, v.Clock)))
 	}
-	if typed := shellText(v); typed != "" {
+	if typed := commandform.ShellText(v); typed != "" {
 		if p.Help = shellHelpFor(typed); p.Help == nil {
-			p.Typed, p.Wrong, p.Warning = typed, findShellError(typed), v.hazardWarning(hazard.Interrupts)
+			p.Typed, p.Wrong, p.Warning = typed, findShellError(typed), commandform.HazardWarning(v, hazard.Interrupts)
 		} else if top.Gateway != nil && len(p.Help) > 1 {
-			p.Help = slices.DeleteFunc(p.Help, func(h shellHelp) bool { return isGatewayCommand(h.Name) })
+			p.Help = slices.DeleteFunc(p.Help, func(h shellHelp) bool { return devicepage.IsGatewayCommand(h.Name) })
 		}
 	}
-	return view{template: "shell", title: "Shell, " + top.Device.Name, section: "devices", data: p}, nil
+	return web.View{Template: "shell", Title: "Shell, " + top.Device.Name, Section: "devices", Data: p}, nil
 }
 
 // newShellEntry shortens the view of an operation to what the shell shows.
-func newShellEntry(o *operation, opView operationView) shellEntry {
-	e := shellEntry{operationView: opView, Hidden: max(0, len(opView.Lines)-shellLines)}
+func newShellEntry(o *operationview.Operation, opView operationview.View) shellEntry {
+	e := shellEntry{View: opView, Hidden: max(0, len(opView.Lines)-shellLines)}
 	e.Lines = e.Lines[:len(e.Lines)-e.Hidden]
-	e.LinesShowOutcome = o.stateKey() == "SUCCESSFUL"
+	e.LinesShowOutcome = o.StateKey() == "SUCCESSFUL"
 	for i := range e.Lines {
 		l := &e.Lines[i]
-		l.Text, l.Result = clipText(l.Text, shellResult), clipText(l.Result, shellResult)
-		e.LinesShowOutcome = e.LinesShowOutcome || l.Failed && o.stateKey() == "FAILED"
+		l.Text, l.Result = prose.Clip(l.Text, shellResult), prose.Clip(l.Result, shellResult)
+		e.LinesShowOutcome = e.LinesShowOutcome || l.Failed && o.StateKey() == "FAILED"
 	}
 	return e
 }
 
-// shellText returns the posted command text, with the browser's CR LF turned into LF.
-func shellText(v *visit) string {
-	return normalizeText(v.PostFormValue("text"))
-}
-
 // enterCommand queues the posted text, unless it asks for help, has a syntax error or needs a warning first.
-func enterCommand(v *visit) (string, error) {
-	text := shellText(v)
-	if text == "" || shellHelpFor(text) != nil || findShellError(text) != nil || v.mustWarn(hazard.Interrupts) {
-		return "", errShowFormAgain
+func enterCommand(v *web.Visit) (string, error) {
+	text := commandform.ShellText(v)
+	if text == "" || shellHelpFor(text) != nil || findShellError(text) != nil || commandform.MustWarn(v, hazard.Interrupts) {
+		return "", web.ErrShowFormAgain
 	}
-	return submitCommand(v, text)
+	return operationview.SubmitCommand(v, text)
 }
 
 // findShellError returns the first syntax error of a text, or nil.

@@ -1,4 +1,4 @@
-package ui
+package objects
 
 import (
 	"encoding/json"
@@ -10,11 +10,11 @@ import (
 	"dormouse/actors/command"
 	"dormouse/codec/lwm2m"
 	"dormouse/codec/platform"
+	"dormouse/node/ui/internal/kit/devicepage"
+	"dormouse/node/ui/internal/kit/objectmodel"
+	"dormouse/node/ui/internal/kit/prose"
+	"dormouse/node/ui/internal/kit/web"
 )
-
-func init() {
-	pages["devices/{id}/shell/complete"] = page{send: sendCompletions}
-}
 
 // maxCompletions limits the completions of a word.
 const maxCompletions = 20
@@ -26,21 +26,21 @@ type completion struct {
 }
 
 // sendCompletions answers ?line= with the completions of the line's last word, as JSON.
-func sendCompletions(v *visit, w http.ResponseWriter) error {
-	v, cancel := withTimeout(v, pageTimeout)
+func sendCompletions(v *web.Visit, w http.ResponseWriter) error {
+	v, cancel := web.WithTimeout(v, web.PageTimeout)
 	defer cancel()
 	id, line := url.PathEscape(v.PathValue("id")), v.URL.Query().Get("line")
-	var found deviceObjects
-	if err := v.get(platform.DeviceAddress(id, "objects"), url.Values{"withResources": {"true"}}, &found); err != nil {
+	var found objectmodel.DeviceObjects
+	if err := v.Get(platform.DeviceAddress(id, "objects"), url.Values{"withResources": {"true"}}, &found); err != nil {
 		return err
 	}
-	c := shellCompleter{found.Objects, func(at lwm2m.Path) []lastValue {
-		values, _ := v.valuesBelow(id, at) // an error only loses a suggestion
+	c := shellCompleter{found.Objects, func(at lwm2m.Path) []objectmodel.LastValue {
+		values, _ := objectmodel.LoadValuesBelow(v, id, at) // an error only loses a suggestion
 		return values
 	}}
 	offers := c.complete(line)
-	refused := func(o completion) bool { return isGatewayCommand(strings.TrimSpace(o.Text)) }
-	if slices.ContainsFunc(offers, refused) && v.isEndDevice(id) {
+	refused := func(o completion) bool { return devicepage.IsGatewayCommand(strings.TrimSpace(o.Text)) }
+	if slices.ContainsFunc(offers, refused) && devicepage.IsEndDevice(v, id) {
 		offers = slices.DeleteFunc(offers, refused)
 	}
 	w.Header().Set("Content-Type", "application/json")
@@ -49,8 +49,8 @@ func sendCompletions(v *visit, w http.ResponseWriter) error {
 
 // shellCompleter completes commands, then paths by number or by name, then values.
 type shellCompleter struct {
-	objects    []deviceObject
-	lastValues func(lwm2m.Path) []lastValue
+	objects    []objectmodel.DeviceObject
+	lastValues func(lwm2m.Path) []objectmodel.LastValue
 }
 
 // complete returns the completions of the last word of a line. The command and the word's position
@@ -125,7 +125,7 @@ func (c shellCompleter) pathCompletions(verb, word string) []completion {
 	}
 	for i := range c.objects {
 		o := &c.objects[i]
-		object, name := lwm2m.NewPath(uint16(o.ObjectID)), objectName(o)
+		object, name := lwm2m.NewPath(uint16(o.ObjectID)), objectmodel.ObjectName(o)
 		if verb == "create" || len(o.Instances) == 0 && !resourcesOnly {
 			offer(&instances, object, name, name)
 			continue
@@ -136,7 +136,7 @@ func (c shellCompleter) pathCompletions(verb, word string) []completion {
 				offer(&instances, at, name, name)
 			}
 			for _, r := range o.Resources {
-				if r.allows(needs) && verb != "delete" {
+				if r.Allows(needs) && verb != "delete" {
 					offer(&resources, at.Child(uint16(r.ID)), r.Name+" "+name, r.Name+", "+name)
 				}
 			}
@@ -151,14 +151,14 @@ func (c shellCompleter) valueCompletions(path string) (list []completion) {
 	if err != nil || at.Len() < 3 {
 		return nil
 	}
-	boolean := func(r resourceDefinition) bool { return r.ID == int(at.Resource()) && r.Type == "Boolean" }
+	boolean := func(r objectmodel.ResourceDefinition) bool { return r.ID == int(at.Resource()) && r.Type == "Boolean" }
 	for _, o := range c.objects {
 		if o.ObjectID == int(at.Object()) && slices.ContainsFunc(o.Resources, boolean) {
 			return []completion{{Text: "true"}, {Text: "false"}}
 		}
 	}
 	for _, last := range c.lastValues(at) {
-		if last.Path == at.String() && last.Bytes == "" && !last.Outdated && len(last.Value) <= maxTextLength {
+		if last.Path == at.String() && last.Bytes == "" && !last.Outdated && len(last.Value) <= prose.MaxTextLength {
 			list = append(list, completion{string(last.Value), "last known value"})
 		}
 	}

@@ -1,4 +1,4 @@
-package ui
+package operations
 
 import (
 	"cmp"
@@ -13,18 +13,18 @@ import (
 	"dormouse/codec/platform"
 	"dormouse/node/internal/front/hazard"
 	"dormouse/node/internal/present"
+	"dormouse/node/ui/internal/kit/campaignview"
+	"dormouse/node/ui/internal/kit/deviceselection"
+	"dormouse/node/ui/internal/kit/forms"
+	"dormouse/node/ui/internal/kit/pageurl"
+	"dormouse/node/ui/internal/kit/paging"
+	"dormouse/node/ui/internal/kit/progressbar"
+	"dormouse/node/ui/internal/kit/statelook"
+	"dormouse/node/ui/internal/kit/web"
 	"dormouse/node/ui/words"
 )
 
-func init() {
-	pages["bulk"] = page{show: showBulkList}
-	pages["bulk/{bulk}"] = page{show: showBulk, actions: map[string]formAction{"cancel": changeAction(cancelBulk), "retry": changeAction(retryBulk)}}
-	searchItems.add(menuItem{order: 90, name: "Bulk operations", address: "bulk", needs: access.OperationRead, keywords: "many jobs"})
-}
-
-func bulkAddress(id int64) string { return fmt.Sprint(Root, "bulk/", id) }
-
-func bulkPath(v *visit) string {
+func bulkPath(v *web.Visit) string {
 	return platform.BulkOperationsPath + "/" + url.PathEscape(v.PathValue("bulk"))
 }
 
@@ -33,26 +33,23 @@ type bulkRow struct {
 	*platform.BulkOperation
 	Address, Sentence, Who string
 	Began                  words.Moment
-	Bar                    []bulkBarSegment
+	Bar                    []progressbar.Segment
 }
-
-// bulkBarSegment is a part of the progress bar. X and Width are percentages.
-type bulkBarSegment struct{ Kind, X, Width string }
 
 // newBulkRow describes a bulk operation, and draws its bar of successful, failed and waiting
 // devices.
-func newBulkRow(v *visit, b *platform.BulkOperation) bulkRow {
+func newBulkRow(v *web.Visit, b *platform.BulkOperation) bulkRow {
 	r := bulkRow{
-		BulkOperation: b, Address: bulkAddress(b.ID), Sentence: bulkSentence(b, v.clock),
-		Who: v.shortActor(b.Creator), Began: v.clock.Moment(b.Start.Time),
+		BulkOperation: b, Address: pageurl.Bulk(b.ID), Sentence: bulkSentence(b, v.Clock),
+		Who: v.ShortActor(b.Creator), Began: v.Clock.Moment(b.Start.Time),
 	}
 	p, before := &b.Progress, int64(0)
-	share := func(n int64) string { return percent(100 * float64(n) / float64(p.All+b.Details.Skipped)) }
+	share := func(n int64) string { return progressbar.Percent(100 * float64(n) / float64(p.All+b.Details.Skipped)) }
 	kinds := []string{"ok", "bad", "sleep"}
 	waiting := p.Executing + p.Pending - b.Details.Planned
 	for i, n := range []int64{p.Successful, p.Failed, waiting} {
 		if n > 0 {
-			r.Bar = append(r.Bar, bulkBarSegment{Kind: kinds[i], X: share(before), Width: share(n)})
+			r.Bar = append(r.Bar, progressbar.Segment{Kind: kinds[i], X: share(before), Width: share(n)})
 		}
 		before += n
 	}
@@ -89,27 +86,27 @@ func bulkSentence(b *platform.BulkOperation, clock words.Clock) string {
 
 type bulkListPage struct {
 	Rows  []bulkRow
-	Pager listPager
+	Pager paging.Pager
 }
 
-func showBulkList(v *visit) (view, error) {
-	list, pager, err := getPagedList[platform.BulkOperation](v, platform.BulkOperationsPath, url.Values{"revert": {"true"}, "withDeleted": {"true"}}, platform.BulkOperationsList)
+func showBulkList(v *web.Visit) (web.View, error) {
+	list, pager, err := paging.Load[platform.BulkOperation](v, platform.BulkOperationsPath, url.Values{"revert": {"true"}, "withDeleted": {"true"}}, platform.BulkOperationsList)
 	p := bulkListPage{Pager: pager}
 	for i := range list {
 		p.Rows = append(p.Rows, newBulkRow(v, &list[i]))
 	}
-	return view{template: "bulk-list", title: "Bulk operations", section: "operations", data: p}, err
+	return web.View{Template: "bulk-list", Title: "Bulk operations", Section: "operations", Data: p}, err
 }
 
 // bulkPage is one bulk operation with its devices.
 type bulkPage struct {
 	bulkRow
-	Source        pageLink // how the devices were selected
-	Tabs          []tab
+	Source        web.Link // how the devices were selected
+	Tabs          []web.Tab
 	Reasons       []bulkReason
 	Devices       []bulkDeviceRow
-	Pager         listPager
-	Cancel, Retry *changeForm
+	Pager         paging.Pager
+	Cancel, Retry *forms.ChangeForm
 	RetryWarnings []string // about its hazardous commands
 }
 
@@ -122,35 +119,37 @@ func (p *bulkPage) text() string {
 type bulkReason struct{ Count, Text string }
 
 type bulkDeviceRow struct {
-	Device          pageLink
-	State           state
+	Device          web.Link
+	State           statelook.Look
 	Says, Operation string
 }
 
 // bulkStates holds the look of the devices in a bulk operation that have no operation.
-var bulkStates = map[string]state{
-	"PLANNED": {"s-never", "idle", "Not started", "The operation for this device has not been created yet"},
-	"SKIPPED": {"s-held", "idle", "Skipped", "The bulk operation was cancelled before it reached this device"},
-	"REMOVED": {"s-left", "idle", "Removed", "The device or its operation was deleted"},
+var bulkStates = map[string]statelook.Look{
+	"PLANNED": {Icon: "s-never", Kind: "idle", Word: "Not started", Means: "The operation for this device has not been created yet"},
+	"SKIPPED": {Icon: "s-held", Kind: "idle", Word: "Skipped", Means: "The bulk operation was cancelled before it reached this device"},
+	"REMOVED": {Icon: "s-left", Kind: "idle", Word: "Removed", Means: "The device or its operation was deleted"},
 }
 
-func bulkState(status string) state { return cmp.Or(bulkStates[status], operationStates[status]) }
+func bulkState(status string) statelook.Look {
+	return cmp.Or(bulkStates[status], statelook.Operations[status])
+}
 
 // showBulk shows a bulk operation, its commonest failure reasons, and one page of its devices.
-func showBulk(v *visit) (view, error) {
+func showBulk(v *web.Visit) (web.View, error) {
 	b, status := new(platform.BulkOperation), v.URL.Query().Get("status")
-	if err := v.get(bulkPath(v), nil, b); err != nil {
-		return view{}, err
+	if err := v.Get(bulkPath(v), nil, b); err != nil {
+		return web.View{}, err
 	}
 	if b.Details.Campaign {
-		return view{redirect: campaignAddress(b.ID)}, nil
+		return web.View{Redirect: campaignview.Address(b.ID)}, nil
 	}
-	devices, pager, err := getPagedList[platform.BulkDevice](v, bulkPath(v)+"/devices", url.Values{"status": {status}}, "devices")
-	p := &bulkPage{bulkRow: newBulkRow(v, b), Source: bulkSource(v, b), Tabs: bulkTabs(b, status), Pager: pager}
+	devices, pager, err := paging.Load[platform.BulkDevice](v, bulkPath(v)+"/devices", url.Values{"status": {status}}, "devices")
+	p := &bulkPage{bulkRow: newBulkRow(v, b), Source: deviceselection.DescribeSource(v, b), Tabs: bulkTabs(b, status), Pager: pager}
 	for _, d := range devices {
-		row := bulkDeviceRow{pageLink{Name: "Device " + d.ID}, bulkState(d.Status), cmp.Or(d.Failure, d.Waiting, strings.ReplaceAll(d.Result, "\n", " · "), bulkStates[d.Status].Means), d.Operation}
+		row := bulkDeviceRow{web.Link{Name: "Device " + d.ID}, bulkState(d.Status), cmp.Or(d.Failure, d.Waiting, strings.ReplaceAll(d.Result, "\n", " · "), bulkStates[d.Status].Means), d.Operation}
 		if d.Name != "" {
-			row.Device = pageLink{d.Name, deviceAddress(d.ID, "")}
+			row.Device = web.Link{Name: d.Name, Address: pageurl.Device(d.ID, "")}
 		}
 		p.Devices = append(p.Devices, row)
 	}
@@ -159,42 +158,22 @@ func showBulk(v *visit) (view, error) {
 	for _, text := range slices.SortedFunc(maps.Keys(reasons), commonestFirst) {
 		p.Reasons = append(p.Reasons, bulkReason{words.Number(reasons[text]), cmp.Or(text, "No reason was reported")})
 	}
-	if v.can(access.OperationCreate) && !b.Details.Finished && b.Status != platform.BulkDeleted {
-		p.Cancel = v.newChangeForm("cancel", "Cancel the rest", "danger")
+	if v.Can(access.OperationCreate) && !b.Details.Finished && b.Status != platform.BulkDeleted {
+		p.Cancel = forms.NewChangeForm(v, "cancel", "Cancel the rest", "danger")
 	}
 	stoppedEarly := b.Details.Failure != "" && b.Details.Skipped > 0
-	if v.can(access.OperationCreate) && (b.Progress.Failed > 0 || stoppedEarly) {
+	if v.Can(access.OperationCreate) && (b.Progress.Failed > 0 || stoppedEarly) {
 		// The key makes repeated clicks retry the same failures only once.
 		p.RetryWarnings = hazard.Warnings(p.text(), hazard.Interrupts)
-		p.Retry = v.newChangeForm("retry", "Try the failed ones again", "", hiddenInput("once", fmt.Sprint("retry-", b.ID, "-", b.Progress.Failed)))
+		p.Retry = forms.NewChangeForm(v, "retry", "Try the failed ones again", "", forms.HiddenInput("once", fmt.Sprint("retry-", b.ID, "-", b.Progress.Failed)))
 	}
-	return view{template: "bulk", title: p.Sentence, section: "operations", data: p}, err
-}
-
-// bulkSource says how the devices of a bulk operation were selected, with a link if there is a page
-// for that.
-func bulkSource(v *visit, b *platform.BulkOperation) pageLink {
-	switch {
-	case b.Filter == platform.AllDevices:
-		return pageLink{"all devices", devicesAddress("")}
-	case b.Filter != "":
-		return pageLink{b.Filter, devicesAddress(b.Filter)}
-	case b.FailedParent != 0:
-		return pageLink{fmt.Sprint("the devices that failed in bulk operation ", b.FailedParent), bulkAddress(b.FailedParent)}
-	case b.Replaces != 0:
-		return pageLink{fmt.Sprint("the remaining devices of bulk operation ", b.Replaces), bulkAddress(b.Replaces)}
-	case b.Group != "":
-		var group struct{ Name string }
-		_ = v.get(platform.ObjectsPath+"/"+b.Group, url.Values{"withChildren": {"false"}}, &group) // the group may have been deleted
-		return pageLink{Name: "the group " + cmp.Or(group.Name, b.Group)}
-	}
-	return pageLink{Name: "selected individually"}
+	return web.View{Template: "bulk", Title: p.Sentence, Section: "operations", Data: p}, err
 }
 
 // bulkTabs returns a tab for each status that has devices, and for the chosen one.
-func bulkTabs(b *platform.BulkOperation, chosen string) []tab {
+func bulkTabs(b *platform.BulkOperation, chosen string) []web.Tab {
 	p, d := &b.Progress, &b.Details
-	list := []tab{{Name: "All", Address: bulkAddress(b.ID), Count: words.Number(p.All + d.Skipped + d.Removed), Here: chosen == ""}}
+	list := []web.Tab{{Name: "All", Address: pageurl.Bulk(b.ID), Count: words.Number(p.All + d.Skipped + d.Removed), Here: chosen == ""}}
 	for _, s := range []struct {
 		status string
 		n      int64
@@ -203,16 +182,16 @@ func bulkTabs(b *platform.BulkOperation, chosen string) []tab {
 		{"PLANNED", d.Planned}, {"SKIPPED", d.Skipped}, {"REMOVED", d.Removed},
 	} {
 		if s.n > 0 || s.status == chosen {
-			list = append(list, tab{Name: bulkState(s.status).Word, Address: bulkAddress(b.ID) + "?status=" + s.status, Count: words.Number(s.n), Here: s.status == chosen})
+			list = append(list, web.Tab{Name: bulkState(s.status).Word, Address: pageurl.Bulk(b.ID) + "?status=" + s.status, Count: words.Number(s.n), Here: s.status == chosen})
 		}
 	}
 	return list
 }
 
-func cancelBulk(v *visit) (apiChange, error) {
-	return apiChange{method: http.MethodDelete, path: bulkPath(v), next: v.URL.EscapedPath()}, nil
+func cancelBulk(v *web.Visit) (forms.APIChange, error) {
+	return forms.APIChange{Method: http.MethodDelete, Path: bulkPath(v), Next: v.URL.EscapedPath()}, nil
 }
 
-func retryBulk(v *visit) (apiChange, error) {
-	return apiChange{method: http.MethodPost, path: platform.BulkOperationsPath, body: map[string]any{"failedParentId": v.PathValue("bulk")}, onAnswer: createdBulkAddress}, nil
+func retryBulk(v *web.Visit) (forms.APIChange, error) {
+	return forms.APIChange{Method: http.MethodPost, Path: platform.BulkOperationsPath, Body: map[string]any{"failedParentId": v.PathValue("bulk")}, OnAnswer: createdBulkAddress}, nil
 }

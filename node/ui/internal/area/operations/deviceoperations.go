@@ -1,4 +1,4 @@
-package ui
+package operations
 
 import (
 	"net/url"
@@ -6,39 +6,38 @@ import (
 
 	"dormouse/actors/access"
 	"dormouse/codec/platform"
+	"dormouse/node/ui/internal/kit/devicepage"
+	"dormouse/node/ui/internal/kit/operationview"
+	"dormouse/node/ui/internal/kit/pageurl"
+	"dormouse/node/ui/internal/kit/paging"
+	"dormouse/node/ui/internal/kit/web"
 	"dormouse/node/ui/words"
 )
 
-func init() {
-	pages["devices/{id}/operations"] = page{show: withDeviceHeader("operations", showDeviceOperations), actions: operationActions}
-	pages["operations/{operation}"] = page{show: showOperation, actions: map[string]formAction{"back": cancelOperation, "run": repeatOperation}}
-	deviceTabs.add(menuItem{order: 50, name: "Operations", address: "operations", needs: access.OperationRead})
-}
-
 // deviceOperationsPage lists the queue of a device and the operations that have ended.
 type deviceOperationsPage struct {
-	Top       *deviceHeader
-	Queue     []operationView // in the order in which they will be sent
-	MoreQueue bool            // the queue is longer than the list
-	History   []operationView // newest first
-	Failed    bool            // the history shows failures only
-	Older     string          // address of the next page of the history
-	Seen      string          // see markSeen
+	Top       *devicepage.Header
+	Queue     []operationview.View // in the order in which they will be sent
+	MoreQueue bool                 // the queue is longer than the list
+	History   []operationview.View // newest first
+	Failed    bool                 // the history shows failures only
+	Older     string               // address of the next page of the history
+	Seen      string               // see devicepage.MarkSeen
 	CanAsk    bool
 }
 
 // showDeviceOperations lists a device's queue and one page of its history, and marks the shown
 // results as seen.
-func showDeviceOperations(v *visit, top *deviceHeader) (view, error) {
+func showDeviceOperations(v *web.Visit, top *devicepage.Header) (web.View, error) {
 	id, params := top.Device.ID, v.URL.Query()
-	p := &deviceOperationsPage{Top: top, CanAsk: v.can(access.OperationCreate), Failed: params.Has("failed")}
-	q := url.Values{"deviceId": {id}, "status": {"PENDING,EXECUTING"}, "pageSize": {strconv.Itoa(rowsPerList)}}
-	queue, more, err := getListPage[operation](v, platform.OperationsPath, platform.Operations, q)
+	p := &deviceOperationsPage{Top: top, CanAsk: v.Can(access.OperationCreate), Failed: params.Has("failed")}
+	q := url.Values{"deviceId": {id}, "status": {"PENDING,EXECUTING"}, "pageSize": {strconv.Itoa(paging.RowsPerList)}}
+	queue, more, err := web.GetListPage[operationview.Operation](v, platform.OperationsPath, platform.Operations, q)
 	if err != nil {
-		return view{}, err
+		return web.View{}, err
 	}
 	for i := range queue {
-		p.Queue = append(p.Queue, newOperationView(&queue[i], v.clock))
+		p.Queue = append(p.Queue, operationview.New(&queue[i], v.Clock))
 	}
 	p.MoreQueue = more != ""
 
@@ -50,28 +49,28 @@ func showDeviceOperations(v *visit, top *deviceHeader) (view, error) {
 	if after := params.Get("after"); after != "" {
 		q.Set("cursor", after)
 	}
-	history, older, err := getListPage[operation](v, platform.OperationsPath, platform.Operations, q)
+	history, older, err := web.GetListPage[operationview.Operation](v, platform.OperationsPath, platform.Operations, q)
 	if err != nil {
-		return view{}, err
+		return web.View{}, err
 	}
 	if older != "" {
 		params.Set("after", older)
 		p.Older = "?" + params.Encode()
 	}
-	seen := v.valueAtLoad("seen", v.lastSeen(id))
+	seen := v.ValueAtLoad("seen", devicepage.LastSeen(v, id))
 	for i := range history {
-		opView := newOperationView(&history[i], v.clock)
-		opView.Unread = history[i].unread(seen)
+		opView := operationview.New(&history[i], v.Clock)
+		opView.Unread = devicepage.IsUnread(&history[i], seen)
 		p.History = append(p.History, opView)
 	}
-	p.Seen = v.markSeen(id, history)
-	return view{template: "device-operations", title: "Operations, " + top.Device.Name, section: "devices", data: p}, nil
+	p.Seen = devicepage.MarkSeen(v, id, history)
+	return web.View{Template: "device-operations", Title: "Operations, " + top.Device.Name, Section: "devices", Data: p}, nil
 }
 
 // operationPage shows an operation line by line.
 type operationPage struct {
-	operationView
-	Device pageLink // has no address if the device is no LwM2M device
+	operationview.View
+	Device web.Link // has no address if the device is no LwM2M device
 	Ended  words.Moment
 	Took   string // time from the creation to the end
 	CanAsk bool
@@ -79,33 +78,33 @@ type operationPage struct {
 
 // showOperation shows one operation with the result of each line. If it has ended, the page offers
 // to repeat it.
-func showOperation(v *visit) (view, error) {
-	o, err := v.operation(v.PathValue("operation"))
+func showOperation(v *web.Visit) (web.View, error) {
+	o, err := operationview.Load(v, v.PathValue("operation"))
 	if err != nil {
-		return view{}, err
+		return web.View{}, err
 	}
-	p := &operationPage{operationView: newOperationView(o, v.clock), Device: pageLink{Name: o.DeviceName}, CanAsk: v.can(access.OperationCreate)}
-	if d, err := v.device(o.DeviceID); err == nil {
-		p.Device = pageLink{d.Name, deviceAddress(d.ID, "")}
+	p := &operationPage{View: operationview.New(o, v.Clock), Device: web.Link{Name: o.DeviceName}, CanAsk: v.Can(access.OperationCreate)}
+	if d, err := devicepage.LoadDevice(v, o.DeviceID); err == nil {
+		p.Device = web.Link{Name: d.Name, Address: pageurl.Device(d.ID, "")}
 	}
 	if o.Ended() {
-		p.Ended, p.Took = v.clock.Moment(o.Updated), words.Duration(o.Updated.Sub(o.Created))
+		p.Ended, p.Took = v.Clock.Moment(o.Updated), words.Duration(o.Updated.Sub(o.Created))
 		if len(p.Lines) > 0 {
-			p.RetryCommand = o.textToRepeat()
+			p.RetryCommand = o.TextToRepeat()
 		}
 	}
 	if len(p.Lines) == 0 && o.Command.Result != "" { // a command of an agent or a connector
-		p.Lines = []lineView{{Text: p.Text, Result: o.Command.Result}}
+		p.Lines = []operationview.LineView{{Text: p.Text, Result: o.Command.Result}}
 	}
-	return view{template: "one-operation", title: p.State.Word + ": operation " + o.ID, section: "operations", data: p}, nil
+	return web.View{Template: "one-operation", Title: p.State.Word + ": operation " + o.ID, Section: "operations", Data: p}, nil
 }
 
 // repeatOperation queues the commands of an operation again, and redirects to the new operation.
-func repeatOperation(v *visit) (string, error) {
-	o, err := v.operation(v.PathValue("operation"))
+func repeatOperation(v *web.Visit) (string, error) {
+	o, err := operationview.Load(v, v.PathValue("operation"))
 	if err != nil {
 		return "", err
 	}
-	id, err := v.queueCommand(o.DeviceID, o.Command.Text)
-	return Root + "operations/" + id, err
+	id, err := operationview.QueueCommand(v, o.DeviceID, o.Command.Text)
+	return web.Root + "operations/" + id, err
 }

@@ -1,4 +1,4 @@
-package ui
+package overview
 
 import (
 	"cmp"
@@ -11,18 +11,20 @@ import (
 
 	"dormouse/actors/access"
 	"dormouse/node/backend"
+	"dormouse/node/ui/internal/kit/alarmquery"
+	"dormouse/node/ui/internal/kit/auditlog"
+	"dormouse/node/ui/internal/kit/campaignview"
+	"dormouse/node/ui/internal/kit/clusterview"
+	"dormouse/node/ui/internal/kit/devicerow"
+	"dormouse/node/ui/internal/kit/devicesearch"
+	"dormouse/node/ui/internal/kit/fleetsummary"
+	"dormouse/node/ui/internal/kit/messagelog"
+	"dormouse/node/ui/internal/kit/prose"
+	"dormouse/node/ui/internal/kit/rejections"
+	"dormouse/node/ui/internal/kit/statelook"
+	"dormouse/node/ui/internal/kit/web"
 	"dormouse/node/ui/words"
 )
-
-func init() {
-	pages["{$}"] = page{show: showOverview, actions: map[string]formAction{
-		"tomorrow": setProblemAside, "forever": setProblemAside, "back": setProblemAside,
-	}}
-	pages["menu"] = page{show: func(*visit) (view, error) {
-		return view{template: "more-menu", title: "More", section: "menu"}, nil
-	}}
-	mainMenu.add(menuItem{order: 10, name: "Overview", needs: access.InventoryRead, icon: "overview", section: "overview", onPhone: true})
-}
 
 // overviewPage shows what needs attention today.
 type overviewPage struct {
@@ -32,112 +34,97 @@ type overviewPage struct {
 	Reload              bool     // the browser still shows the getting-started page, and must reload
 	CanAdd, CanPutAside bool
 
-	Problems, Aside []problemRow
+	Problems, Aside []fleetsummary.ProblemRow
 	UnknownDevices  string // how many unknown devices were refused, "" for none
 	Pinned          pinnedList
-	Campaigns       activeCampaigns
+	Campaigns       campaignview.Active
 	CheckIns        checkInChart
 	Only            *onlyDevice // set if the tenant has exactly one device
 	Changes         []changeLine
 	CanAudit        bool
 
-	States, Alarms, Operations []countRow // nil if the user may not see them
+	States, Alarms, Operations []fleetsummary.CountRow // nil if the user may not see them
 	Cluster                    string
 	CanOperateCluster          bool
-	WaitingRoom                *waitingRoomView // nil if the user may not see it
+	WaitingRoom                *clusterview.WaitingRoomView // nil if the user may not see it
 
 	severeAlarms string // see describeSevereAlarms
 }
 
-// countRow is a count with a link to the list that it counts.
-type countRow struct {
-	State                state
-	Count, Address, Note string
-}
-
 // onlyDevice is the single device of a tenant, with its last messages.
 type onlyDevice struct {
-	deviceRow
-	Messages []messageRow
+	devicerow.Row
+	Messages []messagelog.Row
 }
 
 // changeLine is a change that a user or the cluster made.
 type changeLine struct {
 	At       words.Moment
-	Audit    *auditLine
+	Audit    *auditlog.Line
 	Repeated bool   // the same user repeated this action
 	Text     string // used if Audit is nil
 
 	time time.Time
 }
 
-const (
-	// maxChanges limits the list "What changed today".
-	maxChanges = 8
-	// sidebarTimeout limits how long the overview waits for its secondary parts.
-	sidebarTimeout = 2 * time.Second
-)
-
-func (v *visit) overview() (o backend.Overview, err error) {
-	err = v.get(backend.OverviewPath, nil, &o)
-	return o, err
-}
+// maxChanges limits the list "What changed today".
+const maxChanges = 8
 
 // showOverview shows the overview, or the getting-started page if the tenant has no device.
-func showOverview(v *visit) (view, error) {
-	o, err := v.overview()
+func showOverview(v *web.Visit, vocabulary auditlog.Vocabulary) (web.View, error) {
+	o, err := fleetsummary.Load(v)
 	if err != nil {
-		return view{}, err
+		return web.View{}, err
 	}
 	// Only whether known is 0 matters: it decides between the two pages.
 	known := o.Total + int64(len(o.Missing)) // shards that do not answer may have devices
 	if o.Counting > 0 && known == 0 {
-		if some, err := v.hasDevices(); some || err != nil {
+		if some, err := hasDevices(v); some || err != nil {
 			known = 1
 		}
 	}
-	wasEmpty := v.valueAtLoad(deviceCountParameter, known) == 0
+	wasEmpty := v.ValueAtLoad(devicesearch.CountParameter, known) == 0
 	if known == 0 {
 		return showGettingStarted(v)
 	}
-	v.paceByDevices(o.Total)
-	p := newOverviewPage(&o, v.clock)
-	p.Reload, p.CanAdd, p.CanPutAside = wasEmpty, v.can(access.DeviceAdmin), v.can(access.InventoryWrite)
-	p.CanAudit, p.CanOperateCluster = v.can(access.AuditRead), v.can(access.PlatformAdmin)
+	v.PaceByDevices(o.Total)
+	p := newOverviewPage(&o, v.Clock)
+	p.Reload, p.CanAdd, p.CanPutAside = wasEmpty, v.Can(access.DeviceAdmin), v.Can(access.InventoryWrite)
+	p.CanAudit, p.CanOperateCluster = v.Can(access.AuditRead), v.Can(access.PlatformAdmin)
 	p.Pinned = newPinnedList(v)
-	p.readSidebars(v, o.Total == 1 && o.Gaps.None())
-	title, urgent := "Overview", cmp.Or(p.severeAlarms, p.Campaigns.describeWaiting())
+	p.readSidebars(v, vocabulary, o.Total == 1 && o.Gaps.None())
+	title, urgent := "Overview", cmp.Or(p.severeAlarms, p.Campaigns.DescribeWaiting())
 	if n := countProblemDevices(&o); n > 0 {
-		title = words.Count(n, "device") + oneOrMany(n, " needs", " need") + " attention"
+		title = words.Count(n, "device") + prose.OneOrMany(n, " needs", " need") + " attention"
 	} else if urgent != "" {
 		title = urgent
 	}
 	p.Sentence = headline(&o, urgent)
-	return view{template: "overview", title: title, section: "overview", data: p}, nil
+	return web.View{Template: "overview", Title: title, Section: "overview", Data: p}, nil
 }
 
 // readSidebars adds the parts that need further API requests. If one fails, the page says so and
 // comes without it: users need the overview most when something is broken.
-func (p *overviewPage) readSidebars(v *visit, single bool) {
-	v, cancel := withTimeout(v, sidebarTimeout)
+func (p *overviewPage) readSidebars(v *web.Visit, vocabulary auditlog.Vocabulary, single bool) {
+	v, cancel := web.WithTimeout(v, web.SidebarTimeout)
 	defer cancel()
 	for _, side := range []struct {
 		name   string
 		wanted bool
-		read   func(*visit) error
+		read   func(*web.Visit) error
 	}{
-		{"The audit log", p.CanAudit, p.readAudit},
+		{"The audit log", p.CanAudit, func(v *web.Visit) error { return p.readAudit(v, vocabulary) }},
 		{"The cluster", p.CanOperateCluster, p.readCluster},
 		{"The device", single, p.readOnlyDevice},
 		{"The list of refusals", true, p.readUnknownDevices},
-		{"The alarms", v.can(access.DataRead), p.readAlarms},
+		{"The alarms", v.Can(access.DataRead), p.readAlarms},
 		{"The campaigns", true, p.readCampaigns},
 	} {
 		if !side.wanted {
 			continue
 		}
 		if err := side.read(v); err != nil {
-			p.Missing = append(p.Missing, side.name+" cannot be loaded at the moment. "+asPageError(err).Message)
+			p.Missing = append(p.Missing, side.name+" cannot be loaded at the moment. "+web.AsError(err).Message)
 		}
 	}
 	slices.SortStableFunc(p.Changes, func(a, b changeLine) int { return b.time.Compare(a.time) })
@@ -147,62 +134,56 @@ func (p *overviewPage) readSidebars(v *visit, single bool) {
 // midnight returns the start of the day in the user's time zone, the given number of days after
 // today.
 func midnight(c words.Clock, days int) time.Time {
-	year, month, day := c.Now.In(zoneOf(c)).Date()
-	return time.Date(year, month, day+days, 0, 0, 0, 0, zoneOf(c))
+	year, month, day := c.Now.In(web.ZoneOf(c)).Date()
+	return time.Date(year, month, day+days, 0, 0, 0, 0, web.ZoneOf(c))
 }
 
 // readAudit adds today's audit entries. It skips sign-ins, and merges a run of equal actions by one
 // user.
-func (p *overviewPage) readAudit(v *visit) error {
-	lines, err := v.auditLines(url.Values{"dateFrom": {midnight(v.clock, 0).Format(time.RFC3339)}, "pageSize": {"50"}})
+func (p *overviewPage) readAudit(v *web.Visit, vocabulary auditlog.Vocabulary) error {
+	lines, err := auditlog.LoadLines(v, vocabulary, url.Values{"dateFrom": {midnight(v.Clock, 0).Format(time.RFC3339)}, "pageSize": {"50"}})
 	for i, line := range lines {
 		switch last := len(p.Changes) - 1; {
 		case strings.HasPrefix(line.Did, "signed "): // signing in or out changes nothing
-		case last >= 0 && p.Changes[last].Audit.isLike(&line):
+		case last >= 0 && p.Changes[last].Audit.IsLike(&line):
 			p.Changes[last].Repeated = true
 		default:
-			p.Changes = append(p.Changes, changeLine{At: v.clock.Moment(line.At), Audit: &lines[i], time: line.At})
+			p.Changes = append(p.Changes, changeLine{At: v.Clock.Moment(line.At), Audit: &lines[i], time: line.At})
 		}
 	}
 	return err
 }
 
-// isLike reports whether the same user did the same, or added another member to the same group.
-func (l *auditLine) isLike(other *auditLine) bool {
-	bothAdd := strings.HasPrefix(l.Did, "added ") && strings.HasPrefix(other.Did, "added ") && l.What != "" && l.What == other.What
-	return l.Who == other.Who && (l.Did == other.Did || bothAdd)
-}
-
-func (p *overviewPage) readCluster(v *visit) error {
-	var c clusterState
-	if err := c.readNodes(v); err != nil {
+func (p *overviewPage) readCluster(v *web.Visit) error {
+	var c clusterview.State
+	if err := c.ReadNodes(v); err != nil {
 		return err
 	}
-	p.Cluster, p.WaitingRoom = c.summary(), newWaitingRoomView(v.clock, slices.Collect(maps.Values(c.statuses))...)
-	for _, note := range c.changes() {
-		if note.Time.After(midnight(v.clock, 0)) {
-			p.Changes = append(p.Changes, changeLine{At: v.clock.Moment(note.Time), Text: note.Text, time: note.Time})
+	p.Cluster, p.WaitingRoom = c.Summary(), clusterview.NewWaitingRoomView(v.Clock, slices.Collect(maps.Values(c.Statuses))...)
+	for _, note := range c.Changes() {
+		if note.Time.After(midnight(v.Clock, 0)) {
+			p.Changes = append(p.Changes, changeLine{At: v.Clock.Moment(note.Time), Text: note.Text, time: note.Time})
 		}
 	}
 	return nil
 }
 
-func (p *overviewPage) readOnlyDevice(v *visit) error {
-	found, err := v.findDevices("", "", 1)
+func (p *overviewPage) readOnlyDevice(v *web.Visit) error {
+	found, err := devicesearch.Find(v, "", "", 1)
 	if err != nil || len(found.Devices) == 0 {
 		return err
 	}
-	p.Only = &onlyDevice{deviceRow: newDeviceRow(&found.Devices[0], v.clock)}
-	log, err := v.messageLog(p.Only.ID, 0, 5)
-	if err != nil && asPageError(err).Status == http.StatusForbidden {
+	p.Only = &onlyDevice{Row: devicerow.New(&found.Devices[0], v.Clock)}
+	log, err := messagelog.Load(v, p.Only.ID, 0, 5)
+	if err != nil && web.AsError(err).Status == http.StatusForbidden {
 		return nil
 	}
-	p.Only.Messages = messageRows(log.Messages, nil, v.clock)
+	p.Only.Messages = messagelog.Rows(log.Messages, nil, v.Clock)
 	return err
 }
 
-func (p *overviewPage) readUnknownDevices(v *visit) error {
-	list, err := v.recentRefusals(maxRefusalRows)
+func (p *overviewPage) readUnknownDevices(v *web.Visit) error {
+	list, err := rejections.LoadRecent(v, rejections.MaxRows)
 	unknown := map[string]bool{}
 	for _, refusal := range list.Refusals {
 		if refusal.Device == "" {
@@ -210,40 +191,40 @@ func (p *overviewPage) readUnknownDevices(v *visit) error {
 		}
 	}
 	if n := int64(len(unknown)); n > 0 {
-		p.UnknownDevices = words.Count(n, "unknown device") + oneOrMany(n, " was", " were") + " rejected recently."
+		p.UnknownDevices = words.Count(n, "unknown device") + prose.OneOrMany(n, " was", " were") + " rejected recently."
 	}
 	return err
 }
 
-func (p *overviewPage) readCampaigns(v *visit) (err error) {
-	p.Campaigns, err = v.activeCampaigns()
+func (p *overviewPage) readCampaigns(v *web.Visit) (err error) {
+	p.Campaigns, err = campaignview.LoadActive(v)
 	return err
 }
 
 // readAlarms adds the number of open alarms of each severity.
-func (p *overviewPage) readAlarms(v *visit) error {
+func (p *overviewPage) readAlarms(v *web.Visit) error {
 	var all backend.AlarmGroups
-	if err := v.get(backend.AlarmGroupsPath, nil, &all); err != nil {
+	if err := v.Get(backend.AlarmGroupsPath, nil, &all); err != nil {
 		return err
 	}
 	p.severeAlarms = describeSevereAlarms(&all)
-	for _, severity := range severityOrder {
-		one := alarmFilter{Severity: severity}
-		if n, _ := one.count(&all); n > 0 {
-			p.Alarms = append(p.Alarms, countRow{State: severities[severity], Count: words.Number(n), Address: one.address("")})
+	for _, severity := range statelook.SeverityOrder {
+		one := alarmquery.Filter{Severity: severity}
+		if n, _ := one.Count(&all); n > 0 {
+			p.Alarms = append(p.Alarms, fleetsummary.CountRow{State: statelook.Severities[severity], Count: words.Number(n), Address: one.Address("")})
 		}
 	}
 	if p.Alarms == nil {
-		p.Alarms = []countRow{{State: state{Icon: "s-done", Kind: "ok", Word: "No open alarms"}, Address: Root + "alarms"}}
+		p.Alarms = []fleetsummary.CountRow{{State: statelook.Look{Icon: "s-done", Kind: "ok", Word: "No open alarms"}, Address: web.Root + "alarms"}}
 	}
 	return nil
 }
 
 // setProblemAside hides a problem until tomorrow or for good, or shows it again.
-func setProblemAside(v *visit) (string, error) {
+func setProblemAside(v *web.Visit) (string, error) {
 	change := map[string]any{"id": v.PostFormValue("id"), "aside": v.PostFormValue("do") != "back"}
 	if v.PostFormValue("do") == "tomorrow" {
-		change["until"] = midnight(v.clock, 1)
+		change["until"] = midnight(v.Clock, 1)
 	}
-	return Root, v.do(http.MethodPut, backend.AsidePath, change, nil)
+	return web.Root, v.Do(http.MethodPut, backend.AsidePath, change, nil)
 }

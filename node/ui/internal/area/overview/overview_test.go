@@ -1,14 +1,13 @@
-package ui
+package overview
 
 import (
 	"strings"
 	"testing"
-	"time"
 
 	"dormouse/codec/triage"
-	filter "dormouse/codec/words"
 	"dormouse/node/backend"
-	"dormouse/node/ui/words"
+	"dormouse/node/ui/internal/kit/auditlog"
+	"dormouse/node/ui/internal/kit/webtest"
 )
 
 func TestOverviewSentence(t *testing.T) {
@@ -31,62 +30,6 @@ func TestOverviewSentence(t *testing.T) {
 	}
 }
 
-func TestEveryCauseAndStateHasWords(t *testing.T) {
-	for _, cause := range filter.AllCauses {
-		if refusalTexts[cause].text == "" {
-			t.Errorf("the overview has no words for the refusal %s", cause)
-		}
-	}
-	for _, name := range filter.States {
-		var n int64
-		for _, r := range waitReasons {
-			n += r.count(&backend.OperationCounts{Open: map[string]int64{name: 1}})
-		}
-		if n != 1 {
-			t.Errorf("an operation for a device that is %s has %d reasons to wait", name, n)
-		}
-	}
-}
-
-// Nodes are a, b, c and d; both shards have the same copies. Those behind a slash have no vote.
-func TestClusterInWords(t *testing.T) {
-	for _, c := range []struct{ states, voters, wanted, says string }{
-		{"alone", "a", "", "One node serves all devices. Add a second and a third"},
-		{"up up up", "a b c", "a b c", "All 2 shards are served. The cluster can currently tolerate the failure or shutdown of any one node"},
-		{"up up down", "a b c", "a b c", "All 2 shards are served, but 2 of them lack a copy. Down: c."},
-		{"up down down", "a b c", "a b c", "2 of 2 shards are not served. Down: b, c."},
-		{"up up draining", "a/b", "a b", "All 2 shards are served. Do not stop a,"},
-		{"up up draining up", "a b c/d", "a b d", "All 2 shards are served. Shards are being moved."},
-	} {
-		var cluster clusterState
-		for i, state := range strings.Fields(c.states) {
-			cluster.Nodes = append(cluster.Nodes, backend.Node{Name: string(rune('a' + i)), State: state})
-		}
-		for _, name := range []string{"system", "0", "1"} {
-			voters, learners, _ := strings.Cut(c.voters, "/")
-			s := backend.ShardGroup{Shard: name, Leader: "a", Voters: strings.Fields(voters), Learners: strings.Fields(learners), Wanted: strings.Fields(c.wanted)}
-			cluster.Shards = append(cluster.Shards, s)
-		}
-		if got := cluster.headline() + ". " + cluster.advice(); !strings.HasPrefix(got, c.says) {
-			t.Errorf("%s: %q, want %q", c.states, got, c.says)
-		}
-	}
-}
-
-// No node of a browser test is old enough for these charts.
-func TestLoadOfADayIsDrawn(t *testing.T) {
-	clock := words.Clock{Now: time.Date(2027, 1, 15, 8, 0, 0, 0, time.UTC)}
-	day := []backend.NodeLoad{{Time: clock.Now.Add(-time.Hour)}, {Time: clock.Now, Messages: 200}}
-	p := nodePage{Started: clock.Moment(day[0].Time), Charts: loadCharts(day, clock)}
-	var html strings.Builder
-	err := templates.ExecuteTemplate(&html, "node-charts", partData{&frame{}, p})
-	for _, want := range []string{"M0 100", "L1000 0", "<span>07:30</span>", "The peak was 200 since 07:00."} {
-		if err != nil || !strings.Contains(html.String(), want) {
-			t.Fatalf("no %q in %s: %v", want, &html, err)
-		}
-	}
-}
-
 func TestHeadlineNamesSevereAlarms(t *testing.T) {
 	alarms := backend.AlarmGroups{Groups: []backend.AlarmGroup{
 		{Severity: "CRITICAL", Count: 4}, {Severity: "CRITICAL", Count: 2}, {Severity: "MAJOR", Count: 1}, {Severity: "MINOR", Count: 9},
@@ -103,12 +46,12 @@ func TestHeadlineNamesSevereAlarms(t *testing.T) {
 }
 
 func TestRepeatedChangesReadAsSentences(t *testing.T) {
-	for want, line := range map[string]auditLine{
+	for want, line := range map[string]auditlog.Line{
 		"changed several alarms, more than once":         {Did: "changed several alarms"},
 		"added <b>meter-1</b>, and made similar changes": {Did: "added", What: "meter-1"},
 	} {
 		var b strings.Builder
-		err := templates.ExecuteTemplate(&b, "overview-changes", partData{&frame{}, []changeLine{{Audit: &line, Repeated: true}}})
+		err := webtest.RenderPart(&b, "overview-changes", []changeLine{{Audit: &line, Repeated: true}})
 		if err != nil || !strings.Contains(b.String(), want) {
 			t.Errorf("%v: %s", err, &b)
 		}

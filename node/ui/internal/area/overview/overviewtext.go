@@ -1,4 +1,4 @@
-package ui
+package overview
 
 import (
 	"cmp"
@@ -8,25 +8,16 @@ import (
 
 	"dormouse/codec/triage"
 	"dormouse/node/backend"
+	"dormouse/node/ui/internal/kit/alarmquery"
+	"dormouse/node/ui/internal/kit/devicesearch"
+	"dormouse/node/ui/internal/kit/fleetsummary"
+	"dormouse/node/ui/internal/kit/pageurl"
+	"dormouse/node/ui/internal/kit/prose"
+	"dormouse/node/ui/internal/kit/rejections"
+	"dormouse/node/ui/internal/kit/statelook"
+	"dormouse/node/ui/internal/kit/web"
 	"dormouse/node/ui/words"
 )
-
-// problemRow is a group of devices that need attention.
-type problemRow struct {
-	ID                 string
-	State              state
-	Count, Title, Text string
-	Address, Button    string
-	Aside              string // who put the problem aside, and until when
-}
-
-// oneOrMany returns one if n is 1, and many otherwise.
-func oneOrMany(n int64, one, many string) string {
-	if n == 1 {
-		return one
-	}
-	return many
-}
 
 // countProblemDevices counts the known devices that have a problem which nobody has put aside.
 func countProblemDevices(o *backend.Overview) (n int64) {
@@ -41,8 +32,8 @@ func countProblemDevices(o *backend.Overview) (n int64) {
 // newOverviewPage builds the parts of the page that the API's overview provides.
 func newOverviewPage(o *backend.Overview, c words.Clock) *overviewPage {
 	p := &overviewPage{
-		Detail: strings.TrimSpace(overviewDetail(o, c) + describeFailedOperations(o.Operations)), Missing: describeGaps(o.Gaps),
-		CheckIns: newCheckInChart(o.CheckIns, c), Operations: operationCountRows(o.Operations), Cluster: "The cluster is serving all devices.",
+		Detail: strings.TrimSpace(overviewDetail(o, c) + describeFailedOperations(o.Operations)), Missing: devicesearch.DescribeGaps(o.Gaps),
+		CheckIns: newCheckInChart(o.CheckIns, c), Operations: fleetsummary.OperationCountRows(o.Operations), Cluster: "The cluster is serving all devices.",
 	}
 	if o.Total > 10_000 { // for smaller fleets the figures are only seconds old
 		p.AsOf = c.Moment(o.AsOf)
@@ -59,7 +50,7 @@ func newOverviewPage(o *backend.Overview, c words.Clock) *overviewPage {
 	}
 	for _, name := range []string{"asleep", "awake", "alwaysOn", "late", "lost", "neverSeen", "suspended", "signedOff"} {
 		if n := o.States[name]; n > 0 {
-			p.States = append(p.States, countRow{deviceStates[name], words.Number(n), devicesAddress("state:" + name), stateNote(o, name)})
+			p.States = append(p.States, fleetsummary.CountRow{State: statelook.Devices[name], Count: words.Number(n), Address: pageurl.Devices("state:" + name), Note: stateNote(o, name)})
 		}
 	}
 	return p
@@ -83,15 +74,15 @@ func describeSevereAlarms(all *backend.AlarmGroups) string {
 	var parts []string
 	var total int64
 	for _, severity := range []string{"CRITICAL", "MAJOR"} {
-		filter := alarmFilter{Severity: severity}
-		if n, _ := filter.count(all); n > 0 {
+		filter := alarmquery.Filter{Severity: severity}
+		if n, _ := filter.Count(all); n > 0 {
 			parts, total = append(parts, words.Number(n)+" "+strings.ToLower(severity)), total+n
 		}
 	}
 	if total == 0 {
 		return ""
 	}
-	return strings.Join(parts, " and ") + oneOrMany(total, " alarm is open", " alarms are open")
+	return strings.Join(parts, " and ") + prose.OneOrMany(total, " alarm is open", " alarms are open")
 }
 
 // describeFailedOperations returns a sentence with a blank before it, or "" if no operation failed.
@@ -120,7 +111,7 @@ func overviewSentence(o *backend.Overview) string {
 	case o.Total == 1:
 		return "Your first device"
 	case bad > 0:
-		return fmt.Sprintf("%s of %s %s attention", words.Number(bad), all, oneOrMany(bad, "needs", "need"))
+		return fmt.Sprintf("%s of %s %s attention", words.Number(bad), all, prose.OneOrMany(bad, "needs", "need"))
 	case inTime == o.Total:
 		return "All " + all + " are on time"
 	case o.States["neverSeen"] == o.Total:
@@ -155,44 +146,24 @@ func overviewDetail(o *backend.Overview, c words.Clock) string {
 	return strings.Join(parts, " ")
 }
 
-// traitLabels holds two labels for each common trait: one for a heading, and one to put before the
-// value.
-var traitLabels = map[string]struct{ title, name string }{
-	"cell": {"in one radio cell", "Cell"}, "fw": {"with the same firmware", "Firmware"},
-	"hw": {"with the same hardware", "Hardware"}, "type": {"of the same type", "Type"},
-	"group": {"in one group", "Group"}, "node": {"on the same node", "Node"},
-}
-
-// refusalTexts holds, for each cause of a refusal of a known device, a title and an explanation.
-var refusalTexts = map[string]struct{ title, text string }{
-	"wrong_key":        {"wrong key", "The device's key does not match the key in its device configuration. Correct the key on the device or in its settings."},
-	"no_key":           {"key was removed", "The key was removed or replaced on the server. The device must use the current key."},
-	"plain_coap":       {"connected without DTLS", "The device configuration has a key, but the device uses unencrypted CoAP."},
-	"bootstrap_plain":  {"bootstrap without DTLS", "The device configuration requires DTLS for bootstrap."},
-	"bootstrap_secure": {"bootstrap with DTLS", "The device configuration requires unencrypted CoAP for bootstrap."},
-	"revoked":          {"certificate is revoked", "The device's certificate, or a CA certificate in its chain, is revoked. The device needs a new certificate."},
-	"expired":          {"certificate has expired", "The device's certificate, or a CA certificate in its chain, has expired. The device needs a new certificate."},
-	"unknown_ca":       {"CA is not trusted", "On the Certificates page, add or enable the CA that issued the device's certificate."},
-}
-
 // newProblemRow describes a group of devices by the cause of their refusal, by their common trait,
 // or else by their state.
-func newProblemRow(o *backend.Overview, p *backend.Problem, c words.Clock) problemRow {
-	r := problemRow{
-		ID: p.ID, State: deviceStates[string(p.Kind)], Count: words.Number(p.Count),
-		Address: devicesAddress(p.Filter), Button: "See " + words.Number(p.Count),
+func newProblemRow(o *backend.Overview, p *backend.Problem, c words.Clock) fleetsummary.ProblemRow {
+	r := fleetsummary.ProblemRow{
+		ID: p.ID, State: statelook.Devices[string(p.Kind)], Count: words.Number(p.Count),
+		Address: pageurl.Devices(p.Filter), Button: "See " + words.Number(p.Count),
 	}
 	switch {
 	case p.Cause != "":
-		says := refusalTexts[p.Cause]
-		r.State, r.Title, r.Text = operationStates["FAILED"], "rejected: "+cmp.Or(says.title, p.Cause), says.text
+		says := rejections.Causes[p.Cause]
+		r.State, r.Title, r.Text = statelook.Operations["FAILED"], "rejected: "+cmp.Or(says.Title, p.Cause), says.Text
 	case p.Shared.Word != "":
-		r.Title, r.Text = string(p.Kind)+" "+traitLabels[p.Shared.Word].title, describeTrait(p, c)
+		r.Title, r.Text = string(p.Kind)+" "+devicesearch.TraitLabels[p.Shared.Word].Title, describeTrait(p, c)
 	default:
 		r.Title, r.Text = describeUngrouped(o, p, c)
 	}
 	if p.Kind == triage.Unlisted {
-		r.Title, r.Address, r.Button = r.Title+", never connected", Root+"devices/refused", "Refused devices"
+		r.Title, r.Address, r.Button = r.Title+", never connected", web.Root+"devices/refused", "Refused devices"
 	}
 	if o.Approximate && p.Cause == "" {
 		r.Text, r.Button = r.Text+" The count is approximate.", "See them"
@@ -207,7 +178,7 @@ func newProblemRow(o *backend.Overview, p *backend.Problem, c words.Clock) probl
 }
 
 func describeTrait(p *backend.Problem, c words.Clock) string {
-	text := fmt.Sprintf("%s %s, since %s.", traitLabels[p.Shared.Word].name, p.Shared.Value, c.At(p.Since))
+	text := fmt.Sprintf("%s %s, since %s.", devicesearch.TraitLabels[p.Shared.Word].Name, p.Shared.Value, c.At(p.Since))
 	switch {
 	case p.Among == p.Count:
 		text += " All devices that share this value are affected."
@@ -224,7 +195,7 @@ func describeUngrouped(o *backend.Overview, p *backend.Problem, c words.Clock) (
 	if p.Kind == triage.Lost {
 		title = "lost: silent for longer than allowed"
 	}
-	text = oneOrMany(p.Count, "Since ", "The earliest since ") + c.At(p.Since) + "."
+	text = prose.OneOrMany(p.Count, "Since ", "The earliest since ") + c.At(p.Since) + "."
 	switch {
 	case p.Count < triage.MinShared: // too few to look for a common trait
 	case p.Count*10 >= o.Total*9: // at least 90 % of all devices
@@ -240,7 +211,7 @@ func stateNote(o *backend.Overview, name string) string {
 	at := slices.IndexFunc(o.Problems, func(p backend.Problem) bool { return string(p.Kind) == name && p.Shared.Word != "" })
 	switch {
 	case at >= 0:
-		return words.Number(o.Problems[at].Count) + " of them " + traitLabels[o.Problems[at].Shared.Word].title
+		return words.Number(o.Problems[at].Count) + " of them " + devicesearch.TraitLabels[o.Problems[at].Shared.Word].Title
 	case name == "neverSeen":
 		return "registered, no check-in yet"
 	}

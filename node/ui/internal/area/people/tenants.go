@@ -1,4 +1,4 @@
-package ui
+package people
 
 import (
 	"cmp"
@@ -13,21 +13,15 @@ import (
 	"dormouse/actors/access"
 	"dormouse/codec/platform"
 	"dormouse/node/backend"
+	"dormouse/node/ui/internal/kit/forms"
+	"dormouse/node/ui/internal/kit/paging"
+	"dormouse/node/ui/internal/kit/web"
 	"dormouse/node/ui/words"
 )
 
-func init() {
-	pages["tenants"] = page{show: showTenants, actions: map[string]formAction{"add": changeAction(addTenant)}}
-	pages["tenants/{tenant}"] = page{show: showTenant, actions: map[string]formAction{
-		"save": changeAction(saveTenant), "status": changeAction(setTenantStatus), "delete": changeAction(deleteTenant),
-	}}
-	peopleTabs.add(menuItem{order: 30, name: "Tenants", address: "tenants", needs: access.PlatformAdmin})
-	searchItems.add(menuItem{order: 130, name: "Tenants", address: "tenants", needs: access.PlatformAdmin, keywords: "quotas limits"})
-}
+func tenantAddress(id string) string { return web.Root + "tenants/" + url.PathEscape(id) }
 
-func tenantAddress(id string) string { return Root + "tenants/" + url.PathEscape(id) }
-
-func tenantPath(v *visit) string { return platform.TenantAddress(v.PathValue("tenant")) }
+func tenantPath(v *web.Visit) string { return platform.TenantAddress(v.PathValue("tenant")) }
 
 // tenant is a tenant as the API returns it.
 type tenant struct {
@@ -55,39 +49,39 @@ func (t tenant) Limits() string {
 
 type tenantsPage struct {
 	Sentence string
-	Tabs     []tab
+	Tabs     []web.Tab
 	Tenants  []tenant
-	Pager    listPager
-	Add      *changeForm
+	Pager    paging.Pager
+	Add      *forms.ChangeForm
 	Saved    bool
 }
 
-func showTenants(v *visit) (_ view, err error) {
-	p := tenantsPage{Sentence: "Tenants", Tabs: v.sectionTabs(peopleTabs), Saved: v.justSaved()}
-	p.Tenants, p.Pager, err = getPagedList[tenant](v, platform.TenantsPath, nil, platform.TenantsList)
-	if p.Pager == (listPager{}) { // this page has them all
+func showTenants(v *web.Visit) (_ web.View, err error) {
+	p := tenantsPage{Sentence: "Tenants", Tabs: v.SectionTabs(v.Site.Catalog.PeopleTabs), Saved: v.JustSaved()}
+	p.Tenants, p.Pager, err = paging.Load[tenant](v, platform.TenantsPath, nil, platform.TenantsList)
+	if p.Pager == (paging.Pager{}) { // this page has them all
 		p.Sentence = words.Count(int64(len(p.Tenants)), "tenant") + " in this cluster"
 	}
-	p.Add = v.newChangeForm("add", "Add the tenant", "main",
-		input{Name: "id", Label: "ID", Required: true, Hint: "The ID cannot be changed later. Users sign in as ID/name."},
-		input{Name: "company", Label: "Company"},
-		input{Name: "admin", Label: "Name of its first admin", Required: true},
-		input{Name: "password", Label: "First password", Type: "password", Required: true})
-	return view{template: "tenants", title: "Tenants", section: "people", data: p}, err
+	p.Add = forms.NewChangeForm(v, "add", "Add the tenant", "main",
+		forms.Input{Name: "id", Label: "ID", Required: true, Hint: "The ID cannot be changed later. Users sign in as ID/name."},
+		forms.Input{Name: "company", Label: "Company"},
+		forms.Input{Name: "admin", Label: "Name of its first admin", Required: true},
+		forms.Input{Name: "password", Label: "First password", Type: "password", Required: true})
+	return web.View{Template: "tenants", Title: "Tenants", Section: "people", Data: p}, err
 }
 
-func addTenant(v *visit) (apiChange, error) {
-	if _, err := access.ParseUserName(v.formText("admin")); err != nil { // the API would create the tenant, and then fail to create its admin
-		return apiChange{}, invalidInput("The admin's user name is not valid: %s", backend.SentenceOf(err))
+func addTenant(v *web.Visit) (forms.APIChange, error) {
+	if _, err := access.ParseUserName(v.FormText("admin")); err != nil { // the API would create the tenant, and then fail to create its admin
+		return forms.APIChange{}, web.InvalidInput("The admin's user name is not valid: %s", backend.SentenceOf(err))
 	}
-	return apiChange{method: http.MethodPost, path: platform.TenantsPath, body: map[string]any{
-		"id": v.formText("id"), "company": v.formText("company"), "adminName": v.formText("admin"), "adminPass": password(v.PostFormValue("password")),
+	return forms.APIChange{Method: http.MethodPost, Path: platform.TenantsPath, Body: map[string]any{
+		"id": v.FormText("id"), "company": v.FormText("company"), "adminName": v.FormText("admin"), "adminPass": forms.Password(v.PostFormValue("password")),
 	}}, nil
 }
 
 type tenantPage struct {
 	tenant
-	Save, Suspend, Resume, Delete *changeForm
+	Save, Suspend, Resume, Delete *forms.ChangeForm
 	Saved                         bool
 	Storage                       *storageView // nil if the node does not count storage
 }
@@ -124,58 +118,58 @@ func newStorageView(use backend.StorageUse) *storageView {
 
 // showTenant shows a tenant's quotas and storage. The tenant named "management" cannot be suspended
 // or deleted.
-func showTenant(v *visit) (view, error) {
-	p := tenantPage{Saved: v.justSaved()}
-	err := v.get(tenantPath(v), nil, &p.tenant)
+func showTenant(v *web.Visit) (web.View, error) {
+	p := tenantPage{Saved: v.JustSaved()}
+	err := v.Get(tenantPath(v), nil, &p.tenant)
 	if err == nil {
-		err = v.user.Must(access.PlatformAdmin)
+		err = v.User.Must(access.PlatformAdmin)
 	}
 	var use backend.StorageUse
-	if err == nil && v.get(tenantPath(v)+backend.StoragePath, nil, &use) == nil {
+	if err == nil && v.Get(tenantPath(v)+backend.StoragePath, nil, &use) == nil {
 		p.Storage = newStorageView(use)
 	}
-	inputs := []input{{Name: "company", Label: "Company", Value: p.Company}}
+	inputs := []forms.Input{{Name: "company", Label: "Company", Value: p.Company}}
 	for _, q := range quotas {
-		in := input{Name: q.name, Label: q.label + ", at most", Type: "number"}
+		in := forms.Input{Name: q.name, Label: q.label + ", at most", Type: "number"}
 		if n := p.CustomProperties.Quotas[q.name]; n > 0 {
 			in.Value = strconv.FormatInt(n, 10)
 		}
 		inputs = append(inputs, in)
 	}
-	p.Save = v.newChangeForm("save", "Save", "main", inputs...)
+	p.Save = forms.NewChangeForm(v, "save", "Save", "main", inputs...)
 	if p.ID != access.Management {
-		p.Suspend = v.newChangeForm("status", "Suspend "+p.ID, "red", hiddenInput("status", string(platform.TenantSuspended)))
-		p.Resume = v.newChangeForm("status", "Resume this tenant", "", hiddenInput("status", string(platform.TenantActive)))
-		p.Delete = v.newChangeForm("delete", "Delete "+p.ID, "red")
+		p.Suspend = forms.NewChangeForm(v, "status", "Suspend "+p.ID, "red", forms.HiddenInput("status", string(platform.TenantSuspended)))
+		p.Resume = forms.NewChangeForm(v, "status", "Resume this tenant", "", forms.HiddenInput("status", string(platform.TenantActive)))
+		p.Delete = forms.NewChangeForm(v, "delete", "Delete "+p.ID, "red")
 	}
-	return view{template: "tenant", title: "Tenant " + p.ID, section: "people", data: p}, err
+	return web.View{Template: "tenant", Title: "Tenant " + p.ID, Section: "people", Data: p}, err
 }
 
 // saveTenant builds the request that stores the company and the quotas. It keeps the tenant's other
 // custom properties.
-func saveTenant(v *visit) (c apiChange, err error) {
+func saveTenant(v *web.Visit) (c forms.APIChange, err error) {
 	limits := map[string]int64{}
 	for _, q := range quotas {
-		if v.formText(q.name) == "" {
+		if v.FormText(q.name) == "" {
 			limits[q.name] = 0
-		} else if limits[q.name], err = v.formNumber(q.name, q.label); err != nil {
+		} else if limits[q.name], err = forms.ParseNumber(v, q.name, q.label); err != nil {
 			return c, err
 		}
 	}
 	var stored struct{ CustomProperties map[string]json.RawMessage }
-	err = v.get(tenantPath(v), nil, &stored)
+	err = v.Get(tenantPath(v), nil, &stored)
 	custom := map[string]any{} // a PUT replaces all custom properties
 	for name, value := range stored.CustomProperties {
 		custom[name] = value
 	}
 	custom["quotas"] = limits
-	return apiChange{method: http.MethodPut, path: tenantPath(v), body: map[string]any{"company": v.formText("company"), "customProperties": custom}}, err
+	return forms.APIChange{Method: http.MethodPut, Path: tenantPath(v), Body: map[string]any{"company": v.FormText("company"), "customProperties": custom}}, err
 }
 
-func setTenantStatus(v *visit) (apiChange, error) {
-	return apiChange{method: http.MethodPut, path: tenantPath(v), body: map[string]any{"status": v.formText("status")}}, nil
+func setTenantStatus(v *web.Visit) (forms.APIChange, error) {
+	return forms.APIChange{Method: http.MethodPut, Path: tenantPath(v), Body: map[string]any{"status": v.FormText("status")}}, nil
 }
 
-func deleteTenant(v *visit) (apiChange, error) {
-	return apiChange{method: http.MethodDelete, path: tenantPath(v), next: Root + "tenants"}, nil
+func deleteTenant(v *web.Visit) (forms.APIChange, error) {
+	return forms.APIChange{Method: http.MethodDelete, Path: tenantPath(v), Next: web.Root + "tenants"}, nil
 }

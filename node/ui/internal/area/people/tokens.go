@@ -1,4 +1,4 @@
-package ui
+package people
 
 import (
 	"cmp"
@@ -10,14 +10,10 @@ import (
 	"time"
 
 	"dormouse/actors/access"
+	"dormouse/node/ui/internal/kit/forms"
+	"dormouse/node/ui/internal/kit/web"
 	"dormouse/node/ui/words"
 )
-
-func init() {
-	pages["people/tokens"] = page{show: showTokens, actions: map[string]formAction{"add": changeAction(addToken), "revoke": changeAction(revokeToken)}}
-	peopleTabs.add(menuItem{order: 20, name: "Tokens", address: "people/tokens"})
-	searchItems.add(menuItem{order: 120, name: "Tokens", address: "people/tokens", keywords: "api keys"})
-}
 
 const (
 	tokensPath   = "/service/lwm2m-agent/tokens"
@@ -26,9 +22,9 @@ const (
 
 type tokensPage struct {
 	Sentence string
-	Tabs     []tab
+	Tabs     []web.Tab
 	Tokens   []tokenRow
-	Add      *changeForm
+	Add      *forms.ChangeForm
 	Secret   string // the secret of the token that this request created
 }
 
@@ -36,27 +32,27 @@ type tokenRow struct {
 	ID, Label, Permissions string
 	Made, Ends             words.Moment
 	Expired                bool
-	Revoke                 *changeForm
+	Revoke                 *forms.ChangeForm
 }
 
 // tokenRows reads the API tokens of a user, or of the signed-in user for "". It leaves out browser
 // sessions.
-func (v *visit) tokenRows(user string) (rows []tokenRow, err error) {
+func tokenRows(v *web.Visit, user string) (rows []tokenRow, err error) {
 	var list struct {
 		Tokens []struct {
 			ID, Label        string
 			Permissions      []string
-			Created, Expires optionalTime
+			Created, Expires web.OptionalTime
 			Session          bool
 		}
 	}
-	err = v.get(tokensPath, url.Values{"userName": {user}, "pageSize": {"2000"}}, &list)
+	err = v.Get(tokensPath, url.Values{"userName": {user}, "pageSize": {"2000"}}, &list)
 	for _, t := range list.Tokens {
 		if !t.Session {
 			rows = append(rows, tokenRow{
 				ID: t.ID, Label: cmp.Or(t.Label, "No purpose specified"), Permissions: describePermissions(t.Permissions),
-				Ends: v.clock.Moment(t.Expires.Time), Made: v.clock.Moment(t.Created.Time), Expired: t.Expires.Before(v.clock.Now),
-				Revoke: v.newChangeForm("revoke", "Revoke permanently", "mini red", hiddenInput("token", t.ID)),
+				Ends: v.Clock.Moment(t.Expires.Time), Made: v.Clock.Moment(t.Created.Time), Expired: t.Expires.Before(v.Clock.Now),
+				Revoke: forms.NewChangeForm(v, "revoke", "Revoke permanently", "mini red", forms.HiddenInput("token", t.ID)),
 			})
 		}
 	}
@@ -74,45 +70,45 @@ func describePermissions(permissions []string) string {
 	return strings.Join(permissions, ", ")
 }
 
-func showTokens(v *visit) (view, error) {
-	rows, err := v.tokenRows("")
-	p := tokensPage{Sentence: "You have no tokens", Tabs: v.sectionTabs(peopleTabs), Tokens: rows, Secret: v.secret}
+func showTokens(v *web.Visit) (web.View, error) {
+	rows, err := tokenRows(v, "")
+	p := tokensPage{Sentence: "You have no tokens", Tabs: v.SectionTabs(v.Site.Catalog.PeopleTabs), Tokens: rows, Secret: v.Secret}
 	if len(rows) > 0 {
 		p.Sentence = "You have " + words.Count(int64(len(rows)), "token")
 	}
-	if !v.usesSingleSignOn() {
-		p.Add = v.newChangeForm("add", "Create the token", "main",
-			input{Name: "label", Label: "Purpose", Required: true, Hint: "For example, the name of the program that uses the token."},
-			input{Name: "days", Label: "Days until it expires", Type: "number", Value: "90", Required: true},
-			input{Name: "role", Label: "Rights", Type: "radio", Value: "reader", Options: v.grantableRoles(v.user.Tenant)})
+	if !v.UsesSingleSignOn() {
+		p.Add = forms.NewChangeForm(v, "add", "Create the token", "main",
+			forms.Input{Name: "label", Label: "Purpose", Required: true, Hint: "For example, the name of the program that uses the token."},
+			forms.Input{Name: "days", Label: "Days until it expires", Type: "number", Value: "90", Required: true},
+			forms.Input{Name: "role", Label: "Rights", Type: "radio", Value: "reader", Options: grantableRoles(v, v.User.Tenant)})
 	}
-	return view{template: "tokens", title: "Tokens", section: "people", data: p}, err
+	return web.View{Template: "tokens", Title: "Tokens", Section: "people", Data: p}, err
 }
 
 // addToken builds the request that creates a token. The page shows the token's secret once, in the
 // answer to the form.
-func addToken(v *visit) (c apiChange, err error) {
-	days, err := v.formNumber("days", "Days")
+func addToken(v *web.Visit) (c forms.APIChange, err error) {
+	days, err := forms.ParseNumber(v, "days", "Days")
 	if err != nil || days < 1 || days > maxTokenDays {
-		return c, invalidInput("The token's lifetime must be between 1 and %d days.", maxTokenDays)
+		return c, web.InvalidInput("The token's lifetime must be between 1 and %d days.", maxTokenDays)
 	}
-	role, err := access.ParseRoles(v.formText("role"))
+	role, err := access.ParseRoles(v.FormText("role"))
 	if err != nil {
-		return c, invalidInput("Choose the token's permissions.")
+		return c, web.InvalidInput("Choose the token's permissions.")
 	}
-	expires := v.clock.Now.UTC().AddDate(0, 0, int(days)).Truncate(time.Minute)
-	return apiChange{
-		method: http.MethodPost, path: tokensPath,
-		body: map[string]any{"label": v.formText("label"), "permissions": role.Permissions().Names(), "expires": expires},
-		onAnswer: func(answer []byte) (string, error) { // no redirect: the secret must not get into a URL
+	expires := v.Clock.Now.UTC().AddDate(0, 0, int(days)).Truncate(time.Minute)
+	return forms.APIChange{
+		Method: http.MethodPost, Path: tokensPath,
+		Body: map[string]any{"label": v.FormText("label"), "permissions": role.Permissions().Names(), "expires": expires},
+		OnAnswer: func(answer []byte) (string, error) { // no redirect: the secret must not get into a URL
 			var made struct{ Token string }
 			err := json.Unmarshal(answer, &made)
-			v.secret, v.PostForm = made.Token, url.Values{}
-			return "", cmp.Or(err, errShowFormAgain)
+			v.Secret, v.PostForm = made.Token, url.Values{}
+			return "", cmp.Or(err, web.ErrShowFormAgain)
 		},
 	}, nil
 }
 
-func revokeToken(v *visit) (apiChange, error) {
-	return apiChange{method: http.MethodDelete, path: tokensPath + "/" + url.PathEscape(v.formText("token"))}, nil
+func revokeToken(v *web.Visit) (forms.APIChange, error) {
+	return forms.APIChange{Method: http.MethodDelete, Path: tokensPath + "/" + url.PathEscape(v.FormText("token"))}, nil
 }

@@ -1,4 +1,4 @@
-package ui
+package profiles
 
 import (
 	"cmp"
@@ -11,28 +11,29 @@ import (
 	"dormouse/codec/compare"
 	"dormouse/node/backend"
 	"dormouse/node/client"
+	"dormouse/node/ui/internal/kit/web"
 )
 
 // writeChosenValues makes one operation for each chosen value. The form carries the commands, so the
 // device gets the value that the page showed, even if the reference has changed since.
-func writeChosenValues(v *visit) (string, error) {
+func writeChosenValues(v *web.Visit) (string, error) {
 	chosen := v.PostForm["command"]
 	if len(chosen) == 0 || len(chosen) > maxCompareRows {
-		return "", invalidInput("Select between 1 and %d values to write.", maxCompareRows)
+		return "", web.InvalidInput("Select between 1 and %d values to write.", maxCompareRows)
 	}
 	for i, text := range chosen {
-		if err := v.queueOnce(v.PathValue("id"), strings.ReplaceAll(text, "\r\n", "\n")); err != nil {
-			f := asPageError(err)
+		if err := queueOnce(v, v.PathValue("id"), strings.ReplaceAll(text, "\r\n", "\n")); err != nil {
+			f := web.AsError(err)
 			f.Message = fmt.Sprintf("%d of %d values were queued for writing. The next value was rejected: %s", i, len(chosen), f.Message)
 			return "", f
 		}
 	}
-	return v.addressWith("choose", ""), nil
+	return v.AddressWith("choose", ""), nil
 }
 
 // keepChosenValues leads to the form that has the device keep the profile. If values were chosen, only
 // those have a tick there.
-func keepChosenValues(v *visit) (string, error) {
+func keepChosenValues(v *web.Visit) (string, error) {
 	name := strings.TrimPrefix(strings.TrimSpace(v.URL.Query().Get("with")), compare.ProfilePrefix)
 	params := url.Values{"device": {v.PathValue("id")}, "profile": {name}, "preview": {"yes"}}
 	for _, text := range v.PostForm["command"] {
@@ -40,40 +41,40 @@ func keepChosenValues(v *visit) (string, error) {
 			params.Add("only", fields[len(fields)-1]) // the command ends by reading the path back
 		}
 	}
-	return Root + "devices/keep?" + params.Encode(), nil
+	return web.Root + "devices/keep?" + params.Encode(), nil
 }
 
 // queueOnce creates an operation, unless an earlier post of the same form has created it.
-func (v *visit) queueOnce(device, text string) error {
+func queueOnce(v *web.Visit, device, text string) error {
 	key := fmt.Sprintf("ui-%x", sha256.Sum256([]byte(v.PostFormValue("once")+"\n"+device+"\n"+text)))
-	_, err := v.api().CreateOperation(v.Context(), device, client.Request{Command: text, IdempotencyKey: key})
+	_, err := v.API().CreateOperation(v.Context(), device, client.Request{Command: text, IdempotencyKey: key})
 	return err
 }
 
 // refreshComparedValues asks the device for its current values, and also the reference if that is a
 // device.
-func refreshComparedValues(v *visit) (string, error) {
+func refreshComparedValues(v *web.Visit) (string, error) {
 	id := v.PathValue("id")
-	result, _, err := v.comparison(cmp.Or(v.PostFormValue("with"), id))
+	result, _, err := comparison(v, cmp.Or(v.PostFormValue("with"), id))
 	if err != nil {
 		return "", err
 	}
 	if result.Refresh+result.With.Refresh == "" {
-		return "", invalidInput("There is nothing to read, because the device has not registered any object that contains settings.")
+		return "", web.InvalidInput("There is nothing to read, because the device has not registered any object that contains settings.")
 	}
 	for device, text := range map[string]string{id: result.Refresh, result.With.Device: result.With.Refresh} {
 		if text != "" && err == nil {
-			err = v.queueOnce(device, text)
+			err = queueOnce(v, device, text)
 		}
 	}
 	return "", err
 }
 
-func saveAsProfile(v *visit) (string, error) {
+func saveAsProfile(v *web.Visit) (string, error) {
 	body := map[string]any{"name": v.PostFormValue("name"), "device": v.PathValue("id"), "replace": v.PostForm.Has("replace")}
-	return v.URL.Path + "?saved", v.do(http.MethodPost, backend.ProfilesPath, body, nil)
+	return v.URL.Path + "?saved", v.Do(http.MethodPost, backend.ProfilesPath, body, nil)
 }
 
-func deleteProfile(v *visit) (string, error) {
-	return v.URL.Path, v.do(http.MethodDelete, backend.ProfilesPath+"/"+url.PathEscape(v.PostFormValue("profile")), nil, nil)
+func deleteProfile(v *web.Visit) (string, error) {
+	return v.URL.Path, v.Do(http.MethodDelete, backend.ProfilesPath+"/"+url.PathEscape(v.PostFormValue("profile")), nil, nil)
 }

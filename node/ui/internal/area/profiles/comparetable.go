@@ -1,8 +1,7 @@
-package ui
+package profiles
 
 import (
 	"cmp"
-	"encoding/json"
 	"hash/crc32"
 	"slices"
 	"strings"
@@ -10,6 +9,11 @@ import (
 
 	"dormouse/actors/command"
 	"dormouse/codec/compare"
+	"dormouse/node/ui/internal/kit/desiredstate"
+	"dormouse/node/ui/internal/kit/operationview"
+	"dormouse/node/ui/internal/kit/pageurl"
+	"dormouse/node/ui/internal/kit/prose"
+	"dormouse/node/ui/internal/kit/web"
 	"dormouse/node/ui/words"
 )
 
@@ -24,13 +28,13 @@ const (
 // compareTable is a comparison as the page shows it. Differences come first, and equal values are
 // folded away.
 type compareTable struct {
-	Reference pageLink // has no address if the reference is a profile
+	Reference web.Link // has no address if the reference is a profile
 	Sentence  string
 	Oldest    words.Moment // when the oldest of the equal values was received
 	Parts     []comparePart
 	Hidden    int // number of rows beyond maxCompareRows
 	Writable  bool
-	SendTime  phrase
+	SendTime  web.Phrase
 
 	Changed   bool // the rows differ from those in the browser
 	WasEmpty  bool // the browser shows no rows, so a reload loses no selection
@@ -41,7 +45,7 @@ type compareTable struct {
 // comparePart is the part of the table for one object instance.
 type comparePart struct {
 	ID, Name, Path, Counts string
-	Toggle                 pageLink // link that unfolds or folds this instance
+	Toggle                 web.Link // link that unfolds or folds this instance
 	Rows                   []compareRow
 }
 
@@ -51,7 +55,7 @@ type compareRow struct {
 	Differs        bool
 	Command        string // the command that writes the reference's value, or "" if the row cannot be selected
 	Chosen         bool
-	Outcome        *rowStatus
+	Outcome        *operationview.RowStatus
 	Waiting        string // ID of the unfinished operation that writes the value
 	Says           string // shown if Outcome is nil
 	Kept           string // how the value has left the profile that the device keeps, or ""
@@ -68,13 +72,13 @@ type compareValue struct {
 // newCompareTable builds the table from the API's result and the device's recent operations. A
 // checksum of the shown paths tells whether the rows differ from those in the browser. The device
 // may keep another profile or revision than the reference, or none: kept is nil then.
-func newCompareTable(v *visit, r *compare.Result, recent []operation, kept *desiredView) *compareTable {
+func newCompareTable(v *web.Visit, r *compare.Result, recent []operationview.Operation, kept *desiredstate.View) *compareTable {
 	t := &compareTable{
-		Reference: pageLink{Name: r.With.Name}, Sentence: compareSentence(r.Counts) + kept.summary(),
-		Address: v.addressWith("rows", ""), ChooseAll: v.addressWith("choose", "all"),
+		Reference: web.Link{Name: r.With.Name}, Sentence: compareSentence(r.Counts) + kept.Summary(),
+		Address: v.AddressWith("rows", ""), ChooseAll: v.AddressWith("choose", "all"),
 	}
 	if r.With.Device != "" {
-		t.Reference.Address = deviceAddress(r.With.Device, "")
+		t.Reference.Address = pageurl.Device(r.With.Device, "")
 	}
 	params, writes := v.URL.Query(), lastWrites(recent)
 	openInstance, shownRows, checksum := params.Get("path"), 0, crc32.NewIEEE()
@@ -87,17 +91,17 @@ func newCompareTable(v *visit, r *compare.Result, recent []operation, kept *desi
 		}
 		part := comparePart{
 			ID: strings.ReplaceAll(instance.Path, "/", "-"), Name: cmp.Or(instance.Name, "Object"), Path: instance.Path,
-			Counts: compareCounts(instance.Counts), Toggle: pageLink{"Show all", v.addressWith("path", instance.Path)},
+			Counts: compareCounts(instance.Counts), Toggle: web.Link{Name: "Show all", Address: v.AddressWith("path", instance.Path)},
 		}
 		if openInstance == instance.Path {
-			part.Toggle = pageLink{"Back to all objects", v.addressWith("path", "")}
+			part.Toggle = web.Link{Name: "Back to all objects", Address: v.AddressWith("path", "")}
 		} else if openInstance != "" {
 			continue
 		}
 		for _, p := range instance.Properties {
-			switch row := newCompareRow(&p, writes[p.Path], kept.deviation(p.Path), v.clock); {
+			switch row := newCompareRow(&p, writes[p.Path], kept.Deviation(p.Path), v.Clock); {
 			case row.folded && openInstance == "":
-				if streamOf(v.Request) != nil { // the browser may still show this row
+				if web.StreamOf(v.Request) != nil { // the browser may still show this row
 					part.Rows = append(part.Rows, row)
 				}
 			case shownRows >= maxCompareRows && openInstance == "":
@@ -112,19 +116,19 @@ func newCompareTable(v *visit, r *compare.Result, recent []operation, kept *desi
 		}
 		t.Parts = append(t.Parts, part)
 	}
-	t.Oldest = v.clock.Moment(oldest)
+	t.Oldest = v.Clock.Moment(oldest)
 	// Instances with rows come first.
 	slices.SortStableFunc(t.Parts, func(a, b comparePart) int { return min(len(b.Rows), 1) - min(len(a.Rows), 1) })
-	atLoad := v.valueAtLoad("rows", int64(checksum.Sum32()))
+	atLoad := v.ValueAtLoad("rows", int64(checksum.Sum32()))
 	t.Changed, t.WasEmpty = atLoad != int64(checksum.Sum32()), atLoad == 0
 	return t
 }
 
 // lastWrites returns, for each path, the newest operation whose first line writes it.
-func lastWrites(newestFirst []operation) map[string]*operation {
-	writes := map[string]*operation{}
+func lastWrites(newestFirst []operationview.Operation) map[string]*operationview.Operation {
+	writes := map[string]*operationview.Operation{}
 	for _, o := range slices.Backward(newestFirst) {
-		if lines := o.lines(); len(lines) > 0 && lines[0].Verb == command.Write {
+		if lines := o.Lines(); len(lines) > 0 && lines[0].Verb == command.Write {
 			writes[lines[0].Paths[0].String()] = &o
 		}
 	}
@@ -133,11 +137,11 @@ func lastWrites(newestFirst []operation) map[string]*operation {
 
 // newCompareRow builds the row of one value. The last operation that wrote it is write, which may
 // be nil. A row with a text for Kept is never folded.
-func newCompareRow(p *compare.Property, write *operation, kept string, c words.Clock) compareRow {
+func newCompareRow(p *compare.Property, write *operationview.Operation, kept string, c words.Clock) compareRow {
 	row := compareRow{
 		ID: strings.ReplaceAll(p.Path, "/", "-"), Name: cmp.Or(p.Name, "Resource"), Path: p.Path, Command: p.Command, Kept: kept,
-		Own:     compareValue{compareText(p.Value, p.Unit), c.Moment(p.Time), p.Outdated},
-		Wanted:  compareValue{compareText(p.Reference, p.Unit), c.Moment(p.ReferenceTime), p.ReferenceOutdated},
+		Own:     compareValue{desiredstate.CompareText(p.Value, p.Unit), c.Moment(p.Time), p.Outdated},
+		Wanted:  compareValue{desiredstate.CompareText(p.Reference, p.Unit), c.Moment(p.ReferenceTime), p.ReferenceOutdated},
 		Differs: p.State != compare.Same && p.State != compare.NoReference,
 	}
 	switch {
@@ -157,27 +161,15 @@ func newCompareRow(p *compare.Property, write *operation, kept string, c words.C
 	switch {
 	case write == nil:
 	case !write.Ended():
-		row.Outcome, row.Waiting, row.Command = newRowStatus(write, 0, c), write.ID, ""
+		row.Outcome, row.Waiting, row.Command = operationview.NewRowStatus(write, 0, c), write.ID, ""
 	case write.Command.Text == p.Command, p.State == compare.Same && c.Now.Sub(write.Updated) < syncShownFor:
-		row.Outcome = newRowStatus(write, 0, c)
+		row.Outcome = operationview.NewRowStatus(write, 0, c)
 		if row.Outcome != nil && row.Differs && !p.Outdated && write.Status == "SUCCESSFUL" {
 			row.Outcome.Icon, row.Outcome.Kind, row.Outcome.Says.After = "s-late", "late", ", but the device reports a different value"
 		}
 	}
 	row.folded = !row.Differs && !p.ReferenceOutdated && row.Outcome == nil && kept == ""
 	return row
-}
-
-// compareText formats a value with its unit. It returns "" if the value is unknown.
-func compareText(raw json.RawMessage, unit string) string {
-	if raw == nil {
-		return ""
-	}
-	text := cmp.Or(map[string]string{"true": "Yes", "false": "No", `""`: "(empty)"}[string(raw)], valueText(raw))
-	if text != strings.TrimSpace(text) { // without quotes, values that differ only in spaces would look alike
-		text = "“" + text + "”"
-	}
-	return strings.TrimSpace(clipText(text, maxTextLength) + " " + formatUnit(unit))
 }
 
 // compareCounts formats counts as in "1 differs, 6 equal".
@@ -187,7 +179,7 @@ func compareCounts(c compare.Counts) string {
 		n    int
 		word string
 	}{
-		{c.Different, oneOrMany(int64(c.Different), "differs", "differ")}, {c.Same, "equal"}, {c.Unknown, "not known for this device"},
+		{c.Different, prose.OneOrMany(int64(c.Different), "differs", "differ")}, {c.Same, "equal"}, {c.Unknown, "not known for this device"},
 		{c.Missing, "missing on this device"}, {c.NoReference, "not known for the reference"},
 	} {
 		if count.n > 0 {
@@ -200,7 +192,7 @@ func compareCounts(c compare.Counts) string {
 // compareSentence returns the heading of a comparison, such as "2 of 9 values differ; 1 missing here".
 func compareSentence(c compare.Counts) string {
 	compared := words.Count(int64(c.Same+c.Different), "value")
-	text := words.Number(int64(c.Different)) + " of " + compared + " " + oneOrMany(int64(c.Different), "differs", "differ")
+	text := words.Number(int64(c.Different)) + " of " + compared + " " + prose.OneOrMany(int64(c.Different), "differs", "differ")
 	switch {
 	case c.Same+c.Different == 0:
 		text = "No value is known for both this device and the reference"

@@ -1,4 +1,4 @@
-package ui
+package profiles
 
 import (
 	"cmp"
@@ -9,51 +9,57 @@ import (
 
 	"dormouse/codec/lwm2m"
 	"dormouse/node/internal/campaigns/campaign"
+	"dormouse/node/ui/internal/kit/campaignview"
+	"dormouse/node/ui/internal/kit/desiredstate"
+	"dormouse/node/ui/internal/kit/devicepage"
+	"dormouse/node/ui/internal/kit/deviceselection"
+	"dormouse/node/ui/internal/kit/forms"
+	"dormouse/node/ui/internal/kit/web"
 	"dormouse/node/ui/words"
 )
 
 // desiredPreview says what the form would do.
 type desiredPreview struct {
 	Sentence, Effect, Profile string
-	Settings                  []settingLine
-	Dropped                   []settingLine // what the devices keep now, and would not keep afterwards
-	Losers                    []string      // the names of the first devices that keep one of those, and a count of the others
-	Unchecked                 string        // how many more devices keep a profile that was not looked at
+	Settings                  []desiredstate.SettingLine
+	Dropped                   []desiredstate.SettingLine // what the devices keep now, and would not keep afterwards
+	Losers                    []string                   // the names of the first devices that keep one of those, and a count of the others
+	Unchecked                 string                     // how many more devices keep a profile that was not looked at
 	Warnings                  []string
 	Button                    string
-	Confirm                   []fieldView
+	Confirm                   []forms.FieldView
 }
 
 // showDesiredForm shows the form. It adds the preview if the form was posted, or the URL asks for that.
-func showDesiredForm(v *visit) (view, error) {
-	v.setRefreshPause(maxRefreshPause) // it has no live part
-	f, err := v.readDesiredForm()
+func showDesiredForm(v *web.Visit) (web.View, error) {
+	v.SetRefreshPause(web.MaxRefreshPause) // it has no live part
+	f, err := readDesiredForm(v)
 	if err != nil {
-		return view{}, err
+		return web.View{}, err
 	}
-	f.Hidden = []input{hiddenInput("form", cmp.Or(v.formText("form"), idempotencyInput().Value))}
+	f.Hidden = []forms.Input{forms.HiddenInput("form", cmp.Or(v.FormText("form"), forms.IdempotencyInput().Value))}
 	if v.Method == http.MethodPost || v.URL.Query().Has("preview") {
 		if err := f.addPreview(v); err != nil {
-			v.formError = cmp.Or(v.formError, asPageError(err))
+			v.FormError = cmp.Or(v.FormError, web.AsError(err))
 		}
 	}
 	if !f.Ticked {
-		f.Fields = []fieldView{{fieldSpec: campaignFields["targets.filter"], Name: "q", Type: "text", Value: v.URL.Query().Get("q")}}
+		f.Fields = []forms.FieldView{{FieldSpec: deviceselection.FilterField, Name: "q", Type: "text", Value: v.URL.Query().Get("q")}}
 	}
-	drift := fieldView{Name: "keep", fieldSpec: fieldSpec{Label: "If a device differs", Options: []inputOption{
+	drift := forms.FieldView{Name: "keep", FieldSpec: forms.FieldSpec{Label: "If a device differs", Options: []forms.InputOption{
 		{Value: "true", Label: "Write it, and repair later drift"}, {Value: "report", Label: "Write nothing, and report drift"},
 	}}}
 	if f.reportOnly {
 		drift.Value = "report"
 	}
-	f.Fields = append(f.Fields, drift, fieldView{
-		Name: "name", Type: "text", Value: v.formText("name"), fieldSpec: fieldSpec{Label: "Name of the profile", Hint: "The settings are saved as a profile with this name. If empty, a name is generated from the settings."},
+	f.Fields = append(f.Fields, drift, forms.FieldView{
+		Name: "name", Type: "text", Value: v.FormText("name"), FieldSpec: forms.FieldSpec{Label: "Name of the profile", Hint: "The settings are saved as a profile with this name. If empty, a name is generated from the settings."},
 	})
-	return view{template: "desired-form", title: "Set and keep values", section: "devices", data: f}, nil
+	return web.View{Template: "desired-form", Title: "Set and keep values", Section: "devices", Data: f}, nil
 }
 
 // addPreview says what the form would write to which devices, and what those would stop keeping.
-func (f *desiredForm) addPreview(v *visit) error {
+func (f *desiredForm) addPreview(v *web.Visit) error {
 	plan, err := f.plan(v)
 	if err != nil {
 		return err
@@ -63,12 +69,12 @@ func (f *desiredForm) addPreview(v *visit) error {
 		return err
 	}
 	p := &desiredPreview{
-		Settings: settingLines(campaign.DescribeSettings(plan.profile.Values, f.Editor.definitions)), Button: "Write and keep",
+		Settings: desiredstate.SettingLines(campaign.DescribeSettings(plan.profile.Values, f.Editor.definitions)), Button: "Write and keep",
 		Effect:   "Each value that differs is written as soon as the device is reachable, and later drift is repaired. Other settings are not changed.",
 		Warnings: f.Editor.warnings(plan.profile.Values),
 		Profile:  "The settings will be saved as the new profile “" + plan.profile.Name + "”.",
 	}
-	devices, settings := words.Count(f.Selection.count, "device"), words.Count(int64(len(p.Settings)), "setting")
+	devices, settings := words.Count(f.Selection.Count, "device"), words.Count(int64(len(p.Settings)), "setting")
 	p.Sentence = devices + " would keep " + settings
 	if f.reportOnly {
 		p.Sentence, p.Effect, p.Button = devices+" would be checked for "+settings, "Nothing is written. A device whose values differ is shown as drifted.", "Check and report"
@@ -76,21 +82,21 @@ func (f *desiredForm) addPreview(v *visit) error {
 		usual := campaign.DefaultPlan()
 		p.Effect += fmt.Sprintf(" A campaign applies the settings to up to %d devices per minute. It skips devices that lack a required object instance, "+
 			"and pauses if many devices fail. %s To change these options, choose “In waves…”.",
-			usual.Limits.StartsPerMinute, describeWatch(&usual))
+			usual.Limits.StartsPerMinute, campaignview.DescribeWatch(&usual))
 	}
 	if plan.stored {
 		p.Profile = "These settings are already saved as the profile “" + plan.profile.Name + "”."
 	}
 	for _, path := range slices.SortedFunc(maps.Keys(dropped), lwm2m.Path.Compare) {
 		d := dropped[path]
-		p.Dropped = append(p.Dropped, newSettingLine(d.Name, path.String(), d.Unit, d.Wanted))
+		p.Dropped = append(p.Dropped, desiredstate.NewSettingLine(d.Name, path.String(), d.Unit, d.Wanted))
 	}
 	for i, id := range losers {
-		if i == maxNamedDevices {
+		if i == deviceselection.MaxNamed {
 			p.Losers = append(p.Losers, fmt.Sprintf("and %d more", len(losers)-i))
 			break
 		}
-		d, err := v.device(id)
+		d, err := devicepage.LoadDevice(v, id)
 		if err != nil {
 			return err
 		}
@@ -99,12 +105,12 @@ func (f *desiredForm) addPreview(v *visit) error {
 	if unchecked > 0 {
 		p.Unchecked = words.Count(unchecked, "more device")
 	}
-	f.Preview, f.Hidden = p, append(f.Hidden, hiddenInput("previewed", plan.digest()))
-	for _, in := range confirmInputs(f.Selection.count, "") {
+	f.Preview, f.Hidden = p, append(f.Hidden, forms.HiddenInput("previewed", plan.digest()))
+	for _, in := range forms.ConfirmInputs(f.Selection.Count, "") {
 		if in.Type == "hidden" {
 			f.Hidden = append(f.Hidden, in)
 		} else {
-			p.Confirm = append(p.Confirm, fieldView{fieldSpec: fieldSpec{Label: in.Label, Hint: in.Hint}, Name: in.Name, Type: in.Type})
+			p.Confirm = append(p.Confirm, forms.FieldView{FieldSpec: forms.FieldSpec{Label: in.Label, Hint: in.Hint}, Name: in.Name, Type: in.Type})
 		}
 	}
 	return nil

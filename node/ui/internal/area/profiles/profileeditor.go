@@ -1,4 +1,4 @@
-package ui
+package profiles
 
 import (
 	"cmp"
@@ -15,12 +15,17 @@ import (
 	"dormouse/codec/lwm2m"
 	"dormouse/codec/model"
 	"dormouse/codec/platform"
-	"dormouse/node/internal/campaigns/campaign"
 	"dormouse/node/internal/front/hazard"
+	"dormouse/node/ui/internal/kit/desiredstate"
+	"dormouse/node/ui/internal/kit/devicepage"
+	"dormouse/node/ui/internal/kit/deviceselection"
+	"dormouse/node/ui/internal/kit/jsonvalue"
+	"dormouse/node/ui/internal/kit/objectmodel"
+	"dormouse/node/ui/internal/kit/web"
 )
 
 const (
-	// maxEditedValues limits the rows of a profileEditor, so that its form stays within maxFormBytes.
+	// maxEditedValues limits the rows of a profileEditor, so that its form stays within web.MaxFormBytes.
 	maxEditedValues = 1000
 	// maxOfferedResources limits the suggestions of its field for a further resource.
 	maxOfferedResources = 300
@@ -51,11 +56,11 @@ type profileRow struct {
 
 // newProfileEditor returns an editor without rows. It offers the settings of the Server and Device
 // objects, and those of the objects that the devices have registered.
-func (v *visit) newProfileEditor(devices []string) *profileEditor {
-	e := &profileEditor{definitions: v.site.Definitions(v.user.Tenant)}
+func newProfileEditor(v *web.Visit, devices []string) *profileEditor {
+	e := &profileEditor{definitions: v.Site.Definitions(v.User.Tenant)}
 	instances := []lwm2m.Path{lwm2m.NewPath(1, 0), lwm2m.NewPath(3, 0)}
-	for _, id := range devices[:min(len(devices), maxNamedDevices)] {
-		d, err := v.device(id)
+	for _, id := range devices[:min(len(devices), deviceselection.MaxNamed)] {
+		d, err := devicepage.LoadDevice(v, id)
 		if err != nil {
 			continue // the form can do without suggestions
 		}
@@ -72,7 +77,7 @@ func (v *visit) newProfileEditor(devices []string) *profileEditor {
 	for _, instance := range slices.Compact(instances) {
 		if o := e.definitions.Object(instance.Object(), lwm2m.Version{}); o != nil {
 			for _, r := range o.Resources {
-				if p := instance.Child(r.ID); len(e.Offers) < maxOfferedResources && whyNotKept(p, e.definitions) == "" {
+				if p := instance.Child(r.ID); len(e.Offers) < maxOfferedResources && desiredstate.WhyNotKept(p, e.definitions) == "" {
 					e.Offers = append(e.Offers, p.String()+" "+r.Name)
 				}
 			}
@@ -107,37 +112,18 @@ func (e *profileEditor) warnings(values []compare.Setting) (list []string) {
 	return slices.Compact(list)
 }
 
-// whyNotKept says why no device can keep a value of the resource, or returns "".
-func whyNotKept(p lwm2m.Path, definitions *model.Registry) string {
-	switch r := definitions.Resource(p.Object(), lwm2m.Version{}, p.Resource()); {
-	case definitions.Secret(p):
-		return p.String() + " cannot be part of a profile, because it is a secret."
-	case slices.Contains([]uint16{0, 2, 21, 23}, p.Object()):
-		return p.String() + " cannot be part of a profile, because it is a device-specific security or access control setting."
-	case compare.Excluded(p, definitions) && (p.Object() == 3 || p.Object() == 3333 || r != nil && strings.EqualFold(r.Name, "Current Time")):
-		return p.String() + " cannot be part of a profile, because it is a clock or a serial number, which differs between devices."
-	case compare.Excluded(p, definitions):
-		return p.String() + " cannot be part of a profile, because it holds a package or starts a download."
-	case r != nil && r.Operations&model.Write == 0:
-		return r.Name + " " + p.String() + " cannot be part of a profile, because it is not writable."
-	case r != nil && r.Operations&model.Read == 0:
-		return r.Name + " " + p.String() + " cannot be part of a profile, because it cannot be read back."
-	}
-	return ""
-}
-
 // set adds a chosen row, or replaces that of the path. The resource's definition overrides dataType.
 func (e *profileEditor) set(p lwm2m.Path, dataType, text string) *profileRow {
 	row := profileRow{Path: p, Name: "Resource", Type: dataType, Text: text, Chosen: true, Hint: "No device type defines this resource."}
 	if r := e.definitions.Resource(p.Object(), lwm2m.Version{}, p.Resource()); r != nil {
-		row.Name, row.Hint = r.Name, describeDataType(&resourceDefinition{Type: r.Type.String(), Range: r.Range, Units: r.Units})
+		row.Name, row.Hint = r.Name, objectmodel.DescribeDataType(&objectmodel.ResourceDefinition{Type: r.Type.String(), Range: r.Range, Units: r.Units})
 		row.Range = r.Range
 		if dataType != quotedType && r.Type != lwm2m.KindNone {
 			row.Type = r.Type.String()
 		}
 	}
 	if strings.ContainsFunc(text, unicode.IsControl) {
-		row.Type, row.Text = quotedType, readableJSON(text)
+		row.Type, row.Text = quotedType, jsonvalue.Encode(text)
 	}
 	row.Hint = cmp.Or(map[string]string{quotedType: "Text in quotes, as in JSON.", "Time": "A time such as 2027-01-02T03:04:05Z, or seconds since 1970."}[row.Type], row.Hint)
 	at, found := slices.BinarySearchFunc(e.Rows, p, func(r profileRow, p lwm2m.Path) int { return r.Path.Compare(p) })
@@ -156,7 +142,7 @@ func (e *profileEditor) has(p lwm2m.Path) bool {
 // setProfile adds the values of a profile.
 func (e *profileEditor) setProfile(p *compare.Profile) error {
 	if len(p.Values) > maxEditedValues {
-		return invalidInput("The profile has %d values, but this form can edit at most %d. Change the profile through the API.", len(p.Values), maxEditedValues)
+		return web.InvalidInput("The profile has %d values, but this form can edit at most %d. Change the profile through the API.", len(p.Values), maxEditedValues)
 	}
 	for _, s := range p.Values {
 		e.set(s.Path, s.Value.Kind().String(), s.Value.String())
@@ -172,7 +158,7 @@ func (e *profileEditor) setKept(p lwm2m.Path, wanted json.RawMessage) {
 			e.setKept(p.Child(id), value)
 		}
 	} else if wanted[0] == '"' {
-		e.set(p, "String", valueText(wanted))
+		e.set(p, "String", jsonvalue.ResourceText(wanted))
 	} else {
 		e.set(p, "", string(wanted))
 	}
@@ -218,13 +204,13 @@ func (e *profileEditor) findResource(typed string) (p lwm2m.Path, problem string
 	if err != nil || p.Len() < 3 {
 		return p, "Choose a resource from the list, or type its path, such as /1/0/1."
 	}
-	return p, whyNotKept(p, e.definitions)
+	return p, desiredstate.WhyNotKept(p, e.definitions)
 }
 
 // values returns those of the chosen rows. It marks each wrong field, and the error names the first.
 func (e *profileEditor) values() (list []compare.Setting, err error) {
 	if e.Problem != "" {
-		err = invalidInput("Nothing was changed. Correct the field “Resource”.")
+		err = web.InvalidInput("Nothing was changed. Correct the field “Resource”.")
 	}
 	for i := range e.Rows {
 		row := &e.Rows[i]
@@ -234,12 +220,12 @@ func (e *profileEditor) values() (list []compare.Setting, err error) {
 		value, wrong := row.parse()
 		if wrong = cmp.Or(wrong, row.checkRange(value)); wrong != nil {
 			row.Problem = strings.TrimPrefix(wrong.Error(), "command: ") + "."
-			err = cmp.Or(err, error(invalidInput("Nothing was changed. Correct the value of %s %s.", row.Name, row.Path)))
+			err = cmp.Or(err, error(web.InvalidInput("Nothing was changed. Correct the value of %s %s.", row.Name, row.Path)))
 		}
 		list = append(list, compare.Setting{Path: row.Path, Value: value})
 	}
 	if err == nil && list == nil {
-		err = invalidInput("Choose at least one setting.")
+		err = web.InvalidInput("Choose at least one setting.")
 	}
 	return list, err
 }
@@ -269,7 +255,7 @@ func (r *profileRow) parse() (lwm2m.Value, error) {
 
 // checkRange refuses a number outside the range of its definition. The range of a text is its length, and is not checked.
 func (r *profileRow) checkRange(value lwm2m.Value) error {
-	ends := numberRange.FindStringSubmatch(r.Range)
+	ends := objectmodel.NumberRange.FindStringSubmatch(r.Range)
 	if ends == nil || !slices.Contains([]lwm2m.Kind{lwm2m.KindInteger, lwm2m.KindUnsigned, lwm2m.KindFloat}, value.Kind()) {
 		return nil
 	}
@@ -280,20 +266,6 @@ func (r *profileRow) checkRange(value lwm2m.Value) error {
 		return fmt.Errorf("%s is outside the resource's range, %s to %s", value, ends[1], ends[2])
 	}
 	return nil
-}
-
-// settingLine is a setting with its value, as the template "setting-lines" lists it.
-type settingLine struct{ Name, Path, Value string }
-
-func newSettingLine(name, path, unit string, value json.RawMessage) settingLine {
-	return settingLine{cmp.Or(name, "Resource"), path, compareText(value, unit)}
-}
-
-func settingLines(settings []campaign.Setting) (list []settingLine) {
-	for _, s := range settings {
-		list = append(list, newSettingLine(s.Name, s.Path, s.Unit, s.Value))
-	}
-	return list
 }
 
 // sameValues reports whether two lists have the same values, in any order.

@@ -1,4 +1,4 @@
-package ui
+package registration
 
 import (
 	"net/http"
@@ -11,24 +11,19 @@ import (
 	"dormouse/codec/platform"
 	"dormouse/codec/provision"
 	"dormouse/node/backend"
+	"dormouse/node/ui/internal/kit/devicesearch"
+	"dormouse/node/ui/internal/kit/forms"
+	"dormouse/node/ui/internal/kit/web"
 	"dormouse/node/ui/words"
 )
-
-func init() {
-	pages["settings"] = page{show: showDefaults}
-	pages["settings/defaults/{setting}"] = page{show: showDefault, actions: map[string]formAction{"save": changeAction(saveDefault)}}
-	mainMenu.add(menuItem{order: 100, name: "Settings", address: "settings", needs: access.TenantRead, icon: "settings", section: "settings"})
-	settingsTabs.add(menuItem{order: 10, name: "Device defaults", address: "settings", needs: access.TenantRead})
-	searchItems.add(menuItem{order: 140, name: "Device defaults", address: "settings", needs: access.TenantRead})
-}
 
 // fromTenant labels a default that the tenant has set.
 const fromTenant = "Tenant default"
 
 // defaultRows returns a row for each setting that a tenant may give a default, with the default in
 // force.
-func (v *visit) defaultRows() (rows []settingRow, err error) {
-	all, err := v.settingDefaults()
+func defaultRows(v *web.Visit) (rows []settingRow, err error) {
+	all, err := settingDefaults(v)
 	for _, f := range provision.Fields() {
 		if slices.Contains(endpoint.Defaultable, f.Name) {
 			row := newSettingRow(&f, nil, all[f.Name])
@@ -44,18 +39,18 @@ func (v *visit) defaultRows() (rows []settingRow, err error) {
 
 type defaultsPage struct {
 	Sentence string
-	Tabs     []tab
+	Tabs     []web.Tab
 	Rows     []settingRow
 	Saved    bool
 }
 
-func showDefaults(v *visit) (view, error) {
-	rows, err := v.defaultRows()
-	p := defaultsPage{"Devices use the server's defaults", v.sectionTabs(settingsTabs), rows, v.justSaved()}
+func showDefaults(v *web.Visit) (web.View, error) {
+	rows, err := defaultRows(v)
+	p := defaultsPage{"Devices use the server's defaults", v.SectionTabs(v.Site.Catalog.SettingsTabs), rows, v.JustSaved()}
 	if own := slices.DeleteFunc(slices.Clone(rows), func(r settingRow) bool { return !r.Own }); len(own) > 0 {
 		p.Sentence = "Devices use " + words.Count(int64(len(own)), "default") + " set by this tenant"
 	}
-	return view{template: "device-defaults", title: "Settings", section: "settings", data: p}, err
+	return web.View{Template: "device-defaults", Title: "Settings", Section: "settings", Data: p}, err
 }
 
 type defaultPage struct {
@@ -64,38 +59,38 @@ type defaultPage struct {
 	Affected       string // how many devices take the default, or "" if they were not counted
 	Unaffected     string // how many devices have their own value
 	CountRequested bool   // the page was requested for the count, so an empty count means a timeout
-	Form           *changeForm
+	Form           *forms.ChangeForm
 }
 
 // showDefault shows the form for one default, and how many devices a change would affect.
-func showDefault(v *visit) (view, error) {
-	rows, err := v.defaultRows()
+func showDefault(v *web.Visit) (web.View, error) {
+	rows, err := defaultRows(v)
 	if err != nil {
-		return view{}, err
+		return web.View{}, err
 	}
 	at := slices.IndexFunc(rows, func(r settingRow) bool { return r.Name == v.PathValue("setting") })
 	if at < 0 {
-		return showNotFound(v)
+		return web.ShowNotFound(v)
 	}
 	p := &defaultPage{settingRow: rows[at], TakesEffect: "A change takes effect within a second or two."}
 	if p.Name == "awakeTimeRegistrationParameter" {
 		p.TakesEffect = "A change takes effect at the latest when a device next registers. A device that specifies its own awake time when it registers keeps that time."
 	}
-	if streamOf(v.Request) == nil {
+	if web.StreamOf(v.Request) == nil {
 		p.countDevices(v)
 	}
-	if v.can(access.TenantAdmin) {
-		p.Form = v.newChangeForm("save", "Save", "main", p.input())
+	if v.Can(access.TenantAdmin) {
+		p.Form = forms.NewChangeForm(v, "save", "Save", "main", p.input())
 	}
-	return view{template: "device-default", title: p.Label, section: "settings", data: p}, nil
+	return web.View{Template: "device-default", Title: p.Label, Section: "settings", Data: p}, nil
 }
 
-func (p *defaultPage) input() input {
-	in := input{Name: "value", Label: "Default of this tenant", Value: p.Value, Type: "number", Hint: "In " + p.Unit + ". Leave empty to use the server's default."}
+func (p *defaultPage) input() forms.Input {
+	in := forms.Input{Name: "value", Label: "Default of this tenant", Value: p.Value, Type: "number", Hint: "In " + p.Unit + ". Leave empty to use the server's default."}
 	if p.Choices != nil {
-		in.Type, in.Hint, in.Options = "select", "", []inputOption{{Label: "None: use the server's default"}}
+		in.Type, in.Hint, in.Options = "select", "", []forms.InputOption{{Label: "None: use the server's default"}}
 		for _, c := range p.Choices[1:] {
-			in.Options = append(in.Options, inputOption{Value: c.Value, Label: c.Name})
+			in.Options = append(in.Options, forms.InputOption{Value: c.Value, Label: c.Name})
 		}
 	}
 	return in
@@ -103,32 +98,32 @@ func (p *defaultPage) input() input {
 
 // countDevices counts the devices that take the default, which requires reading each device. If
 // that takes too long, the page comes without the number and requests it afterwards.
-func (p *defaultPage) countDevices(v *visit) {
+func (p *defaultPage) countDevices(v *web.Visit) {
 	limit := 200 * time.Millisecond
 	p.CountRequested = v.URL.Query().Has("count")
 	if p.CountRequested {
-		limit = pageTimeout - time.Second
+		limit = web.PageTimeout - time.Second
 	}
-	v, cancel := withTimeout(v, limit)
+	v, cancel := web.WithTimeout(v, limit)
 	defer cancel()
 	var withOwnValue int64
 	query := "has(lwm2mEndpoint) and has(" + p.Name + ") and not(" + p.Name + " eq '')"
-	all, err := v.findDevices("", "", 1)
+	all, err := devicesearch.Find(v, "", "", 1)
 	if err == nil {
-		err = v.get(platform.ObjectsPath+"/count", url.Values{"query": {query}}, &withOwnValue)
+		err = v.Get(platform.ObjectsPath+"/count", url.Values{"query": {query}}, &withOwnValue)
 	}
 	for err == nil && all.Counting > 0 && v.Context().Err() == nil { // this does not spin: the API delays each answer
-		all, err = v.findDevices("", "", 1)
+		all, err = devicesearch.Find(v, "", "", 1)
 	}
 	if err == nil && all.Count.Exact {
 		p.Affected, p.Unaffected = words.Count(max(all.Count.Total-withOwnValue, 0), "device"), words.Number(withOwnValue)
 	}
 }
 
-func saveDefault(v *visit) (apiChange, error) {
+func saveDefault(v *web.Visit) (forms.APIChange, error) {
 	var value any
-	if typed := v.formText("value"); typed != "" {
+	if typed := v.FormText("value"); typed != "" {
 		value = typed
 	}
-	return apiChange{method: http.MethodPut, path: backend.DefaultsPath, body: map[string]any{v.PathValue("setting"): value}, next: Root + "settings?saved"}, nil
+	return forms.APIChange{Method: http.MethodPut, Path: backend.DefaultsPath, Body: map[string]any{v.PathValue("setting"): value}, Next: web.Root + "settings?saved"}, nil
 }

@@ -1,4 +1,4 @@
-package ui
+package registration
 
 import (
 	"cmp"
@@ -14,16 +14,17 @@ import (
 	"dormouse/codec/platform"
 	"dormouse/codec/provision"
 	"dormouse/node/backend"
+	"dormouse/node/ui/internal/kit/devicepage"
+	"dormouse/node/ui/internal/kit/fieldlabel"
+	"dormouse/node/ui/internal/kit/jsonvalue"
+	"dormouse/node/ui/internal/kit/operationview"
+	"dormouse/node/ui/internal/kit/typeinfo"
+	"dormouse/node/ui/internal/kit/web"
 )
-
-func init() {
-	pages["devices/{id}/settings"] = page{show: withDeviceHeader("settings", showDeviceSettings), actions: map[string]formAction{"save": saveDeviceSettings, "bootstrap": requestBootstrap}}
-	deviceTabs.add(menuItem{order: 100, name: "Settings", address: "settings", needs: access.InventoryRead})
-}
 
 // deviceSettingsPage shows the fields of a registration, grouped as in the form for a new device.
 type deviceSettingsPage struct {
-	Top       *deviceHeader
+	Top       *devicepage.Header
 	Groups    []settingGroup
 	CanChange bool
 	Editing   bool
@@ -64,16 +65,16 @@ var unsetMeanings = map[string]string{
 
 // settingDefaults returns the default of each setting by name. The tenant's defaults override the
 // node's, which override the built-in ones.
-func (v *visit) settingDefaults() (map[string]settingDefault, error) {
+func settingDefaults(v *web.Visit) (map[string]settingDefault, error) {
 	all := map[string]settingDefault{}
 	for _, f := range provision.Fields() {
 		all[f.Name] = settingDefault{f.Default, "Default"}
 	}
-	for name, value := range v.site.NodeSettings() {
+	for name, value := range v.Site.NodeSettings() {
 		all[name] = settingDefault{value, "Node setting"}
 	}
 	var raw json.RawMessage
-	err := v.get(backend.DefaultsPath, nil, &raw)
+	err := v.Get(backend.DefaultsPath, nil, &raw)
 	for name, value := range flatSettings(raw) {
 		all[name] = settingDefault{value, fromTenant}
 	}
@@ -82,12 +83,12 @@ func (v *visit) settingDefaults() (map[string]settingDefault, error) {
 
 // ownSettings returns the settings that are set on a device, by name. If nobody added the device
 // and it came by itself, registered is false and they come from its managed object.
-func (v *visit) ownSettings(d *device) (own map[string]string, registered bool, err error) {
+func ownSettings(v *web.Visit, d *devicepage.Device) (own map[string]string, registered bool, err error) {
 	var raw json.RawMessage
-	if err = v.get(platform.RegistrationAddress(d.ID), nil, &raw); !isNotFound(err) {
+	if err = v.Get(platform.RegistrationAddress(d.ID), nil, &raw); !web.IsNotFound(err) {
 		return flatSettings(raw), true, err
 	}
-	if err = v.get(platform.ObjectsPath+"/"+d.ID, nil, &raw); err != nil {
+	if err = v.Get(platform.ObjectsPath+"/"+d.ID, nil, &raw); err != nil {
 		return nil, false, err
 	}
 	fragments, err := platform.ParseFragments(raw)
@@ -108,7 +109,7 @@ func flatSettings(object json.RawMessage) map[string]string {
 		if raw[0] == '{' {
 			maps.Copy(flat, flatSettings(raw))
 		} else {
-			flat[name] = valueText(raw)
+			flat[name] = jsonvalue.ResourceText(raw)
 		}
 	}
 	return flat
@@ -117,7 +118,7 @@ func flatSettings(object json.RawMessage) map[string]string {
 // settingFields returns the fields that the settings page shows. A device without a registration
 // has only those of its managed object. The group is left out.
 func settingFields(registered bool) []provision.Field {
-	servers := provision.Field{Name: serversField, Description: "To configure several LwM2M servers instead of one, enter a JSON list as in the API. When you change the list, you must enter the servers' keys again."}
+	servers := provision.Field{Name: fieldlabel.ServersField, Description: "To configure several LwM2M servers instead of one, enter a JSON list as in the API. When you change the list, you must enter the servers' keys again."}
 	return slices.DeleteFunc(append(provision.Fields(), servers), func(f provision.Field) bool {
 		return f.Need == provision.NeedLater || f.Name == "path" || !registered && !f.Object && f.Name != "endpointId" && f.Name != silenceLimitField
 	})
@@ -125,17 +126,17 @@ func settingFields(registered bool) []provision.Field {
 
 // showDeviceSettings shows each setting with its value and origin. After a refused save it shows
 // the user's input again, with the errors.
-func showDeviceSettings(v *visit, top *deviceHeader) (view, error) {
-	own, registered, err := v.ownSettings(top.Device)
+func showDeviceSettings(v *web.Visit, top *devicepage.Header) (web.View, error) {
+	own, registered, err := ownSettings(v, top.Device)
 	if err != nil {
-		return view{}, err
+		return web.View{}, err
 	}
-	defaults, err := v.settingDefaults()
+	defaults, err := settingDefaults(v)
 	if err != nil {
-		return view{}, err
+		return web.View{}, err
 	}
-	params, refused := v.URL.Query(), v.formError != nil && v.PostFormValue("do") == "save"
-	p := &deviceSettingsPage{Top: top, CanChange: v.can(access.DeviceAdmin), Groups: []settingGroup{
+	params, refused := v.URL.Query(), v.FormError != nil && v.PostFormValue("do") == "save"
+	p := &deviceSettingsPage{Top: top, CanChange: v.Can(access.DeviceAdmin), Groups: []settingGroup{
 		{ID: "identity", Name: "Identity", TakesEffect: "Changes take effect immediately. A device that uses the old key is rejected."},
 		{ID: "bootstrap", Name: "Bootstrap", TakesEffect: "Changes reach the device at its next bootstrap."},
 		{ID: "advanced", Name: "Advanced", TakesEffect: "Changes take effect with the next message."},
@@ -144,12 +145,12 @@ func showDeviceSettings(v *visit, top *deviceHeader) (view, error) {
 	p.Bootstrap = registered && top.CanOperate && bootstrapTrigger(top.Device) != ""
 	saved := map[string]string{}
 	for _, f := range settingFields(registered) {
-		if top.Gateway != nil && isGatewaySetting(f.Name) {
+		if top.Gateway != nil && devicepage.IsGatewaySetting(f.Name) {
 			continue
 		}
 		row := newSettingRow(&f, own, defaults[f.Name])
 		if refused {
-			row.restoreInput(v.PostForm, v.formError.Message)
+			row.restoreInput(v.PostForm, v.FormError.Message)
 		}
 		row.Saved = slices.Contains(params["saved"], f.Name)
 		if row.Saved {
@@ -164,8 +165,8 @@ func showDeviceSettings(v *visit, top *deviceHeader) (view, error) {
 	if top.Gateway != nil { // it has no keys and no bootstrap
 		p.Groups[0].TakesEffect, p.Groups = "Changes take effect immediately.", slices.Delete(p.Groups, 1, 2)
 	}
-	p.Saved, p.Request = len(saved), v.settingsRequest(top.Device, registered, saved)
-	return view{template: "device-settings", title: "Settings, " + top.Device.Name, section: "devices", data: p}, nil
+	p.Saved, p.Request = len(saved), settingsRequest(v, top.Device, registered, saved)
+	return web.View{Template: "device-settings", Title: "Settings, " + top.Device.Name, Section: "devices", Data: p}, nil
 }
 
 // newSettingRow builds the row of a setting from the device's own values and the default. It never
@@ -183,7 +184,7 @@ func newSettingRow(f *provision.Field, own map[string]string, usual settingDefau
 	}
 	row.Shown = cmp.Or(value, usual.Value)
 	switch {
-	case f.Name == privateKeyField:
+	case f.Name == fieldlabel.PrivateKeyField:
 		row.Shown, row.Default = "never shown", "stays as it is"
 	case f.Kind == provision.KindPEM && value != "":
 		row.Shown = describePEM(value)
@@ -213,23 +214,23 @@ func hasKey(name string, own map[string]string) bool {
 
 // bootstrapTrigger returns the path of the device's resource Bootstrap-Request Trigger, or "" if it
 // has none. LwM2M 1.0 lacks that resource.
-func bootstrapTrigger(d *device) string {
-	for _, o := range parseRegisteredObjects(d.Registration.Objects) {
-		if o.Object == 1 && len(o.instances) > 0 && d.Registration.Version != "1.0" {
-			return o.instances[0] + "/9"
+func bootstrapTrigger(d *devicepage.Device) string {
+	for _, o := range typeinfo.ParseRegisteredObjects(d.Registration.Objects) {
+		if o.Object == 1 && len(o.Instances) > 0 && d.Registration.Version != "1.0" {
+			return o.Instances[0] + "/9"
 		}
 	}
 	return ""
 }
 
-func requestBootstrap(v *visit) (string, error) {
-	d, err := v.device(v.PathValue("id"))
+func requestBootstrap(v *web.Visit) (string, error) {
+	d, err := devicepage.LoadDevice(v, v.PathValue("id"))
 	if err != nil {
 		return "", err
 	}
 	if bootstrapTrigger(d) == "" {
-		return "", &pageError{Status: http.StatusConflict, Message: "Cannot request a bootstrap, because the device has no resource that triggers one."}
+		return "", &web.Error{Status: http.StatusConflict, Message: "Cannot request a bootstrap, because the device has no resource that triggers one."}
 	}
-	id, err := v.queueCommand(d.ID, "execute "+bootstrapTrigger(d))
-	return Root + "operations/" + id, err
+	id, err := operationview.QueueCommand(v, d.ID, "execute "+bootstrapTrigger(d))
+	return web.Root + "operations/" + id, err
 }

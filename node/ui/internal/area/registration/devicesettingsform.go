@@ -1,4 +1,4 @@
-package ui
+package registration
 
 import (
 	"cmp"
@@ -12,6 +12,10 @@ import (
 	"dormouse/codec/platform"
 	"dormouse/codec/provision"
 	"dormouse/node/backend"
+	"dormouse/node/ui/internal/kit/devicepage"
+	"dormouse/node/ui/internal/kit/fieldlabel"
+	"dormouse/node/ui/internal/kit/forms"
+	"dormouse/node/ui/internal/kit/web"
 )
 
 // changedSettings returns the fields that the user changed in the form, so that saving does not
@@ -20,7 +24,7 @@ func changedSettings(form url.Values, fields []provision.Field) map[string]strin
 	changed := map[string]string{}
 	for _, f := range fields {
 		value := strings.TrimSpace(form.Get(f.Name))
-		if f.Kind == provision.KindKey && f.Name != privateKeyField {
+		if f.Kind == provision.KindKey && f.Name != fieldlabel.PrivateKeyField {
 			value = strings.Join(strings.Fields(value), "") // users type keys with spaces
 		}
 		if form.Has(f.Name) && value != strings.TrimSpace(form.Get("was."+f.Name)) {
@@ -45,13 +49,13 @@ func changedSettings(form url.Values, fields []provision.Field) map[string]strin
 // settingsChange returns the path and the body of the PUT that changes a device's settings. If an
 // operator registered the device, it changes that registration. Otherwise it changes the managed
 // object.
-func settingsChange(d *device, registered bool, changed map[string]string) (path string, body map[string]any, err error) {
+func settingsChange(d *devicepage.Device, registered bool, changed map[string]string) (path string, body map[string]any, err error) {
 	body = map[string]any{}
 	for name, value := range changed {
 		body[name] = value
 	}
-	if list := changed[serversField]; json.Valid([]byte(list)) {
-		body[serversField] = json.RawMessage(list)
+	if list := changed[fieldlabel.ServersField]; json.Valid([]byte(list)) {
+		body[fieldlabel.ServersField] = json.RawMessage(list)
 	}
 	if registered {
 		return platform.RegistrationAddress(d.ID), body, nil
@@ -74,9 +78,9 @@ func settingsChange(d *device, registered bool, changed map[string]string) (path
 }
 
 // settingsRequest returns the curl command that makes the same change, with placeholders for keys.
-func (v *visit) settingsRequest(d *device, registered bool, changed map[string]string) string {
-	if _, keyChanged := changed[privateKeyField]; keyChanged {
-		changed[privateKeyField] = "THE KEY IN PEM, OR EMPTY"
+func settingsRequest(v *web.Visit, d *devicepage.Device, registered bool, changed map[string]string) string {
+	if _, keyChanged := changed[fieldlabel.PrivateKeyField]; keyChanged {
+		changed[fieldlabel.PrivateKeyField] = "THE KEY IN PEM, OR EMPTY"
 	}
 	for _, key := range []string{"lwm2mPskKey", "bootstrapPskKey"} {
 		identity, identityChanged := changed[strings.TrimSuffix(key, "Key")+"Id"]
@@ -89,16 +93,16 @@ func (v *visit) settingsRequest(d *device, registered bool, changed map[string]s
 	if err != nil {
 		return ""
 	}
-	return v.curlCommand(http.MethodPut, path, body)
+	return forms.CurlCommand(v, http.MethodPut, path, body)
 }
 
 // saveDeviceSettings stores the changed settings, and redirects to a page that marks them as saved.
-func saveDeviceSettings(v *visit) (string, error) {
-	d, err := v.device(v.PathValue("id"))
+func saveDeviceSettings(v *web.Visit) (string, error) {
+	d, err := devicepage.LoadDevice(v, v.PathValue("id"))
 	if err != nil {
 		return "", err
 	}
-	_, registered, err := v.ownSettings(d)
+	_, registered, err := ownSettings(v, d)
 	if err != nil {
 		return "", err
 	}
@@ -114,7 +118,7 @@ func saveDeviceSettings(v *visit) (string, error) {
 		return "", err
 	}
 	saved := url.Values{"saved": slices.Sorted(maps.Keys(changed))}
-	return v.URL.Path + "?" + saved.Encode(), v.do(http.MethodPut, path, body, nil)
+	return v.URL.Path + "?" + saved.Encode(), v.Do(http.MethodPut, path, body, nil)
 }
 
 // restoreInput puts the user's input back into a row after the API refused the form. The API's

@@ -1,6 +1,10 @@
-package ui
+package registration
 
-import "net/url"
+import (
+	"net/url"
+
+	"dormouse/node/ui/internal/kit/web"
+)
 
 // Two settings say how long a device may be silent: a limit, and a switch by which that follows the
 // lifetime. Either alone can be without effect, so the form changes them together.
@@ -27,11 +31,11 @@ func pairSilenceSettings(form url.Values, changed map[string]string) error {
 	case !switchChanged:
 		changed[silenceSwitchField], changed[silenceLimitField] = "", ""
 	case follows == "false" && !hasLimit:
-		return invalidInput("%s: a value is required unless “Lost when the lifetime is over” is turned on.", silenceLimitField)
+		return web.InvalidInput("%s: a value is required unless “Lost when the lifetime is over” is turned on.", silenceLimitField)
 	case follows == "false":
 		changed[silenceLimitField] = limit
 	case limitChanged && hasLimit:
-		return invalidInput("%s: this value has no effect while “Lost when the lifetime is over” is turned on.", silenceLimitField)
+		return web.InvalidInput("%s: this value has no effect while “Lost when the lifetime is over” is turned on.", silenceLimitField)
 	default:
 		changed[silenceLimitField] = ""
 	}

@@ -1,4 +1,4 @@
-package ui
+package registration
 
 import (
 	"errors"
@@ -9,18 +9,9 @@ import (
 	"strings"
 
 	"dormouse/actors/access"
-	"dormouse/codec/provision"
 	"dormouse/node/backend"
+	"dormouse/node/ui/internal/kit/web"
 )
-
-func init() {
-	pages["devices/import"] = page{show: showImport, maxUpload: provision.MaxFile + maxFormBytes, actions: map[string]formAction{
-		"import": importFile,
-		// check imports nothing. The page then shows a preview of the first lines.
-		"check": showFormAgain,
-	}}
-	searchItems.add(menuItem{order: 20, name: "Register a file of devices", address: "devices/import", needs: access.DeviceAdmin, keywords: "import upload csv"})
-}
 
 // importPage is the form that uploads a file of devices.
 type importPage struct {
@@ -55,35 +46,35 @@ func (f failedLine) Says() string {
 	return strings.ToUpper(f.Reason[:1]) + f.Reason[1:]
 }
 
-func showImport(v *visit) (view, error) {
-	if !v.can(access.DeviceAdmin) {
-		return view{}, &pageError{Status: http.StatusForbidden, Message: "You do not have permission to register devices. Ask a device admin."}
+func showImport(v *web.Visit) (web.View, error) {
+	if !v.Can(access.DeviceAdmin) {
+		return web.View{}, &web.Error{Status: http.StatusForbidden, Message: "You do not have permission to register devices. Ask a device admin."}
 	}
 	p := importPage{Format: v.PostFormValue("format"), Update: v.PostFormValue("update") != ""}
-	if v.PostFormValue("do") == "check" && v.formError == nil {
+	if v.PostFormValue("do") == "check" && v.FormError == nil {
 		p.Preview = &importPreview{}
-		if err := v.sendImportFile("dryRun=true&", p.Preview); err != nil {
-			p.Preview, p.Wrong = nil, asPageError(err).Message
+		if err := sendImportFile(v, "dryRun=true&", p.Preview); err != nil {
+			p.Preview, p.Wrong = nil, web.AsError(err).Message
 		}
 	}
-	return view{template: "import", title: "Register a file of devices", section: "devices", data: p}, nil
+	return web.View{Template: "import", Title: "Register a file of devices", Section: "devices", Data: p}, nil
 }
 
 // importFile starts the import, and redirects to the page that shows its progress.
-func importFile(v *visit) (string, error) {
+func importFile(v *web.Visit) (string, error) {
 	var op struct{ ID string }
-	if err := v.sendImportFile("", &op); err != nil {
+	if err := sendImportFile(v, "", &op); err != nil {
 		return "", err
 	}
-	return Root + "devices/import/" + op.ID, nil
+	return web.Root + "devices/import/" + op.ID, nil
 }
 
 // sendImportFile streams the file of the form to the API, and decodes the answer. The parameters
 // are empty or end with "&".
-func (v *visit) sendImportFile(parameters string, result any) error {
+func sendImportFile(v *web.Visit, parameters string, result any) error {
 	file, head, err := v.FormFile("file")
 	if errors.Is(err, http.ErrMissingFile) {
-		return invalidInput("Choose a file first.")
+		return web.InvalidInput("Choose a file first.")
 	}
 	if err != nil {
 		return fmt.Errorf("ui: cannot read the uploaded file: %w", err)
@@ -92,5 +83,5 @@ func (v *visit) sendImportFile(parameters string, result any) error {
 	if v.PostFormValue("update") != "" {
 		parameters += "update=true&"
 	}
-	return v.postFile(backend.BulkPath+"?"+parameters+url.Values{"format": {v.PostFormValue("format")}}.Encode(), filepath.Base(head.Filename), file, result)
+	return v.PostFile(backend.BulkPath+"?"+parameters+url.Values{"format": {v.PostFormValue("format")}}.Encode(), filepath.Base(head.Filename), file, result)
 }

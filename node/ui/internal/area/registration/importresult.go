@@ -1,4 +1,4 @@
-package ui
+package registration
 
 import (
 	"cmp"
@@ -7,12 +7,11 @@ import (
 	"strconv"
 	"strings"
 
+	"dormouse/node/ui/internal/kit/operationview"
+	"dormouse/node/ui/internal/kit/progressbar"
+	"dormouse/node/ui/internal/kit/web"
 	"dormouse/node/ui/words"
 )
-
-func init() {
-	pages["devices/import/{operation}"] = page{show: showImportResult}
-}
 
 // importResultPage shows the progress or the result of an import.
 type importResultPage struct {
@@ -20,7 +19,7 @@ type importResultPage struct {
 	Sentence  string
 	Below     string
 	When      words.Moment
-	Bar       []bulkBarSegment
+	Bar       []progressbar.Segment
 	Reasons   []failureGroup // why lines failed, the most frequent first
 	Lines     []failedLine   // the first failed lines
 	More      string         // such as "The first 100 of 250", or "" if all failed lines are shown
@@ -46,26 +45,26 @@ type importProgress struct {
 }
 
 // showImportResult shows how far an import is. The status is 404 if the operation is no import.
-func showImportResult(v *visit) (view, error) {
+func showImportResult(v *web.Visit) (web.View, error) {
 	id := v.PathValue("operation")
-	op, err := v.operation(id)
+	op, err := operationview.Load(v, id)
 	if err != nil {
-		return view{}, err
+		return web.View{}, err
 	}
 	var progress *importProgress
 	var failed []failedLine
 	_ = json.Unmarshal(op.Members["dormouse_BulkRegistration"], &progress) // it stays nil for other operations
 	_ = json.Unmarshal(op.Members["dormouse_Results"], &failed)            // absent if no line failed
 	if progress == nil {
-		return view{}, &pageError{Status: 404, Message: "Operation " + id + " is not a device import."}
+		return web.View{}, &web.Error{Status: 404, Message: "Operation " + id + " is not a device import."}
 	}
-	p := newImportResultPage(op, progress, failed, v.clock)
-	return view{template: "import-result", title: p.Sentence, section: "devices", data: p}, nil
+	p := newImportResultPage(op, progress, failed, v.Clock)
+	return web.View{Template: "import-result", Title: p.Sentence, Section: "devices", Data: p}, nil
 }
 
 // newImportResultPage describes the progress or the result of an import. The failed lines are only
 // the first ones of the file.
-func newImportResultPage(op *operation, done *importProgress, failed []failedLine, c words.Clock) importResultPage {
+func newImportResultPage(op *operationview.Operation, done *importProgress, failed []failedLine, c words.Clock) importResultPage {
 	p := importResultPage{When: c.Moment(op.Created), Results: done.Results, Ended: op.Ended(), Unknown: strings.Join(done.UnknownColumns, ", ")}
 	p.Warnings = done.Warnings
 	name := cmp.Or(done.File, "The file")
@@ -122,7 +121,7 @@ func newImportResultPage(op *operation, done *importProgress, failed []failedLin
 
 // importBar draws the progress bar. The number of remaining lines is unknown, so the three outcomes
 // share a width that equals the percentage of bytes read.
-func importBar(created, duplicate, wrong, progress int64) (bar []bulkBarSegment) {
+func importBar(created, duplicate, wrong, progress int64) (bar []progressbar.Segment) {
 	all, at := created+duplicate+wrong, 0.0
 	if all == 0 {
 		return nil
@@ -136,13 +135,11 @@ func importBar(created, duplicate, wrong, progress int64) (bar []bulkBarSegment)
 		}
 		width := max(float64(part.n)*float64(progress)/float64(all), 0.3) // keep a tiny share visible
 		width = min(width, 100-at)
-		bar = append(bar, bulkBarSegment{part.kind, percent(at), percent(width)})
+		bar = append(bar, progressbar.Segment{Kind: part.kind, X: progressbar.Percent(at), Width: progressbar.Percent(width)})
 		at += width
 	}
 	return bar
 }
-
-func percent(f float64) string { return strconv.FormatFloat(f, 'f', 2, 64) + "%" }
 
 // groupFailures counts the failed lines by column and reason, the commonest first. It returns nil
 // if no two lines share a reason.

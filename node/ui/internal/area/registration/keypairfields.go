@@ -1,4 +1,4 @@
-package ui
+package registration
 
 import (
 	"cmp"
@@ -10,10 +10,8 @@ import (
 
 	"dormouse/codec/provision"
 	"dormouse/internal/pemfile"
+	"dormouse/node/ui/internal/kit/fieldlabel"
 )
-
-// privateKeyField is the one field of the kind KindKey that is not in hex digits.
-const privateKeyField = "x509ClientPrivateKey"
 
 // keyPairNeeds are the values of formField.Needs for the fields of certificates and raw keys.
 var keyPairNeeds = map[provision.Need]string{
@@ -42,7 +40,7 @@ func clearKeyPairSettings(form url.Values, fields []provision.Field, changed map
 		}
 	}
 	for _, f := range fields {
-		if isForOtherModes(&f, now) && !isForOtherModes(&f, was) && (former(f.Name) != "" || f.Name == privateKeyField) {
+		if isForOtherModes(&f, now) && !isForOtherModes(&f, was) && (former(f.Name) != "" || f.Name == fieldlabel.PrivateKeyField) {
 			clearUnlessTyped(f.Name)
 		}
 	}
@@ -50,7 +48,7 @@ func clearKeyPairSettings(form url.Values, fields []provision.Field, changed map
 		clearUnlessTyped("serverPublicKey")
 	}
 	if key := pinnedKeyOf(former); key != "" && (was.Mode != now.Mode || key != pinnedKeyOf(form.Get)) {
-		clearUnlessTyped(privateKeyField)
+		clearUnlessTyped(fieldlabel.PrivateKeyField)
 	}
 }
 
@@ -69,11 +67,4 @@ func describePEM(text string) string {
 	_, der, _ := pemfile.PublicKey([]byte(text)) // the API has checked it
 	sum := sha256.Sum256(der)
 	return fmt.Sprintf("P-256, SHA-256 %x…", sum[:8])
-}
-
-// keyPairProofs say what a device of each mode shows in its handshake.
-var keyPairProofs = map[string]string{
-	"X509": "a certificate whose CN is the endpoint name, issued by a CA that this tenant trusts",
-	"EST":  "the factory certificate, which the device uses to obtain a new certificate by EST",
-	"RPK":  "the private key that matches the device's raw public key",
 }

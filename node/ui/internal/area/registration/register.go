@@ -1,4 +1,4 @@
-package ui
+package registration
 
 import (
 	"cmp"
@@ -14,24 +14,17 @@ import (
 	"dormouse/actors/access"
 	"dormouse/codec/platform"
 	"dormouse/codec/provision"
+	"dormouse/node/ui/internal/kit/devicepage"
+	"dormouse/node/ui/internal/kit/fieldlabel"
+	"dormouse/node/ui/internal/kit/forms"
+	"dormouse/node/ui/internal/kit/web"
 	"dormouse/node/ui/words"
 )
-
-func init() {
-	pages["devices/new"] = page{show: showRegister, actions: map[string]formAction{
-		"register": registerDevice,
-		// check adds nothing. The page then shows the errors in the input.
-		"check":            showFormAgain,
-		"makeKey":          func(v *visit) (string, error) { return generateKey(v, "lwm2mPskKey") },
-		"makeBootstrapKey": func(v *visit) (string, error) { return generateKey(v, "bootstrapPskKey") },
-	}}
-	searchItems.add(menuItem{order: 10, name: "Register a device", address: "devices/new", needs: access.DeviceAdmin, keywords: "add new"})
-}
 
 // registerPage is the form for a new device.
 type registerPage struct {
 	Steps   []registerStep
-	Modes   []choice
+	Modes   []forms.Choice
 	Summary []summaryLine // what the user must configure in the device
 	Command string        // the curl command that adds the same device, without its keys
 	Once    string        // a random key, so that a double click adds one device
@@ -53,11 +46,11 @@ type summaryLine struct {
 
 // showRegister builds the three steps of the form from the table of registration fields. After a
 // check or a refusal, it asks the API for each field's error.
-func showRegister(v *visit) (view, error) {
-	if !v.can(access.DeviceAdmin) {
-		return view{}, &pageError{Status: http.StatusForbidden, Message: "You do not have permission to register devices. Ask a device admin."}
+func showRegister(v *web.Visit) (web.View, error) {
+	if !v.Can(access.DeviceAdmin) {
+		return web.View{}, &web.Error{Status: http.StatusForbidden, Message: "You do not have permission to register devices. Ask a device admin."}
 	}
-	formValue := v.registerInput()
+	formValue := registerInput(v)
 	fields := map[string]*formField{}
 	p := registerPage{Once: cmp.Or(v.PostFormValue("once"), rand.Text()), Steps: []registerStep{
 		{ID: "identity", Name: "Identity", Next: "bootstrap", NextName: "Next: bootstrap"},
@@ -84,7 +77,7 @@ func showRegister(v *visit) (view, error) {
 			f.Hint = ""
 		}
 	}
-	p.Steps[1].Fields = append(p.Steps[1].Fields, formField{Name: serversField, Label: fieldLabels[serversField], Kind: "list", Optional: true, Value: formValue(serversField),
+	p.Steps[1].Fields = append(p.Steps[1].Fields, formField{Name: fieldlabel.ServersField, Label: fieldlabel.Registration[fieldlabel.ServersField], Kind: "list", Optional: true, Value: formValue(fieldlabel.ServersField),
 		Hint: `Replaces the single server above. Enter a JSON list as in the API: [{"uri":"coap://…","shortServerId":1},…].`})
 	for i := range p.Steps {
 		for k := range p.Steps[i].Fields {
@@ -95,33 +88,33 @@ func showRegister(v *visit) (view, error) {
 		m.Chosen = m.Value == formValue("securityMode")
 		p.Modes = append(p.Modes, m)
 	}
-	addresses := v.site.Devices(hostOf(v.Host))
-	if v.formError != nil || v.PostFormValue("do") == "check" {
-		wrong, err := v.checkRegistration(registrationBody(formValue, addresses.CoAPS), fields)
+	addresses := v.Site.Devices(web.HostOf(v.Host))
+	if v.FormError != nil || v.PostFormValue("do") == "check" {
+		wrong, err := checkRegistration(v, registrationBody(formValue, addresses.CoAPS), fields)
 		if err != nil {
-			return view{}, err
+			return web.View{}, err
 		}
-		if v.formError != nil && wrong > 0 {
-			v.formError.Message = "The device was not registered. Correct " + words.Count(int64(wrong), "field") + " and try again."
+		if v.FormError != nil && wrong > 0 {
+			v.FormError.Message = "The device was not registered. Correct " + words.Count(int64(wrong), "field") + " and try again."
 		}
 	}
-	p.Summary, p.Command = deviceSummary(formValue, fields, addresses), v.registerCommand(registrationBody(formValue, addresses.CoAPS))
-	return view{template: "register", title: "Register a device", section: "devices", data: p}, nil
+	p.Summary, p.Command = deviceSummary(formValue, fields, addresses), registerCommand(v, registrationBody(formValue, addresses.CoAPS))
+	return web.View{Template: "register", Title: "Register a device", Section: "devices", Data: p}, nil
 }
 
 // registerCommand returns the curl command that adds the same device, without its keys.
-func (v *visit) registerCommand(body map[string]any) string {
+func registerCommand(v *web.Visit, body map[string]any) string {
 	for name := range body {
-		if strings.HasSuffix(name, "PskKey") || name == privateKeyField {
-			body[name] = password("")
+		if strings.HasSuffix(name, "PskKey") || name == fieldlabel.PrivateKeyField {
+			body[name] = forms.Password("")
 		}
 	}
-	return v.curlCommand(http.MethodPost, platform.RegistrationsPath, body)
+	return forms.CurlCommand(v, http.MethodPost, platform.RegistrationsPath, body)
 }
 
 // registerInput returns a function that gives the value of a field: the user's input after a POST,
 // and a preset from the URL otherwise.
-func (v *visit) registerInput() func(name string) string {
+func registerInput(v *web.Visit) func(name string) string {
 	if v.Method == http.MethodPost {
 		return v.PostFormValue
 	}
@@ -130,7 +123,7 @@ func (v *visit) registerInput() func(name string) string {
 		case "endpointId":
 			return v.URL.Query().Get("endpoint")
 		case "securityMode":
-			if mode := v.URL.Query().Get(name); slices.ContainsFunc(securityModes, func(c choice) bool { return c.Value == mode }) {
+			if mode := v.URL.Query().Get(name); slices.ContainsFunc(securityModes, func(c forms.Choice) bool { return c.Value == mode }) {
 				return mode
 			}
 			return "PSK"
@@ -143,7 +136,7 @@ func (v *visit) registerInput() func(name string) string {
 
 // checkRegistration sends the registration as a dry run, and attaches each error to its field. It
 // returns the number of wrong fields.
-func (v *visit) checkRegistration(body map[string]any, fields map[string]*formField) (wrong int, err error) {
+func checkRegistration(v *web.Visit, body map[string]any, fields map[string]*formField) (wrong int, err error) {
 	var answer struct {
 		Faults []struct {
 			Field, Reason string
@@ -153,7 +146,7 @@ func (v *visit) checkRegistration(body map[string]any, fields map[string]*formFi
 			}
 		}
 	}
-	if err := v.do(http.MethodPost, platform.RegistrationsPath+"?dryRun=true", body, &answer); err != nil {
+	if err := v.Do(http.MethodPost, platform.RegistrationsPath+"?dryRun=true", body, &answer); err != nil {
 		return 0, err
 	}
 	for _, name := range []string{"endpointId", "lwm2mPskId", "bootstrapPskId"} {
@@ -171,7 +164,7 @@ func (v *visit) checkRegistration(body map[string]any, fields map[string]*formFi
 		wrong++
 		field.Problem, field.Free = describeFieldError(f.Reason, strings.TrimPrefix(f.Field, name), field), false
 		if d := f.Device; d != nil {
-			field.Taken = &conflictingDevice{Name: d.Name, Address: Root + "devices/" + d.ID, Since: v.clock.Moment(d.CreationTime)}
+			field.Taken = &conflictingDevice{Name: d.Name, Address: web.Root + "devices/" + d.ID, Since: v.Clock.Moment(d.CreationTime)}
 		}
 	}
 	return wrong, nil
@@ -187,23 +180,23 @@ func describeFieldError(reason, part string, f *formField) string {
 	case part != "":
 		return part + " " + reason + "."
 	}
-	return withLabels("It " + reason + ".")
+	return fieldlabel.Replace("It "+reason+".", nil)
 }
 
 // deviceSummary lists what the user must configure in the device, as far as the form is filled in:
 // server, endpoint name, identity and key.
-func deviceSummary(formValue func(string) string, fields map[string]*formField, addresses Addresses) (list []summaryLine) {
+func deviceSummary(formValue func(string) string, fields map[string]*formField, addresses web.Addresses) (list []summaryLine) {
 	mode, bootstrapMode := chosenSecurityModes(formValue)
 	identity, key := fields["lwm2mPskId"], fields["lwm2mPskKey"]
 	server := addresses.CoAP
-	if mode == "PSK" || keyPairProofs[mode] != "" {
+	if mode == "PSK" || devicepage.KeyPairProofs[mode] != "" {
 		server = addresses.CoAPS
 	}
-	bootstrap := mode == "PSK_GENERATED" || mode == "EST" || formValue("lwm2mServerUri") != "" || formValue(serversField) != ""
+	bootstrap := mode == "PSK_GENERATED" || mode == "EST" || formValue("lwm2mServerUri") != "" || formValue(fieldlabel.ServersField) != ""
 	if bootstrap {
 		identity, key, server = fields["bootstrapPskId"], fields["bootstrapPskKey"], addresses.Bootstrap
 		mode = bootstrapMode
-		if mode == "PSK" || keyPairProofs[mode] != "" {
+		if mode == "PSK" || devicepage.KeyPairProofs[mode] != "" {
 			server = addresses.BootstrapS
 		}
 		list = append(list, summaryLine{Name: "Bootstrap", Text: server, Code: true, Copy: true})
@@ -222,7 +215,7 @@ func deviceSummary(formValue func(string) string, fields map[string]*formField, 
 			list = append(list, summaryLine{Name: "Key", Text: "the key that you enter, which is not shown again"})
 		}
 	}
-	if proof := keyPairProofs[mode]; proof != "" {
+	if proof := devicepage.KeyPairProofs[mode]; proof != "" {
 		list = append(list, summaryLine{Name: "Proof", Text: proof})
 	}
 	if bootstrap {
@@ -244,18 +237,18 @@ func summaryLineOr(name, text, none string) summaryLine {
 const keyBytes = 16
 
 // generateKey fills a field of the form with a random key.
-func generateKey(v *visit, field string) (string, error) {
+func generateKey(v *web.Visit, field string) (string, error) {
 	key := make([]byte, keyBytes)
 	rand.Read(key) // never fails
 	v.PostForm.Set(field, hex.EncodeToString(key))
 	v.PostForm.Set("made", v.PostForm.Get(field)) // marks it as generated: the summary shows only such a key
-	return "", errShowFormAgain
+	return "", web.ErrShowFormAgain
 }
 
 // registerDevice adds the device, and redirects to its page.
-func registerDevice(v *visit) (string, error) {
-	request := apiChange{method: http.MethodPost, path: platform.RegistrationsPath, body: registrationBody(v.PostFormValue, v.site.Devices(hostOf(v.Host)).CoAPS)}
-	answer, err := request.send(v, v.PostFormValue("once"))
+func registerDevice(v *web.Visit) (string, error) {
+	request := forms.APIChange{Method: http.MethodPost, Path: platform.RegistrationsPath, Body: registrationBody(v.PostFormValue, v.Site.Devices(web.HostOf(v.Host)).CoAPS)}
+	answer, err := request.Send(v, v.PostFormValue("once"))
 	if err != nil {
 		return "", err
 	}
@@ -263,5 +256,5 @@ func registerDevice(v *visit) (string, error) {
 	if err := json.Unmarshal(answer, &made); err != nil {
 		return "", fmt.Errorf("ui: cannot decode the API response to the request that adds the device: %w", err)
 	}
-	return Root + "devices/" + made.ID, nil
+	return web.Root + "devices/" + made.ID, nil
 }

@@ -1,4 +1,4 @@
-package ui
+package registration
 
 import (
 	"cmp"
@@ -7,6 +7,8 @@ import (
 	"strings"
 
 	"dormouse/codec/provision"
+	"dormouse/node/ui/internal/kit/fieldlabel"
+	"dormouse/node/ui/internal/kit/forms"
 	"dormouse/node/ui/words"
 )
 
@@ -17,7 +19,7 @@ type formField struct {
 	Unit              string
 	Needs             string // such as "psk" or "bootstrap-psk": the field is shown only with that security mode
 	Value             string
-	Choices           []choice
+	Choices           []forms.Choice
 	Optional          bool
 	ShowOptional      bool   // the label says "optional"
 	KeyAction         string // name of the action that generates a key for this field
@@ -27,41 +29,10 @@ type formField struct {
 	Free              bool // no device has this name or identity yet
 }
 
-// choice is an entry of a select list or of a group of checkboxes.
-type choice struct {
-	Value, Name string
-	Chosen      bool
-}
-
 // conflictingDevice is the device that already has the typed name or identity.
 type conflictingDevice struct {
 	Name, Address string
 	Since         words.Moment
-}
-
-// serversField names the list of servers, which package provision does not have in its table of
-// fields.
-const serversField = "servers"
-
-// fieldLabels holds the label of each field. A field without one shows its name in the API.
-var fieldLabels = map[string]string{
-	"endpointId": "Endpoint name", "name": "Name", "type": "Type", "path": "Group", serversField: "Several servers",
-	"securityMode": "Security", "lwm2mPskId": "Key identity", "lwm2mPskKey": "Key",
-	"bootstrapSecurityMode": "Security of the bootstrap", "bootstrapPskId": "Bootstrap identity", "bootstrapPskKey": "Bootstrap key",
-	"lwm2mServerUri": "LwM2M server address", "generateBootstrapServerConfig": "Write the bootstrap account, too",
-	"bootstrapShortServerId": "Short ID of the bootstrap server", "registrationLifetime": "Lifetime",
-	"defaultMinimumPeriod": "Shortest time between notifications", "defaultMaximumPeriod": "Longest time between notifications",
-	"serverPublicKey": "Public key of the server", "lwm2mShortServerId": "Short server ID", "securityInstanceOffset": "First Security instance",
-	"bindingMode": "Binding", "notificationIfDisabled": "Keep notifications while offline", "disableTimeout": "Disable timeout",
-	"awakeTimeRegistrationParameter": "Awake time after a message", "lwm2mRequestTimeout": "Time for an answer",
-	"binaryDeliveryEncoding": "Files are written as", "serializationFormat": "Values are written as", "enableResourceLevelTimestamp": "Use the device's timestamps",
-	"c8y_GenericUI_retainOldValuesIfError": "Keep a value that cannot be read", "availabilityRequiredInterval": "Lost after a silence of",
-	"autoManageAvailabilityRequiredInterval": "Lost when the lifetime is over", "disableInternalObjectInstanceActions": "Turn off the built-in actions of objects 3, 4 and 6",
-	"logLevel": "Events that are kept", "fwUpdateDeliveryMethod": "Firmware is delivered by", "fwUpdateSupportedDeviceProtocol": "Firmware is fetched by",
-	"fwUpdateResetMechanism": "Firmware is reset by", "fwResetStateMachineOnStart": "An update begins with a reset", "fwUpdateURL": "Address of the firmware",
-	"x509ClientCertificate": "Device certificate", "rawPublicKey": "Device public key", "bootstrapRawPublicKey": "Device public key for bootstrap",
-	privateKeyField: "Private key to send to the device", "x509CertificateUsage": "How the device verifies the server", "keepFormerKey": "Keep the former key until the new one is used",
-	"disableFirmwareStateMachine": "Turn off managed firmware updates",
 }
 
 // identityFields lists the fields of the first step, and bootstrapFields those of the second. All
@@ -69,7 +40,7 @@ var fieldLabels = map[string]string{
 var identityFields = []string{"endpointId", "name", "securityMode", "lwm2mPskId", "lwm2mPskKey", "x509ClientCertificate", "rawPublicKey"}
 
 var bootstrapFields = []string{
-	"lwm2mServerUri", "bootstrapSecurityMode", "bootstrapPskId", "bootstrapPskKey", "bootstrapRawPublicKey", privateKeyField, "x509CertificateUsage", "keepFormerKey",
+	"lwm2mServerUri", "bootstrapSecurityMode", "bootstrapPskId", "bootstrapPskKey", "bootstrapRawPublicKey", fieldlabel.PrivateKeyField, "x509CertificateUsage", "keepFormerKey",
 	"registrationLifetime", "defaultMinimumPeriod", "defaultMaximumPeriod",
 	"lwm2mShortServerId", "bindingMode", "notificationIfDisabled", "disableTimeout", "securityInstanceOffset", "serverPublicKey", "generateBootstrapServerConfig", "bootstrapShortServerId",
 }
@@ -79,14 +50,14 @@ func stepOf(name string) int {
 	switch {
 	case slices.Contains(identityFields, name):
 		return 0
-	case slices.Contains(bootstrapFields, name), name == serversField:
+	case slices.Contains(bootstrapFields, name), name == fieldlabel.ServersField:
 		return 1
 	}
 	return 2
 }
 
 // securityModes lists the security modes with their labels.
-var securityModes = []choice{{Value: "PSK", Name: "Pre-shared key"}, {Value: "PSK_GENERATED", Name: "New key by bootstrap"},
+var securityModes = []forms.Choice{{Value: "PSK", Name: "Pre-shared key"}, {Value: "PSK_GENERATED", Name: "New key by bootstrap"},
 	{Value: "X509", Name: "Certificate"}, {Value: "EST", Name: "New certificate by EST"}, {Value: "RPK", Name: "Raw public key"}, {Value: "NO_SEC", Name: "None"}}
 
 // keyHint says how a key is typed.
@@ -95,7 +66,7 @@ const keyHint = "Enter the key in hexadecimal, two digits per byte, such as 00a1
 // newFormField builds the form field for a field of a registration. The field's kind decides the type
 // of input.
 func newFormField(f *provision.Field, value string) formField {
-	r := formField{Name: f.Name, Label: fieldLabels[f.Name], Hint: f.Description, Kind: "text", Unit: f.Unit, Value: value, Optional: f.Need == provision.NeedNever}
+	r := formField{Name: f.Name, Label: fieldlabel.Registration[f.Name], Hint: f.Description, Kind: "text", Unit: f.Unit, Value: value, Optional: f.Need == provision.NeedNever}
 	r.Label = cmp.Or(r.Label, f.Name)
 	switch f.Need {
 	case provision.NeedPSK:
@@ -112,11 +83,11 @@ func newFormField(f *provision.Field, value string) formField {
 	case provision.KindInteger:
 		r.Kind = "number"
 	case provision.KindBoolean:
-		r.Kind, r.Choices = "choice", choicesWithDefault([]choice{{Value: "true", Name: "Yes"}, {Value: "false", Name: "No"}}, f.Default, value)
+		r.Kind, r.Choices = "choice", choicesWithDefault([]forms.Choice{{Value: "true", Name: "Yes"}, {Value: "false", Name: "No"}}, f.Default, value)
 	case provision.KindChoice:
-		var list []choice
+		var list []forms.Choice
 		for _, v := range f.Values {
-			list = append(list, choice{Value: v, Name: v})
+			list = append(list, forms.Choice{Value: v, Name: v})
 		}
 		r.Kind, r.Choices = "choice", choicesWithDefault(list, f.Default, value)
 	}
@@ -126,15 +97,15 @@ func newFormField(f *provision.Field, value string) formField {
 	if needs := keyPairNeeds[f.Need]; needs != "" {
 		r.Needs, r.Optional = needs, f.Need != provision.NeedRPK
 	}
-	if f.Kind == provision.KindPEM || f.Name == privateKeyField {
+	if f.Kind == provision.KindPEM || f.Name == fieldlabel.PrivateKeyField {
 		r.Kind = "list"
 	}
 	return r
 }
 
 // choicesWithDefault marks the chosen option, and puts an option for the default in front.
-func choicesWithDefault(list []choice, defaultValue, chosen string) []choice {
-	first := choice{Name: "Default"}
+func choicesWithDefault(list []forms.Choice, defaultValue, chosen string) []forms.Choice {
+	first := forms.Choice{Name: "Default"}
 	for i := range list {
 		if list[i].Value == defaultValue {
 			first.Name += ": " + strings.ToLower(list[i].Name[:1]) + list[i].Name[1:]
@@ -144,7 +115,7 @@ func choicesWithDefault(list []choice, defaultValue, chosen string) []choice {
 		}
 		list[i].Chosen = list[i].Value == chosen
 	}
-	return append([]choice{first}, list...)
+	return append([]forms.Choice{first}, list...)
 }
 
 // chosenSecurityModes returns the form's security modes for the LwM2M server and for the bootstrap.
@@ -164,7 +135,7 @@ func registrationBody(formValue func(name string) string, server string) map[str
 	mode, bootstrapMode := chosenSecurityModes(formValue)
 	for _, f := range provision.Fields() {
 		value := strings.TrimSpace(formValue(f.Name))
-		if f.Kind == provision.KindKey && f.Name != privateKeyField {
+		if f.Kind == provision.KindKey && f.Name != fieldlabel.PrivateKeyField {
 			value = strings.Join(strings.Fields(value), "") // users type keys with spaces
 		}
 		needless := f.Need == provision.NeedPSK && mode != "PSK" || f.Need == provision.NeedBootstrapPSK && bootstrapMode != "PSK" || isForOtherModes(&f, modesOf(formValue))
@@ -172,10 +143,10 @@ func registrationBody(formValue func(name string) string, server string) map[str
 			body[f.Name] = value
 		}
 	}
-	if list := strings.TrimSpace(formValue(serversField)); list != "" {
-		body[serversField] = list
+	if list := strings.TrimSpace(formValue(fieldlabel.ServersField)); list != "" {
+		body[fieldlabel.ServersField] = list
 		if json.Valid([]byte(list)) {
-			body[serversField] = json.RawMessage(list)
+			body[fieldlabel.ServersField] = json.RawMessage(list)
 		}
 	} else if mode == "PSK_GENERATED" && body["lwm2mServerUri"] == nil && server != "" {
 		body["lwm2mServerUri"] = server // bootstrap delivers a generated key only together with a server address

@@ -1,65 +1,50 @@
-package ui
+package search
 
 import (
 	"net/http"
 	"strings"
+
+	"dormouse/node/ui/internal/kit/devicerow"
+	"dormouse/node/ui/internal/kit/devicesearch"
+	"dormouse/node/ui/internal/kit/pageurl"
+	"dormouse/node/ui/internal/kit/web"
 )
-
-func init() {
-	pages["find"] = page{show: showSearch}
-	pages["e/{endpoint...}"] = page{show: redirectToDevice}
-}
-
-// maxSearchHits limits the devices that the search field suggests.
-const maxSearchHits = 8
 
 // searchPage holds the suggestions of the search field.
 type searchPage struct {
 	Typed string
-	Rows  []deviceRow
-	Pages []pageLink
+	Rows  []devicerow.Row
+	Pages []web.Link
 }
 
 // showSearch answers the search field. While the user types, it suggests pages and devices. Enter
 // leads to the device with exactly that endpoint name, or else to the device list.
-func showSearch(v *visit) (view, error) {
+func showSearch(v *web.Visit) (web.View, error) {
 	typed := strings.TrimSpace(v.URL.Query().Get("q"))
 	if v.Header.Get("HX-Request") == "" {
-		if id, err := v.deviceIDByEndpoint(typed); err != nil || id != "" {
-			return view{redirect: Root + "devices/" + id}, err
+		if id, err := devicesearch.IDByEndpoint(v, typed); err != nil || id != "" {
+			return web.View{Redirect: web.Root + "devices/" + id}, err
 		}
-		return view{redirect: devicesAddress(typed)}, nil
+		return web.View{Redirect: pageurl.Devices(typed)}, nil
 	}
 	p := searchPage{Typed: typed}
 	if typed == "" {
-		return view{template: "search-results", data: p}, nil
+		return web.View{Template: "search-results", Data: p}, nil
 	}
-	p.Pages = v.findPages(typed)
-	found, err := v.findDevices(typed, "", maxSearchHits)
+	p.Pages = findPages(v, typed)
+	found, err := devicesearch.Find(v, typed, "", devicesearch.MaxHits)
 	for i := range found.Devices {
-		p.Rows = append(p.Rows, newDeviceRow(&found.Devices[i], v.clock))
+		p.Rows = append(p.Rows, devicerow.New(&found.Devices[i], v.Clock))
 	}
-	return view{template: "search-results", data: p}, err
-}
-
-// deviceIDByEndpoint returns the ID of the device with that endpoint name, or "" if there is none.
-func (v *visit) deviceIDByEndpoint(endpoint string) (string, error) {
-	if endpoint == "" {
-		return "", nil
-	}
-	id, err := v.api().DeviceID(v.Context(), endpoint)
-	if isNotFound(err) {
-		return "", nil
-	}
-	return id, err
+	return web.View{Template: "search-results", Data: p}, err
 }
 
 // redirectToDevice serves links from other systems, which know a device only by its endpoint name.
-func redirectToDevice(v *visit) (view, error) {
+func redirectToDevice(v *web.Visit) (web.View, error) {
 	name := v.PathValue("endpoint")
-	id, err := v.deviceIDByEndpoint(name)
+	id, err := devicesearch.IDByEndpoint(v, name)
 	if err == nil && id == "" {
-		err = &pageError{Status: http.StatusNotFound, Message: "There is no device with the endpoint name " + name + "."}
+		err = &web.Error{Status: http.StatusNotFound, Message: "There is no device with the endpoint name " + name + "."}
 	}
-	return view{redirect: Root + "devices/" + id}, err
+	return web.View{Redirect: web.Root + "devices/" + id}, err
 }

@@ -1,4 +1,4 @@
-package ui
+package search
 
 import (
 	"net/url"
@@ -7,6 +7,9 @@ import (
 	"strings"
 
 	"dormouse/node/backend"
+	"dormouse/node/ui/internal/kit/campaignview"
+	"dormouse/node/ui/internal/kit/typeinfo"
+	"dormouse/node/ui/internal/kit/web"
 )
 
 // maxPageHits limits the pages and device types that the search field suggests.
@@ -14,7 +17,7 @@ const maxPageHits = 4
 
 // findPages returns the pages and device types that match the search. Each search word must be the
 // beginning of a word in their name or keywords.
-func (v *visit) findPages(typed string) (hits []pageLink) {
+func findPages(v *web.Visit, typed string) (hits []web.Link) {
 	wanted := strings.Fields(strings.ToLower(typed))
 	offer := func(name, address, more string) {
 		text := " " + strings.ToLower(name+" "+more)
@@ -23,19 +26,19 @@ func (v *visit) findPages(typed string) (hits []pageLink) {
 				return
 			}
 		}
-		hits = append(hits, pageLink{name, address})
+		hits = append(hits, web.Link{Name: name, Address: address})
 	}
-	for _, p := range slices.Concat(mainMenu, searchItems) {
-		if v.can(p.needs) {
-			offer(p.name, Root+p.address, p.keywords)
+	for _, p := range slices.Concat(v.Site.Catalog.MainMenu, v.Site.Catalog.SearchItems) {
+		if v.Can(p.Needs) {
+			offer(p.Name, web.Root+p.Address, p.Keywords)
 		}
 	}
-	for _, c := range v.newestCampaigns() {
-		offer(c.Name+", campaign "+strconv.FormatInt(c.ID, 10), campaignAddress(c.ID), "")
+	for _, c := range campaignview.LoadNewest(v) {
+		offer(c.Name+", campaign "+strconv.FormatInt(c.ID, 10), campaignview.Address(c.ID), "")
 	}
 	// If the user may not read device types, the search leaves them out.
-	types, _, _ := getListPage[listedType](v, backend.ProtocolsPath, "deviceProtocols", url.Values{"pageSize": {"2000"}})
-	for _, t := range typeRows(types, v.clock) {
+	types, _, _ := web.GetListPage[typeinfo.ListedType](v, backend.ProtocolsPath, "deviceProtocols", url.Values{"pageSize": {"2000"}})
+	for _, t := range typeinfo.TypeRows(types, v.Clock) {
 		offer(t.Name+", type "+strconv.Itoa(t.Object), t.Address, "")
 	}
 	return hits[:min(len(hits), maxPageHits)]

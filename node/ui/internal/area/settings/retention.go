@@ -1,4 +1,4 @@
-package ui
+package settings
 
 import (
 	"cmp"
@@ -10,61 +10,57 @@ import (
 	"dormouse/actors/access"
 	"dormouse/codec/platform"
 	"dormouse/node/retention"
+	"dormouse/node/ui/internal/kit/forms"
+	"dormouse/node/ui/internal/kit/web"
 	"dormouse/node/ui/words"
 )
 
-func init() {
-	pages["settings/retention"] = page{show: showRetention, actions: map[string]formAction{"save": changeAction(saveRetention), "remove": changeAction(removeRetention)}}
-	settingsTabs.add(menuItem{order: 20, name: "Retention", address: "settings/retention", needs: access.TenantRead})
-	searchItems.add(menuItem{order: 150, name: "Retention", address: "settings/retention", needs: access.TenantRead, keywords: "keep data days"})
-}
-
-var retainedData = []inputOption{
+var retainedData = []forms.InputOption{
 	{Value: "MEASUREMENT", Label: "Measurements"}, {Value: "EVENT", Label: "Events"}, {Value: "ALARM", Label: "Cleared alarms"}, {Value: "*", Label: "All data"},
 }
 
 type retentionPage struct {
 	Sentence     string
 	Usual        int // days for which data is kept if no rule applies
-	Tabs         []tab
+	Tabs         []web.Tab
 	Rules        []retentionRow
-	Save, Remove *changeForm // Remove is set if a rule is selected
+	Save, Remove *forms.ChangeForm // Remove is set if a rule is selected
 	Saved        bool
 }
 
 type retentionRow struct{ ID, Data, Only, Age, Warning string }
 
 // showRetention lists the retention rules. The form edits the rule that the URL names, or adds one.
-func showRetention(v *visit) (view, error) {
+func showRetention(v *web.Visit) (web.View, error) {
 	var list struct{ RetentionRules []platform.RetentionRule }
-	err := v.get(platform.RetentionPath, url.Values{"pageSize": {"2000"}}, &list)
-	p := retentionPage{Sentence: retentionSentence(list.RetentionRules), Usual: retention.Days, Tabs: v.sectionTabs(settingsTabs), Saved: v.justSaved()}
+	err := v.Get(platform.RetentionPath, url.Values{"pageSize": {"2000"}}, &list)
+	p := retentionPage{Sentence: retentionSentence(list.RetentionRules), Usual: retention.Days, Tabs: v.SectionTabs(v.Site.Catalog.SettingsTabs), Saved: v.JustSaved()}
 	var chosen platform.RetentionRule
 	for _, r := range list.RetentionRules {
-		p.Rules = append(p.Rules, retentionRow{r.ID, optionLabel(retainedData, r.DataType), retentionScope(&r), words.Count(r.MaximumAge, "day"), r.Warning})
+		p.Rules = append(p.Rules, retentionRow{r.ID, forms.OptionLabel(retainedData, r.DataType), retentionScope(&r), words.Count(r.MaximumAge, "day"), r.Warning})
 		if r.ID == v.URL.Query().Get("rule") {
 			chosen = r
 		}
 	}
-	if v.can(access.TenantAdmin) {
+	if v.Can(access.TenantAdmin) {
 		p.Save = retentionForm(v, &chosen)
 		if chosen.ID != "" {
-			p.Remove = v.newChangeForm("remove", "Remove the rule", "red", hiddenInput("rule", chosen.ID))
+			p.Remove = forms.NewChangeForm(v, "remove", "Remove the rule", "red", forms.HiddenInput("rule", chosen.ID))
 		}
 	}
-	return view{template: "retention", title: "Retention", section: "settings", data: p}, err
+	return web.View{Template: "retention", Title: "Retention", Section: "settings", Data: p}, err
 }
 
-func retentionForm(v *visit, r *platform.RetentionRule) *changeForm {
-	days := input{Name: "days", Label: "Days to keep", Type: "number", Required: true, Hint: "Older data is deleted. This cannot be undone."}
+func retentionForm(v *web.Visit, r *platform.RetentionRule) *forms.ChangeForm {
+	days := forms.Input{Name: "days", Label: "Days to keep", Type: "number", Required: true, Hint: "Older data is deleted. This cannot be undone."}
 	if r.ID != "" {
 		days.Value = strconv.FormatInt(r.MaximumAge, 10)
 	}
-	return v.newChangeForm("save", "Save and delete older data", "main", hiddenInput("rule", r.ID),
-		input{Name: "dataType", Label: "Data", Type: "select", Value: r.DataType, Options: retainedData}, days,
-		input{Name: "type", Label: "Only of the type", Value: r.Type, Hint: "For example, c8y_Temperature. Leave empty or enter * to match any type."},
-		input{Name: "fragmentType", Label: "Only with the fragment", Value: r.Fragment},
-		input{Name: "source", Label: "Only of the device with the ID", Value: r.Source})
+	return forms.NewChangeForm(v, "save", "Save and delete older data", "main", forms.HiddenInput("rule", r.ID),
+		forms.Input{Name: "dataType", Label: "Data", Type: "select", Value: r.DataType, Options: retainedData}, days,
+		forms.Input{Name: "type", Label: "Only of the type", Value: r.Type, Hint: "For example, c8y_Temperature. Leave empty or enter * to match any type."},
+		forms.Input{Name: "fragmentType", Label: "Only with the fragment", Value: r.Fragment},
+		forms.Input{Name: "source", Label: "Only of the device with the ID", Value: r.Source})
 }
 
 // retentionScope describes the type, fragment and device that a rule is limited to. It returns ""
@@ -99,18 +95,18 @@ func retentionSentence(rules []platform.RetentionRule) string {
 	return "Measurements are kept for " + ages[0] + ", events for " + ages[1] + ", alarms for " + ages[2]
 }
 
-func saveRetention(v *visit) (apiChange, error) {
-	days, err := v.formNumber("days", "Days to keep")
-	c := apiChange{method: http.MethodPost, path: platform.RetentionPath, body: map[string]any{"maximumAge": days}}
+func saveRetention(v *web.Visit) (forms.APIChange, error) {
+	days, err := forms.ParseNumber(v, "days", "Days to keep")
+	c := forms.APIChange{Method: http.MethodPost, Path: platform.RetentionPath, Body: map[string]any{"maximumAge": days}}
 	for _, name := range []string{"dataType", "type", "fragmentType", "source"} {
-		c.body[name] = cmp.Or(v.formText(name), "*")
+		c.Body[name] = cmp.Or(v.FormText(name), "*")
 	}
-	if id := v.formText("rule"); id != "" {
-		c.method, c.path = http.MethodPut, c.path+"/"+url.PathEscape(id)
+	if id := v.FormText("rule"); id != "" {
+		c.Method, c.Path = http.MethodPut, c.Path+"/"+url.PathEscape(id)
 	}
 	return c, err
 }
 
-func removeRetention(v *visit) (apiChange, error) {
-	return apiChange{method: http.MethodDelete, path: platform.RetentionPath + "/" + url.PathEscape(v.formText("rule"))}, nil
+func removeRetention(v *web.Visit) (forms.APIChange, error) {
+	return forms.APIChange{Method: http.MethodDelete, Path: platform.RetentionPath + "/" + url.PathEscape(v.FormText("rule"))}, nil
 }

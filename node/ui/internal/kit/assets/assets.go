@@ -1,4 +1,4 @@
-package ui
+package assets
 
 import (
 	"bytes"
@@ -17,6 +17,9 @@ import (
 	"github.com/tdewolff/minify/v2/css"
 	"github.com/tdewolff/minify/v2/js"
 )
+
+// Root is the path prefix of the static files.
+const Root = "/ui/static/"
 
 //go:embed static
 var staticFiles embed.FS
@@ -48,7 +51,7 @@ func loadAssets() (assets, byAddress map[string]*staticFile) {
 		}
 		sum := sha256.Sum256(b)
 		ext := path.Ext(name)
-		f := &staticFile{plain: sync.OnceValue(func() []byte { return minified(name, b) }), kind: contentTypeOf(ext), address: Root + "static/" + strings.TrimSuffix(name, ext) + "-" + hex.EncodeToString(sum[:6]) + ext}
+		f := &staticFile{plain: sync.OnceValue(func() []byte { return minified(name, b) }), kind: contentTypeOf(ext), address: Root + strings.TrimSuffix(name, ext) + "-" + hex.EncodeToString(sum[:6]) + ext}
 		f.zipped = sync.OnceValue(func() []byte {
 			var z bytes.Buffer
 			w, _ := gzip.NewWriterLevel(&z, gzip.BestCompression) // the level is valid
@@ -88,16 +91,16 @@ func contentTypeOf(ext string) string {
 	return mime.TypeByExtension(ext)
 }
 
-// asset returns the URL of a static file.
-func asset(name string) string {
+// Address returns the URL of a static file.
+func Address(name string) string {
 	if f := assets[name]; f != nil {
 		return f.address
 	}
 	panic("ui: there is no static file " + name) // TestTemplates checks every name that templates use
 }
 
-// serveStatic sends a static file, compressed if the browser accepts that.
-func serveStatic(w http.ResponseWriter, r *http.Request) {
+// Serve sends a static file, compressed if the browser accepts that.
+func Serve(w http.ResponseWriter, r *http.Request) {
 	f := assetsByAddress[r.URL.Path]
 	if f == nil {
 		http.NotFound(w, r)

@@ -1,4 +1,4 @@
-package ui
+package auditlog
 
 import (
 	"encoding/json"
@@ -6,6 +6,7 @@ import (
 	"strings"
 	"time"
 
+	"dormouse/node/ui/internal/kit/packagerepo"
 	"dormouse/node/ui/words"
 )
 
@@ -14,11 +15,11 @@ import (
 
 // foldAuditLines replaces the lines of each upload by one. lines[i] is the sentence of records[i],
 // and both are newest first.
-func foldAuditLines(records []auditRecord, lines []auditLine) (folded []auditLine) {
+func foldAuditLines(records []Record, lines []Line) (folded []Line) {
 	for i := 0; i < len(lines); {
-		line, n := foldPackageUpload(firmwareRepository, records[i:], lines[i:])
+		line, n := foldPackageUpload(packagerepo.Firmware, records[i:], lines[i:])
 		if n == 0 {
-			line, n = foldPackageUpload(softwareRepository, records[i:], lines[i:])
+			line, n = foldPackageUpload(packagerepo.Software, records[i:], lines[i:])
 		}
 		if n == 0 {
 			line, n = foldTypeChange(records[i:], lines[i:])
@@ -29,16 +30,16 @@ func foldAuditLines(records []auditRecord, lines []auditLine) (folded []auditLin
 }
 
 // sameRequester reports whether two entries are of one user and address, and at most d apart.
-func sameRequester(a, b *auditLine, d time.Duration) bool {
+func sameRequester(a, b *Line, d time.Duration) bool {
 	return a.Who == b.Who && a.From == b.From && a.At.Sub(b.At).Abs() <= d
 }
 
 // foldPackageUpload returns one line for the n entries with which the list begins, if they add a
 // version to a repository: its links to package and file, the version, a new package, and the file.
 // Otherwise n is 0.
-func foldPackageUpload(r repository, records []auditRecord, lines []auditLine) (line auditLine, n int) {
+func foldPackageUpload(r packagerepo.Repository, records []Record, lines []Line) (line Line, n int) {
 	next := func(activity, objectType string) bool {
-		is := n < len(records) && records[n].Activity == activity && (objectType == "" || records[n].value("type") == objectType) &&
+		is := n < len(records) && records[n].Activity == activity && (objectType == "" || records[n].Value("type") == objectType) &&
 			sameRequester(&lines[0], &lines[n], 10*time.Second)
 		if is {
 			n++
@@ -49,14 +50,14 @@ func foldPackageUpload(r repository, records []auditRecord, lines []auditLine) (
 		return line, 0
 	}
 	hasFile := next("child.added", "")
-	if !next("object.created", r.versionType) || hasFile && records[1].Source.ID != records[2].Source.ID {
+	if !next("object.created", r.VersionType) || hasFile && records[1].Source.ID != records[2].Source.ID {
 		return line, 0
 	}
 	var added struct{ Version string }
-	_ = json.Unmarshal([]byte(records[n-1].value(r.packageType)), &added) // without it the line names no version
+	_ = json.Unmarshal([]byte(records[n-1].Value(r.PackageType)), &added) // without it the line names no version
 	line = lines[0]
 	line.Did, line.Detail = "added a version to the "+r.Noun+" package", added.Version
-	if next("object.created", r.packageType) {
+	if next("object.created", r.PackageType) {
 		line.Did, line.What = "created the "+r.Noun+" package", lines[n-1].What
 	}
 	if hasFile && next("binary.created", "") {
@@ -67,7 +68,7 @@ func foldPackageUpload(r repository, records []auditRecord, lines []auditLine) (
 
 // foldTypeChange returns one line for the n entries with which the list begins, if they store or
 // delete device types with their mappings. Otherwise it returns the first line, and n is 1.
-func foldTypeChange(records []auditRecord, lines []auditLine) (line auditLine, n int) {
+func foldTypeChange(records []Record, lines []Line) (line Line, n int) {
 	line = lines[0]
 	verb, activities := "stored ", []string{"deviceProtocol.created", "deviceProtocol.changed", "resourceMapping.created"}
 	if strings.HasSuffix(records[0].Activity, ".removed") {
@@ -77,7 +78,7 @@ func foldTypeChange(records []auditRecord, lines []auditLine) (line auditLine, n
 	for ; n < len(records) && slices.Contains(activities, records[n].Activity) && sameRequester(&line, &lines[n], time.Second); n++ {
 		subject, _, _ := strings.Cut(records[n].Text, " from ")
 		if kind, name, _ := strings.Cut(subject, "/"); kind == "deviceProtocol" {
-			types = append(types, strings.TrimSpace(records[n].value("name")+" "+name))
+			types = append(types, strings.TrimSpace(records[n].Value("name")+" "+name))
 		} else {
 			resources = append(resources, name)
 		}

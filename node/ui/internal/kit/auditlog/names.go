@@ -1,4 +1,4 @@
-package ui
+package auditlog
 
 import (
 	"cmp"
@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"dormouse/codec/platform"
+	"dormouse/node/ui/internal/kit/prose"
 )
 
 // Audit entries refer to things by ID, and sentences name them. The name comes from the entry, from
@@ -41,10 +42,10 @@ func (o *auditedObject) label() string {
 }
 
 // object returns what an entry itself says about the managed object that it created, changed or deleted.
-func (r *auditRecord) object() auditedObject {
-	o := auditedObject{ID: r.value("id"), Name: cmp.Or(r.value("name"), r.value("endpointId")), Type: r.value("type")}
-	_ = json.Unmarshal([]byte(r.value("c8y_Firmware")), &o.Firmware) // most objects have neither
-	_ = json.Unmarshal([]byte(r.value("c8y_Software")), &o.Software)
+func (r *Record) object() auditedObject {
+	o := auditedObject{ID: r.Value("id"), Name: cmp.Or(r.Value("name"), r.Value("endpointId")), Type: r.Value("type")}
+	_ = json.Unmarshal([]byte(r.Value("c8y_Firmware")), &o.Firmware) // most objects have neither
+	_ = json.Unmarshal([]byte(r.Value("c8y_Software")), &o.Software)
 	return o
 }
 
@@ -81,7 +82,7 @@ func (n *auditNamer) knownLabel(id string) string {
 
 // formerLabel searches the newest audit entries about a deleted managed object for its label.
 func (n *auditNamer) formerLabel(id string) (label string) {
-	var list struct{ AuditRecords []auditRecord }
+	var list struct{ AuditRecords []Record }
 	_ = n.get(platform.AuditPath, url.Values{"source": {id}, "pageSize": {"5"}}, &list) // the sentence can do without it
 	for _, r := range list.AuditRecords {
 		o := r.object()
@@ -97,7 +98,7 @@ func (n *auditNamer) formerLabel(id string) (label string) {
 
 // label is knownLabel with a description of last resort.
 func (n *auditNamer) label(id string) string {
-	return clipForSentence(cmp.Or(n.knownLabel(id), "an unknown object"))
+	return prose.ClipForSentence(cmp.Or(n.knownLabel(id), "an unknown object"))
 }
 
 // objectID matches what may be the ID of a managed object. IDs are random 64-bit numbers, so they
@@ -106,11 +107,11 @@ var objectID = regexp.MustCompile(`\b[0-9]{16,20}\b`)
 
 // replaceIDs replaces the IDs of known managed objects in a text by their labels.
 func (n *auditNamer) replaceIDs(text string) string {
-	return objectID.ReplaceAllStringFunc(text, func(id string) string { return clipForSentence(cmp.Or(n.knownLabel(id), id)) })
+	return objectID.ReplaceAllStringFunc(text, func(id string) string { return prose.ClipForSentence(cmp.Or(n.knownLabel(id), id)) })
 }
 
 // addNames replaces the IDs in the sentence of an entry.
-func (n *auditNamer) addNames(r *auditRecord, line *auditLine) {
+func (n *auditNamer) addNames(r *Record, line *Line) {
 	path, _, _ := strings.Cut(r.Text, " from ")
 	switch kind, _, _ := strings.Cut(r.Activity, "."); {
 	case line.What == "": // the sentence is complete without a subject
@@ -120,15 +121,15 @@ func (n *auditNamer) addNames(r *auditRecord, line *auditLine) {
 		n.nameOperation(r, path, line)
 	case kind == "alarm", kind == "event", kind == "eventFile", kind == "measurement":
 		n.nameData(r, strings.TrimSuffix(path, "/binaries"), line)
-	case kind == "campaign" && r.value("name") == "":
+	case kind == "campaign" && r.Value("name") == "":
 		var campaign struct{ Name string }
 		_ = n.get(path, nil, &campaign) // a deleted campaign keeps its number
-		line.What = cmp.Or(clipForSentence(campaign.Name), line.What)
+		line.What = cmp.Or(prose.ClipForSentence(campaign.Name), line.What)
 	case kind == "problemAside", kind == "device" && r.Source.ID == "":
 		line.What = n.replaceIDs(line.What)
 	case strings.HasPrefix(kind, "notification"):
-		line.What = cmp.Or(r.value("subscriber"), r.value("subscription"), line.What)
-	case kind == "token" && r.value("label") == "":
+		line.What = cmp.Or(r.Value("subscriber"), r.Value("subscription"), line.What)
+	case kind == "token" && r.Value("label") == "":
 		line.What = "without a label"
 	case line.What == r.Source.ID:
 		if line.What = n.sourceLabel(r); kind == "object" { // "deleted version 2" needs no noun
@@ -141,19 +142,19 @@ func (n *auditNamer) addNames(r *auditRecord, line *auditLine) {
 }
 
 // sourceLabel returns the label of the managed object that an entry is about.
-func (n *auditNamer) sourceLabel(r *auditRecord) string {
+func (n *auditNamer) sourceLabel(r *Record) string {
 	if o := r.object(); o.ID == r.Source.ID {
-		return clipForSentence(o.label())
+		return prose.ClipForSentence(o.label())
 	}
 	return n.label(r.Source.ID)
 }
 
 // nameChildren names the parent and the children of an entry about a relation.
-func (n *auditNamer) nameChildren(r *auditRecord, path string, line *auditLine) {
+func (n *auditNamer) nameChildren(r *Record, path string, line *Line) {
 	// The path is that of a new child, or it continues with the relation and perhaps the child's ID.
 	_, relation, isRelation := strings.Cut(path, "/child")
 	if !isRelation {
-		if line.What = n.sourceLabel(r); r.value("name") == "" {
+		if line.What = n.sourceLabel(r); r.Value("name") == "" {
 			line.Did = "added"
 			if parents := n.object(r.Source.ID).AdditionParents.References; len(parents) == 1 {
 				line.Did, line.What = "added "+line.What+" to", n.label(parents[0].ManagedObject.ID)
@@ -167,41 +168,41 @@ func (n *auditNamer) nameChildren(r *auditRecord, path string, line *auditLine) 
 		return
 	}
 	var children []objectReference
-	if json.Unmarshal([]byte(r.value("references")), &children) != nil {
+	if json.Unmarshal([]byte(r.Value("references")), &children) != nil {
 		children = make([]objectReference, 1)
-		_ = json.Unmarshal([]byte(r.value("managedObject")), &children[0].ManagedObject) // a large entry lacks it
+		_ = json.Unmarshal([]byte(r.Value("managedObject")), &children[0].ManagedObject) // a large entry lacks it
 	}
 	var labels []string
 	for _, c := range children {
 		labels = append(labels, c.ManagedObject.label())
 	}
 	if list := strings.Join(labels, ", "); list != "" {
-		line.Did = "added " + clipForSentence(list) + " to"
+		line.Did = "added " + prose.ClipForSentence(list) + " to"
 	}
 }
 
 // nameOperation describes an operation by its command and its device.
-func (n *auditNamer) nameOperation(r *auditRecord, path string, line *auditLine) {
+func (n *auditNamer) nameOperation(r *Record, path string, line *Line) {
 	var op struct {
 		DeviceID, Description string
 		Command               struct{ Text string } `json:"c8y_Command"`
 	}
 	if n.get(path, nil, &op) != nil { // it is deleted
-		op.DeviceID, op.Description = r.value("deviceId"), r.value("description")
-		_ = json.Unmarshal([]byte(r.value("c8y_Command")), &op.Command) // not every operation has a command
+		op.DeviceID, op.Description = r.Value("deviceId"), r.Value("description")
+		_ = json.Unmarshal([]byte(r.Value("c8y_Command")), &op.Command) // not every operation has a command
 	}
 	line.What = n.describeOwned(cmp.Or(op.Description, op.Command.Text), op.DeviceID)
 }
 
 // nameData describes an alarm, an event or a measurement by its text or type, and by its source.
-func (n *auditNamer) nameData(r *auditRecord, path string, line *auditLine) {
+func (n *auditNamer) nameData(r *Record, path string, line *Line) {
 	var data struct {
 		Text, Type string
 		Source     struct{ ID string }
 	}
 	if n.get(path, nil, &data) != nil { // it is deleted
-		data.Text, data.Type = r.value("text"), r.value("type")
-		_ = json.Unmarshal([]byte(r.value("source")), &data.Source) // the entry of a change lacks it
+		data.Text, data.Type = r.Value("text"), r.Value("type")
+		_ = json.Unmarshal([]byte(r.Value("source")), &data.Source) // the entry of a change lacks it
 	}
 	line.What = n.describeOwned(cmp.Or(data.Text, data.Type), data.Source.ID)
 }
@@ -210,7 +211,7 @@ func (n *auditNamer) nameData(r *auditRecord, path string, line *auditLine) {
 func (n *auditNamer) describeOwned(text, device string) string {
 	var parts []string
 	if text != "" {
-		parts = append(parts, "“"+clipForSentence(text)+"”")
+		parts = append(parts, "“"+prose.ClipForSentence(text)+"”")
 	}
 	if device != "" {
 		parts = append(parts, "of "+n.label(device))

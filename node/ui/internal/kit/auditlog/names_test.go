@@ -1,4 +1,4 @@
-package ui
+package auditlog
 
 import (
 	"encoding/json"
@@ -49,13 +49,13 @@ func TestAuditSentencesHaveNamesInPlaceOfIDs(t *testing.T) {
 			"deleted the measurement “flow” of meter-1"},
 		{"alarms.removed", "/alarm/alarms?source=METER&type=12345678901234567", "", ``, "deleted alarms source=meter-1&type=12345678901234567"},
 	} {
-		r := auditRecord{Activity: c.activity, Text: expand(c.text) + " from 192.0.2.1"}
+		r := Record{Activity: c.activity, Text: expand(c.text) + " from 192.0.2.1"}
 		r.Source.ID = expand(c.source)
 		if err := json.Unmarshal([]byte("["+expand(c.changes)+"]"), &r.Changes); err != nil {
 			t.Fatal(err)
 		}
 		names := newAuditNamer(get)
-		line := r.sentence("acme", names.object(r.Source.ID))
+		line := r.sentence(nil, "acme", names.object(r.Source.ID))
 		names.addNames(&r, &line)
 		if got := strings.Join(strings.Fields(line.Did+" "+line.What+" "+line.Detail), " "); got != c.want {
 			t.Errorf("%s %s: %q, want %q", c.activity, c.text, got, c.want)

@@ -1,4 +1,4 @@
-package ui
+package auditlog
 
 import (
 	"cmp"
@@ -11,10 +11,14 @@ import (
 	"unicode"
 
 	"dormouse/codec/platform"
+	"dormouse/node/ui/internal/kit/jsonvalue"
+	"dormouse/node/ui/internal/kit/pageurl"
+	"dormouse/node/ui/internal/kit/prose"
+	"dormouse/node/ui/internal/kit/web"
 )
 
-// auditRecord is an entry of the audit log as the API returns it.
-type auditRecord struct {
+// Record is an entry of the audit log as the API returns it.
+type Record struct {
 	Time                 time.Time
 	Activity, Text, User string
 	Source               struct{ ID string }
@@ -24,42 +28,47 @@ type auditRecord struct {
 	}
 }
 
-// auditLine is an entry as a sentence of the form "Who Did What: Detail". The template
+// Line is an entry as a sentence of the form "Who Did What: Detail". The template
 // "audit-sentence" renders it.
-type auditLine struct {
+type Line struct {
 	At                     time.Time
 	Who, Did, What, Detail string
 	Address                string // link to the subject, or "" if it has no page any more
 	From                   string // source address and token of the request
 }
 
-// auditLines reads the audit entries that match the API query, newest first, as sentences.
-func (v *visit) auditLines(query url.Values) ([]auditLine, error) {
-	var list struct{ AuditRecords []auditRecord }
-	err := v.get(platform.AuditPath, query, &list)
-	return v.auditSentences(list.AuditRecords), err
+// LoadLines reads the audit entries that match the API query, newest first, as sentences.
+func LoadLines(v *web.Visit, all Vocabulary, query url.Values) ([]Line, error) {
+	var list struct{ AuditRecords []Record }
+	err := v.Get(platform.AuditPath, query, &list)
+	return Sentences(v, all, list.AuditRecords), err
 }
 
-// auditSentences turns audit entries into sentences that have names in place of IDs.
-func (v *visit) auditSentences(records []auditRecord) (lines []auditLine) {
-	names := newAuditNamer(v.get)
+// Sentences turns audit entries into sentences that have names in place of IDs.
+func Sentences(v *web.Visit, all Vocabulary, records []Record) (lines []Line) {
+	names := newAuditNamer(v.Get)
 	for i := range records {
-		line := records[i].sentence(v.user.Tenant, names.object(records[i].Source.ID))
+		line := records[i].sentence(all, v.User.Tenant, names.object(records[i].Source.ID))
 		names.addNames(&records[i], &line)
 		lines = append(lines, line)
 	}
-	return foldAuditLines(records, v.nameTrustedCAs(lines))
+	for _, w := range all {
+		if w.AddNames != nil {
+			w.AddNames(v, lines)
+		}
+	}
+	return foldAuditLines(records, lines)
 }
 
 // rewordChild names both objects of an entry about a member of a group or another child.
-func (r *auditRecord) rewordChild(line *auditLine, parent *auditedObject) {
+func (r *Record) rewordChild(line *Line, parent *auditedObject) {
 	if !strings.Contains(r.Text, "/child") { // the request has created the child, and the entry is about that
 		line.Did = "created and added the member"
 		return
 	}
 	var child auditedObject
-	if json.Unmarshal([]byte(r.value("managedObject")), &child) == nil && child.Name != "" {
-		line.Did = "added " + clipForSentence(child.Name) + " to"
+	if json.Unmarshal([]byte(r.Value("managedObject")), &child) == nil && child.Name != "" {
+		line.Did = "added " + prose.ClipForSentence(child.Name) + " to"
 	}
 	line.What = cmp.Or(parent.Name, "the object "+r.Source.ID)
 }
@@ -101,7 +110,7 @@ var auditPages = map[string]string{
 }
 
 // sentence turns an entry into a sentence, with a link to its subject if that still has a page.
-func (r *auditRecord) sentence(tenant string, o *auditedObject) auditLine {
+func (r *Record) sentence(all Vocabulary, tenant string, o *auditedObject) Line {
 	kind, verb, _ := strings.Cut(r.Activity, ".")
 	// The text has the form "SUBJECT?QUERY from SOURCE", in which query and source are optional.
 	subject, from := r.Text, ""
@@ -109,7 +118,7 @@ func (r *auditRecord) sentence(tenant string, o *auditedObject) auditLine {
 		subject, from = r.Text[:at], r.Text[at+len(" from "):]
 	}
 	subject, query, _ := strings.Cut(subject, "?")
-	line := auditLine{At: r.Time, Who: strings.TrimPrefix(r.User, tenant+"/"), From: from, Did: r.phrase(kind, verb, o), Detail: cmp.Or(query, r.detail(kind, verb))}
+	line := Line{At: r.Time, Who: strings.TrimPrefix(r.User, tenant+"/"), From: from, Did: r.phrase(all, kind, verb, o), Detail: cmp.Or(query, r.detail(all, kind, verb))}
 	if did, complete := strings.CutSuffix(line.Did, "."); complete {
 		line.Did = did
 		return line
@@ -120,34 +129,24 @@ func (r *auditRecord) sentence(tenant string, o *auditedObject) auditLine {
 	}
 	switch {
 	case kind == "devices":
-		line.What, line.Address = "a file", Root+importPrefix+url.PathEscape(line.What)
+		line.What, line.Address = "a file", web.Root+web.ImportPrefix+url.PathEscape(line.What)
 	case kind == "token":
-		line.What = cmp.Or(r.value("label"), r.value("id"))
+		line.What = cmp.Or(r.Value("label"), r.Value("id"))
 	case r.Source.ID != "" || kind == "device" || kind == "credentials":
-		line.What = cmp.Or(r.value("name"), o.Name, r.value("endpointId"), r.Source.ID, line.What)
+		line.What = cmp.Or(r.Value("name"), o.Name, r.Value("endpointId"), r.Source.ID, line.What)
 		if o.Endpoint != "" && verb != "removed" {
-			line.Address = deviceAddress(o.ID, "")
+			line.Address = pageurl.Device(o.ID, "")
 		}
-	case auditPages[kind] != "" && verb != "removed":
-		line.Address = Root + auditPages[kind] + url.PathEscape(line.What)
+	case all.pagePrefix(kind) != "" && verb != "removed":
+		line.Address = web.Root + all.pagePrefix(kind) + url.PathEscape(line.What)
 	}
 	if kind == "child" {
 		r.rewordChild(&line, o)
 	}
-	if kind == "subscription" {
-		r.rewordSubscription(verb, &line)
-	}
-	if kind == "alarmRuleShelf" && verb != "removed" {
-		r.rewordShelf(&line)
-	}
-	if kind == "alarmRuleFlood" {
-		line.Detail = "" // its alarm names the cells
-	}
-	if kind == "campaign" {
-		r.rewordCampaign(verb, &line)
-	}
-	if kind == "trustedCertificate" {
-		r.rewordTrustedCA(verb, &line)
+	for _, w := range all {
+		if reword := w.Reword[kind]; reword != nil {
+			reword(r, verb, &line)
+		}
 	}
 	if line.Detail == line.What {
 		line.Detail = ""
@@ -156,19 +155,19 @@ func (r *auditRecord) sentence(tenant string, o *auditedObject) auditLine {
 }
 
 // phrase returns what the user did, such as "deleted the group". The default is "verb the noun".
-func (r *auditRecord) phrase(kind, verb string, o *auditedObject) string {
+func (r *Record) phrase(all Vocabulary, kind, verb string, o *auditedObject) string {
 	switch {
-	case auditPhrases[r.Activity] != "":
-		return auditPhrases[r.Activity]
-	case verb == "suspension" && r.value("suspended") == "true":
+	case all.phrase(r.Activity) != "":
+		return all.phrase(r.Activity)
+	case verb == "suspension" && r.Value("suspended") == "true":
 		return "suspended the device"
 	case verb == "suspension":
 		return "resumed the suspended device"
-	case kind == "token" && r.value("session") == "true":
+	case kind == "token" && r.Value("session") == "true":
 		return map[string]string{"created": "signed in.", "revoked": "signed out."}[verb]
-	case kind == "object" && (o.Endpoint != "" || r.value("c8y_IsDevice") != ""):
+	case kind == "object" && (o.Endpoint != "" || r.Value("c8y_IsDevice") != ""):
 		kind = "device"
-	case kind == "object" && (o.Group != nil || r.value("c8y_IsDeviceGroup") != ""):
+	case kind == "object" && (o.Group != nil || r.Value("c8y_IsDeviceGroup") != ""):
 		kind = "group"
 	}
 	return strings.Replace(verb, "removed", "deleted", 1) + " the " + cmp.Or(auditNouns[kind], spacedWords(kind))
@@ -212,51 +211,45 @@ func deviceOfAction(path string) string {
 	return path
 }
 
-// value returns the new value of a changed member, or its old value if it has no new one.
-func (r *auditRecord) value(name string) string {
+// Value returns the new value of a changed member, or its old value if it has no new one.
+func (r *Record) Value(name string) string {
 	for _, c := range r.Changes {
 		if c.Attribute == name {
-			return cmp.Or(auditValue(c.NewValue), auditValue(c.PreviousValue))
+			return cmp.Or(jsonvalue.Format(c.NewValue), jsonvalue.Format(c.PreviousValue))
 		}
 	}
 	return ""
 }
 
-// auditValue formats a JSON value: a string without quotes, and a list of strings with commas.
-func auditValue(raw json.RawMessage) string {
-	var list []string
-	if len(raw) == 0 || json.Unmarshal(raw, &list) == nil {
-		return strings.Join(list, ", ")
-	}
-	return unquoteJSON(raw)
-}
-
-// auditNoise lists members that change without a user's action. Sentences leave them out.
-var auditNoise = []string{"revision", "updated", "changed", "lastUpdated", "progress", "details", "c8y_Availability", "c8y_Connection", "c8y_LwM2MRegistration", "dormouse_Waiting"}
+// NoisyFields lists members that change without a user's action. Sentences leave them out.
+var NoisyFields = []string{"revision", "updated", "changed", "lastUpdated", "progress", "details", "c8y_Availability", "c8y_Connection", "c8y_LwM2MRegistration", "dormouse_Waiting"}
 
 // maxAuditChanges is how many changed members a sentence names.
 const maxAuditChanges = 4
 
 // detail returns the end of the sentence: what changed, or a value that identifies the subject.
-func (r *auditRecord) detail(kind, verb string) string {
+func (r *Record) detail(all Vocabulary, kind, verb string) string {
 	switch {
 	case verb == "changed":
 		return r.differences()
 	case kind == "bulkOperation":
-		return clipForSentence((&platform.BulkOperation{Prototype: []byte(r.value("operationPrototype"))}).Summary())
-	case kind == "retention rule":
-		return optionLabel(retainedData, r.value("dataType")) + ", " + r.value("maximumAge") + " days"
+		return prose.ClipForSentence((&platform.BulkOperation{Prototype: []byte(r.Value("operationPrototype"))}).Summary())
 	}
-	return clipForSentence(cmp.Or(r.value("lwm2mEndpoint"), r.value("endpointId"), r.value("roles"), r.value("value")))
+	for _, w := range all {
+		if describe := w.Details[kind]; describe != nil {
+			return describe(r)
+		}
+	}
+	return prose.ClipForSentence(cmp.Or(r.Value("lwm2mEndpoint"), r.Value("endpointId"), r.Value("roles"), r.Value("value")))
 }
 
 // differences lists the first changed members with their old and new values.
-func (r *auditRecord) differences() string {
+func (r *Record) differences() string {
 	var list []string
 	for _, c := range r.Changes {
-		before, after := clipForSentence(auditValue(c.PreviousValue)), clipForSentence(auditValue(c.NewValue))
+		before, after := prose.ClipForSentence(jsonvalue.Format(c.PreviousValue)), prose.ClipForSentence(jsonvalue.Format(c.NewValue))
 		switch {
-		case slices.Contains(auditNoise, c.Attribute):
+		case slices.Contains(NoisyFields, c.Attribute):
 		case c.Attribute == "passwordChanged":
 			list = append(list, "a new password")
 		case strings.HasPrefix(before, "{") && strings.HasPrefix(after, "{"):
@@ -271,5 +264,8 @@ func (r *auditRecord) differences() string {
 	return strings.Join(list, "; ")
 }
 
-// clipForSentence shortens a text to 80 characters.
-func clipForSentence(text string) string { return clipText(text, 80) }
+// IsLike reports whether the same user did the same, or added another member to the same group.
+func (l *Line) IsLike(other *Line) bool {
+	bothAdd := strings.HasPrefix(l.Did, "added ") && strings.HasPrefix(other.Did, "added ") && l.What != "" && l.What == other.What
+	return l.Who == other.Who && (l.Did == other.Did || bothAdd)
+}

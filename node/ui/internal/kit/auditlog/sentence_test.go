@@ -1,4 +1,4 @@
-package ui
+package auditlog
 
 import (
 	"encoding/json"
@@ -23,11 +23,11 @@ func TestAuditSentences(t *testing.T) {
 			"started the bulk operation|3|c8y_Restart|/ui/bulk/3"},
 		{"streetLamp.removed", "streetLamp/far from home", ``, "deleted the street lamp|far from home||"},
 	} {
-		r := auditRecord{Activity: c.activity, Text: c.text + " from 192.0.2.1", User: "acme/admin"}
+		r := Record{Activity: c.activity, Text: c.text + " from 192.0.2.1", User: "acme/admin"}
 		if err := json.Unmarshal([]byte("["+c.changes+"]"), &r.Changes); err != nil {
 			t.Fatal(err)
 		}
-		l := r.sentence("acme", &auditedObject{})
+		l := r.sentence(nil, "acme", &auditedObject{})
 		if got := strings.Join([]string{l.Did, l.What, l.Detail, l.Address}, "|"); got != c.want || l.Who != "admin" || l.From != "192.0.2.1" {
 			t.Errorf("%s: %+v, want %s", c.activity, l, c.want)
 		}
@@ -35,13 +35,13 @@ func TestAuditSentences(t *testing.T) {
 }
 
 func TestAuditNamesMemberAndGroup(t *testing.T) {
-	var r auditRecord
+	var r Record
 	const entry = `{"activity":"child.added","text":"/inventory/managedObjects/7/childAssets","source":{"id":"7"},
 		"changes":[{"attribute":"managedObject","newValue":{"id":"8","name":"meter-1"}}]}`
 	if err := json.Unmarshal([]byte(entry), &r); err != nil {
 		t.Fatal(err)
 	}
-	if l := r.sentence("acme", &auditedObject{Name: "Harbour"}); l.Did+" "+l.What != "added meter-1 to Harbour" {
+	if l := r.sentence(nil, "acme", &auditedObject{Name: "Harbour"}); l.Did+" "+l.What != "added meter-1 to Harbour" {
 		t.Errorf("%+v", l)
 	}
 }

@@ -1,4 +1,4 @@
-package ui
+package campaignview
 
 import (
 	"cmp"
@@ -11,6 +11,10 @@ import (
 	"dormouse/codec/platform"
 	"dormouse/internal/domain/participant"
 	"dormouse/node/internal/campaigns/campaign"
+	"dormouse/node/ui/internal/kit/devicesearch"
+	"dormouse/node/ui/internal/kit/prose"
+	"dormouse/node/ui/internal/kit/statelook"
+	"dormouse/node/ui/internal/kit/web"
 	"dormouse/node/ui/words"
 )
 
@@ -19,40 +23,40 @@ func needsPerson(c *campaign.Campaign) bool {
 	return c.State == campaign.Paused || c.State == campaign.Running && c.WaitsForPerson
 }
 
-// campaignState returns the look of the state of a campaign.
-func campaignState(c *campaign.Campaign) state {
+// StateLook returns the look of the state of a campaign.
+func StateLook(c *campaign.Campaign) statelook.Look {
 	switch {
 	case c.State == campaign.Draft:
-		return state{Icon: "s-never", Kind: "idle", Word: "Draft"}
+		return statelook.Look{Icon: "s-never", Kind: "idle", Word: "Draft"}
 	case c.State == campaign.Scheduled:
-		return state{Icon: "s-wait", Kind: "sleep", Word: "Scheduled"}
+		return statelook.Look{Icon: "s-wait", Kind: "sleep", Word: "Scheduled"}
 	case c.State == campaign.Paused:
-		return state{Icon: "s-late", Kind: "late", Word: "Paused"}
+		return statelook.Look{Icon: "s-late", Kind: "late", Word: "Paused"}
 	case needsPerson(c):
-		return state{Icon: "s-held", Kind: "late", Word: "Waiting for you"}
+		return statelook.Look{Icon: "s-held", Kind: "late", Word: "Waiting for you"}
 	case c.State == campaign.Running:
-		return state{Icon: "s-sent", Kind: "ok", Word: "Running"}
+		return statelook.Look{Icon: "s-sent", Kind: "ok", Word: "Running"}
 	case c.State == campaign.Stopping:
-		return state{Icon: "s-left", Kind: "idle", Word: "Stopping"}
+		return statelook.Look{Icon: "s-left", Kind: "idle", Word: "Stopping"}
 	case c.Outcome == campaign.Completed && c.Counts.Failed > 0:
-		return state{Icon: "s-unknown", Kind: "late", Word: "Done, with failures"}
+		return statelook.Look{Icon: "s-unknown", Kind: "late", Word: "Done, with failures"}
 	case c.Outcome == campaign.Completed:
-		return state{Icon: "s-done", Kind: "ok", Word: "Done"}
+		return statelook.Look{Icon: "s-done", Kind: "ok", Word: "Done"}
 	case c.Outcome == campaign.Broken:
-		return state{Icon: "s-failed", Kind: "bad", Word: "Failed"}
+		return statelook.Look{Icon: "s-failed", Kind: "bad", Word: "Failed"}
 	}
-	return state{Icon: "s-left", Kind: "idle", Word: "Stopped"}
+	return statelook.Look{Icon: "s-left", Kind: "idle", Word: "Stopped"}
 }
 
-// campaignHeadline says where a campaign stands, and why.
-func campaignHeadline(v *visit, c *campaign.Campaign) string {
+// Headline says where a campaign stands, and why.
+func Headline(v *web.Visit, c *campaign.Campaign) string {
 	switch {
 	case c.State == campaign.Draft:
 		return c.Name + " is a draft"
 	case c.State == campaign.Paused && c.Pause != nil:
-		return pauseHeadline(c, v.shortActor(c.Pause.By))
-	case c.State == campaign.Scheduled && c.Start.After(v.clock.Now):
-		return c.Name + " starts " + v.clock.Stamp(c.Start)
+		return pauseHeadline(c, v.ShortActor(c.Pause.By))
+	case c.State == campaign.Scheduled && c.Start.After(v.Clock.Now):
+		return c.Name + " starts " + v.Clock.Stamp(c.Start)
 	case c.State == campaign.Stopping:
 		return c.Name + " is stopping: " + campaignSum(c)
 	case c.Outcome == campaign.Completed:
@@ -66,7 +70,7 @@ func campaignHeadline(v *visit, c *campaign.Campaign) string {
 	case c.Selecting || c.State == campaign.Scheduled:
 		return c.Name + " is looking up its devices"
 	case needsPerson(c):
-		return c.Name + " is waiting for you to open " + waveName(c.WaveToOpen())
+		return c.Name + " is waiting for you to open " + WaveName(c.WaveToOpen())
 	}
 	return c.Name + " is running: " + campaignSum(c)
 }
@@ -79,38 +83,38 @@ func pauseHeadline(c *campaign.Campaign, person string) string {
 	case campaign.ByRestore:
 		return c.Name + " is paused, because a backup was restored"
 	case campaign.ByNetwork:
-		return itself + "too many downloads were interrupted in " + waveName(c.Pause.Wave)
+		return itself + "too many downloads were interrupted in " + WaveName(c.Pause.Wave)
 	case campaign.ByGroup:
 		return itself + "one of its device groups no longer exists"
 	case campaign.ByUnheard:
 		return itself + "too many devices have not sent a message since installing"
 	}
-	if cause := suspectCause(c); cause != nil {
-		return itself + waveName(c.Pause.Wave) + " is failing on " + traitName(cause.Shared)
+	if cause := SuspectCause(c); cause != nil {
+		return itself + WaveName(c.Pause.Wave) + " is failing on " + TraitName(cause.Shared)
 	}
-	return itself + "too many devices failed in " + waveName(c.Pause.Wave)
+	return itself + "too many devices failed in " + WaveName(c.Pause.Wave)
 }
 
-// campaignDetail returns the text below the headline. That of the API would repeat the headline, and
+// Detail returns the text below the headline. That of the API would repeat the headline, and
 // has its times in UTC.
-func campaignDetail(c *campaign.Campaign, clock words.Clock) string {
-	switch cause := suspectCause(c); {
+func Detail(c *campaign.Campaign, clock words.Clock) string {
+	switch cause := SuspectCause(c); {
 	case c.State == campaign.Paused && c.Pause != nil && c.Pause.Kind == campaign.ByStopRule && cause != nil:
-		return fmt.Sprintf("%s (%s). %s While the campaign is paused, no device is told to install.", cause.Text, words.Count(cause.Count, "device"), describeShared(cause))
+		return fmt.Sprintf("%s (%s). %s While the campaign is paused, no device is told to install.", cause.Text, words.Count(cause.Count, "device"), DescribeShared(cause))
 	case c.State == campaign.Paused && c.Pause != nil:
 		return cmp.Or(c.Pause.Reason, "No device is told to install until someone resumes the campaign.")
 	case c.State == campaign.Draft || c.State == campaign.Scheduled:
-		return "The campaign will send " + describePlanChange(&c.Plan) + ". No device is changed until the campaign starts."
+		return "The campaign will send " + DescribePlanChange(&c.Plan) + ". No device is changed until the campaign starts."
 	case c.State == campaign.Ended && c.Outcome != campaign.Broken:
-		return "The campaign sent " + describePlanChange(&c.Plan) + ", and ended " + clock.Stamp(c.Ended) + "."
+		return "The campaign sent " + DescribePlanChange(&c.Plan) + ", and ended " + clock.Stamp(c.Ended) + "."
 	case needsPerson(c) && c.NextWave > 0 && c.NextWave <= len(c.Progress) && c.Progress[c.NextWave-1].State == campaign.WavePassed:
-		return "The campaign can continue, because " + waveName(c.NextWave-1) + " has passed: " + sumOfCounts(&c.Progress[c.NextWave-1].Counts, c.Kind) + "."
+		return "The campaign can continue, because " + WaveName(c.NextWave-1) + " has passed: " + sumOfCounts(&c.Progress[c.NextWave-1].Counts, c.Kind) + "."
 	}
-	return localizeSoak(c.Text, c, clock)
+	return LocalizeSoak(c.Text, c, clock)
 }
 
-// localizeSoak puts the end of a soak, which a sentence of the API has in UTC, into the user's zone.
-func localizeSoak(text string, c *campaign.Campaign, clock words.Clock) string {
+// LocalizeSoak puts the end of a soak, which a sentence of the API has in UTC, into the user's zone.
+func LocalizeSoak(text string, c *campaign.Campaign, clock words.Clock) string {
 	for _, w := range c.Progress {
 		end := w.Opened.Add(time.Duration(c.Soak))
 		text = strings.Replace(text, end.UTC().Format("2006-01-02 15:04 UTC"), clock.Stamp(end), 1)
@@ -118,10 +122,10 @@ func localizeSoak(text string, c *campaign.Campaign, clock words.Clock) string {
 	return text
 }
 
-// suspectCause returns the commonest cause of bad devices that no exclusion explains yet, if its
+// SuspectCause returns the commonest cause of bad devices that no exclusion explains yet, if its
 // devices share a trait. Otherwise it returns nil: to exclude the trait of a rarer cause would not
 // help. Hardware that has paused the campaign comes first, because its devices may fail for several causes.
-func suspectCause(c *campaign.Campaign) *campaign.CauseCount {
+func SuspectCause(c *campaign.Campaign) *campaign.CauseCount {
 	if p := c.Pause; p != nil && p.Shared != nil && !slices.Contains(c.Exclusions, p.Shared.Filter) {
 		return &campaign.CauseCount{Count: p.Shared.Of, Bad: true, Text: "Failed or went silent", Shared: p.Shared}
 	}
@@ -137,38 +141,38 @@ func suspectCause(c *campaign.Campaign) *campaign.CauseCount {
 	return nil
 }
 
-// traitName returns a text such as "hardware C".
-func traitName(s *campaign.Shared) string {
+// TraitName returns a text such as "hardware C".
+func TraitName(s *campaign.Shared) string {
 	if s.Word == "hwrev" {
 		return "hardware revision " + s.Value
 	}
-	return strings.ToLower(cmp.Or(traitLabels[s.Word].name, s.Word)) + " " + s.Value
+	return strings.ToLower(cmp.Or(devicesearch.TraitLabels[s.Word].Name, s.Word)) + " " + s.Value
 }
 
-// describeShared says how many devices of a cause have the trait.
-func describeShared(cause *campaign.CauseCount) string {
+// DescribeShared says how many devices of a cause have the trait.
+func DescribeShared(cause *campaign.CauseCount) string {
 	s := cause.Shared
 	switch {
 	case s == nil:
 		return ""
 	case s.Of < cause.Count:
-		return fmt.Sprintf("%s of %s sampled devices have %s.", words.Number(s.Count), words.Number(s.Of), traitName(s))
+		return fmt.Sprintf("%s of %s sampled devices have %s.", words.Number(s.Count), words.Number(s.Of), TraitName(s))
 	case s.Count == s.Of:
-		return fmt.Sprintf("All %s have %s.", words.Number(s.Count), traitName(s))
+		return fmt.Sprintf("All %s have %s.", words.Number(s.Count), TraitName(s))
 	}
-	return fmt.Sprintf("%s of these devices have %s.", words.Number(s.Count), traitName(s))
+	return fmt.Sprintf("%s of these devices have %s.", words.Number(s.Count), TraitName(s))
 }
 
-// waveName returns the name of a wave inside a sentence.
-func waveName(wave int) string {
+// WaveName returns the name of a wave inside a sentence.
+func WaveName(wave int) string {
 	if wave == 0 {
 		return "the canary"
 	}
 	return "wave " + strconv.Itoa(wave)
 }
 
-// successWord is what pages call a device that has succeeded.
-func successWord(kind participant.Kind) string {
+// SuccessWord is what pages call a device that has succeeded.
+func SuccessWord(kind participant.Kind) string {
 	if kind == participant.Firmware {
 		return "Updated"
 	}
@@ -182,47 +186,42 @@ func sumOfCounts(n *campaign.Counts, kind participant.Kind) string {
 	if n.Total == 0 {
 		return "no devices"
 	}
-	text := words.Number(n.Succeeded) + " of " + words.Count(n.Total, "device") + " " + strings.ToLower(successWord(kind))
-	for _, g := range countGroups {
-		if count := g.count(n); count > 0 && g.inSum {
+	text := words.Number(n.Succeeded) + " of " + words.Count(n.Total, "device") + " " + strings.ToLower(SuccessWord(kind))
+	for _, g := range CountGroups {
+		if count := g.Count(n); count > 0 && g.InSum {
 			text += ", " + words.Number(count) + " " + strings.ToLower(g.Word)
 		}
 	}
 	return text
 }
 
-// describePlanChange says what a plan does to its devices.
-func describePlanChange(p *campaign.Plan) string {
+// DescribePlanChange says what a plan does to its devices.
+func DescribePlanChange(p *campaign.Plan) string {
 	switch {
 	case p.Firmware != nil:
 		return strings.Join(strings.Fields("firmware "+p.Firmware.Name+" "+p.Firmware.Version), " ")
 	case p.Profile != nil:
 		return "profile “" + p.Profile.Name + "”" + [...]string{"", ", to be kept", ", only to report drift"}[p.Profile.Keep]
 	}
-	summary := clipText((&platform.BulkOperation{Prototype: p.Prototype}).Summary(), 200)
+	summary := prose.Clip((&platform.BulkOperation{Prototype: p.Prototype}).Summary(), 200)
 	if p.Kind() == participant.Firmware {
 		return summary
 	}
 	return "command “" + summary + "”"
 }
 
-// formatPercent formats a share without needless digits.
-func formatPercent(percent float64) string {
-	return strconv.FormatFloat(percent, 'f', -1, 64) + "\u00a0%"
-}
-
-// describeWave says which devices a wave after the canary takes.
-func describeWave(w campaign.Wave) string {
+// DescribeWave says which devices a wave after the canary takes.
+func DescribeWave(w campaign.Wave) string {
 	switch {
 	case w.Filter != "":
 		return w.Filter
 	case w.Percent >= 100:
 		return "the rest"
 	}
-	return "up to " + formatPercent(w.Percent)
+	return "up to " + prose.FormatPercent(w.Percent)
 }
 
-func describeWaves(p *campaign.Plan) string {
+func DescribeWaves(p *campaign.Plan) string {
 	parts := []string{"Canary of 1\u00a0% (3 to 50 devices)"}
 	if size := p.Canary.Devices; size != nil && *size == 0 {
 		parts[0] = "No canary"
@@ -230,7 +229,7 @@ func describeWaves(p *campaign.Plan) string {
 		parts[0] = "Canary of " + words.Count(int64(*size), "device")
 	}
 	for _, w := range p.Waves {
-		parts = append(parts, describeWave(w))
+		parts = append(parts, DescribeWave(w))
 	}
 	text := strings.Join(parts, ", then ") + "."
 	if size := p.Canary.Devices; p.Canary.Gate == campaign.Manual && (size == nil || *size > 0) {
@@ -238,7 +237,7 @@ func describeWaves(p *campaign.Plan) string {
 	}
 	for i, w := range p.Waves {
 		if w.Gate == campaign.Manual && i+1 < len(p.Waves) {
-			text += " You must open " + waveName(i+2) + " manually."
+			text += " You must open " + WaveName(i+2) + " manually."
 		}
 	}
 	if p.Soak > 0 {
@@ -247,23 +246,23 @@ func describeWaves(p *campaign.Plan) string {
 	return text
 }
 
-func describeWatch(p *campaign.Plan) string {
+func DescribeWatch(p *campaign.Plan) string {
 	if p.Watch == 0 {
 		return "Devices are not monitored after the change."
 	}
 	return "Each device is monitored for " + words.Duration(time.Duration(p.Watch)) + " after the change. " + p.WatchAlarms.Sentence()
 }
 
-func describeStopRule(p *campaign.Plan) string {
+func DescribeStopRule(p *campaign.Plan) string {
 	text := fmt.Sprintf("The campaign pauses when a wave has %s, plus %s of the devices that have a result. "+
-		"It also pauses when all devices in a wave have failed or are silent.", words.Count(p.Stop.Least, "failed or silent device"), formatPercent(p.Stop.Percent))
+		"It also pauses when all devices in a wave have failed or are silent.", words.Count(p.Stop.Least, "failed or silent device"), prose.FormatPercent(p.Stop.Percent))
 	if p.Stop.Early {
 		text += " It pauses early if all waves combined reach that limit, or if the change fails on one kind of hardware."
 	}
 	return text
 }
 
-func describeLimits(p *campaign.Plan) string {
+func DescribeLimits(p *campaign.Plan) string {
 	l := &p.Limits
 	text := "At most " + words.Count(l.StartsPerMinute, "start") + " per minute, " + words.Count(l.Running, "transfer") + " at once"
 	if l.PerCell > 0 {
@@ -275,7 +274,7 @@ func describeLimits(p *campaign.Plan) string {
 	return text + ", and " + words.Count(l.Unheard, "device") + " with an unconfirmed installation."
 }
 
-func describeWindow(p *campaign.Plan) string {
+func DescribeWindow(p *campaign.Plan) string {
 	w := p.Window
 	if w == nil {
 		return "At any time of day."

@@ -1,21 +1,24 @@
-package ui
+package clusterview
 
 import (
 	"cmp"
 
 	"dormouse/node/backend"
+	"dormouse/node/ui/internal/kit/fleetsummary"
+	"dormouse/node/ui/internal/kit/prose"
+	"dormouse/node/ui/internal/kit/statelook"
 	"dormouse/node/ui/words"
 )
 
-// waitingRoomView tells how many devices wait for overloaded nodes, and the last day's peak.
-type waitingRoomView struct {
-	Rows    []countRow // nil if no device has waited
-	Unknown string     // says how many nodes the rows leave out, or ""
-	Late    bool       // clients came near giving up, or lost datagrams
+// WaitingRoomView tells how many devices wait for overloaded nodes, and the last day's peak.
+type WaitingRoomView struct {
+	Rows    []fleetsummary.CountRow // nil if no device has waited
+	Unknown string                  // says how many nodes the rows leave out, or ""
+	Late    bool                    // clients came near giving up, or lost datagrams
 }
 
-// newWaitingRoomView merges the waiting rooms of some nodes. It returns nil if no node reports one.
-func newWaitingRoomView(c words.Clock, nodes ...backend.NodeStatus) *waitingRoomView {
+// NewWaitingRoomView merges the waiting rooms of some nodes. It returns nil if no node reports one.
+func NewWaitingRoomView(c words.Clock, nodes ...backend.NodeStatus) *WaitingRoomView {
 	var room backend.WaitingRoom
 	var unknown int64
 	for _, n := range nodes {
@@ -28,13 +31,13 @@ func newWaitingRoomView(c words.Clock, nodes ...backend.NodeStatus) *waitingRoom
 	if unknown == int64(len(nodes)) {
 		return nil
 	}
-	view := &waitingRoomView{}
+	view := &WaitingRoomView{}
 	if unknown > 0 {
-		view.Unknown = words.Count(unknown, "node") + oneOrMany(unknown, " is", " are") +
+		view.Unknown = words.Count(unknown, "node") + prose.OneOrMany(unknown, " is", " are") +
 			" not included. Nodes that do not respond or run an older release cannot be counted."
 	}
 	add := func(name, value, note string, late bool) {
-		row := countRow{State: state{Icon: "s-wait", Kind: "sleep", Word: name}, Count: value, Note: note}
+		row := fleetsummary.CountRow{State: statelook.Look{Icon: "s-wait", Kind: "sleep", Word: name}, Count: value, Note: note}
 		if late {
 			row.State.Icon, row.State.Kind, view.Late = "s-late", "late", true
 		}

@@ -1,4 +1,4 @@
-package ui
+package clusterview
 
 import (
 	"regexp"
@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"dormouse/node/backend"
+	"dormouse/node/ui/internal/kit/webtest"
 	"dormouse/node/ui/words"
 )
 
@@ -31,7 +32,7 @@ func TestWaitingRoomOfAllNodes(t *testing.T) {
 			"! Longest wait in 24 hours 60 s 07:00 ! Dropped in 24 hours 7 datagrams, most recently 07:01": {busy, overrun, calm},
 	} {
 		var html strings.Builder
-		err := templates.ExecuteTemplate(&html, "waiting-room", newWaitingRoomView(clock, nodes...))
+		err := webtest.Render(&html, "waiting-room", NewWaitingRoomView(clock, nodes...))
 		text := regexp.MustCompile(`<use [^>]*s-late[^>]*>`).ReplaceAllString(html.String(), "!")
 		text = regexp.MustCompile(`<[^>]*>`).ReplaceAllString(text, " ")
 		if got := strings.Join(strings.Fields(text), " "); err != nil || got != want {

@@ -1,24 +1,41 @@
-package ui
+package commandform
 
 import (
 	"strings"
 
 	"dormouse/node/internal/front/hazard"
+	"dormouse/node/ui/internal/kit/forms"
+	"dormouse/node/ui/internal/kit/web"
 )
 
-// hazardWarning returns the warning about the hazardous commands of the posted field "text", or "".
+// HazardWarning returns the warning about the hazardous commands of the posted field "text", or "".
 // A form that shows the warning posts it back in the field "warned".
-func (v *visit) hazardWarning(least hazard.Level) string {
+func HazardWarning(v *web.Visit, least hazard.Level) string {
 	const most = 5 // further ones would hide the form
-	warnings := hazard.Warnings(strings.Join(commandLines(v.PostFormValue("text")), "\n"), least)
+	warnings := hazard.Warnings(strings.Join(CommandLines(v.PostFormValue("text")), "\n"), least)
 	if len(warnings) > most {
-		return strings.Join(append(hazard.Warnings(shellText(v), hazard.Interrupts), "Many of these commands execute a resource or delete an instance."), " ")
+		return strings.Join(append(hazard.Warnings(ShellText(v), hazard.Interrupts), "Many of these commands execute a resource or delete an instance."), " ")
 	}
 	return strings.Join(warnings, " ")
 }
 
-// mustWarn reports whether the posted commands have a warning that the user has not seen yet.
-func (v *visit) mustWarn(least hazard.Level) bool {
-	warning := v.hazardWarning(least)
+// MustWarn reports whether the posted commands have a warning that the user has not seen yet.
+func MustWarn(v *web.Visit, least hazard.Level) bool {
+	warning := HazardWarning(v, least)
 	return warning != "" && warning != v.PostFormValue("warned")
+}
+
+// CommandLines returns the lines of a text that are not blank, trimmed.
+func CommandLines(text string) (lines []string) {
+	for line := range strings.Lines(text) {
+		if line = strings.TrimSpace(line); line != "" {
+			lines = append(lines, line)
+		}
+	}
+	return lines
+}
+
+// ShellText returns the posted command text, with the browser's CR LF turned into LF.
+func ShellText(v *web.Visit) string {
+	return forms.NormalizeText(v.PostFormValue("text"))
 }

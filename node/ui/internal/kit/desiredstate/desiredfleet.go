@@ -1,4 +1,4 @@
-package ui
+package desiredstate
 
 import (
 	"net/url"
@@ -10,44 +10,47 @@ import (
 	"dormouse/codec/platform"
 	filter "dormouse/codec/words"
 	"dormouse/node/backend"
+	"dormouse/node/ui/internal/kit/devicesearch"
+	"dormouse/node/ui/internal/kit/pageurl"
+	"dormouse/node/ui/internal/kit/web"
 	"dormouse/node/ui/words"
 )
 
-// keepingDevices counts devices by how they stand to their profiles. The search knows no profile's
+// KeepingDevices counts devices by how they stand to their profiles. The search knows no profile's
 // name, so they are those of all profiles.
-type keepingDevices struct {
-	States []pageLink // those that need attention come first
+type KeepingDevices struct {
+	States []web.Link // those that need attention come first
 	Read   string     // link to the form that reads their kept values, or ""
 }
 
-// newKeepingDevices takes the counts of a search from a census that ignores its word "state".
-func (v *visit) newKeepingDevices(search filter.Search, census backend.Census) (k keepingDevices) {
-	others := withoutKey(filter.Search{Words: search.Words}, filter.State)
+// NewKeepingDevices takes the counts of a search from a census that ignores its word "state".
+func NewKeepingDevices(v *web.Visit, search filter.Search, census backend.Census) (k KeepingDevices) {
+	others := devicesearch.WithoutKey(filter.Search{Words: search.Words}, filter.State)
 	with := func(s filter.Search, word string) string { return strings.TrimSpace(s.String() + " desired:" + word) }
 	for _, s := range [][2]string{{"givenUp", "given up"}, {"drifted", "drifted"}, {"unknown", "not known"}, {"same", "without drift when last read"}} {
 		if n := census.By[filter.Desired.String()][s[0]]; n > 0 {
-			k.States = append(k.States, pageLink{words.Number(n) + " " + s[1], devicesAddress(with(withoutKey(others, filter.Desired), s[0]))})
+			k.States = append(k.States, web.Link{Name: words.Number(n) + " " + s[1], Address: pageurl.Devices(with(devicesearch.WithoutKey(others, filter.Desired), s[0]))})
 		}
 	}
-	if v.can(access.OperationCreate | access.DataRead) {
-		k.Read = Root + "bulk/new?" + url.Values{"q": {with(others, "*")}, "read": {"kept"}}.Encode()
+	if v.Can(access.OperationCreate | access.DataRead) {
+		k.Read = web.Root + "bulk/new?" + url.Values{"q": {with(others, "*")}, "read": {"kept"}}.Encode()
 	}
 	return k
 }
 
-// countKeepingDevices counts those of the whole tenant. A page can do without them.
-func (v *visit) countKeepingDevices() keepingDevices {
-	v, cancel := withTimeout(v, sidebarTimeout)
+// CountKeepingDevices counts those of the whole tenant. A page can do without them.
+func CountKeepingDevices(v *web.Visit) KeepingDevices {
+	v, cancel := web.WithTimeout(v, web.SidebarTimeout)
 	defer cancel()
 	keeping, _ := filter.Parse("desired:*")
-	census, _ := v.countDevices(keeping)
-	return v.newKeepingDevices(filter.Search{}, census)
+	census, _ := devicesearch.Count(v, keeping)
+	return NewKeepingDevices(v, filter.Search{}, census)
 }
 
-// keptValues returns the values that a device is to keep, and their paths. It may keep none.
-func (v *visit) keptValues(device string) (paths []lwm2m.Path, values []platform.DesiredValue, err error) {
-	s, err := v.api().DesiredState(v.Context(), device)
-	if isNotFound(err) {
+// KeptValues returns the values that a device is to keep, and their paths. It may keep none.
+func KeptValues(v *web.Visit, device string) (paths []lwm2m.Path, values []platform.DesiredValue, err error) {
+	s, err := v.API().DesiredState(v.Context(), device)
+	if web.IsNotFound(err) {
 		return nil, nil, nil
 	}
 	if err != nil {
@@ -60,11 +63,11 @@ func (v *visit) keptValues(device string) (paths []lwm2m.Path, values []platform
 	return paths, s.Values, err
 }
 
-// readKeptCommands returns the commands that read each instance in which one of the devices keeps a value.
-func (v *visit) readKeptCommands(devices []string) (string, error) {
+// ReadKeptCommands returns the commands that read each instance in which one of the devices keeps a value.
+func ReadKeptCommands(v *web.Visit, devices []string) (string, error) {
 	var lines []string
 	for _, id := range devices {
-		paths, values, err := v.keptValues(id)
+		paths, values, err := KeptValues(v, id)
 		if err != nil {
 			return "", err
 		}

@@ -1,4 +1,4 @@
-package ui
+package devicepage
 
 import (
 	"fmt"
@@ -26,7 +26,7 @@ const (
 )
 
 // newCheckInTimeline draws the timeline of a device. It returns nil if the device was never heard.
-func newCheckInTimeline(r *rhythm, c words.Clock) *checkInTimeline {
+func newCheckInTimeline(r *Rhythm, c words.Clock) *checkInTimeline {
 	if len(r.Hours) == 0 {
 		return nil
 	}

@@ -1,4 +1,4 @@
-package ui
+package devicepage
 
 import (
 	"cmp"
@@ -11,39 +11,41 @@ import (
 	"dormouse/codec/ids"
 	"dormouse/codec/platform"
 	"dormouse/node/client"
+	"dormouse/node/ui/internal/kit/desiredstate"
+	"dormouse/node/ui/internal/kit/devicesearch"
+	"dormouse/node/ui/internal/kit/geoposition"
+	"dormouse/node/ui/internal/kit/pageurl"
+	"dormouse/node/ui/internal/kit/web"
 	"dormouse/node/ui/words"
 )
 
-// device is a device of the API, with the further fragments that pages show.
-type device struct {
+// Device is a device of the API, with the further fragments that pages show.
+type Device struct {
 	client.Device
-	Position      *position
-	AssetParents  struct{ References []groupReference }
-	DeviceParents struct{ References []groupReference }
-	Availability  struct{ LastMessage optionalTime }
+	Position      *geoposition.Position
+	AssetParents  struct{ References []devicesearch.GroupReference }
+	DeviceParents struct{ References []devicesearch.GroupReference }
+	Availability  struct{ LastMessage web.OptionalTime }
 }
 
-// deviceHeader is the heading and the tabs that all pages of a device begin with. A template
+// Header is the heading and the tabs that all pages of a device begin with. A template
 // renders it with {{template "device-top" ($.With .Top)}}.
-type deviceHeader struct {
-	Device  *device
+type Header struct {
+	Device  *Device
 	Address string // URL of the device's first page
-	Groups  []pageLink
-	Gateway *pageLink // nil unless it is an end device
+	Groups  []web.Link
+	Gateway *web.Link // nil unless it is an end device
 	About   string    // type, hardware and firmware
 	Status  deviceStatus
 	Tabs    []deviceTab
 
 	Certificate *sessionCertificate
-	Desired     *desiredView // nil: it keeps no profile
+	Desired     *desiredstate.View // nil: it keeps no profile
 
-	next                          time.Time // estimated time of the next check-in
+	Next                          time.Time // estimated time of the next check-in
 	Suspended                     bool
 	CanName, CanAdmin, CanOperate bool
 }
-
-// pageLink is a link with its text.
-type pageLink struct{ Name, Address string }
 
 // deviceTab is a link to one of a device's pages.
 type deviceTab struct {
@@ -52,60 +54,60 @@ type deviceTab struct {
 	Count, Means        string // a badge: the number of new items, and its label
 }
 
-// withDeviceHeader returns the function that shows a tab of the URL's device. It loads the header first.
-func withDeviceHeader(tab string, show func(*visit, *deviceHeader) (view, error)) func(*visit) (view, error) {
-	return func(v *visit) (view, error) {
-		top, err := loadDeviceHeader(v, tab)
+// WithHeader returns the function that shows a tab of the URL's device. It loads the header first.
+func WithHeader(tab string, show func(*web.Visit, *Header) (web.View, error)) func(*web.Visit) (web.View, error) {
+	return func(v *web.Visit) (web.View, error) {
+		top, err := LoadHeader(v, tab)
 		if err != nil {
-			return view{}, err
+			return web.View{}, err
 		}
 		return show(v, top)
 	}
 }
 
-// loadDeviceHeader reads the URL's device and builds its header. The current tab is named by the last
+// LoadHeader reads the URL's device and builds its header. The current tab is named by the last
 // part of its URL, and is "" for the objects.
-func loadDeviceHeader(v *visit, tab string) (*deviceHeader, error) {
-	d, err := v.device(v.PathValue("id"))
+func LoadHeader(v *web.Visit, tab string) (*Header, error) {
+	d, err := LoadDevice(v, v.PathValue("id"))
 	if err != nil {
 		return nil, err
 	}
-	r, err := v.rhythm(d.ID)
+	r, err := LoadRhythm(v, d.ID)
 	if err != nil {
 		return nil, err
 	}
-	top := &deviceHeader{
-		Device: d, Address: deviceAddress(d.ID, ""), About: describeDevice(d), Status: newDeviceStatus(r, v.clock), Suspended: d.Registration.Suspended, next: r.Next,
-		CanName: v.can(access.InventoryWrite), CanAdmin: v.can(access.DeviceAdmin), CanOperate: v.can(access.OperationCreate),
+	top := &Header{
+		Device: d, Address: pageurl.Device(d.ID, ""), About: describeDevice(d), Status: newDeviceStatus(r, v.Clock), Suspended: d.Registration.Suspended, Next: r.Next,
+		CanName: v.Can(access.InventoryWrite), CanAdmin: v.Can(access.DeviceAdmin), CanOperate: v.Can(access.OperationCreate),
 	}
-	top.Certificate = v.loadSessionCertificate(d)
-	if top.Desired, err = v.loadDesiredState(d.ID); err != nil {
+	top.Certificate = loadSessionCertificate(v, d)
+	if top.Desired, err = desiredstate.Load(v, d.ID); err != nil {
 		return nil, err
 	}
 	if r.State == "neverSeen" {
-		if top.Status.First, err = v.loadFirstContact(d); err != nil {
+		if top.Status.First, err = LoadFirstContact(v, d); err != nil {
 			return nil, err
 		}
 	} else if r.State != "awake" && r.State != "suspended" {
-		top.Status.Refused = v.refusedSince(d, r.LastContact)
+		top.Status.Refused = refusedSince(v, d, r.LastContact)
 	}
-	top.Status.showRefusal(r, top.Certificate, v.clock)
+	top.Status.showRefusal(r, top.Certificate, v.Clock)
 	if err := top.showAsEndDevice(v, tab, r); err != nil {
 		return nil, err
 	}
 	for _, p := range d.AssetParents.References {
-		top.Groups = append(top.Groups, pageLink{p.Object.Name, Root + "devices?q=" + url.QueryEscape(`group:"`+p.Object.Name+`"`)})
+		top.Groups = append(top.Groups, web.Link{Name: p.Object.Name, Address: web.Root + "devices?q=" + url.QueryEscape(`group:"`+p.Object.Name+`"`)})
 	}
-	for _, t := range deviceTabs {
-		if !v.can(t.needs) || t.address != tab && !top.offers(t.address) {
+	for _, t := range v.Site.Catalog.DeviceTabs {
+		if !v.Can(t.Needs) || t.Address != tab && !top.offers(t.Address) {
 			continue
 		}
-		shown := deviceTab{Name: t.name, Part: t.address, Address: deviceAddress(d.ID, t.address), Here: t.address == tab}
-		if t.address == "alarms" {
+		shown := deviceTab{Name: t.Name, Part: t.Address, Address: pageurl.Device(d.ID, t.Address), Here: t.Address == tab}
+		if t.Address == "alarms" {
 			shown.Count, shown.Means = openAlarms(d)
 		}
-		if t.address == "operations" && tab != "operations" && tab != "shell" { // those two tabs show the results themselves
-			shown.Count, shown.Means = v.unreadResults(d.ID)
+		if t.Address == "operations" && tab != "operations" && tab != "shell" { // those two tabs show the results themselves
+			shown.Count, shown.Means = unreadResults(v, d.ID)
 		}
 		top.Tabs = append(top.Tabs, shown)
 	}
@@ -113,12 +115,12 @@ func loadDeviceHeader(v *visit, tab string) (*deviceHeader, error) {
 }
 
 // offers reports whether a tab has anything to show of the device.
-func (top *deviceHeader) offers(tab string) bool {
+func (top *Header) offers(tab string) bool {
 	switch tab {
 	case "location":
-		return top.Device.hasObject("6") || top.Device.Position.known()
+		return top.Device.HasObject("6") || top.Device.Position.Known()
 	case "end-devices":
-		return top.Gateway == nil && top.Device.hasObject("25")
+		return top.Gateway == nil && top.Device.HasObject("25")
 	case "firmware", "messages":
 		return top.Gateway == nil
 	case "desired":
@@ -127,17 +129,17 @@ func (top *deviceHeader) offers(tab string) bool {
 	return true
 }
 
-// device reads a device by its ID. The status is 404 also if the managed object is no LwM2M device.
-func (v *visit) device(id string) (*device, error) {
+// LoadDevice reads a device by its ID. The status is 404 also if the managed object is no LwM2M device.
+func LoadDevice(v *web.Visit, id string) (*Device, error) {
 	if _, err := ids.ParseObject(id); err != nil {
-		return nil, &pageError{Status: 404, Message: "There is no device with the ID " + id + "."}
+		return nil, &web.Error{Status: 404, Message: "There is no device with the ID " + id + "."}
 	}
-	d := &device{}
-	if err := v.get(platform.ObjectsPath+"/"+id, url.Values{"withParents": {"true"}, "withChildren": {"false"}}, &d.Device); err != nil {
+	d := &Device{}
+	if err := v.Get(platform.ObjectsPath+"/"+id, url.Values{"withParents": {"true"}, "withChildren": {"false"}}, &d.Device); err != nil {
 		return nil, err
 	}
 	if d.Endpoint == "" {
-		return nil, &pageError{Status: 404, Message: "“" + d.Name + "” is not an LwM2M device."}
+		return nil, &web.Error{Status: 404, Message: "“" + d.Name + "” is not an LwM2M device."}
 	}
 	for name, field := range map[string]any{"c8y_Position": &d.Position, "assetParents": &d.AssetParents, "deviceParents": &d.DeviceParents, "c8y_Availability": &d.Availability} {
 		_ = json.Unmarshal(d.Members[name], field) // a fragment that is absent or malformed stays empty
@@ -145,13 +147,8 @@ func (v *visit) device(id string) (*device, error) {
 	return d, nil
 }
 
-// deviceAddress returns the URL of a tab of a device. The tab "" is its first page.
-func deviceAddress(id, part string) string {
-	return strings.TrimSuffix(Root+"devices/"+id+"/"+part, "/")
-}
-
-// hasObject reports whether the device has registered the object.
-func (d *device) hasObject(object string) bool {
+// HasObject reports whether the device has registered the object.
+func (d *Device) HasObject(object string) bool {
 	for _, o := range d.Registration.Objects {
 		if o, _, _ = strings.Cut(o, ";"); o == "/"+object || strings.HasPrefix(o, "/"+object+"/") {
 			return true
@@ -162,7 +159,7 @@ func (d *device) hasObject(object string) bool {
 
 // describeDevice names a device's type, hardware and firmware, as in "Acme Water meter, firmware
 // 4.2.1".
-func describeDevice(d *device) string {
+func describeDevice(d *Device) string {
 	var parts []string
 	what := strings.TrimSpace(d.Hardware.Manufacturer + " " + strings.TrimPrefix(d.Hardware.Model, d.Hardware.Manufacturer+" "))
 	if d.Type != "" && d.Type != "c8y_lwm2m" {
@@ -179,7 +176,7 @@ func describeDevice(d *device) string {
 }
 
 // openAlarms returns the count and the label for the tab Alarms. Both are "" if no alarm is open.
-func openAlarms(d *device) (count, means string) {
+func openAlarms(d *Device) (count, means string) {
 	open := int64(0)
 	for _, n := range d.Alarms {
 		open += n

@@ -1,4 +1,4 @@
-package ui
+package devicepage
 
 import (
 	"testing"
@@ -6,6 +6,8 @@ import (
 
 	"dormouse/node/backend"
 	"dormouse/node/internal/pki/certwatch"
+	"dormouse/node/ui/internal/kit/devicerow"
+	"dormouse/node/ui/internal/kit/rejections"
 	"dormouse/node/ui/words"
 )
 
@@ -15,15 +17,15 @@ func TestRefusedDeviceIsNotShownAsAsleep(t *testing.T) {
 		{"asleep", "", "Asleep"}, {"asleep", "revoked", "Refused"}, {"asleep", "wrong_key", "Refused"},
 		{"alwaysOn", "revoked", "Refused"}, {"alwaysOn", "wrong_key", "Always on"}, {"lost", "revoked", "Lost"},
 	} {
-		r := &rhythm{State: c.state}
+		r := &Rhythm{State: c.state}
 		page, session := newDeviceStatus(r, clock), &sessionCertificate{Session: certwatch.Session{Fingerprint: "ca", NotAfter: clock.Now}}
 		if c.cause == "revoked" {
 			session.Fingerprint = ""
 		} else if c.cause != "" {
-			page.Refused = &refusalRow{}
+			page.Refused = &rejections.Row{}
 		}
 		page.showRefusal(r, session, clock)
-		if row := newStateCell(&backend.FoundDevice{State: c.state, Refused: c.cause}, clock); row.State.Word != c.want || page.State.Word != c.want {
+		if row := devicerow.NewStateCell(&backend.FoundDevice{State: c.state, Refused: c.cause}, clock); row.State.Word != c.want || page.State.Word != c.want {
 			t.Errorf("%+v: the list says %s, and the page %s", c, row.State.Word, page.State.Word)
 		}
 	}

@@ -1,21 +1,23 @@
-package ui
+package devicepage
 
 import (
 	"dormouse/codec/platform"
 	"dormouse/node/backend"
+	"dormouse/node/ui/internal/kit/rejections"
+	"dormouse/node/ui/internal/kit/web"
 )
 
-// firstContact holds the server address and key identity that a device needs to connect, and its
+// FirstContact holds the server address and key identity that a device needs to connect, and its
 // refused attempts.
-type firstContact struct {
+type FirstContact struct {
 	Server     string // the address that the device must call first
 	What       string // "LwM2M server" or "Bootstrap server"
 	Identity   string // the PSK identity, or ""
 	Proof      string // what a device with a key pair shows, or ""
-	Refusals   []refusalRow
-	NearMisses []phrase // unknown devices with almost the same name or identity
+	Refusals   []rejections.Row
+	NearMisses []web.Phrase // unknown devices with almost the same name or identity
 
-	refusals []backend.Refusal // the entries behind Refusals
+	Attempts []backend.Refusal // the entries behind Refusals
 }
 
 // registrationSecurity is the part of a device's registration that decides how it connects.
@@ -33,33 +35,33 @@ type registrationSecurity struct {
 	Servers        []struct{ URI string }
 }
 
-// loadFirstContact finds out how a device must connect. It also searches the refused attempts for
+// LoadFirstContact finds out how a device must connect. It also searches the refused attempts for
 // those of the device, and for those with almost its name or identity.
-func (v *visit) loadFirstContact(d *device) (*firstContact, error) {
+func LoadFirstContact(v *web.Visit, d *Device) (*FirstContact, error) {
 	var registration registrationSecurity
-	if err := v.get(platform.RegistrationAddress(d.ID), nil, &registration); err != nil && !isNotFound(err) {
+	if err := v.Get(platform.RegistrationAddress(d.ID), nil, &registration); err != nil && !web.IsNotFound(err) {
 		return nil, err
 	}
 	if registration.EndpointID == "" { // the device has no registration, but may have a key
 		registration.ServerSecurity.SecurityMode = d.Registration.SecurityMode
 	}
-	f := newFirstContact(&registration, v.site.Devices(hostOf(v.Host)))
+	f := newFirstContact(&registration, v.Site.Devices(web.HostOf(v.Host)))
 	var refused backend.Refusals
-	if err := v.get(platform.RefusalsPath, nil, &refused); err != nil && !isNotFound(err) {
+	if err := v.Get(platform.RefusalsPath, nil, &refused); err != nil && !web.IsNotFound(err) {
 		return nil, err
 	}
 	for _, r := range refused.List {
 		addNearMiss := func(what, sent, right string) {
 			text := "A device with the unknown " + what + " “" + sent + "” tried to connect from " + r.Address + ", "
-			f.NearMisses = append(f.NearMisses, phrase{text, v.clock.Moment(r.Time), asTime, ". This device is configured with “" + right + "”."})
+			f.NearMisses = append(f.NearMisses, web.Phrase{Before: text, At: v.Clock.Moment(r.Time), As: web.AsTime, After: ". This device is configured with “" + right + "”."})
 		}
 		switch {
 		case r.Device == d.ID || r.Endpoint == d.Endpoint || r.Identity != "" && r.Identity == f.Identity:
-			f.Refusals, f.refusals = append(f.Refusals, v.newRefusalRow(&r)), append(f.refusals, r)
+			f.Refusals, f.Attempts = append(f.Refusals, rejections.NewRow(v, &r)), append(f.Attempts, r)
 		case r.Device != "" || r.Time.Before(d.Availability.LastMessage.Time): // another known device, or an old attempt
-		case nearMiss(r.Identity, f.Identity):
+		case rejections.IsNearMiss(r.Identity, f.Identity):
 			addNearMiss("key identity", r.Identity, f.Identity)
-		case nearMiss(r.Endpoint, d.Endpoint):
+		case rejections.IsNearMiss(r.Endpoint, d.Endpoint):
 			addNearMiss("endpoint name", r.Endpoint, d.Endpoint)
 		}
 	}
@@ -68,10 +70,10 @@ func (v *visit) loadFirstContact(d *device) (*firstContact, error) {
 
 // newFirstContact picks the address and identity that a device uses first: those of the bootstrap
 // server if it bootstraps, and those of the LwM2M server otherwise.
-func newFirstContact(registration *registrationSecurity, addresses Addresses) *firstContact {
+func newFirstContact(registration *registrationSecurity, addresses web.Addresses) *FirstContact {
 	bootstrap := registration.LwM2MServerURI != "" || len(registration.Servers) > 0 || registration.ServerSecurity.SecurityMode == "EST"
 	mode, identity := registration.ServerSecurity.SecurityMode, registration.ServerSecurity.PskID
-	f := &firstContact{What: "LwM2M server", Server: addresses.CoAP}
+	f := &FirstContact{What: "LwM2M server", Server: addresses.CoAP}
 	if bootstrap {
 		f.What, f.Server = "Bootstrap server", addresses.Bootstrap
 		if security := registration.BootstrapSecurity; security.SecurityMode != "" {
@@ -80,12 +82,19 @@ func newFirstContact(registration *registrationSecurity, addresses Addresses) *f
 			mode = "NO_SEC"
 		}
 	}
-	if mode != "PSK" && keyPairProofs[mode] == "" {
+	if mode != "PSK" && KeyPairProofs[mode] == "" {
 		return f
 	}
-	f.Identity, f.Proof, f.Server = identity, keyPairProofs[mode], addresses.CoAPS
+	f.Identity, f.Proof, f.Server = identity, KeyPairProofs[mode], addresses.CoAPS
 	if bootstrap {
 		f.Server = addresses.BootstrapS
 	}
 	return f
+}
+
+// KeyPairProofs say what a device of each mode shows in its handshake.
+var KeyPairProofs = map[string]string{
+	"X509": "a certificate whose CN is the endpoint name, issued by a CA that this tenant trusts",
+	"EST":  "the factory certificate, which the device uses to obtain a new certificate by EST",
+	"RPK":  "the private key that matches the device's raw public key",
 }

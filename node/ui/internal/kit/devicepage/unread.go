@@ -1,4 +1,4 @@
-package ui
+package devicepage
 
 import (
 	"net/http"
@@ -6,6 +6,9 @@ import (
 	"strconv"
 	"strings"
 	"time"
+
+	"dormouse/node/ui/internal/kit/operationview"
+	"dormouse/node/ui/internal/kit/web"
 )
 
 // A cookie remembers the newest operation result that the user has seen for each device. It holds
@@ -23,7 +26,7 @@ const (
 )
 
 // seenEntries returns the entries of the cookie, each "DEVICE.MILLISECONDS".
-func (v *visit) seenEntries() []string {
+func seenEntries(v *web.Visit) []string {
 	c, err := v.Cookie(seenCookie)
 	if err != nil {
 		return nil
@@ -31,49 +34,49 @@ func (v *visit) seenEntries() []string {
 	return strings.Split(c.Value, "-")
 }
 
-// lastSeen returns the time of the newest result of a device that the user has seen, in Unix ms.
-func (v *visit) lastSeen(device string) int64 {
-	for _, mark := range v.seenEntries() {
+// LastSeen returns the time of the newest result of a device that the user has seen, in Unix ms.
+func LastSeen(v *web.Visit, device string) int64 {
+	for _, mark := range seenEntries(v) {
 		if text, found := strings.CutPrefix(mark, device+"."); found {
 			if ms, err := strconv.ParseInt(text, 10, 64); err == nil {
 				return ms
 			}
 		}
 	}
-	return v.clock.Now.Add(-defaultUnreadAge).Truncate(time.Hour).UnixMilli()
+	return v.Clock.Now.Add(-defaultUnreadAge).Truncate(time.Hour).UnixMilli()
 }
 
-// markSeen sets the cookie so that these results count as seen. It also returns the cookie: an
+// MarkSeen sets the cookie so that these results count as seen. It also returns the cookie: an
 // event stream cannot set one, so it passes the cookie to page.js in data-cookie.
-func (v *visit) markSeen(device string, shown []operation) string {
-	newest := v.lastSeen(device)
+func MarkSeen(v *web.Visit, device string, shown []operationview.Operation) string {
+	newest := LastSeen(v, device)
 	for i := range shown {
 		if shown[i].Ended() {
 			newest = max(newest, shown[i].Updated.UnixMilli())
 		}
 	}
-	marks := slices.DeleteFunc(v.seenEntries(), func(mark string) bool { return strings.HasPrefix(mark, device+".") })
+	marks := slices.DeleteFunc(seenEntries(v), func(mark string) bool { return strings.HasPrefix(mark, device+".") })
 	marks = slices.Insert(marks, 0, device+"."+strconv.FormatInt(newest, 10))
 	c := http.Cookie{
 		Name: seenCookie, Value: strings.Join(marks[:min(len(marks), maxSeenDevices)], "-"),
-		Path: Root, MaxAge: 30 * 24 * 3600, SameSite: http.SameSiteLaxMode,
+		Path: web.Root, MaxAge: 30 * 24 * 3600, SameSite: http.SameSiteLaxMode,
 	}
-	v.responseHeader.Add("Set-Cookie", c.String())
+	v.ResponseHeader.Add("Set-Cookie", c.String())
 	return c.String()
 }
 
-// unread reports whether the operation's result is newer than seen, in Unix ms. A cancelled
+// IsUnread reports whether the operation's result is newer than seen, in Unix ms. A cancelled
 // operation has no result.
-func (o *operation) unread(seen int64) bool {
-	return o.Ended() && !o.cancelled() && o.Updated.UnixMilli() > seen
+func IsUnread(o *operationview.Operation, seen int64) bool {
+	return o.Ended() && !o.Cancelled() && o.Updated.UnixMilli() > seen
 }
 
 // unreadResults returns the count and the label for the tab Operations. Both are "" if nothing is
 // unread, or if the operations cannot be read.
-func (v *visit) unreadResults(device string) (count, means string) {
-	list, err := v.deviceOperations(device, maxUnread+1)
-	seen := v.lastSeen(device)
-	n := len(slices.DeleteFunc(list, func(o operation) bool { return !o.unread(seen) }))
+func unreadResults(v *web.Visit, device string) (count, means string) {
+	list, err := operationview.LoadOfDevice(v, device, maxUnread+1)
+	seen := LastSeen(v, device)
+	n := len(slices.DeleteFunc(list, func(o operationview.Operation) bool { return !IsUnread(&o, seen) }))
 	switch {
 	case err != nil || n == 0:
 		return "", ""

@@ -1,4 +1,4 @@
-package ui
+package devicerow
 
 import (
 	"net/url"
@@ -8,53 +8,58 @@ import (
 	"dormouse/codec/platform"
 	filter "dormouse/codec/words"
 	"dormouse/node/backend"
+	"dormouse/node/ui/internal/kit/alarmquery"
+	"dormouse/node/ui/internal/kit/pageurl"
+	"dormouse/node/ui/internal/kit/prose"
+	"dormouse/node/ui/internal/kit/statelook"
+	"dormouse/node/ui/internal/kit/web"
 	"dormouse/node/ui/words"
 )
 
 // maxMarkText limits the characters of an alarm's text in a list of devices.
 const maxMarkText = 90
 
-// alarmMark shows the worst open alarm of a device in a list. The zero alarmMark shows nothing.
-type alarmMark struct {
-	Severity state
+// AlarmMark shows the worst open alarm of a device in a list. The zero AlarmMark shows nothing.
+type AlarmMark struct {
+	Severity statelook.Look
 	Text     string // "" if the user may not read alarms
 	More     string // such as "and 2 more alarms", or ""
 	Address  string // link to the device's alarms, or ""
 }
 
-// newAlarmMark returns the mark of a device. It reads the text of one alarm, so the cost of a page depends on
+// NewAlarmMark returns the mark of a device. It reads the text of one alarm, so the cost of a page depends on
 // its rows, and not on the size of the fleet.
-func (v *visit) newAlarmMark(d *backend.FoundDevice) alarmMark {
+func NewAlarmMark(v *web.Visit, d *backend.FoundDevice) AlarmMark {
 	for _, name := range filter.Severities {
 		if d.Alarms[name] == 0 {
 			continue
 		}
 		severity := strings.ToUpper(name)
-		mark := alarmMark{Severity: severities[severity]}
+		mark := AlarmMark{Severity: statelook.Severities[severity]}
 		if more := d.OpenAlarms() - 1; more > 0 {
 			mark.More = "and " + words.Count(more, "more alarm")
 		}
-		if !v.can(access.DataRead) {
+		if !v.Can(access.DataRead) {
 			return mark
 		}
-		mark.Address = deviceAddress(d.ID, "alarms")
+		mark.Address = pageurl.Device(d.ID, "alarms")
 		q := url.Values{"source": {d.ID}, "resolved": {"false"}, "severity": {severity}, "pageSize": {"1"}}
-		if found, _, err := getListPage[alarm](v, platform.AlarmsPath, platform.AlarmsList, q); err == nil && len(found) > 0 { // else the severity has to do
-			mark.Text = clipText(found[0].Text, maxMarkText)
+		if found, _, err := web.GetListPage[alarmquery.Alarm](v, platform.AlarmsPath, platform.AlarmsList, q); err == nil && len(found) > 0 { // else the severity has to do
+			mark.Text = prose.Clip(found[0].Text, maxMarkText)
 		}
 		return mark
 	}
-	return alarmMark{}
+	return AlarmMark{}
 }
 
-// countAlarmedDevices lists how many devices have each severity as their highest, the worst first. link returns
+// CountAlarmedDevices lists how many devices have each severity as their highest, the worst first. link returns
 // the address for the filter words that select those devices, and may be nil.
-func countAlarmedDevices(byWorst map[string]int64, link func(words string) string) (list []stateCount) {
+func CountAlarmedDevices(byWorst map[string]int64, link func(words string) string) (list []statelook.StateCount) {
 	for i, name := range filter.Severities {
 		if byWorst[name] == 0 {
 			continue
 		}
-		s := stateCount{state: severities[strings.ToUpper(name)], Count: words.Number(byWorst[name])}
+		s := statelook.StateCount{Look: statelook.Severities[strings.ToUpper(name)], Count: words.Number(byWorst[name])}
 		if selection := "alarm:" + name; link != nil {
 			if i > 0 {
 				selection += " -alarm:" + strings.Join(filter.Severities[:i], ",")
@@ -66,9 +71,9 @@ func countAlarmedDevices(byWorst map[string]int64, link func(words string) strin
 	return list
 }
 
-// describeAlarmedDevices returns a phrase such as "3 with open alarms", or "" if no device has one. where
+// DescribeAlarmedDevices returns a phrase such as "3 with open alarms", or "" if no device has one. where
 // follows the number.
-func describeAlarmedDevices(byWorst map[string]int64, where string) string {
+func DescribeAlarmedDevices(byWorst map[string]int64, where string) string {
 	var n int64
 	for _, count := range byWorst {
 		n += count
@@ -76,5 +81,5 @@ func describeAlarmedDevices(byWorst map[string]int64, where string) string {
 	if n == 0 {
 		return ""
 	}
-	return words.Number(n) + where + oneOrMany(n, " with an open alarm", " with open alarms")
+	return words.Number(n) + where + prose.OneOrMany(n, " with an open alarm", " with open alarms")
 }

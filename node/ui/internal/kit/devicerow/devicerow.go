@@ -1,4 +1,4 @@
-package ui
+package devicerow
 
 import (
 	"fmt"
@@ -6,26 +6,29 @@ import (
 	"time"
 
 	"dormouse/node/backend"
+	"dormouse/node/ui/internal/kit/rejections"
+	"dormouse/node/ui/internal/kit/statelook"
+	"dormouse/node/ui/internal/kit/web"
 	"dormouse/node/ui/words"
 )
 
-// deviceRow is a device as a list shows it.
-type deviceRow struct {
+// Row is a device as a list shows it.
+type Row struct {
 	ID, Name, Endpoint, Address string
-	Rhythm                      stateCell
-	Alarm                       alarmMark
+	Rhythm                      StateCell
+	Alarm                       AlarmMark
 	HasLeftPage                 bool // only its Cells are kept up to date
 	Strip                       checkInStrip
 	Waiting                     string
 	Signal, Battery             string
 	BatteryLow                  bool
-	Cells                       []deviceCell // after the name
+	Cells                       []Cell // after the name
 }
 
-// stateCell is the state of a device in a list, with since or until when it holds.
-type stateCell struct {
-	State state
-	Says  []phrase
+// StateCell is the state of a device in a list, with since or until when it holds.
+type StateCell struct {
+	State statelook.Look
+	Says  []web.Phrase
 }
 
 // checkInStrip draws in which of the last hours a device was heard, as SVG paths.
@@ -37,11 +40,11 @@ type checkInStrip struct {
 // lowBattery is the level in percent below which a battery is marked.
 const lowBattery = 10
 
-// newDeviceRow formats a device of a search result for the list.
-func newDeviceRow(d *backend.FoundDevice, c words.Clock) deviceRow {
-	r := deviceRow{
-		ID: d.ID, Name: d.Name, Endpoint: d.Endpoint, Address: Root + "devices/" + d.ID,
-		Rhythm: newStateCell(d, c), Strip: newCheckInStrip(d, c.Now),
+// New formats a device of a search result for the list.
+func New(d *backend.FoundDevice, c words.Clock) Row {
+	r := Row{
+		ID: d.ID, Name: d.Name, Endpoint: d.Endpoint, Address: web.Root + "devices/" + d.ID,
+		Rhythm: NewStateCell(d, c), Strip: newCheckInStrip(d, c.Now),
 	}
 	if d.Name == d.Endpoint {
 		r.Endpoint = ""
@@ -58,78 +61,40 @@ func newDeviceRow(d *backend.FoundDevice, c words.Clock) deviceRow {
 	return r
 }
 
-// rhythmColumns are those that rowsThatLeftThePage keeps up to date.
-var rhythmColumns = mustParseColumns("state,next,waiting")
-
-// rowsThatLeftThePage returns fresh rows for the devices that the browser still shows but that have
-// left this page of the list. For example, a device moves to the end when it checks in.
-func (v *visit) rowsThatLeftThePage(live *pageStream, current []deviceRow) (list []deviceRow) {
-	onPage := map[string]bool{}
-	for i := range current {
-		onPage[current[i].ID] = true
-	}
-	for name := range live.initial {
-		id, is := strings.CutPrefix(name, "state-")
-		if !is || onPage[id] {
-			continue
-		}
-		r, err := v.rhythm(id)
-		if err != nil {
-			continue // the device is deleted or its node is down: the browser keeps the old row
-		}
-		d := backend.FoundDevice{ID: id, State: r.State, Since: r.Since, AwakeUntil: r.AwakeUntil, Next: r.Next, LastContact: r.LastContact, Waiting: r.Waiting}
-		for _, h := range r.Hours {
-			if h.Heard {
-				d.Hours += "1"
-			} else {
-				d.Hours += "0"
-			}
-		}
-		row := newDeviceRow(&d, v.clock)
-		row.HasLeftPage = true
-		for _, c := range rhythmColumns {
-			cell, _ := newDeviceCell(c, &d, &row, v.clock)
-			row.Cells = append(row.Cells, cell)
-		}
-		list = append(list, row)
-	}
-	return list
-}
-
-// newStateCell shows a device's state with the time that matters most in that state.
-func newStateCell(d *backend.FoundDevice, c words.Clock) stateCell {
+// NewStateCell shows a device's state with the time that matters most in that state.
+func NewStateCell(d *backend.FoundDevice, c words.Clock) StateCell {
 	since, heard, next := c.Moment(d.Since), c.Moment(d.LastContact), c.Moment(d.Next)
-	var says []phrase
+	var says []web.Phrase
 	switch d.State {
 	case "late":
-		says = []phrase{{"since ", since, asTime, ", "}, {"", since, asSince, ""}}
+		says = []web.Phrase{{Before: "since ", At: since, As: web.AsTime, After: ", "}, {Before: "", At: since, As: web.AsSince}}
 	case "lost":
-		says = []phrase{{"last heard ", heard, asTime, ""}}
+		says = []web.Phrase{{Before: "last heard ", At: heard, As: web.AsTime}}
 	case "awake":
-		says = []phrase{{"for another ", c.Moment(d.AwakeUntil), asLeft, ""}}
+		says = []web.Phrase{{Before: "for another ", At: c.Moment(d.AwakeUntil), As: web.AsLeft}}
 	case "alwaysOn":
-		says = []phrase{{"heard ", heard, asSince, ""}}
+		says = []web.Phrase{{Before: "heard ", At: heard, As: web.AsSince}}
 	case "asleep":
-		says = []phrase{{"next about ", next, asTime, ""}}
+		says = []web.Phrase{{Before: "next about ", At: next, As: web.AsTime}}
 		if next.Zero() {
-			says = []phrase{{"heard ", heard, asTime, ""}}
+			says = []web.Phrase{{Before: "heard ", At: heard, As: web.AsTime}}
 		}
 	case "neverSeen":
-		says = []phrase{{"registered ", since, asTime, ""}}
+		says = []web.Phrase{{Before: "registered ", At: since, As: web.AsTime}}
 	default:
-		says = []phrase{{"since ", since, asTime, ""}}
+		says = []web.Phrase{{Before: "since ", At: since, As: web.AsTime}}
 	}
-	r := stateCell{State: deviceStates[d.State]}
+	r := StateCell{State: statelook.Devices[d.State]}
 	for _, p := range says {
 		if !p.At.Zero() {
 			r.Says = append(r.Says, p)
 		}
 	}
 	if d.Refused != "" {
-		r.Says = []phrase{{Before: "refused: " + refusalTexts[d.Refused].title}}
+		r.Says = []web.Phrase{{Before: "refused: " + rejections.Causes[d.Refused].Title}}
 	}
-	if d.Refused != "" && d.State == "asleep" || d.Refused == "revoked" && isInTime(d.State) {
-		r.State, r.Says = refusedState, []phrase{{Before: refusalTexts[d.Refused].title}}
+	if d.Refused != "" && d.State == "asleep" || d.Refused == "revoked" && statelook.IsInTime(d.State) {
+		r.State, r.Says = statelook.Refused, []web.Phrase{{Before: rejections.Causes[d.Refused].Title}}
 	}
 	return r
 }
@@ -176,4 +141,13 @@ func newCheckInStrip(d *backend.FoundDevice, now time.Time) checkInStrip {
 // hoursBetween counts how often a new clock hour began between two times.
 func hoursBetween(from, to time.Time) int {
 	return int(to.Truncate(time.Hour).Sub(from.Truncate(time.Hour)) / time.Hour)
+}
+
+// Cell is a cell of the device list.
+type Cell struct {
+	ID       string // set if the cell is live
+	Class    string
+	Label    string // the column's title, for narrow screens
+	Template string
+	Of       any
 }

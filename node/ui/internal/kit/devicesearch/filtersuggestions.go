@@ -1,4 +1,4 @@
-package ui
+package devicesearch
 
 import (
 	"cmp"
@@ -7,6 +7,7 @@ import (
 
 	filter "dormouse/codec/words"
 	"dormouse/node/backend"
+	"dormouse/node/ui/internal/kit/forms"
 	"dormouse/node/ui/words"
 )
 
@@ -16,9 +17,9 @@ var completedKeys = []filter.Key{filter.State, filter.Refused, filter.Desired, f
 // maxSuggestedValues limits the suggested values of a key to the most frequent ones.
 const maxSuggestedValues = 8
 
-// filterSuggestions returns filters that extend the search by one word, each with the number of
+// FilterSuggestions returns filters that extend the search by one word, each with the number of
 // devices that it finds.
-func filterSuggestions(s filter.Search, all backend.Census) (list []choice) {
+func FilterSuggestions(s filter.Search, all backend.Census) (list []forms.Choice) {
 	for _, key := range completedKeys {
 		if slices.ContainsFunc(s.Words, func(w filter.Word) bool { return w.Key == key }) {
 			continue
@@ -28,7 +29,7 @@ func filterSuggestions(s filter.Search, all backend.Census) (list []choice) {
 		for _, value := range values[:min(len(values), maxSuggestedValues)] {
 			narrowed := s
 			narrowed.Words = append(slices.Clone(s.Words), filter.Word{Key: key, Values: []filter.Value{{Text: value}}})
-			list = append(list, choice{Value: narrowed.String(), Name: words.Count(counts[value], "device")})
+			list = append(list, forms.Choice{Value: narrowed.String(), Name: words.Count(counts[value], "device")})
 		}
 	}
 	return list

@@ -1,4 +1,4 @@
-package ui
+package fieldlabel
 
 import (
 	"cmp"
@@ -6,9 +6,10 @@ import (
 	"strings"
 
 	"dormouse/internal/util/errortext"
+	"dormouse/node/ui/internal/kit/prose"
 )
 
-// memberLabels are the labels that forms have for members of the API, beside fieldLabels and campaignFields.
+// memberLabels are the labels that forms have for members of the API, beside fieldLabels.
 var memberLabels = map[string]string{
 	"userName": "User name", "firstName": "First name", "lastName": "Last name", "email": "Email", "password": "Password",
 	"label": "Purpose", "name": "Name", "url": "Address", "hosts": "Hosts", "secret": "Secret",
@@ -26,14 +27,15 @@ var (
 	emptyText       = regexp.MustCompile(`has 0 bytes, but must have 1 to \d+`)
 )
 
-// withLabels rewrites a message of the API for a page. It puts the labels of fields in the place of the
+// Replace rewrites a message of the API for a page. It puts the labels of fields in the place of the
 // names of members. A name that is also a plain word counts only as the subject of the message.
-func withLabels(message string) string {
+// The map more holds further labels by the names of their fields, and may be nil.
+func Replace(message string, more map[string]string) string {
 	var b strings.Builder
 	done := 0
 	for _, at := range quotedOrWord.FindAllStringIndex(message, -1) {
 		word := message[at[0]:at[1]]
-		label := cmp.Or(memberLabels[word], fieldLabels[word], campaignFields[word].Label)
+		label := cmp.Or(memberLabels[word], Registration[word], more[word])
 		isPlain := word == strings.ToLower(word) && !strings.Contains(word, ".")
 		if label != "" && (!isPlain || at[0] == 0 && beginsPredicate.MatchString(message[at[1]:])) {
 			b.WriteString(message[done:at[0]] + "“" + label + "”")
@@ -43,29 +45,18 @@ func withLabels(message string) string {
 	if done == 0 {
 		return errortext.Plain(message)
 	}
-	return failureSentence(errortext.Plain(emptyText.ReplaceAllString(b.String()+message[done:], "is missing")))
+	return prose.FailureSentence(errortext.Plain(emptyText.ReplaceAllString(b.String()+message[done:], "is missing")))
 }
 
 // firmwareSetting matches the names of a device's settings for updates, such as fwUpdateURL.
 var firmwareSetting = regexp.MustCompile(`\bfw[A-Z]\w+`)
 
-// withSettingLabels is withLabels for the text of an update. All else in it may be a user's or a device's words.
-func withSettingLabels(text string) string {
+// ReplaceSettings is Replace for the text of an update. All else in it may be a user's or a device's words.
+func ReplaceSettings(text string) string {
 	return firmwareSetting.ReplaceAllStringFunc(errortext.Plain(text), func(name string) string {
-		if label := fieldLabels[name]; label != "" {
+		if label := Registration[name]; label != "" {
 			return "“" + label + "”"
 		}
 		return name
 	})
-}
-
-// shownFault returns the error of a form as its page shows it, or nil. Errors about an uploaded file keep the
-// names that stand in the file.
-func shownFault(v *visit) *pageError {
-	if v.formError == nil || v.MultipartForm != nil && len(v.MultipartForm.File) > 0 {
-		return v.formError
-	}
-	shown := *v.formError
-	shown.Message = withLabels(shown.Message)
-	return &shown
 }

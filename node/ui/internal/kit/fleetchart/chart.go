@@ -1,6 +1,7 @@
-package ui
+package fleetchart
 
 import (
+	"cmp"
 	"net/url"
 	"regexp"
 	"slices"
@@ -11,19 +12,26 @@ import (
 	"unicode/utf8"
 
 	filter "dormouse/codec/words"
+	"dormouse/internal/util/timing"
 	"dormouse/node/internal/devicedata/fleetseries"
 	"dormouse/node/ui/chart"
+	"dormouse/node/ui/internal/kit/devicesearch"
+	"dormouse/node/ui/internal/kit/prose"
+	"dormouse/node/ui/internal/kit/statelook"
+	"dormouse/node/ui/internal/kit/timerange"
+	"dormouse/node/ui/internal/kit/typeinfo"
+	"dormouse/node/ui/internal/kit/web"
 	"dormouse/node/ui/words"
 )
 
-// fleetChart is a chart of many devices as SVG paths, with its legend and its tables.
-type fleetChart struct {
+// Chart is a chart of many devices as SVG paths, with its legend and its tables.
+type Chart struct {
 	Title, Unit     string
 	Banded          bool        // the first line is the mean of all sensors, and the others are outliers
 	Lines           []fleetLine // at least one
-	Limits          []limitLine
+	Limits          []LimitLine
 	Labels          []string
-	Hours           timeAxis
+	Hours           timerange.Axis
 	Data            string // the points of all lines as a JSON array, for measurements.js
 	Caption         string
 	Meaning         string // what the lines and the band stand for
@@ -36,7 +44,7 @@ type fleetChart struct {
 	Table        []fleetTableRow
 }
 
-// fleetLine is a line of a fleetChart.
+// fleetLine is a line of a Chart.
 type fleetLine struct {
 	Name, Address string
 	Class         string // gives it colour and dashes
@@ -46,11 +54,11 @@ type fleetLine struct {
 	parts [][]chart.Point
 }
 
-// limitLine is a limit of an alarm rule across a fleetChart.
-type limitLine struct {
-	Severity   state
+// LimitLine is a limit of an alarm rule across a Chart.
+type LimitLine struct {
+	Severity   statelook.Look
 	Side, Text string
-	Y, value   float64
+	Y, Value   float64
 }
 
 // sensorValueView is a value of one sensor, with a link to its device's chart.
@@ -72,10 +80,10 @@ var (
 	genericValue = regexp.MustCompile(`(?i)^(.|value|sensorvalue)((?:_\d+)*)$`)
 )
 
-// seriesTitle makes a title of the name of a series: "Water volume" of c8y_Water.volume, and
+// SeriesTitle makes a title of the name of a series: "Water volume" of c8y_Water.volume, and
 // "Temperature" of c8y_Temperature.T.
-func seriesTitle(series string) string {
-	if series == signalSeries {
+func SeriesTitle(series string) string {
+	if series == typeinfo.SignalSeries {
 		return "Signal"
 	}
 	fragment, name, _ := strings.Cut(strings.TrimPrefix(series, "c8y_"), ".")
@@ -99,14 +107,14 @@ func seriesTitle(series string) string {
 	return strings.Join(title, " ")
 }
 
-// chartHeadline says what is drawn, of how many devices, and how many outliers there are.
-func chartHeadline(c *fleetseries.Chart, search filter.Search) string {
-	text := seriesTitle(c.Series) + " of "
+// Headline says what is drawn, of how many devices, and how many outliers there are.
+func Headline(c *fleetseries.Chart, search filter.Search) string {
+	text := SeriesTitle(c.Series) + " of "
 	if 0 < c.Contributing && c.Contributing < c.Devices {
 		text += words.Number(int64(c.Contributing)) + " out of "
 	}
 	text += words.Count(int64(c.Devices), "device")
-	if group := selectedGroup(search); group != "" {
+	if group := devicesearch.SelectedGroup(search); group != "" {
 		text += " in " + group
 	}
 	if c.OutlierCount > 0 {
@@ -115,9 +123,9 @@ func chartHeadline(c *fleetseries.Chart, search filter.Search) string {
 	return text
 }
 
-// newFleetChart draws a chart. It returns nil if there is nothing to draw.
-func newFleetChart(c *fleetseries.Chart, span timeRange, clock words.Clock, limits ...limitLine) *fleetChart {
-	f := &fleetChart{Title: seriesTitle(c.Series), Banded: c.Sensors > fleetseries.MaxLines, Limits: limits}
+// New draws a chart. It returns nil if there is nothing to draw.
+func New(c *fleetseries.Chart, span timerange.Range, clock words.Clock, limits ...LimitLine) *Chart {
+	f := &Chart{Title: SeriesTitle(c.Series), Banded: c.Sensors > fleetseries.MaxLines, Limits: limits}
 	if len(c.Rows) == 0 || !f.Banded && c.Values == 0 { // a line has no held values
 		return nil
 	}
@@ -167,22 +175,22 @@ func sensorName(s fleetseries.Sensor, c *fleetseries.Chart) string {
 }
 
 // sensorAddress returns the URL of the device's own charts, for the same time.
-func sensorAddress(s fleetseries.Sensor, span timeRange) string {
+func sensorAddress(s fleetseries.Sensor, span timerange.Range) string {
 	query := url.Values{"range": {span.Range}}
 	if !span.Open {
 		query.Set("from", span.From.UTC().Format(time.RFC3339))
 		query.Set("to", span.To.UTC().Format(time.RFC3339))
 	}
-	return Root + "devices/" + s.Source + "/measurements?" + query.Encode()
+	return web.Root + "devices/" + s.Source + "/measurements?" + query.Encode()
 }
 
-func (f *fleetChart) withUnit(v float64) string {
+func (f *Chart) withUnit(v float64) string {
 	return strings.TrimSpace(words.Decimal(v) + " " + f.Unit)
 }
 
 // draw fills in the paths, the ranges of the lines, and the axes. Only the first line of a band, or
 // a line that is alone, shows the minimum and maximum of its buckets.
-func (f *fleetChart) draw(span timeRange, clock words.Clock) {
+func (f *Chart) draw(span timerange.Range, clock words.Clock) {
 	var all []chart.Point
 	for i := range f.Lines {
 		l := &f.Lines[i]
@@ -197,11 +205,11 @@ func (f *fleetChart) draw(span timeRange, clock words.Clock) {
 		}
 	}
 	for _, l := range f.Limits {
-		all = append(all, chart.Point{Low: l.value, High: l.value})
+		all = append(all, chart.Point{Low: l.Value, High: l.Value})
 	}
 	w := chart.Window{From: span.From, To: span.To, Scale: chart.ScaleOf(all)}
 	for i, l := range f.Limits {
-		f.Limits[i].Y, f.Limits[i].Text = w.Y(l.value), f.withUnit(l.value)
+		f.Limits[i].Y, f.Limits[i].Text = w.Y(l.Value), f.withUnit(l.Value)
 	}
 	var data []string
 	for i := range f.Lines {
@@ -213,11 +221,11 @@ func (f *fleetChart) draw(span timeRange, clock words.Clock) {
 	for _, v := range w.Scale.Labels() {
 		f.Labels = append(f.Labels, words.Even(v, w.Scale.Step))
 	}
-	f.Hours = newTimeAxis(span, clock)
+	f.Hours = timerange.NewAxis(span, clock)
 }
 
 // describeRange says between which values the points lie, or their means.
-func (f *fleetChart) describeRange(points []chart.Point, means bool) string {
+func (f *Chart) describeRange(points []chart.Point, means bool) string {
 	var values []float64
 	for _, p := range points {
 		if means {
@@ -240,14 +248,14 @@ func (f *fleetChart) describeRange(points []chart.Point, means bool) string {
 var intervalWords = map[byte]string{'s': "second", 'm': "minute", 'h': "hour", 'd': "day", 'w': "week", 'M': "month", 'y': "year"}
 
 // describe fills in the extremes, and the sentences that explain the chart.
-func (f *fleetChart) describe(c *fleetseries.Chart, span timeRange, clock words.Clock) {
+func (f *Chart) describe(c *fleetseries.Chart, span timerange.Range, clock words.Clock) {
 	extreme := func(e *fleetseries.Extreme) sensorValueView {
 		return sensorValueView{Name: sensorName(e.Sensor, c), Address: sensorAddress(e.Sensor, span), Value: f.withUnit(e.Value.Float64()), At: clock.At(e.Time)}
 	}
 	f.Lowest, f.Highest = extreme(c.Lowest), extreme(c.Highest)
 	f.Caption = f.Title + " of " + words.Count(int64(c.Sensors), "sensor") + ", from " + f.Lowest.Value + " to " + f.Highest.Value
 	count, unit := c.Interval[:len(c.Interval)-1], c.Interval[len(c.Interval)-1]
-	bucket := words.Count(int64(atoiOrZero(count)), intervalWords[unit])
+	bucket := words.Count(int64(web.AtoiOrZero(count)), intervalWords[unit])
 	f.Meaning = "Each point is the mean of one sensor over " + bucket + "."
 	if f.Banded {
 		f.Meaning = "The band shows the lowest and highest value in each interval of " + bucket + ". Each sensor counts once in the mean, however often it reports. " +
@@ -263,7 +271,7 @@ func describeComparison(c *fleetseries.Chart) (verdict, notCompared string) {
 	verdict = "No outliers"
 	if rest := int64(c.Sensors - c.Compared); rest > 0 {
 		verdict += " among " + words.Number(int64(c.Compared)) + " of " + words.Count(int64(c.Sensors), "sensor")
-		notCompared = words.Count(rest, "sensor") + oneOrMany(rest, " did not report in this time range, and was", " did not report in this time range, and were") + " not compared."
+		notCompared = words.Count(rest, "sensor") + prose.OneOrMany(rest, " did not report in this time range, and was", " did not report in this time range, and were") + " not compared."
 	}
 	if c.OutlierCount > 0 {
 		verdict = "Outliers"
@@ -271,12 +279,12 @@ func describeComparison(c *fleetseries.Chart) (verdict, notCompared string) {
 	return verdict, notCompared
 }
 
-func (f *fleetChart) addOutliers(c *fleetseries.Chart, span timeRange, clock words.Clock) {
+func (f *Chart) addOutliers(c *fleetseries.Chart, span timerange.Range, clock words.Clock) {
 	f.Verdict, f.NotCompared = describeComparison(c)
 	for i, o := range c.Outliers {
 		row := sensorValueView{
 			Name: sensorName(o.Sensor, c), Address: sensorAddress(o.Sensor, span), Value: f.withUnit(o.Mean), Median: f.withUnit(o.Median),
-			At: span.axisLabel(o.Time, clock),
+			At: span.AxisLabel(o.Time, clock),
 		}
 		if i+1 < len(f.Lines) {
 			row.Class = f.Lines[i+1].Class
@@ -284,13 +292,13 @@ func (f *fleetChart) addOutliers(c *fleetseries.Chart, span timeRange, clock wor
 		f.Outliers = append(f.Outliers, row)
 	}
 	if more := c.OutlierCount - len(c.Outliers); more > 0 {
-		f.MoreOutliers = words.Number(int64(more)) + oneOrMany(int64(more), " more is", " more are") + " not listed, because the table shows only the most extreme outliers."
+		f.MoreOutliers = words.Number(int64(more)) + prose.OneOrMany(int64(more), " more is", " more are") + " not listed, because the table shows only the most extreme outliers."
 	}
 }
 
-// addTable sums the buckets up in at most maxSeriesRows rows, the newest first.
-func (f *fleetChart) addTable(c *fleetseries.Chart, clock words.Clock) {
-	for rows := range slices.Chunk(c.Rows, (len(c.Rows)+maxSeriesRows-1)/maxSeriesRows) {
+// addTable sums the buckets up in at most MaxSeriesRows rows, the newest first.
+func (f *Chart) addTable(c *fleetseries.Chart, clock words.Clock) {
+	for rows := range slices.Chunk(c.Rows, (len(c.Rows)+MaxSeriesRows-1)/MaxSeriesRows) {
 		from, until := rows[0].Time, rows[len(rows)-1].Until
 		sum, sensors := chartPoint(rows[0].Point), 0
 		for i, r := range rows {
@@ -323,3 +331,36 @@ func meanBetween(points []fleetseries.Point, from, until time.Time) string {
 	}
 	return words.Decimal(mean)
 }
+
+// Load reads the chart for the parameters of the page. Unless they name a time, it narrows the
+// span to the values, if these leave a quarter of it empty.
+func Load(v *web.Visit, search filter.Search, q url.Values, span *timerange.Range) (fleetseries.Chart, error) {
+	fit := q.Get("from") == "" && cmp.Or(q.Get("range"), timerange.Fit) == timerange.Fit
+	// It narrows twice at most, because a bucket tells the time of its first value only roughly.
+	for narrowed := 0; ; narrowed++ {
+		var c fleetseries.Chart
+		err := v.Get(fleetseries.ChartPath, Query(search, q, *span, v.Clock), &c)
+		if err != nil || !fit || narrowed == 2 || len(c.Rows) == 0 {
+			return c, err
+		}
+		narrow := timerange.Fitted(timing.Min(c.Rows[0].Time, v.Clock.Now), v.Clock.Now)
+		if narrow.From.Sub(span.From) < span.To.Sub(span.From)/4 {
+			return c, nil
+		}
+		*span = narrow
+	}
+}
+
+// JoinsInstances reports whether the user has chosen to draw T_1 and its like together with T.
+func JoinsInstances(q url.Values) bool { return q.Get("instances") == "all" }
+
+// Query returns the query to the API for the parameters of the page.
+func Query(search filter.Search, q url.Values, span timerange.Range, c words.Clock) url.Values {
+	return web.NonEmptyQuery(
+		"q", search.String(), "series", q.Get("series"), "unit", q.Get("unit"), "withInstances", strconv.FormatBool(JoinsInstances(q)),
+		"timeZone", web.ZoneOf(c).String(), "dateFrom", span.From.UTC().Format(time.RFC3339Nano), "dateTo", span.To.UTC().Format(time.RFC3339Nano),
+	)
+}
+
+// MaxSeriesRows limits the table below a chart. The downloads have every point.
+const MaxSeriesRows = 24

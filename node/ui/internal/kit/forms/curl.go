@@ -1,18 +1,8 @@
-package ui
+package forms
 
-import "regexp"
+import "dormouse/node/ui/internal/kit/web"
 
-var safeInShell = regexp.MustCompile(`^[\w@%+=:,./-]+$`)
-
-// shellWord quotes a text if a shell would not read it as one word.
-func shellWord(text string) string {
-	if safeInShell.MatchString(text) {
-		return text
-	}
-	return singleQuoted(text)
-}
-
-// curlCommand returns an API request as a curl command, for the template "as-command".
-func (v *visit) curlCommand(method, path string, body map[string]any) string {
-	return (&apiChange{method: method, path: path, body: body}).curl(v)
+// CurlCommand returns an API request as a curl command, for the template "as-command".
+func CurlCommand(v *web.Visit, method, path string, body map[string]any) string {
+	return (&APIChange{Method: method, Path: path, Body: body}).Curl(v)
 }

@@ -1,41 +1,84 @@
-package ui
+package forms
 
-// valueKind is how the text of a field becomes JSON.
-type valueKind int
-
-const (
-	textValue valueKind = iota
-	numberValue
-	switchValue
-	listValue    // a line or a comma separates its texts
-	headersValue // a line "Name: value" for each member
-	percentValue
-	timeValue  // in the user's zone
-	wavesValue // a share or filter words on each line
+import (
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
 )
 
-// fieldSpec describes one field of a long form, such as that of a subscription or a campaign.
-type fieldSpec struct {
+// ValueKind is how the text of a field becomes JSON.
+type ValueKind int
+
+const (
+	TextValue ValueKind = iota
+	NumberValue
+	SwitchValue
+	ListValue    // a line or a comma separates its texts
+	HeadersValue // a line "Name: value" for each member
+	PercentValue
+	TimeValue  // in the user's zone
+	WavesValue // a share or filter words on each line
+)
+
+// FieldSpec describes one field of a long form, such as that of a subscription or a campaign.
+type FieldSpec struct {
 	Label, Hint, Placeholder string
 	Lines                    bool // it is a text area
-	Options                  []inputOption
-	kind                     valueKind
-	secret                   bool // the API never returns it
+	Options                  []InputOption
+	Kind                     ValueKind
+	Secret                   bool // the API never returns it
 }
 
-// fieldFold is a group of fields that is folded away, unless one has a value or an error.
-type fieldFold struct {
+// FieldFold is a group of fields that is folded away, unless one has a value or an error.
+type FieldFold struct {
 	Name    string
 	Summary string // of its values, shown while it is closed
 	Open    bool
-	Fields  []fieldView
+	Fields  []FieldView
 }
 
-// fieldView is a field as the template "form-field" shows it.
-type fieldView struct {
-	fieldSpec
+// FieldView is a field as the template "form-field" shows it.
+type FieldView struct {
+	FieldSpec
 	Name, Value, Problem string
 	Type                 string          // of the HTML input
 	Chosen               map[string]bool // the kinds
 	Removable, Remove    bool            // stored headers can be, and are to be, removed
+}
+
+// NewChoices builds options from pairs of value and label, and marks the chosen values.
+func NewChoices(chosen []string, pairs ...string) (list []Choice) {
+	for i := 0; i+1 < len(pairs); i += 2 {
+		list = append(list, Choice{pairs[i], pairs[i+1], slices.Contains(chosen, pairs[i])})
+	}
+	return list
+}
+
+// Choice is an entry of a select list or of a group of checkboxes.
+type Choice struct {
+	Value, Name string
+	Chosen      bool
+}
+
+// FieldText returns a member of the API's JSON as the text of its field.
+func FieldText(value any) string {
+	switch value := value.(type) {
+	case nil:
+		return ""
+	case float64:
+		return strconv.FormatFloat(value, 'f', -1, 64)
+	case []any:
+		lines := make([]string, len(value))
+		for i := range value {
+			lines[i] = FieldText(value[i])
+		}
+		return strings.Join(lines, "\n")
+	}
+	return fmt.Sprint(value)
+}
+
+// NormalizeText removes what a browser or a clipboard adds to a text: CR, and space around it.
+func NormalizeText(text string) string {
+	return strings.TrimSpace(strings.ReplaceAll(text, "\r\n", "\n"))
 }

@@ -1,43 +1,51 @@
-package ui
+package messagelog
 
 import (
 	"cmp"
+	"net/url"
 	"slices"
 	"strconv"
 	"strings"
 	"time"
 
+	"dormouse/codec/platform"
 	"dormouse/codec/trace"
 	"dormouse/node/backend"
+	"dormouse/node/ui/internal/kit/objectmodel"
+	"dormouse/node/ui/internal/kit/operationview"
+	"dormouse/node/ui/internal/kit/prose"
+	"dormouse/node/ui/internal/kit/rejections"
+	"dormouse/node/ui/internal/kit/statelook"
+	"dormouse/node/ui/internal/kit/web"
 	"dormouse/node/ui/words"
 )
 
-// messageRow is one exchange, or one refused attempt.
-type messageRow struct {
+// Row is one exchange, or one refused attempt.
+type Row struct {
 	ID, Address string // both are "" for a refusal, which has no datagrams to show
 	Open        bool
 	At          words.Moment
 	FromDevice  bool
 	What, About string
-	State       state // set for a failure or a missing answer
+	State       statelook.Look // set for a failure or a missing answer
 	Answer      string
 	Cause       string
 	Bytes, Took string
 
-	order  int64 // the time in Unix µs
+	Order  int64 // the time in Unix µs
 	values []trace.Named
 }
 
-// messageRows merges exchanges and refusals into rows, newest first. A refusal that belongs to a
+// Rows merges exchanges and refusals into rows, newest first. A refusal that belongs to a
 // recorded exchange only adds its cause to that row.
-func messageRows(exchanges []trace.Explained, refusals []backend.Refusal, c words.Clock) (rows []messageRow) {
+func Rows(exchanges []trace.Explained, refusals []backend.Refusal, c words.Clock) (rows []Row) {
 	for i := range exchanges {
 		rows = append(rows, newMessageRow(&exchanges[i], c))
 	}
 	for i := range refusals {
 		r := newRefusedMessageRow(&refusals[i], c)
-		recorded := slices.IndexFunc(rows[:len(exchanges)], func(x messageRow) bool {
-			delay := refusals[i].Time.Sub(time.UnixMicro(x.order).Truncate(time.Millisecond))
+		recorded := slices.IndexFunc(rows[:len(exchanges)], func(x Row) bool {
+			delay := refusals[i].Time.Sub(time.UnixMicro(x.Order).Truncate(time.Millisecond))
 			return x.FromDevice && x.Cause != "" && delay >= 0 && delay < maxRefusalDelay
 		})
 		if recorded < 0 {
@@ -46,7 +54,7 @@ func messageRows(exchanges []trace.Explained, refusals []backend.Refusal, c word
 			rows[recorded].Cause = r.Cause // the refusal's text also says what helps
 		}
 	}
-	slices.SortStableFunc(rows, func(a, b messageRow) int { return cmp.Compare(b.order, a.order) })
+	slices.SortStableFunc(rows, func(a, b Row) int { return cmp.Compare(b.Order, a.Order) })
 	return rows
 }
 
@@ -59,24 +67,24 @@ func messageTime(t time.Time, c words.Clock) words.Moment {
 	if m.Text != c.TimeOfDay(t) {
 		layout = "2 Jan " + layout
 	}
-	m.Text = t.In(zoneOf(c)).Format(layout)
+	m.Text = t.In(web.ZoneOf(c)).Format(layout)
 	return m
 }
 
 // newMessageRow builds the row of an exchange: its request, its answer or the lack of one, its
 // sizes and its duration.
-func newMessageRow(e *trace.Explained, c words.Clock) messageRow {
+func newMessageRow(e *trace.Explained, c words.Clock) Row {
 	order, _ := strconv.ParseInt(e.ID, 10, 64) // the API's IDs are numbers
-	r := messageRow{
+	r := Row{
 		ID: e.ID, At: messageTime(time.UnixMicro(order), c), FromDevice: e.From == "device",
-		What: e.What, About: clipText(strings.TrimSpace(e.Path+" "+e.Detail), maxTextLength),
-		Answer: strings.TrimSpace(e.Code + " " + e.Answer), Cause: e.Cause, order: order, values: e.Values,
+		What: e.What, About: prose.Clip(strings.TrimSpace(e.Path+" "+e.Detail), prose.MaxTextLength),
+		Answer: strings.TrimSpace(e.Code + " " + e.Answer), Cause: e.Cause, Order: order, values: e.Values,
 	}
 	switch {
 	case e.Code >= "4": // 4.xx and 5.xx are errors
-		r.State = operationStates["FAILED"]
+		r.State = statelook.Operations["FAILED"]
 	case e.Code == "" && e.Sent > 0 && e.What != "Ping":
-		r.State, r.Answer = operationStates["PENDING"], "no response"
+		r.State, r.Answer = statelook.Operations["PENDING"], "no response"
 	}
 	if e.Sent > 1 {
 		r.Answer = strings.TrimPrefix(r.Answer+", sent "+howOften(e.Sent), ", ")
@@ -93,10 +101,10 @@ func newMessageRow(e *trace.Explained, c words.Clock) messageRow {
 	return r
 }
 
-func newRefusedMessageRow(f *backend.Refusal, c words.Clock) messageRow {
-	r := messageRow{
-		At: messageTime(f.Time, c), FromDevice: true, What: listenerNames[f.Listener], About: "from " + f.Address,
-		State: operationStates["FAILED"], Answer: "refused", Cause: f.Reason, order: f.Time.UnixMicro(),
+func newRefusedMessageRow(f *backend.Refusal, c words.Clock) Row {
+	r := Row{
+		At: messageTime(f.Time, c), FromDevice: true, What: rejections.ListenerNames[f.Listener], About: "from " + f.Address,
+		State: statelook.Operations["FAILED"], Answer: "refused", Cause: f.Reason, Order: f.Time.UnixMicro(),
 	}
 	if f.Identity != "" {
 		r.About = "key " + strconv.Quote(f.Identity) + ", " + r.About
@@ -115,9 +123,9 @@ func howOften(n int) string {
 	return words.Count(int64(n), "time")
 }
 
-// matches reports whether the row contains every word of a filter. A path matches itself and the
+// Matches reports whether the row contains every word of a filter. A path matches itself and the
 // paths below it: /3 finds /3/0/9, but not /3303.
-func (r *messageRow) matches(filter string) bool {
+func (r *Row) Matches(filter string) bool {
 	// The text gets a space at each end, so that every path in it stands between spaces.
 	parts := []string{"", r.What, r.About, r.Answer, r.Cause}
 	for _, v := range r.values {
@@ -136,11 +144,11 @@ func (r *messageRow) matches(filter string) bool {
 	return true
 }
 
-// messageDetail shows an exchange with its values, and its datagrams option by option.
-type messageDetail struct {
-	messageRow
+// Detail shows an exchange with its values, and its datagrams option by option.
+type Detail struct {
+	Row
 	Secure, Blanked bool
-	Operation       *operationView // the operation that caused the exchange, or nil
+	Operation       *operationview.View // the operation that caused the exchange, or nil
 	Values          []trace.Named
 	Datagrams       []messageDatagram
 	Text            string // all datagrams as text, for copying
@@ -151,11 +159,11 @@ type messageDatagram struct {
 	Parts []trace.Part
 }
 
-// newMessageDetail formats the values and the datagrams of an exchange, also as one text to copy.
-func newMessageDetail(e *trace.Explained, c words.Clock) *messageDetail {
-	d := &messageDetail{messageRow: newMessageRow(e, c), Secure: e.Secure, Blanked: e.Blanked}
+// NewDetail formats the values and the datagrams of an exchange, also as one text to copy.
+func NewDetail(e *trace.Explained, c words.Clock) *Detail {
+	d := &Detail{Row: newMessageRow(e, c), Secure: e.Secure, Blanked: e.Blanked}
 	for _, v := range e.Values {
-		v.Unit = formatUnit(v.Unit)
+		v.Unit = objectmodel.FormatUnit(v.Unit)
 		d.Values = append(d.Values, v)
 	}
 	var text strings.Builder
@@ -184,4 +192,19 @@ func spacedHex(digits string) string {
 		b.WriteByte(' ')
 	}
 	return strings.TrimSpace(b.String())
+}
+
+// messageLog is a page of the message log as the API returns it.
+type messageLog struct {
+	Recording    bool
+	Since, Until time.Time
+	Messages     []trace.Explained
+}
+
+// Load reads up to limit exchanges that are older than the ID before, or the newest ones for
+// 0. An ID is a time in Unix µs.
+func Load(v *web.Visit, device string, before int64, limit int) (log messageLog, err error) {
+	q := url.Values{"pageSize": {strconv.Itoa(limit)}, "after": {strconv.FormatInt(before, 10)}}
+	err = v.Get(platform.DeviceAddress(device, "messages"), q, &log)
+	return log, err
 }

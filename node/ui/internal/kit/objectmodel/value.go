@@ -1,4 +1,4 @@
-package ui
+package objectmodel
 
 import (
 	"encoding/json"
@@ -6,11 +6,14 @@ import (
 	"time"
 
 	"dormouse/node/internal/devicedata/suggest"
+	"dormouse/node/ui/internal/kit/jsonvalue"
+	"dormouse/node/ui/internal/kit/pageurl"
+	"dormouse/node/ui/internal/kit/prose"
 	"dormouse/node/ui/words"
 )
 
-// lastValue is the last value that a device sent for a path, as the API returns it.
-type lastValue struct {
+// LastValue is the last value that a device sent for a path, as the API returns it.
+type LastValue struct {
 	Path, Type  string
 	Value       json.RawMessage
 	Bytes, Text string // set for a value of unknown type
@@ -18,8 +21,8 @@ type lastValue struct {
 	Outdated    bool
 }
 
-// valueView is a value as a row shows it.
-type valueView struct {
+// ValueView is a value as a row shows it.
+type ValueView struct {
 	Of    string // the ID of the resource instance, "" for the resource itself
 	Text  string
 	Unit  string
@@ -29,18 +32,14 @@ type valueView struct {
 	Code  bool         // show the value in a monospace font
 }
 
-const (
-	// maxTextLength limits the characters of a text in a row.
-	maxTextLength = 160
-	// maxHexDigits limits the hex digits of an opaque value in a row.
-	maxHexDigits = 32
-)
+// maxHexDigits limits the hex digits of an opaque value in a row.
+const maxHexDigits = 32
 
-// newValueView formats a value by its data type, and shortens a long one. Numbers keep all their
+// NewValueView formats a value by its data type, and shortens a long one. Numbers keep all their
 // digits.
-func newValueView(v *lastValue, unit, device string, c words.Clock) valueView {
-	text := valueText(v.Value)
-	s := valueView{Text: text, Unit: formatUnit(unit)}
+func NewValueView(v *LastValue, unit, device string, c words.Clock) ValueView {
+	text := jsonvalue.ResourceText(v.Value)
+	s := ValueView{Text: text, Unit: FormatUnit(unit)}
 	switch v.Type {
 	case "Boolean":
 		s.Text = map[string]string{"true": "Yes", "false": "No"}[text]
@@ -50,7 +49,7 @@ func newValueView(v *lastValue, unit, device string, c words.Clock) valueView {
 		}
 	case "Objlnk":
 		if object, instance, ok := strings.Cut(text, ":"); ok && object != "65535" {
-			s.Text, s.Link = "/"+object+"/"+instance, deviceAddress(device, "o/"+object+"/"+instance)
+			s.Text, s.Link = "/"+object+"/"+instance, pageurl.Device(device, "o/"+object+"/"+instance)
 		} else {
 			s.Text = "nothing"
 		}
@@ -63,34 +62,12 @@ func newValueView(v *lastValue, unit, device string, c words.Clock) valueView {
 			s.Title, s.Text = text, "“"+v.Text+"”"
 		}
 	}
-	if r := []rune(s.Text); len(r) > maxTextLength {
-		s.Title, s.Text = s.Text, string(r[:maxTextLength])+"…"
+	if r := []rune(s.Text); len(r) > prose.MaxTextLength {
+		s.Title, s.Text = s.Text, string(r[:prose.MaxTextLength])+"…"
 	}
 	return s
 }
 
-// valueText returns a JSON value as text, without quotes. It unwraps an object that has the member
-// "value" or "bytes". For null and {} it returns "".
-func valueText(raw json.RawMessage) string {
-	var text string
-	if json.Unmarshal(raw, &text) == nil {
-		return text
-	}
-	var stamped struct{ Value, Bytes json.RawMessage }
-	if json.Unmarshal(raw, &stamped) == nil {
-		if stamped.Value != nil {
-			return valueText(stamped.Value)
-		}
-		if stamped.Bytes != nil {
-			return valueText(stamped.Bytes)
-		}
-	}
-	if s := string(raw); s != "{}" && s != "null" {
-		return s
-	}
-	return ""
-}
-
-// formatUnit converts a unit of an object definition to its usual symbol, such as Cel to °C. It
+// FormatUnit converts a unit of an object definition to its usual symbol, such as Cel to °C. It
 // returns "" for a sentence that stands in place of a unit.
-func formatUnit(u string) string { return words.Unit(suggest.Unit(u)) }
+func FormatUnit(u string) string { return words.Unit(suggest.Unit(u)) }

@@ -1,10 +1,11 @@
-package ui
+package operationview
 
 import (
 	"strings"
 
 	"dormouse/actors/command"
 	"dormouse/node/client"
+	"dormouse/node/ui/internal/kit/prose"
 )
 
 // coapErrorMeanings explains the CoAP error codes that devices answer with.
@@ -47,7 +48,7 @@ func explainCode(code string, line *command.Line) string {
 // resource." It adds the device's own text if there is one.
 func describeLineFailure(r *client.LineResult, line *command.Line) string {
 	if r.Code == "" || !strings.HasPrefix(r.Error, r.Code) {
-		return failureSentence(r.Error)
+		return prose.FailureSentence(r.Error)
 	}
 	name, text, _ := strings.Cut(r.Error, ": ")
 	out := name + "."

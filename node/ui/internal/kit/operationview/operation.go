@@ -1,4 +1,4 @@
-package ui
+package operationview
 
 import (
 	"encoding/json"
@@ -11,50 +11,51 @@ import (
 	"dormouse/codec/model"
 	"dormouse/codec/platform"
 	"dormouse/node/client"
+	"dormouse/node/ui/internal/kit/web"
 )
 
-// operation adds to an operation of the API the methods that pages need.
-type operation struct{ client.Operation }
+// Operation adds to an operation of the API the methods that pages need.
+type Operation struct{ client.Operation }
 
-// operation reads an operation by its ID.
-func (v *visit) operation(id string) (*operation, error) {
-	o, err := v.api().Operation(v.Context(), id)
+// Load reads an operation by its ID.
+func Load(v *web.Visit, id string) (*Operation, error) {
+	o, err := v.API().Operation(v.Context(), id)
 	if err != nil {
 		return nil, err
 	}
-	return &operation{*o}, nil
+	return &Operation{*o}, nil
 }
 
-// deviceOperations reads up to limit operations of a device, newest first.
-func (v *visit) deviceOperations(id string, limit int) ([]operation, error) {
-	list, _, err := getListPage[operation](v, platform.OperationsPath, platform.Operations, url.Values{"deviceId": {id}, "revert": {"true"}, "pageSize": {strconv.Itoa(limit)}})
+// LoadOfDevice reads up to limit operations of a device, newest first.
+func LoadOfDevice(v *web.Visit, id string, limit int) ([]Operation, error) {
+	list, _, err := web.GetListPage[Operation](v, platform.OperationsPath, platform.Operations, url.Values{"deviceId": {id}, "revert": {"true"}, "pageSize": {strconv.Itoa(limit)}})
 	return list, err
 }
 
-// queueCommand creates an operation from a command text, and returns its ID.
-func (v *visit) queueCommand(device, text string) (string, error) {
-	o, err := v.api().CreateOperation(v.Context(), device, client.Request{Command: text})
+// QueueCommand creates an operation from a command text, and returns its ID.
+func QueueCommand(v *web.Visit, device, text string) (string, error) {
+	o, err := v.API().CreateOperation(v.Context(), device, client.Request{Command: text})
 	if err != nil {
 		return "", err
 	}
 	return o.ID, nil
 }
 
-// stateKey returns the operation's key in operationStates: its status, or "unknown" if it failed
+// StateKey returns the operation's key in statelook.Operations: its status, or "unknown" if it failed
 // but the device may have carried it out.
-func (o *operation) stateKey() string {
+func (o *Operation) StateKey() string {
 	if o.Status == "FAILED" && operations.IsUnknown(o.FailureReason) {
 		return "unknown"
 	}
 	return o.Status
 }
 
-func (o *operation) cancelled() bool {
+func (o *Operation) Cancelled() bool {
 	return o.Status == "FAILED" && o.FailureReason == "cancelled"
 }
 
-// lines parses the command text. It returns nil if the text holds no LwM2M commands.
-func (o *operation) lines() []command.Line {
+// Lines parses the command text. It returns nil if the text holds no LwM2M commands.
+func (o *Operation) Lines() []command.Line {
 	lines, err := command.ParseBlanked(o.Command.Text)
 	if err != nil {
 		return nil
@@ -62,8 +63,8 @@ func (o *operation) lines() []command.Line {
 	return lines
 }
 
-// textToRepeat returns the command text, or "" if a secret in it was blanked out.
-func (o *operation) textToRepeat() string {
+// TextToRepeat returns the command text, or "" if a secret in it was blanked out.
+func (o *Operation) TextToRepeat() string {
 	if strings.Contains(o.Command.Text, model.Blanked) {
 		return ""
 	}
@@ -71,7 +72,7 @@ func (o *operation) textToRepeat() string {
 }
 
 // result returns the result of a line, or nil if the line has not run yet.
-func (o *operation) result(line int) *client.LineResult {
+func (o *Operation) result(line int) *client.LineResult {
 	if line < len(o.Results) {
 		return &o.Results[line]
 	}

@@ -1,56 +1,51 @@
-package ui
+package operationview
 
 import (
 	"cmp"
 	"maps"
+	"net/url"
+	"regexp"
 	"slices"
 	"strings"
 	"time"
-	"unicode/utf8"
 
 	"dormouse/actors/command"
 	"dormouse/codec/platform"
 	"dormouse/node/client"
+	"dormouse/node/ui/internal/kit/jsonvalue"
+	"dormouse/node/ui/internal/kit/prose"
+	"dormouse/node/ui/internal/kit/statelook"
+	"dormouse/node/ui/internal/kit/web"
 	"dormouse/node/ui/words"
 )
 
-// operationView is an operation as pages show it.
-type operationView struct {
+// View is an operation as pages show it.
+type View struct {
 	ID, Text     string
-	State        state
+	State        statelook.Look
 	Made         words.Moment
-	Says         phrase
+	Says         web.Phrase
 	More         string // text that follows Says
 	Cancellable  bool
 	RetryCommand string // the command to run again, or "" if the page should not offer that
 	By           string
-	Lines        []lineView
+	Lines        []LineView
 	Unread       bool // the result is newer than the user's last visit
 }
 
 // Short returns the command, shortened for lists.
-func (t operationView) Short() string { return clipText(t.Text, maxTextLength) }
+func (t View) Short() string { return prose.Clip(t.Text, prose.MaxTextLength) }
 
-// clipText cuts a text after limit characters, and marks the cut with an ellipsis.
-func clipText(text string, limit int) string {
-	for i := range text {
-		if limit--; limit < 0 {
-			return text[:i] + "…"
-		}
-	}
-	return text
-}
-
-// lineView is one command line of an operation, with its result.
-type lineView struct {
+// LineView is one command line of an operation, with its result.
+type LineView struct {
 	Text, Code, Result string
 	Failed             bool
 }
 
-// newOperationView describes an operation's command, status and results for pages.
-func newOperationView(o *operation, c words.Clock) operationView {
-	shown := operationView{ID: o.ID, Text: strings.TrimSpace(o.Command.Text), State: operationStates[o.stateKey()], Made: c.Moment(o.Created), By: userNameOf(o.Creator)}
-	if shown.Lines = newLineViews(o); slices.ContainsFunc(o.lines(), func(l command.Line) bool { return l.Firmware != nil }) {
+// New describes an operation's command, status and results for pages.
+func New(o *Operation, c words.Clock) View {
+	shown := View{ID: o.ID, Text: strings.TrimSpace(o.Command.Text), State: statelook.Operations[o.StateKey()], Made: c.Moment(o.Created), By: userNameOf(o.Creator)}
+	if shown.Lines = newLineViews(o); slices.ContainsFunc(o.Lines(), func(l command.Line) bool { return l.Firmware != nil }) {
 		texts := make([]string, len(shown.Lines))
 		for i, line := range shown.Lines {
 			texts[i] = line.Text
@@ -60,26 +55,26 @@ func newOperationView(o *operation, c words.Clock) operationView {
 		shown.Text = describeUpdate(&o.Firmware)
 	}
 	shown.Text = cmp.Or(shown.Text, o.Description, "(no command)")
-	switch o.stateKey() {
+	switch o.StateKey() {
 	case "PENDING":
 		shown.Cancellable = true
 		shown.Says, shown.More = describeWaiting(o.Waiting, c), describeQueuePosition(o.Waiting)
 	case "EXECUTING":
 		shown.Cancellable = true
-		shown.Says = phrase{"Sent ", c.Moment(o.Updated), asSince, ". No response yet."}
+		shown.Says = web.Phrase{Before: "Sent ", At: c.Moment(o.Updated), As: web.AsSince, After: ". No response yet."}
 	case "SUCCESSFUL":
 		shown.Says.Before = describeSuccess(o)
 	case "unknown":
 		shown.Says.Before = "The command was sent, but the device did not respond. It was not retried, because it might then run twice."
-		shown.RetryCommand = o.textToRepeat()
+		shown.RetryCommand = o.TextToRepeat()
 	case "FAILED":
 		shown.Says.Before = describeFailure(o)
-		if o.cancelled() {
+		if o.Cancelled() {
 			shown.State.Icon, shown.State.Kind, shown.State.Word = "s-left", "idle", "Cancelled"
 		}
 	}
-	if update := o.FirmwareStatus; update != nil && !o.cancelled() { // a firmware update reports its own progress, and cannot always be cancelled
-		shown.Says, shown.More, shown.Cancellable = phrase{Before: withLocalTimes(strings.TrimSpace(update.Text+" "+update.Waiting), c)}, "", shown.Cancellable && update.Cancellable
+	if update := o.FirmwareStatus; update != nil && !o.Cancelled() { // a firmware update reports its own progress, and cannot always be cancelled
+		shown.Says, shown.More, shown.Cancellable = web.Phrase{Before: WithLocalTimes(strings.TrimSpace(update.Text+" "+update.Waiting), c)}, "", shown.Cancellable && update.Cancellable
 	}
 	return shown
 }
@@ -96,7 +91,7 @@ func describeLine(l *command.Line) string {
 }
 
 func describeUpdate(u *platform.FirmwareUpdate) string {
-	text := "Update the firmware from " + withoutSecrets(u.URL)
+	text := "Update the firmware from " + WithoutSecrets(u.URL)
 	if name := strings.TrimSpace(u.Name + " " + u.Version); name != "" {
 		text = "Update the firmware to " + name
 	}
@@ -116,30 +111,30 @@ func userNameOf(creator string) string {
 }
 
 // describeWaiting says what a pending operation waits for, and until when.
-func describeWaiting(w *platform.Waiting, c words.Clock) phrase {
+func describeWaiting(w *platform.Waiting, c words.Clock) web.Phrase {
 	if w == nil {
-		return phrase{Before: "Waits."}
+		return web.Phrase{Before: "Waits."}
 	}
 	switch w.Reason {
 	case platform.WaitsForDevice:
 		if w.Until.IsZero() {
-			return phrase{Before: "Waiting for the device to wake up. The wake-up time is unknown."}
+			return web.Phrase{Before: "Waiting for the device to wake up. The wake-up time is unknown."}
 		}
-		return phrase{"Waiting for the device to wake up, about ", c.Moment(w.Until), asTime, "."}
+		return web.Phrase{Before: "Waiting for the device to wake up, about ", At: c.Moment(w.Until), As: web.AsTime, After: "."}
 	case platform.WaitsForTurn:
-		return phrase{Before: "The device is awake, but older operations are sent first."}
+		return web.Phrase{Before: "The device is awake, but older operations are sent first."}
 	case platform.WaitsForFirst:
-		return phrase{Before: "Waiting for the device's first check-in."}
+		return web.Phrase{Before: "Waiting for the device's first check-in."}
 	case platform.WaitsForReturn:
-		return phrase{Before: "Waiting for the device to register again."}
+		return web.Phrase{Before: "Waiting for the device to register again."}
 	case platform.WaitsForAgent:
-		return phrase{Before: "Waiting for the device's agent to pick up the operation."}
+		return web.Phrase{Before: "Waiting for the device's agent to pick up the operation."}
 	case platform.WaitsForCampaign:
-		return phrase{Before: "Held back by its campaign. " + withLocalTimes(w.Text, c)}
+		return web.Phrase{Before: "Held back by its campaign. " + WithLocalTimes(w.Text, c)}
 	case platform.WaitsForResumption:
-		return phrase{Before: "Waiting for the suspended device to be resumed."}
+		return web.Phrase{Before: "Waiting for the suspended device to be resumed."}
 	}
-	return phrase{Before: "About to be sent."}
+	return web.Phrase{Before: "About to be sent."}
 }
 
 var ordinals = [...]string{"", "First", "Second", "Third", "Fourth", "Fifth"}
@@ -153,37 +148,21 @@ func describeQueuePosition(w *platform.Waiting) string {
 	if w.Position < len(ordinals) {
 		return " " + ordinals[w.Position] + " in the queue."
 	}
-	return " " + ordinal(w.Position) + " in the queue."
-}
-
-// ordinal formats a number as 2nd, 11th and so on.
-func ordinal(n int) string {
-	end := "th"
-	if n%100 < 11 || n%100 > 13 {
-		switch n % 10 {
-		case 1:
-			end = "st"
-		case 2:
-			end = "nd"
-		case 3:
-			end = "rd"
-		}
-	}
-	return words.Number(int64(n)) + end
+	return " " + prose.Ordinal(w.Position) + " in the queue."
 }
 
 // describeSuccess sums up a successful operation: its only value, or the number of values. It adds
 // the duration if that is under two minutes.
-func describeSuccess(o *operation) string {
+func describeSuccess(o *Operation) string {
 	text := "Done"
 	count, value := 0, ""
 	for i := range o.Results {
 		for _, raw := range resultValues(&o.Results[i]) {
 			count++
-			value = valueText(raw)
+			value = jsonvalue.ResourceText(raw)
 		}
 	}
-	lines := o.lines()
+	lines := o.Lines()
 	switch {
 	case len(lines) > 0 && lines[0].Verb == command.Discover:
 		text = words.Count(int64(count), "path")
@@ -199,11 +178,11 @@ func describeSuccess(o *operation) string {
 }
 
 // describeFailure explains the first failed line of an operation, or else its failure reason.
-func describeFailure(o *operation) string {
-	lines := o.lines()
-	if o.cancelled() && len(o.Results) > 0 {
+func describeFailure(o *Operation) string {
+	lines := o.Lines()
+	if o.Cancelled() && len(o.Results) > 0 {
 		return "The operation was cancelled." + describeSucceededLines(o, len(lines))
-	} else if o.cancelled() {
+	} else if o.Cancelled() {
 		return "The operation was cancelled before it ran."
 	}
 	for i := range o.Results {
@@ -215,11 +194,11 @@ func describeFailure(o *operation) string {
 			return text
 		}
 	}
-	return failureSentence(o.FailureReason)
+	return prose.FailureSentence(o.FailureReason)
 }
 
 // describeSucceededLines returns a sentence such as " 1 of 2 lines succeeded.", or "" if none did.
-func describeSucceededLines(o *operation, lines int) string {
+func describeSucceededLines(o *Operation, lines int) string {
 	var n int64
 	for i := range o.Results {
 		if o.Results[i].Error == "" {
@@ -233,11 +212,11 @@ func describeSucceededLines(o *operation, lines int) string {
 }
 
 // newLineViews pairs each command line of an operation with its result.
-func newLineViews(o *operation) (list []lineView) {
-	lines := o.lines()
+func newLineViews(o *Operation) (list []LineView) {
+	lines := o.Lines()
 	textLines := strings.Split(o.Command.Result, "\n")
 	for i := range lines {
-		line := lineView{Text: describeLine(&lines[i])}
+		line := LineView{Text: describeLine(&lines[i])}
 		if r := o.result(i); r != nil {
 			line.Code, line.Failed = r.Code, r.Error != ""
 			if line.Failed {
@@ -268,22 +247,38 @@ func resultText(r *client.LineResult, textLines []string, commandCount int) stri
 			return label
 		}
 		if value, has := values[pathOrCode]; has {
-			out = append(out, label+": "+valueText(value))
+			out = append(out, label+": "+jsonvalue.ResourceText(value))
 			delete(values, pathOrCode)
 		}
 	}
 	for _, name := range slices.Sorted(maps.Keys(values)) {
-		out = append(out, strings.TrimSpace(name+" "+valueText(values[name])))
+		out = append(out, strings.TrimSpace(name+" "+jsonvalue.ResourceText(values[name])))
 	}
 	return strings.Join(out, "\n")
 }
 
-// failureSentence capitalizes a failure reason and ends it with a full stop. An empty reason gets a
-// stock sentence.
-func failureSentence(s string) string {
-	if s == "" {
-		return "The operation failed, and no reason was reported."
+// WithoutSecrets removes the login and the query from a URL, because the query may be a signature.
+func WithoutSecrets(address string) string {
+	u, err := url.Parse(address)
+	if err != nil {
+		return address
 	}
-	_, first := utf8.DecodeRuneInString(s)
-	return strings.ToUpper(s[:first]) + strings.TrimSuffix(s[first:], ".") + "."
+	u.User = nil
+	if u.RawQuery != "" {
+		u.RawQuery = "…"
+	}
+	return u.String()
+}
+
+var timeInSentence = regexp.MustCompile(`\d{4}-\d\d-\d\d \d\d:\d\d UTC`)
+
+// WithLocalTimes rewrites the UTC times in a sentence of the API in the user's time zone.
+func WithLocalTimes(sentence string, clock words.Clock) string {
+	return timeInSentence.ReplaceAllStringFunc(sentence, func(text string) string {
+		at, err := time.Parse("2006-01-02 15:04 UTC", text)
+		if err != nil {
+			return text
+		}
+		return clock.Moment(at).Text
+	})
 }

@@ -1,4 +1,4 @@
-package ui
+package operationview
 
 import (
 	"slices"
@@ -9,30 +9,33 @@ import (
 	"dormouse/codec/lwm2m"
 	"dormouse/codec/platform"
 	"dormouse/node/client"
+	"dormouse/node/ui/internal/kit/prose"
+	"dormouse/node/ui/internal/kit/statelook"
+	"dormouse/node/ui/internal/kit/web"
 	"dormouse/node/ui/words"
 )
 
-// rowStatus is the status line in the row of a resource, such as the outcome of the last operation
+// RowStatus is the status line in the row of a resource, such as the outcome of the last operation
 // on it.
-type rowStatus struct {
+type RowStatus struct {
 	Icon, Kind string
-	Says       phrase
+	Says       web.Phrase
 }
 
 // rowStatusLifetime is how long a row shows the outcome of an operation.
 const rowStatusLifetime = 24 * time.Hour
 
-// rowStatusAt returns the status of the newest operation that concerns a path, or nil if there is
+// RowStatusAt returns the status of the newest operation that concerns a path, or nil if there is
 // nothing to show. So a later operation hides an earlier failure.
-func rowStatusAt(operations []operation, at lwm2m.Path, c words.Clock) *rowStatus {
-	var newest *operation
+func RowStatusAt(operations []Operation, at lwm2m.Path, c words.Clock) *RowStatus {
+	var newest *Operation
 	line := 0
 	for i := range operations {
 		o := &operations[i]
 		if newest != nil && !o.Created.After(newest.Created) {
 			continue
 		}
-		for k, l := range o.lines() {
+		for k, l := range o.Lines() {
 			if concernsPath(&l, at) {
 				newest, line = o, k
 				break
@@ -42,7 +45,7 @@ func rowStatusAt(operations []operation, at lwm2m.Path, c words.Clock) *rowStatu
 	if newest == nil {
 		return nil
 	}
-	return newRowStatus(newest, line, c)
+	return NewRowStatus(newest, line, c)
 }
 
 // concernsPath reports whether a command line names the path, or an instance of that resource. A
@@ -62,41 +65,41 @@ var verbPhrases = map[command.Verb][2]string{
 	command.Create: {"will get an instance", "got an instance"}, command.Discover: {"will be discovered", ""},
 }
 
-// newRowStatus describes how one line of an operation stands. It returns nil if there is nothing to
+// NewRowStatus describes how one line of an operation stands. It returns nil if there is nothing to
 // show, as for a cancelled operation or an old result.
-func newRowStatus(o *operation, line int, c words.Clock) *rowStatus {
-	l := &o.lines()[line]
-	state := operationStates[o.stateKey()]
-	status := &rowStatus{Icon: state.Icon, Kind: state.Kind}
+func NewRowStatus(o *Operation, line int, c words.Clock) *RowStatus {
+	l := &o.Lines()[line]
+	state := statelook.Operations[o.StateKey()]
+	status := &RowStatus{Icon: state.Icon, Kind: state.Kind}
 	whileWaiting, afterSuccess := verbPhrases[l.Verb][0], verbPhrases[l.Verb][1]
 	if r := o.result(line); r != nil { // this line has ended, even if later ones have not
 		switch {
 		case c.Now.Sub(o.Updated) > rowStatusLifetime:
 			return nil
-		case r.Error != "" && o.stateKey() != "unknown":
-			status.Icon, status.Kind = operationStates["FAILED"].Icon, operationStates["FAILED"].Kind
+		case r.Error != "" && o.StateKey() != "unknown":
+			status.Icon, status.Kind = statelook.Operations["FAILED"].Icon, statelook.Operations["FAILED"].Kind
 			status.Says.Before = shortFailure(r, l)
 			return status
 		case r.Error == "" && afterSuccess != "":
-			status.Icon, status.Kind = operationStates["SUCCESSFUL"].Icon, operationStates["SUCCESSFUL"].Kind
-			status.Says = phrase{afterSuccess + " ", c.Moment(o.Updated), asTime, ""}
+			status.Icon, status.Kind = statelook.Operations["SUCCESSFUL"].Icon, statelook.Operations["SUCCESSFUL"].Kind
+			status.Says = web.Phrase{Before: afterSuccess + " ", At: c.Moment(o.Updated), As: web.AsTime}
 			return status
 		case r.Error == "":
 			return nil
 		}
 	}
-	switch o.stateKey() {
+	switch o.StateKey() {
 	case "PENDING":
 		status.Says = describePending(whileWaiting+valueToWrite(l), o.Waiting, c)
 	case "EXECUTING":
-		status.Says = phrase{"sent ", c.Moment(o.Updated), asSince, ""}
+		status.Says = web.Phrase{Before: "sent ", At: c.Moment(o.Updated), As: web.AsSince}
 	case "unknown":
 		status.Says.Before = "sent, but no response"
 	case "FAILED":
-		if o.cancelled() {
+		if o.Cancelled() {
 			return nil
 		}
-		status.Says.Before = failureSentence(o.FailureReason)
+		status.Says.Before = prose.FailureSentence(o.FailureReason)
 	default:
 		return nil
 	}
@@ -117,14 +120,14 @@ func valueToWrite(l *command.Line) string {
 
 // describePending adds to a phrase when the operation will run, as in "will be read about 14:32,
 // 2nd in line".
-func describePending(what string, w *platform.Waiting, c words.Clock) phrase {
-	p := phrase{Before: what}
+func describePending(what string, w *platform.Waiting, c words.Clock) web.Phrase {
+	p := web.Phrase{Before: what}
 	switch {
 	case w == nil:
 	case w.Reason == platform.WaitsForStart:
 		p.Before += " now"
 	case w.Reason == platform.WaitsForDevice && !w.Until.IsZero():
-		p = phrase{what + " about ", c.Moment(w.Until), asTime, ""}
+		p = web.Phrase{Before: what + " about ", At: c.Moment(w.Until), As: web.AsTime}
 	case w.Reason == platform.WaitsForDevice:
 		p.Before += " when the device wakes up"
 	case w.Reason == platform.WaitsForCampaign:
@@ -133,7 +136,7 @@ func describePending(what string, w *platform.Waiting, c words.Clock) phrase {
 		p.Before += " when the device connects"
 	}
 	if w != nil && w.Position > 1 {
-		p.After = ", " + ordinal(w.Position) + " in the queue"
+		p.After = ", " + prose.Ordinal(w.Position) + " in the queue"
 	}
 	return p
 }

@@ -1,51 +1,52 @@
-package ui
+package packagerepo
 
 import (
 	"strings"
 
 	"dormouse/codec/platform"
+	"dormouse/node/ui/internal/kit/web"
 )
 
-// repository is the firmware repository or the software repository. Both have the same pages.
-type repository struct {
+// Repository is the firmware repository or the software repository. Both have the same pages.
+type Repository struct {
 	Noun, Title              string // "firmware" and "Firmware"; the noun also begins the addresses of its pages
-	packageType, versionType string
+	PackageType, VersionType string
 }
 
 var (
-	firmwareRepository = repository{"firmware", "Firmware", platform.PackageType, platform.VersionType}
-	softwareRepository = repository{"software", "Software", platform.SoftwarePackageType, platform.SoftwareVersionType}
-	repositories       = []repository{firmwareRepository, softwareRepository}
+	Firmware = Repository{"firmware", "Firmware", platform.PackageType, platform.VersionType}
+	Software = Repository{"software", "Software", platform.SoftwarePackageType, platform.SoftwareVersionType}
+	All      = []Repository{Firmware, Software}
 )
 
-// repository returns the one to which the requested page belongs.
-func (v *visit) repository() repository {
-	if strings.HasPrefix(v.URL.Path, softwareRepository.Address()) {
-		return softwareRepository
+// Requested returns the one to which the requested page belongs.
+func Requested(v *web.Visit) Repository {
+	if strings.HasPrefix(v.URL.Path, Software.Address()) {
+		return Software
 	}
-	return firmwareRepository
+	return Firmware
 }
 
 // Address is that of the list of packages.
-func (r repository) Address() string { return Root + r.Noun }
+func (r Repository) Address() string { return web.Root + r.Noun }
 
 // IsFirmware reports whether this is the firmware repository. Only its versions can be counted among devices.
-func (r repository) IsFirmware() bool { return r == firmwareRepository }
+func (r Repository) IsFirmware() bool { return r == Firmware }
 
-func (r repository) packageAddress(id string) string { return r.Address() + "/packages/" + id }
+func (r Repository) PackageAddress(id string) string { return r.Address() + "/packages/" + id }
 
-// listPackages returns all packages of a repository. Their versions lack File and Updates.
-func (v *visit) listPackages(r repository) (*platform.FirmwarePackages, error) {
+// ListPackages returns all packages of a repository. Their versions lack File and Updates.
+func ListPackages(v *web.Visit, r Repository) (*platform.FirmwarePackages, error) {
 	if r.IsFirmware() {
-		return v.api().FirmwarePackages(v.Context(), "")
+		return v.API().FirmwarePackages(v.Context(), "")
 	}
-	return v.api().SoftwarePackages(v.Context(), "")
+	return v.API().SoftwarePackages(v.Context(), "")
 }
 
-// requestedPackage returns the package that the URL names, in full.
-func (v *visit) requestedPackage() (*platform.FirmwarePackage, error) {
-	if v.repository().IsFirmware() {
-		return v.api().FirmwarePackage(v.Context(), v.PathValue("package"))
+// RequestedPackage returns the package that the URL names, in full.
+func RequestedPackage(v *web.Visit) (*platform.FirmwarePackage, error) {
+	if Requested(v).IsFirmware() {
+		return v.API().FirmwarePackage(v.Context(), v.PathValue("package"))
 	}
-	return v.api().SoftwarePackage(v.Context(), v.PathValue("package"))
+	return v.API().SoftwarePackage(v.Context(), v.PathValue("package"))
 }

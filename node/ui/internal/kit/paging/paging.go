@@ -1,22 +1,24 @@
-package ui
+package paging
 
 import (
 	"maps"
 	"net/url"
 	"strconv"
+
+	"dormouse/node/ui/internal/kit/web"
 )
 
-// listPager holds the links to the first and the next page of a list. The template "list-pager"
+// Pager holds the links to the first and the next page of a list. The template "list-pager"
 // shows them.
-type listPager struct{ First, Next string }
+type Pager struct{ First, Next string }
 
-// getPagedList reads the page of a list that the URL parameter "after" selects, and returns the
+// Load reads the page of a list that the URL parameter "after" selects, and returns the
 // links to the first and the next page.
-func getPagedList[T any](v *visit, path string, query url.Values, list string) (items []T, p listPager, err error) {
+func Load[T any](v *web.Visit, path string, query url.Values, list string) (items []T, p Pager, err error) {
 	pageQuery := v.URL.Query()
-	apiQuery := url.Values{"pageSize": {strconv.Itoa(pageSize)}, "cursor": pageQuery["after"]}
+	apiQuery := url.Values{"pageSize": {strconv.Itoa(PageSize)}, "cursor": pageQuery["after"]}
 	maps.Copy(apiQuery, query)
-	items, cursor, err := getListPage[T](v, path, list, apiQuery)
+	items, cursor, err := web.GetListPage[T](v, path, list, apiQuery)
 	pageQuery.Del("saved")
 	if pageQuery.Has("after") {
 		pageQuery.Del("after")
@@ -28,3 +30,9 @@ func getPagedList[T any](v *visit, path string, query url.Values, list string) (
 	}
 	return items, p, err
 }
+
+// RowsPerList is the page size of the lists of operations, alarms and messages.
+const RowsPerList = 50
+
+// PageSize is the number of rows on a page of most lists.
+const PageSize = 50

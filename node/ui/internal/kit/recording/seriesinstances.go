@@ -1,4 +1,4 @@
-package ui
+package recording
 
 import (
 	"regexp"
@@ -12,24 +12,24 @@ import (
 // sourceOfInstance returns the source of a series whose name contains an instance ID, such as
 // heat.T_1, or heat.T1 for the mapping heat.T{instance}. It returns false if no mapping gives that
 // name.
-func (s *seriesSources) sourceOfInstance(series string) (seriesSource, bool) {
+func (s *SeriesSources) sourceOfInstance(series string) (SeriesSource, bool) {
 	for _, t := range s.types {
 		for _, r := range t.Resources {
-			if !r.isMeasured() {
+			if !r.IsMeasured() {
 				continue
 			}
 			instance, resourceInstance, is := parseInstanceSeries(series, r.Mapping.Measurement.Series, t.Object, r.ID)
 			if !is {
 				continue
 			}
-			source := seriesSource{t.title(&r) + " " + instance, "/" + strconv.Itoa(t.Object) + "/" + instance + "/" + strconv.Itoa(r.ID), resourceOrder(t.Object, r.ID)}
+			source := SeriesSource{t.Title(&r) + " " + instance, "/" + strconv.Itoa(t.Object) + "/" + instance + "/" + strconv.Itoa(r.ID), resourceOrder(t.Object, r.ID)}
 			if resourceInstance != "" {
-				source.name, source.path = source.name+"/"+resourceInstance, source.path+"/"+resourceInstance
+				source.Name, source.Path = source.Name+"/"+resourceInstance, source.Path+"/"+resourceInstance
 			}
 			return source, true
 		}
 	}
-	return seriesSource{}, false
+	return SeriesSource{}, false
 }
 
 var instanceIDs = regexp.MustCompile(`^(\d+)(?:_(\d+))?$`)
@@ -58,25 +58,25 @@ func parseInstanceSeries(series, mapped string, object, resource int) (instance,
 	return ids[1], ids[2], true
 }
 
-// excludeNamedInstances corrects the paths shown for series without an instance ID in their name.
+// ExcludeNamedInstances corrects the paths shown for series without an instance ID in their name.
 // It removes from them each instance that has a series of its own in the list.
-func (s *seriesSources) excludeNamedInstances(series []string) {
+func (s *SeriesSources) ExcludeNamedInstances(series []string) {
 	hasOwnSeries := map[string]bool{}
 	for _, name := range series {
-		if _, plain := s.known[name]; !plain {
-			hasOwnSeries[s.sourceOf(name).path] = true
+		if _, plain := s.Known[name]; !plain {
+			hasOwnSeries[s.SourceOf(name).Path] = true
 		}
 	}
 	for _, t := range s.types {
-		all := t.instances
+		all := t.Instances
 		for _, r := range t.Resources {
-			if !r.isMeasured() {
+			if !r.IsMeasured() {
 				continue
 			}
-			t.instances = slices.DeleteFunc(slices.Clone(all), func(path string) bool { return hasOwnSeries[path+"/"+strconv.Itoa(r.ID)] })
-			if source := s.known[r.Mapping.Measurement.Series]; source.order == resourceOrder(t.Object, r.ID) && len(t.instances) > 0 {
-				source.path = t.path(&r)
-				s.known[r.Mapping.Measurement.Series] = source
+			t.Instances = slices.DeleteFunc(slices.Clone(all), func(path string) bool { return hasOwnSeries[path+"/"+strconv.Itoa(r.ID)] })
+			if source := s.Known[r.Mapping.Measurement.Series]; source.Order == resourceOrder(t.Object, r.ID) && len(t.Instances) > 0 {
+				source.Path = t.Path(&r)
+				s.Known[r.Mapping.Measurement.Series] = source
 			}
 		}
 	}

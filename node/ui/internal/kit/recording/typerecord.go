@@ -1,4 +1,4 @@
-package ui
+package recording
 
 import (
 	"net/http"
@@ -11,37 +11,41 @@ import (
 	"dormouse/codec/lwm2m"
 	"dormouse/internal/omameter"
 	"dormouse/node/internal/devicedata/suggest"
+	"dormouse/node/ui/internal/kit/objectmodel"
+	"dormouse/node/ui/internal/kit/pageurl"
+	"dormouse/node/ui/internal/kit/typeinfo"
+	"dormouse/node/ui/internal/kit/web"
 )
 
 // registryObjects is the API's list of the built-in registry, which never changes.
 var registryObjects = sync.OnceValue(suggest.Registry)
 
-// recordOffer is a button that records an object of the registry.
-type recordOffer struct {
+// RecordOffer is a button that records an object of the registry.
+type RecordOffer struct {
 	Object        int
 	Name, Records string // Records names the resources, and is "" if there are none
 }
 
-func newRecordOffer(o *suggest.RegistryObject) recordOffer {
-	return recordOffer{int(o.ObjectID), o.Name, strings.Join(o.Records, ", ")}
+func newRecordOffer(o *suggest.RegistryObject) RecordOffer {
+	return RecordOffer{int(o.ObjectID), o.Name, strings.Join(o.Records, ", ")}
 }
 
-// offerGroup is a part of the registry under one heading.
-type offerGroup struct {
+// OfferGroup is a part of the registry under one heading.
+type OfferGroup struct {
 	Name   string
-	Offers []recordOffer
+	Offers []RecordOffer
 }
 
-// The registry has the objects of the LwM2M specifications below firstApplicationObject.
-const firstApplicationObject = 500
+// The registry has the objects of the LwM2M specifications below FirstApplicationObject.
+const FirstApplicationObject = 500
 
-// registryOffers returns a button for each object of the registry, in groups by their IDs.
-var registryOffers = sync.OnceValue(func() []offerGroup {
-	groups := []offerGroup{{Name: "Sensors and actuators"}, {Name: "Meters, buildings and cities"}, {Name: "The device itself"}, {Name: "Lighting control and radio diagnostics"}}
+// RegistryOffers returns a button for each object of the registry, in groups by their IDs.
+var RegistryOffers = sync.OnceValue(func() []OfferGroup {
+	groups := []OfferGroup{{Name: "Sensors and actuators"}, {Name: "Meters, buildings and cities"}, {Name: "The device itself"}, {Name: "Lighting control and radio diagnostics"}}
 	for _, o := range registryObjects() {
 		group := 1
 		switch id := o.ObjectID; {
-		case id < firstApplicationObject:
+		case id < FirstApplicationObject:
 			group = 2
 		case id >= 3200 && id <= 3350:
 			group = 0
@@ -53,14 +57,14 @@ var registryOffers = sync.OnceValue(func() []offerGroup {
 	return groups
 })
 
-// record has the API store the suggested mappings of an object. version may be "".
-func (v *visit) record(object, version string, dryRun bool) (*suggest.RecordedType, error) {
-	query := nonEmptyQuery("dryRun", strconv.FormatBool(dryRun), "version", version)
+// Record has the API store the suggested mappings of an object. version may be "".
+func Record(v *web.Visit, object, version string, dryRun bool) (*suggest.RecordedType, error) {
+	query := web.NonEmptyQuery("dryRun", strconv.FormatBool(dryRun), "version", version)
 	if _, err := strconv.ParseUint(object, 10, 16); err != nil {
-		return nil, invalidInput("“%s” is not a valid object ID. Enter a number such as 3303.", object)
+		return nil, web.InvalidInput("“%s” is not a valid object ID. Enter a number such as 3303.", object)
 	}
 	var result suggest.Recorded
-	if err := v.do(http.MethodPost, suggest.RecordPath(object)+"?"+query.Encode(), nil, &result); err != nil {
+	if err := v.Do(http.MethodPost, suggest.RecordPath(object)+"?"+query.Encode(), nil, &result); err != nil {
 		return nil, err
 	}
 	return &result.Types[len(result.Types)-1], nil
@@ -75,15 +79,15 @@ func recordedAddress(t *suggest.RecordedType) string {
 			added = append(added, strconv.Itoa(int(r.ID)))
 		}
 	}
-	return typeAddress(int(t.ObjectID), t.Version) + "?recorded=" + strings.Join(added, ",")
+	return pageurl.DeviceType(int(t.ObjectID), t.Version) + "?recorded=" + strings.Join(added, ",")
 }
 
-// recordedNote says what the click did that has led to the page of a type, or returns "".
-func (v *visit) recordedNote() string {
-	if !v.URL.Query().Has("recorded") || !v.can(access.ProtocolWrite) {
+// RecordedNote says what the click did that has led to the page of a type, or returns "".
+func RecordedNote(v *web.Visit) string {
+	if !v.URL.Query().Has("recorded") || !v.Can(access.ProtocolWrite) {
 		return ""
 	}
-	t, err := v.record(v.PathValue("object"), v.PathValue("version"), true)
+	t, err := Record(v, v.PathValue("object"), v.PathValue("version"), true)
 	if err != nil {
 		return "" // the table shows the mappings all the same
 	}
@@ -95,90 +99,90 @@ func (v *visit) recordedNote() string {
 	return t.Describe()
 }
 
-// recordFromRegistry is the action of a button on the list of types.
-func recordFromRegistry(v *visit) (string, error) {
-	t, err := v.record(v.PostFormValue("object"), "", false)
+// RecordFromRegistry is the action of a button on the list of types.
+func RecordFromRegistry(v *web.Visit) (string, error) {
+	t, err := Record(v, v.PostFormValue("object"), "", false)
 	if err != nil {
 		return "", err
 	}
 	return recordedAddress(t), nil
 }
 
-// recordOfDevice records an object in the version that the page's device has. It leads to the
+// RecordOfDevice records an object in the version that the page's device has. It leads to the
 // device's charts, or to the type if no chart will come.
-func recordOfDevice(v *visit) (string, error) {
-	device, object := v.PathValue("id"), atoiOrZero(v.PostFormValue("object"))
-	found, err := v.deviceObjects(device, object)
+func RecordOfDevice(v *web.Visit) (string, error) {
+	device, object := v.PathValue("id"), web.AtoiOrZero(v.PostFormValue("object"))
+	found, err := objectmodel.LoadObjects(v, device, object)
 	if err != nil {
 		return "", err
 	}
-	i := slices.IndexFunc(found.Objects, func(o deviceObject) bool { return strconv.Itoa(o.ObjectID) == v.PostFormValue("object") })
+	i := slices.IndexFunc(found.Objects, func(o objectmodel.DeviceObject) bool { return strconv.Itoa(o.ObjectID) == v.PostFormValue("object") })
 	if i < 0 {
-		return "", invalidInput("The device has no object %s.", v.PostFormValue("object"))
+		return "", web.InvalidInput("The device has no object %s.", v.PostFormValue("object"))
 	}
-	t, err := v.record(strconv.Itoa(object), found.Objects[i].Version, false)
+	t, err := Record(v, strconv.Itoa(object), found.Objects[i].Version, false)
 	if err != nil {
 		return "", err
 	}
-	if !v.can(access.DataRead) || !slices.ContainsFunc(t.Resources, func(r suggest.RecordedResource) bool { return r.Series != "" || r.Decoder != "" }) {
+	if !v.Can(access.DataRead) || !slices.ContainsFunc(t.Resources, func(r suggest.RecordedResource) bool { return r.Series != "" || r.Decoder != "" }) {
 		return recordedAddress(t), nil
 	}
-	return deviceAddress(device, "measurements"), nil
+	return pageurl.Device(device, "measurements"), nil
 }
 
-// recordOffers returns a button for each object of the device that has numbers to record, and no
+// RecordOffers returns a button for each object of the device that has numbers to record, and no
 // measurement yet. What the device is for comes first.
-func (s *seriesSources) recordOffers() (offers []recordOffer) {
+func (s *SeriesSources) RecordOffers() (offers []RecordOffer) {
 	for _, o := range registryObjects() {
 		id := int(o.ObjectID)
-		unrecorded := slices.Contains(s.unknown, id) || slices.ContainsFunc(s.types, func(t objectType) bool {
-			return t.Object == id && len(t.instances) > 0 && !slices.ContainsFunc(t.Resources, t.isRecorded)
+		unrecorded := slices.Contains(s.unknown, id) || slices.ContainsFunc(s.types, func(t typeinfo.ObjectType) bool {
+			return t.Object == id && len(t.Instances) > 0 && !slices.ContainsFunc(t.Resources, t.IsRecorded)
 		})
 		if unrecorded && len(o.Records) > 0 {
 			offers = append(offers, newRecordOffer(&o))
 		}
 	}
-	core := slices.IndexFunc(offers, func(o recordOffer) bool { return o.Object >= firstApplicationObject })
+	core := slices.IndexFunc(offers, func(o RecordOffer) bool { return o.Object >= FirstApplicationObject })
 	return slices.Concat(offers[max(core, 0):], offers[:max(core, 0)])
 }
 
-// undefinedObjects returns the device's objects that neither a type nor the registry defines.
-func (s *seriesSources) undefinedObjects() []int {
+// UndefinedObjects returns the device's objects that neither a type nor the registry defines.
+func (s *SeriesSources) UndefinedObjects() []int {
 	return slices.DeleteFunc(slices.Clone(s.unknown), func(id int) bool {
 		return slices.ContainsFunc(registryObjects(), func(o suggest.RegistryObject) bool { return int(o.ObjectID) == id })
 	})
 }
 
-// withoutValues returns the device's objects that are observed for measurements, and have
+// WithoutValues returns the device's objects that are observed for measurements, and have
 // none of the given series yet.
-func (s *seriesSources) withoutValues(series []string) (types []objectType) {
+func (s *SeriesSources) WithoutValues(series []string) (types []typeinfo.ObjectType) {
 	for _, t := range s.types {
-		observed := slices.ContainsFunc(t.Resources, func(r typeResource) bool { return r.isMeasured() && r.Mapping.Observe })
+		observed := slices.ContainsFunc(t.Resources, func(r typeinfo.TypeResource) bool { return r.IsMeasured() && r.Mapping.Observe })
 		if t.Object == omameter.IntervalDelivery || omameter.HasIntervals(uint16(t.Object)) { // any series may be the decoder's
-			observed = observed || len(series) == 0 && slices.ContainsFunc(t.Resources, t.isRecorded)
+			observed = observed || len(series) == 0 && slices.ContainsFunc(t.Resources, t.IsRecorded)
 		}
 		reported := slices.ContainsFunc(series, func(name string) bool {
-			return strings.HasPrefix(s.sourceOf(name).path, "/"+strconv.Itoa(t.Object)+"/")
+			return strings.HasPrefix(s.SourceOf(name).Path, "/"+strconv.Itoa(t.Object)+"/")
 		})
-		if observed && !reported && len(t.instances) > 0 {
+		if observed && !reported && len(t.Instances) > 0 {
 			types = append(types, t)
 		}
 	}
 	return types
 }
 
-// splitAwaited returns the names of the objects whose measurements may still come, and the measured
+// SplitAwaited returns the names of the objects whose measurements may still come, and the measured
 // resources that cannot be observed.
-func splitAwaited(types []objectType, observed []autoObserved) (names []string, failed []autoObserved) {
+func SplitAwaited(types []typeinfo.ObjectType, observed []objectmodel.AutoObserved) (names []string, failed []objectmodel.AutoObserved) {
 	for _, t := range types {
-		measured := slices.DeleteFunc(slices.Clone(observed), func(a autoObserved) bool {
+		measured := slices.DeleteFunc(slices.Clone(observed), func(a objectmodel.AutoObserved) bool {
 			p, err := lwm2m.ParsePath(a.Path)
 			return err != nil || int(p.Object()) != t.Object ||
-				!slices.ContainsFunc(t.Resources, func(r typeResource) bool {
-					return r.ID == int(p.Resource()) && (r.isMeasured() || t.isRecorded(r))
+				!slices.ContainsFunc(t.Resources, func(r typeinfo.TypeResource) bool {
+					return r.ID == int(p.Resource()) && (r.IsMeasured() || t.IsRecorded(r))
 				})
 		})
-		refused := slices.DeleteFunc(slices.Clone(measured), func(a autoObserved) bool { return !a.failed() })
+		refused := slices.DeleteFunc(slices.Clone(measured), func(a objectmodel.AutoObserved) bool { return !a.Failed() })
 		if len(measured) == 0 || len(refused) < len(measured) {
 			names = append(names, t.Name)
 		}

@@ -1,14 +1,14 @@
-package ui
+package statelook
 
-// state is how pages show the state of a device, a node or an operation: an icon, a colour and a
+// Look is how pages show the state of a device, a node or an operation: an icon, a colour and a
 // word.
-type state struct {
+type Look struct {
 	Icon, Kind, Word string
 	Means            string // a longer explanation
 }
 
-// deviceStates holds the look of each device state, by its name in the API.
-var deviceStates = map[string]state{
+// Devices holds the look of each device state, by its name in the API.
+var Devices = map[string]Look{
 	"awake":     {"s-awake", "ok", "Awake", "The device is reachable, and commands are sent immediately"},
 	"alwaysOn":  {"s-on", "ok", "Always on", "The device does not sleep, and accepts commands at any time"},
 	"asleep":    {"s-asleep", "sleep", "Asleep", "The device is sleeping as expected. Operations wait for its next check-in"},
@@ -19,16 +19,16 @@ var deviceStates = map[string]state{
 	"signedOff": {"s-left", "idle", "Signed off", "The device has deregistered"},
 }
 
-// refusedState takes the place of a state that promises a check-in, for a device that does not get in.
-var refusedState = state{"s-failed", "bad", "Refused", "The server rejects the device's attempts to connect"}
+// Refused takes the place of a state that promises a check-in, for a device that does not get in.
+var Refused = Look{"s-failed", "bad", "Refused", "The server rejects the device's attempts to connect"}
 
-// deviceStateOrder is the order in which pages list the states. Those that need attention come
+// DeviceOrder is the order in which pages list the states. Those that need attention come
 // first.
-var deviceStateOrder = []string{"late", "lost", "awake", "asleep", "alwaysOn", "neverSeen", "suspended", "signedOff"}
+var DeviceOrder = []string{"late", "lost", "awake", "asleep", "alwaysOn", "neverSeen", "suspended", "signedOff"}
 
-// operationStates holds the look of each operation status. "unknown" stands for a FAILED operation
+// Operations holds the look of each operation status. "unknown" stands for a FAILED operation
 // that the device may have carried out.
-var operationStates = map[string]state{
+var Operations = map[string]Look{
 	"PENDING":    {"s-wait", "sleep", "Waits", "Waiting for the device to wake up or for earlier operations. Shows the expected time"},
 	"EXECUTING":  {"s-sent", "ok", "Sent", "Sent to the device, no response yet"},
 	"SUCCESSFUL": {"s-done", "ok", "Done", "The device responded. Shows the value and the response time"},
@@ -36,4 +36,22 @@ var operationStates = map[string]state{
 	"unknown":    {"s-unknown", "late", "Unknown", "Sent, but the device did not respond. Retried only if you request it"},
 }
 
-var operationStateOrder = []string{"PENDING", "EXECUTING", "SUCCESSFUL", "FAILED", "unknown"}
+var OperationOrder = []string{"PENDING", "EXECUTING", "SUCCESSFUL", "FAILED", "unknown"}
+
+// Severities holds the look of each alarm severity.
+var Severities = map[string]Look{
+	"CRITICAL": {Icon: "s-failed", Kind: "bad", Word: "Critical"}, "MAJOR": {Icon: "s-late", Kind: "late", Word: "Major"},
+	"MINOR": {Icon: "s-unknown", Kind: "late", Word: "Minor"}, "WARNING": {Icon: "s-note", Kind: "idle", Word: "Warning"},
+}
+
+// IsInTime reports a state which tells that all is well.
+func IsInTime(state string) bool { return state == "asleep" || state == "awake" || state == "alwaysOn" }
+
+var SeverityOrder = []string{"CRITICAL", "MAJOR", "MINOR", "WARNING"}
+
+// StateCount is the number of devices in one state.
+type StateCount struct {
+	Look
+	Count   string
+	Address string // link to the same view with only these devices
+}

@@ -1,4 +1,4 @@
-package ui
+package timerange
 
 import (
 	"math"
@@ -8,11 +8,12 @@ import (
 
 	"dormouse/codec/series"
 	"dormouse/node/ui/chart"
+	"dormouse/node/ui/internal/kit/web"
 	"dormouse/node/ui/words"
 )
 
-// timeAxis is the labels below a chart.
-type timeAxis struct {
+// Axis is the labels below a chart.
+type Axis struct {
 	Ticks   []timeTick
 	EndsNow bool
 }
@@ -30,15 +31,15 @@ const maxTicks = 9
 // tickIntervals are tried in this order.
 var tickIntervals = strings.Fields("1s 2s 5s 10s 15s 30s 1m 2m 5m 10m 15m 30m 1h 2h 3h 6h 12h 1d 2d 4d 1w 2w 1M 2M 3M 6M 1y 2y 5y 10y 20y 50y")
 
-// newTimeAxis labels a range at round times of the user's zone.
-func newTimeAxis(span timeRange, c words.Clock) timeAxis {
-	axis := timeAxis{EndsNow: span.Open}
+// NewAxis labels a range at round times of the user's zone.
+func NewAxis(span Range, c words.Clock) Axis {
+	axis := Axis{EndsNow: span.Open}
 	// Beyond these positions a label would run into "Now" or over the edge.
 	lastOfWide, lastOfNarrow := 97.0, 93.0
 	if span.Open {
 		lastOfWide, lastOfNarrow = 91, 80
 	}
-	times, interval := roundTimes(span, zoneOf(c))
+	times, interval := roundTimes(span, web.ZoneOf(c))
 	for i, t := range times {
 		x := math.Round(chart.Window{From: span.From, To: span.To}.X(t)/chart.Width*1000) / 10
 		if unit := secondsOfUnit[interval.Unit]; unit > 0 { // a narrow chart keeps midnight and the rounder times
@@ -55,7 +56,7 @@ func newTimeAxis(span timeRange, c words.Clock) timeAxis {
 var secondsOfUnit = map[byte]int{'s': 1, 'm': 60, 'h': 3600}
 
 // roundTimes returns the starts of the shortest interval that has at most maxTicks in a range.
-func roundTimes(span timeRange, zone *time.Location) (times []time.Time, interval series.Interval) {
+func roundTimes(span Range, zone *time.Location) (times []time.Time, interval series.Interval) {
 	for _, name := range tickIntervals {
 		interval, _ = series.ParseInterval(name) // the names are valid
 		times = nil

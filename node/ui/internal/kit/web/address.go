@@ -1,18 +1,19 @@
-package ui
+package web
 
 import (
 	"net/url"
 	"slices"
+	"strconv"
 	"strings"
 )
 
-// withQuery appends a query to a path, unless the query is empty.
-func withQuery(path string, query url.Values) string {
+// WithQuery appends a query to a path, unless the query is empty.
+func WithQuery(path string, query url.Values) string {
 	return strings.TrimSuffix(path+"?"+query.Encode(), "?")
 }
 
-// nonEmptyQuery builds a query from pairs of name and value, without the empty values.
-func nonEmptyQuery(pairs ...string) url.Values {
+// NonEmptyQuery builds a query from pairs of name and value, without the empty values.
+func NonEmptyQuery(pairs ...string) url.Values {
 	query := url.Values{}
 	for pair := range slices.Chunk(pairs, 2) {
 		if pair[1] != "" {
@@ -22,9 +23,9 @@ func nonEmptyQuery(pairs ...string) url.Values {
 	return query
 }
 
-// addressWith returns the page's URL with changed parameters, given as pairs of name and value. An
+// AddressWith returns the page's URL with changed parameters, given as pairs of name and value. An
 // empty value removes the parameter.
-func (v *visit) addressWith(pairs ...string) string {
+func (v *Visit) AddressWith(pairs ...string) string {
 	q := v.URL.Query()
 	for pair := range slices.Chunk(pairs, 2) {
 		if name, value := pair[0], pair[1]; value == "" {
@@ -34,4 +35,10 @@ func (v *visit) addressWith(pairs ...string) string {
 		}
 	}
 	return (&url.URL{Path: v.URL.Path, RawQuery: q.Encode()}).RequestURI()
+}
+
+// AtoiOrZero parses a number, and returns 0 if the text is none.
+func AtoiOrZero(text string) int {
+	n, _ := strconv.Atoi(text)
+	return n
 }

@@ -1,4 +1,4 @@
-package ui
+package web
 
 import (
 	"bytes"
@@ -15,46 +15,46 @@ import (
 	"dormouse/node/client"
 )
 
-// pageError is an error that a page shows to the user. It comes from the API or from the page
+// Error is an error that a page shows to the user. It comes from the API or from the page
 // itself.
-type pageError = client.Error
+type Error = client.Error
 
-// asPageError converts any error into one with an HTTP status and a message for the user.
-func asPageError(err error) *pageError {
-	if f, ok := errors.AsType[*pageError](err); ok {
+// AsError converts any error into one with an HTTP status and a message for the user.
+func AsError(err error) *Error {
+	if f, ok := errors.AsType[*Error](err); ok {
 		return f
 	}
 	judged, message := backend.Judge(err)
 	seconds, _ := strconv.Atoi(judged.Retry)
-	return &pageError{Status: judged.Status, Message: message, RetryAfter: time.Duration(seconds) * time.Second}
+	return &Error{Status: judged.Status, Message: message, RetryAfter: time.Duration(seconds) * time.Second}
 }
 
-// isNotFound reports whether err has the status 404.
-func isNotFound(err error) bool { return client.StatusCode(err) == http.StatusNotFound }
+// IsNotFound reports whether err has the status 404.
+func IsNotFound(err error) bool { return client.StatusCode(err) == http.StatusNotFound }
 
-// api returns a client that calls the API inside the process. Its calls need v.Context(), which
+// API returns a client that calls the API inside the process. Its calls need v.Context(), which
 // carries the signed-in user.
-func (v *visit) api() *client.Client {
-	c, err := client.New(client.Config{URL: "http://in-process", Transport: inProcessTransport{v.site.API, v.Request}})
+func (v *Visit) API() *client.Client {
+	c, err := client.New(client.Config{URL: "http://in-process", Transport: inProcessTransport{v.Site.API, v.Request}})
 	if err != nil {
 		panic(err) // the URL is valid
 	}
 	return c
 }
 
-// get decodes the API's answer to a GET into result, which may be nil.
-func (v *visit) get(path string, query url.Values, result any) error {
-	return ignoreWrongTypes(v.api().Get(v.Context(), path, query, result))
+// Get decodes the API's answer to a GET into result, which may be nil.
+func (v *Visit) Get(path string, query url.Values, result any) error {
+	return IgnoreWrongTypes(v.API().Get(v.Context(), path, query, result))
 }
 
-// do sends body to the API as JSON, and decodes the answer into result. Either may be nil.
-func (v *visit) do(method, path string, body, result any) error {
-	return ignoreWrongTypes(v.api().Do(v.Context(), method, path, body, result))
+// Do sends body to the API as JSON, and decodes the answer into result. Either may be nil.
+func (v *Visit) Do(method, path string, body, result any) error {
+	return IgnoreWrongTypes(v.API().Do(v.Context(), method, path, body, result))
 }
 
-// post streams a body of the given content type to the API, and decodes the answer into result.
-func (v *visit) post(path, contentType string, body io.Reader, result any) error {
-	response, err := v.api().Send(v.Context(), http.MethodPost, path, http.Header{"Content-Type": {contentType}}, body)
+// Post streams a body of the given content type to the API, and decodes the answer into result.
+func (v *Visit) Post(path, contentType string, body io.Reader, result any) error {
+	response, err := v.API().Send(v.Context(), http.MethodPost, path, http.Header{"Content-Type": {contentType}}, body)
 	if err != nil {
 		return err
 	}
@@ -65,26 +65,26 @@ func (v *visit) post(path, contentType string, body io.Reader, result any) error
 	return nil
 }
 
-// getListPage reads one page of a list from the API. The cursor leads to the next page, and is "" on
+// GetListPage reads one page of a list from the API. The cursor leads to the next page, and is "" on
 // the last one.
-func getListPage[T any](v *visit, path, member string, query url.Values) (items []T, cursor string, err error) {
-	page, err := client.GetPage[json.RawMessage](v.Context(), v.api(), path, member, query)
+func GetListPage[T any](v *Visit, path, member string, query url.Values) (items []T, cursor string, err error) {
+	page, err := client.GetPage[json.RawMessage](v.Context(), v.API(), path, member, query)
 	if err != nil {
 		return nil, "", err
 	}
 	items = make([]T, len(page.Items))
 	for i, item := range page.Items {
-		if err := ignoreWrongTypes(json.Unmarshal(item, &items[i])); err != nil {
+		if err := IgnoreWrongTypes(json.Unmarshal(item, &items[i])); err != nil {
 			return nil, "", fmt.Errorf("ui: cannot decode an item of the list that the API returned for %s: %w", path, err)
 		}
 	}
 	return items, page.Next.Get("cursor"), nil
 }
 
-// ignoreWrongTypes drops the error about a JSON member of an unexpected type; encoding/json has
+// IgnoreWrongTypes drops the error about a JSON member of an unexpected type; encoding/json has
 // decoded the other members by then. Users can store anything in a fragment such as c8y_Hardware,
 // and that must not break a page.
-func ignoreWrongTypes(err error) error {
+func IgnoreWrongTypes(err error) error {
 	if wrong, ok := errors.AsType[*json.UnmarshalTypeError](err); ok && wrong.Field != "" {
 		return nil
 	}
@@ -118,18 +118,25 @@ type responseBuffer struct {
 	body   bytes.Buffer
 }
 
-func (w *responseBuffer) Header() http.Header         { return w.header }
-func (w *responseBuffer) Write(b []byte) (int, error) { return w.body.Write(b) }
-func (w *responseBuffer) WriteHeader(status int)      { w.status = status }
+func (w *responseBuffer) Header() http.Header { return w.header }
 
-// optionalTime is a time in an answer of the API, which writes "" for none.
-type optionalTime struct{ time.Time }
+func (w *responseBuffer) Write(b []byte) (int, error) { return w.body.Write(b) }
+
+func (w *responseBuffer) WriteHeader(status int) { w.status = status }
+
+// OptionalTime is a time in an answer of the API, which writes "" for none.
+type OptionalTime struct{ time.Time }
 
 // UnmarshalJSON implements json.Unmarshaler.
-func (i *optionalTime) UnmarshalJSON(b []byte) error {
+func (i *OptionalTime) UnmarshalJSON(b []byte) error {
 	if string(b) == `""` {
 		i.Time = time.Time{}
 		return nil
 	}
 	return i.Time.UnmarshalJSON(b)
+}
+
+// InvalidInput returns a status 422 error about the user's input.
+func InvalidInput(format string, args ...any) *Error {
+	return &Error{Status: http.StatusUnprocessableEntity, Message: fmt.Sprintf(format, args...)}
 }

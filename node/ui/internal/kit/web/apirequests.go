@@ -1,4 +1,4 @@
-package ui
+package web
 
 import (
 	"net/http"
@@ -8,30 +8,30 @@ import (
 
 // apiRequestsPage lists the API requests that a page makes. Any page shows it with ?as=json.
 type apiRequestsPage struct {
-	Of       pageLink
+	Of       Link
 	Requests []string
 }
 
 // load returns the view of the page. With ?as=json it returns instead the list of API requests that
 // the page makes.
-func (page page) load(v *visit) (view, error) {
+func (page Page) load(v *Visit) (View, error) {
 	if v.URL.Query().Get("as") != "json" {
-		return page.show(v)
+		return page.Show(v)
 	}
 	var mu sync.Mutex
-	p := &apiRequestsPage{Of: pageLink{Address: v.addressWith("as", "")}}
+	p := &apiRequestsPage{Of: Link{Address: v.AddressWith("as", "")}}
 	// Load the page with copies of the visit and the site, whose API notes each GET.
-	recording, site := *v, *v.site
-	recording.site = &site
+	recording, site := *v, *v.Site
+	recording.Site = &site
 	site.API = http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		v.site.API.ServeHTTP(w, r)
+		v.Site.API.ServeHTTP(w, r)
 		mu.Lock()
 		defer mu.Unlock()
 		if r.Method == http.MethodGet && !slices.Contains(p.Requests, r.RequestURI) {
 			p.Requests = append(p.Requests, r.RequestURI)
 		}
 	})
-	shown, err := page.show(&recording)
-	p.Of.Name = shown.title
-	return view{template: "api-requests", title: "As JSON", section: shown.section, data: p, redirect: shown.redirect}, err
+	shown, err := page.Show(&recording)
+	p.Of.Name = shown.Title
+	return View{Template: "api-requests", Title: "As JSON", Section: shown.Section, Data: p, Redirect: shown.Redirect}, err
 }

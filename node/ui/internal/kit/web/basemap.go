@@ -1,4 +1,4 @@
-package ui
+package web
 
 import (
 	"cmp"
@@ -17,7 +17,7 @@ type baseMap struct {
 }
 
 // baseMap returns the background of all maps. The node has checked the template at its start.
-func (s *site) baseMap() baseMap {
+func (s *Site) baseMap() baseMap {
 	origin, err := geo.TileOrigin(s.MapTiles)
 	if err != nil {
 		return baseMap{}
@@ -27,14 +27,14 @@ func (s *site) baseMap() baseMap {
 }
 
 // BaseMap returns the argument of the templates "map-canvas" and "map-credit".
-func (f *frame) BaseMap() baseMap { return f.visit.site.baseMap() }
+func (f *Frame) BaseMap() baseMap { return f.visit.Site.baseMap() }
 
 // allowMapImages lets a page load images from the tile server, and from data: URLs, with which
 // Leaflet cancels the loading of a tile.
 //
 // A policy belongs to a document. So links to a page with a map, and from it to other pages, must
 // not use hx-boost.
-func (s *site) allowMapImages(h http.Header) {
+func (s *Site) allowMapImages(h http.Header) {
 	sources := strings.TrimSpace("img-src 'self' data: " + s.baseMap().origin)
 	h.Set("Content-Security-Policy", strings.Replace(contentSecurityPolicy, "img-src 'self'", sources, 1))
 }

@@ -1,4 +1,4 @@
-package ui
+package web
 
 import (
 	"cmp"
@@ -26,14 +26,14 @@ const (
 	lostFileField = "file-not-kept"
 	// sessionEndedHeader tells session.js that a request was not carried out for want of its session.
 	sessionEndedHeader = "Dormouse-Session-Ended"
-	// maxKeptFields and maxFormBytes bound a kept form. maxSkippedBytes bounds the files that are read
+	// maxKeptFields and MaxFormBytes bound a kept form. maxSkippedBytes bounds the files that are read
 	// to get past them, as anybody may send them.
 	maxKeptFields   = 10_000
 	maxSkippedBytes = 64 << 20
 )
 
-func errLostFile() *pageError {
-	return invalidInput("The file was not kept when your session ended. Choose the file again and submit the form.")
+func errLostFile() *Error {
+	return InvalidInput("The file was not kept when your session ended. Choose the file again and submit the form.")
 }
 
 // keptForm is the data of the page and of the dialog that ask for a new sign-in.
@@ -56,7 +56,7 @@ func (k keptForm) LostFile() bool { return k.Fields.Has(lostFileField) }
 // readFormToKeep reads the text fields of a posted form. It returns nil if that fails.
 func readFormToKeep(w http.ResponseWriter, r *http.Request) url.Values {
 	if !isMultipart(r) {
-		r.Body = http.MaxBytesReader(w, r.Body, maxFormBytes)
+		r.Body = http.MaxBytesReader(w, r.Body, MaxFormBytes)
 		if r.ParseForm() != nil {
 			return nil
 		}
@@ -67,7 +67,7 @@ func readFormToKeep(w http.ResponseWriter, r *http.Request) url.Values {
 	if err != nil {
 		return nil
 	}
-	fields, room := url.Values{}, int64(maxFormBytes)
+	fields, room := url.Values{}, int64(MaxFormBytes)
 	for range maxKeptFields {
 		part, err := parts.NextPart()
 		switch {
@@ -94,7 +94,7 @@ func isMultipart(r *http.Request) bool {
 }
 
 // keepForm answers a posted form whose session has ended. v has the user who is signed in now, if any.
-func (s *site) keepForm(w http.ResponseWriter, v *visit, fields url.Values) {
+func (s *Site) keepForm(w http.ResponseWriter, v *Visit, fields url.Values) {
 	if v.MultipartForm != nil && len(v.MultipartForm.File) > 0 {
 		fields.Set(lostFileField, "yes")
 	}
@@ -102,7 +102,7 @@ func (s *site) keepForm(w http.ResponseWriter, v *visit, fields url.Values) {
 	fields.Del("proof")
 	fields.Del(authorField)
 	status := http.StatusUnauthorized
-	if v.user != nil {
+	if v.User != nil {
 		status = http.StatusForbidden
 	}
 	s.showKeptForm(w, v, "kept-form", k, status)
@@ -121,9 +121,9 @@ func hasSecretField(fields url.Values) bool {
 	return false
 }
 
-func (s *site) showKeptForm(w http.ResponseWriter, v *visit, template string, k keptForm, status int) {
-	if v.user != nil {
-		k.Current = v.user.Actor()
+func (s *Site) showKeptForm(w http.ResponseWriter, v *Visit, template string, k keptForm, status int) {
+	if v.User != nil {
+		k.Current = v.User.Actor()
 	}
 	k.SingleSignOn = s.singleSignOnLink(Root + "signin/done")
 	k.FoldPassword = k.SingleSignOn != "" && k.Current == "" && k.Wrong == "" && cameBySingleSignOn(v.Request)
@@ -131,17 +131,17 @@ func (s *site) showKeptForm(w http.ResponseWriter, v *visit, template string, k 
 		k.Name = cmp.Or(k.Name, k.Author)
 	}
 	v.uncached = hasSecretField(k.Fields)
-	s.render(w, v, view{template: template, title: "Sign in again", data: k, status: status})
+	s.Render(w, v, View{Template: template, Title: "Sign in again", Data: k, Status: status})
 }
 
 // serveKeptForm carries a kept form through a sign-in, until it can be sent to its own page.
-func (s *site) serveKeptForm(w http.ResponseWriter, r *http.Request) {
-	to := cmp.Or(localAddress(r.URL.Query().Get("to")), Root)
+func (s *Site) serveKeptForm(w http.ResponseWriter, r *http.Request) {
+	to := cmp.Or(LocalAddress(r.URL.Query().Get("to")), Root)
 	if r.Method != http.MethodPost {
 		http.Redirect(w, r, to, http.StatusSeeOther)
 		return
 	}
-	r.Body = http.MaxBytesReader(w, r.Body, 6*maxFormBytes) // it is encoded twice
+	r.Body = http.MaxBytesReader(w, r.Body, 6*MaxFormBytes) // it is encoded twice
 	k := keptForm{signInPage: signInPage{To: to}, Multipart: r.PostFormValue("multipart") != "", Author: r.PostFormValue("author")}
 	k.Fields, _ = url.ParseQuery(r.PostFormValue("fields")) // Encoded wrote it
 	v, status := s.signInAgain(w, r, &k)
@@ -149,8 +149,8 @@ func (s *site) serveKeptForm(w http.ResponseWriter, r *http.Request) {
 }
 
 // serveSignInDialog renders the dialog of session.js, after the sign-in that it may have posted.
-func (s *site) serveSignInDialog(w http.ResponseWriter, r *http.Request) {
-	r.Body = http.MaxBytesReader(w, r.Body, maxFormBytes)
+func (s *Site) serveSignInDialog(w http.ResponseWriter, r *http.Request) {
+	r.Body = http.MaxBytesReader(w, r.Body, MaxFormBytes)
 	k := keptForm{Author: r.FormValue("author")}
 	v, status := s.signInAgain(w, r, &k)
 	s.showKeptForm(w, v, "signin-dialog", k, status)
@@ -158,7 +158,7 @@ func (s *site) serveSignInDialog(w http.ResponseWriter, r *http.Request) {
 
 // signInAgain signs in if the request has a password. It returns the visit of whoever is signed in
 // then, which may be nobody, and the status of the answer.
-func (s *site) signInAgain(w http.ResponseWriter, r *http.Request, k *keptForm) (*visit, int) {
+func (s *Site) signInAgain(w http.ResponseWriter, r *http.Request, k *keptForm) (*Visit, int) {
 	status := http.StatusOK
 	if r.PostFormValue("password") != "" {
 		var session access.Secret
@@ -171,12 +171,12 @@ func (s *site) signInAgain(w http.ResponseWriter, r *http.Request, k *keptForm) 
 		return v, status
 	}
 	if !errors.Is(err, access.ErrUnauthorized) {
-		refusal := asPageError(err)
+		refusal := AsError(err)
 		k.Refusal, status = refusal.Message, refusal.Status
 	} else if signin.Of(r) != "" { // each further use of it would count as a failed login
 		signin.Keep(w, "", isEncrypted(r))
 	}
-	return s.newVisit(r, nil), status
+	return s.NewVisit(r, nil), status
 }
 
 // isFromOtherSession reports whether htmx sent the request for a page that another session opened.
@@ -186,11 +186,11 @@ func isFromOtherSession(r *http.Request) bool {
 }
 
 // showSignedIn ends a single sign-on in a second tab, while the first one waits with its form.
-func (s *site) showSignedIn(w http.ResponseWriter, r *http.Request) {
+func (s *Site) showSignedIn(w http.ResponseWriter, r *http.Request) {
 	v, err := s.authenticate(r)
 	if err != nil {
 		s.handleLoginError(w, r, err)
 		return
 	}
-	s.render(w, v, view{template: "signed-in", title: "Signed in"})
+	s.Render(w, v, View{Template: "signed-in", Title: "Signed in"})
 }

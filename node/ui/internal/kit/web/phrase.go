@@ -1,4 +1,4 @@
-package ui
+package web
 
 import (
 	"html/template"
@@ -6,8 +6,8 @@ import (
 	"dormouse/node/ui/words"
 )
 
-// phrase is a text that contains a time, which the browser keeps up to date.
-type phrase struct {
+// Phrase is a text that contains a time, which the browser keeps up to date.
+type Phrase struct {
 	Before string
 	At     words.Moment
 	As     timeStyle
@@ -18,22 +18,22 @@ type phrase struct {
 type timeStyle int
 
 const (
-	asTime  timeStyle = iota // 14:32
-	asSince                  // 10 h ago, in 18 min
-	asLeft                   // 52 s, and counting down
+	AsTime  timeStyle = iota // 14:32
+	AsSince                  // 10 h ago, in 18 min
+	AsLeft                   // 52 s, and counting down
 )
 
 // Empty reports whether the phrase has neither text nor time.
-func (p phrase) Empty() bool { return p.Before+p.After == "" && p.At.Zero() }
+func (p Phrase) Empty() bool { return p.Before+p.After == "" && p.At.Zero() }
 
 // Say renders a phrase as HTML.
-func (f *frame) Say(p phrase) template.HTML {
+func (f *Frame) Say(p Phrase) template.HTML {
 	at := template.HTML("")
 	switch {
 	case p.At.Zero():
-	case p.As == asSince:
+	case p.As == AsSince:
 		at = f.Since(p.At)
-	case p.As == asLeft:
+	case p.As == AsLeft:
 		at = f.Left(p.At)
 	default:
 		at = f.At(p.At)

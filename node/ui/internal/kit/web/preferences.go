@@ -1,4 +1,4 @@
-package ui
+package web
 
 import (
 	"cmp"
@@ -14,9 +14,9 @@ import (
 	"dormouse/node/ui/words"
 )
 
-// browserSettings is what the cookie holds: the browser's time zone, and the user's choices as long
+// BrowserSettings is what the cookie holds: the browser's time zone, and the user's choices as long
 // as the cluster cannot store them (below format level 3).
-type browserSettings struct {
+type BrowserSettings struct {
 	Zone        string // an IANA name such as Europe/Berlin
 	ZoneChosen  bool   // the user chose Zone, so a sign-in does not replace it
 	Theme       string // light, dark, or "" to follow the system
@@ -25,8 +25,8 @@ type browserSettings struct {
 
 const settingsCookie = "dormouse-ui"
 
-// readBrowserSettings reads the cookie. Missing or invalid values keep their defaults.
-func readBrowserSettings(r *http.Request) (b browserSettings) {
+// ReadBrowserSettings reads the cookie. Missing or invalid values keep their defaults.
+func ReadBrowserSettings(r *http.Request) (b BrowserSettings) {
 	c, err := r.Cookie(settingsCookie)
 	if err != nil {
 		return b
@@ -42,9 +42,9 @@ func readBrowserSettings(r *http.Request) (b browserSettings) {
 	return b
 }
 
-// setCookie adds the cookie to the response header.
-func (b browserSettings) setCookie(h http.Header) {
-	query := nonEmptyQuery("zone", b.Zone, "theme", b.Theme)
+// SetCookie adds the cookie to the response header.
+func (b BrowserSettings) SetCookie(h http.Header) {
+	query := NonEmptyQuery("zone", b.Zone, "theme", b.Theme)
 	if b.ZoneChosen {
 		query.Set("chosen", "yes")
 	}
@@ -57,48 +57,50 @@ func (b browserSettings) setCookie(h http.Header) {
 
 // rememberBrowserZone stores the time zone that the browser reported at sign-in.
 func rememberBrowserZone(w http.ResponseWriter, r *http.Request, zone string) {
-	if b := readBrowserSettings(r); zone != "" && !b.ZoneChosen {
+	if b := ReadBrowserSettings(r); zone != "" && !b.ZoneChosen {
 		b.Zone = zone
-		b.setCookie(w.Header())
+		b.SetCookie(w.Header())
 	}
 }
 
-// newVisit returns the visit of a user, or of nobody if user is nil. The user's stored preferences
+// NewVisit returns the visit of a user, or of nobody if user is nil. The user's stored preferences
 // take precedence over the browser's settings.
-func (s *site) newVisit(r *http.Request, user *access.Principal) *visit {
-	v := &visit{Request: r, site: s, user: user, query: r.URL.RawQuery}
+func (s *Site) NewVisit(r *http.Request, user *access.Principal) *Visit {
+	v := &Visit{Request: r, Site: s, User: user, Query: r.URL.RawQuery}
 	if user != nil {
 		v.proof = signin.Proof(signin.Of(r))
 	}
 	if user != nil && s.Preferences != nil {
 		var err error
-		if v.preferences, err = s.Preferences(user); err != nil {
+		if v.Preferences, err = s.Preferences(user); err != nil {
 			s.Logger.Warn("cannot load the user's preferences; showing the page without them", "user", user.Actor(), "err", err)
 		}
 	}
-	p, browser := &v.preferences, readBrowserSettings(r)
+	p, browser := &v.Preferences, ReadBrowserSettings(r)
 	p.Theme, p.NoShortcuts = cmp.Or(p.Theme, browser.Theme), p.NoShortcuts || browser.NoShortcuts
 	if p.TimeZone == "" && browser.ZoneChosen {
 		p.TimeZone = browser.Zone
 	}
-	v.clock = words.Clock{Now: s.Now(), Zone: loadZone(cmp.Or(p.TimeZone, browser.Zone))}
+	v.Clock = words.Clock{Now: s.Now(), Zone: LoadZone(cmp.Or(p.TimeZone, browser.Zone))}
 	return v
 }
 
-// loadZone returns a time zone, or UTC if it is unknown.
-func loadZone(name string) *time.Location {
+// LoadZone returns a time zone, or UTC if it is unknown.
+func LoadZone(name string) *time.Location {
 	if zone, err := backend.LoadZone(name); name != "" && err == nil {
 		return zone
 	}
 	return time.UTC
 }
 
-// storesPreferences reports whether the cluster can store preferences and saved views yet.
-func (s *site) storesPreferences() bool {
+// StoresPreferences reports whether the cluster can store preferences and saved views yet.
+func (s *Site) StoresPreferences() bool {
 	return s.Preferences != nil && (s.FormatLevel == nil || s.FormatLevel() >= format.Third)
 }
 
-// changePreferences stores a change of the user's preferences. Pages read them in v.preferences.
-func (v *visit) changePreferences(c preferences.Change) error {
-	return v.do(http.MethodPut, preferences.Path, c, nil)
+// ChangePreferences stores a change of the user's preferences. Pages read them in v.preferences.
+func (v *Visit) ChangePreferences(c preferences.Change) error {
+	return v.Do(http.MethodPut, preferences.Path, c, nil)
 }
+
+func ZoneOf(c words.Clock) *time.Location { return cmp.Or(c.Zone, time.UTC) }

@@ -1,51 +1,54 @@
-package ui
+package web
 
 import (
+	"net"
 	"os"
 	"os/exec"
 	"path/filepath"
+	"regexp"
+	"strings"
 )
 
-// program returns how to type dormouse or dormouse-bench in a terminal of the node's machine.
-func program(name string) string { return programBeside(os.Args[0], name) }
+// Program returns how to type dormouse or dormouse-bench in a terminal of the node's machine.
+func Program(name string) string { return programBeside(os.Args[0], name) }
 
-// cliCommand returns a command of dormouse that calls this node as the signed-in user. It leaves out
+// CliCommand returns a command of dormouse that calls this node as the signed-in user. It leaves out
 // --api and --user where their defaults fit.
-func (v *visit) cliCommand(arguments string) string {
-	return program("dormouse") + " " + arguments + loginFlags(v.origin(), v.login())
+func (v *Visit) CliCommand(arguments string) string {
+	return Program("dormouse") + " " + arguments + loginFlags(v.Origin(), v.Login())
 }
 
-// CLI is cliCommand for templates.
-func (f *frame) CLI(arguments string) string { return f.visit.cliCommand(arguments) }
+// CLI is CliCommand for templates.
+func (f *Frame) CLI(arguments string) string { return f.visit.CliCommand(arguments) }
 
 func loginFlags(origin, login string) (flags string) {
 	if origin != "http://127.0.0.1:8080" && origin != "http://localhost:8080" {
-		flags = " --api " + shellWord(origin)
+		flags = " --api " + ShellWord(origin)
 	}
 	if login != "management/admin" {
-		flags += " --user " + shellWord(login)
+		flags += " --user " + ShellWord(login)
 	}
 	return flags
 }
 
-// origin returns the scheme and host by which the browser has reached the node.
-func (v *visit) origin() string {
+// Origin returns the scheme and host by which the browser has reached the node.
+func (v *Visit) Origin() string {
 	if isEncrypted(v.Request) {
 		return "https://" + v.Host
 	}
 	return "http://" + v.Host
 }
 
-// login returns the name for HTTP Basic that acts in the visit's tenant. A user of single sign-on has
+// Login returns the name for HTTP Basic that acts in the visit's tenant. A user of single sign-on has
 // no password, and gets a placeholder for a local user.
-func (v *visit) login() string {
+func (v *Visit) Login() string {
 	switch {
-	case v.usesSingleSignOn():
-		return v.user.Tenant + "/LOCAL-USER"
-	case v.user.Tenant != v.user.Home:
-		return v.user.Tenant + "/" + v.user.Actor()
+	case v.UsesSingleSignOn():
+		return v.User.Tenant + "/LOCAL-USER"
+	case v.User.Tenant != v.User.Home:
+		return v.User.Tenant + "/" + v.User.Actor()
 	}
-	return v.user.Actor()
+	return v.User.Actor()
 }
 
 // programBeside returns the bare name, unless the program lies beside the running one and PATH does not
@@ -64,5 +67,25 @@ func programBeside(running, name string) string {
 	if path == name {
 		return "./" + name
 	}
-	return shellWord(path)
+	return ShellWord(path)
+}
+
+func SingleQuoted(text string) string { return "'" + strings.ReplaceAll(text, "'", `'\''`) + "'" }
+
+var safeInShell = regexp.MustCompile(`^[\w@%+=:,./-]+$`)
+
+// ShellWord quotes a text if a shell would not read it as one word.
+func ShellWord(text string) string {
+	if safeInShell.MatchString(text) {
+		return text
+	}
+	return SingleQuoted(text)
+}
+
+// HostOf strips the port from host:port.
+func HostOf(hostport string) string {
+	if host, _, err := net.SplitHostPort(hostport); err == nil {
+		return host
+	}
+	return strings.Trim(hostport, "[]")
 }

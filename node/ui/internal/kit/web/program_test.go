@@ -1,10 +1,8 @@
-package ui
+package web
 
 import (
-	"io/fs"
 	"os"
 	"path/filepath"
-	"regexp"
 	"testing"
 )
 
@@ -27,16 +25,6 @@ func TestProgramIsShownAsItCanBeTyped(t *testing.T) {
 		t.Setenv("PATH", c.path)
 		if got := programBeside(c.running, "dormouse-bench"); got != c.want {
 			t.Errorf("%+v: %q", c, got)
-		}
-	}
-}
-
-func TestNoPageNamesTheBuildDirectory(t *testing.T) {
-	names, _ := fs.Glob(templateFiles, "*/*.html") // the pattern is valid
-	for _, name := range names {
-		text, _ := fs.ReadFile(templateFiles, name)
-		if found := regexp.MustCompile(`bin/dormouse|go run \./`).Find(text); found != nil {
-			t.Errorf(`%s shows %q, which an installed node lacks: use {{program "dormouse"}}`, name, found)
 		}
 	}
 }

@@ -1,4 +1,4 @@
-package ui
+package web
 
 import (
 	"cmp"
@@ -9,6 +9,7 @@ import (
 	"dormouse/actors/access"
 	"dormouse/internal/util/errortext"
 	"dormouse/node/signin"
+	"dormouse/node/ui/internal/kit/prose"
 	"dormouse/node/ui/words"
 )
 
@@ -23,7 +24,7 @@ type signInPage struct {
 }
 
 // mountSignIn adds the addresses that need no session.
-func (s *site) mountSignIn() {
+func (s *Site) mountSignIn() {
 	s.mux.HandleFunc(Root+"signin", s.signIn)
 	s.mux.HandleFunc("POST "+Root+"signout", s.signOut)
 	s.mux.HandleFunc(keptFormPath, s.serveKeptForm)
@@ -37,14 +38,14 @@ func (s *site) mountSignIn() {
 
 // signIn shows the sign-in form. When the form is posted, it starts a session and redirects to the
 // page that the user wanted.
-func (s *site) signIn(w http.ResponseWriter, r *http.Request) {
-	p := signInPage{To: cmp.Or(localAddress(r.URL.Query().Get("to")), Root)}
+func (s *Site) signIn(w http.ResponseWriter, r *http.Request) {
+	p := signInPage{To: cmp.Or(LocalAddress(r.URL.Query().Get("to")), Root)}
 	p.SingleSignOn = s.singleSignOnLink(p.To)
 	status := http.StatusOK
 	switch r.Method {
 	case http.MethodGet, http.MethodHead:
 	case http.MethodPost:
-		r.Body = http.MaxBytesReader(w, r.Body, maxFormBytes)
+		r.Body = http.MaxBytesReader(w, r.Body, MaxFormBytes)
 		var session access.Secret
 		if session, status = s.signInWithPassword(w, r, &p); session != "" {
 			http.Redirect(w, r, p.To, http.StatusSeeOther)
@@ -54,12 +55,12 @@ func (s *site) signIn(w http.ResponseWriter, r *http.Request) {
 		http.Error(w, "Use the sign-in form to sign in.", http.StatusMethodNotAllowed)
 		return
 	}
-	s.render(w, s.newVisit(r, nil), view{template: "signin", title: "Sign in", data: p, status: status})
+	s.Render(w, s.NewVisit(r, nil), View{Template: "signin", Title: "Sign in", Data: p, Status: status})
 }
 
 // signInWithPassword starts a session for the posted name and password, and sets its cookies. If
 // that fails, the session is "", and p gets the reason.
-func (s *site) signInWithPassword(w http.ResponseWriter, r *http.Request, p *signInPage) (session access.Secret, status int) {
+func (s *Site) signInWithPassword(w http.ResponseWriter, r *http.Request, p *signInPage) (session access.Secret, status int) {
 	p.Name = r.PostFormValue("name")
 	session, err := signin.Begin(r.Context(), s.Access, signin.Person{
 		Name: p.Name, Password: access.Secret(r.PostFormValue("password")), Source: s.Source(r), Browser: r.UserAgent(),
@@ -81,7 +82,7 @@ func (s *site) signInWithPassword(w http.ResponseWriter, r *http.Request, p *sig
 const newSessionCookie = "dormouse-new"
 
 // keepSession gives the browser a new session, and waits until this node has it.
-func (s *site) keepSession(w http.ResponseWriter, r *http.Request, session access.Secret, secure bool) {
+func (s *Site) keepSession(w http.ResponseWriter, r *http.Request, session access.Secret, secure bool) {
 	signin.Keep(w, session, secure)
 	http.SetCookie(w, &http.Cookie{Name: newSessionCookie, Value: "yes", Path: Root, MaxAge: 5, HttpOnly: true, Secure: secure, SameSite: http.SameSiteLaxMode})
 	if s.AwaitSession != nil {
@@ -90,7 +91,7 @@ func (s *site) keepSession(w http.ResponseWriter, r *http.Request, session acces
 }
 
 // awaitNewSession lets this node catch up if the request's session is only seconds old.
-func (s *site) awaitNewSession(r *http.Request) {
+func (s *Site) awaitNewSession(r *http.Request) {
 	if _, err := r.Cookie(newSessionCookie); err == nil && s.AwaitSession != nil {
 		s.AwaitSession(r.Context(), signin.Of(r))
 	}
@@ -105,7 +106,7 @@ func signInFailure(err error) (string, int) {
 	if errors.Is(err, access.ErrUnauthorized) || errors.Is(err, access.ErrForbidden) {
 		return "The user name or password is incorrect.", http.StatusUnauthorized
 	}
-	return failureSentence(errortext.Plain(err.Error())), http.StatusServiceUnavailable
+	return prose.FailureSentence(errortext.Plain(err.Error())), http.StatusServiceUnavailable
 }
 
 // isEncrypted reports whether the browser uses TLS, to the node or to a proxy in front of it.
@@ -115,19 +116,19 @@ func isEncrypted(r *http.Request) bool {
 }
 
 // signOut ends the session. With all=yes it ends all sessions of the user.
-func (s *site) signOut(w http.ResponseWriter, r *http.Request) {
+func (s *Site) signOut(w http.ResponseWriter, r *http.Request) {
 	v, err := s.authenticate(r)
 	if err != nil {
 		s.handleLoginError(w, r, err)
 		return
 	}
-	v.Body = http.MaxBytesReader(w, v.Body, maxFormBytes)
+	v.Body = http.MaxBytesReader(w, v.Body, MaxFormBytes)
 	if !hasValidXSRFToken(v) {
-		s.render(w, v, errorView(&pageError{Status: http.StatusForbidden, Message: "You were not signed out, because the form was opened in an earlier session. Try again."}))
+		s.Render(w, v, errorView(&Error{Status: http.StatusForbidden, Message: "You were not signed out, because the form was opened in an earlier session. Try again."}))
 		return
 	}
-	if err := signin.End(v.Context(), s.Access, v.user, v.PostFormValue("all") == "yes"); err != nil {
-		s.render(w, v, errorView(asPageError(err)))
+	if err := signin.End(v.Context(), s.Access, v.User, v.PostFormValue("all") == "yes"); err != nil {
+		s.Render(w, v, errorView(AsError(err)))
 		return
 	}
 	signin.Keep(w, "", isEncrypted(r))

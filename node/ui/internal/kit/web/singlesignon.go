@@ -1,4 +1,4 @@
-package ui
+package web
 
 import (
 	"cmp"
@@ -40,7 +40,7 @@ type attempt struct {
 }
 
 // publicOrigin returns the scheme and host of Options.PublicURL, or "".
-func (s *site) publicOrigin() string {
+func (s *Site) publicOrigin() string {
 	u, err := url.Parse(s.PublicURL)
 	if err != nil || u.Host == "" {
 		return ""
@@ -50,7 +50,7 @@ func (s *site) publicOrigin() string {
 
 // singleSignOnLink returns the address that begins a single sign-on, or "" if there is none. It has
 // the host of the callback, because only that host gets the attempt's cookie back.
-func (s *site) singleSignOnLink(to string) string {
+func (s *Site) singleSignOnLink(to string) string {
 	if s.SingleSignOn == nil {
 		return ""
 	}
@@ -59,7 +59,7 @@ func (s *site) singleSignOnLink(to string) string {
 
 // callbackURL returns the redirect address. The headers of a proxy need no trust here, because the
 // provider accepts only the addresses that are registered with it.
-func (s *site) callbackURL(r *http.Request) string {
+func (s *Site) callbackURL(r *http.Request) string {
 	forwarded, _, _ := strings.Cut(r.Header.Get("X-Forwarded-Host"), ",")
 	scheme := "http://"
 	if isEncrypted(r) {
@@ -69,9 +69,9 @@ func (s *site) callbackURL(r *http.Request) string {
 }
 
 // beginSingleSignOn sends the browser to the provider.
-func (s *site) beginSingleSignOn(w http.ResponseWriter, r *http.Request) {
+func (s *Site) beginSingleSignOn(w http.ResponseWriter, r *http.Request) {
 	query := r.URL.Query()
-	to := cmp.Or(localAddress(query.Get("to")), Root)
+	to := cmp.Or(LocalAddress(query.Get("to")), Root)
 	address, begun, err := s.SingleSignOn.Begin(s.callbackURL(r), query.Has("again"))
 	if err != nil {
 		s.showSingleSignOnError(w, r, to, err)
@@ -96,7 +96,7 @@ func (a attempt) encode() string {
 }
 
 // setAttemptCookie sets a cookie, or deletes it if the value is "".
-func (s *site) setAttemptCookie(w http.ResponseWriter, r *http.Request, name, value string) {
+func (s *Site) setAttemptCookie(w http.ResponseWriter, r *http.Request, name, value string) {
 	c := http.Cookie{
 		Name: name, Value: value, Path: Root + "signin/", MaxAge: int(attemptLife / time.Second),
 		HttpOnly: true, Secure: strings.HasPrefix(s.callbackURL(r), "https:"), SameSite: http.SameSiteLaxMode,
@@ -108,7 +108,7 @@ func (s *site) setAttemptCookie(w http.ResponseWriter, r *http.Request, name, va
 }
 
 // finishSingleSignOn takes the provider's answer, and leads to the page that was asked for.
-func (s *site) finishSingleSignOn(w http.ResponseWriter, r *http.Request) {
+func (s *Site) finishSingleSignOn(w http.ResponseWriter, r *http.Request) {
 	answer := r.URL.Query()
 	var a attempt // Finish refuses it if it stays empty
 	if c, err := r.Cookie(attemptCookie + answer.Get("state")); err == nil {
@@ -116,7 +116,7 @@ func (s *site) finishSingleSignOn(w http.ResponseWriter, r *http.Request) {
 		text, _ := base64.RawURLEncoding.DecodeString(c.Value)
 		_ = json.Unmarshal(text, &a)
 	}
-	to := cmp.Or(localAddress(a.To), Root)
+	to := cmp.Or(LocalAddress(a.To), Root)
 	session, err := s.SingleSignOn.Finish(r.Context(), a.Attempt, answer, s.Source(r), signin.BrowserName(r.UserAgent()))
 	if err != nil {
 		s.showSingleSignOnError(w, r, to, err)
@@ -136,11 +136,17 @@ func cameBySingleSignOn(r *http.Request) bool {
 
 // showSingleSignOnError shows the sign-in page with the reason. After a refusal its link lets the
 // person choose another account, which the provider would otherwise not ask for.
-func (s *site) showSingleSignOnError(w http.ResponseWriter, r *http.Request, to string, err error) {
-	refusal := asPageError(err)
+func (s *Site) showSingleSignOnError(w http.ResponseWriter, r *http.Request, to string, err error) {
+	refusal := AsError(err)
 	p := signInPage{To: to, SingleSignOn: s.singleSignOnLink(to), Refusal: refusal.Message}
 	if refusal.Status == http.StatusForbidden {
 		p.SingleSignOn += "&again"
 	}
-	s.render(w, s.newVisit(r, nil), view{template: "signin", title: "Sign in", data: p, status: refusal.Status})
+	s.Render(w, s.NewVisit(r, nil), View{Template: "signin", Title: "Sign in", Data: p, Status: refusal.Status})
+}
+
+// UsesSingleSignOn reports whether the signed-in user comes from the provider.
+func (v *Visit) UsesSingleSignOn() bool {
+	self, err := v.Site.Access.Self(v.User)
+	return err == nil && self.IsExternal()
 }

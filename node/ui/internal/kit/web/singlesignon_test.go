@@ -1,4 +1,4 @@
-package ui
+package web
 
 import (
 	"net/http/httptest"
@@ -15,7 +15,7 @@ func TestCallbackURL(t *testing.T) {
 		r := httptest.NewRequest("GET", "http://node:8080"+singleSignOnPath, nil)
 		r.Header.Set("X-Forwarded-Proto", c.proto)
 		r.Header.Set("X-Forwarded-Host", c.host)
-		if got := (&site{Options: Options{PublicURL: c.public}}).callbackURL(r); got != c.want+"/ui/signin/callback" {
+		if got := (&Site{Options: Options{PublicURL: c.public}}).callbackURL(r); got != c.want+"/ui/signin/callback" {
 			t.Errorf("%+v: %s", c, got)
 		}
 	}
@@ -23,7 +23,7 @@ func TestCallbackURL(t *testing.T) {
 
 func TestSignInLeadsToNoOtherSite(t *testing.T) {
 	for _, to := range []string{"//other.example/ui/", "///other.example/../ui/", "https://other.example/ui/", `/ui/../\other.example`, "/ui/..//other.example", "/%2Fother.example/../ui/"} {
-		if got := localAddress(to); got != "" {
+		if got := LocalAddress(to); got != "" {
 			t.Errorf("%s leads to %s", to, got)
 		}
 	}

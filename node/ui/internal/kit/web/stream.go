@@ -1,4 +1,4 @@
-package ui
+package web
 
 import (
 	"context"
@@ -27,8 +27,8 @@ const (
 	maxStreams = 512
 	// minRefreshPause is the shortest pause between two renderings of a live page.
 	minRefreshPause = 500 * time.Millisecond
-	// maxRefreshPause is the longest such pause.
-	maxRefreshPause = 10 * time.Second
+	// MaxRefreshPause is the longest such pause.
+	MaxRefreshPause = 10 * time.Second
 	// pauseFactor is how many times longer a stream pauses than its last rendering took.
 	pauseFactor = 25
 	// heartbeatInterval is how often a stream sends an event even if nothing changed.
@@ -38,34 +38,34 @@ const (
 	maxStreamAge = time.Hour
 )
 
-// pageStream is the state of the event stream that keeps one page up to date.
-type pageStream struct {
-	site    *site
+// Stream is the state of the event stream that keeps one page up to date.
+type Stream struct {
+	site    *Site
 	user    *access.Principal
 	sent    map[string]string // the live parts as last sent, by ID
 	current map[string]string
 
-	pause time.Duration // shortest pause between two refreshes; see visit.setRefreshPause
+	pause time.Duration // shortest pause between two refreshes; see visit.SetRefreshPause
 
-	restUntil time.Time // a costly page renders no live part before this time; see isDue
+	restUntil time.Time // a costly page renders no live part before this time; see IsDue
 
-	initial map[string]string // the live parts when the stream began, which are those that the browser has
+	Initial map[string]string // the live parts when the stream began, which are those that the browser has
 }
 
 type streamKey struct{}
 
-// streamOf returns the event stream that made the request, or nil if a browser made it.
-func streamOf(r *http.Request) *pageStream {
-	p, _ := r.Context().Value(streamKey{}).(*pageStream)
+// StreamOf returns the event stream that made the request, or nil if a browser made it.
+func StreamOf(r *http.Request) *Stream {
+	p, _ := r.Context().Value(streamKey{}).(*Stream)
 	return p
 }
 
-// valueAtLoad returns the value that a figure had when the browser loaded the page. On that first
+// ValueAtLoad returns the value that a figure had when the browser loaded the page. On that first
 // load it puts the current value into the URL of the page's stream. So the stream also notices
 // changes from before it started.
-func (v *visit) valueAtLoad(name string, current int64) int64 {
+func (v *Visit) ValueAtLoad(name string, current int64) int64 {
 	q := v.URL.Query()
-	if atLoad, err := strconv.ParseInt(q.Get(name), 10, 64); err == nil && streamOf(v.Request) != nil {
+	if atLoad, err := strconv.ParseInt(q.Get(name), 10, 64); err == nil && StreamOf(v.Request) != nil {
 		return atLoad
 	}
 	q.Set(name, strconv.FormatInt(current, 10))
@@ -73,37 +73,37 @@ func (v *visit) valueAtLoad(name string, current int64) int64 {
 	return current
 }
 
-// paceByDevices slows the page's stream down by the number of devices that the page reads. From
+// PaceByDevices slows the page's stream down by the number of devices that the page reads. From
 // 100,000 devices on, it refreshes every 10 s.
-func (v *visit) paceByDevices(devices int64) {
-	v.setRefreshPause(time.Duration(devices) * 100 * time.Microsecond)
+func (v *Visit) PaceByDevices(devices int64) {
+	v.SetRefreshPause(time.Duration(devices) * 100 * time.Microsecond)
 }
 
-// setRefreshPause sets the shortest time between two refreshes of the page by its stream.
-func (v *visit) setRefreshPause(least time.Duration) {
-	if p := streamOf(v.Request); p != nil {
+// SetRefreshPause sets the shortest time between two refreshes of the page by its stream.
+func (v *Visit) SetRefreshPause(least time.Duration) {
+	if p := StreamOf(v.Request); p != nil {
 		p.pause = least
 	}
 }
 
-// isDue reports whether a page that is too costly for maxRefreshPause should be loaded again. The
+// IsDue reports whether a page that is too costly for MaxRefreshPause should be loaded again. The
 // browser has just loaded it when the stream begins, so the first rest begins then.
-func (p *pageStream) isDue(firstRest time.Duration) bool {
+func (p *Stream) IsDue(firstRest time.Duration) bool {
 	if p.restUntil.IsZero() {
 		p.restUntil = time.Now().Add(firstRest)
 	}
 	return !time.Now().Before(p.restUntil)
 }
 
-// restAfter lets such a page rest for so long that it takes at most a hundredth of the time. Its
+// RestAfter lets such a page rest for so long that it takes at most a hundredth of the time. Its
 // loading started at begun.
-func (p *pageStream) restAfter(begun time.Time, least time.Duration) {
+func (p *Stream) RestAfter(begun time.Time, least time.Duration) {
 	p.restUntil = time.Now().Add(max(least, 100*time.Since(begun)))
 }
 
 // takeChanges returns the live parts that differ from those sent last, and records them as sent. It
 // does not report parts that have disappeared.
-func (p *pageStream) takeChanges() map[string]string {
+func (p *Stream) takeChanges() map[string]string {
 	out := map[string]string{}
 	for id, html := range p.current {
 		if was, known := p.sent[id]; !known || was != html {
@@ -111,16 +111,16 @@ func (p *pageStream) takeChanges() map[string]string {
 		}
 	}
 	maps.Copy(p.sent, p.current)
-	if p.initial == nil {
-		p.initial = maps.Clone(p.current)
+	if p.Initial == nil {
+		p.Initial = maps.Clone(p.current)
 	}
 	return out
 }
 
 // serveStream answers GET /ui/events?for=ADDRESS. It renders that page again and again, and sends
 // the live parts that changed as server-sent events.
-func (s *site) serveStream(w http.ResponseWriter, r *http.Request) {
-	address := localAddress(r.URL.Query().Get("for"))
+func (s *Site) serveStream(w http.ResponseWriter, r *http.Request) {
+	address := LocalAddress(r.URL.Query().Get("for"))
 	if address == "" {
 		http.Error(w, "The parameter \"for\" must be the address of a page.", http.StatusBadRequest)
 		return
@@ -138,7 +138,7 @@ func (s *site) serveStream(w http.ResponseWriter, r *http.Request) {
 	defer context.AfterFunc(s.ending, cancel)()
 	out := http.NewResponseController(w)
 	w.Header().Set("Content-Type", "text/event-stream")
-	p := &pageStream{site: s, sent: map[string]string{}}
+	p := &Stream{site: s, sent: map[string]string{}}
 	s.awaitNewSession(r)
 	var lastEvent, nextRefresh time.Time
 	for {
@@ -148,13 +148,13 @@ func (s *site) serveStream(w http.ResponseWriter, r *http.Request) {
 				// node.
 				if errors.Is(err, access.ErrUnauthorized) {
 					sendEvent(w, out, "over", "session") // session.js asks for a new one
-				} else if ctx.Err() == nil && asPageError(err).Status < http.StatusInternalServerError {
+				} else if ctx.Err() == nil && AsError(err).Status < http.StatusInternalServerError {
 					sendEvent(w, out, "over", err.Error())
 				}
 				return
 			}
 			pause := max(minRefreshPause, p.pause, pauseFactor*time.Since(start))
-			nextRefresh = time.Now().Add(min(pause, maxRefreshPause))
+			nextRefresh = time.Now().Add(min(pause, MaxRefreshPause))
 		}
 		if changes := p.takeChanges(); len(changes) > 0 || time.Since(lastEvent) >= heartbeatInterval {
 			if sendEvent(w, out, "parts", changes) != nil {
@@ -170,7 +170,7 @@ func (s *site) serveStream(w http.ResponseWriter, r *http.Request) {
 
 // refresh renders the page again. It checks the session first, and returns an error if that has
 // ended.
-func (p *pageStream) refresh(ctx context.Context, r *http.Request, address string) error {
+func (p *Stream) refresh(ctx context.Context, r *http.Request, address string) error {
 	if signin.Of(r) == "" {
 		return access.ErrUnauthorized
 	}
@@ -179,7 +179,7 @@ func (p *pageStream) refresh(ctx context.Context, r *http.Request, address strin
 		return err
 	}
 	p.user = &principal
-	ctx, cancel := context.WithTimeout(backend.As(context.WithValue(ctx, streamKey{}, p), &principal), pageTimeout)
+	ctx, cancel := context.WithTimeout(backend.As(context.WithValue(ctx, streamKey{}, p), &principal), PageTimeout)
 	defer cancel()
 	pageRequest, err := http.NewRequestWithContext(ctx, http.MethodGet, address, nil)
 	if err != nil {
@@ -206,4 +206,18 @@ func sendEvent(w http.ResponseWriter, out *http.ResponseController, name string,
 		return fmt.Errorf("ui: cannot send a live update to the browser: %w", err)
 	}
 	return out.Flush()
+}
+
+// LoadTime returns when the browser loaded the page. Lists only count the rows that are newer, so
+// that rows do not move while the user reads them.
+func (v *Visit) LoadTime() time.Time {
+	q := v.URL.Query()
+	if StreamOf(v.Request) != nil {
+		if at, err := time.Parse(time.RFC3339Nano, q.Get("loaded")); err == nil {
+			return at
+		}
+	}
+	q.Set("loaded", v.Clock.Now.UTC().Format(time.RFC3339Nano)) // the stream's URL inherits it
+	v.URL.RawQuery = q.Encode()
+	return v.Clock.Now
 }

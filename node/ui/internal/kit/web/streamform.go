@@ -1,4 +1,4 @@
-package ui
+package web
 
 import (
 	"bytes"
@@ -22,17 +22,17 @@ const (
 	maxDrainedBytes = 1 << 30
 )
 
-// streamForm reads a form whose last field is a file of any size. It fills v.PostForm, checks the
+// StreamForm reads a form whose last field is a file of any size. It fills v.PostForm, checks the
 // XSRF token, and calls handleFile while the file arrives. The file is nil if the user chose none.
-func (v *visit) streamForm(w http.ResponseWriter, handleFile func(file *multipart.Part) error) error {
+func (v *Visit) StreamForm(w http.ResponseWriter, handleFile func(file *multipart.Part) error) error {
 	body := &deadlineExtender{v.Body, http.NewResponseController(w)}
 	v.Body, v.PostForm = body, url.Values{}
 	file, err := v.readFields()
 	switch {
 	case err != nil:
-		return &pageError{Status: http.StatusBadRequest, Message: "The form cannot be read: " + err.Error() + "."}
+		return &Error{Status: http.StatusBadRequest, Message: "The form cannot be read: " + err.Error() + "."}
 	case !hasValidXSRFToken(v):
-		err = &pageError{Status: http.StatusForbidden, Message: "The form was opened in an earlier session and has expired. Try again."}
+		err = &Error{Status: http.StatusForbidden, Message: "The form was opened in an earlier session and has expired. Try again."}
 	case v.PostForm.Has(lostFileField):
 		err = errLostFile()
 	default:
@@ -44,7 +44,7 @@ func (v *visit) streamForm(w http.ResponseWriter, handleFile func(file *multipar
 
 // readFields reads the text fields of a multipart form into v.PostForm. It stops at the first file
 // and returns it, or returns nil if there is none.
-func (v *visit) readFields() (file *multipart.Part, err error) {
+func (v *Visit) readFields() (file *multipart.Part, err error) {
 	parts, err := v.MultipartReader()
 	if err != nil {
 		return nil, err
@@ -83,8 +83,8 @@ func (m *deadlineExtender) Read(p []byte) (int, error) {
 	return n, err
 }
 
-// postFile streams a file to the API as a multipart form, and decodes the answer.
-func (v *visit) postFile(path, name string, content io.Reader, result any) error {
+// PostFile streams a file to the API as a multipart form, and decodes the answer.
+func (v *Visit) PostFile(path, name string, content io.Reader, result any) error {
 	// Write a form with an empty file, and then send the content between its head and its end.
 	var emptyForm bytes.Buffer
 	form := multipart.NewWriter(&emptyForm)
@@ -95,5 +95,5 @@ func (v *visit) postFile(path, name string, content io.Reader, result any) error
 	if err := form.Close(); err != nil {
 		return err
 	}
-	return v.post(path, form.FormDataContentType(), io.MultiReader(io.LimitReader(&emptyForm, headLength), content, &emptyForm), result)
+	return v.Post(path, form.FormDataContentType(), io.MultiReader(io.LimitReader(&emptyForm, headLength), content, &emptyForm), result)
 }

@@ -1,0 +1,29 @@
+// Package account has the pages on which users manage their own password, preferences and saved views.
+package account
+
+import (
+	"embed"
+
+	"dormouse/node/ui/internal/kit/web"
+)
+
+//go:embed *.html
+var templates embed.FS
+
+// Area returns the pages and menu items of this package.
+func Area() web.Area {
+	return web.Area{
+		Templates: templates,
+		Pages: map[string]web.Page{
+			"me":    {Show: showMe, Actions: map[string]web.FormAction{"password": changePassword, "taste": savePreferences}},
+			"views": {Show: showViews, Actions: map[string]web.FormAction{"save": saveView, "pin": pinView, "delete": deleteView}},
+		},
+		SearchItems: web.Menu{
+			{Order: 170, Name: "Your password and sessions", Address: "me", Keywords: "sign out logout theme time zone"},
+			{Order: 171, Name: "Your saved views", Address: "views", Keywords: "pinned bookmarks"},
+		},
+		SettingsTabs: web.Menu{
+			{Order: 40, Name: "Your account", Address: "me"},
+		},
+	}
+}

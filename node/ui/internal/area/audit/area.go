@@ -1,0 +1,31 @@
+// Package audit has the page that lists and searches the audit log. Package auditlog words its
+// entries.
+package audit
+
+import (
+	"embed"
+
+	"dormouse/actors/access"
+	"dormouse/node/ui/internal/kit/auditlog"
+	"dormouse/node/ui/internal/kit/web"
+)
+
+//go:embed *.html
+var templates embed.FS
+
+// Area returns the pages and menu items of this package. The vocabulary words the audit entries
+// that its pages show.
+func Area(vocabulary auditlog.Vocabulary) web.Area {
+	return web.Area{
+		Templates: templates,
+		Pages: map[string]web.Page{
+			"people/audit": {Show: vocabulary.PassTo(showAudit)},
+		},
+		MainMenu: web.Menu{
+			{Order: 80, Name: "Audit log", Address: "people/audit", Needs: access.AuditRead, Icon: "clock", Section: "audit"},
+		},
+		SearchItems: web.Menu{
+			{Order: 100, Name: "Who deleted a device", Address: "people/audit?topic=deleted", Needs: access.AuditRead, Keywords: "removed audit history"},
+		},
+	}
+}

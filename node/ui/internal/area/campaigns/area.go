@@ -1,0 +1,42 @@
+// Package campaigns has the pages that plan, start, follow and control campaigns.
+package campaigns
+
+import (
+	"embed"
+
+	"dormouse/actors/access"
+	"dormouse/node/ui/internal/kit/campaignview"
+	"dormouse/node/ui/internal/kit/forms"
+	"dormouse/node/ui/internal/kit/web"
+)
+
+//go:embed *.html
+var templates embed.FS
+
+// Area returns the pages and menu items of this package.
+func Area() web.Area {
+	return web.Area{
+		Templates: templates,
+		Pages: map[string]web.Page{
+			"firmware/campaigns/{campaign}": {Show: showCampaign, Actions: map[string]web.FormAction{
+				"pause": campaignAction("pause"), "resume": resumeCampaign, "next": openNextWave, "retry": retryCampaign,
+			}},
+			"firmware/campaigns/{campaign}/start":   {Show: confirmCampaignStart, Actions: map[string]web.FormAction{"start": startDraft}},
+			"firmware/campaigns/{campaign}/next":    {Show: confirmNextWave, Actions: map[string]web.FormAction{"confirm": openNextWave}},
+			"firmware/campaigns/{campaign}/stop":    {Show: confirmCampaignStop, Actions: map[string]web.FormAction{"confirm": campaignAction("stop")}},
+			"firmware/campaigns/{campaign}/remove":  {Show: confirmCampaignRemoval, Actions: map[string]web.FormAction{"confirm": removeCampaign}},
+			"firmware/campaigns/{campaign}/exclude": {Show: showExclusionForm, Actions: map[string]web.FormAction{"exclude": forms.ChangeAction(excludeFromCampaign)}},
+			"firmware/campaigns/{campaign}/devices": {Show: showCampaignDevices},
+			"firmware/campaigns/new": {Show: showCampaignForm, Actions: map[string]web.FormAction{
+				"preview": web.ShowFormAgain, "save": saveCampaign, "start": startNewCampaign,
+			}},
+			"firmware/campaigns/{campaign}/edit": {Show: showCampaignForm, Actions: map[string]web.FormAction{"save": saveCampaign}},
+			"firmware/campaigns":                 {Show: showCampaigns},
+		},
+		SearchItems: web.Menu{
+			{Order: 91, Name: "Campaigns", Address: "firmware/campaigns", Needs: access.OperationRead, Keywords: "rollout waves canary firmware update"},
+			{Order: 92, Name: "New campaign", Address: "firmware/campaigns/new", Needs: campaignview.CreatePermissions, Keywords: "start rollout"},
+		},
+		FieldLabels: campaignLabels(),
+	}
+}

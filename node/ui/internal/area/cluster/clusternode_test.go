@@ -1,0 +1,25 @@
+package cluster
+
+import (
+	"strings"
+	"testing"
+	"time"
+
+	"dormouse/node/backend"
+	"dormouse/node/ui/internal/kit/webtest"
+	"dormouse/node/ui/words"
+)
+
+// No node of a browser test is old enough for these charts.
+func TestLoadOfADayIsDrawn(t *testing.T) {
+	clock := words.Clock{Now: time.Date(2027, 1, 15, 8, 0, 0, 0, time.UTC)}
+	day := []backend.NodeLoad{{Time: clock.Now.Add(-time.Hour)}, {Time: clock.Now, Messages: 200}}
+	p := nodePage{Started: clock.Moment(day[0].Time), Charts: loadCharts(day, clock)}
+	var html strings.Builder
+	err := webtest.RenderPart(&html, "node-charts", p)
+	for _, want := range []string{"M0 100", "L1000 0", "<span>07:30</span>", "The peak was 200 since 07:00."} {
+		if err != nil || !strings.Contains(html.String(), want) {
+			t.Fatalf("no %q in %s: %v", want, &html, err)
+		}
+	}
+}

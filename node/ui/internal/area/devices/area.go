@@ -1,0 +1,51 @@
+// Package devices has the device list with its columns and groups, and the map. It also has the tabs
+// of a device for its end devices, events, location and messages, and the page that deletes a device.
+package devices
+
+import (
+	"embed"
+
+	"dormouse/actors/access"
+	"dormouse/node/ui/internal/kit/devicepage"
+	"dormouse/node/ui/internal/kit/pageurl"
+	"dormouse/node/ui/internal/kit/web"
+)
+
+//go:embed *.html
+var templates embed.FS
+
+// Area returns the pages and menu items of this package.
+func Area() web.Area {
+	return web.Area{
+		Templates: templates,
+		Pages: map[string]web.Page{
+			"devices/{id}/delete": {Show: showDeletion, Actions: map[string]web.FormAction{"delete": deleteDevice}},
+			"devices/columns": {Show: showColumnsForm, Actions: map[string]web.FormAction{
+				"save": saveColumns, "reset": resetColumns, "find": web.ShowFormAgain,
+			}},
+			"devices.csv":              {Send: sendDevicesCSV},
+			"devices":                  {Show: showDevices},
+			"devices/{id}/end-devices": {Show: devicepage.WithHeader("end-devices", showEndDevices)},
+			"devices/{id}/events":      {Show: devicepage.WithHeader("events", showEvents)},
+			"devices/{id}/location":    {Show: devicepage.WithHeader("location", showLocation)},
+			"map":                      {Show: showMap},
+			"devices/{id}/messages":    {Show: showMessages, Actions: map[string]web.FormAction{"record": recordMessages}},
+		},
+		MainMenu: web.Menu{
+			{Order: 20, Name: "Devices", Address: "devices", Needs: access.InventoryRead, Icon: "devices", Section: "devices", OnPhone: true},
+			{
+				Order: 22, Name: "Map", Address: "map", Needs: access.InventoryRead, Icon: "map", Section: "map", Keywords: "location position track gps",
+				Link: pageurl.MapOfFilter,
+			},
+		},
+		SearchItems: web.Menu{
+			{Order: 40, Name: "Silent devices", Address: "devices?q=state:late,lost", Needs: access.InventoryRead, Keywords: "late lost offline missing"},
+		},
+		DeviceTabs: web.Menu{
+			{Order: 15, Name: "End devices", Address: "end-devices", Needs: access.InventoryRead},
+			{Order: 40, Name: "Events", Address: "events", Needs: access.DataRead},
+			{Order: 80, Name: "Messages", Address: "messages", Needs: access.DataRead},
+			{Order: 90, Name: "Location", Address: "location", Needs: access.InventoryRead},
+		},
+	}
+}

@@ -1,0 +1,40 @@
+// Package forwarding has the pages of subscriptions, which forward data to other systems.
+package forwarding
+
+import (
+	"embed"
+
+	"dormouse/actors/access"
+	"dormouse/node/ui/internal/kit/forms"
+	"dormouse/node/ui/internal/kit/web"
+)
+
+//go:embed *.html
+var templates embed.FS
+
+// Area returns the pages and menu items of this package.
+func Area() web.Area {
+	form := web.Page{Show: showSubscriptionForm, FormTimeout: testFormTimeout, Actions: map[string]web.FormAction{"save": saveSubscription, "try": trySubscription}}
+	return web.Area{
+		Templates: templates,
+		Pages: map[string]web.Page{
+			"out/{name}": {Show: showSubscription, FormTimeout: testFormTimeout, Actions: map[string]web.FormAction{
+				"pause": postToSubscription("/pause"), "resume": postToSubscription("/resume"),
+				"rewind": forms.ChangeAction(rewindSubscription), "test": testSubscription,
+			}},
+			"out/{name}/delete":      {Show: confirmSubscriptionDeletion, Actions: map[string]web.FormAction{"confirm": deleteSubscription}},
+			"out/{name}/dead":        {Show: showDeadLetters},
+			"out/{name}/dead/delete": {Show: confirmDeadLetterDeletion, Actions: map[string]web.FormAction{"confirm": deleteDeadLetters}},
+			// No name begins with an underscore, so "_new" cannot hide a page.
+			"out/_new":        form,
+			"out/{name}/edit": form,
+			"out":             {Show: showSubscriptions},
+		},
+		MainMenu: web.Menu{
+			{Order: 65, Name: "Data forwarding", Address: "out", Needs: access.TenantAdmin, Icon: "out", Section: "out"},
+		},
+		SearchItems: web.Menu{
+			{Order: 85, Name: "Subscriptions", Address: "out", Needs: access.TenantAdmin, Keywords: "webhook mqtt nats kafka postgresql mail"},
+		},
+	}
+}

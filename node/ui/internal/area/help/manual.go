@@ -1,0 +1,41 @@
+package help
+
+import (
+	"cmp"
+	"html/template"
+	"strings"
+
+	"dormouse/node/internal/front/manual"
+	"dormouse/node/ui/internal/kit/web"
+)
+
+// manualPage is a page of the manual with its table of contents.
+type manualPage struct {
+	Title    template.HTML // the h1
+	Body     template.HTML
+	Headings []manual.Heading
+	IsIndex  bool
+}
+
+// manualSearch is what a search of the manual has found.
+type manualSearch struct {
+	Typed string
+	Hits  []manual.Hit
+	More  bool // there may be more than these
+}
+
+func showManual(v *web.Visit) (web.View, error) {
+	name := cmp.Or(strings.TrimSuffix(v.PathValue("page"), ".md"), manual.Index)
+	found := manual.Find(name)
+	if found == nil {
+		return web.ShowNotFound(v)
+	}
+	v.SetRefreshPause(web.MaxRefreshPause)
+	if typed := strings.TrimSpace(v.URL.Query().Get("q")); typed != "" {
+		hits := manual.Search(typed)
+		return web.View{Template: "manual-hits", Title: "Manual search results", Section: "help", Data: manualSearch{typed, hits, len(hits) == manual.MaxHits}}, nil
+	}
+	title, body, _ := strings.Cut(found.HTML, "</h1>")
+	p := manualPage{Title: template.HTML(title + "</h1>"), Body: template.HTML(body), Headings: found.Headings, IsIndex: name == manual.Index} // goldmark has escaped it
+	return web.View{Template: "manual", Title: found.Title, Section: "help", Data: p}, nil
+}

@@ -1,0 +1,34 @@
+// Package objects has the tabs in which a user works with the LwM2M objects of one device: the object
+// browser and the shell.
+package objects
+
+import (
+	"embed"
+
+	"dormouse/actors/access"
+	"dormouse/node/ui/internal/kit/devicepage"
+	"dormouse/node/ui/internal/kit/operationview"
+	"dormouse/node/ui/internal/kit/web"
+)
+
+//go:embed *.html
+var templates embed.FS
+
+// Area returns the pages and menu items of this package.
+func Area() web.Area {
+	objects := web.Page{Show: devicepage.WithHeader("", showObjects), Actions: objectActions, MaxUpload: maxWriteFormBytes}
+	return web.Area{
+		Templates: templates,
+		Pages: map[string]web.Page{
+			"devices/{id}":                       objects,
+			"devices/{id}/o/{object}":            objects,
+			"devices/{id}/o/{object}/{instance}": objects,
+			"devices/{id}/shell":                 {Show: showShell, Actions: web.MergeActions(operationview.Actions, map[string]web.FormAction{"enter": enterCommand})},
+			"devices/{id}/shell/complete":        {Send: sendCompletions},
+		},
+		DeviceTabs: web.Menu{
+			{Order: 10, Name: "Objects", Needs: access.InventoryRead},
+			{Order: 60, Name: "Shell", Address: "shell", Needs: access.OperationCreate},
+		},
+	}
+}

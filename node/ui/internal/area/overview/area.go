@@ -1,0 +1,33 @@
+// Package overview has the start page, which shows what needs attention, or how to connect the first
+// device.
+package overview
+
+import (
+	"embed"
+
+	"dormouse/actors/access"
+	"dormouse/node/ui/internal/kit/auditlog"
+	"dormouse/node/ui/internal/kit/web"
+)
+
+//go:embed *.html
+var templates embed.FS
+
+// Area returns the pages and menu items of this package. The vocabulary words the audit entries
+// that its pages show.
+func Area(vocabulary auditlog.Vocabulary) web.Area {
+	return web.Area{
+		Templates: templates,
+		Pages: map[string]web.Page{
+			"{$}": {Show: vocabulary.PassTo(showOverview), Actions: map[string]web.FormAction{
+				"tomorrow": setProblemAside, "forever": setProblemAside, "back": setProblemAside,
+			}},
+			"menu": {Show: func(*web.Visit) (web.View, error) {
+				return web.View{Template: "more-menu", Title: "More", Section: "menu"}, nil
+			}},
+		},
+		MainMenu: web.Menu{
+			{Order: 10, Name: "Overview", Needs: access.InventoryRead, Icon: "overview", Section: "overview", OnPhone: true},
+		},
+	}
+}

@@ -1,0 +1,63 @@
+package alarmquery
+
+import (
+	"net/url"
+
+	"dormouse/codec/platform"
+	"dormouse/node/backend"
+	"dormouse/node/ui/internal/kit/web"
+)
+
+// Filter is the filter of the alarm list. An empty Status selects all alarms that are not
+// cleared.
+type Filter struct{ Status, Severity, Type string }
+
+func (c Filter) values() url.Values {
+	return web.NonEmptyQuery("status", c.Status, "severity", c.Severity, "type", c.Type)
+}
+
+// Address returns the URL of the alarm list, or of a page below it, with this filter.
+func (c Filter) Address(below string) string {
+	return web.WithQuery(web.Root+"alarms"+below, c.values())
+}
+
+// APIQuery returns the filter as parameters for the API.
+func (c Filter) APIQuery() url.Values {
+	q := c.values()
+	if c.Status == "" {
+		q.Set("resolved", "false")
+	}
+	return q
+}
+
+func (c Filter) Matches(g *backend.AlarmGroup) bool {
+	return (c.Severity == "" || c.Severity == g.Severity) && (c.Type == "" || c.Type == g.Type)
+}
+
+// Count returns how many open alarms match the filter, and how many of those are not acknowledged.
+func (c Filter) Count(all *backend.AlarmGroups) (found, active int64) {
+	for i := range all.Groups {
+		if g := &all.Groups[i]; c.Matches(g) {
+			found, active = found+g.Count, active+g.Active
+		}
+	}
+	switch {
+	case c == Filter{}:
+		return all.Total, active
+	case c.Status == "":
+		return found, active
+	case c.Status == "ACTIVE":
+		return active, active
+	case c.Status == "ACKNOWLEDGED":
+		return found - active, 0
+	}
+	return 0, 0
+}
+
+// ChangePath returns the API path at which a PUT gives all matching alarms a new status.
+func (c Filter) ChangePath(to string) string {
+	if to == "ACKNOWLEDGED" {
+		c.Status = "ACTIVE"
+	}
+	return platform.AlarmsPath + "?" + c.APIQuery().Encode()
+}

@@ -1,0 +1,10 @@
+// Package auditlog turns the entries of the audit log into sentences, such as "ann deleted the device
+// meter-7". An area that needs other words for its own entries contributes a Wording.
+package auditlog
+
+import "embed"
+
+// Templates holds the templates of this package, which the pages of any area may call.
+//
+//go:embed *.html
+var Templates embed.FS

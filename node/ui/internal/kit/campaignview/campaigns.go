@@ -1,0 +1,165 @@
+package campaignview
+
+import (
+	"fmt"
+	"net/http"
+	"net/url"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"dormouse/actors/access"
+	"dormouse/codec/format"
+	"dormouse/internal/domain/participant"
+	"dormouse/node/client"
+	"dormouse/node/internal/campaigns/campaign"
+	"dormouse/node/ui/internal/kit/progressbar"
+	"dormouse/node/ui/internal/kit/prose"
+	"dormouse/node/ui/internal/kit/statelook"
+	"dormouse/node/ui/internal/kit/web"
+	"dormouse/node/ui/words"
+)
+
+const (
+	ListAddress = web.Root + "firmware/campaigns"
+	// CreatePermissions are the permissions that the form of a new campaign needs.
+	CreatePermissions = access.InventoryRead | access.OperationRead | access.OperationCreate
+	// maxActiveCampaigns is how many campaigns a tenant can have under way.
+	maxActiveCampaigns = 100
+	// maxSearchedCampaigns is how many of the newest campaigns the search field knows by name.
+	maxSearchedCampaigns = 50
+	// menuCountTimeout limits how long a page waits for the count in its menu.
+	menuCountTimeout = 100 * time.Millisecond
+)
+
+func Address(id int64) string { return fmt.Sprint(ListAddress, "/", id) }
+
+// NewFormAddress returns the URL of the form for a new campaign, or "" if the user cannot
+// create one.
+func NewFormAddress(v *web.Visit, params url.Values) string {
+	if !v.Can(CreatePermissions) || Obstacle(v) != "" {
+		return ""
+	}
+	return web.WithQuery(ListAddress+"/new", params)
+}
+
+// Row is a campaign as lists show it.
+type Row struct {
+	ID                  int64
+	Name, Address       string
+	What, Who           string
+	State               statelook.Look
+	Headline, Text, Sum string
+	Bar                 []progressbar.Segment
+	Created             words.Moment
+	NeedsPerson         bool
+}
+
+func NewRow(v *web.Visit, c *campaign.Campaign) Row {
+	return Row{
+		ID: c.ID, Name: c.Name, Address: Address(c.ID), What: DescribePlanChange(&c.Plan), Who: v.ShortActor(c.Creator),
+		State: StateLook(c), Headline: Headline(v, c), Text: Detail(c, v.Clock), Sum: campaignSum(c), Bar: ProgressBar(&c.Counts),
+		Created: v.Clock.Moment(c.Created), NeedsPerson: needsPerson(c),
+	}
+}
+
+// Active are those that were started and have not ended, the newest first.
+type Active []Row
+
+// LoadActive reads the campaigns under way. A user who may not see them gets none. It returns by
+// the deadline of the visit even if the store does not, so that no page waits for an election.
+func LoadActive(v *web.Visit) (Active, error) {
+	if !v.Can(access.OperationRead) || Obstacle(v) != "" {
+		return nil, nil
+	}
+	var list []campaign.Campaign
+	api, ctx, read := v.API(), v.Context(), make(chan error, 1)
+	go func() {
+		states := fmt.Sprintf("%s,%s,%s,%s", campaign.Scheduled, campaign.Running, campaign.Paused, campaign.Stopping)
+		page, err := client.GetPage[campaign.Campaign](ctx, api, campaign.Path, campaign.ListName, url.Values{"state": {states}, "pageSize": {strconv.Itoa(maxActiveCampaigns)}})
+		if err == nil {
+			list = page.Items
+		}
+		read <- err
+	}()
+	select {
+	case <-ctx.Done():
+		return nil, &web.Error{Status: http.StatusServiceUnavailable, Kind: "campaigns/Timeout", Message: "Loading the campaigns timed out."}
+	case err := <-read:
+		var active Active
+		for i := range list {
+			active = append(active, NewRow(v, &list[i]))
+		}
+		return active, err
+	}
+}
+
+// Obstacle says why the cluster cannot have campaigns yet, or returns "".
+func Obstacle(v *web.Visit) string { return v.FormatObstacle(format.Third, "have campaigns") }
+
+// Waiting returns the campaigns that go on only when a person acts.
+func (a Active) Waiting() []Row {
+	return slices.DeleteFunc(slices.Clone(a), func(r Row) bool { return !r.NeedsPerson })
+}
+
+// DescribeWaiting returns a text such as "2 campaigns wait for you", or "".
+func (a Active) DescribeWaiting() string {
+	n := int64(len(a.Waiting()))
+	if n == 0 {
+		return ""
+	}
+	return words.Count(n, "campaign") + prose.OneOrMany(n, " is", " are") + " waiting for you"
+}
+
+func (a Active) Sentence() string {
+	switch n := int64(len(a)); {
+	case n == 0:
+		return "No campaign is under way"
+	case len(a.Waiting()) > 0:
+		return a.DescribeWaiting()
+	default:
+		return words.Count(n, "campaign") + prose.OneOrMany(n, " is", " are") + " under way"
+	}
+}
+
+// LoadActiveWithin is activeCampaigns for a page that can do without them.
+func LoadActiveWithin(v *web.Visit, d time.Duration) Active {
+	v, cancel := web.WithTimeout(v, d)
+	defer cancel()
+	active, _ := LoadActive(v)
+	return active
+}
+
+// CountActive returns the count for the main menu. It is "" for none, and if the answer is late.
+func CountActive(v *web.Visit) string {
+	if n := len(LoadActiveWithin(v, menuCountTimeout)); n > 0 {
+		return strconv.Itoa(n)
+	}
+	return ""
+}
+
+// LoadNewest returns campaigns for the search field, which can do without them.
+func LoadNewest(v *web.Visit) []campaign.Campaign {
+	v, cancel := web.WithTimeout(v, web.SidebarTimeout)
+	defer cancel()
+	list, _, _ := web.GetListPage[campaign.Campaign](v, campaign.Path, campaign.ListName, url.Values{"pageSize": {strconv.Itoa(maxSearchedCampaigns)}})
+	return list
+}
+
+// PausedLink returns a link to the campaign whose pause has raised an alarm of that type.
+// For other alarms the link is empty.
+func PausedLink(v *web.Visit, alarmType string) web.Link {
+	number, is := strings.CutPrefix(alarmType, campaign.AlarmType)
+	id, err := strconv.ParseInt(number, 10, 64)
+	if !is || err != nil || !v.Can(access.OperationRead) {
+		return web.Link{}
+	}
+	return web.Link{Name: "Open the campaign", Address: Address(id)}
+}
+
+// The Software tab of a campaign's form installs one component or package. The plan has no member for
+// that: the fields of the tab become an operationPrototype with c8y_SoftwareUpdate.
+
+// SoftwareKind names the tab. The campaign that it creates is of the kind participant.Firmware.
+const SoftwareKind participant.Kind = "software"

@@ -1,0 +1,61 @@
+package campaignview
+
+import (
+	"dormouse/node/internal/campaigns/campaign"
+	"dormouse/node/ui/internal/kit/progressbar"
+	"dormouse/node/ui/internal/kit/statelook"
+)
+
+// countGroup is one of the figures into which pages fold the nine counts of a campaign. Each device
+// is in exactly one group.
+type countGroup struct {
+	statelook.Look
+	States []string // of the API
+	Count  func(*campaign.Counts) int64
+	InSum  bool // the sum of a campaign names it
+}
+
+// CountGroups are in the order of a bar.
+var CountGroups = []countGroup{
+	{statelook.Look{Icon: "s-done", Kind: "ok", Word: "Updated"}, []string{"succeeded"}, func(n *campaign.Counts) int64 { return n.Succeeded }, false},
+	{statelook.Look{Icon: "s-wait", Kind: "sleep", Word: "Under way"}, []string{"running", "asleep"}, func(n *campaign.Counts) int64 { return n.Running + n.Asleep }, false},
+	{statelook.Look{Icon: "s-late", Kind: "late", Word: "Silent"}, []string{"silent"}, func(n *campaign.Counts) int64 { return n.Silent }, true},
+	{statelook.Look{Icon: "s-failed", Kind: "bad", Word: "Failed"}, []string{"failed"}, func(n *campaign.Counts) int64 { return n.Failed }, true},
+	{statelook.Look{Icon: "s-never", Kind: "idle", Word: "Not started"}, []string{"planned"}, func(n *campaign.Counts) int64 { return n.Planned }, false},
+	{statelook.Look{Icon: "s-left", Kind: "out", Word: "Taken out"}, []string{"skipped", "cancelled", "removed"}, func(n *campaign.Counts) int64 { return n.Skipped + n.Cancelled + n.Removed }, true},
+}
+
+// Some of CountGroups.
+var SucceededGroup, UnderWayGroup, FailedGroup = &CountGroups[0], &CountGroups[1], &CountGroups[3]
+
+// Label returns the group's word for a campaign.
+func (g *countGroup) Label(c *campaign.Campaign) string {
+	if g == SucceededGroup {
+		return SuccessWord(c.Kind)
+	}
+	return g.Word
+}
+
+// minBarShare is the least width of a part of a bar, in percent. One failure among many thousands
+// stays visible.
+const minBarShare = 0.6
+
+// ProgressBar draws the counts as a bar.
+func ProgressBar(n *campaign.Counts) (bar []progressbar.Segment) {
+	widths, sum := make([]float64, len(CountGroups)), 0.0
+	for i, g := range CountGroups {
+		if count := g.Count(n); count > 0 {
+			widths[i] = max(minBarShare, 100*float64(count)/float64(max(n.Total, count)))
+			sum += widths[i]
+		}
+	}
+	x := 0.0
+	for i, width := range widths {
+		if width > 0 {
+			width *= 100 / sum
+			bar = append(bar, progressbar.Segment{Kind: CountGroups[i].Kind, X: progressbar.Percent(x), Width: progressbar.Percent(width)})
+			x += width
+		}
+	}
+	return bar
+}

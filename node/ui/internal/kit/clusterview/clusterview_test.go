@@ -1,0 +1,33 @@
+package clusterview
+
+import (
+	"strings"
+	"testing"
+
+	"dormouse/node/backend"
+)
+
+// Nodes are a, b, c and d; both shards have the same copies. Those behind a slash have no vote.
+func TestClusterInWords(t *testing.T) {
+	for _, c := range []struct{ states, voters, wanted, says string }{
+		{"alone", "a", "", "One node serves all devices. Add a second and a third"},
+		{"up up up", "a b c", "a b c", "All 2 shards are served. The cluster can currently tolerate the failure or shutdown of any one node"},
+		{"up up down", "a b c", "a b c", "All 2 shards are served, but 2 of them lack a copy. Down: c."},
+		{"up down down", "a b c", "a b c", "2 of 2 shards are not served. Down: b, c."},
+		{"up up draining", "a/b", "a b", "All 2 shards are served. Do not stop a,"},
+		{"up up draining up", "a b c/d", "a b d", "All 2 shards are served. Shards are being moved."},
+	} {
+		var cluster State
+		for i, state := range strings.Fields(c.states) {
+			cluster.Nodes = append(cluster.Nodes, backend.Node{Name: string(rune('a' + i)), State: state})
+		}
+		for _, name := range []string{"system", "0", "1"} {
+			voters, learners, _ := strings.Cut(c.voters, "/")
+			s := backend.ShardGroup{Shard: name, Leader: "a", Voters: strings.Fields(voters), Learners: strings.Fields(learners), Wanted: strings.Fields(c.wanted)}
+			cluster.Shards = append(cluster.Shards, s)
+		}
+		if got := cluster.Headline() + ". " + cluster.Advice(); !strings.HasPrefix(got, c.says) {
+			t.Errorf("%s: %q, want %q", c.states, got, c.says)
+		}
+	}
+}

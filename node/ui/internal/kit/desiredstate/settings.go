@@ -1,0 +1,55 @@
+package desiredstate
+
+import (
+	"cmp"
+	"encoding/json"
+	"net/url"
+	"slices"
+	"strings"
+
+	"dormouse/codec/compare"
+	"dormouse/codec/lwm2m"
+	"dormouse/codec/model"
+	"dormouse/node/backend"
+	"dormouse/node/internal/campaigns/campaign"
+	"dormouse/node/ui/internal/kit/web"
+)
+
+// WhyNotKept says why no device can keep a value of the resource, or returns "".
+func WhyNotKept(p lwm2m.Path, definitions *model.Registry) string {
+	switch r := definitions.Resource(p.Object(), lwm2m.Version{}, p.Resource()); {
+	case definitions.Secret(p):
+		return p.String() + " cannot be part of a profile, because it is a secret."
+	case slices.Contains([]uint16{0, 2, 21, 23}, p.Object()):
+		return p.String() + " cannot be part of a profile, because it is a device-specific security or access control setting."
+	case compare.Excluded(p, definitions) && (p.Object() == 3 || p.Object() == 3333 || r != nil && strings.EqualFold(r.Name, "Current Time")):
+		return p.String() + " cannot be part of a profile, because it is a clock or a serial number, which differs between devices."
+	case compare.Excluded(p, definitions):
+		return p.String() + " cannot be part of a profile, because it holds a package or starts a download."
+	case r != nil && r.Operations&model.Write == 0:
+		return r.Name + " " + p.String() + " cannot be part of a profile, because it is not writable."
+	case r != nil && r.Operations&model.Read == 0:
+		return r.Name + " " + p.String() + " cannot be part of a profile, because it cannot be read back."
+	}
+	return ""
+}
+
+// SettingLine is a setting with its value, as the template "setting-lines" lists it.
+type SettingLine struct{ Name, Path, Value string }
+
+func NewSettingLine(name, path, unit string, value json.RawMessage) SettingLine {
+	return SettingLine{cmp.Or(name, "Resource"), path, CompareText(value, unit)}
+}
+
+func SettingLines(settings []campaign.Setting) (list []SettingLine) {
+	for _, s := range settings {
+		list = append(list, NewSettingLine(s.Name, s.Path, s.Unit, s.Value))
+	}
+	return list
+}
+
+// LoadProfiles reads all profiles of the tenant, without their values.
+func LoadProfiles(v *web.Visit) ([]compare.Profile, error) {
+	list, _, err := web.GetListPage[compare.Profile](v, backend.ProfilesPath, "profiles", url.Values{"pageSize": {"100"}})
+	return list, err
+}

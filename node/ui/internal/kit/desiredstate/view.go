@@ -1,0 +1,282 @@
+package desiredstate
+
+import (
+	"cmp"
+	"encoding/json"
+	"fmt"
+	"net/url"
+	"slices"
+	"strings"
+
+	"dormouse/actors/access"
+	"dormouse/codec/compare"
+	"dormouse/codec/lwm2m"
+	"dormouse/codec/platform"
+	"dormouse/internal/domain/desired"
+	"dormouse/node/backend"
+	"dormouse/node/ui/internal/kit/campaignview"
+	"dormouse/node/ui/internal/kit/jsonvalue"
+	"dormouse/node/ui/internal/kit/objectmodel"
+	"dormouse/node/ui/internal/kit/pageurl"
+	"dormouse/node/ui/internal/kit/prose"
+	"dormouse/node/ui/internal/kit/statelook"
+	"dormouse/node/ui/internal/kit/web"
+	"dormouse/node/ui/words"
+)
+
+// CompareText formats a value with its unit. It returns "" if the value is unknown.
+func CompareText(raw json.RawMessage, unit string) string {
+	if raw == nil {
+		return ""
+	}
+	text := cmp.Or(map[string]string{"true": "Yes", "false": "No", `""`: "(empty)"}[string(raw)], jsonvalue.ResourceText(raw))
+	if text != strings.TrimSpace(text) { // without quotes, values that differ only in spaces would look alike
+		text = "“" + text + "”"
+	}
+	return strings.TrimSpace(prose.Clip(text, prose.MaxTextLength) + " " + objectmodel.FormatUnit(unit))
+}
+
+// desiredStates has the states of a device and those of its values.
+var desiredStates = map[string]statelook.Look{
+	"same":    {Icon: "s-done", Kind: "ok", Word: "Same"},
+	"unknown": {Icon: "s-unknown", Kind: "idle", Word: "Not known"},
+	"drifted": {Icon: "s-late", Kind: "late", Word: "Drifted"},
+	"givenUp": {Icon: "s-failed", Kind: "bad", Word: "Given up"},
+	"missing": {Icon: "s-late", Kind: "late", Word: "No such instance"},
+	"exempt":  {Icon: "s-held", Kind: "idle", Word: "Exempt"},
+}
+
+// View is the profile that a device keeps, as its pages show it.
+type View struct {
+	*platform.DesiredState
+	Address, Compare string // of this page, and of the comparison with the profile as it is now
+	Standing         statelook.Look
+	Headline         string
+	Says             web.Phrase
+	Rows             []desiredRow // those that need attention come first
+	Drifted          int64
+	CanKeep          bool
+	Change, Anew     string // links to the form, filled with the kept values and with the profile as it is now
+	Edited, Deleted  bool   // the profile, since the device took it; only the tab has them
+}
+
+type desiredRow struct {
+	Name, Path, Wanted, Seen string
+	State                    statelook.Look
+	Since                    words.Moment
+	Received                 words.Moment // of the value that was seen; only the tab has it
+}
+
+// Load returns nil if the device keeps no profile, or the user may not see that.
+func Load(v *web.Visit, device string) (*View, error) {
+	if !v.Can(access.InventoryRead | access.DataRead) {
+		return nil, nil
+	}
+	s, err := v.API().DesiredState(v.Context(), device)
+	if web.IsNotFound(err) {
+		return nil, nil
+	}
+	if err != nil {
+		return nil, err
+	}
+	d := &View{
+		DesiredState: s, Address: pageurl.Device(device, "desired"), Standing: desiredStates[s.State], CanKeep: v.Can(access.OperationCreate),
+		Compare: pageurl.Device(device, "compare") + "?with=" + url.QueryEscape(compare.ProfilePrefix+s.Profile),
+	}
+	mode := map[bool]string{true: "report"}[s.Keep.ReportOnly]
+	d.Change = FormAddress(v, "device", device, "keep", mode)
+	d.Anew = FormAddress(v, "device", device, "keep", mode, "profile", s.Profile, "preview", "yes")
+	order := []string{"drifted", "missing", "unknown", "exempt", "same"}
+	slices.SortStableFunc(s.Values, func(a, b platform.DesiredValue) int {
+		return slices.Index(order, a.State) - slices.Index(order, b.State)
+	})
+	for _, p := range s.Values {
+		if p.State == "drifted" || p.State == "missing" {
+			d.Drifted++
+		}
+		d.Rows = append(d.Rows, desiredRow{
+			Name: cmp.Or(p.Name, "Resource"), Path: p.Path, Wanted: CompareText(p.Wanted, p.Unit), Seen: CompareText(p.Seen, p.Unit),
+			State: desiredStates[p.State], Since: v.Clock.Moment(p.Since),
+		})
+	}
+	if d.State == "same" && len(d.Exempt) > 0 {
+		d.Standing = desiredStates["exempt"]
+	}
+	d.Headline, d.Says = d.headline(), d.outlook(v.Clock)
+	return d, nil
+}
+
+func (d *View) headline() string {
+	switch d.State {
+	case "givenUp":
+		return fmt.Sprintf("The server has stopped repairing the drift from the profile “%s”", d.Profile)
+	case "drifted":
+		return fmt.Sprintf("%s drifted from the profile “%s”", words.Count(d.Drifted, "value")+prose.OneOrMany(d.Drifted, " has", " have"), d.Profile)
+	}
+	if n := int64(len(d.Exempt)); n > 0 {
+		return fmt.Sprintf("%s of the profile “%s” %s overwritten, and no longer enforced", words.Count(n, "value"), d.Profile, prose.OneOrMany(n, "is", "are"))
+	}
+	if d.State == "unknown" {
+		return fmt.Sprintf("The device's current values for some settings of the profile “%s” are not known", d.Profile)
+	}
+	return fmt.Sprintf("The device matches the profile “%s”", d.Profile)
+}
+
+// outlook says what the server does next.
+func (d *View) outlook(c words.Clock) web.Phrase {
+	strikes := ""
+	if d.Strikes > 0 {
+		strikes = fmt.Sprintf("The device has reverted or rejected %s. Repairs stop after %d. ", words.Count(int64(d.Strikes), "write"), desired.MaxStrikes)
+	}
+	switch {
+	case d.State == "givenUp":
+		return web.Phrase{Before: fmt.Sprintf("The device has reverted or rejected %d writes, so no more repairs are attempted.", desired.MaxStrikes)}
+	case d.Keep.ReportOnly:
+		return web.Phrase{Before: "Drift is only reported, and is not repaired."}
+	case d.Operation != "":
+		return web.Phrase{Before: strikes + "A repair is in progress."}
+	case d.NextRepair.After(c.Now):
+		return web.Phrase{Before: strikes + "The next repair is due ", At: c.Moment(d.NextRepair), After: "."}
+	case !d.NextRepair.IsZero():
+		return web.Phrase{Before: strikes + "The drift will be repaired as soon as the device is reachable."}
+	case d.State == "drifted":
+		return web.Phrase{Before: strikes + "An object instance is missing on the device, and repairs do not create instances. Create the instance manually."}
+	case len(d.Exempt) > 0:
+		return web.Phrase{Before: strikes + "Values that another operation has written are not repaired."}
+	}
+	return web.Phrase{Before: strikes + "Any value that drifts is repaired automatically."}
+}
+
+// Deviates reports whether the device is known not to have all values of its profile.
+func (d *View) Deviates() bool {
+	return d != nil && (d.State == "drifted" || d.State == "givenUp" || len(d.Exempt) > 0)
+}
+
+// Summary ends the heading of a comparison. It is "" unless the device deviates.
+func (d *View) Summary() string {
+	if !d.Deviates() {
+		return ""
+	}
+	return "; a value differs from the desired state"
+}
+
+// Deviation says how the value at a path has left the profile, or returns "". d may be nil.
+func (d *View) Deviation(path string) string {
+	if d == nil {
+		return ""
+	}
+	for _, p := range d.Values {
+		if text := map[string]string{"drifted": "Drifted from ", "exempt": "Overwritten, and no longer kept at the desired value "}[p.State]; p.Path == path && text != "" {
+			return text + CompareText(p.Wanted, p.Unit)
+		}
+	}
+	return ""
+}
+
+// WriteWarning says what a plain write to the path does to a kept value, or returns "".
+func (d *View) WriteWarning(path string) string {
+	for _, p := range d.Values {
+		if p.Path == path && p.State != "exempt" {
+			return "The desired state keeps this resource at " + CompareText(p.Wanted, p.Unit) + ". If you write a different value, the resource is no longer " +
+				"kept at that value, and the change does not count as drift."
+		}
+	}
+	return ""
+}
+
+// AddReceivedTimes says of each row when its value was last received. The server does not poll, so
+// "Same" is only as fresh as that.
+func (d *View) AddReceivedTimes(v *web.Visit, device string) error {
+	byInstance := map[lwm2m.Path][]objectmodel.LastValue{}
+	for i, row := range d.Rows {
+		path, err := lwm2m.ParsePath(row.Path)
+		if err != nil {
+			return err
+		}
+		values, read := byInstance[path.Parent()]
+		if !read {
+			if values, err = objectmodel.LoadValuesBelow(v, device, path.Parent()); err != nil {
+				return err
+			}
+			byInstance[path.Parent()] = values
+		}
+		if at := slices.IndexFunc(values, func(l objectmodel.LastValue) bool { return strings.HasPrefix(l.Path+"/", row.Path+"/") }); at >= 0 && row.Seen != "" {
+			d.Rows[i].Received = v.Clock.Moment(values[at].Time)
+		}
+	}
+	return nil
+}
+
+// CompareWithProfile finds out whether the stored profile still has the values that the device keeps.
+func (d *View) CompareWithProfile(v *web.Visit) error {
+	p, err := LoadProfile(v, d.Profile)
+	if web.IsNotFound(err) {
+		d.Deleted, d.Anew = true, ""
+		return nil
+	}
+	if err != nil {
+		return err
+	}
+	now, err := desired.NewRevision(p, v.Site.Definitions(v.User.Tenant))
+	resources := compare.Resources(now.Values)
+	var paths, keptPaths []lwm2m.Path
+	for _, r := range resources {
+		paths = append(paths, r.Path())
+	}
+	kept, stored := map[string]any{}, map[string]any{}
+	for _, value := range d.Values {
+		path, _ := lwm2m.ParsePath(value.Path) // the server has written it
+		keptPaths, kept[value.Path] = append(keptPaths, path), value.Wanted
+	}
+	AlignServerInstance(paths, keptPaths)
+	for i, r := range resources {
+		stored[paths[i].String()] = r.JSON()
+	}
+	a, _ := json.Marshal(stored) // it escapes both alike
+	b, _ := json.Marshal(kept)
+	d.Edited = err != nil || string(a) != string(b)
+	return nil
+}
+
+// KeepPermissions are those that the form needs. A new profile needs access.InventoryWrite too.
+const KeepPermissions = campaignview.CreatePermissions | access.DataRead
+
+// FormAddress returns the URL of the form with pairs of parameter and value, or "" if the user
+// cannot send it. These parameters fill the form:
+//
+//	q, device     the devices, by a filter or by IDs
+//	profile       the settings of that profile; with only, just those paths are chosen
+//	value/3/0/14  a setting with its value
+//	keep          "report" if nothing is to be written
+//	preview       the preview is shown at once
+func FormAddress(v *web.Visit, pairs ...string) string {
+	if !v.Can(KeepPermissions) || campaignview.Obstacle(v) != "" {
+		return ""
+	}
+	return web.WithQuery(web.Root+"devices/keep", web.NonEmptyQuery(pairs...))
+}
+
+// AlignServerInstance gives paths the Server instance that the others have, if each list has just one.
+// The server takes those for the same, as in package compare.
+func AlignServerInstance(paths, others []lwm2m.Path) {
+	serverInstances := func(list []lwm2m.Path) (ids []uint16) {
+		for _, p := range list {
+			if p.Object() == 1 && !slices.Contains(ids, p.Instance()) {
+				ids = append(ids, p.Instance())
+			}
+		}
+		return ids
+	}
+	if to := serverInstances(others); len(to) == 1 && len(serverInstances(paths)) == 1 {
+		for i, p := range paths {
+			if p.Object() == 1 {
+				paths[i] = lwm2m.NewPath(1, to[0], p.Resource())
+			}
+		}
+	}
+}
+
+func LoadProfile(v *web.Visit, name string) (*compare.Profile, error) {
+	p := new(compare.Profile)
+	return p, v.Get(backend.ProfilesPath+"/"+url.PathEscape(name), nil, p)
+}

@@ -1,0 +1,54 @@
+package devicepage
+
+import (
+	"time"
+
+	"dormouse/actors/access"
+	"dormouse/node/internal/pki/certwatch"
+	"dormouse/node/ui/internal/kit/statelook"
+	"dormouse/node/ui/internal/kit/web"
+	"dormouse/node/ui/words"
+)
+
+const (
+	CertificatesAddress    = web.Root + "certificates"
+	CertificatePermissions = access.TenantRead | access.InventoryRead
+)
+
+// CertificateEnd is the end of a certificate, marked if it is near.
+type CertificateEnd struct {
+	At    words.Moment
+	State *statelook.Look
+}
+
+func NewCertificateEnd(clock words.Clock, end time.Time, soon bool) CertificateEnd {
+	e := CertificateEnd{At: clock.Moment(end)}
+	if clock.Now.After(end) {
+		e.State = &statelook.Look{Icon: "s-failed", Kind: "bad", Word: "Expired"}
+	} else if soon {
+		e.State = &statelook.Look{Icon: "s-late", Kind: "late", Word: "Expires soon"}
+	}
+	return e
+}
+
+// sessionCertificate is the line of a device's page about the certificate of its session.
+type sessionCertificate struct {
+	certwatch.Session
+	End     CertificateEnd
+	Address string // of its CA's page, if the user may open it
+}
+
+// loadSessionCertificate returns nil if the device has no session with a certificate, or that cannot be read now.
+func loadSessionCertificate(v *web.Visit, d *Device) *sessionCertificate {
+	var s sessionCertificate
+	if mode := d.Registration.SecurityMode; mode != "X509" && mode != "EST" {
+		return nil
+	}
+	if err := v.Get(certwatch.SessionPath(d.ID), nil, &s.Session); err != nil || s.Kind != certwatch.Certificate {
+		return nil
+	}
+	if s.End = NewCertificateEnd(v.Clock, s.NotAfter, s.EndsSoon); v.Can(CertificatePermissions) {
+		s.Address = CertificatesAddress + "/trusted/" + s.Fingerprint
+	}
+	return &s
+}

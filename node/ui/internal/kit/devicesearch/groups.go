@@ -1,0 +1,41 @@
+package devicesearch
+
+import (
+	"net/url"
+	"strconv"
+
+	"dormouse/codec/platform"
+	filter "dormouse/codec/words"
+	"dormouse/node/ui/internal/kit/pageurl"
+	"dormouse/node/ui/internal/kit/web"
+)
+
+type GroupLink struct{ Name, Address, Count string }
+
+const (
+	// maxGroups limits the groups that the page reads.
+	maxGroups = 200
+	// IsGroupQuery selects groups by their type, which the API can do without reading any device.
+	IsGroupQuery = "(type eq 'c8y_DeviceGroup' or type eq 'c8y_DeviceSubgroup')"
+)
+
+// GroupObject is a group as the API returns it.
+type GroupObject struct {
+	ID, Name string
+	Parents  struct{ References []GroupReference } `json:"assetParents"`
+}
+
+type GroupReference struct {
+	Object struct{ ID, Name string } `json:"managedObject"`
+}
+
+func QueryGroups(v *web.Visit, condition string) ([]GroupObject, error) {
+	query := url.Values{"query": {"$filter=(" + condition + ")"}, "pageSize": {strconv.Itoa(maxGroups)}, "withChildren": {"false"}}
+	list, _, err := web.GetListPage[GroupObject](v, platform.ObjectsPath, platform.ManagedObjects, query)
+	return list, err
+}
+
+func NewGroupLink(name string) GroupLink {
+	s := filter.Search{Words: []filter.Word{{Key: filter.Group, Values: []filter.Value{{Text: name}}}}}
+	return GroupLink{Name: name, Address: pageurl.Devices(s.String())}
+}

@@ -1,0 +1,93 @@
+package devicesearch
+
+import (
+	"cmp"
+	"net/url"
+	"slices"
+
+	"dormouse/codec/platform"
+	filter "dormouse/codec/words"
+	"dormouse/node/backend"
+	"dormouse/node/internal/front/devicelist"
+	"dormouse/node/ui/internal/kit/pageurl"
+	"dormouse/node/ui/internal/kit/web"
+	"dormouse/node/ui/words"
+)
+
+// FewDevices is the number of devices below which the list hides its filter and tabs.
+const FewDevices = 10
+
+// CountParameter names the URL parameter in which a page's stream remembers the initial
+// number of devices.
+const CountParameter = "devices"
+
+// Find reads one page of the devices that match the filter words.
+func Find(v *web.Visit, typed, after string, size int) (f backend.Found, err error) {
+	return FindWith(v, nil, typed, after, size)
+}
+
+// FindWith is Find with what further columns show.
+func FindWith(v *web.Visit, columns devicelist.Columns, typed, after string, size int) (f backend.Found, err error) {
+	err = v.Get(platform.DevicesPath, columns.Query(typed, after, size), &f)
+	return f, err
+}
+
+// Count counts the devices that match a search, in all and by state, type and so on.
+func Count(v *web.Visit, s filter.Search) (c backend.Census, err error) {
+	err = v.Get(platform.DevicesPath+"/count", url.Values{"q": {s.String()}}, &c)
+	return c, err
+}
+
+// WithoutKey returns a copy of a search without the words that have the key.
+func WithoutKey(s filter.Search, key filter.Key) filter.Search {
+	s.Words = slices.DeleteFunc(slices.Clone(s.Words), func(w filter.Word) bool { return w.Key == key })
+	return s
+}
+
+// DescribeGaps returns a sentence for each part of the fleet that an answer leaves out.
+func DescribeGaps(g backend.Gaps) (list []string) {
+	if g.Counting > 0 {
+		list = append(list, "Some devices are still being counted. The list will be complete in a moment.")
+	}
+	for _, m := range g.Missing {
+		what := words.Count(int64(len(m.Shards)), "shard") + " did not respond, so some devices are missing here. "
+		if m.Node != "" {
+			what = "Node " + m.Node + " did not respond, so its devices are missing here. "
+		}
+		list = append(list, what+m.Reason)
+	}
+	return list
+}
+
+// SourceLink returns a link to a tab of a device. Other managed objects have no page, so their link
+// has no address.
+func SourceLink(v *web.Visit, id, name, tab string) web.Link {
+	link := web.Link{Name: cmp.Or(name, "Object "+id)}
+	if v.Get(platform.DeviceAddress(id, "rhythm"), nil, nil) == nil {
+		link.Address = pageurl.Device(id, tab)
+	}
+	return link
+}
+
+// TraitLabels holds two labels for each common trait: one for a heading, and one to put before the
+// value.
+var TraitLabels = map[string]struct{ Title, Name string }{
+	"cell": {"in one radio cell", "Cell"}, "fw": {"with the same firmware", "Firmware"},
+	"hw": {"with the same hardware", "Hardware"}, "type": {"of the same type", "Type"},
+	"group": {"in one group", "Group"}, "node": {"on the same node", "Node"},
+}
+
+// MaxHits limits the devices that the search field suggests.
+const MaxHits = 8
+
+// IDByEndpoint returns the ID of the device with that endpoint name, or "" if there is none.
+func IDByEndpoint(v *web.Visit, endpoint string) (string, error) {
+	if endpoint == "" {
+		return "", nil
+	}
+	id, err := v.API().DeviceID(v.Context(), endpoint)
+	if web.IsNotFound(err) {
+		return "", nil
+	}
+	return id, err
+}

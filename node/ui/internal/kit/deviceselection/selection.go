@@ -1,0 +1,121 @@
+package deviceselection
+
+import (
+	"cmp"
+	"fmt"
+	"net/url"
+
+	"dormouse/codec/platform"
+	filter "dormouse/codec/words"
+	"dormouse/node/ui/internal/kit/devicepage"
+	"dormouse/node/ui/internal/kit/devicesearch"
+	"dormouse/node/ui/internal/kit/forms"
+	"dormouse/node/ui/internal/kit/pageurl"
+	"dormouse/node/ui/internal/kit/web"
+	"dormouse/node/ui/words"
+)
+
+// DescribeSource says how the devices of a bulk operation were selected, with a link if there is a page
+// for that.
+func DescribeSource(v *web.Visit, b *platform.BulkOperation) web.Link {
+	switch {
+	case b.Filter == platform.AllDevices:
+		return web.Link{Name: "all devices", Address: pageurl.Devices("")}
+	case b.Filter != "":
+		return web.Link{Name: b.Filter, Address: pageurl.Devices(b.Filter)}
+	case b.FailedParent != 0:
+		return web.Link{Name: fmt.Sprint("the devices that failed in bulk operation ", b.FailedParent), Address: pageurl.Bulk(b.FailedParent)}
+	case b.Replaces != 0:
+		return web.Link{Name: fmt.Sprint("the remaining devices of bulk operation ", b.Replaces), Address: pageurl.Bulk(b.Replaces)}
+	case b.Group != "":
+		var group struct{ Name string }
+		_ = v.Get(platform.ObjectsPath+"/"+b.Group, url.Values{"withChildren": {"false"}}, &group) // the group may have been deleted
+		return web.Link{Name: "the group " + cmp.Or(group.Name, b.Group)}
+	}
+	return web.Link{Name: "selected individually"}
+}
+
+// MaxNamed is how many selected devices the form shows by name.
+const MaxNamed = 8
+
+// ParseFilter returns the filter of the URL in the form that the API takes. Unknown words are an
+// error.
+func ParseFilter(v *web.Visit) (string, error) {
+	search, err := filter.Parse(v.URL.Query().Get("q"))
+	if err == nil && len(search.Unknown) > 0 {
+		err = web.InvalidInput("Correct the filter first. %s", search.Unknown[0].Text)
+	}
+	search = search.Unsorted()
+	return cmp.Or(search.String(), platform.AllDevices), err
+}
+
+// Selection holds the devices that a form applies to: those that were ticked in the device list,
+// or else all that match the list's filter.
+type Selection struct {
+	Filter  string
+	List    string     // address of the list that the selection came from
+	Devices []web.Link // the first selected devices
+	More    string     // number of selected devices beyond those in Devices
+	Missing []string   // notes on devices that the selection leaves out
+	Count   int64
+	IDs     []string // IDs of the first selected devices
+}
+
+// Read counts the selected devices and names the first ones. Of a filter's devices it
+// keeps up to limit IDs.
+func (p *Selection) Read(v *web.Visit, limit int) (err error) {
+	params := v.URL.Query()
+	p.List = pageurl.Devices(params.Get("q"))
+	if params.Has("device") {
+		err = p.readTicked(v, params["device"])
+	} else {
+		err = p.readFiltered(v, limit)
+	}
+	p.Devices = p.Devices[:min(len(p.Devices), MaxNamed)]
+	if more := p.Count - int64(len(p.Devices)); more > 0 {
+		p.More = words.Number(more)
+	}
+	return err
+}
+
+// readTicked adds the ticked devices, and skips those that were deleted meanwhile.
+func (p *Selection) readTicked(v *web.Visit, ticked []string) error {
+	if len(ticked) > MaxSelectedDevices {
+		return web.InvalidInput("You can select at most %d devices individually. To include more devices, use a search filter.", MaxSelectedDevices)
+	}
+	for _, id := range ticked {
+		if d, err := devicepage.LoadDevice(v, id); err == nil {
+			p.add(id, d.Name)
+		} else if !web.IsNotFound(err) {
+			return err
+		}
+	}
+	p.Count = int64(len(p.IDs))
+	return nil
+}
+
+func (p *Selection) readFiltered(v *web.Visit, limit int) (err error) {
+	if p.Filter, err = ParseFilter(v); err != nil {
+		return err
+	}
+	found, err := devicesearch.Find(v, v.URL.Query().Get("q"), "", limit)
+	p.Count, p.Missing = found.Count.Total, devicesearch.DescribeGaps(found.Gaps)
+	for _, d := range found.Devices {
+		p.add(d.ID, d.Name)
+	}
+	return err
+}
+
+func (p *Selection) add(id, name string) {
+	p.IDs, p.Devices = append(p.IDs, id), append(p.Devices, web.Link{Name: name, Address: pageurl.Device(id, "")})
+}
+
+// FilterField describes the field in which a form asks for a search filter.
+var FilterField = forms.FieldSpec{
+	Label: "Which devices",
+	Hint:  "A search filter as in the device list, such as group:North fw:<4.2.1. Leave empty for all devices.",
+}
+
+// MaxSelectedDevices limits the devices that one form changes. The form sends a request for each,
+// so that each gets an entry in the audit log.
+const MaxSelectedDevices = 500

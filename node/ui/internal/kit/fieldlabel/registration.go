@@ -1,0 +1,29 @@
+package fieldlabel
+
+// PrivateKeyField is the one field of the kind KindKey that is not in hex digits.
+const PrivateKeyField = "x509ClientPrivateKey"
+
+// ServersField names the list of servers, which package provision does not have in its table of
+// fields.
+const ServersField = "servers"
+
+// Registration holds the label of each field. A field without one shows its name in the API.
+var Registration = map[string]string{
+	"endpointId": "Endpoint name", "name": "Name", "type": "Type", "path": "Group", ServersField: "Several servers",
+	"securityMode": "Security", "lwm2mPskId": "Key identity", "lwm2mPskKey": "Key",
+	"bootstrapSecurityMode": "Security of the bootstrap", "bootstrapPskId": "Bootstrap identity", "bootstrapPskKey": "Bootstrap key",
+	"lwm2mServerUri": "LwM2M server address", "generateBootstrapServerConfig": "Write the bootstrap account, too",
+	"bootstrapShortServerId": "Short ID of the bootstrap server", "registrationLifetime": "Lifetime",
+	"defaultMinimumPeriod": "Shortest time between notifications", "defaultMaximumPeriod": "Longest time between notifications",
+	"serverPublicKey": "Public key of the server", "lwm2mShortServerId": "Short server ID", "securityInstanceOffset": "First Security instance",
+	"bindingMode": "Binding", "notificationIfDisabled": "Keep notifications while offline", "disableTimeout": "Disable timeout",
+	"awakeTimeRegistrationParameter": "Awake time after a message", "lwm2mRequestTimeout": "Time for an answer",
+	"binaryDeliveryEncoding": "Files are written as", "serializationFormat": "Values are written as", "enableResourceLevelTimestamp": "Use the device's timestamps",
+	"c8y_GenericUI_retainOldValuesIfError": "Keep a value that cannot be read", "availabilityRequiredInterval": "Lost after a silence of",
+	"autoManageAvailabilityRequiredInterval": "Lost when the lifetime is over", "disableInternalObjectInstanceActions": "Turn off the built-in actions of objects 3, 4 and 6",
+	"logLevel": "Events that are kept", "fwUpdateDeliveryMethod": "Firmware is delivered by", "fwUpdateSupportedDeviceProtocol": "Firmware is fetched by",
+	"fwUpdateResetMechanism": "Firmware is reset by", "fwResetStateMachineOnStart": "An update begins with a reset", "fwUpdateURL": "Address of the firmware",
+	"x509ClientCertificate": "Device certificate", "rawPublicKey": "Device public key", "bootstrapRawPublicKey": "Device public key for bootstrap",
+	PrivateKeyField: "Private key to send to the device", "x509CertificateUsage": "How the device verifies the server", "keepFormerKey": "Keep the former key until the new one is used",
+	"disableFirmwareStateMachine": "Turn off managed firmware updates",
+}

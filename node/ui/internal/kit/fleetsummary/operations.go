@@ -1,0 +1,62 @@
+package fleetsummary
+
+import (
+	"strings"
+
+	"dormouse/node/backend"
+	"dormouse/node/ui/internal/kit/statelook"
+	"dormouse/node/ui/internal/kit/web"
+	"dormouse/node/ui/words"
+)
+
+// WaitReason groups unfinished operations by the state of their devices.
+type WaitReason struct {
+	States           string // device states as the filter word "state:" takes them; also the value of "show" in URLs
+	Tab, Title, Text string
+}
+
+// ListeningStates names the states of devices that get their operations at once.
+const ListeningStates = "awake,alwaysOn"
+
+func (r WaitReason) Count(c *backend.OperationCounts) (n int64) {
+	for name := range strings.SplitSeq(r.States, ",") {
+		n += c.Open[name]
+	}
+	return n
+}
+
+func OperationsAddress(show string) string {
+	return strings.TrimSuffix(web.Root+"operations?show="+show, "?show=")
+}
+
+// CountOpenOperations returns how many operations wait for their device, and how many are under
+// way.
+func CountOpenOperations(c *backend.OperationCounts) (waiting, underWay int64) {
+	for _, n := range c.Open {
+		waiting += n
+	}
+	underWay = WaitReason{States: ListeningStates}.Count(c)
+	return waiting - underWay, underWay
+}
+
+// OperationCountRows returns the counts of operations for the overview, or nil if the user may not
+// see them.
+func OperationCountRows(c *backend.OperationCounts) []CountRow {
+	if c == nil {
+		return nil
+	}
+	row := func(status, word, count, show string) CountRow {
+		return CountRow{State: statelook.Look{Icon: statelook.Operations[status].Icon, Kind: statelook.Operations[status].Kind, Word: word}, Count: count, Address: OperationsAddress(show)}
+	}
+	atLeast := ""
+	if c.More {
+		atLeast = "at least "
+	}
+	waiting, underWay := CountOpenOperations(c)
+	return []CountRow{
+		row("PENDING", "Waiting for their device", words.Number(waiting), ""),
+		row("EXECUTING", "Under way", words.Number(underWay), ListeningStates),
+		row("SUCCESSFUL", "Done, last 24 h", atLeast+words.Number(c.Done), ""),
+		row("FAILED", "Failed, last 24 h", atLeast+words.Number(c.Failed), "failed"),
+	}
+}

@@ -1,0 +1,27 @@
+package fleetsummary
+
+import (
+	"dormouse/node/backend"
+	"dormouse/node/ui/internal/kit/statelook"
+	"dormouse/node/ui/internal/kit/web"
+)
+
+// CountRow is a count with a link to the list that it counts.
+type CountRow struct {
+	State                statelook.Look
+	Count, Address, Note string
+}
+
+func Load(v *web.Visit) (o backend.Overview, err error) {
+	err = v.Get(backend.OverviewPath, nil, &o)
+	return o, err
+}
+
+// ProblemRow is a group of devices that need attention.
+type ProblemRow struct {
+	ID                 string
+	State              statelook.Look
+	Count, Title, Text string
+	Address, Button    string
+	Aside              string // who put the problem aside, and until when
+}

@@ -1,0 +1,2 @@
+// Package geoposition decodes and formats the position of a device.
+package geoposition

@@ -1,0 +1,31 @@
+package geoposition
+
+import (
+	"encoding/json"
+	"strconv"
+
+	"dormouse/node/internal/devicedata/geo"
+)
+
+// Position is the fragment c8y_Position.
+type Position struct {
+	Point geo.Point
+	Alt   json.Number
+}
+
+// UnmarshalJSON implements json.Unmarshaler. It takes the same values for a position as the map does.
+func (p *Position) UnmarshalJSON(b []byte) error {
+	var raw struct{ Alt json.Number }
+	_ = json.Unmarshal(b, &raw) // a height that is no number stays empty
+	*p = Position{geo.ParsePosition(b), raw.Alt}
+	return nil
+}
+
+func (p *Position) Known() bool { return p != nil && p.Point.Known() }
+
+func (p *Position) Text() string { return Format(p.Point.Degrees()) }
+
+// Format formats coordinates with five decimals, which is about one metre.
+func Format(lat, lng float64) string { return Degrees(lat) + ", " + Degrees(lng) }
+
+func Degrees(v float64) string { return strconv.FormatFloat(v, 'f', 5, 64) }

@@ -1,0 +1,66 @@
+package jsonvalue
+
+import (
+	"bytes"
+	"encoding/json"
+	"strings"
+)
+
+// Format formats a JSON value: a string without quotes, and a list of strings with commas.
+func Format(raw json.RawMessage) string {
+	var list []string
+	if len(raw) == 0 || json.Unmarshal(raw, &list) == nil {
+		return strings.Join(list, ", ")
+	}
+	return Unquote(raw)
+}
+
+func Encode(body any) string {
+	var b bytes.Buffer
+	e := json.NewEncoder(&b)
+	e.SetEscapeHTML(false)
+	if err := e.Encode(body); err != nil {
+		panic("ui: " + err.Error()) // bodies hold only values that JSON can encode
+	}
+	return strings.TrimSpace(b.String())
+}
+
+// Unquote returns a JSON string without its quotes, and any other JSON value as it is.
+func Unquote(raw json.RawMessage) string {
+	var s string
+	if json.Unmarshal(raw, &s) == nil {
+		return s
+	}
+	return string(raw)
+}
+
+// Indent indents JSON without decoding it, so members keep their order and numbers their digits.
+func Indent(message json.RawMessage) string {
+	var b bytes.Buffer
+	if json.Indent(&b, message, "", "  ") != nil {
+		return string(message)
+	}
+	return b.String()
+}
+
+// ResourceText returns a JSON value as text, without quotes. It unwraps an object that has the member
+// "value" or "bytes". For null and {} it returns "".
+func ResourceText(raw json.RawMessage) string {
+	var text string
+	if json.Unmarshal(raw, &text) == nil {
+		return text
+	}
+	var stamped struct{ Value, Bytes json.RawMessage }
+	if json.Unmarshal(raw, &stamped) == nil {
+		if stamped.Value != nil {
+			return ResourceText(stamped.Value)
+		}
+		if stamped.Bytes != nil {
+			return ResourceText(stamped.Bytes)
+		}
+	}
+	if s := string(raw); s != "{}" && s != "null" {
+		return s
+	}
+	return ""
+}

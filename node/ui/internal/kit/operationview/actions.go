@@ -1,0 +1,19 @@
+package operationview
+
+import "dormouse/node/ui/internal/kit/web"
+
+// Actions holds the actions of every page that shows operations of a device.
+var Actions = map[string]web.FormAction{"run": runCommandLine, "back": Cancel}
+
+// SubmitCommand queues a command text for the page's device. It returns the page's URL without the
+// query, which closes any open form.
+func SubmitCommand(v *web.Visit, text string) (string, error) {
+	_, err := QueueCommand(v, v.PathValue("id"), text)
+	return v.URL.Path, err
+}
+
+func runCommandLine(v *web.Visit) (string, error) { return SubmitCommand(v, v.PostFormValue("line")) }
+
+func Cancel(v *web.Visit) (string, error) {
+	return v.URL.RequestURI(), v.API().CancelOperation(v.Context(), v.PostFormValue("operation"))
+}

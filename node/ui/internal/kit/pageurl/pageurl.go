@@ -1,0 +1,69 @@
+package pageurl
+
+import (
+	"fmt"
+	"maps"
+	"net/url"
+	"strconv"
+	"strings"
+
+	"dormouse/actors/access"
+	filter "dormouse/codec/words"
+	"dormouse/node/ui/internal/kit/web"
+)
+
+func Bulk(id int64) string { return fmt.Sprint(web.Root, "bulk/", id) }
+
+// DataPermissions are the permissions for a chart of many devices.
+const DataPermissions = access.InventoryRead | access.DataRead
+
+// DataParameters are those parameters of the page that choose what is drawn, apart from the time.
+var DataParameters = []string{"q", "series", "unit", "instances"}
+
+// Data returns the URL of the page for a query, with some parameters replaced. They are
+// pairs of name and value, and an empty value removes its parameter.
+func Data(q url.Values, pairs ...string) string {
+	changed := url.Values{}
+	for _, name := range append([]string{"range", "from", "to", "zone"}, DataParameters...) {
+		changed.Set(name, q.Get(name))
+	}
+	for i := 0; i < len(pairs); i += 2 {
+		changed.Set(pairs[i], pairs[i+1])
+	}
+	maps.DeleteFunc(changed, func(_ string, values []string) bool { return values[0] == "" })
+	return web.WithQuery(web.Root+"data", changed)
+}
+
+// Device returns the URL of a tab of a device. The tab "" is its first page.
+func Device(id, part string) string {
+	return strings.TrimSuffix(web.Root+"devices/"+id+"/"+part, "/")
+}
+
+// Devices returns the URL of the device list with a filter.
+func Devices(typed string) string {
+	return web.WithQuery(web.Root+"devices", web.NonEmptyQuery("q", typed))
+}
+
+// MapOfFilter returns the URL of the map. From the device list and from the chart of many devices, it
+// has their filter, without the order.
+func MapOfFilter(v *web.Visit) string {
+	var search filter.Search
+	if v.URL.Path == web.Root+"devices" || v.URL.Path == web.Root+"data" {
+		search, _ = filter.Parse(v.URL.Query().Get("q")) // that page tells what is wrong with it
+	}
+	return Map("q", (&filter.Search{Words: search.Words}).String())
+}
+
+// Map returns the URL of the map with pairs of parameter and value.
+func Map(pairs ...string) string {
+	return web.WithQuery(web.Root+"map", web.NonEmptyQuery(pairs...))
+}
+
+func DeviceType(object int, version string) string {
+	return web.Root + "types/" + strconv.Itoa(object) + "/" + version
+}
+
+// Mapping returns the URL of that page with the form of one resource.
+func Mapping(object int, version string, resource int) string {
+	return DeviceType(object, version) + "?r=" + strconv.Itoa(resource)
+}

@@ -1,0 +1,127 @@
+package rejections
+
+import (
+	"cmp"
+	"net/url"
+	"regexp"
+	"strings"
+
+	"dormouse/actors/access"
+	"dormouse/codec/platform"
+	"dormouse/node/backend"
+	"dormouse/node/ui/internal/kit/pageurl"
+	"dormouse/node/ui/internal/kit/web"
+	"dormouse/node/ui/words"
+)
+
+// Row is a refused connection attempt as pages show it.
+type Row struct {
+	When   words.Moment
+	Who    string
+	What   string // the listener (CoAP, DTLS or bootstrap) and the number of attempts
+	From   string
+	Why    string
+	Add    string // link to the form that adds the device, or "" if that would not help
+	Device string // link to the known device that the attempt matches
+}
+
+type List struct {
+	Refusals []Row
+	Missing  []backend.Missing // nodes that did not report their refusals
+}
+
+// LoadRecent reads up to limit refused attempts, and names the nodes that did not report
+// theirs.
+func LoadRecent(v *web.Visit, limit int) (list List, err error) {
+	var all backend.Refusals
+	if err := v.Get(platform.RefusalsPath, nil, &all); err != nil {
+		if web.IsNotFound(err) {
+			return list, nil // this node records no refusals
+		}
+		return list, err
+	}
+	for _, r := range all.List[:min(limit, len(all.List))] {
+		list.Refusals = append(list.Refusals, NewRow(v, &r))
+	}
+	list.Missing = all.Missing
+	return list, nil
+}
+
+// NewRow describes a refused attempt. It links to the device if that is known, and to the
+// form that adds it otherwise.
+func NewRow(v *web.Visit, r *backend.Refusal) Row {
+	row := Row{When: v.Clock.Moment(r.Time), Who: r.Endpoint, From: r.Address, Why: r.Reason, What: ListenerNames[r.Listener]}
+	if row.Who == "" && r.Identity != "" {
+		row.Who = "Key “" + r.Identity + "”"
+	}
+	row.Who = cmp.Or(row.Who, "Unknown")
+	if r.Subject != "" {
+		row.What += ", " + r.Subject
+	}
+	if r.Count > 1 {
+		row.What += ", " + words.Count(int64(r.Count), "time")
+	}
+	if r.Device != "" {
+		row.Device = pageurl.Device(r.Device, "messages")
+	} else if v.Can(access.DeviceAdmin) {
+		row.Add = registerAddress(r)
+	}
+	return row
+}
+
+// Causes holds, for each cause of a refusal of a known device, a title and an explanation.
+var Causes = map[string]struct{ Title, Text string }{
+	"wrong_key":        {"wrong key", "The device's key does not match the key in its device configuration. Correct the key on the device or in its settings."},
+	"no_key":           {"key was removed", "The key was removed or replaced on the server. The device must use the current key."},
+	"plain_coap":       {"connected without DTLS", "The device configuration has a key, but the device uses unencrypted CoAP."},
+	"bootstrap_plain":  {"bootstrap without DTLS", "The device configuration requires DTLS for bootstrap."},
+	"bootstrap_secure": {"bootstrap with DTLS", "The device configuration requires unencrypted CoAP for bootstrap."},
+	"revoked":          {"certificate is revoked", "The device's certificate, or a CA certificate in its chain, is revoked. The device needs a new certificate."},
+	"expired":          {"certificate has expired", "The device's certificate, or a CA certificate in its chain, has expired. The device needs a new certificate."},
+	"unknown_ca":       {"CA is not trusted", "On the Certificates page, add or enable the CA that issued the device's certificate."},
+}
+
+// MaxRows bounds the rows of the page "Refused devices".
+const MaxRows = 100
+
+// ListenerNames holds the labels of the listeners that devices connect to.
+var ListenerNames = map[string]string{"coap": "CoAP", "coaps": "DTLS", "bootstrap": "Bootstrap"}
+
+// registerAddress returns the URL of the form for a new device, filled in from a refused attempt.
+// It returns "" if adding the device would not help.
+func registerAddress(r *backend.Refusal) string {
+	if r.Cause == "other_name" && r.Endpoint != "" {
+		return web.Root + "devices/new?" + url.Values{"endpoint": {r.Endpoint}, "securityMode": {"X509"}}.Encode()
+	}
+	if r.Cause != "unknown_endpoint" && r.Cause != "unknown_identity" {
+		return ""
+	}
+	q := url.Values{"endpoint": {cmp.Or(r.Endpoint, r.Identity)}}
+	switch bootstrap := r.Listener == "bootstrap"; {
+	case bootstrap && r.Identity != "":
+		q.Set("securityMode", "PSK_GENERATED")
+		q.Set("bootstrapSecurityMode", "PSK")
+		q.Set("bootstrapPskId", r.Identity)
+	case bootstrap:
+		q.Set("securityMode", "PSK_GENERATED")
+	case r.Identity != "":
+		q.Set("lwm2mPskId", r.Identity)
+	default:
+		q.Set("securityMode", "NO_SEC")
+	}
+	return web.Root + "devices/new?" + q.Encode()
+}
+
+var (
+	leadingZeros = regexp.MustCompile(`(^|\D)0+(\d)`)
+	decoration   = regexp.MustCompile(`^\s*urn:[a-z-]+:|[^\pL\pN]`)
+)
+
+// IsNearMiss reports whether two names differ only in case, punctuation, leading zeros or a URN
+// prefix. A different digit does not count: that is the next device of a series.
+func IsNearMiss(a, b string) bool {
+	bare := func(name string) string {
+		return decoration.ReplaceAllString(leadingZeros.ReplaceAllString(strings.ToLower(name), "$1$2"), "")
+	}
+	return a != b && bare(a) != "" && bare(a) == bare(b)
+}

@@ -1,0 +1,2 @@
+// Package typeinfo describes device types and their mappings as the API returns them.
+package typeinfo

@@ -1,0 +1,66 @@
+package typeinfo
+
+import "encoding/json"
+
+// MappedDecoderAction is a custom action of a mapping that sends values to a decoder.
+type MappedDecoderAction struct {
+	Decoder     string `json:"decoder"`
+	Filter      string `json:"filter,omitempty"`
+	DecodeEmpty bool   `json:"decodeEmpty,omitempty"`
+}
+
+// ResourceMapping is the API's mapping of a resource, which says what the server makes of its
+// values.
+type ResourceMapping struct {
+	Measurement *MappedSeries     `json:"measurement,omitempty"`
+	Alarm       *MappedAlarm      `json:"alarm,omitempty"`
+	Event       *MappedEvent      `json:"event,omitempty"`
+	Actions     []json.RawMessage `json:"customActions,omitempty"` // a name, or {"decoder":"name"}
+	IgnoreEmpty bool              `json:"ignoreEmptyValues,omitempty"`
+	Observe     bool              `json:"autoObserve,omitempty"`
+	Attributes  string            `json:"attributes,omitempty"`
+	Validation  [][]MappedRule    `json:"validation,omitempty"`
+}
+
+type MappedSeries struct {
+	Type           string `json:"type"`
+	Series         string `json:"series"`
+	Unit           string `json:"unit,omitempty"`
+	UnitFromDevice bool   `json:"unitFromDevice,omitempty"`
+}
+
+type MappedAlarm struct {
+	Severity string      `json:"severity"`
+	Type     string      `json:"type"`
+	Status   string      `json:"status"`
+	Text     string      `json:"text"`
+	When     *MappedRule `json:"when,omitempty"`
+}
+
+type MappedEvent struct {
+	Type string `json:"type"`
+	Text string `json:"text"`
+}
+
+type MappedRule struct {
+	Type  string `json:"type"`
+	Rule  string `json:"rule"`
+	Value string `json:"value"`
+}
+
+// SplitActions splits the custom actions into the names of predefined actions and the decoders.
+func (m *ResourceMapping) SplitActions() (actions []string, decoders []MappedDecoderAction) {
+	for _, raw := range m.Actions {
+		var name string
+		var decoder MappedDecoderAction
+		if json.Unmarshal(raw, &name) == nil {
+			actions = append(actions, name)
+		} else if json.Unmarshal(raw, &decoder) == nil {
+			decoders = append(decoders, decoder)
+		}
+	}
+	return actions, decoders
+}
+
+// Key joins a rule's type and comparison into the value of a select option.
+func (r *MappedRule) Key() string { return r.Type + " " + r.Rule }

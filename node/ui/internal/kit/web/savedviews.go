@@ -1,0 +1,62 @@
+package web
+
+import (
+	"net/url"
+
+	"dormouse/node/internal/front/preferences"
+)
+
+// DefaultColumnsName asks for defaultColumns in an address, whatever the user has chosen.
+const DefaultColumnsName = "default"
+
+// A page gets saved views with {{template "saved-views" ($.Views "devices")}}. The forms of that
+// part post to the page "views", which leads back, or shows the error.
+
+// viewList is the data of the templates that show saved views.
+type viewList struct {
+	Page  string // "" for the views of all pages
+	Query string // of the view that the form saves
+	Name  string // what the user typed into that form
+	Back  string // where the forms lead
+	Rows  []viewRow
+	// CanSave is false until an upgrade is finalized.
+	CanSave bool
+}
+
+type viewRow struct {
+	preferences.View
+	PageName string
+	Here     bool // the page shows this view now
+}
+
+var ViewPageNames = map[string]string{preferences.PageDevices: "Devices", preferences.PageData: "Data", preferences.PageMap: "Map"}
+
+// ViewQuery returns a page's query string in the form that views have, without the place in a list.
+// A list of devices always names its columns, so that it does not follow the user's later choice.
+func ViewQuery(page, raw string) string {
+	query, _ := url.ParseQuery(raw) // a page ignores malformed parameters too
+	for name, values := range query {
+		if name == "after" || name == "saved" || len(values) == 1 && values[0] == "" && name == "q" {
+			delete(query, name)
+		}
+	}
+	if page == preferences.PageDevices && query.Get("columns") == "" {
+		query.Set("columns", DefaultColumnsName)
+	}
+	return query.Encode()
+}
+
+// ListViews returns the user's views of one page, or of all pages for "".
+func (v *Visit) ListViews(page string) viewList {
+	list := viewList{Page: page, Query: ViewQuery(page, v.Query), CanSave: v.Site.StoresPreferences()}
+	list.Back = (&url.URL{Path: v.URL.Path, RawQuery: v.Query}).RequestURI()
+	for _, saved := range v.Preferences.Views {
+		if page == "" || saved.Page == page {
+			list.Rows = append(list.Rows, viewRow{saved, ViewPageNames[saved.Page], saved.Page == page && ViewQuery(page, saved.Query) == list.Query})
+		}
+	}
+	return list
+}
+
+// Views builds the argument of the template "saved-views" for a page.
+func (f *Frame) Views(page string) partData { return f.With(f.visit.ListViews(page)) }

@@ -1,0 +1,88 @@
+package ui
+
+import (
+	"os"
+	"path/filepath"
+	"regexp"
+	"strings"
+	"testing"
+
+	"dormouse/node/ui/internal/kit/assets"
+)
+
+// readFiles returns the contents of the files that match a pattern, by their paths with slashes.
+func readFiles(t *testing.T, pattern string) map[string]string {
+	t.Helper()
+	names, err := filepath.Glob(pattern)
+	if err != nil || len(names) == 0 {
+		t.Fatalf("no file matches %s: %v", pattern, err)
+	}
+	texts := map[string]string{}
+	for _, name := range names {
+		b, err := os.ReadFile(name)
+		if err != nil {
+			t.Fatal(err)
+		}
+		texts[filepath.ToSlash(name)] = string(b)
+	}
+	return texts
+}
+
+const templateFiles = "internal/*/*/*.html"
+
+// Each template is in the catalog under a name of its own. A template or a page uses only templates of its
+// own package and of the kit, and only static files that exist.
+func TestTemplates(t *testing.T) {
+	var (
+		defined = regexp.MustCompile(`\{\{-? ?define "([^"]+)"`)
+		called  = regexp.MustCompile(`\{\{-? ?template "([^"]+)"|\.Live (?:\([^)]*\)|[^ ]+) "([^"]+)"`)
+		shown   = regexp.MustCompile(`\bTemplate: +"([a-z-]+)"`)
+		asked   = regexp.MustCompile(`asset "([^"]+)"`)
+	)
+	files, homes := readFiles(t, templateFiles), map[string]string{}
+	for file, text := range files {
+		for _, m := range defined.FindAllStringSubmatch(text, -1) {
+			if other := homes[m[1]]; other != "" {
+				t.Errorf("%s and %s both define %q", other, file, m[1])
+			}
+			if !allPages().HasTemplate(m[1]) {
+				t.Errorf("%s defines %q, but areas.go does not list the templates of its package", file, m[1])
+			}
+			homes[m[1]] = file
+		}
+	}
+	checkUse := func(file, name string) {
+		switch home := homes[name]; {
+		case home == "":
+			t.Errorf("%s: there is no template %q", file, name)
+		case !strings.HasPrefix(home, "internal/kit/") && filepath.Dir(home) != filepath.Dir(file):
+			t.Errorf("%s uses the template %q of another area, in %s: move it to the kit", file, name, home)
+		}
+	}
+	for file, text := range files {
+		for _, m := range called.FindAllStringSubmatch(text, -1) {
+			checkUse(file, m[1]+m[2])
+		}
+		for _, m := range asked.FindAllStringSubmatch(text, -1) {
+			assets.Address(m[1]) // panics if there is no such file
+		}
+		for _, never := range []string{" style=", "<style", "onclick=", "hx-on", "javascript:"} {
+			if strings.Contains(text, never) {
+				t.Errorf("%s has %q, which the policy of pages forbids", file, never)
+			}
+		}
+	}
+	for file, text := range readFiles(t, "internal/*/*/*.go") {
+		for _, m := range shown.FindAllStringSubmatch(text, -1) {
+			checkUse(file, m[1])
+		}
+	}
+}
+
+func TestNoPageNamesTheBuildDirectory(t *testing.T) {
+	for file, text := range readFiles(t, templateFiles) {
+		if found := regexp.MustCompile(`bin/dormouse|go run \./`).FindString(text); found != "" {
+			t.Errorf(`%s shows %q, which an installed node lacks: use {{program "dormouse"}}`, file, found)
+		}
+	}
+}
