@@ -465,7 +465,7 @@ func TestCodecIsPure(t *testing.T) {
 	})
 }
 
-// In an endpoint, only the methods of firmwareWork touch own.firmware, and so on.
+// In an endpoint, only the methods of profileWork touch own.profile, and so on.
 func TestOwnWorkKeepsItsBorders(t *testing.T) {
 	touched := 0
 	each(t, func(s source) {

@@ -39,7 +39,7 @@ func (e postOperationWork) Registered(now time.Time, _ firmware.Registered, fx *
 		return
 	}
 	if op := e.waiting(); op != nil {
-		if e.firmware().runByJob(op) {
+		if e.firmware().IsRunning(op) {
 			return // this Register is a part of its firmware update
 		}
 		if op.Text != text || op.Line > 0 || !op.Attempt.Sent.IsZero() { // begun under the registration before

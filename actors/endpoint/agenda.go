@@ -5,6 +5,7 @@ import (
 
 	"dormouse/actors/firmware"
 	"dormouse/actors/internal/agenda"
+	"dormouse/actors/internal/work/firmwarework"
 	"dormouse/actors/internal/work/gatewaywork"
 	"dormouse/actors/internal/work/observework"
 	"dormouse/actors/internal/work/rulework"
@@ -15,10 +16,10 @@ func (e *Endpoint) agenda() [12]agenda.Work {
 	a := adapter{e}
 	return [...]agenda.Work{
 		restWork{a},
-		resumedJobWork{a},
+		hosted(resumedJobHost{e}),
 		hosted(observeHost{e}),
 		hosted(directoryHost{e}),
-		firmwareWork{a},
+		hosted(firmwareHost{hostBase{e}}),
 		operationWork{a},
 		hosted(gatewayHost{e}),
 		campaignWork{a},
@@ -33,7 +34,7 @@ func (e *Endpoint) agenda() [12]agenda.Work {
 type ownWork struct {
 	rest     *[]fetch // notifications whose rest is to be fetched; nil for none
 	observe  observework.State
-	firmware *firmwareRun // nil: there is no job, or it is not read yet; see job
+	firmware firmwarework.State
 	campaign *campaignRun // nil: nothing of them is read or written yet; see parts
 	profile  *keeping     // nil: there is no kept profile, or it is not read yet; see kept
 	rule     rulework.State
@@ -102,7 +103,7 @@ func (e *Endpoint) isFree() bool {
 
 // startNext reports that it started or ended something.
 func (e *Endpoint) startNext(now time.Time, fx *Effects) bool {
-	if e.firmware().pushing() {
+	if e.firmware().IsPushing(now) {
 		return e.firmware().Next(now, fx)
 	}
 	for _, w := range e.agenda() {

@@ -68,8 +68,8 @@ func (e basicsWork) planAll(now time.Time, relisted bool, fx *Effects) {
 		return
 	}
 	defer e.planDisturbed()
-	if age := now.Sub(r.Looked); age >= 0 && age < basicsFor && !relisted && !e.firmware().justUpdated(now) {
-		if packages := lwm2m.NewPath(firmware.PackageObject); e.hasBasic(packages) && e.firmware().mayMissPackage(fx) {
+	if age := now.Sub(r.Looked); age >= 0 && age < basicsFor && !relisted && !e.installed().MayBeUpdatedWithin(now, basicsFor) {
+		if packages := lwm2m.NewPath(firmware.PackageObject); e.hasBasic(packages) && e.installed().MayMissPackage(fx) {
 			e.unreadBasics()
 			e.plan(packagesIndex, true) // someone may have repaired the device on site
 		}
@@ -273,7 +273,7 @@ func (e basicsWork) basicAnswered(now time.Time, t *basicTask, end agenda.End, f
 	switch {
 	case otherFormat:
 		e.plan(t.index, true)
-	case end.Succeeded() && t.Path == lwm2m.NewPath(firmware.PackageObject) && e.firmware().hasDoubts():
+	case end.Succeeded() && t.Path == lwm2m.NewPath(firmware.PackageObject) && e.installed().HasDoubts():
 		e.setNextAttempt(t.index, attempt) // the response has left a package in doubt, so it counts as disturbed
 		e.planRetry(now, t.index)
 	case end.Succeeded() && t.split == nil:

@@ -97,6 +97,6 @@ func (e basicsWork) planPackages() {
 // to read the packages, the alarms that have waited for it are raised.
 func (e basicsWork) endWaitForPackages(now time.Time, i int, fx *Effects) {
 	if i == packagesIndex && e.own.basics.set&(1<<i) == 0 {
-		e.firmware().reportDoubtedPackages(now, fx)
+		e.installed().ReportDoubtedPackages(now, fx)
 	}
 }

@@ -95,7 +95,7 @@ func (e campaignWork) jobOf(p *participation.Part) *firmware.Job {
 	if p.Terms.Kind != participant.Firmware {
 		return nil
 	}
-	if j := e.firmware().job(); j != nil && j.Operation == p.Progress.Operation && !j.Dormant() {
+	if j := e.firmware().Job(); j != nil && j.Operation == p.Progress.Operation && !j.Dormant() {
 		return j
 	}
 	return nil
@@ -127,7 +127,7 @@ func (e campaignWork) campaignDevice(now time.Time, p *participation.Part) *part
 func (e campaignWork) asksFor(p *participation.Part) bool {
 	switch t := e.task.(type) {
 	case *firmwareTask:
-		return t.job.Operation == p.Progress.Operation && !e.isWithheld(p)
+		return t.asked.Job.Operation == p.Progress.Operation && !e.isWithheld(p)
 	case *lineTask:
 		return t.op.ID == p.Progress.Operation && !e.isWithheld(p)
 	}

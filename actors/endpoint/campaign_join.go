@@ -111,7 +111,7 @@ func (e campaignWork) beginAttempt(now time.Time, p *participation.Part, s *Subm
 	op := e.newOperation(now, s, fx)
 	p.Attempt(op.ID, participation.Command{Text: s.Text, Extra: s.Extra, Creator: s.Creator})
 	if !e.awaitsOverdueJob(p) {
-		e.firmware().planJob(now, op, fx)
+		e.firmware().PlanJob(now, op, fx)
 	}
 }
 
@@ -228,7 +228,7 @@ func (e campaignWork) stopOperation(now time.Time, p *participation.Part, d part
 	op, j := e.active(p.Progress.Operation), e.jobOf(p)
 	stops := !p.Open() || d.Forget && op != nil && p.Installs(op.Line)
 	if j != nil {
-		e.firmware().tellJob(now, firmware.Withdrawn{}, fx)
+		e.firmware().Tell(now, firmware.Withdrawn{}, fx)
 		stops = j.Stage == firmware.Cancelled
 	}
 	if stops && op != nil {

@@ -39,7 +39,7 @@ func (e campaignWork) needBasics() bool {
 // waitsBehindOlder reports that an older campaign of the same kind has begun on the device, and
 // has no verdict yet.
 func (e campaignWork) waitsBehindOlder(p *participation.Part) bool {
-	if p.Terms.Kind != participant.Profile { // waitsForJob keeps the order of updates
+	if p.Terms.Kind != participant.Profile { // the firmware job keeps the order of updates
 		return e.awaitsOverdueJob(p)
 	}
 	return p != e.findPart(func(o *participation.Part) bool { return o.Open() && o.Terms.Kind == participant.Profile })
@@ -47,13 +47,13 @@ func (e campaignWork) waitsBehindOlder(p *participation.Part) bool {
 
 // awaitsOverdueJob reports that a new job would replace one whose verdict needs the device's return.
 func (e campaignWork) awaitsOverdueJob(p *participation.Part) bool {
-	return p.Terms.Kind == participant.Firmware && e.at.Updating && e.firmware().job().Summary().Installing
+	return p.Terms.Kind == participant.Firmware && e.at.Updating && e.firmware().Job().Summary().Installing
 }
 
 // givesWayTo reports that another update may take the place of a job which has not begun, and which its
 // campaign holds. Otherwise a paused campaign for one component would stop the updates of all others.
 func (e campaignWork) givesWayTo(op *operations.Operation) bool {
-	j := e.firmware().runningJob()
+	j := e.firmware().RunningJob()
 	if j == nil || j.Stage != firmware.Planned {
 		return false
 	}
@@ -95,13 +95,13 @@ func stepOfJob(j *firmware.Job, s firmware.Step) participation.Step {
 
 // permitsJob reports that the firmware job may take a step, and uses the permit for it.
 func (e campaignWork) permitsJob(now time.Time, s participation.Step) bool {
-	p := e.partOf(e.firmware().job().Operation)
+	p := e.partOf(e.firmware().Job().Operation)
 	return p == nil || p.Take(now, s, 0)
 }
 
 // holdsPush reports a push that has lost its slot and gets no other for now.
 func (e campaignWork) holdsPush() bool {
-	p := e.partOf(e.firmware().job().Operation)
+	p := e.partOf(e.firmware().Job().Operation)
 	return p != nil && p.Why != "" && !p.Allows(e.shard.handling.now, participation.Transfer)
 }
 
@@ -110,8 +110,8 @@ func (e campaignWork) holdsPush() bool {
 func (e campaignWork) installingPart() (p *participation.Part, line int) {
 	switch t := e.task.(type) {
 	case *firmwareTask:
-		if stepOfJob(t.job, t.asked.Step) == participation.Install {
-			return e.partOf(t.job.Operation), 0
+		if stepOfJob(t.asked.Job, t.asked.Step) == participation.Install {
+			return e.partOf(t.asked.Job.Operation), 0
 		}
 	case *lineTask:
 		if p := e.partOf(t.op.ID); p != nil && p.Installs(t.op.Line) {
@@ -171,7 +171,7 @@ func (e campaignWork) waitingStep(now time.Time, p *participation.Part) particip
 		return stepOfJob(j, j.DueStep(now))
 	}
 	op := e.active(p.Progress.Operation)
-	if op == nil || e.wasTried(op.ID) || e.firmware().pushing() || e.firmware().awaitsRestart() || e.waitsBehindOlder(p) || e.untried() != nil ||
+	if op == nil || e.wasTried(op.ID) || e.firmware().IsPushing(now) || e.firmware().AwaitsRestart(now) || e.waitsBehindOlder(p) || e.untried(now) != nil ||
 		op.Attempt.Delivered && e.at.Redelivered >= uint32(e.shard.Env.Settings().MaxPending) {
 		return participation.NoStep
 	}
@@ -231,7 +231,7 @@ func (e campaignWork) permitAnswered(now time.Time, ev *PermitAnswered, fx *Effe
 		e.repeat(fx)
 	}
 	if e.jobOf(p) != nil {
-		e.firmware().tellJob(now, firmware.Permitted{}, fx)
+		e.firmware().Tell(now, firmware.Permitted{}, fx)
 	}
 	if e.at.Asleep {
 		e.knock(now) // the knock that asked for the permit is over

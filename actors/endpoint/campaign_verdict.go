@@ -47,7 +47,7 @@ func (e campaignWork) jobChanged(now time.Time, j *firmware.Job, before firmware
 		if p.Progress.Operation == j.Operation {
 			s, path := j.Summary(), j.WatchedPath()
 			if firmware.IsSoftware(path) && p.Subjects != nil {
-				path, s.NewVersion = e.firmware().softwareWatch(p)
+				path, s.NewVersion = e.softwareWatch(p)
 			}
 			p.FollowJob(now, &s, path)
 		} else if installs && !e.isBeside(p, j) {

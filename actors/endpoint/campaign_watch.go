@@ -7,6 +7,7 @@ import (
 
 	"dormouse/actors/firmware"
 	"dormouse/actors/internal/agenda"
+	"dormouse/actors/internal/installed"
 	"dormouse/actors/internal/participation"
 	"dormouse/codec/coap"
 	"dormouse/codec/lwm2m"
@@ -19,7 +20,7 @@ import (
 // job finish its probation, as an Update would.
 func (e campaignWork) followWatch(now time.Time, p *participation.Part, fx *Effects) {
 	if e.jobOf(p) != nil && p.WatchIsOver(now) && e.mayAsk(now) {
-		e.firmware().tellJob(now, firmware.Updated{}, fx)
+		e.firmware().Tell(now, firmware.Updated{}, fx)
 	}
 	if check := p.Check(); check != nil {
 		check.List(e.reg().Objects.Objects)
@@ -126,11 +127,11 @@ func (t *watchTask) answered(e *Endpoint, now time.Time, end agenda.End, fx *Eff
 	switch {
 	case end.Unheard() && !ignored, otherFormat: // it is read at the next wake-up, or in the next format
 	case readsSoftware && (end.Succeeded() || end.Is(coap.NotFound) && t.Path == firmwareVersionPath):
-		next := e.firmware().nextSoftwareObject(slices.Index(softwareObjects, t.Path.Object()) + 1)
+		next := e.campaigns().nextSoftwareObject(slices.Index(softwareObjects, t.Path.Object()) + 1)
 		if !next.IsRoot() && t.prepare(e, now, t.readAt(next)) {
 			e.ask(now, t, fx)
 		} else {
-			t.part.ReadAnswered(now, e.firmware().versionsOf(t.part, t.software))
+			t.part.ReadAnswered(now, e.campaigns().versionsOf(t.part, t.software))
 		}
 	default:
 		lwm2m.SortNodes(values)
@@ -151,4 +152,33 @@ func (t *watchTask) end(e *Endpoint, now time.Time, notFound bool, values []lwm2
 	if t.part.ProfileReadAnswered(now, t.Path, notFound, values); notFound && e.profile().kept() != nil {
 		e.profile().kept().Recheck(t.Path) // it must not stay "same"
 	}
+}
+
+// softwareObjects are those that the watch of a list reads, in turn. Of object 3 it reads the firmware's version.
+var softwareObjects = []uint16{deviceObject, firmware.ComponentObject, firmware.PackageObject}
+
+const deviceObject = 3
+
+// nextSoftwareObject is the first from an index on that the device lists, or the zero path.
+func (e campaignWork) nextSoftwareObject(from int) (p lwm2m.Path) {
+	if i := slices.IndexFunc(softwareObjects[from:], e.lists); i >= 0 {
+		p = lwm2m.NewPath(softwareObjects[from+i])
+	}
+	return p
+}
+
+// softwareWatch returns the first object to read for a part, and what must stay as it is.
+func (e campaignWork) softwareWatch(p *participation.Part) (first lwm2m.Path, versions string) {
+	if first = e.nextSoftwareObject(1); p.Subjects.HasFirmware() && installed.FirmwareVersion(e.reg().Settings.Fragments) != "" {
+		first = lwm2m.NewPath(deviceObject)
+	}
+	return first, e.versionsOf(p, first)
+}
+
+func (e campaignWork) versionsOf(p *participation.Part, first lwm2m.Path) string {
+	fragments := e.reg().Settings.Fragments
+	if first == lwm2m.NewPath(deviceObject) {
+		return "the firmware " + installed.FirmwareVersion(fragments) + " with " + p.Subjects.Among(installed.Software(fragments))
+	}
+	return p.Subjects.Among(installed.Software(fragments))
 }

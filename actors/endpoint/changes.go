@@ -17,7 +17,6 @@ type handling struct {
 	object     changelog.Action // what the event has done to the managed object; 0: nothing that is not logged
 	recognized recognized       // of the values that are being stored, if they are logged
 	timed      bool             // it has values with times of the device
-	cutOffRead bool             // its Register has come in the place of the answer to a Read of the firmware job
 	noAlarms   bool             // the store was just found to have no open alarm of the device
 }
 

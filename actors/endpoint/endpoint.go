@@ -257,7 +257,7 @@ func (e *Endpoint) Left() {
 
 // Owns reports whether a message with that token may be for this endpoint.
 func (e *Endpoint) Owns(token []byte) bool {
-	_, awaited := e.firmware().awaitedByJob(token)
+	awaited := e.firmware().AwaitsToken(token)
 	return awaited || e.client != nil && e.client.Owns(token) ||
 		e.known && (e.reg().Observations.ByToken(token) >= 0 || e.attempted(token) != nil || e.gateway().OwnerOfToken(token) != nil)
 }

@@ -9,6 +9,7 @@ import (
 	"dormouse/actors/decoding"
 	"dormouse/actors/history"
 	"dormouse/actors/internal/conn"
+	"dormouse/actors/internal/effects"
 	"dormouse/actors/operations"
 	"dormouse/actors/overload"
 	"dormouse/actors/session"
@@ -28,14 +29,14 @@ import (
 
 // Errors that events are answered with.
 var (
-	ErrNotFound = errors.New("endpoint: no such device or operation")
+	ErrNotFound = effects.ErrNotFound
 	ErrQueue    = errors.New("endpoint: the device's operation queue is full")
 	ErrFull     = errors.New("endpoint: the disk is full")
-	ErrBusy     = errors.New("endpoint: the node is overloaded")
+	ErrBusy     = effects.ErrBusy
 	ErrClosed   = errors.New("endpoint: the node is stopping")
-	ErrCommand  = errors.New("endpoint: malformed command")
+	ErrCommand  = effects.ErrCommand
 	ErrFragment = errors.New("endpoint: malformed fragment")
-	ErrStatus   = errors.New("endpoint: the status change is not allowed")
+	ErrStatus   = effects.ErrStatus
 
 	// ErrElsewhere is the answer where this node does not lead the shard. To an
 	// event that was admitted it leaves open whether the effect is committed.

@@ -39,7 +39,7 @@ func (e *Endpoint) establish(now time.Time, ev *Establish, fx *Effects) {
 		c.Former = nil
 		e.putCredentials(&c, fx)
 	}
-	isPulling := e.firmware().job() != nil && e.firmware().job().Stage == firmware.Pull
+	isPulling := e.firmware().Job() != nil && e.firmware().Job().Stage == firmware.Pull
 	e.conn().Establish(now, conn.Handshake{Session: ev.Session, Path: ev.Path, Serial: ev.Serial}, isPulling, fx)
 	replyError(ev.Reply, nil, fx)
 }
@@ -47,7 +47,7 @@ func (e *Endpoint) establish(now time.Time, ev *Establish, fx *Effects) {
 func (h connHost) SessionBeginning(now time.Time, fx *Effects) {
 	h.e.interrupt(now, fx)
 	h.e.voidAttempts(now, fx)
-	h.e.firmware().tellJob(now, firmware.NewSession{}, fx)
+	h.e.firmware().Tell(now, firmware.NewSession{}, fx)
 }
 
 func (h connHost) SessionBegun(now time.Time, fx *Effects) {

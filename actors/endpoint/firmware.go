@@ -1,115 +1,96 @@
 package endpoint
 
 import (
-	"bytes"
-	"cmp"
-	"fmt"
 	"time"
 
+	"dormouse/actors/command"
 	"dormouse/actors/firmware"
-	"dormouse/actors/internal/agenda"
-	"dormouse/actors/internal/effects"
-	"dormouse/codec/format"
+	"dormouse/actors/internal/installed"
+	"dormouse/actors/internal/participation"
+	"dormouse/actors/internal/work/firmwarework"
+	"dormouse/actors/operations"
+	"dormouse/codec/ids"
 	"dormouse/codec/lwm2m"
 	"dormouse/codec/mapping"
-	"dormouse/codec/platform"
 	"dormouse/codec/provision"
-	"dormouse/codec/wire"
+	"dormouse/internal/domain/participant"
 )
 
-// A device has at most one firmware job (actors/firmware). Contact.Updating says that
-// there is one, so other devices read nothing for it.
+// firmwareHost is an endpoint as a firmwarework.Host, which describes the methods. firmware_request.go has those that
+// send requests. The exported FirmwareHost is something else: the node's side of a job.
+type firmwareHost struct{ hostBase }
 
-// FirmwareHost is what the node does for firmware jobs. Its methods are called
-// concurrently and must not block. A request may be dropped: the endpoint asks again.
-type FirmwareHost interface {
-	// ResolveImage posts an *ImageResolved to the endpoint.
-	ResolveImage(firmware.ImageRequest)
-	// ReadImage posts the chunk to the endpoint, with its Bytes filled or with an error.
-	ReadImage(*ImageChunk)
-	// ReleaseImage says that a job needs its image no more.
-	ReleaseImage(firmware.Holder, firmware.Image)
-	// DownloadURL is firmware.Images.URL.
-	DownloadURL(scheme string, path wire.ReturnPath, serverURI string, t firmware.Token) string
+func (h firmwareHost) work() firmwarework.Work { return firmwarework.New(h, &h.e.own.firmware) }
+
+func (e *Endpoint) firmware() firmwarework.Work { return firmwareHost{hostBase{e}}.work() }
+
+// resumedJobHost binds the second row that a firmware job has in the agenda.
+type resumedJobHost struct{ e *Endpoint }
+
+func (h resumedJobHost) work() firmwarework.Resumption {
+	return firmwarework.Resumption{Work: h.e.firmware(), ObservationsAreDue: h.e.at.Restore}
 }
 
-// firmwareWork connects the job to the endpoint.
-type firmwareWork struct{ adapter }
+func (h firmwareHost) Operations() firmwarework.Operations { return jobOperations{queueView{h.e}} }
+func (h firmwareHost) Campaigns() firmwarework.Campaigns   { return jobCampaigns{h.e} }
+func (h firmwareHost) Installed() installed.Tracker        { return h.e.installed() }
 
-func (e *Endpoint) firmware() firmwareWork { return firmwareWork{adapter{e}} }
+func (h firmwareHost) HasJob() bool       { return h.e.at.Updating }
+func (h firmwareHost) SetHasJob(has bool) { h.e.at.Updating, h.e.saveContact = has, true }
 
-func (e firmwareWork) Due() agenda.Due { return agenda.Awaited.If(e.at.Updating && !e.job().Dormant()) }
-
-func (e firmwareWork) Registered(now time.Time, ev firmware.Registered, fx *Effects) {
-	e.tellJob(now, ev, fx)
-}
-func (e firmwareWork) Updated(now time.Time, fx *Effects)    { e.tellJob(now, firmware.Updated{}, fx) }
-func (e firmwareWork) TimerFired(now time.Time, fx *Effects) { e.tellJob(now, firmware.Tick{}, fx) }
-
-// firmwareRun is the job of a device while its endpoint is in memory.
-type firmwareRun struct {
-	job    *firmware.Job
-	stored []byte // the record as it was last written
-
-	device    firmware.Device
-	fragments string    // that device.Settings were read from
-	defaults  *Defaults // likewise
-
-	chunk *ImageChunk // the part of the image that is being pushed
-	asked time.Time   // when the node was asked for what has not come, else zero
+func (h firmwareHost) LoadJob() (*firmware.Job, error) {
+	return firmware.Load(h.e.shard.state(), h.e.shard.Env.Shards, h.e.id)
 }
 
-// firmwareWatchdog is how soon a job that waits for an answer or for the node is looked
-// at again. So it goes on where the endpoint's memory is lost and the device says nothing.
-const firmwareWatchdog = 15 * time.Second
-
-// job is the device's firmware job, nil for none. It aborts the event if the record
-// cannot be read.
-func (e firmwareWork) job() *firmware.Job {
-	if !e.at.Updating {
-		return nil
+func (h firmwareHost) Facts() firmwarework.Facts {
+	r, env := h.e.reg(), h.e.shard.Env
+	gap, _ := h.e.at.Beats.Usual()
+	return firmwarework.Facts{
+		Tenant: r.Tenant, RegisteredAt: r.Since, Objects: r.Objects, UsualGap: gap,
+		LogsStages: r.Settings.Log == provision.LogFirmware || r.Settings.Log == provision.LogVerbose,
+		Settings:   firmwarework.SettingsKey{Fragments: r.Settings.Fragments, Defaults: h.e.defaults()},
+		Probation:  env.Settings().FirmwareProbation, Random: env.Random,
 	}
-	if e.own.firmware == nil {
-		j, err := firmware.Load(e.shard.state(), e.shard.Env.Shards, e.id)
-		if err != nil || j == nil {
-			effects.Abort(fmt.Errorf("endpoint %016x: cannot read the stored firmware update: %w", uint64(e.id), cmp.Or(err, ErrRecord)))
-		}
-		e.own.firmware = &firmwareRun{job: j, stored: j.Append(nil)}
-	}
-	return e.own.firmware.job
 }
 
-// firmwareDevice is what the job must know of the device.
-func (e firmwareWork) firmwareDevice() *firmware.Device {
-	run, fragments, defaults := e.own.firmware, e.reg().Settings.Fragments, e.defaults()
-	if run.device.URL == nil || run.fragments != fragments || run.defaults != defaults {
-		run.device = firmware.Device{Settings: firmware.ReadSettings(defaults.fill(&e.reg().Settings)), URL: e.downloadURL, NewToken: e.newDownloadToken, Runs: e.runsSoftware}
-		run.device.WasInterrupted, run.fragments, run.defaults = e.wasInterrupted, fragments, defaults
-	}
-	run.device.HasObject, run.device.Probation = e.lists(firmwareObject), e.shard.Env.Settings().FirmwareProbation
-	if e.shard.Env.level() >= format.Fourth {
-		run.device.HasComponents, run.device.HasPackages = e.lists(firmware.ComponentObject), e.lists(firmware.PackageObject)
-		run.device.ListedComponents, run.device.ListedPackages = e.countListed(firmware.ComponentObject), e.countListed(firmware.PackageObject)
-	}
-	run.device.AtFifthLevel = e.shard.Env.level() >= format.Fifth
-	if e.shard.Env.level() >= format.Third { // the job stores it
-		run.device.UsualGap, _ = e.at.Beats.Usual()
-	}
-	run.device.InCampaign, run.device.InstallWithin = false, 0
-	if p := e.campaigns().partOf(run.job.Operation); p != nil {
-		run.device.InCampaign, run.device.InstallWithin = true, p.Terms.FailAfter
-	}
-	return &run.device
+func (h firmwareHost) Settings() firmware.Settings {
+	return firmware.ReadSettings(h.e.defaults().fill(&h.e.reg().Settings))
 }
 
-const firmwareObject = firmware.FirmwareObject
-
-func (e firmwareWork) newDownloadToken() firmware.Token {
-	return firmware.NewToken(e.id, e.shard.Env.Random)
+func (h firmwareHost) RecordEvent(now time.Time, event mapping.Event, fx *Effects) {
+	err := h.e.record(now, &mapping.Result{Events: []mapping.Event{event}}, fx)
+	if err != nil {
+		fx.AddNotice(ReportFailed, h.e.name(), err.Error())
+	}
 }
 
-// slept is firmware.Registered.Slept, before a Register changes the contact. A device that is
-// otherwise always online sleeps while it is signed off.
+func (h firmwareHost) ReplanObservations(now time.Time, fx *Effects) { h.e.replan(now, fx) }
+
+func (h firmwareHost) ForgetRejectedObservations(now time.Time, fx *Effects) {
+	h.e.observer().ForgetRefusals(now, fx)
+}
+
+func (h firmwareHost) AddInstance(now time.Time, instance lwm2m.Path, fx *Effects) {
+	h.e.changeInstances(now, command.InstanceChange{Present: []lwm2m.Path{instance}}, fx)
+}
+
+func (h firmwareHost) RestartLifetime(now time.Time) { h.e.at.LastUpdate = now }
+
+// jobOperations is an endpoint as firmwarework.Operations.
+type jobOperations struct{ queueView }
+
+func (q jobOperations) History() ([]ids.Operation, error) { return q.e.allOperations() }
+
+func (q jobOperations) SetStatus(now time.Time, op *operations.Operation, s operations.Status, fx *Effects) {
+	q.e.setStatus(now, op, s, fx)
+}
+
+func (q jobOperations) AnswerLine(now time.Time, op *operations.Operation, l command.Line, r command.Result, fx *Effects) {
+	q.e.answerLine(now, &lineTask{op: op, line: l}, r, fx)
+}
+
+// slept returns firmware.Registered.Slept. It must be called before a Register changes the contact record. A device that
+// is otherwise always online counts as sleeping while it is signed off.
 func (e *Endpoint) slept(now time.Time) time.Duration {
 	switch {
 	case e.at.awakeFor(e.shard.Env.Settings()) > 0:
@@ -120,119 +101,27 @@ func (e *Endpoint) slept(now time.Time) time.Duration {
 	return 0
 }
 
-// storedFragments reads a JSON object that was checked before it was stored, or "".
-func storedFragments(text string) platform.Fragments {
-	f, _ := platform.ParseFragments([]byte(text))
-	return f
+// jobCampaigns connects a firmware job to the device's campaigns, as firmwarework.Campaigns.
+type jobCampaigns struct{ e *Endpoint }
+
+func (c jobCampaigns) Terms(op ids.Operation) *participant.Terms {
+	if p := c.e.campaigns().partOf(op); p != nil {
+		return &p.Terms
+	}
+	return nil
 }
 
-func (e firmwareWork) downloadURL(scheme string, t firmware.Token) string {
-	if scheme == "coaps" && !e.at.Secured {
-		return "" // it has no key
-	}
-	serverURI := ""
-	if said, err := e.provisioned(); err == nil && said != nil {
-		serverURI = said.Device.ServerURI
-	}
-	return e.shard.Env.Firmware.DownloadURL(scheme, e.at.Path, serverURI, t)
+func (c jobCampaigns) JobStarts(now time.Time, _ *firmware.Job) {
+	c.e.campaigns().permitsJob(now, participation.Begin)
 }
 
-// tellJob gives an event to the job, if there is one.
-func (e firmwareWork) tellJob(now time.Time, ev firmware.Event, fx *Effects) {
-	if e.at.Updating {
-		e.changeJob(now, fx, func(j *firmware.Job, d *firmware.Device) { j.Handle(now, d, ev) })
-	}
+func (c jobCampaigns) TakePermit(now time.Time, j *firmware.Job, s firmware.Step) bool {
+	return c.e.campaigns().permitsJob(now, stepOfJob(j, s))
 }
 
-// changeJob lets the endpoint follow what a change makes of the job: its request,
-// its observations, its image and its operation.
-func (e firmwareWork) changeJob(now time.Time, fx *Effects, change func(*firmware.Job, *firmware.Device)) {
-	j := e.job()
-	before := *j
-	change(j, e.firmwareDevice())
-	if e.at.Campaigns {
-		e.campaigns().jobChanged(now, j, before.Stage)
-	}
-	if j.Stage != before.Stage || j.Verdict != before.Verdict {
-		e.logJob(now, j, fx)
-	}
-	if j.Observes() != before.Observes() {
-		e.replan(now, fx)
-	}
-	if before.NeedsImage() && !j.NeedsImage() {
-		e.releaseImage(j, fx)
-	} else if before.NeedsImage() && j.Image != before.Image && !before.Image.IsZero() { // a list goes on
-		e.releaseImage(&before, fx)
-	}
-	nextItem := before.Stage == firmware.Probation && j.Stage == firmware.Check
-	if _, asks := e.task.(*firmwareTask); asks && (j.Verdict != before.Verdict || nextItem) {
-		e.stop(agenda.Withdrawn)
-	}
-	if done := j.InstalledFirmware(); done != nil && (done != j || j.Verdict != before.Verdict) {
-		e.noteInstalled(now, done)
-		e.observer().ForgetRefusals(now, fx)
-	}
-	if j.Verdict != before.Verdict {
-		e.reportVerdict(now, j, fx)
-	} else if j.Begun() && !before.Begun() {
-		if op := e.active(j.Operation); op != nil {
-			e.executing(now, op, fx)
-			e.noteDeviceProfile(now, storedFragments(op.Extra), false)
-		}
-	}
-	if j.Ended() && (j.Verdict != before.Verdict || j.Dormant() && !before.Dormant()) {
-		e.raiseMissingPackage(now, j.UninstalledPackage(), fx)
-	}
-	if j.Over() {
-		e.own.firmware, e.at.Updating, e.saveContact = nil, false, true
-		fx.Batch.Delete(wire.ClassFirmware, wire.EndpointKey(e.id))
-	}
-}
+func (c jobCampaigns) HoldsPush(time.Time, *firmware.Job) bool { return c.e.campaigns().holdsPush() }
+func (c jobCampaigns) YieldsTo(op *operations.Operation) bool  { return c.e.campaigns().givesWayTo(op) }
 
-// firmwareEvent is the type of the events that tell of each stage.
-const firmwareEvent = "dormouse_FirmwareUpdate"
-
-func (e firmwareWork) logJob(now time.Time, j *firmware.Job, fx *Effects) {
-	if level := e.reg().Settings.Log; level != provision.LogFirmware && level != provision.LogVerbose {
-		return
-	}
-	text := j.Status(now, nil).Text
-	if !j.Uses(firmware.PackageObject) { // a list names its item itself
-		text = fmt.Sprintf("%s %s: %s", j.Package.Name, j.Package.Version, text)
-	}
-	e.recordJobEvent(now, text, fx)
-}
-
-func (e firmwareWork) recordJobEvent(now time.Time, text string, fx *Effects) {
-	event := mapping.Event{Time: mapping.Time{At: now}, Path: lwm2m.NewPath(firmwareObject, 0), Type: firmwareEvent, Text: text}
-	if err := e.record(now, &mapping.Result{Events: []mapping.Event{event}}, fx); err != nil {
-		fx.AddNotice(ReportFailed, e.name(), err.Error())
-	}
-}
-
-// Commit asks for the image, arms the timer and writes the record.
-func (e firmwareWork) Commit(now time.Time, fx *Effects) {
-	j := e.job()
-	if j == nil {
-		return
-	}
-	run := e.own.firmware
-	if r, wanted := j.WantsImage(now); wanted {
-		e.askHost(now, fx, func(h FirmwareHost) { h.ResolveImage(r) })
-	}
-	if e.task != nil || now.Sub(run.asked) < firmwareWatchdog {
-		e.armFor(now, now.Add(firmwareWatchdog), fx)
-	}
-	if at := j.Wake(now); !at.IsZero() {
-		e.armFor(now, at.Add(time.Millisecond), fx) // timers round down
-	}
-	if e.at.Active > 1 && e.awaitsRestart() { // one operation is the job's own
-		e.armFor(now, j.RestartsUntil().Add(time.Millisecond), fx)
-	}
-	record := j.Append(e.shard.scratch[:0])
-	if !bytes.Equal(record, run.stored) {
-		run.stored = append(run.stored[:0], record...)
-		fx.Batch.Put(wire.ClassFirmware, wire.EndpointKey(e.id), record)
-	}
-	e.shard.scratch = record[:0]
+func (c jobCampaigns) JobChanged(now time.Time, j *firmware.Job, before firmware.Stage) {
+	c.e.campaigns().jobChanged(now, j, before)
 }

@@ -163,3 +163,9 @@ func (s *Settings) says(name, value string) bool {
 	}
 	return string(raw) == value
 }
+
+// storedFragments parses a JSON object that was checked before it was stored, or the empty string.
+func storedFragments(text string) platform.Fragments {
+	f, _ := platform.ParseFragments([]byte(text))
+	return f
+}

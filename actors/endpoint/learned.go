@@ -6,6 +6,7 @@ import (
 	"dormouse/actors/decoding"
 	"dormouse/actors/internal/autoobserve"
 	"dormouse/actors/internal/backoff"
+	"dormouse/actors/internal/installed"
 	"dormouse/actors/internal/renewal"
 	"dormouse/codec/lwm2m"
 	"dormouse/codec/mapping"
@@ -24,7 +25,7 @@ type learned struct {
 	defaultPeriods renewal.Defaults // likewise
 	attempts       basicAttempts    // likewise
 	skips          decoding.Skips   // likewise
-	doubted        doubtedPackages  // likewise
+	doubted        installed.Doubts // likewise
 }
 
 // learn returns that part for a change, and makes it if there is none.
@@ -61,7 +62,7 @@ func (l *learned) appendSections(dst []byte) []byte {
 	dst = section(dst, tagDefaultPeriods, l.defaultPeriods.Append)
 	dst = section(dst, tagBasicAttempts, l.attempts.append)
 	dst = section(dst, tagSkips, l.skips.Append)
-	return section(dst, tagDoubtedPackages, l.doubted.append)
+	return section(dst, tagDoubtedPackages, l.doubted.Append)
 }
 
 func (l *learned) parseSection(tag byte, f *wire.Fields) {
@@ -86,6 +87,6 @@ func (l *learned) parseSection(tag byte, f *wire.Fields) {
 	case tagSkips:
 		l.skips = decoding.ParseSkips(f)
 	case tagDoubtedPackages:
-		l.doubted = parseDoubtedPackages(f)
+		l.doubted = installed.ParseDoubts(f)
 	}
 }

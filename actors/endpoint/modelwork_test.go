@@ -147,7 +147,7 @@ func (m *trial) checkIn() {
 // checkOwnRecords compares the job, the parts and the kept profile with what is stored of them.
 func (m *trial) checkOwnRecords(loaded *Endpoint) {
 	records := func(e *Endpoint) (all []byte) {
-		if j := e.firmware().job(); j != nil {
+		if j := e.firmware().Job(); j != nil {
 			all = j.Append(all)
 		}
 		if k := e.profile().kept(); k != nil {

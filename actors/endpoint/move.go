@@ -6,7 +6,6 @@ import (
 	"time"
 
 	"dormouse/actors/history"
-	"dormouse/actors/internal/agenda"
 	"dormouse/actors/operations"
 	"dormouse/codec/format"
 	"dormouse/codec/model"
@@ -158,10 +157,7 @@ func detachOperation(op *operations.Operation, oldModel *model.Registry) (change
 // definitions of the old tenant say which secrets they have. Their end is logged for leaving, the
 // device at the tenant that waits for it.
 func (e *Endpoint) endRequests(now time.Time, oldModel *model.Registry, leaving *changelog.Subject, fx *Effects) {
-	if _, asks := e.task.(*firmwareTask); asks {
-		e.stop(agenda.Withdrawn)
-	}
-	update, aftermath := e.firmware().dropJobOnMove(now, fx)
+	update, aftermath := e.firmware().LeaveTenant(now, fx)
 	for _, op := range slices.Clone(e.queue) {
 		e.abandon(op)
 		detachOperation(op, oldModel)

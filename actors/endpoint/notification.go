@@ -32,7 +32,7 @@ func (e *Endpoint) response(now time.Time, d *Datagram, fx *Effects) {
 
 func (e *Endpoint) takeResponse(now time.Time, d *Datagram, fx *Effects) {
 	m, c := &d.Message, e.carrier()
-	e.firmware().noteFirstBlock(now, m, fx)
+	e.firmware().SawResponse(now, m, fx)
 	resumed := e.resume(now, m)
 	if c.client != nil { // it claims only what belongs to its request
 		out, mine := c.conn().MatchResponse(now, c.client, m)
@@ -54,7 +54,7 @@ func (e *Endpoint) takeResponse(now time.Time, d *Datagram, fx *Effects) {
 	} else if e.conn().AcknowledgesLastMessage(m) {
 		e.wakeBy(now, d) // a late ACK or Reset
 	}
-	if !m.Code.IsResponse() || e.late(now, d, fx) || e.firmware().lateForJob(now, d, fx) {
+	if !m.Code.IsResponse() || e.late(now, d, fx) || takeLateJobResponse(e, now, d, fx) {
 		return
 	}
 	if i := e.reg().Observations.ByToken(m.Token); i >= 0 && e.at.Registered && m.Type != coap.Acknowledgement {

@@ -63,7 +63,7 @@ func (h observeHost) Reach(now time.Time) observework.Reach {
 func (h observeHost) Targets(fx *Effects) (marked []protocol.Marked, extra []lwm2m.Path) {
 	e := h.e
 	marked = markedResources(e, fx)
-	if j := e.firmware().job(); j != nil && j.Observes() {
+	if j := e.firmware().Job(); j != nil && j.Observes() {
 		extra = j.Observed()
 	}
 	if e.isGateway() && e.lists(gateway.Object) {

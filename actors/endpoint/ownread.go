@@ -98,7 +98,7 @@ const idlePatience = 10 * time.Second
 func (e *Endpoint) giveWay(now time.Time) {
 	switch at := e.givesWay(); {
 	case at.IsZero() || now.Before(at):
-	case e.rests().any() || e.untried() != nil || e.gateway().IsAwaited():
+	case e.rests().any() || e.untried(now) != nil || e.gateway().IsAwaited():
 		e.stop(agenda.Yielded)
 	default:
 		e.task.out().stays = true

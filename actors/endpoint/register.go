@@ -50,6 +50,7 @@ func (e *Endpoint) register(now time.Time, d *Datagram, fx *Effects) {
 	if e.reg().Registered {
 		fx.AddNotice(Replaced, e.name(), "")
 	}
+	cutOffRead := cutsOffJobRead(e)
 	e.stop(agenda.Registered)
 	e.shelve(now, fx)
 	if err := e.welcome(now, q.Endpoint, fx); err != nil {
@@ -75,7 +76,7 @@ func (e *Endpoint) register(now time.Time, d *Datagram, fx *Effects) {
 	e.objectChanged()
 	e.logStep(now, changelog.Registered, text, fx)
 	registered := firmware.Registered{Slept: slept, Lifetime: time.Duration(min(e.reg().Lifetime, maxLifetime)) * time.Second}
-	registered.CutOffRead, e.shard.handling.cutOffRead = e.shard.handling.cutOffRead, false
+	registered.CutOffRead = cutOffRead
 	for _, w := range e.agenda() {
 		w.Registered(now, registered, fx)
 	}

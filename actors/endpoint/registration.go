@@ -2,11 +2,11 @@ package endpoint
 
 import (
 	"encoding/binary"
-	"errors"
 	"slices"
 	"time"
 
 	"dormouse/actors/command"
+	"dormouse/actors/internal/effects"
 	"dormouse/actors/internal/work/observework"
 	"dormouse/actors/observe"
 	"dormouse/codec/format"
@@ -20,7 +20,7 @@ import (
 )
 
 // ErrRecord is wrapped by errors about stored records that cannot be read.
-var ErrRecord = errors.New("endpoint: malformed record")
+var ErrRecord = effects.ErrRecord
 
 // Registration is the record of an endpoint that is written when something
 // about the device changes (wire.ClassRegistration): rarely.

@@ -117,7 +117,7 @@ func (e *Endpoint) wipe(now time.Time, cause dropped.Cause, also *wire.Batch, fx
 	if err := errors.Join(e.dropRecords(&fx.Batch, manyClasses...), e.dropDecoding(&fx.Batch, fx), e.dropFields(&fx.Batch)); err != nil {
 		return err
 	}
-	e.firmware().dropJob(fx)
+	e.firmware().DropJob(fx)
 	e.forgetMessages(fx)
 	fx.Batch.Append(also)
 	if r := e.reg(); r.Registered {

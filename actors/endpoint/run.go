@@ -6,7 +6,6 @@ import (
 	"time"
 
 	"dormouse/actors/command"
-	"dormouse/actors/firmware"
 	"dormouse/actors/internal/agenda"
 	"dormouse/actors/internal/conn"
 	"dormouse/actors/internal/work/observework"
@@ -38,7 +37,7 @@ func (t *lineTask) operation() *operations.Operation { return t.op }
 // not tried in this wake-up; false: there is none, or the cap of redeliveries
 // is reached.
 func (e operationWork) Next(now time.Time, fx *Effects) bool {
-	op := e.untried()
+	op := e.untried(now)
 	if op == nil {
 		return false
 	}
@@ -49,14 +48,14 @@ func (e operationWork) Next(now time.Time, fx *Effects) bool {
 	}
 	line := lines[op.Line]
 	if line.Firmware != nil {
-		e.firmware().startJob(now, op, line.Firmware, fx)
+		e.firmware().StartJob(now, op, line.Firmware, fx)
 		return true
 	}
 	if line.Local() {
 		e.runLocal(now, op, &line, fx)
 		return true
 	}
-	if e.checksIdentity(now, op, fx) || e.firmware().clearBeforePush(now, op, &line, fx) {
+	if e.checksIdentity(now, op, fx) || e.firmware().ClearBeforePush(now, op, &line, fx) {
 		return true
 	}
 	if ready, over := e.loaded(now, op, &line, fx); !ready {
@@ -77,9 +76,9 @@ func (e operationWork) Next(now time.Time, fx *Effects) bool {
 // untried is the oldest operation that may go out in this wake-up. One that the
 // device acknowledges and does not answer keeps its place for the next wake-up,
 // and does not keep the younger ones from going out in this one.
-func (e *Endpoint) untried() *operations.Operation {
+func (e *Endpoint) untried(now time.Time) *operations.Operation {
 	for _, op := range e.activeOperations() {
-		if !e.wasTried(op.ID) && !e.firmware().waitsForJob(op) && !e.campaigns().holdsOperation(op) {
+		if !e.wasTried(op.ID) && !e.firmware().HoldsOperation(now, op) && !e.campaigns().holdsOperation(op) {
 			return op
 		}
 	}
@@ -132,9 +131,7 @@ func (e *Endpoint) startLine(now time.Time, op *operations.Operation, line comma
 func (e *Endpoint) attempt(now time.Time, t *lineTask, fx *Effects) {
 	op := t.op
 	e.setStatus(now, op, operations.Executing, fx)
-	if e.firmware().pushesByHand(&t.line) {
-		e.firmware().noteBrokenPush(now, fx)
-	}
+	e.firmware().LineSent(now, &t.line, fx)
 	e.ask(now, t, fx)
 	if e.task != t {
 		return // it cannot be sent: the line is answered already
@@ -191,8 +188,8 @@ func (t *lineTask) settle(e *Endpoint, now time.Time, m *coap.Message, fx *Effec
 	if result.OK && t.respelt {
 		set(e, &e.reg().Dialect, t.line.DialectOf(t.device, t.request), true)
 	}
-	if result.OK && e.firmware().pushesByHand(&t.line) {
-		e.firmware().tellJob(now, firmware.PushCompleted{}, fx)
+	if result.OK {
+		e.firmware().LineSucceeded(now, &t.line, fx)
 	}
 	if result.OK && t.line.CancelAfter {
 		if e.isFree() && e.cancelAfter(now, t, result, fx) {

@@ -46,7 +46,7 @@ func newPullWorld(t *testing.T) *pullWorld {
 	w.first = w.connect(1)
 	w.say(w.first, newRegister, "2.01")
 	w.handle(&Submit{Text: "fwupdate meter;2;coaps://localhost/image", Reply: func(OperationView, error) {}})
-	w.e.firmware().job().Stage = firmware.Pull
+	w.e.firmware().Job().Stage = firmware.Pull
 	w.handle(Tick{})
 	return w
 }
@@ -147,7 +147,7 @@ func TestWhichSessionStays(t *testing.T) {
 			w.say(download, getBlock, "")
 		},
 		"after the pull a handshake replaces all": func(w *pullWorld, download *clientSession) {
-			w.e.firmware().job().Stage = firmware.Ready
+			w.e.firmware().Job().Stage = firmware.Ready
 			w.connect(3)
 			w.say(download, getBlock, "")
 			w.say(w.first, unknownPath, "")

@@ -29,7 +29,7 @@ func (e *Endpoint) submit(now time.Time, ev *Submit, fx *Effects) {
 	}
 	e.campaigns().claimForUpdate(now, ev.Text, fx)
 	op := e.newOperation(now, ev, fx)
-	e.firmware().planJob(now, op, fx)
+	e.firmware().PlanJob(now, op, fx)
 	e.replyOperation(ev.Reply, op, nil, fx)
 }
 
@@ -92,7 +92,7 @@ func (e *Endpoint) checkCommand(now time.Time, text string) error {
 		err = admitForEndDevice(lines)
 	}
 	if err == nil {
-		err = e.firmware().admitLines(lines)
+		err = e.firmware().CheckLines(lines)
 	}
 	if err == nil {
 		d := e.device(now)
@@ -143,7 +143,7 @@ func (e *Endpoint) setOperation(now time.Time, ev *SetOperation, fx *Effects) {
 		e.replyOperation(ev.Reply, nil, fmt.Errorf("%w: the operation is %s, "+
 			"and an API client can only change its status to FAILED", ErrStatus, op.Status), fx)
 	default:
-		remark, err := e.firmware().cancelOperationsJob(now, op, fx)
+		remark, err := e.firmware().CancelOperation(now, op, isAway(e, now), fx)
 		if err != nil {
 			e.replyOperation(ev.Reply, nil, err, fx)
 			return
@@ -186,7 +186,7 @@ func (e *Endpoint) abandon(op *operations.Operation) {
 // dropOperation deletes an operation whatever its status.
 func (e *Endpoint) dropOperation(now time.Time, ev *DropOperation, fx *Effects) {
 	if op := e.active(ev.ID); op != nil {
-		e.firmware().dropOperationsJob(now, op, fx)
+		e.firmware().OperationDeleted(now, op, fx)
 		e.campaigns().operationWithdrawn(op)
 		e.abandon(op)
 		e.unqueue(op.ID)
@@ -206,7 +206,7 @@ func (e *Endpoint) sweep(now time.Time, fx *Effects) {
 	for _, op := range slices.Clone(e.activeOperations()) {
 		running := e.task != nil && e.task.operation() == op
 		switch {
-		case op.Status != operations.Executing, e.firmware().runByJob(op):
+		case op.Status != operations.Executing, e.firmware().IsRunning(op):
 		case limit > 0 && now.After(e.shard.Served.Outages.Defer(op.Updated, op.Updated.Add(limit))) && !e.keepsStarved():
 			e.abandon(op)
 			e.end(now, op, operations.Failed, "the operation made no progress for more than "+limit.String(), fx)

@@ -233,7 +233,7 @@ func (e *Endpoint) interrupt(now time.Time, fx *Effects) {
 // was under way.
 func (e *Endpoint) shelve(now time.Time, fx *Effects) {
 	for _, op := range e.activeOperations() {
-		if op.Status == operations.Executing && !e.firmware().runByJob(op) {
+		if op.Status == operations.Executing && !e.firmware().IsRunning(op) {
 			e.putBack(now, op, fx)
 		}
 	}

@@ -32,7 +32,7 @@ func followObjectList(e *Endpoint, now time.Time, old *link.ObjectList, fx *Effe
 	if len(removed) > 0 {
 		e.dropValues(fx, isRemoved)
 	}
-	e.firmware().dropUnlistedSoftware(now, isRemoved, fx)
+	e.installed().FollowObjectList(now, isRemoved, fx)
 }
 
 // dropOmittedInstances removes the last values of the instances that are missing from the response to a
@@ -67,7 +67,7 @@ func (e basicsWork) planNewSoftware(old *link.ObjectList) {
 		if !firmware.IsSoftware(p) || !slices.ContainsFunc(e.reg().Objects.Objects, isNew) || !e.readsBasics() || !e.hasBasic(p) {
 			continue
 		}
-		if j := e.firmware().runningJob(); j == nil || !j.Surveyed(p) {
+		if j := e.firmware().RunningJob(); j == nil || !j.Surveyed(p) {
 			e.unreadBasics() // the plan may have left memory
 			e.own.basics.known = true
 			e.plan(i, true)

@@ -97,7 +97,7 @@ func (e *Endpoint) store(now time.Time, nodes []lwm2m.Node, from origin, fx *Eff
 		fx.Fail(errValues)
 	}
 	from.lists = e.readLists(now, nodes, &from)
-	e.firmware().noteSoftware(now, nodes, &from, fx)
+	noteSoftware(e, now, nodes, &from, fx)
 	dropOmittedInstances(e, nodes, &from, fx)
 	if len(from.unreadable) > 0 { // they have kept their instances and timestamps in place
 		nodes = slices.DeleteFunc(nodes, isUnreadable)
@@ -130,7 +130,7 @@ func (e *Endpoint) storePart(now time.Time, nodes []lwm2m.Node, from origin, fx 
 		e.rules().DropInstances(e.shard.handling.now, from.lists.ended, fx)
 	}
 	if e.at.Updating && !from.overtaken {
-		e.firmware().tellJob(e.shard.handling.now, firmware.Reported{Nodes: nodes}, fx)
+		e.firmware().Tell(e.shard.handling.now, firmware.Reported{Nodes: nodes}, fx)
 	}
 	if len(nodes) == 0 {
 		return
@@ -192,7 +192,7 @@ func (e *Endpoint) storeOne(now time.Time, n lwm2m.Node, from *origin, fx *Effec
 	}
 	e.profile().saw(n.Path, &v, from)
 	if n.Path == firmwareVersionPath && strings.Contains(e.reg().Settings.Fragments, platform.FirmwareFragment) {
-		e.firmware().noteRunningVersion(n.Value)
+		e.installed().FollowFirmwareVersion(n.Value)
 	}
 	e.campaigns().saw(now, &n)
 	e.observer().NoteValue(n.Path, n.Value)

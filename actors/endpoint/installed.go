@@ -1,0 +1,114 @@
+package endpoint
+
+import (
+	"slices"
+	"strings"
+	"time"
+
+	"dormouse/actors/firmware"
+	"dormouse/actors/internal/installed"
+	"dormouse/codec/lwm2m"
+	"dormouse/codec/mapping"
+	"dormouse/codec/series"
+	"dormouse/internal/domain/changelog"
+	"dormouse/internal/reading"
+)
+
+const firmwareObject = firmware.FirmwareObject
+
+var firmwareVersionPath = installed.FirmwareVersionPath
+
+// installedHost is an endpoint as an installed.Host, which describes the methods.
+type installedHost struct{ hostBase }
+
+func (e *Endpoint) installed() installed.Tracker {
+	return installed.NewTracker(installedHost{hostBase{e}})
+}
+
+func (h installedHost) Device() installed.Device {
+	r := h.e.reg()
+	return installed.Device{
+		Fragments: r.Settings.Fragments, Changed: r.Settings.Changed, Objects: r.Objects.Objects, Doubts: r.doubts(),
+	}
+}
+
+func (h installedHost) ChangeFragments(changes []mapping.Change) { h.e.changeFragments(changes) }
+
+func (h installedHost) MarkChanged(now time.Time) {
+	h.e.reg().Settings.Changed, h.e.saveRegistration = now.Truncate(time.Millisecond), true
+}
+
+func (h installedHost) SetDoubts(d installed.Doubts) {
+	h.e.reg().learn().doubted, h.e.saveRegistration = d, true
+}
+
+func (h installedHost) RecordAlarm(now time.Time, alarmType string, a mapping.Alarm, fx *Effects) {
+	h.e.recordAlarm(now, alarmType, a, fx)
+}
+
+func (h installedHost) MayHaveAlarms() bool { return h.e.hasAlarms() || holdsAlarms(h.e) }
+
+func (h installedHost) HasAlarm(typePrefix string, fx *Effects) bool {
+	isHeld := func(a mapping.Alarm) bool { return strings.HasPrefix(a.Type, typePrefix) }
+	isOpen := func(a *series.Alarm) bool { return strings.HasPrefix(a.Type, typePrefix) }
+	return holdsAlarms(h.e) && slices.ContainsFunc(h.e.reg().learned.heldAlarms, isHeld) ||
+		slices.ContainsFunc(openAlarms(h.e, fx), isOpen)
+}
+
+func (h installedHost) PlanPackagesRead() bool {
+	b := h.e.basics()
+	if !b.readsBasics() || !b.hasBasic(basics[packagesIndex]) {
+		return false
+	}
+	b.planPackages()
+	return true
+}
+
+func (h installedHost) IsListFromBackup() bool { return h.e.basics().isPlannedByRestore() }
+
+func (h installedHost) MayHaveValues(instance lwm2m.Path) bool {
+	if !h.e.readValues() {
+		return true
+	}
+	for p := range h.e.values {
+		if instance.Contains(p) {
+			return true
+		}
+	}
+	return false
+}
+
+func (h installedHost) HasJobUninstalled(instance lwm2m.Path) bool {
+	j := h.e.firmware().Job()
+	return j != nil && j.HasUninstalled(instance)
+}
+
+// noteSoftware passes a message to the software list if it concerns the device's components or packages.
+func noteSoftware(e *Endpoint, now time.Time, nodes []lwm2m.Node, from *origin, fx *Effects) {
+	m := installed.Message{Values: nodes, Requested: from.paths}
+	for i := range nodes {
+		n := &nodes[i]
+		if firmware.IsSoftware(n.Path) && n.Path.Len() >= 3 && e.judge(now, n.Path, n.At, from).Kind != reading.Old {
+			m.News = append(m.News, *n)
+		}
+	}
+	m.IsComplete = from.source == changelog.ReadResponse && len(from.unreadable) == 0 &&
+		slices.ContainsFunc(from.paths, firmware.IsSoftware)
+	if (len(m.News) > 0 || m.IsComplete) && !from.overtaken {
+		e.installed().FollowMessage(now, &m, fx)
+	}
+}
+
+func (r *Registration) doubts() installed.Doubts {
+	if r.learned == nil {
+		return nil
+	}
+	return r.learned.doubted
+}
+
+// doubtPackages records the installed packages that the given update commands would have replaced.
+func (r *Registration) doubtPackages(updates []string) {
+	if d := r.doubts().With(r.Settings.Fragments, updates); len(d) > 0 {
+		r.learn().doubted = d
+	}
+}

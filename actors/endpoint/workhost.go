@@ -1,0 +1,34 @@
+package endpoint
+
+import (
+	"time"
+
+	"dormouse/actors/command"
+	"dormouse/actors/operations"
+	"dormouse/codec/format"
+	"dormouse/codec/ids"
+)
+
+// hostBase has the methods that the hosts of firmware jobs, campaigns and installed software have in common.
+type hostBase struct{ e *Endpoint }
+
+func (h hostBase) ID() ids.Endpoint                        { return h.e.id }
+func (h hostBase) Level() format.Level                     { return h.e.shard.Env.level() }
+func (h hostBase) Scratch() *[]byte                        { return &h.e.shard.scratch }
+func (h hostBase) SetTimer(now, at time.Time, fx *Effects) { h.e.armFor(now, at, fx) }
+
+func (h hostBase) AskAgain(now time.Time) {
+	if h.e.at.Asleep {
+		h.e.knock(now)
+	}
+}
+
+// queueView is an endpoint as an agenda.Queue, which describes the methods.
+type queueView struct{ e *Endpoint }
+
+func (q queueView) Len() int                                               { return int(q.e.at.Active) }
+func (q queueView) Load() bool                                             { return q.e.readQueue() }
+func (q queueView) Unfinished() []*operations.Operation                    { return q.e.activeOperations() }
+func (q queueView) Find(id ids.Operation) *operations.Operation            { return q.e.active(id) }
+func (q queueView) Stored(id ids.Operation) (*operations.Operation, error) { return q.e.stored(id) }
+func (q queueView) Lines(op *operations.Operation) []command.Line          { return q.e.lines(op) }
