@@ -5,6 +5,7 @@ import (
 
 	"dormouse/actors/firmware"
 	"dormouse/actors/internal/agenda"
+	"dormouse/actors/internal/work/campaignwork"
 	"dormouse/actors/internal/work/firmwarework"
 	"dormouse/actors/internal/work/gatewaywork"
 	"dormouse/actors/internal/work/observework"
@@ -22,7 +23,7 @@ func (e *Endpoint) agenda() [12]agenda.Work {
 		hosted(firmwareHost{hostBase{e}}),
 		operationWork{a},
 		hosted(gatewayHost{e}),
-		campaignWork{a},
+		hosted(campaignHost{hostBase{e}}),
 		profileWork{a},
 		basicsWork{a},
 		postOperationWork{a},
@@ -35,8 +36,8 @@ type ownWork struct {
 	rest     *[]fetch // notifications whose rest is to be fetched; nil for none
 	observe  observework.State
 	firmware firmwarework.State
-	campaign *campaignRun // nil: nothing of them is read or written yet; see parts
-	profile  *keeping     // nil: there is no kept profile, or it is not read yet; see kept
+	campaign campaignwork.State
+	profile  *keeping // nil: there is no kept profile, or it is not read yet; see kept
 	rule     rulework.State
 	gateway  gatewaywork.State
 	basics   unread
@@ -79,7 +80,7 @@ func (e *Endpoint) kick(now time.Time, fx *Effects) {
 		e.summarize()
 	}
 	if e.at.Campaigns {
-		e.campaigns().askPermits(now, fx)
+		e.campaigns().AskPermits(now, fx)
 	}
 	if e.task == nil && e.isDue(agenda.Awaited) {
 		e.knocks = false

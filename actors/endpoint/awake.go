@@ -76,7 +76,7 @@ func (e *Endpoint) wakesUp() {
 // it was not awake.
 func (e *Endpoint) contacted(now time.Time) {
 	e = e.carrier() // an end device is heard by its values alone
-	e.campaigns().heard(now, false)
+	e.campaigns().Heard(now, false)
 	e.noteContact(now)
 }
 

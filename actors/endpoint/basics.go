@@ -178,7 +178,7 @@ type basicTask struct {
 
 // Next asks for the next one.
 func (e basicsWork) Next(now time.Time, fx *Effects) bool {
-	if !e.at.Unread || e.silent || !e.campaigns().needBasics() && !e.onlySoftwareIsLeft() && !e.shard.spare(now) { // before anything is read: a storm passes by here
+	if !e.at.Unread || e.silent || !e.campaigns().NeedsBasics() && !e.onlySoftwareIsLeft() && !e.shard.spare(now) { // before anything is read: a storm passes by here
 		return false
 	}
 	set := e.unreadBasics()

@@ -1,227 +1,159 @@
 package endpoint
 
 import (
-	"bytes"
-	"cmp"
-	"fmt"
-	"slices"
 	"time"
 
 	"dormouse/actors/firmware"
-	"dormouse/actors/internal/agenda"
 	"dormouse/actors/internal/effects"
 	"dormouse/actors/internal/participation"
+	"dormouse/actors/internal/work/campaignwork"
+	"dormouse/actors/operations"
 	"dormouse/codec/ids"
+	"dormouse/codec/lwm2m"
+	"dormouse/codec/series"
 	"dormouse/codec/wire"
+	"dormouse/internal/domain/desired"
 	"dormouse/internal/domain/participant"
-	"dormouse/internal/domain/radiocell"
 )
 
-// A device has one part in each campaign that it has joined (actors/internal/participation).
-// Contact.Campaigns says that there are any, so other devices read nothing for them.
+// campaignHost is an endpoint as a campaignwork.Host, which describes the methods. campaign_request.go has those that
+// concern requests.
+type campaignHost struct{ hostBase }
 
-// campaignWork connects the parts to the endpoint. Its own requests are the Reads of their watches.
-type campaignWork struct{ adapter }
+func (h campaignHost) work() campaignwork.Work { return campaignwork.New(h, &h.e.own.campaign) }
 
-func (e *Endpoint) campaigns() campaignWork { return campaignWork{adapter{e}} }
+func (e *Endpoint) campaigns() campaignwork.Work { return campaignHost{hostBase{e}}.work() }
 
-func (e campaignWork) Due() agenda.Due {
-	return agenda.Awaited.If(e.at.Campaigns && e.partToRead() != nil)
-}
+func (h campaignHost) Operations() campaignwork.Operations { return campaignOperations{queueView{h.e}} }
+func (h campaignHost) Firmware() campaignwork.Firmware     { return campaignFirmware{h.e} }
+func (h campaignHost) Profiles() campaignwork.Profiles     { return campaignProfiles{h.e} }
+func (h campaignHost) EventTime() time.Time                { return h.e.shard.handling.now }
 
-// campaignRun is the parts of a device while its endpoint is in memory.
-type campaignRun struct {
-	parts  []*participation.Part // in the order of joining
-	stored []byte                // the record as it was last written; nil: it is not read
-
-	claims   map[participant.Kind]participation.Claim // that were written, and may not be committed yet
-	software participation.Claims                     // likewise; nil: none were written
-	withheld task                                     // whose datagram waits for a permit; nil: none
-}
-
-// campaignState returns the run without reading anything.
-func (e campaignWork) campaignState() *campaignRun {
-	if e.own.campaign == nil {
-		e.own.campaign = new(campaignRun)
+func (h campaignHost) AskPermit(now time.Time, r participant.PermitRequest, fx *Effects) {
+	if ask := h.e.shard.Env.AskPermit; ask != nil {
+		effects.CallAfterCommit(ask, PermitAsk{Endpoint: h.e.id, Asked: now, PermitRequest: r}, fx)
 	}
-	return e.own.campaign
 }
 
-// parts are those of the device. It aborts the event if the record cannot be read.
-func (e campaignWork) parts() []*participation.Part {
-	if !e.at.Campaigns {
-		return nil
+func (h campaignHost) HasParts() bool       { return h.e.at.Campaigns }
+func (h campaignHost) SetHasParts(has bool) { h.e.at.Campaigns, h.e.saveContact = has, true }
+
+func (h campaignHost) ReadRecord(key []byte) ([]byte, bool, error) {
+	return h.e.shard.state().Get(h.e.shard.ID, wire.ClassCampaigns, key, nil)
+}
+
+func (h campaignHost) Registration() campaignwork.Registration {
+	r := h.e.reg()
+	return campaignwork.Registration{
+		Tenant: r.Tenant, Count: r.Count, Objects: r.Objects.Objects, Fragments: r.Settings.Fragments,
 	}
-	run := e.campaignState()
-	if run.parts == nil {
-		var err error
-		run.parts, err = loadParts(e.shard.state(), e.shard.ID, e.id)
-		if run.parts == nil || err != nil {
-			err = cmp.Or(err, ErrRecord)
-			effects.Abort(fmt.Errorf("endpoint %016x: cannot read the device's campaign records: %w", uint64(e.id), err))
-		}
-		run.stored = participation.Append(nil, run.parts)
+}
+
+func (h campaignHost) Contact(now time.Time) campaignwork.Contact {
+	e, node := h.e, h.e.shard.Env.Settings()
+	c := campaignwork.Contact{
+		LastHeard: e.at.LastContact, IsAlwaysOn: e.at.online(node),
+		MissedRequest: e.at.Asleep, IsDormant: !e.awake(now) && !e.knocks,
 	}
-	return run.parts
-}
-
-func loadParts(s State, shard ids.Shard, id ids.Endpoint) ([]*participation.Part, error) {
-	raw, found, err := s.Get(shard, wire.ClassCampaigns, wire.EndpointKey(id), nil)
-	if err != nil || !found {
-		return nil, err
+	if window := e.at.awakeFor(node); window > 0 {
+		c.SleepsAt = e.at.LastContact.Add(window)
 	}
-	return participation.Parse(raw)
+	return c
 }
 
-func (e campaignWork) findPart(is func(*participation.Part) bool) *participation.Part {
-	if i := slices.IndexFunc(e.parts(), is); i >= 0 {
-		return e.parts()[i]
-	}
-	return nil
-}
-
-// partIn is the device's part in a campaign, nil for none.
-func (e campaignWork) partIn(campaign int64) *participation.Part {
-	return e.findPart(func(p *participation.Part) bool { return p.Terms.Campaign == campaign })
-}
-
-// partOf is the open part that an operation belongs to, nil for none.
-func (e campaignWork) partOf(op ids.Operation) *participation.Part {
-	return e.findPart(func(p *participation.Part) bool { return p.Open() && p.Progress.Operation == op })
-}
-
-// jobOf is the firmware job of a part while that may still send requests, else nil.
-func (e campaignWork) jobOf(p *participation.Part) *firmware.Job {
-	if p.Terms.Kind != participant.Firmware {
-		return nil
-	}
-	if j := e.firmware().Job(); j != nil && j.Operation == p.Progress.Operation && !j.Dormant() {
-		return j
-	}
-	return nil
-}
-
-// campaignDevice is what a part must know of the device.
-func (e campaignWork) campaignDevice(now time.Time, p *participation.Part) *participation.Device {
-	node, outages := e.shard.Env.Settings(), e.shard.Served.Outages
+func (h campaignHost) Availability(now time.Time) participation.Device {
+	e, node, outages := h.e, h.e.shard.Env.Settings(), h.e.shard.Served.Outages
 	rhythm := e.at.Rhythm(node, outages)
 	rhythm.Silence = time.Duration(max(e.reg().RequiredMinutes(), 0)) * time.Minute
-	d := &participation.Device{
-		Listens: e.mayAsk(now), Asked: e.asksFor(p), AlwaysOn: e.at.online(node), Suspended: e.Suspended(), Registered: e.at.Registered,
+	return participation.Device{
+		Listens: e.mayAsk(now), AlwaysOn: e.at.online(node), Suspended: e.Suspended(), Registered: e.at.Registered,
 		SignedOff: !e.at.Registered && e.at.SignedOff && e.at.awakeFor(node) == 0,
 		LastHeard: e.at.LastContact, MissedAt: rhythm.MissedAt(), Defer: outages.Defer,
 	}
-	if end := e.sleepsAt(); d.Listens && !end.IsZero() {
-		d.SleepsAt = end.Add(time.Millisecond)
-	}
-	if p.Open() && p.Progress.Has(participant.Begun) {
-		d.Cell = radiocell.Of([]byte(e.reg().Settings.Fragments))
-	}
-	if j := e.jobOf(p); j != nil {
-		d.Job = new(j.Summary())
-	}
-	return d
 }
 
-// asksFor reports that a request of a part's operation or firmware job has gone out, and has not ended.
-func (e campaignWork) asksFor(p *participation.Part) bool {
-	switch t := e.task.(type) {
-	case *firmwareTask:
-		return t.asked.Job.Operation == p.Progress.Operation && !e.isWithheld(p)
-	case *lineTask:
-		return t.op.ID == p.Progress.Operation && !e.isWithheld(p)
+func (h campaignHost) OpenAlarms(fx *Effects) []*series.Alarm { return openAlarms(h.e, fx) }
+
+func (h campaignHost) TakeAlarmChanges() (opened []series.Alarm, escalated []*series.Alarm) {
+	if h.e.recording == nil {
+		return nil, nil
 	}
-	return false
+	return h.e.recording.TakeOpened(), h.e.recording.TakeEscalations()
 }
 
-// sleepsAt is the last moment in which the device listens, zero for one that does not sleep.
-func (e campaignWork) sleepsAt() time.Time {
-	if window := e.at.awakeFor(e.shard.Env.Settings()); window > 0 {
-		return e.at.LastContact.Add(window)
-	}
-	return time.Time{}
+// campaignOperations is an endpoint as campaignwork.Operations.
+type campaignOperations struct{ queueView }
+
+func (q campaignOperations) Admit(now time.Time, text string) error {
+	return q.e.admit(now, &Submit{Text: text})
 }
 
-// follow brings the parts up to date before anything is sent.
-func (e campaignWork) follow(now time.Time, fx *Effects) {
-	e.followAlarms()
-	for _, p := range e.parts() {
-		switch {
-		case p.RetryIsDue(now):
-			e.retry(now, p, fx)
-		case p.Open():
-			e.followOperation(now, p, fx)
-		case p.Watching():
-			e.followWatch(now, p, fx)
-		}
-		p.Advance(now, e.campaignDevice(now, p))
-	}
+func (q campaignOperations) Create(now time.Time, c participation.Command, fx *Effects) *operations.Operation {
+	return q.e.newOperation(now, &Submit{Text: c.Text, Extra: c.Extra, Creator: c.Creator}, fx)
 }
 
-// Commit writes the reports and the record of the parts, and arms the timer.
-func (e campaignWork) Commit(now time.Time, fx *Effects) {
-	if !e.at.Campaigns {
-		return
-	}
-	for _, p := range e.parts() {
-		d := e.campaignDevice(now, p)
-		p.Advance(now, d)
-		e.reportProgress(now, p, fx)
-		e.armForPart(now, p.Wake(now, d), fx)
-	}
-	e.storeParts(fx)
+func (q campaignOperations) CheckLines(now time.Time, text string) error {
+	return q.e.checkCommand(now, text)
 }
 
-func (e campaignWork) armForPart(now, at time.Time, fx *Effects) {
-	if !at.IsZero() {
-		e.armFor(now, at.Add(time.Millisecond), fx) // timers round down
-	}
+func (q campaignOperations) AppendLines(op *operations.Operation, text string) {
+	op.Text, q.e.script = op.Text+"\n"+text, nil
 }
 
-func (e campaignWork) reportProgress(now time.Time, p *participation.Part, fx *Effects) {
-	if number := p.Report(now); number != 0 {
-		participant.Report(&fx.Batch, e.reg().Tenant, p.Terms.Campaign, e.id.Object(), number, &p.Progress)
-	}
+func (q campaignOperations) Abandon(op *operations.Operation) { q.e.abandon(op) }
+func (q campaignOperations) CountRestart(op *operations.Operation, fx *Effects) {
+	q.e.countRestart(op, fx)
+}
+func (q campaignOperations) AwaitsWrite() bool { return q.e.awaitsWrite() }
+
+func (q campaignOperations) End(now time.Time, op *operations.Operation, s operations.Status, why string, fx *Effects) {
+	q.e.end(now, op, s, why, fx)
 }
 
-// storeParts drops the parts that have ended, and writes the record if it has changed.
-func (e campaignWork) storeParts(fx *Effects) {
-	run := e.own.campaign
-	if run.parts = slices.DeleteFunc(run.parts, (*participation.Part).Ended); len(run.parts) == 0 {
-		if run.stored != nil {
-			fx.Batch.Delete(wire.ClassCampaigns, wire.EndpointKey(e.id))
-		}
-		run.parts, run.stored, e.at.Campaigns, e.saveContact = nil, nil, false, true
-		return
+func (q campaignOperations) CouldStart(now time.Time, op *operations.Operation) bool {
+	e := q.e
+	if e.wasTried(op.ID) || e.firmware().IsPushing(now) || e.firmware().AwaitsRestart(now) || e.untried(now) != nil {
+		return false
 	}
-	record := participation.Append(e.shard.scratch[:0], run.parts)
-	if !bytes.Equal(record, run.stored) {
-		run.stored = append(run.stored[:0], record...)
-		fx.Batch.Put(wire.ClassCampaigns, wire.EndpointKey(e.id), record)
-	}
-	e.shard.scratch = record[:0]
+	return !op.Attempt.Delivered || e.at.Redelivered < uint32(e.shard.Env.Settings().MaxPending)
 }
 
-// CampaignHold reads why a campaign holds an operation of a device with Contact.Campaigns. It
-// returns "" if none does.
-func CampaignHold(s State, shards ids.Shards, id ids.Endpoint, op ids.Operation) (why string, err error) {
-	parts, err := loadParts(s, shards.Of(id), id)
-	for _, p := range parts {
-		if p.Progress.Operation == op {
-			why = p.Why
-		}
-	}
-	return why, err
+// campaignFirmware connects the campaigns to the device's firmware job, as campaignwork.Firmware. It is the counterpart
+// of jobCampaigns.
+type campaignFirmware struct{ e *Endpoint }
+
+func (f campaignFirmware) Job() *firmware.Job { return f.e.firmware().Job() }
+
+func (f campaignFirmware) PlanJob(now time.Time, op *operations.Operation, fx *Effects) {
+	f.e.firmware().PlanJob(now, op, fx)
 }
 
-// CampaignAwaited reads the campaign whose permit an operation of such a device needs before it can go
-// on. It returns 0 for none.
-func CampaignAwaited(s State, shards ids.Shards, id ids.Endpoint, op ids.Operation) (campaign int64, err error) {
-	parts, err := loadParts(s, shards.Of(id), id)
-	for _, p := range parts {
-		if p.Progress.Operation == op && p.AwaitsPermit() {
-			campaign = p.Terms.Campaign
-		}
+func (f campaignFirmware) Tell(now time.Time, ev firmware.Event, fx *Effects) {
+	f.e.firmware().Tell(now, ev, fx)
+}
+
+// campaignProfiles connects the campaigns to the device's desired state, as campaignwork.Profiles.
+type campaignProfiles struct{ e *Endpoint }
+
+func (p campaignProfiles) Revision(number int64) (desired.Revision, bool, error) {
+	return p.e.shard.Env.Revision(p.e.reg().Tenant, number)
+}
+
+func (p campaignProfiles) Keep(now time.Time, k *desired.Kept, lastBefore ids.Operation, fx *Effects) {
+	p.e.profile().bind(now, k, lastBefore, fx)
+}
+
+func (p campaignProfiles) Drift(now time.Time) string {
+	profile := p.e.profile()
+	isEvaluated := profile.isConcerned() && profile.judgeValues(now, profile.kept())
+	if !isEvaluated {
+		return ""
 	}
-	return campaign, err
+	return profile.kept().Difference()
+}
+
+func (p campaignProfiles) Recheck(path lwm2m.Path) {
+	if k := p.e.profile().kept(); k != nil {
+		k.Recheck(path)
+	}
 }

@@ -3,6 +3,8 @@ package endpoint
 import (
 	"time"
 
+	"dormouse/actors/internal/participation"
+	"dormouse/actors/operations"
 	"dormouse/codec/ids"
 	"dormouse/internal/domain/participant"
 )
@@ -44,18 +46,33 @@ func (ev *DismissFromCampaign) refuse(err error) { ev.Reply(false, err) }
 func (*PermitAnswered) refuse(error)             {}
 
 func (ev *JoinCampaign) handle(e *Endpoint, now time.Time, fx *Effects) {
-	created, err := e.campaigns().join(now, ev, fx)
+	created, err := ev.join(e, now, fx)
 	replyError(func(err error) { ev.Reply(created && err == nil, err) }, err, fx)
 }
 
-func (ev *DismissFromCampaign) handle(e *Endpoint, now time.Time, fx *Effects) {
-	p := e.campaigns().partIn(ev.Campaign)
-	if p != nil {
-		e.campaigns().dismiss(now, p, ev.Dismissal, fx)
+func (ev *JoinCampaign) join(e *Endpoint, now time.Time, fx *Effects) (created bool, err error) {
+	if !e.known {
+		return false, ErrNotFound
 	}
-	replyError(func(err error) { ev.Reply(p != nil, err) }, nil, fx)
+	if ev.Check != nil {
+		if err := ev.Check(); err != nil {
+			return false, err
+		}
+	}
+	s := ev.Operation
+	create := func(text string) *operations.Operation {
+		s.Text = text
+		return e.newOperation(now, s, fx)
+	}
+	c := participation.Command{Text: s.Text, Extra: s.Extra, Creator: s.Creator}
+	return e.campaigns().Join(now, ev.Terms, c, create, fx)
+}
+
+func (ev *DismissFromCampaign) handle(e *Endpoint, now time.Time, fx *Effects) {
+	tookPart := e.campaigns().Dismiss(now, ev.Campaign, ev.Dismissal, fx)
+	replyError(func(err error) { ev.Reply(tookPart, err) }, nil, fx)
 }
 
 func (ev *PermitAnswered) handle(e *Endpoint, now time.Time, fx *Effects) {
-	e.campaigns().permitAnswered(now, ev, fx)
+	e.campaigns().PermitAnswered(now, ev.Asked, ev.PermitRequest, ev.Permit, fx)
 }

@@ -30,7 +30,7 @@ func (ev *KeepProfile) handle(e *Endpoint, now time.Time, fx *Effects) {
 	err := e.profile().admitRevision(now, ev)
 	if err == nil {
 		k := desired.New(now, &ev.Revision, ev.ReportOnly)
-		e.campaigns().claimForPerson(now, fx)
+		e.campaigns().ClaimForDesiredState(now, fx)
 		e.profile().bind(now, k, e.shard.lastOperation, fx)
 		e.profile().seeLastValues(k, fx)
 		k.Ask()

@@ -58,7 +58,7 @@ func (e profileWork) recheckServerSettings(was, is outline) {
 // exempt from then on, so that the profile fights nobody. What else it may have changed is read again.
 func (e profileWork) followLine(now time.Time, t *lineTask, change command.InstanceChange, fx *Effects) {
 	changed, written := changedPaths(&t.line, change), writtenPaths(&t.line)
-	e.campaigns().watchesFollowLine(now, &t.line, changed, written)
+	e.campaigns().SettingsChanged(changed, written, func(s *desired.Setting, p lwm2m.Path) { overwrite(now, s, &t.line, p) })
 	if len(changed)+len(written) == 0 || e.kept() == nil || t.op.ID == e.own.profile.Repair {
 		return
 	}

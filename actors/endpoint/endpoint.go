@@ -216,7 +216,7 @@ func (e *Endpoint) conclude(now, heard time.Time, fx *Effects) {
 	e.observer().RenewQuiet(now, fx)
 	e.summarize()
 	if e.at.Campaigns {
-		e.campaigns().follow(now, fx)
+		e.campaigns().Follow(now, fx)
 	}
 	e.kick(now, fx)
 	for _, w := range e.agenda() {

@@ -6,7 +6,6 @@ import (
 	"dormouse/actors/command"
 	"dormouse/actors/firmware"
 	"dormouse/actors/internal/installed"
-	"dormouse/actors/internal/participation"
 	"dormouse/actors/internal/work/firmwarework"
 	"dormouse/actors/operations"
 	"dormouse/codec/ids"
@@ -101,27 +100,24 @@ func (e *Endpoint) slept(now time.Time) time.Duration {
 	return 0
 }
 
-// jobCampaigns connects a firmware job to the device's campaigns, as firmwarework.Campaigns.
+// jobCampaigns connects a firmware job to the device's campaigns, as firmwarework.Campaigns. It only forwards the calls,
+// but unlike a campaignwork.Work it can be stored in an interface without an allocation.
 type jobCampaigns struct{ e *Endpoint }
 
-func (c jobCampaigns) Terms(op ids.Operation) *participant.Terms {
-	if p := c.e.campaigns().partOf(op); p != nil {
-		return &p.Terms
-	}
-	return nil
+func (c jobCampaigns) Terms(op ids.Operation) *participant.Terms { return c.e.campaigns().Terms(op) }
+func (c jobCampaigns) JobStarts(now time.Time, j *firmware.Job)  { c.e.campaigns().JobStarts(now, j) }
+func (c jobCampaigns) JobYieldsTo(op *operations.Operation) bool {
+	return c.e.campaigns().JobYieldsTo(op)
 }
 
-func (c jobCampaigns) JobStarts(now time.Time, _ *firmware.Job) {
-	c.e.campaigns().permitsJob(now, participation.Begin)
+func (c jobCampaigns) TakeJobPermit(now time.Time, j *firmware.Job, s firmware.Step) bool {
+	return c.e.campaigns().TakeJobPermit(now, j, s)
 }
 
-func (c jobCampaigns) TakePermit(now time.Time, j *firmware.Job, s firmware.Step) bool {
-	return c.e.campaigns().permitsJob(now, stepOfJob(j, s))
+func (c jobCampaigns) HoldsPush(now time.Time, j *firmware.Job) bool {
+	return c.e.campaigns().HoldsPush(now, j)
 }
-
-func (c jobCampaigns) HoldsPush(time.Time, *firmware.Job) bool { return c.e.campaigns().holdsPush() }
-func (c jobCampaigns) YieldsTo(op *operations.Operation) bool  { return c.e.campaigns().givesWayTo(op) }
 
 func (c jobCampaigns) JobChanged(now time.Time, j *firmware.Job, before firmware.Stage) {
-	c.e.campaigns().jobChanged(now, j, before)
+	c.e.campaigns().JobChanged(now, j, before)
 }

@@ -25,7 +25,7 @@ func (e *Endpoint) remind(now time.Time, fx *Effects) {
 			e.armFor(now, at, fx)
 		}
 	}
-	if !e.carrier().at.online(e.shard.Env.Settings()) || e.campaigns().waitsOnlyForPermit() {
+	if !e.carrier().at.online(e.shard.Env.Settings()) || e.campaigns().WaitsOnlyForPermit(now) {
 		return
 	}
 	if e.at.Gateway != 0 && !e.at.Asleep && e.tried == nil && e.asking == nil && e.at.Redelivered == 0 {

@@ -6,6 +6,7 @@ import (
 	"dormouse/codec/format"
 	"dormouse/codec/mapping"
 	"dormouse/codec/series"
+	"dormouse/internal/domain/alarmrule"
 )
 
 // A device that is silent for longer than it may is unavailable: an alarm says so, and its
@@ -13,7 +14,7 @@ import (
 // is as lazy here as for the lifetime.
 
 // UnavailabilityAlarm is the type of that alarm.
-const UnavailabilityAlarm = "c8y_UnavailabilityAlarm"
+const UnavailabilityAlarm = alarmrule.UnavailabilityAlarm
 
 // intervalSlack is added to the lifetime for the required interval.
 const intervalSlack = 2 * time.Minute

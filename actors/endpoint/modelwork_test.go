@@ -153,7 +153,7 @@ func (m *trial) checkOwnRecords(loaded *Endpoint) {
 		if k := e.profile().kept(); k != nil {
 			all = k.Append(all)
 		}
-		return participation.Append(all, e.campaigns().parts())
+		return participation.Append(all, e.campaigns().Parts())
 	}
 	// Asking the endpoint itself would load records, and so change what it does next.
 	if held := *m.e; !bytes.Equal(records(&held), records(loaded)) {

@@ -83,7 +83,7 @@ func (e *Endpoint) move(now time.Time, ev *Move, fx *Effects) error {
 		e.shard.Decoding().Forget()
 		return err
 	}
-	e.campaigns().leave(now, participant.Moved, fx)
+	e.campaigns().LeaveTenant(now, participant.Moved, fx)
 	leaving := e.subject(now)
 	e.logObject(leaving.In(ev.Tenant), changelog.Created, recorder, &fx.Batch) // before its alarms
 	fx.Batch.Append(&batch)

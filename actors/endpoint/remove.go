@@ -95,7 +95,7 @@ func (e *Endpoint) wipe(now time.Time, cause dropped.Cause, also *wire.Batch, fx
 	if e.at.Gateway != 0 { // its gateway must not go on with its request
 		e.stop(agenda.Withdrawn)
 	}
-	e.campaigns().leave(now, participant.Deleted, fx)
+	e.campaigns().LeaveTenant(now, participant.Deleted, fx)
 	if e.at.Missing { // nobody would clear it later
 		e.recordAlarm(now, UnavailabilityAlarm, mapping.Alarm{Status: series.Cleared.String()}, fx)
 	}

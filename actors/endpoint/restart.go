@@ -25,8 +25,8 @@ func (e *Endpoint) isSpent(op *operations.Operation, line *command.Line) bool {
 	if op.Attempt.Sent.IsZero() {
 		return false
 	}
-	if p := e.campaigns().partOf(op.ID); p != nil {
-		return op.Attempt.Silences >= operations.MaxSilences || p.Rollout != nil && line.Verb != command.Read
+	if e.campaigns().Owns(op) {
+		return e.campaigns().IsSpent(op, line)
 	}
 	return line.Verb != command.Read && e.profile().kept() != nil && e.profile().kept().Repair == op.ID
 }

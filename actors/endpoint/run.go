@@ -68,7 +68,7 @@ func (e operationWork) Next(now time.Time, fx *Effects) bool {
 		e.at.Redelivered++
 		e.saveContact = true
 	}
-	e.campaigns().rolloutLineStarts(now, op)
+	e.campaigns().LineStarts(now, op)
 	e.startLine(now, op, line, fx)
 	return true
 }
@@ -78,7 +78,7 @@ func (e operationWork) Next(now time.Time, fx *Effects) bool {
 // and does not keep the younger ones from going out in this one.
 func (e *Endpoint) untried(now time.Time) *operations.Operation {
 	for _, op := range e.activeOperations() {
-		if !e.wasTried(op.ID) && !e.firmware().HoldsOperation(now, op) && !e.campaigns().holdsOperation(op) {
+		if !e.wasTried(op.ID) && !e.firmware().HoldsOperation(now, op) && !e.campaigns().HoldsOperation(now, op) {
 			return op
 		}
 	}
@@ -254,12 +254,11 @@ func (e *Endpoint) answerLine(now time.Time, t *lineTask, result command.Result,
 	if !result.OK && observework.IsObserve(&t.line) && len(t.line.Attributes) > 0 {
 		e.replan(now, fx) // it takes back the attributes that were written for the line
 	}
-	if p := e.campaigns().partOf(op.ID); p != nil {
-		p.LineEnded()
-	} else if e.profile().isConcerned() && e.profile().kept().Repair == op.ID {
+	if !e.campaigns().Owns(op) && e.profile().isConcerned() && e.profile().kept().Repair == op.ID {
 		e.profile().kept().LineEnded()
 	}
-	if e.campaigns().rolloutLineEnded(now, t, &result, fx) {
+	hasEnded := e.campaigns().LineEnded(now, op, &t.line, &result, fx)
+	if hasEnded {
 		return
 	}
 	if op.Line < len(e.lines(op)) {
@@ -306,7 +305,7 @@ func (e *Endpoint) endFor(log *changelog.Subject, now time.Time, op *operations.
 	operations.Log(&fx.Batch, log, before, op)
 	e.putOperation(op, fx)
 	e.unqueue(op.ID)
-	e.campaigns().operationEnded(now, op)
+	e.campaigns().OperationEnded(now, op)
 	kind := OperationSuccessful
 	if s == operations.Failed {
 		kind = OperationFailed

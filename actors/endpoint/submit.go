@@ -27,7 +27,7 @@ func (e *Endpoint) submit(now time.Time, ev *Submit, fx *Effects) {
 		e.replyOperation(ev.Reply, nil, err, fx)
 		return
 	}
-	e.campaigns().claimForUpdate(now, ev.Text, fx)
+	e.campaigns().ClaimForUpdate(now, ev.Text, fx)
 	op := e.newOperation(now, ev, fx)
 	e.firmware().PlanJob(now, op, fx)
 	e.replyOperation(ev.Reply, op, nil, fx)
@@ -148,7 +148,7 @@ func (e *Endpoint) setOperation(now time.Time, ev *SetOperation, fx *Effects) {
 			e.replyOperation(ev.Reply, nil, err, fx)
 			return
 		}
-		e.campaigns().operationWithdrawn(op)
+		e.campaigns().OperationWithdrawn(op)
 		e.abandon(op)
 		e.end(now, op, operations.Failed, cancelReason(ev.Reason)+remark, fx)
 		e.replyOperation(ev.Reply, op, nil, fx)
@@ -187,7 +187,7 @@ func (e *Endpoint) abandon(op *operations.Operation) {
 func (e *Endpoint) dropOperation(now time.Time, ev *DropOperation, fx *Effects) {
 	if op := e.active(ev.ID); op != nil {
 		e.firmware().OperationDeleted(now, op, fx)
-		e.campaigns().operationWithdrawn(op)
+		e.campaigns().OperationWithdrawn(op)
 		e.abandon(op)
 		e.unqueue(op.ID)
 	} else if _, err := e.stored(ev.ID); err != nil {

@@ -159,13 +159,10 @@ func (e *Endpoint) exchanged(now time.Time, out exchange.Out, back wire.ReturnPa
 
 // approach sends a message of the outstanding request, unless a campaign withholds it.
 func (e *Endpoint) approach(m *coap.Message, fx *Effects) {
-	if e.at.Campaigns {
-		if e.campaigns().withholds(m) {
-			return
-		}
-		e.campaigns().requested(e.shard.handling.now)
+	isAdmitted := !e.at.Campaigns || e.campaigns().AdmitDatagram(e.shard.handling.now, m)
+	if isAdmitted {
+		e.conn().SendRequest(m, fx)
 	}
-	e.conn().SendRequest(m, fx)
 }
 
 // goesOn notes that a request needs more than its first datagram (blocks, Echo):

@@ -169,7 +169,7 @@ func (e *Endpoint) deregister(now time.Time, d *Datagram, fx *Effects) {
 		e.misplaced(now, d, fx)
 		return
 	}
-	e.campaigns().heard(now, true)
+	e.campaigns().Heard(now, true)
 	e.noteContact(now)
 	e.stop(agenda.SignedOff)
 	e.unregister(now, changelog.Deregistered, "by the device", fx)

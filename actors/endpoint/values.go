@@ -194,7 +194,7 @@ func (e *Endpoint) storeOne(now time.Time, n lwm2m.Node, from *origin, fx *Effec
 	if n.Path == firmwareVersionPath && strings.Contains(e.reg().Settings.Fragments, platform.FirmwareFragment) {
 		e.installed().FollowFirmwareVersion(n.Value)
 	}
-	e.campaigns().saw(now, &n)
+	e.campaigns().SawValue(now, &n)
 	e.observer().NoteValue(n.Path, n.Value)
 	if e.values == nil {
 		e.listed.put(n.Path, &v)

@@ -32,6 +32,9 @@ type Fragment struct {
 	Cleared platform.Timestamp `json:"cleared,omitzero"`
 }
 
+// UnavailabilityAlarm is the type of the alarm that the server raises for a silent device without any rule.
+const UnavailabilityAlarm = "c8y_UnavailabilityAlarm"
+
 // IsSilence reports whether a rule raised the alarm because the whole device, rather than a single
 // resource, stopped reporting.
 func IsSilence(a *series.Alarm) bool {

@@ -132,12 +132,12 @@ type Campaigns interface {
 	Terms(ids.Operation) *participant.Terms
 	// JobStarts uses up the campaign's permit to begin.
 	JobStarts(now time.Time, j *firmware.Job)
-	// TakePermit reports whether the job may take a step. If so, it uses up the permit that the step needs.
-	TakePermit(now time.Time, j *firmware.Job, s firmware.Step) bool
+	// TakeJobPermit reports whether the job may take a step. If so, it uses up the permit that the step needs.
+	TakeJobPermit(now time.Time, j *firmware.Job, s firmware.Step) bool
 	// HoldsPush reports whether the job's push has lost its transfer slot, and gets no other slot for now.
 	HoldsPush(now time.Time, j *firmware.Job) bool
-	// YieldsTo reports whether the update of an operation may replace the job, which its campaign holds back.
-	YieldsTo(*operations.Operation) bool
+	// JobYieldsTo reports whether the update of an operation may replace the job, which its campaign holds back.
+	JobYieldsTo(*operations.Operation) bool
 	// JobChanged is called after each event of the job. before is the job's previous stage.
 	JobChanged(now time.Time, j *firmware.Job, before firmware.Stage)
 }

@@ -48,7 +48,7 @@ func (w Work) PlanJob(now time.Time, op *operations.Operation, fx *effects.Effec
 // StartJob takes one step for an update whose turn has come: it creates the job, or else starts it.
 func (w Work) StartJob(now time.Time, op *operations.Operation, u *platform.FirmwareUpdate, fx *effects.Effects) {
 	j := w.RunningJob()
-	if j == nil || j.Operation != op.ID { // see Campaigns.YieldsTo
+	if j == nil || j.Operation != op.ID { // see Campaigns.JobYieldsTo
 		w.createJob(now, op, u, fx)
 		return
 	}
@@ -106,7 +106,7 @@ func (w Work) HoldsOperation(now time.Time, op *operations.Operation) bool {
 		return false
 	}
 	line := &lines[op.Line]
-	if line.Firmware != nil && !isClearing && !w.host.Campaigns().YieldsTo(op) {
+	if line.Firmware != nil && !isClearing && !w.host.Campaigns().JobYieldsTo(op) {
 		return true
 	}
 	return j.Stage != firmware.Planned && w.interferes(line, j)

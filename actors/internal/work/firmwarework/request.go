@@ -46,7 +46,7 @@ func (w Work) Next(now time.Time, fx *effects.Effects) bool {
 	if r.Step == firmware.None {
 		return !w.host.HasJob() // if the job is over, whatever has waited for it continues
 	}
-	isPermitted := w.host.Campaigns().TakePermit(now, j, r.Step)
+	isPermitted := w.host.Campaigns().TakeJobPermit(now, j, r.Step)
 	return isPermitted && w.send(now, r, fx)
 }
 
