@@ -46,7 +46,7 @@ type ownWork struct {
 // adapter connects a kind of work to its endpoint. By itself it does nothing.
 type adapter struct{ *Endpoint }
 
-func (adapter) Due() agenda.Due                                     { return agenda.Nothing }
+func (adapter) Due(time.Time) agenda.Due                            { return agenda.Nothing }
 func (adapter) Next(time.Time, *Effects) bool                       { return false }
 func (adapter) Registered(time.Time, firmware.Registered, *Effects) {}
 func (adapter) Updated(time.Time, *Effects)                         {}
@@ -54,9 +54,9 @@ func (adapter) TimerFired(time.Time, *Effects)                      {}
 func (adapter) Commit(time.Time, *Effects)                          {}
 
 // isDue reports that some work is due at least so much.
-func (e *Endpoint) isDue(least agenda.Due) bool {
+func (e *Endpoint) isDue(now time.Time, least agenda.Due) bool {
 	for _, w := range e.agenda() {
-		if w.Due() >= least {
+		if w.Due(now) >= least {
 			return true
 		}
 	}
@@ -73,7 +73,7 @@ func (e *Endpoint) kick(now time.Time, fx *Effects) {
 		e.rests().addLost(fx)
 	}
 	e.giveWay(now)
-	for e.task == nil && fx.Failed == nil && e.isDue(agenda.WhenAwake) && e.mayAsk(now) {
+	for e.task == nil && fx.Failed == nil && e.isDue(now, agenda.WhenAwake) && e.mayAsk(now) {
 		if !e.conn().CheckProof(now, fx) || !e.startNext(now, fx) {
 			break
 		}
@@ -82,7 +82,7 @@ func (e *Endpoint) kick(now time.Time, fx *Effects) {
 	if e.at.Campaigns {
 		e.campaigns().AskPermits(now, fx)
 	}
-	if e.task == nil && e.isDue(agenda.Awaited) {
+	if e.task == nil && e.isDue(now, agenda.Awaited) {
 		e.knocks = false
 		e.remind(now, fx)
 	}

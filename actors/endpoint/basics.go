@@ -50,7 +50,7 @@ type basicsWork struct{ adapter }
 
 func (e *Endpoint) basics() basicsWork { return basicsWork{adapter{e}} }
 
-func (e basicsWork) Due() agenda.Due { return agenda.WhenAwake.If(e.at.Unread) }
+func (e basicsWork) Due(time.Time) agenda.Due { return agenda.WhenAwake.If(e.at.Unread) }
 
 // unread is a set of basics.
 type unread struct {

@@ -27,7 +27,6 @@ func (e *Endpoint) campaigns() campaignwork.Work { return campaignHost{hostBase{
 func (h campaignHost) Operations() campaignwork.Operations { return campaignOperations{queueView{h.e}} }
 func (h campaignHost) Firmware() campaignwork.Firmware     { return campaignFirmware{h.e} }
 func (h campaignHost) Profiles() campaignwork.Profiles     { return campaignProfiles{h.e} }
-func (h campaignHost) EventTime() time.Time                { return h.e.shard.handling.now }
 
 func (h campaignHost) AskPermit(now time.Time, r participant.PermitRequest, fx *Effects) {
 	if ask := h.e.shard.Env.AskPermit; ask != nil {

@@ -28,7 +28,7 @@ type profileWork struct{ adapter }
 
 func (e *Endpoint) profile() profileWork { return profileWork{adapter{e}} }
 
-func (e profileWork) Due() agenda.Due { return agenda.WhenAwake.If(e.isConcerned()) }
+func (e profileWork) Due(time.Time) agenda.Due { return agenda.WhenAwake.If(e.isConcerned()) }
 
 // keeping is the kept profile of an endpoint in memory.
 type keeping struct {

@@ -62,14 +62,14 @@ func (h endDeviceHost) EndEvent(now time.Time, fx *Effects) gatewaywork.Outcome 
 		return gatewaywork.Outcome{Deleted: true}
 	}
 	e.wrote = true
-	return gatewaywork.Outcome{Due: h.due(), Recorder: e.recording}
+	return gatewaywork.Outcome{Due: h.due(now), Recorder: e.recording}
 }
 
 // due returns how urgently the end device wants a turn.
-func (h endDeviceHost) due() (due agenda.Due) {
+func (h endDeviceHost) due(now time.Time) (due agenda.Due) {
 	if h.e.at.Registered {
 		for _, w := range h.e.agenda() {
-			due = max(due, w.Due())
+			due = max(due, w.Due(now))
 		}
 	}
 	return max(due, agenda.WhenAwake.If(h.e.at.Overdue || h.e.task != nil))

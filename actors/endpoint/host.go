@@ -24,7 +24,7 @@ func hosted[W agenda.Work, H host[W]](h H) agenda.Work { return hostedWork[W, H]
 
 type hostedWork[W agenda.Work, H host[W]] struct{ host H }
 
-func (w hostedWork[W, H]) Due() agenda.Due                       { return w.host.work().Due() }
+func (w hostedWork[W, H]) Due(now time.Time) agenda.Due          { return w.host.work().Due(now) }
 func (w hostedWork[W, H]) Next(now time.Time, fx *Effects) bool  { return w.host.work().Next(now, fx) }
 func (w hostedWork[W, H]) Updated(now time.Time, fx *Effects)    { w.host.work().Updated(now, fx) }
 func (w hostedWork[W, H]) TimerFired(now time.Time, fx *Effects) { w.host.work().TimerFired(now, fx) }

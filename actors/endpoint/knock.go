@@ -41,7 +41,7 @@ func (e *Endpoint) remind(now time.Time, fx *Effects) {
 // knock begins a new wake-up of a device that is always online, and has it asked though
 // it did not answer the last time.
 func (e *Endpoint) knock(now time.Time) {
-	if e.task == nil && e.isDue(agenda.Awaited) && e.carrier().at.online(e.shard.Env.Settings()) {
+	if e.task == nil && e.isDue(now, agenda.Awaited) && e.carrier().at.online(e.shard.Env.Settings()) {
 		e.wakesUp()
 		if e.knocks = true; e.at.Gateway != 0 { // its turn may come much later
 			e.askAgain()

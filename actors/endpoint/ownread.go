@@ -107,7 +107,7 @@ func (e *Endpoint) giveWay(now time.Time) {
 
 // givesWay is when giveWay is due, zero for never.
 func (e *Endpoint) givesWay() (at time.Time) {
-	if e.task != nil && e.task.out().idle && !e.task.out().stays && (e.at.Active > 0 || e.rests().any() || e.gateway().Due() == agenda.Awaited) {
+	if e.task != nil && e.task.out().idle && !e.task.out().stays && (e.at.Active > 0 || e.rests().any() || e.gateway().Urgency() == agenda.Awaited) {
 		at = e.task.out().since.Add(giveWayAfter)
 	}
 	return at

@@ -23,11 +23,11 @@ func (e restWork) fetches() []fetch {
 	return *e.own.rest
 }
 
-func (e restWork) any() bool        { return len(e.fetches()) > 0 }
-func (e restWork) Due() agenda.Due  { return agenda.WhenAwake.If(e.any()) }
-func (e restWork) add(f fetch)      { e.own.rest = new(append(e.fetches(), f)) }
-func (e restWork) addFirst(f fetch) { e.own.rest = new(slices.Insert(e.fetches(), 0, f)) }
-func (e restWork) forget()          { e.own.rest = nil }
+func (e restWork) any() bool                { return len(e.fetches()) > 0 }
+func (e restWork) Due(time.Time) agenda.Due { return agenda.WhenAwake.If(e.any()) }
+func (e restWork) add(f fetch)              { e.own.rest = new(append(e.fetches(), f)) }
+func (e restWork) addFirst(f fetch)         { e.own.rest = new(slices.Insert(e.fetches(), 0, f)) }
+func (e restWork) forget()                  { e.own.rest = nil }
 
 // restTask is the rest of a notification, or a reading of the whole in its place.
 type restTask struct {

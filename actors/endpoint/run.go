@@ -20,7 +20,7 @@ import (
 // operationWork sends the lines of operations, whoever has made them.
 type operationWork struct{ adapter }
 
-func (e operationWork) Due() agenda.Due { return agenda.Awaited.If(e.at.Active > 0) }
+func (e operationWork) Due(time.Time) agenda.Due { return agenda.Awaited.If(e.at.Active > 0) }
 
 // lineTask is a line of an operation.
 type lineTask struct {

@@ -12,7 +12,7 @@ import (
 type Work interface {
 	// Due reports how urgently the work wants to send a request. It runs for every message, so it must decide by the
 	// flags of the contact record and by memory. It may read a record only if such a flag points to one.
-	Due() Due
+	Due(now time.Time) Due
 	// Next starts a request or ends something, and reports whether it has. It is called when no request is in progress,
 	// the device is listening, and any kind of work is due, so it must check again that it has something to do.
 	Next(now time.Time, fx *effects.Effects) bool
@@ -32,7 +32,7 @@ type Work interface {
 type Idle struct{}
 
 // Due implements Work.
-func (Idle) Due() Due { return Nothing }
+func (Idle) Due(time.Time) Due { return Nothing }
 
 // Next implements Work.
 func (Idle) Next(time.Time, *effects.Effects) bool { return false }

@@ -45,7 +45,9 @@ func (w Work) ClaimForDesiredState(now time.Time, fx *effects.Effects) {
 }
 
 // claim stores a claim, and takes the device from the older campaigns of the kind that share a subject with the claim.
-func (w Work) claim(now time.Time, k participant.Kind, s participation.Subjects, c participation.Claim, fx *effects.Effects) {
+func (w Work) claim(now time.Time, k participant.Kind, s participation.Subjects, c participation.Claim,
+	fx *effects.Effects,
+) {
 	if s.HasFirmware() {
 		w.rememberClaim(k, c)
 		fx.Batch.Put(wire.ClassCampaigns, w.claimKey(k), c.Append(nil))

@@ -29,8 +29,6 @@ type Host interface {
 	// AskPermit sends a request to a campaign after the commit. The response arrives through Work.PermitAnswered, unless
 	// it is lost.
 	AskPermit(now time.Time, r participant.PermitRequest, fx *effects.Effects)
-	// EventTime returns the time of the current event. It is only for Work.Due, which has no such argument.
-	EventTime() time.Time
 }
 
 // Storage keeps the parts and claims while the endpoint is not in memory.

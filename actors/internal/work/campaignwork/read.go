@@ -23,8 +23,8 @@ type monitorRead struct {
 }
 
 // Due implements agenda.Work.
-func (w Work) Due() agenda.Due {
-	return agenda.Awaited.If(w.host.HasParts() && w.partToRead(w.host.EventTime()) != nil)
+func (w Work) Due(now time.Time) agenda.Due {
+	return agenda.Awaited.If(w.host.HasParts() && w.partToRead(now) != nil)
 }
 
 // partToRead returns a part that wants a Read, or nil.

@@ -81,7 +81,9 @@ func (w Work) deleteJob(fx *effects.Effects) {
 }
 
 // Due implements agenda.Work.
-func (w Work) Due() agenda.Due { return agenda.Awaited.If(w.host.HasJob() && !w.Job().Dormant()) }
+func (w Work) Due(time.Time) agenda.Due {
+	return agenda.Awaited.If(w.host.HasJob() && !w.Job().Dormant())
+}
 
 // Registered implements agenda.Work.
 func (w Work) Registered(now time.Time, ev firmware.Registered, fx *effects.Effects) {

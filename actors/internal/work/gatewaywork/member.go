@@ -95,7 +95,7 @@ func (w Work) Visit(now time.Time, m *Member, fx *effects.Effects, change func()
 		w.forget(m, fx)
 		return
 	}
-	if outcome.Due != agenda.Nothing || w.Due() != agenda.Nothing {
+	if outcome.Due != agenda.Nothing || w.Urgency() != agenda.Nothing {
 		mem.turns.at(m.place).resting = false
 		changed := w.state().SetDue(m.place, byte(outcome.Due))
 		if changed {
@@ -152,7 +152,7 @@ func (w Work) VisitAll(now time.Time, fx *effects.Effects, change func(*Member))
 
 // VisitDue visits the end devices that have a request to send.
 func (w Work) VisitDue(now time.Time, fx *effects.Effects, change func(*Member)) {
-	if w.Due() == agenda.Nothing {
+	if w.Urgency() == agenda.Nothing {
 		return
 	}
 	for place, due := range slices.Clone(w.state().Due) {

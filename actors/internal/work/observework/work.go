@@ -45,7 +45,7 @@ func (w Work) observations() observe.Set              { return *w.record().Obser
 func (w Work) observation(i int) *observe.Observation { return &w.observations()[i] }
 
 // Due implements agenda.Work.
-func (w Work) Due() agenda.Due { return agenda.Awaited.If(w.host.Status().HasPending) }
+func (w Work) Due(time.Time) agenda.Due { return agenda.Awaited.If(w.host.Status().HasPending) }
 
 // Next implements agenda.Work. Cancellations go first, because they free room on the device. Attributes precede
 // observations, so that an observation starts with its attributes in effect.
