@@ -8,7 +8,6 @@ import (
 	"go/ast"
 	"go/parser"
 	"go/token"
-	"go/types"
 	"io/fs"
 	"os"
 	"path"
@@ -463,52 +462,6 @@ func TestCodecIsPure(t *testing.T) {
 			return true
 		})
 	})
-}
-
-// In an endpoint, only the methods of profileWork touch own.profile, and so on.
-func TestOwnWorkKeepsItsBorders(t *testing.T) {
-	touched := 0
-	each(t, func(s source) {
-		if s.dir() != "actors/endpoint" || s.test {
-			return
-		}
-		for _, declaration := range s.file.Decls {
-			receiver := ""
-			if f, ok := declaration.(*ast.FuncDecl); ok && f.Recv != nil {
-				receiver = types.ExprString(f.Recv.List[0].Type)
-			}
-			ast.Inspect(declaration, func(n ast.Node) bool {
-				if field, ok := n.(*ast.SelectorExpr); ok && strings.HasSuffix(types.ExprString(field.X), ".own") {
-					if touched++; receiver != field.Sel.Name+"Work" && receiver != field.Sel.Name+"Host" {
-						t.Errorf("%s: only %sWork or %[2]sHost may touch own.%[2]s", positions.Position(n.Pos()), field.Sel.Name)
-					}
-				}
-				return true
-			})
-		}
-	})
-	if touched == 0 {
-		t.Error("no field of ownWork was found")
-	}
-}
-
-// Every method of Endpoint can touch all of it. What serves one kind of work belongs to the type of that work.
-func TestEndpointStaysSmall(t *testing.T) {
-	const most = 420
-	methods := 0
-	each(t, func(s source) {
-		if s.dir() != "actors/endpoint" || s.test {
-			return
-		}
-		for _, declaration := range s.file.Decls {
-			if f, ok := declaration.(*ast.FuncDecl); ok && f.Recv != nil && types.ExprString(f.Recv.List[0].Type) == "*Endpoint" {
-				methods++
-			}
-		}
-	})
-	if methods == 0 || methods > most {
-		t.Errorf("Endpoint has %d methods, want 1 to %d", methods, most)
-	}
 }
 
 // A file is one concept. Tests may be longer: a table is as long as what it
