@@ -40,7 +40,13 @@ func showDecoders(v *web.Visit) (web.View, error) {
 	if err != nil {
 		return web.View{}, err
 	}
-	p := decodersPage{Sentence: "No decoders yet", Obstacle: scriptObstacle(v), CanAdd: v.Can(access.ProtocolWrite), Rows: list, Typed: v.PostForm}
+	p := decodersPage{
+		Sentence: "No decoders yet",
+		Obstacle: scriptObstacle(v),
+		CanAdd:   v.Can(access.ProtocolWrite),
+		Rows:     list,
+		Typed:    v.PostForm,
+	}
 	if len(list) > 0 {
 		p.Sentence = words.Count(int64(len(list)), "decoder")
 	}
@@ -51,8 +57,8 @@ func decoderAddress(name string) string { return web.Root + "types/decoders/" + 
 
 func decoderPath(name string) string { return backend.DecodersPath + "/" + url.PathEscape(name) }
 
-// decoderChange builds the body that creates or changes a decoder from a form. An empty secret
-// keeps the stored one, unless the user ticked to remove it.
+// decoderChange builds the request body that creates or changes a decoder from a form. An empty secret keeps
+// the stored secret, unless the user selected the checkbox that removes it.
 func decoderChange(f url.Values) map[string]any {
 	body := map[string]any{"url": strings.TrimSpace(f.Get("url"))}
 	if name := strings.TrimSpace(f.Get("name")); name != "" {
@@ -70,7 +76,7 @@ func decoderChange(f url.Values) map[string]any {
 		if seconds, err := strconv.ParseFloat(timeout, 64); err == nil {
 			body["timeout"] = seconds
 		} else {
-			body["timeout"] = timeout // not a number: the API judges it
+			body["timeout"] = timeout // not a number, so the API reports the error
 		}
 	}
 	return body
@@ -92,26 +98,31 @@ func removeDecoder(v *web.Visit) (string, error) {
 	return web.Root + "types/decoders", v.Do(http.MethodDelete, decoderPath(v.PathValue("name")), nil, nil)
 }
 
-// retryDeadValues sends values that could not be decoded to the decoder again: the one that the
-// form names, or else all.
+// retryDeadValues sends values that could not be decoded to the decoder again. If the form names a value,
+// only that value is sent. Otherwise all of them are.
 func retryDeadValues(v *web.Visit) (string, error) {
 	if err := requireSavedScript(v); err != nil {
 		return "", err
 	}
 	name := v.PathValue("name")
-	return decoderAddress(name), v.Do(http.MethodPost, decoderPath(name)+"/dead", map[string]string{"id": v.FormValue("id")}, nil)
+	return decoderAddress(name),
+		v.Do(http.MethodPost, decoderPath(name)+"/dead", map[string]string{"id": v.FormValue("id")}, nil)
 }
 
-// tryDecoder sends a test value to the decoder, and puts the answer into the form for the page to
-// show.
+// tryDecoder sends a test value to the decoder, and puts the response into the form so that the page can show
+// it.
 func tryDecoder(v *web.Visit) (string, error) {
-	body := backend.TryValue{Value: strings.Join(strings.Fields(v.PostFormValue("value")), ""), Path: strings.TrimSpace(v.PostFormValue("path"))}
+	body := backend.TryValue{
+		Value: strings.Join(strings.Fields(v.PostFormValue("value")), ""),
+		Path:  strings.TrimSpace(v.PostFormValue("path")),
+	}
 	var tried backend.Tried
 	if err := v.Do(http.MethodPost, decoderPath(v.PathValue("name"))+"/try", body, &tried); err != nil {
 		return "", err
 	}
 	answer := jsonvalue.Indent(tried.Answer)
-	v.PostForm.Set("answered", describeDecoderCall(tried.Status, time.Duration(tried.Duration)*time.Millisecond, tried.Failure))
+	v.PostForm.Set("answered",
+		describeDecoderCall(tried.Status, time.Duration(tried.Duration)*time.Millisecond, tried.Failure))
 	v.PostForm.Set("answer", answer)
 	if tried.Failure != "" {
 		v.PostForm.Set("failed", "yes")
@@ -135,7 +146,7 @@ func describeDecoderCall(status int, took time.Duration, failure string) string 
 // decoderPage shows one decoder with its recent calls and the values that it could not decode.
 type decoderPage struct {
 	mappedDecoder
-	Unused     bool // no mapping names it
+	Unused     bool // no mapping uses the decoder
 	Sentence   string
 	Seconds    string
 	CanSeeData bool // the user may see calls and values
@@ -174,7 +185,7 @@ type deadRow struct {
 func showDecoder(v *web.Visit) (web.View, error) {
 	p, err := loadDecoder(v)
 	switch {
-	case err != nil && v.PostForm.Has("output"): // the input stays, even if the decoder is gone
+	case err != nil && v.PostForm.Has("output"): // preserve the input, even if the decoder was deleted
 		p.Name, v.FormError = v.PathValue("name"), cmp.Or(v.FormError, web.AsError(err))
 		if v.PostForm.Has("script") {
 			p.Kind = backend.DecoderScript
@@ -191,7 +202,11 @@ func showDecoder(v *web.Visit) (web.View, error) {
 // device data.
 func loadDecoder(v *web.Visit) (decoderPage, error) {
 	name := v.PathValue("name")
-	p := decoderPage{CanChange: v.Can(access.ProtocolWrite), CanSeeData: v.Can(access.ProtocolRead | access.DataRead), Typed: v.PostForm}
+	p := decoderPage{
+		CanChange:  v.Can(access.ProtocolWrite),
+		CanSeeData: v.Can(access.ProtocolRead | access.DataRead),
+		Typed:      v.PostForm,
+	}
 	if err := v.Get(decoderPath(name), nil, &p.mappedDecoder); err != nil {
 		return p, err
 	}
@@ -207,12 +222,15 @@ func loadDecoder(v *web.Visit) (decoderPage, error) {
 	for i := range calls.Calls {
 		p.Calls = append(p.Calls, newCallRow(&calls.Calls[i], v.Clock))
 	}
-	dead, cursor, err := web.GetListPage[backend.DeadValue](v, decoderPath(name)+"/dead", "dead", url.Values{"pageSize": {"50"}})
+	dead, cursor, err := web.GetListPage[backend.DeadValue](v, decoderPath(name)+"/dead", "dead",
+		url.Values{"pageSize": {"50"}})
 	if err != nil {
 		return p, err
 	}
 	for _, d := range dead {
-		p.Dead = append(p.Dead, deadRow{d.ID, v.Clock.Moment(d.Time), d.Device, d.Path, d.Value, words.Bytes(int64(d.Bytes)), d.Failure})
+		p.Dead = append(p.Dead, deadRow{
+			d.ID, v.Clock.Moment(d.Time), d.Device, d.Path, d.Value, words.Bytes(int64(d.Bytes)), d.Failure,
+		})
 	}
 	p.More = len(dead) == 50 && cursor != ""
 	return p, nil
@@ -220,8 +238,14 @@ func loadDecoder(v *web.Visit) (decoderPage, error) {
 
 func newCallRow(c *backend.DecoderCall, clock words.Clock) callRow {
 	row := callRow{
-		At: clock.Moment(c.Time), Device: c.Device, Path: c.Path, Bytes: words.Bytes(int64(c.Bytes)), Took: words.Duration(time.Duration(c.Duration) * time.Millisecond),
-		Says: cmp.Or(c.Failure, c.Answer), Again: c.Attempt > 1, Failed: c.Failure != "",
+		At:     clock.Moment(c.Time),
+		Device: c.Device,
+		Path:   c.Path,
+		Bytes:  words.Bytes(int64(c.Bytes)),
+		Took:   words.Duration(time.Duration(c.Duration) * time.Millisecond),
+		Says:   cmp.Or(c.Failure, c.Answer),
+		Again:  c.Attempt > 1,
+		Failed: c.Failure != "",
 	}
 	if c.Warnings != nil {
 		row.Warnings = *c.Warnings

@@ -19,16 +19,39 @@ import (
 	"dormouse/node/ui/internal/kit/web"
 )
 
-// maxScriptForm has room for the largest script, of which a form takes up to six bytes for one.
+// maxScriptForm limits the size of the script form, in bytes. It is large enough for the largest script,
+// although form encoding can turn one byte of the script into up to six.
 const maxScriptForm = 2 << 20
 
-// scriptFields describes the fields of a script's page. Each is named after its member, as in the API's errors.
+// scriptFields describes the form fields of a script's page. Each has the name of its JSON field, which is
+// also the name that the API's errors use.
 var scriptFields = map[string]forms.FieldSpec{
-	"name":         {Label: "Name", Hint: "Mappings refer to the decoder by this name. You cannot change it later."},
-	"script":       {Label: "Script", Lines: true, Placeholder: "function decodeUplink(input) {\n  return {data: {level: input.bytes[0]}};\n}", Hint: "Paste the vendor's JavaScript unchanged. It must define a function named decodeUplink, Decoder or Decode."},
-	"fPort":        {Label: "Port", Placeholder: "1", Hint: "Passed to the script as fPort. Many scripts expect a specific port number."},
-	"output":       {Label: "Output", Lines: true, Placeholder: "{\"fields\": {\"level\": {\"measurement\":\n  {\"type\": \"fill\", \"series\": \"fill.L\", \"unit\": \"cm\"}}}}", Hint: "Defines how decoded fields are stored, in JSON or YAML. If empty, all numbers and Booleans are stored as one measurement."},
-	"keepDays":     {Label: "Days to keep payloads", Placeholder: "7", Hint: "From 0 to 90 days. Only payloads that are still stored can be decoded again."},
+	"name": {Label: "Name", Hint: "Mappings refer to the decoder by this name. You cannot change it later."},
+	"script": {
+		Label:       "Script",
+		Lines:       true,
+		Placeholder: "function decodeUplink(input) {\n  return {data: {level: input.bytes[0]}};\n}",
+		Hint: "Paste the vendor's JavaScript unchanged. It must define a function named decodeUplink, " +
+			"Decoder or Decode.",
+	},
+	"fPort": {
+		Label:       "Port",
+		Placeholder: "1",
+		Hint:        "Passed to the script as fPort. Many scripts expect a specific port number.",
+	},
+	"output": {
+		Label: "Output",
+		Lines: true,
+		Placeholder: "{\"fields\": {\"level\": {\"measurement\":\n  {\"type\": \"fill\", \"series\": \"fill.L\", " +
+			"\"unit\": \"cm\"}}}}",
+		Hint: "Defines how decoded fields are stored, in JSON or YAML. If empty, " +
+			"all numbers and Booleans are stored as one measurement.",
+	},
+	"keepDays": {
+		Label:       "Days to keep payloads",
+		Placeholder: "7",
+		Hint:        "From 0 to 90 days. Only payloads that are still stored can be decoded again.",
+	},
 	"value":        {Label: "Bytes in hex", Placeholder: "00 64 01 00"},
 	"device":       {Label: "Device", Placeholder: "endpoint name"},
 	"resourcePath": {Label: "Resource", Placeholder: "the newest payload"},
@@ -40,8 +63,9 @@ var scriptFields = map[string]forms.FieldSpec{
 // scriptSettings are the fields that Save stores.
 var scriptSettings = []string{"script", "fPort", "output", "keepDays"}
 
-// scriptPage edits and tries a script or a built-in decoder. All of it is one form, so no button
-// loses what was typed. A decoder that is not stored yet has no Name.
+// scriptPage is the page on which a user edits and tests a script or a built-in decoder. The whole page is
+// one form, so the input is preserved whichever button is pressed. Name is empty if the decoder has not been
+// saved yet.
 type scriptPage struct {
 	decoderPage
 	Address                            string
@@ -49,18 +73,19 @@ type scriptPage struct {
 	Saved, Unsaved                     bool
 	Devices                            []backend.FoundDevice // suggestions
 	Trial                              *scriptTrial
-	Progress                           string // of decoding again
+	Progress                           string // progress of decoding the stored payloads again
 
-	wrong, problem string // the field that was refused, and why
+	invalidField, problem string // the field that was rejected, and why
 }
 
-// Field returns a field with what was typed.
+// Field returns the named form field with its current value, and with the error message if the value was
+// rejected.
 func (p *scriptPage) Field(name string) forms.FieldView {
 	f := forms.FieldView{FieldSpec: scriptFields[name], Name: name, Value: p.Typed.Get(name), Type: "text"}
 	if strings.HasPrefix(name, "date") {
 		f.Type = "date"
 	}
-	if name == p.wrong {
+	if name == p.invalidField {
 		f.Problem = p.problem
 	}
 	return f
@@ -79,13 +104,20 @@ func showNewScript(v *web.Visit) (web.View, error) {
 	return scriptView(v, p), nil
 }
 
-// scriptView fills the form, and runs the trial that a posted one asks for.
+// scriptView fills in the script form. If the form was posted with one of the decode buttons, it also runs
+// the test.
 func scriptView(v *web.Visit, stored decoderPage) web.View {
-	p := &scriptPage{decoderPage: stored, Address: v.URL.EscapedPath(), Saved: v.JustSaved(), Progress: describeRedecode(&stored.Decoder, v.Clock)}
+	p := &scriptPage{
+		decoderPage: stored,
+		Address:     v.URL.EscapedPath(),
+		Saved:       v.JustSaved(),
+		Progress:    describeRedecode(&stored.Decoder, v.Clock),
+	}
 	p.CanEdit, p.CanReplace = p.CanChange && !p.Inherited, p.CanChange && v.Can(access.DataWrite)
 	p.CanPickDevice = p.CanChange && v.Can(access.DataRead|access.InventoryRead)
 	p.Typed = scriptToForm(&p.Decoder)
-	for _, name := range []string{"value", "device", "resourcePath"} { // a dead letter's button and Save put these into the URL
+	// The Save button and the button of an undecoded value put these test inputs into the URL.
+	for _, name := range []string{"value", "device", "resourcePath"} {
 		p.Typed.Set(name, cmp.Or(v.URL.Query().Get(name), v.PostForm.Get(name)))
 	}
 	for _, name := range append([]string{"name", "dateFrom", "dateTo", "onlyDevice"}, scriptSettings...) {
@@ -96,19 +128,21 @@ func scriptView(v *web.Visit, stored decoderPage) web.View {
 	p.Unsaved = hasUnsavedSettings(v.PostForm, &p.Decoder)
 	if v.FormError == nil && strings.HasPrefix(v.PostForm.Get("do"), "decode") {
 		var err error
-		if p.Trial, err = tryScript(v, p.Typed); err != nil {
+		p.Trial, err = tryScript(v, p.Typed)
+		if err != nil {
 			v.FormError = web.AsError(err)
 		}
 	}
 	if p.CanPickDevice && web.StreamOf(v.Request) == nil {
 		p.Devices = suggestDevices(v, p.Typed.Get("device"))
 	}
-	p.markRefusedField(v)
+	p.markRejectedField(v)
 	return web.View{Template: "decoder-script", Title: cmp.Or(p.Name, "New decoder script"), Section: "types", Data: p}
 }
 
-// markRefusedField moves an error that begins with a member, such as output.fields, to its field.
-func (p *scriptPage) markRefusedField(v *web.Visit) {
+// markRejectedField shows the form's error next to the field that caused it, if the message begins with the
+// name of a JSON field, such as output.fields.
+func (p *scriptPage) markRejectedField(v *web.Visit) {
 	if v.FormError == nil {
 		return
 	}
@@ -120,12 +154,15 @@ func (p *scriptPage) markRefusedField(v *web.Visit) {
 	if problem == "" || scriptFields[field].Label == "" || !v.PostForm.Has(field) {
 		return
 	}
-	if p.wrong, p.problem = field, problem; isInner {
+	p.invalidField, p.problem = field, problem
+	if isInner {
 		p.problem = inner + ": " + problem
 	} else if !strings.HasSuffix(problem, "?") {
 		p.problem = prose.FailureSentence(problem)
 	}
-	v.FormError = &web.Error{Status: v.FormError.Status, Message: "Nothing was done. Correct the field “" + scriptFields[field].Label + "”."}
+	v.FormError = &web.Error{
+		Status: v.FormError.Status, Message: "Nothing was done. Correct the field “" + scriptFields[field].Label + "”.",
+	}
 }
 
 func scriptToForm(d *backend.Decoder) url.Values {
@@ -141,7 +178,8 @@ func scriptToForm(d *backend.Decoder) url.Values {
 	return form
 }
 
-// hasUnsavedSettings ignores white space, because browsers change line ends.
+// hasUnsavedSettings reports whether the settings in the form differ from those of the stored decoder. It
+// ignores differences in white space, because browsers change line endings.
 func hasUnsavedSettings(form url.Values, d *backend.Decoder) bool {
 	stored := scriptToForm(d)
 	return slices.ContainsFunc(scriptSettings, func(name string) bool {
@@ -149,7 +187,8 @@ func hasUnsavedSettings(form url.Values, d *backend.Decoder) bool {
 	})
 }
 
-// formToScript returns the members for the settings that a form has. An empty number is its placeholder.
+// formToScript converts the settings that are present in the form into the body of an API request. An empty
+// numeric field gets the value that its placeholder shows.
 func formToScript(form url.Values) (body map[string]any, err error) {
 	body = map[string]any{}
 	for _, name := range scriptSettings {
@@ -162,7 +201,8 @@ func formToScript(form url.Values) (body map[string]any, err error) {
 		case name == "output":
 			body[name], err = decoderfile.Output([]byte(form.Get(name)))
 		default:
-			if body[name], err = strconv.Atoi(cmp.Or(text, scriptFields[name].Placeholder)); err != nil {
+			body[name], err = strconv.Atoi(cmp.Or(text, scriptFields[name].Placeholder))
+			if err != nil {
 				return nil, web.InvalidInput("%s: “%s” is not a whole number", name, prose.ClipForSentence(text))
 			}
 		}
@@ -176,7 +216,8 @@ func formToScript(form url.Values) (body map[string]any, err error) {
 	return body, nil
 }
 
-// maxCarriedText bounds a field of the trial that stays filled after Save, in bytes.
+// maxCarriedText limits the length, in bytes, of a test input that is carried in the URL so that it is still
+// filled in after Save.
 const maxCarriedText = 2048
 
 func saveScript(v *web.Visit) (string, error) {

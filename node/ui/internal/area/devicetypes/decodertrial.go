@@ -15,25 +15,27 @@ import (
 	"dormouse/node/ui/words"
 )
 
-// scriptTrial is what a script or a built-in decoder made of one value.
+// scriptTrial is the result of testing a script or a built-in decoder on one value.
 type scriptTrial struct {
 	backend.Tried
-	ResourcePath string // these two are set for the last value of a device
+	ResourcePath string // ResourcePath and Time are set if a device's last payload was decoded
 	Time         time.Time
 
 	At               words.Moment
 	Outcome          string
 	Returned, Stored string // indented JSON
-	Proposed         string // likewise
+	Proposed         string // indented JSON of the proposed output definition
 }
 
-// useProposedOutput puts the output that the last trial proposed into the posted form, and runs that trial again.
+// useProposedOutput copies the output definition that the last test proposed into the posted form. Showing
+// the form again then repeats the test with that definition.
 func useProposedOutput(v *web.Visit) (string, error) {
 	v.PostForm.Set("output", v.PostFormValue("proposed"))
 	return "", web.ErrShowFormAgain
 }
 
-// tryScript runs the posted settings on the typed bytes, or else on the last payload of the typed device.
+// tryScript tests the posted settings on the bytes that the user entered. If there are none, or the user
+// asked for the last payload, it uses the last payload of the device that the form names.
 func tryScript(v *web.Visit, typed url.Values) (*scriptTrial, error) {
 	body, err := formToScript(v.PostForm)
 	if err != nil {
@@ -45,7 +47,8 @@ func tryScript(v *web.Visit, typed url.Values) (*scriptTrial, error) {
 	case value != "" && !wantsLast:
 		body["value"] = value
 	case v.FormText("device") != "":
-		if body["device"], err = formDevice(v, "device"); err != nil {
+		body["device"], err = formDevice(v, "device")
+		if err != nil {
 			return nil, err
 		}
 	case wantsLast:
@@ -60,7 +63,7 @@ func tryScript(v *web.Visit, typed url.Values) (*scriptTrial, error) {
 		return nil, err
 	}
 	if t.ResourcePath != "" {
-		typed.Del("value") // so the next trial takes the same payload
+		typed.Del("value") // so that the next test uses the same payload
 	}
 	t.At, t.Returned, t.Stored = v.Clock.Moment(t.Time), jsonvalue.Indent(t.Result), jsonvalue.Indent(t.Answer)
 	t.Proposed = jsonvalue.Indent(t.ProposedOutput)
@@ -75,12 +78,14 @@ func formDevice(v *web.Visit, field string) (string, error) {
 		return id, err
 	}
 	if _, err := ids.ParseObject(text); err != nil {
-		return "", web.InvalidInput("%s: no device has the endpoint name or the ID “%s”", field, prose.ClipForSentence(text))
+		return "", web.InvalidInput(
+			"%s: no device has the endpoint name or the ID “%s”", field, prose.ClipForSentence(text))
 	}
 	return text, nil
 }
 
-// suggestDevices returns a few devices that match what was typed. The page can do without them.
+// suggestDevices returns a few devices that match the user's input. It ignores errors, because the
+// suggestions are optional.
 func suggestDevices(v *web.Visit, typed string) []backend.FoundDevice {
 	quick, cancel := web.WithTimeout(v, time.Second)
 	defer cancel()

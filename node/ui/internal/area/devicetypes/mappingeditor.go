@@ -39,8 +39,8 @@ type mappingEditor struct {
 	Command                  string
 }
 
-// newMappingEditor builds the form for a resource's mapping, and previews what the mapping would
-// make of real values.
+// newMappingEditor builds the form for a resource's mapping, with a preview of what the mapping would produce
+// from real values.
 func newMappingEditor(v *web.Visit, t *typeinfo.DeviceType, r *typeinfo.TypeResource) (*mappingEditor, error) {
 	m := typeinfo.ResourceMapping{}
 	if r.Mapping != nil {
@@ -48,20 +48,32 @@ func newMappingEditor(v *web.Visit, t *typeinfo.DeviceType, r *typeinfo.TypeReso
 	}
 	placeholders := v.Site.FormatLevel == nil || v.Site.FormatLevel() >= format.Third
 	editor := &mappingEditor{
-		ID: r.ID, Name: r.Name, Path: "/" + strconv.Itoa(t.ObjectID) + "/x/" + strconv.Itoa(r.ID), Means: r.Description, CanChange: v.Can(access.ProtocolWrite),
-		Reads: r.Operations != "E", Writes: strings.Contains(r.Operations, "W"), Fields: mappingToForm(&m, suggestedFields(t, r, placeholders)), Own: r.MappingOrigin == "OWN", Saved: v.URL.Query().Has("saved"),
-		Origin: describeMappingOrigin(t, r),
+		ID:        r.ID,
+		Name:      r.Name,
+		Path:      "/" + strconv.Itoa(t.ObjectID) + "/x/" + strconv.Itoa(r.ID),
+		Means:     r.Description,
+		CanChange: v.Can(access.ProtocolWrite),
+		Reads:     r.Operations != "E",
+		Writes:    strings.Contains(r.Operations, "W"),
+		Fields:    mappingToForm(&m, suggestedFields(t, r, placeholders)),
+		Own:       r.MappingOrigin == "OWN",
+		Saved:     v.URL.Query().Has("saved"),
+		Origin:    describeMappingOrigin(t, r),
 	}
 	if v.Method == http.MethodPost && v.PostFormValue("r") == strconv.Itoa(r.ID) {
 		editor.Fields, editor.Saved = v.PostForm, false
 	}
 	kind, _ := lwm2m.ParseKind(r.Type) // an unknown type allows all rules
 	choices, typed := rule.Choices(kind), formToMapping(editor.Fields)
-	editor.Severities = forms.NewChoices(editor.Fields["a.severity"], "CRITICAL", "Critical", "MAJOR", "Major", "MINOR", "Minor", "WARNING", "Warning")
-	editor.Statuses = forms.NewChoices(editor.Fields["a.status"], "ACTIVE", "Is raised", "ACKNOWLEDGED", "Is raised, acknowledged", "CLEARED", "Is cleared")
+	editor.Severities = forms.NewChoices(editor.Fields["a.severity"],
+		"CRITICAL", "Critical", "MAJOR", "Major", "MINOR", "Minor", "WARNING", "Warning")
+	editor.Statuses = forms.NewChoices(editor.Fields["a.status"],
+		"ACTIVE", "Is raised", "ACKNOWLEDGED", "Is raised, acknowledged", "CLEARED", "Is cleared")
 	editor.When = ruleLists(choices, editor.Fields.Get("a.rule"))
 	for _, name := range protocol.Predefined {
-		editor.Actions = append(editor.Actions, forms.Choice{Value: name, Name: actionLabels[name], Chosen: slices.Contains(editor.Fields["action"], name)})
+		editor.Actions = append(editor.Actions, forms.Choice{
+			Value: name, Name: actionLabels[name], Chosen: slices.Contains(editor.Fields["action"], name),
+		})
 	}
 	groupToExtend := -1 // the button "ruleN" adds an empty rule to group N
 	if number, ok := strings.CutPrefix(v.PostFormValue("do"), "rule"); ok {
@@ -70,7 +82,8 @@ func newMappingEditor(v *web.Visit, t *typeinfo.DeviceType, r *typeinfo.TypeReso
 	editor.RuleGroups = ruleGroups(parseRuleGroups(editor.Fields), choices, groupToExtend)
 	editor.CanFilter = v.Site.FormatLevel == nil || v.Site.FormatLevel() >= format.Fifth
 	var err error
-	if editor.Decoders, err = decoderOptions(v, editor.Fields); err != nil {
+	editor.Decoders, err = decoderOptions(v, editor.Fields)
+	if err != nil {
 		return nil, err
 	}
 	editor.Command = v.CliCommand(mappingCommand(t, r.ID, &typed))
@@ -80,9 +93,14 @@ func newMappingEditor(v *web.Visit, t *typeinfo.DeviceType, r *typeinfo.TypeReso
 
 // actionLabels holds the labels of the predefined actions.
 var actionLabels = map[string]string{
-	protocol.UpdateManufacturer: "Name, from the manufacturer", protocol.UpdateModelNumber: "Model", protocol.UpdateSerialNumber: "Serial number",
-	protocol.UpdateFirmwareVersion: "Firmware version", protocol.UpdateCellID: "Cell", protocol.UpdateSmnc: "Network code", protocol.UpdateSmcc: "Country code",
-	protocol.UpdateRssi: "Signal strength, as a measurement",
+	protocol.UpdateManufacturer:    "Name, from the manufacturer",
+	protocol.UpdateModelNumber:     "Model",
+	protocol.UpdateSerialNumber:    "Serial number",
+	protocol.UpdateFirmwareVersion: "Firmware version",
+	protocol.UpdateCellID:          "Cell",
+	protocol.UpdateSmnc:            "Network code",
+	protocol.UpdateSmcc:            "Country code",
+	protocol.UpdateRssi:            "Signal strength, as a measurement",
 }
 
 // describeMappingOrigin says from which tenant or version a mapping is inherited. It returns "" if
@@ -92,15 +110,16 @@ func describeMappingOrigin(t *typeinfo.DeviceType, r *typeinfo.TypeResource) str
 	case r.Mapping == nil:
 		return ""
 	case r.MappingOrigin != "OWN":
-		return "This mapping is inherited from the tenant “management”. If you save it, your version overrides it in this tenant."
+		return "This mapping is inherited from the tenant “management”. If you save it, " +
+			"your version overrides it in this tenant."
 	case r.MappingVersion != t.Version:
 		return "This mapping is inherited from version " + r.MappingVersion + " of the object."
 	}
 	return ""
 }
 
-// suggestedFields returns the values that the form offers for the parts that a mapping lacks.
-// placeholders says that the cluster can store {instance} and its like.
+// suggestedFields returns the default form values for the parts that a mapping does not have yet. The
+// argument placeholders is true if the cluster can store placeholders such as {instance}.
 func suggestedFields(t *typeinfo.DeviceType, r *typeinfo.TypeResource, placeholders bool) url.Values {
 	object, resource := suggest.Names(uint16(t.ObjectID), t.Name, uint16(r.ID), r.Name)
 	alarmType, instance, limit := object+resource, "", ""
@@ -109,22 +128,33 @@ func suggestedFields(t *typeinfo.DeviceType, r *typeinfo.TypeResource, placehold
 	}
 	event := suggest.ResourceLabel(t.Name, instance, uint16(r.ID), r.Name)
 	if placeholders {
-		event, limit = strings.TrimSpace(event+" is "+protocol.ValuePlaceholder+" "+objectmodel.FormatUnit(r.Units)), " (limit: "+protocol.LimitPlaceholder+")"
+		event = strings.TrimSpace(event + " is " + protocol.ValuePlaceholder + " " + objectmodel.FormatUnit(r.Units))
+		limit = " (limit: " + protocol.LimitPlaceholder + ")"
 	}
 	f := url.Values{
-		"m.type": {object}, "m.series": {object + "." + resource}, "m.unit": {suggest.Unit(r.Units)},
-		"a.severity": {"MAJOR"}, "a.status": {"ACTIVE"}, "a.type": {alarmType}, "a.text": {event + limit}, "a.rule": {""}, "a.value": {""},
-		"e.type": {object + resource}, "e.text": {event},
+		"m.type":     {object},
+		"m.series":   {object + "." + resource},
+		"m.unit":     {suggest.Unit(r.Units)},
+		"a.severity": {"MAJOR"},
+		"a.status":   {"ACTIVE"},
+		"a.type":     {alarmType},
+		"a.text":     {event + limit},
+		"a.rule":     {""},
+		"a.value":    {""},
+		"e.type":     {object + resource},
+		"e.text":     {event},
 	}
-	hasUnits := slices.ContainsFunc(t.Resources, func(r typeinfo.TypeResource) bool { return r.ID == protocol.SensorUnits })
+	hasUnits := slices.ContainsFunc(t.Resources, func(r typeinfo.TypeResource) bool {
+		return r.ID == protocol.SensorUnits
+	})
 	if placeholders && hasUnits && suggest.HasSensorUnits(uint16(r.ID)) && f.Get("m.unit") == "" {
 		f.Set("m.deviceUnit", "on")
 	}
 	return f
 }
 
-// mappingToForm converts a mapping into form values. Parts that the mapping lacks keep the values of
-// f, for when the user switches them on.
+// mappingToForm writes a mapping into the form values f, and returns f. The fields of parts that the mapping
+// lacks keep their values, which serve as defaults if the user enables those parts.
 func mappingToForm(m *typeinfo.ResourceMapping, f url.Values) url.Values {
 	tickIf := func(name string, ticked bool) {
 		if ticked {
@@ -139,7 +169,8 @@ func mappingToForm(m *typeinfo.ResourceMapping, f url.Values) url.Values {
 	}
 	if a := m.Alarm; a != nil {
 		tickIf("alarm", true)
-		f["a.severity"], f["a.status"], f["a.type"], f["a.text"] = []string{a.Severity}, []string{a.Status}, []string{a.Type}, []string{a.Text}
+		f["a.severity"], f["a.status"] = []string{a.Severity}, []string{a.Status}
+		f["a.type"], f["a.text"] = []string{a.Type}, []string{a.Text}
 		if a.When != nil {
 			f["a.rule"], f["a.value"] = []string{a.When.Key()}, []string{a.When.Value}
 		}
@@ -173,5 +204,6 @@ func mappingCommand(t *typeinfo.DeviceType, resource int, m *typeinfo.ResourceMa
 	if err != nil {
 		return ""
 	}
-	return "types set " + strconv.Itoa(t.ObjectID) + " " + strconv.Itoa(resource) + " " + web.SingleQuoted(string(b)) + " --version " + t.Version
+	return "types set " + strconv.Itoa(t.ObjectID) + " " + strconv.Itoa(resource) + " " + web.SingleQuoted(string(b)) +
+		" --version " + t.Version
 }

@@ -22,10 +22,14 @@ func formToMapping(f url.Values) typeinfo.ResourceMapping {
 		m.Attributes = text("attributes")
 	}
 	if f.Has("measurement") {
-		m.Measurement = &typeinfo.MappedSeries{Type: text("m.type"), Series: text("m.series"), Unit: text("m.unit"), UnitFromDevice: f.Has("m.deviceUnit")}
+		m.Measurement = &typeinfo.MappedSeries{
+			Type: text("m.type"), Series: text("m.series"), Unit: text("m.unit"), UnitFromDevice: f.Has("m.deviceUnit"),
+		}
 	}
 	if f.Has("alarm") {
-		m.Alarm = &typeinfo.MappedAlarm{Severity: f.Get("a.severity"), Type: text("a.type"), Status: f.Get("a.status"), Text: text("a.text")}
+		m.Alarm = &typeinfo.MappedAlarm{
+			Severity: f.Get("a.severity"), Type: text("a.type"), Status: f.Get("a.status"), Text: text("a.text"),
+		}
 		m.Alarm.When = parseRule(f.Get("a.rule"), f.Get("a.value"))
 	}
 	if f.Has("event") {
@@ -91,15 +95,35 @@ type ruleList struct {
 
 // ruleLabels holds the label of each rule type and comparison.
 var ruleLabels = map[string]string{
-	"number greater": "more than", "number lower": "less than", "number equals": "equals", "number equalsNot": "is not", "number greaterOrEqual": "at least", "number lowerOrEqual": "at most",
-	"date greater": "after", "date lower": "before", "date equals": "on", "date equalsNot": "not on", "date greaterOrEqual": "not before", "date lowerOrEqual": "not after",
-	"string equals": "is the text", "string equalsNot": "is not the text", "regex matches": "matches", "regex matchesNot": "does not match",
-	"objectLink equals": "equals the last value of", "objectLink equalsNot": "differs from the last value of",
+	"number greater":        "more than",
+	"number lower":          "less than",
+	"number equals":         "equals",
+	"number equalsNot":      "is not",
+	"number greaterOrEqual": "at least",
+	"number lowerOrEqual":   "at most",
+	"date greater":          "after",
+	"date lower":            "before",
+	"date equals":           "on",
+	"date equalsNot":        "not on",
+	"date greaterOrEqual":   "not before",
+	"date lowerOrEqual":     "not after",
+	"string equals":         "is the text",
+	"string equalsNot":      "is not the text",
+	"regex matches":         "matches",
+	"regex matchesNot":      "does not match",
+	"objectLink equals":     "equals the last value of",
+	"objectLink equalsNot":  "differs from the last value of",
 }
 
-var ruleTypes = map[string]string{rule.Number: "Number", rule.Date: "Time", rule.String: "Text", rule.Regex: "Expression", rule.ObjectLink: "Another resource"}
+var ruleTypes = map[string]string{
+	rule.Number:     "Number",
+	rule.Date:       "Time",
+	rule.String:     "Text",
+	rule.Regex:      "Expression",
+	rule.ObjectLink: "Another resource",
+}
 
-// ruleLists turns the rules that suit a resource into select options, and marks the one with the
+// ruleLists turns the rules that suit a resource into select options, and selects the option whose value is
 // key.
 func ruleLists(choices []rule.Choice, key string) (lists []ruleList) {
 	for _, c := range choices {
@@ -128,7 +152,13 @@ func ruleGroups(groups [][]typeinfo.MappedRule, choices []rule.Choice, extend in
 		var box []ruleLine
 		for j, r := range group {
 			line++
-			box = append(box, ruleLine{Group: i, Value: r.Value, Lists: ruleLists(choices, r.Key()), Last: j == len(group)-1, Number: strconv.Itoa(line)})
+			box = append(box, ruleLine{
+				Group:  i,
+				Value:  r.Value,
+				Lists:  ruleLists(choices, r.Key()),
+				Last:   j == len(group)-1,
+				Number: strconv.Itoa(line),
+			})
 		}
 		boxes = append(boxes, box)
 	}

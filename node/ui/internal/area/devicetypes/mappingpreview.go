@@ -19,17 +19,17 @@ import (
 	"dormouse/node/ui/words"
 )
 
-// mappingPreview shows what the mapping in the form would make of values, before it is saved.
+// mappingPreview shows what the mapping in the form would produce from sample values, before it is saved.
 type mappingPreview struct {
 	Errors  []string     // errors in the form; if there are any, no value was tried
 	Typed   *previewRow  // the result for the value that the user typed, or nil
 	Rows    []previewRow // the results for the last values of devices
 	Devices []string     // IDs of those devices, which the form posts back
 	Hidden  bool         // the user may not see the values of devices
-	Reach   []reachLine  // for each decoder
+	Reach   []reachLine  // for each decoder, the devices that it applies to
 }
 
-// previewRow is a value with what the mapping would make of it.
+// previewRow is a value together with the outputs that the mapping would produce from it.
 type previewRow struct {
 	Device, Address, Path string
 	Came                  words.Moment
@@ -37,7 +37,7 @@ type previewRow struct {
 	Becomes               []outputLabel
 }
 
-// previewValue is a value in the API's answer to a trial.
+// previewValue is a value in the API's response to a test of a mapping.
 type previewValue struct {
 	Source, Path, Refused string
 	Value                 json.RawMessage
@@ -45,7 +45,8 @@ type previewValue struct {
 	Becomes               []previewOutput
 }
 
-// previewOutput is one thing that a mapping makes of a value. Kind says which fields are set.
+// previewOutput is one output of a mapping, such as a measurement or an alarm. Kind determines which fields
+// are set.
 type previewOutput struct {
 	Kind, Type, Series, Unit, Severity, Status, Text string
 	Fragment, Member, Decoder                        string
@@ -58,7 +59,9 @@ const maxPreviewDevices = 5
 
 // previewMapping asks the API to apply a mapping to the typed value and to the last values of a few
 // devices. It stores nothing. If the mapping is invalid, the result lists the errors.
-func previewMapping(v *web.Visit, t *typeinfo.DeviceType, resource int, m *typeinfo.ResourceMapping, fields url.Values) (mappingPreview, error) {
+func previewMapping(
+	v *web.Visit, t *typeinfo.DeviceType, resource int, m *typeinfo.ResourceMapping, fields url.Values,
+) (mappingPreview, error) {
 	preview := mappingPreview{Hidden: !v.Can(access.DataRead | access.InventoryRead)}
 	request := struct {
 		Mapping *typeinfo.ResourceMapping `json:"mapping"`
@@ -87,7 +90,7 @@ func previewMapping(v *web.Visit, t *typeinfo.DeviceType, resource int, m *typei
 	}
 	err := v.Do(http.MethodPost, t.Path(resource)+"/trial?version="+url.QueryEscape(t.Version), request, &answer)
 	if err != nil {
-		_ = json.Unmarshal([]byte(web.AsError(err).Body), &answer) // a refusal may list the faults
+		_ = json.Unmarshal([]byte(web.AsError(err).Body), &answer) // an error response may list the mapping's errors
 	}
 	for _, f := range answer.Faults {
 		preview.Errors = append(preview.Errors, fieldErrorPrefix(f.Member)+f.Text)
@@ -116,7 +119,8 @@ func previewMapping(v *web.Visit, t *typeinfo.DeviceType, resource int, m *typei
 func devicesWithObject(v *web.Visit, object int, known []string) (list []struct{ ID, Name string }, err error) {
 	query := url.Values{"pageSize": {strconv.Itoa(maxPreviewDevices)}}
 	if known != nil {
-		if known = known[:min(len(known), maxPreviewDevices)]; len(known) == 0 || known[0] == "" {
+		known = known[:min(len(known), maxPreviewDevices)]
+		if len(known) == 0 || known[0] == "" {
 			return nil, nil
 		}
 		query.Set("ids", strings.Join(known, ","))
@@ -127,21 +131,23 @@ func devicesWithObject(v *web.Visit, object int, known []string) (list []struct{
 	}
 	quick, cancel := web.WithTimeout(v, time.Second)
 	defer cancel()
-	found, _, err := web.GetListPage[struct{ ID, Name string }](quick, platform.ObjectsPath, platform.ManagedObjects, query)
+	found, _, err := web.GetListPage[struct{ ID, Name string }](
+		quick, platform.ObjectsPath, platform.ManagedObjects, query)
 	if err != nil && quick.Context().Err() != nil && v.Context().Err() == nil {
 		return nil, nil
 	}
 	return found, err
 }
 
-// fieldErrorPrefix returns the label of the form's part for a member of the mapping, such as
-// "Alarm, text: ". It returns "" for an unknown member.
+// fieldErrorPrefix returns the label of the form section that corresponds to a JSON field of the mapping,
+// such as "Alarm, text: ". It returns "" for an unknown field.
 func fieldErrorPrefix(member string) string {
 	if strings.HasPrefix(member, "customActions") && strings.HasSuffix(member, ".filter") {
 		return "Decoder, only for: "
 	}
 	for _, m := range []struct{ member, words string }{
-		{"measurement", "Measurement"}, {"alarm.when", "Alarm condition"}, {"alarm", "Alarm"}, {"event", "Event"}, {"validation", "Check before writing"},
+		{"measurement", "Measurement"}, {"alarm.when", "Alarm condition"}, {"alarm", "Alarm"}, {"event", "Event"},
+		{"validation", "Check before writing"},
 		{"customActions", "Kept with the device"}, {"autoObserve", "Observe"}, {"attributes", "Attributes"},
 	} {
 		if rest, ok := strings.CutPrefix(member, m.member); ok {
@@ -158,7 +164,12 @@ func fieldErrorPrefix(member string) string {
 const maxPreviewValue = 40
 
 func newPreviewRow(t *previewValue, c words.Clock) previewRow {
-	row := previewRow{Path: t.Path, Value: prose.Clip(jsonvalue.Unquote(t.Value), maxPreviewValue), Refused: t.Refused, Came: c.Moment(t.Time)}
+	row := previewRow{
+		Path:    t.Path,
+		Value:   prose.Clip(jsonvalue.Unquote(t.Value), maxPreviewValue),
+		Refused: t.Refused,
+		Came:    c.Moment(t.Time),
+	}
 	for i := range t.Becomes {
 		row.Becomes = append(row.Becomes, t.Becomes[i].label())
 	}
@@ -169,7 +180,9 @@ func newPreviewRow(t *previewValue, c words.Clock) previewRow {
 func (o *previewOutput) label() outputLabel {
 	switch o.Kind {
 	case "MEASUREMENT":
-		return outputLabel{"chart", "", "Measurement", strings.TrimSpace(o.Series + " = " + jsonvalue.Unquote(o.Value) + " " + o.Unit)}
+		return outputLabel{
+			"chart", "", "Measurement", strings.TrimSpace(o.Series + " = " + jsonvalue.Unquote(o.Value) + " " + o.Unit),
+		}
 	case "ALARM":
 		switch {
 		case strings.HasPrefix(o.Type, "c8y_LWM2M"): // the server's own alarm about a failed mapping
@@ -183,5 +196,8 @@ func (o *previewOutput) label() outputLabel {
 	case "DECODER":
 		return outputLabel{"out", "", "To decoder " + o.Decoder, words.Bytes(int64(len(o.Bytes)))}
 	}
-	return outputLabel{"devices", "", "Kept with the device", strings.Trim(o.Fragment+"."+o.Member, ".") + " = " + prose.Clip(jsonvalue.Unquote(o.Value), maxPreviewValue)}
+	return outputLabel{
+		"devices", "", "Kept with the device",
+		strings.Trim(o.Fragment+"."+o.Member, ".") + " = " + prose.Clip(jsonvalue.Unquote(o.Value), maxPreviewValue),
+	}
 }

@@ -27,7 +27,7 @@ type postOperationsPage struct {
 	Device          string // endpoint name of the device for the trial
 	Outcome         *trialStatus
 	Command         string
-	Warning         string // about hazardous commands that were not sent or saved yet
+	Warning         string // warning about hazardous commands that have not been sent or saved yet
 }
 
 type lineFault struct {
@@ -40,7 +40,7 @@ type trialStatus struct {
 	Address string // URL to poll while the operation has not ended
 	State   statelook.Look
 	Device  web.Link
-	Says    string // the answer, or why there is none
+	Says    string // the device's response, or why there is none
 }
 
 // showPostOperations shows the stored commands, or checks the posted ones. With the parameter
@@ -48,21 +48,32 @@ type trialStatus struct {
 func showPostOperations(v *web.Visit) (web.View, error) {
 	if op := v.URL.Query().Get("operation"); op != "" {
 		f, err := newTrialStatus(v, op)
-		return web.View{Template: "post-operations", Title: "After each registration", Section: "types", Data: postOperationsPage{Outcome: f}}, err
+		return web.View{
+			Template: "post-operations",
+			Title:    "After each registration",
+			Section:  "types",
+			Data:     postOperationsPage{Outcome: f},
+		}, err
 	}
 	var stored struct{ Text string }
 	if err := v.Get(platform.PostOperationsPath, nil, &stored); err != nil {
 		return web.View{}, err
 	}
-	p := postOperationsPage{Text: stored.Text, Saved: v.URL.Query().Has("saved"), CanWrite: v.Can(access.DeviceAdmin | access.OperationCreate)}
+	p := postOperationsPage{
+		Text:     stored.Text,
+		Saved:    v.URL.Query().Has("saved"),
+		CanWrite: v.Can(access.DeviceAdmin | access.OperationCreate),
+	}
 	p.Sentence = "No commands run after a device registers"
 	if n := len(commandform.CommandLines(stored.Text)); n > 0 {
-		p.Sentence = words.Count(int64(n), "command") + prose.OneOrMany(int64(n), " runs", " run") + " after each registration"
+		p.Sentence = words.Count(int64(n), "command") + prose.OneOrMany(int64(n), " runs", " run") +
+			" after each registration"
 	}
 	if v.Method == http.MethodPost {
 		p.Text, p.Device, p.Saved = v.PostFormValue("text"), v.PostFormValue("device"), false
 		var checked struct{ Faults []lineFault }
-		if err := v.Do(http.MethodPut, platform.PostOperationsPath+"?dryRun=true", map[string]string{"text": p.Text}, &checked); err != nil {
+		body := map[string]string{"text": p.Text}
+		if err := v.Do(http.MethodPut, platform.PostOperationsPath+"?dryRun=true", body, &checked); err != nil {
 			return web.View{}, err
 		}
 		p.Faults, p.Checked = checked.Faults, len(checked.Faults) == 0 && len(commandform.CommandLines(p.Text)) > 0
@@ -98,7 +109,8 @@ func savePostOperations(v *web.Visit) (string, error) {
 	if commandform.MustWarn(v, hazard.Interrupts) {
 		return "", web.ErrShowFormAgain
 	}
-	return web.Root + "types/after?saved", v.Do(http.MethodPut, platform.PostOperationsPath, map[string]string{"text": v.PostFormValue("text")}, nil)
+	return web.Root + "types/after?saved",
+		v.Do(http.MethodPut, platform.PostOperationsPath, map[string]string{"text": v.PostFormValue("text")}, nil)
 }
 
 // tryPostOperations runs the commands of the form on one device, without saving them.
@@ -112,12 +124,16 @@ func tryPostOperations(v *web.Visit) (string, error) {
 	}
 	device, err := v.API().DeviceID(v.Context(), name)
 	if web.IsNotFound(err) {
-		err = &web.Error{Status: http.StatusNotFound, Message: "There is no device with the endpoint name “" + name + "”."}
+		err = &web.Error{
+			Status: http.StatusNotFound, Message: "There is no device with the endpoint name “" + name + "”.",
+		}
 	}
 	if err != nil {
 		return "", err
 	}
-	made, err := v.API().CreateOperation(v.Context(), device, client.Request{Command: v.PostFormValue("text"), Description: "Test of the commands that run after registration"})
+	made, err := v.API().CreateOperation(v.Context(), device, client.Request{
+		Command: v.PostFormValue("text"), Description: "Test of the commands that run after registration",
+	})
 	if err != nil {
 		return "", err
 	}
@@ -131,7 +147,11 @@ func newTrialStatus(v *web.Visit, id string) (*trialStatus, error) {
 	if err != nil {
 		return nil, err
 	}
-	status := &trialStatus{State: statelook.Operations[op.Status], Device: web.Link{Name: op.DeviceName, Address: pageurl.Device(op.DeviceID, "")}, Says: op.Command.Result}
+	status := &trialStatus{
+		State:  statelook.Operations[op.Status],
+		Device: web.Link{Name: op.DeviceName, Address: pageurl.Device(op.DeviceID, "")},
+		Says:   op.Command.Result,
+	}
 	if status.Says == "" {
 		status.Says = op.FailureReason
 		if op.Waiting != nil {

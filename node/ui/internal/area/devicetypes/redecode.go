@@ -11,20 +11,26 @@ import (
 	"dormouse/node/ui/words"
 )
 
-// requireSavedScript refuses a form whose settings differ from the stored ones. Those would run
-// instead, and the typed ones would be lost.
+// requireSavedScript returns an error if the form has unsaved changes to the decoder's settings. Otherwise
+// the payloads would be decoded with the stored settings, and the user's changes would be lost.
 func requireSavedScript(v *web.Visit) error {
 	if !v.PostForm.Has("output") {
 		return nil
 	}
 	var stored backend.Decoder
-	if err := v.Get(decoderPath(v.PathValue("name")), nil, &stored); err != nil || !hasUnsavedSettings(v.PostForm, &stored) {
+	err := v.Get(decoderPath(v.PathValue("name")), nil, &stored)
+	if err != nil || !hasUnsavedSettings(v.PostForm, &stored) {
 		return err
 	}
-	return &web.Error{Status: http.StatusConflict, Message: "The payloads were not decoded again, because the decoder has unsaved changes that would not be used. Save the decoder first."}
+	return &web.Error{
+		Status: http.StatusConflict,
+		Message: "The payloads were not decoded again, because the decoder has unsaved changes that would not be " +
+			"used. Save the decoder first.",
+	}
 }
 
-// redecode has the kept payloads decoded again. The form's days are those of the user's zone.
+// redecode asks the API to decode the stored payloads again. The dates in the form are in the user's time
+// zone.
 func redecode(v *web.Visit) (string, error) {
 	from, fromErr := formDay(v, "dateFrom")
 	to, toErr := formDay(v, "dateTo")
@@ -39,7 +45,8 @@ func redecode(v *web.Visit) (string, error) {
 		to = to.AddDate(0, 0, 1)
 	}
 	name := v.PathValue("name")
-	return decoderAddress(name) + "#again", v.Do(http.MethodPost, decoderPath(name)+"/redecode", backend.Redecode{From: from, To: to, Device: device}, nil)
+	return decoderAddress(name) + "#again",
+		v.Do(http.MethodPost, decoderPath(name)+"/redecode", backend.Redecode{From: from, To: to, Device: device}, nil)
 }
 
 // formDay returns the beginning of the day in a field, or the zero time for an empty field.
@@ -47,12 +54,14 @@ func formDay(v *web.Visit, field string) (time.Time, error) {
 	text := v.FormText(field)
 	day, err := time.ParseInLocation(time.DateOnly, text, cmp.Or(v.Clock.Zone, time.UTC))
 	if err != nil && text != "" {
-		return day, web.InvalidInput("%s: “%s” is not a valid date such as 2026-01-31", field, prose.ClipForSentence(text))
+		return day, web.InvalidInput(
+			"%s: “%s” is not a valid date such as 2026-01-31", field, prose.ClipForSentence(text))
 	}
 	return day, nil
 }
 
-// describeRedecode says how far the last run has come, or returns "" if there was none.
+// describeRedecode describes the progress of the latest run that decodes stored payloads again. It returns ""
+// if there has been no such run.
 func describeRedecode(d *backend.Decoder, clock words.Clock) string {
 	run := d.LastRedecode
 	if run == nil {
@@ -69,7 +78,8 @@ func describeRedecode(d *backend.Decoder, clock words.Clock) string {
 	}
 	text += " (started " + clock.Moment(run.Started).Text + ")."
 	if n := int64(run.Failed); n > 0 {
-		text += " " + words.Number(n) + " failed, and " + prose.OneOrMany(n, "keeps its", "keep their") + " old results: " + run.Failure
+		text += " " + words.Number(n) + " failed, and " + prose.OneOrMany(n, "keeps its", "keep their") +
+			" old results: " + run.Failure
 	}
 	return text
 }

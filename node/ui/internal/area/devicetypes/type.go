@@ -23,12 +23,12 @@ import (
 type typePage struct {
 	Name, About, Used string
 	BuiltIn           string // what the server does with the object without a mapping
-	Recorded          string // what the click did that has led here
+	Recorded          string // result of the "record" action that redirected to this page
 	Rows              []resourceRow
 	Chosen            *mappingEditor // nil if the type has no resources
 
 	CanRemove, Removing bool
-	Here                string // URL of the page without the question whether to remove the type
+	Here                string // URL of the page without the prompt to confirm removing the type
 	Command             string
 }
 
@@ -43,7 +43,7 @@ type resourceRow struct {
 	Inherited         bool
 }
 
-// outputLabel names one thing that a mapping makes of a value, with its icon.
+// outputLabel is the icon and text for one output of a mapping, such as a measurement or an alarm.
 type outputLabel struct{ Icon, Kind, Word, Text string }
 
 // deviceType reads the device type that the URL names.
@@ -61,8 +61,12 @@ func showType(v *web.Visit) (web.View, error) {
 	}
 	here := pageurl.DeviceType(t.ObjectID, t.Version)
 	p := typePage{
-		Name: t.Name, About: describeType(t, v.Clock), BuiltIn: typeinfo.BuiltInMappings[t.ObjectID], Here: here,
-		CanRemove: t.Origin == "OWN" && v.Can(access.ProtocolWrite), Command: v.CliCommand("types remove " + strconv.Itoa(t.ObjectID) + " --version " + t.Version),
+		Name:      t.Name,
+		About:     describeType(t, v.Clock),
+		BuiltIn:   typeinfo.BuiltInMappings[t.ObjectID],
+		Here:      here,
+		CanRemove: t.Origin == "OWN" && v.Can(access.ProtocolWrite),
+		Command:   v.CliCommand("types remove " + strconv.Itoa(t.ObjectID) + " --version " + t.Version),
 	}
 	p.Recorded = recording.RecordedNote(v)
 	p.Removing = p.CanRemove && v.URL.Query().Has("remove")
@@ -71,11 +75,18 @@ func showType(v *web.Visit) (web.View, error) {
 	for i := range t.Resources {
 		r := &t.Resources[i]
 		row := resourceRow{
-			ID: r.ID, Name: r.Name, Means: r.Description, Type: describeResourceType(r), Allows: describeOperations(r.Operations), Here: i == at,
-			Address: here + "?r=" + strconv.Itoa(r.ID), Inherited: r.Mapping != nil && r.MappingOrigin != "OWN" && t.Origin == "OWN",
+			ID:        r.ID,
+			Name:      r.Name,
+			Means:     r.Description,
+			Type:      describeResourceType(r),
+			Allows:    describeOperations(r.Operations),
+			Here:      i == at,
+			Address:   here + "?r=" + strconv.Itoa(r.ID),
+			Inherited: r.Mapping != nil && r.MappingOrigin != "OWN" && t.Origin == "OWN",
 		}
 		if m := r.Mapping; m != nil {
-			if row.Becomes = outputLabels(m); len(row.Becomes) > 0 {
+			row.Becomes = outputLabels(m)
+			if len(row.Becomes) > 0 {
 				used++
 			}
 			row.Rules = describeRules(m.Validation)
@@ -84,7 +95,8 @@ func showType(v *web.Visit) (web.View, error) {
 	}
 	p.Used = words.Number(int64(used)) + " of " + words.Number(int64(len(t.Resources))) + " are mapped"
 	if at >= 0 {
-		if p.Chosen, err = newMappingEditor(v, t, &t.Resources[at]); err != nil {
+		p.Chosen, err = newMappingEditor(v, t, &t.Resources[at])
+		if err != nil {
 			return web.View{}, err
 		}
 	}
@@ -117,7 +129,8 @@ func describeType(t *typeinfo.DeviceType, c words.Clock) string {
 		}
 		return s + "."
 	case "MANAGEMENT":
-		return s + "This type is inherited from the tenant “management”. Mappings that you set here apply only to this tenant."
+		return s + "This type is inherited from the tenant “management”. " +
+			"Mappings that you set here apply only to this tenant."
 	}
 	return s + "This device type is built in."
 }
@@ -134,7 +147,7 @@ func describeOperations(operations string) string {
 	return map[string]string{"R": "Read", "W": "Write", "RW": "Read, write", "E": "Execute"}[operations]
 }
 
-// outputLabels returns a label for each thing that the mapping makes of a value.
+// outputLabels returns a label for each output of the mapping.
 func outputLabels(m *typeinfo.ResourceMapping) (list []outputLabel) {
 	if m.Measurement != nil {
 		list = append(list, outputLabel{Icon: "chart", Word: "Measurement"})
@@ -188,12 +201,14 @@ func describeRules(groups [][]typeinfo.MappedRule) string {
 
 // mappingPath returns the API path of the mapping that the posted form is about.
 func mappingPath(v *web.Visit) string {
-	return backend.ProtocolsPath + "/" + url.PathEscape(v.PathValue("object")) + "/resources/" + url.PathEscape(v.PostFormValue("r")) + "?version=" + url.QueryEscape(v.PathValue("version"))
+	return backend.ProtocolsPath + "/" + url.PathEscape(v.PathValue("object")) + "/resources/" +
+		url.PathEscape(v.PostFormValue("r")) + "?version=" + url.QueryEscape(v.PathValue("version"))
 }
 
 func saveMapping(v *web.Visit) (string, error) {
 	var stored json.RawMessage
-	return v.URL.Path + "?saved&r=" + url.QueryEscape(v.PostFormValue("r")), v.Do(http.MethodPut, mappingPath(v), formToMapping(v.PostForm), &stored)
+	next := v.URL.Path + "?saved&r=" + url.QueryEscape(v.PostFormValue("r"))
+	return next, v.Do(http.MethodPut, mappingPath(v), formToMapping(v.PostForm), &stored)
 }
 
 func removeMapping(v *web.Visit) (string, error) {
@@ -201,6 +216,7 @@ func removeMapping(v *web.Visit) (string, error) {
 }
 
 func removeType(v *web.Visit) (string, error) {
-	path := backend.ProtocolsPath + "/" + url.PathEscape(v.PathValue("object")) + "?version=" + url.QueryEscape(v.PathValue("version"))
+	path := backend.ProtocolsPath + "/" + url.PathEscape(v.PathValue("object")) + "?version=" +
+		url.QueryEscape(v.PathValue("version"))
 	return web.Root + "types", v.Do(http.MethodDelete, path, nil, nil)
 }

@@ -6,9 +6,11 @@ import "dormouse/node/ui/internal/kit/auditlog"
 func AuditWording() auditlog.Wording {
 	return auditlog.Wording{
 		Phrases: map[string]string{
-			"decoder.changedByManagement":         "reports that the management tenant changed the inherited decoder",
-			"resourceMapping.changedByManagement": "reports that the management tenant changed or removed the inherited mapping",
-			"deviceProtocol.changedByManagement":  "reports that the management tenant removed the inherited device type",
+			"decoder.changedByManagement": "reports that the management tenant changed the inherited decoder",
+			"resourceMapping.changedByManagement": "reports that the management tenant changed or removed the " +
+				"inherited mapping",
+			"deviceProtocol.changedByManagement": "reports that the management tenant removed the " +
+				"inherited device type",
 		},
 	}
 }

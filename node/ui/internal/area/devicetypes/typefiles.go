@@ -12,12 +12,13 @@ import (
 )
 
 const (
-	// maxUploadFiles limits the files of one upload, with those in ZIP files. The form that confirms it
-	// has two fields for each, and mime/multipart reads 1000.
+	// maxUploadFiles limits the number of files in one upload, including those inside ZIP files. The
+	// confirmation form has two fields for each file, and mime/multipart reads at most 1000 fields.
 	maxUploadFiles = 400
-	// maxTypeUpload limits the bytes of both forms.
+	// maxTypeUpload limits the size of the upload form and of the confirmation form, in bytes.
 	maxTypeUpload = 2 * model.MaxDDFBytes
-	// confirmFieldBytes is more than a browser puts around the two fields of a file.
+	// confirmFieldBytes is an upper estimate of the multipart overhead of a file's two fields in the
+	// confirmation form.
 	confirmFieldBytes = 512
 )
 
@@ -30,7 +31,8 @@ func previewTypeFiles(v *web.Visit) (string, error) {
 		chosen = slices.Concat(form.File["file"], slices.DeleteFunc(slices.Clone(form.File["folder"]), unwanted))
 	}
 	if len(chosen) == 0 {
-		return "", web.InvalidInput("Choose an XML object definition, or a folder or ZIP file that contains such definitions.")
+		return "", web.InvalidInput(
+			"Choose an XML object definition, or a folder or ZIP file that contains such definitions.")
 	}
 	found := ddffiles.Collection{MaxFiles: maxUploadFiles}
 	for _, head := range chosen {
@@ -39,7 +41,8 @@ func previewTypeFiles(v *web.Visit) (string, error) {
 			return "", err
 		}
 		text, err := io.ReadAll(f)
-		if f.Close(); err != nil {
+		f.Close()
+		if err != nil {
 			return "", err
 		}
 		if err := found.Add(head.Filename, text); err != nil {
@@ -50,8 +53,11 @@ func previewTypeFiles(v *web.Visit) (string, error) {
 	size := 0
 	for _, f := range found.Files {
 		packed, names = append(packed, packFile(f.Text)), append(names, f.Name)
-		if size += len(packed[len(packed)-1]) + len(f.Name) + confirmFieldBytes; size > maxTypeUpload {
-			return "", web.InvalidInput("These files exceed this page's limit of %s. Upload them in smaller batches.", words.Bytes(maxTypeUpload))
+		size += len(packed[len(packed)-1]) + len(f.Name) + confirmFieldBytes
+		if size > maxTypeUpload {
+			return "", web.InvalidInput(
+				"These files exceed this page's limit of %s. Upload them in smaller batches.",
+				words.Bytes(maxTypeUpload))
 		}
 	}
 	v.PostForm["packed"], v.PostForm["name"] = packed, names

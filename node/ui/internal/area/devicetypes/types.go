@@ -39,7 +39,8 @@ func showTypes(v *web.Visit) (web.View, error) {
 	if len(list) == typesPerPage && cursor != "" {
 		p.Next = web.Root + "types?after=" + url.QueryEscape(cursor)
 	}
-	p.Sentence, p.About = "Device types", "A device type defines an LwM2M object, and maps its values to measurements, events and alarms."
+	p.Sentence = "Device types"
+	p.About = "A device type defines an LwM2M object, and maps its values to measurements, events and alarms."
 	if v.URL.Query().Get("after") == "" && p.Next == "" {
 		p.Sentence = typeListHeadline(p.Rows)
 	}

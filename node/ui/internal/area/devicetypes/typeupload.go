@@ -22,7 +22,7 @@ import (
 // hidden fields until the user confirms, so that no node has to keep them.
 type uploadPreview struct {
 	Files   []filePreview
-	LeftOut string // names the files with faults, if there are others
+	LeftOut string // names the files that have errors, unless all files do
 	Other   bool   // an ID already belongs to a different object, so the user must confirm replacing it
 	Button  string // "" if nothing would change
 }
@@ -54,7 +54,7 @@ type objectPreview struct {
 	More        int // number of changes that are not listed
 }
 
-// plannedObject is one object in the API's answer to an upload or its dry run.
+// plannedObject is one object in the API's response to an upload or its dry run.
 type plannedObject struct {
 	ObjectID                           int
 	Version, Name, Result, OtherObject string
@@ -73,14 +73,14 @@ func postedFiles(v *web.Visit) (files []filePreview) {
 	return files
 }
 
-// uploadAnswer is the API's answer to an upload, its dry run, or its refusal.
-type uploadAnswer struct {
+// uploadResponse is the API's response to an upload or a dry run, whether it was accepted or rejected.
+type uploadResponse struct {
 	DeviceProtocols []plannedObject
 	Remarks, Faults []noteRow
 }
 
 // sendFile posts a definition file to the API.
-func sendFile(v *web.Visit, f *filePreview, query string) (answer uploadAnswer, err error) {
+func sendFile(v *web.Visit, f *filePreview, query string) (answer uploadResponse, err error) {
 	b, err := unpackFile(f.Packed)
 	if err == nil {
 		err = web.IgnoreWrongTypes(v.Post(backend.ProtocolsPath+query, "application/xml", bytes.NewReader(b), &answer))
@@ -88,8 +88,8 @@ func sendFile(v *web.Visit, f *filePreview, query string) (answer uploadAnswer, 
 	return answer, err
 }
 
-// createTypes stores each previewed file by itself. If they have exactly one object, it redirects to
-// that type.
+// createTypes stores each previewed file with a separate request. If the files define exactly one object in
+// total, it redirects to the page of that device type.
 func createTypes(v *web.Visit) (string, error) {
 	var stored []plannedObject
 	var refusal *web.Error
@@ -118,7 +118,7 @@ func createTypes(v *web.Visit) (string, error) {
 // previewUpload sends each file in the form to the API as a dry run, and describes the results.
 func previewUpload(v *web.Visit) (*uploadPreview, error) {
 	preview := &uploadPreview{Files: postedFiles(v)}
-	definedIn := map[string]string{} // the file of each object version
+	definedIn := map[string]string{} // name of the file that defines each object version
 	var faulty []string
 	created, changed := 0, 0
 	for i := range preview.Files {
@@ -135,10 +135,13 @@ func previewUpload(v *web.Visit) (*uploadPreview, error) {
 		}
 		for _, o := range answer.DeviceProtocols {
 			if other := definedIn[pageurl.DeviceType(o.ObjectID, o.Version)]; other != "" {
-				answer.Faults = append(answer.Faults, noteRow{Object: strconv.Itoa(o.ObjectID), Text: other + " also defines version " + o.Version + "."})
+				answer.Faults = append(answer.Faults, noteRow{
+					Object: strconv.Itoa(o.ObjectID), Text: other + " also defines version " + o.Version + ".",
+				})
 			}
 		}
-		if f.describe(&answer); len(f.Faults) > 0 {
+		f.describe(&answer)
+		if len(f.Faults) > 0 {
 			faulty = append(faulty, f.Name)
 			continue
 		}
@@ -159,7 +162,7 @@ func previewUpload(v *web.Visit) (*uploadPreview, error) {
 }
 
 // describe fills in the faults, objects and heading of a file from the result of its dry run.
-func (f *filePreview) describe(answer *uploadAnswer) {
+func (f *filePreview) describe(answer *uploadResponse) {
 	f.Faults, f.Remarks = answer.Faults, answer.Remarks
 	if len(f.Faults) > 0 {
 		f.Sentence = words.Count(int64(len(f.Faults)), "error") + " in " + f.Name + ", so the file cannot be stored"
@@ -205,7 +208,9 @@ const maxShownChanges = 30
 func newObjectPreview(p *plannedObject) objectPreview {
 	o := objectPreview{
 		Name: p.Name, About: "Object " + strconv.Itoa(p.ObjectID) + ", version " + p.Version, Other: p.OtherObject,
-		Result: map[string]string{"CREATED": "New", "CHANGED": "Changes", "UNCHANGED": "Already known, unchanged"}[p.Result],
+		Result: map[string]string{
+			"CREATED": "New", "CHANGED": "Changes", "UNCHANGED": "Already known, unchanged",
+		}[p.Result],
 	}
 	for _, c := range p.Changes {
 		if len(o.Changes) == maxShownChanges {
@@ -246,10 +251,12 @@ func packFile(b []byte) string {
 	return base64.StdEncoding.EncodeToString(z.Bytes())
 }
 
-// unpackFile reverses packFile. It reads one byte more than a definition may have, so that the API
-// refuses a file that is too large.
+// unpackFile reverses packFile. It reads up to one byte more than the size limit of a definition, so that the
+// API rejects a file that is too large.
 func unpackFile(s string) ([]byte, error) {
-	unreadable := &web.Error{Status: http.StatusBadRequest, Message: "The uploaded data is corrupted. Choose the files again."}
+	unreadable := &web.Error{
+		Status: http.StatusBadRequest, Message: "The uploaded data is corrupted. Choose the files again.",
+	}
 	z, err := gzip.NewReader(base64.NewDecoder(base64.StdEncoding, strings.NewReader(s)))
 	if err != nil {
 		return nil, unreadable

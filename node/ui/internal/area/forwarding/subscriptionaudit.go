@@ -23,13 +23,13 @@ func AuditWording() auditlog.Wording {
 	}
 }
 
-// rewordSubscription improves the sentence of an entry about a subscription. The API records a
-// pause, a resume and a rewind as changes of one member.
+// rewordSubscription makes the text of an audit entry about a subscription more specific. For example, the
+// API records pausing, resuming and rewinding only as changes of one field.
 func rewordSubscription(r *auditlog.Record, verb string, line *auditlog.Line) {
 	switch verb {
 	case "created", "removed":
 		var target map[string]any
-		_ = json.Unmarshal([]byte(r.Value("target")), &target) // without it the sentence has no detail
+		_ = json.Unmarshal([]byte(r.Value("target")), &target) // on failure, the entry only lacks its detail
 		line.Detail = prose.ClipForSentence(describeTarget(target))
 		if n := r.Value("unsentChanges"); n != "" && n != "0" {
 			if r.Value("countIsIncomplete") != "" {
@@ -38,7 +38,7 @@ func rewordSubscription(r *auditlog.Record, verb string, line *auditlog.Line) {
 			line.Detail += " (unsent changes: " + n + ")"
 		}
 	case "tested":
-		line.Address = "" // a target can be tried under a name that is never saved
+		line.Address = "" // a target can be tested under a name that is never saved
 		line.Detail = prose.ClipForSentence(cmp.Or(r.Value("error"), r.Value("url")))
 	case "changed":
 		var members []string

@@ -16,7 +16,8 @@ import (
 	"dormouse/node/ui/internal/kit/web"
 )
 
-// storedFields returns the form as it is before the user types.
+// storedFields returns the initial values of the form: those of the stored subscription, or the defaults for
+// a new one.
 func (d *subscriptionDraft) storedFields() url.Values {
 	s := d.stored
 	if s == nil {
@@ -32,19 +33,21 @@ func (d *subscriptionDraft) storedFields() url.Values {
 	return fields
 }
 
-// fingerprintSubscription identifies all that the form would overwrite.
+// fingerprintSubscription returns a hash of all settings that the form would overwrite. It is used to detect
+// that someone else has changed the subscription since the form was opened.
 func fingerprintSubscription(s *client.Subscription) string {
-	text, _ := json.Marshal([]any{s.ID, s.Kinds, s.Filter, s.Target, s.RateLimit}) // cannot fail: it came as JSON
+	// Marshal cannot fail, because the values were decoded from JSON.
+	text, _ := json.Marshal([]any{s.ID, s.Kinds, s.Filter, s.Target, s.RateLimit})
 	sum := sha256.Sum256(text)
 	return hex.EncodeToString(sum[:8])
 }
 
-// fieldError is an error at a field, in the form that the API gives its own.
+// fieldError returns an error about a form field, in the format that the API uses for such errors.
 func fieldError(name string, reason any) error { return web.InvalidInput("%s: %v.", name, reason) }
 
-// target builds the target from the form. The API replaces a target as a whole, so this starts from
-// the stored one: options that the form lacks or the user has not touched stay to the byte. Empty
-// secrets are left out, and the API keeps the stored ones.
+// target builds the target from the form. The API replaces a target as a whole, so the result starts as a
+// copy of the stored target. Options that the form lacks, or that the user has not changed, are preserved
+// exactly. Empty secrets are omitted, which makes the API keep the stored secrets.
 func (d *subscriptionDraft) target() (map[string]any, error) {
 	target := map[string]any{"type": d.form.Type}
 	if d.stored != nil {
@@ -78,10 +81,12 @@ func (d *subscriptionDraft) body() (body map[string]any, err error) {
 	if d.stored == nil {
 		body["name"] = d.name()
 	}
-	if body["target"], err = d.target(); err != nil {
+	body["target"], err = d.target()
+	if err != nil {
 		return nil, err
 	}
-	if filter := forms.NormalizeText(d.typed.Get("filter")); filter != forms.NormalizeText(d.storedFields().Get("filter")) {
+	filter := forms.NormalizeText(d.typed.Get("filter"))
+	if filter != forms.NormalizeText(d.storedFields().Get("filter")) {
 		body["filter"] = filter
 	}
 	if d.isMail() {
@@ -93,7 +98,8 @@ func (d *subscriptionDraft) body() (body map[string]any, err error) {
 	}
 	if text := forms.NormalizeText(d.typed.Get("rateLimit")); text != d.storedFields().Get("rateLimit") {
 		field := subscriptionFields["rateLimit"]
-		if body["rateLimit"], err = parseField(&field, cmp.Or(text, "0")); err != nil {
+		body["rateLimit"], err = parseField(&field, cmp.Or(text, "0"))
+		if err != nil {
 			return nil, fieldError("rateLimit", err)
 		}
 	}
@@ -107,8 +113,8 @@ func (d *subscriptionDraft) name() string {
 	return strings.TrimSpace(d.typed.Get("name"))
 }
 
-// checkNewName refuses a name that cannot be part of a path, or that is in use. Under a name in use,
-// the API would try the target with the secrets of that subscription.
+// checkNewName rejects a name that cannot be part of a URL path, or that is already in use. If the name were
+// in use, the API would test the new target with the secrets of the existing subscription.
 func checkNewName(v *web.Visit, name string) error {
 	if strings.Trim(name, ".") == "" || strings.Contains(name, "/") {
 		return fieldError("name", "enter a valid name, such as plant-2")
@@ -122,9 +128,10 @@ func checkNewName(v *web.Visit, name string) error {
 	return nil
 }
 
-// postedDraft returns the posted form of a subscription with the body that would save it.
+// postedDraft returns the posted subscription form, and the request body that would save it.
 func postedDraft(v *web.Visit) (d *subscriptionDraft, body map[string]any, err error) {
-	if d, err = readSubscriptionDraft(v); err == nil && d.stored == nil {
+	d, err = readSubscriptionDraft(v)
+	if err == nil && d.stored == nil {
 		err = checkNewName(v, d.name())
 	}
 	if err == nil {
@@ -141,8 +148,8 @@ func trySubscription(v *web.Visit) (string, error) {
 	return "", testTarget(v, d.name(), body["target"].(map[string]any))
 }
 
-// saveSubscription adds or changes a subscription. If the node has made a secret, the answer to the
-// form shows it, because a redirect would put it into a URL.
+// saveSubscription adds or changes a subscription. If the node has generated a secret, the secret is shown
+// directly in the response to the form, because a redirect would have to put it into a URL.
 func saveSubscription(v *web.Visit) (string, error) {
 	d, body, err := postedDraft(v)
 	if err != nil {
@@ -159,14 +166,18 @@ func saveSubscription(v *web.Visit) (string, error) {
 	}
 	if d.stored != nil && d.typed.Get("seen") != fingerprintSubscription(d.stored) {
 		d.typed.Set("seen", fingerprintSubscription(d.stored))
-		return "", &web.Error{Status: http.StatusConflict, Message: "Nothing was saved, because someone has changed " + d.name() +
-			" since you opened this form. Reopen the form to see that change, or save again to overwrite it."}
+		return "", &web.Error{
+			Status: http.StatusConflict,
+			Message: "Nothing was saved, because someone has changed " + d.name() +
+				" since you opened this form. Reopen the form to see that change, or save again to overwrite it.",
+		}
 	}
 	var saved client.Subscription
 	if err := v.Do(method, path, body, &saved); err != nil {
 		return "", err
 	}
-	if v.Secret = forms.FieldText(saved.Target["secret"]); v.Secret != "" {
+	v.Secret = forms.FieldText(saved.Target["secret"])
+	if v.Secret != "" {
 		return "", web.ErrShowFormAgain
 	}
 	return next, nil

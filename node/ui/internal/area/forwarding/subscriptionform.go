@@ -14,7 +14,7 @@ import (
 	"dormouse/node/ui/internal/kit/web"
 )
 
-// subscriptionDraft is a subscription in its form: what is stored, and what the user has typed.
+// subscriptionDraft is a subscription that is being edited. It holds the stored version and the user's input.
 type subscriptionDraft struct {
 	form   targetForm
 	stored *client.Subscription // nil for a new one
@@ -33,8 +33,11 @@ func readSubscriptionDraft(v *web.Visit) (*subscriptionDraft, error) {
 		d.stored, d.form = &s, targetFormOf(&s)
 	} else {
 		var known bool
-		if d.form, known = findTargetForm(cmp.Or(v.URL.Query().Get("type"), "webhook")); !known {
-			return nil, &web.Error{Status: http.StatusNotFound, Message: "The target type “" + d.form.Type + "” does not exist."}
+		d.form, known = findTargetForm(cmp.Or(v.URL.Query().Get("type"), "webhook"))
+		if !known {
+			return nil, &web.Error{
+				Status: http.StatusNotFound, Message: "The target type “" + d.form.Type + "” does not exist.",
+			}
 		}
 	}
 	if len(d.typed) == 0 {
@@ -47,9 +50,9 @@ func readSubscriptionDraft(v *web.Visit) (*subscriptionDraft, error) {
 type subscriptionFormPage struct {
 	Heading, Button string
 	Back            web.Link
-	Types           []web.Tab // nil in a change
+	Types           []web.Tab // nil when an existing subscription is edited
 	Obstacle        string
-	Seen            string // identifies the definition that the form was filled with
+	Seen            string // fingerprint of the subscription when the form was opened
 	Main            []forms.FieldView
 	Kinds           *forms.FieldView // nil for mail, which is only for alarms
 	Filter          forms.FieldView
@@ -58,33 +61,41 @@ type subscriptionFormPage struct {
 	Unsigned        bool // the test was signed with a secret that the receiver cannot know
 }
 
-// madeSubscriptionPage shows a secret that the node has made, once.
-type madeSubscriptionPage struct{ Name, Address, Secret string }
+// generatedSecretPage shows a secret that the node has generated. The secret is shown only once.
+type generatedSecretPage struct{ Name, Address, Secret string }
 
 func showSubscriptionForm(v *web.Visit) (web.View, error) {
-	v.SetRefreshPause(web.MaxRefreshPause) // it has no live part
+	v.SetRefreshPause(web.MaxRefreshPause) // the page has no live updates
 	if !v.Can(access.TenantAdmin) {
 		return web.View{}, v.User.Must(access.TenantAdmin)
 	}
 	if v.Secret != "" {
 		name := cmp.Or(v.PathValue("name"), v.FormText("name"))
-		return web.View{Template: "subscription-made", Title: name, Section: "out", Data: madeSubscriptionPage{name, subscriptionAddress(name), v.Secret}}, nil
+		return web.View{
+			Template: "subscription-made",
+			Title:    name,
+			Section:  "out",
+			Data:     generatedSecretPage{name, subscriptionAddress(name), v.Secret},
+		}, nil
 	}
 	d, err := readSubscriptionDraft(v)
 	if err != nil {
 		return web.View{}, err
 	}
-	wrong, problem := d.locateError(v.FormError)
-	if wrong != "" {
-		v.FormError = &web.Error{Status: v.FormError.Status, Message: "Nothing was saved. Correct the field “" + d.form.field(wrong).Label + "”."}
+	invalidField, problem := d.locateError(v.FormError)
+	if invalidField != "" {
+		v.FormError = &web.Error{
+			Status:  v.FormError.Status,
+			Message: "Nothing was saved. Correct the field “" + d.form.field(invalidField).Label + "”.",
+		}
 	}
-	p := d.page(wrong, problem)
+	p := d.page(invalidField, problem)
 	p.Obstacle, p.Test = subscriptionObstacle(v), postedTest(v)
 	return web.View{Template: "subscription-form", Title: p.Heading, Section: "out", Data: p}, nil
 }
 
-// locateError returns the field that an error is about, and the reason as a sentence. The field is
-// "" if the form does not have it. Errors of the API begin with "member: " or "target.member: ".
+// locateError returns the form field that an error is about, and the reason as a sentence. The field is "" if
+// the form does not have it. The API's errors begin with "FIELD: " or "target.FIELD: ".
 func (d *subscriptionDraft) locateError(e *web.Error) (field, problem string) {
 	if e == nil {
 		return "", ""
@@ -110,14 +121,15 @@ func (d *subscriptionDraft) fieldNames() []string {
 
 func (d *subscriptionDraft) isMail() bool { return d.form.Type == "mail" }
 
-// page builds the form, with a problem at the field that is wrong.
-func (d *subscriptionDraft) page(wrong, problem string) subscriptionFormPage {
+// page builds the form. It shows the message problem next to the field named invalidField.
+func (d *subscriptionDraft) page(invalidField, problem string) subscriptionFormPage {
 	views := func(names string) (list []forms.FieldView) {
 		for name := range strings.FieldsSeq(names) {
 			if !slices.Contains(d.fieldNames(), name) {
 				continue
 			}
-			if list = append(list, d.fieldView(name)); name == wrong {
+			list = append(list, d.fieldView(name))
+			if name == invalidField {
 				list[len(list)-1].Problem = problem
 			}
 		}
@@ -132,19 +144,24 @@ func (d *subscriptionDraft) page(wrong, problem string) subscriptionFormPage {
 		{Name: "Commands from the broker", Fields: views(d.form.commands)},
 		{Name: "More options", Fields: views(d.form.more + " rateLimit")},
 	} {
-		fold.Open = slices.ContainsFunc(fold.Fields, func(f forms.FieldView) bool { return f.Value != "" || f.Problem != "" || d.hasSecret(f.Name) })
+		fold.Open = slices.ContainsFunc(fold.Fields, func(f forms.FieldView) bool {
+			return f.Value != "" || f.Problem != "" || d.hasSecret(f.Name)
+		})
 		if fold.Fields != nil {
 			p.Folds = append(p.Folds, fold)
 		}
 	}
 	if d.stored != nil {
-		p.Heading, p.Button, p.Back = "Change "+d.stored.Name, "Save", web.Link{Name: d.stored.Name, Address: subscriptionAddress(d.stored.Name)}
+		p.Heading, p.Button = "Change "+d.stored.Name, "Save"
+		p.Back = web.Link{Name: d.stored.Name, Address: subscriptionAddress(d.stored.Name)}
 		return p
 	}
 	p.Heading, p.Button, p.Back = d.form.Add, "Add", web.Link{Name: "Data forwarding", Address: web.Root + "out"}
 	p.Unsigned = d.form.Type == "webhook" && d.typed.Get("secret") == ""
 	for _, f := range targetForms {
-		p.Types = append(p.Types, web.Tab{Name: f.Name, Address: web.Root + "out/_new?type=" + f.Type, Here: f.Type == d.form.Type})
+		p.Types = append(p.Types, web.Tab{
+			Name: f.Name, Address: web.Root + "out/_new?type=" + f.Type, Here: f.Type == d.form.Type,
+		})
 	}
 	return p
 }
@@ -153,10 +170,11 @@ func (d *subscriptionDraft) hasSecret(name string) bool {
 	return d.stored != nil && slices.Contains(d.stored.Secrets, name)
 }
 
-// fieldView returns a field with what was typed. That includes a secret that is not saved yet, or
-// "Try it" would lose it. The API never returns a stored one.
+// fieldView returns a form field with the user's input. The input includes a secret that has not been saved
+// yet, because pressing "Try it" would otherwise lose that secret. The API never returns a stored secret.
 func (d *subscriptionDraft) fieldView(name string) forms.FieldView {
 	f := forms.FieldView{FieldSpec: d.form.field(name), Name: name, Value: d.typed.Get(name), Type: "text"}
+	isCurrent := func(o forms.InputOption) bool { return o.Value == f.Value }
 	switch {
 	case name == "kinds":
 		f.Options, f.Chosen = kindOptions, map[string]bool{}
@@ -169,8 +187,9 @@ func (d *subscriptionDraft) fieldView(name string) forms.FieldView {
 		f.Type = "checkbox"
 	case f.Kind == forms.NumberValue:
 		f.Type = "number"
-	case f.Options != nil && !slices.ContainsFunc(f.Options, func(o forms.InputOption) bool { return o.Value == f.Value }):
-		f.Options = append(slices.Clip(f.Options), forms.InputOption{Value: f.Value, Label: f.Value}) // the API takes more spellings
+	case f.Options != nil && !slices.ContainsFunc(f.Options, isCurrent):
+		// The API accepts more spellings than the form offers, so add the current value as an option.
+		f.Options = append(slices.Clip(f.Options), forms.InputOption{Value: f.Value, Label: f.Value})
 	}
 	if d.hasSecret(name) {
 		f.Placeholder, f.Hint = "", strings.TrimSpace("A value is stored. Leave this field empty to keep it. "+f.Hint)

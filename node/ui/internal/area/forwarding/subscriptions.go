@@ -18,11 +18,12 @@ import (
 
 const (
 	subscriptionsPath = "/service/lwm2m-agent/subscriptions"
-	// minLag is the age of a waiting change from which its subscription counts as behind.
+	// minLag is the age of an undelivered change at which its subscription counts as behind.
 	minLag = 2 * time.Second
-	// lateLag is the age from which it needs attention.
+	// lateLag is the age of an undelivered change at which its subscription needs attention.
 	lateLag = 5 * time.Minute
-	// statusRefreshPause paces the live pages of subscriptions, because a status asks every shard.
+	// statusRefreshPause is the pause between live updates of the subscription pages. It limits the load,
+	// because reading a subscription's status queries every shard.
 	statusRefreshPause = 2 * time.Second
 	// maxListedError is how many characters of an error the list shows.
 	maxListedError = 200
@@ -37,7 +38,7 @@ type subscriptionsPage struct {
 	Sentence    string
 	Obstacle    string // why no subscription can be added now
 	Rows        []subscriptionRow
-	Ready, More []targetForm // the empty page describes Ready, and only names More
+	Ready, More []targetForm // an empty list describes the types in Ready, and only names those in More
 }
 
 // subscriptionRow is a subscription with its status in words.
@@ -56,7 +57,8 @@ type subscriptionRow struct {
 
 func showSubscriptions(v *web.Visit) (web.View, error) {
 	v.SetRefreshPause(statusRefreshPause)
-	list, _, err := web.GetListPage[client.Subscription](v, subscriptionsPath, "subscriptions", url.Values{"pageSize": {"2000"}})
+	list, _, err := web.GetListPage[client.Subscription](v, subscriptionsPath, "subscriptions",
+		url.Values{"pageSize": {"2000"}})
 	if err != nil {
 		return web.View{}, err
 	}
@@ -85,9 +87,18 @@ var subscriptionStates = map[string]statelook.Look{
 func newSubscriptionRow(s *client.Subscription, clock words.Clock) subscriptionRow {
 	status := s.Status
 	row := subscriptionRow{
-		ID: s.ID, Name: s.Name, Address: subscriptionAddress(s.Name), Type: targetFormOf(s).Name, Where: describeTarget(s.Target),
-		Kinds: describeKinds(s.Kinds), Filter: s.Filter, Lag: describeLag(status), Late: lagOf(status) >= lateLag,
-		State: cmp.Or(subscriptionStates[status.State], statelook.Look{Icon: "s-unknown", Kind: "late", Word: status.State}),
+		ID:      s.ID,
+		Name:    s.Name,
+		Address: subscriptionAddress(s.Name),
+		Type:    targetFormOf(s).Name,
+		Where:   describeTarget(s.Target),
+		Kinds:   describeKinds(s.Kinds),
+		Filter:  s.Filter,
+		Lag:     describeLag(status),
+		Late:    lagOf(status) >= lateLag,
+		State: cmp.Or(subscriptionStates[status.State], statelook.Look{
+			Icon: "s-unknown", Kind: "late", Word: status.State,
+		}),
 	}
 	if n := int64(status.UnreachableShards); n > 0 {
 		row.Partial = words.Count(n, "shard") + " did not respond"
@@ -139,8 +150,8 @@ func describeLag(s *client.SubscriptionStatus) string {
 	}
 }
 
-// summarizeSubscriptions returns the heading of the list. It counts each subscription once, under
-// its gravest condition.
+// summarizeSubscriptions returns the heading of the list. It counts each subscription once, under its most
+// severe condition.
 func summarizeSubscriptions(list []client.Subscription) string {
 	if len(list) == 0 {
 		return "No data is forwarded yet"
@@ -167,5 +178,6 @@ func summarizeSubscriptions(list []client.Subscription) string {
 		}
 	}
 	total := int64(len(list))
-	return words.Count(total, "subscription") + ", " + cmp.Or(strings.Join(parts, ", "), prose.OneOrMany(total, "up to date", "all up to date"))
+	return words.Count(total, "subscription") + ", " +
+		cmp.Or(strings.Join(parts, ", "), prose.OneOrMany(total, "up to date", "all up to date"))
 }

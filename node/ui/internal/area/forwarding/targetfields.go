@@ -14,17 +14,18 @@ import (
 // targetForm describes the form for one type of target. It lists fields by their names in JSON.
 type targetForm struct {
 	Type, Name string
-	About      string // for the empty page
+	About      string // description that is shown while there are no subscriptions
 	Add        string // the heading of the form, and the button that leads to it
-	example    string // of the URL
+	example    string // an example URL
 	urlHint    string
-	topic      string // the default
+	topic      string // the default topic
 
-	main, tls, more string // tls and more are folded away
-	commands        string // likewise
+	main, tls, more string // space-separated field names; tls and more are collapsible sections
+	commands        string // field names of another collapsible section
 }
 
-// targetForms has the three targets first that the empty page describes.
+// targetForms has a form for each type of target. While the tenant has no subscriptions, the list page
+// describes the first three types and only names the others.
 var targetForms = []targetForm{
 	{
 		Type: "webhook", Name: "Webhook", Add: "Send to a webhook", example: "https://example.com/hook",
@@ -33,21 +34,40 @@ var targetForms = []targetForm{
 		main:    "url secret", tls: "ca certificate key", more: "headers format batch connections previousSecret",
 	},
 	{
-		Type: "mqtt", Name: "MQTT", Add: "Send to an MQTT broker", example: "mqtts://broker.example.com:8883",
-		About:   "Publishes to an MQTT 5 broker, with one topic for each device and kind of change.",
-		urlHint: "Use mqtts:// for TLS, or mqtt:// for an unencrypted connection.", topic: "dormouse/{tenant}/{kind}/{deviceId}",
-		main: "url user password topic", tls: "tls ca certificate key", more: "format", commands: "commands commandToken commandTopic",
+		Type:     "mqtt",
+		Name:     "MQTT",
+		Add:      "Send to an MQTT broker",
+		example:  "mqtts://broker.example.com:8883",
+		About:    "Publishes to an MQTT 5 broker, with one topic for each device and kind of change.",
+		urlHint:  "Use mqtts:// for TLS, or mqtt:// for an unencrypted connection.",
+		topic:    "dormouse/{tenant}/{kind}/{deviceId}",
+		main:     "url user password topic",
+		tls:      "tls ca certificate key",
+		more:     "format",
+		commands: "commands commandToken commandTopic",
 	},
 	{
-		Type: "postgresql", Name: "PostgreSQL", Add: "Send to PostgreSQL", example: "postgresql://db.example.com:5432/iot",
+		Type:    "postgresql",
+		Name:    "PostgreSQL",
+		Add:     "Send to PostgreSQL",
+		example: "postgresql://db.example.com:5432/iot",
 		About:   "Inserts a row for each message and each measured value, ready for SQL and Grafana.",
 		urlHint: "The URL must end with the database name.",
-		main:    "url user password", tls: "tls ca verify certificate key", more: "schema",
+		main:    "url user password",
+		tls:     "tls ca verify certificate key",
+		more:    "schema",
 	},
 	{
-		Type: "nats", Name: "NATS", Add: "Send to NATS JetStream", example: "nats://nats.example.com:4222",
-		urlHint: "Use tls:// for TLS, or nats:// for an unencrypted connection. A JetStream stream must cover the subjects.", topic: "dormouse.{tenant}.{kind}.{deviceId}",
-		main: "url user password topic", tls: "tls ca certificate key", more: "token credentials format",
+		Type:    "nats",
+		Name:    "NATS",
+		Add:     "Send to NATS JetStream",
+		example: "nats://nats.example.com:4222",
+		urlHint: "Use tls:// for TLS, or nats:// for an unencrypted connection. " +
+			"A JetStream stream must cover the subjects.",
+		topic: "dormouse.{tenant}.{kind}.{deviceId}",
+		main:  "url user password topic",
+		tls:   "tls ca certificate key",
+		more:  "token credentials format",
 	},
 	{
 		Type: "kafka", Name: "Kafka", Add: "Send to Kafka", example: "kafka://kafka.example.com:9092",
@@ -64,7 +84,8 @@ func findTargetForm(typeName string) (targetForm, bool) {
 	return targetForm{Type: typeName, Name: typeName}, false
 }
 
-// targetFormOf returns the form for a subscription. That of an unknown type has no fields.
+// targetFormOf returns the form for a subscription's type of target. The form for an unknown type has no
+// fields.
 func targetFormOf(s *client.Subscription) targetForm {
 	f, _ := findTargetForm(forms.FieldText(s.Target["type"]))
 	return f
@@ -75,10 +96,22 @@ func (f *targetForm) fieldNames() []string {
 }
 
 var subscriptionFields = map[string]forms.FieldSpec{
-	"name":      {Label: "Name", Hint: "Use letters, digits, dots, hyphens and underscores. The name cannot be changed later."},
-	"kinds":     {Label: "What to send"},
-	"filter":    {Label: "Filter", Lines: true, Placeholder: "endpoint eq 'meter-*'", Hint: "A condition on the message's data, endpoint, deviceId, kind or action. Leave empty to send all messages."},
-	"rateLimit": {Label: "Maximum messages per second", Kind: forms.NumberValue, Hint: "The limit applies to the whole cluster. Leave empty for no limit."},
+	"name": {
+		Label: "Name", Hint: "Use letters, digits, dots, hyphens and underscores. The name cannot be changed later.",
+	},
+	"kinds": {Label: "What to send"},
+	"filter": {
+		Label:       "Filter",
+		Lines:       true,
+		Placeholder: "endpoint eq 'meter-*'",
+		Hint: "A condition on the message's data, endpoint, deviceId, kind or action. " +
+			"Leave empty to send all messages.",
+	},
+	"rateLimit": {
+		Label: "Maximum messages per second",
+		Kind:  forms.NumberValue,
+		Hint:  "The limit applies to the whole cluster. Leave empty for no limit.",
+	},
 
 	"url":      {Label: "Address"},
 	"user":     {Label: "User"},
@@ -88,39 +121,102 @@ var subscriptionFields = map[string]forms.FieldSpec{
 		{Label: "CloudEvent, with ID, type and time"}, {Value: "data", Label: "Data only"},
 	}},
 
-	"secret":         {Label: "Signing secret", Secret: true, Hint: "To generate a new secret, run: echo whsec_$(openssl rand -base64 32)"},
-	"previousSecret": {Label: "Previous signing secret", Secret: true, Hint: "During secret rotation, requests are also signed with this secret. To stop that, save a new secret and leave this field empty."},
-	"headers":        {Label: "Headers", Lines: true, Kind: forms.HeadersValue, Secret: true, Placeholder: "Authorization: Bearer …", Hint: "One header per line. The headers are stored as secrets, and new headers replace all stored ones."},
-	"batch":          {Label: "Maximum messages per request", Kind: forms.NumberValue, Hint: "If set, each request contains an array of messages. If empty, each request contains a single message."},
-	"connections":    {Label: "Concurrent requests", Kind: forms.NumberValue, Hint: "The limit applies to each node. The default is 8."},
+	"secret": {
+		Label:  "Signing secret",
+		Secret: true,
+		Hint:   "To generate a new secret, run: echo whsec_$(openssl rand -base64 32)",
+	},
+	"previousSecret": {
+		Label:  "Previous signing secret",
+		Secret: true,
+		Hint: "During secret rotation, requests are also signed with this secret. To stop that, " +
+			"save a new secret and leave this field empty.",
+	},
+	"headers": {
+		Label:       "Headers",
+		Lines:       true,
+		Kind:        forms.HeadersValue,
+		Secret:      true,
+		Placeholder: "Authorization: Bearer …",
+		Hint:        "One header per line. The headers are stored as secrets, and new headers replace all stored ones.",
+	},
+	"batch": {
+		Label: "Maximum messages per request",
+		Kind:  forms.NumberValue,
+		Hint:  "If set, each request contains an array of messages. If empty, each request contains a single message.",
+	},
+	"connections": {
+		Label: "Concurrent requests",
+		Kind:  forms.NumberValue,
+		Hint:  "The limit applies to each node. The default is 8.",
+	},
 
-	"token":       {Label: "Token", Secret: true, Hint: "An alternative to user and password."},
-	"credentials": {Label: "Credentials", Lines: true, Secret: true, Hint: "The contents of a .creds file, as an alternative to user and password."},
-	"brokers":     {Label: "More brokers", Lines: true, Kind: forms.ListValue, Placeholder: "kafka-2.example.com:9092", Hint: "One broker per line. They are used if the first broker is down."},
+	"token": {Label: "Token", Secret: true, Hint: "An alternative to user and password."},
+	"credentials": {
+		Label:  "Credentials",
+		Lines:  true,
+		Secret: true,
+		Hint:   "The contents of a .creds file, as an alternative to user and password.",
+	},
+	"brokers": {
+		Label:       "More brokers",
+		Lines:       true,
+		Kind:        forms.ListValue,
+		Placeholder: "kafka-2.example.com:9092",
+		Hint:        "One broker per line. They are used if the first broker is down.",
+	},
 	"sasl": {Label: "Login", Options: []forms.InputOption{
-		{Label: "None"}, {Value: "plain", Label: "SASL PLAIN"}, {Value: "scram-sha-256", Label: "SCRAM-SHA-256"}, {Value: "scram-sha-512", Label: "SCRAM-SHA-512"},
+		{Label: "None"}, {Value: "plain", Label: "SASL PLAIN"}, {Value: "scram-sha-256", Label: "SCRAM-SHA-256"},
+		{Value: "scram-sha-512", Label: "SCRAM-SHA-512"},
 	}},
 	"compression": {Label: "Compression", Options: []forms.InputOption{
-		{Label: "None"}, {Value: "gzip", Label: "gzip"}, {Value: "snappy", Label: "Snappy"}, {Value: "lz4", Label: "LZ4"}, {Value: "zstd", Label: "Zstandard"},
+		{Label: "None"}, {Value: "gzip", Label: "gzip"}, {Value: "snappy", Label: "Snappy"},
+		{Value: "lz4", Label: "LZ4"}, {Value: "zstd", Label: "Zstandard"},
 	}},
-	"schema": {Label: "Schema", Hint: "The schema that contains the tables. If empty, the database user's search path is used."},
-	"to": {Label: "Recipients", Lines: true, Kind: forms.ListValue, Placeholder: "ops@example.com", Hint: "Up to 20 addresses, one per line, in domains that the server's operator allows. " +
-		"The first alarm is emailed immediately, and later alarms are sent as summaries."},
+	"schema": {
+		Label: "Schema",
+		Hint:  "The schema that contains the tables. If empty, the database user's search path is used.",
+	},
+	"to": {
+		Label:       "Recipients",
+		Lines:       true,
+		Kind:        forms.ListValue,
+		Placeholder: "ops@example.com",
+		Hint: "Up to 20 addresses, one per line, in domains that the server's operator allows. " +
+			"The first alarm is emailed immediately, and later alarms are sent as summaries.",
+	},
 
-	"commands":     {Label: "Take commands from the broker", Kind: forms.SwitchValue, Hint: "Anyone who can publish to the command topic can control the devices."},
-	"commandToken": {Label: "API token for commands", Secret: true, Hint: "Commands run with this token's permissions, which must include operation:create."},
-	"commandTopic": {Label: "Topic of commands", Placeholder: "dormouse/{tenant}/commands", Hint: "Each device's commands use a subtopic one level below this topic."},
+	"commands": {
+		Label: "Take commands from the broker",
+		Kind:  forms.SwitchValue,
+		Hint:  "Anyone who can publish to the command topic can control the devices.",
+	},
+	"commandToken": {
+		Label:  "API token for commands",
+		Secret: true,
+		Hint:   "Commands run with this token's permissions, which must include operation:create.",
+	},
+	"commandTopic": {
+		Label:       "Topic of commands",
+		Placeholder: "dormouse/{tenant}/commands",
+		Hint:        "Each device's commands use a subtopic one level below this topic.",
+	},
 
 	"tls": {Label: "Use TLS", Kind: forms.SwitchValue},
 	"ca":  {Label: "Own CA", Lines: true, Hint: "In PEM format. This CA is trusted instead of the system's CAs."},
-	"verify": {Label: "Check of the server's certificate", Hint: "Skip the host name check only if the CA is dedicated to this server, as with Cloud SQL.", Options: []forms.InputOption{
-		{Label: "CA and host name"}, {Value: "ca", Label: "CA only"},
-	}},
+	"verify": {
+		Label: "Check of the server's certificate",
+		Hint:  "Skip the host name check only if the CA is dedicated to this server, as with Cloud SQL.",
+		Options: []forms.InputOption{
+			{Label: "CA and host name"}, {Value: "ca", Label: "CA only"},
+		},
+	},
 	"certificate": {Label: "Client certificate", Lines: true, Hint: "In PEM format."},
 	"key":         {Label: "Key of the client certificate", Lines: true, Secret: true, Hint: "In PEM format."},
 }
 
-// field returns the description of a field, with the words of this type of target.
+// field returns the specification of a form field, with its label, hint and placeholder adapted to this type
+// of target.
 func (f *targetForm) field(name string) forms.FieldSpec {
 	field := subscriptionFields[name]
 	switch name {
@@ -149,13 +245,15 @@ var kindOptions = []forms.InputOption{
 	{Value: "checkins", Label: "Check-ins", Hint: "Every registration Update from a device"},
 }
 
-// parseField returns the JSON value for a text that is not empty. Its error repeats no secret.
+// parseField converts the non-empty text of a form field into its JSON value. Its errors never contain a
+// secret.
 func parseField(f *forms.FieldSpec, text string) (any, error) {
 	switch f.Kind {
 	case forms.NumberValue:
 		n, err := strconv.ParseUint(strings.Join(strings.Fields(text), ""), 10, 31)
 		if err != nil {
-			return nil, fmt.Errorf("“%s” is not valid: it must be a whole number of at most two billion", prose.Clip(text, 40))
+			return nil, fmt.Errorf(
+				"“%s” is not valid: it must be a whole number of at most two billion", prose.Clip(text, 40))
 		}
 		return n, nil
 	case forms.SwitchValue:

@@ -17,7 +17,7 @@ type manualPage struct {
 	IsIndex  bool
 }
 
-// manualSearch is what a search of the manual has found.
+// manualSearch holds the results of a search of the manual.
 type manualSearch struct {
 	Typed string
 	Hits  []manual.Hit
@@ -33,9 +33,20 @@ func showManual(v *web.Visit) (web.View, error) {
 	v.SetRefreshPause(web.MaxRefreshPause)
 	if typed := strings.TrimSpace(v.URL.Query().Get("q")); typed != "" {
 		hits := manual.Search(typed)
-		return web.View{Template: "manual-hits", Title: "Manual search results", Section: "help", Data: manualSearch{typed, hits, len(hits) == manual.MaxHits}}, nil
+		return web.View{
+			Template: "manual-hits",
+			Title:    "Manual search results",
+			Section:  "help",
+			Data:     manualSearch{typed, hits, len(hits) == manual.MaxHits},
+		}, nil
 	}
 	title, body, _ := strings.Cut(found.HTML, "</h1>")
-	p := manualPage{Title: template.HTML(title + "</h1>"), Body: template.HTML(body), Headings: found.Headings, IsIndex: name == manual.Index} // goldmark has escaped it
+	// The HTML is safe, because goldmark has escaped the text.
+	p := manualPage{
+		Title:    template.HTML(title + "</h1>"),
+		Body:     template.HTML(body),
+		Headings: found.Headings,
+		IsIndex:  name == manual.Index,
+	}
 	return web.View{Template: "manual", Title: found.Title, Section: "help", Data: p}, nil
 }

@@ -12,7 +12,7 @@ import (
 	"dormouse/node/ui/internal/kit/web"
 )
 
-// openAPIPath is where the API has its OpenAPI document.
+// openAPIPath is the path at which the API serves its OpenAPI document.
 const openAPIPath = "/service/lwm2m-agent/openapi.json"
 
 // openAPIDocument is the part of the OpenAPI document that the page shows.
@@ -69,18 +69,18 @@ type openAPITag struct {
 // operationDoc is an operation as the page shows it.
 type operationDoc struct {
 	ID, Method, Path, Summary, Needs string
-	Parameters                       []memberDoc
+	Parameters                       []fieldDoc
 	Bodies, Answers                  []bodyDoc
 }
 
-// bodyDoc is one media type of a request or of an answer.
+// bodyDoc describes one media type of a request or response body.
 type bodyDoc struct {
 	Status, Description, Media, Example string
 	Type                                []typeWord
-	Members                             []memberDoc // of a schema without a name
+	Members                             []fieldDoc // the fields, if the schema is unnamed
 }
 
-// showOpenAPI renders the OpenAPI document. Each tag has its own page, which keeps pages light.
+// showOpenAPI renders the OpenAPI document. Each tag has its own page, which keeps the pages small.
 func showOpenAPI(v *web.Visit) (web.View, error) {
 	var d openAPIDocument
 	if err := v.Get(openAPIPath, nil, &d); err != nil {
@@ -109,10 +109,12 @@ func showOpenAPI(v *web.Visit) (web.View, error) {
 		p.Tags = append(p.Tags, openAPITag{name, byTag[name]})
 	}
 	p.Schemas = schemas.describeUsed(d.Components.Schemas)
-	return web.View{Template: "openapi", Title: strings.TrimSuffix("API reference: "+p.Tag, ": "), Section: "help", Data: p}, nil
+	return web.View{
+		Template: "openapi", Title: strings.TrimSuffix("API reference: "+p.Tag, ": "), Section: "help", Data: p,
+	}, nil
 }
 
-// withDetails adds the permission, parameters, bodies and answers of an operation to doc.
+// withDetails adds the permission, parameters, request bodies and responses of an operation to doc.
 func (d *openAPIDocument) withDetails(doc operationDoc, o *openAPIOperation, schemas *schemaWriter) operationDoc {
 	doc.Needs = cmp.Or(o.Description, "Requires authentication.")
 	if o.Security != nil && len(*o.Security) == 0 {
@@ -122,7 +124,9 @@ func (d *openAPIDocument) withDetails(doc operationDoc, o *openAPIOperation, sch
 		if p.Ref != "" {
 			p = d.Components.Parameters[path.Base(p.Ref)]
 		}
-		doc.Parameters = append(doc.Parameters, memberDoc{Name: p.Name, In: p.In, Required: p.Required, Type: schemas.typeOf(p.Schema), Description: p.Description})
+		doc.Parameters = append(doc.Parameters, fieldDoc{
+			Name: p.Name, In: p.In, Required: p.Required, Type: schemas.typeOf(p.Schema), Description: p.Description,
+		})
 	}
 	doc.Bodies = describeBody(&o.RequestBody, "", schemas)
 	for _, status := range slices.Sorted(maps.Keys(o.Responses)) {
@@ -130,9 +134,9 @@ func (d *openAPIDocument) withDetails(doc operationDoc, o *openAPIOperation, sch
 		if answer.Ref != "" {
 			answer = d.Components.Responses[path.Base(answer.Ref)]
 		}
-		forms := describeBody(&answer, status, schemas) // also notes the schemas that it uses
+		forms := describeBody(&answer, status, schemas) // also records the schemas that the response uses
 		if status == "4XX" || status == "5XX" {
-			continue // the page says it once for all operations
+			continue // the page describes error responses once for all operations
 		}
 		if forms == nil {
 			forms = []bodyDoc{{Status: status, Description: answer.Description}}
@@ -148,7 +152,13 @@ func describeBody(b *openAPIBody, status string, schemas *schemaWriter) (list []
 		content := b.Content[media]
 		var example bytes.Buffer
 		_ = json.Indent(&example, content.Example, "", "  ") // without an example it stays empty
-		doc := bodyDoc{Status: status, Description: b.Description, Example: example.String(), Type: schemas.typeOf(content.Schema), Members: schemas.members("", content.Schema)}
+		doc := bodyDoc{
+			Status:      status,
+			Description: b.Description,
+			Example:     example.String(),
+			Type:        schemas.typeOf(content.Schema),
+			Members:     schemas.members("", content.Schema),
+		}
 		if media != "application/json" {
 			doc.Media = media
 		}

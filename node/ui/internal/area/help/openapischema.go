@@ -31,11 +31,11 @@ type jsonSchema struct {
 type schemaDoc struct {
 	Name, Description string
 	Type              []typeWord
-	Members           []memberDoc
+	Members           []fieldDoc
 }
 
-// memberDoc is a member of an object, or a parameter.
-type memberDoc struct {
+// fieldDoc describes a field of a JSON object, or a parameter.
+type fieldDoc struct {
 	Name, In, Description string
 	Required              bool
 	Type                  []typeWord
@@ -44,7 +44,7 @@ type memberDoc struct {
 // typeWord is a piece of the description of a type: text, or the name of a schema to link to.
 type typeWord struct{ Text, Schema string }
 
-// schemaWriter describes schemas, and notes the named ones that they refer to.
+// schemaWriter describes schemas, and records which named schemas they refer to.
 type schemaWriter struct{ used map[string]bool }
 
 // typeOf describes the type of a value, such as "array of Alarm" or "integer, at least 1".
@@ -81,7 +81,8 @@ func (w *schemaWriter) typeOf(s *jsonSchema) (list []typeWord) {
 	return list
 }
 
-// mapValues returns the schema of an object's members that may have any name, or nil.
+// mapValues returns the schema of an object's additional properties, which may have any name. It returns nil
+// if there is no such schema.
 func (s *jsonSchema) mapValues() (values *jsonSchema) {
 	if json.Unmarshal(s.AdditionalProperties, &values) != nil {
 		return nil
@@ -89,12 +90,16 @@ func (s *jsonSchema) mapValues() (values *jsonSchema) {
 	return values
 }
 
-// patternWords describes the regular expressions of the document.
+// patternWords holds plain-language descriptions of the regular expressions in the OpenAPI document.
 var patternWords = map[string]string{
-	`^[0-9]+$`: "digits only", `^[0-9]+[smhdwMqy]$`: "a number with a unit", `^[0-9]+\.[0-9]+$`: "two numbers separated by a dot",
+	`^[0-9]+$`:           "digits only",
+	`^[0-9]+[smhdwMqy]$`: "a number with a unit",
+	`^[0-9]+\.[0-9]+$`:   "two numbers separated by a dot",
 }
 
-// hexPattern matches the patterns of keys: of a number of bytes, or one that also takes other forms.
+// hexPattern recognises the two kinds of regular expression that the document uses for keys. The first
+// accepts hex with a minimum and maximum number of bytes, which hexPattern captures. The second also accepts
+// other encodings, such as PEM.
 var hexPattern = regexp.MustCompile(`^\^\(\[0-9A-Fa-f\]\{2\}\)(?:\{(\d+),(\d+)\}\$$|.*BEGIN$)`)
 
 func describePattern(pattern string) string {
@@ -117,8 +122,10 @@ func (s *jsonSchema) limits() string {
 	}
 	var b strings.Builder
 	for _, part := range [][2]string{
-		{"", s.Format}, {"one of ", strings.Join(values, " | ")}, {"always ", string(s.Const)}, {"", describePattern(s.Pattern)}, {"at least ", string(s.Minimum)},
-		{"at most ", string(s.Maximum)}, {"maximum length ", string(s.MaxLength)}, {"minimum items ", string(s.MinItems)},
+		{"", s.Format}, {"one of ", strings.Join(values, " | ")}, {"always ", string(s.Const)},
+		{"", describePattern(s.Pattern)}, {"at least ", string(s.Minimum)},
+		{"at most ", string(s.Maximum)}, {"maximum length ", string(s.MaxLength)},
+		{"minimum items ", string(s.MinItems)},
 		{"maximum items ", string(s.MaxItems)}, {"default ", string(s.Default)},
 	} {
 		if part[1] != "" {
@@ -128,9 +135,9 @@ func (s *jsonSchema) limits() string {
 	return b.String()
 }
 
-// members lists the members of an object, and below each its own, with names like "source.id". It
-// does not follow references.
-func (w *schemaWriter) members(prefix string, s *jsonSchema) (list []memberDoc) {
+// members lists the fields of an object. Each field is followed by its nested fields, which have names like
+// "source.id". It does not follow references.
+func (w *schemaWriter) members(prefix string, s *jsonSchema) (list []fieldDoc) {
 	if s == nil {
 		return nil
 	}
@@ -139,7 +146,12 @@ func (w *schemaWriter) members(prefix string, s *jsonSchema) (list []memberDoc) 
 		if member == nil {
 			continue
 		}
-		list = append(list, memberDoc{Name: full, Required: slices.Contains(s.Required, name), Type: w.typeOf(member), Description: member.Description})
+		list = append(list, fieldDoc{
+			Name:        full,
+			Required:    slices.Contains(s.Required, name),
+			Type:        w.typeOf(member),
+			Description: member.Description,
+		})
 		list = append(list, w.members(full, member)...)
 	}
 	list = append(list, w.members(prefix+"[]", s.Items)...)
@@ -150,7 +162,8 @@ func (w *schemaWriter) members(prefix string, s *jsonSchema) (list []memberDoc) 
 	return list
 }
 
-// describeUsed describes the named schemas that were used, and those that they use, by name.
+// describeUsed describes the named schemas that have been referred to, directly or through other schemas. The
+// result is sorted by name.
 func (w *schemaWriter) describeUsed(named map[string]*jsonSchema) (list []schemaDoc) {
 	described := map[string]bool{}
 	for len(described) < len(w.used) {

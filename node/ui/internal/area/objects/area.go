@@ -16,15 +16,20 @@ var templates embed.FS
 
 // Area returns the pages and menu items of this package.
 func Area() web.Area {
-	objects := web.Page{Show: devicepage.WithHeader("", showObjects), Actions: objectActions, MaxUpload: maxWriteFormBytes}
+	objects := web.Page{
+		Show: devicepage.WithHeader("", showObjects), Actions: objectActions, MaxUpload: maxWriteFormBytes,
+	}
 	return web.Area{
 		Templates: templates,
 		Pages: map[string]web.Page{
 			"devices/{id}":                       objects,
 			"devices/{id}/o/{object}":            objects,
 			"devices/{id}/o/{object}/{instance}": objects,
-			"devices/{id}/shell":                 {Show: showShell, Actions: web.MergeActions(operationview.Actions, map[string]web.FormAction{"enter": enterCommand})},
-			"devices/{id}/shell/complete":        {Send: sendCompletions},
+			"devices/{id}/shell": {
+				Show:    showShell,
+				Actions: web.MergeActions(operationview.Actions, map[string]web.FormAction{"enter": enterCommand}),
+			},
+			"devices/{id}/shell/complete": {Send: sendCompletions},
 		},
 		DeviceTabs: web.Menu{
 			{Order: 10, Name: "Objects", Needs: access.InventoryRead},

@@ -14,8 +14,14 @@ import (
 func compositeForm(o *instanceView) *objectForm {
 	f := &objectForm{
 		Do: "composite", Title: "Read or observe several resources in one request", Path: o.Path, Button: "Send",
-		Hint:   "The device must support the composite operations of LwM2M 1.1.",
-		Fields: []formInput{{Name: "verb", Label: "What to do", Options: []web.Link{{Name: "cread", Address: "Read"}, {Name: "cobserve", Address: "Observe"}}}},
+		Hint: "The device must support the composite operations of LwM2M 1.1.",
+		Fields: []formInput{
+			{
+				Name:    "verb",
+				Label:   "What to do",
+				Options: []web.Link{{Name: "cread", Address: "Read"}, {Name: "cobserve", Address: "Observe"}},
+			},
+		},
 	}
 	for _, row := range slices.Concat(o.Rows, o.More) {
 		if row.Read {
@@ -35,7 +41,7 @@ func sendComposite(v *web.Visit) (string, error) {
 // compositeView is a composite observation as the page shows it.
 type compositeView struct {
 	Paths       string
-	Unconfirmed string // why it cannot be called active, or ""
+	Unconfirmed string // why the observation may not be active, or ""
 }
 
 // compositeObservations returns each composite observation that covers a part of the

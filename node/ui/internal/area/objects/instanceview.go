@@ -26,7 +26,7 @@ type instanceView struct {
 	Says              web.Phrase // how old the values are
 	Outcome           *operationview.RowStatus
 	Observed          bool
-	Unconfirmed       string // why the observation of the instance cannot be called active, or ""
+	Unconfirmed       string // why the observation of the instance may not be active, or ""
 	Rows, More        []resourceView
 	Form              *objectForm // the open form that concerns the whole instance, or nil
 	Conditions        string
@@ -37,12 +37,12 @@ type instanceView struct {
 type resourceView struct {
 	ID, Name, Path, About string
 	Values                []objectmodel.ValueView
-	Outdated              bool         // a command may have changed the value since
+	Outdated              bool         // a command may have changed the value since it was reported
 	Age                   words.Moment // set if the value is older than the others
 	Outcome               *operationview.RowStatus
 	Read, Write, Run      bool
 	Observe, Observed     bool
-	Unconfirmed           string // why the observation cannot be called active, or ""
+	Unconfirmed           string // why the observation may not be active, or ""
 	Since                 words.Moment
 	Conditions            string
 	Says                  string                   // the notification attributes as text
@@ -67,9 +67,15 @@ type instanceData struct {
 // resource, it may lack that resource. Such a row goes to More, which the page folds away.
 func newInstanceView(f *instanceData) *instanceView {
 	o := &instanceView{
-		Name: objectmodel.ObjectName(f.object), Path: f.at.String(), About: f.object.Description, Number: f.object.ObjectID,
-		Instance: f.at.IsInstance(), Known: f.object.Name != "", Multiple: f.object.MultipleInstances,
-		Conditions: f.attributes[f.at.String()], Outcome: operationview.RowStatusAt(f.operations, f.at, f.clock),
+		Name:       objectmodel.ObjectName(f.object),
+		Path:       f.at.String(),
+		About:      f.object.Description,
+		Number:     f.object.ObjectID,
+		Instance:   f.at.IsInstance(),
+		Known:      f.object.Name != "",
+		Multiple:   f.object.MultipleInstances,
+		Conditions: f.attributes[f.at.String()],
+		Outcome:    operationview.RowStatusAt(f.operations, f.at, f.clock),
 	}
 	if !o.Instance {
 		return o
@@ -83,11 +89,14 @@ func newInstanceView(f *instanceData) *instanceView {
 		newest = timing.Max(newest, v.Time)
 	}
 	if !newest.IsZero() {
-		o.Says = web.Phrase{Before: "Last values reported by the device, ", At: f.clock.Moment(newest), As: web.AsTime, After: "."}
+		o.Says = web.Phrase{
+			Before: "Last values reported by the device, ", At: f.clock.Moment(newest), As: web.AsTime, After: ".",
+		}
 	}
 	for _, r := range f.resources() {
 		row := f.newRow(&r, newest)
-		nothingToShow := len(row.Values) == 0 && row.Outcome == nil && !row.Run && !row.Observed && row.AutoObserve == nil
+		nothingToShow := len(row.Values) == 0 && row.Outcome == nil && !row.Run && !row.Observed &&
+			row.AutoObserve == nil
 		if len(f.values) > 0 && nothingToShow {
 			o.More = append(o.More, row)
 		} else {
@@ -108,7 +117,12 @@ func (f *instanceData) resources() []objectmodel.ResourceDefinition {
 		}
 		id := int(p.Resource())
 		if !slices.ContainsFunc(list, func(r objectmodel.ResourceDefinition) bool { return r.ID == id }) {
-			list = append(list, objectmodel.ResourceDefinition{ID: id, Name: "Resource " + strconv.Itoa(id), Operations: "RW", MultipleInstances: p.IsResourceInstance()})
+			list = append(list, objectmodel.ResourceDefinition{
+				ID:                id,
+				Name:              "Resource " + strconv.Itoa(id),
+				Operations:        "RW",
+				MultipleInstances: p.IsResourceInstance(),
+			})
 		}
 	}
 	slices.SortFunc(list, func(a, b objectmodel.ResourceDefinition) int { return a.ID - b.ID })
@@ -127,8 +141,11 @@ func (f *instanceData) newRow(r *objectmodel.ResourceDefinition, newest time.Tim
 		Read: r.Allows("R"), Write: r.Allows("W"), Run: r.Allows("E"), Observe: r.Allows("R"),
 		Outcome: operationview.RowStatusAt(f.operations, path, f.clock), Conditions: f.attributes[path.String()],
 	}
-	row.Says, row.AutoObserve = describeAttributes(row.Conditions), objectmodel.AutoObserveStatus(f.autoObserved, path, f.clock)
-	autoObserveFailed := slices.ContainsFunc(f.autoObserved, func(a objectmodel.AutoObserved) bool { return a.Failed() && a.Path == row.Path })
+	row.Says = describeAttributes(row.Conditions)
+	row.AutoObserve = objectmodel.AutoObserveStatus(f.autoObserved, path, f.clock)
+	autoObserveFailed := slices.ContainsFunc(f.autoObserved, func(a objectmodel.AutoObserved) bool {
+		return a.Failed() && a.Path == row.Path
+	})
 	if o := f.observationOf(path); o != nil && !autoObserveFailed {
 		row.Observed, row.Since, row.Unconfirmed = true, f.clock.Moment(o.Since), f.whyUnconfirmed(o)
 	}
@@ -149,7 +166,7 @@ func (f *instanceData) newRow(r *objectmodel.ResourceDefinition, newest time.Tim
 	return row
 }
 
-// whyUnconfirmed says why an observation cannot be called active, or is "" if it can.
+// whyUnconfirmed returns the reason why an observation may not be active, or "" if there is no such reason.
 func (f *instanceData) whyUnconfirmed(o *client.Observation) string {
 	switch {
 	case !f.device.Registration.Registered:
@@ -166,7 +183,8 @@ func (f *instanceData) whyUnconfirmed(o *client.Observation) string {
 // one. Composite observations do not count.
 func (f *instanceData) observationOf(at lwm2m.Path) *client.Observation {
 	for i := range f.device.Registration.Observations {
-		if o := &f.device.Registration.Observations[i]; !o.Composite && len(o.Paths) == 1 && o.Paths[0] == at.String() && !o.Since.IsZero() {
+		o := &f.device.Registration.Observations[i]
+		if !o.Composite && len(o.Paths) == 1 && o.Paths[0] == at.String() && !o.Since.IsZero() {
 			return o
 		}
 	}
@@ -186,5 +204,9 @@ func describeAttributes(text string) string {
 }
 
 var attributePhrases = map[string]string{
-	"pmin": "at most every # s", "pmax": "at least every # s", "gt": "above #", "lt": "below #", "st": "on a change of #",
+	"pmin": "at most every # s",
+	"pmax": "at least every # s",
+	"gt":   "above #",
+	"lt":   "below #",
+	"st":   "on a change of #",
 }

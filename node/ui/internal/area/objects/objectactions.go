@@ -29,12 +29,17 @@ const maxWriteFormBytes = command.MaxFile + 1<<20
 
 // objectActions holds all actions of the objects page.
 var objectActions = web.MergeActions(devicepage.HeaderActions, operationview.Actions, map[string]web.FormAction{
-	"write": writeValue, "execute": executeResource, "when": setNotificationAttributes, "create": createInstance, "composite": sendComposite,
-	"record": recording.RecordOfDevice,
+	"write":     writeValue,
+	"execute":   executeResource,
+	"when":      setNotificationAttributes,
+	"create":    createInstance,
+	"composite": sendComposite,
+	"record":    recording.RecordOfDevice,
 })
 
 func executeResource(v *web.Visit) (string, error) {
-	return operationview.SubmitCommand(v, strings.TrimSpace("execute "+v.PostFormValue("path")+" "+v.PostFormValue("arguments")))
+	return operationview.SubmitCommand(v,
+		strings.TrimSpace("execute "+v.PostFormValue("path")+" "+v.PostFormValue("arguments")))
 }
 
 // writeValue queues a write of the typed value or the uploaded file. If the resource is readable,
@@ -63,9 +68,11 @@ func writeValue(v *web.Visit) (string, error) {
 	return operationview.SubmitCommand(v, line)
 }
 
-// keepTypedValue leads to the preview of having the device keep the typed value.
+// keepTypedValue redirects to the page that previews making the entered value part of the device's desired
+// state.
 func keepTypedValue(v *web.Visit, path lwm2m.Path) (string, error) {
-	if problem := desiredstate.WhyNotKept(path, v.Site.Definitions(v.User.Tenant)); problem != "" { // a secret must not get into a URL
+	// Check this before the redirect, because a secret must not end up in a URL.
+	if problem := desiredstate.WhyNotKept(path, v.Site.Definitions(v.User.Tenant)); problem != "" {
 		return "", web.InvalidInput("%s", problem)
 	}
 	params := url.Values{"device": {v.PathValue("id")}, "preview": {"yes"}}
@@ -161,7 +168,7 @@ func withSeconds(text string) string {
 }
 
 // localTime converts an RFC 3339 time to the user's zone, for a date field. It returns "" if the
-// text is no time.
+// text is not a valid time.
 func localTime(text string, c words.Clock) string {
 	at, err := time.Parse(time.RFC3339, text)
 	if err != nil {
@@ -170,7 +177,7 @@ func localTime(text string, c words.Clock) string {
 	return at.In(web.ZoneOf(c)).Format("2006-01-02T15:04:05")
 }
 
-// jsonValue converts a text to JSON. It is quoted if the data type is String, or if it is no valid
+// jsonValue converts a text to JSON. It is quoted if the data type is String, or if it is not valid
 // JSON.
 func jsonValue(kind, text string) json.RawMessage {
 	if kind != "String" && json.Valid([]byte(text)) {
@@ -236,7 +243,8 @@ func createInstance(v *web.Visit) (string, error) {
 		values["id"] = jsonValue("Integer", number)
 	}
 	var resources []objectmodel.ResourceDefinition
-	if i := slices.IndexFunc(found.Objects, func(o objectmodel.DeviceObject) bool { return o.ObjectID == object }); i >= 0 {
+	isChosen := func(o objectmodel.DeviceObject) bool { return o.ObjectID == object }
+	if i := slices.IndexFunc(found.Objects, isChosen); i >= 0 {
 		resources = found.Objects[i].Resources
 	}
 	for _, r := range resources {

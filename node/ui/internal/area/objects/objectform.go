@@ -30,7 +30,7 @@ type objectForm struct {
 	Button       string
 	Danger       bool
 	File         bool // the form accepts a file as the value
-	CanKeep      bool // the form also leads to the one that has the device keep the value
+	CanKeep      bool // the form also offers to make the value part of the desired state
 	Hint         string
 	Line         string // the command that the form would send; a script keeps it current
 	LineTemplate string // template of that command, with field names in braces
@@ -58,7 +58,8 @@ func (o *instanceView) openForm(v *web.Visit, object *objectmodel.DeviceObject, 
 					row.Form = writeForm(row, values, v.Clock)
 					row.Form.File = row.definition.Type == "Opaque" && v.Can(access.BinaryWrite)
 					path, err := lwm2m.ParsePath(row.Path)
-					row.Form.CanKeep = err == nil && desiredstate.FormAddress(v) != "" && desiredstate.WhyNotKept(path, v.Site.Definitions(v.User.Tenant)) == ""
+					row.Form.CanKeep = err == nil && desiredstate.FormAddress(v) != "" &&
+						desiredstate.WhyNotKept(path, v.Site.Definitions(v.User.Tenant)) == ""
 				}
 			case q.Get("run"):
 				if row.Run {
@@ -77,8 +78,12 @@ func (o *instanceView) openForm(v *web.Visit, object *objectmodel.DeviceObject, 
 		o.Form = createForm(object)
 	case q.Has("delete") && o.Instance:
 		o.Form = &objectForm{
-			Do: "run", Title: "Delete " + o.Name + " " + o.Path + " on the device? Its values will be lost.", Path: o.Path, Button: "Delete it",
-			Danger: true, Line: "delete " + o.Path,
+			Do:     "run",
+			Title:  "Delete " + o.Name + " " + o.Path + " on the device? Its values will be lost.",
+			Path:   o.Path,
+			Button: "Delete it",
+			Danger: true,
+			Line:   "delete " + o.Path,
 		}
 	case q.Get("when") == "all":
 		o.Form = notificationForm(o.Name, o.Path, o.Conditions, o.Observed)
@@ -86,8 +91,8 @@ func (o *instanceView) openForm(v *web.Visit, object *objectmodel.DeviceObject, 
 	o.Form.restoreInput(v)
 }
 
-// restoreInput sets the form's way back, and puts the user's input back if posting it failed. The
-// form may be nil.
+// restoreInput sets the URL to which the form returns, and restores the user's input if posting the form
+// failed. The form may be nil.
 func (f *objectForm) restoreInput(v *web.Visit) {
 	if f == nil {
 		return
@@ -129,7 +134,13 @@ func newValueInput(r *objectmodel.ResourceDefinition, name, label, value string,
 func writeForm(row *resourceView, values []objectmodel.LastValue, c words.Clock) *objectForm {
 	r := &row.definition
 	f := &objectForm{
-		Do: "write", Title: "Write " + row.Name, Path: row.Path, Type: r.Type, Reads: row.Read, Button: "Write", Hint: objectmodel.DescribeDataType(r),
+		Do:           "write",
+		Title:        "Write " + row.Name,
+		Path:         row.Path,
+		Type:         r.Type,
+		Reads:        row.Read,
+		Button:       "Write",
+		Hint:         objectmodel.DescribeDataType(r),
 		LineTemplate: "write " + row.Path + " {value}",
 	}
 	if r.Type == "Opaque" {
@@ -142,7 +153,8 @@ func writeForm(row *resourceView, values []objectmodel.LastValue, c words.Clock)
 		if isInstance {
 			n, _ := strconv.Atoi(instance)
 			highest = max(highest, n)
-			f.Fields = append(f.Fields, newValueInput(r, "value."+instance, row.Name+" "+instance, jsonvalue.ResourceText(v.Value), c))
+			f.Fields = append(f.Fields,
+				newValueInput(r, "value."+instance, row.Name+" "+instance, jsonvalue.ResourceText(v.Value), c))
 		} else if v.Path == row.Path {
 			current = jsonvalue.ResourceText(v.Value)
 		}
@@ -161,30 +173,42 @@ func writeForm(row *resourceView, values []objectmodel.LastValue, c words.Clock)
 func executeForm(row *resourceView) *objectForm {
 	warnings := hazard.Warnings("execute "+row.Path, hazard.Interrupts)
 	return &objectForm{
-		Do: "execute", Title: "Execute " + row.Name + "?", Path: row.Path, Button: "Execute", LineTemplate: "execute " + row.Path + " {arguments}",
-		Fields: []formInput{{Name: "arguments", Label: "Arguments (optional)", Kind: "text", Size: 24}},
-		Hint:   strings.Join(append(warnings, "Write arguments in the form 0='a',1. Most resources take no arguments."), " "), Danger: len(warnings) > 0,
+		Do:           "execute",
+		Title:        "Execute " + row.Name + "?",
+		Path:         row.Path,
+		Button:       "Execute",
+		LineTemplate: "execute " + row.Path + " {arguments}",
+		Fields:       []formInput{{Name: "arguments", Label: "Arguments (optional)", Kind: "text", Size: 24}},
+		Hint: strings.Join(
+			append(warnings, "Write arguments in the form 0='a',1. Most resources take no arguments."), " "),
+		Danger: len(warnings) > 0,
 	}
 }
 
 // notificationAttributes lists the notification attributes in the order of the form.
 var notificationAttributes = []struct{ name, label string }{
-	{"pmin", "At most every … s"}, {"pmax", "At least every … s"}, {"gt", "When above"}, {"lt", "When below"}, {"st", "On a change by"},
+	{"pmin", "At most every … s"}, {"pmax", "At least every … s"}, {"gt", "When above"}, {"lt", "When below"},
+	{"st", "On a change by"},
 }
 
 // notificationForm builds the form for the notification attributes of a path, filled in with the
 // current ones.
 func notificationForm(name, path, conditions string, observed bool) *objectForm {
 	f := &objectForm{
-		Do: "when", Title: "Conditions for notifications of " + name, Path: path, Button: "Observe with these conditions",
-		Hint: "Leave a field empty to omit that condition. The conditions apply to every observation of this path.",
+		Do:     "when",
+		Title:  "Conditions for notifications of " + name,
+		Path:   path,
+		Button: "Observe with these conditions",
+		Hint:   "Leave a field empty to omit that condition. The conditions apply to every observation of this path.",
 	}
 	if observed {
 		f.Button = "Change"
 	}
 	current, _ := url.ParseQuery(conditions) // the server wrote these attributes, so they parse
 	for _, c := range notificationAttributes {
-		f.Fields = append(f.Fields, formInput{Name: c.name, Label: c.label, Kind: "number", Step: "any", Value: current.Get(c.name), Size: 8})
+		f.Fields = append(f.Fields, formInput{
+			Name: c.name, Label: c.label, Kind: "number", Step: "any", Value: current.Get(c.name), Size: 8,
+		})
 	}
 	return f
 }
@@ -197,7 +221,9 @@ func createForm(object *objectmodel.DeviceObject) *objectForm {
 		Do: "create", Title: "Create an instance of " + objectmodel.ObjectName(object), Path: path, Button: "Create",
 		Hint: "The device chooses the instance ID and any values that you leave empty.",
 	}
-	f.Fields = append(f.Fields, formInput{Name: "id", Label: "Number", Kind: "number", Min: "0", Max: "65534", Step: "1", Size: 8})
+	f.Fields = append(f.Fields, formInput{
+		Name: "id", Label: "Number", Kind: "number", Min: "0", Max: "65534", Step: "1", Size: 8,
+	})
 	for _, r := range object.Resources {
 		if r.Allows("W") && !r.MultipleInstances && r.Type != "Opaque" {
 			field := newValueInput(&r, "r."+strconv.Itoa(r.ID), r.Name, "", words.Clock{})

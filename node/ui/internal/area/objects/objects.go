@@ -26,7 +26,7 @@ type objectsPage struct {
 	Operations []operationview.View
 	CanAsk     bool
 	CanRecord  bool       // the user may record the shown object
-	Recorded   bool       // it is observed by its type already
+	Recorded   bool       // the device type already observes the object automatically
 	CanSee     bool       // the user may see operations
 	Reload     string     // URL to reload, set when the device's objects or resources have changed
 	SendTime   web.Phrase // when a command that is queued now will be sent
@@ -35,7 +35,12 @@ type objectsPage struct {
 // showObjects shows the instance that the URL names, or a default one. If the device's objects
 // change while no form is open, the page reloads itself.
 func showObjects(v *web.Visit, top *devicepage.Header) (web.View, error) {
-	p := objectsPage{Top: top, CanAsk: v.Can(access.OperationCreate), CanSee: v.Can(access.OperationRead), SendTime: devicepage.DescribeSendTime(top.Status.Rhythm, top.Next, v.Clock)}
+	p := objectsPage{
+		Top:      top,
+		CanAsk:   v.Can(access.OperationCreate),
+		CanSee:   v.Can(access.OperationRead),
+		SendTime: devicepage.DescribeSendTime(top.Status.Rhythm, top.Next, v.Clock),
+	}
 	at, err := chosenInstance(v, top.Device)
 	if err != nil {
 		return web.View{}, err
@@ -46,30 +51,44 @@ func showObjects(v *web.Visit, top *devicepage.Header) (web.View, error) {
 	}
 	var operations []operationview.Operation
 	if p.CanSee {
-		if operations, err = operationview.LoadOfDevice(v, top.Device.ID, maxSidebarOperations); err != nil {
+		operations, err = operationview.LoadOfDevice(v, top.Device.ID, maxSidebarOperations)
+		if err != nil {
 			return web.View{}, err
 		}
 		for i := range sortOperations(operations) {
 			p.Operations = append(p.Operations, operationview.New(&operations[i], v.Clock))
 		}
 	}
-	p.Tree, p.Unobserved = objectTree(found.Objects, top.Device.ID, at), objectmodel.GroupObserveFailures(found.AutoObserved, top.Device.ID, v.Clock)
-	if here := slices.IndexFunc(found.Objects, func(o objectmodel.DeviceObject) bool { return o.ObjectID == int(at.Object()) }); here >= 0 && !at.IsRoot() {
+	p.Tree = objectTree(found.Objects, top.Device.ID, at)
+	p.Unobserved = objectmodel.GroupObserveFailures(found.AutoObserved, top.Device.ID, v.Clock)
+	isChosen := func(o objectmodel.DeviceObject) bool { return o.ObjectID == int(at.Object()) }
+	if here := slices.IndexFunc(found.Objects, isChosen); here >= 0 && !at.IsRoot() {
 		values, err := objectmodel.LoadValuesBelow(v, top.Device.ID, at)
 		if err != nil {
 			return web.View{}, err
 		}
 		p.Object = newInstanceView(&instanceData{
-			device: top.Device, object: &found.Objects[here], at: at, values: values, operations: operations, attributes: found.Attributes,
-			autoObserved: found.AutoObserved, clock: v.Clock,
+			device:       top.Device,
+			object:       &found.Objects[here],
+			at:           at,
+			values:       values,
+			operations:   operations,
+			attributes:   found.Attributes,
+			autoObserved: found.AutoObserved,
+			clock:        v.Clock,
 		})
-		p.Recorded = slices.ContainsFunc(found.AutoObserved, func(a objectmodel.AutoObserved) bool { return strings.HasPrefix(a.Path, at.Prefix(1).String()+"/") })
-		p.CanRecord = p.Object.Known && at.Object() > 2 && v.Can(access.ProtocolWrite) // objects 0 to 2 configure servers
+		p.Recorded = slices.ContainsFunc(found.AutoObserved, func(a objectmodel.AutoObserved) bool {
+			return strings.HasPrefix(a.Path, at.Prefix(1).String()+"/")
+		})
+		// Objects 0 to 2 configure servers, so they cannot be recorded.
+		p.CanRecord = p.Object.Known && at.Object() > 2 && v.Can(access.ProtocolWrite)
 		if p.CanAsk {
 			p.Object.openForm(v, &found.Objects[here], values)
 		}
 	} else if v.PathValue("object") != "" {
-		return web.View{}, &web.Error{Status: http.StatusNotFound, Message: "The device has no object " + at.String() + "."}
+		return web.View{}, &web.Error{
+			Status: http.StatusNotFound, Message: "The device has no object " + at.String() + ".",
+		}
 	}
 	rows := p.countRows()
 	rowsChanged := v.ValueAtLoad("rows", rows) != rows
@@ -117,7 +136,9 @@ func chosenInstance(v *web.Visit, d *devicepage.Device) (at lwm2m.Path, err erro
 	if object := v.PathValue("object"); object != "" {
 		at, err = lwm2m.ParsePath(strings.TrimSuffix("/"+object+"/"+v.PathValue("instance"), "/"))
 		if err != nil || at.IsRoot() {
-			return at, &web.Error{Status: http.StatusNotFound, Message: "The object ID and the instance ID in the URL must be numbers."}
+			return at, &web.Error{
+				Status: http.StatusNotFound, Message: "The object ID and the instance ID in the URL must be numbers.",
+			}
 		}
 		return at, nil
 	}
@@ -142,11 +163,18 @@ func objectTree(objects []objectmodel.DeviceObject, device string, at lwm2m.Path
 		name := objectmodel.ObjectName(&o)
 		object := lwm2m.NewPath(uint16(o.ObjectID))
 		if len(o.Instances) == 0 {
-			tree = append(tree, objectmodel.TreeItem{Name: name, Path: object.String(), Address: pageurl.Device(device, "o"+object.String()), Here: object == at})
+			tree = append(tree, objectmodel.TreeItem{
+				Name:    name,
+				Path:    object.String(),
+				Address: pageurl.Device(device, "o"+object.String()),
+				Here:    object == at,
+			})
 		}
 		for _, i := range o.Instances {
 			p := object.Child(uint16(i))
-			tree = append(tree, objectmodel.TreeItem{Name: name, Path: p.String(), Address: pageurl.Device(device, "o"+p.String()), Here: p == at})
+			tree = append(tree, objectmodel.TreeItem{
+				Name: name, Path: p.String(), Address: pageurl.Device(device, "o"+p.String()), Here: p == at,
+			})
 		}
 	}
 	return tree

@@ -30,7 +30,7 @@ type shellPage struct {
 	Results  []shellEntry // newest last
 	Typed    string       // the posted text, if it was not sent
 	Wrong    *shellError
-	Warning  string // about the hazardous commands of Typed
+	Warning  string // warning about the hazardous commands in Typed
 	Help     []shellHelp
 	SendTime web.Phrase
 	Seen     string // see devicepage.MarkSeen
@@ -53,7 +53,10 @@ type shellError struct {
 // help or the syntax error.
 func showShell(v *web.Visit) (web.View, error) {
 	if !v.Can(access.OperationCreate) {
-		return web.View{}, &web.Error{Status: http.StatusForbidden, Message: "You do not have permission to send commands to devices. This requires the operator role."}
+		return web.View{}, &web.Error{
+			Status:  http.StatusForbidden,
+			Message: "You do not have permission to send commands to devices. This requires the operator role.",
+		}
 	}
 	top, err := devicepage.LoadHeader(v, "shell")
 	if err != nil {
@@ -63,12 +66,18 @@ func showShell(v *web.Visit) (web.View, error) {
 	if err != nil {
 		return web.View{}, err
 	}
-	p := &shellPage{Top: top, CanAsk: true, SendTime: devicepage.DescribeSendTime(top.Status.Rhythm, top.Next, v.Clock), Seen: devicepage.MarkSeen(v, top.Device.ID, list)}
+	p := &shellPage{
+		Top:      top,
+		CanAsk:   true,
+		SendTime: devicepage.DescribeSendTime(top.Status.Rhythm, top.Next, v.Clock),
+		Seen:     devicepage.MarkSeen(v, top.Device.ID, list),
+	}
 	for _, o := range slices.Backward(list) {
 		p.Results = append(p.Results, newShellEntry(&o, operationview.New(&o, v.Clock)))
 	}
 	if typed := commandform.ShellText(v); typed != "" {
-		if p.Help = shellHelpFor(typed); p.Help == nil {
+		p.Help = shellHelpFor(typed)
+		if p.Help == nil {
 			p.Typed, p.Wrong, p.Warning = typed, findShellError(typed), commandform.HazardWarning(v, hazard.Interrupts)
 		} else if top.Gateway != nil && len(p.Help) > 1 {
 			p.Help = slices.DeleteFunc(p.Help, func(h shellHelp) bool { return devicepage.IsGatewayCommand(h.Name) })
@@ -90,10 +99,12 @@ func newShellEntry(o *operationview.Operation, opView operationview.View) shellE
 	return e
 }
 
-// enterCommand queues the posted text, unless it asks for help, has a syntax error or needs a warning first.
+// enterCommand queues the posted text, unless it asks for help, has a syntax error, or contains a hazardous
+// command about which the user must be warned first.
 func enterCommand(v *web.Visit) (string, error) {
 	text := commandform.ShellText(v)
-	if text == "" || shellHelpFor(text) != nil || findShellError(text) != nil || commandform.MustWarn(v, hazard.Interrupts) {
+	if text == "" || shellHelpFor(text) != nil || findShellError(text) != nil ||
+		commandform.MustWarn(v, hazard.Interrupts) {
 		return "", web.ErrShowFormAgain
 	}
 	return operationview.SubmitCommand(v, text)

@@ -91,7 +91,7 @@ func commandCompletions() (list []completion) {
 
 // serializationCompletions returns the content formats that the command "serialization" accepts.
 func serializationCompletions() (list []completion) {
-	usage := command.Usages()[command.Serialization-command.Read] // listed by verb, from Read on
+	usage := command.Usages()[command.Serialization-command.Read] // Usages is ordered by verb, starting at Read
 	for name := range strings.SplitSeq(usage.Arguments, "|") {
 		list = append(list, completion{Text: name})
 	}
@@ -107,7 +107,9 @@ func attributeCompletions() (list []completion) {
 
 // requiredOperation holds the operation (W or E) that a resource must allow for a command. All
 // other commands need R.
-var requiredOperation = map[string]string{"write": "W", "cwrite": "W", "writeb": "W", "execute": "E", "executelegacy": "E"}
+var requiredOperation = map[string]string{
+	"write": "W", "cwrite": "W", "writeb": "W", "execute": "E", "executelegacy": "E",
+}
 
 // pathCompletions returns the paths whose number or name begins with word: first instances, then the
 // resources that allow the command.

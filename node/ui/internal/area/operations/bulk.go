@@ -90,7 +90,8 @@ type bulkListPage struct {
 }
 
 func showBulkList(v *web.Visit) (web.View, error) {
-	list, pager, err := paging.Load[platform.BulkOperation](v, platform.BulkOperationsPath, url.Values{"revert": {"true"}, "withDeleted": {"true"}}, platform.BulkOperationsList)
+	list, pager, err := paging.Load[platform.BulkOperation](v, platform.BulkOperationsPath,
+		url.Values{"revert": {"true"}, "withDeleted": {"true"}}, platform.BulkOperationsList)
 	p := bulkListPage{Pager: pager}
 	for i := range list {
 		p.Rows = append(p.Rows, newBulkRow(v, &list[i]))
@@ -107,7 +108,7 @@ type bulkPage struct {
 	Devices       []bulkDeviceRow
 	Pager         paging.Pager
 	Cancel, Retry *forms.ChangeForm
-	RetryWarnings []string // about its hazardous commands
+	RetryWarnings []string // warnings about the hazardous commands that a retry would send
 }
 
 // text returns the commands of the bulk operation, or "" if it has none.
@@ -124,10 +125,20 @@ type bulkDeviceRow struct {
 	Says, Operation string
 }
 
-// bulkStates holds the look of the devices in a bulk operation that have no operation.
+// bulkStates holds the icon and label for each status of a device that has no operation in a bulk operation.
 var bulkStates = map[string]statelook.Look{
-	"PLANNED": {Icon: "s-never", Kind: "idle", Word: "Not started", Means: "The operation for this device has not been created yet"},
-	"SKIPPED": {Icon: "s-held", Kind: "idle", Word: "Skipped", Means: "The bulk operation was cancelled before it reached this device"},
+	"PLANNED": {
+		Icon:  "s-never",
+		Kind:  "idle",
+		Word:  "Not started",
+		Means: "The operation for this device has not been created yet",
+	},
+	"SKIPPED": {
+		Icon:  "s-held",
+		Kind:  "idle",
+		Word:  "Skipped",
+		Means: "The bulk operation was cancelled before it reached this device",
+	},
 	"REMOVED": {Icon: "s-left", Kind: "idle", Word: "Removed", Means: "The device or its operation was deleted"},
 }
 
@@ -144,10 +155,20 @@ func showBulk(v *web.Visit) (web.View, error) {
 	if b.Details.Campaign {
 		return web.View{Redirect: campaignview.Address(b.ID)}, nil
 	}
-	devices, pager, err := paging.Load[platform.BulkDevice](v, bulkPath(v)+"/devices", url.Values{"status": {status}}, "devices")
-	p := &bulkPage{bulkRow: newBulkRow(v, b), Source: deviceselection.DescribeSource(v, b), Tabs: bulkTabs(b, status), Pager: pager}
+	devices, pager, err := paging.Load[platform.BulkDevice](
+		v, bulkPath(v)+"/devices", url.Values{"status": {status}}, "devices")
+	p := &bulkPage{
+		bulkRow: newBulkRow(v, b),
+		Source:  deviceselection.DescribeSource(v, b),
+		Tabs:    bulkTabs(b, status),
+		Pager:   pager,
+	}
 	for _, d := range devices {
-		row := bulkDeviceRow{web.Link{Name: "Device " + d.ID}, bulkState(d.Status), cmp.Or(d.Failure, d.Waiting, strings.ReplaceAll(d.Result, "\n", " · "), bulkStates[d.Status].Means), d.Operation}
+		row := bulkDeviceRow{
+			web.Link{Name: "Device " + d.ID}, bulkState(d.Status),
+			cmp.Or(d.Failure, d.Waiting, strings.ReplaceAll(d.Result, "\n", " · "), bulkStates[d.Status].Means),
+			d.Operation,
+		}
 		if d.Name != "" {
 			row.Device = web.Link{Name: d.Name, Address: pageurl.Device(d.ID, "")}
 		}
@@ -163,9 +184,10 @@ func showBulk(v *web.Visit) (web.View, error) {
 	}
 	stoppedEarly := b.Details.Failure != "" && b.Details.Skipped > 0
 	if v.Can(access.OperationCreate) && (b.Progress.Failed > 0 || stoppedEarly) {
-		// The key makes repeated clicks retry the same failures only once.
 		p.RetryWarnings = hazard.Warnings(p.text(), hazard.Interrupts)
-		p.Retry = forms.NewChangeForm(v, "retry", "Try the failed ones again", "", forms.HiddenInput("once", fmt.Sprint("retry-", b.ID, "-", b.Progress.Failed)))
+		// The idempotency key "once" makes repeated clicks retry the same failures only once.
+		p.Retry = forms.NewChangeForm(v, "retry", "Try the failed ones again", "",
+			forms.HiddenInput("once", fmt.Sprint("retry-", b.ID, "-", b.Progress.Failed)))
 	}
 	return web.View{Template: "bulk", Title: p.Sentence, Section: "operations", Data: p}, err
 }
@@ -173,16 +195,29 @@ func showBulk(v *web.Visit) (web.View, error) {
 // bulkTabs returns a tab for each status that has devices, and for the chosen one.
 func bulkTabs(b *platform.BulkOperation, chosen string) []web.Tab {
 	p, d := &b.Progress, &b.Details
-	list := []web.Tab{{Name: "All", Address: pageurl.Bulk(b.ID), Count: words.Number(p.All + d.Skipped + d.Removed), Here: chosen == ""}}
+	list := []web.Tab{
+		{
+			Name:    "All",
+			Address: pageurl.Bulk(b.ID),
+			Count:   words.Number(p.All + d.Skipped + d.Removed),
+			Here:    chosen == "",
+		},
+	}
 	for _, s := range []struct {
 		status string
 		n      int64
 	}{
-		{"SUCCESSFUL", p.Successful}, {"FAILED", p.Failed}, {"EXECUTING", p.Executing}, {"PENDING", p.Pending - d.Planned},
+		{"SUCCESSFUL", p.Successful}, {"FAILED", p.Failed}, {"EXECUTING", p.Executing},
+		{"PENDING", p.Pending - d.Planned},
 		{"PLANNED", d.Planned}, {"SKIPPED", d.Skipped}, {"REMOVED", d.Removed},
 	} {
 		if s.n > 0 || s.status == chosen {
-			list = append(list, web.Tab{Name: bulkState(s.status).Word, Address: pageurl.Bulk(b.ID) + "?status=" + s.status, Count: words.Number(s.n), Here: s.status == chosen})
+			list = append(list, web.Tab{
+				Name:    bulkState(s.status).Word,
+				Address: pageurl.Bulk(b.ID) + "?status=" + s.status,
+				Count:   words.Number(s.n),
+				Here:    s.status == chosen,
+			})
 		}
 	}
 	return list
@@ -193,5 +228,10 @@ func cancelBulk(v *web.Visit) (forms.APIChange, error) {
 }
 
 func retryBulk(v *web.Visit) (forms.APIChange, error) {
-	return forms.APIChange{Method: http.MethodPost, Path: platform.BulkOperationsPath, Body: map[string]any{"failedParentId": v.PathValue("bulk")}, OnAnswer: createdBulkAddress}, nil
+	return forms.APIChange{
+		Method:   http.MethodPost,
+		Path:     platform.BulkOperationsPath,
+		Body:     map[string]any{"failedParentId": v.PathValue("bulk")},
+		OnAnswer: createdBulkAddress,
+	}, nil
 }

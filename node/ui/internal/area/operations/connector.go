@@ -48,12 +48,17 @@ func connectorID(v *web.Visit) (string, error) {
 // showConnector lists one page of the connector device's operations, and offers a form for
 // commands.
 func showConnector(v *web.Visit) (_ web.View, err error) {
-	p := &connectorPage{Sentence: "The connector device has no operations in progress", Tabs: v.SectionTabs(v.Site.Catalog.SettingsTabs)}
+	p := &connectorPage{
+		Sentence: "The connector device has no operations in progress",
+		Tabs:     v.SectionTabs(v.Site.Catalog.SettingsTabs),
+	}
 	p.Help = slices.Collect(slices.Chunk(commandform.CommandLines(connector.HelpText()), 2))
-	if p.ID, err = connectorID(v); err != nil {
+	p.ID, err = connectorID(v)
+	if err != nil {
 		return web.View{}, err
 	}
-	list, pager, err := paging.Load[operationview.Operation](v, platform.OperationsPath, url.Values{"deviceId": {p.ID}, "revert": {"true"}}, platform.Operations)
+	list, pager, err := paging.Load[operationview.Operation](v, platform.OperationsPath,
+		url.Values{"deviceId": {p.ID}, "revert": {"true"}}, platform.Operations)
 	p.Pager = pager
 	if pager.First != "" {
 		p.Sentence = "Older operations of the connector device"
@@ -65,7 +70,9 @@ func showConnector(v *web.Visit) (_ web.View, err error) {
 		}
 	}
 	if v.Can(access.OperationCreate | access.DeviceAdmin) {
-		p.Run = forms.NewChangeForm(v, "run", "Run", "main", forms.IdempotencyInput(), forms.Input{Name: "text", Label: "Commands, one per line", Type: "textarea", Required: true})
+		p.Run = forms.NewChangeForm(v, "run", "Run", "main", forms.IdempotencyInput(), forms.Input{
+			Name: "text", Label: "Commands, one per line", Type: "textarea", Required: true,
+		})
 	}
 	return web.View{Template: "connector", Title: "Connector device", Section: "settings", Data: p}, err
 }
@@ -74,10 +81,14 @@ func showConnector(v *web.Visit) (_ web.View, err error) {
 // page.
 func newConnectorRow(v *web.Visit, o *operationview.Operation) connectorRow {
 	r := connectorRow{
-		State: statelook.Operations[o.Status], Text: prose.ClipForSentence(o.Command.Text), Address: web.Root + "operations/" + o.ID, Made: v.Clock.Moment(o.Created),
-		Says: prose.Clip(cmp.Or(o.FailureReason, o.Command.Result), 300), Who: v.ShortActor(o.Creator),
+		State:   statelook.Operations[o.Status],
+		Text:    prose.ClipForSentence(o.Command.Text),
+		Address: web.Root + "operations/" + o.ID,
+		Made:    v.Clock.Moment(o.Created),
+		Says:    prose.Clip(cmp.Or(o.FailureReason, o.Command.Result), 300),
+		Who:     v.ShortActor(o.Creator),
 	}
-	if _, err := connector.Parse(o.Command.Text); err != nil { // an operation that is no command imports a file
+	if _, err := connector.Parse(o.Command.Text); err != nil { // if the text is not a command, it is a file import
 		r.Address = web.Root + web.ImportPrefix + o.ID
 	}
 	if o.Status == "EXECUTING" {
@@ -91,12 +102,20 @@ func newConnectorRow(v *web.Visit, o *operationview.Operation) connectorRow {
 
 func runConnectorCommand(v *web.Visit) (forms.APIChange, error) {
 	id, err := connectorID(v)
-	return forms.APIChange{Method: http.MethodPost, Path: platform.OperationsPath, Next: v.URL.Path, Body: map[string]any{
-		"deviceId": id, "c8y_Command": map[string]string{"text": strings.Join(commandform.CommandLines(v.FormText("text")), "\n")},
-	}}, err
+	return forms.APIChange{
+		Method: http.MethodPost,
+		Path:   platform.OperationsPath,
+		Next:   v.URL.Path,
+		Body: map[string]any{
+			"deviceId":    id,
+			"c8y_Command": map[string]string{"text": strings.Join(commandform.CommandLines(v.FormText("text")), "\n")},
+		},
+	}, err
 }
 
 func cancelConnectorOperation(v *web.Visit) (forms.APIChange, error) {
 	path := platform.OperationsPath + "/" + url.PathEscape(v.FormText("operation"))
-	return forms.APIChange{Method: http.MethodPut, Path: path, Body: map[string]any{"status": "FAILED"}, Next: v.URL.Path}, nil
+	return forms.APIChange{
+		Method: http.MethodPut, Path: path, Body: map[string]any{"status": "FAILED"}, Next: v.URL.Path,
+	}, nil
 }

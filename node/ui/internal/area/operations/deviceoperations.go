@@ -64,13 +64,15 @@ func showDeviceOperations(v *web.Visit, top *devicepage.Header) (web.View, error
 		p.History = append(p.History, opView)
 	}
 	p.Seen = devicepage.MarkSeen(v, id, history)
-	return web.View{Template: "device-operations", Title: "Operations, " + top.Device.Name, Section: "devices", Data: p}, nil
+	return web.View{
+		Template: "device-operations", Title: "Operations, " + top.Device.Name, Section: "devices", Data: p,
+	}, nil
 }
 
 // operationPage shows an operation line by line.
 type operationPage struct {
 	operationview.View
-	Device web.Link // has no address if the device is no LwM2M device
+	Device web.Link // has no address unless the device is an LwM2M device
 	Ended  words.Moment
 	Took   string // time from the creation to the end
 	CanAsk bool
@@ -83,7 +85,11 @@ func showOperation(v *web.Visit) (web.View, error) {
 	if err != nil {
 		return web.View{}, err
 	}
-	p := &operationPage{View: operationview.New(o, v.Clock), Device: web.Link{Name: o.DeviceName}, CanAsk: v.Can(access.OperationCreate)}
+	p := &operationPage{
+		View:   operationview.New(o, v.Clock),
+		Device: web.Link{Name: o.DeviceName},
+		CanAsk: v.Can(access.OperationCreate),
+	}
 	if d, err := devicepage.LoadDevice(v, o.DeviceID); err == nil {
 		p.Device = web.Link{Name: d.Name, Address: pageurl.Device(d.ID, "")}
 	}
@@ -96,7 +102,9 @@ func showOperation(v *web.Visit) (web.View, error) {
 	if len(p.Lines) == 0 && o.Command.Result != "" { // a command of an agent or a connector
 		p.Lines = []operationview.LineView{{Text: p.Text, Result: o.Command.Result}}
 	}
-	return web.View{Template: "one-operation", Title: p.State.Word + ": operation " + o.ID, Section: "operations", Data: p}, nil
+	return web.View{
+		Template: "one-operation", Title: p.State.Word + ": operation " + o.ID, Section: "operations", Data: p,
+	}, nil
 }
 
 // repeatOperation queues the commands of an operation again, and redirects to the new operation.

@@ -23,13 +23,49 @@ import (
 )
 
 var waitReasons = []fleetsummary.WaitReason{
-	{States: "asleep", Tab: "Asleep", Title: "for sleeping devices", Text: "These operations are sent at the device's next check-in, unless a campaign holds them back."},
-	{States: fleetsummary.ListeningStates, Tab: "Under way", Title: "under way", Text: "The device is reachable. These operations await a response, are queued behind others, or are held back by a campaign."},
-	{States: "late", Tab: "Late", Title: "for late devices", Text: "The device missed its check-in. These operations are sent when it next checks in."},
-	{States: "lost", Tab: "Lost", Title: "for lost devices", Text: "These operations wait until the device registers again, however long that takes."},
-	{States: "neverSeen", Tab: "Never seen", Title: "for devices that have never connected", Text: "These operations are sent after the device registers for the first time."},
-	{States: "signedOff", Tab: "Signed off", Title: "for devices that have deregistered", Text: "These operations wait until the device registers again."},
-	{States: "suspended", Tab: "Suspended", Title: "for suspended devices", Text: "These operations wait until an administrator resumes the device."},
+	{
+		States: "asleep",
+		Tab:    "Asleep",
+		Title:  "for sleeping devices",
+		Text:   "These operations are sent at the device's next check-in, unless a campaign holds them back.",
+	},
+	{
+		States: fleetsummary.ListeningStates,
+		Tab:    "Under way",
+		Title:  "under way",
+		Text: "The device is reachable. These operations await a response, are queued behind others, " +
+			"or are held back by a campaign.",
+	},
+	{
+		States: "late",
+		Tab:    "Late",
+		Title:  "for late devices",
+		Text:   "The device missed its check-in. These operations are sent when it next checks in.",
+	},
+	{
+		States: "lost",
+		Tab:    "Lost",
+		Title:  "for lost devices",
+		Text:   "These operations wait until the device registers again, however long that takes.",
+	},
+	{
+		States: "neverSeen",
+		Tab:    "Never seen",
+		Title:  "for devices that have never connected",
+		Text:   "These operations are sent after the device registers for the first time.",
+	},
+	{
+		States: "signedOff",
+		Tab:    "Signed off",
+		Title:  "for devices that have deregistered",
+		Text:   "These operations wait until the device registers again.",
+	},
+	{
+		States: "suspended",
+		Tab:    "Suspended",
+		Title:  "for suspended devices",
+		Text:   "These operations wait until an administrator resumes the device.",
+	},
 }
 
 func waitReasonOf(states string) (fleetsummary.WaitReason, error) {
@@ -38,7 +74,11 @@ func waitReasonOf(states string) (fleetsummary.WaitReason, error) {
 			return r, nil
 		}
 	}
-	return fleetsummary.WaitReason{}, &web.Error{Status: http.StatusBadRequest, Message: "The URL parameter show=" + states + " is not valid. It must be a device state by which waiting operations are listed, such as asleep or late."}
+	return fleetsummary.WaitReason{}, &web.Error{
+		Status: http.StatusBadRequest,
+		Message: "The URL parameter show=" + states +
+			" is not valid. It must be a device state by which waiting operations are listed, such as asleep or late.",
+	}
 }
 
 // fleetOperationsPage lists the operations of all devices.
@@ -62,7 +102,7 @@ type fleetOperationRow struct {
 	Behind int64 // number of the device's further operations that are not listed
 }
 
-// operationCounts reads the overview. It returns a status 403 error if the user may not see its
+// operationCounts reads the fleet overview. It returns an error with status 403 if the user may not see the
 // operation counts.
 func operationCounts(v *web.Visit) (backend.Overview, error) {
 	o, err := fleetsummary.Load(v)
@@ -87,14 +127,17 @@ func showFleetOperations(v *web.Visit) (web.View, error) {
 		return web.View{}, err
 	}
 	p.StarvedAfter = words.Duration(time.Duration(p.Sweep.StarvedAfter) * time.Second)
-	p.SweepRequest = forms.CurlCommand(v, http.MethodPut, backend.SweepPath, map[string]any{"enabled": !p.Sweep.Enabled})
+	p.SweepRequest = forms.CurlCommand(v, http.MethodPut, backend.SweepPath,
+		map[string]any{"enabled": !p.Sweep.Enabled})
 	switch live := web.StreamOf(v.Request) != nil; {
 	case show == "":
 		err = p.listNewest(v, url.Values{})
 	case show != "failed":
 		err = p.listWaiting(v, show)
 	case !live: // failed operations do not change, so a stream skips them
-		err = p.listNewest(v, url.Values{"status": {"FAILED"}, "dateFrom": {v.Clock.Now.Add(-24 * time.Hour).Format(time.RFC3339)}})
+		err = p.listNewest(v, url.Values{
+			"status": {"FAILED"}, "dateFrom": {v.Clock.Now.Add(-24 * time.Hour).Format(time.RFC3339)},
+		})
 	}
 	p.followShownRows(v)
 	return web.View{Template: "fleet-operations", Title: p.Sentence, Section: "operations", Data: p}, err
@@ -108,14 +151,16 @@ func newFleetOperationsPage(o *backend.Overview, show string, c words.Clock) *fl
 	case o.Counting > 0:
 		p.Sentence = "The operations are being counted"
 	case waiting > 0:
-		p.Sentence = words.Count(waiting, "operation") + prose.OneOrMany(waiting, " is waiting for its device", " are waiting for their devices")
+		p.Sentence = words.Count(waiting, "operation") +
+			prose.OneOrMany(waiting, " is waiting for its device", " are waiting for their devices")
 	case underWay > 0:
 		p.Sentence = words.Count(underWay, "operation") + " under way"
 	default:
 		p.Sentence = "No operations are waiting"
 	}
 	if by := o.Operations.HalfOutBy; !by.IsZero() {
-		p.Detail = prose.OneOrMany(o.Operations.Open["asleep"], "The operation for a sleeping device", "Half of the operations for sleeping devices") +
+		p.Detail = prose.OneOrMany(o.Operations.Open["asleep"], "The operation for a sleeping device",
+			"Half of the operations for sleeping devices") +
 			" should be sent by about " + c.At(by) + "."
 	}
 	p.Tabs = []web.Tab{{Name: "Newest", Address: fleetsummary.OperationsAddress(""), Here: show == ""}}
@@ -131,12 +176,16 @@ func newFleetOperationsPage(o *backend.Overview, show string, c words.Clock) *fl
 			})
 		}
 	}
-	p.Tabs = append(p.Tabs, web.Tab{Name: "Failed, last 24 h", Address: fleetsummary.OperationsAddress("failed"), Here: show == "failed"})
+	p.Tabs = append(p.Tabs, web.Tab{
+		Name: "Failed, last 24 h", Address: fleetsummary.OperationsAddress("failed"), Here: show == "failed",
+	})
 	return p
 }
 
 func (p *fleetOperationsPage) addRow(v *web.Visit, o *operationview.Operation) {
-	row := fleetOperationRow{View: operationview.New(o, v.Clock), Device: devicesearch.SourceLink(v, o.DeviceID, o.DeviceName, "operations")}
+	row := fleetOperationRow{
+		View: operationview.New(o, v.Clock), Device: devicesearch.SourceLink(v, o.DeviceID, o.DeviceName, "operations"),
+	}
 	row.RetryCommand = "" // only the operation's own page offers to repeat it
 	p.Rows = append(p.Rows, row)
 }
@@ -215,7 +264,9 @@ func (p *fleetOperationsPage) followShownRows(v *web.Visit) {
 }
 
 func setSweep(v *web.Visit) (string, error) {
-	return "", v.Do(http.MethodPut, backend.SweepPath, map[string]bool{"enabled": v.PostFormValue("enabled") == "true"}, nil)
+	return "", v.Do(http.MethodPut, backend.SweepPath, map[string]bool{
+		"enabled": v.PostFormValue("enabled") == "true",
+	}, nil)
 }
 
 // waitReasonToCancel returns the group of operations that the URL names. The default is that of
@@ -236,15 +287,20 @@ func confirmCancelAll(v *web.Visit) (web.View, error) {
 	}
 	n := reason.Count(o.Operations)
 	return forms.ConfirmationView(v, access.OperationCreate, "operations", forms.Confirmation{
-		Question: "Cancel " + words.Count(n, "operation") + " " + reason.Title + "?", Button: "Cancel " + words.Number(n), Count: n,
-		Effect:   "The cancelled operations are marked as failed, and are not sent when their device connects. This cannot be undone.",
-		Obstacle: strings.Join(devicesearch.DescribeGaps(o.Gaps), " "), Back: web.Link{Name: "Operations", Address: fleetsummary.OperationsAddress(reason.States)},
-		Command: forms.CurlCommand(v, http.MethodPost, backend.CancelOperationsPath, map[string]any{"q": "state:" + reason.States}),
+		Question: "Cancel " + words.Count(n, "operation") + " " + reason.Title + "?",
+		Button:   "Cancel " + words.Number(n),
+		Count:    n,
+		Effect: "The cancelled operations are marked as failed, and are not sent when their device connects. " +
+			"This cannot be undone.",
+		Obstacle: strings.Join(devicesearch.DescribeGaps(o.Gaps), " "),
+		Back:     web.Link{Name: "Operations", Address: fleetsummary.OperationsAddress(reason.States)},
+		Command: forms.CurlCommand(v, http.MethodPost, backend.CancelOperationsPath,
+			map[string]any{"q": "state:" + reason.States}),
 	})
 }
 
-// cancelAllOperations cancels the operations that the confirmation page counted. If the API leaves
-// some, it asks the user to press again.
+// cancelAllOperations cancels the operations that the confirmation page counted. If the API reports that some
+// remain, it asks the user to press the button again.
 func cancelAllOperations(v *web.Visit) (string, error) {
 	reason, err := waitReasonToCancel(v)
 	if err != nil {
@@ -252,8 +308,13 @@ func cancelAllOperations(v *web.Visit) (string, error) {
 	}
 	var done backend.Cancelled
 	wanted := map[string]string{"q": "state:" + reason.States, "before": v.PostFormValue("before")}
-	if err = v.Do(http.MethodPost, backend.CancelOperationsPath, wanted, &done); err == nil && done.More {
-		err = &web.Error{Status: http.StatusAccepted, Message: words.Number(done.Count) + " operations were cancelled, but more remain. Press the button again to continue."}
+	err = v.Do(http.MethodPost, backend.CancelOperationsPath, wanted, &done)
+	if err == nil && done.More {
+		err = &web.Error{
+			Status: http.StatusAccepted,
+			Message: words.Number(done.Count) +
+				" operations were cancelled, but more remain. Press the button again to continue.",
+		}
 	}
 	return fleetsummary.OperationsAddress(reason.States), err
 }

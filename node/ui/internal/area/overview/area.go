@@ -13,8 +13,8 @@ import (
 //go:embed *.html
 var templates embed.FS
 
-// Area returns the pages and menu items of this package. The vocabulary words the audit entries
-// that its pages show.
+// Area returns the pages and menu items of this package. vocabulary provides the wording of the audit entries
+// that the overview shows.
 func Area(vocabulary auditlog.Vocabulary) web.Area {
 	return web.Area{
 		Templates: templates,
@@ -27,7 +27,14 @@ func Area(vocabulary auditlog.Vocabulary) web.Area {
 			}},
 		},
 		MainMenu: web.Menu{
-			{Order: 10, Name: "Overview", Needs: access.InventoryRead, Icon: "overview", Section: "overview", OnPhone: true},
+			{
+				Order:   10,
+				Name:    "Overview",
+				Needs:   access.InventoryRead,
+				Icon:    "overview",
+				Section: "overview",
+				OnPhone: true,
+			},
 		},
 	}
 }

@@ -19,8 +19,8 @@ type checkInChart struct {
 
 type checkInRow struct{ Hour, Came, Expected string }
 
-// newCheckInChart draws the hours, of which the first half is past and the second is to come. The
-// caption names the hour with the most missed check-ins.
+// newCheckInChart draws a bar for each hour. The first half of hours is in the past, and the second half is
+// in the future. The caption names the hour with the most missed check-ins.
 func newCheckInChart(hours []triage.Hour, c words.Clock) (ch checkInChart) {
 	var highest int64
 	for _, h := range hours {
@@ -56,9 +56,12 @@ func newCheckInChart(hours []triage.Hour, c words.Clock) (ch checkInChart) {
 		ch.X = append(ch.X, c.TimeOfDay(hours[0].From.Add(time.Duration(6*i)*time.Hour)))
 	}
 	ch.X[2] = "Now"
-	ch.Caption = "The number of devices that checked in each hour since " + ch.X[0] + ", and the number expected in the next 12 hours."
+	ch.Caption = "The number of devices that checked in each hour since " + ch.X[0] +
+		", and the number expected in the next 12 hours."
 	if missed := worst.Expected - worst.Came; missed > 0 {
-		ch.Caption += fmt.Sprintf(" In the hour starting at %s, the number of devices that checked in was %s lower than expected.", c.TimeOfDay(worst.From), words.Number(missed))
+		ch.Caption += fmt.Sprintf(
+			" In the hour starting at %s, the number of devices that checked in was %s lower than expected.",
+			c.TimeOfDay(worst.From), words.Number(missed))
 	}
 	return ch
 }

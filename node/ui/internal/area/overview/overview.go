@@ -35,7 +35,7 @@ type overviewPage struct {
 	CanAdd, CanPutAside bool
 
 	Problems, Aside []fleetsummary.ProblemRow
-	UnknownDevices  string // how many unknown devices were refused, "" for none
+	UnknownDevices  string // how many unknown devices were rejected, "" for none
 	Pinned          pinnedList
 	Campaigns       campaignview.Active
 	CheckIns        checkInChart
@@ -77,7 +77,7 @@ func showOverview(v *web.Visit, vocabulary auditlog.Vocabulary) (web.View, error
 		return web.View{}, err
 	}
 	// Only whether known is 0 matters: it decides between the two pages.
-	known := o.Total + int64(len(o.Missing)) // shards that do not answer may have devices
+	known := o.Total + int64(len(o.Missing)) // shards that do not respond may have devices
 	if o.Counting > 0 && known == 0 {
 		if some, err := hasDevices(v); some || err != nil {
 			known = 1
@@ -103,8 +103,8 @@ func showOverview(v *web.Visit, vocabulary auditlog.Vocabulary) (web.View, error
 	return web.View{Template: "overview", Title: title, Section: "overview", Data: p}, nil
 }
 
-// readSidebars adds the parts that need further API requests. If one fails, the page says so and
-// comes without it: users need the overview most when something is broken.
+// readSidebars adds the parts that need further API requests. If a request fails, the page omits that part
+// and says so, because users need the overview most when something is broken.
 func (p *overviewPage) readSidebars(v *web.Visit, vocabulary auditlog.Vocabulary, single bool) {
 	v, cancel := web.WithTimeout(v, web.SidebarTimeout)
 	defer cancel()
@@ -141,7 +141,9 @@ func midnight(c words.Clock, days int) time.Time {
 // readAudit adds today's audit entries. It skips sign-ins, and merges a run of equal actions by one
 // user.
 func (p *overviewPage) readAudit(v *web.Visit, vocabulary auditlog.Vocabulary) error {
-	lines, err := auditlog.LoadLines(v, vocabulary, url.Values{"dateFrom": {midnight(v.Clock, 0).Format(time.RFC3339)}, "pageSize": {"50"}})
+	lines, err := auditlog.LoadLines(v, vocabulary, url.Values{
+		"dateFrom": {midnight(v.Clock, 0).Format(time.RFC3339)}, "pageSize": {"50"},
+	})
 	for i, line := range lines {
 		switch last := len(p.Changes) - 1; {
 		case strings.HasPrefix(line.Did, "signed "): // signing in or out changes nothing
@@ -159,7 +161,8 @@ func (p *overviewPage) readCluster(v *web.Visit) error {
 	if err := c.ReadNodes(v); err != nil {
 		return err
 	}
-	p.Cluster, p.WaitingRoom = c.Summary(), clusterview.NewWaitingRoomView(v.Clock, slices.Collect(maps.Values(c.Statuses))...)
+	p.Cluster = c.Summary()
+	p.WaitingRoom = clusterview.NewWaitingRoomView(v.Clock, slices.Collect(maps.Values(c.Statuses))...)
 	for _, note := range c.Changes() {
 		if note.Time.After(midnight(v.Clock, 0)) {
 			p.Changes = append(p.Changes, changeLine{At: v.Clock.Moment(note.Time), Text: note.Text, time: note.Time})
@@ -191,7 +194,8 @@ func (p *overviewPage) readUnknownDevices(v *web.Visit) error {
 		}
 	}
 	if n := int64(len(unknown)); n > 0 {
-		p.UnknownDevices = words.Count(n, "unknown device") + prose.OneOrMany(n, " was", " were") + " rejected recently."
+		p.UnknownDevices = words.Count(n, "unknown device") + prose.OneOrMany(n, " was", " were") +
+			" rejected recently."
 	}
 	return err
 }
@@ -211,16 +215,20 @@ func (p *overviewPage) readAlarms(v *web.Visit) error {
 	for _, severity := range statelook.SeverityOrder {
 		one := alarmquery.Filter{Severity: severity}
 		if n, _ := one.Count(&all); n > 0 {
-			p.Alarms = append(p.Alarms, fleetsummary.CountRow{State: statelook.Severities[severity], Count: words.Number(n), Address: one.Address("")})
+			p.Alarms = append(p.Alarms, fleetsummary.CountRow{
+				State: statelook.Severities[severity], Count: words.Number(n), Address: one.Address(""),
+			})
 		}
 	}
 	if p.Alarms == nil {
-		p.Alarms = []fleetsummary.CountRow{{State: statelook.Look{Icon: "s-done", Kind: "ok", Word: "No open alarms"}, Address: web.Root + "alarms"}}
+		p.Alarms = []fleetsummary.CountRow{
+			{State: statelook.Look{Icon: "s-done", Kind: "ok", Word: "No open alarms"}, Address: web.Root + "alarms"},
+		}
 	}
 	return nil
 }
 
-// setProblemAside hides a problem until tomorrow or for good, or shows it again.
+// setProblemAside dismisses a problem until tomorrow or permanently, or shows a dismissed problem again.
 func setProblemAside(v *web.Visit) (string, error) {
 	change := map[string]any{"id": v.PostFormValue("id"), "aside": v.PostFormValue("do") != "back"}
 	if v.PostFormValue("do") == "tomorrow" {

@@ -19,7 +19,7 @@ import (
 	"dormouse/node/ui/words"
 )
 
-// countProblemDevices counts the known devices that have a problem which nobody has put aside.
+// countProblemDevices counts the known devices that have a problem which nobody has dismissed.
 func countProblemDevices(o *backend.Overview) (n int64) {
 	for _, p := range o.Problems {
 		if p.Aside == nil && p.Kind != triage.Unlisted {
@@ -32,8 +32,11 @@ func countProblemDevices(o *backend.Overview) (n int64) {
 // newOverviewPage builds the parts of the page that the API's overview provides.
 func newOverviewPage(o *backend.Overview, c words.Clock) *overviewPage {
 	p := &overviewPage{
-		Detail: strings.TrimSpace(overviewDetail(o, c) + describeFailedOperations(o.Operations)), Missing: devicesearch.DescribeGaps(o.Gaps),
-		CheckIns: newCheckInChart(o.CheckIns, c), Operations: fleetsummary.OperationCountRows(o.Operations), Cluster: "The cluster is serving all devices.",
+		Detail:     strings.TrimSpace(overviewDetail(o, c) + describeFailedOperations(o.Operations)),
+		Missing:    devicesearch.DescribeGaps(o.Gaps),
+		CheckIns:   newCheckInChart(o.CheckIns, c),
+		Operations: fleetsummary.OperationCountRows(o.Operations),
+		Cluster:    "The cluster is serving all devices.",
 	}
 	if o.Total > 10_000 { // for smaller fleets the figures are only seconds old
 		p.AsOf = c.Moment(o.AsOf)
@@ -48,16 +51,23 @@ func newOverviewPage(o *backend.Overview, c words.Clock) *overviewPage {
 			p.Problems = append(p.Problems, row)
 		}
 	}
-	for _, name := range []string{"asleep", "awake", "alwaysOn", "late", "lost", "neverSeen", "suspended", "signedOff"} {
+	stateOrder := []string{"asleep", "awake", "alwaysOn", "late", "lost", "neverSeen", "suspended", "signedOff"}
+	for _, name := range stateOrder {
 		if n := o.States[name]; n > 0 {
-			p.States = append(p.States, fleetsummary.CountRow{State: statelook.Devices[name], Count: words.Number(n), Address: pageurl.Devices("state:" + name), Note: stateNote(o, name)})
+			p.States = append(p.States, fleetsummary.CountRow{
+				State:   statelook.Devices[name],
+				Count:   words.Number(n),
+				Address: pageurl.Devices("state:" + name),
+				Note:    stateNote(o, name),
+			})
 		}
 	}
 	return p
 }
 
-// headline returns the heading of the overview. The urgent text is about severe alarms or waiting
-// campaigns. It replaces a sentence that says that all is well, and joins any other.
+// headline returns the heading of the overview. urgent is a text about severe alarms or waiting campaigns, or
+// "". If no device has a problem and the figures are complete, that text replaces the sentence about the
+// devices. Otherwise it is appended to the sentence.
 func headline(o *backend.Overview, urgent string) string {
 	switch {
 	case urgent == "":
@@ -85,7 +95,7 @@ func describeSevereAlarms(all *backend.AlarmGroups) string {
 	return strings.Join(parts, " and ") + prose.OneOrMany(total, " alarm is open", " alarms are open")
 }
 
-// describeFailedOperations returns a sentence with a blank before it, or "" if no operation failed.
+// describeFailedOperations returns a sentence with a leading space, or "" if no operation failed.
 func describeFailedOperations(counts *backend.OperationCounts) string {
 	if counts == nil || counts.Failed == 0 {
 		return ""
@@ -97,7 +107,7 @@ func describeFailedOperations(counts *backend.OperationCounts) string {
 	return " " + text
 }
 
-// overviewSentence says how the devices stand.
+// overviewSentence summarises the state of the devices in one sentence.
 func overviewSentence(o *backend.Overview) string {
 	bad, all := countProblemDevices(o), words.Count(o.Total, "device")
 	inTime := o.States["awake"] + o.States["asleep"] + o.States["alwaysOn"]
@@ -141,13 +151,14 @@ func overviewDetail(o *backend.Overview, c words.Clock) string {
 		parts = append(parts, who+" fall into "+words.Count(groups, "group")+".")
 	}
 	if n := o.States["asleep"]; n > 1 && !o.HalfAwakeBy.IsZero() {
-		parts = append(parts, words.Number(n)+" devices are asleep. Half of them are expected to check in by about "+c.At(o.HalfAwakeBy)+".")
+		parts = append(parts, words.Number(n)+" devices are asleep. "+
+			"Half of them are expected to check in by about "+c.At(o.HalfAwakeBy)+".")
 	}
 	return strings.Join(parts, " ")
 }
 
-// newProblemRow describes a group of devices by the cause of their refusal, by their common trait,
-// or else by their state.
+// newProblemRow describes a group of devices by the reason why they were rejected, by an attribute that they
+// share, or else by their state.
 func newProblemRow(o *backend.Overview, p *backend.Problem, c words.Clock) fleetsummary.ProblemRow {
 	r := fleetsummary.ProblemRow{
 		ID: p.ID, State: statelook.Devices[string(p.Kind)], Count: words.Number(p.Count),
@@ -208,10 +219,13 @@ func describeUngrouped(o *backend.Overview, p *backend.Problem, c words.Clock) (
 
 // stateNote returns the note below the count of a device state, or "".
 func stateNote(o *backend.Overview, name string) string {
-	at := slices.IndexFunc(o.Problems, func(p backend.Problem) bool { return string(p.Kind) == name && p.Shared.Word != "" })
+	at := slices.IndexFunc(o.Problems, func(p backend.Problem) bool {
+		return string(p.Kind) == name && p.Shared.Word != ""
+	})
 	switch {
 	case at >= 0:
-		return words.Number(o.Problems[at].Count) + " of them " + devicesearch.TraitLabels[o.Problems[at].Shared.Word].Title
+		return words.Number(o.Problems[at].Count) + " of them " +
+			devicesearch.TraitLabels[o.Problems[at].Shared.Word].Title
 	case name == "neverSeen":
 		return "registered, no check-in yet"
 	}

@@ -27,7 +27,12 @@ func newPinnedList(v *web.Visit) (list pinnedList) {
 		if !saved.Pinned {
 			continue
 		}
-		pinned := pinnedView{Name: saved.Name, Address: saved.Address(), PageName: web.ViewPageNames[saved.Page], Small: web.Root + "data/small?" + saved.Query}
+		pinned := pinnedView{
+			Name:     saved.Name,
+			Address:  saved.Address(),
+			PageName: web.ViewPageNames[saved.Page],
+			Small:    web.Root + "data/small?" + saved.Query,
+		}
 		if saved.Page == preferences.PageData && v.Can(pageurl.DataPermissions) && len(list.Charts) < maxPinnedCharts {
 			list.Charts = append(list.Charts, pinned)
 		} else {
