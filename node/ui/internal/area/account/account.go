@@ -16,7 +16,7 @@ type mePage struct {
 	SingleSignOn              bool
 	BrowserZone               string
 	NoShortcuts               bool
-	Stored                    bool // the cluster stores the preferences, not the browser
+	Stored                    bool // the preferences are stored in the cluster rather than in a browser cookie
 	Can                       []string
 	Sessions                  []sessionRow
 	Changed                   bool // the password was just changed
@@ -37,7 +37,10 @@ func showMe(v *web.Visit) (web.View, error) {
 	if err != nil {
 		return web.View{}, err
 	}
-	p := mePage{Name: v.User.User, Tenant: v.User.Home, Zone: prefs.TimeZone, Theme: prefs.Theme, NoShortcuts: prefs.NoShortcuts, Can: v.User.Permissions.Names(), Changed: v.URL.Query().Has("changed")}
+	p := mePage{
+		Name: v.User.User, Tenant: v.User.Home, Zone: prefs.TimeZone, Theme: prefs.Theme,
+		NoShortcuts: prefs.NoShortcuts, Can: v.User.Permissions.Names(), Changed: v.URL.Query().Has("changed"),
+	}
 	p.SingleSignOn = v.UsesSingleSignOn()
 	p.BrowserZone, p.Stored = web.LoadZone(web.ReadBrowserSettings(v.Request).Zone).String(), v.Site.StoresPreferences()
 	if v.PostForm.Get("do") == "taste" {
@@ -45,7 +48,9 @@ func showMe(v *web.Visit) (web.View, error) {
 	}
 	for _, token := range list {
 		if token.Session && token.Expires.After(v.Clock.Now.Add(-time.Second)) {
-			p.Sessions = append(p.Sessions, sessionRow{token.Label, v.Clock.Moment(token.Created), token.ID == v.User.Session})
+			p.Sessions = append(p.Sessions, sessionRow{
+				token.Label, v.Clock.Moment(token.Created), token.ID == v.User.Session,
+			})
 		}
 	}
 	return web.View{Template: "account", Title: "You", Section: "me", Data: p}, nil
@@ -59,11 +64,13 @@ func changePassword(v *web.Visit) (string, error) {
 	}
 	home := *v.User
 	home.Tenant = home.Home
-	err := v.Site.Access.ChangePassword(v.Context(), &home, access.Secret(v.PostFormValue("old")), access.Secret(v.PostFormValue("new")))
+	err := v.Site.Access.ChangePassword(v.Context(), &home, access.Secret(v.PostFormValue("old")),
+		access.Secret(v.PostFormValue("new")))
 	return web.Root + "me?changed", err
 }
 
-// savePreferences stores the user's choices in the cluster, or in the cookie until the cluster can.
+// savePreferences stores the user's preferences in the cluster. If the cluster's format level does not support that
+// yet, it stores them in a cookie.
 func savePreferences(v *web.Visit) (string, error) {
 	zone, theme, noShortcuts := v.FormText("zone"), v.PostFormValue("theme"), v.PostFormValue("keys") != "on"
 	change := preferences.Change{TimeZone: &zone, Theme: &theme, NoShortcuts: &noShortcuts}
@@ -79,7 +86,9 @@ func savePreferences(v *web.Visit) (string, error) {
 			return "", err
 		}
 	} else {
-		browser = web.BrowserSettings{Zone: cmp.Or(zone, browser.Zone), ZoneChosen: zone != "", Theme: theme, NoShortcuts: noShortcuts}
+		browser = web.BrowserSettings{
+			Zone: cmp.Or(zone, browser.Zone), ZoneChosen: zone != "", Theme: theme, NoShortcuts: noShortcuts,
+		}
 	}
 	browser.SetCookie(v.ResponseHeader)
 	return "", nil

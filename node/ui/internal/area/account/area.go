@@ -15,11 +15,19 @@ func Area() web.Area {
 	return web.Area{
 		Templates: templates,
 		Pages: map[string]web.Page{
-			"me":    {Show: showMe, Actions: map[string]web.FormAction{"password": changePassword, "taste": savePreferences}},
-			"views": {Show: showViews, Actions: map[string]web.FormAction{"save": saveView, "pin": pinView, "delete": deleteView}},
+			"me": {
+				Show: showMe, Actions: map[string]web.FormAction{"password": changePassword, "taste": savePreferences},
+			},
+			"views": {
+				Show:    showViews,
+				Actions: map[string]web.FormAction{"save": saveView, "pin": pinView, "delete": deleteView},
+			},
 		},
 		SearchItems: web.Menu{
-			{Order: 170, Name: "Your password and sessions", Address: "me", Keywords: "sign out logout theme time zone"},
+			{
+				Order: 170, Name: "Your password and sessions", Address: "me",
+				Keywords: "sign out logout theme time zone",
+			},
 			{Order: 171, Name: "Your saved views", Address: "views", Keywords: "pinned bookmarks"},
 		},
 		SettingsTabs: web.Menu{

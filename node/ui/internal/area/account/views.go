@@ -8,7 +8,7 @@ import (
 	"dormouse/node/ui/internal/kit/web"
 )
 
-// showViews lists all saved views. If saving one has failed, it shows that form again.
+// showViews lists all saved views. If saving a view has just failed, it shows the form again with the user's input.
 func showViews(v *web.Visit) (web.View, error) {
 	list := v.ListViews("")
 	if v.PostForm.Get("do") == "save" {
@@ -18,7 +18,10 @@ func showViews(v *web.Visit) (web.View, error) {
 }
 
 func saveView(v *web.Visit) (string, error) {
-	n := preferences.NewView{Name: v.FormText("name"), Page: v.PostFormValue("page"), Query: web.ViewQuery(v.PostFormValue("page"), v.PostFormValue("query"))}
+	n := preferences.NewView{
+		Name: v.FormText("name"), Page: v.PostFormValue("page"),
+		Query: web.ViewQuery(v.PostFormValue("page"), v.PostFormValue("query")),
+	}
 	if v.PostForm.Has("pinned") {
 		n.Pinned = new(true)
 	}
@@ -28,7 +31,8 @@ func saveView(v *web.Visit) (string, error) {
 }
 
 func pinView(v *web.Visit) (string, error) {
-	return web.LocalAddress(v.PostFormValue("back")), v.Do(http.MethodPut, postedViewPath(v), preferences.Pin{Pinned: new(v.PostFormValue("pinned") == "yes")}, nil)
+	pin := preferences.Pin{Pinned: new(v.PostFormValue("pinned") == "yes")}
+	return web.LocalAddress(v.PostFormValue("back")), v.Do(http.MethodPut, postedViewPath(v), pin, nil)
 }
 
 func deleteView(v *web.Visit) (string, error) {

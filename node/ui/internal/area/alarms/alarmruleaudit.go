@@ -31,7 +31,8 @@ func AuditWording() auditlog.Wording {
 	}
 }
 
-// rewordShelf says which shelf an entry has added or ended. One that had run out is dropped on the way, and is no news.
+// rewordShelf describes which shelving period an audit entry added or ended. Expired periods are dropped as a side
+// effect of any change, so their removal is not mentioned.
 func rewordShelf(r *auditlog.Record, verb string, line *auditlog.Line) {
 	if verb == "removed" {
 		return
@@ -49,12 +50,13 @@ func rewordShelf(r *auditlog.Record, verb string, line *auditlog.Line) {
 			whom = "for the device " + s.Device.String()
 		}
 		if !slices.Contains(before, s) {
-			line.Did, line.Detail = "shelved the alarm rule", words.Duration(s.Until.Sub(r.Time).Round(time.Second))+" "+whom
+			line.Did = "shelved the alarm rule"
+			line.Detail = words.Duration(s.Until.Sub(r.Time).Round(time.Second)) + " " + whom
 		} else if !slices.Contains(after, s) && s.Until.After(r.Time) {
 			line.Did, line.Detail = "ended a shelving period of the alarm rule", whom
 		}
 	}
 }
 
-// rewordFlood leaves out the details of a flood, because its alarm names the radio cells.
+// rewordFlood omits the details of a flood (mass outage), because the flood's alarm already names the radio cells.
 func rewordFlood(_ *auditlog.Record, _ string, line *auditlog.Line) { line.Detail = "" }

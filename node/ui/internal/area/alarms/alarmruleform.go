@@ -16,7 +16,7 @@ import (
 	"dormouse/node/ui/internal/kit/web"
 )
 
-// ruleFormPage is the form that makes or changes an alarm rule.
+// ruleFormPage is the form that creates or edits an alarm rule.
 type ruleFormPage struct {
 	About   string
 	Presets []web.Tab
@@ -26,18 +26,20 @@ type ruleFormPage struct {
 	Record  *ruleRecordOffer
 	Preview *rulePreview
 
-	typed          url.Values
-	wrong, problem string // the member that was refused, until a field has taken the problem
+	typed url.Values
+	// The field wrong names the JSON field that was rejected, and problem is the reason. wrong is cleared
+	// once the problem has been attached to a form field.
+	wrong, problem string
 }
 
-// ruleFormPart is some rows of fields. If it has a name, it is folded away.
+// ruleFormPart is a section of the form with rows of fields. A section that has a name is collapsible.
 type ruleFormPart struct {
 	Name, Summary, Hint string
 	Open                bool
 	Rows                []fieldRow
 }
 
-// fieldRow is fields that stand side by side under a legend. Without one they stand below each other.
+// fieldRow is a group of fields. They are laid out side by side if the row has a legend, and stacked otherwise.
 type fieldRow struct {
 	Legend string
 	Fields []forms.FieldView
@@ -47,7 +49,8 @@ func ruleDigest(r *alarmrules.Rule) string {
 	return forms.DigestOf(map[string]any{"rule": r.Definition})
 }
 
-// saveRule adds a rule or replaces one. It asks once before it replaces what the form has not shown.
+// saveRule creates or replaces a rule. If the stored rule has changed since the form was opened, the first attempt
+// fails with a conflict, and saving again overwrites the change.
 func saveRule(v *web.Visit) (forms.APIChange, error) {
 	body, err := formToRule(v.PostForm)
 	change := forms.APIChange{Method: http.MethodPost, Path: alarmrules.Path, Body: body, Next: alarmRulesAddress}
@@ -57,13 +60,16 @@ func saveRule(v *web.Visit) (forms.APIChange, error) {
 	stored, err := alarmRule(v)
 	if err == nil && ruleDigest(stored) != v.FormText("shown") && !forms.WantsCommand(v) {
 		v.PostForm.Set("shown", ruleDigest(stored))
-		err = &web.Error{Status: http.StatusConflict, Message: "Someone else has changed the rule since you opened it. Save again to overwrite their change."}
+		err = &web.Error{
+			Status:  http.StatusConflict,
+			Message: "Someone else has changed the rule since you opened it. Save again to overwrite their change.",
+		}
 	}
 	change.Method, change.Path = http.MethodPut, alarmrules.PathOf(stored.Name)
 	return change, err
 }
 
-// showRuleForm shows the form, and for a posted one also its preview.
+// showRuleForm shows the rule form. If the form was posted, it also shows a preview of the rule.
 func showRuleForm(v *web.Visit) (web.View, error) {
 	if err := v.User.Must(ruleChangeNeeds); err != nil || web.StreamOf(v.Request) != nil {
 		return web.View{Template: "no-live-parts"}, err
@@ -73,7 +79,8 @@ func showRuleForm(v *web.Visit) (web.View, error) {
 	}
 	p, title, isNew := &ruleFormPage{}, "New alarm rule", v.PathValue("rule") == ""
 	err := p.prefill(v)
-	if v.PostForm.Has("measure") { // the input stays, even if the rule or the alarm is gone
+	// A posted form keeps the user's input, even if the rule or the alarm no longer exists.
+	if v.PostForm.Has("measure") {
 		p.typed = v.PostForm
 		if v.FormError == nil && !forms.WantsCommand(v) {
 			if p.Preview, err = previewRule(v); err != nil {
@@ -90,18 +97,24 @@ func showRuleForm(v *web.Visit) (web.View, error) {
 		p.Record = loadRuleRecordOffer(v)
 	}
 	if v.FormError == nil && v.PostForm.Get("do") == "record" {
-		p.Notes = append(p.Notes, fleetchart.LinkedNote{Text: "The value will be recorded from now on. The rule has not been saved yet."})
+		p.Notes = append(p.Notes, fleetchart.LinkedNote{
+			Text: "The value will be recorded from now on. The rule has not been saved yet.",
+		})
 	}
-	if p.Hidden = forms.HiddenFields(p.typed, "measure"); !isNew {
+	p.Hidden = forms.HiddenFields(p.typed, "measure")
+	if !isNew {
 		title, p.Hidden = "Change "+v.PathValue("rule"), forms.HiddenFields(p.typed, "measure", "name", "shown")
 	}
-	if p.addFields(isNew); p.problem != "" && p.wrong == "" {
-		v.FormError = &web.Error{Status: v.FormError.Status, Message: "Nothing was saved. Correct the highlighted field."}
+	p.addFields(isNew)
+	if p.problem != "" && p.wrong == "" {
+		v.FormError = &web.Error{
+			Status: v.FormError.Status, Message: "Nothing was saved. Correct the highlighted field.",
+		}
 	}
 	return web.View{Template: "rule-form", Title: title, Section: "alarms", Data: p}, nil
 }
 
-// prefill starts from what the URL names: a rule, an alarm or a preset.
+// prefill sets the form's initial values from the rule, alarm or preset that the URL names.
 func (p *ruleFormPage) prefill(v *web.Visit) (err error) {
 	switch q := v.URL.Query(); {
 	case v.PathValue("rule") != "":
@@ -110,10 +123,12 @@ func (p *ruleFormPage) prefill(v *web.Visit) (err error) {
 		p.typed, p.About = ruleToForm(jsonvalue.Encode(r.Definition)), "Current rule: "+r.Status.Sentence
 		p.typed.Set("shown", ruleDigest(r))
 	case q.Has("alarm"):
-		p.About = "Unlike a mapping, a rule can wait before it raises an alarm, increase the severity, and list the devices that it cannot evaluate."
+		p.About = "Unlike a mapping, a rule can wait before it raises an alarm, increase the severity, and list the " +
+			"devices that it cannot evaluate."
 		p.typed, p.Notes, err = ruleFormOfAlarm(v, q.Get("alarm"))
 	default:
-		chosen := rulePresets[max(0, slices.IndexFunc(rulePresets, func(r rulePreset) bool { return r.ID == q.Get("preset") }))]
+		index := slices.IndexFunc(rulePresets, func(r rulePreset) bool { return r.ID == q.Get("preset") })
+		chosen := rulePresets[max(0, index)]
 		p.typed, p.About = chosen.form(), chosen.About
 		if chosen.ID == leakPresetID {
 			p.Notes = append(p.Notes, adaptLeakPreset(v, p.typed))
@@ -126,12 +141,13 @@ func (p *ruleFormPage) prefill(v *web.Visit) (err error) {
 }
 
 var levelHints = map[alarmrule.Measure]string{
-	alarmrule.OfValue:    "Enter limits in the unit of the resource. For a Boolean, Yes is 1 and No is 0.",
-	alarmrule.OfChange:   "The limits apply to the change in the value, which is negative when the value falls.",
-	alarmrule.OfDistance: "Enter limits as the distance outside the area, in metres. Distances inside the area are negative.",
+	alarmrule.OfValue:  "Enter limits in the unit of the resource. For a Boolean, Yes is 1 and No is 0.",
+	alarmrule.OfChange: "The limits apply to the change in the value, which is negative when the value falls.",
+	alarmrule.OfDistance: "Enter limits as the distance outside the area, in metres. " +
+		"Distances inside the area are negative.",
 }
 
-// addFields adds the fields that go with the rule's measure.
+// addFields adds the fields that apply to the rule's measure (value, change, distance or silence).
 func (p *ruleFormPage) addFields(isNew bool) {
 	measure := alarmrule.Measure(p.typed.Get("measure"))
 	add := func(name, hint string, rows ...fieldRow) {
@@ -146,7 +162,8 @@ func (p *ruleFormPage) addFields(isNew bool) {
 		}
 		return rows
 	}
-	const moreLevels = "The alarm gets the highest severity whose condition is met. To remove a level, clear its fields."
+	const moreLevels = "The alarm gets the highest severity whose condition is met. " +
+		"To remove a level, clear its fields."
 	used := packLevels(p.typed)
 	if isNew {
 		add("", "", column("name"))
@@ -158,9 +175,12 @@ func (p *ruleFormPage) addFields(isNew bool) {
 			row.Fields[1].Label, row.Fields[2].Label = "Silent for", "Check-in intervals"
 		}
 		add("", "", column("filter"))
-		add("", "Enter how long a device may be silent: as a duration such as 12h, as a multiple of its usual check-in interval, or both.", rows[:used]...)
+		add("",
+			"Enter how long a device may be silent: as a duration such as 12h, as a multiple of its usual check-in "+
+				"interval, or both.", rows[:used]...)
 		add("More levels", moreLevels, rows[used:]...)
-		add("Wait for one value", "If you do not specify a resource, any message from the device ends the silence.", column("path field observed observe"))
+		add("Wait for one value", "If you do not specify a resource, any message from the device ends the silence.",
+			column("path field observed observe"))
 		add("Floods", "", column("flood"))
 		add("Text of the alarm", "", column("text"))
 		return
@@ -173,23 +193,31 @@ func (p *ruleFormPage) addFields(isNew bool) {
 		add("", "", column("filter path field"))
 	}
 	rows := levels("severity above below for times")
-	add("", levelHints[measure]+" A level can also require that the limit is exceeded for a duration such as 2h, and for a number of consecutive readings.", rows[:used]...)
+	add("", levelHints[measure]+" A level can also require that the limit is exceeded for a duration such as 2h, "+
+		"and for a number of consecutive readings.", rows[:used]...)
 	add("More levels", moreLevels, rows[used:]...)
 	add("When it clears", "", column("hysteresis clearAfter"))
-	add("A device's own limits", "To use per-device limits, name a numeric field of the managed object, such as limits.warm. Devices without that field use the level's limit.", levels("above.field below.field")...)
+	add("A device's own limits",
+		"To use per-device limits, name a numeric field of the managed object, such as limits.warm. "+
+			"Devices without that field use the level's limit.", levels("above.field below.field")...)
 	add("How values arrive", "", column("observed observe hold"))
 	add("Text of the alarm", "", column("text"))
 }
 
-// row returns fields with what was typed. The first that belongs to the refused member takes the problem.
+// row builds a row from the space-separated field names, filled with the user's input. It attaches the error
+// message to the first field that belongs to the rejected JSON field.
 func (p *ruleFormPage) row(legend, prefix, names string) fieldRow {
 	row := fieldRow{Legend: legend}
 	for name := range strings.FieldsSeq(names) {
-		f := forms.FieldView{FieldSpec: ruleFields[name], Name: prefix + name, Value: p.typed.Get(prefix + name), Type: "text"} // number pads lack the minus
+		// Numbers use text inputs too, because the numeric keypads of phones have no minus sign.
+		f := forms.FieldView{
+			FieldSpec: ruleFields[name], Name: prefix + name, Value: p.typed.Get(prefix + name), Type: "text",
+		}
 		if f.Kind == forms.SwitchValue {
 			f.Type = "checkbox"
 		}
-		if f.Name == p.wrong || strings.HasPrefix(p.wrong, f.Name+"[") || strings.HasPrefix(f.Name, p.wrong+".") && f.Options == nil {
+		if f.Name == p.wrong || strings.HasPrefix(p.wrong, f.Name+"[") ||
+			strings.HasPrefix(f.Name, p.wrong+".") && f.Options == nil {
 			f.Problem, p.wrong = prose.FailureSentence(p.problem), ""
 		}
 		row.Fields = append(row.Fields, f)
@@ -197,13 +225,15 @@ func (p *ruleFormPage) row(legend, prefix, names string) fieldRow {
 	return row
 }
 
-// newRuleFormPart sums up what a fold hides, and opens it for a problem or a polygon.
+// newRuleFormPart builds a section, with a summary of its values to show while it is collapsed. The section starts
+// expanded if it contains an error or a polygon.
 func newRuleFormPart(name, hint string, rows []fieldRow) ruleFormPart {
 	part := ruleFormPart{Name: name, Hint: hint, Rows: rows}
 	var set []string
 	for _, row := range rows {
 		for _, f := range row.Fields {
-			switch part.Open = part.Open || f.Problem != ""; {
+			part.Open = part.Open || f.Problem != ""
+			switch {
 			case f.Name == "observed" && f.Value == "":
 				set = append(set, "Not observed")
 			case f.Name == "observed", f.Value == "", f.Options != nil:

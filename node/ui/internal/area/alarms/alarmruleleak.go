@@ -15,16 +15,16 @@ import (
 	"dormouse/node/ui/internal/kit/web"
 )
 
-// Water meters report either a running total, or the use of each interval (docs/meters.md). The preset for
-// leaks needs another rule for each kind.
+// Water meters report either a running total or the consumption in each interval (see docs/meters.md). The leak
+// preset needs a different rule for each kind of meter.
 
 const leakPresetID = "leak"
 
-// flowField matches the fields that the meter decoder makes of object 10266, Water Flow Readings.
+// flowField matches the fields that the meter decoder produces for object 10266, Water Flow Readings.
 var flowField = regexp.MustCompile(`^10266_(\d+)$`)
 
-// adaptLeakPreset fits the preset to the tenant's meters, unless the parameter "meter" chooses a kind. The note
-// says for which kind the form is, and links to the other.
+// adaptLeakPreset adapts the leak preset to the kind of meter that the tenant uses, or to the kind that the URL
+// parameter "meter" selects. The returned note says which kind the form is for, and links to the other kind.
 func adaptLeakPreset(v *web.Visit, form url.Values) fleetchart.LinkedNote {
 	instance, hasIntervals := meterFlowInstance(v)
 	if kind := v.URL.Query().Get("meter"); kind != "" {
@@ -35,7 +35,9 @@ func adaptLeakPreset(v *web.Visit, form url.Values) fleetchart.LinkedNote {
 			form.Del("counter")
 		}
 		other := forms.Choice{Name: "My meters report consumption per interval", Value: "?preset=leak&meter=intervals"}
-		return fleetchart.LinkedNote{Text: "This rule is for meters that report a running total.", Links: []forms.Choice{other}}
+		return fleetchart.LinkedNote{
+			Text: "This rule is for meters that report a running total.", Links: []forms.Choice{other},
+		}
 	}
 	form.Set("measure", "value")
 	form.Set("path", "/10266/"+instance+"/6029")
@@ -43,11 +45,14 @@ func adaptLeakPreset(v *web.Visit, form url.Values) fleetchart.LinkedNote {
 	form.Del("per")
 	form.Del("counter")
 	other := forms.Choice{Name: "My meters report a running total", Value: "?preset=leak&meter=total"}
-	return fleetchart.LinkedNote{Text: "This rule is for meters that report consumption per interval, using the OMA meter objects.", Links: []forms.Choice{other}}
+	return fleetchart.LinkedNote{
+		Text:  "This rule is for meters that report consumption per interval, using the OMA meter objects.",
+		Links: []forms.Choice{other},
+	}
 }
 
-// meterFlowInstance reports whether the tenant has the meter decoder. instance is the first instance of the flow
-// that the decoder's output names, or else that of the reference firmware.
+// meterFlowInstance reports whether the tenant has the meter decoder. instance is the first instance of object
+// 10266 in the decoder's output, or else 1, which the reference firmware uses.
 func meterFlowInstance(v *web.Visit) (instance string, found bool) {
 	var decoder struct {
 		Output struct{ Fields map[string]json.RawMessage }

@@ -20,17 +20,21 @@ import (
 	"dormouse/node/ui/internal/kit/web"
 )
 
-// rulePreset is an alarm rule from which the form starts.
+// rulePreset is a predefined alarm rule that provides the form's initial values.
 type rulePreset struct{ ID, Name, About, rule string }
 
 var rulePresets = []rulePreset{
 	{"battery", "Battery", "Raises a warning when a battery runs low, and a major alarm when it is nearly empty.",
-		`{"path":"/3/0/9","levels":[{"severity":"WARNING","below":20},{"severity":"MAJOR","below":10}],"hysteresis":5}`},
-	{"range", "Range", "Raises an alarm when a value stays too high or too low, such as a cold room that is warm for two hours.",
+		`{"path":"/3/0/9","levels":[{"severity":"WARNING","below":20},{"severity":"MAJOR","below":10}],` +
+			`"hysteresis":5}`},
+	{"range", "Range",
+		"Raises an alarm when a value stays too high or too low, such as a cold room that is warm for two hours.",
 		`{"path":"/3303/*/5700","levels":[{"severity":"MAJOR","above":8,"below":2,"for":"2h"}]}`},
 	{leakPresetID, "Leak", "Raises an alarm when water has flowed through a meter continuously for a whole day.",
-		`{"measure":"change","path":"/3424/0/1","per":"1h","counter":true,"levels":[{"severity":"MAJOR","above":0,"for":"24h","times":12}]}`},
-	{"silence", "Silence", "Raises an alarm when a device misses its usual check-ins, or stops reporting a particular value.",
+		`{"measure":"change","path":"/3424/0/1","per":"1h","counter":true,` +
+			`"levels":[{"severity":"MAJOR","above":0,"for":"24h","times":12}]}`},
+	{"silence", "Silence",
+		"Raises an alarm when a device misses its usual check-ins, or stops reporting a particular value.",
 		`{"measure":"silence","levels":[{"severity":"MAJOR","times":3}]}`},
 	{"area", "Area", "Raises an alarm when a device leaves a circular or polygonal area, such as a yard.",
 		`{"measure":"distance","levels":[{"severity":"MAJOR","above":0}],"hysteresis":20}`},
@@ -44,7 +48,8 @@ func (p rulePreset) form() url.Values {
 
 var notInRuleName = regexp.MustCompile(`[^A-Za-z0-9]+`)
 
-// ruleFormOfAlarm fills the form from the mapping that has raised an alarm. The notes say what the rule does differently.
+// ruleFormOfAlarm fills the form from the resource mapping that raised an alarm. The notes explain how the rule
+// would behave differently from the mapping.
 func ruleFormOfAlarm(v *web.Visit, id string) (form url.Values, notes []fleetchart.LinkedNote, err error) {
 	var a alarmquery.Alarm
 	if err := v.Get(platform.AlarmsPath+"/"+url.PathEscape(id), nil, &a); err != nil {
@@ -52,27 +57,33 @@ func ruleFormOfAlarm(v *web.Visit, id string) (form url.Values, notes []fleetcha
 	}
 	path, err := lwm2m.ParsePath(a.MappedPath())
 	if err != nil || path.Len() < 3 {
-		return nil, nil, web.InvalidInput("Cannot create a rule from this alarm, because it was not raised by a resource mapping.")
+		return nil, nil, web.InvalidInput("Cannot create a rule from this alarm, because it was not raised by a " +
+			"resource mapping.")
 	}
 	name := strings.Trim(notInRuleName.ReplaceAllString(strings.TrimPrefix(a.Type, "c8y_"), "-"), "-")
-	form = ruleToForm(jsonvalue.Encode(map[string]string{"name": name, "path": path.String(), "levels[0].severity": a.Severity}))
+	form = ruleToForm(jsonvalue.Encode(map[string]string{
+		"name": name, "path": path.String(), "levels[0].severity": a.Severity,
+	}))
 	var t typeinfo.DeviceType
 	if d, err := devicepage.LoadDevice(v, a.Source.ID); err == nil {
-		t, _ = typeOfObject(v, strconv.Itoa(int(path.Object())), d) // without it the user fills in the limit
+		// If the device type cannot be loaded, the user has to enter the limit.
+		t, _ = typeOfObject(v, strconv.Itoa(int(path.Object())), d)
 	}
-	difference := "The mapping has no limit that can be copied into a rule. A rule compares numbers, and treats Yes as 1 and No as 0."
+	difference := "The mapping has no limit that can be copied into a rule. " +
+		"A rule compares numbers, and treats Yes as 1 and No as 0."
 	for _, r := range t.Resources {
 		if r.ID != int(path.Resource()) || r.Mapping == nil || r.Mapping.Alarm == nil {
 			continue
 		}
-		parts := strings.Split(path.String(), "/") // a mapping holds for all instances
+		parts := strings.Split(path.String(), "/") // a mapping applies to all instances
 		if path.Len() == 4 {
 			parts[4] = "*"
 		} else if t.MultipleInstances {
 			parts[2] = "*"
 		}
 		form.Set("path", strings.Join(parts, "/"))
-		if text := r.Mapping.Alarm.Text; !strings.ContainsAny(strings.NewReplacer("{value}", "", "{limit}", "").Replace(text), "{}") {
+		text := r.Mapping.Alarm.Text
+		if !strings.ContainsAny(strings.NewReplacer("{value}", "", "{limit}", "").Replace(text), "{}") {
 			form.Set("text", text)
 		}
 		above, below, exact := limitsOfMapping(cmp.Or(r.Mapping.Alarm.When, &typeinfo.MappedRule{}), r.Type)
@@ -81,10 +92,16 @@ func ruleFormOfAlarm(v *web.Visit, id string) (form url.Values, notes []fleetcha
 		if exact {
 			difference = ""
 		} else if above+below != "" {
-			difference = "The mapping also raises its alarm when the value is exactly " + above + below + ". A rule raises an alarm only when the value is beyond its limit."
+			difference = "The mapping also raises its alarm when the value is exactly " + above + below +
+				". A rule raises an alarm only when the value is beyond its limit."
 		}
 		link := forms.Choice{Name: "Open the mapping", Value: pageurl.Mapping(t.ObjectID, t.Version, r.ID)}
-		notes = []fleetchart.LinkedNote{{Text: "The mapping continues to raise its own alarm until you turn that alarm off in the mapping.", Links: []forms.Choice{link}}}
+		notes = []fleetchart.LinkedNote{
+			{
+				Text:  "The mapping continues to raise its own alarm until you turn that alarm off in the mapping.",
+				Links: []forms.Choice{link},
+			},
+		}
 	}
 	if difference != "" {
 		notes = append(notes, fleetchart.LinkedNote{Text: difference})
@@ -92,10 +109,11 @@ func ruleFormOfAlarm(v *web.Visit, id string) (form url.Values, notes []fleetcha
 	return form, notes, nil
 }
 
-// limitsOfMapping returns the limits of a level for the comparison of a mapping, or none. If they are exact,
-// the same values pass both.
+// limitsOfMapping converts the comparison of a mapping to the limits of a rule level. Both limits are empty if the
+// comparison cannot be converted. exact reports whether the limits and the comparison match the same values.
 func limitsOfMapping(when *typeinfo.MappedRule, resourceType string) (above, below string, exact bool) {
-	if yes, err := strconv.ParseBool(when.Value); err == nil && resourceType == "Boolean" && (when.Rule == rule.Equals || when.Rule == rule.EqualsNot) {
+	if yes, err := strconv.ParseBool(when.Value); err == nil && resourceType == "Boolean" &&
+		(when.Rule == rule.Equals || when.Rule == rule.EqualsNot) {
 		if yes == (when.Rule == rule.Equals) {
 			return "0", "", true
 		}

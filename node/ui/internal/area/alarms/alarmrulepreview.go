@@ -20,7 +20,7 @@ import (
 	"dormouse/node/ui/words"
 )
 
-// rulePreview is what the rule in the form would have raised, and for whom it is blind.
+// rulePreview shows which alarms the rule in the form would have raised, and which devices it cannot evaluate.
 type rulePreview struct {
 	alarmrules.Preview
 	IsSilence                bool
@@ -32,12 +32,12 @@ type rulePreview struct {
 
 type previewAlarmRow struct {
 	Device          web.Link
-	Path            string // only if the rule has several
+	Path            string // set only if the rule's path has a wildcard
 	Severity        statelook.Look
 	Raised, Cleared words.Moment
 }
 
-// previewRule tries the posted rule on the last week.
+// previewRule tests the posted rule against the data of the last week.
 func previewRule(v *web.Visit) (*rulePreview, error) {
 	body, err := formToRule(v.PostForm)
 	if err != nil {
@@ -52,13 +52,16 @@ func previewRule(v *web.Visit) (*rulePreview, error) {
 	for _, d := range p.BlindDevices {
 		p.Reasons[d.Reason] = append(p.Reasons[d.Reason], d)
 	}
-	path, _ := alarmrule.ParsePattern(v.FormText("path")) // some measures have none
+	path, _ := alarmrule.ParsePattern(v.FormText("path")) // some measures have no path
 	for _, a := range slices.Backward(p.Alarms) {
 		if !path.HasStar() {
 			a.Path = ""
 		}
 		device := web.Link{Name: a.Name, Address: pageurl.Device(a.Device, "measurements")}
-		p.Rows = append(p.Rows, previewAlarmRow{device, a.Path, statelook.Severities[a.Worst], v.Clock.Moment(a.Raised.Time), v.Clock.Moment(a.Cleared.Time)})
+		p.Rows = append(p.Rows, previewAlarmRow{
+			device, a.Path, statelook.Severities[a.Worst], v.Clock.Moment(a.Raised.Time),
+			v.Clock.Moment(a.Cleared.Time),
+		})
 	}
 	if measure == alarmrule.OfValue && p.Series != "" {
 		p.addChart(v, path)
@@ -71,28 +74,34 @@ func (p *rulePreview) describe() {
 	if p.Total > 0 {
 		alarms = words.Count(int64(p.Total), "alarm")
 	}
-	switch p.Coverage = describeCoverage(p.Blind, p.Devices); {
+	p.Coverage = describeCoverage(p.Blind, p.Devices)
+	switch {
 	case p.IsSilence:
 		p.Outcome = "The rule would raise " + alarms + " now"
 	case p.Total > 0 && p.Tested == 0:
-		p.Outcome, p.Basis = "The rule would raise "+alarms+" now", "This result is based on the last known values, because there is no history to test the rule on."
+		p.Outcome = "The rule would raise " + alarms + " now"
+		p.Basis = "This result is based on the last known values, because there is no history to test the rule on."
 	case p.Tested == 0:
-		p.Outcome, p.Basis = "There is no history to test the rule on", "The last known values would not raise an alarm immediately."
+		p.Outcome = "There is no history to test the rule on"
+		p.Basis = "The last known values would not raise an alarm immediately."
 	default:
 		p.Outcome = "The rule would have raised " + alarms + " in the last 7 days"
 		if p.AtOnce > 0 {
 			p.Outcome += ", and would raise " + words.Number(int64(p.AtOnce)) + " now"
 		}
-		p.Basis = "The rule was tested on " + words.Number(int64(p.Tested)) + " of " + words.Count(int64(p.Devices), "device") + "."
+		p.Basis = "The rule was tested on " + words.Number(int64(p.Tested)) + " of " +
+			words.Count(int64(p.Devices), "device") + "."
 		if n := int64(p.WithoutHistory); n > 0 {
-			p.Basis += " " + words.Number(n) + prose.OneOrMany(n, " has", " have") + " no recorded values in that period."
+			p.Basis += " " + words.Number(n) + prose.OneOrMany(n, " has", " have") +
+				" no recorded values in that period."
 		}
 	}
 }
 
-// addChart draws the posted levels over the values of the devices. The preview can do without it.
+// addChart adds a chart of the devices' values, with the posted limits as lines. If the chart cannot be loaded, the
+// preview gets a warning instead.
 func (p *rulePreview) addChart(v *web.Visit, path alarmrule.Pattern) {
-	search, _ := filter.Parse(v.FormText("filter")) // the API has accepted it
+	search, _ := filter.Parse(v.FormText("filter")) // the API has already validated the filter
 	q, span := url.Values{"series": {p.Series}}, timerange.UntilNow(timerange.Index("7d"), v.Clock.Now)
 	if path.HasStar() {
 		q.Set("instances", "all")
@@ -106,7 +115,9 @@ func (p *rulePreview) addChart(v *web.Visit, path alarmrule.Pattern) {
 	for i := range alarmrule.MaxLevels {
 		for _, side := range []string{"above", "below"} {
 			if x, ok := parseDecimal(v.FormText(levelPrefix(i) + side)); ok {
-				limits = append(limits, fleetchart.LimitLine{Severity: statelook.Severities[v.FormText(levelPrefix(i)+"severity")], Side: side, Value: x})
+				limits = append(limits, fleetchart.LimitLine{
+					Severity: statelook.Severities[v.FormText(levelPrefix(i)+"severity")], Side: side, Value: x,
+				})
 			}
 		}
 	}
@@ -116,11 +127,12 @@ func (p *rulePreview) addChart(v *web.Visit, path alarmrule.Pattern) {
 	}
 }
 
-// ruleRecordOffer says how a rule's resource gets a history. Name is that of its object, or "" if Record
-// would not help.
+// ruleRecordOffer offers to record a rule's resource, so that the resource gets a history. Name is the name of the
+// resource's object, or "" if recording the object would not help.
 type ruleRecordOffer struct{ Name, Effect string }
 
-// loadRuleRecordOffer returns nil if the form names no resource, or a decoded field.
+// loadRuleRecordOffer returns the offer to record the form's resource. It returns nil if the form has no valid
+// resource path, or if the rule uses a decoded field.
 func loadRuleRecordOffer(v *web.Visit) *ruleRecordOffer {
 	pattern, err := alarmrule.ParsePattern(v.FormText("path"))
 	if err != nil || v.FormText("field") != "" {
@@ -128,13 +140,14 @@ func loadRuleRecordOffer(v *web.Visit) *ruleRecordOffer {
 	}
 	path := pattern.First()
 	t, err := recording.Record(v, strconv.Itoa(int(path.Object())), "", true)
-	if err == nil && (t.Created || slices.ContainsFunc(t.Resources, func(r suggest.RecordedResource) bool { return r.ID == path.Resource() && !r.Kept })) {
+	wouldChange := func(r suggest.RecordedResource) bool { return r.ID == path.Resource() && !r.Kept }
+	if err == nil && (t.Created || slices.ContainsFunc(t.Resources, wouldChange)) {
 		return &ruleRecordOffer{t.Name, t.Describe()}
 	}
 	return &ruleRecordOffer{}
 }
 
-// recordForRule records the object of the form's resource, and stays in the form.
+// recordForRule starts recording the object of the form's resource, and shows the form again.
 func recordForRule(v *web.Visit) (string, error) {
 	path, err := alarmrule.ParsePattern(v.FormText("path"))
 	if err != nil {

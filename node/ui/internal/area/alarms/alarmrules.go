@@ -31,7 +31,8 @@ const (
 	// ruleChangeNeeds are the permissions to add, change and remove alarm rules.
 	ruleChangeNeeds = pageurl.DataPermissions | access.ProtocolWrite
 	shelveNeeds     = pageurl.DataPermissions | access.DataWrite
-	// maxListedShelves limits the shelves of a rule in the list. Its own page has all.
+	// maxListedShelves limits the shelving periods shown per rule in the list. The rule's own page shows all of
+	// them.
 	maxListedShelves = 3
 )
 
@@ -47,7 +48,7 @@ func alarmRule(v *web.Visit) (*alarmrules.Rule, error) {
 	return r, v.Get(alarmrules.PathOf(v.PathValue("rule")), nil, r)
 }
 
-// alarmRulesPage lists all rules, or has one with the devices that it is blind for.
+// alarmRulesPage either lists all rules, or shows one rule with the devices that it cannot evaluate.
 type alarmRulesPage struct {
 	Sentence, Obstacle   string
 	Rows                 []alarmRuleRow
@@ -56,14 +57,14 @@ type alarmRulesPage struct {
 
 	Blind []alarmrules.BlindDevice
 	Pager paging.Pager
-	JSON  string // has what the sentence leaves out
+	JSON  string // the full definition, including details that the rule's summary omits
 }
 
-// alarmRuleRow is a rule, and how it stands.
+// alarmRuleRow is a rule with its current status.
 type alarmRuleRow struct {
 	*alarmrules.Rule
 	Address     string
-	Open        []web.Link // one for each type of its open alarms
+	Open        []web.Link // one link for each type of alarm that the rule has open
 	Coverage    string
 	Flood       web.Link
 	Shelves     []shelfRow
@@ -77,14 +78,18 @@ type shelfRow struct {
 
 func showAlarmRules(v *web.Visit) (web.View, error) {
 	if obstacle := alarmRuleObstacle(v); obstacle != "" {
-		return web.View{Template: "alarm-rules", Title: "Alarm rules", Section: "alarms", Data: alarmRulesPage{Sentence: "Alarm rules", Obstacle: obstacle}}, nil
+		return web.View{
+			Template: "alarm-rules", Title: "Alarm rules", Section: "alarms",
+			Data: alarmRulesPage{Sentence: "Alarm rules", Obstacle: obstacle},
+		}, nil
 	}
 	var list alarmrules.List
 	if err := v.Get(alarmrules.Path, nil, &list); err != nil {
 		return web.View{}, err
 	}
 	p, err := newAlarmRulesPage(v, maxListedShelves, list.Rules...)
-	if p.Sentence = "No alarm rules yet"; len(list.Rules) > 0 {
+	p.Sentence = "No alarm rules yet"
+	if len(list.Rules) > 0 {
 		p.Sentence = words.Count(int64(len(list.Rules)), "alarm rule")
 	}
 	return web.View{Template: "alarm-rules", Title: "Alarm rules", Section: "alarms", Data: p}, err
@@ -98,12 +103,14 @@ func showAlarmRule(v *web.Visit) (web.View, error) {
 	p, err := newAlarmRulesPage(v, alarmrule.MaxShelves, *r)
 	p.JSON = jsonvalue.Encode(r.Definition)
 	if err == nil && web.StreamOf(v.Request) == nil {
-		p.Blind, p.Pager, err = paging.Load[alarmrules.BlindDevice](v, alarmrules.PathOf(r.Name)+"/blind", nil, "devices")
+		p.Blind, p.Pager, err = paging.Load[alarmrules.BlindDevice](v, alarmrules.PathOf(r.Name)+"/blind", nil,
+			"devices")
 	}
 	return web.View{Template: "alarm-rule", Title: "Alarm rule " + r.Name, Section: "alarms", Data: p}, err
 }
 
-// newAlarmRulesPage counts the open alarms itself, because a rule's status is as old as the last sweep.
+// newAlarmRulesPage builds a row for each rule. It queries the current counts of open alarms, because the count in
+// a rule's status dates from the last periodic sweep.
 func newAlarmRulesPage(v *web.Visit, maxShelves int, rules ...alarmrules.Rule) (alarmRulesPage, error) {
 	p := alarmRulesPage{Presets: rulePresets, CanChange: v.Can(ruleChangeNeeds), CanShelve: v.Can(shelveNeeds)}
 	var open backend.AlarmGroups
@@ -118,10 +125,15 @@ func newAlarmRulesPage(v *web.Visit, maxShelves int, rules ...alarmrules.Rule) (
 	for _, r := range rules {
 		row := alarmRuleRow{
 			Rule: &r, Address: alarmRuleAddress(r.Name), Open: openAlarmLinks(r.Name, open.Groups),
-			Coverage: describeCoverage(r.Status.Blind, r.Status.Devices), MoreShelves: max(0, len(r.Status.Shelves)-maxShelves),
-			Flood: web.Link{Name: describeFlood(r.Status.Flooded), Address: alarmquery.Filter{Type: alarmrule.FloodPrefix + r.Name}.Address("")},
+			Coverage:    describeCoverage(r.Status.Blind, r.Status.Devices),
+			MoreShelves: max(0, len(r.Status.Shelves)-maxShelves),
+			Flood: web.Link{
+				Name:    describeFlood(r.Status.Flooded),
+				Address: alarmquery.Filter{Type: alarmrule.FloodPrefix + r.Name}.Address(""),
+			},
 		}
-		if unlisted > 0 && row.Open == nil && r.Status.Open > 0 { // there are too many types
+		// With too many alarm types, the API omits some groups. Fall back to the count in the rule's status.
+		if unlisted > 0 && row.Open == nil && r.Status.Open > 0 {
 			row.Open = []web.Link{{Name: words.Count(int64(r.Status.Open), "open alarm"), Address: web.Root + "alarms"}}
 		}
 		if r.Status.Counting > 0 && r.Status.Devices == 0 {
@@ -141,7 +153,7 @@ func newAlarmRulesPage(v *web.Visit, maxShelves int, rules ...alarmrules.Rule) (
 	return p, nil
 }
 
-// nameOrID names a device that may be gone.
+// nameOrID returns a device's name, or a phrase with its ID if the device cannot be loaded, as after a deletion.
 func nameOrID(v *web.Visit, id string) string {
 	if d, err := devicepage.LoadDevice(v, id); err == nil {
 		return d.Name
@@ -149,7 +161,8 @@ func nameOrID(v *web.Visit, id string) string {
 	return "the device " + id
 }
 
-// ruleOfAlarm reads the type of an alarm that a rule raises on a device. For other types the rule is "".
+// ruleOfAlarm extracts the rule name and the instance from the type of an alarm that a rule raised on a device. For
+// any other alarm type, rule is "".
 func ruleOfAlarm(alarmType string) (rule, instance string) {
 	if rest, is := strings.CutPrefix(alarmType, alarmrule.TypePrefix); is {
 		rule, instance, _ = strings.Cut(rest, "_")
@@ -191,10 +204,12 @@ func describeFlood(cells []string) string {
 	case slices.Contains(cells, alarmrule.WholeScope):
 		return "Flood (mass outage): most of the rule's devices are silent"
 	}
-	return "Flood (mass outage): most devices are silent in " + prose.OneOrMany(int64(len(cells)), "cell ", "the cells ") + prose.ClipForSentence(strings.Join(cells, ", "))
+	return "Flood (mass outage): most devices are silent in " +
+		prose.OneOrMany(int64(len(cells)), "cell ", "the cells ") + prose.ClipForSentence(strings.Join(cells, ", "))
 }
 
-// showShelveForm asks for how long a rule shall raise nothing. The parameter "device" offers to shelve only that one.
+// showShelveForm asks how long a rule should be shelved, during which time it raises no alarms. If the URL has the
+// parameter "device", the form also offers to shelve the rule for that device only.
 func showShelveForm(v *web.Visit) (web.View, error) {
 	r, err := alarmRule(v)
 	if err = cmp.Or(v.User.Must(shelveNeeds), err); err != nil {
@@ -202,27 +217,41 @@ func showShelveForm(v *web.Visit) (web.View, error) {
 	}
 	scope := forms.Input{Name: "deviceId", Label: "Devices", Type: "radio", Value: v.URL.Query().Get("device")}
 	if scope.Value != "" {
-		scope.Options = []forms.InputOption{{Value: scope.Value, Label: "Only " + nameOrID(v, scope.Value), Hint: "The rule still raises alarms for other devices."}}
+		scope.Options = []forms.InputOption{
+			{
+				Value: scope.Value, Label: "Only " + nameOrID(v, scope.Value),
+				Hint: "The rule still raises alarms for other devices.",
+			},
+		}
 	}
-	scope.Options = append(scope.Options, forms.InputOption{Value: "", Label: "All devices", Hint: "The rule raises no alarms for any device."})
-	form := forms.NewChangeForm(v, "shelve", "Shelve", "main", scope, forms.Input{Name: "for", Label: "For", Value: "8h", Required: true, Hint: "A duration such as 30m, 8h or 7d. The maximum is 30d."})
+	scope.Options = append(scope.Options, forms.InputOption{
+		Value: "", Label: "All devices", Hint: "The rule raises no alarms for any device.",
+	})
+	form := forms.NewChangeForm(v, "shelve", "Shelve", "main", scope, forms.Input{
+		Name: "for", Label: "For", Value: "8h", Required: true,
+		Hint: "A duration such as 30m, 8h or 7d. The maximum is 30d.",
+	})
 	return web.View{Template: "shelve-form", Title: "Shelve " + r.Name, Section: "alarms", Data: form}, nil
 }
 
 func shelveRule(v *web.Visit) (forms.APIChange, error) {
 	length, err := jsonobject.ParseDuration(v.FormText("for"))
-	if err != nil || length == 0 { // 0 would end a shelf
-		return forms.APIChange{}, web.InvalidInput("“%s” is not a valid duration. Enter a duration such as 30m, 8h or 7d.", prose.ClipForSentence(v.FormText("for")))
+	if err != nil || length == 0 { // the API treats 0 as a request to end the shelving period
+		return forms.APIChange{}, web.InvalidInput("“%s” is not a valid duration. "+
+			"Enter a duration such as 30m, 8h or 7d.", prose.ClipForSentence(v.FormText("for")))
 	}
 	name, body := v.PathValue("rule"), map[string]any{"for": length}
 	if id := v.FormText("deviceId"); id != "" {
 		body["deviceId"] = id
 	}
-	return forms.APIChange{Method: http.MethodPost, Path: alarmrules.PathOf(name) + "/shelve", Body: body, Next: alarmRuleAddress(name)}, nil
+	return forms.APIChange{
+		Method: http.MethodPost, Path: alarmrules.PathOf(name) + "/shelve", Body: body, Next: alarmRuleAddress(name),
+	}, nil
 }
 
 func endShelf(v *web.Visit) (string, error) {
-	return "", v.Do(http.MethodPost, alarmrules.PathOf(v.FormText("rule"))+"/shelve", alarmrules.Shelving{Device: v.FormText("deviceId")}, nil)
+	return "", v.Do(http.MethodPost, alarmrules.PathOf(v.FormText("rule"))+"/shelve",
+		alarmrules.Shelving{Device: v.FormText("deviceId")}, nil)
 }
 
 func confirmRemoveRule(v *web.Visit) (web.View, error) {
@@ -231,8 +260,10 @@ func confirmRemoveRule(v *web.Visit) (web.View, error) {
 		return web.View{}, err
 	}
 	return forms.ConfirmationView(v, ruleChangeNeeds, "alarms", forms.Confirmation{
-		Question: "Remove the alarm rule " + r.Name + "?", Button: "Remove the rule", Back: web.Link{Name: r.Name, Address: alarmRuleAddress(r.Name)},
-		Effect:  "Removing the rule clears its open alarms, and no new ones are raised. To silence the rule temporarily, shelve it instead.",
+		Question: "Remove the alarm rule " + r.Name + "?", Button: "Remove the rule",
+		Back: web.Link{Name: r.Name, Address: alarmRuleAddress(r.Name)},
+		Effect: "Removing the rule clears its open alarms, and no new ones are raised. " +
+			"To silence the rule temporarily, shelve it instead.",
 		Command: v.CliCommand("rules remove " + r.Name),
 	})
 }

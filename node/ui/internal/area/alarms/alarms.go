@@ -49,9 +49,9 @@ type alarmRow struct {
 	First, Last    words.Moment
 	MappingAddress string // link to the mapping that the alarm is about
 	MappingLabel   string
-	Campaign       web.Link // link to the campaign whose pause has raised it
+	Campaign       web.Link // link to the campaign whose pause raised the alarm
 	RuleLinks      []web.Link
-	Latest         string // the newest value of a mapping's alarm
+	Latest         string // the most recent value, for an alarm that a mapping raised
 	LatestAt       words.Moment
 	ShelvedUntil   words.Moment // zero unless its rule is shelved for the device
 }
@@ -62,7 +62,9 @@ func showAlarms(v *web.Visit, top *devicepage.Header) (web.View, error) {
 	p := &alarmsPage{Top: top, CanChange: v.Can(access.DataWrite)}
 	after := v.URL.Query().Get("after")
 	since := v.LoadTime()
-	open, more, err := web.GetListPage[alarmquery.Alarm](v, platform.AlarmsPath, platform.AlarmsList, url.Values{"source": {top.Device.ID}, "resolved": {"false"}, "pageSize": {"50"}})
+	open, more, err := web.GetListPage[alarmquery.Alarm](v, platform.AlarmsPath, platform.AlarmsList, url.Values{
+		"source": {top.Device.ID}, "resolved": {"false"}, "pageSize": {"50"},
+	})
 	if err != nil {
 		return web.View{}, err
 	}
@@ -117,7 +119,10 @@ func (p *alarmsPage) newRow(v *web.Visit, a *alarmquery.Alarm) alarmRow {
 
 func newAlarmRow(v *web.Visit, a *alarmquery.Alarm, shelves *shelfFinder) alarmRow {
 	c := v.Clock
-	r := alarmRow{ID: a.ID, Text: withInstance(a.Text, a.ResourcePath), Type: a.Type, Severity: statelook.Severities[a.Severity], Status: a.Status, Count: a.Count, Last: c.Moment(a.Time)}
+	r := alarmRow{
+		ID: a.ID, Text: withInstance(a.Text, a.ResourcePath), Type: a.Type, Severity: statelook.Severities[a.Severity],
+		Status: a.Status, Count: a.Count, Last: c.Moment(a.Time),
+	}
 	r.First, r.ShelvedUntil = r.Last, c.Moment(shelves.shelvedUntil(v, a))
 	if !a.FirstOccurrenceTime.IsZero() {
 		r.First = c.Moment(a.FirstOccurrenceTime)
@@ -132,7 +137,8 @@ func newAlarmRow(v *web.Visit, a *alarmquery.Alarm, shelves *shelfFinder) alarmR
 	return r
 }
 
-// ruleLinks lead from an alarm to its rule, or from a mapping's alarm to the form of a new one.
+// ruleLinks returns the links to open or shelve the rule that raised an alarm. For an alarm that a mapping raised,
+// it returns a link to the form that creates a rule from it.
 func ruleLinks(v *web.Visit, a *alarmquery.Alarm) (links []web.Link) {
 	rule, _ := ruleOfAlarm(a.Type)
 	shelve := "/shelve?device=" + a.Source.ID
@@ -151,15 +157,16 @@ func ruleLinks(v *web.Visit, a *alarmquery.Alarm) (links []web.Link) {
 	return links
 }
 
-// withInstance says which of a device's sensors the text of an alarm is about. path is that of the value, or "" if
-// the device has only one of its kind.
+// withInstance appends the instance number to the text of an alarm, to identify which of the device's sensors it
+// concerns. path is the path of the value, or "" if the device has only one such sensor.
 func withInstance(text, path string) string {
 	p, err := lwm2m.ParsePath(path)
 	switch {
 	case err != nil, p.Len() < 3, strings.Contains(text, path):
 		return text
 	case p.IsResourceInstance():
-		return text + " (instance " + strconv.Itoa(int(p.Instance())) + ", entry " + strconv.Itoa(int(p.ResourceInstance())) + ")"
+		return text + " (instance " + strconv.Itoa(int(p.Instance())) + ", entry " +
+			strconv.Itoa(int(p.ResourceInstance())) + ")"
 	}
 	return text + " (instance " + strconv.Itoa(int(p.Instance())) + ")"
 }
@@ -182,11 +189,11 @@ func mappingLink(v *web.Visit, path string, d *devicepage.Device) (address, labe
 	if err != nil {
 		return web.Root + "types", "Upload the device type for object " + object
 	}
-	id, _ := strconv.Atoi(resource) // the page chooses another if it has none of that ID
+	id, _ := strconv.Atoi(resource) // the page selects another resource if this ID does not exist
 	return pageurl.Mapping(t.ObjectID, t.Version, id), "Edit the mapping in the device type"
 }
 
-// typeOfObject reads the device type of an object, in the version that a device lists.
+// typeOfObject loads the device type of an object, in the object version that the device registered.
 func typeOfObject(v *web.Visit, object string, d *devicepage.Device) (found typeinfo.DeviceType, err error) {
 	q := url.Values{}
 	for _, t := range typeinfo.ParseRegisteredObjects(d.Registration.Objects) {
@@ -198,15 +205,17 @@ func typeOfObject(v *web.Visit, object string, d *devicepage.Device) (found type
 	return found, err
 }
 
-// setAlarmStatus returns the action that gives one alarm the status.
+// setAlarmStatus returns a form action that sets the status of one alarm.
 func setAlarmStatus(status string) web.FormAction {
 	return func(v *web.Visit) (string, error) {
-		return "", v.Do(http.MethodPut, platform.AlarmsPath+"/"+url.PathEscape(v.PostFormValue("id")), map[string]string{"status": status}, nil)
+		return "", v.Do(http.MethodPut, platform.AlarmsPath+"/"+url.PathEscape(v.PostFormValue("id")),
+			map[string]string{"status": status}, nil)
 	}
 }
 
 // acknowledgeAll acknowledges all active alarms of the device.
 func acknowledgeAll(v *web.Visit) (string, error) {
 	q := url.Values{"source": {v.PathValue("id")}, "status": {"ACTIVE"}}
-	return "", v.Do(http.MethodPut, platform.AlarmsPath+"?"+q.Encode(), map[string]string{"status": "ACKNOWLEDGED"}, nil)
+	return "", v.Do(http.MethodPut, platform.AlarmsPath+"?"+q.Encode(),
+		map[string]string{"status": "ACKNOWLEDGED"}, nil)
 }

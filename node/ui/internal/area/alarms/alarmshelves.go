@@ -12,8 +12,8 @@ import (
 	"dormouse/node/ui/internal/kit/web"
 )
 
-// shelfFinder tells which alarms of a page are shelved. It reads the rules at most once, and only if the page has an
-// acknowledged alarm of a rule. The zero shelfFinder is ready for use.
+// shelfFinder determines which alarms on a page are shelved. It loads the rules at most once, and only if the page
+// has an acknowledged alarm that a rule raised. The zero value is ready for use.
 type shelfFinder struct {
 	rules *alarmrules.List
 }

@@ -17,25 +17,33 @@ var templates embed.FS
 
 // Area returns the pages and menu items of this package.
 func Area() web.Area {
-	ruleForm := web.Page{Show: showRuleForm, FormTimeout: alarmrules.PreviewTime + web.PageTimeout, Actions: map[string]web.FormAction{
-		"preview": web.ShowFormAgain, "record": recordForRule, "save": forms.ChangeAction(saveRule),
-	}}
+	ruleForm := web.Page{Show: showRuleForm, FormTimeout: alarmrules.PreviewTime + web.PageTimeout,
+		Actions: map[string]web.FormAction{
+			"preview": web.ShowFormAgain, "record": recordForRule, "save": forms.ChangeAction(saveRule),
+		}}
 	actions := map[string]web.FormAction{"unshelve": endShelf}
 	return web.Area{
 		Templates: templates,
 		Pages: map[string]web.Page{
-			// No name begins with an underscore, so "_new" cannot hide a page.
-			"alarms/rules/_new":          ruleForm,
-			"alarms/rules/{rule}/edit":   ruleForm,
-			"alarms/rules":               {Show: showAlarmRules, Actions: actions},
-			"alarms/rules/{rule}":        {Show: showAlarmRule, Actions: actions},
-			"alarms/rules/{rule}/shelve": {Show: showShelveForm, Actions: map[string]web.FormAction{"shelve": forms.ChangeAction(shelveRule)}},
-			"alarms/rules/{rule}/remove": {Show: confirmRemoveRule, Actions: map[string]web.FormAction{"confirm": removeRule}},
-			"devices/{id}/alarms": {Show: devicepage.WithHeader("alarms", showAlarms), Actions: map[string]web.FormAction{
-				"ack": setAlarmStatus("ACKNOWLEDGED"), "reopen": setAlarmStatus("ACTIVE"), "clear": setAlarmStatus("CLEARED"), "ackall": acknowledgeAll,
-			}},
+			// Rule names cannot begin with an underscore, so "_new" cannot conflict with the page of a rule.
+			"alarms/rules/_new":        ruleForm,
+			"alarms/rules/{rule}/edit": ruleForm,
+			"alarms/rules":             {Show: showAlarmRules, Actions: actions},
+			"alarms/rules/{rule}":      {Show: showAlarmRule, Actions: actions},
+			"alarms/rules/{rule}/shelve": {
+				Show: showShelveForm, Actions: map[string]web.FormAction{"shelve": forms.ChangeAction(shelveRule)},
+			},
+			"alarms/rules/{rule}/remove": {
+				Show: confirmRemoveRule, Actions: map[string]web.FormAction{"confirm": removeRule},
+			},
+			"devices/{id}/alarms": {Show: devicepage.WithHeader("alarms", showAlarms),
+				Actions: map[string]web.FormAction{
+					"ack": setAlarmStatus("ACKNOWLEDGED"), "reopen": setAlarmStatus("ACTIVE"),
+					"clear": setAlarmStatus("CLEARED"), "ackall": acknowledgeAll,
+				}},
 			"alarms": {Show: showFleetAlarms, Actions: map[string]web.FormAction{
-				"ack": setAlarmStatus("ACKNOWLEDGED"), "reopen": setAlarmStatus("ACTIVE"), "clear": setAlarmStatus("CLEARED"),
+				"ack": setAlarmStatus("ACKNOWLEDGED"), "reopen": setAlarmStatus("ACTIVE"),
+				"clear":  setAlarmStatus("CLEARED"),
 				"ackall": setStatusOfMatchingAlarms("ACKNOWLEDGED"),
 			}},
 			"alarms/clear": {Show: confirmClearAlarms, Actions: map[string]web.FormAction{
@@ -43,10 +51,16 @@ func Area() web.Area {
 			}},
 		},
 		MainMenu: web.Menu{
-			{Order: 30, Name: "Alarms", Address: "alarms", Needs: access.DataRead, Icon: "alarm", Section: "alarms", OnPhone: true},
+			{
+				Order: 30, Name: "Alarms", Address: "alarms", Needs: access.DataRead, Icon: "alarm", Section: "alarms",
+				OnPhone: true,
+			},
 		},
 		SearchItems: web.Menu{
-			{Order: 31, Name: "Alarm rules", Address: "alarms/rules", Needs: pageurl.DataPermissions, Keywords: "threshold limit geofence shelve"},
+			{
+				Order: 31, Name: "Alarm rules", Address: "alarms/rules", Needs: pageurl.DataPermissions,
+				Keywords: "threshold limit geofence shelve",
+			},
 		},
 		DeviceTabs: web.Menu{
 			{Order: 30, Name: "Alarms", Address: "alarms", Needs: access.DataRead},

@@ -31,14 +31,26 @@ const maxAlarmGroups = 6
 
 // parseAlarmFilter reads and checks the filter in a URL.
 func parseAlarmFilter(q url.Values) (alarmquery.Filter, error) {
-	c := alarmquery.Filter{Status: strings.ToUpper(q.Get("status")), Severity: strings.ToUpper(q.Get("severity")), Type: strings.TrimSpace(q.Get("type"))}
+	c := alarmquery.Filter{
+		Status: strings.ToUpper(q.Get("status")), Severity: strings.ToUpper(q.Get("severity")),
+		Type: strings.TrimSpace(q.Get("type")),
+	}
 	switch {
 	case !slices.Contains([]string{"", "ACTIVE", "ACKNOWLEDGED", "CLEARED"}, c.Status):
-		return c, &web.Error{Status: http.StatusBadRequest, Message: "The URL parameter “status” must be ACTIVE, ACKNOWLEDGED or CLEARED."}
+		return c, &web.Error{
+			Status:  http.StatusBadRequest,
+			Message: "The URL parameter “status” must be ACTIVE, ACKNOWLEDGED or CLEARED.",
+		}
 	case c.Severity != "" && !slices.Contains(statelook.SeverityOrder, c.Severity):
-		return c, &web.Error{Status: http.StatusBadRequest, Message: "The URL parameter “severity” must be one of " + strings.Join(statelook.SeverityOrder, ", ") + "."}
-	case strings.Contains(c.Type, ","): // the API would read two types
-		return c, &web.Error{Status: http.StatusBadRequest, Message: "The filter accepts only one alarm type, so the type must not contain a comma."}
+		return c, &web.Error{
+			Status:  http.StatusBadRequest,
+			Message: "The URL parameter “severity” must be one of " + strings.Join(statelook.SeverityOrder, ", ") + ".",
+		}
+	case strings.Contains(c.Type, ","): // the API would treat the comma as a separator
+		return c, &web.Error{
+			Status:  http.StatusBadRequest,
+			Message: "The filter accepts only one alarm type, so the type must not contain a comma.",
+		}
 	}
 	return c, nil
 }
@@ -80,7 +92,8 @@ func showFleetAlarms(v *web.Visit) (web.View, error) {
 	v.SetRefreshPause(2*time.Second + time.Duration(all.Total)*time.Millisecond) // each refresh reads all open alarms
 	p := newFleetAlarmsPage(choice, &all, v.Clock)
 	p.CanChange, p.CanSeeRules = v.Can(access.DataWrite), v.Can(pageurl.DataPermissions)
-	p.AckRequest = forms.CurlCommand(v, http.MethodPut, choice.ChangePath("ACKNOWLEDGED"), map[string]any{"status": "ACKNOWLEDGED"})
+	p.AckRequest = forms.CurlCommand(v, http.MethodPut, choice.ChangePath("ACKNOWLEDGED"),
+		map[string]any{"status": "ACKNOWLEDGED"})
 	// Cleared alarms are stored among the events, so that list is too costly to refresh.
 	if choice.Status != "CLEARED" || web.StreamOf(v.Request) == nil {
 		err = p.addRows(v)
@@ -93,7 +106,8 @@ func showFleetAlarms(v *web.Visit) (web.View, error) {
 func newFleetAlarmsPage(choice alarmquery.Filter, all *backend.AlarmGroups, c words.Clock) *fleetAlarmsPage {
 	p := &fleetAlarmsPage{
 		Choice: choice, Sentence: alarmSentence(int(all.Total), false), ClearAll: choice.Address("/clear"),
-		Severities: forms.NewChoices([]string{choice.Severity}, "", "Any severity", "CRITICAL", "Critical", "MAJOR", "Major", "MINOR", "Minor", "WARNING", "Warning"),
+		Severities: forms.NewChoices([]string{choice.Severity}, "", "Any severity",
+			"CRITICAL", "Critical", "MAJOR", "Major", "MINOR", "Minor", "WARNING", "Warning"),
 	}
 	if n, _ := (alarmquery.Filter{Severity: "CRITICAL"}).Count(all); n > 0 {
 		p.Sentence += ", " + words.Number(n) + " critical"
@@ -108,7 +122,9 @@ func newFleetAlarmsPage(choice alarmquery.Filter, all *backend.AlarmGroups, c wo
 	if active > 0 {
 		p.Active = words.Number(active)
 	}
-	for _, o := range forms.NewChoices([]string{choice.Status}, "", "Open", "ACTIVE", "New", "ACKNOWLEDGED", "Acknowledged", "CLEARED", "Cleared") {
+	statuses := forms.NewChoices([]string{choice.Status},
+		"", "Open", "ACTIVE", "New", "ACKNOWLEDGED", "Acknowledged", "CLEARED", "Cleared")
+	for _, o := range statuses {
 		other := alarmquery.Filter{Status: o.Value, Severity: choice.Severity, Type: choice.Type}
 		t := web.Tab{ID: o.Name, Name: o.Name, Address: other.Address(""), Here: o.Chosen}
 		if n, _ := other.Count(all); o.Value != "CLEARED" {
@@ -121,15 +137,16 @@ func newFleetAlarmsPage(choice alarmquery.Filter, all *backend.AlarmGroups, c wo
 		if len(p.Types) < paging.RowsPerList && !slices.Contains(p.Types, g.Type) {
 			p.Types = append(p.Types, g.Type)
 		}
-		if all.Total >= devicesearch.FewDevices && choice.Matches(g) && choice.Type == "" && len(p.Groups) < maxAlarmGroups {
+		if all.Total >= devicesearch.FewDevices && choice.Matches(g) && choice.Type == "" &&
+			len(p.Groups) < maxAlarmGroups {
 			p.Groups = append(p.Groups, alarmGroupRow(g, c))
 		}
 	}
 	return p
 }
 
-// alarmGroupTitle returns a heading that is true of all alarms of a group. If that is not their text, example
-// quotes the newest one, and ends with a space.
+// alarmGroupTitle returns a heading that applies to all alarms of a group. If the heading is not the alarms' own
+// text, example quotes the text of the newest alarm and ends with a space.
 func alarmGroupTitle(g *backend.AlarmGroup) (title, example string) {
 	text := prose.Clip(g.Text, 120)
 	example = "For example: “" + text + "” "
@@ -148,7 +165,8 @@ func alarmGroupRow(g *backend.AlarmGroup, c words.Clock) fleetsummary.ProblemRow
 	title, example := alarmGroupTitle(g)
 	return fleetsummary.ProblemRow{
 		State: severity, Count: words.Number(g.Count), Title: title, Button: "See " + words.Number(g.Count),
-		Text:    example + severity.Word + ", type " + g.Type + ". First: " + c.At(g.First) + ". Last: " + c.At(g.Last) + ".",
+		Text: example + severity.Word + ", type " + g.Type + ". First: " + c.At(g.First) + ". Last: " +
+			c.At(g.Last) + ".",
 		Address: alarmquery.Filter{Severity: g.Severity, Type: g.Type}.Address(""),
 	}
 }
@@ -171,7 +189,9 @@ func (p *fleetAlarmsPage) addRows(v *web.Visit) error {
 			p.New++
 			continue
 		}
-		row := fleetAlarmRow{newAlarmRow(v, &a, &shelves), devicesearch.SourceLink(v, a.Source.ID, a.Source.Name, "alarms")}
+		row := fleetAlarmRow{
+			newAlarmRow(v, &a, &shelves), devicesearch.SourceLink(v, a.Source.ID, a.Source.Name, "alarms"),
+		}
 		row.Text = prose.Clip(row.Text, 300)
 		if path, is := mappingAlarmPath(a.Type); is && v.Can(access.ProtocolRead) && web.StreamOf(v.Request) == nil {
 			if d, err := devicepage.LoadDevice(v, a.Source.ID); err == nil {
@@ -194,8 +214,13 @@ func setStatusOfMatchingAlarms(to string) web.FormAction {
 		limited, cancel := web.WithTimeout(v, web.PageTimeout*2/3) // leave time to render the page
 		defer cancel()
 		path := choice.ChangePath(to) + "&createdTo=" + url.QueryEscape(v.PostFormValue("before"))
-		if err = limited.Do(http.MethodPut, path, map[string]string{"status": to}, nil); err != nil && limited.Context().Err() != nil {
-			err = &web.Error{Status: http.StatusAccepted, Message: "Only some of the alarms were changed, because there are too many for one request. The alarms shown here remain. Press the button again to continue."}
+		err = limited.Do(http.MethodPut, path, map[string]string{"status": to}, nil)
+		if err != nil && limited.Context().Err() != nil {
+			err = &web.Error{
+				Status: http.StatusAccepted,
+				Message: "Only some of the alarms were changed, because there are too many for one request. " +
+					"The alarms shown here remain. Press the button again to continue.",
+			}
 		}
 		return choice.Address(""), err
 	}
@@ -213,8 +238,10 @@ func confirmClearAlarms(v *web.Visit) (web.View, error) {
 	}
 	return forms.ConfirmationView(v, access.DataWrite, "alarms", forms.Confirmation{
 		Question: "Clear " + words.Count(n, "alarm") + "?", Button: "Clear " + words.Count(n, "alarm"), Count: n,
-		Effect:  "The cleared alarms move to the alarm history of their devices. Alarms that are raised from now on stay open.",
-		Back:    web.Link{Name: "Alarms", Address: choice.Address("")},
-		Command: forms.CurlCommand(v, http.MethodPut, choice.ChangePath("CLEARED"), map[string]any{"status": "CLEARED"}),
+		Effect: "The cleared alarms move to the alarm history of their devices. " +
+			"Alarms that are raised from now on stay open.",
+		Back: web.Link{Name: "Alarms", Address: choice.Address("")},
+		Command: forms.CurlCommand(v, http.MethodPut, choice.ChangePath("CLEARED"),
+			map[string]any{"status": "CLEARED"}),
 	})
 }

@@ -1,5 +1,5 @@
-// Package audit has the page that lists and searches the audit log. Package auditlog words its
-// entries.
+// Package audit has the page that lists and searches the audit log. Package auditlog turns the entries into
+// sentences.
 package audit
 
 import (
@@ -13,8 +13,7 @@ import (
 //go:embed *.html
 var templates embed.FS
 
-// Area returns the pages and menu items of this package. The vocabulary words the audit entries
-// that its pages show.
+// Area returns the pages and menu items of this package. The vocabulary provides the wording of the audit entries.
 func Area(vocabulary auditlog.Vocabulary) web.Area {
 	return web.Area{
 		Templates: templates,
@@ -22,10 +21,16 @@ func Area(vocabulary auditlog.Vocabulary) web.Area {
 			"people/audit": {Show: vocabulary.PassTo(showAudit)},
 		},
 		MainMenu: web.Menu{
-			{Order: 80, Name: "Audit log", Address: "people/audit", Needs: access.AuditRead, Icon: "clock", Section: "audit"},
+			{
+				Order: 80, Name: "Audit log", Address: "people/audit", Needs: access.AuditRead, Icon: "clock",
+				Section: "audit",
+			},
 		},
 		SearchItems: web.Menu{
-			{Order: 100, Name: "Who deleted a device", Address: "people/audit?topic=deleted", Needs: access.AuditRead, Keywords: "removed audit history"},
+			{
+				Order: 100, Name: "Who deleted a device", Address: "people/audit?topic=deleted",
+				Needs: access.AuditRead, Keywords: "removed audit history",
+			},
 		},
 	}
 }

@@ -17,10 +17,18 @@ import (
 var auditTopics = []struct{ id, name, activities string }{
 	{"", "All", ""},
 	{"deleted", "Deleted devices", "device.removed,devices.removed,object.removed"},
-	{"devices", "Devices and keys", "device.,devices.,object.,child.,externalId.,credentials.,messages.,trustedCertificate.,certificate,server certificate."},
+	{
+		"devices", "Devices and keys",
+		"device.,devices.,object.,child.,externalId.,credentials.,messages.,trustedCertificate.,certificate," +
+			"server certificate.",
+	},
 	{"operations", "Operations", "operation.,operations.,bulkOperation.,campaign.,firmware"},
 	{"people", "People", "user.,token.,session.,tenant."},
-	{"settings", "Settings", "alarmRule,retention,deviceDefault.,deviceProtocol.,resourceMapping.,decoder.,postOperations.,operationSweep.,tenant option.,device profile."},
+	{
+		"settings", "Settings",
+		"alarmRule,retention,deviceDefault.,deviceProtocol.,resourceMapping.,decoder.,postOperations.," +
+			"operationSweep.,tenant option.,device profile.",
+	},
 	{"out", "Data forwarding", "subscription.,deadLetters."},
 	{"cluster", "Cluster", "node.,shard.,format.,settings.,backup."},
 }
@@ -40,7 +48,10 @@ type auditRow struct {
 // showAudit lists one page of the audit log, filtered by topic, user, search words and day.
 func showAudit(v *web.Visit, vocabulary auditlog.Vocabulary) (web.View, error) {
 	p := auditPage{Params: v.URL.Query()}
-	query := url.Values{"user": {strings.ToLower(strings.TrimSpace(p.Params.Get("user")))}, "contains": auditSearch(v, p.Params.Get("q"))}
+	query := url.Values{
+		"user":     {strings.ToLower(strings.TrimSpace(p.Params.Get("user")))},
+		"contains": auditSearch(v, p.Params.Get("q")),
+	}
 	if until := p.Params.Get("until"); until != "" {
 		day, err := time.ParseInLocation(time.DateOnly, until, v.Clock.Zone)
 		if err != nil {
@@ -68,10 +79,12 @@ func showAudit(v *web.Visit, vocabulary auditlog.Vocabulary) (web.View, error) {
 }
 
 // auditVerbs translates verbs that the page shows into those that the API stores.
-var auditVerbs = map[string]string{"deleted": "removed", "delete": "removed", "registered": "created", "started": "created"}
+var auditVerbs = map[string]string{
+	"deleted": "removed", "delete": "removed", "registered": "created", "started": "created",
+}
 
-// auditSearch turns the user's search into texts of which an entry must contain one. Many entries
-// name a device only by its ID, so it adds the IDs of the first devices that match.
+// auditSearch converts the user's search to a list of alternatives, at least one of which an entry must contain.
+// Many entries identify a device only by its ID, so the list includes the IDs of the first 10 devices that match.
 func auditSearch(v *web.Visit, typed string) []string {
 	var verbs, names string
 	for _, word := range strings.Fields(strings.ReplaceAll(typed, ",", " ")) {

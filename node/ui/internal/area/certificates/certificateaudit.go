@@ -30,7 +30,8 @@ func AuditWording() auditlog.Wording {
 	}
 }
 
-// nameTrustedCAs replaces fingerprints by the names that the CAs have now. The entry of a change has no name.
+// nameTrustedCAs replaces the fingerprints in audit lines with the current names of the CAs. This is needed because
+// the audit entry for a change does not include the CA's name.
 func nameTrustedCAs(v *web.Visit, lines []auditlog.Line) {
 	var names map[string]string
 	for i := range lines {
@@ -38,7 +39,7 @@ func nameTrustedCAs(v *web.Visit, lines []auditlog.Line) {
 			continue
 		}
 		if names == nil {
-			list, _ := listTrustedCAs(v, v.User.Tenant) // the sentence can do without it
+			list, _ := listTrustedCAs(v, v.User.Tenant) // on an error, the lines keep their fingerprints
 			names = map[string]string{}
 			for _, c := range list {
 				names[c.Fingerprint] = prose.ClipForSentence(c.Name)

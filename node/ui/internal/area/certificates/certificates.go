@@ -22,18 +22,19 @@ import (
 	"dormouse/node/ui/words"
 )
 
-// maxCertificateForm has room for two files and the other fields.
+// maxCertificateForm limits the size of a posted form. It allows for two files and the other fields.
 const maxCertificateForm = 2*pemfile.MaxSize + web.MaxFormBytes
 
 var certificateTabs = web.Menu{
-	{Name: "Trusted CAs", Address: "certificates"}, {Name: "Revocations", Address: "certificates/revocations"}, {Name: "Servers", Address: "certificates/servers"},
+	{Name: "Trusted CAs", Address: "certificates"},
+	{Name: "Revocations", Address: "certificates/revocations"}, {Name: "Servers", Address: "certificates/servers"},
 }
 
-// certificatesHeader is what the pages of certificates begin with.
+// certificatesHeader is the header that the certificate pages share.
 type certificatesHeader struct {
 	Sentence    string
 	Tabs        []web.Tab
-	Unavailable string // why the format level has no certificates
+	Unavailable string // set if the cluster's format level does not support certificates yet
 	Saved       bool
 	Typed       url.Values
 }
@@ -51,7 +52,7 @@ type trustedCA struct {
 	Address, Download string
 	State             statelook.Look
 	End               devicepage.CertificateEnd
-	ValidFrom         *words.Moment // nil once it has begun
+	ValidFrom         *words.Moment // nil once the validity period has begun
 	Devices           string
 }
 
@@ -60,7 +61,7 @@ func trustTenant(v *web.Visit) string {
 	return cmp.Or(strings.TrimSpace(v.URL.Query().Get("tenant")), v.User.Tenant)
 }
 
-// inTrustTenant returns an address below devicepage.CertificatesAddress that stays in the page's tenant.
+// inTrustTenant returns a URL below devicepage.CertificatesAddress that preserves the page's choice of tenant.
 func inTrustTenant(v *web.Visit, path string, flags ...string) string {
 	if tenant := trustTenant(v); tenant != v.User.Tenant {
 		flags = append(flags, "tenant="+url.QueryEscape(tenant))
@@ -71,8 +72,11 @@ func inTrustTenant(v *web.Visit, path string, flags ...string) string {
 func newTrustedCA(v *web.Visit, c *trust.Certificate, usage *certwatch.Usage) trustedCA {
 	path := "/trusted/" + c.Fingerprint
 	row := trustedCA{
-		Certificate: *c, Address: inTrustTenant(v, path), Download: inTrustTenant(v, path+"/certificate.pem"), State: statelook.Look{Icon: "s-done", Kind: "ok", Word: "Enabled"},
-		End: devicepage.NewCertificateEnd(v.Clock, c.NotAfter.Time, c.NotAfter.Sub(v.Clock.Now) < certwatch.CANotice), Devices: words.Number(usage.Devices(c.Fingerprint)),
+		Certificate: *c, Address: inTrustTenant(v, path), Download: inTrustTenant(v, path+"/certificate.pem"),
+		State: statelook.Look{Icon: "s-done", Kind: "ok", Word: "Enabled"},
+		End: devicepage.NewCertificateEnd(v.Clock, c.NotAfter.Time,
+			c.NotAfter.Sub(v.Clock.Now) < certwatch.CANotice),
+		Devices: words.Number(usage.Devices(c.Fingerprint)),
 	}
 	if usage.MissingShards > 0 {
 		row.Devices = "at least " + row.Devices
@@ -80,7 +84,9 @@ func newTrustedCA(v *web.Visit, c *trust.Certificate, usage *certwatch.Usage) tr
 	if c.Revoked {
 		row.State = statelook.Look{Icon: "s-failed", Kind: "bad", Word: "Revoked"}
 	} else if c.EnabledBeside != "" {
-		row.State = statelook.Look{Icon: "s-late", Kind: "late", Word: "Disabled, but its key is trusted in another certificate"}
+		row.State = statelook.Look{
+			Icon: "s-late", Kind: "late", Word: "Disabled, but its key is trusted in another certificate",
+		}
 	} else if c.Status == trust.Disabled {
 		row.State = statelook.Look{Icon: "s-held", Kind: "idle", Word: "Disabled"}
 	} else if c.DisabledAbove != "" {
@@ -91,7 +97,8 @@ func newTrustedCA(v *web.Visit, c *trust.Certificate, usage *certwatch.Usage) tr
 		row.State.Icon, row.State.Kind = "s-held", "idle"
 	}
 	if v.Clock.Now.Before(c.NotBefore.Time) {
-		if row.ValidFrom = new(v.Clock.Moment(c.NotBefore.Time)); row.State.Kind == "ok" {
+		row.ValidFrom = new(v.Clock.Moment(c.NotBefore.Time))
+		if row.State.Kind == "ok" {
 			row.State.Icon, row.State.Kind = "s-late", "late"
 		}
 	}
@@ -104,11 +111,11 @@ type certificatesPage struct {
 	Own       *trustedCA
 	Ending    []endingDeviceRow
 	EndingOf  string // how many devices there are, and how many of them are listed
-	Missing   string // shards that did not answer
+	Missing   string // number of shards that did not respond
 	Tenant    string
 	IsOther   bool // the tenant is not the user's
 	CanChange bool
-	CanChoose bool // another tenant
+	CanChoose bool // the user may select another tenant
 }
 
 type endingDeviceRow struct {
@@ -134,14 +141,18 @@ func showCertificates(v *web.Visit) (web.View, error) {
 		return web.View{}, err
 	}
 	p := certificatesPage{
-		certificatesHeader: newCertificatesHeader(v, "No CA is trusted yet"), Tenant: tenant, IsOther: tenant != v.User.Tenant,
-		CanChange: v.Can(access.TenantAdmin), CanChoose: v.Can(access.PlatformAdmin), EndingOf: words.Count(usage.Ending, "device"),
+		certificatesHeader: newCertificatesHeader(v, "No CA is trusted yet"), Tenant: tenant,
+		IsOther:   tenant != v.User.Tenant,
+		CanChange: v.Can(access.TenantAdmin), CanChoose: v.Can(access.PlatformAdmin),
+		EndingOf: words.Count(usage.Ending, "device"),
 	}
 	slices.SortStableFunc(list, func(a, b trust.Certificate) int { return a.NotAfter.Compare(b.NotAfter.Time) })
 	names := map[string]string{}
 	for i, c := range list {
 		row := newTrustedCA(v, &list[i], &usage)
-		if p.Rows, names[c.Fingerprint] = append(p.Rows, row), c.Name; c.Own {
+		p.Rows = append(p.Rows, row)
+		names[c.Fingerprint] = c.Name
+		if c.Own {
 			p.Own = &row
 		}
 	}
@@ -149,7 +160,10 @@ func showCertificates(v *web.Visit) (web.View, error) {
 		p.Sentence = words.Count(int64(len(p.Rows)), "trusted CA")
 	}
 	for _, d := range usage.EndingDevices {
-		p.Ending = append(p.Ending, endingDeviceRow{web.Link{Name: d.Endpoint, Address: pageurl.Device(d.ID, "")}, names[d.Fingerprint], devicepage.NewCertificateEnd(v.Clock, d.NotAfter, true)})
+		p.Ending = append(p.Ending, endingDeviceRow{
+			web.Link{Name: d.Endpoint, Address: pageurl.Device(d.ID, "")},
+			names[d.Fingerprint], devicepage.NewCertificateEnd(v.Clock, d.NotAfter, true),
+		})
 	}
 	if listed := int64(len(p.Ending)); listed < usage.Ending {
 		p.EndingOf = "the first " + words.Number(listed) + " of " + p.EndingOf
@@ -176,7 +190,7 @@ func formFileBytes(v *web.Visit, name string) ([]byte, error) {
 	return io.ReadAll(file)
 }
 
-// formFileOrText returns the field "file" or the field "text" of a form, of which one must be filled.
+// formFileOrText returns the content of the form field "file" or "text". Exactly one of them must be filled in.
 func formFileOrText(v *web.Visit) ([]byte, error) {
 	file, err := formFileBytes(v, "file")
 	switch text := v.FormText("text"); {
@@ -193,11 +207,13 @@ func formFileOrText(v *web.Visit) ([]byte, error) {
 	}
 }
 
-// addTrustedCAs adds those certificates of a file or text that the tenant does not have: all of them, or none.
+// addTrustedCAs adds the certificates in the posted file or text that the tenant does not have yet. Either all of
+// them are added, or none.
 func addTrustedCAs(v *web.Visit) (string, error) {
 	if strings.Contains(v.PostFormValue("text"), "PRIVATE KEY") {
 		v.PostForm.Del("text")
-		return "", web.InvalidInput("The text contains a private key. Paste only the certificate, because the server does not need the CA's key.")
+		return "", web.InvalidInput("The text contains a private key. " +
+			"Paste only the certificate, because the server does not need the CA's key.")
 	}
 	data, err := formFileOrText(v)
 	if err != nil {
@@ -222,7 +238,9 @@ func addTrustedCAs(v *web.Visit) (string, error) {
 		Certificates []map[string]any `json:"certificates"`
 	}
 	for _, c := range all {
-		wanted.Certificates = append(wanted.Certificates, map[string]any{"certInPemFormat": pemfile.Encode(c), "status": trust.Enabled})
+		wanted.Certificates = append(wanted.Certificates, map[string]any{
+			"certInPemFormat": pemfile.Encode(c), "status": trust.Enabled,
+		})
 	}
 	if err := v.Do(http.MethodPost, trust.Path(trustTenant(v))+"/bulk", wanted, nil); err != nil {
 		return "", err

@@ -33,11 +33,16 @@ func showRevocations(v *web.Visit) (web.View, error) {
 		Crls       []trust.Revocation
 		Statistics struct{ TotalElements int64 }
 	}
-	query := url.Values{"pageSize": {strconv.Itoa(revocationsPerPage)}, "withTotalElements": {"true"}, "currentPage": {cmp.Or(v.URL.Query().Get("page"), "1")}}
+	query := url.Values{
+		"pageSize": {strconv.Itoa(revocationsPerPage)}, "withTotalElements": {"true"},
+		"currentPage": {cmp.Or(v.URL.Query().Get("page"), "1")},
+	}
 	if err := v.Get(trust.RevocationsPath, query, &list); err != nil {
 		return web.View{}, err
 	}
-	p := revocationsPage{certificatesHeader: newCertificatesHeader(v, "No revoked certificates"), CanChange: v.Can(access.TenantAdmin)}
+	p := revocationsPage{
+		certificatesHeader: newCertificatesHeader(v, "No revoked certificates"), CanChange: v.Can(access.TenantAdmin),
+	}
 	total := list.Statistics.TotalElements
 	if total > 0 {
 		p.Sentence = words.Count(total, "revoked certificate")
@@ -45,7 +50,7 @@ func showRevocations(v *web.Visit) (web.View, error) {
 	for _, r := range list.Crls {
 		p.Rows = append(p.Rows, revocationRow{r.Serial, r.Issuer, v.Clock.Moment(r.Date.Time)})
 	}
-	number, _ := strconv.ParseInt(query.Get("currentPage"), 10, 64) // the API has accepted it
+	number, _ := strconv.ParseInt(query.Get("currentPage"), 10, 64) // the API has already validated the number
 	if number > 1 {
 		p.Pager.First = v.URL.Path
 	}
@@ -55,7 +60,8 @@ func showRevocations(v *web.Visit) (web.View, error) {
 	return web.View{Template: "revocations", Title: "Revocations", Section: "certificates", Data: p}, nil
 }
 
-// revokeCertificates sends typed serial numbers as a file too, because that may have one on each line.
+// revokeCertificates sends the posted file or text to the API. Serial numbers entered as text are also sent as a
+// file, because the API accepts a file with one serial number per line.
 func revokeCertificates(v *web.Visit) (string, error) {
 	data, err := formFileOrText(v)
 	if err != nil {
@@ -64,7 +70,8 @@ func revokeCertificates(v *web.Visit) (string, error) {
 	if err := trust.CheckAmbiguous(data); err != nil {
 		return "", web.InvalidInput("Nothing was revoked, because %v.", err)
 	}
-	response, err := v.API().Send(v.Context(), http.MethodPut, trust.RevocationsPath, http.Header{"Content-Type": {"application/pkix-crl"}}, bytes.NewReader(data))
+	response, err := v.API().Send(v.Context(), http.MethodPut, trust.RevocationsPath,
+		http.Header{"Content-Type": {"application/pkix-crl"}}, bytes.NewReader(data))
 	if err != nil {
 		return "", err
 	}

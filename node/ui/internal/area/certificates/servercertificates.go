@@ -25,16 +25,19 @@ type serverCertificatesPage struct {
 
 type serverCertificateRow struct {
 	servercerts.View
-	Address, Files string // Files is the API's route, to which a file name is added
+	Address, Files string // Files is the API path to which a file name is appended
 	End            devicepage.CertificateEnd
 	Parts          []serverCertificatePart
 }
 
-// serverCertificatePart is a value that a device may have in /0/x/4.
+// serverCertificatePart is a value that a device may store in its Server Public Key resource, /0/x/4.
 type serverCertificatePart struct{ Name, For, File, Hex string }
 
 func showServerCertificates(v *web.Visit) (web.View, error) {
-	p := serverCertificatesPage{certificatesHeader: newCertificatesHeader(v, "The servers' certificates"), CanChange: v.Can(access.PlatformAdmin)}
+	p := serverCertificatesPage{
+		certificatesHeader: newCertificatesHeader(v, "The servers' certificates"),
+		CanChange:          v.Can(access.PlatformAdmin),
+	}
 	var list struct{ Certificates []servercerts.View }
 	if p.Unavailable == "" {
 		if err := v.Get(servercerts.Path, nil, &list); err != nil {
@@ -45,7 +48,8 @@ func showServerCertificates(v *web.Visit) (web.View, error) {
 		name := "/" + url.PathEscape(c.Name)
 		p.Rows = append(p.Rows, serverCertificateRow{
 			View: c, Address: serverCertificatesAddress + name, Files: servercerts.Path + name + "/files/",
-			End: devicepage.NewCertificateEnd(v.Clock, c.NotAfter, c.NotAfter.Sub(v.Clock.Now) < certwatch.ServerNotice),
+			End: devicepage.NewCertificateEnd(v.Clock, c.NotAfter,
+				c.NotAfter.Sub(v.Clock.Now) < certwatch.ServerNotice),
 			Parts: []serverCertificatePart{
 				{"Certificate", "certificate usage 3 or 1", "certificate", c.Object0.Certificate},
 				{"CA", "certificate usage 2 or 0", "ca", c.Object0.CA},
@@ -53,7 +57,9 @@ func showServerCertificates(v *web.Visit) (web.View, error) {
 			},
 		})
 	}
-	return web.View{Template: "server-certificates", Title: "Server certificates", Section: "certificates", Data: p}, nil
+	return web.View{
+		Template: "server-certificates", Title: "Server certificates", Section: "certificates", Data: p,
+	}, nil
 }
 
 func addServerCertificate(v *web.Visit) (string, error) {
@@ -66,14 +72,15 @@ func addServerCertificate(v *web.Visit) (string, error) {
 		return "", err
 	}
 	wanted := servercerts.NewCertificate{
-		Name: v.FormText("name"), Server: servercerts.Server(v.FormText("server")), Hosts: strings.Fields(strings.ReplaceAll(v.FormText("hosts"), ",", " ")),
+		Name: v.FormText("name"), Server: servercerts.Server(v.FormText("server")),
+		Hosts:       strings.Fields(strings.ReplaceAll(v.FormText("hosts"), ",", " ")),
 		Certificate: pemfile.Text(chain), PrivateKey: pemfile.Text(key),
 	}
 	return serverCertificatesAddress + "?saved", v.Do(http.MethodPost, servercerts.Path, wanted, nil)
 }
 
-// serverCertificateStep returns a page that asks before a request about one certificate. Its name
-// replaces %s in the question.
+// serverCertificateStep returns a page that asks for confirmation and then sends an API request about one server
+// certificate. The certificate's name replaces %s in the question.
 func serverCertificateStep(method, suffix, button, question, effect string) web.Page {
 	path := func(v *web.Visit) string { return servercerts.Path + "/" + url.PathEscape(v.PathValue("name")) }
 	return web.Page{
@@ -82,7 +89,11 @@ func serverCertificateStep(method, suffix, button, question, effect string) web.
 			if err := v.Get(path(v), nil, &c); err != nil {
 				return web.View{}, err
 			}
-			ask := forms.Confirmation{Question: fmt.Sprintf(question, c.Name), Effect: effect, Button: button, Command: forms.CurlCommand(v, method, path(v)+suffix, nil), Back: web.Link{Name: "Server certificates", Address: serverCertificatesAddress}}
+			ask := forms.Confirmation{
+				Question: fmt.Sprintf(question, c.Name), Effect: effect, Button: button,
+				Command: forms.CurlCommand(v, method, path(v)+suffix, nil),
+				Back:    web.Link{Name: "Server certificates", Address: serverCertificatesAddress},
+			}
 			if c.Default {
 				ask.Obstacle = "This certificate is currently the default certificate of its server."
 			}

@@ -58,7 +58,9 @@ func showTrustedCA(v *web.Visit) (web.View, error) {
 		p.Remove, p.Save = inTrustTenant(v, "/trusted/"+c.Fingerprint+"/remove"), trustedCAForm(v, &c)
 		if c.Code != "" && v.Clock.Now.Before(c.CodeUntil.Time) {
 			p.SignCommand = signCommand(&c)
-			p.Prove = forms.NewChangeForm(v, "prove", "Prove", "main", forms.Input{Name: "signature", Label: "What the command prints", Type: "textarea", Required: true})
+			p.Prove = forms.NewChangeForm(v, "prove", "Prove", "main", forms.Input{
+				Name: "signature", Label: "What the command prints", Type: "textarea", Required: true,
+			})
 		} else {
 			p.NewCode = forms.NewChangeForm(v, "code", "Make a code to sign", "main")
 		}
@@ -69,11 +71,13 @@ func showTrustedCA(v *web.Visit) (web.View, error) {
 	return web.View{Template: "trusted-ca", Title: c.Name, Section: "certificates", Data: p}, nil
 }
 
-// signCommand returns the command that signs the verification code. Ed25519 takes no digest, and only a file.
+// signCommand returns the shell command that signs the verification code. With an Ed25519 key, OpenSSL takes no
+// digest option and can only read its input from a file.
 func signCommand(c *trust.Certificate) string {
-	der, _ := base64.StdEncoding.DecodeString(c.PEM) // the API has encoded it
+	der, _ := base64.StdEncoding.DecodeString(c.PEM) // the API returns valid base64
 	if parsed, err := x509.ParseCertificate(der); err == nil && parsed.PublicKeyAlgorithm == x509.Ed25519 {
-		return "printf %s " + c.Code + " > code.txt && openssl pkeyutl -sign -rawin -inkey ca.key -in code.txt | openssl base64 -A"
+		return "printf %s " + c.Code +
+			" > code.txt && openssl pkeyutl -sign -rawin -inkey ca.key -in code.txt | openssl base64 -A"
 	}
 	return "printf %s " + c.Code + " | openssl dgst -sha256 -sign ca.key | openssl base64 -A"
 }
@@ -82,13 +86,26 @@ func trustedCAForm(v *web.Visit, c *trust.Certificate) *forms.ChangeForm {
 	form := forms.NewChangeForm(v, "save", "Save", "main",
 		forms.Input{Name: "name", Label: "Name", Value: c.Name, Required: true},
 		forms.Input{Name: "status", Label: "Status", Type: "radio", Value: c.Status, Options: []forms.InputOption{
-			{Value: trust.Enabled, Label: "Enabled", Hint: "Devices with a certificate from this CA can connect."}, {Value: trust.Disabled, Label: "Disabled", Hint: "Devices with a certificate from this CA are rejected, and their sessions end."},
+			{Value: trust.Enabled, Label: "Enabled", Hint: "Devices with a certificate from this CA can connect."},
+			{
+				Value: trust.Disabled, Label: "Disabled",
+				Hint: "Devices with a certificate from this CA are rejected, and their sessions end.",
+			},
 		}},
-		forms.Input{Name: "registers", Label: "Auto-registration", Type: "radio", Value: strconv.FormatBool(c.AutoRegistration), Options: []forms.InputOption{
-			{Value: "false", Label: "Off", Hint: "Only devices that you have registered can connect."}, {Value: "true", Label: "On", Hint: "Unknown devices are registered automatically, once ownership of the CA is proven."},
-		}})
-	// The form remembers what it showed first, also after an error.
-	for _, in := range []forms.Input{forms.HiddenInput("shown-name", c.Name), forms.HiddenInput("shown-status", c.Status), forms.HiddenInput("shown-registers", strconv.FormatBool(c.AutoRegistration))} {
+		forms.Input{Name: "registers", Label: "Auto-registration", Type: "radio",
+			Value: strconv.FormatBool(c.AutoRegistration), Options: []forms.InputOption{
+				{Value: "false", Label: "Off", Hint: "Only devices that you have registered can connect."},
+				{
+					Value: "true", Label: "On",
+					Hint: "Unknown devices are registered automatically, once ownership of the CA is proven.",
+				},
+			}})
+	// Hidden fields hold the values that the form showed initially. They are preserved when the form is shown again
+	// after an error.
+	for _, in := range []forms.Input{
+		forms.HiddenInput("shown-name", c.Name), forms.HiddenInput("shown-status", c.Status),
+		forms.HiddenInput("shown-registers", strconv.FormatBool(c.AutoRegistration)),
+	} {
 		if v.PostForm.Get("do") == form.Do {
 			in.Value = v.PostForm.Get(in.Name)
 		}
@@ -97,21 +114,34 @@ func trustedCAForm(v *web.Visit, c *trust.Certificate) *forms.ChangeForm {
 	return form
 }
 
-// saveTrustedCA sends only the fields that the user has changed, so that an old page undoes nobody's change.
+// saveTrustedCA sends only the fields that the user has changed, so that saving an outdated page does not revert
+// another user's change.
 func saveTrustedCA(v *web.Visit) (forms.APIChange, error) {
-	body := map[string]any{"name": v.FormText("name"), "status": v.FormText("status"), "autoRegistrationEnabled": v.FormText("registers") == "true"}
-	for field, member := range map[string]string{"name": "name", "status": "status", "registers": "autoRegistrationEnabled"} {
+	body := map[string]any{
+		"name": v.FormText("name"), "status": v.FormText("status"),
+		"autoRegistrationEnabled": v.FormText("registers") == "true",
+	}
+	for field, member := range map[string]string{
+		"name": "name", "status": "status", "registers": "autoRegistrationEnabled",
+	} {
 		if v.FormText(field) == v.FormText("shown-"+field) {
 			delete(body, member)
 		}
 	}
-	return forms.APIChange{Method: http.MethodPut, Path: trustedCAPath(v), Body: body, Next: trustedCAAddress(v, "saved")}, nil
+	return forms.APIChange{
+		Method: http.MethodPut, Path: trustedCAPath(v), Body: body, Next: trustedCAAddress(v, "saved"),
+	}, nil
 }
 
-// proofStep builds a request of the proof of possession, by the last segment of its route.
+// proofStep returns a function that builds the API request for one step of the proof of possession. step is the
+// last segment of the request's path.
 func proofStep(step string) func(*web.Visit) (forms.APIChange, error) {
 	return func(v *web.Visit) (forms.APIChange, error) {
-		c := forms.APIChange{Method: http.MethodPost, Path: trust.Path(trustTenant(v)) + "-pop/" + url.PathEscape(v.PathValue("fingerprint")) + "/" + step, Next: trustedCAAddress(v, "saved")}
+		c := forms.APIChange{
+			Method: http.MethodPost,
+			Path:   trust.Path(trustTenant(v)) + "-pop/" + url.PathEscape(v.PathValue("fingerprint")) + "/" + step,
+			Next:   trustedCAAddress(v, "saved"),
+		}
 		if step == "pop" {
 			c.Body = map[string]any{"proofOfPossessionSignedVerificationCode": v.FormText("signature")}
 		}
@@ -142,14 +172,18 @@ func confirmTrustedCARemoval(v *web.Visit) (web.View, error) {
 	n := usage.Devices(c.Fingerprint)
 	effect := words.Count(n, "device") + " " + prose.OneOrMany(n, "has", "have") + " a session that relies on this CA."
 	if usage.MissingShards > 0 {
-		effect += " There may be more, because " + words.Count(int64(usage.MissingShards), "shard") + " did not respond."
+		effect += " There may be more, because " + words.Count(int64(usage.MissingShards), "shard") +
+			" did not respond."
 	}
-	effect += " Removing the CA ends these sessions, and its devices are rejected unless another trusted CA covers them."
+	effect += " Removing the CA ends these sessions, and its devices are rejected unless another trusted CA " +
+		"covers them."
 	if c.Own {
 		effect += " The CA's private key is deleted permanently, so each device must enrol again."
 	}
 	return forms.ConfirmationView(v, access.TenantAdmin, "certificates", forms.Confirmation{
-		Question: "Remove the CA " + c.Name + "?", Effect: effect, Button: "Remove", Command: forms.CurlCommand(v, http.MethodDelete, trustedCAPath(v), nil), Back: web.Link{Name: c.Name, Address: trustedCAAddress(v)}, Count: n,
+		Question: "Remove the CA " + c.Name + "?", Effect: effect, Button: "Remove",
+		Command: forms.CurlCommand(v, http.MethodDelete, trustedCAPath(v), nil),
+		Back:    web.Link{Name: c.Name, Address: trustedCAAddress(v)}, Count: n,
 	})
 }
 

@@ -41,7 +41,7 @@ type nodeRow struct {
 }
 
 const (
-	// maxUnfoldedNodes limits the nodes that the page shows without a click.
+	// maxUnfoldedNodes limits the nodes that are visible at first. The others are in a collapsed section.
 	maxUnfoldedNodes = 40
 	maxShownMoves    = 10
 )
@@ -60,23 +60,22 @@ func showCluster(v *web.Visit) (web.View, error) {
 	return web.View{Template: "cluster", Title: "Cluster", Section: "cluster", Data: p}, nil
 }
 
-// newClusterPage builds the page. If there are too many nodes to show unfolded, those with problems
-// come first.
+// newClusterPage builds the page. If there are more than maxUnfoldedNodes nodes, those with problems come first.
 func newClusterPage(c *clusterview.State, clock words.Clock) *clusterPage {
 	shards, moves := len(c.DataShards()), c.Moves()
 	p := &clusterPage{
 		Sentence: c.Headline(), Detail: c.Advice(), LastShard: shards - 1, Width: 4 * shards,
 		Moves: moves[:min(len(moves), maxShownMoves)], MoreMoves: max(0, len(moves)-maxShownMoves),
 	}
-	var well []nodeRow
+	var healthy []nodeRow
 	for i := range c.Nodes {
 		if row := newNodeRow(c, &c.Nodes[i]); len(c.Nodes) > maxUnfoldedNodes && row.State.Kind == "ok" {
-			well = append(well, row)
+			healthy = append(healthy, row)
 		} else {
 			p.Nodes = append(p.Nodes, row)
 		}
 	}
-	p.Nodes = append(p.Nodes, well...)
+	p.Nodes = append(p.Nodes, healthy...)
 	if len(p.Nodes) > maxUnfoldedNodes {
 		p.Nodes, p.Folded = p.Nodes[:maxUnfoldedNodes], p.Nodes[maxUnfoldedNodes:]
 	}
@@ -84,7 +83,7 @@ func newClusterPage(c *clusterview.State, clock words.Clock) *clusterPage {
 	return p
 }
 
-// noteLine is a change or a warning that the cluster has noted.
+// noteLine is a change or a warning that the cluster has recorded.
 type noteLine struct {
 	At   words.Moment
 	Text string
@@ -101,14 +100,18 @@ func noteLines(notes []backend.Note, c words.Clock) (lines []noteLine) {
 // remove.
 func newNodeRow(c *clusterview.State, n *backend.Node) nodeRow {
 	status := c.Statuses[n.Name]
-	r := nodeRow{Name: n.Name, Address: nodeAddress(n.Name), State: c.NodeState(n), Version: status.Version, Copies: c.CountCopies(n.Name)}
+	r := nodeRow{
+		Name: n.Name, Address: nodeAddress(n.Name), State: c.NodeState(n), Version: status.Version,
+		Copies: c.CountCopies(n.Name),
+	}
 	where := []string{n.Address, n.Zone}
 	if n.Self {
 		where = append(where, "you are here")
 	}
 	r.Where = strings.Join(slices.DeleteFunc(where, func(s string) bool { return s == "" }), ", ")
 	if load := status.Load; !load.Time.IsZero() {
-		r.Messages, r.Processor = words.Number(int64(math.Round(load.Messages)))+"/s", fmt.Sprintf("%.0f %%", load.Processor)
+		r.Messages = words.Number(int64(math.Round(load.Messages))) + "/s"
+		r.Processor = fmt.Sprintf("%.0f %%", load.Processor)
 		r.Memory, r.Data = words.Bytes(load.Memory), words.Bytes(load.Data)
 		if load.Free >= 0 {
 			r.Free = words.Bytes(load.Free)
@@ -127,8 +130,8 @@ func newNodeRow(c *clusterview.State, n *backend.Node) nodeRow {
 	return r
 }
 
-// drawShards draws the node's shards as SVG paths: a tall bar for each that it leads, and a short
-// one for each other copy.
+// drawShards draws the node's shards as SVG paths: a tall bar for each shard that the node leads, and a short bar
+// for each other shard of which it holds a replica.
 func drawShards(c *clusterview.State, r *nodeRow) {
 	for i, s := range c.DataShards() {
 		switch {
@@ -164,11 +167,14 @@ func showAddNode(v *web.Visit) (web.View, error) {
 		return web.View{}, err
 	}
 	if len(c.Nodes) == 0 {
-		return web.View{}, &web.Error{Status: http.StatusServiceUnavailable, Message: "This node has not joined its cluster yet."}
+		return web.View{}, &web.Error{
+			Status: http.StatusServiceUnavailable, Message: "This node has not joined its cluster yet.",
+		}
 	}
 	p := &addNodePage{
-		Alone: c.Nodes[0].State == "alone", Self: web.ShellWord(v.Site.Node), Cluster: web.ShellWord(c.Statuses[v.Site.Node].Cluster),
-		Nodes: newClusterPage(c, v.Clock).Nodes,
+		Alone: c.Nodes[0].State == "alone", Self: web.ShellWord(v.Site.Node),
+		Cluster: web.ShellWord(c.Statuses[v.Site.Node].Cluster),
+		Nodes:   newClusterPage(c, v.Clock).Nodes,
 	}
 	var join []string
 	for _, n := range c.Nodes {

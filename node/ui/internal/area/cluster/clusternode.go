@@ -30,7 +30,7 @@ type nodePage struct {
 	CancelDrain string // the command that cancels the drain, or "" if the node is not draining
 }
 
-// loadChart is the chart of one figure of a node over the last day.
+// loadChart is the chart of one metric of a node over the last day.
 type loadChart struct {
 	Name, Line, Caption string
 	Y, X                []string
@@ -51,7 +51,9 @@ func clusterNode(v *web.Visit) (*clusterview.State, *backend.Node, error) {
 			return c, &c.Nodes[i], nil
 		}
 	}
-	return nil, nil, &web.Error{Status: http.StatusNotFound, Message: "The cluster has no node named " + v.PathValue("node") + "."}
+	return nil, nil, &web.Error{
+		Status: http.StatusNotFound, Message: "The cluster has no node named " + v.PathValue("node") + ".",
+	}
 }
 
 // showNode shows a node's state, its warnings and its load over the last day.
@@ -65,8 +67,9 @@ func showNode(v *web.Visit) (web.View, error) {
 		return web.View{}, err
 	}
 	p := &nodePage{
-		nodeRow: newNodeRow(c, n), Node: n, Started: v.Clock.Moment(status.Started), WaitingRoom: clusterview.NewWaitingRoomView(v.Clock, status),
-		Warnings: noteLines(status.Warnings, v.Clock), Charts: loadCharts(status.Day, v.Clock),
+		nodeRow: newNodeRow(c, n), Node: n, Started: v.Clock.Moment(status.Started),
+		WaitingRoom: clusterview.NewWaitingRoomView(v.Clock, status),
+		Warnings:    noteLines(status.Warnings, v.Clock), Charts: loadCharts(status.Day, v.Clock),
 	}
 	p.Sentence, p.AlsoStop = "Node "+n.Name+" is "+strings.ToLower(p.State.Word), p.Step.Name == "Drain"
 	if n.State == "draining" {
@@ -86,8 +89,13 @@ func loadCharts(day []backend.NodeLoad, c words.Clock) []loadChart {
 		for i, load := range day {
 			points[i], highest = chart.Point{At: load.Time, Value: value(load)}, max(highest, value(load))
 		}
-		w := chart.Window{From: day[0].Time, To: day[len(day)-1].Time, Scale: chart.ScaleOf([]chart.Point{{High: max(highest, 2)}})}
-		ch := loadChart{Name: name, Line: w.Line(chart.Lines(points)), Caption: fmt.Sprintf("The peak was %.0f since %s.", highest, c.At(w.From))}
+		w := chart.Window{
+			From: day[0].Time, To: day[len(day)-1].Time, Scale: chart.ScaleOf([]chart.Point{{High: max(highest, 2)}}),
+		}
+		ch := loadChart{
+			Name: name, Line: w.Line(chart.Lines(points)),
+			Caption: fmt.Sprintf("The peak was %.0f since %s.", highest, c.At(w.From)),
+		}
 		for i, label := range w.Scale.Labels() {
 			ch.Y = append(ch.Y, strconv.FormatFloat(label, 'f', -1, 64))
 			at := w.From.Add(w.To.Sub(w.From) / 2 * time.Duration(i)) // start, middle and end
@@ -103,7 +111,9 @@ func loadCharts(day []backend.NodeLoad, c words.Clock) []loadChart {
 }
 
 // confirmNodeAction returns the function that shows the confirmation for `dormouse members VERB`.
-func confirmNodeAction(verb string, question func(c *clusterview.State, name string) forms.Confirmation) func(*web.Visit) (web.View, error) {
+func confirmNodeAction(
+	verb string, question func(c *clusterview.State, name string) forms.Confirmation,
+) func(*web.Visit) (web.View, error) {
 	return func(v *web.Visit) (web.View, error) {
 		c, n, err := clusterNode(v)
 		if err != nil {
@@ -111,16 +121,17 @@ func confirmNodeAction(verb string, question func(c *clusterview.State, name str
 		}
 		q, capital := question(c, n.Name), strings.ToUpper(verb[:1])+verb[1:]
 		q.Question, q.Button = capital+" node "+n.Name+"?", capital+" the node"
-		q.Back, q.Command = web.Link{Name: "Node " + n.Name, Address: nodeAddress(n.Name)}, v.CliCommand("members "+verb+" "+web.ShellWord(n.Name))
+		q.Back = web.Link{Name: "Node " + n.Name, Address: nodeAddress(n.Name)}
+		q.Command = v.CliCommand("members " + verb + " " + web.ShellWord(n.Name))
 		return forms.ConfirmationView(v, access.PlatformAdmin, "cluster", q)
 	}
 }
 
 func drainQuestion(c *clusterview.State, name string) forms.Confirmation {
-	heirs, _ := c.Heirs(name)
+	successors, _ := c.Heirs(name)
 	effect := fmt.Sprintf("Draining moves this node's %s to %s. Devices are not affected, and you can undo the drain.",
-		words.Count(c.CountCopies(name), "shard"), words.Count(int64(len(heirs)), "other node"))
-	if len(heirs) < 3 {
+		words.Count(c.CountCopies(name), "shard"), words.Count(int64(len(successors)), "other node"))
+	if len(successors) < 3 {
 		effect += " Fewer than three nodes will then hold data, so the next node failure will stop the service."
 	}
 	return forms.Confirmation{Effect: effect, Obstacle: c.AgainstDrain(name)}
@@ -129,10 +140,12 @@ func drainQuestion(c *clusterview.State, name string) forms.Confirmation {
 func stopQuestion(c *clusterview.State, name string) forms.Confirmation {
 	effect := "The node holds no shards."
 	if n := c.CountCopies(name); n > 0 {
-		effect = "The node is not drained. The other nodes take over, and " + words.Count(n, "shard") + " will be missing a copy until the node is back."
+		effect = "The node is not drained. The other nodes take over, and " + words.Count(n, "shard") +
+			" will be missing a copy until the node is back."
 	}
 	effect += " Devices and browsers that know only this node's address lose the service." +
-		" The node's process exits, and you cannot restart it from the web interface. A service manager that is set to always restart it will start it again."
+		" The node's process exits, and you cannot restart it from the web interface. " +
+		"A service manager that is set to always restart it will start it again."
 	if !c.Runs(name) {
 		return forms.Confirmation{Obstacle: "The node is not running."}
 	}
@@ -140,7 +153,9 @@ func stopQuestion(c *clusterview.State, name string) forms.Confirmation {
 }
 
 func removeQuestion(c *clusterview.State, name string) forms.Confirmation {
-	q := forms.Confirmation{Effect: "A removed node can never rejoin the cluster with its current data directory. This cannot be undone."}
+	q := forms.Confirmation{
+		Effect: "A removed node can never rejoin the cluster with its current data directory. This cannot be undone.",
+	}
 	copies := c.CountCopies(name)
 	if copies > 0 && c.Runs(name) {
 		q.Obstacle = "The node is running and still holds data. Drain it first."
@@ -175,8 +190,8 @@ func removeNode(v *web.Visit) (string, error) {
 	return web.Root + "cluster", v.Do(http.MethodPost, nodePath(v, "/remove"), nil, nil)
 }
 
-// stopNode stops a node. If that is this node, it does not redirect, because nothing might answer
-// the next request.
+// stopNode stops a node. If the stopped node is the one that serves this request, stopNode does not redirect,
+// because the node might no longer respond to the next request.
 func stopNode(v *web.Visit) (string, error) {
 	err := v.Do(http.MethodPost, nodePath(v, "/stop"), nil, nil)
 	if err == nil && v.PathValue("node") == v.Site.Node {
@@ -185,8 +200,8 @@ func stopNode(v *web.Visit) (string, error) {
 	return nodeAddress(v.PathValue("node")), err
 }
 
-// showStop asks before it stops a node. After this node was told to stop, it shows a last page that
-// says so.
+// showStop asks for confirmation before a node is stopped. If the node that serves this request has just been told
+// to stop, it shows a final page that says so.
 func showStop(v *web.Visit) (web.View, error) {
 	if v.Method == http.MethodPost && v.FormError == nil {
 		return web.View{Template: "node-stopping", Title: "This node is stopping", Section: "cluster"}, nil

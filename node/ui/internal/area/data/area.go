@@ -19,12 +19,18 @@ func Area() web.Area {
 	return web.Area{
 		Templates: templates,
 		Pages: map[string]web.Page{
-			"data":                      {Show: showData},
-			"devices/{id}/measurements": {Show: devicepage.WithHeader("measurements", showMeasurements), Actions: map[string]web.FormAction{"record": recording.RecordOfDevice}},
-			"data/small":                {Show: showSmallChart},
+			"data": {Show: showData},
+			"devices/{id}/measurements": {
+				Show:    devicepage.WithHeader("measurements", showMeasurements),
+				Actions: map[string]web.FormAction{"record": recording.RecordOfDevice},
+			},
+			"data/small": {Show: showSmallChart},
 		},
 		MainMenu: web.Menu{
-			{Order: 27, Name: "Data", Address: "data", Needs: pageurl.DataPermissions, Icon: "chart", Section: "data", Keywords: "chart measurements outliers"},
+			{
+				Order: 27, Name: "Data", Address: "data", Needs: pageurl.DataPermissions, Icon: "chart",
+				Section: "data", Keywords: "chart measurements outliers",
+			},
 		},
 		DeviceTabs: web.Menu{
 			{Order: 20, Name: "Measurements", Address: "measurements", Needs: access.DataRead},

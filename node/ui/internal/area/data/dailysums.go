@@ -9,21 +9,22 @@ import (
 	"dormouse/node/ui/internal/kit/web"
 )
 
-// dailyRange is the range with which the charts of daily sums begin.
+// dailyRange is the initial time range of the charts of daily sums.
 const dailyRange = "7d"
 
 const (
 	// sumInterval is the interval of a daily sum. The API makes it an hour shorter or longer when the clocks change.
 	sumInterval = 24 * time.Hour
-	// maxDailyRows limits the table below a chart of daily sums. With more days, a row has the mean of several.
+	// maxDailyRows limits the rows of the table below a chart of daily sums. If there are more days, each row shows
+	// the mean of several days.
 	maxDailyRows = 100
 )
 
 // showsDailySums reports whether the URL asks for the sum of each day in place of the values.
 func showsDailySums(q url.Values) bool { return q.Get("sum") == "day" }
 
-// sumLinks returns the links to the values and to their daily sums. A range of under a week
-// has too few days to compare, so the sums begin with a longer one.
+// sumLinks returns the links that switch between the values and their daily sums. A range shorter than a week has
+// too few days to compare, so in that case the link to the sums selects dailyRange.
 func sumLinks(q url.Values, s timerange.Range) []timerange.Link {
 	query := url.Values{}
 	for _, name := range []string{"range", "from", "to", "zone", "after"} {
@@ -40,14 +41,15 @@ func sumLinks(q url.Values, s timerange.Range) []timerange.Link {
 	return []timerange.Link{values, sums}
 }
 
-// loadDailySums reads the sum of each day in the user's zone, and draws it at noon. A day counts
-// whole if its noon is in the range. Today is left out, because its sum would look like a drop.
+// loadDailySums loads the sum of each day in the user's time zone, and places it at noon of that day. A day is
+// included in full if its noon is in the range. Today is omitted, because its incomplete sum would look like a
+// drop.
 func loadDailySums(v *web.Visit, q url.Values, s timerange.Range) (*seriesTable, error) {
 	hourOf := func(t time.Time, hour int) time.Time {
 		year, month, day := t.In(v.Clock.Zone).Date()
 		return time.Date(year, month, day, hour, 0, 0, 0, v.Clock.Zone)
 	}
-	// The query covers exactly the days that are drawn, because the downloads repeat it.
+	// The query must cover exactly the days that are drawn, because the download links reuse it.
 	from, until := hourOf(s.From, 0), hourOf(s.To, 0)
 	if hourOf(s.From, 12).Before(s.From) {
 		from = hourOf(s.From, 24)

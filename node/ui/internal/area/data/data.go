@@ -20,13 +20,13 @@ import (
 	"dormouse/node/ui/words"
 )
 
-// dataPage shows one series over the devices of a filter.
+// dataPage shows one measurement series for all devices that match a filter.
 type dataPage struct {
 	Sentence string
 	Filter   devicesearch.FilterField
 	Series   []forms.Choice
 	Devices  string                  // link to the list of these devices
-	Notes    []fleetchart.LinkedNote // on what the chart leaves out
+	Notes    []fleetchart.LinkedNote // notes on what the chart omits
 	Empty    *emptyData              // why there is no chart
 	Chart    *fleetchart.Chart
 
@@ -38,14 +38,15 @@ type dataPage struct {
 	Kept           []forms.Choice // hidden fields of the forms that change the time
 	KeptTime       []forms.Choice // hidden fields of the form that changes series and filter
 	CSV, Excel     string
-	Reload         string // URL to reload, set when the chart has another number of lines
+	Reload         string // URL to reload, set if the number of lines has changed since the page was loaded
 }
 
-// compareAddress returns the URL of the chart of a series over all devices. A range that ends now
-// becomes the shortest offered one that includes it.
+// compareAddress returns the URL of the chart that shows a series for all devices. A range that ends now is
+// replaced by the shortest predefined range that covers it.
 func compareAddress(series string, span timerange.Range) string {
 	if !span.Open {
-		return pageurl.Data(nil, "series", series, "from", span.From.UTC().Format(time.RFC3339), "to", span.To.UTC().Format(time.RFC3339))
+		return pageurl.Data(nil, "series", series,
+			"from", span.From.UTC().Format(time.RFC3339), "to", span.To.UTC().Format(time.RFC3339))
 	}
 	i := 0
 	for i < len(timerange.Offered)-1 && timerange.Offered[i].Length < span.To.Sub(span.From) {
@@ -54,7 +55,7 @@ func compareAddress(series string, span timerange.Range) string {
 	return pageurl.Data(nil, "series", series, "range", timerange.Offered[i].Name)
 }
 
-// showData draws the chart that the URL describes. Without a series it takes the most frequent one.
+// showData draws the chart that the URL describes. If the URL names no series, it selects the most common one.
 func showData(v *web.Visit) (web.View, error) {
 	if live := web.StreamOf(v.Request); live != nil {
 		if !live.IsDue(minChartPause) {
@@ -67,14 +68,17 @@ func showData(v *web.Visit) (web.View, error) {
 	if err != nil {
 		return web.View{}, &web.Error{Status: http.StatusBadRequest, Message: devicesearch.FilterLimitsMessage}
 	}
-	p := &dataPage{Sentence: "Data of many devices", Filter: devicesearch.NewFilterField(q.Get("q"), search.Unknown), Devices: pageurl.Devices(q.Get("q")), Zone: web.ZoneOf(v.Clock).String()}
+	p := &dataPage{
+		Sentence: "Data of many devices", Filter: devicesearch.NewFilterField(q.Get("q"), search.Unknown),
+		Devices: pageurl.Devices(q.Get("q")), Zone: web.ZoneOf(v.Clock).String(),
+	}
 	for i := range p.Filter.Wrong {
 		if w := &p.Filter.Wrong[i]; w.Instead != "" {
-			corrected, _ := url.Parse(w.Address) // pageurl.Devices made it
+			corrected, _ := url.Parse(w.Address) // pageurl.Devices returns valid URLs
 			w.Address = pageurl.Data(q, "q", corrected.Query().Get("q"))
 		}
 	}
-	search.Unknown = nil // the field marks them, and they change nothing
+	search.Unknown = nil // unknown terms are highlighted in the filter field and otherwise ignored
 	if p.Span, err = parseDataRange(q, v.Clock); err != nil {
 		v.FormError = web.AsError(err)
 	}
@@ -87,7 +91,7 @@ func showData(v *web.Visit) (web.View, error) {
 		if fault.Status == http.StatusForbidden {
 			return web.View{}, err
 		}
-		v.FormError = fault // the fields stay, so that the user can ask for less
+		v.FormError = fault // keep the form, so that the user can narrow the request
 	}
 	_, v.Query, _ = strings.Cut(pageurl.Data(q), "?") // a saved view names its series and its range
 	lines := int64(0)
@@ -100,17 +104,18 @@ func showData(v *web.Visit) (web.View, error) {
 	return web.View{Template: "data", Title: p.Sentence, Section: "data", Data: p}, nil
 }
 
-// minChartPause is the shortest time between two refreshes of a chart by its stream.
+// minChartPause is the minimum time between two live updates of a chart.
 const minChartPause = 5 * time.Second
 
-// parseDataRange is timerange.Parse with a day as the default. It refuses a range that it does not
-// know.
+// parseDataRange is like timerange.Parse, but defaults to one day and rejects unknown range names.
 func parseDataRange(q url.Values, c words.Clock) (timerange.Range, error) {
 	name := cmp.Or(q.Get("range"), "1d")
 	if name == timerange.Fit {
-		name = "1d" // loadChart narrows it
+		name = "1d" // fleetchart.Load narrows the range to fit the values
 	}
-	span, _, err := timerange.Parse(url.Values{"range": {name}, "from": {q.Get("from")}, "to": {q.Get("to")}, "zone": {q.Get("zone")}}, c)
+	span, _, err := timerange.Parse(url.Values{
+		"range": {name}, "from": {q.Get("from")}, "to": {q.Get("to")}, "zone": {q.Get("zone")},
+	}, c)
 	switch {
 	case err != nil:
 	case span.Range != name:
@@ -124,7 +129,8 @@ func parseDataRange(q url.Values, c words.Clock) (timerange.Range, error) {
 	return span, err
 }
 
-// load reads the devices' series and the chart. It sets the series in q if that names none.
+// load loads the list of the devices' series, and the chart. If q names no series, load stores the selected one in
+// q.
 func (p *dataPage) load(v *web.Visit, search filter.Search, q url.Values) error {
 	p.Series = seriesOptions(nil, q.Get("series"))
 	census, err := devicesearch.Count(v, search)
@@ -152,11 +158,15 @@ func (p *dataPage) load(v *web.Visit, search filter.Search, q url.Values) error 
 	if err != nil {
 		return err
 	}
-	p.Sentence, p.Notes = fleetchart.Headline(&c, search), append(fleetchart.Notes(&c, q), instanceNotes(list.Series, q)...)
+	p.Sentence = fleetchart.Headline(&c, search)
+	p.Notes = append(fleetchart.Notes(&c, q), instanceNotes(list.Series, q)...)
 	if list.Truncated {
-		p.Notes = append(p.Notes, fleetchart.LinkedNote{Text: "These devices have more series than the list can show. Narrow the filter to see the other series."})
+		p.Notes = append(p.Notes, fleetchart.LinkedNote{
+			Text: "These devices have more series than the list can show. Narrow the filter to see the other series.",
+		})
 	}
-	if p.Chart = fleetchart.New(&c, p.Span, v.Clock); p.Chart == nil {
+	p.Chart = fleetchart.New(&c, p.Span, v.Clock)
+	if p.Chart == nil {
 		p.Empty = noValues(&c, p.Span, q)
 	}
 	return nil
@@ -164,19 +174,22 @@ func (p *dataPage) load(v *web.Visit, search filter.Search, q url.Values) error 
 
 // addTimeControls fills in the links and forms that change the time, and the downloads.
 func (p *dataPage) addTimeControls(q, apiQuery url.Values, c words.Clock) {
-	p.Ranges, p.Kept = timerange.LinksWithFit(q, p.Span, p.Span.Range == timerange.Fit && !q.Has("from")), forms.HiddenFields(q, append([]string{"range"}, pageurl.DataParameters...)...)
+	p.Ranges = timerange.LinksWithFit(q, p.Span, p.Span.Range == timerange.Fit && !q.Has("from"))
+	p.Kept = forms.HiddenFields(q, append([]string{"range"}, pageurl.DataParameters...)...)
 	p.From, p.To = p.Span.FormValue(p.Span.From, web.ZoneOf(c)), p.Span.FormValue(p.Span.To, web.ZoneOf(c))
 	p.Earlier, p.Later = p.Span.ShiftedQuery(-1, q), p.Span.ShiftedQuery(1, q)
 	file := fleetseries.ChartPath + "?" + apiQuery.Encode()
 	p.CSV, p.Excel = file+"&format=csv", file+"&format=xlsx"
 }
 
-// seriesOptions returns the options for a list of series, and selects one: the chosen series, or
-// else the first. The signal comes last, because nearly all devices have it. A series of a further
-// instance follows the series of the first one.
+// seriesOptions returns the options for a list of series, and selects the chosen series, or else the first. The
+// signal series comes last, because nearly all devices have it. Series of additional instances come after the
+// series of first instances.
 func seriesOptions(list []fleetseries.SeriesCount, chosen string) (options []forms.Choice) {
 	isInstance := func(name string) bool {
-		return slices.ContainsFunc(list, func(first fleetseries.SeriesCount) bool { return fleetseries.IsInstanceOf(name, first.Series) })
+		return slices.ContainsFunc(list, func(first fleetseries.SeriesCount) bool {
+			return fleetseries.IsInstanceOf(name, first.Series)
+		})
 	}
 	rank := map[string]int{typeinfo.SignalSeries: 2}
 	for _, s := range list {
@@ -189,11 +202,14 @@ func seriesOptions(list []fleetseries.SeriesCount, chosen string) (options []for
 	if chosen == "" && len(sorted) > 0 {
 		chosen = sorted[0].Series
 	}
-	if chosen != "" && !slices.ContainsFunc(sorted, func(s fleetseries.SeriesCount) bool { return s.Series == chosen }) {
+	if chosen != "" &&
+		!slices.ContainsFunc(sorted, func(s fleetseries.SeriesCount) bool { return s.Series == chosen }) {
 		sorted = append(sorted, fleetseries.SeriesCount{Series: chosen})
 	}
 	for _, s := range sorted {
-		options = append(options, forms.Choice{Value: s.Series, Name: fleetchart.SeriesTitle(s.Series) + " (" + s.Series + ")", Chosen: s.Series == chosen})
+		options = append(options, forms.Choice{
+			Value: s.Series, Name: fleetchart.SeriesTitle(s.Series) + " (" + s.Series + ")", Chosen: s.Series == chosen,
+		})
 	}
 	return options
 }

@@ -28,17 +28,20 @@ type emptyData struct {
 // maxNarrowerFilters limits the filters that the page offers when it has too many devices.
 const maxNarrowerFilters = 12
 
-// tooManyDevices offers groups, types and kinds of hardware that are small enough for a chart.
+// tooManyDevices suggests filters by group, type, hardware or firmware that match few enough devices for a chart.
 func tooManyDevices(search filter.Search, all *backend.Census, q url.Values) *emptyData {
 	empty := &emptyData{Title: "Choose fewer devices"}
-	empty.Text = "The filter matches " + words.Count(all.Total, "device") + ", but a chart can show at most " + words.Number(fleetseries.MaxDevices) +
+	empty.Text = "The filter matches " + words.Count(all.Total, "device") + ", but a chart can show at most " +
+		words.Number(fleetseries.MaxDevices) +
 		". Narrow the filter, for example by group, type or name prefix."
 	for _, key := range []filter.Key{filter.Group, filter.Type, filter.Hardware, filter.Firmware} {
 		var links []forms.Choice
 		for value, n := range all.By[key.String()] {
 			word := (&filter.Search{Words: []filter.Word{{Key: key, Values: []filter.Value{{Text: value}}}}}).String()
 			if n <= fleetseries.MaxDevices {
-				links = append(links, forms.Choice{Name: word, Value: pageurl.Data(q, "q", strings.TrimSpace(search.String()+" "+word))})
+				links = append(links, forms.Choice{
+					Name: word, Value: pageurl.Data(q, "q", strings.TrimSpace(search.String()+" "+word)),
+				})
 			}
 		}
 		slices.SortFunc(links, func(a, b forms.Choice) int { return cmp.Compare(a.Name, b.Name) })
@@ -51,13 +54,26 @@ func tooManyDevices(search filter.Search, all *backend.Census, q url.Values) *em
 func noSeries(v *web.Visit, search filter.Search, devices int, q url.Values) *emptyData {
 	switch {
 	case devices == 0 && len(search.Words) > 0:
-		links := []forms.Choice{{Name: "See what each filter term matches", Value: pageurl.Devices(search.String())}, {Name: "All devices", Value: pageurl.Data(q, "q", "")}}
-		return &emptyData{"No matching devices", fleetchart.LinkedNote{Text: "No device matches the filter.", Links: links}}
+		links := []forms.Choice{
+			{Name: "See what each filter term matches", Value: pageurl.Devices(search.String())},
+			{Name: "All devices", Value: pageurl.Data(q, "q", "")},
+		}
+		return &emptyData{
+			"No matching devices", fleetchart.LinkedNote{Text: "No device matches the filter.", Links: links},
+		}
 	case devices == 0:
-		return &emptyData{"No devices yet", fleetchart.LinkedNote{Text: "This page charts one measurement series for a group or a filtered set of devices, and lists the outliers.", Links: []forms.Choice{{Name: "Connect a device", Value: web.Root}}}}
+		return &emptyData{
+			"No devices yet",
+			fleetchart.LinkedNote{
+				Text: "This page charts one measurement series for a group or a filtered set of devices, and lists " +
+					"the outliers.",
+				Links: []forms.Choice{{Name: "Connect a device", Value: web.Root}},
+			},
+		}
 	}
 	empty := &emptyData{Title: "No measurements yet"}
-	empty.Text = "Values are stored as measurements only if their object is recorded. Open a device and choose “Record this” on its Objects tab, or add a device type."
+	empty.Text = "Values are stored as measurements only if their object is recorded. " +
+		"Open a device and choose “Record this” on its Objects tab, or add a device type."
 	empty.Links = []forms.Choice{{Name: "Open a device", Value: pageurl.Devices(search.String())}}
 	if v.Can(access.ProtocolRead) {
 		empty.Links = append(empty.Links, forms.Choice{Name: "Device types", Value: web.Root + "types"})
@@ -74,7 +90,10 @@ func noValues(c *fleetseries.Chart, span timerange.Range, q url.Values) *emptyDa
 	}
 	for _, r := range timerange.Offered {
 		if r.Length > span.To.Sub(span.From) {
-			empty.Links = append(empty.Links, forms.Choice{Name: "Last " + strings.TrimPrefix(r.Words, "1 "), Value: pageurl.Data(q, "range", r.Name, "from", "", "to", "", "zone", "")})
+			empty.Links = append(empty.Links, forms.Choice{
+				Name:  "Last " + strings.TrimPrefix(r.Words, "1 "),
+				Value: pageurl.Data(q, "range", r.Name, "from", "", "to", "", "zone", ""),
+			})
 		}
 	}
 	empty.Links = empty.Links[max(0, len(empty.Links)-3):]
@@ -84,8 +103,8 @@ func noValues(c *fleetseries.Chart, span timerange.Range, q url.Values) *emptyDa
 // maxNamedInstances limits the series that instanceNotes names.
 const maxNamedInstances = 4
 
-// instanceNotes names the series that may be further instances of the chosen one, and offers to draw
-// them or to leave them out. The user decides, because PM_10 is named like an instance of PM.
+// instanceNotes names the series that may be additional instances of the chosen series, and offers to include or
+// exclude them. The user has to decide, because names are ambiguous: PM_10 looks like instance 10 of PM.
 func instanceNotes(list []fleetseries.SeriesCount, q url.Values) []fleetchart.LinkedNote {
 	var names []string
 	for _, s := range list {
@@ -103,7 +122,18 @@ func instanceNotes(list []fleetseries.SeriesCount, q url.Values) []fleetchart.Li
 	}
 	sensors := prose.OneOrMany(n, "an additional sensor", "additional sensors")
 	if fleetchart.JoinsInstances(q) {
-		return []fleetchart.LinkedNote{{Text: "The chart includes " + text + " as " + sensors + " for the same quantity.", Links: []forms.Choice{{Name: "Leave " + them + " out", Value: pageurl.Data(q, "instances", "")}}}}
+		return []fleetchart.LinkedNote{
+			{
+				Text:  "The chart includes " + text + " as " + sensors + " for the same quantity.",
+				Links: []forms.Choice{{Name: "Leave " + them + " out", Value: pageurl.Data(q, "instances", "")}},
+			},
+		}
 	}
-	return []fleetchart.LinkedNote{{Text: "The chart does not include " + text + ", which may come from " + sensors + " for the same quantity.", Links: []forms.Choice{{Name: "Include " + them, Value: pageurl.Data(q, "instances", "all")}}}}
+	return []fleetchart.LinkedNote{
+		{
+			Text: "The chart does not include " + text + ", which may come from " + sensors +
+				" for the same quantity.",
+			Links: []forms.Choice{{Name: "Include " + them, Value: pageurl.Data(q, "instances", "all")}},
+		},
+	}
 }

@@ -28,18 +28,19 @@ const (
 
 // measurementsPage shows a chart for each series of a device, all over the same time range.
 type measurementsPage struct {
-	Top                    *devicepage.Header
-	Span                   timerange.Range
-	From                   string // formatted for a date field
-	To                     string
-	Earlier, Later         string
-	Ranges                 []timerange.Link
-	Sums                   []timerange.Link // to the values, and to their daily sums
-	Daily                  bool             // the charts show those sums
-	Rows                   []seriesRow
-	Reload                 string // URL to reload, set when the device has new series
-	Hours                  timerange.Axis
-	NextCheckIn            *words.Moment                // when the sleeping device may deliver the values that are missing at the right
+	Top            *devicepage.Header
+	Span           timerange.Range
+	From           string // formatted for a date field
+	To             string
+	Earlier, Later string
+	Ranges         []timerange.Link
+	Sums           []timerange.Link // to the values, and to their daily sums
+	Daily          bool             // the charts show those sums
+	Rows           []seriesRow
+	Reload         string // URL to reload, set when the device has new series
+	Hours          timerange.Axis
+	// NextCheckIn is when the sleeping device may deliver the values that are missing at the end of the charts.
+	NextCheckIn            *words.Moment
 	After                  string                       // the parameter "after": how many series come before this page
 	Hidden                 int                          // number of series on other pages
 	More                   string                       // query of the next page of series
@@ -47,12 +48,12 @@ type measurementsPage struct {
 	SingleCSV, SingleExcel string                       // downloads of the single values, if the charts show aggregates
 	Candidates             []recording.MappingCandidate // set if the device has no series
 	UntypedObjects         []int                        // objects that have no definition
-	Offers                 []recording.RecordOffer      // objects that one click records
-	SensorsOffered         bool                         // some of them are not about the device itself
+	Offers                 []recording.RecordOffer      // objects that the user can record with one click
+	SensorsOffered         bool                         // some offers are for application objects, such as sensors
 	CanRecord              bool
 	Awaited                string                       // the objects whose first values have not come yet
-	Asked                  web.Phrase                   // when the device is asked for them
-	Unobserved             []objectmodel.ObserveFailure // why values of other objects will not come
+	Asked                  web.Phrase                   // when the server will request those values
+	Unobserved             []objectmodel.ObserveFailure // why values of other objects will not arrive
 	Zone                   string
 }
 
@@ -99,24 +100,26 @@ func showMeasurements(v *web.Visit, top *devicepage.Header) (web.View, error) {
 	return shown, nil
 }
 
-// loadAwaited says for the objects without values whether the server waits for them, or why it
-// cannot observe them.
+// loadAwaited determines, for each object that has no values yet, whether the server is waiting for values or why
+// it cannot observe the object.
 func (p *measurementsPage) loadAwaited(v *web.Visit, types []typeinfo.ObjectType) error {
 	if len(types) == 0 {
 		return nil
 	}
-	found, err := objectmodel.LoadObjects(v, p.Top.Device.ID, types[0].Object) // it has the observations of all objects
+	// The result includes the observations of all objects, whichever object is requested.
+	found, err := objectmodel.LoadObjects(v, p.Top.Device.ID, types[0].Object)
 	if err != nil {
 		return err
 	}
 	names, failed := recording.SplitAwaited(types, found.AutoObserved)
-	p.Awaited, p.Asked = strings.Join(names, ", "), devicepage.DescribeSendTime(p.Top.Status.Rhythm, p.Top.Next, v.Clock)
+	p.Awaited = strings.Join(names, ", ")
+	p.Asked = devicepage.DescribeSendTime(p.Top.Status.Rhythm, p.Top.Next, v.Clock)
 	p.Unobserved = objectmodel.GroupObserveFailures(failed, p.Top.Device.ID, v.Clock)
 	return nil
 }
 
-// noteNewSeries has the page load again if the device's series, or the charts that they make, are
-// not those that the browser has.
+// noteNewSeries makes the browser reload the page if the number of series or of charts has changed since the page
+// was loaded.
 func (p *measurementsPage) noteNewSeries(v *web.Visit, series int) {
 	layout := int64(series*(maxSeries+1) + len(p.Rows))
 	if v.ValueAtLoad("layout", layout) != layout {
@@ -126,8 +129,8 @@ func (p *measurementsPage) noteNewSeries(v *web.Visit, series int) {
 	}
 }
 
-// loadValues reads the values of the time range in the URL. Without one, it fits the range to
-// the device's recent values. It also fills in the links to other ranges and to the downloads.
+// loadValues loads the values in the URL's time range. If the URL has no range, it fits the range to the device's
+// recent values. It also fills in the links to other ranges and to the downloads.
 func (p *measurementsPage) loadValues(v *web.Visit, wanted []string) (*seriesTable, error) {
 	span, given, err := timerange.Parse(v.URL.Query(), v.Clock)
 	if err != nil {
@@ -145,14 +148,19 @@ func (p *measurementsPage) loadValues(v *web.Visit, wanted []string) (*seriesTab
 		return nil, err
 	}
 	p.Span = span
-	if v.URL.Query().Get("range") == timerange.Fit || !given { // a double click returns to it
+	if v.URL.Query().Get("range") == timerange.Fit || !given { // a double click on a chart returns to this range
 		span.Range, p.Span.Range = timerange.Fit, timerange.Fit
 	}
 	p.Ranges = timerange.LinksWithFit(v.URL.Query(), span, fit)
 	p.Sums, p.Daily = sumLinks(v.URL.Query(), span), showsDailySums(v.URL.Query())
 	p.From, p.To = span.FormValue(span.From, v.Clock.Zone), span.FormValue(span.To, v.Clock.Zone)
-	p.Earlier, p.Later, p.After = span.ShiftedQuery(-1, v.URL.Query()), span.ShiftedQuery(1, v.URL.Query()), v.URL.Query().Get("after")
-	singleValues := url.Values{"source": {p.Top.Device.ID}, "dateFrom": {span.From.UTC().Format(time.RFC3339)}, "dateTo": {span.To.UTC().Format(time.RFC3339)}}
+	p.Earlier = span.ShiftedQuery(-1, v.URL.Query())
+	p.Later = span.ShiftedQuery(1, v.URL.Query())
+	p.After = v.URL.Query().Get("after")
+	singleValues := url.Values{
+		"source": {p.Top.Device.ID}, "dateFrom": {span.From.UTC().Format(time.RFC3339)},
+		"dateTo": {span.To.UTC().Format(time.RFC3339)},
+	}
 	if v.Clock.Zone != time.UTC {
 		singleValues.Set("timeZone", v.Clock.Zone.String())
 	}
@@ -164,15 +172,17 @@ func (p *measurementsPage) loadValues(v *web.Visit, wanted []string) (*seriesTab
 	return table, nil
 }
 
-// downloadAddresses returns the URLs at which the API answers a query with a file.
+// downloadAddresses returns the API URLs that deliver the result of a query as a CSV or Excel file.
 func downloadAddresses(path string, query url.Values) (csv, excel string) {
 	address := path + "?" + query.Encode()
 	return address + "&format=csv", address + "&format=xlsx"
 }
 
-// fitToValues narrows the default range to the values that the table has for it. If it has none, it
-// looks for the device's last values in longer ranges.
-func fitToValues(v *web.Visit, device string, wanted []string, table *seriesTable, span timerange.Range) (_ *seriesTable, _ timerange.Range, err error) {
+// fitToValues narrows the default time range to the period in which the table has values. If the table is empty, it
+// first looks for the device's last values in longer ranges.
+func fitToValues(
+	v *web.Visit, device string, wanted []string, table *seriesTable, span timerange.Range,
+) (_ *seriesTable, _ timerange.Range, err error) {
 	if len(table.rows) == 0 {
 		if span, err = rangeOfLastValue(v, device); err == nil {
 			table, err = loadSeries(v, device, wanted, span)
@@ -181,13 +191,14 @@ func fitToValues(v *web.Visit, device string, wanted []string, table *seriesTabl
 	if err != nil || len(table.rows) == 0 {
 		return table, span, err
 	}
-	// Twice, because an aggregate tells the time of its first value only roughly.
+	// Narrow up to twice, because an aggregate gives only the approximate time of its first value.
 	for range 2 {
 		narrow := timerange.Fitted(table.firstTime(wanted), v.Clock.Now)
 		if !narrow.From.After(span.From) {
 			break
 		}
-		if span = narrow; table.interval == 0 {
+		span = narrow
+		if table.interval == 0 {
 			break
 		}
 		if table, err = loadSeries(v, device, wanted, span); err != nil || len(table.rows) == 0 {
@@ -198,7 +209,9 @@ func fitToValues(v *web.Visit, device string, wanted []string, table *seriesTabl
 }
 
 // addCharts adds the labels of the time axis, and the charts of the wanted series.
-func (p *measurementsPage) addCharts(v *web.Visit, origins *recording.SeriesSources, wanted []string, table *seriesTable) {
+func (p *measurementsPage) addCharts(
+	v *web.Visit, origins *recording.SeriesSources, wanted []string, table *seriesTable,
+) {
 	c := v.Clock
 	sleepStart := p.markSleep(v)
 	p.Hours = timerange.NewAxis(p.Span, c)
@@ -210,8 +223,8 @@ func (p *measurementsPage) addCharts(v *web.Visit, origins *recording.SeriesSour
 	}
 }
 
-// markSleep returns since when the device has been asleep within the time range, or the zero time.
-// It also sets the next check-in, which may bring values for that time.
+// markSleep returns the time within the range from which the device has been asleep, or the zero time. For a
+// sleeping device it also sets NextCheckIn, when the values for that period may arrive.
 func (p *measurementsPage) markSleep(v *web.Visit) time.Time {
 	r, err := devicepage.LoadRhythm(v, p.Top.Device.ID)
 	if err != nil {

@@ -33,7 +33,7 @@ type seriesRow struct {
 	Caption        string
 	Compare        string // link to the chart of this series over all devices
 
-	order int // of the resource
+	order int // the sort position of the resource
 }
 
 // chartLine is one series in a chart, as SVG paths, with its last value and its table.
@@ -69,7 +69,10 @@ func groupSeries(origins *recording.SeriesSources, wanted []string, table *serie
 			return title != "" && r.order == from.Order && sameUnit && len(r.Lines) < maxChartLines
 		})
 		if i < 0 {
-			rows = append(rows, seriesRow{ID: "m" + strconv.Itoa(len(rows)), Name: from.Name, Unit: unit, Lines: []chartLine{line}, order: from.Order})
+			rows = append(rows, seriesRow{
+				ID: "m" + strconv.Itoa(len(rows)), Name: from.Name, Unit: unit, Lines: []chartLine{line},
+				order: from.Order,
+			})
 			continue
 		}
 		if !rows[i].hasPoints() {
@@ -104,14 +107,15 @@ func (r *seriesRow) draw(s timerange.Range, sleepStart time.Time, c words.Clock)
 			r.Labels = append(r.Labels, words.Even(v, w.Scale.Step))
 		}
 	}
-	if r.Compare = compareAddress(r.Lines[0].series, s); len(r.Lines) > 1 { // the device type says that they are instances
+	r.Compare = compareAddress(r.Lines[0].series, s)
+	if len(r.Lines) > 1 { // according to the device type, the lines are instances of one resource
 		r.Compare += "&instances=all"
 	}
 	var data, captions []string
 	for i := range r.Lines {
 		l := &r.Lines[i]
 		if ids := strings.Split(l.Path, "/"); len(r.Lines) > 1 && l.Name == r.Name && len(ids) == 4 {
-			l.Name += " " + ids[2] // the first instance has no number in its series
+			l.Name += " " + ids[2] // the series name of the first instance has no instance number
 		}
 		parts := chart.Lines(l.points)
 		if len(parts) > 1 && len(l.points) < minPointsForGaps {

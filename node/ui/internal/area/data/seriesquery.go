@@ -16,7 +16,7 @@ import (
 	"dormouse/node/ui/internal/kit/web"
 )
 
-// seriesTable is the API's answer to a query for series, with its rows in order of time.
+// seriesTable is the API's response to a series query, with its rows sorted by time.
 type seriesTable struct {
 	Values    map[string][]*seriesCell
 	Series    []struct{ Type, Name, Unit string }
@@ -24,8 +24,8 @@ type seriesTable struct {
 
 	names    []string // "fragment.series" for each column
 	rows     []seriesLine
-	interval time.Duration // that each row aggregates, or 0
-	query    url.Values    // that the API answered with this table
+	interval time.Duration // the period that each row aggregates, or 0 for single values
+	query    url.Values    // the query that produced this table
 }
 
 type seriesCell struct{ Min, Avg, Max, Sum *float64 }
@@ -38,8 +38,12 @@ type seriesLine struct {
 // loadSeries reads the values of a device's series in a time range. If they are too many to draw,
 // it reads the minimum, mean and maximum of equal intervals instead.
 func loadSeries(v *web.Visit, device string, names []string, s timerange.Range) (*seriesTable, error) {
-	q := url.Values{"source": {device}, "dateFrom": {s.From.UTC().Format(time.RFC3339Nano)}, "dateTo": {s.To.UTC().Format(time.RFC3339Nano)}}
-	if !slices.ContainsFunc(names, func(name string) bool { return strings.Contains(name, ",") }) { // the API splits names at commas, so with such a name ask for all series
+	q := url.Values{
+		"source": {device}, "dateFrom": {s.From.UTC().Format(time.RFC3339Nano)},
+		"dateTo": {s.To.UTC().Format(time.RFC3339Nano)},
+	}
+	// The API splits series names at commas. If a name contains a comma, request all series instead.
+	if !slices.ContainsFunc(names, func(name string) bool { return strings.Contains(name, ",") }) {
 		q["series"] = names
 	}
 	if showsDailySums(v.URL.Query()) {
@@ -53,7 +57,9 @@ func loadSeries(v *web.Visit, device string, names []string, s timerange.Range) 
 	q.Set("aggregationInterval", strconv.Itoa(int(interval/time.Second))+"s")
 	q.Set("aggregationFunction", "min,avg,max")
 	q.Set("timeZone", v.Clock.Zone.String())
-	if t, err = querySeries(v, q); err != nil && web.AsError(err).Status == http.StatusConflict { // a cluster that is being upgraded refuses timeZone
+	t, err = querySeries(v, q)
+	// A cluster that is being upgraded rejects the parameter timeZone.
+	if err != nil && web.AsError(err).Status == http.StatusConflict {
 		q.Del("timeZone")
 		t, err = querySeries(v, q)
 	}
@@ -71,7 +77,7 @@ func loadSeries(v *web.Visit, device string, names []string, s timerange.Range) 
 // values.
 const maxIntervalsPerPage = 1200
 
-// querySeries sends a query for series, and sorts the answer by time.
+// querySeries sends a series query, and sorts the rows of the response by time.
 func querySeries(v *web.Visit, q url.Values) (*seriesTable, error) {
 	t := &seriesTable{query: q}
 	if err := v.Get(platform.MeasurementsPath+"/series", q, t); err != nil {
@@ -121,8 +127,8 @@ func (t *seriesTable) points(column int) (points []chart.Point) {
 	return points
 }
 
-// firstTime returns when the values of the first wanted series begin, which is the top chart. If
-// that has too few for a line, the values of all series count. The table must have a row.
+// firstTime returns the time of the first value of the first wanted series, which is the top chart. If that series
+// has too few values for a line, it returns the time of the first value of any series. The table must not be empty.
 func (t *seriesTable) firstTime(wanted []string) time.Time {
 	first := t.rows[0].at
 	if column := slices.Index(t.names, wanted[0]); column >= 0 {
@@ -133,8 +139,8 @@ func (t *seriesTable) firstTime(wanted []string) time.Time {
 	return first.Add(-t.interval / 2)
 }
 
-// rangeOfLastValue returns the shortest range, from the default one up, that holds the device's
-// last measurement. Without such a range it returns the default.
+// rangeOfLastValue returns the shortest predefined range that contains the device's last measurement and is at
+// least as long as the default range. If there is no such range, it returns the default range.
 func rangeOfLastValue(v *web.Visit, device string) (timerange.Range, error) {
 	var last struct {
 		Measurements []struct{ Time time.Time }
@@ -144,7 +150,8 @@ func rangeOfLastValue(v *web.Visit, device string) (timerange.Range, error) {
 		return timerange.Range{}, err
 	}
 	for i := timerange.Default; i < len(timerange.Offered); i++ {
-		if s := timerange.UntilNow(i, v.Clock.Now); len(last.Measurements) > 0 && !last.Measurements[0].Time.Before(s.From) {
+		s := timerange.UntilNow(i, v.Clock.Now)
+		if len(last.Measurements) > 0 && !last.Measurements[0].Time.Before(s.From) {
 			return s, nil
 		}
 	}

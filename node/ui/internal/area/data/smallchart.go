@@ -8,15 +8,15 @@ import (
 	"dormouse/node/ui/internal/kit/web"
 )
 
-// smallChart is a view of the page "data" as a part of the overview.
+// smallChart is a saved view of the page "data", embedded in the overview page.
 type smallChart struct {
 	Sentence string // what is drawn, or why nothing is
 	Notes    []fleetchart.LinkedNote
 	Chart    *fleetchart.Chart
 }
 
-// showSmallChart renders only the chart of a view. An error becomes its sentence, because the
-// browser puts the answer into the overview.
+// showSmallChart renders only the chart of a saved view. It reports an error in Sentence rather than as an error
+// page, because the browser inserts the response into the overview page.
 func showSmallChart(v *web.Visit) (web.View, error) {
 	small, err := loadSmallChart(v)
 	if err != nil {
@@ -39,14 +39,18 @@ func loadSmallChart(v *web.Visit) (small smallChart, err error) {
 		return small, err
 	}
 	if q.Get("series") == "" {
-		return small, &web.Error{Status: http.StatusBadRequest, Message: "This saved view does not specify a measurement series. Open the view and save it again."}
+		return small, &web.Error{
+			Status:  http.StatusBadRequest,
+			Message: "This saved view does not specify a measurement series. Open the view and save it again.",
+		}
 	}
 	c, err := fleetchart.Load(v, search, q, &span)
 	if err != nil {
 		return small, err
 	}
 	small.Sentence, small.Notes = fleetchart.Headline(&c, search), append(small.Notes, fleetchart.Notes(&c, q)...)
-	if small.Chart = fleetchart.New(&c, span, v.Clock); small.Chart == nil {
+	small.Chart = fleetchart.New(&c, span, v.Clock)
+	if small.Chart == nil {
 		small.Sentence += ": no values in this time range"
 	}
 	return small, nil

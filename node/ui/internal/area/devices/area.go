@@ -29,17 +29,26 @@ func Area() web.Area {
 			"devices/{id}/events":      {Show: devicepage.WithHeader("events", showEvents)},
 			"devices/{id}/location":    {Show: devicepage.WithHeader("location", showLocation)},
 			"map":                      {Show: showMap},
-			"devices/{id}/messages":    {Show: showMessages, Actions: map[string]web.FormAction{"record": recordMessages}},
+			"devices/{id}/messages": {
+				Show: showMessages, Actions: map[string]web.FormAction{"record": recordMessages},
+			},
 		},
 		MainMenu: web.Menu{
-			{Order: 20, Name: "Devices", Address: "devices", Needs: access.InventoryRead, Icon: "devices", Section: "devices", OnPhone: true},
 			{
-				Order: 22, Name: "Map", Address: "map", Needs: access.InventoryRead, Icon: "map", Section: "map", Keywords: "location position track gps",
-				Link: pageurl.MapOfFilter,
+				Order: 20, Name: "Devices", Address: "devices", Needs: access.InventoryRead, Icon: "devices",
+				Section: "devices", OnPhone: true,
+			},
+			{
+				Order: 22, Name: "Map", Address: "map", Needs: access.InventoryRead, Icon: "map", Section: "map",
+				Keywords: "location position track gps",
+				Link:     pageurl.MapOfFilter,
 			},
 		},
 		SearchItems: web.Menu{
-			{Order: 40, Name: "Silent devices", Address: "devices?q=state:late,lost", Needs: access.InventoryRead, Keywords: "late lost offline missing"},
+			{
+				Order: 40, Name: "Silent devices", Address: "devices?q=state:late,lost", Needs: access.InventoryRead,
+				Keywords: "late lost offline missing",
+			},
 		},
 		DeviceTabs: web.Menu{
 			{Order: 15, Name: "End devices", Address: "end-devices", Needs: access.InventoryRead},

@@ -15,12 +15,14 @@ type deletionPage struct {
 	Back    string
 	Command string // the dormouse command that deletes the device
 
-	EndDevices string // how many go with it, such as "3 end devices"; "" for none
+	EndDevices string // the end devices that are deleted with it, such as "3 end devices"; "" for none
 }
 
 func showDeletion(v *web.Visit) (web.View, error) {
 	if !v.Can(access.DeviceAdmin) {
-		return web.View{}, &web.Error{Status: http.StatusForbidden, Message: "You do not have permission to delete devices. Ask a device admin."}
+		return web.View{}, &web.Error{
+			Status: http.StatusForbidden, Message: "You do not have permission to delete devices. Ask a device admin.",
+		}
 	}
 	d, err := devicepage.LoadDevice(v, v.PathValue("id"))
 	if err != nil {

@@ -19,7 +19,9 @@ import (
 func newAlarmsCell(d *backend.FoundDevice) plainCell {
 	for i, severity := range filter.Severities {
 		if n := int64(d.Alarms[severity]); n > 0 {
-			cell := plainCell{Text: words.Number(d.OpenAlarms()), Kind: [...]string{"bad", "bad", "late", ""}[i], Note: severity}
+			cell := plainCell{
+				Text: words.Number(d.OpenAlarms()), Kind: [...]string{"bad", "bad", "late", ""}[i], Note: severity,
+			}
 			if n < d.OpenAlarms() {
 				cell.Note = "with " + words.Number(n) + " " + severity
 			}
@@ -32,9 +34,12 @@ func newAlarmsCell(d *backend.FoundDevice) plainCell {
 // maxCellLength limits the characters of a value in the list.
 const maxCellLength = 40
 
-// newValueCell shows a last value with its unit and its age. Its title has what the text leaves out.
+// newValueCell shows a last known value with its unit and age. If the text is shortened or reformatted, the cell's
+// tooltip has the exact value.
 func newValueCell(v *backend.FoundValue, clock words.Clock) plainCell {
-	cell := plainCell{Text: prose.Clip(formatFoundValue(v, clock), maxCellLength), At: clock.Moment(v.Time), Outdated: v.Outdated}
+	cell := plainCell{
+		Text: prose.Clip(formatFoundValue(v, clock), maxCellLength), At: clock.Moment(v.Time), Outdated: v.Outdated,
+	}
 	if exact, _ := devicelist.ValueText(v); exact != cell.Text {
 		cell.Title = exact
 	}
@@ -54,7 +59,7 @@ func formatFoundValue(v *backend.FoundValue, clock words.Clock) string {
 		return clock.Stamp(at)
 	}
 	f, err := strconv.ParseFloat(text, 64)
-	if isNumber && err == nil && (v.Unit == "lat" || v.Unit == "lon") { // five decimals are a metre
+	if isNumber && err == nil && (v.Unit == "lat" || v.Unit == "lon") { // five decimals resolve about a metre
 		return strings.Replace(strconv.FormatFloat(f, 'f', 5, 64), "-", "−", 1)
 	}
 	if n, err := strconv.ParseInt(text, 10, 64); isNumber && err == nil {
@@ -69,7 +74,8 @@ func formatFoundValue(v *backend.FoundValue, clock words.Clock) string {
 	return text
 }
 
-// formatInstances lists the values of a multiple resource. It names their IDs unless these count up from 0.
+// formatInstances lists the values of a multiple-instance resource. It includes the instance IDs unless they are
+// consecutive from 0.
 func formatInstances(v *backend.FoundValue, clock words.Clock) string {
 	last := len(v.Instances) - 1
 	var parts []string

@@ -20,7 +20,8 @@ import (
 	"dormouse/node/ui/words"
 )
 
-// defaultColumns are shown to users who chose none, as far as a device on the page has a value.
+// defaultColumns are shown to users who have not chosen any. A default column is hidden if no device on the page
+// has a value for it.
 var defaultColumns = mustParseColumns("state,next,waiting,signal,battery,fw")
 
 func mustParseColumns(text string) devicelist.Columns {
@@ -31,8 +32,8 @@ func mustParseColumns(text string) devicelist.Columns {
 	return list
 }
 
-// columnsInAddress returns the columns that the parameter "columns" names. If chosen is false, they
-// are the default ones.
+// columnsInAddress returns the columns that the URL parameter "columns" names. If the URL selects none, it returns
+// the default columns, and chosen is false.
 func columnsInAddress(v *web.Visit) (list devicelist.Columns, chosen bool, err error) {
 	text := strings.Join(v.URL.Query()["columns"], ",")
 	if text == "" || text == web.DefaultColumnsName {
@@ -44,7 +45,8 @@ func columnsInAddress(v *web.Visit) (list devicelist.Columns, chosen bool, err e
 	return list, true, nil
 }
 
-// columnsParameter returns the value of the parameter "columns" for a choice, which may be empty.
+// columnsParameter returns the value of the URL parameter "columns" for a list of columns. An empty list gives
+// "name".
 func columnsParameter(list devicelist.Columns) string { return cmp.Or(list.String(), "name") }
 
 // withColumns adds the parameter "columns" to an address of the list, unless columns is empty.
@@ -56,37 +58,41 @@ func withColumns(address, columns string) string {
 	if strings.Contains(address, "?") {
 		separator = "&"
 	}
-	return address + separator + "columns=" + strings.NewReplacer("%2C", ",", "%2F", "/").Replace(url.QueryEscape(columns))
+	return address + separator + "columns=" +
+		strings.NewReplacer("%2C", ",", "%2F", "/").Replace(url.QueryEscape(columns))
 }
 
-// sortsByAnyColumn reports that all nodes know the further orders, and show values and groups.
+// sortsByAnyColumn reports whether the cluster's format level guarantees that all nodes can sort by any column, and
+// can return resource values and groups.
 func sortsByAnyColumn(s *web.Site) bool {
 	return s.FormatLevel == nil || s.FormatLevel() >= format.Third
 }
 
-// readableColumns drops the resources if the user may not read values, so that a colleague's link
-// still opens. note says so, or is empty.
+// readableColumns removes the resource columns if the user may not read values, so that a link from a colleague
+// with more permissions still works. note explains the removal, and is empty if nothing was removed.
 func readableColumns(v *web.Visit, list devicelist.Columns) (_ devicelist.Columns, note string) {
 	isResource := func(c devicelist.Column) bool { return c.Order == filter.ByValue }
 	if v.Can(access.DataRead) || !slices.ContainsFunc(list, isResource) {
 		return list, ""
 	}
-	return slices.DeleteFunc(slices.Clone(list), isResource), "Columns with resource values are hidden, because you do not have permission to read device data."
+	return slices.DeleteFunc(slices.Clone(list), isResource), "Columns with resource values are hidden, because you " +
+		"do not have permission to read device data."
 }
 
-// columnHead is the head of a column of the device list.
+// columnHead is the header of a column of the device list.
 type columnHead struct {
 	Title   string
-	Path    string // of a resource
+	Path    string // the resource path, for a column of resource values
 	Sort    string // the value of aria-sort, if the list is sorted by this column
 	Address string // link to the list sorted by it, or "" if the cluster cannot do that yet
 	Class   string
 }
 
-// highestFirst are the orders that a first click turns round, because the high values matter.
+// highestFirst are the sort orders that a first click sorts in descending order, because the high values matter
+// most.
 var highestFirst = []filter.Order{filter.ByAlarms, filter.ByWaiting, filter.BySeen}
 
-// newColumnHead returns the head of a column. Its link sorts by the column, or reverses that order.
+// newColumnHead returns the header of a column. Its link sorts by the column, or reverses the current order.
 func newColumnHead(v *web.Visit, c devicelist.Column, s filter.Search, resources []backend.Resource) columnHead {
 	h := columnHead{Title: c.Title, Class: columnClass(c)}
 	if i := slices.IndexFunc(resources, func(r backend.Resource) bool { return r.Path == c.Name }); i >= 0 {
@@ -111,8 +117,8 @@ func newColumnHead(v *web.Visit, c devicelist.Column, s filter.Search, resources
 	return h
 }
 
-// resourceTitle names a resource for people, as in "Battery Level" or "Temperature 1". A name that
-// many objects share comes after the name of the object.
+// resourceTitle returns a display name for a resource, such as "Battery Level" or "Temperature 1". A resource name
+// that many objects share is prefixed with the name of the object.
 func resourceTitle(r *backend.Resource) string {
 	path, _ := lwm2m.ParsePath(r.Path) // the API writes valid paths
 	const lastReusableResource = 26240
@@ -159,8 +165,10 @@ type plainCell struct {
 	Outdated    bool // a command may have changed the value since
 }
 
-// newDeviceCell formats what a column shows of a device. empty reports that there is nothing to show.
-func newDeviceCell(c devicelist.Column, d *backend.FoundDevice, r *devicerow.Row, clock words.Clock) (cell devicerow.Cell, empty bool) {
+// newDeviceCell formats the cell of one device in one column. empty reports whether there is nothing to show.
+func newDeviceCell(
+	c devicelist.Column, d *backend.FoundDevice, r *devicerow.Row, clock words.Clock,
+) (cell devicerow.Cell, empty bool) {
 	var plain plainCell
 	switch c.Order {
 	case filter.ByState:
@@ -176,7 +184,8 @@ func newDeviceCell(c devicelist.Column, d *backend.FoundDevice, r *devicerow.Row
 	case filter.BySignal:
 		plain.Text = r.Signal
 	case filter.ByBattery:
-		if plain.Text = r.Battery; r.BatteryLow {
+		plain.Text = r.Battery
+		if r.BatteryLow {
 			plain.Kind = "late"
 		}
 	case filter.ByValue:
@@ -190,10 +199,12 @@ func newDeviceCell(c devicelist.Column, d *backend.FoundDevice, r *devicerow.Row
 	return devicerow.Cell{ID: id, Template: "plain-cell", Of: plain}, plain.Text == "" && plain.At.Zero()
 }
 
-// fillTable adds the heads and the rows to the page. Of the default columns it leaves out those that
-// are empty. Cells of the sorted column are not live, because rows stay where they are. It returns
-// the columns that it shows.
-func (p *devicesPage) fillTable(v *web.Visit, columns devicelist.Columns, s filter.Search, found *backend.Found) (shown devicelist.Columns) {
+// fillTable adds the column headers and the rows to the page, and returns the columns that it shows. It omits
+// default columns that are empty. Plain cells in the sort column get no live updates, because rows are not
+// reordered and the column would then look unsorted.
+func (p *devicesPage) fillTable(
+	v *web.Visit, columns devicelist.Columns, s filter.Search, found *backend.Found,
+) (shown devicelist.Columns) {
 	for i := range found.Devices {
 		p.Rows = append(p.Rows, devicerow.New(&found.Devices[i], v.Clock))
 	}
@@ -219,6 +230,8 @@ func (p *devicesPage) fillTable(v *web.Visit, columns devicelist.Columns, s filt
 	return shown
 }
 
-// agingOrders are those that follow from the last pass over the states of devices. All others are
-// current.
-var agingOrders = []filter.Order{filter.Next, filter.ByState, filter.BySeen, filter.ByWaiting, filter.ByAlarms, filter.ByGroup}
+// agingOrders are the sort orders that rely on the last periodic scan of the device states, and so may be out of
+// date. All other orders are always current.
+var agingOrders = []filter.Order{
+	filter.Next, filter.ByState, filter.BySeen, filter.ByWaiting, filter.ByAlarms, filter.ByGroup,
+}

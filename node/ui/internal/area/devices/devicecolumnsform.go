@@ -33,8 +33,8 @@ type objectChoices struct {
 	Choices []forms.Choice
 }
 
-// showColumnsForm offers the standard columns, the chosen resources, and those that the listed devices
-// have values for or that have the name which the user looks for.
+// showColumnsForm offers the standard columns and a list of resources: those already chosen, and those that the
+// listed devices have values for or that match the name that the user searches for.
 func showColumnsForm(v *web.Visit) (web.View, error) {
 	columns, _, err := columnsInAddress(v)
 	if err != nil {
@@ -47,21 +47,24 @@ func showColumnsForm(v *web.Visit) (web.View, error) {
 	f := columnsForm{Back: withColumns(pageurl.Devices(typed), v.URL.Query().Get("columns")), Find: v.FormText("find")}
 	for _, c := range devicelist.Standard {
 		if c.Order != filter.ByGroup || sortsByAnyColumn(v.Site) {
-			f.Standard = append(f.Standard, forms.Choice{Value: c.Name, Name: c.Title, Chosen: slices.Contains(chosen, c.Name)})
+			f.Standard = append(f.Standard, forms.Choice{
+				Value: c.Name, Name: c.Title, Chosen: slices.Contains(chosen, c.Name),
+			})
 		}
 	}
 	switch {
 	case !sortsByAnyColumn(v.Site):
 		f.Unavailable = "You can add columns for values and groups once the cluster upgrade has been finalized."
 	case !v.Can(access.DataRead):
-		f.Unavailable = "You cannot add columns for resource values, because you do not have permission to read device data."
+		f.Unavailable = "You cannot add columns for resource values, because you do not have permission to read " +
+			"device data."
 	default:
 		err = f.offerResources(v, typed, chosen)
 	}
 	return web.View{Template: "device-columns", Title: "Columns of the device list", Section: "devices", Data: f}, err
 }
 
-// offerResources lists the resources by object. The chosen ones are always among them.
+// offerResources lists the resources, grouped by object. The list includes the resources that are already chosen.
 func (f *columnsForm) offerResources(v *web.Visit, typed string, chosen []string) error {
 	var offered backend.Resources
 	if err := v.Get(backend.ResourcesPath, url.Values{"q": {typed}, "resourceName": {f.Find}}, &offered); err != nil {
@@ -70,14 +73,15 @@ func (f *columnsForm) offerResources(v *web.Visit, typed string, chosen []string
 	list := offered.Resources
 	for _, name := range append(slices.Clone(chosen), f.Find) {
 		path, isResource := filter.ParseResource(name)
-		if !isResource || slices.ContainsFunc(list, func(r backend.Resource) bool { return r.Path == path.String() }) || len(list) > 2*backend.MaxResources {
+		if !isResource || slices.ContainsFunc(list, func(r backend.Resource) bool { return r.Path == path.String() }) ||
+			len(list) > 2*backend.MaxResources {
 			continue
 		}
 		described, err := describeResource(v, path.String())
 		if err != nil && web.AsError(err).Status >= 500 {
 			return err
 		}
-		list = append(list, described...) // none for a secret
+		list = append(list, described...) // empty for a resource that holds a secret
 	}
 	_, isPath := filter.ParseResource(f.Find)
 	f.More, f.NoneFound = offered.More, len(offered.Resources) == 0 && f.Find != "" && !isPath
@@ -88,33 +92,38 @@ func (f *columnsForm) offerResources(v *web.Visit, typed string, chosen []string
 		if i < 0 {
 			i, f.Objects = len(f.Objects), append(f.Objects, objectChoices{Title: title})
 		}
-		f.Objects[i].Choices = append(f.Objects[i].Choices, forms.Choice{Value: r.Path, Name: r.Name, Chosen: slices.Contains(chosen, r.Path)})
+		f.Objects[i].Choices = append(f.Objects[i].Choices, forms.Choice{
+			Value: r.Path, Name: r.Name, Chosen: slices.Contains(chosen, r.Path),
+		})
 	}
 	return nil
 }
 
-// describeResource asks the API for the name of a resource. It fails for one that cannot be a column.
+// describeResource asks the API for the name of a resource. It fails if the resource cannot be a column.
 func describeResource(v *web.Visit, path string) ([]backend.Resource, error) {
 	found, err := devicesearch.FindWith(v, mustParseColumns(path), "", "", 1)
 	return found.Resources, err
 }
 
-// saveColumns stores the ticked columns as the user's choice, and leads to the list with them. A path
-// in the search field counts as ticked. Columns that were there keep their places.
+// saveColumns stores the selected columns as the user's preference, and redirects to the list with these columns. A
+// resource path in the search field counts as selected. Columns that were already chosen keep their order.
 func saveColumns(v *web.Visit) (string, error) {
 	ticked := v.PostForm["column"]
 	if _, isPath := filter.ParseResource(v.FormText("find")); isPath {
 		ticked = append(slices.Clone(ticked), v.FormText("find"))
 	}
-	before, wasChosen, _ := columnsInAddress(v) // wrong ones have no places to keep
+	before, wasChosen, _ := columnsInAddress(v) // if the previous columns are invalid, there is no order to keep
 	if wasChosen {
-		ticked = append(slices.DeleteFunc(before.Names(), func(name string) bool { return !slices.Contains(ticked, name) }), ticked...)
+		ticked = append(slices.DeleteFunc(before.Names(), func(name string) bool {
+			return !slices.Contains(ticked, name)
+		}), ticked...)
 	}
 	columns, err := devicelist.ParseColumns(strings.Join(ticked, ","))
 	if err != nil {
 		return "", web.InvalidInput("%s.", err)
 	}
-	if _, err := devicesearch.FindWith(v, columns, "", "", 1); err != nil { // the API refuses secrets
+	// The API rejects columns for resources that hold secrets.
+	if _, err := devicesearch.FindWith(v, columns, "", "", 1); err != nil {
 		return "", err
 	}
 	return storeColumns(v, strings.Split(columnsParameter(columns), ","))
@@ -122,8 +131,8 @@ func saveColumns(v *web.Visit) (string, error) {
 
 func resetColumns(v *web.Visit) (string, error) { return storeColumns(v, []string{}) }
 
-// storeColumns makes the columns the user's own, and returns the address of the list with them. Until
-// an upgrade is finalized, they are only in that address.
+// storeColumns saves the columns in the user's preferences, and returns the URL of the list with these columns.
+// Until a cluster upgrade is finalized, preferences cannot be stored, and only that URL holds the columns.
 func storeColumns(v *web.Visit, names []string) (address string, err error) {
 	if v.Site.StoresPreferences() {
 		err = v.ChangePreferences(preferences.Change{DeviceColumns: &names})

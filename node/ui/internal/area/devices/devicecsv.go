@@ -14,7 +14,7 @@ import (
 // csvWriteTimeout limits how long the browser may take to receive the next rows.
 const csvWriteTimeout = time.Minute
 
-// defaultCSVColumns are those of a file whose address names none. Scripts rely on them.
+// defaultCSVColumns are exported if the URL names no columns. Users' scripts rely on this list.
 var defaultCSVColumns = mustParseColumns("state,seen,next,waiting,signal,battery,fw,hw,cell,serial,type")
 
 // sendDevicesCSV streams the devices that match the filter as a CSV file. After an error in the middle
@@ -35,7 +35,8 @@ func sendDevicesCSV(v *web.Visit, w http.ResponseWriter) error {
 	}
 	file := deviceFile{response: w, columns: columns.WithSearch(&search)}
 	for d, readErr := range file.columns.All(v.Context(), v.Get, search) {
-		if err = readErr; err == nil {
+		err = readErr
+		if err == nil {
 			err = file.writeRow(d)
 		}
 		if err != nil {
@@ -55,7 +56,8 @@ func sendDevicesCSV(v *web.Visit, w http.ResponseWriter) error {
 	return nil
 }
 
-// deviceFile is a CSV file that begins with its first row, so that an earlier error can be a page.
+// deviceFile writes the CSV export. It sends nothing before the first row, so that an earlier error can still be
+// shown as an error page.
 type deviceFile struct {
 	response http.ResponseWriter
 	columns  devicelist.Columns
@@ -77,7 +79,8 @@ func (f *deviceFile) writeHeaderOnce() error {
 }
 
 func (f *deviceFile) writeRow(d *backend.FoundDevice) error {
-	_ = http.NewResponseController(f.response).SetWriteDeadline(time.Now().Add(csvWriteTimeout)) // not every writer supports deadlines
+	// The error is ignored, because not every writer supports deadlines.
+	_ = http.NewResponseController(f.response).SetWriteDeadline(time.Now().Add(csvWriteTimeout))
 	if err := f.writeHeaderOnce(); err != nil {
 		return err
 	}

@@ -76,8 +76,7 @@ func describeStateFilter(w *filter.Word, many string) string {
 	return many + " " + strings.Join(names, " or ")
 }
 
-// wordMatches says how many devices one word of a filter finds alone, and how many the other words
-// find.
+// wordMatches says how many devices match one filter term on its own, and how many match all the other terms.
 type wordMatches struct {
 	Word, Count string
 	Address     string // link to the devices that match this word alone
@@ -99,7 +98,7 @@ func explainEmptyResult(v *web.Visit, s filter.Search) (list []wordMatches, err 
 		return nil, err
 	}
 	explained := s.Words[:min(len(s.Words), maxWordsToExplain)]
-	count := func(s filter.Search) (text string, finds bool) {
+	count := func(s filter.Search) (text string, hasMatches bool) {
 		if 2*int64(len(explained))*fleet.Count.Total > maxDevicesToExplain { // each word takes two searches
 			return "not counted", true
 		}
@@ -110,10 +109,12 @@ func explainEmptyResult(v *web.Visit, s filter.Search) (list []wordMatches, err 
 	for i, w := range explained {
 		one, rest := filter.Search{Words: []filter.Word{w}}, s
 		rest.Words = slices.Delete(slices.Clone(s.Words), i, i+1)
-		matches := wordMatches{Word: one.String(), Count: words.Count(0, "device"), Address: pageurl.Devices(one.String())}
+		matches := wordMatches{
+			Word: one.String(), Count: words.Count(0, "device"), Address: pageurl.Devices(one.String()),
+		}
 		if len(s.Words) > 1 {
 			matches.Count, _ = count(one)
-			if text, finds := count(rest); finds {
+			if text, hasMatches := count(rest); hasMatches {
 				matches.Rest, matches.RestAddress = text, pageurl.Devices(rest.String())
 			}
 		}
@@ -154,11 +155,14 @@ func loadCommonTrait(v *web.Visit, s filter.Search, all backend.Census) (*common
 	if byState["lost"] > byState["late"] {
 		state = "lost"
 	}
-	if byState[state] < minDevicesForTrait || slices.ContainsFunc(s.Words, func(w filter.Word) bool { return w.Key == filter.State }) {
+	if byState[state] < minDevicesForTrait ||
+		slices.ContainsFunc(s.Words, func(w filter.Word) bool { return w.Key == filter.State }) {
 		return nil, nil
 	}
 	narrowed := s
-	narrowed.Words = append(slices.Clone(s.Words), filter.Word{Key: filter.State, Values: []filter.Value{{Text: state, Place: slices.Index(filter.States, state)}}})
+	narrowed.Words = append(slices.Clone(s.Words), filter.Word{
+		Key: filter.State, Values: []filter.Value{{Text: state, Place: slices.Index(filter.States, state)}},
+	})
 	bad, err := devicesearch.Count(v, narrowed)
 	if err != nil {
 		return nil, err
@@ -193,12 +197,14 @@ func findCommonTrait(s filter.Search, state string, bad, all backend.Census) *co
 	return nil
 }
 
-// countLackingValues counts, for each resource that the words look at, the devices that have no value
-// of it. It looks among those that the other kinds of words find.
+// countLackingValues counts, for each resource that the filter tests, the devices that have no value for that
+// resource. It counts only devices that match the filter's other terms, which do not test resource values.
 func countLackingValues(v *web.Visit, s filter.Search) (list []web.Link, err error) {
 	for _, path := range s.Resources() {
 		lacking := devicesearch.WithoutKey(s, filter.LastValue)
-		lacking.Words = append(lacking.Words, filter.Word{Key: filter.LastValue, Path: path, Not: true, Values: []filter.Value{{Open: true}}})
+		lacking.Words = append(lacking.Words, filter.Word{
+			Key: filter.LastValue, Path: path, Not: true, Values: []filter.Value{{Open: true}},
+		})
 		if lacking.String() == s.String() {
 			continue
 		}
@@ -207,7 +213,8 @@ func countLackingValues(v *web.Visit, s filter.Search) (list []web.Link, err err
 			return nil, err
 		}
 		if c.Total > 0 {
-			text := words.Count(c.Total, "device") + prose.OneOrMany(c.Total, " has", " have") + " no value for " + path.String()
+			text := words.Count(c.Total, "device") + prose.OneOrMany(c.Total, " has", " have") + " no value for " +
+				path.String()
 			list = append(list, web.Link{Name: text, Address: pageurl.Devices(lacking.String())})
 		}
 	}

@@ -22,7 +22,7 @@ import (
 	"dormouse/node/ui/words"
 )
 
-// noticeableAge is the age of an order from which the list tells it.
+// noticeableAge is the age beyond which the list shows when its sort order was computed.
 const noticeableAge = 3 * time.Second
 
 // devicesPage lists the devices that match a filter.
@@ -30,7 +30,7 @@ type devicesPage struct {
 	Sentence    string
 	Alarmed     []statelook.StateCount // the devices with open alarms, by their highest severity
 	Shared      *commonTrait           // what the late or lost devices have in common
-	Lacking     []web.Link             // the devices without a value that the filter looks at
+	Lacking     []web.Link             // the devices that have no value for a resource that the filter tests
 	Few         bool
 	CanAdd      bool
 	Filter      devicesearch.FilterField
@@ -39,11 +39,11 @@ type devicesPage struct {
 	Rows        []devicerow.Row
 	NameHead    columnHead
 	Heads       []columnHead
-	Columns     string         // the parameter "columns" of the address, which links pass on
+	Columns     string         // the URL parameter "columns", which the page's links preserve
 	Chosen      bool           // the columns are not the default ones
 	Choose      string         // link to the form that chooses them
 	OrderAsOf   words.Moment   // set if the order is older than the rows
-	Counting    bool           // some devices are missing for a moment, so the page loads itself again
+	Counting    bool           // some devices are temporarily missing, so the page reloads itself
 	WordMatches []wordMatches  // what each filter word finds, if together they find nothing
 	Next        string         // link to the next page, or "" on the last one
 	First       string         // link to the first page, or "" on that page
@@ -74,8 +74,9 @@ func showDevices(v *web.Visit) (web.View, error) {
 	if err != nil {
 		return web.View{}, &web.Error{Status: 400, Message: devicesearch.FilterLimitsMessage}
 	}
-	if own := strings.Join(v.Preferences.DeviceColumns, ","); own != "" && !v.URL.Query().Has("columns") && web.StreamOf(v.Request) == nil {
-		if _, err := devicelist.ParseColumns(own); err == nil { // the API stores any names
+	if own := strings.Join(v.Preferences.DeviceColumns, ","); own != "" && !v.URL.Query().Has("columns") &&
+		web.StreamOf(v.Request) == nil {
+		if _, err := devicelist.ParseColumns(own); err == nil { // the API does not validate stored names
 			return web.View{Redirect: withColumns(v.URL.RequestURI(), own)}, nil
 		}
 	}
@@ -85,13 +86,18 @@ func showDevices(v *web.Visit) (web.View, error) {
 	}
 	columns, leftOut := readableColumns(v, columns)
 	sorted := search
-	if !search.Sorted { // the order by next check-in, the default of the API, changes all the time
+	// Sort by name unless the filter says otherwise. The API's default, the next check-in, changes constantly.
+	if !search.Sorted {
 		sorted = search.SortedBy(filter.Name, lwm2m.Path{})
 	}
 	shown := columns.WithSearch(&sorted)
 	found, err := devicesearch.FindWith(v, shown, sorted.String(), after, paging.PageSize)
-	if err != nil && v.URL.Query().Has("columns") && !search.Needs().Has(filter.LastValue) && web.AsError(err).Status == http.StatusUnprocessableEntity {
-		return web.View{Template: "device-columns-refused", Title: "Columns of the device list", Section: "devices", Status: http.StatusUnprocessableEntity, Data: web.AsError(err)}, nil
+	if err != nil && v.URL.Query().Has("columns") && !search.Needs().Has(filter.LastValue) &&
+		web.AsError(err).Status == http.StatusUnprocessableEntity {
+		return web.View{
+			Template: "device-columns-refused", Title: "Columns of the device list", Section: "devices",
+			Status: http.StatusUnprocessableEntity, Data: web.AsError(err),
+		}, nil
 	}
 	if err != nil {
 		return web.View{}, err
@@ -102,10 +108,12 @@ func showDevices(v *web.Visit) (web.View, error) {
 	}
 	v.PaceByDevices(all.Total)
 	p := devicesPage{
-		CanAdd: v.Can(access.DeviceAdmin), Filter: devicesearch.NewFilterField(typed, search.Unknown), Tabs: stateTabs(search, all),
+		CanAdd: v.Can(access.DeviceAdmin), Filter: devicesearch.NewFilterField(typed, search.Unknown),
+		Tabs:     stateTabs(search, all),
 		Sentence: deviceListHeadline(search, found.Count, all.By),
 		Missing:  devicesearch.DescribeGaps(found.Gaps), Counting: found.Counting > 0,
-		Columns: strings.Join(v.URL.Query()["columns"], ","), Chosen: chosen || len(shown) > len(columns), Choose: web.WithQuery(web.Root+"devices/columns", web.NonEmptyQuery("q", typed)),
+		Columns: strings.Join(v.URL.Query()["columns"], ","), Chosen: chosen || len(shown) > len(columns),
+		Choose: web.WithQuery(web.Root+"devices/columns", web.NonEmptyQuery("q", typed)),
 	}
 	if leftOut != "" {
 		p.Missing = append(p.Missing, leftOut)
@@ -113,7 +121,9 @@ func showDevices(v *web.Visit) (web.View, error) {
 	if slices.Contains(agingOrders, sorted.Order.Ascending()) && v.Clock.Now.Sub(found.AsOf) > noticeableAge {
 		p.OrderAsOf = v.Clock.Moment(found.AsOf)
 	}
-	p.CanAudit, p.CanKeep, p.Keeping = v.Can(access.AuditRead), desiredstate.FormAddress(v) != "", desiredstate.NewKeepingDevices(v, search, all)
+	p.CanAudit = v.Can(access.AuditRead)
+	p.CanKeep = desiredstate.FormAddress(v) != ""
+	p.Keeping = desiredstate.NewKeepingDevices(v, search, all)
 	p.Map = pageurl.MapOfFilter(v)
 	if v.Can(pageurl.DataPermissions) {
 		p.Chart = pageurl.Data(nil, "q", (&filter.Search{Words: search.Words}).String())
@@ -127,12 +137,13 @@ func showDevices(v *web.Visit) (web.View, error) {
 			p.Filter.Wrong[i].Address = p.Link(wrong.Address)
 		}
 	}
-	p.Few = len(search.Words) == 0 && len(search.Unknown) == 0 && !search.Sorted && found.Count.Total < devicesearch.FewDevices && after == ""
+	p.Few = len(search.Words) == 0 && len(search.Unknown) == 0 && !search.Sorted &&
+		found.Count.Total < devicesearch.FewDevices && after == ""
 	inFile := p.fillTable(v, shown, sorted, &found)
 	for i := range p.Rows {
 		p.Rows[i].Alarm = devicerow.NewAlarmMark(v, &found.Devices[i])
 	}
-	if !search.Needs().Has(filter.State) { // the counts are those of all states
+	if !search.Needs().Has(filter.State) { // these counts cover all states
 		p.Alarmed = devicerow.CountAlarmedDevices(all.By[backend.WorstAlarm], func(selection string) string {
 			return p.Link(pageurl.Devices(strings.TrimSpace(search.String() + " " + selection)))
 		})
@@ -140,9 +151,13 @@ func showDevices(v *web.Visit) (web.View, error) {
 	if after != "" || found.Cursor != "" { // another page may show a column that is empty here
 		inFile = shown
 	}
-	p.File = withColumns(web.WithQuery(web.Root+"devices.csv", web.NonEmptyQuery("q", sorted.String())), columnsParameter(inFile))
+	p.File = withColumns(web.WithQuery(web.Root+"devices.csv", web.NonEmptyQuery("q", sorted.String())),
+		columnsParameter(inFile))
 	if totalAtLoad := v.ValueAtLoad(devicesearch.CountParameter, found.Count.Total); found.Count.Total > totalAtLoad {
-		p.News = newDevicesNote{Count: words.Count(found.Count.Total-totalAtLoad, "new device"), Address: p.Link(pageurl.Devices(typed)), Reload: totalAtLoad == 0}
+		p.News = newDevicesNote{
+			Count: words.Count(found.Count.Total-totalAtLoad, "new device"), Address: p.Link(pageurl.Devices(typed)),
+			Reload: totalAtLoad == 0,
+		}
 	}
 	if live := web.StreamOf(v.Request); live != nil {
 		p.Rows = append(p.Rows, rowsThatLeftThePage(v, live, p.Rows)...)
@@ -175,22 +190,33 @@ func (p devicesPage) Link(address string) string { return withColumns(address, p
 func stateTabs(s filter.Search, all backend.Census) []web.Tab {
 	otherWords := devicesearch.WithoutKey(s, filter.State)
 	stateWords := slices.DeleteFunc(slices.Clone(s.Words), func(w filter.Word) bool { return w.Key != filter.State })
-	list := []web.Tab{{ID: "all", Name: "All", Address: pageurl.Devices(otherWords.String()), Count: words.Number(all.Total), Here: len(stateWords) == 0}}
+	list := []web.Tab{
+		{
+			ID: "all", Name: "All", Address: pageurl.Devices(otherWords.String()), Count: words.Number(all.Total),
+			Here: len(stateWords) == 0,
+		},
+	}
 	for _, name := range statelook.DeviceOrder {
-		word := filter.Word{Key: filter.State, Values: []filter.Value{{Text: name, Place: slices.Index(filter.States, name)}}}
-		here := len(stateWords) == 1 && !stateWords[0].Not && len(stateWords[0].Values) == 1 && stateWords[0].Values[0].Place == word.Values[0].Place
+		word := filter.Word{
+			Key: filter.State, Values: []filter.Value{{Text: name, Place: slices.Index(filter.States, name)}},
+		}
+		here := len(stateWords) == 1 && !stateWords[0].Not && len(stateWords[0].Values) == 1 &&
+			stateWords[0].Values[0].Place == word.Values[0].Place
 		n := all.By[filter.State.String()][name]
 		if n == 0 && !here {
 			continue
 		}
 		narrowed := otherWords
 		narrowed.Words = append(slices.Clone(otherWords.Words), word)
-		list = append(list, web.Tab{ID: name, Name: statelook.Devices[name].Word, Address: pageurl.Devices(narrowed.String()), Count: words.Number(n), Here: here})
+		list = append(list, web.Tab{
+			ID: name, Name: statelook.Devices[name].Word, Address: pageurl.Devices(narrowed.String()),
+			Count: words.Number(n), Here: here,
+		})
 	}
 	return list
 }
 
-// rhythmColumns are those that rowsThatLeftThePage keeps up to date.
+// rhythmColumns are the columns that rowsThatLeftThePage keeps up to date.
 var rhythmColumns = mustParseColumns("state,next,waiting")
 
 // rowsThatLeftThePage returns fresh rows for the devices that the browser still shows but that have
@@ -209,7 +235,10 @@ func rowsThatLeftThePage(v *web.Visit, live *web.Stream, current []devicerow.Row
 		if err != nil {
 			continue // the device is deleted or its node is down: the browser keeps the old row
 		}
-		d := backend.FoundDevice{ID: id, State: r.State, Since: r.Since, AwakeUntil: r.AwakeUntil, Next: r.Next, LastContact: r.LastContact, Waiting: r.Waiting}
+		d := backend.FoundDevice{
+			ID: id, State: r.State, Since: r.Since, AwakeUntil: r.AwakeUntil, Next: r.Next, LastContact: r.LastContact,
+			Waiting: r.Waiting,
+		}
 		for _, h := range r.Hours {
 			if h.Heard {
 				d.Hours += "1"

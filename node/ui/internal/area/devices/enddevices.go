@@ -32,13 +32,15 @@ type endDevicesPage struct {
 type endDeviceRow struct {
 	*client.EndDevice
 	Address string
-	Name    string // "" unless somebody has given it one
+	Name    string // "" unless a user has named the end device
 	State   devicerow.StateCell
-	Value   plainCell // Note is its path, and "" if there is no value
+	Value   plainCell // Note holds the value's path, or "" if there is no value
 }
 
 func showEndDevices(v *web.Visit, top *devicepage.Header) (_ web.View, err error) {
-	p := &endDevicesPage{Top: top, List: pageurl.Devices(filter.Quote(top.Device.Endpoint + "/")), WithValues: v.Can(access.DataRead)}
+	p := &endDevicesPage{
+		Top: top, List: pageurl.Devices(filter.Quote(top.Device.Endpoint + "/")), WithValues: v.Can(access.DataRead),
+	}
 	if p.Count, err = countEndDevices(v, top.Device.ID); err != nil {
 		return web.View{}, err
 	}
@@ -52,7 +54,7 @@ func showEndDevices(v *web.Visit, top *devicepage.Header) (_ web.View, err error
 		row, err := loadEndDeviceRow(v, &devicepage.Device{Device: reference.ManagedObject}, p.WithValues)
 		if err == nil {
 			p.Rows = append(p.Rows, row)
-		} else if !web.IsNotFound(err) { // it was deleted meanwhile
+		} else if !web.IsNotFound(err) { // skip an end device that was deleted in the meantime
 			return web.View{}, err
 		}
 	}
@@ -69,16 +71,23 @@ func loadEndDeviceRow(v *web.Visit, d *devicepage.Device, withValue bool) (endDe
 	if err != nil {
 		return row, err
 	}
-	row.State = devicerow.NewStateCell(&backend.FoundDevice{State: r.State, Since: r.Since, AwakeUntil: r.AwakeUntil, Next: r.Next, LastContact: r.LastContact}, v.Clock)
+	row.State = devicerow.NewStateCell(&backend.FoundDevice{
+		State: r.State, Since: r.Since, AwakeUntil: r.AwakeUntil, Next: r.Next, LastContact: r.LastContact,
+	}, v.Clock)
 	if row.Prefix == "" {
-		row.State = devicerow.StateCell{State: devicepage.LeftState, Says: []web.Phrase{{Before: "last heard ", At: v.Clock.Moment(r.LastContact), As: web.AsTime}}}
+		row.State = devicerow.StateCell{
+			State: devicepage.LeftState,
+			Says:  []web.Phrase{{Before: "last heard ", At: v.Clock.Moment(r.LastContact), As: web.AsTime}},
+		}
 	}
 	var found struct{ Values []objectmodel.LastValue }
 	if withValue {
 		err = v.Get(platform.ValuesPath(d.ID), nil, &found)
 	}
 	if newest, exists := newestReading(found.Values); exists {
-		row.Value = newValueCell(&backend.FoundValue{Type: newest.Type, Value: newest.Value, Likely: cmp.Or(newest.Text, newest.Bytes), Time: newest.Time}, v.Clock)
+		row.Value = newValueCell(&backend.FoundValue{
+			Type: newest.Type, Value: newest.Value, Likely: cmp.Or(newest.Text, newest.Bytes), Time: newest.Time,
+		}, v.Clock)
 		row.Value.Note = newest.Path
 	}
 	return row, err
@@ -102,7 +111,8 @@ func newestReading(values []objectmodel.LastValue) (newest objectmodel.LastValue
 		if v.Type == "Time" || mapping.IsTimestamp(p) || hasResource(v, fractionalTimestampResource) {
 			continue
 		}
-		replacesEqual := v.Time.Equal(newest.Time) && hasResource(v, sensorValueResource) && !hasResource(newest, sensorValueResource)
+		replacesEqual := v.Time.Equal(newest.Time) && hasResource(v, sensorValueResource) &&
+			!hasResource(newest, sensorValueResource)
 		if !exists || v.Time.After(newest.Time) || replacesEqual {
 			newest, exists = v, true
 		}
@@ -110,7 +120,7 @@ func newestReading(values []objectmodel.LastValue) (newest objectmodel.LastValue
 	return newest, exists
 }
 
-// countEndDevices returns how many a device has, such as "3 end devices", or "" for none.
+// countEndDevices returns the number of a gateway's end devices as text, such as "3 end devices", or "" for none.
 func countEndDevices(v *web.Visit, gateway string) (string, error) {
 	path, query := client.EndDevicesRequest(gateway)
 	query.Set("pageSize", "1")

@@ -49,9 +49,12 @@ type event struct {
 
 // lifecycleEvents holds the labels of the events that the server itself creates.
 var lifecycleEvents = []forms.Choice{
-	{Value: "c8y_LWM2MDeviceRegistration", Name: "Registered"}, {Value: "c8y_LWM2MDeviceRegistrationUpdate", Name: "Updated its registration"},
-	{Value: "c8y_LWM2MDeviceDeRegistration", Name: "Signed off"}, {Value: "c8y_LWM2MDeviceBootstrapStart", Name: "Bootstrap started"},
-	{Value: "c8y_LWM2MDeviceBootstrapEnd", Name: "Bootstrap completed"}, {Value: "c8y_LWM2MDeviceBootstrapFailure", Name: "Bootstrap failed"},
+	{Value: "c8y_LWM2MDeviceRegistration", Name: "Registered"},
+	{Value: "c8y_LWM2MDeviceRegistrationUpdate", Name: "Updated its registration"},
+	{Value: "c8y_LWM2MDeviceDeRegistration", Name: "Signed off"},
+	{Value: "c8y_LWM2MDeviceBootstrapStart", Name: "Bootstrap started"},
+	{Value: "c8y_LWM2MDeviceBootstrapEnd", Name: "Bootstrap completed"},
+	{Value: "c8y_LWM2MDeviceBootstrapFailure", Name: "Bootstrap failed"},
 	{Value: locationUpdate, Name: "Changed its position"},
 }
 

@@ -17,7 +17,7 @@ import (
 type groupNavigation struct {
 	Above []devicesearch.GroupLink // beginning at the top
 	Below []devicesearch.GroupLink
-	More  []devicesearch.GroupLink // further child groups, which are folded away
+	More  []devicesearch.GroupLink // the remaining child groups, which are shown collapsed
 }
 
 const maxUnfoldedGroups = 8
@@ -28,7 +28,8 @@ func loadGroupNavigation(v *web.Visit, s filter.Search, count map[string]int64) 
 	name, childQuery := devicesearch.SelectedGroup(s), "type eq 'c8y_DeviceGroup'"
 	switch {
 	case name != "":
-		list, err := devicesearch.QueryGroups(v, devicesearch.IsGroupQuery+" and name eq '"+strings.ReplaceAll(name, "'", "''")+"'")
+		list, err := devicesearch.QueryGroups(v,
+			devicesearch.IsGroupQuery+" and name eq '"+strings.ReplaceAll(name, "'", "''")+"'")
 		if err != nil || len(list) != 1 { // if two groups have the name, their place in the tree is ambiguous
 			return g, err
 		}
@@ -59,7 +60,9 @@ var digits = regexp.MustCompile(`[0-9]+`)
 
 // naturalSortKey pads the numbers in a name with zeros, so that "Hall 2" sorts before "Hall 10".
 func naturalSortKey(name string) string {
-	return digits.ReplaceAllStringFunc(name, func(n string) string { return strings.Repeat("0", max(20-len(n), 0)) + n })
+	return digits.ReplaceAllStringFunc(name, func(n string) string {
+		return strings.Repeat("0", max(20-len(n), 0)) + n
+	})
 }
 
 // maxGroupDepth limits the ancestors of a group that are shown.
@@ -70,7 +73,8 @@ const maxGroupDepth = 8
 func groupsAbove(v *web.Visit, id string) (list []devicesearch.GroupLink, err error) {
 	for range maxGroupDepth {
 		var o devicesearch.GroupObject
-		if err := v.Get(platform.ObjectsPath+"/"+id, url.Values{"withParents": {"true"}, "withChildren": {"false"}}, &o); err != nil {
+		query := url.Values{"withParents": {"true"}, "withChildren": {"false"}}
+		if err := v.Get(platform.ObjectsPath+"/"+id, query, &o); err != nil {
 			return nil, err
 		}
 		if len(o.Parents.References) == 0 {

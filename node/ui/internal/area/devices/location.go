@@ -40,11 +40,11 @@ type locationPage struct {
 	Map      chart.Map // for browsers without scripts
 
 	Ranges         []timerange.Link // nil if the user may not read events
-	Custom         bool             // the URL has its own range of time
+	Custom         bool             // the URL specifies a custom time range
 	From, To, Zone string           // for the form
 	Heading        string
 	Rows           []placeRow // the track, the newest first
-	Earlier        string     // link to the positions before those, if the track was cut
+	Earlier        string     // link to older positions, if the track was truncated
 }
 
 // placeRow is a position as the page lists it.
@@ -57,9 +57,13 @@ type placeRow struct {
 	place chart.Place
 }
 
-func row(p *geoposition.Position, at time.Time, c words.Clock) placeRow {
+func newPlaceRow(p *geoposition.Position, at time.Time, c words.Clock) placeRow {
 	lat, lng := p.Point.Degrees()
-	r := placeRow{At: c.Moment(at), Text: p.Text(), Link: template.URL("geo:" + geoposition.Degrees(lat) + "," + geoposition.Degrees(lng)), place: chart.Place{Lat: lat, Lng: lng}}
+	r := placeRow{
+		At: c.Moment(at), Text: p.Text(),
+		Link:  template.URL("geo:" + geoposition.Degrees(lat) + "," + geoposition.Degrees(lng)),
+		place: chart.Place{Lat: lat, Lng: lng},
+	}
 	if alt, err := p.Alt.Float64(); err == nil {
 		r.Height = chart.Metres(alt)
 	}
@@ -88,18 +92,24 @@ func showLocation(v *web.Visit, top *devicepage.Header) (web.View, error) {
 		}
 	}
 	p.Map, _ = chart.MapOf(places, p.Radius) // without places it is empty
-	return web.View{Template: "location", Title: "Location, " + top.Device.Name, Section: "devices", HasMap: true, Data: p}, nil
+	return web.View{
+		Template: "location", Title: "Location, " + top.Device.Name, Section: "devices", HasMap: true, Data: p,
+	}, nil
 }
 
-// loadCurrent fills in the device's position. Its time is known only if the track ends there.
+// loadCurrent fills in the device's current position. The time of that position is known only if it is also the
+// newest position of the track.
 func (p *locationPage) loadCurrent(v *web.Visit) (err error) {
-	now := row(p.Top.Device.Position, time.Time{}, v.Clock)
+	now := newPlaceRow(p.Top.Device.Position, time.Time{}, v.Clock)
 	if len(p.Rows) > 0 && p.Rows[0].place == now.place && !p.Custom {
 		now.At = p.Rows[0].At
 	}
 	const reach = 0.01 // degrees, about a kilometre
 	lat, lng := now.place.Lat, now.place.Lng
-	around := []string{geoposition.Degrees(math.Remainder(lng-reach, 360)), geoposition.Degrees(max(lat-reach, -90)), geoposition.Degrees(math.Remainder(lng+reach, 360)), geoposition.Degrees(min(lat+reach, 90))}
+	around := []string{
+		geoposition.Degrees(math.Remainder(lng-reach, 360)), geoposition.Degrees(max(lat-reach, -90)),
+		geoposition.Degrees(math.Remainder(lng+reach, 360)), geoposition.Degrees(min(lat+reach, 90)),
+	}
 	p.Now, p.Nearby = &now, pageurl.Map("bbox", strings.Join(around, ","))
 	if v.Can(access.DataRead) {
 		p.Radius, err = accuracy(v, p.Top.Device.ID)
@@ -110,7 +120,8 @@ func (p *locationPage) loadCurrent(v *web.Visit) (err error) {
 	return err
 }
 
-// loadTrack reads the newest location events in the range of the URL, or of all times if it has none.
+// loadTrack loads the newest location events in the URL's time range, or without a time limit if the URL has no
+// range.
 func (p *locationPage) loadTrack(v *web.Visit) error {
 	q := v.URL.Query()
 	span, limited, err := timerange.Parse(q, v.Clock)
@@ -124,7 +135,8 @@ func (p *locationPage) loadTrack(v *web.Visit) error {
 		link.Here = link.Here && limited
 		p.Ranges = append(p.Ranges, link)
 	}
-	query, from := url.Values{"source": {p.Top.Device.ID}, "type": {locationUpdate}, "pageSize": {strconv.Itoa(maxTrack + 1)}}, time.Unix(0, 0)
+	query := url.Values{"source": {p.Top.Device.ID}, "type": {locationUpdate}, "pageSize": {strconv.Itoa(maxTrack + 1)}}
+	from := time.Unix(0, 0)
 	if limited {
 		from = span.From
 		query.Set("dateFrom", from.UTC().Format(time.RFC3339Nano))
@@ -139,7 +151,9 @@ func (p *locationPage) loadTrack(v *web.Visit) error {
 		if to.Sub(from) < time.Second {
 			from = to.Add(-time.Second) // the shortest range
 		}
-		p.Earlier, events = timerange.QueryWith(nil, "from", from.UTC().Format(time.RFC3339Nano), "to", to.UTC().Format(time.RFC3339Nano)), events[:maxTrack]
+		p.Earlier = timerange.QueryWith(nil,
+			"from", from.UTC().Format(time.RFC3339Nano), "to", to.UTC().Format(time.RFC3339Nano))
+		events = events[:maxTrack]
 	}
 	p.Rows = trackOf(events, v.Clock)
 	switch count := words.Count(int64(len(p.Rows)), "position"); {
@@ -155,7 +169,8 @@ func (p *locationPage) loadTrack(v *web.Visit) error {
 	return nil
 }
 
-// trackOf orders location events by the times of their fixes, the newest first. Those of one time keep their order.
+// trackOf sorts location events by the time of their position fix, newest first, and returns their rows. Events
+// with the same time keep their order.
 func trackOf(events []event, c words.Clock) (rows []placeRow) {
 	for i := range events {
 		events[i].Time = events[i].takenAt()
@@ -163,13 +178,14 @@ func trackOf(events []event, c words.Clock) (rows []placeRow) {
 	slices.SortStableFunc(events, func(a, b event) int { return b.Time.Compare(a.Time) })
 	for _, e := range events {
 		if e.Position.Known() {
-			rows = append(rows, row(e.Position, e.Time, c))
+			rows = append(rows, newPlaceRow(e.Position, e.Time, c))
 		}
 	}
 	return rows
 }
 
-// takenAt returns the device's time of an event if that is trusted, and else the event's time.
+// takenAt returns the timestamp that the device gave the event if reading.Trusted accepts it, and otherwise the
+// event's own time.
 func (e *event) takenAt() time.Time {
 	var own time.Time
 	if json.Unmarshal(e.DeviceTime, &own) != nil || !reading.Trusted(own, e.Time) {
@@ -186,7 +202,8 @@ func accuracy(v *web.Visit, device string) (float64, error) {
 		return 0, err
 	}
 	for _, value := range values {
-		if radius, err := strconv.ParseFloat(string(value.Value), 64); err == nil && value.Path == "/6/0/3" && radius < 1e6 {
+		radius, err := strconv.ParseFloat(string(value.Value), 64)
+		if err == nil && value.Path == "/6/0/3" && radius < 1e6 {
 			return max(radius, 0), nil
 		}
 	}

@@ -26,8 +26,8 @@ const mapMovedHeader = "X-Map-Moved"
 type mapPage struct {
 	Sentence string
 	Filter   devicesearch.FilterField
-	Address  string // of this view; the script ignores updates for a view that it has left
-	Bounds   string // of the devices in the view, or ""
+	Address  string // the URL of this view; the script ignores updates for a view that it has left
+	Bounds   string // the bounding box of the devices in the view, or ""
 	All      string // link to the map that fits all matching devices
 	List     string // link to the same devices in the device list
 
@@ -47,7 +47,7 @@ type mapPage struct {
 type clusterRow struct {
 	Position string
 	Bounds   string
-	Name     string // of the device, or the number of devices
+	Name     string // the device's name, or the number of devices in the cluster
 	Address  string // link to the device, or to the map of the cluster
 	States   []statelook.StateCount
 	Alarmed  []statelook.StateCount
@@ -59,8 +59,8 @@ type mapDeviceRow struct {
 	Alarm                       devicerow.AlarmMark
 }
 
-// showMap shows the clusters and one page of the devices in the box of the URL. Without a box it
-// shows all devices.
+// showMap shows the marker clusters and one page of the devices in the URL's bounding box. Without a bounding box
+// it shows all devices.
 func showMap(v *web.Visit) (web.View, error) {
 	q := v.URL.Query()
 	typed, box, zoom, after := q.Get("q"), q.Get("bbox"), q.Get("zoom"), q.Get("after")
@@ -73,8 +73,10 @@ func showMap(v *web.Visit) (web.View, error) {
 		return web.View{}, err
 	}
 	p := &mapPage{
-		Filter: devicesearch.NewFilterField(typed, search.Unknown), Address: v.URL.RequestURI(), All: pageurl.Map("q", typed), List: pageurl.Devices(typed),
-		Placed: m.Count + m.Outside, Matching: m.Count + m.Outside + m.WithoutPosition, InView: words.Count(m.Count, "device"),
+		Filter: devicesearch.NewFilterField(typed, search.Unknown), Address: v.URL.RequestURI(),
+		All: pageurl.Map("q", typed), List: pageurl.Devices(typed),
+		Placed: m.Count + m.Outside, Matching: m.Count + m.Outside + m.WithoutPosition,
+		InView:  words.Count(m.Count, "device"),
 		Missing: devicesearch.DescribeGaps(m.Gaps), Filtered: len(search.Words) > 0, CanAdd: v.Can(access.DeviceAdmin),
 	}
 	v.PaceByDevices(p.Matching)
@@ -97,7 +99,10 @@ func showMap(v *web.Visit) (web.View, error) {
 	}
 	for _, d := range m.Devices {
 		if d.Position != nil {
-			p.Devices = append(p.Devices, mapDeviceRow{d.ID, d.Name, pageurl.Device(d.ID, "location"), geoposition.Format(d.Position.Lat, d.Position.Lng), statelook.Devices[d.State], devicerow.NewAlarmMark(v, &d)})
+			p.Devices = append(p.Devices, mapDeviceRow{
+				d.ID, d.Name, pageurl.Device(d.ID, "location"), geoposition.Format(d.Position.Lat, d.Position.Lng),
+				statelook.Devices[d.State], devicerow.NewAlarmMark(v, &d),
+			})
 		}
 	}
 	if m.Cursor != "" {
@@ -112,17 +117,20 @@ func showMap(v *web.Visit) (web.View, error) {
 	return web.View{Template: "map", Title: "Map", Section: "map", HasMap: true, Data: p}, err
 }
 
-// loadMap asks the API for a map. It leaves out unknown words, which the page marks. The devices
-// are listed by name unless the search has another order, so that live updates do not move them.
+// loadMap requests a map from the API. It omits unknown filter terms, which the page highlights. Unless the search
+// specifies another order, the devices are sorted by name, so that live updates do not reorder them.
 func loadMap(v *web.Visit, search filter.Search, box, zoom, after string) (m geo.Map, err error) {
 	if search.Order == filter.Next {
 		search.Order = filter.Name
 	}
-	err = v.Get(geo.MapPath, web.NonEmptyQuery("q", search.String(), "bbox", box, "zoom", zoom, "cursor", after, "pageSize", strconv.Itoa(paging.PageSize)), &m)
+	query := web.NonEmptyQuery("q", search.String(), "bbox", box, "zoom", zoom, "cursor", after,
+		"pageSize", strconv.Itoa(paging.PageSize))
+	err = v.Get(geo.MapPath, query, &m)
 	return m, err
 }
 
-// completeMapFilter adds suggestions to the filter field, and makes its corrections lead to the map.
+// completeMapFilter adds suggestions to the filter field, and points the links that correct the filter at the map
+// instead of the device list.
 func completeMapFilter(v *web.Visit, f *devicesearch.FilterField, search filter.Search) error {
 	for i := range f.Wrong {
 		f.Wrong[i].Address = strings.Replace(f.Wrong[i].Address, web.Root+"devices", web.Root+"map", 1)
@@ -175,7 +183,10 @@ func countStates(counts map[string]int64, link func(name string) string) (list [
 }
 
 func newClusterRow(c *geo.Cluster, typed string) clusterRow {
-	r := clusterRow{Position: geoposition.Format(c.Lat, c.Lng), States: countStates(c.States, nil), Alarmed: devicerow.CountAlarmedDevices(c.Alarms, nil)}
+	r := clusterRow{
+		Position: geoposition.Format(c.Lat, c.Lng), States: countStates(c.States, nil),
+		Alarmed: devicerow.CountAlarmedDevices(c.Alarms, nil),
+	}
 	if c.Count == 1 {
 		r.Name, r.Address = c.Name, pageurl.Device(c.ID, "location")
 		return r

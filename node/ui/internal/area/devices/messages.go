@@ -46,13 +46,14 @@ func showMessages(v *web.Visit) (web.View, error) {
 		return web.View{}, err
 	}
 	p := &messagesPage{
-		Top: top, Filter: strings.TrimSpace(params.Get("q")), After: params.Get("after"), CanRecord: v.Can(access.DeviceAdmin),
-		Freeze: v.AddressWith("after", "now"), Follow: v.AddressWith("after", ""), Close: v.AddressWith("open", ""),
+		Top: top, Filter: strings.TrimSpace(params.Get("q")), After: params.Get("after"),
+		CanRecord: v.Can(access.DeviceAdmin),
+		Freeze:    v.AddressWith("after", "now"), Follow: v.AddressWith("after", ""), Close: v.AddressWith("open", ""),
 	}
 	if p.FirstContact, err = devicepage.LoadFirstContact(v, top.Device); err != nil {
 		return web.View{}, err
 	}
-	top.Status.First = nil // the list already shows the refusals
+	top.Status.First = nil // the list already shows the rejected connection attempts
 	if err := p.addRows(v); err != nil {
 		return web.View{}, err
 	}
@@ -62,8 +63,8 @@ func showMessages(v *web.Visit) (web.View, error) {
 	return web.View{Template: "messages", Title: "Messages, " + top.Device.Name, Section: "devices", Data: p}, nil
 }
 
-// addRows reads one page of exchanges, merges the device's refused attempts into it, and applies
-// the filter.
+// addRows loads one page of exchanges, merges the device's rejected connection attempts into it, and applies the
+// filter.
 func (p *messagesPage) addRows(v *web.Visit) error {
 	before, err := strconv.ParseInt("0"+p.After, 10, 64) // an empty parameter gives 0
 	if err != nil {
@@ -81,9 +82,10 @@ func (p *messagesPage) addRows(v *web.Visit) error {
 	if !log.Since.IsZero() && v.Can(access.MessageExport) {
 		p.Export = platform.DeviceAddress(p.Top.Device.ID, "messages.pcapng")
 	}
-	p.Rows = slices.DeleteFunc(messagelog.Rows(log.Messages, p.FirstContact.Attempts, v.Clock), func(r messagelog.Row) bool {
-		return before != 0 && r.Order >= before || !r.Matches(p.Filter)
-	})
+	p.Rows = slices.DeleteFunc(messagelog.Rows(log.Messages, p.FirstContact.Attempts, v.Clock),
+		func(r messagelog.Row) bool {
+			return before != 0 && r.Order >= before || !r.Matches(p.Filter)
+		})
 	if len(p.Rows) > paging.RowsPerList {
 		p.Rows = p.Rows[:paging.RowsPerList]
 		p.Older = v.AddressWith("after", strconv.FormatInt(p.Rows[paging.RowsPerList-1].Order, 10), "open", "")

@@ -19,21 +19,41 @@ func Area() web.Area {
 	return web.Area{
 		Templates: templates,
 		Pages: map[string]web.Page{
-			"devices/{id}/firmware":              {Show: devicepage.WithHeader("firmware", showDeviceFirmware), Actions: map[string]web.FormAction{"start": startUpdate, "cancel": cancelUpdate, "software": updateSoftware, "uninstall": uninstallSoftware}},
-			"firmware/packages/{package}":        {Show: showPackage, Actions: map[string]web.FormAction{"change": changePackage}},
-			"software/packages/{package}":        {Show: showPackage, Actions: map[string]web.FormAction{"change": changePackage}},
-			"firmware/packages/{package}/delete": {Show: showPackageDeletion, Actions: map[string]web.FormAction{"delete": deletePackage}},
-			"software/packages/{package}/delete": {Show: showPackageDeletion, Actions: map[string]web.FormAction{"delete": deletePackage}},
-			"firmware":                           {Show: showPackages},
-			"software":                           {Show: showPackages},
-			"firmware/new":                       {Send: serveVersionForm},
-			"software/new":                       {Send: serveVersionForm},
+			"devices/{id}/firmware": {
+				Show: devicepage.WithHeader("firmware", showDeviceFirmware),
+				Actions: map[string]web.FormAction{
+					"start": startUpdate, "cancel": cancelUpdate, "software": updateSoftware,
+					"uninstall": uninstallSoftware,
+				},
+			},
+			"firmware/packages/{package}": {
+				Show: showPackage, Actions: map[string]web.FormAction{"change": changePackage},
+			},
+			"software/packages/{package}": {
+				Show: showPackage, Actions: map[string]web.FormAction{"change": changePackage},
+			},
+			"firmware/packages/{package}/delete": {
+				Show: showPackageDeletion, Actions: map[string]web.FormAction{"delete": deletePackage},
+			},
+			"software/packages/{package}/delete": {
+				Show: showPackageDeletion, Actions: map[string]web.FormAction{"delete": deletePackage},
+			},
+			"firmware":     {Show: showPackages},
+			"software":     {Show: showPackages},
+			"firmware/new": {Send: serveVersionForm},
+			"software/new": {Send: serveVersionForm},
 		},
 		MainMenu: web.Menu{
-			{Order: 50, Name: "Firmware", Address: "firmware", Needs: access.InventoryRead, Icon: "firmware", Section: "firmware", OnPhone: true, Count: campaignview.CountActive},
+			{
+				Order: 50, Name: "Firmware", Address: "firmware", Needs: access.InventoryRead, Icon: "firmware",
+				Section: "firmware", OnPhone: true, Count: campaignview.CountActive,
+			},
 		},
 		SearchItems: web.Menu{
-			{Order: 93, Name: "Software", Address: "software", Needs: access.InventoryRead, Keywords: "components packages upload"},
+			{
+				Order: 93, Name: "Software", Address: "software", Needs: access.InventoryRead,
+				Keywords: "components packages upload",
+			},
 		},
 		DeviceTabs: web.Menu{
 			{Order: 70, Name: "Firmware", Address: "firmware", Needs: access.InventoryRead | access.OperationRead},

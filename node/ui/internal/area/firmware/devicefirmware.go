@@ -45,7 +45,10 @@ func showDeviceFirmware(v *web.Visit, top *devicepage.Header) (_ web.View, err e
 	d := top.Device
 	var updates []updateOperation
 	for _, fragment := range []string{platform.FirmwareFragment, platform.SoftwareFragment} {
-		query := url.Values{"deviceId": {d.ID}, "fragmentType": {fragment}, "revert": {"true"}, "pageSize": {strconv.Itoa(maxUpdatesShown + 1)}}
+		query := url.Values{
+			"deviceId": {d.ID}, "fragmentType": {fragment}, "revert": {"true"},
+			"pageSize": {strconv.Itoa(maxUpdatesShown + 1)},
+		}
 		some, _, err := web.GetListPage[updateOperation](v, platform.OperationsPath, platform.Operations, query)
 		if err != nil {
 			return web.View{}, err
@@ -54,8 +57,10 @@ func showDeviceFirmware(v *web.Visit, top *devicepage.Header) (_ web.View, err e
 	}
 	slices.SortStableFunc(updates, func(a, b updateOperation) int { return b.Created.Compare(a.Created) })
 	p := deviceFirmwarePage{
-		Top: top, Current: currentUpdate{Runs: cmp.Or(d.Firmware.Version, d.Hardware.Revision)}, More: len(updates) > maxUpdatesShown,
-		Chosen: v.PostForm.Get("version"), NoObject: len(d.Registration.Objects) > 0 && !d.HasObject("5") && !d.HasObject("33629"),
+		Top: top, Current: currentUpdate{Runs: cmp.Or(d.Firmware.Version, d.Hardware.Revision)},
+		More:     len(updates) > maxUpdatesShown,
+		Chosen:   v.PostForm.Get("version"),
+		NoObject: len(d.Registration.Objects) > 0 && !d.HasObject("5") && !d.HasObject("33629"),
 		CanStart: v.Can(access.OperationCreate), CanAdd: v.Can(addPackagePermissions),
 	}
 	p.Current.Update, p.History = updateViews(updates[:min(len(updates), maxUpdatesShown)], p.Current.Runs, v.Clock)
@@ -67,13 +72,15 @@ func showDeviceFirmware(v *web.Visit, top *devicepage.Header) (_ web.View, err e
 		if err != nil {
 			return web.View{}, err
 		}
-		p.Packages = slices.DeleteFunc(fitting.Packages, func(p platform.FirmwarePackage) bool { return len(p.Versions) == 0 })
+		p.Packages = slices.DeleteFunc(fitting.Packages, func(p platform.FirmwarePackage) bool {
+			return len(p.Versions) == 0
+		})
 	}
 	return web.View{Template: "device-firmware", Title: "Firmware of " + d.Name, Section: "devices", Data: p}, nil
 }
 
-// startUpdate starts an update to the chosen version. It refuses a patch that is for another
-// version than the device runs.
+// startUpdate starts an update to the chosen version. It rejects a patch that requires a different version from the
+// one that the device runs.
 func startUpdate(v *web.Visit) (string, error) {
 	d, err := devicepage.LoadDevice(v, v.PathValue("id"))
 	if err != nil {
@@ -88,19 +95,27 @@ func startUpdate(v *web.Visit) (string, error) {
 			if version.ID != v.PostForm.Get("version") {
 				continue
 			}
-			if runs := cmp.Or(d.Firmware.Version, d.Hardware.Revision); version.Dependency != "" && version.Dependency != runs {
-				return "", &web.Error{Status: http.StatusConflict, Message: "This patch requires version " + version.Dependency + ", but the device runs " + cmp.Or(runs, "an unknown version") + "."}
+			runs := cmp.Or(d.Firmware.Version, d.Hardware.Revision)
+			if version.Dependency != "" && version.Dependency != runs {
+				return "", &web.Error{
+					Status: http.StatusConflict,
+					Message: "This patch requires version " + version.Dependency + ", but the device runs " +
+						cmp.Or(runs, "an unknown version") + ".",
+				}
 			}
-			update := platform.FirmwareUpdate{Name: p.Name, Version: version.Version, URL: version.URL, Force: v.PostForm.Has("force")}
+			update := platform.FirmwareUpdate{
+				Name: p.Name, Version: version.Version, URL: version.URL, Force: v.PostForm.Has("force"),
+			}
 			_, err := v.API().CreateOperation(v.Context(), d.ID, client.Request{Firmware: &update})
 			return "", err
 		}
 	}
-	return "", web.InvalidInput("That version is no longer in the repository, or is not compatible with this device. Choose another version.")
+	return "", web.InvalidInput("That version is no longer in the repository, or is not compatible with this " +
+		"device. Choose another version.")
 }
 
-// cancelUpdate cancels the operation that the form names. It does not cancel whichever update runs,
-// because that may by now be another one than the page showed.
+// cancelUpdate cancels the operation that the form names, rather than whichever update is running. A different
+// update may have started since the page was shown.
 func cancelUpdate(v *web.Visit) (string, error) {
 	return "", v.API().CancelOperation(v.Context(), v.PostForm.Get("operation"))
 }

@@ -11,13 +11,14 @@ import (
 	"dormouse/node/ui/internal/kit/web"
 )
 
-// deviceSoftware is the components and packages on the Firmware tab.
+// deviceSoftware holds the software components and packages that the Firmware tab shows.
 type deviceSoftware struct {
 	Installed []platform.InstalledSoftware
-	Offers    []platform.FirmwarePackage // of the software repository
+	Offers    []platform.FirmwarePackage // the compatible packages in the software repository
 }
 
-// loadDeviceSoftware returns nil for a device that takes neither.
+// loadDeviceSoftware loads the installed and the available software of a device. It returns nil if the device has
+// neither object 9 nor object 33629, and so supports neither packages nor components.
 func loadDeviceSoftware(v *web.Visit, d *devicepage.Device) (*deviceSoftware, error) {
 	if !d.HasObject("9") && !d.HasObject("33629") {
 		return nil, nil
@@ -30,7 +31,9 @@ func loadDeviceSoftware(v *web.Visit, d *devicepage.Device) (*deviceSoftware, er
 	if err != nil {
 		return nil, err
 	}
-	s.Offers = slices.DeleteFunc(fitting.Packages, func(p platform.FirmwarePackage) bool { return len(p.Versions) == 0 })
+	s.Offers = slices.DeleteFunc(fitting.Packages, func(p platform.FirmwarePackage) bool {
+		return len(p.Versions) == 0
+	})
 	return s, nil
 }
 
@@ -49,14 +52,17 @@ func updateSoftware(v *web.Visit) (string, error) {
 	for _, p := range fitting.Packages {
 		for _, version := range p.Versions {
 			if slices.Contains(chosen, version.ID) {
-				items = append(items, platform.SoftwareItem{Name: p.Name, Version: version.Version, URL: version.URL, Action: platform.InstallSoftware})
+				items = append(items, platform.SoftwareItem{
+					Name: p.Name, Version: version.Version, URL: version.URL, Action: platform.InstallSoftware,
+				})
 			}
 		}
 	}
 	if len(chosen) == 0 {
 		return "", web.InvalidInput("Choose a version of at least one component or package.")
 	} else if len(items) != len(chosen) {
-		return "", web.InvalidInput("One of the selected versions is no longer in the repository. Select the versions again.")
+		return "", web.InvalidInput("One of the selected versions is no longer in the repository. " +
+			"Select the versions again.")
 	}
 	return "", orderSoftware(v, items...)
 }
@@ -64,10 +70,14 @@ func updateSoftware(v *web.Visit) (string, error) {
 func uninstallSoftware(v *web.Visit) (string, error) {
 	version, name, _ := strings.Cut(v.PostForm.Get("package"), " ") // the page has escaped the version
 	version, _ = url.QueryUnescape(version)
-	return "", orderSoftware(v, platform.SoftwareItem{Name: name, Version: version, Type: platform.SoftwareOfPackage, Action: platform.DeleteSoftware})
+	return "", orderSoftware(v, platform.SoftwareItem{
+		Name: name, Version: version, Type: platform.SoftwareOfPackage, Action: platform.DeleteSoftware,
+	})
 }
 
 func orderSoftware(v *web.Visit, items ...platform.SoftwareItem) error {
-	_, err := v.API().CreateOperation(v.Context(), v.PathValue("id"), client.Request{Fragments: map[string]any{platform.SoftwareUpdateFragment: items}})
+	_, err := v.API().CreateOperation(v.Context(), v.PathValue("id"), client.Request{
+		Fragments: map[string]any{platform.SoftwareUpdateFragment: items},
+	})
 	return err
 }

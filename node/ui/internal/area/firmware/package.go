@@ -51,12 +51,16 @@ func showPackage(v *web.Visit) (web.View, error) {
 	}
 	r := packagerepo.Requested(v)
 	p := packagePage{
-		FirmwarePackage: *pkg, Repository: r, Address: r.PackageAddress(pkg.ID), Running: newRunningVersions(census, pkg.DeviceType),
-		CanAdd: v.Can(addPackagePermissions), CanChange: v.Can(access.InventoryWrite), CanDownload: v.Can(access.BinaryRead),
+		FirmwarePackage: *pkg, Repository: r, Address: r.PackageAddress(pkg.ID),
+		Running: newRunningVersions(census, pkg.DeviceType),
+		CanAdd:  v.Can(addPackagePermissions), CanChange: v.Can(access.InventoryWrite),
+		CanDownload: v.Can(access.BinaryRead),
 	}
 	if v.Can(access.OperationCreate) && len(pkg.Versions) > 0 && census.Total > 0 {
 		fitting := firmwareSearch(pkg.DeviceType, "")
-		campaign := url.Values{"q": {fitting.String()}, "package": {packagerepo.PackageChoice(pkg.Name, &pkg.Versions[0])}}
+		campaign := url.Values{
+			"q": {fitting.String()}, "package": {packagerepo.PackageChoice(pkg.Name, &pkg.Versions[0])},
+		}
 		if r.IsFirmware() {
 			p.Rollout = web.Root + "bulk/new?" + url.Values{"kind": {"firmware"}, "q": {fitting.String()}}.Encode()
 		} else {
@@ -65,12 +69,17 @@ func showPackage(v *web.Visit) (web.View, error) {
 		p.Campaign = campaignview.NewFormAddress(v, campaign)
 	}
 	for _, version := range pkg.Versions {
-		row := versionRow{FirmwareVersion: version, Added: v.Clock.Moment(version.Created), Source: operationview.WithoutSecrets(version.URL)}
+		row := versionRow{
+			FirmwareVersion: version, Added: v.Clock.Moment(version.Created),
+			Source: operationview.WithoutSecrets(version.URL),
+		}
 		if version.File != nil {
 			row.Size = words.Bytes(version.File.Size)
 		}
 		if n := census.By[filter.Firmware.String()][version.Version]; n > 0 && r.IsFirmware() {
-			row.Devices = web.Link{Name: words.Count(n, "device"), Address: firmwareSearchAddress(pkg.DeviceType, version.Version)}
+			row.Devices = web.Link{
+				Name: words.Count(n, "device"), Address: firmwareSearchAddress(pkg.DeviceType, version.Version),
+			}
 		}
 		if version.Updates > 0 {
 			row.UnderWay = words.Count(version.Updates, "update") + " under way"
@@ -113,9 +122,14 @@ func loadPackageDeletion(v *web.Visit) (d packageDeletion, err error) {
 		return d, err
 	}
 	r := packagerepo.Requested(v)
-	d = packageDeletion{Repository: r, Package: web.Link{Name: p.Name, Address: r.PackageAddress(p.ID)}, Name: p.Name, What: "package", object: p.ID, next: r.Address()}
+	d = packageDeletion{
+		Repository: r, Package: web.Link{Name: p.Name, Address: r.PackageAddress(p.ID)}, Name: p.Name, What: "package",
+		object: p.ID, next: r.Address(),
+	}
 	if id := v.URL.Query().Get("version"); id != "" && id != p.ID {
-		p.Versions = slices.DeleteFunc(p.Versions, func(version platform.FirmwareVersion) bool { return version.ID != id })
+		p.Versions = slices.DeleteFunc(p.Versions, func(version platform.FirmwareVersion) bool {
+			return version.ID != id
+		})
 		if len(p.Versions) == 0 {
 			return d, &web.Error{Status: http.StatusNotFound, Message: p.Name + " no longer has this version."}
 		}
@@ -133,14 +147,16 @@ func loadPackageDeletion(v *web.Visit) (d packageDeletion, err error) {
 
 func showPackageDeletion(v *web.Visit) (web.View, error) {
 	if !v.Can(access.InventoryWrite) {
-		return web.View{}, &web.Error{Status: http.StatusForbidden, Message: "You do not have permission to delete " + packagerepo.Requested(v).Noun + ". Ask a device admin."}
+		return web.View{}, &web.Error{
+			Status:  http.StatusForbidden,
+			Message: "You do not have permission to delete " + packagerepo.Requested(v).Noun + ". Ask a device admin.",
+		}
 	}
 	d, err := loadPackageDeletion(v)
 	return web.View{Template: "package-deletion", Title: "Delete " + d.Name, Section: "firmware", Data: d}, err
 }
 
-// deletePackage deletes a package or a version with its files. A file stays if another version also
-// has it.
+// deletePackage deletes a package or a version with its files. A file is kept if another version also uses it.
 func deletePackage(v *web.Visit) (string, error) {
 	d, err := loadPackageDeletion(v)
 	if err != nil {

@@ -50,7 +50,7 @@ type runningVersion struct {
 	Share                     string // share of all devices, as a CSS width
 }
 
-// maxRunningVersions bounds the rows of runningVersions.
+// maxRunningVersions limits the rows of runningVersions.
 const maxRunningVersions = 12
 
 // addPackagePermissions are the permissions that an upload of firmware or software needs.
@@ -63,7 +63,10 @@ func showPackages(v *web.Visit) (web.View, error) {
 	if err != nil {
 		return web.View{}, err
 	}
-	p := packagesPage{Repository: r, Sentence: "No " + r.Noun + " packages yet", Truncated: all.Truncated, CanAdd: v.Can(addPackagePermissions)}
+	p := packagesPage{
+		Repository: r, Sentence: "No " + r.Noun + " packages yet", Truncated: all.Truncated,
+		CanAdd: v.Can(addPackagePermissions),
+	}
 	for _, other := range packagerepo.All {
 		p.Tabs = append(p.Tabs, web.Tab{Name: other.Title, Address: other.Address(), Here: other == r})
 	}
@@ -110,7 +113,9 @@ func firmwareSearchAddress(deviceType, version string) string {
 // notes on the remaining devices.
 func newRunningVersions(c backend.Census, deviceType string) (r runningVersions) {
 	counts := c.By[filter.Firmware.String()]
-	versions := slices.SortedFunc(maps.Keys(counts), func(a, b string) int { return cmp.Or(cmp.Compare(counts[b], counts[a]), cmp.Compare(b, a)) })
+	versions := slices.SortedFunc(maps.Keys(counts), func(a, b string) int {
+		return cmp.Or(cmp.Compare(counts[b], counts[a]), cmp.Compare(b, a))
+	})
 	others := c.Others[filter.Firmware.String()]
 	unknown := c.Total - others
 	for i, version := range versions {
@@ -120,7 +125,9 @@ func newRunningVersions(c backend.Census, deviceType string) (r runningVersions)
 			others += n
 			continue
 		}
-		r.Rows = append(r.Rows, runningVersion{version, words.Count(n, "device"), firmwareSearchAddress(deviceType, version), meterWidth(n, c.Total)})
+		r.Rows = append(r.Rows, runningVersion{
+			version, words.Count(n, "device"), firmwareSearchAddress(deviceType, version), meterWidth(n, c.Total),
+		})
 	}
 	if others > 0 {
 		r.Notes = append(r.Notes, "Other versions: "+words.Count(others, "device")+".")

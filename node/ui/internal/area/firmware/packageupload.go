@@ -24,12 +24,15 @@ type versionForm struct {
 	Known      bool // the URL names an existing package
 }
 
-// serveVersionForm shows and handles the upload form. It is no web.FormAction, because it streams the
-// file to the API while it arrives.
+// serveVersionForm shows and handles the upload form. It is not a web.FormAction, because it streams the file to
+// the API as the file arrives.
 func serveVersionForm(v *web.Visit, w http.ResponseWriter) error {
 	r := packagerepo.Requested(v)
 	if !v.Can(addPackagePermissions) {
-		return &web.Error{Status: http.StatusForbidden, Message: "You do not have permission to add " + r.Noun + ". Ask a device admin."}
+		return &web.Error{
+			Status:  http.StatusForbidden,
+			Message: "You do not have permission to add " + r.Noun + ". Ask a device admin.",
+		}
 	}
 	if web.StreamOf(v.Request) != nil {
 		return nil // the form has no live parts
@@ -57,7 +60,8 @@ func serveVersionForm(v *web.Visit, w http.ResponseWriter) error {
 }
 
 func packageNamed(all []platform.FirmwarePackage, name string) *platform.FirmwarePackage {
-	if i := slices.IndexFunc(all, func(p platform.FirmwarePackage) bool { return p.Name == name }); i >= 0 && name != "" {
+	i := slices.IndexFunc(all, func(p platform.FirmwarePackage) bool { return p.Name == name })
+	if i >= 0 && name != "" {
 		return &all[i]
 	}
 	return nil
@@ -77,22 +81,23 @@ func checkVersion(u platform.FirmwareUpdate, hasFile bool, deviceType string, p 
 		return "The version cannot be added: " + err.Error() + "."
 	case p == nil:
 	case slices.ContainsFunc(p.Versions, func(v platform.FirmwareVersion) bool { return v.Version == u.Version }):
-		return u.Name + " already has version " + u.Version + ". Delete the existing version first, or enter a different version."
+		return u.Name + " already has version " + u.Version +
+			". Delete the existing version first, or enter a different version."
 	case deviceType != "" && deviceType != p.DeviceType:
-		return u.Name + " already exists with a different device type. Change the device type on the package's page, or use another name."
+		return u.Name + " already exists with a different device type. " +
+			"Change the device type on the package's page, or use another name."
 	}
 	return ""
 }
 
-// addVersion stores the file, the version and, if it is new, the package, as managed objects like
-// those of the platform's clients. It returns the ID of the package. After an error it deletes what
-// it has created.
+// addVersion stores the file, the version and, if it is new, the package. It creates the same managed objects as
+// Cumulocity IoT clients do, and returns the ID of the package. After an error it deletes what it has created.
 func addVersion(v *web.Visit, all []platform.FirmwarePackage, file *multipart.Part) (id string, err error) {
 	field := func(name string) string { return strings.TrimSpace(v.PostForm.Get(name)) }
 	update := platform.FirmwareUpdate{Name: field("name"), Version: field("version"), URL: field("url")}
 	pkg, r := packageNamed(all, update.Name), packagerepo.Requested(v)
-	if wrong := checkVersion(update, file != nil, field("type"), pkg); wrong != "" {
-		return "", &web.Error{Status: http.StatusUnprocessableEntity, Message: wrong}
+	if problem := checkVersion(update, file != nil, field("type"), pkg); problem != "" {
+		return "", &web.Error{Status: http.StatusUnprocessableEntity, Message: problem}
 	}
 	var binary, newPackage, version struct{ ID, Self string }
 	defer func() {
@@ -103,7 +108,9 @@ func addVersion(v *web.Visit, all []platform.FirmwarePackage, file *multipart.Pa
 	if file != nil {
 		content := bufio.NewReader(file)
 		if _, err := content.Peek(1); err == io.EOF {
-			return "", &web.Error{Status: http.StatusUnprocessableEntity, Message: "The file " + file.FileName() + " is empty."}
+			return "", &web.Error{
+				Status: http.StatusUnprocessableEntity, Message: "The file " + file.FileName() + " is empty.",
+			}
 		}
 		if err := v.PostFile(platform.BinariesPath, file.FileName(), content, &binary); err != nil {
 			return "", err
@@ -119,7 +126,8 @@ func addVersion(v *web.Visit, all []platform.FirmwarePackage, file *multipart.Pa
 		pkg = &platform.FirmwarePackage{ID: newPackage.ID}
 	}
 	err = v.Do(http.MethodPost, platform.ObjectsPath, map[string]any{
-		"type": r.VersionType, "c8y_Global": struct{}{}, r.PackageType: map[string]string{"version": update.Version, "url": update.URL},
+		"type": r.VersionType, "c8y_Global": struct{}{},
+		r.PackageType: map[string]string{"version": update.Version, "url": update.URL},
 	}, &version)
 	if err == nil && file != nil {
 		err = addChildAddition(v, version.ID, binary.ID)
@@ -144,7 +152,8 @@ func deleteLeftovers(v *web.Visit, objects ...string) {
 			continue
 		}
 		if err := detached.Do(http.MethodDelete, platform.ObjectsPath+"/"+id, nil, nil); err != nil {
-			v.Site.Logger.Warn("cannot delete an object left over from a failed package upload", "object", id, "error", err)
+			v.Site.Logger.Warn("cannot delete an object left over from a failed package upload",
+				"object", id, "error", err)
 		}
 	}
 }

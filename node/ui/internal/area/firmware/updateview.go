@@ -17,12 +17,13 @@ import (
 // updateOperation is an operation that updates firmware.
 type updateOperation struct{ operationview.Operation }
 
-// software is the list of an update of components and packages, nil for one of the firmware.
+// software returns the list of components and packages that the operation updates, or nil for a firmware update.
 func (o *updateOperation) software() *platform.SoftwareUpdate {
-	return platform.Fragments{{Name: platform.SoftwareFragment, Raw: o.Members[platform.SoftwareFragment]}}.SoftwareUpdate()
+	fragments := platform.Fragments{{Name: platform.SoftwareFragment, Raw: o.Members[platform.SoftwareFragment]}}
+	return fragments.SoftwareUpdate()
 }
 
-// progress returns how far the update is. It is empty before the update has begun.
+// progress returns the status of the update. The status is empty before the update has begun.
 func (o *updateOperation) progress() *platform.FirmwareStatus {
 	return cmp.Or(o.FirmwareStatus, &platform.FirmwareStatus{})
 }
@@ -40,20 +41,24 @@ type updateView struct {
 	Ends         words.Moment
 	Delivery     string
 	Cancellable  bool
-	IsList       bool // of components and packages
-	Outdated     bool // the device has shown another version since it ended
+	IsList       bool // the update is for a list of components and packages
+	Outdated     bool // the device has reported a different version since the update ended
 	Progress     platform.FirmwareStatus
 }
 
-// verdictOpening matches what a verdict says of the device, before any version or name.
-var verdictOpening = regexp.MustCompile(`^(Installed[a-z, ]*\. )?(The device|It still|However, it still) (runs|reports( success, but still runs)?) `)
+// outcomeOpening matches the start of an update's outcome text, up to the first version or name. For an outdated
+// update, this part is changed to the past tense.
+var outcomeOpening = regexp.MustCompile(`^(Installed[a-z, ]*\. )?(The device|It still|However, it still) ` +
+	`(runs|reports( success, but still runs)?) `)
 
 var pastTense = strings.NewReplacer("runs", "ran", "reports", "reported")
 
-// isOutdated reports that the update has ended, and that the device has shown another version since.
+// isOutdated reports whether the firmware update has ended and the device has since reported a different version.
+// runs is the version that the device runs now.
 func (o *updateOperation) isOutdated(runs string) bool {
 	after := o.progress().VersionNow
-	return o.Ended() && o.software() == nil && o.Firmware.VersionResource == "" && after != "" && runs != "" && after != runs
+	return o.Ended() && o.software() == nil && o.Firmware.VersionResource == "" && after != "" && runs != "" &&
+		after != runs
 }
 
 // phaseView is one of the five phases of an update.
@@ -82,8 +87,9 @@ func updateViews(all []updateOperation, runs string, clock words.Clock) (current
 	at := 0
 	for i := range all {
 		u := all[i].view(clock)
-		if u.Outdated = all[i].isOutdated(runs); u.Outdated {
-			u.Text = verdictOpening.ReplaceAllStringFunc(u.Text, pastTense.Replace)
+		u.Outdated = all[i].isOutdated(runs)
+		if u.Outdated {
+			u.Text = outcomeOpening.ReplaceAllStringFunc(u.Text, pastTense.Replace)
 		}
 		others = append(others, u)
 		if !all[i].Ended() {
@@ -115,9 +121,15 @@ func (o *updateOperation) state() statelook.Look {
 func (o *updateOperation) view(clock words.Clock) updateView {
 	s := o.progress()
 	u := updateView{
-		ID: o.ID, Name: cmp.Or(strings.TrimSpace(o.Firmware.Name+" "+o.Firmware.Version), operationview.WithoutSecrets(o.Firmware.URL)), By: o.Creator,
-		State: o.state(), Began: clock.Moment(o.Created), Text: fieldlabel.ReplaceSettings(operationview.WithLocalTimes(cmp.Or(s.Text, o.FailureReason), clock)), Advice: s.Advice, Phases: o.phases(clock),
-		Cancellable: !o.Ended() && (s.Cancellable || s.State == ""), Progress: *s, Waits: operationview.WithLocalTimes(o.waitReason(), clock),
+		ID: o.ID,
+		Name: cmp.Or(strings.TrimSpace(o.Firmware.Name+" "+o.Firmware.Version),
+			operationview.WithoutSecrets(o.Firmware.URL)),
+		By:    o.Creator,
+		State: o.state(), Began: clock.Moment(o.Created),
+		Text:   fieldlabel.ReplaceSettings(operationview.WithLocalTimes(cmp.Or(s.Text, o.FailureReason), clock)),
+		Advice: s.Advice, Phases: o.phases(clock),
+		Cancellable: !o.Ended() && (s.Cancellable || s.State == ""), Progress: *s,
+		Waits: operationview.WithLocalTimes(o.waitReason(), clock),
 	}
 	if list := o.software(); list != nil {
 		u.Name, u.IsList = list.String(), true
@@ -153,10 +165,13 @@ func (o *updateOperation) waitReason() string {
 // is shown as not needed.
 func (o *updateOperation) phases(clock words.Clock) []phaseView {
 	begun, list := o.progress().Phases, make([]phaseView, len(updatePhases))
-	current := max(0, slices.IndexFunc(updatePhases, func(name string) bool { return strings.EqualFold(name, o.progress().Phase) }))
+	current := max(0,
+		slices.IndexFunc(updatePhases, func(name string) bool { return strings.EqualFold(name, o.progress().Phase) }))
 	for i, name := range updatePhases {
 		p := phaseView{Name: name, State: phaseNotBegun, Here: i == current}
-		inBegun := slices.IndexFunc(begun, func(b platform.FirmwarePhase) bool { return strings.EqualFold(b.Name, name) })
+		inBegun := slices.IndexFunc(begun, func(b platform.FirmwarePhase) bool {
+			return strings.EqualFold(b.Name, name)
+		})
 		if inBegun >= 0 && i <= current {
 			end := o.progress().Ended
 			if i < current && inBegun+1 < len(begun) {
