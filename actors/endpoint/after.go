@@ -14,22 +14,22 @@ import (
 	"dormouse/codec/format"
 )
 
-// A tenant may have commands run on each of its devices at every full registration.
-// They are one operation that people see like any other. One that still waits when the
-// device registers again is that of the new registration, so a device that registers in a loop
-// has one, and none runs twice for a registration.
+// A tenant can configure commands that run on each of its devices after every Register. These commands form a single
+// post-registration operation, which users see like any other operation. If that operation is still unfinished when
+// the device registers again, it is reused for the new registration. A device that registers in a loop therefore has
+// only one such operation, and the operation never runs twice for the same registration.
 
-// afterMark is the fragment by which such an operation is known.
+// afterMark is the name of the fragment that identifies a post-registration operation.
 const afterMark = "dormouse_PostOperations"
 
 const afterExtra = `{"description":"After registration: commands of the tenant","` + afterMark + `":{}}`
 
-// postOperationWork makes that operation. operationWork sends it.
+// postOperationWork creates the post-registration operation. operationWork sends it.
 type postOperationWork struct{ adapter }
 
 func (e *Endpoint) postOperations() postOperationWork { return postOperationWork{adapter{e}} }
 
-// Registered makes the operation of a Register, in the batch that answers it.
+// Registered creates the post-registration operation, in the same batch that responds to the Register.
 func (e postOperationWork) Registered(now time.Time, _ firmware.Registered, fx *Effects) {
 	if e.shard.Env.After == nil || e.shard.Env.level() < format.Second {
 		return
@@ -38,12 +38,14 @@ func (e postOperationWork) Registered(now time.Time, _ firmware.Registered, fx *
 	if text == "" {
 		return
 	}
-	if op := e.waiting(); op != nil {
+	if op := e.unfinished(); op != nil {
 		if e.firmware().IsRunning(op) {
 			return // this Register is a part of its firmware update
 		}
-		if op.Text != text || op.Line > 0 || !op.Attempt.Sent.IsZero() { // begun under the registration before
-			*op = operations.Operation{ID: op.ID, Endpoint: op.Endpoint, Device: op.Device, Status: op.Status, Text: text, Extra: op.Extra}
+		if op.Text != text || op.Line > 0 || !op.Attempt.Sent.IsZero() { // outdated, or already begun
+			*op = operations.Operation{
+				ID: op.ID, Endpoint: op.Endpoint, Device: op.Device, Status: op.Status, Text: text, Extra: op.Extra,
+			}
 			e.setStatus(now, op, operations.Pending, fx)
 			e.script = nil
 			e.putOperation(op, fx)
@@ -52,17 +54,18 @@ func (e postOperationWork) Registered(now time.Time, _ firmware.Registered, fx *
 	}
 	err := e.admit(now, &Submit{Text: text})
 	if err != nil && !errors.Is(err, ErrCommand) {
-		fx.AddNotice(OperationFailed, e.name(), "cannot queue the commands that the tenant runs after each registration: "+err.Error())
+		fx.AddNotice(OperationFailed, e.name(),
+			"cannot queue the commands that the tenant runs after each registration: "+err.Error())
 		return
 	}
 	op := e.newOperation(now, &Submit{Text: text, Extra: afterExtra}, fx)
-	if err != nil { // people see on which devices it cannot run
+	if err != nil { // the failed operation shows users on which devices the commands cannot run
 		e.end(now, op, operations.Failed, strings.TrimPrefix(err.Error(), ErrCommand.Error()+": "), fx)
 	}
 }
 
-// waiting is the one that has not ended, nil for none.
-func (e postOperationWork) waiting() *operations.Operation {
+// unfinished returns the post-registration operation that has not ended yet, or nil if there is none.
+func (e postOperationWork) unfinished() *operations.Operation {
 	for _, op := range e.activeOperations() {
 		if isAfter(op) {
 			return op
@@ -71,13 +74,14 @@ func (e postOperationWork) waiting() *operations.Operation {
 	return nil
 }
 
-// isAfter reports whether a Register has made the operation. A user's copy of one has a creator.
+// isAfter reports whether op is a post-registration operation. A copy that a user has submitted does not count; unlike
+// the original, it has a creator.
 func isAfter(op *operations.Operation) bool {
 	return op.Creator == "" && strings.Contains(op.Extra, afterMark) && storedFragments(op.Extra).Get(afterMark) != nil
 }
 
-// countRefusal counts a request of such an operation that has failed. retryFormats counts
-// those for which another format is left.
+// countRefusal counts a failed request of a post-registration operation as a rejection. If the request can still be
+// tried in another content format, retryFormats counts it instead.
 func (e postOperationWork) countRefusal(now time.Time, t *lineTask, end agenda.End) {
 	code := end.Response.Code
 	if !isAfter(t.op) || end.Unheard() || end.Succeeded() {
@@ -92,8 +96,9 @@ func (e postOperationWork) countRefusal(now time.Time, t *lineTask, end agenda.E
 	}
 }
 
-// pausedText says why a line of such an operation was not sent.
+// pausedText explains why a line of a post-registration operation was not sent.
 func (e postOperationWork) pausedText(now time.Time, line string) string {
 	until := e.refusalsOf(now, line).Last.Add(backoff.Pause).UTC().Format(time.RFC3339)
-	return fmt.Sprintf("not sent, because the device has repeatedly rejected this line; it is sent again at the first Register after %s", until)
+	return fmt.Sprintf("not sent, because the device has repeatedly rejected this line; "+
+		"it is sent again at the first Register after %s", until)
 }

@@ -7,19 +7,20 @@ import (
 	"dormouse/codec/series"
 )
 
-// Ages tells for each kind of a device's data the earliest time, in Unix ms, that is taken from
-// the device's clock.
+// Ages returns, for each kind of a device's data, the earliest device timestamp that the server accepts, in Unix
+// milliseconds.
 type Ages interface {
 	Measurement(shape *series.Shape) int64
 	Event(report *series.Report) int64
 	Alarm(report *series.Report) int64
 }
 
-// shortestAge is the least that a tenant can keep data for.
+// shortestAge is the shortest retention period that a tenant can configure.
 const shortestAge = 24 * time.Hour
 
-// restampOld gives the server's time to each result whose own time is older than its kind is kept.
-// Map has only sorted out what is older than any data is kept. Times from taken on, in Unix ms, stay.
+// restampOld assigns the server's time to each result whose device timestamp is older than the retention period for
+// its kind of data. The mapping has only dealt with timestamps that are older than the longest retention period.
+// Timestamps at or after taken, in Unix milliseconds, are never changed.
 func (e *Endpoint) restampOld(now time.Time, taken int64, out *mapping.Result) {
 	if e.shard.Env.Ages == nil {
 		return
@@ -44,7 +45,8 @@ func (e *Endpoint) restampOld(now time.Time, taken int64, out *mapping.Result) {
 	}
 	for i := range out.Events {
 		if x := &out.Events[i]; isOld(&x.Time) {
-			restamp(&x.Time, ages.Event(&series.Report{Type: x.Type, Other: e.others(x.Time, x.Path, x.Position, x.Members...)}))
+			report := &series.Report{Type: x.Type, Other: e.others(x.Time, x.Path, x.Position, x.Members...)}
+			restamp(&x.Time, ages.Event(report))
 		}
 	}
 	for i := range out.Alarms {

@@ -15,7 +15,7 @@ import (
 	"dormouse/internal/reading"
 )
 
-// ruleHost is an endpoint as a rulework.Host, which describes the methods.
+// ruleHost implements rulework.Host for an endpoint. The methods are documented on that interface.
 type ruleHost struct{ e *Endpoint }
 
 func (h ruleHost) work() rulework.Work { return rulework.New(h, &h.e.own.rule) }
@@ -96,11 +96,12 @@ func evaluateRules(e *Endpoint, arrival time.Time, nodes []lwm2m.Node, from *ori
 	e.rules().EvaluateValues(e.shard.handling.now, nodes, readings, fx)
 }
 
-// sameReading is for how long an unchanged value is no new reading, if the server has only asked for it again.
+// sameReading is the period during which an unchanged value does not count as a new reading, if the device sent it
+// only because the server requested it again.
 const sameReading = 10 * time.Second
 
-// isAskedAgain reports whether n is such a value. After a Register, for example, an Observe and a Read of the instance
-// both bring the same value.
+// isAskedAgain reports whether n is an unchanged value that the server has requested again within sameReading. After a
+// Register, for example, an Observe and a Read of the instance both return the same value.
 func isAskedAgain(e *Endpoint, arrival time.Time, n *lwm2m.Node, from *origin) bool {
 	if n.At != 0 || from.source != changelog.ObserveResponse && from.cause != mapping.Surveyed || !e.readValues() {
 		return false
@@ -109,9 +110,9 @@ func isAskedAgain(e *Endpoint, arrival time.Time, n *lwm2m.Node, from *origin) b
 	return known && last.has(n.Value) && arrival.UnixNano()-last.Arrival < int64(sameReading)
 }
 
-// ReviewRules has a device follow its tenant's alarm rules now, and not only with its next reading.
+// ReviewRules applies the tenant's alarm rules to a device immediately, without waiting for its next reading.
 type ReviewRules struct {
-	// Complete says that this node has the newest rules, so that an unknown one was removed.
+	// Complete is true if this node has the newest rules. A rule that the node does not know has then been deleted.
 	Complete    bool
 	FloodsKnown time.Time // see alarmrule.Judge
 	Reply       func(error)

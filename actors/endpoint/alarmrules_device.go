@@ -12,11 +12,11 @@ import (
 	"dormouse/internal/util/timing"
 )
 
-// judgedDevice is an endpoint as an alarmrule.Device. An error of the store fails the event.
+// judgedDevice implements alarmrule.Device for an endpoint. An error from the store fails the current event.
 type judgedDevice struct {
 	e      *Endpoint
 	fx     *Effects
-	fields *decoded.State // nil: those that are committed
+	fields *decoded.State // the decoded fields; if nil, the committed fields are read from the store
 }
 
 func (d judgedDevice) ID() ids.Object         { return d.e.id.Object() }
@@ -64,7 +64,7 @@ func (d judgedDevice) LastValues(object uint16) (list []alarmrule.Value) {
 		d.fx.Fail(errValues)
 	}
 	for p, v := range d.e.values {
-		if v.long { // its hash is no reading
+		if v.long { // only the hash of a long value is in memory, and rules must not evaluate that hash
 			v.value = lwm2m.Value{}
 		}
 		if p.Object() == object {
@@ -76,7 +76,8 @@ func (d judgedDevice) LastValues(object uint16) (list []alarmrule.Value) {
 
 func (d judgedDevice) HasOpenAlarm(kind string) bool {
 	r, err := d.e.recorder(d.fx)
-	if d.fx.Fail(err); err != nil {
+	d.fx.Fail(err)
+	if err != nil {
 		return false
 	}
 	a, err := r.Alarm(kind)

@@ -29,7 +29,8 @@ func (d judgedDevice) ReadingsBefore(r *alarmrule.Rule, path lwm2m.Path, at read
 		return nil, false
 	}
 	recorder, err := d.e.recorder(d.fx)
-	if d.fx.Fail(err); err != nil {
+	d.fx.Fail(err)
+	if err != nil {
 		return nil, false
 	}
 	// A measurement has the time of its arrival or the device's timestamp, or both. The measurement of the last

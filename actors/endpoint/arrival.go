@@ -8,10 +8,10 @@ import (
 	"dormouse/codec/coap"
 )
 
-// Under overload a datagram waits for up to a minute. Its values count at its arrival. All else
-// counts from now, because the device waits for the answer.
+// Under overload, a datagram can wait for up to a minute before it is handled. Its values are dated by its arrival.
+// Everything else is timed from the moment of handling, because the device waits for the response until then.
 
-// arrival is when the message under way has come, or now if the event is none.
+// arrival returns the time at which the current message arrived, or now if the current event is not a message.
 func (h *handling) arrival(now time.Time) time.Time {
 	if d := h.datagram; d != nil && !d.Arrived.IsZero() && d.Arrived.Before(now) {
 		return d.Arrived
@@ -19,10 +19,11 @@ func (h *handling) arrival(now time.Time) time.Time {
 	return now
 }
 
-// late reports that later messages may have overtaken the one under way.
+// late reports whether later messages may have been handled before the current message.
 func (h *handling) late() bool { return h.datagram != nil && h.datagram.Late }
 
-// retransmitted reports that the message before it in this event was the same. One answer serves both.
+// retransmitted reports whether d is identical to the previous message of the same event. A single response then
+// serves both messages.
 func (e *Endpoint) retransmitted(d *Datagram) bool {
 	h := &e.shard.handling
 	same := len(h.message) > 0 && bytes.Equal(h.message, d.received.Raw)
@@ -32,9 +33,10 @@ func (e *Endpoint) retransmitted(d *Datagram) bool {
 	return same
 }
 
-// superseded reports a late request that must be dropped. A device that still waits for it repeats it.
-// A Register, Update or De-register would undo one of these that was handled since its arrival. A
-// confirmable Send may be the retransmission of one whose answer is forgotten.
+// superseded reports whether d is a late request that must be dropped. A device that is still waiting for the response
+// will retransmit the request. A late Register, Update or De-register is dropped if another of these requests has been
+// handled since it arrived, because it would undo that request. A late confirmable Send is dropped if it may be a
+// retransmission of a Send whose response the server no longer remembers.
 func (e *Endpoint) superseded(now time.Time, d *Datagram, target intake.Target) bool {
 	if !d.Late {
 		return false
@@ -59,7 +61,8 @@ func (e *Endpoint) superseded(now time.Time, d *Datagram, target intake.Target) 
 func mayConfuseAddressUsers(e *Endpoint, now time.Time, d *Datagram, target intake.Target) bool {
 	isNewAddress := d.Path.Peer != e.at.Path.Peer
 	if target == intake.Send {
-		return !e.known || !e.at.Registered || isNewAddress || d.Arrived.Before(e.reg().Since) && !e.reg().Since.After(now)
+		return !e.known || !e.at.Registered || isNewAddress ||
+			d.Arrived.Before(e.reg().Since) && !e.reg().Since.After(now)
 	}
 	return target == intake.Register || target == intake.Update && isNewAddress
 }

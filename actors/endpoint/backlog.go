@@ -15,31 +15,31 @@ import (
 )
 
 const (
-	// maxPart is how many values of a message one turn stores.
+	// maxPart is the maximum number of a message's values that the endpoint stores in one turn.
 	maxPart = 1024
-	// smallBody is the size up to which a body is no backlog: a value takes two bytes or more.
+	// smallBody is the largest payload, in bytes, that cannot be a backlog, because a value takes at least two bytes.
 	smallBody = 2 * maxPart
-	// maxBacklogs is how many backlogs of a shard make further Sends and notifications wait.
+	// maxBacklogs is the number of backlogs in a shard at which further large Sends and notifications must wait.
 	maxBacklogs = 4
-	// partPause is how often an endpoint looks whether the last part is committed.
+	// partPause is the interval at which an endpoint checks whether the previous part has been committed.
 	partPause = time.Millisecond
 )
 
-// backlog is a message with more than maxPart values. The endpoint stores it in parts, oldest
-// first, each when the one before is committed. Other devices are served in between.
+// backlog is a message with more than maxPart values. The endpoint stores the values in parts, oldest first, and
+// starts each part only after the previous part has been committed. Other devices are served in between.
 //
-// Each part is stored as a message of its own would be, with its last values and alarms. So a
-// device that sends the backlog again after a crash finds a consistent beginning of it.
+// Each part is stored like a separate message, together with its last known values and alarms. If the server crashes
+// and the device sends the backlog again, the parts that were already stored are therefore consistent.
 type backlog struct {
-	nodes    []lwm2m.Node               // that are left
-	counts   map[lwm2m.Path]int         // of the values in the whole message
-	units    map[lwm2m.Path]lwm2m.Value // without a time: they hold for all parts, and come with the last
+	nodes    []lwm2m.Node               // the values that have not been stored yet
+	counts   map[lwm2m.Path]int         // the number of values for each path in the whole message
+	units    map[lwm2m.Path]lwm2m.Value // units without a timestamp; they apply to all parts, but are in the last one
 	message  history.Message
 	received time.Time
 	from     origin
-	tenant   string // of the device when the message came
+	tenant   string // the device's tenant when the message arrived
 
-	undecoded  bool // a decoder had no room for a value: later parts do not clear its alarm
+	undecoded  bool // a decoder's queue rejected a value, so later parts must not clear its alarm
 	committing bool
 	wake       time.Time
 	stored     func(now time.Time, fx *Effects) // is called with the last part; may be nil
@@ -51,7 +51,8 @@ func isBacklog(nodes []lwm2m.Node) bool { return len(nodes) > maxPart }
 // addBacklog queues the values of a message for the next ticks.
 func (e *Endpoint) addBacklog(now time.Time, nodes []lwm2m.Node, from origin) {
 	b := &backlog{
-		nodes: sortByTime(now, nodes), counts: map[lwm2m.Path]int{}, units: map[lwm2m.Path]lwm2m.Value{}, message: history.Message{Values: len(nodes)},
+		nodes: sortByTime(now, nodes), counts: map[lwm2m.Path]int{}, units: map[lwm2m.Path]lwm2m.Value{},
+		message:  history.Message{Values: len(nodes)},
 		received: now, from: from, tenant: e.reg().Tenant, wake: now.Add(partPause),
 	}
 	for i := range nodes {
@@ -82,11 +83,12 @@ func (e *Endpoint) dropBacklog() {
 	e.shard.mapped = mapping.Result{}
 }
 
-// takesBacklog reports whether there is room for a backlog that the device sends unasked.
+// takesBacklog reports whether there is capacity for a backlog that the device sends on its own initiative.
 func (e *Endpoint) takesBacklog() bool { return e.backlog == nil && e.shard.backlogs < maxBacklogs }
 
-// mustWait reports whether a Send stays unanswered until the device repeats it. That holds for
-// the repeated last block of the backlog that is being stored, and for a body without room.
+// mustWait reports whether the server leaves a Send without a response until the device retransmits it. This applies
+// to a retransmitted last block of the backlog that is being stored, and to a large payload for which there is no
+// capacity.
 func (e *Endpoint) mustWait(m *coap.Message) bool {
 	if e.takesBacklog() {
 		return false
@@ -95,10 +97,11 @@ func (e *Endpoint) mustWait(m *coap.Message) bool {
 	return blocked && e.backlog != nil || !block.More && block.Offset()+len(m.Payload) > smallBody
 }
 
-// storeNextPart stores a part of the oldest backlog, unless the last part is still on its way.
+// storeNextPart stores the next part of the oldest backlog, unless the previous part has not been committed yet.
 func (e *Endpoint) storeNextPart(now time.Time, fx *Effects) {
 	b := e.backlog
-	if b.wake = now.Add(partPause); b.committing {
+	b.wake = now.Add(partPause)
+	if b.committing {
 		return
 	}
 	if !e.known || e.reg().Released || e.reg().Tenant != b.tenant {
@@ -123,14 +126,15 @@ func (e *Endpoint) storeNextPart(now time.Time, fx *Effects) {
 		fx.Replies = append(fx.Replies, func(error) { b.committing = false })
 		return
 	}
-	if e.dropBacklog(); b.stored != nil {
+	e.dropBacklog()
+	if b.stored != nil {
 		b.stored(now, fx)
 	}
-	e.rules().TimerFired(e.shard.handling.now, fx) // one that fired meanwhile did nothing
+	e.rules().TimerFired(e.shard.handling.now, fx) // the rules ignore their timer while there is a backlog
 }
 
-// partSize is how many nodes the next part has. It keeps the values of one time together, or
-// failing that those of one object instance, because they form one measurement or position.
+// partSize returns the number of nodes in the next part. It keeps values with the same timestamp together, or at least
+// the values of one object instance, because they form one measurement or position.
 func partSize(nodes []lwm2m.Node) int {
 	if len(nodes) <= maxPart {
 		return len(nodes)
@@ -147,7 +151,7 @@ func partSize(nodes []lwm2m.Node) int {
 	return cmp.Or(size, maxPart)
 }
 
-// instanceOf orders paths by object and instance.
+// instanceOf returns a key that sorts paths by object and instance.
 func instanceOf(p lwm2m.Path) uint32 {
 	if p.Len() < 2 {
 		return 0
@@ -155,7 +159,7 @@ func instanceOf(p lwm2m.Path) uint32 {
 	return uint32(p.Object())<<16 | uint32(p.Instance())
 }
 
-// sortByTime returns a copy of nodes in order of time, then of object instance, then as they came.
+// sortByTime returns a copy of nodes that is sorted by time, then by object instance, then by original order.
 func sortByTime(now time.Time, nodes []lwm2m.Node) []lwm2m.Node {
 	type key struct {
 		time            int64
@@ -178,7 +182,7 @@ func sortByTime(now time.Time, nodes []lwm2m.Node) []lwm2m.Node {
 	return sorted
 }
 
-// confirmSendWhenStored answers a Send with the last part of its backlog.
+// confirmSendWhenStored delays the response to a Send until the last part of its backlog is stored.
 func (e *Endpoint) confirmSendWhenStored(d *Datagram) {
 	request := &Datagram{Path: d.Path, Message: *d.Message.Clone(), received: d.received.ForLaterResponse()}
 	e.lastBacklog().stored = func(now time.Time, fx *Effects) {
@@ -189,9 +193,10 @@ func (e *Endpoint) confirmSendWhenStored(d *Datagram) {
 	}
 }
 
-// answerLineWhenStored ends a line with the last part of its answer, if the operation is still there.
+// answerLineWhenStored completes a line of an operation when the last part of the device's response is stored,
+// provided that the operation is still active and at that line.
 func (e *Endpoint) answerLineWhenStored(t *lineTask, result command.Result) {
-	t.op.Attempt.Token = "" // a repeat of the answer is not taken again
+	t.op.Attempt.Token = "" // so that a retransmitted response is not processed again
 	result.Nodes = nil
 	line := t.op.Line
 	e.lastBacklog().stored = func(now time.Time, fx *Effects) {

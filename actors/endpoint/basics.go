@@ -15,20 +15,22 @@ import (
 	"dormouse/codec/lwm2m"
 )
 
-// basics is what a device says of itself: manufacturer, serial number, firmware and
-// battery; signal and cell; position; packages; components.
-// They are read after a Register where they are listed,
-// when nobody waits for the device.
+// basics lists the paths of a device's basic information: manufacturer, serial number, firmware and battery; signal
+// and cell; position; software packages; and components. After a Register, the server reads those paths that the
+// device lists, as soon as no other work is waiting for the device.
 //
-// The plan costs no record: the registration, which a Register writes anyway, says since
-// when they are to be read, and values that came since then are there. A Read that the device
-// rejects is not repeated. basics_retry.go repeats a disturbed Read a few times.
-var basics = [...]lwm2m.Path{lwm2m.NewPath(3, 0), lwm2m.NewPath(4, 0), lwm2m.NewPath(6, 0), lwm2m.NewPath(firmware.PackageObject), lwm2m.NewPath(firmware.ComponentObject)}
+// The pending Reads need no record of their own. The registration, which a Register writes anyway, stores when they
+// were planned, and a path counts as read once values have arrived after that time. A Read that the device rejects is
+// not repeated. basics_retry.go repeats a disturbed Read a few times.
+var basics = [...]lwm2m.Path{
+	lwm2m.NewPath(3, 0), lwm2m.NewPath(4, 0), lwm2m.NewPath(6, 0),
+	lwm2m.NewPath(firmware.PackageObject), lwm2m.NewPath(firmware.ComponentObject),
+}
 
 // packagesIndex is the position of object 9 in basics.
 var packagesIndex = slices.Index(basics[:], lwm2m.NewPath(firmware.PackageObject))
 
-// basicRead returns the Read of one of basics. Its resources are those that the server has a use for.
+// basicRead returns the Read of basics[i]. Its Resources are the resources that the server uses.
 func basicRead(i int) agenda.Read {
 	r := agenda.Read{Path: basics[i], Idle: true, Stores: true}
 	if firmware.IsSoftware(r.Path) {
@@ -41,26 +43,26 @@ func basicRead(i int) agenda.Read {
 
 var basicResources = map[uint16][]uint16{3: {0, 1, 2, 3, 9, 18}, 4: {2, 8, 9, 10}, 6: {0, 1, 2, 5}}
 
-// basicsFor is how long they hold for a device that registers again and again with the same
+// basicsFor is how long the basic information stays valid for a device that registers repeatedly with the same
 // objects.
 const basicsFor = time.Hour
 
-// basicsWork reads them.
+// basicsWork reads a device's basic information.
 type basicsWork struct{ adapter }
 
 func (e *Endpoint) basics() basicsWork { return basicsWork{adapter{e}} }
 
 func (e basicsWork) Due(time.Time) agenda.Due { return agenda.WhenAwake.If(e.at.Unread) }
 
-// unread is a set of basics.
+// unread tracks the pending Reads of basic information. Bit i of each mask stands for basics[i].
 type unread struct {
-	set     uint8 // a bit for each that is to be asked for
-	yielded uint8 // asked for, and given up once for an operation
-	known   bool  // set is that of the contact's Unread
+	set     uint8 // the Reads that still have to be sent
+	yielded uint8 // the Reads that have already been abandoned once in favour of an operation
+	known   bool  // set is valid; otherwise it must be rebuilt if Contact.Unread is true
 }
 
-// planAll plans to read them after a Register. listed says that the objects are others
-// than before.
+// planAll plans the Reads of basic information after a Register. relisted is true if the device's object list has
+// changed.
 func (e basicsWork) planAll(now time.Time, relisted bool, fx *Effects) {
 	r := e.reg()
 	if !e.readsBasics() {
@@ -68,12 +70,13 @@ func (e basicsWork) planAll(now time.Time, relisted bool, fx *Effects) {
 		return
 	}
 	defer e.planDisturbed()
-	if age := now.Sub(r.Looked); age >= 0 && age < basicsFor && !relisted && !e.installed().MayBeUpdatedWithin(now, basicsFor) {
+	if age := now.Sub(r.Looked); age >= 0 && age < basicsFor && !relisted &&
+		!e.installed().MayBeUpdatedWithin(now, basicsFor) {
 		if packages := lwm2m.NewPath(firmware.PackageObject); e.hasBasic(packages) && e.installed().MayMissPackage(fx) {
 			e.unreadBasics()
 			e.plan(packagesIndex, true) // someone may have repaired the device on site
 		}
-		return // what is left of the plan before goes on
+		return // the remaining Reads of the previous plan continue
 	}
 	r.Looked = now
 	e.own.basics = unread{known: true}
@@ -90,7 +93,8 @@ func (e basicsWork) readsBasics() bool {
 	return e.shard.Env.Settings().ReadAfterRegister && e.shard.Env.level() >= format.Second && !e.flag(builtInOffSetting)
 }
 
-// hasBasic reports that the device lists one of basics. A whole object needs an instance, and format level 4.
+// hasBasic reports whether the device lists p, which is an element of basics. A path to a whole object counts only if
+// the device lists an instance of the object, and only from format level 4 on.
 func (e basicsWork) hasBasic(p lwm2m.Path) bool {
 	if p.Len() == 1 {
 		return e.shard.Env.level() >= format.Fourth && listsInstanceOf(&e.reg().Objects, p)
@@ -99,14 +103,17 @@ func (e basicsWork) hasBasic(p lwm2m.Path) bool {
 }
 
 func listsInstanceOf(list *link.ObjectList, object lwm2m.Path) bool {
-	return slices.ContainsFunc(list.Objects, func(o link.Object) bool { return o.Path.Len() == 2 && object.Contains(o.Path) })
+	return slices.ContainsFunc(list.Objects, func(o link.Object) bool {
+		return o.Path.Len() == 2 && object.Contains(o.Path)
+	})
 }
 
 func listed(list *link.ObjectList, p lwm2m.Path) bool {
 	return slices.ContainsFunc(list.Objects, func(o link.Object) bool { return o.Path == p })
 }
 
-// unreadBasics is what is to be asked for. After a restart it is all of which no value came.
+// unreadBasics returns the mask of the Reads that still have to be sent. After a restart, it rebuilds the mask from
+// the paths for which no value has arrived.
 func (e basicsWork) unreadBasics() uint8 {
 	if e.own.basics.known || !e.at.Unread {
 		return e.own.basics.set
@@ -120,8 +127,9 @@ func (e basicsWork) unreadBasics() uint8 {
 	}
 	for i, p := range basics {
 		refused := !e.refusalsOf(e.reg().Looked, readText(p)).Last.Before(e.reg().Looked.Truncate(time.Millisecond))
-		mayHaveGained := e.isPlannedByRestore() && firmware.IsSoftware(p) && e.lists(p.Object()) // the object list is as old as the backup
-		isWanted := e.isRetryLeft(i) || e.nextAttempt(i) == 0 && !e.hasCome(p) && !refused
+		// After a restore, the object list is as old as the backup, so the device may have gained instances.
+		mayHaveGained := e.isPlannedByRestore() && firmware.IsSoftware(p) && e.lists(p.Object())
+		isWanted := e.isRetryLeft(i) || e.nextAttempt(i) == 0 && !e.isAlreadyRead(p) && !refused
 		if isWanted && (e.hasBasic(p) || mayHaveGained) {
 			e.own.basics.set |= 1 << i
 		}
@@ -129,10 +137,10 @@ func (e basicsWork) unreadBasics() uint8 {
 	return e.own.basics.set
 }
 
-// hasCome reports whether the last values show that the Read of p, one of basics, is no longer needed. Some
-// value must have arrived since the Read was planned, and no version may be older, because a notification of
-// another resource does not replace the Read. A restore repeats only the Reads that return versions.
-func (e basicsWork) hasCome(p lwm2m.Path) (came bool) {
+// isAlreadyRead reports whether the last known values show that the Read of p, an element of basics, is no longer
+// needed. Some value must have arrived since the Read was planned, and no version may be older, because a notification
+// of another resource does not replace the Read. A restore repeats only the Reads that return versions.
+func (e basicsWork) isAlreadyRead(p lwm2m.Path) (came bool) {
 	since := e.reg().Looked.UnixNano()
 	anyValueWillDo := e.isPlannedByRestore() && !firmware.IsSoftware(p) && !p.Contains(firmwareVersionPath)
 	for value, at := range e.values {
@@ -147,15 +155,15 @@ func (e basicsWork) hasCome(p lwm2m.Path) (came bool) {
 	return came
 }
 
-// What nobody waits for is asked of few devices at a time, so that a fleet that registers
-// anew at once costs what it has to: of spareBurst devices of a shard, then of one every
-// spareEvery. The others are asked when they speak again.
+// Background requests, for which no user is waiting, are rate-limited so that they add little load when a whole fleet
+// registers at once. A shard allows a burst of spareBurst devices, and then one device every spareEvery. The other
+// devices get their requests when they next send a message.
 const (
 	spareBurst = 3
 	spareEvery = time.Second
 )
 
-// spare takes a place for such a request, if there is one.
+// spare reports whether the rate limit allows a background request now. If so, it counts the request.
 func (s *Shard) spare(now time.Time) bool {
 	if s.Env.behind(overload.PostponeReads) {
 		return false
@@ -170,15 +178,16 @@ func (s *Shard) spare(now time.Time) bool {
 	return true
 }
 
-// basicTask is the reading of one of basics.
+// basicTask is the Read of basics[index].
 type basicTask struct {
 	ownRead
 	index int
 }
 
-// Next asks for the next one.
+// Next sends the next pending Read of basic information, and reports whether it has sent one.
 func (e basicsWork) Next(now time.Time, fx *Effects) bool {
-	if !e.at.Unread || e.silent || !e.campaigns().NeedsBasics() && !e.onlySoftwareIsLeft() && !e.shard.spare(now) { // before anything is read: a storm passes by here
+	// This check comes before any read of the store, because every device in a registration storm reaches it.
+	if !e.at.Unread || e.silent || !e.campaigns().NeedsBasics() && !e.onlySoftwareIsLeft() && !e.shard.spare(now) {
 		return false
 	}
 	set := e.unreadBasics()
@@ -189,7 +198,7 @@ func (e basicsWork) Next(now time.Time, fx *Effects) bool {
 			}
 			e.plan(i, false)
 			if !e.paused(now, readText(p)) && e.readBasic(now, i, fx) {
-				e.at.Unread = true // until its answer, so that a crash does not lose the last one
+				e.at.Unread = true // until the response arrives, so that a crash does not lose the last Read
 				return true
 			}
 			e.endWaitForPackages(now, i, fx)
@@ -201,17 +210,18 @@ func (e basicsWork) Next(now time.Time, fx *Effects) bool {
 	return false
 }
 
-// onlySoftwareIsLeft reports a device that has had its places. Its packages and components need no further
-// ones, because a burst has none left for them.
+// onlySoftwareIsLeft reports whether only the Reads of packages and components remain, and overload does not postpone
+// them. These Reads are exempt from the rate limit, because the device's earlier Reads have used up the burst.
 func (e basicsWork) onlySoftwareIsLeft() bool {
 	set := e.own.basics.set
-	return set != 0 && firmware.IsSoftware(basics[bits.TrailingZeros8(set)]) && !e.shard.Env.behind(overload.PostponeReads)
+	return set != 0 && firmware.IsSoftware(basics[bits.TrailingZeros8(set)]) &&
+		!e.shard.Env.behind(overload.PostponeReads)
 }
 
-// readText names a Read among the refusals.
+// readText returns the key under which rejections of a Read of p are counted.
 func readText(p lwm2m.Path) string { return "read " + p.String() }
 
-// readBasic sends the Read of one of basics, unless the device has refused all formats.
+// readBasic sends the Read of basics[i], unless the device has rejected all content formats.
 func (e basicsWork) readBasic(now time.Time, i int, fx *Effects) (sent bool) {
 	t := &basicTask{index: i}
 	if !t.prepare(e.Endpoint, now, basicRead(i)) {
@@ -222,7 +232,7 @@ func (e basicsWork) readBasic(now time.Time, i int, fx *Effects) (sent bool) {
 	return true
 }
 
-// plan takes one into the plan, or out of it.
+// plan adds basics[i] to the pending Reads if wanted is true, and removes it otherwise.
 func (e basicsWork) plan(i int, wanted bool) {
 	e.own.basics.set &^= 1 << i
 	if wanted {
@@ -231,7 +241,7 @@ func (e basicsWork) plan(i int, wanted bool) {
 	e.at.Unread, e.saveContact = e.own.basics.set != 0, true
 }
 
-// haveRead takes a path out of the plan that other work has just read.
+// haveRead removes p from the pending Reads, because other work has just read it.
 func (e basicsWork) haveRead(p lwm2m.Path) {
 	if i := slices.Index(basics[:], p); i >= 0 && e.unreadBasics() != 0 {
 		e.plan(i, false)
@@ -245,9 +255,10 @@ func (t *basicTask) stopped(e *Endpoint, now time.Time, end agenda.End) {
 	}
 }
 
-// planAgain plans one that has given way, unless it has done so before.
+// planAgain plans a Read again that was abandoned in favour of an operation. It does so only once for each Read.
 func (e basicsWork) planAgain(i int) (planned bool) {
-	if planned = e.own.basics.yielded&(1<<i) == 0; planned {
+	planned = e.own.basics.yielded&(1<<i) == 0
+	if planned {
 		e.own.basics.yielded |= 1 << i
 		e.plan(i, true)
 	}
@@ -278,7 +289,7 @@ func (e basicsWork) basicAnswered(now time.Time, t *basicTask, end agenda.End, f
 		e.planRetry(now, t.index)
 	case end.Succeeded() && t.split == nil:
 	case end.Succeeded():
-		e.countRefusals(now, readText(t.Path), 1) // of the whole
+		e.countRefusals(now, readText(t.Path), 1) // the device did reject the Read of the whole path
 	case t.split != nil && !end.Lost():
 		e.countRefusals(now, readText(t.Path), backoff.MaxRefusals)
 		e.refusedValue([]lwm2m.Path{t.Path}, coap.InternalServerError, fx)

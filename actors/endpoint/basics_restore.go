@@ -39,7 +39,9 @@ func RestoreVersions(s State, shard ids.Shard, id ids.Endpoint, c *Contact, ende
 		return nil // a damaged registration is reported when the device is used, and must not stop the restore
 	}
 	hasSoftware := slices.ContainsFunc(r.Objects.Objects, func(o link.Object) bool { return firmware.IsSoftware(o.Path) })
-	hasFirmware := slices.ContainsFunc(r.Objects.Objects, func(o link.Object) bool { return o.Path.Object() == firmwareObject })
+	hasFirmware := slices.ContainsFunc(r.Objects.Objects, func(o link.Object) bool {
+		return o.Path.Object() == firmwareObject
+	})
 	switch {
 	case hasSoftware && level >= format.Fourth:
 		r.Looked, c.Unread = now, true
@@ -47,7 +49,7 @@ func RestoreVersions(s State, shard ids.Shard, id ids.Endpoint, c *Contact, ende
 			r.doubtPackages(endedUpdates)
 		}
 	case hasFirmware && now.Sub(r.Looked) < basicsFor:
-		r.Looked = now.Add(-basicsFor) // the next Register is no longer spared the Reads
+		r.Looked = now.Add(-basicsFor) // so that the next Register triggers the Reads
 	default:
 		return nil
 	}

@@ -19,8 +19,8 @@ const (
 	basicRetryPause = 5 * time.Second
 )
 
-// basicAttempts holds a number for each of basics. It is 0 unless the last Read was disturbed, and otherwise
-// the number of the next attempt.
+// basicAttempts holds a number for each element of basics. The number is 0 unless the last Read was disturbed, in
+// which case it is the number of the next attempt.
 type basicAttempts [len(basics)]uint8
 
 func (a *basicAttempts) append(dst []byte) []byte {
@@ -30,7 +30,7 @@ func (a *basicAttempts) append(dst []byte) []byte {
 	return append(dst, a[:]...)
 }
 
-// nextAttempt returns the entry of basicAttempts for one of basics.
+// nextAttempt returns the entry of basicAttempts for basics[i].
 func (e basicsWork) nextAttempt(i int) uint8 {
 	if e.reg().learned == nil {
 		return 0
@@ -44,7 +44,7 @@ func (e basicsWork) setNextAttempt(i int, n uint8) {
 	}
 }
 
-// isRetryLeft reports whether one of basics was disturbed, and may be read again before the next Register.
+// isRetryLeft reports whether the Read of basics[i] was disturbed, and may be repeated before the next Register.
 func (e basicsWork) isRetryLeft(i int) bool {
 	return e.nextAttempt(i) > 0 && e.nextAttempt(i) <= maxBasicAttempts
 }
@@ -77,7 +77,7 @@ func (e basicsWork) planDisturbed() {
 			e.own.basics.set &^= 1 << i
 		default:
 			e.setNextAttempt(i, 1)
-			e.own.basics.set |= 1 << i // unreadBasics adds the others if the plan has left memory
+			e.own.basics.set |= 1 << i // unreadBasics adds the others if the plan is no longer in memory
 			e.at.Unread = true
 		}
 	}
@@ -93,7 +93,7 @@ func (e basicsWork) planPackages() {
 	e.plan(packagesIndex, true)
 }
 
-// endWaitForPackages is called when the Read of one of basics has ended or was skipped. If that was the last attempt
+// endWaitForPackages is called when the Read of basics[i] has ended or was skipped. If that was the last attempt
 // to read the packages, the alarms that have waited for it are raised.
 func (e basicsWork) endWaitForPackages(now time.Time, i int, fx *Effects) {
 	if i == packagesIndex && e.own.basics.set&(1<<i) == 0 {

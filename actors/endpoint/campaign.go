@@ -16,8 +16,8 @@ import (
 	"dormouse/internal/domain/participant"
 )
 
-// campaignHost is an endpoint as a campaignwork.Host, which describes the methods. campaign_request.go has those that
-// concern requests.
+// campaignHost implements campaignwork.Host for an endpoint. The methods are documented on that interface. The methods
+// that concern requests are in campaign_request.go.
 type campaignHost struct{ hostBase }
 
 func (h campaignHost) work() campaignwork.Work { return campaignwork.New(h, &h.e.own.campaign) }
@@ -80,7 +80,7 @@ func (h campaignHost) TakeAlarmChanges() (opened []series.Alarm, escalated []*se
 	return h.e.recording.TakeOpened(), h.e.recording.TakeEscalations()
 }
 
-// campaignOperations is an endpoint as campaignwork.Operations.
+// campaignOperations implements campaignwork.Operations for an endpoint.
 type campaignOperations struct{ queueView }
 
 func (q campaignOperations) Admit(now time.Time, text string) error {

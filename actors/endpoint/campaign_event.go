@@ -9,33 +9,33 @@ import (
 	"dormouse/internal/domain/participant"
 )
 
-// JoinCampaign makes the device a participant of a campaign. Unless it fails, it writes a report.
-// A device that takes part already gets no second operation.
+// JoinCampaign makes the device a participant of a campaign. If it succeeds, it writes a report for the campaign. A
+// device that is already a participant does not get a second operation.
 type JoinCampaign struct {
 	Terms participant.Terms
-	// Operation has the command and its fragments. For a profile, the endpoint makes the command.
+	// Operation holds the command and its fragments. In a campaign for a profile, the endpoint builds the command.
 	Operation *Submit
-	// Check fails if the committed state says that the device is not wanted any more. It may be nil.
+	// Check returns an error if the committed state shows that the device should no longer join. It may be nil.
 	Check func() error
-	// Reply says whether an operation was made.
+	// Reply is told whether an operation was created.
 	Reply func(created bool, err error)
 }
 
-// DismissFromCampaign takes the device out of a campaign. Reply says whether it had a part in it.
+// DismissFromCampaign removes the device from a campaign. Reply is told whether the device was a participant.
 type DismissFromCampaign struct {
 	Campaign  int64
 	Dismissal participant.Dismissal
 	Reply     func(takesPart bool, err error)
 }
 
-// PermitAsk is an endpoint's question to a campaign.
+// PermitAsk is an endpoint's request to a campaign for a permit to continue.
 type PermitAsk struct {
 	Endpoint ids.Endpoint
 	Asked    time.Time // by the endpoint's clock
 	participant.PermitRequest
 }
 
-// PermitAnswered brings the answer to a PermitAsk.
+// PermitAnswered delivers the campaign's response to a PermitAsk.
 type PermitAnswered struct {
 	PermitAsk
 	Permit participant.Permit

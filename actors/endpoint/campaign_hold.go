@@ -6,8 +6,8 @@ import (
 	"dormouse/codec/wire"
 )
 
-// CampaignHold reads why a campaign holds back an operation of a device with Contact.Campaigns. It returns "" if no
-// campaign does.
+// CampaignHold returns the reason why a campaign is holding back an operation, or "" if no campaign is. It is meant
+// for devices whose Contact.Campaigns is set.
 func CampaignHold(s State, shards ids.Shards, id ids.Endpoint, op ids.Operation) (why string, err error) {
 	parts, err := loadParts(s, shards.Of(id), id)
 	for _, p := range parts {
@@ -18,8 +18,8 @@ func CampaignHold(s State, shards ids.Shards, id ids.Endpoint, op ids.Operation)
 	return why, err
 }
 
-// CampaignAwaited reads the campaign whose permit an operation of a device with Contact.Campaigns needs before it can
-// continue. It returns 0 if there is no such campaign.
+// CampaignAwaited returns the campaign whose permit an operation needs before it can continue, or 0 if there is no
+// such campaign. It is meant for devices whose Contact.Campaigns is set.
 func CampaignAwaited(s State, shards ids.Shards, id ids.Endpoint, op ids.Operation) (campaign int64, err error) {
 	parts, err := loadParts(s, shards.Of(id), id)
 	for _, p := range parts {

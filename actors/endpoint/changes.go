@@ -8,33 +8,34 @@ import (
 	"dormouse/internal/domain/changelog"
 )
 
-// handling is what is known of the event that an endpoint of the shard handles.
+// handling holds the context of the event that one of the shard's endpoints is currently handling.
 type handling struct {
 	now        time.Time
-	datagram   *Datagram        // nil: the event is none
-	asked      time.Time        // when the request began whose end is handled; zero for none
-	message    []byte           // the last one that another datagram follows in this event, without DTLS
-	object     changelog.Action // what the event has done to the managed object; 0: nothing that is not logged
-	recognized recognized       // of the values that are being stored, if they are logged
-	timed      bool             // it has values with times of the device
+	datagram   *Datagram        // nil if the event is not a datagram
+	asked      time.Time        // the start of the request whose end is being handled, or zero
+	message    []byte           // the plaintext of the previous message, if the event has several datagrams
+	object     changelog.Action // the change to the managed object that has yet to be logged, or 0
+	recognized recognized       // the duplicates among the values being stored, if values are logged
+	timed      bool             // the event has values with device timestamps
 	noAlarms   bool             // the store was just found to have no open alarm of the device
 }
 
-// wants reports that the device's tenant has a reader of one of the kinds of changes. In a shard
-// without such readers it does not read the registration.
+// wants reports whether the device's tenant has a change log reader for any of the given kinds of changes. If the
+// shard has no such readers, wants does not load the registration.
 func (e *Endpoint) wants(kinds changelog.Kinds) bool {
 	return e.shard.Log.MayWant(kinds) && e.known && e.shard.Log.Wants(e.common().Tenant, kinds)
 }
 
-// subject is the device for the log of changes, nil in a shard without readers. It reads the
-// registration only when a change is logged.
+// subject describes the device for the change log. It returns nil if the shard has no change log readers. The complete
+// registration is loaded only when a change is actually logged.
 func (e *Endpoint) subject(now time.Time) *changelog.Subject {
 	if !e.shard.Log.HasReaders() {
 		return nil
 	}
 	r := e.common()
 	s := &changelog.Subject{
-		Log: &e.shard.Log, Tenant: r.Tenant, Device: e.id.Object(), Endpoint: r.Name, Time: now, Level: e.shard.Env.level(),
+		Log: &e.shard.Log, Tenant: r.Tenant, Device: e.id.Object(), Endpoint: r.Name,
+		Time: now, Level: e.shard.Env.level(),
 		Name: r.objectName, Model: e.shard.Env.ModelOf(r.Tenant), Home: e.shard.logOf(r.Tenant),
 	}
 	if e.whole == nil {
@@ -54,8 +55,8 @@ func (r *Registration) nameIn(fragments platform.Fragments) string {
 	return r.Name
 }
 
-// SubjectOf returns a managed object that is no LwM2M device, for the log of changes. It returns
-// nil in a shard without readers.
+// SubjectOf describes a managed object that is not an LwM2M device for the change log. It returns nil if the shard has
+// no change log readers.
 func (s *Shard) SubjectOf(tenant string, id ids.Object, name string, now time.Time) *changelog.Subject {
 	if !s.Log.HasReaders() {
 		return nil

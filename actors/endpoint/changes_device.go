@@ -13,7 +13,7 @@ import (
 	"dormouse/internal/domain/changelog"
 )
 
-// objectChanged notes that the managed object has changed. save logs it, once for the event.
+// objectChanged notes that the managed object has changed. save logs the change, once for each event.
 func (e *Endpoint) objectChanged() {
 	if e.shard.handling.object == 0 {
 		e.shard.handling.object = changelog.Updated
@@ -23,30 +23,32 @@ func (e *Endpoint) objectChanged() {
 // flushObjectChange logs the managed object, if it is new or has changed.
 func (e *Endpoint) flushObjectChange(now time.Time, fx *Effects) {
 	action := e.shard.handling.object
-	if e.shard.handling.object = 0; action != 0 && e.wants(changelog.Devices) {
+	e.shard.handling.object = 0
+	if action != 0 && e.wants(changelog.Devices) {
 		e.logObject(e.subject(now), action, e.recording, &fx.Batch)
 	}
 }
 
-// logObject logs the managed object. r is the recorder of the subject's tenant, nil if none is
-// open. Alarms or relations that cannot be read are left out, because the change must not be lost.
+// logObject writes the managed object to the change log. r is the recorder of the subject's tenant, or nil if no
+// recorder is open. Alarms or relations that cannot be read are omitted, because the change must not be lost.
 func (e *Endpoint) logObject(s *changelog.Subject, action changelog.Action, r *history.Recorder, b *wire.Batch) {
 	if !s.Wants(changelog.Devices) {
 		return
 	}
 	o := changelog.Object{Form: changelog.OfDevice, Device: e.shownState(s.Time, true)}
-	if action != changelog.Created { // a device comes to a tenant without relations
+	if action != changelog.Created { // a device that is new to a tenant has no relations yet
 		o.Shown.References = e.readReferences()
 	}
 	if r != nil {
 		o.Alarms, _ = r.CountAlarms()
 	} else if tenant, found, _ := history.TenantOf(e.shard.state(), e.shard.ID, s.Tenant); found && e.hasAlarms() {
-		o.Alarms, _ = (&history.Place{State: e.shard.state(), Shard: e.shard.ID, Tenant: tenant, Device: s.Device}).CountAlarms()
+		place := &history.Place{State: e.shard.state(), Shard: e.shard.ID, Tenant: tenant, Device: s.Device}
+		o.Alarms, _ = place.CountAlarms()
 	}
 	s.LogObject(b, action, &o)
 }
 
-// logObjectDeleted logs that the subject's tenant has the device no more.
+// logObjectDeleted logs that the device no longer belongs to the subject's tenant.
 func logObjectDeleted(s *changelog.Subject, r *Registration, b *wire.Batch) {
 	if s.Wants(changelog.Devices) {
 		kind, _ := storedFragments(r.Settings.Fragments).Text("type")
@@ -54,7 +56,7 @@ func logObjectDeleted(s *changelog.Subject, r *Registration, b *wire.Batch) {
 	}
 }
 
-// maxReferences is how many references of a relation the API shows with an object.
+// maxReferences is the maximum number of references that the API shows for each relation of an object.
 const maxReferences = 100
 
 // readReferences reads the device's committed relations (docs/formats/relations.md).
@@ -64,20 +66,22 @@ func (e *Endpoint) readReferences() (all platform.References) {
 	}
 	for relation := range all {
 		prefix := append(wire.EndpointKey(e.id), byte(relation))
-		_ = e.shard.state().Scan(e.shard.ID, wire.ClassRelation, prefix, wire.PrefixEnd(prefix), false, func(key, _ []byte) bool {
+		visit := func(key, _ []byte) bool {
 			if len(key) == len(prefix)+8 {
-				all[relation] = append(all[relation], platform.Reference{ID: ids.Object(binary.BigEndian.Uint64(key[len(prefix):]))})
+				id := ids.Object(binary.BigEndian.Uint64(key[len(prefix):]))
+				all[relation] = append(all[relation], platform.Reference{ID: id})
 			}
 			return len(all[relation]) < maxReferences
-		})
+		}
+		_ = e.shard.state().Scan(e.shard.ID, wire.ClassRelation, prefix, wire.PrefixEnd(prefix), false, visit)
 	}
 	return all
 }
 
-// logStep logs a step in the life of the device, at any log level.
+// logStep writes a lifecycle step of the device to the change log, regardless of the device's log level.
 func (e *Endpoint) logStep(now time.Time, step changelog.Step, text string, fx *Effects) {
 	if e.wants(changelog.Registrations) {
-		if e.shard.handling.object == changelog.Created { // a new device comes before its registration
+		if e.shard.handling.object == changelog.Created { // log the new device before its registration
 			e.flushObjectChange(now, fx)
 		}
 		state := e.shownState(now, false)
@@ -85,29 +89,35 @@ func (e *Endpoint) logStep(now time.Time, step changelog.Step, text string, fx *
 	}
 }
 
-// LogBootstrap logs a step of the device's bootstrap for data out, unless nobody knows the device.
+// LogBootstrap logs a step of the device's bootstrap for data forwarding. It does nothing for an unknown device.
 func (e *Endpoint) LogBootstrap(now time.Time, step changelog.Step, text string, fx *Effects) {
 	e.shard.handling = handling{now: now}
 	e.logStep(now, step, text, fx)
 }
 
-// shownState copies the fields that the API shows, and so no token, session or key. Only with
-// whole does it have the fragments and the observations.
+// shownState copies the fields that the API shows, which excludes tokens, sessions and keys. The fragments and the
+// observations are included only if whole is true.
 func (e *Endpoint) shownState(now time.Time, whole bool) changelog.DeviceState {
 	r, c := e.reg(), new(e.at) // a copy, because e.at follows the registration only when it is saved
 	c.Registered, c.Lifetime, c.Queue = r.Registered, r.Lifetime, r.Queue
 	c.Window, c.HasWindow = r.window(e.defaults())
 	reg := Registration{
-		Name: r.Name, Created: r.Created, Registered: r.Registered, Queue: r.Queue, Count: r.Count, Version: r.Version, Since: r.Since,
+		Name: r.Name, Created: r.Created, Registered: r.Registered, Queue: r.Queue, Count: r.Count,
+		Version: r.Version, Since: r.Since,
 		Lifetime: r.Lifetime, Binding: r.Binding, SMS: r.SMS, Profile: r.Profile, Extra: r.Extra, Objects: r.Objects,
 	}
 	if c.Gateway != 0 {
 		reg.learn().endDevice = r.EndDevice()
 	}
 	if whole {
-		reg.Settings = Settings{Interval: r.Settings.Interval, Changed: r.Settings.Changed, Fragments: changelog.BlankURLs(r.Settings.Fragments)}
+		reg.Settings = Settings{
+			Interval: r.Settings.Interval, Changed: r.Settings.Changed,
+			Fragments: changelog.BlankURLs(r.Settings.Fragments),
+		}
 		for _, o := range r.Observations {
-			reg.Observations = append(reg.Observations, observe.Observation{Paths: o.Paths, Composite: o.Composite, Since: o.Since, Pending: o.Pending})
+			reg.Observations = append(reg.Observations, observe.Observation{
+				Paths: o.Paths, Composite: o.Composite, Since: o.Since, Pending: o.Pending,
+			})
 		}
 	}
 	contact := Contact{
@@ -119,7 +129,11 @@ func (e *Endpoint) shownState(now time.Time, whole bool) changelog.DeviceState {
 	if !expires.IsZero() {
 		expires = outages.Defer(c.LastUpdate, expires)
 	}
-	return changelog.DeviceState{Registration: reg.AppendAt(format.Third, nil), Contact: contact.Append(nil), Presence: changelog.Presence{
-		Silent: !late.IsZero() && !now.Before(late), Listens: c.Listens(now, settings), Session: c.isConnected(), Expires: expires,
-	}}
+	return changelog.DeviceState{
+		Registration: reg.AppendAt(format.Third, nil), Contact: contact.Append(nil),
+		Presence: changelog.Presence{
+			Silent: !late.IsZero() && !now.Before(late), Listens: c.Listens(now, settings),
+			Session: c.isConnected(), Expires: expires,
+		},
+	}
 }

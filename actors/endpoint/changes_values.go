@@ -9,17 +9,17 @@ import (
 	"dormouse/internal/reading"
 )
 
-// recognized says which values of a message the history has already. A nil map notes nothing.
+// recognized records which values of a message are already in the history. A nil map records nothing.
 type recognized map[stampedPath]bool
 
-// stampedPath is a resource or an object instance at a time of the device, in Unix milliseconds.
+// stampedPath is a resource or an object instance together with a device timestamp in Unix milliseconds.
 type stampedPath struct {
 	path lwm2m.Path
 	at   int64
 }
 
-// note takes what the history says about an item that the value at p has caused. A value is
-// recognized only if all of its items are.
+// note records whether the history already had an item, such as a measurement, that was mapped from the value at p. A
+// value counts as recognized only if the history had all of its items.
 func (r recognized) note(p lwm2m.Path, when mapping.Time, repeated bool) {
 	at := when.Device
 	if when.Stamped {
@@ -34,9 +34,10 @@ func (r recognized) note(p lwm2m.Path, when mapping.Time, repeated bool) {
 	}
 }
 
-// noteEvent is note for an event. That of a position stands for its three coordinates.
+// noteEvent is like note, for an event. A position event stands for all three of its coordinates.
 func (r recognized) noteEvent(x *mapping.Event, repeated bool) {
-	if r.note(x.Path, x.Time, repeated); x.Position != nil {
+	r.note(x.Path, x.Time, repeated)
+	if x.Position != nil {
 		for resource := range uint16(3) {
 			r.note(x.Path.Child(resource), x.Time, repeated)
 		}
@@ -44,23 +45,27 @@ func (r recognized) noteEvent(x *mapping.Event, repeated bool) {
 }
 
 func (r recognized) has(p lwm2m.Path, at time.Time) bool {
-	if mapping.IsTimestamp(p) { // it goes with the values of its instance
+	if mapping.IsTimestamp(p) { // a timestamp resource is treated like the other values of its instance
 		p = p.Prefix(2)
 	}
 	return r[stampedPath{p, at.UnixMilli()}]
 }
 
-// logValues logs the values of a message for data out. It leaves out what came before with the
-// same time, and overtaken values without an earlier time, which a reader would take for the newest.
+// logValues logs the values of a message for data forwarding. It omits values that have arrived before with the same
+// timestamp. If a newer message has overtaken this one, it also omits values that have no earlier timestamp, because a
+// reader would mistake them for the newest values.
 func (e *Endpoint) logValues(now time.Time, nodes []lwm2m.Node, from *origin, stored recognized, fx *Effects) {
-	set := changelog.ValueSet{Source: from.source, Registration: e.reg().Location(e.id), Values: make([]changelog.Value, 0, len(nodes))}
+	set := changelog.ValueSet{
+		Source: from.source, Registration: e.reg().Location(e.id), Values: make([]changelog.Value, 0, len(nodes)),
+	}
 	for _, n := range nodes {
 		kind, at := e.judge(now, n.Path, n.At, from).Kind, now.Truncate(time.Millisecond)
 		stamp := timeOf(now, n.At).Stamp
 		if stamp != 0 {
 			at = time.Unix(0, stamp)
 		}
-		repeated := stamp != 0 && from.source != changelog.ReadResponse && (kind == reading.Repeat || stored.has(n.Path, at))
+		repeated := stamp != 0 && from.source != changelog.ReadResponse &&
+			(kind == reading.Repeat || stored.has(n.Path, at))
 		misplaced := from.overtaken && (stamp == 0 || stamp == e.values[n.Path].Stamp)
 		if !repeated && !misplaced {
 			set.Values = append(set.Values, changelog.Value{Path: n.Path, Value: n.Value, Time: at})

@@ -37,7 +37,7 @@ func (e *Endpoint) datagram(now time.Time, d *Datagram, fx *Effects) bool {
 	return outcome == conn.Accepted
 }
 
-// rejectUnprotected rejects a plain message for a device that has credentials. Nothing is stored for it.
+// rejectUnprotected rejects an unencrypted message for a device that has credentials. Nothing is stored for it.
 func (e *Endpoint) rejectUnprotected(d *Datagram, fx *Effects) {
 	fx.AddNotice(PlainRefused, e.name(), d.Path.Peer.String())
 	if !d.Message.Code.IsRequest() {
@@ -57,8 +57,8 @@ func (e *Endpoint) transmit(path wire.ReturnPath, m *coap.Message, fx *Effects) 
 	e.carrier().conn().Send(path, m, fx)
 }
 
-// Knows reports whether datagrams with the sign belong to the endpoint, as far as it can tell: one of its sessions has
-// the Connection ID, or its device has the address.
+// Knows reports whether datagrams with the given sign belong to the endpoint, as far as the endpoint can tell. They do
+// if the sign is the Connection ID of one of its sessions, or the address of its device.
 func (e *Endpoint) Knows(sign wire.Sign) bool { return e.conn().Knows(sign) }
 
 // connHost implements conn.Host. The methods that concern the beginning and end of a session are in establish.go.

@@ -8,13 +8,14 @@ import (
 	"dormouse/codec/wire"
 )
 
-// seenMarksTag is that of marks with fingerprints, from format level 4 on.
+// seenMarksTag tags a section of observation marks that include fingerprints. It is used from format level 4 on.
 const seenMarksTag = 1
 
-// renewalMarksTag is that of marks with fingerprints and the state of renewals, from format level 5 on.
+// renewalMarksTag tags a section of observation marks that include fingerprints and the state of renewals. It is used
+// from format level 5 on.
 const renewalMarksTag = 2
 
-// flagIf returns the flag if it is set, and else 0.
+// flagIf returns flag if set is true, and 0 otherwise.
 func flagIf(set bool, flag byte) byte {
 	if set {
 		return flag
@@ -102,7 +103,8 @@ func (c *Contact) Parse(b []byte) error {
 	}
 	if version >= contactVersion3 {
 		last = f.Byte()
-		if c.KeyPair = KeyPairMode(last >> contactKeyPairShift); c.KeyPair != 0 && more&contactSecured == 0 {
+		c.KeyPair = KeyPairMode(last >> contactKeyPairShift)
+		if c.KeyPair != 0 && more&contactSecured == 0 {
 			return ErrRecord
 		}
 		c.Unread, c.Missing, c.SignedOff = last&contactUnread != 0, last&contactMissing != 0, last&contactSignedOff != 0

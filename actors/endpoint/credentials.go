@@ -121,13 +121,15 @@ func ParseCredentials(b []byte) (c Credentials, err error) {
 		c.Tenant, former = f.Text(), f.Bytes()
 	}
 	if version == credentialsVersion3 {
-		if c.Mode = provision.SecurityMode(f.Text()); !c.Mode.UsesKeyPair() {
+		c.Mode = provision.SecurityMode(f.Text())
+		if !c.Mode.UsesKeyPair() {
 			return Credentials{}, ErrRecord
 		}
 	}
 	c.Serial, c.Changed = f.Uvarint(), f.Time()
 	c.Key = f.Rest()
-	if c.Former, err = parseFormer(former); err != nil || f.Err() != nil || version < credentialsVersion1 || version > credentialsVersion3 {
+	c.Former, err = parseFormer(former)
+	if err != nil || f.Err() != nil || version < credentialsVersion1 || version > credentialsVersion3 {
 		return Credentials{}, ErrRecord
 	}
 	return c, nil

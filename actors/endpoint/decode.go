@@ -1,6 +1,7 @@
 package endpoint
 
 import (
+	"cmp"
 	"encoding/json"
 	"errors"
 	"strings"
@@ -19,31 +20,38 @@ import (
 	"dormouse/internal/domain/dropped"
 )
 
-// Alarms about decoders; the name of one, or the path of a value, follows.
+// These are the prefixes of the alarm types that concern decoders.
 const (
-	decoderFull    = "c8y_LWM2MDecoderFull_"    // values are not kept for it
-	decodingFailed = "c8y_LWM2MDecodingFailed_" // the last value is a dead letter
+	decoderFull    = "c8y_LWM2MDecoderFull_"    // plus the decoder's name: values cannot be queued for the decoder
+	decodingFailed = "c8y_LWM2MDecodingFailed_" // plus the resource's path: its last value became a dead letter
 )
 
-// decode lets values wait for their decoders, in the batch that acknowledges them. Where
-// there is no room for one, an alarm says so, until there is.
+// decode queues values for their decoders, in the same batch that acknowledges the values. If a value cannot be
+// queued, it raises an alarm, which is cleared when a later value is queued for that decoder.
 func (e *Endpoint) decode(now time.Time, out *mapping.Result, fx *Effects) {
 	if len(out.Jobs) == 0 {
 		return
 	}
 	room, shard, backlog := e.shard.Decoding(), e.shard, e.shard.storing
-	last := map[string]int{} // place in out.Alarms of the last alarm of each decoder
+	last := map[string]int{} // the index in out.Alarms of the last alarm of each decoder
 	for i := range out.Jobs {
 		one := &out.Jobs[i]
 		q := decoding.Queue{Tenant: e.reg().Tenant, Decoder: one.Decoder}
 		old := one.Old && shard.Env.level() >= format.Third
-		job := decoding.Job{Device: e.id.Object(), Path: one.Path, At: one.At, Value: one.Bytes, Old: old, Inside: e.decodesInside(one.Decoder)}
+		job := decoding.Job{
+			Device: e.id.Object(), Path: one.Path, At: one.At, Value: one.Bytes, Old: old,
+			Inside: e.decodesInside(one.Decoder),
+		}
 		err := room.Add(now, q, &job, &fx.Batch)
-		shard.NoteDropped(now, dropped.Note{Tenant: q.Tenant, Cause: dropped.DecoderFull, Decoder: q.Decoder, Work: dropped.Work{DeadLetters: room.Evicted()}}, &fx.Batch)
+		shard.NoteDropped(now, dropped.Note{
+			Tenant: q.Tenant, Cause: dropped.DecoderFull, Decoder: q.Decoder,
+			Work: dropped.Work{DeadLetters: room.Evicted()},
+		}, &fx.Batch)
 		status := series.Cleared.String()
 		switch {
 		case errors.Is(err, decoding.ErrValue), errors.Is(err, decoding.ErrDevice), errors.Is(err, decoding.ErrTenant):
-			if status = series.Active.String(); backlog != nil {
+			status = series.Active.String()
+			if backlog != nil {
 				backlog.undecoded = true
 			}
 		case err != nil:
@@ -57,13 +65,16 @@ func (e *Endpoint) decode(now time.Time, out *mapping.Result, fx *Effects) {
 			out.Alarms[at].Count++
 			continue
 		}
-		alarm := mapping.Alarm{Time: mapping.Time{At: now}, Path: one.Path, Type: decoderFull + one.Decoder, Status: status, Count: 1}
+		alarm := mapping.Alarm{
+			Time: mapping.Time{At: now}, Path: one.Path, Type: decoderFull + one.Decoder, Status: status, Count: 1,
+		}
 		if err != nil {
 			fx.AddNotice(ReportFailed, e.name(), err.Error())
 			alarm.Severity = "MAJOR"
 			alarm.Text = "A value of " + resourceName(e, one.Path) + " could not be queued for its decoder: " +
 				strings.TrimPrefix(err.Error(), "decoding: ") + "."
-			if e.common().Settings.Interval < 0 { // maintenance suppresses the alarms of mappings, but the value is lost all the same
+			// Maintenance suppresses the alarms of mappings, but the loss of a value must still be reported.
+			if e.common().Settings.Interval < 0 {
 				fx.Fail(e.raiseBoundAlarm(now, alarm.Type, 1, alarm.Text, fx))
 				continue
 			}
@@ -86,7 +97,7 @@ func resourceName(e *Endpoint, p lwm2m.Path) string {
 	return mapping.NameOf(e.protocols(), p, e.versionOf(p.Object()))
 }
 
-// hasAlarms says that the device may have one that is not cleared.
+// hasAlarms reports whether the device may have an alarm that is not cleared.
 func (e *Endpoint) hasAlarms() bool {
 	if e.recording != nil {
 		mark := e.recording.Mark()
@@ -96,12 +107,12 @@ func (e *Endpoint) hasAlarms() bool {
 	return len(e.at.Data) > 0 && (err != nil || mark.Alarms > 0)
 }
 
-// Decoded is what became of a value that was sent to its decoder. What the decoder made of it
-// is recorded in the batch that removes the value from the queue.
+// Decoded delivers the outcome of sending a value to its decoder. The decoder's results are stored in the same batch
+// that removes the value from the queue.
 type Decoded struct {
 	At      decoding.Place
-	Answer  *decoder.Answer // nil: there is none
-	Failure string          // why, then
+	Answer  *decoder.Answer // nil if the decoder gave no response
+	Failure string          // the reason, if Answer is nil
 	Reply   func(error)
 }
 
@@ -112,7 +123,8 @@ func (ev *Decoded) handle(e *Endpoint, now time.Time, fx *Effects) {
 	fx.Replies = append(fx.Replies, e.shard.ForgetLost)
 }
 
-// removeJob takes a value out of its queue. isOurs is false if it was settled before, or if whose it was has gone.
+// removeJob removes a value from its decoder's queue. isOurs is false if the value has already been removed, or if the
+// device has been deleted or has moved to another tenant.
 func (e *Endpoint) removeJob(at *decoding.Place, fx *Effects) (j decoding.Job, isOurs bool, err error) {
 	j, found, err := e.shard.Decoding().Get(at)
 	if found {
@@ -128,38 +140,43 @@ func (ev *Decoded) settle(e *Endpoint, now time.Time, fx *Effects) error {
 	}
 	failure, refused := ev.Failure, false
 	if answer := ev.Answer; answer != nil {
-		if j.Old { // it enters the history, and changes nothing that is current
+		if j.Old { // an old value enters the history, but does not change the device's current state
 			answer = &decoder.Answer{Measurements: answer.Measurements, Events: answer.Events}
 		}
 		if err := e.take(now, answer, fx); err != nil {
 			failure = "The decoder's response cannot be stored: " + err.Error()
-		} else if failure, refused = ev.Answer.Message, ev.Answer.Refused; !refused {
+		} else if !ev.Answer.Refused {
 			e.decodingAlarm(now, now, j.Path, "", fx)
 			return nil
-		} else if failure == "" {
-			failure = "The decoder rejected the value."
+		} else {
+			failure, refused = cmp.Or(ev.Answer.Message, "The decoder rejected the value."), true
 		}
 	}
 	e.failJob(now, &ev.At, &j, failure, refused, fx)
 	return nil
 }
 
-// failJob puts a value back into its queue: for a later call, or as a dead letter.
+// failJob puts a value that could not be decoded back into its queue, either for a retry or as a dead letter.
 func (e *Endpoint) failJob(now time.Time, at *decoding.Place, j *decoding.Job, failure string, final bool, fx *Effects) {
 	to := at.Failed(now, j, failure, final)
-	if e.shard.Decoding().Put(&to, j, &fx.Batch); to.Dead {
+	e.shard.Decoding().Put(&to, j, &fx.Batch)
+	if to.Dead {
 		since := now
 		if j.Inside { // see clearDecodingAlarm
 			since = at.Due
 		}
-		e.decodingAlarm(now, since, j.Path, "The decoder "+at.Decoder+" could not decode a value of "+resourceName(e, j.Path)+
-			", so the value is kept as a dead letter: "+failure, fx)
+		e.decodingAlarm(now, since, j.Path,
+			"The decoder "+at.Decoder+" could not decode a value of "+resourceName(e, j.Path)+
+				", so the value is kept as a dead letter: "+failure, fx)
 	}
 }
 
-// decodingAlarm raises the alarm of a path, or clears it where there is no text.
+// decodingAlarm raises the decoding failure alarm for the path p, or clears that alarm if text is empty.
 func (e *Endpoint) decodingAlarm(now, at time.Time, p lwm2m.Path, text string, fx *Effects) {
-	a := mapping.Alarm{Time: mapping.Time{At: at}, Path: p, Type: decodingFailed + p.Prefix(3).String(), Severity: "MAJOR", Status: series.Active.String(), Text: text, Count: 1, Lasting: true}
+	a := mapping.Alarm{
+		Time: mapping.Time{At: at}, Path: p, Type: decodingFailed + p.Prefix(3).String(),
+		Severity: "MAJOR", Status: series.Active.String(), Text: text, Count: 1, Lasting: true,
+	}
 	if text == "" {
 		if !e.hasAlarms() && heldAlarm(e, a.Type) == nil {
 			return
@@ -171,9 +188,9 @@ func (e *Endpoint) decodingAlarm(now, at time.Time, p lwm2m.Path, text string, f
 	}
 }
 
-// take stores what a decoder answers, all or nothing.
+// take stores a decoder's response atomically.
 func (e *Endpoint) take(now time.Time, a *decoder.Answer, fx *Effects) error {
-	settings, err := e.reg().Settings.withMembers(a.Fragments)
+	settings, err := e.reg().Settings.withNestedFields(a.Fragments)
 	if err != nil {
 		return err
 	}
@@ -185,7 +202,8 @@ func (e *Endpoint) take(now time.Time, a *decoder.Answer, fx *Effects) error {
 		if err != nil {
 			return err
 		}
-		if err := r.Atomically(&fx.Batch, func(b *wire.Batch) error { return e.takeReports(now, r, a, b) }); err != nil {
+		store := func(b *wire.Batch) error { return e.storeDecodedReports(now, r, a, b) }
+		if err := r.Atomically(&fx.Batch, store); err != nil {
 			return err
 		}
 		e.recorded()
@@ -207,7 +225,7 @@ func (e *Endpoint) take(now time.Time, a *decoder.Answer, fx *Effects) error {
 	return nil
 }
 
-func (e *Endpoint) takeReports(now time.Time, r *history.Recorder, a *decoder.Answer, b *wire.Batch) error {
+func (e *Endpoint) storeDecodedReports(now time.Time, r *history.Recorder, a *decoder.Answer, b *wire.Batch) error {
 	fragments, err := e.reg().Settings.parseFragments()
 	if err != nil {
 		return err
@@ -216,14 +234,18 @@ func (e *Endpoint) takeReports(now time.Time, r *history.Recorder, a *decoder.An
 	all := make([]history.Measurement, len(a.Measurements))
 	for i := range all {
 		x := &a.Measurements[i]
-		all[i] = history.Measurement{Shape: series.Shape{Type: x.Type, Series: x.Series}, Time: x.Time, Values: x.Values, Other: x.Others(name, fragments)}
+		all[i] = history.Measurement{
+			Shape: series.Shape{Type: x.Type, Series: x.Series}, Time: x.Time, Values: x.Values,
+			Other: x.Others(name, fragments),
+		}
 	}
 	if _, err := r.MeasureEvery(all, b); err != nil {
 		return err
 	}
 	for i := range a.Events {
 		x := &a.Events[i]
-		if _, _, err := r.Happened(x.Time, false, &series.Event{Report: reportOf(now, x.Type, x.Text, x.Other)}, b); err != nil {
+		event := &series.Event{Report: reportOf(now, x.Type, x.Text, x.Other)}
+		if _, _, err := r.Happened(x.Time, false, event, b); err != nil {
 			return err
 		}
 	}
@@ -243,7 +265,9 @@ func (e *Endpoint) takeReports(now time.Time, r *history.Recorder, a *decoder.An
 		if x.Status == series.Cleared {
 			_, err = r.Change(x.Type, func(a *series.Alarm) { a.Status, a.Updated = series.Cleared, now }, b)
 		} else if e.reg().Settings.Interval >= 0 { // not under maintenance
-			_, _, err = r.Raise(x.Time, false, &series.Alarm{Report: reportOf(now, x.Type, x.Text, x.Other), Severity: x.Severity, Status: x.Status, Count: 1}, b)
+			_, _, err = r.Raise(x.Time, false, &series.Alarm{
+				Report: reportOf(now, x.Type, x.Text, x.Other), Severity: x.Severity, Status: x.Status, Count: 1,
+			}, b)
 		}
 		if err != nil {
 			return err
@@ -260,8 +284,8 @@ func reportOf(now time.Time, kind, text string, other platform.Fragments) series
 	return r
 }
 
-// withMembers is With, where a name such as fragment/member is that of a member.
-func (s Settings) withMembers(change platform.Fragments) (Settings, error) {
+// withNestedFields is like With, but a name such as "fragment/field" sets a single field inside the fragment.
+func (s Settings) withNestedFields(change platform.Fragments) (Settings, error) {
 	if len(change) == 0 {
 		return s, nil
 	}
@@ -289,9 +313,9 @@ func (s Settings) withMembers(change platform.Fragments) (Settings, error) {
 	return changed, err
 }
 
-// setMember returns a JSON object with a value at a path such as member/member.
+// setMember returns the JSON object with value set at path, where a path such as "a/b" names a nested field.
 func setMember(object json.RawMessage, path string, value json.RawMessage) json.RawMessage {
-	members, _ := platform.ParseFragments(object) // nil if there is none, or it is no object
+	members, _ := platform.ParseFragments(object) // nil if object is missing or is not a JSON object
 	name, rest, nested := strings.Cut(path, "/")
 	if nested {
 		value = setMember(members.Get(name), rest, value)

@@ -60,7 +60,7 @@ func chooseDecoders(e *Endpoint, now time.Time, out *mapping.Result, fragmentsBe
 			undecided = append(undecided, j)
 			return true
 		}
-		return !c.gives(m, a, j.Path)
+		return !c.selectsOrSkips(m, a, j.Path)
 	})
 	if len(undecided) > 0 {
 		c.holdAll(now, undecided)
@@ -69,7 +69,8 @@ func chooseDecoders(e *Endpoint, now time.Time, out *mapping.Result, fragmentsBe
 		p := undecided[len(undecided)-1].Path
 		out.Events = append(out.Events, mapping.Event{
 			Time: mapping.Time{At: now}, Path: p, Type: notDecodedYet,
-			Text: "A payload of " + p.String() + " arrived before the device reported its model, which a decoder's filter needs. " +
+			Text: "A payload of " + p.String() + " arrived before the device reported its model, " +
+				"which a decoder's filter needs. " +
 				"The payload is kept, and is decoded when the model is known.",
 		})
 	}
@@ -84,7 +85,8 @@ func chooseDecoders(e *Endpoint, now time.Time, out *mapping.Result, fragmentsBe
 	if c.lost > 0 {
 		noteDropped(e, now, e.common().Tenant, dropped.ModelUnknown, dropped.Work{Payloads: c.lost}, &fx.Batch)
 	}
-	if earlier = append(earlier, recovered...); len(earlier) > 0 {
+	earlier = append(earlier, recovered...)
+	if len(earlier) > 0 {
 		out.Jobs = append(earlier, out.Jobs...)
 	}
 }
@@ -92,7 +94,8 @@ func chooseDecoders(e *Endpoint, now time.Time, out *mapping.Result, fragmentsBe
 // isUndecided reports whether a decoder's filter needs the device's model, and the payload is to wait for it.
 // A filter that matches without a model, such as -hw:A, waits only while the server may still read the model.
 func (c *decoderChoice) isUndecided(m *protocol.Mapping, a *protocol.Action) bool {
-	return a.Filter != "" && lacksModel(m.FilterOf(a), c.describe(m)) && (c.e.at.Unread || c.holdsLonger && !c.selects(m, a))
+	return a.Filter != "" && lacksModel(m.FilterOf(a), c.describe(m)) &&
+		(c.e.at.Unread || c.holdsLonger && !c.selects(m, a))
 }
 
 func (c *decoderChoice) selects(m *protocol.Mapping, a *protocol.Action) bool {
@@ -108,7 +111,9 @@ func (c *decoderChoice) holdAll(now time.Time, jobs []mapping.Job) {
 		for len(jobs) > 0 && isSamePayload(&jobs[0], &first) && !slices.Contains(decoders, jobs[0].Decoder) {
 			decoders, jobs = append(decoders, jobs[0].Decoder), jobs[1:]
 		}
-		c.hold(now, decoders, &decoding.Job{Device: c.e.id.Object(), Path: first.Path, At: first.At, Value: first.Bytes, Old: first.Old})
+		c.hold(now, decoders, &decoding.Job{
+			Device: c.e.id.Object(), Path: first.Path, At: first.At, Value: first.Bytes, Old: first.Old,
+		})
 	}
 }
 
@@ -134,7 +139,8 @@ func (c *decoderChoice) failOn(err error) {
 func (c *decoderChoice) releaseHeld(now time.Time) (jobs []mapping.Job, paths []lwm2m.Path) {
 	room, device := c.e.shard.Decoding(), c.e.id.Object()
 	held, err := room.Held(device)
-	if c.failOn(err); len(held) > 0 {
+	c.failOn(err)
+	if len(held) > 0 {
 		c.fx.Replies = append(c.fx.Replies, c.e.shard.ForgetLost)
 	}
 	unmapped := 0 // payloads that no decoder gets, although one that has left the mapping might have wanted them
@@ -149,7 +155,7 @@ func (c *decoderChoice) releaseHeld(now time.Time) (jobs []mapping.Job, paths []
 			case a == nil: // the decoder was taken out of the mapping
 			case c.isUndecided(m, a):
 				undecided = append(undecided, name)
-			case c.gives(m, a, h.Path):
+			case c.selectsOrSkips(m, a, h.Path):
 				selected = append(selected, name)
 			}
 		}
@@ -157,15 +163,19 @@ func (c *decoderChoice) releaseHeld(now time.Time) (jobs []mapping.Job, paths []
 			continue
 		}
 		j, found, err := room.Release(device, h, &c.fx.Batch)
-		if c.failOn(err); !found {
+		c.failOn(err)
+		if !found {
 			continue
 		}
 		for _, name := range selected {
-			jobs = append(jobs, mapping.Job{Time: mapping.Time{At: j.At}, Path: j.Path, Decoder: name, Bytes: j.Value, Old: j.Old})
+			jobs = append(jobs, mapping.Job{
+				Time: mapping.Time{At: j.At}, Path: j.Path, Decoder: name, Bytes: j.Value, Old: j.Old,
+			})
 		}
+		isUnmapped := func(name string) bool { return m.Decoder(name) == nil }
 		if len(undecided) > 0 {
 			c.hold(now, undecided, &j)
-		} else if len(selected) == 0 && slices.ContainsFunc(decoders, func(name string) bool { return m.Decoder(name) == nil }) {
+		} else if len(selected) == 0 && slices.ContainsFunc(decoders, isUnmapped) {
 			unmapped++
 		}
 	}
@@ -177,9 +187,11 @@ func (c *decoderChoice) releaseHeld(now time.Time) (jobs []mapping.Job, paths []
 
 // lacksModel reports whether a filter asks for a device's hardware or firmware, and none of what it asks for is known.
 func lacksModel(s *words.Search, d *words.Device) (lacks bool) {
-	for key, text := range map[words.Key]string{words.Hardware: d.Hardware, words.Revision: d.Revision, words.Firmware: d.Firmware} {
+	model := map[words.Key]string{words.Hardware: d.Hardware, words.Revision: d.Revision, words.Firmware: d.Firmware}
+	for key, text := range model {
 		if s != nil && s.Needs().Has(key) {
-			if lacks = true; text != "" {
+			lacks = true
+			if text != "" {
 				return false
 			}
 		}
@@ -208,8 +220,9 @@ func (c *decoderChoice) describe(m *protocol.Mapping) *words.Device {
 	return c.device
 }
 
-// jobsOfLastValues returns jobs for the last values that a decoder did not get only because the model was unknown. This
-// covers payloads that were skipped, or that arrived before the filter existed. It skips heldPaths, whose last values were held.
+// jobsOfLastValues returns jobs for the last known values that a decoder did not get only because the device's model
+// was unknown. This covers payloads that were skipped, or that arrived before the filter existed. It ignores
+// heldPaths, whose last values were held.
 func (c *decoderChoice) jobsOfLastValues(before *words.Device, heldPaths []lwm2m.Path) (jobs []mapping.Job) {
 	if !c.e.readValues() {
 		c.fx.Fail(errValues)
@@ -221,10 +234,12 @@ func (c *decoderChoice) jobsOfLastValues(before *words.Device, heldPaths []lwm2m
 		m := mappingAt(c.e, p)
 		for i := range m.Actions {
 			a := &m.Actions[i]
-			if !lacksModel(m.FilterOf(a), before) || lacksModel(m.FilterOf(a), c.describe(m)) || !m.Selects(a, c.describe(m)) {
+			if !lacksModel(m.FilterOf(a), before) || lacksModel(m.FilterOf(a), c.describe(m)) ||
+				!m.Selects(a, c.describe(m)) {
 				continue
 			}
-			if before.Groups = c.device.Groups; m.Selects(a, before) {
+			before.Groups = c.device.Groups
+			if m.Selects(a, before) {
 				continue
 			}
 			if j, found := c.jobOfLastValue(p, a); found {

@@ -20,19 +20,20 @@ import (
 	"dormouse/internal/reading"
 )
 
-// Scripts and built-in decoders run inside the node. The events with their results are exclusive, so the
-// records of fields and payloads need no copy in memory.
+// Scripts and built-in decoders run inside the node. The events that deliver their results are exclusive (see
+// IsExclusive), so the endpoint needs no in-memory copy of the records of decoded fields and payloads.
 
 func (e *Endpoint) decodesInside(decoder string) bool {
 	return decoder != "" && e.shard.Env.DecodesInside != nil && e.shard.Env.DecodesInside(e.common().Tenant, decoder)
 }
 
-// decodersAreBehind reports that no further message with a payload for such a decoder is acknowledged.
+// decodersAreBehind reports whether the queue for the decoders inside the node is full. While it is, the server does
+// not acknowledge further messages that have a payload for such a decoder.
 func (e *Endpoint) decodersAreBehind() bool {
 	return e.shard.room != nil && e.shard.room.IsFullInside(e.common().Tenant, e.id.Object())
 }
 
-// hasPayload reports that a resource at or below a path goes to such a decoder.
+// hasPayload reports whether a resource at or below p is mapped to a decoder that runs inside the node.
 func (e *Endpoint) hasPayload(p lwm2m.Path) bool {
 	object := e.protocols().Protocol(p.Object(), e.versionOf(p.Object()))
 	for i := 0; object != nil && i < len(object.Object.Resources); i++ {
@@ -45,11 +46,12 @@ func (e *Endpoint) hasPayload(p lwm2m.Path) bool {
 	return p.IsRoot()
 }
 
-// DecodedInside is what became of a payload. It is stored in the batch that removes the payload from its queue.
+// DecodedInside delivers the outcome of decoding a payload inside the node. The result is stored in the same batch
+// that removes the payload from its queue.
 type DecodedInside struct {
 	At      decoding.Place
-	Result  *decoded.Result // nil: the payload becomes a dead letter
-	Failure string          // why
+	Result  *decoded.Result // if nil, the payload becomes a dead letter
+	Failure string          // the reason, if Result is nil
 	Keep    bool            // the payload is kept, so that it can be decoded again
 	Reply   func(error)
 
@@ -65,7 +67,8 @@ func (ev *DecodedInside) handle(e *Endpoint, now time.Time, fx *Effects) {
 	replyError(ev.Reply, nil, fx)
 	fx.Replies = append(fx.Replies, e.shard.ForgetLost)
 	j, isOurs, err := e.removeJob(&ev.At, fx)
-	if fx.Fail(err); !isOurs {
+	fx.Fail(err)
+	if !isOurs {
 		return
 	}
 	if ev.Result == nil {
@@ -85,7 +88,9 @@ func (ev *DecodedInside) handle(e *Endpoint, now time.Time, fx *Effects) {
 	fx.Fail(e.record(now, out, fx))
 	fx.Fail(e.clearDecodingAlarm(now, ev.At.Due, j.Path, fx))
 	if ev.Keep {
-		kept := decoded.Kept{Tenant: ev.At.Tenant, Device: j.Device, Payload: ev.Result.Payload, Receipt: receipt, Bytes: j.Value}
+		kept := decoded.Kept{
+			Tenant: ev.At.Tenant, Device: j.Device, Payload: ev.Result.Payload, Receipt: receipt, Bytes: j.Value,
+		}
 		fx.Batch.Put(wire.ClassPayload, kept.Key(), kept.Append(nil))
 	}
 }
@@ -104,11 +109,13 @@ func (ev *DecodedInside) withdrawStopped(s *decoded.State, fx *Effects) {
 	}
 }
 
-// clearDecodingAlarm leaves the alarm open if a payload that was queued at the same time has failed:
-// another instance of the resource, or the same value for another decoder.
+// clearDecodingAlarm clears the decoding failure alarm for p. It leaves the alarm open if the payload that failed was
+// queued at the same time as this one. That payload may come from another instance of the resource, or be the same
+// value queued for another decoder.
 func (e *Endpoint) clearDecodingAlarm(now, queued time.Time, p lwm2m.Path, fx *Effects) error {
 	if e.common().Settings.Interval < 0 { // under maintenance
-		if held := heldAlarm(e, decodingFailed+p.Prefix(3).String()); held != nil && held.At.UnixMilli() != queued.UnixMilli() {
+		held := heldAlarm(e, decodingFailed+p.Prefix(3).String())
+		if held != nil && held.At.UnixMilli() != queued.UnixMilli() {
 			e.decodingAlarm(now, now, p, "", fx)
 		}
 	}
@@ -120,13 +127,15 @@ func (e *Endpoint) clearDecodingAlarm(now, queued time.Time, p lwm2m.Path, fx *E
 		return err
 	}
 	a, err := r.Alarm(decodingFailed + p.Prefix(3).String())
-	if e.recorded(); a != nil && a.Time != queued.UnixMilli() {
+	e.recorded()
+	if a != nil && a.Time != queued.UnixMilli() {
 		e.decodingAlarm(now, now, p, "", fx)
 	}
 	return err
 }
 
-// DecodedAgain replaces the measurements and events of a kept payload, in one batch. It does nothing if that is gone.
+// DecodedAgain replaces the measurements and events of a stored payload with a new result, in one batch. It does
+// nothing if the payload is no longer stored.
 type DecodedAgain struct {
 	Key    []byte // in wire.ClassPayload
 	Result *decoded.Result
@@ -146,7 +155,8 @@ func (ev *DecodedAgain) replace(e *Endpoint, now time.Time, fx *Effects) error {
 	}
 	kept, malformed := decoded.ParseKept(ev.Key, record)
 	r, err := e.recorder(fx)
-	if err = cmp.Or(malformed, err); err != nil {
+	err = cmp.Or(malformed, err)
+	if err != nil {
 		return err
 	}
 	out, receipt := e.historyOf(ev.Result, history.EarliestOf(kept.Receipt))
@@ -159,30 +169,32 @@ func (ev *DecodedAgain) replace(e *Endpoint, now time.Time, fx *Effects) error {
 	fx.Batch.Put(wire.ClassPayload, ev.Key, kept.Append(nil))
 	e.changeFields(fx, func(s *decoded.State) { s.Revise(ev.Result) })
 	e.recorded()
-	e.recording = nil // it remembers records that are rewritten
+	e.recording = nil // the recorder caches records that this batch rewrites
 	return nil
 }
 
-// Bounds of the payloads that receiptsAround reads in each direction.
+// These constants limit the number and total size of the payloads that receiptsAround reads in each direction.
 const maxNeighbours, maxNeighbourBytes = 2048, 1 << 20
 
-// receiptsAround returns those of the device's payloads before and after one.
+// receiptsAround returns the receipts of the device's stored payloads before and after k.
 func (e *Endpoint) receiptsAround(k *decoded.Kept, fx *Effects) iter.Seq[[]byte] {
 	return func(yield func([]byte) bool) {
 		goesOn := true
 		for i, span := range [][2][]byte{{k.Prefix(), k.Key()}, {wire.PrefixEnd(k.Key()), wire.PrefixEnd(k.Prefix())}} {
 			count, size := 0, 0
-			fx.Fail(e.shard.state().Scan(e.shard.ID, wire.ClassPayload, span[0], span[1], i == 0, func(key, record []byte) bool {
-				other, _ := decoded.ParseKept(key, record) // a damaged one lists nothing
+			visit := func(key, record []byte) bool {
+				other, _ := decoded.ParseKept(key, record) // a damaged record yields an empty receipt
 				goesOn, count, size = goesOn && yield(other.Receipt), count+1, size+len(record)
 				return goesOn && count < maxNeighbours && size < maxNeighbourBytes
-			}))
+			}
+			fx.Fail(e.shard.state().Scan(e.shard.ID, wire.ClassPayload, span[0], span[1], i == 0, visit))
 		}
 	}
 }
 
-// historyOf returns the measurements and events of a result as they are stored, and their receipt.
-// Times from taken on were young enough when the payload came, whatever the retention is now.
+// historyOf returns the measurements and events of a result in the form in which they are stored, and the receipt that
+// lists them. Timestamps at or after taken are kept regardless of the current retention period, because they were
+// recent enough when the payload arrived.
 func (e *Endpoint) historyOf(r *decoded.Result, taken int64) (*mapping.Result, []byte) {
 	out := &mapping.Result{Measurements: slices.Clone(r.Measurements), Events: slices.Clone(r.Events)}
 	e.restampOld(r.Arrival(), taken, out)
@@ -193,12 +205,14 @@ func (e *Endpoint) historyOf(r *decoded.Result, taken int64) (*mapping.Result, [
 	}
 	for i := range out.Events {
 		x := &out.Events[i]
-		receipt.AddEvent(x.At.UnixMilli(), &series.Event{Report: series.Report{Type: x.Type, Text: x.Text}, Cause: eventCause(x)})
+		event := &series.Event{Report: series.Report{Type: x.Type, Text: x.Text}, Cause: eventCause(x)}
+		receipt.AddEvent(x.At.UnixMilli(), event)
 	}
 	return out, receipt.Bytes
 }
 
-// readFields returns the committed record. A damaged one must not stop the payloads: it begins anew.
+// readFields returns the committed record of the device's decoded fields. A damaged record is replaced by an empty
+// one, so that it does not stop the decoding of payloads.
 func (e *Endpoint) readFields(fx *Effects) *decoded.State {
 	record, _, err := e.shard.state().Get(e.shard.ID, wire.ClassFields, wire.EndpointKey(e.id), nil)
 	fx.Fail(err)
@@ -212,7 +226,7 @@ func (e *Endpoint) changeFields(fx *Effects, change func(*decoded.State)) {
 	fx.Batch.Put(wire.ClassFields, wire.EndpointKey(e.id), s.Append(nil))
 }
 
-// followFixes does with positions what the values of the Location object do.
+// followFixes processes decoded positions in the same way as values of the Location object.
 func (e *Endpoint) followFixes(now time.Time, fixes []decoded.Fix, out *mapping.Result, fx *Effects) {
 	if len(fixes) == 0 {
 		return
@@ -224,7 +238,8 @@ func (e *Endpoint) followFixes(now time.Time, fixes []decoded.Fix, out *mapping.
 	var nodes []lwm2m.Node
 	var newest decoded.Fix
 	for _, f := range fixes {
-		if out.Events = append(out.Events, f.Event); f.Nodes != nil {
+		out.Events = append(out.Events, f.Event)
+		if f.Nodes != nil {
 			nodes, newest = append(nodes, f.Nodes...), f
 		}
 	}
@@ -241,7 +256,8 @@ func (e *Endpoint) followFixes(now time.Time, fixes []decoded.Fix, out *mapping.
 
 const refillExtra = `{"description":"Have the meter send missing readings again","dormouse_Refill":{}}`
 
-// askForRefill queues an operation that sets a meter's last delivered interval back.
+// askForRefill queues an operation that sets back a meter's last delivered interval, so that the meter sends the
+// missing readings again. It reports whether the operation was queued.
 func (e *Endpoint) askForRefill(now time.Time, p lwm2m.Path, since time.Time, fx *Effects) bool {
 	write := &Submit{Text: "write " + p.String() + " " + strconv.FormatInt(since.Unix(), 10), Extra: refillExtra}
 	if err := e.admit(now, write); err != nil {
@@ -267,7 +283,7 @@ func (e *Endpoint) dropFields(b *wire.Batch) error {
 	return err
 }
 
-// dropPayloads deletes those that are kept. Only a device with fields has any.
+// dropPayloads deletes the device's stored payloads. Only a device with decoded fields can have any.
 func (e *Endpoint) dropPayloads(b *wire.Batch) error {
 	found, err := e.hasFields()
 	if prefix := decoded.KeptPrefix(e.reg().Tenant, e.id.Object()); found {

@@ -20,9 +20,9 @@ func (c *decoderChoice) skips() decoding.Skips {
 	return nil
 }
 
-// gives reports whether a decoder gets a payload from the path p, which will not be held any longer. It counts
-// the payload as skipped if the decoder's filter lacks the model.
-func (c *decoderChoice) gives(m *protocol.Mapping, a *protocol.Action, p lwm2m.Path) bool {
+// selectsOrSkips reports whether a decoder gets a payload from the path p. It is called for payloads that will not be
+// held any longer. It counts the payload as skipped if the decoder's filter needs the model, which is still unknown.
+func (c *decoderChoice) selectsOrSkips(m *protocol.Mapping, a *protocol.Action, p lwm2m.Path) bool {
 	if c.selects(m, a) {
 		return true
 	}

@@ -11,18 +11,19 @@ import (
 var Defaultable = []string{
 	"awakeTimeRegistrationParameter", "lwm2mRequestTimeout", "serializationFormat", "binaryDeliveryEncoding",
 	"enableResourceLevelTimestamp", retainOldValues, "disableInternalObjectInstanceActions",
-	"fwUpdateDeliveryMethod", "fwUpdateSupportedDeviceProtocol", "fwUpdateResetMechanism", "fwResetStateMachineOnStart", "disableFirmwareStateMachine",
+	"fwUpdateDeliveryMethod", "fwUpdateSupportedDeviceProtocol", "fwUpdateResetMechanism",
+	"fwResetStateMachineOnStart", "disableFirmwareStateMachine",
 }
 
-// Defaults are the settings that the devices of a tenant take where they have none of their
-// own. They are never written into a device's settings, and do not change once they are made.
+// Defaults are the settings that apply to a tenant's devices unless a device has its own value. They are never written
+// into a device's settings, and a Defaults is immutable.
 type Defaults struct {
 	values   platform.Fragments
 	settings Settings
-	on       map[string]bool // flags that are true: notifications ask for them
+	on       map[string]bool // the Boolean settings, parsed in advance because notifications need them
 }
 
-// NewDefaults reads values as those of a managed object.
+// NewDefaults parses values in the same way as the fragments of a managed object.
 func NewDefaults(values platform.Fragments) (d *Defaults, err error) {
 	d = &Defaults{values: values, on: map[string]bool{}}
 	d.settings, err = Settings{Format: lwm2m.FormatNone}.With(values)
@@ -32,7 +33,7 @@ func NewDefaults(values platform.Fragments) (d *Defaults, err error) {
 	return d, err
 }
 
-// defaults are those of the device's tenant, nil for none.
+// defaults returns the defaults of the device's tenant, or nil if there are none.
 func (e *Endpoint) defaults() *Defaults {
 	if e.shard.Env.Defaults == nil {
 		return nil
@@ -40,7 +41,7 @@ func (e *Endpoint) defaults() *Defaults {
 	return e.shard.Env.Defaults(e.common().Tenant)
 }
 
-// has reports that a setting is given. An empty text gives none.
+// has reports whether the named setting has a value. An empty string does not count as a value.
 func (s *Settings) has(name string) bool {
 	if !strings.Contains(s.Fragments, name) {
 		return false
@@ -49,7 +50,8 @@ func (s *Settings) has(name string) bool {
 	return raw != nil && string(raw) != `""`
 }
 
-// settingsFor are the settings that decide one of Defaultable: the device's, its gateway's, or its tenant's.
+// settingsFor returns the settings that determine the named element of Defaultable: those of the device, of its
+// gateway, or of its tenant.
 func (e *Endpoint) settingsFor(name string) *Settings {
 	own := &e.reg().Settings
 	if e.at.Gateway != 0 && !own.has(name) {
@@ -61,7 +63,8 @@ func (e *Endpoint) settingsFor(name string) *Settings {
 	return own
 }
 
-// flag is one of the settings in mappingFragments. It is off unless the device or its tenant says otherwise.
+// flag returns the value of one of the Boolean settings in mappingFragments. The value is false unless the device or
+// its tenant sets it.
 func (e *Endpoint) flag(name string) bool {
 	if own := e.shard.flags.read(&e.common().Settings, name); own.given {
 		return own.on
@@ -70,8 +73,8 @@ func (e *Endpoint) flag(name string) bool {
 	return d != nil && d.on[name]
 }
 
-// flagCache has the flags of the fragments that a shard looked at last. A message asks for them several
-// times, and the devices of a template have the same ones.
+// flagCache caches the Boolean settings of the fragments that a shard parsed last. Handling one message needs them
+// several times, and devices with the same template have the same fragments.
 type flagCache struct {
 	fragments string
 	flags     map[string]ownFlag
@@ -97,7 +100,8 @@ func (c *flagCache) read(s *Settings, name string) ownFlag {
 	return f
 }
 
-// preferredFormat is the device's, which the command `serialization` sets too, or its tenant's.
+// preferredFormat returns the device's own content format, which the command `serialization` also sets, or otherwise
+// the default format.
 func (e *Endpoint) preferredFormat() lwm2m.Format {
 	if own := e.reg().Settings.Format; own != lwm2m.FormatNone {
 		return own
@@ -105,7 +109,7 @@ func (e *Endpoint) preferredFormat() lwm2m.Format {
 	return e.settingsFor("serializationFormat").Format
 }
 
-// fill returns the fragments of a device with the defaults that it takes. d may be nil.
+// fill returns a device's fragments, with defaults added for the settings that the device lacks. d may be nil.
 func (d *Defaults) fill(own *Settings) platform.Fragments {
 	all := storedFragments(own.Fragments)
 	if d == nil {

@@ -16,28 +16,29 @@ import (
 	"dormouse/internal/domain/desired"
 )
 
-// A device may keep a profile. Package desired decides, and the files desired*.go connect it to the
-// endpoint. The contact record says whether there is a profile and whether it has work, so that the
-// profile's own record is read only when values come or something is due.
+// A device may have a profile as its desired state, which the code calls the kept profile. Package desired makes the
+// decisions, and the files desired*.go connect that package to the endpoint. The contact record says whether there is
+// a profile and whether it has pending work, so the profile's own record is read only when values arrive or work is
+// due.
 
-// DriftAlarm is the type of the alarm of a device that is given up.
+// DriftAlarm is the type of the alarm that is raised when the server gives up correcting a device's settings.
 const DriftAlarm = "dormouse_DesiredStateAlarm"
 
-// profileWork reads and repairs the kept profile.
+// profileWork reads the settings of the kept profile from the device, and repairs those that differ.
 type profileWork struct{ adapter }
 
 func (e *Endpoint) profile() profileWork { return profileWork{adapter{e}} }
 
 func (e profileWork) Due(time.Time) agenda.Due { return agenda.WhenAwake.If(e.isConcerned()) }
 
-// keeping is the kept profile of an endpoint in memory.
+// keeping is the in-memory state of an endpoint's kept profile.
 type keeping struct {
 	*desired.Kept
-	stored   []byte // its record
-	admitted bool   // Shard.spare has given a place to the requests that are due
+	stored   []byte // the record as it was last read or written
+	admitted bool   // the requests that are due have passed the rate limit of Shard.spare
 }
 
-// kept returns the profile that the device keeps, nil for none. It aborts the event if the record cannot be read.
+// kept returns the device's kept profile, or nil if it has none. It aborts the event if the record cannot be read.
 func (e profileWork) kept() *keeping {
 	if e.own.profile != nil || e.at.Desired == desired.None {
 		return e.own.profile
@@ -54,19 +55,19 @@ func (e profileWork) kept() *keeping {
 	return e.own.profile
 }
 
-// isConcerned reports that the device keeps a profile, and that this event may change something
-// about it.
+// isConcerned reports whether the device has a kept profile whose state the current event may change.
 func (e profileWork) isConcerned() bool {
 	return e.own.profile != nil || e.at.Desired != desired.None && (e.at.DesiredDue || e.saveRegistration)
 }
 
-// RepairPace is RepairEvery, or its default.
+// RepairPace returns RepairEvery, or its default if it is not set.
 func (c *Config) RepairPace() desired.Pace {
 	return cmp.Or(desired.Pace(c.RepairEvery), desired.DefaultPace)
 }
 
-// judgeValues follows the object list and the end of a repair, and has the values judged. It does
-// not while a write is under way: the device may notify the new value before it answers.
+// judgeValues updates the profile's state for a changed object list and for a repair that has ended, and then compares
+// the device's values with the profile. While a write is in progress, it only updates the object list and returns
+// false, because the device may notify the new value before it responds to the write.
 func (e profileWork) judgeValues(now time.Time, k *keeping) (judged bool) {
 	if e.saveRegistration {
 		k.List(now, e.reg().Objects.Objects)
@@ -81,7 +82,7 @@ func (e profileWork) judgeValues(now time.Time, k *keeping) (judged bool) {
 	return true
 }
 
-// Commit writes the record if that has changed, and arms the timer.
+// Commit writes the profile's record if it has changed, and sets the timer.
 func (e profileWork) Commit(now time.Time, fx *Effects) {
 	if !e.isConcerned() {
 		return
@@ -96,12 +97,14 @@ func (e profileWork) Commit(now time.Time, fx *Effects) {
 	e.remindOfDesired(now, k, fx)
 }
 
-// setDesired changes the contact record. The alarm is raised as long as the state is GivenUp.
+// setDesired stores the state in the contact record. It keeps DriftAlarm active while the state is GivenUp.
 func (e profileWork) setDesired(now time.Time, state desired.State, due bool, fx *Effects) {
 	switch was := e.at.Desired; {
 	case was == state:
 	case state == desired.GivenUp:
-		e.recordAlarm(now, DriftAlarm, mapping.Alarm{Severity: "MINOR", Status: series.Active.String(), Text: givenUpText(e.own.profile.Kept), Lasting: true}, fx)
+		e.recordAlarm(now, DriftAlarm, mapping.Alarm{
+			Severity: "MINOR", Status: series.Active.String(), Text: givenUpText(e.own.profile.Kept), Lasting: true,
+		}, fx)
 	case was == desired.GivenUp:
 		e.recordAlarm(now, DriftAlarm, mapping.Alarm{Status: series.Cleared.String()}, fx)
 	}
@@ -109,7 +112,7 @@ func (e profileWork) setDesired(now time.Time, state desired.State, due bool, fx
 	e.at.Desired, e.at.DesiredDue = state, due
 }
 
-// maxAlarmPaths bounds the paths that the alarm names.
+// maxAlarmPaths is the maximum number of paths that the alarm's text lists.
 const maxAlarmPaths = 5
 
 func givenUpText(k *desired.Kept) string {
@@ -136,7 +139,8 @@ func (e profileWork) drop(now time.Time, fx *Effects) {
 	e.setDesired(now, desired.None, false, fx)
 }
 
-// dropOnMove leaves the alarm to timerFired, because alarms move with this very batch.
+// dropOnMove deletes the kept profile of a device that moves to another tenant. An active DriftAlarm is cleared later,
+// by TimerFired, because the current batch is moving the device's alarms.
 func (e profileWork) dropOnMove(now time.Time, fx *Effects) {
 	if e.at.Desired != desired.GivenUp {
 		e.drop(now, fx)
@@ -147,7 +151,7 @@ func (e profileWork) dropOnMove(now time.Time, fx *Effects) {
 	e.armFor(now, now, fx)
 }
 
-// TimerFired clears the alarm that has moved to another tenant.
+// TimerFired clears a DriftAlarm that has moved to another tenant with the device. See dropOnMove.
 func (e profileWork) TimerFired(now time.Time, fx *Effects) {
 	if e.at.Desired == desired.None && e.at.DesiredDue {
 		e.at.DesiredDue = false

@@ -11,16 +11,16 @@ import (
 	"dormouse/internal/domain/desired"
 )
 
-// KeepProfile binds the device to a revision, in place of the one that it has kept. Strikes and
-// exemptions end. The device is read and written as soon as it listens, and older campaigns for
-// profiles lose it. It needs format level 3.
+// KeepProfile makes a revision of a profile the device's desired state, replacing any previous one. It resets the
+// failed repair attempts and the exemptions. The server reads and writes the settings as soon as the device is
+// reachable, and the device leaves older campaigns for profiles. KeepProfile needs format level 3.
 type KeepProfile struct {
 	Revision   desired.Revision
 	ReportOnly bool
 	Reply      func(error)
 }
 
-// StopKeeping ends the desired state of a device. It is refused with ErrNotFound if there is none.
+// StopKeeping removes a device's desired state. It fails with ErrNotFound if the device has none.
 type StopKeeping struct{ Reply func(error) }
 
 func (ev *KeepProfile) refuse(err error) { ev.Reply(err) }
@@ -32,7 +32,7 @@ func (ev *KeepProfile) handle(e *Endpoint, now time.Time, fx *Effects) {
 		k := desired.New(now, &ev.Revision, ev.ReportOnly)
 		e.campaigns().ClaimForDesiredState(now, fx)
 		e.profile().bind(now, k, e.shard.lastOperation, fx)
-		e.profile().seeLastValues(k, fx)
+		e.profile().seedFromLastValues(k, fx)
 		k.Ask()
 	}
 	replyError(ev.Reply, err, fx)
@@ -48,7 +48,7 @@ func (ev *StopKeeping) handle(e *Endpoint, now time.Time, fx *Effects) {
 	replyError(ev.Reply, nil, fx)
 }
 
-// admitRevision refuses a profile that no repair could write, such as one that breaks a validation rule.
+// admitRevision rejects a profile that no repair could write, such as one that violates a validation rule.
 func (e profileWork) admitRevision(now time.Time, ev *KeepProfile) error {
 	switch {
 	case !e.known:
@@ -59,7 +59,7 @@ func (e profileWork) admitRevision(now time.Time, ev *KeepProfile) error {
 	return e.admit(now, &Submit{Text: desired.New(now, &ev.Revision, false).FullCommand()})
 }
 
-// bind begins to keep a profile. Operations up to lastBefore exempt nothing from it.
+// bind makes k the device's kept profile. Operations with IDs up to lastBefore do not exempt any setting from it.
 func (e profileWork) bind(now time.Time, k *desired.Kept, lastBefore ids.Operation, fx *Effects) {
 	e.cancelRepair(now, "a new profile was assigned to the device as its desired state", fx)
 	k.LastBefore = lastBefore
@@ -67,10 +67,12 @@ func (e profileWork) bind(now time.Time, k *desired.Kept, lastBefore ids.Operati
 	e.own.profile = &keeping{Kept: k}
 }
 
-// seeLastValues gives a profile something to show until the device is read.
-func (e profileWork) seeLastValues(k *desired.Kept, fx *Effects) {
+// seedFromLastValues passes the last known values to a new profile, so that it has a status to show until the device
+// has been read.
+func (e profileWork) seedFromLastValues(k *desired.Kept, fx *Effects) {
 	stored, err := keptValues(e.shard.state(), e.shard.ID, e.id, k)
-	if fx.Fail(err); !e.readValues() {
+	fx.Fail(err)
+	if !e.readValues() {
 		fx.Fail(errValues)
 	}
 	for p, known := range e.values { // these include what is not committed yet
@@ -95,7 +97,7 @@ func (e profileWork) cancelRepair(now time.Time, why string, fx *Effects) {
 	}
 }
 
-// keptValues reads the last values that a device has stored for the settings of a profile.
+// keptValues reads a device's stored last known values for the settings of a profile.
 func keptValues(state State, shard ids.Shard, id ids.Endpoint, k *desired.Kept) (map[lwm2m.Path]LastValue, error) {
 	values, prefix := map[lwm2m.Path]LastValue{}, wire.EndpointKey(id)
 	err := state.Scan(shard, wire.ClassValue, prefix, wire.PrefixEnd(prefix), false, func(key, record []byte) bool {

@@ -13,8 +13,8 @@ import (
 	"dormouse/internal/domain/desired"
 )
 
-// saw holds a value that has come against the kept profile. It ignores one that the device
-// has stored from before the last write. Devices stamp whole seconds.
+// saw compares a received value with the kept profile. It ignores a value that the device recorded before the last
+// write. The time of that write is rounded down, because devices use timestamps in whole seconds.
 func (e profileWork) saw(p lwm2m.Path, v *LastValue, from *origin) {
 	isAnswer := from.current && !from.unprompted
 	if k := e.kept(); k != nil && (isAnswer || !v.Time().Before(k.Written.Truncate(time.Second))) {
@@ -35,30 +35,38 @@ func (e profileWork) Registered(now time.Time, ev firmware.Registered, fx *Effec
 	}
 }
 
-// recheckServerSettings plans to read the kept lifetime or binding that an Update has changed. It does
-// so in each Server instance, because the Update does not say which one is ours. For the same reason an
-// Update that only differs from the kept lifetime counts just after a write: it may never agree.
+// recheckServerSettings plans a Read of the profile's lifetime or binding setting if an Update has changed that
+// parameter. It does so for every Server object instance, because the Update does not say which instance describes
+// this server. For the same reason, an unchanged lifetime that differs from the profile causes a Read only within an
+// hour of a write: the two values may never agree.
 func (e profileWork) recheckServerSettings(was, is outline) {
 	const server, lifetime, binding = 1, 1, 7
 	k := e.kept()
 	if k == nil {
 		return
 	}
-	changed := map[uint16]bool{lifetime: was.lifetime != is.lifetime, binding: was.binding != is.binding || was.queue != is.queue}
+	changed := map[uint16]bool{
+		lifetime: was.lifetime != is.lifetime,
+		binding:  was.binding != is.binding || was.queue != is.queue,
+	}
 	justWritten := e.at.LastUpdate.Before(k.Written.Add(time.Hour))
 	for s := range k.At(lwm2m.NewPath(server)) {
-		contradicted := s.Path().Resource() == lifetime && s.Status == desired.Equal && s.Wanted[0].Value.Int() != is.lifetime
+		contradicted := s.Path().Resource() == lifetime && s.Status == desired.Equal &&
+			s.Wanted[0].Value.Int() != is.lifetime
 		if changed[s.Path().Resource()] || contradicted && justWritten {
 			k.Recheck(s.Path())
 		}
 	}
 }
 
-// followLine takes a successful line of an operation that is no repair. What it writes or deletes is
-// exempt from then on, so that the profile fights nobody. What else it may have changed is read again.
+// followLine handles a successful line of an operation that is not a repair. Settings that the line writes or deletes
+// become exempt from the profile, so that repairs do not undo other operations. Any other settings that the line may
+// have changed are read again.
 func (e profileWork) followLine(now time.Time, t *lineTask, change command.InstanceChange, fx *Effects) {
 	changed, written := changedPaths(&t.line, change), writtenPaths(&t.line)
-	e.campaigns().SettingsChanged(changed, written, func(s *desired.Setting, p lwm2m.Path) { overwrite(now, s, &t.line, p) })
+	e.campaigns().SettingsChanged(changed, written, func(s *desired.Setting, p lwm2m.Path) {
+		overwrite(now, s, &t.line, p)
+	})
 	if len(changed)+len(written) == 0 || e.kept() == nil || t.op.ID == e.own.profile.Repair {
 		return
 	}
@@ -80,7 +88,8 @@ func (e profileWork) followLine(now time.Time, t *lineTask, change command.Insta
 	}
 }
 
-// followUnansweredLine takes a line that went out, and ends without an answer. The device may have carried it out.
+// followUnansweredLine handles a line that was sent but has ended without a response. The device may still have
+// executed it.
 func (e profileWork) followUnansweredLine(now time.Time, t *lineTask, fx *Effects) {
 	e.followLine(now, t, command.InstanceChange{}, fx)
 	for _, p := range writtenPaths(&t.line) {
@@ -90,8 +99,8 @@ func (e profileWork) followUnansweredLine(now time.Time, t *lineTask, fx *Effect
 	}
 }
 
-// awaitsWrite reports that a line which writes or deletes went out, and has no result yet. Until it
-// has, nobody knows whether a value that differs is exempt.
+// awaitsWrite reports whether a line that writes or deletes has been sent and has no result yet. Until the result
+// arrives, the server cannot tell whether a value that differs from the profile is exempt.
 func (e *Endpoint) awaitsWrite() bool {
 	return slices.ContainsFunc(e.activeOperations(), func(op *operations.Operation) bool {
 		if op.Attempt.Sent.IsZero() {
@@ -102,30 +111,35 @@ func (e *Endpoint) awaitsWrite() bool {
 	})
 }
 
-// overwrite shows a setting what a line has written at p. A line that agrees in part exempts nothing.
+// overwrite tells the setting s what a line has written at p. It reports whether the line agrees with the setting in
+// part (see agreesInPart). Such a line does not make the setting exempt.
 func overwrite(now time.Time, s *desired.Setting, line *command.Line, p lwm2m.Path) (inPart bool) {
 	values := writtenValues(line, s)
-	if inPart = agreesInPart(line, p, values, s.Wanted); !inPart || values.Equal(s.Wanted) {
+	inPart = agreesInPart(line, p, values, s.Wanted)
+	if !inPart || values.Equal(s.Wanted) {
 		s.Overwritten(now, values)
 	}
 	return inPart
 }
 
-// agreesInPart reports a line that changes single instances of a multiple resource at p, and only
-// towards the wanted ones. It has written the values.
+// agreesInPart reports whether a line changes only individual instances of the multiple-instance resource at p, and
+// each change agrees with wanted. The argument values holds what the line has written.
 func agreesInPart(line *command.Line, p lwm2m.Path, values, wanted compare.Values) bool {
 	if line.Verb == command.Delete {
 		return p.IsResourceInstance() && !slices.ContainsFunc(wanted, func(w compare.Setting) bool { return w.Path == p })
 	}
 	isUnwanted := func(v compare.Setting) bool {
-		return !slices.ContainsFunc(wanted, func(w compare.Setting) bool { return compare.Values{v}.Equal(compare.Values{w}) })
+		return !slices.ContainsFunc(wanted, func(w compare.Setting) bool {
+			return compare.Values{v}.Equal(compare.Values{w})
+		})
 	}
 	replacesAll := line.Replace && !p.IsResourceInstance()
-	return len(values) > 0 && values[0].Path.IsResourceInstance() && !replacesAll && !slices.ContainsFunc(values, isUnwanted)
+	return len(values) > 0 && values[0].Path.IsResourceInstance() && !replacesAll &&
+		!slices.ContainsFunc(values, isUnwanted)
 }
 
-// writtenPaths returns the paths at and below which a line sets or deletes values. The payload of a
-// raw request is not looked into.
+// writtenPaths returns the paths at and below which a line sets or deletes values. It does not inspect the payload of
+// a raw CoAP request.
 func writtenPaths(line *command.Line) (paths []lwm2m.Path) {
 	switch line.Verb {
 	case command.Write, command.WriteComposite, command.WriteBinary, command.Delete:
@@ -137,7 +151,8 @@ func writtenPaths(line *command.Line) (paths []lwm2m.Path) {
 	case command.Coap:
 		p, err := lwm2m.ParsePath("/" + line.Raw.Path)
 		method := line.Raw.Method
-		writes := line.Raw.Payload != nil && (method == coap.PUT || method == coap.IPATCH || method == coap.POST && p.IsInstance())
+		writes := line.Raw.Payload != nil &&
+			(method == coap.PUT || method == coap.IPATCH || method == coap.POST && p.IsInstance())
 		if err == nil && (writes || method == coap.DELETE) {
 			return []lwm2m.Path{p}
 		}
@@ -145,7 +160,7 @@ func writtenPaths(line *command.Line) (paths []lwm2m.Path) {
 	return paths
 }
 
-// writtenValues returns the values that a line gives a setting, as far as the line spells them out.
+// writtenValues returns the values that a line writes to a setting, as far as the line states them explicitly.
 func writtenValues(line *command.Line, s *desired.Setting) (values compare.Values) {
 	var given []command.Value
 	for _, v := range line.Values {

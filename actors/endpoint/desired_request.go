@@ -15,8 +15,8 @@ import (
 	"dormouse/internal/util/timing"
 )
 
-// Next starts the next Read or the repair of the kept profile. It runs only while the device
-// listens and no operation can go out. So a repair is never stale, and never waits behind another.
+// Next starts the next Read or the repair for the kept profile. It runs only while the device is reachable and no
+// operation can be sent. A repair is therefore never out of date, and never waits behind another operation.
 func (e profileWork) Next(now time.Time, fx *Effects) bool {
 	if !e.isConcerned() || e.silent {
 		return false
@@ -39,8 +39,8 @@ func (e profileWork) Next(now time.Time, fx *Effects) bool {
 	return e.repair(now, k.Kept, fx)
 }
 
-// remindOfDesired arms the timer for the next repair or postponed Read, and for requests that got no place while the
-// device listens. Their pause doubles.
+// remindOfDesired sets the timer for the next repair or postponed Read. It also sets the timer for requests that the
+// rate limit has held back while the device is reachable; the delay for these doubles each time.
 func (e profileWork) remindOfDesired(now time.Time, k *keeping, fx *Effects) {
 	if e.task != nil || k.Repair != 0 || !e.awake(now) || e.Suspended() {
 		return
@@ -52,7 +52,8 @@ func (e profileWork) remindOfDesired(now time.Time, k *keeping, fx *Effects) {
 		}
 		due = timing.Max(e.at.LastContact, k.RepairAt(e.shard.Env.Settings().RepairPace()))
 	}
-	if due = timing.Max(due, k.Since); !due.After(now) {
+	due = timing.Max(due, k.Since)
+	if !due.After(now) {
 		due = now.Add(min(max(now.Sub(due), spareEvery), knockLast))
 	}
 	if e.at.Listens(due, e.shard.Env.Settings()) {
@@ -81,7 +82,8 @@ func (t *desiredTask) answered(e *Endpoint, now time.Time, end agenda.End, fx *E
 	if end.Succeeded() {
 		e.basics().haveRead(t.Path)
 	}
-	switch _, otherFormat := t.take(e, now, end, fx); {
+	_, otherFormat := t.take(e, now, end, fx)
+	switch {
 	case end.Lost():
 		k.ReadLost()
 	case end.Busy() && k.PostponeRead(now):
@@ -90,10 +92,11 @@ func (t *desiredTask) answered(e *Endpoint, now time.Time, end agenda.End, fx *E
 	}
 }
 
-// repair makes the operation that writes what differs. One that the server refuses fails at once,
-// where people see it. With a full queue or disk it reports false.
+// repair creates the operation that writes the settings which differ from the profile. If the server rejects the
+// command, the operation fails immediately, so that users can see the reason. repair returns false if the queue or the
+// disk is full.
 func (e profileWork) repair(now time.Time, k *desired.Kept, fx *Effects) bool {
-	extra, _ := json.Marshal(map[string]any{ // texts and numbers cannot fail
+	extra, _ := json.Marshal(map[string]any{ // encoding strings and numbers cannot fail
 		"description":     "Keep the profile " + k.Profile,
 		"dormouse_Repair": map[string]any{"profile": k.Profile, "revision": k.Revision},
 	})
@@ -110,7 +113,8 @@ func (e profileWork) repair(now time.Time, k *desired.Kept, fx *Effects) bool {
 	return true
 }
 
-// Updated counts a line of the repair that the device has ignored. Else a sleeper would get it at each check-in for ever.
+// Updated counts a line of the repair that the device has ignored, and fails the repair if that happens too often.
+// Otherwise a queue-mode device would receive the line at every check-in forever.
 func (e profileWork) Updated(now time.Time, fx *Effects) {
 	if !e.isConcerned() || e.kept().Repair == 0 {
 		return

@@ -26,7 +26,8 @@ func (e *Endpoint) device(now time.Time) *command.Device {
 func (e *Endpoint) reader(asked lwm2m.Format) *command.Device {
 	r := e.common()
 	registry, d := e.shard.Env.ModelOf(r.Tenant), &e.shard.reader
-	if d.e = e; d.types == nil || d.Model != registry {
+	d.e = e
+	if d.types == nil || d.Model != registry {
 		d.types = registry.Types(func(object uint16) lwm2m.Version { return d.e.versionOf(object) })
 	}
 	d.Device = command.Device{Version: r.Version, Root: r.root(), Prefix: r.EndDevice().Prefix, Types: d.types, Model: registry, BlankSecrets: true, Accepted: asked}

@@ -11,7 +11,7 @@ import (
 // A request does not name its device, so the other device would carry it out. The endpoint therefore sends no
 // requests until its own device's next Register or Update. It does so from format level 5 on.
 type AddressTaken struct {
-	Sign wire.Sign // of the address
+	Sign wire.Sign // identifies the address
 	At   time.Time // when the other device's request arrived
 }
 

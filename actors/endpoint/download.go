@@ -8,19 +8,19 @@ import (
 	"dormouse/codec/wire"
 )
 
-// DownloadClient is who asked for a block of firmware.
+// DownloadClient identifies the sender of a request for a block of firmware.
 type DownloadClient struct {
 	Path wire.ReturnPath
-	// Endpoint has the DTLS session that the request came in; 0 over plain CoAP.
+	// Endpoint owns the DTLS session in which the request arrived. It is 0 for unencrypted CoAP.
 	Endpoint ids.Endpoint
-	// Side is the sign of that session; zero for the main session.
+	// Side identifies that session if it is a side session. It is zero for the main session.
 	Side wire.Sign
-	// MaxMessage is the longest answer that the session carries, in bytes; 0: any.
+	// MaxMessage is the maximum size of a response in that session, in bytes. 0 means no limit.
 	MaxMessage int
 }
 
-// DownloadAnswer is an encoded answer to a request for firmware. As an event it is sealed
-// and sent, if the session of the request is still there.
+// DownloadAnswer is an encoded response to a request for firmware. When the endpoint handles it as an event, it
+// encrypts and sends the response, provided that the request's session still exists.
 type DownloadAnswer struct {
 	Client  DownloadClient
 	Message []byte
@@ -31,7 +31,7 @@ func (ev *DownloadAnswer) handle(e *Endpoint, _ time.Time, fx *Effects) {
 		e.conn().SendAuthenticated(ev.Message, fx)
 		return
 	}
-	e.strange = true // nothing of the main session changes
+	e.strange = true // the state of the main session does not change
 	e.conn().SendInSideSession(ev.Client.Side, ev.Client.Path, ev.Message, fx)
 }
 

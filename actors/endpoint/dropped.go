@@ -21,20 +21,23 @@ func (s *Shard) NoteDropped(now time.Time, n dropped.Note, b *wire.Batch) {
 // noteDropped is NoteDropped for work that a tenant had queued for a device.
 func noteDropped(e *Endpoint, now time.Time, tenant string, cause dropped.Cause, w dropped.Work, b *wire.Batch) {
 	n := dropped.Note{Tenant: tenant, Cause: cause, Device: e.id.Object().String(), Work: w}
-	if n.Name = n.Device; e.known {
+	n.Name = n.Device
+	if e.known {
 		n.Name = e.reg().Name
 	}
 	e.shard.NoteDropped(now, n, b)
 }
 
 // noteLeaving counts the work that a device loses when it leaves its tenant, and notes it. The
-// caller drops that work in the same commit. Messages that wait at a gateway follow it in a move.
+// caller drops that work in the same commit. Messages that wait at a gateway are not lost
+// when the gateway moves to another tenant.
 func noteLeaving(e *Endpoint, now time.Time, cause dropped.Cause, b *wire.Batch) (err error) {
 	if e.shard.Env.level() < format.Fifth {
 		return nil
 	}
 	w := dropped.Work{Operations: int(e.at.Active)}
-	if w.Payloads, w.DeadLetters, err = e.shard.Decoding().Count(e.id.Object()); err != nil {
+	w.Payloads, w.DeadLetters, err = e.shard.Decoding().Count(e.id.Object())
+	if err != nil {
 		return err
 	}
 	if cause != dropped.Moved {

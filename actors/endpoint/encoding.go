@@ -2,7 +2,7 @@ package endpoint
 
 import "strings"
 
-// fragment is the text of one that is kept with the device, "" where it is none.
+// fragment returns the string value of one of the device's fragments, or "" if it is missing or is not a string.
 func (s *Settings) fragment(name string) (text string) {
 	if !strings.Contains(s.Fragments, name) {
 		return ""
@@ -11,12 +11,12 @@ func (s *Settings) fragment(name string) (text string) {
 	return text
 }
 
-// binaries is the setting binaryDeliveryEncoding as command.Device has it.
+// binaries returns the setting binaryDeliveryEncoding in the form that command.Device expects.
 func (s *Settings) binaries() string {
 	return strings.ToUpper(strings.TrimSpace(s.fragment("binaryDeliveryEncoding")))
 }
 
-// restoreFormat takes back what `serialization` has set: the device's own setting holds.
+// restoreFormat undoes the command `serialization`, so that the device's serializationFormat setting applies again.
 func (s *Settings) restoreFormat() {
 	_ = s.readFormat(storedFragments(s.Fragments).Get("serializationFormat"))
 }

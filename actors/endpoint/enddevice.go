@@ -8,20 +8,20 @@ import (
 	"dormouse/codec/wire"
 )
 
-// This file has what differs for an endpoint that is the end device of a gateway. An end device is registered while its
-// gateway lists it, and its last contact is the arrival of its last value.
+// This file contains the behaviour that is specific to an end device behind a gateway. An end device is registered
+// while its gateway lists it, and its last contact is the arrival of its last value.
 
-// EndDeviceFragment is that of the managed object which names the gateway of an end device.
+// EndDeviceFragment is the fragment of an end device's managed object that names its gateway.
 const EndDeviceFragment = "dormouse_EndDevice"
 
-// EndDevice is what a gateway says of a device behind it. It is zero for all other devices.
+// EndDevice holds what a gateway reports about a device behind it. It is zero for all other devices.
 type EndDevice struct {
 	DeviceID string
-	Prefix   string // the last one, if it has left
-	place    uint16 // in the gateway's directory
+	Prefix   string // the most recent prefix, if the device has left the gateway
+	place    uint16 // the device's position in the gateway's directory
 }
 
-// EndDevice returns that part of the registration.
+// EndDevice returns the part of the registration that describes an end device.
 func (r *Registration) EndDevice() (d EndDevice) {
 	if r.learned != nil {
 		d = r.learned.endDevice
@@ -60,7 +60,8 @@ func (e *Endpoint) carrier() *Endpoint {
 	return e
 }
 
-// randomToken returns a token that leads to the endpoint that has the connection, and from there to the end device.
+// randomToken returns a new CoAP token. The token routes a response to the endpoint that owns the connection, and from
+// a gateway on to its end device.
 func (e *Endpoint) randomToken() ids.Token {
 	random := e.shard.Env.Random()
 	if e.at.Gateway != 0 {

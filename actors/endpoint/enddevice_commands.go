@@ -10,7 +10,7 @@ import (
 	"dormouse/codec/ids"
 )
 
-// ForEndDevice brings the event of an end device to its gateway. See Shard.GatewayOf.
+// ForEndDevice wraps an event for an end device, for delivery to its gateway. See Shard.GatewayOf.
 type ForEndDevice struct {
 	ID ids.Endpoint
 	Event
@@ -42,13 +42,13 @@ func (ev *ForEndDevice) handle(e *Endpoint, now time.Time, fx *Effects) {
 		replyError(ev.refuse, err, fx)
 		return
 	}
-	if file, ok := inner.(*File); ok { // its turn must come while the bytes are here
+	if file, ok := inner.(*File); ok { // the end device must get its turn while the file's contents are available
 		defer file.offer(e, now, fx)
 	}
 	e.gateway().Visit(now, m, fx, func() { inner.handle(device, now, fx) })
 }
 
-// refusalForEndDevice says why an event makes no sense for one, or is nil.
+// refusalForEndDevice returns an error if the event is not applicable to an end device, and nil otherwise.
 func refusalForEndDevice(ev Event) error {
 	switch ev := ev.(type) {
 	case *Suspend:
@@ -71,7 +71,7 @@ func refusalForEndDevice(ev Event) error {
 	return nil
 }
 
-// admitForEndDevice refuses the lines that a gateway does not pass on.
+// admitForEndDevice rejects command lines that a gateway cannot forward to an end device.
 func admitForEndDevice(lines []command.Line) error {
 	for i := range lines {
 		switch l := &lines[i]; {
@@ -89,7 +89,7 @@ func admitForEndDevice(lines []command.Line) error {
 	return nil
 }
 
-// changesDevice reports that the present line of an operation does more than read or observe.
+// changesDevice reports whether the current line of an operation does more than read or observe.
 func (e *Endpoint) changesDevice(op *operations.Operation) bool {
 	lines := e.lines(op)
 	if op.Line >= len(lines) {
@@ -102,8 +102,8 @@ func (e *Endpoint) changesDevice(op *operations.Operation) bool {
 	return true
 }
 
-// checksIdentity makes the gateway show the Device ID before a line that changes an end device. It reports whether the
-// line must wait for that.
+// checksIdentity has the gateway confirm an end device's Device ID before a line that changes the end device is sent.
+// It reports whether the line must wait for that confirmation.
 func (e *Endpoint) checksIdentity(now time.Time, op *operations.Operation, fx *Effects) bool {
 	return e.at.Gateway != 0 && e.changesDevice(op) && e.uplink().AwaitConfirmation(now, op, fx)
 }

@@ -13,8 +13,8 @@ import (
 	"dormouse/internal/domain/gateway"
 )
 
-// endDeviceHost is an endpoint as a gatewaywork.EndDevice, which describes the methods. Those that change the
-// registration are in enddevice_lifecycle.go.
+// endDeviceHost implements gatewaywork.EndDevice for an endpoint. The methods are documented on that interface. The
+// methods that change the registration are in enddevice_lifecycle.go.
 type endDeviceHost struct{ e *Endpoint }
 
 // endpointOf returns the endpoint behind an end device that gatewayHost has loaded.

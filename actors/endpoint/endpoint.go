@@ -94,7 +94,8 @@ func parseInto(e *Endpoint, s *Shard, id ids.Endpoint, contact []byte) (err erro
 		return fmt.Errorf("endpoint %016x: cannot decode the stored responses: %w", uint64(id), err)
 	}
 	if s.Template != nil && e.known {
-		if e.template = s.templates.find(s.Template(id)); e.template != nil {
+		e.template = s.templates.find(s.Template(id))
+		if e.template != nil {
 			e.listed.resources = e.template.resources
 		}
 	}

@@ -10,22 +10,24 @@ import (
 	"dormouse/codec/provision"
 )
 
-// ESTRequest is a request for which intake.IsEST holds, in a DTLS session that was made with a key pair.
+// ESTRequest is an Enrollment over Secure Transport request (see intake.IsEST) that arrived in a DTLS session which
+// was authenticated with a key pair.
 type ESTRequest struct {
 	Endpoint   ids.Endpoint
 	Name       string
-	Tenant     string                 // by the name that records have for it
-	Mode       provision.SecurityMode // of the device at the LwM2M server
-	Bootstrap  bool                   // it is the session with the bootstrap server
-	Proof      []byte                 // of the session, which holds at this moment
-	MaxMessage int                    // the longest answer that the session carries, in bytes; 0: any
+	Tenant     string                 // the tenant's name as it appears in stored records
+	Mode       provision.SecurityMode // the device's security mode at the LwM2M server
+	Bootstrap  bool                   // the request arrived in the session with the bootstrap server
+	Proof      []byte                 // the session's proof of identity, which is currently valid
+	MaxMessage int                    // the maximum size of a response in the session, in bytes; 0 for no limit
 	Message    *coap.Message
 }
 
-// ESTAnswer is the encoded answer to an ESTRequest. As an event it is sealed and sent, if the device
-// still has a session with that server. It holds nothing secret, so that may be a newer session.
+// ESTAnswer is the encoded response to an ESTRequest. When it is handled as an event, the response is encrypted and
+// sent, provided that the device still has a session with that server. This may be a newer session than that of the
+// request, because the response contains no secrets.
 type ESTAnswer struct {
-	Bootstrap bool // actors/client handles it then
+	Bootstrap bool // if true, actors/client handles the event
 	Message   []byte
 }
 
@@ -37,7 +39,8 @@ func (ev *ESTAnswer) handle(e *Endpoint, _ time.Time, fx *Effects) {
 
 func (*ESTAnswer) refuse(error) {}
 
-// serveEST hands a request to Env.EST once the turn is committed. Of r, the caller sets Mode and Bootstrap.
+// serveEST passes a request to Env.EST after the current turn has been committed. The caller sets r.Mode and
+// r.Bootstrap, and serveEST fills in the other fields.
 func (e *Endpoint) serveEST(r ESTRequest, from conn.Peer, m *coap.Message, fx *Effects) {
 	serve := e.shard.Env.EST
 	if serve == nil || !e.known {

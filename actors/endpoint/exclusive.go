@@ -1,8 +1,8 @@
 package endpoint
 
-// IsExclusive reports an event that reads the device's records and rewrites them. An endpoint
-// reads only what is committed. So whoever runs it must let such an event wait until the
-// endpoint's writes are committed, and let later events wait for the commit of this one.
+// IsExclusive reports whether ev reads the device's records and rewrites them. An endpoint reads only committed data.
+// The code that runs the endpoint must therefore delay such an event until the endpoint's earlier writes are
+// committed, and must delay later events until this event's writes are committed.
 func IsExclusive(ev Event) bool {
 	switch ev := ev.(type) {
 	case *Move, *Remove, *Release, *DecodedInside, *DecodedAgain:

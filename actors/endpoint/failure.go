@@ -11,9 +11,9 @@ import (
 
 var errValues = errors.New("endpoint: the last values cannot be read")
 
-// Transact runs handle, which adds the effects of ev to fx, as all or nothing. If a read of the store
-// fails meanwhile, or a value cannot be stored, fx writes and sends nothing, and its Failed says why.
-// Handle uses it, and so does a caller that adds effects of its own to an event. Calls may be nested.
+// Transact atomically runs handle, which adds the effects of ev to fx. If a read from the store fails meanwhile, or a
+// value cannot be stored, fx writes and sends nothing, and fx.Failed holds the reason. Handle uses Transact, as does
+// any caller that adds its own effects to an event. Calls may be nested.
 func (e *Endpoint) Transact(ev Event, fx *Effects, handle func()) {
 	if e.failed && !e.reload(ev, fx) {
 		return
@@ -35,9 +35,9 @@ func (e *Endpoint) Transact(ev Event, fx *Effects, handle func()) {
 	}
 }
 
-// discardEffects takes back all that a failed event wanted done, and tells its callers why.
-// The device gets no acknowledgement, and the store learns nothing of its message: the repeat
-// is neither a duplicate nor an old notification.
+// discardEffects cancels all effects of a failed event, and passes the error to the event's callers. The device gets
+// no acknowledgement and nothing about its message is stored, so a retransmission is not mistaken for a duplicate or
+// for an outdated notification.
 func (e *Endpoint) discardEffects(fx *Effects) {
 	failed, replies := fx.Failed, fx.Replies
 	fx.Replies = nil
@@ -49,8 +49,8 @@ func (e *Endpoint) discardEffects(fx *Effects) {
 	fx.AddNotice(ReportFailed, e.name(), failed.Error())
 }
 
-// reload reads a failed endpoint anew, for a caller that has kept it. If that fails too, it
-// refuses the event and returns false.
+// reload loads a failed endpoint from the store again, for a caller that has kept it in memory. If that also fails,
+// reload rejects the event and returns false.
 func (e *Endpoint) reload(ev Event, fx *Effects) bool {
 	stored, err := LoadFrom(e.shard, e.id)
 	if err != nil {
@@ -63,12 +63,12 @@ func (e *Endpoint) reload(ev Event, fx *Effects) bool {
 	return true
 }
 
-// maxLostRests bounds Shard.lostRests.
+// maxLostRests is the maximum number of entries in Shard.lostRests.
 const maxLostRests = 4096
 
-// storeRest stores a notification that came in blocks. Its first block is acknowledged, so the
-// device will not repeat it. The shard therefore remembers the observation until the values are
-// stored, also if the endpoint fails meanwhile.
+// storeRest stores a notification that was transferred block-wise. Its first block has been acknowledged, so the
+// device will not send the notification again. The shard therefore remembers the observation until the values are
+// stored, even if the endpoint fails in the meantime.
 func (e *Endpoint) storeRest(now time.Time, i int, m *coap.Message, unprompted bool, fx *Effects) {
 	s, backlogs := e.shard, e.shard.backlogs
 	if s.lostRests == nil {
@@ -82,7 +82,8 @@ func (e *Endpoint) storeRest(now time.Time, i int, m *coap.Message, unprompted b
 			e.forgetLostRest(fx)
 		}
 	}
-	if e.notified(now, i, m, unprompted, fx); s.backlogs > backlogs {
+	e.notified(now, i, m, unprompted, fx)
+	if s.backlogs > backlogs {
 		e.lastBacklog().stored = stored
 		return
 	}

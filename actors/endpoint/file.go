@@ -11,38 +11,38 @@ import (
 	"dormouse/codec/ids"
 )
 
-// ErrNoFile says that a file is not there, or not the tenant's.
+// ErrNoFile means that a file does not exist or does not belong to the tenant.
 var ErrNoFile = errors.New("endpoint: the file does not exist")
 
-// FileRequest asks for the bytes of a file that a line writes to the device.
+// FileRequest asks for the contents of a file that a command line writes to the device.
 type FileRequest struct {
 	Endpoint  ids.Endpoint
 	Operation ids.Operation
-	Tenant    string // whose device it is, as records name it
-	File      string // as the line names it
+	Tenant    string // the device's tenant, under the name that stored records use
+	File      string // the file's name in the command line
 }
 
-// File brings what a FileRequest asked for.
+// File delivers the result of a FileRequest.
 type File struct {
 	Operation ids.Operation
 	Name      string
-	Bytes     []byte // may be others' as well: they are not changed
-	Err       error  // ErrNoFile: there is none; another one: it cannot be read now
+	Bytes     []byte // may be shared, and must not be modified
+	Err       error  // ErrNoFile if the file does not exist; any other error means that it cannot be read right now
 }
 
-// askAgain is how long the bytes of a file may take; then they are asked for again.
+// askAgain is how long the endpoint waits for a file's contents before it requests them again.
 const askAgain = time.Minute
 
-// asking is the file that was asked for and has not come.
+// asking describes a file that has been requested and has not arrived yet.
 type asking struct {
 	op    ids.Operation
 	name  string
 	since time.Time
-	knock bool // the device seemed to sleep, and was to be asked all the same
+	knock bool // the request was to be sent even though the device seemed to be asleep
 }
 
-// handle goes on with the line that waits for the file. Where it is not the line's turn any
-// more, or the device sleeps, the bytes are dropped and asked for when it is.
+// handle continues the command line that is waiting for the file. If it is no longer that line's turn, or the device
+// is asleep, the contents are discarded, and are requested again when the line can be sent.
 func (ev *File) handle(e *Endpoint, now time.Time, fx *Effects) {
 	if e.asking != nil && e.asking.op == ev.Operation && e.asking.name == ev.Name {
 		e.knocks = e.knocks || e.asking.knock
@@ -51,7 +51,7 @@ func (ev *File) handle(e *Endpoint, now time.Time, fx *Effects) {
 	ev.offer(e, now, fx)
 }
 
-// offer starts what is to be asked next, while the bytes are here.
+// offer starts the endpoint's next request while the file's contents are available.
 func (ev *File) offer(e *Endpoint, now time.Time, fx *Effects) {
 	e.shard.file = ev
 	defer func() { e.shard.file = nil }()
@@ -60,9 +60,9 @@ func (ev *File) offer(e *Endpoint, now time.Time, fx *Effects) {
 
 func (*File) refuse(error) {}
 
-// loaded puts the bytes of its file into a line. ready is false where they are not here:
-// they were asked for, and nothing else begins before they come, or the line has ended
-// without them (over).
+// loaded inserts the contents of a line's file into the line. ready is true if the line can be sent. If over is true,
+// the line has failed or is postponed, and other operations may proceed. If both are false, the contents have been
+// requested, and no other request starts before they arrive.
 func (e *Endpoint) loaded(now time.Time, op *operations.Operation, line *command.Line, fx *Effects) (ready, over bool) {
 	if line.File == "" {
 		return true, false
@@ -79,7 +79,7 @@ func (e *Endpoint) loaded(now time.Time, op *operations.Operation, line *command
 		e.answerLine(now, &lineTask{op: op, line: *line}, line.Failed("The file "+line.File+" no longer exists."), fx)
 		return false, true
 	case came.Err != nil:
-		e.markTried(op.ID) // the younger ones go on
+		e.markTried(op.ID) // later operations proceed
 		return false, true
 	}
 	*line = line.WithFile(came.Bytes)
@@ -105,30 +105,31 @@ func (e *Endpoint) askFile(now time.Time, op *operations.Operation, line *comman
 	effects.CallAfterCommit(bring, request, fx)
 }
 
-// patience is how long the answer to a line may take as a whole: one that goes up in
-// blocks has as long for each, and the client gives up a device that is silent before.
+// patience returns the total time allowed for the response to a line, given the time for one exchange. A block-wise
+// upload gets that time for each block. The CoAP client gives up earlier if the device stops responding.
 func (t *lineTask) patience(one time.Duration) time.Duration {
-	const least = 16 // bytes of the smallest block that a device may ask for
+	const least = 16 // the smallest block size that a device may ask for, in bytes
 	if len(t.request.Payload) <= 1024 {
 		return one
 	}
 	return one * time.Duration(1+min(len(t.request.Payload)/least, 10000))
 }
 
-// busyPause is how long a file is not sent again that the device had no room for: it may
-// wait for the next block of an upload that broke off with a node, for as long as an
-// exchange lives. operations.MaxSilences of these pauses are longer.
+// busyPause is how long the server waits before it sends a file again that the device had no capacity for. The device
+// may still be waiting for the next block of an upload that was interrupted when a node failed, and can do so for the
+// lifetime of a CoAP exchange. operations.MaxSilences pauses add up to more than that lifetime.
 const busyPause = 150 * time.Second
 
-// busy reports that the device has no room for the file now, and may have later.
+// busy reports whether the response code means that the device cannot accept the file now, and another attempt is
+// left.
 func (t *lineTask) busy(code coap.Code) bool {
 	return code == coap.ServiceUnavailable && t.line.File != "" && t.op.Attempt.Silences+1 < operations.MaxSilences
 }
 
-// holdBack returns the operation to PENDING; the younger ones go on.
+// holdBack returns the operation to PENDING, and lets later operations proceed.
 func (e *Endpoint) holdBack(now time.Time, t *lineTask, fx *Effects) {
 	t.op.Attempt.Silences++
-	t.op.Attempt.Token = "" // the device remembers its answer to this very message
+	t.op.Attempt.Token = "" // the device would repeat its cached response to an identical message
 	e.markTried(t.op.ID)
 	e.putBack(now, t.op, fx)
 }

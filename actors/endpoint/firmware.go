@@ -15,15 +15,16 @@ import (
 	"dormouse/internal/domain/participant"
 )
 
-// firmwareHost is an endpoint as a firmwarework.Host, which describes the methods. firmware_request.go has those that
-// send requests. The exported FirmwareHost is something else: the node's side of a job.
+// firmwareHost implements firmwarework.Host for an endpoint. The methods are documented on that interface, and those
+// that send requests are in firmware_request.go. It is unrelated to the exported FirmwareHost, which is the node's
+// side of a firmware job.
 type firmwareHost struct{ hostBase }
 
 func (h firmwareHost) work() firmwarework.Work { return firmwarework.New(h, &h.e.own.firmware) }
 
 func (e *Endpoint) firmware() firmwarework.Work { return firmwareHost{hostBase{e}}.work() }
 
-// resumedJobHost binds the second row that a firmware job has in the agenda.
+// resumedJobHost provides the firmware job's second entry in the agenda, firmwarework.Resumption.
 type resumedJobHost struct{ e *Endpoint }
 
 func (h resumedJobHost) work() firmwarework.Resumption {
@@ -75,7 +76,7 @@ func (h firmwareHost) AddInstance(now time.Time, instance lwm2m.Path, fx *Effect
 
 func (h firmwareHost) RestartLifetime(now time.Time) { h.e.at.LastUpdate = now }
 
-// jobOperations is an endpoint as firmwarework.Operations.
+// jobOperations implements firmwarework.Operations for an endpoint.
 type jobOperations struct{ queueView }
 
 func (q jobOperations) History() ([]ids.Operation, error) { return q.e.allOperations() }
@@ -84,7 +85,9 @@ func (q jobOperations) SetStatus(now time.Time, op *operations.Operation, s oper
 	q.e.setStatus(now, op, s, fx)
 }
 
-func (q jobOperations) AnswerLine(now time.Time, op *operations.Operation, l command.Line, r command.Result, fx *Effects) {
+func (q jobOperations) AnswerLine(
+	now time.Time, op *operations.Operation, l command.Line, r command.Result, fx *Effects,
+) {
 	q.e.answerLine(now, &lineTask{op: op, line: l}, r, fx)
 }
 

@@ -22,7 +22,7 @@ type FirmwareHost interface {
 	DownloadURL(scheme string, path wire.ReturnPath, serverURI string, t firmware.Token) string
 }
 
-// nodeImages is the node's FirmwareHost as firmwarework.Images.
+// nodeImages adapts the node's FirmwareHost to firmwarework.Images.
 type nodeImages struct{ env *Env }
 
 func (n nodeImages) Resolve(r firmware.ImageRequest)             { n.env.Firmware.ResolveImage(r) }
@@ -74,8 +74,8 @@ func (ev *ImageChunk) handle(e *Endpoint, now time.Time, fx *Effects) {
 	e.firmware().ChunkRead(now, (*firmwarework.Chunk)(ev), fx)
 }
 
-// DownloadProgress says up to which byte a node has served the image of a token. Reply gets ErrNotFound if the token is
-// no longer valid.
+// DownloadProgress reports up to which byte a node has served the image that a download token refers to. Reply gets
+// ErrNotFound if the token is no longer valid.
 type DownloadProgress struct {
 	Token firmware.Token
 	Bytes int64

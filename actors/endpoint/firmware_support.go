@@ -7,8 +7,9 @@ import (
 	"dormouse/codec/link"
 )
 
-// TakesNoFirmware reports that a firmware update of the device cannot work: it has registered
-// without the objects 5 and 33629, or its updates are switched off. d are its tenant's defaults, or nil.
+// TakesNoFirmware reports whether a firmware update of the device is impossible, because the device has registered
+// with neither object 5 nor object 33629, or because its updates are disabled. d holds the defaults of the device's
+// tenant, and may be nil.
 func (r *Registration) TakesNoFirmware(d *Defaults) bool {
 	const off = "disableFirmwareStateMachine"
 	objects := r.Objects.Objects
@@ -18,7 +19,7 @@ func (r *Registration) TakesNoFirmware(d *Defaults) bool {
 	return lacksObject || r.Settings.flag(off) || d != nil && d.on[off] && !r.Settings.has(off)
 }
 
-// TakesSoftware reports that the device lists the object for packages, or that for components.
+// TakesSoftware reports whether the device lists the object for software packages or the object for components.
 func (r *Registration) TakesSoftware() bool {
 	return slices.ContainsFunc(r.Objects.Objects, func(o link.Object) bool { return firmware.IsSoftware(o.Path) })
 }
