@@ -12,7 +12,7 @@ import (
 	"dormouse/actors/internal/work/rulework"
 )
 
-// agenda is all work, the most urgent first. ARCHITECTURE.md explains each row.
+// agenda returns all kinds of work, the most urgent first. ARCHITECTURE.md explains each row.
 func (e *Endpoint) agenda() [12]agenda.Work {
 	a := adapter{e}
 	return [...]agenda.Work{
@@ -31,19 +31,20 @@ func (e *Endpoint) agenda() [12]agenda.Work {
 	}
 }
 
-// ownWork is what the kinds of work keep in memory. Only the methods of restWork touch the field rest, and so on.
+// ownWork is the in-memory state of the kinds of work. Each kind accesses only its own field: for example, only the
+// methods of restWork access the field rest.
 type ownWork struct {
-	rest     *[]fetch // notifications whose rest is to be fetched; nil for none
+	rest     *[]fetch // notifications whose remaining blocks must be fetched; nil for none
 	observe  observework.State
 	firmware firmwarework.State
 	campaign campaignwork.State
-	profile  *keeping // nil: there is no kept profile, or it is not read yet; see kept
+	profile  *keeping // nil if there is no kept profile or it has not been read yet; see kept
 	rule     rulework.State
 	gateway  gatewaywork.State
 	basics   unread
 }
 
-// adapter connects a kind of work to its endpoint. By itself it does nothing.
+// adapter connects a kind of work to its endpoint. Its methods are defaults that do nothing.
 type adapter struct{ *Endpoint }
 
 func (adapter) Due(time.Time) agenda.Due                            { return agenda.Nothing }
@@ -53,7 +54,7 @@ func (adapter) Updated(time.Time, *Effects)                         {}
 func (adapter) TimerFired(time.Time, *Effects)                      {}
 func (adapter) Commit(time.Time, *Effects)                          {}
 
-// isDue reports that some work is due at least so much.
+// isDue reports whether any kind of work has at least the given urgency.
 func (e *Endpoint) isDue(now time.Time, least agenda.Due) bool {
 	for _, w := range e.agenda() {
 		if w.Due(now) >= least {
@@ -63,8 +64,8 @@ func (e *Endpoint) isDue(now time.Time, least agenda.Due) bool {
 	return false
 }
 
-// kick starts what is to be asked next, if the device is awake and nothing is
-// under way. It runs after every event, so answers to the device come first.
+// kick sends the next request, if the device is awake and no request is in flight. It runs after every event, so
+// responses to the device are sent before new requests.
 func (e *Endpoint) kick(now time.Time, fx *Effects) {
 	if e.backlog != nil {
 		return
@@ -84,11 +85,11 @@ func (e *Endpoint) kick(now time.Time, fx *Effects) {
 	}
 	if e.task == nil && e.isDue(now, agenda.Awaited) {
 		e.knocks = false
-		e.remind(now, fx)
+		e.setRetryTimer(now, fx)
 	}
 }
 
-// mayAsk reports that a request may go to the device now.
+// mayAsk reports whether a request may be sent to the device now.
 func (e *Endpoint) mayAsk(now time.Time) bool {
 	if e.at.Gateway != 0 {
 		return e.uplink().HasTurn() && e.isFree() && e.at.Registered && !e.at.Asleep && !e.Suspended()
@@ -96,13 +97,13 @@ func (e *Endpoint) mayAsk(now time.Time) bool {
 	return (e.awake(now) || e.knocks) && !e.Suspended()
 }
 
-// isFree reports that the connection has no request under way, and could take one for the device.
+// isFree reports whether the connection has no request in flight and could carry one for the device.
 func (e *Endpoint) isFree() bool {
 	c := e.carrier()
 	return c.task == nil && (c == e || !e.uplink().IsOutdated())
 }
 
-// startNext reports that it started or ended something.
+// startNext lets the most urgent kind of work take its next step. It reports whether any work was started or ended.
 func (e *Endpoint) startNext(now time.Time, fx *Effects) bool {
 	if e.firmware().IsPushing(now) {
 		return e.firmware().Next(now, fx)

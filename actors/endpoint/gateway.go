@@ -31,7 +31,7 @@ func (e *Endpoint) isGateway() bool { return e.at.AsGateway != NoGateway }
 
 func (e *Endpoint) gateway() gatewaywork.Work { return gatewayHost{e}.work() }
 
-// directoryHost binds the agenda's row that reads /25.
+// directoryHost is the host for the row of the agenda that reads the Gateway object /25.
 type directoryHost struct{ e *Endpoint }
 
 func (h directoryHost) work() gatewaywork.DirectoryWork { return h.e.gateway().Directory() }
@@ -102,7 +102,7 @@ func (h gatewayHost) CheckNewDevice(id ids.Endpoint) (obstacle string, err error
 		return "", err
 	}
 	if taken {
-		return "its Device ID has the same hash as the ID of another device", nil // once in 2^56
+		return "its Device ID has the same hash as the ID of another device", nil // the probability is 1 in 2^56
 	}
 	switch h.e.room(h.e.reg().Tenant) {
 	case nil:
@@ -132,8 +132,8 @@ func (h gatewayHost) ReportLoss(now time.Time, alarmType, text string, fx *Effec
 	return h.e.raiseBoundAlarm(now, alarmType, 1, text, fx)
 }
 
-// showValuesToGateway lets a gateway compare its own values with its directory. It reports whether the values are not to
-// be stored, because the server observes /25 only to maintain that directory. asked is as in gatewaywork.Origin.
+// showValuesToGateway lets a gateway compare its own values with its directory. It reports whether the values must not
+// be stored, because the server observes /25 only to maintain that directory. For asked, see gatewaywork.Origin.
 func showValuesToGateway(e *Endpoint, now, asked time.Time, values []lwm2m.Node, from *origin, fx *Effects) bool {
 	isSend := from.source == (origin{}).source // its values were compared when it was admitted
 	if !isSend && !from.overtaken {

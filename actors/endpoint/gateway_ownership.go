@@ -32,8 +32,8 @@ func checkEndDevicesRemoved(e *Endpoint) error {
 	return nil
 }
 
-// RestoreGateway outdates the directory of a gateway that is restored from a backup, because the gateway may have
-// reported changes since. It does nothing for any other device. The caller writes the contact.
+// RestoreGateway marks the directory of a gateway as outdated when the gateway is restored from a backup, because it
+// may have reported changes since. It does nothing for any other device. The caller must write the contact record.
 func RestoreGateway(s State, shard ids.Shard, id ids.Endpoint, c *Contact, b *wire.Batch) error {
 	if c.AsGateway == NoGateway {
 		return nil

@@ -57,7 +57,7 @@ func (t *gatewayRead) answered(e *Endpoint, now time.Time, end agenda.End, fx *E
 	t.done(now, end, gatewayResponse{e, t, end}, fx)
 }
 
-// gatewayResponse is the end of a gatewayRead as a gatewaywork.Response.
+// gatewayResponse presents the outcome of a gatewayRead as a gatewaywork.Response.
 type gatewayResponse struct {
 	e    *Endpoint
 	read *gatewayRead

@@ -7,16 +7,16 @@ import (
 	"dormouse/codec/wire"
 )
 
-// Glimpse is what a look over all devices needs of a registration record. Reading it takes
-// nothing apart and allocates nothing; its texts alias the record.
+// Glimpse holds the fields of a registration record that a scan of all devices needs. Parsing it does not decode nested
+// data and does not allocate, so its byte slices point into the record.
 type Glimpse struct {
 	Created      time.Time
-	Name, Tenant []byte // "" is management
-	Fragments    []byte // as of Settings: one JSON object, nil for none
-	Interval     int64  // likewise
+	Name, Tenant []byte // an empty Tenant is the management tenant
+	Fragments    []byte // as in Settings: one JSON object, or nil for none
+	Interval     int64  // as in Settings
 }
 
-// Parse reads the record as ParseRegistration does, but for what it passes over.
+// Parse reads the record as ParseRegistration does, but skips the sections that a Glimpse does not need.
 func (g *Glimpse) Parse(b []byte) error {
 	*g = Glimpse{}
 	f := wire.NewFields(b)
@@ -49,7 +49,7 @@ func (g *Glimpse) Parse(b []byte) error {
 	return nil
 }
 
-// isRegistration reads the version of a registration record.
+// isRegistration consumes the version of a registration record and reports whether that version can be read.
 func isRegistration(f *wire.Fields, reads format.Range) bool {
 	switch version := f.Byte(); {
 	case version == syntheticRegistration[0] && reads.Has(format.Synthetic):

@@ -18,7 +18,7 @@ type host[W agenda.Work] interface {
 	work() W
 }
 
-// hosted returns a row of the agenda for the host's kind of work. The row binds the work anew for each call, because
+// hosted returns a row of the agenda for the host's kind of work. The row binds the work again for each call, because
 // storing the bound work in an interface would allocate at every event.
 func hosted[W agenda.Work, H host[W]](h H) agenda.Work { return hostedWork[W, H]{h} }
 

@@ -12,9 +12,12 @@ import (
 	"dormouse/codec/lwm2m"
 )
 
-// followInstances changes the object list and marks values as a line has changed the device. If the
-// effect of a Create is unknown, it asks the device. It reports whether the line waits for that.
-func (e *Endpoint) followInstances(now time.Time, t *lineTask, m *coap.Message, result command.Result, fx *Effects) (waits bool) {
+// followInstances updates the object list and marks last values as outdated after a command line has changed the
+// device. If the effect of a Create is unknown, it sends a Discover. It reports whether the result of the line must
+// wait for the response to that Discover.
+func (e *Endpoint) followInstances(
+	now time.Time, t *lineTask, m *coap.Message, result command.Result, fx *Effects,
+) (waits bool) {
 	change := t.line.InstanceChange(t.device, t.request, m)
 	if result.OK {
 		e.markOutdated(t, change, fx)
@@ -36,7 +39,7 @@ func (e *Endpoint) followInstances(now time.Time, t *lineTask, m *coap.Message, 
 	return !result.OK
 }
 
-// changeInstances has the same effects as a new list in an Update.
+// changeInstances adds and removes instances in the object list, with the same effects as a new list in an Update.
 func (e *Endpoint) changeInstances(now time.Time, change command.InstanceChange, fx *Effects) {
 	if len(change.Present)+len(change.Deleted) == 0 {
 		return
@@ -51,11 +54,11 @@ func (e *Endpoint) changeInstances(now time.Time, change command.InstanceChange,
 	e.setObjects(now, list, fx)
 }
 
-// instancesTask is the Discover that shows what a Create has made.
+// instancesTask is the Discover that finds out which instances a Create has created.
 type instancesTask struct {
 	outgoing
 	path    lwm2m.Path
-	line    *lineTask // nil unless the device has refused the Create
+	line    *lineTask // nil unless the device has rejected the Create
 	refusal command.Result
 }
 

@@ -9,24 +9,25 @@ import (
 	"dormouse/internal/domain/changelog"
 )
 
-// A device with a certificate or a raw public key has Credentials too, so all that guards a PSK
-// device guards it. They always come from its registration. Their serial voids the sessions and
-// handshakes that were made before a change of mode, key or tenant. Env.CheckProof judges
-// what happens outside the endpoint: expiry, revocation and the tenant's CAs.
+// A device with a certificate or a raw public key also has a Credentials record, so every check that protects a PSK
+// device protects this device too. These credentials always come from the device configuration. Their serial number
+// invalidates the sessions and handshakes that predate a change of mode, key or tenant. Env.CheckProof checks the
+// conditions that change outside the endpoint: expiry, revocation and the tenant's CAs.
 
-// Why a session with a certificate has ended.
+// These are the reasons for ending a session that was authenticated with a certificate.
 const (
 	WhyExpired   = "its certificate has expired"
 	WhyRevoked   = "its certificate is revoked"
 	WhyUntrusted = "the CA of its certificate is no longer trusted"
 )
 
-// KeyPairMode is a security mode with a key pair, as the contact record has it. 0 is any other mode.
+// KeyPairMode is a security mode that uses a key pair, as it is stored in the contact record. 0
+// stands for any other mode.
 type KeyPairMode uint8
 
 var keyPairModes = []provision.SecurityMode{"", provision.X509, provision.RPK, provision.EST}
 
-// SecurityMode returns how the endpoint proves itself to the LwM2M server.
+// SecurityMode returns how the device authenticates itself to the LwM2M server.
 func (c *Contact) SecurityMode() provision.SecurityMode {
 	switch {
 	case !c.Secured:
@@ -37,30 +38,37 @@ func (c *Contact) SecurityMode() provision.SecurityMode {
 	return keyPairModes[c.KeyPair]
 }
 
-// secureByKeyPair writes the credentials of a registration with a key pair. old is zero for none.
+// secureByKeyPair writes the credentials for a device configuration that uses a key pair. old is the zero value if the
+// device had no credentials.
 func (e *Endpoint) secureByKeyPair(now time.Time, ev *Announce, old *Credentials, fx *Effects) {
 	d := &ev.Device
 	keepFormer := d.KeepFormerKey.Value
-	c := Credentials{Endpoint: d.Endpoint, Mode: d.Mode, Identity: d.PinnedKey(), Tenant: ev.Tenant, Changed: now, Serial: nextSerial(now, old.Serial)}
+	c := Credentials{
+		Endpoint: d.Endpoint, Mode: d.Mode, Identity: d.PinnedKey(), Tenant: ev.Tenant,
+		Changed: now, Serial: nextSerial(now, old.Serial),
+	}
 	unchanged := old.Mode == c.Mode && old.Identity == c.Identity
 	if unchanged && (old.Former == nil || keepFormer) {
 		return
 	}
-	// The sealed key is empty. Resealing and backups need not know that.
+	// Store an encrypted empty key, so that re-encryption and backups need no special case for key pairs.
 	c.Key = e.shard.Env.Seal.Seal(nil, nil, SealPlace(wire.ClassCredentials, wire.EndpointKey(e.id)))
 	if keepFormer && old.Mode == c.Mode {
-		if c.Former = old.Former; c.Former == nil { // else the device never used the old ones
+		// If former credentials still exist, the device never used the ones being replaced, so the former ones stay.
+		c.Former = old.Former
+		if c.Former == nil {
 			c.Former = &FormerCredentials{Identity: old.Identity, Key: old.Key, Serial: old.Serial}
 		}
 	}
 	e.installCredentials(now, &c, fx)
 }
 
-// nextSerial is that of credentials which replace others. It does not begin at 1 again after
-// credentials were taken away, because a handshake with those may be under way.
+// nextSerial returns the serial number for credentials that replace others. It does not restart at 1 after credentials
+// were deleted, because a handshake with the deleted credentials may still be in progress.
 func nextSerial(now time.Time, before uint64) uint64 { return max(before+1, uint64(now.UnixMilli())) }
 
-// installCredentials writes new credentials, and ends what was proven by those before them.
+// installCredentials writes new credentials. Unless the former credentials stay valid, it closes the session that they
+// authenticated, or ends the registration of a device that had no credentials.
 func (e *Endpoint) installCredentials(now time.Time, c *Credentials, fx *Effects) {
 	e.putCredentials(c, fx)
 	e.owned(c.Tenant, wire.ClassCredentials, uint64(e.id), true, fx)
@@ -78,7 +86,8 @@ func (e *Endpoint) installCredentials(now time.Time, c *Credentials, fx *Effects
 	}
 }
 
-// JudgeProof asks CheckProof about the proof of a session. One with a pre-shared key has none, and holds.
+// JudgeProof calls CheckProof for the proof of a session, and returns why the session must end, or "" if it is still
+// valid. A session with a pre-shared key has no proof and always passes.
 func (e *Env) JudgeProof(now time.Time, proof []byte) (why string, err error) {
 	switch {
 	case len(proof) == 0:

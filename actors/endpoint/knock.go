@@ -7,19 +7,22 @@ import (
 	"dormouse/internal/util/timing"
 )
 
-// A device that is always online may miss a request: its network was gone for a minute.
-// It is asked again by itself, for it may say nothing for a day. The distance grows with
-// its silence, between these two.
+// An always-on device may miss a request, for example because its network was down for a minute. The server retries
+// without waiting for a message from the device, because the device may send nothing for a day. The pause before a
+// retry grows with the device's silence, between these two limits.
 const (
 	knockFirst = time.Minute
 	knockLast  = time.Hour
 )
 
-// knockPause returns how long the server waits before it asks a device again that has been silent for the given time.
-func knockPause(silence time.Duration) time.Duration { return min(max(silence, knockFirst), knockLast) }
+// retryPauseAfter returns how long the server waits before it asks a device again that has been
+// silent for the given time.
+func retryPauseAfter(silence time.Duration) time.Duration {
+	return min(max(silence, knockFirst), knockLast)
+}
 
-// remind arms the timer for what is left when nothing is under way.
-func (e *Endpoint) remind(now time.Time, fx *Effects) {
+// setRetryTimer sets the timer for work that is still pending while no request is in flight.
+func (e *Endpoint) setRetryTimer(now time.Time, fx *Effects) {
 	if e.at.Restore {
 		if at := e.observer().NextRequestAt(); at.After(now) {
 			e.armFor(now, at, fx)
@@ -29,21 +32,22 @@ func (e *Endpoint) remind(now time.Time, fx *Effects) {
 		return
 	}
 	if e.at.Gateway != 0 && !e.at.Asleep && e.tried == nil && e.asking == nil && e.at.Redelivered == 0 {
-		return // it only waits for its turn
+		return // the end device is only waiting for its turn on the gateway's connection
 	}
 	since := e.at.LastContact
 	if queue := e.activeOperations(); len(queue) > 0 {
 		since = timing.Max(since, queue[0].Created())
 	}
-	e.armFor(now, now.Add(knockPause(now.Sub(since))), fx)
+	e.armFor(now, now.Add(retryPauseAfter(now.Sub(since))), fx)
 }
 
-// knock begins a new wake-up of a device that is always online, and has it asked though
-// it did not answer the last time.
+// knock starts a retry for an always-on device with pending work. It begins a new wake-up, and allows a request
+// although the device did not respond to the previous one.
 func (e *Endpoint) knock(now time.Time) {
 	if e.task == nil && e.isDue(now, agenda.Awaited) && e.carrier().at.online(e.shard.Env.Settings()) {
 		e.wakesUp()
-		if e.knocks = true; e.at.Gateway != 0 { // its turn may come much later
+		e.knocks = true
+		if e.at.Gateway != 0 { // an end device's turn may come much later
 			e.askAgain()
 		}
 	}

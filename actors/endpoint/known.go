@@ -7,11 +7,11 @@ import (
 	"dormouse/internal/reading"
 )
 
-// knownValue is what an endpoint in memory keeps of a last value. Unlike the store, it has the
-// values of messages that are not committed yet.
+// knownValue is the in-memory copy of a last value. Unlike the store, these copies include the values of messages
+// that are not committed yet.
 type knownValue struct {
 	reading.Last
-	value lwm2m.Value // of a long one, its hash
+	value lwm2m.Value // the value, or its hash if long is set
 	long  bool
 }
 

@@ -13,22 +13,22 @@ import (
 	"dormouse/codec/wire"
 )
 
-// learned is the part of a Registration that most devices do not have. It stands behind a pointer
-// to keep the Registration small. It is stored from the third format level on.
+// learned is the part of a Registration that most devices do not have. It is held through a pointer to keep
+// Registration small, and is stored from format level 3 on.
 type learned struct {
 	owners   *mapping.Owners // which instances keep the plain series names; may be nil
 	refusals backoff.Counts
-	observe  autoobserve.History // what it has refused of observations and attributes
+	observe  autoobserve.History // the observations and attributes that the device has rejected
 
 	endDevice      EndDevice        // from format level 4 on
 	heldAlarms     mapping.Held     // from format level 5 on
-	defaultPeriods renewal.Defaults // likewise
-	attempts       basicAttempts    // likewise
-	skips          decoding.Skips   // likewise
-	doubted        installed.Doubts // likewise
+	defaultPeriods renewal.Defaults // from format level 5 on
+	attempts       basicAttempts    // from format level 5 on
+	skips          decoding.Skips   // from format level 5 on
+	doubted        installed.Doubts // from format level 5 on
 }
 
-// learn returns that part for a change, and makes it if there is none.
+// learn returns r.learned for modification, and allocates it if necessary.
 func (r *Registration) learn() *learned {
 	if r.learned == nil {
 		r.learned = new(learned)
@@ -36,7 +36,7 @@ func (r *Registration) learn() *learned {
 	return r.learned
 }
 
-// IsFirstInstance reports that the measurements of a path have the plain name of their series.
+// IsFirstInstance reports whether the measurements of a path use the plain series name, without an instance suffix.
 func (r *Registration) IsFirstInstance(p lwm2m.Path) bool {
 	return cmp.Or(r.owners(), new(mapping.Owners)).IsFirst(p)
 }
@@ -69,7 +69,8 @@ func (l *learned) parseSection(tag byte, f *wire.Fields) {
 	switch tag {
 	case tagOwners:
 		var err error
-		if l.owners, err = mapping.ParseOwners(f.Rest()); err != nil {
+		l.owners, err = mapping.ParseOwners(f.Rest())
+		if err != nil {
 			f.Fail()
 		}
 	case tagRefusals:

@@ -8,33 +8,34 @@ import (
 	"dormouse/internal/reading"
 )
 
-// errorCodes is the list of a device's errors. The device renumbers it as a whole, and it is
-// the single value 0 when there is no error (OMA Core, appendix E.4).
+// errorCodes is the path of the device's list of errors. The device renumbers the whole list when it changes, and the
+// list holds the single value 0 when there is no error (OMA Core, appendix E.4).
 var errorCodes = lwm2m.NewPath(3, 0, 11)
 
-// lists is what a message says about the instances that multiple resources have.
+// lists describes what one message reveals about the instances of multiple-instance resources.
 //
-// A Read or a notification at or above a resource names all its instances, unless they have
-// times of their own: see findSnapshots. A Send may pick single instances, so it names all only if
-// it says that there is none, or if it has the error codes from the first one on.
+// A Read response or a notification for a resource, or for a path above it, contains all instances of the resource,
+// unless the instances have different timestamps (see findSnapshots). A Send may contain selected instances. It
+// therefore counts as complete only if it says that the resource is empty, or if it contains the error codes
+// starting with instance 0.
 type lists struct {
 	e         *Endpoint
 	now       time.Time
 	message   reading.Message
-	paths     []lwm2m.Path // that were read or observed
+	paths     []lwm2m.Path // the paths that were read or observed
 	resources map[lwm2m.Path]list
-	named     map[lwm2m.Path]lwm2m.Stamp // the paths of the message, with their newest times
+	named     map[lwm2m.Path]lwm2m.Stamp // the paths in the message, each with its newest timestamp
 	instances map[lwm2m.Path]bool
-	empty     map[lwm2m.Path]bool // objects and instances that were read, and hold nothing
-	whole     list                // the times of the whole message
-	partial   bool                // it is a notification that leaves out what has not changed
+	empty     map[lwm2m.Path]bool // objects and instances that were read and are empty
+	whole     list                // the timestamps of the whole message
+	partial   bool                // the message is a notification that omits unchanged resources
 }
 
-// list is what a message has of one resource.
+// list summarizes the values of one resource in a message.
 type list struct {
-	at       lwm2m.Stamp // of its newest value
-	history  bool        // it has several times
-	complete bool        // those of the time at are all instances
+	at       lwm2m.Stamp // the timestamp of the newest value
+	history  bool        // the values have different timestamps
+	complete bool        // the values with the newest timestamp are all instances of the resource
 	old      bool        // a newer value of the resource is known
 }
 
@@ -52,18 +53,21 @@ func newerStamp(now time.Time, a, b lwm2m.Stamp) lwm2m.Stamp {
 	return a
 }
 
-// readLists returns nil for a message that cannot end any instance. Most are such.
+// readLists analyzes a message. It returns nil if the message cannot show that an instance has been removed, which
+// is true of most messages.
 func (e *Endpoint) readLists(now time.Time, nodes []lwm2m.Node, from *origin) *lists {
 	if len(nodes) == 0 || from.overtaken || !e.mayEndInstances(nodes, from.paths) {
 		return nil
 	}
 	l := &lists{
 		e: e, now: now, message: e.delivery(now, from), paths: from.paths, whole: list{at: nodes[0].At},
-		resources: map[lwm2m.Path]list{}, named: map[lwm2m.Path]lwm2m.Stamp{}, instances: map[lwm2m.Path]bool{}, empty: map[lwm2m.Path]bool{},
+		resources: map[lwm2m.Path]list{}, named: map[lwm2m.Path]lwm2m.Stamp{},
+		instances: map[lwm2m.Path]bool{}, empty: map[lwm2m.Path]bool{},
 	}
 	for _, n := range nodes {
 		l.whole.add(now, n.At)
-		if l.instances[n.Path.Prefix(2)] = true; n.Path.Len() < 3 {
+		l.instances[n.Path.Prefix(2)] = true
+		if n.Path.Len() < 3 {
 			l.empty[n.Path] = len(nodes) == 1 && !from.unprompted && l.covers(n.Path)
 			continue
 		}
@@ -85,7 +89,8 @@ func (e *Endpoint) readLists(now time.Time, nodes []lwm2m.Node, from *origin) *l
 		l.resources[p] = r
 	}
 	for p, known := range e.values {
-		if _, named := l.resources[p]; from.unprompted && p.Len() == 3 && !named && known.value.Kind() != lwm2m.KindNone && l.covers(p) {
+		_, named := l.resources[p]
+		if from.unprompted && p.Len() == 3 && !named && known.value.Kind() != lwm2m.KindNone && l.covers(p) {
 			l.partial = true
 		}
 		if r := l.resources[p.Prefix(3)]; r.complete && known.Outdates(timeOf(now, r.at), l.message) {
@@ -96,9 +101,9 @@ func (e *Endpoint) readLists(now time.Time, nodes []lwm2m.Node, from *origin) *l
 	return l
 }
 
-// findSnapshots returns the multiple resources that were read or observed, and come as a whole for
-// each of several times. The sign is that one of several instances has a value at all of those
-// times. Otherwise the message may be the history of single instances.
+// findSnapshots returns the multiple-instance resources that were read or observed and that the message contains
+// completely for each of several timestamps. It assumes this if the resource has several instances and one of them has
+// a value at all of those timestamps. Otherwise the message may be the history of individual instances.
 func (l *lists) findSnapshots(nodes []lwm2m.Node) map[lwm2m.Path]bool {
 	if !l.whole.history {
 		return nil
@@ -128,7 +133,8 @@ func (l *lists) findSnapshots(nodes []lwm2m.Node) map[lwm2m.Path]bool {
 
 func (e *Endpoint) mayEndInstances(nodes []lwm2m.Node, paths []lwm2m.Path) bool {
 	for i := range nodes {
-		if n := &nodes[i]; n.Value.Kind() == lwm2m.KindNone || errorCodes.Contains(n.Path) || len(paths) > 0 && n.Path.Len() == 4 {
+		n := &nodes[i]
+		if n.Value.Kind() == lwm2m.KindNone || errorCodes.Contains(n.Path) || len(paths) > 0 && n.Path.Len() == 4 {
 			return true
 		}
 	}
@@ -149,14 +155,15 @@ func (l *lists) has(p lwm2m.Path, at lwm2m.Stamp) bool {
 	return named && newest == at
 }
 
-// covers reports whether all of p was read or observed. A device may answer a Read of the
-// root with what it likes.
+// covers reports whether all of p was read or observed. The root path does not count, because a device may choose what
+// to include in its response to a Read of the root.
 func (l *lists) covers(p lwm2m.Path) bool {
 	return slices.ContainsFunc(l.paths, func(q lwm2m.Path) bool { return !q.IsRoot() && q.Contains(p) })
 }
 
-// ended reports whether the message shows that the value at p is gone: a multiple resource has lost
-// it, or the answer to a Read is empty. SenML and TLV can leave an empty multiple resource out.
+// ended reports whether the message shows that the value at p no longer exists: either a multiple-instance
+// resource has lost that instance, or the response to a Read is empty. SenML and TLV may omit an empty
+// multiple-instance resource altogether.
 func (l *lists) ended(p lwm2m.Path) bool {
 	if r, named := l.resources[p.Prefix(3)]; named {
 		return r.complete && !l.has(p, r.at) && !l.isNewer(p, r.at)
@@ -169,10 +176,10 @@ func (l *lists) omits(p lwm2m.Path) bool {
 	return !l.whole.history && !l.partial && l.covers(p.Prefix(3)) && !l.isNewer(p, l.whole.at)
 }
 
-// gone is mapping.Device.Gone: p has ended, or its object instance has.
+// gone implements mapping.Device.Gone. It reports whether the value at p, or its object instance, no longer exists.
 func (l *lists) gone(p lwm2m.Path) bool {
 	if _, known := l.e.values[p]; p.Len() == 3 && !known && l.instances[p.Prefix(2)] {
-		return false // a multiple resource, named by a problem
+		return false // p is a multiple-instance resource that a mapping problem refers to
 	}
 	return l.ended(p) || !l.instances[p.Prefix(2)] && l.covers(p.Prefix(1)) && l.omits(p)
 }
@@ -182,8 +189,9 @@ func (l *lists) isNewer(p lwm2m.Path, than lwm2m.Stamp) bool {
 	return ok && known.Outdates(timeOf(l.now, than), l.message)
 }
 
-// bringsBack reports whether p has ended since the complete list that the message has of its resource.
-func (l *lists) bringsBack(p lwm2m.Path) bool {
+// restoresRemoved reports whether storing p would restore a removed instance: p has no last value, and the message's
+// complete list of the resource is older than the known values.
+func (l *lists) restoresRemoved(p lwm2m.Path) bool {
 	if l == nil || !l.resources[p.Prefix(3)].old {
 		return false
 	}

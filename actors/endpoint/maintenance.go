@@ -55,7 +55,9 @@ func holdDecoderAlarms(e *Endpoint, r *history.Recorder, a *decoder.Answer) erro
 	}
 	for i := range a.Alarms {
 		x := &a.Alarms[i]
-		alarm := mapping.Alarm{Type: x.Type, Severity: x.Severity.String(), Status: x.Status.String(), Text: x.Text, Lasting: true}
+		alarm := mapping.Alarm{
+			Type: x.Type, Severity: x.Severity.String(), Status: x.Status.String(), Text: x.Text, Lasting: true,
+		}
 		if len(x.Other) > 0 {
 			alarm.Fragments = string(x.Other.Append(nil))
 		}

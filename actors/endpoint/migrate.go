@@ -73,7 +73,8 @@ func (e *Endpoint) migrate(ev *Migrate, fx *Effects) {
 	for _, class := range MigratedClasses(ev.SkipRegistration) {
 		var raw []byte
 		var found, old bool
-		if raw, found, err = e.shard.state().Get(e.shard.ID, class, wire.EndpointKey(e.id), nil); err == nil && found {
+		raw, found, err = e.shard.state().Get(e.shard.ID, class, wire.EndpointKey(e.id), nil)
+		if err == nil && found {
 			old, err = Outdated(e.shard.Env.level(), class, raw)
 		}
 		if err == nil && old {

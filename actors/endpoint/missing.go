@@ -9,18 +9,18 @@ import (
 	"dormouse/internal/domain/alarmrule"
 )
 
-// A device that is silent for longer than it may is unavailable: an alarm says so, and its
-// next message clears it. The durable timer of the endpoint finds that out; it
-// is as lazy here as for the lifetime.
+// A device that stays silent for longer than its required interval is unavailable. The server raises an alarm, which
+// the device's next message clears. The endpoint's durable timer detects the silence. As for the registration lifetime,
+// the timer is not moved at every message; the deadline is checked again when the timer fires.
 
-// UnavailabilityAlarm is the type of that alarm.
+// UnavailabilityAlarm is the type of the alarm for an unavailable device.
 const UnavailabilityAlarm = alarmrule.UnavailabilityAlarm
 
-// intervalSlack is added to the lifetime for the required interval.
+// intervalSlack is added to the registration lifetime to get the default required interval.
 const intervalSlack = 2 * time.Minute
 
-// RequiredMinutes is how long the device may be silent: what was set, else its lifetime and
-// 2 min; 0 for ever. Below 0 it is under maintenance.
+// RequiredMinutes returns how long the device may be silent: the configured interval, or by default the registration
+// lifetime plus 2 minutes. 0 means no limit, and a negative value means that the device is under maintenance.
 func (r *Registration) RequiredMinutes() int64 {
 	if r.Settings.Interval != 0 {
 		return min(r.Settings.Interval, maxLifetime/60)
@@ -28,7 +28,7 @@ func (r *Registration) RequiredMinutes() int64 {
 	return silentMinutes(r.Lifetime)
 }
 
-// silentMinutes is how long a device with that lifetime may be silent, where nobody set it.
+// silentMinutes returns the default required interval for a registration lifetime in seconds.
 func silentMinutes(lifetime int64) int64 {
 	if lifetime <= 0 {
 		return 0
@@ -36,9 +36,8 @@ func silentMinutes(lifetime int64) int64 {
 	return (min(lifetime, maxLifetime) + int64(intervalSlack/time.Second) + 59) / 60
 }
 
-// Unavailable is when a device has been silent for too long, if it says nothing more; the time
-// in which nobody could hear it does not count. Zero for never: also for one that was never
-// heard.
+// Unavailable returns the time at which a device becomes unavailable if it sends nothing more. Outages of the server do
+// not count as silence. The zero time means never, which includes a device that has never sent a message.
 func Unavailable(r *Registration, c *Contact, outages Outages) time.Time {
 	minutes := r.RequiredMinutes()
 	if minutes <= 0 || c.LastContact.IsZero() {
@@ -54,8 +53,8 @@ func isAway(e *Endpoint, now time.Time) bool {
 	return !e.reg().Registered || !at.IsZero() && !now.Before(at)
 }
 
-// missingAt is when the alarm is due, zero for never. A device that is refused is not
-// blamed: it is looked at again.
+// missingAt returns when the unavailability alarm is due, or the zero time for never. A suspended device is silent only
+// because the server rejects it, so its check is postponed by another interval.
 func (e *Endpoint) missingAt(now time.Time) time.Time {
 	if e.shard.Env.level() < format.Second || e.reg().Released {
 		return time.Time{}
@@ -70,22 +69,25 @@ func (e *Endpoint) missingAt(now time.Time) time.Time {
 	return at
 }
 
-// misses raises the alarm where it is due.
+// misses raises the unavailability alarm if it is due.
 func (e *Endpoint) misses(now time.Time, fx *Effects) {
 	at := e.missingAt(now)
 	if e.at.Missing || at.IsZero() || at.After(now) {
 		return
 	}
 	e.saveContact = true
-	if e.at.Overdue = e.at.Gateway != 0 && e.carrier().at.LastContact.Before(at); e.at.Overdue {
-		return // the silence may be its gateway's
+	e.at.Overdue = e.at.Gateway != 0 && e.carrier().at.LastContact.Before(at)
+	if e.at.Overdue {
+		return // the gateway may be the cause of the silence
 	}
 	e.at.Missing = true
 	e.objectChanged()
-	e.recordAlarm(now, UnavailabilityAlarm, mapping.Alarm{Severity: "MAJOR", Status: "ACTIVE", Text: "The device has sent nothing within the required interval."}, fx)
+	e.recordAlarm(now, UnavailabilityAlarm, mapping.Alarm{
+		Severity: "MAJOR", Status: "ACTIVE", Text: "The device has sent nothing within the required interval.",
+	}, fx)
 }
 
-// finds clears it where it is not any more.
+// finds clears the unavailability alarm if the device is no longer overdue.
 func (e *Endpoint) finds(now time.Time, fx *Effects) {
 	if !e.at.Missing && !e.at.Overdue {
 		return

@@ -15,14 +15,14 @@ import (
 	"dormouse/internal/domain/participant"
 )
 
-// Move gives the device with all that it has to another tenant. What the old tenant wanted of
-// it ends: operations that wait, its firmware update, its kept profile, its groups and external IDs, values that
-// wait for its decoders, and the log of its messages. The old tenant's secrets are blanked.
+// Move transfers the device and all its data to another tenant. Everything that the old tenant had set up for the
+// device ends: pending operations, the firmware update, the kept profile, groups and external IDs, values that are
+// waiting for decoders, and the message log. The old tenant's secrets are redacted.
 type Move struct {
-	Tenant string // "" is management
+	Tenant string // "" is the management tenant
 	Reply  func(error)
-	// Also writes into the same batch, with the recorder of the new tenant; it may be nil.
-	// Where it fails, the device stays.
+	// Also, if not nil, adds writes to the same batch, using the new tenant's recorder. If it
+	// fails, the device is not moved.
 	Also func(now time.Time, r *history.Recorder, b *wire.Batch) error
 }
 
@@ -31,11 +31,11 @@ func (ev *Move) handle(e *Endpoint, now time.Time, fx *Effects) {
 }
 func (ev *Move) refuse(err error) { ev.Reply(err) }
 
-// whyMoved is the failure of the operations that a move ends.
+// whyMoved is the failure reason of the operations that a move ends.
 const whyMoved = "the device was moved to another tenant"
 
-// move first does all that can fail, in a batch of its own. It rewrites the index: 50 bytes
-// for each operation that there is of the device.
+// move first performs all steps that can fail, in a separate batch. It rewrites the index of operations, which takes 50
+// bytes for each stored operation of the device.
 func (e *Endpoint) move(now time.Time, ev *Move, fx *Effects) error {
 	from, err := e.tenant()
 	switch {
@@ -85,12 +85,13 @@ func (e *Endpoint) move(now time.Time, ev *Move, fx *Effects) error {
 	}
 	e.campaigns().LeaveTenant(now, participant.Moved, fx)
 	leaving := e.subject(now)
-	e.logObject(leaving.In(ev.Tenant), changelog.Created, recorder, &fx.Batch) // before its alarms
+	e.logObject(leaving.In(ev.Tenant), changelog.Created, recorder, &fx.Batch) // must precede the device's alarms
 	fx.Batch.Append(&batch)
 	if said != nil && (said.Device.Path != "" || said.Device.UsesKeyPair()) {
 		e.said = new(*said)
-		e.said.Device.Path = ""                                                   // a group of the old tenant
-		if e.said.Device.Moved = said.Device.UsesKeyPair(); e.said.Device.Moved { // its session at the bootstrap server ends
+		e.said.Device.Path = "" // the path names a group of the old tenant
+		e.said.Device.Moved = said.Device.UsesKeyPair()
+		if e.said.Device.Moved { // end the device's session with the bootstrap server
 			e.said.Serial = NewSerial(now, said.Serial, e.shard.Env.Random())
 		}
 		fx.Batch.Put(wire.ClassProvision, wire.EndpointKey(e.id), e.said.Append(nil))
@@ -109,9 +110,10 @@ func (e *Endpoint) move(now time.Time, ev *Move, fx *Effects) error {
 		old, _ := history.ParseMark(e.at.Data) // a device without data has no mark
 		recorder.TrackOrigins(cmp.Or(old.OwnFrom, old.Last+1))
 	}
-	if e.recording, e.at.Data = recorder, nil; recorder != nil {
+	e.recording, e.at.Data = recorder, nil
+	if recorder != nil {
 		e.recorded()
-		e.recording = nil // it remembers records that are rewritten
+		e.recording = nil // the recorder caches records that are being rewritten
 	}
 	e.adoptKeptAlarms(ev.Tenant, now.After)
 	e.endRequests(now, oldModel, leaving, fx)
@@ -124,14 +126,16 @@ func (e *Endpoint) move(now time.Time, ev *Move, fx *Effects) error {
 	e.gateway().Moved(now, fx)
 	e.observer().ReplanWithoutAlarms(now, fx)
 	if !e.reg().history().IsEmpty() {
-		e.armFor(now, now, fx) // its alarms follow the plan when they have moved
+		e.armFor(now, now, fx) // update the observation alarms after they have been moved
 	}
 	return nil
 }
 
-// writeAlso calls the Also of an event with a new recorder of a tenant, which it returns. At
-// format level 1 there is none.
-func (e *Endpoint) writeAlso(now time.Time, tenant string, also func(time.Time, *history.Recorder, *wire.Batch) error, b *wire.Batch) (*history.Recorder, error) {
+// writeAlso creates a recorder for the tenant, passes it to the Also function of an event, and returns it. At format
+// level 1 there are no recorders, so it does nothing and returns nil.
+func (e *Endpoint) writeAlso(
+	now time.Time, tenant string, also func(time.Time, *history.Recorder, *wire.Batch) error, b *wire.Batch,
+) (*history.Recorder, error) {
 	if e.shard.Env.level() < format.Second {
 		return nil, nil
 	}
@@ -143,8 +147,8 @@ func (e *Endpoint) writeAlso(now time.Time, tenant string, also func(time.Time, 
 	return r, err
 }
 
-// detachOperation takes out of an operation what belongs to the tenant that the device leaves:
-// its secrets, and the number of its bulk operation. It reports whether that is a change.
+// detachOperation removes the data that belongs to the device's old tenant from an operation: the secrets and the ID of
+// the bulk operation. It reports whether the operation has changed.
 func detachOperation(op *operations.Operation, oldModel *model.Registry) (changed bool) {
 	const bulk = "bulkOperationId"
 	if extra := storedFragments(op.Extra); extra.Get(bulk) != nil {
@@ -153,9 +157,9 @@ func detachOperation(op *operations.Operation, oldModel *model.Registry) (change
 	return blankOperation(op, oldModel) || changed
 }
 
-// endRequests fails the operations that have not ended, and drops the firmware job. The
-// definitions of the old tenant say which secrets they have. Their end is logged for leaving, the
-// device at the tenant that waits for it.
+// endRequests fails the unfinished operations and drops the firmware job. oldModel, the old tenant's object
+// definitions, determines which values in the operations are secret. The failures are logged for leaving, which is the
+// device in the old tenant, because that tenant is waiting for the results.
 func (e *Endpoint) endRequests(now time.Time, oldModel *model.Registry, leaving *changelog.Subject, fx *Effects) {
 	update, aftermath := e.firmware().LeaveTenant(now, fx)
 	for _, op := range slices.Clone(e.queue) {
@@ -175,7 +179,7 @@ func (e *Endpoint) moveCredentials(now time.Time, from, to string, fx *Effects) 
 		return err
 	}
 	c.Tenant = to
-	if c.Mode != "" { // a handshake under way was judged by the CAs of the old tenant
+	if c.Mode != "" { // a handshake in progress was verified against the old tenant's CAs
 		c.Serial = nextSerial(now, c.Serial)
 		if c.Former != nil {
 			c.Former = &FormerCredentials{Identity: c.Former.Identity, Key: c.Former.Key, Serial: c.Serial}

@@ -146,7 +146,8 @@ func (e *Endpoint) acknowledge(d *Datagram, fx *Effects) {
 func (e *Endpoint) notified(now time.Time, i int, m *coap.Message, unprompted bool, fx *Effects) {
 	o := &e.reg().Observations[i]
 	from := originOf(o)
-	if from.unprompted = unprompted; !unprompted {
+	from.unprompted = unprompted
+	if !unprompted {
 		from.source = changelog.ObserveResponse
 	}
 	if e.storeNotification(now, o, m, from, fx) {

@@ -12,8 +12,8 @@ import (
 	"dormouse/codec/series"
 )
 
-// Some bounds refuse a value however often the device repeats it. The server then stores the
-// rest, acknowledges the message, and raises one of these alarms. A person clears it.
+// Some limits reject a value no matter how often the device repeats it. The server then stores the rest of the message,
+// acknowledges it, and raises one of these alarms. An operator must clear the alarm.
 const (
 	tooManyAlarms    = "dormouse_TooManyAlarms"
 	tooManyOfOneTime = "dormouse_TooManyOfOneTime"
@@ -21,15 +21,16 @@ const (
 	payloadLost      = "dormouse_PayloadLost"
 )
 
-// refusals counts the items of a message that a bound has refused.
+// refusals counts the items of a message that were rejected because of a limit.
 type refusals struct{ alarms, ofOneTime int }
 
-// count counts an error that tells of a bound, and returns any other.
+// count counts err and returns nil if err reports a limit. It returns any other error unchanged.
 func (r *refusals) count(err error) error {
 	switch {
 	case errors.Is(err, history.ErrAlarms):
 		r.alarms++
-	case errors.Is(err, history.ErrMany), errors.Is(err, history.ErrTime): // a mapping makes no time without a key
+	// ErrTime is not expected here, because a mapping never produces a time that cannot be stored.
+	case errors.Is(err, history.ErrMany), errors.Is(err, history.ErrTime):
 		r.ofOneTime++
 	default:
 		return err
@@ -45,22 +46,24 @@ func (e *Endpoint) reportRefusals(now time.Time, r refusals, fx *Effects) (err e
 	}
 	if r.ofOneTime > 0 && err == nil {
 		fx.AddNotice(ReportFailed, e.name(), history.ErrMany.Error())
-		err = e.raiseBoundAlarm(now, tooManyOfOneTime, r.ofOneTime, "Some measurements, events or alarms were not stored, "+
-			"because the device has reached the limit of 65536 with the same millisecond timestamp.", fx)
+		err = e.raiseBoundAlarm(now, tooManyOfOneTime, r.ofOneTime,
+			"Some measurements, events or alarms were not stored, "+
+				"because the device has reached the limit of 65536 with the same millisecond timestamp.", fx)
 	}
 	return err
 }
 
-// valueNotKept tells that the device has no room for the last value of a further resource.
+// valueNotKept adds a notice and raises an alarm because the device has no room for the last value of another resource.
 func (e *Endpoint) valueNotKept(now time.Time, p lwm2m.Path, fx *Effects) {
 	fx.AddNotice(ValuesFull, e.name(), p.String())
 	if e.shard.Env.level() >= format.Second {
-		fx.Fail(e.raiseBoundAlarm(now, tooManyValues, 1, "The last value of "+resourceName(e, p)+" was not stored, because the device has "+
-			"reached its limit of stored last values.", fx))
+		fx.Fail(e.raiseBoundAlarm(now, tooManyValues, 1,
+			"The last value of "+resourceName(e, p)+" was not stored, because the device has "+
+				"reached its limit of stored last values.", fx))
 	}
 }
 
-// raiseBoundAlarm raises an alarm about a bound, or adds count to it.
+// raiseBoundAlarm raises an alarm about a limit, or adds count to the alarm if it is already open.
 func (e *Endpoint) raiseBoundAlarm(now time.Time, kind string, count int, text string, fx *Effects) error {
 	r, err := e.recorder(fx)
 	if err != nil {
@@ -71,18 +74,20 @@ func (e *Endpoint) raiseBoundAlarm(now time.Time, kind string, count int, text s
 		Report:   series.Report{Type: kind, Text: text, Created: now, Updated: now},
 		Severity: series.Major, Status: series.Active, Count: uint64(count),
 	}
-	for at := now; ; at = at.Add(time.Millisecond) { // the millisecond of now may be the full one
+	for at := now; ; at = at.Add(time.Millisecond) { // the current millisecond may be the one that is full
 		if err := r.RaiseBeyondBound(at, a, &fx.Batch); !errors.Is(err, history.ErrMany) {
 			return err
 		}
 	}
 }
 
-// reportLostPayload tells of a notification in blocks whose rest was not to be had. The next value
-// of other resources makes up for that, but a packed payload has readings that no later one has.
+// reportLostPayload raises an alarm if the remaining blocks of a notification with a packed payload could not
+// be fetched. For other resources the next value makes up for the loss, but a packed payload contains readings
+// that no later payload repeats.
 func (e *Endpoint) reportLostPayload(now time.Time, paths []lwm2m.Path, fx *Effects) {
 	if i := slices.IndexFunc(paths, func(p lwm2m.Path) bool { return !p.IsRoot() && e.hasPayload(p) }); i >= 0 {
 		fx.Fail(e.raiseBoundAlarm(now, payloadLost, 1, "A payload of "+resourceName(e, paths[i])+
-			" was lost: the server acknowledged its first block, but the device did not deliver the remaining blocks.", fx))
+			" was lost: the server acknowledged its first block, "+
+			"but the device did not deliver the remaining blocks.", fx))
 	}
 }

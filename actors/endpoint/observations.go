@@ -50,7 +50,7 @@ func (h observeHost) Learned() (*autoobserve.History, *renewal.Defaults) {
 func (h observeHost) Suspended() bool                                { return h.e.Suspended() }
 func (h observeHost) SetTimer(now, at time.Time, fx *Effects)        { h.e.armFor(now, at, fx) }
 func (h observeHost) Retry(now time.Time)                            { h.e.knock(now) }
-func (h observeHost) RetryPause(silence time.Duration) time.Duration { return knockPause(silence) }
+func (h observeHost) RetryPause(silence time.Duration) time.Duration { return retryPauseAfter(silence) }
 
 func (h observeHost) Reach(now time.Time) observework.Reach {
 	c, settings := &h.e.carrier().at, h.e.shard.Env.Settings()
@@ -122,7 +122,7 @@ func (h observeHost) ValueRefused(paths []lwm2m.Path, code coap.Code, fx *Effect
 }
 
 func (h observeHost) DropBlocks(i int) { h.e.rests().drop(i) }
-func (h observeHost) Removed(i int)    { h.e.rests().moveUp(i) }
+func (h observeHost) Removed(i int)    { h.e.rests().shiftIndexes(i) }
 
 // observeRequest is the endpoint's task for observeHost.Send.
 type observeRequest struct {

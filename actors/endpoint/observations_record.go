@@ -45,7 +45,7 @@ func configuredPeriods(configuration *Provision) observework.Periods {
 	return observework.Periods{Min: configuration.Device.MinPeriod, Max: configuration.Device.MaxPeriod}
 }
 
-// AutoObserved says how a marked resource is observed, or why it is not.
+// AutoObserved describes how a resource that is marked for automatic observation is observed, or why it is not.
 type AutoObserved = autoobserve.Status
 
 // AutoObserved explains each resource of the device that the protocols mark with autoObserve. configuration is what an
@@ -59,8 +59,8 @@ func (r *Registration) ExplainMarked(marked []protocol.Marked, configuration *Pr
 	return r.observeRecord().Explain(marked, configuredPeriods(configuration))
 }
 
-// ExplainCurrent is ExplainMarked, but a resource is not called observed if its observation is quiet.
-// quiet is the result of QuietObservations.
+// ExplainCurrent is like ExplainMarked, but does not report a resource as observed if the device may have lost the
+// observation. quiet is the result of QuietObservations.
 func (r *Registration) ExplainCurrent(marked []protocol.Marked, configuration *Provision, quiet []bool) []AutoObserved {
 	all := r.ExplainMarked(marked, configuration)
 	if r.Registered {
@@ -69,7 +69,8 @@ func (r *Registration) ExplainCurrent(marked []protocol.Marked, configuration *P
 	return all
 }
 
-// LacksPlanned reports whether the plan for the marked resources has an observation that is neither made nor pending.
+// LacksPlanned reports whether the plan for the marked resources contains an observation that is
+// neither established nor pending.
 func (r *Registration) LacksPlanned(marked []protocol.Marked) bool {
 	return r.observeRecord().LacksPlanned(marked)
 }
@@ -81,16 +82,16 @@ func (r *Registration) QuietObservations(c *Contact, now time.Time, listens bool
 	return r.observeRecord().Quiet(c.Marks, now, c.LastContact, listens)
 }
 
-// DoubtObservations makes the observations of a contact record from a backup quiet, so that they are renewed
-// when the device is next heard. It needs format level 5.
+// DoubtObservations marks the observations in a contact record from a backup as possibly lost, so that they are renewed
+// after the device's next message. It requires format level 5.
 func (c *Contact) DoubtObservations(now time.Time) {
 	if c.Registered {
 		observework.DoubtMarks(now, c.Marks)
 	}
 }
 
-// MissesNotifications reports whether the device is heard, but has not sent a notification that its pmax
-// demands, or has not confirmed a renewal. It knows that from format level 5 on.
+// MissesNotifications reports whether the device sends messages, but has not sent a notification that its pmax
+// requires, or has not confirmed a renewal. This information is available from format level 5 on.
 func (c *Contact) MissesNotifications() bool {
 	isFailing := func(m observe.Mark) bool { return m.Renewal.IsFailing(c.LastContact) }
 	return c.Registered && !c.Suspended && slices.ContainsFunc(c.Marks, isFailing)
@@ -99,8 +100,9 @@ func (c *Contact) MissesNotifications() bool {
 // longestWakeUp is how long after a DTLS handshake the messages of a queue-mode device count as the same wake-up.
 const longestWakeUp = 2 * time.Minute
 
-// AwaitsRenewal reports whether the device may have lost an observation at a DTLS handshake, and a pause delays the
-// renewal although the device has been heard since without a further handshake. It knows that from format level 5 on.
+// AwaitsRenewal reports whether the device may have lost an observation at a DTLS handshake, and a pause delays
+// the renewal although the device has since sent messages without another handshake. This information is
+// available from format level 5 on.
 func (c *Contact) AwaitsRenewal() bool {
 	var wakeUp time.Duration
 	if c.Queue {

@@ -12,25 +12,25 @@ import (
 	"dormouse/internal/domain/changelog"
 )
 
-// origin says how the values of a message came. The zero origin is a Send.
+// origin describes how the values of a message reached the server. The zero origin is a Send.
 type origin struct {
 	source changelog.Source
 	cause  mapping.Cause
-	paths  []lwm2m.Path // that were read or observed
-	// current: the device has the values now, however slow its clock is.
+	paths  []lwm2m.Path // the paths that were read or observed
+	// current means that these are the device's present values, even if a slow clock makes them look old.
 	current bool
-	// unprompted: the device chose when to notify, so it may have stored the values before.
+	// unprompted means that the device chose when to notify, so it may have buffered the values.
 	unprompted bool
-	// overtaken: a later notification of the same observation has come first.
+	// overtaken means that a later notification of the same observation arrived first.
 	overtaken bool
-	// unreadable are the paths of the values that are left out.
+	// unreadable lists the paths of the values that were dropped because they could not be decoded.
 	unreadable []lwm2m.Path
 
-	lists    *lists   // set by store; nil: no instance ends
-	readings readings // likewise
+	lists    *lists   // set by store; nil if the message cannot remove an instance
+	readings readings // set by store
 }
 
-// readOf is the origin of the answer to a Read.
+// readOf returns the origin of the response to a Read.
 func readOf(paths ...lwm2m.Path) origin {
 	from := origin{source: changelog.ReadResponse, cause: mapping.Surveyed, paths: paths, current: true}
 	if len(paths) > 0 && !slices.ContainsFunc(paths, func(p lwm2m.Path) bool { return p.Len() < 3 }) {
@@ -50,8 +50,8 @@ func originOf(o *observe.Observation) origin {
 	return from
 }
 
-// askedByServer keeps what the server needs for an update of software from raising the alarm that no
-// device type defines it.
+// askedByServer adjusts the origin of values that the server requested itself. Resources that it needs for a software
+// update must not raise the alarm about resources that no device type defines.
 func (from origin) askedByServer() origin {
 	if firmware.FollowsSoftware(from.paths[0]) {
 		from.cause = mapping.Surveyed
@@ -59,9 +59,9 @@ func (from origin) askedByServer() origin {
 	return from
 }
 
-// applyTimes gives the values of a message the times at which they count. With the setting, the
-// device's clock is trusted: its notifications are as old as they say. Below format level 4, an
-// overtaken one may be a repeat, and only its values with a time have a place in the history.
+// applyTimes assigns the effective timestamps to the values of a message. If deviceTimeSetting is on, the device's
+// clock is trusted, so its notifications are as old as their timestamps say. Below format level 4, an overtaken
+// notification may be a duplicate, so only its values with a timestamp are kept for the history.
 func (e *Endpoint) applyTimes(now time.Time, nodes []lwm2m.Node, from *origin) []lwm2m.Node {
 	if e.shard.Env.level() >= format.Second && slices.ContainsFunc(nodes, isTimed) {
 		e.shard.handling.timed = true

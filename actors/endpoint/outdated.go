@@ -9,9 +9,9 @@ import (
 	"dormouse/codec/wire"
 )
 
-// markOutdated marks the last values that a successful line may have changed on the device. The next
-// value of a resource replaces the mark. Reading the values back would keep the device awake, and
-// would send requests that nobody asked for.
+// markOutdated marks the last values that a successful command line may have changed on the device. The next value of a
+// resource removes the mark. The server does not read the values back, because that would keep the device awake and
+// send requests that nobody asked for.
 func (e *Endpoint) markOutdated(t *lineTask, change command.InstanceChange, fx *Effects) {
 	changed := changedPaths(&t.line, change)
 	if len(changed) == 0 || e.at.Values == 0 || e.shard.Env.FormatLevel() < format.Third || !e.readValues() {
@@ -23,7 +23,7 @@ func (e *Endpoint) markOutdated(t *lineTask, change command.InstanceChange, fx *
 			list = append(list, p)
 		}
 	}
-	slices.SortFunc(list, lwm2m.Path.Compare) // effects have an order
+	slices.SortFunc(list, lwm2m.Path.Compare) // keep the order of the effects deterministic
 	for _, p := range list {
 		key := wire.ValueKey(e.id, p)
 		raw, _, err := e.shard.state().Get(e.shard.ID, wire.ClassValue, key, nil)
@@ -52,7 +52,7 @@ func changedPaths(line *command.Line, change command.InstanceChange) []lwm2m.Pat
 			paths = append(paths, v.Path)
 		}
 		for _, p := range line.Paths {
-			if p.IsResource() { // some clients replace all its instances, although they should merge
+			if p.IsResource() { // some clients replace all instances of the resource, although they should merge
 				paths = append(paths, p)
 			}
 		}
@@ -67,8 +67,8 @@ func changedPaths(line *command.Line, change command.InstanceChange) []lwm2m.Pat
 	return nil
 }
 
-// changedByExecute knows what the resources of the objects Server and Device do. Any other may change
-// its whole instance.
+// changedByExecute returns the paths whose values an Execute of p may change. The effects are known for the Server and
+// Device objects. An Execute in any other object may change its whole object instance.
 func changedByExecute(p lwm2m.Path) []lwm2m.Path {
 	const server, device, factoryReset, errorCode, resetErrorCode = 1, 3, 5, 11, 12
 	switch {

@@ -8,13 +8,13 @@ import (
 	"dormouse/codec/lwm2m"
 )
 
-// behind reports that the node's backlog has reached a step of package overload.
+// behind reports whether the node's backlog has reached the given step, as defined in package overload.
 func (e *Env) behind(step int) bool { return e.Backlog != nil && e.Backlog() >= step }
 
-// returnGap is the time between two devices of a shard that were told to come again.
+// returnGap is the interval between the retry times that a shard assigns to the devices that it turns away.
 const returnGap = 5 * time.Millisecond
 
-// unavailable is a 5.03 that says when to try again.
+// unavailable returns a 5.03 response whose Max-Age option tells the device when to retry.
 func (e *Endpoint) unavailable(now time.Time) exchange.Answer {
 	maxAge := e.shard.spread.MaxAge(now, returnGap, e.shard.Env.Random())
 	return exchange.Answer{Code: coap.ServiceUnavailable, Format: lwm2m.FormatNone, Options: []coap.Option{maxAge}}

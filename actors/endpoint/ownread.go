@@ -12,20 +12,20 @@ import (
 	"dormouse/codec/nodes"
 )
 
-// ownRead is the part of a task that reads for the server itself.
+// ownRead is embedded in tasks that send a Read on the server's own initiative, rather than for a user.
 type ownRead struct {
 	outgoing
 	agenda.Read
 	split *splitRead // nil unless the response was too large for the device
 }
 
-// readRequest chooses the format as for a user's Read.
+// readRequest builds a Read of p. It chooses the content format in the same way as for a user's Read.
 func (e *Endpoint) readRequest(now time.Time, p lwm2m.Path) (exchange.Request, error) {
 	line := command.Line{Verb: command.Read, Paths: []lwm2m.Path{p}, Format: lwm2m.FormatNone, Depth: -1}
 	return line.Request(e.device(now))
 }
 
-// prepare makes the request, and reports that a format is left to ask in.
+// prepare builds the request. It reports whether a content format remains in which the values can be requested.
 func (t *ownRead) prepare(e *Endpoint, now time.Time, r agenda.Read) bool {
 	*t = ownRead{outgoing: outgoing{idle: r.Idle}, Read: r}
 	return t.prepareRequest(e, now, r.Path)
@@ -42,9 +42,11 @@ func (t *ownRead) prepareRequest(e *Endpoint, now time.Time, p lwm2m.Path) bool 
 	return true
 }
 
-// take returns the values of the answer, without those that are not of their type. With otherFormat,
-// the device has refused the format, and the Read is worth another try.
-func (t *ownRead) take(e *Endpoint, now time.Time, end agenda.End, fx *Effects) (values []lwm2m.Node, otherFormat bool) {
+// take returns the values of the response, except for those that do not match their resource's type. otherFormat is
+// true if the device has rejected the content format, so that the Read should be retried in another one.
+func (t *ownRead) take(
+	e *Endpoint, now time.Time, end agenda.End, fx *Effects,
+) (values []lwm2m.Node, otherFormat bool) {
 	if !end.Succeeded() {
 		return nil, t.Stores && end.Answered() && e.refusedFormat(t.request.Accept, end.Response.Code)
 	}
@@ -60,7 +62,7 @@ func (t *ownRead) take(e *Endpoint, now time.Time, end agenda.End, fx *Effects) 
 	return values, false
 }
 
-// decode returns the values of a Read that has succeeded. With a fault, some or all of them are missing.
+// decode returns the values of a successful Read. If fault is not nil, some or all values are missing.
 func (t *ownRead) decode(e *Endpoint, end agenda.End) (values []lwm2m.Node, fault error) {
 	if t.split != nil {
 		lwm2m.SortNodes(t.split.Values)
@@ -69,7 +71,7 @@ func (t *ownRead) decode(e *Endpoint, end agenda.End) (values []lwm2m.Node, faul
 	return t.decodeLeniently(e, t.Path, &end.Response)
 }
 
-// covered returns the paths of which a Read that has succeeded has brought all values.
+// covered returns the paths for which a successful Read has returned all values.
 func (t *ownRead) covered() []lwm2m.Path {
 	if t.split != nil {
 		return t.split.Covered
@@ -77,24 +79,26 @@ func (t *ownRead) covered() []lwm2m.Path {
 	return []lwm2m.Path{t.Path}
 }
 
-// decodeLeniently decodes the response to a Read. It leaves out the values that are not of their type,
-// and returns the error that they cause.
+// decodeLeniently decodes the response to a Read. It omits the values that do not match their resource's type, and
+// returns the error that they cause.
 func (t *ownRead) decodeLeniently(e *Endpoint, p lwm2m.Path, m *coap.Message) (values []lwm2m.Node, fault error) {
 	reader, paths := e.reader(t.request.Accept), []lwm2m.Path{p}
-	if values, _, fault = reader.Decode(paths, m); fault != nil {
+	values, _, fault = reader.Decode(paths, m)
+	if fault != nil {
 		reader.Types = nodes.Lenient{Types: reader.Types}
 		values, _, _ = reader.Decode(paths, m) // an error gives no values
 	}
 	return slices.DeleteFunc(values, isUnreadable), fault
 }
 
-// giveWayAfter is how long an operation waits for the answer to an idle Read: devices answer within it, as a rule.
+// giveWayAfter is how long an operation waits for the response to an idle (low-priority) Read. Devices usually
+// respond within this time.
 const giveWayAfter = exchange.DefaultAckTimeout
 
-// idlePatience is how long the answer to an idle Read may take that was acknowledged.
+// idlePatience is how long the server waits for the response to an idle Read that the device has acknowledged.
 const idlePatience = 10 * time.Second
 
-// giveWay stops an idle Read for an operation, or for the rest of a notification.
+// giveWay cancels an idle Read in favor of an operation, or of fetching the remaining blocks of a notification.
 func (e *Endpoint) giveWay(now time.Time) {
 	switch at := e.givesWay(); {
 	case at.IsZero() || now.Before(at):
@@ -105,9 +109,10 @@ func (e *Endpoint) giveWay(now time.Time) {
 	}
 }
 
-// givesWay is when giveWay is due, zero for never.
+// givesWay returns the time at which giveWay is due, or the zero time for never.
 func (e *Endpoint) givesWay() (at time.Time) {
-	if e.task != nil && e.task.out().idle && !e.task.out().stays && (e.at.Active > 0 || e.rests().any() || e.gateway().Urgency() == agenda.Awaited) {
+	if e.task != nil && e.task.out().idle && !e.task.out().stays &&
+		(e.at.Active > 0 || e.rests().any() || e.gateway().Urgency() == agenda.Awaited) {
 		at = e.task.out().since.Add(giveWayAfter)
 	}
 	return at

@@ -22,12 +22,12 @@ func (t *ownRead) reading() *ownRead { return t }
 // splitRead is an ownRead that is carried out in parts.
 type splitRead struct {
 	*agenda.Split
-	began time.Time // when the whole was requested
+	began time.Time // when the original Read was sent
 	fault error     // the first error in decoding a part
 }
 
-// continueRead takes the end of a task's request. If the task is a Read that needs a further part,
-// continueRead sends that request and returns true. Otherwise it returns the end that the task is to get.
+// continueRead handles the outcome of a task's request. If the task is a Read that needs another part, continueRead
+// sends that request and returns true. Otherwise it returns the outcome to pass to the task.
 func continueRead(e *Endpoint, now time.Time, of task, end agenda.End, fx *Effects) (whole agenda.End, continues bool) {
 	reader, reads := of.(readingTask)
 	if !reads {
@@ -43,14 +43,16 @@ func continueRead(e *Endpoint, now time.Time, of task, end agenda.End, fx *Effec
 			return end, false
 		}
 		t.split = &splitRead{Split: parts, began: t.since}
-	case end.Answered() && e.refusedFormat(t.request.Accept, end.Response.Code): // the part is read again, in the next format
+	case end.Answered() && e.refusedFormat(t.request.Accept, end.Response.Code):
+	// The part is read again in the next content format.
 	default:
 		t.addPart(e, end)
 	}
 	for part, found := t.split.Next(); found; part, found = t.split.Next() {
 		if t.prepareRequest(e, now, part) {
-			if e.ask(now, reader, fx); t.idle {
-				t.since = t.split.began // an operation waits no longer for the parts than for the whole
+			e.ask(now, reader, fx)
+			if t.idle {
+				t.since = t.split.began // splitting a Read must not make an operation wait longer
 			}
 			return end, true
 		}
@@ -65,7 +67,8 @@ func (t *ownRead) addPart(e *Endpoint, end agenda.End) {
 	var values []lwm2m.Node
 	if part, _ := t.split.Next(); end.Succeeded() {
 		var fault error
-		if values, fault = t.decodeLeniently(e, part, &end.Response); t.split.fault == nil {
+		values, fault = t.decodeLeniently(e, part, &end.Response)
+		if t.split.fault == nil {
 			t.split.fault = fault
 		}
 	}

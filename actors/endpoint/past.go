@@ -11,15 +11,15 @@ import (
 	"dormouse/internal/reading"
 )
 
-// mappedDevice is the endpoint as codec/mapping sees it during one event. A shard has one, so that
-// no message has to make its functions.
+// mappedDevice presents the endpoint to codec/mapping during one event. Each shard reuses a single mappedDevice, so
+// that its closures are not allocated for every message.
 type mappedDevice struct {
 	mapping.Device
 	e  *Endpoint
 	fx *Effects
 
-	now   time.Time // of the values that are reported
-	from  origin    // likewise
+	now   time.Time // when the values being mapped arrived
+	from  origin    // how they arrived
 	judge func(lwm2m.Path, lwm2m.Stamp) reading.Verdict
 }
 
@@ -33,7 +33,7 @@ func newMappedDevice() *mappedDevice {
 	return d
 }
 
-// currentOwners returns the device's owners for a change.
+// currentOwners returns, for modification, the record of which object instances own the plain series names.
 func (e *Endpoint) currentOwners() *mapping.Owners {
 	r := e.common()
 	if e.whole != nil {
@@ -50,7 +50,7 @@ func (e *Endpoint) currentOwners() *mapping.Owners {
 
 func (e *Endpoint) endpointName() string { return e.reg().Name }
 
-// mappedDevice describes the device to codec/mapping, until the next call in the shard.
+// mappedDevice describes the device to codec/mapping. The result is valid until the next call in the same shard.
 func (e *Endpoint) mappedDevice(fx *Effects) *mapping.Device {
 	if e.shard.device == nil {
 		e.shard.device = newMappedDevice()
@@ -103,7 +103,8 @@ func (d *mappedDevice) Compare(p lwm2m.Path, v lwm2m.Value) (known, same bool) {
 // Shapes implements mapping.Past.
 func (d *mappedDevice) Shapes() []series.Shape {
 	r, err := d.e.recorder(d.fx)
-	if d.fx.Fail(err); err != nil {
+	d.fx.Fail(err)
+	if err != nil {
 		return nil
 	}
 	shapes, err := r.Shapes()
@@ -111,14 +112,14 @@ func (d *mappedDevice) Shapes() []series.Shape {
 	return shapes
 }
 
-// saveOwners has the registration written after its Owners have changed. Below the third
-// format level they stay in memory.
+// saveOwners schedules a write of the registration record after its Owners have changed. Below format level 3 the
+// owners are only kept in memory.
 func (e *Endpoint) saveOwners() {
-	e.reg() // takes them over
+	e.reg() // loading the registration moves e.owners into it
 	e.saveRegistration = e.saveRegistration || e.shard.Env.level() >= format.Third
 }
 
-// keepOwners stores which instances own the series of last values that are about to go.
+// keepOwners records which instances own the series of last values that are about to be removed.
 func (e *Endpoint) keepOwners(removed []lwm2m.Path, fx *Effects) {
 	if len(removed) > 0 && e.shard.Env.level() >= format.Third && mapping.KeepOwners(e.mappedDevice(fx), removed) {
 		e.saveOwners()

@@ -11,16 +11,18 @@ import (
 	"dormouse/internal/reading"
 )
 
-// readings is what a message with times has of each resource, beside the last values from before it.
-// It gathers the facts for reading.Judge. For a message without times it is nil.
+// readings holds, for each resource in a message with timestamps, a summary of its readings and the last value from
+// before the message. It is the input for reading.Judge, and is nil for a message without timestamps.
 type readings map[lwm2m.Path]*resourceReadings
 
 type resourceReadings struct {
 	reading.Resource
-	instanceStamp int64 // of its value without a time, where the time of its instance does not count for the order
+	// instanceStamp is the time that a value without its own timestamp takes from its object instance. That time is not
+	// used to order the readings.
+	instanceStamp int64
 }
 
-// gatherReadings must come before the message changes a last value. These must be read.
+// gatherReadings must be called after the last values have been loaded, and before the message changes any of them.
 func (e *Endpoint) gatherReadings(now time.Time, nodes []lwm2m.Node) readings {
 	if !slices.ContainsFunc(nodes, isTimed) {
 		return nil
@@ -50,7 +52,7 @@ func (e *Endpoint) gatherReadings(now time.Time, nodes []lwm2m.Node) readings {
 	return all
 }
 
-// absoluteStamp is 0 for a stamp that is not trusted, or that counts from the arrival.
+// absoluteStamp returns the time of s, or 0 if the timestamp is not trusted or is relative to the arrival.
 func absoluteStamp(now time.Time, s lwm2m.Stamp) int64 {
 	if s < lwm2m.RelativeBelow {
 		return 0
@@ -65,7 +67,7 @@ func timeOf(now time.Time, s lwm2m.Stamp) reading.Time {
 	return reading.Time{Arrival: now.UnixNano()}
 }
 
-// timeOfReading is timeOf, but takes an uptime for no time: that begins anew with each start.
+// timeOfReading is like timeOf, but treats an uptime as no timestamp, because an uptime restarts at every boot.
 func timeOfReading(now time.Time, s lwm2m.Stamp) reading.Time {
 	if s > 0 && s < lwm2m.RelativeBelow {
 		s = 0
@@ -73,7 +75,8 @@ func timeOfReading(now time.Time, s lwm2m.Stamp) reading.Time {
 	return timeOf(now, s)
 }
 
-// lastInstanceStamp is the time of its instance that came with the last value of p, 0 for none.
+// lastInstanceStamp returns the timestamp of p's object instance that arrived together with the last value of
+// p, or 0 if there was none.
 func (e *Endpoint) lastInstanceStamp(p lwm2m.Path, arrival int64) int64 {
 	at := mapping.InstanceTime(p, func(p lwm2m.Path) (lwm2m.Value, bool) {
 		last, known := e.values[p]
@@ -82,28 +85,34 @@ func (e *Endpoint) lastInstanceStamp(p lwm2m.Path, arrival int64) int64 {
 	return reading.TimeOf(at, time.Unix(0, arrival)).Stamp
 }
 
-// delivery describes the way in which values have come at now.
+// delivery describes to package reading how the values that arrived at now were delivered.
 func (e *Endpoint) delivery(now time.Time, from *origin) reading.Message {
 	if e.shard.handling.late() {
-		now = e.shard.handling.now // what has come since its arrival is newer
+		now = e.shard.handling.now // values that have arrived since this message are newer
 	}
-	return reading.Message{Now: now.UnixNano(), Current: from.current, Sent: from.source == changelog.Send, Overtaken: from.overtaken}
+	return reading.Message{
+		Now: now.UnixNano(), Current: from.current, Sent: from.source == changelog.Send,
+		Overtaken: from.overtaken,
+	}
 }
 
-// judge says what the reading of p with a stamp is, which came at now. The message need not have it.
+// judge classifies a reading of p that has the timestamp s and arrived at now, for example as new or old. The message
+// does not have to contain that reading.
 func (e *Endpoint) judge(now time.Time, p lwm2m.Path, s lwm2m.Stamp, from *origin) reading.Verdict {
 	last, known := e.values[p]
 	r, stamp := reading.Resource{}, absoluteStamp(now, s)
 	if gathered := from.readings[p]; gathered != nil {
-		if r = gathered.Resource; s == 0 {
+		r = gathered.Resource
+		if s == 0 {
 			stamp = gathered.instanceStamp
 		}
 	}
-	if !known && p.Len() == 4 { // the resource may have been empty since
+	if !known && p.Len() == 4 { // the resource may have been reported as empty since
 		last, known = e.values[p.Parent()]
 	}
-	r.Last.Time, r.Last.Distrusted, r.Known = last.Time, last.Distrusted, known // they may be of an earlier part of a backlog
+	// The last value may come from an earlier part of the same backlog.
+	r.Last.Time, r.Last.Distrusted, r.Known = last.Time, last.Distrusted, known
 	m := e.delivery(now, from)
-	m.Overtaken = m.Overtaken || from.lists.bringsBack(p)
+	m.Overtaken = m.Overtaken || from.lists.restoresRemoved(p)
 	return reading.Judge(timeOfReading(now, s), stamp, &r, m)
 }

@@ -5,9 +5,9 @@ import (
 	"dormouse/codec/wire"
 )
 
-// An event that cannot read a record must not act on what it has read so far. All reads of an event
-// therefore go through Shard.state, which fails the event by itself. The code that gets the error only
-// has to return: Endpoint.Transact discards whatever it has done.
+// An event that cannot read a record must not act on what it has read so far. All reads of an event therefore go
+// through Shard.state, which fails the event automatically. The code that gets the error only has to return, because
+// Endpoint.Transact discards whatever the event has done.
 
 // state returns the store as events read it.
 func (s *Shard) state() State { return eventState{s} }
@@ -21,7 +21,9 @@ func (s eventState) Get(shard ids.Shard, class wire.Class, key, dst []byte) ([]b
 	return value, found, err
 }
 
-func (s eventState) Scan(shard ids.Shard, class wire.Class, from, to []byte, reverse bool, f func(key, value []byte) bool) error {
+func (s eventState) Scan(
+	shard ids.Shard, class wire.Class, from, to []byte, reverse bool, f func(key, value []byte) bool,
+) error {
 	err := s.shard.Env.State.Scan(shard, class, from, to, reverse, f)
 	s.shard.NoteReadError(err)
 	return err

@@ -13,7 +13,8 @@ import (
 	"dormouse/codec/wire"
 )
 
-// recorder writes what the device reports, and logs it as changes of the event under way.
+// recorder returns the recorder that stores the device's measurements, events and alarms. It logs them as changes
+// made by the current event.
 func (e *Endpoint) recorder(fx *Effects) (*history.Recorder, error) {
 	r, err := e.openRecorder(fx)
 	if err == nil {
@@ -29,7 +30,8 @@ func (e *Endpoint) openRecorder(fx *Effects) (*history.Recorder, error) {
 	mark := history.Mark{}
 	if len(e.at.Data) > 0 {
 		var err error
-		if mark, err = history.ParseMark(e.at.Data); err != nil {
+		mark, err = history.ParseMark(e.at.Data)
+		if err != nil {
 			return nil, err
 		}
 	}
@@ -45,15 +47,15 @@ func (e *Endpoint) openRecorder(fx *Effects) (*history.Recorder, error) {
 	return r, nil
 }
 
-// recorded keeps what the recorder must know when the device was asleep.
+// recorded saves the recorder's state in the contact record, so that it is available after the device has slept.
 func (e *Endpoint) recorded() {
 	mark := e.recording.Mark()
 	e.at.Data = mark.Append(e.dataBuffer[:0])
 	e.saveContact = true
 }
 
-// record stores a Result. What a bound refuses is left out, and an alarm says so. After an
-// error the batch must not be committed if the Result has more than one item.
+// record stores a mapping result. Items that exceed a limit are dropped, and an alarm reports that. After an error, the
+// batch must not be committed if the result has more than one item.
 func (e *Endpoint) record(now time.Time, out *mapping.Result, fx *Effects) error {
 	if len(out.Measurements)+len(out.Events)+len(out.Alarms) == 0 {
 		return nil
@@ -86,8 +88,11 @@ func (e *Endpoint) record(now time.Time, out *mapping.Result, fx *Effects) error
 	for i := range out.Events {
 		x := &out.Events[i]
 		event := history.Event{
-			Event: series.Event{Report: series.Report{Type: x.Type, Text: x.Text, Created: now, Updated: now, Other: e.others(x.Time, x.Path, x.Position, x.Members...)}},
-			Time:  x.At, Stamped: x.Stamped, Device: x.Device, Unproven: x.Unproven, Fresh: x.Fresh,
+			Event: series.Event{Report: series.Report{
+				Type: x.Type, Text: x.Text, Created: now, Updated: now,
+				Other: e.others(x.Time, x.Path, x.Position, x.Members...),
+			}},
+			Time: x.At, Stamped: x.Stamped, Device: x.Device, Unproven: x.Unproven, Fresh: x.Fresh,
 		}
 		if e.shard.Env.level() >= format.Third {
 			event.Cause = eventCause(x)
@@ -109,7 +114,7 @@ func (e *Endpoint) record(now time.Time, out *mapping.Result, fx *Effects) error
 	return e.reportRefusals(now, refused, fx)
 }
 
-// recordAlarm raises or clears an alarm of the server's own. An error does not fail the event.
+// recordAlarm raises or clears an alarm that the server itself generates. An error does not fail the event.
 func (e *Endpoint) recordAlarm(now time.Time, kind string, a mapping.Alarm, fx *Effects) {
 	a.Type, a.At, a.Count = kind, now, 1
 	if err := e.record(now, &mapping.Result{Alarms: []mapping.Alarm{a}}, fx); err != nil {
@@ -137,14 +142,16 @@ func openAlarms(e *Endpoint, fx *Effects) []*series.Alarm {
 	return alarms
 }
 
-// appendMeasurements appends the measurements of a Result as the recorder takes them.
+// appendMeasurements converts mapped measurements to the form that the recorder takes, and appends them to all.
 func (e *Endpoint) appendMeasurements(all []history.Measurement, mapped []mapping.Measurement) []history.Measurement {
 	all = slices.Grow(all, len(mapped))
-	var signal *mapping.Measurement // the last one with further members, which depend on the path alone
+	var signal *mapping.Measurement // the latest one with additional fields, which depend only on the path
 	var other string
 	for i := range mapped {
 		x := &mapped[i]
-		m := history.Measurement{Shape: x.Shape, Time: x.At, Stamped: x.Stamped, Device: x.Device, Unproven: x.Unproven, Values: x.Values}
+		m := history.Measurement{
+			Shape: x.Shape, Time: x.At, Stamped: x.Stamped, Device: x.Device, Unproven: x.Unproven, Values: x.Values,
+		}
 		if x.Signal {
 			if signal == nil || signal.Path != x.Path {
 				signal, other = x, e.signalMembers(x)
@@ -156,8 +163,8 @@ func (e *Endpoint) appendMeasurements(all []history.Measurement, mapped []mappin
 	return all
 }
 
-// Record changes what the device has reported, on somebody's word: Do writes into the batch.
-// Where it fails nothing is written.
+// Record is the event by which a caller changes the device's measurements, events or alarms. Do writes the changes to
+// the batch. If Do fails, nothing is written.
 type Record struct {
 	Do    func(now time.Time, r *history.Recorder, b *wire.Batch) error
 	Reply func(error)
@@ -174,17 +181,18 @@ func (ev *Record) handle(e *Endpoint, now time.Time, fx *Effects) {
 	}
 	r, err := e.recorder(fx)
 	if err == nil {
-		if err = r.Atomically(&fx.Batch, func(b *wire.Batch) error { return ev.Do(now, r, b) }); err == nil {
+		err = r.Atomically(&fx.Batch, func(b *wire.Batch) error { return ev.Do(now, r, b) })
+		if err == nil {
 			e.recorded()
 		}
 		if ev.Exclusive {
-			e.recording = nil // it remembers records that are rewritten
+			e.recording = nil // the recorder caches records that are being rewritten
 		}
 	}
 	replyError(ev.Reply, err, fx)
 }
 
-// eventCause is series.Event.Cause (docs/formats/series.md), or 0 without a time of the device.
+// eventCause computes series.Event.Cause (docs/formats/series.md). It returns 0 if the device gave no timestamp.
 func eventCause(x *mapping.Event) uint64 {
 	at := x.Device
 	if x.Stamped {
@@ -195,7 +203,8 @@ func eventCause(x *mapping.Event) uint64 {
 	}
 	var buffer [64]byte
 	hash := fnv.New64a()
-	_, _ = hash.Write(lwm2m.AppendValue(lwm2m.AppendPath(wire.AppendTime(buffer[:0], at), x.Path), x.Value)) // it never fails
+	// Writing to a hash never fails.
+	_, _ = hash.Write(lwm2m.AppendValue(lwm2m.AppendPath(wire.AppendTime(buffer[:0], at), x.Path), x.Value))
 	_, _ = hash.Write(x.Position)
 	for _, m := range x.Members {
 		_, _ = hash.Write(m.Raw)

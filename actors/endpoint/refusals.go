@@ -14,28 +14,28 @@ func (e *Endpoint) refusalsOf(now time.Time, request string) backoff.Count {
 	return e.reg().learned.refusals.Of(now, request)
 }
 
-// paused reports whether the device has refused a request too often.
+// paused reports whether the device has rejected a request so often that the server has stopped sending it for now.
 func (e *Endpoint) paused(now time.Time, request string) bool {
 	return e.refusalsOf(now, request).N >= backoff.MaxRefusals
 }
 
-// countRefusals adds n refusals of a request.
+// countRefusals adds n to the number of times that the device has rejected a request.
 func (e *Endpoint) countRefusals(now time.Time, request string, n uint8) {
 	e.reg().learn().refusals.Add(now, request, n)
 	e.saveRegistration = e.saveRegistration || e.shard.Env.level() >= format.Third
 }
 
-// formatRefusals stands for all requests that the device refuses for their format.
+// formatRefusals is the key under which all rejections of a content format are counted.
 const formatRefusals = "serialization"
 
-// retryFormats forgets the formats that a device has refused, because it registers and may have
-// other firmware. It keeps them if the device registers so often that it would refuse too many requests.
+// retryFormats forgets the content formats that a device has rejected, because the device is registering again and may
+// have new firmware. It keeps them if the device registers so often that retrying would cause too many rejections.
 func (e *Endpoint) retryFormats(now time.Time, relisted bool) {
 	r := e.reg()
 	if len(r.Refused) == 0 {
 		return
 	}
-	// The device has refused each format once more than is counted, and would do so again.
+	// The device has rejected each format once more than the counter shows, and a retry would repeat these rejections.
 	refused, counted := uint8(len(r.Refused)), e.refusalsOf(now, formatRefusals).N
 	if relisted || counted == 0 || counted+2*refused <= backoff.MaxRefusals {
 		e.countRefusals(now, formatRefusals, refused)

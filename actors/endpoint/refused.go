@@ -8,10 +8,10 @@ import (
 	"dormouse/codec/wire"
 )
 
-// Refused is a device that was not let in, for those who look after it.
+// Refused describes a device that the server has rejected, so that operators can investigate.
 type Refused = effects.Refused
 
-// Why a device is refused, in the words that it is answered.
+// These are the reasons for rejecting a device, worded as in the response that the device receives.
 const (
 	WhyUnknown       = "unknown endpoint"
 	WhyNoCredentials = "no credentials"
@@ -22,8 +22,8 @@ const (
 	WhyNoSpace       = "no space for a new registration"
 )
 
-// Turned describes who was refused with a message, for whoever does it in the endpoint's
-// name.
+// Turned describes the sender of a rejected message. It is exported for code that rejects messages
+// on the endpoint's behalf.
 func (e *Endpoint) Turned(path wire.ReturnPath, m *coap.Message, why string) *Refused {
 	r := &Refused{Path: path, Name: e.name(), Why: why, Asked: Named(m)}
 	if e.known && !e.reg().Released {
@@ -37,7 +37,7 @@ func (e *Endpoint) Turned(path wire.ReturnPath, m *coap.Message, why string) *Re
 	return r
 }
 
-// Named is the name that a request gives, "" for none.
+// Named returns the endpoint name in the ep parameter of a request, or "" if there is none.
 func Named(m *coap.Message) string {
 	for i := range m.Options {
 		if o := &m.Options[i]; o.ID == coap.OptUriQuery {
@@ -49,7 +49,7 @@ func Named(m *coap.Message) string {
 	return ""
 }
 
-// turned adds who was refused to the notice that was just made of it.
+// turned attaches a description of the rejected sender to the notice that was just added for the rejection.
 func (e *Endpoint) turned(d *Datagram, why string, fx *Effects) {
 	r := e.Turned(d.Path, &d.Message, why)
 	if d.received.Authenticated {

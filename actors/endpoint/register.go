@@ -37,7 +37,8 @@ func (e *Endpoint) register(now time.Time, d *Datagram, fx *Effects) {
 	}
 	if _, blocked := d.Message.Option(coap.OptBlock1); blocked { // its first block may say more than this one
 		name := q.Endpoint
-		if q, ok = e.query(now, d, RegisterRefused, lwm2m.Version{}, fx); !ok {
+		q, ok = e.query(now, d, RegisterRefused, lwm2m.Version{}, fx)
+		if !ok {
 			return
 		}
 		q.Endpoint = name

@@ -292,7 +292,8 @@ func (r *Registration) parseSection(tag byte, f *wire.Fields) {
 		observework.ParseManualAttributes(f, r.Attributes)
 	case tagMapped:
 		var err error
-		if r.Mapped, err = mapping.ParseState(f.Rest()); err != nil {
+		r.Mapped, err = mapping.ParseState(f.Rest())
+		if err != nil {
 			f.Fail()
 		}
 	default:

@@ -7,8 +7,8 @@ import (
 	"dormouse/codec/lwm2m"
 )
 
-// refusedFormat takes note of a format that the device answered with 4.06 or
-// 4.15, and reports whether there is another one to try.
+// refusedFormat records a content format that the device has rejected with 4.06 or 4.15. It reports whether the
+// rejection is new, so that the request can be retried in another format.
 func (e *Endpoint) refusedFormat(refused lwm2m.Format, code coap.Code) bool {
 	if code != coap.NotAcceptable && code != coap.UnsupportedContentFormat {
 		return false
@@ -20,7 +20,7 @@ func (e *Endpoint) refusedFormat(refused lwm2m.Format, code coap.Code) bool {
 	return true
 }
 
-// refuses remembers a format for this registration; FormatNone is none.
+// refuses remembers a rejected content format for the current registration. It ignores FormatNone.
 func (e *Endpoint) refuses(f lwm2m.Format) {
 	if f != lwm2m.FormatNone && !slices.Contains(e.reg().Refused, f) && len(e.reg().Refused) < maxRefused {
 		e.reg().Refused = append(e.reg().Refused, f)
@@ -28,5 +28,5 @@ func (e *Endpoint) refuses(f lwm2m.Format) {
 	}
 }
 
-// maxRefused is above the number of formats that there are.
+// maxRefused limits the list of rejected formats. It is larger than the number of formats that exist.
 const maxRefused = 16

@@ -49,14 +49,16 @@ func (e *Endpoint) remove(now time.Time, ev *Remove, fx *Effects) {
 	}
 	var also wire.Batch
 	if err == nil && ev.Also != nil {
-		if _, err = e.writeAlso(now, e.reg().Tenant, ev.Also, &also); err == nil {
+		_, err = e.writeAlso(now, e.reg().Tenant, ev.Also, &also)
+		if err == nil {
 			e.at.Missing, e.reg().Settings.Log = false, provision.LogNone // its end adds no alarm or event
 			e.at.Desired = min(e.at.Desired, desired.Drifted)
 		}
 	}
 	if err == nil {
 		name := e.reg().Name
-		if err = e.wipe(now, dropped.Deleted, &also, fx); err == nil {
+		err = e.wipe(now, dropped.Deleted, &also, fx)
+		if err == nil {
 			fx.AddNotice(Removed, name, "")
 		}
 	}

@@ -2,7 +2,7 @@ package endpoint
 
 import "time"
 
-// Replan has a device that listens follow its device types now, and not only at its next check-in.
+// Replan applies the current device types to a device at once if it is awake, instead of at its next check-in.
 type Replan struct{}
 
 func (Replan) handle(e *Endpoint, now time.Time, fx *Effects) {
@@ -16,8 +16,8 @@ func (Replan) refuse(error) {}
 // replan brings the observations, the attributes and the alarms about them up to date.
 func (e *Endpoint) replan(now time.Time, fx *Effects) { e.observer().Replan(now, fx) }
 
-// followProtocols applies the tenant's device types at the device's first check-in after they have changed. heard is the
-// time of the device's last message before the current event.
+// followProtocols applies the tenant's device types at the device's first check-in after they have changed. heard is
+// the time of the device's last message before the current event.
 func followProtocols(e *Endpoint, now, heard time.Time, fx *Effects) {
 	changed := e.shard.Env.ProtocolsChanged
 	if changed != nil && e.at.Registered && e.at.LastContact.After(heard) && heard.Before(changed(now)) {

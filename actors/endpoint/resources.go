@@ -9,10 +9,11 @@ import (
 	"dormouse/codec/protocol"
 )
 
-// resource is a path that has a last value. Most messages need to know no more of the past.
+// resource is a path that has a last value. To handle most messages, the server needs to know only
+// that such a value exists.
 type resource struct {
 	path  lwm2m.Path
-	given bool        // value is the last one: it is empty or a unit, and so the same on many devices
+	given bool        // value holds the last value, which is empty or a unit and thus the same on many devices
 	value lwm2m.Value // zero unless given
 }
 
@@ -25,16 +26,16 @@ func newResource(p lwm2m.Path, v knownValue) resource {
 
 func compareResource(r resource, p lwm2m.Path) int { return r.path.Compare(p) }
 
-// Bounds of a listing.
+// These constants limit the size of a listing.
 const (
 	maxListed = 512 // resources
 	maxRecent = 32  // values
 )
 
-// listing stands in for the last values of an endpoint until they are read.
+// listing substitutes for the last values of an endpoint until they have been loaded from the store.
 type listing struct {
-	resources []resource    // ascending; nil: not known. They are the template's until one changes
-	recent    []recentValue // written since the endpoint is in memory, perhaps not committed
+	resources []resource    // sorted by path, or nil if unknown; shared with the template until one changes
+	recent    []recentValue // written since the endpoint was loaded, and possibly not committed yet
 }
 
 type recentValue struct {
@@ -80,8 +81,8 @@ func (l *listing) lastValue(p lwm2m.Path) (v lwm2m.Value, found, certain bool) {
 	return v, false, l.resources != nil
 }
 
-// listingSuffices reports that a message can be stored without reading the last values. A value without a
-// time is of now, so none of them is newer.
+// listingSuffices reports whether a message can be stored without loading the last values. A value without a timestamp
+// counts as current, so no last value can be newer.
 func (e *Endpoint) listingSuffices(nodes []lwm2m.Node, from *origin) bool {
 	l := &e.listed
 	return l.resources != nil && len(l.recent)+len(nodes) <= maxRecent && len(l.resources) <= maxListed &&
@@ -90,8 +91,8 @@ func (e *Endpoint) listingSuffices(nodes []lwm2m.Node, from *origin) bool {
 
 func isTimed(n lwm2m.Node) bool { return n.At != 0 || mapping.IsTimestamp(n.Path) }
 
-// resources yields the paths that have a last value, and whether that is empty. The last values must be
-// read, or listed.
+// resources yields each path that has a last value, and whether that value is empty. The last values must have been
+// loaded, or be known from the listing.
 func (e *Endpoint) resources() iter.Seq2[lwm2m.Path, bool] {
 	return func(yield func(lwm2m.Path, bool) bool) {
 		for p, v := range e.values {

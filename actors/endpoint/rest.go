@@ -11,7 +11,7 @@ import (
 	"dormouse/codec/lwm2m"
 )
 
-// restWork fetches the rest of notifications that come in blocks.
+// restWork fetches the remaining blocks of notifications that use block-wise transfer.
 type restWork struct{ adapter }
 
 func (e *Endpoint) rests() restWork { return restWork{adapter{e}} }
@@ -29,15 +29,15 @@ func (e restWork) add(f fetch)              { e.own.rest = new(append(e.fetches(
 func (e restWork) addFirst(f fetch)         { e.own.rest = new(slices.Insert(e.fetches(), 0, f)) }
 func (e restWork) forget()                  { e.own.rest = nil }
 
-// restTask is the rest of a notification, or a reading of the whole in its place.
+// restTask requests the remaining blocks of a notification, or reads the whole value again instead.
 type restTask struct {
 	outgoing
-	token ids.Token // of the observation
+	token ids.Token // the token of the observation
 }
 
-// Next asks for the blocks behind the first one of a notification, with
-// a new token and without Observe (RFC 7959 section 3.4). Some clients do not serve
-// them, and do not say so: they are asked once, and then for the whole.
+// Next requests the blocks that follow the first block of a notification, with a new token and without the Observe
+// option (RFC 7959 section 3.4). Some clients silently ignore such a request, so the server sends it only once and
+// then reads the whole value.
 func (e restWork) Next(now time.Time, fx *Effects) bool {
 	if len(e.fetches()) == 0 {
 		return false
@@ -65,7 +65,8 @@ func (e restWork) Next(now time.Time, fx *Effects) bool {
 	return true
 }
 
-// smallestBlock is 16 bytes (RFC 7959). A value that is no longer is not the one that came in blocks.
+// smallestBlock is the smallest block size in bytes (RFC 7959). A value that fits into it cannot be the value that the
+// device began to send in blocks.
 const smallestBlock = 16
 
 func (t *restTask) answered(e *Endpoint, now time.Time, end agenda.End, fx *Effects) {
@@ -76,7 +77,8 @@ func (t *restTask) answered(e *Endpoint, now time.Time, end agenda.End, fx *Effe
 	switch {
 	case i < 0:
 	case !end.Succeeded():
-		fx.AddNotice(NotificationBad, e.name(), "the remaining blocks of the notification were not received: "+end.Describe())
+		fx.AddNotice(NotificationBad, e.name(),
+			"the remaining blocks of the notification were not received: "+end.Describe())
 		if t.first != nil {
 			if end.Lost() {
 				e.reg().Restless, e.saveRegistration = true, true
@@ -88,13 +90,14 @@ func (t *restTask) answered(e *Endpoint, now time.Time, end agenda.End, fx *Effe
 	}
 }
 
-// addLost plans to read again what storeRest could not store.
+// addLost schedules another read of a notification that storeRest could not store.
 func (e restWork) addLost(fx *Effects) {
 	token, lost := e.shard.lostRests[e.id]
 	if !lost {
 		return
 	}
-	if e.forgetLostRest(fx); !e.known || !e.at.Registered {
+	e.forgetLostRest(fx)
+	if !e.known || !e.at.Registered {
 		return
 	}
 	if i := e.reg().Observations.ByToken(token[:]); i >= 0 {
@@ -102,7 +105,7 @@ func (e restWork) addLost(fx *Effects) {
 	}
 }
 
-// drop forgets the rest of an older notification: a newer one is here.
+// drop stops fetching the remaining blocks for observation i, because a newer notification has arrived.
 func (e restWork) drop(i int) {
 	if e.any() {
 		*e.own.rest = slices.DeleteFunc(e.fetches(), func(f fetch) bool { return f.observation == i })
@@ -112,8 +115,8 @@ func (e restWork) drop(i int) {
 	}
 }
 
-// moveUp follows the observations behind one that is dropped.
-func (e restWork) moveUp(dropped int) {
+// shiftIndexes adjusts the observation indexes of the pending fetches after an observation has been removed.
+func (e restWork) shiftIndexes(dropped int) {
 	for k := range e.fetches() {
 		if e.fetches()[k].observation > dropped {
 			e.fetches()[k].observation--

@@ -5,11 +5,12 @@ import (
 	"dormouse/actors/operations"
 )
 
-// A request that restarts the device before it answers would be sent for ever. Nobody watches the
-// operations of campaigns and repairs, so there a Register in the place of an answer counts as a silence.
+// A request that makes the device restart before it responds would be repeated forever. No user watches the operations
+// of campaigns and profile repairs, so for these a Register that arrives instead of the response counts as an
+// unanswered attempt (Attempt.Silences).
 
-// countRestart takes a Register, and returns the silences of the line that it has cut off, else 0.
-// op may be nil.
+// countRestart is called for a Register. If the Register has interrupted a command line of op, countRestart counts an
+// unanswered attempt and returns the line's total. Otherwise it returns 0. op may be nil.
 func (e *Endpoint) countRestart(op *operations.Operation, fx *Effects) (silences int) {
 	if op == nil || op.Attempt.Sent.IsZero() || op.Attempt.Count != e.reg().Count-1 {
 		return 0
@@ -19,8 +20,8 @@ func (e *Endpoint) countRestart(op *operations.Operation, fx *Effects) (silences
 	return op.Attempt.Silences
 }
 
-// isSpent reports a line of a campaign or a repair that must not go out as a new message again.
-// A write for a profile never does: it is one of three, and the Read after it tells what it did.
+// isSpent reports whether a command line of a campaign or a profile repair must not be sent again as a new message. A
+// write for a profile is never sent again: it is one of three attempts, and the Read that follows it shows its effect.
 func (e *Endpoint) isSpent(op *operations.Operation, line *command.Line) bool {
 	if op.Attempt.Sent.IsZero() {
 		return false

@@ -9,17 +9,19 @@ import (
 	"dormouse/codec/lwm2m"
 )
 
-// A value stays shown when the device refuses to read or write it, or when a Discover omits it,
-// unless its operator says otherwise. The values of an instance that is gone never stay (unlisted.go).
+// By default, a last value is retained when the device rejects a read or write of it, or when a Discover omits it. An
+// operator can turn this off. The values of an instance that no longer exists are never retained (unlisted.go).
 
-// retainOldValues is the fragment that says so.
+// retainOldValues is the name of the fragment that controls this behavior.
 const retainOldValues = "c8y_GenericUI_retainOldValuesIfError"
 
-// retains reads it: true where nothing is said. It is asked for with refusals alone.
+// retains reports whether old values are retained, which is the default. It is needed only
+// after a rejection or a Discover.
 func (s *Settings) retains() bool { return !s.says(retainOldValues, "false") }
 
-// withdrawn reports a refusal that says that there is no such value for us.
-func withdrawn(code coap.Code) bool {
+// meansValueUnavailable reports whether a response code means that the value does not exist or is not
+// available to this server.
+func meansValueUnavailable(code coap.Code) bool {
 	switch code {
 	case coap.Unauthorized, coap.Forbidden, coap.NotFound, coap.InternalServerError, coap.NotImplemented:
 		return true
@@ -27,10 +29,10 @@ func withdrawn(code coap.Code) bool {
 	return false
 }
 
-// refusedValue removes what is shown at a path and below it, after a refusal. One that is
-// for several paths does not say which of them it means.
+// refusedValue removes the last values at and below a path after the device has rejected a request for it, unless old
+// values are retained. It ignores a request for several paths, because the rejection does not say which path is meant.
 func (e *Endpoint) refusedValue(paths []lwm2m.Path, code coap.Code, fx *Effects) {
-	if withdrawn(code) && len(paths) == 1 && !e.settingsFor(retainOldValues).retains() {
+	if meansValueUnavailable(code) && len(paths) == 1 && !e.settingsFor(retainOldValues).retains() {
 		e.dropValues(fx, paths[0].Contains)
 	}
 }
@@ -44,17 +46,18 @@ func (e *Endpoint) refusedLine(line *command.Line, code coap.Code, fx *Effects) 
 	}
 }
 
-// discovered removes what a Discover does not list: resources of the instances whose
-// resources it lists, and instances where it lists some, or went so deep that it would.
+// discovered removes the last values that a Discover response does not list, unless old values are retained. It removes
+// a resource only if the response lists other resources of the same instance. It removes an instance only if the
+// response lists other instances, or if the Discover was deep enough to list them.
 func (e *Endpoint) discovered(line *command.Line, m *coap.Message, fx *Effects) {
 	if len(line.Paths) != 1 || line.Depth == 0 || e.at.Values == 0 || e.settingsFor(retainOldValues).retains() {
 		return
 	}
 	found, err := link.ParseDiscover(m.Payload, e.reg().root())
 	if err != nil {
-		return // the line has failed
+		return // the command line has failed
 	}
-	// Everything above a path that is listed is there, and has parts that are listed.
+	// Every ancestor of a listed path exists (listed), and the response lists its children (parts).
 	listed, parts := map[lwm2m.Path]bool{}, map[lwm2m.Path]bool{line.Paths[0]: line.Depth < 0}
 	for _, f := range found {
 		for n := 1; n <= f.Path.Len(); n++ {
@@ -75,7 +78,7 @@ func (e *Endpoint) discovered(line *command.Line, m *coap.Message, fx *Effects) 
 	})
 }
 
-// dropValues removes the last values of some paths.
+// dropValues removes the last values of the paths for which gone returns true.
 func (e *Endpoint) dropValues(fx *Effects, gone func(lwm2m.Path) bool) {
 	if e.at.Values == 0 || !e.readValues() {
 		return
@@ -86,7 +89,7 @@ func (e *Endpoint) dropValues(fx *Effects, gone func(lwm2m.Path) bool) {
 			list = append(list, p)
 		}
 	}
-	slices.SortFunc(list, lwm2m.Path.Compare) // a map has no order, effects have
+	slices.SortFunc(list, lwm2m.Path.Compare) // keep the order of the effects deterministic
 	e.keepOwners(list, fx)
 	for _, p := range list {
 		e.dropValue(p, fx)

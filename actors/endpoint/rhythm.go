@@ -7,21 +7,21 @@ import (
 	"dormouse/codec/rhythm"
 )
 
-// beat takes note of a message of the device, before it counts as the last one.
+// beat adds a message from the device to its check-in pattern. It must be called before LastContact is updated.
 func (e *Endpoint) beat(now time.Time) {
 	if e.shard.Env.level() < format.Second {
 		return
 	}
 	if e.at.Traced != 0 {
-		e.tracing(now)
+		e.updateTracing(now)
 	}
 	lost := time.Duration(silentMinutes(e.at.Lifetime)) * time.Minute
 	e.at.Beats.Heard(e.at.LastContact, now, e.at.awakeFor(e.shard.Env.Settings()), lost)
 }
 
-// Rhythm are the facts of a contact for rhythm.At. A device whose settings say how long it
-// may be silent has that in its registration: set Silence for it. Outages are those of its
-// shard.
+// Rhythm returns the input for rhythm.At from a contact record. A required interval that is configured for the
+// device is stored in the registration record instead, so the caller must set Silence in that case. outages are the
+// outages of the device's shard.
 func (c *Contact) Rhythm(node *Config, outages Outages) rhythm.Facts {
 	return rhythm.Facts{
 		Beats: c.Beats, Last: c.LastContact,

@@ -13,13 +13,16 @@ func (e *Endpoint) versionOf(object uint16) lwm2m.Version {
 	return link.VersionOf(object, r.Objects.Version(object), r.Version)
 }
 
-// obeysRules says which validation rule the values break that lines write; nil: none.
+// obeysRules checks the values that the command lines write against the validation rules. It returns an error that
+// names the violated rule, or nil.
 func (e *Endpoint) obeysRules(lines []command.Line, d *command.Device) error {
 	set, budget := e.protocols(), new(rule.Budget)
-	return command.CheckValues(lines, d, func(nodes []lwm2m.Node) error { return set.CheckWithin(budget, nodes, e.versionOf, e.lastValue) })
+	return command.CheckValues(lines, d, func(nodes []lwm2m.Node) error {
+		return set.CheckWithin(budget, nodes, e.versionOf, e.lastValue)
+	})
 }
 
-// hasRules reports that what is written to a resource is judged.
+// hasRules reports whether validation rules apply to values that are written to the resource.
 func (e *Endpoint) hasRules(p lwm2m.Path) bool {
 	r := e.protocols().Resource(p, e.versionOf(p.Object()))
 	return r != nil && r.Mapping != nil && len(r.Mapping.Validation) > 0

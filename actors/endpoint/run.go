@@ -198,7 +198,8 @@ func (t *lineTask) settle(e *Endpoint, now time.Time, m *coap.Message, fx *Effec
 		e.observer().Commands().Cancel(now, &t.line, fx) // its next notification is reset
 	}
 	backlogs := e.shard.backlogs
-	if e.effectOf(now, t, m, &result, fx); e.shard.backlogs > backlogs {
+	e.effectOf(now, t, m, &result, fx)
+	if e.shard.backlogs > backlogs {
 		e.answerLineWhenStored(t, result)
 		return
 	}
@@ -233,7 +234,8 @@ func failureText(end agenda.End) string {
 func (e *Endpoint) runLocal(now time.Time, op *operations.Operation, line *command.Line, fx *Effects) {
 	switch line.Verb {
 	case command.Serialization:
-		if e.reg().Settings.Format = line.Format; line.Format == lwm2m.FormatNone {
+		e.reg().Settings.Format = line.Format
+		if line.Format == lwm2m.FormatNone {
 			e.reg().Settings.restoreFormat()
 		}
 		e.reg().Refused, e.reg().Dialect = nil, 0

@@ -12,11 +12,14 @@ import (
 	"dormouse/codec/wire"
 )
 
-// blankOperation takes the secrets out of an operation that needs its text no more. So they stay
-// hidden when their definition is gone. It reports whether the operation has changed.
+// blankOperation redacts the secrets in an operation whose command text is no longer needed. They then stay hidden even
+// if the object definition that marks them as secret is deleted. It reports whether the operation has changed.
 func blankOperation(op *operations.Operation, registry *model.Registry) bool {
 	was := *op
-	p := platform.Operation{Text: op.Text, Results: json.RawMessage(op.Results), Result: op.Output, Failure: op.Failure, Fragments: storedFragments(op.Extra)}
+	p := platform.Operation{
+		Text: op.Text, Results: json.RawMessage(op.Results), Result: op.Output, Failure: op.Failure,
+		Fragments: storedFragments(op.Extra),
+	}
 	description := string(p.Fragments.Get("description"))
 	command.BlankOperation(&p, registry)
 	op.Text, op.Results, op.Output, op.Failure = p.Text, string(p.Results), p.Result, p.Failure
@@ -26,8 +29,8 @@ func blankOperation(op *operations.Operation, registry *model.Registry) bool {
 	return *op != was
 }
 
-// blankStored blanks the ended operations and the last values of a device that leaves its tenant.
-// They have secrets if an older release stored them, or if the definition came after them.
+// blankStored redacts the finished operations and the last values of a device that leaves its tenant. They can contain
+// secrets if an older release stored them, or if the object definition was added after they were stored.
 func (e *Endpoint) blankStored(all []ids.Operation, registry *model.Registry, b *wire.Batch) error {
 	for _, id := range all {
 		switch op, err := e.stored(id); {

@@ -98,7 +98,8 @@ func (e *Endpoint) pushed(now time.Time, m *coap.Message, fx *Effects) (values [
 	case isEmpty:
 		return nil, nil, coap.BadRequest, "the Send contains no values"
 	}
-	if code, reason = e.admitValues(values); reason == "" && e.isGateway() {
+	code, reason = e.admitValues(values)
+	if reason == "" && e.isGateway() {
 		code, reason = relayed.Admit(now, values, len(m.Payload))
 	}
 	return values, relayed, code, reason

@@ -12,8 +12,8 @@ import (
 	"dormouse/codec/series"
 )
 
-// settleAlarms clears the alarms of values whose cause has gone without a new value: the
-// mappings have changed, or gone says that the device has lost the instance. gone may be nil.
+// settleAlarms clears the alarms raised by mappings whose cause has disappeared without a new value: either the
+// mappings have changed, or gone reports that the device no longer has the instance. gone may be nil.
 func (e *Endpoint) settleAlarms(now time.Time, gone func(lwm2m.Path) bool, fx *Effects) {
 	if !e.hasMappedAlarms() {
 		return
@@ -26,9 +26,10 @@ func (e *Endpoint) settleAlarms(now time.Time, gone func(lwm2m.Path) bool, fx *E
 	fx.Fail(e.record(now, out, fx))
 }
 
-// adoptKeptAlarms looks for open alarms that a tenant has kept from an earlier device of this
-// name. The mapping does not know which values raised them, so from then on any value outside of
-// its rule clears. If the store fails, they stay open. none: it has no open alarm of the device at all.
+// adoptKeptAlarms looks for open alarms that the tenant has kept from an earlier device with the same name. The mapping
+// does not know which values raised them, so from then on any value that does not meet an alarm's condition clears that
+// alarm. If the store cannot be read, the alarms stay open. The result is true if the tenant is known to have no open
+// alarm for the device at all.
 func (e *Endpoint) adoptKeptAlarms(tenant string, isEarlier func(created time.Time) bool) (none bool) {
 	number, found, err := history.TenantOf(e.shard.state(), e.shard.ID, tenant)
 	if err != nil || !found {
@@ -40,7 +41,7 @@ func (e *Endpoint) adoptKeptAlarms(tenant string, isEarlier func(created time.Ti
 		return err == nil && len(open) == 0
 	}
 	e.reg().Mapped.Lost, e.saveRegistration = true, true
-	if len(e.at.Data) == 0 { // the managed object counts alarms only if the mark has some
+	if len(e.at.Data) == 0 { // the managed object counts alarms only if the history mark says that there are some
 		mark := history.Mark{Alarms: uint16(len(open))}
 		e.at.Data, e.saveContact = mark.Append(nil), true
 	}
@@ -52,8 +53,8 @@ func (e *Endpoint) hasMappedAlarms() bool {
 	return len(s.Raised)+len(s.Problems) > 0 && e.shard.Env.level() >= format.Second
 }
 
-// settleRelisted follows a new object list. It clears the alarms of the instances that are gone, and
-// those that the new version of an object has no rule for.
+// settleRelisted handles a new object list. It clears the alarms of removed instances, and the alarms for which the new
+// version of an object has no rule.
 func (e *Endpoint) settleRelisted(now time.Time, old link.ObjectList, fx *Effects) {
 	list := &e.reg().Objects
 	gone := func(p lwm2m.Path) bool { return listed(&old, p.Prefix(2)) && !listed(list, p.Prefix(2)) }

@@ -7,14 +7,13 @@ import (
 	"dormouse/codec/wire"
 )
 
-// Stray is a plain response with a token that no endpoint owns, such as a notification of
-// a cancelled observation. The shell has answered it. It goes into the message log, and
-// changes nothing else.
+// Stray is an unencrypted response with a token that no endpoint owns, such as a notification of a cancelled
+// observation. The shell has already replied to it. It is added to the message log and changes nothing else.
 //
 // Deprecated: The shell hands such a response to its endpoint as a Datagram.
 type Stray struct {
 	Path            wire.ReturnPath
-	Message, Answer []byte // the log's from then on; Answer is nil for none
+	Message, Answer []byte // the log takes ownership of both; Answer is nil if there was no reply
 }
 
 func (*Stray) refuse(error) {}
@@ -30,8 +29,8 @@ func (ev *Stray) handle(e *Endpoint, now time.Time, fx *Effects) {
 	}
 }
 
-// WantsStrays reports a device that speaks plain CoAP from that address. Its endpoint takes all
-// responses that have its handle in their token, whether it waits for them or not.
+// WantsStrays reports whether the device uses unencrypted CoAP from the given address. Its endpoint then accepts every
+// response whose token contains the endpoint's handle, whether or not the response is expected.
 func (e *Endpoint) WantsStrays(from wire.ReturnPath) bool {
 	return e.known && !e.at.Secured && !from.Bootstrap() && from.Peer == e.at.Path.Peer
 }

@@ -96,7 +96,8 @@ func (e *Endpoint) checkCommand(now time.Time, text string) error {
 	}
 	if err == nil {
 		d := e.device(now)
-		if err = command.Check(lines, d); err == nil {
+		err = command.Check(lines, d)
+		if err == nil {
 			err = e.obeysRules(lines, d)
 		}
 	}

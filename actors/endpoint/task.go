@@ -70,7 +70,8 @@ func (e *Endpoint) ask(now time.Time, t task, fx *Effects) {
 // begun makes t what is under way.
 func (e *Endpoint) begun(now time.Time, t task) {
 	a, c := t.out(), e.carrier()
-	if e.task, a.since, a.prompt = t, now, c.at.LastContact.Equal(now); c != e {
+	e.task, a.since, a.prompt = t, now, c.at.LastContact.Equal(now)
+	if c != e {
 		c.task = &relayTask{t, e.uplink().RequestStarted()}
 	}
 	a.deadline, a.request.MaxMessage = now.Add(e.requestTimeout()), c.conn().MaxMessage()
@@ -80,7 +81,8 @@ func (e *Endpoint) begun(now time.Time, t task) {
 	if a.request.Observe == exchange.RegisterObserve {
 		a.request.RestToken = e.newToken()
 	}
-	if a.request.Patience = c.patience(); a.idle {
+	a.request.Patience = c.patience()
+	if a.idle {
 		a.request.Patience = idlePatience
 	} else if a.patient {
 		a.request.Patience = 0
@@ -179,7 +181,8 @@ func (e *Endpoint) endRequest(now time.Time, end agenda.End, fx *Effects) {
 	t, a := e.task, e.task.out()
 	e.task = nil
 	e.carrier().client.Abort()
-	if end.Waited, end.Prompt = now.Sub(a.since), a.prompt; end.Stop != 0 {
+	end.Waited, end.Prompt = now.Sub(a.since), a.prompt
+	if end.Stop != 0 {
 		t.stopped(e, now, end)
 		return
 	}
@@ -199,7 +202,8 @@ func (e *Endpoint) endRequest(now time.Time, end agenda.End, fx *Effects) {
 	if whole, continues := continueRead(e, now, t, end, fx); !continues {
 		t.answered(e, now, whole, fx)
 	}
-	if e.shard.handling.asked = (time.Time{}); missed {
+	e.shard.handling.asked = time.Time{}
+	if missed {
 		e.shelve(now, fx)
 	}
 }

@@ -18,10 +18,10 @@ import (
 	"dormouse/codec/wire"
 )
 
-// builtIn are the protocols of a tenant that has uploaded none.
+// builtIn holds the protocols of a tenant that has not uploaded any.
 var builtIn = protocol.NewSet(nil, nil)
 
-// protocols are those in force for the device's tenant.
+// protocols returns the protocols in force for the device's tenant.
 func (e *Endpoint) protocols() *protocol.Set { return e.shard.Env.ProtocolsOf(e.common().Tenant) }
 
 // ProtocolsOf returns the protocols in force for a tenant.
@@ -32,15 +32,16 @@ func (e *Env) ProtocolsOf(tenant string) *protocol.Set {
 	return e.Protocols(tenant)
 }
 
-// report makes measurements, events, alarms and fragments of the values of one message, in
-// the batch that acknowledges it. It comes before store: rules compare with the values
-// before.
+// report maps the values of one message to measurements, events, alarms and fragments, in the batch whose
+// commit acknowledges the message. It must run before the last values are updated, because rules compare
+// with the previous values.
 func (e *Endpoint) report(now time.Time, nodes []lwm2m.Node, from *origin, fx *Effects) {
 	if len(nodes)+len(from.unreadable) == 0 || e.shard.Env.level() < format.Second {
 		return
 	}
 	if e.at.Values == 0 { // the first values of this device
-		e.shard.handling.noAlarms = e.adoptKeptAlarms(e.common().Tenant, func(at time.Time) bool { return at.Before(e.reg().Created) })
+		predatesDevice := func(at time.Time) bool { return at.Before(e.reg().Created) }
+		e.shard.handling.noAlarms = e.adoptKeptAlarms(e.common().Tenant, predatesDevice)
 	}
 	d := e.reportingDevice(now, from, fx)
 	if oldest := e.shard.Env.Oldest; oldest != nil && slices.ContainsFunc(nodes, isTimed) {
@@ -64,7 +65,7 @@ func (e *Endpoint) report(now time.Time, nodes []lwm2m.Node, from *origin, fx *E
 	fx.Fail(e.record(now, out, fx))
 }
 
-// flag reports that a fragment is true.
+// flag reports whether the named fragment has the value true.
 func (s *Settings) flag(name string) bool {
 	if !strings.Contains(s.Fragments, name) {
 		return false
@@ -73,13 +74,15 @@ func (s *Settings) flag(name string) bool {
 	return err == nil && on
 }
 
-// lastValue is the last value of a resource. A long one is read as it is committed.
+// lastValue returns the last value of a resource, redacted if it is secret. A long value is read from the
+// store, so it is the committed one.
 func (e *Endpoint) lastValue(p lwm2m.Path) (lwm2m.Value, bool) {
 	v, ok := e.readLastValue(p, func(error) {})
-	return e.shard.Env.ModelOf(e.common().Tenant).Blank(p, v), ok // a rule must not confirm the guess of a secret
+	// Without redaction, a validation rule could be used to confirm a guessed secret.
+	return e.shard.Env.ModelOf(e.common().Tenant).Blank(p, v), ok
 }
 
-// readLastValue is lastValue, and passes an error of the store to failed.
+// readLastValue is like lastValue, but does not redact, and passes any error of the store to failed.
 func (e *Endpoint) readLastValue(p lwm2m.Path, failed func(error)) (lwm2m.Value, bool) {
 	if known, ok := e.values[p]; e.values != nil && !known.long {
 		return known.value, ok
@@ -87,19 +90,20 @@ func (e *Endpoint) readLastValue(p lwm2m.Path, failed func(error)) (lwm2m.Value,
 	if v, found, certain := e.listed.lastValue(p); certain {
 		return v, found
 	}
-	if e.values == nil && e.wrote && e.readValues() { // it stays awake, and may ask again and again
+	if e.values == nil && e.wrote && e.readValues() { // the endpoint stays in memory and may need many more values
 		return e.readLastValue(p, failed)
 	}
 	raw, found, err := e.shard.state().Get(e.shard.ID, wire.ClassValue, wire.ValueKey(e.id, p), nil)
-	if failed(err); err != nil || !found {
+	failed(err)
+	if err != nil || !found {
 		return lwm2m.Value{}, false
 	}
 	v, err := ParseLastValue(raw)
 	return v.Value, err == nil
 }
 
-// changeFragments changes the managed object, where that is a change. A name that somebody
-// gave the device stays.
+// changeFragments applies changes to the managed object, and saves it if the result differs. It never overwrites a name
+// that a user gave the device.
 func (e *Endpoint) changeFragments(changes []mapping.Change) {
 	if len(changes) == 0 {
 		return
@@ -118,7 +122,8 @@ func (e *Endpoint) changeFragments(changes []mapping.Change) {
 			}
 		}
 		if c.Member != "" {
-			members, _ := platform.ParseFragments(changed.Get(c.Fragment)) // nil if there is none, or it is no object
+			// members is nil if the fragment is missing or is not a JSON object.
+			members, _ := platform.ParseFragments(changed.Get(c.Fragment))
 			raw = members.With(c.Member, raw).Append(nil)
 		}
 		changed = changed.With(c.Fragment, raw)
@@ -131,7 +136,7 @@ func (e *Endpoint) changeFragments(changes []mapping.Change) {
 	}
 }
 
-// signalMembers are the further members of a measurement of the signal strength.
+// signalMembers returns the additional JSON fields of a signal strength measurement.
 func (e *Endpoint) signalMembers(x *mapping.Measurement) string {
 	fragments := storedFragments(e.reg().Settings.Fragments)
 	return string(x.AppendOther(nil, e.reg().nameIn(fragments), fragments.Get("c8y_Mobile")))
@@ -143,8 +148,8 @@ func (e *Endpoint) hasSiblings(p lwm2m.Path) bool {
 	return p.Len() == 4 || p.Len() == 3 && (p.Instance() != 0 || slices.ContainsFunc(e.common().Objects.Objects, other))
 }
 
-// others are the further members of an event or alarm, nil for none. They name the value at p
-// that caused it, if the device has several of its kind.
+// others returns the additional JSON fields of an event or alarm, or nil if there are none. They include the path p of
+// the value that caused it if the device may have several instances of that resource.
 func (e *Endpoint) others(t mapping.Time, p lwm2m.Path, position []byte, members ...platform.Fragment) []byte {
 	f := platform.Fragments(members)
 	if e.hasSiblings(p) {
@@ -174,7 +179,7 @@ func (e *Endpoint) alarm(now time.Time, r *history.Recorder, x *mapping.Alarm, f
 	if e.common().Settings.Interval < 0 { // under maintenance
 		return nil
 	}
-	if x.Count == 0 { // the mapping tells repetitions by their paths
+	if x.Count == 0 { // the mapping detects repetitions by their paths
 		if open, err := r.Alarm(x.Type); err != nil || open != nil {
 			return err
 		}
@@ -195,9 +200,10 @@ func (e *Endpoint) alarm(now time.Time, r *history.Recorder, x *mapping.Alarm, f
 	}, latest, &fx.Batch)
 }
 
-// isChosenName reports that a device's name is a person's: it is neither the endpoint name, nor what
-// protocol.UpdateManufacturer makes of that.
+// isChosenName reports whether a user chose the device's name, that is, whether it is neither the endpoint name nor the
+// name that protocol.UpdateManufacturer derives from it.
 func isChosenName(name, endpoint string) bool {
-	made := strings.HasPrefix(name, "LWM2M ") && strings.HasSuffix(name, " "+strings.Join(strings.Fields(endpoint), " "))
+	made := strings.HasPrefix(name, "LWM2M ") &&
+		strings.HasSuffix(name, " "+strings.Join(strings.Fields(endpoint), " "))
 	return name != "" && name != endpoint && !made
 }

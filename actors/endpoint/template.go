@@ -10,8 +10,9 @@ import (
 	"dormouse/codec/platform"
 )
 
-// template is what devices of one kind have in common, as far as a Send needs it. A device that wakes
-// with one reads neither its registration nor its last values. Templates are not stored, and never change.
+// template holds the data that similar devices share, as far as it is needed to handle a Send. An endpoint that is
+// loaded with a template reads neither its registration record nor its last values from the store. Templates are
+// immutable and exist only in memory.
 type template struct {
 	id           uint64
 	size         int
@@ -20,8 +21,9 @@ type template struct {
 	observed     bool          // the registration has observations or attributes, or a history of them
 }
 
-// common returns the registration, or one that has only its tenant, version, objects, mapping state,
-// owners, awake times, mappingFragments, and the interval -1 under maintenance. It must not be changed.
+// common returns the registration if it is loaded, and otherwise the partial one from the template. The partial one has
+// only the tenant, version, objects, mapping state, owners, awake times, mappingFragments, and the interval -1 under
+// maintenance. The caller must not modify the result.
 func (e *Endpoint) common() *Registration {
 	switch {
 	case e.whole != nil:
@@ -42,7 +44,8 @@ const (
 
 const positionFragment = "c8y_Position"
 
-// mappingFragments returns those settings, and an empty position if there is any.
+// mappingFragments returns the fragments that affect mapping: the two settings above, and an empty position if
+// the device has a position.
 func (s *Settings) mappingFragments() string {
 	var kept platform.Fragments
 	for _, name := range [...]string{deviceTimeSetting, builtInOffSetting} {
@@ -59,9 +62,9 @@ func (s *Settings) mappingFragments() string {
 	return string(kept.Append(nil))
 }
 
-// Template returns the ID of a template for the endpoint as it is now. Whoever runs the shard asks
-// when all is committed and the endpoint leaves memory, and gives the answer back by Shard.Template.
-// 0: the endpoint has nothing to add to what was known when it woke.
+// Template returns the ID of a template for the endpoint's current state. The code that runs the shard calls it when
+// everything is committed and the endpoint is evicted from memory, and later supplies the ID through Shard.Template. A
+// result of 0 means that the endpoint has nothing to add to what was known when it was loaded.
 func (e *Endpoint) Template() uint64 {
 	switch {
 	case !e.known || e.failed || e.whole == nil && e.template == nil:
@@ -83,8 +86,8 @@ func (r *Registration) observed() bool {
 	return len(r.Observations)+len(r.Attributes) > 0 || r.history() != nil
 }
 
-// templateFollowsProtocols reports that the template shows the registration and the contact to agree with
-// the tenant's protocols and defaults: there is nothing to observe, and the awake time is the same.
+// templateFollowsProtocols reports whether the template alone shows that the registration and contact records agree
+// with the tenant's protocols and defaults: there is nothing to observe, and the awake time is unchanged.
 func (e *Endpoint) templateFollowsProtocols(fx *Effects) bool {
 	r := e.common()
 	if e.whole != nil || e.template.observed || e.at.Updating || e.at.Restore {
@@ -94,7 +97,8 @@ func (e *Endpoint) templateFollowsProtocols(fx *Effects) bool {
 	return window == e.at.Window && given == e.at.HasWindow && len(markedResources(e, fx)) == 0
 }
 
-// templateOf returns the ID of the template for a registration and resources, 0 if that is too large.
+// templateOf returns the ID of the template for a registration and its resources, or 0 if the
+// template would be too large.
 func (s *Shard) templateOf(r *Registration, observed bool, resources []resource) uint64 {
 	s.templates.scratch = s.appendCommon(s.templates.scratch[:0], r)
 	return s.templates.add(s.templates.scratch, observed, resources)
@@ -103,14 +107,19 @@ func (s *Shard) templateOf(r *Registration, observed bool, resources []resource)
 // appendCommon appends the stored form of the part of a registration that belongs to its template.
 func (s *Shard) appendCommon(dst []byte, r *Registration) []byte {
 	common := Registration{
-		Tenant: r.Tenant, Version: r.Version, Objects: r.Objects, Mapped: r.Mapped, HasAwake: r.HasAwake, AwakeTime: r.AwakeTime,
-		Settings: Settings{Format: lwm2m.FormatNone, Fragments: r.Settings.mappingFragments(), HasAwake: r.Settings.HasAwake, AwakeTime: r.Settings.AwakeTime},
+		Tenant: r.Tenant, Version: r.Version, Objects: r.Objects, Mapped: r.Mapped,
+		HasAwake: r.HasAwake, AwakeTime: r.AwakeTime,
+		Settings: Settings{
+			Format: lwm2m.FormatNone, Fragments: r.Settings.mappingFragments(),
+			HasAwake: r.Settings.HasAwake, AwakeTime: r.Settings.AwakeTime,
+		},
 	}
 	if r.Settings.Interval < 0 {
 		common.Settings.Interval = -1
 	}
 	b := common.Append(dst)
-	if r.learned != nil && s.Env.level() >= format.Third { // below it, owners end with the stay in memory
+	// Below format level 3, the owners are forgotten when the endpoint is evicted from memory.
+	if r.learned != nil && s.Env.level() >= format.Third {
 		b = section(b, tagOwners, r.learned.owners.Append)
 	}
 	return b
@@ -126,21 +135,22 @@ func (s *Shard) RememberedTenant(id ids.Endpoint) (tenant string, found bool) {
 	return "", false
 }
 
-// maxTemplateBytes bounds each generation of a shard's templates.
+// maxTemplateBytes limits the size of each generation of a shard's templates.
 const maxTemplateBytes = 256 << 10
 
-// templates are those of a shard, by the hash of their content. One that nobody has used for two
-// generations is forgotten.
+// templates is a shard's cache of templates, keyed by the hash of their content. A template that has not been used for
+// two generations is dropped.
 type templates struct {
 	young, old map[uint64]*template
-	bytes      int    // of young
-	scratch    []byte // of templateOf
+	bytes      int    // the total size of young
+	scratch    []byte // buffer that templateOf reuses
 }
 
 func (t *templates) find(id uint64) *template {
 	found := t.young[id]
 	if found == nil {
-		if found = t.old[id]; found != nil {
+		found = t.old[id]
+		if found != nil {
 			t.keep(found)
 		}
 	}
@@ -155,10 +165,11 @@ func (t *templates) keep(one *template) {
 	t.bytes += one.size
 }
 
-// add returns the ID of the template with a stored registration and resources, 0 if that is too large.
+// add finds or creates the template for an encoded registration and its resources. It returns the template's ID, or 0
+// if the template would be too large.
 func (t *templates) add(registration []byte, observed bool, resources []resource) uint64 {
 	var hash maphash.Hash
-	hash.SetSeed(valueSeed) // it is secret, so nobody can aim at another tenant's template
+	hash.SetSeed(valueSeed) // the seed is secret, so nobody can craft a collision with another tenant's template
 	_, _ = hash.Write(registration)
 	maphash.WriteComparable(&hash, [2]bool{observed, resources == nil})
 	size := 1024 + 4*len(registration) + 48*len(resources)

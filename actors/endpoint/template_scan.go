@@ -10,7 +10,7 @@ import (
 	"dormouse/codec/wire"
 )
 
-// Bounds of one ScanTemplates, which keep it at about a millisecond.
+// These limits keep one call of ScanTemplates at about a millisecond.
 const (
 	maxScannedDevices = 512
 	maxScannedValues  = 4096
@@ -73,7 +73,8 @@ type scannedKinds struct {
 // kindOf returns the kind of a stored registration, or nil if the record cannot be parsed.
 func (all *scannedKinds) kindOf(s *Shard, record []byte) *scannedKind {
 	var ok bool
-	if all.key, ok = appendKindKey(all.key[:0], record); !ok {
+	all.key, ok = appendKindKey(all.key[:0], record)
+	if !ok {
 		return nil
 	}
 	kind := all.byKey[string(all.key)]
@@ -88,9 +89,10 @@ func (all *scannedKinds) kindOf(s *Shard, record []byte) *scannedKind {
 	return kind
 }
 
-// ScanTemplates makes templates of what is stored, for some endpoints from a key on and before another, nil
-// for the end. Their records lie together, so that costs a fraction of reading them one by one. It returns
-// the key at which to go on, or nil if none is left. What cannot be read is passed over.
+// ScanTemplates builds templates from the stored records of a limited number of endpoints whose keys are at least
+// from and less than to. A nil to means no upper limit. The records are adjacent in the store, so a scan costs a
+// fraction of reading them one by one. It returns the key at which to continue, or nil if no endpoint is left.
+// Records that cannot be read are skipped.
 func (s *Shard) ScanTemplates(from, to []byte, note func(ids.Endpoint, uint64)) (next []byte) {
 	devices := make([]scannedDevice, 0, maxScannedDevices)
 	kinds := scannedKinds{byKey: map[string]*scannedKind{}}
@@ -121,7 +123,8 @@ func (s *Shard) ScanTemplates(from, to []byte, note func(ids.Endpoint, uint64)) 
 		note(d.id, s.templates.add(d.kind.common, d.kind.observed, resources))
 	}
 	if complete < len(devices) {
-		return wire.PrefixEnd(wire.EndpointKey(devices[max(0, complete-1)].id)) // the first one may have too many
+		// Skip at least the first device, which may have too many values for one scan.
+		return wire.PrefixEnd(wire.EndpointKey(devices[max(0, complete-1)].id))
 	}
 	return next
 }

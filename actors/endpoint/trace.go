@@ -13,27 +13,27 @@ import (
 	"dormouse/codec/wire"
 )
 
-// Tracer keeps what devices and the server say to each other, for people who look for a
-// fault. Its methods may be called concurrently, and must not block. With a method
-// Forget(ids.Endpoint) it is told when a device leaves its tenant.
+// Tracer records the messages between devices and the server for troubleshooting. Its methods may be called
+// concurrently, and must not block. If it also has a method Forget(ids.Endpoint), that method is called when a
+// device leaves its tenant.
 type Tracer interface {
-	// Fresh takes a place for a device that is recorded because it is new, if there is one.
+	// Fresh reserves a slot for recording a new device, and reports whether one was available.
 	Fresh(now time.Time) bool
-	// Add takes a message; era is that of Shard. It is the recorder's from then on.
+	// Add records a message and takes ownership of it. era is Shard.Era.
 	Add(of ids.Endpoint, era uint32, m *trace.Message, registry *model.Registry)
-	// Of are the newest exchanges of a device, as trace.Book.Of has them.
+	// Of returns the newest exchanges of a device, like trace.Book.Of.
 	Of(of ids.Endpoint, era uint32, before uint64, most int) (since time.Time, found []trace.Exchange, more bool)
 }
 
-// TraceFor is how long messages are recorded: of a new device, and where somebody wants it.
+// TraceFor is how long messages are recorded, both for a new device and on request.
 const TraceFor = 24 * time.Hour
 
-// traceFirst stands for the time until which a device is recorded that has not come yet: a
-// day from its first message on.
+// traceFirst is a special value of Contact.Traced for a device that has not connected yet. Recording starts with the
+// device's first message and lasts for a day.
 const traceFirst = 1
 
-// Trace has the messages of the device recorded for a day from now on, or with First, if
-// there is room, from its first message on; or not any more.
+// Trace turns the recording of the device's messages on for a day, or turns it off. With First, the day starts at the
+// device's first message, provided that the Tracer then has a free slot.
 type Trace struct {
 	On, First bool
 	Reply     func(until time.Time, err error)
@@ -60,8 +60,8 @@ func (ev *Trace) handle(e *Endpoint, now time.Time, fx *Effects) {
 	fx.Replies = append(fx.Replies, func(failed error) { ev.Reply(until, cmp.Or(err, failed)) })
 }
 
-// TracedUntil is until when the messages of the device are recorded, zero for not at all.
-// waits says that this begins with its first one.
+// TracedUntil returns when the recording of the device's messages ends, or the zero time if they are not being
+// recorded. waits is true if recording will start with the device's first message.
 func (c *Contact) TracedUntil(now time.Time) (until time.Time, waits bool) {
 	if c.Traced == traceFirst {
 		return until, true
@@ -72,8 +72,9 @@ func (c *Contact) TracedUntil(now time.Time) (until time.Time, waits bool) {
 	return until, false
 }
 
-// tracing finds out with a message of the device whether it still is recorded.
-func (e *Endpoint) tracing(now time.Time) {
+// updateTracing is called for a message from the device. It starts a recording that was waiting for the first
+// message, or ends one that has expired.
+func (e *Endpoint) updateTracing(now time.Time) {
 	switch r := e.shard.Env.Tracer; {
 	case e.at.Traced == traceFirst && r != nil && r.Fresh(now):
 		e.at.Traced = now.Add(TraceFor).UnixMilli()
@@ -82,20 +83,20 @@ func (e *Endpoint) tracing(now time.Time) {
 	}
 }
 
-// hears takes note of a message of the device, if it is recorded.
+// hears records a message from the device if recording is on, and reports whether it is.
 func (e *Endpoint) hears(d *Datagram, fx *Effects) bool {
 	if e.at.Traced == 0 {
 		return false
 	}
 	var about []lwm2m.Path
 	if d.Message.Code.IsResponse() {
-		about = e.about(d.Message.Token)
+		about = e.pathsOfToken(d.Message.Token)
 	}
 	e.note(&d.Path, trace.Message{Device: true, Raw: append([]byte(nil), d.received.Raw...), About: about}, fx)
 	return true
 }
 
-// says takes note of a message to the device, if it is recorded.
+// says records a message to the device if recording is on.
 func (e *Endpoint) says(path *wire.ReturnPath, raw []byte, fx *Effects) {
 	if e.at.Traced == 0 {
 		return
@@ -109,14 +110,14 @@ func (e *Endpoint) says(path *wire.ReturnPath, raw []byte, fx *Effects) {
 	e.note(path, m, fx)
 }
 
-// happens takes note of what became of the device's DTLS session.
+// happens records an event of the device's DTLS session if recording is on.
 func (e *Endpoint) happens(what string, fx *Effects) {
 	if e.at.Traced != 0 {
 		e.note(&e.at.Path, trace.Message{Event: what}, fx)
 	}
 }
 
-// Recorded reports that the messages of the device are recorded.
+// Recorded reports whether the device's messages are being recorded, or will be from its first message on.
 func (e *Endpoint) Recorded(now time.Time) bool {
 	until, waits := e.at.TracedUntil(now)
 	return waits || !until.IsZero()
@@ -138,8 +139,8 @@ func (e *Endpoint) note(path *wire.ReturnPath, m trace.Message, fx *Effects) {
 	fx.Traced = append(fx.Traced, m)
 }
 
-// about are the paths of the request or observation that a token is for; nil: nobody knows.
-func (e *Endpoint) about(token []byte) []lwm2m.Path {
+// pathsOfToken returns the paths of the request or observation that a token belongs to, or nil if they are unknown.
+func (e *Endpoint) pathsOfToken(token []byte) []lwm2m.Path {
 	if e.task != nil && e.client.Owns(token) {
 		if r := &e.task.out().request; r.Method != coap.FETCH {
 			return trace.Path(r.Path)
@@ -154,8 +155,8 @@ func (e *Endpoint) about(token []byte) []lwm2m.Path {
 	return nil
 }
 
-// tellTracer hands over what was said with this event, when it is committed: before that
-// nothing has left. What the device said it said in any case.
+// tellTracer passes the messages of the current event to the Tracer after the commit, because nothing is sent before
+// then. Messages from the device are passed on even if the commit fails.
 func (e *Endpoint) tellTracer(now time.Time, fx *Effects) {
 	said, env := fx.Traced, e.shard.Env
 	fx.Traced = nil
@@ -169,15 +170,16 @@ func (e *Endpoint) tellTracer(now time.Time, fx *Effects) {
 	id, era, registry := e.id, e.shard.Era, env.ModelOf(tenant)
 	fx.Replies = append(fx.Replies, func(err error) {
 		for i := range said {
-			if said[i].At = now; err == nil || said[i].Device {
+			said[i].At = now
+			if err == nil || said[i].Device {
 				env.Tracer.Add(id, era, &said[i], registry)
 			}
 		}
 	})
 }
 
-// forgetMessages ends the log of a device that leaves its tenant. It does so at once, so that
-// the next tenant never reads it, and again behind the messages whose commit is under way.
+// forgetMessages deletes the message log of a device that leaves its tenant. It does so immediately, so that the next
+// tenant can never read the log, and again after the commit, to remove the messages that were still being committed.
 func (e *Endpoint) forgetMessages(fx *Effects) {
 	log, forgets := e.shard.Env.Tracer.(interface{ Forget(ids.Endpoint) })
 	if id := e.id; forgets {

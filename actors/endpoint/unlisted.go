@@ -13,7 +13,8 @@ import (
 // The last values and the software list show only the instances that a device has, as it has last
 // reported them in its object list or in the response to a Read. The history keeps all values.
 
-// followObjectList takes the list that a Register, an Update, a Create or a Delete has replaced.
+// followObjectList removes the last values and software entries of instances that are no longer listed. old is the
+// object list that a Register, an Update, a Create or a Delete has replaced.
 func followObjectList(e *Endpoint, now time.Time, old *link.ObjectList, fx *Effects) {
 	stays := map[lwm2m.Path]bool{}
 	for _, o := range e.reg().Objects.Objects {
@@ -59,16 +60,17 @@ func dropOmittedInstances(e *Endpoint, nodes []lwm2m.Node, from *origin, fx *Eff
 	e.dropValues(fx, func(p lwm2m.Path) bool { return (read[p.Prefix(1)] || read[p.Prefix(2)]) && !shown[p.Prefix(2)] })
 }
 
-// planNewSoftware has the packages or components read after an Update has added one. A running job
-// reads them anyway.
+// planNewSoftware schedules a Read of the packages or components after an Update has added one, unless a
+// running job reads them anyway.
 func (e basicsWork) planNewSoftware(old *link.ObjectList) {
 	for i, p := range basics {
 		isNew := func(o link.Object) bool { return o.Path.IsInstance() && p.Contains(o.Path) && !listed(old, o.Path) }
-		if !firmware.IsSoftware(p) || !slices.ContainsFunc(e.reg().Objects.Objects, isNew) || !e.readsBasics() || !e.hasBasic(p) {
+		if !firmware.IsSoftware(p) || !slices.ContainsFunc(e.reg().Objects.Objects, isNew) ||
+			!e.readsBasics() || !e.hasBasic(p) {
 			continue
 		}
 		if j := e.firmware().RunningJob(); j == nil || !j.Surveyed(p) {
-			e.unreadBasics() // the plan may have left memory
+			e.unreadBasics() // the plan may have been evicted from memory
 			e.own.basics.known = true
 			e.plan(i, true)
 		}

@@ -11,10 +11,12 @@ import (
 	"dormouse/codec/nodes"
 )
 
-// storeNotification stores the values of a notification, and reports whether it could be read. A
-// device cannot be told that one is wrong. So a value of the wrong type costs no other, and an
-// alarm names what is left out.
-func (e *Endpoint) storeNotification(now time.Time, o *observe.Observation, m *coap.Message, from origin, fx *Effects) bool {
+// storeNotification stores the values of a notification, and reports whether the notification could be decoded. The
+// server cannot tell a device that a notification is invalid. A value of the wrong type is therefore dropped without
+// affecting the others, and an alarm names what was dropped.
+func (e *Endpoint) storeNotification(
+	now time.Time, o *observe.Observation, m *coap.Message, from origin, fx *Effects,
+) bool {
 	if e.at.Gateway != 0 && e.uplink().IsOutdated() {
 		e.uplink().HoldNotification(e.shard.handling.arrival(now), o, m, fx)
 		return true
@@ -22,8 +24,10 @@ func (e *Endpoint) storeNotification(now time.Time, o *observe.Observation, m *c
 	return e.decodeNotification(now, o, m, from, fx)
 }
 
-// decodeNotification is storeNotification for a device whose values they surely are.
-func (e *Endpoint) decodeNotification(now time.Time, o *observe.Observation, m *coap.Message, from origin, fx *Effects) bool {
+// decodeNotification does the work of storeNotification once it is certain that the values belong to this device.
+func (e *Endpoint) decodeNotification(
+	now time.Time, o *observe.Observation, m *coap.Message, from origin, fx *Effects,
+) bool {
 	reader := e.reader(o.Format)
 	values, _, err := reader.Decode(o.Paths, m)
 	if err != nil {
