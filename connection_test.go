@@ -2,6 +2,7 @@ package dormouse_test
 
 import (
 	"go/ast"
+	"path"
 	"slices"
 	"testing"
 )
@@ -24,6 +25,37 @@ func TestConnectionImportsNoneOfItsUsers(t *testing.T) {
 	if !found {
 		t.Error("package actors/internal/conn was not found")
 	}
+}
+
+// Package endpoint leaves DTLS sessions and message IDs to its connection. The exceptions are the stored form of the
+// contact record, the exported names that take a session, and the code that binds the connection to the endpoint.
+func TestFewEndpointFilesKnowSessionsOrMessageIDs(t *testing.T) {
+	allowed := []string{"connection.go", "contact.go", "contact_record.go", "establish.go", "sessionsecret.go"}
+	eachSelector(t, []string{"actors/endpoint"}, func(s source, x *ast.SelectorExpr, isAssigned bool) {
+		if concernsSessionsOrMessageIDs(x, isAssigned) && !slices.Contains(allowed, path.Base(s.path)) {
+			t.Errorf("%s uses %s: ask the connection (package actors/internal/conn) instead",
+				positions.Position(x.Pos()), x.Sel.Name)
+		}
+	})
+}
+
+func concernsSessionsOrMessageIDs(x *ast.SelectorExpr, isAssigned bool) bool {
+	switch qualifier(x) {
+	case "session", "dtlsrec":
+		return x.Sel.Name != "Audit" // Env only declares this hook for tests
+	case "exchange":
+		return slices.Contains([]string{"MIDs", "Answers", "ParseAnswers", "Fingerprint"}, x.Sel.Name)
+	case "conn":
+		return slices.Contains([]string{"Session", "Record", "Handshake", "Exchanges"}, x.Sel.Name)
+	case "at": // an endpoint's contact; other types have fields with these names too
+		if x.Sel.Name == "Secret" || x.Sel.Name == "Unproven" {
+			return true
+		}
+	}
+	if x.Sel.Name == "Sealed" { // a Datagram is built with this field, but handlers ask whether it is authenticated
+		return !isAssigned
+	}
+	return slices.Contains([]string{"Session", "SecretApart", "MessageID", "UseMessageID"}, x.Sel.Name)
 }
 
 // The LwM2M server and the bootstrap server share one implementation of sessions and stored responses.
@@ -60,4 +92,15 @@ func eachSelector(t *testing.T, trees []string, visit func(s source, x *ast.Sele
 			return true
 		})
 	})
+}
+
+// qualifier returns the name just before the last dot, such as "at" for e.at.Path.
+func qualifier(x *ast.SelectorExpr) string {
+	switch left := x.X.(type) {
+	case *ast.Ident:
+		return left.Name
+	case *ast.SelectorExpr:
+		return left.Sel.Name
+	}
+	return ""
 }

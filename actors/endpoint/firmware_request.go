@@ -7,6 +7,7 @@ import (
 	"dormouse/actors/firmware"
 	"dormouse/actors/internal/agenda"
 	"dormouse/actors/internal/backoff"
+	"dormouse/actors/internal/conn"
 	"dormouse/actors/internal/work/firmwarework"
 	"dormouse/codec/coap"
 	"dormouse/codec/exchange"
@@ -26,7 +27,7 @@ func (h firmwareHost) Encode(now time.Time, line command.Line) (exchange.Request
 	return line.Request(h.e.device(now))
 }
 
-func (h firmwareHost) Send(now time.Time, r firmwarework.Request, message exchange.Request, fx *Effects) firmware.Sent {
+func (h firmwareHost) Send(now time.Time, r firmwarework.Request, message exchange.Request, fx *Effects) agenda.RequestID {
 	if len(message.Token) == 0 {
 		message.Token = h.e.newToken()
 	}
@@ -35,7 +36,7 @@ func (h firmwareHost) Send(now time.Time, r firmwarework.Request, message exchan
 		t.Read = agenda.Read{Path: r.Path, Resources: firmware.StatusResources(r.Path)}
 	}
 	h.e.ask(now, t, fx)
-	return firmware.Sent{MessageID: h.e.client.MessageID(), Token: string(t.request.Token)}
+	return conn.IdentifyRequest(h.e.client, &t.request)
 }
 
 func (h firmwareHost) InProgress() (isAny, isOfJob bool) {

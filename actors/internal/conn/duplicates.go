@@ -15,7 +15,7 @@ import (
 func (c Conn) AnswerDuplicate(
 	now time.Time, path wire.ReturnPath, request *coap.Message, r *Received, fx *effects.Effects,
 ) (isDuplicate, isAnswered bool) {
-	// Unauthenticated senders are told apart by their addresses. An authenticated device is the same sender at any address.
+	// Unauthenticated senders are told apart by their addresses. An authenticated device is one sender everywhere.
 	var sender uint32
 	if !r.Authenticated {
 		sender = HashAddress(path.Peer)

@@ -3,6 +3,7 @@ package conn
 import (
 	"time"
 
+	"dormouse/actors/internal/agenda"
 	"dormouse/actors/operations"
 	"dormouse/codec/coap"
 	"dormouse/codec/exchange"
@@ -51,9 +52,15 @@ func IsFollowUp(client *exchange.Client, m *coap.Message) bool {
 	return m.MessageID != client.MessageID()
 }
 
-// NoteAttempt stores in an operation's attempt what identifies the request that the client has just begun.
+// IdentifyRequest returns the ID of the request that the client has just begun.
+func IdentifyRequest(client *exchange.Client, r *exchange.Request) agenda.RequestID {
+	return agenda.RequestID{MessageID: client.MessageID(), Token: string(r.Token)}
+}
+
+// NoteAttempt stores the ID of that request in an operation's attempt, for RepeatAttempt.
 func NoteAttempt(a *operations.Attempt, client *exchange.Client, r *exchange.Request) {
-	a.MessageID, a.Token = client.MessageID(), string(r.Token)
+	id := IdentifyRequest(client, r)
+	a.MessageID, a.Token = id.MessageID, id.Token
 }
 
 // RepeatAttempt gives a request the identity of an earlier attempt. If the device has received that attempt, it

@@ -98,7 +98,7 @@ type Requests interface {
 	MaxMessage() int
 	// Send starts a request. It chooses a token if the message has none, and returns the message ID and the token. Unless
 	// the server stops the request, the host calls Work.RequestEnded at its end.
-	Send(now time.Time, r Request, message exchange.Request, fx *effects.Effects) firmware.Sent
+	Send(now time.Time, r Request, message exchange.Request, fx *effects.Effects) agenda.RequestID
 	// InProgress reports whether any request to the device is in progress, and whether it is one of the job's.
 	InProgress() (isAny, isOfJob bool)
 	// Withdraw stops the request that is in progress.

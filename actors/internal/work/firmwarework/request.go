@@ -71,7 +71,7 @@ func (w Work) send(now time.Time, r Request, fx *effects.Effects) bool {
 	}
 	message.Token, message.MessageID, message.UseMessageID = []byte(r.Token), r.MessageID, r.Repeat
 	sent := w.host.Send(now, r, message, fx)
-	w.Tell(now, sent, fx)
+	w.Tell(now, firmware.Sent{MessageID: sent.MessageID, Token: sent.Token}, fx)
 	return true
 }
 
