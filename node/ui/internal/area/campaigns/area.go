@@ -19,23 +19,47 @@ func Area() web.Area {
 		Templates: templates,
 		Pages: map[string]web.Page{
 			"firmware/campaigns/{campaign}": {Show: showCampaign, Actions: map[string]web.FormAction{
-				"pause": campaignAction("pause"), "resume": resumeCampaign, "next": openNextWave, "retry": retryCampaign,
+				"pause":  campaignAction("pause"),
+				"resume": resumeCampaign,
+				"next":   openNextWave,
+				"retry":  retryCampaign,
 			}},
-			"firmware/campaigns/{campaign}/start":   {Show: confirmCampaignStart, Actions: map[string]web.FormAction{"start": startDraft}},
-			"firmware/campaigns/{campaign}/next":    {Show: confirmNextWave, Actions: map[string]web.FormAction{"confirm": openNextWave}},
-			"firmware/campaigns/{campaign}/stop":    {Show: confirmCampaignStop, Actions: map[string]web.FormAction{"confirm": campaignAction("stop")}},
-			"firmware/campaigns/{campaign}/remove":  {Show: confirmCampaignRemoval, Actions: map[string]web.FormAction{"confirm": removeCampaign}},
-			"firmware/campaigns/{campaign}/exclude": {Show: showExclusionForm, Actions: map[string]web.FormAction{"exclude": forms.ChangeAction(excludeFromCampaign)}},
+			"firmware/campaigns/{campaign}/start": {
+				Show: confirmCampaignStart, Actions: map[string]web.FormAction{"start": startDraft},
+			},
+			"firmware/campaigns/{campaign}/next": {
+				Show: confirmNextWave, Actions: map[string]web.FormAction{"confirm": openNextWave},
+			},
+			"firmware/campaigns/{campaign}/stop": {
+				Show: confirmCampaignStop, Actions: map[string]web.FormAction{"confirm": campaignAction("stop")},
+			},
+			"firmware/campaigns/{campaign}/remove": {
+				Show: confirmCampaignRemoval, Actions: map[string]web.FormAction{"confirm": removeCampaign},
+			},
+			"firmware/campaigns/{campaign}/exclude": {
+				Show:    showExclusionForm,
+				Actions: map[string]web.FormAction{"exclude": forms.ChangeAction(excludeFromCampaign)},
+			},
 			"firmware/campaigns/{campaign}/devices": {Show: showCampaignDevices},
 			"firmware/campaigns/new": {Show: showCampaignForm, Actions: map[string]web.FormAction{
-				"preview": web.ShowFormAgain, "save": saveCampaign, "start": startNewCampaign,
+				"preview": web.ShowFormAgain,
+				"save":    saveCampaign,
+				"start":   startNewCampaign,
 			}},
-			"firmware/campaigns/{campaign}/edit": {Show: showCampaignForm, Actions: map[string]web.FormAction{"save": saveCampaign}},
-			"firmware/campaigns":                 {Show: showCampaigns},
+			"firmware/campaigns/{campaign}/edit": {
+				Show: showCampaignForm, Actions: map[string]web.FormAction{"save": saveCampaign},
+			},
+			"firmware/campaigns": {Show: showCampaigns},
 		},
 		SearchItems: web.Menu{
-			{Order: 91, Name: "Campaigns", Address: "firmware/campaigns", Needs: access.OperationRead, Keywords: "rollout waves canary firmware update"},
-			{Order: 92, Name: "New campaign", Address: "firmware/campaigns/new", Needs: campaignview.CreatePermissions, Keywords: "start rollout"},
+			{
+				Order: 91, Name: "Campaigns", Address: "firmware/campaigns", Needs: access.OperationRead,
+				Keywords: "rollout waves canary firmware update",
+			},
+			{
+				Order: 92, Name: "New campaign", Address: "firmware/campaigns/new",
+				Needs: campaignview.CreatePermissions, Keywords: "start rollout",
+			},
 		},
 		FieldLabels: campaignLabels(),
 	}

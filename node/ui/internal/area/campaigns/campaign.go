@@ -20,10 +20,10 @@ import (
 )
 
 const (
-	// maxUnderWayRows is how many devices under way the page of a campaign shows.
+	// maxUnderWayRows is how many devices in progress the page of a campaign shows.
 	maxUnderWayRows = 10
-	// underWayTimeout limits how long the page waits for them. Its stream waits longer, and
-	// brings them later.
+	// underWayTimeout limits how long the page waits for the list of those devices. The page's live
+	// update stream waits longer, and delivers the list later.
 	underWayTimeout = 150 * time.Millisecond
 )
 
@@ -31,13 +31,13 @@ func campaignPath(v *web.Visit) string {
 	return campaign.Path + "/" + url.PathEscape(v.PathValue("campaign"))
 }
 
-// loadCampaign reads the campaign of the URL.
+// loadCampaign reads the campaign that the URL names.
 func loadCampaign(v *web.Visit) (*campaign.Campaign, error) {
 	c := new(campaign.Campaign)
 	return c, v.Get(campaignPath(v), nil, c)
 }
 
-// campaignPage is one campaign.
+// campaignPage holds the data for the page of one campaign.
 type campaignPage struct {
 	campaignview.Row
 	Title    string
@@ -46,26 +46,26 @@ type campaignPage struct {
 	Failures []causeRow
 	TakenOut []causeRow
 	Forecast *forecastChart
-	UnderWay *underWayList // nil if no device is
+	UnderWay *underWayList // nil if no device is in progress
 	Plan     []planFact
-	Changes  []web.Link // to the forms that change it
+	Changes  []web.Link // links to the forms that change the campaign
 }
 
-// causeRow is the devices that have one cause.
+// causeRow summarizes the devices that failed, or were taken out of the campaign, for the same cause.
 type causeRow struct {
 	Count, Address       string
 	Text, Shared, Advice string
 	Exclude              web.Link
 }
 
-// underWayList is the first devices that have an open operation.
+// underWayList lists the first devices that have an unfinished operation.
 type underWayList struct {
 	All     web.Link
 	Devices []campaignDeviceRow
-	Late    bool // they could not be read in time
+	Late    bool // the devices could not be read in time
 }
 
-// planFact is a part of the plan, in words.
+// planFact is a labelled description of one part of the campaign's plan.
 type planFact struct {
 	Label string
 	web.Link
@@ -95,16 +95,23 @@ func newCampaignPage(v *web.Visit, c *campaign.Campaign) *campaignPage {
 		p.Buttons = campaignButtons(c, v.LoadTime())
 	}
 	if mayChange && mayChangePlan(c) && c.State != campaign.Draft {
-		p.Changes = []web.Link{{Name: "Change limits", Address: p.Address + "/edit"}, {Name: "Exclude devices", Address: p.Address + "/exclude"}}
+		p.Changes = []web.Link{
+			{Name: "Change limits", Address: p.Address + "/edit"},
+			{Name: "Exclude devices", Address: p.Address + "/exclude"},
+		}
 	}
 	for i := range c.Causes {
 		cause := &c.Causes[i]
 		row := causeRow{
-			Count: words.Number(cause.Count), Address: campaignDevicesAddress(c.ID, client.CampaignDeviceFilter{Cause: string(cause.Cause)}),
-			Text: cause.Text, Shared: campaignview.DescribeShared(cause), Advice: cause.Advice,
+			Count:   words.Number(cause.Count),
+			Address: campaignDevicesAddress(c.ID, client.CampaignDeviceFilter{Cause: string(cause.Cause)}),
+			Text:    cause.Text, Shared: campaignview.DescribeShared(cause), Advice: cause.Advice,
 		}
 		if s := cause.Shared; s != nil && p.Changes != nil && !slices.Contains(c.Exclusions, s.Filter) {
-			row.Exclude = web.Link{Name: "Exclude " + campaignview.TraitName(s) + "…", Address: p.Address + "/exclude?q=" + url.QueryEscape(s.Filter)}
+			row.Exclude = web.Link{
+				Name:    "Exclude " + campaignview.TraitName(s) + "…",
+				Address: p.Address + "/exclude?q=" + url.QueryEscape(s.Filter),
+			}
 		}
 		if cause.Bad {
 			p.Failures = append(p.Failures, row)
@@ -115,7 +122,7 @@ func newCampaignPage(v *web.Visit, c *campaign.Campaign) *campaignPage {
 	return p
 }
 
-// readUnderWay reads the first devices under way, those that listen before those that sleep.
+// readUnderWay reads the first devices that are in progress. Running devices come before sleeping ones.
 func readUnderWay(v *web.Visit, c *campaign.Campaign) *underWayList {
 	limit := underWayTimeout
 	if web.StreamOf(v.Request) != nil {
@@ -124,7 +131,12 @@ func readUnderWay(v *web.Visit, c *campaign.Campaign) *underWayList {
 	v, cancel := web.WithTimeout(v, limit)
 	defer cancel()
 	all := client.CampaignDeviceFilter{States: campaignview.UnderWayGroup.States}
-	list := &underWayList{All: web.Link{Name: "All " + words.Number(campaignview.UnderWayGroup.Count(&c.Counts)), Address: campaignDevicesAddress(c.ID, all)}}
+	list := &underWayList{
+		All: web.Link{
+			Name:    "All " + words.Number(campaignview.UnderWayGroup.Count(&c.Counts)),
+			Address: campaignDevicesAddress(c.ID, all),
+		},
+	}
 	for i, count := range []int64{c.Counts.Running, c.Counts.Asleep} {
 		wanted := min(count, int64(maxUnderWayRows-len(list.Devices)))
 		if wanted == 0 {
@@ -132,12 +144,13 @@ func readUnderWay(v *web.Visit, c *campaign.Campaign) *underWayList {
 		}
 		query := url.Values{"state": {campaignview.UnderWayGroup.States[i]}, "pageSize": {strconv.FormatInt(wanted, 10)}}
 		devices, _, err := web.GetListPage[campaign.Device](v, campaignPath(v)+"/devices", "devices", query)
-		list.Devices, list.Late = append(list.Devices, campaignDeviceRows(c, devices, v.Clock)...), list.Late || err != nil
+		list.Devices, list.Late = append(list.Devices, campaignDeviceRows(c, devices, v.Clock)...), list.Late ||
+			err != nil
 	}
 	return list
 }
 
-// planFacts describes the plan of a campaign, and who made it.
+// planFacts describes the plan of a campaign, and says who created it.
 func planFacts(v *web.Visit, c *campaign.Campaign) (facts []planFact) {
 	add := func(label, text, address string) {
 		if text != "" {
@@ -179,15 +192,19 @@ func planFacts(v *web.Visit, c *campaign.Campaign) (facts []planFact) {
 	if c.State == campaign.Ended {
 		add("Ended", stamp(c.Ended), "")
 	} else {
-		add("Stops", cmp.Or(stamp(c.End), words.Duration(campaign.DefaultLifetime)+" after its start")+" at the latest", "")
+		add("Stops", cmp.Or(stamp(c.End), words.Duration(campaign.DefaultLifetime)+" after its start")+
+			" at the latest", "")
 	}
 	return facts
 }
 
 // describeTargets says how the devices were selected, with a link if there is a page for that.
 func describeTargets(v *web.Visit, t *campaign.Targets) web.Link {
-	if t.FailedParent != 0 { // the page of a bulk operation leads on to its campaign
-		return web.Link{Name: fmt.Sprint("the devices that failed in campaign or bulk operation ", t.FailedParent), Address: pageurl.Bulk(t.FailedParent)}
+	if t.FailedParent != 0 { // the page of a bulk operation leads to its campaign
+		return web.Link{
+			Name:    fmt.Sprint("the devices that failed in campaign or bulk operation ", t.FailedParent),
+			Address: pageurl.Bulk(t.FailedParent),
+		}
 	}
 	if t.Filter == "" && t.Group == 0 {
 		return web.Link{Name: "individually selected devices"}

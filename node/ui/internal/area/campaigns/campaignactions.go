@@ -19,15 +19,16 @@ import (
 	"dormouse/node/ui/words"
 )
 
-// campaignButton is a link to a page that asks first, or else posts the action Do.
+// campaignButton is a button on the page of a campaign. It either links to another page (Address), such
+// as a confirmation, or posts the action Do.
 type campaignButton struct {
 	Label, Style string
 	Address, Do  string
-	Inputs       []forms.Input // hidden ones
+	Inputs       []forms.Input // hidden inputs that are posted with the action
 }
 
-// campaignButtons returns the buttons that suit the state of a campaign, the main one last. The
-// time at which the page was loaded makes the key against a double click.
+// campaignButtons returns the buttons for the campaign's current state, with the main button last. The
+// time at which the page was loaded is part of the idempotency key that guards against a double click.
 func campaignButtons(c *campaign.Campaign, loaded time.Time) (list []campaignButton) {
 	link := func(label, style, below string) {
 		list = append(list, campaignButton{Label: label, Style: style, Address: campaignview.Address(c.ID) + below})
@@ -47,7 +48,8 @@ func campaignButtons(c *campaign.Campaign, loaded time.Time) (list []campaignBut
 		}
 		post("Pause", "", "pause")
 		if c.NextWave > 0 && c.WaitsForPerson {
-			post("Open "+campaignview.WaveName(c.WaveToOpen()), "main", "next", forms.HiddenInput("wave", strconv.Itoa(c.NextWave)))
+			post("Open "+campaignview.WaveName(c.WaveToOpen()), "main", "next",
+				forms.HiddenInput("wave", strconv.Itoa(c.NextWave)))
 		}
 	case campaign.Paused:
 		link("Stop permanently…", "danger", "/stop")
@@ -55,24 +57,28 @@ func campaignButtons(c *campaign.Campaign, loaded time.Time) (list []campaignBut
 		switch cause := campaignview.SuspectCause(c); {
 		case c.MayRepeat():
 			post("Resume, even if devices get the change twice", "", "resume", seen, forms.HiddenInput("rerun", "true"))
-		case c.Pause == nil || c.Pause.Kind == campaign.ByPerson || c.Pause.Kind == campaign.ByRestore || c.Pause.Kind == campaign.ByGroup:
+		case c.Pause == nil || c.Pause.Kind == campaign.ByPerson || c.Pause.Kind == campaign.ByRestore ||
+			c.Pause.Kind == campaign.ByGroup:
 			post("Resume", "main", "resume", seen)
-		case cause == nil: // nothing speaks for going on, so it is no main button
+		case cause == nil: // nothing suggests that resuming is safe, so this is not a main button
 			post("Resume anyway", "", "resume", seen)
 		default:
 			post("Resume with all devices", "", "resume", seen)
-			post("Resume without "+campaignview.TraitName(cause.Shared), "main", "resume", seen, forms.HiddenInput("without", cause.Shared.Filter))
+			post("Resume without "+campaignview.TraitName(cause.Shared), "main", "resume", seen,
+				forms.HiddenInput("without", cause.Shared.Filter))
 		}
 	case campaign.Ended:
 		link("Remove…", "danger", "/remove")
 		if c.Counts.Failed > 0 {
-			post("Try the failed ones again", "", "retry", forms.HiddenInput("once", fmt.Sprint("retry-", c.ID, "-", loaded.UnixNano())))
+			post("Try the failed ones again", "", "retry",
+				forms.HiddenInput("once", fmt.Sprint("retry-", c.ID, "-", loaded.UnixNano())))
 		}
 	}
 	return list
 }
 
-// pauseStamp identifies the pause of a campaign. It is "" for none.
+// pauseStamp returns a value that identifies the campaign's current pause, or "" if the campaign is not
+// paused.
 func pauseStamp(c *campaign.Campaign) string {
 	if c.State != campaign.Paused || c.Pause == nil {
 		return ""
@@ -84,36 +90,44 @@ func campaignPageAddress(v *web.Visit) string {
 	return campaignview.ListAddress + strings.TrimPrefix(campaignPath(v), campaign.Path)
 }
 
-// campaignAction returns the action that posts a verb without a body, and leads to the campaign.
+// campaignAction returns a form action that posts a verb, such as "pause", to the campaign's API
+// without a body, and then redirects to the campaign's page.
 func campaignAction(verb string) web.FormAction {
 	return func(v *web.Visit) (string, error) {
 		return campaignPageAddress(v), v.Do(http.MethodPost, campaignPath(v)+"/"+verb, nil, nil)
 	}
 }
 
-// resumeCampaign ends the pause that the user has seen. It first excludes the devices that the field
-// "without" names, so that none of them gets a permit.
+// resumeCampaign resumes a campaign, unless it has paused again since the user loaded the page. It
+// first excludes the devices that match the filter in the field "without", so that none of them is
+// allowed to start.
 func resumeCampaign(v *web.Visit) (string, error) {
 	c, err := loadCampaign(v)
 	if err != nil {
 		return "", err
 	}
 	if now := pauseStamp(c); now != "" && now != v.FormText("pause") {
-		return "", &web.Error{Status: http.StatusConflict, Message: "The campaign was not resumed, because it has paused again since you loaded the page. Read the new reason before you resume it."}
+		return "", &web.Error{
+			Status: http.StatusConflict,
+			Message: "The campaign was not resumed, because it has paused again since you loaded the page. " +
+				"Read the new reason before you resume it.",
+		}
 	}
 	if without := v.FormText("without"); without != "" {
-		if err := v.Do(http.MethodPost, campaignPath(v)+"/exclude", map[string]string{"filter": without}, nil); err != nil {
+		if err := v.Do(http.MethodPost, campaignPath(v)+"/exclude", map[string]string{"filter": without},
+			nil); err != nil {
 			return "", err
 		}
 	}
 	if v.FormText("rerun") != "" {
-		return campaignPageAddress(v), v.Do(http.MethodPost, campaignPath(v)+"/resume", map[string]bool{"rerunOperations": true}, nil)
+		return campaignPageAddress(v), v.Do(http.MethodPost, campaignPath(v)+"/resume",
+			map[string]bool{"rerunOperations": true}, nil)
 	}
 	return campaignAction("resume")(v)
 }
 
-// openNextWave opens the wave that the form or the URL names. It is no error if that wave is open
-// already, as after a double click.
+// openNextWave opens the wave that the form or the URL names. It is not an error if that wave is
+// already open, as it is after a double click.
 func openNextWave(v *web.Visit) (string, error) {
 	wave, err := strconv.Atoi(v.FormValue("wave"))
 	if err != nil {
@@ -128,9 +142,11 @@ func openNextWave(v *web.Visit) (string, error) {
 	return campaignPageAddress(v), err
 }
 
-// retryCampaign makes a draft for the devices that have failed, and leads to it.
+// retryCampaign creates a draft campaign for the devices that have failed, and redirects to the draft.
 var retryCampaign = forms.ChangeAction(func(v *web.Visit) (forms.APIChange, error) {
-	return forms.APIChange{Method: http.MethodPost, Path: campaignPath(v) + "/retry", OnAnswer: createdCampaignAddress}, nil
+	return forms.APIChange{
+		Method: http.MethodPost, Path: campaignPath(v) + "/retry", OnAnswer: createdCampaignAddress,
+	}, nil
 })
 
 func createdCampaignAddress(answer []byte) (string, error) {
@@ -146,7 +162,8 @@ func removeCampaign(v *web.Visit) (string, error) {
 	return campaignview.ListAddress, nil
 }
 
-// confirmOnCampaign returns a page that asks before an action on the campaign of the URL.
+// confirmOnCampaign returns a page that asks the user to confirm an action on the campaign that the URL
+// names.
 func confirmOnCampaign(ask func(*web.Visit, *campaign.Campaign) forms.Confirmation) func(*web.Visit) (web.View, error) {
 	return func(v *web.Visit) (web.View, error) {
 		c, err := loadCampaign(v)
@@ -161,8 +178,10 @@ func confirmOnCampaign(ask func(*web.Visit, *campaign.Campaign) forms.Confirmati
 
 var confirmCampaignStop = confirmOnCampaign(func(v *web.Visit, c *campaign.Campaign) forms.Confirmation {
 	asked := forms.Confirmation{
-		Question: "Stop " + c.Name + " permanently?", Button: "Stop permanently", Command: v.CliCommand(fmt.Sprint("campaigns stop ", c.ID)),
-		Effect: "This cancels the campaign for up to " + words.Count(c.Counts.Planned+campaignview.UnderWayGroup.Count(&c.Counts), "device") +
+		Question: "Stop " + c.Name + " permanently?", Button: "Stop permanently",
+		Command: v.CliCommand(fmt.Sprint("campaigns stop ", c.ID)),
+		Effect: "This cancels the campaign for up to " +
+			words.Count(c.Counts.Planned+campaignview.UnderWayGroup.Count(&c.Counts), "device") +
 			". Devices that were already told to install will finish installing. Unlike a pause, this cannot be undone.",
 	}
 	if c.State == campaign.Draft || !mayChangePlan(c) {
@@ -173,8 +192,10 @@ var confirmCampaignStop = confirmOnCampaign(func(v *web.Visit, c *campaign.Campa
 
 var confirmCampaignRemoval = confirmOnCampaign(func(v *web.Visit, c *campaign.Campaign) forms.Confirmation {
 	asked := forms.Confirmation{
-		Question: "Remove " + c.Name + "?", Button: "Remove the campaign", Command: v.CliCommand(fmt.Sprint("campaigns remove ", c.ID)),
-		Effect: "This deletes the campaign's plan and results, and cannot be undone. Changes already made on devices are not reverted.",
+		Question: "Remove " + c.Name + "?", Button: "Remove the campaign",
+		Command: v.CliCommand(fmt.Sprint("campaigns remove ", c.ID)),
+		Effect: "This deletes the campaign's plan and results, and cannot be undone. " +
+			"Changes already made on devices are not reverted.",
 	}
 	if c.State != campaign.Draft && c.State != campaign.Ended {
 		asked.Obstacle = "Only a draft or a campaign that has ended can be removed. Stop the campaign first."
@@ -185,13 +206,19 @@ var confirmCampaignRemoval = confirmOnCampaign(func(v *web.Visit, c *campaign.Ca
 var confirmNextWave = confirmOnCampaign(func(v *web.Visit, c *campaign.Campaign) forms.Confirmation {
 	wave := c.NextWave
 	if wave < 1 || wave >= len(c.Progress) || v.URL.Query().Get("wave") != strconv.Itoa(wave) {
-		return forms.Confirmation{Question: "Open a wave of " + c.Name + "?", Obstacle: "That wave cannot be opened, because it is not the next wave. See the campaign's page for its current progress."}
+		return forms.Confirmation{
+			Question: "Open a wave of " + c.Name + "?",
+			Obstacle: "That wave cannot be opened, because it is not the next wave. " +
+				"See the campaign's page for its current progress.",
+		}
 	}
 	opens := c.WaveToOpen()
 	return forms.Confirmation{
-		Question: "Open " + campaignview.WaveName(opens) + " of " + c.Name + " now?", Button: "Open " + campaignview.WaveName(opens),
+		Question: "Open " + campaignview.WaveName(opens) + " of " + c.Name + " now?",
+		Button:   "Open " + campaignview.WaveName(opens),
 		Effect: strings.TrimSpace(campaignview.LocalizeSoak(c.Progress[wave-1].Waits, c, v.Clock) +
-			" If you open the wave now, the change is sent to up to " + words.Count(c.Progress[opens].Counts.Planned, "more device") + "."),
+			" If you open the wave now, the change is sent to up to " +
+			words.Count(c.Progress[opens].Counts.Planned, "more device") + "."),
 		Command: forms.CurlCommand(v, http.MethodPost, campaignPath(v)+"/next", map[string]any{"wave": wave}),
 	}
 })
@@ -204,30 +231,36 @@ type campaignStepPage struct {
 	Preview         *campaignPreview
 }
 
-// confirmCampaignStart shows what a draft would do now, and asks before it starts it.
+// confirmCampaignStart shows what a draft would do if it started now, and asks the user to confirm the
+// start.
 func confirmCampaignStart(v *web.Visit) (web.View, error) {
-	v.SetRefreshPause(web.MaxRefreshPause) // it has no live part
+	v.SetRefreshPause(web.MaxRefreshPause) // the page has no content that updates live
 	c, err := campaignToChange(v)
 	if err != nil || c.State != campaign.Draft {
 		return web.View{Redirect: campaignview.Address(c.ID)}, err
 	}
 	p := campaignStepPage{
 		Back: web.Link{Name: c.Name, Address: campaignview.Address(c.ID)}, Heading: "Start " + c.Name + "?",
-		Effect: "The campaign sends " + campaignview.DescribePlanChange(&c.Plan) + ". It targets " + describeTargets(v, &c.Targets).Name + ". " + campaignview.DescribeWaves(&c.Plan),
+		Effect: "The campaign sends " + campaignview.DescribePlanChange(&c.Plan) + ". It targets " +
+			describeTargets(v, &c.Targets).Name + ". " + campaignview.DescribeWaves(&c.Plan),
 	}
 	var preview campaign.Preview
 	if web.StreamOf(v.Request) == nil {
-		if err := v.Do(http.MethodPost, campaign.Path+"/preview?draft="+strconv.FormatInt(c.ID, 10), planToPreview(c), &preview); err != nil {
+		if err := v.Do(http.MethodPost, campaign.Path+"/preview?draft="+strconv.FormatInt(c.ID, 10), planToPreview(c),
+			&preview); err != nil {
 			return web.View{}, err
 		}
 	}
-	inputs := append(forms.ConfirmInputs(preview.Fit, planWarning(&c.Plan)), forms.HiddenInput("previewed", digestOfDraft(c)))
-	p.Preview, p.Form = newCampaignPreview(&preview, v.Clock), forms.NewChangeForm(v, "start", "Start", "main", inputs...)
+	inputs := append(forms.ConfirmInputs(preview.Fit, planWarning(&c.Plan)),
+		forms.HiddenInput("previewed", digestOfDraft(c)))
+	p.Preview = newCampaignPreview(&preview, v.Clock)
+	p.Form = forms.NewChangeForm(v, "start", "Start", "main", inputs...)
 	return web.View{Template: "campaign-step", Title: p.Heading, Section: "firmware", Data: p}, nil
 }
 
-// planToPreview returns the plan of a draft for the API's preview. That would refuse a command whose
-// secrets are blanked. All commands have the same preview, so a Read takes its place.
+// planToPreview returns the plan of a draft in a form that the API can preview. The API would reject a
+// command whose secrets are redacted. All commands have the same preview, so a Read replaces the
+// draft's command.
 func planToPreview(c *campaign.Campaign) campaign.Plan {
 	p := c.Plan
 	if c.Kind == participant.Command {
@@ -241,7 +274,8 @@ func mayChangePlan(c *campaign.Campaign) bool {
 	return c.State != campaign.Stopping && c.State != campaign.Ended
 }
 
-// campaignToChange reads the campaign of the URL, for a user who may change it.
+// campaignToChange reads the campaign that the URL names. It returns an error if the user may not
+// change the campaign.
 func campaignToChange(v *web.Visit) (*campaign.Campaign, error) {
 	c, err := loadCampaign(v)
 	if err == nil {
@@ -255,7 +289,8 @@ func planWarning(p *campaign.Plan) string {
 	return prose.Clip(strings.Join(hazard.Warnings(p.Commands(), hazard.Unknown), " "), 500)
 }
 
-// checkStart returns an error unless the user has typed what forms.ConfirmInputs asks for.
+// checkStart returns an error unless the user has typed the confirmation that forms.ConfirmInputs asks
+// for.
 func checkStart(v *web.Visit, p *campaign.Plan) error {
 	warning := planWarning(p)
 	shown, err := forms.ParseNumber(v, "count", "count")
@@ -263,12 +298,14 @@ func checkStart(v *web.Visit, p *campaign.Plan) error {
 		return err
 	}
 	if typed, err := forms.ParseNumber(v, "confirm", ""); err != nil || typed != shown {
-		return web.InvalidInput("The campaign was not started. %s", strings.TrimSpace(warning+" To confirm, type the number of devices ("+words.Number(shown)+")."))
+		return web.InvalidInput("The campaign was not started. %s",
+			strings.TrimSpace(warning+" To confirm, type the number of devices ("+words.Number(shown)+")."))
 	}
 	return nil
 }
 
-// digestOfDraft identifies the plan of a stored campaign.
+// digestOfDraft returns a hash of the plan and the exclusions of a stored campaign, to detect changes
+// after the preview.
 func digestOfDraft(c *campaign.Campaign) string {
 	return forms.DigestOf(map[string]any{"plan": c.Plan, "exclusions": c.Exclusions})
 }
@@ -276,7 +313,11 @@ func digestOfDraft(c *campaign.Campaign) string {
 var startDraft = forms.ChangeAction(func(v *web.Visit) (forms.APIChange, error) {
 	c, err := loadCampaign(v)
 	if err == nil && c.State == campaign.Draft && digestOfDraft(c) != v.FormText("previewed") && !forms.WantsCommand(v) {
-		err = &web.Error{Status: http.StatusConflict, Message: "The campaign was not started, because the draft has changed since you previewed it. Check the new preview, and start it again."}
+		err = &web.Error{
+			Status: http.StatusConflict,
+			Message: "The campaign was not started, because the draft has changed since you previewed it. " +
+				"Check the new preview, and start it again.",
+		}
 	}
 	if err == nil {
 		err = checkStart(v, &c.Plan)
@@ -285,22 +326,27 @@ var startDraft = forms.ChangeAction(func(v *web.Visit) (forms.APIChange, error) 
 })
 
 func showExclusionForm(v *web.Visit) (web.View, error) {
-	v.SetRefreshPause(web.MaxRefreshPause) // it has no live part
+	v.SetRefreshPause(web.MaxRefreshPause) // the page has no content that updates live
 	c, err := campaignToChange(v)
 	if err != nil || v.Method != http.MethodPost && !mayChangePlan(c) {
 		return web.View{Redirect: campaignview.Address(c.ID)}, err
 	}
 	p := campaignStepPage{
 		Back: web.Link{Name: c.Name, Address: campaignview.Address(c.ID)}, Heading: "Exclude devices from " + c.Name,
-		Effect: "Matching devices are permanently excluded from all waves. A device that was already told to install will finish installing. " +
+		Effect: "Matching devices are permanently excluded from all waves. " +
+			"A device that was already told to install will finish installing. " +
 			"A paused campaign stays paused.",
 		Form: forms.NewChangeForm(v, "exclude", "Exclude them", "main", forms.Input{
-			Name: "filter", Label: "Filter", Required: true, Value: v.URL.Query().Get("q"), Hint: "A search filter as in the device list, such as hw:C or cell:31007.",
+			Name: "filter", Label: "Filter", Required: true, Value: v.URL.Query().Get("q"),
+			Hint: "A search filter as in the device list, such as hw:C or cell:31007.",
 		}),
 	}
 	return web.View{Template: "campaign-step", Title: p.Heading, Section: "firmware", Data: p}, nil
 }
 
 func excludeFromCampaign(v *web.Visit) (forms.APIChange, error) {
-	return forms.APIChange{Method: http.MethodPost, Path: campaignPath(v) + "/exclude", Body: map[string]any{"filter": v.FormText("filter")}, Next: campaignPageAddress(v)}, nil
+	return forms.APIChange{
+		Method: http.MethodPost, Path: campaignPath(v) + "/exclude",
+		Body: map[string]any{"filter": v.FormText("filter")}, Next: campaignPageAddress(v),
+	}, nil
 }

@@ -20,7 +20,7 @@ func campaignDevicesAddress(id int64, f client.CampaignDeviceFilter) string {
 	return web.WithQuery(campaignview.Address(id)+"/devices", f.Query())
 }
 
-// campaignDevicesPage lists the devices of a campaign that a figure counts.
+// campaignDevicesPage lists the devices behind one of the counts on a campaign's page.
 type campaignDevicesPage struct {
 	Back           web.Link
 	Sentence, File string
@@ -38,12 +38,14 @@ type campaignDeviceRow struct {
 	Operation, Attempt string
 }
 
-// participantStates holds the look of each state of a device in a campaign.
+// participantStates holds the icon, style and wording for each state of a device in a campaign.
 var participantStates = map[string]statelook.Look{
-	"planned":   {Icon: "s-never", Kind: "idle", Word: "Not started", Means: "The device's wave is not open."},
-	"asleep":    {Icon: "s-asleep", Kind: "sleep", Word: "Asleep", Means: "The device continues at its next check-in."},
-	"running":   {Icon: "s-sent", Kind: "ok", Word: "Running"},
-	"silent":    {Icon: "s-late", Kind: "late", Word: "Silent", Means: "The device has not sent a message since the change."},
+	"planned": {Icon: "s-never", Kind: "idle", Word: "Not started", Means: "The device's wave is not open."},
+	"asleep":  {Icon: "s-asleep", Kind: "sleep", Word: "Asleep", Means: "The device continues at its next check-in."},
+	"running": {Icon: "s-sent", Kind: "ok", Word: "Running"},
+	"silent": {
+		Icon: "s-late", Kind: "late", Word: "Silent", Means: "The device has not sent a message since the change.",
+	},
 	"succeeded": {Icon: "s-done", Kind: "ok"},
 	"failed":    {Icon: "s-failed", Kind: "bad", Word: "Failed"},
 	"skipped":   {Icon: "s-held", Kind: "idle", Word: "Skipped"},
@@ -54,7 +56,8 @@ var participantStates = map[string]statelook.Look{
 func campaignDeviceRows(c *campaign.Campaign, devices []campaign.Device, clock words.Clock) (rows []campaignDeviceRow) {
 	for _, d := range devices {
 		row := campaignDeviceRow{
-			Device: web.Link{Name: "Device " + d.ID}, Wave: strings.TrimPrefix(campaignview.WaveName(d.Wave), "the "), State: participantStates[d.State],
+			Device: web.Link{Name: "Device " + d.ID}, Wave: strings.TrimPrefix(campaignview.WaveName(d.Wave), "the "),
+			State: participantStates[d.State],
 			Phase: d.Phase, Since: clock.Moment(d.Since), Operation: d.Operation,
 		}
 		if d.Name != "" {
@@ -66,7 +69,8 @@ func campaignDeviceRows(c *campaign.Campaign, devices []campaign.Device, clock w
 			row.State.Means = "The device is waiting for its turn or for a retry."
 		}
 		cause, _ := d.Cause.Text()
-		row.State.Word, row.Says = cmp.Or(row.State.Word, campaignview.SuccessWord(c.Kind)), cmp.Or(d.Waiting, d.Reason, cause, row.State.Means)
+		row.State.Word, row.Says = cmp.Or(row.State.Word, campaignview.SuccessWord(c.Kind)), cmp.Or(d.Waiting, d.Reason,
+			cause, row.State.Means)
 		switch {
 		case d.Already:
 			row.Says = "The device needed no change."
@@ -83,14 +87,18 @@ func campaignDeviceRows(c *campaign.Campaign, devices []campaign.Device, clock w
 	return rows
 }
 
-// showCampaignDevices lists one page of the devices that the parameters state, wave and cause select.
+// showCampaignDevices lists one page of the devices that the URL parameters "state", "wave" and "cause"
+// select.
 func showCampaignDevices(v *web.Visit) (web.View, error) {
 	c, err := loadCampaign(v)
 	if err != nil {
 		return web.View{}, err
 	}
 	params := v.URL.Query()
-	f := client.CampaignDeviceFilter{Cause: params.Get("cause"), States: strings.FieldsFunc(strings.ToLower(params.Get("state")), func(r rune) bool { return r == ',' })}
+	f := client.CampaignDeviceFilter{
+		Cause:  params.Get("cause"),
+		States: strings.FieldsFunc(strings.ToLower(params.Get("state")), func(r rune) bool { return r == ',' }),
+	}
 	if typed := params.Get("wave"); typed != "" {
 		wave, err := strconv.Atoi(typed)
 		if err != nil || wave < 0 || wave >= len(c.Progress) {
@@ -110,7 +118,9 @@ func showCampaignDevices(v *web.Visit) (web.View, error) {
 
 // newCampaignDevicesPage builds the heading and the tabs for a filter.
 func newCampaignDevicesPage(c *campaign.Campaign, f client.CampaignDeviceFilter) *campaignDevicesPage {
-	p := &campaignDevicesPage{Back: web.Link{Name: c.Name, Address: campaignview.Address(c.ID)}, Sentence: "Devices of " + c.Name}
+	p := &campaignDevicesPage{
+		Back: web.Link{Name: c.Name, Address: campaignview.Address(c.ID)}, Sentence: "Devices of " + c.Name,
+	}
 	counts := &c.Counts
 	if f.Wave != nil {
 		counts, p.Sentence = &c.Progress[*f.Wave].Counts, "Devices in "+campaignview.WaveName(*f.Wave)+" of "+c.Name
@@ -124,9 +134,11 @@ func newCampaignDevicesPage(c *campaign.Campaign, f client.CampaignDeviceFilter)
 	}
 	addTab("All", counts.Total, nil)
 	for i := range campaignview.CountGroups {
-		addTab(campaignview.CountGroups[i].Label(c), campaignview.CountGroups[i].Count(counts), campaignview.CountGroups[i].States)
+		addTab(campaignview.CountGroups[i].Label(c), campaignview.CountGroups[i].Count(counts),
+			campaignview.CountGroups[i].States)
 	}
-	if at := slices.IndexFunc(c.Causes, func(cause campaign.CauseCount) bool { return string(cause.Cause) == f.Cause }); at >= 0 {
+	if at := slices.IndexFunc(c.Causes,
+		func(cause campaign.CauseCount) bool { return string(cause.Cause) == f.Cause }); at >= 0 {
 		chosen := web.Tab{Name: c.Causes[at].Text, Address: campaignDevicesAddress(c.ID, f), Here: true}
 		if f.Wave == nil && len(f.States) == 0 {
 			chosen.Count = words.Number(c.Causes[at].Count)
@@ -137,8 +149,11 @@ func newCampaignDevicesPage(c *campaign.Campaign, f client.CampaignDeviceFilter)
 	other.Wave = nil
 	p.Waves = []web.Tab{{Name: "All waves", Address: campaignDevicesAddress(c.ID, other), Here: f.Wave == nil}}
 	for _, w := range c.Progress {
-		if other.Wave = &w.Wave; w.Counts.Total > 0 {
-			p.Waves = append(p.Waves, web.Tab{Name: w.Name, Address: campaignDevicesAddress(c.ID, other), Here: f.Wave != nil && *f.Wave == w.Wave})
+		other.Wave = &w.Wave
+		if w.Counts.Total > 0 {
+			p.Waves = append(p.Waves, web.Tab{
+				Name: w.Name, Address: campaignDevicesAddress(c.ID, other), Here: f.Wave != nil && *f.Wave == w.Wave,
+			})
 		}
 	}
 	return p

@@ -18,7 +18,7 @@ import (
 	"dormouse/node/ui/internal/kit/web"
 )
 
-// campaignKind is a tab of the form, with the fields that name its change.
+// campaignKind is a tab of the campaign form, with the fields that specify what the campaign sends.
 type campaignKind struct {
 	kind         participant.Kind
 	name, fields string
@@ -32,7 +32,8 @@ var campaignKinds = []campaignKind{
 	{participant.Profile, "Profile", "profile.name profile.keep", access.DataRead},
 }
 
-// chooseCampaignKind returns the tab of a name. Without one it returns the tab that can show the plan.
+// chooseCampaignKind returns the tab with the given name. If there is no such tab, it returns the tab
+// that can show the plan.
 func chooseCampaignKind(name string, p *campaign.Plan) campaignKind {
 	own := participant.Firmware
 	if plannedSoftware(p) != nil {
@@ -49,29 +50,35 @@ func chooseCampaignKind(name string, p *campaign.Plan) campaignKind {
 	return campaignKinds[at]
 }
 
-// campaignDraft is a plan in its form: what the form was filled with, and what the user has typed.
+// campaignDraft is the state of the campaign form: the values that the form was filled with (shown),
+// and the values that the user has entered (typed).
 type campaignDraft struct {
-	stored       *campaign.Campaign // nil for a new one
+	stored       *campaign.Campaign // nil for a new campaign
 	rulesOnly    bool               // the form has only the fields that can be changed after the start
 	tab          campaignKind
 	canStopEarly bool     // the format level allows the field stop.early
-	ticked       []string // for a new one: the IDs of devices that were chosen one by one
-	main, names  []string // the fields outside the folds, and all fields
+	ticked       []string // for a new campaign: the IDs of individually selected devices
+	main, names  []string // the fields outside the collapsible groups, and all fields
 	shown, typed url.Values
 	zone         *time.Location
 }
 
-// readCampaignDraft reads the campaign of the URL, or begins a new one from the URL's parameters.
+// readCampaignDraft builds the state of the form from the campaign that the URL names, or from the
+// URL's parameters for a new campaign.
 func readCampaignDraft(v *web.Visit) (d *campaignDraft, err error) {
 	d = &campaignDraft{zone: web.ZoneOf(v.Clock)}
-	d.shown, _ = url.ParseQuery(v.PostFormValue("shown")) // without it, each field counts as changed
+	d.shown, _ = url.ParseQuery(v.PostFormValue("shown")) // if it is missing, each field counts as changed
 	plan, params := defaultCampaignPlan(v), v.URL.Query()
 	d.canStopEarly = plan.Stop.Early
 	if v.PathValue("campaign") == "" {
 		d.ticked, err = params["device"], v.User.Must(campaignview.CreatePermissions)
-	} else if d.stored, err = campaignToChange(v); err == nil {
-		// A form that was filled before the start keeps its fields, so that the API refuses their changes.
-		plan, d.rulesOnly = d.stored.Plan, d.stored.State != campaign.Draft && !d.shown.Has("waves")
+	} else {
+		d.stored, err = campaignToChange(v)
+		if err == nil {
+			// A form that was loaded before the campaign started keeps all its fields, so that the API
+			// rejects changes to the fields that can no longer be changed.
+			plan, d.rulesOnly = d.stored.Plan, d.stored.State != campaign.Draft && !d.shown.Has("waves")
+		}
 	}
 	if err != nil {
 		return nil, err
@@ -84,7 +91,8 @@ func readCampaignDraft(v *web.Visit) (d *campaignDraft, err error) {
 	}
 	d.shown = planTexts(plan, d.names, d.zone)
 	setSoftwareTexts(d.shown, &plan)
-	if d.typed = maps.Clone(d.shown); d.stored == nil {
+	d.typed = maps.Clone(d.shown)
+	if d.stored == nil {
 		d.typed.Set("software.version", params.Get("package"))
 		d.typed.Set("firmware", params.Get("package"))
 		d.typed.Set("profile.name", params.Get("profile"))
@@ -98,7 +106,7 @@ func readCampaignDraft(v *web.Visit) (d *campaignDraft, err error) {
 	return d, nil
 }
 
-// defaultCampaignPlan returns the defaults that the API gives a new plan at the format level in force.
+// defaultCampaignPlan returns the defaults that the API gives a new plan at the current format level.
 func defaultCampaignPlan(v *web.Visit) campaign.Plan {
 	plan := campaign.DefaultPlan()
 	if v.Site.FormatLevel != nil {
@@ -107,7 +115,7 @@ func defaultCampaignPlan(v *web.Visit) campaign.Plan {
 	return plan
 }
 
-// chooseFields sets main and names.
+// chooseFields decides which fields the form has, and stores their names in d.main and d.names.
 func (d *campaignDraft) chooseFields() {
 	d.main = strings.Fields(d.tab.fields)
 	if len(d.ticked) == 0 {
@@ -126,10 +134,12 @@ func (d *campaignDraft) chooseFields() {
 	}
 }
 
-// keepsTargets reports that the stored targets are no filter. They stay unless the user types one.
+// keepsTargets reports whether the stored campaign selects its devices by something other than a
+// filter. Such targets are kept unless the user enters a filter.
 func (d *campaignDraft) keepsTargets() bool { return d.stored != nil && d.stored.Targets.Filter == "" }
 
-// body returns the plan of a new campaign for the API, or the changes of a stored one.
+// body returns the body of the API request: the plan for a new campaign, or the changes for a stored
+// campaign.
 func (d *campaignDraft) body() (map[string]any, error) {
 	body, err := planChanges(d.names, d.shown, d.typed, d.zone)
 	if err != nil || d.rulesOnly {
@@ -145,13 +155,15 @@ func (d *campaignDraft) body() (map[string]any, error) {
 	if d.stored == nil || body["targets"] != nil {
 		body["targets"] = d.targets()
 	}
-	if d.stored != nil && d.stored.Profile != nil && body["profile"] != nil && d.typed.Get("profile.name") == d.stored.Profile.Name {
-		setMember(body, "profile.revision", d.stored.Profile.Revision) // else it would take the profile's present values
+	if d.stored != nil && d.stored.Profile != nil && body["profile"] != nil &&
+		d.typed.Get("profile.name") == d.stored.Profile.Name {
+		// Keep the revision. Otherwise the campaign would switch to the profile's current values.
+		setPlanField(body, "profile.revision", d.stored.Profile.Revision)
 	}
 	return body, nil
 }
 
-// targets returns the member "targets" of the plan.
+// targets returns the value of the plan's field "targets".
 func (d *campaignDraft) targets() any {
 	if len(d.ticked) > 0 {
 		return map[string]any{"deviceIds": d.ticked}
@@ -162,13 +174,14 @@ func (d *campaignDraft) targets() any {
 	} else if t.Filter == "" {
 		t.Filter = platform.AllDevices
 	}
-	if t.Dynamic, t.Every = d.typed.Get("targets.dynamic") != "", 0; t.Dynamic && d.stored != nil {
+	t.Dynamic, t.Every = d.typed.Get("targets.dynamic") != "", 0
+	if t.Dynamic && d.stored != nil {
 		t.Every = d.stored.Targets.Every
 	}
 	return t
 }
 
-// postedPlan returns the draft of a posted form, and its body for the API.
+// postedPlan returns the state of a posted form, and the body of the API request for it.
 func postedPlan(v *web.Visit) (*campaignDraft, map[string]any, error) {
 	d, err := readCampaignDraft(v)
 	if err != nil {

@@ -23,7 +23,8 @@ import (
 	"dormouse/node/ui/words"
 )
 
-// campaignFields describes the fields of a campaign's form. Each is named by its member of the plan.
+// campaignFields describes the fields of a campaign's form. Each key is the path of the corresponding
+// JSON field in the plan, except for the fields of the Software tab.
 var campaignFields = map[string]forms.FieldSpec{
 	"software.version": {Label: "Component or package"},
 	"software.type": {
@@ -34,52 +35,114 @@ var campaignFields = map[string]forms.FieldSpec{
 			{Value: platform.SoftwareOfPackage, Label: "A package only"},
 		},
 	},
-	"firmware":           {Label: "Package"},
-	"operationPrototype": {Label: "Commands, one per line", Lines: true, Hint: "Use the same commands as in a device's shell, such as write /1/0/1 3600."},
-	"profile.name":       {Label: "Profile"},
+	"firmware": {Label: "Package"},
+	"operationPrototype": {
+		Label: "Commands, one per line", Lines: true,
+		Hint: "Use the same commands as in a device's shell, such as write /1/0/1 3600.",
+	},
+	"profile.name": {Label: "Profile"},
 	"profile.keep": {Label: "Afterwards", Options: []forms.InputOption{
-		{Label: "Write it once"}, {Value: "true", Label: "Keep the values: repair drift"}, {Value: "report", Label: "Write nothing, and report drift"},
+		{Label: "Write it once"}, {Value: "true", Label: "Keep the values: repair drift"},
+		{Value: "report", Label: "Write nothing, and report drift"},
 	}},
 	"targets.filter":  deviceselection.FilterField,
 	"targets.dynamic": {Label: "Also include devices that match later", Kind: forms.SwitchValue},
-	"requires":        {Label: "Requirements", Hint: "A search filter, such as hw:A,B -battery:<30. A device that does not match it when its turn comes is skipped."},
-	"name":            {Label: "Name", Hint: "If empty, the campaign is named after what it sends."},
-	"note":            {Label: "Note", Hint: "Tell other users what this campaign is for."},
+	"requires": {
+		Label: "Requirements",
+		Hint: "A search filter, such as hw:A,B -battery:<30. " +
+			"A device that does not match it when its turn comes is skipped.",
+	},
+	"name": {Label: "Name", Hint: "If empty, the campaign is named after what it sends."},
+	"note": {Label: "Note", Hint: "Tell other users what this campaign is for."},
 
-	"canary.devices": {Label: "Devices in the canary", Kind: forms.NumberValue, Hint: "The canary is a small group of devices that gets the change first. The default is 1 % of the devices (at least 3, at most 50). Enter 0 for no canary."},
-	"canary.gate":    {Label: "After the canary", Options: []forms.InputOption{{Value: "manual", Label: "Open wave 1 manually"}, {Value: "auto", Label: "Open wave 1 automatically"}}},
-	"waves": {Label: "Waves, one per line", Lines: true, Kind: forms.WavesValue, Hint: "Each line is a cumulative percentage of all devices, such as 50 %, or a search filter. A final wave covers the remaining devices. " +
-		"To open the following wave manually, end a line with “" + manualGateMark + "”."},
-	"watch": {Label: "Monitoring period", Hint: "How long a device is monitored after a successful change, such as 90s, 30m, 1h or 7d. The device must send a message after this period."},
-	"watchAlarms": {Label: "Alarms that fail a monitored device", Hint: "Only new major and critical alarms count. Leave empty for all alarm types. Enter -c8y_TemperatureAlarm to ignore a type, " +
-		"c8y_Boot* to count only types with that prefix, or none to ignore all alarms."},
-	"soak": {Label: "Soak time of a wave", Hint: "The minimum time for which a wave stays open before the next wave can open."},
+	"canary.devices": {
+		Label: "Devices in the canary", Kind: forms.NumberValue,
+		Hint: "The canary is a small group of devices that gets the change first. " +
+			"The default is 1 % of the devices (at least 3, at most 50). Enter 0 for no canary.",
+	},
+	"canary.gate": {
+		Label: "After the canary",
+		Options: []forms.InputOption{
+			{Value: "manual", Label: "Open wave 1 manually"}, {Value: "auto", Label: "Open wave 1 automatically"},
+		},
+	},
+	"waves": {Label: "Waves, one per line", Lines: true, Kind: forms.WavesValue,
+		Hint: "Each line is a cumulative percentage of all devices, such as 50 %, or a search filter. " +
+			"A final wave covers the remaining devices. " +
+			"To open the following wave manually, end a line with “" + manualGateMark + "”."},
+	"watch": {
+		Label: "Monitoring period",
+		Hint: "How long a device is monitored after a successful change, such as 90s, 30m, 1h or 7d. " +
+			"The device must send a message after this period.",
+	},
+	"watchAlarms": {Label: "Alarms that fail a monitored device",
+		Hint: "Only new major and critical alarms count. Leave empty for all alarm types. " +
+			"Enter -c8y_TemperatureAlarm to ignore a type, " +
+			"c8y_Boot* to count only types with that prefix, or none to ignore all alarms."},
+	"soak": {
+		Label: "Soak time of a wave",
+		Hint:  "The minimum time for which a wave stays open before the next wave can open.",
+	},
 
-	"stop.least":   {Label: "Failed or silent devices that cause a pause", Kind: forms.NumberValue, Hint: "The campaign pauses when this many devices in a wave, plus the percentage below, have failed or are silent."},
-	"stop.percent": {Label: "Plus this percentage of devices with a result", Kind: forms.PercentValue, Hint: "This percentage is added to the number above. The resulting limit applies to each wave."},
-	"stop.early":   {Label: "Pause early", Kind: forms.SwitchValue, Hint: "Also apply the limit to all waves combined, and pause if the failed devices share a model or hardware revision on which almost no device succeeds."},
-	"silentAfter":  {Label: "Silent after", Hint: "A device that was told to install counts as silent if it sends no message for this long."},
-	"failAfter":    {Label: "Failed after", Hint: "A device that was told to install counts as failed if it sends no message for this long."},
-	"retries":      {Label: "Retries after an interrupted download", Kind: forms.NumberValue},
+	"stop.least": {
+		Label: "Failed or silent devices that cause a pause", Kind: forms.NumberValue,
+		Hint: "The campaign pauses when this many devices in a wave, plus the percentage below, " +
+			"have failed or are silent.",
+	},
+	"stop.percent": {
+		Label: "Plus this percentage of devices with a result", Kind: forms.PercentValue,
+		Hint: "This percentage is added to the number above. The resulting limit applies to each wave.",
+	},
+	"stop.early": {
+		Label: "Pause early", Kind: forms.SwitchValue,
+		Hint: "Also apply the limit to all waves combined, and pause if the failed devices share a model or hardware " +
+			"revision on which almost no device succeeds.",
+	},
+	"silentAfter": {
+		Label: "Silent after",
+		Hint:  "A device that was told to install counts as silent if it sends no message for this long.",
+	},
+	"failAfter": {
+		Label: "Failed after",
+		Hint:  "A device that was told to install counts as failed if it sends no message for this long.",
+	},
+	"retries": {Label: "Retries after an interrupted download", Kind: forms.NumberValue},
 
 	"limits.startsPerMinute": {Label: "Starts per minute", Kind: forms.NumberValue},
 	"limits.running":         {Label: "Transfers at once", Kind: forms.NumberValue},
-	"limits.perCell":         {Label: "Transfers in one radio cell", Kind: forms.NumberValue, Hint: "Enter 0 for no limit."},
-	"limits.bytesPerSecond":  {Label: "Bytes per second", Kind: forms.NumberValue, Hint: "Enter 0 for no limit."},
-	"limits.unheard": {Label: "Unconfirmed installations", Kind: forms.NumberValue, Hint: "The maximum number of devices that were told to install and have not sent a message since. This limits the damage from a release " +
-		"that leaves devices unable to connect. The limit grows to a tenth of the devices that have passed their monitoring period."},
+	"limits.perCell": {
+		Label: "Transfers in one radio cell", Kind: forms.NumberValue, Hint: "Enter 0 for no limit.",
+	},
+	"limits.bytesPerSecond": {Label: "Bytes per second", Kind: forms.NumberValue, Hint: "Enter 0 for no limit."},
+	"limits.unheard": {Label: "Unconfirmed installations", Kind: forms.NumberValue,
+		Hint: "The maximum number of devices that were told to install and have not sent a message since. " +
+			"This limits the damage from a release " +
+			"that leaves devices unable to connect. The limit grows to a tenth of the devices that have passed their " +
+			"monitoring period."},
 
-	"window.from": {Label: "Each day from", Hint: "A time such as 01:00, in each device's local time. Leave empty to allow any time of day."},
+	"window.from": {
+		Label: "Each day from",
+		Hint:  "A time such as 01:00, in each device's local time. Leave empty to allow any time of day.",
+	},
 	"window.to":   {Label: "Until"},
 	"window.zone": {Label: "Time zone for devices that report none"},
 	"window.covers": {Label: "These hours apply to", Options: []forms.InputOption{
-		{Value: campaign.CoversInstall, Label: "The installation"}, {Value: campaign.CoversAll, Label: "The download and the installation"},
+		{Value: campaign.CoversInstall, Label: "The installation"},
+		{Value: campaign.CoversAll, Label: "The download and the installation"},
 	}},
-	"start": {Label: "Start", Kind: forms.TimeValue, Hint: "In your time zone. If empty, the campaign begins as soon as you start it."},
-	"end":   {Label: "End", Kind: forms.TimeValue, Hint: "The campaign stops at this time, even if it is not finished. The default is " + words.Duration(campaign.DefaultLifetime) + " after its start."},
+	"start": {
+		Label: "Start", Kind: forms.TimeValue,
+		Hint: "In your time zone. If empty, the campaign begins as soon as you start it.",
+	},
+	"end": {
+		Label: "End", Kind: forms.TimeValue,
+		Hint: "The campaign stops at this time, even if it is not finished. The default is " +
+			words.Duration(campaign.DefaultLifetime) + " after its start.",
+	},
 }
 
-// campaignFolds are the groups of fields that have defaults, each with its values in words.
+// campaignFolds lists the collapsible groups of form fields, all of which have defaults. Each group has
+// a function that summarizes its values.
 var campaignFolds = []struct {
 	name, fields string
 	describe     func(*campaign.Plan) string
@@ -87,26 +150,29 @@ var campaignFolds = []struct {
 	{"Waves", "canary.devices canary.gate waves soak", campaignview.DescribeWaves},
 	{"Monitoring", "watch watchAlarms", campaignview.DescribeWatch},
 	{"Stop rule", "stop.least stop.percent stop.early silentAfter failAfter retries", campaignview.DescribeStopRule},
-	{"Limits", "limits.startsPerMinute limits.running limits.perCell limits.bytesPerSecond limits.unheard", campaignview.DescribeLimits},
+	{
+		"Limits", "limits.startsPerMinute limits.running limits.perCell limits.bytesPerSecond limits.unheard",
+		campaignview.DescribeLimits,
+	},
 	{"Hours", "window.from window.to window.zone window.covers start end", campaignview.DescribeWindow},
 }
 
-// isRuleField reports whether a field can be changed after the start.
+// isRuleField reports whether a field can be changed after the campaign has started.
 func isRuleField(name string) bool {
 	member, _, _ := strings.Cut(name, ".")
 	return slices.Contains([]string{"name", "note", "stop", "limits", "window", "end"}, member)
 }
 
-// minuteLayout is how a field of the type datetime-local writes a time.
+// minuteLayout is the time format of an HTML input of type datetime-local.
 const minuteLayout = "2006-01-02T15:04"
 
-// planTexts returns the texts that the named fields have for a plan.
+// planTexts returns the values of a plan as texts for the named form fields.
 func planTexts(p campaign.Plan, names []string, zone *time.Location) url.Values {
 	if p.Window == nil {
 		p.Window = &campaign.Window{Zone: zone.String(), Covers: campaign.CoversInstall}
 	}
 	var members map[string]any
-	raw, _ := json.Marshal(&p) // it was read from JSON
+	raw, _ := json.Marshal(&p) // cannot fail, because the plan was decoded from JSON
 	_ = json.Unmarshal(raw, &members)
 	texts := url.Values{}
 	for _, name := range names {
@@ -120,7 +186,9 @@ func planTexts(p campaign.Plan, names []string, zone *time.Location) url.Values 
 		case value == false:
 			text = ""
 		case name == "firmware" && p.Firmware != nil:
-			text = packagerepo.PackageChoice(p.Firmware.Name, &platform.FirmwareVersion{Version: p.Firmware.Version, URL: p.Firmware.URL})
+			text = packagerepo.PackageChoice(p.Firmware.Name, &platform.FirmwareVersion{
+				Version: p.Firmware.Version, URL: p.Firmware.URL,
+			})
 		case name == "operationPrototype":
 			text = p.Commands()
 		case kind == forms.TimeValue:
@@ -135,13 +203,14 @@ func planTexts(p campaign.Plan, names []string, zone *time.Location) url.Values 
 	return texts
 }
 
-// manualGateMark ends the line of a wave after which a person opens the next one.
+// manualGateMark ends the line of a wave after which a user must open the next wave manually.
 const manualGateMark = ", then wait for a person"
 
 func formatWaves(waves []campaign.Wave) string {
 	lines := make([]string, len(waves))
 	for i, w := range waves {
-		if lines[i] = w.Filter; w.Filter == "" {
+		lines[i] = w.Filter
+		if w.Filter == "" {
 			lines[i] = forms.FieldText(w.Percent) + " %"
 		}
 		if w.Gate == campaign.Manual {
@@ -151,10 +220,11 @@ func formatWaves(waves []campaign.Wave) string {
 	return strings.Join(lines, "\n")
 }
 
-// onlyFigures matches a line that is meant as one or several shares, and not as filter words.
-var onlyFigures = regexp.MustCompile(`^[\d\s\p{Zs}.,;%+-]+$`)
+// numbersOnly matches a line that is meant as one or more percentages rather than as a search filter.
+var numbersOnly = regexp.MustCompile(`^[\d\s\p{Zs}.,;%+-]+$`)
 
-// parseWaves reads a wave from each line. "2,5" may be one share or two, so it is an error.
+// parseWaves reads a wave from each line. A line such as "2,5" could mean one percentage or two, so it
+// is an error.
 func parseWaves(text string) (waves []campaign.Wave, err error) {
 	for _, line := range commandform.CommandLines(text) {
 		var w campaign.Wave
@@ -162,10 +232,13 @@ func parseWaves(text string) (waves []campaign.Wave, err error) {
 		if manual {
 			w.Gate = campaign.Manual
 		}
-		if !onlyFigures.MatchString(line) && !strings.HasSuffix(line, "%") {
+		if !numbersOnly.MatchString(line) && !strings.HasSuffix(line, "%") {
 			w.Filter = line
-		} else if w.Percent, err = parsePercent(line); err != nil {
-			return nil, fmt.Errorf("%w, with one wave per line", err)
+		} else {
+			w.Percent, err = parsePercent(line)
+			if err != nil {
+				return nil, fmt.Errorf("%w, with one wave per line", err)
+			}
 		}
 		waves = append(waves, w)
 	}
@@ -182,7 +255,7 @@ func parsePercent(text string) (float64, error) {
 	return strconv.ParseFloat(found[1], 64)
 }
 
-// parseCampaignField returns the JSON value of a field. An empty one is null, which stands for the
+// parseCampaignField returns the JSON value of a field. An empty field becomes null, which selects the
 // default.
 func parseCampaignField(name, text string, zone *time.Location) (any, error) {
 	field := campaignFields[name]
@@ -206,19 +279,21 @@ func parseCampaignField(name, text string, zone *time.Location) (any, error) {
 		}
 		return n, nil
 	case name == "firmware":
-		chosen, _ := url.ParseQuery(text) // the API refuses a malformed value
+		chosen, _ := url.ParseQuery(text) // the API rejects a malformed value
 		return campaign.Firmware{Name: chosen.Get("name"), Version: chosen.Get("version"), URL: chosen.Get("url")}, nil
 	case name == "operationPrototype":
-		return map[string]any{"c8y_Command": map[string]string{"text": strings.Join(commandform.CommandLines(text), "\n")}}, nil
+		return map[string]any{
+			"c8y_Command": map[string]string{"text": strings.Join(commandform.CommandLines(text), "\n")},
+		}, nil
 	case field.Kind == forms.SwitchValue, name == "profile.keep" && text == "true":
 		return true, nil
 	}
 	return text, nil
 }
 
-// planChanges returns the members of the plan whose fields differ from what the form was filled with.
-// So a form undoes no change that somebody else has made meanwhile. Errors name the field as those of
-// the API do.
+// planChanges returns the fields of the plan that the user changed, by comparing typed with shown.
+// Sending only these fields avoids overwriting a change that somebody else has made in the meantime.
+// Errors begin with the field's name, like the errors of the API.
 func planChanges(names []string, shown, typed url.Values, zone *time.Location) (map[string]any, error) {
 	text := func(of url.Values, name string) string { return forms.NormalizeText(of.Get(name)) }
 	changed := map[string]bool{}
@@ -236,10 +311,11 @@ func planChanges(names []string, shown, typed url.Values, zone *time.Location) (
 		if err != nil {
 			return nil, web.InvalidInput("%s: %s.", name, err)
 		}
-		setMember(body, name, value)
+		setPlanField(body, name, value)
 	}
-	if body["stop"] != nil && text(typed, "stop.early") != "" { // limits without it would turn it off
-		setMember(body, "stop.early", true)
+	// Sending the limits of the stop rule without stop.early would turn that option off.
+	if body["stop"] != nil && text(typed, "stop.early") != "" {
+		setPlanField(body, "stop.early", true)
 	}
 	if changed["window"] && text(typed, "window.from")+text(typed, "window.to") == "" {
 		body["window"] = nil
@@ -247,8 +323,8 @@ func planChanges(names []string, shown, typed url.Values, zone *time.Location) (
 	return body, nil
 }
 
-// changeUnit returns the member that must be sent for a change of a field. The API takes some objects
-// only as a whole.
+// changeUnit returns the name of the JSON field that must be sent when the named form field changes.
+// The API accepts the objects "window", "profile" and "targets" only as a whole.
 func changeUnit(name string) string {
 	if outer, _, _ := strings.Cut(name, "."); outer == "window" || outer == "profile" || outer == "targets" {
 		return outer
@@ -256,8 +332,8 @@ func changeUnit(name string) string {
 	return name
 }
 
-// setMember sets a member such as "soak" or "stop.least".
-func setMember(body map[string]any, name string, value any) {
+// setPlanField sets a top-level field of body, such as "soak", or a nested one, such as "stop.least".
+func setPlanField(body map[string]any, name string, value any) {
 	outer, inner, nested := strings.Cut(name, ".")
 	if !nested {
 		body[name] = value
@@ -269,16 +345,17 @@ func setMember(body map[string]any, name string, value any) {
 	body[outer].(map[string]any)[inner] = value
 }
 
-var waveMember = regexp.MustCompile(`^waves\[(\d+)\]`)
+var waveFieldPattern = regexp.MustCompile(`^waves\[(\d+)\]`)
 
-// locatePlanError returns the field that an error is about, and the reason as a sentence. The field is
-// "" if the form does not have it. Errors of the API begin with "member: ".
+// locatePlanError returns the form field that an error is about, and the reason as a sentence. The
+// field is "" if the form does not have it. The API's error messages begin with the name of the JSON
+// field and a colon.
 func locatePlanError(names []string, e *web.Error) (field, problem string) {
 	member, problem, found := strings.Cut(e.Message, ": ")
 	if !found || strings.Contains(member, " ") {
 		return "", ""
 	}
-	if wave := waveMember.FindStringSubmatch(member); wave != nil {
+	if wave := waveFieldPattern.FindStringSubmatch(member); wave != nil {
 		index, _ := strconv.Atoi(wave[1])
 		member, problem = "waves", fmt.Sprintf("wave %d: %s", index+1, problem)
 	}

@@ -23,21 +23,25 @@ type forecastChart struct {
 
 type forecastRow struct{ Time, Devices string }
 
-// describeForecast returns the sentence of a forecast with its time in the user's zone. The API has it in UTC.
+// describeForecast returns the sentence that describes a forecast, with the time in the user's time
+// zone. The API's own sentence uses UTC.
 func describeForecast(f *campaign.Forecast, clock words.Clock) string {
 	if f.LimitedBy == "" || f.Most.IsZero() {
 		return f.Text
 	}
-	return fmt.Sprintf("%d %% of the devices should be done by about %s. The speed is limited by %s.", campaign.MostPercent, clock.Stamp(f.Most), f.LimitedBy)
+	return fmt.Sprintf("%d %% of the devices should be done by about %s. The speed is limited by %s.",
+		campaign.MostPercent, clock.Stamp(f.Most), f.LimitedBy)
 }
 
-// newForecastChart draws a forecast as a share of the devices that can get the change. It returns
-// nil for no forecast.
+// newForecastChart draws a forecast as a percentage of the devices that can get the change. It returns
+// nil if f is nil.
 func newForecastChart(f *campaign.Forecast, devices int64, clock words.Clock) *forecastChart {
 	if f == nil {
 		return nil
 	}
-	ch := &forecastChart{Text: describeForecast(f, clock), Y: []string{prose.FormatPercent(100), prose.FormatPercent(50), "0"}}
+	ch := &forecastChart{
+		Text: describeForecast(f, clock), Y: []string{prose.FormatPercent(100), prose.FormatPercent(50), "0"},
+	}
 	if len(f.Points) < 2 || devices == 0 {
 		return ch
 	}
@@ -50,7 +54,7 @@ func newForecastChart(f *campaign.Forecast, devices int64, clock words.Clock) *f
 		return chart.Height * (1 - min(1, float64(p.Devices)/float64(devices)))
 	}
 	ch.Line = fmt.Sprintf("M0 %.1f", y(f.Points[0]))
-	for _, p := range f.Points { // in steps, because nothing happens while a wave soaks
+	for _, p := range f.Points { // draw steps, because nothing happens during a wave's soak time
 		ch.Line += fmt.Sprintf("H%.0fV%.1f", chart.Window{From: span.From, To: span.To}.X(p.Time), y(p))
 		row := forecastRow{clock.Stamp(p.Time), words.Number(p.Devices)}
 		if last := len(ch.Rows) - 1; last >= 0 && ch.Rows[last].Time == row.Time {
@@ -67,13 +71,13 @@ func newForecastChart(f *campaign.Forecast, devices int64, clock words.Clock) *f
 type campaignPreview struct {
 	Sentence  string
 	Settings  []desiredstate.SettingLine
-	Parts     []countedReason // the devices that would not get it
+	Parts     []countedReason // the devices that would not get the change, by reason
 	Warnings  []string
 	Watch     string
 	Waves     []countedReason
 	Forecast  *forecastChart
 	Estimated bool
-	Already   bool // the waves also count devices that have the change
+	Already   bool // the waves' counts include devices that already have the change
 }
 
 func newCampaignPreview(p *campaign.Preview, clock words.Clock) *campaignPreview {
@@ -83,7 +87,9 @@ func newCampaignPreview(p *campaign.Preview, clock words.Clock) *campaignPreview
 	}
 	shown := &campaignPreview{
 		Sentence: about + words.Number(p.Fit) + " of " + words.Count(p.Total, "device") + " would get the change",
-		Settings: desiredstate.SettingLines(p.Settings), Warnings: p.Warnings, Watch: campaignview.DescribeWatch(&p.Plan), Forecast: newForecastChart(p.Forecast, p.Fit+p.Already, clock), Estimated: p.Estimated, Already: p.Already > 0,
+		Settings: desiredstate.SettingLines(p.Settings), Warnings: p.Warnings,
+		Watch: campaignview.DescribeWatch(&p.Plan), Forecast: newForecastChart(p.Forecast, p.Fit+p.Already, clock),
+		Estimated: p.Estimated, Already: p.Already > 0,
 	}
 	if p.Already > 0 {
 		shown.Parts = append(shown.Parts, countedReason{words.Number(p.Already), "The device already has the change."})
@@ -93,7 +99,9 @@ func newCampaignPreview(p *campaign.Preview, clock words.Clock) *campaignPreview
 	}
 	for wave, n := range p.Waves {
 		if wave > 0 && wave <= len(p.Plan.Waves) {
-			shown.Waves = append(shown.Waves, countedReason{words.Number(n), fmt.Sprintf("Wave %d: %s", wave, campaignview.DescribeWave(p.Plan.Waves[wave-1]))})
+			shown.Waves = append(shown.Waves, countedReason{
+				words.Number(n), fmt.Sprintf("Wave %d: %s", wave, campaignview.DescribeWave(p.Plan.Waves[wave-1])),
+			})
 		} else if n > 0 {
 			shown.Waves = append(shown.Waves, countedReason{words.Number(n), "Canary"})
 		}

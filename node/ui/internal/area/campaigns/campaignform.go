@@ -18,15 +18,17 @@ import (
 	"dormouse/node/ui/words"
 )
 
-// checkFingerprint refuses a previewed plan whose package or profile was replaced since. The refusal
-// begins with the outcome.
+// checkFingerprint returns an error if the package or profile of a previewed plan has been replaced
+// since the preview. The error message begins with outcome, which tells the user what was or was not
+// done.
 func checkFingerprint(v *web.Visit, body map[string]any, outcome string) error {
 	prototype, _ := body["operationPrototype"].(map[string]any)
 	if forms.DigestOf(body) != v.FormText("previewed") || prototype["c8y_Command"] != nil || forms.WantsCommand(v) {
 		return nil
 	}
 	var preview campaign.Preview
-	if err := v.Do(http.MethodPost, campaign.Path+"/preview", body, &preview); err != nil || preview.Fingerprint == v.FormText("fingerprint") {
+	if err := v.Do(http.MethodPost, campaign.Path+"/preview", body, &preview); err != nil ||
+		preview.Fingerprint == v.FormText("fingerprint") {
 		return err
 	}
 	what := "firmware package"
@@ -35,19 +37,27 @@ func checkFingerprint(v *web.Visit, body map[string]any, outcome string) error {
 	} else if prototype != nil {
 		what = "software package"
 	}
-	return &web.Error{Status: http.StatusConflict, Message: outcome + ", because the " + what + " was replaced after the preview. Check it, review the new preview, and try again."}
+	return &web.Error{
+		Status: http.StatusConflict,
+		Message: outcome + ", because the " + what +
+			" was replaced after the preview. Check it, review the new preview, and try again.",
+	}
 }
 
-// saveCampaign makes a draft, or changes a campaign.
+// saveCampaign creates a draft, or changes an existing campaign.
 func saveCampaign(v *web.Visit) (string, error) {
 	d, body, err := postedPlan(v)
 	if err != nil {
 		return "", err
 	}
-	change := forms.APIChange{Method: http.MethodPut, Path: campaignPath(v), Body: body, OnAnswer: createdCampaignAddress}
+	change := forms.APIChange{
+		Method: http.MethodPut, Path: campaignPath(v), Body: body, OnAnswer: createdCampaignAddress,
+	}
 	if d.stored == nil {
 		change.Method, change.Path = http.MethodPost, campaign.Path
-		// After Back, another plan or another content makes another campaign.
+		// The idempotency key includes the plan and the fingerprint of its package or profile. If the
+		// user goes back in the browser and submits the form after either has changed, a new campaign
+		// is created.
 		v.PostForm.Set("once", v.FormText("form")+forms.DigestOf(body)+v.FormText("fingerprint"))
 		if err := checkFingerprint(v, body, "Nothing was saved or started"); err != nil {
 			return "", err
@@ -56,8 +66,8 @@ func saveCampaign(v *web.Visit) (string, error) {
 	return forms.ChangeAction(func(*web.Visit) (forms.APIChange, error) { return change, nil })(v)
 }
 
-// startNewCampaign makes a draft and starts it, if the user has seen the preview of exactly this plan.
-// Both steps can be repeated, so a double click makes one campaign.
+// startNewCampaign creates a draft and starts it, provided that the user has seen the preview of
+// exactly this plan. Both steps are idempotent, so a double click creates only one campaign.
 func startNewCampaign(v *web.Visit) (string, error) {
 	_, body, err := postedPlan(v)
 	if err != nil {
@@ -68,7 +78,11 @@ func startNewCampaign(v *web.Visit) (string, error) {
 		return "", err
 	}
 	if forms.DigestOf(body) != v.FormText("previewed") {
-		return "", &web.Error{Status: http.StatusConflict, Message: "The campaign was not started, because you changed the plan after the preview. Check the new preview, and start it again."}
+		return "", &web.Error{
+			Status: http.StatusConflict,
+			Message: "The campaign was not started, because you changed the plan after the preview. " +
+				"Check the new preview, and start it again.",
+		}
 	}
 	if err := checkStart(v, &plan); err != nil {
 		return "", err
@@ -77,10 +91,13 @@ func startNewCampaign(v *web.Visit) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	if err := checkFingerprint(v, body, "The campaign was saved as a draft but not started"); err != nil { // while it was being saved
+	// Check again, because the package or profile may have been replaced while the draft was being
+	// saved.
+	if err := checkFingerprint(v, body, "The campaign was saved as a draft but not started"); err != nil {
 		return "", err
 	}
-	if err := v.Do(http.MethodPost, campaign.Path+strings.TrimPrefix(address, campaignview.ListAddress)+"/start", nil, nil); err != nil {
+	if err := v.Do(http.MethodPost, campaign.Path+strings.TrimPrefix(address, campaignview.ListAddress)+"/start", nil,
+		nil); err != nil {
 		refusal := *web.AsError(err)
 		refusal.Message = "The campaign was saved, but could not be started. " + refusal.Message
 		return "", &refusal
@@ -88,10 +105,10 @@ func startNewCampaign(v *web.Visit) (string, error) {
 	return address, nil
 }
 
-// campaignFormPage is the form that makes or changes a campaign.
+// campaignFormPage is the form that creates or changes a campaign.
 type campaignFormPage struct {
 	Heading, Effect string
-	Back            *web.Link // nil for a new one
+	Back            *web.Link // nil for a new campaign
 	Kinds           []web.Tab
 	Lacks           *missingChoice
 	Ticked          string
@@ -102,15 +119,16 @@ type campaignFormPage struct {
 	Confirm         []forms.FieldView
 }
 
-// missingChoice says that there is nothing to send yet, and where to get it.
+// missingChoice tells the user that there is no package or profile to send yet, and links to the page
+// that adds one.
 type missingChoice struct {
 	Text string
 	web.Link
 }
 
-// showCampaignForm shows the form. For a posted new plan it adds the preview.
+// showCampaignForm shows the form. If the plan of a new campaign was posted, it adds the preview.
 func showCampaignForm(v *web.Visit) (web.View, error) {
-	v.SetRefreshPause(web.MaxRefreshPause) // it has no live part
+	v.SetRefreshPause(web.MaxRefreshPause) // the page has no content that updates live
 	d, err := readCampaignDraft(v)
 	if err != nil {
 		return web.View{}, err
@@ -119,8 +137,13 @@ func showCampaignForm(v *web.Visit) (web.View, error) {
 		return web.View{Redirect: campaignview.Address(d.stored.ID)}, nil
 	}
 	p := &campaignFormPage{
-		Heading: "New campaign", Effect: "A few devices get the change first, and the rest follow in waves. The campaign pauses automatically if too many devices fail or go silent.",
-		Hidden: []forms.Input{forms.HiddenInput("shown", d.shown.Encode()), forms.HiddenInput("form", cmp.Or(v.FormText("form"), forms.IdempotencyInput().Value))},
+		Heading: "New campaign",
+		Effect: "A few devices get the change first, and the rest follow in waves. " +
+			"The campaign pauses automatically if too many devices fail or go silent.",
+		Hidden: []forms.Input{
+			forms.HiddenInput("shown", d.shown.Encode()),
+			forms.HiddenInput("form", cmp.Or(v.FormText("form"), forms.IdempotencyInput().Value)),
+		},
 	}
 	choices, err := p.offerChanges(v, d)
 	if err != nil {
@@ -128,8 +151,11 @@ func showCampaignForm(v *web.Visit) (web.View, error) {
 	}
 	plan := new(defaultCampaignPlan(v))
 	if d.stored != nil {
-		plan, p.Heading, p.Back = &d.stored.Plan, "Change "+d.stored.Name, &web.Link{Name: d.stored.Name, Address: campaignview.Address(d.stored.ID)}
-		p.Effect = "The campaign sends " + campaignview.DescribePlanChange(plan) + ". Empty fields use their default values."
+		plan, p.Heading, p.Back = &d.stored.Plan, "Change "+d.stored.Name, &web.Link{
+			Name: d.stored.Name, Address: campaignview.Address(d.stored.ID),
+		}
+		p.Effect = "The campaign sends " + campaignview.DescribePlanChange(plan) +
+			". Empty fields use their default values."
 	} else if v.Method == http.MethodPost {
 		plan = p.addPreview(v, d)
 	}
@@ -144,7 +170,9 @@ func (p *campaignFormPage) offerChanges(v *web.Visit, d *campaignDraft) (choices
 	}
 	for _, k := range campaignKinds {
 		if v.Can(k.needs) {
-			p.Kinds = append(p.Kinds, web.Tab{Name: k.name, Address: v.AddressWith("kind", string(k.kind)), Here: k == d.tab})
+			p.Kinds = append(p.Kinds, web.Tab{
+				Name: k.name, Address: v.AddressWith("kind", string(k.kind)), Here: k == d.tab,
+			})
 		}
 	}
 	if n := int64(len(d.ticked)); n > 0 {
@@ -155,10 +183,15 @@ func (p *campaignFormPage) offerChanges(v *web.Visit, d *campaignDraft) (choices
 	case participant.Command:
 		return nil, nil
 	case participant.Firmware:
-		lacks = missingChoice{"There is no firmware package yet.", web.Link{Name: "Upload one", Address: web.Root + "firmware"}}
+		lacks = missingChoice{
+			"There is no firmware package yet.", web.Link{Name: "Upload one", Address: web.Root + "firmware"},
+		}
 		choices, err = packagerepo.PackageOptions(v)
 	case campaignview.SoftwareKind:
-		lacks = missingChoice{"No software has been uploaded yet.", web.Link{Name: "Upload software", Address: packagerepo.Software.Address()}}
+		lacks = missingChoice{
+			"No software has been uploaded yet.",
+			web.Link{Name: "Upload software", Address: packagerepo.Software.Address()},
+		}
 		choices, err = packagerepo.VersionOptions(v, packagerepo.Software)
 	case participant.Profile:
 		lacks = missingChoice{"There is no profile yet.", web.Link{Name: "Create one", Address: web.Root + "profiles"}}
@@ -169,8 +202,11 @@ func (p *campaignFormPage) offerChanges(v *web.Visit, d *campaignDraft) (choices
 		}
 	}
 	// The package or profile of a draft may be gone, or be named without its URL.
-	if own := d.shown.Get(d.main[0]); d.stored != nil && own != "" && !slices.ContainsFunc(choices, func(o forms.InputOption) bool { return o.Value == own }) {
-		return append([]forms.InputOption{{Value: own, Label: "Unchanged: " + campaignview.DescribePlanChange(&d.stored.Plan)}}, choices...), err
+	if own := d.shown.Get(d.main[0]); d.stored != nil && own != "" &&
+		!slices.ContainsFunc(choices, func(o forms.InputOption) bool { return o.Value == own }) {
+		return append([]forms.InputOption{
+			{Value: own, Label: "Unchanged: " + campaignview.DescribePlanChange(&d.stored.Plan)},
+		}, choices...), err
 	}
 	if len(choices) == 0 {
 		p.Lacks = &lacks
@@ -178,8 +214,8 @@ func (p *campaignFormPage) offerChanges(v *web.Visit, d *campaignDraft) (choices
 	return append([]forms.InputOption{{Label: "Choose one"}}, choices...), err
 }
 
-// addPreview asks the API what the posted plan would do, and returns the plan with its defaults. A
-// refusal becomes the error of the form, and the plan is nil then.
+// addPreview asks the API what the posted plan would do, and returns the plan with its defaults filled
+// in. If the plan is rejected, addPreview makes that error the form's error and returns nil.
 func (p *campaignFormPage) addPreview(v *web.Visit, d *campaignDraft) *campaign.Plan {
 	var preview campaign.Preview
 	body, err := d.body()
@@ -191,36 +227,46 @@ func (p *campaignFormPage) addPreview(v *web.Visit, d *campaignDraft) *campaign.
 		return nil
 	}
 	p.Preview = newCampaignPreview(&preview, v.Clock)
-	p.Hidden = append(p.Hidden, forms.HiddenInput("previewed", forms.DigestOf(body)), forms.HiddenInput("fingerprint", preview.Fingerprint))
+	p.Hidden = append(p.Hidden, forms.HiddenInput("previewed", forms.DigestOf(body)),
+		forms.HiddenInput("fingerprint", preview.Fingerprint))
 	for _, in := range forms.ConfirmInputs(preview.Fit, planWarning(&preview.Plan)) {
 		if in.Type == "hidden" {
 			p.Hidden = append(p.Hidden, in)
 		} else {
-			p.Confirm = append(p.Confirm, forms.FieldView{FieldSpec: forms.FieldSpec{Label: in.Label, Hint: in.Hint}, Name: in.Name, Type: in.Type})
+			p.Confirm = append(p.Confirm, forms.FieldView{
+				FieldSpec: forms.FieldSpec{Label: in.Label, Hint: in.Hint}, Name: in.Name, Type: in.Type,
+			})
 		}
 	}
 	return &preview.Plan
 }
 
-// addFields adds the fields with what was typed, and moves the error of the form to its field. The folds
-// sum up the plan, unless that is nil.
+// addFields adds the fields with the user's input, and attaches the form's error to the field that it
+// is about. Each collapsible group gets a summary of its part of the plan, unless plan is nil.
 func (p *campaignFormPage) addFields(v *web.Visit, d *campaignDraft, choices []forms.InputOption, plan *campaign.Plan) {
 	var wrong, problem string
 	if v.FormError != nil {
 		wrong, problem = locatePlanError(d.names, v.FormError)
 	}
 	if wrong != "" {
-		v.FormError = &web.Error{Status: v.FormError.Status, Message: "Nothing was saved. Correct the field “" + campaignFields[wrong].Label + "”."}
+		v.FormError = &web.Error{
+			Status:  v.FormError.Status,
+			Message: "Nothing was saved. Correct the field “" + campaignFields[wrong].Label + "”.",
+		}
 	}
 	views := func(names []string) (list []forms.FieldView) {
 		for _, name := range names {
 			f := forms.FieldView{FieldSpec: campaignFields[name], Name: name, Value: d.typed.Get(name)}
-			f.Type = map[forms.ValueKind]string{forms.SwitchValue: "checkbox", forms.NumberValue: "number", forms.TimeValue: "datetime-local"}[f.Kind]
-			if f.Type = cmp.Or(f.Type, "text"); name == wrong {
+			f.Type = map[forms.ValueKind]string{
+				forms.SwitchValue: "checkbox", forms.NumberValue: "number", forms.TimeValue: "datetime-local",
+			}[f.Kind]
+			f.Type = cmp.Or(f.Type, "text")
+			if name == wrong {
 				f.Problem = problem
 			}
 			if name == "targets.filter" && d.keepsTargets() {
-				f.Hint = "A search filter as in the device list. If empty, the campaign still targets " + describeTargets(v, &d.stored.Targets).Name + "."
+				f.Hint = "A search filter as in the device list. If empty, the campaign still targets " +
+					describeTargets(v, &d.stored.Targets).Name + "."
 			}
 			if slices.Contains(d.names, name) {
 				list = append(list, f)

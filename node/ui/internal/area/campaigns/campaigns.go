@@ -16,7 +16,10 @@ type campaignsPage struct {
 
 func showCampaigns(v *web.Visit) (web.View, error) {
 	if obstacle := campaignview.Obstacle(v); obstacle != "" {
-		return web.View{Template: "campaigns", Title: "Campaigns", Section: "firmware", Data: campaignsPage{Sentence: "No campaigns yet", Obstacle: obstacle}}, nil
+		return web.View{
+			Template: "campaigns", Title: "Campaigns", Section: "firmware",
+			Data: campaignsPage{Sentence: "No campaigns yet", Obstacle: obstacle},
+		}, nil
 	}
 	list, pager, err := paging.Load[campaign.Campaign](v, campaign.Path, nil, campaign.ListName)
 	if err != nil {

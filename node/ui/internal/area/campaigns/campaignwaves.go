@@ -17,8 +17,8 @@ import (
 type waveTable struct {
 	Totals []countCell // one for each column
 	Rows   []waveRow
-	Judged bool   // the stop rule is in force
-	Notes  string // what the figures do not show
+	Judged bool   // the stop rule currently applies
+	Notes  string // explains what the counts do not show
 }
 
 type waveRow struct {
@@ -26,37 +26,42 @@ type waveRow struct {
 	All           web.Link
 	Bar           []progressbar.Segment
 	Cells         []countCell
-	Bad, Limit    string // of the stop rule; "" while the wave is closed
+	Bad, Limit    string // the stop rule's count of devices and its limit; "" while the wave is closed
 	OverLimit     bool
 	State         statelook.Look
-	Paused        bool // the pause is about this wave
+	Paused        bool // the campaign is paused at this wave
 }
 
-// countCell is a figure with a link to the devices that it counts.
+// countCell is a number of devices, with a link to the list of those devices.
 type countCell struct {
 	Kind, Label, Count string
-	Address            string // "" for none
-	Optional           bool   // a phone has no room for it
+	Address            string // "" if the count is zero
+	Optional           bool   // the cell is hidden on narrow screens
 }
 
 func newWaveTable(c *campaign.Campaign, clock words.Clock) (t waveTable) {
 	t.Totals, t.Judged = countCells(c, &c.Counts, nil), c.State == campaign.Running || c.State == campaign.Paused
-	var counted int64 // by the stop rule
+	var counted int64 // the devices that the stop rule counts
 	for i := range c.Progress {
 		w := &c.Progress[i]
 		counted += w.Bad
 		if w.Wave == 0 && w.Counts.Total == 0 {
-			continue // it has no canary
+			continue // the campaign has no canary
 		}
 		row := waveRow{
-			Name: w.Name, Bar: campaignview.ProgressBar(&w.Counts), Cells: countCells(c, &w.Counts, &w.Wave), State: waveState(c, w, clock), Paused: isPausedAt(c, w),
-			All: web.Link{Name: words.Count(w.Counts.Total, "device"), Address: campaignDevicesAddress(c.ID, client.CampaignDeviceFilter{Wave: &w.Wave})},
+			Name: w.Name, Bar: campaignview.ProgressBar(&w.Counts), Cells: countCells(c, &w.Counts, &w.Wave),
+			State: waveState(c, w, clock), Paused: isPausedAt(c, w),
+			All: web.Link{
+				Name:    words.Count(w.Counts.Total, "device"),
+				Address: campaignDevicesAddress(c.ID, client.CampaignDeviceFilter{Wave: &w.Wave}),
+			},
 		}
 		if w.Wave > 0 && w.Wave <= len(c.Waves) {
 			row.Devices = campaignview.DescribeWave(c.Waves[w.Wave-1])
 		}
 		if w.State != campaign.WaveClosed {
-			if row.Bad = words.Number(w.Bad); w.PausesAt > 0 {
+			row.Bad = words.Number(w.Bad)
+			if w.PausesAt > 0 {
 				row.Limit, row.OverLimit = words.Number(w.PausesAt), w.Bad >= w.PausesAt
 			}
 		}
@@ -66,24 +71,30 @@ func newWaveTable(c *campaign.Campaign, clock words.Clock) (t waveTable) {
 		t.Notes = words.Count(n, "device") + " needed no change. "
 	}
 	if n := c.Counts.Watched; n > 0 {
-		t.Notes += words.Count(n, "device") + prose.OneOrMany(n, " is", " are") + " being monitored after the change, and can still be counted as failed."
+		t.Notes += words.Count(n, "device") + prose.OneOrMany(n, " is", " are") +
+			" being monitored after the change, and can still be counted as failed."
 	}
 	if t.Judged && counted < c.Counts.Failed+c.Counts.Silent {
-		t.Notes += " The stop rule no longer counts devices that failed before the campaign was resumed. It counts interrupted downloads separately."
+		t.Notes += " The stop rule no longer counts devices that failed before the campaign was resumed. " +
+			"It counts interrupted downloads separately."
 	}
 	t.Notes = strings.TrimSpace(t.Notes)
 	return t
 }
 
-// countCells returns the figures of a wave, or of the campaign for a nil wave. It leaves out the
-// rare groups while the campaign has no device in them.
+// countCells returns the counts of a wave, or those of the whole campaign if wave is nil. It leaves out
+// rarely used groups of states while the campaign has no device in them.
 func countCells(c *campaign.Campaign, n *campaign.Counts, wave *int) (cells []countCell) {
 	for i := range campaignview.CountGroups {
 		g := &campaignview.CountGroups[i]
-		if g.Count(&c.Counts) == 0 && g != campaignview.SucceededGroup && g != campaignview.FailedGroup && (g.InSum || c.State == campaign.Ended) {
+		if g.Count(&c.Counts) == 0 && g != campaignview.SucceededGroup && g != campaignview.FailedGroup &&
+			(g.InSum || c.State == campaign.Ended) {
 			continue
 		}
-		cell := countCell{Kind: g.Kind, Label: g.Label(c), Count: words.Number(g.Count(n)), Optional: g != campaignview.SucceededGroup && g != campaignview.FailedGroup}
+		cell := countCell{
+			Kind: g.Kind, Label: g.Label(c), Count: words.Number(g.Count(n)),
+			Optional: g != campaignview.SucceededGroup && g != campaignview.FailedGroup,
+		}
 		if g.Count(n) > 0 {
 			cell.Address = campaignDevicesAddress(c.ID, client.CampaignDeviceFilter{States: g.States, Wave: wave})
 		}
@@ -96,7 +107,7 @@ func isPausedAt(c *campaign.Campaign, w *campaign.WaveProgress) bool {
 	return c.State == campaign.Paused && c.Pause != nil && c.Pause.Wave == w.Wave
 }
 
-// waveState returns the look of the state of a wave.
+// waveState returns the icon, style and wording for the state of a wave.
 func waveState(c *campaign.Campaign, w *campaign.WaveProgress, clock words.Clock) statelook.Look {
 	over := c.State == campaign.Ended || c.State == campaign.Stopping
 	switch {

@@ -13,13 +13,15 @@ import (
 //go:embed *.html
 var templates embed.FS
 
-// Area returns the pages and menu items of this package. The vocabulary words the audit entries
-// that its pages show.
+// Area returns the pages and menu items of this package. The vocabulary provides the wording of the
+// audit entries that these pages show.
 func Area(vocabulary auditlog.Vocabulary) web.Area {
 	users := web.Page{Show: showPeople, Actions: map[string]web.FormAction{"add": forms.ChangeAction(addUser)}}
 	user := web.Page{Show: vocabulary.PassTo(showUser), Actions: map[string]web.FormAction{
-		"save": forms.ChangeAction(saveUser), "password": forms.ChangeAction(setUserPassword), "unlock": forms.ChangeAction(unlockUser),
-		"delete": forms.ChangeAction(deleteUser), "revoke": forms.ChangeAction(revokeToken), "enable": forms.ChangeAction(enableUser),
+		"save": forms.ChangeAction(saveUser), "password": forms.ChangeAction(setUserPassword),
+		"unlock": forms.ChangeAction(unlockUser),
+		"delete": forms.ChangeAction(deleteUser), "revoke": forms.ChangeAction(revokeToken),
+		"enable": forms.ChangeAction(enableUser),
 	}}
 	return web.Area{
 		Templates: templates,
@@ -28,17 +30,31 @@ func Area(vocabulary auditlog.Vocabulary) web.Area {
 			"people/users/{user}":           user,
 			"tenants/{tenant}/users":        users,
 			"tenants/{tenant}/users/{user}": user,
-			"tenants":                       {Show: showTenants, Actions: map[string]web.FormAction{"add": forms.ChangeAction(addTenant)}},
+			"tenants": {
+				Show: showTenants, Actions: map[string]web.FormAction{"add": forms.ChangeAction(addTenant)},
+			},
 			"tenants/{tenant}": {Show: showTenant, Actions: map[string]web.FormAction{
-				"save": forms.ChangeAction(saveTenant), "status": forms.ChangeAction(setTenantStatus), "delete": forms.ChangeAction(deleteTenant),
+				"save": forms.ChangeAction(saveTenant), "status": forms.ChangeAction(setTenantStatus),
+				"delete": forms.ChangeAction(deleteTenant),
 			}},
-			"people/tokens": {Show: showTokens, Actions: map[string]web.FormAction{"add": forms.ChangeAction(addToken), "revoke": forms.ChangeAction(revokeToken)}},
+			"people/tokens": {
+				Show: showTokens,
+				Actions: map[string]web.FormAction{
+					"add": forms.ChangeAction(addToken), "revoke": forms.ChangeAction(revokeToken),
+				},
+			},
 		},
 		MainMenu: web.Menu{
-			{Order: 70, Name: "People", Address: "people", Needs: access.UserRead, Icon: "people", Section: "people", Gap: true},
+			{
+				Order: 70, Name: "People", Address: "people", Needs: access.UserRead, Icon: "people", Section: "people",
+				Gap: true,
+			},
 		},
 		SearchItems: web.Menu{
-			{Order: 110, Name: "Users and roles", Address: "people", Needs: access.UserRead, Keywords: "accounts rights permissions"},
+			{
+				Order: 110, Name: "Users and roles", Address: "people", Needs: access.UserRead,
+				Keywords: "accounts rights permissions",
+			},
 			{Order: 120, Name: "Tokens", Address: "people/tokens", Keywords: "api keys"},
 			{Order: 130, Name: "Tenants", Address: "tenants", Needs: access.PlatformAdmin, Keywords: "quotas limits"},
 		},

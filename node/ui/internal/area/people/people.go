@@ -19,7 +19,10 @@ import (
 var roleOptions = []forms.InputOption{
 	{Value: "reader", Label: "Reader", Hint: "Can view devices and their data"},
 	{Value: "operator", Label: "Operator", Hint: "Can also send commands and clear alarms"},
-	{Value: "device-admin", Label: "Device admin", Hint: "Can also register and delete devices, and manage keys, types and firmware"},
+	{
+		Value: "device-admin", Label: "Device admin",
+		Hint: "Can also register and delete devices, and manage keys, types and firmware",
+	},
 	{Value: "tenant-admin", Label: "Tenant admin", Hint: "Can also manage users and settings, and read the audit log"},
 	{Value: "platform-admin", Label: "Platform admin", Hint: "Can also manage tenants and the cluster"},
 }
@@ -54,7 +57,9 @@ func (u user) Role() forms.InputOption {
 		}
 	}
 	if u.SingleSignOn != nil {
-		return forms.InputOption{Value: "", Label: "No role", Hint: "The user's groups at the identity provider no longer grant access"}
+		return forms.InputOption{
+			Value: "", Label: "No role", Hint: "The user's groups at the identity provider no longer grant access",
+		}
 	}
 	return forms.InputOption{Value: "", Label: "No role", Hint: "Can sign in, but has no other permissions"}
 }
@@ -85,8 +90,11 @@ type peoplePage struct {
 
 // showPeople lists one page of a tenant's users, and offers a form to add one.
 func showPeople(v *web.Visit) (_ web.View, err error) {
-	p := peoplePage{Tabs: v.SectionTabs(v.Site.Catalog.PeopleTabs), Saved: v.JustSaved(), Sentence: "Users of " + usersTenant(v)}
-	if p.Users, p.Pager, err = paging.Load[user](v, usersPath(v), nil, platform.UsersList); err != nil {
+	p := peoplePage{
+		Tabs: v.SectionTabs(v.Site.Catalog.PeopleTabs), Saved: v.JustSaved(), Sentence: "Users of " + usersTenant(v),
+	}
+	p.Users, p.Pager, err = paging.Load[user](v, usersPath(v), nil, platform.UsersList)
+	if err != nil {
 		return web.View{}, err
 	}
 	if p.Pager == (paging.Pager{}) {
@@ -99,15 +107,21 @@ func showPeople(v *web.Visit) (_ web.View, err error) {
 	if v.Can(access.UserAdmin) {
 		p.Add = forms.NewChangeForm(v, "add", "Add the user", "main",
 			forms.Input{Name: "name", Label: "User name", Required: true},
-			forms.Input{Name: "password", Label: "First password", Type: "password", Required: true, Hint: "Give this password to the user yourself. The server does not email it."},
-			forms.Input{Name: "role", Label: "Role", Type: "radio", Value: "reader", Options: grantableRoles(v, usersTenant(v))})
+			forms.Input{
+				Name: "password", Label: "First password", Type: "password", Required: true,
+				Hint: "Give this password to the user yourself. The server does not email it.",
+			},
+			forms.Input{
+				Name: "role", Label: "Role", Type: "radio", Value: "reader", Options: grantableRoles(v, usersTenant(v)),
+			})
 	}
 	return web.View{Template: "people", Title: p.Sentence, Section: "people", Data: p}, nil
 }
 
 func addUser(v *web.Visit) (forms.APIChange, error) {
 	return forms.APIChange{Method: http.MethodPost, Path: usersPath(v), Body: map[string]any{
-		"userName": v.FormText("name"), "password": forms.Password(v.PostFormValue("password")), "accessRoles": []string{v.FormText("role")},
+		"userName": v.FormText("name"), "password": forms.Password(v.PostFormValue("password")),
+		"accessRoles": []string{v.FormText("role")},
 	}}, nil
 }
 
@@ -137,7 +151,8 @@ func showUser(v *web.Visit, vocabulary auditlog.Vocabulary) (_ web.View, err err
 		}
 	}
 	if err == nil && ownTenant && v.Can(access.AuditRead) {
-		p.RecentChanges, err = auditlog.LoadLines(v, vocabulary, url.Values{"user": {v.User.Tenant + "/" + p.UserName}, "pageSize": {"5"}})
+		p.RecentChanges, err = auditlog.LoadLines(v, vocabulary,
+			url.Values{"user": {v.User.Tenant + "/" + p.UserName}, "pageSize": {"5"}})
 	}
 	return web.View{Template: "user", Title: p.UserName, Section: "people", Data: p}, err
 }
@@ -145,11 +160,16 @@ func showUser(v *web.Visit, vocabulary auditlog.Vocabulary) (_ web.View, err err
 // addForms adds the forms that change a user. Users who look at their own account (self) cannot set
 // its password, unlock it or delete it here.
 func (p *userPage) addForms(v *web.Visit, roles []forms.InputOption, self bool) {
-	signIn := forms.Input{Name: "enabled", Label: "Sign-in", Type: "select", Value: "no", Options: []forms.InputOption{{Value: "yes", Label: "Allowed"}, {Value: "no", Label: "Disabled, including all tokens"}}}
+	signIn := forms.Input{
+		Name: "enabled", Label: "Sign-in", Type: "select", Value: "no",
+		Options: []forms.InputOption{
+			{Value: "yes", Label: "Allowed"}, {Value: "no", Label: "Disabled, including all tokens"},
+		},
+	}
 	if p.Enabled {
 		signIn.Value = "yes"
 	}
-	if p.SingleSignOn != nil { // the provider decides the rest
+	if p.SingleSignOn != nil { // the identity provider manages the user's other properties
 		p.Save = forms.NewChangeForm(v, "enable", "Save", "main", signIn)
 		if !self {
 			p.Delete = forms.NewChangeForm(v, "delete", "Delete "+p.UserName, "red")
@@ -157,19 +177,25 @@ func (p *userPage) addForms(v *web.Visit, roles []forms.InputOption, self bool) 
 		return
 	}
 	p.Save = forms.NewChangeForm(v, "save", "Save", "main",
-		forms.Input{Name: "role", Label: "Role", Type: "radio", Value: p.Role().Value, Options: roles}, forms.HiddenInput("was", p.Role().Value), signIn,
-		forms.Input{Name: "firstName", Label: "First name", Value: p.FirstName}, forms.Input{Name: "lastName", Label: "Last name", Value: p.LastName},
+		forms.Input{Name: "role", Label: "Role", Type: "radio", Value: p.Role().Value, Options: roles},
+		forms.HiddenInput("was", p.Role().Value), signIn,
+		forms.Input{Name: "firstName", Label: "First name", Value: p.FirstName},
+		forms.Input{Name: "lastName", Label: "Last name", Value: p.LastName},
 		forms.Input{Name: "email", Label: "Email", Type: "email", Value: p.Email})
 	if self { // users change their own password on their account page, which asks for the old one
 		return
 	}
-	p.Password = forms.NewChangeForm(v, "password", "Set the password", "", forms.Input{Name: "password", Label: "New password", Type: "password", Required: true})
+	p.Password = forms.NewChangeForm(v, "password", "Set the password", "",
+		forms.Input{Name: "password", Label: "New password", Type: "password", Required: true})
 	p.Unlock = forms.NewChangeForm(v, "unlock", "Unlock", "")
 	p.Delete = forms.NewChangeForm(v, "delete", "Delete "+p.UserName, "red")
 }
 
 func saveUser(v *web.Visit) (forms.APIChange, error) {
-	body := map[string]any{"firstName": v.FormText("firstName"), "lastName": v.FormText("lastName"), "email": v.FormText("email"), "enabled": v.FormText("enabled") == "yes"}
+	body := map[string]any{
+		"firstName": v.FormText("firstName"), "lastName": v.FormText("lastName"), "email": v.FormText("email"),
+		"enabled": v.FormText("enabled") == "yes",
+	}
 	if role := v.FormText("role"); role != v.FormText("was") {
 		body["accessRoles"] = []string{role}
 	}
@@ -177,11 +203,16 @@ func saveUser(v *web.Visit) (forms.APIChange, error) {
 }
 
 func enableUser(v *web.Visit) (forms.APIChange, error) {
-	return forms.APIChange{Method: http.MethodPut, Path: userPath(v), Body: map[string]any{"enabled": v.FormText("enabled") == "yes"}}, nil
+	return forms.APIChange{
+		Method: http.MethodPut, Path: userPath(v), Body: map[string]any{"enabled": v.FormText("enabled") == "yes"},
+	}, nil
 }
 
 func setUserPassword(v *web.Visit) (forms.APIChange, error) {
-	return forms.APIChange{Method: http.MethodPut, Path: userPath(v) + "/password", Body: map[string]any{"newPassword": forms.Password(v.PostFormValue("password"))}}, nil
+	return forms.APIChange{
+		Method: http.MethodPut, Path: userPath(v) + "/password",
+		Body: map[string]any{"newPassword": forms.Password(v.PostFormValue("password"))},
+	}, nil
 }
 
 func unlockUser(v *web.Visit) (forms.APIChange, error) {

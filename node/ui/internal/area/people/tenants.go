@@ -30,10 +30,11 @@ type tenant struct {
 }
 
 var quotas = []struct{ name, label string }{
-	{"devices", "Devices"}, {"operations", "Waiting operations"}, {"storedBytes", "Stored bytes"}, {"requestsPerSecond", "Requests per second"},
+	{"devices", "Devices"}, {"operations", "Waiting operations"}, {"storedBytes", "Stored bytes"},
+	{"requestsPerSecond", "Requests per second"},
 }
 
-// Suspended reports whether the tenant's users and devices are refused.
+// Suspended reports whether the tenant is suspended, so that its users and devices are rejected.
 func (t tenant) Suspended() bool { return t.Status == string(platform.TenantSuspended) }
 
 // Limits lists the tenant's quotas in one line.
@@ -59,11 +60,13 @@ type tenantsPage struct {
 func showTenants(v *web.Visit) (_ web.View, err error) {
 	p := tenantsPage{Sentence: "Tenants", Tabs: v.SectionTabs(v.Site.Catalog.PeopleTabs), Saved: v.JustSaved()}
 	p.Tenants, p.Pager, err = paging.Load[tenant](v, platform.TenantsPath, nil, platform.TenantsList)
-	if p.Pager == (paging.Pager{}) { // this page has them all
+	if p.Pager == (paging.Pager{}) { // all tenants fit on this page
 		p.Sentence = words.Count(int64(len(p.Tenants)), "tenant") + " in this cluster"
 	}
 	p.Add = forms.NewChangeForm(v, "add", "Add the tenant", "main",
-		forms.Input{Name: "id", Label: "ID", Required: true, Hint: "The ID cannot be changed later. Users sign in as ID/name."},
+		forms.Input{
+			Name: "id", Label: "ID", Required: true, Hint: "The ID cannot be changed later. Users sign in as ID/name.",
+		},
 		forms.Input{Name: "company", Label: "Company"},
 		forms.Input{Name: "admin", Label: "Name of its first admin", Required: true},
 		forms.Input{Name: "password", Label: "First password", Type: "password", Required: true})
@@ -71,11 +74,13 @@ func showTenants(v *web.Visit) (_ web.View, err error) {
 }
 
 func addTenant(v *web.Visit) (forms.APIChange, error) {
-	if _, err := access.ParseUserName(v.FormText("admin")); err != nil { // the API would create the tenant, and then fail to create its admin
+	// Check the name first. Otherwise the API would create the tenant and then fail to create its admin.
+	if _, err := access.ParseUserName(v.FormText("admin")); err != nil {
 		return forms.APIChange{}, web.InvalidInput("The admin's user name is not valid: %s", backend.SentenceOf(err))
 	}
 	return forms.APIChange{Method: http.MethodPost, Path: platform.TenantsPath, Body: map[string]any{
-		"id": v.FormText("id"), "company": v.FormText("company"), "adminName": v.FormText("admin"), "adminPass": forms.Password(v.PostFormValue("password")),
+		"id": v.FormText("id"), "company": v.FormText("company"), "adminName": v.FormText("admin"),
+		"adminPass": forms.Password(v.PostFormValue("password")),
 	}}, nil
 }
 
@@ -90,14 +95,15 @@ type tenantPage struct {
 type storageView struct {
 	Sentence       string
 	Full, Counting bool
-	Kinds          []storedKind // the kinds that use any bytes, largest first
+	Kinds          []storedKind // the kinds of data that use any storage, largest first
 }
 
 type storedKind struct{ Label, Bytes string }
 
 var storedLabels = map[string]string{
 	"measurements": "Measurements", "eventsAndAlarms": "Events and alarms", "inventory": "Devices and other objects",
-	"deviceState": "Last values and state of devices", "operations": "Operations", "imports": "Imports", "files": "Files and firmware",
+	"deviceState": "Last values and state of devices", "operations": "Operations", "imports": "Imports",
+	"files":         "Files and firmware",
 	"deadLetters":   "Messages that a target rejected",
 	"decoderQueues": "Values waiting for decoders", "definitions": "Device types, settings and users",
 }
@@ -138,8 +144,10 @@ func showTenant(v *web.Visit) (web.View, error) {
 	}
 	p.Save = forms.NewChangeForm(v, "save", "Save", "main", inputs...)
 	if p.ID != access.Management {
-		p.Suspend = forms.NewChangeForm(v, "status", "Suspend "+p.ID, "red", forms.HiddenInput("status", string(platform.TenantSuspended)))
-		p.Resume = forms.NewChangeForm(v, "status", "Resume this tenant", "", forms.HiddenInput("status", string(platform.TenantActive)))
+		p.Suspend = forms.NewChangeForm(v, "status", "Suspend "+p.ID, "red",
+			forms.HiddenInput("status", string(platform.TenantSuspended)))
+		p.Resume = forms.NewChangeForm(v, "status", "Resume this tenant", "",
+			forms.HiddenInput("status", string(platform.TenantActive)))
 		p.Delete = forms.NewChangeForm(v, "delete", "Delete "+p.ID, "red")
 	}
 	return web.View{Template: "tenant", Title: "Tenant " + p.ID, Section: "people", Data: p}, err
@@ -152,7 +160,10 @@ func saveTenant(v *web.Visit) (c forms.APIChange, err error) {
 	for _, q := range quotas {
 		if v.FormText(q.name) == "" {
 			limits[q.name] = 0
-		} else if limits[q.name], err = forms.ParseNumber(v, q.name, q.label); err != nil {
+			continue
+		}
+		limits[q.name], err = forms.ParseNumber(v, q.name, q.label)
+		if err != nil {
 			return c, err
 		}
 	}
@@ -163,11 +174,16 @@ func saveTenant(v *web.Visit) (c forms.APIChange, err error) {
 		custom[name] = value
 	}
 	custom["quotas"] = limits
-	return forms.APIChange{Method: http.MethodPut, Path: tenantPath(v), Body: map[string]any{"company": v.FormText("company"), "customProperties": custom}}, err
+	return forms.APIChange{
+		Method: http.MethodPut, Path: tenantPath(v),
+		Body: map[string]any{"company": v.FormText("company"), "customProperties": custom},
+	}, err
 }
 
 func setTenantStatus(v *web.Visit) (forms.APIChange, error) {
-	return forms.APIChange{Method: http.MethodPut, Path: tenantPath(v), Body: map[string]any{"status": v.FormText("status")}}, nil
+	return forms.APIChange{
+		Method: http.MethodPut, Path: tenantPath(v), Body: map[string]any{"status": v.FormText("status")},
+	}, nil
 }
 
 func deleteTenant(v *web.Visit) (forms.APIChange, error) {

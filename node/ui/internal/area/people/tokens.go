@@ -35,8 +35,8 @@ type tokenRow struct {
 	Revoke                 *forms.ChangeForm
 }
 
-// tokenRows reads the API tokens of a user, or of the signed-in user for "". It leaves out browser
-// sessions.
+// tokenRows reads the API tokens of the named user, or those of the signed-in user if user is "". It
+// leaves out browser sessions.
 func tokenRows(v *web.Visit, user string) (rows []tokenRow, err error) {
 	var list struct {
 		Tokens []struct {
@@ -50,9 +50,12 @@ func tokenRows(v *web.Visit, user string) (rows []tokenRow, err error) {
 	for _, t := range list.Tokens {
 		if !t.Session {
 			rows = append(rows, tokenRow{
-				ID: t.ID, Label: cmp.Or(t.Label, "No purpose specified"), Permissions: describePermissions(t.Permissions),
-				Ends: v.Clock.Moment(t.Expires.Time), Made: v.Clock.Moment(t.Created.Time), Expired: t.Expires.Before(v.Clock.Now),
-				Revoke: forms.NewChangeForm(v, "revoke", "Revoke permanently", "mini red", forms.HiddenInput("token", t.ID)),
+				ID: t.ID, Label: cmp.Or(t.Label, "No purpose specified"),
+				Permissions: describePermissions(t.Permissions),
+				Ends:        v.Clock.Moment(t.Expires.Time), Made: v.Clock.Moment(t.Created.Time),
+				Expired: t.Expires.Before(v.Clock.Now),
+				Revoke: forms.NewChangeForm(v, "revoke", "Revoke permanently", "mini red",
+					forms.HiddenInput("token", t.ID)),
 			})
 		}
 	}
@@ -72,21 +75,28 @@ func describePermissions(permissions []string) string {
 
 func showTokens(v *web.Visit) (web.View, error) {
 	rows, err := tokenRows(v, "")
-	p := tokensPage{Sentence: "You have no tokens", Tabs: v.SectionTabs(v.Site.Catalog.PeopleTabs), Tokens: rows, Secret: v.Secret}
+	p := tokensPage{
+		Sentence: "You have no tokens", Tabs: v.SectionTabs(v.Site.Catalog.PeopleTabs), Tokens: rows, Secret: v.Secret,
+	}
 	if len(rows) > 0 {
 		p.Sentence = "You have " + words.Count(int64(len(rows)), "token")
 	}
 	if !v.UsesSingleSignOn() {
 		p.Add = forms.NewChangeForm(v, "add", "Create the token", "main",
-			forms.Input{Name: "label", Label: "Purpose", Required: true, Hint: "For example, the name of the program that uses the token."},
+			forms.Input{
+				Name: "label", Label: "Purpose", Required: true,
+				Hint: "For example, the name of the program that uses the token.",
+			},
 			forms.Input{Name: "days", Label: "Days until it expires", Type: "number", Value: "90", Required: true},
-			forms.Input{Name: "role", Label: "Rights", Type: "radio", Value: "reader", Options: grantableRoles(v, v.User.Tenant)})
+			forms.Input{
+				Name: "role", Label: "Rights", Type: "radio", Value: "reader", Options: grantableRoles(v, v.User.Tenant),
+			})
 	}
 	return web.View{Template: "tokens", Title: "Tokens", Section: "people", Data: p}, err
 }
 
-// addToken builds the request that creates a token. The page shows the token's secret once, in the
-// answer to the form.
+// addToken builds the request that creates a token. The page shows the token's secret only once, in the
+// response to the submitted form.
 func addToken(v *web.Visit) (c forms.APIChange, err error) {
 	days, err := forms.ParseNumber(v, "days", "Days")
 	if err != nil || days < 1 || days > maxTokenDays {
@@ -99,7 +109,9 @@ func addToken(v *web.Visit) (c forms.APIChange, err error) {
 	expires := v.Clock.Now.UTC().AddDate(0, 0, int(days)).Truncate(time.Minute)
 	return forms.APIChange{
 		Method: http.MethodPost, Path: tokensPath,
-		Body: map[string]any{"label": v.FormText("label"), "permissions": role.Permissions().Names(), "expires": expires},
+		Body: map[string]any{
+			"label": v.FormText("label"), "permissions": role.Permissions().Names(), "expires": expires,
+		},
 		OnAnswer: func(answer []byte) (string, error) { // no redirect: the secret must not get into a URL
 			var made struct{ Token string }
 			err := json.Unmarshal(answer, &made)

@@ -21,25 +21,36 @@ func Area() web.Area {
 	return web.Area{
 		Templates: templates,
 		Pages: map[string]web.Page{
-			"devices/{id}/compare": {Show: devicepage.WithHeader("compare", showCompare), Actions: map[string]web.FormAction{
-				"sync": writeChosenValues, "refresh": refreshComparedValues, "back": operationview.Cancel, "profile": saveAsProfile, "forget": deleteProfile,
-				"keep": keepChosenValues,
-			}},
-			"devices/{id}/desired": {Show: devicepage.WithHeader("desired", showDesiredState), Actions: map[string]web.FormAction{"read": readKeptValues, "stop": stopKeeping}},
+			"devices/{id}/compare": {Show: devicepage.WithHeader("compare", showCompare),
+				Actions: map[string]web.FormAction{
+					"sync": writeChosenValues, "refresh": refreshComparedValues, "back": operationview.Cancel,
+					"profile": saveAsProfile, "forget": deleteProfile,
+					"keep": keepChosenValues,
+				}},
+			"devices/{id}/desired": {
+				Show:    devicepage.WithHeader("desired", showDesiredState),
+				Actions: map[string]web.FormAction{"read": readKeptValues, "stop": stopKeeping},
+			},
 			"devices/keep": {Show: showDesiredForm, Actions: map[string]web.FormAction{
 				"preview": web.ShowFormAgain, "keep": setDesiredState, "waves": setDesiredState,
 			}},
-			"profiles":      {Show: showProfiles, Actions: map[string]web.FormAction{"forget": deleteProfile}},
-			"profiles/edit": {Show: showProfile, Actions: map[string]web.FormAction{"save": forms.ChangeAction(saveProfile)}},
+			"profiles": {Show: showProfiles, Actions: map[string]web.FormAction{"forget": deleteProfile}},
+			"profiles/edit": {
+				Show: showProfile, Actions: map[string]web.FormAction{"save": forms.ChangeAction(saveProfile)},
+			},
 		},
 		MainMenu: web.Menu{
 			{
-				Order: 24, Name: "Profiles", Address: "profiles", Needs: access.InventoryRead | access.DataRead, Icon: "copy", Section: "profiles",
+				Order: 24, Name: "Profiles", Address: "profiles", Needs: access.InventoryRead | access.DataRead,
+				Icon: "copy", Section: "profiles",
 				Keywords: "keep settings desired state drift configuration",
 			},
 		},
 		SearchItems: web.Menu{
-			{Order: 41, Name: "Set and keep a value", Address: "devices/keep", Needs: desiredstate.KeepPermissions, Keywords: "write setting configure desired state profile"},
+			{
+				Order: 41, Name: "Set and keep a value", Address: "devices/keep", Needs: desiredstate.KeepPermissions,
+				Keywords: "write setting configure desired state profile",
+			},
 		},
 		DeviceTabs: web.Menu{
 			{Order: 110, Name: "Compare", Address: "compare", Needs: access.DataRead},

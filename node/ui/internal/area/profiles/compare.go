@@ -19,7 +19,8 @@ import (
 	"dormouse/node/ui/words"
 )
 
-// comparePage shows a device beside a reference, or the references to choose from.
+// comparePage shows a device next to a reference, which is another device or a profile. If no reference
+// is chosen, it lists the references to choose from.
 type comparePage struct {
 	Top      *devicepage.Header
 	With     string // the reference as the user typed it
@@ -43,8 +44,8 @@ type comparePage struct {
 
 type compareProfile struct {
 	Name, Source, Address string
-	Page                  string // link to its values
-	Campaign              string // link to the form that sends it to many devices, or ""
+	Page                  string // link to the page with the profile's values
+	Campaign              string // link to the form that sends the profile to many devices, or ""
 	Saved                 words.Moment
 }
 
@@ -66,14 +67,15 @@ func comparison(v *web.Visit, with string) (result compare.Result, request strin
 	return result, request, err
 }
 
-// showCompare compares the device with the reference in the parameter "with". If that names none,
-// it lists references to choose from.
+// showCompare compares the device with the reference in the URL parameter "with". If the parameter is
+// empty or names no existing reference, the page lists references to choose from.
 func showCompare(v *web.Visit, top *devicepage.Header) (_ web.View, err error) {
 	params := v.URL.Query()
 	p := &comparePage{
 		Top: top, With: strings.TrimSpace(params.Get("with")), ReadOnly: params.Has("all"), Saved: params.Has("saved"),
 		Name: v.PostFormValue("name"), Taken: v.FormError != nil && v.FormError.Status == http.StatusConflict,
-		Once: rand.Text(), CanAsk: v.Can(access.OperationCreate), CanSave: v.Can(access.InventoryWrite), CanKeep: desiredstate.FormAddress(v) != "",
+		Once: rand.Text(), CanAsk: v.Can(access.OperationCreate), CanSave: v.Can(access.InventoryWrite),
+		CanKeep: desiredstate.FormAddress(v) != "",
 	}
 	if p.With != "" {
 		err = p.compare(v)
@@ -99,8 +101,9 @@ func (p *comparePage) compare(v *web.Visit) error {
 	return err
 }
 
-// readOperations reads the newest operations of a device. If one of them is an unfinished refresh,
-// it adds that to p.Reading.
+// readOperations returns the newest operations of a device. The argument refresh is the command that
+// reads the device's compared values. If an unfinished operation has that command, readOperations adds
+// it to p.Reading.
 func (p *comparePage) readOperations(v *web.Visit, device, name, refresh string) ([]operationview.Operation, error) {
 	if !v.Can(access.OperationRead) {
 		return nil, nil
@@ -125,7 +128,7 @@ func (p *comparePage) listReferences(v *web.Visit) error {
 	}
 	p.Known = words.Count(int64(own.Same), "setting")
 	if _, err := p.readOperations(v, d.ID, d.Name, own.Refresh); err != nil || web.StreamOf(v.Request) != nil {
-		return err // a stream does not refresh the lists
+		return err // live updates of the page do not refresh the lists
 	}
 	profiles, err := desiredstate.LoadProfiles(v)
 	if err != nil {
@@ -136,7 +139,10 @@ func (p *comparePage) listReferences(v *web.Visit) error {
 	for _, f := range profiles {
 		if strings.Contains(strings.ToLower(f.Name), strings.ToLower(typed)) {
 			rollout := campaignview.NewFormAddress(v, url.Values{"kind": {"profile"}, "profile": {f.Name}})
-			p.Profiles = append(p.Profiles, compareProfile{f.Name, f.Source, "?with=" + url.QueryEscape(compare.ProfilePrefix+f.Name), profileAddress(f.Name), rollout, v.Clock.Moment(f.Time)})
+			p.Profiles = append(p.Profiles, compareProfile{
+				f.Name, f.Source, "?with=" + url.QueryEscape(compare.ProfilePrefix+f.Name), profileAddress(f.Name),
+				rollout, v.Clock.Moment(f.Time),
+			})
 		}
 	}
 	found, err := devicesearch.Find(v, typed, "", devicesearch.MaxHits+1)

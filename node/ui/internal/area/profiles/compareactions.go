@@ -14,8 +14,8 @@ import (
 	"dormouse/node/ui/internal/kit/web"
 )
 
-// writeChosenValues makes one operation for each chosen value. The form carries the commands, so the
-// device gets the value that the page showed, even if the reference has changed since.
+// writeChosenValues creates one operation for each selected value. The form contains the commands, so
+// the device gets the value that the page showed, even if the reference has changed since.
 func writeChosenValues(v *web.Visit) (string, error) {
 	chosen := v.PostForm["command"]
 	if len(chosen) == 0 || len(chosen) > maxCompareRows {
@@ -24,15 +24,16 @@ func writeChosenValues(v *web.Visit) (string, error) {
 	for i, text := range chosen {
 		if err := queueOnce(v, v.PathValue("id"), strings.ReplaceAll(text, "\r\n", "\n")); err != nil {
 			f := web.AsError(err)
-			f.Message = fmt.Sprintf("%d of %d values were queued for writing. The next value was rejected: %s", i, len(chosen), f.Message)
+			f.Message = fmt.Sprintf("%d of %d values were queued for writing. The next value was rejected: %s", i,
+				len(chosen), f.Message)
 			return "", f
 		}
 	}
 	return v.AddressWith("choose", ""), nil
 }
 
-// keepChosenValues leads to the form that has the device keep the profile. If values were chosen, only
-// those have a tick there.
+// keepChosenValues redirects to the form that makes the profile the device's desired state. If the user
+// selected values, only those values are preselected in that form.
 func keepChosenValues(v *web.Visit) (string, error) {
 	name := strings.TrimPrefix(strings.TrimSpace(v.URL.Query().Get("with")), compare.ProfilePrefix)
 	params := url.Values{"device": {v.PathValue("id")}, "profile": {name}, "preview": {"yes"}}
@@ -51,8 +52,8 @@ func queueOnce(v *web.Visit, device, text string) error {
 	return err
 }
 
-// refreshComparedValues asks the device for its current values, and also the reference if that is a
-// device.
+// refreshComparedValues requests the current values from the device. If the reference is another
+// device, it requests that device's values too.
 func refreshComparedValues(v *web.Visit) (string, error) {
 	id := v.PathValue("id")
 	result, _, err := comparison(v, cmp.Or(v.PostFormValue("with"), id))
@@ -60,7 +61,8 @@ func refreshComparedValues(v *web.Visit) (string, error) {
 		return "", err
 	}
 	if result.Refresh+result.With.Refresh == "" {
-		return "", web.InvalidInput("There is nothing to read, because the device has not registered any object that contains settings.")
+		return "", web.InvalidInput("There is nothing to read, " +
+			"because the device has not registered any object that contains settings.")
 	}
 	for device, text := range map[string]string{id: result.Refresh, result.With.Device: result.With.Refresh} {
 		if text != "" && err == nil {
@@ -71,10 +73,13 @@ func refreshComparedValues(v *web.Visit) (string, error) {
 }
 
 func saveAsProfile(v *web.Visit) (string, error) {
-	body := map[string]any{"name": v.PostFormValue("name"), "device": v.PathValue("id"), "replace": v.PostForm.Has("replace")}
+	body := map[string]any{
+		"name": v.PostFormValue("name"), "device": v.PathValue("id"), "replace": v.PostForm.Has("replace"),
+	}
 	return v.URL.Path + "?saved", v.Do(http.MethodPost, backend.ProfilesPath, body, nil)
 }
 
 func deleteProfile(v *web.Visit) (string, error) {
-	return v.URL.Path, v.Do(http.MethodDelete, backend.ProfilesPath+"/"+url.PathEscape(v.PostFormValue("profile")), nil, nil)
+	path := backend.ProfilesPath + "/" + url.PathEscape(v.PostFormValue("profile"))
+	return v.URL.Path, v.Do(http.MethodDelete, path, nil, nil)
 }

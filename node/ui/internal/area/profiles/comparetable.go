@@ -21,12 +21,13 @@ const (
 	// maxCompareRows limits the rows of a comparison. The page of each object instance shows the
 	// rest.
 	maxCompareRows = 100
-	// syncShownFor is how long a written value keeps its row after it has become equal.
+	// syncShownFor is how long after a write the value's row stays visible, although the value now
+	// equals the reference.
 	syncShownFor = time.Hour
 )
 
-// compareTable is a comparison as the page shows it. Differences come first, and equal values are
-// folded away.
+// compareTable is a comparison as the page shows it. Differences come first, and the rows of equal
+// values are collapsed.
 type compareTable struct {
 	Reference web.Link // has no address if the reference is a profile
 	Sentence  string
@@ -45,7 +46,7 @@ type compareTable struct {
 // comparePart is the part of the table for one object instance.
 type comparePart struct {
 	ID, Name, Path, Counts string
-	Toggle                 web.Link // link that unfolds or folds this instance
+	Toggle                 web.Link // link that expands or collapses this instance
 	Rows                   []compareRow
 }
 
@@ -58,7 +59,7 @@ type compareRow struct {
 	Outcome        *operationview.RowStatus
 	Waiting        string // ID of the unfinished operation that writes the value
 	Says           string // shown if Outcome is nil
-	Kept           string // how the value has left the profile that the device keeps, or ""
+	Kept           string // how the value deviates from the device's desired state, or ""
 
 	folded bool
 }
@@ -69,10 +70,12 @@ type compareValue struct {
 	Outdated bool
 }
 
-// newCompareTable builds the table from the API's result and the device's recent operations. A
-// checksum of the shown paths tells whether the rows differ from those in the browser. The device
-// may keep another profile or revision than the reference, or none: kept is nil then.
-func newCompareTable(v *web.Visit, r *compare.Result, recent []operationview.Operation, kept *desiredstate.View) *compareTable {
+// newCompareTable builds the table from the API's result and the device's recent operations. It uses a
+// checksum of the shown paths to detect whether the rows differ from those in the browser. The argument
+// kept is the device's desired state. It is nil if the device has no desired state.
+func newCompareTable(
+	v *web.Visit, r *compare.Result, recent []operationview.Operation, kept *desiredstate.View,
+) *compareTable {
 	t := &compareTable{
 		Reference: web.Link{Name: r.With.Name}, Sentence: compareSentence(r.Counts) + kept.Summary(),
 		Address: v.AddressWith("rows", ""), ChooseAll: v.AddressWith("choose", "all"),
@@ -91,7 +94,8 @@ func newCompareTable(v *web.Visit, r *compare.Result, recent []operationview.Ope
 		}
 		part := comparePart{
 			ID: strings.ReplaceAll(instance.Path, "/", "-"), Name: cmp.Or(instance.Name, "Object"), Path: instance.Path,
-			Counts: compareCounts(instance.Counts), Toggle: web.Link{Name: "Show all", Address: v.AddressWith("path", instance.Path)},
+			Counts: compareCounts(instance.Counts),
+			Toggle: web.Link{Name: "Show all", Address: v.AddressWith("path", instance.Path)},
 		}
 		if openInstance == instance.Path {
 			part.Toggle = web.Link{Name: "Back to all objects", Address: v.AddressWith("path", "")}
@@ -135,13 +139,17 @@ func lastWrites(newestFirst []operationview.Operation) map[string]*operationview
 	return writes
 }
 
-// newCompareRow builds the row of one value. The last operation that wrote it is write, which may
-// be nil. A row with a text for Kept is never folded.
+// newCompareRow builds the row of one value. The argument write is the last operation that wrote the
+// value, or nil. The argument kept describes how the value deviates from the desired state. If kept is
+// not empty, the row is never collapsed.
 func newCompareRow(p *compare.Property, write *operationview.Operation, kept string, c words.Clock) compareRow {
 	row := compareRow{
-		ID: strings.ReplaceAll(p.Path, "/", "-"), Name: cmp.Or(p.Name, "Resource"), Path: p.Path, Command: p.Command, Kept: kept,
-		Own:     compareValue{desiredstate.CompareText(p.Value, p.Unit), c.Moment(p.Time), p.Outdated},
-		Wanted:  compareValue{desiredstate.CompareText(p.Reference, p.Unit), c.Moment(p.ReferenceTime), p.ReferenceOutdated},
+		ID: strings.ReplaceAll(p.Path, "/", "-"), Name: cmp.Or(p.Name, "Resource"), Path: p.Path, Command: p.Command,
+		Kept: kept,
+		Own:  compareValue{desiredstate.CompareText(p.Value, p.Unit), c.Moment(p.Time), p.Outdated},
+		Wanted: compareValue{
+			desiredstate.CompareText(p.Reference, p.Unit), c.Moment(p.ReferenceTime), p.ReferenceOutdated,
+		},
 		Differs: p.State != compare.Same && p.State != compare.NoReference,
 	}
 	switch {
@@ -165,7 +173,8 @@ func newCompareRow(p *compare.Property, write *operationview.Operation, kept str
 	case write.Command.Text == p.Command, p.State == compare.Same && c.Now.Sub(write.Updated) < syncShownFor:
 		row.Outcome = operationview.NewRowStatus(write, 0, c)
 		if row.Outcome != nil && row.Differs && !p.Outdated && write.Status == "SUCCESSFUL" {
-			row.Outcome.Icon, row.Outcome.Kind, row.Outcome.Says.After = "s-late", "late", ", but the device reports a different value"
+			row.Outcome.Icon, row.Outcome.Kind = "s-late", "late"
+			row.Outcome.Says.After = ", but the device reports a different value"
 		}
 	}
 	row.folded = !row.Differs && !p.ReferenceOutdated && row.Outcome == nil && kept == ""
@@ -179,7 +188,8 @@ func compareCounts(c compare.Counts) string {
 		n    int
 		word string
 	}{
-		{c.Different, prose.OneOrMany(int64(c.Different), "differs", "differ")}, {c.Same, "equal"}, {c.Unknown, "not known for this device"},
+		{c.Different, prose.OneOrMany(int64(c.Different), "differs", "differ")}, {c.Same, "equal"},
+		{c.Unknown, "not known for this device"},
 		{c.Missing, "missing on this device"}, {c.NoReference, "not known for the reference"},
 	} {
 		if count.n > 0 {
@@ -192,13 +202,14 @@ func compareCounts(c compare.Counts) string {
 // compareSentence returns the heading of a comparison, such as "2 of 9 values differ; 1 missing here".
 func compareSentence(c compare.Counts) string {
 	compared := words.Count(int64(c.Same+c.Different), "value")
-	text := words.Number(int64(c.Different)) + " of " + compared + " " + prose.OneOrMany(int64(c.Different), "differs", "differ")
+	text := words.Number(int64(c.Different)) + " of " + compared + " " +
+		prose.OneOrMany(int64(c.Different), "differs", "differ")
 	switch {
 	case c.Same+c.Different == 0:
 		text = "No value is known for both this device and the reference"
 	case c.Different == 0:
 		text = "No differences in " + compared
 	}
-	c.Same, c.Different = 0, 0 // text has these two already
+	c.Same, c.Different = 0, 0 // text already includes these two counts
 	return strings.TrimSuffix(text+"; "+compareCounts(c), "; ")
 }

@@ -9,10 +9,11 @@ import (
 	"dormouse/node/ui/internal/kit/web"
 )
 
-// desiredPage shows the profile that a device keeps, value by value.
+// desiredPage shows the desired state of a device, value by value. The UI says that a device "keeps"
+// the profile that is its desired state.
 type desiredPage struct {
 	Top  *devicepage.Header
-	New  string // link to the form that sets and keeps values, or ""
+	New  string // link to the form that sets a desired state, or ""
 	Once string // a random key, so that a double click creates one operation
 }
 
@@ -26,11 +27,12 @@ func showDesiredState(v *web.Visit, top *devicepage.Header) (web.View, error) {
 	return web.View{Template: "desired", Title: "Desired state, " + top.Device.Name, Section: "devices", Data: p}, nil
 }
 
-// readKeptValues asks the device for the values that it is to keep.
+// readKeptValues queues an operation that reads the resources of the desired state from the device.
 func readKeptValues(v *web.Visit) (string, error) {
 	text, err := desiredstate.ReadKeptCommands(v, []string{v.PathValue("id")})
 	if err == nil && text == "" {
-		err = web.InvalidInput("There are no settings to read from the device, because its desired state does not contain any values.")
+		err = web.InvalidInput("There are no settings to read from the device, " +
+			"because its desired state does not contain any values.")
 	}
 	if err != nil {
 		return "", err

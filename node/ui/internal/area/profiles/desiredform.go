@@ -28,11 +28,12 @@ import (
 	"dormouse/node/ui/internal/kit/web"
 )
 
-// desiredForm sets resources to values on some devices, and has them keep those. It saves the values
-// as a profile. One device gets that at once, and several get it by a campaign.
+// desiredForm is the form that sets the desired state of the selected devices. It saves the entered
+// values as a profile. The profile is assigned directly to a single device, and through a campaign to
+// several devices.
 type desiredForm struct {
 	Selection       deviceselection.Selection
-	Ticked, OnlyOne bool // the devices are named by their IDs; there is just one
+	Ticked, OnlyOne bool // whether the devices are selected by ID, and whether there is exactly one ID
 	Editor          *profileEditor
 	Fields          []forms.FieldView
 	Hidden          []forms.Input
@@ -44,14 +45,14 @@ type desiredForm struct {
 	reportOnly   bool
 }
 
-// desiredPlan is what a valid form asks for.
+// desiredPlan is the change that a valid desiredForm requests.
 type desiredPlan struct {
 	profile compare.Profile
 	stored  bool           // the profile exists with these values
 	body    map[string]any // the plan of the campaign
 }
 
-// digest identifies all that the preview shows.
+// digest returns a hash of the campaign plan and the values, to detect changes after the preview.
 func (p *desiredPlan) digest() string {
 	return forms.DigestOf(map[string]any{"plan": p.body, "values": p.profile.Values})
 }
@@ -84,14 +85,15 @@ func readDesiredForm(v *web.Visit) (*desiredForm, error) {
 	return f, nil
 }
 
-// fill adds the settings that the URL names. Without a profile, a single device also brings those that it keeps.
+// fill adds the profile and the settings that the URL names. If a single device is selected and there
+// is no source profile, it also adds the settings of that device's current desired state.
 func (f *desiredForm) fill(v *web.Visit, params url.Values) error {
 	if f.Source != "" {
 		source, err := desiredstate.LoadProfile(v, f.Source)
 		if err == nil {
 			err = f.Editor.setProfile(source)
 		}
-		if web.IsNotFound(err) && f.OnlyOne { // the device may keep a profile that was deleted
+		if web.IsNotFound(err) && f.OnlyOne { // the device's desired state may come from a deleted profile
 			f.Source = ""
 		} else if err != nil {
 			return err
@@ -102,7 +104,8 @@ func (f *desiredForm) fill(v *web.Visit, params url.Values) error {
 		}
 	}
 	for name := range params {
-		if p, err := lwm2m.ParsePath(strings.TrimPrefix(name, "value")); err == nil && p.Len() >= 3 && len(f.Editor.Rows) < maxEditedValues {
+		if p, err := lwm2m.ParsePath(strings.TrimPrefix(name, "value")); err == nil && p.Len() >= 3 &&
+			len(f.Editor.Rows) < maxEditedValues {
 			f.Editor.set(p, "", params.Get(name))
 		}
 	}
@@ -112,7 +115,8 @@ func (f *desiredForm) fill(v *web.Visit, params url.Values) error {
 	return nil
 }
 
-// chooseOnly takes the ticks from the rows of other resources, unless the list is empty.
+// chooseOnly selects the rows of the listed resources and deselects all others. If the list is empty,
+// it selects every row.
 func (f *desiredForm) chooseOnly(resources []string) {
 	var only, all []lwm2m.Path
 	for _, text := range resources {
@@ -129,7 +133,8 @@ func (f *desiredForm) chooseOnly(resources []string) {
 	}
 }
 
-// includeKept adds the settings that the devices keep now, and that the form would drop.
+// includeKept adds the settings of the devices' current desired states that the form would otherwise
+// drop.
 func (f *desiredForm) includeKept(v *web.Visit) error {
 	dropped, _, _, err := f.droppedSettings(v)
 	for p, value := range dropped {
@@ -139,9 +144,14 @@ func (f *desiredForm) includeKept(v *web.Visit) error {
 	return err
 }
 
-// droppedSettings returns what the devices keep and no chosen row has, and the IDs of those devices. A device keeps
-// one profile, so the new one ends that. Of a filter's devices it looks at the first, and counts the others that keep one.
-func (f *desiredForm) droppedSettings(v *web.Visit) (dropped map[lwm2m.Path]platform.DesiredValue, losers []string, unchecked int64, err error) {
+// droppedSettings returns the settings that are in the devices' current desired states but not in a
+// selected row, and the IDs of the devices that have such settings. A device has only one desired
+// state, so the new profile would drop these settings. If a search filter selects the devices, only the
+// first page of devices with a desired state is checked, and unchecked is the number of the remaining
+// ones.
+func (f *desiredForm) droppedSettings(
+	v *web.Visit,
+) (dropped map[lwm2m.Path]platform.DesiredValue, affected []string, unchecked int64, err error) {
 	devices := f.Selection.IDs
 	if !f.Ticked {
 		found, err := devicesearch.Find(v, v.URL.Query().Get("q")+" desired:*", "", paging.PageSize)
@@ -170,15 +180,16 @@ func (f *desiredForm) droppedSettings(v *web.Visit) (dropped map[lwm2m.Path]plat
 			if _, seen := dropped[p]; !seen {
 				dropped[p] = values[i]
 			}
-			losers = append(losers, id)
+			affected = append(affected, id)
 		}
 	}
-	return dropped, slices.Compact(losers), unchecked, nil
+	return dropped, slices.Compact(affected), unchecked, nil
 }
 
-// plan checks the form, and changes nothing.
+// plan validates the form and returns the change that it requests, without applying that change.
 func (f *desiredForm) plan(v *web.Visit) (p desiredPlan, err error) {
-	if p.profile.Values, err = f.Editor.values(); err != nil {
+	p.profile.Values, err = f.Editor.values()
+	if err != nil {
 		return p, err
 	}
 	switch s := &f.Selection; {
@@ -192,7 +203,8 @@ func (f *desiredForm) plan(v *web.Visit) (p desiredPlan, err error) {
 	if err := f.nameProfile(v, &p); err != nil {
 		return p, err
 	}
-	if err = p.profile.Check(); err == nil {
+	err = p.profile.Check()
+	if err == nil {
 		_, err = desired.NewRevision(&p.profile, f.Editor.definitions)
 	}
 	if err != nil {
@@ -206,29 +218,39 @@ func (f *desiredForm) plan(v *web.Visit) (p desiredPlan, err error) {
 	if f.Ticked {
 		targets = map[string]any{"deviceIds": f.Selection.IDs}
 	}
-	p.body = map[string]any{"profile": profile, "targets": targets, "canary": map[string]int{"devices": 0}, "waves": []campaign.Wave{{Percent: 100}}}
+	p.body = map[string]any{
+		"profile": profile, "targets": targets, "canary": map[string]int{"devices": 0},
+		"waves": []campaign.Wave{{Percent: 100}},
+	}
 	return p, nil
 }
 
-// nameProfile takes the typed name, or else the first of these that is free or has the same values: that
-// of the source, and one made of the settings. So the form never changes a stored profile.
+// nameProfile chooses the name of the profile. A name is usable if no profile has it, or if the profile
+// that has it contains the same values, so the form never changes a stored profile. If the user typed a
+// name, that name must be usable. Otherwise nameProfile takes the first usable one of these: the name
+// of the source profile, a name generated from the settings, and the generated name followed by a
+// number.
 func (f *desiredForm) nameProfile(v *web.Visit, p *desiredPlan) error {
 	lines := desiredstate.SettingLines(campaign.DescribeSettings(p.profile.Values, f.Editor.definitions))
 	if len(lines) == 0 {
 		return web.InvalidInput("%s", desiredstate.WhyNotKept(p.profile.Values[0].Path, f.Editor.definitions))
 	}
-	isBlank := func(r rune) bool { return unicode.IsSpace(r) || unicode.IsControl(r) }
-	made := prose.Clip(strings.Join(strings.FieldsFunc(lines[0].Name+" "+lines[0].Value, isBlank), " "), 38)
+	isSeparator := func(r rune) bool { return unicode.IsSpace(r) || unicode.IsControl(r) }
+	made := prose.Clip(strings.Join(strings.FieldsFunc(lines[0].Name+" "+lines[0].Value, isSeparator), " "), 38)
 	if len(lines) > 1 {
 		made += fmt.Sprintf(" and %d more", len(lines)-1)
 	}
 	typed := v.FormText("name")
-	for n := 0; ; n++ { // it ends, because the profiles of a tenant are bounded
+	for n := 0; ; n++ { // the loop ends because a tenant has a limited number of profiles
 		switch {
 		case n == 0:
 			p.profile.Name = cmp.Or(typed, f.Source, made)
 		case typed != "":
-			return &web.Error{Status: http.StatusConflict, Message: "A profile named “" + typed + "” already exists with different settings. Choose another name, or leave the name empty."}
+			return &web.Error{
+				Status: http.StatusConflict,
+				Message: "A profile named “" + typed +
+					"” already exists with different settings. Choose another name, or leave the name empty.",
+			}
 		case n == 1:
 			p.profile.Name = made
 		default:
@@ -238,14 +260,16 @@ func (f *desiredForm) nameProfile(v *web.Visit, p *desiredPlan) error {
 		if web.IsNotFound(err) {
 			return v.User.Must(access.InventoryWrite)
 		}
-		if p.stored = err == nil && sameValues(stored.Values, p.profile.Values); p.stored || err != nil {
+		p.stored = err == nil && sameValues(stored.Values, p.profile.Values)
+		if p.stored || err != nil {
 			return err
 		}
 	}
 }
 
-// setDesiredState carries out the plan, if the user has seen its preview. Each step can be repeated.
-// The action "waves" only saves the profile, and leads to the form of a campaign.
+// setDesiredState carries out the plan, provided that the user has seen its preview. Each step is
+// idempotent, so the form can safely be submitted again. For several devices, the action "waves" only
+// saves the profile and redirects to the form for a new campaign.
 func setDesiredState(v *web.Visit) (string, error) {
 	f, err := readDesiredForm(v)
 	if err != nil {
@@ -256,25 +280,34 @@ func setDesiredState(v *web.Visit) (string, error) {
 		return "", err
 	}
 	if p.digest() != v.FormText("previewed") {
-		return "", &web.Error{Status: http.StatusConflict, Message: "Nothing was written, because the form has changed since the preview. Check the new preview, and confirm again."}
+		return "", &web.Error{
+			Status: http.StatusConflict,
+			Message: "Nothing was written, because the form has changed since the preview. " +
+				"Check the new preview, and confirm again.",
+		}
 	}
 	inWaves := v.FormText("do") == "waves"
 	if err := forms.CheckTypedCount(v); err != nil && !inWaves {
 		return "", err
 	}
 	if !p.stored {
-		err := v.Do(http.MethodPost, backend.ProfilesPath, map[string]any{"name": p.profile.Name, "values": p.profile.Values}, nil)
-		if stored, _ := desiredstate.LoadProfile(v, p.profile.Name); err != nil && !sameValues(stored.Values, p.profile.Values) { // a double click has stored it
+		err := v.Do(http.MethodPost, backend.ProfilesPath,
+			map[string]any{"name": p.profile.Name, "values": p.profile.Values}, nil)
+		// Ignore the error if the profile now exists with these values, as it does after a double click.
+		stored, _ := desiredstate.LoadProfile(v, p.profile.Name)
+		if err != nil && !sameValues(stored.Values, p.profile.Values) {
 			return "", err
 		}
 	}
 	switch params := v.URL.Query(); {
 	case f.OnlyOne:
-		_, err := v.API().KeepProfile(v.Context(), f.Selection.IDs[0], p.profile.Name, platform.Keep{ReportOnly: f.reportOnly})
+		_, err := v.API().KeepProfile(v.Context(), f.Selection.IDs[0], p.profile.Name,
+			platform.Keep{ReportOnly: f.reportOnly})
 		return pageurl.Device(f.Selection.IDs[0], "desired"), err
 	case inWaves:
 		return campaignview.NewFormAddress(v, url.Values{
-			"kind": {"profile"}, "profile": {p.profile.Name}, "keep": {v.FormText("keep")}, "q": params["q"], "device": params["device"],
+			"kind": {"profile"}, "profile": {p.profile.Name}, "keep": {v.FormText("keep")}, "q": params["q"],
+			"device": params["device"],
 		}), nil
 	}
 	made, err := v.API().CreateCampaign(v.Context(), p.body, "ui-"+v.FormText("form")+p.digest())

@@ -18,21 +18,25 @@ import (
 	"dormouse/node/ui/words"
 )
 
-// desiredPreview says what the form would do.
+// desiredPreview describes what submitting the desired state form would do.
 type desiredPreview struct {
 	Sentence, Effect, Profile string
 	Settings                  []desiredstate.SettingLine
-	Dropped                   []desiredstate.SettingLine // what the devices keep now, and would not keep afterwards
-	Losers                    []string                   // the names of the first devices that keep one of those, and a count of the others
-	Unchecked                 string                     // how many more devices keep a profile that was not looked at
-	Warnings                  []string
-	Button                    string
-	Confirm                   []forms.FieldView
+	// Dropped lists the settings that would be removed from the devices' desired states.
+	Dropped []desiredstate.SettingLine
+	// Losers names the first devices that would lose a dropped setting, followed by a count of the others.
+	Losers []string
+	// Unchecked says how many more devices have a desired state that was not checked for dropped settings.
+	Unchecked string
+	Warnings  []string
+	Button    string
+	Confirm   []forms.FieldView
 }
 
-// showDesiredForm shows the form. It adds the preview if the form was posted, or the URL asks for that.
+// showDesiredForm shows the form that sets a desired state. It adds the preview if the form was posted
+// or the URL has the parameter "preview".
 func showDesiredForm(v *web.Visit) (web.View, error) {
-	v.SetRefreshPause(web.MaxRefreshPause) // it has no live part
+	v.SetRefreshPause(web.MaxRefreshPause) // the page has no content that updates live
 	f, err := readDesiredForm(v)
 	if err != nil {
 		return web.View{}, err
@@ -44,43 +48,58 @@ func showDesiredForm(v *web.Visit) (web.View, error) {
 		}
 	}
 	if !f.Ticked {
-		f.Fields = []forms.FieldView{{FieldSpec: deviceselection.FilterField, Name: "q", Type: "text", Value: v.URL.Query().Get("q")}}
+		f.Fields = []forms.FieldView{
+			{FieldSpec: deviceselection.FilterField, Name: "q", Type: "text", Value: v.URL.Query().Get("q")},
+		}
 	}
-	drift := forms.FieldView{Name: "keep", FieldSpec: forms.FieldSpec{Label: "If a device differs", Options: []forms.InputOption{
-		{Value: "true", Label: "Write it, and repair later drift"}, {Value: "report", Label: "Write nothing, and report drift"},
-	}}}
+	drift := forms.FieldView{Name: "keep",
+		FieldSpec: forms.FieldSpec{Label: "If a device differs", Options: []forms.InputOption{
+			{Value: "true", Label: "Write it, and repair later drift"},
+			{Value: "report", Label: "Write nothing, and report drift"},
+		}}}
 	if f.reportOnly {
 		drift.Value = "report"
 	}
 	f.Fields = append(f.Fields, drift, forms.FieldView{
-		Name: "name", Type: "text", Value: v.FormText("name"), FieldSpec: forms.FieldSpec{Label: "Name of the profile", Hint: "The settings are saved as a profile with this name. If empty, a name is generated from the settings."},
+		Name: "name", Type: "text", Value: v.FormText("name"),
+		FieldSpec: forms.FieldSpec{
+			Label: "Name of the profile",
+			Hint: "The settings are saved as a profile with this name. " +
+				"If empty, a name is generated from the settings.",
+		},
 	})
 	return web.View{Template: "desired-form", Title: "Set and keep values", Section: "devices", Data: f}, nil
 }
 
-// addPreview says what the form would write to which devices, and what those would stop keeping.
+// addPreview adds the preview to the form. The preview says which values would be written to which
+// devices, and which settings would be removed from the desired states of those devices.
 func (f *desiredForm) addPreview(v *web.Visit) error {
 	plan, err := f.plan(v)
 	if err != nil {
 		return err
 	}
-	dropped, losers, unchecked, err := f.droppedSettings(v)
+	dropped, affected, unchecked, err := f.droppedSettings(v)
 	if err != nil {
 		return err
 	}
 	p := &desiredPreview{
-		Settings: desiredstate.SettingLines(campaign.DescribeSettings(plan.profile.Values, f.Editor.definitions)), Button: "Write and keep",
-		Effect:   "Each value that differs is written as soon as the device is reachable, and later drift is repaired. Other settings are not changed.",
+		Settings: desiredstate.SettingLines(campaign.DescribeSettings(plan.profile.Values, f.Editor.definitions)),
+		Button:   "Write and keep",
+		Effect: "Each value that differs is written as soon as the device is reachable, " +
+			"and later drift is repaired. Other settings are not changed.",
 		Warnings: f.Editor.warnings(plan.profile.Values),
 		Profile:  "The settings will be saved as the new profile “" + plan.profile.Name + "”.",
 	}
 	devices, settings := words.Count(f.Selection.Count, "device"), words.Count(int64(len(p.Settings)), "setting")
 	p.Sentence = devices + " would keep " + settings
 	if f.reportOnly {
-		p.Sentence, p.Effect, p.Button = devices+" would be checked for "+settings, "Nothing is written. A device whose values differ is shown as drifted.", "Check and report"
+		p.Sentence = devices + " would be checked for " + settings
+		p.Effect = "Nothing is written. A device whose values differ is shown as drifted."
+		p.Button = "Check and report"
 	} else if !f.OnlyOne {
 		usual := campaign.DefaultPlan()
-		p.Effect += fmt.Sprintf(" A campaign applies the settings to up to %d devices per minute. It skips devices that lack a required object instance, "+
+		p.Effect += fmt.Sprintf(" A campaign applies the settings to up to %d devices per minute. "+
+			"It skips devices that lack a required object instance, "+
 			"and pauses if many devices fail. %s To change these options, choose “In waves…”.",
 			usual.Limits.StartsPerMinute, campaignview.DescribeWatch(&usual))
 	}
@@ -91,9 +110,9 @@ func (f *desiredForm) addPreview(v *web.Visit) error {
 		d := dropped[path]
 		p.Dropped = append(p.Dropped, desiredstate.NewSettingLine(d.Name, path.String(), d.Unit, d.Wanted))
 	}
-	for i, id := range losers {
+	for i, id := range affected {
 		if i == deviceselection.MaxNamed {
-			p.Losers = append(p.Losers, fmt.Sprintf("and %d more", len(losers)-i))
+			p.Losers = append(p.Losers, fmt.Sprintf("and %d more", len(affected)-i))
 			break
 		}
 		d, err := devicepage.LoadDevice(v, id)
@@ -110,7 +129,9 @@ func (f *desiredForm) addPreview(v *web.Visit) error {
 		if in.Type == "hidden" {
 			f.Hidden = append(f.Hidden, in)
 		} else {
-			p.Confirm = append(p.Confirm, forms.FieldView{FieldSpec: forms.FieldSpec{Label: in.Label, Hint: in.Hint}, Name: in.Name, Type: in.Type})
+			p.Confirm = append(p.Confirm, forms.FieldView{
+				FieldSpec: forms.FieldSpec{Label: in.Label, Hint: in.Hint}, Name: in.Name, Type: in.Type,
+			})
 		}
 	}
 	return nil

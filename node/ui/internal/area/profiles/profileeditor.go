@@ -27,47 +27,50 @@ import (
 const (
 	// maxEditedValues limits the rows of a profileEditor, so that its form stays within web.MaxFormBytes.
 	maxEditedValues = 1000
-	// maxOfferedResources limits the suggestions of its field for a further resource.
+	// maxOfferedResources limits the number of suggestions in the editor's field that adds a resource.
 	maxOfferedResources = 300
-	// quotedType marks a text that is edited as a JSON string, because a field would drop its control characters.
+	// quotedType marks a text that is edited as a JSON string, because an input field would drop its
+	// control characters.
 	quotedType = "Quoted"
 )
 
 // profileEditor is the part of a form in which a user chooses settings and their values. It has a row
-// for each, and two fields that add another. The template "profile-editor" renders it.
+// for each setting, and two fields (resource and value) that add another setting. The template
+// "profile-editor" renders it.
 type profileEditor struct {
-	Rows                     []profileRow // in the order of paths
-	Resource, Value, Problem string       // of the fields that add a setting
-	Offers                   []string     // each is a path and its name
+	Rows                     []profileRow // sorted by path
+	Resource, Value, Problem string       // the input and the error of the fields that add a setting
+	Offers                   []string     // the suggested resources, each as a path followed by a name
 
 	definitions *model.Registry
-	devices     []registeredInstances // the first of the selected ones
+	devices     []registeredInstances // the object instances of the first selected devices
 }
 
 // profileRow is a resource, or one instance of a multiple resource.
 type profileRow struct {
 	Path                lwm2m.Path
 	Name, Hint, Problem string
-	Type                string // a data type or quotedType; "" if the text decides
+	Type                string // a data type or quotedType; "" if the type is inferred from Text
 	Text                string
-	Range               string // as the definition has it
+	Range               string // the range from the resource's definition
 	Chosen              bool
 }
 
-// newProfileEditor returns an editor without rows. It offers the settings of the Server and Device
-// objects, and those of the objects that the devices have registered.
+// newProfileEditor returns an editor without rows. It suggests the settings of the Server and Device
+// objects, and those of the objects that the first of the given devices have registered.
 func newProfileEditor(v *web.Visit, devices []string) *profileEditor {
 	e := &profileEditor{definitions: v.Site.Definitions(v.User.Tenant)}
 	instances := []lwm2m.Path{lwm2m.NewPath(1, 0), lwm2m.NewPath(3, 0)}
 	for _, id := range devices[:min(len(devices), deviceselection.MaxNamed)] {
 		d, err := devicepage.LoadDevice(v, id)
 		if err != nil {
-			continue // the form can do without suggestions
+			continue // the form also works without suggestions
 		}
 		has := registeredInstances{device: d.Name}
 		for _, text := range d.Registration.Objects {
 			text, _, _ = strings.Cut(text, ";")
-			if p, err := lwm2m.ParsePath(text); err == nil && p.IsInstance() && p.Object() != 1 { // Server instances match whatever their IDs
+			// Instances of the Server object are left out, because they match regardless of their IDs.
+			if p, err := lwm2m.ParsePath(text); err == nil && p.IsInstance() && p.Object() != 1 {
 				has.paths = append(has.paths, p)
 			}
 		}
@@ -77,7 +80,8 @@ func newProfileEditor(v *web.Visit, devices []string) *profileEditor {
 	for _, instance := range slices.Compact(instances) {
 		if o := e.definitions.Object(instance.Object(), lwm2m.Version{}); o != nil {
 			for _, r := range o.Resources {
-				if p := instance.Child(r.ID); len(e.Offers) < maxOfferedResources && desiredstate.WhyNotKept(p, e.definitions) == "" {
+				if p := instance.Child(r.ID); len(e.Offers) < maxOfferedResources &&
+					desiredstate.WhyNotKept(p, e.definitions) == "" {
 					e.Offers = append(e.Offers, p.String()+" "+r.Name)
 				}
 			}
@@ -86,13 +90,15 @@ func newProfileEditor(v *web.Visit, devices []string) *profileEditor {
 	return e
 }
 
-// registeredInstances are those of a device, but for the Server object.
+// registeredInstances lists the object instances that a device has registered, except those of the
+// Server object.
 type registeredInstances struct {
 	device string
 	paths  []lwm2m.Path
 }
 
-// warnings names the first devices that lack an instance of the values, and values that can cut a device off.
+// warnings returns warnings about the values. They name those of the first selected devices that lack
+// the object instance of a value, and say if a wrong value could disconnect a device.
 func (e *profileEditor) warnings(values []compare.Setting) (list []string) {
 	for _, s := range values {
 		var lacking []string
@@ -102,21 +108,31 @@ func (e *profileEditor) warnings(values []compare.Setting) (list []string) {
 			}
 		}
 		if lacking != nil {
-			list = append(list, fmt.Sprintf("These devices do not have instance %s, so the value is not written to them: %s.", s.Path.Prefix(2), strings.Join(lacking, ", ")))
+			list = append(list,
+				fmt.Sprintf("These devices do not have instance %s, so the value is not written to them: %s.",
+					s.Path.Prefix(2), strings.Join(lacking, ", ")))
 		}
 		if hazard.IsConnectionSetting(s.Path) {
-			list = append(list, "Devices use these settings to connect. A wrong value can disconnect them, and the server checks only the data type and range.")
+			list = append(list,
+				"Devices use these settings to connect. A wrong value can disconnect them, "+
+					"and the server checks only the data type and range.")
 		}
 	}
 	slices.Sort(list)
 	return slices.Compact(list)
 }
 
-// set adds a chosen row, or replaces that of the path. The resource's definition overrides dataType.
+// set adds a selected row for the path, replacing any existing row for that path. The type in the
+// resource's definition overrides dataType, unless dataType is quotedType.
 func (e *profileEditor) set(p lwm2m.Path, dataType, text string) *profileRow {
-	row := profileRow{Path: p, Name: "Resource", Type: dataType, Text: text, Chosen: true, Hint: "No device type defines this resource."}
+	row := profileRow{
+		Path: p, Name: "Resource", Type: dataType, Text: text, Chosen: true,
+		Hint: "No device type defines this resource.",
+	}
 	if r := e.definitions.Resource(p.Object(), lwm2m.Version{}, p.Resource()); r != nil {
-		row.Name, row.Hint = r.Name, objectmodel.DescribeDataType(&objectmodel.ResourceDefinition{Type: r.Type.String(), Range: r.Range, Units: r.Units})
+		row.Name, row.Hint = r.Name, objectmodel.DescribeDataType(&objectmodel.ResourceDefinition{
+			Type: r.Type.String(), Range: r.Range, Units: r.Units,
+		})
 		row.Range = r.Range
 		if dataType != quotedType && r.Type != lwm2m.KindNone {
 			row.Type = r.Type.String()
@@ -125,7 +141,9 @@ func (e *profileEditor) set(p lwm2m.Path, dataType, text string) *profileRow {
 	if strings.ContainsFunc(text, unicode.IsControl) {
 		row.Type, row.Text = quotedType, jsonvalue.Encode(text)
 	}
-	row.Hint = cmp.Or(map[string]string{quotedType: "Text in quotes, as in JSON.", "Time": "A time such as 2027-01-02T03:04:05Z, or seconds since 1970."}[row.Type], row.Hint)
+	row.Hint = cmp.Or(map[string]string{
+		quotedType: "Text in quotes, as in JSON.", "Time": "A time such as 2027-01-02T03:04:05Z, or seconds since 1970.",
+	}[row.Type], row.Hint)
 	at, found := slices.BinarySearchFunc(e.Rows, p, func(r profileRow, p lwm2m.Path) int { return r.Path.Compare(p) })
 	if !found {
 		e.Rows = slices.Insert(e.Rows, at, row)
@@ -142,7 +160,8 @@ func (e *profileEditor) has(p lwm2m.Path) bool {
 // setProfile adds the values of a profile.
 func (e *profileEditor) setProfile(p *compare.Profile) error {
 	if len(p.Values) > maxEditedValues {
-		return web.InvalidInput("The profile has %d values, but this form can edit at most %d. Change the profile through the API.", len(p.Values), maxEditedValues)
+		return web.InvalidInput("The profile has %d values, but this form can edit at most %d. "+
+			"Change the profile through the API.", len(p.Values), maxEditedValues)
 	}
 	for _, s := range p.Values {
 		e.set(s.Path, s.Value.Kind().String(), s.Value.String())
@@ -150,7 +169,8 @@ func (e *profileEditor) setProfile(p *compare.Profile) error {
 	return nil
 }
 
-// setKept adds a value that a device keeps, or all instances of it.
+// setKept adds a row for a value of a device's desired state. For a multiple resource, it adds a row
+// for each resource instance.
 func (e *profileEditor) setKept(p lwm2m.Path, wanted json.RawMessage) {
 	var instances map[uint16]json.RawMessage
 	if json.Unmarshal(wanted, &instances) == nil {
@@ -164,7 +184,7 @@ func (e *profileEditor) setKept(p lwm2m.Path, wanted json.RawMessage) {
 	}
 }
 
-// readForm adds the rows of a posted form, and the setting that its two last fields name.
+// readForm adds the rows of a posted form, and the new setting in its fields "resource" and "value".
 func (e *profileEditor) readForm(form url.Values) {
 	for _, path := range form["path"][:min(len(form["path"]), maxEditedValues)] {
 		if p, err := lwm2m.ParsePath(path); err == nil && p.Len() >= 3 {
@@ -190,14 +210,17 @@ func (e *profileEditor) readForm(form url.Values) {
 	e.set(p, "", value)
 }
 
-// findResource reads a path, which a name may follow, or the name of one offered resource.
+// findResource returns the path of the resource that the user typed. The input is either a path,
+// optionally followed by a name, or the name of exactly one suggested resource. If the resource cannot
+// be used, problem explains why.
 func (e *profileEditor) findResource(typed string) (p lwm2m.Path, problem string) {
 	named := slices.DeleteFunc(slices.Clone(e.Offers), func(offer string) bool {
 		_, name, _ := strings.Cut(offer, " ")
 		return !strings.EqualFold(name, typed)
 	})
 	if len(named) > 1 {
-		return p, fmt.Sprintf("%d resources have that name. Choose one from the list, such as “%s”.", len(named), named[0])
+		return p, fmt.Sprintf("%d resources have that name. Choose one from the list, such as “%s”.", len(named),
+			named[0])
 	}
 	path, _, _ := strings.Cut(append(named, typed)[0], " ")
 	p, err := lwm2m.ParsePath(path)
@@ -207,7 +230,8 @@ func (e *profileEditor) findResource(typed string) (p lwm2m.Path, problem string
 	return p, desiredstate.WhyNotKept(p, e.definitions)
 }
 
-// values returns those of the chosen rows. It marks each wrong field, and the error names the first.
+// values returns the values of the selected rows. It sets Problem in each invalid row, and the returned
+// error names the first invalid field.
 func (e *profileEditor) values() (list []compare.Setting, err error) {
 	if e.Problem != "" {
 		err = web.InvalidInput("Nothing was changed. Correct the field “Resource”.")
@@ -218,9 +242,11 @@ func (e *profileEditor) values() (list []compare.Setting, err error) {
 			continue
 		}
 		value, wrong := row.parse()
-		if wrong = cmp.Or(wrong, row.checkRange(value)); wrong != nil {
+		wrong = cmp.Or(wrong, row.checkRange(value))
+		if wrong != nil {
 			row.Problem = strings.TrimPrefix(wrong.Error(), "command: ") + "."
-			err = cmp.Or(err, error(web.InvalidInput("Nothing was changed. Correct the value of %s %s.", row.Name, row.Path)))
+			err = cmp.Or(err,
+				error(web.InvalidInput("Nothing was changed. Correct the value of %s %s.", row.Name, row.Path)))
 		}
 		list = append(list, compare.Setting{Path: row.Path, Value: value})
 	}
@@ -230,7 +256,8 @@ func (e *profileEditor) values() (list []compare.Setting, err error) {
 	return list, err
 }
 
-// parse reads the row's text. Without a data type it takes the first that fits.
+// parse converts the row's text to a value. If the row has no data type, it uses the first of these
+// types that fits: integer, unsigned integer, float, Boolean and string.
 func (r *profileRow) parse() (lwm2m.Value, error) {
 	if r.Type == quotedType {
 		var text string
@@ -253,10 +280,12 @@ func (r *profileRow) parse() (lwm2m.Value, error) {
 	return lwm2m.String(r.Text), nil
 }
 
-// checkRange refuses a number outside the range of its definition. The range of a text is its length, and is not checked.
+// checkRange rejects a number that is outside the range in the resource's definition. For a string, the
+// range limits the length, which is not checked.
 func (r *profileRow) checkRange(value lwm2m.Value) error {
 	ends := objectmodel.NumberRange.FindStringSubmatch(r.Range)
-	if ends == nil || !slices.Contains([]lwm2m.Kind{lwm2m.KindInteger, lwm2m.KindUnsigned, lwm2m.KindFloat}, value.Kind()) {
+	if ends == nil ||
+		!slices.Contains([]lwm2m.Kind{lwm2m.KindInteger, lwm2m.KindUnsigned, lwm2m.KindFloat}, value.Kind()) {
 		return nil
 	}
 	number, isFinite := new(big.Rat).SetString(value.String())
@@ -272,7 +301,8 @@ func (r *profileRow) checkRange(value lwm2m.Value) error {
 func sameValues(a, b []compare.Setting) bool {
 	return slices.EqualFunc(compare.Resources(a), compare.Resources(b), func(a, b compare.Values) bool {
 		return slices.EqualFunc(a, b, func(a, b compare.Setting) bool {
-			return a.Path == b.Path && string(platform.AppendValue(nil, a.Value)) == string(platform.AppendValue(nil, b.Value))
+			return a.Path == b.Path &&
+				string(platform.AppendValue(nil, a.Value)) == string(platform.AppendValue(nil, b.Value))
 		})
 	})
 }

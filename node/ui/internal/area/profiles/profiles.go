@@ -17,7 +17,7 @@ import (
 	"dormouse/node/ui/words"
 )
 
-// maxListedSettings is how many settings of each profile the list names.
+// maxListedSettings is how many settings of each profile the list of profiles shows.
 const maxListedSettings = 3
 
 func profileAddress(name string) string {
@@ -29,15 +29,16 @@ type profileView struct {
 	Name, Address, Source string
 	Saved                 words.Moment
 	Settings              []desiredstate.SettingLine
-	More                  int    // settings beyond those
-	Keep                  string // link to the form that gives it to devices, or ""
+	More                  int    // the number of settings that are left out of Settings
+	Keep                  string // link to the form that assigns the profile to devices, or ""
 }
 
 func newProfileView(v *web.Visit, p *compare.Profile, limit int) profileView {
 	all := desiredstate.SettingLines(campaign.DescribeSettings(p.Values, v.Site.Definitions(v.User.Tenant)))
 	return profileView{
 		Name: p.Name, Address: profileAddress(p.Name), Source: p.Source, Saved: v.Clock.Moment(p.Time),
-		Settings: all[:min(len(all), limit)], More: max(len(all)-limit, 0), Keep: desiredstate.FormAddress(v, "profile", p.Name),
+		Settings: all[:min(len(all), limit)], More: max(len(all)-limit, 0),
+		Keep: desiredstate.FormAddress(v, "profile", p.Name),
 	}
 }
 
@@ -45,17 +46,20 @@ type profilesPage struct {
 	Sentence string
 	Rows     []profileView
 	Keeping  desiredstate.KeepingDevices
-	Keep     string // link to the form that sets and keeps values, or ""
+	Keep     string // link to the form that sets a desired state, or ""
 	CanSave  bool
 }
 
 func showProfiles(v *web.Visit) (web.View, error) {
-	v.SetRefreshPause(web.MaxRefreshPause) // it has no live part
+	v.SetRefreshPause(web.MaxRefreshPause) // the page has no content that updates live
 	list, err := desiredstate.LoadProfiles(v)
 	if err != nil {
 		return web.View{}, err
 	}
-	p := profilesPage{Sentence: "No profiles yet", Keeping: desiredstate.CountKeepingDevices(v), Keep: desiredstate.FormAddress(v), CanSave: v.Can(access.InventoryWrite)}
+	p := profilesPage{
+		Sentence: "No profiles yet", Keeping: desiredstate.CountKeepingDevices(v), Keep: desiredstate.FormAddress(v),
+		CanSave: v.Can(access.InventoryWrite),
+	}
 	for _, listed := range list {
 		if profile, err := desiredstate.LoadProfile(v, listed.Name); err == nil {
 			p.Rows = append(p.Rows, newProfileView(v, profile, maxListedSettings))
@@ -67,12 +71,12 @@ func showProfiles(v *web.Visit) (web.View, error) {
 	return web.View{Template: "profiles", Title: "Profiles", Section: "profiles", Data: p}, nil
 }
 
-// profilePage shows one profile, and lets a user change it. A new one has no Name.
+// profilePage shows one profile, and lets a user change it. Name is empty for a new profile.
 type profilePage struct {
 	profileView
 	Editor    *profileEditor // nil if the profile can only be read
-	Typed     string         // the name of a new one
-	Version   string         // of the profile that the form was filled with
+	Typed     string         // the name that the user typed for a new profile
+	Version   string         // the version of the profile that the form was filled with
 	JustSaved bool
 }
 
@@ -80,17 +84,21 @@ func versionOfProfile(p *compare.Profile) string { return p.Time.Format(time.RFC
 
 // editorForFleet returns an editor that offers the settings of the tenant's first devices.
 func editorForFleet(v *web.Visit) *profileEditor {
-	found, _ := devicesearch.Find(v, "", "", deviceselection.MaxNamed) // the form can do without suggestions
+	found, _ := devicesearch.Find(v, "", "", deviceselection.MaxNamed) // the form also works without suggestions
 	return newProfileEditor(v, idsOfFound(&found))
 }
 
 func showProfile(v *web.Visit) (_ web.View, err error) {
-	v.SetRefreshPause(web.MaxRefreshPause) // it has no live part
-	p, stored, title := &profilePage{Typed: v.FormText("name"), JustSaved: v.JustSaved()}, &compare.Profile{}, "New profile"
+	v.SetRefreshPause(web.MaxRefreshPause) // the page has no content that updates live
+	p := &profilePage{Typed: v.FormText("name"), JustSaved: v.JustSaved()}
+	stored, title := &compare.Profile{}, "New profile"
 	if name := v.URL.Query().Get("name"); name == "" {
 		err = v.User.Must(access.InventoryWrite | access.DataRead)
-	} else if stored, err = desiredstate.LoadProfile(v, name); err == nil {
-		p.profileView, title = newProfileView(v, stored, compare.MaxValues), "Profile "+name
+	} else {
+		stored, err = desiredstate.LoadProfile(v, name)
+		if err == nil {
+			p.profileView, title = newProfileView(v, stored, compare.MaxValues), "Profile "+name
+		}
 	}
 	if err != nil {
 		return web.View{}, err
@@ -100,7 +108,7 @@ func showProfile(v *web.Visit) (_ web.View, err error) {
 		if v.Method == http.MethodPost {
 			p.Version = v.FormText("version")
 			p.Editor.readForm(v.PostForm)
-			_, _ = p.Editor.values() // marks the wrong fields
+			_, _ = p.Editor.values() // called only to mark the invalid fields
 		} else {
 			err = p.Editor.setProfile(stored)
 		}
@@ -108,8 +116,8 @@ func showProfile(v *web.Visit) (_ web.View, err error) {
 	return web.View{Template: "profile", Title: title, Section: "profiles", Data: p}, err
 }
 
-// saveProfile builds the request that stores the chosen settings. It refuses to undo a change that
-// somebody else has made since the form was filled.
+// saveProfile builds the request that stores the selected settings. It returns an error if saving would
+// overwrite a change that somebody else has made since the form was loaded.
 func saveProfile(v *web.Visit) (c forms.APIChange, err error) {
 	e := editorForFleet(v)
 	e.readForm(v.PostForm)
@@ -125,11 +133,17 @@ func saveProfile(v *web.Visit) (c forms.APIChange, err error) {
 			return c, err
 		}
 		if versionOfProfile(stored) != v.FormText("version") && !sameValues(stored.Values, values) {
-			return c, &web.Error{Status: http.StatusConflict, Message: "Nothing was saved, because someone changed the profile after you opened it. Open the profile again."}
+			return c, &web.Error{
+				Status: http.StatusConflict,
+				Message: "Nothing was saved, because someone changed the profile after you opened it. " +
+					"Open the profile again.",
+			}
 		}
 	}
 	body := map[string]any{"name": name, "values": values, "replace": exists}
-	return forms.APIChange{Method: http.MethodPost, Path: backend.ProfilesPath, Body: body, Next: profileAddress(name) + "&saved"}, nil
+	return forms.APIChange{
+		Method: http.MethodPost, Path: backend.ProfilesPath, Body: body, Next: profileAddress(name) + "&saved",
+	}, nil
 }
 
 func idsOfFound(found *backend.Found) (list []string) {

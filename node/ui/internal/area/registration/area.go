@@ -20,31 +20,49 @@ func Area() web.Area {
 	return web.Area{
 		Templates: templates,
 		Pages: map[string]web.Page{
-			"settings":                    {Show: showDefaults},
-			"settings/defaults/{setting}": {Show: showDefault, Actions: map[string]web.FormAction{"save": forms.ChangeAction(saveDefault)}},
-			"devices/{id}/settings":       {Show: devicepage.WithHeader("settings", showDeviceSettings), Actions: map[string]web.FormAction{"save": saveDeviceSettings, "bootstrap": requestBootstrap}},
-			"devices/import": {Show: showImport, MaxUpload: provision.MaxFile + web.MaxFormBytes, Actions: map[string]web.FormAction{
-				"import": importFile,
-				// check imports nothing. The page then shows a preview of the first lines.
-				"check": web.ShowFormAgain,
-			}},
+			"settings": {Show: showDefaults},
+			"settings/defaults/{setting}": {
+				Show: showDefault, Actions: map[string]web.FormAction{"save": forms.ChangeAction(saveDefault)},
+			},
+			"devices/{id}/settings": {
+				Show:    devicepage.WithHeader("settings", showDeviceSettings),
+				Actions: map[string]web.FormAction{"save": saveDeviceSettings, "bootstrap": requestBootstrap},
+			},
+			"devices/import": {Show: showImport, MaxUpload: provision.MaxFile + web.MaxFormBytes,
+				Actions: map[string]web.FormAction{
+					"import": importFile,
+					// The action "check" imports nothing. The page then shows a preview of the first lines.
+					"check": web.ShowFormAgain,
+				}},
 			"devices/import/{operation}": {Show: showImportResult},
 			"devices/refused":            {Show: showRefused},
 			"devices/new": {Show: showRegister, Actions: map[string]web.FormAction{
 				"register": registerDevice,
-				// check adds nothing. The page then shows the errors in the input.
+				// The action "check" adds no device. The page then shows the errors in the input.
 				"check":            web.ShowFormAgain,
 				"makeKey":          func(v *web.Visit) (string, error) { return generateKey(v, "lwm2mPskKey") },
 				"makeBootstrapKey": func(v *web.Visit) (string, error) { return generateKey(v, "bootstrapPskKey") },
 			}},
 		},
 		MainMenu: web.Menu{
-			{Order: 100, Name: "Settings", Address: "settings", Needs: access.TenantRead, Icon: "settings", Section: "settings"},
+			{
+				Order: 100, Name: "Settings", Address: "settings", Needs: access.TenantRead, Icon: "settings",
+				Section: "settings",
+			},
 		},
 		SearchItems: web.Menu{
-			{Order: 10, Name: "Register a device", Address: "devices/new", Needs: access.DeviceAdmin, Keywords: "add new"},
-			{Order: 20, Name: "Register a file of devices", Address: "devices/import", Needs: access.DeviceAdmin, Keywords: "import upload csv"},
-			{Order: 30, Name: "Refused devices", Address: "devices/refused", Needs: access.InventoryRead, Keywords: "knocked refused rejected unknown wrong key"},
+			{
+				Order: 10, Name: "Register a device", Address: "devices/new", Needs: access.DeviceAdmin,
+				Keywords: "add new",
+			},
+			{
+				Order: 20, Name: "Register a file of devices", Address: "devices/import", Needs: access.DeviceAdmin,
+				Keywords: "import upload csv",
+			},
+			{
+				Order: 30, Name: "Refused devices", Address: "devices/refused", Needs: access.InventoryRead,
+				Keywords: "knocked refused rejected unknown wrong key",
+			},
 			{Order: 140, Name: "Device defaults", Address: "settings", Needs: access.TenantRead},
 		},
 		DeviceTabs: web.Menu{

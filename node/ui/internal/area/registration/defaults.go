@@ -20,8 +20,8 @@ import (
 // fromTenant labels a default that the tenant has set.
 const fromTenant = "Tenant default"
 
-// defaultRows returns a row for each setting that a tenant may give a default, with the default in
-// force.
+// defaultRows returns a row for each setting whose default a tenant can set. The row shows the default
+// that currently applies.
 func defaultRows(v *web.Visit) (rows []settingRow, err error) {
 	all, err := settingDefaults(v)
 	for _, f := range provision.Fields() {
@@ -46,7 +46,9 @@ type defaultsPage struct {
 
 func showDefaults(v *web.Visit) (web.View, error) {
 	rows, err := defaultRows(v)
-	p := defaultsPage{"Devices use the server's defaults", v.SectionTabs(v.Site.Catalog.SettingsTabs), rows, v.JustSaved()}
+	p := defaultsPage{
+		"Devices use the server's defaults", v.SectionTabs(v.Site.Catalog.SettingsTabs), rows, v.JustSaved(),
+	}
 	if own := slices.DeleteFunc(slices.Clone(rows), func(r settingRow) bool { return !r.Own }); len(own) > 0 {
 		p.Sentence = "Devices use " + words.Count(int64(len(own)), "default") + " set by this tenant"
 	}
@@ -55,10 +57,11 @@ func showDefaults(v *web.Visit) (web.View, error) {
 
 type defaultPage struct {
 	settingRow
-	TakesEffect    string
-	Affected       string // how many devices take the default, or "" if they were not counted
-	Unaffected     string // how many devices have their own value
-	CountRequested bool   // the page was requested for the count, so an empty count means a timeout
+	TakesEffect string
+	Affected    string // how many devices use the default, or "" if they were not counted
+	Unaffected  string // how many devices have their own value
+	// CountRequested is set if this request asks for the count. An empty Affected then means a timeout.
+	CountRequested bool
 	Form           *forms.ChangeForm
 }
 
@@ -74,7 +77,8 @@ func showDefault(v *web.Visit) (web.View, error) {
 	}
 	p := &defaultPage{settingRow: rows[at], TakesEffect: "A change takes effect within a second or two."}
 	if p.Name == "awakeTimeRegistrationParameter" {
-		p.TakesEffect = "A change takes effect at the latest when a device next registers. A device that specifies its own awake time when it registers keeps that time."
+		p.TakesEffect = "A change takes effect at the latest when a device next registers. " +
+			"A device that specifies its own awake time when it registers keeps that time."
 	}
 	if web.StreamOf(v.Request) == nil {
 		p.countDevices(v)
@@ -86,7 +90,10 @@ func showDefault(v *web.Visit) (web.View, error) {
 }
 
 func (p *defaultPage) input() forms.Input {
-	in := forms.Input{Name: "value", Label: "Default of this tenant", Value: p.Value, Type: "number", Hint: "In " + p.Unit + ". Leave empty to use the server's default."}
+	in := forms.Input{
+		Name: "value", Label: "Default of this tenant", Value: p.Value, Type: "number",
+		Hint: "In " + p.Unit + ". Leave empty to use the server's default.",
+	}
 	if p.Choices != nil {
 		in.Type, in.Hint, in.Options = "select", "", []forms.InputOption{{Label: "None: use the server's default"}}
 		for _, c := range p.Choices[1:] {
@@ -96,8 +103,9 @@ func (p *defaultPage) input() forms.Input {
 	return in
 }
 
-// countDevices counts the devices that take the default, which requires reading each device. If
-// that takes too long, the page comes without the number and requests it afterwards.
+// countDevices counts the devices that use the default, which requires reading each device. If that
+// takes too long, the page is rendered without the number, and the browser requests the number
+// afterwards.
 func (p *defaultPage) countDevices(v *web.Visit) {
 	limit := 200 * time.Millisecond
 	p.CountRequested = v.URL.Query().Has("count")
@@ -112,11 +120,13 @@ func (p *defaultPage) countDevices(v *web.Visit) {
 	if err == nil {
 		err = v.Get(platform.ObjectsPath+"/count", url.Values{"query": {query}}, &withOwnValue)
 	}
-	for err == nil && all.Counting > 0 && v.Context().Err() == nil { // this does not spin: the API delays each answer
+	// This is not a busy loop, because the API delays each response while it is counting.
+	for err == nil && all.Counting > 0 && v.Context().Err() == nil {
 		all, err = devicesearch.Find(v, "", "", 1)
 	}
 	if err == nil && all.Count.Exact {
-		p.Affected, p.Unaffected = words.Count(max(all.Count.Total-withOwnValue, 0), "device"), words.Number(withOwnValue)
+		p.Affected = words.Count(max(all.Count.Total-withOwnValue, 0), "device")
+		p.Unaffected = words.Number(withOwnValue)
 	}
 }
 
@@ -125,5 +135,8 @@ func saveDefault(v *web.Visit) (forms.APIChange, error) {
 	if typed := v.FormText("value"); typed != "" {
 		value = typed
 	}
-	return forms.APIChange{Method: http.MethodPut, Path: backend.DefaultsPath, Body: map[string]any{v.PathValue("setting"): value}, Next: web.Root + "settings?saved"}, nil
+	return forms.APIChange{
+		Method: http.MethodPut, Path: backend.DefaultsPath, Body: map[string]any{v.PathValue("setting"): value},
+		Next: web.Root + "settings?saved",
+	}, nil
 }

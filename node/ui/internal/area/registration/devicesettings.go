@@ -22,7 +22,8 @@ import (
 	"dormouse/node/ui/internal/kit/web"
 )
 
-// deviceSettingsPage shows the fields of a registration, grouped as in the form for a new device.
+// deviceSettingsPage shows the fields of a device configuration, grouped as in the form for a new
+// device.
 type deviceSettingsPage struct {
 	Top       *devicepage.Header
 	Groups    []settingGroup
@@ -38,7 +39,7 @@ type settingGroup struct {
 	Rows                  []settingRow
 }
 
-// settingRow is a setting with the value in force and its origin.
+// settingRow is a setting with its effective value and the origin of that value.
 type settingRow struct {
 	formField
 	Shown, From string
@@ -54,13 +55,21 @@ type settingDefault struct{ Value, From string }
 
 // unsetMeanings says what an empty value means, for settings without a fixed default.
 var unsetMeanings = map[string]string{
-	"x509ClientCertificate": "any certificate from a trusted CA", "x509CertificateUsage": "verify against the server's CA (LwM2M 1.1 and later)", "keepFormerKey": "No", "bootstrapRawPublicKey": "the same",
-	"name": "its endpoint name", "bootstrapSecurityMode": "same as Security", "lwm2mServerUri": "this server's public address",
-	"defaultMinimumPeriod": "not written", "defaultMaximumPeriod": "not written", "notificationIfDisabled": "not written",
-	"disableTimeout": "not written", "bindingMode": "U, or UQ for LwM2M 1.0", "awakeTimeRegistrationParameter": "as specified in the device's registration",
-	"serializationFormat": "as announced by the device", "fwUpdateDeliveryMethod": "as reported by the device",
-	"fwUpdateSupportedDeviceProtocol": "as reported by the device", "fwUpdateResetMechanism": "depends on the delivery method",
-	"fwUpdateURL": "the package's URL", "availabilityRequiredInterval": "registration lifetime plus 2 min",
+	"x509ClientCertificate": "any certificate from a trusted CA",
+	"x509CertificateUsage":  "verify against the server's CA (LwM2M 1.1 and later)", "keepFormerKey": "No",
+	"bootstrapRawPublicKey": "the same",
+	"name":                  "its endpoint name", "bootstrapSecurityMode": "same as Security",
+	"lwm2mServerUri":       "this server's public address",
+	"defaultMinimumPeriod": "not written", "defaultMaximumPeriod": "not written",
+	"notificationIfDisabled": "not written",
+	"disableTimeout":         "not written", "bindingMode": "U, or UQ for LwM2M 1.0",
+	"awakeTimeRegistrationParameter":  "as specified in the device's registration",
+	"serializationFormat":             "as announced by the device",
+	"fwUpdateDeliveryMethod":          "as reported by the device",
+	"fwUpdateSupportedDeviceProtocol": "as reported by the device",
+	"fwUpdateResetMechanism":          "depends on the delivery method",
+	"fwUpdateURL":                     "the package's URL",
+	"availabilityRequiredInterval":    "registration lifetime plus 2 min",
 }
 
 // settingDefaults returns the default of each setting by name. The tenant's defaults override the
@@ -81,26 +90,33 @@ func settingDefaults(v *web.Visit) (map[string]settingDefault, error) {
 	return all, err
 }
 
-// ownSettings returns the settings that are set on a device, by name. If nobody added the device
-// and it came by itself, registered is false and they come from its managed object.
+// ownSettings returns the settings that are set on a device, by name. The result registered reports
+// whether the device has a device configuration. A device that connected without being added by an
+// operator has none, and its settings come from its managed object.
 func ownSettings(v *web.Visit, d *devicepage.Device) (own map[string]string, registered bool, err error) {
 	var raw json.RawMessage
-	if err = v.Get(platform.RegistrationAddress(d.ID), nil, &raw); !web.IsNotFound(err) {
+	err = v.Get(platform.RegistrationAddress(d.ID), nil, &raw)
+	if !web.IsNotFound(err) {
 		return flatSettings(raw), true, err
 	}
-	if err = v.Get(platform.ObjectsPath+"/"+d.ID, nil, &raw); err != nil {
+	err = v.Get(platform.ObjectsPath+"/"+d.ID, nil, &raw)
+	if err != nil {
 		return nil, false, err
 	}
 	fragments, err := platform.ParseFragments(raw)
 	found := provision.Device{Endpoint: d.Endpoint}.WithFragments(fragments)
-	byLifetime := time.Duration((&endpoint.Registration{Lifetime: d.Registration.Lifetime}).RequiredMinutes()) * time.Minute
-	if !found.AutoAvailabilityInterval.Given && found.AvailabilityInterval.Value == byLifetime { // the API shows the limit in force, also if nobody set it
+	minutes := (&endpoint.Registration{Lifetime: d.Registration.Lifetime}).RequiredMinutes()
+	byLifetime := time.Duration(minutes) * time.Minute
+	// The API shows the effective limit even if nobody set it. A limit that equals the one derived from
+	// the registration lifetime is therefore treated as not set.
+	if !found.AutoAvailabilityInterval.Given && found.AvailabilityInterval.Value == byLifetime {
 		found.AvailabilityInterval = provision.Optional[time.Duration]{}
 	}
 	return flatSettings(found.AppendJSON(nil)), false, err
 }
 
-// flatSettings flattens a JSON object and the objects in it into one map of texts by member name.
+// flatSettings flattens a JSON object and its nested objects into one map from field names to values as
+// text.
 func flatSettings(object json.RawMessage) map[string]string {
 	var all map[string]json.RawMessage
 	_ = json.Unmarshal(object, &all) // anything but an object gives an empty map
@@ -115,17 +131,23 @@ func flatSettings(object json.RawMessage) map[string]string {
 	return flat
 }
 
-// settingFields returns the fields that the settings page shows. A device without a registration
-// has only those of its managed object. The group is left out.
+// settingFields returns the fields that the settings page shows. A device without a device
+// configuration (registered is false) has only the fields of its managed object. The field "path",
+// which names the device's group, is left out.
 func settingFields(registered bool) []provision.Field {
-	servers := provision.Field{Name: fieldlabel.ServersField, Description: "To configure several LwM2M servers instead of one, enter a JSON list as in the API. When you change the list, you must enter the servers' keys again."}
+	servers := provision.Field{
+		Name: fieldlabel.ServersField,
+		Description: "To configure several LwM2M servers instead of one, enter a JSON list as in the API. " +
+			"When you change the list, you must enter the servers' keys again.",
+	}
 	return slices.DeleteFunc(append(provision.Fields(), servers), func(f provision.Field) bool {
-		return f.Need == provision.NeedLater || f.Name == "path" || !registered && !f.Object && f.Name != "endpointId" && f.Name != silenceLimitField
+		return f.Need == provision.NeedLater || f.Name == "path" ||
+			!registered && !f.Object && f.Name != "endpointId" && f.Name != silenceLimitField
 	})
 }
 
-// showDeviceSettings shows each setting with its value and origin. After a refused save it shows
-// the user's input again, with the errors.
+// showDeviceSettings shows each setting with its value and origin. If an attempt to save was rejected,
+// it shows the user's input again, with the errors.
 func showDeviceSettings(v *web.Visit, top *devicepage.Header) (web.View, error) {
 	own, registered, err := ownSettings(v, top.Device)
 	if err != nil {
@@ -137,7 +159,10 @@ func showDeviceSettings(v *web.Visit, top *devicepage.Header) (web.View, error) 
 	}
 	params, refused := v.URL.Query(), v.FormError != nil && v.PostFormValue("do") == "save"
 	p := &deviceSettingsPage{Top: top, CanChange: v.Can(access.DeviceAdmin), Groups: []settingGroup{
-		{ID: "identity", Name: "Identity", TakesEffect: "Changes take effect immediately. A device that uses the old key is rejected."},
+		{
+			ID: "identity", Name: "Identity",
+			TakesEffect: "Changes take effect immediately. A device that uses the old key is rejected.",
+		},
 		{ID: "bootstrap", Name: "Bootstrap", TakesEffect: "Changes reach the device at its next bootstrap."},
 		{ID: "advanced", Name: "Advanced", TakesEffect: "Changes take effect with the next message."},
 	}}
@@ -162,7 +187,7 @@ func showDeviceSettings(v *web.Visit, top *devicepage.Header) (web.View, error) 
 		group := &p.Groups[stepOf(f.Name)]
 		group.Rows = append(group.Rows, row)
 	}
-	if top.Gateway != nil { // it has no keys and no bootstrap
+	if top.Gateway != nil { // a device behind a gateway has no keys and does not bootstrap
 		p.Groups[0].TakesEffect, p.Groups = "Changes take effect immediately.", slices.Delete(p.Groups, 1, 2)
 	}
 	p.Saved, p.Request = len(saved), settingsRequest(v, top.Device, registered, saved)
@@ -173,7 +198,8 @@ func showDeviceSettings(v *web.Visit, top *devicepage.Header) (web.View, error) 
 // shows a key.
 func newSettingRow(f *provision.Field, own map[string]string, usual settingDefault) settingRow {
 	value := own[f.Name]
-	if f.Name == "type" && value == f.Default { // every managed object has a type, so the default is not the device's own
+	// every managed object has a type, so the default is not the device's own
+	if f.Name == "type" && value == f.Default {
 		value = ""
 	}
 	f.Default = usual.Value
@@ -206,10 +232,11 @@ func newSettingRow(f *provision.Field, own map[string]string, usual settingDefau
 	return row
 }
 
-// hasKey reports whether the named key is set. The API returns no keys, so it looks at the key's
-// identity.
+// hasKey reports whether the named pre-shared key is set. The API never returns keys, so hasKey checks
+// whether the key's PSK identity is set or the server generates the key.
 func hasKey(name string, own map[string]string) bool {
-	return own[strings.TrimSuffix(name, "Key")+"Id"] != "" || name == "lwm2mPskKey" && own["securityMode"] == "PSK_GENERATED"
+	return own[strings.TrimSuffix(name, "Key")+"Id"] != "" ||
+		name == "lwm2mPskKey" && own["securityMode"] == "PSK_GENERATED"
 }
 
 // bootstrapTrigger returns the path of the device's resource Bootstrap-Request Trigger, or "" if it
@@ -229,7 +256,10 @@ func requestBootstrap(v *web.Visit) (string, error) {
 		return "", err
 	}
 	if bootstrapTrigger(d) == "" {
-		return "", &web.Error{Status: http.StatusConflict, Message: "Cannot request a bootstrap, because the device has no resource that triggers one."}
+		return "", &web.Error{
+			Status:  http.StatusConflict,
+			Message: "Cannot request a bootstrap, because the device has no resource that triggers one.",
+		}
 	}
 	id, err := operationview.QueueCommand(v, d.ID, "execute "+bootstrapTrigger(d))
 	return web.Root + "operations/" + id, err

@@ -31,7 +31,8 @@ func changedSettings(form url.Values, fields []provision.Field) map[string]strin
 			changed[f.Name] = value
 		}
 	}
-	// The form cannot empty a key. So remove the key of a connection that no longer uses one.
+	// The form never shows a key, so the user cannot clear it. Remove the key automatically when a
+	// connection no longer uses one.
 	for connection, mode := range map[string]string{"lwm2m": "securityMode", "bootstrap": "bootstrapSecurityMode"} {
 		identity := connection + "PskId"
 		oldMode := cmp.Or(form.Get("was."+mode), form.Get("was.securityMode"))
@@ -47,9 +48,11 @@ func changedSettings(form url.Values, fields []provision.Field) map[string]strin
 }
 
 // settingsChange returns the path and the body of the PUT that changes a device's settings. If an
-// operator registered the device, it changes that registration. Otherwise it changes the managed
-// object.
-func settingsChange(d *devicepage.Device, registered bool, changed map[string]string) (path string, body map[string]any, err error) {
+// operator added the device (registered is true), the request changes the device configuration.
+// Otherwise it changes the managed object.
+func settingsChange(
+	d *devicepage.Device, registered bool, changed map[string]string,
+) (path string, body map[string]any, err error) {
 	body = map[string]any{}
 	for name, value := range changed {
 		body[name] = value
@@ -60,7 +63,8 @@ func settingsChange(d *devicepage.Device, registered bool, changed map[string]st
 	if registered {
 		return platform.RegistrationAddress(d.ID), body, nil
 	}
-	// A managed object takes any value, so the rules of a registration are applied here.
+	// The API accepts any value in a managed object, so validate the values here with the rules for a
+	// device configuration.
 	text, _ := json.Marshal(changed) // a map of strings always encodes
 	checked, _, err := provision.Device{Endpoint: d.Endpoint, Mode: "NO_SEC"}.Change(text, provision.Rules{})
 	if err != nil {
@@ -121,9 +125,9 @@ func saveDeviceSettings(v *web.Visit) (string, error) {
 	return v.URL.Path + "?" + saved.Encode(), v.Do(http.MethodPut, path, body, nil)
 }
 
-// restoreInput puts the user's input back into a row after the API refused the form. The API's
-// message has one part for each wrong field, beginning with its name. The row gets its part as the
-// error.
+// restoreInput puts the user's input back into a row after the API rejected the form. The API's message
+// has one part for each invalid field, which begins with the field's name. The part about this row's
+// field becomes the row's error.
 func (r *settingRow) restoreInput(form url.Values, refusal string) {
 	r.Value, r.Was = form.Get(r.Name), form.Get("was."+r.Name)
 	for i := range r.Choices {

@@ -6,17 +6,19 @@ import (
 	"dormouse/node/ui/internal/kit/web"
 )
 
-// Two settings say how long a device may be silent: a limit, and a switch by which that follows the
-// lifetime. Either alone can be without effect, so the form changes them together.
+// Two settings determine how long a device may be silent: a time limit, and a switch that derives the
+// limit from the registration lifetime. Changing only one of them may have no effect, so the form
+// changes them together.
 const (
 	silenceLimitField  = "availabilityRequiredInterval"
 	silenceSwitchField = "autoManageAvailabilityRequiredInterval"
-	// silenceLimitFragment has the limit in a managed object.
+	// silenceLimitFragment is the fragment of a managed object that stores the limit.
 	silenceLimitFragment = "c8y_RequiredAvailability"
 )
 
-// pairSilenceSettings adds to the changes of a form what they need to take effect. A new limit turns the
-// switch off, and turning the switch on removes the limit. Changes that cannot take effect are an error.
+// pairSilenceSettings adds to changed whatever else must change for the user's edit of the limit or the
+// switch to take effect. A new limit turns the switch off, and turning the switch on removes the limit.
+// It returns an error for a combination that cannot take effect.
 func pairSilenceSettings(form url.Values, changed map[string]string) error {
 	limit, limitChanged := changed[silenceLimitField]
 	follows, switchChanged := changed[silenceSwitchField]
@@ -31,11 +33,13 @@ func pairSilenceSettings(form url.Values, changed map[string]string) error {
 	case !switchChanged:
 		changed[silenceSwitchField], changed[silenceLimitField] = "", ""
 	case follows == "false" && !hasLimit:
-		return web.InvalidInput("%s: a value is required unless “Lost when the lifetime is over” is turned on.", silenceLimitField)
+		return web.InvalidInput("%s: a value is required unless “Lost when the lifetime is over” is turned on.",
+			silenceLimitField)
 	case follows == "false":
 		changed[silenceLimitField] = limit
 	case limitChanged && hasLimit:
-		return web.InvalidInput("%s: this value has no effect while “Lost when the lifetime is over” is turned on.", silenceLimitField)
+		return web.InvalidInput("%s: this value has no effect while “Lost when the lifetime is over” is turned on.",
+			silenceLimitField)
 	default:
 		changed[silenceLimitField] = ""
 	}

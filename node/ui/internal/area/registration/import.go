@@ -30,7 +30,7 @@ type importPreview struct {
 	Faults   []failedLine
 }
 
-// failedLine is a line of a file of devices that the API refused.
+// failedLine is a line of an import file that the API rejected.
 type failedLine struct {
 	Line       int
 	EndpointID string
@@ -48,7 +48,9 @@ func (f failedLine) Says() string {
 
 func showImport(v *web.Visit) (web.View, error) {
 	if !v.Can(access.DeviceAdmin) {
-		return web.View{}, &web.Error{Status: http.StatusForbidden, Message: "You do not have permission to register devices. Ask a device admin."}
+		return web.View{}, &web.Error{
+			Status: http.StatusForbidden, Message: "You do not have permission to register devices. Ask a device admin.",
+		}
 	}
 	p := importPage{Format: v.PostFormValue("format"), Update: v.PostFormValue("update") != ""}
 	if v.PostFormValue("do") == "check" && v.FormError == nil {
@@ -69,8 +71,8 @@ func importFile(v *web.Visit) (string, error) {
 	return web.Root + "devices/import/" + op.ID, nil
 }
 
-// sendImportFile streams the file of the form to the API, and decodes the answer. The parameters
-// are empty or end with "&".
+// sendImportFile streams the uploaded file to the API, and decodes the response into result. The
+// argument parameters holds additional query parameters, and must be empty or end with "&".
 func sendImportFile(v *web.Visit, parameters string, result any) error {
 	file, head, err := v.FormFile("file")
 	if errors.Is(err, http.ErrMissingFile) {
@@ -83,5 +85,6 @@ func sendImportFile(v *web.Visit, parameters string, result any) error {
 	if v.PostFormValue("update") != "" {
 		parameters += "update=true&"
 	}
-	return v.PostFile(backend.BulkPath+"?"+parameters+url.Values{"format": {v.PostFormValue("format")}}.Encode(), filepath.Base(head.Filename), file, result)
+	return v.PostFile(backend.BulkPath+"?"+parameters+url.Values{"format": {v.PostFormValue("format")}}.Encode(),
+		filepath.Base(head.Filename), file, result)
 }

@@ -24,8 +24,8 @@ type importResultPage struct {
 	Lines     []failedLine   // the first failed lines
 	More      string         // such as "The first 100 of 250", or "" if all failed lines are shown
 	Unknown   string         // columns that the import ignored
-	Warnings  []string       // about cells that it ignored
-	Differing string         // how many devices differ from their lines, "" for none
+	Warnings  []string       // warnings about cells that the import ignored
+	Differing string         // how many existing devices differ from their lines in the file, "" for none
 	Results   string         // link to the file with the outcome of each line
 	Failure   string         // why the whole import failed
 }
@@ -44,7 +44,8 @@ type importProgress struct {
 	File, Results             string
 }
 
-// showImportResult shows how far an import is. The status is 404 if the operation is no import.
+// showImportResult shows the progress or the result of an import. It responds with 404 if the operation
+// is not an import.
 func showImportResult(v *web.Visit) (web.View, error) {
 	id := v.PathValue("operation")
 	op, err := operationview.Load(v, id)
@@ -62,10 +63,15 @@ func showImportResult(v *web.Visit) (web.View, error) {
 	return web.View{Template: "import-result", Title: p.Sentence, Section: "devices", Data: p}, nil
 }
 
-// newImportResultPage describes the progress or the result of an import. The failed lines are only
-// the first ones of the file.
-func newImportResultPage(op *operationview.Operation, done *importProgress, failed []failedLine, c words.Clock) importResultPage {
-	p := importResultPage{When: c.Moment(op.Created), Results: done.Results, Ended: op.Ended(), Unknown: strings.Join(done.UnknownColumns, ", ")}
+// newImportResultPage describes the progress or the result of an import. The argument failed holds only
+// the first failed lines of the file.
+func newImportResultPage(
+	op *operationview.Operation, done *importProgress, failed []failedLine, c words.Clock,
+) importResultPage {
+	p := importResultPage{
+		When: c.Moment(op.Created), Results: done.Results, Ended: op.Ended(),
+		Unknown: strings.Join(done.UnknownColumns, ", "),
+	}
 	p.Warnings = done.Warnings
 	name := cmp.Or(done.File, "The file")
 	by := ""
@@ -88,7 +94,8 @@ func newImportResultPage(op *operationview.Operation, done *importProgress, fail
 			p.Sentence += ", " + words.Count(done.Error, "line") + " to fix"
 		}
 	case done.Error > 0:
-		p.Sentence = words.Number(done.Created) + " of " + lines + " registered, " + words.Count(done.Error, "line") + " to fix"
+		p.Sentence = words.Number(done.Created) + " of " + lines + " registered, " + words.Count(done.Error, "line") +
+			" to fix"
 	case done.Lines == 0:
 		p.Sentence = "No device was registered"
 	case done.Created == done.Lines:
@@ -135,7 +142,9 @@ func importBar(created, duplicate, wrong, progress int64) (bar []progressbar.Seg
 		}
 		width := max(float64(part.n)*float64(progress)/float64(all), 0.3) // keep a tiny share visible
 		width = min(width, 100-at)
-		bar = append(bar, progressbar.Segment{Kind: part.kind, X: progressbar.Percent(at), Width: progressbar.Percent(width)})
+		bar = append(bar, progressbar.Segment{
+			Kind: part.kind, X: progressbar.Percent(at), Width: progressbar.Percent(width),
+		})
 		at += width
 	}
 	return bar

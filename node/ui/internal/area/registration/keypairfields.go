@@ -13,24 +13,31 @@ import (
 	"dormouse/node/ui/internal/kit/fieldlabel"
 )
 
-// keyPairNeeds are the values of formField.Needs for the fields of certificates and raw keys.
+// keyPairNeeds gives the value of formField.Needs for the fields of certificates and raw public keys.
 var keyPairNeeds = map[provision.Need]string{
 	provision.NeedX509: "x509", provision.NeedCertificate: "certificate", provision.NeedKeyPair: "key-pair",
 	provision.NeedRPK: "rpk", provision.NeedBootstrapRPK: "bootstrap-rpk",
 }
 
-// modesOf returns a device with only the security modes that a form or a registration has.
+// modesOf returns a device in which only the two security modes are set. The function value looks them
+// up in a form or a device configuration.
 func modesOf(value func(name string) string) *provision.Device {
-	return &provision.Device{Mode: provision.SecurityMode(value("securityMode")), BootstrapMode: provision.SecurityMode(value("bootstrapSecurityMode"))}
+	return &provision.Device{
+		Mode:          provision.SecurityMode(value("securityMode")),
+		BootstrapMode: provision.SecurityMode(value("bootstrapSecurityMode")),
+	}
 }
 
-// isForOtherModes reports whether a field of certificates or raw keys is of no use with a device's modes.
+// isForOtherModes reports whether f is a field for certificates or raw public keys that the device's
+// security modes do not use.
 func isForOtherModes(f *provision.Field, d *provision.Device) bool {
 	return keyPairNeeds[f.Need] != "" && !f.Fits(d.Mode, d.BootstrapSecurity())
 }
 
-// clearKeyPairSettings adds to a change of settings what the form cannot or need not empty by hand:
-// the fields of a mode that the device leaves, and the private key of a public key that it loses.
+// clearKeyPairSettings adds empty values to changed for the settings that the user cannot, or should
+// not have to, clear by hand. These are the fields of a security mode that the device no longer uses,
+// the server's public key if the device starts or stops using a key pair, and the private key if the
+// device's public key or security mode changes. Values that the user entered are kept.
 func clearKeyPairSettings(form url.Values, fields []provision.Field, changed map[string]string) {
 	former := func(name string) string { return form.Get("was." + name) }
 	was, now := modesOf(former), modesOf(form.Get)
@@ -40,7 +47,8 @@ func clearKeyPairSettings(form url.Values, fields []provision.Field, changed map
 		}
 	}
 	for _, f := range fields {
-		if isForOtherModes(&f, now) && !isForOtherModes(&f, was) && (former(f.Name) != "" || f.Name == fieldlabel.PrivateKeyField) {
+		if isForOtherModes(&f, now) && !isForOtherModes(&f, was) &&
+			(former(f.Name) != "" || f.Name == fieldlabel.PrivateKeyField) {
 			clearUnlessTyped(f.Name)
 		}
 	}
@@ -53,16 +61,21 @@ func clearKeyPairSettings(form url.Values, fields []provision.Field, changed map
 }
 
 func pinnedKeyOf(value func(name string) string) string {
-	body, _ := json.Marshal(map[string]string{"x509ClientCertificate": value("x509ClientCertificate"), "rawPublicKey": value("rawPublicKey")}) // strings always encode
+	// strings always encode
+	body, _ := json.Marshal(map[string]string{
+		"x509ClientCertificate": value("x509ClientCertificate"), "rawPublicKey": value("rawPublicKey"),
+	})
 	d := provision.Device{}.Draft(body)
 	return d.PinnedKey()
 }
 
-// describePEM returns a line about a certificate or public key, in place of its text.
+// describePEM returns a one-line summary of a certificate or public key, which the page shows instead
+// of the PEM text.
 func describePEM(text string) string {
 	if all, err := pemfile.Certificates([]byte(text)); err == nil {
 		c := all[0]
-		return fmt.Sprintf("%s, issued by %s, valid until %s", c.Subject, cmp.Or(c.Issuer.CommonName, c.Issuer.String()), c.NotAfter.Format(time.DateOnly))
+		return fmt.Sprintf("%s, issued by %s, valid until %s", c.Subject,
+			cmp.Or(c.Issuer.CommonName, c.Issuer.String()), c.NotAfter.Format(time.DateOnly))
 	}
 	_, der, _ := pemfile.PublicKey([]byte(text)) // the API has checked it
 	sum := sha256.Sum256(der)

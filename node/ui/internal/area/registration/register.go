@@ -44,18 +44,21 @@ type summaryLine struct {
 	Copy       bool
 }
 
-// showRegister builds the three steps of the form from the table of registration fields. After a
-// check or a refusal, it asks the API for each field's error.
+// showRegister builds the three steps of the form from the table of device configuration fields. After
+// the user asked for a check, or the API rejected the form, it asks the API for each field's error.
 func showRegister(v *web.Visit) (web.View, error) {
 	if !v.Can(access.DeviceAdmin) {
-		return web.View{}, &web.Error{Status: http.StatusForbidden, Message: "You do not have permission to register devices. Ask a device admin."}
+		return web.View{}, &web.Error{
+			Status: http.StatusForbidden, Message: "You do not have permission to register devices. Ask a device admin.",
+		}
 	}
 	formValue := registerInput(v)
 	fields := map[string]*formField{}
 	p := registerPage{Once: cmp.Or(v.PostFormValue("once"), rand.Text()), Steps: []registerStep{
 		{ID: "identity", Name: "Identity", Next: "bootstrap", NextName: "Next: bootstrap"},
 		{ID: "bootstrap", Name: "Bootstrap", Next: "advanced", NextName: "Next: advanced",
-			Intro: "Fill in this step if the device gets this server's address and its key from the bootstrap server. Skip it if the device already has both."},
+			Intro: "Fill in this step if the device gets this server's address and its key from the bootstrap " +
+				"server. Skip it if the device already has both."},
 		{ID: "advanced", Name: "Advanced", Intro: "Empty fields use their default values."},
 	}}
 	for _, f := range provision.Fields() {
@@ -77,8 +80,11 @@ func showRegister(v *web.Visit) (web.View, error) {
 			f.Hint = ""
 		}
 	}
-	p.Steps[1].Fields = append(p.Steps[1].Fields, formField{Name: fieldlabel.ServersField, Label: fieldlabel.Registration[fieldlabel.ServersField], Kind: "list", Optional: true, Value: formValue(fieldlabel.ServersField),
-		Hint: `Replaces the single server above. Enter a JSON list as in the API: [{"uri":"coap://…","shortServerId":1},…].`})
+	p.Steps[1].Fields = append(p.Steps[1].Fields, formField{Name: fieldlabel.ServersField,
+		Label: fieldlabel.Registration[fieldlabel.ServersField], Kind: "list", Optional: true,
+		Value: formValue(fieldlabel.ServersField),
+		Hint: `Replaces the single server above. Enter a JSON list as in the API: ` +
+			`[{"uri":"coap://…","shortServerId":1},…].`})
 	for i := range p.Steps {
 		for k := range p.Steps[i].Fields {
 			fields[p.Steps[i].Fields[k].Name] = &p.Steps[i].Fields[k]
@@ -90,15 +96,17 @@ func showRegister(v *web.Visit) (web.View, error) {
 	}
 	addresses := v.Site.Devices(web.HostOf(v.Host))
 	if v.FormError != nil || v.PostFormValue("do") == "check" {
-		wrong, err := checkRegistration(v, registrationBody(formValue, addresses.CoAPS), fields)
+		invalid, err := checkRegistration(v, registrationBody(formValue, addresses.CoAPS), fields)
 		if err != nil {
 			return web.View{}, err
 		}
-		if v.FormError != nil && wrong > 0 {
-			v.FormError.Message = "The device was not registered. Correct " + words.Count(int64(wrong), "field") + " and try again."
+		if v.FormError != nil && invalid > 0 {
+			v.FormError.Message = "The device was not registered. Correct " + words.Count(int64(invalid), "field") +
+				" and try again."
 		}
 	}
-	p.Summary, p.Command = deviceSummary(formValue, fields, addresses), registerCommand(v, registrationBody(formValue, addresses.CoAPS))
+	p.Summary = deviceSummary(formValue, fields, addresses)
+	p.Command = registerCommand(v, registrationBody(formValue, addresses.CoAPS))
 	return web.View{Template: "register", Title: "Register a device", Section: "devices", Data: p}, nil
 }
 
@@ -123,7 +131,8 @@ func registerInput(v *web.Visit) func(name string) string {
 		case "endpointId":
 			return v.URL.Query().Get("endpoint")
 		case "securityMode":
-			if mode := v.URL.Query().Get(name); slices.ContainsFunc(securityModes, func(c forms.Choice) bool { return c.Value == mode }) {
+			mode := v.URL.Query().Get(name)
+			if slices.ContainsFunc(securityModes, func(c forms.Choice) bool { return c.Value == mode }) {
 				return mode
 			}
 			return "PSK"
@@ -134,9 +143,9 @@ func registerInput(v *web.Visit) func(name string) string {
 	}
 }
 
-// checkRegistration sends the registration as a dry run, and attaches each error to its field. It
-// returns the number of wrong fields.
-func checkRegistration(v *web.Visit, body map[string]any, fields map[string]*formField) (wrong int, err error) {
+// checkRegistration sends the device configuration to the API as a dry run, and attaches each error to
+// its field. It returns the number of invalid fields.
+func checkRegistration(v *web.Visit, body map[string]any, fields map[string]*formField) (invalid int, err error) {
 	var answer struct {
 		Faults []struct {
 			Field, Reason string
@@ -161,13 +170,15 @@ func checkRegistration(v *web.Visit, body map[string]any, fields map[string]*for
 		if field.Problem != "" {
 			continue
 		}
-		wrong++
+		invalid++
 		field.Problem, field.Free = describeFieldError(f.Reason, strings.TrimPrefix(f.Field, name), field), false
 		if d := f.Device; d != nil {
-			field.Taken = &conflictingDevice{Name: d.Name, Address: web.Root + "devices/" + d.ID, Since: v.Clock.Moment(d.CreationTime)}
+			field.Taken = &conflictingDevice{
+				Name: d.Name, Address: web.Root + "devices/" + d.ID, Since: v.Clock.Moment(d.CreationTime),
+			}
 		}
 	}
-	return wrong, nil
+	return invalid, nil
 }
 
 // describeFieldError turns the API's reason into a sentence. The argument part names the wrong part
@@ -176,7 +187,8 @@ func describeFieldError(reason, part string, f *formField) string {
 	switch {
 	case f.KeyAction != "" && strings.Contains(reason, "odd number"):
 		digits := len(strings.Join(strings.Fields(f.Value), ""))
-		return "The key has " + words.Count(int64(digits), "digit") + ", but the number must be even, because each byte takes two hex digits."
+		return "The key has " + words.Count(int64(digits), "digit") +
+			", but the number must be even, because each byte takes two hex digits."
 	case part != "":
 		return part + " " + reason + "."
 	}
@@ -185,14 +197,17 @@ func describeFieldError(reason, part string, f *formField) string {
 
 // deviceSummary lists what the user must configure in the device, as far as the form is filled in:
 // server, endpoint name, identity and key.
-func deviceSummary(formValue func(string) string, fields map[string]*formField, addresses web.Addresses) (list []summaryLine) {
+func deviceSummary(
+	formValue func(string) string, fields map[string]*formField, addresses web.Addresses,
+) (list []summaryLine) {
 	mode, bootstrapMode := chosenSecurityModes(formValue)
 	identity, key := fields["lwm2mPskId"], fields["lwm2mPskKey"]
 	server := addresses.CoAP
 	if mode == "PSK" || devicepage.KeyPairProofs[mode] != "" {
 		server = addresses.CoAPS
 	}
-	bootstrap := mode == "PSK_GENERATED" || mode == "EST" || formValue("lwm2mServerUri") != "" || formValue(fieldlabel.ServersField) != ""
+	bootstrap := mode == "PSK_GENERATED" || mode == "EST" || formValue("lwm2mServerUri") != "" ||
+		formValue(fieldlabel.ServersField) != ""
 	if bootstrap {
 		identity, key, server = fields["bootstrapPskId"], fields["bootstrapPskKey"], addresses.Bootstrap
 		mode = bootstrapMode
@@ -210,7 +225,8 @@ func deviceSummary(formValue func(string) string, fields map[string]*formField, 
 	if mode == "PSK" {
 		list = append(list, summaryLineOr("Identity", identity.Value, "the identity that you enter"))
 		if key.Generated {
-			list = append(list, summaryLine{Name: "Key", Text: key.Value, Code: true, Copy: true}, summaryLine{Text: "Copy the key now. It is not shown again"})
+			list = append(list, summaryLine{Name: "Key", Text: key.Value, Code: true, Copy: true},
+				summaryLine{Text: "Copy the key now. It is not shown again"})
 		} else {
 			list = append(list, summaryLine{Name: "Key", Text: "the key that you enter, which is not shown again"})
 		}
@@ -219,7 +235,9 @@ func deviceSummary(formValue func(string) string, fields map[string]*formField, 
 		list = append(list, summaryLine{Name: "Proof", Text: proof})
 	}
 	if bootstrap {
-		list = append(list, summaryLine{Name: "Server", Text: "the device receives the server address and settings during bootstrap"})
+		list = append(list, summaryLine{
+			Name: "Server", Text: "the device receives the server address and settings during bootstrap",
+		})
 	}
 	return list
 }
@@ -241,13 +259,17 @@ func generateKey(v *web.Visit, field string) (string, error) {
 	key := make([]byte, keyBytes)
 	rand.Read(key) // never fails
 	v.PostForm.Set(field, hex.EncodeToString(key))
-	v.PostForm.Set("made", v.PostForm.Get(field)) // marks it as generated: the summary shows only such a key
+	// Mark the key as generated. The summary shows generated keys, but never keys that the user typed.
+	v.PostForm.Set("made", v.PostForm.Get(field))
 	return "", web.ErrShowFormAgain
 }
 
 // registerDevice adds the device, and redirects to its page.
 func registerDevice(v *web.Visit) (string, error) {
-	request := forms.APIChange{Method: http.MethodPost, Path: platform.RegistrationsPath, Body: registrationBody(v.PostFormValue, v.Site.Devices(web.HostOf(v.Host)).CoAPS)}
+	request := forms.APIChange{
+		Method: http.MethodPost, Path: platform.RegistrationsPath,
+		Body: registrationBody(v.PostFormValue, v.Site.Devices(web.HostOf(v.Host)).CoAPS),
+	}
 	answer, err := request.Send(v, v.PostFormValue("once"))
 	if err != nil {
 		return "", err

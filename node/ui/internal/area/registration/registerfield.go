@@ -12,7 +12,7 @@ import (
 	"dormouse/node/ui/words"
 )
 
-// formField is a field of a registration, with the user's input and any error about it.
+// formField is a field of a device configuration, with the user's input and any error about it.
 type formField struct {
 	Name, Label, Hint string
 	Kind              string // text, code, number, choice, list
@@ -37,12 +37,16 @@ type conflictingDevice struct {
 
 // identityFields lists the fields of the first step, and bootstrapFields those of the second. All
 // others belong to the third.
-var identityFields = []string{"endpointId", "name", "securityMode", "lwm2mPskId", "lwm2mPskKey", "x509ClientCertificate", "rawPublicKey"}
+var identityFields = []string{
+	"endpointId", "name", "securityMode", "lwm2mPskId", "lwm2mPskKey", "x509ClientCertificate", "rawPublicKey",
+}
 
 var bootstrapFields = []string{
-	"lwm2mServerUri", "bootstrapSecurityMode", "bootstrapPskId", "bootstrapPskKey", "bootstrapRawPublicKey", fieldlabel.PrivateKeyField, "x509CertificateUsage", "keepFormerKey",
+	"lwm2mServerUri", "bootstrapSecurityMode", "bootstrapPskId", "bootstrapPskKey", "bootstrapRawPublicKey",
+	fieldlabel.PrivateKeyField, "x509CertificateUsage", "keepFormerKey",
 	"registrationLifetime", "defaultMinimumPeriod", "defaultMaximumPeriod",
-	"lwm2mShortServerId", "bindingMode", "notificationIfDisabled", "disableTimeout", "securityInstanceOffset", "serverPublicKey", "generateBootstrapServerConfig", "bootstrapShortServerId",
+	"lwm2mShortServerId", "bindingMode", "notificationIfDisabled", "disableTimeout", "securityInstanceOffset",
+	"serverPublicKey", "generateBootstrapServerConfig", "bootstrapShortServerId",
 }
 
 // stepOf returns the index of the step that a field belongs to.
@@ -57,16 +61,21 @@ func stepOf(name string) int {
 }
 
 // securityModes lists the security modes with their labels.
-var securityModes = []forms.Choice{{Value: "PSK", Name: "Pre-shared key"}, {Value: "PSK_GENERATED", Name: "New key by bootstrap"},
-	{Value: "X509", Name: "Certificate"}, {Value: "EST", Name: "New certificate by EST"}, {Value: "RPK", Name: "Raw public key"}, {Value: "NO_SEC", Name: "None"}}
+var securityModes = []forms.Choice{{Value: "PSK", Name: "Pre-shared key"},
+	{Value: "PSK_GENERATED", Name: "New key by bootstrap"},
+	{Value: "X509", Name: "Certificate"}, {Value: "EST", Name: "New certificate by EST"},
+	{Value: "RPK", Name: "Raw public key"}, {Value: "NO_SEC", Name: "None"}}
 
-// keyHint says how a key is typed.
+// keyHint tells the user how to enter a key.
 const keyHint = "Enter the key in hexadecimal, two digits per byte, such as 00a1ff."
 
-// newFormField builds the form field for a field of a registration. The field's kind decides the type
-// of input.
+// newFormField builds the form field for a field of a device configuration. The field's kind decides
+// the type of input.
 func newFormField(f *provision.Field, value string) formField {
-	r := formField{Name: f.Name, Label: fieldlabel.Registration[f.Name], Hint: f.Description, Kind: "text", Unit: f.Unit, Value: value, Optional: f.Need == provision.NeedNever}
+	r := formField{
+		Name: f.Name, Label: fieldlabel.Registration[f.Name], Hint: f.Description, Kind: "text", Unit: f.Unit,
+		Value: value, Optional: f.Need == provision.NeedNever,
+	}
 	r.Label = cmp.Or(r.Label, f.Name)
 	switch f.Need {
 	case provision.NeedPSK:
@@ -79,11 +88,15 @@ func newFormField(f *provision.Field, value string) formField {
 		r.Kind = "code"
 	case provision.KindKey:
 		r.Hint = keyHint
-		r.Kind, r.KeyAction = "code", map[string]string{"lwm2mPskKey": "makeKey", "bootstrapPskKey": "makeBootstrapKey"}[f.Name]
+		r.Kind, r.KeyAction = "code", map[string]string{
+			"lwm2mPskKey": "makeKey", "bootstrapPskKey": "makeBootstrapKey",
+		}[f.Name]
 	case provision.KindInteger:
 		r.Kind = "number"
 	case provision.KindBoolean:
-		r.Kind, r.Choices = "choice", choicesWithDefault([]forms.Choice{{Value: "true", Name: "Yes"}, {Value: "false", Name: "No"}}, f.Default, value)
+		r.Kind, r.Choices = "choice", choicesWithDefault([]forms.Choice{
+			{Value: "true", Name: "Yes"}, {Value: "false", Name: "No"},
+		}, f.Default, value)
 	case provision.KindChoice:
 		var list []forms.Choice
 		for _, v := range f.Values {
@@ -118,8 +131,9 @@ func choicesWithDefault(list []forms.Choice, defaultValue, chosen string) []form
 	return append([]forms.Choice{first}, list...)
 }
 
-// chosenSecurityModes returns the form's security modes for the LwM2M server and for the bootstrap.
-// If the user chose none for the bootstrap, it uses a key or certificate when the server does.
+// chosenSecurityModes returns the form's security modes for the LwM2M server and the bootstrap server.
+// If the user chose no mode for the bootstrap server, that connection uses a key or certificate
+// whenever the connection to the LwM2M server does.
 func chosenSecurityModes(formValue func(name string) string) (mode, bootstrapMode string) {
 	mode, bootstrapMode = formValue("securityMode"), formValue("bootstrapSecurityMode")
 	if inherited := modesOf(formValue).BootstrapSecurity(); inherited == provision.PSK || inherited.UsesKeyPair() {
@@ -128,8 +142,8 @@ func chosenSecurityModes(formValue func(name string) string) (mode, bootstrapMod
 	return mode, bootstrapMode
 }
 
-// registrationBody builds the API request from the form. It omits fields that the chosen security
-// mode does not use. Those keep their values in the form, in case the user switches back.
+// registrationBody builds the API request from the form. It omits fields that the chosen security mode
+// does not use. Those fields keep their values in the form, in case the user switches back.
 func registrationBody(formValue func(name string) string, server string) map[string]any {
 	body := map[string]any{}
 	mode, bootstrapMode := chosenSecurityModes(formValue)
@@ -138,7 +152,8 @@ func registrationBody(formValue func(name string) string, server string) map[str
 		if f.Kind == provision.KindKey && f.Name != fieldlabel.PrivateKeyField {
 			value = strings.Join(strings.Fields(value), "") // users type keys with spaces
 		}
-		needless := f.Need == provision.NeedPSK && mode != "PSK" || f.Need == provision.NeedBootstrapPSK && bootstrapMode != "PSK" || isForOtherModes(&f, modesOf(formValue))
+		needless := f.Need == provision.NeedPSK && mode != "PSK" ||
+			f.Need == provision.NeedBootstrapPSK && bootstrapMode != "PSK" || isForOtherModes(&f, modesOf(formValue))
 		if value != "" && !needless {
 			body[f.Name] = value
 		}

@@ -1,5 +1,5 @@
-// Package search serves the search field at the top of every page, and links to a device by its
-// endpoint name.
+// Package search serves the search field at the top of every page, and the links that identify a device
+// by its endpoint name.
 package search
 
 import (

@@ -17,8 +17,9 @@ type searchPage struct {
 	Pages []web.Link
 }
 
-// showSearch answers the search field. While the user types, it suggests pages and devices. Enter
-// leads to the device with exactly that endpoint name, or else to the device list.
+// showSearch handles requests from the search field. While the user types, it suggests pages and
+// devices. When the user presses Enter, it redirects to the device with exactly that endpoint name, or
+// to the device list if there is no such device.
 func showSearch(v *web.Visit) (web.View, error) {
 	typed := strings.TrimSpace(v.URL.Query().Get("q"))
 	if v.Header.Get("HX-Request") == "" {

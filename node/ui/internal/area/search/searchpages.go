@@ -12,11 +12,12 @@ import (
 	"dormouse/node/ui/internal/kit/web"
 )
 
-// maxPageHits limits the pages and device types that the search field suggests.
+// maxPageHits limits the total number of pages, campaigns and device types that the search field
+// suggests.
 const maxPageHits = 4
 
-// findPages returns the pages and device types that match the search. Each search word must be the
-// beginning of a word in their name or keywords.
+// findPages returns the pages, recent campaigns and device types that match the search. Each search
+// word must be the beginning of a word in their name or keywords.
 func findPages(v *web.Visit, typed string) (hits []web.Link) {
 	wanted := strings.Fields(strings.ToLower(typed))
 	offer := func(name, address, more string) {
@@ -37,7 +38,8 @@ func findPages(v *web.Visit, typed string) (hits []web.Link) {
 		offer(c.Name+", campaign "+strconv.FormatInt(c.ID, 10), campaignview.Address(c.ID), "")
 	}
 	// If the user may not read device types, the search leaves them out.
-	types, _, _ := web.GetListPage[typeinfo.ListedType](v, backend.ProtocolsPath, "deviceProtocols", url.Values{"pageSize": {"2000"}})
+	types, _, _ := web.GetListPage[typeinfo.ListedType](v, backend.ProtocolsPath, "deviceProtocols",
+		url.Values{"pageSize": {"2000"}})
 	for _, t := range typeinfo.TypeRows(types, v.Clock) {
 		offer(t.Name+", type "+strconv.Itoa(t.Object), t.Address, "")
 	}

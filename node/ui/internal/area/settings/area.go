@@ -18,10 +18,18 @@ func Area() web.Area {
 	return web.Area{
 		Templates: templates,
 		Pages: map[string]web.Page{
-			"settings/retention": {Show: showRetention, Actions: map[string]web.FormAction{"save": forms.ChangeAction(saveRetention), "remove": forms.ChangeAction(removeRetention)}},
+			"settings/retention": {
+				Show: showRetention,
+				Actions: map[string]web.FormAction{
+					"save": forms.ChangeAction(saveRetention), "remove": forms.ChangeAction(removeRetention),
+				},
+			},
 		},
 		SearchItems: web.Menu{
-			{Order: 150, Name: "Retention", Address: "settings/retention", Needs: access.TenantRead, Keywords: "keep data days"},
+			{
+				Order: 150, Name: "Retention", Address: "settings/retention", Needs: access.TenantRead,
+				Keywords: "keep data days",
+			},
 		},
 		SettingsTabs: web.Menu{
 			{Order: 20, Name: "Retention", Address: "settings/retention", Needs: access.TenantRead},

@@ -16,7 +16,8 @@ import (
 )
 
 var retainedData = []forms.InputOption{
-	{Value: "MEASUREMENT", Label: "Measurements"}, {Value: "EVENT", Label: "Events"}, {Value: "ALARM", Label: "Cleared alarms"}, {Value: "*", Label: "All data"},
+	{Value: "MEASUREMENT", Label: "Measurements"}, {Value: "EVENT", Label: "Events"},
+	{Value: "ALARM", Label: "Cleared alarms"}, {Value: "*", Label: "All data"},
 }
 
 type retentionPage struct {
@@ -30,14 +31,21 @@ type retentionPage struct {
 
 type retentionRow struct{ ID, Data, Only, Age, Warning string }
 
-// showRetention lists the retention rules. The form edits the rule that the URL names, or adds one.
+// showRetention lists the retention rules. The form edits the rule that the URL names, or adds a new
+// rule if the URL names none.
 func showRetention(v *web.Visit) (web.View, error) {
 	var list struct{ RetentionRules []platform.RetentionRule }
 	err := v.Get(platform.RetentionPath, url.Values{"pageSize": {"2000"}}, &list)
-	p := retentionPage{Sentence: retentionSentence(list.RetentionRules), Usual: retention.Days, Tabs: v.SectionTabs(v.Site.Catalog.SettingsTabs), Saved: v.JustSaved()}
+	p := retentionPage{
+		Sentence: retentionSentence(list.RetentionRules), Usual: retention.Days,
+		Tabs: v.SectionTabs(v.Site.Catalog.SettingsTabs), Saved: v.JustSaved(),
+	}
 	var chosen platform.RetentionRule
 	for _, r := range list.RetentionRules {
-		p.Rules = append(p.Rules, retentionRow{r.ID, forms.OptionLabel(retainedData, r.DataType), retentionScope(&r), words.Count(r.MaximumAge, "day"), r.Warning})
+		p.Rules = append(p.Rules, retentionRow{
+			r.ID, forms.OptionLabel(retainedData, r.DataType), retentionScope(&r), words.Count(r.MaximumAge, "day"),
+			r.Warning,
+		})
 		if r.ID == v.URL.Query().Get("rule") {
 			chosen = r
 		}
@@ -52,13 +60,19 @@ func showRetention(v *web.Visit) (web.View, error) {
 }
 
 func retentionForm(v *web.Visit, r *platform.RetentionRule) *forms.ChangeForm {
-	days := forms.Input{Name: "days", Label: "Days to keep", Type: "number", Required: true, Hint: "Older data is deleted. This cannot be undone."}
+	days := forms.Input{
+		Name: "days", Label: "Days to keep", Type: "number", Required: true,
+		Hint: "Older data is deleted. This cannot be undone.",
+	}
 	if r.ID != "" {
 		days.Value = strconv.FormatInt(r.MaximumAge, 10)
 	}
 	return forms.NewChangeForm(v, "save", "Save and delete older data", "main", forms.HiddenInput("rule", r.ID),
 		forms.Input{Name: "dataType", Label: "Data", Type: "select", Value: r.DataType, Options: retainedData}, days,
-		forms.Input{Name: "type", Label: "Only of the type", Value: r.Type, Hint: "For example, c8y_Temperature. Leave empty or enter * to match any type."},
+		forms.Input{
+			Name: "type", Label: "Only of the type", Value: r.Type,
+			Hint: "For example, c8y_Temperature. Leave empty or enter * to match any type.",
+		},
 		forms.Input{Name: "fragmentType", Label: "Only with the fragment", Value: r.Fragment},
 		forms.Input{Name: "source", Label: "Only of the device with the ID", Value: r.Source})
 }
@@ -75,12 +89,12 @@ func retentionScope(r *platform.RetentionRule) string {
 	return strings.Join(list, ", ")
 }
 
-// retentionSentence says how long measurements, events and alarms are kept. It ignores rules that
-// cover only a part of them.
+// retentionSentence says how long measurements, events and alarms are kept. It ignores rules that are
+// limited to a type, fragment or device.
 func retentionSentence(rules []platform.RetentionRule) string {
 	var ages [3]string
 	for i := range ages {
-		var days int64 // of the shortest rule that applies
+		var days int64 // the lowest maximum age among the rules that apply
 		for _, r := range rules {
 			applies := retentionScope(&r) == "" && (r.DataType == "*" || r.DataType == retainedData[i].Value)
 			if applies && (days == 0 || r.MaximumAge < days) {
@@ -108,5 +122,7 @@ func saveRetention(v *web.Visit) (forms.APIChange, error) {
 }
 
 func removeRetention(v *web.Visit) (forms.APIChange, error) {
-	return forms.APIChange{Method: http.MethodDelete, Path: platform.RetentionPath + "/" + url.PathEscape(v.FormText("rule"))}, nil
+	return forms.APIChange{
+		Method: http.MethodDelete, Path: platform.RetentionPath + "/" + url.PathEscape(v.FormText("rule")),
+	}, nil
 }
