@@ -34,14 +34,17 @@ var (
 		"targets.failedParentId": "The ID of a campaign or bulk operation. The devices that failed in it become the targets.",
 	})))
 	campaignSchema = describePlan(schemaOf[campaign.Campaign]("Campaign", notes{
-		"id":             "The ID of the campaign, which is also the ID of its bulk operation.",
-		"text":           "A description of the campaign's current state and of what the campaign is waiting for.",
-		"progress":       "The progress of each wave. The canary is wave 0.",
-		"nextWave":       "The wave that POST …/next would open.",
-		"opensWave":      "Present if nextWave has no devices to change. Opening nextWave then also opens the later wave with this number.",
-		"waitsForPerson": "True if the next wave opens only when an operator approves it with POST …/next.",
-		"selecting":      "True while the campaign is still selecting its devices, so the counts may still grow.",
-		"forecast":       "The estimated schedule of the campaign. Omitted in lists.",
+		"id":                 "The ID of the campaign, which is also the ID of its bulk operation.",
+		"text":               "A description of the campaign's current state and of what the campaign is waiting for.",
+		"progress":           "The progress of each wave. The canary is wave 0.",
+		"nextWave":           "The wave that POST …/next would open.",
+		"opensWave":          "Present if nextWave has no devices to change. Opening nextWave then also opens the later wave with this number.",
+		"waitsForPerson":     "True if the next wave opens only when an operator approves it with POST …/next.",
+		"selecting":          "True while the campaign is still selecting its devices, so the counts may still grow.",
+		"blockingInstalls":   "The number of devices with an unconfirmed installation. Present only while that number is at its limit.",
+		"held":               "The reason why some devices of a running campaign cannot start yet.",
+		"progress.soakUntil": "The end of the wave's soak time. Present only while the next wave is waiting for that time.",
+		"forecast":           "The estimated schedule of the campaign. Omitted in lists.",
 	})).enum("state", strings.Join(campaignStateNames, " ")).enum("kind", "firmware command profile").
 		enum("progress.state", "CLOSED OPEN PASSED").enum("pause.kind", "person stopRule network unheard restore group").
 		enum("outcome", "completed stopped outOfTime failed").

@@ -24,6 +24,11 @@ type Campaign struct {
 	Selecting      bool `json:"selecting,omitempty"` // the devices are being looked up, so the counts may grow
 	// OpensWave is set if NextWave has no devices to change, so that opening it also opens this later wave.
 	OpensWave int `json:"opensWave,omitempty"`
+	// BlockingInstalls is the number of devices with an unconfirmed installation. It is set only while
+	// that number has reached its limit, so that the running campaign tells no further device to install.
+	BlockingInstalls int64 `json:"blockingInstalls,omitempty"`
+	// Held says why some devices of a running campaign cannot start yet, for example because a disk is full.
+	Held string `json:"held,omitempty"`
 
 	Causes     []CampaignCause   `json:"causes"`
 	Pause      *CampaignPause    `json:"pause,omitempty"`
@@ -76,6 +81,8 @@ type CampaignWave struct {
 	Judged   int64  `json:"judged"`
 	PausesAt int64  `json:"pausesAt"`
 	Waits    string `json:"waits,omitempty"` // the condition that the wave's gate is waiting for
+	// SoakUntil is the end of the wave's soak time. It is set only while the gate is waiting for that time.
+	SoakUntil time.Time `json:"soakUntil,omitzero"`
 }
 
 // A CampaignCause is one reason why devices failed, fell silent or were taken out of a campaign, with the

@@ -53,6 +53,11 @@ type Campaign struct {
 	WaitsForPerson bool `json:"waitsForPerson,omitempty"`
 	// OpensWave is set if NextWave has no devices to change, so that opening it also opens this later wave.
 	OpensWave int `json:"opensWave,omitempty"`
+	// BlockingInstalls is the number of devices with an unconfirmed installation. It is set only while
+	// that number has reached its limit, so that the running campaign tells no further device to install.
+	BlockingInstalls int64 `json:"blockingInstalls,omitempty"`
+	// Held says why some devices of a running campaign cannot start yet, for example because a disk is full.
+	Held string `json:"held,omitempty"`
 	// Selecting is true while the campaign's devices are being looked up, so the counts may still grow.
 	Selecting bool `json:"selecting,omitempty"`
 
@@ -116,6 +121,8 @@ type WaveProgress struct {
 	Judged   int64  `json:"judged"`
 	PausesAt int64  `json:"pausesAt"`
 	Waits    string `json:"waits,omitempty"` // a sentence that says what the wave's gate is waiting for
+	// SoakUntil is the end of the wave's soak time. It is set only while the gate is waiting for that time.
+	SoakUntil time.Time `json:"soakUntil,omitzero"`
 }
 
 // CauseCount reports how many devices of a campaign have failed, or were taken out of the campaign, for

@@ -31,6 +31,12 @@ func (c *Course) Show(now time.Time) Campaign {
 			v.OpensWave = wave
 		}
 	}
+	if c.State == Running {
+		v.Held = c.Held
+		if limit, taken := c.Tally.Places(c.Plan.Limits); taken >= limit {
+			v.BlockingInstalls = taken
+		}
+	}
 	v.Text = c.describe(&v)
 	return v
 }
@@ -56,7 +62,7 @@ func (c *Course) showWave(wave int, now time.Time) WaveProgress {
 		p.State = WavePassed
 	}
 	if wave+1 == c.NextWave() {
-		p.Waits = g.waits
+		p.Waits, p.SoakUntil = g.waits, g.until
 	}
 	return p
 }

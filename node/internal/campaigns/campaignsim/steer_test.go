@@ -158,7 +158,7 @@ func TestGates(t *testing.T) {
 		r.becomes(time.Minute, "RUNNING planned=9 succeeded=3 watched=3")
 		w.pass(30 * time.Minute)
 		v := r.is("RUNNING planned=9 succeeded=3")
-		w.expect(!v.WaitsForPerson && strings.Contains(v.Text, "soak time lasts"), "the canary soaks: %s", v.Text)
+		w.expect(!v.WaitsForPerson && strings.Contains(v.Text, "soak time lasts") && !v.Progress[0].SoakUntil.IsZero(), "the canary soaks: %s", v.Text)
 		w.pass(2 * time.Hour)
 		w.expect(r.is("RUNNING planned=9 succeeded=3").WaitsForPerson, "its gate waits for a person")
 

@@ -99,8 +99,14 @@ func TestForecastChart(t *testing.T) {
 // The sentences of the API have their times in UTC.
 func TestCampaignTimesAreInTheUsersZone(t *testing.T) {
 	clock := words.Clock{Now: campaignClock.Now, Zone: berlin}
-	c := &campaign.Campaign{State: campaign.Running, Plan: campaign.DefaultPlan(), Text: "It soaks until 2027-03-02 14:00 UTC.", Progress: []campaign.WaveProgress{{Opened: clock.Now}}}
-	if got, want := campaignview.Detail(c, clock), "It soaks until 2 Mar 2027, 15:00."; got != want {
+	c := &campaign.Campaign{
+		State: campaign.Running, Plan: campaign.DefaultPlan(), BlockingInstalls: 50, Held: "The disk is full.",
+		Progress: []campaign.WaveProgress{{SoakUntil: clock.Now.Add(24 * time.Hour)}},
+	}
+	const soaking = "The canary is open. The wave's soak time lasts until 2 Mar 2027, 15:00, so the next wave " +
+		"cannot open earlier. No more devices will install until one of the 50 devices with an unconfirmed " +
+		"installation reports back. Some devices cannot start yet and remain in the state planned. The disk is full."
+	if got, want := campaignview.Detail(c, clock), soaking; got != want {
 		t.Errorf("got %s, want %s", got, want)
 	}
 	f := &campaign.Forecast{Text: "95 % by 1 March 23:30 UTC, limited by the window.", LimitedBy: "the window", Most: clock.Now.Add(570 * time.Minute)}

@@ -216,7 +216,7 @@ var confirmNextWave = confirmOnCampaign(func(v *web.Visit, c *campaign.Campaign)
 	return forms.Confirmation{
 		Question: "Open " + campaignview.WaveName(opens) + " of " + c.Name + " now?",
 		Button:   "Open " + campaignview.WaveName(opens),
-		Effect: strings.TrimSpace(campaignview.LocalizeSoak(c.Progress[wave-1].Waits, c, v.Clock) +
+		Effect: strings.TrimSpace(campaignview.DescribeGate(&c.Progress[wave-1], v.Clock) +
 			" If you open the wave now, the change is sent to up to " +
 			words.Count(c.Progress[opens].Counts.Planned, "more device") + "."),
 		Command: forms.CurlCommand(v, http.MethodPost, campaignPath(v)+"/next", map[string]any{"wave": wave}),

@@ -110,16 +110,38 @@ func Detail(c *campaign.Campaign, clock words.Clock) string {
 	case needsPerson(c) && c.NextWave > 0 && c.NextWave <= len(c.Progress) && c.Progress[c.NextWave-1].State == campaign.WavePassed:
 		return "The campaign can continue, because " + WaveName(c.NextWave-1) + " has passed: " + sumOfCounts(&c.Progress[c.NextWave-1].Counts, c.Kind) + "."
 	}
-	return LocalizeSoak(c.Text, c, clock)
+	for i := range c.Progress {
+		if wave := &c.Progress[i]; c.State == campaign.Running && !wave.SoakUntil.IsZero() {
+			return describeSoaking(c, wave, clock)
+		}
+	}
+	return c.Text
 }
 
-// LocalizeSoak puts the end of a soak, which a sentence of the API has in UTC, into the user's zone.
-func LocalizeSoak(text string, c *campaign.Campaign, clock words.Clock) string {
-	for _, w := range c.Progress {
-		end := w.Opened.Add(time.Duration(c.Soak))
-		text = strings.Replace(text, end.UTC().Format("2006-01-02 15:04 UTC"), clock.Stamp(end), 1)
+// describeSoaking describes a running campaign whose next wave is waiting for the soak time of the given
+// wave. It says the same as the API's text, but with the time in the user's zone.
+func describeSoaking(c *campaign.Campaign, wave *campaign.WaveProgress, clock words.Clock) string {
+	name := wave.Name
+	if wave.Wave == 0 {
+		name = "The canary"
+	}
+	text := name + " is open. " + DescribeGate(wave, clock)
+	if c.BlockingInstalls > 0 {
+		text += fmt.Sprintf(" No more devices will install until one of the %d devices "+
+			"with an unconfirmed installation reports back.", c.BlockingInstalls)
+	}
+	if c.Held != "" {
+		text += " Some devices cannot start yet and remain in the state planned. " + c.Held
 	}
 	return text
+}
+
+// DescribeGate says what must still happen in a wave before the next wave opens, or returns "".
+func DescribeGate(wave *campaign.WaveProgress, clock words.Clock) string {
+	if wave.SoakUntil.IsZero() {
+		return wave.Waits
+	}
+	return "The wave's soak time lasts until " + clock.Stamp(wave.SoakUntil) + ", so the next wave cannot open earlier."
 }
 
 // SuspectCause returns the commonest cause of bad devices that no exclusion explains yet, if its
