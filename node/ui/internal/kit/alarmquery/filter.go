@@ -30,6 +30,7 @@ func (c Filter) APIQuery() url.Values {
 	return q
 }
 
+// Matches reports whether the filter selects the alarms of a group.
 func (c Filter) Matches(g *backend.AlarmGroup) bool {
 	return (c.Severity == "" || c.Severity == g.Severity) && (c.Type == "" || c.Type == g.Type)
 }

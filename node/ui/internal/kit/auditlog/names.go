@@ -132,11 +132,13 @@ func (n *auditNamer) addNames(r *Record, line *Line) {
 	case kind == "token" && r.Value("label") == "":
 		line.What = "without a label"
 	case line.What == r.Source.ID:
-		if line.What = n.sourceLabel(r); kind == "object" { // "deleted version 2" needs no noun
+		line.What = n.sourceLabel(r)
+		if kind == "object" { // "deleted version 2" needs no noun
 			line.Did = strings.TrimSuffix(line.Did, " the object")
 		}
 	}
-	if line.Detail = n.replaceIDs(line.Detail); line.Detail == line.What {
+	line.Detail = n.replaceIDs(line.Detail)
+	if line.Detail == line.What {
 		line.Detail = ""
 	}
 }
@@ -154,7 +156,8 @@ func (n *auditNamer) nameChildren(r *Record, path string, line *Line) {
 	// The path is that of a new child, or it continues with the relation and perhaps the child's ID.
 	_, relation, isRelation := strings.Cut(path, "/child")
 	if !isRelation {
-		if line.What = n.sourceLabel(r); r.Value("name") == "" {
+		line.What = n.sourceLabel(r)
+		if r.Value("name") == "" {
 			line.Did = "added"
 			if parents := n.object(r.Source.ID).AdditionParents.References; len(parents) == 1 {
 				line.Did, line.What = "added "+line.What+" to", n.label(parents[0].ManagedObject.ID)

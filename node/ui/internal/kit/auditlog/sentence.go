@@ -211,7 +211,7 @@ func deviceOfAction(path string) string {
 	return path
 }
 
-// Value returns the new value of a changed member, or its old value if it has no new one.
+// Value returns the new value of a changed field, or its old value if it has no new one.
 func (r *Record) Value(name string) string {
 	for _, c := range r.Changes {
 		if c.Attribute == name {
@@ -224,7 +224,7 @@ func (r *Record) Value(name string) string {
 // NoisyFields lists members that change without a user's action. Sentences leave them out.
 var NoisyFields = []string{"revision", "updated", "changed", "lastUpdated", "progress", "details", "c8y_Availability", "c8y_Connection", "c8y_LwM2MRegistration", "dormouse_Waiting"}
 
-// maxAuditChanges is how many changed members a sentence names.
+// maxAuditChanges is how many changed fields a sentence names.
 const maxAuditChanges = 4
 
 // detail returns the end of the sentence: what changed, or a value that identifies the subject.
@@ -243,7 +243,7 @@ func (r *Record) detail(all Vocabulary, kind, verb string) string {
 	return prose.ClipForSentence(cmp.Or(r.Value("lwm2mEndpoint"), r.Value("endpointId"), r.Value("roles"), r.Value("value")))
 }
 
-// differences lists the first changed members with their old and new values.
+// differences lists the first changed fields with their old and new values.
 func (r *Record) differences() string {
 	var list []string
 	for _, c := range r.Changes {

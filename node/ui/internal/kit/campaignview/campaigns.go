@@ -22,6 +22,7 @@ import (
 )
 
 const (
+	// ListAddress is the URL of the list of campaigns.
 	ListAddress = web.Root + "firmware/campaigns"
 	// CreatePermissions are the permissions that the form of a new campaign needs.
 	CreatePermissions = access.InventoryRead | access.OperationRead | access.OperationCreate
@@ -33,6 +34,7 @@ const (
 	menuCountTimeout = 100 * time.Millisecond
 )
 
+// Address returns the URL of a campaign's page.
 func Address(id int64) string { return fmt.Sprint(ListAddress, "/", id) }
 
 // NewFormAddress returns the URL of the form for a new campaign, or "" if the user cannot
@@ -56,6 +58,7 @@ type Row struct {
 	NeedsPerson         bool
 }
 
+// NewRow describes a campaign for a list.
 func NewRow(v *web.Visit, c *campaign.Campaign) Row {
 	return Row{
 		ID: c.ID, Name: c.Name, Address: Address(c.ID), What: DescribePlanChange(&c.Plan), Who: v.ShortActor(c.Creator),
@@ -64,7 +67,7 @@ func NewRow(v *web.Visit, c *campaign.Campaign) Row {
 	}
 }
 
-// Active are those that were started and have not ended, the newest first.
+// Active holds the campaigns that were started and have not ended, the newest first.
 type Active []Row
 
 // LoadActive reads the campaigns under way. A user who may not see them gets none. It returns by
@@ -103,7 +106,8 @@ func (a Active) Waiting() []Row {
 	return slices.DeleteFunc(slices.Clone(a), func(r Row) bool { return !r.NeedsPerson })
 }
 
-// DescribeWaiting returns a text such as "2 campaigns wait for you", or "".
+// DescribeWaiting returns a text such as "2 campaigns are waiting for you", or "" if no campaign is
+// waiting.
 func (a Active) DescribeWaiting() string {
 	n := int64(len(a.Waiting()))
 	if n == 0 {
@@ -112,6 +116,7 @@ func (a Active) DescribeWaiting() string {
 	return words.Count(n, "campaign") + prose.OneOrMany(n, " is", " are") + " waiting for you"
 }
 
+// Sentence says how many campaigns are waiting for the user, or else how many are under way.
 func (a Active) Sentence() string {
 	switch n := int64(len(a)); {
 	case n == 0:
@@ -131,7 +136,8 @@ func LoadActiveWithin(v *web.Visit, d time.Duration) Active {
 	return active
 }
 
-// CountActive returns the count for the main menu. It is "" for none, and if the answer is late.
+// CountActive returns the number of active campaigns for the main menu. It returns "" if there are none,
+// or if the API does not respond in time.
 func CountActive(v *web.Visit) string {
 	if n := len(LoadActiveWithin(v, menuCountTimeout)); n > 0 {
 		return strconv.Itoa(n)
@@ -158,8 +164,9 @@ func PausedLink(v *web.Visit, alarmType string) web.Link {
 	return web.Link{Name: "Open the campaign", Address: Address(id)}
 }
 
-// The Software tab of a campaign's form installs one component or package. The plan has no member for
-// that: the fields of the tab become an operationPrototype with c8y_SoftwareUpdate.
+// A plan has no field for software, so the fields of the form's tab "Software" become an
+// operationPrototype with c8y_SoftwareUpdate, which installs one component or package.
 
-// SoftwareKind names the tab. The campaign that it creates is of the kind participant.Firmware.
+// SoftwareKind names the tab "Software" of the campaign form. A campaign that is created in that tab has
+// the kind participant.Firmware.
 const SoftwareKind participant.Kind = "software"

@@ -95,8 +95,8 @@ func pauseHeadline(c *campaign.Campaign, person string) string {
 	return itself + "too many devices failed in " + WaveName(c.Pause.Wave)
 }
 
-// Detail returns the text below the headline. That of the API would repeat the headline, and
-// has its times in UTC.
+// Detail returns the text below a campaign's headline. It uses the API's text only where that neither
+// repeats the headline nor contains a time in UTC.
 func Detail(c *campaign.Campaign, clock words.Clock) string {
 	switch cause := SuspectCause(c); {
 	case c.State == campaign.Paused && c.Pause != nil && c.Pause.Kind == campaign.ByStopRule && cause != nil:
@@ -243,6 +243,7 @@ func DescribeWave(w campaign.Wave) string {
 	return "up to " + prose.FormatPercent(w.Percent)
 }
 
+// DescribeWaves says which waves a plan has, and when each of them opens.
 func DescribeWaves(p *campaign.Plan) string {
 	parts := []string{"Canary of 1\u00a0% (3 to 50 devices)"}
 	if size := p.Canary.Devices; size != nil && *size == 0 {
@@ -268,6 +269,7 @@ func DescribeWaves(p *campaign.Plan) string {
 	return text
 }
 
+// DescribeWatch says how a plan monitors each device after the change.
 func DescribeWatch(p *campaign.Plan) string {
 	if p.Watch == 0 {
 		return "Devices are not monitored after the change."
@@ -275,6 +277,7 @@ func DescribeWatch(p *campaign.Plan) string {
 	return "Each device is monitored for " + words.Duration(time.Duration(p.Watch)) + " after the change. " + p.WatchAlarms.Sentence()
 }
 
+// DescribeStopRule says when a campaign with this plan pauses automatically.
 func DescribeStopRule(p *campaign.Plan) string {
 	text := fmt.Sprintf("The campaign pauses when a wave has %s, plus %s of the devices that have a result. "+
 		"It also pauses when all devices in a wave have failed or are silent.", words.Count(p.Stop.Least, "failed or silent device"), prose.FormatPercent(p.Stop.Percent))
@@ -284,6 +287,7 @@ func DescribeStopRule(p *campaign.Plan) string {
 	return text
 }
 
+// DescribeLimits says how a plan limits the speed of its campaign.
 func DescribeLimits(p *campaign.Plan) string {
 	l := &p.Limits
 	text := "At most " + words.Count(l.StartsPerMinute, "start") + " per minute, " + words.Count(l.Running, "transfer") + " at once"
@@ -296,6 +300,7 @@ func DescribeLimits(p *campaign.Plan) string {
 	return text + ", and " + words.Count(l.Unheard, "device") + " with an unconfirmed installation."
 }
 
+// DescribeWindow says at which time of day a plan may change devices.
 func DescribeWindow(p *campaign.Plan) string {
 	w := p.Window
 	if w == nil {

@@ -35,6 +35,7 @@ func (c *State) ReadNodes(v *web.Visit) error {
 	return err
 }
 
+// Load reads the state of the cluster, with its nodes and shards.
 func Load(v *web.Visit) (*State, error) {
 	v.SetRefreshPause(2 * time.Second) // nodes sample their figures no more often than this
 	c := &State{}

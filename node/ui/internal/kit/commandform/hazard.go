@@ -28,7 +28,8 @@ func MustWarn(v *web.Visit, least hazard.Level) bool {
 // CommandLines returns the lines of a text that are not blank, trimmed.
 func CommandLines(text string) (lines []string) {
 	for line := range strings.Lines(text) {
-		if line = strings.TrimSpace(line); line != "" {
+		line = strings.TrimSpace(line)
+		if line != "" {
 			lines = append(lines, line)
 		}
 	}

@@ -38,7 +38,8 @@ func NewKeepingDevices(v *web.Visit, search filter.Search, census backend.Census
 	return k
 }
 
-// CountKeepingDevices counts those of the whole tenant. A page can do without them.
+// CountKeepingDevices counts the tenant's devices by how they compare with their profiles. It returns no
+// counts if the API does not respond in time.
 func CountKeepingDevices(v *web.Visit) KeepingDevices {
 	v, cancel := web.WithTimeout(v, web.SidebarTimeout)
 	defer cancel()

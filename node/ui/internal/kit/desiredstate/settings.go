@@ -37,10 +37,12 @@ func WhyNotKept(p lwm2m.Path, definitions *model.Registry) string {
 // SettingLine is a setting with its value, as the template "setting-lines" lists it.
 type SettingLine struct{ Name, Path, Value string }
 
+// NewSettingLine formats one setting with its value and unit.
 func NewSettingLine(name, path, unit string, value json.RawMessage) SettingLine {
 	return SettingLine{cmp.Or(name, "Resource"), path, CompareText(value, unit)}
 }
 
+// SettingLines formats the settings that a campaign writes.
 func SettingLines(settings []campaign.Setting) (list []SettingLine) {
 	for _, s := range settings {
 		list = append(list, NewSettingLine(s.Name, s.Path, s.Unit, s.Value))

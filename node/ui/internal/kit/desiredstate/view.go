@@ -238,7 +238,8 @@ func (d *View) CompareWithProfile(v *web.Visit) error {
 	return nil
 }
 
-// KeepPermissions are those that the form needs. A new profile needs access.InventoryWrite too.
+// KeepPermissions are the permissions that the form "Set and keep a value" needs. Creating a new profile
+// in that form also needs access.InventoryWrite.
 const KeepPermissions = campaignview.CreatePermissions | access.DataRead
 
 // FormAddress returns the URL of the form with pairs of parameter and value, or "" if the user
@@ -276,6 +277,7 @@ func AlignServerInstance(paths, others []lwm2m.Path) {
 	}
 }
 
+// LoadProfile reads a profile by its name.
 func LoadProfile(v *web.Visit, name string) (*compare.Profile, error) {
 	p := new(compare.Profile)
 	return p, v.Get(backend.ProfilesPath+"/"+url.PathEscape(name), nil, p)

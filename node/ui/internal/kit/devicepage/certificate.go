@@ -11,7 +11,9 @@ import (
 )
 
 const (
-	CertificatesAddress    = web.Root + "certificates"
+	// CertificatesAddress is the URL of the list of trusted CAs.
+	CertificatesAddress = web.Root + "certificates"
+	// CertificatePermissions are the permissions that the pages of certificates need.
 	CertificatePermissions = access.TenantRead | access.InventoryRead
 )
 
@@ -21,6 +23,8 @@ type CertificateEnd struct {
 	State *statelook.Look
 }
 
+// NewCertificateEnd describes the end of a certificate's validity. The argument soon is true if the page
+// should warn that the certificate is about to expire.
 func NewCertificateEnd(clock words.Clock, end time.Time, soon bool) CertificateEnd {
 	e := CertificateEnd{At: clock.Moment(end)}
 	if clock.Now.After(end) {
@@ -47,7 +51,8 @@ func loadSessionCertificate(v *web.Visit, d *Device) *sessionCertificate {
 	if err := v.Get(certwatch.SessionPath(d.ID), nil, &s.Session); err != nil || s.Kind != certwatch.Certificate {
 		return nil
 	}
-	if s.End = NewCertificateEnd(v.Clock, s.NotAfter, s.EndsSoon); v.Can(CertificatePermissions) {
+	s.End = NewCertificateEnd(v.Clock, s.NotAfter, s.EndsSoon)
+	if v.Can(CertificatePermissions) {
 		s.Address = CertificatesAddress + "/trusted/" + s.Fingerprint
 	}
 	return &s

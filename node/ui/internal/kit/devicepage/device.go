@@ -150,7 +150,8 @@ func LoadDevice(v *web.Visit, id string) (*Device, error) {
 // HasObject reports whether the device has registered the object.
 func (d *Device) HasObject(object string) bool {
 	for _, o := range d.Registration.Objects {
-		if o, _, _ = strings.Cut(o, ";"); o == "/"+object || strings.HasPrefix(o, "/"+object+"/") {
+		o, _, _ = strings.Cut(o, ";")
+		if o == "/"+object || strings.HasPrefix(o, "/"+object+"/") {
 			return true
 		}
 	}

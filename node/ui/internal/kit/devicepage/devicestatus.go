@@ -86,7 +86,7 @@ func newDeviceStatus(r *Rhythm, c words.Clock) deviceStatus {
 }
 
 // showRefusal replaces such a state if the certificate of the session has lapsed, or if a device
-// without contact was refused. certificate may be nil.
+// without contact was rejected. certificate may be nil.
 func (s *deviceStatus) showRefusal(r *Rhythm, certificate *sessionCertificate, c words.Clock) {
 	switch {
 	case !statelook.IsInTime(r.State):
@@ -103,7 +103,7 @@ func (s *deviceStatus) showRefusal(r *Rhythm, certificate *sessionCertificate, c
 	s.State, s.Below = statelook.Refused, web.Phrase{Before: "Last heard ", At: c.Moment(r.LastContact), As: web.AsSince, After: "." + describeWaitingCount(r.Waiting)}
 }
 
-// refusedSince returns a refused attempt of the device that is newer than its last contact, or nil.
+// refusedSince returns a rejected attempt of the device that is newer than its last contact, or nil.
 func refusedSince(v *web.Visit, d *Device, heard time.Time) *rejections.Row {
 	var all backend.Refusals
 	_ = v.Get(platform.RefusalsPath, nil, &all) // the page works without the refusals

@@ -42,18 +42,19 @@ func (top *Header) showAsEndDevice(v *web.Visit, tab string, r *Rhythm) error {
 	return nil
 }
 
-// IsEndDevice reports a device behind a gateway. One that cannot be read counts as none.
+// IsEndDevice reports whether a device is behind a gateway. It returns false if the device cannot be
+// read.
 func IsEndDevice(v *web.Visit, id string) bool {
 	d, err := LoadDevice(v, id)
 	return err == nil && d.EndDevice != nil
 }
 
-// IsGatewaySetting reports a field of a registration that has no effect on an end device.
+// IsGatewaySetting reports whether a field of a device configuration has no effect on an end device.
 func IsGatewaySetting(name string) bool {
 	return strings.HasPrefix(name, "fw") || name == "disableFirmwareStateMachine" || name == "awakeTimeRegistrationParameter"
 }
 
-// IsGatewayCommand reports a command that the server refuses for an end device.
+// IsGatewayCommand reports whether the server rejects a command for end devices.
 func IsGatewayCommand(name string) bool {
 	return slices.Contains([]string{"cread", "cobserve", "cwrite", "coap", "fwupdate", "swupdate"}, name)
 }

@@ -8,7 +8,7 @@ import (
 )
 
 // FirstContact holds the server address and key identity that a device needs to connect, and its
-// refused attempts.
+// rejected attempts.
 type FirstContact struct {
 	Server     string // the address that the device must call first
 	What       string // "LwM2M server" or "Bootstrap server"
@@ -35,7 +35,7 @@ type registrationSecurity struct {
 	Servers        []struct{ URI string }
 }
 
-// LoadFirstContact finds out how a device must connect. It also searches the refused attempts for
+// LoadFirstContact finds out how a device must connect. It also searches the rejected attempts for
 // those of the device, and for those with almost its name or identity.
 func LoadFirstContact(v *web.Visit, d *Device) (*FirstContact, error) {
 	var registration registrationSecurity

@@ -53,7 +53,7 @@ func NewAlarmMark(v *web.Visit, d *backend.FoundDevice) AlarmMark {
 }
 
 // CountAlarmedDevices lists how many devices have each severity as their highest, the worst first. link returns
-// the address for the filter words that select those devices, and may be nil.
+// the address for the filter terms that select those devices, and may be nil.
 func CountAlarmedDevices(byWorst map[string]int64, link func(words string) string) (list []statelook.StateCount) {
 	for i, name := range filter.Severities {
 		if byWorst[name] == 0 {

@@ -10,6 +10,7 @@ import (
 	"dormouse/node/ui/internal/kit/web"
 )
 
+// GroupLink is a link to the list of a group's devices, with an optional count.
 type GroupLink struct{ Name, Address, Count string }
 
 const (
@@ -25,16 +26,19 @@ type GroupObject struct {
 	Parents  struct{ References []GroupReference } `json:"assetParents"`
 }
 
+// GroupReference is the API's reference to a group, or to another parent of a managed object.
 type GroupReference struct {
 	Object struct{ ID, Name string } `json:"managedObject"`
 }
 
+// QueryGroups reads up to maxGroups groups that match a condition in the inventory's query language.
 func QueryGroups(v *web.Visit, condition string) ([]GroupObject, error) {
 	query := url.Values{"query": {"$filter=(" + condition + ")"}, "pageSize": {strconv.Itoa(maxGroups)}, "withChildren": {"false"}}
 	list, _, err := web.GetListPage[GroupObject](v, platform.ObjectsPath, platform.ManagedObjects, query)
 	return list, err
 }
 
+// NewGroupLink returns a link to the list of the devices in the group with the given name.
 func NewGroupLink(name string) GroupLink {
 	s := filter.Search{Words: []filter.Word{{Key: filter.Group, Values: []filter.Value{{Text: name}}}}}
 	return GroupLink{Name: name, Address: pageurl.Devices(s.String())}

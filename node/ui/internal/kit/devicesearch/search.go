@@ -14,14 +14,14 @@ import (
 	"dormouse/node/ui/words"
 )
 
-// FewDevices is the number of devices below which the list hides its filter and tabs.
+// FewDevices is the size of a fleet below which lists hide their filters and groupings.
 const FewDevices = 10
 
 // CountParameter names the URL parameter in which a page's stream remembers the initial
 // number of devices.
 const CountParameter = "devices"
 
-// Find reads one page of the devices that match the filter words.
+// Find reads one page of the devices that match the filter terms.
 func Find(v *web.Visit, typed, after string, size int) (f backend.Found, err error) {
 	return FindWith(v, nil, typed, after, size)
 }
@@ -44,7 +44,7 @@ func WithoutKey(s filter.Search, key filter.Key) filter.Search {
 	return s
 }
 
-// DescribeGaps returns a sentence for each part of the fleet that an answer leaves out.
+// DescribeGaps returns a sentence for each part of the fleet that a response leaves out.
 func DescribeGaps(g backend.Gaps) (list []string) {
 	if g.Counting > 0 {
 		list = append(list, "Some devices are still being counted. The list will be complete in a moment.")

@@ -9,7 +9,7 @@ import (
 	"dormouse/node/ui/internal/kit/prose"
 )
 
-// memberLabels are the labels that forms have for members of the API, beside fieldLabels.
+// memberLabels are the labels that forms have for JSON fields of the API, beside fieldLabels.
 var memberLabels = map[string]string{
 	"userName": "User name", "firstName": "First name", "lastName": "Last name", "email": "Email", "password": "Password",
 	"label": "Purpose", "name": "Name", "url": "Address", "hosts": "Hosts", "secret": "Secret",
@@ -22,13 +22,13 @@ var memberLabels = map[string]string{
 var (
 	// quotedOrWord matches the user's own text, or else a word with all that may belong to a name or path.
 	quotedOrWord = regexp.MustCompile(`"(?:[^"\\]|\\.)*"|“[^”]*”|[\w/=-]+(?:\.\w+)*`)
-	// beginsPredicate matches what follows the name of a member at the beginning of a message.
+	// beginsPredicate matches what follows the name of a field at the beginning of a message.
 	beginsPredicate = regexp.MustCompile(`^(:| (is|has|must)) `)
 	emptyText       = regexp.MustCompile(`has 0 bytes, but must have 1 to \d+`)
 )
 
 // Replace rewrites a message of the API for a page. It puts the labels of fields in the place of the
-// names of members. A name that is also a plain word counts only as the subject of the message.
+// names of fields. A name that is also a plain word counts only as the subject of the message.
 // The map more holds further labels by the names of their fields, and may be nil.
 func Replace(message string, more map[string]string) string {
 	var b strings.Builder
@@ -51,7 +51,8 @@ func Replace(message string, more map[string]string) string {
 // firmwareSetting matches the names of a device's settings for updates, such as fwUpdateURL.
 var firmwareSetting = regexp.MustCompile(`\bfw[A-Z]\w+`)
 
-// ReplaceSettings is Replace for the text of an update. All else in it may be a user's or a device's words.
+// ReplaceSettings puts labels in place of the names of firmware settings in the text of an update. It
+// changes no other names, because the rest of the text may come from a user or a device.
 func ReplaceSettings(text string) string {
 	return firmwareSetting.ReplaceAllStringFunc(errortext.Plain(text), func(name string) string {
 		if label := Registration[name]; label != "" {

@@ -332,8 +332,8 @@ func meanBetween(points []fleetseries.Point, from, until time.Time) string {
 	return words.Decimal(mean)
 }
 
-// Load reads the chart for the parameters of the page. Unless they name a time, it narrows the
-// span to the values, if these leave a quarter of it empty.
+// Load reads the chart that the parameters of the data page describe. Unless the parameters name a time
+// range, Load narrows span to the values if they leave a quarter of the range empty.
 func Load(v *web.Visit, search filter.Search, q url.Values, span *timerange.Range) (fleetseries.Chart, error) {
 	fit := q.Get("from") == "" && cmp.Or(q.Get("range"), timerange.Fit) == timerange.Fit
 	// It narrows twice at most, because a bucket tells the time of its first value only roughly.
@@ -354,7 +354,7 @@ func Load(v *web.Visit, search filter.Search, q url.Values, span *timerange.Rang
 // JoinsInstances reports whether the user has chosen to draw T_1 and its like together with T.
 func JoinsInstances(q url.Values) bool { return q.Get("instances") == "all" }
 
-// Query returns the query to the API for the parameters of the page.
+// Query converts the parameters of the data page into the API's query for the chart.
 func Query(search filter.Search, q url.Values, span timerange.Range, c words.Clock) url.Values {
 	return web.NonEmptyQuery(
 		"q", search.String(), "series", q.Get("series"), "unit", q.Get("unit"), "withInstances", strconv.FormatBool(JoinsInstances(q)),

@@ -18,6 +18,7 @@ type LinkedNote struct {
 	Links []forms.Choice // Value is the address
 }
 
+// GapNotes returns a note for each part of the fleet that a response of the API leaves out.
 func GapNotes(g backend.Gaps) (notes []LinkedNote) {
 	for _, text := range devicesearch.DescribeGaps(g) {
 		notes = append(notes, LinkedNote{Text: text})
@@ -25,7 +26,7 @@ func GapNotes(g backend.Gaps) (notes []LinkedNote) {
 	return notes
 }
 
-// Notes says what a chart leaves out: shards that do not answer, and other units.
+// Notes says what a chart leaves out: shards that do not respond, and other units.
 func Notes(c *fleetseries.Chart, q url.Values) []LinkedNote {
 	notes := GapNotes(c.Gaps)
 	for _, other := range c.OtherUnits {

@@ -18,6 +18,7 @@ type WaitReason struct {
 // ListeningStates names the states of devices that get their operations at once.
 const ListeningStates = "awake,alwaysOn"
 
+// Count returns how many open operations are waiting for this reason.
 func (r WaitReason) Count(c *backend.OperationCounts) (n int64) {
 	for name := range strings.SplitSeq(r.States, ",") {
 		n += c.Open[name]
@@ -25,6 +26,8 @@ func (r WaitReason) Count(c *backend.OperationCounts) (n int64) {
 	return n
 }
 
+// OperationsAddress returns the URL of the fleet's operations. The argument show selects a part of the
+// list, and may be "".
 func OperationsAddress(show string) string {
 	return strings.TrimSuffix(web.Root+"operations?show="+show, "?show=")
 }

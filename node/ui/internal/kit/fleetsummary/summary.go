@@ -12,6 +12,7 @@ type CountRow struct {
 	Count, Address, Note string
 }
 
+// Load reads the API's summary of the tenant's devices.
 func Load(v *web.Visit) (o backend.Overview, err error) {
 	err = v.Get(backend.OverviewPath, nil, &o)
 	return o, err

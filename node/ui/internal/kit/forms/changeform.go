@@ -32,8 +32,10 @@ type Input struct {
 	Options                  []InputOption
 }
 
+// InputOption is one option of a select list or of a group of radio buttons.
 type InputOption struct{ Value, Label, Hint string }
 
+// HiddenInput returns a hidden field.
 func HiddenInput(name, value string) Input { return Input{Name: name, Type: "hidden", Value: value} }
 
 // IdempotencyInput returns a hidden field with a random key, so that a form that is sent twice
@@ -58,11 +60,11 @@ type APIChange struct {
 	Body         map[string]any
 	// Next is the URL to redirect to. The default is the same page, with a note that it was saved.
 	Next string
-	// OnAnswer, if set, gets the API's answer and returns the URL in place of next.
+	// OnAnswer, if set, gets the API's response and returns the URL in place of Next.
 	OnAnswer func(answer []byte) (string, error)
 }
 
-// Password marks a member of a request body as secret, so that the curl command hides it.
+// Password marks a field of a request body as secret, so that the curl command hides it.
 type Password string
 
 // ChangeAction returns the action of a ChangeForm. The action builds the API request, and either
@@ -89,7 +91,7 @@ func ChangeAction(build func(*web.Visit) (APIChange, error)) web.FormAction {
 	}
 }
 
-// Send makes the request and returns the body of the answer. If once is not empty, the API
+// Send makes the request and returns the body of the response. If once is not empty, the API
 // carries out a repetition of the request only once.
 func (c *APIChange) Send(v *web.Visit, once string) ([]byte, error) {
 	var body io.Reader
@@ -108,6 +110,7 @@ func (c *APIChange) Send(v *web.Visit, once string) ([]byte, error) {
 	return io.ReadAll(response.Body)
 }
 
+// WantsCommand reports whether the user pressed the button that shows the form as a curl command.
 func WantsCommand(v *web.Visit) bool { return v.PostForm.Has("as-command") }
 
 // Curl returns the request as a curl command. The command holds no secret: curl asks for the user's
@@ -145,6 +148,8 @@ func OptionLabel(options []InputOption, value string) string {
 	return value
 }
 
+// HiddenFields returns hidden fields that pass on the named parameters of a query. It leaves out empty
+// parameters.
 func HiddenFields(q url.Values, names ...string) (fields []Choice) {
 	for _, name := range names {
 		if q.Get(name) != "" {

@@ -67,14 +67,16 @@ func CheckTypedCount(v *web.Visit) error {
 	return nil
 }
 
-// DigestOf identifies a plan.
+// DigestOf returns a hash of a plan, with which a form detects that the plan has changed since its
+// preview.
 func DigestOf(body map[string]any) string {
 	sum := sha256.Sum256([]byte(jsonvalue.Encode(body)))
 	return fmt.Sprintf("%x", sum[:8])
 }
 
-// ConfirmInputs returns the fields that CheckTypedCount and checkStart read. The user must type the
-// number of devices if it is large, or if there is a warning about hazardous commands.
+// ConfirmInputs returns the fields with which a user confirms a change of many devices, and which
+// CheckTypedCount reads. The user must type the number of devices if that number is large, or if there is
+// a warning about hazardous commands.
 func ConfirmInputs(count int64, warning string) []Input {
 	list := []Input{HiddenInput("count", strconv.FormatInt(count, 10))}
 	if count >= MinCountToConfirm || warning != "" {

@@ -7,33 +7,34 @@ import (
 	"strings"
 )
 
-// ValueKind is how the text of a field becomes JSON.
+// ValueKind says how the text of a field is converted to JSON.
 type ValueKind int
 
 const (
-	TextValue ValueKind = iota
-	NumberValue
-	SwitchValue
-	ListValue    // a line or a comma separates its texts
-	HeadersValue // a line "Name: value" for each member
-	PercentValue
-	TimeValue  // in the user's zone
-	WavesValue // a share or filter words on each line
+	// TextValue is sent as a JSON string.
+	TextValue    ValueKind = iota
+	NumberValue            // a JSON number
+	SwitchValue            // a JSON Boolean
+	ListValue              // a list of texts, separated by line breaks or commas
+	HeadersValue           // a line "Name: value" for each member
+	PercentValue           // a percentage
+	TimeValue              // a time in the user's time zone
+	WavesValue             // a percentage or a search filter on each line
 )
 
 // FieldSpec describes one field of a long form, such as that of a subscription or a campaign.
 type FieldSpec struct {
 	Label, Hint, Placeholder string
-	Lines                    bool // it is a text area
+	Lines                    bool // the field is a text area
 	Options                  []InputOption
 	Kind                     ValueKind
-	Secret                   bool // the API never returns it
+	Secret                   bool // the API never returns the field's value
 }
 
 // FieldFold is a group of fields that is folded away, unless one has a value or an error.
 type FieldFold struct {
 	Name    string
-	Summary string // of its values, shown while it is closed
+	Summary string // a summary of the fields' values, shown while the group is closed
 	Open    bool
 	Fields  []FieldView
 }
@@ -42,9 +43,9 @@ type FieldFold struct {
 type FieldView struct {
 	FieldSpec
 	Name, Value, Problem string
-	Type                 string          // of the HTML input
-	Chosen               map[string]bool // the kinds
-	Removable, Remove    bool            // stored headers can be, and are to be, removed
+	Type                 string          // the type of the HTML input
+	Chosen               map[string]bool // the checked options of a group of checkboxes
+	Removable, Remove    bool            // stored headers can be removed; the user has asked for that
 }
 
 // NewChoices builds options from pairs of value and label, and marks the chosen values.
@@ -61,7 +62,7 @@ type Choice struct {
 	Chosen      bool
 }
 
-// FieldText returns a member of the API's JSON as the text of its field.
+// FieldText returns a field of the API's JSON as the text of its field.
 func FieldText(value any) string {
 	switch value := value.(type) {
 	case nil:

@@ -21,11 +21,14 @@ func (p *Position) UnmarshalJSON(b []byte) error {
 	return nil
 }
 
+// Known reports whether the position has valid coordinates. The receiver may be nil.
 func (p *Position) Known() bool { return p != nil && p.Point.Known() }
 
+// Text formats the coordinates of the position.
 func (p *Position) Text() string { return Format(p.Point.Degrees()) }
 
 // Format formats coordinates with five decimals, which is about one metre.
 func Format(lat, lng float64) string { return Degrees(lat) + ", " + Degrees(lng) }
 
+// Degrees formats one coordinate with five decimals.
 func Degrees(v float64) string { return strconv.FormatFloat(v, 'f', 5, 64) }

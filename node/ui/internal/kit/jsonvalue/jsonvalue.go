@@ -15,6 +15,8 @@ func Format(raw json.RawMessage) string {
 	return Unquote(raw)
 }
 
+// Encode returns a value as JSON, without escaping the characters that are special in HTML. It panics if
+// the value cannot be encoded.
 func Encode(body any) string {
 	var b bytes.Buffer
 	e := json.NewEncoder(&b)
@@ -34,7 +36,7 @@ func Unquote(raw json.RawMessage) string {
 	return string(raw)
 }
 
-// Indent indents JSON without decoding it, so members keep their order and numbers their digits.
+// Indent indents JSON without decoding it, so fields keep their order and numbers their digits.
 func Indent(message json.RawMessage) string {
 	var b bytes.Buffer
 	if json.Indent(&b, message, "", "  ") != nil {
@@ -43,7 +45,7 @@ func Indent(message json.RawMessage) string {
 	return b.String()
 }
 
-// ResourceText returns a JSON value as text, without quotes. It unwraps an object that has the member
+// ResourceText returns a JSON value as text, without quotes. It unwraps an object that has the field
 // "value" or "bytes". For null and {} it returns "".
 func ResourceText(raw json.RawMessage) string {
 	var text string

@@ -20,7 +20,7 @@ import (
 	"dormouse/node/ui/words"
 )
 
-// Row is one exchange, or one refused attempt.
+// Row is one exchange, or one rejected attempt.
 type Row struct {
 	ID, Address string // both are "" for a refusal, which has no datagrams to show
 	Open        bool
@@ -71,7 +71,7 @@ func messageTime(t time.Time, c words.Clock) words.Moment {
 	return m
 }
 
-// newMessageRow builds the row of an exchange: its request, its answer or the lack of one, its
+// newMessageRow builds the row of an exchange: its request, its response or the lack of one, its
 // sizes and its duration.
 func newMessageRow(e *trace.Explained, c words.Clock) Row {
 	order, _ := strconv.ParseInt(e.ID, 10, 64) // the API's IDs are numbers

@@ -12,6 +12,8 @@ import (
 	"dormouse/node/ui/internal/kit/web"
 )
 
+// NumberRange matches the range of a numeric resource, such as "0..100" or "1-255", and captures both
+// limits.
 var NumberRange = regexp.MustCompile(`^(-?\d+(?:\.\d+)?)(?:\.\.|-)(-?\d+(?:\.\d+)?)$`)
 
 // DescribeDataType returns a hint on a resource's type, range and unit, such as "Integer, 1 to
@@ -40,6 +42,7 @@ type DeviceObjects struct {
 	AutoObserved []AutoObserved
 }
 
+// DeviceObject is an LwM2M object that a device has registered, with its instances and its definition.
 type DeviceObject struct {
 	ObjectID          int `json:"objectId"`
 	Version, Name     string
@@ -56,6 +59,7 @@ type ResourceDefinition struct {
 	MultipleInstances                                 bool
 }
 
+// Allows reports whether the resource supports an operation, which is "R", "W" or "E".
 func (r *ResourceDefinition) Allows(operation string) bool {
 	return strings.Contains(r.Operations, operation)
 }
@@ -67,6 +71,7 @@ func LoadObjects(v *web.Visit, device string, object int) (found DeviceObjects, 
 	return found, err
 }
 
+// ObjectName returns the name of an object, or a text with its ID if the object has no name.
 func ObjectName(o *DeviceObject) string {
 	return cmp.Or(o.Name, "Object "+strconv.Itoa(o.ObjectID))
 }

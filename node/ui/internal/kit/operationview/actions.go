@@ -14,6 +14,7 @@ func SubmitCommand(v *web.Visit, text string) (string, error) {
 
 func runCommandLine(v *web.Visit) (string, error) { return SubmitCommand(v, v.PostFormValue("line")) }
 
+// Cancel is the form action that cancels the operation whose ID is in the field "operation".
 func Cancel(v *web.Visit) (string, error) {
 	return v.URL.RequestURI(), v.API().CancelOperation(v.Context(), v.PostFormValue("operation"))
 }

@@ -8,7 +8,7 @@ import (
 	"dormouse/node/ui/internal/kit/prose"
 )
 
-// coapErrorMeanings explains the CoAP error codes that devices answer with.
+// coapErrorMeanings explains the CoAP error codes that devices respond with.
 var coapErrorMeanings = map[string]string{
 	"4.00": "The device does not understand the request",
 	"4.01": "The device does not authorize this server to make the request",
@@ -31,7 +31,7 @@ var coapErrorMeanings = map[string]string{
 
 var pathLevelNames = [...]string{"path", "object", "instance", "resource", "resource instance"}
 
-// explainCode explains a CoAP error code in the answer to a line. It returns "" if it has no
+// explainCode explains a CoAP error code in the response to a line. It returns "" if it has no
 // explanation.
 func explainCode(code string, line *command.Line) string {
 	if code == "4.04" {

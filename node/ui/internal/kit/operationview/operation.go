@@ -50,6 +50,7 @@ func (o *Operation) StateKey() string {
 	return o.Status
 }
 
+// Cancelled reports whether the operation has failed because it was cancelled.
 func (o *Operation) Cancelled() bool {
 	return o.Status == "FAILED" && o.FailureReason == "cancelled"
 }

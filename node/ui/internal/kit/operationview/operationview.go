@@ -45,7 +45,8 @@ type LineView struct {
 // New describes an operation's command, status and results for pages.
 func New(o *Operation, c words.Clock) View {
 	shown := View{ID: o.ID, Text: strings.TrimSpace(o.Command.Text), State: statelook.Operations[o.StateKey()], Made: c.Moment(o.Created), By: userNameOf(o.Creator)}
-	if shown.Lines = newLineViews(o); slices.ContainsFunc(o.Lines(), func(l command.Line) bool { return l.Firmware != nil }) {
+	shown.Lines = newLineViews(o)
+	if slices.ContainsFunc(o.Lines(), func(l command.Line) bool { return l.Firmware != nil }) {
 		texts := make([]string, len(shown.Lines))
 		for i, line := range shown.Lines {
 			texts[i] = line.Text
@@ -230,8 +231,8 @@ func newLineViews(o *Operation) (list []LineView) {
 	return list
 }
 
-// resultText returns the answer to one line. The operation's result text, given as textLines, joins
-// the answers to all its lines. So it is used as it is only for an operation of one line. Otherwise
+// resultText returns the response to one line. The operation's result text, given as textLines, joins
+// the responses to all its lines. So it is used as it is only for an operation of one line. Otherwise
 // the values come from r, and only their labels from the text.
 func resultText(r *client.LineResult, textLines []string, commandCount int) string {
 	if commandCount == 1 {

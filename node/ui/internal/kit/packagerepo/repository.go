@@ -14,9 +14,12 @@ type Repository struct {
 }
 
 var (
+	// Firmware is the repository of firmware images.
 	Firmware = Repository{"firmware", "Firmware", platform.PackageType, platform.VersionType}
+	// Software is the repository of software components and packages.
 	Software = Repository{"software", "Software", platform.SoftwarePackageType, platform.SoftwareVersionType}
-	All      = []Repository{Firmware, Software}
+	// All lists both repositories.
+	All = []Repository{Firmware, Software}
 )
 
 // Requested returns the one to which the requested page belongs.
@@ -33,6 +36,7 @@ func (r Repository) Address() string { return web.Root + r.Noun }
 // IsFirmware reports whether this is the firmware repository. Only its versions can be counted among devices.
 func (r Repository) IsFirmware() bool { return r == Firmware }
 
+// PackageAddress returns the URL of a package's page.
 func (r Repository) PackageAddress(id string) string { return r.Address() + "/packages/" + id }
 
 // ListPackages returns all packages of a repository. Their versions lack File and Updates.

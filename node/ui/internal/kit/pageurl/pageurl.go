@@ -12,16 +12,18 @@ import (
 	"dormouse/node/ui/internal/kit/web"
 )
 
+// Bulk returns the URL of a bulk operation's page.
 func Bulk(id int64) string { return fmt.Sprint(web.Root, "bulk/", id) }
 
 // DataPermissions are the permissions for a chart of many devices.
 const DataPermissions = access.InventoryRead | access.DataRead
 
-// DataParameters are those parameters of the page that choose what is drawn, apart from the time.
+// DataParameters are the parameters that choose what the chart of many devices draws, apart from its time
+// range.
 var DataParameters = []string{"q", "series", "unit", "instances"}
 
-// Data returns the URL of the page for a query, with some parameters replaced. They are
-// pairs of name and value, and an empty value removes its parameter.
+// Data returns the URL of the chart of many devices. It takes the chart's parameters from q, and then
+// applies the pairs of name and value. An empty value removes its parameter.
 func Data(q url.Values, pairs ...string) string {
 	changed := url.Values{}
 	for _, name := range append([]string{"range", "from", "to", "zone"}, DataParameters...) {
@@ -59,11 +61,12 @@ func Map(pairs ...string) string {
 	return web.WithQuery(web.Root+"map", web.NonEmptyQuery(pairs...))
 }
 
+// DeviceType returns the URL of the page of a device type.
 func DeviceType(object int, version string) string {
 	return web.Root + "types/" + strconv.Itoa(object) + "/" + version
 }
 
-// Mapping returns the URL of that page with the form of one resource.
+// Mapping returns the URL of a device type's page, with the form of one resource's mapping open.
 func Mapping(object int, version string, resource int) string {
 	return DeviceType(object, version) + "?r=" + strconv.Itoa(resource)
 }

@@ -14,7 +14,7 @@ import (
 	"dormouse/node/ui/words"
 )
 
-// Row is a refused connection attempt as pages show it.
+// Row is a rejected connection attempt as pages show it.
 type Row struct {
 	When   words.Moment
 	Who    string
@@ -25,12 +25,13 @@ type Row struct {
 	Device string // link to the known device that the attempt matches
 }
 
+// List holds the rows of recently rejected connection attempts.
 type List struct {
 	Refusals []Row
 	Missing  []backend.Missing // nodes that did not report their refusals
 }
 
-// LoadRecent reads up to limit refused attempts, and names the nodes that did not report
+// LoadRecent reads up to limit rejected attempts, and names the nodes that did not report
 // theirs.
 func LoadRecent(v *web.Visit, limit int) (list List, err error) {
 	var all backend.Refusals
@@ -47,7 +48,7 @@ func LoadRecent(v *web.Visit, limit int) (list List, err error) {
 	return list, nil
 }
 
-// NewRow describes a refused attempt. It links to the device if that is known, and to the
+// NewRow describes a rejected attempt. It links to the device if that is known, and to the
 // form that adds it otherwise.
 func NewRow(v *web.Visit, r *backend.Refusal) Row {
 	row := Row{When: v.Clock.Moment(r.Time), Who: r.Endpoint, From: r.Address, Why: r.Reason, What: ListenerNames[r.Listener]}
@@ -81,13 +82,13 @@ var Causes = map[string]struct{ Title, Text string }{
 	"unknown_ca":       {"CA is not trusted", "On the Certificates page, add or enable the CA that issued the device's certificate."},
 }
 
-// MaxRows bounds the rows of the page "Refused devices".
+// MaxRows limits the rows of the page "Refused devices".
 const MaxRows = 100
 
 // ListenerNames holds the labels of the listeners that devices connect to.
 var ListenerNames = map[string]string{"coap": "CoAP", "coaps": "DTLS", "bootstrap": "Bootstrap"}
 
-// registerAddress returns the URL of the form for a new device, filled in from a refused attempt.
+// registerAddress returns the URL of the form for a new device, filled in from a rejected attempt.
 // It returns "" if adding the device would not help.
 func registerAddress(r *backend.Refusal) string {
 	if r.Cause == "other_name" && r.Endpoint != "" {

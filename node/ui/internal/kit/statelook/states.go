@@ -36,6 +36,7 @@ var Operations = map[string]Look{
 	"unknown":    {"s-unknown", "late", "Unknown", "Sent, but the device did not respond. Retried only if you request it"},
 }
 
+// OperationOrder is the order in which pages list the statuses of operations.
 var OperationOrder = []string{"PENDING", "EXECUTING", "SUCCESSFUL", "FAILED", "unknown"}
 
 // Severities holds the look of each alarm severity.
@@ -44,9 +45,10 @@ var Severities = map[string]Look{
 	"MINOR": {Icon: "s-unknown", Kind: "late", Word: "Minor"}, "WARNING": {Icon: "s-note", Kind: "idle", Word: "Warning"},
 }
 
-// IsInTime reports a state which tells that all is well.
+// IsInTime reports whether a device in this state is checking in as expected.
 func IsInTime(state string) bool { return state == "asleep" || state == "awake" || state == "alwaysOn" }
 
+// SeverityOrder lists the severities of alarms, the most severe first.
 var SeverityOrder = []string{"CRITICAL", "MAJOR", "MINOR", "WARNING"}
 
 // StateCount is the number of devices in one state.

@@ -12,7 +12,7 @@ import (
 	"dormouse/node/ui/words"
 )
 
-// Axis is the labels below a chart.
+// Axis holds the labels below a chart.
 type Axis struct {
 	Ticks   []timeTick
 	EndsNow bool

@@ -28,7 +28,8 @@ var Offered = []struct {
 	{"7d", "7 days", 7 * 24 * time.Hour}, {"30d", "30 days", 30 * 24 * time.Hour}, {"1y", "1 year", 365 * 24 * time.Hour},
 }
 
-const Default = 3 // index of "2 days"
+// Default is the index in Offered of the range that a chart shows at first, which is "2 days".
+const Default = 3
 
 // rangeSteps is the number of steps in a range that ends now. Such a range moves by whole steps, so
 // that a chart without new values stays the same for a while.

@@ -22,6 +22,7 @@ type ResourceMapping struct {
 	Validation  [][]MappedRule    `json:"validation,omitempty"`
 }
 
+// MappedSeries is the part of a mapping that stores a resource's values as measurements.
 type MappedSeries struct {
 	Type           string `json:"type"`
 	Series         string `json:"series"`
@@ -29,6 +30,7 @@ type MappedSeries struct {
 	UnitFromDevice bool   `json:"unitFromDevice,omitempty"`
 }
 
+// MappedAlarm is the part of a mapping that raises an alarm.
 type MappedAlarm struct {
 	Severity string      `json:"severity"`
 	Type     string      `json:"type"`
@@ -37,11 +39,13 @@ type MappedAlarm struct {
 	When     *MappedRule `json:"when,omitempty"`
 }
 
+// MappedEvent is the part of a mapping that creates an event.
 type MappedEvent struct {
 	Type string `json:"type"`
 	Text string `json:"text"`
 }
 
+// MappedRule is a condition on a resource's value within a mapping.
 type MappedRule struct {
 	Type  string `json:"type"`
 	Rule  string `json:"rule"`

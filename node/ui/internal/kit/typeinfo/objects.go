@@ -19,11 +19,13 @@ type ObjectType struct {
 	Instances []string `json:"-"` // paths such as /3303/0
 }
 
+// IsMeasured reports whether the resource's values are stored as measurements.
 func (r *TypeResource) IsMeasured() bool {
 	return r.Mapping != nil && r.Mapping.Measurement != nil
 }
 
-// IsRecorded reports a resource that is measured. Of a meter object only the decoded payload counts.
+// IsRecorded reports whether a resource produces measurements. In a meter object, only the resource whose
+// payload is decoded counts.
 func (t *ObjectType) IsRecorded(r TypeResource) bool {
 	latest, isMeter := omameter.Latest(uint16(t.Object))
 	if isMeter {

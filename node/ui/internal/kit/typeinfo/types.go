@@ -18,6 +18,7 @@ type DeviceType struct {
 	Resources         []TypeResource
 }
 
+// TypeResource is a resource of a device type, with its mapping if it has one.
 type TypeResource struct {
 	ID                                         int
 	Name, Operations, Type, Units              string

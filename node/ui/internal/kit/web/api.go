@@ -42,17 +42,17 @@ func (v *Visit) API() *client.Client {
 	return c
 }
 
-// Get decodes the API's answer to a GET into result, which may be nil.
+// Get decodes the API's response to a GET into result, which may be nil.
 func (v *Visit) Get(path string, query url.Values, result any) error {
 	return IgnoreWrongTypes(v.API().Get(v.Context(), path, query, result))
 }
 
-// Do sends body to the API as JSON, and decodes the answer into result. Either may be nil.
+// Do sends body to the API as JSON, and decodes the response into result. Either may be nil.
 func (v *Visit) Do(method, path string, body, result any) error {
 	return IgnoreWrongTypes(v.API().Do(v.Context(), method, path, body, result))
 }
 
-// Post streams a body of the given content type to the API, and decodes the answer into result.
+// Post streams a body of the given content type to the API, and decodes the response into result.
 func (v *Visit) Post(path, contentType string, body io.Reader, result any) error {
 	response, err := v.API().Send(v.Context(), http.MethodPost, path, http.Header{"Content-Type": {contentType}}, body)
 	if err != nil {
@@ -81,8 +81,8 @@ func GetListPage[T any](v *Visit, path, member string, query url.Values) (items 
 	return items, page.Next.Get("cursor"), nil
 }
 
-// IgnoreWrongTypes drops the error about a JSON member of an unexpected type; encoding/json has
-// decoded the other members by then. Users can store anything in a fragment such as c8y_Hardware,
+// IgnoreWrongTypes drops the error about a JSON field of an unexpected type; encoding/json has
+// decoded the other fields by then. Users can store anything in a fragment such as c8y_Hardware,
 // and that must not break a page.
 func IgnoreWrongTypes(err error) error {
 	if wrong, ok := errors.AsType[*json.UnmarshalTypeError](err); ok && wrong.Field != "" {
@@ -124,7 +124,7 @@ func (w *responseBuffer) Write(b []byte) (int, error) { return w.body.Write(b) }
 
 func (w *responseBuffer) WriteHeader(status int) { w.status = status }
 
-// OptionalTime is a time in an answer of the API, which writes "" for none.
+// OptionalTime is a time in a response of the API, which writes "" for none.
 type OptionalTime struct{ time.Time }
 
 // UnmarshalJSON implements json.Unmarshaler.

@@ -26,7 +26,7 @@ const (
 	lostFileField = "file-not-kept"
 	// sessionEndedHeader tells session.js that a request was not carried out for want of its session.
 	sessionEndedHeader = "Dormouse-Session-Ended"
-	// maxKeptFields and MaxFormBytes bound a kept form. maxSkippedBytes bounds the files that are read
+	// maxKeptFields and MaxFormBytes bound a kept form. maxSkippedBytes limits the files that are read
 	// to get past them, as anybody may send them.
 	maxKeptFields   = 10_000
 	maxSkippedBytes = 64 << 20
@@ -80,7 +80,8 @@ func readFormToKeep(w http.ResponseWriter, r *http.Request) url.Values {
 			continue
 		}
 		value, err := io.ReadAll(io.LimitReader(part, room+1))
-		if room -= int64(len(part.FormName()) + len(value)); err != nil || room < 0 {
+		room -= int64(len(part.FormName()) + len(value))
+		if err != nil || room < 0 {
 			return nil
 		}
 		fields.Add(part.FormName(), string(value))
@@ -157,12 +158,13 @@ func (s *Site) serveSignInDialog(w http.ResponseWriter, r *http.Request) {
 }
 
 // signInAgain signs in if the request has a password. It returns the visit of whoever is signed in
-// then, which may be nobody, and the status of the answer.
+// then, which may be nobody, and the status of the response.
 func (s *Site) signInAgain(w http.ResponseWriter, r *http.Request, k *keptForm) (*Visit, int) {
 	status := http.StatusOK
 	if r.PostFormValue("password") != "" {
 		var session access.Secret
-		if session, status = s.signInWithPassword(w, r, &k.signInPage); session != "" {
+		session, status = s.signInWithPassword(w, r, &k.signInPage)
+		if session != "" {
 			r = signin.With(r, session)
 		}
 	}

@@ -6,31 +6,31 @@ import (
 	"dormouse/actors/access"
 )
 
-// A menuItem offers a page in a menu. An area lists its items beside its pages.
-type menuItem struct {
-	Order   int // lower ones come first
+// A MenuItem offers a page in a menu. An area lists its items beside its pages.
+type MenuItem struct {
+	Order   int // items with a lower order come first
 	Name    string
 	Address string             // below Root; for a tab of a device, below the device's page
 	Needs   access.Permissions // the item is hidden from users who lack these
 
-	// These are for the main menu.
-	Icon    string              // of static/icons.svg
+	// The following fields apply only to the main menu.
+	Icon    string              // the name of a symbol in icons.svg
 	Section string              // the item is highlighted on views of this section
-	OnPhone bool                // the bar at the bottom of a phone has it
-	Gap     bool                // it begins a new group
-	Count   func(*Visit) string // what stands beside the name; may be nil
-	Link    func(*Visit) string // where it leads from the visit's page; nil: to address
+	OnPhone bool                // the item is also in the bar at the bottom of a phone's screen
+	Gap     bool                // the item begins a new group
+	Count   func(*Visit) string // returns the count beside the name; may be nil
+	Link    func(*Visit) string // returns a URL to use in place of Address; may be nil
 
 	Keywords string // further words by which the search field finds the page
 }
 
-// Menu is a menu, sorted by order.
-type Menu []menuItem
+// Menu holds menu items. A Catalog sorts them by their Order.
+type Menu []MenuItem
 
 // add inserts items into the menu, and keeps it sorted.
 func (m *Menu) add(items Menu) {
 	*m = append(*m, items...)
-	slices.SortStableFunc(*m, func(a, b menuItem) int { return a.Order - b.Order })
+	slices.SortStableFunc(*m, func(a, b MenuItem) int { return a.Order - b.Order })
 }
 
 // menuLink is an item of the main menu as the template shows it.

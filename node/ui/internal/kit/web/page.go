@@ -24,13 +24,13 @@ type Page struct {
 	// Show loads the page's data. It must not change anything.
 	Show func(*Visit) (View, error)
 	// Actions holds what the page's forms do, by the value of their field "do". If an action fails,
-	// the page is shown again with the error and the user's input (visit.PostForm).
+	// the page is shown again with the error and the user's input (Visit.PostForm).
 	Actions map[string]FormAction
 	// MaxUpload limits the body of a form, in bytes. The default is MaxFormBytes.
 	MaxUpload int64
 	// FormTimeout replaces PageTimeout for a form that waits for another server.
 	FormTimeout time.Duration
-	// Send replaces show for a response that is no page, such as a file. It has no time limit.
+	// Send replaces Show for a response that is not a page, such as a file. It has no time limit.
 	Send func(*Visit, http.ResponseWriter) error
 }
 
@@ -43,7 +43,7 @@ var ErrShowFormAgain = errors.New("ui: the form must be shown again")
 
 // View is the result of loading a page: a template and its data.
 type View struct {
-	Template string // a name that a file in pages/ defines
+	Template string // a name that a template file defines
 	Title    string // title of the browser tab, without the product's name
 	Section  string // the section of the main menu to highlight
 	Data     any
@@ -59,8 +59,8 @@ type Visit struct {
 	User           *access.Principal
 	Clock          words.Clock
 	Preferences    preferences.Preferences
-	Query          string // as the browser sent it; a page may add to URL.RawQuery
-	proof          string
+	Query          string      // the query as the browser sent it; a page may add to URL.RawQuery
+	proof          string      // the XSRF token of the session
 	FormError      *Error      // why the posted form failed
 	ResponseHeader http.Header // pages set cookies here
 
@@ -70,7 +70,7 @@ type Visit struct {
 	FormResult any    // what an action has found out, for the page that is shown again after it
 }
 
-// Can reports whether the user has the permissions. Pages hide buttons that the API would refuse.
+// Can reports whether the user has the permissions. Pages hide buttons that the API would reject.
 func (v *Visit) Can(p access.Permissions) bool { return v.User.Permissions.Has(p) }
 
 // pageHandler returns the handler of a page. It checks the session, carries out a posted form, and
@@ -156,9 +156,8 @@ const (
 // uploadTimeout limits how long the upload of a form with a file may take.
 const uploadTimeout = 2 * time.Minute
 
-// handleForm parses a posted form, checks its XSRF token and runs its action. It returns true if it
-// has answered. Otherwise the caller must show the page, with v.FormError if that is
-// set.
+// handleForm parses a posted form, checks its XSRF token and runs its action. It reports whether it has
+// sent the response. If it has not, the caller must show the page, with v.FormError if that is set.
 func (s *Site) handleForm(w http.ResponseWriter, v *Visit, p Page) bool {
 	limit := cmp.Or(p.MaxUpload, MaxFormBytes)
 	v.Body = http.MaxBytesReader(w, v.Body, limit)
@@ -254,7 +253,7 @@ func WithTimeout(v *Visit, d time.Duration) (*Visit, context.CancelFunc) {
 	return &limited, cancel
 }
 
-// ShortActor returns a user's name without the tenant, if that is the visitor's.
+// ShortActor removes the tenant from a name of the form tenant/user if it is the signed-in user's tenant.
 func (v *Visit) ShortActor(actor string) string { return strings.TrimPrefix(actor, v.User.Tenant+"/") }
 
 // JustSaved reports whether the browser was redirected here after a form succeeded.
@@ -263,6 +262,7 @@ func (v *Visit) JustSaved() bool { return v.Method != http.MethodPost && v.URL.Q
 // FormText returns a field of the posted form without surrounding white space.
 func (v *Visit) FormText(name string) string { return strings.TrimSpace(v.PostFormValue(name)) }
 
+// MergeActions returns a new map with the actions of all given maps.
 func MergeActions(all ...map[string]FormAction) map[string]FormAction {
 	list := map[string]FormAction{}
 	for _, some := range all {
@@ -271,7 +271,7 @@ func MergeActions(all ...map[string]FormAction) map[string]FormAction {
 	return list
 }
 
-// SidebarTimeout limits how long the overview waits for its secondary parts.
+// SidebarTimeout limits how long a page waits for data that it can do without.
 const SidebarTimeout = 2 * time.Second
 
 // FormatObstacle says that a feature needs a format level, or returns "" if the cluster has that.

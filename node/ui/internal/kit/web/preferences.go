@@ -103,4 +103,5 @@ func (v *Visit) ChangePreferences(c preferences.Change) error {
 	return v.Do(http.MethodPut, preferences.Path, c, nil)
 }
 
+// ZoneOf returns the time zone of a clock, or UTC if the clock has none.
 func ZoneOf(c words.Clock) *time.Location { return cmp.Or(c.Zone, time.UTC) }

@@ -18,7 +18,7 @@ func (v *Visit) CliCommand(arguments string) string {
 	return Program("dormouse") + " " + arguments + loginFlags(v.Origin(), v.Login())
 }
 
-// CLI is CliCommand for templates.
+// CLI returns Visit.CliCommand for use in a template.
 func (f *Frame) CLI(arguments string) string { return f.visit.CliCommand(arguments) }
 
 func loginFlags(origin, login string) (flags string) {
@@ -70,6 +70,7 @@ func programBeside(running, name string) string {
 	return ShellWord(path)
 }
 
+// SingleQuoted quotes a text as one word for a POSIX shell.
 func SingleQuoted(text string) string { return "'" + strings.ReplaceAll(text, "'", `'\''`) + "'" }
 
 var safeInShell = regexp.MustCompile(`^[\w@%+=:,./-]+$`)

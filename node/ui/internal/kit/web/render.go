@@ -158,7 +158,7 @@ func (s *Site) Render(w http.ResponseWriter, v *Visit, shown View) {
 	}
 }
 
-// allowBack lets a browser without scripts store the answer to a posted form. Its Back button could
+// allowBack lets a browser without scripts store the response to a posted form. Its Back button could
 // otherwise show only an error, or send the form again. With scripts, session.js sees to that. A page
 // with a new token or a password is never stored.
 func allowBack(h http.Header, v *Visit) {

@@ -6,7 +6,8 @@ import (
 	"dormouse/node/internal/front/preferences"
 )
 
-// DefaultColumnsName asks for defaultColumns in an address, whatever the user has chosen.
+// DefaultColumnsName is the value of the parameter "columns" that selects the default columns of the
+// device list, whatever the user has chosen.
 const DefaultColumnsName = "default"
 
 // A page gets saved views with {{template "saved-views" ($.Views "devices")}}. The forms of that
@@ -29,6 +30,7 @@ type viewRow struct {
 	Here     bool // the page shows this view now
 }
 
+// ViewPageNames holds the names of the pages whose views a user can save.
 var ViewPageNames = map[string]string{preferences.PageDevices: "Devices", preferences.PageData: "Data", preferences.PageMap: "Map"}
 
 // ViewQuery returns a page's query string in the form that views have, without the place in a list.

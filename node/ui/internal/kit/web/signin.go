@@ -47,7 +47,8 @@ func (s *Site) signIn(w http.ResponseWriter, r *http.Request) {
 	case http.MethodPost:
 		r.Body = http.MaxBytesReader(w, r.Body, MaxFormBytes)
 		var session access.Secret
-		if session, status = s.signInWithPassword(w, r, &p); session != "" {
+		session, status = s.signInWithPassword(w, r, &p)
+		if session != "" {
 			http.Redirect(w, r, p.To, http.StatusSeeOther)
 			return
 		}

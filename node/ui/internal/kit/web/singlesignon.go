@@ -107,7 +107,7 @@ func (s *Site) setAttemptCookie(w http.ResponseWriter, r *http.Request, name, va
 	http.SetCookie(w, &c)
 }
 
-// finishSingleSignOn takes the provider's answer, and leads to the page that was asked for.
+// finishSingleSignOn takes the provider's response, and leads to the page that was asked for.
 func (s *Site) finishSingleSignOn(w http.ResponseWriter, r *http.Request) {
 	answer := r.URL.Query()
 	var a attempt // Finish refuses it if it stays empty

@@ -84,6 +84,7 @@ type pageRouter struct {
 	files *http.ServeMux
 }
 
+// ImportPrefix begins the patterns of the pages that show the result of an import.
 const ImportPrefix = "devices/import/"
 
 func (m pageRouter) ServeHTTP(w http.ResponseWriter, r *http.Request) {

@@ -45,7 +45,7 @@ type Stream struct {
 	sent    map[string]string // the live parts as last sent, by ID
 	current map[string]string
 
-	pause time.Duration // shortest pause between two refreshes; see visit.SetRefreshPause
+	pause time.Duration // shortest pause between two refreshes; see Visit.SetRefreshPause
 
 	restUntil time.Time // a costly page renders no live part before this time; see IsDue
 
@@ -86,8 +86,9 @@ func (v *Visit) SetRefreshPause(least time.Duration) {
 	}
 }
 
-// IsDue reports whether a page that is too costly for MaxRefreshPause should be loaded again. The
-// browser has just loaded it when the stream begins, so the first rest begins then.
+// IsDue reports whether an expensive page should be loaded again. Such a page needs longer pauses than
+// MaxRefreshPause. The browser has just loaded the page when the stream begins, so the first call starts
+// a pause of firstRest.
 func (p *Stream) IsDue(firstRest time.Duration) bool {
 	if p.restUntil.IsZero() {
 		p.restUntil = time.Now().Add(firstRest)
@@ -95,8 +96,8 @@ func (p *Stream) IsDue(firstRest time.Duration) bool {
 	return !time.Now().Before(p.restUntil)
 }
 
-// RestAfter lets such a page rest for so long that it takes at most a hundredth of the time. Its
-// loading started at begun.
+// RestAfter starts the next pause of an expensive page whose loading started at begun. The pause is 100
+// times as long as the loading took, but no shorter than least.
 func (p *Stream) RestAfter(begun time.Time, least time.Duration) {
 	p.restUntil = time.Now().Add(max(least, 100*time.Since(begun)))
 }

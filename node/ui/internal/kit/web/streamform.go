@@ -83,7 +83,7 @@ func (m *deadlineExtender) Read(p []byte) (int, error) {
 	return n, err
 }
 
-// PostFile streams a file to the API as a multipart form, and decodes the answer.
+// PostFile streams a file to the API as a multipart form, and decodes the response.
 func (v *Visit) PostFile(path, name string, content io.Reader, result any) error {
 	// Write a form with an empty file, and then send the content between its head and its end.
 	var emptyForm bytes.Buffer
