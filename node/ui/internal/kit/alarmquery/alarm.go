@@ -23,7 +23,8 @@ type Alarm struct {
 
 // MappedPath returns the resource whose mapping has raised the alarm, or "".
 func (a *Alarm) MappedPath() string {
-	if strings.HasPrefix(a.Type, "c8y_LWM2M") || strings.HasPrefix(a.Type, "dormouse_") { // the server's own alarms name resources too
+	// the server's own alarms name resources too
+	if strings.HasPrefix(a.Type, "c8y_LWM2M") || strings.HasPrefix(a.Type, "dormouse_") {
 		return a.Latest.Path
 	}
 	return cmp.Or(a.Latest.Path, a.ResourcePath)

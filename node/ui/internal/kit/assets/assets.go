@@ -51,7 +51,10 @@ func loadAssets() (assets, byAddress map[string]*staticFile) {
 		}
 		sum := sha256.Sum256(b)
 		ext := path.Ext(name)
-		f := &staticFile{plain: sync.OnceValue(func() []byte { return minified(name, b) }), kind: contentTypeOf(ext), address: Root + strings.TrimSuffix(name, ext) + "-" + hex.EncodeToString(sum[:6]) + ext}
+		f := &staticFile{
+			plain: sync.OnceValue(func() []byte { return minified(name, b) }), kind: contentTypeOf(ext),
+			address: Root + strings.TrimSuffix(name, ext) + "-" + hex.EncodeToString(sum[:6]) + ext,
+		}
 		f.zipped = sync.OnceValue(func() []byte {
 			var z bytes.Buffer
 			w, _ := gzip.NewWriterLevel(&z, gzip.BestCompression) // the level is valid
@@ -67,9 +70,12 @@ func loadAssets() (assets, byAddress map[string]*staticFile) {
 // minified returns a stylesheet or script without its comments and blanks, which would count against the
 // weight of each page. Files that come minified keep their bytes, with their licences.
 func minified(name string, source []byte) []byte {
-	shrink := map[string]minify.MinifierFunc{".css": css.Minify, ".js": (&js.Minifier{KeepVarNames: true}).Minify}[path.Ext(name)]
+	shrink := map[string]minify.MinifierFunc{
+		".css": css.Minify, ".js": (&js.Minifier{KeepVarNames: true}).Minify,
+	}[path.Ext(name)]
 	var out bytes.Buffer
-	if shrink == nil || strings.Contains(name, ".min.") || shrink(minify.New(), &out, bytes.NewBuffer(bytes.Clone(source)), nil) != nil {
+	if shrink == nil || strings.Contains(name, ".min.") ||
+		shrink(minify.New(), &out, bytes.NewBuffer(bytes.Clone(source)), nil) != nil {
 		return source
 	}
 	return out.Bytes()

@@ -39,7 +39,8 @@ func sameRequester(a, b *Line, d time.Duration) bool {
 // Otherwise n is 0.
 func foldPackageUpload(r packagerepo.Repository, records []Record, lines []Line) (line Line, n int) {
 	next := func(activity, objectType string) bool {
-		is := n < len(records) && records[n].Activity == activity && (objectType == "" || records[n].Value("type") == objectType) &&
+		is := n < len(records) && records[n].Activity == activity &&
+			(objectType == "" || records[n].Value("type") == objectType) &&
 			sameRequester(&lines[0], &lines[n], 10*time.Second)
 		if is {
 			n++
@@ -75,7 +76,8 @@ func foldTypeChange(records []Record, lines []Line) (line Line, n int) {
 		verb, activities = "deleted ", []string{"deviceProtocol.removed", "resourceMapping.removed"}
 	}
 	var types, resources []string
-	for ; n < len(records) && slices.Contains(activities, records[n].Activity) && sameRequester(&line, &lines[n], time.Second); n++ {
+	for ; n < len(records) && slices.Contains(activities, records[n].Activity) &&
+		sameRequester(&line, &lines[n], time.Second); n++ {
 		subject, _, _ := strings.Cut(records[n].Text, " from ")
 		if kind, name, _ := strings.Cut(subject, "/"); kind == "deviceProtocol" {
 			types = append(types, strings.TrimSpace(records[n].Value("name")+" "+name))

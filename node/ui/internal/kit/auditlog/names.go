@@ -64,7 +64,9 @@ func newAuditNamer(get func(path string, query url.Values, result any) error) *a
 func (n *auditNamer) object(id string) *auditedObject {
 	if n.current[id] == nil {
 		n.current[id] = &auditedObject{}
-		_ = n.get(platform.ObjectsPath+"/"+url.PathEscape(id), url.Values{"withChildren": {"false"}, "withParents": {"true"}}, n.current[id]) // it may be deleted
+		_ = n.get(platform.ObjectsPath+"/"+url.PathEscape(id), url.Values{
+			"withChildren": {"false"}, "withParents": {"true"},
+		}, n.current[id]) // it may be deleted
 	}
 	return n.current[id]
 }
@@ -107,7 +109,9 @@ var objectID = regexp.MustCompile(`\b[0-9]{16,20}\b`)
 
 // replaceIDs replaces the IDs of known managed objects in a text by their labels.
 func (n *auditNamer) replaceIDs(text string) string {
-	return objectID.ReplaceAllStringFunc(text, func(id string) string { return prose.ClipForSentence(cmp.Or(n.knownLabel(id), id)) })
+	return objectID.ReplaceAllStringFunc(text, func(id string) string {
+		return prose.ClipForSentence(cmp.Or(n.knownLabel(id), id))
+	})
 }
 
 // addNames replaces the IDs in the sentence of an entry.

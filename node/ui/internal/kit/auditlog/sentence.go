@@ -80,7 +80,8 @@ var auditPhrases = map[string]string{
 	"device.released": "released the endpoint name of", "device.moved": "changed the tenant of the device",
 	"devices.migrated": "migrated device records.",
 	"devices.imported": "registered the devices listed in", "devices.removed": "deleted the devices listed in",
-	"devices.exported": "exported the keys of all devices.", "child.added": "added a member to", "child.removed": "removed a member from",
+	"devices.exported": "exported the keys of all devices.", "child.added": "added a member to",
+	"child.removed":       "removed a member from",
 	"credentials.created": "added a key for", "credentials.changed": "replaced the key of",
 	"credentials.removed": "removed the key of", "credentials.rotated": "rotated device keys.",
 	"messages.recording": "changed the message recording setting of", "messages.exported": "exported the messages of",
@@ -88,14 +89,20 @@ var auditPhrases = map[string]string{
 	"measurements.removed": "deleted measurements.", "operations.removed": "deleted operations.",
 	"operation.changed": "cancelled the operation", "bulkOperation.created": "started the bulk operation",
 	"user.relinked": "linked the identity provider's new address to the user",
-	"user.password": "changed the password of", "node.kept": "cancelled draining the node", "node.removed": "removed the node",
-	"operations.cancelled": "cancelled the operations of several devices.", "problemAside.created": "dismissed the problem",
+	"user.password": "changed the password of", "node.kept": "cancelled draining the node",
+	"node.removed":         "removed the node",
+	"operations.cancelled": "cancelled the operations of several devices.",
+	"problemAside.created": "dismissed the problem",
 	"problemAside.changed": "dismissed the problem", "problemAside.removed": "restored the dismissed problem",
-	"operationSweep.created": "turned the periodic check for stuck operations on or off.", "operationSweep.changed": "turned the periodic check for stuck operations on or off.",
-	"format.finalized": "finalized the cluster upgrade.", "settings.reloaded": "reloaded the settings of a node.",
-	"postOperations.created": "set the commands that run after registration.", "postOperations.changed": "changed the commands that run after registration.",
-	"retention rule.created": "added a retention rule.", "retention rule.changed": "changed a retention rule.", "retention rule.removed": "deleted a retention rule.",
-	"firmware.cancelled": "cancelled a firmware update.", "backup.restored": "restored a backup.", "backup.saved": "saved a backup.",
+	"operationSweep.created": "turned the periodic check for stuck operations on or off.",
+	"operationSweep.changed": "turned the periodic check for stuck operations on or off.",
+	"format.finalized":       "finalized the cluster upgrade.", "settings.reloaded": "reloaded the settings of a node.",
+	"postOperations.created": "set the commands that run after registration.",
+	"postOperations.changed": "changed the commands that run after registration.",
+	"retention rule.created": "added a retention rule.", "retention rule.changed": "changed a retention rule.",
+	"retention rule.removed": "deleted a retention rule.",
+	"firmware.cancelled":     "cancelled a firmware update.", "backup.restored": "restored a backup.",
+	"backup.saved":          "saved a backup.",
 	"deviceDefault.created": "set the device default", "decoder.retried": "resent failed values to the decoder",
 	"decoder.redecoded": "decoded stored payloads again with the decoder",
 }
@@ -118,7 +125,10 @@ func (r *Record) sentence(all Vocabulary, tenant string, o *auditedObject) Line 
 		subject, from = r.Text[:at], r.Text[at+len(" from "):]
 	}
 	subject, query, _ := strings.Cut(subject, "?")
-	line := Line{At: r.Time, Who: strings.TrimPrefix(r.User, tenant+"/"), From: from, Did: r.phrase(all, kind, verb, o), Detail: cmp.Or(query, r.detail(all, kind, verb))}
+	line := Line{
+		At: r.Time, Who: strings.TrimPrefix(r.User, tenant+"/"), From: from, Did: r.phrase(all, kind, verb, o),
+		Detail: cmp.Or(query, r.detail(all, kind, verb)),
+	}
 	if did, complete := strings.CutSuffix(line.Did, "."); complete {
 		line.Did = did
 		return line
@@ -194,7 +204,8 @@ func subjectName(subject string) string {
 		return cmp.Or(name, kind)
 	}
 	parts := strings.Split(subject, "/")
-	if i := slices.IndexFunc(parts, func(p string) bool { return slices.Contains(namingSegments, p) }); i >= 0 && i+1 < len(parts) {
+	if i := slices.IndexFunc(parts, func(p string) bool { return slices.Contains(namingSegments, p) }); i >= 0 &&
+		i+1 < len(parts) {
 		return parts[i+1]
 	}
 	return parts[len(parts)-1]
@@ -222,7 +233,10 @@ func (r *Record) Value(name string) string {
 }
 
 // NoisyFields lists members that change without a user's action. Sentences leave them out.
-var NoisyFields = []string{"revision", "updated", "changed", "lastUpdated", "progress", "details", "c8y_Availability", "c8y_Connection", "c8y_LwM2MRegistration", "dormouse_Waiting"}
+var NoisyFields = []string{
+	"revision", "updated", "changed", "lastUpdated", "progress", "details", "c8y_Availability", "c8y_Connection",
+	"c8y_LwM2MRegistration", "dormouse_Waiting",
+}
 
 // maxAuditChanges is how many changed fields a sentence names.
 const maxAuditChanges = 4
@@ -233,21 +247,25 @@ func (r *Record) detail(all Vocabulary, kind, verb string) string {
 	case verb == "changed":
 		return r.differences()
 	case kind == "bulkOperation":
-		return prose.ClipForSentence((&platform.BulkOperation{Prototype: []byte(r.Value("operationPrototype"))}).Summary())
+		return prose.ClipForSentence((&platform.BulkOperation{
+			Prototype: []byte(r.Value("operationPrototype")),
+		}).Summary())
 	}
 	for _, w := range all {
 		if describe := w.Details[kind]; describe != nil {
 			return describe(r)
 		}
 	}
-	return prose.ClipForSentence(cmp.Or(r.Value("lwm2mEndpoint"), r.Value("endpointId"), r.Value("roles"), r.Value("value")))
+	return prose.ClipForSentence(cmp.Or(r.Value("lwm2mEndpoint"), r.Value("endpointId"), r.Value("roles"),
+		r.Value("value")))
 }
 
 // differences lists the first changed fields with their old and new values.
 func (r *Record) differences() string {
 	var list []string
 	for _, c := range r.Changes {
-		before, after := prose.ClipForSentence(jsonvalue.Format(c.PreviousValue)), prose.ClipForSentence(jsonvalue.Format(c.NewValue))
+		before, after := prose.ClipForSentence(jsonvalue.Format(c.PreviousValue)),
+			prose.ClipForSentence(jsonvalue.Format(c.NewValue))
 		switch {
 		case slices.Contains(NoisyFields, c.Attribute):
 		case c.Attribute == "passwordChanged":
@@ -266,6 +284,7 @@ func (r *Record) differences() string {
 
 // IsLike reports whether the same user did the same, or added another member to the same group.
 func (l *Line) IsLike(other *Line) bool {
-	bothAdd := strings.HasPrefix(l.Did, "added ") && strings.HasPrefix(other.Did, "added ") && l.What != "" && l.What == other.What
+	bothAdd := strings.HasPrefix(l.Did, "added ") && strings.HasPrefix(other.Did, "added ") && l.What != "" &&
+		l.What == other.What
 	return l.Who == other.Who && (l.Did == other.Did || bothAdd)
 }

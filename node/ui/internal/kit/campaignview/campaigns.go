@@ -62,7 +62,8 @@ type Row struct {
 func NewRow(v *web.Visit, c *campaign.Campaign) Row {
 	return Row{
 		ID: c.ID, Name: c.Name, Address: Address(c.ID), What: DescribePlanChange(&c.Plan), Who: v.ShortActor(c.Creator),
-		State: StateLook(c), Headline: Headline(v, c), Text: Detail(c, v.Clock), Sum: campaignSum(c), Bar: ProgressBar(&c.Counts),
+		State: StateLook(c), Headline: Headline(v, c), Text: Detail(c, v.Clock), Sum: campaignSum(c),
+		Bar:     ProgressBar(&c.Counts),
 		Created: v.Clock.Moment(c.Created), NeedsPerson: needsPerson(c),
 	}
 }
@@ -80,7 +81,9 @@ func LoadActive(v *web.Visit) (Active, error) {
 	api, ctx, read := v.API(), v.Context(), make(chan error, 1)
 	go func() {
 		states := fmt.Sprintf("%s,%s,%s,%s", campaign.Scheduled, campaign.Running, campaign.Paused, campaign.Stopping)
-		page, err := client.GetPage[campaign.Campaign](ctx, api, campaign.Path, campaign.ListName, url.Values{"state": {states}, "pageSize": {strconv.Itoa(maxActiveCampaigns)}})
+		page, err := client.GetPage[campaign.Campaign](ctx, api, campaign.Path, campaign.ListName, url.Values{
+			"state": {states}, "pageSize": {strconv.Itoa(maxActiveCampaigns)},
+		})
 		if err == nil {
 			list = page.Items
 		}
@@ -88,7 +91,9 @@ func LoadActive(v *web.Visit) (Active, error) {
 	}()
 	select {
 	case <-ctx.Done():
-		return nil, &web.Error{Status: http.StatusServiceUnavailable, Kind: "campaigns/Timeout", Message: "Loading the campaigns timed out."}
+		return nil, &web.Error{
+			Status: http.StatusServiceUnavailable, Kind: "campaigns/Timeout", Message: "Loading the campaigns timed out.",
+		}
 	case err := <-read:
 		var active Active
 		for i := range list {
@@ -149,7 +154,9 @@ func CountActive(v *web.Visit) string {
 func LoadNewest(v *web.Visit) []campaign.Campaign {
 	v, cancel := web.WithTimeout(v, web.SidebarTimeout)
 	defer cancel()
-	list, _, _ := web.GetListPage[campaign.Campaign](v, campaign.Path, campaign.ListName, url.Values{"pageSize": {strconv.Itoa(maxSearchedCampaigns)}})
+	list, _, _ := web.GetListPage[campaign.Campaign](v, campaign.Path, campaign.ListName, url.Values{
+		"pageSize": {strconv.Itoa(maxSearchedCampaigns)},
+	})
 	return list
 }
 

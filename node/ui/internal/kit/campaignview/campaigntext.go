@@ -100,15 +100,19 @@ func pauseHeadline(c *campaign.Campaign, person string) string {
 func Detail(c *campaign.Campaign, clock words.Clock) string {
 	switch cause := SuspectCause(c); {
 	case c.State == campaign.Paused && c.Pause != nil && c.Pause.Kind == campaign.ByStopRule && cause != nil:
-		return fmt.Sprintf("%s (%s). %s While the campaign is paused, no device is told to install.", cause.Text, words.Count(cause.Count, "device"), DescribeShared(cause))
+		return fmt.Sprintf("%s (%s). %s While the campaign is paused, no device is told to install.", cause.Text,
+			words.Count(cause.Count, "device"), DescribeShared(cause))
 	case c.State == campaign.Paused && c.Pause != nil:
 		return cmp.Or(c.Pause.Reason, "No device is told to install until someone resumes the campaign.")
 	case c.State == campaign.Draft || c.State == campaign.Scheduled:
-		return "The campaign will send " + DescribePlanChange(&c.Plan) + ". No device is changed until the campaign starts."
+		return "The campaign will send " + DescribePlanChange(&c.Plan) +
+			". No device is changed until the campaign starts."
 	case c.State == campaign.Ended && c.Outcome != campaign.Broken:
 		return "The campaign sent " + DescribePlanChange(&c.Plan) + ", and ended " + clock.Stamp(c.Ended) + "."
-	case needsPerson(c) && c.NextWave > 0 && c.NextWave <= len(c.Progress) && c.Progress[c.NextWave-1].State == campaign.WavePassed:
-		return "The campaign can continue, because " + WaveName(c.NextWave-1) + " has passed: " + sumOfCounts(&c.Progress[c.NextWave-1].Counts, c.Kind) + "."
+	case needsPerson(c) && c.NextWave > 0 && c.NextWave <= len(c.Progress) &&
+		c.Progress[c.NextWave-1].State == campaign.WavePassed:
+		return "The campaign can continue, because " + WaveName(c.NextWave-1) + " has passed: " +
+			sumOfCounts(&c.Progress[c.NextWave-1].Counts, c.Kind) + "."
 	}
 	for i := range c.Progress {
 		if wave := &c.Progress[i]; c.State == campaign.Running && !wave.SoakUntil.IsZero() {
@@ -223,7 +227,8 @@ func DescribePlanChange(p *campaign.Plan) string {
 	case p.Firmware != nil:
 		return strings.Join(strings.Fields("firmware "+p.Firmware.Name+" "+p.Firmware.Version), " ")
 	case p.Profile != nil:
-		return "profile “" + p.Profile.Name + "”" + [...]string{"", ", to be kept", ", only to report drift"}[p.Profile.Keep]
+		return "profile “" + p.Profile.Name + "”" +
+			[...]string{"", ", to be kept", ", only to report drift"}[p.Profile.Keep]
 	}
 	summary := prose.Clip((&platform.BulkOperation{Prototype: p.Prototype}).Summary(), 200)
 	if p.Kind() == participant.Firmware {
@@ -274,13 +279,15 @@ func DescribeWatch(p *campaign.Plan) string {
 	if p.Watch == 0 {
 		return "Devices are not monitored after the change."
 	}
-	return "Each device is monitored for " + words.Duration(time.Duration(p.Watch)) + " after the change. " + p.WatchAlarms.Sentence()
+	return "Each device is monitored for " + words.Duration(time.Duration(p.Watch)) + " after the change. " +
+		p.WatchAlarms.Sentence()
 }
 
 // DescribeStopRule says when a campaign with this plan pauses automatically.
 func DescribeStopRule(p *campaign.Plan) string {
 	text := fmt.Sprintf("The campaign pauses when a wave has %s, plus %s of the devices that have a result. "+
-		"It also pauses when all devices in a wave have failed or are silent.", words.Count(p.Stop.Least, "failed or silent device"), prose.FormatPercent(p.Stop.Percent))
+		"It also pauses when all devices in a wave have failed or are silent.",
+		words.Count(p.Stop.Least, "failed or silent device"), prose.FormatPercent(p.Stop.Percent))
 	if p.Stop.Early {
 		text += " It pauses early if all waves combined reach that limit, or if the change fails on one kind of hardware."
 	}
@@ -290,7 +297,8 @@ func DescribeStopRule(p *campaign.Plan) string {
 // DescribeLimits says how a plan limits the speed of its campaign.
 func DescribeLimits(p *campaign.Plan) string {
 	l := &p.Limits
-	text := "At most " + words.Count(l.StartsPerMinute, "start") + " per minute, " + words.Count(l.Running, "transfer") + " at once"
+	text := "At most " + words.Count(l.StartsPerMinute, "start") + " per minute, " +
+		words.Count(l.Running, "transfer") + " at once"
 	if l.PerCell > 0 {
 		text += ", " + words.Number(l.PerCell) + " per radio cell"
 	}
@@ -310,5 +318,6 @@ func DescribeWindow(p *campaign.Plan) string {
 	if w.Covers == campaign.CoversAll {
 		what = "Downloads and installs"
 	}
-	return fmt.Sprintf("%s from %s to %s in each device's time zone, or in %s if the device reports no zone.", what, w.From, w.To, w.Zone)
+	return fmt.Sprintf("%s from %s to %s in each device's time zone, or in %s if the device reports no zone.", what,
+		w.From, w.To, w.Zone)
 }

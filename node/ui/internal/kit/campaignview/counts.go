@@ -17,12 +17,30 @@ type countGroup struct {
 
 // CountGroups are in the order of a bar.
 var CountGroups = []countGroup{
-	{statelook.Look{Icon: "s-done", Kind: "ok", Word: "Updated"}, []string{"succeeded"}, func(n *campaign.Counts) int64 { return n.Succeeded }, false},
-	{statelook.Look{Icon: "s-wait", Kind: "sleep", Word: "Under way"}, []string{"running", "asleep"}, func(n *campaign.Counts) int64 { return n.Running + n.Asleep }, false},
-	{statelook.Look{Icon: "s-late", Kind: "late", Word: "Silent"}, []string{"silent"}, func(n *campaign.Counts) int64 { return n.Silent }, true},
-	{statelook.Look{Icon: "s-failed", Kind: "bad", Word: "Failed"}, []string{"failed"}, func(n *campaign.Counts) int64 { return n.Failed }, true},
-	{statelook.Look{Icon: "s-never", Kind: "idle", Word: "Not started"}, []string{"planned"}, func(n *campaign.Counts) int64 { return n.Planned }, false},
-	{statelook.Look{Icon: "s-left", Kind: "out", Word: "Taken out"}, []string{"skipped", "cancelled", "removed"}, func(n *campaign.Counts) int64 { return n.Skipped + n.Cancelled + n.Removed }, true},
+	{
+		statelook.Look{Icon: "s-done", Kind: "ok", Word: "Updated"}, []string{"succeeded"},
+		func(n *campaign.Counts) int64 { return n.Succeeded }, false,
+	},
+	{
+		statelook.Look{Icon: "s-wait", Kind: "sleep", Word: "Under way"}, []string{"running", "asleep"},
+		func(n *campaign.Counts) int64 { return n.Running + n.Asleep }, false,
+	},
+	{
+		statelook.Look{Icon: "s-late", Kind: "late", Word: "Silent"}, []string{"silent"},
+		func(n *campaign.Counts) int64 { return n.Silent }, true,
+	},
+	{
+		statelook.Look{Icon: "s-failed", Kind: "bad", Word: "Failed"}, []string{"failed"},
+		func(n *campaign.Counts) int64 { return n.Failed }, true,
+	},
+	{
+		statelook.Look{Icon: "s-never", Kind: "idle", Word: "Not started"}, []string{"planned"},
+		func(n *campaign.Counts) int64 { return n.Planned }, false,
+	},
+	{
+		statelook.Look{Icon: "s-left", Kind: "out", Word: "Taken out"}, []string{"skipped", "cancelled", "removed"},
+		func(n *campaign.Counts) int64 { return n.Skipped + n.Cancelled + n.Removed }, true,
+	},
 }
 
 // Some of CountGroups.
@@ -53,7 +71,9 @@ func ProgressBar(n *campaign.Counts) (bar []progressbar.Segment) {
 	for i, width := range widths {
 		if width > 0 {
 			width *= 100 / sum
-			bar = append(bar, progressbar.Segment{Kind: CountGroups[i].Kind, X: progressbar.Percent(x), Width: progressbar.Percent(width)})
+			bar = append(bar, progressbar.Segment{
+				Kind: CountGroups[i].Kind, X: progressbar.Percent(x), Width: progressbar.Percent(width),
+			})
 			x += width
 		}
 	}

@@ -80,23 +80,44 @@ func (c *State) NodeState(n *backend.Node) statelook.Look {
 	case n.State == "foreign":
 		return statelook.Look{Icon: "s-failed", Kind: "bad", Word: "Not a member", Means: n.Finding.Error()}
 	case n.State == "joining":
-		return statelook.Look{Icon: "s-wait", Kind: "sleep", Word: "Joining", Means: "The cluster has not accepted this node yet. If this persists, check the node's log for the reason."}
+		return statelook.Look{
+			Icon: "s-wait", Kind: "sleep", Word: "Joining",
+			Means: "The cluster has not accepted this node yet. If this persists, check the node's log for the reason.",
+		}
 	case n.Finding.Code != "":
 		return statelook.Look{Icon: "s-lost", Kind: "bad", Word: "Down", Means: n.Finding.Error()}
 	case n.State == "down" && n.Replicas == 0 && copies == 0:
-		return statelook.Look{Icon: "s-left", Kind: "idle", Word: "Stopped", Means: "The node holds no data. Remove it, or start it again."}
+		return statelook.Look{
+			Icon: "s-left", Kind: "idle", Word: "Stopped", Means: "The node holds no data. Remove it, or start it again.",
+		}
 	case n.State == "down":
-		return statelook.Look{Icon: "s-lost", Kind: "bad", Word: "Down", Means: "Start the node again. If it is permanently lost, remove it, and the other nodes will recreate its shard copies."}
+		return statelook.Look{
+			Icon: "s-lost", Kind: "bad", Word: "Down",
+			Means: "Start the node again. If it is permanently lost, remove it, and the other nodes will recreate its shard copies.",
+		}
 	case n.State == "leaving":
-		return statelook.Look{Icon: "s-wait", Kind: "sleep", Word: "Stopping", Means: "The node is handing over the shards that it leads."}
+		return statelook.Look{
+			Icon: "s-wait", Kind: "sleep", Word: "Stopping", Means: "The node is handing over the shards that it leads.",
+		}
 	case n.State == "draining" && copies > 0:
-		return statelook.Look{Icon: "s-wait", Kind: "sleep", Word: "Draining", Means: "The node still holds " + words.Count(copies, "shard") + "."}
+		return statelook.Look{
+			Icon: "s-wait", Kind: "sleep", Word: "Draining",
+			Means: "The node still holds " + words.Count(copies, "shard") + ".",
+		}
 	case n.State == "draining" && len(c.Shards) > 0 && slices.Contains(c.Shards[0].Voters, n.Name):
-		return statelook.Look{Icon: "s-wait", Kind: "sleep", Word: "Draining", Means: "The node is still a voting member of the group that stores users and settings."}
+		return statelook.Look{
+			Icon: "s-wait", Kind: "sleep", Word: "Draining",
+			Means: "The node is still a voting member of the group that stores users and settings.",
+		}
 	case n.State == "draining":
-		return statelook.Look{Icon: "s-held", Kind: "idle", Word: "Drained", Means: "The node holds no shards, and can be stopped."}
+		return statelook.Look{
+			Icon: "s-held", Kind: "idle", Word: "Drained", Means: "The node holds no shards, and can be stopped.",
+		}
 	case n.State == "full":
-		return statelook.Look{Icon: "s-failed", Kind: "bad", Word: "Out of disk", Means: "The node's disk is full or unresponsive. Nodes with free disk space now lead its shards."}
+		return statelook.Look{
+			Icon: "s-failed", Kind: "bad", Word: "Out of disk",
+			Means: "The node's disk is full or unresponsive. Nodes with free disk space now lead its shards.",
+		}
 	case status.Missing != "":
 		return statelook.Look{Icon: "s-unknown", Kind: "late", Word: "Up, without statistics", Means: status.Missing}
 	}
@@ -105,11 +126,18 @@ func (c *State) NodeState(n *backend.Node) statelook.Look {
 			return statelook.Look{Icon: "s-wait", Kind: "sleep", Word: "Catching up", Means: condition.Finding.Sentence}
 		}
 		if condition.Detail != "" {
-			return statelook.Look{Icon: "s-late", Kind: "late", Word: "Troubled: " + condition.Name, Means: condition.Detail}
+			return statelook.Look{
+				Icon: "s-late", Kind: "late", Word: "Troubled: " + condition.Name, Means: condition.Detail,
+			}
 		}
 	}
-	if arriving := c.countShards(func(s *backend.ShardGroup) bool { return slices.Contains(s.Arriving(), n.Name) }); arriving > 0 {
-		return statelook.Look{Icon: "s-wait", Kind: "sleep", Word: "Catching up", Means: "The node is copying " + words.Count(arriving, "shard") + " from other nodes."}
+	if arriving := c.countShards(func(s *backend.ShardGroup) bool {
+		return slices.Contains(s.Arriving(), n.Name)
+	}); arriving > 0 {
+		return statelook.Look{
+			Icon: "s-wait", Kind: "sleep", Word: "Catching up",
+			Means: "The node is copying " + words.Count(arriving, "shard") + " from other nodes.",
+		}
 	}
 	return statelook.Look{Icon: "s-done", Kind: "ok", Word: "Healthy"}
 }
@@ -142,7 +170,8 @@ func (c *State) Headline() string {
 	case len(c.Nodes) == 1:
 		return "One node serves all devices"
 	case lacking > 0:
-		return fmt.Sprintf("All %d shards are served, but %d of them %s a copy", all, lacking, prose.OneOrMany(lacking, "lacks", "lack"))
+		return fmt.Sprintf("All %d shards are served, but %d of them %s a copy", all, lacking,
+			prose.OneOrMany(lacking, "lacks", "lack"))
 	}
 	return fmt.Sprintf("All %d shards are served", all)
 }
@@ -167,7 +196,8 @@ func (c *State) Advice() string {
 	case len(c.Moves()) > 0:
 		return "Shards are being moved. Wait until that has finished before you stop or remove a node."
 	case len(needed) > 0:
-		return "Do not stop " + strings.Join(needed, " or ") + ", because shards would lose their quorum. A cluster needs three nodes to tolerate the loss of one."
+		return "Do not stop " + strings.Join(needed, " or ") +
+			", because shards would lose their quorum. A cluster needs three nodes to tolerate the loss of one."
 	}
 	return "The cluster can currently tolerate the failure or shutdown of any one node."
 }

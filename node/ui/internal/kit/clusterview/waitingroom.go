@@ -37,7 +37,9 @@ func NewWaitingRoomView(c words.Clock, nodes ...backend.NodeStatus) *WaitingRoom
 			" not included. Nodes that do not respond or run an older release cannot be counted."
 	}
 	add := func(name, value, note string, late bool) {
-		row := fleetsummary.CountRow{State: statelook.Look{Icon: "s-wait", Kind: "sleep", Word: name}, Count: value, Note: note}
+		row := fleetsummary.CountRow{
+			State: statelook.Look{Icon: "s-wait", Kind: "sleep", Word: name}, Count: value, Note: note,
+		}
 		if late {
 			row.State.Icon, row.State.Kind, view.Late = "s-late", "late", true
 		}
@@ -53,7 +55,8 @@ func NewWaitingRoomView(c words.Clock, nodes ...backend.NodeStatus) *WaitingRoom
 		}
 		add("Devices waiting now", words.Number(room.Devices), wait, room.Wait() >= backend.LongWait)
 		add("Peak in 24 hours", words.Number(int64(peak.Value)), c.At(peak.Time)+where, false)
-		add("Longest wait in 24 hours", words.Duration(room.PeakWait()), c.At(cmp.Or(room.PeakWaitSeconds.Time, peak.Time)), room.PeakWait() >= backend.LongWait)
+		add("Longest wait in 24 hours", words.Duration(room.PeakWait()),
+			c.At(cmp.Or(room.PeakWaitSeconds.Time, peak.Time)), room.PeakWait() >= backend.LongWait)
 	}
 	if dropped := room.Dropped(); dropped.Count > 0 {
 		add("Dropped in 24 hours", words.Number(dropped.Count), "datagrams, most recently "+c.At(dropped.Last), true)

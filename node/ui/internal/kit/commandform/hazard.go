@@ -14,7 +14,8 @@ func HazardWarning(v *web.Visit, least hazard.Level) string {
 	const most = 5 // further ones would hide the form
 	warnings := hazard.Warnings(strings.Join(CommandLines(v.PostFormValue("text")), "\n"), least)
 	if len(warnings) > most {
-		return strings.Join(append(hazard.Warnings(ShellText(v), hazard.Interrupts), "Many of these commands execute a resource or delete an instance."), " ")
+		return strings.Join(append(hazard.Warnings(ShellText(v), hazard.Interrupts),
+			"Many of these commands execute a resource or delete an instance."), " ")
 	}
 	return strings.Join(warnings, " ")
 }

@@ -27,9 +27,15 @@ type KeepingDevices struct {
 func NewKeepingDevices(v *web.Visit, search filter.Search, census backend.Census) (k KeepingDevices) {
 	others := devicesearch.WithoutKey(filter.Search{Words: search.Words}, filter.State)
 	with := func(s filter.Search, word string) string { return strings.TrimSpace(s.String() + " desired:" + word) }
-	for _, s := range [][2]string{{"givenUp", "given up"}, {"drifted", "drifted"}, {"unknown", "not known"}, {"same", "without drift when last read"}} {
+	for _, s := range [][2]string{
+		{"givenUp", "given up"}, {"drifted", "drifted"}, {"unknown", "not known"},
+		{"same", "without drift when last read"},
+	} {
 		if n := census.By[filter.Desired.String()][s[0]]; n > 0 {
-			k.States = append(k.States, web.Link{Name: words.Number(n) + " " + s[1], Address: pageurl.Devices(with(devicesearch.WithoutKey(others, filter.Desired), s[0]))})
+			k.States = append(k.States, web.Link{
+				Name:    words.Number(n) + " " + s[1],
+				Address: pageurl.Devices(with(devicesearch.WithoutKey(others, filter.Desired), s[0])),
+			})
 		}
 	}
 	if v.Can(access.OperationCreate | access.DataRead) {

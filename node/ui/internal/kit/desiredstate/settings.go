@@ -22,7 +22,8 @@ func WhyNotKept(p lwm2m.Path, definitions *model.Registry) string {
 		return p.String() + " cannot be part of a profile, because it is a secret."
 	case slices.Contains([]uint16{0, 2, 21, 23}, p.Object()):
 		return p.String() + " cannot be part of a profile, because it is a device-specific security or access control setting."
-	case compare.Excluded(p, definitions) && (p.Object() == 3 || p.Object() == 3333 || r != nil && strings.EqualFold(r.Name, "Current Time")):
+	case compare.Excluded(p, definitions) &&
+		(p.Object() == 3 || p.Object() == 3333 || r != nil && strings.EqualFold(r.Name, "Current Time")):
 		return p.String() + " cannot be part of a profile, because it is a clock or a serial number, which differs between devices."
 	case compare.Excluded(p, definitions):
 		return p.String() + " cannot be part of a profile, because it holds a package or starts a download."

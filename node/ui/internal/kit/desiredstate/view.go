@@ -29,7 +29,8 @@ func CompareText(raw json.RawMessage, unit string) string {
 	if raw == nil {
 		return ""
 	}
-	text := cmp.Or(map[string]string{"true": "Yes", "false": "No", `""`: "(empty)"}[string(raw)], jsonvalue.ResourceText(raw))
+	text := cmp.Or(map[string]string{"true": "Yes", "false": "No", `""`: "(empty)"}[string(raw)],
+		jsonvalue.ResourceText(raw))
 	if text != strings.TrimSpace(text) { // without quotes, values that differ only in spaces would look alike
 		text = "“" + text + "”"
 	}
@@ -80,7 +81,8 @@ func Load(v *web.Visit, device string) (*View, error) {
 		return nil, err
 	}
 	d := &View{
-		DesiredState: s, Address: pageurl.Device(device, "desired"), Standing: desiredStates[s.State], CanKeep: v.Can(access.OperationCreate),
+		DesiredState: s, Address: pageurl.Device(device, "desired"), Standing: desiredStates[s.State],
+		CanKeep: v.Can(access.OperationCreate),
 		Compare: pageurl.Device(device, "compare") + "?with=" + url.QueryEscape(compare.ProfilePrefix+s.Profile),
 	}
 	mode := map[bool]string{true: "report"}[s.Keep.ReportOnly]
@@ -95,7 +97,8 @@ func Load(v *web.Visit, device string) (*View, error) {
 			d.Drifted++
 		}
 		d.Rows = append(d.Rows, desiredRow{
-			Name: cmp.Or(p.Name, "Resource"), Path: p.Path, Wanted: CompareText(p.Wanted, p.Unit), Seen: CompareText(p.Seen, p.Unit),
+			Name: cmp.Or(p.Name, "Resource"), Path: p.Path, Wanted: CompareText(p.Wanted, p.Unit),
+			Seen:  CompareText(p.Seen, p.Unit),
 			State: desiredStates[p.State], Since: v.Clock.Moment(p.Since),
 		})
 	}
@@ -111,10 +114,12 @@ func (d *View) headline() string {
 	case "givenUp":
 		return fmt.Sprintf("The server has stopped repairing the drift from the profile “%s”", d.Profile)
 	case "drifted":
-		return fmt.Sprintf("%s drifted from the profile “%s”", words.Count(d.Drifted, "value")+prose.OneOrMany(d.Drifted, " has", " have"), d.Profile)
+		return fmt.Sprintf("%s drifted from the profile “%s”", words.Count(d.Drifted, "value")+
+			prose.OneOrMany(d.Drifted, " has", " have"), d.Profile)
 	}
 	if n := int64(len(d.Exempt)); n > 0 {
-		return fmt.Sprintf("%s of the profile “%s” %s overwritten, and no longer enforced", words.Count(n, "value"), d.Profile, prose.OneOrMany(n, "is", "are"))
+		return fmt.Sprintf("%s of the profile “%s” %s overwritten, and no longer enforced", words.Count(n, "value"),
+			d.Profile, prose.OneOrMany(n, "is", "are"))
 	}
 	if d.State == "unknown" {
 		return fmt.Sprintf("The device's current values for some settings of the profile “%s” are not known", d.Profile)
@@ -126,11 +131,15 @@ func (d *View) headline() string {
 func (d *View) outlook(c words.Clock) web.Phrase {
 	strikes := ""
 	if d.Strikes > 0 {
-		strikes = fmt.Sprintf("The device has reverted or rejected %s. Repairs stop after %d. ", words.Count(int64(d.Strikes), "write"), desired.MaxStrikes)
+		strikes = fmt.Sprintf("The device has reverted or rejected %s. Repairs stop after %d. ",
+			words.Count(int64(d.Strikes), "write"), desired.MaxStrikes)
 	}
 	switch {
 	case d.State == "givenUp":
-		return web.Phrase{Before: fmt.Sprintf("The device has reverted or rejected %d writes, so no more repairs are attempted.", desired.MaxStrikes)}
+		return web.Phrase{
+			Before: fmt.Sprintf("The device has reverted or rejected %d writes, so no more repairs are attempted.",
+				desired.MaxStrikes),
+		}
 	case d.Keep.ReportOnly:
 		return web.Phrase{Before: "Drift is only reported, and is not repaired."}
 	case d.Operation != "":
@@ -140,7 +149,9 @@ func (d *View) outlook(c words.Clock) web.Phrase {
 	case !d.NextRepair.IsZero():
 		return web.Phrase{Before: strikes + "The drift will be repaired as soon as the device is reachable."}
 	case d.State == "drifted":
-		return web.Phrase{Before: strikes + "An object instance is missing on the device, and repairs do not create instances. Create the instance manually."}
+		return web.Phrase{
+			Before: strikes + "An object instance is missing on the device, and repairs do not create instances. Create the instance manually.",
+		}
 	case len(d.Exempt) > 0:
 		return web.Phrase{Before: strikes + "Values that another operation has written are not repaired."}
 	}
@@ -166,7 +177,9 @@ func (d *View) Deviation(path string) string {
 		return ""
 	}
 	for _, p := range d.Values {
-		if text := map[string]string{"drifted": "Drifted from ", "exempt": "Overwritten, and no longer kept at the desired value "}[p.State]; p.Path == path && text != "" {
+		if text := map[string]string{
+			"drifted": "Drifted from ", "exempt": "Overwritten, and no longer kept at the desired value ",
+		}[p.State]; p.Path == path && text != "" {
 			return text + CompareText(p.Wanted, p.Unit)
 		}
 	}
@@ -177,7 +190,8 @@ func (d *View) Deviation(path string) string {
 func (d *View) WriteWarning(path string) string {
 	for _, p := range d.Values {
 		if p.Path == path && p.State != "exempt" {
-			return "The desired state keeps this resource at " + CompareText(p.Wanted, p.Unit) + ". If you write a different value, the resource is no longer " +
+			return "The desired state keeps this resource at " + CompareText(p.Wanted, p.Unit) +
+				". If you write a different value, the resource is no longer " +
 				"kept at that value, and the change does not count as drift."
 		}
 	}
@@ -200,7 +214,9 @@ func (d *View) AddReceivedTimes(v *web.Visit, device string) error {
 			}
 			byInstance[path.Parent()] = values
 		}
-		if at := slices.IndexFunc(values, func(l objectmodel.LastValue) bool { return strings.HasPrefix(l.Path+"/", row.Path+"/") }); at >= 0 && row.Seen != "" {
+		if at := slices.IndexFunc(values, func(l objectmodel.LastValue) bool {
+			return strings.HasPrefix(l.Path+"/", row.Path+"/")
+		}); at >= 0 && row.Seen != "" {
 			d.Rows[i].Received = v.Clock.Moment(values[at].Time)
 		}
 	}

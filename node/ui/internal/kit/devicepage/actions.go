@@ -18,7 +18,8 @@ func renameDevice(v *web.Visit) (string, error) {
 	if name == "" {
 		return "", web.InvalidInput("The name must not be empty.")
 	}
-	return returnAddress(v), v.Do(http.MethodPut, platform.ObjectsPath+"/"+v.PathValue("id"), map[string]string{"name": name}, nil)
+	return returnAddress(v), v.Do(http.MethodPut, platform.ObjectsPath+"/"+v.PathValue("id"),
+		map[string]string{"name": name}, nil)
 }
 
 func suspendDevice(v *web.Visit) (string, error) {

@@ -77,8 +77,10 @@ func LoadHeader(v *web.Visit, tab string) (*Header, error) {
 		return nil, err
 	}
 	top := &Header{
-		Device: d, Address: pageurl.Device(d.ID, ""), About: describeDevice(d), Status: newDeviceStatus(r, v.Clock), Suspended: d.Registration.Suspended, Next: r.Next,
-		CanName: v.Can(access.InventoryWrite), CanAdmin: v.Can(access.DeviceAdmin), CanOperate: v.Can(access.OperationCreate),
+		Device: d, Address: pageurl.Device(d.ID, ""), About: describeDevice(d), Status: newDeviceStatus(r, v.Clock),
+		Suspended: d.Registration.Suspended, Next: r.Next,
+		CanName: v.Can(access.InventoryWrite), CanAdmin: v.Can(access.DeviceAdmin),
+		CanOperate: v.Can(access.OperationCreate),
 	}
 	top.Certificate = loadSessionCertificate(v, d)
 	if top.Desired, err = desiredstate.Load(v, d.ID); err != nil {
@@ -96,17 +98,22 @@ func LoadHeader(v *web.Visit, tab string) (*Header, error) {
 		return nil, err
 	}
 	for _, p := range d.AssetParents.References {
-		top.Groups = append(top.Groups, web.Link{Name: p.Object.Name, Address: web.Root + "devices?q=" + url.QueryEscape(`group:"`+p.Object.Name+`"`)})
+		top.Groups = append(top.Groups, web.Link{
+			Name: p.Object.Name, Address: web.Root + "devices?q=" + url.QueryEscape(`group:"`+p.Object.Name+`"`),
+		})
 	}
 	for _, t := range v.Site.Catalog.DeviceTabs {
 		if !v.Can(t.Needs) || t.Address != tab && !top.offers(t.Address) {
 			continue
 		}
-		shown := deviceTab{Name: t.Name, Part: t.Address, Address: pageurl.Device(d.ID, t.Address), Here: t.Address == tab}
+		shown := deviceTab{
+			Name: t.Name, Part: t.Address, Address: pageurl.Device(d.ID, t.Address), Here: t.Address == tab,
+		}
 		if t.Address == "alarms" {
 			shown.Count, shown.Means = openAlarms(d)
 		}
-		if t.Address == "operations" && tab != "operations" && tab != "shell" { // those two tabs show the results themselves
+		// those two tabs show the results themselves
+		if t.Address == "operations" && tab != "operations" && tab != "shell" {
 			shown.Count, shown.Means = unreadResults(v, d.ID)
 		}
 		top.Tabs = append(top.Tabs, shown)
@@ -135,13 +142,18 @@ func LoadDevice(v *web.Visit, id string) (*Device, error) {
 		return nil, &web.Error{Status: 404, Message: "There is no device with the ID " + id + "."}
 	}
 	d := &Device{}
-	if err := v.Get(platform.ObjectsPath+"/"+id, url.Values{"withParents": {"true"}, "withChildren": {"false"}}, &d.Device); err != nil {
+	if err := v.Get(platform.ObjectsPath+"/"+id, url.Values{
+		"withParents": {"true"}, "withChildren": {"false"},
+	}, &d.Device); err != nil {
 		return nil, err
 	}
 	if d.Endpoint == "" {
 		return nil, &web.Error{Status: 404, Message: "“" + d.Name + "” is not an LwM2M device."}
 	}
-	for name, field := range map[string]any{"c8y_Position": &d.Position, "assetParents": &d.AssetParents, "deviceParents": &d.DeviceParents, "c8y_Availability": &d.Availability} {
+	for name, field := range map[string]any{
+		"c8y_Position": &d.Position, "assetParents": &d.AssetParents, "deviceParents": &d.DeviceParents,
+		"c8y_Availability": &d.Availability,
+	} {
 		_ = json.Unmarshal(d.Members[name], field) // a fragment that is absent or malformed stays empty
 	}
 	return d, nil
@@ -162,7 +174,8 @@ func (d *Device) HasObject(object string) bool {
 // 4.2.1".
 func describeDevice(d *Device) string {
 	var parts []string
-	what := strings.TrimSpace(d.Hardware.Manufacturer + " " + strings.TrimPrefix(d.Hardware.Model, d.Hardware.Manufacturer+" "))
+	what := strings.TrimSpace(d.Hardware.Manufacturer + " " +
+		strings.TrimPrefix(d.Hardware.Model, d.Hardware.Manufacturer+" "))
 	if d.Type != "" && d.Type != "c8y_lwm2m" {
 		parts = append(parts, d.Type)
 	}

@@ -59,7 +59,10 @@ func newDeviceStatus(r *Rhythm, c words.Clock) deviceStatus {
 		s.Below = web.Phrase{Before: "", At: c.Moment(r.Next), As: web.AsSince, After: "." + waits}
 		if r.Next.IsZero() {
 			s.Says = web.Phrase{Before: "Asleep. Its next check-in is not known"}
-			s.Below = web.Phrase{Before: "The device has no regular check-in interval. Last heard ", At: heard, As: web.AsSince, After: "." + waits}
+			s.Below = web.Phrase{
+				Before: "The device has no regular check-in interval. Last heard ", At: heard, As: web.AsSince,
+				After: "." + waits,
+			}
 		}
 	case "late":
 		s.Says = web.Phrase{Before: "Late since ", At: c.Moment(r.Since), As: web.AsTime}
@@ -100,7 +103,9 @@ func (s *deviceStatus) showRefusal(r *Rhythm, certificate *sessionCertificate, c
 	default:
 		return
 	}
-	s.State, s.Below = statelook.Refused, web.Phrase{Before: "Last heard ", At: c.Moment(r.LastContact), As: web.AsSince, After: "." + describeWaitingCount(r.Waiting)}
+	s.State, s.Below = statelook.Refused, web.Phrase{
+		Before: "Last heard ", At: c.Moment(r.LastContact), As: web.AsSince, After: "." + describeWaitingCount(r.Waiting),
+	}
 }
 
 // refusedSince returns a rejected attempt of the device that is newer than its last contact, or nil.
@@ -134,7 +139,10 @@ func DescribeSendTime(state string, next time.Time, c words.Clock) web.Phrase {
 	case state == "suspended":
 		return web.Phrase{Before: "The command is sent after the device is resumed and reconnects."}
 	case next.After(c.Now):
-		return web.Phrase{Before: "The command is sent when the device wakes up, about ", At: c.Moment(next), As: web.AsTime, After: "."}
+		return web.Phrase{
+			Before: "The command is sent when the device wakes up, about ", At: c.Moment(next), As: web.AsTime,
+			After: ".",
+		}
 	}
 	return web.Phrase{Before: "The command is sent when the device wakes up."}
 }

@@ -12,7 +12,9 @@ import (
 )
 
 // LeftState is that of an end device which its gateway does not list any more.
-var LeftState = statelook.Look{Icon: "s-left", Kind: "idle", Word: "Left", Means: "The gateway no longer lists this end device"}
+var LeftState = statelook.Look{
+	Icon: "s-left", Kind: "idle", Word: "Left", Means: "The gateway no longer lists this end device",
+}
 
 // showAsEndDevice links the header of an end device to its gateway, and says if it has left or its gateway is away.
 // The status of the error is 404, for a tab that only the gateway has.
@@ -21,7 +23,10 @@ func (top *Header) showAsEndDevice(v *web.Visit, tab string, r *Rhythm) error {
 	if d.EndDevice == nil {
 		return nil
 	}
-	top.Gateway = &web.Link{Name: strings.TrimSuffix(d.Endpoint, "/"+d.EndDevice.DeviceID), Address: pageurl.Device(d.EndDevice.Gateway, "end-devices")}
+	top.Gateway = &web.Link{
+		Name:    strings.TrimSuffix(d.Endpoint, "/"+d.EndDevice.DeviceID),
+		Address: pageurl.Device(d.EndDevice.Gateway, "end-devices"),
+	}
 	for _, parent := range d.DeviceParents.References {
 		if parent.Object.ID == d.EndDevice.Gateway {
 			top.Gateway.Name = cmp.Or(parent.Object.Name, top.Gateway.Name)
@@ -29,15 +34,23 @@ func (top *Header) showAsEndDevice(v *web.Visit, tab string, r *Rhythm) error {
 	}
 	unreachable := func(name string, s statelook.Look, why string) {
 		top.Status.Rhythm, top.Status.State, top.Status.Says, top.Next = name, s, web.Phrase{Before: why}, time.Time{}
-		top.Status.Below = web.Phrase{Before: "Last heard ", At: v.Clock.Moment(r.LastContact), As: web.AsSince, After: "." + describeWaitingCount(r.Waiting)}
+		top.Status.Below = web.Phrase{
+			Before: "Last heard ", At: v.Clock.Moment(r.LastContact), As: web.AsSince,
+			After: "." + describeWaitingCount(r.Waiting),
+		}
 	}
 	if d.EndDevice.Prefix == "" {
 		unreachable("signedOff", LeftState, "This end device has left its gateway")
 	} else if g, err := LoadRhythm(v, d.EndDevice.Gateway); err == nil && !statelook.IsInTime(g.State) { // the page works without it
-		unreachable(g.State, statelook.Devices[g.State], "Its gateway is "+strings.ToLower(statelook.Devices[g.State].Word))
+		unreachable(g.State, statelook.Devices[g.State], "Its gateway is "+
+			strings.ToLower(statelook.Devices[g.State].Word))
 	}
 	if tab == "firmware" || tab == "messages" || tab == "end-devices" {
-		return &web.Error{Status: 404, Message: "This page is not available for “" + d.Name + "”, because it is an end device behind a gateway. Open the page of its gateway, “" + top.Gateway.Name + "”, instead."}
+		return &web.Error{
+			Status: 404, Message: "This page is not available for “" + d.Name +
+				"”, because it is an end device behind a gateway. Open the page of its gateway, “" + top.Gateway.Name +
+				"”, instead.",
+		}
 	}
 	return nil
 }
@@ -51,7 +64,8 @@ func IsEndDevice(v *web.Visit, id string) bool {
 
 // IsGatewaySetting reports whether a field of a device configuration has no effect on an end device.
 func IsGatewaySetting(name string) bool {
-	return strings.HasPrefix(name, "fw") || name == "disableFirmwareStateMachine" || name == "awakeTimeRegistrationParameter"
+	return strings.HasPrefix(name, "fw") || name == "disableFirmwareStateMachine" ||
+		name == "awakeTimeRegistrationParameter"
 }
 
 // IsGatewayCommand reports whether the server rejects a command for end devices.

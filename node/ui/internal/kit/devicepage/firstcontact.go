@@ -53,7 +53,10 @@ func LoadFirstContact(v *web.Visit, d *Device) (*FirstContact, error) {
 	for _, r := range refused.List {
 		addNearMiss := func(what, sent, right string) {
 			text := "A device with the unknown " + what + " “" + sent + "” tried to connect from " + r.Address + ", "
-			f.NearMisses = append(f.NearMisses, web.Phrase{Before: text, At: v.Clock.Moment(r.Time), As: web.AsTime, After: ". This device is configured with “" + right + "”."})
+			f.NearMisses = append(f.NearMisses, web.Phrase{
+				Before: text, At: v.Clock.Moment(r.Time), As: web.AsTime,
+				After: ". This device is configured with “" + right + "”.",
+			})
 		}
 		switch {
 		case r.Device == d.ID || r.Endpoint == d.Endpoint || r.Identity != "" && r.Identity == f.Identity:
@@ -71,7 +74,8 @@ func LoadFirstContact(v *web.Visit, d *Device) (*FirstContact, error) {
 // newFirstContact picks the address and identity that a device uses first: those of the bootstrap
 // server if it bootstraps, and those of the LwM2M server otherwise.
 func newFirstContact(registration *registrationSecurity, addresses web.Addresses) *FirstContact {
-	bootstrap := registration.LwM2MServerURI != "" || len(registration.Servers) > 0 || registration.ServerSecurity.SecurityMode == "EST"
+	bootstrap := registration.LwM2MServerURI != "" || len(registration.Servers) > 0 ||
+		registration.ServerSecurity.SecurityMode == "EST"
 	mode, identity := registration.ServerSecurity.SecurityMode, registration.ServerSecurity.PskID
 	f := &FirstContact{What: "LwM2M server", Server: addresses.CoAP}
 	if bootstrap {

@@ -44,7 +44,8 @@ func NewAlarmMark(v *web.Visit, d *backend.FoundDevice) AlarmMark {
 		}
 		mark.Address = pageurl.Device(d.ID, "alarms")
 		q := url.Values{"source": {d.ID}, "resolved": {"false"}, "severity": {severity}, "pageSize": {"1"}}
-		if found, _, err := web.GetListPage[alarmquery.Alarm](v, platform.AlarmsPath, platform.AlarmsList, q); err == nil && len(found) > 0 { // else the severity has to do
+		if found, _, err := web.GetListPage[alarmquery.Alarm](v, platform.AlarmsPath, platform.AlarmsList,
+			q); err == nil && len(found) > 0 { // else the severity has to do
 			mark.Text = prose.Clip(found[0].Text, maxMarkText)
 		}
 		return mark

@@ -67,7 +67,9 @@ func NewStateCell(d *backend.FoundDevice, c words.Clock) StateCell {
 	var says []web.Phrase
 	switch d.State {
 	case "late":
-		says = []web.Phrase{{Before: "since ", At: since, As: web.AsTime, After: ", "}, {Before: "", At: since, As: web.AsSince}}
+		says = []web.Phrase{
+			{Before: "since ", At: since, As: web.AsTime, After: ", "}, {Before: "", At: since, As: web.AsSince},
+		}
 	case "lost":
 		says = []web.Phrase{{Before: "last heard ", At: heard, As: web.AsTime}}
 	case "awake":

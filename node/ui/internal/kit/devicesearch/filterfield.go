@@ -77,7 +77,8 @@ func correctWord(u filter.Unknown) string {
 		sign = "-"
 	}
 	for _, word := range []string{sign + u.Suggest + ":" + value, key + ":" + u.Suggest} {
-		if s, err := filter.Parse(word); err == nil && len(s.Unknown) == 0 && (s.Sorted || len(s.Words) == 1 && s.Words[0].Key != filter.Free) {
+		if s, err := filter.Parse(word); err == nil && len(s.Unknown) == 0 &&
+			(s.Sorted || len(s.Words) == 1 && s.Words[0].Key != filter.Free) {
 			return word
 		}
 	}

@@ -12,7 +12,10 @@ import (
 )
 
 // completedKeys lists the filter keys whose values the filter field suggests.
-var completedKeys = []filter.Key{filter.State, filter.Refused, filter.Desired, filter.Cell, filter.Group, filter.Firmware, filter.Hardware, filter.Type}
+var completedKeys = []filter.Key{
+	filter.State, filter.Refused, filter.Desired, filter.Cell, filter.Group, filter.Firmware, filter.Hardware,
+	filter.Type,
+}
 
 // maxSuggestedValues limits the suggested values of a key to the most frequent ones.
 const maxSuggestedValues = 8
@@ -25,7 +28,9 @@ func FilterSuggestions(s filter.Search, all backend.Census) (list []forms.Choice
 			continue
 		}
 		counts := all.By[key.String()]
-		values := slices.SortedFunc(maps.Keys(counts), func(a, b string) int { return cmp.Or(cmp.Compare(counts[b], counts[a]), cmp.Compare(a, b)) })
+		values := slices.SortedFunc(maps.Keys(counts), func(a, b string) int {
+			return cmp.Or(cmp.Compare(counts[b], counts[a]), cmp.Compare(a, b))
+		})
 		for _, value := range values[:min(len(values), maxSuggestedValues)] {
 			narrowed := s
 			narrowed.Words = append(slices.Clone(s.Words), filter.Word{Key: key, Values: []filter.Value{{Text: value}}})

@@ -33,7 +33,9 @@ type GroupReference struct {
 
 // QueryGroups reads up to maxGroups groups that match a condition in the inventory's query language.
 func QueryGroups(v *web.Visit, condition string) ([]GroupObject, error) {
-	query := url.Values{"query": {"$filter=(" + condition + ")"}, "pageSize": {strconv.Itoa(maxGroups)}, "withChildren": {"false"}}
+	query := url.Values{
+		"query": {"$filter=(" + condition + ")"}, "pageSize": {strconv.Itoa(maxGroups)}, "withChildren": {"false"},
+	}
 	list, _, err := web.GetListPage[GroupObject](v, platform.ObjectsPath, platform.ManagedObjects, query)
 	return list, err
 }

@@ -24,12 +24,18 @@ func DescribeSource(v *web.Visit, b *platform.BulkOperation) web.Link {
 	case b.Filter != "":
 		return web.Link{Name: b.Filter, Address: pageurl.Devices(b.Filter)}
 	case b.FailedParent != 0:
-		return web.Link{Name: fmt.Sprint("the devices that failed in bulk operation ", b.FailedParent), Address: pageurl.Bulk(b.FailedParent)}
+		return web.Link{
+			Name:    fmt.Sprint("the devices that failed in bulk operation ", b.FailedParent),
+			Address: pageurl.Bulk(b.FailedParent),
+		}
 	case b.Replaces != 0:
-		return web.Link{Name: fmt.Sprint("the remaining devices of bulk operation ", b.Replaces), Address: pageurl.Bulk(b.Replaces)}
+		return web.Link{
+			Name: fmt.Sprint("the remaining devices of bulk operation ", b.Replaces), Address: pageurl.Bulk(b.Replaces),
+		}
 	case b.Group != "":
 		var group struct{ Name string }
-		_ = v.Get(platform.ObjectsPath+"/"+b.Group, url.Values{"withChildren": {"false"}}, &group) // the group may have been deleted
+		// the group may have been deleted
+		_ = v.Get(platform.ObjectsPath+"/"+b.Group, url.Values{"withChildren": {"false"}}, &group)
 		return web.Link{Name: "the group " + cmp.Or(group.Name, b.Group)}
 	}
 	return web.Link{Name: "selected individually"}

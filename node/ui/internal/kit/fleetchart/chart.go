@@ -140,7 +140,10 @@ func New(c *fleetseries.Chart, span timerange.Range, clock words.Clock, limits .
 		for _, p := range line.Points {
 			points = append(points, chartPoint(p))
 		}
-		f.Lines = append(f.Lines, fleetLine{Name: sensorName(line.Sensor, c), Address: sensorAddress(line.Sensor, span), Class: "c" + strconv.Itoa(i), parts: chart.Lines(points)})
+		f.Lines = append(f.Lines, fleetLine{
+			Name: sensorName(line.Sensor, c), Address: sensorAddress(line.Sensor, span), Class: "c" + strconv.Itoa(i),
+			parts: chart.Lines(points),
+		})
 	}
 	f.draw(span, clock)
 	f.describe(c, span, clock)
@@ -151,7 +154,9 @@ func New(c *fleetseries.Chart, span timerange.Range, clock words.Clock, limits .
 
 // chartPoint puts a bucket at the middle of its time.
 func chartPoint(p fleetseries.Point) chart.Point {
-	return chart.Point{At: p.Time.Add(p.Until.Sub(p.Time) / 2), Value: p.Mean, Low: p.Min.Float64(), High: p.Max.Float64()}
+	return chart.Point{
+		At: p.Time.Add(p.Until.Sub(p.Time) / 2), Value: p.Mean, Low: p.Min.Float64(), High: p.Max.Float64(),
+	}
 }
 
 // bandParts splits the rows of a band where a bucket is empty.
@@ -245,20 +250,27 @@ func (f *Chart) describeRange(points []chart.Point, means bool) string {
 }
 
 // intervalWords names the units of an interval of the API.
-var intervalWords = map[byte]string{'s': "second", 'm': "minute", 'h': "hour", 'd': "day", 'w': "week", 'M': "month", 'y': "year"}
+var intervalWords = map[byte]string{
+	's': "second", 'm': "minute", 'h': "hour", 'd': "day", 'w': "week", 'M': "month", 'y': "year",
+}
 
 // describe fills in the extremes, and the sentences that explain the chart.
 func (f *Chart) describe(c *fleetseries.Chart, span timerange.Range, clock words.Clock) {
 	extreme := func(e *fleetseries.Extreme) sensorValueView {
-		return sensorValueView{Name: sensorName(e.Sensor, c), Address: sensorAddress(e.Sensor, span), Value: f.withUnit(e.Value.Float64()), At: clock.At(e.Time)}
+		return sensorValueView{
+			Name: sensorName(e.Sensor, c), Address: sensorAddress(e.Sensor, span), Value: f.withUnit(e.Value.Float64()),
+			At: clock.At(e.Time),
+		}
 	}
 	f.Lowest, f.Highest = extreme(c.Lowest), extreme(c.Highest)
-	f.Caption = f.Title + " of " + words.Count(int64(c.Sensors), "sensor") + ", from " + f.Lowest.Value + " to " + f.Highest.Value
+	f.Caption = f.Title + " of " + words.Count(int64(c.Sensors), "sensor") + ", from " + f.Lowest.Value + " to " +
+		f.Highest.Value
 	count, unit := c.Interval[:len(c.Interval)-1], c.Interval[len(c.Interval)-1]
 	bucket := words.Count(int64(web.AtoiOrZero(count)), intervalWords[unit])
 	f.Meaning = "Each point is the mean of one sensor over " + bucket + "."
 	if f.Banded {
-		f.Meaning = "The band shows the lowest and highest value in each interval of " + bucket + ". Each sensor counts once in the mean, however often it reports. " +
+		f.Meaning = "The band shows the lowest and highest value in each interval of " + bucket +
+			". Each sensor counts once in the mean, however often it reports. " +
 			"Between reports, a sensor's last value is used for twice its last reporting interval, and for at least 2 hours."
 	}
 }
@@ -271,7 +283,9 @@ func describeComparison(c *fleetseries.Chart) (verdict, notCompared string) {
 	verdict = "No outliers"
 	if rest := int64(c.Sensors - c.Compared); rest > 0 {
 		verdict += " among " + words.Number(int64(c.Compared)) + " of " + words.Count(int64(c.Sensors), "sensor")
-		notCompared = words.Count(rest, "sensor") + prose.OneOrMany(rest, " did not report in this time range, and was", " did not report in this time range, and were") + " not compared."
+		notCompared = words.Count(rest, "sensor") +
+			prose.OneOrMany(rest, " did not report in this time range, and was",
+				" did not report in this time range, and were") + " not compared."
 	}
 	if c.OutlierCount > 0 {
 		verdict = "Outliers"
@@ -283,8 +297,9 @@ func (f *Chart) addOutliers(c *fleetseries.Chart, span timerange.Range, clock wo
 	f.Verdict, f.NotCompared = describeComparison(c)
 	for i, o := range c.Outliers {
 		row := sensorValueView{
-			Name: sensorName(o.Sensor, c), Address: sensorAddress(o.Sensor, span), Value: f.withUnit(o.Mean), Median: f.withUnit(o.Median),
-			At: span.AxisLabel(o.Time, clock),
+			Name: sensorName(o.Sensor, c), Address: sensorAddress(o.Sensor, span), Value: f.withUnit(o.Mean),
+			Median: f.withUnit(o.Median),
+			At:     span.AxisLabel(o.Time, clock),
 		}
 		if i+1 < len(f.Lines) {
 			row.Class = f.Lines[i+1].Class
@@ -292,7 +307,8 @@ func (f *Chart) addOutliers(c *fleetseries.Chart, span timerange.Range, clock wo
 		f.Outliers = append(f.Outliers, row)
 	}
 	if more := c.OutlierCount - len(c.Outliers); more > 0 {
-		f.MoreOutliers = words.Number(int64(more)) + prose.OneOrMany(int64(more), " more is", " more are") + " not listed, because the table shows only the most extreme outliers."
+		f.MoreOutliers = words.Number(int64(more)) + prose.OneOrMany(int64(more), " more is", " more are") +
+			" not listed, because the table shows only the most extreme outliers."
 	}
 }
 
@@ -303,9 +319,13 @@ func (f *Chart) addTable(c *fleetseries.Chart, clock words.Clock) {
 		sum, sensors := chartPoint(rows[0].Point), 0
 		for i, r := range rows {
 			sum.Value += r.Mean/float64(i+1) - sum.Value/float64(i+1)
-			sum.Low, sum.High, sensors = min(sum.Low, r.Min.Float64()), max(sum.High, r.Max.Float64()), max(sensors, r.Sensors)
+			sum.Low, sum.High, sensors = min(sum.Low, r.Min.Float64()), max(sum.High, r.Max.Float64()), max(sensors,
+				r.Sensors)
 		}
-		row := fleetTableRow{At: clock.Stamp(from), Low: words.Decimal(sum.Low), Mean: words.Decimal(sum.Value), High: words.Decimal(sum.High), Sensors: words.Number(int64(sensors))}
+		row := fleetTableRow{
+			At: clock.Stamp(from), Low: words.Decimal(sum.Low), Mean: words.Decimal(sum.Value),
+			High: words.Decimal(sum.High), Sensors: words.Number(int64(sensors)),
+		}
 		if strings.HasSuffix(c.Interval, "s") {
 			row.At += from.Format(":05")
 		}
@@ -357,8 +377,10 @@ func JoinsInstances(q url.Values) bool { return q.Get("instances") == "all" }
 // Query converts the parameters of the data page into the API's query for the chart.
 func Query(search filter.Search, q url.Values, span timerange.Range, c words.Clock) url.Values {
 	return web.NonEmptyQuery(
-		"q", search.String(), "series", q.Get("series"), "unit", q.Get("unit"), "withInstances", strconv.FormatBool(JoinsInstances(q)),
-		"timeZone", web.ZoneOf(c).String(), "dateFrom", span.From.UTC().Format(time.RFC3339Nano), "dateTo", span.To.UTC().Format(time.RFC3339Nano),
+		"q", search.String(), "series", q.Get("series"), "unit", q.Get("unit"), "withInstances",
+		strconv.FormatBool(JoinsInstances(q)),
+		"timeZone", web.ZoneOf(c).String(), "dateFrom", span.From.UTC().Format(time.RFC3339Nano), "dateTo",
+		span.To.UTC().Format(time.RFC3339Nano),
 	)
 }
 

@@ -35,7 +35,8 @@ func Notes(c *fleetseries.Chart, q url.Values) []LinkedNote {
 			unit = "without a unit"
 		}
 		notes = append(notes, LinkedNote{
-			Text:  words.Count(n, "sensor") + prose.OneOrMany(n, " measures ", " measure ") + unit + prose.OneOrMany(n, " and is", " and are") + " not shown, because a chart never mixes units.",
+			Text: words.Count(n, "sensor") + prose.OneOrMany(n, " measures ", " measure ") + unit +
+				prose.OneOrMany(n, " and is", " and are") + " not shown, because a chart never mixes units.",
 			Links: []forms.Choice{{Name: "Show values " + unit, Value: pageurl.Data(q, "unit", other.Unit)}},
 		})
 	}

@@ -49,7 +49,11 @@ func OperationCountRows(c *backend.OperationCounts) []CountRow {
 		return nil
 	}
 	row := func(status, word, count, show string) CountRow {
-		return CountRow{State: statelook.Look{Icon: statelook.Operations[status].Icon, Kind: statelook.Operations[status].Kind, Word: word}, Count: count, Address: OperationsAddress(show)}
+		return CountRow{
+			State: statelook.Look{
+				Icon: statelook.Operations[status].Icon, Kind: statelook.Operations[status].Kind, Word: word,
+			}, Count: count, Address: OperationsAddress(show),
+		}
 	}
 	atLeast := ""
 	if c.More {

@@ -44,7 +44,11 @@ func RequireTypedCount(do web.FormAction) web.FormAction {
 		shown := v.PostFormValue("count")
 		typed := strings.Join(strings.Fields(v.PostFormValue("typed")), "")
 		if n, err := strconv.ParseInt(shown, 10, 64); err != nil || n >= MinCountToConfirm && typed != shown {
-			return "", &web.Error{Status: http.StatusUnprocessableEntity, Message: "Nothing was changed, because the number that you typed does not match. To confirm, type " + shown + "."}
+			return "", &web.Error{
+				Status: http.StatusUnprocessableEntity,
+				Message: "Nothing was changed, because the number that you typed does not match. To confirm, type " +
+					shown + ".",
+			}
 		}
 		return do(v)
 	}
@@ -81,7 +85,9 @@ func ConfirmInputs(count int64, warning string) []Input {
 	list := []Input{HiddenInput("count", strconv.FormatInt(count, 10))}
 	if count >= MinCountToConfirm || warning != "" {
 		hint := strings.TrimSpace(warning + " Type " + words.Number(count) + " to confirm.")
-		list = append(list, Input{Name: "confirm", Label: "Number of devices", Type: "number", Required: true, Hint: hint})
+		list = append(list, Input{
+			Name: "confirm", Label: "Number of devices", Type: "number", Required: true, Hint: hint,
+		})
 	}
 	return list
 }

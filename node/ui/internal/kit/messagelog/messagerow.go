@@ -103,7 +103,8 @@ func newMessageRow(e *trace.Explained, c words.Clock) Row {
 
 func newRefusedMessageRow(f *backend.Refusal, c words.Clock) Row {
 	r := Row{
-		At: messageTime(f.Time, c), FromDevice: true, What: rejections.ListenerNames[f.Listener], About: "from " + f.Address,
+		At: messageTime(f.Time, c), FromDevice: true, What: rejections.ListenerNames[f.Listener],
+		About: "from " + f.Address,
 		State: statelook.Operations["FAILED"], Answer: "refused", Cause: f.Reason, Order: f.Time.UnixMicro(),
 	}
 	if f.Identity != "" {

@@ -22,7 +22,10 @@ func (a *AutoObserved) Failed() bool { return a.State == "REFUSED" || a.State ==
 
 func (a *AutoObserved) describe(c words.Clock) web.Phrase {
 	if a.NextTry.After(c.Now) {
-		return web.Phrase{Before: a.Text + " The next attempt will not be made before ", At: c.Moment(a.NextTry), As: web.AsTime, After: "."}
+		return web.Phrase{
+			Before: a.Text + " The next attempt will not be made before ", At: c.Moment(a.NextTry), As: web.AsTime,
+			After: ".",
+		}
 	}
 	return web.Phrase{Before: a.Text}
 }
@@ -67,7 +70,9 @@ func GroupObserveFailures(all []AutoObserved, device string, c words.Clock) (lis
 		}
 		group := &list[indexByCause[a.Text]]
 		if len(group.Paths) < maxObserveFailurePaths {
-			group.Paths = append(group.Paths, TreeItem{Path: a.Path, Address: pageurl.Device(device, "o"+p.Parent().String())})
+			group.Paths = append(group.Paths, TreeItem{
+				Path: a.Path, Address: pageurl.Device(device, "o"+p.Parent().String()),
+			})
 		} else {
 			group.More++
 		}

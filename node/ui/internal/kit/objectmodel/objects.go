@@ -20,7 +20,8 @@ var NumberRange = regexp.MustCompile(`^(-?\d+(?:\.\d+)?)(?:\.\.|-)(-?\d+(?:\.\d+
 // 1000."
 func DescribeDataType(r *ResourceDefinition) string {
 	text := map[string]string{
-		"": "The data type is unknown, so the text is sent as typed", "Time": "Date and time, in your time zone", "Opaque": "Bytes, two hex digits each",
+		"": "The data type is unknown, so the text is sent as typed", "Time": "Date and time, in your time zone",
+		"Opaque": "Bytes, two hex digits each",
 		"Objlnk": "Object ID and instance ID, such as 3:0", "Boolean": "Yes or no", "String": "Text",
 	}[r.Type]
 	text = cmp.Or(text, r.Type)

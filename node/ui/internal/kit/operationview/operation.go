@@ -28,7 +28,9 @@ func Load(v *web.Visit, id string) (*Operation, error) {
 
 // LoadOfDevice reads up to limit operations of a device, newest first.
 func LoadOfDevice(v *web.Visit, id string, limit int) ([]Operation, error) {
-	list, _, err := web.GetListPage[Operation](v, platform.OperationsPath, platform.Operations, url.Values{"deviceId": {id}, "revert": {"true"}, "pageSize": {strconv.Itoa(limit)}})
+	list, _, err := web.GetListPage[Operation](v, platform.OperationsPath, platform.Operations, url.Values{
+		"deviceId": {id}, "revert": {"true"}, "pageSize": {strconv.Itoa(limit)},
+	})
 	return list, err
 }
 

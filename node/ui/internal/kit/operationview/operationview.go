@@ -44,7 +44,10 @@ type LineView struct {
 
 // New describes an operation's command, status and results for pages.
 func New(o *Operation, c words.Clock) View {
-	shown := View{ID: o.ID, Text: strings.TrimSpace(o.Command.Text), State: statelook.Operations[o.StateKey()], Made: c.Moment(o.Created), By: userNameOf(o.Creator)}
+	shown := View{
+		ID: o.ID, Text: strings.TrimSpace(o.Command.Text), State: statelook.Operations[o.StateKey()],
+		Made: c.Moment(o.Created), By: userNameOf(o.Creator),
+	}
 	shown.Lines = newLineViews(o)
 	if slices.ContainsFunc(o.Lines(), func(l command.Line) bool { return l.Firmware != nil }) {
 		texts := make([]string, len(shown.Lines))
@@ -74,8 +77,11 @@ func New(o *Operation, c words.Clock) View {
 			shown.State.Icon, shown.State.Kind, shown.State.Word = "s-left", "idle", "Cancelled"
 		}
 	}
-	if update := o.FirmwareStatus; update != nil && !o.Cancelled() { // a firmware update reports its own progress, and cannot always be cancelled
-		shown.Says, shown.More, shown.Cancellable = web.Phrase{Before: WithLocalTimes(strings.TrimSpace(update.Text+" "+update.Waiting), c)}, "", shown.Cancellable && update.Cancellable
+	// a firmware update reports its own progress, and cannot always be cancelled
+	if update := o.FirmwareStatus; update != nil && !o.Cancelled() {
+		shown.Says, shown.More, shown.Cancellable = web.Phrase{
+			Before: WithLocalTimes(strings.TrimSpace(update.Text+" "+update.Waiting), c),
+		}, "", shown.Cancellable && update.Cancellable
 	}
 	return shown
 }
@@ -121,7 +127,9 @@ func describeWaiting(w *platform.Waiting, c words.Clock) web.Phrase {
 		if w.Until.IsZero() {
 			return web.Phrase{Before: "Waiting for the device to wake up. The wake-up time is unknown."}
 		}
-		return web.Phrase{Before: "Waiting for the device to wake up, about ", At: c.Moment(w.Until), As: web.AsTime, After: "."}
+		return web.Phrase{
+			Before: "Waiting for the device to wake up, about ", At: c.Moment(w.Until), As: web.AsTime, After: ".",
+		}
 	case platform.WaitsForTurn:
 		return web.Phrase{Before: "The device is awake, but older operations are sent first."}
 	case platform.WaitsForFirst:

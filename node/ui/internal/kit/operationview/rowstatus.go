@@ -57,9 +57,11 @@ func concernsPath(l *command.Line, at lwm2m.Path) bool {
 // verbPhrases holds two phrases for each command: one while it waits, and one after it succeeded.
 // If the second is empty, success is not mentioned.
 var verbPhrases = map[command.Verb][2]string{
-	command.Read: {"will be read", ""}, command.ReadComposite: {"will be read", ""}, command.Observe: {"will be observed", ""},
+	command.Read: {"will be read", ""}, command.ReadComposite: {"will be read", ""},
+	command.Observe:          {"will be observed", ""},
 	command.ObserveComposite: {"will be observed", ""}, command.CancelObservation: {"will no longer be observed", ""},
-	command.Execute: {"will run", "ran"}, command.ExecuteLegacy: {"will run", "ran"}, command.Write: {"will be", "written"},
+	command.Execute: {"will run", "ran"}, command.ExecuteLegacy: {"will run", "ran"},
+	command.Write:       {"will be", "written"},
 	command.WriteBinary: {"will be written", "written"}, command.WriteComposite: {"will be written", "written"},
 	command.Delete: {"will be deleted", "deleted"}, command.WriteAttributes: {"will get new notification conditions", ""},
 	command.Create: {"will get an instance", "got an instance"}, command.Discover: {"will be discovered", ""},

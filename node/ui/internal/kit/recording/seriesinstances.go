@@ -22,7 +22,10 @@ func (s *SeriesSources) sourceOfInstance(series string) (SeriesSource, bool) {
 			if !is {
 				continue
 			}
-			source := SeriesSource{t.Title(&r) + " " + instance, "/" + strconv.Itoa(t.Object) + "/" + instance + "/" + strconv.Itoa(r.ID), resourceOrder(t.Object, r.ID)}
+			source := SeriesSource{
+				t.Title(&r) + " " + instance, "/" + strconv.Itoa(t.Object) + "/" + instance + "/" + strconv.Itoa(r.ID),
+				resourceOrder(t.Object, r.ID),
+			}
 			if resourceInstance != "" {
 				source.Name, source.Path = source.Name+"/"+resourceInstance, source.Path+"/"+resourceInstance
 			}
@@ -42,7 +45,8 @@ func parseInstanceSeries(series, mapped string, object, resource int) (instance,
 	if !hasPlaceholder {
 		before += "_"
 	}
-	rest, is := strings.CutPrefix(strings.TrimSuffix(series, "_of_"+strconv.Itoa(object)+"_"+strconv.Itoa(resource)), before)
+	rest, is := strings.CutPrefix(strings.TrimSuffix(series, "_of_"+strconv.Itoa(object)+"_"+strconv.Itoa(resource)),
+		before)
 	if !is {
 		return "", "", false
 	}
@@ -73,8 +77,11 @@ func (s *SeriesSources) ExcludeNamedInstances(series []string) {
 			if !r.IsMeasured() {
 				continue
 			}
-			t.Instances = slices.DeleteFunc(slices.Clone(all), func(path string) bool { return hasOwnSeries[path+"/"+strconv.Itoa(r.ID)] })
-			if source := s.Known[r.Mapping.Measurement.Series]; source.Order == resourceOrder(t.Object, r.ID) && len(t.Instances) > 0 {
+			t.Instances = slices.DeleteFunc(slices.Clone(all), func(path string) bool {
+				return hasOwnSeries[path+"/"+strconv.Itoa(r.ID)]
+			})
+			if source := s.Known[r.Mapping.Measurement.Series]; source.Order == resourceOrder(t.Object, r.ID) &&
+				len(t.Instances) > 0 {
 				source.Path = t.Path(&r)
 				s.Known[r.Mapping.Measurement.Series] = source
 			}

@@ -113,7 +113,9 @@ func (s *SeriesSources) TitleOf(source SeriesSource) string {
 func (s *SeriesSources) Sort(series []string) {
 	slices.SortFunc(series, func(a, b string) int {
 		const digits = "0123456789" // so that T_2 comes before T_10
-		return cmp.Or(cmp.Compare(s.SourceOf(a).Order, s.SourceOf(b).Order), strings.Compare(strings.TrimRight(a, digits), strings.TrimRight(b, digits)), len(a)-len(b), strings.Compare(a, b))
+		return cmp.Or(cmp.Compare(s.SourceOf(a).Order, s.SourceOf(b).Order),
+			strings.Compare(strings.TrimRight(a, digits), strings.TrimRight(b, digits)), len(a)-len(b),
+			strings.Compare(a, b))
 	})
 }
 
@@ -150,7 +152,9 @@ func (s *SeriesSources) MappingCandidates(v *web.Visit, device string) (list []M
 			if t.Object < 3 || !r.CanBecomeSeries() || lacksValue || len(list) == maxMappingCandidates {
 				continue
 			}
-			candidate := MappingCandidate{Name: t.Title(&r), Path: path, Value: strings.TrimSpace(value + " " + objectmodel.FormatUnit(r.Units))}
+			candidate := MappingCandidate{
+				Name: t.Title(&r), Path: path, Value: strings.TrimSpace(value + " " + objectmodel.FormatUnit(r.Units)),
+			}
 			if value == "" {
 				candidate.Value = ""
 			}

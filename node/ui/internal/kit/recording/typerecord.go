@@ -41,7 +41,10 @@ const FirstApplicationObject = 500
 
 // RegistryOffers returns a button for each object of the registry, in groups by their IDs.
 var RegistryOffers = sync.OnceValue(func() []OfferGroup {
-	groups := []OfferGroup{{Name: "Sensors and actuators"}, {Name: "Meters, buildings and cities"}, {Name: "The device itself"}, {Name: "Lighting control and radio diagnostics"}}
+	groups := []OfferGroup{
+		{Name: "Sensors and actuators"}, {Name: "Meters, buildings and cities"}, {Name: "The device itself"},
+		{Name: "Lighting control and radio diagnostics"},
+	}
 	for _, o := range registryObjects() {
 		group := 1
 		switch id := o.ObjectID; {
@@ -116,7 +119,9 @@ func RecordOfDevice(v *web.Visit) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	i := slices.IndexFunc(found.Objects, func(o objectmodel.DeviceObject) bool { return strconv.Itoa(o.ObjectID) == v.PostFormValue("object") })
+	i := slices.IndexFunc(found.Objects, func(o objectmodel.DeviceObject) bool {
+		return strconv.Itoa(o.ObjectID) == v.PostFormValue("object")
+	})
 	if i < 0 {
 		return "", web.InvalidInput("The device has no object %s.", v.PostFormValue("object"))
 	}
@@ -124,7 +129,9 @@ func RecordOfDevice(v *web.Visit) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	if !v.Can(access.DataRead) || !slices.ContainsFunc(t.Resources, func(r suggest.RecordedResource) bool { return r.Series != "" || r.Decoder != "" }) {
+	if !v.Can(access.DataRead) ||
+		!slices.ContainsFunc(t.Resources,
+			func(r suggest.RecordedResource) bool { return r.Series != "" || r.Decoder != "" }) {
 		return recordedAddress(t), nil
 	}
 	return pageurl.Device(device, "measurements"), nil
@@ -149,7 +156,8 @@ func (s *SeriesSources) RecordOffers() (offers []RecordOffer) {
 // UndefinedObjects returns the device's objects that neither a type nor the registry defines.
 func (s *SeriesSources) UndefinedObjects() []int {
 	return slices.DeleteFunc(slices.Clone(s.unknown), func(id int) bool {
-		return slices.ContainsFunc(registryObjects(), func(o suggest.RegistryObject) bool { return int(o.ObjectID) == id })
+		return slices.ContainsFunc(registryObjects(),
+			func(o suggest.RegistryObject) bool { return int(o.ObjectID) == id })
 	})
 }
 
@@ -157,8 +165,10 @@ func (s *SeriesSources) UndefinedObjects() []int {
 // none of the given series yet.
 func (s *SeriesSources) WithoutValues(series []string) (types []typeinfo.ObjectType) {
 	for _, t := range s.types {
-		observed := slices.ContainsFunc(t.Resources, func(r typeinfo.TypeResource) bool { return r.IsMeasured() && r.Mapping.Observe })
-		if t.Object == omameter.IntervalDelivery || omameter.HasIntervals(uint16(t.Object)) { // any series may be the decoder's
+		observed := slices.ContainsFunc(t.Resources,
+			func(r typeinfo.TypeResource) bool { return r.IsMeasured() && r.Mapping.Observe })
+		// any series may be the decoder's
+		if t.Object == omameter.IntervalDelivery || omameter.HasIntervals(uint16(t.Object)) {
 			observed = observed || len(series) == 0 && slices.ContainsFunc(t.Resources, t.IsRecorded)
 		}
 		reported := slices.ContainsFunc(series, func(name string) bool {
@@ -173,7 +183,9 @@ func (s *SeriesSources) WithoutValues(series []string) (types []typeinfo.ObjectT
 
 // SplitAwaited returns the names of the objects whose measurements may still come, and the measured
 // resources that cannot be observed.
-func SplitAwaited(types []typeinfo.ObjectType, observed []objectmodel.AutoObserved) (names []string, failed []objectmodel.AutoObserved) {
+func SplitAwaited(
+	types []typeinfo.ObjectType, observed []objectmodel.AutoObserved,
+) (names []string, failed []objectmodel.AutoObserved) {
 	for _, t := range types {
 		measured := slices.DeleteFunc(slices.Clone(observed), func(a objectmodel.AutoObserved) bool {
 			p, err := lwm2m.ParsePath(a.Path)

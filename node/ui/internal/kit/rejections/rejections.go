@@ -51,7 +51,9 @@ func LoadRecent(v *web.Visit, limit int) (list List, err error) {
 // NewRow describes a rejected attempt. It links to the device if that is known, and to the
 // form that adds it otherwise.
 func NewRow(v *web.Visit, r *backend.Refusal) Row {
-	row := Row{When: v.Clock.Moment(r.Time), Who: r.Endpoint, From: r.Address, Why: r.Reason, What: ListenerNames[r.Listener]}
+	row := Row{
+		When: v.Clock.Moment(r.Time), Who: r.Endpoint, From: r.Address, Why: r.Reason, What: ListenerNames[r.Listener],
+	}
 	if row.Who == "" && r.Identity != "" {
 		row.Who = "Key “" + r.Identity + "”"
 	}
@@ -72,14 +74,28 @@ func NewRow(v *web.Visit, r *backend.Refusal) Row {
 
 // Causes holds, for each cause of a refusal of a known device, a title and an explanation.
 var Causes = map[string]struct{ Title, Text string }{
-	"wrong_key":        {"wrong key", "The device's key does not match the key in its device configuration. Correct the key on the device or in its settings."},
-	"no_key":           {"key was removed", "The key was removed or replaced on the server. The device must use the current key."},
-	"plain_coap":       {"connected without DTLS", "The device configuration has a key, but the device uses unencrypted CoAP."},
+	"wrong_key": {
+		"wrong key", "The device's key does not match the key in its device configuration. Correct the key on the device or in its settings.",
+	},
+	"no_key": {
+		"key was removed", "The key was removed or replaced on the server. The device must use the current key.",
+	},
+	"plain_coap": {
+		"connected without DTLS", "The device configuration has a key, but the device uses unencrypted CoAP.",
+	},
 	"bootstrap_plain":  {"bootstrap without DTLS", "The device configuration requires DTLS for bootstrap."},
 	"bootstrap_secure": {"bootstrap with DTLS", "The device configuration requires unencrypted CoAP for bootstrap."},
-	"revoked":          {"certificate is revoked", "The device's certificate, or a CA certificate in its chain, is revoked. The device needs a new certificate."},
-	"expired":          {"certificate has expired", "The device's certificate, or a CA certificate in its chain, has expired. The device needs a new certificate."},
-	"unknown_ca":       {"CA is not trusted", "On the Certificates page, add or enable the CA that issued the device's certificate."},
+	"revoked": {
+		"certificate is revoked",
+		"The device's certificate, or a CA certificate in its chain, is revoked. The device needs a new certificate.",
+	},
+	"expired": {
+		"certificate has expired",
+		"The device's certificate, or a CA certificate in its chain, has expired. The device needs a new certificate.",
+	},
+	"unknown_ca": {
+		"CA is not trusted", "On the Certificates page, add or enable the CA that issued the device's certificate.",
+	},
 }
 
 // MaxRows limits the rows of the page "Refused devices".

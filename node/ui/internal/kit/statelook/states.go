@@ -9,9 +9,11 @@ type Look struct {
 
 // Devices holds the look of each device state, by its name in the API.
 var Devices = map[string]Look{
-	"awake":     {"s-awake", "ok", "Awake", "The device is reachable, and commands are sent immediately"},
-	"alwaysOn":  {"s-on", "ok", "Always on", "The device does not sleep, and accepts commands at any time"},
-	"asleep":    {"s-asleep", "sleep", "Asleep", "The device is sleeping as expected. Operations wait for its next check-in"},
+	"awake":    {"s-awake", "ok", "Awake", "The device is reachable, and commands are sent immediately"},
+	"alwaysOn": {"s-on", "ok", "Always on", "The device does not sleep, and accepts commands at any time"},
+	"asleep": {
+		"s-asleep", "sleep", "Asleep", "The device is sleeping as expected. Operations wait for its next check-in",
+	},
 	"late":      {"s-late", "late", "Late", "The device missed its check-in, but its registration is still valid"},
 	"lost":      {"s-lost", "bad", "Lost", "The device sent no message before its registration expired"},
 	"neverSeen": {"s-never", "idle", "Never seen", "The device is configured, but has not checked in yet"},
@@ -29,11 +31,16 @@ var DeviceOrder = []string{"late", "lost", "awake", "asleep", "alwaysOn", "never
 // Operations holds the look of each operation status. "unknown" stands for a FAILED operation
 // that the device may have carried out.
 var Operations = map[string]Look{
-	"PENDING":    {"s-wait", "sleep", "Waits", "Waiting for the device to wake up or for earlier operations. Shows the expected time"},
+	"PENDING": {
+		"s-wait", "sleep", "Waits",
+		"Waiting for the device to wake up or for earlier operations. Shows the expected time",
+	},
 	"EXECUTING":  {"s-sent", "ok", "Sent", "Sent to the device, no response yet"},
 	"SUCCESSFUL": {"s-done", "ok", "Done", "The device responded. Shows the value and the response time"},
 	"FAILED":     {"s-failed", "bad", "Failed", "The command was rejected. Shows the response code and its meaning"},
-	"unknown":    {"s-unknown", "late", "Unknown", "Sent, but the device did not respond. Retried only if you request it"},
+	"unknown": {
+		"s-unknown", "late", "Unknown", "Sent, but the device did not respond. Retried only if you request it",
+	},
 }
 
 // OperationOrder is the order in which pages list the statuses of operations.

@@ -60,7 +60,8 @@ func roundTimes(span Range, zone *time.Location) (times []time.Time, interval se
 	for _, name := range tickIntervals {
 		interval, _ = series.ParseInterval(name) // the names are valid
 		times = nil
-		for t := interval.StartIn(span.To, zone); !t.Before(span.From) && len(times) <= maxTicks; t = interval.StartIn(t.Add(-time.Millisecond), zone) {
+		for t := interval.StartIn(span.To, zone); !t.Before(span.From) &&
+			len(times) <= maxTicks; t = interval.StartIn(t.Add(-time.Millisecond), zone) {
 			times = append(times, t.In(zone))
 		}
 		if len(times) <= maxTicks {

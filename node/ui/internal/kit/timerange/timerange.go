@@ -24,7 +24,8 @@ var Offered = []struct {
 	Name, Words string
 	Length      time.Duration
 }{
-	{"1h", "1 h", time.Hour}, {"6h", "6 h", 6 * time.Hour}, {"1d", "1 day", 24 * time.Hour}, {"2d", "2 days", 48 * time.Hour},
+	{"1h", "1 h", time.Hour}, {"6h", "6 h", 6 * time.Hour}, {"1d", "1 day", 24 * time.Hour},
+	{"2d", "2 days", 48 * time.Hour},
 	{"7d", "7 days", 7 * 24 * time.Hour}, {"30d", "30 days", 30 * 24 * time.Hour}, {"1y", "1 year", 365 * 24 * time.Hour},
 }
 
@@ -70,10 +71,15 @@ func Parse(q url.Values, c words.Clock) (s Range, given bool, err error) {
 		to, toValid = ParseFormTime(q.Get("to"), zone)
 	}
 	if !fromValid || !toValid {
-		return s, true, &web.Error{Status: http.StatusBadRequest, Message: "The start or end time is not valid. Use the format 2026-01-31T12:00."}
+		return s, true, &web.Error{
+			Status:  http.StatusBadRequest,
+			Message: "The start or end time is not valid. Use the format 2026-01-31T12:00.",
+		}
 	}
 	if to.Sub(from) < time.Second {
-		return s, true, &web.Error{Status: http.StatusBadRequest, Message: "The start of the time range must be before its end."}
+		return s, true, &web.Error{
+			Status: http.StatusBadRequest, Message: "The start of the time range must be before its end.",
+		}
 	}
 	s.From, s.To, s.Open = from, to, q.Get("to") == ""
 	return s, true, nil
@@ -148,7 +154,8 @@ func QueryWith(q url.Values, pairs ...string) string {
 func (s Range) ShiftedQuery(by int, q url.Values) string {
 	length := s.To.Sub(s.From)
 	from := s.From.Add(time.Duration(by) * length / 2)
-	return QueryWith(q, "from", from.UTC().Format(time.RFC3339), "to", from.Add(length).UTC().Format(time.RFC3339), "range", s.Range)
+	return QueryWith(q, "from", from.UTC().Format(time.RFC3339), "to", from.Add(length).UTC().Format(time.RFC3339),
+		"range", s.Range)
 }
 
 // AxisLabel formats a time of a chart. In a range of up to a week it includes the time of day.
@@ -173,8 +180,10 @@ func Fitted(first, now time.Time) Range {
 
 // aggregationIntervals lists the intervals over which values may be aggregated.
 var aggregationIntervals = []time.Duration{
-	time.Second, 5 * time.Second, 15 * time.Second, 30 * time.Second, time.Minute, 2 * time.Minute, 5 * time.Minute, 10 * time.Minute, 15 * time.Minute, 30 * time.Minute,
-	time.Hour, 2 * time.Hour, 3 * time.Hour, 6 * time.Hour, 12 * time.Hour, 24 * time.Hour, 48 * time.Hour, 7 * 24 * time.Hour,
+	time.Second, 5 * time.Second, 15 * time.Second, 30 * time.Second, time.Minute, 2 * time.Minute, 5 * time.Minute,
+	10 * time.Minute, 15 * time.Minute, 30 * time.Minute,
+	time.Hour, 2 * time.Hour, 3 * time.Hour, 6 * time.Hour, 12 * time.Hour, 24 * time.Hour, 48 * time.Hour,
+	7 * 24 * time.Hour,
 }
 
 // maxIntervalsPerChart limits the intervals of one chart.

@@ -75,7 +75,8 @@ func TypeRows(list []ListedType, c words.Clock) (rows []TypeRow) {
 		}
 		seen[address] = true
 		var older []web.Link
-		if n := len(rows); n > 0 && rows[n-1].Object == t.ObjectID && rows[n-1].Origin == originLabel(t.Origin) && rows[n-1].Name == t.Name {
+		if n := len(rows); n > 0 && rows[n-1].Object == t.ObjectID && rows[n-1].Origin == originLabel(t.Origin) &&
+			rows[n-1].Name == t.Name {
 			last := rows[n-1]
 			older, rows = append(last.Older, web.Link{Name: last.Version, Address: last.Address}), rows[:n-1]
 		}
@@ -85,7 +86,8 @@ func TypeRows(list []ListedType, c words.Clock) (rows []TypeRow) {
 		}
 		rows = append(rows, TypeRow{
 			Older: older, Used: used,
-			Name: t.Name, Address: address, Version: t.Version, Object: t.ObjectID, Origin: originLabel(t.Origin), Idle: t.MappedCount == 0,
+			Name: t.Name, Address: address, Version: t.Version, Object: t.ObjectID, Origin: originLabel(t.Origin),
+			Idle:    t.MappedCount == 0,
 			Changed: c.Moment(t.LastUpdated),
 		})
 	}

@@ -75,7 +75,8 @@ func GetListPage[T any](v *Visit, path, member string, query url.Values) (items 
 	items = make([]T, len(page.Items))
 	for i, item := range page.Items {
 		if err := IgnoreWrongTypes(json.Unmarshal(item, &items[i])); err != nil {
-			return nil, "", fmt.Errorf("ui: cannot decode an item of the list that the API returned for %s: %w", path, err)
+			return nil, "", fmt.Errorf("ui: cannot decode an item of the list that the API returned for %s: %w",
+				path, err)
 		}
 	}
 	return items, page.Next.Get("cursor"), nil

@@ -33,5 +33,7 @@ func (page Page) load(v *Visit) (View, error) {
 	})
 	shown, err := page.Show(&recording)
 	p.Of.Name = shown.Title
-	return View{Template: "api-requests", Title: "As JSON", Section: shown.Section, Data: p, Redirect: shown.Redirect}, err
+	return View{
+		Template: "api-requests", Title: "As JSON", Section: shown.Section, Data: p, Redirect: shown.Redirect,
+	}, err
 }

@@ -99,7 +99,10 @@ func (s *Site) keepForm(w http.ResponseWriter, v *Visit, fields url.Values) {
 	if v.MultipartForm != nil && len(v.MultipartForm.File) > 0 {
 		fields.Set(lostFileField, "yes")
 	}
-	k := keptForm{signInPage: signInPage{To: v.URL.RequestURI()}, Fields: fields, Multipart: isMultipart(v.Request), Author: fields.Get(authorField)}
+	k := keptForm{
+		signInPage: signInPage{To: v.URL.RequestURI()}, Fields: fields, Multipart: isMultipart(v.Request),
+		Author: fields.Get(authorField),
+	}
 	fields.Del("proof")
 	fields.Del(authorField)
 	status := http.StatusUnauthorized
@@ -143,7 +146,9 @@ func (s *Site) serveKeptForm(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	r.Body = http.MaxBytesReader(w, r.Body, 6*MaxFormBytes) // it is encoded twice
-	k := keptForm{signInPage: signInPage{To: to}, Multipart: r.PostFormValue("multipart") != "", Author: r.PostFormValue("author")}
+	k := keptForm{
+		signInPage: signInPage{To: to}, Multipart: r.PostFormValue("multipart") != "", Author: r.PostFormValue("author"),
+	}
 	k.Fields, _ = url.ParseQuery(r.PostFormValue("fields")) // Encoded wrote it
 	v, status := s.signInAgain(w, r, &k)
 	s.showKeptForm(w, v, "kept-form", k, status)

@@ -136,7 +136,9 @@ func (s *Site) authenticate(r *http.Request) (*Visit, error) {
 		return nil, access.ErrUnauthorized
 	}
 	s.awaitNewSession(r)
-	principal, err := s.Access.Login(r.Context(), access.Request{Authorization: signin.Authorization(session), Source: s.Source(r)})
+	principal, err := s.Access.Login(r.Context(), access.Request{
+		Authorization: signin.Authorization(session), Source: s.Source(r),
+	})
 	if err == nil {
 		err = s.Access.Admit(&principal)
 	}
@@ -171,14 +173,20 @@ func (s *Site) handleForm(w http.ResponseWriter, v *Visit, p Page) bool {
 	do := p.Actions[v.PostFormValue("do")]
 	switch {
 	case isTooLarge(err):
-		v.FormError = &Error{Status: http.StatusRequestEntityTooLarge, Message: "The submitted data exceeds this page's limit of " + words.Bytes(limit) + "."}
+		v.FormError = &Error{
+			Status:  http.StatusRequestEntityTooLarge,
+			Message: "The submitted data exceeds this page's limit of " + words.Bytes(limit) + ".",
+		}
 	case err != nil:
 		v.FormError = &Error{Status: http.StatusBadRequest, Message: "The form cannot be read: " + err.Error() + "."}
 	case !hasValidXSRFToken(v) && v.PostForm.Has(authorField):
 		s.keepForm(w, v, v.PostForm)
 		return true
 	case !hasValidXSRFToken(v):
-		v.FormError = &Error{Status: http.StatusForbidden, Message: "The form was opened in an earlier session and has expired. Try again."}
+		v.FormError = &Error{
+			Status:  http.StatusForbidden,
+			Message: "The form was opened in an earlier session and has expired. Try again.",
+		}
 	case v.PostForm.Has(lostFileField):
 		v.FormError = errLostFile()
 	case do == nil:
@@ -238,7 +246,8 @@ func (s *Site) handleLoginError(w http.ResponseWriter, r *http.Request, err erro
 // prevents redirects to other sites.
 func LocalAddress(address string) string {
 	u, err := url.Parse(address)
-	if err != nil || u.IsAbs() || u.Host != "" || !strings.HasPrefix(path.Clean(u.Path)+"/", Root) || strings.HasPrefix(u.Path, "//") || strings.ContainsAny(address, "\\\r\n\t") {
+	if err != nil || u.IsAbs() || u.Host != "" || !strings.HasPrefix(path.Clean(u.Path)+"/", Root) ||
+		strings.HasPrefix(u.Path, "//") || strings.ContainsAny(address, "\\\r\n\t") {
 		return ""
 	}
 	return u.RequestURI()

@@ -51,7 +51,9 @@ func (b BrowserSettings) SetCookie(h http.Header) {
 	if b.NoShortcuts {
 		query.Set("keys", "off")
 	}
-	c := http.Cookie{Name: settingsCookie, Value: query.Encode(), Path: Root, MaxAge: 366 * 24 * 3600, SameSite: http.SameSiteLaxMode}
+	c := http.Cookie{
+		Name: settingsCookie, Value: query.Encode(), Path: Root, MaxAge: 366 * 24 * 3600, SameSite: http.SameSiteLaxMode,
+	}
 	h.Add("Set-Cookie", c.String())
 }
 
@@ -73,7 +75,8 @@ func (s *Site) NewVisit(r *http.Request, user *access.Principal) *Visit {
 	if user != nil && s.Preferences != nil {
 		var err error
 		if v.Preferences, err = s.Preferences(user); err != nil {
-			s.Logger.Warn("cannot load the user's preferences; showing the page without them", "user", user.Actor(), "err", err)
+			s.Logger.Warn("cannot load the user's preferences; showing the page without them", "user", user.Actor(),
+				"err", err)
 		}
 	}
 	p, browser := &v.Preferences, ReadBrowserSettings(r)

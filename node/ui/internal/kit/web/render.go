@@ -39,7 +39,8 @@ func icon(name string, kind ...string) template.HTML {
 			class += " " + k
 		}
 	}
-	return template.HTML(`<svg class="` + template.HTMLEscapeString(class) + `" aria-hidden="true"><use href="` + assets.Address("icons.svg") + `#` + template.HTMLEscapeString(name) + `"/></svg>`)
+	return template.HTML(`<svg class="` + template.HTMLEscapeString(class) + `" aria-hidden="true"><use href="` +
+		assets.Address("icons.svg") + `#` + template.HTMLEscapeString(name) + `"/></svg>`)
 }
 
 // Frame is the data of every page template: the menu, the user, and the page's own data in Page.
@@ -78,12 +79,14 @@ func (f *Frame) Since(m words.Moment) template.HTML {
 	if f.forStream {
 		text = ""
 	}
-	return template.HTML(`<time data-since datetime="` + m.Exact + `" title="` + template.HTMLEscapeString(m.Title) + `">` + template.HTMLEscapeString(text) + `</time>`)
+	return template.HTML(`<time data-since datetime="` + m.Exact + `" title="` + template.HTMLEscapeString(m.Title) +
+		`">` + template.HTMLEscapeString(text) + `</time>`)
 }
 
 // At renders a time, with the exact time as its tooltip.
 func (f *Frame) At(m words.Moment) template.HTML {
-	return template.HTML(`<time datetime="` + m.Exact + `" title="` + template.HTMLEscapeString(m.Title) + `">` + template.HTMLEscapeString(m.Text) + `</time>`)
+	return template.HTML(`<time datetime="` + m.Exact + `" title="` + template.HTMLEscapeString(m.Title) + `">` +
+		template.HTMLEscapeString(m.Text) + `</time>`)
 }
 
 // Left renders the time that is left until m. The browser counts it down.
@@ -92,7 +95,8 @@ func (f *Frame) Left(m words.Moment) template.HTML {
 	if f.forStream {
 		text = ""
 	}
-	return template.HTML(`<time data-left datetime="` + m.Exact + `" title="` + template.HTMLEscapeString(m.Title) + `">` + template.HTMLEscapeString(text) + `</time>`)
+	return template.HTML(`<time data-left datetime="` + m.Exact + `" title="` + template.HTMLEscapeString(m.Title) +
+		`">` + template.HTMLEscapeString(text) + `</time>`)
 }
 
 // With builds the argument of a nested template, which sees data as .Of and also the frame.
@@ -129,7 +133,8 @@ func (s *Site) Render(w http.ResponseWriter, v *Visit, shown View) {
 	var b bytes.Buffer
 	if err := f.templates.ExecuteTemplate(&b, shown.Template, f); err != nil {
 		s.Logger.Error("cannot render a page", "page", v.URL.Path, "err", err)
-		http.Error(w, "The page cannot be rendered. See the log of node "+s.Node+" for the reason.", http.StatusInternalServerError)
+		http.Error(w, "The page cannot be rendered. See the log of node "+s.Node+" for the reason.",
+			http.StatusInternalServerError)
 		return
 	}
 	if live := StreamOf(v.Request); live != nil {
@@ -162,7 +167,8 @@ func (s *Site) Render(w http.ResponseWriter, v *Visit, shown View) {
 // otherwise show only an error, or send the form again. With scripts, session.js sees to that. A page
 // with a new token or a password is never stored.
 func allowBack(h http.Header, v *Visit) {
-	if _, err := v.Cookie("dormouse-scripts"); err != nil && v.Method == http.MethodPost && v.Secret == "" && !v.uncached {
+	if _, err := v.Cookie("dormouse-scripts"); err != nil && v.Method == http.MethodPost && v.Secret == "" &&
+		!v.uncached {
 		h.Set("Cache-Control", "private, no-cache")
 	}
 }

@@ -31,7 +31,9 @@ type viewRow struct {
 }
 
 // ViewPageNames holds the names of the pages whose views a user can save.
-var ViewPageNames = map[string]string{preferences.PageDevices: "Devices", preferences.PageData: "Data", preferences.PageMap: "Map"}
+var ViewPageNames = map[string]string{
+	preferences.PageDevices: "Devices", preferences.PageData: "Data", preferences.PageMap: "Map",
+}
 
 // ViewQuery returns a page's query string in the form that views have, without the place in a list.
 // A list of devices always names its columns, so that it does not follow the user's later choice.
@@ -54,7 +56,9 @@ func (v *Visit) ListViews(page string) viewList {
 	list.Back = (&url.URL{Path: v.URL.Path, RawQuery: v.Query}).RequestURI()
 	for _, saved := range v.Preferences.Views {
 		if page == "" || saved.Page == page {
-			list.Rows = append(list.Rows, viewRow{saved, ViewPageNames[saved.Page], saved.Page == page && ViewQuery(page, saved.Query) == list.Query})
+			list.Rows = append(list.Rows, viewRow{
+				saved, ViewPageNames[saved.Page], saved.Page == page && ViewQuery(page, saved.Query) == list.Query,
+			})
 		}
 	}
 	return list

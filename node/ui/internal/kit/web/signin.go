@@ -61,7 +61,9 @@ func (s *Site) signIn(w http.ResponseWriter, r *http.Request) {
 
 // signInWithPassword starts a session for the posted name and password, and sets its cookies. If
 // that fails, the session is "", and p gets the reason.
-func (s *Site) signInWithPassword(w http.ResponseWriter, r *http.Request, p *signInPage) (session access.Secret, status int) {
+func (s *Site) signInWithPassword(
+	w http.ResponseWriter, r *http.Request, p *signInPage,
+) (session access.Secret, status int) {
 	p.Name = r.PostFormValue("name")
 	session, err := signin.Begin(r.Context(), s.Access, signin.Person{
 		Name: p.Name, Password: access.Secret(r.PostFormValue("password")), Source: s.Source(r), Browser: r.UserAgent(),
@@ -85,7 +87,10 @@ const newSessionCookie = "dormouse-new"
 // keepSession gives the browser a new session, and waits until this node has it.
 func (s *Site) keepSession(w http.ResponseWriter, r *http.Request, session access.Secret, secure bool) {
 	signin.Keep(w, session, secure)
-	http.SetCookie(w, &http.Cookie{Name: newSessionCookie, Value: "yes", Path: Root, MaxAge: 5, HttpOnly: true, Secure: secure, SameSite: http.SameSiteLaxMode})
+	http.SetCookie(w, &http.Cookie{
+		Name: newSessionCookie, Value: "yes", Path: Root, MaxAge: 5, HttpOnly: true, Secure: secure,
+		SameSite: http.SameSiteLaxMode,
+	})
 	if s.AwaitSession != nil {
 		s.AwaitSession(r.Context(), session)
 	}
@@ -125,7 +130,10 @@ func (s *Site) signOut(w http.ResponseWriter, r *http.Request) {
 	}
 	v.Body = http.MaxBytesReader(w, v.Body, MaxFormBytes)
 	if !hasValidXSRFToken(v) {
-		s.Render(w, v, errorView(&Error{Status: http.StatusForbidden, Message: "You were not signed out, because the form was opened in an earlier session. Try again."}))
+		s.Render(w, v, errorView(&Error{
+			Status:  http.StatusForbidden,
+			Message: "You were not signed out, because the form was opened in an earlier session. Try again.",
+		}))
 		return
 	}
 	if err := signin.End(v.Context(), s.Access, v.User, v.PostFormValue("all") == "yes"); err != nil {

@@ -124,7 +124,10 @@ func (s *Site) finishSingleSignOn(w http.ResponseWriter, r *http.Request) {
 	}
 	secure := strings.HasPrefix(a.RedirectURL, "https:")
 	s.keepSession(w, r, session, secure)
-	http.SetCookie(w, &http.Cookie{Name: methodCookie, Value: "yes", Path: Root, MaxAge: int(methodLife / time.Second), HttpOnly: true, Secure: secure, SameSite: http.SameSiteLaxMode})
+	http.SetCookie(w, &http.Cookie{
+		Name: methodCookie, Value: "yes", Path: Root, MaxAge: int(methodLife / time.Second), HttpOnly: true,
+		Secure: secure, SameSite: http.SameSiteLaxMode,
+	})
 	http.Redirect(w, r, to, http.StatusSeeOther)
 }
 

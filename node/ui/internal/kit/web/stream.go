@@ -131,7 +131,8 @@ func (s *Site) serveStream(w http.ResponseWriter, r *http.Request) {
 		defer func() { <-s.streams }()
 	default:
 		w.Header().Set("Retry-After", "30")
-		http.Error(w, "The node has reached its limit of pages with live updates. Try again later.", http.StatusServiceUnavailable)
+		http.Error(w, "The node has reached its limit of pages with live updates. Try again later.",
+			http.StatusServiceUnavailable)
 		return
 	}
 	ctx, cancel := context.WithTimeout(r.Context(), maxStreamAge)
@@ -175,7 +176,9 @@ func (p *Stream) refresh(ctx context.Context, r *http.Request, address string) e
 	if signin.Of(r) == "" {
 		return access.ErrUnauthorized
 	}
-	principal, err := p.site.Access.Login(ctx, access.Request{Authorization: signin.Authorization(signin.Of(r)), Source: p.site.Source(r)})
+	principal, err := p.site.Access.Login(ctx, access.Request{
+		Authorization: signin.Authorization(signin.Of(r)), Source: p.site.Source(r),
+	})
 	if err != nil {
 		return err
 	}

@@ -32,7 +32,10 @@ func (v *Visit) StreamForm(w http.ResponseWriter, handleFile func(file *multipar
 	case err != nil:
 		return &Error{Status: http.StatusBadRequest, Message: "The form cannot be read: " + err.Error() + "."}
 	case !hasValidXSRFToken(v):
-		err = &Error{Status: http.StatusForbidden, Message: "The form was opened in an earlier session and has expired. Try again."}
+		err = &Error{
+			Status:  http.StatusForbidden,
+			Message: "The form was opened in an earlier session and has expired. Try again.",
+		}
 	case v.PostForm.Has(lostFileField):
 		err = errLostFile()
 	default:
@@ -95,5 +98,6 @@ func (v *Visit) PostFile(path, name string, content io.Reader, result any) error
 	if err := form.Close(); err != nil {
 		return err
 	}
-	return v.Post(path, form.FormDataContentType(), io.MultiReader(io.LimitReader(&emptyForm, headLength), content, &emptyForm), result)
+	return v.Post(path, form.FormDataContentType(),
+		io.MultiReader(io.LimitReader(&emptyForm, headLength), content, &emptyForm), result)
 }
