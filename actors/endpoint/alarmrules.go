@@ -28,8 +28,8 @@ func (h ruleHost) HasBacklog() bool                        { return h.e.backlog 
 func (h ruleHost) Rules(now time.Time) *alarmrule.Set      { return rulesInForce(h.e, now) }
 func (h ruleHost) SetTimer(now, at time.Time, fx *Effects) { h.e.armFor(now, at, fx) }
 
-func (h ruleHost) Device(fields *decoded.State, fx *Effects) rulework.Device {
-	return judgedDevice{h.e, fx, fields}
+func (h ruleHost) Device(now time.Time, fields *decoded.State, fx *Effects) rulework.Device {
+	return judgedDevice{e: h.e, now: now, fx: fx, fields: fields}
 }
 
 func (h ruleHost) Flags() rulework.Flags {
@@ -46,7 +46,7 @@ func (h ruleHost) ReadState() ([]byte, error) {
 }
 
 func (h ruleHost) ChangeAlarms(now time.Time, changes []alarmrule.Change, fx *Effects) error {
-	r, err := h.e.recorder(fx)
+	r, err := h.e.recorder(now, fx)
 	if err != nil {
 		return err
 	}
@@ -58,7 +58,7 @@ func (h ruleHost) ChangeAlarms(now time.Time, changes []alarmrule.Change, fx *Ef
 			return err
 		}
 	}
-	return h.e.reportRefusals(now, refused, fx)
+	return h.e.reportRefusals(now, now, refused, fx)
 }
 
 // rulesInForce returns the alarm rules of the device's tenant. A device whose name has been released has none.
@@ -70,10 +70,10 @@ func rulesInForce(e *Endpoint, now time.Time) *alarmrule.Set {
 }
 
 // markedResources returns the resources that device types and alarm rules want observed on the device.
-func markedResources(e *Endpoint, fx *Effects) []protocol.Marked {
+func markedResources(e *Endpoint, now time.Time, fx *Effects) []protocol.Marked {
 	marked := e.protocols().Marked(e.common().Objects, e.common().Version)
-	if rules := rulesInForce(e, e.shard.handling.now); rules != nil {
-		return rules.Mark(marked, judgedDevice{e: e, fx: fx})
+	if rules := rulesInForce(e, now); rules != nil {
+		return rules.Mark(marked, judgedDevice{e: e, now: now, fx: fx})
 	}
 	return marked
 }
@@ -93,7 +93,7 @@ func evaluateRules(e *Endpoint, arrival time.Time, nodes []lwm2m.Node, from *ori
 		}
 		return values
 	}
-	e.rules().EvaluateValues(e.shard.handling.now, nodes, readings, fx)
+	e.rules().EvaluateValues(from.storedAt, nodes, readings, fx)
 }
 
 // sameReading is the period during which an unchanged value does not count as a new reading, if the device sent it

@@ -15,6 +15,7 @@ import (
 // judgedDevice implements alarmrule.Device for an endpoint. An error from the store fails the current event.
 type judgedDevice struct {
 	e      *Endpoint
+	now    time.Time // the time of the event, which only Rhythm needs
 	fx     *Effects
 	fields *decoded.State // the decoded fields; if nil, the committed fields are read from the store
 }
@@ -51,7 +52,7 @@ func (d judgedDevice) Rhythm() rhythm.Facts {
 		facts.Defer = func(from, deadline time.Time) time.Time {
 			at, proven := d.e.uplink().SilenceDeadline(from, outages(from, deadline))
 			if !proven {
-				return timing.Max(at, d.e.shard.handling.now.Add(time.Minute))
+				return timing.Max(at, d.now.Add(time.Minute))
 			}
 			return at
 		}
@@ -75,7 +76,7 @@ func (d judgedDevice) LastValues(object uint16) (list []alarmrule.Value) {
 }
 
 func (d judgedDevice) HasOpenAlarm(kind string) bool {
-	r, err := d.e.recorder(d.fx)
+	r, err := d.e.openRecorder(d.fx)
 	d.fx.Fail(err)
 	if err != nil {
 		return false

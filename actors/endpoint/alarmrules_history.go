@@ -28,7 +28,7 @@ func (d judgedDevice) ReadingsBefore(r *alarmrule.Rule, path lwm2m.Path, at read
 	if column.Series == "" || d.isShared(column, r.Field, path) {
 		return nil, false
 	}
-	recorder, err := d.e.recorder(d.fx)
+	recorder, err := d.e.openRecorder(d.fx)
 	d.fx.Fail(err)
 	if err != nil {
 		return nil, false

@@ -226,7 +226,7 @@ func TestRefusedObservationOfARuleRaisesNoAlarm(t *testing.T) {
 	for r.sweep(); r.e.task != nil; {
 		r.message(`ACK 4.04 mid=$ token=$`)
 	}
-	if r.want("alarms", ""); len(r.asked) == 0 || r.e.reg().LacksPlanned(markedResources(r.e, nil)) {
+	if r.want("alarms", ""); len(r.asked) == 0 || r.e.reg().LacksPlanned(markedResources(r.e, r.now, nil)) {
 		t.Errorf("after %d requests, each sweep would load the device again", len(r.asked))
 	}
 }

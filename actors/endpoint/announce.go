@@ -197,7 +197,7 @@ func (e *Endpoint) vacate(now time.Time, tenant string, fx *Effects) error {
 	if !e.left(tenant) {
 		return nil
 	}
-	if err := e.archiveLifecycle(fx); err != nil {
+	if err := e.archiveLifecycle(now, fx); err != nil {
 		return err
 	}
 	return e.wipe(now, dropped.NameTaken, &wire.Batch{}, fx)

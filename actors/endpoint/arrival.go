@@ -5,30 +5,24 @@ import (
 	"time"
 
 	"dormouse/actors/intake"
+	"dormouse/actors/internal/agenda"
 	"dormouse/codec/coap"
 )
 
 // Under overload, a datagram can wait for up to a minute before it is handled. Its values are dated by its arrival.
 // Everything else is timed from the moment of handling, because the device waits for the response until then.
 
-// arrival returns the time at which the current message arrived, or now if the current event is not a message.
-func (h *handling) arrival(now time.Time) time.Time {
-	if d := h.datagram; d != nil && !d.Arrived.IsZero() && d.Arrived.Before(now) {
-		return d.Arrived
-	}
-	return now
+// delivery describes how the datagram has reached the endpoint.
+func (d *Datagram) delivery() agenda.Delivery {
+	return agenda.Delivery{Arrived: d.Arrived, Late: d.Late}
 }
-
-// late reports whether later messages may have been handled before the current message.
-func (h *handling) late() bool { return h.datagram != nil && h.datagram.Late }
 
 // retransmitted reports whether d is identical to the previous message of the same event. A single response then
 // serves both messages.
-func (e *Endpoint) retransmitted(d *Datagram) bool {
-	h := &e.shard.handling
-	same := len(h.message) > 0 && bytes.Equal(h.message, d.received.Raw)
+func (d *Datagram) retransmitted() bool {
+	same := len(d.previous) > 0 && bytes.Equal(d.previous, d.received.Raw)
 	if d.Next != nil {
-		h.message = append(h.message[:0], d.received.Raw...)
+		d.previous = append(d.previous[:0], d.received.Raw...)
 	}
 	return same
 }

@@ -50,6 +50,9 @@ func isBacklog(nodes []lwm2m.Node) bool { return len(nodes) > maxPart }
 
 // addBacklog queues the values of a message for the next ticks.
 func (e *Endpoint) addBacklog(now time.Time, nodes []lwm2m.Node, from origin) {
+	if e.at.Gateway == 0 { // only an end device stores the parts in the event of the datagram
+		from.via.Late = false
+	}
 	b := &backlog{
 		nodes: sortByTime(now, nodes), counts: map[lwm2m.Path]int{}, units: map[lwm2m.Path]lwm2m.Value{},
 		message:  history.Message{Values: len(nodes)},
@@ -117,6 +120,7 @@ func (e *Endpoint) storeNextPart(now time.Time, fx *Effects) {
 	e.shard.storing = b
 	defer func() { e.shard.storing = nil }()
 	from := b.from
+	from.storedAt = now
 	if size < len(b.nodes) { // a later part would clear their alarms
 		from.unreadable = nil
 	}
@@ -130,7 +134,7 @@ func (e *Endpoint) storeNextPart(now time.Time, fx *Effects) {
 	if b.stored != nil {
 		b.stored(now, fx)
 	}
-	e.rules().TimerFired(e.shard.handling.now, fx) // the rules ignore their timer while there is a backlog
+	e.rules().TimerFired(now, fx) // the rules ignore their timer while there is a backlog
 }
 
 // partSize returns the number of nodes in the next part. It keeps values with the same timestamp together, or at least

@@ -99,7 +99,7 @@ func (q campaignOperations) AppendLines(op *operations.Operation, text string) {
 	op.Text, q.e.script = op.Text+"\n"+text, nil
 }
 
-func (q campaignOperations) Abandon(op *operations.Operation) { q.e.abandon(op) }
+func (q campaignOperations) Abandon(now time.Time, op *operations.Operation) { q.e.abandon(now, op) }
 func (q campaignOperations) CountRestart(op *operations.Operation, fx *Effects) {
 	q.e.countRestart(op, fx)
 }

@@ -26,7 +26,7 @@ func (h campaignHost) InProgress() campaignwork.Request {
 
 func (h campaignHost) Resend(now time.Time, fx *Effects) {
 	if !h.e.task.out().stale(now) {
-		h.e.repeat(fx)
+		h.e.repeat(now, fx)
 	}
 }
 

@@ -8,18 +8,6 @@ import (
 	"dormouse/internal/domain/changelog"
 )
 
-// handling holds the context of the event that one of the shard's endpoints is currently handling.
-type handling struct {
-	now        time.Time
-	datagram   *Datagram        // nil if the event is not a datagram
-	asked      time.Time        // the start of the request whose end is being handled, or zero
-	message    []byte           // the plaintext of the previous message, if the event has several datagrams
-	object     changelog.Action // the change to the managed object that has yet to be logged, or 0
-	recognized recognized       // the duplicates among the values being stored, if values are logged
-	timed      bool             // the event has values with device timestamps
-	noAlarms   bool             // the store was just found to have no open alarm of the device
-}
-
 // wants reports whether the device's tenant has a change log reader for any of the given kinds of changes. If the
 // shard has no such readers, wants does not load the registration.
 func (e *Endpoint) wants(kinds changelog.Kinds) bool {

@@ -15,15 +15,15 @@ import (
 
 // objectChanged notes that the managed object has changed. save logs the change, once for each event.
 func (e *Endpoint) objectChanged() {
-	if e.shard.handling.object == 0 {
-		e.shard.handling.object = changelog.Updated
+	if e.objectChange == 0 {
+		e.objectChange = changelog.Updated
 	}
 }
 
 // flushObjectChange logs the managed object, if it is new or has changed.
 func (e *Endpoint) flushObjectChange(now time.Time, fx *Effects) {
-	action := e.shard.handling.object
-	e.shard.handling.object = 0
+	action := e.objectChange
+	e.objectChange = 0
 	if action != 0 && e.wants(changelog.Devices) {
 		e.logObject(e.subject(now), action, e.recording, &fx.Batch)
 	}
@@ -81,7 +81,7 @@ func (e *Endpoint) readReferences() (all platform.References) {
 // logStep writes a lifecycle step of the device to the change log, regardless of the device's log level.
 func (e *Endpoint) logStep(now time.Time, step changelog.Step, text string, fx *Effects) {
 	if e.wants(changelog.Registrations) {
-		if e.shard.handling.object == changelog.Created { // log the new device before its registration
+		if e.objectChange == changelog.Created { // log the new device before its registration
 			e.flushObjectChange(now, fx)
 		}
 		state := e.shownState(now, false)
@@ -91,7 +91,7 @@ func (e *Endpoint) logStep(now time.Time, step changelog.Step, text string, fx *
 
 // LogBootstrap logs a step of the device's bootstrap for data forwarding. It does nothing for an unknown device.
 func (e *Endpoint) LogBootstrap(now time.Time, step changelog.Step, text string, fx *Effects) {
-	e.shard.handling = handling{now: now}
+	e.objectChange = 0
 	e.logStep(now, step, text, fx)
 }
 

@@ -176,7 +176,7 @@ func TestNothingIsLoggedWithoutAReader(t *testing.T) {
 		m.e.flushObjectChange(m.now, &fx)
 		m.e.logStep(m.now, changelog.Registered, "", &fx)
 		m.e.setStatus(m.now, op, op.Status^1, &fx)
-		if _, err := m.e.recorder(&fx); err != nil || m.e.wants(changelog.AllKinds) {
+		if _, err := m.e.recorder(m.now, &fx); err != nil || m.e.wants(changelog.AllKinds) {
 			t.Fatal("a kind is wanted, or the recorder fails:", err)
 		}
 	})

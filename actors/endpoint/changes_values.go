@@ -54,7 +54,7 @@ func (r recognized) has(p lwm2m.Path, at time.Time) bool {
 // logValues logs the values of a message for data forwarding. It omits values that have arrived before with the same
 // timestamp. If a newer message has overtaken this one, it also omits values that have no earlier timestamp, because a
 // reader would mistake them for the newest values.
-func (e *Endpoint) logValues(now time.Time, nodes []lwm2m.Node, from *origin, stored recognized, fx *Effects) {
+func (e *Endpoint) logValues(now time.Time, nodes []lwm2m.Node, from *origin, fx *Effects) {
 	set := changelog.ValueSet{
 		Source: from.source, Registration: e.reg().Location(e.id), Values: make([]changelog.Value, 0, len(nodes)),
 	}
@@ -65,7 +65,7 @@ func (e *Endpoint) logValues(now time.Time, nodes []lwm2m.Node, from *origin, st
 			at = time.Unix(0, stamp)
 		}
 		repeated := stamp != 0 && from.source != changelog.ReadResponse &&
-			(kind == reading.Repeat || stored.has(n.Path, at))
+			(kind == reading.Repeat || from.recognized.has(n.Path, at))
 		misplaced := from.overtaken && (stamp == 0 || stamp == e.values[n.Path].Stamp)
 		if !repeated && !misplaced {
 			set.Values = append(set.Values, changelog.Value{Path: n.Path, Value: n.Value, Time: at})

@@ -74,9 +74,9 @@ func (h connHost) ServeDownload(path wire.ReturnPath, m *coap.Message, side wire
 	h.e.download(DownloadClient{Path: path, Side: side, MaxMessage: maxMessage}, m, fx)
 }
 
-func (h connHost) RepeatRequest(fx *Effects) {
+func (h connHost) RepeatRequest(now time.Time, fx *Effects) {
 	if h.e.task != nil {
-		h.e.repeat(fx)
+		h.e.repeat(now, fx)
 	}
 }
 

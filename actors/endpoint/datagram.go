@@ -16,7 +16,7 @@ const maxBody = 1 << 20
 // message sorts requests of the device from answers to ours.
 func (e *Endpoint) message(now time.Time, d *Datagram, fx *Effects) {
 	d.noted = e.hears(d, fx)
-	if e.retransmitted(d) {
+	if d.retransmitted() {
 		fx.AddNotice(Duplicate, e.name(), "")
 		return
 	}

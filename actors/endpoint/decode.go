@@ -28,7 +28,8 @@ const (
 
 // decode queues values for their decoders, in the same batch that acknowledges the values. If a value cannot be
 // queued, it raises an alarm, which is cleared when a later value is queued for that decoder.
-func (e *Endpoint) decode(now time.Time, out *mapping.Result, fx *Effects) {
+// now is the arrival of the values, and storedAt is the time of the event.
+func (e *Endpoint) decode(now, storedAt time.Time, out *mapping.Result, fx *Effects) {
 	if len(out.Jobs) == 0 {
 		return
 	}
@@ -75,7 +76,7 @@ func (e *Endpoint) decode(now time.Time, out *mapping.Result, fx *Effects) {
 				strings.TrimPrefix(err.Error(), "decoding: ") + "."
 			// Maintenance suppresses the alarms of mappings, but the loss of a value must still be reported.
 			if e.common().Settings.Interval < 0 {
-				fx.Fail(e.raiseBoundAlarm(now, alarm.Type, 1, alarm.Text, fx))
+				fx.Fail(e.raiseBoundAlarm(storedAt, now, alarm.Type, 1, alarm.Text, fx))
 				continue
 			}
 		}
@@ -198,7 +199,7 @@ func (e *Endpoint) take(now time.Time, a *decoder.Answer, fx *Effects) error {
 		return errValues
 	}
 	if len(a.Measurements)+len(a.Events)+len(a.Alarms)+len(a.AlarmUpdates) > 0 {
-		r, err := e.recorder(fx)
+		r, err := e.recorder(now, fx)
 		if err != nil {
 			return err
 		}
@@ -215,9 +216,9 @@ func (e *Endpoint) take(now time.Time, a *decoder.Answer, fx *Effects) error {
 		e.objectChanged()
 		e.raiseHeldAlarms(now, fx) // the decoder may have ended the maintenance
 	}
-	from := &origin{source: changelog.Decoder, current: true, readings: e.gatherReadings(now, a.Values)}
+	from := &origin{source: changelog.Decoder, storedAt: now, current: true, readings: e.gatherReadings(now, a.Values)}
 	if e.wants(changelog.Values) {
-		e.logValues(now, a.Values, from, nil, fx)
+		e.logValues(now, a.Values, from, fx)
 	}
 	for _, v := range a.Values {
 		e.storeOne(now, v, from, fx)

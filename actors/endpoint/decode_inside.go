@@ -80,7 +80,7 @@ func (ev *DecodedInside) handle(e *Endpoint, now time.Time, fx *Effects) {
 		var news []decoded.News
 		news, out.Alarms = s.Advance(now, ev.Result)
 		ev.withdrawStopped(s, fx)
-		e.rules().EvaluateFields(e.shard.handling.now, news, s, fx)
+		e.rules().EvaluateFields(now, news, s, fx)
 		s.Refill(now, ev.Result, func(p lwm2m.Path, since time.Time) bool { return e.askForRefill(now, p, since, fx) })
 	})
 	e.followFixes(now, ev.Result.Fixes, out, fx)
@@ -122,7 +122,7 @@ func (e *Endpoint) clearDecodingAlarm(now, queued time.Time, p lwm2m.Path, fx *E
 	if !e.hasAlarms() {
 		return nil
 	}
-	r, err := e.recorder(fx)
+	r, err := e.recorder(now, fx)
 	if err != nil {
 		return err
 	}
@@ -154,7 +154,7 @@ func (ev *DecodedAgain) replace(e *Endpoint, now time.Time, fx *Effects) error {
 		return err
 	}
 	kept, malformed := decoded.ParseKept(ev.Key, record)
-	r, err := e.recorder(fx)
+	r, err := e.recorder(now, fx)
 	err = cmp.Or(malformed, err)
 	if err != nil {
 		return err
@@ -244,7 +244,7 @@ func (e *Endpoint) followFixes(now time.Time, fixes []decoded.Fix, out *mapping.
 		}
 	}
 	e.at.Located, e.saveContact = true, true
-	from := &origin{source: changelog.Decoder, readings: e.gatherReadings(now, nodes)}
+	from := &origin{source: changelog.Decoder, storedAt: now, readings: e.gatherReadings(now, nodes)}
 	if n := newest.Nodes[0]; e.judge(now, n.Path, n.At, from).Kind != reading.Old {
 		e.changeFragments([]mapping.Change{{Fragment: "c8y_Position", Raw: newest.Event.Position}})
 	}

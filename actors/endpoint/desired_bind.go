@@ -91,7 +91,7 @@ func (e profileWork) seedFromLastValues(k *desired.Kept, fx *Effects) {
 func (e profileWork) cancelRepair(now time.Time, why string, fx *Effects) {
 	if k := e.kept(); k != nil && k.Repair != 0 {
 		if op := e.active(k.Repair); op != nil {
-			e.abandon(op)
+			e.abandon(now, op)
 			e.end(now, op, operations.Failed, "cancelled: "+why, fx)
 		}
 	}

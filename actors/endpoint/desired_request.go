@@ -124,7 +124,7 @@ func (e profileWork) Updated(now time.Time, fx *Effects) {
 		return
 	}
 	if e.own.profile.LineMissed() {
-		e.abandon(op)
+		e.abandon(now, op)
 		e.end(now, op, operations.Failed, "the device checked in repeatedly, but never responded to the request", fx)
 	}
 }

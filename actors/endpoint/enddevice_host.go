@@ -28,36 +28,18 @@ func (h endDeviceHost) Status() gatewaywork.Status {
 	}
 }
 
-// outerEvent is an event that waits while an event of an end device runs inside it. The shard keeps a stack of them.
-// Passing the inner event to the end device as a function would be simpler, but would allocate for every message.
-type outerEvent struct {
-	handling handling
-	heard    time.Time // the end device's last contact before the inner event
-}
+func (h endDeviceHost) LastContact() time.Time { return h.e.at.LastContact }
 
-func (h endDeviceHost) BeginEvent() {
-	s := h.e.shard
-	s.outerEvents = append(s.outerEvents, outerEvent{s.handling, h.e.at.LastContact})
-	s.handling = handling{now: s.handling.now, datagram: s.handling.datagram}
-}
-
-// resumeOuterEvent undoes the last BeginEvent.
-func resumeOuterEvent(s *Shard) {
-	last := len(s.outerEvents) - 1
-	s.handling = s.outerEvents[last].handling
-	s.outerEvents = slices.Delete(s.outerEvents, last, last+1)
-}
-
-func (h endDeviceHost) EndEvent(now time.Time, fx *Effects) gatewaywork.Outcome {
-	e, s := h.e, h.e.shard
+func (h endDeviceHost) EndEvent(now, lastContact time.Time, fx *Effects) gatewaywork.Outcome {
+	e := h.e
 	if fx.Failed == nil {
 		for e.backlog != nil { // all parts are stored at once, because a message of a gateway is one batch
 			e.backlog.committing = false
 			e.storeNextPart(now, fx)
 		}
-		e.conclude(now, s.outerEvents[len(s.outerEvents)-1].heard, fx)
+		e.conclude(now, lastContact, fx)
 	}
-	resumeOuterEvent(s)
+	e.objectChange, e.noAlarms = 0, false
 	if !e.known {
 		return gatewaywork.Outcome{Deleted: true}
 	}
@@ -88,17 +70,19 @@ func (h endDeviceHost) AdmitValues(values []lwm2m.Node) (code coap.Code, reason 
 	return h.e.admitValues(values)
 }
 
-func (h endDeviceHost) StoreSend(arrival time.Time, values []lwm2m.Node, fx *Effects) {
+func (h endDeviceHost) StoreSend(now, heldSince time.Time, values []lwm2m.Node, via agenda.Delivery, fx *Effects) {
 	values = slices.DeleteFunc(values, func(n lwm2m.Node) bool { return n.Path.IsRoot() })
 	values = h.e.reader(lwm2m.FormatNone).Tidy(values)
-	h.e.store(arrival, values, origin{unreadable: unreadablePaths(values)}, fx)
+	h.e.store(now, values, origin{via: via, heldSince: heldSince, unreadable: unreadablePaths(values)}, fx)
 }
 
-func (h endDeviceHost) StoreNotification(waited *gateway.Message, m *coap.Message, fx *Effects) {
+func (h endDeviceHost) StoreNotification(
+	now time.Time, waited *gateway.Message, m *coap.Message, via agenda.Delivery, fx *Effects,
+) {
 	o := &observe.Observation{Paths: []lwm2m.Path{waited.Path}, Format: waited.Accept}
 	from := originOf(o)
-	from.unprompted = true
-	h.e.decodeNotification(waited.Arrival, o, m, from, fx)
+	from.unprompted, from.via, from.heldSince = true, via, waited.Arrival
+	h.e.decodeNotification(now, o, m, from, fx)
 }
 
 func (h endDeviceHost) OwnsToken(token []byte) bool                   { return h.e.Owns(token) }
@@ -120,9 +104,7 @@ func (h endDeviceHost) EndRequest(now time.Time, end agenda.End, fx *Effects) {
 }
 
 func (h endDeviceHost) AbandonRequest(now time.Time, end agenda.End) {
-	h.BeginEvent()
 	h.e.endRequest(now, end, nil)
-	resumeOuterEvent(h.e.shard)
 }
 
 func (h endDeviceHost) FailUnconfirmed(now time.Time, op *operations.Operation, why string, fx *Effects) {

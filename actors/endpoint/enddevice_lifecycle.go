@@ -89,6 +89,6 @@ func (h endDeviceHost) Release(now time.Time, fx *Effects) {
 }
 
 func (h endDeviceHost) Delete(now time.Time, fx *Effects) {
-	fx.Fail(h.e.archiveLifecycle(fx))
+	fx.Fail(h.e.archiveLifecycle(now, fx))
 	fx.Fail(h.e.wipe(now, dropped.NameTaken, &wire.Batch{}, fx))
 }

@@ -16,6 +16,7 @@ import (
 	"dormouse/codec/mapping"
 	"dormouse/codec/provision"
 	"dormouse/codec/wire"
+	"dormouse/internal/domain/changelog"
 )
 
 // Endpoint is the state of one LwM2M client. One goroutine owns it.
@@ -54,6 +55,10 @@ type Endpoint struct {
 	dataBuffer [16]byte
 
 	relisted uint8 // changes of the object list since it is in memory
+
+	// These two fields last for one event.
+	objectChange changelog.Action // what has happened to the managed object and is not logged yet; 0 for nothing
+	noAlarms     bool             // the store was just found to have no open alarm of the device
 
 	known                         bool // there is a record
 	queued                        bool // queue is read
@@ -182,8 +187,7 @@ func (e *Endpoint) Handle(now time.Time, ev Event, fx *Effects) {
 
 // apply runs an event and all that follows from it. It may stop halfway if fx has failed.
 func (e *Endpoint) apply(now time.Time, ev Event, fx *Effects) {
-	e.strange, e.shard.handling = false, handling{now: now}
-	e.shard.outerEvents = e.shard.outerEvents[:0] // an aborted event may have left some
+	e.strange, e.objectChange, e.noAlarms = false, 0, false
 	heard := e.at.LastContact
 	ev.handle(e, now, fx)
 	if fx.Failed != nil {
@@ -331,7 +335,7 @@ func (e *Endpoint) tick(now time.Time, fx *Effects) {
 	if len(out.Send) > 0 && e.task.out().stale(now) {
 		out = exchange.Out{Result: &exchange.Result{Outcome: exchange.NotAcknowledged}}
 	}
-	e.exchanged(now, out, e.at.Path, fx)
+	e.exchanged(now, out, e.at.Path, agenda.Delivery{}, fx)
 }
 
 // summarize copies into the contact what it repeats of the registration.

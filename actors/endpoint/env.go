@@ -272,9 +272,7 @@ type Shard struct {
 
 	connScratch conn.Scratch
 
-	handling    handling
-	outerEvents []outerEvent
-	effects     *Effects // of the event that is being handled, nil between events
+	effects *Effects // of the event that is being handled, nil between events
 
 	spread overload.Spread
 

@@ -55,6 +55,7 @@ type Datagram struct {
 
 	received conn.Received // what the connection knows about Message
 	noted    bool          // it is recorded
+	previous []byte        // a copy of the message before it in the same event, without DTLS; see retransmitted
 }
 
 // TakeSealed copies the records of a datagram into d, whose memory is used again.
@@ -128,11 +129,13 @@ type Once struct {
 
 func (ev *Datagram) handle(e *Endpoint, now time.Time, fx *Effects) {
 	accepted := false
+	var previous []byte
 	for d := ev; d != nil && fx.Failed == nil; d = d.Next {
-		e.shard.handling.datagram = d
+		d.previous = previous
 		accepted = e.datagram(now, d, fx) || accepted
+		previous, d.previous = d.previous, nil
 	}
-	e.strange, e.shard.handling.datagram = !accepted, nil
+	e.strange = !accepted
 }
 func (ev Deadline) handle(e *Endpoint, now time.Time, fx *Effects)      { e.deadline(now, ev, fx) }
 func (Tick) handle(e *Endpoint, now time.Time, fx *Effects)             { e.tick(now, fx) }

@@ -4,8 +4,8 @@ import (
 	"errors"
 	"time"
 
+	"dormouse/actors/internal/agenda"
 	"dormouse/actors/internal/effects"
-	"dormouse/codec/coap"
 	"dormouse/codec/ids"
 )
 
@@ -69,7 +69,7 @@ const maxLostRests = 4096
 // storeRest stores a notification that was transferred block-wise. Its first block has been acknowledged, so the
 // device will not send the notification again. The shard therefore remembers the observation until the values are
 // stored, even if the endpoint fails in the meantime.
-func (e *Endpoint) storeRest(now time.Time, i int, m *coap.Message, unprompted bool, fx *Effects) {
+func (e *Endpoint) storeRest(now time.Time, i int, end agenda.End, unprompted bool, fx *Effects) {
 	s, backlogs := e.shard, e.shard.backlogs
 	if s.lostRests == nil {
 		s.lostRests = map[ids.Endpoint]ids.Token{}
@@ -82,7 +82,7 @@ func (e *Endpoint) storeRest(now time.Time, i int, m *coap.Message, unprompted b
 			e.forgetLostRest(fx)
 		}
 	}
-	e.notified(now, i, m, unprompted, fx)
+	e.notified(now, i, &end.Response, unprompted, end.Delivery, fx)
 	if s.backlogs > backlogs {
 		e.lastBacklog().stored = stored
 		return

@@ -20,8 +20,8 @@ type firmwareTask struct {
 	asked   firmwarework.Request
 }
 
-func (h firmwareHost) MaxMessage() int { return h.e.conn().MaxMessage() }
-func (h firmwareHost) Withdraw()       { h.e.stop(agenda.Withdrawn) }
+func (h firmwareHost) MaxMessage() int        { return h.e.conn().MaxMessage() }
+func (h firmwareHost) Withdraw(now time.Time) { h.e.stop(now, agenda.Withdrawn) }
 
 func (h firmwareHost) Encode(now time.Time, line command.Line) (exchange.Request, error) {
 	return line.Request(h.e.device(now))
@@ -77,6 +77,7 @@ func (t *firmwareTask) storeValues(e *Endpoint, now time.Time, end agenda.End, f
 		from = readOf(t.Path)
 		from.paths = t.covered() // the instances that are missing below these paths are gone
 	}
+	from.via = end.Delivery
 	e.store(now, a.Nodes, from, fx)
 	return a
 }

@@ -129,21 +129,21 @@ func (h gatewayHost) MayHaveAlarm(alarmType string) bool {
 
 func (h gatewayHost) ReportLoss(now time.Time, alarmType, text string, fx *Effects) error {
 	fx.AddNotice(ReportFailed, h.e.name(), text)
-	return h.e.raiseBoundAlarm(now, alarmType, 1, text, fx)
+	return h.e.raiseBoundAlarm(now, now, alarmType, 1, text, fx)
 }
 
 // showValuesToGateway lets a gateway compare its own values with its directory. It reports whether the values must not
-// be stored, because the server observes /25 only to maintain that directory. For asked, see gatewaywork.Origin.
-func showValuesToGateway(e *Endpoint, now, asked time.Time, values []lwm2m.Node, from *origin, fx *Effects) bool {
+// be stored, because the server observes /25 only to maintain that directory.
+func showValuesToGateway(e *Endpoint, now time.Time, values []lwm2m.Node, from *origin, fx *Effects) bool {
 	isSend := from.source == (origin{}).source // its values were compared when it was admitted
 	if !isSend && !from.overtaken {
 		e.gateway().ValuesReceived(now, values, gatewaywork.Origin{
-			Paths: from.paths, Asked: asked, Unprompted: from.unprompted, HasUnreadable: len(from.unreadable) > 0,
+			Paths: from.paths, Delivery: from.via, Unprompted: from.unprompted, HasUnreadable: len(from.unreadable) > 0,
 		}, fx)
 	}
 	if from.cause != mapping.AutoObserved || from.paths[0] != gateway.Path {
 		return false
 	}
 	isGatewayObject := func(m protocol.Marked) bool { return m.Object == gateway.Object }
-	return !slices.ContainsFunc(markedResources(e, fx), isGatewayObject)
+	return !slices.ContainsFunc(markedResources(e, now, fx), isGatewayObject)
 }

@@ -45,11 +45,11 @@ func (h gatewayHost) Read(now time.Time, r agenda.Read, done gatewaywork.ReadHan
 	return hasFormat
 }
 
-func (h gatewayHost) StopEndDeviceRequest() {
+func (h gatewayHost) StopEndDeviceRequest(now time.Time) {
 	_, isRelayed := h.e.task.(*relayTask)
 	read, isRead := h.e.task.(*gatewayRead)
 	if isRelayed || isRead && read.Path != gateway.Path {
-		h.e.stop(agenda.Withdrawn)
+		h.e.stop(now, agenda.Withdrawn)
 	}
 }
 

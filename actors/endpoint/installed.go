@@ -95,8 +95,19 @@ func noteSoftware(e *Endpoint, now time.Time, nodes []lwm2m.Node, from *origin, 
 	m.IsComplete = from.source == changelog.ReadResponse && len(from.unreadable) == 0 &&
 		slices.ContainsFunc(from.paths, firmware.IsSoftware)
 	if (len(m.News) > 0 || m.IsComplete) && !from.overtaken {
-		e.installed().FollowMessage(now, &m, fx)
+		host := installedMessageHost{installedHost{hostBase{e}}, from.storedAt}
+		installed.NewTracker(host).FollowMessage(now, &m, fx)
 	}
+}
+
+// installedMessageHost is installedHost for a tracker that is given the arrival of a message as its time.
+type installedMessageHost struct {
+	installedHost
+	now time.Time // the time of the event
+}
+
+func (h installedMessageHost) RecordAlarm(arrival time.Time, alarmType string, a mapping.Alarm, fx *Effects) {
+	h.e.recordAlarmAt(h.now, arrival, alarmType, a, fx)
 }
 
 func (r *Registration) doubts() installed.Doubts {

@@ -163,7 +163,7 @@ func detachOperation(op *operations.Operation, oldModel *model.Registry) (change
 func (e *Endpoint) endRequests(now time.Time, oldModel *model.Registry, leaving *changelog.Subject, fx *Effects) {
 	update, aftermath := e.firmware().LeaveTenant(now, fx)
 	for _, op := range slices.Clone(e.queue) {
-		e.abandon(op)
+		e.abandon(now, op)
 		detachOperation(op, oldModel)
 		why := whyMoved
 		if op.ID == update && aftermath != "" {

@@ -4,6 +4,7 @@ import (
 	"slices"
 	"time"
 
+	"dormouse/actors/internal/agenda"
 	"dormouse/actors/internal/work/observework"
 	"dormouse/codec/coap"
 	"dormouse/codec/exchange"
@@ -41,12 +42,12 @@ func (e *Endpoint) takeResponse(now time.Time, d *Datagram, fx *Effects) {
 			if resumed {
 				e.executing(now, e.task.operation(), fx)
 			}
-			c.exchanged(now, out, d.Path, fx)
+			c.exchanged(now, out, d.Path, d.delivery(), fx)
 			return
 		}
 	}
 	if resumed {
-		e.abandon(e.task.operation())
+		e.abandon(now, e.task.operation())
 	}
 	ours := c.proves(d)
 	if ours || e.conn().AnswersPing(m, d.received) {
@@ -133,7 +134,7 @@ func (e *Endpoint) notification(now time.Time, d *Datagram, i int, fx *Effects) 
 		e.gateway().NotificationMissed(now, e.reg().Observations[i].Paths)
 		return
 	}
-	e.notified(now, i, m, true, fx)
+	e.notified(now, i, m, true, d.delivery(), fx)
 }
 
 func (e *Endpoint) acknowledge(d *Datagram, fx *Effects) {
@@ -143,10 +144,10 @@ func (e *Endpoint) acknowledge(d *Datagram, fx *Effects) {
 }
 
 // notified keeps the values of a whole notification, or of the answer that begins an observation.
-func (e *Endpoint) notified(now time.Time, i int, m *coap.Message, unprompted bool, fx *Effects) {
+func (e *Endpoint) notified(now time.Time, i int, m *coap.Message, unprompted bool, via agenda.Delivery, fx *Effects) {
 	o := &e.reg().Observations[i]
 	from := originOf(o)
-	from.unprompted = unprompted
+	from.unprompted, from.via = unprompted, via
 	if !unprompted {
 		from.source = changelog.ObserveResponse
 	}
@@ -166,7 +167,7 @@ func (e *Endpoint) overtaken(now time.Time, d *Datagram, i int, fx *Effects) {
 			return
 		}
 		from := originOf(o)
-		from.overtaken = true
+		from.overtaken, from.via = true, d.delivery()
 		e.observer().NoteOvertaken(i, m)
 		e.storeNotification(now, o, m, from, fx)
 	}

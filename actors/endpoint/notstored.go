@@ -38,43 +38,42 @@ func (r *refusals) count(err error) error {
 	return nil
 }
 
-func (e *Endpoint) reportRefusals(now time.Time, r refusals, fx *Effects) (err error) {
+func (e *Endpoint) reportRefusals(now, at time.Time, r refusals, fx *Effects) (err error) {
 	if r.alarms > 0 {
 		fx.AddNotice(ReportFailed, e.name(), history.ErrAlarms.Error())
-		err = e.raiseBoundAlarm(now, tooManyAlarms, r.alarms, fmt.Sprintf("Some alarms were not stored, "+
+		err = e.raiseBoundAlarm(now, at, tooManyAlarms, r.alarms, fmt.Sprintf("Some alarms were not stored, "+
 			"because the device has reached the limit of %d uncleared alarms.", history.MaxAlarms), fx)
 	}
 	if r.ofOneTime > 0 && err == nil {
 		fx.AddNotice(ReportFailed, e.name(), history.ErrMany.Error())
-		err = e.raiseBoundAlarm(now, tooManyOfOneTime, r.ofOneTime,
-			"Some measurements, events or alarms were not stored, "+
-				"because the device has reached the limit of 65536 with the same millisecond timestamp.", fx)
+		err = e.raiseBoundAlarm(now, at, tooManyOfOneTime, r.ofOneTime, "Some measurements, events or alarms were not "+
+			"stored, because the device has reached the limit of 65536 with the same millisecond timestamp.", fx)
 	}
 	return err
 }
 
 // valueNotKept adds a notice and raises an alarm because the device has no room for the last value of another resource.
-func (e *Endpoint) valueNotKept(now time.Time, p lwm2m.Path, fx *Effects) {
+func (e *Endpoint) valueNotKept(now, at time.Time, p lwm2m.Path, fx *Effects) {
 	fx.AddNotice(ValuesFull, e.name(), p.String())
 	if e.shard.Env.level() >= format.Second {
-		fx.Fail(e.raiseBoundAlarm(now, tooManyValues, 1,
-			"The last value of "+resourceName(e, p)+" was not stored, because the device has "+
-				"reached its limit of stored last values.", fx))
+		fx.Fail(e.raiseBoundAlarm(now, at, tooManyValues, 1, "The last value of "+resourceName(e, p)+
+			" was not stored, because the device has reached its limit of stored last values.", fx))
 	}
 }
 
-// raiseBoundAlarm raises an alarm about a limit, or adds count to the alarm if it is already open.
-func (e *Endpoint) raiseBoundAlarm(now time.Time, kind string, count int, text string, fx *Effects) error {
-	r, err := e.recorder(fx)
+// raiseBoundAlarm raises an alarm about a limit, or adds count to the alarm if it is already open. The alarm gets
+// the time at, which is the arrival of the message that has caused it.
+func (e *Endpoint) raiseBoundAlarm(now, at time.Time, kind string, count int, text string, fx *Effects) error {
+	r, err := e.recorder(now, fx)
 	if err != nil {
 		return err
 	}
 	defer e.recorded()
 	a := &series.Alarm{
-		Report:   series.Report{Type: kind, Text: text, Created: now, Updated: now},
+		Report:   series.Report{Type: kind, Text: text, Created: at, Updated: at},
 		Severity: series.Major, Status: series.Active, Count: uint64(count),
 	}
-	for at := now; ; at = at.Add(time.Millisecond) { // the current millisecond may be the one that is full
+	for ; ; at = at.Add(time.Millisecond) { // the first millisecond may be the full one
 		if err := r.RaiseBeyondBound(at, a, &fx.Batch); !errors.Is(err, history.ErrMany) {
 			return err
 		}
@@ -86,7 +85,7 @@ func (e *Endpoint) raiseBoundAlarm(now time.Time, kind string, count int, text s
 // that no later payload repeats.
 func (e *Endpoint) reportLostPayload(now time.Time, paths []lwm2m.Path, fx *Effects) {
 	if i := slices.IndexFunc(paths, func(p lwm2m.Path) bool { return !p.IsRoot() && e.hasPayload(p) }); i >= 0 {
-		fx.Fail(e.raiseBoundAlarm(now, payloadLost, 1, "A payload of "+resourceName(e, paths[i])+
+		fx.Fail(e.raiseBoundAlarm(now, now, payloadLost, 1, "A payload of "+resourceName(e, paths[i])+
 			" was lost: the server acknowledged its first block, "+
 			"but the device did not deliver the remaining blocks.", fx))
 	}

@@ -60,9 +60,9 @@ func (h observeHost) Reach(now time.Time) observework.Reach {
 	}
 }
 
-func (h observeHost) Targets(fx *Effects) (marked []protocol.Marked, extra []lwm2m.Path) {
+func (h observeHost) Targets(now time.Time, fx *Effects) (marked []protocol.Marked, extra []lwm2m.Path) {
 	e := h.e
-	marked = markedResources(e, fx)
+	marked = markedResources(e, now, fx)
 	if j := e.firmware().Job(); j != nil && j.Observes() {
 		extra = j.Observed()
 	}
@@ -113,16 +113,16 @@ func (h observeHost) InFlight() (observework.Task, time.Time) {
 	return nil, time.Time{}
 }
 
-func (h observeHost) StoreResponse(now time.Time, i int, response *coap.Message, fx *Effects) {
-	h.e.notified(now, i, response, false, fx)
+func (h observeHost) StoreResponse(now time.Time, i int, response *coap.Message, via agenda.Delivery, fx *Effects) {
+	h.e.notified(now, i, response, false, via, fx)
 }
 
 func (h observeHost) ValueRefused(paths []lwm2m.Path, code coap.Code, fx *Effects) {
 	h.e.refusedValue(paths, code, fx)
 }
 
-func (h observeHost) DropBlocks(i int) { h.e.rests().drop(i) }
-func (h observeHost) Removed(i int)    { h.e.rests().shiftIndexes(i) }
+func (h observeHost) DropBlocks(now time.Time, i int) { h.e.rests().drop(now, i) }
+func (h observeHost) Removed(i int)                   { h.e.rests().shiftIndexes(i) }
 
 // observeRequest is the endpoint's task for observeHost.Send.
 type observeRequest struct {

@@ -13,7 +13,9 @@ import (
 
 // effectOf keeps what a line's success changes of the endpoint: values,
 // observations, attributes.
-func (e *Endpoint) effectOf(now time.Time, t *lineTask, m *coap.Message, result *command.Result, fx *Effects) {
+func (e *Endpoint) effectOf(
+	now time.Time, t *lineTask, m *coap.Message, via agenda.Delivery, result *command.Result, fx *Effects,
+) {
 	switch {
 	case t.line.Verb == command.CancelObservation:
 		e.observer().Commands().Cancel(now, &t.line, fx) // also where the device says that it knows of none
@@ -31,6 +33,7 @@ func (e *Endpoint) effectOf(now time.Time, t *lineTask, m *coap.Message, result 
 		return
 	}
 	from := readOf(t.line.Paths...)
+	from.via = via
 	switch t.line.Verb {
 	case command.Read, command.ReadComposite:
 	case command.Observe, command.ObserveComposite:

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"dormouse/actors/firmware"
+	"dormouse/actors/internal/agenda"
 	"dormouse/actors/observe"
 	"dormouse/codec/format"
 	"dormouse/codec/lwm2m"
@@ -25,6 +26,15 @@ type origin struct {
 	overtaken bool
 	// unreadable lists the paths of the values that were dropped because they could not be decoded.
 	unreadable []lwm2m.Path
+	// via describes the datagram that has brought the values.
+	via agenda.Delivery
+	// heldSince is when the values came, if a gateway has held them since an earlier event. Otherwise it is zero.
+	heldSince time.Time
+
+	// storedAt is the time of the event that stores the values, which may be later than their arrival. store sets it.
+	storedAt time.Time
+	// recognized collects what the history already has. storePart sets it if the values are logged.
+	recognized recognized
 
 	lists    *lists   // set by store; nil if the message cannot remove an instance
 	readings readings // set by store
@@ -59,12 +69,16 @@ func (from origin) askedByServer() origin {
 	return from
 }
 
+// hasDeviceTimes reports whether some of the values have a time of the device that the server takes into account.
+func (e *Endpoint) hasDeviceTimes(nodes []lwm2m.Node) bool {
+	return e.shard.Env.level() >= format.Second && slices.ContainsFunc(nodes, isTimed)
+}
+
 // applyTimes assigns the effective timestamps to the values of a message. If deviceTimeSetting is on, the device's
 // clock is trusted, so its notifications are as old as their timestamps say. Below format level 4, an overtaken
 // notification may be a duplicate, so only its values with a timestamp are kept for the history.
-func (e *Endpoint) applyTimes(now time.Time, nodes []lwm2m.Node, from *origin) []lwm2m.Node {
-	if e.shard.Env.level() >= format.Second && slices.ContainsFunc(nodes, isTimed) {
-		e.shard.handling.timed = true
+func (e *Endpoint) applyTimes(now time.Time, nodes []lwm2m.Node, timed bool, from *origin) []lwm2m.Node {
+	if timed {
 		deviceTime := e.flag(deviceTimeSetting)
 		from.current = from.current && !(deviceTime && from.unprompted)
 		nodes = mapping.ApplyTimestamps(now, nodes, deviceTime || from.overtaken)

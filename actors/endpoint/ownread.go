@@ -56,7 +56,7 @@ func (t *ownRead) take(
 	}
 	if t.Stores {
 		from := readOf(t.Path).askedByServer()
-		from.paths = t.covered()
+		from.paths, from.via = t.covered(), end.Delivery
 		e.store(now, slices.Clone(values), from, fx)
 	}
 	return values, false
@@ -103,7 +103,7 @@ func (e *Endpoint) giveWay(now time.Time) {
 	switch at := e.givesWay(); {
 	case at.IsZero() || now.Before(at):
 	case e.rests().any() || e.untried(now) != nil || e.gateway().IsAwaited():
-		e.stop(agenda.Yielded)
+		e.stop(now, agenda.Yielded)
 	default:
 		e.task.out().stays = true
 	}

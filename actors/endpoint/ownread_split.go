@@ -59,7 +59,8 @@ func continueRead(e *Endpoint, now time.Time, of task, end agenda.End, fx *Effec
 		t.split.Add(agenda.Response(coap.NotAcceptable), nil)
 	}
 	whole = t.split.End()
-	whole.Waited, whole.Prompt, e.shard.handling.asked = end.Waited, end.Prompt, t.split.began
+	whole.Waited, whole.Prompt, whole.Delivery = end.Waited, end.Prompt, end.Delivery
+	whole.Delivery.Asked = t.split.began
 	return whole, false
 }
 

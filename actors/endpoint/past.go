@@ -28,7 +28,7 @@ func newMappedDevice() *mappedDevice {
 	d.Named = func() string { return d.e.endpointName() }
 	d.Version = func(object uint16) lwm2m.Version { return d.e.versionOf(object) }
 	d.Last = func(p lwm2m.Path) (lwm2m.Value, bool) { return d.e.readLastValue(p, d.fx.Fail) }
-	d.Judged = func(object uint16) bool { return rulesInForce(d.e, d.e.shard.handling.now).Reads(object) }
+	d.Judged = func(object uint16) bool { return rulesInForce(d.e, d.from.storedAt).Reads(object) }
 	d.judge = func(p lwm2m.Path, s lwm2m.Stamp) reading.Verdict { return d.e.judge(d.now, p, s, &d.from) }
 	return d
 }
@@ -102,7 +102,7 @@ func (d *mappedDevice) Compare(p lwm2m.Path, v lwm2m.Value) (known, same bool) {
 
 // Shapes implements mapping.Past.
 func (d *mappedDevice) Shapes() []series.Shape {
-	r, err := d.e.recorder(d.fx)
+	r, err := d.e.openRecorder(d.fx)
 	d.fx.Fail(err)
 	if err != nil {
 		return nil

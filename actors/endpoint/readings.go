@@ -87,8 +87,8 @@ func (e *Endpoint) lastInstanceStamp(p lwm2m.Path, arrival int64) int64 {
 
 // delivery describes to package reading how the values that arrived at now were delivered.
 func (e *Endpoint) delivery(now time.Time, from *origin) reading.Message {
-	if e.shard.handling.late() {
-		now = e.shard.handling.now // values that have arrived since this message are newer
+	if from.via.Late {
+		now = from.storedAt // values that have arrived since this message are newer
 	}
 	return reading.Message{
 		Now: now.UnixNano(), Current: from.current, Sent: from.source == changelog.Send,

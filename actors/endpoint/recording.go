@@ -15,14 +15,15 @@ import (
 
 // recorder returns the recorder that stores the device's measurements, events and alarms. It logs them as changes
 // made by the current event.
-func (e *Endpoint) recorder(fx *Effects) (*history.Recorder, error) {
+func (e *Endpoint) recorder(now time.Time, fx *Effects) (*history.Recorder, error) {
 	r, err := e.openRecorder(fx)
 	if err == nil {
-		r.LogAs(e.subject(e.shard.handling.now))
+		r.LogAs(e.subject(now))
 	}
 	return r, err
 }
 
+// openRecorder is recorder for a caller that only reads.
 func (e *Endpoint) openRecorder(fx *Effects) (*history.Recorder, error) {
 	if e.recording != nil {
 		return e.recording, nil
@@ -35,7 +36,7 @@ func (e *Endpoint) openRecorder(fx *Effects) (*history.Recorder, error) {
 			return nil, err
 		}
 	}
-	mark.Counted = e.shard.handling.noAlarms
+	mark.Counted = e.noAlarms
 	r, err := e.shard.Data().Recorder(e.common().Tenant, e.id.Object(), mark, &fx.Batch)
 	if err != nil {
 		return nil, err
@@ -57,10 +58,16 @@ func (e *Endpoint) recorded() {
 // record stores a mapping result. Items that exceed a limit are dropped, and an alarm reports that. After an error, the
 // batch must not be committed if the result has more than one item.
 func (e *Endpoint) record(now time.Time, out *mapping.Result, fx *Effects) error {
+	return e.recordAt(now, now, out, nil, fx)
+}
+
+// recordAt is record for the Result of a message that arrived at the time at. It notes in seen, which may be nil, which
+// items the history already has.
+func (e *Endpoint) recordAt(now, at time.Time, out *mapping.Result, seen recognized, fx *Effects) error {
 	if len(out.Measurements)+len(out.Events)+len(out.Alarms) == 0 {
 		return nil
 	}
-	r, err := e.recorder(fx)
+	r, err := e.recorder(now, fx)
 	if err != nil {
 		return err
 	}
@@ -78,7 +85,7 @@ func (e *Endpoint) record(now time.Time, out *mapping.Result, fx *Effects) error
 		err := r.MeasureAll(message, all, &fx.Batch, func(i int, o history.Outcome) {
 			_ = refused.count(o.Refused)
 			for _, p := range out.Measurements[i].Paths() {
-				e.shard.handling.recognized.note(p, out.Measurements[i].Time, o.Repeated)
+				seen.note(p, out.Measurements[i].Time, o.Repeated)
 			}
 		})
 		if err != nil {
@@ -89,7 +96,7 @@ func (e *Endpoint) record(now time.Time, out *mapping.Result, fx *Effects) error
 		x := &out.Events[i]
 		event := history.Event{
 			Event: series.Event{Report: series.Report{
-				Type: x.Type, Text: x.Text, Created: now, Updated: now,
+				Type: x.Type, Text: x.Text, Created: at, Updated: at,
 				Other: e.others(x.Time, x.Path, x.Position, x.Members...),
 			}},
 			Time: x.At, Stamped: x.Stamped, Device: x.Device, Unproven: x.Unproven, Fresh: x.Fresh,
@@ -98,7 +105,7 @@ func (e *Endpoint) record(now time.Time, out *mapping.Result, fx *Effects) error
 			event.Cause = eventCause(x)
 		}
 		_, repeated, err := r.RecordEvent(message, &event, &fx.Batch)
-		e.shard.handling.recognized.noteEvent(x, repeated)
+		seen.noteEvent(x, repeated)
 		if err := refused.count(err); err != nil {
 			return err
 		}
@@ -107,17 +114,23 @@ func (e *Endpoint) record(now time.Time, out *mapping.Result, fx *Effects) error
 		if err := e.followMaintenance(r, &out.Alarms[i]); err != nil {
 			return err
 		}
-		if err := refused.count(e.alarm(now, r, &out.Alarms[i], fx)); err != nil {
+		if err := refused.count(e.alarm(at, r, &out.Alarms[i], fx)); err != nil {
 			return err
 		}
 	}
-	return e.reportRefusals(now, refused, fx)
+	return e.reportRefusals(now, at, refused, fx)
 }
 
 // recordAlarm raises or clears an alarm that the server itself generates. An error does not fail the event.
 func (e *Endpoint) recordAlarm(now time.Time, kind string, a mapping.Alarm, fx *Effects) {
-	a.Type, a.At, a.Count = kind, now, 1
-	if err := e.record(now, &mapping.Result{Alarms: []mapping.Alarm{a}}, fx); err != nil {
+	e.recordAlarmAt(now, now, kind, a, fx)
+}
+
+// recordAlarmAt is recordAlarm for an alarm that is caused by a message that arrived at the time at.
+func (e *Endpoint) recordAlarmAt(now, at time.Time, kind string, a mapping.Alarm, fx *Effects) {
+	a.Type, a.At, a.Count = kind, at, 1
+	err := e.recordAt(now, at, &mapping.Result{Alarms: []mapping.Alarm{a}}, nil, fx)
+	if err != nil {
 		fx.AddNotice(ReportFailed, e.name(), err.Error())
 	}
 }
@@ -129,7 +142,7 @@ func openAlarms(e *Endpoint, fx *Effects) []*series.Alarm {
 		return nil
 	}
 	opens := e.recording == nil
-	r, err := e.recorder(fx)
+	r, err := e.openRecorder(fx)
 	if err != nil {
 		fx.Fail(err)
 		return nil
@@ -179,7 +192,7 @@ func (ev *Record) handle(e *Endpoint, now time.Time, fx *Effects) {
 		replyError(ev.Reply, ErrNotFound, fx)
 		return
 	}
-	r, err := e.recorder(fx)
+	r, err := e.recorder(now, fx)
 	if err == nil {
 		err = r.Atomically(&fx.Batch, func(b *wire.Batch) error { return ev.Do(now, r, b) })
 		if err == nil {

@@ -52,7 +52,7 @@ func (e *Endpoint) register(now time.Time, d *Datagram, fx *Effects) {
 		fx.AddNotice(Replaced, e.name(), "")
 	}
 	cutOffRead := cutsOffJobRead(e)
-	e.stop(agenda.Registered)
+	e.stop(now, agenda.Registered)
 	e.shelve(now, fx)
 	if err := e.welcome(now, q.Endpoint, fx); err != nil {
 		e.refuse(now, d, coap.ServiceUnavailable, RegisterRefused, "the server cannot read the device's stored records", fx)
@@ -64,7 +64,7 @@ func (e *Endpoint) register(now time.Time, d *Datagram, fx *Effects) {
 		e.hears(d, fx) // it is recorded from this message on
 	}
 	e.at.Signposted = false // another device may have had our address meanwhile
-	e.moved(d.Path, fx)
+	e.moved(d, fx)
 	e.arm(now, fx)
 	a := exchange.Answer{Code: coap.Created, Format: lwm2m.FormatNone, Options: []coap.Option{
 		{ID: coap.OptLocationPath, Value: []byte("rd")},
@@ -211,7 +211,7 @@ func (e *Endpoint) welcome(now time.Time, name string, fx *Effects) error {
 
 // create begins the records of a device that was not known.
 func (e *Endpoint) create(now time.Time, name, tenant string, fx *Effects) {
-	e.known, e.shard.handling.object = true, changelog.Created
+	e.known, e.objectChange = true, changelog.Created
 	e.countInQuota(tenant)
 	e.reg().Name, e.reg().Tenant, e.reg().Created = name, tenant, now
 	e.owned(tenant, wire.ClassObject, uint64(e.id), true, fx)
@@ -270,16 +270,16 @@ func (e *Endpoint) begin(now time.Time, q *query.Registration, list link.ObjectL
 }
 
 // moved takes the path that a Register or Update came by as the way back.
-func (e *Endpoint) moved(path wire.ReturnPath, fx *Effects) {
+func (e *Endpoint) moved(d *Datagram, fx *Effects) {
 	if e.conn().Traits().TracksAddress {
 		return // the session's path is the way back
 	}
-	old := e.at.Path
+	old, path := e.at.Path, d.Path
 	e.at.Path = path
 	// Another device may have used the address meanwhile, so the signpost is set even if the address is the same.
 	// The shell ignores the claim of a late request if another device has taken the address since. Below format
 	// level 5 it cannot tell another node how late the request is, so such a request makes no claim.
-	if old.Peer == path.Peer && e.at.Signposted && e.shard.handling.late() && e.shard.Env.level() < format.Fifth {
+	if old.Peer == path.Peer && e.at.Signposted && d.Late && e.shard.Env.level() < format.Fifth {
 		return
 	}
 	if old.Peer.IsValid() && old.Peer != path.Peer {
@@ -294,6 +294,6 @@ func (e *Endpoint) moved(path wire.ReturnPath, fx *Effects) {
 // have been lost in a change of leader, or another device may have used the address in between.
 func (e *Endpoint) signpostAgain(d *Datagram, fx *Effects) {
 	if e.known && e.at.Registered && e.at.Signposted && !d.received.Authenticated && d.Path.Peer == e.at.Path.Peer {
-		e.moved(d.Path, fx)
+		e.moved(d, fx)
 	}
 }

@@ -72,7 +72,7 @@ func (e *Endpoint) invalidate(now time.Time, ev *Invalidate, fx *Effects) {
 
 // archiveLifecycle stores the events in the life of a released device as ordinary events of
 // its tenant. So they stay with the rest of its history when another tenant takes the name.
-func (e *Endpoint) archiveLifecycle(fx *Effects) error {
+func (e *Endpoint) archiveLifecycle(now time.Time, fx *Effects) error {
 	if e.shard.Env.level() < format.Second {
 		return nil
 	}
@@ -87,7 +87,7 @@ func (e *Endpoint) archiveLifecycle(fx *Effects) error {
 	if err != nil || len(events) == 0 {
 		return err
 	}
-	r, err := e.recorder(fx)
+	r, err := e.recorder(now, fx)
 	if err == nil {
 		r.LogAs(nil) // they were logged when they happened
 	}

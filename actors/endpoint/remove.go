@@ -95,7 +95,7 @@ func (e *Endpoint) wipe(now time.Time, cause dropped.Cause, also *wire.Batch, fx
 		return err
 	}
 	if e.at.Gateway != 0 { // its gateway must not go on with its request
-		e.stop(agenda.Withdrawn)
+		e.stop(now, agenda.Withdrawn)
 	}
 	e.campaigns().LeaveTenant(now, participant.Deleted, fx)
 	if e.at.Missing { // nobody would clear it later

@@ -122,7 +122,7 @@ func (c *dtlsClient) step(step string) string {
 		return fmt.Sprint(c.e.reg().QuietObservations(&c.e.at, c.now, c.e.awake(c.now)))
 	case "state":
 		quiet := c.e.reg().QuietObservations(&c.e.at, c.now, c.e.awake(c.now))
-		return c.e.reg().ExplainCurrent(markedResources(c.e, &Effects{}), nil, quiet)[0].State
+		return c.e.reg().ExplainCurrent(markedResources(c.e, c.now, &Effects{}), nil, quiet)[0].State
 	case "failing":
 		return fmt.Sprint(c.e.at.MissesNotifications())
 	case "postponed":

@@ -21,7 +21,7 @@ func (e *Endpoint) replan(now time.Time, fx *Effects) { e.observer().Replan(now,
 func followProtocols(e *Endpoint, now, heard time.Time, fx *Effects) {
 	changed := e.shard.Env.ProtocolsChanged
 	if changed != nil && e.at.Registered && e.at.LastContact.After(heard) && heard.Before(changed(now)) {
-		if !e.templateFollowsProtocols(fx) { // a node that has just started considers all device types changed
+		if !e.templateFollowsProtocols(now, fx) { // a node that has just started considers all device types changed
 			e.replan(now, fx)
 		}
 		e.settleAlarms(now, nil, fx)

@@ -86,7 +86,7 @@ func (l *listing) lastValue(p lwm2m.Path) (v lwm2m.Value, found, certain bool) {
 func (e *Endpoint) listingSuffices(nodes []lwm2m.Node, from *origin) bool {
 	l := &e.listed
 	return l.resources != nil && len(l.recent)+len(nodes) <= maxRecent && len(l.resources) <= maxListed &&
-		!e.shard.handling.late() && !slices.ContainsFunc(nodes, isTimed) && !e.mayEndInstances(nodes, from.paths)
+		!from.via.Late && !slices.ContainsFunc(nodes, isTimed) && !e.mayEndInstances(nodes, from.paths)
 }
 
 func isTimed(n lwm2m.Node) bool { return n.At != 0 || mapping.IsTimestamp(n.Path) }

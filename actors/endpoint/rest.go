@@ -86,7 +86,7 @@ func (t *restTask) answered(e *Endpoint, now time.Time, end agenda.End, fx *Effe
 			e.rests().addFirst(fetch{observation: i})
 		}
 	default:
-		e.storeRest(now, i, &end.Response, t.first != nil, fx)
+		e.storeRest(now, i, end, t.first != nil, fx)
 	}
 }
 
@@ -106,12 +106,12 @@ func (e restWork) addLost(fx *Effects) {
 }
 
 // drop stops fetching the remaining blocks for observation i, because a newer notification has arrived.
-func (e restWork) drop(i int) {
+func (e restWork) drop(now time.Time, i int) {
 	if e.any() {
 		*e.own.rest = slices.DeleteFunc(e.fetches(), func(f fetch) bool { return f.observation == i })
 	}
 	if t, ok := e.task.(*restTask); ok && t.token == e.reg().Observations[i].Token {
-		e.stop(agenda.Withdrawn)
+		e.stop(now, agenda.Withdrawn)
 	}
 }
 

@@ -54,7 +54,7 @@ func (e *Endpoint) late(now time.Time, d *Datagram, fx *Effects) bool {
 		e.putOperation(t.op, fx)
 		return true
 	}
-	t.settle(e, now, answer, fx)
+	t.settle(e, now, answer, d.delivery(), fx)
 	return true
 }
 

@@ -174,11 +174,11 @@ func (t *lineTask) answered(e *Endpoint, now time.Time, end agenda.End, fx *Effe
 		e.attempt(now, t, fx)
 		return
 	}
-	t.settle(e, now, &end.Response, fx)
+	t.settle(e, now, &end.Response, end.Delivery, fx)
 }
 
 // settle keeps what an answer says, and goes on to the next line.
-func (t *lineTask) settle(e *Endpoint, now time.Time, m *coap.Message, fx *Effects) {
+func (t *lineTask) settle(e *Endpoint, now time.Time, m *coap.Message, via agenda.Delivery, fx *Effects) {
 	if observework.IsObserve(&t.line) && t.request.Method == coap.PUT && m.Code.IsSuccess() {
 		e.wroteObserveAttributes(now, t, fx)
 		return
@@ -198,7 +198,7 @@ func (t *lineTask) settle(e *Endpoint, now time.Time, m *coap.Message, fx *Effec
 		e.observer().Commands().Cancel(now, &t.line, fx) // its next notification is reset
 	}
 	backlogs := e.shard.backlogs
-	e.effectOf(now, t, m, &result, fx)
+	e.effectOf(now, t, m, via, &result, fx)
 	if e.shard.backlogs > backlogs {
 		e.answerLineWhenStored(t, result)
 		return

@@ -39,11 +39,11 @@ func (e *Endpoint) send(now time.Time, d *Datagram, fx *Effects) {
 		e.refuse(now, d, code, SendRefused, reason, fx)
 		return
 	case relayed != nil:
-		relayed.Store(now, e.shard.handling.arrival(now), &m, fx)
+		relayed.Store(now, &m, d.delivery(), fx)
 	}
 	backlogs := e.shard.backlogs
 	if len(values) > 0 {
-		e.store(now, values, origin{}, fx)
+		e.store(now, values, origin{via: d.delivery()}, fx)
 	}
 	if e.shard.backlogs > backlogs {
 		e.confirmSendWhenStored(d)

@@ -150,7 +150,7 @@ func (e *Endpoint) setOperation(now time.Time, ev *SetOperation, fx *Effects) {
 			return
 		}
 		e.campaigns().OperationWithdrawn(op)
-		e.abandon(op)
+		e.abandon(now, op)
 		e.end(now, op, operations.Failed, cancelReason(ev.Reason)+remark, fx)
 		e.replyOperation(ev.Reply, op, nil, fx)
 	}
@@ -178,9 +178,9 @@ func (e *Endpoint) setEnded(ev *SetOperation, status operations.Status, fx *Effe
 }
 
 // abandon forgets the request of an operation that is under way.
-func (e *Endpoint) abandon(op *operations.Operation) {
+func (e *Endpoint) abandon(now time.Time, op *operations.Operation) {
 	if e.task != nil && e.task.operation() == op {
-		e.stop(agenda.Withdrawn)
+		e.stop(now, agenda.Withdrawn)
 	}
 }
 
@@ -189,7 +189,7 @@ func (e *Endpoint) dropOperation(now time.Time, ev *DropOperation, fx *Effects) 
 	if op := e.active(ev.ID); op != nil {
 		e.firmware().OperationDeleted(now, op, fx)
 		e.campaigns().OperationWithdrawn(op)
-		e.abandon(op)
+		e.abandon(now, op)
 		e.unqueue(op.ID)
 	} else if _, err := e.stored(ev.ID); err != nil {
 		replyError(ev.Reply, err, fx)
@@ -209,7 +209,7 @@ func (e *Endpoint) sweep(now time.Time, fx *Effects) {
 		switch {
 		case op.Status != operations.Executing, e.firmware().IsRunning(op):
 		case limit > 0 && now.After(e.shard.Served.Outages.Defer(op.Updated, op.Updated.Add(limit))) && !e.keepsStarved():
-			e.abandon(op)
+			e.abandon(now, op)
 			e.end(now, op, operations.Failed, "the operation made no progress for more than "+limit.String(), fx)
 		case !running:
 			e.putBack(now, op, fx)

@@ -64,7 +64,7 @@ func (e *Endpoint) ask(now time.Time, t task, fx *Effects) {
 	e.saveContact = true
 	fx.AddNotice(RequestSent, e.name(), "")
 	out := e.conn().StartRequest(now, e.client, &a.request, a.first, e.shard.Env.Random())
-	e.exchanged(now, out, e.at.Path, fx)
+	e.exchanged(now, out, e.at.Path, agenda.Delivery{}, fx)
 }
 
 // begun makes t what is under way.
@@ -142,26 +142,26 @@ func (e *Endpoint) token(wire []byte) ids.Token {
 // exchanged does what the client asks for. Requests go where the device is, and
 // answers back the way that the message came by: a device that speaks to several
 // nodes takes an ACK from none but the one that it spoke to.
-func (e *Endpoint) exchanged(now time.Time, out exchange.Out, back wire.ReturnPath, fx *Effects) {
+func (e *Endpoint) exchanged(now time.Time, out exchange.Out, back wire.ReturnPath, via agenda.Delivery, fx *Effects) {
 	for _, m := range out.Send {
 		if !m.Code.IsRequest() { // an ACK or a Reset
 			e.transmit(back, m, fx)
 			continue
 		}
-		e.approach(m, fx)
+		e.approach(now, m, fx)
 		if conn.IsFollowUp(e.client, m) {
 			e.goesOn(fx)
 		}
 	}
 	e.conn().SaveUsedIDs()
 	if out.Result != nil && e.task != nil {
-		e.endRequest(now, agenda.End{Result: out.Result}, fx)
+		e.endRequest(now, agenda.End{Result: out.Result, Delivery: via}, fx)
 	}
 }
 
 // approach sends a message of the outstanding request, unless a campaign withholds it.
-func (e *Endpoint) approach(m *coap.Message, fx *Effects) {
-	isAdmitted := !e.at.Campaigns || e.campaigns().AdmitDatagram(e.shard.handling.now, m)
+func (e *Endpoint) approach(now time.Time, m *coap.Message, fx *Effects) {
+	isAdmitted := !e.at.Campaigns || e.campaigns().AdmitDatagram(now, m)
 	if isAdmitted {
 		e.conn().SendRequest(m, fx)
 	}
@@ -190,7 +190,7 @@ func (e *Endpoint) endRequest(now time.Time, end agenda.End, fx *Effects) {
 		t.answered(e, now, end, fx)
 		return
 	}
-	e.shard.handling.asked = a.since
+	end.Delivery.Asked = a.since
 	missed := end.Lost() && !a.idle
 	if missed && !a.request.Once {
 		// Who acknowledged listens to the next request, until its window is over.
@@ -202,7 +202,6 @@ func (e *Endpoint) endRequest(now time.Time, end agenda.End, fx *Effects) {
 	if whole, continues := continueRead(e, now, t, end, fx); !continues {
 		t.answered(e, now, whole, fx)
 	}
-	e.shard.handling.asked = time.Time{}
 	if missed {
 		e.shelve(now, fx)
 	}
@@ -217,15 +216,15 @@ func (e *Endpoint) silence(err error) *exchange.Result {
 }
 
 // stop ends the request under way, if there is one. That has no effects.
-func (e *Endpoint) stop(why agenda.Stop) {
+func (e *Endpoint) stop(now time.Time, why agenda.Stop) {
 	if c := e.carrier(); e.task != nil {
-		c.endRequest(e.shard.handling.now, agenda.End{Result: c.silence(nil), Stop: why}, nil)
+		c.endRequest(now, agenda.End{Result: c.silence(nil), Stop: why}, nil)
 	}
 }
 
 // interrupt ends what is under way: the registration it belongs to is over.
 func (e *Endpoint) interrupt(now time.Time, fx *Effects) {
-	e.stop(agenda.Withdrawn)
+	e.stop(now, agenda.Withdrawn)
 	e.shelve(now, fx)
 }
 

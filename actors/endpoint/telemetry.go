@@ -41,7 +41,7 @@ func (e *Endpoint) report(now time.Time, nodes []lwm2m.Node, from *origin, fx *E
 	}
 	if e.at.Values == 0 { // the first values of this device
 		predatesDevice := func(at time.Time) bool { return at.Before(e.reg().Created) }
-		e.shard.handling.noAlarms = e.adoptKeptAlarms(e.common().Tenant, predatesDevice)
+		e.noAlarms = e.adoptKeptAlarms(e.common().Tenant, predatesDevice)
 	}
 	d := e.reportingDevice(now, from, fx)
 	if oldest := e.shard.Env.Oldest; oldest != nil && slices.ContainsFunc(nodes, isTimed) {
@@ -61,8 +61,8 @@ func (e *Endpoint) report(now time.Time, nodes []lwm2m.Node, from *origin, fx *E
 	fragments := e.common().Settings.Fragments
 	e.changeFragments(out.Changes)
 	chooseDecoders(e, now, out, fragments, from, fx)
-	e.decode(now, out, fx)
-	fx.Fail(e.record(now, out, fx))
+	e.decode(now, from.storedAt, out, fx)
+	fx.Fail(e.recordAt(from.storedAt, now, out, from.recognized, fx))
 }
 
 // flag reports whether the named fragment has the value true.

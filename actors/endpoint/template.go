@@ -3,6 +3,7 @@ package endpoint
 import (
 	"hash/maphash"
 	"slices"
+	"time"
 
 	"dormouse/codec/format"
 	"dormouse/codec/ids"
@@ -88,13 +89,13 @@ func (r *Registration) observed() bool {
 
 // templateFollowsProtocols reports whether the template alone shows that the registration and contact records agree
 // with the tenant's protocols and defaults: there is nothing to observe, and the awake time is unchanged.
-func (e *Endpoint) templateFollowsProtocols(fx *Effects) bool {
+func (e *Endpoint) templateFollowsProtocols(now time.Time, fx *Effects) bool {
 	r := e.common()
 	if e.whole != nil || e.template.observed || e.at.Updating || e.at.Restore {
 		return false
 	}
 	window, given := r.window(e.defaults())
-	return window == e.at.Window && given == e.at.HasWindow && len(markedResources(e, fx)) == 0
+	return window == e.at.Window && given == e.at.HasWindow && len(markedResources(e, now, fx)) == 0
 }
 
 // templateOf returns the ID of the template for a registration and its resources, or 0 if the

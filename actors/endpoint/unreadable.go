@@ -1,6 +1,7 @@
 package endpoint
 
 import (
+	"cmp"
 	"slices"
 	"time"
 
@@ -18,7 +19,7 @@ func (e *Endpoint) storeNotification(
 	now time.Time, o *observe.Observation, m *coap.Message, from origin, fx *Effects,
 ) bool {
 	if e.at.Gateway != 0 && e.uplink().IsOutdated() {
-		e.uplink().HoldNotification(e.shard.handling.arrival(now), o, m, fx)
+		e.uplink().HoldNotification(from.via.Arrival(now), o, m, fx)
 		return true
 	}
 	return e.decodeNotification(now, o, m, from, fx)
@@ -40,7 +41,8 @@ func (e *Endpoint) decodeNotification(
 	case err == nil:
 		e.store(now, values, from, fx)
 	case e.readValues():
-		e.report(now, nil, &origin{unreadable: []lwm2m.Path{mapping.CommonPath(o.Paths)}}, fx)
+		whole := origin{via: from.via, storedAt: now, unreadable: []lwm2m.Path{mapping.CommonPath(o.Paths)}}
+		e.report(cmp.Or(from.heldSince, now), nil, &whole, fx)
 	default:
 		fx.Fail(errValues)
 	}

@@ -43,7 +43,7 @@ func (e *Endpoint) update(now time.Time, d *Datagram, fx *Effects) {
 	e.at.LastUpdate = now
 	e.wakesUp()
 	e.contacted(now)
-	e.moved(d.Path, fx)
+	e.moved(d, fx)
 	if e.wants(changelog.CheckIns) {
 		e.subject(now).LogCheckIn(&fx.Batch, d.Path.Peer)
 	}
@@ -67,14 +67,14 @@ func (e *Endpoint) repeatSlept(now time.Time, fx *Effects) {
 		return
 	}
 	if m := e.client.RepeatEarly(); m != nil {
-		e.approach(m, fx)
+		e.approach(now, m, fx)
 	}
 }
 
 // repeat sends the request under way again, if it is not acknowledged.
-func (e *Endpoint) repeat(fx *Effects) {
+func (e *Endpoint) repeat(now time.Time, fx *Effects) {
 	if m := e.client.Repeat(); m != nil {
-		e.approach(m, fx)
+		e.approach(now, m, fx)
 	}
 }
 
@@ -125,7 +125,7 @@ func (e *Endpoint) setObjects(now time.Time, list link.ObjectList, fx *Effects) 
 	if list.Root == old.Root && slices.Equal(list.Formats, old.Formats) && slices.Equal(list.Objects, old.Objects) {
 		return
 	}
-	e.observer().DropUnlisted(&list)
+	e.observer().DropUnlisted(now, &list)
 	e.reg().Objects = list
 	e.settleRelisted(now, old, fx)
 	e.basics().planNewSoftware(&old)
@@ -171,7 +171,7 @@ func (e *Endpoint) deregister(now time.Time, d *Datagram, fx *Effects) {
 	}
 	e.campaigns().Heard(now, true)
 	e.noteContact(now)
-	e.stop(agenda.SignedOff)
+	e.stop(now, agenda.SignedOff)
 	e.unregister(now, changelog.Deregistered, "by the device", fx)
 	e.at.SignedOff = e.shard.Env.level() >= format.Second
 	e.observer().Deregistered()

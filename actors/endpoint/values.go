@@ -1,6 +1,7 @@
 package endpoint
 
 import (
+	"cmp"
 	"encoding/binary"
 	"slices"
 	"strings"
@@ -85,15 +86,17 @@ func ParseLastValue(b []byte) (v LastValue, err error) {
 // store maps the values of a message, and keeps the newest one of each resource: a
 // history that comes late never overwrites what is newer. A backlog is stored in later turns.
 func (e *Endpoint) store(now time.Time, nodes []lwm2m.Node, from origin, fx *Effects) {
-	if e.isGateway() && showValuesToGateway(e, now, e.shard.handling.asked, nodes, &from, fx) {
+	if e.isGateway() && showValuesToGateway(e, now, nodes, &from, fx) {
 		return
 	}
-	now = e.shard.handling.arrival(now)
+	from.storedAt = now
+	now = from.via.Arrival(cmp.Or(from.heldSince, now))
 	if e.at.Gateway != 0 && len(nodes) > 0 {
 		e.noteContact(timing.Max(now, e.at.LastContact))
 	}
-	nodes = e.applyTimes(now, nodes, &from)
-	if len(nodes) > 0 && !e.listingSuffices(nodes, &from) && !e.readValues() {
+	timed := e.hasDeviceTimes(nodes)
+	nodes = e.applyTimes(now, nodes, timed, &from)
+	if len(nodes) > 0 && !e.listingSuffices(nodes, &from) && !e.loadValues(timed) {
 		fx.Fail(errValues)
 	}
 	from.lists = e.readLists(now, nodes, &from)
@@ -117,20 +120,19 @@ func (e *Endpoint) storePart(now time.Time, nodes []lwm2m.Node, from origin, fx 
 	}
 	logged := e.wants(changelog.Values)
 	if logged && from.readings != nil {
-		e.shard.handling.recognized = recognized{}
+		from.recognized = recognized{}
 	}
 	e.report(now, nodes, &from, fx)
 	evaluateRules(e, now, nodes, &from, fx)
 	if logged {
-		e.logValues(now, nodes, &from, e.shard.handling.recognized, fx)
-		e.shard.handling.recognized = nil
+		e.logValues(now, nodes, &from, fx)
 	}
 	if from.lists != nil {
 		e.dropValues(fx, from.lists.ended)
-		e.rules().DropInstances(e.shard.handling.now, from.lists.ended, fx)
+		e.rules().DropInstances(from.storedAt, from.lists.ended, fx)
 	}
 	if e.at.Updating && !from.overtaken {
-		e.firmware().Tell(e.shard.handling.now, firmware.Reported{Nodes: nodes}, fx)
+		e.firmware().Tell(from.storedAt, firmware.Reported{Nodes: nodes}, fx)
 	}
 	if len(nodes) == 0 {
 		return
@@ -187,7 +189,7 @@ func (e *Endpoint) storeOne(now time.Time, n lwm2m.Node, from *origin, fx *Effec
 		return
 	case !known && len(e.values) >= maxValues:
 		e.profile().saw(n.Path, &v, from)
-		e.valueNotKept(now, n.Path, fx)
+		e.valueNotKept(from.storedAt, now, n.Path, fx)
 		return
 	}
 	e.profile().saw(n.Path, &v, from)
@@ -224,12 +226,15 @@ func (e *Endpoint) countValues() {
 }
 
 // readValues makes sure that e.values is read; false: the store failed.
-func (e *Endpoint) readValues() bool {
+func (e *Endpoint) readValues() bool { return e.loadValues(false) }
+
+// loadValues is readValues for a message. If timed is true, the message has times of the device.
+func (e *Endpoint) loadValues(timed bool) bool {
 	if e.values != nil {
 		return true
 	}
 	e.values = make(map[lwm2m.Path]knownValue, e.at.Values)
-	if e.at.Values > 0 && e.scanValues() != nil {
+	if e.at.Values > 0 && e.scanValues(timed) != nil {
 		e.values = nil
 		return false
 	}
@@ -240,7 +245,7 @@ func (e *Endpoint) readValues() bool {
 	return true
 }
 
-func (e *Endpoint) scanValues() error {
+func (e *Endpoint) scanValues(timed bool) error {
 	prefix := wire.EndpointKey(e.id)
 	add := func(key, value []byte) {
 		p, _, malformed := lwm2m.ParseStoredPath(key[len(prefix):])
@@ -248,7 +253,7 @@ func (e *Endpoint) scanValues() error {
 			e.values[p] = newKnownValue(&v)
 		}
 	}
-	if e.shard.ScanValues != nil && e.shard.handling.timed { // as its next message will be
+	if e.shard.ScanValues != nil && timed { // as its next message will be
 		err := e.shard.ScanValues(e.id, add)
 		e.shard.NoteReadError(err)
 		return err

@@ -19,6 +19,8 @@ type End struct {
 	Stop   Stop
 	Waited time.Duration
 	Prompt bool // the request was sent right when a message arrived from the device
+	// Delivery describes the datagram that has ended the request. If there is none, only Asked is set.
+	Delivery Delivery
 }
 
 // Stop is the reason why the server ended a request before its CoAP exchange was complete. The zero

@@ -2,6 +2,7 @@ package conn
 
 import (
 	"net/netip"
+	"time"
 
 	"dormouse/actors/internal/effects"
 	"dormouse/actors/session"
@@ -99,7 +100,7 @@ func (c Conn) isWithinAllowance(m *coap.Message) bool {
 }
 
 // sendWithheldRequest ends the validation of an address that has been proven.
-func (c Conn) sendWithheldRequest(fx *effects.Effects) {
+func (c Conn) sendWithheldRequest(now time.Time, fx *effects.Effects) {
 	move := c.State.move
 	if move == nil {
 		return
@@ -107,7 +108,7 @@ func (c Conn) sendWithheldRequest(fx *effects.Effects) {
 	hasWithheldRequest := move.hasWithheldRequest
 	move.hasWithheldRequest, move.isPinging = false, false
 	if hasWithheldRequest {
-		c.Host.RepeatRequest(fx)
+		c.Host.RepeatRequest(now, fx)
 	}
 }
 

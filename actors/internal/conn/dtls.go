@@ -58,7 +58,7 @@ func (c Conn) receiveInMainSession(now time.Time, d Datagram, records []session.
 	case c.Host.IsSuspended():
 		c.Close(now, "the tenant is suspended", fx)
 	case isValidated:
-		c.sendWithheldRequest(fx)
+		c.sendWithheldRequest(now, fx)
 	}
 }
 

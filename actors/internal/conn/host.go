@@ -27,7 +27,7 @@ type Receiver interface {
 	// sent later, with Conn.SendInSideSession, and may have at most maxMessage bytes unless that is 0.
 	ServeDownload(path wire.ReturnPath, m *coap.Message, side wire.Sign, maxMessage int, fx *effects.Effects)
 	// RepeatRequest sends the server's outstanding request again, if there is one.
-	RepeatRequest(fx *effects.Effects)
+	RepeatRequest(now time.Time, fx *effects.Effects)
 	// IsAwake reports whether the device is believed to listen.
 	IsAwake(now time.Time) bool
 

@@ -140,7 +140,7 @@ type Operations interface {
 	CheckLines(now time.Time, text string) error
 	AppendLines(op *operations.Operation, text string)
 	// Abandon stops the request of an operation, if that request is in progress.
-	Abandon(*operations.Operation)
+	Abandon(now time.Time, op *operations.Operation)
 	// End gives an operation its final status. The host calls Work.OperationEnded before it returns.
 	End(now time.Time, op *operations.Operation, s operations.Status, failure string, fx *effects.Effects)
 	// CountRestart is called at a Register. If the Register has come instead of the response to the operation's line,

@@ -78,7 +78,7 @@ func (w Work) DropJob(fx *effects.Effects) {
 // operation and its Job.Aftermath.
 func (w Work) LeaveTenant(now time.Time, fx *effects.Effects) (op ids.Operation, aftermath string) {
 	if _, isAsking := w.host.InProgress(); isAsking {
-		w.host.Withdraw()
+		w.host.Withdraw(now)
 	}
 	j := w.Job()
 	if j == nil {

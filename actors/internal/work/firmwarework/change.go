@@ -37,7 +37,7 @@ func (w Work) change(now time.Time, fx *effects.Effects, apply func(*firmware.Jo
 	}
 	startsNextItem := before.Stage == firmware.Probation && j.Stage == firmware.Check
 	if _, isAsking := w.host.InProgress(); isAsking && (j.Verdict != before.Verdict || startsNextItem) {
-		w.host.Withdraw()
+		w.host.Withdraw(now)
 	}
 	if done := j.InstalledFirmware(); done != nil && (done != j || j.Verdict != before.Verdict) {
 		w.noteNewFirmware(now, done, fx)

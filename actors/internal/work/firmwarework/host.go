@@ -102,7 +102,7 @@ type Requests interface {
 	// InProgress reports whether any request to the device is in progress, and whether it is one of the job's.
 	InProgress() (isAny, isOfJob bool)
 	// Withdraw stops the request that is in progress.
-	Withdraw()
+	Withdraw(now time.Time)
 	// AskAgain lets requests go to an always-online device although it has missed the last one.
 	AskAgain(now time.Time)
 

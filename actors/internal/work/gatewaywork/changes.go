@@ -29,7 +29,7 @@ func (w Work) outdate(now time.Time) {
 	for _, m := range mem.members {
 		m.confirmed = time.Time{}
 	}
-	w.host.StopEndDeviceRequest()
+	w.host.StopEndDeviceRequest(now)
 }
 
 // ObjectListReceived takes the object list of a Register or an Update, before the registration is changed. restarted is
@@ -80,10 +80,10 @@ func (w Work) NotificationMissed(now time.Time, paths []lwm2m.Path) {
 
 // Origin says how values of the gateway itself have arrived.
 type Origin struct {
-	Paths         []lwm2m.Path // the paths that were read or observed
-	Asked         time.Time    // when the server sent the request; zero if the message is not a response
-	Unprompted    bool         // the message is a notification whose time the gateway chose
-	HasUnreadable bool         // some values could not be decoded
+	Paths         []lwm2m.Path    // the paths that were read or observed
+	Delivery      agenda.Delivery // how the message has come
+	Unprompted    bool            // the message is a notification whose time the gateway chose
+	HasUnreadable bool            // some values could not be decoded
 }
 
 // ValuesReceived compares the gateway's own values in a response or a notification with the directory. If they contain
@@ -96,20 +96,20 @@ func (w Work) ValuesReceived(now time.Time, values []lwm2m.Node, from Origin, fx
 		return
 	}
 	instances, ok := gateway.Instances(values)
-	isResponse := !from.Asked.IsZero()
+	isResponse := !from.Delivery.Asked.IsZero()
 	switch {
 	case !ok || from.HasUnreadable:
 		w.outdate(now)
 	case isResponse:
-		if !from.Asked.Before(w.memory().lastChange) {
-			w.applyDirectory(now, instances, from.Asked, fx)
+		if !from.Delivery.Asked.Before(w.memory().lastChange) {
+			w.applyDirectory(now, instances, from.Delivery.Asked, from.Delivery, fx)
 		}
 	case !from.Unprompted || w.isOutdated(): // the values may be older than the last reported change
 		w.outdate(now)
 	default:
 		w.state().Doubt()
 		w.memory().lastChange = now
-		w.applyDirectory(now, instances, time.Time{}, fx)
+		w.applyDirectory(now, instances, time.Time{}, from.Delivery, fx)
 	}
 }
 

@@ -4,14 +4,18 @@ import (
 	"fmt"
 	"time"
 
+	"dormouse/actors/internal/agenda"
 	"dormouse/actors/internal/effects"
 	"dormouse/codec/ids"
 	"dormouse/internal/domain/gateway"
 )
 
 // applyDirectory takes all instances of /25. End devices leave and join the gateway, and the waiting values are stored
-// for their owners. asked is when the server requested the instances, or zero if they came in a notification.
-func (w Work) applyDirectory(now time.Time, instances []gateway.Instance, asked time.Time, fx *effects.Effects) {
+// for their owners. asked is when the server requested the instances, or zero if they came in a notification. via
+// describes the last message that has brought instances.
+func (w Work) applyDirectory(
+	now time.Time, instances []gateway.Instance, asked time.Time, via agenda.Delivery, fx *effects.Effects,
+) {
 	directory, s := w.directory(), w.state()
 	change := gateway.Change{Before: directory.Owners(), Asked: asked}
 	usable, rejected := gateway.Sort(instances, func(x gateway.Instance) bool {
@@ -27,7 +31,7 @@ func (w Work) applyDirectory(now time.Time, instances []gateway.Instance, asked 
 			w.host.DropUpload()
 		}
 	}
-	w.assignWaiting(now, &change, fx)
+	w.assignWaiting(now, &change, via, fx)
 
 	s.Unread = len(w.memory().waiting) > 0
 	s.Outdated, s.Restarted = false, false

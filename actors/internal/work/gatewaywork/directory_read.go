@@ -29,7 +29,7 @@ func (d DirectoryWork) Next(now time.Time, fx *effects.Effects) bool {
 	case w.Urgency() == agenda.Nothing || !w.state().Unread:
 		return false
 	case !w.host.ListsGatewayObject():
-		w.applyDirectory(now, nil, now, fx)
+		w.applyDirectory(now, nil, now, agenda.Delivery{}, fx)
 	case now.Before(w.state().NotBefore):
 		w.host.SetTimer(now, w.state().NotBefore.Add(time.Millisecond), fx)
 		return false
@@ -83,7 +83,7 @@ func (w Work) directoryReadEnded(now, asked time.Time, end agenda.End, response 
 	case !ok:
 		w.directoryReadFailed(now, "the response contains the same resource twice", fx)
 	default:
-		w.applyDirectory(now, instances, asked, fx)
+		w.applyDirectory(now, instances, asked, end.Delivery, fx)
 	}
 }
 

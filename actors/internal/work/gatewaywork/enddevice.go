@@ -15,14 +15,15 @@ import (
 )
 
 // EndDevice is what this package needs of an end device's endpoint. Methods that change the end device must be called
-// between BeginEvent and EndEvent, which Work.Visit does. AbandonRequest and Unload are the exceptions.
+// within Work.Visit, which then calls EndEvent. AbandonRequest and Unload are the exceptions.
 type EndDevice interface {
 	// Status reads nothing from the store.
 	Status() Status
-	// BeginEvent starts an event of the end device inside the current event. Such events may be nested.
-	BeginEvent()
+	// LastContact returns the time of the end device's last message.
+	LastContact() time.Time
 	// EndEvent starts the end device's next request if it has the turn, and writes what has changed.
-	EndEvent(now time.Time, fx *effects.Effects) Outcome
+	// lastContact is the result of LastContact before the end device's event. Such events may be nested.
+	EndEvent(now, lastContact time.Time, fx *effects.Effects) Outcome
 	// Unload is called when the end device leaves memory because it has nothing left to do.
 	Unload()
 
@@ -59,10 +60,11 @@ type Values interface {
 	Types() lwm2m.Types
 	// AdmitValues explains why the values of a Send must be rejected. The reason is "" if they can be stored.
 	AdmitValues(values []lwm2m.Node) (code coap.Code, reason string)
-	// StoreSend stores the end device's part of a Send.
-	StoreSend(arrival time.Time, values []lwm2m.Node, fx *effects.Effects)
+	// StoreSend stores the end device's part of a Send. If the values have waited for a Read of /25, heldSince is
+	// their arrival, and via describes the message that has ended the wait. Otherwise heldSince is zero.
+	StoreSend(now, heldSince time.Time, values []lwm2m.Node, via agenda.Delivery, fx *effects.Effects)
 	// StoreNotification decodes and stores a notification that has waited. m holds its payload and content format.
-	StoreNotification(waited *gateway.Message, m *coap.Message, fx *effects.Effects)
+	StoreNotification(now time.Time, waited *gateway.Message, m *coap.Message, via agenda.Delivery, fx *effects.Effects)
 	// CheckSilence raises the alarm for a silent end device. If the gateway has been just as silent, it leaves the end
 	// device Overdue instead.
 	CheckSilence(now time.Time, fx *effects.Effects)

@@ -61,7 +61,7 @@ type Connection interface {
 	// request ends, the host calls done, unless the server itself has stopped the request.
 	Read(now time.Time, r agenda.Read, done ReadHandler, fx *effects.Effects) bool
 	// StopEndDeviceRequest stops the request in progress if it is an end device's, or a Read of one instance of /25.
-	StopEndDeviceRequest()
+	StopEndDeviceRequest(now time.Time)
 	// AwaitsRestart reports whether the gateway is about to restart for a firmware update.
 	AwaitsRestart(now time.Time) bool
 	// DropUpload discards the blocks that have arrived of an incomplete Send.

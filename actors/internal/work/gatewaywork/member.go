@@ -86,9 +86,9 @@ func (w Work) Visit(now time.Time, m *Member, fx *effects.Effects, change func()
 	}
 	mem := w.memory()
 	mem.visits++
-	m.device.BeginEvent()
+	lastContact := m.device.LastContact()
 	change()
-	outcome := m.device.EndEvent(now, fx)
+	outcome := m.device.EndEvent(now, lastContact, fx)
 	mem.visits--
 
 	if outcome.Deleted {

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"dormouse/actors/internal/agenda"
 	"dormouse/actors/internal/effects"
 	"dormouse/codec/coap"
 	"dormouse/codec/lwm2m"
@@ -105,15 +106,15 @@ func (s *Send) Admit(now time.Time, own []lwm2m.Node, size int) (code coap.Code,
 }
 
 // Store stores the values of each end device. If some values must wait, it also stores the message m.
-func (s *Send) Store(now, arrival time.Time, m *coap.Message, fx *effects.Effects) {
+func (s *Send) Store(now time.Time, m *coap.Message, via agenda.Delivery, fx *effects.Effects) {
 	w := s.work
 	for i, x := range s.EndDevices {
 		if owner := s.owners[i]; owner != nil {
-			w.Visit(now, owner, fx, func() { owner.device.StoreSend(now, x.Values.Nodes(), fx) })
+			w.Visit(now, owner, fx, func() { owner.device.StoreSend(now, time.Time{}, x.Values.Nodes(), via, fx) })
 		}
 	}
 	if len(s.waiting) > 0 {
-		w.addWaiting(gateway.Message{Arrival: arrival, Prefixes: s.waiting}, m, fx)
+		w.addWaiting(gateway.Message{Arrival: via.Arrival(now), Prefixes: s.waiting}, m, fx)
 	}
 	if i := slices.IndexFunc(s.EndDevices, func(x nodes.EndDevice) bool { return x.Values == nil }); i >= 0 {
 		w.reportLostValues(now, s.EndDevices[i].Prefix, "the server has rejected the end device with this prefix", fx)

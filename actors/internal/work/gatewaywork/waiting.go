@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"dormouse/actors/internal/agenda"
 	"dormouse/actors/internal/effects"
 	"dormouse/codec/coap"
 	"dormouse/codec/lwm2m"
@@ -42,7 +43,7 @@ func (w Work) addWaiting(waiting gateway.Message, m *coap.Message, fx *effects.E
 
 // assignWaiting stores the waiting values for their owners, oldest first and with the time of their arrival. Values
 // continue to wait if only a later Read of /25 can show their owner.
-func (w Work) assignWaiting(now time.Time, change *gateway.Change, fx *effects.Effects) {
+func (w Work) assignWaiting(now time.Time, change *gateway.Change, via agenda.Delivery, fx *effects.Effects) {
 	const whyLost = "the gateway's list of end devices (/25) does not show which end device they belong to"
 	s, mem := w.state(), w.memory()
 	assumed := map[string]bool{} // the Device IDs of the owners that are not proven
@@ -66,7 +67,7 @@ func (w Work) assignWaiting(now time.Time, change *gateway.Change, fx *effects.E
 		}
 		if len(undecided) < len(message.Prefixes) {
 			message.Prefixes = undecided
-			w.storeWaiting(now, message, owners, fx)
+			w.storeWaiting(now, message, owners, via, fx)
 			w.host.Records().PutWaiting(message, &fx.Batch)
 		}
 	}
@@ -78,14 +79,16 @@ func (w Work) assignWaiting(now time.Time, change *gateway.Change, fx *effects.E
 
 // storeWaiting decodes a waiting message, and stores its values for the owners of the prefixes. The gateway will not
 // repeat the message, which has been acknowledged, so a value of the wrong type does not invalidate the other values.
-func (w Work) storeWaiting(now time.Time, waited *gateway.Message, owners map[string]*Member, fx *effects.Effects) {
+func (w Work) storeWaiting(
+	now time.Time, waited *gateway.Message, owners map[string]*Member, via agenda.Delivery, fx *effects.Effects,
+) {
 	m := &coap.Message{Code: coap.Content, Payload: waited.Payload}
 	if waited.Format != lwm2m.FormatNone {
 		m.AddUint(coap.OptContentFormat, uint32(waited.Format))
 	}
 	if waited.Observed != 0 {
 		for _, owner := range owners {
-			w.Visit(now, owner, fx, func() { owner.device.StoreNotification(waited, m, fx) })
+			w.Visit(now, owner, fx, func() { owner.device.StoreNotification(now, waited, m, via, fx) })
 		}
 		return
 	}
@@ -98,7 +101,7 @@ func (w Work) storeWaiting(now time.Time, waited *gateway.Message, owners map[st
 	w.host.DecodeSend(m, decoded)
 	for _, x := range decoded.EndDevices {
 		if owner := owners[x.Prefix]; owner != nil {
-			w.Visit(now, owner, fx, func() { owner.device.StoreSend(waited.Arrival, x.Values.Nodes(), fx) })
+			w.Visit(now, owner, fx, func() { owner.device.StoreSend(now, waited.Arrival, x.Values.Nodes(), via, fx) })
 		}
 	}
 }

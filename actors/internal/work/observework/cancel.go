@@ -24,12 +24,12 @@ func cancelRequest(o *observe.Observation, d *command.Device) (exchange.Request,
 
 // cancelAutoObservation removes observation i, and queues its cancellation. A Reset in response to its next
 // notification would also end it, but until then it would take up room on the device.
-func (w Work) cancelAutoObservation(i int) {
+func (w Work) cancelAutoObservation(now time.Time, i int) {
 	if o := w.observation(i); !o.Pending && w.record().hasPath(o.Paths[0]) {
 		w.queueCancellation(*o)
 		w.remakeNested(o.Paths[0])
 	}
-	w.removeObservation(i)
+	w.removeObservation(now, i)
 }
 
 // remakeNested has the observations above and below p made again after the observation of p has been cancelled.

@@ -90,13 +90,13 @@ func (c Commands) Observed(
 	sequence, isObserved := response.Observe()
 	if !isObserved {
 		if i >= 0 {
-			w.removeObservation(i)
+			w.removeObservation(now, i)
 		}
 		w.Replan(now, fx)
 		return
 	}
 	if i < 0 {
-		i = c.add(line, fx)
+		i = c.add(now, line, fx)
 	}
 	o := w.observation(i)
 	o.Token, o.Format, o.Query = token, request.Accept, autoobserve.Text(line.Attributes)
@@ -108,11 +108,11 @@ func (c Commands) Observed(
 }
 
 // add appends an observation of the paths of a line, and returns its index.
-func (c Commands) add(line *command.Line, fx *effects.Effects) int {
+func (c Commands) add(now time.Time, line *command.Line, fx *effects.Effects) int {
 	r := c.w.record()
 	if len(*r.Observations) >= observe.MaxObservations {
 		fx.AddNotice(effects.ObservationEnded, r.Name, "the device has too many observations, so the oldest was dropped")
-		c.w.removeObservation(0)
+		c.w.removeObservation(now, 0)
 	}
 	*r.Observations = append(*r.Observations, observe.Observation{
 		Paths: command.PathSet(line.Paths), Composite: line.Verb == command.ObserveComposite,
@@ -132,7 +132,7 @@ func (c Commands) Cancel(now time.Time, line *command.Line, fx *effects.Effects)
 func (c Commands) cancel(now time.Time, i int, fx *effects.Effects) {
 	w := c.w
 	o := *w.observation(i)
-	w.removeObservation(i)
+	w.removeObservation(now, i)
 	if o.Auto && !w.storesRefusals() {
 		return
 	}
@@ -155,7 +155,7 @@ func (c Commands) CancelAfterWrite(
 	token = c.w.observation(i).Token
 	request, err := cancelRequest(c.w.observation(i), d)
 	if err != nil {
-		c.w.removeObservation(i)
+		c.w.removeObservation(now, i)
 		return request, token, false
 	}
 	c.recordWrite(line)

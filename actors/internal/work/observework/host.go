@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"dormouse/actors/command"
+	"dormouse/actors/internal/agenda"
 	"dormouse/actors/internal/autoobserve"
 	"dormouse/actors/internal/effects"
 	"dormouse/actors/internal/renewal"
@@ -89,7 +90,7 @@ type Reach struct {
 type Planner interface {
 	// Targets returns the resources that device types and alarm rules have marked for observation, and the extra paths
 	// that other kinds of work want observed.
-	Targets(fx *effects.Effects) (marked []protocol.Marked, extra []lwm2m.Path)
+	Targets(now time.Time, fx *effects.Effects) (marked []protocol.Marked, extra []lwm2m.Path)
 	// ConfiguredPeriods reads the notification periods from the device's configuration.
 	ConfiguredPeriods() Periods
 	// RecordAlarms raises and clears alarms of the device.
@@ -125,11 +126,11 @@ type Requester interface {
 // Receiver handles the values of observations. An index i refers to Record.Observations.
 type Receiver interface {
 	// StoreResponse stores the values in the response to the request for observation i.
-	StoreResponse(now time.Time, i int, response *coap.Message, fx *effects.Effects)
+	StoreResponse(now time.Time, i int, response *coap.Message, via agenda.Delivery, fx *effects.Effects)
 	// ValueRefused drops last known values if the error code says that the device no longer offers them.
 	ValueRefused(paths []lwm2m.Path, code coap.Code, fx *effects.Effects)
 	// DropBlocks stops fetching the remaining blocks of the last notification of observation i.
-	DropBlocks(i int)
+	DropBlocks(now time.Time, i int)
 	// Removed reports that observation i has been removed, so that the indexes of the later ones have decreased.
 	Removed(i int)
 }

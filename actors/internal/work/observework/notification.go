@@ -42,7 +42,7 @@ func (w Work) OrderOf(now time.Time, i int, m *coap.Message) Order {
 // NoteNewest records that m is now the newest notification of observation i. It reports whether the observation was
 // Pending and has turned out to exist after all. The caller must then call Replan, after it has stored the values.
 func (w Work) NoteNewest(now time.Time, i int, m *coap.Message) (revived bool) {
-	w.host.DropBlocks(i)
+	w.host.DropBlocks(now, i)
 	last := w.mark(i)
 	// A Pending observation has kept its token if it is paused or being renewed.
 	if o := w.observation(i); o.Pending && (last.At.After(now) || last.Renewal.IsRenewing()) {
@@ -71,12 +71,12 @@ func (w Work) EndedByDevice(now time.Time, i int, m *coap.Message, fx *effects.E
 	mayHaveLeft := w.host.Status().IsEndDevice && m.Code == coap.NotFound
 	switch {
 	case retryAt.Equal(nextRegister) && !o.Auto && !mayHaveLeft:
-		w.removeObservation(i)
+		w.removeObservation(now, i)
 	case !w.storesRefusals():
-		w.makePending(i, retryAt)
+		w.makePending(now, i, retryAt)
 	case !o.Pending: // otherwise m is a retransmission
 		// The response to the next Observe will tell the true reason.
-		w.noteRefused(i, autoobserve.Refusal{At: now, Code: m.Code, Reason: autoobserve.Busy}, maxAge(m))
+		w.noteRefused(now, i, autoobserve.Refusal{At: now, Code: m.Code, Reason: autoobserve.Busy}, maxAge(m))
 	}
 	w.Replan(now, fx)
 }

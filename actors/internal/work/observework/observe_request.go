@@ -42,10 +42,10 @@ func (w Work) sendObserve(now time.Time, i int, fx *effects.Effects) {
 	if err != nil {
 		fx.AddNotice(effects.ObservationEnded, w.record().Name, err.Error())
 		if o.Auto && w.storesRefusals() {
-			w.noteRefused(i, autoobserve.Refusal{At: now, Reason: autoobserve.Rejected}, 0)
+			w.noteRefused(now, i, autoobserve.Refusal{At: now, Reason: autoobserve.Rejected}, 0)
 			w.Replan(now, fx)
 		} else {
-			w.removeObservation(i)
+			w.removeObservation(now, i)
 		}
 		return
 	}
@@ -74,7 +74,7 @@ func (t *observeTask) Answered(w Work, now time.Time, end agenda.End, fx *effect
 	o.Pending, o.Since, o.Format = false, now, t.format
 	w.host.RecordChanged()
 	w.markAccepted(now, i, sequence, response)
-	w.host.StoreResponse(now, i, response, fx)
+	w.host.StoreResponse(now, i, response, end.Delivery, fx)
 	w.history().Accepted(now, key, w.record().countEstablished())
 	if w.history() != nil || w.dueObservation(now) < 0 {
 		w.Replan(now, fx)
@@ -86,7 +86,7 @@ func (t *observeTask) Stopped(w Work, now time.Time, end agenda.End) {
 		return
 	}
 	if i := w.observations().ByToken(t.token[:]); i >= 0 {
-		w.noteRefused(i, refusalOf(now, end), firstPause(end))
+		w.noteRefused(now, i, refusalOf(now, end), firstPause(end))
 	}
 }
 
@@ -114,7 +114,7 @@ func (w Work) observeFailed(now time.Time, i int, end agenda.End, fx *effects.Ef
 	fx.AddNotice(effects.ObservationEnded, w.record().Name, "the observation could not be restored: "+end.Describe())
 	switch {
 	case end.Succeeded():
-		w.host.StoreResponse(now, i, &end.Response, fx)
+		w.host.StoreResponse(now, i, &end.Response, end.Delivery, fx)
 	case end.Answered():
 		w.host.ValueRefused(w.observation(i).Paths, end.Response.Code, fx)
 	}
@@ -130,7 +130,7 @@ func (w Work) observeFailed(now time.Time, i int, end agenda.End, fx *effects.Ef
 	if refusal.Code == coap.NotAcceptable || refusal.Code == coap.UnsupportedContentFormat {
 		refusal.Tries = len(w.record().RejectedFormats) // the request was tried in each of these formats
 	}
-	refusal = w.noteRefused(i, refusal, pause)
+	refusal = w.noteRefused(now, i, refusal, pause)
 	if mayStillObserve(&refusal) {
 		w.queueCancellation(*w.observation(i))
 	}

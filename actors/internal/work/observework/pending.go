@@ -31,8 +31,8 @@ func (w Work) NextRequestAt() time.Time {
 }
 
 // makePending has observation i requested again, but not before the given time.
-func (w Work) makePending(i int, notBefore time.Time) {
-	w.host.DropBlocks(i)
+func (w Work) makePending(now time.Time, i int, notBefore time.Time) {
+	w.host.DropBlocks(now, i)
 	w.observation(i).Pending = true
 	w.host.RecordChanged()
 	w.setMark(i, observe.Mark{At: notBefore})

@@ -41,7 +41,7 @@ func (w Work) followPlan(now time.Time, fx *effects.Effects) (*autoobserve.Wante
 	if w.host.Level() < format.Second || !r.Registered {
 		return nil, nil
 	}
-	marked, extra := w.host.Targets(fx)
+	marked, extra := w.host.Targets(now, fx)
 	if len(marked)+len(extra)+len(*r.Observations)+len(*r.Attributes) == 0 && r.History == nil {
 		return nil, nil
 	}
@@ -96,7 +96,7 @@ func (w Work) planObservations(now time.Time, steps []autoobserve.Step, fx *effe
 		s := &steps[i]
 		at := w.record().indexOf(s.Path)
 		if s.Probe && at >= 0 && w.observation(at).Auto && !w.observation(at).Pending {
-			w.cancelAutoObservation(at) // it gives its room to another observation
+			w.cancelAutoObservation(now, at) // it gives its room to another observation
 			at = -1
 		}
 		if at < 0 && planned[s.Path] != nil {
@@ -114,9 +114,9 @@ func (w Work) planObservations(now time.Time, steps []autoobserve.Step, fx *effe
 		isReplaced := slices.ContainsFunc(coming, func(p lwm2m.Path) bool { return overlap(p, o.Paths[0]) })
 		switch {
 		case len(steps) == 0 && slices.Contains(firmware.Observed(), o.Paths[0]):
-			w.removeObservation(i) // nothing needs the room, and the device is about to reboot
+			w.removeObservation(now, i) // nothing needs the room, and the device is about to reboot
 		case o.Pending, !isReplaced, !w.deviceHasRoom(), len(w.observations()) > observe.MaxObservations:
-			w.cancelAutoObservation(i)
+			w.cancelAutoObservation(now, i)
 		}
 	}
 }

@@ -58,9 +58,9 @@ func refusalOf(now time.Time, end agenda.End) autoobserve.Refusal {
 
 // noteRefused records that the device has not made observation i, or has ended it. It returns the refusal as the
 // history has stored it.
-func (w Work) noteRefused(i int, refusal autoobserve.Refusal, pause time.Duration) autoobserve.Refusal {
+func (w Work) noteRefused(now time.Time, i int, refusal autoobserve.Refusal, pause time.Duration) autoobserve.Refusal {
 	o := w.observation(i)
-	w.host.DropBlocks(i)
+	w.host.DropBlocks(now, i)
 	o.Pending = true
 	refusal.Key, refusal.Held = autoobserve.KeyOf(o), w.record().countEstablished()
 	return w.editHistory().Add(refusal, pause)

@@ -66,7 +66,7 @@ func (w Work) RenewQuiet(now time.Time, fx *effects.Effects) {
 		if s.IsRenewing() {
 			w.repeatRenewal(now, s, fx)
 		} else {
-			w.renewIfDue(i, s, &facts, fx)
+			w.renewIfDue(now, i, s, &facts, fx)
 		}
 		if *s != before {
 			w.host.MarksChanged()
@@ -75,7 +75,7 @@ func (w Work) RenewQuiet(now time.Time, fx *effects.Effects) {
 }
 
 // renewIfDue advances the state s of observation i, which is not being renewed yet.
-func (w Work) renewIfDue(i int, s *renewal.State, facts *renewal.Facts, fx *effects.Effects) {
+func (w Work) renewIfDue(now time.Time, i int, s *renewal.State, facts *renewal.Facts, fx *effects.Effects) {
 	before := *s
 	isDue := s.Advance(facts)
 	switch {
@@ -84,7 +84,7 @@ func (w Work) renewIfDue(i int, s *renewal.State, facts *renewal.Facts, fx *effe
 	case i >= len(w.observations()) || w.observation(i).Pending: // the server requests the observation anyway
 		*s = renewal.State{}
 	default:
-		w.makePending(i, time.Time{})
+		w.makePending(now, i, time.Time{})
 		if w.host.Status().Asleep && before.AwaitsHandshakeGrace(facts) { // it has sent nothing since its handshake
 			w.host.RefreshStatus()
 			w.host.Retry(facts.Now)
@@ -178,7 +178,7 @@ func (w Work) renewWithoutState(now time.Time, sign LossSign) {
 		sign.applyTo(&s, &facts)
 		isDue := s.AwaitsHandshakeGrace(&facts) || s.Advance(&facts)
 		if isDue {
-			w.makePending(i, time.Time{})
+			w.makePending(now, i, time.Time{})
 		}
 	}
 }

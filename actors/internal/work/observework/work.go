@@ -107,12 +107,12 @@ func (w Work) Deregistered() {
 // DropUnlisted is called before list replaces the device's object list. It forgets the observations and attributes of
 // the instances that the new list lacks. The device has ended them, even if it creates such an instance again. A
 // composite observation continues. The caller saves the registration record.
-func (w Work) DropUnlisted(list *link.ObjectList) {
+func (w Work) DropUnlisted(now time.Time, list *link.ObjectList) {
 	r := w.record()
 	isGone := func(p lwm2m.Path) bool { return p.Len() > 1 && r.hasPath(p) && !listsInstance(list, p) }
 	for i := len(*r.Observations) - 1; i >= 0; i-- {
 		if o := w.observation(i); !o.Composite && isGone(o.Paths[0]) {
-			w.removeObservation(i)
+			w.removeObservation(now, i)
 		}
 	}
 	*r.Attributes = slices.DeleteFunc(*r.Attributes, func(a Attributes) bool { return isGone(a.Path) })
@@ -126,8 +126,8 @@ func (w Work) ObjectsChanged(now time.Time, fx *effects.Effects) {
 }
 
 // removeObservation forgets observation i. The later observations move up, together with their marks.
-func (w Work) removeObservation(i int) {
-	w.host.DropBlocks(i)
+func (w Work) removeObservation(now time.Time, i int) {
+	w.host.DropBlocks(now, i)
 	set, marks := w.record().Observations, w.host.Marks()
 	*set = append((*set)[:i:i], (*set)[i+1:]...)
 	if i < len(*marks) {

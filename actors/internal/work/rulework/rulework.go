@@ -26,7 +26,7 @@ type Host interface {
 	// Rules returns the rules that apply to the device, or nil if there are none.
 	Rules(now time.Time) *alarmrule.Set
 	// Device returns the device as the rules see it. If fields is not nil, it replaces the stored decoded fields.
-	Device(fields *decoded.State, fx *effects.Effects) Device
+	Device(now time.Time, fields *decoded.State, fx *effects.Effects) Device
 
 	// Flags and SetFlags access the rules' flags in the contact record.
 	Flags() Flags
@@ -112,7 +112,7 @@ func (w Work) EvaluateFields(now time.Time, news []decoded.News, after *decoded.
 				j.Readings(r, values)
 				return
 			}
-			j.Device = w.host.Device(after, fx)
+			j.Device = w.host.Device(now, after, fx)
 			j.Review(r)
 		})
 	}
@@ -154,7 +154,7 @@ func (w Work) apply(now time.Time, fx *effects.Effects, decide func(*alarmrule.J
 	if fx.Failed != nil {
 		return
 	}
-	device := w.host.Device(nil, fx)
+	device := w.host.Device(now, nil, fx)
 	j := alarmrule.Judge{Device: device, History: device, State: &r.State, Now: now}
 	decide(&j)
 	if fx.Failed != nil {
