@@ -64,9 +64,9 @@ func (e *Endpoint) isDue(now time.Time, least agenda.Due) bool {
 	return false
 }
 
-// kick sends the next request, if the device is awake and no request is in flight. It runs after every event, so
-// responses to the device are sent before new requests.
-func (e *Endpoint) kick(now time.Time, fx *Effects) {
+// startNextRequest sends the next request, if the device is awake and no request is in flight. It runs after every
+// event, so responses to the device are sent before new requests.
+func (e *Endpoint) startNextRequest(now time.Time, fx *Effects) {
 	if e.backlog != nil {
 		return
 	}
@@ -84,7 +84,7 @@ func (e *Endpoint) kick(now time.Time, fx *Effects) {
 		e.campaigns().AskPermits(now, fx)
 	}
 	if e.task == nil && e.isDue(now, agenda.Awaited) {
-		e.knocks = false
+		e.retrying = false
 		e.setRetryTimer(now, fx)
 	}
 }
@@ -94,12 +94,12 @@ func (e *Endpoint) mayAsk(now time.Time) bool {
 	if e.at.Gateway != 0 {
 		return e.uplink().HasTurn() && e.isFree() && e.at.Registered && !e.at.Asleep && !e.Suspended()
 	}
-	return (e.awake(now) || e.knocks) && !e.Suspended()
+	return (e.awake(now) || e.retrying) && !e.Suspended()
 }
 
 // isFree reports whether the connection has no request in flight and could carry one for the device.
 func (e *Endpoint) isFree() bool {
-	c := e.carrier()
+	c := e.connOwner()
 	return c.task == nil && (c == e || !e.uplink().IsOutdated())
 }
 

@@ -45,7 +45,7 @@ func (e *Endpoint) restampOld(now time.Time, taken int64, out *mapping.Result) {
 	}
 	for i := range out.Events {
 		if x := &out.Events[i]; isOld(&x.Time) {
-			report := &series.Report{Type: x.Type, Other: e.others(x.Time, x.Path, x.Position, x.Members...)}
+			report := &series.Report{Type: x.Type, Other: e.extraFields(x.Time, x.Path, x.Position, x.Members...)}
 			restamp(&x.Time, ages.Event(report))
 		}
 	}

@@ -241,7 +241,7 @@ func TestADeviceThatHasLostItsAddressIsNotAskedUntilItReturns(t *testing.T) {
 		if _, raw := w.written(wire.ClassContact); c.isDisplaced && (stored.Parse(raw) != nil || !stored.Displaced) {
 			t.Errorf("%s: the stored contact is %+v", name, stored)
 		}
-		w.e.knock(w.now)
+		w.e.retryUnreachable(w.now)
 		if w.e.mayAsk(w.now) == c.isDisplaced {
 			t.Errorf("%s: mayAsk is %v", name, c.isDisplaced)
 		}

@@ -57,7 +57,7 @@ func (c *Contact) awakeFor(node *Config) time.Duration {
 
 // awake reports that the device is believed to listen now.
 func (e *Endpoint) awake(now time.Time) bool {
-	return e.known && e.at.Registered && !e.at.Asleep && e.carrier().at.Listens(now, e.shard.Env.Settings())
+	return e.known && e.at.Registered && !e.at.Asleep && e.connOwner().at.Listens(now, e.shard.Env.Settings())
 }
 
 // online reports that the device can be reached at any time, as far as anybody says.
@@ -75,7 +75,7 @@ func (e *Endpoint) wakesUp() {
 // contacted takes note of a message from the device. A new wake-up begins if
 // it was not awake.
 func (e *Endpoint) contacted(now time.Time) {
-	e = e.carrier() // an end device is heard by its values alone
+	e = e.connOwner() // an end device is heard by its values alone
 	e.campaigns().Heard(now, false)
 	e.noteContact(now)
 }
@@ -86,9 +86,9 @@ func (e *Endpoint) noteContact(now time.Time) {
 		e.wakesUp()
 	}
 	e.gateway().Heard(now)
-	e.beat(now)
+	e.noteRhythm(now)
 	e.at.LastContact = now
-	e.at.Asleep, e.knocks = false, false
+	e.at.Asleep, e.retrying = false, false
 	e.silent = false
 	e.saveContact = true
 }
@@ -167,7 +167,7 @@ func (e *Endpoint) deadline(now time.Time, ev Deadline, fx *Effects) {
 	e.at.Timer = 0
 	e.saveContact = true
 	end := e.expiry()
-	e.misses(now, fx)
+	e.raiseUnavailability(now, fx)
 	for _, w := range e.agenda() {
 		w.TimerFired(now, fx)
 	}
@@ -175,7 +175,7 @@ func (e *Endpoint) deadline(now time.Time, ev Deadline, fx *Effects) {
 		if e.at.Registered {
 			e.replan(now, fx) // protocols may have changed, or a pause is over
 		}
-		e.knock(now)
+		e.retryUnreachable(now)
 		e.arm(now, fx)
 		return
 	}

@@ -197,7 +197,7 @@ func (e basicsWork) Next(now time.Time, fx *Effects) bool {
 				continue
 			}
 			e.plan(i, false)
-			if !e.paused(now, readText(p)) && e.readBasic(now, i, fx) {
+			if !e.isRequestPaused(now, readText(p)) && e.readBasic(now, i, fx) {
 				e.at.Unread = true // until the response arrives, so that a crash does not lose the last Read
 				return true
 			}

@@ -52,7 +52,7 @@ func (h campaignHost) Contact(now time.Time) campaignwork.Contact {
 	e, node := h.e, h.e.shard.Env.Settings()
 	c := campaignwork.Contact{
 		LastHeard: e.at.LastContact, IsAlwaysOn: e.at.online(node),
-		MissedRequest: e.at.Asleep, IsDormant: !e.awake(now) && !e.knocks,
+		MissedRequest: e.at.Asleep, IsDormant: !e.awake(now) && !e.retrying,
 	}
 	if window := e.at.awakeFor(node); window > 0 {
 		c.SleepsAt = e.at.LastContact.Add(window)

@@ -46,15 +46,15 @@ func (e *Endpoint) rejectUnprotected(d *Datagram, fx *Effects) {
 	var reply coap.Message
 	intake.Answer(&d.Message, coap.Forbidden, &reply)
 	d.received = conn.Received{Raw: d.Buffer}
-	e.hears(d, fx)
+	e.traceReceived(d, fx)
 	raw := fx.SendMessage(d.Path, &reply)
-	e.says(&d.Path, raw, fx)
-	e.turned(d, "", fx)
+	e.traceSent(&d.Path, raw, fx)
+	e.describeRefusal(d, "", fx)
 }
 
 // transmit sends a message that is not a request. The messages of an end device use its gateway's connection.
 func (e *Endpoint) transmit(path wire.ReturnPath, m *coap.Message, fx *Effects) {
-	e.carrier().conn().Send(path, m, fx)
+	e.connOwner().conn().Send(path, m, fx)
 }
 
 // Knows reports whether datagrams with the given sign belong to the endpoint, as far as the endpoint can tell. They do
@@ -112,7 +112,7 @@ func (h connHost) DescribeRejection(why string) *Refused {
 }
 
 func (h connHost) TraceSent(path wire.ReturnPath, message []byte, fx *Effects) {
-	h.e.says(&path, message, fx)
+	h.e.traceSent(&path, message, fx)
 }
 
-func (h connHost) TraceEvent(what string, fx *Effects) { h.e.happens(what, fx) }
+func (h connHost) TraceEvent(what string, fx *Effects) { h.e.traceSessionEvent(what, fx) }

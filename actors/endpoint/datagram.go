@@ -15,7 +15,7 @@ const maxBody = 1 << 20
 
 // message sorts requests of the device from answers to ours.
 func (e *Endpoint) message(now time.Time, d *Datagram, fx *Effects) {
-	d.noted = e.hears(d, fx)
+	d.noted = e.traceReceived(d, fx)
 	if d.retransmitted() {
 		fx.AddNotice(Duplicate, e.name(), "")
 		return
@@ -103,7 +103,7 @@ func (e *Endpoint) refuse(now time.Time, d *Datagram, code coap.Code, kind Notic
 	e.reply(now, d, exchange.Answer{Code: code, Format: lwm2m.FormatNone, Payload: []byte(clip(reason, maxDiagnostic))}, fx)
 	fx.AddNotice(kind, e.name(), code.String()+" "+reason)
 	if kind == RegisterRefused || kind == UpdateRefused && code != coap.NotFound { // which has it register anew
-		e.turned(d, reason, fx)
+		e.describeRefusal(d, reason, fx)
 	}
 }
 

@@ -55,7 +55,7 @@ func (s *Settings) has(name string) bool {
 func (e *Endpoint) settingsFor(name string) *Settings {
 	own := &e.reg().Settings
 	if e.at.Gateway != 0 && !own.has(name) {
-		return e.carrier().settingsFor(name)
+		return e.connOwner().settingsFor(name)
 	}
 	if d := e.defaults(); d != nil && d.values.Get(name) != nil && !own.has(name) {
 		return &d.settings

@@ -23,10 +23,10 @@ func (ev *AddressTaken) handle(e *Endpoint, now time.Time, fx *Effects) {
 	hasReturned := e.at.LastUpdate.Add(time.Millisecond).After(ev.At)
 	// Clients that share one socket on purpose tell their requests apart by their alternate paths.
 	if e.shard.Env.level() < format.Fifth || !hasAddress || hasReturned || e.reg().Objects.Root != "" {
-		e.strange = true
+		e.skipConclude = true
 		return
 	}
 	e.interrupt(now, fx)
-	e.happens("another device has taken the address", fx)
-	e.at.Displaced, e.knocks, e.saveContact = true, false, true
+	e.traceSessionEvent("another device has taken the address", fx)
+	e.at.Displaced, e.retrying, e.saveContact = true, false, true
 }

@@ -31,7 +31,7 @@ func (ev *DownloadAnswer) handle(e *Endpoint, _ time.Time, fx *Effects) {
 		e.conn().SendAuthenticated(ev.Message, fx)
 		return
 	}
-	e.strange = true // the state of the main session does not change
+	e.skipConclude = true // the state of the main session does not change
 	e.conn().SendInSideSession(ev.Client.Side, ev.Client.Path, ev.Message, fx)
 }
 

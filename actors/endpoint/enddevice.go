@@ -52,8 +52,8 @@ func (e *Endpoint) uplink() gatewaywork.Uplink {
 	return gatewayOf(e).gateway().Uplink(e.id, endDeviceHost{e})
 }
 
-// carrier returns the endpoint that has the connection: the gateway for an end device, and otherwise e itself.
-func (e *Endpoint) carrier() *Endpoint {
+// connOwner returns the endpoint that has the connection: the gateway for an end device, and otherwise e itself.
+func (e *Endpoint) connOwner() *Endpoint {
 	if e.at.Gateway != 0 {
 		return gatewayOf(e)
 	}
@@ -67,7 +67,7 @@ func (e *Endpoint) randomToken() ids.Token {
 	if e.at.Gateway != 0 {
 		random = e.uplink().TokenFor(random)
 	}
-	return ids.NewToken(e.carrier().id, random)
+	return ids.NewToken(e.connOwner().id, random)
 }
 
 // askAgain begins a new wake-up of an end device, in which requests that got no response are sent again.

@@ -64,7 +64,7 @@ func (h endDeviceHost) Unload() {
 }
 
 func (h endDeviceHost) Types() lwm2m.Types                      { return h.e.types() }
-func (h endDeviceHost) CheckSilence(now time.Time, fx *Effects) { h.e.misses(now, fx) }
+func (h endDeviceHost) CheckSilence(now time.Time, fx *Effects) { h.e.raiseUnavailability(now, fx) }
 
 func (h endDeviceHost) AdmitValues(values []lwm2m.Node) (code coap.Code, reason string) {
 	return h.e.admitValues(values)

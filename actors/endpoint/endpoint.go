@@ -62,10 +62,10 @@ type Endpoint struct {
 
 	known                         bool // there is a record
 	queued                        bool // queue is read
-	knocks                        bool // a device that seems to sleep, and should not, is asked again
+	retrying                      bool // a device that seems to sleep, and should not, is asked again
 	silent                        bool // an idle request got no answer: others wait for the next message
 	saveRegistration, saveContact bool
-	strange                       bool // the event under way is nothing of the device's: it sets nothing going
+	skipConclude                  bool // the event under way is nothing of the device's: it sets nothing going
 	wrote                         bool // something since it is in memory
 	failed                        bool // the memory is ahead of the store: see Effects.Failed
 }
@@ -187,13 +187,13 @@ func (e *Endpoint) Handle(now time.Time, ev Event, fx *Effects) {
 
 // apply runs an event and all that follows from it. It may stop halfway if fx has failed.
 func (e *Endpoint) apply(now time.Time, ev Event, fx *Effects) {
-	e.strange, e.objectChange, e.noAlarms = false, 0, false
+	e.skipConclude, e.objectChange, e.noAlarms = false, 0, false
 	heard := e.at.LastContact
 	ev.handle(e, now, fx)
 	if fx.Failed != nil {
 		return
 	}
-	if e.strange {
+	if e.skipConclude {
 		if len(fx.Traced) > 0 {
 			e.tellTracer(now, fx)
 		}
@@ -216,14 +216,14 @@ func (e *Endpoint) apply(now time.Time, ev Event, fx *Effects) {
 
 // conclude ends an event: it starts the next request, and writes what has changed. heard is the last contact before the event.
 func (e *Endpoint) conclude(now, heard time.Time, fx *Effects) {
-	e.finds(now, fx)
+	e.clearUnavailability(now, fx)
 	followProtocols(e, now, heard, fx)
 	e.observer().RenewQuiet(now, fx)
 	e.summarize()
 	if e.at.Campaigns {
 		e.campaigns().Follow(now, fx)
 	}
-	e.kick(now, fx)
+	e.startNextRequest(now, fx)
 	for _, w := range e.agenda() {
 		w.Commit(now, fx)
 	}

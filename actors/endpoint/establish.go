@@ -52,7 +52,7 @@ func (h connHost) SessionBeginning(now time.Time, fx *Effects) {
 
 func (h connHost) SessionBegun(now time.Time, fx *Effects) {
 	h.e.at.Asleep = true
-	h.e.knocks = false // or each handshake would restart an unanswered request without any pause
+	h.e.retrying = false // or each handshake would restart an unanswered request without any pause
 	noteLossSign(h.e, now, observework.FullHandshake, fx)
 }
 

@@ -135,7 +135,7 @@ func (ev *Datagram) handle(e *Endpoint, now time.Time, fx *Effects) {
 		accepted = e.datagram(now, d, fx) || accepted
 		previous, d.previous = d.previous, nil
 	}
-	e.strange = !accepted
+	e.skipConclude = !accepted
 }
 func (ev Deadline) handle(e *Endpoint, now time.Time, fx *Effects)      { e.deadline(now, ev, fx) }
 func (Tick) handle(e *Endpoint, now time.Time, fx *Effects)             { e.tick(now, fx) }

@@ -35,17 +35,17 @@ const askAgain = time.Minute
 
 // asking describes a file that has been requested and has not arrived yet.
 type asking struct {
-	op    ids.Operation
-	name  string
-	since time.Time
-	knock bool // the request was to be sent even though the device seemed to be asleep
+	op       ids.Operation
+	name     string
+	since    time.Time
+	retrying bool // the request was to be sent even though the device seemed to be asleep
 }
 
 // handle continues the command line that is waiting for the file. If it is no longer that line's turn, or the device
 // is asleep, the contents are discarded, and are requested again when the line can be sent.
 func (ev *File) handle(e *Endpoint, now time.Time, fx *Effects) {
 	if e.asking != nil && e.asking.op == ev.Operation && e.asking.name == ev.Name {
-		e.knocks = e.knocks || e.asking.knock
+		e.retrying = e.retrying || e.asking.retrying
 		e.asking = nil
 	}
 	ev.offer(e, now, fx)
@@ -55,7 +55,7 @@ func (ev *File) handle(e *Endpoint, now time.Time, fx *Effects) {
 func (ev *File) offer(e *Endpoint, now time.Time, fx *Effects) {
 	e.shard.file = ev
 	defer func() { e.shard.file = nil }()
-	e.kick(now, fx)
+	e.startNextRequest(now, fx)
 }
 
 func (*File) refuse(error) {}
@@ -100,7 +100,7 @@ func (e *Endpoint) askFile(now time.Time, op *operations.Operation, line *comman
 	if bring == nil {
 		return
 	}
-	e.asking = &asking{op.ID, line.File, now, e.knocks}
+	e.asking = &asking{op.ID, line.File, now, e.retrying}
 	request := FileRequest{Endpoint: e.id, Operation: op.ID, Tenant: e.reg().Tenant, File: line.File}
 	effects.CallAfterCommit(bring, request, fx)
 }

@@ -69,14 +69,14 @@ func (e *Endpoint) missingAt(now time.Time) time.Time {
 	return at
 }
 
-// misses raises the unavailability alarm if it is due.
-func (e *Endpoint) misses(now time.Time, fx *Effects) {
+// raiseUnavailability raises the unavailability alarm if it is due.
+func (e *Endpoint) raiseUnavailability(now time.Time, fx *Effects) {
 	at := e.missingAt(now)
 	if e.at.Missing || at.IsZero() || at.After(now) {
 		return
 	}
 	e.saveContact = true
-	e.at.Overdue = e.at.Gateway != 0 && e.carrier().at.LastContact.Before(at)
+	e.at.Overdue = e.at.Gateway != 0 && e.connOwner().at.LastContact.Before(at)
 	if e.at.Overdue {
 		return // the gateway may be the cause of the silence
 	}
@@ -87,8 +87,8 @@ func (e *Endpoint) misses(now time.Time, fx *Effects) {
 	}, fx)
 }
 
-// finds clears the unavailability alarm if the device is no longer overdue.
-func (e *Endpoint) finds(now time.Time, fx *Effects) {
+// clearUnavailability clears the unavailability alarm if the device is no longer overdue.
+func (e *Endpoint) clearUnavailability(now time.Time, fx *Effects) {
 	if !e.at.Missing && !e.at.Overdue {
 		return
 	}

@@ -32,7 +32,7 @@ func (e *Endpoint) response(now time.Time, d *Datagram, fx *Effects) {
 }
 
 func (e *Endpoint) takeResponse(now time.Time, d *Datagram, fx *Effects) {
-	m, c := &d.Message, e.carrier()
+	m, c := &d.Message, e.connOwner()
 	e.firmware().SawResponse(now, m, fx)
 	resumed := e.resume(now, m)
 	if c.client != nil { // it claims only what belongs to its request

@@ -49,11 +49,11 @@ func (h observeHost) Learned() (*autoobserve.History, *renewal.Defaults) {
 
 func (h observeHost) Suspended() bool                                { return h.e.Suspended() }
 func (h observeHost) SetTimer(now, at time.Time, fx *Effects)        { h.e.armFor(now, at, fx) }
-func (h observeHost) Retry(now time.Time)                            { h.e.knock(now) }
+func (h observeHost) Retry(now time.Time)                            { h.e.retryUnreachable(now) }
 func (h observeHost) RetryPause(silence time.Duration) time.Duration { return retryPauseAfter(silence) }
 
 func (h observeHost) Reach(now time.Time) observework.Reach {
-	c, settings := &h.e.carrier().at, h.e.shard.Env.Settings()
+	c, settings := &h.e.connOwner().at, h.e.shard.Env.Settings()
 	return observework.Reach{
 		Awake: h.e.awake(now), AlwaysOnline: c.online(settings), Heard: c.LastContact, Window: c.awakeFor(settings),
 		Lifetime: time.Duration(min(c.Lifetime, maxLifetime)) * time.Second,

@@ -97,7 +97,7 @@ func (e *Endpoint) recordAt(now, at time.Time, out *mapping.Result, seen recogni
 		event := history.Event{
 			Event: series.Event{Report: series.Report{
 				Type: x.Type, Text: x.Text, Created: at, Updated: at,
-				Other: e.others(x.Time, x.Path, x.Position, x.Members...),
+				Other: e.extraFields(x.Time, x.Path, x.Position, x.Members...),
 			}},
 			Time: x.At, Stamped: x.Stamped, Device: x.Device, Unproven: x.Unproven, Fresh: x.Fresh,
 		}

@@ -14,8 +14,9 @@ func (e *Endpoint) refusalsOf(now time.Time, request string) backoff.Count {
 	return e.reg().learned.refusals.Of(now, request)
 }
 
-// paused reports whether the device has rejected a request so often that the server has stopped sending it for now.
-func (e *Endpoint) paused(now time.Time, request string) bool {
+// isRequestPaused reports whether the device has rejected a request so often that the server has stopped sending it for
+// now.
+func (e *Endpoint) isRequestPaused(now time.Time, request string) bool {
 	return e.refusalsOf(now, request).N >= backoff.MaxRefusals
 }
 

@@ -49,8 +49,8 @@ func Named(m *coap.Message) string {
 	return ""
 }
 
-// turned attaches a description of the rejected sender to the notice that was just added for the rejection.
-func (e *Endpoint) turned(d *Datagram, why string, fx *Effects) {
+// describeRefusal attaches a description of the rejected sender to the notice that was just added for the rejection.
+func (e *Endpoint) describeRefusal(d *Datagram, why string, fx *Effects) {
 	r := e.Turned(d.Path, &d.Message, why)
 	if d.received.Authenticated {
 		peer := e.conn().Peer()

@@ -61,7 +61,7 @@ func (e *Endpoint) register(now time.Time, d *Datagram, fx *Effects) {
 	slept := e.slept(now)
 	e.begin(now, &q, list, fx)
 	if !d.noted {
-		e.hears(d, fx) // it is recorded from this message on
+		e.traceReceived(d, fx) // it is recorded from this message on
 	}
 	e.at.Signposted = false // another device may have had our address meanwhile
 	e.moved(d, fx)

@@ -16,12 +16,12 @@ func (e *Endpoint) refusedFormat(refused lwm2m.Format, code coap.Code) bool {
 	if refused == lwm2m.FormatNone || slices.Contains(e.reg().Refused, refused) {
 		return false
 	}
-	e.refuses(refused)
+	e.noteRejectedFormat(refused)
 	return true
 }
 
-// refuses remembers a rejected content format for the current registration. It ignores FormatNone.
-func (e *Endpoint) refuses(f lwm2m.Format) {
+// noteRejectedFormat remembers a rejected content format for the current registration. It ignores FormatNone.
+func (e *Endpoint) noteRejectedFormat(f lwm2m.Format) {
 	if f != lwm2m.FormatNone && !slices.Contains(e.reg().Refused, f) && len(e.reg().Refused) < maxRefused {
 		e.reg().Refused = append(e.reg().Refused, f)
 		e.saveRegistration = true

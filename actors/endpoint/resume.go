@@ -24,7 +24,7 @@ func (e *Endpoint) resume(now time.Time, m *coap.Message) bool {
 		return false
 	}
 	e.begun(now, t)
-	c := e.carrier()
+	c := e.connOwner()
 	c.conn().StartRequest(now, c.client, &t.request, nil, e.shard.Env.Random()) // what it sends was sent before
 	return true
 }
@@ -49,7 +49,7 @@ func (e *Endpoint) late(now time.Time, d *Datagram, fx *Effects) bool {
 	}
 	answer := m.Clone()
 	if _, refused, ok := t.line.Fallback(t.device, t.request, m.Code); ok {
-		e.refuses(refused)
+		e.noteRejectedFormat(refused)
 		t.op.Attempt = operations.Attempt{Delivered: true}
 		e.putOperation(t.op, fx)
 		return true

@@ -7,8 +7,8 @@ import (
 	"dormouse/codec/rhythm"
 )
 
-// beat adds a message from the device to its check-in pattern. It must be called before LastContact is updated.
-func (e *Endpoint) beat(now time.Time) {
+// noteRhythm adds a message from the device to its check-in pattern. It must be called before LastContact is updated.
+func (e *Endpoint) noteRhythm(now time.Time) {
 	if e.shard.Env.level() < format.Second {
 		return
 	}

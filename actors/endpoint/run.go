@@ -110,7 +110,7 @@ func (e *Endpoint) startLine(now time.Time, op *operations.Operation, line comma
 	}
 	t.request = request
 	switch {
-	case op.Attempt.Sent.IsZero() && isAfter(op) && e.paused(now, line.Text):
+	case op.Attempt.Sent.IsZero() && isAfter(op) && e.isRequestPaused(now, line.Text):
 		e.answerLine(now, t, line.Failed(e.postOperations().pausedText(now, line.Text)), fx)
 		return
 	case op.Attempt.Repeats(now, e.reg().Count):
@@ -139,7 +139,7 @@ func (e *Endpoint) attempt(now time.Time, t *lineTask, fx *Effects) {
 	t.deadline = now.Add(t.patience(e.requestTimeout()))
 	if !conn.IsRepeatedAttempt(&t.request) { // else the device's memory counts from the first time
 		op.Attempt = operations.Attempt{Sent: now, Count: e.reg().Count, Silences: op.Attempt.Silences}
-		conn.NoteAttempt(&op.Attempt, e.carrier().client, &t.request)
+		conn.NoteAttempt(&op.Attempt, e.connOwner().client, &t.request)
 	}
 	e.putOperation(op, fx)
 }
@@ -166,7 +166,7 @@ func (t *lineTask) answered(e *Endpoint, now time.Time, end agenda.End, fx *Effe
 		return
 	}
 	again, refused, ok := t.line.Fallback(t.device, t.request, end.Response.Code)
-	e.refuses(refused)
+	e.noteRejectedFormat(refused)
 	if ok {
 		again.Token = e.lineToken(&t.line)
 		t.outgoing = outgoing{request: again}

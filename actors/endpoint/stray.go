@@ -19,7 +19,7 @@ type Stray struct {
 func (*Stray) refuse(error) {}
 
 func (ev *Stray) handle(e *Endpoint, now time.Time, fx *Effects) {
-	e.strange = true
+	e.skipConclude = true
 	if !e.Recorded(now) {
 		return
 	}

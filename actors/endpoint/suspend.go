@@ -69,6 +69,6 @@ func (e *Endpoint) forbid(d *Datagram, fx *Effects) {
 	}
 	fx.AddNotice(SuspendedRefused, e.name(), d.Path.Peer.String())
 	if request {
-		e.turned(d, "", fx)
+		e.describeRefusal(d, "", fx)
 	}
 }

@@ -60,7 +60,7 @@ func (o *outgoing) stale(now time.Time) bool { return !o.once.IsZero() && !now.B
 // event's batch, before the datagram leaves.
 func (e *Endpoint) ask(now time.Time, t task, fx *Effects) {
 	e.begun(now, t)
-	e, a := e.carrier(), t.out()
+	e, a := e.connOwner(), t.out()
 	e.saveContact = true
 	fx.AddNotice(RequestSent, e.name(), "")
 	out := e.conn().StartRequest(now, e.client, &a.request, a.first, e.shard.Env.Random())
@@ -69,7 +69,7 @@ func (e *Endpoint) ask(now time.Time, t task, fx *Effects) {
 
 // begun makes t what is under way.
 func (e *Endpoint) begun(now time.Time, t task) {
-	a, c := t.out(), e.carrier()
+	a, c := t.out(), e.connOwner()
 	e.task, a.since, a.prompt = t, now, c.at.LastContact.Equal(now)
 	if c != e {
 		c.task = &relayTask{t, e.uplink().RequestStarted()}
@@ -123,7 +123,7 @@ func (e *Endpoint) newToken() []byte {
 
 // onWire is a token as requests carry it.
 func (e *Endpoint) onWire(t ids.Token) []byte {
-	if e.carrier().conn().Traits().ShortTokens {
+	if e.connOwner().conn().Traits().ShortTokens {
 		return append([]byte(nil), t.Short()...)
 	}
 	return append([]byte(nil), t[:]...)
@@ -132,7 +132,7 @@ func (e *Endpoint) onWire(t ids.Token) []byte {
 // token is what onWire was given.
 func (e *Endpoint) token(wire []byte) ids.Token {
 	if len(wire) == ids.ShortTokenLen {
-		t, _ := ids.ShortToken(e.carrier().id, wire)
+		t, _ := ids.ShortToken(e.connOwner().id, wire)
 		return t
 	}
 	t, _ := ids.ParseToken(wire)
@@ -180,7 +180,7 @@ func (e *Endpoint) goesOn(fx *Effects) {
 func (e *Endpoint) endRequest(now time.Time, end agenda.End, fx *Effects) {
 	t, a := e.task, e.task.out()
 	e.task = nil
-	e.carrier().client.Abort()
+	e.connOwner().client.Abort()
 	end.Waited, end.Prompt = now.Sub(a.since), a.prompt
 	if end.Stop != 0 {
 		t.stopped(e, now, end)
@@ -194,7 +194,7 @@ func (e *Endpoint) endRequest(now time.Time, end agenda.End, fx *Effects) {
 	missed := end.Lost() && !a.idle
 	if missed && !a.request.Once {
 		// Who acknowledged listens to the next request, until its window is over.
-		e.at.Asleep, e.knocks = end.Unheard() || e.at.Gateway != 0, false // an end device must let its siblings pass
+		e.at.Asleep, e.retrying = end.Unheard() || e.at.Gateway != 0, false // an end device must let its siblings pass
 		e.saveContact = true
 		fx.AddNotice(RequestTimedOut, e.name(), end.Outcome.String())
 	}
@@ -217,7 +217,7 @@ func (e *Endpoint) silence(err error) *exchange.Result {
 
 // stop ends the request under way, if there is one. That has no effects.
 func (e *Endpoint) stop(now time.Time, why agenda.Stop) {
-	if c := e.carrier(); e.task != nil {
+	if c := e.connOwner(); e.task != nil {
 		c.endRequest(now, agenda.End{Result: c.silence(nil), Stop: why}, nil)
 	}
 }

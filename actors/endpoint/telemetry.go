@@ -148,9 +148,9 @@ func (e *Endpoint) hasSiblings(p lwm2m.Path) bool {
 	return p.Len() == 4 || p.Len() == 3 && (p.Instance() != 0 || slices.ContainsFunc(e.common().Objects.Objects, other))
 }
 
-// others returns the additional JSON fields of an event or alarm, or nil if there are none. They include the path p of
-// the value that caused it if the device may have several instances of that resource.
-func (e *Endpoint) others(t mapping.Time, p lwm2m.Path, position []byte, members ...platform.Fragment) []byte {
+// extraFields returns the additional JSON fields of an event or alarm, or nil if there are none. They include the path
+// p of the value that caused it if the device may have several instances of that resource.
+func (e *Endpoint) extraFields(t mapping.Time, p lwm2m.Path, position []byte, members ...platform.Fragment) []byte {
 	f := platform.Fragments(members)
 	if e.hasSiblings(p) {
 		f = f.With("resourcePath", append(p.AppendTo([]byte{'"'}), '"'))
@@ -192,7 +192,7 @@ func (e *Endpoint) alarm(now time.Time, r *history.Recorder, x *mapping.Alarm, f
 	}
 	other := []byte(x.Fragments)
 	if len(other) == 0 {
-		other = e.others(x.Time, x.Path, nil)
+		other = e.extraFields(x.Time, x.Path, nil)
 	}
 	return r.RaiseByReading(x.At, &series.Alarm{
 		Report:   series.Report{Type: x.Type, Text: x.Text, Created: now, Updated: now, Other: other},

@@ -83,8 +83,8 @@ func (e *Endpoint) updateTracing(now time.Time) {
 	}
 }
 
-// hears records a message from the device if recording is on, and reports whether it is.
-func (e *Endpoint) hears(d *Datagram, fx *Effects) bool {
+// traceReceived records a message from the device if recording is on, and reports whether it is.
+func (e *Endpoint) traceReceived(d *Datagram, fx *Effects) bool {
 	if e.at.Traced == 0 {
 		return false
 	}
@@ -96,8 +96,8 @@ func (e *Endpoint) hears(d *Datagram, fx *Effects) bool {
 	return true
 }
 
-// says records a message to the device if recording is on.
-func (e *Endpoint) says(path *wire.ReturnPath, raw []byte, fx *Effects) {
+// traceSent records a message to the device if recording is on.
+func (e *Endpoint) traceSent(path *wire.ReturnPath, raw []byte, fx *Effects) {
 	if e.at.Traced == 0 {
 		return
 	}
@@ -110,8 +110,8 @@ func (e *Endpoint) says(path *wire.ReturnPath, raw []byte, fx *Effects) {
 	e.note(path, m, fx)
 }
 
-// happens records an event of the device's DTLS session if recording is on.
-func (e *Endpoint) happens(what string, fx *Effects) {
+// traceSessionEvent records an event of the device's DTLS session if recording is on.
+func (e *Endpoint) traceSessionEvent(what string, fx *Effects) {
 	if e.at.Traced != 0 {
 		e.note(&e.at.Path, trace.Message{Event: what}, fx)
 	}

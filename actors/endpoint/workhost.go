@@ -19,7 +19,7 @@ func (h hostBase) SetTimer(now, at time.Time, fx *Effects) { h.e.armFor(now, at,
 
 func (h hostBase) AskAgain(now time.Time) {
 	if h.e.at.Asleep {
-		h.e.knock(now)
+		h.e.retryUnreachable(now)
 	}
 }
 

@@ -11,14 +11,14 @@ import (
 // without waiting for a message from the device, because the device may send nothing for a day. The pause before a
 // retry grows with the device's silence, between these two limits.
 const (
-	knockFirst = time.Minute
-	knockLast  = time.Hour
+	minUnreachablePause = time.Minute
+	maxUnreachablePause = time.Hour
 )
 
 // retryPauseAfter returns how long the server waits before it asks a device again that has been
 // silent for the given time.
 func retryPauseAfter(silence time.Duration) time.Duration {
-	return min(max(silence, knockFirst), knockLast)
+	return min(max(silence, minUnreachablePause), maxUnreachablePause)
 }
 
 // setRetryTimer sets the timer for work that is still pending while no request is in flight.
@@ -28,7 +28,7 @@ func (e *Endpoint) setRetryTimer(now time.Time, fx *Effects) {
 			e.armFor(now, at, fx)
 		}
 	}
-	if !e.carrier().at.online(e.shard.Env.Settings()) || e.campaigns().WaitsOnlyForPermit(now) {
+	if !e.connOwner().at.online(e.shard.Env.Settings()) || e.campaigns().WaitsOnlyForPermit(now) {
 		return
 	}
 	if e.at.Gateway != 0 && !e.at.Asleep && e.tried == nil && e.asking == nil && e.at.Redelivered == 0 {
@@ -41,12 +41,12 @@ func (e *Endpoint) setRetryTimer(now time.Time, fx *Effects) {
 	e.armFor(now, now.Add(retryPauseAfter(now.Sub(since))), fx)
 }
 
-// knock starts a retry for an always-on device with pending work. It begins a new wake-up, and allows a request
-// although the device did not respond to the previous one.
-func (e *Endpoint) knock(now time.Time) {
-	if e.task == nil && e.isDue(now, agenda.Awaited) && e.carrier().at.online(e.shard.Env.Settings()) {
+// retryUnreachable starts a retry for an always-on device with pending work. It begins a new wake-up, and allows a
+// request although the device did not respond to the previous one.
+func (e *Endpoint) retryUnreachable(now time.Time) {
+	if e.task == nil && e.isDue(now, agenda.Awaited) && e.connOwner().at.online(e.shard.Env.Settings()) {
 		e.wakesUp()
-		e.knocks = true
+		e.retrying = true
 		if e.at.Gateway != 0 { // an end device's turn may come much later
 			e.askAgain()
 		}
