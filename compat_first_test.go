@@ -24,8 +24,8 @@ func listGoChanges(t *testing.T, source string) []string {
 
 // The packages between which types have moved since each release, with an alias left behind.
 var (
-	movedSinceFirst = regexp.MustCompile(`dormouse/(node/(admin|backend|backend/backendtest|owner|system)|actors/(endpoint|internal/effects))\.| any\b`)
-	movedSinceLast  = regexp.MustCompile(`dormouse/(node/internal/[\w/]+|node/bulkops|codec/platform|internal/[\w/]+|actors/endpoint|actors/internal/effects)\.`)
+	movedSinceFirst = regexp.MustCompile(`dormouse/(node/(admin|backend|backend/backendtest|owner|system)|actors/(endpoint|internal/[\w/]+))\.| any\b`)
+	movedSinceLast  = regexp.MustCompile(`dormouse/(node/internal/[\w/]+|node/bulkops|codec/platform|internal/[\w/]+|actors/endpoint|actors/internal/[\w/]+)\.`)
 )
 
 // isOnlyMoved reports that a line of apidiff differs only in the package of a type. apidiff
@@ -55,6 +55,12 @@ func checkFirstRelease(t *testing.T) {
 	}
 	for _, change := range listGoChanges(t, source) {
 		summary, _, _ := strings.Cut(strings.TrimPrefix(change, "- ./"), " from ")
+		if isOnlyMoved(change, movedSinceFirst) { // apidiff does not compare the values of a constant whose type has moved
+			asValue := strings.Replace(summary, ": changed", ": value changed", 1)
+			if _, known := seen[asValue]; known {
+				summary = asValue
+			}
+		}
 		if _, known := seen[summary]; known {
 			seen[summary] = true
 		} else if !isOnlyMoved(change, movedSinceFirst) && !isAllowedRise(change) {

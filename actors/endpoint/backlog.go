@@ -90,8 +90,8 @@ func (e *Endpoint) dropBacklog() {
 func (e *Endpoint) takesBacklog() bool { return e.backlog == nil && e.shard.backlogs < maxBacklogs }
 
 // mustWait reports whether the server leaves a Send without a response until the device retransmits it. This applies
-// to a retransmitted last block of the backlog that is being stored, and to a large payload for which there is no
-// capacity.
+// to any block of a block-wise Send while this endpoint is storing a backlog, and to a large payload for which there
+// is no capacity.
 func (e *Endpoint) mustWait(m *coap.Message) bool {
 	if e.takesBacklog() {
 		return false

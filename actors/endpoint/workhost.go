@@ -9,7 +9,7 @@ import (
 	"dormouse/codec/ids"
 )
 
-// hostBase has the methods that the hosts of firmware jobs, campaigns and installed software have in common.
+// hostBase has the methods that many hosts need. A host embeds it.
 type hostBase struct{ e *Endpoint }
 
 func (h hostBase) ID() ids.Endpoint                        { return h.e.id }

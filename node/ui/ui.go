@@ -21,7 +21,8 @@ import (
 // Root is the path prefix of all pages.
 const Root = web.Root
 
-// Options holds what the pages need from the node. All fields but Now and Logger are required.
+// Options holds what the pages need from the node. Now, Logger and the fields whose comment explains an empty value are
+// optional.
 type Options struct {
 	// API serves the pages' requests. It finds the user with backend.Caller.
 	API http.Handler

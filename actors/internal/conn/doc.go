@@ -57,13 +57,18 @@
 // [Conn.Load] reads the two responses from the contact record, and step 4 works in the same way. If the node failed
 // before the commit, nothing was stored and the retransmission is handled as a new request.
 //
-// A response is kept for 247 seconds, or for 145 seconds if the request was non-confirmable (RFC 7252, section 4.8.2). A
-// new DTLS session discards all stored responses, because the device may have restarted.
+// A response is kept for at most 247 seconds, or 145 seconds if the request was non-confirmable (RFC 7252, section
+// 4.8.2). The responses to all requests share the places, so a Send is handled as new if it is repeated after eight
+// newer responses, or after two if the endpoint has been loaded again. A new DTLS session discards all stored responses,
+// because the device may have restarted.
 //
-// Three related cases are left to the endpoint. It drops a copy of a message that directly follows the original in the
-// same event. It drops a Send that has waited in a queue for so long that its response may be gone
-// ([Conn.MayHaveForgottenResponse]). And it recognises a repeated notification, which is not a request, by the state of
-// its observation.
+// A Send with more than 1024 values is stored in several batches, and its response is part of the last one. After a
+// crash in between, the earlier parts are stored, and the retransmission is handled as a new request.
+//
+// Four related cases are left to the endpoint. It drops a copy of a message that directly follows the original in the
+// same event. It drops a confirmable Send that has waited in a queue for so long that its response may be gone
+// ([Conn.MayHaveForgottenResponse]). It leaves a Send unanswered while it has no capacity to store it. And it recognises
+// a repeated notification, which is not a request, by the state of its observation.
 //
 // The stored bytes are described in docs/formats/endpoint.md, session.md and answers.md.
 package conn
