@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"dormouse/actors/endpoint"
+	"dormouse/actors/internal/effects"
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
 )
@@ -79,7 +80,11 @@ func (l *loop) handle(c *cell, m *message) {
 		l.wakes.set(c, max(1, l.clockOf(wake)))
 	}
 	failed := g.fx.Failed != nil
-	if l.commit(g); failed {
+	if effects.IsAborted(&g.fx) { // a damaged record does not heal, so the operator must learn of it as of a panic
+		l.panicked(Panic{Endpoint: c.id, Reason: g.fx.Failed.Error()})
+	}
+	l.commit(g)
+	if failed {
 		l.drop(c)
 	}
 	l.leave(c)

@@ -42,6 +42,18 @@ func TestAFailedCommitDropsTheCell(t *testing.T) {
 }
 
 // A cell that could not store a message is loaded again, once its earlier writes are committed.
+func TestOnlyADamagedRecordIsReportedLikeAPanic(t *testing.T) {
+	in(t, Options{}, func(r *rig) {
+		for i, command := range []string{"x", "D"} {
+			r.tell(ToEndpoint(device(1)), command)
+			if s := r.shell.Stats(); s.Panics != uint64(i) || s.Awake != 0 {
+				t.Errorf("after %s: %+v", command, s)
+			}
+		}
+		r.wantEvents(fmt.Sprintf("panic %x %v", uint64(device(1)), endpoint.ErrRecord))
+	})
+}
+
 func TestAFailedEventDropsTheCell(t *testing.T) {
 	in(t, Options{}, func(r *rig) {
 		a := device(1)

@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"dormouse/actors/endpoint"
+	"dormouse/actors/internal/effects"
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
 	"dormouse/internal/testkit/storetest"
@@ -218,6 +219,8 @@ func (c *toy) obey(now time.Time, command string, path wire.ReturnPath, fx *endp
 		fx.Notices = append(fx.Notices, endpoint.Notice{Kind: endpoint.Updated, Endpoint: c.id, Detail: strconv.FormatUint(c.count, 10)})
 	case 'r':
 		c.say(fx, path, "read")
+	case 'D':
+		effects.Run(fx, func() { effects.Abort(endpoint.ErrRecord) })
 	case 'x':
 		c.count += 100
 		fx.Failed = errDisk

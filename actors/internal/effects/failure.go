@@ -1,5 +1,7 @@
 package effects
 
+import "errors"
+
 // An event that cannot read or store a record fails as a whole: endpoint.Transact discards its effects and reports the
 // cause in Effects.Failed. Code that can return calls Fail and returns. Code that has no value to continue with, such as
 // the accessor of a record that is read on first use, calls Abort.
@@ -21,13 +23,19 @@ func Abort(err error) {
 
 type aborted struct{ error }
 
+func (a aborted) Unwrap() error { return a.error }
+
+// IsAborted reports whether the event has failed with the error of a call of Abort. That error means a damaged or
+// missing record, because an error of the store has already failed the event when Abort is called.
+func IsAborted(fx *Effects) bool { return fx.Failed != nil && errors.As(fx.Failed, new(aborted)) }
+
 // Run calls handle, and reports whether handle was cut short by Abort. It has then called Fail. Other panics pass through.
 func Run(fx *Effects, handle func()) (isAborted bool) {
 	defer func() {
 		r := recover()
 		var a aborted
 		if a, isAborted = r.(aborted); isAborted {
-			fx.Fail(a.error)
+			fx.Fail(a)
 		} else if r != nil {
 			panic(r)
 		}

@@ -75,7 +75,7 @@ func importFile(v *web.Visit) (string, error) {
 // argument parameters holds additional query parameters, and must be empty or end with "&".
 func sendImportFile(v *web.Visit, parameters string, result any) error {
 	file, head, err := v.FormFile("file")
-	if errors.Is(err, http.ErrMissingFile) {
+	if errors.Is(err, http.ErrMissingFile) || errors.Is(err, http.ErrNotMultipart) {
 		return web.InvalidInput("Choose a file first.")
 	}
 	if err != nil {
