@@ -17,7 +17,7 @@ const (
 	sideFlagDownload  = 1 << 0
 )
 
-var errSideRecord = errors.New("conn: malformed record of side sessions")
+var errSideRecord = errors.New("the record of side sessions is malformed")
 
 // noSideSessions is shared by all connections that have looked for side sessions and found none.
 var noSideSessions []*sideSession
