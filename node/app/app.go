@@ -261,7 +261,7 @@ func (a *App) openShell(o Options) (err error) {
 		a.router = remote.New(a.door)
 		a.room = a.newRoom()
 		options.Elsewhere, options.Disowned, options.RemoteSign = a.elsewhere, a.disowned, a.router.RemoteSign
-		options.RemoteClaim, options.RemoteDisplace = a.router.RemoteClaim, a.router.RemoteDisplace
+		options.RemoteClaim = a.router.RemoteClaim
 		options.ConfirmLead, options.AwaitHandOver = others{a}.Read, true
 		options.System, options.Gate = a.peers.System(), a.peers.Gate()
 	}
