@@ -213,3 +213,40 @@ func TestALateSendIsDroppedWithTheUpdateThatAnnouncesItsAddress(t *testing.T) {
 		t.Errorf("%d responses", len(w.fx.Sends))
 	}
 }
+
+func TestADeviceThatHasLostItsAddressIsNotAskedUntilItReturns(t *testing.T) {
+	for name, c := range map[string]struct {
+		port        uint16
+		age         time.Duration
+		level       format.Level
+		root        string
+		isDisplaced bool
+	}{
+		"taken":                {9, 0, format.Fifth, "", true},
+		"another address":      {10, 0, format.Fifth, "", false},
+		"returned since":       {9, time.Minute, format.Fifth, "", false},
+		"below format level 5": {9, 0, format.Fourth, "", false},
+		"an alternate path":    {9, 0, format.Fifth, "/meter", false},
+	} {
+		w := newWaiter(t)
+		w.e.shard.Env.Level = func() format.Level { return c.level }
+		w.e.reg().Objects.Root = c.root
+		update := w.atLocation(9, 0)
+		w.handle(update)
+		w.now = w.now.Add(time.Second)
+		w.fx.Reset()
+		sign := wire.AddressSign(w.atLocation(c.port, 0).Path.Peer)
+		w.e.Handle(w.now, &AddressTaken{Sign: sign, At: w.now.Add(-c.age)}, &w.fx)
+		var stored Contact
+		if _, raw := w.written(wire.ClassContact); c.isDisplaced && (stored.Parse(raw) != nil || !stored.Displaced) {
+			t.Errorf("%s: the stored contact is %+v", name, stored)
+		}
+		w.e.retryUnreachable(w.now)
+		if w.e.mayAsk(w.now) == c.isDisplaced {
+			t.Errorf("%s: mayAsk is %v", name, c.isDisplaced)
+		}
+		if w.handle(update); !w.e.mayAsk(w.now) {
+			t.Errorf("%s: the device is not asked after it has retransmitted its Update", name)
+		}
+	}
+}

@@ -25,11 +25,20 @@ func (r *Registration) window(d *Defaults) (awake time.Duration, given bool) {
 // Listens reports that a device which is registered is believed to listen: it can
 // be reached, and its window is not over.
 func (c *Contact) Listens(now time.Time, node *Config) bool {
-	if c.Asleep || c.Suspended || c.Secured && !c.isConnected() {
+	if c.Asleep || c.Suspended || !c.hasWayBack() {
 		return false
 	}
 	window := c.awakeFor(node)
 	return window == 0 || now.Sub(c.LastContact) <= window
+}
+
+// hasWayBack reports whether a request can be sent to the device. That takes a session if the device has
+// credentials, and otherwise an address that no other device has taken.
+func (c *Contact) hasWayBack() bool {
+	if c.Secured {
+		return c.isConnected()
+	}
+	return !c.Displaced
 }
 
 // awakeFor is how long the device listens after a message; 0 means for ever.
@@ -53,7 +62,7 @@ func (e *Endpoint) awake(now time.Time) bool {
 
 // online reports that the device can be reached at any time, as far as anybody says.
 func (c *Contact) online(node *Config) bool {
-	return c.Registered && !c.Suspended && (!c.Secured || c.isConnected()) && c.awakeFor(node) == 0
+	return c.Registered && !c.Suspended && c.hasWayBack() && c.awakeFor(node) == 0
 }
 
 // wakesUp begins a new wake-up: what was tried in vain may go out again.
@@ -188,6 +197,6 @@ func (e *Endpoint) unregister(now time.Time, step changelog.Step, why string, fx
 	e.gateway().ReachabilityChanged(now, fx)
 	if e.at.Signposted {
 		fx.Signposts = append(fx.Signposts, Signpost{Sign: wire.AddressSign(e.at.Path.Peer), Clear: true})
-		e.at.Signposted = false
+		e.at.Signposted, e.at.Displaced = false, false
 	}
 }

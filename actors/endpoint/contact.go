@@ -41,6 +41,7 @@ type Contact struct {
 	Answers     []byte // the newest answers, for duplicates (exchange.Answers)
 
 	Signposted bool // the signpost of Path.Peer is ours (until another device takes the address)
+	Displaced  bool // another device has taken the address, so no request goes there; from format level 5 on
 	Asleep     bool // a request timed out since the last message
 	SignedOff  bool // the device ended its registration by itself
 	Updating   bool // it has a firmware job
@@ -131,12 +132,13 @@ const (
 	contactLocated      byte = 128
 )
 
-// Fifth byte of flags, of version 5. The three highest bits are free.
+// Fifth byte of flags, of version 5. The two highest bits are free.
 const (
 	contactRole        byte = 3 // the two lowest bits are a GatewayRole
 	contactOverdue     byte = 4
 	contactEndDevice   byte = 8  // its gateway follows
 	contactSecretApart byte = 16 // from format level 5 on
+	contactDisplaced   byte = 32 // from format level 5 on
 )
 
 const (
@@ -201,14 +203,14 @@ func (c *Contact) fifth() byte {
 	if c.Gateway != 0 && c.Overdue {
 		flags |= contactOverdue
 	}
-	return flags | flagIf(c.SecretApart, contactSecretApart)
+	return flags | flagIf(c.SecretApart, contactSecretApart) | flagIf(c.Displaced, contactDisplaced)
 }
 
 // parseFifth reads that byte and what it announces. It reports whether Append could have written them.
 func (c *Contact) parseFifth(f *wire.Fields) bool {
 	flags := f.Byte()
 	c.AsGateway, c.Overdue = GatewayRole(flags&contactRole), flags&contactOverdue != 0
-	c.SecretApart = flags&contactSecretApart != 0
+	c.SecretApart, c.Displaced = flags&contactSecretApart != 0, flags&contactDisplaced != 0
 	if flags&contactEndDevice != 0 {
 		c.Gateway = ids.Endpoint(f.Uint64())
 	}

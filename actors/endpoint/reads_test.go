@@ -38,6 +38,7 @@ func TestAFailedReadChangesNothing(t *testing.T) {
 	stories := map[string]func(*testing.T){
 		"scenarios":    TestScenarios,
 		"rare events":  playRareEvents,
+		"lost address": playLostAddress,
 		"rules":        TestAlarmRules,
 		"renewals":     TestObservationsOfEndDevicesAreRenewed,
 		"decoding":     TestOnlyALaterPayloadClearsAFailure,
@@ -141,6 +142,18 @@ func playRareEvents(t *testing.T) {
 		&Remove{Reply: func([]string, error) {}},
 	} {
 		c.handle(ev)
+	}
+}
+
+// playLostAddress lets an unencrypted device lose its address while an operation awaits its response.
+func playLostAddress(t *testing.T) {
+	w := &reporter{world: newWorld(t)}
+	w.env.Level = func() format.Level { return format.Fifth }
+	w.command("device", `CON POST mid=1 token=a1 path=rd query=ep=urn:dev:1&lwm2m=1.1 payload=</3/0>`)
+	w.command("submit", "read /3/0/9")
+	w.handle(&AddressTaken{Sign: wire.AddressSign(w.e.at.Path.Peer), At: w.now.Add(time.Second)})
+	if !w.e.at.Displaced || w.e.task != nil {
+		t.Errorf("the device is still asked:\n%s", w.out.String())
 	}
 }
 

@@ -286,7 +286,8 @@ func (e *Endpoint) moved(d *Datagram, fx *Effects) {
 		fx.Signposts = append(fx.Signposts, Signpost{Sign: wire.AddressSign(old.Peer), Clear: true})
 	}
 	fx.Signposts = append(fx.Signposts, Signpost{Sign: wire.AddressSign(path.Peer)})
-	e.at.Signposted = true
+	e.saveContact = e.saveContact || e.at.Displaced
+	e.at.Signposted, e.at.Displaced = true, false
 }
 
 // signpostAgain claims the address for a retransmitted Register or Update. The signpost of the original request may

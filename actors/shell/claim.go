@@ -16,8 +16,9 @@ import (
 // arrival time of the newest claim, and ignores older claims. The times are kept only in memory, beside the cached
 // signposts. A claim wins if no time is known.
 //
-// Sends that arrived before an address changed hands are dropped, so that they are not stored for the new user. The
-// server still sends the previous user's requests to the address, because several devices may share one socket.
+// Sends that arrived before an address changed hands are dropped, so that they are not stored for the new user. With
+// Options.ExclusiveAddresses, the previous user's endpoint is also told, so that its requests do not reach the new user.
+// That is not the default, because several clients may share one socket on purpose.
 
 // claimTime is a time on a loop's clock, in milliseconds modulo 2^32 (49 days). 0 means that the time is unknown.
 type claimTime uint32
@@ -46,6 +47,10 @@ func (l *loop) claim(s *shard, sign wire.Sign, id ids.Endpoint, arrived time.Tim
 		at = newest
 	}
 	if holder != id {
+		if l.options.ExclusiveAddresses {
+			p := l.proposal(s)
+			p.displaced = append(p.displaced, displacement{holder, endpoint.AddressTaken{Sign: sign, At: arrived}})
+		}
 		s.takeovers.add(sign, at, l.claimTimeOf(time.Now()))
 		return at, true
 	}
@@ -54,6 +59,22 @@ func (l *loop) claim(s *shard, sign wire.Sign, id ids.Endpoint, arrived time.Tim
 	}
 	s.hints.learn(hint{sign: sign, at: at, id: id})
 	return at, false
+}
+
+// displacement is the news for an endpoint that its address is another device's.
+type displacement struct {
+	loser ids.Endpoint
+	event endpoint.AddressTaken
+}
+
+// displace delivers the news once the new signpost has been committed, because a deposed leader decides by outdated
+// claims. Nobody waits for the delivery, and it is given up if the endpoint's loop is full or its shard has no leader.
+func (l *loop) displace(d displacement) {
+	if l.shell.Leads(l.options.Env.Shards.Of(d.loser)) {
+		_ = l.shell.Post(d.loser, &d.event)
+	} else if l.options.RemoteDisplace != nil {
+		l.options.RemoteDisplace(d.loser, &d.event)
+	}
 }
 
 // takeovers holds the addresses of a shard that have recently changed hands, with the arrival times of the claims.

@@ -67,20 +67,60 @@ func TestClaimTimesWrapAround(t *testing.T) {
 	}
 }
 
-func TestASendFromBeforeATakeoverIsDropped(t *testing.T) {
-	in(t, Options{}, func(r *rig) {
-		loser, winner, sign := device(1), device(2), signOf(peer(9))
+func TestTheLoserOfAnAddressIsToldAndItsSendsAreDropped(t *testing.T) {
+	told := make(chan time.Duration, 2)
+	o := Options{
+		ExclusiveAddresses: true,
+		RemoteDisplace:     func(_ ids.Endpoint, ev *endpoint.AddressTaken) { told <- time.Since(ev.At) },
+	}
+	in(t, o, func(r *rig) {
+		loser, winner, port := device(1), device(2), 1
+		for r.signShard(port) == r.shardOf(loser) {
+			port++
+		}
+		sign := signOf(peer(port))
 		r.automatic()
+		r.yield(r.shardOf(loser))
 		r.setSign(loser, sign)
 		pass(time.Minute)
 		if err := r.shell.ClaimSign(sign, winner, time.Now().Add(-time.Second), func(error) {}); err != nil {
 			t.Fatal(err)
 		}
 		synctest.Wait()
+		if len(told) != 1 || <-told != time.Second {
+			t.Error("the loser must be told when the winner's request arrived, because it may have returned since")
+		}
 		for _, age := range []time.Duration{time.Second + time.Millisecond, time.Second} {
 			r.shell.Deliver(ToSign(sign), &endpoint.Datagram{Buffer: []byte("r"), Arrived: time.Now().Add(-age)})
 			synctest.Wait()
 		}
 		r.wantSent(said("read", 0, winner))
 	})
+}
+
+func TestNobodyIsDisplaced(t *testing.T) {
+	for name, c := range map[string]struct {
+		isExclusive bool
+		commit      error
+	}{
+		"by a signpost that is not committed": {true, errDisk},
+		"if devices may share an address":     {false, nil},
+	} {
+		o := Options{
+			ExclusiveAddresses: c.isExclusive,
+			RemoteDisplace:     func(ids.Endpoint, *endpoint.AddressTaken) { t.Error("the holder was displaced", name) },
+		}
+		in(t, o, func(r *rig) {
+			holder, port := device(1), 1
+			for r.signShard(port) == r.shardOf(holder) {
+				port++
+			}
+			r.yield(r.shardOf(holder))
+			r.desk.post(r.signShard(port), signOf(peer(port)), holder)
+			claim := r.sign(port, device(2))
+			synctest.Wait()
+			r.commit(c.commit)
+			claim.want(t, c.commit)
+		})
+	}
 }

@@ -189,7 +189,9 @@ func (l *loop) flush() {
 		}
 		for i := range g.fx.Sends {
 			one := &g.fx.Sends[i]
-			out := Out{Path: one.Path, Payload: one.Payload, AwaitedByIngress: g.answersAnnouncement()}
+			out := Out{Path: one.Path, Payload: one.Payload}
+			// Only a path with a port lets a datagram bypass the node that received the request.
+			out.AwaitedByIngress = one.Path.Port != 0 && g.answersAnnouncement()
 			if g.fx.Batch.Len() == 0 && isRefusal(one.Payload) {
 				out.Payload = bytes.Clone(one.Payload)
 				l.sendRefusal(g.shard, out)

@@ -120,6 +120,14 @@ type Options struct {
 	// on when the device's request arrived. nil: RemoteSign is used.
 	RemoteClaim func(shard ids.Shard, sign wire.Sign, id ids.Endpoint, arrived time.Time, done func(error))
 
+	// ExclusiveAddresses means that unencrypted devices never share an address and port. An endpoint that loses its
+	// address to another is then told, and stops sending requests there.
+	ExclusiveAddresses bool
+
+	// RemoteDisplace posts the event to an endpoint whose shard another node leads. It must not block. Loops call it
+	// concurrently. nil: the endpoint is not told.
+	RemoteDisplace func(id ids.Endpoint, ev *endpoint.AddressTaken)
+
 	// Timers gives the queue of a shard, a new one each time that the node begins
 	// to lead it. nil: no timers.
 	Timers func(shard ids.Shard) Timers

@@ -249,6 +249,8 @@ func (a *App) openShell(o Options) (err error) {
 		RoomBytes:    int(a.memory.WaitingRoom),
 		Known:        a.knowsHandle,
 		Chains:       true,
+
+		ExclusiveAddresses: a.config.ExclusiveAddresses,
 	}
 	door := owner.Options{Env: a.env, Logger: a.logger}
 	if a.peers != nil {
@@ -261,7 +263,7 @@ func (a *App) openShell(o Options) (err error) {
 		a.router = remote.New(a.door)
 		a.room = a.newRoom()
 		options.Elsewhere, options.Disowned, options.RemoteSign = a.elsewhere, a.disowned, a.router.RemoteSign
-		options.RemoteClaim = a.router.RemoteClaim
+		options.RemoteClaim, options.RemoteDisplace = a.router.RemoteClaim, a.router.RemoteDisplace
 		options.ConfirmLead, options.AwaitHandOver = others{a}.Read, true
 		options.System, options.Gate = a.peers.System(), a.peers.Gate()
 	}

@@ -38,6 +38,7 @@ var adjustments = []adjustment{
 	{wire.ClassFirmware, (*restore).adjustFirmwareJob},
 	drop(wire.ClassSideSessions), // download sessions, whose sequence numbers have been used since the backup
 	drop(wire.ClassCID),          // contact recreates the routing entries of the sessions that continue
+	{wire.ClassAddress, (*restore).adjustAddress},
 	{wire.ClassContact, (*restore).adjustContact},
 	{wire.ClassBootstrap, (*restore).dropBootstrapSession},
 	{wire.ClassCredentials, (*restore).credentials},
@@ -94,6 +95,15 @@ func (r *restore) adjustRealtimeSession(shard ids.Shard, key, value []byte) erro
 	return nil
 }
 
+// adjustAddress deletes the routing entry of an unencrypted device's address if the option DropAddresses is set. A Send
+// from that address then gets 4.04 (Not Found), which makes its sender register again.
+func (r *restore) adjustAddress(shard ids.Shard, key, _ []byte) error {
+	if r.DropAddresses {
+		r.batch(shard).Delete(wire.ClassAddress, key)
+	}
+	return nil
+}
+
 // adjustContact adjusts a device's restored contact record, which holds its connection state, so that the device
 // can keep communicating with the new cluster. It updates the route for responses, the CoAP message ID, the
 // DTLS session and the flags that indicate pending work.
@@ -106,6 +116,9 @@ func (r *restore) adjustContact(shard ids.Shard, key, value []byte) error {
 	// Skip ahead, because the device would treat message IDs that were used after the backup as
 	// duplicates.
 	c.MessageID += 1<<14 + rand.N[uint16](1<<15)
+	if r.DropAddresses && c.Signposted {
+		c.Signposted, c.Displaced = false, r.backup.Level >= format.Fifth
+	}
 	if c.Active > 0 {
 		c.Active = 0
 		count := func(_, _ []byte) bool { c.Active++; return true }

@@ -23,6 +23,7 @@ type RestoreOptions struct {
 	Now  time.Time
 
 	DropSessions    bool // discard DTLS sessions, so that devices make new handshakes
+	DropAddresses   bool // forget which unencrypted device uses which address, until its next Register or Update
 	RerunOperations bool // keep operations queued even if they may have run since the backup
 
 	IgnoreMissingKeys bool // continue without the secrets whose encryption keys are not in Ring

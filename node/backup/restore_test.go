@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"net/netip"
 	"os"
 	"path/filepath"
 	"slices"
@@ -165,6 +166,28 @@ func TestDeviceBetweenTwoMoments(t *testing.T) {
 		got, err := claim.Parse(get(p.store.Shards().OfIdentity(identity), wire.ClassClaim, wire.ClaimKey(identity)))
 		if got.Endpoint != "name" {
 			t.Errorf("the claim is %+v, %v", got, err)
+		}
+	}
+}
+
+func TestRestoredAddressOfAnUnencryptedDevice(t *testing.T) {
+	p := newPair(t)
+	p.level = format.Fifth
+	before := endpoint.Contact{Registered: true, Signposted: true}
+	before.Path.Peer = netip.MustParseAddrPort("192.0.2.1:5683")
+	sign := wire.AddressSign(before.Path.Peer)
+	p.put(0, wire.ClassContact, deviceKey, before.Append(nil))
+	p.put(1, wire.ClassAddress, sign.Key(), deviceKey)
+
+	for _, dropped := range []bool{false, true} {
+		get, _ := p.restored(t, RestoreOptions{DropAddresses: dropped})
+		var c endpoint.Contact
+		check(c.Parse(get(0, wire.ClassContact, deviceKey)))
+		if !c.Registered || c.Signposted == dropped || c.Displaced != dropped {
+			t.Errorf("dropped %t: %+v", dropped, c)
+		}
+		if signpost := get(1, wire.ClassAddress, sign.Key()); (signpost == nil) != dropped {
+			t.Errorf("dropped %t: the signpost is %x", dropped, signpost)
 		}
 	}
 }
@@ -331,7 +354,7 @@ func TestBackupDuringASwitchOfKeys(t *testing.T) {
 // TestEveryClassIsConsidered fails for a new class of records. If these hold a DTLS session,
 // a node's ID, or work that must not be done twice, a restore has to adjust them.
 func TestEveryClassIsConsidered(t *testing.T) {
-	const unchanged = "AEFHIJKLMNOQRSTUVWXZ^_acdefimotuvwxz{|}~" // ^ and _ are adjusted with the contact
+	const unchanged = "AEFHIJKLMNOQRSTUVWXZ^_cdefimotuvwxz{|}~" // ^ and _ are adjusted with the contact
 	for _, class := range wire.StateClasses {
 		adjusted := slices.ContainsFunc(adjustments, func(a adjustment) bool { return a.class == class })
 		if adjusted == strings.ContainsRune(unchanged, rune(class)) {

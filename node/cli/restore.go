@@ -43,6 +43,8 @@ additional free space for a temporary copy of that file.`,
 			f.BoolVar(&dry, "dry-run", false, "check that the whole backup can be decrypted and read, without restoring it")
 			f.BoolVar(&o.DropSessions, "drop-sessions", false, "do not restore DTLS sessions, so that devices perform new handshakes; "+
 				"use this flag when you copy a cluster that is still running")
+			f.BoolVar(&o.DropAddresses, "drop-addresses", false, "do not trust the addresses of unencrypted devices until each device "+
+				"has sent a Register or Update; use this flag if addresses may have changed hands since the backup, as behind a NAT")
 			f.BoolVar(&o.IgnoreMissingKeys, "ignore-missing-keys", false, "restore without the secrets that were encrypted with a lost "+
 				"seal key; the affected devices cannot connect until they get new keys")
 			f.BoolVar(&o.RerunOperations, "rerun-operations", false, "keep all queued operations and bulk operations, such as execute commands, software updates and imports. "+

@@ -37,6 +37,9 @@ type Config struct {
 	// ConnectionIDs: devices that offer it are given a DTLS Connection ID (RFC
 	// 9146), so that they may change their address.
 	ConnectionIDs bool
+	// ExclusiveAddresses means that unencrypted devices never share an address and port. A device that loses its
+	// address to another one then gets no requests until its next Register or Update.
+	ExclusiveAddresses bool
 	// ESTValidity is the life of a certificate that a device gets by EST.
 	ESTValidity time.Duration
 	// SealKeyFile is the file of the keys that secrets are sealed under where they

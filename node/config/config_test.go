@@ -71,6 +71,7 @@ var samples = map[string]struct {
 	"bootstrap-coaps":        {":7", ":7", func(c Config) bool { return reflect.DeepEqual(c.BootstrapCoAPS, []string{":7"}) }},
 	"public-host":            {"lwm2m.example.com", "lwm2m.example.com", func(c Config) bool { return c.PublicHost == "lwm2m.example.com" }},
 	"dtls-cid":               {"off", "off", func(c Config) bool { return !c.ConnectionIDs }},
+	"exclusive-addresses":    {"on", "on", func(c Config) bool { return c.ExclusiveAddresses }},
 	"egress":                 {"direct", "direct", func(c Config) bool { return c.DirectEgress }},
 	"seal-key-file":          {"/run/key", "/run/key", func(c Config) bool { return c.SealKeyFile == "/run/key" }},
 	"seal-key":               {"00ff", redacted, func(c Config) bool { return c.SealKey.Reveal() == "00ff" }},

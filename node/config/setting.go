@@ -56,6 +56,9 @@ var settings = slices.Concat(
 		setting{name: "dtls-cid", form: "on|off", help: "assign a DTLS Connection ID to devices that support it, " +
 			"so that their sessions continue when their IP address or port changes",
 			set: func(c *Config, s string) error { return parseSwitch(&c.ConnectionIDs, s) }, show: func(c *Config) string { return showSwitch(c.ConnectionIDs) }},
+		switches("exclusive-addresses", "hold back the requests for an unencrypted device after another device has taken over "+
+			"its address and port; turn this on unless several clients share one socket on purpose",
+			func(c *Config) *bool { return &c.ExclusiveAddresses }),
 	),
 	under(storageTopic,
 		texts("seal-key-file", "FILE", "file with the seal keys, which encrypt stored secrets and backups, "+
@@ -214,6 +217,12 @@ func texts(name, form, help string, field func(*Config) *string) setting {
 	return setting{name: name, form: form, help: help,
 		set:  func(c *Config, s string) error { *field(c) = s; return nil },
 		show: func(c *Config) string { return *field(c) }}
+}
+
+func switches(name, help string, field func(*Config) *bool) setting {
+	return setting{name: name, form: "on|off", help: help,
+		set:  func(c *Config, s string) error { return parseSwitch(field(c), s) },
+		show: func(c *Config) string { return showSwitch(*field(c)) }}
 }
 
 func durations(name, help string, field func(*Config) *time.Duration) setting {

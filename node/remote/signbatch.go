@@ -36,7 +36,9 @@ type signChange struct {
 	clear bool
 	done  func(error)
 
-	// at is when the request arrived that claims an address. It is zero for all other changes.
+	// displaces means that the signpost stays as it is, and the endpoint is told that it has lost the address.
+	displaces bool
+	// at is when the request arrived that claims the address, or has taken it. It is zero for all other changes.
 	at time.Time
 }
 

@@ -1,0 +1,32 @@
+package endpoint
+
+import (
+	"time"
+
+	"dormouse/codec/format"
+	"dormouse/codec/wire"
+)
+
+// AddressTaken tells an unencrypted device's endpoint that another device has announced itself from the same address.
+// A request does not name its device, so the other device would carry it out. The endpoint therefore sends no
+// requests until its own device's next Register or Update. It does so from format level 5 on.
+type AddressTaken struct {
+	Sign wire.Sign // identifies the address
+	At   time.Time // when the other device's request arrived
+}
+
+func (*AddressTaken) refuse(error) {}
+
+func (ev *AddressTaken) handle(e *Endpoint, now time.Time, fx *Effects) {
+	hasAddress := e.known && e.at.Registered && !e.at.Displaced && e.Knows(ev.Sign)
+	// The event may have been delayed. In doubt, the device keeps its address: the stored time is rounded down.
+	hasReturned := e.at.LastUpdate.Add(time.Millisecond).After(ev.At)
+	// Clients that share one socket on purpose tell their requests apart by their alternate paths.
+	if e.shard.Env.level() < format.Fifth || !hasAddress || hasReturned || e.reg().Objects.Root != "" {
+		e.skipConclude = true
+		return
+	}
+	e.interrupt(now, fx)
+	e.traceSessionEvent("another device has taken the address", fx)
+	e.at.Displaced, e.retrying, e.saveContact = true, false, true
+}
