@@ -2,8 +2,9 @@ package ui
 
 import "dormouse/node/internal/front/manual"
 
-// helpTopics names the part of the manual that explains each page, by the page's pattern. A row
-// also holds for the patterns below it that have none.
+// helpTopics maps the URL pattern of a page to the section of the manual that explains the page. A pattern
+// without an entry uses the entry of its nearest parent. For example, "alarms/rules/new" would use the entry
+// "alarms/rules".
 var helpTopics = map[string]string{
 	"{$}":                       "overview",
 	"alarms":                    "alarms",

@@ -20,7 +20,8 @@ func TestMenuItems(t *testing.T) {
 				t.Errorf("%q leads to %s, which is no page", item.Name, path)
 			}
 			if i > 0 && m.items[i-1].Order >= item.Order {
-				t.Errorf("%q has the order %d, and follows %q with %d", item.Name, item.Order, m.items[i-1].Name, m.items[i-1].Order)
+				t.Errorf("%q has the order %d, and follows %q with %d",
+					item.Name, item.Order, m.items[i-1].Name, m.items[i-1].Order)
 			}
 		}
 	}

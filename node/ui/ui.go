@@ -24,7 +24,7 @@ const Root = web.Root
 // Options holds what the pages need from the node. Now, Logger and the fields whose comment explains an empty value are
 // optional.
 type Options struct {
-	// API serves the pages' requests. It finds the user with backend.Caller.
+	// API serves the API requests that pages make. It identifies the user with backend.Caller.
 	API http.Handler
 	// Access signs users in.
 	Access backend.Access
@@ -35,26 +35,29 @@ type Options struct {
 	// Devices returns the addresses to configure in devices, given the host name by which the
 	// browser reaches the node.
 	Devices func(host string) Addresses
-	// NodeSettings returns the node's defaults for fields of a registration, by field name.
+	// NodeSettings returns the node's defaults for the fields of a device configuration, by field name.
 	NodeSettings func() map[string]string
-	// Definitions returns the object definitions of a tenant, which give settings their names and types.
-	// If it is nil, the built-in ones hold.
+	// Definitions returns the object definitions of a tenant, which provide the names and data types of
+	// settings. If it is nil, the built-in definitions are used.
 	Definitions func(tenant string) *model.Registry
 	// AcceptsUnknown reports whether a device that nobody has added may register.
 	AcceptsUnknown func() bool
-	// MapTiles is the URL template of a tile server for maps, or "" for none. MapAttribution is its
-	// credit, as plain text.
+	// MapTiles is the URL template of a tile server for maps, or "" if there is no tile server.
+	// MapAttribution is the attribution that maps show for those tiles, as plain text.
 	MapTiles, MapAttribution string
-	// FormatLevel returns the level in force, so that a page can say why a feature is not there yet.
-	// If it is nil, only the API's refusal says so.
+	// FormatLevel returns the cluster's current format level (its data format version), so that a page can
+	// explain why a feature is not available yet. If it is nil, the user learns this only when the API
+	// rejects a request.
 	FormatLevel func() format.Level
-	// Preferences reads a user's stored preferences. If it is nil, a cookie holds them.
+	// Preferences reads a user's stored preferences. If it is nil, preferences are kept in a cookie.
 	Preferences func(*access.Principal) (preferences.Preferences, error)
 	// SingleSignOn is nil if people sign in only with passwords.
 	SingleSignOn *sso.Service
-	// PublicURL is where browsers reach the pages. If it is "", each request tells.
+	// PublicURL is the URL at which browsers reach the pages. If it is "", the URL is derived from each
+	// request.
 	PublicURL string
-	// AwaitSession waits briefly until this node has a new session. It may be nil.
+	// AwaitSession waits briefly until a newly created session has been replicated to this node. It may be
+	// nil.
 	AwaitSession func(context.Context, access.Secret)
 	Now          func() time.Time
 	Logger       *slog.Logger

@@ -16,14 +16,14 @@ type Alarm struct {
 	ResourcePath                            string
 	Source                                  struct{ ID, Name string }
 	Latest                                  struct {
-		Path, Time string // users can write anything here
+		Path, Time string // strings, because API users can store arbitrary text in these fields
 		Value      json.RawMessage
 	} `json:"dormouse_Latest"`
 }
 
-// MappedPath returns the resource whose mapping has raised the alarm, or "".
+// MappedPath returns the path of the resource whose mapping raised the alarm, or "" if there is none.
 func (a *Alarm) MappedPath() string {
-	// the server's own alarms name resources too
+	// Alarms that the server itself raises can also have a ResourcePath, which does not indicate a mapping.
 	if strings.HasPrefix(a.Type, "c8y_LWM2M") || strings.HasPrefix(a.Type, "dormouse_") {
 		return a.Latest.Path
 	}

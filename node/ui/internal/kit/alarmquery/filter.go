@@ -55,7 +55,8 @@ func (c Filter) Count(all *backend.AlarmGroups) (found, active int64) {
 	return 0, 0
 }
 
-// ChangePath returns the API path at which a PUT gives all matching alarms a new status.
+// ChangePath returns the API path at which a PUT changes the status of all matching alarms. If the new status
+// is ACKNOWLEDGED, the path selects only active alarms.
 func (c Filter) ChangePath(to string) string {
 	if to == "ACKNOWLEDGED" {
 		c.Status = "ACTIVE"

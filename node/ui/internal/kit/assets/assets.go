@@ -29,7 +29,8 @@ var staticFiles embed.FS
 type staticFile struct {
 	address string
 	kind    string
-	// These minify and compress on first use, so that the program starts fast.
+	// plain returns the minified content, and zipped returns that content compressed with gzip. Both compute
+	// their result on first use, so that the program starts quickly.
 	plain, zipped func() []byte
 }
 
@@ -67,15 +68,16 @@ func loadAssets() (assets, byAddress map[string]*staticFile) {
 	return assets, byAddress
 }
 
-// minified returns a stylesheet or script without its comments and blanks, which would count against the
-// weight of each page. Files that come minified keep their bytes, with their licences.
+// minified removes comments and white space from a stylesheet or script, to reduce the download size of each
+// page. Files that are already minified are returned unchanged, which preserves their licence comments. So
+// are files of other types, and files that cannot be minified.
 func minified(name string, source []byte) []byte {
-	shrink := map[string]minify.MinifierFunc{
+	minifier := map[string]minify.MinifierFunc{
 		".css": css.Minify, ".js": (&js.Minifier{KeepVarNames: true}).Minify,
 	}[path.Ext(name)]
 	var out bytes.Buffer
-	if shrink == nil || strings.Contains(name, ".min.") ||
-		shrink(minify.New(), &out, bytes.NewBuffer(bytes.Clone(source)), nil) != nil {
+	if minifier == nil || strings.Contains(name, ".min.") ||
+		minifier(minify.New(), &out, bytes.NewBuffer(bytes.Clone(source)), nil) != nil {
 		return source
 	}
 	return out.Bytes()

@@ -28,7 +28,7 @@ const (
 	CreatePermissions = access.InventoryRead | access.OperationRead | access.OperationCreate
 	// maxActiveCampaigns is how many campaigns a tenant can have under way.
 	maxActiveCampaigns = 100
-	// maxSearchedCampaigns is how many of the newest campaigns the search field knows by name.
+	// maxSearchedCampaigns is how many of the newest campaigns the search field can find by name.
 	maxSearchedCampaigns = 50
 	// menuCountTimeout limits how long a page waits for the count in its menu.
 	menuCountTimeout = 100 * time.Millisecond
@@ -62,7 +62,7 @@ type Row struct {
 func NewRow(v *web.Visit, c *campaign.Campaign) Row {
 	return Row{
 		ID: c.ID, Name: c.Name, Address: Address(c.ID), What: DescribePlanChange(&c.Plan), Who: v.ShortActor(c.Creator),
-		State: StateLook(c), Headline: Headline(v, c), Text: Detail(c, v.Clock), Sum: campaignSum(c),
+		State: StateLook(c), Headline: Headline(v, c), Text: Detail(c, v.Clock), Sum: summarizeCampaign(c),
 		Bar:     ProgressBar(&c.Counts),
 		Created: v.Clock.Moment(c.Created), NeedsPerson: needsPerson(c),
 	}
@@ -71,8 +71,9 @@ func NewRow(v *web.Visit, c *campaign.Campaign) Row {
 // Active holds the campaigns that were started and have not ended, the newest first.
 type Active []Row
 
-// LoadActive reads the campaigns under way. A user who may not see them gets none. It returns by
-// the deadline of the visit even if the store does not, so that no page waits for an election.
+// LoadActive reads the active campaigns. The result is empty if the user may not see campaigns. LoadActive
+// returns by the visit's deadline even if the store is still blocked, so that no page has to wait for a
+// leader election.
 func LoadActive(v *web.Visit) (Active, error) {
 	if !v.Can(access.OperationRead) || Obstacle(v) != "" {
 		return nil, nil
@@ -92,7 +93,8 @@ func LoadActive(v *web.Visit) (Active, error) {
 	select {
 	case <-ctx.Done():
 		return nil, &web.Error{
-			Status: http.StatusServiceUnavailable, Kind: "campaigns/Timeout", Message: "Loading the campaigns timed out.",
+			Status: http.StatusServiceUnavailable, Kind: "campaigns/Timeout",
+			Message: "Loading the campaigns timed out.",
 		}
 	case err := <-read:
 		var active Active
@@ -103,10 +105,11 @@ func LoadActive(v *web.Visit) (Active, error) {
 	}
 }
 
-// Obstacle says why the cluster cannot have campaigns yet, or returns "".
+// Obstacle explains why the cluster's format level does not support campaigns yet. It returns "" if campaigns
+// are supported.
 func Obstacle(v *web.Visit) string { return v.FormatObstacle(format.Third, "have campaigns") }
 
-// Waiting returns the campaigns that go on only when a person acts.
+// Waiting returns the campaigns that cannot continue until a user acts.
 func (a Active) Waiting() []Row {
 	return slices.DeleteFunc(slices.Clone(a), func(r Row) bool { return !r.NeedsPerson })
 }
@@ -133,7 +136,8 @@ func (a Active) Sentence() string {
 	}
 }
 
-// LoadActiveWithin is activeCampaigns for a page that can do without them.
+// LoadActiveWithin calls LoadActive with the timeout d, for a page on which the campaigns are optional. It
+// returns no campaigns if loading fails or times out.
 func LoadActiveWithin(v *web.Visit, d time.Duration) Active {
 	v, cancel := web.WithTimeout(v, d)
 	defer cancel()
@@ -150,7 +154,8 @@ func CountActive(v *web.Visit) string {
 	return ""
 }
 
-// LoadNewest returns campaigns for the search field, which can do without them.
+// LoadNewest returns the newest campaigns for the search field. It returns no campaigns if loading fails or
+// times out, because the search also works without them.
 func LoadNewest(v *web.Visit) []campaign.Campaign {
 	v, cancel := web.WithTimeout(v, web.SidebarTimeout)
 	defer cancel()

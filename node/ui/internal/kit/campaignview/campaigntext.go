@@ -18,12 +18,12 @@ import (
 	"dormouse/node/ui/words"
 )
 
-// needsPerson reports whether a campaign goes on only when somebody acts.
+// needsPerson reports whether a campaign cannot continue until a user acts.
 func needsPerson(c *campaign.Campaign) bool {
 	return c.State == campaign.Paused || c.State == campaign.Running && c.WaitsForPerson
 }
 
-// StateLook returns the look of the state of a campaign.
+// StateLook returns the icon, colour and label for the state of a campaign.
 func StateLook(c *campaign.Campaign) statelook.Look {
 	switch {
 	case c.State == campaign.Draft:
@@ -48,7 +48,7 @@ func StateLook(c *campaign.Campaign) statelook.Look {
 	return statelook.Look{Icon: "s-left", Kind: "idle", Word: "Stopped"}
 }
 
-// Headline says where a campaign stands, and why.
+// Headline returns one line that describes the state of a campaign and the reason for that state.
 func Headline(v *web.Visit, c *campaign.Campaign) string {
 	switch {
 	case c.State == campaign.Draft:
@@ -58,41 +58,42 @@ func Headline(v *web.Visit, c *campaign.Campaign) string {
 	case c.State == campaign.Scheduled && c.Start.After(v.Clock.Now):
 		return c.Name + " starts " + v.Clock.Stamp(c.Start)
 	case c.State == campaign.Stopping:
-		return c.Name + " is stopping: " + campaignSum(c)
+		return c.Name + " is stopping: " + summarizeCampaign(c)
 	case c.Outcome == campaign.Completed:
-		return c.Name + " is done: " + campaignSum(c)
+		return c.Name + " is done: " + summarizeCampaign(c)
 	case c.Outcome == campaign.OutOfTime:
-		return c.Name + " reached its end time before finishing: " + campaignSum(c)
+		return c.Name + " reached its end time before finishing: " + summarizeCampaign(c)
 	case c.Outcome == campaign.Broken:
 		return c.Name + " could not look up its devices"
 	case c.Outcome == campaign.Stopped:
-		return c.Name + " was stopped: " + campaignSum(c)
+		return c.Name + " was stopped: " + summarizeCampaign(c)
 	case c.Selecting || c.State == campaign.Scheduled:
 		return c.Name + " is looking up its devices"
 	case needsPerson(c):
 		return c.Name + " is waiting for you to open " + WaveName(c.WaveToOpen())
 	}
-	return c.Name + " is running: " + campaignSum(c)
+	return c.Name + " is running: " + summarizeCampaign(c)
 }
 
+// pauseHeadline returns the headline of a paused campaign. If a user paused it, person is that user's name.
 func pauseHeadline(c *campaign.Campaign, person string) string {
-	itself := c.Name + " paused automatically: "
+	prefix := c.Name + " paused automatically: "
 	switch c.Pause.Kind {
 	case campaign.ByPerson:
 		return c.Name + " was paused by " + person
 	case campaign.ByRestore:
 		return c.Name + " is paused, because a backup was restored"
 	case campaign.ByNetwork:
-		return itself + "too many downloads were interrupted in " + WaveName(c.Pause.Wave)
+		return prefix + "too many downloads were interrupted in " + WaveName(c.Pause.Wave)
 	case campaign.ByGroup:
-		return itself + "one of its device groups no longer exists"
+		return prefix + "one of its device groups no longer exists"
 	case campaign.ByUnheard:
-		return itself + "too many devices have not sent a message since installing"
+		return prefix + "too many devices have not sent a message since installing"
 	}
 	if cause := SuspectCause(c); cause != nil {
-		return itself + WaveName(c.Pause.Wave) + " is failing on " + TraitName(cause.Shared)
+		return prefix + WaveName(c.Pause.Wave) + " is failing on " + TraitName(cause.Shared)
 	}
-	return itself + "too many devices failed in " + WaveName(c.Pause.Wave)
+	return prefix + "too many devices failed in " + WaveName(c.Pause.Wave)
 }
 
 // Detail returns the text below a campaign's headline. It uses the API's text only where that neither
@@ -112,7 +113,7 @@ func Detail(c *campaign.Campaign, clock words.Clock) string {
 	case needsPerson(c) && c.NextWave > 0 && c.NextWave <= len(c.Progress) &&
 		c.Progress[c.NextWave-1].State == campaign.WavePassed:
 		return "The campaign can continue, because " + WaveName(c.NextWave-1) + " has passed: " +
-			sumOfCounts(&c.Progress[c.NextWave-1].Counts, c.Kind) + "."
+			summarizeCounts(&c.Progress[c.NextWave-1].Counts, c.Kind) + "."
 	}
 	for i := range c.Progress {
 		if wave := &c.Progress[i]; c.State == campaign.Running && !wave.SoakUntil.IsZero() {
@@ -148,9 +149,11 @@ func DescribeGate(wave *campaign.WaveProgress, clock words.Clock) string {
 	return "The wave's soak time lasts until " + clock.Stamp(wave.SoakUntil) + ", so the next wave cannot open earlier."
 }
 
-// SuspectCause returns the commonest cause of bad devices that no exclusion explains yet, if its
-// devices share a trait. Otherwise it returns nil: to exclude the trait of a rarer cause would not
-// help. Hardware that has paused the campaign comes first, because its devices may fail for several causes.
+// SuspectCause returns the failure cause whose shared trait, such as a hardware version, the user should
+// consider excluding from the campaign. This is the most common cause that is marked as Bad and that no
+// exclusion covers yet. If the devices with that cause share no trait, the result is nil, because excluding
+// the trait of a rarer cause would not help. If failures on one kind of hardware have paused the campaign,
+// that hardware takes precedence, because its devices may fail for several different causes.
 func SuspectCause(c *campaign.Campaign) *campaign.CauseCount {
 	if p := c.Pause; p != nil && p.Shared != nil && !slices.Contains(c.Exclusions, p.Shared.Filter) {
 		return &campaign.CauseCount{Count: p.Shared.Of, Bad: true, Text: "Failed or went silent", Shared: p.Shared}
@@ -175,7 +178,8 @@ func TraitName(s *campaign.Shared) string {
 	return strings.ToLower(cmp.Or(devicesearch.TraitLabels[s.Word].Name, s.Word)) + " " + s.Value
 }
 
-// DescribeShared says how many devices of a cause have the trait.
+// DescribeShared says how many of the devices with a failure cause have the shared trait. It returns "" if
+// they share no trait.
 func DescribeShared(cause *campaign.CauseCount) string {
 	s := cause.Shared
 	switch {
@@ -189,7 +193,7 @@ func DescribeShared(cause *campaign.CauseCount) string {
 	return fmt.Sprintf("%s of these devices have %s.", words.Number(s.Count), TraitName(s))
 }
 
-// WaveName returns the name of a wave inside a sentence.
+// WaveName returns the name of a wave for use inside a sentence, such as "the canary" or "wave 2".
 func WaveName(wave int) string {
 	if wave == 0 {
 		return "the canary"
@@ -197,7 +201,7 @@ func WaveName(wave int) string {
 	return "wave " + strconv.Itoa(wave)
 }
 
-// SuccessWord is what pages call a device that has succeeded.
+// SuccessWord returns the label for devices on which a campaign of the given kind has succeeded.
 func SuccessWord(kind participant.Kind) string {
 	if kind == participant.Firmware {
 		return "Updated"
@@ -205,14 +209,15 @@ func SuccessWord(kind participant.Kind) string {
 	return "Succeeded"
 }
 
-// campaignSum sums up the counts of a campaign.
-func campaignSum(c *campaign.Campaign) string { return sumOfCounts(&c.Counts, c.Kind) }
+// summarizeCampaign summarizes the device counts of a campaign, as in "8 of 10 devices updated, 2 failed".
+func summarizeCampaign(c *campaign.Campaign) string { return summarizeCounts(&c.Counts, c.Kind) }
 
-func sumOfCounts(n *campaign.Counts, kind participant.Kind) string {
+func summarizeCounts(n *campaign.Counts, kind participant.Kind) string {
 	if n.Total == 0 {
 		return "no devices"
 	}
-	text := words.Number(n.Succeeded) + " of " + words.Count(n.Total, "device") + " " + strings.ToLower(SuccessWord(kind))
+	text := words.Number(n.Succeeded) + " of " + words.Count(n.Total, "device") + " " +
+		strings.ToLower(SuccessWord(kind))
 	for _, g := range CountGroups {
 		if count := g.Count(n); count > 0 && g.InSum {
 			text += ", " + words.Number(count) + " " + strings.ToLower(g.Word)
@@ -237,7 +242,7 @@ func DescribePlanChange(p *campaign.Plan) string {
 	return "command “" + summary + "”"
 }
 
-// DescribeWave says which devices a wave after the canary takes.
+// DescribeWave says which devices belong to a wave other than the canary.
 func DescribeWave(w campaign.Wave) string {
 	switch {
 	case w.Filter != "":
@@ -289,7 +294,8 @@ func DescribeStopRule(p *campaign.Plan) string {
 		"It also pauses when all devices in a wave have failed or are silent.",
 		words.Count(p.Stop.Least, "failed or silent device"), prose.FormatPercent(p.Stop.Percent))
 	if p.Stop.Early {
-		text += " It pauses early if all waves combined reach that limit, or if the change fails on one kind of hardware."
+		text += " It pauses early if all waves combined reach that limit, " +
+			"or if the change fails on one kind of hardware."
 	}
 	return text
 }

@@ -6,16 +6,16 @@ import (
 	"dormouse/node/ui/internal/kit/statelook"
 )
 
-// countGroup is one of the figures into which pages fold the nine counts of a campaign. Each device
-// is in exactly one group.
+// countGroup is one of the categories into which pages combine the nine device counts of a campaign. Each
+// device is in exactly one group.
 type countGroup struct {
 	statelook.Look
-	States []string // of the API
+	States []string // the API's names of the device states in this group
 	Count  func(*campaign.Counts) int64
-	InSum  bool // the sum of a campaign names it
+	InSum  bool // summarizeCounts mentions this group if it has any devices
 }
 
-// CountGroups are in the order of a bar.
+// CountGroups lists the groups in the order in which they appear in a progress bar.
 var CountGroups = []countGroup{
 	{
 		statelook.Look{Icon: "s-done", Kind: "ok", Word: "Updated"}, []string{"succeeded"},
@@ -43,10 +43,10 @@ var CountGroups = []countGroup{
 	},
 }
 
-// Some of CountGroups.
+// SucceededGroup, UnderWayGroup and FailedGroup point to the corresponding elements of CountGroups.
 var SucceededGroup, UnderWayGroup, FailedGroup = &CountGroups[0], &CountGroups[1], &CountGroups[3]
 
-// Label returns the group's word for a campaign.
+// Label returns the name of the group as it is shown for the given campaign.
 func (g *countGroup) Label(c *campaign.Campaign) string {
 	if g == SucceededGroup {
 		return SuccessWord(c.Kind)
@@ -54,8 +54,8 @@ func (g *countGroup) Label(c *campaign.Campaign) string {
 	return g.Word
 }
 
-// minBarShare is the least width of a part of a bar, in percent. One failure among many thousands
-// stays visible.
+// minBarShare is the minimum width of a segment of a progress bar, in percent. It keeps a single failure
+// among many thousands of devices visible.
 const minBarShare = 0.6
 
 // ProgressBar draws the counts as a bar.

@@ -37,7 +37,7 @@ func (c *State) ReadNodes(v *web.Visit) error {
 
 // Load reads the state of the cluster, with its nodes and shards.
 func Load(v *web.Visit) (*State, error) {
-	v.SetRefreshPause(2 * time.Second) // nodes sample their figures no more often than this
+	v.SetRefreshPause(2 * time.Second) // nodes sample their statistics no more often than this
 	c := &State{}
 	if err := c.ReadNodes(v); err != nil {
 		return nil, err
@@ -57,12 +57,12 @@ func (c *State) countShards(is func(*backend.ShardGroup) bool) (n int64) {
 	return n
 }
 
-// CountCopies returns the number of shards that a node holds now.
+// CountCopies returns the number of data shards of which a node currently holds a replica.
 func (c *State) CountCopies(name string) int64 {
 	return c.countShards(func(s *backend.ShardGroup) bool { return slices.Contains(s.Holders(), name) })
 }
 
-// Changes returns the changes of the cluster as recorded by the node that has run longest.
+// Changes returns the history of changes to the cluster, as recorded by the node with the longest uptime.
 func (c *State) Changes() []backend.Note {
 	var oldest backend.NodeStatus
 	for _, s := range c.Statuses {
@@ -88,12 +88,14 @@ func (c *State) NodeState(n *backend.Node) statelook.Look {
 		return statelook.Look{Icon: "s-lost", Kind: "bad", Word: "Down", Means: n.Finding.Error()}
 	case n.State == "down" && n.Replicas == 0 && copies == 0:
 		return statelook.Look{
-			Icon: "s-left", Kind: "idle", Word: "Stopped", Means: "The node holds no data. Remove it, or start it again.",
+			Icon: "s-left", Kind: "idle", Word: "Stopped",
+			Means: "The node holds no data. Remove it, or start it again.",
 		}
 	case n.State == "down":
 		return statelook.Look{
 			Icon: "s-lost", Kind: "bad", Word: "Down",
-			Means: "Start the node again. If it is permanently lost, remove it, and the other nodes will recreate its shard copies.",
+			Means: "Start the node again. " +
+				"If it is permanently lost, remove it, and the other nodes will recreate its shard copies.",
 		}
 	case n.State == "leaving":
 		return statelook.Look{
@@ -144,14 +146,15 @@ func (c *State) NodeState(n *backend.Node) statelook.Look {
 
 // Summary describes the cluster in one line, for the overview.
 func (c *State) Summary() string {
-	well, messages := 0, 0.0
+	healthy, messages := 0, 0.0
 	for i, n := range c.Nodes {
 		if c.NodeState(&c.Nodes[i]).Kind == "ok" {
-			well++
+			healthy++
 		}
 		messages += c.Statuses[n.Name].Load.Messages
 	}
-	nodes := fmt.Sprintf("%d of %d nodes %s healthy. ", well, len(c.Nodes), prose.OneOrMany(int64(well), "is", "are"))
+	nodes := fmt.Sprintf("%d of %d nodes %s healthy. ", healthy, len(c.Nodes),
+		prose.OneOrMany(int64(healthy), "is", "are"))
 	if len(c.Nodes) == 1 {
 		nodes = "The only node is " + strings.ToLower(c.NodeState(&c.Nodes[0]).Word) + ". "
 	}
@@ -202,7 +205,7 @@ func (c *State) Advice() string {
 	return "The cluster can currently tolerate the failure or shutdown of any one node."
 }
 
-// Moves returns a sentence for each shard whose copies are not yet on the intended nodes.
+// Moves returns a sentence for each shard whose replicas are not yet on the intended nodes.
 func (c *State) Moves() (list []string) {
 	for _, s := range c.DataShards() {
 		leaving := slices.DeleteFunc(s.Holders(), func(name string) bool { return slices.Contains(s.Wanted, name) })

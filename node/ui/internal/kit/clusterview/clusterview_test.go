@@ -11,7 +11,8 @@ import (
 func TestClusterInWords(t *testing.T) {
 	for _, c := range []struct{ states, voters, wanted, says string }{
 		{"alone", "a", "", "One node serves all devices. Add a second and a third"},
-		{"up up up", "a b c", "a b c", "All 2 shards are served. The cluster can currently tolerate the failure or shutdown of any one node"},
+		{"up up up", "a b c", "a b c", "All 2 shards are served. " +
+			"The cluster can currently tolerate the failure or shutdown of any one node"},
 		{"up up down", "a b c", "a b c", "All 2 shards are served, but 2 of them lack a copy. Down: c."},
 		{"up down down", "a b c", "a b c", "2 of 2 shards are not served. Down: b, c."},
 		{"up up draining", "a/b", "a b", "All 2 shards are served. Do not stop a,"},
@@ -23,7 +24,10 @@ func TestClusterInWords(t *testing.T) {
 		}
 		for _, name := range []string{"system", "0", "1"} {
 			voters, learners, _ := strings.Cut(c.voters, "/")
-			s := backend.ShardGroup{Shard: name, Leader: "a", Voters: strings.Fields(voters), Learners: strings.Fields(learners), Wanted: strings.Fields(c.wanted)}
+			s := backend.ShardGroup{
+				Shard: name, Leader: "a", Voters: strings.Fields(voters), Learners: strings.Fields(learners),
+				Wanted: strings.Fields(c.wanted),
+			}
 			cluster.Shards = append(cluster.Shards, s)
 		}
 		if got := cluster.Headline() + ". " + cluster.Advice(); !strings.HasPrefix(got, c.says) {

@@ -10,14 +10,16 @@ import (
 	"dormouse/node/ui/words"
 )
 
-// WaitingRoomView tells how many devices wait for overloaded nodes, and the last day's peak.
+// WaitingRoomView shows how many devices are waiting in the overload queues of the nodes, and the peak of the
+// last 24 hours.
 type WaitingRoomView struct {
 	Rows    []fleetsummary.CountRow // nil if no device has waited
 	Unknown string                  // says how many nodes the rows leave out, or ""
-	Late    bool                    // clients came near giving up, or lost datagrams
+	Late    bool                    // devices waited almost long enough to time out, or datagrams were dropped
 }
 
-// NewWaitingRoomView merges the waiting rooms of some nodes. It returns nil if no node reports one.
+// NewWaitingRoomView combines the overload queue statistics of the given nodes. It returns nil if no node
+// reports such statistics.
 func NewWaitingRoomView(c words.Clock, nodes ...backend.NodeStatus) *WaitingRoomView {
 	var room backend.WaitingRoom
 	var unknown int64

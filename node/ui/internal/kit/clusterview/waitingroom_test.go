@@ -16,20 +16,27 @@ func TestWaitingRoomOfAllNodes(t *testing.T) {
 	earlier := clock.Now.Add(-time.Hour)
 	calm, old := backend.NodeStatus{WaitingRoom: &backend.WaitingRoom{}}, backend.NodeStatus{}
 	busy := backend.NodeStatus{WaitingRoom: &backend.WaitingRoom{
-		Devices: 300, WaitSeconds: 4, PeakDevices: backend.Peak{Value: 500, Time: clock.Now}, PeakWaitSeconds: backend.Peak{Value: 5, Time: clock.Now},
+		Devices: 300, WaitSeconds: 4, PeakDevices: backend.Peak{Value: 500, Time: clock.Now},
+		PeakWaitSeconds: backend.Peak{Value: 5, Time: clock.Now},
 	}}
 	overrun := backend.NodeStatus{WaitingRoom: &backend.WaitingRoom{
-		Devices: 20, WaitSeconds: 2, PeakDevices: backend.Peak{Value: 900, Time: earlier}, PeakWaitSeconds: backend.Peak{Value: 60, Time: earlier},
-		Shed: backend.Drops{Count: 3, Last: earlier}, Expired: backend.Drops{Count: 4, Last: earlier.Add(time.Minute)},
+		Devices: 20, WaitSeconds: 2, PeakDevices: backend.Peak{Value: 900, Time: earlier},
+		PeakWaitSeconds: backend.Peak{Value: 60, Time: earlier},
+		Shed:            backend.Drops{Count: 3, Last: earlier},
+		Expired:         backend.Drops{Count: 4, Last: earlier.Add(time.Minute)},
 	}}
 	const title = "Overload queue "
 	for want, nodes := range map[string][]backend.NodeStatus{
 		"": {old},
-		title + "No devices are waiting, and no peak was recorded in the last 24 hours.":                                                                                              {calm, calm},
-		title + "No devices are waiting, and no peak was recorded in the last 24 hours. 1 node is not included. Nodes that do not respond or run an older release cannot be counted.": {calm, old},
-		title + "Devices waiting now 300 for up to 4 s Peak in 24 hours 500 08:00 Longest wait in 24 hours 5 s 08:00":                                                                 {busy},
+		title + "No devices are waiting, and no peak was recorded in the last 24 hours.": {calm, calm},
+		title + "No devices are waiting, and no peak was recorded in the last 24 hours. " +
+			"1 node is not included. Nodes that do not respond or run an older release " +
+			"cannot be counted.": {calm, old},
+		title + "Devices waiting now 300 for up to 4 s Peak in 24 hours 500 08:00 " +
+			"Longest wait in 24 hours 5 s 08:00": {busy},
 		title + "Devices waiting now 320 for up to 4 s Peak in 24 hours 900 07:00, on a single node " +
-			"! Longest wait in 24 hours 60 s 07:00 ! Dropped in 24 hours 7 datagrams, most recently 07:01": {busy, overrun, calm},
+			"! Longest wait in 24 hours 60 s 07:00 " +
+			"! Dropped in 24 hours 7 datagrams, most recently 07:01": {busy, overrun, calm},
 	} {
 		var html strings.Builder
 		err := webtest.Render(&html, "waiting-room", NewWaitingRoomView(clock, nodes...))

@@ -8,12 +8,13 @@ import (
 	"dormouse/node/ui/internal/kit/web"
 )
 
-// HazardWarning returns the warning about the hazardous commands of the posted field "text", or "".
-// A form that shows the warning posts it back in the field "warned".
+// HazardWarning returns a warning about those commands in the posted field "text" whose hazard level is at
+// least the given one, or "" if there are none. A form that shows the warning posts it back in the field
+// "warned", so that MustWarn can tell that the user has seen it.
 func HazardWarning(v *web.Visit, least hazard.Level) string {
-	const most = 5 // further ones would hide the form
+	const maxWarnings = 5 // more warnings than this would push the form out of view
 	warnings := hazard.Warnings(strings.Join(CommandLines(v.PostFormValue("text")), "\n"), least)
-	if len(warnings) > most {
+	if len(warnings) > maxWarnings {
 		return strings.Join(append(hazard.Warnings(ShellText(v), hazard.Interrupts),
 			"Many of these commands execute a resource or delete an instance."), " ")
 	}

@@ -16,14 +16,15 @@ import (
 	"dormouse/node/ui/words"
 )
 
-// KeepingDevices counts devices by how they stand to their profiles. The search knows no profile's
-// name, so they are those of all profiles.
+// KeepingDevices counts the devices that have a desired state, by how their values compare with their
+// profile. The counts cover all profiles together, because a search filter cannot select a profile by name.
 type KeepingDevices struct {
-	States []web.Link // those that need attention come first
-	Read   string     // link to the form that reads their kept values, or ""
+	States []web.Link // one link for each state; states that need attention come first
+	Read   string     // link to the form that reads the desired resources from the devices, or ""
 }
 
-// NewKeepingDevices takes the counts of a search from a census that ignores its word "state".
+// NewKeepingDevices builds the counts and links for the devices that match a search. The census must have
+// been counted without the search's "state:" terms, and the links omit those terms too.
 func NewKeepingDevices(v *web.Visit, search filter.Search, census backend.Census) (k KeepingDevices) {
 	others := devicesearch.WithoutKey(filter.Search{Words: search.Words}, filter.State)
 	with := func(s filter.Search, word string) string { return strings.TrimSpace(s.String() + " desired:" + word) }
@@ -54,7 +55,8 @@ func CountKeepingDevices(v *web.Visit) KeepingDevices {
 	return NewKeepingDevices(v, filter.Search{}, census)
 }
 
-// KeptValues returns the values that a device is to keep, and their paths. It may keep none.
+// KeptValues returns the desired values of a device and their parsed paths. Both are nil if the device has no
+// desired state.
 func KeptValues(v *web.Visit, device string) (paths []lwm2m.Path, values []platform.DesiredValue, err error) {
 	s, err := v.API().DesiredState(v.Context(), device)
 	if web.IsNotFound(err) {
@@ -70,7 +72,8 @@ func KeptValues(v *web.Visit, device string) (paths []lwm2m.Path, values []platf
 	return paths, s.Values, err
 }
 
-// ReadKeptCommands returns the commands that read each instance in which one of the devices keeps a value.
+// ReadKeptCommands returns one read command, each on its own line, for every object instance in which any of
+// the devices has a desired value. It skips values whose instance is missing on the device.
 func ReadKeptCommands(v *web.Visit, devices []string) (string, error) {
 	var lines []string
 	for _, id := range devices {

@@ -1,5 +1,5 @@
-// Package desiredstate reads and describes the values that devices are to keep, and the profiles that
-// hold those values.
+// Package desiredstate reads and describes the desired state of devices, and the profiles that define it. A
+// device "keeps" a profile or a value if that profile or value is part of the device's desired state.
 package desiredstate
 
 import "embed"

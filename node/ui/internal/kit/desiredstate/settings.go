@@ -15,16 +15,18 @@ import (
 	"dormouse/node/ui/internal/kit/web"
 )
 
-// WhyNotKept says why no device can keep a value of the resource, or returns "".
+// WhyNotKept explains why a resource cannot be part of a desired state. It returns "" if the resource can.
 func WhyNotKept(p lwm2m.Path, definitions *model.Registry) string {
 	switch r := definitions.Resource(p.Object(), lwm2m.Version{}, p.Resource()); {
 	case definitions.Secret(p):
 		return p.String() + " cannot be part of a profile, because it is a secret."
 	case slices.Contains([]uint16{0, 2, 21, 23}, p.Object()):
-		return p.String() + " cannot be part of a profile, because it is a device-specific security or access control setting."
+		return p.String() + " cannot be part of a profile, " +
+			"because it is a device-specific security or access control setting."
 	case compare.Excluded(p, definitions) &&
 		(p.Object() == 3 || p.Object() == 3333 || r != nil && strings.EqualFold(r.Name, "Current Time")):
-		return p.String() + " cannot be part of a profile, because it is a clock or a serial number, which differs between devices."
+		return p.String() + " cannot be part of a profile, " +
+			"because it is a clock or a serial number, which differs between devices."
 	case compare.Excluded(p, definitions):
 		return p.String() + " cannot be part of a profile, because it holds a package or starts a download."
 	case r != nil && r.Operations&model.Write == 0:
@@ -53,6 +55,7 @@ func SettingLines(settings []campaign.Setting) (list []SettingLine) {
 
 // LoadProfiles reads all profiles of the tenant, without their values.
 func LoadProfiles(v *web.Visit) ([]compare.Profile, error) {
-	list, _, err := web.GetListPage[compare.Profile](v, backend.ProfilesPath, "profiles", url.Values{"pageSize": {"100"}})
+	list, _, err := web.GetListPage[compare.Profile](v, backend.ProfilesPath, "profiles",
+		url.Values{"pageSize": {"100"}})
 	return list, err
 }

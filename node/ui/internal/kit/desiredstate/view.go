@@ -37,7 +37,8 @@ func CompareText(raw json.RawMessage, unit string) string {
 	return strings.TrimSpace(prose.Clip(text, prose.MaxTextLength) + " " + objectmodel.FormatUnit(unit))
 }
 
-// desiredStates has the states of a device and those of its values.
+// desiredStates holds the look of each drift status, by its name in the API. It covers both the statuses of a
+// whole device and those of individual values.
 var desiredStates = map[string]statelook.Look{
 	"same":    {Icon: "s-done", Kind: "ok", Word: "Same"},
 	"unknown": {Icon: "s-unknown", Kind: "idle", Word: "Not known"},
@@ -47,28 +48,33 @@ var desiredStates = map[string]statelook.Look{
 	"exempt":  {Icon: "s-held", Kind: "idle", Word: "Exempt"},
 }
 
-// View is the profile that a device keeps, as its pages show it.
+// View is the desired state of a device, as the device's pages show it.
 type View struct {
 	*platform.DesiredState
-	Address, Compare string // of this page, and of the comparison with the profile as it is now
+	Address, Compare string // URLs of the desired state tab, and of the comparison with the current profile
 	Standing         statelook.Look
 	Headline         string
 	Says             web.Phrase
-	Rows             []desiredRow // those that need attention come first
+	Rows             []desiredRow // values that need attention come first
 	Drifted          int64
 	CanKeep          bool
-	Change, Anew     string // links to the form, filled with the kept values and with the profile as it is now
-	Edited, Deleted  bool   // the profile, since the device took it; only the tab has them
+	// Change links to the form filled in with the device's desired values. Anew links to the form filled in
+	// with the current values of the profile.
+	Change, Anew string
+	// Edited and Deleted report whether the profile was edited or deleted after it was assigned to the
+	// device. They are set by CompareWithProfile, which only the desired state tab calls.
+	Edited, Deleted bool
 }
 
 type desiredRow struct {
 	Name, Path, Wanted, Seen string
 	State                    statelook.Look
 	Since                    words.Moment
-	Received                 words.Moment // of the value that was seen; only the tab has it
+	Received                 words.Moment // when Seen was received; set by AddReceivedTimes, for the desired state tab
 }
 
-// Load returns nil if the device keeps no profile, or the user may not see that.
+// Load reads the desired state of a device. It returns nil if the device has no desired state, or if the user
+// is not permitted to see it.
 func Load(v *web.Visit, device string) (*View, error) {
 	if !v.Can(access.InventoryRead | access.DataRead) {
 		return nil, nil
@@ -105,7 +111,7 @@ func Load(v *web.Visit, device string) (*View, error) {
 	if d.State == "same" && len(d.Exempt) > 0 {
 		d.Standing = desiredStates["exempt"]
 	}
-	d.Headline, d.Says = d.headline(), d.outlook(v.Clock)
+	d.Headline, d.Says = d.headline(), d.describeNextAction(v.Clock)
 	return d, nil
 }
 
@@ -122,16 +128,17 @@ func (d *View) headline() string {
 			d.Profile, prose.OneOrMany(n, "is", "are"))
 	}
 	if d.State == "unknown" {
-		return fmt.Sprintf("The device's current values for some settings of the profile “%s” are not known", d.Profile)
+		return fmt.Sprintf("The device's current values for some settings of the profile “%s” are not known",
+			d.Profile)
 	}
 	return fmt.Sprintf("The device matches the profile “%s”", d.Profile)
 }
 
-// outlook says what the server does next.
-func (d *View) outlook(c words.Clock) web.Phrase {
-	strikes := ""
+// describeNextAction says what the server will do next about drift on this device.
+func (d *View) describeNextAction(c words.Clock) web.Phrase {
+	failedRepairs := ""
 	if d.Strikes > 0 {
-		strikes = fmt.Sprintf("The device has reverted or rejected %s. Repairs stop after %d. ",
+		failedRepairs = fmt.Sprintf("The device has reverted or rejected %s. Repairs stop after %d. ",
 			words.Count(int64(d.Strikes), "write"), desired.MaxStrikes)
 	}
 	switch {
@@ -143,19 +150,21 @@ func (d *View) outlook(c words.Clock) web.Phrase {
 	case d.Keep.ReportOnly:
 		return web.Phrase{Before: "Drift is only reported, and is not repaired."}
 	case d.Operation != "":
-		return web.Phrase{Before: strikes + "A repair is in progress."}
+		return web.Phrase{Before: failedRepairs + "A repair is in progress."}
 	case d.NextRepair.After(c.Now):
-		return web.Phrase{Before: strikes + "The next repair is due ", At: c.Moment(d.NextRepair), After: "."}
+		return web.Phrase{Before: failedRepairs + "The next repair is due ", At: c.Moment(d.NextRepair), After: "."}
 	case !d.NextRepair.IsZero():
-		return web.Phrase{Before: strikes + "The drift will be repaired as soon as the device is reachable."}
+		return web.Phrase{Before: failedRepairs + "The drift will be repaired as soon as the device is reachable."}
 	case d.State == "drifted":
 		return web.Phrase{
-			Before: strikes + "An object instance is missing on the device, and repairs do not create instances. Create the instance manually.",
+			Before: failedRepairs +
+				"An object instance is missing on the device, and repairs do not create instances. " +
+				"Create the instance manually.",
 		}
 	case len(d.Exempt) > 0:
-		return web.Phrase{Before: strikes + "Values that another operation has written are not repaired."}
+		return web.Phrase{Before: failedRepairs + "Values that another operation has written are not repaired."}
 	}
-	return web.Phrase{Before: strikes + "Any value that drifts is repaired automatically."}
+	return web.Phrase{Before: failedRepairs + "Any value that drifts is repaired automatically."}
 }
 
 // Deviates reports whether the device is known not to have all values of its profile.
@@ -163,7 +172,8 @@ func (d *View) Deviates() bool {
 	return d != nil && (d.State == "drifted" || d.State == "givenUp" || len(d.Exempt) > 0)
 }
 
-// Summary ends the heading of a comparison. It is "" unless the device deviates.
+// Summary returns a clause to append to the heading of a comparison. It returns "" unless the device deviates
+// from its desired state.
 func (d *View) Summary() string {
 	if !d.Deviates() {
 		return ""
@@ -171,7 +181,8 @@ func (d *View) Summary() string {
 	return "; a value differs from the desired state"
 }
 
-// Deviation says how the value at a path has left the profile, or returns "". d may be nil.
+// Deviation describes how the value at a path deviates from the desired state, or returns "" if it does not.
+// d may be nil.
 func (d *View) Deviation(path string) string {
 	if d == nil {
 		return ""
@@ -186,7 +197,8 @@ func (d *View) Deviation(path string) string {
 	return ""
 }
 
-// WriteWarning says what a plain write to the path does to a kept value, or returns "".
+// WriteWarning warns that an ordinary write to the path stops the enforcement of its desired value. It
+// returns "" if the path has no desired value, or is already exempt.
 func (d *View) WriteWarning(path string) string {
 	for _, p := range d.Values {
 		if p.Path == path && p.State != "exempt" {
@@ -198,8 +210,8 @@ func (d *View) WriteWarning(path string) string {
 	return ""
 }
 
-// AddReceivedTimes says of each row when its value was last received. The server does not poll, so
-// "Same" is only as fresh as that.
+// AddReceivedTimes adds to each row the time at which its value was last received. The server does not poll
+// devices, so the status "Same" is only known to have been true at that time.
 func (d *View) AddReceivedTimes(v *web.Visit, device string) error {
 	byInstance := map[lwm2m.Path][]objectmodel.LastValue{}
 	for i, row := range d.Rows {
@@ -209,7 +221,8 @@ func (d *View) AddReceivedTimes(v *web.Visit, device string) error {
 		}
 		values, read := byInstance[path.Parent()]
 		if !read {
-			if values, err = objectmodel.LoadValuesBelow(v, device, path.Parent()); err != nil {
+			values, err = objectmodel.LoadValuesBelow(v, device, path.Parent())
+			if err != nil {
 				return err
 			}
 			byInstance[path.Parent()] = values
@@ -223,7 +236,8 @@ func (d *View) AddReceivedTimes(v *web.Visit, device string) error {
 	return nil
 }
 
-// CompareWithProfile finds out whether the stored profile still has the values that the device keeps.
+// CompareWithProfile checks whether the stored profile still exists and still matches the device's desired
+// values. It records the result in d.Deleted and d.Edited.
 func (d *View) CompareWithProfile(v *web.Visit) error {
 	p, err := LoadProfile(v, d.Profile)
 	if web.IsNotFound(err) {
@@ -241,14 +255,14 @@ func (d *View) CompareWithProfile(v *web.Visit) error {
 	}
 	kept, stored := map[string]any{}, map[string]any{}
 	for _, value := range d.Values {
-		path, _ := lwm2m.ParsePath(value.Path) // the server has written it
+		path, _ := lwm2m.ParsePath(value.Path) // the server generated the path, so it is valid
 		keptPaths, kept[value.Path] = append(keptPaths, path), value.Wanted
 	}
 	AlignServerInstance(paths, keptPaths)
 	for i, r := range resources {
 		stored[paths[i].String()] = r.JSON()
 	}
-	a, _ := json.Marshal(stored) // it escapes both alike
+	a, _ := json.Marshal(stored) // encoding both maps gives them the same escaping
 	b, _ := json.Marshal(kept)
 	d.Edited = err != nil || string(a) != string(b)
 	return nil
@@ -258,11 +272,11 @@ func (d *View) CompareWithProfile(v *web.Visit) error {
 // in that form also needs access.InventoryWrite.
 const KeepPermissions = campaignview.CreatePermissions | access.DataRead
 
-// FormAddress returns the URL of the form with pairs of parameter and value, or "" if the user
-// cannot send it. These parameters fill the form:
+// FormAddress returns the URL of the form "Set and keep a value", with the given pairs of parameter name and
+// value. It returns "" if the user cannot submit the form. These parameters fill in the form:
 //
 //	q, device     the devices, by a filter or by IDs
-//	profile       the settings of that profile; with only, just those paths are chosen
+//	profile       the settings of that profile; if "only" is also given, just its paths are selected
 //	value/3/0/14  a setting with its value
 //	keep          "report" if nothing is to be written
 //	preview       the preview is shown at once
@@ -273,8 +287,10 @@ func FormAddress(v *web.Visit, pairs ...string) string {
 	return web.WithQuery(web.Root+"devices/keep", web.NonEmptyQuery(pairs...))
 }
 
-// AlignServerInstance gives paths the Server instance that the others have, if each list has just one.
-// The server takes those for the same, as in package compare.
+// AlignServerInstance rewrites the Server object (/1) entries of paths to use the instance ID that others
+// uses. It does so only if each list refers to exactly one Server instance. The server treats those two
+// instances as the same, as package compare does. For example, /1/0/1 becomes /1/1/1 if others contains
+// /1/1/2.
 func AlignServerInstance(paths, others []lwm2m.Path) {
 	serverInstances := func(list []lwm2m.Path) (ids []uint16) {
 		for _, p := range list {

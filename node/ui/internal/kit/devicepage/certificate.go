@@ -17,7 +17,8 @@ const (
 	CertificatePermissions = access.TenantRead | access.InventoryRead
 )
 
-// CertificateEnd is the end of a certificate, marked if it is near.
+// CertificateEnd is the expiry time of a certificate. State is nil unless the certificate has expired or is
+// about to expire.
 type CertificateEnd struct {
 	At    words.Moment
 	State *statelook.Look
@@ -35,14 +36,15 @@ func NewCertificateEnd(clock words.Clock, end time.Time, soon bool) CertificateE
 	return e
 }
 
-// sessionCertificate is the line of a device's page about the certificate of its session.
+// sessionCertificate describes the certificate of a device's DTLS session, for one line of the device's page.
 type sessionCertificate struct {
 	certwatch.Session
 	End     CertificateEnd
-	Address string // of its CA's page, if the user may open it
+	Address string // URL of the page of the certificate's CA, or "" if the user may not open that page
 }
 
-// loadSessionCertificate returns nil if the device has no session with a certificate, or that cannot be read now.
+// loadSessionCertificate reads the certificate of a device's session. It returns nil if the device has no
+// session that was authenticated by a certificate, or if the session cannot be read at the moment.
 func loadSessionCertificate(v *web.Visit, d *Device) *sessionCertificate {
 	var s sessionCertificate
 	if mode := d.Registration.SecurityMode; mode != "X509" && mode != "EST" {

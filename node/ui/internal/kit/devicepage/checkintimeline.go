@@ -13,7 +13,7 @@ import (
 type checkInTimeline struct {
 	Heard, Ahead, Missed string
 	Means                string
-	Hours                []string // axis labels, one for every six hours; the last but one is "Now"
+	Hours                []string // axis labels, one for every six hours; the second to last is "Now"
 }
 
 const (
@@ -25,7 +25,7 @@ const (
 	maxExpectedCheckIns = 30
 )
 
-// newCheckInTimeline draws the timeline of a device. It returns nil if the device was never heard.
+// newCheckInTimeline draws the timeline of a device. It returns nil if the device has never sent a message.
 func newCheckInTimeline(r *Rhythm, c words.Clock) *checkInTimeline {
 	if len(r.Hours) == 0 {
 		return nil

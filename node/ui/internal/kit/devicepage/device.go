@@ -19,7 +19,7 @@ import (
 	"dormouse/node/ui/words"
 )
 
-// Device is a device of the API, with the further fragments that pages show.
+// Device is a device as the API returns it, with the additional fragments that pages show.
 type Device struct {
 	client.Device
 	Position      *geoposition.Position
@@ -34,13 +34,13 @@ type Header struct {
 	Device  *Device
 	Address string // URL of the device's first page
 	Groups  []web.Link
-	Gateway *web.Link // nil unless it is an end device
+	Gateway *web.Link // nil unless the device is an end device behind a gateway
 	About   string    // type, hardware and firmware
 	Status  deviceStatus
 	Tabs    []deviceTab
 
 	Certificate *sessionCertificate
-	Desired     *desiredstate.View // nil: it keeps no profile
+	Desired     *desiredstate.View // nil if the device has no desired state
 
 	Next                          time.Time // estimated time of the next check-in
 	Suspended                     bool
@@ -54,7 +54,8 @@ type deviceTab struct {
 	Count, Means        string // a badge: the number of new items, and its label
 }
 
-// WithHeader returns the function that shows a tab of the URL's device. It loads the header first.
+// WithHeader returns the Show function for a tab of a device's page. That function loads the header of the
+// device that the URL names, and passes the header to show.
 func WithHeader(tab string, show func(*web.Visit, *Header) (web.View, error)) func(*web.Visit) (web.View, error) {
 	return func(v *web.Visit) (web.View, error) {
 		top, err := LoadHeader(v, tab)
@@ -65,8 +66,8 @@ func WithHeader(tab string, show func(*web.Visit, *Header) (web.View, error)) fu
 	}
 }
 
-// LoadHeader reads the URL's device and builds its header. The current tab is named by the last
-// part of its URL, and is "" for the objects.
+// LoadHeader reads the device that the URL names, and builds its header. The argument tab is the last segment
+// of the current tab's URL, or "" for the tab that shows the device's objects.
 func LoadHeader(v *web.Visit, tab string) (*Header, error) {
 	d, err := LoadDevice(v, v.PathValue("id"))
 	if err != nil {
@@ -83,17 +84,19 @@ func LoadHeader(v *web.Visit, tab string) (*Header, error) {
 		CanOperate: v.Can(access.OperationCreate),
 	}
 	top.Certificate = loadSessionCertificate(v, d)
-	if top.Desired, err = desiredstate.Load(v, d.ID); err != nil {
+	top.Desired, err = desiredstate.Load(v, d.ID)
+	if err != nil {
 		return nil, err
 	}
 	if r.State == "neverSeen" {
-		if top.Status.First, err = LoadFirstContact(v, d); err != nil {
+		top.Status.First, err = LoadFirstContact(v, d)
+		if err != nil {
 			return nil, err
 		}
 	} else if r.State != "awake" && r.State != "suspended" {
-		top.Status.Refused = refusedSince(v, d, r.LastContact)
+		top.Status.Refused = rejectedAttemptSince(v, d, r.LastContact)
 	}
-	top.Status.showRefusal(r, top.Certificate, v.Clock)
+	top.Status.showRejection(r, top.Certificate, v.Clock)
 	if err := top.showAsEndDevice(v, tab, r); err != nil {
 		return nil, err
 	}
@@ -103,7 +106,7 @@ func LoadHeader(v *web.Visit, tab string) (*Header, error) {
 		})
 	}
 	for _, t := range v.Site.Catalog.DeviceTabs {
-		if !v.Can(t.Needs) || t.Address != tab && !top.offers(t.Address) {
+		if !v.Can(t.Needs) || t.Address != tab && !top.hasTab(t.Address) {
 			continue
 		}
 		shown := deviceTab{
@@ -112,7 +115,7 @@ func LoadHeader(v *web.Visit, tab string) (*Header, error) {
 		if t.Address == "alarms" {
 			shown.Count, shown.Means = openAlarms(d)
 		}
-		// those two tabs show the results themselves
+		// The operations and shell tabs show the results themselves, so they need no count of unread results.
 		if t.Address == "operations" && tab != "operations" && tab != "shell" {
 			shown.Count, shown.Means = unreadResults(v, d.ID)
 		}
@@ -121,8 +124,8 @@ func LoadHeader(v *web.Visit, tab string) (*Header, error) {
 	return top, nil
 }
 
-// offers reports whether a tab has anything to show of the device.
-func (top *Header) offers(tab string) bool {
+// hasTab reports whether a tab is relevant for the device.
+func (top *Header) hasTab(tab string) bool {
 	switch tab {
 	case "location":
 		return top.Device.HasObject("6") || top.Device.Position.Known()
@@ -136,7 +139,8 @@ func (top *Header) offers(tab string) bool {
 	return true
 }
 
-// LoadDevice reads a device by its ID. The status is 404 also if the managed object is no LwM2M device.
+// LoadDevice reads a device by its ID. It also returns a 404 error if the managed object exists but is not an
+// LwM2M device.
 func LoadDevice(v *web.Visit, id string) (*Device, error) {
 	if _, err := ids.ParseObject(id); err != nil {
 		return nil, &web.Error{Status: 404, Message: "There is no device with the ID " + id + "."}
@@ -182,7 +186,8 @@ func describeDevice(d *Device) string {
 	if what != "" {
 		parts = append(parts, what)
 	}
-	firmware := cmp.Or(d.Firmware.Version, d.Hardware.Revision) // the platform stores /3/0/3, the firmware version, there
+	// Cumulocity IoT stores the firmware version, /3/0/3, as the hardware revision.
+	firmware := cmp.Or(d.Firmware.Version, d.Hardware.Revision)
 	if firmware != "" {
 		parts = append(parts, "firmware "+firmware)
 	}

@@ -31,9 +31,9 @@ type deviceStatus struct {
 	State    statelook.Look
 	Says     web.Phrase
 	Below    web.Phrase
-	Timeline *checkInTimeline // nil if the device was never heard
+	Timeline *checkInTimeline // nil if the device has never sent a message
 	First    *FirstContact    // how to connect a device that was never seen, or nil
-	Refused  *rejections.Row  // the device's last attempt, if that was refused
+	Refused  *rejections.Row  // the device's last connection attempt, if it was rejected
 }
 
 // LoadRhythm reads the state and check-in times of a device.
@@ -88,9 +88,11 @@ func newDeviceStatus(r *Rhythm, c words.Clock) deviceStatus {
 	return s
 }
 
-// showRefusal replaces such a state if the certificate of the session has lapsed, or if a device
-// without contact was rejected. certificate may be nil.
-func (s *deviceStatus) showRefusal(r *Rhythm, certificate *sessionCertificate, c words.Clock) {
+// showRejection replaces a state that suggests normal operation (awake, asleep or always on) with the state
+// "Refused" if the device cannot connect. That is the case if the certificate of its session has expired, is
+// revoked or is no longer trusted, or if the device is asleep and its last connection attempt was rejected.
+// certificate may be nil.
+func (s *deviceStatus) showRejection(r *Rhythm, certificate *sessionCertificate, c words.Clock) {
 	switch {
 	case !statelook.IsInTime(r.State):
 		return
@@ -104,14 +106,15 @@ func (s *deviceStatus) showRefusal(r *Rhythm, certificate *sessionCertificate, c
 		return
 	}
 	s.State, s.Below = statelook.Refused, web.Phrase{
-		Before: "Last heard ", At: c.Moment(r.LastContact), As: web.AsSince, After: "." + describeWaitingCount(r.Waiting),
+		Before: "Last heard ", At: c.Moment(r.LastContact), As: web.AsSince,
+		After: "." + describeWaitingCount(r.Waiting),
 	}
 }
 
-// refusedSince returns a rejected attempt of the device that is newer than its last contact, or nil.
-func refusedSince(v *web.Visit, d *Device, heard time.Time) *rejections.Row {
+// rejectedAttemptSince returns a rejected attempt of the device that is newer than its last contact, or nil.
+func rejectedAttemptSince(v *web.Visit, d *Device, heard time.Time) *rejections.Row {
 	var all backend.Refusals
-	_ = v.Get(platform.RefusalsPath, nil, &all) // the page works without the refusals
+	_ = v.Get(platform.RefusalsPath, nil, &all) // on error, the page is shown without rejected attempts
 	for _, r := range all.List {
 		if r.Device == d.ID && r.Time.After(heard) {
 			return new(rejections.NewRow(v, &r))
@@ -120,8 +123,8 @@ func refusedSince(v *web.Visit, d *Device, heard time.Time) *rejections.Row {
 	return nil
 }
 
-// describeWaitingCount returns a sentence on how many operations wait, with a leading space so that
-// it can follow another. It returns "" for 0.
+// describeWaitingCount returns a sentence that says how many operations are waiting. It starts with a space,
+// so that it can be appended to another sentence. The result is "" if n is 0.
 func describeWaitingCount(n int64) string {
 	if n == 0 {
 		return ""

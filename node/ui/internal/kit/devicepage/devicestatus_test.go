@@ -18,14 +18,16 @@ func TestRefusedDeviceIsNotShownAsAsleep(t *testing.T) {
 		{"alwaysOn", "revoked", "Refused"}, {"alwaysOn", "wrong_key", "Always on"}, {"lost", "revoked", "Lost"},
 	} {
 		r := &Rhythm{State: c.state}
-		page, session := newDeviceStatus(r, clock), &sessionCertificate{Session: certwatch.Session{Fingerprint: "ca", NotAfter: clock.Now}}
+		page := newDeviceStatus(r, clock)
+		session := &sessionCertificate{Session: certwatch.Session{Fingerprint: "ca", NotAfter: clock.Now}}
 		if c.cause == "revoked" {
 			session.Fingerprint = ""
 		} else if c.cause != "" {
 			page.Refused = &rejections.Row{}
 		}
-		page.showRefusal(r, session, clock)
-		if row := devicerow.NewStateCell(&backend.FoundDevice{State: c.state, Refused: c.cause}, clock); row.State.Word != c.want || page.State.Word != c.want {
+		page.showRejection(r, session, clock)
+		row := devicerow.NewStateCell(&backend.FoundDevice{State: c.state, Refused: c.cause}, clock)
+		if row.State.Word != c.want || page.State.Word != c.want {
 			t.Errorf("%+v: the list says %s, and the page %s", c, row.State.Word, page.State.Word)
 		}
 	}

@@ -11,13 +11,14 @@ import (
 	"dormouse/node/ui/internal/kit/web"
 )
 
-// LeftState is that of an end device which its gateway does not list any more.
+// LeftState is the state of an end device that its gateway no longer lists.
 var LeftState = statelook.Look{
 	Icon: "s-left", Kind: "idle", Word: "Left", Means: "The gateway no longer lists this end device",
 }
 
-// showAsEndDevice links the header of an end device to its gateway, and says if it has left or its gateway is away.
-// The status of the error is 404, for a tab that only the gateway has.
+// showAsEndDevice adapts the header if the device is an end device behind a gateway. It adds a link to the
+// gateway, and changes the status if the device has left the gateway or the gateway is not checking in as
+// expected. It returns a 404 error if the requested tab exists only for the gateway.
 func (top *Header) showAsEndDevice(v *web.Visit, tab string, r *Rhythm) error {
 	d := top.Device
 	if d.EndDevice == nil {
@@ -41,7 +42,8 @@ func (top *Header) showAsEndDevice(v *web.Visit, tab string, r *Rhythm) error {
 	}
 	if d.EndDevice.Prefix == "" {
 		unreachable("signedOff", LeftState, "This end device has left its gateway")
-	} else if g, err := LoadRhythm(v, d.EndDevice.Gateway); err == nil && !statelook.IsInTime(g.State) { // the page works without it
+	} else if g, err := LoadRhythm(v, d.EndDevice.Gateway); err == nil && !statelook.IsInTime(g.State) {
+		// If the gateway's state cannot be read, the page shows the end device's own state.
 		unreachable(g.State, statelook.Devices[g.State], "Its gateway is "+
 			strings.ToLower(statelook.Devices[g.State].Word))
 	}

@@ -10,17 +10,17 @@ import (
 // FirstContact holds the server address and key identity that a device needs to connect, and its
 // rejected attempts.
 type FirstContact struct {
-	Server     string // the address that the device must call first
+	Server     string // the address to which the device must connect first
 	What       string // "LwM2M server" or "Bootstrap server"
 	Identity   string // the PSK identity, or ""
-	Proof      string // what a device with a key pair shows, or ""
+	Proof      string // the credential that a device with a key pair must present, or ""
 	Refusals   []rejections.Row
 	NearMisses []web.Phrase // unknown devices with almost the same name or identity
 
-	Attempts []backend.Refusal // the entries behind Refusals
+	Attempts []backend.Refusal // the API entries from which Refusals was built
 }
 
-// registrationSecurity is the part of a device's registration that decides how it connects.
+// registrationSecurity is the part of a device configuration that determines how the device connects.
 type registrationSecurity struct {
 	EndpointID     string `json:"endpointId"`
 	ServerSecurity struct {
@@ -35,14 +35,14 @@ type registrationSecurity struct {
 	Servers        []struct{ URI string }
 }
 
-// LoadFirstContact finds out how a device must connect. It also searches the rejected attempts for
-// those of the device, and for those with almost its name or identity.
+// LoadFirstContact determines how a device must connect. It also searches the rejected attempts for those of
+// this device, and for those whose endpoint name or key identity is almost the same as this device's.
 func LoadFirstContact(v *web.Visit, d *Device) (*FirstContact, error) {
 	var registration registrationSecurity
 	if err := v.Get(platform.RegistrationAddress(d.ID), nil, &registration); err != nil && !web.IsNotFound(err) {
 		return nil, err
 	}
-	if registration.EndpointID == "" { // the device has no registration, but may have a key
+	if registration.EndpointID == "" { // the device has no device configuration, but may have a key
 		registration.ServerSecurity.SecurityMode = d.Registration.SecurityMode
 	}
 	f := newFirstContact(&registration, v.Site.Devices(web.HostOf(v.Host)))
@@ -61,7 +61,8 @@ func LoadFirstContact(v *web.Visit, d *Device) (*FirstContact, error) {
 		switch {
 		case r.Device == d.ID || r.Endpoint == d.Endpoint || r.Identity != "" && r.Identity == f.Identity:
 			f.Refusals, f.Attempts = append(f.Refusals, rejections.NewRow(v, &r)), append(f.Attempts, r)
-		case r.Device != "" || r.Time.Before(d.Availability.LastMessage.Time): // another known device, or an old attempt
+		case r.Device != "" || r.Time.Before(d.Availability.LastMessage.Time):
+			// The attempt came from another known device, or is older than this device's last message.
 		case rejections.IsNearMiss(r.Identity, f.Identity):
 			addNearMiss("key identity", r.Identity, f.Identity)
 		case rejections.IsNearMiss(r.Endpoint, d.Endpoint):
@@ -96,7 +97,8 @@ func newFirstContact(registration *registrationSecurity, addresses web.Addresses
 	return f
 }
 
-// KeyPairProofs say what a device of each mode shows in its handshake.
+// KeyPairProofs describes, for each security mode that uses a key pair, the credential with which a device
+// authenticates in the DTLS handshake.
 var KeyPairProofs = map[string]string{
 	"X509": "a certificate whose CN is the endpoint name, issued by a CA that this tenant trusts",
 	"EST":  "the factory certificate, which the device uses to obtain a new certificate by EST",

@@ -11,9 +11,10 @@ import (
 	"dormouse/node/ui/internal/kit/web"
 )
 
-// A cookie remembers the newest operation result that the user has seen for each device. It holds
-// entries "DEVICE.MILLISECONDS" joined by "-", the last visited device first. So viewing a page
-// writes nothing in the cluster, and every node computes the same count.
+// A cookie remembers the newest operation result that the user has seen for each device. It holds entries of
+// the form "DEVICE.MILLISECONDS" joined by "-", with the most recently visited device first. Because this
+// state is in the browser, viewing a page writes nothing to the cluster, and every node computes the same
+// count.
 const (
 	// seenCookie is the name of the cookie.
 	seenCookie = "dormouse-seen"
@@ -34,7 +35,9 @@ func seenEntries(v *web.Visit) []string {
 	return strings.Split(c.Value, "-")
 }
 
-// LastSeen returns the time of the newest result of a device that the user has seen, in Unix ms.
+// LastSeen returns the time, in Unix milliseconds, of the newest operation result of a device that the user
+// has seen. For a device that is not in the cookie, it returns defaultUnreadAge before now, rounded down to
+// the hour.
 func LastSeen(v *web.Visit, device string) int64 {
 	for _, mark := range seenEntries(v) {
 		if text, found := strings.CutPrefix(mark, device+"."); found {

@@ -19,7 +19,7 @@ import (
 // maxMarkText limits the characters of an alarm's text in a list of devices.
 const maxMarkText = 90
 
-// AlarmMark shows the worst open alarm of a device in a list. The zero AlarmMark shows nothing.
+// AlarmMark shows the most severe open alarm of a device in a list. The zero AlarmMark shows nothing.
 type AlarmMark struct {
 	Severity statelook.Look
 	Text     string // "" if the user may not read alarms
@@ -27,8 +27,8 @@ type AlarmMark struct {
 	Address  string // link to the device's alarms, or ""
 }
 
-// NewAlarmMark returns the mark of a device. It reads the text of one alarm, so the cost of a page depends on
-// its rows, and not on the size of the fleet.
+// NewAlarmMark returns the alarm mark of a device. It reads the text of only one alarm, so the cost of a page
+// depends on its number of rows, and not on the size of the fleet.
 func NewAlarmMark(v *web.Visit, d *backend.FoundDevice) AlarmMark {
 	for _, name := range filter.Severities {
 		if d.Alarms[name] == 0 {
@@ -45,7 +45,7 @@ func NewAlarmMark(v *web.Visit, d *backend.FoundDevice) AlarmMark {
 		mark.Address = pageurl.Device(d.ID, "alarms")
 		q := url.Values{"source": {d.ID}, "resolved": {"false"}, "severity": {severity}, "pageSize": {"1"}}
 		if found, _, err := web.GetListPage[alarmquery.Alarm](v, platform.AlarmsPath, platform.AlarmsList,
-			q); err == nil && len(found) > 0 { // else the severity has to do
+			q); err == nil && len(found) > 0 { // otherwise the mark shows the severity without a text
 			mark.Text = prose.Clip(found[0].Text, maxMarkText)
 		}
 		return mark
@@ -53,8 +53,9 @@ func NewAlarmMark(v *web.Visit, d *backend.FoundDevice) AlarmMark {
 	return AlarmMark{}
 }
 
-// CountAlarmedDevices lists how many devices have each severity as their highest, the worst first. link returns
-// the address for the filter terms that select those devices, and may be nil.
+// CountAlarmedDevices lists, for each severity, how many devices have that severity as their highest. The
+// most severe comes first. The function link returns the URL for the filter terms that select those devices,
+// and may be nil.
 func CountAlarmedDevices(byWorst map[string]int64, link func(words string) string) (list []statelook.StateCount) {
 	for i, name := range filter.Severities {
 		if byWorst[name] == 0 {
@@ -72,8 +73,8 @@ func CountAlarmedDevices(byWorst map[string]int64, link func(words string) strin
 	return list
 }
 
-// DescribeAlarmedDevices returns a phrase such as "3 with open alarms", or "" if no device has one. where
-// follows the number.
+// DescribeAlarmedDevices returns a phrase such as "3 with open alarms", or "" if no device has an open alarm.
+// The text in where is inserted directly after the number.
 func DescribeAlarmedDevices(byWorst map[string]int64, where string) string {
 	var n int64
 	for _, count := range byWorst {

@@ -17,24 +17,24 @@ type Row struct {
 	ID, Name, Endpoint, Address string
 	Rhythm                      StateCell
 	Alarm                       AlarmMark
-	HasLeftPage                 bool // only its Cells are kept up to date
+	HasLeftPage                 bool // the device no longer belongs on this page; only its Cells are updated
 	Strip                       checkInStrip
 	Waiting                     string
 	Signal, Battery             string
 	BatteryLow                  bool
-	Cells                       []Cell // after the name
+	Cells                       []Cell // the cells that follow the device's name
 }
 
-// StateCell is the state of a device in a list, with since or until when it holds.
+// StateCell is the state of a device in a list, with a time such as when the state began or will end.
 type StateCell struct {
 	State statelook.Look
 	Says  []web.Phrase
 }
 
-// checkInStrip draws in which of the last hours a device was heard, as SVG paths.
+// checkInStrip holds the SVG paths that show in which of the recent hours a device sent messages.
 type checkInStrip struct {
 	Heard, Silent, Missed, Next string
-	Means                       string // the same as text, for screen readers
+	Means                       string // a text alternative for screen readers
 }
 
 // lowBattery is the level in percent below which a battery is marked.
@@ -108,8 +108,8 @@ const (
 	hoursAhead = 6
 )
 
-// newCheckInStrip draws the hours in which a device was heard, a missed check-in, and the next
-// expected one.
+// newCheckInStrip draws the hours in which a device sent messages, a missed check-in, and the next expected
+// check-in.
 func newCheckInStrip(d *backend.FoundDevice, now time.Time) checkInStrip {
 	var heard, silent strings.Builder
 	count, missed := 0, -1 // missed is the index of the hour in which the device became late
@@ -147,7 +147,7 @@ func hoursBetween(from, to time.Time) int {
 
 // Cell is a cell of the device list.
 type Cell struct {
-	ID       string // set if the cell is live
+	ID       string // set if the event stream updates the cell
 	Class    string
 	Label    string // the column's title, for narrow screens
 	Template string

@@ -23,11 +23,11 @@ func SelectedGroup(s filter.Search) string {
 	return name
 }
 
-// FilterField is the filter as the user typed it, with unknown words marked.
+// FilterField is a search filter as the user typed it, with its invalid terms marked.
 type FilterField struct {
 	Typed    string
 	Parts    []markedText
-	Wrong    []wrongWord
+	Wrong    []invalidTerm
 	Complete []forms.Choice // suggested filters
 }
 
@@ -36,14 +36,15 @@ type markedText struct {
 	Wrong bool
 }
 
-type wrongWord struct {
-	Text    string // why the word is unknown
+// invalidTerm describes a term of a search filter that the parser did not recognize.
+type invalidTerm struct {
+	Text    string // why the term is invalid
 	Instead string // the suggested correction, or ""
 	Address string // link to the list with that correction
 }
 
-// NewFilterField marks the unknown words of a filter, and links to a corrected filter where there
-// is a suggestion.
+// NewFilterField marks the invalid terms of a filter. For each term for which the parser suggests a
+// correction, it adds a link to the corrected filter.
 func NewFilterField(typed string, unknown []filter.Unknown) FilterField {
 	f := FilterField{Typed: typed}
 	rest := typed
@@ -53,7 +54,7 @@ func NewFilterField(typed string, unknown []filter.Unknown) FilterField {
 			continue
 		}
 		f.Parts = append(f.Parts, markedText{before, false}, markedText{u.Word, true})
-		w := wrongWord{Text: u.Text, Instead: correctWord(u)}
+		w := invalidTerm{Text: u.Text, Instead: correctTerm(u)}
 		if w.Instead != "" {
 			w.Address = pageurl.Devices(strings.Replace(typed, u.Word, w.Instead, 1))
 		}
@@ -65,9 +66,9 @@ func NewFilterField(typed string, unknown []filter.Unknown) FilterField {
 	return f
 }
 
-// correctWord applies the parser's suggestion to the key or the value of an unknown word. It
-// returns "" if neither gives a valid word.
-func correctWord(u filter.Unknown) string {
+// correctTerm applies the parser's suggestion to the key or the value of an invalid term. It returns "" if
+// neither replacement gives a valid term.
+func correctTerm(u filter.Unknown) string {
 	key, value, found := strings.Cut(u.Word, ":")
 	if u.Suggest == "" || !found {
 		return ""
@@ -85,5 +86,7 @@ func correctWord(u filter.Unknown) string {
 	return ""
 }
 
-// FilterLimitsMessage is what a page says of a filter that is too long.
-var FilterLimitsMessage = fmt.Sprintf("A search filter can have at most %d terms, and can refer to at most %d resources.", filter.MaxWords, filter.MaxResources)
+// FilterLimitsMessage is the error message for a search filter that is too long.
+var FilterLimitsMessage = fmt.Sprintf(
+	"A search filter can have at most %d terms, and can refer to at most %d resources.",
+	filter.MaxWords, filter.MaxResources)

@@ -20,7 +20,7 @@ var completedKeys = []filter.Key{
 // maxSuggestedValues limits the suggested values of a key to the most frequent ones.
 const maxSuggestedValues = 8
 
-// FilterSuggestions returns filters that extend the search by one word, each with the number of
+// FilterSuggestions returns filters that extend the search by one term, each with the number of
 // devices that it finds.
 func FilterSuggestions(s filter.Search, all backend.Census) (list []forms.Choice) {
 	for _, key := range completedKeys {

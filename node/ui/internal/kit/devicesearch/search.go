@@ -17,8 +17,8 @@ import (
 // FewDevices is the size of a fleet below which lists hide their filters and groupings.
 const FewDevices = 10
 
-// CountParameter names the URL parameter in which a page's stream remembers the initial
-// number of devices.
+// CountParameter is the URL parameter that tells a page's event stream how many devices there were when the
+// browser loaded the page.
 const CountParameter = "devices"
 
 // Find reads one page of the devices that match the filter terms.
@@ -26,19 +26,19 @@ func Find(v *web.Visit, typed, after string, size int) (f backend.Found, err err
 	return FindWith(v, nil, typed, after, size)
 }
 
-// FindWith is Find with what further columns show.
+// FindWith is like Find, but also requests the data for the given additional columns.
 func FindWith(v *web.Visit, columns devicelist.Columns, typed, after string, size int) (f backend.Found, err error) {
 	err = v.Get(platform.DevicesPath, columns.Query(typed, after, size), &f)
 	return f, err
 }
 
-// Count counts the devices that match a search, in all and by state, type and so on.
+// Count counts the devices that match a search, both in total and by state, type and so on.
 func Count(v *web.Visit, s filter.Search) (c backend.Census, err error) {
 	err = v.Get(platform.DevicesPath+"/count", url.Values{"q": {s.String()}}, &c)
 	return c, err
 }
 
-// WithoutKey returns a copy of a search without the words that have the key.
+// WithoutKey returns a copy of a search without the terms that have the given key.
 func WithoutKey(s filter.Search, key filter.Key) filter.Search {
 	s.Words = slices.DeleteFunc(slices.Clone(s.Words), func(w filter.Word) bool { return w.Key == key })
 	return s
@@ -59,8 +59,8 @@ func DescribeGaps(g backend.Gaps) (list []string) {
 	return list
 }
 
-// SourceLink returns a link to a tab of a device. Other managed objects have no page, so their link
-// has no address.
+// SourceLink returns a link to a tab of the device with the given ID. Managed objects that are not devices
+// have no page, so their link has a name but no address.
 func SourceLink(v *web.Visit, id, name, tab string) web.Link {
 	link := web.Link{Name: cmp.Or(name, "Object "+id)}
 	if v.Get(platform.DeviceAddress(id, "rhythm"), nil, nil) == nil {
@@ -69,8 +69,8 @@ func SourceLink(v *web.Visit, id, name, tab string) web.Link {
 	return link
 }
 
-// TraitLabels holds two labels for each common trait: one for a heading, and one to put before the
-// value.
+// TraitLabels holds two labels for each trait that devices can share, by the trait's search keyword. Title is
+// for use in a heading, and Name goes before the trait's value.
 var TraitLabels = map[string]struct{ Title, Name string }{
 	"cell": {"in one radio cell", "Cell"}, "fw": {"with the same firmware", "Firmware"},
 	"hw": {"with the same hardware", "Hardware"}, "type": {"of the same type", "Type"},

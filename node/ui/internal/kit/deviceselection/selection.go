@@ -44,8 +44,8 @@ func DescribeSource(v *web.Visit, b *platform.BulkOperation) web.Link {
 // MaxNamed is how many selected devices the form shows by name.
 const MaxNamed = 8
 
-// ParseFilter returns the filter of the URL in the form that the API takes. Unknown words are an
-// error.
+// ParseFilter returns the search filter of the URL parameter "q" in the form that the API accepts. It returns
+// an error if the filter has unknown terms.
 func ParseFilter(v *web.Visit) (string, error) {
 	search, err := filter.Parse(v.URL.Query().Get("q"))
 	if err == nil && len(search.Unknown) > 0 {
@@ -67,8 +67,8 @@ type Selection struct {
 	IDs     []string // IDs of the first selected devices
 }
 
-// Read counts the selected devices and names the first ones. Of a filter's devices it
-// keeps up to limit IDs.
+// Read counts the selected devices and reads the names of the first few. If the devices are selected by a
+// filter, it stores at most limit IDs.
 func (p *Selection) Read(v *web.Visit, limit int) (err error) {
 	params := v.URL.Query()
 	p.List = pageurl.Devices(params.Get("q"))
@@ -84,10 +84,11 @@ func (p *Selection) Read(v *web.Visit, limit int) (err error) {
 	return err
 }
 
-// readTicked adds the ticked devices, and skips those that were deleted meanwhile.
+// readTicked adds the devices that were ticked in the list, and skips those that have since been deleted.
 func (p *Selection) readTicked(v *web.Visit, ticked []string) error {
 	if len(ticked) > MaxSelectedDevices {
-		return web.InvalidInput("You can select at most %d devices individually. To include more devices, use a search filter.", MaxSelectedDevices)
+		return web.InvalidInput("You can select at most %d devices individually. "+
+			"To include more devices, use a search filter.", MaxSelectedDevices)
 	}
 	for _, id := range ticked {
 		if d, err := devicepage.LoadDevice(v, id); err == nil {
@@ -101,7 +102,8 @@ func (p *Selection) readTicked(v *web.Visit, ticked []string) error {
 }
 
 func (p *Selection) readFiltered(v *web.Visit, limit int) (err error) {
-	if p.Filter, err = ParseFilter(v); err != nil {
+	p.Filter, err = ParseFilter(v)
+	if err != nil {
 		return err
 	}
 	found, err := devicesearch.Find(v, v.URL.Query().Get("q"), "", limit)

@@ -47,14 +47,14 @@ type Chart struct {
 // fleetLine is a line of a Chart.
 type fleetLine struct {
 	Name, Address string
-	Class         string // gives it colour and dashes
+	Class         string // the CSS class that sets the line's colour and dash pattern
 	Range         string
 	Line, Band    string
 
 	parts [][]chart.Point
 }
 
-// LimitLine is a limit of an alarm rule across a Chart.
+// LimitLine is a horizontal line in a Chart that marks a threshold of an alarm rule.
 type LimitLine struct {
 	Severity   statelook.Look
 	Side, Text string
@@ -65,23 +65,23 @@ type LimitLine struct {
 type sensorValueView struct {
 	Name, Address string
 	Value, At     string
-	Median        string // of all sensors, for an outlier
-	Class         string // of its line, if it has one
+	Median        string // the median of all sensors; set only for an outlier
+	Class         string // the CSS class of the sensor's line, if the chart draws one
 }
 
-// fleetTableRow sums up some buckets.
+// fleetTableRow is a row of the table below a chart. It summarizes consecutive time buckets.
 type fleetTableRow struct {
 	At, Low, Mean, High, Sensors string
 	Lines                        []string // the mean of each sensor's line
 }
 
 var (
-	wordBorder   = regexp.MustCompile(`([\p{Ll}])(\p{Lu})|_`)
+	wordBoundary = regexp.MustCompile(`([\p{Ll}])(\p{Lu})|_`)
 	genericValue = regexp.MustCompile(`(?i)^(.|value|sensorvalue)((?:_\d+)*)$`)
 )
 
-// SeriesTitle makes a title of the name of a series: "Water volume" of c8y_Water.volume, and
-// "Temperature" of c8y_Temperature.T.
+// SeriesTitle derives a title from the name of a series. For example, c8y_Water.volume becomes "Water
+// volume", and c8y_Temperature.T becomes "Temperature".
 func SeriesTitle(series string) string {
 	if series == typeinfo.SignalSeries {
 		return "Signal"
@@ -92,7 +92,7 @@ func SeriesTitle(series string) string {
 	} else if strings.HasPrefix(strings.ToLower(name), strings.ToLower(fragment)) {
 		fragment = ""
 	}
-	title := strings.Fields(wordBorder.ReplaceAllString(fragment+" "+name, "$1 $2"))
+	title := strings.Fields(wordBoundary.ReplaceAllString(fragment+" "+name, "$1 $2"))
 	if len(title) == 0 {
 		return series
 	}
@@ -107,7 +107,7 @@ func SeriesTitle(series string) string {
 	return strings.Join(title, " ")
 }
 
-// Headline says what is drawn, of how many devices, and how many outliers there are.
+// Headline names the series of a chart, the number of devices and the number of outliers.
 func Headline(c *fleetseries.Chart, search filter.Search) string {
 	text := SeriesTitle(c.Series) + " of "
 	if 0 < c.Contributing && c.Contributing < c.Devices {
@@ -126,7 +126,9 @@ func Headline(c *fleetseries.Chart, search filter.Search) string {
 // New draws a chart. It returns nil if there is nothing to draw.
 func New(c *fleetseries.Chart, span timerange.Range, clock words.Clock, limits ...LimitLine) *Chart {
 	f := &Chart{Title: SeriesTitle(c.Series), Banded: c.Sensors > fleetseries.MaxLines, Limits: limits}
-	if len(c.Rows) == 0 || !f.Banded && c.Values == 0 { // a line has no held values
+	// Only a band includes values that are carried forward from earlier reports. Individual lines need values
+	// that were reported within the time range.
+	if len(c.Rows) == 0 || !f.Banded && c.Values == 0 {
 		return nil
 	}
 	if c.Unit != fleetseries.NoUnit {
@@ -152,14 +154,14 @@ func New(c *fleetseries.Chart, span timerange.Range, clock words.Clock, limits .
 	return f
 }
 
-// chartPoint puts a bucket at the middle of its time.
+// chartPoint converts a time bucket to a point in the middle of the bucket's interval.
 func chartPoint(p fleetseries.Point) chart.Point {
 	return chart.Point{
 		At: p.Time.Add(p.Until.Sub(p.Time) / 2), Value: p.Mean, Low: p.Min.Float64(), High: p.Max.Float64(),
 	}
 }
 
-// bandParts splits the rows of a band where a bucket is empty.
+// bandParts splits the rows of a band into contiguous parts, so that an empty bucket is drawn as a gap.
 func bandParts(rows []fleetseries.Row) (parts [][]chart.Point) {
 	for i, row := range rows {
 		if i == 0 || !row.Time.Equal(rows[i-1].Until) {
@@ -179,7 +181,7 @@ func sensorName(s fleetseries.Sensor, c *fleetseries.Chart) string {
 	return s.Name + ", instance " + strings.ReplaceAll(instance[1:], "_", "/")
 }
 
-// sensorAddress returns the URL of the device's own charts, for the same time.
+// sensorAddress returns the URL of the charts of a sensor's device, for the same time range.
 func sensorAddress(s fleetseries.Sensor, span timerange.Range) string {
 	query := url.Values{"range": {span.Range}}
 	if !span.Open {
@@ -193,8 +195,8 @@ func (f *Chart) withUnit(v float64) string {
 	return strings.TrimSpace(words.Decimal(v) + " " + f.Unit)
 }
 
-// draw fills in the paths, the ranges of the lines, and the axes. Only the first line of a band, or
-// a line that is alone, shows the minimum and maximum of its buckets.
+// draw fills in the SVG paths, the value ranges of the lines, and the axes. The minimum and maximum of each
+// bucket are drawn only for the mean line of a banded chart, or if the chart has just one line.
 func (f *Chart) draw(span timerange.Range, clock words.Clock) {
 	var all []chart.Point
 	for i := range f.Lines {
@@ -229,7 +231,8 @@ func (f *Chart) draw(span timerange.Range, clock words.Clock) {
 	f.Hours = timerange.NewAxis(span, clock)
 }
 
-// describeRange says between which values the points lie, or their means.
+// describeRange formats the range from the lowest to the highest value of the points. If means is true, it
+// uses the mean of each point instead of the point's minimum and maximum.
 func (f *Chart) describeRange(points []chart.Point, means bool) string {
 	var values []float64
 	for _, p := range points {
@@ -249,7 +252,7 @@ func (f *Chart) describeRange(points []chart.Point, means bool) string {
 	return words.Decimal(low) + " to " + f.withUnit(high)
 }
 
-// intervalWords names the units of an interval of the API.
+// intervalWords maps the unit letter of an API interval, such as the "m" in "5m", to the name of the unit.
 var intervalWords = map[byte]string{
 	's': "second", 'm': "minute", 'h': "hour", 'd': "day", 'w': "week", 'M': "month", 'y': "year",
 }
@@ -271,14 +274,16 @@ func (f *Chart) describe(c *fleetseries.Chart, span timerange.Range, clock words
 	if f.Banded {
 		f.Meaning = "The band shows the lowest and highest value in each interval of " + bucket +
 			". Each sensor counts once in the mean, however often it reports. " +
-			"Between reports, a sensor's last value is used for twice its last reporting interval, and for at least 2 hours."
+			"Between reports, a sensor's last value is used for twice its last reporting interval, " +
+			"and for at least 2 hours."
 	}
 }
 
 // describeComparison says whether there are outliers, and which sensors could not be compared.
 func describeComparison(c *fleetseries.Chart) (verdict, notCompared string) {
 	if c.Compared == 0 {
-		return "Too few values to look for outliers", "Fewer than five sensors reported in this time range. Choose a longer range."
+		return "Too few values to look for outliers",
+			"Fewer than five sensors reported in this time range. Choose a longer range."
 	}
 	verdict = "No outliers"
 	if rest := int64(c.Sensors - c.Compared); rest > 0 {
@@ -312,15 +317,15 @@ func (f *Chart) addOutliers(c *fleetseries.Chart, span timerange.Range, clock wo
 	}
 }
 
-// addTable sums the buckets up in at most MaxSeriesRows rows, the newest first.
+// addTable summarizes the buckets in at most MaxSeriesRows rows, with the newest row first.
 func (f *Chart) addTable(c *fleetseries.Chart, clock words.Clock) {
 	for rows := range slices.Chunk(c.Rows, (len(c.Rows)+MaxSeriesRows-1)/MaxSeriesRows) {
 		from, until := rows[0].Time, rows[len(rows)-1].Until
 		sum, sensors := chartPoint(rows[0].Point), 0
 		for i, r := range rows {
 			sum.Value += r.Mean/float64(i+1) - sum.Value/float64(i+1)
-			sum.Low, sum.High, sensors = min(sum.Low, r.Min.Float64()), max(sum.High, r.Max.Float64()), max(sensors,
-				r.Sensors)
+			sum.Low, sum.High = min(sum.Low, r.Min.Float64()), max(sum.High, r.Max.Float64())
+			sensors = max(sensors, r.Sensors)
 		}
 		row := fleetTableRow{
 			At: clock.Stamp(from), Low: words.Decimal(sum.Low), Mean: words.Decimal(sum.Value),
@@ -352,11 +357,12 @@ func meanBetween(points []fleetseries.Point, from, until time.Time) string {
 	return words.Decimal(mean)
 }
 
-// Load reads the chart that the parameters of the data page describe. Unless the parameters name a time
-// range, Load narrows span to the values if they leave a quarter of the range empty.
+// Load reads the chart that the parameters of the data page describe. If the parameters name no time range
+// and at least the first quarter of span has no values, Load narrows span to start at the first value.
 func Load(v *web.Visit, search filter.Search, q url.Values, span *timerange.Range) (fleetseries.Chart, error) {
 	fit := q.Get("from") == "" && cmp.Or(q.Get("range"), timerange.Fit) == timerange.Fit
-	// It narrows twice at most, because a bucket tells the time of its first value only roughly.
+	// A bucket gives the time of its first value only approximately, so the range may have to be narrowed
+	// again with smaller buckets. It is narrowed at most twice.
 	for narrowed := 0; ; narrowed++ {
 		var c fleetseries.Chart
 		err := v.Get(fleetseries.ChartPath, Query(search, q, *span, v.Clock), &c)
@@ -371,7 +377,8 @@ func Load(v *web.Visit, search filter.Search, q url.Values, span *timerange.Rang
 	}
 }
 
-// JoinsInstances reports whether the user has chosen to draw T_1 and its like together with T.
+// JoinsInstances reports whether the user has chosen to draw the series of all object instances in one chart,
+// for example T_1 and T_2 together with T.
 func JoinsInstances(q url.Values) bool { return q.Get("instances") == "all" }
 
 // Query converts the parameters of the data page into the API's query for the chart.
@@ -384,5 +391,5 @@ func Query(search filter.Search, q url.Values, span timerange.Range, c words.Clo
 	)
 }
 
-// MaxSeriesRows limits the table below a chart. The downloads have every point.
+// MaxSeriesRows limits the rows of the table below a chart. Downloads contain every point.
 const MaxSeriesRows = 24

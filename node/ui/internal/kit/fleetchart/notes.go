@@ -12,7 +12,7 @@ import (
 	"dormouse/node/ui/words"
 )
 
-// LinkedNote is a sentence with links that lead on.
+// LinkedNote is a sentence with optional links to related pages.
 type LinkedNote struct {
 	Text  string
 	Links []forms.Choice // Value is the address

@@ -11,11 +11,13 @@ import (
 
 // WaitReason groups unfinished operations by the state of their devices.
 type WaitReason struct {
-	States           string // device states as the filter word "state:" takes them; also the value of "show" in URLs
+	// States is a comma-separated list of device states, as in the filter term "state:". It is also the value
+	// of the URL parameter "show".
+	States           string
 	Tab, Title, Text string
 }
 
-// ListeningStates names the states of devices that get their operations at once.
+// ListeningStates lists the states in which a device receives its operations immediately.
 const ListeningStates = "awake,alwaysOn"
 
 // Count returns how many open operations are waiting for this reason.

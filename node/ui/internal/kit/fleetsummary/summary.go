@@ -24,5 +24,5 @@ type ProblemRow struct {
 	State              statelook.Look
 	Count, Title, Text string
 	Address, Button    string
-	Aside              string // who put the problem aside, and until when
+	Aside              string // who dismissed the problem, and until when
 }

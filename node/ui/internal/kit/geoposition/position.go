@@ -13,10 +13,10 @@ type Position struct {
 	Alt   json.Number
 }
 
-// UnmarshalJSON implements json.Unmarshaler. It takes the same values for a position as the map does.
+// UnmarshalJSON implements json.Unmarshaler. It accepts the same coordinates as the map page does.
 func (p *Position) UnmarshalJSON(b []byte) error {
 	var raw struct{ Alt json.Number }
-	_ = json.Unmarshal(b, &raw) // a height that is no number stays empty
+	_ = json.Unmarshal(b, &raw) // an altitude that is not a number stays empty
 	*p = Position{geo.ParsePosition(b), raw.Alt}
 	return nil
 }

@@ -20,14 +20,14 @@ import (
 	"dormouse/node/ui/words"
 )
 
-// Row is one exchange, or one rejected attempt.
+// Row is a row of the message log. It shows one CoAP exchange, or one rejected connection attempt.
 type Row struct {
-	ID, Address string // both are "" for a refusal, which has no datagrams to show
+	ID, Address string // both are "" for a rejected attempt, which has no datagrams to show
 	Open        bool
 	At          words.Moment
 	FromDevice  bool
 	What, About string
-	State       statelook.Look // set for a failure or a missing answer
+	State       statelook.Look // set for a failure or a missing response
 	Answer      string
 	Cause       string
 	Bytes, Took string
@@ -36,30 +36,30 @@ type Row struct {
 	values []trace.Named
 }
 
-// Rows merges exchanges and refusals into rows, newest first. A refusal that belongs to a
-// recorded exchange only adds its cause to that row.
+// Rows merges exchanges and rejected attempts into rows, newest first. A rejected attempt that belongs to a
+// recorded exchange gets no row of its own, and only sets the cause in the row of that exchange.
 func Rows(exchanges []trace.Explained, refusals []backend.Refusal, c words.Clock) (rows []Row) {
 	for i := range exchanges {
 		rows = append(rows, newMessageRow(&exchanges[i], c))
 	}
 	for i := range refusals {
-		r := newRefusedMessageRow(&refusals[i], c)
+		r := newRejectedAttemptRow(&refusals[i], c)
 		recorded := slices.IndexFunc(rows[:len(exchanges)], func(x Row) bool {
 			delay := refusals[i].Time.Sub(time.UnixMicro(x.Order).Truncate(time.Millisecond))
-			return x.FromDevice && x.Cause != "" && delay >= 0 && delay < maxRefusalDelay
+			return x.FromDevice && x.Cause != "" && delay >= 0 && delay < maxRejectionDelay
 		})
 		if recorded < 0 {
 			rows = append(rows, r)
 		} else {
-			rows[recorded].Cause = r.Cause // the refusal's text also says what helps
+			rows[recorded].Cause = r.Cause // the text of the rejection also names the remedy
 		}
 	}
 	slices.SortStableFunc(rows, func(a, b Row) int { return cmp.Compare(b.Order, a.Order) })
 	return rows
 }
 
-// maxRefusalDelay is how long after an exchange a refusal still counts as part of it.
-const maxRefusalDelay = 500 * time.Millisecond
+// maxRejectionDelay is how long after an exchange a rejection is still considered part of that exchange.
+const maxRejectionDelay = 500 * time.Millisecond
 
 // messageTime formats a time to the millisecond, with the date unless that is today.
 func messageTime(t time.Time, c words.Clock) words.Moment {
@@ -94,14 +94,14 @@ func newMessageRow(e *trace.Explained, c words.Clock) Row {
 	}
 	if e.Duration != nil {
 		r.Bytes += " + " + strconv.Itoa(e.Answered)
-		if !r.FromDevice { // the server's answer is recorded with the time of its request
+		if !r.FromDevice { // the server's own responses are recorded with the request's time, so have no duration
 			r.Took = words.Duration(time.Duration(*e.Duration) * time.Millisecond)
 		}
 	}
 	return r
 }
 
-func newRefusedMessageRow(f *backend.Refusal, c words.Clock) Row {
+func newRejectedAttemptRow(f *backend.Refusal, c words.Clock) Row {
 	r := Row{
 		At: messageTime(f.Time, c), FromDevice: true, What: rejections.ListenerNames[f.Listener],
 		About: "from " + f.Address,
@@ -202,8 +202,8 @@ type messageLog struct {
 	Messages     []trace.Explained
 }
 
-// Load reads up to limit exchanges that are older than the ID before, or the newest ones for
-// 0. An ID is a time in Unix µs.
+// Load reads up to limit exchanges that are older than the exchange with the ID before. If before is 0, it
+// reads the newest exchanges. The ID of an exchange is its time in Unix microseconds.
 func Load(v *web.Visit, device string, before int64, limit int) (log messageLog, err error) {
 	q := url.Values{"pageSize": {strconv.Itoa(limit)}, "after": {strconv.FormatInt(before, 10)}}
 	err = v.Get(platform.DeviceAddress(device, "messages"), q, &log)

@@ -30,8 +30,8 @@ func (a *AutoObserved) describe(c words.Clock) web.Phrase {
 	return web.Phrase{Before: a.Text}
 }
 
-// AutoObserveStatus returns the status line of an automatically observed resource, or nil if the
-// path is none.
+// AutoObserveStatus returns the status line of an automatically observed resource, or nil if the path is not
+// observed automatically.
 func AutoObserveStatus(all []AutoObserved, p lwm2m.Path, c words.Clock) *operationview.RowStatus {
 	path := p.String()
 	i := slices.IndexFunc(all, func(a AutoObserved) bool { return a.Path == path })

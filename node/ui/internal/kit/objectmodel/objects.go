@@ -65,8 +65,8 @@ func (r *ResourceDefinition) Allows(operation string) bool {
 	return strings.Contains(r.Operations, operation)
 }
 
-// LoadObjects reads the list of a device's objects. Only the given object comes with its
-// resources.
+// LoadObjects reads the list of a device's objects. The resource definitions are included only for the given
+// object.
 func LoadObjects(v *web.Visit, device string, object int) (found DeviceObjects, err error) {
 	err = v.Get(platform.DeviceAddress(device, "objects"), url.Values{"objectId": {strconv.Itoa(object)}}, &found)
 	return found, err

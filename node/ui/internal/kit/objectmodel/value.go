@@ -68,6 +68,6 @@ func NewValueView(v *LastValue, unit, device string, c words.Clock) ValueView {
 	return s
 }
 
-// FormatUnit converts a unit of an object definition to its usual symbol, such as Cel to °C. It
-// returns "" for a sentence that stands in place of a unit.
+// FormatUnit converts a unit of an object definition to its usual symbol, such as Cel to °C. It returns "" if
+// the definition has a whole sentence instead of a unit.
 func FormatUnit(u string) string { return words.Unit(suggest.Unit(u)) }

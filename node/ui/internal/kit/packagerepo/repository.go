@@ -22,7 +22,7 @@ var (
 	All = []Repository{Firmware, Software}
 )
 
-// Requested returns the one to which the requested page belongs.
+// Requested returns the repository to which the requested page belongs.
 func Requested(v *web.Visit) Repository {
 	if strings.HasPrefix(v.URL.Path, Software.Address()) {
 		return Software
@@ -30,16 +30,18 @@ func Requested(v *web.Visit) Repository {
 	return Firmware
 }
 
-// Address is that of the list of packages.
+// Address returns the URL of the repository's list of packages.
 func (r Repository) Address() string { return web.Root + r.Noun }
 
-// IsFirmware reports whether this is the firmware repository. Only its versions can be counted among devices.
+// IsFirmware reports whether this is the firmware repository. Devices can be counted by installed version
+// only for firmware.
 func (r Repository) IsFirmware() bool { return r == Firmware }
 
 // PackageAddress returns the URL of a package's page.
 func (r Repository) PackageAddress(id string) string { return r.Address() + "/packages/" + id }
 
-// ListPackages returns all packages of a repository. Their versions lack File and Updates.
+// ListPackages returns all packages of a repository. The fields File and Updates of their versions are not
+// set.
 func ListPackages(v *web.Visit, r Repository) (*platform.FirmwarePackages, error) {
 	if r.IsFirmware() {
 		return v.API().FirmwarePackages(v.Context(), "")
@@ -47,7 +49,7 @@ func ListPackages(v *web.Visit, r Repository) (*platform.FirmwarePackages, error
 	return v.API().SoftwarePackages(v.Context(), "")
 }
 
-// RequestedPackage returns the package that the URL names, in full.
+// RequestedPackage returns the package that the URL names, with all details of its versions.
 func RequestedPackage(v *web.Visit) (*platform.FirmwarePackage, error) {
 	if Requested(v).IsFirmware() {
 		return v.API().FirmwarePackage(v.Context(), v.PathValue("package"))

@@ -46,12 +46,12 @@ func Devices(typed string) string {
 	return web.WithQuery(web.Root+"devices", web.NonEmptyQuery("q", typed))
 }
 
-// MapOfFilter returns the URL of the map. From the device list and from the chart of many devices, it
-// has their filter, without the order.
+// MapOfFilter returns the URL of the map. If the current page is the device list or the chart of many
+// devices, the URL includes that page's search filter, without the sort order.
 func MapOfFilter(v *web.Visit) string {
 	var search filter.Search
 	if v.URL.Path == web.Root+"devices" || v.URL.Path == web.Root+"data" {
-		search, _ = filter.Parse(v.URL.Query().Get("q")) // that page tells what is wrong with it
+		search, _ = filter.Parse(v.URL.Query().Get("q")) // the current page already reports an invalid filter
 	}
 	return Map("q", (&filter.Search{Words: search.Words}).String())
 }

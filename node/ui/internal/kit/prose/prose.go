@@ -20,7 +20,7 @@ func WithResource(text, path string) string {
 // ClipForSentence shortens a text to 80 characters.
 func ClipForSentence(text string) string { return Clip(text, 80) }
 
-// FormatPercent formats a share without needless digits.
+// FormatPercent formats a percentage without trailing zeros.
 func FormatPercent(percent float64) string {
 	return strconv.FormatFloat(percent, 'f', -1, 64) + "\u00a0%"
 }
@@ -28,7 +28,8 @@ func FormatPercent(percent float64) string {
 // Clip cuts a text after limit characters, and marks the cut with an ellipsis.
 func Clip(text string, limit int) string {
 	for i := range text {
-		if limit--; limit < 0 {
+		limit--
+		if limit < 0 {
 			return text[:i] + "…"
 		}
 	}
@@ -51,8 +52,8 @@ func Ordinal(n int) string {
 	return words.Number(int64(n)) + end
 }
 
-// FailureSentence capitalizes a failure reason and ends it with a full stop. An empty reason gets a
-// stock sentence.
+// FailureSentence capitalizes a failure reason and ends it with a full stop. For an empty reason, it returns
+// a default sentence.
 func FailureSentence(s string) string {
 	if s == "" {
 		return "The operation failed, and no reason was reported."

@@ -8,9 +8,15 @@ import (
 )
 
 func TestRefusedValuesAreNotAwaited(t *testing.T) {
-	types := []typeinfo.ObjectType{{Object: 3303, Name: "Temperature", Resources: []typeinfo.TypeResource{{ID: 5700, Mapping: &typeinfo.ResourceMapping{Measurement: &typeinfo.MappedSeries{Series: "t.v"}}}, {ID: 5750}}}}
+	types := []typeinfo.ObjectType{{Object: 3303, Name: "Temperature", Resources: []typeinfo.TypeResource{
+		{ID: 5700, Mapping: &typeinfo.ResourceMapping{Measurement: &typeinfo.MappedSeries{Series: "t.v"}}},
+		{ID: 5750},
+	}}}
 	for second, awaited := range map[string]int{"PENDING": 1, "REFUSED": 0, "NO_ROOM": 0} {
-		names, failed := SplitAwaited(types, []objectmodel.AutoObserved{{Path: "/3303/0/5700", State: "REFUSED"}, {Path: "/3303/1/5700", State: second}, {Path: "/3303/0/5750"}, {Path: "/3304/0/5700"}})
+		names, failed := SplitAwaited(types, []objectmodel.AutoObserved{
+			{Path: "/3303/0/5700", State: "REFUSED"}, {Path: "/3303/1/5700", State: second},
+			{Path: "/3303/0/5750"}, {Path: "/3304/0/5700"},
+		})
 		if len(names) != awaited || len(failed) != 2-awaited {
 			t.Errorf("with a second sensor that is %s: awaited %v, failed %v", second, names, failed)
 		}
@@ -18,7 +24,9 @@ func TestRefusedValuesAreNotAwaited(t *testing.T) {
 }
 
 func TestOrigins(t *testing.T) {
-	all := typeinfo.ParseRegisteredObjects([]string{"/1/0", "/3303/0;ver=1.1", "/3303/1;ver=1.1", "/3424", "/33000/0", "/33000/1", "/33000/2", "nonsense"})
+	all := typeinfo.ParseRegisteredObjects([]string{
+		"/1/0", "/3303/0;ver=1.1", "/3303/1;ver=1.1", "/3424", "/33000/0", "/33000/1", "/33000/2", "nonsense",
+	})
 	if len(all) != 4 || all[1].Version != "1.1" {
 		t.Fatalf("%+v", all)
 	}
@@ -28,7 +36,11 @@ func TestOrigins(t *testing.T) {
 	}
 	for i, name := range []string{"LwM2M Server", "Temperature", "Water meter", "Pump"} {
 		all[i].Name = name
-		all[i].Resources = []typeinfo.TypeResource{{ID: 5700, Name: "Sensor Value", Mapping: mapped(name + ".a")}, {ID: 1, Name: "Volume", Mapping: mapped(name + ".b")}, {ID: 5601, Name: "Min Measured Value", Mapping: mapped(name + ".c")}}
+		all[i].Resources = []typeinfo.TypeResource{
+			{ID: 5700, Name: "Sensor Value", Mapping: mapped(name + ".a")},
+			{ID: 1, Name: "Volume", Mapping: mapped(name + ".b")},
+			{ID: 5601, Name: "Min Measured Value", Mapping: mapped(name + ".c")},
+		}
 		o.Add(all[i])
 	}
 	for series, want := range map[string]SeriesSource{
@@ -41,7 +53,9 @@ func TestOrigins(t *testing.T) {
 			t.Errorf("%s: %+v", series, got)
 		}
 	}
-	o.Add(typeinfo.ObjectType{Object: 33001, Name: "Valve", Resources: []typeinfo.TypeResource{{ID: 2, Name: "Flow", Mapping: mapped("valve{instance}.flow")}}})
+	o.Add(typeinfo.ObjectType{Object: 33001, Name: "Valve", Resources: []typeinfo.TypeResource{
+		{ID: 2, Name: "Flow", Mapping: mapped("valve{instance}.flow")},
+	}})
 	o.ExcludeNamedInstances([]string{"Temperature.a", "Temperature.a_1"})
 	for series, want := range map[string]SeriesSource{
 		"Temperature.a":                {Name: "Temperature", Path: "/3303/0/5700"},
@@ -56,7 +70,8 @@ func TestOrigins(t *testing.T) {
 		}
 	}
 	series := []string{"c8y_Other.x", "LwM2M Server.a", "Water meter.b", "Temperature.a"}
-	if o.Sort(series); series[0] != "Temperature.a" || series[3] != "c8y_Other.x" {
+	o.Sort(series)
+	if series[0] != "Temperature.a" || series[3] != "c8y_Other.x" {
 		t.Errorf("%v", series)
 	}
 }

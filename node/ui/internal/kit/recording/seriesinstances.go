@@ -62,8 +62,9 @@ func parseInstanceSeries(series, mapped string, object, resource int) (instance,
 	return ids[1], ids[2], true
 }
 
-// ExcludeNamedInstances corrects the paths shown for series without an instance ID in their name.
-// It removes from them each instance that has a series of its own in the list.
+// ExcludeNamedInstances corrects the paths that are shown for series without an instance ID in their name. It
+// removes each instance that has its own series in the given list. For example, if the list has both heat.T
+// and heat.T_1, the paths of heat.T no longer include instance 1.
 func (s *SeriesSources) ExcludeNamedInstances(series []string) {
 	hasOwnSeries := map[string]bool{}
 	for _, name := range series {

@@ -26,7 +26,7 @@ type SeriesSources struct {
 	unknown []int // objects that have no device type
 }
 
-// SeriesSource is the resource behind a series, with the name to show for it.
+// SeriesSource is the resource that a series comes from, with the name to show for it.
 type SeriesSource struct {
 	Name, Path string
 	Order      int // sort key from resourceOrder
@@ -73,8 +73,8 @@ func (s *SeriesSources) Add(t typeinfo.ObjectType) {
 	}
 }
 
-// resourceOrder returns a sort key for a resource. The core objects 0 to 9 come last, because the
-// others are what a device is for.
+// resourceOrder returns a sort key for a resource. The core objects 0 to 9 sort last, because users are
+// mainly interested in a device's application objects, such as its sensors.
 func resourceOrder(object, resource int) int {
 	if object < 10 {
 		object += 1 << 16
@@ -82,8 +82,8 @@ func resourceOrder(object, resource int) int {
 	return object<<16 | resource
 }
 
-// SourceOf returns the source of a series. If no resource maps to the series, the result is made
-// from the series' own name.
+// SourceOf returns the source of a series. If no resource maps to the series, the result is derived from the
+// name of the series.
 func (s *SeriesSources) SourceOf(series string) SeriesSource {
 	if known, is := s.Known[series]; is {
 		return known
@@ -96,8 +96,8 @@ func (s *SeriesSources) SourceOf(series string) SeriesSource {
 	return SeriesSource{Name: strings.TrimPrefix(fragment, "c8y_") + ", " + name, Path: series, Order: afterAllResources}
 }
 
-// TitleOf returns the name of the resource behind a source without its instance, or "" if the source
-// is no resource.
+// TitleOf returns the name of a source's resource, without the instance ID. It returns "" if the source is
+// not a resource.
 func (s *SeriesSources) TitleOf(source SeriesSource) string {
 	for _, t := range s.types {
 		for _, r := range t.Resources {

@@ -17,10 +17,12 @@ import (
 	"dormouse/node/ui/internal/kit/web"
 )
 
-// registryObjects is the API's list of the built-in registry, which never changes.
+// registryObjects returns the objects of the built-in registry, as the API lists them. The list never
+// changes.
 var registryObjects = sync.OnceValue(suggest.Registry)
 
-// RecordOffer is a button that records an object of the registry.
+// RecordOffer is a button that starts recording an object of the registry, by creating the suggested mappings
+// for the object.
 type RecordOffer struct {
 	Object        int
 	Name, Records string // Records names the resources, and is "" if there are none
@@ -36,7 +38,8 @@ type OfferGroup struct {
 	Offers []RecordOffer
 }
 
-// The registry has the objects of the LwM2M specifications below FirstApplicationObject.
+// FirstApplicationObject is the lowest ID of an application object. Objects with lower IDs are defined by the
+// LwM2M specifications.
 const FirstApplicationObject = 500
 
 // RegistryOffers returns a button for each object of the registry, in groups by their IDs.
@@ -60,7 +63,8 @@ var RegistryOffers = sync.OnceValue(func() []OfferGroup {
 	return groups
 })
 
-// Record has the API store the suggested mappings of an object. version may be "".
+// Record asks the API to store the suggested mappings of an object. version may be "". With dryRun, the API
+// only reports what it would store.
 func Record(v *web.Visit, object, version string, dryRun bool) (*suggest.RecordedType, error) {
 	query := web.NonEmptyQuery("dryRun", strconv.FormatBool(dryRun), "version", version)
 	if _, err := strconv.ParseUint(object, 10, 16); err != nil {
@@ -73,8 +77,8 @@ func Record(v *web.Visit, object, version string, dryRun bool) (*suggest.Recorde
 	return &result.Types[len(result.Types)-1], nil
 }
 
-// recordedAddress returns the page of a type that was just recorded. Its parameter "recorded" lists
-// the resources that got a mapping.
+// recordedAddress returns the URL of the page of a device type for which Record has just stored mappings. The
+// URL parameter "recorded" lists the resources that got a new mapping.
 func recordedAddress(t *suggest.RecordedType) string {
 	var added []string
 	for _, r := range t.Resources {
@@ -85,24 +89,26 @@ func recordedAddress(t *suggest.RecordedType) string {
 	return pageurl.DeviceType(int(t.ObjectID), t.Version) + "?recorded=" + strings.Join(added, ",")
 }
 
-// RecordedNote says what the click did that has led to the page of a type, or returns "".
+// RecordedNote describes the mappings that were just created, if a record button has redirected the user to
+// the page of a device type. Otherwise it returns "".
 func RecordedNote(v *web.Visit) string {
 	if !v.URL.Query().Has("recorded") || !v.Can(access.ProtocolWrite) {
 		return ""
 	}
 	t, err := Record(v, v.PathValue("object"), v.PathValue("version"), true)
 	if err != nil {
-		return "" // the table shows the mappings all the same
+		return "" // the page's table still shows the mappings
 	}
 	added := strings.Split(v.URL.Query().Get("recorded"), ",")
-	t.Resources = slices.DeleteFunc(t.Resources, func(r suggest.RecordedResource) bool { return !r.Kept }) // unmapped since
+	// Leave out the resources whose mapping has been removed in the meantime.
+	t.Resources = slices.DeleteFunc(t.Resources, func(r suggest.RecordedResource) bool { return !r.Kept })
 	for i, r := range t.Resources {
 		t.Resources[i].Kept = !slices.Contains(added, strconv.Itoa(int(r.ID)))
 	}
 	return t.Describe()
 }
 
-// RecordFromRegistry is the action of a button on the list of types.
+// RecordFromRegistry is the form action of the record buttons on the list of device types.
 func RecordFromRegistry(v *web.Visit) (string, error) {
 	t, err := Record(v, v.PostFormValue("object"), "", false)
 	if err != nil {
@@ -111,8 +117,9 @@ func RecordFromRegistry(v *web.Visit) (string, error) {
 	return recordedAddress(t), nil
 }
 
-// RecordOfDevice records an object in the version that the page's device has. It leads to the
-// device's charts, or to the type if no chart will come.
+// RecordOfDevice is the form action of the record buttons on a device's page. It stores the suggested
+// mappings for the version of the object that the device has. It redirects to the device's charts, or to the
+// device type if the mappings produce no measurements or the user may not read them.
 func RecordOfDevice(v *web.Visit) (string, error) {
 	device, object := v.PathValue("id"), web.AtoiOrZero(v.PostFormValue("object"))
 	found, err := objectmodel.LoadObjects(v, device, object)
@@ -137,8 +144,8 @@ func RecordOfDevice(v *web.Visit) (string, error) {
 	return pageurl.Device(device, "measurements"), nil
 }
 
-// RecordOffers returns a button for each object of the device that has numbers to record, and no
-// measurement yet. What the device is for comes first.
+// RecordOffers returns a button for each object of the device that has numeric resources to record, but
+// produces no measurements yet. Application objects come before the objects of the LwM2M specifications.
 func (s *SeriesSources) RecordOffers() (offers []RecordOffer) {
 	for _, o := range registryObjects() {
 		id := int(o.ObjectID)
@@ -161,13 +168,14 @@ func (s *SeriesSources) UndefinedObjects() []int {
 	})
 }
 
-// WithoutValues returns the device's objects that are observed for measurements, and have
-// none of the given series yet.
+// WithoutValues returns the device's objects that are observed for measurements, but have not yet produced
+// any of the given series.
 func (s *SeriesSources) WithoutValues(series []string) (types []typeinfo.ObjectType) {
 	for _, t := range s.types {
 		observed := slices.ContainsFunc(t.Resources,
 			func(r typeinfo.TypeResource) bool { return r.IsMeasured() && r.Mapping.Observe })
-		// any series may be the decoder's
+		// A meter object's measurements come from a decoder, which could have produced any of the series. So
+		// the object counts as having no values only if the device has no series at all.
 		if t.Object == omameter.IntervalDelivery || omameter.HasIntervals(uint16(t.Object)) {
 			observed = observed || len(series) == 0 && slices.ContainsFunc(t.Resources, t.IsRecorded)
 		}
@@ -181,8 +189,8 @@ func (s *SeriesSources) WithoutValues(series []string) (types []typeinfo.ObjectT
 	return types
 }
 
-// SplitAwaited returns the names of the objects whose measurements may still come, and the measured
-// resources that cannot be observed.
+// SplitAwaited returns the names of the objects whose measurements may still arrive, and the resources that
+// are mapped to measurements but could not be observed.
 func SplitAwaited(
 	types []typeinfo.ObjectType, observed []objectmodel.AutoObserved,
 ) (names []string, failed []objectmodel.AutoObserved) {
@@ -194,7 +202,8 @@ func SplitAwaited(
 					return r.ID == int(p.Resource()) && (r.IsMeasured() || t.IsRecorded(r))
 				})
 		})
-		refused := slices.DeleteFunc(slices.Clone(measured), func(a objectmodel.AutoObserved) bool { return !a.Failed() })
+		refused := slices.DeleteFunc(slices.Clone(measured),
+			func(a objectmodel.AutoObserved) bool { return !a.Failed() })
 		if len(measured) == 0 || len(refused) < len(measured) {
 			names = append(names, t.Name)
 		}

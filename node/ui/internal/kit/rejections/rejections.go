@@ -28,7 +28,7 @@ type Row struct {
 // List holds the rows of recently rejected connection attempts.
 type List struct {
 	Refusals []Row
-	Missing  []backend.Missing // nodes that did not report their refusals
+	Missing  []backend.Missing // nodes that did not report their rejected attempts
 }
 
 // LoadRecent reads up to limit rejected attempts, and names the nodes that did not report
@@ -37,7 +37,7 @@ func LoadRecent(v *web.Visit, limit int) (list List, err error) {
 	var all backend.Refusals
 	if err := v.Get(platform.RefusalsPath, nil, &all); err != nil {
 		if web.IsNotFound(err) {
-			return list, nil // this node records no refusals
+			return list, nil // this node does not record rejected attempts
 		}
 		return list, err
 	}
@@ -72,10 +72,12 @@ func NewRow(v *web.Visit, r *backend.Refusal) Row {
 	return row
 }
 
-// Causes holds, for each cause of a refusal of a known device, a title and an explanation.
+// Causes holds a title and an explanation for each reason for which a known device can be rejected.
 var Causes = map[string]struct{ Title, Text string }{
 	"wrong_key": {
-		"wrong key", "The device's key does not match the key in its device configuration. Correct the key on the device or in its settings.",
+		"wrong key",
+		"The device's key does not match the key in its device configuration. " +
+			"Correct the key on the device or in its settings.",
 	},
 	"no_key": {
 		"key was removed", "The key was removed or replaced on the server. The device must use the current key.",
@@ -130,15 +132,16 @@ func registerAddress(r *backend.Refusal) string {
 }
 
 var (
-	leadingZeros = regexp.MustCompile(`(^|\D)0+(\d)`)
-	decoration   = regexp.MustCompile(`^\s*urn:[a-z-]+:|[^\pL\pN]`)
+	leadingZeros           = regexp.MustCompile(`(^|\D)0+(\d)`)
+	urnPrefixOrPunctuation = regexp.MustCompile(`^\s*urn:[a-z-]+:|[^\pL\pN]`)
 )
 
-// IsNearMiss reports whether two names differ only in case, punctuation, leading zeros or a URN
-// prefix. A different digit does not count: that is the next device of a series.
+// IsNearMiss reports whether two names differ only in case, punctuation, leading zeros or a URN prefix. Names
+// that differ in a digit are not a near miss, because they usually belong to different devices that are
+// numbered in sequence.
 func IsNearMiss(a, b string) bool {
-	bare := func(name string) string {
-		return decoration.ReplaceAllString(leadingZeros.ReplaceAllString(strings.ToLower(name), "$1$2"), "")
+	normalize := func(name string) string {
+		return urnPrefixOrPunctuation.ReplaceAllString(leadingZeros.ReplaceAllString(strings.ToLower(name), "$1$2"), "")
 	}
-	return a != b && bare(a) != "" && bare(a) == bare(b)
+	return a != b && normalize(a) != "" && normalize(a) == normalize(b)
 }

@@ -11,7 +11,8 @@ func TestNearMiss(t *testing.T) {
 		a, b string
 		want bool
 	}{
-		{"devkit7", "devkit-07", true}, {"DevKit_07 ", "devkit-07", true}, {"490154203237518", "urn:imei:490154203237518", true},
+		{"devkit7", "devkit-07", true}, {"DevKit_07 ", "devkit-07", true},
+		{"490154203237518", "urn:imei:490154203237518", true},
 		{"devkit-07", "devkit-07", false}, {"devkit-08", "devkit-07", false}, {"m-101", "m-11", false}, {"", "-", false},
 	} {
 		if IsNearMiss(c.a, c.b) != c.want {

@@ -21,7 +21,8 @@ var Devices = map[string]Look{
 	"signedOff": {"s-left", "idle", "Signed off", "The device has deregistered"},
 }
 
-// Refused takes the place of a state that promises a check-in, for a device that does not get in.
+// Refused is shown for a device that the server rejects, in place of a state such as "Asleep" that would
+// suggest that the device will check in.
 var Refused = Look{"s-failed", "bad", "Refused", "The server rejects the device's attempts to connect"}
 
 // DeviceOrder is the order in which pages list the states. Those that need attention come
@@ -48,8 +49,10 @@ var OperationOrder = []string{"PENDING", "EXECUTING", "SUCCESSFUL", "FAILED", "u
 
 // Severities holds the look of each alarm severity.
 var Severities = map[string]Look{
-	"CRITICAL": {Icon: "s-failed", Kind: "bad", Word: "Critical"}, "MAJOR": {Icon: "s-late", Kind: "late", Word: "Major"},
-	"MINOR": {Icon: "s-unknown", Kind: "late", Word: "Minor"}, "WARNING": {Icon: "s-note", Kind: "idle", Word: "Warning"},
+	"CRITICAL": {Icon: "s-failed", Kind: "bad", Word: "Critical"},
+	"MAJOR":    {Icon: "s-late", Kind: "late", Word: "Major"},
+	"MINOR":    {Icon: "s-unknown", Kind: "late", Word: "Minor"},
+	"WARNING":  {Icon: "s-note", Kind: "idle", Word: "Warning"},
 }
 
 // IsInTime reports whether a device in this state is checking in as expected.

@@ -28,21 +28,24 @@ type timeTick struct {
 // maxTicks limits the labels of a wide chart. A narrow one shows every second label.
 const maxTicks = 9
 
-// tickIntervals are tried in this order.
-var tickIntervals = strings.Fields("1s 2s 5s 10s 15s 30s 1m 2m 5m 10m 15m 30m 1h 2h 3h 6h 12h 1d 2d 4d 1w 2w 1M 2M 3M 6M 1y 2y 5y 10y 20y 50y")
+// tickIntervals lists the possible intervals between the labels of an axis, in the order in which they are
+// tried.
+var tickIntervals = strings.Fields("1s 2s 5s 10s 15s 30s 1m 2m 5m 10m 15m 30m 1h 2h 3h 6h 12h " +
+	"1d 2d 4d 1w 2w 1M 2M 3M 6M 1y 2y 5y 10y 20y 50y")
 
 // NewAxis labels a range at round times of the user's zone.
 func NewAxis(span Range, c words.Clock) Axis {
 	axis := Axis{EndsNow: span.Open}
-	// Beyond these positions a label would run into "Now" or over the edge.
+	// A label beyond these positions, in percent of the width, would overlap "Now" or the edge of the chart.
 	lastOfWide, lastOfNarrow := 97.0, 93.0
 	if span.Open {
 		lastOfWide, lastOfNarrow = 91, 80
 	}
-	times, interval := roundTimes(span, web.ZoneOf(c))
+	times, interval := tickTimes(span, web.ZoneOf(c))
 	for i, t := range times {
 		x := math.Round(chart.Window{From: span.From, To: span.To}.X(t)/chart.Width*1000) / 10
-		if unit := secondsOfUnit[interval.Unit]; unit > 0 { // a narrow chart keeps midnight and the rounder times
+		if unit := secondsOfUnit[interval.Unit]; unit > 0 {
+			// Count from midnight, so that a narrow chart, which hides odd ticks, keeps midnight and the rounder times.
 			i = (t.Hour()*3600 + t.Minute()*60 + t.Second()) / (unit * interval.Count)
 		}
 		if x <= lastOfWide {
@@ -52,11 +55,12 @@ func NewAxis(span Range, c words.Clock) Axis {
 	return axis
 }
 
-// secondsOfUnit has the units of intervals that are shorter than a day.
+// secondsOfUnit holds the length in seconds of each interval unit that is shorter than a day.
 var secondsOfUnit = map[byte]int{'s': 1, 'm': 60, 'h': 3600}
 
-// roundTimes returns the starts of the shortest interval that has at most maxTicks in a range.
-func roundTimes(span Range, zone *time.Location) (times []time.Time, interval series.Interval) {
+// tickTimes chooses the shortest of tickIntervals that gives at most maxTicks labels in a range. It returns
+// the times of those labels in ascending order, and the interval.
+func tickTimes(span Range, zone *time.Location) (times []time.Time, interval series.Interval) {
 	for _, name := range tickIntervals {
 		interval, _ = series.ParseInterval(name) // the names are valid
 		times = nil
@@ -72,7 +76,8 @@ func roundTimes(span Range, zone *time.Location) (times []time.Time, interval se
 	return nil, interval
 }
 
-// tickLabel formats a round time. Midnight is named by its day, and January by its year.
+// tickLabel formats the time of an axis label. It shows the date instead of midnight, and the year instead of
+// January.
 func tickLabel(t time.Time, unit byte) string {
 	switch {
 	case unit == 'y' || unit == 'M' && t.Month() == time.January:

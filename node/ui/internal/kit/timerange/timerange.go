@@ -12,7 +12,7 @@ import (
 	"dormouse/node/ui/words"
 )
 
-// Range is the time that the charts show.
+// Range is the time range that a chart shows.
 type Range struct {
 	From, To time.Time
 	Range    string // name of the offered range; with "from" and "to", the range that a double click returns to
@@ -26,7 +26,8 @@ var Offered = []struct {
 }{
 	{"1h", "1 h", time.Hour}, {"6h", "6 h", 6 * time.Hour}, {"1d", "1 day", 24 * time.Hour},
 	{"2d", "2 days", 48 * time.Hour},
-	{"7d", "7 days", 7 * 24 * time.Hour}, {"30d", "30 days", 30 * 24 * time.Hour}, {"1y", "1 year", 365 * 24 * time.Hour},
+	{"7d", "7 days", 7 * 24 * time.Hour}, {"30d", "30 days", 30 * 24 * time.Hour},
+	{"1y", "1 year", 365 * 24 * time.Hour},
 }
 
 // Default is the index in Offered of the range that a chart shows at first, which is "2 days".
@@ -124,8 +125,8 @@ func Links(q url.Values, s Range) (links []Link) {
 	return links
 }
 
-// LinksWithFit is Links after a link that fits the range to the values. fit says that the
-// range is fitted.
+// LinksWithFit returns the result of Links, preceded by a link that fits the range to the available values.
+// The argument fit is true if the current range is such a fitted range.
 func LinksWithFit(q url.Values, s Range, fit bool) []Link {
 	links := Links(q, s)
 	for i := range links {
@@ -170,8 +171,8 @@ func (s Range) AxisLabel(t time.Time, c words.Clock) string {
 // Fit is the value of the parameter "range" for a chart that begins with its first value.
 const Fit = "fit"
 
-// Fitted returns the part of a range, which ends now, from the first value on. It is at least
-// 15 seconds long, and moves in steps as the offered ranges do.
+// Fitted returns a range that starts at the time of the first value and ends now. It is at least 15 seconds
+// long, and moves in steps as the offered ranges do.
 func Fitted(first, now time.Time) Range {
 	step := AggregationInterval(now.Sub(first), rangeSteps)
 	to := now.Truncate(step).Add(step)

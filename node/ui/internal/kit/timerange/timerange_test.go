@@ -35,7 +35,9 @@ func TestTimeAxis(t *testing.T) {
 
 // Values of any age fill nearly the whole width of a fitted chart.
 func TestFitted(t *testing.T) {
-	for _, age := range []time.Duration{time.Minute, 5 * time.Minute, 61 * time.Minute, 7 * time.Hour, 300 * 24 * time.Hour} {
+	for _, age := range []time.Duration{
+		time.Minute, 5 * time.Minute, 61 * time.Minute, 7 * time.Hour, 300 * 24 * time.Hour,
+	} {
 		first := noon.Now.Add(-age)
 		if s := Fitted(first, noon.Now); s.From.After(first) || !s.To.After(noon.Now) || s.To.Sub(s.From) > age+age/10 {
 			t.Errorf("values of %v are shown from %v to %v", age, s.From, s.To)
@@ -52,7 +54,10 @@ func TestSpans(t *testing.T) {
 		{"range=1h", "2026-12-18T11:00:30Z", "2026-12-18T12:00:30Z", true, true, true},
 		{"range=1+fortnight", "2026-12-16T12:24:00Z", "2026-12-18T12:24:00Z", true, true, true},
 		{"from=2026-12-01T13:00&to=2026-12-02", "2026-12-01T12:00:00Z", "2026-12-01T23:00:00Z", false, true, true},
-		{"from=2026-12-01T13:00&to=2026-12-02T13:00&zone=UTC", "2026-12-01T13:00:00Z", "2026-12-02T13:00:00Z", false, true, true},
+		{
+			"from=2026-12-01T13:00&to=2026-12-02T13:00&zone=UTC", "2026-12-01T13:00:00Z", "2026-12-02T13:00:00Z",
+			false, true, true,
+		},
 		{"from=2026-12-01T13:00:00.250Z", "2026-12-01T13:00:00Z", "2026-12-18T12:00:07Z", true, true, true},
 		{"from=yesterday", "2026-12-16T12:24:00Z", "2026-12-18T12:24:00Z", true, true, false},
 		{"from=2026-12-03&to=2026-12-02", "2026-12-16T12:24:00Z", "2026-12-18T12:24:00Z", true, true, false},
@@ -83,7 +88,9 @@ func TestLabels(t *testing.T) {
 		length, ago time.Duration
 		want        string
 	}{
-		{time.Hour, time.Hour, "12:00"}, {48 * time.Hour, 24 * time.Hour, "Yesterday, 13:00"}, {time.Hour, 60 * 24 * time.Hour, "19 October, 13:00"}, {30 * 24 * time.Hour, 60 * 24 * time.Hour, "19 October"},
+		{time.Hour, time.Hour, "12:00"}, {48 * time.Hour, 24 * time.Hour, "Yesterday, 13:00"},
+		{time.Hour, 60 * 24 * time.Hour, "19 October, 13:00"},
+		{30 * 24 * time.Hour, 60 * 24 * time.Hour, "19 October"},
 	} {
 		s := Range{From: noon.Now.Add(-c.length), To: noon.Now}
 		if got := s.AxisLabel(noon.Now.Add(-c.ago), noon); got != c.want {
@@ -98,8 +105,10 @@ func TestParts(t *testing.T) {
 		most   int
 		want   time.Duration
 	}{
-		{time.Hour, 2000, 15 * time.Second}, {48 * time.Hour, 400, 10 * time.Minute}, {365 * 24 * time.Hour, 400, 24 * time.Hour},
-		{365 * 24 * time.Hour, 166, 7 * 24 * time.Hour}, {50 * 365 * 24 * time.Hour, 0, 50*365*24*time.Hour + time.Second},
+		{time.Hour, 2000, 15 * time.Second}, {48 * time.Hour, 400, 10 * time.Minute},
+		{365 * 24 * time.Hour, 400, 24 * time.Hour},
+		{365 * 24 * time.Hour, 166, 7 * 24 * time.Hour},
+		{50 * 365 * 24 * time.Hour, 0, 50*365*24*time.Hour + time.Second},
 	} {
 		if got := AggregationInterval(c.window, c.most); got != c.want {
 			t.Errorf("%v in %d: %v, want %v", c.window, c.most, got, c.want)

@@ -9,8 +9,8 @@ type MappedDecoderAction struct {
 	DecodeEmpty bool   `json:"decodeEmpty,omitempty"`
 }
 
-// ResourceMapping is the API's mapping of a resource, which says what the server makes of its
-// values.
+// ResourceMapping is the mapping of a resource as the API returns it. It defines how the server processes the
+// resource's values.
 type ResourceMapping struct {
 	Measurement *MappedSeries     `json:"measurement,omitempty"`
 	Alarm       *MappedAlarm      `json:"alarm,omitempty"`

@@ -37,8 +37,8 @@ func (t *ObjectType) IsRecorded(r TypeResource) bool {
 const (
 	// maxTypes limits the objects of a device whose types are read.
 	maxTypes = 40
-	// FirstReusableResource is the lowest ID of the resources that many objects share. Their names
-	// say little without the object's name.
+	// FirstReusableResource is the lowest ID of the reusable resources, which many objects share. Their names
+	// are ambiguous without the name of the object.
 	FirstReusableResource = 2048
 	// SensorValue is the ID of the main resource of a sensor object.
 	SensorValue = 5700
@@ -83,8 +83,8 @@ func (t *ObjectType) Title(r *TypeResource) string {
 	return r.Name
 }
 
-// Path returns the paths of a resource in the object's instances. From three instances on, it names
-// the first and counts the others.
+// Path returns the paths of a resource in the object's instances, as text. If there are three or more
+// instances, it gives the first path and the number of the others.
 func (t *ObjectType) Path(r *TypeResource) string {
 	resource := "/" + strconv.Itoa(r.ID)
 	switch len(t.Instances) {

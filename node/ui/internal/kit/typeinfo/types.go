@@ -45,7 +45,7 @@ var BuiltInMappings = map[int]string{
 	6: "The position is automatically stored with the device, and each new position creates an event.",
 }
 
-// TypeRow is an object in the list, shown by its newest version.
+// TypeRow is a row in the list of device types. It shows the newest version of an object.
 type TypeRow struct {
 	Older                  []web.Link // links to older versions
 	Name, Address, Version string

@@ -37,7 +37,7 @@ func (v *Visit) AddressWith(pairs ...string) string {
 	return (&url.URL{Path: v.URL.Path, RawQuery: q.Encode()}).RequestURI()
 }
 
-// AtoiOrZero parses a number, and returns 0 if the text is none.
+// AtoiOrZero parses an integer, and returns 0 if the text is not an integer.
 func AtoiOrZero(text string) int {
 	n, _ := strconv.Atoi(text)
 	return n

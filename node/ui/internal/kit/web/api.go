@@ -24,9 +24,9 @@ func AsError(err error) *Error {
 	if f, ok := errors.AsType[*Error](err); ok {
 		return f
 	}
-	judged, message := backend.Judge(err)
-	seconds, _ := strconv.Atoi(judged.Retry)
-	return &Error{Status: judged.Status, Message: message, RetryAfter: time.Duration(seconds) * time.Second}
+	classified, message := backend.Judge(err)
+	seconds, _ := strconv.Atoi(classified.Retry)
+	return &Error{Status: classified.Status, Message: message, RetryAfter: time.Duration(seconds) * time.Second}
 }
 
 // IsNotFound reports whether err has the status 404.
@@ -125,7 +125,7 @@ func (w *responseBuffer) Write(b []byte) (int, error) { return w.body.Write(b) }
 
 func (w *responseBuffer) WriteHeader(status int) { w.status = status }
 
-// OptionalTime is a time in a response of the API, which writes "" for none.
+// OptionalTime is a time in an API response that may be "", which decodes to the zero time.
 type OptionalTime struct{ time.Time }
 
 // UnmarshalJSON implements json.Unmarshaler.

@@ -11,7 +11,7 @@ import (
 	"dormouse/node/internal/front/manual"
 )
 
-// An area is one part of the web interface, such as the alarms. It declares its pages, and what it
+// An Area is one part of the web interface, such as the alarms. It declares its pages, and what it
 // adds to the menus that all areas share. Each menu is sorted by the order of its items.
 type Area struct {
 	// Templates holds the area's template files. Their names end in ".html".

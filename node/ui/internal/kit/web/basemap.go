@@ -13,10 +13,10 @@ import (
 type baseMap struct {
 	Tiles       string // the URL template, or ""
 	Attribution string
-	origin      string // of Tiles
+	origin      string // the scheme and host of Tiles
 }
 
-// baseMap returns the background of all maps. The node has checked the template at its start.
+// baseMap returns the background of all maps. The node has already validated the URL template at startup.
 func (s *Site) baseMap() baseMap {
 	origin, err := geo.TileOrigin(s.MapTiles)
 	if err != nil {
@@ -32,8 +32,8 @@ func (f *Frame) BaseMap() baseMap { return f.visit.Site.baseMap() }
 // allowMapImages lets a page load images from the tile server, and from data: URLs, with which
 // Leaflet cancels the loading of a tile.
 //
-// A policy belongs to a document. So links to a page with a map, and from it to other pages, must
-// not use hx-boost.
+// A content security policy applies to a whole document, and hx-boost navigates without loading a new
+// document. Links to and from a page with a map must therefore not use hx-boost.
 func (s *Site) allowMapImages(h http.Header) {
 	sources := strings.TrimSpace("img-src 'self' data: " + s.baseMap().origin)
 	h.Set("Content-Security-Policy", strings.Replace(contentSecurityPolicy, "img-src 'self'", sources, 1))

@@ -13,21 +13,23 @@ import (
 	"dormouse/node/signin"
 )
 
-// When a session ends under an open page, nothing that was typed is lost. session.js asks for a
-// sign-in in a dialog, and the page stays as it is. A form that is posted all the same comes back as
-// hidden fields of a page that asks. No node stores it, and only a click of a person who sees whose
-// session it is sends it again.
+// If a session ends while a page is open, the user's input is preserved. With scripts, session.js opens a
+// sign-in dialog and leaves the page unchanged. If the form is posted anyway, the server responds with a
+// sign-in page that carries the form's values in hidden fields. This is called a kept form. No node stores a
+// kept form. It is submitted again only when the user clicks a button, on a page that shows who is signed in.
 
 const (
 	keptFormPath = Root + "signin/kept"
 	// authorField names the user for whom a form was rendered. The template "xsrf-field" writes it.
 	authorField = "signed-in-as"
-	// lostFileField marks a kept form that had a file. Its page is shown again, and nothing is done.
+	// lostFileField marks a kept form that included a file, which cannot be kept. When such a form is
+	// submitted again, its action is not run, and its page is shown with an error.
 	lostFileField = "file-not-kept"
-	// sessionEndedHeader tells session.js that a request was not carried out for want of its session.
+	// sessionEndedHeader tells session.js that a request was not carried out because its session has ended.
 	sessionEndedHeader = "Dormouse-Session-Ended"
-	// maxKeptFields and MaxFormBytes bound a kept form. maxSkippedBytes limits the files that are read
-	// to get past them, as anybody may send them.
+	// maxKeptFields and MaxFormBytes limit the size of a kept form. Files in the form must be read and
+	// discarded to reach the fields after them. maxSkippedBytes limits how much is read, because the sender
+	// is not authenticated.
 	maxKeptFields   = 10_000
 	maxSkippedBytes = 64 << 20
 )
@@ -44,10 +46,10 @@ type keptForm struct {
 	Author    string // tenant/name of the user who filled it in
 	Current   string // tenant/name of the user who is signed in now, or ""
 
-	FoldPassword bool // the session that has ended came from single sign-on
+	FoldPassword bool // collapse the password form, because the ended session came from single sign-on
 }
 
-// Encoded returns the fields as one value.
+// Encoded returns all fields as one URL-encoded string.
 func (k keptForm) Encoded() string { return k.Fields.Encode() }
 
 // LostFile reports whether the form had a file.
@@ -94,7 +96,8 @@ func isMultipart(r *http.Request) bool {
 	return kind == "multipart/form-data"
 }
 
-// keepForm answers a posted form whose session has ended. v has the user who is signed in now, if any.
+// keepForm responds to a posted form whose session has ended, by showing the form as a kept form. v.User is
+// the user who is signed in now, or nil.
 func (s *Site) keepForm(w http.ResponseWriter, v *Visit, fields url.Values) {
 	if v.MultipartForm != nil && len(v.MultipartForm.File) > 0 {
 		fields.Set(lostFileField, "yes")
@@ -115,7 +118,8 @@ func (s *Site) keepForm(w http.ResponseWriter, v *Visit, fields url.Values) {
 // secretFields matches the names of fields that may hold a password.
 var secretFields = regexp.MustCompile(`(?i)password|secret|token|authorization|^(old|new|again)$`)
 
-// hasSecretField reports whether a form must stay out of the browser's cache.
+// hasSecretField reports whether a form contains a password or another secret, and so must not be stored in
+// the browser's cache.
 func hasSecretField(fields url.Values) bool {
 	for name := range fields {
 		if secretFields.MatchString(name) && fields.Get(name) != "" {
@@ -138,23 +142,25 @@ func (s *Site) showKeptForm(w http.ResponseWriter, v *Visit, template string, k 
 	s.Render(w, v, View{Template: template, Title: "Sign in again", Data: k, Status: status})
 }
 
-// serveKeptForm carries a kept form through a sign-in, until it can be sent to its own page.
+// serveKeptForm handles the sign-in on the page of a kept form. Each response includes the kept fields again,
+// until the user can submit them to the page that they came from.
 func (s *Site) serveKeptForm(w http.ResponseWriter, r *http.Request) {
 	to := cmp.Or(LocalAddress(r.URL.Query().Get("to")), Root)
 	if r.Method != http.MethodPost {
 		http.Redirect(w, r, to, http.StatusSeeOther)
 		return
 	}
-	r.Body = http.MaxBytesReader(w, r.Body, 6*MaxFormBytes) // it is encoded twice
+	r.Body = http.MaxBytesReader(w, r.Body, 6*MaxFormBytes) // the fields are URL-encoded twice, which enlarges them
 	k := keptForm{
 		signInPage: signInPage{To: to}, Multipart: r.PostFormValue("multipart") != "", Author: r.PostFormValue("author"),
 	}
-	k.Fields, _ = url.ParseQuery(r.PostFormValue("fields")) // Encoded wrote it
+	k.Fields, _ = url.ParseQuery(r.PostFormValue("fields")) // keptForm.Encoded produced this value
 	v, status := s.signInAgain(w, r, &k)
 	s.showKeptForm(w, v, "kept-form", k, status)
 }
 
-// serveSignInDialog renders the dialog of session.js, after the sign-in that it may have posted.
+// serveSignInDialog renders the sign-in dialog that session.js shows. If the request posts a password, it
+// first tries to sign the user in.
 func (s *Site) serveSignInDialog(w http.ResponseWriter, r *http.Request) {
 	r.Body = http.MaxBytesReader(w, r.Body, MaxFormBytes)
 	k := keptForm{Author: r.FormValue("author")}
@@ -162,8 +168,8 @@ func (s *Site) serveSignInDialog(w http.ResponseWriter, r *http.Request) {
 	s.showKeptForm(w, v, "signin-dialog", k, status)
 }
 
-// signInAgain signs in if the request has a password. It returns the visit of whoever is signed in
-// then, which may be nobody, and the status of the response.
+// signInAgain tries to sign in if the request has a password. It returns the HTTP status for the response,
+// and a visit with the user who is signed in afterwards. That user is nil if nobody is signed in.
 func (s *Site) signInAgain(w http.ResponseWriter, r *http.Request, k *keptForm) (*Visit, int) {
 	status := http.StatusOK
 	if r.PostFormValue("password") != "" {
@@ -180,19 +186,22 @@ func (s *Site) signInAgain(w http.ResponseWriter, r *http.Request, k *keptForm) 
 	if !errors.Is(err, access.ErrUnauthorized) {
 		refusal := AsError(err)
 		k.Refusal, status = refusal.Message, refusal.Status
-	} else if signin.Of(r) != "" { // each further use of it would count as a failed login
+	} else if signin.Of(r) != "" {
+		// Delete the invalid session cookie, because each further use of it would count as a failed login.
 		signin.Keep(w, "", isEncrypted(r))
 	}
 	return s.NewVisit(r, nil), status
 }
 
-// isFromOtherSession reports whether htmx sent the request for a page that another session opened.
+// isFromOtherSession reports whether htmx sent the request from a page that was opened in a different
+// session.
 func isFromOtherSession(r *http.Request) bool {
 	proof := r.Header.Get(signin.ProofHeader)
 	return proof != "" && r.Header.Get("HX-Request") != "" && !signin.Proves(signin.Of(r), proof)
 }
 
-// showSignedIn ends a single sign-on in a second tab, while the first one waits with its form.
+// showSignedIn shows the last page of a single sign-on that takes place in a second browser tab. Meanwhile,
+// the first tab keeps the user's form open.
 func (s *Site) showSignedIn(w http.ResponseWriter, r *http.Request) {
 	v, err := s.authenticate(r)
 	if err != nil {

@@ -37,14 +37,14 @@ func (m *Menu) add(items Menu) {
 type menuLink struct {
 	Name, Icon, Address string
 	Here                bool // the page belongs to its section
-	OnPhone             bool // the bar at the bottom of a phone has it
+	OnPhone             bool // the item is also in the bar at the bottom of a phone's screen
 	Gap                 bool
 
 	count func(*Visit) string
 }
 
-// CountOf returns the count beside an item of the main menu, or "". A stream sends no menu, and so
-// reads none.
+// CountOf returns the count beside an item of the main menu, or "". An event stream does not update the menu,
+// so no count is loaded when the page is rendered for a stream.
 func (f *Frame) CountOf(item menuLink) string {
 	if item.count == nil || f.forStream {
 		return ""
@@ -66,7 +66,7 @@ func menuLinks(v *Visit, section string) (list []menuLink) {
 	return list
 }
 
-// SectionTabs returns the tabs that the user may open, and highlights that of the current page.
+// SectionTabs returns the tabs that the user may open, and highlights the tab of the current page.
 func (v *Visit) SectionTabs(all Menu) (list []Tab) {
 	for _, t := range all {
 		if v.Can(t.Needs) {

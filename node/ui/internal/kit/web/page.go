@@ -67,7 +67,7 @@ type Visit struct {
 	Command    string // the posted form as a curl command, if the user asked for that
 	Secret     string // a secret that the form created, which is shown only once
 	uncached   bool   // the page holds a password, so the browser must not store it
-	FormResult any    // what an action has found out, for the page that is shown again after it
+	FormResult any    // a result that an action passes to the page that is shown after it
 }
 
 // Can reports whether the user has the permissions. Pages hide buttons that the API would reject.
@@ -83,7 +83,8 @@ func (s *Site) pageHandler(p Page) http.Handler {
 		}
 		if p.MaxUpload > 0 && r.Method == http.MethodPost {
 			limit = uploadTimeout
-			_ = http.NewResponseController(w).SetReadDeadline(time.Now().Add(limit)) // not every writer supports deadlines
+			// The error is ignored, because not every ResponseWriter supports deadlines.
+			_ = http.NewResponseController(w).SetReadDeadline(time.Now().Add(limit))
 		}
 		ctx, cancel := context.WithTimeout(r.Context(), limit)
 		defer cancel()
@@ -165,7 +166,7 @@ func (s *Site) handleForm(w http.ResponseWriter, v *Visit, p Page) bool {
 	v.Body = http.MaxBytesReader(w, v.Body, limit)
 	err := v.ParseMultipartForm(maxFormMemory)
 	if errors.Is(err, http.ErrNotMultipart) {
-		err = nil // a URL-encoded form has been parsed all the same
+		err = nil // ParseMultipartForm has still parsed a URL-encoded form
 	}
 	if v.MultipartForm != nil {
 		defer v.MultipartForm.RemoveAll()
@@ -218,9 +219,10 @@ func hasValidXSRFToken(v *Visit) bool {
 	return signin.Proves(signin.Of(v.Request), token)
 }
 
-// handleLoginError redirects a user without a valid session to the sign-in page, which leads back
-// here afterwards. A posted form is kept, and htmx leaves the page to session.js. For any other error
-// it shows an error page.
+// handleLoginError responds to a request whose authentication failed. A user without a valid session is
+// redirected to the sign-in page, which returns to the requested page afterwards. There are two exceptions: a
+// posted form is preserved by keepForm, and an htmx request gets the status 401, so that session.js can open
+// its sign-in dialog. For any other error, handleLoginError shows an error page.
 func (s *Site) handleLoginError(w http.ResponseWriter, r *http.Request, err error) {
 	if !errors.Is(err, access.ErrUnauthorized) {
 		s.Render(w, s.NewVisit(r, nil), errorView(AsError(err)))
@@ -253,8 +255,7 @@ func LocalAddress(address string) string {
 	return u.RequestURI()
 }
 
-// WithTimeout returns a copy of v whose API calls end after d. Pages use it for data that they can
-// do without.
+// WithTimeout returns a copy of v whose API calls time out after d. Pages use it to load optional data.
 func WithTimeout(v *Visit, d time.Duration) (*Visit, context.CancelFunc) {
 	ctx, cancel := context.WithTimeout(v.Context(), d)
 	limited := *v
@@ -280,10 +281,11 @@ func MergeActions(all ...map[string]FormAction) map[string]FormAction {
 	return list
 }
 
-// SidebarTimeout limits how long a page waits for data that it can do without.
+// SidebarTimeout limits how long a page waits for optional data.
 const SidebarTimeout = 2 * time.Second
 
-// FormatObstacle says that a feature needs a format level, or returns "" if the cluster has that.
+// FormatObstacle returns a message that says that a feature needs a higher format level. It returns "" if the
+// cluster has already reached the given level.
 func (v *Visit) FormatObstacle(level format.Level, feature string) string {
 	if v.Site.FormatLevel != nil {
 		if err := format.Require(v.Site.FormatLevel(), level, feature); err != nil {
@@ -293,6 +295,6 @@ func (v *Visit) FormatObstacle(level format.Level, feature string) string {
 	return ""
 }
 
-// ShowFormAgain is the action of a button that changes nothing, and only has the page evaluate the
-// input.
+// ShowFormAgain is the action of a button that changes nothing. The page is shown again with the posted
+// input, which it can then evaluate.
 func ShowFormAgain(*Visit) (string, error) { return "", ErrShowFormAgain }

@@ -14,8 +14,8 @@ import (
 	"dormouse/node/ui/words"
 )
 
-// BrowserSettings is what the cookie holds: the browser's time zone, and the user's choices as long
-// as the cluster cannot store them (below format level 3).
+// BrowserSettings is the content of the settings cookie. It holds the browser's time zone. Below format level
+// 3, the cluster cannot store preferences, so the cookie also holds the user's choices.
 type BrowserSettings struct {
 	Zone        string // an IANA name such as Europe/Berlin
 	ZoneChosen  bool   // the user chose Zone, so a sign-in does not replace it
@@ -65,7 +65,7 @@ func rememberBrowserZone(w http.ResponseWriter, r *http.Request, zone string) {
 	}
 }
 
-// NewVisit returns the visit of a user, or of nobody if user is nil. The user's stored preferences
+// NewVisit returns the visit for a request. user is nil if nobody is signed in. The user's stored preferences
 // take precedence over the browser's settings.
 func (s *Site) NewVisit(r *http.Request, user *access.Principal) *Visit {
 	v := &Visit{Request: r, Site: s, User: user, Query: r.URL.RawQuery}
@@ -74,7 +74,8 @@ func (s *Site) NewVisit(r *http.Request, user *access.Principal) *Visit {
 	}
 	if user != nil && s.Preferences != nil {
 		var err error
-		if v.Preferences, err = s.Preferences(user); err != nil {
+		v.Preferences, err = s.Preferences(user)
+		if err != nil {
 			s.Logger.Warn("cannot load the user's preferences; showing the page without them", "user", user.Actor(),
 				"err", err)
 		}
@@ -101,7 +102,7 @@ func (s *Site) StoresPreferences() bool {
 	return s.Preferences != nil && (s.FormatLevel == nil || s.FormatLevel() >= format.Third)
 }
 
-// ChangePreferences stores a change of the user's preferences. Pages read them in v.preferences.
+// ChangePreferences stores a change of the user's preferences. Pages read them in v.Preferences.
 func (v *Visit) ChangePreferences(c preferences.Change) error {
 	return v.Do(http.MethodPut, preferences.Path, c, nil)
 }

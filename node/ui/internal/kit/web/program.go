@@ -9,11 +9,12 @@ import (
 	"strings"
 )
 
-// Program returns how to type dormouse or dormouse-bench in a terminal of the node's machine.
-func Program(name string) string { return programBeside(os.Args[0], name) }
+// Program returns the command name or path that starts the given program, dormouse or dormouse-bench, in a
+// terminal on the node's machine.
+func Program(name string) string { return programCommand(os.Args[0], name) }
 
-// CliCommand returns a command of dormouse that calls this node as the signed-in user. It leaves out
-// --api and --user where their defaults fit.
+// CliCommand returns a dormouse command line that calls this node as the signed-in user. It omits --api and
+// --user if their defaults are correct.
 func (v *Visit) CliCommand(arguments string) string {
 	return Program("dormouse") + " " + arguments + loginFlags(v.Origin(), v.Login())
 }
@@ -39,8 +40,9 @@ func (v *Visit) Origin() string {
 	return "http://" + v.Host
 }
 
-// Login returns the name for HTTP Basic that acts in the visit's tenant. A user of single sign-on has
-// no password, and gets a placeholder for a local user.
+// Login returns the user name for HTTP Basic authentication with which the user acts in the visit's tenant. A
+// single sign-on user has no password, so the result then contains a placeholder for the name of a local
+// user.
 func (v *Visit) Login() string {
 	switch {
 	case v.UsesSingleSignOn():
@@ -51,9 +53,10 @@ func (v *Visit) Login() string {
 	return v.User.Actor()
 }
 
-// programBeside returns the bare name, unless the program lies beside the running one and PATH does not
-// lead there. That is so after "make run".
-func programBeside(running, name string) string {
+// programCommand returns the command that starts the program with the given name. This is normally just the
+// name. It is a path if the program is in the same directory as the running executable and PATH does not
+// resolve to that file, as is the case after "make run".
+func programCommand(running, name string) string {
 	path := filepath.Join(filepath.Dir(running), name)
 	beside, err := os.Stat(path)
 	if err != nil || running == filepath.Base(running) {

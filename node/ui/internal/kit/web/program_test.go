@@ -23,7 +23,7 @@ func TestProgramIsShownAsItCanBeTyped(t *testing.T) {
 		{"/elsewhere/dormouse", "", "dormouse-bench"},
 	} {
 		t.Setenv("PATH", c.path)
-		if got := programBeside(c.running, "dormouse-bench"); got != c.want {
+		if got := programCommand(c.running, "dormouse-bench"); got != c.want {
 			t.Errorf("%+v: %q", c, got)
 		}
 	}

@@ -49,13 +49,13 @@ type Frame struct {
 	Tenant  string
 	Person  string // the user's name, or "" before sign-in
 	Actor   string // tenant/name of the user
-	Posted  bool   // the page answers a posted form
+	Posted  bool   // the page is the response to a posted form
 	Menu    []menuLink
 	Theme   string // light, dark, or "" to follow the system
 	Keys    bool   // single-key shortcuts are on
 	Node    string
 	Address string // URL of the page
-	Help    string // URL of its part of the manual
+	Help    string // URL of the section of the manual that explains the page
 	Proof   string // the XSRF token for its forms
 	Fault   *Error
 	Command string // the curl command of a forms.ChangeForm, if the user asked for it
@@ -64,7 +64,9 @@ type Frame struct {
 	visit     *Visit
 	templates *template.Template
 	parts     map[string]string // the rendered live parts, by ID
-	forStream bool              // leave relative times empty, so that time passing is no change; the browser fills them in
+	// forStream is true if the page is rendered for an event stream. Relative times are then left empty, so
+	// that the passing of time does not count as a change. The browser fills them in.
+	forStream bool
 }
 
 // NewFrame returns the frame for a page's data, without a user or a menu. Its live parts are rendered
@@ -99,7 +101,8 @@ func (f *Frame) Left(m words.Moment) template.HTML {
 		`">` + template.HTMLEscapeString(text) + `</time>`)
 }
 
-// With builds the argument of a nested template, which sees data as .Of and also the frame.
+// With builds the argument of a nested template. That template can access data as .Of, and also the fields
+// and methods of the frame.
 func (f *Frame) With(data any) partData { return partData{f, data} }
 
 // Live renders a template as a live part, which the event stream sends again when it changes. The
@@ -125,7 +128,7 @@ func (s *Site) Render(w http.ResponseWriter, v *Visit, shown View) {
 	f.visit, f.forStream = v, StreamOf(v.Request) != nil
 	f.Title, f.Node, f.Address = shown.Title, s.Node, v.URL.RequestURI()
 	f.Theme, f.Keys = v.Preferences.Theme, !v.Preferences.NoShortcuts
-	f.Proof, f.Posted, f.Fault, f.Command = v.proof, v.Method == http.MethodPost, shownFault(v), v.Command
+	f.Proof, f.Posted, f.Fault, f.Command = v.proof, v.Method == http.MethodPost, labelledFormError(v), v.Command
 	if v.User != nil {
 		f.Help = v.helpAddress()
 		f.Tenant, f.Person, f.Actor, f.Menu = v.User.Tenant, v.User.User, v.User.Actor(), menuLinks(v, shown.Section)
@@ -163,9 +166,9 @@ func (s *Site) Render(w http.ResponseWriter, v *Visit, shown View) {
 	}
 }
 
-// allowBack lets a browser without scripts store the response to a posted form. Its Back button could
-// otherwise show only an error, or send the form again. With scripts, session.js sees to that. A page
-// with a new token or a password is never stored.
+// allowBack lets a browser without scripts cache the response to a posted form. Otherwise its Back button
+// could only show an error, or submit the form again. In a browser with scripts, session.js solves this
+// problem instead. A page that contains a new token or a password is never cached.
 func allowBack(h http.Header, v *Visit) {
 	if _, err := v.Cookie("dormouse-scripts"); err != nil && v.Method == http.MethodPost && v.Secret == "" &&
 		!v.uncached {
@@ -183,7 +186,7 @@ func loadErrorView(v *Visit, err error) View {
 	return errorView(f)
 }
 
-// ShowNotFound answers every URL that no page has.
+// ShowNotFound returns a 404 error. It handles every URL that matches no page.
 func ShowNotFound(v *Visit) (View, error) {
 	return View{}, &Error{Status: http.StatusNotFound, Message: "There is no page at " + v.URL.Path + "."}
 }
@@ -192,9 +195,10 @@ func errorView(f *Error) View {
 	return View{Template: "error", Title: http.StatusText(f.Status), Status: f.Status, Data: f}
 }
 
-// shownFault returns the error of a form as its page shows it, or nil. Errors about an uploaded file keep the
-// names that stand in the file.
-func shownFault(v *Visit) *Error {
+// labelledFormError returns the error of the posted form, with the API's field names replaced by the form's labels.
+// It returns nil if there is no error. If the form uploaded a file, the error is returned unchanged, because
+// the field names then refer to the contents of the file.
+func labelledFormError(v *Visit) *Error {
 	if v.FormError == nil || v.MultipartForm != nil && len(v.MultipartForm.File) > 0 {
 		return v.FormError
 	}

@@ -10,17 +10,17 @@ import (
 // device list, whatever the user has chosen.
 const DefaultColumnsName = "default"
 
-// A page gets saved views with {{template "saved-views" ($.Views "devices")}}. The forms of that
-// part post to the page "views", which leads back, or shows the error.
+// A page shows saved views with {{template "saved-views" ($.Views "devices")}}. The forms in that template
+// post to the page "views", which redirects back on success, and shows the error otherwise.
 
 // viewList is the data of the templates that show saved views.
 type viewList struct {
 	Page  string // "" for the views of all pages
-	Query string // of the view that the form saves
+	Query string // the query string of the view that the form saves
 	Name  string // what the user typed into that form
-	Back  string // where the forms lead
+	Back  string // the URL to which the forms redirect
 	Rows  []viewRow
-	// CanSave is false until an upgrade is finalized.
+	// CanSave is false until the cluster has been upgraded to a format level that can store preferences.
 	CanSave bool
 }
 
@@ -35,8 +35,9 @@ var ViewPageNames = map[string]string{
 	preferences.PageDevices: "Devices", preferences.PageData: "Data", preferences.PageMap: "Map",
 }
 
-// ViewQuery returns a page's query string in the form that views have, without the place in a list.
-// A list of devices always names its columns, so that it does not follow the user's later choice.
+// ViewQuery normalizes a page's query string for a saved view. It removes the paging position, the parameter
+// "saved" and an empty filter. For the device list, the result always names the columns, so that the view
+// does not change if the user later chooses other columns.
 func ViewQuery(page, raw string) string {
 	query, _ := url.ParseQuery(raw) // a page ignores malformed parameters too
 	for name, values := range query {

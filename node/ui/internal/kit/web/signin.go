@@ -19,11 +19,11 @@ type signInPage struct {
 	Name  string
 	Wrong string // why signing in with a password failed
 
-	SingleSignOn string // the address that begins it, or "" if there is none
-	Refusal      string // why it failed
+	SingleSignOn string // the URL that starts a single sign-on, or "" if that is not configured
+	Refusal      string // why the single sign-on or the check of the session failed
 }
 
-// mountSignIn adds the addresses that need no session.
+// mountSignIn registers the handlers for signing in and out, which can be reached without a session.
 func (s *Site) mountSignIn() {
 	s.mux.HandleFunc(Root+"signin", s.signIn)
 	s.mux.HandleFunc("POST "+Root+"signout", s.signOut)
@@ -72,7 +72,7 @@ func (s *Site) signInWithPassword(
 		p.Wrong, status = signInFailure(err)
 		return "", status
 	}
-	s.keepSession(w, r, session, isEncrypted(r))
+	s.setSessionCookies(w, r, session, isEncrypted(r))
 	if cameBySingleSignOn(r) {
 		http.SetCookie(w, &http.Cookie{Name: methodCookie, Path: Root, MaxAge: -1})
 	}
@@ -80,12 +80,13 @@ func (s *Site) signInWithPassword(
 	return session, http.StatusOK
 }
 
-// newSessionCookie marks a session during its first seconds. The balancer may send the next request
-// to a node whose copy of the system group does not have it yet.
+// newSessionCookie marks a session as new during its first seconds. The load balancer may send the next
+// request to a node whose replica of the system group does not contain the session yet.
 const newSessionCookie = "dormouse-new"
 
-// keepSession gives the browser a new session, and waits until this node has it.
-func (s *Site) keepSession(w http.ResponseWriter, r *http.Request, session access.Secret, secure bool) {
+// setSessionCookies sets the cookies of a new session, and waits until the session has been replicated to this
+// node.
+func (s *Site) setSessionCookies(w http.ResponseWriter, r *http.Request, session access.Secret, secure bool) {
 	signin.Keep(w, session, secure)
 	http.SetCookie(w, &http.Cookie{
 		Name: newSessionCookie, Value: "yes", Path: Root, MaxAge: 5, HttpOnly: true, Secure: secure,
@@ -96,7 +97,8 @@ func (s *Site) keepSession(w http.ResponseWriter, r *http.Request, session acces
 	}
 }
 
-// awaitNewSession lets this node catch up if the request's session is only seconds old.
+// awaitNewSession waits until the request's session has been replicated to this node, if that session is only
+// a few seconds old.
 func (s *Site) awaitNewSession(r *http.Request) {
 	if _, err := r.Cookie(newSessionCookie); err == nil && s.AwaitSession != nil {
 		s.AwaitSession(r.Context(), signin.Of(r))

@@ -16,24 +16,27 @@ import (
 
 const (
 	singleSignOnPath = Root + "signin/sso"
-	// callbackPath is where the provider sends the browser back. Operators register it there.
+	// callbackPath is the path to which the identity provider redirects the browser. Operators register it
+	// with the provider.
 	callbackPath = Root + "signin/callback"
 
-	// attemptCookie begins the name of the cookie of each sign-in under way. The state ends it.
+	// attemptCookie is the name prefix of the cookie of each sign-in in progress. The rest of the name is the
+	// attempt's OAuth state parameter.
 	attemptCookie = "dormouse-sso-"
 	attemptLife   = 30 * time.Minute
-	// maxAttempts bounds these cookies, so that they fit into the headers of a request.
+	// maxAttempts limits the number of these cookies, so that they fit into the headers of a request.
 	maxAttempts = 5
-	// maxAttemptBytes keeps one within the 4096 bytes that browsers store.
+	// maxAttemptBytes keeps each of these cookies within the 4096 bytes that browsers store.
 	maxAttemptBytes = 3800
 
-	// methodCookie says that the browser's last sign-in was a single sign-on. It outlives the session.
-	// Looking the user up instead would tell strangers which users exist.
+	// methodCookie records that the browser's last sign-in was a single sign-on. It outlives the session.
+	// Looking up the user's sign-in method instead would reveal to unauthenticated visitors which users
+	// exist.
 	methodCookie = "dormouse-single-sign-on"
 	methodLife   = 365 * 24 * time.Hour
 )
 
-// attempt is a sign-in under way, as the browser keeps it.
+// attempt is a single sign-on in progress, as it is stored in the browser's cookie.
 type attempt struct {
 	sso.Attempt
 	To string // the page that was asked for
@@ -48,8 +51,9 @@ func (s *Site) publicOrigin() string {
 	return u.Scheme + "://" + u.Host
 }
 
-// singleSignOnLink returns the address that begins a single sign-on, or "" if there is none. It has
-// the host of the callback, because only that host gets the attempt's cookie back.
+// singleSignOnLink returns the URL that starts a single sign-on, or "" if single sign-on is not configured.
+// The URL has the same host as the callback, because the browser sends the attempt's cookie only to the host
+// that set it.
 func (s *Site) singleSignOnLink(to string) string {
 	if s.SingleSignOn == nil {
 		return ""
@@ -57,8 +61,8 @@ func (s *Site) singleSignOnLink(to string) string {
 	return s.publicOrigin() + singleSignOnPath + "?to=" + url.QueryEscape(to)
 }
 
-// callbackURL returns the redirect address. The headers of a proxy need no trust here, because the
-// provider accepts only the addresses that are registered with it.
+// callbackURL returns the redirect URI for the identity provider. It is safe to use unverified proxy headers
+// here, because the provider accepts only the URIs that are registered with it.
 func (s *Site) callbackURL(r *http.Request) string {
 	forwarded, _, _ := strings.Cut(r.Header.Get("X-Forwarded-Host"), ",")
 	scheme := "http://"
@@ -77,7 +81,8 @@ func (s *Site) beginSingleSignOn(w http.ResponseWriter, r *http.Request) {
 		s.showSingleSignOnError(w, r, to, err)
 		return
 	}
-	open := slices.DeleteFunc(r.Cookies(), func(c *http.Cookie) bool { return !strings.HasPrefix(c.Name, attemptCookie) })
+	open := slices.DeleteFunc(r.Cookies(),
+		func(c *http.Cookie) bool { return !strings.HasPrefix(c.Name, attemptCookie) })
 	for _, oldest := range open[:max(0, len(open)-maxAttempts+1)] { // RFC 6265 section 5.4 orders them by age
 		s.setAttemptCookie(w, r, oldest.Name, "")
 	}
@@ -107,10 +112,11 @@ func (s *Site) setAttemptCookie(w http.ResponseWriter, r *http.Request, name, va
 	http.SetCookie(w, &c)
 }
 
-// finishSingleSignOn takes the provider's response, and leads to the page that was asked for.
+// finishSingleSignOn handles the identity provider's response. It starts the session, and redirects to the
+// page that the user originally requested.
 func (s *Site) finishSingleSignOn(w http.ResponseWriter, r *http.Request) {
 	answer := r.URL.Query()
-	var a attempt // Finish refuses it if it stays empty
+	var a attempt // stays empty without a valid cookie, and Finish then rejects it
 	if c, err := r.Cookie(attemptCookie + answer.Get("state")); err == nil {
 		s.setAttemptCookie(w, r, c.Name, "")
 		text, _ := base64.RawURLEncoding.DecodeString(c.Value)
@@ -123,7 +129,7 @@ func (s *Site) finishSingleSignOn(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	secure := strings.HasPrefix(a.RedirectURL, "https:")
-	s.keepSession(w, r, session, secure)
+	s.setSessionCookies(w, r, session, secure)
 	http.SetCookie(w, &http.Cookie{
 		Name: methodCookie, Value: "yes", Path: Root, MaxAge: int(methodLife / time.Second), HttpOnly: true,
 		Secure: secure, SameSite: http.SameSiteLaxMode,
@@ -137,8 +143,8 @@ func cameBySingleSignOn(r *http.Request) bool {
 	return err == nil
 }
 
-// showSingleSignOnError shows the sign-in page with the reason. After a refusal its link lets the
-// person choose another account, which the provider would otherwise not ask for.
+// showSingleSignOnError shows the sign-in page with the reason for the failure. If the account was rejected,
+// the page's link makes the identity provider offer a choice of account, which it would otherwise skip.
 func (s *Site) showSingleSignOnError(w http.ResponseWriter, r *http.Request, to string, err error) {
 	refusal := AsError(err)
 	p := signInPage{To: to, SingleSignOn: s.singleSignOnLink(to), Refusal: refusal.Message}
@@ -148,7 +154,7 @@ func (s *Site) showSingleSignOnError(w http.ResponseWriter, r *http.Request, to 
 	s.Render(w, s.NewVisit(r, nil), View{Template: "signin", Title: "Sign in", Data: p, Status: refusal.Status})
 }
 
-// UsesSingleSignOn reports whether the signed-in user comes from the provider.
+// UsesSingleSignOn reports whether the signed-in user's account comes from the identity provider.
 func (v *Visit) UsesSingleSignOn() bool {
 	self, err := v.Site.Access.Self(v.User)
 	return err == nil && self.IsExternal()

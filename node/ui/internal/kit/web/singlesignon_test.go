@@ -22,7 +22,10 @@ func TestCallbackURL(t *testing.T) {
 }
 
 func TestSignInLeadsToNoOtherSite(t *testing.T) {
-	for _, to := range []string{"//other.example/ui/", "///other.example/../ui/", "https://other.example/ui/", `/ui/../\other.example`, "/ui/..//other.example", "/%2Fother.example/../ui/"} {
+	for _, to := range []string{
+		"//other.example/ui/", "///other.example/../ui/", "https://other.example/ui/", `/ui/../\other.example`,
+		"/ui/..//other.example", "/%2Fother.example/../ui/",
+	} {
 		if got := LocalAddress(to); got != "" {
 			t.Errorf("%s leads to %s", to, got)
 		}

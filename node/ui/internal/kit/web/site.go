@@ -24,7 +24,7 @@ const Root = "/ui/"
 // Options holds what the pages need from the node. It has the same fields as ui.Options, which is the
 // public form of this type.
 type Options struct {
-	// API serves the pages' requests. It finds the user with backend.Caller.
+	// API serves the API requests that pages make. It identifies the user with backend.Caller.
 	API http.Handler
 	// Access signs users in.
 	Access backend.Access
@@ -35,26 +35,29 @@ type Options struct {
 	// Devices returns the addresses to configure in devices, given the host name by which the
 	// browser reaches the node.
 	Devices func(host string) Addresses
-	// NodeSettings returns the node's defaults for fields of a registration, by field name.
+	// NodeSettings returns the node's defaults for the fields of a device configuration, by field name.
 	NodeSettings func() map[string]string
-	// Definitions returns the object definitions of a tenant, which give settings their names and types.
-	// If it is nil, the built-in ones hold.
+	// Definitions returns the object definitions of a tenant, which provide the names and data types of
+	// settings. If it is nil, the built-in definitions are used.
 	Definitions func(tenant string) *model.Registry
 	// AcceptsUnknown reports whether a device that nobody has added may register.
 	AcceptsUnknown func() bool
-	// MapTiles is the URL template of a tile server for maps, or "" for none. MapAttribution is its
-	// credit, as plain text.
+	// MapTiles is the URL template of a tile server for maps, or "" if there is no tile server.
+	// MapAttribution is the attribution that maps show for those tiles, as plain text.
 	MapTiles, MapAttribution string
-	// FormatLevel returns the level in force, so that a page can say why a feature is not there yet.
-	// If it is nil, only the API's refusal says so.
+	// FormatLevel returns the cluster's current format level (its data format version), so that a page can
+	// explain why a feature is not available yet. If it is nil, the user learns this only when the API
+	// rejects a request.
 	FormatLevel func() format.Level
-	// Preferences reads a user's stored preferences. If it is nil, a cookie holds them.
+	// Preferences reads a user's stored preferences. If it is nil, preferences are kept in a cookie.
 	Preferences func(*access.Principal) (preferences.Preferences, error)
 	// SingleSignOn is nil if people sign in only with passwords.
 	SingleSignOn *sso.Service
-	// PublicURL is where browsers reach the pages. If it is "", each request tells.
+	// PublicURL is the URL at which browsers reach the pages. If it is "", the URL is derived from each
+	// request.
 	PublicURL string
-	// AwaitSession waits briefly until this node has a new session. It may be nil.
+	// AwaitSession waits briefly until a newly created session has been replicated to this node. It may be
+	// nil.
 	AwaitSession func(context.Context, access.Secret)
 	Now          func() time.Time
 	Logger       *slog.Logger
@@ -70,26 +73,26 @@ const PageTimeout = 10 * time.Second
 // Site serves the pages.
 type Site struct {
 	Options
-	Catalog *Catalog
-	mux     pageRouter
-	streams chan struct{} // a semaphore that limits the open event streams
-	ending  context.Context
+	Catalog  *Catalog
+	mux      pageRouter
+	streams  chan struct{}   // a semaphore that limits the open event streams
+	lifetime context.Context // all event streams end when this context ends
 }
 
-// pageRouter finds the page for a URL. A ServeMux refuses devices/import/{operation} beside
-// devices/{id}/alarms, because both match one path. So paths that begin with ImportPrefix get a
-// ServeMux of their own.
+// pageRouter finds the page for a URL. One ServeMux cannot hold both devices/import/{operation} and
+// devices/{id}/alarms, because both patterns match devices/import/alarms. Paths that begin with ImportPrefix
+// therefore have a separate ServeMux.
 type pageRouter struct {
 	*http.ServeMux
-	files *http.ServeMux
+	imports *http.ServeMux
 }
 
-// ImportPrefix begins the patterns of the pages that show the result of an import.
+// ImportPrefix is the common prefix of the patterns of the pages that show the result of an import.
 const ImportPrefix = "devices/import/"
 
 func (m pageRouter) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	if strings.HasPrefix(r.URL.Path, Root+ImportPrefix) {
-		m.files.ServeHTTP(w, r)
+		m.imports.ServeHTTP(w, r)
 		return
 	}
 	m.ServeMux.ServeHTTP(w, r)
@@ -109,11 +112,11 @@ func NewHandler(ctx context.Context, o Options, c *Catalog) http.Handler {
 	}
 	s := &Site{
 		Options: o, Catalog: c, mux: pageRouter{http.NewServeMux(), http.NewServeMux()},
-		streams: make(chan struct{}, maxStreams), ending: ctx,
+		streams: make(chan struct{}, maxStreams), lifetime: ctx,
 	}
 	for pattern, p := range c.Pages {
 		if strings.HasPrefix(pattern, ImportPrefix) {
-			s.mux.files.Handle(Root+pattern, s.pageHandler(p))
+			s.mux.imports.Handle(Root+pattern, s.pageHandler(p))
 			continue
 		}
 		s.mux.Handle(Root+pattern, s.pageHandler(p))
@@ -128,7 +131,8 @@ func NewHandler(ctx context.Context, o Options, c *Catalog) http.Handler {
 
 // contentSecurityPolicy lets the browser load only the node's own files. It forbids inline scripts
 // and styles.
-const contentSecurityPolicy = "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self'; connect-src 'self'; base-uri 'none'; form-action 'self'; frame-ancestors 'none'"
+const contentSecurityPolicy = "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self'; " +
+	"connect-src 'self'; base-uri 'none'; form-action 'self'; frame-ancestors 'none'"
 
 func withSecurityHeaders(next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {

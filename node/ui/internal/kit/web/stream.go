@@ -17,10 +17,10 @@ import (
 	"dormouse/node/signin"
 )
 
-// An event stream keeps the live parts of one page up to date. It renders the page again with the
-// page's own function and template, and sends the parts that changed. So there is only one way to
-// draw each thing, and it works at any node. The pause between renderings grows with their
-// duration, which limits the processor time of each open page.
+// An event stream keeps the live parts of one page up to date. It renders the page again with the page's own
+// function and template, and sends the parts that changed. Live updates therefore need no separate rendering
+// code, and any node can serve the stream. The pause between renderings grows with their duration, which
+// limits the CPU time that each open page uses.
 
 const (
 	// maxStreams limits the open event streams of a node.
@@ -47,7 +47,7 @@ type Stream struct {
 
 	pause time.Duration // shortest pause between two refreshes; see Visit.SetRefreshPause
 
-	restUntil time.Time // a costly page renders no live part before this time; see IsDue
+	pausedUntil time.Time // an expensive page renders no live part before this time; see IsDue
 
 	Initial map[string]string // the live parts when the stream began, which are those that the browser has
 }
@@ -60,9 +60,9 @@ func StreamOf(r *http.Request) *Stream {
 	return p
 }
 
-// ValueAtLoad returns the value that a figure had when the browser loaded the page. On that first
-// load it puts the current value into the URL of the page's stream. So the stream also notices
-// changes from before it started.
+// ValueAtLoad returns the value that a number, such as a device count, had when the browser loaded the page.
+// On that first load, it stores the current value under the given name in the URL of the page's event stream.
+// This lets the stream detect changes that happened before the stream started.
 func (v *Visit) ValueAtLoad(name string, current int64) int64 {
 	q := v.URL.Query()
 	if atLoad, err := strconv.ParseInt(q.Get(name), 10, 64); err == nil && StreamOf(v.Request) != nil {
@@ -73,8 +73,8 @@ func (v *Visit) ValueAtLoad(name string, current int64) int64 {
 	return current
 }
 
-// PaceByDevices slows the page's stream down by the number of devices that the page reads. From
-// 100,000 devices on, it refreshes every 10 s.
+// PaceByDevices sets the pause between refreshes in proportion to the number of devices that the page reads.
+// With 100,000 devices or more, the page refreshes every 10 s.
 func (v *Visit) PaceByDevices(devices int64) {
 	v.SetRefreshPause(time.Duration(devices) * 100 * time.Microsecond)
 }
@@ -90,16 +90,16 @@ func (v *Visit) SetRefreshPause(least time.Duration) {
 // MaxRefreshPause. The browser has just loaded the page when the stream begins, so the first call starts
 // a pause of firstRest.
 func (p *Stream) IsDue(firstRest time.Duration) bool {
-	if p.restUntil.IsZero() {
-		p.restUntil = time.Now().Add(firstRest)
+	if p.pausedUntil.IsZero() {
+		p.pausedUntil = time.Now().Add(firstRest)
 	}
-	return !time.Now().Before(p.restUntil)
+	return !time.Now().Before(p.pausedUntil)
 }
 
 // RestAfter starts the next pause of an expensive page whose loading started at begun. The pause is 100
 // times as long as the loading took, but no shorter than least.
 func (p *Stream) RestAfter(begun time.Time, least time.Duration) {
-	p.restUntil = time.Now().Add(max(least, 100*time.Since(begun)))
+	p.pausedUntil = time.Now().Add(max(least, 100*time.Since(begun)))
 }
 
 // takeChanges returns the live parts that differ from those sent last, and records them as sent. It
@@ -118,8 +118,8 @@ func (p *Stream) takeChanges() map[string]string {
 	return out
 }
 
-// serveStream answers GET /ui/events?for=ADDRESS. It renders that page again and again, and sends
-// the live parts that changed as server-sent events.
+// serveStream handles GET /ui/events?for=ADDRESS. It renders that page repeatedly, and sends the live parts
+// that changed as server-sent events.
 func (s *Site) serveStream(w http.ResponseWriter, r *http.Request) {
 	address := LocalAddress(r.URL.Query().Get("for"))
 	if address == "" {
@@ -137,7 +137,7 @@ func (s *Site) serveStream(w http.ResponseWriter, r *http.Request) {
 	}
 	ctx, cancel := context.WithTimeout(r.Context(), maxStreamAge)
 	defer cancel()
-	defer context.AfterFunc(s.ending, cancel)()
+	defer context.AfterFunc(s.lifetime, cancel)()
 	out := http.NewResponseController(w)
 	w.Header().Set("Content-Type", "text/event-stream")
 	p := &Stream{site: s, sent: map[string]string{}}
@@ -149,7 +149,7 @@ func (s *Site) serveStream(w http.ResponseWriter, r *http.Request) {
 				// After a server error, just close: the browser reconnects, perhaps to another
 				// node.
 				if errors.Is(err, access.ErrUnauthorized) {
-					sendEvent(w, out, "over", "session") // session.js asks for a new one
+					sendEvent(w, out, "over", "session") // session.js asks the user to sign in again
 				} else if ctx.Err() == nil && AsError(err).Status < http.StatusInternalServerError {
 					sendEvent(w, out, "over", err.Error())
 				}
@@ -190,7 +190,8 @@ func (p *Stream) refresh(ctx context.Context, r *http.Request, address string) e
 		return fmt.Errorf("ui: cannot create the page request for live updates: %w", err)
 	}
 	pageRequest.Host, pageRequest.RemoteAddr, pageRequest.Header = r.Host, r.RemoteAddr, r.Header
-	if pageRequest.URL, err = url.ParseRequestURI(address); err != nil {
+	pageRequest.URL, err = url.ParseRequestURI(address)
+	if err != nil {
 		return fmt.Errorf("ui: cannot parse the page address for live updates: %w", err)
 	}
 	p.site.mux.ServeHTTP(&responseBuffer{header: http.Header{}}, pageRequest)
@@ -212,8 +213,8 @@ func sendEvent(w http.ResponseWriter, out *http.ResponseController, name string,
 	return out.Flush()
 }
 
-// LoadTime returns when the browser loaded the page. Lists only count the rows that are newer, so
-// that rows do not move while the user reads them.
+// LoadTime returns when the browser loaded the page. A list shows only a count of the rows that are newer
+// than this time instead of inserting them, so that rows do not move while the user reads them.
 func (v *Visit) LoadTime() time.Time {
 	q := v.URL.Query()
 	if StreamOf(v.Request) != nil {

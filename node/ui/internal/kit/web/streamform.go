@@ -17,8 +17,8 @@ const (
 	maxStreamedFieldBytes = 8 << 10
 	// uploadIdleTimeout limits how long the server waits for the next bytes of an upload.
 	uploadIdleTimeout = 30 * time.Second
-	// maxDrainedBytes limits how much of a refused file is read and discarded. A browser shows no
-	// answer until it has sent the whole file.
+	// maxDrainedBytes limits how much of a rejected file is read and discarded. Reading it is necessary
+	// because a browser does not show the response until it has sent the whole file.
 	maxDrainedBytes = 1 << 30
 )
 
@@ -41,7 +41,7 @@ func (v *Visit) StreamForm(w http.ResponseWriter, handleFile func(file *multipar
 	default:
 		err = handleFile(file)
 	}
-	_, _ = io.CopyN(io.Discard, body, maxDrainedBytes) // an error here does not change the answer
+	_, _ = io.CopyN(io.Discard, body, maxDrainedBytes) // an error here does not change the response
 	return err
 }
 
@@ -69,8 +69,8 @@ func (v *Visit) readFields() (file *multipart.Part, err error) {
 	return nil, multipart.ErrMessageTooLarge
 }
 
-// deadlineExtender extends the connection's deadlines on each read, so that a slow upload lives as
-// long as it makes progress.
+// deadlineExtender extends the connection's deadlines on each read, so that a slow upload does not time out
+// as long as it makes progress.
 type deadlineExtender struct {
 	io.ReadCloser
 	control *http.ResponseController
