@@ -98,9 +98,5 @@ func (e *Endpoint) forgetLostRest(fx *Effects) {
 		return
 	}
 	delete(lostRests, id)
-	fx.Replies = append(fx.Replies, func(failed error) {
-		if failed != nil {
-			lostRests[id] = token
-		}
-	})
+	effects.UndoOnFailure(func() { lostRests[id] = token }, fx)
 }

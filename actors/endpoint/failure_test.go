@@ -65,7 +65,8 @@ func TestNoAcknowledgementWithoutTheData(t *testing.T) {
 	}
 }
 
-// The device does not repeat a notification whose first block was acknowledged, so the server reads it again.
+// The device does not repeat a notification whose first block was acknowledged, so the server reads it again. It
+// still does so if the event that first schedules that Read is aborted.
 func TestLostRestIsReadAgain(t *testing.T) {
 	m := newMeter(t, measured)
 	_, observed := m.ask("observe /3303/0", m.pack(2, m.now, time.Second))
@@ -85,6 +86,11 @@ func TestLostRestIsReadAgain(t *testing.T) {
 	rest.AddBlock(coap.OptBlock2, coap.Block{Num: 1, SZX: 1})
 	m.store.broken = wire.ClassChunk
 	m.receive(rest)
+	m.store.broken = wire.ClassRegistration
+	m.handle(Tick{})
+	if !m.e.failed {
+		t.Fatal("the event has not needed the registration")
+	}
 	m.store.broken, m.sent = 0, nil
 	if m.handle(Tick{}); len(m.sent) != 1 || m.stored().measurements != 2 {
 		t.Fatalf("after the error: requests %q, %+v", m.answers(), m.stored())

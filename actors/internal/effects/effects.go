@@ -31,7 +31,8 @@ type Effects struct {
 	// Traced holds the messages of this event if the device's messages are being recorded.
 	Traced []trace.Message
 
-	arena []byte // the bytes of Sends
+	arena []byte   // the bytes of Sends
+	undos []func() // see UndoOnFailure
 
 	recorder *history.Recorder // nil if the event has not used one
 	recorded int               // the recorder's position at the end of Batch
@@ -58,6 +59,7 @@ func (e *Effects) Reset() {
 	e.Sends = e.Sends[:0]
 	clear(e.Replies)
 	e.Replies = e.Replies[:0]
+	e.undos = nil
 	clear(e.Notices)
 	e.Notices = e.Notices[:0]
 	e.Wake, e.Failed, e.Traced, e.recorder = time.Time{}, nil, nil, nil

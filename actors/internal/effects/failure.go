@@ -29,13 +29,29 @@ func (a aborted) Unwrap() error { return a.error }
 // missing record, because an error of the store has already failed the event when Abort is called.
 func IsAborted(fx *Effects) bool { return fx.Failed != nil && errors.As(fx.Failed, new(aborted)) }
 
-// Run calls handle, and reports whether handle was cut short by Abort. It has then called Fail. Other panics pass through.
+// UndoOnFailure has undo called if the event or its commit fails. Use it for a change of memory that outlasts the
+// endpoint. A reply is not enough for that, because the replies of an aborted event are dropped. It must be harmless to
+// call undo twice.
+func UndoOnFailure(undo func(), fx *Effects) {
+	fx.undos = append(fx.undos, undo)
+	fx.Replies = append(fx.Replies, func(failed error) {
+		if failed != nil {
+			undo()
+		}
+	})
+}
+
+// Run calls handle, and reports whether handle was cut short by Abort. It has then called Fail, and the functions that
+// were passed to UndoOnFailure. Other panics pass through.
 func Run(fx *Effects, handle func()) (isAborted bool) {
 	defer func() {
 		r := recover()
 		var a aborted
 		if a, isAborted = r.(aborted); isAborted {
 			fx.Fail(a)
+			for _, undo := range fx.undos {
+				undo()
+			}
 		} else if r != nil {
 			panic(r)
 		}
