@@ -21,13 +21,13 @@ const shortestAge = 24 * time.Hour
 // restampOld assigns the server's time to each result whose device timestamp is older than the retention period for
 // its kind of data. The mapping has only dealt with timestamps that are older than the longest retention period.
 // Timestamps at or after taken, in Unix milliseconds, are never changed.
-func (e *Endpoint) restampOld(now time.Time, taken int64, out *mapping.Result) {
+func (e *Endpoint) restampOld(arrival time.Time, taken int64, out *mapping.Result) {
 	if e.shard.Env.Ages == nil {
 		return
 	}
 	var ages Ages
 	isOld := func(t *mapping.Time) bool {
-		old := t.Stamped && now.Sub(t.At) > shortestAge
+		old := t.Stamped && arrival.Sub(t.At) > shortestAge
 		if old && ages == nil {
 			ages = e.shard.Env.Ages(e.common().Tenant, e.id.Object())
 		}
@@ -35,7 +35,7 @@ func (e *Endpoint) restampOld(now time.Time, taken int64, out *mapping.Result) {
 	}
 	restamp := func(t *mapping.Time, earliest int64) {
 		if t.At.UnixMilli() < min(earliest, taken) {
-			*t = mapping.Time{At: now, Device: t.At, Unproven: t.Unproven}
+			*t = mapping.Time{At: arrival, Device: t.At, Unproven: t.Unproven}
 		}
 	}
 	for i := range out.Measurements {

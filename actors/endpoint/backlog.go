@@ -49,14 +49,14 @@ type backlog struct {
 func isBacklog(nodes []lwm2m.Node) bool { return len(nodes) > maxPart }
 
 // addBacklog queues the values of a message for the next ticks.
-func (e *Endpoint) addBacklog(now time.Time, nodes []lwm2m.Node, from origin) {
+func (e *Endpoint) addBacklog(arrival time.Time, nodes []lwm2m.Node, from origin) {
 	if e.at.Gateway == 0 { // only an end device stores the parts in the event of the datagram
 		from.via.Late = false
 	}
 	b := &backlog{
-		nodes: sortByTime(now, nodes), counts: map[lwm2m.Path]int{}, units: map[lwm2m.Path]lwm2m.Value{},
+		nodes: sortByTime(arrival, nodes), counts: map[lwm2m.Path]int{}, units: map[lwm2m.Path]lwm2m.Value{},
 		message:  history.Message{Values: len(nodes)},
-		received: now, from: from, tenant: e.reg().Tenant, wake: now.Add(partPause),
+		received: arrival, from: from, tenant: e.reg().Tenant, wake: arrival.Add(partPause),
 	}
 	for i := range nodes {
 		b.counts[nodes[i].Path]++
@@ -164,14 +164,14 @@ func instanceOf(p lwm2m.Path) uint32 {
 }
 
 // sortByTime returns a copy of nodes that is sorted by time, then by object instance, then by original order.
-func sortByTime(now time.Time, nodes []lwm2m.Node) []lwm2m.Node {
+func sortByTime(arrival time.Time, nodes []lwm2m.Node) []lwm2m.Node {
 	type key struct {
 		time            int64
 		instance, index uint32
 	}
 	keys := make([]key, len(nodes))
 	for i := range nodes {
-		keys[i] = key{nodes[i].At.Order(now), instanceOf(nodes[i].Path), uint32(i)}
+		keys[i] = key{nodes[i].At.Order(arrival), instanceOf(nodes[i].Path), uint32(i)}
 	}
 	slices.SortFunc(keys, func(a, b key) int {
 		if a.time != b.time {

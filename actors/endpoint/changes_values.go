@@ -54,13 +54,13 @@ func (r recognized) has(p lwm2m.Path, at time.Time) bool {
 // logValues logs the values of a message for data forwarding. It omits values that have arrived before with the same
 // timestamp. If a newer message has overtaken this one, it also omits values that have no earlier timestamp, because a
 // reader would mistake them for the newest values.
-func (e *Endpoint) logValues(now time.Time, nodes []lwm2m.Node, from *origin, fx *Effects) {
+func (e *Endpoint) logValues(arrival time.Time, nodes []lwm2m.Node, from *origin, fx *Effects) {
 	set := changelog.ValueSet{
 		Source: from.source, Registration: e.reg().Location(e.id), Values: make([]changelog.Value, 0, len(nodes)),
 	}
 	for _, n := range nodes {
-		kind, at := e.judge(now, n.Path, n.At, from).Kind, now.Truncate(time.Millisecond)
-		stamp := timeOf(now, n.At).Stamp
+		kind, at := e.judge(arrival, n.Path, n.At, from).Kind, arrival.Truncate(time.Millisecond)
+		stamp := timeOf(arrival, n.At).Stamp
 		if stamp != 0 {
 			at = time.Unix(0, stamp)
 		}
@@ -71,5 +71,5 @@ func (e *Endpoint) logValues(now time.Time, nodes []lwm2m.Node, from *origin, fx
 			set.Values = append(set.Values, changelog.Value{Path: n.Path, Value: n.Value, Time: at})
 		}
 	}
-	e.subject(now).LogValues(&fx.Batch, &set)
+	e.subject(arrival).LogValues(&fx.Batch, &set)
 }

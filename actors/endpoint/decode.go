@@ -28,8 +28,8 @@ const (
 
 // decode queues values for their decoders, in the same batch that acknowledges the values. If a value cannot be
 // queued, it raises an alarm, which is cleared when a later value is queued for that decoder.
-// now is the arrival of the values, and storedAt is the time of the event.
-func (e *Endpoint) decode(now, storedAt time.Time, out *mapping.Result, fx *Effects) {
+// storedAt is the time of the event.
+func (e *Endpoint) decode(arrival, storedAt time.Time, out *mapping.Result, fx *Effects) {
 	if len(out.Jobs) == 0 {
 		return
 	}
@@ -43,8 +43,8 @@ func (e *Endpoint) decode(now, storedAt time.Time, out *mapping.Result, fx *Effe
 			Device: e.id.Object(), Path: one.Path, At: one.At, Value: one.Bytes, Old: old,
 			Inside: e.decodesInside(one.Decoder),
 		}
-		err := room.Add(now, q, &job, &fx.Batch)
-		shard.NoteDropped(now, dropped.Note{
+		err := room.Add(arrival, q, &job, &fx.Batch)
+		shard.NoteDropped(arrival, dropped.Note{
 			Tenant: q.Tenant, Cause: dropped.DecoderFull, Decoder: q.Decoder,
 			Work: dropped.Work{DeadLetters: room.Evicted()},
 		}, &fx.Batch)
@@ -67,7 +67,7 @@ func (e *Endpoint) decode(now, storedAt time.Time, out *mapping.Result, fx *Effe
 			continue
 		}
 		alarm := mapping.Alarm{
-			Time: mapping.Time{At: now}, Path: one.Path, Type: decoderFull + one.Decoder, Status: status, Count: 1,
+			Time: mapping.Time{At: arrival}, Path: one.Path, Type: decoderFull + one.Decoder, Status: status, Count: 1,
 		}
 		if err != nil {
 			fx.AddNotice(ReportFailed, e.name(), err.Error())
@@ -76,7 +76,7 @@ func (e *Endpoint) decode(now, storedAt time.Time, out *mapping.Result, fx *Effe
 				strings.TrimPrefix(err.Error(), "decoding: ") + "."
 			// Maintenance suppresses the alarms of mappings, but the loss of a value must still be reported.
 			if e.common().Settings.Interval < 0 {
-				fx.Fail(e.raiseBoundAlarm(storedAt, now, alarm.Type, 1, alarm.Text, fx))
+				fx.Fail(e.raiseBoundAlarm(storedAt, arrival, alarm.Type, 1, alarm.Text, fx))
 				continue
 			}
 		}

@@ -36,17 +36,19 @@ type decoderChoice struct {
 
 // chooseDecoders removes the jobs that their decoders do not want, and adds those for payloads that have waited for the
 // device's model. fragmentsBefore are the device's fragments before the message, and from is the message's origin.
-func chooseDecoders(e *Endpoint, now time.Time, out *mapping.Result, fragmentsBefore string, from *origin, fx *Effects) {
+func chooseDecoders(
+	e *Endpoint, arrival time.Time, out *mapping.Result, fragmentsBefore string, from *origin, fx *Effects,
+) {
 	if len(out.Jobs)+len(out.Changes) == 0 && from.cause != mapping.Surveyed || e.shard.Env.level() < format.Fifth {
 		return
 	}
 	c := decoderChoice{e: e, fx: fx}
 	if !e.at.Unread && e.protocols().HasDeviceFilters() && len(c.skips()) == 0 {
 		var err error
-		c.holdsLonger, err = e.shard.Decoding().MayHoldLonger(now, e.common().Tenant, e.id.Object(), len(out.Jobs))
+		c.holdsLonger, err = e.shard.Decoding().MayHoldLonger(arrival, e.common().Tenant, e.id.Object(), len(out.Jobs))
 		c.failOn(err)
 	}
-	earlier, heldPaths := c.releaseHeld(now)
+	earlier, heldPaths := c.releaseHeld(arrival)
 	var undecided []mapping.Job
 	out.Jobs = slices.DeleteFunc(out.Jobs, func(j mapping.Job) bool {
 		m := mappingAt(e, j.Path)
@@ -63,12 +65,12 @@ func chooseDecoders(e *Endpoint, now time.Time, out *mapping.Result, fragmentsBe
 		return !c.selectsOrSkips(m, a, j.Path)
 	})
 	if len(undecided) > 0 {
-		c.holdAll(now, undecided)
+		c.holdAll(arrival, undecided)
 	}
 	if len(undecided) > 0 && (e.at.Unread || len(heldPaths) == 0) { // a device that may have no model gets only one event
 		p := undecided[len(undecided)-1].Path
 		out.Events = append(out.Events, mapping.Event{
-			Time: mapping.Time{At: now}, Path: p, Type: notDecodedYet,
+			Time: mapping.Time{At: arrival}, Path: p, Type: notDecodedYet,
 			Text: "A payload of " + p.String() + " arrived before the device reported its model, " +
 				"which a decoder's filter needs. " +
 				"The payload is kept, and is decoded when the model is known.",
@@ -83,7 +85,7 @@ func chooseDecoders(e *Endpoint, now time.Time, out *mapping.Result, fragmentsBe
 		c.settleSkips(recovered)
 	}
 	if c.lost > 0 {
-		noteDropped(e, now, e.common().Tenant, dropped.ModelUnknown, dropped.Work{Payloads: c.lost}, &fx.Batch)
+		noteDropped(e, arrival, e.common().Tenant, dropped.ModelUnknown, dropped.Work{Payloads: c.lost}, &fx.Batch)
 	}
 	earlier = append(earlier, recovered...)
 	if len(earlier) > 0 {
@@ -103,7 +105,7 @@ func (c *decoderChoice) selects(m *protocol.Mapping, a *protocol.Action) bool {
 }
 
 // holdAll holds the payloads of the jobs. The jobs of one payload are adjacent, and their payload is held once.
-func (c *decoderChoice) holdAll(now time.Time, jobs []mapping.Job) {
+func (c *decoderChoice) holdAll(arrival time.Time, jobs []mapping.Job) {
 	c.fx.Replies = append(c.fx.Replies, c.e.shard.ForgetLost)
 	for len(jobs) > 0 {
 		first := jobs[0]
@@ -111,7 +113,7 @@ func (c *decoderChoice) holdAll(now time.Time, jobs []mapping.Job) {
 		for len(jobs) > 0 && isSamePayload(&jobs[0], &first) && !slices.Contains(decoders, jobs[0].Decoder) {
 			decoders, jobs = append(decoders, jobs[0].Decoder), jobs[1:]
 		}
-		c.hold(now, decoders, &decoding.Job{
+		c.hold(arrival, decoders, &decoding.Job{
 			Device: c.e.id.Object(), Path: first.Path, At: first.At, Value: first.Bytes, Old: first.Old,
 		})
 	}
@@ -121,8 +123,8 @@ func isSamePayload(a, b *mapping.Job) bool {
 	return a.Path == b.Path && a.At.Equal(b.At) && a.Old == b.Old && bytes.Equal(a.Bytes, b.Bytes)
 }
 
-func (c *decoderChoice) hold(now time.Time, decoders []string, j *decoding.Job) {
-	lost, err := c.e.shard.Decoding().Hold(now, c.e.common().Tenant, decoders, j, &c.fx.Batch)
+func (c *decoderChoice) hold(arrival time.Time, decoders []string, j *decoding.Job) {
+	lost, err := c.e.shard.Decoding().Hold(arrival, c.e.common().Tenant, decoders, j, &c.fx.Batch)
 	c.lost += lost
 	c.failOn(err)
 }
@@ -136,7 +138,7 @@ func (c *decoderChoice) failOn(err error) {
 
 // releaseHeld ends the wait of the device's held payloads as far as the filters can now be evaluated. It returns the
 // jobs of the decoders that select the device, oldest first, and the paths of all payloads that were held.
-func (c *decoderChoice) releaseHeld(now time.Time) (jobs []mapping.Job, paths []lwm2m.Path) {
+func (c *decoderChoice) releaseHeld(arrival time.Time) (jobs []mapping.Job, paths []lwm2m.Path) {
 	room, device := c.e.shard.Decoding(), c.e.id.Object()
 	held, err := room.Held(device)
 	c.failOn(err)
@@ -174,13 +176,14 @@ func (c *decoderChoice) releaseHeld(now time.Time) (jobs []mapping.Job, paths []
 		}
 		isUnmapped := func(name string) bool { return m.Decoder(name) == nil }
 		if len(undecided) > 0 {
-			c.hold(now, undecided, &j)
+			c.hold(arrival, undecided, &j)
 		} else if len(selected) == 0 && slices.ContainsFunc(decoders, isUnmapped) {
 			unmapped++
 		}
 	}
 	if unmapped > 0 {
-		noteDropped(c.e, now, c.e.common().Tenant, dropped.DecoderUnmapped, dropped.Work{Payloads: unmapped}, &c.fx.Batch)
+		lost := dropped.Work{Payloads: unmapped}
+		noteDropped(c.e, arrival, c.e.common().Tenant, dropped.DecoderUnmapped, lost, &c.fx.Batch)
 	}
 	return jobs, paths
 }

@@ -84,11 +84,11 @@ func (h installedHost) HasJobUninstalled(instance lwm2m.Path) bool {
 }
 
 // noteSoftware passes a message to the software list if it concerns the device's components or packages.
-func noteSoftware(e *Endpoint, now time.Time, nodes []lwm2m.Node, from *origin, fx *Effects) {
+func noteSoftware(e *Endpoint, arrival time.Time, nodes []lwm2m.Node, from *origin, fx *Effects) {
 	m := installed.Message{Values: nodes, Requested: from.paths}
 	for i := range nodes {
 		n := &nodes[i]
-		if firmware.IsSoftware(n.Path) && n.Path.Len() >= 3 && e.judge(now, n.Path, n.At, from).Kind != reading.Old {
+		if firmware.IsSoftware(n.Path) && n.Path.Len() >= 3 && e.judge(arrival, n.Path, n.At, from).Kind != reading.Old {
 			m.News = append(m.News, *n)
 		}
 	}
@@ -96,7 +96,7 @@ func noteSoftware(e *Endpoint, now time.Time, nodes []lwm2m.Node, from *origin, 
 		slices.ContainsFunc(from.paths, firmware.IsSoftware)
 	if (len(m.News) > 0 || m.IsComplete) && !from.overtaken {
 		host := installedMessageHost{installedHost{hostBase{e}}, from.storedAt}
-		installed.NewTracker(host).FollowMessage(now, &m, fx)
+		installed.NewTracker(host).FollowMessage(arrival, &m, fx)
 	}
 }
 

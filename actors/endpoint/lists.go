@@ -20,7 +20,7 @@ var errorCodes = lwm2m.NewPath(3, 0, 11)
 // starting with instance 0.
 type lists struct {
 	e         *Endpoint
-	now       time.Time
+	arrival   time.Time
 	message   reading.Message
 	paths     []lwm2m.Path // the paths that were read or observed
 	resources map[lwm2m.Path]list
@@ -39,15 +39,15 @@ type list struct {
 	old      bool        // a newer value of the resource is known
 }
 
-func (l *list) add(now time.Time, at lwm2m.Stamp) {
+func (l *list) add(arrival time.Time, at lwm2m.Stamp) {
 	if at != l.at {
-		l.history, l.at = true, newerStamp(now, at, l.at)
+		l.history, l.at = true, newerStamp(arrival, at, l.at)
 	}
 }
 
-func newerStamp(now time.Time, a, b lwm2m.Stamp) lwm2m.Stamp {
-	x, _ := a.Resolve(now)
-	if y, _ := b.Resolve(now); y.After(x) {
+func newerStamp(arrival time.Time, a, b lwm2m.Stamp) lwm2m.Stamp {
+	x, _ := a.Resolve(arrival)
+	if y, _ := b.Resolve(arrival); y.After(x) {
 		return b
 	}
 	return a
@@ -55,17 +55,17 @@ func newerStamp(now time.Time, a, b lwm2m.Stamp) lwm2m.Stamp {
 
 // readLists analyzes a message. It returns nil if the message cannot show that an instance has been removed, which
 // is true of most messages.
-func (e *Endpoint) readLists(now time.Time, nodes []lwm2m.Node, from *origin) *lists {
+func (e *Endpoint) readLists(arrival time.Time, nodes []lwm2m.Node, from *origin) *lists {
 	if len(nodes) == 0 || from.overtaken || !e.mayEndInstances(nodes, from.paths) {
 		return nil
 	}
 	l := &lists{
-		e: e, now: now, message: e.delivery(now, from), paths: from.paths, whole: list{at: nodes[0].At},
+		e: e, arrival: arrival, message: e.delivery(arrival, from), paths: from.paths, whole: list{at: nodes[0].At},
 		resources: map[lwm2m.Path]list{}, named: map[lwm2m.Path]lwm2m.Stamp{},
 		instances: map[lwm2m.Path]bool{}, empty: map[lwm2m.Path]bool{},
 	}
 	for _, n := range nodes {
-		l.whole.add(now, n.At)
+		l.whole.add(arrival, n.At)
 		l.instances[n.Path.Prefix(2)] = true
 		if n.Path.Len() < 3 {
 			l.empty[n.Path] = len(nodes) == 1 && !from.unprompted && l.covers(n.Path)
@@ -75,10 +75,10 @@ func (e *Endpoint) readLists(now time.Time, nodes []lwm2m.Node, from *origin) *l
 		if !seen {
 			r.at = n.At
 		}
-		r.add(now, n.At)
+		r.add(arrival, n.At)
 		l.resources[n.Path.Prefix(3)] = r
 		if at, seen := l.named[n.Path]; seen {
-			n.At = newerStamp(now, n.At, at)
+			n.At = newerStamp(arrival, n.At, at)
 		}
 		l.named[n.Path] = n.At
 	}
@@ -93,7 +93,7 @@ func (e *Endpoint) readLists(now time.Time, nodes []lwm2m.Node, from *origin) *l
 		if from.unprompted && p.Len() == 3 && !named && known.value.Kind() != lwm2m.KindNone && l.covers(p) {
 			l.partial = true
 		}
-		if r := l.resources[p.Prefix(3)]; r.complete && known.Outdates(timeOf(now, r.at), l.message) {
+		if r := l.resources[p.Prefix(3)]; r.complete && known.Outdates(timeOf(arrival, r.at), l.message) {
 			r.old = true
 			l.resources[p.Prefix(3)] = r
 		}
@@ -186,7 +186,7 @@ func (l *lists) gone(p lwm2m.Path) bool {
 
 func (l *lists) isNewer(p lwm2m.Path, than lwm2m.Stamp) bool {
 	known, ok := l.e.values[p]
-	return ok && known.Outdates(timeOf(l.now, than), l.message)
+	return ok && known.Outdates(timeOf(l.arrival, than), l.message)
 }
 
 // restoresRemoved reports whether storing p would restore a removed instance: p has no last value, and the message's

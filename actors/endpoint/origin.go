@@ -77,14 +77,14 @@ func (e *Endpoint) hasDeviceTimes(nodes []lwm2m.Node) bool {
 // applyTimes assigns the effective timestamps to the values of a message. If deviceTimeSetting is on, the device's
 // clock is trusted, so its notifications are as old as their timestamps say. Below format level 4, an overtaken
 // notification may be a duplicate, so only its values with a timestamp are kept for the history.
-func (e *Endpoint) applyTimes(now time.Time, nodes []lwm2m.Node, timed bool, from *origin) []lwm2m.Node {
+func (e *Endpoint) applyTimes(arrival time.Time, nodes []lwm2m.Node, timed bool, from *origin) []lwm2m.Node {
 	if timed {
 		deviceTime := e.flag(deviceTimeSetting)
 		from.current = from.current && !(deviceTime && from.unprompted)
-		nodes = mapping.ApplyTimestamps(now, nodes, deviceTime || from.overtaken)
+		nodes = mapping.ApplyTimestamps(arrival, nodes, deviceTime || from.overtaken)
 	}
 	if from.overtaken && e.shard.Env.level() < format.Fourth {
-		return slices.DeleteFunc(slices.Clone(nodes), func(n lwm2m.Node) bool { return timeOf(now, n.At).Stamp == 0 })
+		return slices.DeleteFunc(slices.Clone(nodes), func(n lwm2m.Node) bool { return timeOf(arrival, n.At).Stamp == 0 })
 	}
 	return nodes
 }

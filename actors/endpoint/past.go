@@ -18,9 +18,9 @@ type mappedDevice struct {
 	e  *Endpoint
 	fx *Effects
 
-	now   time.Time // when the values being mapped arrived
-	from  origin    // how they arrived
-	judge func(lwm2m.Path, lwm2m.Stamp) reading.Verdict
+	arrival time.Time // when the values being mapped arrived
+	from    origin    // how they arrived
+	judge   func(lwm2m.Path, lwm2m.Stamp) reading.Verdict
 }
 
 func newMappedDevice() *mappedDevice {
@@ -29,7 +29,7 @@ func newMappedDevice() *mappedDevice {
 	d.Version = func(object uint16) lwm2m.Version { return d.e.versionOf(object) }
 	d.Last = func(p lwm2m.Path) (lwm2m.Value, bool) { return d.e.readLastValue(p, d.fx.Fail) }
 	d.Judged = func(object uint16) bool { return rulesInForce(d.e, d.from.storedAt).Reads(object) }
-	d.judge = func(p lwm2m.Path, s lwm2m.Stamp) reading.Verdict { return d.e.judge(d.now, p, s, &d.from) }
+	d.judge = func(p lwm2m.Path, s lwm2m.Stamp) reading.Verdict { return d.e.judge(d.arrival, p, s, &d.from) }
 	return d
 }
 
@@ -71,9 +71,9 @@ func (e *Endpoint) mappedDevice(fx *Effects) *mapping.Device {
 }
 
 // reportingDevice is mappedDevice for the values of a message.
-func (e *Endpoint) reportingDevice(now time.Time, from *origin, fx *Effects) *mapping.Device {
+func (e *Endpoint) reportingDevice(arrival time.Time, from *origin, fx *Effects) *mapping.Device {
 	d := e.mappedDevice(fx)
-	e.shard.device.now, e.shard.device.from = now, *from
+	e.shard.device.arrival, e.shard.device.from = arrival, *from
 	d.Cause, d.Asked, d.Unreadable, d.Judge = from.cause, from.paths, from.unreadable, e.shard.device.judge
 	if from.lists != nil {
 		d.Gone = from.lists.gone

@@ -23,19 +23,19 @@ type resourceReadings struct {
 }
 
 // gatherReadings must be called after the last values have been loaded, and before the message changes any of them.
-func (e *Endpoint) gatherReadings(now time.Time, nodes []lwm2m.Node) readings {
+func (e *Endpoint) gatherReadings(arrival time.Time, nodes []lwm2m.Node) readings {
 	if !slices.ContainsFunc(nodes, isTimed) {
 		return nil
 	}
 	all, first, ran := readings{}, int64(0), false
-	for i, n := range mapping.ApplyTimestamps(now, nodes, true) {
+	for i, n := range mapping.ApplyTimestamps(arrival, nodes, true) {
 		last, known := e.values[n.Path]
 		r := all[n.Path]
 		if r == nil {
 			r = &resourceReadings{Resource: reading.Resource{Last: last.Last, Known: known, LastStamp: last.Stamp}}
 			all[n.Path] = r
 		}
-		stamp := absoluteStamp(now, n.At)
+		stamp := absoluteStamp(arrival, n.At)
 		if nodes[i].At == 0 {
 			r.instanceStamp = stamp
 		}
@@ -53,26 +53,26 @@ func (e *Endpoint) gatherReadings(now time.Time, nodes []lwm2m.Node) readings {
 }
 
 // absoluteStamp returns the time of s, or 0 if the timestamp is not trusted or is relative to the arrival.
-func absoluteStamp(now time.Time, s lwm2m.Stamp) int64 {
+func absoluteStamp(arrival time.Time, s lwm2m.Stamp) int64 {
 	if s < lwm2m.RelativeBelow {
 		return 0
 	}
-	return timeOf(now, s).Stamp
+	return timeOf(arrival, s).Stamp
 }
 
-func timeOf(now time.Time, s lwm2m.Stamp) reading.Time {
-	if at, stamped := s.Resolve(now); stamped {
-		return reading.TimeOf(at, now)
+func timeOf(arrival time.Time, s lwm2m.Stamp) reading.Time {
+	if at, stamped := s.Resolve(arrival); stamped {
+		return reading.TimeOf(at, arrival)
 	}
-	return reading.Time{Arrival: now.UnixNano()}
+	return reading.Time{Arrival: arrival.UnixNano()}
 }
 
 // timeOfReading is like timeOf, but treats an uptime as no timestamp, because an uptime restarts at every boot.
-func timeOfReading(now time.Time, s lwm2m.Stamp) reading.Time {
+func timeOfReading(arrival time.Time, s lwm2m.Stamp) reading.Time {
 	if s > 0 && s < lwm2m.RelativeBelow {
 		s = 0
 	}
-	return timeOf(now, s)
+	return timeOf(arrival, s)
 }
 
 // lastInstanceStamp returns the timestamp of p's object instance that arrived together with the last value of
@@ -85,22 +85,23 @@ func (e *Endpoint) lastInstanceStamp(p lwm2m.Path, arrival int64) int64 {
 	return reading.TimeOf(at, time.Unix(0, arrival)).Stamp
 }
 
-// delivery describes to package reading how the values that arrived at now were delivered.
-func (e *Endpoint) delivery(now time.Time, from *origin) reading.Message {
+// delivery describes to package reading how the values of a message were delivered.
+func (e *Endpoint) delivery(arrival time.Time, from *origin) reading.Message {
+	asOf := arrival
 	if from.via.Late {
-		now = from.storedAt // values that have arrived since this message are newer
+		asOf = from.storedAt // values that have arrived since this message are newer
 	}
 	return reading.Message{
-		Now: now.UnixNano(), Current: from.current, Sent: from.source == changelog.Send,
+		Now: asOf.UnixNano(), Current: from.current, Sent: from.source == changelog.Send,
 		Overtaken: from.overtaken,
 	}
 }
 
-// judge classifies a reading of p that has the timestamp s and arrived at now, for example as new or old. The message
-// does not have to contain that reading.
-func (e *Endpoint) judge(now time.Time, p lwm2m.Path, s lwm2m.Stamp, from *origin) reading.Verdict {
+// judge classifies a reading of p that has the timestamp s, for example as new or old. The message does not
+// have to contain that reading.
+func (e *Endpoint) judge(arrival time.Time, p lwm2m.Path, s lwm2m.Stamp, from *origin) reading.Verdict {
 	last, known := e.values[p]
-	r, stamp := reading.Resource{}, absoluteStamp(now, s)
+	r, stamp := reading.Resource{}, absoluteStamp(arrival, s)
 	if gathered := from.readings[p]; gathered != nil {
 		r = gathered.Resource
 		if s == 0 {
@@ -112,7 +113,7 @@ func (e *Endpoint) judge(now time.Time, p lwm2m.Path, s lwm2m.Stamp, from *origi
 	}
 	// The last value may come from an earlier part of the same backlog.
 	r.Last.Time, r.Last.Distrusted, r.Known = last.Time, last.Distrusted, known
-	m := e.delivery(now, from)
+	m := e.delivery(arrival, from)
 	m.Overtaken = m.Overtaken || from.lists.restoresRemoved(p)
-	return reading.Judge(timeOfReading(now, s), stamp, &r, m)
+	return reading.Judge(timeOfReading(arrival, s), stamp, &r, m)
 }

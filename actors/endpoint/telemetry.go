@@ -35,7 +35,7 @@ func (e *Env) ProtocolsOf(tenant string) *protocol.Set {
 // report maps the values of one message to measurements, events, alarms and fragments, in the batch whose
 // commit acknowledges the message. It must run before the last values are updated, because rules compare
 // with the previous values.
-func (e *Endpoint) report(now time.Time, nodes []lwm2m.Node, from *origin, fx *Effects) {
+func (e *Endpoint) report(arrival time.Time, nodes []lwm2m.Node, from *origin, fx *Effects) {
 	if len(nodes)+len(from.unreadable) == 0 || e.shard.Env.level() < format.Second {
 		return
 	}
@@ -43,7 +43,7 @@ func (e *Endpoint) report(now time.Time, nodes []lwm2m.Node, from *origin, fx *E
 		predatesDevice := func(at time.Time) bool { return at.Before(e.reg().Created) }
 		e.noAlarms = e.adoptKeptAlarms(e.common().Tenant, predatesDevice)
 	}
-	d := e.reportingDevice(now, from, fx)
+	d := e.reportingDevice(arrival, from, fx)
 	if oldest := e.shard.Env.Oldest; oldest != nil && slices.ContainsFunc(nodes, isTimed) {
 		d.Oldest = oldest(e.common().Tenant)
 	}
@@ -51,18 +51,18 @@ func (e *Endpoint) report(now time.Time, nodes []lwm2m.Node, from *origin, fx *E
 	if b := e.shard.storing; b != nil {
 		d.Whole, d.Units = b.counts, b.units
 	}
-	if state := mapping.Map(now, d, nodes, e.common().Mapped, out); out.Changed {
+	if state := mapping.Map(arrival, d, nodes, e.common().Mapped, out); out.Changed {
 		e.reg().Mapped, e.saveRegistration = state, true
 	}
 	if out.OwnersChanged {
 		e.saveOwners()
 	}
-	e.restampOld(now, series.MaxTime, out)
+	e.restampOld(arrival, series.MaxTime, out)
 	fragments := e.common().Settings.Fragments
 	e.changeFragments(out.Changes)
-	chooseDecoders(e, now, out, fragments, from, fx)
-	e.decode(now, from.storedAt, out, fx)
-	fx.Fail(e.recordAt(from.storedAt, now, out, from.recognized, fx))
+	chooseDecoders(e, arrival, out, fragments, from, fx)
+	e.decode(arrival, from.storedAt, out, fx)
+	fx.Fail(e.recordAt(from.storedAt, arrival, out, from.recognized, fx))
 }
 
 // flag reports whether the named fragment has the value true.
@@ -167,13 +167,13 @@ func (e *Endpoint) extraFields(t mapping.Time, p lwm2m.Path, position []byte, me
 	return f.Append(nil)
 }
 
-func (e *Endpoint) alarm(now time.Time, r *history.Recorder, x *mapping.Alarm, fx *Effects) error {
+func (e *Endpoint) alarm(arrival time.Time, r *history.Recorder, x *mapping.Alarm, fx *Effects) error {
 	status, ok := series.ParseStatus(x.Status)
 	if !ok {
 		return fmt.Errorf("endpoint: alarm %s has the invalid status %q", x.Type, x.Status)
 	}
 	if status == series.Cleared {
-		_, err := r.Change(x.Type, func(a *series.Alarm) { a.Status, a.Updated = series.Cleared, now }, &fx.Batch)
+		_, err := r.Change(x.Type, func(a *series.Alarm) { a.Status, a.Updated = series.Cleared, arrival }, &fx.Batch)
 		return err
 	}
 	if e.common().Settings.Interval < 0 { // under maintenance
@@ -195,7 +195,7 @@ func (e *Endpoint) alarm(now time.Time, r *history.Recorder, x *mapping.Alarm, f
 		other = e.extraFields(x.Time, x.Path, nil)
 	}
 	return r.RaiseByReading(x.At, &series.Alarm{
-		Report:   series.Report{Type: x.Type, Text: x.Text, Created: now, Updated: now, Other: other},
+		Report:   series.Report{Type: x.Type, Text: x.Text, Created: arrival, Updated: arrival, Other: other},
 		Severity: severity, Status: status, Count: uint64(x.Count),
 	}, latest, &fx.Batch)
 }

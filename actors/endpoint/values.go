@@ -1,20 +1,12 @@
 package endpoint
 
 import (
-	"cmp"
 	"encoding/binary"
-	"slices"
-	"strings"
 	"time"
 
-	"dormouse/actors/firmware"
-	"dormouse/codec/format"
 	"dormouse/codec/lwm2m"
-	"dormouse/codec/platform"
 	"dormouse/codec/wire"
-	"dormouse/internal/domain/changelog"
 	"dormouse/internal/reading"
-	"dormouse/internal/util/timing"
 )
 
 // maxValues bounds the resources of a device whose last value is kept.
@@ -81,133 +73,6 @@ func ParseLastValue(b []byte) (v LastValue, err error) {
 		return v, ErrRecord
 	}
 	return v, nil
-}
-
-// store maps the values of a message, and keeps the newest one of each resource: a
-// history that comes late never overwrites what is newer. A backlog is stored in later turns.
-func (e *Endpoint) store(now time.Time, nodes []lwm2m.Node, from origin, fx *Effects) {
-	if e.isGateway() && showValuesToGateway(e, now, nodes, &from, fx) {
-		return
-	}
-	from.storedAt = now
-	now = from.via.Arrival(cmp.Or(from.heldSince, now))
-	if e.at.Gateway != 0 && len(nodes) > 0 {
-		e.noteContact(timing.Max(now, e.at.LastContact))
-	}
-	timed := e.hasDeviceTimes(nodes)
-	nodes = e.applyTimes(now, nodes, timed, &from)
-	if len(nodes) > 0 && !e.listingSuffices(nodes, &from) && !e.loadValues(timed) {
-		fx.Fail(errValues)
-	}
-	from.lists = e.readLists(now, nodes, &from)
-	noteSoftware(e, now, nodes, &from, fx)
-	dropOmittedInstances(e, nodes, &from, fx)
-	if len(from.unreadable) > 0 { // they have kept their instances and timestamps in place
-		nodes = slices.DeleteFunc(nodes, isUnreadable)
-	}
-	from.readings = e.gatherReadings(now, nodes)
-	if isBacklog(nodes) {
-		e.addBacklog(now, nodes, from)
-		return
-	}
-	e.storePart(now, nodes, from, fx)
-}
-
-// storePart stores a message, or a part of a backlog.
-func (e *Endpoint) storePart(now time.Time, nodes []lwm2m.Node, from origin, fx *Effects) {
-	if fx.Failed != nil {
-		return
-	}
-	logged := e.wants(changelog.Values)
-	if logged && from.readings != nil {
-		from.recognized = recognized{}
-	}
-	e.report(now, nodes, &from, fx)
-	evaluateRules(e, now, nodes, &from, fx)
-	if logged {
-		e.logValues(now, nodes, &from, fx)
-	}
-	if from.lists != nil {
-		e.dropValues(fx, from.lists.ended)
-		e.rules().DropInstances(from.storedAt, from.lists.ended, fx)
-	}
-	if e.at.Updating && !from.overtaken {
-		e.firmware().Tell(from.storedAt, firmware.Reported{Nodes: nodes}, fx)
-	}
-	if len(nodes) == 0 {
-		return
-	}
-	newest := e.newestValues(now, nodes, &from)
-	if e.values == nil {
-		e.listed.recent = slices.Grow(e.listed.recent, len(newest))
-	}
-	for _, n := range newest {
-		e.storeOne(now, n, &from, fx)
-	}
-}
-
-// newestValues returns the value of each resource that its alarm rule has seen last, in the order of paths.
-func (e *Endpoint) newestValues(now time.Time, nodes []lwm2m.Node, from *origin) []lwm2m.Node {
-	if areDistinctResources(nodes) {
-		return nodes
-	}
-	newest, places := make([]lwm2m.Node, 0, min(len(nodes), 64)), make(map[lwm2m.Path]int, min(len(nodes), 64))
-	isOld := func(n *lwm2m.Node) bool { return e.judge(now, n.Path, n.At, from).Kind == reading.Old }
-	for _, n := range nodes {
-		switch i, found := places[n.Path]; {
-		case n.Path.Len() < 3:
-		case !found:
-			places[n.Path], newest = len(newest), append(newest, n)
-		case !isOld(&n) && (n.At.Order(now) >= newest[i].At.Order(now) || isOld(&newest[i])):
-			newest[i] = n
-		}
-	}
-	lwm2m.SortNodes(newest)
-	return newest
-}
-
-// areDistinctResources reports that nodes are values of resources in the order of their paths, one of each.
-func areDistinctResources(nodes []lwm2m.Node) bool {
-	for i := range nodes {
-		if nodes[i].Path.Len() < 3 || i > 0 && nodes[i-1].Path.Compare(nodes[i].Path) >= 0 {
-			return false
-		}
-	}
-	return true
-}
-
-func (e *Endpoint) storeOne(now time.Time, n lwm2m.Node, from *origin, fx *Effects) {
-	verdict := e.judge(now, n.Path, n.At, from)
-	v := LastValue{Value: n.Value, Received: now}
-	if r := from.readings[n.Path]; r != nil {
-		v.doubt = r.Doubt(verdict, e.delivery(now, from))
-	}
-	v.At, v.Stamped = n.At.Resolve(now)
-	_, known := e.values[n.Path]
-	switch {
-	case verdict.Kind == reading.Old, from.lists != nil && from.lists.ended(n.Path):
-		return
-	case !known && len(e.values) >= maxValues:
-		e.profile().saw(n.Path, &v, from)
-		e.valueNotKept(from.storedAt, now, n.Path, fx)
-		return
-	}
-	e.profile().saw(n.Path, &v, from)
-	if n.Path == firmwareVersionPath && strings.Contains(e.reg().Settings.Fragments, platform.FirmwareFragment) {
-		e.installed().FollowFirmwareVersion(n.Value)
-	}
-	e.campaigns().SawValue(now, &n)
-	e.observer().NoteValue(n.Path, n.Value)
-	if e.values == nil {
-		e.listed.put(n.Path, &v)
-	} else {
-		e.values[n.Path] = newKnownValue(&v)
-	}
-	e.countValues()
-	if e.shard.Env.level() < format.Fourth {
-		v.doubt = reading.NoDoubt
-	}
-	fx.Batch.Put(wire.ClassValue, wire.ValueKey(e.id, n.Path), v.Append(make([]byte, 0, 64)))
 }
 
 func (e *Endpoint) dropValue(p lwm2m.Path, fx *Effects) {

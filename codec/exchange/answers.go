@@ -60,8 +60,8 @@ func (e *answered) live(now time.Time) bool {
 
 // Fingerprint tells the messages of one ID apart: a hash of the peer, 0 where there
 // is one alone, and of all that the message says. A device that restarted uses its
-// IDs again, and perhaps its tokens: only what is the same byte for byte is a
-// repetition.
+// IDs again, and perhaps its tokens: only a message with the same 32-bit hash
+// counts as a repetition.
 func Fingerprint(peer uint32, m *coap.Message) uint32 {
 	h := fingerprint(2166136261).number(peer).number(uint32(m.Type)<<8 | uint32(m.Code)).bytes(m.Token)
 	for i := range m.Options {
