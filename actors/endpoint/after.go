@@ -27,7 +27,7 @@ const afterExtra = `{"description":"After registration: commands of the tenant",
 // postOperationWork creates the post-registration operation. operationWork sends it.
 type postOperationWork struct{ adapter }
 
-func (e *Endpoint) postOperations() postOperationWork { return postOperationWork{adapter{e}} }
+func (e *Endpoint) postOperations() postOperationWork { return postOperationWork{adapter{Endpoint: e}} }
 
 // Registered creates the post-registration operation, in the same batch that responds to the Register.
 func (e postOperationWork) Registered(now time.Time, _ firmware.Registered, fx *Effects) {

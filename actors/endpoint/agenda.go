@@ -3,7 +3,6 @@ package endpoint
 import (
 	"time"
 
-	"dormouse/actors/firmware"
 	"dormouse/actors/internal/agenda"
 	"dormouse/actors/internal/work/campaignwork"
 	"dormouse/actors/internal/work/firmwarework"
@@ -14,20 +13,20 @@ import (
 
 // agenda returns all kinds of work, the most urgent first. ARCHITECTURE.md explains each row.
 func (e *Endpoint) agenda() [12]agenda.Work {
-	a := adapter{e}
+	a := adapter{Endpoint: e}
 	return [...]agenda.Work{
 		restWork{a},
 		hosted(resumedJobHost{e}),
-		hosted(observeHost{e}),
+		hosted(observeHost{hostBase{e}}),
 		hosted(directoryHost{e}),
 		hosted(firmwareHost{hostBase{e}}),
 		operationWork{a},
-		hosted(gatewayHost{e}),
+		hosted(gatewayHost{hostBase{e}}),
 		hosted(campaignHost{hostBase{e}}),
 		profileWork{a},
 		basicsWork{a},
 		postOperationWork{a},
-		hosted(ruleHost{e}),
+		hosted(ruleHost{hostBase{e}}),
 	}
 }
 
@@ -44,15 +43,12 @@ type ownWork struct {
 	basics   unread
 }
 
-// adapter connects a kind of work to its endpoint. Its methods are defaults that do nothing.
-type adapter struct{ *Endpoint }
-
-func (adapter) Due(time.Time) agenda.Due                            { return agenda.Nothing }
-func (adapter) Next(time.Time, *Effects) bool                       { return false }
-func (adapter) Registered(time.Time, firmware.Registered, *Effects) {}
-func (adapter) Updated(time.Time, *Effects)                         {}
-func (adapter) TimerFired(time.Time, *Effects)                      {}
-func (adapter) Commit(time.Time, *Effects)                          {}
+// adapter connects a small kind of work to its endpoint. Idle comes first, because an empty last field would be padded,
+// and an adapter that is larger than a pointer would allocate when it is converted to an agenda.Work.
+type adapter struct {
+	agenda.Idle
+	*Endpoint
+}
 
 // isDue reports whether any kind of work has at least the given urgency.
 func (e *Endpoint) isDue(now time.Time, least agenda.Due) bool {

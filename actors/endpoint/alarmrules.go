@@ -4,7 +4,6 @@ import (
 	"time"
 
 	"dormouse/actors/internal/work/rulework"
-	"dormouse/codec/ids"
 	"dormouse/codec/lwm2m"
 	"dormouse/codec/mapping"
 	"dormouse/codec/protocol"
@@ -16,24 +15,24 @@ import (
 )
 
 // ruleHost implements rulework.Host for an endpoint. The methods are documented on that interface.
-type ruleHost struct{ e *Endpoint }
+type ruleHost struct{ hostBase }
 
 func (h ruleHost) work() rulework.Work { return rulework.New(h, &h.e.own.rule) }
 
-func (e *Endpoint) rules() rulework.Work { return ruleHost{e}.work() }
+func (e *Endpoint) rules() rulework.Work { return ruleHost{hostBase{e}}.work() }
 
-func (h ruleHost) ID() ids.Endpoint                        { return h.e.id }
-func (h ruleHost) LastContact() time.Time                  { return h.e.at.LastContact }
-func (h ruleHost) HasBacklog() bool                        { return h.e.backlog != nil }
-func (h ruleHost) Rules(now time.Time) *alarmrule.Set      { return rulesInForce(h.e, now) }
-func (h ruleHost) SetTimer(now, at time.Time, fx *Effects) { h.e.armFor(now, at, fx) }
+func (h ruleHost) Rules(now time.Time) *alarmrule.Set { return rulesInForce(h.e, now) }
 
 func (h ruleHost) Device(now time.Time, fields *decoded.State, fx *Effects) rulework.Device {
 	return judgedDevice{e: h.e, now: now, fx: fx, fields: fields}
 }
 
-func (h ruleHost) Flags() rulework.Flags {
-	return rulework.Flags{HasState: h.e.at.Rules, HasSilence: h.e.at.RulesSilence}
+func (h ruleHost) Status() rulework.Status {
+	c := &h.e.at
+	return rulework.Status{
+		Flags:       rulework.Flags{HasState: c.Rules, HasSilence: c.RulesSilence},
+		LastContact: c.LastContact, HasBacklog: h.e.backlog != nil,
+	}
 }
 
 func (h ruleHost) SetFlags(f rulework.Flags) {

@@ -50,7 +50,7 @@ const basicsFor = time.Hour
 // basicsWork reads a device's basic information.
 type basicsWork struct{ adapter }
 
-func (e *Endpoint) basics() basicsWork { return basicsWork{adapter{e}} }
+func (e *Endpoint) basics() basicsWork { return basicsWork{adapter{Endpoint: e}} }
 
 func (e basicsWork) Due(time.Time) agenda.Due { return agenda.WhenAwake.If(e.at.Unread) }
 

@@ -91,21 +91,22 @@ func (q campaignOperations) Create(now time.Time, c participation.Command, fx *E
 	return q.e.newOperation(now, &Submit{Text: c.Text, Extra: c.Extra, Creator: c.Creator}, fx)
 }
 
-func (q campaignOperations) CheckLines(now time.Time, text string) error {
-	return q.e.checkCommand(now, text)
+func (q campaignOperations) AppendLines(now time.Time, op *operations.Operation, text string) error {
+	err := q.e.checkCommand(now, text)
+	if err == nil {
+		op.Text, q.e.script = op.Text+"\n"+text, nil
+	}
+	return err
 }
 
-func (q campaignOperations) AppendLines(op *operations.Operation, text string) {
-	op.Text, q.e.script = op.Text+"\n"+text, nil
-}
-
-func (q campaignOperations) Abandon(now time.Time, op *operations.Operation) { q.e.abandon(now, op) }
 func (q campaignOperations) CountRestart(op *operations.Operation, fx *Effects) {
 	q.e.countRestart(op, fx)
 }
+
 func (q campaignOperations) AwaitsWrite() bool { return q.e.awaitsWrite() }
 
 func (q campaignOperations) End(now time.Time, op *operations.Operation, s operations.Status, why string, fx *Effects) {
+	q.e.abandon(now, op)
 	q.e.end(now, op, s, why, fx)
 }
 

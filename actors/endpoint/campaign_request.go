@@ -8,13 +8,12 @@ import (
 )
 
 func (h campaignHost) MayAsk(now time.Time) bool { return h.e.mayAsk(now) }
-func (h campaignHost) IsAcknowledged() bool      { return h.e.client.Acknowledged() }
 
 func (h campaignHost) InProgress() campaignwork.Request {
 	if h.e.task == nil {
 		return campaignwork.Request{}
 	}
-	r := campaignwork.Request{Key: h.e.task, Operation: h.e.task.operation()}
+	r := campaignwork.Request{Key: h.e.task, Operation: h.e.task.operation(), IsAcknowledged: h.e.client.Acknowledged()}
 	switch t := h.e.task.(type) {
 	case *lineTask:
 		r.IsLine = true

@@ -27,7 +27,7 @@ const DriftAlarm = "dormouse_DesiredStateAlarm"
 // profileWork reads the settings of the kept profile from the device, and repairs those that differ.
 type profileWork struct{ adapter }
 
-func (e *Endpoint) profile() profileWork { return profileWork{adapter{e}} }
+func (e *Endpoint) profile() profileWork { return profileWork{adapter{Endpoint: e}} }
 
 func (e profileWork) Due(time.Time) agenda.Due { return agenda.WhenAwake.If(e.isConcerned()) }
 

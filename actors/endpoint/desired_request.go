@@ -54,7 +54,7 @@ func (e profileWork) remindOfDesired(now time.Time, k *keeping, fx *Effects) {
 	}
 	due = timing.Max(due, k.Since)
 	if !due.After(now) {
-		due = now.Add(min(max(now.Sub(due), spareEvery), maxUnreachablePause))
+		due = now.Add(min(max(now.Sub(due), spareEvery), agenda.MaxRetryPause))
 	}
 	if e.at.Listens(due, e.shard.Env.Settings()) {
 		e.armFor(now, due.Add(time.Millisecond), fx)

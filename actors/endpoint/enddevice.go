@@ -45,7 +45,7 @@ func (r *Registration) root() string {
 }
 
 // gatewayOf returns the gateway that has loaded an end device.
-func gatewayOf(e *Endpoint) *Endpoint { return gatewayHost{e}.loadedBy() }
+func gatewayOf(e *Endpoint) *Endpoint { return gatewayHost{hostBase{e}}.loadedBy() }
 
 // uplink returns what an end device may ask of its gateway. It must not be called for any other device.
 func (e *Endpoint) uplink() gatewaywork.Uplink {

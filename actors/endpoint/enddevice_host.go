@@ -24,11 +24,9 @@ func (h endDeviceHost) Status() gatewaywork.Status {
 	c := &h.e.at
 	return gatewaywork.Status{
 		Known: h.e.known, Gateway: c.Gateway, Registered: c.Registered, Asleep: c.Asleep, Overdue: c.Overdue,
-		HasRequest: h.e.task != nil, Busy: h.e.Busy(),
+		HasRequest: h.e.task != nil, LastContact: c.LastContact,
 	}
 }
-
-func (h endDeviceHost) LastContact() time.Time { return h.e.at.LastContact }
 
 func (h endDeviceHost) EndEvent(now, lastContact time.Time, fx *Effects) gatewaywork.Outcome {
 	e := h.e

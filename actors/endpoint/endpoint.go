@@ -243,7 +243,7 @@ func (e *Endpoint) Timer() int64 { return e.at.Timer }
 // Busy reports state that lives in memory alone and is worth keeping: the
 // endpoint must not be passivated.
 func (e *Endpoint) Busy() bool {
-	return e.task != nil || e.rests().any() || e.backlog != nil || e.isGateway() && e.gateway().Busy()
+	return e.task != nil || e.rests().any() || e.backlog != nil || e.isGateway() && hasBusyEndDevice(e)
 }
 
 // Waiting reports a body that comes in blocks and is not whole. It is kept as

@@ -20,8 +20,7 @@ type firmwareTask struct {
 	asked   firmwarework.Request
 }
 
-func (h firmwareHost) MaxMessage() int        { return h.e.conn().MaxMessage() }
-func (h firmwareHost) Withdraw(now time.Time) { h.e.stop(now, agenda.Withdrawn) }
+func (h firmwareHost) MaxMessage() int { return h.e.conn().MaxMessage() }
 
 func (h firmwareHost) Encode(now time.Time, line command.Line) (exchange.Request, error) {
 	return line.Request(h.e.device(now))
@@ -44,8 +43,10 @@ func (h firmwareHost) InProgress() (isAny, isOfJob bool) {
 	return h.e.task != nil, isOfJob
 }
 
-func (h firmwareHost) NoteFormatRejection(f lwm2m.Format, code coap.Code) bool {
-	return h.e.refusedFormat(f, code)
+func (h firmwareHost) StopRequest(now time.Time) {
+	if _, isOfJob := h.e.task.(*firmwareTask); isOfJob {
+		h.e.stop(now, agenda.Withdrawn)
+	}
 }
 
 func (h firmwareHost) ReadRejections(now time.Time, p lwm2m.Path) backoff.Count {

@@ -29,7 +29,13 @@ func gatewayRole(due agenda.Due) GatewayRole { return GatewayRole(due) + 1 }
 
 func (e *Endpoint) isGateway() bool { return e.at.AsGateway != NoGateway }
 
-func (e *Endpoint) gateway() gatewaywork.Work { return gatewayHost{e}.work() }
+func (e *Endpoint) gateway() gatewaywork.Work { return gatewayHost{hostBase{e}}.work() }
+
+// hasBusyEndDevice reports whether one of a gateway's end devices has state that exists only in memory.
+func hasBusyEndDevice(e *Endpoint) (isBusy bool) {
+	e.gateway().EachLoaded(func(d gatewaywork.EndDevice) { isBusy = isBusy || endpointOf(d).Busy() })
+	return isBusy
+}
 
 // directoryHost is the host for the row of the agenda that reads the Gateway object /25.
 type directoryHost struct{ e *Endpoint }
@@ -37,13 +43,12 @@ type directoryHost struct{ e *Endpoint }
 func (h directoryHost) work() gatewaywork.DirectoryWork { return h.e.gateway().Directory() }
 
 // gatewayHost is an endpoint as a gatewaywork.Host, which describes the methods.
-type gatewayHost struct{ e *Endpoint }
+type gatewayHost struct{ hostBase }
 
 func (h gatewayHost) work() gatewaywork.Work { return gatewaywork.New(h, &h.e.own.gateway) }
 
 func (h gatewayHost) ListsGatewayObject() bool                    { return h.e.lists(gateway.Object) }
 func (h gatewayHost) Random() uint32                              { return h.e.shard.Env.Random() }
-func (h gatewayHost) SetTimer(now, at time.Time, fx *Effects)     { h.e.armFor(now, at, fx) }
 func (h gatewayHost) PlanObservations(now time.Time, fx *Effects) { h.e.replan(now, fx) }
 func (h gatewayHost) AwaitsRestart(now time.Time) bool            { return h.e.firmware().AwaitsRestart(now) }
 func (h gatewayHost) DropUpload()                                 { h.e.dropUpload() }

@@ -12,7 +12,6 @@ import (
 	"dormouse/actors/observe"
 	"dormouse/codec/coap"
 	"dormouse/codec/exchange"
-	"dormouse/codec/format"
 	"dormouse/codec/ids"
 	"dormouse/codec/lwm2m"
 	"dormouse/codec/mapping"
@@ -21,13 +20,12 @@ import (
 )
 
 // observeHost is an endpoint as an observework.Host, which describes the methods.
-type observeHost struct{ e *Endpoint }
+type observeHost struct{ hostBase }
 
 func (h observeHost) work() observework.Work { return observework.New(h, &h.e.own.observe) }
 
-func (e *Endpoint) observer() observework.Work { return observeHost{e}.work() }
+func (e *Endpoint) observer() observework.Work { return observeHost{hostBase{e}}.work() }
 
-func (h observeHost) Level() format.Level        { return h.e.shard.Env.level() }
 func (h observeHost) RefreshStatus()             { h.e.summarize() }
 func (h observeHost) Marks() *[]observe.Mark     { return &h.e.at.Marks }
 func (h observeHost) MarksChanged()              { h.e.saveContact = true }
@@ -47,10 +45,7 @@ func (h observeHost) Learned() (*autoobserve.History, *renewal.Defaults) {
 	return &l.observe, &l.defaultPeriods
 }
 
-func (h observeHost) Suspended() bool                                { return h.e.Suspended() }
-func (h observeHost) SetTimer(now, at time.Time, fx *Effects)        { h.e.armFor(now, at, fx) }
-func (h observeHost) Retry(now time.Time)                            { h.e.retryUnreachable(now) }
-func (h observeHost) RetryPause(silence time.Duration) time.Duration { return retryPauseAfter(silence) }
+func (h observeHost) Suspended() bool { return h.e.Suspended() }
 
 func (h observeHost) Reach(now time.Time) observework.Reach {
 	c, settings := &h.e.connOwner().at, h.e.shard.Env.Settings()
@@ -87,10 +82,6 @@ func (h observeHost) RecordAlarms(now time.Time, alarms []mapping.Alarm, fx *Eff
 func (h observeHost) Device(now time.Time) *command.Device { return h.e.device(now) }
 func (h observeHost) RandomToken() ids.Token               { return h.e.randomToken() }
 func (h observeHost) NewToken() ids.Token                  { return h.e.token(h.e.newToken()) }
-
-func (h observeHost) RejectFormat(f lwm2m.Format, code coap.Code) bool {
-	return h.e.refusedFormat(f, code)
-}
 
 func (h observeHost) Send(now time.Time, r exchange.Request, token ids.Token, task observework.Task, fx *Effects) {
 	r.Token = h.e.onWire(token)

@@ -112,7 +112,7 @@ func (e *Endpoint) giveWay(now time.Time) {
 // givesWay returns the time at which giveWay is due, or the zero time for never.
 func (e *Endpoint) givesWay() (at time.Time) {
 	if e.task != nil && e.task.out().idle && !e.task.out().stays &&
-		(e.at.Active > 0 || e.rests().any() || e.gateway().Urgency() == agenda.Awaited) {
+		(e.at.Active > 0 || e.rests().any() || e.at.AsGateway == gatewayRole(agenda.Awaited)) {
 		at = e.task.out().since.Add(giveWayAfter)
 	}
 	return at

@@ -14,7 +14,7 @@ import (
 // restWork fetches the remaining blocks of notifications that use block-wise transfer.
 type restWork struct{ adapter }
 
-func (e *Endpoint) rests() restWork { return restWork{adapter{e}} }
+func (e *Endpoint) rests() restWork { return restWork{adapter{Endpoint: e}} }
 
 func (e restWork) fetches() []fetch {
 	if e.own.rest == nil {

@@ -69,7 +69,7 @@ func (e basicsWork) planNewSoftware(old *link.ObjectList) {
 			!e.readsBasics() || !e.hasBasic(p) {
 			continue
 		}
-		if j := e.firmware().RunningJob(); j == nil || !j.Surveyed(p) {
+		if j := e.firmware().Job(); j == nil || j.Ended() || !j.Surveyed(p) {
 			e.unreadBasics() // the plan may have been evicted from memory
 			e.own.basics.known = true
 			e.plan(i, true)

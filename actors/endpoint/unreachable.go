@@ -7,20 +7,6 @@ import (
 	"dormouse/internal/util/timing"
 )
 
-// An always-on device may miss a request, for example because its network was down for a minute. The server retries
-// without waiting for a message from the device, because the device may send nothing for a day. The pause before a
-// retry grows with the device's silence, between these two limits.
-const (
-	minUnreachablePause = time.Minute
-	maxUnreachablePause = time.Hour
-)
-
-// retryPauseAfter returns how long the server waits before it asks a device again that has been
-// silent for the given time.
-func retryPauseAfter(silence time.Duration) time.Duration {
-	return min(max(silence, minUnreachablePause), maxUnreachablePause)
-}
-
 // setRetryTimer sets the timer for work that is still pending while no request is in flight.
 func (e *Endpoint) setRetryTimer(now time.Time, fx *Effects) {
 	if e.at.Restore {
@@ -38,7 +24,7 @@ func (e *Endpoint) setRetryTimer(now time.Time, fx *Effects) {
 	if queue := e.activeOperations(); len(queue) > 0 {
 		since = timing.Max(since, queue[0].Created())
 	}
-	e.armFor(now, now.Add(retryPauseAfter(now.Sub(since))), fx)
+	e.armFor(now, now.Add(agenda.RetryPause(now.Sub(since))), fx)
 }
 
 // retryUnreachable starts a retry for an always-on device with pending work. It begins a new wake-up, and allows a

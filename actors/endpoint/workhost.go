@@ -5,8 +5,10 @@ import (
 
 	"dormouse/actors/command"
 	"dormouse/actors/operations"
+	"dormouse/codec/coap"
 	"dormouse/codec/format"
 	"dormouse/codec/ids"
+	"dormouse/codec/lwm2m"
 )
 
 // hostBase has the methods that many hosts need. A host embeds it.
@@ -16,6 +18,10 @@ func (h hostBase) ID() ids.Endpoint                        { return h.e.id }
 func (h hostBase) Level() format.Level                     { return h.e.shard.Env.level() }
 func (h hostBase) Scratch() *[]byte                        { return &h.e.shard.scratch }
 func (h hostBase) SetTimer(now, at time.Time, fx *Effects) { h.e.armFor(now, at, fx) }
+
+func (h hostBase) NoteRejectedFormat(f lwm2m.Format, code coap.Code) bool {
+	return h.e.refusedFormat(f, code)
+}
 
 func (h hostBase) AskAgain(now time.Time) {
 	if h.e.at.Asleep {

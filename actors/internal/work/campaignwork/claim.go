@@ -49,7 +49,7 @@ func (w Work) claim(now time.Time, k participant.Kind, s participation.Subjects,
 	fx *effects.Effects,
 ) {
 	if s.HasFirmware() {
-		w.rememberClaim(k, c)
+		w.run().rememberClaim(k, c)
 		fx.Batch.Put(wire.ClassCampaigns, w.claimKey(k), c.Append(nil))
 	}
 	if s != nil {
@@ -69,12 +69,11 @@ func (w Work) claim(now time.Time, k participant.Kind, s participation.Subjects,
 	}
 }
 
-func (w Work) rememberClaim(k participant.Kind, c participation.Claim) {
-	run := w.run()
-	if run.claims == nil {
-		run.claims = map[participant.Kind]participation.Claim{}
+func (r *run) rememberClaim(k participant.Kind, c participation.Claim) {
+	if r.claims == nil {
+		r.claims = map[participant.Kind]participation.Claim{}
 	}
-	run.claims[k] = c
+	r.claims[k] = c
 }
 
 // newestClaim returns the newest claim on any of the subjects, or the zero Claim.
@@ -113,7 +112,7 @@ func (w Work) softwareClaims() (participation.Claims, error) {
 
 func (w Work) deleteClaims(fx *effects.Effects) {
 	for _, k := range claimedKinds {
-		w.rememberClaim(k, participation.Claim{})
+		w.run().rememberClaim(k, participation.Claim{})
 		fx.Batch.Delete(wire.ClassCampaigns, w.claimKey(k))
 	}
 	claims, err := w.softwareClaims()

@@ -137,5 +137,6 @@ func (w Work) installingPart() (p *participation.Part, line int) {
 // isWithheld reports whether the request in progress waits for a permit of p.
 func (w Work) isWithheld(p *participation.Part) bool {
 	installing, _ := w.installingPart()
-	return p == installing && w.run().withheld == w.host.InProgress().Key && !w.host.IsAcknowledged()
+	r := w.host.InProgress()
+	return p == installing && w.run().withheld == r.Key && !r.IsAcknowledged
 }

@@ -92,8 +92,6 @@ type Requests interface {
 	MayAsk(now time.Time) bool
 	// InProgress returns the request that is in progress, or the zero Request.
 	InProgress() Request
-	// IsAcknowledged reports whether the device has acknowledged the request that is in progress.
-	IsAcknowledged() bool
 	// Resend sends the last datagram of the request that is in progress again, unless the device may have forgotten the
 	// message ID and would carry out the request twice.
 	Resend(now time.Time, fx *effects.Effects)
@@ -108,6 +106,8 @@ type Requests interface {
 type Request struct {
 	// Key identifies the request. It is only compared.
 	Key any
+	// IsAcknowledged is true if the device has acknowledged the request.
+	IsAcknowledged bool
 	// Operation is the operation that waits for the response, or nil.
 	Operation *operations.Operation
 	// IsLine is true if this is the request of the operation's current line, rather than a request that follows it up.
@@ -136,12 +136,10 @@ type Operations interface {
 	Admit(now time.Time, text string) error
 	// Create adds an operation for an admitted command to the end of the queue.
 	Create(now time.Time, c participation.Command, fx *effects.Effects) *operations.Operation
-	// CheckLines checks that command lines are valid. AppendLines adds such lines to an operation in memory.
-	CheckLines(now time.Time, text string) error
-	AppendLines(op *operations.Operation, text string)
-	// Abandon stops the request of an operation, if that request is in progress.
-	Abandon(now time.Time, op *operations.Operation)
-	// End gives an operation its final status. The host calls Work.OperationEnded before it returns.
+	// AppendLines adds command lines to an operation in memory. If they are invalid, it changes nothing.
+	AppendLines(now time.Time, op *operations.Operation, text string) error
+	// End stops the request of an operation if it is in progress, and gives the operation its final status. The host
+	// calls Work.OperationEnded before it returns.
 	End(now time.Time, op *operations.Operation, s operations.Status, failure string, fx *effects.Effects)
 	// CountRestart is called at a Register. If the Register has come instead of the response to the operation's line,
 	// CountRestart counts that as a missing response. op may be nil.

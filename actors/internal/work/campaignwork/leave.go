@@ -54,7 +54,6 @@ func (w Work) cancelOperation(now time.Time, op *operations.Operation, reason st
 	if !op.Attempt.Sent.IsZero() {
 		failure = operations.Unknown + "; " + failure
 	}
-	w.host.Operations().Abandon(now, op)
 	w.host.Operations().End(now, op, operations.Failed, failure, fx)
 }
 

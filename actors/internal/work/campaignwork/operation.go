@@ -109,8 +109,9 @@ func (w Work) followOperation(now time.Time, p *participation.Part, fx *effects.
 		w.followLostOperation(now, p)
 		return
 	}
-	isUnheard, isAsking := p.Progress.Has(participant.Unheard), w.host.InProgress().Operation == op
-	mayRespond := isAsking && w.host.IsAcknowledged()
+	request := w.host.InProgress()
+	isUnheard, isAsking := p.Progress.Has(participant.Unheard), request.Operation == op
+	mayRespond := isAsking && request.IsAcknowledged
 	hasRestarted := op.Attempt.Count != w.host.Registration().Count
 	switch {
 	case p.Dismissed() && p.Installs(op.Line) && (!isUnheard && !isAsking || p.IsBack() && !mayRespond):

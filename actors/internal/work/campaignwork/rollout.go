@@ -68,7 +68,8 @@ func (w Work) continueRollout(now time.Time, p *participation.Part, op *operatio
 		w.cancelOperation(now, op, p.Progress.Reason, fx)
 		return true
 	}
-	if err := queue.CheckLines(now, text); err != nil {
+	err := queue.AppendLines(now, op, text)
+	if err != nil {
 		reason := errortext.Plain(err.Error())
 		p.Fail(participant.Refused, reason)
 		queue.End(now, op, operations.Failed, reason, fx)
@@ -77,7 +78,6 @@ func (w Work) continueRollout(now time.Time, p *participation.Part, op *operatio
 	if wrote && p.Rollout.Writes() { // the device may have received none of the earlier writes
 		p.InstallsAgainAt(op.Line)
 	}
-	queue.AppendLines(op, text)
 	return false
 }
 

@@ -23,7 +23,7 @@ var errUninstalled = fmt.Errorf("%w: It is too late to cancel, "+
 // cancelJob cancels the job of an operation, if it has one. If it is too late for that, the job continues and is
 // returned.
 func (w Work) cancelJob(now time.Time, op *operations.Operation, fx *effects.Effects) (continues *firmware.Job) {
-	j := w.RunningJob()
+	j := w.runningJob()
 	if j == nil || j.Operation != op.ID {
 		return nil
 	}
@@ -77,9 +77,7 @@ func (w Work) DropJob(fx *effects.Effects) {
 // leaves what the next tenant needs: a note of a push that broke off, or a Read of the packages. It returns the job's
 // operation and its Job.Aftermath.
 func (w Work) LeaveTenant(now time.Time, fx *effects.Effects) (op ids.Operation, aftermath string) {
-	if _, isAsking := w.host.InProgress(); isAsking {
-		w.host.Withdraw(now)
-	}
+	w.host.StopRequest(now)
 	j := w.Job()
 	if j == nil {
 		return 0, ""

@@ -36,8 +36,8 @@ func (w Work) change(now time.Time, fx *effects.Effects, apply func(*firmware.Jo
 		w.releaseImage(&before, fx)
 	}
 	startsNextItem := before.Stage == firmware.Probation && j.Stage == firmware.Check
-	if _, isAsking := w.host.InProgress(); isAsking && (j.Verdict != before.Verdict || startsNextItem) {
-		w.host.Withdraw(now)
+	if j.Verdict != before.Verdict || startsNextItem {
+		w.host.StopRequest(now)
 	}
 	if done := j.InstalledFirmware(); done != nil && (done != j || j.Verdict != before.Verdict) {
 		w.noteNewFirmware(now, done, fx)

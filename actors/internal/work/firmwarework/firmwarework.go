@@ -60,8 +60,8 @@ func (w Work) Job() *firmware.Job {
 	return w.state.run.job
 }
 
-// RunningJob returns the job, or nil if there is none or it has ended.
-func (w Work) RunningJob() *firmware.Job {
+// runningJob returns the job, or nil if there is none or it has ended.
+func (w Work) runningJob() *firmware.Job {
 	if j := w.Job(); j != nil && !j.Ended() {
 		return j
 	}

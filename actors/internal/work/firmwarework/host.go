@@ -101,14 +101,14 @@ type Requests interface {
 	Send(now time.Time, r Request, message exchange.Request, fx *effects.Effects) agenda.RequestID
 	// InProgress reports whether any request to the device is in progress, and whether it is one of the job's.
 	InProgress() (isAny, isOfJob bool)
-	// Withdraw stops the request that is in progress.
-	Withdraw(now time.Time)
+	// StopRequest stops the request that is in progress, if it is one of the job's.
+	StopRequest(now time.Time)
 	// AskAgain lets requests go to an always-online device although it has missed the last one.
 	AskAgain(now time.Time)
 
-	// NoteFormatRejection reports whether the response code rejects a content format that the device had not rejected
+	// NoteRejectedFormat reports whether the response code rejects a content format that the device had not rejected
 	// before. If so, Encode avoids that format from now on.
-	NoteFormatRejection(f lwm2m.Format, code coap.Code) bool
+	NoteRejectedFormat(f lwm2m.Format, code coap.Code) bool
 	// ReadRejections returns how often the device has recently rejected the Read of a path. CountReadRejection adds one.
 	ReadRejections(now time.Time, p lwm2m.Path) backoff.Count
 	CountReadRejection(now time.Time, p lwm2m.Path)

@@ -37,7 +37,7 @@ func (w Work) PlanJob(now time.Time, op *operations.Operation, fx *effects.Effec
 		return
 	}
 	queue := w.host.Operations().Unfinished()
-	if queue[slices.IndexFunc(queue, isUpdate)] != op || w.RunningJob() != nil {
+	if queue[slices.IndexFunc(queue, isUpdate)] != op || w.runningJob() != nil {
 		return
 	}
 	if u := w.host.Operations().Lines(op)[0].Firmware; u != nil {
@@ -47,7 +47,7 @@ func (w Work) PlanJob(now time.Time, op *operations.Operation, fx *effects.Effec
 
 // StartJob takes one step for an update whose turn has come: it creates the job, or else starts it.
 func (w Work) StartJob(now time.Time, op *operations.Operation, u *platform.FirmwareUpdate, fx *effects.Effects) {
-	j := w.RunningJob()
+	j := w.runningJob()
 	if j == nil || j.Operation != op.ID { // see Campaigns.JobYieldsTo
 		w.createJob(now, op, u, fx)
 		return
@@ -85,7 +85,7 @@ func fragmentsOf(op *operations.Operation) platform.Fragments {
 
 // IsRunning reports whether the job is carrying out the current line of an operation.
 func (w Work) IsRunning(op *operations.Operation) bool {
-	j := w.RunningJob()
+	j := w.runningJob()
 	return j != nil && j.Operation == op.ID && j.Stage != firmware.Planned
 }
 
@@ -109,7 +109,7 @@ func (w Work) HoldsOperation(now time.Time, op *operations.Operation) bool {
 	if line.Firmware != nil && !isClearing && !w.host.Campaigns().JobYieldsTo(op) {
 		return true
 	}
-	return j.Stage != firmware.Planned && w.interferes(line, j)
+	return j.Stage != firmware.Planned && interferes(line, j, w.host.Facts().Objects.Root)
 }
 
 // AwaitsRestart reports whether the job has told the device to install or to reboot, and the device is not back yet.
@@ -117,9 +117,9 @@ func (w Work) AwaitsRestart(now time.Time) bool {
 	return w.host.HasJob() && now.Before(w.Job().RestartsUntil())
 }
 
-// interferes reports whether a line changes an object that the job uses.
-func (w Work) interferes(line *command.Line, j *firmware.Job) bool {
-	d := &command.Device{Root: w.host.Facts().Objects.Root}
+// interferes reports whether a line changes an object that the job uses. root is the device's root path.
+func interferes(line *command.Line, j *firmware.Job, root string) bool {
+	d := &command.Device{Root: root}
 	changes := func(object uint16) bool { return j.Uses(object) && line.ChangesObject(d, object) }
 	return changes(firmware.FirmwareObject) || changes(firmware.ComponentObject) || changes(firmware.PackageObject)
 }

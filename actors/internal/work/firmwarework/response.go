@@ -23,7 +23,7 @@ func (w Work) RequestEnded(now time.Time, r Request, message *exchange.Request, 
 		w.Tell(now, firmware.NoAnswer{}, fx)
 	case r.Method == coap.GET:
 		code := end.Response.Code
-		isWrongFormat := w.host.NoteFormatRejection(message.Accept, code)
+		isWrongFormat := w.host.NoteRejectedFormat(message.Accept, code)
 		if isWrongFormat {
 			return // the job repeats the Read, in the next format
 		}
@@ -33,7 +33,7 @@ func (w Work) RequestEnded(now time.Time, r Request, message *exchange.Request, 
 		w.Tell(now, storeValues(), fx)
 	default:
 		isWrongFormat := message.Format != lwm2m.FormatOpaque &&
-			w.host.NoteFormatRejection(message.Format, end.Response.Code)
+			w.host.NoteRejectedFormat(message.Format, end.Response.Code)
 		if isWrongFormat {
 			w.Tell(now, firmware.NoAnswer{}, fx) // the job repeats the write, in the next format
 			return

@@ -14,7 +14,7 @@ import (
 // This file recognizes the signs that a gateway's end devices may have changed.
 
 // isOutdated reports whether the gateway has reported a change since the last Read of /25, so that no prefix is trusted.
-func (w Work) isOutdated() bool { return w.Urgency() != agenda.Nothing && w.state().Outdated }
+func (w Work) isOutdated() bool { return w.urgency() != agenda.Nothing && w.state().Outdated }
 
 // outdate marks the directory as outdated. It stops a request to an end device, because the request's next datagram
 // could reach a different end device. It also drops an incomplete Send, which may hold values of a prefix's former owner.

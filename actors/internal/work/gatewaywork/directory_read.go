@@ -26,7 +26,7 @@ func (d DirectoryWork) TimerFired(now time.Time, fx *effects.Effects) { d.work.A
 func (d DirectoryWork) Next(now time.Time, fx *effects.Effects) bool {
 	w := d.work
 	switch {
-	case w.Urgency() == agenda.Nothing || !w.state().Unread:
+	case w.urgency() == agenda.Nothing || !w.state().Unread:
 		return false
 	case !w.host.ListsGatewayObject():
 		w.applyDirectory(now, nil, now, agenda.Delivery{}, fx)

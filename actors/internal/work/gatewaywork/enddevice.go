@@ -19,10 +19,8 @@ import (
 type EndDevice interface {
 	// Status reads nothing from the store.
 	Status() Status
-	// LastContact returns the time of the end device's last message.
-	LastContact() time.Time
 	// EndEvent starts the end device's next request if it has the turn, and writes what has changed.
-	// lastContact is the result of LastContact before the end device's event. Such events may be nested.
+	// lastContact is Status.LastContact from before the end device's event. Such events may be nested.
 	EndEvent(now, lastContact time.Time, fx *effects.Effects) Outcome
 	// Unload is called when the end device leaves memory because it has nothing left to do.
 	Unload()
@@ -100,7 +98,8 @@ type Status struct {
 	Asleep     bool
 	Overdue    bool // it has been silent for too long, but the silence may be its gateway's
 	HasRequest bool // a request is in progress
-	Busy       bool // it has state that exists only in memory
+
+	LastContact time.Time // the time of its last message
 }
 
 // Outcome is the result of an end device's event.

@@ -68,16 +68,6 @@ func (w Work) EachLoaded(f func(EndDevice)) {
 	}
 }
 
-// Busy reports whether an end device has state that exists only in memory.
-func (w Work) Busy() bool {
-	for _, m := range w.loadedMembers() {
-		if m.device.Status().Busy {
-			return true
-		}
-	}
-	return false
-}
-
 // Visit runs change as an event of an end device, inside the gateway's current event. Afterwards, it notes whether the
 // end device wants a turn. It does nothing if the gateway's event has already failed.
 func (w Work) Visit(now time.Time, m *Member, fx *effects.Effects, change func()) {
@@ -86,7 +76,7 @@ func (w Work) Visit(now time.Time, m *Member, fx *effects.Effects, change func()
 	}
 	mem := w.memory()
 	mem.visits++
-	lastContact := m.device.LastContact()
+	lastContact := m.device.Status().LastContact
 	change()
 	outcome := m.device.EndEvent(now, lastContact, fx)
 	mem.visits--
@@ -95,7 +85,7 @@ func (w Work) Visit(now time.Time, m *Member, fx *effects.Effects, change func()
 		w.forget(m, fx)
 		return
 	}
-	if outcome.Due != agenda.Nothing || w.Urgency() != agenda.Nothing {
+	if outcome.Due != agenda.Nothing || w.urgency() != agenda.Nothing {
 		mem.turns.at(m.place).resting = false
 		changed := w.state().SetDue(m.place, byte(outcome.Due))
 		if changed {
@@ -152,7 +142,7 @@ func (w Work) VisitAll(now time.Time, fx *effects.Effects, change func(*Member))
 
 // VisitDue visits the end devices that have a request to send.
 func (w Work) VisitDue(now time.Time, fx *effects.Effects, change func(*Member)) {
-	if w.Urgency() == agenda.Nothing {
+	if w.urgency() == agenda.Nothing {
 		return
 	}
 	for place, due := range slices.Clone(w.state().Due) {

@@ -37,7 +37,7 @@ func (t *turns) at(place uint16) *turn {
 // WakeUp is called when a new wake-up of the gateway begins, and lets every end device have a turn again. Requests that
 // got no response are repeated only if the gateway may have slept. Otherwise the end devices' own timers repeat them.
 func (w Work) WakeUp() {
-	if w.Urgency() == agenda.Nothing {
+	if w.urgency() == agenda.Nothing {
 		return
 	}
 	t := &w.memory().turns
@@ -51,7 +51,7 @@ func (w Work) WakeUp() {
 
 // Next implements agenda.Work. It gives the end devices their turns until one of them sends a request.
 func (w Work) Next(now time.Time, fx *effects.Effects) bool {
-	if w.Urgency() == agenda.Nothing || w.isOutdated() || w.host.AwaitsRestart(now) {
+	if w.urgency() == agenda.Nothing || w.isOutdated() || w.host.AwaitsRestart(now) {
 		return false
 	}
 	return w.checkUnheard(now, fx) || w.offerTurns(now, false, fx) || w.offerTurns(now, true, fx)
@@ -112,7 +112,7 @@ func (w Work) giveTurn(now time.Time, m *Member, fx *effects.Effects) bool {
 
 // IsAwaited reports whether somebody is waiting for the Read of /25, or for an end device that could use a turn.
 func (w Work) IsAwaited() bool {
-	if w.Urgency() != agenda.Awaited {
+	if w.urgency() != agenda.Awaited {
 		return false
 	}
 	for place, due := range w.state().Due {

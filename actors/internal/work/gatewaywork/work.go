@@ -46,11 +46,11 @@ type Work struct {
 func New(host Host, state *State) Work { return Work{host: host, saved: state} }
 
 // Due implements agenda.Work.
-func (w Work) Due(time.Time) agenda.Due { return w.Urgency() }
+func (w Work) Due(time.Time) agenda.Due { return w.urgency() }
 
-// Urgency reports how urgently the gateway wants to send a request, which does not depend on the time. It also covers
+// urgency reports how urgently the gateway wants to send a request, which does not depend on the time. It also covers
 // the Read of /25, which DirectoryWork sends.
-func (w Work) Urgency() agenda.Due { return w.host.Role().Due }
+func (w Work) urgency() agenda.Due { return w.host.Role().Due }
 
 // Commit implements agenda.Work. It postpones the operations of an end device whose request the gateway has stopped,
 // and writes the gateway's state.

@@ -38,7 +38,7 @@ func (w Work) planAttributes(now time.Time, steps []autoobserve.Step, fx *effect
 		before := *a
 		switch want, isPlanned := planned[a.Path]; {
 		case !a.Auto && !w.storesRefusals():
-		case isPlanned || !w.isAutoObserved(a.Path): // a dropped observation keeps its attributes while it continues
+		case isPlanned || !r.isAutoObserved(a.Path): // a dropped observation keeps its attributes while it continues
 			w.wantAttributes(now, a, want, fx)
 		}
 		if *a != before {
@@ -56,9 +56,9 @@ func (w Work) ensureAttributes(p lwm2m.Path) {
 }
 
 // isAutoObserved reports whether the device has an observation of p that a plan has made.
-func (w Work) isAutoObserved(p lwm2m.Path) bool {
-	i := w.record().indexOf(p)
-	return i >= 0 && w.observation(i).Auto && !w.observation(i).Pending
+func (r Record) isAutoObserved(p lwm2m.Path) bool {
+	set, i := *r.Observations, r.indexOf(p)
+	return i >= 0 && set[i].Auto && !set[i].Pending
 }
 
 // wantAttributes combines the planned attributes with those of users in the entry a. It makes the entry Pending if the

@@ -37,7 +37,8 @@ func (w Work) cancelAutoObservation(now time.Time, i int) {
 func (w Work) remakeNested(p lwm2m.Path) {
 	for i := range w.observations() {
 		o := w.observation(i)
-		if w.hasCancellations() && !o.Pending && !o.Composite && o.Paths[0] != p && overlap(p, o.Paths[0]) {
+		isNested := !o.Composite && o.Paths[0] != p && overlap(p, o.Paths[0])
+		if isNested && !o.Pending && w.record().hasCancellations() {
 			w.queueCancellation(*o) // other clients would otherwise hold the observation twice
 			o.Pending = true
 			w.setMark(i, observe.Mark{})
@@ -59,10 +60,7 @@ func (w Work) queueCancellation(o observe.Observation) {
 	}
 }
 
-func (w Work) hasCancellations() bool {
-	history := w.history()
-	return history != nil && len(history.Cancels) > 0
-}
+func (r Record) hasCancellations() bool { return r.History != nil && len(r.History.Cancels) > 0 }
 
 // sendCancellation takes the oldest cancellation from the queue, and sends it.
 func (w Work) sendCancellation(now time.Time, fx *effects.Effects) {

@@ -103,7 +103,7 @@ func (c Commands) Observed(
 	o.Since, o.Pending, o.Auto = now, false, false
 	w.host.RecordChanged()
 	w.markAccepted(now, i, sequence, response)
-	w.noteAccepted(now, o)
+	w.record().noteAccepted(now, o)
 	w.Replan(now, fx) // the plan drops its own observation of the same values
 }
 

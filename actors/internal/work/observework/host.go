@@ -70,11 +70,8 @@ type Scheduler interface {
 	Suspended() bool
 	// SetTimer makes sure that the endpoint's stored timer fires no later than at.
 	SetTimer(now, at time.Time, fx *effects.Effects)
-	// Retry has the due requests sent to an always-online device, although that device has left a request unanswered.
-	Retry(now time.Time)
-	// RetryPause returns how long the endpoint waits before it does so by itself, if the device has been silent for the
-	// given time.
-	RetryPause(silence time.Duration) time.Duration
+	// AskAgain lets requests go to an always-online device although it has missed the last one.
+	AskAgain(now time.Time)
 }
 
 // Reach says when a device listens. For an end device, all fields but Awake describe its gateway.
@@ -106,9 +103,9 @@ type Periods struct {
 type Requester interface {
 	// Device returns what is needed to build a request for the device.
 	Device(now time.Time) *command.Device
-	// RejectFormat remembers a content format if code says that the device has rejected it. It reports whether that is
-	// new, so that another format is worth a try.
-	RejectFormat(f lwm2m.Format, code coap.Code) bool
+	// NoteRejectedFormat remembers a content format if code says that the device has rejected it. It reports whether
+	// that is new, so that another format is worth a try.
+	NoteRejectedFormat(f lwm2m.Format, code coap.Code) bool
 
 	// RandomToken returns a token that nobody can guess. NewToken also makes sure that no observation has the token.
 	RandomToken() ids.Token

@@ -48,7 +48,7 @@ func (w Work) NoteNewest(now time.Time, i int, m *coap.Message) (revived bool) {
 	if o := w.observation(i); o.Pending && (last.At.After(now) || last.Renewal.IsRenewing()) {
 		o.Pending, revived = false, true
 		w.host.RecordChanged()
-		w.noteAccepted(now, o)
+		w.record().noteAccepted(now, o)
 	}
 	sequence, _ := m.Observe()
 	w.setMark(i, observe.Mark{Sequence: sequence, At: now, Seen: w.addSeen(w.seen(now, i), m)})

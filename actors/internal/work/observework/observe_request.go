@@ -101,7 +101,7 @@ func (w Work) switchFormat(now time.Time, o *observe.Observation, asked lwm2m.Fo
 	if asked != lwm2m.FormatText && slices.ContainsFunc(w.observations(), usesFormat) {
 		return false
 	}
-	isNewlyRejected := w.host.RejectFormat(asked, code)
+	isNewlyRejected := w.host.NoteRejectedFormat(asked, code)
 	if !isNewlyRejected {
 		return false
 	}

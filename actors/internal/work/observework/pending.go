@@ -13,7 +13,7 @@ func (w Work) HasPending() bool { return !w.NextRequestAt().Equal(nextRegister) 
 // NextRequestAt returns the earliest time at which a request may be sent. That is a time in the past if a request is
 // due, and a time in the far future if HasPending is false.
 func (w Work) NextRequestAt() time.Time {
-	if w.hasCancellations() {
+	if w.record().hasCancellations() {
 		return time.Time{}
 	}
 	r, first := w.record(), nextRegister

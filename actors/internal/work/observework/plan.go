@@ -115,7 +115,7 @@ func (w Work) planObservations(now time.Time, steps []autoobserve.Step, fx *effe
 		switch {
 		case len(steps) == 0 && slices.Contains(firmware.Observed(), o.Paths[0]):
 			w.removeObservation(now, i) // nothing needs the room, and the device is about to reboot
-		case o.Pending, !isReplaced, !w.deviceHasRoom(), len(w.observations()) > observe.MaxObservations:
+		case o.Pending, !isReplaced, !w.record().deviceHasRoom(), len(w.observations()) > observe.MaxObservations:
 			w.cancelAutoObservation(now, i)
 		}
 	}
@@ -132,7 +132,7 @@ func (w Work) schedulePending(now time.Time, planned plannedSteps, fx *effects.E
 		switch s := planned[o.Paths[0]]; {
 		case !o.Auto:
 			w.pauseObservation(now, i, w.history().NotBefore(autoobserve.KeyOf(o)), fx)
-		case s.Probe && w.deviceHasRoom(): // the request would not test the device's limit
+		case s.Probe && w.record().deviceHasRoom(): // the request would not test the device's limit
 			w.pauseObservation(now, i, nextRegister, fx)
 		default:
 			w.pauseObservation(now, i, s.NotBefore, fx)
@@ -145,7 +145,7 @@ func (w Work) schedulePending(now time.Time, planned plannedSteps, fx *effects.E
 }
 
 // deviceHasRoom reports whether the device is expected to accept one more observation.
-func (w Work) deviceHasRoom() bool { return w.history().HasRoom(w.record().countEstablished()) }
+func (r Record) deviceHasRoom() bool { return r.History.HasRoom(r.countEstablished()) }
 
 func (w Work) addAutoObservation(p lwm2m.Path) {
 	set := w.record().Observations

@@ -67,7 +67,6 @@ func (w Work) noteRefused(now time.Time, i int, refusal autoobserve.Refusal, pau
 }
 
 // noteAccepted tells the history of refusals that the device now has the observation o.
-func (w Work) noteAccepted(now time.Time, o *observe.Observation) {
-	r := w.record()
+func (r Record) noteAccepted(now time.Time, o *observe.Observation) {
 	r.History.Accepted(now, autoobserve.KeyOf(o), r.countEstablished())
 }

@@ -4,6 +4,7 @@ import (
 	"slices"
 	"time"
 
+	"dormouse/actors/internal/agenda"
 	"dormouse/actors/internal/effects"
 	"dormouse/actors/internal/renewal"
 	"dormouse/actors/observe"
@@ -87,7 +88,7 @@ func (w Work) renewIfDue(now time.Time, i int, s *renewal.State, facts *renewal.
 		w.makePending(now, i, time.Time{})
 		if w.host.Status().Asleep && before.AwaitsHandshakeGrace(facts) { // it has sent nothing since its handshake
 			w.host.RefreshStatus()
-			w.host.Retry(facts.Now)
+			w.host.AskAgain(facts.Now)
 		}
 	}
 }
@@ -96,8 +97,8 @@ func (w Work) renewIfDue(now time.Time, i int, s *renewal.State, facts *renewal.
 // of that repetition.
 func (w Work) repeatRenewal(now time.Time, s *renewal.State, fx *effects.Effects) {
 	isDue := s.Repeat(now)
-	if isDue && w.host.Status().Asleep { // otherwise the device has sent a message, which has led to the request
-		w.host.Retry(now)
+	if isDue {
+		w.host.AskAgain(now) // unless the device has sent a message, which has already led to the request
 	}
 	if at := s.RepeatAt(); !at.IsZero() {
 		w.host.SetTimer(now, at, fx)
@@ -140,7 +141,7 @@ func (w Work) Commit(now time.Time, fx *effects.Effects) {
 	s := w.mark(i).Renewal
 	at := s.CheckAt()
 	if !at.After(now) {
-		at = since.Add(exchange.MaxTransmitWait + w.host.RetryPause(since.Sub(w.host.Status().LastContact)))
+		at = since.Add(exchange.MaxTransmitWait + agenda.RetryPause(since.Sub(w.host.Status().LastContact)))
 	}
 	if s.IsRenewing() && at.After(now) {
 		w.host.SetTimer(now, at, fx)

@@ -58,7 +58,7 @@ func (w Work) Next(now time.Time, fx *effects.Effects) bool {
 	if reach := w.host.Reach(now); !reach.Heard.Equal(now) && !reach.AlwaysOnline && w.isRetryNext(now) {
 		return false
 	}
-	if w.hasCancellations() {
+	if w.record().hasCancellations() {
 		w.sendCancellation(now, fx)
 		return true
 	}

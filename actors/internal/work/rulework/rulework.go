@@ -18,18 +18,15 @@ import (
 // Host is what the rules need of the device's endpoint.
 type Host interface {
 	ID() ids.Endpoint
-	// LastContact returns the time of the device's last message.
-	LastContact() time.Time
-	// HasBacklog reports whether a large message is still being stored, so that the last values are not the newest.
-	HasBacklog() bool
+	// Status reads nothing from the store.
+	Status() Status
 
 	// Rules returns the rules that apply to the device, or nil if there are none.
 	Rules(now time.Time) *alarmrule.Set
 	// Device returns the device as the rules see it. If fields is not nil, it replaces the stored decoded fields.
 	Device(now time.Time, fields *decoded.State, fx *effects.Effects) Device
 
-	// Flags and SetFlags access the rules' flags in the contact record.
-	Flags() Flags
+	// SetFlags changes the rules' flags in the contact record.
 	SetFlags(Flags)
 	// ReadState returns the device's record of class wire.ClassRuleState.
 	ReadState() ([]byte, error)
@@ -44,6 +41,13 @@ type Host interface {
 type Device interface {
 	alarmrule.Device
 	alarmrule.History
+}
+
+// Status is what the rules can know about a device without a read.
+type Status struct {
+	Flags
+	LastContact time.Time // the time of the device's last message
+	HasBacklog  bool      // a large message is still being stored, so the last values are not the newest
 }
 
 // Flags summarize the stored state in the contact record, so that most messages need not read that state.
@@ -72,14 +76,14 @@ func New(host Host, state *State) Work { return Work{host: host, state: state} }
 
 // TimerFired implements agenda.Work. It evaluates the conditions that depend on the passing of time.
 func (w Work) TimerFired(now time.Time, fx *effects.Effects) {
-	if w.host.Flags().HasState {
+	if w.host.Status().HasState {
 		w.Review(now, time.Time{}, fx)
 	}
 }
 
 // Commit implements agenda.Work. Any message from the device clears an alarm for its silence.
 func (w Work) Commit(now time.Time, fx *effects.Effects) {
-	if w.host.Flags().HasSilence && w.host.LastContact().Equal(now) {
+	if s := w.host.Status(); s.HasSilence && s.LastContact.Equal(now) {
 		w.Review(now, time.Time{}, fx)
 	}
 }
@@ -87,7 +91,7 @@ func (w Work) Commit(now time.Time, fx *effects.Effects) {
 // EvaluateValues evaluates the values of a message, before they become the last known values. readings converts nodes.
 // It is called only if a rule concerns one of them, which is rare.
 func (w Work) EvaluateValues(now time.Time, nodes []lwm2m.Node, readings func() []alarmrule.Value, fx *effects.Effects) {
-	concerned := w.host.Rules(now).Concerned(nodes, w.host.Flags().HasState)
+	concerned := w.host.Rules(now).Concerned(nodes, w.host.Status().HasState)
 	if len(concerned) == 0 {
 		return
 	}
@@ -122,7 +126,7 @@ func (w Work) EvaluateFields(now time.Time, news []decoded.News, after *decoded.
 // timer again. floodsKnown is as in alarmrule.Judge.
 func (w Work) Review(now, floodsKnown time.Time, fx *effects.Effects) {
 	rules := w.host.Rules(now)
-	if rules == nil || w.host.HasBacklog() {
+	if rules == nil || w.host.Status().HasBacklog {
 		return
 	}
 	w.apply(now, fx, func(j *alarmrule.Judge) {
@@ -135,14 +139,14 @@ func (w Work) Review(now, floodsKnown time.Time, fx *effects.Effects) {
 
 // DropInstances clears the alarms of the object instances for which isGone returns true.
 func (w Work) DropInstances(now time.Time, isGone func(lwm2m.Path) bool, fx *effects.Effects) {
-	if w.host.Flags().HasState {
+	if w.host.Status().HasState {
 		w.apply(now, fx, func(j *alarmrule.Judge) { j.DropInstances(isGone) })
 	}
 }
 
 // KeepOnly clears the alarms of all rules that are not in the given set. A nil set clears the alarms of all rules.
 func (w Work) KeepOnly(now time.Time, rules *alarmrule.Set, fx *effects.Effects) {
-	if w.host.Flags().HasState {
+	if w.host.Status().HasState {
 		w.apply(now, fx, func(j *alarmrule.Judge) { j.KeepOnly(rules) })
 	}
 }
@@ -175,7 +179,7 @@ func (w Work) load() (r *record, err error) {
 		return w.state.record, nil
 	}
 	r = new(record)
-	if w.host.Flags().HasState {
+	if w.host.Status().HasState {
 		r.stored, err = w.host.ReadState()
 		if err != nil {
 			return nil, err
