@@ -130,7 +130,7 @@ func newCheckInStrip(d *backend.FoundDevice, now time.Time) checkInStrip {
 		return s
 	}
 	s.Means = fmt.Sprintf("The device sent messages in %d of the last %d hours", count, len(d.Hours))
-	if missed >= 0 && d.Hours[missed] != '1' {
+	if missed >= 0 && missed < len(d.Hours) && d.Hours[missed] != '1' {
 		s.Missed = fmt.Sprintf("M%d.75 .75h2.5v10.5h-2.5z", missed*hourWidth)
 	}
 	ahead := hoursBetween(now, d.Next)
