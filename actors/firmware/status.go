@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"dormouse/codec/platform"
+	"dormouse/internal/domain/operationtext"
 )
 
 // phase is a coarse step of an update that is shown to users, such as download or install.
@@ -193,7 +194,7 @@ func (j *Job) whyWaits(now time.Time, away *platform.Waiting) (why string, until
 }
 
 // formatTime formats a time in UTC, to the minute, for use in a message.
-func formatTime(t time.Time) string { return t.UTC().Format("2006-01-02 15:04 UTC") }
+func formatTime(t time.Time) string { return operationtext.FormatTime(t) }
 
 // formatRoughDuration formats a duration for use in a message, rounded to minutes or, from two hours on, to hours.
 func formatRoughDuration(d time.Duration) string {

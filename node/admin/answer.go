@@ -72,7 +72,11 @@ func (s *site) refuse(w http.ResponseWriter, r *http.Request, area string, err e
 		w.Header().Set("Retry-After", v.Retry)
 	}
 	fault := platform.Fault{Error: area + "/" + http.StatusText(v.Status), Message: sentence, Info: v.Info()}
-	answer{status: v.Status, media: "error", body: platform.AppendFault(nil, fault)}.write(w, r)
+	body := platform.AppendFault(nil, fault)
+	if fields := backend.FieldErrors(v, sentence); len(fields) > 0 {
+		body = appendField(body, "fieldErrors", fields)
+	}
+	answer{status: v.Status, media: "error", body: body}.write(w, r)
 }
 
 // baseOf is the scheme and authority that the client used, a proxy with TLS before the

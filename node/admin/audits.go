@@ -23,9 +23,9 @@ func (s *site) auditRoutes() []route {
 		{id: "listAuditRecords", method: "GET", path: platform.AuditPath, serve: need(access.AuditRead, s.listAudit),
 			summary: "List audit records, newest first",
 			query:   pagingParams + "dateFrom dateTo type user application source activity contains",
-			answer:  pageSchema("auditRecords", shared("AuditRecord"))},
+			answer:  pageSchema("auditRecords", auditRecordSchema)},
 		{id: "getAuditRecord", method: "GET", path: platform.AuditPath + "/{id}", serve: need(access.AuditRead, s.getAudit),
-			summary: "Show an audit record", answer: shared("AuditRecord")},
+			summary: "Show an audit record", answer: auditRecordSchema},
 	})
 }
 
@@ -38,11 +38,7 @@ func (s *site) listAudit(_ http.ResponseWriter, r *http.Request) (answer, error)
 		return answer{}, q.err
 	}
 	list, err := s.auditPage(r, &filter, newest(to), g.page())
-	item := func(dst []byte, e *access.Entry, base string) []byte {
-		shown := shownEntry(e)
-		return platform.AppendAuditRecord(dst, &shown, base)
-	}
-	return pageOf(r, platform.AuditRecordsList, platform.MediaAuditRecords, g, list, item, err)
+	return pageOf(r, platform.AuditRecordsList, platform.MediaAuditRecords, g, list, appendAuditEntry, err)
 }
 
 // auditPage reads a page of the entries that are older than before. It holds no others, however
@@ -90,8 +86,7 @@ func (s *site) getAudit(_ http.ResponseWriter, r *http.Request) (answer, error) 
 			return answer{}, err
 		}
 		if len(list) == 1 && list[0].ID == access.AuditID(id) {
-			shown := shownEntry(&list[0])
-			return answer{status: http.StatusOK, media: platform.MediaAuditRecord, body: platform.AppendAuditRecord(nil, &shown, baseOf(r))}, nil
+			return answer{status: http.StatusOK, media: platform.MediaAuditRecord, body: appendAuditEntry(nil, &list[0], baseOf(r))}, nil
 		}
 	}
 	return answer{}, backend.Refuse(backend.ErrNotFound, "There is no audit record %q.", r.PathValue("id"))

@@ -15,13 +15,14 @@ var operationSchema = &schema{name: "Operation", parts: []*schema{
 	schemaOf[platform.FirmwareStatus]("FirmwareStatus", notes{"": "The current status or the final outcome of a firmware update."}).
 		enum("phase", "prepare download check install report").
 		enum("state", "PLANNED CHECK RESET PUSH PULL RETRY READY INSTALL PROBATION DONE ALREADY FAILED CANCELLED"),
+	textDetailsSchema,
 }}
 
 // operationRoutes keep the operations.
 func (s *site) operationRoutes() []route {
 	return inArea("devicecontrol", []route{
 		{id: "listOperations", method: "GET", path: platform.OperationsPath, serve: need(access.OperationRead, s.listOperations),
-			summary: "List operations", query: pagingParams + operationParams + "bulkOperationId", parameters: operationStatus,
+			summary: "List operations", query: pagingParams + operationParams + "bulkOperationId withTextDetails", parameters: operationStatus,
 			answer: pageSchema("operations", operationSchema)},
 		{id: "createOperation", method: "POST", path: platform.OperationsPath, serve: need(access.OperationCreate, s.createOperation),
 			summary: "Create an operation, which runs as soon as the device is reachable", body: shared("NewOperation"),
@@ -29,8 +30,8 @@ func (s *site) operationRoutes() []route {
 			audit: "operation.created"},
 		{id: "deleteOperations", method: "DELETE", path: platform.OperationsPath, serve: need(access.OperationCreate, s.deleteOperations),
 			summary: "Delete the operations that match a filter; active operations are ended first", query: operationParams, parameters: operationStatus, audit: "operations.removed"},
-		{id: "getOperation", method: "GET", path: platform.OperationsPath + "/{id}", serve: need(access.OperationRead, withInput(operationID, s.getOperation)),
-			summary: "Show an operation with its result", answer: operationSchema},
+		{id: "getOperation", method: "GET", path: platform.OperationsPath + "/{id}", serve: need(access.OperationRead, withInput(operationID, s.showOperation)),
+			summary: "Show an operation with its result", query: "withTextDetails", answer: operationSchema},
 		{id: "updateOperation", method: "PUT", path: platform.OperationsPath + "/{id}", serve: need(access.OperationCreate, withInput(operationID, s.updateOperation)),
 			summary: "Cancel an operation, or report its progress as the agent of a non-LwM2M device", body: shared("OperationChange"),
 			example: `{"status":"FAILED","failureReason":"cancelled"}`, answer: operationSchema, audit: "operation.changed", before: withInput(operationID, s.getOperation),
@@ -65,11 +66,12 @@ func (s *site) listOperations(_ http.ResponseWriter, r *http.Request) (answer, e
 	q := parseQuery(r.URL.RawQuery)
 	filter, g := q.operationFilter(), q.paging(platform.DefaultPageSize)
 	filter.Bulk = q.integer("bulkOperationId", 0, 1, math.MaxInt64)
+	appendOperation := q.operationEncoder()
 	if q.err != nil {
 		return answer{}, q.err
 	}
 	list, err := s.in(r).Operations(r.Context(), filter, g.page())
-	return pageOf(r, platform.Operations, mediaOperations, g, list, platform.AppendOperation, err)
+	return pageOf(r, platform.Operations, mediaOperations, g, list, appendOperation, err)
 }
 
 func (s *site) createOperation(w http.ResponseWriter, r *http.Request) (answer, error) {

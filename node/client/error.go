@@ -33,6 +33,15 @@ type Error struct {
 // Error returns the status and the message.
 func (e *Error) Error() string { return fmt.Sprintf("client: status %d: %s", e.Status, e.Message) }
 
+// FieldErrors returns the rejected fields that the response names, or nil if it names none.
+func (e *Error) FieldErrors() []platform.FieldError {
+	var body struct{ FieldErrors []platform.FieldError }
+	if json.Unmarshal([]byte(e.Body), &body) != nil {
+		return nil
+	}
+	return body.FieldErrors
+}
+
 // StatusCode returns the HTTP status of the [*Error] in err, or 0 if err holds none.
 func StatusCode(err error) int {
 	if e, ok := errors.AsType[*Error](err); ok {

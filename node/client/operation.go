@@ -43,6 +43,9 @@ type Operation struct {
 	Firmware       platform.FirmwareUpdate  `json:"c8y_Firmware"`      // the firmware that a firmware update installs
 	FirmwareStatus *platform.FirmwareStatus `json:"dormouse_Firmware"` // the progress of that update, or nil
 
+	// TextDetails holds the values in the operation's texts, if the request had platform.TextDetailsParameter.
+	TextDetails platform.TextDetails `json:"dormouse_TextDetails,omitzero"`
+
 	// Members holds all fields of the JSON object, including those that have no struct field above.
 	Members map[string]json.RawMessage `json:"-"`
 }

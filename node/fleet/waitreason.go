@@ -9,6 +9,7 @@ import (
 	"dormouse/codec/platform"
 	"dormouse/codec/rhythm"
 	"dormouse/codec/wire"
+	"dormouse/internal/domain/operationtext"
 	"dormouse/internal/domain/participant"
 )
 
@@ -117,7 +118,7 @@ func (v view) explainSleep(r *records, now time.Time, why, queueNote string) *pl
 }
 
 // formatMinute formats a time for a sentence that users read.
-func formatMinute(t time.Time) string { return t.UTC().Format("2006-01-02 15:04 UTC") }
+func formatMinute(t time.Time) string { return operationtext.FormatTime(t) }
 
 // countOlderOperations counts the device's unfinished operations that are ahead of op in the
 // queue.

@@ -8,6 +8,7 @@ import (
 	"errors"
 	"fmt"
 	"reflect"
+	"regexp"
 	"slices"
 	"strings"
 	"time"
@@ -35,7 +36,7 @@ func faultf(format string, args ...any) error { return Fault(fmt.Sprintf(format,
 
 // Invalid returns a Fault for the named field, with a message formatted as by fmt.Sprintf.
 func Invalid(member, format string, args ...any) error {
-	if errortext.Plain(member+": ") == "" { // errortext.Plain would mistake the field name for a package name
+	if looksLikePackage(member) {
 		member = "The " + member
 	}
 	text := strings.TrimSuffix(fmt.Sprintf(format, args...), ".")
@@ -43,6 +44,29 @@ func Invalid(member, format string, args ...any) error {
 		text += "."
 	}
 	return Fault(member + ": " + text)
+}
+
+// looksLikePackage reports whether errortext.Plain would mistake a field name for a package name, and remove it.
+func looksLikePackage(member string) bool { return errortext.Plain(member+": ") == "" }
+
+var (
+	invalidFieldMessage = regexp.MustCompile(`(?s)^(The )?([a-z]\w*(?:\.[^\s:]+|\[[^\]]*\])*): (.+)`)
+	unknownFieldMessage = regexp.MustCompile(`^Unknown field "(\w+)[.\[]`)
+)
+
+// RejectedField recovers the field and the reason from a message that [Invalid] has built, or that has the same
+// form. If the message is about an unknown field in a nested object, it returns the top-level field that contains
+// this object, with the whole message as the reason. The reason has no final full stop.
+func RejectedField(message string) (field, reason string, found bool) {
+	message = strings.TrimSuffix(message, ".")
+	if m := unknownFieldMessage.FindStringSubmatch(message); m != nil {
+		return m[1], message, true
+	}
+	m := invalidFieldMessage.FindStringSubmatch(message)
+	if m == nil || m[1] != "" && !looksLikePackage(m[2]) {
+		return "", "", false
+	}
+	return m[2], m[3], true
 }
 
 // Read parses a JSON object by passing a [Reader] for its fields to the given callback. It returns a [Fault]

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"dormouse/internal/domain/operationtext"
 	"dormouse/internal/domain/participant"
 )
 
@@ -54,7 +55,7 @@ func (c *Course) gateOf(wave int, now time.Time) gate {
 	case all.Passed == 0 && all.Unjoined == 0 && c.Plan.Targets.Dynamic:
 		return gate{waits: "The next wave is waiting for new devices to match the campaign's targets."}
 	case w.Passed > 0 && now.Before(soaked):
-		return gate{until: soaked, waits: fmt.Sprintf("The wave's soak time lasts until %s, so the next wave cannot open earlier.", soaked.UTC().Format("2006-01-02 15:04 UTC"))}
+		return gate{until: soaked, waits: fmt.Sprintf("The wave's soak time lasts until %s, so the next wave cannot open earlier.", operationtext.FormatTime(soaked))}
 	case wave == 0 && c.Plan.Canary.Gate != Auto, wave > 0 && c.Plan.Waves[wave-1].Gate == Manual:
 		return gate{passed: true, person: true, waits: "The wave has passed. The next wave must be opened manually."}
 	}

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"dormouse/internal/domain/operationtext"
 	"dormouse/internal/domain/participant"
 )
 
@@ -113,7 +114,7 @@ func (c *Course) describe(v *Campaign) string {
 	case Draft:
 		return "The campaign is a draft. No device is changed until you start the campaign."
 	case Scheduled:
-		return "The campaign starts at " + c.Plan.Start.UTC().Format("2006-01-02 15:04 UTC") + "."
+		return "The campaign starts at " + operationtext.FormatTime(c.Plan.Start) + "."
 	case Paused:
 		return c.Pause.Sentence()
 	case Stopping:

@@ -187,7 +187,7 @@ type ruleFormReader struct {
 }
 
 func (r *ruleFormReader) fail(member, format string, args ...any) {
-	r.err = cmp.Or[error](r.err, web.InvalidInput("%s: %s", member, fmt.Sprintf(format, args...)))
+	r.err = cmp.Or[error](r.err, web.InvalidField(member, format, args...))
 }
 
 // members returns the values of the named fields that are not empty, keyed by name without the prefix.

@@ -90,9 +90,8 @@ func showRuleForm(v *web.Visit) (web.View, error) {
 	} else if err != nil {
 		return web.View{}, err
 	}
-	if v.FormError != nil {
-		p.wrong, p.problem, _ = strings.Cut(strings.TrimPrefix(v.FormError.Message, "The "), ": ")
-	}
+	rejected := web.FirstFieldError(v.FormError)
+	p.wrong, p.problem = rejected.Field, rejected.Reason
 	if p.Preview != nil && p.Preview.Series == "" && !p.Preview.IsSilence {
 		p.Record = loadRuleRecordOffer(v)
 	}

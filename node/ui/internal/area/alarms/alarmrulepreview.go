@@ -151,7 +151,7 @@ func loadRuleRecordOffer(v *web.Visit) *ruleRecordOffer {
 func recordForRule(v *web.Visit) (string, error) {
 	path, err := alarmrule.ParsePattern(v.FormText("path"))
 	if err != nil {
-		return "", web.InvalidInput("path: %v", err)
+		return "", web.InvalidField("path", "%v", err)
 	}
 	if _, err := recording.Record(v, strconv.Itoa(int(path.First().Object())), "", false); err != nil {
 		return "", err

@@ -99,13 +99,16 @@ func TestRuleFormMarksWhatIsWrong(t *testing.T) {
 		changes, _ := url.ParseQuery(c.typed)
 		maps.Copy(p.typed, changes)
 		body, err := formToRule(p.typed)
-		message, marked := "", ""
-		if err != nil {
-			message = web.AsError(err).Message
-		} else if _, err = parseTestRule(jsonvalue.Encode(body)); err != nil {
-			message = err.Error()
+		if err == nil {
+			if _, err = parseTestRule(jsonvalue.Encode(body)); err != nil {
+				err = backend.Refuse(backend.ErrUnprocessable, "%v", err)
+			}
 		}
-		p.wrong, p.problem, _ = strings.Cut(strings.TrimPrefix(message, "The "), ": ")
+		if err != nil {
+			rejected := web.FirstFieldError(web.AsError(err))
+			p.wrong, p.problem = rejected.Field, rejected.Reason
+		}
+		marked := ""
 		for _, f := range fieldsOfRuleForm(p) {
 			if f.Problem != "" {
 				marked += f.Name

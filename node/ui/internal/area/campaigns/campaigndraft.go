@@ -146,7 +146,7 @@ func (d *campaignDraft) body() (map[string]any, error) {
 		return body, err
 	}
 	if forms.NormalizeText(d.typed.Get(d.main[0])) == "" {
-		return nil, web.InvalidInput("%s: specify what the campaign sends to the devices.", d.main[0])
+		return nil, web.InvalidField(d.main[0], "specify what the campaign sends to the devices.")
 	}
 	if body["software"] != nil {
 		delete(body, "software")

@@ -309,7 +309,7 @@ func planChanges(names []string, shown, typed url.Values, zone *time.Location) (
 		}
 		value, err := parseCampaignField(name, text(typed, name), zone)
 		if err != nil {
-			return nil, web.InvalidInput("%s: %s.", name, err)
+			return nil, web.InvalidField(name, "%s.", err)
 		}
 		setPlanField(body, name, value)
 	}
@@ -348,11 +348,11 @@ func setPlanField(body map[string]any, name string, value any) {
 var waveFieldPattern = regexp.MustCompile(`^waves\[(\d+)\]`)
 
 // locatePlanError returns the form field that an error is about, and the reason as a sentence. The
-// field is "" if the form does not have it. The API's error messages begin with the name of the JSON
-// field and a colon.
+// field is "" if the form does not have it.
 func locatePlanError(names []string, e *web.Error) (field, problem string) {
-	member, problem, found := strings.Cut(e.Message, ": ")
-	if !found || strings.Contains(member, " ") {
+	rejected := web.FirstFieldError(e)
+	member, problem := rejected.Field, rejected.Reason
+	if member == "" {
 		return "", ""
 	}
 	if wave := waveFieldPattern.FindStringSubmatch(member); wave != nil {

@@ -100,6 +100,7 @@ func startNewCampaign(v *web.Visit) (string, error) {
 		nil); err != nil {
 		refusal := *web.AsError(err)
 		refusal.Message = "The campaign was saved, but could not be started. " + refusal.Message
+		refusal.Body = "" // without field errors, the form shows this message instead of "Nothing was saved"
 		return "", &refusal
 	}
 	return address, nil

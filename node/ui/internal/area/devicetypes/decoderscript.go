@@ -140,24 +140,22 @@ func scriptView(v *web.Visit, stored decoderPage) web.View {
 	return web.View{Template: "decoder-script", Title: cmp.Or(p.Name, "New decoder script"), Section: "types", Data: p}
 }
 
-// markRejectedField shows the form's error next to the field that caused it, if the message begins with the
-// name of a JSON field, such as output.fields.
+// markRejectedField shows the form's error next to the field that caused it, if the error names a
+// JSON field, such as output.fields.
 func (p *scriptPage) markRejectedField(v *web.Visit) {
-	if v.FormError == nil {
-		return
-	}
-	member, problem, _ := strings.Cut(strings.TrimPrefix(v.FormError.Message, "The "), ": ")
-	if strings.HasPrefix(member, `Unknown field "output.`) {
-		member, problem = "output", v.FormError.Message
-	}
-	field, inner, isInner := strings.Cut(member, ".")
+	rejected := web.FirstFieldError(v.FormError)
+	problem := rejected.Reason
+	field, inner, isInner := strings.Cut(rejected.Field, ".")
 	if problem == "" || scriptFields[field].Label == "" || !v.PostForm.Has(field) {
 		return
 	}
 	p.invalidField, p.problem = field, problem
-	if isInner {
+	switch isQuestion := strings.HasSuffix(problem, "?"); {
+	case isInner && isQuestion:
 		p.problem = inner + ": " + problem
-	} else if !strings.HasSuffix(problem, "?") {
+	case isInner:
+		p.problem = inner + ": " + problem + "."
+	case !isQuestion:
 		p.problem = prose.FailureSentence(problem)
 	}
 	v.FormError = &web.Error{
@@ -203,11 +201,11 @@ func formToScript(form url.Values) (body map[string]any, err error) {
 		default:
 			body[name], err = strconv.Atoi(cmp.Or(text, scriptFields[name].Placeholder))
 			if err != nil {
-				return nil, web.InvalidInput("%s: “%s” is not a whole number", name, prose.ClipForSentence(text))
+				return nil, web.InvalidField(name, "“%s” is not a whole number", prose.ClipForSentence(text))
 			}
 		}
 		if err != nil {
-			return nil, web.InvalidInput("%s: %v", name, err)
+			return nil, web.InvalidField(name, "%v", err)
 		}
 	}
 	if form.Has("name") {
@@ -229,7 +227,7 @@ func saveScript(v *web.Visit) (string, error) {
 	if name := v.PathValue("name"); name != "" {
 		method, path = http.MethodPut, decoderPath(name)
 	} else if body["name"] == "" {
-		return "", web.InvalidInput("name: enter a name for the decoder")
+		return "", web.InvalidField("name", "enter a name for the decoder")
 	}
 	query := url.Values{"saved": {""}}
 	for _, name := range []string{"value", "device", "resourcePath"} {

@@ -52,7 +52,7 @@ func tryScript(v *web.Visit, typed url.Values) (*scriptTrial, error) {
 			return nil, err
 		}
 	case wantsLast:
-		return nil, web.InvalidInput("device: specify the device whose last payload you want to decode")
+		return nil, web.InvalidField("device", "specify the device whose last payload you want to decode")
 	}
 	path := backend.DecodersPath
 	if name := v.PathValue("name"); name != "" {
@@ -78,8 +78,8 @@ func formDevice(v *web.Visit, field string) (string, error) {
 		return id, err
 	}
 	if _, err := ids.ParseObject(text); err != nil {
-		return "", web.InvalidInput(
-			"%s: no device has the endpoint name or the ID “%s”", field, prose.ClipForSentence(text))
+		return "", web.InvalidField(field,
+			"no device has the endpoint name or the ID “%s”", prose.ClipForSentence(text))
 	}
 	return text, nil
 }

@@ -11,6 +11,7 @@ import (
 	"dormouse/codec/platform"
 	"dormouse/node/client"
 	"dormouse/node/ui/internal/kit/devicepage"
+	"dormouse/node/ui/internal/kit/operationview"
 	"dormouse/node/ui/internal/kit/web"
 )
 
@@ -49,11 +50,13 @@ func showDeviceFirmware(v *web.Visit, top *devicepage.Header) (_ web.View, err e
 			"deviceId": {d.ID}, "fragmentType": {fragment}, "revert": {"true"},
 			"pageSize": {strconv.Itoa(maxUpdatesShown + 1)},
 		}
-		some, _, err := web.GetListPage[updateOperation](v, platform.OperationsPath, platform.Operations, query)
+		some, _, err := operationview.LoadPage(v, query)
 		if err != nil {
 			return web.View{}, err
 		}
-		updates = append(updates, some...)
+		for _, o := range some {
+			updates = append(updates, updateOperation{o})
+		}
 	}
 	slices.SortStableFunc(updates, func(a, b updateOperation) int { return b.Created.Compare(a.Created) })
 	p := deviceFirmwarePage{

@@ -2,7 +2,6 @@ package firmware
 
 import (
 	"cmp"
-	"regexp"
 	"slices"
 	"strings"
 	"time"
@@ -46,13 +45,6 @@ type updateView struct {
 	Progress     platform.FirmwareStatus
 }
 
-// outcomeOpening matches the start of an update's outcome text, up to the first version or name. For an outdated
-// update, this part is changed to the past tense.
-var outcomeOpening = regexp.MustCompile(`^(Installed[a-z, ]*\. )?(The device|It still|However, it still) ` +
-	`(runs|reports( success, but still runs)?) `)
-
-var pastTense = strings.NewReplacer("runs", "ran", "reports", "reported")
-
 // isOutdated reports whether the firmware update has ended and the device has since reported a different version.
 // runs is the version that the device runs now.
 func (o *updateOperation) isOutdated(runs string) bool {
@@ -86,12 +78,7 @@ var (
 func updateViews(all []updateOperation, runs string, clock words.Clock) (current *updateView, others []updateView) {
 	at := 0
 	for i := range all {
-		u := all[i].view(clock)
-		u.Outdated = all[i].isOutdated(runs)
-		if u.Outdated {
-			u.Text = outcomeOpening.ReplaceAllStringFunc(u.Text, pastTense.Replace)
-		}
-		others = append(others, u)
+		others = append(others, all[i].view(runs, clock))
 		if !all[i].Ended() {
 			at = i
 		}
@@ -117,19 +104,19 @@ func (o *updateOperation) state() statelook.Look {
 	return updateRuns
 }
 
-// view describes an update's state, phases and transfer for the page.
-func (o *updateOperation) view(clock words.Clock) updateView {
-	s := o.progress()
+// view describes an update's state, phases and transfer for the page. runs is the version that the device runs now.
+func (o *updateOperation) view(runs string, clock words.Clock) updateView {
+	s, outdated := o.progress(), o.isOutdated(runs)
 	u := updateView{
 		ID: o.ID,
 		Name: cmp.Or(strings.TrimSpace(o.Firmware.Name+" "+o.Firmware.Version),
 			operationview.WithoutSecrets(o.Firmware.URL)),
 		By:    o.Creator,
 		State: o.state(), Began: clock.Moment(o.Created),
-		Text:   fieldlabel.ReplaceSettings(operationview.WithLocalTimes(cmp.Or(s.Text, o.FailureReason), clock)),
+		Text: o.describe(outdated, clock), Outdated: outdated,
 		Advice: s.Advice, Phases: o.phases(clock),
 		Cancellable: !o.Ended() && (s.Cancellable || s.State == ""), Progress: *s,
-		Waits: operationview.WithLocalTimes(o.waitReason(), clock),
+		Waits: o.waitReason(clock),
 	}
 	if list := o.software(); list != nil {
 		u.Name, u.IsList = list.String(), true
@@ -153,12 +140,23 @@ func (o *updateOperation) view(clock words.Clock) updateView {
 	return u
 }
 
-// waitReason returns what the update waits for, or "".
-func (o *updateOperation) waitReason() string {
-	if o.progress().State == "" && o.Waiting != nil {
-		return o.Waiting.Text
+// describe returns the sentence about the update's progress or outcome. If the update is outdated, the sentence
+// names the device's version in the past tense.
+func (o *updateOperation) describe(outdated bool, clock words.Clock) string {
+	style := operationview.TextStyle{Clock: clock, SettingLabels: fieldlabel.Registration, PastTense: outdated}
+	if text := o.progress().Text; text != "" {
+		return style.Format(text, o.TextDetails.FirmwareText)
 	}
-	return o.progress().Waiting
+	return style.Format(o.FailureReason, o.TextDetails.FailureReason)
+}
+
+// waitReason returns what the update waits for, or "".
+func (o *updateOperation) waitReason(clock words.Clock) string {
+	style := operationview.TextStyle{Clock: clock}
+	if o.progress().State == "" && o.Waiting != nil {
+		return style.Format(o.Waiting.Text, o.TextDetails.Waiting)
+	}
+	return style.Format(o.progress().Waiting, o.TextDetails.FirmwareWaiting)
 }
 
 // phases returns all five phases with their states and durations. A phase that the update skipped

@@ -6,7 +6,9 @@ import (
 	"testing"
 	"time"
 
+	"dormouse/actors/firmware"
 	"dormouse/codec/platform"
+	"dormouse/internal/domain/operationtext"
 	"dormouse/node/ui/words"
 )
 
@@ -25,7 +27,8 @@ func TestUpdateView(t *testing.T) {
 		if err := json.Unmarshal([]byte("{"+c.operation+"}"), &o); err != nil {
 			t.Fatal(err)
 		}
-		u := o.view(clock)
+		o.TextDetails.FirmwareWaiting = operationtext.Split(o.progress().Waiting)
+		u := o.view("", clock)
 		var phases []string
 		for _, p := range u.Phases {
 			phases = append(phases, strings.TrimSpace(p.State.Word+" "+p.Took))
@@ -45,6 +48,7 @@ func TestUpdateOfADeviceThatFellBack(t *testing.T) {
 		if err := json.Unmarshal([]byte(`[{"c8y_Firmware":`+c.firmware+","+verdict+"}]"), &all); err != nil {
 			t.Fatal(err)
 		}
+		all[0].TextDetails.FirmwareText = firmware.SplitText(all[0].progress().Text)
 		if u, _ := updateViews(all, c.runs, words.Clock{Zone: time.UTC}); u.Text != "Installed. The device "+c.want+" 2.0." || u.Outdated != (c.want == "ran") {
 			t.Errorf("%+v: %+v", c, u)
 		}
@@ -86,6 +90,7 @@ func TestTextOfAnUpdateKeepsTheWordsOfOthers(t *testing.T) {
 		if err := json.Unmarshal([]byte(`[{"c8y_Firmware":{},"status":"FAILED","dormouse_Firmware":{"text":"`+text+`","versionNow":"2"}}]`), &all); err != nil {
 			t.Fatal(err)
 		}
+		all[0].TextDetails.FirmwareText = firmware.SplitText(all[0].progress().Text)
 		if u, _ := updateViews(all, "1", words.Clock{Zone: time.UTC}); u.Text != want {
 			t.Errorf("%s\nbecomes %s", text, u.Text)
 		}

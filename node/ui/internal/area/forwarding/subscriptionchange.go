@@ -43,7 +43,7 @@ func fingerprintSubscription(s *client.Subscription) string {
 }
 
 // fieldError returns an error about a form field, in the format that the API uses for such errors.
-func fieldError(name string, reason any) error { return web.InvalidInput("%s: %v.", name, reason) }
+func fieldError(name string, reason any) error { return web.InvalidField(name, "%v.", reason) }
 
 // target builds the target from the form. The API replaces a target as a whole, so the result starts as a
 // copy of the stored target. Options that the form lacks, or that the user has not changed, are preserved

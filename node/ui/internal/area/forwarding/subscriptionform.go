@@ -95,16 +95,17 @@ func showSubscriptionForm(v *web.Visit) (web.View, error) {
 }
 
 // locateError returns the form field that an error is about, and the reason as a sentence. The field is "" if
-// the form does not have it. The API's errors begin with "FIELD: " or "target.FIELD: ".
+// the form does not have it. The API names the fields of a target "target.FIELD".
 func (d *subscriptionDraft) locateError(e *web.Error) (field, problem string) {
 	if e == nil {
 		return "", ""
 	}
-	field, problem, _ = strings.Cut(strings.TrimPrefix(e.Message, "target."), ": ")
+	rejected := web.FirstFieldError(e)
+	field = strings.TrimPrefix(rejected.Field, "target.")
 	if e.Status != http.StatusUnprocessableEntity || !slices.Contains(d.fieldNames(), field) {
 		return "", ""
 	}
-	return field, prose.FailureSentence(problem)
+	return field, prose.FailureSentence(rejected.Reason)
 }
 
 // fieldNames lists all fields that the form has.

@@ -5,7 +5,6 @@ import (
 	"strconv"
 
 	"dormouse/actors/access"
-	"dormouse/codec/platform"
 	"dormouse/node/ui/internal/kit/devicepage"
 	"dormouse/node/ui/internal/kit/operationview"
 	"dormouse/node/ui/internal/kit/pageurl"
@@ -32,7 +31,7 @@ func showDeviceOperations(v *web.Visit, top *devicepage.Header) (web.View, error
 	id, params := top.Device.ID, v.URL.Query()
 	p := &deviceOperationsPage{Top: top, CanAsk: v.Can(access.OperationCreate), Failed: params.Has("failed")}
 	q := url.Values{"deviceId": {id}, "status": {"PENDING,EXECUTING"}, "pageSize": {strconv.Itoa(paging.RowsPerList)}}
-	queue, more, err := web.GetListPage[operationview.Operation](v, platform.OperationsPath, platform.Operations, q)
+	queue, more, err := operationview.LoadPage(v, q)
 	if err != nil {
 		return web.View{}, err
 	}
@@ -49,7 +48,7 @@ func showDeviceOperations(v *web.Visit, top *devicepage.Header) (web.View, error
 	if after := params.Get("after"); after != "" {
 		q.Set("cursor", after)
 	}
-	history, older, err := web.GetListPage[operationview.Operation](v, platform.OperationsPath, platform.Operations, q)
+	history, older, err := operationview.LoadPage(v, q)
 	if err != nil {
 		return web.View{}, err
 	}

@@ -9,7 +9,6 @@ import (
 	"time"
 
 	"dormouse/actors/access"
-	"dormouse/codec/platform"
 	"dormouse/node/backend"
 	"dormouse/node/ui/internal/kit/devicesearch"
 	"dormouse/node/ui/internal/kit/fleetsummary"
@@ -196,7 +195,7 @@ func (p *fleetOperationsPage) listNewest(v *web.Visit, q url.Values) error {
 	q.Set("revert", "true")
 	q.Set("pageSize", strconv.Itoa(paging.RowsPerList))
 	q.Set("cursor", v.URL.Query().Get("after"))
-	found, next, err := web.GetListPage[operationview.Operation](v, platform.OperationsPath, platform.Operations, q)
+	found, next, err := operationview.LoadPage(v, q)
 	if next != "" {
 		p.Next = v.AddressWith("after", next)
 	}
@@ -226,7 +225,7 @@ func (p *fleetOperationsPage) listWaiting(v *web.Visit, states string) error {
 	}
 	for _, d := range found.Devices {
 		q := url.Values{"deviceId": {d.ID}, "status": {"PENDING,EXECUTING"}, "pageSize": {"3"}}
-		open, more, err := web.GetListPage[operationview.Operation](v, platform.OperationsPath, platform.Operations, q)
+		open, more, err := operationview.LoadPage(v, q)
 		if err != nil {
 			return err
 		}

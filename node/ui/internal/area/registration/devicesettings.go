@@ -175,7 +175,7 @@ func showDeviceSettings(v *web.Visit, top *devicepage.Header) (web.View, error) 
 		}
 		row := newSettingRow(&f, own, defaults[f.Name])
 		if refused {
-			row.restoreInput(v.PostForm, v.FormError.Message)
+			row.restoreInput(v.PostForm, v.FormError.FieldErrors())
 		}
 		row.Saved = slices.Contains(params["saved"], f.Name)
 		if row.Saved {

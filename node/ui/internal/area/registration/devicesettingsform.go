@@ -125,17 +125,16 @@ func saveDeviceSettings(v *web.Visit) (string, error) {
 	return v.URL.Path + "?" + saved.Encode(), v.Do(http.MethodPut, path, body, nil)
 }
 
-// restoreInput puts the user's input back into a row after the API rejected the form. The API's message
-// has one part for each invalid field, which begins with the field's name. The part about this row's
-// field becomes the row's error.
-func (r *settingRow) restoreInput(form url.Values, refusal string) {
+// restoreInput puts the user's input back into a row after the API rejected the form. If the row's
+// field is among the rejected fields, the reason becomes the row's error.
+func (r *settingRow) restoreInput(form url.Values, rejected []platform.FieldError) {
 	r.Value, r.Was = form.Get(r.Name), form.Get("was."+r.Name)
 	for i := range r.Choices {
 		r.Choices[i].Chosen = r.Choices[i].Value == r.Value
 	}
-	for part := range strings.SplitSeq(strings.TrimSuffix(refusal, "."), "; ") {
-		if name, reason, _ := strings.Cut(part, " "); strings.TrimSuffix(name, ":") == r.Name {
-			r.Problem = describeFieldError(reason, "", &r.formField)
+	for _, e := range rejected {
+		if e.Field == r.Name {
+			r.Problem = describeFieldError(e.Reason, "", &r.formField)
 		}
 	}
 }

@@ -33,13 +33,13 @@ func pairSilenceSettings(form url.Values, changed map[string]string) error {
 	case !switchChanged:
 		changed[silenceSwitchField], changed[silenceLimitField] = "", ""
 	case follows == "false" && !hasLimit:
-		return web.InvalidInput("%s: a value is required unless “Lost when the lifetime is over” is turned on.",
-			silenceLimitField)
+		return web.InvalidField(silenceLimitField,
+			"a value is required unless “Lost when the lifetime is over” is turned on.")
 	case follows == "false":
 		changed[silenceLimitField] = limit
 	case limitChanged && hasLimit:
-		return web.InvalidInput("%s: this value has no effect while “Lost when the lifetime is over” is turned on.",
-			silenceLimitField)
+		return web.InvalidField(silenceLimitField,
+			"this value has no effect while “Lost when the lifetime is over” is turned on.")
 	default:
 		changed[silenceLimitField] = ""
 	}

@@ -5,6 +5,7 @@ import (
 	"crypto/rand"
 	"encoding/hex"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"net/http"
 	"slices"
@@ -184,10 +185,11 @@ func checkRegistration(v *web.Visit, body map[string]any, fields map[string]*for
 // describeFieldError turns the API's reason into a sentence. The argument part names the wrong part
 // of a list field, such as "[1].uri", or is "".
 func describeFieldError(reason, part string, f *formField) string {
+	digits := strings.Join(strings.Fields(f.Value), "")
+	_, keyErr := hex.DecodeString(digits)
 	switch {
-	case f.KeyAction != "" && strings.Contains(reason, "odd number"):
-		digits := len(strings.Join(strings.Fields(f.Value), ""))
-		return "The key has " + words.Count(int64(digits), "digit") +
+	case f.KeyAction != "" && errors.Is(keyErr, hex.ErrLength):
+		return "The key has " + words.Count(int64(len(digits)), "digit") +
 			", but the number must be even, because each byte takes two hex digits."
 	case part != "":
 		return part + " " + reason + "."

@@ -1,5 +1,5 @@
 // Package auditlog turns the entries of the audit log into sentences, such as "ann deleted the device
-// meter-7". An area that needs other words for its own entries contributes a Wording.
+// meter-7". An area of the web interface can supply a [Wording] to describe its own entries better.
 package auditlog
 
 import "embed"

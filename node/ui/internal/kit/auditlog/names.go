@@ -11,8 +11,8 @@ import (
 	"dormouse/node/ui/internal/kit/prose"
 )
 
-// Audit entries refer to things by ID, and sentences name them. The name comes from the entry, from
-// the thing as it is now, or from older entries about it.
+// Audit entries refer to objects by ID, but the sentences on a page should show names. A name is taken from the entry
+// itself, from the object's current state, or from other audit entries if the object has been deleted.
 
 // auditedObject is a managed object that an audit entry refers to.
 type auditedObject struct {
@@ -26,7 +26,7 @@ type auditedObject struct {
 
 type objectReference struct{ ManagedObject auditedObject }
 
-// label returns the object's name, or else a description of it. It is "" if nothing is known.
+// label returns the object's name, or a description if it has no name. It returns "" if nothing is known.
 func (o *auditedObject) label() string {
 	switch version := cmp.Or(o.Firmware.Version, o.Software.Version); {
 	case o.Name != "" || o.Endpoint != "":
@@ -44,35 +44,37 @@ func (o *auditedObject) label() string {
 // object returns what an entry itself says about the managed object that it created, changed or deleted.
 func (r *Record) object() auditedObject {
 	o := auditedObject{ID: r.Value("id"), Name: cmp.Or(r.Value("name"), r.Value("endpointId")), Type: r.Value("type")}
-	_ = json.Unmarshal([]byte(r.Value("c8y_Firmware")), &o.Firmware) // most objects have neither
+	_ = json.Unmarshal([]byte(r.Value("c8y_Firmware")), &o.Firmware) // most objects lack both fragments
 	_ = json.Unmarshal([]byte(r.Value("c8y_Software")), &o.Software)
 	return o
 }
 
-// auditNamer finds the names for the sentences of one page. It asks the API once about each managed object.
-type auditNamer struct {
+// nameResolver finds the names for the sentences of one page. It caches its results, so that it requests each managed
+// object from the API only once.
+type nameResolver struct {
 	get     func(path string, query url.Values, result any) error
 	current map[string]*auditedObject // by ID
 	former  map[string]string         // the labels of deleted objects, by ID
 }
 
-func newAuditNamer(get func(path string, query url.Values, result any) error) *auditNamer {
-	return &auditNamer{get: get, current: map[string]*auditedObject{"": {}}, former: map[string]string{"": ""}}
+func newNameResolver(get func(path string, query url.Values, result any) error) *nameResolver {
+	return &nameResolver{get: get, current: map[string]*auditedObject{"": {}}, former: map[string]string{"": ""}}
 }
 
 // object returns a managed object as it is now. The result is empty if the object cannot be read.
-func (n *auditNamer) object(id string) *auditedObject {
+func (n *nameResolver) object(id string) *auditedObject {
 	if n.current[id] == nil {
 		n.current[id] = &auditedObject{}
 		_ = n.get(platform.ObjectsPath+"/"+url.PathEscape(id), url.Values{
 			"withChildren": {"false"}, "withParents": {"true"},
-		}, n.current[id]) // it may be deleted
+		}, n.current[id]) // this fails if the object has been deleted
 	}
 	return n.current[id]
 }
 
-// knownLabel returns the label of a managed object, also of a deleted one, or "".
-func (n *auditNamer) knownLabel(id string) string {
+// knownLabel returns the label of a managed object, even if the object has been deleted. It returns "" if no label can
+// be found.
+func (n *nameResolver) knownLabel(id string) string {
 	if label := n.object(id).label(); label != "" {
 		return label
 	}
@@ -83,9 +85,10 @@ func (n *auditNamer) knownLabel(id string) string {
 }
 
 // formerLabel searches the newest audit entries about a deleted managed object for its label.
-func (n *auditNamer) formerLabel(id string) (label string) {
+func (n *nameResolver) formerLabel(id string) (label string) {
 	var list struct{ AuditRecords []Record }
-	_ = n.get(platform.AuditPath, url.Values{"source": {id}, "pageSize": {"5"}}, &list) // the sentence can do without it
+	// If the request fails, the label stays empty and the sentence uses a general description.
+	_ = n.get(platform.AuditPath, url.Values{"source": {id}, "pageSize": {"5"}}, &list)
 	for _, r := range list.AuditRecords {
 		o := r.object()
 		if o.Name != "" {
@@ -98,36 +101,36 @@ func (n *auditNamer) formerLabel(id string) (label string) {
 	return label
 }
 
-// label is knownLabel with a description of last resort.
-func (n *auditNamer) label(id string) string {
+// label returns the shortened label of a managed object, or "an unknown object" if no label can be found.
+func (n *nameResolver) label(id string) string {
 	return prose.ClipForSentence(cmp.Or(n.knownLabel(id), "an unknown object"))
 }
 
-// objectID matches what may be the ID of a managed object. IDs are random 64-bit numbers, so they
-// are practically never as short as a time stamp or an IMEI.
+// objectID matches a number that may be the ID of a managed object. IDs are random 64-bit numbers, so they practically
+// always have more digits than a timestamp or an IMEI.
 var objectID = regexp.MustCompile(`\b[0-9]{16,20}\b`)
 
 // replaceIDs replaces the IDs of known managed objects in a text by their labels.
-func (n *auditNamer) replaceIDs(text string) string {
+func (n *nameResolver) replaceIDs(text string) string {
 	return objectID.ReplaceAllStringFunc(text, func(id string) string {
 		return prose.ClipForSentence(cmp.Or(n.knownLabel(id), id))
 	})
 }
 
-// addNames replaces the IDs in the sentence of an entry.
-func (n *auditNamer) addNames(r *Record, line *Line) {
-	path, _, _ := strings.Cut(r.Text, " from ")
+// addNames replaces the IDs in line, which is the sentence of the entry r, with names.
+func (n *nameResolver) addNames(r *Record, line *Line) {
+	path := r.Details.Subject
 	switch kind, _, _ := strings.Cut(r.Activity, "."); {
 	case line.What == "": // the sentence is complete without a subject
 	case kind == "child":
-		n.nameChildren(r, path, line)
+		n.nameChildren(r, line)
 	case kind == "operation":
 		n.nameOperation(r, path, line)
 	case kind == "alarm", kind == "event", kind == "eventFile", kind == "measurement":
-		n.nameData(r, strings.TrimSuffix(path, "/binaries"), line)
+		n.nameDeviceData(r, strings.TrimSuffix(path, "/binaries"), line)
 	case kind == "campaign" && r.Value("name") == "":
 		var campaign struct{ Name string }
-		_ = n.get(path, nil, &campaign) // a deleted campaign keeps its number
+		_ = n.get(path, nil, &campaign) // if the campaign has been deleted, the line shows its number
 		line.What = cmp.Or(prose.ClipForSentence(campaign.Name), line.What)
 	case kind == "problemAside", kind == "device" && r.Source.ID == "":
 		line.What = n.replaceIDs(line.What)
@@ -148,7 +151,7 @@ func (n *auditNamer) addNames(r *Record, line *Line) {
 }
 
 // sourceLabel returns the label of the managed object that an entry is about.
-func (n *auditNamer) sourceLabel(r *Record) string {
+func (n *nameResolver) sourceLabel(r *Record) string {
 	if o := r.object(); o.ID == r.Source.ID {
 		return prose.ClipForSentence(o.label())
 	}
@@ -156,10 +159,8 @@ func (n *auditNamer) sourceLabel(r *Record) string {
 }
 
 // nameChildren names the parent and the children of an entry about a relation.
-func (n *auditNamer) nameChildren(r *Record, path string, line *Line) {
-	// The path is that of a new child, or it continues with the relation and perhaps the child's ID.
-	_, relation, isRelation := strings.Cut(path, "/child")
-	if !isRelation {
+func (n *nameResolver) nameChildren(r *Record, line *Line) {
+	if r.Details.Relation == "" { // the request has created the child, so the entry's source is the child
 		line.What = n.sourceLabel(r)
 		if r.Value("name") == "" {
 			line.Did = "added"
@@ -170,14 +171,15 @@ func (n *auditNamer) nameChildren(r *Record, path string, line *Line) {
 		return
 	}
 	line.What = n.label(r.Source.ID)
-	if _, child, found := strings.Cut(relation, "/"); found {
+	if child := r.Details.ChildID; child != "" {
 		line.Did = "removed " + n.label(child) + " from"
 		return
 	}
 	var children []objectReference
 	if json.Unmarshal([]byte(r.Value("references")), &children) != nil {
 		children = make([]objectReference, 1)
-		_ = json.Unmarshal([]byte(r.Value("managedObject")), &children[0].ManagedObject) // a large entry lacks it
+		// The entry lacks this field if the request was too large to be recorded in full.
+		_ = json.Unmarshal([]byte(r.Value("managedObject")), &children[0].ManagedObject)
 	}
 	var labels []string
 	for _, c := range children {
@@ -189,33 +191,35 @@ func (n *auditNamer) nameChildren(r *Record, path string, line *Line) {
 }
 
 // nameOperation describes an operation by its command and its device.
-func (n *auditNamer) nameOperation(r *Record, path string, line *Line) {
+func (n *nameResolver) nameOperation(r *Record, path string, line *Line) {
 	var op struct {
 		DeviceID, Description string
 		Command               struct{ Text string } `json:"c8y_Command"`
 	}
-	if n.get(path, nil, &op) != nil { // it is deleted
+	if n.get(path, nil, &op) != nil { // it has been deleted, so use the values in the entry
 		op.DeviceID, op.Description = r.Value("deviceId"), r.Value("description")
 		_ = json.Unmarshal([]byte(r.Value("c8y_Command")), &op.Command) // not every operation has a command
 	}
-	line.What = n.describeOwned(cmp.Or(op.Description, op.Command.Text), op.DeviceID)
+	line.What = n.describeDeviceItem(cmp.Or(op.Description, op.Command.Text), op.DeviceID)
 }
 
-// nameData describes an alarm, an event or a measurement by its text or type, and by its source.
-func (n *auditNamer) nameData(r *Record, path string, line *Line) {
+// nameDeviceData describes an alarm, an event or a measurement by its text or type, and by the device that is its
+// source.
+func (n *nameResolver) nameDeviceData(r *Record, path string, line *Line) {
 	var data struct {
 		Text, Type string
 		Source     struct{ ID string }
 	}
-	if n.get(path, nil, &data) != nil { // it is deleted
+	if n.get(path, nil, &data) != nil { // it has been deleted, so use the values in the entry
 		data.Text, data.Type = r.Value("text"), r.Value("type")
-		_ = json.Unmarshal([]byte(r.Value("source")), &data.Source) // the entry of a change lacks it
+		_ = json.Unmarshal([]byte(r.Value("source")), &data.Source) // an entry about a change has no source field
 	}
-	line.What = n.describeOwned(cmp.Or(data.Text, data.Type), data.Source.ID)
+	line.What = n.describeDeviceItem(cmp.Or(data.Text, data.Type), data.Source.ID)
 }
 
-// describeOwned describes something that belongs to a device. The text or the device's ID may be "".
-func (n *auditNamer) describeOwned(text, device string) string {
+// describeDeviceItem describes an operation, alarm, event or measurement, as in “Leak” of meter-1. The argument device
+// is the ID of its device. Either argument may be "".
+func (n *nameResolver) describeDeviceItem(text, device string) string {
 	var parts []string
 	if text != "" {
 		parts = append(parts, "“"+prose.ClipForSentence(text)+"”")

@@ -19,10 +19,11 @@ import (
 
 // Record is an entry of the audit log as the API returns it.
 type Record struct {
-	Time                 time.Time
-	Activity, Text, User string
-	Source               struct{ ID string }
-	Changes              []struct {
+	Time           time.Time
+	Activity, User string
+	Details        platform.AuditDetails `json:"dormouse_Details"`
+	Source         struct{ ID string }
+	Changes        []struct {
 		Attribute               string
 		PreviousValue, NewValue json.RawMessage
 	}
@@ -46,7 +47,7 @@ func LoadLines(v *web.Visit, all Vocabulary, query url.Values) ([]Line, error) {
 
 // Sentences turns audit entries into sentences that have names in place of IDs.
 func Sentences(v *web.Visit, all Vocabulary, records []Record) (lines []Line) {
-	names := newAuditNamer(v.Get)
+	names := newNameResolver(v.Get)
 	for i := range records {
 		line := records[i].sentence(all, v.User.Tenant, names.object(records[i].Source.ID))
 		names.addNames(&records[i], &line)
@@ -57,12 +58,13 @@ func Sentences(v *web.Visit, all Vocabulary, records []Record) (lines []Line) {
 			w.AddNames(v, lines)
 		}
 	}
-	return foldAuditLines(records, lines)
+	return mergeRelatedLines(records, lines)
 }
 
-// rewordChild names both objects of an entry about a member of a group or another child.
+// rewordChild names both the parent and the child in the sentence of an entry about a relation, such as the membership
+// in a group.
 func (r *Record) rewordChild(line *Line, parent *auditedObject) {
-	if !strings.Contains(r.Text, "/child") { // the request has created the child, and the entry is about that
+	if r.Details.Relation == "" { // the request has created the child, so the entry is about the child
 		line.Did = "created and added the member"
 		return
 	}
@@ -73,8 +75,8 @@ func (r *Record) rewordChild(line *Line, parent *auditedObject) {
 	line.What = cmp.Or(parent.Name, "the object "+r.Source.ID)
 }
 
-// auditPhrases holds the wording of activities for which the default "verb the noun" reads badly. A
-// phrase that ends with a full stop is complete: no name follows it.
+// auditPhrases holds the wording of activities for which the default, "VERB the NOUN", reads badly. A phrase that ends
+// with a full stop is a complete sentence, so the name of the subject is not appended.
 var auditPhrases = map[string]string{
 	"device.created": "registered the device", "device.invalidated": "ended the registration of",
 	"device.released": "released the endpoint name of", "device.moved": "changed the tenant of the device",
@@ -85,7 +87,8 @@ var auditPhrases = map[string]string{
 	"credentials.created": "added a key for", "credentials.changed": "replaced the key of",
 	"credentials.removed": "removed the key of", "credentials.rotated": "rotated device keys.",
 	"messages.recording": "changed the message recording setting of", "messages.exported": "exported the messages of",
-	"alarms.changed": "changed several alarms.", "alarms.removed": "deleted alarms.", "events.removed": "deleted events.",
+	"alarms.changed": "changed several alarms.", "alarms.removed": "deleted alarms.",
+	"events.removed":       "deleted events.",
 	"measurements.removed": "deleted measurements.", "operations.removed": "deleted operations.",
 	"operation.changed": "cancelled the operation", "bulkOperation.created": "started the bulk operation",
 	"user.relinked": "linked the identity provider's new address to the user",
@@ -116,27 +119,19 @@ var auditPages = map[string]string{
 	"decoder": "types/decoders/", "deviceDefault": "settings/defaults/",
 }
 
-// sentence turns an entry into a sentence, with a link to its subject if that still has a page.
+// sentence turns an entry into a sentence, with a link to the entry's subject if the subject still has a page. The
+// argument o is the current state of the managed object that the entry is about, and is empty if there is none.
 func (r *Record) sentence(all Vocabulary, tenant string, o *auditedObject) Line {
 	kind, verb, _ := strings.Cut(r.Activity, ".")
-	// The text has the form "SUBJECT?QUERY from SOURCE", in which query and source are optional.
-	subject, from := r.Text, ""
-	if at := strings.LastIndex(r.Text, " from "); at >= 0 {
-		subject, from = r.Text[:at], r.Text[at+len(" from "):]
-	}
-	subject, query, _ := strings.Cut(subject, "?")
 	line := Line{
-		At: r.Time, Who: strings.TrimPrefix(r.User, tenant+"/"), From: from, Did: r.phrase(all, kind, verb, o),
-		Detail: cmp.Or(query, r.detail(all, kind, verb)),
+		At: r.Time, Who: strings.TrimPrefix(r.User, tenant+"/"), From: r.origin(), Did: r.phrase(all, kind, verb, o),
+		Detail: cmp.Or(r.Details.Query, r.detail(all, kind, verb)),
 	}
 	if did, complete := strings.CutSuffix(line.Did, "."); complete {
 		line.Did = did
 		return line
 	}
-	line.What = subjectName(subject)
-	if rest, isOfDevice := strings.CutPrefix(subject, platform.DevicesPath+"/"); isOfDevice && kind == "device" {
-		line.What = deviceOfAction(rest)
-	}
+	line.What = r.Details.Name
 	switch {
 	case kind == "devices":
 		line.What, line.Address = "a file", web.Root+web.ImportPrefix+url.PathEscape(line.What)
@@ -164,6 +159,14 @@ func (r *Record) sentence(all Vocabulary, tenant string, o *auditedObject) Line 
 	return line
 }
 
+// origin returns the source address of the entry's request, followed by the token if the request used one.
+func (r *Record) origin() string {
+	if r.Details.Address != "" && r.Details.TokenID != "" {
+		return r.Details.Address + " by token " + r.Details.TokenID
+	}
+	return r.Details.Address
+}
+
 // phrase returns what the user did, such as "deleted the group". The default is "verb the noun".
 func (r *Record) phrase(all Vocabulary, kind, verb string, o *auditedObject) string {
 	switch {
@@ -180,11 +183,11 @@ func (r *Record) phrase(all Vocabulary, kind, verb string, o *auditedObject) str
 	case kind == "object" && (o.Group != nil || r.Value("c8y_IsDeviceGroup") != ""):
 		kind = "group"
 	}
-	return strings.Replace(verb, "removed", "deleted", 1) + " the " + cmp.Or(auditNouns[kind], spacedWords(kind))
+	return strings.Replace(verb, "removed", "deleted", 1) + " the " + cmp.Or(auditNouns[kind], splitCamelCase(kind))
 }
 
-// spacedWords turns bulkOperation into bulk operation.
-func spacedWords(name string) string {
+// splitCamelCase turns a name such as "bulkOperation" into "bulk operation".
+func splitCamelCase(name string) string {
 	var b strings.Builder
 	for _, r := range name {
 		if unicode.IsUpper(r) {
@@ -195,34 +198,8 @@ func spacedWords(name string) string {
 	return b.String()
 }
 
-// namingSegments are the segments of a path that the name of the subject follows.
-var namingSegments = []string{"nodes", "shards", "decoders", "subscriptions"}
-
-// subjectName extracts the name from a subject such as user/ann or /cluster/nodes/n1/drain.
-func subjectName(subject string) string {
-	if kind, name, _ := strings.Cut(subject, "/"); kind != "" {
-		return cmp.Or(name, kind)
-	}
-	parts := strings.Split(subject, "/")
-	if i := slices.IndexFunc(parts, func(p string) bool { return slices.Contains(namingSegments, p) }); i >= 0 &&
-		i+1 < len(parts) {
-		return parts[i+1]
-	}
-	return parts[len(parts)-1]
-}
-
-// deviceOfAction extracts the endpoint name or ID from the end of a path, such as meter-7/release.
-func deviceOfAction(path string) string {
-	if at := strings.LastIndexByte(path, '/'); at >= 0 {
-		path = path[:at]
-	}
-	if name, err := url.PathUnescape(path); err == nil {
-		return name
-	}
-	return path
-}
-
-// Value returns the new value of a changed field, or its old value if it has no new one.
+// Value returns the new value of a changed field as text, or the old value if the field has no new value. It returns ""
+// if the entry does not list the field.
 func (r *Record) Value(name string) string {
 	for _, c := range r.Changes {
 		if c.Attribute == name {
@@ -232,20 +209,21 @@ func (r *Record) Value(name string) string {
 	return ""
 }
 
-// NoisyFields lists members that change without a user's action. Sentences leave them out.
+// NoisyFields lists the JSON fields that change without a user's action. Sentences do not mention changes of these
+// fields.
 var NoisyFields = []string{
 	"revision", "updated", "changed", "lastUpdated", "progress", "details", "c8y_Availability", "c8y_Connection",
 	"c8y_LwM2MRegistration", "dormouse_Waiting",
 }
 
-// maxAuditChanges is how many changed fields a sentence names.
+// maxAuditChanges is the maximum number of changed fields that a sentence names.
 const maxAuditChanges = 4
 
 // detail returns the end of the sentence: what changed, or a value that identifies the subject.
 func (r *Record) detail(all Vocabulary, kind, verb string) string {
 	switch {
 	case verb == "changed":
-		return r.differences()
+		return r.describeChanges()
 	case kind == "bulkOperation":
 		return prose.ClipForSentence((&platform.BulkOperation{
 			Prototype: []byte(r.Value("operationPrototype")),
@@ -260,8 +238,8 @@ func (r *Record) detail(all Vocabulary, kind, verb string) string {
 		r.Value("value")))
 }
 
-// differences lists the first changed fields with their old and new values.
-func (r *Record) differences() string {
+// describeChanges lists the first changed fields with their old and new values.
+func (r *Record) describeChanges() string {
 	var list []string
 	for _, c := range r.Changes {
 		before, after := prose.ClipForSentence(jsonvalue.Format(c.PreviousValue)),
@@ -282,7 +260,8 @@ func (r *Record) differences() string {
 	return strings.Join(list, "; ")
 }
 
-// IsLike reports whether the same user did the same, or added another member to the same group.
+// IsLike reports whether two lines are similar enough to be shown as one. This is the case if the same user performed
+// the same action in both, or added members to the same group.
 func (l *Line) IsLike(other *Line) bool {
 	bothAdd := strings.HasPrefix(l.Did, "added ") && strings.HasPrefix(other.Did, "added ") && l.What != "" &&
 		l.What == other.What

@@ -4,31 +4,42 @@ import (
 	"encoding/json"
 	"strings"
 	"testing"
+
+	"dormouse/codec/platform"
 )
 
 func TestAuditSentences(t *testing.T) {
-	const agent = "/service/lwm2m-agent"
-	for _, c := range []struct{ activity, text, changes, want string }{
-		{"device.removed", agent + "/deviceRegistration/a/b", `{"attribute":"endpointId","previousValue":"a/b"}`, "deleted the device|a/b||"},
-		{"devices.removed", "/devicecontrol/operations/7", ``, "deleted the devices listed in|a file||/ui/devices/import/7"},
-		{"device.moved", agent + "/devices/meter-7/move", ``, "changed the tenant of the device|meter-7||"},
-		{"device.released", agent + "/devices/a%2Fb/release", ``, "released the endpoint name of|a/b||"},
-		{"node.drained", "/cluster/nodes/n3/drain", ``, "drained the node|n3||"},
-		{"alarms.removed", "/alarm/alarms?type=leak", ``, "deleted alarms||type=leak|"},
-		{"token.created", "user/ann", `{"attribute":"session","newValue":true}`, "signed in|||"},
-		{"token.revoked", "user/ann", `{"attribute":"label","previousValue":"export"}`, "revoked the token|export||"},
-		{"user.changed", "user/ann", `{"attribute":"enabled","previousValue":true,"newValue":false},{"attribute":"revision","newValue":2}`,
+	type details = platform.AuditDetails
+	for _, c := range []struct {
+		activity      string
+		details       details
+		changes, want string
+	}{
+		{"device.removed", details{Name: "b"}, `{"attribute":"endpointId","previousValue":"a/b"}`,
+			"deleted the device|a/b||"},
+		{"devices.removed", details{Name: "7"}, ``, "deleted the devices listed in|a file||/ui/devices/import/7"},
+		{"device.moved", details{Name: "meter-7"}, ``, "changed the tenant of the device|meter-7||"},
+		{"device.released", details{Name: "a/b"}, ``, "released the endpoint name of|a/b||"},
+		{"node.drained", details{Name: "n3"}, ``, "drained the node|n3||"},
+		{"alarms.removed", details{Name: "alarms", Query: "type=leak"}, ``, "deleted alarms||type=leak|"},
+		{"token.created", details{Name: "ann"}, `{"attribute":"session","newValue":true}`, "signed in|||"},
+		{"token.revoked", details{Name: "ann"}, `{"attribute":"label","previousValue":"export"}`,
+			"revoked the token|export||"},
+		{"user.changed", details{Name: "ann"},
+			`{"attribute":"enabled","previousValue":true,"newValue":false},{"attribute":"revision","newValue":2}`,
 			"changed the user|ann|enabled from true to false|/ui/people/users/ann"},
-		{"bulkOperation.created", "/devicecontrol/bulkoperations/3", `{"attribute":"operationPrototype","newValue":{"c8y_Restart":{}}}`,
+		{"bulkOperation.created", details{Name: "3"}, `{"attribute":"operationPrototype","newValue":{"c8y_Restart":{}}}`,
 			"started the bulk operation|3|c8y_Restart|/ui/bulk/3"},
-		{"streetLamp.removed", "streetLamp/far from home", ``, "deleted the street lamp|far from home||"},
+		{"streetLamp.removed", details{Name: "far from home"}, ``, "deleted the street lamp|far from home||"},
 	} {
-		r := Record{Activity: c.activity, Text: c.text + " from 192.0.2.1", User: "acme/admin"}
+		r := Record{Activity: c.activity, Details: c.details, User: "acme/admin"}
+		r.Details.Address, r.Details.TokenID = "192.0.2.1", "2af3"
 		if err := json.Unmarshal([]byte("["+c.changes+"]"), &r.Changes); err != nil {
 			t.Fatal(err)
 		}
 		l := r.sentence(nil, "acme", &auditedObject{})
-		if got := strings.Join([]string{l.Did, l.What, l.Detail, l.Address}, "|"); got != c.want || l.Who != "admin" || l.From != "192.0.2.1" {
+		got := strings.Join([]string{l.Did, l.What, l.Detail, l.Address}, "|")
+		if got != c.want || l.Who != "admin" || l.From != "192.0.2.1 by token 2af3" {
 			t.Errorf("%s: %+v, want %s", c.activity, l, c.want)
 		}
 	}
@@ -36,7 +47,7 @@ func TestAuditSentences(t *testing.T) {
 
 func TestAuditNamesMemberAndGroup(t *testing.T) {
 	var r Record
-	const entry = `{"activity":"child.added","text":"/inventory/managedObjects/7/childAssets","source":{"id":"7"},
+	const entry = `{"activity":"child.added","dormouse_Details":{"relation":"childAssets"},"source":{"id":"7"},
 		"changes":[{"attribute":"managedObject","newValue":{"id":"8","name":"meter-1"}}]}`
 	if err := json.Unmarshal([]byte(entry), &r); err != nil {
 		t.Fatal(err)

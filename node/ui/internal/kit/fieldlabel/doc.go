@@ -1,3 +1,3 @@
-// Package fieldlabel holds the labels of the API's JSON fields, and puts them in place of the fields'
-// names in the API's error messages.
+// Package fieldlabel holds the labels that forms show for the API's JSON fields. It also replaces the names of
+// these fields with their labels in error messages.
 package fieldlabel

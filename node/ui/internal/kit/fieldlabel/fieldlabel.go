@@ -9,8 +9,8 @@ import (
 	"dormouse/node/ui/internal/kit/prose"
 )
 
-// memberLabels are the labels that forms have for JSON fields of the API, beside fieldLabels.
-var memberLabels = map[string]string{
+// commonLabels holds the form labels of those JSON fields of the API that are not listed in [Registration].
+var commonLabels = map[string]string{
 	"userName": "User name", "firstName": "First name", "lastName": "Last name", "email": "Email", "password": "Password",
 	"label": "Purpose", "name": "Name", "url": "Address", "hosts": "Hosts", "secret": "Secret",
 	"authorization": "Authorization header", "timeout": "Response timeout in seconds",
@@ -20,24 +20,31 @@ var memberLabels = map[string]string{
 }
 
 var (
-	// quotedOrWord matches the user's own text, or else a word with all that may belong to a name or path.
-	quotedOrWord = regexp.MustCompile(`"(?:[^"\\]|\\.)*"|“[^”]*”|[\w/=-]+(?:\.\w+)*`)
-	// beginsPredicate matches what follows the name of a field at the beginning of a message.
-	beginsPredicate = regexp.MustCompile(`^(:| (is|has|must)) `)
-	emptyText       = regexp.MustCompile(`has 0 bytes, but must have 1 to \d+`)
+	// quotedTextOrName matches either quoted text, or a whole word together with the characters that can
+	// join it to a field path or a URL, so that a part of such a path is not mistaken for a field name.
+	quotedTextOrName = regexp.MustCompile(`"(?:[^"\\]|\\.)*"|“[^”]*”|[\w/=-]+(?:\.\w+)*`)
+	// textAfterSubject matches the text that follows a field name if the field is the subject of the message.
+	textAfterSubject = regexp.MustCompile(`^(:| (is|has|must)) `)
+	// emptyValueReason matches the API's reason for rejecting an empty text.
+	emptyValueReason = regexp.MustCompile(`has 0 bytes, but must have 1 to \d+`)
 )
 
-// Replace rewrites a message of the API for a page. It puts the labels of fields in the place of the
-// names of fields. A name that is also a plain word counts only as the subject of the message.
-// The map more holds further labels by the names of their fields, and may be nil.
-func Replace(message string, more map[string]string) string {
+// Replace prepares an error message for a form, by replacing the names of JSON fields with the labels that the user
+// sees. A name that is also an ordinary word, such as "name", is replaced only if it is the subject at the start of the
+// message. Quoted text is the user's own input, and is never changed. The map extraLabels holds further labels by field
+// name, and may be nil.
+//
+// This function is an exception to the rule that a page does not edit the API's sentences. The API reports which field
+// it has rejected (see web.FirstFieldError), but a reason can mention any other field, as in "1m is less than
+// silentAfter", and such mentions exist only as text. A name that Replace misses is merely shown as the API spells it.
+func Replace(message string, extraLabels map[string]string) string {
 	var b strings.Builder
 	done := 0
-	for _, at := range quotedOrWord.FindAllStringIndex(message, -1) {
+	for _, at := range quotedTextOrName.FindAllStringIndex(message, -1) {
 		word := message[at[0]:at[1]]
-		label := cmp.Or(memberLabels[word], Registration[word], more[word])
-		isPlain := word == strings.ToLower(word) && !strings.Contains(word, ".")
-		if label != "" && (!isPlain || at[0] == 0 && beginsPredicate.MatchString(message[at[1]:])) {
+		label := cmp.Or(commonLabels[word], Registration[word], extraLabels[word])
+		isOrdinaryWord := word == strings.ToLower(word) && !strings.Contains(word, ".")
+		if label != "" && (!isOrdinaryWord || at[0] == 0 && textAfterSubject.MatchString(message[at[1]:])) {
 			b.WriteString(message[done:at[0]] + "“" + label + "”")
 			done = at[1]
 		}
@@ -45,19 +52,6 @@ func Replace(message string, more map[string]string) string {
 	if done == 0 {
 		return errortext.Plain(message)
 	}
-	return prose.FailureSentence(errortext.Plain(emptyText.ReplaceAllString(b.String()+message[done:], "is missing")))
-}
-
-// firmwareSetting matches the names of a device's settings for updates, such as fwUpdateURL.
-var firmwareSetting = regexp.MustCompile(`\bfw[A-Z]\w+`)
-
-// ReplaceSettings puts labels in place of the names of firmware settings in the text of an update. It
-// changes no other names, because the rest of the text may come from a user or a device.
-func ReplaceSettings(text string) string {
-	return firmwareSetting.ReplaceAllStringFunc(errortext.Plain(text), func(name string) string {
-		if label := Registration[name]; label != "" {
-			return "“" + label + "”"
-		}
-		return name
-	})
+	labelled := emptyValueReason.ReplaceAllString(b.String()+message[done:], "is missing")
+	return prose.FailureSentence(errortext.Plain(labelled))
 }

@@ -1,13 +1,14 @@
 package fieldlabel
 
-// PrivateKeyField is the one field of the kind KindKey that is not in hex digits.
+// PrivateKeyField names the only field of the kind provision.KindKey whose value is not written in hex digits.
 const PrivateKeyField = "x509ClientPrivateKey"
 
-// ServersField names the list of servers, which package provision does not have in its table of
-// fields.
+// ServersField names the JSON field that holds a device's list of servers. This field is missing from provision.Fields,
+// so forms must add it themselves.
 const ServersField = "servers"
 
-// Registration holds the label of each field. A field without one shows its name in the API.
+// Registration holds the labels of the fields of a device configuration, by JSON name. Forms show the JSON name for a
+// field that has no label.
 var Registration = map[string]string{
 	"endpointId": "Endpoint name", "name": "Name", "type": "Type", "path": "Group", ServersField: "Several servers",
 	"securityMode": "Security", "lwm2mPskId": "Key identity", "lwm2mPskKey": "Key",

@@ -15,8 +15,8 @@ import (
 	"dormouse/node/ui/internal/kit/web"
 )
 
-// ChangeForm is a form that sends one request to the API. Its second button only shows that request
-// as a curl command. The template "change-form" renders it.
+// ChangeForm is a form that sends one request to the API. The form has a second button, which shows the request as a
+// curl command instead of sending it. The template "change-form" renders the form.
 type ChangeForm struct {
 	Do     string // name of the form's action
 	Button string
@@ -38,12 +38,13 @@ type InputOption struct{ Value, Label, Hint string }
 // HiddenInput returns a hidden field.
 func HiddenInput(name, value string) Input { return Input{Name: name, Type: "hidden", Value: value} }
 
-// IdempotencyInput returns a hidden field with a random key, so that a form that is sent twice
-// takes effect once.
+// IdempotencyInput returns a hidden field with a random idempotency key, so that a form that is submitted twice takes
+// effect only once.
 func IdempotencyInput() Input { return HiddenInput("once", rand.Text()) }
 
-// NewChangeForm builds a form. If this form was just posted, its fields keep the user's input,
-// except passwords. Of the hidden fields, only the idempotency key keeps its posted value.
+// NewChangeForm builds a form whose action has the name do. If the current request has posted this form, the fields
+// keep the user's input, except for passwords. Hidden fields get their new values, except for the idempotency key,
+// which keeps its posted value.
 func NewChangeForm(v *web.Visit, do, button, style string, inputs ...Input) *ChangeForm {
 	for i, in := range inputs {
 		restorable := in.Type != "password" && (in.Type != "hidden" || in.Name == "once")
@@ -60,7 +61,7 @@ type APIChange struct {
 	Body         map[string]any
 	// Next is the URL to redirect to. The default is the same page, with a note that it was saved.
 	Next string
-	// OnAnswer, if set, gets the API's response and returns the URL in place of Next.
+	// OnAnswer, if set, receives the API's response body and returns the URL to redirect to. Next is then ignored.
 	OnAnswer func(answer []byte) (string, error)
 }
 
@@ -91,16 +92,16 @@ func ChangeAction(build func(*web.Visit) (APIChange, error)) web.FormAction {
 	}
 }
 
-// Send makes the request and returns the body of the response. If once is not empty, the API
-// carries out a repetition of the request only once.
-func (c *APIChange) Send(v *web.Visit, once string) ([]byte, error) {
+// Send makes the request and returns the body of the response. If idempotencyKey is not empty, the API does not carry
+// out a second request with the same key.
+func (c *APIChange) Send(v *web.Visit, idempotencyKey string) ([]byte, error) {
 	var body io.Reader
 	if c.Body != nil {
 		body = strings.NewReader(jsonvalue.Encode(c.Body))
 	}
 	header := http.Header{}
-	if once != "" {
-		header.Set("Idempotency-Key", "ui-"+once)
+	if idempotencyKey != "" {
+		header.Set("Idempotency-Key", "ui-"+idempotencyKey)
 	}
 	response, err := v.API().Send(v.Context(), c.Method, c.Path, header, body)
 	if err != nil {
@@ -116,14 +117,15 @@ func WantsCommand(v *web.Visit) bool { return v.PostForm.Has("as-command") }
 // Curl returns the request as a curl command. The command holds no secret: curl asks for the user's
 // password.
 func (c *APIChange) Curl(v *web.Visit) string {
-	line := fmt.Sprintf("curl -u %s -X %s %s", web.SingleQuoted(v.Login()), c.Method, web.SingleQuoted(v.Origin()+c.Path))
+	line := fmt.Sprintf("curl -u %s -X %s %s",
+		web.SingleQuoted(v.Login()), c.Method, web.SingleQuoted(v.Origin()+c.Path))
 	if c.Body == nil {
 		return line
 	}
 	body := maps.Clone(c.Body)
 	for name, value := range body {
 		if _, secret := value.(Password); secret {
-			body[name] = "..." // too short for a password, so the API refuses the unedited command
+			body[name] = "..." // too short for a password, so the API rejects the command until it is edited
 		}
 	}
 	return line + " \\\n  -H 'Content-Type: application/json' -d " + web.SingleQuoted(jsonvalue.Encode(body))
@@ -148,8 +150,8 @@ func OptionLabel(options []InputOption, value string) string {
 	return value
 }
 
-// HiddenFields returns hidden fields that pass on the named parameters of a query. It leaves out empty
-// parameters.
+// HiddenFields returns hidden fields that carry the named query parameters into a form, so that submitting the form
+// preserves them. It leaves out empty parameters.
 func HiddenFields(q url.Values, names ...string) (fields []Choice) {
 	for _, name := range names {
 		if q.Get(name) != "" {

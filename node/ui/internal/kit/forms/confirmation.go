@@ -14,8 +14,8 @@ import (
 	"dormouse/node/ui/words"
 )
 
-// Confirmation is a page that asks before an action that is hard to undo. Its form posts
-// do=confirm, and as "before" the time at which the page was rendered.
+// Confirmation is a page that asks the user to confirm an action that is hard to undo. Its form posts the field "do"
+// with the value "confirm", and the field "before" with the time at which the page was rendered.
 type Confirmation struct {
 	Question, Effect string
 	Obstacle         string // why the action is not possible now; if set, the page has no button
@@ -23,8 +23,8 @@ type Confirmation struct {
 	Back             web.Link
 	Count            int64 // number of affected items
 
-	Typed  bool // the user must type Count to confirm
-	Before string
+	Typed  bool   // the user must type Count to confirm
+	Before string // when the page was rendered, in RFC 3339 format
 }
 
 // ConfirmationView returns the confirmation page, or a status 403 error if the user lacks the
@@ -37,8 +37,8 @@ func ConfirmationView(v *web.Visit, needs access.Permissions, section string, c 
 	return web.View{Template: "confirmation", Title: c.Question, Section: section, Data: c}, nil
 }
 
-// RequireTypedCount wraps an action. If it affects many items, it runs only when the user has typed
-// their number.
+// RequireTypedCount wraps the action of a confirmation page. If the action affects at least MinCountToConfirm items, it
+// runs only if the user has typed the number of items.
 func RequireTypedCount(do web.FormAction) web.FormAction {
 	return func(v *web.Visit) (string, error) {
 		shown := v.PostFormValue("count")
@@ -54,12 +54,12 @@ func RequireTypedCount(do web.FormAction) web.FormAction {
 	}
 }
 
-// MinCountToConfirm is the number of items from which the user must type their count to
-// confirm.
+// MinCountToConfirm is the smallest number of affected items for which the user must confirm an action by typing that
+// number.
 const MinCountToConfirm = 100
 
-// CheckTypedCount returns an error if the form affects many devices and the user has not typed
-// their number.
+// CheckTypedCount returns an error if the posted form affects at least MinCountToConfirm devices and the user has not
+// typed the number of devices. Showing the form as a curl command needs no confirmation.
 func CheckTypedCount(v *web.Visit) error {
 	shown, err := ParseNumber(v, "count", "count")
 	if err != nil || shown < MinCountToConfirm || WantsCommand(v) {
@@ -71,8 +71,8 @@ func CheckTypedCount(v *web.Visit) error {
 	return nil
 }
 
-// DigestOf returns a hash of a plan, with which a form detects that the plan has changed since its
-// preview.
+// DigestOf returns a hash of a request body, such as a campaign's plan. A form compares the hashes to detect that the
+// user has changed the input since the preview.
 func DigestOf(body map[string]any) string {
 	sum := sha256.Sum256([]byte(jsonvalue.Encode(body)))
 	return fmt.Sprintf("%x", sum[:8])

@@ -7,7 +7,7 @@ import (
 	"strings"
 )
 
-// ValueKind says how the text of a field is converted to JSON.
+// ValueKind says how the text of a form field is converted to JSON.
 type ValueKind int
 
 const (
@@ -16,7 +16,7 @@ const (
 	NumberValue            // a JSON number
 	SwitchValue            // a JSON Boolean
 	ListValue              // a list of texts, separated by line breaks or commas
-	HeadersValue           // a line "Name: value" for each member
+	HeadersValue           // HTTP headers, with one line "Name: value" for each
 	PercentValue           // a percentage
 	TimeValue              // a time in the user's time zone
 	WavesValue             // a percentage or a search filter on each line
@@ -31,7 +31,8 @@ type FieldSpec struct {
 	Secret                   bool // the API never returns the field's value
 }
 
-// FieldFold is a group of fields that is folded away, unless one has a value or an error.
+// FieldFold is a collapsible group of form fields. The group starts collapsed, unless one of its fields has a value or
+// an error.
 type FieldFold struct {
 	Name    string
 	Summary string // a summary of the fields' values, shown while the group is closed
@@ -45,10 +46,12 @@ type FieldView struct {
 	Name, Value, Problem string
 	Type                 string          // the type of the HTML input
 	Chosen               map[string]bool // the checked options of a group of checkboxes
-	Removable, Remove    bool            // stored headers can be removed; the user has asked for that
+	Removable            bool            // the field offers to remove the stored headers
+	Remove               bool            // the user has chosen to remove them
 }
 
-// NewChoices builds options from pairs of value and label, and marks the chosen values.
+// NewChoices builds a list of choices. The argument pairs holds the value and then the label of each choice. A choice
+// is marked as chosen if its value is in chosen.
 func NewChoices(chosen []string, pairs ...string) (list []Choice) {
 	for i := 0; i+1 < len(pairs); i += 2 {
 		list = append(list, Choice{pairs[i], pairs[i+1], slices.Contains(chosen, pairs[i])})
@@ -62,7 +65,8 @@ type Choice struct {
 	Chosen      bool
 }
 
-// FieldText returns a field of the API's JSON as the text of its field.
+// FieldText converts a decoded JSON value of the API to the text that a form field shows. Each item of a list gets its
+// own line.
 func FieldText(value any) string {
 	switch value := value.(type) {
 	case nil:
@@ -79,7 +83,8 @@ func FieldText(value any) string {
 	return fmt.Sprint(value)
 }
 
-// NormalizeText removes what a browser or a clipboard adds to a text: CR, and space around it.
+// NormalizeText removes what a browser or a clipboard adds to a text: the carriage returns in line breaks, and leading
+// and trailing white space.
 func NormalizeText(text string) string {
 	return strings.TrimSpace(strings.ReplaceAll(text, "\r\n", "\n"))
 }

@@ -2,11 +2,12 @@ package operationview
 
 import "dormouse/node/ui/internal/kit/web"
 
-// Actions holds the actions of every page that shows operations of a device.
+// Actions holds the form actions of every page that shows operations of a device: "run" queues a command, and "back"
+// cancels an operation.
 var Actions = map[string]web.FormAction{"run": runCommandLine, "back": Cancel}
 
-// SubmitCommand queues a command text for the page's device. It returns the page's URL without the
-// query, which closes any open form.
+// SubmitCommand queues a command text for the page's device. It returns the page's URL without the query string, so
+// that the redirect to this URL closes any open form.
 func SubmitCommand(v *web.Visit, text string) (string, error) {
 	_, err := QueueCommand(v, v.PathValue("id"), text)
 	return v.URL.Path, err

@@ -1,9 +1,8 @@
 package operationview
 
 import (
-	"strings"
-
 	"dormouse/actors/command"
+	"dormouse/codec/platform"
 	"dormouse/node/client"
 	"dormouse/node/ui/internal/kit/prose"
 )
@@ -29,6 +28,7 @@ var coapErrorMeanings = map[string]string{
 	"5.05": "The device is not a proxy",
 }
 
+// pathLevelNames holds what an LwM2M path refers to, indexed by the number of its segments.
 var pathLevelNames = [...]string{"path", "object", "instance", "resource", "resource instance"}
 
 // explainCode explains a CoAP error code in the response to a line. It returns "" if it has no
@@ -44,19 +44,18 @@ func explainCode(code string, line *command.Line) string {
 	return coapErrorMeanings[code]
 }
 
-// describeLineFailure explains a failed line, such as "4.04 Not Found. The device has no such
-// resource." It adds the device's own text if there is one.
-func describeLineFailure(r *client.LineResult, line *command.Line) string {
-	if r.Code == "" || !strings.HasPrefix(r.Error, r.Code) {
+// describeLineFailure explains why a command line failed, as in "4.04 Not Found. The device has no such resource." If
+// the device sent a diagnostic message, the explanation quotes it.
+func describeLineFailure(r *client.LineResult, details platform.LineDetails, line *command.Line) string {
+	if details.Status == "" {
 		return prose.FailureSentence(r.Error)
 	}
-	name, text, _ := strings.Cut(r.Error, ": ")
-	out := name + "."
-	if means := explainCode(r.Code, line); means != "" {
-		out += " " + means + "."
+	out := details.Status + "."
+	if meaning := explainCode(r.Code, line); meaning != "" {
+		out += " " + meaning + "."
 	}
-	if text != "" {
-		out += " Message from the device: “" + text + "”."
+	if details.Diagnostic != "" {
+		out += " Message from the device: “" + details.Diagnostic + "”."
 	}
 	return out
 }

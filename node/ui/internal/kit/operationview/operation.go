@@ -2,6 +2,7 @@ package operationview
 
 import (
 	"encoding/json"
+	"maps"
 	"net/url"
 	"strconv"
 	"strings"
@@ -17,18 +18,28 @@ import (
 // Operation adds to an operation of the API the methods that pages need.
 type Operation struct{ client.Operation }
 
-// Load reads an operation by its ID.
+// Load reads an operation by its ID, with the text details that [New] needs.
 func Load(v *web.Visit, id string) (*Operation, error) {
-	o, err := v.API().Operation(v.Context(), id)
-	if err != nil {
+	var o Operation
+	query := url.Values{platform.TextDetailsParameter: {"true"}}
+	segment := strings.ReplaceAll(url.PathEscape(id), ".", "%2E") // otherwise, the ID ".." would change the path
+	if err := v.Get(platform.OperationsPath+"/"+segment, query, &o); err != nil {
 		return nil, err
 	}
-	return &Operation{*o}, nil
+	return &o, nil
+}
+
+// LoadPage reads one page of the operations that match an API query, with the text details that [New] needs. The
+// cursor leads to the next page, and is "" on the last page.
+func LoadPage(v *web.Visit, query url.Values) (list []Operation, cursor string, err error) {
+	query = maps.Clone(query)
+	query.Set(platform.TextDetailsParameter, "true")
+	return web.GetListPage[Operation](v, platform.OperationsPath, platform.Operations, query)
 }
 
 // LoadOfDevice reads up to limit operations of a device, newest first.
 func LoadOfDevice(v *web.Visit, id string, limit int) ([]Operation, error) {
-	list, _, err := web.GetListPage[Operation](v, platform.OperationsPath, platform.Operations, url.Values{
+	list, _, err := LoadPage(v, url.Values{
 		"deviceId": {id}, "revert": {"true"}, "pageSize": {strconv.Itoa(limit)},
 	})
 	return list, err
@@ -66,7 +77,8 @@ func (o *Operation) Lines() []command.Line {
 	return lines
 }
 
-// TextToRepeat returns the command text, or "" if a secret in it was blanked out.
+// TextToRepeat returns the command text with which the operation can be run again. It returns "" if the API has
+// redacted a secret in the text, because the text is then incomplete.
 func (o *Operation) TextToRepeat() string {
 	if strings.Contains(o.Command.Text, model.Blanked) {
 		return ""
@@ -82,7 +94,16 @@ func (o *Operation) result(line int) *client.LineResult {
 	return nil
 }
 
-// resultValues returns the values of a result by path. It is empty if the result has none.
+// lineDetails returns the values in the texts of a line's result. They are empty if the line has not run yet.
+func (o *Operation) lineDetails(line int) platform.LineDetails {
+	if line < len(o.TextDetails.Lines) {
+		return o.TextDetails.Lines[line]
+	}
+	return platform.LineDetails{}
+}
+
+// resultValues returns the values in the result of a command line, by LwM2M path. The map is empty if the result has no
+// values.
 func resultValues(r *client.LineResult) map[string]json.RawMessage {
 	found := map[string]json.RawMessage{}
 	if len(r.Values) > 0 && json.Unmarshal(r.Values, &found) != nil {

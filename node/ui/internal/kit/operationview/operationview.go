@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"maps"
 	"net/url"
-	"regexp"
 	"slices"
 	"strings"
 	"time"
@@ -23,12 +22,12 @@ import (
 type View struct {
 	ID, Text     string
 	State        statelook.Look
-	Made         words.Moment
-	Says         web.Phrase
-	More         string // text that follows Says
+	Made         words.Moment // when the operation was created
+	Says         web.Phrase   // the sentence about the status or the result
+	More         string       // text that follows Says
 	Cancellable  bool
 	RetryCommand string // the command to run again, or "" if the page should not offer that
-	By           string
+	By           string // the name of the user who created the operation
 	Lines        []LineView
 	Unread       bool // the result is newer than the user's last visit
 }
@@ -42,51 +41,55 @@ type LineView struct {
 	Failed             bool
 }
 
-// New describes an operation's command, status and results for pages.
+// New describes an operation's command, status and results for pages. The operation must have its text details, which
+// [Load] and [LoadPage] request.
 func New(o *Operation, c words.Clock) View {
-	shown := View{
+	view := View{
 		ID: o.ID, Text: strings.TrimSpace(o.Command.Text), State: statelook.Operations[o.StateKey()],
 		Made: c.Moment(o.Created), By: userNameOf(o.Creator),
 	}
-	shown.Lines = newLineViews(o)
+	view.Lines = newLineViews(o)
 	if slices.ContainsFunc(o.Lines(), func(l command.Line) bool { return l.Firmware != nil }) {
-		texts := make([]string, len(shown.Lines))
-		for i, line := range shown.Lines {
+		texts := make([]string, len(view.Lines))
+		for i, line := range view.Lines {
 			texts[i] = line.Text
 		}
-		shown.Text = strings.Join(texts, "\n")
-	} else if shown.Text == "" && o.Firmware.Version != "" {
-		shown.Text = describeUpdate(&o.Firmware)
+		view.Text = strings.Join(texts, "\n")
+	} else if view.Text == "" && o.Firmware.Version != "" {
+		view.Text = describeUpdate(&o.Firmware)
 	}
-	shown.Text = cmp.Or(shown.Text, o.Description, "(no command)")
+	view.Text = cmp.Or(view.Text, o.Description, "(no command)")
 	switch o.StateKey() {
 	case "PENDING":
-		shown.Cancellable = true
-		shown.Says, shown.More = describeWaiting(o.Waiting, c), describeQueuePosition(o.Waiting)
+		view.Cancellable = true
+		view.Says, view.More = describeWaiting(o, c), describeQueuePosition(o.Waiting)
 	case "EXECUTING":
-		shown.Cancellable = true
-		shown.Says = web.Phrase{Before: "Sent ", At: c.Moment(o.Updated), As: web.AsSince, After: ". No response yet."}
+		view.Cancellable = true
+		view.Says = web.Phrase{Before: "Sent ", At: c.Moment(o.Updated), As: web.AsSince, After: ". No response yet."}
 	case "SUCCESSFUL":
-		shown.Says.Before = describeSuccess(o)
+		view.Says.Before = describeSuccess(o)
 	case "unknown":
-		shown.Says.Before = "The command was sent, but the device did not respond. It was not retried, because it might then run twice."
-		shown.RetryCommand = o.TextToRepeat()
+		view.Says.Before = "The command was sent, but the device did not respond. " +
+			"It was not retried, because it might then run twice."
+		view.RetryCommand = o.TextToRepeat()
 	case "FAILED":
-		shown.Says.Before = describeFailure(o)
+		view.Says.Before = describeFailure(o)
 		if o.Cancelled() {
-			shown.State.Icon, shown.State.Kind, shown.State.Word = "s-left", "idle", "Cancelled"
+			view.State.Icon, view.State.Kind, view.State.Word = "s-left", "idle", "Cancelled"
 		}
 	}
-	// a firmware update reports its own progress, and cannot always be cancelled
+	// A firmware update has its own progress text, and cannot be cancelled in every state.
 	if update := o.FirmwareStatus; update != nil && !o.Cancelled() {
-		shown.Says, shown.More, shown.Cancellable = web.Phrase{
-			Before: WithLocalTimes(strings.TrimSpace(update.Text+" "+update.Waiting), c),
-		}, "", shown.Cancellable && update.Cancellable
+		style := TextStyle{Clock: c}
+		progress := style.Format(update.Text, o.TextDetails.FirmwareText)
+		waiting := style.Format(update.Waiting, o.TextDetails.FirmwareWaiting)
+		view.Says, view.More = web.Phrase{Before: strings.TrimSpace(progress + " " + waiting)}, ""
+		view.Cancellable = view.Cancellable && update.Cancellable
 	}
-	return shown
+	return view
 }
 
-// describeLine returns a command as it was typed, but a firmware update in words.
+// describeLine returns a command line as it was typed. A firmware or software update is described in words instead.
 func describeLine(l *command.Line) string {
 	if l.Software != nil {
 		return "Update the software: " + l.Software.String()
@@ -97,6 +100,7 @@ func describeLine(l *command.Line) string {
 	return l.Text
 }
 
+// describeUpdate describes a firmware update in words. It names the package if possible, and otherwise the URL.
 func describeUpdate(u *platform.FirmwareUpdate) string {
 	text := "Update the firmware from " + WithoutSecrets(u.URL)
 	if name := strings.TrimSpace(u.Name + " " + u.Version); name != "" {
@@ -108,7 +112,7 @@ func describeUpdate(u *platform.FirmwareUpdate) string {
 	return text
 }
 
-// userNameOf strips the tenant from "tenant/name".
+// userNameOf returns the user name in an operation's creator, which has the form "tenant/name".
 func userNameOf(creator string) string {
 	_, name, found := strings.Cut(creator, "/")
 	if !found {
@@ -118,7 +122,8 @@ func userNameOf(creator string) string {
 }
 
 // describeWaiting says what a pending operation waits for, and until when.
-func describeWaiting(w *platform.Waiting, c words.Clock) web.Phrase {
+func describeWaiting(o *Operation, c words.Clock) web.Phrase {
+	w := o.Waiting
 	if w == nil {
 		return web.Phrase{Before: "Waits."}
 	}
@@ -139,7 +144,8 @@ func describeWaiting(w *platform.Waiting, c words.Clock) web.Phrase {
 	case platform.WaitsForAgent:
 		return web.Phrase{Before: "Waiting for the device's agent to pick up the operation."}
 	case platform.WaitsForCampaign:
-		return web.Phrase{Before: "Held back by its campaign. " + WithLocalTimes(w.Text, c)}
+		reason := TextStyle{Clock: c}.Format(w.Text, o.TextDetails.Waiting)
+		return web.Phrase{Before: "Held back by its campaign. " + reason}
 	case platform.WaitsForResumption:
 		return web.Phrase{Before: "Waiting for the suspended device to be resumed."}
 	}
@@ -148,8 +154,8 @@ func describeWaiting(w *platform.Waiting, c words.Clock) web.Phrase {
 
 var ordinals = [...]string{"", "First", "Second", "Third", "Fourth", "Fifth"}
 
-// describeQueuePosition returns a sentence such as " Second in line.", or "" if the operation is in
-// no queue.
+// describeQueuePosition returns a sentence such as " Second in the queue.", with a leading space. It returns "" if the
+// operation is not in a queue or is about to start.
 func describeQueuePosition(w *platform.Waiting) string {
 	if w == nil || w.Position == 0 || w.Reason == platform.WaitsForStart {
 		return ""
@@ -160,8 +166,9 @@ func describeQueuePosition(w *platform.Waiting) string {
 	return " " + prose.Ordinal(w.Position) + " in the queue."
 }
 
-// describeSuccess sums up a successful operation: its only value, or the number of values. It adds
-// the duration if that is under two minutes.
+// describeSuccess summarizes a successful operation. The summary is the value that was read if there is only one and it
+// is short, and otherwise the number of values or discovered paths. The operation's duration is added if it was less
+// than two minutes.
 func describeSuccess(o *Operation) string {
 	text := "Done"
 	count, value := 0, ""
@@ -186,7 +193,8 @@ func describeSuccess(o *Operation) string {
 	return text + "."
 }
 
-// describeFailure explains the first failed line of an operation, or else its failure reason.
+// describeFailure explains why an operation failed. Unless the operation was cancelled, it describes the first line
+// that failed. If no line has failed, it returns the operation's failure reason.
 func describeFailure(o *Operation) string {
 	lines := o.Lines()
 	if o.Cancelled() && len(o.Results) > 0 {
@@ -196,7 +204,7 @@ func describeFailure(o *Operation) string {
 	}
 	for i := range o.Results {
 		if r := &o.Results[i]; r.Error != "" && i < len(lines) {
-			text := describeLineFailure(r, &lines[i])
+			text := describeLineFailure(r, o.lineDetails(i), &lines[i])
 			if len(lines) > 1 {
 				return describeLine(&lines[i]) + ": " + text + describeSucceededLines(o, len(lines))
 			}
@@ -206,7 +214,7 @@ func describeFailure(o *Operation) string {
 	return prose.FailureSentence(o.FailureReason)
 }
 
-// describeSucceededLines returns a sentence such as " 1 of 2 lines succeeded.", or "" if none did.
+// describeSucceededLines returns a sentence such as " 1 of 2 lines succeeded.", or "" if no line succeeded.
 func describeSucceededLines(o *Operation, lines int) string {
 	var n int64
 	for i := range o.Results {
@@ -223,15 +231,17 @@ func describeSucceededLines(o *Operation, lines int) string {
 // newLineViews pairs each command line of an operation with its result.
 func newLineViews(o *Operation) (list []LineView) {
 	lines := o.Lines()
-	textLines := strings.Split(o.Command.Result, "\n")
 	for i := range lines {
 		line := LineView{Text: describeLine(&lines[i])}
 		if r := o.result(i); r != nil {
 			line.Code, line.Failed = r.Code, r.Error != ""
-			if line.Failed {
-				line.Result = describeLineFailure(r, &lines[i])
-			} else {
-				line.Result = resultText(r, textLines, len(lines))
+			switch {
+			case line.Failed:
+				line.Result = describeLineFailure(r, o.lineDetails(i), &lines[i])
+			case len(lines) == 1: // the operation's whole result text belongs to this line
+				line.Result = o.Command.Result
+			default:
+				line.Result = describeLineResult(r, o.lineDetails(i))
 			}
 		}
 		list = append(list, line)
@@ -239,34 +249,27 @@ func newLineViews(o *Operation) (list []LineView) {
 	return list
 }
 
-// resultText returns the response to one line. The operation's result text, given as textLines, joins
-// the responses to all its lines. So it is used as it is only for an operation of one line. Otherwise
-// the values come from r, and only their labels from the text.
-func resultText(r *client.LineResult, textLines []string, commandCount int) string {
-	if commandCount == 1 {
-		return strings.Join(textLines, "\n")
+// describeLineResult returns the response to one successful line of an operation that has several lines. It lists
+// the values that have a name first, in the API's order, and then any others in the order of their keys.
+func describeLineResult(r *client.LineResult, details platform.LineDetails) string {
+	if details.Status != "" {
+		return details.Status
 	}
-	// The same path may be read twice, so only names are taken from the text.
 	var out []string
 	values := resultValues(r)
-	for _, line := range textLines {
-		label, _, _ := strings.Cut(line, ": ")
-		pathOrCode, _, _ := strings.Cut(label, " ")
-		if len(r.Values) == 0 && pathOrCode == r.Code {
-			return label
-		}
-		if value, has := values[pathOrCode]; has {
-			out = append(out, label+": "+jsonvalue.ResourceText(value))
-			delete(values, pathOrCode)
-		}
+	for _, resource := range details.Resources {
+		label := strings.TrimSpace(resource.Path + " " + resource.Name)
+		out = append(out, label+": "+jsonvalue.ResourceText(values[resource.Path]))
+		delete(values, resource.Path)
 	}
-	for _, name := range slices.Sorted(maps.Keys(values)) {
-		out = append(out, strings.TrimSpace(name+" "+jsonvalue.ResourceText(values[name])))
+	for _, key := range slices.Sorted(maps.Keys(values)) {
+		out = append(out, strings.TrimSpace(key+" "+jsonvalue.ResourceText(values[key])))
 	}
 	return strings.Join(out, "\n")
 }
 
-// WithoutSecrets removes the login and the query from a URL, because the query may be a signature.
+// WithoutSecrets removes the user name and password from a URL. It also replaces the query string by an ellipsis,
+// because the query may contain a signature that grants access.
 func WithoutSecrets(address string) string {
 	u, err := url.Parse(address)
 	if err != nil {
@@ -277,17 +280,4 @@ func WithoutSecrets(address string) string {
 		u.RawQuery = "…"
 	}
 	return u.String()
-}
-
-var timeInSentence = regexp.MustCompile(`\d{4}-\d\d-\d\d \d\d:\d\d UTC`)
-
-// WithLocalTimes rewrites the UTC times in a sentence of the API in the user's time zone.
-func WithLocalTimes(sentence string, clock words.Clock) string {
-	return timeInSentence.ReplaceAllStringFunc(sentence, func(text string) string {
-		at, err := time.Parse("2006-01-02 15:04 UTC", text)
-		if err != nil {
-			return text
-		}
-		return clock.Moment(at).Text
-	})
 }

@@ -16,7 +16,8 @@ func TestEachLineHasItsOwnResult(t *testing.T) {
 		{Code: "2.05", Values: []byte(`{"/3/0/9":{"pmin":"5"}}`)},
 	}}}
 	o.Command.Text = "read /1/0/1\nwrite /1/0/1 90\nread /1/0/1\ndiscover /3/0/9"
-	o.Command.Result = "/1/0/1 Lifetime: 60\n2.04 Changed\n/1/0/1 Lifetime: 90\n</3/0/9>;pmin=5"
+	lifetime := platform.LineDetails{Resources: []platform.NamedPath{{Path: "/1/0/1", Name: "Lifetime"}}}
+	o.TextDetails.Lines = []platform.LineDetails{lifetime, {Status: "2.04 Changed"}, lifetime, {}}
 	for i, want := range []string{"/1/0/1 Lifetime: 60", "2.04 Changed", "/1/0/1 Lifetime: 90", `/3/0/9 {"pmin":"5"}`} {
 		if got := newLineViews(&o)[i].Result; got != want {
 			t.Errorf("line %d: got %q, want %q", i+1, got, want)
@@ -25,9 +26,12 @@ func TestEachLineHasItsOwnResult(t *testing.T) {
 }
 
 func TestAnUpdateTellsItsProgress(t *testing.T) {
-	o := Operation{client.Operation{Status: "EXECUTING", FirmwareStatus: &platform.FirmwareStatus{Text: "Installing."}}}
+	o := Operation{client.Operation{
+		Status: "EXECUTING", FirmwareStatus: &platform.FirmwareStatus{Text: "Installing."},
+	}}
 	o.Firmware.Name, o.Firmware.Version = "meter", "2.0"
-	if opView := New(&o, words.Clock{}); opView.Text != "Update the firmware to meter 2.0" || opView.Says.Before != "Installing." || opView.Cancellable {
+	opView := New(&o, words.Clock{})
+	if opView.Text != "Update the firmware to meter 2.0" || opView.Says.Before != "Installing." || opView.Cancellable {
 		t.Errorf("%+v", opView)
 	}
 }
@@ -35,12 +39,14 @@ func TestAnUpdateTellsItsProgress(t *testing.T) {
 func TestOperationNamesAnUpdateInWords(t *testing.T) {
 	for text, want := range map[string]string{
 		"fwupdate meter;2.0;https://example.com/7#sha256=ab": "Update the firmware to meter 2.0",
-		"read /3/0\nfwupdate -f meter;2.0;":                  "read /3/0\nUpdate the firmware to meter 2.0, even if the device already runs that version",
-		"read /3/0":                                          "read /3/0",
+		"read /3/0\nfwupdate -f meter;2.0;": "read /3/0\nUpdate the firmware to meter 2.0, " +
+			"even if the device already runs that version",
+		"read /3/0": "read /3/0",
 	} {
 		var o Operation
 		o.Command.Text = text
-		if got := New(&o, words.Clock{Zone: time.UTC}); got.Text != want || !strings.HasSuffix(want, got.Lines[len(got.Lines)-1].Text) {
+		got := New(&o, words.Clock{Zone: time.UTC})
+		if got.Text != want || !strings.HasSuffix(want, got.Lines[len(got.Lines)-1].Text) {
 			t.Errorf("%q shows as %+v", text, got)
 		}
 	}

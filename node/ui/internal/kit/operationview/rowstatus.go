@@ -15,8 +15,8 @@ import (
 	"dormouse/node/ui/words"
 )
 
-// RowStatus is the status line in the row of a resource, such as the outcome of the last operation
-// on it.
+// RowStatus is the status line that a table of resources shows in one row, such as the outcome of the last operation on
+// that resource.
 type RowStatus struct {
 	Icon, Kind string
 	Says       web.Phrase
@@ -25,8 +25,8 @@ type RowStatus struct {
 // rowStatusLifetime is how long a row shows the outcome of an operation.
 const rowStatusLifetime = 24 * time.Hour
 
-// RowStatusAt returns the status of the newest operation that concerns a path, or nil if there is
-// nothing to show. So a later operation hides an earlier failure.
+// RowStatusAt returns the status of the newest operation that concerns a path, or nil if there is nothing to show. Only
+// the newest operation counts, so a later operation hides an earlier failure.
 func RowStatusAt(operations []Operation, at lwm2m.Path, c words.Clock) *RowStatus {
 	var newest *Operation
 	line := 0
@@ -48,14 +48,14 @@ func RowStatusAt(operations []Operation, at lwm2m.Path, c words.Clock) *RowStatu
 	return NewRowStatus(newest, line, c)
 }
 
-// concernsPath reports whether a command line names the path, or an instance of that resource. A
-// command for a whole object instance does not count for its resources.
+// concernsPath reports whether a command line names the path at. If at is a resource, the instances of that resource
+// count as well. A command for a whole object instance does not concern the instance's individual resources.
 func concernsPath(l *command.Line, at lwm2m.Path) bool {
 	return slices.ContainsFunc(l.Paths, func(p lwm2m.Path) bool { return p == at || at.IsResource() && at.Contains(p) })
 }
 
-// verbPhrases holds two phrases for each command: one while it waits, and one after it succeeded.
-// If the second is empty, success is not mentioned.
+// verbPhrases holds two phrases for each kind of command. The first is shown while the command is pending, and the
+// second after it has succeeded. If the second phrase is empty, the row does not mention the success.
 var verbPhrases = map[command.Verb][2]string{
 	command.Read: {"will be read", ""}, command.ReadComposite: {"will be read", ""},
 	command.Observe:          {"will be observed", ""},
@@ -67,8 +67,8 @@ var verbPhrases = map[command.Verb][2]string{
 	command.Create: {"will get an instance", "got an instance"}, command.Discover: {"will be discovered", ""},
 }
 
-// NewRowStatus describes how one line of an operation stands. It returns nil if there is nothing to
-// show, as for a cancelled operation or an old result.
+// NewRowStatus describes the state of one command line of an operation. It returns nil if there is nothing to show, for
+// example because the operation was cancelled or its result is too old.
 func NewRowStatus(o *Operation, line int, c words.Clock) *RowStatus {
 	l := &o.Lines()[line]
 	state := statelook.Operations[o.StateKey()]
@@ -108,8 +108,8 @@ func NewRowStatus(o *Operation, line int, c words.Clock) *RowStatus {
 	return status
 }
 
-// valueToWrite completes the phrase "will be" of a write with the value, or with "written" if that
-// is too long. It returns "" for other commands.
+// valueToWrite returns the words that follow "will be" for a pending write command. These are the value itself, or
+// "written" if the command does not have exactly one short value. It returns "" for other commands.
 func valueToWrite(l *command.Line) string {
 	if l.Verb != command.Write {
 		return ""
@@ -120,8 +120,8 @@ func valueToWrite(l *command.Line) string {
 	return " written"
 }
 
-// describePending adds to a phrase when the operation will run, as in "will be read about 14:32,
-// 2nd in line".
+// describePending extends the phrase what with the time at which the operation will run and with its queue position, as
+// in "will be read about 14:32, 2nd in the queue".
 func describePending(what string, w *platform.Waiting, c words.Clock) web.Phrase {
 	p := web.Phrase{Before: what}
 	switch {
@@ -145,9 +145,9 @@ func describePending(what string, w *platform.Waiting, c words.Clock) web.Phrase
 
 // shortFailure explains a failed line briefly, as in "4.04: the device has no such resource".
 func shortFailure(r *client.LineResult, l *command.Line) string {
-	means := explainCode(r.Code, l)
-	if r.Code == "" || means == "" {
+	meaning := explainCode(r.Code, l)
+	if r.Code == "" || meaning == "" {
 		return r.Error
 	}
-	return r.Code + ": " + strings.ToLower(means[:1]) + means[1:]
+	return r.Code + ": " + strings.ToLower(meaning[:1]) + meaning[1:]
 }

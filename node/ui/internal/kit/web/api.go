@@ -26,7 +26,10 @@ func AsError(err error) *Error {
 	}
 	classified, message := backend.Judge(err)
 	seconds, _ := strconv.Atoi(classified.Retry)
-	return &Error{Status: classified.Status, Message: message, RetryAfter: time.Duration(seconds) * time.Second}
+	return &Error{
+		Status: classified.Status, Message: message, RetryAfter: time.Duration(seconds) * time.Second,
+		Body: fieldErrorsBody(backend.FieldErrors(classified, message)),
+	}
 }
 
 // IsNotFound reports whether err has the status 404.

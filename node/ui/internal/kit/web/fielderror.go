@@ -1,0 +1,37 @@
+package web
+
+import (
+	"encoding/json"
+	"fmt"
+	"strings"
+
+	"dormouse/codec/platform"
+)
+
+// InvalidField returns a status 422 error about one field of a form, in the form in which the API reports such an
+// error. The formatted text is the reason.
+func InvalidField(field, format string, args ...any) *Error {
+	reason := fmt.Sprintf(format, args...)
+	e := InvalidInput("%s: %s", field, reason)
+	e.Body = fieldErrorsBody([]platform.FieldError{{Field: field, Reason: strings.TrimSuffix(reason, ".")}})
+	return e
+}
+
+// FirstFieldError returns the first rejected field of an error. The result is empty if e is nil or names no field.
+func FirstFieldError(e *Error) platform.FieldError {
+	if e != nil {
+		if list := e.FieldErrors(); len(list) > 0 {
+			return list[0]
+		}
+	}
+	return platform.FieldError{}
+}
+
+// fieldErrorsBody returns a response body from which Error.FieldErrors reads the list, or "" for an empty list.
+func fieldErrorsBody(list []platform.FieldError) string {
+	if len(list) == 0 {
+		return ""
+	}
+	body, _ := json.Marshal(map[string]any{"fieldErrors": list}) // strings always encode
+	return string(body)
+}
