@@ -296,7 +296,7 @@ func TestRoomsOfNode(t *testing.T) {
 // The groups of node/internal do not know one another. Nor does a package outside the groups know one.
 func TestGroupsOfNodeStayApart(t *testing.T) {
 	const root = "node/internal/"
-	groups := []string{"campaigns", "dataout", "devicedata", "front", "pki", "upkeep"}
+	groups := []string{"campaigns", "dataout", "devicedata", "front", "pki", "transport", "upkeep"}
 	ungrouped := []string{"costtest", "groupnames", "keylock", "nodetest", "outbound", "present", "services"}
 	each(t, func(s source) {
 		dir, within := strings.CutPrefix(s.dir(), root)

@@ -90,7 +90,7 @@ func (e *Endpoint) mayAsk(now time.Time) bool {
 	if e.at.Gateway != 0 {
 		return e.uplink().HasTurn() && e.isFree() && e.at.Registered && !e.at.Asleep && !e.Suspended()
 	}
-	return (e.awake(now) || e.retrying) && !e.Suspended()
+	return (e.awake(now) || e.retrying) && !e.isInReconnectPause(now) && !e.Suspended()
 }
 
 // isFree reports whether the connection has no request in flight and could carry one for the device.

@@ -53,7 +53,7 @@ func (e *Endpoint) superseded(now time.Time, d *Datagram, target intake.Target) 
 // Register, or an Update from a new address, could take the address away from its next user. A Send that
 // followed such a request is dropped with it, because a 4.04 would make the device register again.
 func mayConfuseAddressUsers(e *Endpoint, now time.Time, d *Datagram, target intake.Target) bool {
-	isNewAddress := d.Path.Peer != e.at.Path.Peer
+	isNewAddress := !d.Path.SamePeer(e.at.Path)
 	if target == intake.Send {
 		return !e.known || !e.at.Registered || isNewAddress ||
 			d.Arrived.Before(e.reg().Since) && !e.reg().Since.After(now)

@@ -33,7 +33,7 @@ func (c *Contact) Listens(now time.Time, node *Config) bool {
 }
 
 // hasWayBack reports whether a request can be sent to the device. That takes a session if the device has
-// credentials, and otherwise an address that no other device has taken.
+// credentials, and otherwise a TCP connection that is open or an address that no other device has taken.
 func (c *Contact) hasWayBack() bool {
 	if c.Secured {
 		return c.isConnected()
@@ -89,7 +89,7 @@ func (e *Endpoint) noteContact(now time.Time) {
 	e.noteRhythm(now)
 	e.at.LastContact = now
 	e.at.Asleep, e.retrying = false, false
-	e.silent = false
+	e.silent, e.isSilentSinceHandshake = false, false
 	e.saveContact = true
 }
 
@@ -97,7 +97,7 @@ func (e *Endpoint) noteContact(now time.Time) {
 // that is refused. It costs no write while the device counts as awake. The blocks of a body wake
 // nothing, because the device is busy with them.
 func (e *Endpoint) wakeBy(now time.Time, d *Datagram) {
-	if e.known && e.at.Registered && d.Path.Peer == e.at.Path.Peer && !e.awake(now) && !e.Waiting() {
+	if e.known && e.at.Registered && d.Path.SamePeer(e.at.Path) && !e.awake(now) && !e.Waiting() {
 		e.contacted(now)
 	}
 }

@@ -103,8 +103,8 @@ func (h connHost) ReadSecret() ([]byte, error) {
 	return secret, err
 }
 
-func (h connHost) ReadSideSessions() (record []byte, found bool, err error) {
-	return h.e.shard.state().Get(h.e.shard.ID, wire.ClassSideSessions, wire.EndpointKey(h.e.id), nil)
+func (h connHost) Read(class wire.Class) (record []byte, found bool, err error) {
+	return h.e.shard.state().Get(h.e.shard.ID, class, wire.EndpointKey(h.e.id), nil)
 }
 
 func (h connHost) DescribeRejection(why string) *Refused {

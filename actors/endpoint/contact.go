@@ -41,7 +41,7 @@ type Contact struct {
 	Answers     []byte // the newest answers, for duplicates (exchange.Answers)
 
 	Signposted bool // the signpost of Path.Peer is ours (until another device takes the address)
-	Displaced  bool // another device has taken the address, so no request goes there; from format level 5 on
+	Displaced  bool // another device has taken the address, or the TCP connection has closed; from format level 5 on
 	Asleep     bool // a request timed out since the last message
 	SignedOff  bool // the device ended its registration by itself
 	Updating   bool // it has a firmware job

@@ -64,7 +64,7 @@ func (e *Endpoint) request(now time.Time, d *Datagram, target intake.Target, fx 
 	isDuplicate, isAnswered := e.conn().AnswerDuplicate(now, d.Path, m, &d.received, fx)
 	if isDuplicate {
 		if isAnswered && (target == intake.Register || target == intake.Update) { // others come by it
-			e.signpostAgain(d, fx)
+			e.signpostAgain(now, d, fx)
 		}
 		e.wakeBy(now, d)
 		fx.AddNotice(Duplicate, e.name(), "")

@@ -68,6 +68,8 @@ type Endpoint struct {
 	skipConclude                  bool // the event under way is nothing of the device's: it sets nothing going
 	wrote                         bool // something since it is in memory
 	failed                        bool // the memory is ahead of the store: see Effects.Failed
+
+	isSilentSinceHandshake, awaitsEndOfPause bool // see reconnected
 }
 
 // New is an endpoint that nothing is known of.
@@ -224,6 +226,7 @@ func (e *Endpoint) conclude(now, heard time.Time, fx *Effects) {
 		e.campaigns().Follow(now, fx)
 	}
 	e.startNextRequest(now, fx)
+	e.noteRequestsInPause(now)
 	for _, w := range e.agenda() {
 		w.Commit(now, fx)
 	}
@@ -243,7 +246,7 @@ func (e *Endpoint) Timer() int64 { return e.at.Timer }
 // Busy reports state that lives in memory alone and is worth keeping: the
 // endpoint must not be passivated.
 func (e *Endpoint) Busy() bool {
-	return e.task != nil || e.rests().any() || e.backlog != nil || e.isGateway() && hasBusyEndDevice(e)
+	return e.task != nil || e.awaitsEndOfPause || e.rests().any() || e.backlog != nil || e.isGateway() && hasBusyEndDevice(e)
 }
 
 // Waiting reports a body that comes in blocks and is not whole. It is kept as
@@ -312,6 +315,9 @@ func (e *Endpoint) wake() time.Time {
 	}
 	if e.backlog != nil {
 		add(e.backlog.wake)
+	}
+	if e.awaitsEndOfPause {
+		add(e.reconnectPauseEnd())
 	}
 	return at
 }

@@ -20,6 +20,13 @@ type Establish struct {
 	Path    wire.ReturnPath
 	Serial  uint64 // of the credentials that the handshake was made with
 	Reply   func(error)
+
+	// The remaining fields need format level 5. Resumption is the session that the handshake has resumed if IsResumed is
+	// set. Otherwise it lets the device resume Session, and is nil if the device was given no session ID.
+	Resumption *session.Resumption
+	IsResumed  bool
+	// WantsToResume means that Resumption must be stored even if the device has had no resumable session before.
+	WantsToResume bool
 }
 
 func (ev *Establish) handle(e *Endpoint, now time.Time, fx *Effects) { e.establish(now, ev, fx) }
@@ -34,26 +41,53 @@ func (e *Endpoint) establish(now time.Time, ev *Establish, fx *Effects) {
 		replyError(ev.Reply, err, fx)
 		return
 	}
+	h := conn.Handshake{
+		Session: ev.Session, Path: ev.Path, Serial: ev.Serial,
+		Resumption: ev.Resumption, IsResumed: ev.IsResumed, WantsToResume: ev.WantsToResume,
+	}
+	if e.conn().ConfirmEstablished(h, fx) {
+		replyError(ev.Reply, nil, fx)
+		return
+	}
 	e.proof = &c                                  // the Register that follows needs them
 	if c.Former != nil && ev.Serial == c.Serial { // the new ones have reached the device
 		c.Former = nil
 		e.putCredentials(&c, fx)
 	}
 	isPulling := e.firmware().Job() != nil && e.firmware().Job().Stage == firmware.Pull
-	e.conn().Establish(now, conn.Handshake{Session: ev.Session, Path: ev.Path, Serial: ev.Serial}, isPulling, fx)
-	replyError(ev.Reply, nil, fx)
+	err = e.conn().Establish(now, h, isPulling, fx)
+	if err != nil {
+		err = fmt.Errorf("%w: %w", ErrCredentials, err)
+	}
+	replyError(ev.Reply, err, fx)
 }
 
-func (h connHost) SessionBeginning(now time.Time, fx *Effects) {
+func (h connHost) SessionBeginning(now time.Time, fx *Effects) { h.e.forgetRequests(now, fx) }
+
+// forgetRequests is called when a device has a new session or TCP connection, in which it would not recognise a
+// repetition of any earlier request.
+func (e *Endpoint) forgetRequests(now time.Time, fx *Effects) {
+	e.interrupt(now, fx)
+	e.voidAttempts(now, fx)
+	e.firmware().Tell(now, firmware.NewSession{}, fx)
+}
+
+func (h connHost) SessionBegun(now time.Time, origin conn.Origin, previous wire.ReturnPath, fx *Effects) {
+	e := h.e
+	e.at.Asleep = true
+	e.retrying = false // or each handshake would restart an unanswered request without any pause
+	e.pathReplaced(now, previous, fx)
+	switch {
+	case origin == conn.FullHandshake:
+		noteLossSign(e, now, observework.FullHandshake, fx)
+	case e.known && e.at.Registered:
+		e.reconnected(now)
+	}
+}
+
+func (h connHost) PathLost(now time.Time, fx *Effects) {
 	h.e.interrupt(now, fx)
-	h.e.voidAttempts(now, fx)
-	h.e.firmware().Tell(now, firmware.NewSession{}, fx)
-}
-
-func (h connHost) SessionBegun(now time.Time, fx *Effects) {
-	h.e.at.Asleep = true
-	h.e.retrying = false // or each handshake would restart an unanswered request without any pause
-	noteLossSign(h.e, now, observework.FullHandshake, fx)
+	h.e.at.Displaced, h.e.retrying, h.e.saveContact = true, false, true
 }
 
 func (h connHost) SessionEnding(now time.Time, fx *Effects) {

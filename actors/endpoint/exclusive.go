@@ -5,8 +5,10 @@ package endpoint
 // committed, and must delay later events until this event's writes are committed.
 func IsExclusive(ev Event) bool {
 	switch ev := ev.(type) {
-	case *Move, *Remove, *Release, *DecodedInside, *DecodedAgain:
+	case *Move, *Remove, *Release, *DecodedInside, *DecodedAgain, *Reseal:
 		return true
+	case *Establish:
+		return ev.Resumption != nil
 	case *Record:
 		return ev.Exclusive
 	case *ForTenant:

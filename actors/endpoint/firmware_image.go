@@ -40,6 +40,9 @@ func (h firmwareHost) DownloadURL(scheme string, t firmware.Token) string {
 	if scheme == "coaps" && !h.e.at.Secured {
 		return "" // the device has no key
 	}
+	if h.e.at.Path.IsStream() && (scheme == "coap" || scheme == "coaps") {
+		return "" // a device that connects over TCP may be unable to use UDP
+	}
 	serverURI := ""
 	configured, err := h.e.provisioned()
 	if err == nil && configured != nil {

@@ -120,6 +120,8 @@ func (e *Endpoint) move(now time.Time, ev *Move, fx *Effects) error {
 	e.profile().dropOnMove(now, fx)
 	if e.at.KeyPair != 0 {
 		e.conn().Close(now, whyMoved, fx)
+	} else {
+		e.conn().ForbidResumption(fx)
 	}
 	logObjectDeleted(leaving, e.reg(), &fx.Batch)
 	e.forgetMessages(fx)

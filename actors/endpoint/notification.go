@@ -24,7 +24,7 @@ type fetch struct {
 // the path is the session's already.
 func (e *Endpoint) response(now time.Time, d *Datagram, fx *Effects) {
 	switch {
-	case !e.known || d.Path.Peer != e.at.Path.Peer:
+	case !e.known || !d.Path.SamePeer(e.at.Path):
 		fx.AddNotice(StrayMessage, e.name(), "the message did not come from the device's registered address")
 	case !relayResponse(e, now, d, fx):
 		e.takeResponse(now, d, fx)

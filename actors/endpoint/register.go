@@ -64,7 +64,7 @@ func (e *Endpoint) register(now time.Time, d *Datagram, fx *Effects) {
 		e.traceReceived(d, fx) // it is recorded from this message on
 	}
 	e.at.Signposted = false // another device may have had our address meanwhile
-	e.moved(d, fx)
+	e.moved(now, d, fx)
 	e.arm(now, fx)
 	a := exchange.Answer{Code: coap.Created, Format: lwm2m.FormatNone, Options: []coap.Option{
 		{ID: coap.OptLocationPath, Value: []byte("rd")},
@@ -270,20 +270,27 @@ func (e *Endpoint) begin(now time.Time, q *query.Registration, list link.ObjectL
 }
 
 // moved takes the path that a Register or Update came by as the way back.
-func (e *Endpoint) moved(d *Datagram, fx *Effects) {
+func (e *Endpoint) moved(now time.Time, d *Datagram, fx *Effects) {
 	if e.conn().Traits().TracksAddress {
 		return // the session's path is the way back
 	}
 	old, path := e.at.Path, d.Path
 	e.at.Path = path
+	if e.pathReplaced(now, old, fx) {
+		e.forgetRequests(now, fx)
+	}
+	if old.Peer.IsValid() && !old.IsStream() && !old.SamePeer(path) {
+		fx.Signposts = append(fx.Signposts, Signpost{Sign: wire.AddressSign(old.Peer), Clear: true})
+	}
+	if path.IsStream() { // the node of a TCP connection knows the endpoint, so it needs no signpost
+		e.at.Signposted, e.at.Displaced = false, false
+		return
+	}
 	// Another device may have used the address meanwhile, so the signpost is set even if the address is the same.
 	// The shell ignores the claim of a late request if another device has taken the address since. Below format
 	// level 5 it cannot tell another node how late the request is, so such a request makes no claim.
-	if old.Peer == path.Peer && e.at.Signposted && d.Late && e.shard.Env.level() < format.Fifth {
+	if old.SamePeer(path) && e.at.Signposted && d.Late && e.shard.Env.level() < format.Fifth {
 		return
-	}
-	if old.Peer.IsValid() && old.Peer != path.Peer {
-		fx.Signposts = append(fx.Signposts, Signpost{Sign: wire.AddressSign(old.Peer), Clear: true})
 	}
 	fx.Signposts = append(fx.Signposts, Signpost{Sign: wire.AddressSign(path.Peer)})
 	e.saveContact = e.saveContact || e.at.Displaced
@@ -292,8 +299,8 @@ func (e *Endpoint) moved(d *Datagram, fx *Effects) {
 
 // signpostAgain claims the address for a retransmitted Register or Update. The signpost of the original request may
 // have been lost in a change of leader, or another device may have used the address in between.
-func (e *Endpoint) signpostAgain(d *Datagram, fx *Effects) {
-	if e.known && e.at.Registered && e.at.Signposted && !d.received.Authenticated && d.Path.Peer == e.at.Path.Peer {
-		e.moved(d, fx)
+func (e *Endpoint) signpostAgain(now time.Time, d *Datagram, fx *Effects) {
+	if e.known && e.at.Registered && e.at.Signposted && !d.received.Authenticated && d.Path.SamePeer(e.at.Path) {
+		e.moved(now, d, fx)
 	}
 }

@@ -27,7 +27,9 @@ func (e *Endpoint) reseal(ev *Reseal, fx *Effects) {
 }
 
 // SealedClasses have records with secrets.
-var SealedClasses = []wire.Class{wire.ClassContact, wire.ClassCredentials, wire.ClassProvision, wire.ClassSecret}
+var SealedClasses = []wire.Class{
+	wire.ClassContact, wire.ClassCredentials, wire.ClassProvision, wire.ClassSecret, wire.ClassResumption,
+}
 
 // Sealed are the parts of a stored record of one of SealedClasses that are sealed, none
 // for nothing. They alias value.
@@ -35,7 +37,7 @@ func Sealed(class wire.Class, value []byte) (parts [][]byte, err error) {
 	switch class {
 	case wire.ClassContact:
 		parts, err = sealedPartsOfContact(value)
-	case wire.ClassSecret:
+	case wire.ClassSecret, wire.ClassResumption:
 		parts = [][]byte{value}
 	case wire.ClassProvision:
 		var p Provision

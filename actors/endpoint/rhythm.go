@@ -28,7 +28,7 @@ func (c *Contact) Rhythm(node *Config, outages Outages) rhythm.Facts {
 		Lifetime:    time.Duration(min(c.Lifetime, maxLifetime)) * time.Second,
 		Silence:     time.Duration(silentMinutes(c.Lifetime)) * time.Minute,
 		Window:      c.awakeFor(node),
-		Unreachable: c.Asleep || !c.Registered || c.Secured && !c.isConnected(),
+		Unreachable: c.Asleep || !c.Registered || !c.hasWayBack(),
 		Suspended:   c.Suspended, SignedOff: c.SignedOff || c.Gateway != 0 && !c.Registered,
 		Defer: outages.Defer,
 	}

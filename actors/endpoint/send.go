@@ -15,7 +15,7 @@ import (
 // registered client at its address, of registered objects, as a SenML pack or
 // LwM2M CBOR. A full disk refuses it before it is taken.
 func (e *Endpoint) send(now time.Time, d *Datagram, fx *Effects) {
-	if !e.known || !e.at.Registered || d.Path.Peer != e.at.Path.Peer {
+	if !e.known || !e.at.Registered || !d.Path.SamePeer(e.at.Path) {
 		e.refuse(now, d, coap.NotFound, SendRefused, "not registered", fx)
 		return
 	}

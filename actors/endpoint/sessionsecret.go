@@ -2,6 +2,7 @@ package endpoint
 
 import (
 	"dormouse/actors/internal/conn"
+	"dormouse/actors/session"
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
 )
@@ -25,6 +26,11 @@ func (c *Contact) OpenProof(s Sealer, place []byte) ([]byte, error) {
 		return nil, nil
 	}
 	return conn.OpenProof(s, c.Secret, SealPlace(wire.ClassContact, place))
+}
+
+// OpenResumption decrypts and parses an endpoint's record of wire.ClassResumption.
+func OpenResumption(s Sealer, id ids.Endpoint, record []byte) (*session.Resumption, error) {
+	return conn.OpenResumption(s, id, record)
 }
 
 // sealedPartsOfContact implements Sealed for a contact record.

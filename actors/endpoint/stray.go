@@ -32,5 +32,5 @@ func (ev *Stray) handle(e *Endpoint, now time.Time, fx *Effects) {
 // WantsStrays reports whether the device uses unencrypted CoAP from the given address. Its endpoint then accepts every
 // response whose token contains the endpoint's handle, whether or not the response is expected.
 func (e *Endpoint) WantsStrays(from wire.ReturnPath) bool {
-	return e.known && !e.at.Secured && !from.Bootstrap() && from.Peer == e.at.Path.Peer
+	return e.known && !e.at.Secured && !from.Bootstrap() && from.SamePeer(e.at.Path)
 }

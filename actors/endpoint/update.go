@@ -43,7 +43,7 @@ func (e *Endpoint) update(now time.Time, d *Datagram, fx *Effects) {
 	e.at.LastUpdate = now
 	e.wakesUp()
 	e.contacted(now)
-	e.moved(d, fx)
+	e.moved(now, d, fx)
 	if e.wants(changelog.CheckIns) {
 		e.subject(now).LogCheckIn(&fx.Batch, d.Path.Peer)
 	}

@@ -65,7 +65,7 @@ func (s *Session) open(dst []byte, h dtlsrec.Header, fragment []byte) error {
 	switch {
 	case s.ended:
 		return ErrEnded
-	case h.Epoch != Epoch || (h.Type == dtlsrec.TypeCID) != s.HasLocal || s.HasLocal && !bytes.Equal(h.CID, s.Local[:]):
+	case s.isTLS || h.Epoch != Epoch || (h.Type == dtlsrec.TypeCID) != s.HasLocal || s.HasLocal && !bytes.Equal(h.CID, s.Local[:]):
 		return ErrForeign
 	case !s.window.Fresh(h.Sequence):
 		return ErrReplay

@@ -26,6 +26,9 @@ const (
 // AppendSecret appends what stays the same as long as the session lives. It
 // holds keys: the caller seals it.
 func (s *Session) AppendSecret(dst []byte) []byte {
+	if s.isTLS {
+		return s.appendTLSSecret(dst)
+	}
 	var flags byte
 	if s.HasLocal {
 		flags |= secretLocal
@@ -56,6 +59,9 @@ func (s *Session) AppendSecret(dst []byte) []byte {
 // ParseSecret reads what AppendSecret wrote, and copies what it keeps. The
 // session is of no use before ParseState.
 func ParseSecret(b []byte) (*Session, error) {
+	if len(b) > 0 && b[0] == tlsVersion {
+		return NewTLS(b[1:])
+	}
 	f := wire.NewFields(b)
 	if f.Byte() != secretVersion {
 		return nil, ErrRecord
@@ -91,6 +97,9 @@ func ParseSecret(b []byte) (*Session, error) {
 // AppendState appends the state as it has to be stored now, at most MaxState
 // bytes, and takes it for stored: the caller commits it, or drops the session.
 func (s *Session) AppendState(dst []byte) []byte {
+	if s.isTLS {
+		return append(dst, tlsState)
+	}
 	head := byte(stateVersion) << 4
 	if s.ended {
 		head |= stateEnded
@@ -110,6 +119,9 @@ func (s *Session) AppendState(dst []byte) []byte {
 // ParseState gives a session of ParseSecret the state that AppendState wrote.
 // It sends from the end of the stored block on.
 func (s *Session) ParseState(b []byte) error {
+	if s.isTLS {
+		return parseTLSState(b)
+	}
 	f := wire.NewFields(b)
 	head := f.Byte()
 	reserved, edge := f.Uvarint(), f.Uvarint()

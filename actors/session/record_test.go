@@ -76,7 +76,7 @@ func TestSecretsBothWays(t *testing.T) {
 
 func TestMalformedSecrets(t *testing.T) {
 	for name, change := range map[string]func([]byte){
-		"version": func(b []byte) { b[0] = 2 },
+		"version": func(b []byte) { b[0] = 3 },
 		"flags":   func(b []byte) { b[1] |= 8 },
 		"suite":   func(b []byte) { b[3]++ },
 		"no CID":  func(b []byte) { b[1] = 0 },

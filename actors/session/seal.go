@@ -37,7 +37,7 @@ func (s *Session) Fail(dst []byte, a dtlsrec.Alert) []byte {
 }
 
 func (s *Session) seal(dst []byte, t dtlsrec.ContentType, plaintext []byte) []byte {
-	if s.ended {
+	if s.ended || s.isTLS {
 		return dst
 	}
 	if s.next == s.reserved {

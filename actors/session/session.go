@@ -65,6 +65,7 @@ type Session struct {
 	reserved uint64 // end of the committed block: numbers from here on are not ours yet
 	ended    bool
 	dirty    bool
+	isTLS    bool // see NewTLS
 
 	ready    bool // cipher has its keys
 	cipher   dtlsrec.Cipher

@@ -190,6 +190,9 @@ func (l *loop) flush() {
 		for i := range g.fx.Sends {
 			one := &g.fx.Sends[i]
 			out := Out{Path: one.Path, Payload: one.Payload}
+			if one.Path.IsStream() && g.owner != nil {
+				out.Endpoint = g.owner.id
+			}
 			// Only a path with a port lets a datagram bypass the node that received the request.
 			out.AwaitedByIngress = one.Path.Port != 0 && g.answersAnnouncement()
 			if g.fx.Batch.Len() == 0 && isRefusal(one.Payload) {

@@ -43,6 +43,9 @@ type Out struct {
 	Payload []byte
 	News    *News // for the node of the path; nil: none
 
+	// Endpoint is the sender. It is set only if Path is a TCP connection, whose node must know it.
+	Endpoint ids.Endpoint
+
 	// AwaitedByIngress means that the node of the path must see the datagram, even if this node could send it
 	// directly. It may be the response to an unencrypted Register or Update, which that node waits for.
 	AwaitedByIngress bool

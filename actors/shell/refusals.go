@@ -18,13 +18,14 @@ type refusals struct {
 	confirming bool
 }
 
-// isRefusal reports whether payload is an unencrypted CoAP Reset or 4.xx response (RFC 7252 section 3).
+// isRefusal reports whether payload is an unencrypted CoAP Reset or 4.xx response (RFC 7252 section 3), or the
+// signal that closes a TCP connection.
 func isRefusal(payload []byte) bool {
 	if len(payload) < 4 || payload[0]>>6 != 1 { // a DTLS record begins with a different byte
 		return false
 	}
 	messageType, code := coap.Type(payload[0]>>4&3), payload[1]
-	return code>>5 == 4 || code == 0 && messageType == coap.Reset
+	return code>>5 == 4 || coap.Code(code) == coap.Abort || code == 0 && messageType == coap.Reset
 }
 
 // sendRefusal sends a rejection once this node's leadership of the shard has been confirmed. It retains

@@ -78,7 +78,7 @@ func parseWaiting(records []byte, d *endpoint.Datagram, epoch time.Time) (to Des
 		_ = d.Parse(path, f.Bytes())
 	}
 	d.Hops, d.Arrived, d.Late = flags&waitingHops, arrived, flags&waitingLate != 0
-	if flags&waitingSign != 0 {
+	if flags&waitingSign != 0 || path.IsStream() {
 		d.Endpoint, d.Hinted = ids.Endpoint(to.value), to.hint
 	}
 	return to, f.Rest()

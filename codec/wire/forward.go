@@ -24,7 +24,7 @@ const MaxForwarded = 65507 - forwardOverhead - 64
 
 // forwardOverhead is the longest envelope: flags, topology, ingress and
 // incarnation, path of two IPv6 addresses, a port and a node, endpoint,
-// Connection ID, length.
+// Connection ID, length. A path with a stream has neither a port nor a Connection ID.
 const forwardOverhead = 1 + binary.MaxVarintLen64 + 16 + 46 + 8 + ids.CIDLen + 3
 
 // Node is one life of a node: the incarnation is larger at every start.
@@ -50,6 +50,8 @@ const (
 // followed that lies elsewhere: Endpoint is what the sign of the datagram led to
 // (Sign). An answer without a datagram is such news alone; without an endpoint
 // too, it says that what was told before is wrong.
+//
+// If the path is a TCP connection, Endpoint is instead the receiver (ToOwner) or the sender (ToIngress) of the message.
 type Forward struct {
 	Kind     Kind
 	DTLS     bool          // a DTLS record of the secure listener; else CoAP

@@ -16,6 +16,8 @@ type ReturnPath struct {
 	Local    netip.Addr // destination address of the datagram; invalid where unknown
 	Port     uint16     // of Local, where other nodes may answer from it, too; else 0
 	Listener uint8      // the listening socket: its number among its kind, and the bits of that
+	// Stream is the random number of a TCP connection at Node, and 0 for UDP. It needs format level 5.
+	Stream uint32
 }
 
 // Bits of ReturnPath.Listener. Any node can tell by them what a datagram was for.
@@ -34,12 +36,20 @@ func (p *ReturnPath) Secure() bool { return p.Listener&SecureListener != 0 }
 // Bootstrap reports a socket of the bootstrap server.
 func (p *ReturnPath) Bootstrap() bool { return p.Listener&BootstrapListener != 0 }
 
+// IsStream reports whether the path is a TCP connection. Secure then means TLS.
+func (p ReturnPath) IsStream() bool { return p.Stream != 0 }
+
+// SamePeer reports whether both paths have the same far end: the same UDP address and port, or the same TCP connection.
+func (p ReturnPath) SamePeer(other ReturnPath) bool {
+	return p.Peer == other.Peer && p.Stream == other.Stream
+}
+
 // IsZero reports that nothing was heard yet.
 func (p ReturnPath) IsZero() bool { return !p.Peer.IsValid() }
 
 // Append appends the path: flags(1: bit 0 peer is IPv6, bit 1 local known, bit 2
-// local is IPv6, bit 3 node known, bit 4 local port known), listener(1), peer
-// address(4|16), port(2), local address(0|4|16), local port(0|2), node(0|8). An
+// local is IPv6, bit 3 node known, bit 4 local port known, bit 5 stream), listener(1), peer
+// address(4|16), port(2), local address(0|4|16), local port(0|2), stream(0|4), node(0|8). An
 // IPv4-mapped address is kept as IPv4.
 func (p ReturnPath) Append(dst []byte) []byte {
 	peer, local := p.Peer.Addr().Unmap(), p.Local.Unmap()
@@ -59,12 +69,18 @@ func (p ReturnPath) Append(dst []byte) []byte {
 	if p.Port != 0 {
 		flags |= 16
 	}
+	if p.Stream != 0 {
+		flags |= 32
+	}
 	dst = append(dst, flags, p.Listener)
 	dst = append(dst, peer.AsSlice()...)
 	dst = append(dst, byte(p.Peer.Port()>>8), byte(p.Peer.Port()))
 	dst = append(dst, local.AsSlice()...)
 	if p.Port != 0 {
 		dst = append(dst, byte(p.Port>>8), byte(p.Port))
+	}
+	if p.Stream != 0 {
+		dst = binary.BigEndian.AppendUint32(dst, p.Stream)
 	}
 	if p.Node != 0 {
 		dst = binary.BigEndian.AppendUint64(dst, uint64(p.Node))
@@ -74,7 +90,7 @@ func (p ReturnPath) Append(dst []byte) []byte {
 
 // ParseReturnPath reads what Append wrote and returns the bytes used.
 func ParseReturnPath(b []byte) (p ReturnPath, n int, err error) {
-	if len(b) < 2 || b[0] > 31 {
+	if len(b) < 2 || b[0] > 63 {
 		return p, 0, ErrBatch
 	}
 	flags := b[0]
@@ -96,6 +112,12 @@ func ParseReturnPath(b []byte) (p ReturnPath, n int, err error) {
 		if n += 2; p.Port == 0 {
 			return ReturnPath{}, 0, ErrBatch
 		}
+	}
+	if flags&32 != 0 {
+		if len(b) < n+4 || binary.BigEndian.Uint32(b[n:]) == 0 {
+			return ReturnPath{}, 0, ErrBatch
+		}
+		p.Stream, n = binary.BigEndian.Uint32(b[n:]), n+4
 	}
 	if flags&8 != 0 {
 		if len(b) < n+8 {

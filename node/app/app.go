@@ -37,6 +37,7 @@ import (
 	"dormouse/node/internal/pki/certwatch"
 	"dormouse/node/internal/pki/servercerts"
 	"dormouse/node/internal/pki/trust"
+	"dormouse/node/internal/transport/coaptcp"
 	"dormouse/node/internal/upkeep/handshakerate"
 	"dormouse/node/internal/upkeep/lastbackup"
 	"dormouse/node/metrics"
@@ -146,11 +147,12 @@ type App struct {
 	preferences   *preferences.Store
 	revisions     *revisions.Store
 	downloads     downloads
-	web           *certs.Web              // nil: HTTP is without TLS
-	front         *dtlsfront.Front        // nil: no DTLS listener
-	hellos        route.Hellos            // likewise
-	handshakeRate *handshakerate.Governor // likewise
-	sockets       *ingress.Sockets        // nil: no CoAP listener
+	web           *certs.Web                     // nil: HTTP is without TLS
+	front         *dtlsfront.Front               // nil: no DTLS listener
+	hellos        route.Hellos                   // likewise
+	handshakeRate *handshakerate.Governor        // likewise
+	sockets       *ingress.Sockets               // nil: no CoAP listener
+	tcp           atomic.Pointer[coaptcp.Server] // other nodes may send to it before it is set
 	registers     *route.RegisterQueue
 	announcements route.Announcements
 	tenantReader  *route.TenantReader
@@ -214,7 +216,7 @@ func New(c config.Config, o Options) (a *App, err error) {
 			a = nil
 		}
 	}()
-	for _, open := range []func(Options) error{a.openStore, a.openFormats, a.openSelf, a.openSeal, a.openPeers, a.openEngine, a.openShell, a.openBackups, a.openAccess, a.openFleet, a.openFront, a.openSockets, a.openDownloads} {
+	for _, open := range []func(Options) error{a.openStore, a.openFormats, a.openSelf, a.openSeal, a.openPeers, a.openEngine, a.openShell, a.openBackups, a.openAccess, a.openFleet, a.openFront, a.openSockets, a.openTCP, a.openDownloads} {
 		if err := open(o); err != nil {
 			return a, err
 		}
@@ -356,8 +358,10 @@ func (a *App) serve() error {
 		if err := a.sockets.Serve(a.receiver()); err != nil {
 			return err
 		}
-		a.tellListeners()
 	}
+	a.tcp.Load().Serve()
+	a.tellListeners()
+	a.logPendingTransports()
 	return a.serveHTTP(ctx)
 }
 

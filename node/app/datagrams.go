@@ -111,16 +111,20 @@ func (a *App) flush(out *[]ingress.Out) {
 
 // sendBack gives a datagram to the node that has its socket, if that is another
 // one, and this one has not the same (Config.DirectEgress). Where that is gone the
-// datagram is lost, as on any way to the device.
+// datagram is lost, as on any way to the device. It also takes a datagram for one of
+// this node's TCP connections. The caller sends all others from a UDP socket.
 func (a *App) sendBack(o shell.Out) bool {
 	path, payload, news := o.Path, o.Payload, o.News
 	if a.peers == nil || path.Node == 0 || path.Node == a.self.ID {
 		if news != nil {
 			a.shell.Remember(news.Sign, news.Endpoint)
 		}
-		return false
+		if path.IsStream() {
+			a.sendToStream(path, o.Endpoint, payload)
+		}
+		return path.IsStream()
 	}
-	f := wire.Forward{Kind: wire.ToIngress, DTLS: path.Secure(), Path: path, Datagram: payload}
+	f := wire.Forward{Kind: wire.ToIngress, DTLS: path.Secure(), Path: path, Endpoint: o.Endpoint, Datagram: payload}
 	if news != nil {
 		f.Endpoint = news.Endpoint
 		f.SetSign(news.Sign)
@@ -208,8 +212,11 @@ func (a *App) forwarded(_ wire.Node, batch []wire.Forward) {
 	}
 	for i := range batch {
 		f := &batch[i]
+		isForDevice := f.Kind == wire.ToIngress && (f.Path.Node == a.self.ID || f.Path.Node == 0)
 		switch {
-		case f.Kind == wire.ToIngress && (f.Path.Node == a.self.ID || f.Path.Node == 0):
+		case isForDevice && f.Path.IsStream():
+			a.sendToStream(f.Path, f.Endpoint, f.Datagram)
+		case isForDevice:
 			if a.told(f) {
 				continue
 			}
@@ -252,7 +259,7 @@ var outs = sync.Pool{New: func() any { return new([]ingress.Out) }}
 
 // audit tells a test what leaves.
 func (a *App) audit(path wire.ReturnPath, payload []byte) {
-	if a.sending != nil && path.Secure() {
+	if a.sending != nil && path.Secure() && !path.IsStream() {
 		a.sending(payload)
 	}
 }

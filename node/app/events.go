@@ -14,6 +14,7 @@ import (
 	"dormouse/node/admin"
 	"dormouse/node/dtlsfront"
 	"dormouse/node/ingress"
+	"dormouse/node/internal/transport/coaptcp"
 	"dormouse/node/metrics"
 	"dormouse/persistence/store"
 )
@@ -29,6 +30,9 @@ type counts struct {
 	handshaking atomic.Int64  // nanoseconds from the ClientHello with a cookie to the end of those
 	failed      [dtlsfront.FailureKinds]atomic.Uint64
 	refused     [dtlsfront.Refusals]atomic.Uint64
+	resumptions [dtlsfront.ResumptionResults]atomic.Uint64
+
+	connectionFaults [coaptcp.FaultKinds]atomic.Uint64
 }
 
 func (c *counts) fault(f intake.Fault) { c.faults[f].Add(1) }

@@ -61,6 +61,7 @@ func (a *App) tellListeners() {
 		addresses []netip.AddrPort
 	}{
 		{"serving CoAP", a.CoAP()}, {"serving CoAP over DTLS", a.CoAPS()},
+		{"serving CoAP over TCP", a.CoAPOverTCP()}, {"serving CoAP over TLS", a.CoAPOverTLS()},
 		{"serving bootstrap over CoAP", a.BootstrapCoAP()}, {"serving bootstrap over DTLS", a.BootstrapCoAPS()},
 	} {
 		for _, address := range kind.addresses {

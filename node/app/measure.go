@@ -32,7 +32,9 @@ func (a *App) measure() {
 	a.measureStorage()
 	if a.front != nil {
 		a.measureHandshakes()
+		a.measureResumptions()
 	}
+	a.measureTCP()
 	if a.sockets != nil {
 		a.measureSockets()
 	}

@@ -156,6 +156,9 @@ const maxQueuedHandshakeFailures = 1024
 // failedHandshake records a failed DTLS handshake. The failure of a known device is queued for
 // recordHandshakeFailures, because the device's tenant must be read first, possibly from another node.
 func (a *App) failedHandshake(f dtlsfront.Failed) {
+	if f.IsResumed { // anybody can offer a device's session ID, and the device itself will try a full handshake
+		return
+	}
 	cause, is := causeOf(&f)
 	r, noted := errors.AsType[*trust.Refusal](f.Err) // authenticate has already recorded such a rejection
 	switch {

@@ -12,14 +12,15 @@ import (
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
 	"dormouse/node/backend"
+	"dormouse/node/config"
 	"dormouse/node/dtlsfront"
 	"dormouse/node/refusals"
 	"dormouse/node/route"
 )
 
-// openFront makes handshakes possible, where there is a DTLS listener.
+// openFront makes handshakes possible, where there is a DTLS listener. TLS shares its rate limit.
 func (a *App) openFront(o Options) (err error) {
-	if len(a.config.CoAPS)+len(a.config.BootstrapCoAPS) == 0 {
+	if len(a.config.CoAPS)+len(a.config.BootstrapCoAPS)+len(a.config.TCP.CoAPS) == 0 {
 		return nil
 	}
 	a.hellos = route.NewHellos()
@@ -32,6 +33,7 @@ func (a *App) openFront(o Options) (err error) {
 		options.NewCID = a.newCID
 		options.Stays = func(path wire.ReturnPath) bool { return path.Bootstrap() }
 	}
+	a.allowResumption(&options)
 	if a.front, err = dtlsfront.New(options); err != nil {
 		return fmt.Errorf("app: cannot prepare for DTLS handshakes: %w", err)
 	}
@@ -70,10 +72,7 @@ const maxShardTries = 100
 // found: it would cut an older session off.
 func (a *App) newCID() (cid ids.CID) {
 	for range maxCIDTries {
-		shard := ids.Shard(a.env.Random() % uint32(a.env.Shards))
-		for tries := 0; tries < maxShardTries && !a.shell.Leads(shard); tries++ {
-			shard = ids.Shard(a.env.Random() % uint32(a.env.Shards))
-		}
+		shard := a.randomLedShard()
 		cid = a.env.Key.NewCID(shard, a.env.Random())
 		sign := wire.CIDSign(cid)
 		if _, taken, err := a.store.Get(shard, sign.Class, sign.Key(), nil); err != nil || !taken {
@@ -81,6 +80,15 @@ func (a *App) newCID() (cid ids.CID) {
 		}
 	}
 	return cid
+}
+
+// randomLedShard returns a shard that this node leads, or any shard if it finds none.
+func (a *App) randomLedShard() ids.Shard {
+	shard := ids.Shard(a.env.Random() % uint32(a.env.Shards))
+	for tries := 0; tries < maxShardTries && !a.shell.Leads(shard); tries++ {
+		shard = ids.Shard(a.env.Random() % uint32(a.env.Shards))
+	}
+	return shard
 }
 
 // establish takes a finished handshake to the endpoint that it was made as.
@@ -91,16 +99,25 @@ func (a *App) establish(e dtlsfront.Established, done func(error)) {
 		Secrets: e.Secrets, Identity: string(e.Identity), Local: e.LocalCID, HasLocal: e.HasCID,
 		Peer: e.PeerCID, Sent: e.NextSequence, Window: window, Proof: e.Proof, RecordLimit: e.RecordLimit,
 	})
-	if err == nil {
-		ev := &endpoint.Establish{Session: s, Path: e.Path, Serial: e.Serial, Reply: done}
-		if a.router != nil {
-			a.router.Establish(a.env.Key.Endpoint(e.Endpoint), ev)
-			return
-		}
-		err = a.shell.Post(a.env.Key.Endpoint(e.Endpoint), ev)
-	}
 	if err != nil {
 		done(err)
+		return
+	}
+	a.postEstablish(e.Endpoint, &endpoint.Establish{
+		Session: s, Path: e.Path, Serial: e.Serial, Reply: done, Resumption: e.Resumption, IsResumed: e.IsResumed,
+		WantsToResume: e.OfferedSessionID || a.config.Resumption.Mode == config.ResumeAlways,
+	})
+}
+
+// postEstablish takes a new DTLS or TLS session to the named endpoint. It does not block, and ev.Reply is called once.
+func (a *App) postEstablish(name string, ev *endpoint.Establish) {
+	id := a.env.Key.Endpoint(name)
+	if a.router != nil {
+		a.router.Establish(id, ev)
+		return
+	}
+	if err := a.shell.Post(id, ev); err != nil {
+		ev.Reply(err)
 	}
 }
 
@@ -112,7 +129,7 @@ func (a *App) frontEvents() dtlsfront.Events {
 			a.counts.handshakes.Add(1)
 			a.counts.handshaking.Add(int64(d.Took))
 			a.logger.Debug("handshake done", "peer", d.Path.Peer.String(), "endpoint", d.Endpoint,
-				"suite", d.Suite.String(), "cid", d.CID, "took", d.Took.Round(time.Microsecond))
+				"suite", d.Suite.String(), "cid", d.CID, "resumed", d.IsResumed, "took", d.Took.Round(time.Microsecond))
 		},
 		HandshakeFailed: func(f dtlsfront.Failed) {
 			a.counts.failed[f.Kind].Add(1)

@@ -32,6 +32,9 @@ func (a *App) close() error {
 	if a.sockets != nil {
 		faults = append(faults, a.sockets.StopReading())
 	}
+	if tcp := a.tcp.Load(); tcp != nil {
+		tcp.Close()
+	}
 	if a.front != nil {
 		a.front.Close()
 	}

@@ -37,6 +37,7 @@ var adjustments = []adjustment{
 	{wire.ClassRealtime, (*restore).adjustRealtimeSession},
 	{wire.ClassFirmware, (*restore).adjustFirmwareJob},
 	drop(wire.ClassSideSessions), // download sessions, whose sequence numbers have been used since the backup
+	drop(wire.ClassResumption),   // resumable sessions, which may have been revoked since the backup
 	drop(wire.ClassCID),          // contact recreates the routing entries of the sessions that continue
 	{wire.ClassAddress, (*restore).adjustAddress},
 	{wire.ClassContact, (*restore).adjustContact},
@@ -119,6 +120,9 @@ func (r *restore) adjustContact(shard ids.Shard, key, value []byte) error {
 	if r.DropAddresses && c.Signposted {
 		c.Signposted, c.Displaced = false, r.backup.Level >= format.Fifth
 	}
+	if c.Path.IsStream() && !c.Secured { // the TCP connection is gone
+		c.Displaced = true
+	}
 	if c.Active > 0 {
 		c.Active = 0
 		count := func(_, _ []byte) bool { c.Active++; return true }
@@ -169,7 +173,7 @@ func (r *restore) adjustContact(shard ids.Shard, key, value []byte) error {
 // backup may lack that entry, because it is stored in a shard that may have been copied earlier.
 func (r *restore) adjustSession(shard ids.Shard, key []byte, c *endpoint.Contact) {
 	s, err := r.openSession(key, c)
-	if err != nil || r.DropSessions || !s.SkipAhead(r.Now) { // the device must make a new handshake
+	if err != nil || r.DropSessions || s.IsTLS() || !s.SkipAhead(r.Now) { // the device must make a new handshake
 		if c.SecretApart {
 			r.batch(shard).Delete(wire.ClassSecret, key)
 		}

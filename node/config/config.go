@@ -37,6 +37,9 @@ type Config struct {
 	// ConnectionIDs: devices that offer it are given a DTLS Connection ID (RFC
 	// 9146), so that they may change their address.
 	ConnectionIDs bool
+	// Resumption and TCP configure further ways in which devices connect.
+	Resumption Resumption
+	TCP        TCP
 	// ExclusiveAddresses means that unencrypted devices never share an address and port. A device that loses its
 	// address to another one then gets no requests until its next Register or Update.
 	ExclusiveAddresses bool
@@ -199,6 +202,7 @@ func Default() Config {
 		Data: "./data", HTTP: "127.0.0.1:8080", CoAP: []string{":5783"}, CoAPS: []string{":5784"},
 		BootstrapCoAP: []string{DefaultBootstrapCoAP}, BootstrapCoAPS: []string{DefaultBootstrapCoAPS},
 		ConnectionIDs: true, MaxHandshakes: 16384, ESTValidity: 365 * 24 * time.Hour,
+		Resumption: defaultResumption, TCP: defaultTCP,
 		AwakeTime: AwakeByBinding, ReadAfterRegister: true,
 		RequestTimeout: 180 * time.Second, MaxRequestTimeout: 600 * time.Second,
 		LifetimeGrace:        14400 * time.Second,

@@ -60,6 +60,7 @@ var settings = slices.Concat(
 			"its address and port; turn this on unless several clients share one socket on purpose",
 			func(c *Config) *bool { return &c.ExclusiveAddresses }),
 	),
+	transportSettings,
 	under(storageTopic,
 		texts("seal-key-file", "FILE", "file with the seal keys, which encrypt stored secrets and backups, "+
 			"one key of 64 hex digits per line; "+

@@ -24,8 +24,11 @@
 //
 // What has a star belongs to ECDHE_ECDSA alone, and is never optional there.
 //
+// A client may instead resume an earlier session by its ID. The server's Finished then comes
+// first, and the client has its session before that is stored: see abbreviated.go.
+//
 // Whatever the client repeats is answered by what was sent before. By itself the front
-// repeats only a flight of several datagrams. See docs/decisions/dtls-cookie.md.
+// repeats only a flight of several datagrams, and that of a resumed session. See docs/decisions/dtls-cookie.md.
 //
 // An identity that nobody knows goes on with a key that nobody has, so that it
 // fails as a wrong key does: by the same alert, at the same message.

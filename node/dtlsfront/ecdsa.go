@@ -153,7 +153,7 @@ func parseChain(body []byte) (chain []*x509.Certificate, err error) {
 		return nil, errors.New("the Certificate message with the chain is malformed")
 	}
 	if len(m.Certificate) > maxChain {
-		return nil, fmt.Errorf("the certificate chain has more than %d certificates", maxChain)
+		return nil, errLongChain
 	}
 	for _, der := range m.Certificate {
 		certificate, err := pemfile.ParsePresented(der)
@@ -162,10 +162,29 @@ func parseChain(body []byte) (chain []*x509.Certificate, err error) {
 		}
 		chain = append(chain, certificate)
 	}
-	if usage := chain[0].KeyUsage; usage != 0 && usage&x509.KeyUsageDigitalSignature == 0 {
-		return chain, errors.New("the certificate's key usage does not include digitalSignature")
+	return chain, checkKeyUsage(chain[0])
+}
+
+var errLongChain = fmt.Errorf("the certificate chain has more than %d certificates", maxChain)
+
+func checkKeyUsage(c *x509.Certificate) error {
+	if c.KeyUsage != 0 && c.KeyUsage&x509.KeyUsageDigitalSignature == 0 {
+		return errors.New("the certificate's key usage does not include digitalSignature")
 	}
-	return chain, nil
+	return nil
+}
+
+// CheckChain applies the rules of a DTLS handshake for the length of a client's chain and for the usage of its key to a
+// chain that was received elsewhere. The chain must not be empty. An error wraps ErrBadCertificate.
+func CheckChain(chain []*x509.Certificate) error {
+	err := checkKeyUsage(chain[0])
+	if len(chain) > maxChain {
+		err = errLongChain
+	}
+	if err != nil {
+		return fmt.Errorf("%w: %w", ErrBadCertificate, err)
+	}
+	return nil
 }
 
 // asP256 returns public as an ECDSA key if it is on the curve P-256, and nil for any other key.

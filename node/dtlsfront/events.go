@@ -15,6 +15,8 @@ type Events struct {
 	Refused         func(Refused)
 	// Storm is told when many hellos wait, and when none does any more.
 	Storm func(begins bool)
+	// Resumption is told what has become of a session ID that a client has offered.
+	Resumption func(ResumptionResult)
 }
 
 // Done says that the last flight has left.
@@ -24,6 +26,8 @@ type Done struct {
 	Suite    dtlsrec.Suite
 	CID      bool          // a Connection ID was agreed on
 	Took     time.Duration // since the ClientHello with a cookie
+
+	IsResumed bool // the handshake has resumed a session
 }
 
 // Failed says that an admitted handshake came to nothing.
@@ -35,6 +39,9 @@ type Failed struct {
 	Serial   uint64
 	Err      error  // what was found, or what Authenticate or Commit failed with
 	Subject  string // of the client's certificate, as far as it came to that; the client chose this text
+
+	// IsResumed means that the handshake was resuming a session. Its client may be anybody who has seen the session ID.
+	IsResumed bool
 }
 
 // Failure is why a handshake failed.
@@ -126,5 +133,11 @@ func (e *Events) failed(f Failed) {
 func (e *Events) refused(path wire.ReturnPath, kind Refusal) {
 	if e.Refused != nil {
 		e.Refused(Refused{path, kind})
+	}
+}
+
+func (e *Events) resumption(result ResumptionResult) {
+	if e.Resumption != nil {
+		e.Resumption(result)
 	}
 }

@@ -19,9 +19,10 @@ type candidate struct {
 	credential Credential // set only with a pre-shared key
 	client     *Client    // nil with a pre-shared key
 
-	master  dtlsrec.PRF
-	secrets dtlsrec.Secrets // set by derive
-	cipher  *dtlsrec.Cipher
+	masterSecret [masterLen]byte
+	master       dtlsrec.PRF
+	secrets      dtlsrec.Secrets // set by derive
+	cipher       *dtlsrec.Cipher
 }
 
 // derive computes the candidate's master secret and record keys. If the client offered the extended
@@ -34,7 +35,7 @@ func (c *candidate) derive(h *hellos, digest []byte) (err error) {
 	} else {
 		master = premaster.Expand(masterLen, "master secret", h.client.random[:], h.random[:])
 	}
-	c.premaster, c.master = nil, dtlsrec.NewPRF(master)
+	c.premaster, c.masterSecret, c.master = nil, [masterLen]byte(master), dtlsrec.NewPRF(master)
 	c.secrets, err = dtlsrec.Secrets{Suite: h.suite, Master: master, ClientRandom: h.client.random, ServerRandom: h.random}.Derive()
 	if err == nil {
 		c.cipher, err = dtlsrec.NewCipher(c.secrets, true)
@@ -102,21 +103,28 @@ func (c *finishedCheck) open(record []byte, cidLen int) []byte {
 // Finished message is complete and correct, and returns errWrongFinished if the content is not the
 // expected Finished message.
 func (c *finishedCheck) add(content []byte, sequence uint16) (proven bool, err error) {
-	for len(content) > 0 {
+	theirs, err := c.fragments.addFinished(content)
+	if theirs == nil {
+		return false, err
+	}
+	if !hmac.Equal(theirs, c.finished("client finished", sequence)) {
+		return false, errWrongFinished
+	}
+	c.transcript.Write(theirs)
+	return true, nil
+}
+
+// addFinished adds the fragments in a decrypted record, and returns the client's Finished message once it is complete.
+// It returns errWrongFinished if the record holds anything else.
+func (p *partial) addFinished(content []byte) (whole []byte, err error) {
+	for len(content) > 0 && whole == nil {
 		m, fragment, rest, err := dtlsrec.ParseHandshake(content)
 		if err != nil || m.Type != dtlsrec.Finished || m.Length != verifyLen {
-			return false, errWrongFinished
+			return nil, errWrongFinished
 		}
-		if theirs := c.fragments.add(m, fragment); theirs != nil {
-			if !hmac.Equal(theirs, c.finished("client finished", sequence)) {
-				return false, errWrongFinished
-			}
-			c.transcript.Write(theirs)
-			return true, nil
-		}
-		content = rest
+		whole, content = p.add(m, fragment), rest
 	}
-	return false, nil
+	return whole, nil
 }
 
 // finished computes the Finished message for the current transcript. label selects the client's or the

@@ -17,10 +17,13 @@ type Front struct {
 	secrets    secrets
 	fragments  reassembly
 	unverified chan *running  // to an idle verifier
+	turnstile  chan struct{}  // held by the one caller of AwaitTurn that is next
 	wait       sync.WaitGroup // goroutines that call functions of Options
 
 	// count is len(handshakes): most datagrams need no lock to see that it is 0.
 	count atomic.Int64
+	// resumptionIsOn is set once the format level allows resumption.
+	resumptionIsOn atomic.Bool
 
 	// mu is never held while a function of Options is called.
 	mu         sync.Mutex
@@ -28,6 +31,7 @@ type Front struct {
 	admission  *admission
 	pace       pace
 	queue      queue
+	earlyBytes int  // of the records that abbreviated handshakes hold
 	draining   bool // a goroutine works through the queue
 	handshakes map[wire.ReturnPath]*running
 	finals     []*running // finished ones in the order of time, some dropped
@@ -42,7 +46,7 @@ func New(o Options) (*Front, error) {
 	return &Front{
 		o: o, secrets: newSecrets(o.CookieKey), admission: newAdmission(o),
 		pace: pace{rate: o.Rate}, queue: queue{limit: o.QueueBytes},
-		handshakes: map[wire.ReturnPath]*running{}, unverified: make(chan *running),
+		handshakes: map[wire.ReturnPath]*running{}, unverified: make(chan *running), turnstile: make(chan struct{}, 1),
 	}, nil
 }
 
@@ -83,6 +87,8 @@ func (f *Front) Handles(path wire.ReturnPath, datagram []byte) bool {
 	switch {
 	case r == nil || !r.owns(h):
 		return false
+	case r.isAbbreviated:
+		return r.stage != finished && r.abbreviated.opens(h, fragment)
 	case r.stage != finished:
 		return h.Type != dtlsrec.TypeApplicationData && h.Type != dtlsrec.TypeAlert
 	}
@@ -121,6 +127,14 @@ func (f *Front) Receive(path wire.ReturnPath, datagram []byte) {
 	if r == nil {
 		f.mu.Unlock()
 		f.o.Events.refused(path, Stray)
+		return
+	}
+	if r.isAbbreviated {
+		actions := f.receiveAbbreviatedLocked(r, datagram, time.Now())
+		f.mu.Unlock()
+		for _, act := range actions {
+			act()
+		}
 		return
 	}
 	again, err := r.receive(datagram, time.Now())
@@ -184,6 +198,7 @@ func (f *Front) refuse(path wire.ReturnPath, c *clientHello, kind Refusal, d dtl
 // begin starts a handshake or lets it wait, unless it is under way: then the client has not
 // heard us.
 func (f *Front) begin(path wire.ReturnPath, c *clientHello, now time.Time) {
+	f.followLevel()
 	busy := f.o.Busy()
 	f.mu.Lock()
 	old := f.handshakes[path]
@@ -198,7 +213,7 @@ func (f *Front) begin(path wire.ReturnPath, c *clientHello, now time.Time) {
 		return
 	}
 	if old.passesTurn() && f.queue.byPath[path] == nil {
-		f.pace.take(now, c.agreedSuite(), len(f.queue.byPath), busy)
+		f.pace.take(now, f.chargedSuite(path, c), len(f.queue.byPath), busy)
 		f.wait.Go(f.inheritLocked(old, c.clone(), now))
 		f.mu.Unlock()
 		return
@@ -208,7 +223,7 @@ func (f *Front) begin(path wire.ReturnPath, c *clientHello, now time.Time) {
 		refusal, taken = f.admission.admit(prefixOf(path.Peer.Addr()), now)
 	}
 	if taken {
-		f.pace.take(now, c.agreedSuite(), 0, busy)
+		f.pace.take(now, f.chargedSuite(path, c), 0, busy)
 		f.wait.Go(f.start(path, c.clone(), now))
 	} else if taken = refusal != TooManyFails && f.queue.add(now, path, c); taken && !f.draining {
 		f.draining = true

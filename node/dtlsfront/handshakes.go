@@ -37,6 +37,10 @@ type running struct {
 	check  *finishedCheck // the verifier's
 	last   *lastFlight    // from committing on
 
+	isAbbreviated bool         // it resumes a session, and has neither flight, check nor last
+	abbreviated   *abbreviated // from talking until it is finished
+	auditedKeys   []byte       // its key block if there is an Options.Audit; it never changes
+
 	identity   []byte
 	subject    string
 	credential Credential // without its key
@@ -61,4 +65,15 @@ func (r *running) alert(d dtlsrec.AlertDescription) []byte {
 	out := plain(dtlsrec.TypeAlert, r.next, dtlsrec.Alert{Level: dtlsrec.Fatal, Description: d}.Append(nil))
 	r.next++
 	return out
+}
+
+// awaitsClientFlight reports whether the client has yet to show that it has received the server's first flight.
+func (r *running) awaitsClientFlight() bool {
+	switch {
+	case r.dropped || r.stage != talking:
+		return false
+	case r.isAbbreviated:
+		return !r.abbreviated.isProven
+	}
+	return !r.flight.begun
 }

@@ -28,6 +28,10 @@ type clientHello struct {
 	version uint16
 	random  [32]byte
 	cookie  []byte
+
+	sessionID []byte // of the session that the client wants to resume; empty for none
+	suites    []byte // all that it offers; after clone, only if there is a sessionID
+
 	// beforeCookie and afterCookie are what a client must not change when it
 	// repeats its hello with the cookie: version to session ID, and cipher
 	// suites to compression methods.
@@ -61,7 +65,7 @@ func parseHello(h dtlsrec.Header, fragment []byte) (c clientHello, err error) {
 	r := reader{rest: body}
 	c.version = uint16(r.uint(2))
 	copy(c.random[:], r.take(32))
-	r.vector(1)
+	c.sessionID = r.vector(1)
 	c.beforeCookie = body[:len(body)-len(r.rest)]
 	c.cookie = r.vector(1)
 	after := r.rest
@@ -71,6 +75,7 @@ func parseHello(h dtlsrec.Header, fragment []byte) (c clientHello, err error) {
 		return c, errNoHello
 	}
 	c.uncompressed = bytes.IndexByte(methods, 0) >= 0
+	c.suites = suites
 	c.chooseSuite(suites)
 	if len(r.rest) > 0 && !c.parseExtensions(&r) {
 		return c, errNoHello
@@ -170,6 +175,9 @@ func (r *reader) vector(size int) []byte { return r.take(r.uint(size)) }
 func (c *clientHello) clone() *clientHello {
 	own := *c
 	own.message, own.cid = bytes.Clone(c.message), bytes.Clone(c.cid)
-	own.cookie, own.beforeCookie, own.afterCookie = nil, nil, nil
+	own.cookie, own.beforeCookie, own.afterCookie, own.sessionID, own.suites = nil, nil, nil, nil, nil
+	if len(c.sessionID) > 0 {
+		own.sessionID, own.suites = bytes.Clone(c.sessionID), bytes.Clone(c.suites)
+	}
 	return &own
 }

@@ -17,8 +17,17 @@ var (
 	errTimedOut = errors.New("dtlsfront: the handshake timed out")
 )
 
-// greet answers the ClientHello. With ECDSA it signs, and may block.
+// greet answers the ClientHello. It may look up a session or sign, and then blocks.
 func (f *Front) greet(r *running, c *clientHello) {
+	found, err := f.findResumable(r, c)
+	if err != nil {
+		f.fail(r, err)
+		return
+	}
+	if found != nil {
+		f.resume(r, c, found)
+		return
+	}
 	h, err := f.answerHello(r, c)
 	if err != nil {
 		f.fail(r, err)
@@ -39,12 +48,13 @@ func (f *Front) greet(r *running, c *clientHello) {
 func (f *Front) answerHello(r *running, c *clientHello) (*hellos, error) {
 	h := &hellos{client: c, suite: r.suite}
 	rand.Read(h.random[:]) // never fails
-	if c.hasCID && f.o.NewCID != nil && (f.o.Stays == nil || !f.o.Stays(r.path)) {
-		cid := f.o.NewCID()
-		h.cid = cid[:]
+	h.cid = f.newCID(r, c)
+	if f.issuesSessionIDs(r.path) {
+		id := f.o.NewSessionID()
+		h.sessionID = id[:]
 	}
 	if e := r.earlier; e != nil {
-		h.random = e.random
+		h.random, h.sessionID = e.random, e.sessionID
 		if h.cid != nil && e.cid != nil {
 			h.cid = e.cid
 		}
@@ -69,8 +79,20 @@ func (f *Front) answerHello(r *running, c *clientHello) (*hellos, error) {
 	return h, nil
 }
 
+// newCID returns the Connection ID that the client's records must carry, or nil if it gets none.
+func (f *Front) newCID(r *running, c *clientHello) []byte {
+	if !c.hasCID || f.o.NewCID == nil || f.o.Stays != nil && f.o.Stays(r.path) {
+		return nil
+	}
+	cid := f.o.NewCID()
+	return cid[:]
+}
+
 func (f *Front) sendAll(r *running, datagrams [][]byte) {
 	for _, d := range datagrams {
+		if r.auditedKeys != nil {
+			f.auditAbbreviated(r, d)
+		}
 		f.o.Send(r.path, d)
 	}
 }
@@ -214,6 +236,7 @@ func (f *Front) establish(r *running, check *finishedCheck) error {
 		Path: r.path, Identity: r.identity, Endpoint: credential.Endpoint, Serial: credential.Serial, Proof: credential.Proof,
 		RecordLimit: r.hellos.limit.limit(), Secrets: c.secrets,
 		HasCID: r.cid != nil, PeerCID: bytes.Clone(last.peerCID), NextSequence: finishedRecords, ReceivedSequence: check.received,
+		Resumption: r.hellos.resumption(c, r.identity, credential), OfferedSessionID: len(r.hellos.client.sessionID) > 0,
 	}
 	copy(e.LocalCID[:], r.cid)
 	r.check = nil

@@ -40,7 +40,7 @@ type network struct {
 	mu       sync.Mutex
 	lose     func(toClient bool, datagram []byte) bool // nil: nothing is lost
 	clients  map[wire.ReturnPath]*pipe
-	sessions map[wire.ReturnPath]*session
+	sessions map[wire.ReturnPath]*committedSession
 	toClient map[wire.ReturnPath][][]byte // all that was sent, lost or not
 	done     []Done
 	failed   []Failed
@@ -54,7 +54,7 @@ type network struct {
 }
 
 // session is what goes on after a handshake.
-type session struct {
+type committedSession struct {
 	Established
 	cipher *dtlsrec.Cipher
 	window dtlsrec.Window
@@ -64,7 +64,7 @@ type session struct {
 func newNetwork(t testing.TB, change func(*network, *Options)) *network {
 	t.Helper()
 	n := &network{
-		t: t, clients: map[wire.ReturnPath]*pipe{}, sessions: map[wire.ReturnPath]*session{},
+		t: t, clients: map[wire.ReturnPath]*pipe{}, sessions: map[wire.ReturnPath]*committedSession{},
 		toClient: map[wire.ReturnPath][][]byte{},
 	}
 	o := Options{
@@ -99,7 +99,7 @@ func (n *network) commit(e Established, done func(error)) {
 	if err != nil {
 		n.t.Error(err)
 	}
-	s := &session{Established: e, cipher: c, next: e.NextSequence}
+	s := &committedSession{Established: e, cipher: c, next: e.NextSequence}
 	s.window.Accept(e.ReceivedSequence)
 	n.mu.Lock()
 	n.sessions[e.Path] = s

@@ -8,6 +8,7 @@ import (
 	"net/netip"
 	"time"
 
+	"dormouse/actors/session"
 	"dormouse/codec/dtlsrec"
 	"dormouse/codec/format"
 	"dormouse/codec/ids"
@@ -50,6 +51,19 @@ type Options struct {
 	// NewCID makes the Connection ID of a session, before its identity is
 	// known. Nil: none is offered, and clients stay with their address.
 	NewCID func() ids.CID
+
+	// Resume returns the session that has an ID, and the name of its endpoint. It may block. An error that wraps
+	// ErrUnknownSession or one of its siblings leads to a full handshake, and so does any other error that is not
+	// Transient. After a transient error the front waits for the client to repeat its hello. Resumption needs
+	// NewSessionID, Deliver and format.Fifth. If Resume is nil, no session IDs are issued.
+	Resume func(id ids.SessionID) (s *session.Resumption, endpoint string, err error)
+
+	// NewSessionID makes the ID of a session, before its identity is known.
+	NewSessionID func() ids.SessionID
+
+	// Deliver passes a record to the resumed session that has just been committed. It must not block, and must not keep
+	// the bytes.
+	Deliver func(path wire.ReturnPath, record []byte)
 
 	// Stays reports the paths whose clients stay with their address all the same; nil:
 	// none do.
@@ -152,6 +166,13 @@ type Established struct {
 	// ReceivedSequence is the one of the client's Finished in epoch 1, the only
 	// record that was accepted: a Window begins with Accept of it.
 	ReceivedSequence uint64
+
+	// Resumption is the session that the handshake has resumed if IsResumed is set. Otherwise it lets the client resume
+	// this session, and is nil if the client was given no session ID.
+	Resumption *session.Resumption
+	IsResumed  bool
+	// OfferedSessionID reports whether the client of a full handshake had tried to resume a session.
+	OfferedSessionID bool
 }
 
 const (
@@ -164,6 +185,9 @@ const (
 func (o Options) withDefaults() (Options, error) {
 	if o.PSK == nil && o.Keys == nil || o.Send == nil || o.Commit == nil {
 		return o, fmt.Errorf("the options Send and Commit, and either PSK or Keys, must be set: %w", ErrOptions)
+	}
+	if o.Resume != nil && (o.NewSessionID == nil || o.Deliver == nil) {
+		return o, fmt.Errorf("the option Resume needs NewSessionID and Deliver: %w", ErrOptions)
 	}
 	if o.CookieKey == nil {
 		o.CookieKey = make([]byte, 32)

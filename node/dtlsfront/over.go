@@ -9,6 +9,7 @@ import (
 func (f *Front) keep(r *running, now time.Time) {
 	r.stage, r.since, r.heard = finished, now, now
 	r.identity, r.subject, r.credential, r.hellos, r.flight = nil, "", Credential{}, nil, nil
+	r.abbreviated = nil
 	f.finals = append(f.finals, r)
 	f.trim()
 }
@@ -32,6 +33,7 @@ func (f *Front) drop(r *running) {
 		return
 	}
 	r.dropped = true
+	f.takeEarlyLocked(r)
 	r.timer.Stop()
 	if r.repeater != nil {
 		r.repeater.Stop()
@@ -61,7 +63,8 @@ func (f *Front) giveUp(r *running, kind Failure, err error) *Failed {
 		f.admission.fail(r.prefix, now)
 	}
 	f.admission.end(r.prefix, now)
-	return &Failed{Path: r.path, Kind: kind, Identity: r.identity, Endpoint: r.credential.Endpoint, Serial: r.credential.Serial, Err: err, Subject: r.subject}
+	return &Failed{Path: r.path, Kind: kind, Identity: r.identity, Endpoint: r.credential.Endpoint, Serial: r.credential.Serial, Err: err, Subject: r.subject,
+		IsResumed: r.isAbbreviated}
 }
 
 // fail ends a handshake without success. Whoever gave the handshake up has told

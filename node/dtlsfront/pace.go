@@ -1,6 +1,7 @@
 package dtlsfront
 
 import (
+	"context"
 	"time"
 
 	"dormouse/codec/dtlsrec"
@@ -39,20 +40,54 @@ func (p *pace) allows(now time.Time) bool { return !p.next.After(now) }
 // take accounts for one started handshake by advancing the time at which the next may start. The
 // interval depends on the cipher suite, the number of waiting hellos and whether the node is busy.
 func (p *pace) take(now time.Time, suite dtlsrec.Suite, waiting int, busy bool) {
+	cost := 1
+	if suite.ECDSA() {
+		cost = ecdsaCost
+	}
+	p.charge(now, cost, waiting, busy)
+}
+
+// charge is take for work that costs as much as the given number of handshakes with a pre-shared key.
+func (p *pace) charge(now time.Time, cost, waiting int, busy bool) {
 	if p.rate == 0 {
 		return
 	}
 	p.next = timing.Max(p.next, now.Add(-paceBurst))
-	gap := time.Second / time.Duration(p.rate)
-	if suite.ECDSA() {
-		gap *= ecdsaCost
-	}
+	gap := time.Second / time.Duration(p.rate) * time.Duration(cost)
 	if busy {
 		gap *= busySlowdown
 	} else if waiting < shortQueue {
 		gap /= 2
 	}
 	p.next = p.next.Add(gap)
+}
+
+// AwaitTurn blocks until the rate limit allows a handshake with a certificate that takes place elsewhere, such as one of
+// TLS, and counts that handshake. It returns the error of ctx if that ends first. Callers are served in order, and
+// compete with the queue of ClientHellos one at a time.
+func (f *Front) AwaitTurn(ctx context.Context) error {
+	select {
+	case f.turnstile <- struct{}{}:
+		defer func() { <-f.turnstile }()
+	case <-ctx.Done():
+		return ctx.Err()
+	}
+	for !f.takeTurn(time.Now(), f.o.Busy()) {
+		if !timing.Sleep(ctx, paceStep) {
+			return ctx.Err()
+		}
+	}
+	return nil
+}
+
+func (f *Front) takeTurn(now time.Time, busy bool) bool {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	isAllowed := f.pace.allows(now)
+	if isAllowed {
+		f.pace.charge(now, ecdsaCost, len(f.queue.byPath), busy)
+	}
+	return isAllowed
 }
 
 // SetRate sets the number of handshakes that may start per second, replacing Options.Rate. It may be
@@ -134,12 +169,12 @@ func (f *Front) dequeue(now time.Time, busy bool) (do func(), empty bool) {
 		return func() { f.o.Events.refused(w.path, refusal) }, false
 	}
 	c := w.hello()
-	f.pace.take(now, c.agreedSuite(), len(f.queue.byPath), busy)
+	f.pace.take(now, f.chargedSuite(w.path, c), len(f.queue.byPath), busy)
 	greet := f.start(w.path, c, now)
 	if w.suspect {
 		f.holdLocked(f.handshakes[w.path])
 	}
-	if c.agreedSuite().ECDSA() { // do not block the queue on a certificate lookup and a signature
+	if c.agreedSuite().ECDSA() || f.mayResume(w.path, c) { // do not block the queue on a lookup or a signature
 		return func() { f.wait.Go(greet) }, false
 	}
 	return greet, false

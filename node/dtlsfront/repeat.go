@@ -20,40 +20,55 @@ const (
 // helloFlightLocked returns the datagrams of the server's response to a ClientHello, or nil while the
 // handshake is paused because the client may have restarted. For a response of several datagrams, it also
 // starts a retransmission timer. Clients such as GnuTLS stop retransmitting their hello once any datagram
-// arrives, so only the server can recover from the loss of the others. The caller must hold f.mu.
+// arrives, so only the server can recover from the loss of the others. The timer also runs in an abbreviated
+// handshake, whose client repeats its Finished only when the server repeats its flight. The caller must hold f.mu.
 func (f *Front) helloFlightLocked(r *running) [][]byte {
 	if r.held {
 		return nil
 	}
-	datagrams := r.helloFlight()
-	if len(datagrams) > 1 && r.ownRepeats < maxOwnRepeats {
-		if pause := firstRepeat << r.ownRepeats; r.repeater == nil {
-			r.repeater = time.AfterFunc(pause, func() { f.retransmitOnTimer(r) })
-		} else {
-			r.repeater.Reset(pause)
-		}
+	var datagrams [][]byte
+	if r.isAbbreviated {
+		datagrams = r.abbreviatedFlight()
+	} else {
+		datagrams = r.helloFlight()
+	}
+	if (len(datagrams) > 1 || r.isAbbreviated) && r.ownRepeats < maxOwnRepeats {
+		f.armRepeaterLocked(r, firstRepeat<<r.ownRepeats)
 	}
 	return datagrams
 }
 
+func (f *Front) armRepeaterLocked(r *running, pause time.Duration) {
+	if r.repeater == nil {
+		r.repeater = time.AfterFunc(pause, func() { f.retransmitOnTimer(r) })
+	} else {
+		r.repeater.Reset(pause)
+	}
+}
+
 // retransmitOnTimer retransmits the server's hello flight when the retransmission timer fires, unless the
-// client has started to respond.
+// client has started to respond. If a resumed session is waiting for another attempt to commit it, the timer
+// starts that attempt instead.
 func (f *Front) retransmitOnTimer(r *running) {
-	var datagrams [][]byte
+	action := func() {}
 	f.mu.Lock()
-	if !r.dropped && r.stage == talking && !r.flight.begun {
+	switch {
+	case r.awaitsClientFlight():
 		r.ownRepeats++
-		datagrams = f.helloFlightLocked(r)
+		datagrams := f.helloFlightLocked(r)
+		action = func() { f.sendAll(r, datagrams) }
+	case !r.dropped && r.stage == talking && r.isAbbreviated:
+		action = f.commitAbbreviatedLocked(r)
 	}
 	f.mu.Unlock()
-	f.sendAll(r, datagrams)
+	action()
 }
 
 // repeatLocked returns the datagrams that respond to a retransmitted ClientHello. The argument record is that
 // hello's record sequence number. The result is nil if the handshake has already progressed past the hello,
 // or if the response has been sent maxHelloFlights times. The caller must hold f.mu.
 func (f *Front) repeatLocked(r *running, record uint64, now time.Time) [][]byte {
-	if r.stage != talking || r.sent >= maxHelloFlights {
+	if r.stage != talking || r.sent >= maxHelloFlights || r.isAbbreviated && r.abbreviated.isProven {
 		return nil
 	}
 	r.next, r.heard, r.held = max(r.next, record), now, false

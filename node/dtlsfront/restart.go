@@ -54,7 +54,7 @@ func (f *Front) release(r *running) {
 	held := r.held
 	r.held = false
 	if !r.dropped && r.stage == talking {
-		if held && !r.flight.begun && (r.sent == 0 || r.repeater != nil) {
+		if held && r.awaitsClientFlight() && (r.sent == 0 || r.repeater != nil) {
 			datagrams = f.helloFlightLocked(r)
 		}
 		f.verifyIfReadyLocked(r)
@@ -71,7 +71,7 @@ func (r *running) passesTurn() bool { return r != nil && r.stage <= talking && !
 // inheritLocked replaces the handshake of a client that has restarted: it ends the handshake given as old,
 // and starts one for the new ClientHello c. It returns a function that sends the server's response.
 //
-// If both handshakes use a pre-shared key, the new one reuses the server random and the Connection ID. Both
+// If both are full handshakes with a pre-shared key, the new one reuses the server random and both IDs. Both
 // responses are then identical, so it does not matter which one the client receives. The reuse is safe
 // because only the new handshake can lead to a session.
 func (f *Front) inheritLocked(old *running, c *clientHello, now time.Time) (greet func()) {
@@ -79,7 +79,7 @@ func (f *Front) inheritLocked(old *running, c *clientHello, now time.Time) (gree
 	greet = f.start(old.path, c, now)
 	r := f.handshakes[old.path]
 	r.inherited = true
-	if !old.suite.ECDSA() && !r.suite.ECDSA() {
+	if !old.suite.ECDSA() && !r.suite.ECDSA() && !old.isAbbreviated {
 		r.earlier = old.hellos
 	}
 	return greet

@@ -23,6 +23,9 @@ type hellos struct {
 	limit  limitOffer // the negotiated record size limit
 	ours   [][]byte   // the messages from ServerHello to ServerHelloDone
 
+	sessionID     []byte // nil if the session cannot be resumed
+	isAbbreviated bool   // the handshake resumes that session
+
 	ephemeral []byte // the server's ECDHE private key; nil with a pre-shared key
 }
 
@@ -37,10 +40,11 @@ func (h *hellos) add(t dtlsrec.HandshakeType, body []byte) {
 func (h *hellos) nextSequence() uint16 { return h.client.sequence + uint16(len(h.ours)) }
 
 // serverHello returns the body of the ServerHello message. It contains only extensions that the client
-// offered (RFC 5246 section 7.4.1.4). The session ID is empty, because sessions are never resumed.
+// offered (RFC 5246 section 7.4.1.4).
 func (h *hellos) serverHello() []byte {
-	body := binary.BigEndian.AppendUint16(make([]byte, 0, 64), version12)
-	body = append(append(body, h.random[:]...), 0)
+	body := binary.BigEndian.AppendUint16(make([]byte, 0, 96), version12)
+	body = append(body, h.random[:]...)
+	body = append(append(body, byte(len(h.sessionID))), h.sessionID...)
 	body = append(binary.BigEndian.AppendUint16(body, uint16(h.suite)), 0) // no compression
 
 	var extensions []byte
@@ -50,7 +54,7 @@ func (h *hellos) serverHello() []byte {
 	if h.client.extendedMaster {
 		extensions = appendExtension(extensions, extExtendedMaster)
 	}
-	if h.suite.ECDSA() {
+	if h.suite.ECDSA() && !h.isAbbreviated {
 		extensions = h.client.ecdsa.appendAnswers(extensions)
 	}
 	extensions = h.limit.appendAnswer(extensions)
@@ -107,7 +111,7 @@ func (h *hellos) fragmentLen(sent int) int {
 func (r *running) helloFlight() (datagrams [][]byte) {
 	longest := r.hellos.fragmentLen(r.sent)
 	r.sent++
-	datagram := make([]byte, 0, 128) // large enough for a flight with a pre-shared key
+	datagram := make([]byte, 0, 144) // large enough for a flight with a pre-shared key
 	for _, whole := range r.hellos.ours {
 		m, body, _, _ := dtlsrec.ParseHandshake(whole) // cannot fail: the server built the message
 		for first := true; first || m.Offset < m.Length; first, m.Offset = false, m.Offset+m.Fragment {

@@ -15,6 +15,7 @@ var (
 	errWrongSignature  = errors.New("dtlsfront: the CertificateVerify was not signed with the client's key")
 	errNoOffer         = errors.New("dtlsfront: the server has no certificate")
 	errInternal        = errors.New("dtlsfront: internal error")
+	errTryAgain        = errors.New("dtlsfront: the session cannot be looked up now")
 	errAlert           = errors.New("dtlsfront: the client aborted the handshake")
 	errOursRefused     = errors.New("dtlsfront: the client does not accept the server's certificate or key")
 )
@@ -40,6 +41,7 @@ var refusedClients = []verdict{
 
 var verdicts = append([]verdict{
 	{errInternal, Internal, dtlsrec.InternalError},
+	{errTryAgain, Internal, 0}, // the client repeats its hello, which begins a new handshake
 	{errWrongKey, WrongKey, dtlsrec.DecryptError},
 	{errUnknownIdentity, UnknownIdentity, dtlsrec.DecryptError},
 	{errNoCertificate, NoCertificate, dtlsrec.HandshakeFailure},

@@ -10,7 +10,7 @@ const verifierIdleTimeout = 50 * time.Millisecond
 // the flight is incomplete, or if the handshake is paused because the client may have restarted. The caller
 // must hold f.mu.
 func (f *Front) verifyIfReadyLocked(r *running) {
-	if r.stage == talking && !r.held && r.flight.ready() {
+	if r.stage == talking && !r.held && !r.isAbbreviated && r.flight.ready() {
 		r.stage = verifying
 		f.verifyInBackground(r)
 	}

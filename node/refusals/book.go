@@ -92,6 +92,10 @@ func listener(p *wire.ReturnPath) string {
 	switch {
 	case p.Bootstrap():
 		return "bootstrap"
+	case p.IsStream() && p.Secure():
+		return "coaps-tcp"
+	case p.IsStream():
+		return "coap-tcp"
 	case p.Secure():
 		return "coaps"
 	}

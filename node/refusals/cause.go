@@ -46,6 +46,13 @@ const (
 	WrongSignature
 	OursRefused
 	UnprovenCA
+
+	// BadFrame is the first of the causes that concern CoAP over TCP and TLS.
+	BadFrame
+	Stalled
+	TooManyConnections
+	BadTLSHandshake
+	UpgradePending
 	causes
 )
 
@@ -107,13 +114,22 @@ var causeTexts = [causes]struct{ name, sentence string }{
 		"Check /0/x/4, the server name, and the clock of the device."},
 	UnprovenCA: {"unproven_ca", "The device has not been added, and its CA can add devices automatically only after you run " +
 		"dormouse certificates prove or approve."},
+
+	BadFrame: {"bad_frame", "The server aborted the device's TCP connection because of a frame that it cannot accept."},
+	Stalled:  {"stalled", "The server closed the device's TCP connection because it had stalled."},
+	TooManyConnections: {"too_many_connections", "The node has no room for another TCP connection. " +
+		"Raise --max-tcp-connections and the limit of open files, or add a node."},
+	BadTLSHandshake: {"tls_handshake", "The TLS handshake failed. The device needs TLS 1.2 or 1.3, a certificate, " +
+		"and a cipher suite with ECDSA and GCM, ChaCha20 or CBC."},
+	UpgradePending: {"upgrade_pending", "The cluster cannot serve CoAP over TCP or TLS until its upgrade is finalized. " +
+		"When every node runs the new release, run dormouse members finalize."},
 }
 
 // String returns the machine-readable name of the cause, such as "unknown_endpoint".
 func (c Cause) String() string { return causeTexts[c].name }
 
 // sentence returns the explanation of a rejection cause for users, usually with a remedy. For the cause
-// [Other] and for causes that concern certificates, the argument why is appended as a detail.
+// [Other] and for causes that concern certificates or TCP, the argument why is appended as a detail.
 func (c Cause) sentence(why string) string {
 	s := causeTexts[c].sentence
 	if c >= UnknownCA && why != "" {

@@ -21,7 +21,8 @@ import (
 // A try of which nobody knows the outcome is repeated: the client has not seen the
 // last flight, so nobody uses the session that a second time replaces by itself. A
 // client that gave up meanwhile and made another session within patience may lose
-// that one to the repetition, and begins anew.
+// that one to the repetition, and begins anew. A client that resumes uses its session
+// earlier, so the endpoint recognises that repetition: see session.Resumption.Uses.
 func (r *Router) Establish(id ids.Endpoint, ev *endpoint.Establish) {
 	request := appendEstablish(nil, id, ev) // an endpoint that failed has changed its copy
 	err := r.errand(func(ctx context.Context) {
@@ -73,10 +74,13 @@ func settled(ctx context.Context, done <-chan error) error {
 	}
 }
 
-// appendEstablish appends version endpoint(8) serial path secret state. It holds
+// appendEstablish appends version endpoint(8) serial [resumption] path secret state. It holds
 // keys: it travels between nodes that know each other, and is never logged.
 func appendEstablish(dst []byte, id ids.Endpoint, ev *endpoint.Establish) []byte {
 	dst = binary.AppendUvarint(id.Append(append(dst, owner.Version)), ev.Serial)
+	if ev.Resumption != nil {
+		dst = appendResumption(dst, ev)
+	}
 	dst = appendBytes(dst, ev.Path.Append(nil))
 	dst = appendBytes(dst, ev.Session.AppendSecret(nil))
 	return ev.Session.AppendState(dst)
@@ -88,7 +92,12 @@ func parseEstablish(b []byte) (id ids.Endpoint, ev endpoint.Establish, err error
 	f := wire.NewFields(b)
 	id = ids.Endpoint(f.Uint64())
 	ev.Serial = f.Uvarint()
-	path, secret, state := f.Bytes(), f.Bytes(), f.Rest()
+	path := f.Bytes()
+	if len(path) == 0 {
+		parseResumption(&f, &ev)
+		path = f.Bytes()
+	}
+	secret, state := f.Bytes(), f.Rest()
 	if f.Err() != nil {
 		return 0, endpoint.Establish{}, malformed
 	}
@@ -100,6 +109,34 @@ func parseEstablish(b []byte) (id ids.Endpoint, ev endpoint.Establish, err error
 		return 0, endpoint.Establish{}, malformed
 	}
 	return id, ev, nil
+}
+
+// The flags of the part of a request that concerns resumption.
+const (
+	establishResumed       = 1 << 0
+	establishWantsToResume = 1 << 1
+)
+
+// appendResumption appends that part, which needs format level 5. It begins with an empty text, which no path is.
+func appendResumption(dst []byte, ev *endpoint.Establish) []byte {
+	var flags byte
+	if ev.IsResumed {
+		flags |= establishResumed
+	}
+	if ev.WantsToResume {
+		flags |= establishWantsToResume
+	}
+	return appendBytes(append(dst, 0, flags), ev.Resumption.Append(nil))
+}
+
+// parseResumption reads what follows the empty text, and makes f fail if that is malformed.
+func parseResumption(f *wire.Fields, ev *endpoint.Establish) {
+	flags := f.Byte()
+	resumption, err := session.ParseResumption(f.Bytes())
+	if err != nil || flags&^(establishResumed|establishWantsToResume) != 0 {
+		f.Fail()
+	}
+	ev.Resumption, ev.IsResumed, ev.WantsToResume = resumption, flags&establishResumed != 0, flags&establishWantsToResume != 0
 }
 
 func (r *Router) serveEstablish(ctx context.Context, request, dst []byte) (ids.Shard, []byte, error) {

@@ -13,6 +13,9 @@
 //	tls12_cid record                               whose signpost the Connection ID is
 //	any other record                               whose signpost the peer's address is
 //
+//	TCP and TLS (Router.Forwarded)
+//	any message                                    the endpoint that node/internal/transport/coaptcp has named
+//
 // It keeps nothing of a peer, but for the Registers that wait in a storm (RegisterQueue)
 // and the tenants of endpoints under overload (TenantCache).
 package route

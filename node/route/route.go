@@ -63,6 +63,10 @@ func (r *Router) take(path wire.ReturnPath, payload []byte, f *wire.Forward) {
 		r.malformed(d, err)
 		return
 	}
+	if path.IsStream() {
+		r.takeFromStream(d, f)
+		return
+	}
 	to, fault := r.destination(&d.Message, path)
 	if fault == intake.Ping && !path.Bootstrap() { // it is answered here, and then wakes its device's queue
 		if f == nil {
@@ -85,6 +89,17 @@ func (r *Router) take(path wire.ReturnPath, payload []byte, f *wire.Forward) {
 	}
 	r.spare = nil
 	if !r.Registers.hold(r.Key, d) && !r.Shell.Deliver(to, d) {
+		r.Count(intake.Overload)
+	}
+}
+
+// takeFromStream delivers a message from a TCP connection. The node of the connection has already found its endpoint,
+// and has answered what needs none.
+func (r *Router) takeFromStream(d *endpoint.Datagram, f *wire.Forward) {
+	to := forwarded(d, shell.ToEndpoint(f.Endpoint), f)
+	r.spare = nil
+	isHeld := !d.Path.Secure() && r.Registers.hold(r.Key, d) // a device with a certificate has waited for its handshake
+	if !isHeld && !r.Shell.Deliver(to, d) {
 		r.Count(intake.Overload)
 	}
 }

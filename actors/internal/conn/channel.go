@@ -12,7 +12,7 @@ import (
 //
 // Implementations are empty structs, so selecting one does not allocate. A channel keeps its durable state in
 // Record.Session and Record.Secret, and the rest in State. To add a channel, implement this interface and extend
-// Conn.channel and channelOf.
+// selectChannel.
 type channel interface {
 	// receive passes the authentic messages in a datagram to Host.Deliver.
 	receive(c Conn, now time.Time, d Datagram, fx *effects.Effects) Outcome
@@ -49,15 +49,24 @@ type Peer struct {
 
 // channel returns the channel that the device is required to use.
 func (c Conn) channel() channel {
-	if c.Record.HasCredentials {
-		return dtlsChannel{}
-	}
-	return plainChannel{}
+	return selectChannel(c.Record.Path.IsStream(), c.Record.HasCredentials)
 }
 
 // channelOf returns the channel by which a datagram has come, which need not be the one that the device must use.
 func channelOf(d *Datagram) channel {
-	if d.IsDTLS {
+	if d.Path.IsStream() {
+		return selectChannel(true, d.Path.Secure())
+	}
+	return selectChannel(false, d.IsDTLS)
+}
+
+func selectChannel(isStream, isSecure bool) channel {
+	switch {
+	case isStream && isSecure:
+		return tlsChannel{}
+	case isStream:
+		return tcpChannel{}
+	case isSecure:
 		return dtlsChannel{}
 	}
 	return plainChannel{}

@@ -131,8 +131,9 @@ func (c Conn) Knows(sign wire.Sign) bool {
 	return !c.Record.Path.IsZero() && c.channel().knows(c, sign)
 }
 
-// Close ends all of the device's sessions for the given reason, and tells the device if it is awake. The registration
-// remains.
+// Close ends all of the device's sessions for the given reason, and tells the device if it is awake. The device cannot
+// resume any of them. The registration remains.
 func (c Conn) Close(now time.Time, why string, fx *effects.Effects) {
+	c.ForbidResumption(fx)
 	c.channel().close(c, now, why, fx)
 }

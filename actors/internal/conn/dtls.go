@@ -54,9 +54,12 @@ func (c Conn) receiveInMainSession(now time.Time, d Datagram, records []session.
 	}
 	switch {
 	case main.HasEnded():
+		if slices.ContainsFunc(records, isFatalAlert) {
+			c.ForbidResumption(fx)
+		}
 		c.endSession(now, "by its peer", fx)
 	case c.Host.IsSuspended():
-		c.Close(now, "the tenant is suspended", fx)
+		c.Close(now, whySuspended, fx)
 	case isValidated:
 		c.sendWithheldRequest(now, fx)
 	}
@@ -113,7 +116,7 @@ func (dtlsChannel) knows(c Conn, sign wire.Sign) bool {
 		return false
 	}
 	main, _ := c.loadMainSession() // a session that cannot be read is empty, and has no sign
-	return main.Exists() && sign == main.sign(c.Record.Path.Peer) || c.findSideSession(sign) != nil
+	return main.isRouted() && sign == main.sign(c.Record.Path.Peer) || c.findSideSession(sign) != nil
 }
 
 func (dtlsChannel) close(c Conn, now time.Time, why string, fx *effects.Effects) {
@@ -121,9 +124,8 @@ func (dtlsChannel) close(c Conn, now time.Time, why string, fx *effects.Effects)
 	if !c.hasMainSession() {
 		return
 	}
-	main, err := c.loadMainSession()
-	if err == nil && c.Host.IsAwake(now) {
-		main.Close(*c.Record.Path, fx)
+	if c.Record.Path.IsStream() || c.Host.IsAwake(now) {
+		c.announceEnd(why, fx)
 	}
 	c.endSession(now, why, fx)
 }

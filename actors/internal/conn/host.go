@@ -34,10 +34,12 @@ type Receiver interface {
 	// SessionBeginning is called before a session becomes the main one. The device may have restarted, so it may not
 	// recognise a repetition of any earlier request.
 	SessionBeginning(now time.Time, fx *effects.Effects)
-	// SessionBegun is called once that session is in place.
-	SessionBegun(now time.Time, fx *effects.Effects)
+	// SessionBegun is called once that session is in place. previous is the path that the device had before.
+	SessionBegun(now time.Time, origin Origin, previous wire.ReturnPath, fx *effects.Effects)
 	// SessionEnding is called before the main session is removed without a successor.
 	SessionEnding(now time.Time, fx *effects.Effects)
+	// PathLost is called when the TCP connection of a device without credentials has closed.
+	PathLost(now time.Time, fx *effects.Effects)
 }
 
 // Authority decides whether a device may use its sessions.
@@ -60,8 +62,8 @@ type Store interface {
 	// ReadSecret returns the record of wire.ClassSecret, or an error if there is none. The result is valid only until
 	// the shard reads or writes another record.
 	ReadSecret() ([]byte, error)
-	// ReadSideSessions returns the record of wire.ClassSideSessions.
-	ReadSideSessions() (record []byte, found bool, err error)
+	// Read returns the endpoint's record of another class.
+	Read(class wire.Class) (record []byte, found bool, err error)
 }
 
 // Reporter serves notices and the device's message log.

@@ -8,32 +8,77 @@ import (
 	"dormouse/codec/wire"
 )
 
-// Handshake is the result of a completed DTLS handshake.
+// Handshake is the result of a completed DTLS or TLS handshake.
 type Handshake struct {
 	Session *session.Session
 	Path    wire.ReturnPath
 	Serial  uint64 // the serial number of the credentials that the device has used
+
+	// Resumption is the session that the handshake has resumed if IsResumed is set. Otherwise it lets the device resume
+	// the new session, and is nil if the device was given no session ID.
+	Resumption *session.Resumption
+	IsResumed  bool
+	// WantsToResume means that Resumption must be stored even if the device has had no resumable session before.
+	WantsToResume bool
+}
+
+// Origin is the kind of handshake that has made a session.
+type Origin uint8
+
+const (
+	// FullHandshake is a DTLS handshake with a key exchange. The device may have restarted.
+	FullHandshake Origin = iota
+	// ResumedHandshake is an abbreviated DTLS handshake. The device keeps its registration and its observations.
+	ResumedHandshake
+	// TLSHandshake begins a TCP connection. The device may keep its registration, but has no observations.
+	TLSHandshake
+)
+
+// Origin returns the kind of the handshake.
+func (h *Handshake) Origin() Origin {
+	switch {
+	case h.Session.IsTLS():
+		return TLSHandshake
+	case h.IsResumed:
+		return ResumedHandshake
+	}
+	return FullHandshake
 }
 
 // Establish takes over a new session, whose credentials the caller has checked. The session replaces the main session,
-// unless the device is pulling firmware and may have opened the session for that; see sideSession.
-func (c Conn) Establish(now time.Time, h Handshake, isPullingFirmware bool, fx *effects.Effects) {
-	c.dropSideSessions(fx, func(s *sideSession) bool {
-		return !isPullingFirmware || !s.isDownload || s.path.Peer == h.Path.Peer
-	})
-	isFromMainAddress := c.hasMainSession() && c.Record.Path.Peer == h.Path.Peer
-	if isPullingFirmware && !isFromMainAddress {
-		c.addSideSession(h, fx)
-		return
+// unless the device is pulling firmware and may have opened the session for that; see sideSession. The only error is
+// ErrNotResumable, and nothing has changed then.
+func (c Conn) Establish(now time.Time, h Handshake, isPullingFirmware bool, fx *effects.Effects) error {
+	if h.IsResumed {
+		if err := c.useResumption(h.Resumption, fx); err != nil {
+			return err
+		}
 	}
-	c.replaceMainSession(now, h.Session, h.Path, fx)
+	c.dropSideSessions(fx, func(s *sideSession) bool {
+		return !isPullingFirmware || !s.isDownload || s.path.SamePeer(h.Path)
+	})
+	isFromMainAddress := c.hasMainSession() && c.Record.Path.SamePeer(h.Path)
+	if isPullingFirmware && !isFromMainAddress && !h.Path.IsStream() {
+		c.addSideSession(h, fx)
+		return nil
+	}
+	if !h.IsResumed {
+		c.keepResumable(&h, fx)
+	}
+	c.replaceMainSession(now, h.Session, h.Origin(), h.Path, fx)
+	return nil
 }
 
-// replaceMainSession makes a session the main one. The device may have restarted and use its message IDs again, so the
-// stored responses are discarded.
-func (c Conn) replaceMainSession(now time.Time, live *session.Session, path wire.ReturnPath, fx *effects.Effects) {
+// replaceMainSession makes a session the main one. Unless the session was resumed, the device may have restarted and use
+// its message IDs again, so the stored responses are discarded. A device that resumes may still retransmit a Send.
+func (c Conn) replaceMainSession(
+	now time.Time, live *session.Session, origin Origin, path wire.ReturnPath, fx *effects.Effects,
+) {
+	previous := *c.Record.Path
 	c.Host.SessionBeginning(now, fx)
-	c.State.exchanges.forgetResponses()
+	if origin != ResumedHandshake {
+		c.State.exchanges.forgetResponses()
+	}
 	c.removeMainSession(fx)
 
 	main, secret, state := BeginSession(live, c.Host.Keys(), c.secretOwner())
@@ -41,10 +86,16 @@ func (c Conn) replaceMainSession(now time.Time, live *session.Session, path wire
 	c.setSecret(secret)
 	*c.Record.Session, *c.Record.Path, *c.Record.Unproven = state, path, false
 
-	fx.Signposts = append(fx.Signposts, effects.Signpost{Sign: main.sign(path.Peer)})
+	if main.isRouted() {
+		fx.Signposts = append(fx.Signposts, effects.Signpost{Sign: main.sign(path.Peer)})
+	}
 	fx.AddNotice(effects.SessionBegun, c.Host.Name(), main.CipherSuite())
-	c.Host.TraceEvent("handshake, "+main.Credential(), fx)
-	c.Host.SessionBegun(now, fx)
+	c.Host.TraceEvent(originTexts[origin]+", "+main.Credential(), fx)
+	c.Host.SessionBegun(now, origin, previous, fx)
+}
+
+var originTexts = [...]string{
+	FullHandshake: "handshake", ResumedHandshake: "resumed handshake", TLSHandshake: "TLS handshake",
 }
 
 // CheckProof reports whether the main session may be used. If the device's certificate or raw public key is no longer
@@ -59,12 +110,25 @@ func (c Conn) CheckProof(now time.Time, fx *effects.Effects) bool {
 		return err == nil
 	}
 	c.dropAllSideSessions(fx)
-	main.Close(*c.Record.Path, fx)
+	c.ForbidResumption(fx)
+	c.announceEnd(why, fx)
 	rejection := c.Host.DescribeRejection(why)
 	rejection.Proof = string(main.live.Proof)
 	c.endSession(now, why, fx)
 	fx.Notices[len(fx.Notices)-1].Refused = rejection
 	return false
+}
+
+// announceEnd tells the device that the server ends the main session.
+func (c Conn) announceEnd(why string, fx *effects.Effects) {
+	if c.Record.Path.IsStream() {
+		c.AbortStream(*c.Record.Path, why, fx)
+		return
+	}
+	main, err := c.loadMainSession()
+	if err == nil {
+		main.Close(*c.Record.Path, fx)
+	}
 }
 
 // endSession ends the main session. The device stays registered, but cannot be reached until its next handshake.
@@ -81,8 +145,8 @@ func (c Conn) removeMainSession(fx *effects.Effects) {
 	if !c.hasMainSession() {
 		return
 	}
-	main, err := c.loadMainSession()
-	if err == nil {
+	main, _ := c.loadMainSession()
+	if main.isRouted() {
 		fx.Signposts = append(fx.Signposts, effects.Signpost{Sign: main.sign(c.Record.Path.Peer), Clear: true})
 	}
 	c.State.main, c.State.move = Session{}, nil

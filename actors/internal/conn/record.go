@@ -78,6 +78,7 @@ func (c Conn) Reseal(fx *effects.Effects) error {
 	if len(sides) > 0 {
 		c.storeSideSessions(sides, fx)
 	}
+	c.resealResumption(fx)
 	main, err := c.loadMainSession()
 	if main.Exists() {
 		c.setSecret(main.SealSecret(c.Host.Keys(), c.secretOwner()))

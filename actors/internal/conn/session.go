@@ -124,8 +124,13 @@ func PeerOf(s *session.Session) Peer {
 // Established returns the underlying session, for exported functions that take one.
 func (s Session) Established() *session.Session { return s.live }
 
-// CipherSuite returns the name of the session's cipher suite.
-func (s Session) CipherSuite() string { return s.live.Secrets.Suite.String() }
+// CipherSuite returns the name of the session's cipher suite, or only "TLS" for a session over TCP.
+func (s Session) CipherSuite() string {
+	if s.live.IsTLS() {
+		return "TLS"
+	}
+	return s.live.Secrets.Suite.String()
+}
 
 // Credential describes for the message log how the device has authenticated itself.
 func (s Session) Credential() string {
@@ -134,6 +139,9 @@ func (s Session) Credential() string {
 	}
 	return "PSK identity " + strconv.Quote(s.live.Identity)
 }
+
+// isRouted reports whether the session has a signpost. A TLS session needs none, because its node knows the endpoint.
+func (s Session) isRouted() bool { return s.Exists() && !s.live.IsTLS() }
 
 // sign returns what the session's records are routed by: its Connection ID, or else the device's address.
 func (s Session) sign(address netip.AddrPort) wire.Sign {

@@ -26,6 +26,7 @@ type sideSession struct {
 	Session
 	path       wire.ReturnPath // the path of its handshake
 	serial     uint64          // the serial number of the credentials with which it was made
+	origin     Origin
 	isDownload bool
 }
 
@@ -45,7 +46,7 @@ func (c Conn) findSideSession(sign wire.Sign) *sideSession {
 }
 
 func (c Conn) addSideSession(h Handshake, fx *effects.Effects) {
-	side := &sideSession{Session: newSession(h.Session, c.Host.Keys()), path: h.Path, serial: h.Serial}
+	side := &sideSession{Session: newSession(h.Session, c.Host.Keys()), path: h.Path, serial: h.Serial, origin: h.Origin()}
 	c.storeSideSessions(append(c.sideSessions(), side), fx)
 	fx.Signposts = append(fx.Signposts, effects.Signpost{Sign: side.sign()})
 }
@@ -177,7 +178,7 @@ func (c Conn) promote(
 		return Ignored
 	}
 	c.storeSideSessions(slices.DeleteFunc(c.sideSessions(), isThis), fx)
-	c.replaceMainSession(now, side.live, side.path, fx)
+	c.replaceMainSession(now, side.live, side.origin, side.path, fx)
 	c.receiveInMainSession(now, d, records, fx)
 	return Accepted
 }

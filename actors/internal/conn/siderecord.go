@@ -15,6 +15,7 @@ import (
 const (
 	sideRecordVersion = 1
 	sideFlagDownload  = 1 << 0
+	sideFlagResumed   = 1 << 1 // from format level 5 on
 )
 
 var errSideRecord = errors.New("the record of side sessions is malformed")
@@ -33,7 +34,7 @@ func (c Conn) sideSessions() []*sideSession {
 	case !c.Record.HasCredentials || c.Host.Level() < format.Second:
 		return nil
 	}
-	sealed, found, err := c.Host.ReadSideSessions()
+	sealed, found, err := c.Host.Read(wire.ClassSideSessions)
 	if err != nil {
 		effects.Abort(fmt.Errorf("endpoint %016x: cannot read the stored DTLS sessions for firmware downloads: %w",
 			uint64(c.Endpoint), err))
@@ -70,7 +71,10 @@ func appendSideSessions(dst []byte, sides []*sideSession) []byte {
 	for _, s := range sides {
 		var flags byte
 		if s.isDownload {
-			flags = sideFlagDownload
+			flags |= sideFlagDownload
+		}
+		if s.origin == ResumedHandshake {
+			flags |= sideFlagResumed
 		}
 		dst = binary.AppendUvarint(append(dst, flags), s.serial)
 		for _, field := range [][]byte{s.path.Append(nil), s.live.AppendSecret(nil), s.live.AppendState(nil)} {
@@ -100,9 +104,13 @@ func parseSideSessions(b []byte, keys Keys) ([]*sideSession, error) {
 		if err != nil {
 			return nil, errSideRecord
 		}
-		sides = append(sides, &sideSession{
+		side := &sideSession{
 			Session: newSession(live, keys), path: path, serial: serial, isDownload: flags&sideFlagDownload != 0,
-		})
+		}
+		if flags&sideFlagResumed != 0 {
+			side.origin = ResumedHandshake
+		}
+		sides = append(sides, side)
 	}
 	return sides, nil
 }

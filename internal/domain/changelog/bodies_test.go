@@ -20,6 +20,7 @@ func TestEachClassIsLoggedOrNot(t *testing.T) {
 
 		// Secrets.
 		wire.ClassCredentials: no, wire.ClassProvision: no, wire.ClassClaim: no, wire.ClassSecret: no, wire.ClassSideSessions: no, wire.ClassPiece: no,
+		wire.ClassResumption: no,
 		// Indexes, timers and other bookkeeping.
 		wire.ClassActive: no, wire.ClassByDevice: no, wire.ClassOwned: no, wire.ClassAddress: no, wire.ClassCID: no, wire.ClassSecure: no,
 		wire.ClassTimer: no, wire.ClassOnce: no, wire.ClassMeta: no, wire.ClassShape: no, wire.ClassName: no,

@@ -91,6 +91,20 @@ func (w Work) Restart(now time.Time, fx *effects.Effects) {
 	w.Replan(now, fx)
 }
 
+// ConnectionReplaced makes all observations pending, because they have ended with the device's TCP connection. Unlike
+// after a Register, the device still has its attributes.
+func (w Work) ConnectionReplaced() {
+	observations := *w.record().Observations
+	if len(observations) == 0 {
+		return
+	}
+	for i := range observations {
+		observations[i].Pending = true
+	}
+	*w.host.Marks() = make([]observe.Mark, len(observations))
+	w.host.RecordChanged()
+}
+
 // Deregistered forgets all observations, and the attributes that users have set. A device may keep its attributes
 // through a De-register, so the server still remembers those of the plan, in order to remove them later. The caller
 // saves both records.

@@ -30,7 +30,7 @@ var parts = [...]part{
 	{kind: "inventory", count: countObjects, classes: []wire.Class{
 		wire.ClassObject, wire.ClassRegistration, wire.ClassProvision, wire.ClassCredentials, wire.ClassRelation, wire.ClassExternal}},
 	{kind: "deviceState", count: countObjects, classes: []wire.Class{
-		wire.ClassContact, wire.ClassSecret, wire.ClassValue, wire.ClassDesired, wire.ClassRuleState, wire.ClassFields, wire.ClassEvent, wire.ClassBootstrap, wire.ClassFirmware, wire.ClassCampaigns, wire.ClassSideSessions, wire.ClassGateway}},
+		wire.ClassContact, wire.ClassSecret, wire.ClassResumption, wire.ClassValue, wire.ClassDesired, wire.ClassRuleState, wire.ClassFields, wire.ClassEvent, wire.ClassBootstrap, wire.ClassFirmware, wire.ClassCampaigns, wire.ClassSideSessions, wire.ClassGateway}},
 	{kind: "operations", classes: []wire.Class{wire.ClassOperation}, count: countOperations},
 	{kind: "operations", classes: []wire.Class{wire.ClassBulk}, count: countBulk},
 	{kind: "imports", classes: []wire.Class{wire.ClassJob, wire.ClassPiece}, count: countOperations},
@@ -78,7 +78,7 @@ func partsOfWrite(w *wire.Write) partSet {
 // Such deletions do not justify an early recount of a tenant's storage if that recount is expensive.
 func isRoutine(class wire.Class) bool {
 	return class == wire.ClassBootstrap || class == wire.ClassFirmware || class == wire.ClassCampaigns || class == wire.ClassSideSessions ||
-		class == wire.ClassSecret
+		class == wire.ClassSecret || class == wire.ClassResumption
 }
 
 // parseOwned parses a key of the index wire.ClassOwned, which lists the records that each tenant owns. It

@@ -1,0 +1,56 @@
+package endpoint
+
+import (
+	"time"
+
+	"dormouse/actors/internal/agenda"
+	"dormouse/actors/internal/work/gatewaywork"
+	"dormouse/codec/wire"
+)
+
+// reconnectPause is how long the server's requests wait for a device that has reconnected and is silent. After a resumed
+// DTLS handshake or a TLS handshake, some clients send a Register or an Update, and would ignore or forget a request
+// that arrived before it. Others, such as Anjay, keep their registration and send nothing.
+const reconnectPause = 2 * time.Second
+
+// reconnected counts a handshake as a contact of a registered device, and pauses the server's requests until the
+// device's first message or until reconnectPause has passed.
+func (e *Endpoint) reconnected(now time.Time) {
+	e.contacted(now)
+	e.isSilentSinceHandshake = true
+}
+
+func (e *Endpoint) reconnectPauseEnd() time.Time { return e.at.LastContact.Add(reconnectPause) }
+
+func (e *Endpoint) isInReconnectPause(now time.Time) bool {
+	return e.isSilentSinceHandshake && now.Before(e.reconnectPauseEnd())
+}
+
+// noteRequestsInPause keeps the endpoint in memory until the end of the pause if a request is waiting for it.
+func (e *Endpoint) noteRequestsInPause(now time.Time) {
+	e.awaitsEndOfPause = e.isInReconnectPause(now) && e.isDue(now, agenda.WhenAwake)
+}
+
+// pathReplaced is called when a device has begun to use another path than old. If either path is a TCP connection, the
+// device's observations have ended (RFC 8323, section 7), and the server makes them again. The result reports
+// whether that is the case.
+func (e *Endpoint) pathReplaced(now time.Time, old wire.ReturnPath, fx *Effects) (isNewConnection bool) {
+	if old.SamePeer(e.at.Path) || !old.IsStream() && !e.at.Path.IsStream() {
+		return false
+	}
+	if old.IsStream() {
+		e.conn().AbortStream(old, "the device has connected again", fx)
+	}
+	observeAgain(e, now, fx)
+	return true
+}
+
+// observeAgain makes the observations of a device and of its end devices pending.
+func observeAgain(e *Endpoint, now time.Time, fx *Effects) {
+	if !e.known || !e.at.Registered {
+		return
+	}
+	e.gateway().VisitAll(now, fx, func(m *gatewaywork.Member) { observeAgain(endpointOf(m.Device()), now, fx) })
+	e.rests().forget()
+	e.observer().ConnectionReplaced()
+}

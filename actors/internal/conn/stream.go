@@ -1,0 +1,88 @@
+package conn
+
+import (
+	"time"
+
+	"dormouse/actors/internal/effects"
+	"dormouse/codec/coap"
+	"dormouse/codec/wire"
+)
+
+// A TCP connection, or stream, ends at the node that has accepted it. Towards the endpoint, that node acts as a device
+// on UDP (package node/internal/transport/coaptcp): it gives each message an ID and retransmits it until it is acknowledged. The
+// path of these messages has the number of the stream, and the endpoint's current stream is the one in Record.Path.
+//
+// Two signals of RFC 8323 also travel in the form of datagrams. The node sends coap.Release when the stream has closed,
+// and the endpoint sends coap.Abort to have it closed. Neither is acknowledged. If one is lost, the next message for the
+// closed stream, or from the obsolete one, causes it again.
+
+// tcpChannel is CoAP over TCP without any protection. A stream becomes the current one by a Register or an Update.
+type tcpChannel struct{ plainChannel }
+
+func (ch tcpChannel) receive(c Conn, now time.Time, d Datagram, fx *effects.Effects) Outcome {
+	isCurrent := !c.Record.HasCredentials && d.Path.SamePeer(*c.Record.Path)
+	switch {
+	case d.Message.Code == coap.Release && isCurrent:
+		c.Host.TraceEvent("connection closed", fx)
+		c.Host.PathLost(now, fx)
+		return Accepted
+	case d.Message.Code == coap.Release:
+		return Ignored
+	case !isCurrent && !d.Message.Code.IsRequest():
+		c.AbortStream(*d.Path, whyReplaced, fx)
+		return Ignored
+	}
+	outcome := ch.plainChannel.receive(c, now, d, fx)
+	if isCurrent && c.Host.IsSuspended() {
+		c.Close(now, whySuspended, fx)
+	}
+	return outcome
+}
+
+func (tcpChannel) close(c Conn, now time.Time, why string, fx *effects.Effects) {
+	c.AbortStream(*c.Record.Path, why, fx)
+	c.Host.PathLost(now, fx)
+}
+
+// tlsChannel is CoAP over TLS. The node of the stream makes the handshake, which ends with Conn.Establish, and it
+// encrypts and decrypts. The main session holds only the proof of the device's certificate.
+type tlsChannel struct{ dtlsChannel }
+
+func (tlsChannel) receive(c Conn, now time.Time, d Datagram, fx *effects.Effects) Outcome {
+	isCurrent := c.hasMainSession() && d.Path.SamePeer(*c.Record.Path)
+	switch {
+	case d.Message.Code == coap.Release && isCurrent:
+		c.endSession(now, "by its peer", fx)
+		return Accepted
+	case d.Message.Code == coap.Release:
+		return Ignored
+	case !isCurrent:
+		c.AbortStream(*d.Path, whyReplaced, fx)
+		return Ignored
+	}
+	if !c.CheckProof(now, fx) {
+		return Accepted
+	}
+	c.Host.Deliver(now, d.Event, Received{Raw: d.Bytes, Authenticated: true}, fx)
+	if c.Host.IsSuspended() {
+		c.Close(now, whySuspended, fx)
+	}
+	return Accepted
+}
+
+func (tlsChannel) send(c Conn, path wire.ReturnPath, message []byte, fx *effects.Effects) {
+	// The message is not encrypted here, so it must never leave by another path than that of the session.
+	if c.hasMainSession() && path.SamePeer(*c.Record.Path) {
+		plainChannel{}.send(c, path, message, fx)
+	}
+}
+
+const (
+	whyReplaced  = "this is no longer the device's current connection"
+	whySuspended = "the tenant is suspended"
+)
+
+// AbortStream has the TCP connection of a path closed. why is sent to the device as the diagnostic text.
+func (c Conn) AbortStream(path wire.ReturnPath, why string, fx *effects.Effects) {
+	fx.SendBytes(path, c.encode(&coap.Message{Type: coap.NonConfirmable, Code: coap.Abort, Payload: []byte(why)}))
+}

@@ -1,0 +1,56 @@
+package coap
+
+import "fmt"
+
+// The codes of signals, which control a TCP connection (RFC 8323, section 5).
+const (
+	CSM     Code = 7<<5 | 1 // capabilities and settings, the first message of each side
+	Ping    Code = 7<<5 | 2
+	Pong    Code = 7<<5 | 3
+	Release Code = 7<<5 | 4 // the sender wants to close the connection in an orderly way
+	Abort   Code = 7<<5 | 5 // the sender closes the connection because of an error
+)
+
+// IsSignal reports whether the code is of class 7.
+func (c Code) IsSignal() bool { return c.Class() == 7 }
+
+// The options of a CSM. Each kind of signal numbers its options separately.
+const (
+	OptMaxMessageSize    OptionID = 2
+	OptBlockWiseTransfer OptionID = 4
+)
+
+// DefaultMaxMessageSize is the length in bytes of the longest frame that a peer accepts unless its CSM says otherwise.
+const DefaultMaxMessageSize = 1152
+
+// Signal holds the parts of a signal that its receiver must act on.
+type Signal struct {
+	// MaxMessageSize is the value of that option in a CSM, in bytes. It is 0 if the option is missing.
+	MaxMessageSize uint32
+	// Diagnostic is the payload. It aliases the frame.
+	Diagnostic []byte
+}
+
+// Signal reads the body of a frame whose code is a signal. An error wraps ErrFormat. RFC 8323 defines no critical option
+// for signals, so any critical option is an error, for which the connection must be aborted (section 5.2).
+func (f Frame) Signal() (s Signal, err error) {
+	body, number := f.Body, 0
+	for len(body) > 0 && body[0] != 0xff {
+		delta, rest, hasDelta := extend(int(body[0]>>4), body[1:])
+		length, rest, hasLength := extend(int(body[0]&15), rest)
+		number += delta
+		switch {
+		case !hasDelta || !hasLength || length > len(rest) || number > 65535:
+			return Signal{}, fmt.Errorf("%w: the signal %s has a malformed option", ErrFormat, f.Code)
+		case critical(OptionID(number)):
+			return Signal{}, fmt.Errorf("%w: the signal %s has the unknown critical option %d", ErrFormat, f.Code, number)
+		case f.Code == CSM && OptionID(number) == OptMaxMessageSize && length <= 4:
+			s.MaxMessageSize = parseUint(rest[:length])
+		}
+		body = rest[length:]
+	}
+	if len(body) > 0 {
+		s.Diagnostic = body[1:]
+	}
+	return s, nil
+}

@@ -1,0 +1,38 @@
+package app
+
+import (
+	"crypto/rand"
+
+	"dormouse/codec/ids"
+	"dormouse/codec/wire"
+	"dormouse/node/dtlsfront"
+	"dormouse/node/internal/transport/resumption"
+)
+
+// allowResumption adds to the options of the DTLS front what it needs to resume sessions, unless that is turned off.
+func (a *App) allowResumption(o *dtlsfront.Options) {
+	if !a.config.Resumption.IsOn() {
+		return
+	}
+	finder := &resumption.Finder{Env: a.env, State: a.allShards(), MaxAge: a.config.Resumption.MaxAge}
+	o.Resume, o.NewSessionID = finder.Find, a.newSessionID
+	o.Deliver = func(path wire.ReturnPath, record []byte) {
+		a.guard().Forwarded(&wire.Forward{DTLS: true, Path: path, Datagram: record}) // this bypasses the front
+	}
+	o.Events.Resumption = func(result dtlsfront.ResumptionResult) { a.counts.resumptions[result].Add(1) }
+}
+
+// newSessionID makes the ID of a DTLS session. It does not check that the signpost is free, because a collision is rare
+// and costs another device only one full handshake.
+func (a *App) newSessionID() ids.SessionID {
+	var random [12]byte
+	rand.Read(random[:]) // never fails
+	return a.env.Key.NewSessionID(a.randomLedShard(), random)
+}
+
+func (a *App) measureResumptions() {
+	for result := range dtlsfront.ResumptionResult(dtlsfront.ResumptionResults) {
+		a.metrics.CounterOf("dtls_resumptions_total", "Attempts of devices to resume a DTLS session, by result.",
+			"result", result.String(), func() float64 { return float64(a.counts.resumptions[result].Load()) })
+	}
+}

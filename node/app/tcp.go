@@ -1,0 +1,128 @@
+package app
+
+import (
+	"fmt"
+	"net/netip"
+	"sync"
+	"syscall"
+
+	"dormouse/actors/intake"
+	"dormouse/codec/coap"
+	"dormouse/codec/format"
+	"dormouse/codec/ids"
+	"dormouse/codec/wire"
+	"dormouse/node/internal/transport/coaptcp"
+	"dormouse/node/refusals"
+	"dormouse/node/route"
+)
+
+// openTCP binds the listeners for CoAP over TCP and TLS. The server exists even without listeners, because it tells an
+// endpoint that a connection from before this node's restart is gone.
+func (a *App) openTCP(Options) error {
+	c := &a.config.TCP
+	routers := sync.Pool{New: func() any { return a.newRouter() }}
+	server, err := coaptcp.Listen(coaptcp.Options{
+		Addresses: c.CoAP, SecureAddresses: c.CoAPS, Node: a.pathNode(), Key: a.env.Key,
+		MaxConnections: a.maxTCPConnections(), PingAfter: c.Ping, Available: a.tcpObstacle,
+		Forward: func(path wire.ReturnPath, to ids.Endpoint, datagram []byte) {
+			r := routers.Get().(*route.Router)
+			r.Forwarded(&wire.Forward{Path: path, Endpoint: to, Datagram: datagram})
+			routers.Put(r)
+		},
+		AwaitTurn: a.front.AwaitTurn, Certificate: a.handshakeCertificate, Establish: a.establishTLS,
+		Faulted: a.connectionFaulted,
+		Rejected: func(path wire.ReturnPath, m *coap.Message, fault intake.Fault) {
+			a.counts.fault(fault)
+			a.astray(path, m, fault)
+		},
+	})
+	if err != nil {
+		return fmt.Errorf("app: cannot listen for CoAP over TCP: %w", err)
+	}
+	a.tcp.Store(server)
+	return nil
+}
+
+// reservedFiles is the number of file descriptors that devices' connections must leave to the store, the HTTP API and
+// the connections between nodes.
+const reservedFiles = 2048
+
+// maxTCPConnections returns --max-tcp-connections, or less if the process may not open that many files.
+func (a *App) maxTCPConnections() int {
+	c := &a.config.TCP
+	var files syscall.Rlimit
+	if len(c.CoAP)+len(c.CoAPS) == 0 || syscall.Getrlimit(syscall.RLIMIT_NOFILE, &files) != nil {
+		return c.MaxConnections
+	}
+	available := files.Cur - min(reservedFiles, files.Cur/2)
+	if uint64(c.MaxConnections) <= available {
+		return c.MaxConnections
+	}
+	a.logger.Warn("the limit of open files allows fewer TCP connections than --max-tcp-connections; raise it with ulimit -n",
+		"files", files.Cur, "connections", available)
+	return int(available)
+}
+
+// tcpObstacle returns an error until all nodes understand the paths of TCP connections.
+func (a *App) tcpObstacle() error {
+	return format.Require(a.formats.Level(), format.Fifth, "serve CoAP over TCP or TLS")
+}
+
+// sendToStream passes a datagram from an endpoint to one of this node's TCP connections.
+func (a *App) sendToStream(path wire.ReturnPath, sender ids.Endpoint, datagram []byte) {
+	if server := a.tcp.Load(); server != nil {
+		server.Send(path, sender, datagram)
+	}
+}
+
+// CoAPOverTCP returns the addresses of the listeners for unencrypted CoAP over TCP.
+func (a *App) CoAPOverTCP() []netip.AddrPort { return a.tcp.Load().Addresses(false) }
+
+// CoAPOverTLS returns the addresses of the listeners for CoAP over TLS.
+func (a *App) CoAPOverTLS() []netip.AddrPort { return a.tcp.Load().Addresses(true) }
+
+// connectionCauses maps the fault of a TCP connection to the cause in the list of rejected devices.
+var connectionCauses = [coaptcp.FaultKinds]refusals.Cause{
+	coaptcp.BadFrame: refusals.BadFrame, coaptcp.Stalled: refusals.Stalled,
+	coaptcp.TooManyConnections: refusals.TooManyConnections, coaptcp.BadHandshake: refusals.BadTLSHandshake,
+	coaptcp.Unavailable: refusals.UpgradePending,
+}
+
+// connectionFaulted records a TCP connection that was rejected or aborted. If its device is known, it reads the device's
+// tenant, possibly from another node.
+func (a *App) connectionFaulted(path wire.ReturnPath, f coaptcp.Fault) {
+	a.counts.connectionFaults[f.Kind].Add(1)
+	rejection := refusals.Refused{Path: path, Endpoint: f.Name}
+	if f.Kind != coaptcp.Unavailable { // there the cause says it all
+		rejection.Why = "The cause: " + f.Why
+	}
+	if f.Endpoint != 0 {
+		tenant, isKnown, err := a.fleet.TenantOf(f.Endpoint)
+		if err == nil && isKnown {
+			rejection.Tenant, rejection.Device = tenant, f.Endpoint.Object().String()
+		}
+	}
+	a.refused.Note(connectionCauses[f.Kind], func() refusals.Refused { return rejection })
+}
+
+func (a *App) measureTCP() {
+	a.metrics.Gauge("tcp_connections", "Open connections of devices that use CoAP over TCP or TLS.",
+		func() float64 { return float64(a.tcp.Load().Connections()) })
+	for kind := range coaptcp.FaultKind(coaptcp.FaultKinds) {
+		a.metrics.CounterOf("tcp_connections_aborted_total", "TCP and TLS connections of devices that were rejected or aborted, by reason.",
+			"kind", kind.String(), func() float64 { return float64(a.counts.connectionFaults[kind].Load()) })
+	}
+}
+
+// logPendingTransports says which of the configured transports wait for the cluster's upgrade to be finalized.
+func (a *App) logPendingTransports() {
+	if a.formats.Level() >= format.Fifth {
+		return
+	}
+	if a.config.Resumption.IsOn() && len(a.config.CoAPS) > 0 {
+		a.logger.Info("DTLS sessions cannot be resumed until the upgrade is finalized with dormouse members finalize")
+	}
+	if len(a.config.TCP.CoAP)+len(a.config.TCP.CoAPS) > 0 {
+		a.logger.Warn("CoAP over TCP and TLS is rejected until the upgrade is finalized with dormouse members finalize")
+	}
+}

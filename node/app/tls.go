@@ -1,0 +1,64 @@
+package app
+
+import (
+	"context"
+	"crypto/x509"
+	"errors"
+	"time"
+
+	"dormouse/actors/endpoint"
+	"dormouse/actors/session"
+	"dormouse/codec/wire"
+	"dormouse/internal/util/timing"
+	"dormouse/node/dtlsfront"
+)
+
+// The texts of these errors are sent to the client. They give no details, because the client is not authenticated; the
+// list of rejected devices has those.
+var (
+	errCertificateRejected = errors.New("the server does not accept the device's certificate")
+	errTLSUnavailable      = errors.New("the server cannot accept the device now; connect again later")
+)
+
+// establishRetryPause is the pause before another attempt to authenticate a TLS client and commit its session.
+const establishRetryPause = time.Second
+
+// establishTLS implements coaptcp.Options.Establish. It applies the rules of DTLS to the client's certificate.
+func (a *App) establishTLS(ctx context.Context, path wire.ReturnPath, chain []*x509.Certificate) (name string, err error) {
+	var credential dtlsfront.Credential
+	kind := dtlsfront.BadCertificate
+	err = dtlsfront.CheckChain(chain)
+	if err == nil {
+		credential, err = a.authenticateAndCommit(ctx, path, chain)
+		for err != nil && isTransient(err) && timing.Sleep(ctx, establishRetryPause) {
+			credential, err = a.authenticateAndCommit(ctx, path, chain)
+		}
+		kind = dtlsfront.NotCommitted
+	}
+	if err == nil {
+		return credential.Endpoint, nil
+	}
+	a.failedHandshake(dtlsfront.Failed{Path: path, Kind: kind, Endpoint: credential.Endpoint, Err: err})
+	if isTransient(err) || ctx.Err() != nil || errors.Is(err, endpoint.ErrFull) {
+		return "", errTLSUnavailable
+	}
+	return "", errCertificateRejected
+}
+
+func (a *App) authenticateAndCommit(
+	ctx context.Context, path wire.ReturnPath, chain []*x509.Certificate,
+) (dtlsfront.Credential, error) {
+	credential, err := a.authenticate(path, dtlsfront.Client{Chain: chain})
+	if err != nil {
+		return credential, err
+	}
+	s, err := session.NewTLS(credential.Proof)
+	if err != nil {
+		return credential, err
+	}
+	done := make(chan error, 1)
+	a.postEstablish(credential.Endpoint, &endpoint.Establish{
+		Session: s, Path: path, Serial: credential.Serial, Reply: func(err error) { done <- err },
+	})
+	return credential, timing.Await(ctx, done)
+}

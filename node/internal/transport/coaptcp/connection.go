@@ -1,0 +1,179 @@
+package coaptcp
+
+import (
+	"container/list"
+	"context"
+	"math/rand/v2"
+	"net"
+	"sync"
+	"time"
+
+	"dormouse/codec/wire"
+)
+
+// connection runs the relay of one socket. This file passes events to the relay and carries out its output. The
+// goroutines that read and write are in reader.go and writer.go.
+type connection struct {
+	server    *Server
+	path      wire.ReturnPath
+	socket    net.Conn
+	accepted  time.Time
+	anonymous *list.Element // its place in Server.anonymous, which Server.mu guards
+
+	ctx    context.Context // ends a handshake that is still in progress
+	cancel context.CancelFunc
+
+	// stream is the socket, or the TLS connection on top of it. It does not change once there is a relay.
+	stream net.Conn
+
+	mu      sync.Mutex
+	changed sync.Cond // signals any change of the fields below
+	relay   *relay    // nil during the TLS handshake
+	timer   *time.Timer
+	fault   *Fault
+
+	unwritten []byte
+	isWriting bool
+	isBroken  bool // nothing can be written any more
+}
+
+func newConnection(s *Server, socket net.Conn, path wire.ReturnPath) *connection {
+	c := &connection{server: s, path: path, socket: socket, stream: socket, accepted: time.Now()}
+	c.ctx, c.cancel = context.WithCancel(s.ctx)
+	c.changed.L = &c.mu
+	return c
+}
+
+// open makes the TLS handshake if there is one, and starts the relay.
+func (c *connection) open() {
+	var client authenticated
+	if c.path.Secure() {
+		var err error
+		client, err = c.handshake()
+		if err != nil {
+			c.failHandshake(err)
+			c.finish()
+			return
+		}
+	}
+	c.startRelay(client)
+	// A handshake leaves a large stack behind, so a new goroutine does the reading, which may last for months.
+	c.server.running.Go(func() {
+		c.read()
+		c.finish()
+	})
+}
+
+func (c *connection) startRelay(client authenticated) {
+	o := &c.server.o
+	unavailable := o.Available()
+	c.update(func(now time.Time, out *output) {
+		c.relay = newRelay(now, o.Key, o.PingAfter, rand.Uint32(), out)
+		if client.name != "" {
+			c.relay.authenticate(o.Key.Endpoint(client.name), client.name)
+		}
+		switch {
+		case unavailable != nil:
+			c.relay.reject(now, Unavailable, unavailable.Error(), out)
+		case client.rejection != nil:
+			c.relay.abort(now, client.rejection.Error(), out)
+		case c.ctx.Err() != nil:
+			c.relay.release(now, out)
+		}
+	})
+	c.cancel() // the context has no further use
+}
+
+// apply passes an event to the relay. Events before the end of the TLS handshake are dropped.
+func (c *connection) apply(event func(r *relay, now time.Time, out *output)) {
+	c.update(func(now time.Time, out *output) {
+		if c.relay != nil {
+			event(c.relay, now, out)
+		}
+	})
+}
+
+// update calls change under the lock, and carries out the output.
+func (c *connection) update(change func(now time.Time, out *output)) {
+	var out output
+	now := time.Now()
+	c.mu.Lock()
+	wasAnonymous := c.relay == nil || c.relay.endpoint == 0
+	wasClosed := c.relay != nil && c.relay.isClosed
+	change(now, &out)
+	if c.relay == nil {
+		c.mu.Unlock()
+		return
+	}
+	c.queueLocked(now, &out)
+	if c.fault == nil {
+		c.fault = out.fault
+	}
+	if c.relay.isClosed && !wasClosed {
+		_ = c.socket.SetReadDeadline(now) // wakes the reader
+	}
+	c.setTimerLocked(now)
+	isIdentified := wasAnonymous && c.relay.endpoint != 0
+	c.changed.Broadcast()
+	c.mu.Unlock()
+
+	if isIdentified {
+		c.server.identified(c)
+	}
+	for _, f := range out.forwards {
+		c.server.o.Forward(c.path, f.to, f.datagram)
+	}
+	for _, r := range out.rejected {
+		c.server.o.Rejected(c.path, r.message, r.fault)
+	}
+}
+
+func (c *connection) setTimerLocked(now time.Time) {
+	deadline := c.relay.deadline()
+	switch {
+	case deadline.IsZero() && c.timer != nil:
+		c.timer.Stop()
+	case deadline.IsZero():
+	case c.timer == nil:
+		c.timer = time.AfterFunc(deadline.Sub(now), func() { c.apply((*relay).tick) })
+	default:
+		c.timer.Reset(deadline.Sub(now))
+	}
+}
+
+// interrupt closes the socket at once. The connection's goroutines then end by themselves.
+func (c *connection) interrupt() {
+	c.cancel()
+	_ = c.socket.Close()
+}
+
+// release ends the connection because the node is stopping. A client that does not read cannot delay that for long.
+func (c *connection) release() {
+	c.apply((*relay).release)
+	time.AfterFunc(lingerTime, c.interrupt)
+}
+
+// finish closes the socket after the last frame has been written, and removes the connection once its relay is done.
+func (c *connection) finish() {
+	c.mu.Lock()
+	for c.isWriting {
+		c.changed.Wait()
+	}
+	shouldLinger, fault := c.relay != nil && !c.isBroken, c.fault
+	c.isBroken = true
+	c.mu.Unlock()
+	if fault != nil {
+		c.server.o.Faulted(c.path, *fault)
+	}
+	if shouldLinger {
+		c.linger()
+	}
+	c.interrupt()
+
+	c.mu.Lock()
+	for c.relay != nil && !c.relay.isDone {
+		c.changed.Wait()
+	}
+	c.mu.Unlock()
+	c.server.remove(c)
+}

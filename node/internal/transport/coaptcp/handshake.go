@@ -1,0 +1,73 @@
+package coaptcp
+
+import (
+	"context"
+	"crypto/tls"
+	"errors"
+	"io"
+	"strings"
+	"time"
+)
+
+// handshakeTimeout is the time for a TLS handshake, including its wait for the rate limit and the commit of its session.
+const handshakeTimeout = time.Minute
+
+// cipherSuites are those of TLS 1.2. Package crypto/tls has neither pre-shared keys nor CCM. LwM2M requires the last
+// suite, which Go leaves out by default. The suites of TLS 1.3 cannot be configured.
+var cipherSuites = []uint16{
+	tls.TLS_ECDHE_ECDSA_WITH_AES_128_GCM_SHA256, tls.TLS_ECDHE_ECDSA_WITH_AES_256_GCM_SHA384,
+	tls.TLS_ECDHE_ECDSA_WITH_CHACHA20_POLY1305_SHA256, tls.TLS_ECDHE_ECDSA_WITH_AES_128_CBC_SHA256,
+}
+
+// authenticated is the result of Options.Establish. It is zero for a connection without TLS.
+type authenticated struct {
+	name      string
+	rejection error
+}
+
+// handshake makes the TLS handshake, and then has the client's certificate checked. The check comes last because it may
+// add a device, so the client must have proven its key. A rejection is therefore sent as an Abort, not as an alert.
+func (c *connection) handshake() (client authenticated, err error) {
+	o := &c.server.o
+	ctx, cancel := context.WithTimeout(c.ctx, handshakeTimeout)
+	defer cancel()
+	secured := tls.Server(c.socket, &tls.Config{
+		MinVersion: tls.VersionTLS12, CipherSuites: cipherSuites, NextProtos: []string{"coap"},
+		ClientAuth: tls.RequireAnyClientCert,
+		// Every connection presents its certificate, so that a revoked one is noticed.
+		SessionTicketsDisabled: true,
+		// The rate limit applies from here on, so that clients that never send a hello do not use it up.
+		GetCertificate: func(hello *tls.ClientHelloInfo) (*tls.Certificate, error) {
+			if err := o.AwaitTurn(hello.Context()); err != nil {
+				return nil, err
+			}
+			return o.Certificate(c.path, hello.ServerName)
+		},
+	})
+	if err := secured.HandshakeContext(ctx); err != nil {
+		return client, err
+	}
+	c.stream = secured
+	if o.Available() == nil {
+		client.name, client.rejection = o.Establish(ctx, c.path, secured.ConnectionState().PeerCertificates)
+	}
+	if client.rejection == nil && client.name == "" {
+		client.rejection = errors.New("the server is not available")
+	}
+	return client, nil
+}
+
+// failHandshake notes the error of a TLS handshake as the connection's fault. The health checks of load balancers connect
+// and close at once, which is no fault.
+func (c *connection) failHandshake(err error) {
+	if errors.Is(err, io.EOF) || c.ctx.Err() != nil {
+		return
+	}
+	why := strings.TrimPrefix(err.Error(), "tls: ")
+	if errors.Is(err, context.DeadlineExceeded) {
+		why = "the handshake was not completed within one minute"
+	}
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.fault = &Fault{Kind: BadHandshake, Why: why}
+}

@@ -1,0 +1,127 @@
+package coaptcp
+
+import (
+	"slices"
+	"time"
+
+	"dormouse/actors/intake"
+	"dormouse/codec/exchange"
+	"dormouse/codec/ids"
+)
+
+// maxInbox is how many messages of a device may wait for their endpoint. The server stops reading from a connection
+// whose inbox is full. Until then it keeps reading, because it must answer Pings while the endpoint is overloaded.
+const maxInbox = 16
+
+// inbox holds the messages from a device that its endpoint has not acknowledged. Only the oldest is forwarded, because
+// the endpoint recognises duplicates of only the last two requests after a restart. That also keeps their order.
+type inbox struct {
+	messages []inbound
+	lastID   uint16
+
+	firstTimeout time.Duration
+	// These fields concern the oldest message. firstSent is zero until it has been forwarded.
+	firstSent, nextSend time.Time
+	timeout             time.Duration
+}
+
+// inbound is a device's message as a confirmable datagram.
+type inbound struct {
+	datagram  []byte
+	messageID uint16
+	target    intake.Target
+	// to is the endpoint that the message names. If it names none, to is 0 until the message is forwarded.
+	to   ids.Endpoint
+	name string // from a Register
+}
+
+// announcesDevice reports whether the message, if it succeeds, makes the connection the way to its device.
+func (m *inbound) announcesDevice() bool {
+	return m.target == intake.Register || m.target == intake.Update
+}
+
+func newInbox(random uint32) inbox {
+	jitter := time.Duration(random>>16) * (exchange.DefaultAckTimeout / 2) >> 16
+	return inbox{lastID: uint16(random), firstTimeout: exchange.DefaultAckTimeout + jitter}
+}
+
+func (q *inbox) nextID() uint16 {
+	q.lastID++
+	return q.lastID
+}
+
+func (q *inbox) isFull() bool    { return len(q.messages) >= maxInbox }
+func (q *inbox) isWaiting() bool { return !q.firstSent.IsZero() }
+
+func (q *inbox) holds(messageID uint16) bool {
+	return slices.ContainsFunc(q.messages, func(m inbound) bool { return m.messageID == messageID })
+}
+
+// waiting returns the message that has been forwarded and is not acknowledged, or nil.
+func (q *inbox) waiting() *inbound {
+	if !q.isWaiting() {
+		return nil
+	}
+	return &q.messages[0]
+}
+
+func (q *inbox) pop() {
+	q.messages, q.firstSent = slices.Delete(q.messages, 0, 1), time.Time{}
+	if len(q.messages) == 0 {
+		q.messages = nil // an idle connection keeps no memory for its inbox
+	}
+}
+
+func (q *inbox) clear() { q.messages, q.firstSent = nil, time.Time{} }
+
+func (q *inbox) giveUpTime() time.Time { return q.firstSent.Add(exchange.MaxTransmitWait) }
+
+func (q *inbox) deadline() time.Time {
+	if q.nextSend.After(q.giveUpTime()) {
+		return q.giveUpTime()
+	}
+	return q.nextSend
+}
+
+// advance forwards the oldest message unless one is waiting for its acknowledgement. It finishes the relay of a
+// connection that is ending once the inbox is empty.
+func (r *relay) advance(now time.Time, out *output) {
+	q := &r.inbox
+	for !q.isWaiting() && len(q.messages) > 0 {
+		m := &q.messages[0]
+		if m.to == 0 {
+			m.to = r.endpoint
+		}
+		if m.to == 0 {
+			r.answerUnregistered(m, out)
+			q.pop()
+			continue
+		}
+		q.firstSent, q.timeout, q.nextSend = now, q.firstTimeout, now.Add(q.firstTimeout)
+		out.forwards = append(out.forwards, forward{m.to, m.datagram})
+	}
+	if r.isEnding() && !r.isDone && len(q.messages) == 0 {
+		r.isClosed, r.isDone = true, true
+		if r.endpoint != 0 {
+			out.reportClosed(r.endpoint)
+		}
+	}
+}
+
+// retransmit repeats the waiting message with the back-off of CoAP, and gives up when a device on UDP would.
+func (r *relay) retransmit(now time.Time, out *output) {
+	q, m := &r.inbox, r.inbox.waiting()
+	switch {
+	case !now.Before(q.giveUpTime()):
+		q.clear()
+		r.abort(now, "the server could not process a message within 93 seconds; connect again later", out)
+	case r.isEnding() && m.announcesDevice():
+		// The connection is of no further use, and the device may have registered over a new connection since.
+		q.pop()
+		r.advance(now, out)
+	default:
+		q.timeout *= 2
+		q.nextSend = now.Add(q.timeout)
+		out.forwards = append(out.forwards, forward{m.to, m.datagram})
+	}
+}

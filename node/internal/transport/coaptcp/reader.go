@@ -1,0 +1,106 @@
+package coaptcp
+
+import (
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"time"
+
+	"dormouse/codec/coap"
+	"dormouse/internal/util/errortext"
+)
+
+// frameTimeout is how long a client may take from the first byte of a frame to its last.
+const frameTimeout = 30 * time.Second
+
+// frameError is a frame that the server does not accept. Its text is sent to the client.
+type frameError string
+
+func (e frameError) Error() string { return string(e) }
+
+// read passes frames to the relay, and returns when the relay has closed the connection.
+func (c *connection) read() {
+	var err error
+	for isFirst := true; err == nil && c.awaitRoom(); isFirst = false {
+		var frame []byte
+		frame, err = c.readFrame(isFirst)
+		if err == nil {
+			c.apply(func(r *relay, now time.Time, out *output) { r.fromDevice(now, frame, out) })
+		}
+	}
+	c.apply(func(r *relay, now time.Time, out *output) {
+		why, isBadFrame := errors.AsType[frameError](err)
+		switch {
+		case isBadFrame:
+			r.reject(now, BadFrame, string(why), out)
+		case errors.Is(err, os.ErrDeadlineExceeded):
+			r.reject(now, Stalled, "a frame was not completed within 30 seconds", out)
+		case errors.Is(err, io.EOF): // the client may have closed only its own direction
+			r.finishReceiving(now, out)
+		case err != nil:
+			r.close(now, out)
+		}
+	})
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	for !c.relay.isClosed {
+		c.changed.Wait()
+	}
+}
+
+// awaitRoom blocks while the inbox is full, and reports whether another frame may be read.
+func (c *connection) awaitRoom() bool {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	for !c.relay.isClosed && c.relay.inbox.isFull() {
+		c.changed.Wait()
+	}
+	return !c.relay.isEnding()
+}
+
+// setReadDeadline changes the deadline, unless it has been set to wake the reader of a closed connection.
+func (c *connection) setReadDeadline(t time.Time) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if !c.relay.isClosed {
+		_ = c.socket.SetReadDeadline(t)
+	}
+}
+
+// readFrame reads one frame. It needs no buffer while it waits for the frame to begin.
+func (c *connection) readFrame(isFirst bool) ([]byte, error) {
+	prefix := make([]byte, 1, coap.MaxFramePrefix)
+	if _, err := io.ReadFull(c.stream, prefix); err != nil {
+		return nil, err
+	}
+	c.setReadDeadline(time.Now().Add(frameTimeout))
+	defer c.setReadDeadline(time.Time{})
+
+	prefix = prefix[:coap.FramePrefixLen(prefix[0])]
+	if _, err := io.ReadFull(c.stream, prefix[1:]); err != nil {
+		return nil, err
+	}
+	length, err := coap.FrameLen(prefix)
+	switch {
+	case err != nil:
+		return nil, frameError(errortext.Plain(err.Error()))
+	case length > maxFrame:
+		return nil, frameError(fmt.Sprintf("the frame has %d bytes, but the server accepts at most %d; "+
+			"use block-wise transfers", length, maxFrame))
+	}
+	frame := make([]byte, length)
+	if _, err := io.ReadFull(c.stream, frame[copy(frame, prefix):]); err != nil {
+		return nil, err
+	}
+	if isFirst && !c.path.Secure() && looksLikeTLS(frame) {
+		return nil, frameError("this port serves CoAP over TCP without TLS")
+	}
+	return frame, nil
+}
+
+// looksLikeTLS reports whether a frame is really the beginning of a TLS record with a ClientHello.
+func looksLikeTLS(frame []byte) bool {
+	const handshakeRecord, majorVersion, clientHello = 22, 3, 1
+	return frame[0] == handshakeRecord && frame[1] == majorVersion && frame[5] == clientHello
+}

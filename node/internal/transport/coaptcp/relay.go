@@ -1,0 +1,162 @@
+package coaptcp
+
+import (
+	"time"
+
+	"dormouse/codec/coap"
+	"dormouse/codec/ids"
+	"dormouse/internal/util/timing"
+)
+
+const (
+	// maxFrame is the length in bytes of the longest frame that the server accepts. It is the default of RFC 8323, so a
+	// client may send before it has the server's CSM, and no client uses blocks of more than 1024 bytes (BERT).
+	maxFrame = coap.DefaultMaxMessageSize
+	// bindTimeout is how long an unencrypted connection may exist without a successful Register or Update.
+	bindTimeout = 2 * time.Minute
+	// pongTimeout is how long the server waits for any frame after it has sent a Ping.
+	pongTimeout = 93 * time.Second
+)
+
+// relay is the protocol state of one connection. It does no I/O and reads no clock: its methods take the time, and add
+// what must be done to an output.
+type relay struct {
+	key       ids.Key
+	pingAfter time.Duration // the silence after which the device gets a Ping; 0 for never
+
+	// endpoint is the device that uses the connection, or 0. A TLS handshake fixes it. Otherwise it is the endpoint of
+	// the last Register or Update that has succeeded.
+	endpoint        ids.Endpoint
+	name            string // of that endpoint, if the connection has shown it
+	isAuthenticated bool
+
+	inbox        inbox
+	written      writtenMessages
+	observations observations
+
+	deviceMaxFrame int
+	opened, heard  time.Time
+	isPinging      bool
+
+	hasLastFrame bool // the device has said that it will send no more
+	isClosed     bool // nothing more is read from the connection or written to it
+	isDone       bool // the inbox has also been emptied, and the endpoint has been told
+}
+
+// output is what a relay wants done.
+type output struct {
+	frames   []byte    // to write to the device
+	forwards []forward // to send to endpoints, in this order
+	fault    *Fault    // why the relay has aborted the connection, if the device is to blame
+	rejected []rejectedRequest
+}
+
+type forward struct {
+	to       ids.Endpoint
+	datagram []byte
+}
+
+// newRelay starts a relay, and adds the server's CSM to out. random makes the message IDs of a device's connections
+// differ, and spreads the retransmissions of many connections.
+func newRelay(now time.Time, key ids.Key, pingAfter time.Duration, random uint32, out *output) *relay {
+	csm := coap.Message{Code: coap.CSM}
+	csm.AddUint(coap.OptMaxMessageSize, maxFrame)
+	csm.Add(coap.OptBlockWiseTransfer, nil)
+	out.write(&csm)
+	return &relay{
+		key: key, pingAfter: pingAfter, inbox: newInbox(random),
+		deviceMaxFrame: coap.DefaultMaxMessageSize, opened: now, heard: now,
+	}
+}
+
+// authenticate fixes the endpoint of a TLS connection.
+func (r *relay) authenticate(endpoint ids.Endpoint, name string) {
+	r.endpoint, r.name, r.isAuthenticated = endpoint, name, true
+}
+
+// write adds one of the server's own messages, or a parsed one. Both can always be encoded.
+func (o *output) write(m *coap.Message) { o.frames, _ = m.AppendFrame(o.frames) }
+
+func (o *output) forward(to ids.Endpoint, m *coap.Message) {
+	datagram, _ := m.Append(nil)
+	o.forwards = append(o.forwards, forward{to, datagram})
+}
+
+// reportClosed tells an endpoint that it no longer has the connection.
+func (o *output) reportClosed(to ids.Endpoint) {
+	o.forward(to, &coap.Message{Type: coap.NonConfirmable, Code: coap.Release})
+}
+
+// abort ends the connection with an Abort that says why. The messages in the inbox are still delivered.
+func (r *relay) abort(now time.Time, why string, out *output) {
+	if !r.isClosed {
+		out.write(&coap.Message{Code: coap.Abort, Payload: []byte(why)})
+	}
+	r.close(now, out)
+}
+
+// reject is abort for a fault of the device, which is listed among the rejected devices.
+func (r *relay) reject(now time.Time, kind FaultKind, why string, out *output) {
+	if !r.isClosed {
+		out.fault = &Fault{Kind: kind, Why: why, Endpoint: r.endpoint, Name: r.name}
+	}
+	r.abort(now, why, out)
+}
+
+// release ends the connection because the node is stopping. The device is told that it may connect again.
+func (r *relay) release(now time.Time, out *output) {
+	if !r.isClosed {
+		out.write(&coap.Message{Code: coap.Release, Payload: []byte("the server node is stopping")})
+	}
+	r.inbox.clear()
+	r.close(now, out)
+}
+
+// finishReceiving closes the connection once the requests that have arrived are answered (RFC 8323, section 5.5).
+func (r *relay) finishReceiving(now time.Time, out *output) {
+	r.hasLastFrame = true
+	r.advance(now, out)
+}
+
+// close notes that the connection has ended. A device may close it directly behind its last notification or Send, so
+// the relay lives on until its inbox is empty.
+func (r *relay) close(now time.Time, out *output) {
+	r.isClosed = true
+	r.advance(now, out)
+}
+
+func (r *relay) isEnding() bool { return r.isClosed || r.hasLastFrame }
+
+// deadline returns when tick must be called, or the zero time for never.
+func (r *relay) deadline() time.Time {
+	switch {
+	case r.isDone:
+		return time.Time{}
+	case r.inbox.isWaiting():
+		return r.inbox.deadline()
+	case r.endpoint == 0:
+		return r.opened.Add(bindTimeout)
+	case r.pingAfter == 0:
+		return time.Time{}
+	case r.isPinging:
+		return r.heard.Add(r.pingAfter + pongTimeout)
+	}
+	return r.heard.Add(r.pingAfter)
+}
+
+// tick does what is due at the deadline.
+func (r *relay) tick(now time.Time, out *output) {
+	deadline := r.deadline()
+	switch {
+	case deadline.IsZero() || now.Before(deadline):
+	case r.inbox.isWaiting():
+		r.retransmit(now, out)
+	case r.endpoint == 0:
+		r.abort(now, "no device has registered over this connection within two minutes", out)
+	case r.isPinging:
+		r.abort(now, "the device has not answered a Ping", out)
+	default:
+		r.isPinging, r.heard = true, timing.Max(r.heard, now.Add(-r.pingAfter))
+		out.write(&coap.Message{Code: coap.Ping})
+	}
+}
