@@ -38,6 +38,7 @@ type node struct {
 	log         *journal
 
 	bootstrap, bootstraps netip.AddrPort // of the bootstrap server
+	tcp, tls              netip.AddrPort // CoAP over TCP and over TLS
 }
 
 // journal is a log to be looked at.
@@ -61,7 +62,8 @@ func (j *journal) count(text string) int {
 }
 
 // start runs a node on ports that the kernel chooses, until the end of the test.
-func start(t *testing.T) node {
+// The adjustments change its settings.
+func start(t *testing.T, adjustments ...func(*config.Config)) node {
 	t.Helper()
 	c := config.Default()
 	c.Data, c.HTTP, c.CoAP, c.CoAPS = t.TempDir(), "127.0.0.1:0", []string{"127.0.0.1:0"}, []string{"127.0.0.1:0"}
@@ -71,6 +73,10 @@ func start(t *testing.T) node {
 	c.FirmwareProbation = 0
 	c.Cache = 8 << 20
 	c.LowSpace, c.FullSpace = 2, 1 // how full the disk of the machine is does not matter
+	c.TCP.CoAP, c.TCP.CoAPS = c.CoAP, c.CoAPS
+	for _, adjust := range adjustments {
+		adjust(&c)
+	}
 	log, audit := new(journal), apptest.NewAudit(nil)
 	t.Cleanup(func() {
 		if err := audit.Err(); err != nil {
@@ -95,7 +101,7 @@ func start(t *testing.T) node {
 	}
 	api := apptest.NewAPI(a.HTTP().String())
 	t.Cleanup(api.Close)
-	return node{api, a.CoAP()[0], a.CoAPS()[0], log, a.BootstrapCoAP()[0], a.BootstrapCoAPS()[0]}
+	return node{api, a.CoAP()[0], a.CoAPS()[0], log, a.BootstrapCoAP()[0], a.BootstrapCoAPS()[0], a.CoAPOverTCP()[0], a.CoAPOverTLS()[0]}
 }
 
 // tool is the path of a program that the test cannot do without.

@@ -19,6 +19,7 @@ import (
 //
 //	> HEX            a datagram that the client sent
 //	< HEX            a datagram that the node sent
+//	C tcp            the client opens a TCP connection; from here on, > and < are frames (RFC 8323) on it
 //	! COMMAND        a command posted for the device (as JSON text if it has several lines)
 //	= STATUS JSON    how the oldest command that is open ended, with its results
 //	? PATH JSON      the last value of a path
@@ -35,29 +36,30 @@ type step struct {
 	kind byte
 	text string        // behind the kind; status or path stand in name
 	name string        // = and ? only
-	coap *coap.Message // > and < only
+	coap *coap.Message // > and < only; nil for a signal
 }
 
 // parseRecording reads all steps; remarks and empty lines are left out.
 func parseRecording(r io.Reader) (steps []step, err error) {
 	lines := bufio.NewScanner(r)
 	lines.Buffer(nil, 1<<20)
+	isStream := false
 	for n := 1; lines.Scan(); n++ {
 		line := lines.Text()
 		if line == "" || line[0] == '#' {
 			continue
 		}
-		s, err := parseStep(line)
+		s, err := parseStep(line, isStream)
 		if err != nil {
 			return nil, fmt.Errorf("line %d: %w", n, err)
 		}
-		s.line = n
+		s.line, isStream = n, isStream || s.kind == 'C'
 		steps = append(steps, s)
 	}
 	return steps, lines.Err()
 }
 
-func parseStep(line string) (step, error) {
+func parseStep(line string, isStream bool) (step, error) {
 	kind, text, found := strings.Cut(line, " ")
 	if len(kind) != 1 || !found || text == "" {
 		return step{}, fmt.Errorf("%q: a step is a sign, a blank, and what it is about", line)
@@ -65,7 +67,15 @@ func parseStep(line string) (step, error) {
 	s := step{kind: kind[0], text: text}
 	switch s.kind {
 	case '>', '<':
+		if isStream {
+			return parseFrame(s)
+		}
 		return parseDatagram(s)
+	case 'C':
+		if text != "tcp" {
+			return step{}, fmt.Errorf("%q: there is no such transport", line)
+		}
+		return s, nil
 	case '!', 'F', 'H', '@':
 		if text[0] == '"' {
 			return s, json.Unmarshal([]byte(text), &s.text)
@@ -127,6 +137,7 @@ func TestParseRecordingRefuses(t *testing.T) {
 		"> 40010102ff",       // a payload marker without a payload
 		"> 400101020110c080", // an If-Match of one byte, then a reserved length
 		"! \"open", "= SUCCESSFUL", "= SUCCESSFUL [", "? /3/0/0", "? /3/0/0 x", "% {",
+		"C udp", "C tcp\n> 40010102", "C tcp\n< zz", "C tcp\n> 1001ff",
 	} {
 		if steps, err := parseRecording(strings.NewReader(line)); err == nil {
 			t.Errorf("%q was read: %+v", line, steps)

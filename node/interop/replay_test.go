@@ -66,7 +66,8 @@ type player struct {
 	firmware
 	t      *testing.T
 	conn   *net.UDPConn
-	name   string // endpoint
+	stream net.Conn // replaces conn once the client has opened a TCP connection
+	name   string   // endpoint
 	device ids.Object
 	open   []ids.Operation // commands in the order of their posts
 
@@ -97,9 +98,17 @@ func newPlayer(t *testing.T) *player {
 
 func (p *player) play(s step) error {
 	switch s.kind {
+	case 'C':
+		return p.connect()
 	case '>':
+		if s.coap == nil {
+			return p.sendSignal(s.text)
+		}
 		return p.say(s.coap)
 	case '<':
+		if s.coap == nil {
+			return p.expectSignal(s.text)
+		}
 		return p.expect(s.coap)
 	case '!':
 		o, err := p.Submit(p.device, p.withFile(s.text), "")
@@ -169,6 +178,9 @@ func (p *player) say(m *coap.Message) error {
 		p.learnName(m)
 		p.relocate(m, coap.OptUriPath)
 	}
+	if p.stream != nil {
+		return p.sendFrame(m)
+	}
 	datagram, err := m.Append(nil)
 	if err == nil {
 		_, err = p.conn.Write(p.readdress(datagram))
@@ -223,6 +235,9 @@ const silence = 30 * time.Second
 
 // listen returns the node's next message that is no repetition.
 func (p *player) listen() (*coap.Message, error) {
+	if p.stream != nil {
+		return p.receiveMessage()
+	}
 	if err := p.conn.SetReadDeadline(time.Now().Add(silence)); err != nil {
 		return nil, err
 	}
