@@ -236,7 +236,7 @@ func TestADeviceThatHasLostItsAddressIsNotAskedUntilItReturns(t *testing.T) {
 		w.now = w.now.Add(time.Second)
 		w.fx.Reset()
 		sign := wire.AddressSign(w.atLocation(c.port, 0).Path.Peer)
-		w.e.Handle(w.now, &AddressTaken{Sign: sign, At: w.now.Add(-c.age)}, &w.fx)
+		w.e.Handle(w.now, &AddressTaken{Sign: sign, At: w.now.Add(-c.age), Reply: func(error) {}}, &w.fx)
 		var stored Contact
 		if _, raw := w.written(wire.ClassContact); c.isDisplaced && (stored.Parse(raw) != nil || !stored.Displaced) {
 			t.Errorf("%s: the stored contact is %+v", name, stored)

@@ -13,17 +13,26 @@ import (
 type AddressTaken struct {
 	Sign wire.Sign // identifies the address
 	At   time.Time // when the other device's request arrived
+	// Reply gets nil when the endpoint can no longer send requests to the address.
+	Reply func(error)
 }
 
-func (*AddressTaken) refuse(error) {}
+func (ev *AddressTaken) refuse(err error) { ev.Reply(err) }
 
 func (ev *AddressTaken) handle(e *Endpoint, now time.Time, fx *Effects) {
-	hasAddress := e.known && e.at.Registered && !e.at.Displaced && e.Knows(ev.Sign)
+	hasAddress := e.known && e.at.Registered && e.Knows(ev.Sign)
 	// The event may have been delayed. In doubt, the device keeps its address: the stored time is rounded down.
 	hasReturned := e.at.LastUpdate.Add(time.Millisecond).After(ev.At)
 	// Clients that share one socket on purpose tell their requests apart by their alternate paths.
 	if e.shard.Env.level() < format.Fifth || !hasAddress || hasReturned || e.reg().Objects.Root != "" {
+		// The reply must not wait for this endpoint's earlier events. If two devices have swapped their addresses, each
+		// endpoint's Update is waiting for the other's reply.
 		e.skipConclude = true
+		ev.Reply(nil)
+		return
+	}
+	replyError(ev.Reply, nil, fx)
+	if e.at.Displaced {
 		return
 	}
 	e.interrupt(now, fx)

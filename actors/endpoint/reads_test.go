@@ -151,7 +151,7 @@ func playLostAddress(t *testing.T) {
 	w.env.Level = func() format.Level { return format.Fifth }
 	w.command("device", `CON POST mid=1 token=a1 path=rd query=ep=urn:dev:1&lwm2m=1.1 payload=</3/0>`)
 	w.command("submit", "read /3/0/9")
-	w.handle(&AddressTaken{Sign: wire.AddressSign(w.e.at.Path.Peer), At: w.now.Add(time.Second)})
+	w.handle(&AddressTaken{Sign: wire.AddressSign(w.e.at.Path.Peer), At: w.now.Add(time.Second), Reply: func(error) {}})
 	if !w.e.at.Displaced || w.e.task != nil {
 		t.Errorf("the device is still asked:\n%s", w.out.String())
 	}

@@ -3,6 +3,7 @@ package shell
 import (
 	"maps"
 	"slices"
+	"sync"
 	"time"
 
 	"dormouse/actors/endpoint"
@@ -47,10 +48,6 @@ func (l *loop) claim(s *shard, sign wire.Sign, id ids.Endpoint, arrived time.Tim
 		at = newest
 	}
 	if holder != id {
-		if l.options.ExclusiveAddresses {
-			p := l.proposal(s)
-			p.displaced = append(p.displaced, displacement{holder, endpoint.AddressTaken{Sign: sign, At: arrived}})
-		}
 		s.takeovers.add(sign, at, l.claimTimeOf(time.Now()))
 		return at, true
 	}
@@ -61,19 +58,37 @@ func (l *loop) claim(s *shard, sign wire.Sign, id ids.Endpoint, arrived time.Tim
 	return at, false
 }
 
-// displacement is the news for an endpoint that its address is another device's.
-type displacement struct {
-	loser ids.Endpoint
-	event endpoint.AddressTaken
+// loserOf returns the endpoint from which a claim would take an address, or 0 if there is none to be told.
+func (l *loop) loserOf(s *shard, sign wire.Sign, id ids.Endpoint, arrived time.Time) ids.Endpoint {
+	if !l.options.ExclusiveAddresses {
+		return 0
+	}
+	holder, found, err := l.signpost(s, sign)
+	isOutdated := s.newestClaim(sign).isAfter(l.claimTimeOf(arrived), l.claimTimeOf(time.Now()))
+	if err != nil || !found || holder == id || isOutdated {
+		return 0
+	}
+	return holder
 }
 
-// displace delivers the news once the new signpost has been committed, because a deposed leader decides by outdated
-// claims. Nobody waits for the delivery, and it is given up if the endpoint's loop is full or its shard has no leader.
-func (l *loop) displace(d displacement) {
-	if l.shell.Leads(l.options.Env.Shards.Of(d.loser)) {
-		_ = l.shell.Post(d.loser, &d.event)
-	} else if l.options.RemoteDisplace != nil {
-		l.options.RemoteDisplace(d.loser, &d.event)
+// displaceTimeout is how long a claim waits for the endpoint that loses the address. The claim then fails, and the
+// device retransmits its request.
+const displaceTimeout = 5 * time.Second
+
+// displace tells an endpoint that it has lost its address, and calls done on this loop when that has been committed. The
+// signpost may change only afterwards, because it is the only record of who must be told.
+func (l *loop) displace(loser ids.Endpoint, sign wire.Sign, arrived time.Time, done func(error)) {
+	var once sync.Once
+	finish := func(err error) { once.Do(func() { l.inbox.post(func() { done(err) }) }) }
+	timeout := time.AfterFunc(displaceTimeout, func() { finish(endpoint.ErrBusy) })
+	ev := &endpoint.AddressTaken{Sign: sign, At: arrived, Reply: func(err error) {
+		timeout.Stop()
+		finish(err)
+	}}
+	if !l.shell.Leads(l.options.Env.Shards.Of(loser)) && l.options.RemoteDisplace != nil {
+		l.options.RemoteDisplace(loser, ev)
+	} else if err := l.shell.Post(loser, ev); err != nil {
+		ev.Reply(err)
 	}
 }
 

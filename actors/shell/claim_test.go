@@ -71,7 +71,10 @@ func TestTheLoserOfAnAddressIsToldAndItsSendsAreDropped(t *testing.T) {
 	told := make(chan time.Duration, 2)
 	o := Options{
 		ExclusiveAddresses: true,
-		RemoteDisplace:     func(_ ids.Endpoint, ev *endpoint.AddressTaken) { told <- time.Since(ev.At) },
+		RemoteDisplace: func(_ ids.Endpoint, ev *endpoint.AddressTaken) {
+			told <- time.Since(ev.At)
+			ev.Reply(nil)
+		},
 	}
 	in(t, o, func(r *rig) {
 		loser, winner, port := device(1), device(2), 1
@@ -98,29 +101,44 @@ func TestTheLoserOfAnAddressIsToldAndItsSendsAreDropped(t *testing.T) {
 	})
 }
 
-func TestNobodyIsDisplaced(t *testing.T) {
+// A crash after the signpost has changed would leave nobody who knows that the loser must be told.
+func TestAnAddressChangesHandsOnlyAfterItsLoserHasBeenTold(t *testing.T) {
 	for name, c := range map[string]struct {
 		isExclusive bool
-		commit      error
+		reply       func(ev *endpoint.AddressTaken)
+		want        error
 	}{
-		"by a signpost that is not committed": {true, errDisk},
-		"if devices may share an address":     {false, nil},
+		"told":                         {true, func(ev *endpoint.AddressTaken) { ev.Reply(nil) }, nil},
+		"not committed":                {true, func(ev *endpoint.AddressTaken) { ev.Reply(errDisk) }, errDisk},
+		"no reply":                     {true, func(*endpoint.AddressTaken) {}, endpoint.ErrBusy},
+		"devices may share an address": {false, func(ev *endpoint.AddressTaken) { ev.Reply(errDisk) }, nil},
 	} {
-		o := Options{
-			ExclusiveAddresses: c.isExclusive,
-			RemoteDisplace:     func(ids.Endpoint, *endpoint.AddressTaken) { t.Error("the holder was displaced", name) },
-		}
-		in(t, o, func(r *rig) {
-			holder, port := device(1), 1
-			for r.signShard(port) == r.shardOf(holder) {
-				port++
+		t.Run(name, func(t *testing.T) {
+			o := Options{
+				ExclusiveAddresses: c.isExclusive,
+				RemoteDisplace:     func(_ ids.Endpoint, ev *endpoint.AddressTaken) { c.reply(ev) },
 			}
-			r.yield(r.shardOf(holder))
-			r.desk.post(r.signShard(port), signOf(peer(port)), holder)
-			claim := r.sign(port, device(2))
-			synctest.Wait()
-			r.commit(c.commit)
-			claim.want(t, c.commit)
+			in(t, o, func(r *rig) {
+				holder, claimant, port := device(1), device(2), 1
+				for r.signShard(port) == r.shardOf(holder) || r.shardOf(claimant) == r.shardOf(holder) {
+					port, claimant = port+1, device(port+2)
+				}
+				sign := signOf(peer(port))
+				r.automatic()
+				r.yield(r.shardOf(holder))
+				r.desk.post(r.signShard(port), sign, holder)
+				claim := r.sign(port, claimant)
+				pass(displaceTimeout)
+				claim.want(t, c.want)
+
+				r.shell.Deliver(ToSign(sign), &endpoint.Datagram{Buffer: []byte("r")})
+				synctest.Wait()
+				if c.want == nil {
+					r.wantSent(said("read", 0, claimant))
+				} else {
+					r.wantSent()
+				}
+			})
 		})
 	}
 }

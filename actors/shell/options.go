@@ -128,7 +128,7 @@ type Options struct {
 	ExclusiveAddresses bool
 
 	// RemoteDisplace posts the event to an endpoint whose shard another node leads. It must not block. Loops call it
-	// concurrently. nil: the endpoint is not told.
+	// concurrently. It must call the event's Reply once. nil: the shell is alone.
 	RemoteDisplace func(id ids.Endpoint, ev *endpoint.AddressTaken)
 
 	// Timers gives the queue of a shard, a new one each time that the node begins

@@ -8,14 +8,13 @@ import (
 
 // proposal is what one turn of a loop writes to one shard.
 type proposal struct {
-	shard     *shard // nil: it was lost meanwhile, and nobody waits any more
-	batch     wire.Batch
-	waiters   []*group       // a group is in it once for each commit that it waits for
-	posts     []wire.Sign    // signposts that it sets
-	displaced []displacement // endpoints from which these signposts take an address
-	wiped     []wire.Sign    // and that it removes
-	mark      time.Time      // that it writes, zero for none
-	err       error
+	shard   *shard // nil: it was lost meanwhile, and nobody waits any more
+	batch   wire.Batch
+	waiters []*group    // a group is in it once for each commit that it waits for
+	posts   []wire.Sign // signposts that it sets
+	wiped   []wire.Sign // and that it removes
+	mark    time.Time   // that it writes, zero for none
+	err     error
 
 	// done is given to Propose, settle runs on the loop: made once, because a
 	// proposal is used again.
@@ -82,9 +81,6 @@ func (l *loop) settle(p *proposal) {
 	if p.err == nil {
 		s.contacts.Committed(&p.batch)
 		l.armed(p)
-		for _, d := range p.displaced {
-			l.displace(d)
-		}
 	} else {
 		l.stats.commitsFailed.Add(1)
 		if f := l.options.Events.CommitFailed; f != nil {
@@ -120,7 +116,7 @@ const maxProposal = 1 << 20
 func (l *loop) keepProposal(p *proposal) {
 	p.batch.Reset()
 	p.shard, p.err, p.mark = nil, nil, time.Time{}
-	p.waiters, p.posts, p.wiped, p.displaced = p.waiters[:0], p.posts[:0], p.wiped[:0], p.displaced[:0]
+	p.waiters, p.posts, p.wiped = p.waiters[:0], p.posts[:0], p.wiped[:0]
 	if len(l.spareProposals) < 64 && cap(p.batch.Bytes()) <= maxProposal {
 		l.spareProposals = append(l.spareProposals, p)
 	}

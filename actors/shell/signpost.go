@@ -3,6 +3,7 @@ package shell
 import (
 	"time"
 
+	"dormouse/actors/endpoint"
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
 )
@@ -58,6 +59,11 @@ func (l *loop) placeSignpost(g *group, sign wire.Sign) {
 
 // writeSignpost runs on the loop of the sign. arrived is when the request arrived that asks for the signpost.
 func (l *loop) writeSignpost(g *group, id ids.Endpoint, sign wire.Sign, arrived time.Time) {
+	l.writeSignpostAfter(0, g, id, sign, arrived)
+}
+
+// writeSignpostAfter is writeSignpost once the endpoint told has learned that it loses the address.
+func (l *loop) writeSignpostAfter(told ids.Endpoint, g *group, id ids.Endpoint, sign wire.Sign, arrived time.Time) {
 	s := l.shards[l.options.Env.SignShard(sign)]
 	if s == nil { // lost on the way here from another loop
 		l.hand(g.loop, func() { g.loop.placeSignpost(g, sign) })
@@ -65,6 +71,19 @@ func (l *loop) writeSignpost(g *group, id ids.Endpoint, sign wire.Sign, arrived 
 	}
 	at, needsWrite := claimTime(0), true
 	if sign.Class == wire.ClassAddress {
+		if loser := l.loserOf(s, sign, id, arrived); loser != 0 && loser != told {
+			l.displace(loser, sign, arrived, func(err error) {
+				if err == nil && s.gone {
+					err = endpoint.ErrElsewhere
+				}
+				if err != nil {
+					l.hand(g.loop, func() { g.loop.settled(g, err) })
+					return
+				}
+				l.writeSignpostAfter(loser, g, id, sign, arrived)
+			})
+			return
+		}
 		at, needsWrite = l.claim(s, sign, id, arrived)
 	}
 	if !needsWrite {

@@ -118,7 +118,7 @@ func (r *restore) adjustContact(shard ids.Shard, key, value []byte) error {
 	// duplicates.
 	c.MessageID += 1<<14 + rand.N[uint16](1<<15)
 	if r.DropAddresses && c.Signposted {
-		c.Signposted, c.Displaced = false, r.backup.Level >= format.Fifth
+		c.Signposted, c.Displaced = false, true
 	}
 	if c.Path.IsStream() && !c.Secured { // the TCP connection is gone
 		c.Displaced = true

@@ -67,6 +67,8 @@ func checkRestorable(b *archive.Backup, o RestoreOptions) (archive.Secrets, erro
 	case err != nil:
 	case !format.Program().Has(b.Level):
 		err = fmt.Errorf("the backup has format level %d, but this release reads only format %v; restore the backup with the release that created it", b.Level, format.Program())
+	case o.DropAddresses && b.Level < format.Fifth:
+		err = fmt.Errorf("--drop-addresses needs a backup of format level 5 or later, but this backup has format level %d", b.Level)
 	case o.Now.Add(clockSlack).Before(b.Time):
 		err = fmt.Errorf("this machine's clock (%s) is earlier than the time of the backup (%s); correct the clock first, "+
 			"because IDs and DTLS sequence numbers are derived from the time",

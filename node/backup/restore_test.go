@@ -192,6 +192,16 @@ func TestRestoredAddressOfAnUnencryptedDevice(t *testing.T) {
 	}
 }
 
+// An older format cannot hold back a device's requests, and without its signpost a takeover would go unnoticed.
+func TestDroppingAddressesNeedsFormatLevel5(t *testing.T) {
+	p := newPair(t)
+	p.level = format.Fourth
+	err := DryRun(t.Context(), p.backup(t), RestoreOptions{Ring: ring, Now: time.Now(), DropAddresses: true})
+	if err == nil || !strings.Contains(err.Error(), "format level 5") {
+		t.Errorf("got %v", err)
+	}
+}
+
 func TestRestoredSessionWithASeparateSecret(t *testing.T) {
 	p := newPair(t)
 	s := session.Session{Secrets: dtlsrec.Secrets{Suite: 0xc0a8, KeyBlock: make([]byte, 40)}}

@@ -47,7 +47,8 @@ until the device can be reached, then executing, and finally successful or faile
 				f.BoolVar(&o.json, "json", false, "print the operation as JSON")
 			}},
 			{Use: "cancel [ID...]", Short: "cancel pending operations", Run: o.cancel, Ignores: "status=pending json",
-				Long: "A cancelled operation gets the status failed, and is never sent to the device.", Flags: func(f *flagSet) {
+				Long: "A cancelled operation gets the status failed, and is not sent to the device any more. " +
+					"If the device has already received the request without responding, it may still carry it out.", Flags: func(f *flagSet) {
 					f.StringVar(&o.deviceName, "device", "", "cancel all pending operations of this `DEVICE`, instead of specifying "+
 						"operation IDs")
 					f.StringVar(&o.since, "since", "", "with --device, "+since)

@@ -32,10 +32,12 @@ func (r *Router) RemoteClaim(shard ids.Shard, sign wire.Sign, id ids.Endpoint, a
 // RemoteDisplace is that of shell.Options: it tells an endpoint on another node that it has lost its address. Below
 // format level 5 it does nothing.
 func (r *Router) RemoteDisplace(id ids.Endpoint, ev *endpoint.AddressTaken) {
-	if r.Env.FormatLevel() >= format.Fifth {
-		shard := r.Env.Shards.Of(id)
-		r.changeSign(signChange{shard: shard, sign: ev.Sign, id: id, displaces: true, at: ev.At, done: func(error) {}})
+	if r.Env.FormatLevel() < format.Fifth {
+		ev.Reply(nil)
+		return
 	}
+	// It joins no batch, because a batch waits for all of its changes, and a claim in it may be waiting for this one.
+	r.signAlone(signChange{shard: r.Env.Shards.Of(id), sign: ev.Sign, id: id, displaces: true, at: ev.At, done: ev.Reply})
 }
 
 func (r *Router) changeSign(c signChange) {
@@ -73,15 +75,15 @@ type claimer interface {
 	ClaimSign(sign wire.Sign, id ids.Endpoint, arrived time.Time, done func(error)) error
 }
 
-// apply makes the change on this node, and calls done once: when a set has been committed, when any other change
-// has been accepted, or with an error.
+// apply makes the change on this node, and calls done once: when a clear has been accepted, when any other change
+// has been committed, or with an error.
 func (c signChange) apply(shell Shell, done func(error)) {
 	var err error
 	switch ordering, canOrder := shell.(claimer); {
 	case c.clear:
 		done(shell.ClearSign(c.sign, c.id))
 	case c.displaces:
-		done(shell.Post(c.id, &endpoint.AddressTaken{Sign: c.sign, At: c.at}))
+		err = shell.Post(c.id, &endpoint.AddressTaken{Sign: c.sign, At: c.at, Reply: done})
 	case canOrder && !c.at.IsZero():
 		err = ordering.ClaimSign(c.sign, c.id, c.at, done)
 	default:
