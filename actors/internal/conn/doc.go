@@ -36,6 +36,7 @@
 //
 // The endpoint asks only whether a message is authenticated ([Received]) and what the channel can do ([Traits]). It does
 // not ask whether DTLS is in use, so a further transport is another implementation of the interface in channel.go.
+// The channels for TCP and TLS are in stream.go, and resumption.go keeps the DTLS session that a device may resume.
 //
 // # How a repeated Send is recognised
 //
@@ -59,8 +60,8 @@
 //
 // A response is kept for at most 247 seconds, or 145 seconds if the request was non-confirmable (RFC 7252, section
 // 4.8.2). The responses to all requests share the places, so a Send is handled as new if it is repeated after eight
-// newer responses, or after two if the endpoint has been loaded again. A new DTLS session discards all stored responses,
-// because the device may have restarted.
+// newer responses, or after two if the endpoint has been loaded again. A new session discards all stored responses,
+// because the device may have restarted, unless the session was resumed.
 //
 // A Send with more than 1024 values is stored in several batches, and its response is part of the last one. After a
 // crash in between, the earlier parts are stored, and the retransmission is handled as a new request.
