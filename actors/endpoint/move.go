@@ -46,6 +46,7 @@ func (e *Endpoint) move(now time.Time, ev *Move, fx *Effects) error {
 	case from == ev.Tenant:
 		return nil
 	case !e.known:
+		e.conn().ForbidResumption(fx)
 		return e.moveCredentials(now, from, ev.Tenant, fx)
 	case !e.readQueue():
 		return ErrBusy

@@ -45,6 +45,7 @@ func TestAFailedReadChangesNothing(t *testing.T) {
 		"redecoding":   playDecodingAgain,
 		"data out":     TestAvailabilityIsLogged,
 		"side session": TestWhichSessionStays,
+		"resumption":   playResumption,
 		"model": func(t *testing.T) {
 			for _, seed := range []uint64{3, 4, 8, 9} { // those with campaigns, firmware and profiles
 				runModel(t, seed, 400, nil)

@@ -202,7 +202,7 @@ func FuzzParseSecret(f *testing.F) {
 	}
 	f.Fuzz(func(t *testing.T, b []byte) {
 		s, err := ParseSecret(b)
-		if err != nil {
+		if err != nil || s.IsTLS() { // see FuzzParseTLSSecret
 			return
 		}
 		again, err := ParseSecret(s.AppendSecret(nil))

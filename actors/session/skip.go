@@ -31,3 +31,10 @@ func (s *Session) SkipAhead(now time.Time) bool {
 	s.next, s.reserved, s.dirty = next, next, true
 	return true
 }
+
+// Skip leaves out n sequence numbers of a session that has not been stored yet. A caller that cannot tell whether an
+// earlier copy of the session was stored uses it to keep the nonces of the two copies apart.
+func (s *Session) Skip(n uint64) {
+	s.next += n
+	s.reserve()
+}

@@ -56,7 +56,10 @@ func (f *Front) resume(r *running, c *clientHello, found *resumable) {
 	s := found.session
 	// The server random is always new, even if the client has restarted its handshake. Otherwise two different Finished
 	// messages could be encrypted with the same key and nonce.
-	h := &hellos{client: c, suite: s.Suite, sessionID: s.ID[:], isAbbreviated: true, cid: f.newCID(r, c), limit: c.limit}
+	h := &hellos{client: c, suite: s.Suite, sessionID: s.ID[:], isAbbreviated: true, cid: f.newCID(r, c)}
+	// A record_size_limit is negotiated again (RFC 8449 section 4). A max_fragment_length gets no response, because the one
+	// of the full handshake still applies (RFC 6066 section 1.1).
+	h.limit.recordSize = c.limit.recordSize
 	rand.Read(h.random[:]) // never fails
 	h.add(dtlsrec.ServerHello, h.serverHello())
 	a, err := newAbbreviated(h, s)
@@ -193,7 +196,7 @@ func (f *Front) commitAbbreviatedLocked(r *running) (commit func()) {
 		Path: r.path, Serial: s.Serial, Proof: s.Proof, Secrets: a.secrets, Resumption: s, IsResumed: true,
 		RecordLimit: cmp.Or(r.hellos.limit.limit(), s.RecordLimit), // it lasts for the session (RFC 6066 section 4)
 		HasCID:      r.cid != nil, PeerCID: bytes.Clone(r.hellos.peerCID()),
-		NextSequence: abbreviatedNextSequence, ReceivedSequence: a.received,
+		NextSequence: r.firstSequenceOfCommit(abbreviatedNextSequence), ReceivedSequence: a.received,
 		Identity: []byte(s.Identity), Endpoint: r.credential.Endpoint,
 	}
 	copy(e.LocalCID[:], r.cid)

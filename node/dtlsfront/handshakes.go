@@ -56,6 +56,7 @@ type running struct {
 	earlier   *hellos     // of that one, if our answer is to be the same; set before greet, which reads it
 
 	next    uint64 // number of our next record in epoch 0
+	commits uint64 // how often Options.Commit has been called
 	cid     []byte // the client's records carry it, if there is one
 	dropped bool   // not in Front.handshakes any more
 }
@@ -76,4 +77,15 @@ func (r *running) awaitsClientFlight() bool {
 		return !r.abbreviated.isProven
 	}
 	return !r.flight.begun
+}
+
+// numbersPerCommit separates the sequence numbers of two attempts to commit a session. An attempt that seemed to fail may
+// have been stored, and its session may have sent a few records. The range also leaves room for the caller's own retries.
+const numbersPerCommit = 1 << 24
+
+// firstSequenceOfCommit counts an attempt to commit the session, and returns its Established.NextSequence. The handshake
+// itself uses the numbers below reserved.
+func (r *running) firstSequenceOfCommit(reserved uint64) uint64 {
+	r.commits++
+	return reserved + (r.commits-1)*numbersPerCommit
 }

@@ -235,8 +235,9 @@ func (f *Front) establish(r *running, check *finishedCheck) error {
 	e := Established{
 		Path: r.path, Identity: r.identity, Endpoint: credential.Endpoint, Serial: credential.Serial, Proof: credential.Proof,
 		RecordLimit: r.hellos.limit.limit(), Secrets: c.secrets,
-		HasCID: r.cid != nil, PeerCID: bytes.Clone(last.peerCID), NextSequence: finishedRecords, ReceivedSequence: check.received,
-		Resumption: r.hellos.resumption(c, r.identity, credential), OfferedSessionID: len(r.hellos.client.sessionID) > 0,
+		HasCID: r.cid != nil, PeerCID: bytes.Clone(last.peerCID), ReceivedSequence: check.received,
+		NextSequence: r.firstSequenceOfCommit(finishedRecords),
+		Resumption:   r.hellos.resumption(c, r.identity, credential), OfferedSessionID: len(r.hellos.client.sessionID) > 0,
 	}
 	copy(e.LocalCID[:], r.cid)
 	r.check = nil

@@ -50,6 +50,8 @@ type script struct {
 	transcript []byte
 	master     []byte
 	cipher     *dtlsrec.Cipher
+	keyBlock   []byte
+	cid        []byte // what its encrypted records carry
 }
 
 // newScript makes a client of the kind "psk", "certificate" or "raw key".
@@ -182,8 +184,13 @@ func (s *script) answer(flight [][]byte) (records [][]byte) {
 func (s *script) deriveKeys(premaster []byte) {
 	digest := sha256.Sum256(s.transcript)
 	s.master = must(prf.ExtendedMasterSecret(premaster, digest[:], sha256.New))
+	s.expandMaster()
+}
+
+// expandMaster derives the record keys from the master secret and the random values of both hellos.
+func (s *script) expandMaster() {
 	secrets := dtlsrec.Secrets{Suite: s.suite, Master: s.master, ClientRandom: [32]byte(s.hello[2:]), ServerRandom: [32]byte(s.server[0][dtlsrec.HandshakeHeaderLen+2:])}
-	s.cipher = must(dtlsrec.NewCipher(secrets, false))
+	s.cipher, s.keyBlock = must(dtlsrec.NewCipher(secrets, false)), must(secrets.Derive()).KeyBlock
 }
 
 // addMessage numbers and hashes a message, and returns its records.
@@ -214,7 +221,7 @@ func (s *script) record(t dtlsrec.ContentType, epoch uint16, content []byte) []b
 	if epoch == 0 {
 		return plain(t, s.records[0]-1, content)
 	}
-	return s.cipher.Seal(nil, t, 1, s.records[1]-1, nil, content)
+	return s.cipher.Seal(nil, t, 1, s.records[1]-1, s.cid, content)
 }
 
 // run makes the whole handshake, and returns the server's last answers.
@@ -228,7 +235,7 @@ func (s *script) finished(answers [][]byte) bool {
 	if len(answers) == 0 || !isFinal(answers[0]) {
 		return false
 	}
-	h, fragment, _, _ := dtlsrec.ParseHeader(recordsOf(s.t, answers[0])[1], 0)
+	h, fragment, _, _ := dtlsrec.ParseHeader(recordsOf(s.t, answers[0])[1], 8)
 	got, _, err := s.cipher.Open(nil, h, fragment)
 	sequence := binary.BigEndian.Uint16(s.server[len(s.server)-1][4:]) + 1
 	want := message(dtlsrec.Finished, sequence, must(prf.VerifyDataServer(s.master, s.transcript, sha256.New)))

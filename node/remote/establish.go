@@ -14,6 +14,11 @@ import (
 	"dormouse/node/owner"
 )
 
+// numbersPerTry separates the DTLS sequence numbers of two tries to establish a session. The endpoint may have stored the
+// first try, sent a few requests in that session and replaced it before the second try arrives. It then no longer
+// recognises the session, and would use the same nonces again.
+const numbersPerTry = 1 << 14
+
 // Establish takes a session to its endpoint, wherever that is. ev.Reply is called
 // once, from any goroutine, with nil when the session is committed. It does not
 // block.
@@ -25,6 +30,13 @@ import (
 // earlier, so the endpoint recognises that repetition: see session.Resumption.Uses.
 func (r *Router) Establish(id ids.Endpoint, ev *endpoint.Establish) {
 	request := appendEstablish(nil, id, ev) // an endpoint that failed has changed its copy
+	endTry := func(err error) error {
+		if _, isElsewhere := errors.AsType[*owner.Elsewhere](err); err != nil && !isElsewhere && !ev.Session.IsTLS() {
+			ev.Session.Skip(numbersPerTry)
+			request = appendEstablish(nil, id, ev)
+		}
+		return err
+	}
 	err := r.errand(func(ctx context.Context) {
 		_, err := r.Route(ctx, r.Env.Shards.Of(id), owner.Trip{
 			Here: func(ctx context.Context) error {
@@ -32,11 +44,11 @@ func (r *Router) Establish(id ids.Endpoint, ev *endpoint.Establish) {
 				if err != nil {
 					return err
 				}
-				return r.establish(ctx, id, copied)
+				return endTry(r.establish(ctx, id, copied))
 			},
 			There: func(ctx context.Context, to ids.Node) error {
 				_, err := r.Ask(ctx, to, owner.KindEstablish, request)
-				return err
+				return endTry(err)
 			},
 			Repeat: true,
 		})

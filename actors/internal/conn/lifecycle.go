@@ -49,21 +49,24 @@ func (h *Handshake) Origin() Origin {
 // unless the device is pulling firmware and may have opened the session for that; see sideSession. The only error is
 // ErrNotResumable, and nothing has changed then.
 func (c Conn) Establish(now time.Time, h Handshake, isPullingFirmware bool, fx *effects.Effects) error {
-	if h.IsResumed {
-		if err := c.useResumption(h.Resumption, fx); err != nil {
-			return err
-		}
+	isFromMainAddress := c.hasMainSession() && c.Record.Path.SamePeer(h.Path)
+	isSide := isPullingFirmware && !isFromMainAddress && !h.Path.IsStream()
+	var err error
+	switch {
+	case h.IsResumed:
+		err = c.useResumption(h.Resumption, fx)
+	case !isSide:
+		err = c.keepResumable(&h, fx)
+	}
+	if err != nil {
+		return err
 	}
 	c.dropSideSessions(fx, func(s *sideSession) bool {
 		return !isPullingFirmware || !s.isDownload || s.path.SamePeer(h.Path)
 	})
-	isFromMainAddress := c.hasMainSession() && c.Record.Path.SamePeer(h.Path)
-	if isPullingFirmware && !isFromMainAddress && !h.Path.IsStream() {
+	if isSide {
 		c.addSideSession(h, fx)
 		return nil
-	}
-	if !h.IsResumed {
-		c.keepResumable(&h, fx)
 	}
 	c.replaceMainSession(now, h.Session, h.Origin(), h.Path, fx)
 	return nil

@@ -20,7 +20,7 @@ import (
 // The record is always read from the store, and never kept in memory. That is correct only because the events that write
 // it are exclusive: no other event of the endpoint runs while such a write is waiting for its commit.
 
-// ErrNotResumable means that a session was revoked, replaced or resumed elsewhere while a handshake was resuming it.
+// ErrNotResumable means that a session was revoked, replaced or resumed elsewhere while its handshake was under way.
 var ErrNotResumable = errors.New("the DTLS session can no longer be resumed")
 
 // OpenResumption decrypts and parses an endpoint's record of wire.ClassResumption.
@@ -54,20 +54,25 @@ func (c Conn) writeResumption(r *session.Resumption, fx *effects.Effects) {
 }
 
 // keepResumable makes the session of a full handshake the resumable one. It stores nothing for a device that has never
-// shown that it resumes sessions.
-func (c Conn) keepResumable(h *Handshake, fx *effects.Effects) {
+// shown that it resumes sessions. It returns ErrNotResumable if the record is of this very handshake, because storing it
+// again would reset its count of uses.
+func (c Conn) keepResumable(h *Handshake, fx *effects.Effects) error {
 	if h.Resumption == nil {
-		return
+		return nil
 	}
 	old, hasRecord := c.readResumption()
 	if !hasRecord && !h.WantsToResume {
-		return
+		return nil
+	}
+	if old != nil && old.Master == h.Resumption.Master {
+		return ErrNotResumable
 	}
 	if old != nil && old.Sign() != h.Resumption.Sign() {
 		fx.Signposts = append(fx.Signposts, effects.Signpost{Sign: old.Sign(), Clear: true})
 	}
 	c.writeResumption(h.Resumption, fx)
 	fx.Signposts = append(fx.Signposts, effects.Signpost{Sign: h.Resumption.Sign()})
+	return nil
 }
 
 // useResumption counts a resumed handshake, or returns ErrNotResumable if the record has changed since the handshake
@@ -82,25 +87,31 @@ func (c Conn) useResumption(used *session.Resumption, fx *effects.Effects) error
 	return nil
 }
 
-// ConfirmEstablished reports whether the session of a resumed handshake is in use already. That happens when the node of
-// the handshake did not learn the outcome of its first attempt. The session must then keep its sequence numbers, and only
-// its signpost is set again, because that may be what has failed.
+// ConfirmEstablished reports whether the session of a DTLS handshake is in use already. That happens when the node of the
+// handshake did not learn the outcome of its first attempt. The session may have sent records since, even after a full
+// handshake, so it must keep its sequence numbers. Only the signposts are set again, because they may be what has failed.
 func (c Conn) ConfirmEstablished(h Handshake, fx *effects.Effects) bool {
-	if !h.IsResumed {
+	if h.Session.IsTLS() {
 		return false
 	}
-	hasSameKeys := func(s Session) bool {
-		return s.Exists() && bytes.Equal(s.live.Secrets.KeyBlock, h.Session.Secrets.KeyBlock)
+	isSame := func(s Session) bool {
+		return s.Exists() && s.live.Local == h.Session.Local && bytes.Equal(s.live.Secrets.KeyBlock, h.Session.Secrets.KeyBlock)
 	}
 	main, _ := c.loadMainSession() // a session that cannot be read is empty
-	isInUse := hasSameKeys(main)
+	isInUse := isSame(main)
 	for _, side := range c.sideSessions() {
-		isInUse = isInUse || hasSameKeys(side.Session)
+		isInUse = isInUse || isSame(side.Session)
 	}
-	if isInUse {
-		fx.Signposts = append(fx.Signposts, effects.Signpost{Sign: Session{h.Session}.sign(h.Path.Peer)})
+	if !isInUse {
+		return false
 	}
-	return isInUse
+	fx.Signposts = append(fx.Signposts, effects.Signpost{Sign: Session{h.Session}.sign(h.Path.Peer)})
+	if h.Resumption != nil && !h.IsResumed {
+		if stored, _ := c.readResumption(); stored != nil && stored.ID == h.Resumption.ID {
+			fx.Signposts = append(fx.Signposts, effects.Signpost{Sign: stored.Sign()})
+		}
+	}
+	return true
 }
 
 // ForbidResumption deletes the resumable session, so that the device's next handshake is a full one.

@@ -122,6 +122,9 @@ func (c Conn) receiveInSideSession(
 			return c.promote(now, d, side, records[i:], fx)
 		}
 	}
+	if side.origin == ResumedHandshake && slices.ContainsFunc(records, isFatalAlert) {
+		c.ForbidResumption(fx)
+	}
 	c.dropSideSessions(fx, func(s *sideSession) bool { return s.HasEnded() || c.Host.IsSuspended() })
 	return Ignored
 }

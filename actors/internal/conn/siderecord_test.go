@@ -26,3 +26,15 @@ func TestSideSessionsAreGolden(t *testing.T) {
 		}
 	}
 }
+
+func TestResumedSideSessionIsGolden(t *testing.T) {
+	raw, _ := hex.DecodeString("01" + "0205" + "08" + "0080c00002011634" +
+		"2f" + "0100c0a8" + strings.Repeat("11", 40) + "000161" + "03" + "124100")
+	sides, err := parseSideSessions(raw, Keys{})
+	if err != nil || len(sides) != 1 || !bytes.Equal(appendSideSessions(nil, sides), raw) {
+		t.Fatalf("%+v, %v", sides, err)
+	}
+	if sides[0].origin != ResumedHandshake || sides[0].isDownload {
+		t.Errorf("%+v", sides[0])
+	}
+}
