@@ -60,7 +60,7 @@ const (
 // reservedOperation are the members that Operation has fields for, and those
 // that are the server's to say.
 var reservedOperation = []string{"id", "self", "deviceId", "deviceName", "status", "creationTime", "lastUpdated",
-	commandName, resultsName, waitingName, creatorName, "failureReason", "retry"}
+	commandName, resultsName, waitingName, creatorName, "failureReason", "retry", TextDetailsFragment}
 
 // AppendOperation appends the operation as the platform shows it; base is as
 // for AppendManagedObject.
@@ -127,6 +127,9 @@ func ParseOperation(body []byte) (p Operation, err error) {
 	}
 	p.Device, p.Text, p.Result, p.Retry, p.Fragments = n.Device, n.Text, result, n.Retry, n.Fragments
 	p.Results = r.fragments.Get(resultsName)
+	if details := r.fragments.Get(TextDetailsFragment); details != nil {
+		p.Fragments = p.Fragments.With(TextDetailsFragment, details)
+	}
 	p.Waiting, err = parseWaiting(r.fragments.Get(waitingName))
 	return p, err
 }
