@@ -81,6 +81,9 @@ func (h connHost) SessionBegun(now time.Time, origin conn.Origin, previous wire.
 	case origin == conn.FullHandshake:
 		noteLossSign(e, now, observework.FullHandshake, fx)
 	case e.known && e.at.Registered:
+		if origin == conn.ResumedHandshake && e.at.LastContact.Before(e.shard.resumed) {
+			noteLossSign(e, now, observework.ServerRestarted, fx)
+		}
 		e.reconnected(now)
 	}
 }

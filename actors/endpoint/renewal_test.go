@@ -12,6 +12,7 @@ import (
 
 	"dormouse/actors/internal/renewal"
 	"dormouse/actors/observe"
+	"dormouse/actors/session"
 	"dormouse/codec/format"
 	"dormouse/codec/ids"
 )
@@ -23,6 +24,7 @@ type dtlsClient struct {
 	observers map[string]string // tokens in hex, by path; "composite" for an Observe-Composite
 	observes  []string          // the paths of all Observe requests since the last call of renewals
 	sequence  int
+	resumable session.Resumption
 }
 
 func newDTLSClient(t *testing.T, level format.Level, mappings, parameters string) *dtlsClient {
@@ -84,6 +86,8 @@ func (c *dtlsClient) step(step string) string {
 	switch verb, argument, _ := strings.Cut(step, " "); verb {
 	case "handshake":
 		c.handshake(c.peer, true, 0)
+	case "resumable", "resume":
+		c.handshakeWithSessionID(verb == "resume")
 	case "register":
 		c.say(`CON POST mid=# token=a1 path=rd query=ep=urn:dev:1&lt=3600&lwm2m=1.1 payload=</>;ct=110,</40000/0>`)
 	case "update":

@@ -148,9 +148,9 @@ func (s *State) Handshake(f *Facts) {
 	}
 }
 
-// ServerRestarted records the device's first registration Update after a server restart, for a device that
-// can reconnect without a DTLS handshake. Like a handshake, this suggests that the device may have lost the
-// observation. It is ignored if the observation has been confirmed since the restart.
+// ServerRestarted records the device's first registration Update or resumed handshake after a server restart, for a
+// device that can reconnect without a full DTLS handshake. Like a full handshake, this suggests that the device may have
+// lost the observation. It is ignored if the observation has been confirmed since the restart.
 func (s *State) ServerRestarted(f *Facts) {
 	if f.Confirmed.Before(f.Serving) && !s.IsRenewing() {
 		s.Handshake(f)

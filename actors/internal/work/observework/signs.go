@@ -16,7 +16,9 @@ const (
 	// FullHandshake is a DTLS handshake that has not resumed a session. A resumed session keeps its observations.
 	FullHandshake
 	// ServerRestarted is the first Update since this node serves the shard, if the DTLS session has a Connection ID. Such
-	// a device reconnects without any handshake after it has failed to reach the server.
+	// a device reconnects without any handshake after it has failed to reach the server. A resumed handshake is the same
+	// sign if it is the device's first contact since then, because the device may have dropped the observation whose
+	// notification it could not send.
 	ServerRestarted
 	// UnknownToken is a notification for which the server has no observation, if PredatesRestart is true. After the
 	// restore of a backup, the notification's observation may have replaced one that the server knows.
