@@ -28,13 +28,18 @@ command. With up to twenty devices, every event is printed. With more devices, a
 summary is printed every ten seconds.
   dormouse-bench device -n 10 --dtls --provision http://127.0.0.1:8080 --rebind-every 1
   dormouse-bench device -n 10 --x509 --provision http://127.0.0.1:8080
+  dormouse-bench device -n 10 --dtls --cid=false --provision http://127.0.0.1:8080 \
+      --queue --awake 5s --lifetime 60 --reconnect-on-wake --resume
+  dormouse-bench device -n 10 --server coap+tcp://127.0.0.1:5783
+  dormouse-bench device -n 10 --server coaps+tcp://127.0.0.1:5784 --provision http://127.0.0.1:8080
   dormouse-bench device --certificate meter-1.pem --key meter-1.key --server-ca ca.pem
   dormouse-bench device -n 10 --meter-days 8 --meter-misses 3 --meter-leaks 20%
   dormouse-bench device --end-devices 3 --send /3303/0/5700
 With --dtls, a device performs a handshake when it has a message to send and no session.
 The device keeps its session even when the server restarts. It starts a new session only
 if the server ends the current one with an alert or does not acknowledge a request.
-A device without a Connection ID keeps its port. The event "nonce used twice" must never
+A device without a Connection ID keeps its port. With --reconnect-on-wake, a device instead
+uses a new port and a new handshake at each wake-up. The event "nonce used twice" must never
 appear: it means that the server reused a nonce, which breaks the encryption.`,
 	define: defineDevice,
 }
@@ -44,7 +49,7 @@ type deviceFlags struct {
 	version, formats, objects, send string
 	lifetime                        int64
 	dtls                            dtlsFlags
-	x509                            bool
+	x509, resume, reconnect         bool
 	certificates                    certificateFlags
 }
 
@@ -52,10 +57,14 @@ func defineDevice(flags *flag.FlagSet) func(context.Context, io.Writer) error {
 	var o device.FleetOptions
 	var f deviceFlags
 	flags.IntVar(&o.N, "n", 1, "number of devices to simulate")
-	flags.StringVar(&o.Address, "server", "", "server address, as host:port or a coap:// URI; for a cluster, "+
+	flags.StringVar(&o.Address, "server", "", "server address, as host:port or a coap://, coaps://, coap+tcp:// or coaps+tcp:// URI; "+
+		"for a cluster, "+
 		"separate the node addresses with commas, "+
 		"and each device uses one of them (default "+defaultCoAP+", with --dtls "+defaultCoAPS+")")
 	f.dtls.define(flags)
+	flags.BoolVar(&f.resume, "resume", false, "offer to resume the previous DTLS session in each handshake")
+	flags.BoolVar(&f.reconnect, "reconnect-on-wake", false, "use a new port and a new DTLS handshake at each wake-up, "+
+		"like a device whose NAT mapping has expired; requires --queue")
 	flags.BoolVar(&f.x509, "x509", false, "use DTLS 1.2 with certificates; implied by --certificate and --ca")
 	flags.StringVar(&f.certificates.certificate, "certificate", "", "`file` with the certificate chain of a single device; "+
 		"the certificate's common name is used as the endpoint name")
@@ -82,7 +91,8 @@ func defineDevice(flags *flag.FlagSet) func(context.Context, io.Writer) error {
 	flags.StringVar(&f.formats, "formats", "", "content formats that the devices support and announce, "+
 		"in order of preference, such as 112,11542 "+
 		"(default: the formats of the --like client, or else the formats of the LwM2M version, which are not announced)")
-	flags.StringVar(&o.Binding, "binding", "U", "transport binding, without the letter Q (use --queue for queue mode)")
+	flags.StringVar(&o.Binding, "binding", "U", "transport binding, without the letter Q (use --queue for queue mode); "+
+		"over TCP and TLS, U is replaced with T")
 	flags.StringVar(&f.objects, "objects", "", "objects that the devices have in addition to objects 1 and 3, "+
 		"such as 4,3303 (default: all simulated objects)")
 	flags.DurationVar(&o.Every, "notify-every", device.DefaultEvery, "time between two sensor readings of a device")
@@ -148,15 +158,26 @@ func (f *deviceFlags) apply(o *device.FleetOptions) (err error) {
 // secure makes options of the flags of DTLS.
 func (f *deviceFlags) secure(o *device.FleetOptions) error {
 	f.x509 = f.x509 || f.certificates.certificate != "" || f.certificates.ca != ""
+	if strings.HasPrefix(o.Address, "coaps+tcp://") && !f.dtls.on {
+		f.x509 = true
+	}
 	if !f.x509 && f.certificates != (certificateFlags{}) {
 		return errors.New("--key, --ca-key, --server-ca and --sni require --x509, --certificate or --ca")
 	}
 	f.dtls.on = f.dtls.on || f.x509
+	switch {
+	case (f.resume || f.reconnect) && !f.dtls.on:
+		return errors.New("--resume and --reconnect-on-wake require --dtls or --x509")
+	case f.reconnect && !o.Queue:
+		return errors.New("--reconnect-on-wake requires --queue")
+	}
 	if o.Bootstrap != "" && f.dtls.on != strings.HasPrefix(o.Bootstrap, "coaps:") {
 		return errors.New("--bootstrap must be a coaps:// URI with --dtls, and a coap:// URI without --dtls")
 	}
-	if scheme, _, found := strings.Cut(o.Address, "://"); found && scheme != map[bool]string{false: "coap", true: "coaps"}[f.dtls.on] {
-		return errors.New("the scheme of --server must be coaps:// with --dtls, and coap:// without --dtls; you can also omit the scheme")
+	scheme, _, found := strings.Cut(o.Address, "://")
+	if found && !o.UsesTCP() && scheme != map[bool]string{false: "coap", true: "coaps"}[f.dtls.on] {
+		return errors.New("the scheme of --server must be coaps:// with --dtls, and coap:// without --dtls; " +
+			"you can also omit the scheme, or use coap+tcp:// or coaps+tcp://")
 	}
 	if !f.dtls.on {
 		o.Address = cmp.Or(o.Address, defaultCoAP)
@@ -167,7 +188,10 @@ func (f *deviceFlags) secure(o *device.FleetOptions) error {
 	}
 	o.Address = cmp.Or(o.Address, defaultCoAPS)
 	credentials, suites, err := f.dtls.read()
-	o.Security = &device.Security{Credentials: credentials, Suites: suites, NoCID: !f.dtls.cid, RebindEvery: f.dtls.rebind}
+	o.Security = &device.Security{
+		Credentials: credentials, Suites: suites, NoCID: !f.dtls.cid, RebindEvery: f.dtls.rebind,
+		Resume: f.resume, ReconnectOnWake: f.reconnect,
+	}
 	if err != nil || !f.x509 {
 		return err
 	}

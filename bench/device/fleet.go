@@ -20,7 +20,7 @@ import (
 // FleetOptions say which devices to run and where.
 type FleetOptions struct {
 	Options               // several goroutines call its Listen
-	Address string        // host and port of the server; of several, between commas, each device has one
+	Address string        // host and port of the server; of several, between commas, each device has one; see UsesTCP
 	N       int           // devices; 0: one
 	Prefix  string        // of their names, which go on with a number from 0
 	Name    string        // of the only device, in place of Prefix and number
@@ -33,7 +33,7 @@ type FleetOptions struct {
 	Provision string    // API of the server, which is told the devices' keys first; "": it knows them
 }
 
-// Fleet runs devices over UDP, or DTLS over it: each has a socket of its own, as
+// Fleet runs devices over UDP, DTLS, TCP or TLS: each has a socket of its own, as
 // servers know them by their addresses, and belongs to one of a few workers, which owns its state.
 type Fleet struct {
 	options FleetOptions
@@ -46,6 +46,9 @@ type Fleet struct {
 // RunFleet runs devices until the context ends, and de-registers them then. What
 // happens is written to out.
 func RunFleet(ctx context.Context, o FleetOptions, out io.Writer) (err error) {
+	if err := o.checkTCP(); err != nil {
+		return err
+	}
 	o.N, o.Grace = max(o.N, 1), max(o.Grace, 0)
 	if o.Grace == 0 {
 		o.Grace = 10 * time.Second
@@ -99,6 +102,12 @@ func (f *Fleet) open() error {
 	if o.Security != nil {
 		o.Server = secureScheme + first
 	}
+	if o.UsesTCP() {
+		o.Server = first
+		if o.Binding == "" || o.Binding == "U" {
+			o.Binding = "T"
+		}
+	}
 	if o.Bootstrap != "" {
 		to, err := serverOf(o.Bootstrap)
 		if err != nil {
@@ -116,7 +125,7 @@ func (f *Fleet) open() error {
 	if err != nil {
 		return err
 	}
-	if o.Security != nil || o.Bootstrap != "" {
+	if o.Security != nil || o.Bootstrap != "" || o.UsesTCP() {
 		f.guard = newGuard(o.Security, &f.readers, f.listen)
 	}
 	for range min(runtime.GOMAXPROCS(0), o.N) {
@@ -126,13 +135,18 @@ func (f *Fleet) open() error {
 	}
 	start := time.Now()
 	for i := range o.N {
-		conn, err := net.DialUDP("udp", nil, servers[i%len(servers)])
+		at := start.Add(o.Ramp * time.Duration(i) / time.Duration(o.N))
+		client := product.Client(o.endpoint(i), o.Seed+uint64(i)*0x9e3779b97f4a7c15, at)
+		w, server := f.workers[i%len(f.workers)], servers[i%len(servers)]
+		if o.UsesTCP() {
+			w.add(client, nil).tcp = &tcpLine{server: server.AddrPort()}
+			continue
+		}
+		conn, err := net.DialUDP("udp", nil, server)
 		if err != nil {
 			return fmt.Errorf("device: cannot open socket %d of %d: %w", i+1, o.N, err)
 		}
-		at := start.Add(o.Ramp * time.Duration(i) / time.Duration(o.N))
-		client := product.Client(o.endpoint(i), o.Seed+uint64(i)*0x9e3779b97f4a7c15, at)
-		f.workers[i%len(f.workers)].add(client, conn)
+		w.add(client, conn)
 	}
 	return nil
 }
@@ -169,8 +183,9 @@ func resolve(list string) (servers []*net.UDPAddr, err error) {
 func (f *Fleet) run(ctx context.Context) {
 	for _, w := range f.workers {
 		for _, m := range w.members {
-			conn := m.conn // the worker may give it another one
-			f.readers.Go(func() { m.read(conn, w.in) })
+			if conn := m.conn; conn != nil { // the worker may give it another one
+				f.readers.Go(func() { m.read(conn, w.in) })
+			}
 		}
 	}
 	stopTally := f.tally.start(f.options.N)
@@ -188,7 +203,9 @@ func (f *Fleet) close() (err error) {
 	for _, w := range f.workers {
 		close(w.stopped)
 		for _, m := range w.members {
-			err = errors.Join(err, m.conn.Close())
+			if m.conn != nil {
+				err = errors.Join(err, m.conn.Close())
+			}
 		}
 	}
 	if f.guard != nil {

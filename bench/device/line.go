@@ -17,6 +17,8 @@ type line struct {
 	waiting [][]byte     // messages for it
 	every   int          // messages between two sockets, 0: for ever the same one
 	sent    int          // by this socket
+
+	resumable secure.Resumable // what the next handshake offers, if the device resumes sessions
 }
 
 // maxWaiting bounds the messages that wait for a session; the oldest goes. A

@@ -253,11 +253,17 @@ const (
 	Written       // the server wrote a setting
 	Drifted       // the device undid that
 	MissedDay     // a meter took a day for delivered that it did not send
+
+	Resumed       // a DTLS handshake resumed the previous session; a full handshake is Shaken
+	Connected     // a TCP or TLS connection was made
+	ConnectFailed // none could be made; Path says why
+	Disconnected  // it has ended; Path says why
 )
 
 var eventNames = [...]string{"", "registered", "updated", "de-registered", "refused", "served", "notified", "sent", "rebooted", "bootstrapped",
 	"handshake done", "handshake failed", "rebound", "nonce used twice", "server not found",
-	"began a transfer", "ended a transfer", "told to install", "written", "drifted", "missed a day"}
+	"began a transfer", "ended a transfer", "told to install", "written", "drifted", "missed a day",
+	"session resumed", "connected", "connection failed", "disconnected"}
 
 // String is the event in words.
 func (k EventKind) String() string { return eventNames[k] }

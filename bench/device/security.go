@@ -21,6 +21,11 @@ type Security struct {
 	RebindEvery int             // a new socket after so many messages, with CID alone; 0: never
 
 	Certificates *secure.Certificates // in place of pre-shared keys; nil: none
+
+	// Resume makes each handshake offer to resume the device's previous session.
+	Resume bool
+	// ReconnectOnWake makes a device in queue mode use a new port and a new handshake at each wake-up.
+	ReconnectOnWake bool
 }
 
 const (
@@ -78,13 +83,15 @@ func (g *guard) shake(m *member) {
 	in, conn, contact := make(chan []byte, shakeQueue), m.conn, m.contact
 	m.shaking = in
 	o, err := g.keyOf(m)
+	previous := m.line.resumable
+	o.Resume = &previous
 	g.shakes.Go(func() {
 		a := arrival{member: m, with: contact, err: err}
 		select {
 		case g.slots <- struct{}{}:
 			ctx, cancel := context.WithTimeout(g.ctx, secure.HandshakeTime)
 			if a.err == nil {
-				a.link, a.err = secure.Handshake(ctx, func(b []byte) { _, _ = conn.Write(b) }, in, o)
+				a.made, a.err = g.handshake(ctx, conn, in, o)
 			}
 			cancel()
 			<-g.slots
@@ -167,6 +174,8 @@ func (g *guard) pass(m *member, a arrival) (messages [][]byte) {
 		case m.shaking <- bytes.Clone(a.buffer[:a.n]):
 		default:
 		}
+	case m.line.link != nil && m.line.link.NeedsLastFlight(a.buffer[:a.n]):
+		m.write([][]byte{m.line.link.LastFlight()})
 	default:
 		var reused int
 		messages, reused = m.line.open(a.buffer[:a.n])
@@ -182,13 +191,16 @@ func (g *guard) settle(m *member, a arrival) {
 	if a.with != m.contact {
 		return // the device has turned to another server
 	}
-	m.shaking = nil
-	if a.err != nil {
+	m.shaking, m.line.resumable = nil, a.made.Session
+	switch {
+	case a.err != nil:
 		g.tell(m, ShakeFailed, a.err.Error())
-	} else {
-		g.tell(m, Shaken, fmt.Sprintf("%v, %d bytes of Connection ID", a.link.Suite(), len(a.link.CID())))
+	case a.made.Resumed:
+		g.tell(m, Resumed, "")
+	default:
+		g.tell(m, Shaken, fmt.Sprintf("%v, %d bytes of Connection ID", a.made.Link.Suite(), len(a.made.Link.CID())))
 	}
-	m.write(m.line.made(a.link))
+	m.write(m.line.made(a.made.Link))
 }
 
 // send sends messages of a device, or has them wait for a session.

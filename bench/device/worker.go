@@ -10,6 +10,7 @@ import (
 
 	"dormouse/bench/device/fota"
 	"dormouse/bench/device/secure"
+	"dormouse/bench/internal/coapstream"
 )
 
 // maxDatagram is what a device receives at most: a block and its header.
@@ -21,9 +22,10 @@ var buffers = sync.Pool{New: func() any { return new([maxDatagram]byte) }}
 // member is a device and its socket.
 type member struct {
 	client *Client
-	conn   *net.UDPConn
-	due    time.Time // when to tick
-	index  int       // in the heap of its worker, -1: not there
+	conn   *net.UDPConn // nil over TCP
+	tcp    *tcpLine     // nil over UDP
+	due    time.Time    // when to tick
+	index  int          // in the heap of its worker, -1: not there
 	worker *worker
 
 	download *download // nil: none is under way
@@ -40,10 +42,11 @@ type arrival struct {
 	member *member
 	buffer *[maxDatagram]byte // nil: a handshake has ended
 	n      int
-	link   *secure.Link
+	made   secure.Outcome
 	with   Contact // of the handshake
 	err    error
 	piece  *fota.Piece
+	event  *coapstream.Event // of a TCP connection
 }
 
 // worker owns some devices: their state changes in its goroutine alone.
@@ -62,13 +65,14 @@ func newWorker() *worker {
 	return &worker{in: make(chan arrival, 256), stopped: make(chan struct{})}
 }
 
-func (w *worker) add(c *Client, conn *net.UDPConn) {
+func (w *worker) add(c *Client, conn *net.UDPConn) *member {
 	m := &member{client: c, conn: conn, index: -1, worker: w}
-	if w.guard != nil && w.guard.security != nil {
+	if conn != nil && w.guard != nil && w.guard.security != nil {
 		m.line = &line{every: w.guard.security.RebindEvery}
 	}
 	w.members = append(w.members, m)
 	w.arm(m)
+	return m
 }
 
 // read hands the datagrams of a socket to the worker until the socket is closed.
@@ -137,7 +141,12 @@ func (w *worker) tick() {
 	now := time.Now()
 	for len(w.timers) > 0 && !now.Before(w.timers[0].due) {
 		m := w.timers[0]
-		w.send(m, m.client.Tick(now))
+		wasAsleep := m.client.Asleep(now)
+		messages := m.client.Tick(now)
+		if wasAsleep && len(messages) > 0 && w.guard != nil {
+			w.guard.wake(m)
+		}
+		w.send(m, messages)
 		w.arm(m)
 	}
 }
@@ -156,6 +165,8 @@ func (w *worker) take(a arrival) {
 	switch {
 	case a.piece != nil:
 		w.send(m, m.client.Downloaded(time.Now(), *a.piece))
+	case a.event != nil:
+		w.send(m, w.guard.takeTCPEvent(m, a.event))
 	case m.line == nil && a.buffer == nil: // a handshake with the server before
 	case m.line == nil:
 		w.send(m, m.client.Handle(time.Now(), a.buffer[:a.n]))
@@ -173,6 +184,10 @@ func (w *worker) take(a arrival) {
 // send sends messages of a device.
 func (w *worker) send(m *member, messages [][]byte) {
 	w.followDownload(m)
+	if m.tcp != nil {
+		w.guard.sendOverTCP(m, messages)
+		return
+	}
 	if w.guard != nil && m.client.Contact() != m.contact {
 		w.guard.follow(m)
 	}

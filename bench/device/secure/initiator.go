@@ -39,6 +39,9 @@ type Initiator struct {
 	serverKey *ecdh.PublicKey   // once its signature is checked
 	asked     bool              // for a certificate
 
+	sessionID []byte // from the ServerHello
+	resumed   bool   // the handshake is an abbreviated one; see resume.go
+
 	sent, expected uint16 // message_seq, ours and the server's
 	records        uint64 // sent in epoch 0
 	extendedMaster bool   // RFC 7627
@@ -58,7 +61,7 @@ func NewInitiator(o Options, random [32]byte) (*Initiator, error) {
 // Flight appends the datagram to send, under new record numbers each time.
 func (i *Initiator) Flight(dst []byte) []byte {
 	dst = i.appendRecord(dst, dtlsrec.TypeHandshake, i.clear)
-	if i.link == nil {
+	if i.link == nil || i.resumed {
 		return dst
 	}
 	defer i.link.Sleep()
@@ -74,6 +77,7 @@ func (i *Initiator) appendRecord(dst []byte, t dtlsrec.ContentType, content []by
 
 // Handle takes a datagram of the server. It returns the session at the end of
 // the handshake, or reports that there is a new Flight. An error is final.
+// If the session was resumed, the caller must send its LastFlight.
 func (i *Initiator) Handle(datagram []byte) (session *Link, newFlight bool, err error) {
 	before := i.sent
 	for len(datagram) > 0 && session == nil && err == nil {
@@ -164,7 +168,8 @@ func (i *Initiator) takeMessage(t dtlsrec.HandshakeType, body []byte) error {
 
 func (i *Initiator) sendHello(cookie []byte) error {
 	m := handshake.MessageClientHello{
-		Version: protocol.Version1_2, Cookie: cookie, CompressionMethods: []*protocol.CompressionMethod{{}},
+		Version: protocol.Version1_2, SessionID: i.options.Resume.sessionID(),
+		Cookie: cookie, CompressionMethods: []*protocol.CompressionMethod{{}},
 		Extensions: []extension.Extension{&extension.RenegotiationInfo{}, &extension.UseExtendedMasterSecret{Supported: true}},
 	}
 	m.Random.UnmarshalFixed(i.state.LocalRandom)
@@ -200,7 +205,7 @@ func (i *Initiator) takeHello(body []byte) error {
 			i.state.RemoteConnectionID = bytes.Clone(e.CID)
 		}
 	}
-	return nil
+	return i.takeSessionID(m.SessionID)
 }
 
 // sendIdentity derives the keys and makes the last flight (RFC 4279 section 2).
@@ -244,6 +249,11 @@ func (i *Initiator) takeSealed(h dtlsrec.Header, fragment, record []byte) (*Link
 	want, err := prf.VerifyDataServer(i.state.MasterSecret, i.transcript, sha256.New)
 	if malformed != nil || err != nil || !bytes.Equal(proof, want) {
 		return nil, errors.New("secure: the server's Finished message does not match the handshake")
+	}
+	if i.resumed {
+		if err := i.finishResumption(plaintext); err != nil {
+			return nil, err
+		}
 	}
 	return i.link, nil
 }

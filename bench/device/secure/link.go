@@ -36,6 +36,8 @@ type Link struct {
 	ended   bool
 	server  bool // we are the server
 
+	lastFlight []byte // see LastFlight
+
 	cipher *dtlsrec.Cipher // nil until it is used
 }
 
@@ -118,7 +120,7 @@ func (l *Link) Open(datagram []byte) (plaintexts [][]byte, err error) {
 		case openErr != nil:
 			err = cmp.Or(err, openErr)
 		case t == dtlsrec.TypeApplicationData:
-			plaintexts = append(plaintexts, plaintext)
+			plaintexts, l.lastFlight = append(plaintexts, plaintext), nil
 		case t == dtlsrec.TypeAlert:
 			if a, parseErr := dtlsrec.ParseAlert(plaintext); parseErr == nil && a.Ends() {
 				l.finish(a)

@@ -34,6 +34,10 @@ type Options struct {
 	// section 3). It does not say what we send: the server does.
 	CIDLength int
 
+	// Resume is the session that an Initiator or HandshakeOrResume offers to resume. With nil or
+	// the zero value, the handshake is a full one. Handshake ignores it.
+	Resume *Resumable
+
 	// Interval is after how long an unanswered flight is repeated; 0: 1 s (RFC
 	// 6347 section 4.2.4.1).
 	Interval time.Duration

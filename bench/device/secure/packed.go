@@ -16,9 +16,9 @@ type Packed struct {
 	bytes           [100]byte // key block, own and peer
 }
 
-// Pack reports false where the session has ended, or its Connection IDs are too long.
+// Pack reports false where the session has ended, still has a LastFlight, or its Connection IDs are too long.
 func (l *Link) Pack(p *Packed) bool {
-	if l.ended || l.server || len(l.secrets.KeyBlock)+len(l.own)+len(l.peer) > len(p.bytes) {
+	if l.ended || l.server || l.lastFlight != nil || len(l.secrets.KeyBlock)+len(l.own)+len(l.peer) > len(p.bytes) {
 		return false
 	}
 	*p = Packed{next: l.next, window: l.window, suite: l.secrets.Suite, ownLen: uint8(len(l.own)), peerLen: uint8(len(l.peer))}
