@@ -167,7 +167,7 @@ bench-million: build
 NODE_CPU  ?= 0
 BENCH_CPU ?= 1
 SERVER    ?= bin/dormouse
-SLEEPING = --spawn "$(SERVER)" $(if $(SLEEPERS),--devices $(SLEEPERS)) --json bin/$(@:bench-%=%).json --html bin/$(@:bench-%=%).html $(ARGS)
+SLEEPING = --spawn "$(strip $(SERVER) $(NODE_FLAGS))" $(if $(SLEEPERS),--devices $(SLEEPERS)) --json bin/$(@:bench-%=%).json --html bin/$(@:bench-%=%).html $(ARGS)
 .PHONY: bench-herd bench-herd-cluster bench-overload bench-restart bench-failover bench-sends bench-costs bench-meters bench-gateways
 bench-herd bench-overload bench-restart bench-sends bench-costs bench-meters bench-gateways: build
 	taskset -c $(BENCH_CPU) bin/dormouse-bench run bench/scenario/examples/$(@:bench-%=%).yaml --spawn-cpu $(NODE_CPU) $(SLEEPING)
@@ -175,6 +175,20 @@ bench-herd-cluster: build
 	bin/dormouse-bench run bench/scenario/examples/herd.yaml --nodes 3 $(SLEEPING)
 bench-failover: build
 	bin/dormouse-bench run bench/scenario/examples/failover.yaml --nodes 3 $(SLEEPING)
+
+## bench-resume: 100 000 sleepers without Connection ID wake at new addresses, resume their sessions and send (3 minutes)
+## bench-resume-cpu: the CPU time of a resumed handshake against that of a full one, with keys and certificates (3 minutes)
+## bench-resume-storm: 10 000 devices with certificates resume within 15 s at --handshake-rate 1000 (1 minute)
+## bench-tls: the memory of 15 000 idle TLS connections, and UDP Updates beside 1000 more that do not read (3 minutes)
+## SLEEPERS=n sets the size of the first three, and CONNECTIONS=n that of the last, which is less if ulimit -Hn demands it
+CONNECTIONS ?= $(shell n=$$(( ($$(ulimit -Hn) - 1500) * 15 / 16 )); echo $$(( n < 15000 ? n : 15000 )))
+.PHONY: bench-resume bench-resume-cpu bench-resume-storm bench-tls
+bench-resume:       NODE_FLAGS = --dtls-resume always
+bench-resume-storm: NODE_FLAGS = --dtls-resume always --handshake-rate 1000
+bench-tls:          NODE_FLAGS = --max-tcp-connections $$((2 * $(CONNECTIONS)))
+bench-tls:          override SLEEPERS = $(CONNECTIONS)
+bench-resume bench-resume-cpu bench-resume-storm bench-tls: build
+	taskset -c $(BENCH_CPU) bin/dormouse-bench run bench/scenario/examples/$(@:bench-%=%).yaml --spawn-cpu $(NODE_CPU) $(SLEEPING)
 
 ## bench-five-million: memory, disk and the first answer after kill -9 with five times a million sleepers,
 ## or SLEEPERS, against those with a million (two hours)

@@ -56,8 +56,9 @@ type runFlags struct {
 func defineRun(flags *flag.FlagSet) func(context.Context, io.Writer) error {
 	var f runFlags
 	o := &f.options
-	flags.Func("server", "server `URI`, such as coap://host:5683 or coaps://host:5684; "+
-		"repeat the flag to specify both schemes or several cluster nodes", f.addServers)
+	flags.Func("server", "server `URI`, such as coap://host:5683, coaps://host:5684, "+
+		"coap+tcp://host:5683 or coaps+tcp://host:5684; "+
+		"repeat the flag to specify several schemes or several cluster nodes", f.addServers)
 	flags.StringVar(&f.spawn, "spawn", "", "start a dormouse server instead of using --server; "+
 		"specify the program and its flags, separated by spaces")
 	flags.IntVar(&f.nodes, "nodes", 1, "number of cluster nodes that --spawn starts; CPU, memory and disk usage are summed over all nodes")
@@ -99,14 +100,16 @@ func defineRun(flags *flag.FlagSet) func(context.Context, io.Writer) error {
 }
 
 func (f *runFlags) addServers(list string) error {
+	o := &f.options
+	byScheme := map[string]*[]netip.AddrPort{"coap": &o.CoAP, "coaps": &o.CoAPS, "coap+tcp": &o.TCP, "coaps+tcp": &o.TLS}
 	for _, uri := range split(list) {
 		u, err := url.Parse(uri)
-		if err != nil || u.Scheme != "coap" && u.Scheme != "coaps" || u.Hostname() == "" || len(u.Path) > 1 {
-			return errors.New("must have the form coap://HOST:PORT or coaps://HOST:PORT")
+		if err != nil || byScheme[u.Scheme] == nil || u.Hostname() == "" || len(u.Path) > 1 {
+			return errors.New("must have the form coap://HOST:PORT, or the same with the scheme coaps, coap+tcp or coaps+tcp")
 		}
-		servers, port := &f.options.CoAP, "5683"
-		if u.Scheme == "coaps" {
-			servers, port = &f.options.CoAPS, "5684"
+		servers, port := byScheme[u.Scheme], "5683"
+		if strings.HasPrefix(u.Scheme, "coaps") {
+			port = "5684"
 		}
 		a, err := net.ResolveUDPAddr("udp", net.JoinHostPort(u.Hostname(), cmp.Or(u.Port(), port)))
 		if err != nil {
@@ -129,7 +132,7 @@ func (f *runFlags) setDevices(text string) error {
 func (f *runFlags) read(files []string) (s *scenario.Scenario, err error) {
 	o := &f.options
 	f.spawn, o.API = strings.TrimSpace(f.spawn), strings.TrimSuffix(o.API, "/")
-	switch named := len(o.CoAP)+len(o.CoAPS) > 0; {
+	switch named := len(o.CoAP)+len(o.CoAPS)+len(o.TCP)+len(o.TLS) > 0; {
 	case len(files) != 1:
 		return nil, errors.New("specify exactly one scenario file")
 	case f.spawn != "" && (named || o.API != "" || o.Meter.PID != 0):
@@ -187,7 +190,7 @@ func (f *runFlags) run(ctx context.Context, stdout io.Writer, s *scenario.Scenar
 		_, o.Live.Height, _ = term.GetSize(int(os.Stderr.Fd())) // 0 if it is no terminal
 	}
 	if words := strings.Fields(f.spawn); len(words) > 0 {
-		node := server.Options{Data: o.Meter.Data}
+		node := server.Options{Data: o.Meter.Data, TCP: s.UsesTCP()}
 		if f.cpu >= 0 {
 			node.Begin = server.OnCPU(f.cpu)
 		}
@@ -204,17 +207,24 @@ func (f *runFlags) run(ctx context.Context, stdout io.Writer, s *scenario.Scenar
 		for _, p := range cluster.List() {
 			o.CoAP, o.CoAPS = append(o.CoAP, p.CoAP()), append(o.CoAPS, p.CoAPS())
 		}
+		if node.TCP {
+			o.TCP, o.TLS = o.CoAP, o.CoAPS
+		}
 		o.API, o.Meter = o.Process.API(), o.Process.Meter()
 		f.label = cmp.Or(f.label, filepath.Base(words[0]))
 	}
 	// The generator's own garbage collections show as the server's latency. A block that is
 	// never touched makes them rare.
 	defer runtime.KeepAlive(make([]byte, 256<<20))
+	if s.UsesTCP() && runtime.GOMAXPROCS(0) == 1 {
+		// The goroutines of the connections must be able to run while the generator waits in a system call.
+		defer runtime.GOMAXPROCS(runtime.GOMAXPROCS(2))
+	}
 	report, err := runner.Run(ctx, s, o)
 	if report == nil {
 		return err
 	}
-	report.Label = cmp.Or(f.label, slices.Concat(o.CoAP, o.CoAPS)[0].String())
+	report.Label = cmp.Or(f.label, slices.Concat(o.CoAP, o.CoAPS, o.TCP, o.TLS)[0].String())
 	err = errors.Join(err, writeFile(f.json, report.WriteJSON), writeHTML(f.html, report), results.WriteText(stdout, report))
 	if err == nil && report.Missed() > 0 {
 		return statusError{statusMissed, fmt.Errorf("%d of %d thresholds were not met", report.Missed(), len(report.Verdicts))}

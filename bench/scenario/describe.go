@@ -64,12 +64,15 @@ func (g *Group) String() string {
 	c := clauses{fmt.Sprintf("%s devices, LwM2M %v, lifetime %v", digits(float64(g.Devices)), g.Version, g.Lifetime)}
 	c.add(g.Tenant != "", "tenant %s", g.Tenant)
 	c.add(g.Security.UsesPSK(), "%v", g.Suite)
-	c.add(g.Security.UsesCertificates(), "%v", secure.ECDSASuite(g.Suite))
+	c.add(g.TCP && g.Security == Plain, "TCP")
+	c.add(g.TCP && g.Security != Plain, "TLS")
+	c.add(g.Security.UsesCertificates() && !g.TCP, "%v", secure.ECDSASuite(g.Suite))
 	c.add(g.Security.UsesCID(), "Connection ID")
+	c.add(g.Resume, "session resumption")
 	c.add(g.Awake > 0, "awake for %v", g.Awake)
 	c.add(g.NATTimeout > 0, "NAT timeout %v", g.NATTimeout)
 	c.add(g.Loss > 0, "%s loss", Share.Format(g.Loss))
-	c.add(g.NonConfirm, "Non-confirmable notifications")
+	c.add(g.NonConfirm && !g.TCP, "Non-confirmable notifications")
 	g.Traits.describe(&c)
 	return c.String()
 }
@@ -90,6 +93,7 @@ func (l *Load) String() string {
 	c.add(l.After > 0, "after %v", l.After)
 	c.add(l.For > 0, "for %v", l.For)
 	c.add(l.Alarm, "with an alarm")
+	c.add(l.Action == Stall, "%s unread", Bytes.Format(float64(l.ImageSize)))
 	c.add(l.Action == Firmware, "image of %s", Bytes.Format(float64(l.ImageSize)))
 	return c.String()
 }

@@ -65,6 +65,8 @@ func (s *Scenario) readGroup(n *yaml.Node, firstSize int) error {
 		value("devices", &g.Devices, s.groupSize),
 		value("tenant", &g.Tenant, identifier),
 		value("security", &g.Security, oneOf(Plain, DTLS, DTLSCID, X509, X509CID)),
+		value("transport", &g.TCP, choice(map[string]bool{"udp": false, "tcp": true})),
+		value("resume", &g.Resume, boolean),
 		value("suite", &g.Suite, choice(secure.SuiteNames)),
 		value("version", &g.Version, choice(versions)),
 		value("lifetime", &g.Lifetime, duration(time.Second, 365*24*time.Hour)),
@@ -101,7 +103,8 @@ func (s *Scenario) readGroup(n *yaml.Node, firstSize int) error {
 		return errors.New("lifetime must be a whole number of seconds")
 	}
 	s.Groups = append(s.Groups, g)
-	return g.Traits.checkKeys(given)
+	g.NonConfirm = g.NonConfirm || g.TCP // TCP has no acknowledgements of CoAP
+	return cmp.Or(g.checkTransport(given), g.Traits.checkKeys(given))
 }
 
 // groupSize reads a number of devices, or a share of the first group's.
@@ -223,7 +226,7 @@ func (s *Scenario) readLoad(p *Phase, n *yaml.Node) error {
 	}
 	l.setPace(given, round)
 	p.Loads = append(p.Loads, l)
-	return cmp.Or(l.checkKeys(given), l.checkRamp(p, given), s.checkAction(l))
+	return cmp.Or(l.checkKeys(given), l.checkRamp(p, given), s.checkAction(l), l.checkTransport())
 }
 
 // orRelative reads an absolute value, or a factor and the earlier phase whose rate it multiplies.
@@ -254,7 +257,8 @@ func (l *Load) setPace(given map[string]bool, round time.Duration) {
 		l.EndRate = l.Rate
 	}
 	if !given["once"] && !given["every"] && !given["ramp-to"] {
-		l.Once = given["within"] || given["count"] || l.Action == Register || l.Action == Deregister || l.Action.ByServer()
+		l.Once = given["within"] || given["count"] || l.Action == Register || l.Action == Deregister || l.Action.ByServer() ||
+			l.Action == Connect || l.Action == Stall
 	}
 }
 
@@ -276,8 +280,8 @@ func (l *Load) checkKeys(given map[string]bool) error {
 			"and does not have the key \"within\"")
 	case given["for"] && l.Once:
 		return errors.New(`the key "for" cannot be used in a load that runs once`)
-	case given["size"] && l.Action != Firmware:
-		return errors.New("the key \"size\" can be used only with \"do: firmware\"")
+	case given["size"] && l.Action != Firmware && l.Action != Stall:
+		return errors.New("the key \"size\" can be used only with \"do: firmware\" or \"do: stall\"")
 	}
 	return nil
 }

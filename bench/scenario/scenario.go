@@ -59,6 +59,8 @@ type Group struct {
 	NATTimeout time.Duration // the silence after which a device has a new address; 0: no NAT
 	Loss       float64       // share of the datagrams, in each direction
 	NonConfirm bool          // notifications are Non-confirmable
+	Resume     bool          // each DTLS handshake offers to resume the previous session
+	TCP        bool          // the devices use CoAP over TCP, or with X509 over TLS
 	Traits
 }
 
@@ -115,7 +117,7 @@ type Load struct {
 	Count   float64 // only so many devices act once; 0: all
 	CountOf string  // an earlier phase, whose rate Count multiplies; "": none
 
-	ImageSize int  // of Firmware, bytes
+	ImageSize int  // of Firmware, bytes; of Stall, the bytes that the server is made to write
 	Alarm     bool // of Send: the temperature is one that raises an alarm
 }
 
@@ -155,10 +157,12 @@ const (
 	Observe    Action = "observe"   // wait until the server observes the sensor
 	Read       Action = "read"      // wait until the server reads the device's objects 3 and 4
 	Firmware   Action = "firmware"  // wait for an image, install it, and register again
+	Connect    Action = "connect"   // make a new DTLS handshake or TCP connection, and send nothing
+	Stall      Action = "stall"     // stop reading from the TCP connection
 	Handshake  Action = "handshake" // only in results: a part of other actions
 )
 
-var actions = []Action{Register, Update, Send, Notify, Deregister, Observe, Read, Firmware}
+var actions = []Action{Register, Update, Send, Notify, Deregister, Observe, Read, Firmware, Connect, Stall}
 
 // ByServer reports an action that the server has to begin.
 func (a Action) ByServer() bool { return a == Observe || a == Read || a == Firmware }

@@ -43,6 +43,15 @@ func TestParse(t *testing.T) {
 		{"duration: 10s", "until-pending: 5", "until at most 5 actions are pending"},
 		{"failed = 0", "duration <= 1.2x run.a.update.ok / join.rate, dormouse_waiting_room_bytes.peak < 1MiB", "peak < 1MiB"},
 
+		{"100", "9, security: dtls, resume: yes", "TLS_PSK_WITH_AES_128_CCM_8, session resumption"},
+		{"100", "9, security: x509, transport: tcp", "lifetime 24h0m0s, TLS\n"},
+		{"100", "9, resume: yes", `"resume" requires DTLS`},
+		{"100", "9, security: dtls, transport: tcp", "to be none or x509"},
+		{"100", "9, transport: tcp, version: 1.0", "requires LwM2M version 1.1"},
+		{"100", "9, transport: tcp, loss: 1%", `cannot be combined with the key "loss"`},
+		{"do: update", "do: connect", "requires DTLS or TCP"},
+		{"do: update", "do: stall", `requires "transport: tcp"`},
+
 		{"100", "20%", "is not a number such as"},
 		{"5/s", "2x run", `no earlier phase "run"`},
 		{"5/s", "2x join, ramp-to: 9", "\"ramp-to\" cannot be combined with"},

@@ -41,6 +41,8 @@ var PhaseMetrics = withCampaignCounts(map[string]Unit{
 	"rate": PerSecond, "offered": PerSecond, "datagrams": PerSecond, "pending": Count, OperationsMax: Seconds,
 	"server.drops": Count, "generator.drops": Count, RecoveryTime: Seconds, RecoveryRate: PerSecond,
 	"server.cpu": Seconds, "server.memory": Bytes, "server.memory-peak": Bytes, "server.disk": Bytes, "server.disk-per-device": Bytes,
+	"handshakes-full": Count, "handshakes-resumed": Count, "reregistrations": Count,
+	"connections": Count, "disconnects": Count, "server.memory-per-connection": Bytes,
 	"generator.cpu": Seconds, "generator.memory": Bytes, "generator.lag": Seconds,
 })
 

@@ -29,6 +29,8 @@ type Options struct {
 	Program string   // of the server, "bin/dormouse"
 	Flags   []string // beside those that Start gives it: --data --coap --coaps --bootstrap-coap --bootstrap-coaps --http --accept-unknown --log-level
 
+	TCP bool // it also serves CoAP over TCP and TLS, on the port numbers of CoAP and CoAPS
+
 	Host  netip.Addr            // where it is to listen; the zero one: 127.0.0.1
 	Begin func(*exec.Cmd) error // starts its process each time; nil: as it is
 
@@ -120,6 +122,9 @@ func (p *Process) Launch() error {
 		"--data", p.options.Data, "--coap", p.coap.String(), "--coaps", p.coaps.String(), "--http", p.api,
 		"--bootstrap-coap", "off", "--bootstrap-coaps", "off", "--accept-unknown", "--log-level", "warn",
 	}, p.options.Flags...)
+	if p.options.TCP {
+		args = append(args, "--coap-tcp", p.coap.String(), "--coaps-tcp", p.coaps.String())
+	}
 	p.log = &tail{to: p.options.Log}
 	command := exec.Command(p.options.Program, args...)
 	command.Stdout, command.Stderr = p.log, p.log

@@ -41,6 +41,7 @@ type phaseRecord struct {
 	counters          map[key]*Counter
 	lag               histogram
 	rebinds, requests int
+	connections       connectionCounts
 	campaignCounts    map[string]float64
 	campaignText      string
 
@@ -162,7 +163,9 @@ func (r *Recorder) Report() *Report {
 	s := r.scenario
 	report := &Report{Format: formatName, Scenario: s.Name, Description: s.Description, Plan: s.String(), Timeline: r.timeline}
 	for _, p := range r.phases {
-		report.Phases = append(report.Phases, p.sum(s.Devices()))
+		sum := p.sum(s.Devices())
+		r.addConnectionFigures(p, sum.Figures)
+		report.Phases = append(report.Phases, sum)
 	}
 	report.judge(s)
 	return report

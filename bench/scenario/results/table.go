@@ -45,7 +45,7 @@ func union[T any, K comparable](all runs, items func(*Report) []T, name func(T) 
 }
 
 // tables are one for each phase, one of the campaign if there is one, one of the kills if there are any,
-// one of their traffic, and one of what they cost.
+// one of the connections if there are any, one of their traffic, and one of what they cost.
 func (all runs) tables() (tables []table) {
 	cost := all.newTable("Resources", "phase", phaseColumns)
 	cost.Notes = []string{"CPU time is per successful action. Memory and disk usage are measured at the end of the phase."}
@@ -54,7 +54,8 @@ func (all runs) tables() (tables []table) {
 		"Drops are datagrams that the kernel discarded because a socket buffer was full."}
 	campaign := all.newTable("Campaign, at the end of each phase", "phase", scenario.CampaignCounts)
 	recovery := all.newTable("Recovery after the kill", "phase", []string{scenario.RecoveryTime, scenario.RecoveryRate})
-	for _, phase := range union(all, func(r *Report) []Phase { return r.Phases }, func(p Phase) string { return p.Name }) {
+	phases := union(all, func(r *Report) []Phase { return r.Phases }, func(p Phase) string { return p.Name })
+	for _, phase := range phases {
 		all.addRows(&cost, phase, scenario.PhaseMetrics, func(r *Report) Figures { return r.phase(phase).Figures })
 		all.addRows(&traffic, phase, scenario.PhaseMetrics, func(r *Report) Figures { return r.phase(phase).Figures })
 		all.addCampaign(&campaign, phase)
@@ -70,6 +71,9 @@ func (all runs) tables() (tables []table) {
 	}
 	if len(recovery.Rows) > 0 {
 		tables = append(tables, recovery)
+	}
+	if connections := all.connectionTable(phases); len(connections.Rows) > 0 {
+		tables = append(tables, connections)
 	}
 	return append(tables, traffic, cost)
 }

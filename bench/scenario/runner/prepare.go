@@ -33,11 +33,8 @@ const maxPrefix = 200
 // check refuses at the start what would fail in the middle of a run.
 func (r *run) check() error {
 	for _, g := range r.scenario.Groups {
-		if g.Security == scenario.Plain && len(r.CoAP) == 0 {
-			return fmt.Errorf("group %q uses plain CoAP, so you must specify --server coap://HOST:PORT", g.Name)
-		}
-		if g.Security != scenario.Plain && len(r.CoAPS) == 0 {
-			return fmt.Errorf("group %q uses DTLS, so you must specify --server coaps://HOST:PORT", g.Name)
+		if err := r.checkServers(g); err != nil {
+			return err
 		}
 		if g.Meter && r.Process == nil {
 			return fmt.Errorf("group %q requires --spawn, because simulating meters changes the server's device types", g.Name)
@@ -63,6 +60,9 @@ func (r *run) check() error {
 	if len(r.Prefix) > maxPrefix {
 		return fmt.Errorf("--prefix has %d bytes, but at most %d are allowed", len(r.Prefix), maxPrefix)
 	}
+	if err := r.checkOpenFiles(); err != nil {
+		return err
+	}
 	if r.Meter.PID == 0 {
 		return nil
 	}
@@ -75,8 +75,12 @@ func (r *run) servers() []netip.AddrPort { return slices.Concat(r.CoAP, r.CoAPS)
 // connect opens one socket for all devices if the servers are on IPv4 loopback.
 func (r *run) connect() (err error) {
 	servers, shared := r.servers(), !r.OwnPorts
-	if len(servers) >= int(crowd.Stranger) {
-		return fmt.Errorf("%d servers are specified, but at most %d are allowed", len(servers), crowd.Stranger-1)
+	if n := max(len(servers), len(r.TCP)+len(r.TLS)); n >= int(crowd.Stranger) {
+		return fmt.Errorf("%d servers are specified, but at most %d are allowed", n, crowd.Stranger-1)
+	}
+	if len(servers) == 0 {
+		r.network = noDatagrams{}
+		return nil
 	}
 	var places []crowd.Server
 	for i, s := range servers {

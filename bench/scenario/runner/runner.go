@@ -24,7 +24,8 @@ import (
 // Options say which server a scenario runs against.
 type Options struct {
 	CoAP, CoAPS []netip.AddrPort
-	OwnPorts    bool // a socket for each device, also where one for all would do
+	TCP, TLS    []netip.AddrPort // for CoAP over TCP and TLS
+	OwnPorts    bool             // a socket for each device, also where one for all would do
 
 	API     string            // of a dormouse, for keys and operations; "": none is used
 	Meter   server.Meter      // zero: nothing is known of the server's process
@@ -62,6 +63,8 @@ type run struct {
 	outages  []*outage // one for each phase so far that kills the first node
 	nodeDown bool      // the first node was killed on purpose, and has not been started again
 	profiler profiler
+
+	connections *connections // nil if no group uses TCP
 
 	began, nextSample time.Time
 	firstSent         time.Time
@@ -101,7 +104,9 @@ func Run(ctx context.Context, s *scenario.Scenario, o Options) (*results.Report,
 	if err != nil {
 		return nil, err
 	}
+	closeConnections := r.prepareTCP(ctx)
 	err = r.runPhases(ctx)
+	closeConnections()
 	r.Live.Clear()
 	r.fleet.Abandon()
 	report := r.recorder.Report()
@@ -198,6 +203,7 @@ func (r *run) runPhase(ctx context.Context, p *scenario.Phase) error {
 	}
 	figures["pending"] = float64(r.fleet.Pending())
 	r.recorder.Add(p.Name, figures)
+	r.recorder.Connections(r.fleet.Connections())
 	r.metrics.requests <- reading{endOf: p.Name}
 	r.recorder.EndPhase(r.usage.read(time.Since(r.began)), timedOut)
 	r.fleet.End()
@@ -211,6 +217,10 @@ func (r *run) loop(ctx context.Context, title string, done func(now time.Time) b
 			return nil
 		}
 		idle := r.fleet.Tick(now)
+		if r.connections != nil {
+			r.heard = r.connections.deliver(r.fleet) || r.heard
+			idle = min(idle, tcpPollInterval)
+		}
 		if err := errors.Join(r.send(), r.receive(idle-time.Since(now))); err != nil {
 			return err
 		}

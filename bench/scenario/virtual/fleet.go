@@ -30,6 +30,10 @@ type Options struct {
 	Certificates  *secure.Certificates // of the groups that use them
 	Plain, Secure []crowd.Server       // each device keeps to one of them
 	Seed          uint64
+
+	// TCP and TLS are the servers of the groups on TCP, and Connections connects to them.
+	TCP, TLS    []crowd.Server
+	Connections Connections
 }
 
 // Endpoint is the name of device n of a group, from 0.
@@ -54,6 +58,7 @@ type Fleet struct {
 	pending  int              // jobs that have not ended
 
 	firstServerDown bool
+	connections     int // devices that are connected over TCP
 
 	in    coap.Message
 	out   []crowd.Datagram
@@ -62,10 +67,11 @@ type Fleet struct {
 
 type group struct {
 	*scenario.Group
-	devices []device
-	servers []crowd.Server
-	turn    map[scenario.Action]int // who is next; it carries over from phase to phase
-	checked int                     // lifetimes looked at so far
+	devices   []device
+	servers   []crowd.Server
+	turn      map[scenario.Action]int // who is next; it carries over from phase to phase
+	checked   int                     // lifetimes looked at so far
+	resumable []secure.Resumable      // by device; see resumableOf
 	gateways
 }
 
@@ -81,6 +87,8 @@ type device struct {
 	alarm     uint32 // tells the current alarm from older ones
 	source    crowd.Source
 	mids      exchange.MIDs
+
+	isConnected bool // over TCP
 }
 
 // New makes the devices. They do nothing before Begin.
@@ -91,7 +99,12 @@ func New(now time.Time, s *scenario.Scenario, o Options, r *results.Recorder) *F
 	}
 	for _, described := range s.Groups {
 		g := &group{Group: described, servers: o.Secure, turn: map[scenario.Action]int{}}
-		if g.Security == scenario.Plain {
+		switch isPlain := g.Security == scenario.Plain; {
+		case g.TCP && isPlain:
+			g.servers = o.TCP
+		case g.TCP:
+			g.servers = o.TLS
+		case isPlain:
 			g.servers = o.Plain
 		}
 		if g.EndDevices > 0 {

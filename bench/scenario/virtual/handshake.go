@@ -28,6 +28,7 @@ func (f *Fleet) beginHandshake(d *device) {
 
 func (f *Fleet) newInitiator(d *device) (_ *secure.Initiator, err error) {
 	o := secure.Options{Suites: []dtlsrec.Suite{d.group.Suite}, NoCID: !d.group.Security.UsesCID(), Memory: 1}
+	o.Resume = f.resumableOf(d)
 	if d.group.Security.UsesCertificates() {
 		o.Trust = f.options.Certificates.Trust
 		if o.KeyPair, err = f.options.Certificates.Of(f.endpoint(d)); err != nil {
@@ -52,9 +53,7 @@ func (f *Fleet) continueHandshake(d *device, datagram []byte) {
 	case err != nil:
 		f.failHandshake(d, err)
 	case session != nil:
-		f.recorder.Counter(d.group.Name, scenario.Handshake).Succeed(f.now, f.now-d.job.shakeFrom)
-		d.session, d.job.handshake = session, nil
-		f.ask(d)
+		f.completeHandshake(d, session)
 	case newFlight:
 		f.sendFlight(d)
 	}
@@ -63,5 +62,6 @@ func (f *Fleet) continueHandshake(d *device, datagram []byte) {
 func (f *Fleet) failHandshake(d *device, err error) {
 	failure := "DTLS: " + strings.TrimPrefix(err.Error(), "secure: ")
 	f.recorder.Counter(d.group.Name, scenario.Handshake).Fail(failure)
+	f.forgetResumable(d)
 	f.finish(d, failure)
 }

@@ -59,6 +59,7 @@ type jobState uint8
 const (
 	pausing      jobState = iota // before an attempt
 	shaking                      // a flight of the handshake is out
+	connecting                   // the TCP connection is being made
 	asking                       // the request is out
 	acknowledged                 // the response comes separately
 )
@@ -103,6 +104,10 @@ func (f *Fleet) attempt(d *device) {
 	j.block = 0
 	if j.attempts++; j.attempts == 1 && j.action == scenario.Register {
 		d.powerOff()
+		f.forgetResumable(d)
+	}
+	if j.attempts == 1 && (j.action == scenario.Register || j.action == scenario.Connect) {
+		f.hangUp(d)
 	}
 	if j.attempts == 1 {
 		j.counter.Offer(f.now)
@@ -112,7 +117,9 @@ func (f *Fleet) attempt(d *device) {
 		f.finish(d, mute)
 	case j.action != scenario.Register && d.location == "":
 		f.finish(d, notRegistered)
-	case d.group.Security != scenario.Plain && d.session == nil:
+	case d.group.TCP && !d.isConnected:
+		f.connect(d)
+	case !d.group.TCP && d.group.Security != scenario.Plain && d.session == nil:
 		f.beginHandshake(d)
 	default:
 		f.ask(d)
@@ -153,6 +160,7 @@ func (f *Fleet) finish(d *device, failure string) {
 // failAndRegister ends a job that showed the registration to be gone.
 func (f *Fleet) failAndRegister(d *device, failure string) {
 	if d.job.action != scenario.Deregister && !d.has(scenario.Register) {
+		f.recorder.Reregister()
 		again := f.newJob(d, scenario.Register)
 		again.next, d.job.next = d.job.next, again
 	}
@@ -215,7 +223,7 @@ func (f *Fleet) giveUp(d *device) {
 	if d.job.state == shaking {
 		f.recorder.Counter(d.group.Name, scenario.Handshake).Fail(noAnswer)
 	}
-	if d.session = nil; d.job.action == scenario.Register {
+	if f.hangUp(d); d.job.action == scenario.Register {
 		f.retry(d, f.spread(retryPause), noAnswer)
 	} else {
 		f.failAndRegister(d, noAnswer)

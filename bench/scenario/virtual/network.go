@@ -26,6 +26,10 @@ func (f *Fleet) Outgoing() []crowd.Datagram {
 // send queues a CoAP message, sealed if the device has a session.
 func (f *Fleet) send(d *device, message []byte) {
 	switch {
+	case d.isConnected:
+		d.active = f.now
+		f.options.Connections.Send(int(d.index), message)
+	case d.group.TCP: // the message is lost with the connection
 	case d.session != nil:
 		f.emit(d, f.sessionOf(d).Seal(f.arena, message))
 	case d.group.Security == scenario.Plain:
@@ -73,8 +77,8 @@ func (f *Fleet) rebind(d *device) {
 	if d.source += crowd.Source(len(f.devices)); d.source > lastSource {
 		d.source = firstSource + crowd.Source(d.index)
 	}
-	if d.session != nil && len(f.sessionOf(d).CID()) == 0 {
-		d.session = nil
+	if d.group.TCP || d.session != nil && len(f.sessionOf(d).CID()) == 0 {
+		f.hangUp(d)
 	}
 	f.recorder.Rebind()
 }
@@ -88,7 +92,7 @@ func (f *Fleet) hears(d *device) bool {
 func (f *Fleet) Receive(now time.Time, to crowd.Source, datagram []byte) {
 	f.now = now.Sub(f.epoch)
 	d := &f.devices[int(to-firstSource)%len(f.devices)]
-	if d.source != to || !f.hears(d) || f.lost(d) {
+	if d.source != to || d.group.TCP || !f.hears(d) || f.lost(d) {
 		return
 	}
 	d.active = f.now
@@ -112,6 +116,10 @@ func (f *Fleet) rest(d *device) {
 
 func (f *Fleet) receiveRecords(d *device, datagram []byte) {
 	session := f.sessionOf(d)
+	if session.NeedsLastFlight(datagram) {
+		f.emit(d, append(f.arena, session.LastFlight()...))
+		return
+	}
 	messages, _ := session.Open(datagram) // a bad record is a lost one
 	for _, m := range messages {
 		f.receiveMessage(d, m)

@@ -20,6 +20,14 @@ func (f *Fleet) ask(d *device) {
 	binary.BigEndian.PutUint64(j.token[:], f.random.Uint64())
 	m := &coap.Message{Type: coap.Confirmable, Code: coap.POST, MessageID: d.mids.Next(), Token: j.token[:]}
 	switch j.action {
+	case scenario.Connect:
+		f.finish(d, succeeded)
+		return
+	case scenario.Stall:
+		d.alarm++ // Connections reports the end of this action
+		j.state = acknowledged
+		f.options.Connections.Stall(int(d.index), j.stream.ImageSize)
+		return
 	case scenario.Register:
 		f.writeRegister(d, m)
 	case scenario.Update:
@@ -51,6 +59,9 @@ func (f *Fleet) ask(d *device) {
 	}
 	j.request, j.id = encode(m), m.MessageID
 	j.state, j.timeout, j.retransmits = asking, f.spread(exchange.DefaultAckTimeout), exchange.DefaultMaxRetransmit
+	if d.group.TCP {
+		j.timeout, j.retransmits = exchange.MaxTransmitWait, 0
+	}
 	f.transmit(d)
 }
 
@@ -75,6 +86,9 @@ func (f *Fleet) writeRegister(d *device, m *coap.Message) {
 }
 
 func (g *group) binding() string {
+	if g.TCP {
+		return "T"
+	}
 	if g.Awake > 0 && g.Version == lwm2m.V1_0 {
 		return "UQ"
 	}
@@ -142,6 +156,7 @@ func (f *Fleet) accept(d *device, m *coap.Message) (failure string) {
 		}
 	case scenario.Deregister:
 		d.powerOff()
+		f.hangUp(d)
 	}
 	return succeeded
 }
