@@ -74,6 +74,7 @@ func (e *Endpoint) forgetRequests(now time.Time, fx *Effects) {
 
 func (h connHost) SessionBegun(now time.Time, origin conn.Origin, previous wire.ReturnPath, fx *Effects) {
 	e := h.e
+	e.countHandshake(now, origin, fx)
 	e.at.Asleep = true
 	e.retrying = false // or each handshake would restart an unanswered request without any pause
 	e.pathReplaced(now, previous, fx)

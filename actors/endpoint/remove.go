@@ -106,6 +106,7 @@ func (e *Endpoint) wipe(now time.Time, cause dropped.Cause, also *wire.Batch, fx
 		fx.Batch.Delete(wire.ClassRuleState, wire.EndpointKey(e.id))
 	}
 	e.conn().Close(now, "the device was removed", fx)
+	e.deleteHandshakes(fx)
 	if e.at.Signposted {
 		fx.Signposts = append(fx.Signposts, Signpost{Sign: wire.AddressSign(e.at.Path.Peer), Clear: true})
 	}

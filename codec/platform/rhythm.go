@@ -14,6 +14,8 @@ type Rhythm struct {
 	LastContact time.Time // the time of the device's last message
 	Hours       []rhythm.Hour
 	Waiting     int // the number of the device's unfinished operations
+
+	Connection *Connection // nil if the device has never connected, or is behind a gateway
 }
 
 // AppendRhythm appends r to dst as JSON. Unknown values are omitted, including the "regular" field if
@@ -40,5 +42,8 @@ func AppendRhythm(dst []byte, r *Rhythm) []byte {
 		})
 	}
 	o.integer("waiting", int64(r.Waiting))
+	if r.Connection != nil {
+		o.buf = r.Connection.append(append(o.buf, `,"connection":`...))
+	}
 	return o.close()
 }

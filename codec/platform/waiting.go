@@ -26,6 +26,9 @@ const (
 	WaitsForAgent      WaitingReason = "AGENT"          // the device's external agent has not picked up the operation
 	WaitsForCampaign   WaitingReason = "CAMPAIGN"       // the campaign does not currently allow the operation to start
 	WaitsForStart      WaitingReason = "NEXT"           // the operation is about to start
+
+	// WaitsForConnection means that the server has no connection or address for the device; see Disconnection.
+	WaitsForConnection WaitingReason = "DISCONNECTED"
 )
 
 // append appends w to dst as a JSON object with the fields "reason", "text", "until" and "position".

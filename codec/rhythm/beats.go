@@ -94,6 +94,12 @@ func (b *Beats) Usual() (median time.Duration, steady bool) {
 	return median, known[n-1].duration() <= 3*known[0].duration()
 }
 
+// LastCheckIn returns the time of the device's last check-in, given the time of its last message. For a device that has
+// been active without a pause for more than about four and a half hours, the result is that long before last.
+func (b *Beats) LastCheckIn(last time.Time) time.Time {
+	return last.Add(-time.Duration(b.began) * time.Second)
+}
+
 // gap is an interval in seconds, encoded like a float with a 4-bit exponent and a 10-bit mantissa,
 // which gives a precision of about 0.1%. Encoded values sort in the same order as the intervals.
 type gap uint16

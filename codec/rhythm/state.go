@@ -141,7 +141,7 @@ func (f *Facts) estimate(v *View) {
 // checkedIn returns the time of the device's last known check-in, which is its first message after it
 // last slept.
 func (f *Facts) checkedIn() time.Time {
-	return f.Last.Add(-time.Duration(f.Beats.began) * time.Second)
+	return f.Beats.LastCheckIn(f.Last)
 }
 
 func (f *Facts) put(deadline time.Time) time.Time {

@@ -61,6 +61,7 @@ const (
 	ClassRuleState    Class = '}' // endpoint(8) -> what alarm rules remember of it; from format level 4 on
 	ClassSecret       Class = '_' // endpoint(8) -> the keys of its DTLS session, sealed; from format level 5 on
 	ClassResumption   Class = '`' // endpoint(8) -> the DTLS session that it can resume, sealed; from format level 5 on
+	ClassHandshakes   Class = ']' // endpoint(8) -> the handshakes of its recent wake-ups; from format level 5 on
 	ClassCampaigns    Class = '~' // endpoint(8) [kind(1)] -> its parts in campaigns, or the newest claim on it; from format level 3 on
 
 	// In ids.System alone: who may do what (actors/access).
@@ -83,7 +84,7 @@ const (
 // StateClasses are the classes of a shard's state, in their order: what its log
 // changes, and a snapshot carries.
 var StateClasses = []Class{
-	ClassSecure, ClassBulk, ClassCID, ClassDefinition, ClassExternal, ClassBinary, ClassFirmware, ClassFile, ClassImage, ClassAudit, ClassToken, ClassLock, ClassMeasurement, ClassName, ClassChange, ClassReader, ClassDecoding, ClassRelation, ClassShape, ClassTenant, ClassUser, ClassReport, ClassChunk, ClassDeadLetter, ClassSideSessions, ClassAlarm, ClassGateway, ClassSecret, ClassResumption, ClassAddress, ClassBootstrap, ClassRegistration, ClassByDevice, ClassEvent, ClassBytes, ClassContact, ClassClaim, ClassJob, ClassCredentials,
+	ClassSecure, ClassBulk, ClassCID, ClassDefinition, ClassExternal, ClassBinary, ClassFirmware, ClassFile, ClassImage, ClassAudit, ClassToken, ClassLock, ClassMeasurement, ClassName, ClassChange, ClassReader, ClassDecoding, ClassRelation, ClassShape, ClassTenant, ClassUser, ClassReport, ClassChunk, ClassDeadLetter, ClassSideSessions, ClassAlarm, ClassHandshakes, ClassGateway, ClassSecret, ClassResumption, ClassAddress, ClassBootstrap, ClassRegistration, ClassByDevice, ClassEvent, ClassBytes, ClassContact, ClassClaim, ClassJob, ClassCredentials,
 	ClassObject, ClassOperation, ClassProvision, ClassActive, ClassMeta, ClassTimer, ClassPiece, ClassValue, ClassOwned, ClassOnce, ClassRealtime, ClassDesired, ClassFields, ClassPayload, ClassRuleState, ClassCampaigns,
 }
 

@@ -22,7 +22,7 @@ func (s *site) deviceRoutes() []route {
 			summary: "Release an endpoint name; the device's measurements, events and alarms stay with the tenant", audit: "device.released",
 			quotaFree: true},
 		{id: "getRhythm", method: "GET", path: platform.DevicesPath + "/{id}/rhythm", serve: need(access.InventoryRead, onObject(s.getRhythm)),
-			summary: "Show when a device last sent messages, and when its next check-in is expected", answer: shared("Rhythm")},
+			summary: "Show when a device last sent messages, when its next check-in is expected, and how it connects", answer: shared("Rhythm")},
 		{id: "suspendDevice", method: "PUT", path: platform.DevicesPath + "/{id}/suspension", serve: need(access.DeviceAdmin, withInput(s.deviceNamed, s.suspendDevice)),
 			summary: "Suspend or resume a device", body: shared("Suspension"), example: `{"suspended":true}`, answer: shared("Suspension"),
 			audit: "device.suspension", quotaFree: true},

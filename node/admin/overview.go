@@ -53,6 +53,10 @@ var (
 		"operations.halfOutBy": "By this time, half of the operations for sleeping devices will have been sent.",
 		"operations.done":      "The number of successful operations among those created in the last 24 hours.",
 		"operations.more":      "True if there are more successful and failed operations than were counted.",
+
+		"fullHandshakes":                 "The devices that make a full DTLS or TLS handshake on more than half of their wake-ups. Omitted if there are none.",
+		"fullHandshakes.devices":         "Up to 20 of these devices, by descending percentage and then by name.",
+		"fullHandshakes.devices.percent": "The percentage of the device's recent wake-ups that had a full handshake.",
 	}).member("problems", problemSchema)
 	alarmGroupsSchema = schemaOf[backend.AlarmGroups]("AlarmGroups", notes{"groups.active": "The number of alarms in the group that are not acknowledged."})
 	sweepSchema       = schemaOf[backend.Sweep]("Sweep", notes{"starvedAfter": "The number of seconds after which an unchanged EXECUTING operation counts as stuck. 0 means never."}).require("enabled")

@@ -70,7 +70,7 @@ func (a *App) listServices() serviceList {
 			Records: records{
 				wire.ClassRegistration: ofDevice, wire.ClassContact: ofDevice, wire.ClassValue: ofDevice, wire.ClassEvent: ofDevice,
 				wire.ClassProvision: ofDevice, wire.ClassBootstrap: ofDevice, wire.ClassSideSessions: ofDevice, wire.ClassGateway: ofDevice,
-				wire.ClassSecret: ofDevice, wire.ClassResumption: ofDevice,
+				wire.ClassSecret: ofDevice, wire.ClassResumption: ofDevice, wire.ClassHandshakes: ofDevice,
 				wire.ClassFirmware: ofOwnership, wire.ClassCampaigns: ofOwnership, wire.ClassDesired: ofOwnership,
 				wire.ClassAddress: ofHint, wire.ClassSecure: ofHint, wire.ClassCID: ofHint, wire.ClassTimer: ofHint,
 			},

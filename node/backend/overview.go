@@ -28,6 +28,21 @@ type Overview struct {
 	Operations  *OperationCounts `json:"operations,omitempty"` // nil if the caller may not read operations
 	AsOf        time.Time        `json:"asOf,omitzero"`
 	Gaps
+
+	FullHandshakes FullHandshakes `json:"fullHandshakes,omitzero"`
+}
+
+// FullHandshakes lists the devices that make a full DTLS or TLS handshake on more than half of their wake-ups.
+type FullHandshakes struct {
+	Count   int64                 `json:"count"`
+	Devices []FullHandshakeDevice `json:"devices"` // the first few, by descending percentage and then by name
+}
+
+// FullHandshakeDevice is a device in FullHandshakes.
+type FullHandshakeDevice struct {
+	ID      string `json:"id"`
+	Name    string `json:"name"`
+	Percent int    `json:"percent"` // the share of its recent wake-ups that had a full handshake
 }
 
 // Problem is an entry in the fleet overview that describes a group of devices that need attention. The field

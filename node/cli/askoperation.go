@@ -127,6 +127,8 @@ func (d *managedObject) describeAbsence(now time.Time) string {
 		return "has never connected"
 	case !d.Registration.Registered:
 		return "is not registered; its last message arrived at " + formatAPITime(last, now)
+	case disconnectionPhrases[d.Registration.Disconnected] != "":
+		return disconnectionPhrases[d.Registration.Disconnected]
 	case nextErr != nil:
 		return "is asleep"
 	case next.Before(now):

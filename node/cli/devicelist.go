@@ -220,6 +220,9 @@ func (inv *invocation) showDevice() error {
 			fmt.Fprintf(inv.Out, "prefix: %q\n", x.Prefix)
 		}
 	}
+	if err := inv.showConnection(t.id); err != nil {
+		return err
+	}
 	var objects struct{ AutoObserved []struct{ Path, Text string } }
 	if err := inv.ask(http.MethodGet, platform.DeviceAddress(t.id.String(), "objects"), nil, &objects); err != nil && statusOf(err) != http.StatusNotFound {
 		return err

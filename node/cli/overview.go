@@ -66,7 +66,7 @@ func (inv *invocation) overview(asJSON bool) error {
 		unread = fmt.Errorf("the alarms cannot be read: %w", unread)
 	}
 	_, err = fmt.Fprint(inv.Out, summary)
-	return cmp.Or(err, inv.printProblems(o.Problems), inv.printAlarmGroups(&alarms), unread)
+	return cmp.Or(err, inv.printProblems(o.Problems), inv.printAlarmGroups(&alarms), inv.printFullHandshakes(o.FullHandshakes), unread)
 }
 
 // summaryLine formats a total with its parts, such as "Devices: 5 (3 asleep, 2 late)".

@@ -245,6 +245,7 @@ type registration struct {
 	Address      string            `json:"address"`
 	Security     string            `json:"securityMode"`
 	Session      bool              `json:"dtlsSession"`
+	Disconnected string            `json:"disconnected"`
 	Root         string            `json:"rootPath"`
 	Formats      []uint16          `json:"contentFormats"`
 	Objects      []string          `json:"objects"`

@@ -41,7 +41,7 @@ func (f *Fleet) Overview(ctx context.Context) (backend.Overview, error) {
 	o := backend.Overview{
 		Total: all.Total, States: map[string]int64{}, Problems: []backend.Problem{}, Approximate: summary.Cut,
 		CheckIns: summary.CheckIns.Hours(cmp.Or(all.AsOf, now)), HalfAwakeBy: summary.Sleeps.HalfBy(now),
-		Operations: &summary.Operations, AsOf: apiTime(all.AsOf), Gaps: gaps,
+		FullHandshakes: summary.FullHandshakes, Operations: &summary.Operations, AsOf: apiTime(all.AsOf), Gaps: gaps,
 	}
 	o.Operations.HalfOutBy = summary.Waits.HalfBy(now)
 	for _, state := range words.States {
@@ -78,6 +78,8 @@ type overviewPart struct {
 	Waits      triage.Waits            `json:"waits"`  // the same for each of their operations
 	Operations backend.OperationCounts `json:"operations"`
 
+	FullHandshakes backend.FullHandshakes `json:"fullHandshakes,omitzero"`
+
 	cohortIndex map[string]int // the index in Cohorts, by kind, cause and traits
 }
 
@@ -85,9 +87,10 @@ func newOverviewPart() *overviewPart {
 	return &overviewPart{Operations: backend.OperationCounts{Open: map[string]int64{}}, cohortIndex: map[string]int{}}
 }
 
-// addDevice adds a device's expected check-ins and its open operations to the overview.
+// addDevice adds a device's expected check-ins, its open operations and its handshakes to the overview.
 func (s *overviewPart) addDevice(e *roster.Entry, now time.Time) {
 	s.CheckIns.Add(e.Outlook())
+	s.addFullHandshakes(e)
 	asleep := e.State() == rhythm.Asleep
 	if asleep {
 		s.Sleeps.Add(now, e.Next(), 1)
@@ -170,6 +173,7 @@ func (s *overviewPart) merge(other *overviewPart) {
 	s.CheckIns.Merge(&other.CheckIns)
 	s.Sleeps.Merge(&other.Sleeps)
 	s.Waits.Merge(&other.Waits)
+	mergeFullHandshakes(&s.FullHandshakes, other.FullHandshakes)
 	for state, n := range other.Operations.Open {
 		s.Operations.Open[state] += n
 	}

@@ -22,7 +22,8 @@ func (f *Fleet) Rhythm(_ context.Context, id ids.Object) (shown platform.Rhythm,
 	if shown.State == rhythm.NeverSeen {
 		shown.Since = r.Record.Created
 	}
-	return shown, nil
+	shown.Connection, err = v.describeConnection(&r)
+	return shown, err
 }
 
 // rhythmFacts collects the inputs from which rhythm.At determines whether a device is asleep, late or

@@ -11,6 +11,7 @@ import (
 	"dormouse/codec/wire"
 	"dormouse/internal/domain/operationtext"
 	"dormouse/internal/domain/participant"
+	"dormouse/node/internal/present"
 )
 
 // explainWait returns the reason why an LwM2M device's operation is still pending, and its position in
@@ -83,6 +84,11 @@ func (v view) findWaitReason(older int, op *operations.Operation, r *records, no
 	queueNote := ""
 	if older > 0 {
 		queueNote = fmt.Sprintf(" Earlier operations in the queue: %d.", older)
+	}
+	if why := disconnectionTexts[present.Disconnection(contact)]; why != "" {
+		w := v.explainSleep(r, now, why, queueNote)
+		w.Reason = platform.WaitsForConnection
+		return w
 	}
 	switch settings := v.env.Settings(); {
 	case !contact.Listens(now, settings):

@@ -30,6 +30,8 @@ type status struct {
 	state              uint8 // index in rhythm.States
 	battery            int8  // percent; negative if unknown
 	alarms             uint8 // one bit per severity of the open alarms; bit 0 is the most severe
+
+	fullHandshakePercent uint8 // see Entry.FullHandshakePercent
 }
 
 // Columns is a set of optional device attributes that are loaded into a Table only when a query needs
@@ -63,16 +65,19 @@ type statusReader struct {
 }
 
 // statusOf computes the status of device e from its stored contact record, and looks up the severities
-// of its open alarms.
+// of its open alarms and its handshakes.
 func (a *statusReader) statusOf(e *Entry, record []byte) (s status, err error) {
 	if s, err = a.statusWithoutSeverities(e, record); err == nil && s.openAlarms > 0 {
 		err = a.severities(e, &s.alarms)
+	}
+	if err == nil {
+		s.fullHandshakePercent, err = a.readFullHandshakePercent(e.row.id)
 	}
 	return s, err
 }
 
 // statusWithoutSeverities computes the status of device e from its stored contact record, but leaves
-// status.alarms unset.
+// status.alarms and status.fullHandshakePercent unset.
 func (a *statusReader) statusWithoutSeverities(e *Entry, record []byte) (s status, err error) {
 	c := &a.contact
 	if err := c.Parse(record); err != nil {
@@ -192,7 +197,11 @@ func (t *Table) withFreshStatuses(a *statusReader) (*Table, error) {
 	cursor := Cursor{Table: &next}
 	var failed error
 	withAlarms := map[string]bool{} // tenants that have devices with open alarms
-	err := a.state.Scan(a.shard, wire.ClassContact, nil, nil, false, func(key, value []byte) bool {
+	suspects, err := a.scanHandshakeSuspects()
+	if err != nil {
+		return nil, err
+	}
+	err = a.state.Scan(a.shard, wire.ClassContact, nil, nil, false, func(key, value []byte) bool {
 		if len(key) != 8 {
 			return true
 		}
@@ -200,6 +209,7 @@ func (t *Table) withFreshStatuses(a *statusReader) (*Table, error) {
 			if e.row.status, failed = a.statusWithoutSeverities(e, value); e.row.openAlarms > 0 {
 				withAlarms[e.Tenant()] = true
 			}
+			e.row.fullHandshakePercent = suspects.takePercent(e.row.id, &a.contact)
 		}
 		return failed == nil
 	})

@@ -101,6 +101,9 @@ var originTexts = [...]string{
 	FullHandshake: "handshake", ResumedHandshake: "resumed handshake", TLSHandshake: "TLS handshake",
 }
 
+// HasConnectionID reports whether the device has a main session whose records carry a DTLS Connection ID.
+func (c Conn) HasConnectionID() bool { return c.hasMainSession() && c.mainSession().live.HasLocal }
+
 // CheckProof reports whether the main session may be used. If the device's certificate or raw public key is no longer
 // accepted, it ends all sessions. If the host cannot tell, the sessions remain but the result is false.
 func (c Conn) CheckProof(now time.Time, fx *effects.Effects) bool {

@@ -157,6 +157,7 @@ type registrationView struct {
 	Address      string            `json:"address,omitempty"`
 	Security     string            `json:"securityMode,omitempty"` // empty for an end device behind a gateway
 	Session      bool              `json:"dtlsSession,omitempty"`  // a DTLS session exists, so the device needs no handshake
+	Disconnected string            `json:"disconnected,omitempty"` // a platform.Disconnection
 	Root         string            `json:"rootPath,omitempty"`
 	Formats      []uint16          `json:"contentFormats,omitempty"`
 	Objects      []string          `json:"objects"`
@@ -181,7 +182,7 @@ func (d *Device) Registration() json.RawMessage {
 		Binding: reg.Binding, QueueMode: reg.Queue, SMS: reg.SMS, Profile: reg.Profile,
 		Registration: Stamp(reg.Since), Update: Stamp(c.LastUpdate),
 		Suspended: c.Suspended, Root: reg.Objects.Root, Objects: []string{},
-		Security: string(c.SecurityMode()), Session: d.Session,
+		Security: string(c.SecurityMode()), Session: d.Session, Disconnected: string(Disconnection(c)),
 	}
 	if !reg.Version.IsZero() { // the version is zero if the device has never registered
 		v.Version = reg.Version.String()

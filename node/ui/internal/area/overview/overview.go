@@ -35,7 +35,8 @@ type overviewPage struct {
 	CanAdd, CanPutAside bool
 
 	Problems, Aside []fleetsummary.ProblemRow
-	UnknownDevices  string // how many unknown devices were rejected, "" for none
+	UnknownDevices  string             // how many unknown devices were rejected, "" for none
+	FullHandshakes  *fullHandshakeList // nil if no device makes too many full handshakes
 	Pinned          pinnedList
 	Campaigns       campaignview.Active
 	CheckIns        checkInChart

@@ -38,6 +38,7 @@ func newOverviewPage(o *backend.Overview, c words.Clock) *overviewPage {
 		Operations: fleetsummary.OperationCountRows(o.Operations),
 		Cluster:    "The cluster is serving all devices.",
 	}
+	p.FullHandshakes = newFullHandshakeList(o.FullHandshakes)
 	if o.Total > 10_000 { // for smaller fleets the figures are only seconds old
 		p.AsOf = c.Moment(o.AsOf)
 	}

@@ -18,6 +18,7 @@ import (
 	"dormouse/node/ui/internal/kit/devicepage"
 	"dormouse/node/ui/internal/kit/fieldlabel"
 	"dormouse/node/ui/internal/kit/forms"
+	"dormouse/node/ui/internal/kit/prose"
 	"dormouse/node/ui/internal/kit/web"
 	"dormouse/node/ui/words"
 )
@@ -194,8 +195,15 @@ func describeFieldError(reason, part string, f *formField) string {
 	case part != "":
 		return part + " " + reason + "."
 	}
-	return fieldlabel.Replace("It "+reason+".", nil)
+	if first, _, _ := strings.Cut(reason, " "); slices.Contains(reasonVerbs, first) {
+		reason = "it " + reason
+	}
+	return fieldlabel.Replace(prose.FailureSentence(reason), nil)
 }
+
+// reasonVerbs are the words with which a reason begins if its subject is the field, as in "must be a number". Any other
+// reason is shown as it is, with a capital letter.
+var reasonVerbs = strings.Fields("is has must cannot can does may needs contains looks appears was")
 
 // deviceSummary lists what the user must configure in the device, as far as the form is filled in:
 // server, endpoint name, identity and key.

@@ -22,7 +22,8 @@ type Rhythm struct {
 		From  time.Time
 		Heard bool
 	}
-	Waiting int64
+	Waiting    int64
+	Connection *platform.Connection
 }
 
 // deviceStatus describes the state of a device, with the timeline of its check-ins.
@@ -34,6 +35,8 @@ type deviceStatus struct {
 	Timeline *checkInTimeline // nil if the device has never sent a message
 	First    *FirstContact    // how to connect a device that was never seen, or nil
 	Refused  *rejections.Row  // the device's last connection attempt, if it was rejected
+
+	Connection *connectionView // nil if the device has never connected, or is behind a gateway
 }
 
 // LoadRhythm reads the state and check-in times of a device.
@@ -85,6 +88,8 @@ func newDeviceStatus(r *Rhythm, c words.Clock) deviceStatus {
 		s.Says = web.Phrase{Before: "Signed off (deregistered) by the device, ", At: c.Moment(r.Since), As: web.AsTime}
 		s.Below = web.Phrase{Before: "The device becomes active again as soon as it registers.", After: waits}
 	}
+	s.Connection = newConnectionView(r.Connection)
+	s.showDisconnection(r, c)
 	return s
 }
 

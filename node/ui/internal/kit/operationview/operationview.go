@@ -135,6 +135,8 @@ func describeWaiting(o *Operation, c words.Clock) web.Phrase {
 		return web.Phrase{
 			Before: "Waiting for the device to wake up, about ", At: c.Moment(w.Until), As: web.AsTime, After: ".",
 		}
+	case platform.WaitsForConnection:
+		return web.Phrase{Before: "The device is disconnected. Waiting for it to connect again."}
 	case platform.WaitsForTurn:
 		return web.Phrase{Before: "The device is awake, but older operations are sent first."}
 	case platform.WaitsForFirst:

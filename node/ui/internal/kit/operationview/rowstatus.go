@@ -134,7 +134,8 @@ func describePending(what string, w *platform.Waiting, c words.Clock) web.Phrase
 		p.Before += " when the device wakes up"
 	case w.Reason == platform.WaitsForCampaign:
 		p.Before += " when the campaign allows it"
-	case w.Reason == platform.WaitsForFirst, w.Reason == platform.WaitsForReturn, w.Reason == platform.WaitsForResumption:
+	case w.Reason == platform.WaitsForFirst, w.Reason == platform.WaitsForReturn, w.Reason == platform.WaitsForResumption,
+		w.Reason == platform.WaitsForConnection:
 		p.Before += " when the device connects"
 	}
 	if w != nil && w.Position > 1 {

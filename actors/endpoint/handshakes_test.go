@@ -1,0 +1,80 @@
+package endpoint
+
+import (
+	"bytes"
+	"testing"
+	"time"
+
+	"dormouse/actors/internal/conn"
+	"dormouse/codec/coap"
+	"dormouse/codec/format"
+	"dormouse/codec/wire"
+	"dormouse/internal/domain/handshakes"
+)
+
+func (m *sessionModel) handshakeRecord() []byte {
+	record, _, _ := m.store.Get(m.shard.ID, wire.ClassHandshakes, wire.EndpointKey(m.e.id), nil)
+	return record
+}
+
+// newCountingDevice returns a registered DTLS device that has made one handshake at format level 5.
+func newCountingDevice(t *testing.T) *sessionModel {
+	m, level := newSessionModel(t, 1), format.Fourth
+	m.env.Level = func() format.Level { return level }
+	m.store.Put(m.shard.ID, wire.ClassHandshakes, wire.EndpointKey(m.e.id), []byte("malformed"))
+	if m.handshake(m.peer, true, 0); string(m.handshakeRecord()) != "malformed" {
+		t.Fatal("a handshake was recorded at format level 4")
+	}
+	level = format.Fifth
+	m.handshake(m.peer, true, 0)
+	m.say(coap.POST, "rd", "lwm2m=1.1", "lt=600")
+	return m
+}
+
+func TestOnlyHandshakesWriteTheHandshakeHistory(t *testing.T) {
+	m := newCountingDevice(t)
+	first := m.handshakeRecord()
+	if history, err := handshakes.Parse(first); err != nil || !history.HasConnectionID() {
+		t.Fatalf("%x, %v", first, err)
+	}
+	for range 4 {
+		m.advance(5 * time.Minute)
+		m.say(coap.POST, "rd/"+m.location())
+	}
+	if !bytes.Equal(m.handshakeRecord(), first) {
+		t.Error("an Update has changed the record")
+	}
+	m.advance(5 * time.Minute)
+	m.handshake(m.peer, false, 0)
+	var fx Effects
+	m.e.countHandshake(m.now, conn.ResumedHandshake, &fx)
+	m.commit(&fx)
+
+	history, err := handshakes.Parse(m.handshakeRecord())
+	want := handshakes.Counts{WakeUps: 6, WakeUpsWithFull: 2, Full: 2, Resumed: 1}
+	if got := history.Count(handshakes.Activity{}); err != nil || got != want || history.HasConnectionID() {
+		t.Errorf("%+v, %v; want %+v without a Connection ID", history, err, want)
+	}
+}
+
+func TestHandshakeHistoryEndsWithTheCredentials(t *testing.T) {
+	succeeds := func(_ []string, err error) {
+		if err != nil {
+			t.Error(err)
+		}
+	}
+	for _, c := range []struct {
+		event  Event
+		isKept bool
+	}{
+		{&Remove{Reply: succeeds}, false},
+		{&Release{Reply: succeeds}, false},
+		{&Move{Tenant: "north", Reply: func(err error) { succeeds(nil, err) }}, true},
+	} {
+		m := newCountingDevice(t)
+		m.handle(c.event)
+		if isKept := m.store.Count(wire.ClassHandshakes) == 1; isKept != c.isKept {
+			t.Errorf("after %T, the record is kept: %t", c.event, isKept)
+		}
+	}
+}

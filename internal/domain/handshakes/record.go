@@ -1,0 +1,47 @@
+package handshakes
+
+import (
+	"encoding/binary"
+	"errors"
+	"time"
+
+	"dormouse/codec/wire"
+)
+
+// ErrRecord is returned for bytes that are not the encoding of a History.
+var ErrRecord = errors.New("handshakes: malformed record")
+
+const (
+	recordVersion         = 1
+	flagConnectionID byte = 1
+)
+
+// Append appends the encoding of the History, a record of wire.ClassHandshakes, to dst (docs/formats/endpoint.md). The
+// history must contain a handshake.
+func (h *History) Append(dst []byte) []byte {
+	var flags byte
+	if h.hasConnectionID {
+		flags = flagConnectionID
+	}
+	dst = binary.AppendUvarint(append(dst, recordVersion, flags), uint64(h.began.UnixMilli()))
+	dst = append(dst, h.length)
+	for _, w := range h.wakeUps[:h.length] {
+		dst = append(dst, w.full<<4|w.resumed)
+	}
+	return dst
+}
+
+// Parse decodes what Append wrote. With ErrRecord, it returns an empty History.
+func Parse(record []byte) (History, error) {
+	f := wire.NewFields(record)
+	version, flags := f.Byte(), f.Byte()
+	h := History{began: time.UnixMilli(int64(f.Uvarint())), length: f.Byte(), hasConnectionID: flags != 0}
+	counts := f.Cut(int(h.length))
+	if f.Err() != nil || version != recordVersion || flags&^flagConnectionID != 0 || h.length == 0 || h.length > MaxWakeUps {
+		return History{}, ErrRecord
+	}
+	for i, b := range counts {
+		h.wakeUps[i] = wakeUp{full: b >> 4, resumed: b & maxPerWakeUp}
+	}
+	return h, nil
+}

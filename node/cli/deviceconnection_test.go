@@ -1,0 +1,40 @@
+package cli
+
+import (
+	"encoding/json"
+	"strings"
+	"testing"
+	"time"
+
+	"dormouse/codec/platform"
+)
+
+func TestPrintConnection(t *testing.T) {
+	for response, want := range map[string]string{
+		`{"transport":"UDP"}`: `transport: "UDP"`,
+		`{"transport":"TCP","disconnected":"connectionClosed"}`: `transport: "TCP"
+connection: "The device is disconnected: its TCP connection has closed."`,
+		`{"transport":"DTLS","connectionId":true,"handshakes":{"full":1,"wakeUps":1}}`: `transport: "DTLS with Connection ID"
+handshakes: "1 full and 0 resumed in the last 1 wake-up"`,
+		`{"transport":"DTLS","connectionId":false,"handshakes":{"full":9,"resumed":2,"wakeUps":12,"mostlyFull":true}}`: `transport: "DTLS without Connection ID"
+handshakes: "9 full and 2 resumed in the last 12 wake-ups. ` + fullHandshakeAdvice + `"`,
+	} {
+		var c platform.Connection
+		if err := json.Unmarshal([]byte(response), &c); err != nil {
+			t.Fatal(err)
+		}
+		var out strings.Builder
+		if printConnection(&out, &c); out.String() != want+"\n" {
+			t.Errorf("printed\n%swant\n%s", &out, want)
+		}
+	}
+}
+
+func TestDisconnectedDeviceIsNotCalledAsleep(t *testing.T) {
+	var d managedObject
+	err := json.Unmarshal([]byte(`{"c8y_Connection":{"status":"DISCONNECTED"},"c8y_Availability":{"lastMessage":"2026-01-31T12:00:00Z"},
+		"c8y_LwM2MRegistration":{"registered":true,"disconnected":"addressTaken"}}`), &d)
+	if got := d.describeAbsence(time.Now()); err != nil || got != "is disconnected: another device has taken its address" {
+		t.Errorf("%q, %v", got, err)
+	}
+}
