@@ -36,6 +36,7 @@ ENV DORMOUSE_DATA=/data DORMOUSE_HTTP=:8443
 # Used by dormouse commands, such as: docker exec -it dormouse dormouse devices list
 ENV PATH=/ DORMOUSE_API=https://localhost:8443 DORMOUSE_CA=/data/http.crt
 # LwM2M and bootstrap, each over CoAP and DTLS; HTTPS; firmware downloads over HTTP and HTTPS
+# CoAP over TCP and TLS is off by default; compose.tcp.yaml shows how to turn it on.
 EXPOSE 5783/udp 5784/udp 5683/udp 5684/udp 8443/tcp 8773/tcp 8774/tcp
 HEALTHCHECK --interval=10s --timeout=5s --start-period=1m CMD ["/dormouse", "ready"]
 STOPSIGNAL SIGTERM

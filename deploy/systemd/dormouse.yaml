@@ -8,6 +8,10 @@
 # The host name at which devices reach this server. The bootstrap server writes it to the devices.
 #public-host: lwm2m.example.com
 
+# Also serve devices over TCP: with TLS and certificates, or without encryption. A change needs a restart.
+#coaps-tcp: ":5784"
+#coap-tcp: ":5783"
+
 # Let any device register, without security. Use this only for testing or in closed networks.
 #accept-unknown: true
 

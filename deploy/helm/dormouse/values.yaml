@@ -53,6 +53,13 @@ devices:
   # The load balancer must then support UDP and TCP on one address. Without these ports, devices
   # pull over CoAP. With NodePort, settings.firmware-url must contain the ports that devices connect to.
   httpDownloads: false
+  # CoAP over TCP. Either listener adds a second Service for devices, of the same type.
+  tcp:
+    # TCP port 5783, without encryption.
+    coap: false
+    # TCP port 5784, with TLS. The devices need certificates.
+    coaps: false
+    annotations: {}
 
 # The Service for the web interface and the API.
 web:

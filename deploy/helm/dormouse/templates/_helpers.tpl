@@ -69,6 +69,12 @@ founder: {{ $name }}-0
 firmware-http: "off"
 firmware-https: "off"
 {{- end }}
+{{- if (.Values.devices.tcp).coap }}
+coap-tcp: ":5783"
+{{- end }}
+{{- if (.Values.devices.tcp).coaps }}
+coaps-tcp: ":5784"
+{{- end }}
 seal-key-file: /secrets/cluster/seal.key
 cluster-key-file: /secrets/cluster/cluster.key
 cluster-ca: /secrets/cluster/ca.crt
