@@ -29,4 +29,4 @@ func (s *site) refusalRoutes(refusals func(ctx context.Context, tenant string) (
 	})
 }
 
-var refusalsSchema = schemaOf[backend.Refusals]("Refusals", nil).enum("refusals.listener", "coap coaps bootstrap")
+var refusalsSchema = schemaOf[backend.Refusals]("Refusals", nil).enum("refusals.listener", "coap coaps bootstrap coap-tcp coaps-tcp")

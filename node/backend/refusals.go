@@ -12,7 +12,7 @@ type Refusal struct {
 	Identity string    `json:"pskId,omitempty"`
 	Subject  string    `json:"subject,omitempty"` // the subject of the device's certificate
 	Address  string    `json:"address"`
-	Listener string    `json:"listener"` // coap, coaps or bootstrap
+	Listener string    `json:"listener"` // coap, coaps, bootstrap, coap-tcp or coaps-tcp
 	Cause    string    `json:"cause"`    // a machine-readable code of one word
 	Reason   string    `json:"reason"`   // a sentence that explains how to fix the problem
 	Device   string    `json:"deviceId,omitempty"`

@@ -18,7 +18,7 @@ import (
 type Row struct {
 	When   words.Moment
 	Who    string
-	What   string // the listener (CoAP, DTLS or bootstrap) and the number of attempts
+	What   string // the listener (CoAP, DTLS, TCP, TLS or bootstrap) and the number of attempts
 	From   string
 	Why    string
 	Add    string // link to the form that adds the device, or "" if that would not help
@@ -104,7 +104,9 @@ var Causes = map[string]struct{ Title, Text string }{
 const MaxRows = 100
 
 // ListenerNames holds the labels of the listeners that devices connect to.
-var ListenerNames = map[string]string{"coap": "CoAP", "coaps": "DTLS", "bootstrap": "Bootstrap"}
+var ListenerNames = map[string]string{
+	"coap": "CoAP", "coaps": "DTLS", "bootstrap": "Bootstrap", "coap-tcp": "TCP", "coaps-tcp": "TLS",
+}
 
 // registerAddress returns the URL of the form for a new device, filled in from a rejected attempt.
 // It returns "" if adding the device would not help.
