@@ -34,6 +34,7 @@ type Binding string
 const (
 	BindingU  Binding = "U"
 	BindingUQ Binding = "UQ" // LwM2M 1.0 only
+	BindingT  Binding = "T"  // CoAP over TCP or TLS
 )
 
 // BinaryEncoding is the format in which binaries are written to a device.

@@ -169,7 +169,7 @@ func TestCheckFindsWhatCodeDid(t *testing.T) {
 	d.Lifetime, d.FirmwareURL, d.LogLevel, d.RequestTimeout = Some(-time.Second), "ftp://x", "LOUD", Some(time.Hour)
 	d.Servers = []Server{{URI: "coaps://a", Binding: "X"}}
 	want := []string{"registrationLifetime must be a whole number of seconds from 0 to 4294967295", "lwm2mRequestTimeout must be a whole number of milliseconds from 10000 to 600000",
-		"fwUpdateURL must begin with coap://, coaps://, http:// or https://", "logLevel must be NONE, LIFECYCLE, TRAFFIC, FIRMWARE or VERBOSE", "servers[0].binding must be U or UQ",
+		"fwUpdateURL must begin with coap://, coaps://, http:// or https://", "logLevel must be NONE, LIFECYCLE, TRAFFIC, FIRMWARE or VERBOSE", "servers[0].binding must be U, UQ or T",
 		"lwm2mServerUri must not be specified together with servers"}
 	if got := reasons(d.Check(Rules{})); !slices.Equal(got, want) {
 		t.Errorf("%q", got)

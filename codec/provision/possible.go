@@ -53,7 +53,7 @@ const ownBootstrap = "is the address of the bootstrap server, where devices cann
 // isBootstrap reports whether uri is an address of the bootstrap server. A URI without a port uses the
 // default port of its scheme.
 func (b *builder) isBootstrap(uri string) bool {
-	if uri == "" || len(b.rules.Bootstrap) == 0 {
+	if uri == "" || len(b.rules.Bootstrap) == 0 || isOverTCP(uri) { // the bootstrap server has only UDP ports
 		return false
 	}
 	u, err := url.Parse(uri)

@@ -194,7 +194,7 @@ func TestDuplicates(t *testing.T) {
 		"a;PSK;;i;0;i;0;\n",
 		"2 a", "3 endpoint id is already used in line 2", "4 lwm2m psk_id is already used in line 2", "5 lwm2m psk_id is already used in line 2", "6 bootstrap psk_id is already used in line 2",
 		"7 b", "8 endpoint id is already used in line 2", "9 c", "10 lwm2m psk_id is already used in line 9", "11 bootstrap psk_id is already used in line 9",
-		"12 lwm2m server uri must begin with coap:// or coaps://", "13 d", "14 A",
+		"12 lwm2m server uri must begin with coap://, coaps://, coap+tcp:// or coaps+tcp://", "13 d", "14 A",
 		"15 lwm2m psk_key has an odd number of hex digits; bootstrap psk_key has an odd number of hex digits; endpoint id is already used in line 2; lwm2m psk_id is already used in line 2; bootstrap psk_id is already used in line 2")
 }
 

@@ -94,6 +94,7 @@ func (b *builder) related() {
 	b.checkServerKey()
 	b.checkKeyPair()
 	b.servers()
+	b.checkBindings()
 	b.possible(s.bootstrapMode)
 }
 
@@ -167,6 +168,9 @@ func (b *builder) generatedPSK() {
 
 // mismatch holds the scheme of a server against the mode of its connection.
 func mismatch(uri string, mode SecurityMode) string {
+	if isOverTCP(uri) {
+		return tcpMismatch(uri, mode)
+	}
 	secure := len(uri) >= 6 && strings.EqualFold(uri[:6], "coaps:")
 	switch {
 	case uri == "" || mode == "" || secure == (mode != NoSec):

@@ -59,6 +59,9 @@ func (d *Device) filled(s Server) Server {
 	if s.Binding == "" {
 		s.Binding = d.Binding
 	}
+	if s.Binding == "" && isOverTCP(s.URI) {
+		s.Binding = BindingT
+	}
 	if s.Security.Mode == "" {
 		s.Security = Security{d.Mode, d.Identity(), d.PSKKey}
 	}

@@ -28,8 +28,8 @@ const (
 )
 
 var (
-	bindings     = []string{"U", "UQ"}
-	coapSchemes  = []string{"coap", "coaps"}
+	bindings     = []string{"U", "UQ", "T"}
+	coapSchemes  = []string{"coap", "coaps", tcpScheme, tlsScheme}
 	fetchSchemes = []string{"coap", "coaps", "http", "https"}
 )
 
@@ -74,7 +74,8 @@ var devices = newTable(
 
 	column[Device]{Field{Column: "lwm2m server uri", Name: "lwm2mServerUri", Kind: KindURI, Max: maxURI, Schemes: coapSchemes, Need: NeedBootstrap, tag: 9, Example: "coaps://lwm2m.example.com:5784",
 		Description: "URI of the LwM2M server that bootstrap writes to the device. It must begin with coap:// for NO_SEC, " +
-			"and with coaps:// for all other modes. Defaults to this server, under the host name in --public-host."},
+			"and with coaps:// for all other modes. For CoAP over TCP, use coap+tcp:// with NO_SEC, " +
+			"or coaps+tcp:// with X509 or EST. Defaults to this server, under the host name in --public-host."},
 		address(func(d *Device) *string { return &d.ServerURI })},
 	column[Device]{Field{Column: "generateBootstrapServerConfig", Name: "generateBootstrapServerConfig", Kind: KindBoolean, Default: "false", tag: 10, Example: "false",
 		Description: "If true, bootstrap also writes the Security instance for the bootstrap server itself."},
@@ -104,7 +105,8 @@ var devices = newTable(
 		number(func(d *Device) *Optional[uint16] { return &d.SecurityInstanceOffset })},
 	column[Device]{Field{Column: "bindingMode", Name: "bindingMode", Kind: KindChoice, Values: bindings, tag: 18, Example: "U",
 		Description: "Binding (/1/x/7) that bootstrap writes. Defaults to U, or to UQ for an LwM2M 1.0 device. " +
-			"A device with LwM2M 1.1 or later always receives U. Operations are queued regardless of the binding."},
+			"A device with LwM2M 1.1 or later receives U in place of UQ. " +
+			"For a server URI with coap+tcp:// or coaps+tcp://, the binding is always T. Operations are queued regardless of the binding."},
 		choice(func(d *Device) *Binding { return &d.Binding })},
 	column[Device]{Field{Column: "awakeTimeRegistrationParameter", Name: "awakeTimeRegistrationParameter", Object: true, Kind: KindInteger, Unit: "ms", Max: maxPeriod, tag: 19, Example: "93000",
 		Description: "How long the device stays awake after it sends a message. 0 means that the device is always online. " +
@@ -229,7 +231,8 @@ const securityGroup = "security"
 // servers is the table of the members of one server.
 var servers = newTable(
 	column[Server]{Field{Name: "uri", Kind: KindURI, Max: maxURI, Schemes: coapSchemes, Need: NeedAlways, tag: 1,
-		Description: "URI of the server. It must begin with coap:// for NO_SEC, and with coaps:// for PSK."},
+		Description: "URI of the server. It must begin with coap:// for NO_SEC, and with coaps:// for PSK. " +
+			"For CoAP over TCP, use coap+tcp:// with NO_SEC, or coaps+tcp:// with the device's mode X509 or EST."},
 		address(func(s *Server) *string { return &s.URI })},
 	column[Server]{Field{Name: "shortServerId", Kind: KindInteger, Min: 1, Max: maxServerID, tag: 2,
 		Description: "Short server ID (/0/x/10 and /1/x/0). Each server in the list must have a different ID."},

@@ -18,6 +18,9 @@ func (f *Fleet) RegisterUnclaimed(ctx context.Context, d provision.Device) error
 	if err := f.checkSerialization(d.Serialization); err != nil {
 		return err
 	}
+	if err := f.checkTransport(&d); err != nil {
+		return err
+	}
 	if err := f.prepareKeyPair(&d); err != nil {
 		return err
 	}

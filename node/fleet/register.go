@@ -49,6 +49,9 @@ func (f *Fleet) registerAs(ctx context.Context, d provision.Device, call Call, w
 	if err := f.checkSerialization(d.Serialization); err != nil {
 		return 0, err
 	}
+	if err := f.checkTransport(&d); err != nil {
+		return 0, err
+	}
 	if err := f.prepareKeyPair(&d); err != nil {
 		return 0, err
 	}
@@ -235,6 +238,9 @@ func (f *Fleet) changeRegistration(ctx context.Context, at owner.Here, a *change
 		return backend.Refuse(backend.ErrUnprocessable, "endpointId cannot be changed. Add the device again under its new name.")
 	}
 	if err := f.checkSerialization(changed.Serialization); err != nil && changed.Serialization != current.Serialization {
+		return err
+	}
+	if err := f.checkTransport(&changed); err != nil {
 		return err
 	}
 	if err := f.prepareKeyPair(&changed); err != nil {
