@@ -97,6 +97,8 @@ type Options struct {
 
 	// wrapJobDevices, where set, lets a test delay and count what the jobs of connector devices do.
 	wrapJobDevices func(connector.Devices) connector.Devices
+	// wrapForwarded, where set, lets a test drop datagrams that other nodes send to this one.
+	wrapForwarded func(func(wire.Node, []wire.Forward)) func(wire.Node, []wire.Forward)
 }
 
 // App is one node. New opens the data and binds the CoAP sockets; Start serves;

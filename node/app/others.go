@@ -103,12 +103,16 @@ func (a *App) openPeers(o Options) error {
 			return fmt.Errorf("app: the setting \"advertise\" is not a valid IP address and port: %w", err)
 		}
 	}
+	forwarded := a.forwarded
+	if o.wrapForwarded != nil {
+		forwarded = o.wrapForwarded(forwarded)
+	}
 	a.peers, err = peers.New(peers.Options{
 		Self: a.self, Name: a.name(), Zone: a.config.Zone, Replace: a.config.Replace, Cluster: a.config.ClusterName,
 		Bind: bind, Advertise: advertise, Join: a.config.Join, Keys: keys, Identity: identity, AnyName: !a.config.ClusterCertNames,
 		HTTP: httpPort(a.config.HTTP), Shards: a.store.Shards(), State: a.store,
 		Formats: a.formats, Unfit: a.unfit, PrepareSystem: shell.CompactRegistry, Suspicion: o.Suspicion,
-		Welcome: a.welcomed, Serve: a.serveOther, Reload: a.Reload, Datagrams: a.forwarded, Heard: a.heard, Full: a.full, Log: a.logger,
+		Welcome: a.welcomed, Serve: a.serveOther, Reload: a.Reload, Datagrams: forwarded, Heard: a.heard, Full: a.full, Log: a.logger,
 	})
 	return err
 }
