@@ -8,15 +8,16 @@ import (
 	"testing"
 
 	"go.yaml.in/yaml/v3"
-
-	"dormouse/node/config"
 )
 
 func TestUnitHasFilesForTCPConnections(t *testing.T) {
 	const otherFiles = 2048 // which a node keeps for its store and its other connections
 	limit, err := strconv.Atoi(strings.Join(parseUnit(read(t, "systemd/dormouse.service"))["LimitNOFILE"], ""))
 	check(t, err)
-	if want := config.Default().TCP.MaxConnections + otherFiles; limit < want {
+	setting := regexp.MustCompile(`(?m)^max-tcp-connections: "?(\d+)`).FindStringSubmatch(run(t, nil, dormouse(t), "config"))
+	connections, err := strconv.Atoi(setting[1])
+	check(t, err)
+	if want := connections + otherFiles; limit < want {
 		t.Errorf("LimitNOFILE is %d, want at least %d", limit, want)
 	}
 	contains(t, read(t, "systemd/dormouse.yaml"), "\n#coap-tcp: ", "\n#coaps-tcp: ")
