@@ -214,7 +214,7 @@ type home struct {
 var homes = []home{
 	{module: "github.com/plgd-dev/go-coap/v3", home: []string{"codec/coap", "codec/exchange"}},
 	{module: "github.com/dchest/siphash", home: []string{"codec/ids"}},
-	{module: "github.com/pion/dtls/v2", home: []string{"node/dtlsfront", "bench/device", "codec/dtlsrec"}, tests: []string{"node/interop"}},
+	{module: "github.com/pion/dtls/v2", home: []string{"node/dtlsfront", "bench/device", "codec/dtlsrec"}, tests: []string{"node/interop", "node/app"}},
 	{module: "github.com/cockroachdb/pebble/v2", home: []string{"persistence"}, tests: []string{"node"}},
 	{module: "github.com/klauspost/compress", home: []string{"persistence/archive"}},
 	{module: "github.com/asynkron/protoactor-go", home: []string{"actors/shell", "cluster/provider"}},
