@@ -26,12 +26,12 @@ func (c *dtlsClient) handshakeWithSessionID(isResumed bool) {
 	}
 	credentials, _, _ := c.e.credentials()
 	if !isResumed {
-		c.resumable = session.Resumption{
+		c.offerable = session.Resumption{
 			ID: c.env.Key.NewSessionID(2, [12]byte{byte(c.sessions)}), Suite: dtlsrec.CCM8, Identity: "psk-1",
 			Serial: credentials.Serial, Created: c.now,
 		}
 	}
-	offered := c.resumable
+	offered := c.offerable
 	c.handle(&Establish{
 		Session: s, Path: pathTo(c.peer), Serial: credentials.Serial, Resumption: &offered, IsResumed: isResumed, WantsToResume: true,
 		Reply: func(err error) {
@@ -41,7 +41,7 @@ func (c *dtlsClient) handshakeWithSessionID(isResumed bool) {
 		},
 	})
 	if isResumed {
-		c.resumable.Uses++
+		c.offerable.Uses++
 	}
 }
 

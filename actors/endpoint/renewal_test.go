@@ -24,7 +24,7 @@ type dtlsClient struct {
 	observers map[string]string // tokens in hex, by path; "composite" for an Observe-Composite
 	observes  []string          // the paths of all Observe requests since the last call of renewals
 	sequence  int
-	resumable session.Resumption
+	offerable session.Resumption
 }
 
 func newDTLSClient(t *testing.T, level format.Level, mappings, parameters string) *dtlsClient {
