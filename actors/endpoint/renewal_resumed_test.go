@@ -41,7 +41,7 @@ func (c *dtlsClient) handshakeWithSessionID(isResumed bool) {
 		},
 	})
 	if isResumed {
-		c.offerable.Uses++
+		c.offerable.Turn++
 	}
 }
 

@@ -61,7 +61,9 @@ func (m *resumptionModel) step() {
 	case n < 4 || n < 14 && m.resumable() == nil:
 		m.begin(m.fullHandshake(m.random.IntN(4) > 0, m.random.IntN(2) == 0))
 	case n < 14:
-		m.begin(m.resumedHandshake(m.random.IntN(2) == 0))
+		h := m.resumedHandshake(m.random.IntN(2) == 0)
+		h.event.Resumption.TakeTurn(m.now.Add(-time.Duration(m.random.IntN(3)) * time.Minute)) // the nodes' clocks differ
+		m.begin(h)
 	case n < 26 && len(m.handshakes) > 0:
 		m.post(m.handshakes[max(0, len(m.handshakes)-1-m.random.IntN(4))])
 	case n < 28:

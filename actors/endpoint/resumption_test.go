@@ -41,7 +41,7 @@ func TestWhenTheResumableSessionIsStored(t *testing.T) {
 	}
 	c.resumedHandshake(false).commit()
 	c.resumedHandshake(true).commit()
-	if r := c.resumable(); r.ID != second.event.Resumption.ID || r.Uses != 2 || !r.Created.Equal(second.event.Resumption.Created) {
+	if r := c.resumable(); r.ID != second.event.Resumption.ID || r.Turn != 2 || !r.Created.Equal(second.event.Resumption.Created) {
 		t.Errorf("two resumptions leave %+v", r)
 	}
 }
@@ -54,6 +54,24 @@ func TestOnlyOneOfTwoConcurrentResumptionsIsCommitted(t *testing.T) {
 		t.Errorf("the slower handshake: %v", err)
 	}
 	c.wantWorkingSession()
+}
+
+// A device may resume again before its last handshake has been committed.
+func TestTheLaterOfTwoOverlappingResumptionsWins(t *testing.T) {
+	for _, isInOrder := range []bool{true, false} {
+		c := newResumingClient(t, "lwm2m=1.1")
+		earlier, later := c.resumedHandshake(false), c.resumedHandshake(false)
+		earlier.event.Resumption.TakeTurn(c.now)
+		later.event.Resumption.TakeTurn(c.now.Add(time.Millisecond))
+		if isInOrder {
+			earlier.commit()
+		}
+		later.commit()
+		if err := earlier.post(); !errors.Is(err, ErrCredentials) {
+			t.Errorf("in order: %t; the earlier handshake afterwards: %v", isInOrder, err)
+		}
+		c.wantWorkingSession()
+	}
 }
 
 func (c *dtlsClient) wantWorkingSession() {
@@ -164,7 +182,7 @@ func TestResumedSideSession(t *testing.T) {
 	}
 	w, side := begin()
 	w.say(side, newRegister, "2.01")
-	if w.say(w.first, unknownPath, ""); w.sidesAreStored() || w.resumable().Uses != 1 {
+	if w.say(w.first, unknownPath, ""); w.sidesAreStored() || w.resumable().Turn != 1 {
 		t.Errorf("after the side session has become the main one, %+v is resumable", w.resumable())
 	}
 

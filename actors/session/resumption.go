@@ -27,9 +27,10 @@ type Resumption struct {
 	Serial   uint64 // the serial number of the credentials that the device has used
 
 	Created time.Time // when the full handshake took place, in whole milliseconds
-	// Uses counts the resumed handshakes. A handshake is committed only if the count has not changed since the handshake
-	// began. A delayed or repeated commit can therefore never start a session again, which would repeat its nonces.
-	Uses uint64
+	// Turn orders the handshakes that resume the session. Each handshake takes a turn when it begins (TakeTurn), and is
+	// committed only if that is not below the stored Turn. Its commit stores the next higher number. A delayed or repeated
+	// commit can therefore neither replace a newer session nor start its own again, which would repeat nonces.
+	Turn uint64
 }
 
 // HashServerName returns the form in which a Resumption keeps the server name that the device has asked for.
@@ -44,6 +45,10 @@ func (r *Resumption) Expires(maxAge time.Duration) time.Time {
 	random := time.Duration(binary.BigEndian.Uint16(r.ID[len(r.ID)-2:]))
 	return r.Created.Add(maxAge - maxAge/4/(1<<16)*random)
 }
+
+// TakeTurn sets Turn for a handshake that begins now. The time orders handshakes that overlap, which happens if a device
+// resumes again before its last handshake has been committed. A clock that is behind does no harm.
+func (r *Resumption) TakeTurn(now time.Time) { r.Turn = max(r.Turn, uint64(now.UnixMicro())) }
 
 // Sign returns the key of the signpost that leads from the session ID to the endpoint.
 func (r *Resumption) Sign() wire.Sign { return wire.CIDSign(r.ID.CID()) }
@@ -69,7 +74,7 @@ func (r *Resumption) Append(dst []byte) []byte {
 	dst = wire.AppendText(dst, string(r.Proof))
 	dst = binary.AppendUvarint(dst, r.Serial)
 	dst = wire.AppendTime(dst, r.Created)
-	return binary.AppendUvarint(dst, r.Uses)
+	return binary.AppendUvarint(dst, r.Turn)
 }
 
 // ParseResumption reads what Append has written, or returns ErrRecord. The result keeps no part of b.
@@ -85,7 +90,7 @@ func ParseResumption(b []byte) (*Resumption, error) {
 	if proof := f.Bytes(); len(proof) > 0 {
 		r.Proof = bytes.Clone(proof)
 	}
-	r.Serial, r.Created, r.Uses = f.Uvarint(), f.Time(), f.Uvarint()
+	r.Serial, r.Created, r.Turn = f.Uvarint(), f.Time(), f.Uvarint()
 
 	isKnown := version == resumptionVersion && flags&^resumptionExtendedMaster == 0 && r.Suite.Known()
 	isInRange := len(r.Proof) <= MaxProof && (r.RecordLimit == 0 || validLimit(r.RecordLimit))

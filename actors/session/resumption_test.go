@@ -33,7 +33,7 @@ var goldenResumptions = []struct {
 		"01" + "00" + goldenKeys + "ca978112ca1bbdca" + "c0ae" + "0200" + "00" + "02aabb" + "ac02" + "d00f" + "8101",
 		Resumption{
 			ID: goldenID, Master: goldenMaster, Suite: dtlsrec.ECDSACCM8, ServerName: HashServerName("A"), RecordLimit: 512,
-			Proof: []byte{0xaa, 0xbb}, Serial: 300, Created: time.UnixMilli(1000), Uses: 129,
+			Proof: []byte{0xaa, 0xbb}, Serial: 300, Created: time.UnixMilli(1000), Turn: 129,
 		},
 	},
 }

@@ -17,6 +17,7 @@ import (
 // list of rejected devices has those.
 var (
 	errCertificateRejected = errors.New("the server does not accept the device's certificate")
+	errTLSSuspended        = errors.New("the device or its tenant is suspended")
 	errTLSUnavailable      = errors.New("the server cannot accept the device now; connect again later")
 )
 
@@ -39,7 +40,10 @@ func (a *App) establishTLS(ctx context.Context, path wire.ReturnPath, chain []*x
 		return credential.Endpoint, nil
 	}
 	a.failedHandshake(dtlsfront.Failed{Path: path, Kind: kind, Endpoint: credential.Endpoint, Err: err})
-	if isTransient(err) || ctx.Err() != nil || errors.Is(err, endpoint.ErrFull) {
+	switch {
+	case errors.Is(err, endpoint.ErrSuspended):
+		return "", errTLSSuspended
+	case isTransient(err) || ctx.Err() != nil || errors.Is(err, endpoint.ErrFull):
 		return "", errTLSUnavailable
 	}
 	return "", errCertificateRejected

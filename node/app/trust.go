@@ -82,9 +82,12 @@ func describeCertificateRefusal(cause refusals.Cause, r *endpoint.Refused) (_ re
 	subject = pkix.Name{CommonName: r.Name}.String()
 	switch cause {
 	case refusals.ForeignName:
+		if r.Asked == "" { // an Update or a De-register names a location, not an endpoint
+			return cause, subject, r.Why
+		}
 		return refusals.OtherName, subject, fmt.Sprintf("The certificate's CN is %.100q, but the device uses the endpoint name %.100q (ep).", r.Name, r.Asked)
 	case refusals.UnknownCA, refusals.Expired, refusals.Revoked:
-		return cause, subject, "The device's DTLS session has been ended."
+		return cause, subject, "The device's session has been ended."
 	}
 	return cause, subject, r.Why
 }

@@ -206,7 +206,7 @@ func (f *Front) commitAbbreviatedLocked(r *running) (commit func()) {
 // committedAbbreviated takes the result of Options.Commit.
 //
 // The client considers the handshake complete and repeats nothing, so the front itself tries again after a transient
-// error. Unlike in a full handshake, that cannot replace a newer session: see session.Resumption.Uses.
+// error. Unlike in a full handshake, that cannot replace a newer session: see session.Resumption.Turn.
 func (f *Front) committedAbbreviated(r *running, err error) {
 	if err == nil {
 		f.deliverEarly(r)

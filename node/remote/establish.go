@@ -27,7 +27,7 @@ const numbersPerTry = 1 << 14
 // last flight, so nobody uses the session that a second time replaces by itself. A
 // client that gave up meanwhile and made another session within patience may lose
 // that one to the repetition, and begins anew. A client that resumes uses its session
-// earlier, so the endpoint recognises that repetition: see session.Resumption.Uses.
+// earlier, so the endpoint recognises that repetition: see session.Resumption.Turn.
 func (r *Router) Establish(id ids.Endpoint, ev *endpoint.Establish) {
 	request := appendEstablish(nil, id, ev) // an endpoint that failed has changed its copy
 	endTry := func(err error) error {

@@ -28,7 +28,7 @@ func goldenEstablishes(t testing.TB) map[string]goldenEstablish {
 	}
 	overDTLS := newSession(t, "i", ids.CID{1, 2, 3, 4, 5, 6, 7, 8})
 	r := &session.Resumption{
-		ID: ids.SessionID{0x20, 15: 1}, Suite: dtlsrec.CCM8, Identity: "i", Serial: 300, Created: time.UnixMilli(1000), Uses: 2,
+		ID: ids.SessionID{0x20, 15: 1}, Suite: dtlsrec.CCM8, Identity: "i", Serial: 300, Created: time.UnixMilli(1000), Turn: 2,
 	}
 	const head, path = "01" + "0102030405060708" + "ac02", "0c" + "0280" + "c0000201" + "1634" + "c6336407"
 	rest := "56" + "0100" + "20000000000000000000000000000001" + strings.Repeat("00", 48+8) + "c0a8" + "0000" + "0169" + "00" +

@@ -55,7 +55,7 @@ func (c Conn) writeResumption(r *session.Resumption, fx *effects.Effects) {
 
 // keepResumable makes the session of a full handshake the resumable one. It stores nothing for a device that has never
 // shown that it resumes sessions. It returns ErrNotResumable if the record is of this very handshake, because storing it
-// again would reset its count of uses.
+// again would reset its turn.
 func (c Conn) keepResumable(h *Handshake, fx *effects.Effects) error {
 	if h.Resumption == nil {
 		return nil
@@ -75,14 +75,14 @@ func (c Conn) keepResumable(h *Handshake, fx *effects.Effects) error {
 	return nil
 }
 
-// useResumption counts a resumed handshake, or returns ErrNotResumable if the record has changed since the handshake
-// read it.
+// useResumption notes the turn of a resumed handshake. It returns ErrNotResumable if the session is no longer stored, or
+// if this handshake or a later one has been committed already.
 func (c Conn) useResumption(used *session.Resumption, fx *effects.Effects) error {
 	stored, _ := c.readResumption()
-	if stored == nil || stored.ID != used.ID || stored.Uses != used.Uses {
+	if stored == nil || stored.ID != used.ID || used.Turn < stored.Turn {
 		return ErrNotResumable
 	}
-	stored.Uses++
+	stored.Turn = used.Turn + 1
 	c.writeResumption(stored, fx)
 	return nil
 }

@@ -38,6 +38,7 @@ func (f *Finder) Find(id ids.SessionID) (s *session.Resumption, name string, err
 	if err != nil {
 		return nil, "", err
 	}
+	s.TakeTurn(now)
 	return s, name, nil
 }
 
