@@ -214,7 +214,7 @@ func TestTLSConnectionEndsWithTheRightToConnect(t *testing.T) {
 	suspension := platform.DeviceAddress("suspended", "suspension")
 	sendJSON(t, n.api, http.StatusOK, "PUT", suspension, map[string]bool{"suspended": true})
 	adapter.current.wantAbort(t, "suspended")
-	adapter.use(n.dialTLS(t, certificate)).wantAbort(t, rejected)
+	adapter.use(n.dialTLS(t, certificate)).wantAbort(t, "suspended")
 	n.awaitRefusal(t, "suspended", "coaps-tcp", "")
 	sendJSON(t, n.api, http.StatusOK, "PUT", suspension, map[string]bool{"suspended": false})
 	adapter.use(n.dialTLS(t, certificate))

@@ -9,7 +9,7 @@ import (
 )
 
 // ErrRecord is returned for bytes that are not the encoding of a History.
-var ErrRecord = errors.New("handshakes: malformed record")
+var ErrRecord = errors.New("the record of handshakes is malformed")
 
 const (
 	recordVersion         = 1
