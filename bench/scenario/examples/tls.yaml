@@ -38,7 +38,7 @@ phases:
       - connections = 1x connect.ok
       - server.memory-per-connection <= 40kB
 
-  # The size fills the socket buffers, but not the node's own buffer, whose overflow would close the connection.
+  # The size is enough to fill the socket buffers.
   - name: stall
     load:
       - {group: stalled, do: stall, size: 40KiB, within: 8s}

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"io"
 	"os"
+	"runtime"
 	"time"
 
 	"dormouse/codec/coap"
@@ -49,11 +50,13 @@ func (c *connection) read() {
 	}
 }
 
-// awaitRoom blocks while the inbox is full, and reports whether another frame may be read.
+// awaitRoom reports whether another frame may be read. It blocks while the inbox is full, or while much is waiting to be
+// written. A client that sends many Pings at once could otherwise overflow the buffer although it reads the Pongs.
 func (c *connection) awaitRoom() bool {
+	runtime.Gosched() // a client that sends without a pause must not keep the processor from other goroutines
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	for !c.relay.isClosed && c.relay.inbox.isFull() {
+	for !c.relay.isClosed && (c.relay.inbox.isFull() || len(c.unwritten) > maxUnwritten/2) {
 		c.changed.Wait()
 	}
 	return !c.relay.isEnding()

@@ -124,7 +124,8 @@ func TestAClientThatDoesNotReadAffectsNoOther(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			withServer(t, 2, func(t *testing.T, s *serverRig) {
 				deaf, start := s.connectAs(t, "meter"), time.Now()
-				_, _ = deaf.Write([]byte(strings.Repeat("\x00\xe2", pings)))
+				go func() { _, _ = deaf.Write([]byte(strings.Repeat("\x00\xe2", pings))) }()
+				synctest.Wait()
 				s.connectAs(t, "other")
 				if waited := time.Since(start); waited > 0 {
 					t.Errorf("the other client has waited for %s", waited)
@@ -133,6 +134,17 @@ func TestAClientThatDoesNotReadAffectsNoOther(t *testing.T) {
 			})
 		})
 	}
+}
+
+func TestABurstOfPingsIsAnsweredInFull(t *testing.T) {
+	withServer(t, 1, func(t *testing.T, s *serverRig) {
+		device := s.connectAs(t, "meter")
+		go func() { _, _ = device.Write([]byte(strings.Repeat("\x00\xe2", maxUnwritten))) }()
+		synctest.Wait()
+		for range maxUnwritten {
+			expect(t, device, coap.Pong)
+		}
+	})
 }
 
 func TestASilentClientGivesWayToADevice(t *testing.T) {
