@@ -167,7 +167,9 @@ func TestHandshakesUseNoNonceTwice(t *testing.T) {
 				case n <= 3:
 					v.pass(time.Duration(random.IntN(8000)) * time.Millisecond)
 				case n <= 5:
+					v.mu.Lock() // a timer of the front may be about to retry a commit
 					v.commitErrors = append(v.commitErrors, []error{errPassing, errLasting}[n-4])
+					v.mu.Unlock()
 				case n == 6:
 					c.send(c.data("early"))
 				default:

@@ -78,8 +78,11 @@ func (v *resumingServer) lookUp(id ids.SessionID) (*session.Resumption, string, 
 }
 
 func (v *resumingServer) store(e Established, done func(error)) {
+	v.mu.Lock()
 	v.attempts = append(v.attempts, e)
-	if err := takeFirst(&v.commitErrors); err != nil {
+	err := takeFirst(&v.commitErrors)
+	v.mu.Unlock()
+	if err != nil {
 		done(err)
 		return
 	}
@@ -104,9 +107,12 @@ func (v *resumingServer) audit(keyBlock []byte, _ uint16, sequence uint64, recor
 	v.nonces[nonce] = string(record)
 }
 
-// pass lets time go by.
+// pass lets time go by. Taking the lock orders what the test has done so far before the callbacks of the front's timers.
 func (v *resumingServer) pass(d time.Duration) {
-	<-time.After(d)
+	v.mu.Lock()
+	elapsed := time.After(d)
+	v.mu.Unlock()
+	<-elapsed
 	v.quiet()
 }
 
