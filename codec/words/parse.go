@@ -55,6 +55,8 @@ func (s *Search) addTerm(t *token) {
 		var suggest, why string
 		if key == sorted {
 			ordered.Order, ordered.Resource, suggest, why = parseOrder(said)
+		} else if isGroupIDKey(t.key) {
+			v, why = readGroupID(said)
 		} else {
 			v, suggest, why = read(key, said)
 		}
@@ -66,6 +68,8 @@ func (s *Search) addTerm(t *token) {
 	}
 	switch {
 	case len(w.Values) == 0 && key == Free:
+	case len(w.Values) == 0 && isGroupIDKey(t.key):
+		s.Unknown = append(s.Unknown, Unknown{Word: t.typed, Text: "groupid: needs a value, such as groupid:4711."})
 	case len(w.Values) == 0:
 		s.Unknown = append(s.Unknown, Unknown{Word: t.typed, Text: fmt.Sprintf("%s: needs a value, such as %s.", names[key], examples[key])})
 	case key == sorted && t.not:
@@ -96,6 +100,9 @@ func keyOf(t *token) (Key, *Unknown) {
 	}
 	if likePath.MatchString(t.key) {
 		return LastValue, nil
+	}
+	if isGroupIDKey(t.key) {
+		return Group, nil
 	}
 	name := strings.ToLower(t.key)
 	if i := slices.Index(names[1:], name); i >= 0 {
@@ -133,7 +140,7 @@ func cutCondition(t *token) *Unknown {
 	if said[i] == '=' {
 		name, negated = strings.CutSuffix(name, "!")
 	}
-	if _, other := keySuggestions[strings.ToLower(name)]; other || likePath.MatchString(name) || slices.Contains(keyNames, strings.ToLower(name)) {
+	if _, other := keySuggestions[strings.ToLower(name)]; other || isGroupIDKey(name) || likePath.MatchString(name) || slices.Contains(keyNames, strings.ToLower(name)) {
 		t.key, t.not, first.said = name, t.not != negated, strings.TrimPrefix(said[i:], "=")
 		return nil
 	}
@@ -181,6 +188,11 @@ func read(key Key, t text) (v Value, suggest, why string) {
 	case Seen:
 		v.Age, ok = parseAge(v.Text)
 		ok = ok && v.Op != Equal
+	case Group:
+		if id := v.GroupID(); id != 0 { // leading zeros would not survive Search.String
+			v.Text = GroupByID(id).Text
+		}
+		ok = v.Op == Equal
 	case Firmware:
 		if v.Open && v.Op == Equal || v.Text != "" && !v.Open && (v.Op == Equal || !strings.HasSuffix(strings.ToLower(v.Text), ".x")) {
 			return v, "", ""

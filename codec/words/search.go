@@ -206,6 +206,9 @@ func (w *Word) append(dst []byte) []byte {
 	if w.Key == LastValue {
 		return w.appendLastValue(dst)
 	}
+	if w.selectsGroupsByID() {
+		return w.appendGroupIDs(dst)
+	}
 	if w.Key != Free {
 		dst = append(append(dst, names[w.Key]...), ':')
 	}

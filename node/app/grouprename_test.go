@@ -61,7 +61,7 @@ func TestStoredFiltersFollowARenamedGroup(t *testing.T) {
 	expectFilter(`group:\"North harbour\"`, "group%3A%22North+harbour%22")
 
 	c.renameGroup(harbour, "Depot") // the other group of that name must stay outside
-	expectFilter(`group:\"id:`+harbour+`\"`, "group%3A%22id%3A"+harbour+"%22")
+	expectFilter("groupid:"+harbour, "groupid%3A"+harbour)
 	sendValue(t, oven, temperature, 200)
 	sendValue(t, fridge, temperature, 31)
 	if alarms := c.awaitAlarms("Rule_warm_0 CRITICAL ACTIVE"); alarms[0].ID != raised[0].ID {

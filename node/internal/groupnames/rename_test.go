@@ -21,7 +21,7 @@ func TestRename(t *testing.T) {
 		{"group:Har*", "Harbour", "Harbour 2", "group:Har*", "group:Har*"},
 		{"group:Harbour", "Harbour", "HARBOUR", "group:Harbour", "group:Harbour"},
 		{"group:Depot", "Depot", "Docks", "group:Depot,Docks", "group:Depot,Docks"}, // another group keeps the old name
-		{"group:Harbour", "Harbour", "depot", `group:Harbour,"id:7"`, `group:"id:7"`},
+		{"group:Harbour", "Harbour", "depot", `group:Harbour,"id:7"`, "groupid:7"},
 		{"group:id:7", "Depot", "Docks", "group:id:7", "group:id:7"},
 		{"group:Depot type:Harbour", "Harbour", "Docks", "group:Depot type:Harbour", "group:Depot type:Harbour"},
 		{"*", "Harbour", "Docks", "*", "*"},
