@@ -70,6 +70,13 @@ type AlarmRaiser interface {
 	UpdateAlarms(ctx context.Context, f AlarmFilter, to series.Status) error
 }
 
+// GroupAlarmCounter is the optional interface of a Telemetry that can count the alarms of device groups.
+type GroupAlarmCounter interface {
+	// AlarmGroupsIn is like Telemetry.AlarmGroups, but counts only the alarms of the given device
+	// groups, which have the same meaning as in ReportFilter.Groups.
+	AlarmGroupsIn(ctx context.Context, groups []ids.Object) (AlarmGroups, error)
+}
+
 // EventFile is an upload of an event's attachment that is in progress. Its Write method behaves like
 // that of Upload.
 type EventFile interface {
@@ -105,6 +112,10 @@ type ReportFilter struct {
 	Created  Span
 	Updated  Span
 	Revert   bool // list the oldest record first
+
+	// Groups restricts the sources to these device groups and their direct members, so the caller must
+	// list subgroups too. Nil means no restriction, and an empty list selects nothing.
+	Groups []ids.Object
 }
 
 // AlarmFilter selects alarms. It extends ReportFilter with conditions on severity and status.

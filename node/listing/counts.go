@@ -2,6 +2,7 @@ package listing
 
 import (
 	"maps"
+	"strings"
 	"sync"
 	"time"
 )
@@ -64,4 +65,11 @@ func (c *Counts[T]) Forget(key string) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	delete(c.kept, key)
+}
+
+// ForgetPrefix removes the cached results for all keys that begin with prefix.
+func (c *Counts[T]) ForgetPrefix(prefix string) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	maps.DeleteFunc(c.kept, func(key string, _ counted[T]) bool { return strings.HasPrefix(key, prefix) })
 }

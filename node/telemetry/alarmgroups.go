@@ -29,21 +29,33 @@ var groupAlarms = owner.New("groupAlarms", owner.Again, (*Service).groupAlarms)
 // AlarmGroups counts the tenant's open alarms, grouped by severity and type. The result may be cached,
 // so the caller must not modify it. The method implements backend.Telemetry.
 func (s *Service) AlarmGroups(ctx context.Context) (backend.AlarmGroups, error) {
-	if kept, found := s.alarmCounts.Get(s.tenant); found {
+	return s.AlarmGroupsIn(ctx, nil)
+}
+
+// AlarmGroupsIn is like AlarmGroups, but counts only the alarms of the given device groups (see
+// backend.ReportFilter.Groups). It implements backend.GroupAlarmCounter.
+func (s *Service) AlarmGroupsIn(ctx context.Context, groups []ids.Object) (backend.AlarmGroups, error) {
+	all := newAlarmTally()
+	if err := s.checkGroupFilter(groups); err != nil || selectsNothing(groups) {
+		return all.AlarmGroups, err
+	}
+	key := alarmCountsKey(s.tenant, groups)
+	if kept, found := s.alarmCounts.Get(key); found {
 		return kept, nil
 	}
-	all := newAlarmTally()
 	if s.Env.FormatLevel() < format.Second {
 		return all.AlarmGroups, nil // this level stores no alarms, and older nodes do not support the call
 	}
-	parts, err := owner.AskShards(s.Env.Shards, func(shard ids.Shard) (backend.AlarmGroups, error) {
-		return groupAlarms.Call(ctx, s, shardArgs{shard})
+	parts, err := owner.AskShards(s.Env.Shards, func(shard ids.Shard) (shardAlarms, error) {
+		return groupAlarms.Call(ctx, s, groupAlarmsArgs{shardArgs{shard}, groups})
 	})
 	if err != nil {
 		return backend.AlarmGroups{}, err
 	}
+	var skipped int64
 	for _, part := range parts {
 		all.Total += part.Total
+		skipped += part.Skipped
 		for _, g := range part.Groups {
 			all.add(g)
 		}
@@ -53,18 +65,50 @@ func (s *Service) AlarmGroups(ctx context.Context) (backend.AlarmGroups, error) 
 		y, _ := series.ParseSeverity(b.Severity)
 		return cmp.Or(cmp.Compare(x, y), cmp.Compare(b.Count, a.Count), cmp.Compare(a.Type, b.Type))
 	})
-	s.alarmCounts.Put(s.tenant, all.AlarmGroups, all.Total)
+	s.alarmCounts.Put(key, all.AlarmGroups, all.Total+skipped)
 	return all.AlarmGroups, nil
 }
 
+// alarmCountsKey returns the key under which the summary of a tenant's alarms in the given device groups is
+// cached. All keys of a tenant begin with the key for no groups.
+func alarmCountsKey(tenant string, groups []ids.Object) string {
+	key := append([]byte(tenant), 0)
+	for _, id := range groups {
+		key = id.Append(key)
+	}
+	return string(key)
+}
+
+// forgetAlarmCounts discards all cached summaries of a tenant's alarms.
+func (s *Service) forgetAlarmCounts(tenant string) {
+	s.alarmCounts.ForgetPrefix(alarmCountsKey(tenant, nil))
+}
+
+// groupAlarmsArgs are the arguments of the call that summarizes the open alarms of one shard.
+type groupAlarmsArgs struct {
+	shardArgs
+	Groups []ids.Object `json:"groups,omitempty"` // see groupMembers; empty means no restriction
+}
+
+// shardAlarms is the summary of one shard's open alarms.
+type shardAlarms struct {
+	backend.AlarmGroups
+	Skipped int64 `json:"skipped,omitempty"` // the number of alarms outside the requested device groups
+}
+
 // groupAlarms groups the tenant's open alarms in one shard by severity and type.
-func (s *Service) groupAlarms(ctx context.Context, _ owner.Here, args *shardArgs) (backend.AlarmGroups, error) {
+func (s *Service) groupAlarms(ctx context.Context, _ owner.Here, args *groupAlarmsArgs) (shardAlarms, error) {
 	tenant, found, err := history.TenantOf(s.Env.State, args.In, s.tenant)
 	if err != nil || !found {
-		return backend.AlarmGroups{}, err
+		return shardAlarms{}, err
 	}
 	tally, everyone := newAlarmTally(), history.Everyone{State: s.Env.State, Shard: args.In, Tenant: tenant}
+	members, skipped := newGroupMembers(s.Env.State, args.In, args.Groups), int64(0)
 	err = everyone.Alarms(func(a *series.Alarm) bool {
+		if !members.contains(a.First.Device) {
+			skipped++
+			return ctx.Err() == nil
+		}
 		g := backend.AlarmGroup{
 			Type: a.Type, Severity: a.Severity.String(), Text: a.Text, Count: 1,
 			First: a.First.At(), Last: time.UnixMilli(a.Time).UTC(),
@@ -76,7 +120,7 @@ func (s *Service) groupAlarms(ctx context.Context, _ owner.Here, args *shardArgs
 		tally.add(g)
 		return ctx.Err() == nil
 	})
-	return tally.AlarmGroups, cmp.Or(err, ctx.Err())
+	return shardAlarms{tally.AlarmGroups, skipped}, cmp.Or(err, members.failure(), ctx.Err())
 }
 
 // alarmTally accumulates alarm groups, and merges the groups that have the same severity and type.

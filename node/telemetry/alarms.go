@@ -213,7 +213,7 @@ const changesAtOnce = 64
 // key and would disturb the paging. These alarms are changed one at a time, newest first, because only one
 // alarm of each type can be reopened.
 func (s *Service) forEachAlarmID(ctx context.Context, f backend.AlarmFilter, do func(id string) error) error {
-	defer s.alarmCounts.Forget(s.tenant)
+	defer s.forgetAlarmCounts(s.tenant)
 	var later []string
 	err := s.eachPageOfIDs(ctx, &f.ReportFilter, reportArgs{Alarms: true, Severities: f.Severities, Statuses: f.Statuses}, func(found []string) error {
 		if onlyOpen(f.Statuses) {

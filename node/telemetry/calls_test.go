@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"testing"
 
+	"dormouse/codec/ids"
 	"dormouse/codec/platform"
 	"dormouse/codec/series"
 	"dormouse/node/binaries"
@@ -32,6 +33,10 @@ func TestArgumentsAreGolden(t *testing.T) {
 		`{"shard":0,"from":0,"to":0,"until":"a","limit":1,"peek":true}`:                           findArgs{Until: "a", Limit: 1, Peek: true},
 		`{"device":7,"from":0,"to":0,"zone":"UTC","values":9}`:                                    tableArgs{Device: 7, Zone: "UTC", Values: 9},
 		`{"series":null,"rows":null,"zone":"UTC","next":5}`:                                       tablePart{Zone: "UTC", Next: new(int64(5))},
+
+		`{"shard":0,"from":0,"to":0,"limit":1,"groups":[7,9]}`: reportArgs{Limit: 1, Groups: []ids.Object{7, 9}},
+		`{"shard":3,"groups":[7]}`:                             groupAlarmsArgs{shardArgs{3}, []ids.Object{7}},
+		`{"total":0,"groups":null,"skipped":2}`:                shardAlarms{Skipped: 2},
 	} {
 		if got, err := owner.Encode(nil, args); err != nil || string(got) != want+"\n" {
 			t.Errorf("%s, %v; want %s", got, err, want)

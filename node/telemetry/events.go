@@ -24,7 +24,10 @@ import (
 func (s *Service) list(ctx context.Context, f *backend.ReportFilter, p backend.Page, a reportArgs) (all []report, total int64, err error) {
 	a.Types, a.Fragment, a.Value, a.Created, a.Updated, a.Revert = f.Types, f.Fragment, f.Value, f.Created, f.Updated, !f.Revert
 	a.From, a.To = unix(f.At.From, 0), unix(f.At.To, series.MaxTime+1)
-	a.Limit, a.Count = p.Size+1, p.Total
+	a.Limit, a.Count, a.Groups = p.Size+1, p.Total, f.Groups
+	if err := s.checkGroupFilter(f.Groups); err != nil || selectsNothing(f.Groups) {
+		return nil, 0, err
+	}
 	skip := 0
 	if p.Cursor == "" {
 		skip = int(min(p.Skip, maxSkip+1))
@@ -65,7 +68,7 @@ func (s *Service) list(ctx context.Context, f *backend.ReportFilter, p backend.P
 // Reported returns one page of the tenant's events that match the filter, including lifecycle events
 // such as registrations. It implements backend.Telemetry.
 func (s *Service) Reported(ctx context.Context, f backend.ReportFilter, p backend.Page) (list backend.List[platform.Event], err error) {
-	if s.Env.FormatLevel() < format.Second && len(f.Sources) == 1 && len(f.Types) < 2 { // nodes of the first release know only lifecycle events
+	if s.Env.FormatLevel() < format.Second && len(f.Sources) == 1 && len(f.Types) < 2 && f.Groups == nil { // nodes of the first release know only lifecycle events
 		old := backend.EventFilter{Source: f.Sources[0], From: f.At.From, To: f.At.To, Revert: f.Revert}
 		if f.Fragment != "" { // lifecycle events have no fragments
 			return list, nil

@@ -122,7 +122,7 @@ func writeBatch(ctx context.Context, at owner.Here, b *wire.Batch) error {
 }
 
 // ForgetTenant drops the cached alarm counts of a tenant.
-func (s *Service) ForgetTenant(tenant string) { s.alarmCounts.Forget(tenant) }
+func (s *Service) ForgetTenant(tenant string) { s.forgetAlarmCounts(tenant) }
 
 // adoptShapes ensures that no tenant's measurements in a shard depend on another tenant's data. A measurement
 // refers to a shape, a stored description of its type and series, which may belong to another tenant (see

@@ -38,6 +38,7 @@ type reportArgs struct {
 	Count      bool              `json:"count,omitempty"`
 	Inline     int               `json:"inline,omitempty"` // for items above this size, return only the size; 0 returns all items in full
 	Only       []string          `json:"only,omitempty"`   // if set, return only the items with these IDs
+	Groups     []ids.Object      `json:"groups,omitempty"` // see groupMembers; empty means no restriction
 }
 
 // Shard returns the shard whose leader must run the call. It implements owner.Args.
@@ -69,7 +70,7 @@ func (s *Service) findReports(ctx context.Context, _ owner.Here, a *reportArgs) 
 	}
 	f := reportFinder{
 		args: a, ctx: ctx, only: setOf(a.Only), kept: s.kept(), list: ordered[report]{limit: a.Limit, revert: a.Revert},
-		all: history.Everyone{State: s.local(), Shard: a.In, Tenant: tenant},
+		all: history.Everyone{State: s.local(), Shard: a.In, Tenant: tenant}, members: newGroupMembers(s.local(), a.In, a.Groups),
 	}
 	if a.After != "" {
 		f.after.Key, f.behind = series.ParseID(a.After)
@@ -87,7 +88,7 @@ func (s *Service) findReports(ctx context.Context, _ owner.Here, a *reportArgs) 
 		err = f.addOpen()
 	}
 	f.list.end()
-	return reports{f.list.items, f.total}, err
+	return reports{f.list.items, f.total}, cmp.Or(err, f.members.failure())
 }
 
 type reportFinder struct {
@@ -101,6 +102,8 @@ type reportFinder struct {
 	total  int64
 	only   map[string]bool
 	seen   int
+
+	members *groupMembers
 }
 
 // onlyOpen reports whether a status filter matches only open alarms, that is, whether it is not empty
@@ -212,8 +215,11 @@ func (f *reportFinder) add(r history.Report) {
 }
 
 // take counts a matching event or alarm, and adds it to the list if it may belong on the requested
-// page.
+// page. It skips an item whose source is outside the requested groups.
 func (f *reportFinder) take(at position, id func() string, stored func([]byte) []byte) {
+	if !f.args.Count && f.list.beyond(at) || !f.members.contains(at.Device) { // the first test saves a read
+		return
+	}
 	f.total++
 	if f.behind && compare(at, f.after, f.args.Revert) <= 0 || f.list.beyond(at) || f.only != nil && !f.only[id()] {
 		return

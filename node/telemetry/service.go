@@ -73,7 +73,7 @@ type Service struct {
 	newest    *newest.Index // nil unless Follow was called
 
 	thinned     *sync.Map                            // maps a thinKey to the Kept.buckets of the last complete run of thin
-	alarmCounts *listing.Counts[backend.AlarmGroups] // by tenant
+	alarmCounts *listing.Counts[backend.AlarmGroups] // by alarmCountsKey
 }
 
 var _ backend.Telemetry = (*Service)(nil)

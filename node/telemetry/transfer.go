@@ -35,8 +35,8 @@ const (
 // committed together with the move of the device itself, and the move has succeeded from then on. Later
 // failures are therefore not returned; the background job resumeTransfers finishes the transfer instead.
 func (s *Service) transfer(ctx context.Context, at owner.Here, t history.Transfer, commit func(services.Write) error) error {
-	defer s.alarmCounts.Forget(t.From)
-	defer s.alarmCounts.Forget(t.To)
+	defer s.forgetAlarmCounts(t.From)
+	defer s.forgetAlarmCounts(t.To)
 	defer s.transfers.Wake(at.Shard())
 	kept := s.Kept(t.From, time.Now())
 	kept.Rules = slices.DeleteFunc(slices.Clone(kept.Rules), func(r Rule) bool { return r.Source != 0 && r.Source != t.Device })
