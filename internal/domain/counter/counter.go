@@ -121,7 +121,7 @@ type Step struct {
 // often enough to be believed.
 func (s *State) DoubtLast() {
 	s.Memory = Memory{Trusted: s.Last.At - 1}
-	if s.Last.Total <= 0 || isMarker(s.Last.Total) {
+	if s.Last.Total <= 0 || IsMarker(s.Last.Total) {
 		s.Suspects = 1
 	}
 }
@@ -155,11 +155,11 @@ func (s *State) AddSuspect(r Reading) {
 // time order. rollover is the total at which the counter wraps around to 0, or 0 if that is unknown. A
 // decrease from the top tenth of that range to the bottom tenth counts as a rollover.
 func (s *State) Add(r Reading, rollover float64) Step {
-	if s.Last.At == 0 || isMarker(s.Last.Total) && !s.IsSuspect() { // there is no valid reading yet
+	if s.Last.At == 0 || IsMarker(s.Last.Total) && !s.IsSuspect() { // there is no valid reading yet
 		s.Last = r
 		return Step{}
 	}
-	if !s.IsSuspect() && s.Trusted != 0 && isSpike(s.Last.Total, r.Total) { // see DoubtLast
+	if !s.IsSuspect() && s.Trusted != 0 && IsSpike(s.Last.Total, r.Total) { // see DoubtLast
 		s.Suspects = 1
 	}
 	step := s.explain(r.Total, rollover)
@@ -177,7 +177,7 @@ func (s *State) explain(total, rollover float64) Step {
 	trusted := s.trusted()
 	step := Step{Counts: true, From: s.originOf(total), To: total}
 	if step.From.At == 0 {
-		if !rollsOver(trusted.Total, total, rollover) {
+		if !RollsOver(trusted.Total, total, rollover) {
 			return Step{}
 		}
 		step.From, step.To, step.Fall = trusted, total+rollover, Rollover
@@ -186,7 +186,7 @@ func (s *State) explain(total, rollover float64) Step {
 	case !s.IsSuspect():
 	case step.From == trusted:
 		step.Previous = Discarded
-	case rollsOver(trusted.Total, confirmed, rollover):
+	case RollsOver(trusted.Total, confirmed, rollover):
 		step.Previous, step.Burst, step.BurstTo = Rollover, trusted, confirmed+rollover
 	case trusted.At == 0 || confirmed < trusted.Total:
 		step.Previous = Reset
@@ -217,16 +217,16 @@ func (s *State) explainBurst(step *Step, trusted Reading) {
 func (s *State) needsConfirmation(step *Step, total, rollover float64) bool {
 	from, trusted := step.From, s.trusted()
 	switch {
-	case isMarker(total):
+	case IsMarker(total):
 		return true
-	case rollsOver(trusted.Total, total, rollover): // 0 is the most common glitch
+	case RollsOver(trusted.Total, total, rollover): // 0 is the most common glitch
 		return total == 0 && from == trusted
 	case trusted.At == 0 && from.Total <= 0: // see DoubtLast
 		return total > from.Total || from != s.Last || s.Suspects < maxSuspects
 	case total == from.Total && step.Previous == Reset && step.Burst.At == 0: // a glitch may repeat itself
 		return from != s.Last || s.Suspects < maxSuspects
 	}
-	return isSpike(from.Total, total) || s.regainedLevel(from.Total, total, s.Last.At).At != 0
+	return IsSpike(from.Total, total) || s.regainedLevel(from.Total, total, s.Last.At).At != 0
 }
 
 // accept makes r the trusted reading. The only levels that stay in memory are trusted readings above r, and
@@ -267,7 +267,7 @@ func (s *State) trusted() Reading {
 // candidates are the trusted reading and the suspect readings after it, except markers for an invalid value. It
 // returns the highest candidate that does not exceed the total, or the zero Reading if there is none.
 func (s *State) originOf(total float64) (from Reading) {
-	if s.Last.Total <= total && !isMarker(s.Last.Total) {
+	if s.Last.Total <= total && !IsMarker(s.Last.Total) {
 		from = s.Last
 	}
 	for _, l := range s.Levels {
@@ -295,7 +295,7 @@ func (m *Memory) regainedLevel(from, to float64, until int64) Reading {
 // remember adds a level, unless it is a marker for an invalid value. To make room, it drops the oldest level
 // other than the trusted reading.
 func (m *Memory) remember(level Reading) {
-	if isMarker(level.Total) {
+	if IsMarker(level.Total) {
 		return
 	}
 	dropped := MaxLevels - 1
@@ -306,16 +306,18 @@ func (m *Memory) remember(level Reading) {
 	m.Levels[0] = level
 }
 
-// isSpike reports whether a rise of a meter's total is implausible, because it exceeds spikeFactor.
-func isSpike(from, to float64) bool { return to > spikeFactor*max(from, 1) }
+// IsSpike reports whether a rise of a meter's total is implausible, because it exceeds spikeFactor.
+func IsSpike(from, to float64) bool { return to > spikeFactor*max(from, 1) }
 
-// isMarker reports whether a total is the largest signed or unsigned 32-bit integer, which devices send to mark
+// IsMarker reports whether a total is the largest signed or unsigned 32-bit integer, which devices send to mark
 // an invalid value. The comparison tolerates a difference of 1, because a 32-bit float rounds those integers up.
-func isMarker(total float64) bool {
+func IsMarker(total float64) bool {
 	return math.Abs(total-math.MaxUint32) <= 1 || math.Abs(total-math.MaxInt32) <= 1
 }
 
-func rollsOver(from, to, rollover float64) bool {
+// RollsOver reports whether a fall of a total is a rollover, which leads from the top tenth of the range up to
+// rollover into the bottom tenth. It returns false if rollover is 0.
+func RollsOver(from, to, rollover float64) bool {
 	tenth := rollover / 10
 	return rollover > 0 && from >= rollover-tenth && from <= rollover && to >= 0 && to <= tenth
 }
