@@ -38,6 +38,8 @@ type ExternalSignIn struct {
 	// Tenant is the tenant to which the person is granted access, or "" if no access is granted.
 	Tenant string `json:"tenant,omitempty"`
 	Roles  Roles  `json:"roles,omitempty"`
+	// Scope holds the device groups to which the person is limited. A limit needs format level 5.
+	Scope DeviceScope `json:"deviceScope,omitzero"`
 	// Name is the user name to create at the first sign-in. If the name is taken, a number is appended.
 	Name      string `json:"name,omitempty"`
 	FirstName string `json:"firstName,omitempty"`

@@ -11,6 +11,11 @@ type Principal struct {
 	Token       TokenID    // that he logged in with; 0: none
 	Session     TokenID    // of the browser that he uses: he gave his password when it began; 0: none
 	Source      netip.Addr // where the request came from
+
+	// Scope holds the device groups to which the user is limited. Such a user has no Permissions until
+	// InScope restores them.
+	Scope    DeviceScope
+	withheld Permissions
 }
 
 // Actor names the user: home/user.
@@ -20,6 +25,9 @@ func (p *Principal) Actor() string { return p.Home + "/" + p.User }
 func (p *Principal) Must(what Permissions) error {
 	if !p.Permissions.Has(what) {
 		who := p.Actor()
+		if p.Scope.Limited() && p.withheld.Has(what) {
+			return Forbid("%s is limited to device groups, and this feature is not available to such users", who)
+		}
 		if p.Token != 0 {
 			who = "this token of " + who
 		}
@@ -30,11 +38,15 @@ func (p *Principal) Must(what Permissions) error {
 
 // Act makes the principal of a user who is logged in. In another tenant than his
 // own only a platform-admin of Management acts, and a token only if its scope has
-// platform:admin.
+// platform:admin. A user who is limited to device groups gets no permissions, so that every
+// feature denies such a user unless it calls Principal.InScope.
 func Act(u *User, tenant string, scope Permissions) (Principal, error) {
 	p := Principal{Tenant: tenant, Home: u.Tenant, User: u.Name, Permissions: u.Roles.Permissions() & scope}
 	if u.Tenant != Management {
 		p.Permissions &^= PlatformAdmin | Backup
+	}
+	if u.Scope.Limited() {
+		p.Scope, p.withheld, p.Permissions = u.Scope, p.Permissions&ScopedRoles.Permissions(), 0
 	}
 	if tenant != u.Tenant && !p.Permissions.Has(PlatformAdmin) {
 		return Principal{}, Forbid("%s may not act for another tenant", p.Actor())

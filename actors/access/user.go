@@ -25,6 +25,8 @@ type User struct {
 	Revision        uint64    `json:"revision,string"`
 	Custom          Own       `json:"customProperties,omitempty"`
 	Identity        Identity  `json:"singleSignOn,omitzero"`
+
+	Scope DeviceScope `json:"-"` // the device groups to which the user is limited
 }
 
 // MarshalJSON is the user as audit entries show him: without the hash.
@@ -32,8 +34,9 @@ func (u User) MarshalJSON() ([]byte, error) {
 	type plain User
 	return json.Marshal(struct {
 		plain
-		Roles []string `json:"roles"`
-	}{plain(u), u.Roles.Names()})
+		Roles        []string `json:"roles"`
+		DeviceGroups []string `json:"deviceGroups,omitzero"`
+	}{plain(u), u.Roles.Names(), u.Scope.IDs()})
 }
 
 // Check says whether the record may be stored. ErrInvalid is wrapped.
@@ -59,7 +62,10 @@ func (u *User) Check() error {
 			return err
 		}
 	}
-	return u.Roles.In(u.Tenant)
+	if err := u.Roles.In(u.Tenant); err != nil {
+		return err
+	}
+	return u.Scope.check(u.Roles)
 }
 
 const flagEnabled = 1
@@ -77,6 +83,13 @@ func (u *User) Append(dst []byte) []byte {
 	}
 	dst = wire.AppendTime(wire.AppendTime(dst, u.Created), u.PasswordChanged)
 	dst = binary.AppendUvarint(dst, u.Revision)
+	if u.Scope.Limited() {
+		dst[start] = withDeviceScope
+		for _, s := range []string{string(u.Custom), u.Identity.Issuer, u.Identity.Subject, u.Scope.groups} {
+			dst = wire.AppendText(dst, s)
+		}
+		return dst
+	}
 	if u.IsExternal() {
 		dst[start] = withIdentity
 		return wire.AppendText(wire.AppendText(wire.AppendText(dst, string(u.Custom)), u.Identity.Issuer), u.Identity.Subject)
@@ -94,7 +107,10 @@ func ParseUser(tenant, name string, b []byte) (u User, err error) {
 	}
 	h := f.Text()
 	u.Created, u.PasswordChanged, u.Revision = f.Time(), f.Time(), f.Uvarint()
-	if v == withIdentity {
+	if v == withDeviceScope {
+		u.Custom, u.Identity = Own(f.Text()), Identity{f.Text(), f.Text()}
+		u.Scope, v = DeviceScope{limited: true, groups: f.Text()}, version
+	} else if v == withIdentity {
 		u.Custom, u.Identity = Own(f.Text()), Identity{f.Text(), f.Text()}
 		if u.Identity.Issuer != "" && u.Identity.Subject != "" { // otherwise the version is refused
 			v = version

@@ -42,6 +42,8 @@ type NewUser struct {
 	Password  Secret `json:"-"` // "": none, he logs in by others' word
 	Disabled  bool   `json:"disabled,omitempty"`
 	Custom    Own    `json:"custom,omitempty"`
+
+	Scope DeviceScope `json:"deviceScope,omitzero"` // a limit needs format level 5
 }
 
 // UserChange is what of a user changes; nil stays.
@@ -54,6 +56,8 @@ type UserChange struct {
 	Enabled   *bool   `json:"enabled,omitempty"`
 	Password  *Secret `json:"-"` // "" takes it away
 	Custom    *Own    `json:"custom,omitempty"`
+
+	Scope *DeviceScope `json:"deviceScope,omitempty"` // a limit needs format level 5
 }
 
 // Personal reports a change that who is logged in may make to himself, whatever else he may

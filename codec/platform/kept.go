@@ -123,7 +123,7 @@ func (f Fragments) KeptBy(m *ManagedObject) error {
 // a user or a tenant. They are either writable, or server-generated values that clients send back.
 var (
 	acceptedUserFields = []string{"userName", "password", "firstName", "lastName", "email", "phone", "enabled", "customProperties", "accessRoles",
-		"id", "self", "lastPasswordChange", "passwordStrength"}
+		"deviceGroups", "id", "self", "lastPasswordChange", "passwordStrength"}
 	acceptedTenantFields = []string{"id", "domain", "company", "status", "adminName", "adminPass", "adminPassword", "adminEmail", "contactName", "contactPhone", "customProperties",
 		"self", "creationTime"}
 )

@@ -31,6 +31,9 @@ type User struct {
 	Custom          json.RawMessage // customProperties, an object; nil for none
 	// Issuer and Subject name the person at the provider of single sign-on. They are "" for a local user.
 	Issuer, Subject string
+	// DeviceGroups are the IDs of the device groups to which the user is limited. It is nil for a user who
+	// sees the whole tenant, and empty for a user who sees no device.
+	DeviceGroups []string
 }
 
 // Role is something that one may do, such as ROLE_INVENTORY_READ.
@@ -94,6 +97,8 @@ func appendPerson(o *object, u *User, self string) {
 	if u.Custom != nil {
 		o.raw("customProperties", u.Custom)
 	}
+	groups, _ := json.Marshal(u.DeviceGroups) // strings can always be encoded
+	o.raw("deviceGroups", groups)
 	if u.Issuer != "" {
 		identity := newObject(nil)
 		identity.text("issuer", u.Issuer)

@@ -31,6 +31,9 @@ func (s *Service) SignInExternal(ctx context.Context, in access.ExternalSignIn) 
 	if err := format.Require(s.level(), format.Third, "use single sign-on"); err != nil {
 		return "", err
 	}
+	if err := s.checkScopeLevel(&in.Scope); err != nil {
+		return "", err
+	}
 	if in.PreviousIssuers != "" {
 		if err := format.Require(s.level(), format.Fifth, "link users of a previous issuer"); err != nil {
 			return "", err
@@ -130,6 +133,7 @@ func (c *change) saveExternalUser(in *access.ExternalSignIn) (access.User, error
 		}
 		u = access.User{Tenant: in.Tenant, Enabled: true, Created: c.Now, Identity: in.Identity}
 	}
+	u.Scope = in.Scope
 	u.Roles, u.FirstName, u.LastName, u.Email = in.Roles, cmp.Or(in.FirstName, u.FirstName), cmp.Or(in.LastName, u.LastName), cmp.Or(in.Email, u.Email)
 	switch {
 	case !u.Enabled:
@@ -158,8 +162,8 @@ func (c *change) freeUserName(tenant, wanted string) (string, error) {
 	}
 }
 
-// checkExternalChange returns an error if a change would give a single sign-on user a password or
-// different roles, because the identity provider controls both.
+// checkExternalChange returns an error if a change would give a single sign-on user a password,
+// different roles or different device groups, because the identity provider controls all three.
 func checkExternalChange(before, after *access.User) error {
 	switch {
 	case !before.IsExternal():
@@ -169,6 +173,9 @@ func checkExternalChange(before, after *access.User) error {
 	case after.Roles != before.Roles:
 		return backend.Refuse(backend.ErrConflict, "%s uses single sign-on, so the user's groups at the identity provider determine the role. "+
 			"Change the groups there, or disable the user here.", before.Name)
+	case after.Scope != before.Scope:
+		return backend.Refuse(backend.ErrConflict, "%s uses single sign-on, so the user's groups at the identity provider determine "+
+			"the device groups. Change the groups there, or change the setting --oidc-group.", before.Name)
 	}
 	return nil
 }

@@ -93,5 +93,6 @@ func (c *change) makeAdmin(h access.Secret) error {
 	}
 	u.Enabled, u.Hash, u.PasswordChanged = true, h, c.Now
 	u.Roles |= access.RolePlatformAdmin
+	u.Scope = access.DeviceScope{} // an administrator cannot be limited to device groups
 	return c.saveUser(&u, "user.created", nil)
 }

@@ -56,6 +56,9 @@ func (s *Service) found(tenant, name string) (access.User, error) {
 // CreateUser makes a user in the tenant that he acts in. Nobody gives a role that
 // allows more than he may.
 func (s *Service) CreateUser(ctx context.Context, by *access.Principal, n access.NewUser) (access.User, error) {
+	if err := s.checkScopeLevel(&n.Scope); err != nil {
+		return access.User{}, err
+	}
 	got, err := createUser.Call(ctx, s, by, newUserShape{n, string(n.Password)})
 	return got.user(err)
 }
@@ -81,7 +84,7 @@ func (s *Service) createUser(ctx context.Context, at owner.Here, by *access.Prin
 		}
 		u := access.User{
 			Tenant: by.Tenant, Name: name, FirstName: n.FirstName, LastName: n.LastName, Email: n.Email, Phone: n.Phone,
-			Roles: n.Roles, Enabled: !n.Disabled, Hash: h, Created: c.Now, Custom: n.Custom,
+			Roles: n.Roles, Enabled: !n.Disabled, Hash: h, Created: c.Now, Custom: n.Custom, Scope: n.Scope,
 		}
 		if h != "" {
 			u.PasswordChanged = c.Now
@@ -134,6 +137,9 @@ func (s *Service) keeps(field string, o *access.Own) error {
 // ChangeUser changes a user of the tenant that he acts in. Who logged in with his password
 // may change his own settings.
 func (s *Service) ChangeUser(ctx context.Context, by *access.Principal, name string, n access.UserChange, revision uint64) (access.User, error) {
+	if err := s.checkScopeLevel(n.Scope); err != nil {
+		return access.User{}, err
+	}
 	got, err := changeUser.Call(ctx, s, by, userChangeShape{name, revision, n, (*string)(n.Password)})
 	return got.user(err)
 }
@@ -170,6 +176,7 @@ func (s *Service) changeUser(ctx context.Context, at owner.Here, by *access.Prin
 		set(&u.Email, n.Email)
 		set(&u.Phone, n.Phone)
 		set(&u.Roles, n.Roles)
+		set(&u.Scope, n.Scope)
 		set(&u.Enabled, n.Enabled)
 		if n.Clear != nil {
 			u.Hash, u.PasswordChanged = h, c.Now

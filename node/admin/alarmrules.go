@@ -29,19 +29,19 @@ func (a alarmRules) routes() []route {
 	const one, writes = alarmrules.Path + "/{alarmRule}", readsRules | access.ProtocolWrite
 	const levels = `"path":"/3/0/9","levels":[{"severity":"MAJOR","below":20}],"hysteresis":5}`
 	return inArea("alarm", []route{
-		{id: "listAlarmRules", method: "GET", path: alarmrules.Path, serve: need(readsRules, a.list),
+		{id: "listAlarmRules", method: "GET", path: alarmrules.Path, serve: need(readsRules, a.list), scope: denied,
 			summary: "List the alarm rules, with the number of devices and alarms of each rule", answer: listSchema("AlarmRules", "alarmRules", alarmRuleSchema)},
-		{id: "createAlarmRule", method: "POST", path: alarmrules.Path, serve: need(writes, a.create), status: http.StatusCreated,
+		{id: "createAlarmRule", method: "POST", path: alarmrules.Path, serve: need(writes, a.create), scope: denied, status: http.StatusCreated,
 			summary: "Create an alarm rule, and evaluate it immediately on the last known values", body: ruleRequestSchema, example: `{"name":"low-battery",` + levels, answer: alarmRuleSchema},
-		{id: "previewAlarmRule", method: "POST", path: alarmrules.PreviewPath, serve: need(readsRules, a.preview), query: "dateFrom dateTo", quotaFree: true,
+		{id: "previewAlarmRule", method: "POST", path: alarmrules.PreviewPath, serve: need(readsRules, a.preview), scope: denied, query: "dateFrom dateTo", quotaFree: true,
 			summary: "Preview the alarms that a rule would have raised on stored data (by default, of the last week), without saving anything", body: ruleRequestSchema, example: "{" + levels, answer: rulePreviewSchema},
-		{id: "getAlarmRule", method: "GET", path: one, serve: need(readsRules, a.get), summary: "Show an alarm rule", answer: alarmRuleSchema},
-		{id: "replaceAlarmRule", method: "PUT", path: one, serve: need(writes, a.replace),
+		{id: "getAlarmRule", method: "GET", path: one, serve: need(readsRules, a.get), scope: denied, summary: "Show an alarm rule", answer: alarmRuleSchema},
+		{id: "replaceAlarmRule", method: "PUT", path: one, serve: need(writes, a.replace), scope: denied,
 			summary: "Replace an alarm rule; open alarms stay open if their value is still beyond a threshold", body: ruleRequestSchema, example: "{" + levels, answer: alarmRuleSchema},
-		{id: "deleteAlarmRule", method: "DELETE", path: one, serve: need(writes, a.remove), summary: "Remove an alarm rule, and clear its alarms"},
-		{id: "listBlindDevices", method: "GET", path: one + "/blind", serve: need(readsRules, withInput(pagingOf, a.blind)), query: pagingParams,
+		{id: "deleteAlarmRule", method: "DELETE", path: one, serve: need(writes, a.remove), scope: denied, summary: "Remove an alarm rule, and clear its alarms"},
+		{id: "listBlindDevices", method: "GET", path: one + "/blind", serve: need(readsRules, withInput(pagingOf, a.blind)), scope: denied, query: pagingParams,
 			summary: "List the devices that an alarm rule cannot evaluate, with the reasons", answer: pageSchema("devices", blindDeviceSchema)},
-		{id: "shelveAlarmRule", method: "POST", path: one + "/shelve", serve: need(access.DataWrite, a.shelve), quotaFree: true,
+		{id: "shelveAlarmRule", method: "POST", path: one + "/shelve", serve: need(access.DataWrite, a.shelve), scope: denied, quotaFree: true,
 			summary: "Shelve an alarm rule: acknowledge its alarms and suppress new alarms for a period. " +
 				"The response has no body if the caller may not read alarm rules",
 			body: shelvingSchema, example: `{"for":"8h"}`, answer: alarmRuleSchema},

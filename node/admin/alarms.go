@@ -27,10 +27,14 @@ const (
 // X-Cumulocity-Processing-Mode header asks not to store data, it returns a wrapper that only validates new
 // records.
 func (s *site) telemetry(r *http.Request) backend.Telemetry {
-	if isTransient(r) {
-		return transient{s.reported(callerOf(r).Tenant), s.in(r)}
+	store := s.reported(callerOf(r).Tenant)
+	if callerOf(r).Scope.Limited() {
+		return scopedRequestOf(r).backend.Telemetry(store)
 	}
-	return s.reported(callerOf(r).Tenant)
+	if isTransient(r) {
+		return transient{store, s.in(r)}
+	}
+	return store
 }
 
 // alarmRoutes returns the API routes that read and change alarms, or nil if the server has no telemetry
@@ -40,22 +44,22 @@ func (s *site) alarmRoutes() []route {
 		return nil
 	}
 	return inArea("alarm", []route{
-		{id: "listAlarms", method: "GET", path: platform.AlarmsPath, serve: need(access.DataRead, s.listAlarms),
+		{id: "listAlarms", method: "GET", path: platform.AlarmsPath, serve: need(access.DataRead, s.listAlarms), scope: filtered,
 			summary: "List alarms, newest first", query: pagingParams + alarmParams, parameters: alarmStatus, answer: pageSchema("alarms", shared("Alarm"))},
-		{id: "createAlarm", method: "POST", path: platform.AlarmsPath, serve: need(access.DataWrite, s.createAlarm),
+		{id: "createAlarm", method: "POST", path: platform.AlarmsPath, serve: need(access.DataWrite, s.createAlarm), scope: denied,
 			summary: "Raise an alarm; if an uncleared alarm has the same source and type, its count is incremented instead", body: shared("NewAlarm"),
 			example: `{"source":{"id":"1099511627777"},"time":"2026-12-01T12:00:00.000Z","type":"c8y_SmokeAlarm","text":"Smoke","severity":"MAJOR"}`,
 			status:  http.StatusCreated, answer: shared("Alarm"), transient: true},
-		{id: "updateAlarms", method: "PUT", path: platform.AlarmsPath, serve: need(access.DataWrite, s.updateAlarms),
+		{id: "updateAlarms", method: "PUT", path: platform.AlarmsPath, serve: need(access.DataWrite, s.updateAlarms), scope: filtered,
 			summary: "Change the status of all alarms that match a filter", query: alarmParams, parameters: alarmStatus, body: shared("AlarmChange"), example: `{"status":"ACKNOWLEDGED"}`,
 			answer: shared("Empty"), audit: "alarms.changed", quotaFree: true},
-		{id: "deleteAlarms", method: "DELETE", path: platform.AlarmsPath, serve: need(access.DataWrite, s.deleteAlarms),
+		{id: "deleteAlarms", method: "DELETE", path: platform.AlarmsPath, serve: need(access.DataWrite, s.deleteAlarms), scope: denied,
 			summary: "Delete the alarms of a source or in a time range", query: alarmParams, parameters: alarmStatus, audit: "alarms.removed"},
-		{id: "countAlarms", method: "GET", path: platform.AlarmsPath + "/count", serve: need(access.DataRead, s.countAlarms),
+		{id: "countAlarms", method: "GET", path: platform.AlarmsPath + "/count", serve: need(access.DataRead, s.countAlarms), scope: filtered,
 			summary: "Count alarms", query: alarmParams, parameters: alarmStatus, answer: shared("Count"), anyAccept: true},
-		{id: "getAlarm", method: "GET", path: platform.AlarmsPath + "/{id}", serve: need(access.DataRead, s.getAlarm),
+		{id: "getAlarm", method: "GET", path: platform.AlarmsPath + "/{id}", serve: need(access.DataRead, s.getAlarm), scope: filtered,
 			summary: "Show an alarm", answer: shared("Alarm")},
-		{id: "updateAlarm", method: "PUT", path: platform.AlarmsPath + "/{id}", serve: need(access.DataWrite, s.updateAlarm),
+		{id: "updateAlarm", method: "PUT", path: platform.AlarmsPath + "/{id}", serve: need(access.DataWrite, s.updateAlarm), scope: filtered,
 			summary: "Change an alarm", body: shared("AlarmChange"), example: `{"status":"CLEARED"}`, answer: shared("Alarm"),
 			audit: "alarm.changed", before: s.getAlarm, freeMembers: "status severity"},
 	})

@@ -20,11 +20,11 @@ import (
 // auditRoutes read the audit.
 func (s *site) auditRoutes() []route {
 	return inArea("audit", []route{
-		{id: "listAuditRecords", method: "GET", path: platform.AuditPath, serve: need(access.AuditRead, s.listAudit),
+		{id: "listAuditRecords", method: "GET", path: platform.AuditPath, serve: need(access.AuditRead, s.listAudit), scope: denied,
 			summary: "List audit records, newest first",
 			query:   pagingParams + "dateFrom dateTo type user application source activity contains",
 			answer:  pageSchema("auditRecords", auditRecordSchema)},
-		{id: "getAuditRecord", method: "GET", path: platform.AuditPath + "/{id}", serve: need(access.AuditRead, s.getAudit),
+		{id: "getAuditRecord", method: "GET", path: platform.AuditPath + "/{id}", serve: need(access.AuditRead, s.getAudit), scope: denied,
 			summary: "Show an audit record", answer: auditRecordSchema},
 	})
 }

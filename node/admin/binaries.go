@@ -16,18 +16,18 @@ import (
 // binaryRoutes are those of managed objects with bytes.
 func (s *site) binaryRoutes() []route {
 	return inArea("inventory", []route{
-		{id: "listBinaries", method: "GET", path: platform.BinariesPath, serve: need(access.BinaryRead, s.listBinaries),
+		{id: "listBinaries", method: "GET", path: platform.BinariesPath, serve: need(access.BinaryRead, s.listBinaries), scope: denied,
 			summary: "List the managed objects that represent stored files", query: pagingParams + "type owner text ids onlyRoots childAssetId childDeviceId childAdditionId",
 			answer: pageSchema("managedObjects", shared("ManagedObject")), anyAccept: true, limit: fileTransfer},
-		{id: "createBinary", method: "POST", path: platform.BinariesPath, serve: need(access.BinaryWrite, s.createBinary),
+		{id: "createBinary", method: "POST", path: platform.BinariesPath, serve: need(access.BinaryWrite, s.createBinary), scope: denied,
 			summary: "Store a file", form: tree{"multipart/form-data": uploadForm}, status: http.StatusCreated, answer: shared("ManagedObject"),
 			audit: "binary.created", limit: fileTransfer},
-		{id: "getBinary", method: "GET", path: platform.BinariesPath + "/{id}", serve: need(access.BinaryRead, onObject(s.getBinary)),
+		{id: "getBinary", method: "GET", path: platform.BinariesPath + "/{id}", serve: need(access.BinaryRead, onObject(s.getBinary)), scope: denied,
 			summary: "Download a file, or a byte range of the file", text: "*/*", anyAccept: true, limit: fileTransfer},
-		{id: "replaceBinary", method: "PUT", path: platform.BinariesPath + "/{id}", serve: need(access.BinaryWrite, onObject(s.replaceBinary)),
+		{id: "replaceBinary", method: "PUT", path: platform.BinariesPath + "/{id}", serve: need(access.BinaryWrite, onObject(s.replaceBinary)), scope: denied,
 			summary: "Replace a file", form: tree{"*/*": tree{}}, status: http.StatusCreated, answer: shared("ManagedObject"),
 			audit: "binary.changed", before: onObject(s.getObject), limit: fileTransfer},
-		{id: "deleteBinary", method: "DELETE", path: platform.BinariesPath + "/{id}", serve: need(access.BinaryWrite, onObject(s.deleteBinary)),
+		{id: "deleteBinary", method: "DELETE", path: platform.BinariesPath + "/{id}", serve: need(access.BinaryWrite, onObject(s.deleteBinary)), scope: denied,
 			summary: "Delete a file and its managed object", audit: "binary.removed", before: onObject(s.getObject), limit: fileTransfer},
 	})
 }

@@ -18,13 +18,13 @@ import (
 // and check the syntax of commands.
 func (s *site) browseRoutes() []route {
 	return inArea("lwm2m", []route{
-		{id: "listCommands", method: "GET", path: platform.CommandsPath, serve: need(access.OperationRead, s.listCommands),
+		{id: "listCommands", method: "GET", path: platform.CommandsPath, serve: need(access.OperationRead, s.listCommands), scope: neutral,
 			summary: "List the commands that can be sent to devices",
 			answer:  listSchema("Commands", "commands", schemaOf[command.Usage]("CommandUsage", nil))},
-		{id: "checkCommands", method: "POST", path: platform.CommandsPath, serve: need(access.OperationRead, s.checkCommands),
+		{id: "checkCommands", method: "POST", path: platform.CommandsPath, serve: need(access.OperationRead, s.checkCommands), scope: neutral,
 			summary: "Check the syntax of commands without sending them to a device", body: postOperationsSchema, example: `{"text":"read /3/0\nwrite /1/0/3"}`,
 			answer: checkedCommandsSchema, quotaFree: true},
-		{id: "listDeviceObjects", method: "GET", path: platform.DevicesPath + "/{id}/objects", serve: need(access.InventoryRead, s.listDeviceObjects),
+		{id: "listDeviceObjects", method: "GET", path: platform.DevicesPath + "/{id}/objects", serve: need(access.InventoryRead, s.listDeviceObjects), scope: filtered,
 			summary: "List the LwM2M objects that a device has registered, with their definitions and " +
 				"the observation status of each resource marked autoObserve",
 			query: "objectId withResources", answer: shared("DeviceObjects")},

@@ -34,20 +34,20 @@ func (noBulk) Connector() ids.Object                                   { return 
 func (s *site) bulkRoutes() []route {
 	file := tree{"multipart/form-data": uploadForm, mediaCSV: tree{"type": "string"}}
 	return inArea("lwm2m", []route{
-		{id: "getConnector", method: "GET", path: backend.ConnectorPath, serve: need(access.InventoryRead, s.getConnector),
+		{id: "getConnector", method: "GET", path: backend.ConnectorPath, serve: need(access.InventoryRead, s.getConnector), scope: denied,
 			summary: "Show the ID of the tenant's connector device", answer: shared("ObjectLink")},
-		{id: "exportDevices", method: "GET", path: backend.BulkPath, serve: needRaw(access.InventoryRead, http.HandlerFunc(s.exportDevices)),
+		{id: "exportDevices", method: "GET", path: backend.BulkPath, serve: needRaw(access.InventoryRead, http.HandlerFunc(s.exportDevices)), scope: denied,
 			summary: "Export all devices as a CSV file that can be imported again; a platform-admin can include the devices' keys", query: "keys", text: mediaCSV,
 			limit: noTimeout},
-		{id: "importDevices", method: "POST", path: backend.BulkPath, serve: need(access.DeviceAdmin, s.uploadDevices),
+		{id: "importDevices", method: "POST", path: backend.BulkPath, serve: need(access.DeviceAdmin, s.uploadDevices), scope: denied,
 			summary: "Import devices from a file of at most 10 MB; the returned operation shows the progress. With " +
 				"dryRun, the response has status 200 and lists the errors in the first 20 lines",
 			query: "format dryRun update", form: file, status: http.StatusAccepted, answer: operationSchema,
 			otherAnswers: answers{http.StatusOK: schemaOf[fileCheck]("FileCheck", nil)}, audit: "devices.imported", anyAccept: true, limit: noTimeout},
-		{id: "deleteDevices", method: "DELETE", path: backend.BulkPath, serve: need(access.DeviceAdmin, s.uploadDevices),
+		{id: "deleteDevices", method: "DELETE", path: backend.BulkPath, serve: need(access.DeviceAdmin, s.uploadDevices), scope: denied,
 			summary: "Delete the devices whose endpoint names are listed in a file", form: file, status: http.StatusAccepted, answer: operationSchema,
 			audit: "devices.removed", anyAccept: true, limit: noTimeout},
-		{id: "getDeviceFileResults", method: "GET", path: backend.BulkPath + "/{operation}/results", serve: needRaw(access.OperationRead, http.HandlerFunc(s.bulkResults)),
+		{id: "getDeviceFileResults", method: "GET", path: backend.BulkPath + "/{operation}/results", serve: needRaw(access.OperationRead, http.HandlerFunc(s.bulkResults)), scope: denied,
 			summary: "List the result for each line of an uploaded device file", text: mediaCSV, limit: noTimeout},
 	})
 }

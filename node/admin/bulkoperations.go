@@ -32,21 +32,21 @@ func BulkOperationRoutes(of func(tenant string) backend.BulkOperations) RouteSet
 // routes declares the API routes for bulk operations.
 func (b bulkOperations) routes(*site) []route {
 	return inArea("devicecontrol", []route{
-		{id: "listBulkOperations", method: "GET", path: platform.BulkOperationsPath, serve: need(access.OperationRead, b.list),
+		{id: "listBulkOperations", method: "GET", path: platform.BulkOperationsPath, serve: need(access.OperationRead, b.list), scope: denied,
 			summary: "List bulk operations", query: pagingParams + "dateFrom dateTo revert", answer: pageSchema("bulkOperations", bulkOperationSchema),
 			parameters: bulkParameters},
-		{id: "createBulkOperation", method: "POST", path: platform.BulkOperationsPath, serve: need(access.InventoryRead|access.OperationCreate, b.create),
+		{id: "createBulkOperation", method: "POST", path: platform.BulkOperationsPath, serve: need(access.InventoryRead|access.OperationCreate, b.create), scope: denied,
 			summary: "Create a bulk operation: one operation for each device in a group, a search result or a list", body: bulkRequestSchema,
 			example: `{"filter":"state:late","creationRamp":0.5,"operationPrototype":{"c8y_Command":{"text":"read /3/0/9"}}}`, status: http.StatusCreated,
 			answer: bulkOperationSchema, audit: "bulkOperation.created"},
-		{id: "getBulkOperation", method: "GET", path: platform.BulkOperationsPath + "/{bulk}", serve: need(access.OperationRead, withInput(bulkOperationID, b.get)),
+		{id: "getBulkOperation", method: "GET", path: platform.BulkOperationsPath + "/{bulk}", serve: need(access.OperationRead, withInput(bulkOperationID, b.get)), scope: denied,
 			summary: "Show a bulk operation with its progress counts", answer: bulkOperationSchema},
-		{id: "updateBulkOperation", method: "PUT", path: platform.BulkOperationsPath + "/{bulk}", serve: need(access.OperationCreate, withInput(bulkOperationID, b.update)),
+		{id: "updateBulkOperation", method: "PUT", path: platform.BulkOperationsPath + "/{bulk}", serve: need(access.OperationCreate, withInput(bulkOperationID, b.update)), scope: denied,
 			summary: "Change a bulk operation; if it has already started, it is replaced by a new bulk operation for the remaining devices", body: bulkRequestSchema,
 			example: `{"creationRamp":2}`, answer: bulkOperationSchema, audit: "bulkOperation.changed", before: withInput(bulkOperationID, b.get)},
-		{id: "cancelBulkOperation", method: "DELETE", path: platform.BulkOperationsPath + "/{bulk}", serve: need(access.OperationCreate, withInput(bulkOperationID, b.cancel)),
+		{id: "cancelBulkOperation", method: "DELETE", path: platform.BulkOperationsPath + "/{bulk}", serve: need(access.OperationCreate, withInput(bulkOperationID, b.cancel)), scope: denied,
 			summary: "Cancel a bulk operation, and its operations that are PENDING", audit: "bulkOperation.cancelled", before: withInput(bulkOperationID, b.get)},
-		{id: "listBulkOperationDevices", method: "GET", path: platform.BulkOperationsPath + "/{bulk}/devices", serve: need(access.OperationRead, withInput(bulkOperationID, b.devices)),
+		{id: "listBulkOperationDevices", method: "GET", path: platform.BulkOperationsPath + "/{bulk}/devices", serve: need(access.OperationRead, withInput(bulkOperationID, b.devices)), scope: denied,
 			summary: "List the devices of a bulk operation with their results; paged by cursor only, without totals", query: pagingParams,
 			parameters: statusParameter(bulkDeviceStatuses), answer: pageSchema("devices", bulkDeviceSchema)},
 	})

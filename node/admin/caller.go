@@ -22,11 +22,8 @@ func callerOf(r *http.Request) *access.Principal { return backend.Caller(r.Conte
 
 // login lets in who may do what the method needs, and returns the request with him.
 func (s *site) login(r *http.Request, m *route) (*http.Request, error) {
-	if p := callerOf(r); p != nil { // by way of the pages, which have let him in
-		if m == nil {
-			return r, nil
-		}
-		return r, p.Must(m.serve.needs)
+	if callerOf(r) != nil { // by way of the pages, which have let him in
+		return s.authorize(r, m)
 	}
 	if m != nil && m.serve.open {
 		return r, nil
@@ -47,10 +44,7 @@ func (s *site) login(r *http.Request, m *route) (*http.Request, error) {
 	if err := s.access.Admit(&p); err != nil {
 		return r, err
 	}
-	if m != nil {
-		err = p.Must(m.serve.needs)
-	}
-	return r.WithContext(backend.As(r.Context(), &p)), err
+	return s.authorize(r.WithContext(backend.As(r.Context(), &p)), m)
 }
 
 // source is where a request comes from: what the proxy says, if there is one alone that can
@@ -78,5 +72,11 @@ func challenge(w http.ResponseWriter, r *http.Request, err error) {
 	w.Header().Set("WWW-Authenticate", scheme+` realm="dormouse", charset="UTF-8"`)
 }
 
-// in is the backend as the tenant sees it in which the caller acts.
-func (s *site) in(r *http.Request) backend.Backend { return s.backend(callerOf(r).Tenant) }
+// in is the backend as the tenant sees it in which the caller acts. For a caller who is
+// limited to device groups, it shows only the caller's scope.
+func (s *site) in(r *http.Request) backend.Backend {
+	if callerOf(r).Scope.Limited() {
+		return scopedRequestOf(r).backend
+	}
+	return s.backend(callerOf(r).Tenant)
+}

@@ -46,39 +46,39 @@ const (
 func (h campaignHandlers) routes() []route {
 	const one = campaign.Path + "/{campaign}"
 	action := func(verb string, do handler, quotaFree bool, summary string) route {
-		return route{id: verb + "Campaign", method: "POST", path: one + "/" + verb, serve: need(access.OperationCreate, do), quotaFree: quotaFree,
+		return route{id: verb + "Campaign", method: "POST", path: one + "/" + verb, serve: need(access.OperationCreate, do), scope: denied, quotaFree: quotaFree,
 			summary: summary, body: campaignActionSchema, example: reasonExample, answer: campaignSchema}
 	}
 	return inArea("campaigns", []route{
-		{id: "listCampaigns", method: "GET", path: campaign.Path, serve: need(access.OperationRead, h.list),
+		{id: "listCampaigns", method: "GET", path: campaign.Path, serve: need(access.OperationRead, h.list), scope: denied,
 			summary: "List the campaigns, newest first", query: pagingParams, parameters: campaignParameters, answer: pageSchema(campaign.ListName, campaignSchema)},
-		{id: "createCampaign", method: "POST", path: campaign.Path, serve: need(deviceSelectionPermissions, h.create),
+		{id: "createCampaign", method: "POST", path: campaign.Path, serve: need(deviceSelectionPermissions, h.create), scope: denied,
 			summary: "Create a campaign as a draft", body: campaignRequestSchema, example: campaignExample, status: http.StatusCreated, answer: campaignSchema},
-		{id: "previewCampaign", method: "POST", path: campaign.Path + "/preview", serve: need(deviceSelectionPermissions, h.preview), quotaFree: true,
+		{id: "previewCampaign", method: "POST", path: campaign.Path + "/preview", serve: need(deviceSelectionPermissions, h.preview), scope: denied, quotaFree: true,
 			summary: "Preview a campaign plan: how many devices are eligible, and when the campaign would end", parameters: campaignPreviewParameters,
 			body: campaignRequestSchema, example: campaignExample, answer: campaignPreviewSchema},
-		{id: "getCampaign", method: "GET", path: one, serve: need(access.OperationRead, withInput(h.current, h.get)),
+		{id: "getCampaign", method: "GET", path: one, serve: need(access.OperationRead, withInput(h.current, h.get)), scope: denied,
 			summary: "Show a campaign with its device counts, failure causes and forecast", answer: campaignSchema},
-		{id: "updateCampaign", method: "PUT", path: one, serve: need(access.OperationCreate, h.update), freeMembers: "limits window stop end",
+		{id: "updateCampaign", method: "PUT", path: one, serve: need(access.OperationCreate, h.update), scope: denied, freeMembers: "limits window stop end",
 			summary: "Change a campaign's plan; after the campaign has started, only name, note, limits, window, stop and end can be changed", body: campaignRequestSchema,
 			example: `{"limits":{"startsPerMinute":120}}`, answer: campaignSchema},
-		{id: "deleteCampaign", method: "DELETE", path: one, serve: need(access.OperationCreate, withInput(h.current, h.remove)),
+		{id: "deleteCampaign", method: "DELETE", path: one, serve: need(access.OperationCreate, withInput(h.current, h.remove)), scope: denied,
 			summary: "Delete a draft campaign, or a campaign that has ended"},
 
 		action("start", h.actionHandler("campaign.started", withoutReason(campaign.Service.Start)), false, "Start a draft campaign: select its devices and open the canary wave"),
 		action("pause", h.actionHandler("campaign.paused", campaign.Service.Pause), true, "Pause a campaign; after 10 seconds, no more devices are told to install"),
-		{id: "resumeCampaign", method: "POST", path: one + "/resume", serve: need(access.OperationCreate, withInput(campaignID, h.resume)), quotaFree: true,
+		{id: "resumeCampaign", method: "POST", path: one + "/resume", serve: need(access.OperationCreate, withInput(campaignID, h.resume)), scope: denied, quotaFree: true,
 			summary: "Resume a paused campaign; earlier failures and unresponsive devices are ignored when deciding whether to pause again",
 			body:    campaignResumeSchema, example: reasonExample, answer: campaignSchema},
 		action("stop", h.actionHandler("campaign.stopped", withoutReason(campaign.Service.Stop)), true, "Stop a campaign, and cancel the change for all devices that have not yet been told to install"),
-		{id: "openCampaignWave", method: "POST", path: one + "/next", serve: need(access.OperationCreate, withInput(campaignID, h.openWave)),
+		{id: "openCampaignWave", method: "POST", path: one + "/next", serve: need(access.OperationCreate, withInput(campaignID, h.openWave)), scope: denied,
 			summary: "Open the next wave without waiting for its gate condition; responds with 409 if the specified wave is not the next wave", body: nextWaveSchema, example: nextWaveExample, answer: campaignSchema},
-		{id: "excludeFromCampaign", method: "POST", path: one + "/exclude", serve: need(access.OperationCreate, withInput(campaignID, h.exclude)), quotaFree: true,
+		{id: "excludeFromCampaign", method: "POST", path: one + "/exclude", serve: need(access.OperationCreate, withInput(campaignID, h.exclude)), scope: denied, quotaFree: true,
 			summary: "Exclude devices from a campaign", body: exclusionSchema, example: `{"filter":"hw:C"}`, answer: campaignSchema},
-		{id: "retryCampaign", method: "POST", path: one + "/retry", serve: need(deviceSelectionPermissions, h.retry),
+		{id: "retryCampaign", method: "POST", path: one + "/retry", serve: need(deviceSelectionPermissions, h.retry), scope: denied,
 			summary: "Create a new draft campaign with the same plan for the devices that have failed", status: http.StatusCreated, answer: campaignSchema},
 
-		{id: "listCampaignDevices", method: "GET", path: one + "/devices", serve: needRaw(access.OperationRead, h.site.selfAnswering("campaigns", h.listDevices)),
+		{id: "listCampaignDevices", method: "GET", path: one + "/devices", serve: needRaw(access.OperationRead, h.site.selfAnswering("campaigns", h.listDevices)), scope: denied,
 			summary: "List the devices of a campaign, paged by cursor; with Accept: text/csv " +
 				"or the parameter format, export all devices as a table", limit: noTimeout,
 			query: pagingParams + "format", parameters: campaignDeviceParameters, answer: pageSchema("devices", campaignDeviceSchema), text: mediaCSV},

@@ -22,9 +22,9 @@ func CertificateUsageRoutes(service *certwatch.Service) RouteSet {
 		h := certificateUsageHandlers{s, service}
 		return inArea("certificates", []route{
 			{id: "getCertificateUsage", method: "GET", path: platform.TenantsPath + "/{owner}/certificate-usage",
-				serve:   need(access.TenantRead|access.InventoryRead, trustHandlers{site: s}.inTenant(h.usage)),
+				serve: need(access.TenantRead|access.InventoryRead, trustHandlers{site: s}.inTenant(h.usage)), scope: denied,
 				summary: "Count the devices that use each trusted certificate, and list the devices whose certificates expire soon", answer: certificateUsageSchema},
-			{id: "getSessionCertificate", method: "GET", path: certwatch.SessionPath("{id}"), serve: need(access.InventoryRead, onObject(h.session)),
+			{id: "getSessionCertificate", method: "GET", path: certwatch.SessionPath("{id}"), serve: need(access.InventoryRead, onObject(h.session)), scope: denied,
 				summary: "Show the CA and the expiry time of the certificate in a device's current DTLS session", answer: sessionCertificateSchema},
 		})
 	}}

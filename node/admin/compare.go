@@ -21,16 +21,16 @@ func (s *site) compareRoutes() []route {
 		return nil
 	}
 	return inArea("lwm2m", []route{
-		{id: "compareDevice", method: "GET", path: platform.DevicesPath + "/{id}/compare", serve: need(access.InventoryRead|access.DataRead, s.compareDevice),
+		{id: "compareDevice", method: "GET", path: platform.DevicesPath + "/{id}/compare", serve: need(access.InventoryRead|access.DataRead, s.compareDevice), scope: denied,
 			summary: "Compare the settings of a device with those of another device or a profile", query: "with withReadOnly", answer: comparisonSchema},
-		{id: "listProfiles", method: "GET", path: backend.ProfilesPath, serve: need(access.DataRead, withInput(pagingOf, s.listProfiles)),
+		{id: "listProfiles", method: "GET", path: backend.ProfilesPath, serve: need(access.DataRead, withInput(pagingOf, s.listProfiles)), scope: denied,
 			summary: "List the profiles, without their values", query: pagingParams, answer: pageSchema("profiles", profileSchema)},
-		{id: "saveProfile", method: "POST", path: backend.ProfilesPath, serve: need(access.InventoryWrite|access.DataRead, s.saveProfile),
+		{id: "saveProfile", method: "POST", path: backend.ProfilesPath, serve: need(access.InventoryWrite|access.DataRead, s.saveProfile), scope: denied,
 			summary: "Save a device's settings, or the specified values, as a profile", body: shared("NewProfile"),
 			example: `{"name":"Meter B","values":[{"path":"/1/0/1","type":"Integer","value":86400}]}`, status: http.StatusCreated, answer: profileSchema},
-		{id: "getProfile", method: "GET", path: backend.ProfilesPath + "/{profile}", serve: need(access.DataRead, s.getProfile),
+		{id: "getProfile", method: "GET", path: backend.ProfilesPath + "/{profile}", serve: need(access.DataRead, s.getProfile), scope: denied,
 			summary: "Show a profile", answer: profileSchema},
-		{id: "deleteProfile", method: "DELETE", path: backend.ProfilesPath + "/{profile}", serve: need(access.InventoryWrite, s.removeProfile),
+		{id: "deleteProfile", method: "DELETE", path: backend.ProfilesPath + "/{profile}", serve: need(access.InventoryWrite, s.removeProfile), scope: denied,
 			summary: "Remove a profile"},
 	})
 }

@@ -12,25 +12,25 @@ import (
 // credentialsRoutes keep the pre-shared keys of endpoints.
 func (s *site) credentialsRoutes() []route {
 	return inArea("lwm2m", []route{
-		{id: "listCredentials", method: "GET", path: platform.CredentialsPath, serve: need(access.CredentialsRead, s.listCredentials),
+		{id: "listCredentials", method: "GET", path: platform.CredentialsPath, serve: need(access.CredentialsRead, s.listCredentials), scope: denied,
 			summary: "List the pre-shared key credentials, without the secret keys", query: pagingParams, answer: pageSchema("credentials", shared("Credentials"))},
-		{id: "createCredentials", method: "POST", path: platform.CredentialsPath, serve: need(access.CredentialsWrite, s.createCredentials),
+		{id: "createCredentials", method: "POST", path: platform.CredentialsPath, serve: need(access.CredentialsWrite, s.createCredentials), scope: denied,
 			summary: "Assign a pre-shared key to an endpoint", body: shared("NewCredentials"),
 			example: `{"endpointId":"urn:imei:1","lwm2mPskId":"one","lwm2mPskKey":"000102030405060708090a0b0c0d0e0f"}`, status: http.StatusCreated,
 			answer: shared("Credentials"), otherAnswers: answers{http.StatusOK: shared("Credentials")}, audit: "credentials.created"},
-		{id: "rotateCredentials", method: "POST", path: platform.CredentialsPath + "/rotate", serve: need(access.CredentialsWrite, s.rotateCredentials),
+		{id: "rotateCredentials", method: "POST", path: platform.CredentialsPath + "/rotate", serve: need(access.CredentialsWrite, s.rotateCredentials), scope: denied,
 			summary: "Rotate the key of the endpoint in the request body, or of each device that the query " +
 				"parameters select; the old key stays valid until the device uses the new key",
 			query: pagingParams + selectionParams, body: shared("NewCredentials"),
 			example: `{"endpointId":"urn:imei:1","lwm2mPskKey":"0f0102030405060708090a0b0c0d0e0f"}`, answer: shared("Rotation"),
 			audit: "credentials.rotated", quotaFree: true},
-		{id: "getCredentials", method: "GET", path: platform.CredentialsPath + "/{endpointId...}", serve: need(access.CredentialsRead, withInput(credentialsEndpoint, s.getCredentials)),
+		{id: "getCredentials", method: "GET", path: platform.CredentialsPath + "/{endpointId...}", serve: need(access.CredentialsRead, withInput(credentialsEndpoint, s.getCredentials)), scope: denied,
 			summary: "Show the PSK identity of an endpoint", answer: shared("Credentials")},
-		{id: "replaceCredentials", method: "PUT", path: platform.CredentialsPath + "/{endpointId...}", serve: need(access.CredentialsWrite, withInput(credentialsEndpoint, s.replaceCredentials)),
+		{id: "replaceCredentials", method: "PUT", path: platform.CredentialsPath + "/{endpointId...}", serve: need(access.CredentialsWrite, withInput(credentialsEndpoint, s.replaceCredentials)), scope: denied,
 			summary: "Replace the key of an endpoint", body: shared("NewCredentials"),
 			example: `{"lwm2mPskId":"one","lwm2mPskKey":"ff0102030405060708090a0b0c0d0e0f"}`, answer: shared("Credentials"),
 			otherAnswers: answers{http.StatusCreated: shared("Credentials")}, audit: "credentials.changed", before: withInput(credentialsEndpoint, s.getCredentials)},
-		{id: "deleteCredentials", method: "DELETE", path: platform.CredentialsPath + "/{endpointId...}", serve: need(access.CredentialsWrite, withInput(credentialsEndpoint, s.removeCredentials)),
+		{id: "deleteCredentials", method: "DELETE", path: platform.CredentialsPath + "/{endpointId...}", serve: need(access.CredentialsWrite, withInput(credentialsEndpoint, s.removeCredentials)), scope: denied,
 			summary: "Delete the key of an endpoint, and end its session", audit: "credentials.removed", before: withInput(credentialsEndpoint, s.getCredentials)},
 	})
 }

@@ -30,9 +30,9 @@ func (s *site) defaultsRoutes(store backend.DeviceDefaults) []route {
 	}
 	settings := defaultsSchema()
 	return inArea("lwm2m", []route{
-		{id: "getDeviceDefaults", method: "GET", path: backend.DefaultsPath, serve: need(access.TenantRead, get),
+		{id: "getDeviceDefaults", method: "GET", path: backend.DefaultsPath, serve: need(access.TenantRead, get), scope: denied,
 			summary: "Show the tenant's default device settings, which apply where a device has no setting of its own", answer: settings},
-		{id: "updateDeviceDefaults", method: "PUT", path: backend.DefaultsPath, serve: need(access.TenantAdmin, put),
+		{id: "updateDeviceDefaults", method: "PUT", path: backend.DefaultsPath, serve: need(access.TenantAdmin, put), scope: denied,
 			summary: "Change the default device settings; omitted fields keep their values, and null removes a default", body: settings,
 			example: `{"lwm2mRequestTimeout":30000,"serializationFormat":null}`, answer: settings},
 	})

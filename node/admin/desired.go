@@ -47,12 +47,12 @@ const keepExample = `{"profile":"meter","keep":true}`
 func (d desiredStates) routes() []route {
 	const path = platform.DevicesPath + "/{id}/desired"
 	return inArea("lwm2m", []route{
-		{id: "getDesiredState", method: "GET", path: path, serve: need(access.InventoryRead|access.DataRead, withInput(d.site.deviceNamed, d.get)),
+		{id: "getDesiredState", method: "GET", path: path, serve: need(access.InventoryRead|access.DataRead, withInput(d.site.deviceNamed, d.get)), scope: denied,
 			summary: "Show a device's desired state: the profile that it must match, and the settings that differ (drift)", answer: desiredStateSchema},
-		{id: "keepProfile", method: "PUT", path: path, serve: need(access.OperationCreate|access.DataRead, d.setDesiredState),
+		{id: "keepProfile", method: "PUT", path: path, serve: need(access.OperationCreate|access.DataRead, d.setDesiredState), scope: denied,
 			summary: "Set a profile's current values as the desired state of a device; this resets the repair attempts and exemptions", body: keepRequestSchema,
 			example: keepExample, answer: desiredStateSchema},
-		{id: "stopKeepingProfile", method: "DELETE", path: path, serve: need(access.OperationCreate, withInput(d.site.deviceNamed, d.stop)),
+		{id: "stopKeepingProfile", method: "DELETE", path: path, serve: need(access.OperationCreate, withInput(d.site.deviceNamed, d.stop)), scope: denied,
 			summary: "Remove the desired state of a device, without changing the values on the device"},
 	})
 }

@@ -13,20 +13,20 @@ import (
 // deviceRoutes are the addresses of what operators do with devices.
 func (s *site) deviceRoutes() []route {
 	return inArea("lwm2m", []route{
-		{id: "invalidateRegistration", method: "POST", path: platform.DevicesPath + "/{id}/invalidate", serve: need(access.DeviceAdmin, withInput(s.deviceNamed, s.invalidateRegistration)),
+		{id: "invalidateRegistration", method: "POST", path: platform.DevicesPath + "/{id}/invalidate", serve: need(access.DeviceAdmin, withInput(s.deviceNamed, s.invalidateRegistration)), scope: denied,
 			summary: "Invalidate a device's LwM2M registration, so that the device must register again", audit: "device.invalidated", quotaFree: true},
-		{id: "moveDevice", method: "POST", path: platform.DevicesPath + "/{id}/move", serve: need(access.PlatformAdmin, withInput(s.deviceNamed, s.moveDevice)),
+		{id: "moveDevice", method: "POST", path: platform.DevicesPath + "/{id}/move", serve: need(access.PlatformAdmin, withInput(s.deviceNamed, s.moveDevice)), scope: denied,
 			summary: "Move a device to another tenant, with its measurements, events and alarms", body: shared("Move"), example: `{"tenant":"management"}`,
 			answer: shared("Move"), audit: "device.moved", quotaFree: true},
-		{id: "releaseEndpoint", method: "POST", path: platform.DevicesPath + "/{id}/release", serve: need(access.DeviceAdmin, s.releaseEndpoint),
+		{id: "releaseEndpoint", method: "POST", path: platform.DevicesPath + "/{id}/release", serve: need(access.DeviceAdmin, s.releaseEndpoint), scope: denied,
 			summary: "Release an endpoint name; the device's measurements, events and alarms stay with the tenant", audit: "device.released",
 			quotaFree: true},
-		{id: "getRhythm", method: "GET", path: platform.DevicesPath + "/{id}/rhythm", serve: need(access.InventoryRead, onObject(s.getRhythm)),
+		{id: "getRhythm", method: "GET", path: platform.DevicesPath + "/{id}/rhythm", serve: need(access.InventoryRead, onObject(s.getRhythm)), scope: filtered,
 			summary: "Show when a device last sent messages, when its next check-in is expected, and how it connects", answer: shared("Rhythm")},
-		{id: "suspendDevice", method: "PUT", path: platform.DevicesPath + "/{id}/suspension", serve: need(access.DeviceAdmin, withInput(s.deviceNamed, s.suspendDevice)),
+		{id: "suspendDevice", method: "PUT", path: platform.DevicesPath + "/{id}/suspension", serve: need(access.DeviceAdmin, withInput(s.deviceNamed, s.suspendDevice)), scope: denied,
 			summary: "Suspend or resume a device", body: shared("Suspension"), example: `{"suspended":true}`, answer: shared("Suspension"),
 			audit: "device.suspension", quotaFree: true},
-		{id: "listValues", method: "GET", path: platform.DevicesPath + "/{id}/values", serve: need(access.DataRead, onObject(s.listValues)),
+		{id: "listValues", method: "GET", path: platform.DevicesPath + "/{id}/values", serve: need(access.DataRead, onObject(s.listValues)), scope: filtered,
 			summary: "List the last known resource values of a device", query: pagingParams + "path", answer: pageSchema("values", shared("Value"))},
 	})
 }

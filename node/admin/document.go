@@ -23,7 +23,7 @@ func (s *site) documentRoutes() []route {
 	get := func(http.ResponseWriter, *http.Request) (answer, error) {
 		return answer{status: http.StatusOK, media: platform.MediaPlatform, body: body()}, nil
 	}
-	return []route{{id: "getOpenAPIDocument", method: "GET", path: DocumentPath, serve: authenticated(get),
+	return []route{{id: "getOpenAPIDocument", method: "GET", path: DocumentPath, serve: authenticated(get), scope: neutral,
 		summary: "Show this OpenAPI document", answer: shared("OpenAPIDocument"), limit: unlimited, area: "general"}}
 }
 
@@ -79,6 +79,7 @@ func (c components) use(s *schema) tree {
 // operation describes a route as an OpenAPI operation, and adds its schemas to c.
 func (r *route) operation(c components) tree {
 	o := tree{"operationId": r.id, "summary": r.summary, "tags": []string{r.area}, "responses": r.responses(c)}
+	o["x-scope"] = r.scope
 	if r.serve.open {
 		o["security"] = []tree{}
 	}

@@ -17,15 +17,15 @@ func (s *site) eventFileRoutes() []route {
 	}
 	file := tree{"*/*": tree{}, "multipart/form-data": uploadForm}
 	return inArea("event", []route{
-		{id: "getEventFile", method: "GET", path: platform.EventsPath + "/{id}/binaries", serve: need(access.DataRead, s.getEventFile),
+		{id: "getEventFile", method: "GET", path: platform.EventsPath + "/{id}/binaries", serve: need(access.DataRead, s.getEventFile), scope: filtered,
 			summary: "Download the file attached to an event, or a byte range of the file", text: "*/*", anyAccept: true, limit: fileTransfer},
-		{id: "createEventFile", method: "POST", path: platform.EventsPath + "/{id}/binaries", serve: need(access.DataWrite, s.storeEventFile(false)),
+		{id: "createEventFile", method: "POST", path: platform.EventsPath + "/{id}/binaries", serve: need(access.DataWrite, s.storeEventFile(false)), scope: denied,
 			summary: "Attach a file to an event", form: file, status: http.StatusCreated, answer: shared("EventFile"), audit: "eventFile.created",
 			limit: fileTransfer},
-		{id: "replaceEventFile", method: "PUT", path: platform.EventsPath + "/{id}/binaries", serve: need(access.DataWrite, s.storeEventFile(true)),
+		{id: "replaceEventFile", method: "PUT", path: platform.EventsPath + "/{id}/binaries", serve: need(access.DataWrite, s.storeEventFile(true)), scope: denied,
 			summary: "Replace the file attached to an event", form: file, status: http.StatusCreated, answer: shared("EventFile"),
 			audit: "eventFile.changed", before: s.getReportedEvent, limit: fileTransfer},
-		{id: "deleteEventFile", method: "DELETE", path: platform.EventsPath + "/{id}/binaries", serve: need(access.DataWrite, s.deleteEventFile),
+		{id: "deleteEventFile", method: "DELETE", path: platform.EventsPath + "/{id}/binaries", serve: need(access.DataWrite, s.deleteEventFile), scope: denied,
 			summary: "Delete the file attached to an event", audit: "eventFile.removed", before: s.getReportedEvent, limit: fileTransfer},
 	})
 }

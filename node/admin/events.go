@@ -13,9 +13,9 @@ import (
 // triggerRoutes ask a device to bootstrap, or to send an Update.
 func (s *site) triggerRoutes() []route {
 	return inArea("lwm2m", []route{
-		{id: "triggerBootstrap", method: "POST", path: platform.DevicesPath + "/{id}/bootstrap", serve: need(access.OperationCreate, s.trigger(bootstrapTrigger, "Bootstrap")),
+		{id: "triggerBootstrap", method: "POST", path: platform.DevicesPath + "/{id}/bootstrap", serve: need(access.OperationCreate, s.trigger(bootstrapTrigger, "Bootstrap")), scope: denied,
 			summary: "Ask a device to bootstrap", status: http.StatusCreated, answer: operationSchema, audit: "operation.created"},
-		{id: "triggerUpdate", method: "POST", path: platform.DevicesPath + "/{id}/update", serve: need(access.OperationCreate, s.trigger(updateTrigger, "Registration update")),
+		{id: "triggerUpdate", method: "POST", path: platform.DevicesPath + "/{id}/update", serve: need(access.OperationCreate, s.trigger(updateTrigger, "Registration update")), scope: denied,
 			summary: "Ask a device to update its registration", status: http.StatusCreated, answer: operationSchema, audit: "operation.created"},
 	})
 }

@@ -15,13 +15,13 @@ import (
 // packageRoutes returns the API routes that read the firmware and software repositories.
 func (s *site) packageRoutes() []route {
 	return inArea("lwm2m", []route{
-		{id: "listFirmwarePackages", method: "GET", path: backend.PackagesPath, serve: need(access.InventoryRead, s.listPackages),
+		{id: "listFirmwarePackages", method: "GET", path: backend.PackagesPath, serve: need(access.InventoryRead, s.listPackages), scope: denied,
 			summary: "List firmware packages with their versions", query: "deviceType", answer: firmwarePackagesSchema},
-		{id: "getFirmwarePackage", method: "GET", path: backend.PackagesPath + "/{id}", serve: need(access.InventoryRead, onObject(s.getPackage)),
+		{id: "getFirmwarePackage", method: "GET", path: backend.PackagesPath + "/{id}", serve: need(access.InventoryRead, onObject(s.getPackage)), scope: denied,
 			summary: "Show a firmware package with its file sizes, digests and updates in progress", answer: firmwarePackageSchema},
-		{id: "listSoftwarePackages", method: "GET", path: platform.SoftwarePath, serve: need(access.InventoryRead, s.listSoftware),
+		{id: "listSoftwarePackages", method: "GET", path: platform.SoftwarePath, serve: need(access.InventoryRead, s.listSoftware), scope: denied,
 			summary: "List the components and packages of the software repository with their versions", query: "deviceType", answer: firmwarePackagesSchema},
-		{id: "getSoftwarePackage", method: "GET", path: platform.SoftwarePath + "/{id}", serve: need(access.InventoryRead, onObject(s.getSoftware)),
+		{id: "getSoftwarePackage", method: "GET", path: platform.SoftwarePath + "/{id}", serve: need(access.InventoryRead, onObject(s.getSoftware)), scope: denied,
 			summary: "Show a software component or package with its file sizes, digests and updates in progress", answer: firmwarePackageSchema},
 	})
 }

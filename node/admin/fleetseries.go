@@ -30,9 +30,9 @@ func FleetSeriesRoutes(of func(tenant string) *fleetseries.Service) RouteSet {
 func (f fleetSeries) routes(*site) []route {
 	const needs = access.InventoryRead | access.DataRead
 	return inArea("lwm2m", []route{
-		{id: "listSeriesOfDevices", method: "GET", path: fleetseries.SeriesPath, serve: need(needs, f.listSeries),
+		{id: "listSeriesOfDevices", method: "GET", path: fleetseries.SeriesPath, serve: need(needs, f.listSeries), scope: filtered,
 			summary: "List the measurement series of the devices that match a search filter, most common first", query: "q", answer: seriesListSchema},
-		{id: "chartDevices", method: "GET", path: fleetseries.ChartPath, serve: need(needs, f.chart),
+		{id: "chartDevices", method: "GET", path: fleetseries.ChartPath, serve: need(needs, f.chart), scope: filtered,
 			summary: fmt.Sprintf("Chart one series across at most %d devices: minimum, mean, maximum, "+
 				"individual lines and outliers. Also available as CSV or Excel", fleetseries.MaxDevices),
 			query: "q dateFrom dateTo aggregationInterval timeZone format", parameters: chartParameters,
@@ -86,7 +86,11 @@ func (f fleetSeries) listSeries(_ http.ResponseWriter, r *http.Request) (answer,
 	if q.err != nil {
 		return answer{}, q.err
 	}
-	list, err := f(callerOf(r).Tenant).Series(r.Context(), search)
+	service, err := narrowed(r, f)
+	if err != nil {
+		return answer{}, err
+	}
+	list, err := service.Series(r.Context(), search)
 	return jsonAnswer(mediaSeries, list, err)
 }
 
@@ -96,7 +100,11 @@ func (f fleetSeries) chart(_ http.ResponseWriter, r *http.Request) (answer, erro
 	if q.err != nil {
 		return answer{}, q.err
 	}
-	chart, err := f(callerOf(r).Tenant).Chart(r.Context(), query)
+	service, err := narrowed(r, f)
+	if err != nil {
+		return answer{}, err
+	}
+	chart, err := service.Chart(r.Context(), query)
 	if err != nil || form != mediaCSV && form != mediaExcel {
 		return jsonAnswer(mediaSeries, chart, err)
 	}

@@ -33,12 +33,12 @@ var platformRoles = []struct {
 // groupRoutes list the roles, and give them to users.
 func (s *site) groupRoutes() []route {
 	return inArea("user", []route{
-		{id: "listGroups", method: "GET", path: "/user/{tenant}/groups", serve: need(access.UserRead, withInput(s.actingFor, s.listGroups)),
+		{id: "listGroups", method: "GET", path: "/user/{tenant}/groups", serve: need(access.UserRead, withInput(s.actingFor, s.listGroups)), scope: denied,
 			summary: "List the roles, which Cumulocity IoT calls groups", query: pagingParams, answer: pageSchema("groups", shared("Group"))},
-		{id: "addUserToGroup", method: "POST", path: "/user/{tenant}/groups/{group}/users", serve: need(access.UserAdmin, s.joinGroup),
+		{id: "addUserToGroup", method: "POST", path: "/user/{tenant}/groups/{group}/users", serve: need(access.UserAdmin, s.joinGroup), scope: denied,
 			summary: "Assign a role to a user", body: shared("UserReference"), example: `{"user":{"self":"/user/management/users/ann"}}`,
 			status: http.StatusCreated, answer: shared("GroupMember"), quotaFree: true},
-		{id: "removeUserFromGroup", method: "DELETE", path: "/user/{tenant}/groups/{group}/users/{id}", serve: need(access.UserAdmin, s.leaveGroup),
+		{id: "removeUserFromGroup", method: "DELETE", path: "/user/{tenant}/groups/{group}/users/{id}", serve: need(access.UserAdmin, s.leaveGroup), scope: denied,
 			summary: "Remove a role from a user"},
 	})
 }
@@ -116,6 +116,6 @@ func (s *site) regroup(r *http.Request, name string, change func(has, group acce
 	if err != nil {
 		return u, "", err
 	}
-	u = shownUser(&after)
+	u = s.showUser(r, &after)
 	return u, baseOf(r) + r.URL.EscapedPath() + "/" + u.Name, nil
 }

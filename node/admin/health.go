@@ -14,28 +14,28 @@ import (
 // operatorRoutes are what an operator looks at: health, version, profiles and metrics.
 func (s *site) operatorRoutes(o Options) []route {
 	routes := inArea("general", []route{
-		{id: "checkLiveness", method: "GET", path: "/livez", serve: public(s.live),
+		{id: "checkLiveness", method: "GET", path: "/livez", serve: public(s.live), scope: neutral,
 			summary: "Check that the process is running", answer: healthSchema, limit: unlimited},
-		{id: "checkReadiness", method: "GET", path: "/readyz", serve: public(s.readiness),
+		{id: "checkReadiness", method: "GET", path: "/readyz", serve: public(s.readiness), scope: neutral,
 			summary: "Check that the node is ready to serve requests; if not, the 503 response gives the reason", answer: healthSchema,
 			otherAnswers: answers{http.StatusServiceUnavailable: healthSchema}, limit: unlimited},
-		{id: "getVersion", method: "GET", path: "/version", serve: public(versionOf(o.Version)),
+		{id: "getVersion", method: "GET", path: "/version", serve: public(versionOf(o.Version)), scope: neutral,
 			summary: "Show the version of the program", answer: versionSchema, limit: unlimited},
-		{id: "listGoProfiles", method: "GET", path: "/debug/pprof/", serve: needRaw(access.PlatformAdmin, http.HandlerFunc(pprof.Index)),
+		{id: "listGoProfiles", method: "GET", path: "/debug/pprof/", serve: needRaw(access.PlatformAdmin, http.HandlerFunc(pprof.Index)), scope: denied,
 			summary: "List the profiles of the Go runtime", text: "text/html", limit: unlimited},
-		{id: "getCommandLine", method: "GET", path: "/debug/pprof/cmdline", serve: needRaw(access.PlatformAdmin, http.HandlerFunc(pprof.Cmdline)),
+		{id: "getCommandLine", method: "GET", path: "/debug/pprof/cmdline", serve: needRaw(access.PlatformAdmin, http.HandlerFunc(pprof.Cmdline)), scope: denied,
 			summary: "Show the command line with which the node was started", text: "text/plain", limit: unlimited},
-		{id: "getCPUProfile", method: "GET", path: "/debug/pprof/profile", serve: needRaw(access.PlatformAdmin, http.HandlerFunc(pprof.Profile)),
+		{id: "getCPUProfile", method: "GET", path: "/debug/pprof/profile", serve: needRaw(access.PlatformAdmin, http.HandlerFunc(pprof.Profile)), scope: denied,
 			summary: "Record a CPU profile", text: "application/octet-stream", limit: unlimited},
-		{id: "getSymbols", method: "GET", path: "/debug/pprof/symbol", serve: needRaw(access.PlatformAdmin, http.HandlerFunc(pprof.Symbol)),
+		{id: "getSymbols", method: "GET", path: "/debug/pprof/symbol", serve: needRaw(access.PlatformAdmin, http.HandlerFunc(pprof.Symbol)), scope: denied,
 			summary: "Look up function names for a Go runtime profile", text: "text/plain", limit: unlimited},
-		{id: "getExecutionTrace", method: "GET", path: "/debug/pprof/trace", serve: needRaw(access.PlatformAdmin, http.HandlerFunc(pprof.Trace)),
+		{id: "getExecutionTrace", method: "GET", path: "/debug/pprof/trace", serve: needRaw(access.PlatformAdmin, http.HandlerFunc(pprof.Trace)), scope: denied,
 			summary: "Record an execution trace", text: "application/octet-stream", limit: unlimited},
 	})
 	if o.Metrics == nil {
 		return routes
 	}
-	return append(routes, route{id: "getMetrics", method: "GET", path: "/metrics", serve: needRaw(access.PlatformAdmin, o.Metrics),
+	return append(routes, route{id: "getMetrics", method: "GET", path: "/metrics", serve: needRaw(access.PlatformAdmin, o.Metrics), scope: denied,
 		summary: "Show the metrics of the node for Prometheus", text: "text/plain", limit: unlimited, area: "general"})
 }
 

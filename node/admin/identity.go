@@ -12,13 +12,13 @@ import (
 // the last wildcard takes the rest of the path.
 func (s *site) identityRoutes() []route {
 	return inArea("identity", []route{
-		{id: "getExternalID", method: "GET", path: platform.ExternalIDsPath + "/{type}/{externalId...}", serve: need(access.InventoryRead, s.getExternalID),
+		{id: "getExternalID", method: "GET", path: platform.ExternalIDsPath + "/{type}/{externalId...}", serve: need(access.InventoryRead, s.getExternalID), scope: filtered,
 			summary: "Find a managed object by an external ID; a device's endpoint name is its external ID of type c8y_Serial", answer: shared("ExternalID")},
-		{id: "deleteExternalID", method: "DELETE", path: platform.ExternalIDsPath + "/{type}/{externalId...}", serve: need(access.InventoryWrite, s.deleteExternalID),
+		{id: "deleteExternalID", method: "DELETE", path: platform.ExternalIDsPath + "/{type}/{externalId...}", serve: need(access.InventoryWrite, s.deleteExternalID), scope: denied,
 			summary: "Delete an external ID", audit: "externalId.removed", before: s.getExternalID},
-		{id: "listExternalIDs", method: "GET", path: platform.GlobalIDsPath + "/{id}/externalIds", serve: need(access.InventoryRead, onObject(s.listExternalIDs)),
+		{id: "listExternalIDs", method: "GET", path: platform.GlobalIDsPath + "/{id}/externalIds", serve: need(access.InventoryRead, onObject(s.listExternalIDs)), scope: filtered,
 			summary: "List the external IDs of a managed object", answer: shared("ExternalIDs")},
-		{id: "createExternalID", method: "POST", path: platform.GlobalIDsPath + "/{id}/externalIds", serve: need(access.InventoryWrite, onObject(s.createExternalID)),
+		{id: "createExternalID", method: "POST", path: platform.GlobalIDsPath + "/{id}/externalIds", serve: need(access.InventoryWrite, onObject(s.createExternalID)), scope: denied,
 			summary: "Assign an external ID to a managed object", body: shared("NewExternalID"), example: `{"externalId":"4711","type":"inventory_number"}`,
 			status: http.StatusCreated, answer: shared("ExternalID"), audit: "externalId.created"},
 	})

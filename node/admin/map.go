@@ -22,7 +22,7 @@ type mapSource func(tenant string) geo.Source
 func MapRoutes(of func(tenant string) geo.Source) RouteSet {
 	return RouteSet{func(*site) []route {
 		return inArea("lwm2m", []route{
-			{id: "mapDevices", method: "GET", path: geo.MapPath, serve: need(access.InventoryRead, mapSource(of).get),
+			{id: "mapDevices", method: "GET", path: geo.MapPath, serve: need(access.InventoryRead, mapSource(of).get), scope: filtered,
 				summary: "Group the devices that match a search filter into clusters by position, for display on a map", query: "q cursor",
 				parameters: mapParameters, answer: mapSchema},
 		})
@@ -82,6 +82,10 @@ func (of mapSource) get(_ http.ResponseWriter, r *http.Request) (answer, error) 
 	if q.err != nil {
 		return answer{}, q.err
 	}
-	m, err := of(callerOf(r).Tenant).Map(r.Context(), search, geo.NewView(box, zoom), page)
+	source, err := narrowed(r, of)
+	if err != nil {
+		return answer{}, err
+	}
+	m, err := source.Map(r.Context(), search, geo.NewView(box, zoom), page)
 	return jsonAnswer("", m, err)
 }

@@ -25,29 +25,29 @@ func (s *site) measurementRoutes() []route {
 	names := s.listSupported("c8y_SupportedSeries", func(one series.Series) string { return one.Fragment + "." + one.Name })
 	text := schemaOf[string]("", nil)
 	return inArea("measurement", []route{
-		{id: "listSupportedMeasurements", method: "GET", path: platform.ObjectsPath + "/{id}/supportedMeasurements", serve: need(access.InventoryRead|access.DataRead, fragments),
+		{id: "listSupportedMeasurements", method: "GET", path: platform.ObjectsPath + "/{id}/supportedMeasurements", serve: need(access.InventoryRead|access.DataRead, fragments), scope: filtered,
 			summary: "List the measurement fragments that a source has reported", answer: listSchema("SupportedMeasurements", "c8y_SupportedMeasurements", text),
 			area: "inventory"},
-		{id: "listSupportedSeries", method: "GET", path: platform.ObjectsPath + "/{id}/supportedSeries", serve: need(access.InventoryRead|access.DataRead, names),
+		{id: "listSupportedSeries", method: "GET", path: platform.ObjectsPath + "/{id}/supportedSeries", serve: need(access.InventoryRead|access.DataRead, names), scope: filtered,
 			summary: "List the measurement series that a source has reported", answer: listSchema("SupportedSeries", "c8y_SupportedSeries", text), area: "inventory"},
-		{id: "listMeasurements", method: "GET", path: platform.MeasurementsPath, serve: need(access.DataRead, s.listMeasurements),
+		{id: "listMeasurements", method: "GET", path: platform.MeasurementsPath, serve: need(access.DataRead, s.listMeasurements), scope: filtered,
 			summary: "List measurements, oldest first; with Accept: text/csv or " +
 				"application/xlsx, or the parameter format, export them as a table",
 			query: pagingParams + measurementParams + "format timeZone", answer: pageSchema("measurements", shared("Measurement")),
 			text: mediaCSV + " " + mediaExcel, tables: true},
-		{id: "createMeasurement", method: "POST", path: platform.MeasurementsPath, serve: need(access.DataWrite, s.createMeasurement),
+		{id: "createMeasurement", method: "POST", path: platform.MeasurementsPath, serve: need(access.DataWrite, s.createMeasurement), scope: denied,
 			summary: "Store one measurement, or several in the form {\"measurements\":[...]}", body: shared("NewMeasurements"),
 			example: `{"source":{"id":"1099511627777"},"time":"2026-12-01T12:00:00.000Z","type":"c8y_Temperature","c8y_Temperature":{"T":{"value":21.7,"unit":"C"}}}`,
 			status:  http.StatusCreated, answer: shared("StoredMeasurements"), transient: true},
-		{id: "deleteMeasurements", method: "DELETE", path: platform.MeasurementsPath, serve: need(access.DataWrite, s.deleteMeasurements),
+		{id: "deleteMeasurements", method: "DELETE", path: platform.MeasurementsPath, serve: need(access.DataWrite, s.deleteMeasurements), scope: denied,
 			summary: "Delete the measurements of a source or in a time range", query: measurementParams, audit: "measurements.removed"},
-		{id: "getSeries", method: "GET", path: platform.MeasurementsPath + "/series", serve: need(access.DataRead, s.getSeries),
+		{id: "getSeries", method: "GET", path: platform.MeasurementsPath + "/series", serve: need(access.DataRead, s.getSeries), scope: filtered,
 			summary: "Show the values of several series side by side, for at most 5000 timestamps or aggregated; also available as CSV or Excel",
 			query:   "source dateFrom dateTo series aggregationType aggregationInterval aggregationFunction timeZone revert format", answer: shared("SeriesTable"),
 			text: mediaCSV + " " + mediaExcel, tables: true},
-		{id: "getMeasurement", method: "GET", path: platform.MeasurementsPath + "/{id}", serve: need(access.DataRead, s.getMeasurement),
+		{id: "getMeasurement", method: "GET", path: platform.MeasurementsPath + "/{id}", serve: need(access.DataRead, s.getMeasurement), scope: filtered,
 			summary: "Show a measurement", answer: shared("Measurement")},
-		{id: "deleteMeasurement", method: "DELETE", path: platform.MeasurementsPath + "/{id}", serve: need(access.DataWrite, s.deleteMeasurement),
+		{id: "deleteMeasurement", method: "DELETE", path: platform.MeasurementsPath + "/{id}", serve: need(access.DataWrite, s.deleteMeasurement), scope: denied,
 			summary: "Delete a measurement", audit: "measurement.removed", before: s.getMeasurement},
 	})
 }

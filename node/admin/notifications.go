@@ -54,28 +54,28 @@ type notifications struct {
 func (n notifications) routes() []route {
 	const path = notification2.SubscriptionsPath
 	consumer := route{id: "openNotificationConsumer", method: "GET", path: notification2.ConsumerPath, limit: unlimited, status: http.StatusSwitchingProtocols,
-		serve: publicRaw(n.site.selfAnswering("notification2", n.consume)), parameters: []parameter{tokenParameter, consumerParameter},
+		serve: publicRaw(n.site.selfAnswering("notification2", n.consume)), scope: denied, parameters: []parameter{tokenParameter, consumerParameter},
 		summary: "Open a subscriber's WebSocket, authenticated by the notification token"}
 	withSlash := consumer
 	withSlash.id, withSlash.path = consumer.id+"WithSlash", consumer.path+"/{empty...}"
 	return inArea("notification2", []route{
-		{id: "listNotificationSubscriptions", method: "GET", path: path, serve: need(access.TenantAdmin, n.list),
+		{id: "listNotificationSubscriptions", method: "GET", path: path, serve: need(access.TenantAdmin, n.list), scope: denied,
 			summary: "List the subscriptions of Notifications 2.0", query: pagingParams + "source", answer: pageSchema("subscriptions", notificationSchema),
 			parameters: []parameter{contextParameter,
 				{name: "subscription", schema: tree{"type": "string"}, description: "List only the subscriptions with this name."},
 				{name: "typeFilter", schema: tree{"type": "string"}, description: "List only the subscriptions whose typeFilter contains this type."}}},
-		{id: "createNotificationSubscription", method: "POST", path: path, serve: need(notification2.Needs, n.create), status: http.StatusCreated,
+		{id: "createNotificationSubscription", method: "POST", path: path, serve: need(notification2.Needs, n.create), scope: denied, status: http.StatusCreated,
 			summary: "Create a subscription of Notifications 2.0", body: notificationSchema, example: notificationExample, answer: notificationSchema},
-		{id: "deleteNotificationSubscriptions", method: "DELETE", path: path, serve: need(access.TenantAdmin, n.removeSelected),
+		{id: "deleteNotificationSubscriptions", method: "DELETE", path: path, serve: need(access.TenantAdmin, n.removeSelected), scope: denied,
 			summary: "Delete the subscriptions of a source, or all subscriptions whose context is tenant", query: "source", parameters: []parameter{contextParameter}},
-		{id: "getNotificationSubscription", method: "GET", path: path + "/{notification}", serve: need(access.TenantAdmin, n.get),
+		{id: "getNotificationSubscription", method: "GET", path: path + "/{notification}", serve: need(access.TenantAdmin, n.get), scope: denied,
 			summary: "Show a subscription of Notifications 2.0", answer: notificationSchema},
-		{id: "deleteNotificationSubscription", method: "DELETE", path: path + "/{notification}", serve: need(access.TenantAdmin, n.remove),
+		{id: "deleteNotificationSubscription", method: "DELETE", path: path + "/{notification}", serve: need(access.TenantAdmin, n.remove), scope: denied,
 			summary: "Delete a subscription of Notifications 2.0"},
-		{id: "createNotificationToken", method: "POST", path: notification2.TokenPath, serve: need(notification2.Needs, n.makeToken), quotaFree: true,
+		{id: "createNotificationToken", method: "POST", path: notification2.TokenPath, serve: need(notification2.Needs, n.makeToken), scope: denied, quotaFree: true,
 			summary: "Create the token with which a subscriber connects", body: notificationTokenRequestSchema, example: notificationTokenExample,
 			answer: schemaOf[notificationToken]("NotificationToken", nil)},
-		{id: "unsubscribeNotificationSubscriber", method: "POST", path: notification2.UnsubscribePath, serve: need(access.TenantAdmin, n.unsubscribe), quotaFree: true,
+		{id: "unsubscribeNotificationSubscriber", method: "POST", path: notification2.UnsubscribePath, serve: need(access.TenantAdmin, n.unsubscribe), scope: denied, quotaFree: true,
 			summary: "Unsubscribe the subscriber that a token identifies, and discard its undelivered notifications", parameters: []parameter{tokenParameter},
 			answer: schemaOf[unsubscribeResult]("UnsubscribeResult", nil).enum("result", "DONE")},
 		consumer, withSlash,

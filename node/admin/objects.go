@@ -12,21 +12,21 @@ import (
 // objectRoutes keep the managed objects.
 func (s *site) objectRoutes() []route {
 	return inArea("inventory", []route{
-		{id: "listManagedObjects", method: "GET", path: platform.ObjectsPath, serve: need(access.InventoryRead, s.listObjects),
+		{id: "listManagedObjects", method: "GET", path: platform.ObjectsPath, serve: need(access.InventoryRead, s.listObjects), scope: filtered,
 			summary: "List managed objects, including devices", query: pagingParams + selectionParams + viewParams,
 			answer: pageSchema("managedObjects", shared("ManagedObject"))},
-		{id: "createManagedObject", method: "POST", path: platform.ObjectsPath, serve: need(access.InventoryWrite, s.createObject),
+		{id: "createManagedObject", method: "POST", path: platform.ObjectsPath, serve: need(access.InventoryWrite, s.createObject), scope: denied,
 			summary: "Create a managed object that is not a device", body: shared("ObjectChange"),
 			example: `{"name":"Plant","type":"c8y_DeviceGroup","c8y_IsDeviceGroup":{}}`, status: http.StatusCreated, answer: shared("ManagedObject"),
 			audit: "object.created"},
-		{id: "countManagedObjects", method: "GET", path: platform.ObjectsPath + "/count", serve: need(access.InventoryRead, s.countObjects),
+		{id: "countManagedObjects", method: "GET", path: platform.ObjectsPath + "/count", serve: need(access.InventoryRead, s.countObjects), scope: filtered,
 			summary: "Count managed objects", query: selectionParams, answer: shared("Count"), anyAccept: true},
-		{id: "getManagedObject", method: "GET", path: platform.ObjectsPath + "/{id}", serve: need(access.InventoryRead, onObject(s.getObject)),
+		{id: "getManagedObject", method: "GET", path: platform.ObjectsPath + "/{id}", serve: need(access.InventoryRead, onObject(s.getObject)), scope: filtered,
 			summary: "Show a managed object", query: viewParams, answer: shared("ManagedObject")},
-		{id: "updateManagedObject", method: "PUT", path: platform.ObjectsPath + "/{id}", serve: need(access.InventoryWrite, onObject(s.updateObject)),
+		{id: "updateManagedObject", method: "PUT", path: platform.ObjectsPath + "/{id}", serve: need(access.InventoryWrite, onObject(s.updateObject)), scope: filtered,
 			summary: "Merge fragments into a managed object; a null value removes the fragment", body: shared("ObjectChange"),
 			example: `{"name":"Hall 3","c8y_Notes":null}`, answer: shared("ManagedObject"), audit: "object.changed", before: onObject(s.getObject)},
-		{id: "deleteManagedObject", method: "DELETE", path: platform.ObjectsPath + "/{id}", serve: need(access.DeviceAdmin, onObject(s.deleteObject)),
+		{id: "deleteManagedObject", method: "DELETE", path: platform.ObjectsPath + "/{id}", serve: need(access.DeviceAdmin, onObject(s.deleteObject)), scope: denied,
 			summary: "Delete a managed object, or a device with all its data", query: "cascade forceCascade withDeviceUser",
 			audit: "object.removed", before: onObject(s.getObject)},
 	})

@@ -21,22 +21,22 @@ var operationSchema = &schema{name: "Operation", parts: []*schema{
 // operationRoutes keep the operations.
 func (s *site) operationRoutes() []route {
 	return inArea("devicecontrol", []route{
-		{id: "listOperations", method: "GET", path: platform.OperationsPath, serve: need(access.OperationRead, s.listOperations),
+		{id: "listOperations", method: "GET", path: platform.OperationsPath, serve: need(access.OperationRead, s.listOperations), scope: filtered,
 			summary: "List operations", query: pagingParams + operationParams + "bulkOperationId withTextDetails", parameters: operationStatus,
 			answer: pageSchema("operations", operationSchema)},
-		{id: "createOperation", method: "POST", path: platform.OperationsPath, serve: need(access.OperationCreate, s.createOperation),
+		{id: "createOperation", method: "POST", path: platform.OperationsPath, serve: need(access.OperationCreate, s.createOperation), scope: filtered,
 			summary: "Create an operation, which runs as soon as the device is reachable", body: shared("NewOperation"),
 			example: `{"deviceId":"1099511627777","c8y_Command":{"text":"read /3/0/0"}}`, status: http.StatusCreated, answer: operationSchema,
 			audit: "operation.created"},
-		{id: "deleteOperations", method: "DELETE", path: platform.OperationsPath, serve: need(access.OperationCreate, s.deleteOperations),
+		{id: "deleteOperations", method: "DELETE", path: platform.OperationsPath, serve: need(access.OperationCreate, s.deleteOperations), scope: denied,
 			summary: "Delete the operations that match a filter; active operations are ended first", query: operationParams, parameters: operationStatus, audit: "operations.removed"},
-		{id: "getOperation", method: "GET", path: platform.OperationsPath + "/{id}", serve: need(access.OperationRead, withInput(operationID, s.showOperation)),
+		{id: "getOperation", method: "GET", path: platform.OperationsPath + "/{id}", serve: need(access.OperationRead, withInput(operationID, s.showOperation)), scope: filtered,
 			summary: "Show an operation with its result", query: "withTextDetails", answer: operationSchema},
-		{id: "updateOperation", method: "PUT", path: platform.OperationsPath + "/{id}", serve: need(access.OperationCreate, withInput(operationID, s.updateOperation)),
+		{id: "updateOperation", method: "PUT", path: platform.OperationsPath + "/{id}", serve: need(access.OperationCreate, withInput(operationID, s.updateOperation)), scope: filtered,
 			summary: "Cancel an operation, or report its progress as the agent of a non-LwM2M device", body: shared("OperationChange"),
 			example: `{"status":"FAILED","failureReason":"cancelled"}`, answer: operationSchema, audit: "operation.changed", before: withInput(operationID, s.getOperation),
 			freeMembers: "status failureReason"},
-		{id: "deleteOperation", method: "DELETE", path: platform.OperationsPath + "/{id}", serve: need(access.OperationCreate, withInput(operationID, s.deleteOperation)),
+		{id: "deleteOperation", method: "DELETE", path: platform.OperationsPath + "/{id}", serve: need(access.OperationCreate, withInput(operationID, s.deleteOperation)), scope: denied,
 			summary: "Delete an operation; an active operation is ended first", audit: "operation.removed", before: withInput(operationID, s.getOperation)},
 	})
 }

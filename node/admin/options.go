@@ -28,15 +28,15 @@ func (s *site) optionRoutes(store backend.TenantOptions) []route {
 	}
 	t := tenantOptions{store}
 	return inArea("tenant", []route{
-		{id: "listOptions", method: "GET", path: optionsPath, serve: authenticated(withInput(pagingOf, t.list)),
+		{id: "listOptions", method: "GET", path: optionsPath, serve: authenticated(withInput(pagingOf, t.list)), scope: denied,
 			summary: "List the options that clients have stored for the tenant", query: pagingParams, answer: pageSchema("options", shared("Option"))},
-		{id: "createOption", method: "POST", path: optionsPath, serve: need(access.TenantAdmin, t.put),
+		{id: "createOption", method: "POST", path: optionsPath, serve: need(access.TenantAdmin, t.put), scope: denied,
 			summary: "Store an option", body: shared("Option"), example: `{"category":"ui","key":"theme","value":"dark"}`, answer: shared("Option")},
-		{id: "getOption", method: "GET", path: optionsPath + "/{category}/{key}", serve: authenticated(t.get),
+		{id: "getOption", method: "GET", path: optionsPath + "/{category}/{key}", serve: authenticated(t.get), scope: denied,
 			summary: "Show an option", answer: shared("Option")},
-		{id: "setOption", method: "PUT", path: optionsPath + "/{category}/{key}", serve: need(access.TenantAdmin, t.put),
+		{id: "setOption", method: "PUT", path: optionsPath + "/{category}/{key}", serve: need(access.TenantAdmin, t.put), scope: denied,
 			summary: "Store the value of an option", body: shared("Option"), example: `{"value":"dark"}`, answer: shared("Option")},
-		{id: "deleteOption", method: "DELETE", path: optionsPath + "/{category}/{key}", serve: need(access.TenantAdmin, t.remove),
+		{id: "deleteOption", method: "DELETE", path: optionsPath + "/{category}/{key}", serve: need(access.TenantAdmin, t.remove), scope: denied,
 			summary: "Remove an option"},
 	})
 }

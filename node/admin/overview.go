@@ -15,29 +15,29 @@ import (
 func (s *site) overviewRoutes(upkeep backend.Upkeep) []route {
 	o := overview{s, upkeep}
 	routes := []route{
-		{id: "cancelOperations", method: "POST", path: backend.CancelOperationsPath, serve: need(access.InventoryRead|access.OperationCreate, s.cancelOperations),
+		{id: "cancelOperations", method: "POST", path: backend.CancelOperationsPath, serve: need(access.InventoryRead|access.OperationCreate, s.cancelOperations), scope: denied,
 			summary: "Cancel the PENDING operations of all devices that match a search filter; " +
 				"repeat the request while the response's field more is true",
 			body: shared("CancelOperations"), example: cancelExample, answer: cancelledSchema, audit: "operations.cancelled", quotaFree: true},
-		{id: "getOverview", method: "GET", path: backend.OverviewPath, serve: need(access.InventoryRead, o.get),
+		{id: "getOverview", method: "GET", path: backend.OverviewPath, serve: need(access.InventoryRead, o.get), scope: denied,
 			summary: "Show the fleet's problems grouped by what the affected devices have in common, the " +
 				"check-ins per hour, and counts of device states and operations",
 			answer: overviewSchema},
 	}
 	if upkeep != nil {
 		routes = append(routes, []route{
-			{id: "getSweep", method: "GET", path: backend.SweepPath, serve: need(access.OperationRead, o.getSweep),
+			{id: "getSweep", method: "GET", path: backend.SweepPath, serve: need(access.OperationRead, o.getSweep), scope: denied,
 				summary: "Show whether operations that stay EXECUTING for too long are automatically marked as failed", answer: sweepSchema},
-			{id: "setSweep", method: "PUT", path: backend.SweepPath, serve: need(access.DeviceAdmin, o.putSweep),
+			{id: "setSweep", method: "PUT", path: backend.SweepPath, serve: need(access.DeviceAdmin, o.putSweep), scope: denied,
 				summary: "Enable or disable the tenant's daily sweep that marks stuck operations as failed", body: sweepSchema, example: sweepExample, answer: sweepSchema,
 				quotaFree: true},
-			{id: "putProblemAside", method: "PUT", path: backend.AsidePath, serve: need(access.InventoryWrite, o.dismissProblem),
+			{id: "putProblemAside", method: "PUT", path: backend.AsidePath, serve: need(access.InventoryWrite, o.dismissProblem), scope: denied,
 				summary: "Dismiss a problem from the overview, permanently or until a specified time, or restore it", body: shared("AsideChange"), example: asideExample,
 				quotaFree: true},
 		}...)
 	}
 	if s.reported != nil {
-		routes = append(routes, route{id: "listAlarmGroups", method: "GET", path: backend.AlarmGroupsPath, serve: need(access.DataRead, o.getAlarmGroups),
+		routes = append(routes, route{id: "listAlarmGroups", method: "GET", path: backend.AlarmGroupsPath, serve: need(access.DataRead, o.getAlarmGroups), scope: filtered,
 			summary: "Count the alarms that are not cleared, by severity and type", answer: alarmGroupsSchema})
 	}
 	return inArea("lwm2m", routes)

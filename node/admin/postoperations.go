@@ -13,9 +13,9 @@ import (
 // has registered. The store of these commands writes the audit entries.
 func (s *site) postOperationsRoutes() []route {
 	return inArea("lwm2m", []route{
-		{id: "getPostOperations", method: "GET", path: platform.PostOperationsPath, serve: need(access.OperationRead, s.getPostOperations),
+		{id: "getPostOperations", method: "GET", path: platform.PostOperationsPath, serve: need(access.OperationRead, s.getPostOperations), scope: denied,
 			summary: "Show the commands that run on each device after a full registration", answer: postOperationsSchema},
-		{id: "setPostOperations", method: "PUT", path: platform.PostOperationsPath, serve: need(access.OperationCreate|access.DeviceAdmin, s.putPostOperations),
+		{id: "setPostOperations", method: "PUT", path: platform.PostOperationsPath, serve: need(access.OperationCreate|access.DeviceAdmin, s.putPostOperations), scope: denied,
 			summary: "Set the commands (one per line) that run on each device after a full " +
 				"registration. With dryRun, the response lists the errors by line",
 			query: "dryRun", body: postOperationsSchema, example: `{"text":"write /1/0/3 60\nread /3/0"}`, answer: postOperationsSchema},

@@ -27,17 +27,17 @@ func PreferenceRoutes(store *preferences.Store) RouteSet {
 
 func (p ownPreferences) routes(*site) []route {
 	return inArea("user", []route{
-		{id: "getPreferences", method: "GET", path: preferences.Path, serve: authenticated(p.get),
+		{id: "getPreferences", method: "GET", path: preferences.Path, serve: authenticated(p.get), scope: neutral,
 			summary: "Show your preferences and saved views", answer: preferencesSchema},
-		{id: "updatePreferences", method: "PUT", path: preferences.Path, serve: authenticated(p.update),
+		{id: "updatePreferences", method: "PUT", path: preferences.Path, serve: authenticated(p.update), scope: neutral,
 			summary: "Change your preferences; omitted fields keep their values", body: schemaOf[preferences.Change]("PreferencesChange", preferenceNotes),
 			example: preferencesExample, answer: preferencesSchema},
-		{id: "saveView", method: "POST", path: preferences.ViewsPath, serve: authenticated(p.saveView),
+		{id: "saveView", method: "POST", path: preferences.ViewsPath, serve: authenticated(p.saveView), scope: neutral,
 			summary: "Save a view, replacing any view with the same page and name", body: schemaOf[preferences.NewView]("NewView", viewNotes).enum("page", viewPages),
 			example: viewExample, answer: viewSchema},
-		{id: "pinView", method: "PUT", path: preferences.ViewsPath + "/{view}", serve: authenticated(withInput(viewID, p.pinView)),
+		{id: "pinView", method: "PUT", path: preferences.ViewsPath + "/{view}", serve: authenticated(withInput(viewID, p.pinView)), scope: neutral,
 			summary: "Pin a saved view to the overview, or unpin it", body: schemaOf[preferences.Pin]("ViewPin", nil), example: pinExample, answer: viewSchema},
-		{id: "deleteView", method: "DELETE", path: preferences.ViewsPath + "/{view}", serve: authenticated(withInput(viewID, p.deleteView)),
+		{id: "deleteView", method: "DELETE", path: preferences.ViewsPath + "/{view}", serve: authenticated(withInput(viewID, p.deleteView)), scope: neutral,
 			summary: "Delete a saved view"},
 	})
 }

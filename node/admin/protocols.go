@@ -34,24 +34,24 @@ func (s *site) protocolRoutes() []route {
 	file := tree{"application/xml": tree{}, "multipart/form-data": tree{"type": "object", "required": []string{"file"},
 		"properties": tree{"file": tree{"type": "string", "contentMediaType": "application/xml"}}}}
 	return inArea("lwm2m", []route{
-		{id: "listProtocols", method: "GET", path: backend.ProtocolsPath, serve: need(access.ProtocolRead, withInput(pagingOf, s.listProtocols)),
+		{id: "listProtocols", method: "GET", path: backend.ProtocolsPath, serve: need(access.ProtocolRead, withInput(pagingOf, s.listProtocols)), scope: neutral,
 			summary: "List the device protocols (LwM2M object definitions) in effect: the tenant's own, inherited and built-in", query: pagingParams,
 			answer: pageSchema("deviceProtocols", shared("ProtocolSummary")), limit: noTimeout},
-		{id: "uploadProtocols", method: "POST", path: backend.ProtocolsPath, serve: need(access.ProtocolWrite, s.uploadProtocols),
+		{id: "uploadProtocols", method: "POST", path: backend.ProtocolsPath, serve: need(access.ProtocolWrite, s.uploadProtocols), scope: denied,
 			summary: "Upload an object definition file (DDF) of at most 4 MiB; either all of its definitions are stored or none", query: "dryRun replace", form: file,
 			status: http.StatusCreated, answer: shared("UploadedProtocols"), otherAnswers: answers{http.StatusOK: shared("UploadedProtocols")},
 			limit: noTimeout},
-		{id: "getProtocol", method: "GET", path: backend.ProtocolsPath + "/{objectId}", serve: need(access.ProtocolRead, s.getProtocol),
+		{id: "getProtocol", method: "GET", path: backend.ProtocolsPath + "/{objectId}", serve: need(access.ProtocolRead, s.getProtocol), scope: filtered,
 			summary: "Show the definition of an object, with the mappings of its resources", query: "version", answer: shared("Protocol")},
-		{id: "deleteProtocol", method: "DELETE", path: backend.ProtocolsPath + "/{objectId}", serve: need(access.ProtocolWrite, s.removeProtocol),
+		{id: "deleteProtocol", method: "DELETE", path: backend.ProtocolsPath + "/{objectId}", serve: need(access.ProtocolWrite, s.removeProtocol), scope: denied,
 			summary: "Delete the tenant's own definition of an object and its mappings, so " +
 				"that any inherited definition and mappings apply again", query: "version"},
-		{id: "setMapping", method: "PUT", path: mappingPath, serve: need(access.ProtocolWrite, s.setMapping),
+		{id: "setMapping", method: "PUT", path: mappingPath, serve: need(access.ProtocolWrite, s.setMapping), scope: denied,
 			summary: "Map the values of a resource to measurements, events, alarms or custom actions", query: "version", body: shared("Mapping"),
 			example: `{"measurement":{"type":"c8y_Temperature","series":"c8y_Temperature.T","unit":"C"},"autoObserve":true}`, answer: shared("Mapping")},
-		{id: "deleteMapping", method: "DELETE", path: mappingPath, serve: need(access.ProtocolWrite, s.deleteMapping),
+		{id: "deleteMapping", method: "DELETE", path: mappingPath, serve: need(access.ProtocolWrite, s.deleteMapping), scope: denied,
 			summary: "Delete the tenant's own mapping of a resource, so that any inherited mapping applies again", query: "version"},
-		{id: "tryMapping", method: "POST", path: mappingPath + "/trial", serve: need(access.ProtocolRead, s.tryMapping),
+		{id: "tryMapping", method: "POST", path: mappingPath + "/trial", serve: need(access.ProtocolRead, s.tryMapping), scope: denied,
 			summary: "Test a mapping on a specified value and on devices' last known values, without storing anything",
 			query:   "version", body: shared("MappingTrial"), example: `{"mapping":{"event":{"type":"a","text":"b"}},"value":"21.5"}`,
 			answer: shared("MappingTried"), quotaFree: true},
@@ -127,6 +127,9 @@ func (s *site) getProtocol(_ http.ResponseWriter, r *http.Request) (answer, erro
 	p, err := s.protocols.Protocol(callerOf(r).Tenant, object, v)
 	if err != nil {
 		return answer{}, err
+	}
+	if callerOf(r).Scope.Limited() { // the filters of decoders may name foreign groups and devices
+		p.Protocol = p.Protocol.WithoutDeviceFilters()
 	}
 	return answer{status: http.StatusOK, media: mediaProtocol, body: protocol.AppendProtocol(nil, p.Protocol, p.Created, p.Updated)}, nil
 }

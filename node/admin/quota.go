@@ -36,7 +36,7 @@ func (s *site) storageRoutes() []route {
 		return nil
 	}
 	return inArea("tenant", []route{
-		{id: "getTenantStorage", method: "GET", path: platform.TenantsPath + "/{id}/storage", serve: need(access.TenantRead, s.getStorage),
+		{id: "getTenantStorage", method: "GET", path: platform.TenantsPath + "/{id}/storage", serve: need(access.TenantRead, s.getStorage), scope: denied,
 			summary: "Show a tenant's storage usage in bytes", answer: storageUseSchema},
 	})
 }

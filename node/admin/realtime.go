@@ -37,13 +37,13 @@ type bayeux struct {
 }
 
 func (b bayeux) routes(path, name, purpose string) []route {
-	post := route{id: "post" + name + "Messages", method: "POST", path: path, serve: authenticated(b.post), limit: unlimited, quotaFree: true,
+	post := route{id: "post" + name + "Messages", method: "POST", path: path, serve: authenticated(b.post), scope: denied, limit: unlimited, quotaFree: true,
 		summary: "Exchange Bayeux messages for " + purpose + ", by long-polling", body: bayeuxSchema, answer: bayeuxSchema,
 		example: `[{"channel":"/meta/handshake","version":"1.0","supportedConnectionTypes":["long-polling"]}]`}
 	byType := post // CometD appends the message type, or just a slash, to the path
 	byType.id, byType.path = post.id+"ByType", path+"/{messageType...}"
 	return []route{post, byType, {id: "open" + name + "Socket", method: "GET", path: path, limit: unlimited, status: http.StatusSwitchingProtocols,
-		serve:   publicRaw(b.site.selfAnswering("notification", b.openSocket)),
+		serve: publicRaw(b.site.selfAnswering("notification", b.openSocket)), scope: denied,
 		summary: "Open a WebSocket for " + purpose + "; the client authenticates in the Bayeux handshake"}}
 }
 

@@ -23,7 +23,7 @@ func (s *site) refusalRoutes(refusals func(ctx context.Context, tenant string) (
 		return jsonAnswer(mediaRefusals, all, err)
 	}
 	return inArea("lwm2m", []route{
-		{id: "listRefusals", method: "GET", path: platform.RefusalsPath, serve: need(access.InventoryRead, list),
+		{id: "listRefusals", method: "GET", path: platform.RefusalsPath, serve: need(access.InventoryRead, list), scope: denied,
 			summary: "List the last 100 devices that any node rejected, with the reasons; the management tenant also sees unknown devices",
 			answer:  refusalsSchema},
 	})

@@ -20,22 +20,22 @@ import (
 func (s *site) registrationRoutes() []route {
 	newRegistration, change, registration := registrationSchemas()
 	return inArea("lwm2m", []route{
-		{id: "listRegistrations", method: "GET", path: platform.RegistrationsPath, serve: need(access.InventoryRead, withInput(pagingOf, s.listRegistrations)),
+		{id: "listRegistrations", method: "GET", path: platform.RegistrationsPath, serve: need(access.InventoryRead, withInput(pagingOf, s.listRegistrations)), scope: denied,
 			summary: "List the device configurations", query: pagingParams, answer: pageSchema("deviceRegistrations", registration)},
-		{id: "registerDevice", method: "POST", path: platform.RegistrationsPath, serve: need(access.DeviceAdmin, s.registerDevice),
+		{id: "registerDevice", method: "POST", path: platform.RegistrationsPath, serve: need(access.DeviceAdmin, s.registerDevice), scope: denied,
 			summary: "Add a device by creating its configuration. With dryRun, the response has status 200 and lists all errors", query: "dryRun", body: newRegistration,
 			example: `{"endpointId":"urn:imei:2","securityMode":"NO_SEC"}`, status: http.StatusCreated, answer: registration,
 			otherAnswers: answers{http.StatusOK: schemaOf[registrationCheck]("RegistrationCheck", nil)}, audit: "device.created"},
-		{id: "getRegistrationSchema", method: "GET", path: platform.RegistrationsPath + "/metadata", serve: need(access.InventoryRead, s.registrationSchema),
+		{id: "getRegistrationSchema", method: "GET", path: platform.RegistrationsPath + "/metadata", serve: need(access.InventoryRead, s.registrationSchema), scope: denied,
 			summary: "Show the fields of a device configuration as a JSON Schema", answer: shared("JSONSchema")},
-		{id: "getRegistrationTemplate", method: "GET", path: platform.RegistrationsPath + "/template", serve: need(access.InventoryRead, s.registrationTemplate),
+		{id: "getRegistrationTemplate", method: "GET", path: platform.RegistrationsPath + "/template", serve: need(access.InventoryRead, s.registrationTemplate), scope: denied,
 			summary: "Download a CSV template for importing devices", query: "kind", text: mediaCSV, anyAccept: true},
-		{id: "getRegistration", method: "GET", path: platform.RegistrationsPath + "/{id...}", serve: need(access.InventoryRead, withInput(s.deviceNamed, s.getRegistration)),
+		{id: "getRegistration", method: "GET", path: platform.RegistrationsPath + "/{id...}", serve: need(access.InventoryRead, withInput(s.deviceNamed, s.getRegistration)), scope: denied,
 			summary: "Show the configuration of a device, by name or ID", answer: registration},
-		{id: "updateRegistration", method: "PUT", path: platform.RegistrationsPath + "/{id...}", serve: need(access.DeviceAdmin, withInput(s.deviceNamed, s.changeRegistration)),
+		{id: "updateRegistration", method: "PUT", path: platform.RegistrationsPath + "/{id...}", serve: need(access.DeviceAdmin, withInput(s.deviceNamed, s.changeRegistration)), scope: denied,
 			summary: "Change fields of a device configuration", body: change, example: `{"name":"Meter 7"}`, answer: registration,
 			audit: "device.changed", before: withInput(s.deviceNamed, s.getRegistration)},
-		{id: "deleteRegistration", method: "DELETE", path: platform.RegistrationsPath + "/{id...}", serve: need(access.DeviceAdmin, withInput(s.deviceNamed, s.removeRegistration)),
+		{id: "deleteRegistration", method: "DELETE", path: platform.RegistrationsPath + "/{id...}", serve: need(access.DeviceAdmin, withInput(s.deviceNamed, s.removeRegistration)), scope: denied,
 			summary: "Delete a device with its keys, measurements, events, alarms and operations", audit: "device.removed", before: withInput(s.deviceNamed, s.getRegistration)},
 	})
 }

@@ -20,16 +20,16 @@ import (
 func (s *site) relationRoutes() (routes []route) {
 	for r := platform.ChildDevices; r <= platform.AdditionParents; r++ {
 		path, name := platform.ObjectsPath+"/{id}/"+r.String(), upperFirst(r.String())
-		routes = append(routes, route{id: "list" + name, method: "GET", path: path, serve: need(access.InventoryRead, s.listRelated(r)),
+		routes = append(routes, route{id: "list" + name, method: "GET", path: path, serve: need(access.InventoryRead, s.listRelated(r)), scope: filtered,
 			summary: "List the " + r.String() + " of a managed object", query: pagingParams + selectionParams + viewParams, answer: pageSchema("references", shared("Reference"))})
 		if r.Parents() {
 			continue
 		}
 		routes = append(routes, []route{
-			{id: "add" + name, method: "POST", path: path, serve: need(access.InventoryWrite, s.addChildren(r)),
+			{id: "add" + name, method: "POST", path: path, serve: need(access.InventoryWrite, s.addChildren(r)), scope: denied,
 				summary: "Add one or more existing managed objects, or a new managed object, to the " + r.String() + " of a managed object",
 				body:    shared("NewChild"), example: `{"name":"Hall 3"}`, status: http.StatusCreated, answer: shared("AddedChild"), audit: "child.added"},
-			{id: "remove" + strings.TrimSuffix(name, "s"), method: "DELETE", path: path + "/{child}", serve: need(access.InventoryWrite, s.removeChild(r)),
+			{id: "remove" + strings.TrimSuffix(name, "s"), method: "DELETE", path: path + "/{child}", serve: need(access.InventoryWrite, s.removeChild(r)), scope: denied,
 				summary: "Remove a managed object from the " + r.String() + " of its parent, without deleting the object", audit: "child.removed"},
 		}...)
 	}

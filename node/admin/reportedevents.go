@@ -18,21 +18,21 @@ func (s *site) eventRoutes() []route {
 		list, get = s.listEvents, s.getEvent
 	}
 	routes := inArea("event", []route{
-		{id: "listEvents", method: "GET", path: platform.EventsPath, serve: need(access.DataRead, list),
+		{id: "listEvents", method: "GET", path: platform.EventsPath, serve: need(access.DataRead, list), scope: filtered,
 			summary: "List events, newest first", query: pagingParams + eventParams,
 			answer: pageSchema("events", shared("Event"))},
-		{id: "createEvent", method: "POST", path: platform.EventsPath, serve: need(access.DataWrite, s.createEvent),
+		{id: "createEvent", method: "POST", path: platform.EventsPath, serve: need(access.DataWrite, s.createEvent), scope: denied,
 			summary: "Store an event", body: shared("NewEvent"),
 			example: `{"source":{"id":"1099511627777"},"time":"2026-12-01T12:00:00.000Z","type":"c8y_DoorEvent","text":"The door was opened"}`,
 			status:  http.StatusCreated, answer: shared("Event"), transient: true},
-		{id: "deleteEvents", method: "DELETE", path: platform.EventsPath, serve: need(access.DataWrite, s.deleteEvents),
+		{id: "deleteEvents", method: "DELETE", path: platform.EventsPath, serve: need(access.DataWrite, s.deleteEvents), scope: denied,
 			summary: "Delete the events of a source or in a time range", query: eventParams, audit: "events.removed"},
-		{id: "getEvent", method: "GET", path: platform.EventsPath + "/{id}", serve: need(access.DataRead, get),
+		{id: "getEvent", method: "GET", path: platform.EventsPath + "/{id}", serve: need(access.DataRead, get), scope: filtered,
 			summary: "Show an event", answer: shared("Event")},
-		{id: "updateEvent", method: "PUT", path: platform.EventsPath + "/{id}", serve: need(access.DataWrite, s.updateEvent),
+		{id: "updateEvent", method: "PUT", path: platform.EventsPath + "/{id}", serve: need(access.DataWrite, s.updateEvent), scope: denied,
 			summary: "Change the text and fragments of an event", body: shared("EventChange"), example: `{"text":"The door was shut"}`,
 			answer: shared("Event"), audit: "event.changed", before: s.getReportedEvent},
-		{id: "deleteEvent", method: "DELETE", path: platform.EventsPath + "/{id}", serve: need(access.DataWrite, s.deleteEvent),
+		{id: "deleteEvent", method: "DELETE", path: platform.EventsPath + "/{id}", serve: need(access.DataWrite, s.deleteEvent), scope: denied,
 			summary: "Delete an event", audit: "event.removed", before: s.getReportedEvent},
 	})
 	return slices.DeleteFunc(routes, func(r route) bool { return s.reported == nil && r.method != "GET" })

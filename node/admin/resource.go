@@ -120,7 +120,7 @@ func (s *site) serve(res resource, w http.ResponseWriter, r *http.Request) {
 	}
 	m := res.methods[name]
 	if m == nil && res.open() {
-		m = &route{serve: public(nil)}
+		m = &route{serve: public(nil), scope: neutral}
 	}
 	caller, err := s.login(r, m)
 	if err != nil {

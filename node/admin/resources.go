@@ -23,12 +23,16 @@ func ResourceRoutes(of func(tenant string) backend.ResourceFinder) RouteSet {
 		if q.err != nil {
 			return answer{}, q.err
 		}
-		found, err := of(callerOf(r).Tenant).Resources(r.Context(), search, name)
+		finder, err := narrowed(r, of)
+		if err != nil {
+			return answer{}, err
+		}
+		found, err := finder.Resources(r.Context(), search, name)
 		return jsonAnswer("", found, err)
 	}
 	return RouteSet{func(*site) []route {
 		return inArea("lwm2m", []route{
-			{id: "findResources", method: "GET", path: backend.ResourcesPath, serve: need(access.InventoryRead|access.DataRead, find),
+			{id: "findResources", method: "GET", path: backend.ResourcesPath, serve: need(access.InventoryRead|access.DataRead, find), scope: filtered,
 				summary: "List the resources whose last known values can be shown and sorted in a device list", query: "q",
 				parameters: []parameter{resourceNameParameter}, answer: resourcesSchema},
 		})

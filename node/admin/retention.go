@@ -23,17 +23,17 @@ func (s *site) retentionRoutes() []route {
 		return nil
 	}
 	return inArea("retention", []route{
-		{id: "listRetentionRules", method: "GET", path: platform.RetentionPath, serve: need(access.TenantRead, withInput(pagingOf, s.listRetention)),
+		{id: "listRetentionRules", method: "GET", path: platform.RetentionPath, serve: need(access.TenantRead, withInput(pagingOf, s.listRetention)), scope: denied,
 			summary: "List the retention rules", query: pagingParams, answer: pageSchema("retentionRules", shared("RetentionRule"))},
-		{id: "createRetentionRule", method: "POST", path: platform.RetentionPath, serve: need(access.TenantAdmin, s.createRetention),
+		{id: "createRetentionRule", method: "POST", path: platform.RetentionPath, serve: need(access.TenantAdmin, s.createRetention), scope: denied,
 			summary: "Create a rule that keeps data for a number of days", body: shared("NewRetentionRule"),
 			example: `{"dataType":"MEASUREMENT","type":"c8y_Temperature","maximumAge":30}`, status: http.StatusCreated, answer: shared("RetentionRule")},
-		{id: "getRetentionRule", method: "GET", path: platform.RetentionPath + "/{id}", serve: need(access.TenantRead, s.getRetention),
+		{id: "getRetentionRule", method: "GET", path: platform.RetentionPath + "/{id}", serve: need(access.TenantRead, s.getRetention), scope: denied,
 			summary: "Show a retention rule", answer: shared("RetentionRule")},
-		{id: "updateRetentionRule", method: "PUT", path: platform.RetentionPath + "/{id}", serve: need(access.TenantAdmin, s.updateRetention),
+		{id: "updateRetentionRule", method: "PUT", path: platform.RetentionPath + "/{id}", serve: need(access.TenantAdmin, s.updateRetention), scope: denied,
 			summary: "Change a retention rule", body: shared("NewRetentionRule"),
 			example: `{"dataType":"MEASUREMENT","type":"c8y_Temperature","maximumAge":30}`, answer: shared("RetentionRule")},
-		{id: "deleteRetentionRule", method: "DELETE", path: platform.RetentionPath + "/{id}", serve: need(access.TenantAdmin, s.deleteRetention),
+		{id: "deleteRetentionRule", method: "DELETE", path: platform.RetentionPath + "/{id}", serve: need(access.TenantAdmin, s.deleteRetention), scope: denied,
 			summary: "Delete a retention rule"},
 	})
 }

@@ -24,15 +24,15 @@ func (s *site) rootRoutes() []route {
 	}
 	all := linksSchema("PlatformAPI", platform.AppendPlatform(nil, "", s.offers)).require("self") // a node may lack a part
 	routes := []route{
-		{id: "getRoot", method: "GET", path: "/", serve: public(s.begin),
+		{id: "getRoot", method: "GET", path: "/", serve: public(s.begin), scope: neutral,
 			summary: "Show the URLs of the API and of its OpenAPI document", answer: shared("Root"), limit: unlimited, area: "general"},
-		{id: "getPlatform", method: "GET", path: platform.PlatformPath, serve: authenticated(root),
+		{id: "getPlatform", method: "GET", path: platform.PlatformPath, serve: authenticated(root), scope: neutral,
 			summary: "Show links to all parts of the API", answer: all, limit: unlimited, area: "platform"},
 	}
 	for part, path := range offered {
 		if links, _ := platform.AppendAPI(nil, path, ""); s.offers(part) {
 			name := upperFirst(part) + "API"
-			routes = append(routes, route{id: "get" + name, method: "GET", path: path, serve: authenticated(s.part),
+			routes = append(routes, route{id: "get" + name, method: "GET", path: path, serve: authenticated(s.part), scope: neutral,
 				summary: "Show the links below " + path, answer: linksSchema(name, links), limit: unlimited, area: path[1:]})
 		}
 	}

@@ -22,6 +22,7 @@ type route struct {
 	method string
 	path   string // a pattern of http.ServeMux
 	serve  guarded
+	scope  scopeClass // how the route treats users who are limited to device groups
 
 	summary      string      // a sentence without its full stop
 	query        string      // names of parameters of openapi.json, with blanks between them
@@ -112,6 +113,8 @@ func (s *site) add(r *route) {
 	switch name := "admin: " + r.method + " " + r.path; {
 	case r.id == "" || r.summary == "" || r.area == "" || r.serve.do == nil && r.serve.raw == nil:
 		panic(name + " needs an id, a summary, an area and a handler")
+	case r.scope != denied && r.scope != neutral && r.scope != filtered:
+		panic(name + " must declare how it treats users who are limited to device groups: set scope to denied, neutral or filtered")
 	case res.methods[r.method] != nil:
 		panic(name + " is declared twice")
 	case res.area != r.area || res.limit != r.limit:
@@ -131,6 +134,8 @@ type Route struct {
 	Method  string
 	Needs   access.Permissions
 	Open    bool // without a login
+	// Scope is how the route treats users who are limited to device groups: "denied", "neutral" or "filtered".
+	Scope string
 }
 
 // Routes are all that a handler with the options serves, in order.
@@ -138,7 +143,7 @@ func Routes(o Options) (list []Route) {
 	s, _ := newSite(o)
 	for pattern, r := range s.table {
 		for name, m := range r.methods {
-			list = append(list, Route{pattern, name, m.serve.needs, m.serve.open})
+			list = append(list, Route{pattern, name, m.serve.needs, m.serve.open, string(m.scope)})
 		}
 	}
 	slices.SortFunc(list, func(a, b Route) int {

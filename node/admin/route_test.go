@@ -28,7 +28,7 @@ type lamp struct {
 
 func lampRoute() route {
 	list := func(http.ResponseWriter, *http.Request) (answer, error) { return jsonAnswer("", lamp{}, nil) }
-	return route{id: "listLamps", method: "GET", path: "/lamps", serve: authenticated(list), area: "lamps", summary: "List lamps",
+	return route{id: "listLamps", method: "GET", path: "/lamps", serve: authenticated(list), scope: denied, area: "lamps", summary: "List lamps",
 		parameters: []parameter{{name: "room", schema: tree{"type": "string"}, filter: true}},
 		answer:     schemaOf[lamp]("Lamp", notes{"watts": "By hour."}).enum("room", "hall attic")}
 }

@@ -29,19 +29,19 @@ func ServerCertificateRoutes(service *servercerts.Service) RouteSet {
 	h := serverCertificateHandlers{service}
 	return RouteSet{func(*site) []route {
 		return inArea("certificates", []route{
-			{id: "listServerCertificates", method: "GET", path: servercerts.Path, serve: need(access.InventoryRead, h.list),
+			{id: "listServerCertificates", method: "GET", path: servercerts.Path, serve: need(access.InventoryRead, h.list), scope: denied,
 				summary: "List the server certificates; the cluster generates the first two automatically when they are needed",
 				answer:  listSchema("ServerCertificates", "certificates", serverCertificateSchema)},
-			{id: "createServerCertificate", method: "POST", path: servercerts.Path, serve: need(access.PlatformAdmin, h.create), quotaFree: true,
+			{id: "createServerCertificate", method: "POST", path: servercerts.Path, serve: need(access.PlatformAdmin, h.create), scope: denied, quotaFree: true,
 				summary: "Add a server certificate with its key, or let the cluster generate a certificate", body: newServerCertificateSchema, example: serverCertificateExample,
 				status: http.StatusCreated, answer: serverCertificateSchema},
-			{id: "getServerCertificate", method: "GET", path: one, serve: need(access.InventoryRead, h.get),
+			{id: "getServerCertificate", method: "GET", path: one, serve: need(access.InventoryRead, h.get), scope: denied,
 				summary: "Show a server certificate, with the values for a device's Security object", answer: serverCertificateSchema},
-			{id: "deleteServerCertificate", method: "DELETE", path: one, serve: need(access.PlatformAdmin, h.remove),
+			{id: "deleteServerCertificate", method: "DELETE", path: one, serve: need(access.PlatformAdmin, h.remove), scope: denied,
 				summary: "Remove a server certificate that is not a default"},
-			{id: "makeServerCertificateDefault", method: "POST", path: one + "/default", serve: need(access.PlatformAdmin, h.makeDefault), quotaFree: true,
+			{id: "makeServerCertificateDefault", method: "POST", path: one + "/default", serve: need(access.PlatformAdmin, h.makeDefault), scope: denied, quotaFree: true,
 				summary: "Make this the default certificate, which is presented to devices whose SNI does not select another certificate", answer: serverCertificateSchema},
-			{id: "downloadServerCertificate", method: "GET", path: one + "/files/{certificateFile}", serve: need(access.InventoryRead, h.download),
+			{id: "downloadServerCertificate", method: "GET", path: one + "/files/{certificateFile}", serve: need(access.InventoryRead, h.download), scope: denied,
 				summary: "Download one of the certificate's files: " + strings.Join(servercerts.Files, ", "), text: mediaPEM + " " + mediaOctetStream, anyAccept: true},
 		})
 	}}

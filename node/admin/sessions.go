@@ -19,11 +19,11 @@ func (s *site) sessionRoutes() []route {
 	form := tree{"type": "object", "required": []string{"grant_type", "username", "password"}, "properties": tree{
 		"grant_type": tree{"const": "PASSWORD"}, "username": tree{"type": "string"}, "password": tree{"type": "string"}}}
 	return inArea("tenant", []route{
-		{id: "signIn", method: "POST", path: oauthPath, serve: public(s.signIn),
+		{id: "signIn", method: "POST", path: oauthPath, serve: public(s.signIn), scope: neutral,
 			summary: "Start a browser session, which is stored in the cookie authorization. Each request that changes " +
 				"data must send the value of the cookie XSRF-TOKEN in the header X-XSRF-TOKEN",
 			query: "tenant_id", form: tree{"application/x-www-form-urlencoded": form}, status: http.StatusOK, quotaFree: true},
-		{id: "signOut", method: "POST", path: logoutPath, serve: authenticated(s.signOut),
+		{id: "signOut", method: "POST", path: logoutPath, serve: authenticated(s.signOut), scope: neutral,
 			summary: "End a browser session", status: http.StatusOK, quotaFree: true, area: "user"},
 	})
 }

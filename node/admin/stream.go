@@ -29,7 +29,7 @@ func StreamRoutes(hub *streams.Hub) RouteSet {
 			}
 			return hub.ServeEvents(w, r, q)
 		})
-		return []route{{id: "streamChanges", method: "GET", path: streams.Path, serve: needRaw(0, serve), area: "stream", limit: unlimited,
+		return []route{{id: "streamChanges", method: "GET", path: streams.Path, serve: needRaw(0, serve), scope: denied, area: "stream", limit: unlimited,
 			summary: "Stream changes as server-sent events in CloudEvents format; the caller " +
 				"needs read permission for each requested kind of change", text: "text/event-stream",
 			parameters: []parameter{

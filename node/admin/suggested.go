@@ -47,9 +47,9 @@ func (s *site) suggestedRoutes() []route {
 		return jsonAnswer(mediaProtocols, result, err)
 	}
 	return inArea("lwm2m", []route{
-		{id: "listRegistryObjects", method: "GET", path: suggest.RegistryPath, serve: need(access.ProtocolRead, list),
+		{id: "listRegistryObjects", method: "GET", path: suggest.RegistryPath, serve: need(access.ProtocolRead, list), scope: neutral,
 			summary: "List the LwM2M objects in the built-in registry", answer: registrySchema},
-		{id: "recordObject", method: "POST", path: suggest.RecordPath("{objectId}"), serve: need(access.ProtocolWrite, record),
+		{id: "recordObject", method: "POST", path: suggest.RecordPath("{objectId}"), serve: need(access.ProtocolWrite, record), scope: denied,
 			summary: "Create a device type from an object in the built-in registry, and observe " +
 				"and record its numeric readings; existing mappings are kept",
 			query: "version dryRun", answer: recordedSchema},

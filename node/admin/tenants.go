@@ -18,20 +18,20 @@ import (
 // tenantRoutes are those of tenants.
 func (s *site) tenantRoutes() []route {
 	return inArea("tenant", []route{
-		{id: "getCurrentTenant", method: "GET", path: platform.CurrentTenantPath, serve: authenticated(s.currentTenant),
+		{id: "getCurrentTenant", method: "GET", path: platform.CurrentTenantPath, serve: authenticated(s.currentTenant), scope: neutral,
 			summary: "Show the caller's current tenant", answer: shared("CurrentTenant")},
-		{id: "listTenants", method: "GET", path: platform.TenantsPath, serve: need(access.PlatformAdmin, s.listTenants),
+		{id: "listTenants", method: "GET", path: platform.TenantsPath, serve: need(access.PlatformAdmin, s.listTenants), scope: denied,
 			summary: "List tenants", query: pagingParams + "company domain parent", answer: pageSchema("tenants", shared("Tenant"))},
-		{id: "createTenant", method: "POST", path: platform.TenantsPath, serve: need(access.PlatformAdmin, s.createTenant),
+		{id: "createTenant", method: "POST", path: platform.TenantsPath, serve: need(access.PlatformAdmin, s.createTenant), scope: denied,
 			summary: "Create a tenant, and its first user", body: shared("TenantChange"),
 			example: `{"id":"acme","company":"Acme","adminName":"ann","adminPass":"a word that nobody guesses"}`, status: http.StatusCreated,
 			answer: shared("Tenant"), quotaFree: true},
-		{id: "getTenant", method: "GET", path: platform.TenantsPath + "/{id}", serve: need(access.TenantRead, s.getTenant),
+		{id: "getTenant", method: "GET", path: platform.TenantsPath + "/{id}", serve: need(access.TenantRead, s.getTenant), scope: denied,
 			summary: "Show a tenant", answer: shared("Tenant")},
-		{id: "updateTenant", method: "PUT", path: platform.TenantsPath + "/{id}", serve: need(access.TenantAdmin, s.updateTenant),
+		{id: "updateTenant", method: "PUT", path: platform.TenantsPath + "/{id}", serve: need(access.TenantAdmin, s.updateTenant), scope: denied,
 			summary: "Change a tenant; its quotas are set in customProperties", body: shared("TenantChange"),
 			example: `{"company":"Acme","customProperties":{"quotas":{"devices":1000}}}`, answer: shared("Tenant"), quotaFree: true},
-		{id: "deleteTenant", method: "DELETE", path: platform.TenantsPath + "/{id}", serve: need(access.PlatformAdmin, s.deleteTenant),
+		{id: "deleteTenant", method: "DELETE", path: platform.TenantsPath + "/{id}", serve: need(access.PlatformAdmin, s.deleteTenant), scope: denied,
 			summary: "Delete a tenant and all its data; the tenant must not have any managed objects"},
 	})
 }

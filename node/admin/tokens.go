@@ -24,13 +24,13 @@ const (
 // tokenRoutes keep the tokens with which programs log in.
 func (s *site) tokenRoutes() []route {
 	return inArea("lwm2m", []route{
-		{id: "listTokens", method: "GET", path: tokensPath, serve: authenticated(s.listTokens),
+		{id: "listTokens", method: "GET", path: tokensPath, serve: authenticated(s.listTokens), scope: neutral,
 			summary: "List your own API tokens, or the tokens of a specified user", query: pagingParams + "userName",
 			answer: pageSchema("tokens", shared("Token"))},
-		{id: "createToken", method: "POST", path: tokensPath, serve: authenticated(s.createToken),
+		{id: "createToken", method: "POST", path: tokensPath, serve: authenticated(s.createToken), scope: neutral,
 			summary: "Create an API token; its secret value is shown only in this response", body: shared("NewToken"),
 			example: `{"label":"dashboard","permissions":["inventory:read"]}`, status: http.StatusCreated, answer: shared("Token"), quotaFree: true},
-		{id: "revokeToken", method: "DELETE", path: tokensPath + "/{id}", serve: authenticated(s.revokeToken),
+		{id: "revokeToken", method: "DELETE", path: tokensPath + "/{id}", serve: authenticated(s.revokeToken), scope: neutral,
 			summary: "Revoke a token"},
 	})
 }

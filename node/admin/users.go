@@ -15,33 +15,33 @@ import (
 // userRoutes are those of people.
 func (s *site) userRoutes() []route {
 	return inArea("user", []route{
-		{id: "getCurrentUser", method: "GET", path: platform.CurrentUserPath, serve: authenticated(s.currentUser),
+		{id: "getCurrentUser", method: "GET", path: platform.CurrentUserPath, serve: authenticated(s.currentUser), scope: neutral,
 			summary: "Show the user who is logged in; Accept: application/vnd.com.nsn.cumulocity.currentuser+json adds the effective roles",
 			answer:  shared("User")},
-		{id: "updateCurrentUser", method: "PUT", path: platform.CurrentUserPath, serve: authenticated(s.updateCurrentUser),
+		{id: "updateCurrentUser", method: "PUT", path: platform.CurrentUserPath, serve: authenticated(s.updateCurrentUser), scope: neutral,
 			summary: "Change the current user; changing any field other than customProperties requires the permission user:admin", body: shared("UserChange"),
 			example: `{"firstName":"Ann"}`, answer: shared("User"), freeMembers: "password"},
-		{id: "changePassword", method: "PUT", path: platform.CurrentUserPath + "/password", serve: authenticated(s.changePassword),
+		{id: "changePassword", method: "PUT", path: platform.CurrentUserPath + "/password", serve: authenticated(s.changePassword), scope: neutral,
 			summary: "Change your own password", body: shared("PasswordChange"),
 			example: `{"currentUserPassword":"the password of admin","newPassword":"the password of admin"}`, answer: shared("User"), quotaFree: true},
-		{id: "getUserByName", method: "GET", path: "/user/{tenant}/userByName/{id}", serve: need(access.UserRead, withInput(s.actingFor, s.getUser)),
+		{id: "getUserByName", method: "GET", path: "/user/{tenant}/userByName/{id}", serve: need(access.UserRead, withInput(s.actingFor, s.getUser)), scope: denied,
 			summary: "Show a user by name", answer: shared("User")},
-		{id: "listUsers", method: "GET", path: "/user/{tenant}/users", serve: need(access.UserRead, withInput(s.actingFor, s.listUsers)),
+		{id: "listUsers", method: "GET", path: "/user/{tenant}/users", serve: need(access.UserRead, withInput(s.actingFor, s.listUsers)), scope: denied,
 			summary: "List users", query: pagingParams + "username groups owner onlyDevices", answer: pageSchema("users", shared("User"))},
-		{id: "createUser", method: "POST", path: "/user/{tenant}/users", serve: need(access.UserAdmin, withInput(s.actingFor, s.createUser)),
+		{id: "createUser", method: "POST", path: "/user/{tenant}/users", serve: need(access.UserAdmin, withInput(s.actingFor, s.createUser)), scope: denied,
 			summary: "Create a user with the roles listed in accessRoles", body: shared("UserChange"),
 			example: `{"userName":"ann","password":"a word that nobody guesses","accessRoles":["reader"]}`, status: http.StatusCreated,
 			answer: shared("User")},
-		{id: "getUser", method: "GET", path: "/user/{tenant}/users/{id}", serve: need(access.UserRead, withInput(s.actingFor, s.getUser)),
+		{id: "getUser", method: "GET", path: "/user/{tenant}/users/{id}", serve: need(access.UserRead, withInput(s.actingFor, s.getUser)), scope: denied,
 			summary: "Show a user", answer: shared("User")},
-		{id: "updateUser", method: "PUT", path: "/user/{tenant}/users/{id}", serve: need(access.UserAdmin, withInput(s.actingFor, s.updateUser)),
+		{id: "updateUser", method: "PUT", path: "/user/{tenant}/users/{id}", serve: need(access.UserAdmin, withInput(s.actingFor, s.updateUser)), scope: denied,
 			summary: "Change a user", body: shared("UserChange"), example: `{"email":"ann@example.com","enabled":true}`, answer: shared("User"),
-			freeMembers: "enabled password accessRoles"},
-		{id: "deleteUser", method: "DELETE", path: "/user/{tenant}/users/{id}", serve: need(access.UserAdmin, withInput(s.actingFor, s.deleteUser)),
+			freeMembers: "enabled password accessRoles deviceGroups"},
+		{id: "deleteUser", method: "DELETE", path: "/user/{tenant}/users/{id}", serve: need(access.UserAdmin, withInput(s.actingFor, s.deleteUser)), scope: denied,
 			summary: "Delete a user"},
-		{id: "unlockUser", method: "DELETE", path: "/user/{tenant}/users/{id}/lock", serve: need(access.UserAdmin, withInput(s.actingFor, s.unlockUser)),
+		{id: "unlockUser", method: "DELETE", path: "/user/{tenant}/users/{id}/lock", serve: need(access.UserAdmin, withInput(s.actingFor, s.unlockUser)), scope: denied,
 			summary: "Unlock a user after too many failed logins"},
-		{id: "setUserPassword", method: "PUT", path: "/user/{tenant}/users/{id}/password", serve: authenticated(withInput(s.actingFor, s.setPassword)),
+		{id: "setUserPassword", method: "PUT", path: "/user/{tenant}/users/{id}/password", serve: authenticated(withInput(s.actingFor, s.setPassword)), scope: neutral,
 			summary: "Set the password of a user", body: shared("PasswordChange"), example: `{"newPassword":"another word that nobody guesses"}`,
 			answer: shared("User"), quotaFree: true},
 	})
@@ -70,7 +70,7 @@ func shownUser(u *access.User) platform.User {
 	return platform.User{
 		Tenant: u.Tenant, Name: u.Name, FirstName: u.FirstName, LastName: u.LastName, Email: u.Email, Phone: u.Phone,
 		Enabled: u.Enabled, PasswordChanged: u.PasswordChanged, Groups: groupsOf(u.Roles), Custom: ownOf(u.Custom),
-		Issuer: u.Identity.Issuer, Subject: u.Identity.Subject,
+		Issuer: u.Identity.Issuer, Subject: u.Identity.Subject, DeviceGroups: u.Scope.IDs(),
 	}
 }
 
@@ -94,11 +94,11 @@ func ownIn(raw json.RawMessage) *access.Own {
 	return &o
 }
 
-func userAnswer(r *http.Request, status int, u *access.User, err error) (answer, error) {
+func (s *site) userAnswer(r *http.Request, status int, u *access.User, err error) (answer, error) {
 	if err != nil {
 		return answer{}, err
 	}
-	shown := shownUser(u)
+	shown := s.showUser(r, u)
 	a := answer{status: status, media: platform.MediaUser, body: platform.AppendUser(nil, &shown, baseOf(r))}
 	if status == http.StatusCreated {
 		a.location = baseOf(r) + platform.UserAddress(u.Tenant, u.Name)
@@ -110,9 +110,9 @@ func userAnswer(r *http.Request, status int, u *access.User, err error) (answer,
 func (s *site) currentUser(_ http.ResponseWriter, r *http.Request) (answer, error) {
 	u, err := s.access.Self(callerOf(r))
 	if err != nil || !accepts(r, platform.MediaCurrentUser) {
-		return userAnswer(r, http.StatusOK, &u, err)
+		return s.userAnswer(r, http.StatusOK, &u, err)
 	}
-	shown := shownUser(&u)
+	shown := s.showUser(r, &u)
 	return answer{status: http.StatusOK, media: platform.MediaCurrentUser, body: platform.AppendCurrentUser(nil, &shown, baseOf(r))}, nil
 }
 
@@ -143,7 +143,7 @@ func (s *site) listUsers(_ http.ResponseWriter, r *http.Request, by *access.Prin
 	}
 	list, err := cut(g.page(), read, func(u *access.User) string { return u.Name })
 	item := func(dst []byte, u *access.User, base string) []byte {
-		shown := shownUser(u)
+		shown := s.showUser(r, u)
 		return platform.AppendUser(dst, &shown, base)
 	}
 	return pageOf(r, platform.UsersList, platform.MediaUsers, g, list, item, err)
@@ -151,7 +151,7 @@ func (s *site) listUsers(_ http.ResponseWriter, r *http.Request, by *access.Prin
 
 func (s *site) getUser(_ http.ResponseWriter, r *http.Request, by *access.Principal) (answer, error) {
 	u, err := s.access.User(by, r.PathValue("id"))
-	return userAnswer(r, http.StatusOK, &u, err)
+	return s.userAnswer(r, http.StatusOK, &u, err)
 }
 
 // createUser makes one without roles, unless the body has a list of their names as
@@ -179,8 +179,13 @@ func (s *site) createUser(w http.ResponseWriter, r *http.Request, by *access.Pri
 	if err := platform.CheckUserBody(body, &platform.User{Tenant: by.Tenant, Name: n.Name, FirstName: n.FirstName, LastName: n.LastName}); err != nil {
 		return answer{}, err
 	}
+	limit, err := s.scopeChange(r, by, body, &platform.User{})
+	if err != nil {
+		return answer{}, err
+	}
+	n.Scope = deref(limit)
 	u, err := s.access.CreateUser(r.Context(), by, n)
-	return userAnswer(r, http.StatusCreated, &u, err)
+	return s.userAnswer(r, http.StatusCreated, &u, err)
 }
 
 // rolesIn are those that a body lists, nil for no list.
@@ -241,16 +246,20 @@ func (s *site) changeUser(w http.ResponseWriter, r *http.Request, by *access.Pri
 	if err != nil {
 		return answer{}, err
 	}
-	shown := shownUser(before)
+	shown := s.showUser(r, before)
 	if err := platform.CheckUserBody(body, &shown); err != nil {
+		return answer{}, err
+	}
+	limit, err := s.scopeChange(r, by, body, &shown)
+	if err != nil {
 		return answer{}, err
 	}
 	u, err := s.access.ChangeUser(r.Context(), by, before.Name, access.UserChange{
 		FirstName: other(c.FirstName, before.FirstName), LastName: other(c.LastName, before.LastName), Email: other(c.Email, before.Email),
 		Phone: other(c.Phone, before.Phone), Enabled: other(c.Enabled, before.Enabled), Roles: roles, Password: (*access.Secret)(c.Password),
-		Custom: other(ownIn(c.Custom), before.Custom),
+		Custom: other(ownIn(c.Custom), before.Custom), Scope: limit,
 	}, 0)
-	return userAnswer(r, http.StatusOK, &u, err)
+	return s.userAnswer(r, http.StatusOK, &u, err)
 }
 
 // other is nil for what there is already.
@@ -284,7 +293,7 @@ func (s *site) changePassword(w http.ResponseWriter, r *http.Request) (answer, e
 		return answer{}, err
 	}
 	u, err := s.access.Self(by)
-	return userAnswer(r, http.StatusOK, &u, err)
+	return s.userAnswer(r, http.StatusOK, &u, err)
 }
 
 // setPassword is of another user, or one's own as changePassword has it.
@@ -301,5 +310,5 @@ func (s *site) setPassword(w http.ResponseWriter, r *http.Request, by *access.Pr
 		return answer{}, err
 	}
 	u, err := s.access.ChangeUser(r.Context(), by, r.PathValue("id"), access.UserChange{Password: (*access.Secret)(&fresh)}, 0)
-	return userAnswer(r, http.StatusOK, &u, err)
+	return s.userAnswer(r, http.StatusOK, &u, err)
 }

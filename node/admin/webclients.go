@@ -25,16 +25,16 @@ func (s *site) startRoutes(version string) []route {
 	system := []option{{"system", "version", version}, {"two-factor-authentication", "enabled", "false"},
 		{"device-control", "bulkoperation.creationramp", "0"}, {"device-control", "bulkoperation.maxcreationramp", strconv.Itoa(platform.MaxCreationRamp)}}
 	return inArea("tenant", []route{
-		{id: "listApplications", method: "GET", path: "/application/applicationsByUser/{user}", serve: authenticated(listAllOptions("applications", []option{})),
+		{id: "listApplications", method: "GET", path: "/application/applicationsByUser/{user}", serve: authenticated(listAllOptions("applications", []option{})), scope: neutral,
 			summary: "List applications; the list is always empty because this server hosts no applications", answer: pageSchema("applications", shared("Application")), area: "application"},
-		{id: "getCurrentApplication", method: "GET", path: "/application/currentApplication", serve: authenticated(currentApplication),
+		{id: "getCurrentApplication", method: "GET", path: "/application/currentApplication", serve: authenticated(currentApplication), scope: neutral,
 			summary: "Always responds with 403, because only a microservice has a current application", status: http.StatusForbidden, answer: shared("Error"),
 			area: "application"},
-		{id: "getLoginOptions", method: "GET", path: loginPath, serve: public(loginOptions),
+		{id: "getLoginOptions", method: "GET", path: loginPath, serve: public(loginOptions), scope: neutral,
 			summary: "List the available login methods", answer: shared("LoginOptions")},
-		{id: "listSystemOptions", method: "GET", path: systemOptionsPath, serve: authenticated(listAllOptions("options", system)),
+		{id: "listSystemOptions", method: "GET", path: systemOptionsPath, serve: authenticated(listAllOptions("options", system)), scope: neutral,
 			summary: "List the system options that Cumulocity IoT clients read at startup", answer: pageSchema("options", shared("Option"))},
-		{id: "getSystemOption", method: "GET", path: systemOptionsPath + "/{category}/{key}", serve: authenticated(getOneOption(system)),
+		{id: "getSystemOption", method: "GET", path: systemOptionsPath + "/{category}/{key}", serve: authenticated(getOneOption(system)), scope: neutral,
 			summary: "Show a system option", answer: shared("Option")},
 	})
 }

@@ -29,7 +29,7 @@ type candidate struct {
 // candidate reads an object.
 func (t *turn) candidate(id ids.Object) (*candidate, bool, error) {
 	read := t.device
-	if t.q.What.IDs != nil || t.files || t.far || t.whose.scattered() { // they lie far from one another
+	if t.q.What.IDs != nil || t.files || t.far || t.whose.scattered() || t.scope != nil { // they lie far from one another
 		read = func(id ids.Object) (records, bool, error) { return t.view.records(id.Endpoint()) }
 	}
 	r, found, err := read(id)
@@ -99,6 +99,10 @@ func (c *candidate) atHand(name string) (v filter.Value, known bool) {
 // In implements filter.Grouped. Its own parents an object knows here; those of groups are
 // read wherever they are.
 func (c *candidate) In(group ids.Object, below bool) (in bool) {
+	if member, err := c.view.isMember(c.climb.Graph, group); err != nil || !member {
+		c.failed = errors.Join(c.failed, err)
+		return false // a group outside the view's scope is treated like a nonexistent one
+	}
 	if !below { // versions of firmware are additions
 		for _, r := range []platform.Relation{platform.AssetParents, platform.AdditionParents} {
 			stamp, err := c.view.graph().Stamp(relations.Link{Object: c.id, Relation: r, Other: group})

@@ -59,6 +59,8 @@ type common struct {
 	overviews listing.Counts[backend.Overview]
 	censuses  listing.Counts[backend.Census]
 
+	groupTrees groupTreeCache
+
 	limits BinaryLimits
 	parts  binaries.Cache
 	files  fileCache

@@ -142,8 +142,11 @@ func (t groupTree) names() map[ids.Object]string {
 }
 
 // loadGroupTree reads all of the tenant's groups, page by page. It returns backend.ErrUnprocessable if
-// there are more than maxGroups.
+// there are more than maxGroups. A Fleet that is narrowed to a scope gets only the groups of that scope.
 func (f *Fleet) loadGroupTree(ctx context.Context) (groupTree, error) {
+	if f.scope != nil {
+		return f.scopedGroupTree(ctx)
+	}
 	s, err := filter.Language{}.Selection(url.Values{"fragmentType": {isGroup}})
 	if err != nil {
 		return nil, err

@@ -39,6 +39,11 @@ func (f *Fleet) Related(ctx context.Context, of ids.Object, r platform.Relation,
 			break
 		}
 		others.Take()
+		if shown, err := w.showsRelated(of, r, id); err != nil {
+			return list, err
+		} else if !shown {
+			continue
+		}
 		if p.Cursor != "" && id <= cursor {
 			more = pager.Before()
 			continue

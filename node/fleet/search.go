@@ -73,7 +73,7 @@ func (f *Fleet) find(ctx context.Context, shards []ids.Shard, s words.Search, p 
 // as state or firmware. The result is cached only if it covers all shards.
 func (f *Fleet) Census(ctx context.Context, s words.Search) (backend.Census, error) {
 	s = s.Unsorted()
-	key := f.whose.tenant + " " + s.String()
+	key := f.whose.tenant + " " + f.scope.CacheKey() + " " + s.String()
 	if cached, found := f.censuses.Get(key); found {
 		cached.Unknown = s.Unknown
 		return cached, nil
@@ -116,6 +116,7 @@ func (f *Fleet) searchCluster(ctx context.Context, s words.Search, request searc
 		return all, gaps, err
 	}
 	request.Tenant, request.Words, request.Wait = f.whose.tenant, s.String(), tableWait
+	request.Scope = f.scope.Groups()
 	if !isBasicOrder(s.Order) || request.After != nil || s.Needs().Has(words.LastValue) {
 		request.Wait = sortedWait
 	}

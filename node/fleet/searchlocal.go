@@ -35,6 +35,10 @@ type searchRequest struct {
 	Values     []string `json:"values,omitempty"`     // add the last values of these resources to each device
 	WithGroups bool     `json:"withGroups,omitempty"` // add the names of each device's groups
 	NamesOnly  bool     `json:"namesOnly,omitempty"`  // only the ID and name of each device are needed
+
+	// Scope restricts the search to the devices that are directly in one of these groups. If it is nil, there
+	// is no restriction; if it is empty, no device matches. It is used from format level 5 on.
+	Scope []ids.Object `json:"scope,omitzero"`
 }
 
 // searchResult is one node's response to a searchRequest, or the merged responses of several nodes.
@@ -71,7 +75,7 @@ func (f *Fleet) searchLocal(ctx context.Context, a *searchRequest) (result searc
 		return result, err
 	}
 	v := f.In(a.Tenant).view
-	v.state = f.env.State
+	v.state, v.scope = f.env.State, scopeOfRequest(a.Scope)
 	l := &searcher{view: v, args: a, search: s, needs: s.Needs(), now: time.Now(), result: &result, tables: map[ids.Shard]*roster.Table{}}
 	for _, text := range a.Values {
 		path, err := lwm2m.ParsePath(text)
@@ -88,6 +92,9 @@ func (f *Fleet) searchLocal(ctx context.Context, a *searchRequest) (result searc
 	result.Node = f.nodeName(0)
 	l.device.Node = result.Node
 	columns := roster.ColumnsOf(l.needs)
+	if v.scope != nil {
+		columns |= roster.Groups
+	}
 	if a.View != nil {
 		result.Grid = geo.NewGrid()
 	}
@@ -220,9 +227,12 @@ func (l *searcher) scanTable(t *roster.Table, column *roster.ValueColumn, cursor
 	if l.args.Limit > 0 {
 		maxCandidates = l.args.Limit + spareCandidates
 	}
-	values := roster.ValueCursor{Column: column}
+	values, members := roster.ValueCursor{Column: column}, t.Memberships()
 	for e := range t.All() {
 		if !l.whose.has(e.Tenant()) {
+			continue
+		}
+		if l.scope != nil && !members.HasAny(e.ID(), l.scope.HasGroup) {
 			continue
 		}
 		e.Device(l.needs, &l.device)

@@ -48,6 +48,10 @@ type Select struct {
 	Best int
 	// After is where the page begins, Worst one that is not worth telling; nil for none.
 	After, Worst *Rank
+
+	// Scope restricts the turn to these groups and the objects that are directly in them. If it is nil,
+	// there is no restriction.
+	Scope []ids.Object
 }
 
 // Selected is what a turn found.
@@ -72,7 +76,7 @@ const (
 // SelectFrom is a turn through a state that has the shard.
 func (f *Fleet) SelectFrom(ctx context.Context, state endpoint.State, q Select) (Selected, error) {
 	v := f.view
-	v.state, v.whose = state, whose{tenant: q.Tenant}
+	v.state, v.whose, v.scope = state, whose{tenant: q.Tenant}, scopeOfRequest(q.Scope)
 	return v.turn(ctx, q)
 }
 
@@ -96,7 +100,7 @@ type turn struct {
 func (v view) turn(ctx context.Context, q Select) (Selected, error) {
 	t := &turn{view: v, q: q, now: time.Now(), ranks: ranks{query: q.What.Query, most: q.Best},
 		climb:  relations.Climb{Graph: relations.Graph{State: v.whole, Shards: v.env.Shards}, Through: down},
-		counts: q.What.IDs == nil && q.What.All() && !q.What.OnlyRoots && q.Parent == nil && q.Best == 0 && v.counts()}
+		counts: q.What.IDs == nil && q.What.All() && !q.What.OnlyRoots && q.Parent == nil && q.Best == 0 && v.scope == nil && v.counts()}
 	t.files = q.What.IDs == nil && slices.Contains(q.What.Query.Plan().Has, platform.IsBinary)
 	if err := t.loadTableIfUseful(ctx); err != nil {
 		return Selected{}, err
@@ -118,6 +122,9 @@ func (t *turn) spent() bool {
 
 // each visits what there may be.
 func (t *turn) each(ctx context.Context, take func(ids.Object) (bool, error)) error {
+	if t.visitsMembersOnly() {
+		return t.eachMember(ctx, take)
+	}
 	if t.files {
 		return eachObject(ctx, []idSource{&objectStream{State: t.state, Shard: t.q.Shard, Class: wire.ClassBinary, From: t.q.From}}, take)
 	}
@@ -152,6 +159,12 @@ func sortedIDs(list []ids.Object) []ids.Object {
 
 // take looks at one object; false ends the turn, and the list of this shard.
 func (t *turn) take(id ids.Object) (more bool, err error) {
+	if t.scope != nil && !t.visitsMembersOnly() {
+		t.cost += readCost
+		if member, err := t.isMember(t.graph(), id); err != nil || !member {
+			return true, err
+		}
+	}
 	behind := id > t.q.Behind
 	full := len(t.Objects) == t.q.Limit
 	if t.counts && (!behind || t.Skipped < t.q.Skip || full) {
@@ -198,7 +211,11 @@ func (t *turn) related(id ids.Object) (bool, error) {
 		return true, nil
 	}
 	parents, err := t.graph().Parents(id)
-	return len(parents) == 0, err
+	if err != nil {
+		return false, err
+	}
+	isChild, err := t.hasVisibleParent(parents)
+	return !isChild, err
 }
 
 // down are the relations by which an object is in the hierarchy of another.

@@ -6,6 +6,7 @@ import (
 	"dormouse/actors/endpoint"
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
+	"dormouse/node/internal/scope"
 	"dormouse/node/listing"
 	"dormouse/node/relations"
 	"dormouse/node/roster"
@@ -23,6 +24,9 @@ type view struct {
 
 	// skipsAlarms: objects are read without their counts of alarms, which take reading them all.
 	skipsAlarms bool
+
+	// scope limits searches and lists to device groups; nil is the whole tenant. See Fleet.Narrow.
+	scope *scope.Scope
 
 	whose  whose
 	single func() bool           // there is no tenant but management

@@ -121,6 +121,8 @@ type selectArgs struct {
 	Parent     *relations.Link `json:"parent,omitempty"` // that the objects have
 	Roots      bool            `json:"roots,omitempty"`  // objects without parents
 	Things     bool            `json:"things,omitempty"` // no devices
+
+	Scope []ids.Object `json:"scope,omitzero"` // empty selects nothing; from format level 5 on
 }
 
 // rankShape is a fleet.Rank; its key is that of filter.AppendSortKey.
@@ -150,7 +152,7 @@ func selectArgsOf(q fleet.Select, behind bool) (selectArgs, error) {
 		return selectArgs{}, errors.New("remote: the selection cannot be sent to another node, because it was not built from query parameters")
 	}
 	return selectArgs{q.Shard, q.Tenant, behind, q.What.IDs, conditions, q.From, q.Behind, q.Skip, q.Limit, q.Total, q.Best,
-		rankShapeOf(q.After), rankShapeOf(q.Worst), q.Parent, q.What.OnlyRoots, q.Things}, nil
+		rankShapeOf(q.After), rankShapeOf(q.Worst), q.Parent, q.What.OnlyRoots, q.Things, q.Scope}, nil
 }
 
 // request reads the arguments. No IDs are all: a turn for none is not asked for.
@@ -160,7 +162,7 @@ func (a *selectArgs) request() (q fleet.Select, err error) {
 		return q, err
 	}
 	q = fleet.Select{Shard: a.Shard, Tenant: a.Tenant, From: a.From, Behind: a.Cursor, Skip: a.Skip, Limit: a.Limit, Total: a.Total, Best: a.Best,
-		Parent: a.Parent, Things: a.Things}
+		Parent: a.Parent, Things: a.Things, Scope: a.Scope}
 	if q.What, err = (filter.Language{Groups: true}).Selection(values); err != nil {
 		return q, err
 	}

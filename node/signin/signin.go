@@ -45,6 +45,7 @@ func Begin(ctx context.Context, people backend.Access, p Person) (access.Secret,
 	if err != nil {
 		return "", err
 	}
+	by = *by.InScope()  // each request of the session is limited to the user's device groups again
 	by.Tenant = by.Home // the session belongs to the user's home tenant
 	_, text, err := people.MakeToken(ctx, &by, access.NewToken{Label: BrowserName(p.Browser), Scope: by.Permissions, Expires: time.Now().Add(Life), Session: true})
 	return text, err

@@ -43,9 +43,15 @@ type Grant struct {
 // errLoginEnded reports that the login which a Grant records has become invalid.
 var errLoginEnded = backend.Refuse(access.ErrUnauthorized, "The login is no longer valid because its user, tenant, password or token was changed or removed, or has expired.")
 
+// errLimitedUser ends or rejects the stream of a user who is limited to device groups.
+var errLimitedUser = access.Forbid("streams of changes are not available to users who are limited to device groups")
+
 // NewGrant returns the Grant for a caller who has just been authenticated. authorization is the
 // Authorization header of the caller's request.
 func (h *Hub) NewGrant(by *access.Principal, authorization string) (Grant, error) {
+	if by.Scope.Limited() {
+		return Grant{}, errLimitedUser
+	}
 	g := Grant{
 		Identity: Identity{Tenant: by.Tenant, Home: by.Home, User: by.User},
 		Scope:    uint64(by.Permissions), Token: uint64(max(by.Token, by.Session)), Expires: expiryOf(authorization),
@@ -96,6 +102,9 @@ func (h *Hub) Check(g *Grant) (access.Principal, error) {
 	}
 	if !valid {
 		return access.Principal{}, errLoginEnded
+	}
+	if user.Scope.Limited() {
+		return access.Principal{}, errLimitedUser
 	}
 	return access.Act(&user, g.Tenant, access.Permissions(g.Scope))
 }

@@ -17,6 +17,7 @@ import (
 	"dormouse/codec/series"
 	"dormouse/codec/words"
 	"dormouse/node/backend"
+	"dormouse/node/internal/scope"
 )
 
 // Finder searches the devices of one tenant; see backend.Search.
@@ -36,6 +37,12 @@ type Service struct {
 	Finder Finder
 	Reader Reader
 	Shards ids.Shards
+}
+
+// Narrow returns a *Service that reads only the devices in the scope. It implements scope.Narrower.
+func (s *Service) Narrow(to *scope.Scope) (any, error) {
+	finder, err := scope.Narrow(to, s.Finder)
+	return &Service{Finder: finder, Reader: s.Reader, Shards: s.Shards}, err
 }
 
 // callsAtOnce is the maximum number of concurrent calls that one query makes to shard leaders.

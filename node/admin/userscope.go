@@ -1,0 +1,71 @@
+package admin
+
+import (
+	"encoding/json"
+	"errors"
+	"net/http"
+	"slices"
+
+	"dormouse/actors/access"
+	"dormouse/codec/ids"
+	"dormouse/codec/platform"
+	"dormouse/node/backend"
+	"dormouse/node/internal/scope"
+)
+
+// showUser returns a user as the API shows it. The field deviceGroups omits the groups that have been deleted
+// since they were assigned. Otherwise a client that sends the user back would assign a newer group that has
+// the same ID.
+func (s *site) showUser(r *http.Request, u *access.User) platform.User {
+	shown := shownUser(u)
+	for _, assigned := range u.Scope.Groups() {
+		current, err := scope.LookUpGroup(r.Context(), s.backend(u.Tenant), assigned.ID)
+		if errors.Is(err, backend.ErrNotFound) || err == nil && current != assigned {
+			shown.DeviceGroups = slices.DeleteFunc(shown.DeviceGroups, func(id string) bool { return id == assigned.ID.String() })
+		}
+	}
+	return shown
+}
+
+// scopeChange returns the scope that the field deviceGroups of a request body asks for. The argument user
+// is the user as the API shows it now. The result is nil if the field is absent or repeats the current value.
+func (s *site) scopeChange(r *http.Request, by *access.Principal, body []byte, user *platform.User) (*access.DeviceScope, error) {
+	fields, err := platform.ParseFragments(body)
+	raw := fields.Get("deviceGroups")
+	if err != nil || raw == nil {
+		return nil, err
+	}
+	var wanted []string
+	if json.Unmarshal(raw, &wanted) != nil {
+		return nil, backend.Refuse(backend.ErrUnprocessable,
+			`deviceGroups: must be a list of group IDs such as ["4711"], or null for all devices of the tenant.`)
+	}
+	sorted := func(list []string) []string { return slices.Compact(slices.Sorted(slices.Values(list))) }
+	distinct := sorted(wanted)
+	if (wanted == nil) == (user.DeviceGroups == nil) && slices.Equal(distinct, sorted(user.DeviceGroups)) {
+		return nil, nil
+	}
+	if err := by.Must(access.UserAdmin); err != nil { // before the lookup, which reveals whether a group exists
+		return nil, err
+	}
+	if wanted == nil {
+		return &access.DeviceScope{}, nil
+	}
+	if len(distinct) > access.MaxScopeGroups {
+		return nil, backend.Refuse(backend.ErrUnprocessable,
+			"deviceGroups: a user can be limited to at most %d groups, but %d were given.", access.MaxScopeGroups, len(distinct))
+	}
+	var groups []access.ScopeGroup
+	for _, text := range distinct {
+		id, _ := ids.ParseObject(text) // no object has the ID 0
+		group, err := scope.LookUpGroup(r.Context(), s.backend(by.Tenant), id)
+		if errors.Is(err, backend.ErrNotFound) {
+			err = backend.Refuse(backend.ErrUnprocessable, "deviceGroups: %.40q is not the ID of a device group.", text)
+		}
+		if err != nil {
+			return nil, err
+		}
+		groups = append(groups, group)
+	}
+	return new(access.LimitTo(groups...)), nil
+}

@@ -1,0 +1,266 @@
+package fleet
+
+import (
+	"context"
+	"errors"
+	"maps"
+	"slices"
+	"sync"
+	"time"
+
+	"dormouse/actors/access"
+	"dormouse/codec/format"
+	"dormouse/codec/ids"
+	"dormouse/codec/platform"
+	"dormouse/codec/wire"
+	"dormouse/codec/words"
+	"dormouse/node/internal/scope"
+	"dormouse/node/relations"
+)
+
+var (
+	_ scope.Resolver  = (*Fleet)(nil)
+	_ scope.Narrower  = (*Fleet)(nil)
+	_ scope.Inventory = (*Fleet)(nil)
+)
+
+// Narrow returns a *Fleet whose device searches, counts, maps, group tree and lists of objects contain only
+// what is in the scope. Methods that read or change one given object are not restricted; scope.Backend
+// guards those. Narrow implements scope.Narrower.
+func (f *Fleet) Narrow(s *scope.Scope) (any, error) {
+	// A node of an earlier release would ignore the scope in a request, and respond with all devices.
+	if err := format.Require(f.env.FormatLevel(), format.Fifth, "serve users who are limited to device groups"); err != nil {
+		return nil, err
+	}
+	narrowed := *f
+	narrowed.scope = s
+	return &narrowed, nil
+}
+
+// ResolveScope implements scope.Resolver. The assigned groups are read for each call, so deleting one takes
+// effect at once. Their subgroups come from a tree that may be groupTreeLife old.
+func (f *Fleet) ResolveScope(ctx context.Context, assigned access.DeviceScope) (*scope.Scope, error) {
+	v := f.request()
+	var roots []ids.Object
+	for _, g := range assigned.Groups() {
+		m, found, err := v.other(g.ID)
+		if err != nil {
+			return nil, err
+		}
+		if found && m.Has(isGroup) && m.Created.UnixMilli() == g.Created {
+			roots = append(roots, g.ID)
+		}
+	}
+	if len(roots) == 0 {
+		return scope.New(nil), nil
+	}
+	tree, err := f.recentGroupTree(ctx, roots)
+	if err != nil {
+		return nil, err
+	}
+	return scope.New(tree.matchGroups(&words.Value{}, roots)), nil
+}
+
+// groupTreeLife is how long a node reuses a tenant's group tree for the requests of limited users.
+const groupTreeLife = 2 * time.Second
+
+// groupTreeCache holds the recently loaded group trees by tenant. The zero value is ready to use.
+type groupTreeCache struct {
+	mu    sync.Mutex
+	trees map[string]cachedGroupTree
+}
+
+type cachedGroupTree struct {
+	tree  groupTree
+	until time.Time
+}
+
+// recentGroupTree returns all groups of the tenant, whatever the scope of f. It reloads a cached tree that
+// has expired or lacks one of the needed groups. The caller must not modify the result.
+func (f *Fleet) recentGroupTree(ctx context.Context, needed []ids.Object) (groupTree, error) {
+	cache, tenant, now := &f.groupTrees, f.whose.tenant, time.Now()
+	cache.mu.Lock()
+	cached := cache.trees[tenant]
+	cache.mu.Unlock()
+	if now.Before(cached.until) && !slices.ContainsFunc(needed, cached.tree.lacks) {
+		return cached.tree, nil
+	}
+	unlimited := *f
+	unlimited.scope = nil
+	tree, err := unlimited.loadGroupTree(ctx)
+	if err != nil {
+		return nil, err
+	}
+	cache.mu.Lock()
+	defer cache.mu.Unlock()
+	maps.DeleteFunc(cache.trees, func(_ string, c cachedGroupTree) bool { return !now.Before(c.until) })
+	if cache.trees == nil {
+		cache.trees = map[string]cachedGroupTree{}
+	}
+	if until := now.Add(groupTreeLife); until.After(cache.trees[tenant].until) {
+		cache.trees[tenant] = cachedGroupTree{tree, until}
+	}
+	return tree, nil
+}
+
+// scopedGroupTree returns the groups of the scope of f. Parents outside the scope are omitted, so the
+// assigned groups appear as topmost groups.
+func (f *Fleet) scopedGroupTree(ctx context.Context) (groupTree, error) {
+	whole, err := f.recentGroupTree(ctx, nil)
+	if err != nil {
+		return nil, err
+	}
+	tree := groupTree{}
+	for _, id := range f.scope.Groups() {
+		if node, exists := whole[id]; exists {
+			node.Parents = f.scope.Intersect(append([]ids.Object{}, node.Parents...))
+			tree[id] = node
+		}
+	}
+	return tree, nil
+}
+
+// scopeOfRequest returns the scope for the list of groups in a request from another node. A nil list is no limit.
+func scopeOfRequest(groups []ids.Object) *scope.Scope {
+	if groups == nil {
+		return nil
+	}
+	return scope.New(groups)
+}
+
+// InScope implements scope.Inventory.
+func (f *Fleet) InScope(_ context.Context, id ids.Object) (bool, error) {
+	v := f.request()
+	if member, err := v.isMember(v.graph(), id); err != nil || !member {
+		return false, err
+	}
+	v.skipsAlarms = true
+	_, found, err := v.object(id, time.Now()) // a membership can outlast its object for a while
+	return found, err
+}
+
+// isMember reports whether the object is one of the groups of the view's scope, or directly in one of them.
+// It reads the child's side of the relation, which is the authoritative one. The connector device is never
+// in a scope, because its operations concern the whole tenant.
+func (v view) isMember(g relations.Graph, id ids.Object) (bool, error) {
+	if v.scope.HasGroup(id) {
+		return true, nil
+	}
+	groups, err := g.Related(id, platform.AssetParents)
+	return v.scope.HasAnyGroup(groups) && !v.isConnector(id), err
+}
+
+// showsRelated reports whether the scope includes the object other, to which the object of has the relation
+// r. The members of the scope's groups are accepted without a read.
+func (v view) showsRelated(of ids.Object, r platform.Relation, other ids.Object) (bool, error) {
+	if v.scope == nil || r == platform.ChildAssets && v.scope.HasGroup(of) && !v.isConnector(other) {
+		return true, nil
+	}
+	return v.isMember(v.graph(), other)
+}
+
+// PruneReferences implements scope.Inventory.
+func (f *Fleet) PruneReferences(ctx context.Context, objects []platform.ManagedObject) (err error) {
+	v := f.request()
+	for i := range objects {
+		m := &objects[i]
+		for r, references := range m.References {
+			if m.References[r], err = v.pruneReferences(ctx, m.ID, platform.Relation(r), references); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
+}
+
+// pruneReferences returns those references of one relation that are in the scope. A list that was cut off at
+// relations.MaxShown is filled up again, because a shorter list means that there are no more references.
+func (v view) pruneReferences(ctx context.Context, of ids.Object, r platform.Relation, all []platform.Reference) (kept []platform.Reference, err error) {
+	add := func(id ids.Object) error {
+		shown, err := v.showsRelated(of, r, id)
+		if shown {
+			kept = append(kept, platform.Reference{ID: id})
+		}
+		return errors.Join(err, ctx.Err())
+	}
+	for _, reference := range all {
+		if err := add(reference.ID); err != nil {
+			return nil, err
+		}
+	}
+	if len(all) < relations.MaxShown {
+		return kept, nil
+	}
+	rest := (&walk{view: v}).others(of, r)
+	for rest.From = all[len(all)-1].ID + 1; len(kept) < relations.MaxShown; {
+		if _, more, err := rest.Head(); err != nil || !more {
+			return kept, err
+		}
+		if err := add(rest.Take()); err != nil {
+			return nil, err
+		}
+	}
+	return kept, nil
+}
+
+// membersPerRead is how many members of a scope one scan of a shard's relations collects.
+const membersPerRead = 512
+
+// visitsMembersOnly reports whether the turn takes its candidates from the shard's group memberships instead
+// of from all objects, which is much faster for a small scope in a large tenant.
+func (t *turn) visitsMembersOnly() bool {
+	return t.scope != nil && t.q.What.IDs == nil && !t.q.Things && !t.files
+}
+
+// eachMember calls take with the IDs of the scope's groups and members in the turn's shard, in ascending
+// order, until take returns false.
+func (t *turn) eachMember(ctx context.Context, take func(ids.Object) (bool, error)) error {
+	for from := t.q.From; ; {
+		members, complete, err := t.readMembers(from)
+		if err != nil {
+			return err
+		}
+		for _, id := range members {
+			if more, err := take(id); err != nil || !more || ctx.Err() != nil {
+				return errors.Join(err, ctx.Err())
+			}
+		}
+		if complete {
+			return nil
+		}
+		from = members[len(members)-1] + 1
+	}
+}
+
+// readMembers returns the next objects of the scope in the turn's shard, beginning with the ID from. The
+// result complete is false if more may follow.
+func (t *turn) readMembers(from ids.Object) (members []ids.Object, complete bool, err error) {
+	err = t.state.Scan(t.q.Shard, wire.ClassRelation, wire.ObjectKey(from), nil, false, func(key, _ []byte) bool {
+		link, ok := relations.ParseKey(key)
+		if ok && link.Relation == platform.AssetParents && t.scope.HasGroup(link.Other) && !t.isConnector(link.Object) {
+			members = append(members, link.Object)
+		}
+		return len(members) < membersPerRead
+	})
+	complete = len(members) < membersPerRead
+	last := ^ids.Object(0)
+	if !complete {
+		last = members[len(members)-1]
+	}
+	for _, group := range t.scope.Groups() {
+		if from <= group && group <= last && t.env.Shards.OfObject(group) == t.q.Shard {
+			members = append(members, group)
+		}
+	}
+	return sortedIDs(members), complete, err
+}
+
+// hasVisibleParent reports whether one of an object's parents is in the scope.
+func (t *turn) hasVisibleParent(parents []relations.Link) (bool, error) {
+	for _, link := range parents {
+		if member, err := t.isMember(t.climb.Graph, link.Other); err != nil || member {
+			return member, err
+		}
+	}
+	return false, nil
+}

@@ -1,0 +1,258 @@
+package scope
+
+import (
+	"context"
+	"errors"
+
+	"dormouse/codec/filter"
+	"dormouse/codec/ids"
+	"dormouse/codec/lwm2m"
+	"dormouse/codec/platform"
+	"dormouse/codec/provision"
+	"dormouse/codec/words"
+	"dormouse/node/backend"
+)
+
+// Inventory is a tenant's backend that has been narrowed to a scope. Its methods Objects, Related, Find
+// and Census return only what is in the scope. Its other methods are not restricted.
+type Inventory interface {
+	backend.Backend
+	// InScope reports whether the managed object is one of the scope's groups, or directly in one of them.
+	// It is false for an object that does not exist.
+	InScope(ctx context.Context, id ids.Object) (bool, error)
+	// PruneReferences removes the references to foreign objects from the given objects.
+	PruneReferences(ctx context.Context, objects []platform.ManagedObject) error
+}
+
+// Backend is a backend.Backend that shows and changes only what is in a scope.
+type Backend struct {
+	scope *Scope
+	inner Inventory
+}
+
+var _ backend.Backend = Backend{}
+
+// NewBackend restricts a tenant's backend to the scope s, which must not be nil.
+func NewBackend(s *Scope, b backend.Backend) (Backend, error) {
+	narrowed, err := Narrow(s, b)
+	if err != nil {
+		return Backend{}, err
+	}
+	inner, supported := narrowed.(Inventory)
+	if !supported || s == nil {
+		return Backend{}, ErrDenied
+	}
+	return Backend{s, inner}, nil
+}
+
+// contains reports whether the object exists and is in the scope. The zero Backend contains nothing.
+func (b Backend) contains(ctx context.Context, id ids.Object) (bool, error) {
+	if b.inner == nil {
+		return false, ErrDenied
+	}
+	return b.inner.InScope(ctx, id)
+}
+
+// require returns backend.ErrNotFound unless the object is in the scope. Foreign and nonexistent objects
+// both end here, so their responses cannot differ.
+func (b Backend) require(ctx context.Context, id ids.Object) error {
+	return b.requireOwner(ctx, id, nil, backend.Refuse(backend.ErrNotFound, "There is no managed object with ID %s.", id))
+}
+
+// requireOwner checks a record, such as an alarm, that has been read with the error readErr and belongs to
+// the object owner. It returns the error missing if the record does not exist or the object is foreign.
+func (b Backend) requireOwner(ctx context.Context, owner ids.Object, readErr, missing error) error {
+	if errors.Is(readErr, backend.ErrNotFound) {
+		return missing
+	} else if readErr != nil {
+		return readErr
+	}
+	inScope, err := b.contains(ctx, owner)
+	if err == nil && !inScope {
+		return missing
+	}
+	return err
+}
+
+// pruned returns a page of objects without their references to foreign objects.
+func (b Backend) pruned(ctx context.Context, list backend.List[platform.ManagedObject], err error) (backend.List[platform.ManagedObject], error) {
+	if err == nil {
+		err = b.inner.PruneReferences(ctx, list.Items)
+	}
+	if err != nil {
+		return backend.List[platform.ManagedObject]{}, err
+	}
+	return list, nil
+}
+
+// Objects lists the selected objects that are in the scope.
+func (b Backend) Objects(ctx context.Context, s filter.Selection, p backend.Page) (none backend.List[platform.ManagedObject], err error) {
+	if b.inner == nil {
+		return none, ErrDenied
+	}
+	if s.RelatedTo != 0 {
+		if err := b.require(ctx, s.RelatedTo); err != nil {
+			return none, err
+		}
+	}
+	if s.Parents != filter.NoRelation {
+		if inScope, err := b.contains(ctx, s.Child); err != nil || !inScope {
+			return none, err // like a nonexistent child, a foreign child has no parents
+		}
+	}
+	list, err := b.inner.Objects(ctx, s, p)
+	return b.pruned(ctx, list, err)
+}
+
+// Object returns an object of the scope.
+func (b Backend) Object(ctx context.Context, id ids.Object) (platform.ManagedObject, error) {
+	if err := b.require(ctx, id); err != nil {
+		return platform.ManagedObject{}, err
+	}
+	m, err := b.inner.Object(ctx, id)
+	return b.prunedObject(ctx, m, err)
+}
+
+func (b Backend) prunedObject(ctx context.Context, m platform.ManagedObject, err error) (platform.ManagedObject, error) {
+	list, err := b.pruned(ctx, backend.List[platform.ManagedObject]{Items: []platform.ManagedObject{m}}, err)
+	if err != nil {
+		return platform.ManagedObject{}, err
+	}
+	return list.Items[0], nil
+}
+
+// UpdateObject changes the position or the attributes of a device in the scope.
+func (b Backend) UpdateObject(ctx context.Context, id ids.Object, c platform.ObjectChange) (platform.ManagedObject, error) {
+	before, err := b.Object(ctx, id)
+	if err == nil {
+		c, err = allowedChange(&before, c)
+	}
+	if err != nil {
+		return platform.ManagedObject{}, err
+	}
+	m, err := b.inner.UpdateObject(ctx, id, c)
+	return b.prunedObject(ctx, m, err)
+}
+
+// Related lists the objects of the scope that have the relation r to an object of the scope.
+func (b Backend) Related(ctx context.Context, of ids.Object, r platform.Relation, p backend.Page) (backend.List[platform.ManagedObject], error) {
+	if err := b.require(ctx, of); err != nil {
+		return backend.List[platform.ManagedObject]{}, err
+	}
+	list, err := b.inner.Related(ctx, of, r, p)
+	return b.pruned(ctx, list, err)
+}
+
+// ExternalID finds an external ID of an object in the scope.
+func (b Backend) ExternalID(ctx context.Context, kind, id string) (platform.ExternalID, error) {
+	if b.inner == nil {
+		return platform.ExternalID{}, ErrDenied
+	}
+	missing := backend.Refuse(backend.ErrNotFound, "There is no managed object with the external ID %q of type %q.", id, kind)
+	found, err := b.inner.ExternalID(ctx, kind, id)
+	if errors.Is(err, backend.ErrConflict) { // its message lists end devices that may be foreign
+		err = missing
+	}
+	if err := b.requireOwner(ctx, found.Object, err, missing); err != nil {
+		return platform.ExternalID{}, err
+	}
+	return found, nil
+}
+
+// ExternalIDs lists the external IDs of an object in the scope.
+func (b Backend) ExternalIDs(ctx context.Context, object ids.Object) ([]platform.ExternalID, error) {
+	if err := b.require(ctx, object); err != nil {
+		return nil, err
+	}
+	return b.inner.ExternalIDs(ctx, object)
+}
+
+// Find searches the devices of the scope.
+func (b Backend) Find(ctx context.Context, s words.Search, p backend.Page) (backend.Found, error) {
+	if b.inner == nil {
+		return backend.Found{}, ErrDenied
+	}
+	return b.inner.Find(ctx, s, p)
+}
+
+// Census counts the devices of the scope.
+func (b Backend) Census(ctx context.Context, s words.Search) (backend.Census, error) {
+	if b.inner == nil {
+		return backend.Census{}, ErrDenied
+	}
+	return b.inner.Census(ctx, s)
+}
+
+// Values lists the last known values of a device in the scope.
+func (b Backend) Values(ctx context.Context, device ids.Object, below lwm2m.Path, p backend.Page) (backend.List[platform.LastValue], error) {
+	if err := b.require(ctx, device); err != nil {
+		return backend.List[platform.LastValue]{}, err
+	}
+	return b.inner.Values(ctx, device, below, p)
+}
+
+// Rhythm returns the check-in pattern of a device in the scope.
+func (b Backend) Rhythm(ctx context.Context, id ids.Object) (platform.Rhythm, error) {
+	if err := b.require(ctx, id); err != nil {
+		return platform.Rhythm{}, err
+	}
+	return b.inner.Rhythm(ctx, id)
+}
+
+// DeviceObjects returns the LwM2M objects of a device in the scope.
+func (b Backend) DeviceObjects(ctx context.Context, id ids.Object) (backend.DeviceObjects, error) {
+	if err := b.require(ctx, id); err != nil {
+		return backend.DeviceObjects{}, err
+	}
+	return b.inner.DeviceObjects(ctx, id)
+}
+
+// Rules returns empty rules, because a limited user cannot configure devices.
+func (Backend) Rules() provision.Rules { return provision.Rules{} }
+
+// Operations lists the operations of one device in the scope. Like a nonexistent device, a foreign device
+// has no operations.
+func (b Backend) Operations(ctx context.Context, f backend.OperationFilter, p backend.Page) (none backend.List[platform.Operation], err error) {
+	if !f.HasDevice || f.HasAgent || f.Bulk != 0 {
+		return none, backend.Refuse(backend.ErrForbidden, "A user who is limited to device groups can list only the operations "+
+			"of one device. Specify the parameter deviceId, without agentId and bulkOperationId.")
+	}
+	if inScope, err := b.contains(ctx, f.Device); err != nil || !inScope {
+		return none, err
+	}
+	return b.inner.Operations(ctx, f, p)
+}
+
+// Operation returns an operation of a device in the scope.
+func (b Backend) Operation(ctx context.Context, id ids.Operation) (platform.Operation, error) {
+	if b.inner == nil {
+		return platform.Operation{}, ErrDenied
+	}
+	op, err := b.inner.Operation(ctx, id)
+	missing := backend.Refuse(backend.ErrNotFound, "There is no operation with ID %s.", id)
+	if err := b.requireOwner(ctx, op.Device, err, missing); err != nil {
+		return platform.Operation{}, err
+	}
+	return op, nil
+}
+
+// CreateOperation queues commands for a device in the scope.
+func (b Backend) CreateOperation(ctx context.Context, n platform.NewOperation, once backend.IdempotencyKey) (platform.Operation, error) {
+	err := checkOperation(&n)
+	if err == nil {
+		missing := backend.Refuse(backend.ErrUnprocessable, "deviceId %s is not the ID of a device.", n.Device)
+		err = b.requireOwner(ctx, n.Device, nil, missing)
+	}
+	if err != nil {
+		return platform.Operation{}, err
+	}
+	return b.inner.CreateOperation(ctx, n, once)
+}
+
+// UpdateOperation changes the status of an operation of a device in the scope.
+func (b Backend) UpdateOperation(ctx context.Context, id ids.Operation, c platform.OperationChange) (platform.Operation, error) {
+	if _, err := b.Operation(ctx, id); err != nil {
+		return platform.Operation{}, err
+	}
+	return b.inner.UpdateOperation(ctx, id, c)
+}
