@@ -169,7 +169,7 @@ var ann = User{
 }
 
 const person = `"userName":"ann@example.org","firstName":"Ann","lastName":"Lee","displayName":"Ann Lee","email":"ann@example.org","phone":"+1234567890","enabled":true,` +
-	`"shouldResetPassword":false,"lastPasswordChange":"2026-01-31T12:00:00.007Z","customProperties":{"language":"en"},`
+	`"shouldResetPassword":false,"lastPasswordChange":"2026-01-31T12:00:00.007Z","customProperties":{"language":"en"},"deviceGroups":null,`
 
 func TestUser(t *testing.T) {
 	form := string(AppendUser(nil, &ann, ""))
@@ -190,7 +190,7 @@ func TestUser(t *testing.T) {
 	if form != want {
 		t.Errorf("got  %s\nwant %s", form, want)
 	}
-	if form := string(AppendUser(nil, &User{Tenant: "t", Name: "b"}, "")); !strings.HasPrefix(form, `{"id":"b","self":"/user/t/users/b","userName":"b","enabled":false,"shouldResetPassword":false,"roles":{`) {
+	if form := string(AppendUser(nil, &User{Tenant: "t", Name: "b"}, "")); !strings.HasPrefix(form, `{"id":"b","self":"/user/t/users/b","userName":"b","enabled":false,"shouldResetPassword":false,"deviceGroups":null,"roles":{`) {
 		t.Error(form)
 	}
 }

@@ -30,7 +30,7 @@ func findPages(v *web.Visit, typed string) (hits []web.Link) {
 		hits = append(hits, web.Link{Name: name, Address: address})
 	}
 	for _, p := range slices.Concat(v.Site.Catalog.MainMenu, v.Site.Catalog.SearchItems) {
-		if v.Can(p.Needs) {
+		if v.Offers(p) {
 			offer(p.Name, web.Root+p.Address, p.Keywords)
 		}
 	}

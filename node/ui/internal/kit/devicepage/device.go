@@ -106,7 +106,7 @@ func LoadHeader(v *web.Visit, tab string) (*Header, error) {
 		})
 	}
 	for _, t := range v.Site.Catalog.DeviceTabs {
-		if !v.Can(t.Needs) || t.Address != tab && !top.hasTab(t.Address) {
+		if !v.OffersDeviceTab(t) || t.Address != tab && !top.hasTab(t.Address) {
 			continue
 		}
 		shown := deviceTab{

@@ -55,7 +55,7 @@ func (f *Frame) CountOf(item menuLink) string {
 // menuLinks returns the items of the main menu that the user may open, and highlights one section.
 func menuLinks(v *Visit, section string) (list []menuLink) {
 	for _, m := range v.Site.Catalog.MainMenu {
-		if v.User != nil && v.Can(m.Needs) {
+		if v.User != nil && v.Offers(m) {
 			address := Root + m.Address
 			if m.Link != nil {
 				address = m.Link(v)
@@ -69,7 +69,7 @@ func menuLinks(v *Visit, section string) (list []menuLink) {
 // SectionTabs returns the tabs that the user may open, and highlights the tab of the current page.
 func (v *Visit) SectionTabs(all Menu) (list []Tab) {
 	for _, t := range all {
-		if v.Can(t.Needs) {
+		if v.Offers(t) {
 			list = append(list, Tab{Name: t.Name, Address: Root + t.Address, Here: v.URL.Path == Root+t.Address})
 		}
 	}

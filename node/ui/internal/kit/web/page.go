@@ -32,6 +32,9 @@ type Page struct {
 	FormTimeout time.Duration
 	// Send replaces Show for a response that is not a page, such as a file. It has no time limit.
 	Send func(*Visit, http.ResponseWriter) error
+	// InScope opens the page to users who are limited to device groups. For them, the page must call only
+	// neutral and filtered routes of the API, and link only to other such pages; see Visit.CanInScope.
+	InScope bool
 }
 
 // FormAction carries out a posted form. It returns the URL to redirect to, or "" for the same page.
@@ -71,6 +74,7 @@ type Visit struct {
 }
 
 // Can reports whether the user has the permissions. Pages hide buttons that the API would reject.
+// A user who is limited to device groups has no permissions here; see CanInScope.
 func (v *Visit) Can(p access.Permissions) bool { return v.User.Permissions.Has(p) }
 
 // pageHandler returns the handler of a page. It checks the session, carries out a posted form, and
@@ -97,6 +101,10 @@ func (s *Site) pageHandler(p Page) http.Handler {
 			return
 		}
 		v.ResponseHeader = w.Header()
+		if v.IsLimited() && !p.InScope {
+			s.turnAwayLimitedUser(w, v)
+			return
+		}
 		if p.Send != nil {
 			v.Request = v.WithContext(backend.As(r.Context(), v.User))
 			if err := p.Send(v, w); err != nil {
