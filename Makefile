@@ -326,6 +326,12 @@ DEVICES ?= 100000
 pages:
 	DEVICES=$(DEVICES) $(GO) test -count=1 -v -run '^Test(Page|Chart)Times$$' -timeout 30m ./node/browser
 
+## group-table: times of the table of groups for FLEET devices in GROUPS_OF_FLEET groups, for all devices and for a tenth
+GROUPS_OF_FLEET ?= 1000
+.PHONY: group-table
+group-table:
+	FLEET=$(FLEET) GROUPS_OF_FLEET=$(GROUPS_OF_FLEET) $(GO) test -run '^$$' -bench GroupTable -benchtime 5x -timeout 60m ./node/fleet
+
 ## newest: the newest 100 measurements of all devices among a million values and among VALUES, and
 ## the ratio of their costs. PAGES=. adds the oldest 100, and those of half an hour
 VALUES ?= 100000000

@@ -297,7 +297,7 @@ func TestRoomsOfNode(t *testing.T) {
 func TestGroupsOfNodeStayApart(t *testing.T) {
 	const root = "node/internal/"
 	groups := []string{"campaigns", "dataout", "devicedata", "front", "pki", "transport", "upkeep"}
-	ungrouped := []string{"costtest", "groupnames", "keylock", "nodetest", "outbound", "present", "scope", "services"}
+	ungrouped := []string{"costtest", "groupnames", "grouptable", "keylock", "nodetest", "outbound", "present", "scope", "services"}
 	each(t, func(s source) {
 		dir, within := strings.CutPrefix(s.dir(), root)
 		if !within || s.test {

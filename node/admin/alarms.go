@@ -43,20 +43,22 @@ func (s *site) alarmRoutes() []route {
 	if s.reported == nil {
 		return nil
 	}
+	statusAndGroup := append(slices.Clone(alarmStatus), alarmGroupParameter)
 	return inArea("alarm", []route{
 		{id: "listAlarms", method: "GET", path: platform.AlarmsPath, serve: need(access.DataRead, s.listAlarms), scope: filtered,
-			summary: "List alarms, newest first", query: pagingParams + alarmParams, parameters: alarmStatus, answer: pageSchema("alarms", shared("Alarm"))},
+			summary: "List alarms, newest first; with the parameter format, export them as a table", query: pagingParams + alarmParams + "format timeZone",
+			parameters: statusAndGroup, answer: pageSchema("alarms", shared("Alarm")), text: mediaCSV + " " + mediaExcel},
 		{id: "createAlarm", method: "POST", path: platform.AlarmsPath, serve: need(access.DataWrite, s.createAlarm), scope: denied,
 			summary: "Raise an alarm; if an uncleared alarm has the same source and type, its count is incremented instead", body: shared("NewAlarm"),
 			example: `{"source":{"id":"1099511627777"},"time":"2026-12-01T12:00:00.000Z","type":"c8y_SmokeAlarm","text":"Smoke","severity":"MAJOR"}`,
 			status:  http.StatusCreated, answer: shared("Alarm"), transient: true},
 		{id: "updateAlarms", method: "PUT", path: platform.AlarmsPath, serve: need(access.DataWrite, s.updateAlarms), scope: filtered,
-			summary: "Change the status of all alarms that match a filter", query: alarmParams, parameters: alarmStatus, body: shared("AlarmChange"), example: `{"status":"ACKNOWLEDGED"}`,
+			summary: "Change the status of all alarms that match a filter", query: alarmParams, parameters: statusAndGroup, body: shared("AlarmChange"), example: `{"status":"ACKNOWLEDGED"}`,
 			answer: shared("Empty"), audit: "alarms.changed", quotaFree: true},
 		{id: "deleteAlarms", method: "DELETE", path: platform.AlarmsPath, serve: need(access.DataWrite, s.deleteAlarms), scope: denied,
 			summary: "Delete the alarms of a source or in a time range", query: alarmParams, parameters: alarmStatus, audit: "alarms.removed"},
 		{id: "countAlarms", method: "GET", path: platform.AlarmsPath + "/count", serve: need(access.DataRead, s.countAlarms), scope: filtered,
-			summary: "Count alarms", query: alarmParams, parameters: alarmStatus, answer: shared("Count"), anyAccept: true},
+			summary: "Count alarms", query: alarmParams, parameters: statusAndGroup, answer: shared("Count"), anyAccept: true},
 		{id: "getAlarm", method: "GET", path: platform.AlarmsPath + "/{id}", serve: need(access.DataRead, s.getAlarm), scope: filtered,
 			summary: "Show an alarm", answer: shared("Alarm")},
 		{id: "updateAlarm", method: "PUT", path: platform.AlarmsPath + "/{id}", serve: need(access.DataWrite, s.updateAlarm), scope: filtered,
@@ -109,6 +111,9 @@ func (s *site) addDescendants(r *http.Request, q *parameters, f *backend.ReportF
 func (s *site) alarmFilter(r *http.Request, q *parameters) backend.AlarmFilter {
 	f := backend.AlarmFilter{ReportFilter: q.reportFilter()}
 	s.addDescendants(r, q, &f.ReportFilter)
+	if r.Method != http.MethodDelete {
+		f.Groups = s.selectedGroups(r, q)
+	}
 	for _, name := range q.list("severity") {
 		severity, ok := series.ParseSeverity(strings.ToUpper(name))
 		if !ok {
@@ -142,9 +147,13 @@ func (s *site) alarmFilter(r *http.Request, q *parameters) backend.AlarmFilter {
 	return f
 }
 
-func (s *site) listAlarms(_ http.ResponseWriter, r *http.Request) (answer, error) {
+func (s *site) listAlarms(w http.ResponseWriter, r *http.Request) (answer, error) {
 	q := parseQuery(r.URL.RawQuery)
+	q.zone() // the zone applies to the dates of the filter
 	f, g := s.alarmFilter(r, q), q.paging(platform.DefaultPageSize)
+	if q.text("format") != "" {
+		return s.alarmTable(w, r, q, f, g)
+	}
 	if q.err != nil {
 		return answer{}, q.err
 	}
@@ -237,9 +246,9 @@ func (s *site) updateAlarms(w http.ResponseWriter, r *http.Request) (answer, err
 	f := s.alarmFilter(r, q)
 	var anyTime backend.Span
 	hasDates := f.At != anyTime || f.Created != anyTime || f.Updated != anyTime
-	hasValues := len(f.Sources)+len(f.Types)+len(f.Severities)+len(f.Statuses) > 0
+	hasValues := len(f.Sources)+len(f.Groups)+len(f.Types)+len(f.Severities)+len(f.Statuses) > 0
 	if !hasDates && !hasValues {
-		q.unprocessable("No alarms were changed because the request has no filter. Specify a source, type, severity, status or time range.")
+		q.unprocessable("No alarms were changed because the request has no filter. Specify a source, group, type, severity, status or time range.")
 	}
 	if q.err != nil {
 		return answer{}, q.err

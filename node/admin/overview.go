@@ -38,7 +38,7 @@ func (s *site) overviewRoutes(upkeep backend.Upkeep) []route {
 	}
 	if s.reported != nil {
 		routes = append(routes, route{id: "listAlarmGroups", method: "GET", path: backend.AlarmGroupsPath, serve: need(access.DataRead, o.getAlarmGroups), scope: filtered,
-			summary: "Count the alarms that are not cleared, by severity and type", answer: alarmGroupsSchema})
+			summary: "Count the alarms that are not cleared, by severity and type", parameters: []parameter{alarmGroupParameter}, answer: alarmGroupsSchema})
 	}
 	return inArea("lwm2m", routes)
 }
@@ -103,7 +103,20 @@ func (o overview) get(_ http.ResponseWriter, r *http.Request) (answer, error) {
 }
 
 func (o overview) getAlarmGroups(_ http.ResponseWriter, r *http.Request) (answer, error) {
-	groups, err := o.telemetry(r).AlarmGroups(r.Context())
+	q := parseQuery(r.URL.RawQuery)
+	selected := o.selectedGroups(r, q)
+	if q.err != nil {
+		return answer{}, q.err
+	}
+	if selected == nil {
+		groups, err := o.telemetry(r).AlarmGroups(r.Context())
+		return jsonAnswer("", groups, err)
+	}
+	counter, supported := o.telemetry(r).(backend.GroupAlarmCounter)
+	if !supported {
+		return answer{}, errNoDeviceGroups
+	}
+	groups, err := counter.AlarmGroupsIn(r.Context(), selected)
 	return jsonAnswer("", groups, err)
 }
 

@@ -8,6 +8,7 @@ import (
 	"dormouse/node/admin"
 	"dormouse/node/backend"
 	"dormouse/node/internal/devicedata/geo"
+	"dormouse/node/internal/grouptable"
 	"dormouse/node/internal/services"
 )
 
@@ -109,6 +110,7 @@ func (a *App) listServices() serviceList {
 		},
 		{Name: "columns of the device list", Routes: admin.ResourceRoutes(func(tenant string) backend.ResourceFinder { return a.fleet.In(actors.Stored(tenant)) })},
 		{Name: "map", Routes: admin.MapRoutes(func(tenant string) geo.Source { return a.fleet.In(actors.Stored(tenant)) })},
+		{Name: "device groups", Routes: admin.DeviceGroupRoutes(func(tenant string) grouptable.Store { return a.fleet.In(actors.Stored(tenant)) })},
 		bulkOperations, campaigns,
 		a.desiredStateEntry(),
 		a.newObserveNow(),

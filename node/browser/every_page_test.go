@@ -84,6 +84,9 @@ func example(pattern, device string) (string, error) {
 	if strings.Contains(pattern, "{campaign}") {
 		return ui.Root + "firmware/campaigns", nil // and so are those of a campaign
 	}
+	if strings.Contains(pattern, "{group}") {
+		return ui.Root + "groups", nil // and those of a group
+	}
 	for from, to := range map[string]string{
 		"{$}": "", "{node}": "node-1", "devices/{id}": strings.TrimPrefix(device, ui.Root), "{object}": "3303", "{version}": "1.0", "{instance}": "0",
 		"{page...}": "device-types", "{tag}": "alarm", "{bulk}": "1", "{user}": "service", "{tenant}": "management", "{setting}": "lwm2mRequestTimeout",

@@ -18,6 +18,8 @@ import (
 type alarmsCommand struct {
 	dataFilter
 	severity, status string
+	group            string
+	output, format   string
 	all              bool
 }
 
@@ -32,6 +34,7 @@ func declareAlarms(inv *invocation) command {
 		a.filterFlags(f, typesHelp)
 		f.StringVar(&a.severity, "severity", "", "select only alarms with these comma-separated `SEVERITIES`: critical, major, minor, warning")
 		f.StringVar(&a.status, "status", "", statusHelp)
+		f.StringVar(&a.group, "group", "", "select only the alarms of the devices in this `GROUP` or in its subgroups")
 	}
 	changeFlags := func(statusHelp string) func(*flagSet) {
 		return func(f *flagSet) {
@@ -40,18 +43,23 @@ func declareAlarms(inv *invocation) command {
 		}
 	}
 	return command{
-		Use: "alarms", Short: "list, acknowledge and clear alarms", Topic: cmdtree.Devices, Once: dataFilterOnce, DashedIDs: true,
+		Use: "alarms", Short: "list, export, acknowledge and clear alarms", Topic: cmdtree.Devices, Once: dataFilterOnce + " group", DashedIDs: true,
 		Long: `A new alarm has the status active. It becomes acknowledged when a user confirms having seen it, and cleared when its cause
 no longer exists. Active and acknowledged alarms are called open. The time of an alarm is the time at which it last occurred.
 
 ` + dataFilterHelp + `
 
   dormouse alarms list --severity critical,major --since 2h
+  dormouse alarms export --group North/Harbour --output alarms.xlsx
   dormouse alarms clear --device meter-1 --type c8y_SmokeAlarm`,
 		Verbs: []command{
 			{Use: "list [DEVICE]", Short: "list the open alarms, newest first", Run: a.list, Flags: func(f *flagSet) {
 				filterFlags(f, "list the alarms with these comma-separated `STATUSES` instead of the open alarms: active, acknowledged, cleared")
 				a.listFlags(f)
+			}},
+			{Use: "export", Short: "write the open alarms as a CSV file or an Excel workbook", Run: a.export, Flags: func(f *flagSet) {
+				filterFlags(f, "export the alarms with these comma-separated `STATUSES` instead of the open alarms: active, acknowledged, cleared")
+				a.exportFlags(f)
 			}},
 			{Use: "acknowledge [ID...]", Short: "acknowledge active alarms, selected by ID or with filter flags",
 				Run:   func() error { return a.change(series.Acknowledged, openStatuses[:1]) },
@@ -96,6 +104,13 @@ func (a *alarmsCommand) alarmQuery(allowed, usual []string) (q url.Values, err e
 		return nil, err
 	}
 	q["status"], q["severity"] = statuses, severities
+	if a.group != "" {
+		_, group, err := a.loadGroup(a.group)
+		if err != nil {
+			return nil, err
+		}
+		q.Set("group", group.ID)
+	}
 	return q, nil
 }
 
@@ -125,7 +140,7 @@ func (a *alarmsCommand) list() error {
 // with --all. A filter matches only alarms whose current status is listed in the argument from, so that it
 // never reopens a cleared alarm.
 func (a *alarmsCommand) change(to series.Status, from []string) error {
-	hasIDs, hasFilter := len(a.arguments) > 0, a.device+a.dataType+a.severity+a.status+a.since+a.until != ""
+	hasIDs, hasFilter := len(a.arguments) > 0, a.device+a.group+a.dataType+a.severity+a.status+a.since+a.until != ""
 	switch {
 	case !hasIDs && !hasFilter && !a.all:
 		return wrong("no alarms are selected: specify alarm IDs, a filter flag such as --device, or --all")

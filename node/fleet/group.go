@@ -12,6 +12,7 @@ import (
 	"dormouse/codec/platform"
 	"dormouse/codec/provision"
 	"dormouse/node/backend"
+	"dormouse/node/internal/grouptable"
 	"dormouse/node/owner"
 	"dormouse/node/relations"
 )
@@ -66,7 +67,7 @@ func (f *Fleet) groupIn(ctx context.Context, parent ids.Object, name string) (id
 }
 
 // isIn reports that a group has the name and the parent, or none yet: its maker may have
-// died in between.
+// died in between. A group whose type says that it was moved to the top stays there.
 func (f *Fleet) isIn(m *platform.ManagedObject, parent ids.Object, name string) (bool, error) {
 	above, err := f.request().graph().Parents(m.ID)
 	if err != nil || provision.GroupName(m.Name) != name || !m.Has(isGroup) {
@@ -77,7 +78,7 @@ func (f *Fleet) isIn(m *platform.ManagedObject, parent ids.Object, name string) 
 			return true, nil
 		}
 	}
-	return len(above) == 0, nil
+	return len(above) == 0 && (parent == 0 || m.Type != grouptable.TopType), nil
 }
 
 func (f *Fleet) join(ctx context.Context, parent, group ids.Object) error {
@@ -92,9 +93,9 @@ func (f *Fleet) makeGroup(ctx context.Context, parent ids.Object, name string, i
 	if there, err := f.findGroup(ctx, parent, name); err != nil || there != 0 {
 		return there, err
 	}
-	kind := "c8y_DeviceGroup"
+	kind := grouptable.TopType
 	if parent != 0 {
-		kind = "c8y_DeviceSubgroup"
+		kind = grouptable.SubgroupType
 	}
 	_, err := makeObject.Call(ctx, f, objectArgs{ID: id, Change: platform.ObjectChange{Name: &name, Type: &kind, Fragments: platform.Fragments{{Name: isGroup, Raw: json.RawMessage("{}")}}}})
 	if err != nil {

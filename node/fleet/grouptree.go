@@ -32,9 +32,9 @@ func (t groupTree) lacks(id ids.Object) bool {
 	return !known
 }
 
-// namesWithAncestors returns the names of the groups and of all their ancestors, sorted and
-// without duplicates.
-func (t groupTree) namesWithAncestors(groups []ids.Object) (names []string) {
+// withAncestors returns the IDs of the groups and of all their ancestors, each once. It omits objects that are not
+// in the tree.
+func (t groupTree) withAncestors(groups []ids.Object) (all []ids.Object) {
 	seen := map[ids.Object]bool{}
 	for queue := slices.Clone(groups); len(queue) > 0; queue = queue[1:] {
 		id := queue[0]
@@ -43,8 +43,16 @@ func (t groupTree) namesWithAncestors(groups []ids.Object) (names []string) {
 			continue
 		}
 		seen[id] = true
-		names = append(names, node.Name)
+		all = append(all, id)
 		queue = append(queue, node.Parents...)
+	}
+	return all
+}
+
+// distinctNames returns the names of the groups, sorted and without duplicates.
+func (t groupTree) distinctNames(groups []ids.Object) (names []string) {
+	for _, id := range groups {
+		names = append(names, t[id].Name)
 	}
 	slices.Sort(names)
 	return slices.Compact(names)

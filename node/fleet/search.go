@@ -7,10 +7,12 @@ import (
 	"slices"
 	"time"
 
+	"dormouse/codec/format"
 	"dormouse/codec/ids"
 	"dormouse/codec/words"
 	"dormouse/node/backend"
 	"dormouse/node/internal/devicedata/geo"
+	"dormouse/node/internal/grouptable"
 	"dormouse/node/owner"
 	"dormouse/node/roster"
 )
@@ -84,6 +86,9 @@ func (f *Fleet) Census(ctx context.Context, s words.Search) (backend.Census, err
 		return all, err
 	}
 	all.Gaps, all.AsOf, all.Total = gaps, apiTime(part.AsOf), part.Total
+	if f.env.FormatLevel() < format.Fifth { // nodes of earlier releases have not counted by ID
+		delete(part.Census, words.GroupIDKey)
+	}
 	for word, values := range part.Census {
 		if n := values[""]; n > 0 {
 			if all.Others == nil {
@@ -123,6 +128,8 @@ func (f *Fleet) searchCluster(ctx context.Context, s words.Search, request searc
 	request.WithGroups = request.WithGroups || s.Order.Ascending() == words.ByGroup
 	if request.Summary {
 		request.Tree = f.tryLoadGroupTree(ctx)
+	} else if request.ByGroup { // the caller has set the tree
+		all.ByGroup = grouptable.Counts{}
 	} else if request.Groups, request.Tree, err = f.resolveGroups(ctx, &s, request.Count || request.WithGroups); err != nil {
 		return all, gaps, err
 	}
@@ -292,6 +299,7 @@ func (p *searchResult) merge(other *searchResult, o roster.Ordering) {
 	if other.Grid != nil {
 		p.Grid.Merge(other.Grid)
 	}
+	p.ByGroup.Merge(other.ByGroup)
 	p.Total += other.Total
 	p.Census.merge(other.Census)
 	p.Devices = append(p.Devices, other.Devices...)

@@ -12,6 +12,7 @@ import (
 	"dormouse/codec/words"
 	"dormouse/node/backend"
 	"dormouse/node/internal/devicedata/geo"
+	"dormouse/node/internal/grouptable"
 	"dormouse/node/roster"
 )
 
@@ -28,6 +29,8 @@ type searchRequest struct {
 	Wait   time.Duration `json:"wait,omitempty"`  // how long to wait for tables that are being built
 
 	Summary bool `json:"summary,omitempty"` // also collect an overview; requires Count
+
+	ByGroup bool `json:"byGroup,omitempty"` // also count the devices of each group of Tree; from format level 5 on
 
 	View *geo.View `json:"view,omitempty"` // restrict to this map area and fill a grid; from format level 3 on
 
@@ -53,6 +56,8 @@ type searchResult struct {
 	Away     []ids.Shard    `json:"away,omitempty"`     // shards that this node does not lead
 	Summary  *overviewPart  `json:"summary,omitempty"`
 	Grid     *geo.Grid      `json:"grid,omitempty"`
+
+	ByGroup grouptable.Counts `json:"byGroup,omitempty"`
 }
 
 // rankedDevice is a found device with its position in the sort order.
@@ -91,6 +96,9 @@ func (f *Fleet) searchLocal(ctx context.Context, a *searchRequest) (result searc
 	l.ordering, l.values = roster.NewOrdering(&s), map[ids.Shard]*roster.ValueColumn{}
 	result.Node = f.nodeName(0)
 	l.device.Node = result.Node
+	if a.ByGroup {
+		l.byGroup, l.needs = grouptable.NewCounter(a.Tree.arranged()), l.needs|1<<words.Group
+	}
 	columns := roster.ColumnsOf(l.needs)
 	if v.scope != nil {
 		columns |= roster.Groups
@@ -160,6 +168,9 @@ func (f *Fleet) searchLocal(ctx context.Context, a *searchRequest) (result searc
 			l.countClasses()
 		}
 	}
+	if l.byGroup != nil {
+		result.ByGroup = l.byGroup.Counts()
+	}
 	if result.Summary != nil {
 		return result, l.finishSummary()
 	}
@@ -213,6 +224,8 @@ type searcher struct {
 	result     *searchResult
 
 	classes roster.Classes // device classes of the current table, for a census
+
+	byGroup *grouptable.Counter // nil unless args.ByGroup is set
 }
 
 // scanTable runs the search over one shard's in-memory device table. It counts all matching devices, and
@@ -249,6 +262,9 @@ func (l *searcher) scanTable(t *roster.Table, column *roster.ValueColumn, cursor
 		if l.result.Census != nil {
 			l.classes.Add(e)
 		}
+		if l.byGroup != nil {
+			l.countInGroups(e)
+		}
 		if l.result.Summary != nil {
 			l.result.Summary.addDevice(e, l.now)
 		}
@@ -271,10 +287,15 @@ func (l *searcher) scanTable(t *roster.Table, column *roster.ValueColumn, cursor
 func (l *searcher) countClasses() {
 	for i := range l.classes.List {
 		class := &l.classes.List[i]
-		groups := l.args.Tree.namesWithAncestors(class.Groups())
-		l.result.Census.addClass(class, groups)
+		groups := l.args.Tree.withAncestors(class.Groups())
+		names := l.args.Tree.distinctNames(groups)
+		l.result.Census.addClass(class, names)
 		if l.result.Summary != nil {
-			l.result.Summary.addClass(class, groups, l.result.Node)
+			l.result.Summary.addClass(class, names, l.result.Node)
+			continue
+		}
+		for _, id := range groups {
+			l.result.Census.addCount(words.GroupIDKey, id.String(), class.Count)
 		}
 	}
 	l.classes.Reset()

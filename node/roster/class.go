@@ -2,6 +2,7 @@ package roster
 
 import (
 	"math/bits"
+	"slices"
 	"time"
 
 	"dormouse/codec/ids"
@@ -70,6 +71,16 @@ func (e *Entry) WorstAlarm() series.Severity {
 		return 0
 	}
 	return series.Critical + series.Severity(bits.TrailingZeros8(e.row.alarms))
+}
+
+// AlarmCounts returns the numbers of the device's open alarms by severity, the most severe first, as of the last
+// time that the table's device statuses were refreshed. If exact is false, the device has more alarms than the table
+// can count, and the caller must read them from the store.
+func (e *Entry) AlarmCounts() (counts [4]int, exact bool) {
+	for i := range counts {
+		counts[i] = int(e.row.alarmCounts >> (4 * i) & maxAlarmCount)
+	}
+	return counts, !slices.Contains(counts[:], maxAlarmCount)
 }
 
 // Since returns the time at which the device entered its current State, or the zero time if that is

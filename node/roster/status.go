@@ -24,14 +24,31 @@ type status struct {
 	heardMillis        uint16 // millisecond part of heard
 	waiting            uint16
 	openAlarms         uint16
-	desired            uint8 // index in words.DesiredStates
+	alarmCounts        uint16 // the number of open alarms in four bits per severity; the most severe is lowest
 	outlook            rhythm.Outlook
+	desired            uint8 // index in words.DesiredStates
 	refused            uint8 // 1 + index of the cause in words.AllCauses; 0 if not rejected
 	state              uint8 // index in rhythm.States
 	battery            int8  // percent; negative if unknown
 	alarms             uint8 // one bit per severity of the open alarms; bit 0 is the most severe
 
 	fullHandshakePercent uint8 // see Entry.FullHandshakePercent
+}
+
+// maxAlarmCount is the largest number that status.alarmCounts holds for one severity. It stands for any larger
+// number too.
+const maxAlarmCount = 0xf
+
+// addAlarm records one open alarm of the device.
+func (s *status) addAlarm(severity series.Severity) {
+	if severity < series.Critical || severity > series.Warning {
+		return
+	}
+	i := severity - series.Critical
+	s.alarms |= 1 << i
+	if s.alarmCounts>>(4*i)&maxAlarmCount < maxAlarmCount {
+		s.alarmCounts += 1 << (4 * i)
+	}
 }
 
 // Columns is a set of optional device attributes that are loaded into a Table only when a query needs
@@ -68,7 +85,7 @@ type statusReader struct {
 // of its open alarms and its handshakes.
 func (a *statusReader) statusOf(e *Entry, record []byte) (s status, err error) {
 	if s, err = a.statusWithoutSeverities(e, record); err == nil && s.openAlarms > 0 {
-		err = a.severities(e, &s.alarms)
+		err = a.severities(e, &s)
 	}
 	if err == nil {
 		s.fullHandshakePercent, err = a.readFullHandshakePercent(e.row.id)
@@ -77,7 +94,7 @@ func (a *statusReader) statusOf(e *Entry, record []byte) (s status, err error) {
 }
 
 // statusWithoutSeverities computes the status of device e from its stored contact record, but leaves
-// status.alarms and status.fullHandshakePercent unset.
+// status.alarms, status.alarmCounts and status.fullHandshakePercent unset.
 func (a *statusReader) statusWithoutSeverities(e *Entry, record []byte) (s status, err error) {
 	c := &a.contact
 	if err := c.Parse(record); err != nil {
@@ -152,8 +169,8 @@ func (a *statusReader) placeOf(tenant string) (*history.Place, error) {
 	return place, nil
 }
 
-// severities sets a bit in *set for the severity of each of the device's open alarms.
-func (a *statusReader) severities(e *Entry, set *uint8) error {
+// severities adds each of the device's open alarms to its status s.
+func (a *statusReader) severities(e *Entry, s *status) error {
 	place, err := a.placeOf(e.Tenant())
 	if place == nil {
 		return err
@@ -161,9 +178,7 @@ func (a *statusReader) severities(e *Entry, set *uint8) error {
 	place.Device = e.ID()
 	alarms, err := place.Alarms()
 	for _, alarm := range alarms {
-		if alarm.Severity > 0 {
-			*set |= 1 << (alarm.Severity - 1)
-		}
+		s.addAlarm(alarm.Severity)
 	}
 	return err
 }
@@ -176,8 +191,8 @@ func (a *statusReader) addSeverities(t *Table, tenants map[string]bool) error {
 		if place != nil {
 			cursor, all := Cursor{Table: t}, history.Everyone{State: a.state, Shard: a.shard, Tenant: place.Tenant}
 			err = all.Alarms(func(alarm *series.Alarm) bool {
-				if e := cursor.Find(alarm.First.Device); e != nil && e.row.openAlarms > 0 && e.Tenant() == tenant && alarm.Severity > 0 {
-					e.row.alarms |= 1 << (alarm.Severity - 1)
+				if e := cursor.Find(alarm.First.Device); e != nil && e.row.openAlarms > 0 && e.Tenant() == tenant {
+					e.row.addAlarm(alarm.Severity)
 				}
 				return true
 			})

@@ -15,6 +15,7 @@ import (
 	"dormouse/node/ui/internal/area/devicetypes"
 	"dormouse/node/ui/internal/area/firmware"
 	"dormouse/node/ui/internal/area/forwarding"
+	"dormouse/node/ui/internal/area/groups"
 	"dormouse/node/ui/internal/area/help"
 	"dormouse/node/ui/internal/area/objects"
 	"dormouse/node/ui/internal/area/operations"
@@ -66,6 +67,7 @@ func areas() []web.Area {
 		devicetypes.Area(),
 		firmware.Area(),
 		forwarding.Area(),
+		groups.Area(),
 		help.Area(),
 		objects.Area(),
 		operations.Area(),

@@ -8,6 +8,8 @@ import "dormouse/node/internal/front/manual"
 var helpTopics = map[string]string{
 	"{$}":                       "overview",
 	"alarms":                    "alarms",
+	"alarms.csv":                "groups#export-alarms",
+	"alarms.xlsx":               "groups#export-alarms",
 	"alarms/rules":              "alarm-rules",
 	"bulk":                      "bulk-operations",
 	"certificates":              "certificates",
@@ -47,6 +49,7 @@ var helpTopics = map[string]string{
 	"software":                  "software",
 	"firmware/campaigns":        "web#campaigns",
 	"firmware/new":              "firmware-packages#add-a-package",
+	"groups":                    "groups",
 	"help":                      manual.Index,
 	"help/openapi":              "api",
 	"keys":                      "web",

@@ -41,6 +41,7 @@ var guides = []guide{
 	{page: "devices.md", until: "## Adding a device over HTTP"},
 	{page: "firmware.md", flags: "--accept-unknown --firmware-probation 10s", until: "## Starting and cancelling updates", long: true},
 	{page: "gateways.md", flags: "--accept-unknown"},
+	{page: "groups.md", until: "## What can go wrong"},
 	{page: "import.md"},
 	{page: "meters.md", flags: "--accept-unknown", long: true},
 	{page: "migrating.md", tools: []string{"jq"}},

@@ -46,6 +46,8 @@ func Area() web.Area {
 				"clear":  setAlarmStatus("CLEARED"),
 				"ackall": setStatusOfMatchingAlarms("ACKNOWLEDGED"),
 			}},
+			"alarms.csv":  {Send: sendAlarmFile("csv"), InScope: true},
+			"alarms.xlsx": {Send: sendAlarmFile("xlsx"), InScope: true},
 			"alarms/clear": {Show: confirmClearAlarms, Actions: map[string]web.FormAction{
 				"confirm": forms.RequireTypedCount(setStatusOfMatchingAlarms("CLEARED")),
 			}},

@@ -33,7 +33,7 @@ const maxAlarmGroups = 6
 func parseAlarmFilter(q url.Values) (alarmquery.Filter, error) {
 	c := alarmquery.Filter{
 		Status: strings.ToUpper(q.Get("status")), Severity: strings.ToUpper(q.Get("severity")),
-		Type: strings.TrimSpace(q.Get("type")),
+		Type: strings.TrimSpace(q.Get("type")), Group: strings.TrimSpace(q.Get("group")),
 	}
 	switch {
 	case !slices.Contains([]string{"", "ACTIVE", "ACKNOWLEDGED", "CLEARED"}, c.Status):
@@ -61,6 +61,8 @@ type fleetAlarmsPage struct {
 	Choice           alarmquery.Filter
 	Severities       []forms.Choice
 	Types            []string
+	DeviceGroups     []forms.Choice
+	DeviceGroup      web.Link // the selected device group, if there is one
 	Groups           []fleetsummary.ProblemRow
 	Tabs             []web.Tab
 	Rows             []fleetAlarmRow
@@ -86,11 +88,12 @@ func showFleetAlarms(v *web.Visit) (web.View, error) {
 		return web.View{}, err
 	}
 	var all backend.AlarmGroups
-	if err := v.Get(backend.AlarmGroupsPath, nil, &all); err != nil {
+	if err := v.Get(backend.AlarmGroupsPath, web.NonEmptyQuery("group", choice.Group), &all); err != nil {
 		return web.View{}, err
 	}
 	v.SetRefreshPause(2*time.Second + time.Duration(all.Total)*time.Millisecond) // each refresh reads all open alarms
 	p := newFleetAlarmsPage(choice, &all, v.Clock)
+	p.addDeviceGroups(v)
 	p.CanChange, p.CanSeeRules = v.Can(access.DataWrite), v.Can(pageurl.DataPermissions)
 	p.AckRequest = forms.CurlCommand(v, http.MethodPut, choice.ChangePath("ACKNOWLEDGED"),
 		map[string]any{"status": "ACKNOWLEDGED"})
@@ -125,7 +128,7 @@ func newFleetAlarmsPage(choice alarmquery.Filter, all *backend.AlarmGroups, c wo
 	statuses := forms.NewChoices([]string{choice.Status},
 		"", "Open", "ACTIVE", "New", "ACKNOWLEDGED", "Acknowledged", "CLEARED", "Cleared")
 	for _, o := range statuses {
-		other := alarmquery.Filter{Status: o.Value, Severity: choice.Severity, Type: choice.Type}
+		other := alarmquery.Filter{Status: o.Value, Severity: choice.Severity, Type: choice.Type, Group: choice.Group}
 		t := web.Tab{ID: o.Name, Name: o.Name, Address: other.Address(""), Here: o.Chosen}
 		if n, _ := other.Count(all); o.Value != "CLEARED" {
 			t.Count = words.Number(n)
@@ -139,7 +142,9 @@ func newFleetAlarmsPage(choice alarmquery.Filter, all *backend.AlarmGroups, c wo
 		}
 		if all.Total >= devicesearch.FewDevices && choice.Matches(g) && choice.Type == "" &&
 			len(p.Groups) < maxAlarmGroups {
-			p.Groups = append(p.Groups, alarmGroupRow(g, c))
+			row := alarmGroupRow(g, c)
+			row.Address = alarmquery.Filter{Severity: g.Severity, Type: g.Type, Group: choice.Group}.Address("")
+			p.Groups = append(p.Groups, row)
 		}
 	}
 	return p
@@ -167,7 +172,6 @@ func alarmGroupRow(g *backend.AlarmGroup, c words.Clock) fleetsummary.ProblemRow
 		State: severity, Count: words.Number(g.Count), Title: title, Button: "See " + words.Number(g.Count),
 		Text: example + severity.Word + ", type " + g.Type + ". First: " + c.At(g.First) + ". Last: " +
 			c.At(g.Last) + ".",
-		Address: alarmquery.Filter{Severity: g.Severity, Type: g.Type}.Address(""),
 	}
 }
 

@@ -158,7 +158,7 @@ func (p *dataPage) load(v *web.Visit, search filter.Search, q url.Values) error 
 	if err != nil {
 		return err
 	}
-	p.Sentence = fleetchart.Headline(&c, search)
+	p.Sentence = fleetchart.Headline(&c, devicesearch.WithGroupName(v, search))
 	p.Notes = append(fleetchart.Notes(&c, q), instanceNotes(list.Series, q)...)
 	if list.Truncated {
 		p.Notes = append(p.Notes, fleetchart.LinkedNote{

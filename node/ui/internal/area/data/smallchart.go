@@ -4,6 +4,7 @@ import (
 	"net/http"
 
 	filter "dormouse/codec/words"
+	"dormouse/node/ui/internal/kit/devicesearch"
 	"dormouse/node/ui/internal/kit/fleetchart"
 	"dormouse/node/ui/internal/kit/web"
 )
@@ -48,7 +49,8 @@ func loadSmallChart(v *web.Visit) (small smallChart, err error) {
 	if err != nil {
 		return small, err
 	}
-	small.Sentence, small.Notes = fleetchart.Headline(&c, search), append(small.Notes, fleetchart.Notes(&c, q)...)
+	small.Sentence = fleetchart.Headline(&c, devicesearch.WithGroupName(v, search))
+	small.Notes = append(small.Notes, fleetchart.Notes(&c, q)...)
 	small.Chart = fleetchart.New(&c, span, v.Clock)
 	if small.Chart == nil {
 		small.Sentence += ": no values in this time range"

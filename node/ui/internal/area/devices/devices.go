@@ -110,7 +110,7 @@ func showDevices(v *web.Visit) (web.View, error) {
 	p := devicesPage{
 		CanAdd: v.Can(access.DeviceAdmin), Filter: devicesearch.NewFilterField(typed, search.Unknown),
 		Tabs:     stateTabs(search, all),
-		Sentence: deviceListHeadline(search, found.Count, all.By),
+		Sentence: deviceListHeadline(devicesearch.WithGroupName(v, search), found.Count, all.By),
 		Missing:  devicesearch.DescribeGaps(found.Gaps), Counting: found.Counting > 0,
 		Columns: strings.Join(v.URL.Query()["columns"], ","), Chosen: chosen || len(shown) > len(columns),
 		Choose: web.WithQuery(web.Root+"devices/columns", web.NonEmptyQuery("q", typed)),
@@ -169,7 +169,7 @@ func showDevices(v *web.Visit) (web.View, error) {
 	if after != "" {
 		p.First = pageurl.Devices(typed)
 	}
-	if p.Groups, err = loadGroupNavigation(v, search, all.By[filter.Group.String()]); err != nil {
+	if p.Groups, err = loadGroupNavigation(v, search, all.By); err != nil {
 		return web.View{}, err
 	}
 	if p.Lacking, err = countLackingValues(v, search); err != nil {

@@ -1,14 +1,13 @@
 package devices
 
 import (
-	"net/url"
 	"regexp"
 	"slices"
 	"strings"
 
-	"dormouse/codec/platform"
 	filter "dormouse/codec/words"
 	"dormouse/node/ui/internal/kit/devicesearch"
+	"dormouse/node/ui/internal/kit/pageurl"
 	"dormouse/node/ui/internal/kit/web"
 	"dormouse/node/ui/words"
 )
@@ -18,32 +17,54 @@ type groupNavigation struct {
 	Above []devicesearch.GroupLink // beginning at the top
 	Below []devicesearch.GroupLink
 	More  []devicesearch.GroupLink // the remaining child groups, which are shown collapsed
+	Page  string                   // link to the page of the selected group, or ""
 }
 
 const maxUnfoldedGroups = 8
 
+// findSelectedGroup returns the ID of the one group that a search selects. It returns "" if the search selects no
+// group or several, as a name does that two groups share.
+func findSelectedGroup(v *web.Visit, s filter.Search) (id string, err error) {
+	name := devicesearch.SelectedGroup(s)
+	if id = devicesearch.SelectedGroupID(s); id != "" || name == "" {
+		return id, nil
+	}
+	list, err := devicesearch.QueryGroups(v,
+		devicesearch.IsGroupQuery+" and name eq '"+strings.ReplaceAll(name, "'", "''")+"'")
+	if err != nil || len(list) != 1 {
+		return "", err
+	}
+	return list[0].ID, nil
+}
+
 // loadGroupNavigation reads the parents and children of the selected group, or the top-level groups if
-// there is no filter. The map count holds the number of listed devices by group name.
-func loadGroupNavigation(v *web.Visit, s filter.Search, count map[string]int64) (g groupNavigation, err error) {
-	name, childQuery := devicesearch.SelectedGroup(s), "type eq 'c8y_DeviceGroup'"
-	switch {
-	case name != "":
-		list, err := devicesearch.QueryGroups(v,
-			devicesearch.IsGroupQuery+" and name eq '"+strings.ReplaceAll(name, "'", "''")+"'")
-		if err != nil || len(list) != 1 { // if two groups have the name, their place in the tree is ambiguous
+// there is no filter. The map counts holds the numbers of listed devices, as backend.Census.By does.
+func loadGroupNavigation(
+	v *web.Visit, s filter.Search, counts map[string]map[string]int64,
+) (g groupNavigation, err error) {
+	selected, err := findSelectedGroup(v, s)
+	if err != nil || selected == "" && len(s.Words) > 0 {
+		return g, err
+	}
+	childQuery, byID := "type eq 'c8y_DeviceGroup'", devicesearch.CanSelectGroupsByID(v)
+	if selected != "" {
+		if g.Above, err = groupsAbove(v, selected); web.IsNotFound(err) { // the filter names a removed group
+			return g, nil
+		} else if err != nil {
 			return g, err
 		}
-		if g.Above, err = groupsAbove(v, list[0].ID); err != nil {
-			return g, err
+		childQuery = "type eq 'c8y_DeviceSubgroup' and bygroupid(" + selected + ")"
+		if byID {
+			g.Page = pageurl.Group(selected)
 		}
-		childQuery = "type eq 'c8y_DeviceSubgroup' and bygroupid(" + list[0].ID + ")"
-	case len(s.Words) > 0:
-		return g, nil
 	}
 	list, err := devicesearch.QueryGroups(v, childQuery)
 	for _, o := range list {
-		link := devicesearch.NewGroupLink(o.Name)
-		if n := count[o.Name]; n > 0 {
+		link, n := devicesearch.LinkToGroup(v, o.ID, o.Name), counts[filter.Group.String()][o.Name]
+		if byID {
+			n = counts[filter.GroupIDKey][o.ID]
+		}
+		if n > 0 {
 			link.Count = words.Number(n)
 		}
 		g.Below = append(g.Below, link)
@@ -72,16 +93,15 @@ const maxGroupDepth = 8
 // parents, it follows the first.
 func groupsAbove(v *web.Visit, id string) (list []devicesearch.GroupLink, err error) {
 	for range maxGroupDepth {
-		var o devicesearch.GroupObject
-		query := url.Values{"withParents": {"true"}, "withChildren": {"false"}}
-		if err := v.Get(platform.ObjectsPath+"/"+id, query, &o); err != nil {
+		o, err := devicesearch.ReadGroup(v, id)
+		if err != nil {
 			return nil, err
 		}
 		if len(o.Parents.References) == 0 {
 			break
 		}
 		above := o.Parents.References[0].Object
-		list, id = append([]devicesearch.GroupLink{devicesearch.NewGroupLink(above.Name)}, list...), above.ID
+		list, id = slices.Insert(list, 0, devicesearch.LinkToGroup(v, above.ID, above.Name)), above.ID
 	}
 	return list, nil
 }

@@ -3,7 +3,6 @@ package operations
 import (
 	"fmt"
 	"net/http"
-	"net/url"
 	"slices"
 	"strings"
 	"sync/atomic"
@@ -15,7 +14,6 @@ import (
 	"dormouse/codec/platform"
 	"dormouse/node/ui/internal/kit/desiredstate"
 	"dormouse/node/ui/internal/kit/devicepage"
-	"dormouse/node/ui/internal/kit/devicesearch"
 	"dormouse/node/ui/internal/kit/deviceselection"
 	"dormouse/node/ui/internal/kit/forms"
 	"dormouse/node/ui/internal/kit/pageurl"
@@ -39,6 +37,11 @@ var selectionChanges = []selectionChange{
 		access.InventoryWrite, joinGroupRequest,
 	},
 	{
+		"ungroup", "Remove from group", "Remove %s from a group",
+		"The devices stay in their other groups. A device that is in a subgroup stays there, and still counts " +
+			"towards the group.", "main", access.InventoryWrite, leaveGroupRequest,
+	},
+	{
 		"suspend", "Suspend", "Suspend %s", "The devices are rejected until you resume them. Their data is kept. " +
 			"End devices are skipped, because only their gateway can be suspended.", "red", access.DeviceAdmin,
 		suspensionRequest(true),
@@ -55,13 +58,6 @@ var selectionChanges = []selectionChange{
 			return forms.APIChange{Method: http.MethodDelete, Path: platform.ObjectsPath + "/" + device}
 		},
 	},
-}
-
-func joinGroupRequest(device, group string) forms.APIChange {
-	path := platform.ObjectsPath + "/" + group + "/childAssets"
-	return forms.APIChange{
-		Method: http.MethodPost, Path: path, Body: map[string]any{"managedObject": map[string]string{"id": device}},
-	}
 }
 
 func suspensionRequest(on bool) func(device, _ string) forms.APIChange {
@@ -110,13 +106,8 @@ func showSelectionChange(v *web.Visit) (web.View, error) {
 		return web.View{}, err
 	}
 	// Show a confirmation instead of redirecting to the group's list, which may not show the devices yet.
-	if group := v.URL.Query().Get("added"); group != "" {
-		return web.View{
-			Template: "added-to-group",
-			Title:    "Added to a group",
-			Section:  "devices",
-			Data:     devicesearch.NewGroupLink(group),
-		}, nil
+	if view, isDone := showGroupChange(v); isDone {
+		return view, nil
 	}
 	p := &bulkFormPage{Effect: c.effect, Tabs: selectionTabs(v, c.kind), MaxDevices: deviceselection.MaxSelectedDevices}
 	if err := p.Read(v, deviceselection.MaxSelectedDevices); err != nil {
@@ -127,14 +118,7 @@ func showSelectionChange(v *web.Visit) (web.View, error) {
 	}
 	p.Sentence = fmt.Sprintf(c.sentence, words.Count(p.Count, "device"))
 	inputs := []forms.Input{forms.HiddenInput("devices", strings.Join(p.IDs, " "))}
-	if c.kind == "group" {
-		inputs = append(inputs, forms.Input{
-			Name:     "group",
-			Label:    "Name of the group",
-			Required: true,
-			Hint:     "The group is created if it does not exist.",
-		})
-	}
+	inputs = append(inputs, groupInputs(v, c.kind)...)
 	if p.Count > 0 && p.Count <= deviceselection.MaxSelectedDevices && len(p.Missing) == 0 {
 		p.Form = forms.NewChangeForm(v, "change", p.Sentence, c.style,
 			append(inputs, forms.ConfirmInputs(p.Count, "")...)...)
@@ -156,12 +140,10 @@ func changeSelection(v *web.Visit) (next string, err error) {
 		return "", err
 	}
 	group, next := "", pageurl.Devices(v.URL.Query().Get("q"))
-	if c.kind == "group" {
-		group, err = findOrCreateGroup(v, v.FormText("group"))
-		if err != nil {
+	if c.kind == "group" || c.kind == "ungroup" {
+		if group, next, err = findGroupOfForm(v, c.kind); err != nil {
 			return "", err
 		}
-		next = web.Root + "bulk/change?added=" + url.QueryEscape(v.FormText("group"))
 	}
 	if c.kind == "suspend" {
 		devices = slices.DeleteFunc(devices, func(id string) bool { return devicepage.IsEndDevice(v, id) })
@@ -179,8 +161,8 @@ func changeSelection(v *web.Visit) (next string, err error) {
 	return "", web.ErrShowFormAgain
 }
 
-// sendAll sends the requests, 16 at a time, until one fails. Deleting a device that no longer exists does not
-// count as a failure.
+// sendAll sends the requests, 16 at a time, until one fails. Deleting a device that no longer exists, or
+// removing a device from a group that it is not in, does not count as a failure.
 func sendAll(v *web.Visit, requests []forms.APIChange) error {
 	var done atomic.Int64
 	running, ctx := errgroup.WithContext(v.Context())
@@ -205,33 +187,4 @@ func sendAll(v *web.Visit, requests []forms.APIChange) error {
 		}
 	}
 	return nil
-}
-
-// findOrCreateGroup returns the ID of the group with that name, and creates the group if there is
-// none.
-func findOrCreateGroup(v *web.Visit, name string) (id string, err error) {
-	if name == "" || strings.Contains(name, "*") {
-		return "", web.InvalidInput("Enter a group name. The name must not contain an asterisk (*).")
-	}
-	query := devicesearch.IsGroupQuery + " and name eq '" + strings.ReplaceAll(name, "'", "''") + "'"
-	switch list, err := devicesearch.QueryGroups(v, query); {
-	case err != nil:
-		return "", err
-	case len(list) > 1:
-		return "", web.InvalidInput("%d groups are named “%s”. Rename one of them first.", len(list), name)
-	case len(list) == 1:
-		return list[0].ID, nil
-	}
-	create := forms.APIChange{
-		Method: http.MethodPost,
-		Path:   platform.ObjectsPath,
-		Body:   map[string]any{"name": name, "type": "c8y_DeviceGroup", "c8y_IsDeviceGroup": struct{}{}},
-	}
-	if forms.WantsCommand(v) {
-		v.Command = create.Curl(v) + "\n"
-		return "ID_OF_THE_NEW_GROUP", nil
-	}
-	var made struct{ ID string }
-	err = v.Do(create.Method, create.Path, create.Body, &made)
-	return made.ID, err
 }

@@ -9,11 +9,11 @@ import (
 )
 
 // Filter is the filter of the alarm list. An empty Status selects all alarms that are not
-// cleared.
-type Filter struct{ Status, Severity, Type string }
+// cleared. Group is the ID of a device group, or "" for all devices.
+type Filter struct{ Status, Severity, Type, Group string }
 
 func (c Filter) values() url.Values {
-	return web.NonEmptyQuery("status", c.Status, "severity", c.Severity, "type", c.Type)
+	return web.NonEmptyQuery("status", c.Status, "severity", c.Severity, "type", c.Type, "group", c.Group)
 }
 
 // Address returns the URL of the alarm list, or of a page below it, with this filter.
@@ -35,7 +35,8 @@ func (c Filter) Matches(g *backend.AlarmGroup) bool {
 	return (c.Severity == "" || c.Severity == g.Severity) && (c.Type == "" || c.Type == g.Type)
 }
 
-// Count returns how many open alarms match the filter, and how many of those are not acknowledged.
+// Count returns how many open alarms match the filter, and how many of those are not acknowledged. The
+// counts in all must be those of the filter's device group.
 func (c Filter) Count(all *backend.AlarmGroups) (found, active int64) {
 	for i := range all.Groups {
 		if g := &all.Groups[i]; c.Matches(g) {
@@ -43,7 +44,7 @@ func (c Filter) Count(all *backend.AlarmGroups) (found, active int64) {
 		}
 	}
 	switch {
-	case c == Filter{}:
+	case c == Filter{Group: c.Group}:
 		return all.Total, active
 	case c.Status == "":
 		return found, active

@@ -101,9 +101,8 @@ func LoadHeader(v *web.Visit, tab string) (*Header, error) {
 		return nil, err
 	}
 	for _, p := range d.AssetParents.References {
-		top.Groups = append(top.Groups, web.Link{
-			Name: p.Object.Name, Address: web.Root + "devices?q=" + url.QueryEscape(`group:"`+p.Object.Name+`"`),
-		})
+		link := devicesearch.LinkToGroup(v, p.Object.ID, p.Object.Name)
+		top.Groups = append(top.Groups, web.Link{Name: link.Name, Address: link.Address})
 	}
 	for _, t := range v.Site.Catalog.DeviceTabs {
 		if !v.OffersDeviceTab(t) || t.Address != tab && !top.hasTab(t.Address) {

@@ -4,6 +4,7 @@ import (
 	"net/url"
 	"strconv"
 
+	"dormouse/codec/format"
 	"dormouse/codec/platform"
 	filter "dormouse/codec/words"
 	"dormouse/node/ui/internal/kit/pageurl"
@@ -44,4 +45,46 @@ func QueryGroups(v *web.Visit, condition string) ([]GroupObject, error) {
 func NewGroupLink(name string) GroupLink {
 	s := filter.Search{Words: []filter.Word{{Key: filter.Group, Values: []filter.Value{{Text: name}}}}}
 	return GroupLink{Name: name, Address: pageurl.Devices(s.String())}
+}
+
+// CanSelectGroupsByID reports whether the cluster's format level allows the filter term groupid:, the table of
+// groups, and the selection of alarms by group.
+func CanSelectGroupsByID(v *web.Visit) bool { return v.FormatObstacle(format.Fifth, "") == "" }
+
+// LinkToGroup returns a link to the list of the devices in one group. The link selects the group by its ID if the
+// cluster allows that, and otherwise by its name.
+func LinkToGroup(v *web.Visit, id, name string) GroupLink {
+	if !CanSelectGroupsByID(v) {
+		return NewGroupLink(name)
+	}
+	return GroupLink{Name: name, Address: pageurl.Devices(pageurl.GroupFilter(id))}
+}
+
+// SelectedGroupID returns the group's ID if a search selects exactly one group, and does so by ID. Otherwise it
+// returns "".
+func SelectedGroupID(s filter.Search) string {
+	if id := (&filter.Value{Text: SelectedGroup(s)}).GroupID(); id != 0 {
+		return id.String()
+	}
+	return ""
+}
+
+// ReadGroup reads a group with its parents. It returns an error with the status 404 if there is no such object.
+func ReadGroup(v *web.Visit, id string) (g GroupObject, err error) {
+	query := url.Values{"withParents": {"true"}, "withChildren": {"false"}}
+	err = v.Get(platform.ObjectsPath+"/"+url.PathEscape(id), query, &g)
+	return g, err
+}
+
+// WithGroupName returns a search for use in headings. If s selects one group by its ID, the result has the group's
+// name in place of the ID.
+func WithGroupName(v *web.Visit, s filter.Search) filter.Search {
+	id := SelectedGroupID(s)
+	if id == "" {
+		return s
+	}
+	group, _ := ReadGroup(v, id) // if the group cannot be read, the heading names no group
+	s = WithoutKey(s, filter.Group)
+	s.Words = append(s.Words, filter.Word{Key: filter.Group, Values: []filter.Value{{Text: group.Name}}})
+	return s
 }

@@ -46,6 +46,12 @@ func Devices(typed string) string {
 	return web.WithQuery(web.Root+"devices", web.NonEmptyQuery("q", typed))
 }
 
+// Group returns the URL of the page of a device group.
+func Group(id string) string { return web.Root + "groups/" + id }
+
+// GroupFilter returns the search filter for the devices in the group with the given ID and in its subgroups.
+func GroupFilter(id string) string { return filter.GroupIDKey + ":" + id }
+
 // MapOfFilter returns the URL of the map. If the current page is the device list or the chart of many
 // devices, the URL includes that page's search filter, without the sort order.
 func MapOfFilter(v *web.Visit) string {

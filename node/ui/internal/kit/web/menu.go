@@ -60,7 +60,8 @@ func menuLinks(v *Visit, section string) (list []menuLink) {
 			if m.Link != nil {
 				address = m.Link(v)
 			}
-			list = append(list, menuLink{m.Name, m.Icon, address, m.Section == section, m.OnPhone, m.Gap, m.Count})
+			onPhone := m.OnPhone || v.IsLimited() && m.Address == limitedStartPage
+			list = append(list, menuLink{m.Name, m.Icon, address, m.Section == section, onPhone, m.Gap, m.Count})
 		}
 	}
 	return list

@@ -30,7 +30,7 @@ func (v *Visit) offersBelow(prefix string, item MenuItem) bool {
 }
 
 // limitedStartPage is the page that users who are limited to device groups see in place of the overview.
-const limitedStartPage = "devices"
+const limitedStartPage = "groups"
 
 // turnAwayLimitedUser responds to a limited user who has asked for a page that is not declared as InScope.
 func (s *Site) turnAwayLimitedUser(w http.ResponseWriter, v *Visit) {

@@ -1,0 +1,56 @@
+package admin
+
+import (
+	"bytes"
+	"cmp"
+	"net/http"
+	"time"
+
+	"dormouse/node/backend"
+	"dormouse/node/internal/front/alarmlist"
+	"dormouse/node/table"
+)
+
+// alarmTable responds with the matching alarms as a CSV file or an Excel workbook. The table has all of them, unless
+// the request has a pageSize. In that case it has one page, and the Link header points to the next page.
+func (s *site) alarmTable(
+	w http.ResponseWriter, r *http.Request, q *parameters, f backend.AlarmFilter, g paging,
+) (_ answer, err error) {
+	form, zone := q.format(r), cmp.Or(q.local, time.UTC)
+	if q.err != nil {
+		return answer{}, q.err
+	}
+	var body bytes.Buffer
+	var t table.Writer
+	if form == mediaCSV {
+		t, form = table.Download(&body), mediaCSV+"; charset=utf-8"
+	} else if t, err = table.Excel(&body, alarmlist.Sheet); err != nil {
+		return answer{}, err
+	}
+	next := ""
+	if q.text("pageSize") == "" {
+		err = alarmlist.Write(r.Context(), t, s.telemetry(r), f, zone)
+	} else {
+		next, err = s.writeAlarmPage(r, t, f, g, zone)
+	}
+	if err = cmp.Or(err, t.Close()); err != nil {
+		return answer{}, err
+	}
+	w.Header().Set("Content-Disposition", `attachment; filename="alarms.`+q.text("format")+`"`)
+	return answer{status: http.StatusOK, form: form, body: body.Bytes(), next: next}, nil
+}
+
+// writeAlarmPage writes a header and one page of alarms to a table. It returns the address of the next page, or ""
+// after the last page.
+func (s *site) writeAlarmPage(
+	r *http.Request, t table.Writer, f backend.AlarmFilter, g paging, zone *time.Location,
+) (next string, err error) {
+	list, err := s.telemetry(r).Alarms(r.Context(), f, g.page())
+	if err != nil {
+		return "", err
+	}
+	if list.Cursor != "" {
+		next = linkTo(r, g.number+1, g.size, list.Cursor)
+	}
+	return next, cmp.Or(alarmlist.WriteHeader(t), alarmlist.WriteRows(t, list.Items, zone))
+}

@@ -1,0 +1,115 @@
+package fleet
+
+import (
+	"context"
+	"slices"
+	"strings"
+
+	"dormouse/codec/format"
+	"dormouse/codec/ids"
+	"dormouse/codec/platform"
+	"dormouse/codec/provision"
+	"dormouse/codec/words"
+	"dormouse/node/backend"
+	"dormouse/node/internal/grouptable"
+	"dormouse/node/roster"
+)
+
+var _ grouptable.Store = (*Fleet)(nil)
+
+// GroupTable returns one page of the tenant's groups. If the query asks for counts, every node scans its in-memory
+// device tables once, however many groups the page has. GroupTable implements grouptable.Source.
+func (f *Fleet) GroupTable(ctx context.Context, q grouptable.Query) (grouptable.Table, error) {
+	// A node of an earlier release would not count by group, and its devices would be missing.
+	if err := format.Require(f.env.FormatLevel(), format.Fifth, "show the table of device groups"); err != nil {
+		return grouptable.Table{}, err
+	}
+	groups, err := f.loadGroupTree(ctx)
+	if err != nil {
+		return grouptable.Table{}, err
+	}
+	tree := groups.arranged()
+	if q.Parent != 0 && !tree.Has(q.Parent) {
+		return grouptable.Table{}, grouptable.NoGroup(q.Parent.String())
+	}
+	if !q.WithCounts || len(groups) == 0 {
+		return tree.Table(q, nil), nil
+	}
+	all, gaps, err := f.searchCluster(ctx, words.Search{}, searchRequest{ByGroup: true, Tree: groups})
+	if err != nil {
+		return grouptable.Table{}, err
+	}
+	table := tree.Table(q, all.ByGroup)
+	table.Gaps, table.AsOf = gaps, apiTime(all.AsOf)
+	return table, nil
+}
+
+// GroupWithSubgroups returns the sorted IDs of a group and of all groups below it. It implements grouptable.Source.
+func (f *Fleet) GroupWithSubgroups(ctx context.Context, group ids.Object) ([]ids.Object, error) {
+	groups, err := f.loadGroupTree(ctx)
+	if err != nil {
+		return nil, err
+	}
+	if groups.lacks(group) {
+		return nil, grouptable.NoGroup(group.String())
+	}
+	return groups.arranged().WithSubgroups(group), nil
+}
+
+// EnsureGroupBelow is like EnsureGroup, but the path begins below a parent group, unless the parent is 0. It checks
+// the whole path and the limit on the number of groups before it creates anything. It implements grouptable.Store.
+func (f *Fleet) EnsureGroupBelow(ctx context.Context, parent ids.Object, path string) (grouptable.Location, error) {
+	var none grouptable.Location
+	if err := format.Require(f.env.FormatLevel(), format.Fifth, "create a device group by its path"); err != nil {
+		return none, err
+	}
+	names := provision.GroupNames(path)
+	isInvalid := func(name string) bool { return name == "" || len(name) > platform.MaxName }
+	if len(names) == 0 || len(names) > MaxGroupDepth || slices.ContainsFunc(names, isInvalid) {
+		return none, backend.Refuse(backend.ErrUnprocessable, "A group path must consist of 1 to %d names, separated "+
+			"by slashes, and each name must have 1 to %d bytes, but the path is %.80q.", MaxGroupDepth, platform.MaxName, path)
+	}
+	groups, err := f.loadGroupTree(ctx)
+	switch {
+	case err != nil:
+		return none, err
+	case parent != 0 && groups.lacks(parent):
+		return none, grouptable.NoGroup(parent.String())
+	case len(groups)+len(names) > maxGroups:
+		return none, backend.Refuse(backend.ErrUnprocessable,
+			"The group was not created, because the tenant could exceed its limit of %d groups.", maxGroups)
+	}
+	made := grouptable.Location{Name: names[len(names)-1], Path: strings.Join(names, "/")}
+	if parent != 0 {
+		made.Path = groups.arranged().Locate(parent).Path + "/" + made.Path
+	}
+	group := parent
+	for _, name := range names {
+		if group, err = f.groupIn(ctx, group, name); err != nil {
+			return none, err
+		}
+	}
+	made.ID = group.String()
+	return made, nil
+}
+
+// arranged returns the groups in the form that package grouptable uses.
+func (t groupTree) arranged() *grouptable.Tree {
+	groups := make(map[ids.Object]grouptable.Group, len(t))
+	for id, g := range t {
+		groups[id] = grouptable.Group{Name: g.Name, Parents: g.Parents}
+	}
+	return grouptable.NewTree(groups)
+}
+
+// countInGroups adds a device to the counts of its groups. The searcher's fields must describe that device.
+func (l *searcher) countInGroups(e *roster.Entry) {
+	if len(l.device.Groups) == 0 {
+		return
+	}
+	alarms, exact := e.AlarmCounts()
+	if !exact {
+		alarms, _ = l.countAlarms(e.ID(), e.Tenant())
+	}
+	l.byGroup.Add(l.device.Groups, l.device.State, alarms)
+}

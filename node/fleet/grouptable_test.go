@@ -1,0 +1,159 @@
+package fleet
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"os"
+	"strconv"
+	"testing"
+
+	"dormouse/codec/format"
+	"dormouse/codec/ids"
+	"dormouse/codec/platform"
+	"dormouse/codec/wire"
+	"dormouse/codec/words"
+	"dormouse/node/backend"
+	"dormouse/node/internal/grouptable"
+	"dormouse/node/internal/scope"
+	"dormouse/node/relations"
+	"dormouse/persistence/store"
+)
+
+func (n *node) mustEnsureGroup(t testing.TB, path string) ids.Object {
+	t.Helper()
+	id, err := n.EnsureGroup(t.Context(), path)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return id
+}
+
+func TestGroupsWithTheSameNameAreCountedApart(t *testing.T) {
+	inTime(t, func(t *testing.T, n *node) {
+		n.useTables()
+		all, ctx := n.addVariedDevices(), t.Context()
+		north, south := n.mustEnsureGroup(t, "North/Harbour"), n.mustEnsureGroup(t, "South/Harbour")
+		for i, group := range []ids.Object{north, north, south} {
+			if err := n.AddChild(ctx, group, platform.ChildAssets, all[i].Object()); err != nil {
+				t.Fatal(err)
+			}
+		}
+		query := grouptable.Query{Depth: grouptable.AllLevels, Size: 10, WithCounts: true}
+		if _, err := n.GroupTable(ctx, query); !errors.Is(err, format.ErrUpgrade) {
+			t.Errorf("the table before the upgrade: %v", err)
+		}
+		if _, err := n.EnsureGroupBelow(ctx, 0, "West"); !errors.Is(err, format.ErrUpgrade) {
+			t.Errorf("a new group before the upgrade: %v", err)
+		}
+
+		n.env.Level = func() format.Level { return format.Fifth }
+		table, err := n.GroupTable(ctx, query)
+		got := ""
+		for _, row := range table.Groups {
+			got += fmt.Sprintf("%s %d; ", row.Path, row.Devices)
+		}
+		if want := "North 2; North/Harbour 2; South 1; South/Harbour 1; "; err != nil || got != want {
+			t.Errorf("%s%v; want %s", got, err, want)
+		}
+		census, err := n.Census(ctx, words.Search{})
+		if byID := census.By[words.GroupIDKey]; err != nil || byID[north.String()] != 2 || byID[south.String()] != 1 {
+			t.Errorf("the census is %v, %v", census.By, err)
+		}
+		if found := n.findNames(t, "groupid:"+south.String(), 10); len(found) != 1 {
+			t.Errorf("groupid: finds %v", found)
+		}
+		query.Parent = all[0].Object()
+		if _, err := n.GroupTable(ctx, query); !errors.Is(err, backend.ErrNotFound) {
+			t.Errorf("the table below a device: %v", err)
+		}
+	})
+}
+
+func TestInvalidPathCreatesNoGroup(t *testing.T) {
+	inTime(t, func(t *testing.T, n *node) {
+		n.env.Level = func() format.Level { return format.Fifth }
+		for _, path := range []string{"", "/", "North/ /Pier", "a/b/c/d/e/f/g/h/i/j/k/l/m/n/o/p/q"} {
+			if _, err := n.EnsureGroupBelow(t.Context(), 0, path); !errors.Is(err, backend.ErrUnprocessable) {
+				t.Errorf("%q: %v", path, err)
+			}
+		}
+		if _, err := n.EnsureGroupBelow(t.Context(), 7, "Pier"); !errors.Is(err, backend.ErrNotFound) {
+			t.Errorf("a group below a missing parent: %v", err)
+		}
+		if created := n.count(wire.ClassObject); created != 0 {
+			t.Errorf("%d groups were created", created)
+		}
+	})
+}
+
+// BenchmarkGroupTable measures the table of FLEET devices, which are spread over GROUPS_OF_FLEET streets in ten
+// districts. The limited user sees one district.
+func BenchmarkGroupTable(b *testing.B) {
+	devices, _ := strconv.Atoi(cmp.Or(os.Getenv("FLEET"), "10000"))
+	groups, _ := strconv.Atoi(cmp.Or(os.Getenv("GROUPS_OF_FLEET"), "100"))
+	n, ctx := newNode(), b.Context()
+	n.env.Level = func() format.Level { return format.Fifth }
+	var streets []ids.Object
+	for i := range groups {
+		streets = append(streets, n.mustEnsureGroup(b, fmt.Sprintf("District %d/Street %d", i%10, i)))
+	}
+	district := n.mustEnsureGroup(b, "District 0")
+	n.addManyDevices(b, devices)
+	n.storeGroups(b, devices, streets)
+	n.useTables()
+
+	inDistrict, err := n.GroupWithSubgroups(ctx, district)
+	if err != nil {
+		b.Fatal(err)
+	}
+	limited, err := scope.Narrow(scope.New(inDistrict), n.Fleet)
+	if err != nil {
+		b.Fatal(err)
+	}
+	read := func(b *testing.B, f *Fleet, withCounts bool) grouptable.Table {
+		table, err := f.GroupTable(ctx, grouptable.Query{Depth: grouptable.AutoDepth, Size: 200, WithCounts: withCounts})
+		if err != nil {
+			b.Fatal(err)
+		}
+		return table
+	}
+	for !read(b, n.Fleet, true).None() { // until the device tables are built
+	}
+	b.Logf("the first district has %d of %d devices", read(b, limited, true).Groups[0].Devices, devices)
+	runWithCPUTime(b, "all", func(b *testing.B) { read(b, n.Fleet, true) })
+	runWithCPUTime(b, "without-counts", func(b *testing.B) { read(b, n.Fleet, false) })
+	runWithCPUTime(b, "limited", func(b *testing.B) { n.groupTrees.trees = nil; read(b, limited, true) })
+}
+
+// storeGroups copies the groups from memory to the store that addManyDevices has opened, and assigns the devices to
+// the given groups in turn.
+func (n *node) storeGroups(b *testing.B, devices int, groups []ids.Object) {
+	batches := make([]wire.ShardBatch, shards)
+	for shard := range batches {
+		batch := &wire.Batch{}
+		batches[shard] = wire.ShardBatch{Shard: ids.Shard(shard), Batch: batch}
+		for _, class := range []wire.Class{wire.ClassObject, wire.ClassRelation} {
+			copyRecord := func(key, value []byte) bool { batch.Put(class, key, value); return true }
+			if err := n.Store.Scan(ids.Shard(shard), class, nil, nil, false, copyRecord); err != nil {
+				b.Fatal(err)
+			}
+		}
+	}
+	for i := range devices {
+		device := n.env.Key.Endpoint(fmt.Sprintf("urn:imei:35693803%07d", i)).Object()
+		up := relations.Link{Object: device, Relation: platform.AssetParents, Other: groups[i%len(groups)]}
+		for _, l := range []relations.Link{up, up.Reverse()} {
+			batches[n.env.Shards.OfObject(l.Object)].Batch.Put(wire.ClassRelation, l.Key(), relations.Stamp(1).Append(nil))
+		}
+		if i%10_000 != 0 && i != devices-1 {
+			continue
+		}
+		if err := n.env.State.(*store.Store).Commit(batches, false); err != nil {
+			b.Fatal(err)
+		}
+		for shard := range batches {
+			batches[shard].Batch = &wire.Batch{}
+		}
+	}
+}

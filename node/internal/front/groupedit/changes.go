@@ -1,0 +1,151 @@
+package groupedit
+
+import (
+	"context"
+	"net/http"
+	"net/url"
+	"slices"
+	"strings"
+
+	"dormouse/codec/platform"
+	"dormouse/codec/provision"
+	"dormouse/node/client"
+	"dormouse/node/internal/grouptable"
+)
+
+// Request is one request to the API.
+type Request struct {
+	Method, Path string
+	Body         map[string]any // nil if the request has no body
+}
+
+// Send sends requests one after another, and stops at the first error.
+func Send(ctx context.Context, c *client.Client, requests ...Request) error {
+	for _, r := range requests {
+		var body any
+		if r.Body != nil {
+			body = r.Body
+		}
+		if err := c.Do(ctx, r.Method, r.Path, body, nil); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func objectPath(id string) string { return platform.ObjectsPath + "/" + id }
+
+// Assign returns the request that adds a device or a subgroup to a group.
+func Assign(group, member string) Request {
+	body := map[string]any{"managedObject": map[string]string{"id": member}}
+	return Request{http.MethodPost, objectPath(group) + "/childAssets", body}
+}
+
+// Unassign returns the request that takes a device or a subgroup out of a group.
+func Unassign(group, member string) Request {
+	return Request{Method: http.MethodDelete, Path: objectPath(group) + "/childAssets/" + member}
+}
+
+func setField(group, name, value string) Request {
+	return Request{http.MethodPut, objectPath(group), map[string]any{name: value}}
+}
+
+// CheckName returns an error if a text cannot be the name of a group, because no path could contain it.
+func CheckName(name string) error {
+	if provision.GroupName(name) == "" || strings.Contains(name, "/") {
+		return rejection(http.StatusUnprocessableEntity, "The name of a group must not be empty or contain a slash.")
+	}
+	return nil
+}
+
+// checkNameIsFree returns an error if the parent has a subgroup with the name, other than the group itself. An empty
+// parent stands for the top of the tree. Two such groups would have the same path.
+func (t Tree) checkNameIsFree(parent, group, name string) error {
+	for _, row := range t {
+		if row.ParentID == parent && row.ID != group && provision.GroupName(row.Name) == provision.GroupName(name) {
+			return rejection(http.StatusConflict, "The group “%s” already exists, and two groups cannot have the same path.",
+				row.Path)
+		}
+	}
+	return nil
+}
+
+// Rename returns the requests that give a group a new name.
+func (t Tree) Rename(group grouptable.Location, name string) ([]Request, error) {
+	if err := CheckName(name); err != nil {
+		return nil, err
+	}
+	for _, parent := range t.Parents(group.ID) {
+		if err := t.checkNameIsFree(parent, group.ID, name); err != nil {
+			return nil, err
+		}
+	}
+	return []Request{setField(group.ID, "name", provision.GroupName(name))}, nil
+}
+
+// Move returns the requests that make the given parent the only group directly above a group. The zero parent
+// stands for the top of the tree. The group joins its new parent before it leaves the old ones, so its devices never
+// leave a group that is above both places.
+//
+// Move rejects a parent that would close a cycle. The server checks this again when it adds the group to the parent,
+// which covers a concurrent change.
+func (t Tree) Move(group, parent grouptable.Location) (requests []Request, err error) {
+	if t.WithSubgroups(group.ID)[parent.ID] {
+		return nil, rejection(http.StatusConflict,
+			"The group “%s” cannot be moved into itself or into one of its subgroups.", group.Path)
+	}
+	if err := t.checkNameIsFree(parent.ID, group.ID, group.Name); err != nil {
+		return nil, err
+	}
+	if parent.ID == "" {
+		requests = []Request{setField(group.ID, "type", grouptable.TopType)}
+	} else {
+		requests = []Request{Assign(parent.ID, group.ID), setField(group.ID, "type", grouptable.SubgroupType)}
+	}
+	for _, old := range t.Parents(group.ID) {
+		if old != "" && old != parent.ID {
+			requests = append(requests, Unassign(old, group.ID))
+		}
+	}
+	return requests, nil
+}
+
+// Remove returns the requests that delete a group but keep its devices and subgroups. A subgroup without another
+// parent becomes a topmost group.
+func (t Tree) Remove(group grouptable.Location) (requests []Request) {
+	for _, row := range t {
+		if row.ParentID == group.ID && len(t.Parents(row.ID)) == 1 {
+			requests = append(requests, setField(row.ID, "type", grouptable.TopType))
+		}
+	}
+	return append(requests, Request{Method: http.MethodDelete, Path: objectPath(group.ID) + "?cascade=false"})
+}
+
+// Membership describes how a device belongs to a group.
+type Membership struct {
+	Direct   bool   // the device is assigned to the group itself
+	Subgroup string // the path of a subgroup to which the device is assigned, or ""
+}
+
+// ReadMembership finds out how the device with the given ID belongs to a group.
+func (t Tree) ReadMembership(ctx context.Context, c *client.Client, group, device string) (m Membership, err error) {
+	type reference struct{ ManagedObject struct{ ID string } }
+	var parents []string
+	path := objectPath(device) + "/" + platform.AssetParents.String()
+	query := url.Values{"withChildren": {"false"}}
+	for r, err := range client.List[reference](ctx, c, path, platform.ReferencesList, query) {
+		if err != nil {
+			return m, err
+		}
+		parents = append(parents, r.ManagedObject.ID)
+	}
+	m.Direct = slices.Contains(parents, group)
+	below := t.WithSubgroups(group)
+	for _, row := range t {
+		if row.ID != group && below[row.ID] && slices.Contains(parents, row.ID) {
+			m.Subgroup = row.Path
+			break
+		}
+	}
+	return m, nil
+}

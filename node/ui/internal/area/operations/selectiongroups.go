@@ -1,0 +1,137 @@
+package operations
+
+import (
+	"net/http"
+	"net/url"
+	"strings"
+
+	"dormouse/codec/platform"
+	filter "dormouse/codec/words"
+	"dormouse/node/client"
+	"dormouse/node/internal/front/groupedit"
+	"dormouse/node/internal/grouptable"
+	"dormouse/node/ui/internal/kit/devicesearch"
+	"dormouse/node/ui/internal/kit/forms"
+	"dormouse/node/ui/internal/kit/web"
+)
+
+func joinGroupRequest(device, group string) forms.APIChange {
+	r := groupedit.Assign(group, device)
+	return forms.APIChange{Method: r.Method, Path: r.Path, Body: r.Body}
+}
+
+func leaveGroupRequest(device, group string) forms.APIChange {
+	r := groupedit.Unassign(group, device)
+	return forms.APIChange{Method: r.Method, Path: r.Path}
+}
+
+// groupInputs returns the field in which a change of the given kind asks for a group, if it needs one.
+func groupInputs(v *web.Visit, kind string) []forms.Input {
+	in := forms.Input{Name: "group", Label: "Name of the group", Required: true}
+	if devicesearch.CanSelectGroupsByID(v) {
+		in.Hint = "If several groups have the name, enter a path such as North/Harbour. "
+	}
+	switch kind {
+	case "group":
+		in.Hint += "The group is created if it does not exist."
+	case "ungroup":
+		in.Value = groupOfFilter(v)
+	default:
+		return nil
+	}
+	return []forms.Input{in}
+}
+
+// groupOfFilter returns the path or the name of the group that the device list was showing, or "".
+func groupOfFilter(v *web.Visit) string {
+	search, _ := filter.Parse(v.URL.Query().Get("q")) // reading the selection has reported an invalid filter
+	id := devicesearch.SelectedGroupID(search)
+	if id == "" {
+		return devicesearch.SelectedGroup(search)
+	}
+	var table grouptable.Table
+	query := url.Values{"parent": {id}, "withCounts": {"false"}, "pageSize": {"1"}}
+	if err := v.Get(grouptable.Path, query, &table); err != nil {
+		return "" // the user can still enter the group
+	}
+	return table.Parent.Path
+}
+
+// groupChange is the result of adding devices to a group or of removing them from it.
+type groupChange struct {
+	devicesearch.GroupLink
+	Removed bool
+}
+
+// showGroupChange returns the page that confirms a change of groups, if the URL is the one that findGroupOfForm has
+// returned.
+func showGroupChange(v *web.Visit) (view web.View, isDone bool) {
+	q := v.URL.Query()
+	view = web.View{Template: "added-to-group", Title: "Added to a group", Section: "devices"}
+	name := q.Get("added")
+	if q.Has("removed") {
+		name, view.Title = q.Get("removed"), "Removed from a group"
+	}
+	change := groupChange{devicesearch.NewGroupLink(name), q.Has("removed")}
+	if q.Has("id") {
+		change.GroupLink = devicesearch.LinkToGroup(v, q.Get("id"), name)
+	}
+	view.Data = change
+	return view, name != ""
+}
+
+// findGroupOfForm returns the ID of the group that the posted form names, and the URL of the page that confirms the
+// change. If devices are being added, it creates a missing group.
+func findGroupOfForm(v *web.Visit, kind string) (id, confirmation string, err error) {
+	name, adds := v.FormText("group"), kind == "group"
+	if name == "" || adds && strings.Contains(name, "*") {
+		return "", "", web.InvalidInput("Enter a group name. The name must not contain an asterisk (*).")
+	}
+	tree, err := groupedit.Load(v.Context(), v.API())
+	if status := client.StatusCode(err); status == http.StatusConflict || status == http.StatusUnprocessableEntity {
+		id, err = findGroupByName(v, name, adds) // the upgrade is not finalized, or there are too many groups
+	} else if err == nil {
+		var group grouptable.Location
+		if group, err = tree.Find(name); err == nil {
+			id, name = group.ID, group.Path
+		} else if adds && web.IsNotFound(err) {
+			id, err = createGroup(v, grouptable.Path, map[string]any{"path": name})
+		}
+	}
+	parameter := "removed"
+	if adds {
+		parameter = "added"
+	}
+	return id, web.WithQuery(web.Root+"bulk/change", url.Values{parameter: {name}, "id": {id}}), err
+}
+
+// findGroupByName returns the ID of the group with that name, using only the inventory routes. If there is no such
+// group, it creates one at the top of the tree, provided that create is true.
+func findGroupByName(v *web.Visit, name string, create bool) (id string, err error) {
+	query := devicesearch.IsGroupQuery + " and name eq '" + strings.ReplaceAll(name, "'", "''") + "'"
+	switch list, err := devicesearch.QueryGroups(v, query); {
+	case err != nil:
+		return "", err
+	case len(list) > 1:
+		return "", web.InvalidInput("%d groups are named “%s”. Rename one of them first.", len(list), name)
+	case len(list) == 1:
+		return list[0].ID, nil
+	case !create:
+		return "", web.InvalidInput("There is no group “%s”.", name)
+	}
+	return createGroup(v, platform.ObjectsPath,
+		map[string]any{"name": name, "type": grouptable.TopType, "c8y_IsDeviceGroup": struct{}{}})
+}
+
+// createGroup posts a new group to an API path and returns its ID. If the user has asked for the command instead, it
+// returns a placeholder.
+func createGroup(v *web.Visit, path string, body map[string]any) (id string, err error) {
+	create := forms.APIChange{Method: http.MethodPost, Path: path, Body: body}
+	if forms.WantsCommand(v) {
+		v.Command = create.Curl(v) + "\n"
+		return "ID_OF_THE_NEW_GROUP", nil
+	}
+	var made struct{ ID string }
+	err = v.Do(create.Method, create.Path, create.Body, &made)
+	return made.ID, err
+}
