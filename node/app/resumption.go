@@ -5,6 +5,7 @@ import (
 
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
+	"dormouse/node/config"
 	"dormouse/node/dtlsfront"
 	"dormouse/node/internal/transport/resumption"
 )
@@ -16,10 +17,22 @@ func (a *App) allowResumption(o *dtlsfront.Options) {
 	}
 	finder := &resumption.Finder{Env: a.env, State: a.allShards(), MaxAge: a.config.Resumption.MaxAge}
 	o.Resume, o.NewSessionID = finder.Find, a.newSessionID
+	commit := o.Commit
+	o.Commit = func(e dtlsfront.Established, done func(error)) {
+		if e.Resumption != nil && (e.IsResumed || a.wantsToResume(e)) {
+			finder.Remember(e.Resumption.ID, e.Endpoint)
+		}
+		commit(e, done)
+	}
 	o.Deliver = func(path wire.ReturnPath, record []byte) {
 		a.guard().Forwarded(&wire.Forward{DTLS: true, Path: path, Datagram: record}) // this bypasses the front
 	}
 	o.Events.Resumption = func(result dtlsfront.ResumptionResult) { a.counts.resumptions[result].Add(1) }
+}
+
+// wantsToResume reports whether the session of a full handshake is stored even if the device has had no resumable one.
+func (a *App) wantsToResume(e dtlsfront.Established) bool {
+	return e.OfferedSessionID || a.config.Resumption.Mode == config.ResumeAlways
 }
 
 // newSessionID makes the ID of a DTLS session. It does not check that the signpost is free, because a collision is rare

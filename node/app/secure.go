@@ -12,7 +12,6 @@ import (
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
 	"dormouse/node/backend"
-	"dormouse/node/config"
 	"dormouse/node/dtlsfront"
 	"dormouse/node/refusals"
 	"dormouse/node/route"
@@ -105,7 +104,7 @@ func (a *App) establish(e dtlsfront.Established, done func(error)) {
 	}
 	a.postEstablish(e.Endpoint, &endpoint.Establish{
 		Session: s, Path: e.Path, Serial: e.Serial, Reply: done, Resumption: e.Resumption, IsResumed: e.IsResumed,
-		WantsToResume: e.OfferedSessionID || a.config.Resumption.Mode == config.ResumeAlways,
+		WantsToResume: a.wantsToResume(e),
 	})
 }
 

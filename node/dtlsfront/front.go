@@ -13,12 +13,12 @@ import (
 
 // Front is the handshakes of a node. Its methods are safe for concurrent use.
 type Front struct {
-	o          Options
-	secrets    secrets
-	fragments  reassembly
-	unverified chan *running  // to an idle verifier
-	turnstile  chan struct{}  // held by the one caller of AwaitTurn that is next
-	wait       sync.WaitGroup // goroutines that call functions of Options
+	o         Options
+	secrets   secrets
+	fragments reassembly
+	steps     chan func()    // to an idle worker
+	turnstile chan struct{}  // held by the one caller of AwaitTurn that is next
+	wait      sync.WaitGroup // goroutines that call functions of Options
 
 	// count is len(handshakes): most datagrams need no lock to see that it is 0.
 	count atomic.Int64
@@ -46,7 +46,7 @@ func New(o Options) (*Front, error) {
 	return &Front{
 		o: o, secrets: newSecrets(o.CookieKey), admission: newAdmission(o),
 		pace: pace{rate: o.Rate}, queue: queue{limit: o.QueueBytes},
-		handshakes: map[wire.ReturnPath]*running{}, unverified: make(chan *running), turnstile: make(chan struct{}, 1),
+		handshakes: map[wire.ReturnPath]*running{}, steps: make(chan func()), turnstile: make(chan struct{}, 1),
 	}, nil
 }
 
@@ -224,7 +224,7 @@ func (f *Front) begin(path wire.ReturnPath, c *clientHello, now time.Time) {
 	}
 	if taken {
 		f.pace.take(now, f.chargedSuite(path, c), 0, busy)
-		f.wait.Go(f.start(path, c.clone(), now))
+		f.runInBackground(f.start(path, c.clone(), now))
 	} else if taken = refusal != TooManyFails && f.queue.add(now, path, c); taken && !f.draining {
 		f.draining = true
 		f.wait.Go(f.drain)

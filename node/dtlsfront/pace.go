@@ -175,7 +175,7 @@ func (f *Front) dequeue(now time.Time, busy bool) (do func(), empty bool) {
 		f.holdLocked(f.handshakes[w.path])
 	}
 	if c.agreedSuite().ECDSA() || f.mayResume(w.path, c) { // do not block the queue on a lookup or a signature
-		return func() { f.wait.Go(greet) }, false
+		return func() { f.runInBackground(greet) }, false
 	}
 	return greet, false
 }

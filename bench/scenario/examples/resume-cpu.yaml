@@ -22,9 +22,12 @@ phases:
     expect:
       - failed = 0
 
-  # The node stores a session only after the device has once tried to resume one.
+  # The node stores a session only after the device has once tried to resume one. The other groups make
+  # the same handshake, so that all devices have the same history and find the node's caches equally warm.
   - name: first-offer
     load:
+      - {group: psk, do: connect, in-flight: 64}
+      - {group: x509, do: connect, in-flight: 64}
       - {group: psk-resuming, do: connect, in-flight: 64}
       - {group: x509-resuming, do: connect, in-flight: 64}
     expect:

@@ -22,7 +22,12 @@ type Finder struct {
 	State endpoint.State
 	// MaxAge is how long after its full handshake a session can be resumed at most.
 	MaxAge time.Duration
+
+	owners ownerCache
 }
+
+// Remember notes that a device has completed a handshake at this node, and is likely to resume that session.
+func (f *Finder) Remember(id ids.SessionID, name string) { f.owners.put(id, f.Env.Key.Endpoint(name)) }
 
 // Find implements dtlsfront.Options.Resume. It makes up to three reads, which may block.
 func (f *Finder) Find(id ids.SessionID) (s *session.Resumption, name string, err error) {
@@ -42,19 +47,31 @@ func (f *Finder) Find(id ids.SessionID) (s *session.Resumption, name string, err
 	return s, name, nil
 }
 
-// readSession follows the signpost of a session ID to the endpoint, and reads the endpoint's resumable session.
-func (f *Finder) readSession(id ids.SessionID) (ids.Endpoint, *session.Resumption, error) {
+// findOwner returns the endpoint to which a session ID was issued.
+func (f *Finder) findOwner(id ids.SessionID) (ids.Endpoint, error) {
 	cid := id.CID()
 	if !f.Env.Key.IssuedSessionID(id) || uint16(cid.Shard()) >= uint16(f.Env.Shards) {
-		return 0, nil, dtlsfront.ErrUnknownSession
+		return 0, dtlsfront.ErrUnknownSession
+	}
+	if owner, found := f.owners.get(id); found {
+		return owner, nil
 	}
 	signpost, found, err := f.State.Get(cid.Shard(), wire.ClassCID, cid[:], nil)
 	if !found {
-		return 0, nil, cmp.Or(err, dtlsfront.ErrUnknownSession)
+		return 0, cmp.Or(err, dtlsfront.ErrUnknownSession)
 	}
 	owner, err := ids.ParseEndpoint(signpost)
 	if err != nil {
-		return 0, nil, fmt.Errorf("cannot read the signpost of a session ID: %w", err)
+		return 0, fmt.Errorf("cannot read the signpost of a session ID: %w", err)
+	}
+	return owner, nil
+}
+
+// readSession returns the resumable session with the given ID, and its endpoint.
+func (f *Finder) readSession(id ids.SessionID) (ids.Endpoint, *session.Resumption, error) {
+	owner, err := f.findOwner(id)
+	if err != nil {
+		return 0, nil, err
 	}
 	record, found, err := f.read(owner, wire.ClassResumption)
 	if !found {
