@@ -73,6 +73,10 @@ func (e *Endpoint) request(now time.Time, d *Datagram, target intake.Target, fx 
 	if e.superseded(now, d, target) {
 		return
 	}
+	if target != intake.Send && e.conn().AwaitsOldStream(now, d.Path, fx) {
+		e.conn().AskToRepeat(d.Path, m, fx)
+		return
+	}
 	switch target {
 	case intake.Register:
 		e.register(now, d, fx)

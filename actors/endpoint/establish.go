@@ -49,6 +49,10 @@ func (e *Endpoint) establish(now time.Time, ev *Establish, fx *Effects) {
 		replyError(ev.Reply, nil, fx)
 		return
 	}
+	if e.conn().AwaitsOldStream(now, ev.Path, fx) {
+		replyError(ev.Reply, errAwaitsOldStream, fx)
+		return
+	}
 	e.proof = &c                                  // the Register that follows needs them
 	if c.Former != nil && ev.Serial == c.Serial { // the new ones have reached the device
 		c.Former = nil
@@ -77,7 +81,9 @@ func (h connHost) SessionBegun(now time.Time, origin conn.Origin, previous wire.
 	e.countHandshake(now, origin, fx)
 	e.at.Asleep = true
 	e.retrying = false // or each handshake would restart an unanswered request without any pause
-	e.pathReplaced(now, previous, fx)
+	if e.pathReplaced(now, previous, fx) {
+		e.gateway().ReachabilityChanged(now, fx)
+	}
 	switch {
 	case origin == conn.FullHandshake:
 		noteLossSign(e, now, observework.FullHandshake, fx)

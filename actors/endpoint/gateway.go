@@ -67,6 +67,7 @@ func (h gatewayHost) Facts() gatewaywork.Facts {
 		CanBeGateway: c.Gateway == 0 && env.level() >= format.Fourth,
 		Registered:   c.Registered,
 		Suspended:    c.Suspended,
+		Disconnected: c.Path.IsStream() && !c.hasWayBack(),
 		MayHaveSlept: c.Asleep || !c.online(env.Settings()),
 		HasRequest:   h.e.task != nil,
 		HasWritten:   h.e.wrote,

@@ -110,7 +110,9 @@ func (e *Endpoint) notification(now time.Time, d *Datagram, i int, fx *Effects) 
 	case m.BadOption != 0:
 		e.transmit(d.Path, exchange.Rst(m), fx)
 		return
-	case order == observework.Repeated:
+	case order == observework.Repeated, order == observework.Overtaken && d.Path.IsStream():
+		// The node of a TCP connection forwards a message only when the previous one is acknowledged, so an older
+		// notification is a delayed copy.
 		e.acknowledge(d, fx)
 		fx.AddNotice(NotificationOld, e.name(), "")
 		return

@@ -1,6 +1,7 @@
 package endpoint
 
 import (
+	"fmt"
 	"time"
 
 	"dormouse/actors/internal/agenda"
@@ -12,6 +13,9 @@ import (
 // DTLS handshake or a TLS handshake, some clients send a Register or an Update, and would ignore or forget a request
 // that arrived before it. Others, such as Anjay, keep their registration and send nothing.
 const reconnectPause = 2 * time.Second
+
+// errAwaitsOldStream makes the node of a handshake try again; see conn.Conn.AwaitsOldStream.
+var errAwaitsOldStream = fmt.Errorf("%w: the device's previous TCP connection still has messages to deliver", ErrBusy)
 
 // reconnected counts a handshake as a contact of a registered device, and pauses the server's requests until the
 // device's first message or until reconnectPause has passed.
@@ -43,6 +47,18 @@ func (e *Endpoint) pathReplaced(now time.Time, old wire.ReturnPath, fx *Effects)
 	}
 	observeAgain(e, now, fx)
 	return true
+}
+
+func (h connHost) IsPathLost() bool { return h.e.at.Displaced }
+
+func (h connHost) RequestNotWritten(token []byte) {
+	if h.e.task != nil && h.e.client.Owns(token) {
+		h.e.task.out().unwritten++
+	}
+}
+
+func (h connHost) StreamClosed(now time.Time, fx *Effects) {
+	h.e.gateway().ReachabilityChanged(now, fx)
 }
 
 // observeAgain makes the observations of a device and of its end devices pending.

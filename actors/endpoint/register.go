@@ -278,6 +278,7 @@ func (e *Endpoint) moved(now time.Time, d *Datagram, fx *Effects) {
 	e.at.Path = path
 	if e.pathReplaced(now, old, fx) {
 		e.forgetRequests(now, fx)
+		defer e.gateway().ReachabilityChanged(now, fx)
 	}
 	if old.Peer.IsValid() && !old.IsStream() && !old.SamePeer(path) {
 		fx.Signposts = append(fx.Signposts, Signpost{Sign: wire.AddressSign(old.Peer), Clear: true})

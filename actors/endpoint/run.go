@@ -29,6 +29,8 @@ type lineTask struct {
 	line    command.Line
 	device  *command.Device
 	respelt bool // the device has refused an earlier payload in this format
+
+	isFirstAttempt bool // no request for this line has been sent before
 }
 
 func (t *lineTask) operation() *operations.Operation { return t.op }
@@ -130,6 +132,7 @@ func (e *Endpoint) startLine(now time.Time, op *operations.Operation, line comma
 // attempt sends t's request; that it may have left is durable before it does.
 func (e *Endpoint) attempt(now time.Time, t *lineTask, fx *Effects) {
 	op := t.op
+	t.isFirstAttempt = op.Attempt.Sent.IsZero()
 	e.setStatus(now, op, operations.Executing, fx)
 	e.firmware().LineSent(now, &t.line, fx)
 	e.ask(now, t, fx)
@@ -155,6 +158,7 @@ func (t *lineTask) answered(e *Endpoint, now time.Time, end agenda.End, fx *Effe
 		if end.Outcome == exchange.NotAnswered {
 			t.op.Attempt.Silences++
 		}
+		t.forgetIfUnwritten()
 		e.markTried(t.op.ID)
 		return // back to PENDING
 	case !end.Answered():
@@ -175,6 +179,15 @@ func (t *lineTask) answered(e *Endpoint, now time.Time, end agenda.End, fx *Effe
 		return
 	}
 	t.settle(e, now, &end.Response, end.Delivery, fx)
+}
+
+func (t *lineTask) stopped(*Endpoint, time.Time, agenda.End) { t.forgetIfUnwritten() }
+
+// forgetIfUnwritten forgets an attempt that cannot have reached the device, so that even an Execute may be sent again.
+func (t *lineTask) forgetIfUnwritten() {
+	if t.isFirstAttempt && t.unwritten > 0 && t.unwritten == t.transmissions {
+		t.op.Attempt = operations.Attempt{}
+	}
 }
 
 // settle keeps what an answer says, and goes on to the next line.
@@ -213,6 +226,8 @@ func (t *lineTask) settle(e *Endpoint, now time.Time, m *coap.Message, via agend
 func (e *Endpoint) unknown() string {
 	window := e.at.awakeFor(e.shard.Env.Settings())
 	switch {
+	case e.connOwner().at.Path.IsStream():
+		return operations.Unknown + ": the device's TCP connection was lost before the response arrived"
 	case e.at.HasWindow:
 		return operations.Unknown
 	case window == 0:

@@ -44,6 +44,9 @@ type outgoing struct {
 	patient  bool      // it waits for the whole time-out, also in queue mode: the device may erase flash
 	prompt   bool      // it began as the device spoke
 	once     time.Time // when the request must not be repeated any more, zero: it may always
+
+	transmissions int // of all its messages
+	unwritten     int // the transmissions that are known not to have reached the device's TCP connection
 }
 
 func (o *outgoing) out() *outgoing { return o }
@@ -162,6 +165,9 @@ func (e *Endpoint) exchanged(now time.Time, out exchange.Out, back wire.ReturnPa
 // approach sends a message of the outstanding request, unless a campaign withholds it.
 func (e *Endpoint) approach(now time.Time, m *coap.Message, fx *Effects) {
 	isAdmitted := !e.at.Campaigns || e.campaigns().AdmitDatagram(now, m)
+	if e.task != nil {
+		e.task.out().transmissions++
+	}
 	if isAdmitted {
 		e.conn().SendRequest(m, fx)
 	}

@@ -46,7 +46,7 @@ func (f *dtlsFlags) defineKeys(flags *flag.FlagSet) {
 }
 
 // errNoDTLS is told of flags that would do nothing.
-var errNoDTLS = errors.New("--provision and --rebind-every require --dtls")
+var errNoDTLS = errors.New("--provision and --rebind-every require --dtls or a certificate")
 
 // read is what the flags say. Errors quote no key.
 func (f *dtlsFlags) read() (c secure.Credentials, suites []dtlsrec.Suite, err error) {

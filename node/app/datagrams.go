@@ -124,6 +124,9 @@ func (a *App) sendBack(o shell.Out) bool {
 		}
 		return path.IsStream()
 	}
+	if a.reportsUnreachableStream(o) {
+		return true
+	}
 	f := wire.Forward{Kind: wire.ToIngress, DTLS: path.Secure(), Path: path, Endpoint: o.Endpoint, Datagram: payload}
 	if news != nil {
 		f.Endpoint = news.Endpoint

@@ -208,3 +208,21 @@ func TestRestoreEndsResumption(t *testing.T) {
 	r.handshakeInFull(n.dtls())
 	r.wakeAt(n.dtls())
 }
+
+func TestAHandshakeWhileResumptionIsOffEndsTheOlderSession(t *testing.T) {
+	t.Parallel()
+	on := resumingAlways(settings(t.TempDir()))
+	off := on
+	off.Resumption.Mode = config.ResumeOff
+	n := start(t, on, app.Options{})
+	r := newResumer(t, n.api, n.CoAPS()[0], "meter", nil)
+	older := r.session
+	check(t, n.Stop())
+
+	n = start(t, off, app.Options{})
+	r.handshakeInFull(n.CoAPS()[0])
+	check(t, n.Stop())
+
+	r.session = older
+	r.wantDeclined(start(t, on, app.Options{}).CoAPS()[0])
+}

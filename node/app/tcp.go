@@ -7,6 +7,7 @@ import (
 	"syscall"
 
 	"dormouse/actors/intake"
+	"dormouse/actors/shell"
 	"dormouse/codec/coap"
 	"dormouse/codec/format"
 	"dormouse/codec/ids"
@@ -75,6 +76,17 @@ func (a *App) sendToStream(path wire.ReturnPath, sender ids.Endpoint, datagram [
 	}
 }
 
+// reportsUnreachableStream tells the sender of a datagram if its TCP connection is at another node that is down, and
+// reports whether it has done so. The datagram must then not be forwarded.
+func (a *App) reportsUnreachableStream(o shell.Out) bool {
+	server := a.tcp.Load()
+	if !o.Path.IsStream() || server == nil || !a.peers.IsDown(o.Path.Node) {
+		return false
+	}
+	server.ReportUnreachable(o.Path, o.Endpoint, o.Payload)
+	return true
+}
+
 // CoAPOverTCP returns the addresses of the listeners for unencrypted CoAP over TCP.
 func (a *App) CoAPOverTCP() []netip.AddrPort { return a.tcp.Load().Addresses(false) }
 
@@ -108,6 +120,8 @@ func (a *App) connectionFaulted(path wire.ReturnPath, f coaptcp.Fault) {
 func (a *App) measureTCP() {
 	a.metrics.Gauge("tcp_connections", "Open connections of devices that use CoAP over TCP or TLS.",
 		func() float64 { return float64(a.tcp.Load().Connections()) })
+	a.metrics.Counter("tcp_messages_dropped_total", "Messages that arrived over TCP or TLS and could not be processed.",
+		func() float64 { return float64(a.tcp.Load().Dropped()) })
 	for kind := range coaptcp.FaultKind(coaptcp.FaultKinds) {
 		a.metrics.CounterOf("tcp_connections_aborted_total", "TCP and TLS connections of devices that were rejected or aborted, by reason.",
 			"kind", kind.String(), func() float64 { return float64(a.counts.connectionFaults[kind].Load()) })

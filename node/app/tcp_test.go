@@ -146,11 +146,15 @@ func TestGatewayOverTCP(t *testing.T) {
 	t.Parallel()
 	n := start(t, withTCP(settings(t.TempDir())), app.Options{})
 	admin := caller{t, n.api}
-	h := newGatewayAt(t, newTCPAdapter(t, n.dialTCP(t)).address, "hall", "s")
+	adapter := newTCPAdapter(t, n.dialTCP(t))
+	h := newGatewayAt(t, adapter.address, "hall", "s")
 	sensor := admin.awaitDevice("hall/s1")
 	h.send(`[{"n":"/d1/3303/0/5700","v":7}]`)
 	admin.await(platform.DevicesPath+"/"+sensor+"/values", `"value":7`)
 	n.wantSuccess(t, must[ids.Object](t)(ids.ParseObject(sensor)), "writeb /19/0/0/0 01", "")
+	admin.await("/inventory/managedObjects/"+sensor, `"CONNECTED"`)
+	check(t, adapter.current.Close())
+	admin.await("/inventory/managedObjects/"+sensor, `"DISCONNECTED"`)
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	if !slices.Equal(h.written, []string{"d1/19/0/0/0"}) {

@@ -21,8 +21,11 @@ var (
 	errTLSUnavailable      = errors.New("the server cannot accept the device now; connect again later")
 )
 
-// establishRetryPause is the pause before another attempt to authenticate a TLS client and commit its session.
-const establishRetryPause = time.Second
+// The pause before another attempt to authenticate a TLS client and commit its session doubles between these limits.
+const (
+	minEstablishPause = 50 * time.Millisecond
+	maxEstablishPause = time.Second
+)
 
 // establishTLS implements coaptcp.Options.Establish. It applies the rules of DTLS to the client's certificate.
 func (a *App) establishTLS(ctx context.Context, path wire.ReturnPath, chain []*x509.Certificate) (name string, err error) {
@@ -31,7 +34,9 @@ func (a *App) establishTLS(ctx context.Context, path wire.ReturnPath, chain []*x
 	err = dtlsfront.CheckChain(chain)
 	if err == nil {
 		credential, err = a.authenticateAndCommit(ctx, path, chain)
-		for err != nil && isTransient(err) && timing.Sleep(ctx, establishRetryPause) {
+		pause := minEstablishPause
+		for err != nil && isTransient(err) && timing.Sleep(ctx, pause) {
+			pause = min(2*pause, maxEstablishPause)
 			credential, err = a.authenticateAndCommit(ctx, path, chain)
 		}
 		kind = dtlsfront.NotCommitted

@@ -85,12 +85,9 @@ func (f *Front) resume(r *running, c *clientHello, found *resumable) {
 // newAbbreviated derives the new keys, and computes both Finished messages. Each covers the messages before it.
 func newAbbreviated(h *hellos, s *session.Resumption) (a *abbreviated, err error) {
 	a = &abbreviated{session: s}
-	secrets := dtlsrec.Secrets{Suite: s.Suite, Master: s.Master[:], ClientRandom: h.client.random, ServerRandom: h.random}
-	a.secrets, err = secrets.Derive()
-	if err != nil {
-		return nil, err
-	}
 	master, transcript := dtlsrec.NewPRF(s.Master[:]), sha256.New()
+	keyBlock := master.Expand(s.Suite.KeyBlockLen(), "key expansion", h.random[:], h.client.random[:])
+	a.secrets = dtlsrec.Secrets{Suite: s.Suite, KeyBlock: keyBlock}
 	finished := func(label string, sequence uint16) []byte {
 		return message(dtlsrec.Finished, sequence, master.Expand(verifyLen, label, transcript.Sum(nil)))
 	}

@@ -128,6 +128,13 @@ func (p *Peers) Owner(shard ids.Shard) (n ids.Node, known bool) {
 	return n, p.isThere(n)
 }
 
+// IsDown reports whether gossip knows another node and considers it dead.
+func (p *Peers) IsDown(n ids.Node) bool {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	return p.nodes[n] != nil && !p.isThere(n)
+}
+
 // isThere says that gossip has another node. It is called under mu.
 func (p *Peers) isThere(n ids.Node) bool {
 	m := p.nodes[n]

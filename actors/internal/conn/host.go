@@ -40,6 +40,13 @@ type Receiver interface {
 	SessionEnding(now time.Time, fx *effects.Effects)
 	// PathLost is called when the TCP connection of a device without credentials has closed.
 	PathLost(now time.Time, fx *effects.Effects)
+	// IsPathLost reports whether that has happened to the current connection.
+	IsPathLost() bool
+	// RequestNotWritten is called if one transmission of the request with the given token has not reached the TCP
+	// connection. The token may be empty.
+	RequestNotWritten(token []byte)
+	// StreamClosed is called after the node of the device's TCP connection has reported it closed.
+	StreamClosed(now time.Time, fx *effects.Effects)
 }
 
 // Authority decides whether a device may use its sessions.

@@ -57,7 +57,8 @@ func (c Conn) writeResumption(r *session.Resumption, fx *effects.Effects) {
 // shown that it resumes sessions. It returns ErrNotResumable if the record is of this very handshake, because storing it
 // again would reset its turn.
 func (c Conn) keepResumable(h *Handshake, fx *effects.Effects) error {
-	if h.Resumption == nil {
+	if h.Resumption == nil { // resumption is turned off, but an older session must not return when it is turned on again
+		c.ForbidResumption(fx)
 		return nil
 	}
 	old, hasRecord := c.readResumption()

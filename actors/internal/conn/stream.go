@@ -12,19 +12,26 @@ import (
 // on UDP (package node/internal/transport/coaptcp): it gives each message an ID and retransmits it until it is acknowledged. The
 // path of these messages has the number of the stream, and the endpoint's current stream is the one in Record.Path.
 //
-// Two signals of RFC 8323 also travel in the form of datagrams. The node sends coap.Release when the stream has closed,
-// and the endpoint sends coap.Abort to have it closed. Neither is acknowledged. If one is lost, the next message for the
-// closed stream, or from the obsolete one, causes it again.
+// Signals of RFC 8323 also travel in the form of datagrams. The node sends coap.Release when the stream has closed, and
+// the endpoint sends coap.Abort to have it closed. Neither is acknowledged. If one is lost, the next message for the
+// closed stream, or from the obsolete one, causes it again. If the node is down, the endpoint's own node answers
+// each request with coap.Ping, which says that the request was not written. handover.go uses two further signals.
 
 // tcpChannel is CoAP over TCP without any protection. A stream becomes the current one by a Register or an Update.
 type tcpChannel struct{ plainChannel }
 
 func (ch tcpChannel) receive(c Conn, now time.Time, d Datagram, fx *effects.Effects) Outcome {
 	isCurrent := !c.Record.HasCredentials && d.Path.SamePeer(*c.Record.Path)
+	if isCurrent {
+		c.heardFromStream(now, d.Message)
+	}
 	switch {
+	case d.Message.Code == coap.Ping:
+		return Ignored
 	case d.Message.Code == coap.Release && isCurrent:
 		c.Host.TraceEvent("connection closed", fx)
 		c.Host.PathLost(now, fx)
+		c.Host.StreamClosed(now, fx)
 		return Accepted
 	case d.Message.Code == coap.Release:
 		return Ignored
@@ -50,9 +57,15 @@ type tlsChannel struct{ dtlsChannel }
 
 func (tlsChannel) receive(c Conn, now time.Time, d Datagram, fx *effects.Effects) Outcome {
 	isCurrent := c.hasMainSession() && d.Path.SamePeer(*c.Record.Path)
+	if isCurrent {
+		c.heardFromStream(now, d.Message)
+	}
 	switch {
+	case d.Message.Code == coap.Ping:
+		return Ignored
 	case d.Message.Code == coap.Release && isCurrent:
 		c.endSession(now, "by its peer", fx)
+		c.Host.StreamClosed(now, fx)
 		return Accepted
 	case d.Message.Code == coap.Release:
 		return Ignored
@@ -74,6 +87,19 @@ func (tlsChannel) send(c Conn, path wire.ReturnPath, message []byte, fx *effects
 	// The message is not encrypted here, so it must never leave by another path than that of the session.
 	if c.hasMainSession() && path.SamePeer(*c.Record.Path) {
 		plainChannel{}.send(c, path, message, fx)
+	}
+}
+
+// heardFromStream notes a message or a signal that concerns the current TCP connection.
+func (c Conn) heardFromStream(now time.Time, m *coap.Message) {
+	if m.Code == coap.Release || m.Code == coap.Ping {
+		c.Host.RequestNotWritten(m.Token)
+	}
+	switch {
+	case m.Code == coap.Release:
+		c.State.handover = nil
+	case m.Code != coap.Ping && c.State.handover != nil:
+		c.State.handover.heard = now
 	}
 }
 

@@ -91,6 +91,7 @@ type Facts struct {
 	CanBeGateway bool // the device is no end device, and the cluster has format level 4 or later
 	Registered   bool
 	Suspended    bool
+	Disconnected bool // the gateway's TCP connection has closed
 	MayHaveSlept bool // the gateway is marked as asleep, or cannot be reached at all times
 	HasRequest   bool // a request is in progress, either the gateway's or an end device's
 	HasWritten   bool // an earlier event has written something since the endpoint was loaded

@@ -27,11 +27,12 @@ func (w Work) Heard(now time.Time) {
 	}
 }
 
-// ReachabilityChanged marks the end devices as asleep if the gateway is suspended or not registered, and otherwise as
-// awake.
+// ReachabilityChanged marks the end devices as asleep if the gateway is suspended, disconnected or not registered, and
+// otherwise as awake.
 func (w Work) ReachabilityChanged(now time.Time, fx *effects.Effects) {
 	w.VisitAll(now, fx, func(m *Member) {
-		unreachable := w.host.Facts().Suspended || !w.host.Registration().Registered
+		facts := w.host.Facts()
+		unreachable := facts.Suspended || facts.Disconnected || !w.host.Registration().Registered
 		if status := m.device.Status(); status.Registered && status.Asleep != unreachable {
 			m.device.SetAsleep(unreachable)
 		}

@@ -79,6 +79,7 @@ func (c *connection) startRelay(client authenticated) {
 			c.relay.abort(now, client.rejection.Error(), out)
 		case c.ctx.Err() != nil:
 			c.relay.release(now, out)
+			c.relay.close(now, out)
 		}
 	})
 	c.cancel() // the context has no further use
@@ -120,6 +121,12 @@ func (c *connection) update(change func(now time.Time, out *output)) {
 	if isIdentified {
 		c.server.identified(c)
 	}
+	if out.stopsReceiving {
+		c.stopReceiving()
+	}
+	if out.dropped > 0 {
+		c.server.dropped.Add(uint64(out.dropped))
+	}
 	for _, f := range out.forwards {
 		c.server.o.Forward(c.path, f.to, f.datagram)
 	}
@@ -147,10 +154,27 @@ func (c *connection) interrupt() {
 	_ = c.socket.Close()
 }
 
-// release ends the connection because the node is stopping. A client that does not read cannot delay that for long.
+// stopReceiving makes the reader see the end of the stream behind the bytes that have already arrived.
+func (c *connection) stopReceiving() {
+	socket, canHalfClose := c.socket.(interface{ CloseRead() error })
+	if !canHalfClose {
+		c.apply((*relay).finishReceiving)
+		return
+	}
+	_ = socket.CloseRead() // it fails only if the connection has ended, which the reader will notice too
+}
+
+// releaseTimeout is how long a stopping node tries to deliver the messages of a connection.
+const releaseTimeout = 5 * time.Second
+
+// release ends the connection because the node is stopping. Neither a client that keeps sending or does not read, nor a
+// shard without a leader can delay that for long.
 func (c *connection) release() {
 	c.apply((*relay).release)
-	time.AfterFunc(lingerTime, c.interrupt)
+	time.AfterFunc(releaseTimeout, func() {
+		c.apply((*relay).abandon)
+		time.AfterFunc(lingerTime, c.interrupt)
+	})
 }
 
 // finish closes the socket after the last frame has been written, and removes the connection once its relay is done.

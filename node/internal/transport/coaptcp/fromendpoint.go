@@ -3,6 +3,7 @@ package coaptcp
 import (
 	"time"
 
+	"dormouse/actors/intake"
 	"dormouse/codec/coap"
 	"dormouse/codec/ids"
 )
@@ -11,26 +12,51 @@ import (
 // a response that the node has made without an endpoint.
 func (r *relay) fromEndpoint(now time.Time, sender ids.Endpoint, datagram []byte, out *output) {
 	var m coap.Message
-	if r.isDone || coap.Parse(datagram, &m) != nil {
+	if coap.Parse(datagram, &m) != nil {
 		return
 	}
 	waiting := r.inbox.waiting()
 	switch {
+	case r.isDone:
+		answerForClosedConnection(sender, &m, out)
+	case m.Code == coap.Pong: // the endpoint is waiting for the device's previous connection
+		if waiting != nil && waiting.messageID == m.MessageID {
+			r.inbox.nextSend, r.inbox.isAskedFor = now.Add(quickRepeatPause), true
+		}
 	case m.Type == coap.Acknowledgement || m.Type == coap.Reset:
 		if waiting != nil && waiting.messageID == m.MessageID {
 			r.takeAcknowledgement(now, &m, out)
 		}
 	case sender != r.endpoint:
 		// The first request of an endpoint can overtake its response to the Register. The endpoint will repeat it.
-		if isNext := waiting != nil && waiting.to == sender; !isNext && m.Code.IsRequest() {
-			out.reportClosed(sender)
+		if isNext := waiting != nil && waiting.to == sender; !isNext {
+			answerForClosedConnection(sender, &m, out)
 		}
 	case m.Code == coap.Abort:
-		r.inbox.clear()
+		r.inbox.clear(out)
 		r.abort(now, string(m.Payload), out)
-	case !r.isEnding(): // otherwise the device could not respond, so the request must not count as delivered
+	case m.Code == coap.Release: // the device's next connection is waiting for this one
+		r.finish(now, coap.Abort, string(m.Payload), out)
+	case !r.isEnding() && r.farewell == nil: // otherwise no response could arrive, so it must not count as delivered
 		r.takeNewMessage(now, &m, out)
 	}
+}
+
+// answerForClosedConnection answers a message for a connection that its sender no longer has.
+func answerForClosedConnection(sender ids.Endpoint, m *coap.Message, out *output) {
+	if sender != 0 && (m.Code.IsRequest() || m.Code == coap.Release) {
+		out.reportClosed(sender, m.Token)
+	}
+}
+
+// answerForUnreachableNode answers a message for a connection whose node is down. The node may return with the connection
+// intact, so that counts as closed only if the device has a new one.
+func answerForUnreachableNode(sender ids.Endpoint, m *coap.Message, out *output) {
+	if sender != 0 && m.Code.IsRequest() {
+		out.forward(sender, &coap.Message{Type: coap.NonConfirmable, Code: coap.Ping, Token: m.Token})
+		return
+	}
+	answerForClosedConnection(sender, m, out)
 }
 
 // takeAcknowledgement handles the endpoint's ACK or Reset for the message that is waiting.
@@ -40,6 +66,10 @@ func (r *relay) takeAcknowledgement(now time.Time, ack *coap.Message, out *outpu
 	r.heard = now // the connection may not have been read while the message waited
 	if acknowledged.announcesDevice() && (ack.Code == coap.Created || ack.Code == coap.Changed) {
 		r.bind(&acknowledged, out)
+		r.unregisteredSince = time.Time{}
+	}
+	if acknowledged.target == intake.Deregister && ack.Code == coap.Deleted {
+		r.unregisteredSince = now
 	}
 	switch {
 	case r.isClosed:
@@ -57,7 +87,7 @@ func (r *relay) bind(request *inbound, out *output) {
 		return
 	}
 	if r.endpoint != 0 {
-		out.reportClosed(r.endpoint)
+		out.reportClosed(r.endpoint, nil)
 	}
 	r.endpoint, r.name, r.written, r.observations.requests = request.to, request.name, writtenMessages{}, nil
 }

@@ -13,6 +13,10 @@ import (
 // whose inbox is full. Until then it keeps reading, because it must answer Pings while the endpoint is overloaded.
 const maxInbox = 16
 
+// quickRepeatPause is the pause before a message is repeated because its endpoint has asked for that, or because the
+// connection must be finished.
+const quickRepeatPause = 100 * time.Millisecond
+
 // inbox holds the messages from a device that its endpoint has not acknowledged. Only the oldest is forwarded, because
 // the endpoint recognises duplicates of only the last two requests after a restart. That also keeps their order.
 type inbox struct {
@@ -23,6 +27,7 @@ type inbox struct {
 	// These fields concern the oldest message. firstSent is zero until it has been forwarded.
 	firstSent, nextSend time.Time
 	timeout             time.Duration
+	isAskedFor          bool // the endpoint has asked for the next repetition
 }
 
 // inbound is a device's message as a confirmable datagram.
@@ -72,7 +77,10 @@ func (q *inbox) pop() {
 	}
 }
 
-func (q *inbox) clear() { q.messages, q.firstSent = nil, time.Time{} }
+func (q *inbox) clear(out *output) {
+	out.dropped += len(q.messages)
+	q.messages, q.firstSent = nil, time.Time{}
+}
 
 func (q *inbox) giveUpTime() time.Time { return q.firstSent.Add(exchange.MaxTransmitWait) }
 
@@ -97,14 +105,25 @@ func (r *relay) advance(now time.Time, out *output) {
 			q.pop()
 			continue
 		}
-		q.firstSent, q.timeout, q.nextSend = now, q.firstTimeout, now.Add(q.firstTimeout)
+		q.firstSent, q.timeout, q.nextSend, q.isAskedFor = now, q.firstTimeout, now.Add(q.firstTimeout), false
 		out.forwards = append(out.forwards, forward{m.to, m.datagram})
 	}
 	if r.isEnding() && !r.isDone && len(q.messages) == 0 {
-		r.isClosed, r.isDone = true, true
+		r.stopWriting(out)
+		r.isDone = true
 		if r.endpoint != 0 {
-			out.reportClosed(r.endpoint)
+			out.reportClosed(r.endpoint, nil)
 		}
+	}
+}
+
+// hurry repeats the waiting message now, unless it has just been sent. Its back-off may have grown to many seconds while
+// the endpoint's shard had no leader.
+func (r *relay) hurry(now time.Time, out *output) {
+	q := &r.inbox
+	if lastSent := q.nextSend.Add(-q.timeout); q.isWaiting() && now.Sub(lastSent) >= 5*quickRepeatPause {
+		q.timeout = q.firstTimeout / 2
+		r.retransmit(now, out)
 	}
 }
 
@@ -113,8 +132,11 @@ func (r *relay) retransmit(now time.Time, out *output) {
 	q, m := &r.inbox, r.inbox.waiting()
 	switch {
 	case !now.Before(q.giveUpTime()):
-		q.clear()
+		q.clear(out)
 		r.abort(now, "the server could not process a message within 93 seconds; connect again later", out)
+	case q.isAskedFor:
+		q.nextSend, q.isAskedFor = now.Add(q.timeout), false
+		out.forwards = append(out.forwards, forward{m.to, m.datagram})
 	case r.isEnding() && m.announcesDevice():
 		// The connection is of no further use, and the device may have registered over a new connection since.
 		q.pop()

@@ -12,7 +12,8 @@ const (
 	// maxFrame is the length in bytes of the longest frame that the server accepts. It is the default of RFC 8323, so a
 	// client may send before it has the server's CSM, and no client uses blocks of more than 1024 bytes (BERT).
 	maxFrame = coap.DefaultMaxMessageSize
-	// bindTimeout is how long an unencrypted connection may exist without a successful Register or Update.
+	// bindTimeout is how long an unencrypted connection may exist without a successful Register or Update, and how long
+	// any connection may remain after a De-register.
 	bindTimeout = 2 * time.Minute
 	// pongTimeout is how long the server waits for any frame after it has sent a Ping.
 	pongTimeout = 93 * time.Second
@@ -35,8 +36,15 @@ type relay struct {
 	observations observations
 
 	deviceMaxFrame int
-	opened, heard  time.Time
+	heard          time.Time
 	isPinging      bool
+	// unregisteredSince is when the connection was opened or its device has de-registered. It is zero while the connection
+	// is in use.
+	unregisteredSince time.Time
+
+	// farewell is the Abort or Release that the device gets when the connection closes. It is set once the server has
+	// decided to close the connection.
+	farewell *coap.Message
 
 	hasLastFrame bool // the device has said that it will send no more
 	isClosed     bool // nothing more is read from the connection or written to it
@@ -49,6 +57,10 @@ type output struct {
 	forwards []forward // to send to endpoints, in this order
 	fault    *Fault    // why the relay has aborted the connection, if the device is to blame
 	rejected []rejectedRequest
+	dropped  int // the number of the device's messages that will never be delivered
+
+	// stopsReceiving means that the reader must see the end of the stream once it has read what has already arrived.
+	stopsReceiving bool
 }
 
 type forward struct {
@@ -65,13 +77,13 @@ func newRelay(now time.Time, key ids.Key, pingAfter time.Duration, random uint32
 	out.write(&csm)
 	return &relay{
 		key: key, pingAfter: pingAfter, inbox: newInbox(random),
-		deviceMaxFrame: coap.DefaultMaxMessageSize, opened: now, heard: now,
+		deviceMaxFrame: coap.DefaultMaxMessageSize, unregisteredSince: now, heard: now,
 	}
 }
 
 // authenticate fixes the endpoint of a TLS connection.
 func (r *relay) authenticate(endpoint ids.Endpoint, name string) {
-	r.endpoint, r.name, r.isAuthenticated = endpoint, name, true
+	r.endpoint, r.name, r.isAuthenticated, r.unregisteredSince = endpoint, name, true, time.Time{}
 }
 
 // write adds one of the server's own messages, or a parsed one. Both can always be encoded.
@@ -82,16 +94,15 @@ func (o *output) forward(to ids.Endpoint, m *coap.Message) {
 	o.forwards = append(o.forwards, forward{to, datagram})
 }
 
-// reportClosed tells an endpoint that it no longer has the connection.
-func (o *output) reportClosed(to ids.Endpoint) {
-	o.forward(to, &coap.Message{Type: coap.NonConfirmable, Code: coap.Release})
+// reportClosed tells an endpoint that it no longer has the connection. unwritten is the token of the endpoint's request
+// that could not be written for that reason, or nil.
+func (o *output) reportClosed(to ids.Endpoint, unwritten []byte) {
+	o.forward(to, &coap.Message{Type: coap.NonConfirmable, Code: coap.Release, Token: unwritten})
 }
 
 // abort ends the connection with an Abort that says why. The messages in the inbox are still delivered.
 func (r *relay) abort(now time.Time, why string, out *output) {
-	if !r.isClosed {
-		out.write(&coap.Message{Code: coap.Abort, Payload: []byte(why)})
-	}
+	r.farewell = &coap.Message{Code: coap.Abort, Payload: []byte(why)}
 	r.close(now, out)
 }
 
@@ -103,12 +114,22 @@ func (r *relay) reject(now time.Time, kind FaultKind, why string, out *output) {
 	r.abort(now, why, out)
 }
 
-// release ends the connection because the node is stopping. The device is told that it may connect again.
-func (r *relay) release(now time.Time, out *output) {
-	if !r.isClosed {
-		out.write(&coap.Message{Code: coap.Release, Payload: []byte("the server node is stopping")})
+// finish ends the connection with a farewell once everything that the device has sent so far is delivered.
+func (r *relay) finish(now time.Time, code coap.Code, why string, out *output) {
+	if r.farewell == nil {
+		r.farewell, out.stopsReceiving = &coap.Message{Code: code, Payload: []byte(why)}, true
 	}
-	r.inbox.clear()
+	r.hurry(now, out)
+}
+
+// release finishes the connection because the node is stopping. The device is told that it may connect again.
+func (r *relay) release(now time.Time, out *output) {
+	r.finish(now, coap.Release, "the server node is stopping", out)
+}
+
+// abandon ends the connection at once, and drops the messages in the inbox.
+func (r *relay) abandon(now time.Time, out *output) {
+	r.inbox.clear(out)
 	r.close(now, out)
 }
 
@@ -121,8 +142,15 @@ func (r *relay) finishReceiving(now time.Time, out *output) {
 // close notes that the connection has ended. A device may close it directly behind its last notification or Send, so
 // the relay lives on until its inbox is empty.
 func (r *relay) close(now time.Time, out *output) {
-	r.isClosed = true
+	r.stopWriting(out)
 	r.advance(now, out)
+}
+
+func (r *relay) stopWriting(out *output) {
+	if !r.isClosed && r.farewell != nil {
+		out.write(r.farewell)
+	}
+	r.isClosed = true
 }
 
 func (r *relay) isEnding() bool { return r.isClosed || r.hasLastFrame }
@@ -134,8 +162,8 @@ func (r *relay) deadline() time.Time {
 		return time.Time{}
 	case r.inbox.isWaiting():
 		return r.inbox.deadline()
-	case r.endpoint == 0:
-		return r.opened.Add(bindTimeout)
+	case !r.unregisteredSince.IsZero():
+		return r.unregisteredSince.Add(bindTimeout)
 	case r.pingAfter == 0:
 		return time.Time{}
 	case r.isPinging:
@@ -151,7 +179,7 @@ func (r *relay) tick(now time.Time, out *output) {
 	case deadline.IsZero() || now.Before(deadline):
 	case r.inbox.isWaiting():
 		r.retransmit(now, out)
-	case r.endpoint == 0:
+	case !r.unregisteredSince.IsZero():
 		r.abort(now, "no device has registered over this connection within two minutes", out)
 	case r.isPinging:
 		r.abort(now, "the device has not answered a Ping", out)

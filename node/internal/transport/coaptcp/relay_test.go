@@ -302,3 +302,55 @@ func FuzzRelay(f *testing.F) {
 		}
 	})
 }
+
+func TestAReplacedConnectionDeliversItsMessagesBeforeItCloses(t *testing.T) {
+	r := registeredRig(t)
+	finish := &coap.Message{Type: coap.NonConfirmable, Code: coap.Release, Payload: []byte("connected again")}
+	r.device(notification("a"))
+	r.pass(15 * time.Second) // the shard has no leader, and the back-off grows
+	r.out = output{}
+	r.endpoint(meter, finish)
+	if !r.out.stopsReceiving {
+		t.Error("the reader was not told to stop")
+	}
+	r.endpoint(meter, finish)
+	r.endpoint(meter, request(coap.POST, "3/0/4")) // no response could arrive, so it is not written
+	r.want("meter CON 2.05")
+
+	r.device(notification("b")) // it was still in the socket's buffer
+	r.relay.finishReceiving(r.now, &r.out)
+	r.acknowledge(coap.Empty)
+	r.want("meter CON 2.05")
+	r.acknowledge(coap.Empty)
+	if abort := r.want("device 7.05", "meter NON 7.04"); string(abort.Payload) != "connected again" {
+		t.Errorf("the device was told %q", abort.Payload)
+	}
+	r.endpoint(meter, finish) // the report was lost
+	r.want("meter NON 7.04")
+}
+
+func TestARequestIsRepeatedSoonIfTheEndpointAsksForIt(t *testing.T) {
+	r := newRelayRig(t)
+	r.device(register("meter"))
+	r.relay.finishReceiving(r.now, &r.out)
+	for range 3 {
+		r.want("meter CON 0.02")
+		r.endpoint(meter, &coap.Message{Type: coap.NonConfirmable, Code: coap.Pong, MessageID: r.forwarded.MessageID})
+		r.pass(quickRepeatPause)
+	}
+	r.acknowledge(coap.Created)
+	r.want("device 2.01", "meter CON 0.02", "meter NON 7.04")
+}
+
+func TestAConnectionEndsSomeTimeAfterADeregister(t *testing.T) {
+	r := registeredRig(t)
+	r.relay.authenticate(meter, "meter")
+	location := ids.Location{Endpoint: meter}
+	r.device(request(coap.DELETE, "rd/"+location.String()))
+	r.want("meter CON 0.04")
+	r.acknowledge(coap.Deleted)
+	r.pass(bindTimeout - 1)
+	r.want("device 2.02")
+	r.pass(1)
+	r.want("device 7.05", "meter NON 7.04")
+}

@@ -11,6 +11,7 @@ import (
 	"net/netip"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"dormouse/codec/coap"
@@ -34,6 +35,7 @@ type Server struct {
 	ctx       context.Context // ends with Close
 	stop      context.CancelFunc
 	running   sync.WaitGroup
+	dropped   atomic.Uint64
 
 	mu          sync.Mutex
 	connections map[uint32]*connection // by the number of their stream
@@ -206,15 +208,33 @@ func (s *Server) Send(path wire.ReturnPath, sender ids.Endpoint, datagram []byte
 		c.apply(func(r *relay, now time.Time, out *output) { r.fromEndpoint(now, sender, datagram, out) })
 		return
 	}
+	s.answerInstead(path, sender, datagram, answerForClosedConnection)
+}
+
+// ReportUnreachable takes a datagram for a connection at another node that is down, and tells its sender so.
+func (s *Server) ReportUnreachable(path wire.ReturnPath, sender ids.Endpoint, datagram []byte) {
+	s.answerInstead(path, sender, datagram, answerForUnreachableNode)
+}
+
+// answerInstead responds to an endpoint's datagram in place of a relay.
+func (s *Server) answerInstead(
+	path wire.ReturnPath, sender ids.Endpoint, datagram []byte, answer func(ids.Endpoint, *coap.Message, *output),
+) {
 	var m coap.Message
-	if sender != 0 && coap.Parse(datagram, &m) == nil && m.Code.IsRequest() {
-		var out output
-		out.reportClosed(sender)
-		s.o.Forward(path, sender, out.forwards[0].datagram)
+	var out output
+	if coap.Parse(datagram, &m) == nil {
+		answer(sender, &m, &out)
+	}
+	for _, f := range out.forwards {
+		s.o.Forward(path, f.to, f.datagram)
 	}
 }
 
-// Close stops the listeners, sends a Release to every device, and waits until all connections are closed.
+// Dropped returns the number of messages that were read from devices and could not be delivered to their endpoints.
+func (s *Server) Dropped() uint64 { return s.dropped.Load() }
+
+// Close stops the listeners, delivers what the devices have already sent, and sends each device a Release. It waits until
+// all connections are closed.
 func (s *Server) Close() {
 	s.stop()
 	for _, l := range s.listeners {
