@@ -32,6 +32,9 @@ func (t *turn) candidate(id ids.Object) (*candidate, bool, error) {
 	if t.q.What.IDs != nil || t.files || t.far || t.whose.scattered() || t.scope != nil { // they lie far from one another
 		read = func(id ids.Object) (records, bool, error) { return t.view.records(id.Endpoint()) }
 	}
+	if t.q.Things && t.q.What.IDs == nil { // the IDs are those of nonDeviceIDs
+		read = func(ids.Object) (records, bool, error) { return records{}, false, nil }
+	}
 	r, found, err := read(id)
 	if err != nil {
 		return nil, false, err

@@ -8,6 +8,7 @@ import (
 	"strconv"
 	"testing"
 
+	"dormouse/actors/endpoint"
 	"dormouse/codec/format"
 	"dormouse/codec/ids"
 	"dormouse/codec/platform"
@@ -83,6 +84,54 @@ func TestInvalidPathCreatesNoGroup(t *testing.T) {
 		}
 		if created := n.count(wire.ClassObject); created != 0 {
 			t.Errorf("%d groups were created", created)
+		}
+	})
+}
+
+// deviceReadCounter is a store that counts the reads of device registrations.
+type deviceReadCounter struct {
+	endpoint.State
+	reads int
+}
+
+func (c *deviceReadCounter) Get(shard ids.Shard, class wire.Class, key, dst []byte) ([]byte, bool, error) {
+	if class == wire.ClassRegistration {
+		c.reads++
+	}
+	return c.State.Get(shard, class, key, dst)
+}
+
+func (c *deviceReadCounter) Scan(
+	shard ids.Shard, class wire.Class, from, to []byte, reverse bool, visit func(key, value []byte) bool,
+) error {
+	if class == wire.ClassRegistration {
+		c.reads++
+	}
+	return c.State.Scan(shard, class, from, to, reverse, visit)
+}
+
+func TestLoadingGroupsReadsNoDevices(t *testing.T) {
+	inTime(t, func(t *testing.T, n *node) {
+		for i := range 3000 { // more than a stream reads from one shard at once
+			id := n.device(fmt.Sprint("meter-", i), func(r *endpoint.Registration, _ *endpoint.Contact) { r.Tenant = "acme" })
+			n.put(n.env.Shards.Of(id), wire.ClassOwned, id.Object().Append(wire.OwnedPrefix("acme", wire.ClassObject)), nil)
+		}
+		sizes := map[string]int{"": 5, "acme": 40, "other": 20}
+		for tenant, streets := range sizes {
+			for i := range streets {
+				if _, err := n.In(tenant).EnsureGroup(t.Context(), fmt.Sprint("North/Street ", i)); err != nil {
+					t.Fatal(err)
+				}
+			}
+		}
+		for tenant, streets := range sizes {
+			f, counter := n.In(tenant), &deviceReadCounter{State: n}
+			f.state = counter
+			tree, err := f.loadGroupTree(t.Context())
+			rows := tree.arranged().Table(grouptable.Query{Depth: 1, Size: 100}, nil).Groups
+			if err != nil || len(rows) != 1 || rows[0].Subgroups != streets || counter.reads > 0 {
+				t.Errorf("%q has the groups %+v after %d reads of devices: %v", tenant, rows, counter.reads, err)
+			}
 		}
 	})
 }

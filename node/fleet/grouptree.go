@@ -159,7 +159,9 @@ func (f *Fleet) loadGroupTree(ctx context.Context) (groupTree, error) {
 	if err != nil {
 		return nil, err
 	}
-	groups, err := f.request().listNonDeviceObjects(ctx, s, maxGroups)
+	v := f.request()
+	v.skipsChildren = true
+	groups, err := v.listNonDeviceObjects(ctx, s, maxGroups)
 	if err != nil {
 		return nil, err
 	}

@@ -146,7 +146,7 @@ func (w *walk) inOrderOfIDs(ctx context.Context, cursor ids.Object) error {
 func (w *walk) turns(ctx context.Context, q Select, from ids.Object, set func(*Select), take func(Selected) (more bool)) error {
 	for shard := w.env.Shards.OfObject(from); shard < ids.Shard(w.env.Shards); shard++ {
 		q.Shard, q.Tenant, q.From, q.What, q.Parent = shard, w.whose.tenant, from, w.what, w.parent
-		q.Things, q.Scope = w.things, w.scope.Groups()
+		q.Things, q.Scope, q.ParentsOnly = w.things, w.scope.Groups(), w.skipsChildren
 		if w.what.IDs != nil {
 			if q.What.IDs = w.inShard(shard); len(q.What.IDs) == 0 {
 				continue

@@ -52,6 +52,8 @@ type Select struct {
 	// Scope restricts the turn to these groups and the objects that are directly in them. If it is nil,
 	// there is no restriction.
 	Scope []ids.Object
+	// ParentsOnly allows the turn to omit the references to the objects' children, which saves reading them.
+	ParentsOnly bool
 }
 
 // Selected is what a turn found.
@@ -128,10 +130,13 @@ func (t *turn) each(ctx context.Context, take func(ids.Object) (bool, error)) er
 	if t.files {
 		return eachObject(ctx, []idSource{&objectStream{State: t.state, Shard: t.q.Shard, Class: wire.ClassBinary, From: t.q.From}}, take)
 	}
+	if t.q.What.IDs == nil && t.q.Things {
+		return eachObject(ctx, []idSource{t.nonDeviceIDs(t.q.Shard, t.q.From)}, take)
+	}
 	if t.q.What.IDs == nil {
 		streams := []idSource{stream(t.view, t.q.Shard, wire.ClassObject, t.q.From)}
 		switch {
-		case t.whose.scattered() || t.q.Things: // whose index has devices, too
+		case t.whose.scattered(): // whose index has devices, too
 		case t.glance.Table != nil:
 			streams = append(streams, roster.NewStream(t.glance.Table, t.q.From))
 		default:
@@ -191,12 +196,24 @@ func (t *turn) take(id ids.Object) (more bool, err error) {
 		return t.note(behind, full), nil
 	}
 	m := o.shown()
-	if m.References, err = t.graph().References(id); err != nil {
+	if m.References, err = t.references(id); err != nil {
 		return false, err
 	}
 	t.Objects = append(t.Objects, *m)
 	t.bytes += sizeOf(m)
 	return true, nil
+}
+
+// references reads the references that an object is shown with.
+func (t *turn) references(id ids.Object) (all platform.References, err error) {
+	if !t.q.ParentsOnly {
+		return t.graph().References(id)
+	}
+	parents, err := t.graph().Parents(id)
+	for _, l := range parents {
+		all[l.Relation] = append(all[l.Relation], platform.Reference{ID: l.Other})
+	}
+	return all, err
 }
 
 // related applies what is asked of the object's parents.

@@ -24,6 +24,8 @@ type view struct {
 
 	// skipsAlarms: objects are read without their counts of alarms, which take reading them all.
 	skipsAlarms bool
+	// skipsChildren allows lists of objects to omit the references to their children.
+	skipsChildren bool
 
 	// scope limits searches and lists to device groups; nil is the whole tenant. See Fleet.Narrow.
 	scope *scope.Scope

@@ -60,6 +60,15 @@ func (s *Stream[ID]) Take() ID {
 	return id
 }
 
+// SkipTo discards all IDs below the given one, without reading those that have not been read yet. The stream must
+// not be reversed.
+func (s *Stream[ID]) SkipTo(id ID) {
+	for len(s.ahead) > 0 && s.ahead[0] < id {
+		s.ahead = s.ahead[1:]
+	}
+	s.From = max(s.From, id)
+}
+
 // fill reads the next chunk.
 func (s *Stream[ID]) fill() error {
 	to := wire.PrefixEnd(s.Prefix)

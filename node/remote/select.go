@@ -123,6 +123,8 @@ type selectArgs struct {
 	Things     bool            `json:"things,omitempty"` // no devices
 
 	Scope []ids.Object `json:"scope,omitzero"` // empty selects nothing; from format level 5 on
+
+	ParentsOnly bool `json:"parentsOnly,omitempty"` // older nodes ignore it
 }
 
 // rankShape is a fleet.Rank; its key is that of filter.AppendSortKey.
@@ -152,7 +154,7 @@ func selectArgsOf(q fleet.Select, behind bool) (selectArgs, error) {
 		return selectArgs{}, errors.New("remote: the selection cannot be sent to another node, because it was not built from query parameters")
 	}
 	return selectArgs{q.Shard, q.Tenant, behind, q.What.IDs, conditions, q.From, q.Behind, q.Skip, q.Limit, q.Total, q.Best,
-		rankShapeOf(q.After), rankShapeOf(q.Worst), q.Parent, q.What.OnlyRoots, q.Things, q.Scope}, nil
+		rankShapeOf(q.After), rankShapeOf(q.Worst), q.Parent, q.What.OnlyRoots, q.Things, q.Scope, q.ParentsOnly}, nil
 }
 
 // request reads the arguments. No IDs are all: a turn for none is not asked for.
@@ -162,7 +164,7 @@ func (a *selectArgs) request() (q fleet.Select, err error) {
 		return q, err
 	}
 	q = fleet.Select{Shard: a.Shard, Tenant: a.Tenant, From: a.From, Behind: a.Cursor, Skip: a.Skip, Limit: a.Limit, Total: a.Total, Best: a.Best,
-		Parent: a.Parent, Things: a.Things, Scope: a.Scope}
+		Parent: a.Parent, Things: a.Things, Scope: a.Scope, ParentsOnly: a.ParentsOnly}
 	if q.What, err = (filter.Language{Groups: true}).Selection(values); err != nil {
 		return q, err
 	}
