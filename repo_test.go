@@ -156,13 +156,13 @@ func sharedPackage(pkg string, by source) bool {
 	name, isInternal := strings.CutPrefix(pkg, "internal/")
 	forAll := inside(name, "testkit", "util/errortext", "util/timing", "util/ports", "pemfile", "reading")
 	forServer := inside(name, "domain", "util")
-	forCodecToo := name == "omameter" && by.tree() != "bench" // simulated meters have their own encoder
+	forCodecToo := inside(name, "omameter", "attributes") && by.tree() != "bench" // simulated meters have their own encoder
 	return isInternal && (forAll || forCodecToo || forServer && inside(by.dir(), "actors", "node", "internal"))
 }
 
 // The codec tree imports these packages, so they must not depend on anything above it.
 func TestPackagesBelowCodecImportNothingAboveIt(t *testing.T) {
-	below := []string{"internal/omameter", "internal/pemfile", "internal/reading"}
+	below := []string{"internal/attributes", "internal/omameter", "internal/pemfile", "internal/reading"}
 	each(t, func(s source) {
 		if s.test || !inside(s.dir(), append(below, "codec")...) {
 			return
@@ -180,7 +180,7 @@ func TestPackagesBelowCodecImportNothingAboveIt(t *testing.T) {
 func TestSharedPackagesAreGrouped(t *testing.T) {
 	each(t, func(s source) {
 		name, isShared := strings.CutPrefix(s.dir(), "internal/")
-		if isShared && !inside(name, "domain", "util", "testkit", "omameter", "pemfile", "reading") {
+		if isShared && !inside(name, "domain", "util", "testkit", "attributes", "omameter", "pemfile", "reading") {
 			t.Errorf("%s: put the package into internal/domain, internal/util or internal/testkit", s.path)
 		}
 		for _, imported := range s.imports() {
@@ -248,7 +248,7 @@ var homes = []home{
 	{module: "golang.org/x/term", home: []string{"node/cli", "bench/cli"}},
 	{module: "golang.org/x/crypto", home: []string{"actors/access"}},
 	{module: "golang.org/x/sync", home: []string{"node"}},
-	{module: "golang.org/x/text", home: []string{"codec/model", "codec/provision"}},
+	{module: "golang.org/x/text", home: []string{"codec/model", "codec/provision", "internal/attributes"}},
 	{module: "golang.org/x/net", home: []string{"node/download"}},
 	{module: "golang.org/x/sys", home: []string{"node/ingress", "cluster/link", "persistence/store", "node/internal/devicedata/script", "bench"}},
 	{module: "modernc.org/quickjs", home: []string{"node/internal/devicedata/script"}},

@@ -192,6 +192,9 @@ func (e *Endpoint) decodingAlarm(now, at time.Time, p lwm2m.Path, text string, f
 // take stores a decoder's response atomically.
 func (e *Endpoint) take(now time.Time, a *decoder.Answer, fx *Effects) error {
 	settings, err := e.reg().Settings.withNestedFields(a.Fragments)
+	if err == nil && e.shard.Env.level() >= format.Fifth {
+		settings, err = settings.withValidAttributes(&e.reg().Settings)
+	}
 	if err != nil {
 		return err
 	}

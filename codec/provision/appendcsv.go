@@ -22,12 +22,17 @@ func AppendHeader(dst []byte) []byte {
 // told as that of PSK, so that the device goes on with it. A list of servers has no place
 // in CSV, which the remark says. It also says if Guard changed a cell.
 func (d Device) AppendCSV(dst []byte) []byte {
+	return append(d.appendCells(dst, false, nil), "\r\n"...)
+}
+
+// appendCells appends the cells of the device's line up to and including the remark. The arguments guarded and
+// moreRemarks describe the cells that the caller adds after the remark.
+func (d Device) appendCells(dst []byte, guarded bool, moreRemarks []string) []byte {
 	if d.Mode == PSKGenerated && !d.PSKKey.IsZero() {
 		d.BootstrapMode = d.BootstrapSecurity()
 		d.Mode, d.PSKID = PSK, d.Endpoint
 	}
 	d.PrivateKey = Key{} // it leaves only by bootstrap
-	guarded := false
 	for i := range devices.columns {
 		c := &devices.columns[i]
 		text := d.cell(c)
@@ -43,7 +48,7 @@ func (d Device) AppendCSV(dst []byte) []byte {
 	if len(d.Servers) > 0 {
 		remarks = append(remarks, "has a list of servers: write them by JSON")
 	}
-	return append(dst, strings.Join(remarks, " and ")+"\r\n"...)
+	return append(dst, strings.Join(append(remarks, moreRemarks...), " and ")...)
 }
 
 // cell is the text of a field, "" if it is not given. Keys are in clear.

@@ -24,6 +24,7 @@ type header struct {
 	unknown   []string
 	known     int // columns that are fields
 	remark    int // the number of RemarkColumn, from 1; 0: there is none
+	details   []detailColumn
 }
 
 // unnamed is the field of a column without a name. It is unknown once there is text in it.
@@ -98,7 +99,7 @@ func parseHeader(b []byte, o Options) (h header, n int, err error) {
 			reason = fault
 			continue
 		}
-		if candidate, known := c.header(delimiter); known > best {
+		if candidate, known := c.header(delimiter, o.Rules.Details); known > best {
 			h, n, best = candidate, mark+end, known
 			h.known = known
 		}
@@ -121,7 +122,7 @@ func parseHeader(b []byte, o Options) (h header, n int, err error) {
 }
 
 // header looks the cells up; known counts those that are columns.
-func (c *cells) header(delimiter byte) (h header, known int) {
+func (c *cells) header(delimiter byte, withDetails bool) (h header, known int) {
 	h.delimiter = delimiter
 	text := string(c.text)
 	for i := range c.len() {
@@ -132,6 +133,8 @@ func (c *cells) header(delimiter byte) (h header, known int) {
 			known++
 		case name == "":
 			field = unnamed
+		case withDetails && isDetailColumn(plainName(name)):
+			field, h.details = -1, append(h.details, detailColumn{i, plainName(name)})
 		case plainName(name) == RemarkColumn:
 			field, h.remark = -1, i+1
 		default:
@@ -145,7 +148,7 @@ func (c *cells) header(delimiter byte) (h header, known int) {
 
 // onlyNames passes over what is not the endpoint's name; nothing else is asked of the file.
 func (h *header) onlyNames() {
-	h.unknown = nil
+	h.unknown, h.details = nil, nil
 	for i, f := range h.fields {
 		if f != devices.names["endpointId"] {
 			h.fields[i] = -1
@@ -170,7 +173,7 @@ func (h *header) check(names bool) error {
 	} else if len(missing) > 0 {
 		return fmt.Errorf("%w has no column %s. %s", ErrHeader, strings.Join(missing, " and no column "), usualHeader)
 	}
-	return nil
+	return h.checkDetails()
 }
 
 func (h *header) has(field int) bool {

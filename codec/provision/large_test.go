@@ -24,7 +24,7 @@ var badLines = []struct {
 	{func(int) string { return "first;NO_SEC;;;;;;" }, "endpoint id is already used in line 2"},
 	{func(i int) string { return fmt.Sprintf("b%d;NO_SEC;;;;UX;;", i) }, "bindingMode must be U, UQ or T"},
 	{func(i int) string { return fmt.Sprintf("b%d;NO_SEC;;;1h;;;", i) }, "registrationLifetime must be a whole number of seconds from 0 to 4294967295"},
-	{func(i int) string { return fmt.Sprintf("b%d;NO_SEC;;;;;caf\xe9;", i) }, "NAME is not UTF-8: save the file as UTF-8"},
+	{func(i int) string { return fmt.Sprintf("b%d;NO_SEC;;;;;\xcc\xee\xf1\xea\xe2\xe0;", i) }, "NAME is not UTF-8: save the file as UTF-8"},
 	{func(i int) string { return fmt.Sprintf("b%d;NO_SEC;;;;;;;", i) }, "has too many columns: it has 9, but the header has 8"},
 	{func(i int) string { return fmt.Sprintf("b%d;NO_SEC;;;;;\"a\"b;", i) }, afterQuote},
 }

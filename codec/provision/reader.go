@@ -36,6 +36,8 @@ type Line struct {
 	Faults Faults // those without a Column are of the line as a whole
 	// Incomplete are, with Options.Partial, the faults that the line has as a new device.
 	Incomplete Faults
+	// Details are the attributes and the position in the line. They are empty if the line has Faults.
+	Details Details
 }
 
 // Reader reads a CSV file of registrations. A line has exactly as many cells as
@@ -95,11 +97,13 @@ func (r *Reader) Unknown() []string { return r.header.unknown }
 // Warnings say what was passed over in the cells of the lines that were read, each once.
 func (r *Reader) Warnings() []string { return r.warnings }
 
-// Columns are those that are fields, by their names in the table, in order.
+// Columns are those that are fields or details, by their names in the table, in order.
 func (r *Reader) Columns() (names []string) {
-	for _, field := range r.header.fields {
+	for i, field := range r.header.fields {
 		if field >= 0 {
 			names = append(names, devices.columns[field].Column)
+		} else if name := r.header.detailAt(i); name != "" {
+			names = append(names, name)
 		}
 	}
 	return names
@@ -190,9 +194,12 @@ func (r *Reader) read(line *Line) bool {
 	if len(c.text) == 0 {
 		return false
 	}
+	if c.bad >= 0 {
+		r.recodeWindows1252()
+	}
 	switch columns := len(r.header.fields); {
 	case c.bad >= 0:
-		f := Fault{Reason: "is not UTF-8: save the file as UTF-8"}
+		f := Fault{Column: r.header.detailAt(c.bad), Reason: "is not UTF-8: save the file as UTF-8"}
 		if i := c.bad; i < columns && r.header.fields[i] >= 0 {
 			field := &devices.columns[r.header.fields[i]]
 			f.Column, f.Name = field.Column, field.Name
@@ -221,13 +228,15 @@ func (r *Reader) read(line *Line) bool {
 	} else {
 		b.related()
 	}
+	details, faults := r.readDetails()
+	b.faults = append(b.faults, faults...)
 	r.earlier.find(b)
 	line.Faults = b.faults
 	if len(b.faults) > 0 {
 		line.Device.Endpoint = b.device.Endpoint
 		return true
 	}
-	line.Device = b.device
+	line.Device, line.Details = b.device, details
 	r.earlier.add(&b.device, line.Number)
 	return true
 }
@@ -248,7 +257,7 @@ func (r *Reader) fill(b *builder) {
 		}
 		c := &devices.columns[field]
 		if c.Name == "disableTimeout" && isBooleanWord(s) { // as the platform's guide has it
-			r.warnings = []string{"disableTimeout must be a number of seconds, not true or false, so the value is ignored and /1/x/5 is not written"}
+			r.warn("disableTimeout must be a number of seconds, not true or false, so the value is ignored and /1/x/5 is not written")
 			continue
 		}
 		if given&(1<<field) == 0 {

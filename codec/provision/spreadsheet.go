@@ -13,8 +13,8 @@ import (
 )
 
 // Decode returns a reader that provides the file r as UTF-8 with LF or CR LF line endings. It converts
-// UTF-16 and UTF-32, and the CR line endings that Excel writes for "CSV (Macintosh)". It does not guess
-// legacy code pages, because the same byte means a different letter in each.
+// UTF-16 and UTF-32, and the CR line endings that Excel writes for "CSV (Macintosh)". It leaves
+// legacy code pages unchanged, because the same byte means a different letter in each.
 func Decode(r io.Reader) io.Reader {
 	head, r := sniff(r)
 	if wide := wideEncoding(head); wide != nil {

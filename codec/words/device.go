@@ -8,6 +8,7 @@ import (
 	"dormouse/codec/ids"
 	"dormouse/codec/lwm2m"
 	"dormouse/codec/rhythm"
+	"dormouse/internal/attributes"
 )
 
 // States lists the device states that a search term such as state:late accepts, in the same order as
@@ -37,6 +38,8 @@ type Device struct {
 	// Values holds the last known values of the resources in Search.Resources, as numbers or strings. A
 	// Boolean is the string "true" or "false".
 	Values []lwm2m.Node
+	// Attributes holds the texts that users have entered for the device, such as its address.
+	Attributes attributes.Set
 }
 
 // Groups resolves the group names in a search filter. For a term such as group:Harbour, it maps the name (see
@@ -85,6 +88,8 @@ func (v *Value) holds(w *Word, d *Device, groups Groups, now time.Time) bool {
 	switch w.Key {
 	case LastValue:
 		return v.fitsLastValue(w.Path, d)
+	case Attribute:
+		return v.matchesAttribute(w.Attribute, d)
 	case Free:
 		return Begins(d.Name, v.Text) || Begins(d.Endpoint, v.Text) || Begins(d.Serial, v.Text)
 	case State:

@@ -57,6 +57,8 @@ func termLevel(typed token) format.Level {
 	switch {
 	case len(s.Words) == 0 && !s.Sorted:
 		return format.First
+	case s.Sorted && slices.ContainsFunc(parsed.values, isAttributeOrder):
+		return format.Fifth
 	case typed.key == "" && parsed.key != "": // a term without a colon, such as battery<30
 		return max(format.Fourth, wordLevel(&s))
 	case s.Sorted && (typed.not || s.Order > New || slices.ContainsFunc(typed.values, isLaterOrder)):
@@ -98,6 +100,8 @@ func wordLevel(s *Search) format.Level {
 
 func (v *Value) level(key Key) format.Level {
 	switch {
+	case key == Attribute:
+		return format.Fifth
 	case key == Group && v.GroupID() != 0:
 		return format.Fifth
 	case key == Free && strings.ContainsAny(v.Text, "≤≥≠"):

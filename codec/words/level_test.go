@@ -71,7 +71,7 @@ func TestEveryKindOfTermHasASample(t *testing.T) {
 		}
 	}
 	for kind, count := range map[string]int{
-		"key": int(sorted), "operator": len(ops), "order": int(ByValue) + 1,
+		"key": int(sorted), "operator": len(ops), "order": int(ByAttribute) + 1,
 		"value of state": len(States), "value of alarm": len(Severities), "value of refused": len(AllCauses), "value of desired": len(DesiredStates),
 	} {
 		for i := range count {

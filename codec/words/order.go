@@ -8,6 +8,7 @@ import (
 	"unicode/utf8"
 
 	"dormouse/codec/lwm2m"
+	"dormouse/internal/attributes"
 )
 
 // Additional sort orders for device lists. Each starts with the lowest value or the earliest time.
@@ -25,8 +26,9 @@ const (
 	ByCell
 	BySerial
 	ByEndpoint
-	ByGroup // the name that sorts first among the groups that directly contain the device
-	ByValue // the last known value of Search.Resource
+	ByGroup     // the name that sorts first among the groups that directly contain the device
+	ByValue     // the last known value of Search.Resource
+	ByAttribute // the value of the attribute Search.Attribute
 
 	// descending is the bit that reverses an Order.
 	descending Order = 1 << 7
@@ -53,13 +55,16 @@ func (o Order) Descending() bool { return o&descending != 0 }
 // Reversed returns the order in the other direction.
 func (o Order) Reversed() Order { return o ^ descending }
 
-// String returns the order as it is typed after "sort:". For ByValue, see Search.OrderName.
-func (o Order) String() string { return o.format(lwm2m.Path{}) }
+// String returns the order as it is typed after "sort:". For ByValue and ByAttribute, see Search.OrderName.
+func (o Order) String() string { return o.format(lwm2m.Path{}, "") }
 
-func (o Order) format(resource lwm2m.Path) string {
+func (o Order) format(resource lwm2m.Path, attribute string) string {
 	sign := ""
 	if o.Descending() {
 		sign = "-"
+	}
+	if o.Ascending() == ByAttribute {
+		return sign + attributes.Prefix + attribute
 	}
 	if o.Ascending() >= ByValue {
 		return sign + resource.String()
@@ -68,7 +73,7 @@ func (o Order) format(resource lwm2m.Path) string {
 }
 
 // OrderName returns the order as it is typed after "sort:", such as -battery or /3303/0/5700.
-func (s *Search) OrderName() string { return s.Order.format(s.Resource) }
+func (s *Search) OrderName() string { return s.Order.format(s.Resource, s.Attribute) }
 
 // SortedBy returns a copy of the search with the sort order o. resource is used only if the order is
 // ByValue.
@@ -76,13 +81,16 @@ func (s Search) SortedBy(o Order, resource lwm2m.Path) Search {
 	if o.Ascending() != ByValue {
 		resource = lwm2m.Path{}
 	}
+	if o.Ascending() != ByAttribute {
+		s.Attribute = ""
+	}
 	s.Order, s.Resource, s.Sorted = o, resource, true
 	return s
 }
 
 // Unsorted returns a copy of the search with its sort order reset to the default.
 func (s Search) Unsorted() Search {
-	s.Order, s.Resource, s.Sorted = Next, lwm2m.Path{}, false
+	s.Order, s.Resource, s.Attribute, s.Sorted = Next, lwm2m.Path{}, "", false
 	return s
 }
 
@@ -115,7 +123,7 @@ func parseOrder(t text) (o Order, resource lwm2m.Path, suggest, why string) {
 		return 0, resource, suggest, fmt.Sprintf("sort: does not accept the value %q; did you mean %q?", t.typed(), suggest)
 	default:
 		return 0, resource, "", fmt.Sprintf("%q is not a valid sort order. Sort by %s, "+
-			"or by a resource such as /3303/0/5700.", t.typed(), strings.Join(orderNames[:], ", "))
+			"by an attribute such as attr.customer, or by a resource such as /3303/0/5700.", t.typed(), strings.Join(orderNames[:], ", "))
 	}
 	if reversed {
 		o = o.Reversed()

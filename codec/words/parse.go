@@ -47,13 +47,18 @@ func (s *Search) addTerm(t *token) {
 		return
 	}
 	w, ordered := Word{Key: key, Not: t.not}, Search{}
+	if key == Attribute {
+		w.Attribute = attributeOfKey(t.key)
+	}
 	for _, said := range t.values {
 		if said.said == "" && (key == Free || !said.quoted) && !said.star { // ignore the empty value left by a stray comma or colon
 			continue
 		}
 		var v Value
 		var suggest, why string
-		if key == sorted {
+		if key == sorted && isAttributeOrder(said) {
+			ordered.Order, ordered.Attribute = parseAttributeOrder(said)
+		} else if key == sorted {
 			ordered.Order, ordered.Resource, suggest, why = parseOrder(said)
 		} else if isGroupIDKey(t.key) {
 			v, why = readGroupID(said)
@@ -73,8 +78,10 @@ func (s *Search) addTerm(t *token) {
 	case len(w.Values) == 0:
 		s.Unknown = append(s.Unknown, Unknown{Word: t.typed, Text: fmt.Sprintf("%s: needs a value, such as %s.", names[key], examples[key])})
 	case key == sorted && t.not:
+		s.Attribute = ordered.Attribute
 		*s = s.SortedBy(ordered.Order.Reversed(), ordered.Resource)
 	case key == sorted:
+		s.Attribute = ordered.Attribute
 		*s = s.SortedBy(ordered.Order, ordered.Resource)
 	default:
 		s.Words = append(s.Words, w)
@@ -103,6 +110,9 @@ func keyOf(t *token) (Key, *Unknown) {
 	}
 	if isGroupIDKey(t.key) {
 		return Group, nil
+	}
+	if isAttributeKey(t.key) {
+		return Attribute, checkAttributeKey(t)
 	}
 	name := strings.ToLower(t.key)
 	if i := slices.Index(names[1:], name); i >= 0 {
@@ -140,7 +150,8 @@ func cutCondition(t *token) *Unknown {
 	if said[i] == '=' {
 		name, negated = strings.CutSuffix(name, "!")
 	}
-	if _, other := keySuggestions[strings.ToLower(name)]; other || isGroupIDKey(name) || likePath.MatchString(name) || slices.Contains(keyNames, strings.ToLower(name)) {
+	if _, other := keySuggestions[strings.ToLower(name)]; other || isGroupIDKey(name) || isAttributeKey(name) ||
+		likePath.MatchString(name) || slices.Contains(keyNames, strings.ToLower(name)) {
 		t.key, t.not, first.said = name, t.not != negated, strings.TrimPrefix(said[i:], "=")
 		return nil
 	}
@@ -154,7 +165,8 @@ func cutCondition(t *token) *Unknown {
 
 // examples holds a sample term for each key, for use in error messages.
 var examples = [keys]string{State: "state:late", Group: "group:Harbour", Type: "type:c8y_lwm2m", Cell: "cell:262-01-4711", Node: "node:n1",
-	Firmware: "fw:<4.2", Hardware: "hw:M200", Revision: "hwrev:C", Battery: "battery:<10", Seen: "seen:>2d", Waiting: "waiting:>0", Alarm: "alarm:major", Refused: "refused:wrong_key", Desired: "desired:drifted", sorted: "sort:name"}
+	Firmware: "fw:<4.2", Hardware: "hw:M200", Revision: "hwrev:C", Battery: "battery:<10", Seen: "seen:>2d", Waiting: "waiting:>0", Alarm: "alarm:major", Refused: "refused:wrong_key", Desired: "desired:drifted",
+	Attribute: "attr.customer:0047*", sorted: "sort:name"}
 
 // read parses t as the value of a search term with the given key. For an invalid value, the result why is an
 // error message, and the result suggest may hold the value that was probably meant.
@@ -226,7 +238,7 @@ func cutOperator(key Key, said string) (op Op, rest string, ok bool) {
 	return Equal, said, key != Firmware && !strings.ContainsAny(sign, "<>=") // a name may begin with the other symbols
 }
 
-func takesStar(k Key) bool { return k <= Hardware && k != State || k == Revision }
+func takesStar(k Key) bool { return k <= Hardware && k != State || k == Revision || k == Attribute }
 
 // choose returns the index of the user's input in list, ignoring case, hyphens, underscores and spaces. If
 // the input is not in list, ok is false and the result suggest is the most similar entry, if any.

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"dormouse/codec/lwm2m"
+	"dormouse/internal/attributes"
 )
 
 // Search is a parsed search filter for devices. The zero Search matches every device and sorts by the
@@ -15,8 +16,9 @@ type Search struct {
 	Order   Order
 	Unknown []Unknown
 
-	Resource lwm2m.Path // the resource to sort by if Order is ByValue
-	Sorted   bool       // the filter has a sort: term, even if it names the default order
+	Resource  lwm2m.Path // the resource to sort by if Order is ByValue
+	Attribute string     // the attribute to sort by if Order is ByAttribute
+	Sorted    bool       // the filter has a sort: term, even if it names the default order
 
 	// WithValues and WithGroups request additional data for each matching device: the last known values
 	// of these resources, and the device's groups. They are not part of the filter's text.
@@ -28,6 +30,8 @@ type Search struct {
 	Pinned Groups
 	// NamesOnly requests only the ID and the name of each matching device.
 	NamesOnly bool
+	// WithAttributes requests the attributes of each matching device, even if NamesOnly is set.
+	WithAttributes bool
 }
 
 // GroupValues returns the values of all search terms that select device groups, such as Harbour in
@@ -47,6 +51,8 @@ type Word struct {
 	Not    bool
 	Values []Value    // alternatives, of which one must match
 	Path   lwm2m.Path // the resource to test if Key is LastValue
+
+	Attribute string // the attribute to test if Key is Attribute; empty to test all attributes
 }
 
 // Value is one value that a search term compares a device's attribute with. The term's Key determines
@@ -91,13 +97,15 @@ const (
 	Revision  // the hardware revision
 	Desired   // whether the device matches its desired state
 	LastValue // typed as a resource path; uses the highest bit of Needs
+	Attribute // typed as attr.NAME or attr; shares the bit of Free in Needs
 	sorted    // the sort: term, which is not a condition
 	keys
 )
 
 // names holds the name of each key as it is typed in a search filter.
 var names = [keys]string{State: "state", Group: "group", Type: "type", Cell: "cell", Node: "node", Firmware: "fw", Hardware: "hw",
-	Battery: "battery", Seen: "seen", Waiting: "waiting", Alarm: "alarm", Refused: "refused", Revision: "hwrev", Desired: "desired", sorted: "sort"}
+	Battery: "battery", Seen: "seen", Waiting: "waiting", Alarm: "alarm", Refused: "refused", Revision: "hwrev", Desired: "desired",
+	Attribute: "attr", sorted: "sort"}
 
 // keyNames lists the names of all search keys that a user can type, such as "state" and "group".
 var keyNames = slices.Concat(names[State:LastValue], names[sorted:])
@@ -172,12 +180,20 @@ func (op Op) allows(order int) bool {
 type Needs uint16
 
 // Has reports whether the set contains the key k.
-func (n Needs) Has(k Key) bool { return n&(1<<k) != 0 }
+func (n Needs) Has(k Key) bool { return n&k.need() != 0 }
+
+// need returns the bit of a key in Needs. Free and Attribute both need the texts that belong to one device alone.
+func (k Key) need() Needs {
+	if k == Attribute {
+		k = Free
+	}
+	return 1 << k
+}
 
 // Needs returns the set of keys that the search's conditions use.
 func (s *Search) Needs() (n Needs) {
 	for i := range s.Words {
-		n |= 1 << s.Words[i].Key
+		n |= s.Words[i].Key.need()
 	}
 	return n
 }
@@ -209,7 +225,9 @@ func (w *Word) append(dst []byte) []byte {
 	if w.selectsGroupsByID() {
 		return w.appendGroupIDs(dst)
 	}
-	if w.Key != Free {
+	if w.Attribute != "" {
+		dst = append(dst, attributes.Prefix+w.Attribute+":"...)
+	} else if w.Key != Free {
 		dst = append(append(dst, names[w.Key]...), ':')
 	}
 	for i, v := range w.Values {

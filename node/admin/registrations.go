@@ -177,9 +177,13 @@ func (s *site) registrationTemplate(_ http.ResponseWriter, r *http.Request) (ans
 	if q.err != nil {
 		return answer{}, q.err
 	}
-	text, known := provision.Template(kind)
+	template := provision.Template
+	if s.in(r).Rules().Details || kind == "attributes" {
+		template = provision.TemplateWithDetails
+	}
+	text, known := template(kind)
 	if !known {
-		return answer{}, backend.Refuse(backend.ErrBadRequest, "kind=%s is not valid: it must be nosec, psk or full.", kind)
+		return answer{}, backend.Refuse(backend.ErrBadRequest, "kind=%s is not valid: it must be nosec, psk, attributes or full.", kind)
 	}
 	return answer{status: http.StatusOK, form: "text/csv;charset=UTF-8", body: append([]byte(csvPrefix(r)), text...)}, nil
 }

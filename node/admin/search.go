@@ -22,7 +22,7 @@ func (s *site) searchRoutes() []route {
 		{id: "findDevices", method: "GET", path: platform.DevicesPath, serve: need(access.InventoryRead, s.findDevices), scope: filtered,
 			summary: "Find and sort devices with a search filter; by default, late devices come " +
 				"first, followed by the others in order of their next check-in", query: "q pageSize cursor withGroups",
-			parameters: []parameter{valuesParameter}, answer: foundDevicesSchema},
+			parameters: []parameter{valuesParameter, withAttributesParameter}, answer: foundDevicesSchema},
 		{id: "countDevices", method: "GET", path: platform.DevicesPath + "/count", serve: need(access.InventoryRead, s.countDevices), scope: filtered,
 			summary: "Count devices by state, type, firmware, hardware, cell and group", query: "q", answer: deviceCountSchema},
 	})
@@ -32,6 +32,8 @@ var (
 	valuesParameter = parameter{name: "values", schema: tree{"type": "string"},
 		description: "Up to 16 comma-separated resource paths, such as /3303/0/5700. The response includes each " +
 			"device's last known values of these resources. Requires the permission data:read."}
+	withAttributesParameter = parameter{name: "withAttributes", schema: tree{"type": "boolean"},
+		description: "Includes the attributes of each device, such as its address."}
 	foundDevicesSchema = schemaOf[backend.Found]("FoundDevices", notes{
 		"":              "A page of devices that match a search filter. Fields with unknown values are omitted.",
 		"devices.since": "The time at which the device entered its current state. For a late device, this is when it should have checked in.",
@@ -39,12 +41,13 @@ var (
 		"devices.usual": "The usual interval between the device's check-ins, in seconds.",
 		"devices.hours": "The device's activity in each of the last 24 clock hours, oldest first. " +
 			"1 means that the device sent a message in that hour.",
-		"devices.waiting": "The number of the device's unfinished operations.",
-		"devices.refused": "The reason why the device's last connection attempt failed, or why the certificate of its session is no longer valid.",
-		"devices.battery": "The battery level in percent, from 0 to 100.",
-		"devices.signal":  "The signal strength in dBm. Omitted if the device reports 0, a value of 99 or more, or a value below -160.",
-		"devices.alarms":  "The number of the device's uncleared alarms, by severity.",
-		"devices.groups":  "The names of the groups that directly contain the device. Included only with withGroups or sort:group.",
+		"devices.waiting":    "The number of the device's unfinished operations.",
+		"devices.refused":    "The reason why the device's last connection attempt failed, or why the certificate of its session is no longer valid.",
+		"devices.battery":    "The battery level in percent, from 0 to 100.",
+		"devices.signal":     "The signal strength in dBm. Omitted if the device reports 0, a value of 99 or more, or a value below -160.",
+		"devices.alarms":     "The number of the device's uncleared alarms, by severity.",
+		"devices.groups":     "The names of the groups that directly contain the device. Included only with withGroups or sort:group.",
+		"devices.attributes": "The device's attributes, by name. Included only with withAttributes.",
 		"devices.values": "The last known values, keyed by path, of the resources in the parameter values and in the sort: " +
 			"term. String and opaque values are truncated after 256 bytes. A multiple-instance resource has up " +
 			"to 16 instances instead of value, and is sorted by the lowest of them.",
@@ -74,6 +77,7 @@ func (s *site) findDevices(_ http.ResponseWriter, r *http.Request) (answer, erro
 	q := parseQuery(r.URL.RawQuery)
 	search := q.permittedSearch(r)
 	search.WithValues, search.WithGroups = q.resources("values"), q.bool("withGroups")
+	search.WithAttributes = q.bool("withAttributes")
 	size := q.integer("pageSize", defaultDevicePageSize, 1, math.MaxInt64)
 	page := backend.Page{Size: int(min(size, platform.MaxPageSize)), Cursor: q.text("cursor")}
 	if len(page.Cursor) > backend.MaxSearchCursor {

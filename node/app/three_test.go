@@ -61,6 +61,7 @@ func TestThreeNodesInOneProcess(t *testing.T) {
 	sameInventory(t, nodes, "old")
 	sameDevices(t, nodes, "old")
 	sortedByValue(t, nodes)
+	sameAttributes(t, nodes)
 	for i, n := range nodes {
 		all := must[map[string]float64](t)(n.api.Metrics())
 		asked, served := metric(all, "node_commands_total"), metric(all, "node_commands_served_total")

@@ -81,6 +81,8 @@ type FoundDevice struct {
 
 	Groups []string              `json:"groups,omitempty"` // the groups that directly contain the device; see words.Search.WithGroups
 	Values map[string]FoundValue `json:"values,omitempty"` // by path; see words.Search.WithValues
+
+	Attributes map[string]string `json:"attributes,omitempty"` // by name; see words.Search.WithAttributes
 }
 
 // OpenAlarms returns the number of alarms that are not cleared.

@@ -20,12 +20,12 @@ type deviceSearch struct {
 }
 
 const deviceSearchHelp = `The WORD arguments form a search filter, with the same syntax as in the web interface. Examples are state:late,
-battery:<10, /4/0/2:<-100, sort:-alarms and sort:/3303/0/5700; docs/api.md describes the full syntax.
+attr.customer:0047*, battery:<10, /4/0/2:<-100, sort:-alarms and sort:/3303/0/5700; docs/api.md describes the full syntax.
 Put the filter in quotes. If it begins with a dash, put -- before it. By default, the devices are sorted by name.`
 
 func (s *deviceSearch) flags(f *flagSet) {
 	f.StringVar(&s.columns, "columns", "state,seen", "the comma-separated `COLUMNS` to print after the name, endpoint and ID: "+
-		strings.Join(devicelist.Columns(devicelist.Standard).Names(), ", ")+", or resource paths such as /3303/0/5700")
+		strings.Join(devicelist.Columns(devicelist.Standard).Names(), ", ")+", attributes such as attr.address, or resource paths such as /3303/0/5700")
 	f.BoolVar(&s.json, "json", false, "print each device as a line of JSON")
 }
 

@@ -11,6 +11,7 @@ import (
 	"dormouse/codec/ids"
 	"dormouse/codec/platform"
 	"dormouse/codec/provision"
+	"dormouse/internal/attributes"
 )
 
 // deviceList holds the flags of `dormouse devices list`.
@@ -180,7 +181,7 @@ type listedRegistration struct {
 }
 
 // showDevice prints the configuration that an operator entered for a device, if there is one, followed
-// by the device's connection state and automatic observations. For a gateway, it finally lists the end
+// by the device's attributes, position, connection state and automatic observations. For a gateway, it finally lists the end
 // devices.
 func (inv *invocation) showDevice() error {
 	t, err := inv.findDevice(inv.arguments[0])
@@ -204,7 +205,7 @@ func (inv *invocation) showDevice() error {
 	case statusOf(err) != http.StatusNotFound: // 404 means that no operator has configured the device
 		return err
 	}
-	for _, name := range []string{"c8y_Availability", "c8y_Connection", "c8y_LwM2MRegistration"} {
+	for _, name := range []string{attributes.Fragment, attributes.PositionFragment, "c8y_Availability", "c8y_Connection", "c8y_LwM2MRegistration"} {
 		if raw := fragments.Get(name); raw != nil {
 			fields = fields.With(name, raw)
 		}

@@ -22,17 +22,25 @@ func (w *worker) importLine(ctx context.Context, line *provision.Line, update bo
 		return asNew
 	}
 	var columns []string
+	var details provision.DetailsChange
 	err := patiently(ctx, func() (err error) {
 		columns, err = w.devices.Differences(&line.Device)
+		if err == nil || errors.Is(err, backend.ErrNotFound) && hasOnlyDetails(line) {
+			details, err = w.compareDetails(line)
+		}
 		return err
 	})
+	configurationDiffers := len(columns) > 0
+	columns = append(columns, details.Columns...)
 	switch {
 	case errors.Is(err, backend.ErrNotFound):
 		return asNew
 	case err != nil:
 		return w.outcome(ctx, line, connector.Fault, err)
+	case update && len(details.Faults) > 0:
+		return atFault(&provision.Line{Number: line.Number, Device: line.Device, Faults: details.Faults})
 	case update && len(columns) > 0:
-		return w.update(ctx, line, columns)
+		return w.update(ctx, line, columns, configurationDiffers)
 	}
 	o := w.outcome(ctx, line, connector.Duplicate, nil)
 	o.Column, o.Reason = provision.Fields()[0].Column, "is already registered"
@@ -44,14 +52,21 @@ func (w *worker) importLine(ctx context.Context, line *provision.Line, update bo
 }
 
 // update changes the configuration of an existing device to match a line of an import file. The argument
-// columns lists the columns that differ, and is reported in the result.
-func (w *worker) update(ctx context.Context, line *provision.Line, columns []string) connector.Outcome {
+// columns lists the columns that differ, and is reported in the result. If configurationDiffers is false,
+// only attributes or the position differ.
+func (w *worker) update(ctx context.Context, line *provision.Line, columns []string, configurationDiffers bool) connector.Outcome {
 	err := patiently(ctx, func() error {
+		if !configurationDiffers {
+			return w.mergeDetails(ctx, line)
+		}
 		group, err := w.groups.at(ctx, w.devices, line.Device.Path)
+		if err == nil {
+			err = w.devices.UpdateFrom(ctx, line.Device, group)
+		}
 		if err != nil {
 			return err
 		}
-		return w.devices.UpdateFrom(ctx, line.Device, group)
+		return w.mergeDetails(ctx, line)
 	})
 	o := w.outcome(ctx, line, connector.Updated, err)
 	switch o.Result {

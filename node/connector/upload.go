@@ -28,7 +28,7 @@ func (s *Service) Upload(ctx context.Context, tenant string, u backend.BulkFile,
 	}
 	piece := make([]byte, connector.PieceSize)
 	n, end := io.ReadFull(file, piece)
-	if err := check(u, piece[:n], end); err != nil {
+	if err := check(u, piece[:n], end, s.o.Env.FormatLevel()); err != nil {
 		return 0, err
 	}
 	id, err := beginFile.Call(ctx, s, beginArgs{tenant, u})
@@ -70,7 +70,7 @@ func (s *Service) send(ctx context.Context, id ids.Operation, piece []byte, n in
 
 // check looks at the beginning of a file, so that whoever sends something else is told at
 // once.
-func check(u backend.BulkFile, head []byte, end error) error {
+func check(u backend.BulkFile, head []byte, end error, level format.Level) error {
 	if end != nil && !errors.Is(end, io.EOF) && !errors.Is(end, io.ErrUnexpectedEOF) {
 		return end
 	}
@@ -80,11 +80,12 @@ func check(u backend.BulkFile, head []byte, end error) error {
 		}
 		return nil
 	}
-	_, err := provision.NewReader(strings.NewReader(string(head)), provision.Options{Names: u.Remove, Partial: u.Update})
+	o := provision.Options{Rules: provision.Rules{Details: level >= format.Fifth}, Names: u.Remove, Partial: u.Update}
+	r, err := provision.NewReader(strings.NewReader(string(head)), o)
 	if err != nil {
 		return backend.Refuse(backend.ErrUnprocessable, "%s.", sentence(err))
 	}
-	return nil
+	return backend.CheckAttributeColumns(r)
 }
 
 // beginArgs are a file that is to come, and whose.

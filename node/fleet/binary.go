@@ -14,6 +14,7 @@ import (
 	"dormouse/codec/ids"
 	"dormouse/codec/platform"
 	"dormouse/codec/wire"
+	"dormouse/internal/attributes"
 	"dormouse/node/backend"
 	"dormouse/node/binaries"
 	"dormouse/node/owner"
@@ -242,7 +243,11 @@ func (f *Fleet) takeUpload(ctx context.Context, at owner.Here, a *uploadArgs) (m
 	if fresh {
 		m = platform.ManagedObject{ID: o, Created: now}
 	}
-	if m, err = m.Apply(a.Change, now); err != nil {
+	change, err := f.validateAttributes(a.Change, m.Fragments.Get(attributes.Fragment))
+	if err != nil {
+		return m, err
+	}
+	if m, err = m.Apply(change, now); err != nil {
 		return m, err
 	}
 	var file wire.Batch

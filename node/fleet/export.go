@@ -17,10 +17,15 @@ const exportChunk = 64 << 10
 // Export writes the devices of the view as a CSV file of registrations: those that an
 // operator registered as he did, with what their managed objects say by now; those that
 // came by themselves or have credentials alone with what is known of them. Keys are in it
-// where they are wanted. End devices are not: their gateways bring them.
+// where they are wanted. End devices are not: their gateways bring them. The file has
+// columns for attributes and positions only if some device has them.
 func (f *Fleet) Export(ctx context.Context, keys bool, w io.Writer) error {
 	v := f.request()
-	file := provision.AppendHeader(nil)
+	columns, err := v.exportColumns(ctx)
+	if err != nil {
+		return err
+	}
+	file := columns.AppendHeader(nil)
 	for _, class := range []wire.Class{wire.ClassObject, wire.ClassCredentials} {
 		for shard := range ids.Shard(f.env.Shards) {
 			devices := class // of other tenants: by their index
@@ -36,14 +41,23 @@ func (f *Fleet) Export(ctx context.Context, keys bool, w io.Writer) error {
 				if !more {
 					break
 				}
-				d, found, err := v.exported(stream.Take(), class, keys)
+				id := stream.Take()
+				r, known, err := v.records(id)
+				if err != nil {
+					return err
+				}
+				d, found, err := v.exported(id, r, known, class, keys)
 				if err != nil {
 					return err
 				}
 				if !found {
 					continue
 				}
-				if file = d.AppendCSV(file); len(file) >= exportChunk {
+				var details provision.Details
+				if known && v.hasAttributes() {
+					details = detailsOf([]byte(r.Record.Settings.Fragments))
+				}
+				if file = columns.AppendCSV(file, d, details); len(file) >= exportChunk {
 					if _, err := w.Write(file); err != nil {
 						return err
 					}
@@ -52,15 +66,15 @@ func (f *Fleet) Export(ctx context.Context, keys bool, w io.Writer) error {
 			}
 		}
 	}
-	_, err := w.Write(file)
+	_, err = w.Write(file)
 	return err
 }
 
 // exported is a device with a managed object or, of the class of credentials, one without.
-func (v view) exported(id ids.Endpoint, class wire.Class, keys bool) (d provision.Device, found bool, err error) {
-	r, known, err := v.records(id)
-	if err != nil || known != (class == wire.ClassObject) || r.Contact.Gateway != 0 {
-		return d, false, err
+// The arguments r and known are the results of view.records for the device.
+func (v view) exported(id ids.Endpoint, r records, known bool, class wire.Class, keys bool) (d provision.Device, found bool, err error) {
+	if known != (class == wire.ClassObject) || r.Contact.Gateway != 0 {
+		return d, false, nil
 	}
 	if known && !r.Record.Released {
 		p, _, said, err := v.provisioned(id.Object())

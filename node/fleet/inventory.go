@@ -9,6 +9,7 @@ import (
 	"dormouse/codec/ids"
 	"dormouse/codec/platform"
 	"dormouse/codec/wire"
+	"dormouse/internal/attributes"
 	"dormouse/node/backend"
 	"dormouse/node/owner"
 )
@@ -104,8 +105,12 @@ func (f *Fleet) createObject(ctx context.Context, at owner.Here, a *createObject
 	if f.env.Full() {
 		return platform.ManagedObject{}, backend.ErrFull
 	}
+	change, err := f.validateAttributes(a.Change, nil)
+	if err != nil {
+		return platform.ManagedObject{}, err
+	}
 	now := time.Now().Truncate(time.Millisecond)
-	m, err := platform.ManagedObject{Created: now}.Apply(a.Change.Beside(nil), now)
+	m, err := platform.ManagedObject{Created: now}.Apply(change.Beside(nil), now)
 	if err != nil {
 		return m, err
 	}
@@ -183,13 +188,20 @@ func (f *Fleet) updateObject(ctx context.Context, at owner.Here, a *objectArgs) 
 		return m, err
 	}
 	if !found {
-		if _, err := f.Object(ctx, id); err != nil {
+		device, err := f.Object(ctx, id)
+		if err == nil {
+			c, err = f.validateAttributes(c, device.Fragments.Get(attributes.Fragment))
+		}
+		if err != nil {
 			return m, err
 		}
 		if err := f.setFragments(ctx, at, id.Endpoint(), c.Beside(nil)); err != nil {
 			return m, err
 		}
 		return f.Object(ctx, id)
+	}
+	if c, err = f.validateAttributes(c, m.Fragments.Get(attributes.Fragment)); err != nil {
+		return m, err
 	}
 	if m, err = m.Apply(c.Beside(&m), time.Now().Truncate(time.Millisecond)); err != nil {
 		return m, err

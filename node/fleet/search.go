@@ -51,6 +51,7 @@ func (f *Fleet) find(ctx context.Context, shards []ids.Shard, s words.Search, p 
 		return found, err
 	}
 	request := searchRequest{Shards: shards, Limit: p.Size, After: after, WithGroups: s.WithGroups, NamesOnly: s.NamesOnly}
+	request.WithAttributes = s.WithAttributes
 	for _, path := range shownResources(&s) {
 		request.Values = append(request.Values, path.String())
 		found.Resources = append(found.Resources, describeResource(f.env.ModelOf(f.whose.tenant), path))

@@ -42,6 +42,8 @@ type searchRequest struct {
 	// Scope restricts the search to the devices that are directly in one of these groups. If it is nil, there
 	// is no restriction; if it is empty, no device matches. It is used from format level 5 on.
 	Scope []ids.Object `json:"scope,omitzero"`
+
+	WithAttributes bool `json:"withAttributes,omitempty"` // add each device's attributes; from format level 5 on
 }
 
 // searchResult is one node's response to a searchRequest, or the merged responses of several nodes.
@@ -236,6 +238,9 @@ func (l *searcher) scanTable(t *roster.Table, column *roster.ValueColumn, cursor
 	if l.result.AsOf.IsZero() || t.AsOf.Before(l.result.AsOf) {
 		l.result.AsOf = t.AsOf
 	}
+	if l.search.RequiresAttributes() && !t.HasAttributes() {
+		return
+	}
 	maxCandidates := 0
 	if l.args.Limit > 0 {
 		maxCandidates = l.args.Limit + spareCandidates
@@ -358,7 +363,8 @@ func (l *searcher) nameFromTable(id ids.Object) (d backend.FoundDevice, enough b
 	}
 	l.cursor = roster.Cursor{Table: l.tables[l.env.Shards.OfObject(id)]}
 	entry := l.cursor.Find(id)
-	return backend.FoundDevice{ID: id.String(), Name: strings.Clone(entry.Name())}, entry.Knows("name")
+	d = backend.FoundDevice{ID: id.String(), Name: strings.Clone(entry.Name()), Attributes: l.foundAttributes(entry)}
+	return d, entry.Knows("name")
 }
 
 // topPositions holds the sort positions of the first N devices that a search has found so far, in ascending

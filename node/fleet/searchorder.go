@@ -33,6 +33,11 @@ func (f *Fleet) checkSearch(s *words.Search) error {
 			return err
 		}
 	}
+	if s.WithAttributes {
+		if err := format.Require(f.env.FormatLevel(), format.Fifth, "list devices with their attributes"); err != nil {
+			return err
+		}
+	}
 	for _, path := range shownResources(s) {
 		if f.env.ModelOf(f.whose.tenant).Secret(path) {
 			return backend.Refuse(backend.ErrUnprocessable, "The resource %s holds a secret, so a list cannot show it or be sorted by it.", path)
@@ -131,6 +136,9 @@ func sortAsShown(page []rankedDevice, o roster.Ordering) {
 func cursorPrefix(s *words.Search) []byte {
 	if s.Order.Ascending() == words.ByValue {
 		return lwm2m.AppendPath([]byte{byte(s.Order)}, s.Resource)
+	}
+	if s.Order.Ascending() == words.ByAttribute {
+		return append([]byte{byte(s.Order), byte(len(s.Attribute))}, s.Attribute...)
 	}
 	return []byte{byte(s.Order)}
 }

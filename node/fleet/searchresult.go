@@ -65,7 +65,7 @@ func (l *searcher) buildResult(r *records) (d backend.FoundDevice, fits bool, er
 	}
 	d.Name, d.Type, d.Serial = entry.Name(), l.device.Type, l.device.Serial
 	d.Firmware, d.Hardware = l.device.Firmware, l.device.Hardware
-	d.Position = entry.Position().ForAPI()
+	d.Position, d.Attributes = entry.Position().ForAPI(), l.foundAttributes(entry)
 	d.Cell, d.Refused = l.device.Cell, cmp.Or(l.certificateRejectionCause(r), l.device.Refused)
 	return d, l.search.Match(&l.device, l.args.Groups, l.now), nil
 }

@@ -170,6 +170,7 @@ func (s *Stream) Take() ids.Object {
 func (e *Entry) Device(needs words.Needs, d *words.Device) {
 	if needs.Has(words.Free) {
 		d.Name, d.Endpoint, d.Serial = e.own(ownName), e.own(ownEndpoint), e.own(ownSerial)
+		d.Attributes = e.Attributes()
 	}
 	if needs.Has(words.Type) {
 		d.Type = e.kind()

@@ -5,6 +5,7 @@ import (
 	"strconv"
 
 	"dormouse/actors/endpoint"
+	"dormouse/internal/attributes"
 	"dormouse/internal/domain/devicetexts"
 	"dormouse/node/internal/devicedata/geo"
 )
@@ -16,6 +17,7 @@ type facts struct {
 	endpoint, tenant  []byte
 	interval          []byte // minutes of silence until the device counts as lost; empty if not set
 	position          geo.Point
+	attributes        []byte // the bytes of an attributes.Set
 	others            [][]byte
 	cut               bool // at least one attribute was too long and has been truncated
 }
@@ -30,10 +32,14 @@ const (
 
 // read replaces the contents of f with the attributes from the registration record g.
 func (f *facts) read(g *endpoint.Glimpse) {
-	*f = facts{Texts: f.Texts, others: f.others[:0], interval: f.interval[:0], endpoint: g.Name, tenant: g.Tenant}
+	*f = facts{Texts: f.Texts, others: f.others[:0], interval: f.interval[:0], endpoint: g.Name, tenant: g.Tenant,
+		attributes: f.attributes[:0]}
 	f.Read(g.Fragments, func(name, value []byte) {
 		if string(name) == "c8y_Position" {
 			f.position = geo.ParsePosition(value)
+		}
+		if string(name) == attributes.Fragment {
+			f.attributes = attributes.AppendSet(f.attributes[:0], value)
 		}
 		if text := f.Unquote(value); text != nil && string(name) != "owner" {
 			f.others = append(f.others, text)
@@ -69,7 +75,7 @@ func (f *facts) shorten() {
 // belongs to the device alone; the other is shared by all devices with the same attributes.
 
 func (f *facts) appendOwn(dst []byte) []byte {
-	return appendTexts(dst, f.Name, f.endpoint, f.Serial)
+	return f.appendAttributes(appendTexts(dst, f.Name, f.endpoint, f.Serial))
 }
 
 func (f *facts) appendShared(dst []byte) []byte {

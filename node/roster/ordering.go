@@ -135,17 +135,18 @@ func floatKey(f float64) SortKey {
 type Ordering struct {
 	order        words.Order
 	compareTexts func(a, b string) int
+	attribute    string // the attribute to sort by, for words.ByAttribute
 }
 
 // NewOrdering returns the ordering of a search.
 func NewOrdering(s *words.Search) Ordering {
 	switch by := s.Order.Ascending(); {
 	case by == words.Name:
-		return Ordering{s.Order, strings.Compare}
+		return Ordering{s.Order, strings.Compare, ""}
 	case by == words.ByFirmware || by == words.ByValue && holdsVersion(s.Resource):
-		return Ordering{s.Order, words.CompareVersions}
+		return Ordering{s.Order, words.CompareVersions, ""}
 	}
-	return Ordering{s.Order, words.CompareTexts}
+	return Ordering{s.Order, words.CompareTexts, s.Attribute}
 }
 
 // holdsVersion reports whether p is a standard resource that holds a firmware, hardware or software
@@ -219,6 +220,8 @@ func (o Ordering) Place(e *Entry) Place {
 		key = TextKey(e.shared(sharedCell))
 	case words.BySerial:
 		key = TextKey(e.own(ownSerial))
+	case words.ByAttribute:
+		key = TextKey(e.Attributes().Get(o.attribute))
 	case words.ByEndpoint:
 		key = TextKey(e.own(ownEndpoint))
 	}

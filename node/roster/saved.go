@@ -15,8 +15,10 @@ import (
 
 const (
 	// savedRowLen is the size of a saved row in bytes: id(8) created(4) own(4) shared(4) position(8)
-	// cut(1).
+	// flags(1).
 	savedRowLen = 29
+	// The bits in the flags of a saved row.
+	savedCut, savedHasAttributes = 1, 2
 	// maxUnwritten is the size in bytes up to which a saved table is kept in memory instead of in a
 	// file.
 	maxUnwritten = 32 << 10
@@ -42,7 +44,10 @@ func save(t *Table, dir string) (*savedTable, error) {
 			b = order.AppendUint32(b, field)
 		}
 		if b = append(b, 0); r.cut {
-			b[len(b)-1] = 1
+			b[len(b)-1] = savedCut
+		}
+		if r.hasAttributes {
+			b[len(b)-1] |= savedHasAttributes
 		}
 	}
 	b = append(b, t.cards...)
@@ -76,7 +81,8 @@ func (s *savedTable) load() *Table {
 	for i := range t.rows {
 		t.rows[i] = row{
 			id: ids.Endpoint(order.Uint64(b)), created: order.Uint32(b[8:]), own: order.Uint32(b[12:]), shared: order.Uint32(b[16:]),
-			position: geo.Point{Lat: int32(order.Uint32(b[20:])), Lng: int32(order.Uint32(b[24:]))}, cut: b[28] == 1,
+			position: geo.Point{Lat: int32(order.Uint32(b[20:])), Lng: int32(order.Uint32(b[24:]))},
+			cut:      b[28]&savedCut != 0, hasAttributes: b[28]&savedHasAttributes != 0,
 		}
 		b = b[savedRowLen:]
 	}

@@ -39,6 +39,8 @@ type row struct {
 	status
 	position geo.Point
 	cut      bool // some texts were truncated
+
+	hasAttributes bool // the own card ends with the device's attributes
 }
 
 // find returns the index of the device's row. If found is false, the index is where the row would be
@@ -70,6 +72,7 @@ func (m *maker) add(id ids.Endpoint, record []byte) error {
 	}
 	m.facts.read(&g)
 	r := row{id: id, created: seconds(g.Created), own: m.place(), cut: m.facts.cut, position: m.facts.position}
+	r.hasAttributes = len(m.facts.attributes) > 0
 	m.cards = m.facts.appendOwn(m.cards)
 	m.card = m.facts.appendShared(m.card[:0])
 	at, found := m.shared[string(m.card)]

@@ -32,6 +32,7 @@ var helpTopics = map[string]string{
 	"devices/refused":           "troubleshooting#it-was-refused",
 	"devices/{id}":              "web#one-device",
 	"devices/{id}/alarms":       "alarms",
+	"devices/{id}/attributes":   "attributes#on-the-devices-page",
 	"devices/{id}/compare":      "compare",
 	"devices/{id}/delete":       "ownership",
 	"devices/{id}/end-devices":  "web#gateways",

@@ -29,6 +29,7 @@ type guide struct {
 
 var guides = []guide{
 	{page: "alarm-rules.md", flags: "--accept-unknown"},
+	{page: "attributes.md", until: "## Names and values"},
 	{page: "bulk-operations.md", flags: "--accept-unknown"},
 	{page: "cellular.md", tools: []string{"curl"}},
 	{page: "certificates.md", tools: []string{"openssl"}},

@@ -14,19 +14,21 @@ import (
 
 	"dormouse/codec/lwm2m"
 	"dormouse/codec/words"
+	"dormouse/internal/attributes"
 	"dormouse/node/backend"
 )
 
 // A Column describes one property that the device list shows for each device. The device's name is
 // always shown, and is not a Column.
 type Column struct {
-	Name     string // the name that users type, such as "battery" or a resource path
-	Title    string // empty for a resource, whose name comes from the API
-	Order    words.Order
-	Resource lwm2m.Path // for words.ByValue
+	Name      string // the name that users type, such as "battery" or a resource path
+	Title     string // empty for a resource, whose name comes from the API
+	Order     words.Order
+	Resource  lwm2m.Path // for words.ByValue
+	Attribute string     // for words.ByAttribute
 }
 
-// Standard lists the predefined columns, which are all columns other than resource values.
+// Standard lists the predefined columns, which are all columns other than resource values and attributes.
 var Standard = []Column{
 	{Name: "state", Title: "State", Order: words.ByState},
 	{Name: "next", Title: "Check-ins in 24 h, and next", Order: words.Next},
@@ -65,13 +67,16 @@ func ParseColumns(text string) (list Columns, err error) {
 		}
 		c, found := columnOf(&s)
 		if err != nil || !found || s.Order.Descending() {
-			return nil, fmt.Errorf("%.80q is not a valid column. The columns are %s, and resource paths such as /3303/0/5700", name, strings.ReplaceAll(Columns(Standard).String(), ",", ", "))
+			return nil, fmt.Errorf("%.80q is not a valid column. The columns are %s, attributes such as attr.address, and resource paths such as /3303/0/5700", name, strings.ReplaceAll(Columns(Standard).String(), ",", ", "))
 		}
 		if slices.Contains(list, c) {
 			continue
 		}
 		if list = append(list, c); c.Order == words.ByValue {
 			resources++
+		}
+		if list.countAttributes() > attributes.MaxCount {
+			return nil, fmt.Errorf("cannot add %q, because a list shows at most %d attributes", name, attributes.MaxCount)
 		}
 		if resources > MaxResources {
 			return nil, fmt.Errorf("cannot add %q, because a list shows at most %d resources", name, MaxResources)
@@ -90,18 +95,21 @@ func columnOf(s *words.Search) (c Column, found bool) {
 	if s.Order.Ascending() == words.ByValue {
 		return resourceColumn(s.Resource), true
 	}
+	if s.Order.Ascending() == words.ByAttribute {
+		return AttributeColumn(s.Attribute), true
+	}
 	i := slices.IndexFunc(Standard, func(c Column) bool { return c.Sorts(s) })
 	return Standard[max(i, 0)], i >= 0
 }
 
 // Sorts reports whether the search s is sorted by this column, in either direction.
 func (c Column) Sorts(s *words.Search) bool {
-	return s.Sorted && s.Order.Ascending() == c.Order && s.Resource == c.Resource
+	return s.Sorted && s.Order.Ascending() == c.Order && s.Resource == c.Resource && s.Attribute == c.Attribute
 }
 
 // WithSearch returns the list extended by the columns that are relevant to the search s. It adds the column
-// by which s is sorted, so that the order is visible. It also adds a column for each resource that s filters
-// on, up to MaxResources.
+// by which s is sorted, so that the order is visible. It also adds a column for each resource and attribute that s
+// filters on, up to the limits for such columns.
 func (list Columns) WithSearch(s *words.Search) Columns {
 	if c, found := columnOf(s); found && !slices.Contains(list, c) {
 		list = append(slices.Clone(list), c)
@@ -112,7 +120,7 @@ func (list Columns) WithSearch(s *words.Search) Columns {
 			list = append(slices.Clone(list), c)
 		}
 	}
-	return list
+	return list.withFilteredAttributes(s)
 }
 
 // Names returns the names of the columns.
@@ -167,6 +175,8 @@ func (list Columns) Fields(d *backend.FoundDevice) []Field {
 			number("signal dBm", d.Signal)
 		case words.ByBattery:
 			number("battery %", d.Battery)
+		case words.ByAttribute:
+			text(c.Name, c.Text(d))
 		case words.ByValue:
 			v := d.Values[c.Name]
 			value, isNumber := ValueText(&v)
@@ -199,6 +209,8 @@ func (c Column) Text(d *backend.FoundDevice) string {
 		return d.Cell
 	case words.BySerial:
 		return d.Serial
+	case words.ByAttribute:
+		return d.Attributes[c.Attribute]
 	}
 	return ""
 }

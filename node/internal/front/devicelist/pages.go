@@ -30,6 +30,8 @@ func (list Columns) Query(typed, cursor string, size int) url.Values {
 		switch c.Order {
 		case words.ByValue:
 			paths = append(paths, c.Name)
+		case words.ByAttribute:
+			query.Set("withAttributes", "true")
 		case words.ByGroup:
 			query.Set("withGroups", "true")
 		}

@@ -1,5 +1,5 @@
 // Package devices has the device list with its columns and groups, and the map. It also has the tabs
-// of a device for its end devices, events, location and messages, and the page that deletes a device.
+// of a device for its end devices, events, location, attributes and messages, and the page that deletes a device.
 package devices
 
 import (
@@ -28,7 +28,10 @@ func Area() web.Area {
 			"devices/{id}/end-devices": {Show: devicepage.WithHeader("end-devices", showEndDevices)},
 			"devices/{id}/events":      {Show: devicepage.WithHeader("events", showEvents)},
 			"devices/{id}/location":    {Show: devicepage.WithHeader("location", showLocation)},
-			"map":                      {Show: showMap},
+			"devices/{id}/attributes": {
+				Show: devicepage.WithHeader("attributes", showAttributes), Actions: attributeActions, InScope: true,
+			},
+			"map": {Show: showMap},
 			"devices/{id}/messages": {
 				Show: showMessages, Actions: map[string]web.FormAction{"record": recordMessages},
 			},
@@ -55,6 +58,7 @@ func Area() web.Area {
 			{Order: 40, Name: "Events", Address: "events", Needs: access.DataRead},
 			{Order: 80, Name: "Messages", Address: "messages", Needs: access.DataRead},
 			{Order: 90, Name: "Location", Address: "location", Needs: access.InventoryRead},
+			{Order: 95, Name: "Attributes", Address: "attributes", Needs: access.InventoryRead},
 		},
 	}
 }

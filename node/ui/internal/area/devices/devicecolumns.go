@@ -112,6 +112,7 @@ func newColumnHead(v *web.Visit, c devicelist.Column, s filter.Search, resources
 	}
 	if next <= filter.New || sortsByAnyColumn(v.Site) {
 		sorted := s.SortedBy(next, c.Resource)
+		sorted.Attribute = c.Attribute
 		h.Address = pageurl.Devices(sorted.String())
 	}
 	return h
@@ -195,7 +196,7 @@ func newDeviceCell(
 	default:
 		plain.Text = c.Text(d)
 	}
-	id := "cell-" + strings.ReplaceAll(c.Name, "/", "_") + "-" + d.ID
+	id := "cell-" + strings.ReplaceAll(strings.ReplaceAll(c.Name, "/", "_"), ".", "_") + "-" + d.ID
 	return devicerow.Cell{ID: id, Template: "plain-cell", Of: plain}, plain.Text == "" && plain.At.Zero()
 }
 

@@ -20,6 +20,7 @@ import (
 type columnsForm struct {
 	Back        string // link to the list as it was
 	Standard    []forms.Choice
+	Attributes  []forms.Choice
 	Objects     []objectChoices
 	Find        string // the name or path that the user looks for
 	NoneFound   bool
@@ -51,6 +52,9 @@ func showColumnsForm(v *web.Visit) (web.View, error) {
 				Value: c.Name, Name: c.Title, Chosen: slices.Contains(chosen, c.Name),
 			})
 		}
+	}
+	if f.Attributes, err = offerAttributes(v, chosen); err != nil {
+		return web.View{}, err
 	}
 	switch {
 	case !sortsByAnyColumn(v.Site):

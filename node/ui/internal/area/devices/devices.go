@@ -91,7 +91,11 @@ func showDevices(v *web.Visit) (web.View, error) {
 		sorted = search.SortedBy(filter.Name, lwm2m.Path{})
 	}
 	shown := columns.WithSearch(&sorted)
-	found, err := devicesearch.FindWith(v, shown, sorted.String(), after, paging.PageSize)
+	find := devicesearch.FindWith
+	if devicesearch.SearchesAllAttributes(search) {
+		find = devicesearch.FindWithAttributes
+	}
+	found, err := find(v, shown, sorted.String(), after, paging.PageSize)
 	if err != nil && v.URL.Query().Has("columns") && !search.Needs().Has(filter.LastValue) &&
 		web.AsError(err).Status == http.StatusUnprocessableEntity {
 		return web.View{
@@ -142,6 +146,7 @@ func showDevices(v *web.Visit) (web.View, error) {
 	inFile := p.fillTable(v, shown, sorted, &found)
 	for i := range p.Rows {
 		p.Rows[i].Alarm = devicerow.NewAlarmMark(v, &found.Devices[i])
+		p.Rows[i].Matched = devicesearch.MatchedAttributes(search, &found.Devices[i])
 	}
 	if !search.Needs().Has(filter.State) { // these counts cover all states
 		p.Alarmed = devicerow.CountAlarmedDevices(all.By[backend.WorstAlarm], func(selection string) string {
@@ -174,6 +179,14 @@ func showDevices(v *web.Visit) (web.View, error) {
 	}
 	if p.Lacking, err = countLackingValues(v, search); err != nil {
 		return web.View{}, err
+	}
+	switch inAttributes, err := countInAttributes(v, search); {
+	case err != nil:
+		return web.View{}, err
+	case inAttributes != nil && found.Count.Total == 0 && found.None():
+		return web.View{Redirect: p.Link(inAttributes.Address)}, nil
+	case inAttributes != nil:
+		p.Lacking = append(p.Lacking, *inAttributes)
 	}
 	if len(p.Rows) == 0 && len(search.Words) > 0 && after == "" {
 		p.WordMatches, err = explainEmptyResult(v, search)

@@ -2,8 +2,10 @@ package search
 
 import (
 	"net/http"
+	"slices"
 	"strings"
 
+	filter "dormouse/codec/words"
 	"dormouse/node/ui/internal/kit/devicerow"
 	"dormouse/node/ui/internal/kit/devicesearch"
 	"dormouse/node/ui/internal/kit/pageurl"
@@ -17,8 +19,8 @@ type searchPage struct {
 	Pages []web.Link
 }
 
-// showSearch handles requests from the search field. While the user types, it suggests pages and
-// devices. When the user presses Enter, it redirects to the device with exactly that endpoint name, or
+// showSearch handles requests from the search field. While the user types, it suggests pages, and
+// devices by name and by attributes. When the user presses Enter, it redirects to the device with exactly that endpoint name, or
 // to the device list if there is no such device.
 func showSearch(v *web.Visit) (web.View, error) {
 	typed := strings.TrimSpace(v.URL.Query().Get("q"))
@@ -37,7 +39,38 @@ func showSearch(v *web.Visit) (web.View, error) {
 	for i := range found.Devices {
 		p.Rows = append(p.Rows, devicerow.New(&found.Devices[i], v.Clock))
 	}
+	if err == nil {
+		err = p.addAttributeMatches(v)
+	}
 	return web.View{Template: "search-results", Data: p}, err
+}
+
+// minAttributeHits is the number of suggestions that are reserved for devices that match by their attributes, so
+// that a customer number is found even if many device names contain the same digits.
+const minAttributeHits = devicesearch.MaxHits / 2
+
+// addAttributeMatches suggests the devices that have the typed text in their attributes, after those that have the
+// text in their names.
+func (p *searchPage) addAttributeMatches(v *web.Visit) error {
+	byName, _ := filter.Parse(p.Typed) // the API has accepted this text
+	search, ok := devicesearch.InAttributes(v, byName)
+	if !ok {
+		return nil
+	}
+	found, err := devicesearch.FindWithAttributes(v, nil, search.String(), "", devicesearch.MaxHits)
+	var more []devicerow.Row
+	for i := range found.Devices {
+		row := devicerow.New(&found.Devices[i], v.Clock)
+		row.Matched = devicesearch.MatchedAttributes(search, &found.Devices[i])
+		if at := slices.IndexFunc(p.Rows, func(r devicerow.Row) bool { return r.ID == row.ID }); at >= 0 {
+			p.Rows[at] = row
+		} else {
+			more = append(more, row)
+		}
+	}
+	byNames := min(len(p.Rows), devicesearch.MaxHits-min(len(more), minAttributeHits))
+	p.Rows = append(p.Rows[:byNames], more[:min(len(more), devicesearch.MaxHits-byNames)]...)
+	return err
 }
 
 // redirectToDevice serves links from other systems, which know a device only by its endpoint name.

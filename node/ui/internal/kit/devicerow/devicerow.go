@@ -15,6 +15,7 @@ import (
 // Row is a device as a list shows it.
 type Row struct {
 	ID, Name, Endpoint, Address string
+	Matched                     []string // the values of the attributes by which a search has found the device
 	Rhythm                      StateCell
 	Alarm                       AlarmMark
 	HasLeftPage                 bool // the device no longer belongs on this page; only its Cells are updated

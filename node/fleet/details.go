@@ -1,0 +1,160 @@
+package fleet
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"fmt"
+	"strings"
+
+	"dormouse/actors/endpoint"
+	"dormouse/codec/filter"
+	"dormouse/codec/format"
+	"dormouse/codec/ids"
+	"dormouse/codec/platform"
+	"dormouse/codec/provision"
+	"dormouse/codec/wire"
+	"dormouse/internal/attributes"
+	"dormouse/node/backend"
+	"dormouse/node/internal/devicedata/geo"
+	"dormouse/node/owner"
+	"dormouse/node/roster"
+)
+
+// hasAttributes reports whether the cluster's format level supports device attributes.
+func (v view) hasAttributes() bool { return v.env.FormatLevel() >= format.Fifth }
+
+// validateAttributes checks and normalizes the attributes in a change of a managed object, whose current fragment
+// with the attributes is stored. Until the cluster supports attributes, that fragment may hold any value, as it
+// does on the nodes of earlier releases.
+func (v view) validateAttributes(c platform.ObjectChange, stored json.RawMessage) (_ platform.ObjectChange, err error) {
+	if !v.hasAttributes() {
+		return c, nil
+	}
+	if c.Fragments, err = attributes.ValidateChange(c.Fragments, stored); err != nil {
+		return c, backend.Refuse(backend.ErrUnprocessable, "%s.", err)
+	}
+	return c, nil
+}
+
+// detailsOf returns the attributes and the position in the stored fragments of a device's managed object.
+func detailsOf(fragments []byte) (d provision.Details) {
+	filter.Members(fragments, func(name, value []byte) bool {
+		switch string(name) {
+		case attributes.Fragment:
+			d.Attributes = attributes.Read(value).Map()
+		case attributes.PositionFragment:
+			d.Latitude, d.Longitude = geo.ParsePosition(value).Degrees()
+		}
+		return true
+	})
+	return d
+}
+
+// CompareDetails compares the attributes and the position in a line of an import file with those of the device that
+// has the given endpoint name. The device need not have a configuration. CompareDetails returns
+// backend.ErrNotFound if the tenant has no such device.
+func (f *Fleet) CompareDetails(name string, line provision.Details) (provision.DetailsChange, error) {
+	return f.request().compareDetails(f.env.Key.Endpoint(name).Object(), line)
+}
+
+func (v view) compareDetails(id ids.Object, line provision.Details) (provision.DetailsChange, error) {
+	r, err := v.requireDevice(id)
+	if err != nil {
+		return provision.DetailsChange{}, err
+	}
+	return detailsOf([]byte(r.Record.Settings.Fragments)).Difference(line), nil
+}
+
+// MergeDetails stores the attributes and the position from a line of an import file in the device that has the given
+// endpoint name. The device keeps the attributes that the line does not have. Repeating the call is harmless.
+func (f *Fleet) MergeDetails(ctx context.Context, name string, line provision.Details) error {
+	if err := format.Require(f.env.FormatLevel(), format.Fifth, "import attributes and positions"); err != nil {
+		return err
+	}
+	return mergeDetails.Do(ctx, f, mergeDetailsArgs{f.env.Key.Endpoint(name).Object(), line})
+}
+
+type mergeDetailsArgs struct {
+	ID      ids.Object        `json:"id"`
+	Details provision.Details `json:"details"`
+}
+
+func (a mergeDetailsArgs) Shard(env *endpoint.Env) ids.Shard { return env.Shards.OfObject(a.ID) }
+
+var mergeDetails = owner.NewVoid("mergeDetails", owner.Again, (*Fleet).mergeDetails)
+
+func (f *Fleet) mergeDetails(ctx context.Context, at owner.Here, a *mergeDetailsArgs) error {
+	ctx, unlock := f.objects.Lock(ctx, objectLock(a.ID)) // excludes updates through the API between reading and writing
+	defer unlock()
+	change, err := f.compareDetails(a.ID, a.Details)
+	switch {
+	case err != nil:
+		return err
+	case len(change.Faults) > 0:
+		return backend.Refuse(backend.ErrUnprocessable, "%s.", change.Faults[0])
+	case len(change.Fragments) == 0:
+		return nil
+	}
+	update, err := f.validateAttributes(platform.ObjectChange{Fragments: change.Fragments}, nil)
+	if err != nil {
+		return err
+	}
+	return f.setFragments(ctx, at, a.ID.Endpoint(), update)
+}
+
+// exportColumns reads the registration records of the view's devices, and returns the columns that an export needs
+// for their attributes and positions.
+func (v view) exportColumns(ctx context.Context) (columns provision.DetailColumns, err error) {
+	if !v.hasAttributes() {
+		return columns, nil
+	}
+	include := func(record []byte) error {
+		var g endpoint.Glimpse
+		if err := g.Parse(record); err != nil {
+			return fmt.Errorf("fleet: cannot read a registration for the export: %w", err)
+		}
+		if v.whose.has(string(g.Tenant)) {
+			columns.Include(detailsOf(g.Fragments))
+		}
+		return ctx.Err()
+	}
+	for shard := ids.Shard(0); shard < ids.Shard(v.env.Shards) && err == nil; shard++ {
+		err = v.eachRegistrationRecord(shard, include)
+	}
+	return columns, err
+}
+
+// eachRegistrationRecord calls visit with the registration record of each of the view's devices in a shard, until
+// visit returns an error. It may also visit the records of other tenants.
+func (v view) eachRegistrationRecord(shard ids.Shard, visit func(record []byte) error) (failed error) {
+	if !v.whose.scattered() {
+		err := v.state.Scan(shard, wire.ClassRegistration, nil, nil, false, func(key, record []byte) bool {
+			if len(key) == 8 {
+				failed = visit(record)
+			}
+			return failed == nil
+		})
+		return cmp.Or(err, failed)
+	}
+	for objects := stream[ids.Endpoint](v, shard, wire.ClassObject, 0); ; {
+		if _, more, err := objects.Head(); err != nil || !more {
+			return err
+		}
+		record, isDevice, err := v.get(shard, wire.ClassRegistration, wire.EndpointKey(objects.Take()))
+		if isDevice {
+			err = visit(record)
+		}
+		if err != nil {
+			return err
+		}
+	}
+}
+
+// foundAttributes returns the attributes of a device for a search result, or nil unless the search requests them.
+func (l *searcher) foundAttributes(e *roster.Entry) map[string]string {
+	if !l.args.WithAttributes {
+		return nil
+	}
+	return attributes.Set(strings.Clone(string(e.Attributes()))).Map()
+}

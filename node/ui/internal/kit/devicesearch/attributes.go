@@ -1,0 +1,72 @@
+package devicesearch
+
+import (
+	"maps"
+	"slices"
+
+	"dormouse/codec/format"
+	"dormouse/codec/platform"
+	filter "dormouse/codec/words"
+	"dormouse/node/backend"
+	"dormouse/node/internal/front/devicelist"
+	"dormouse/node/ui/internal/kit/web"
+)
+
+// attributeSample is the number of devices from which AttributeNames collects the names.
+const attributeSample = 100
+
+// HasAttributes reports whether the cluster's format level supports device attributes.
+func HasAttributes(s *web.Site) bool { return s.FormatLevel == nil || s.FormatLevel() >= format.Fifth }
+
+// FindWithAttributes is like FindWith, but also requests the attributes of the devices.
+func FindWithAttributes(
+	v *web.Visit, columns devicelist.Columns, typed, after string, size int,
+) (f backend.Found, err error) {
+	query := columns.Query(typed, after, size)
+	query.Set("withAttributes", "true")
+	err = v.Get(platform.DevicesPath, query, &f)
+	return f, err
+}
+
+// AttributeNames returns the sorted names of the attributes that a sample of the devices has. The sample consists
+// of the first devices by ID, which is unbiased because IDs are hashes.
+func AttributeNames(v *web.Visit) ([]string, error) {
+	if !HasAttributes(v.Site) {
+		return nil, nil
+	}
+	found, err := FindWithAttributes(v, nil, "attr:* sort:id", "", attributeSample)
+	all := map[string]string{}
+	for i := range found.Devices {
+		maps.Copy(all, found.Devices[i].Attributes)
+	}
+	return slices.Sorted(maps.Keys(all)), err
+}
+
+// InAttributes returns the search that looks for the plain text of s in the devices' attributes instead of their
+// names. The result ok is false if s has no plain text, has an invalid term, or if the cluster does not support
+// attributes yet.
+func InAttributes(v *web.Visit, s filter.Search) (_ filter.Search, ok bool) {
+	converted, changed := s.InAttributes()
+	fits := len(converted.String()) <= filter.MaxLength
+	return converted, changed && fits && len(s.Unknown) == 0 && HasAttributes(v.Site)
+}
+
+// SearchesAllAttributes reports whether the search has a term attr:TEXT.
+func SearchesAllAttributes(s filter.Search) bool {
+	return slices.ContainsFunc(s.Words, func(w filter.Word) bool { return w.Key == filter.Attribute && w.Attribute == "" })
+}
+
+// MatchedAttributes returns the values of the device's attributes in which a term attr:TEXT of the search has found
+// its text, sorted by the attributes' names.
+func MatchedAttributes(s filter.Search, d *backend.FoundDevice) (values []string) {
+	for _, name := range slices.Sorted(maps.Keys(d.Attributes)) {
+		occurs := func(v filter.Value) bool { return v.OccursIn(d.Attributes[name]) }
+		matches := func(w filter.Word) bool {
+			return w.Key == filter.Attribute && w.Attribute == "" && !w.Not && slices.ContainsFunc(w.Values, occurs)
+		}
+		if slices.ContainsFunc(s.Words, matches) {
+			values = append(values, d.Attributes[name])
+		}
+	}
+	return values
+}
