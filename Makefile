@@ -247,6 +247,13 @@ campaign-million:
 rules-million:
 	FLEET=$(FLEET) $(GO) test -count=1 -v -run '^TestSweepTimes$$' -timeout 60m ./node/browser
 
+## consumption-export: the time and memory of exporting a month of half-hour readings from METERS meters and
+## from a tenth of them, on one core. RECENT=1 exports the last 31 days, of which the newest are not compacted yet
+METERS ?= 100000
+.PHONY: consumption-export
+consumption-export:
+	METERS=$(METERS) RECENT=$(RECENT) $(GO) test -count=1 -v -run '^TestConsumptionExportTimes$$' -timeout 60m ./node/browser
+
 ## outage: of 5000 devices on three nodes 400 fall silent and 30 get a wrong key; a browser
 ## follows them from the overview (7 minutes)
 .PHONY: outage million

@@ -285,10 +285,10 @@ func (d *documented) ask(query string) reply {
 	if d.pattern == "/tenant/oauth" {
 		body, headers = "grant_type=PASSWORD&username=admin&password="+url.QueryEscape(adminWord), []string{"Content-Type: application/x-www-form-urlencoded"}
 	}
-	if strings.HasSuffix(d.pattern, "/series") && !strings.Contains(query, "source=") {
+	if strings.HasSuffix(d.pattern, "/measurements/series") && !strings.Contains(query, "source=") {
 		query += "&source=" + fill["id"]
 	}
-	if strings.HasSuffix(d.pattern, "/series") && !strings.Contains(query, "dateFrom") && !strings.Contains(query, "dateTo") {
+	if strings.HasSuffix(d.pattern, "/measurements/series") && !strings.Contains(query, "dateFrom") && !strings.Contains(query, "dateTo") {
 		query += "&dateFrom=2026-01-01&dateTo=2027-01-01"
 	}
 	if table := "/measurement/measurements /event/events /alarm/alarms"; d.method != "GET" && d.method != "POST" && strings.Contains(table, d.pattern) && !strings.Contains(query, "source=") {
@@ -305,6 +305,9 @@ func (d *documented) ask(query string) reply {
 	}
 	if d.pattern == platform.DevicesPath+"/measurements" {
 		query = withChartParameters(query)
+	}
+	if strings.HasSuffix(strings.TrimSuffix(d.pattern, "/export"), "/consumption") {
+		query = withConsumptionParameters(query)
 	}
 	if needed := fill[d.name]; needed != "" && query == "" { // a feature names the query that its route needs
 		query = needed

@@ -32,6 +32,7 @@ import (
 	"dormouse/node/internal/campaigns/revisions"
 	"dormouse/node/internal/dataout/feed"
 	"dormouse/node/internal/dataout/subscriptions"
+	"dormouse/node/internal/devicedata/consumption"
 	"dormouse/node/internal/devicedata/quota"
 	"dormouse/node/internal/front/preferences"
 	"dormouse/node/internal/pki/certwatch"
@@ -162,6 +163,8 @@ type App struct {
 	admin         *admin.Server // nil: no HTTP listener
 
 	subscriptions *subscriptions.Service
+
+	consumptionExports consumption.Exports
 
 	serverCertificates *servercerts.Service
 	certificateWatch   *certwatch.Service

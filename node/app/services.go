@@ -147,6 +147,7 @@ func (a *App) listServices() serviceList {
 		},
 		a.newLossReports(),
 		{Name: "series of many devices", Routes: admin.FleetSeriesRoutes(a.fleetSeries)},
+		{Name: "consumption", Routes: admin.ConsumptionRoutes(a.consumption)},
 		a.subscriptionsEntry(),
 		{Name: "streams", Run: hub.Run, Routes: admin.StreamRoutes(hub), Caches: caches{"recent pages of changes": ofHint}},
 		a.newRealtime(hub),

@@ -10,6 +10,7 @@ import (
 	"dormouse/node/ui/internal/area/campaigns"
 	"dormouse/node/ui/internal/area/certificates"
 	"dormouse/node/ui/internal/area/cluster"
+	"dormouse/node/ui/internal/area/consumption"
 	"dormouse/node/ui/internal/area/data"
 	"dormouse/node/ui/internal/area/devices"
 	"dormouse/node/ui/internal/area/devicetypes"
@@ -62,6 +63,7 @@ func areas() []web.Area {
 		campaigns.Area(),
 		certificates.Area(),
 		cluster.Area(),
+		consumption.Area(),
 		data.Area(),
 		devices.Area(),
 		devicetypes.Area(),

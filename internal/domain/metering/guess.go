@@ -1,0 +1,61 @@
+package metering
+
+import (
+	"slices"
+	"time"
+)
+
+// Sample is one reading of a series whose kind is to be guessed.
+type Sample struct {
+	At    int64
+	Value float64
+}
+
+// Guess infers the kind and the interval of a series from some consecutive readings of one device, oldest first.
+// A total rises much more often than it falls. The kind is "" if the readings change too rarely to tell, and the
+// interval is 0 unless the usual time between two readings is close to a valid interval.
+func Guess(samples []Sample) (kind Kind, interval time.Duration) {
+	var rises, falls int
+	var pauses []time.Duration
+	for i := 1; i < len(samples); i++ {
+		before, after := samples[i-1], samples[i]
+		if after.At == before.At {
+			continue
+		}
+		pauses = append(pauses, time.Duration(after.At-before.At)*time.Millisecond)
+		if after.Value > before.Value {
+			rises++
+		} else if after.Value < before.Value {
+			falls++
+		}
+	}
+	switch {
+	case rises+falls < 2:
+	case rises > 3*falls:
+		kind = Total
+	default:
+		kind = Interval
+	}
+	if len(pauses) > 0 {
+		slices.Sort(pauses)
+		interval = nearestInterval(pauses[(len(pauses)-1)/2])
+	}
+	return kind, interval
+}
+
+// usualIntervals lists the intervals that Guess can return.
+var usualIntervals = []time.Duration{
+	time.Second, 2 * time.Second, 5 * time.Second, 10 * time.Second, 15 * time.Second, 20 * time.Second,
+	30 * time.Second, time.Minute, 2 * time.Minute, 3 * time.Minute, 4 * time.Minute, 5 * time.Minute, 6 * time.Minute,
+	10 * time.Minute, 12 * time.Minute, 15 * time.Minute, 20 * time.Minute, 30 * time.Minute, time.Hour, Day,
+}
+
+// nearestInterval returns the usual interval that differs from d by at most 5 %, or 0 if there is none.
+func nearestInterval(d time.Duration) time.Duration {
+	for _, usual := range usualIntervals {
+		if (d - usual).Abs() <= usual/20 {
+			return usual
+		}
+	}
+	return 0
+}

@@ -1,0 +1,201 @@
+package admin
+
+import (
+	"cmp"
+	"fmt"
+	"mime"
+	"net/http"
+	"strings"
+	"time"
+
+	"dormouse/actors/access"
+	"dormouse/internal/domain/metering"
+	"dormouse/node/internal/devicedata/consumption"
+)
+
+// consumptionRoutes serves the routes of consumption.
+type consumptionRoutes struct {
+	*site
+	of func(tenant string) *consumption.Service
+}
+
+// ConsumptionRoutes returns the API routes that report and export the consumption of meters. Its argument looks up the
+// service of a tenant.
+func ConsumptionRoutes(of func(tenant string) *consumption.Service) RouteSet {
+	return RouteSet{func(s *site) []route { return consumptionRoutes{s, of}.routes() }}
+}
+
+func (c consumptionRoutes) routes() []route {
+	const needs = access.InventoryRead | access.DataRead
+	return inArea("lwm2m", []route{
+		{id: "getConsumption", method: "GET", path: consumption.Path, serve: need(needs, c.get), scope: filtered,
+			summary: fmt.Sprintf("Compute the consumption per day or month of at most %d devices, for each device or "+
+				"summed by group", consumption.MaxDevices),
+			query: "q timeZone", parameters: consumptionParameters, answer: consumptionSchema},
+		{id: "exportConsumption", method: "GET", path: consumption.ExportPath,
+			serve: needRaw(needs, http.HandlerFunc(c.export)), scope: filtered,
+			summary: fmt.Sprintf("Stream at most %d rows of consumption as CSV or Excel, with the devices' attributes. "+
+				"If the export fails midway, the connection is aborted", consumption.MaxExportRows),
+			query: "q timeZone format", parameters: consumptionParameters, text: mediaCSV + " " + mediaExcel, limit: fileTransfer},
+		{id: "listConsumptionSeries", method: "GET", path: consumption.SeriesPath, serve: need(needs, c.propose), scope: filtered,
+			summary: "Propose the series, unit, kind and interval of a consumption query from the stored measurements",
+			query:   "q", parameters: []parameter{meterParameter}, answer: proposalsSchema},
+	})
+}
+
+var meterParameter = parameter{
+	name: "source", schema: tree{"type": "string"}, description: "The ID of one device, to which the query is then limited.",
+}
+
+var consumptionParameters = []parameter{
+	meterParameter,
+	{name: "series", schema: tree{"type": "string"},
+		description: "The series, in the form fragment.series. This parameter, unit, kind, dateFrom and dateTo are required."},
+	{name: "unit", schema: tree{"type": "string"},
+		description: "The unit of the readings, or none. Readings in another unit are skipped and flagged."},
+	{name: "kind", schema: tree{"type": "string", "enum": []string{"interval", "total"}},
+		description: "interval if each reading is the consumption since the previous one, or total if it is a running total."},
+	{name: "interval", schema: tree{"type": "string"},
+		description: "Required for kind=interval: the time between two readings. It must divide an hour, such as 30m, or be 1d."},
+	{name: "tolerance", schema: tree{"type": "string", "default": "24h"},
+		description: "For kind=total: a reading counts for the boundary of a period if it lies less than this before it."},
+	{name: "rollover", schema: tree{"type": "number"},
+		description: "For kind=total: the total at which the meter continues from 0."},
+	{name: "dateFrom", schema: tree{"type": "string"},
+		description: "The start of the first period, as a month, a date or a timestamp."},
+	{name: "dateTo", schema: tree{"type": "string"},
+		description: "The end of the last period, which is the start of the first day after the range."},
+	{name: "period", schema: tree{"type": "string", "enum": []string{"day", "month"}, "default": "month"},
+		description: "The length of a period in the calendar of timeZone. A period excludes its start and includes its end."},
+	{name: "by", schema: tree{"type": "string", "enum": []string{"device", "group"}, "default": "device"},
+		description: "Whether each device or each group gets rows."},
+	{name: "parent", schema: tree{"type": "string"},
+		description: "For by=group: the ID of the group whose subgroups get rows. By default, the topmost groups get rows."},
+	{name: "sumPeriods", schema: tree{"type": "boolean"},
+		description: "Give each device or group one row for the whole range, instead of one row for each period."},
+}
+
+var (
+	numberOrNullSchema = schemaFromJSON("", `{"type": ["number", "null"]}`)
+	deviceRowSchema    = schemaOf[consumption.DeviceRow]("DeviceConsumption", notes{
+		"period":      "A month such as 2026-10, a day such as 2026-10-25, or with sumPeriods the first and last period, separated by a slash.",
+		"value":       "The consumption, with at most six decimals. It is null if the row has the flag missing.",
+		"unallocated": "The increase of a running total across a gap that ends in this period. It is not part of value.",
+		"readings":    "The number of readings that were used.",
+		"expected":    "The number of intervals that have ended in the period. It is null for kind=total.",
+		"flags":       "Every flag except rollover and discarded makes the value incomplete.",
+	}).member("value", numberOrNullSchema).member("unallocated", numberSchema).
+		member("expected", schemaFromJSON("", `{"type": ["integer", "null"]}`)).
+		enum("flags", strings.Join(metering.FlagNames[:], " "))
+	consumptionSumNotes = notes{
+		"value":      "The sum of the devices' values, including incomplete ones. It is null if no device has a value.",
+		"complete":   "The number of devices whose value is complete.",
+		"incomplete": "The number of devices whose value has a flag other than rollover and discarded.",
+		"missing":    "The number of devices without a value.",
+	}
+	groupRowSchema = schemaOf[consumption.GroupRow]("GroupConsumption", consumptionSumNotes).
+			member("value", numberOrNullSchema).member("unallocated", numberSchema)
+	consumptionTotalSchema = schemaOf[consumption.Total]("TotalConsumption", consumptionSumNotes).
+				member("value", numberOrNullSchema).member("unallocated", numberSchema)
+	consumptionSchema = schemaOf[consumption.Result[any]]("Consumption", notes{
+		"rows":   "The rows of the devices or, with by=group, of the groups, sorted by name and then by period.",
+		"totals": "The sum for each period, in which each device counts once.",
+	}).member("totals", consumptionTotalSchema).member("rows", &schema{
+		tree:  tree{"oneOf": []any{deviceRowSchema.reference(), groupRowSchema.reference()}},
+		parts: []*schema{deviceRowSchema, groupRowSchema},
+	})
+	proposalsSchema = schemaOf[consumption.Proposals]("ConsumptionSeries", notes{
+		"devices":         "The number of devices that match the search filter.",
+		"sampled":         fmt.Sprintf("The number of those devices that were examined, which is at most %d.", consumption.SampledDevices),
+		"series":          "One entry for each series and unit. Volumes and energies come first.",
+		"series.kind":     "A guess from the newest readings of a few devices.",
+		"series.interval": "The usual time between two readings, if it is a valid interval.",
+		"series.devices":  "The number of examined devices that have the series.",
+	}).enum("series.kind", "interval total")
+)
+
+// readConsumptionRequest returns the service as the caller may use it, and the result of parsing the query parameters p.
+func readConsumptionRequest[T any](
+	c consumptionRoutes, r *http.Request, p *parameters, parse func(get func(name string) string) (T, error),
+) (*consumption.Service, T, error) {
+	parsed, err := parse(p.text)
+	service, denied := narrowed(r, c.of)
+	return service, parsed, cmp.Or(denied, p.err, err)
+}
+
+func (c consumptionRoutes) get(_ http.ResponseWriter, r *http.Request) (answer, error) {
+	service, query, err := readConsumptionRequest(c, r, parseQuery(r.URL.RawQuery), consumption.ParseQuery)
+	if err != nil {
+		return answer{}, err
+	}
+	if query.ByGroup {
+		result, err := service.ByGroup(r.Context(), query)
+		return jsonAnswer(mediaSeries, result, err)
+	}
+	result, err := service.ByDevice(r.Context(), query)
+	return jsonAnswer(mediaSeries, result, err)
+}
+
+func (c consumptionRoutes) propose(_ http.ResponseWriter, r *http.Request) (answer, error) {
+	service, devices, err := readConsumptionRequest(c, r, parseQuery(r.URL.RawQuery), consumption.ParseDevices)
+	if err != nil {
+		return answer{}, err
+	}
+	proposals, err := service.Propose(r.Context(), devices)
+	return jsonAnswer(mediaSeries, proposals, err)
+}
+
+// export streams the file. An error before the first byte gets an ordinary error response.
+func (c consumptionRoutes) export(w http.ResponseWriter, r *http.Request) {
+	p := parseQuery(r.URL.RawQuery)
+	format, media := consumption.CSV, mediaCSV+"; charset=utf-8"
+	if p.format(r) == mediaExcel {
+		format, media = consumption.Excel, mediaExcel
+	}
+	service, query, err := readConsumptionRequest(c, r, p, consumption.ParseQuery)
+	file := &downloadStream{w: w, control: http.NewResponseController(w), media: media, name: query.FileName(format)}
+	file.clearDeadline()
+	if err == nil && r.Method == http.MethodHead {
+		file.begin()
+	} else if err == nil {
+		err = service.Export(r.Context(), file, query, format)
+	}
+	switch {
+	case err == nil:
+	case !file.begun:
+		c.refuse(w, r, "lwm2m", err)
+	default:
+		c.logger.Warn("a consumption export failed", "by", callerOf(r).Actor(), "error", err)
+		panic(http.ErrAbortHandler) // status 200 was already sent, so only an aborted body can signal the failure
+	}
+}
+
+// downloadStream writes a file to the response of a route with the limit fileTransfer, which limits the duration of
+// each write. The time between two writes is not limited, because computing the next rows may take minutes.
+type downloadStream struct {
+	w           http.ResponseWriter
+	control     *http.ResponseController
+	media, name string
+	begun       bool
+}
+
+func (d *downloadStream) begin() {
+	d.begun = true
+	d.w.Header().Set("Content-Type", d.media)
+	d.w.Header().Set("Content-Disposition", mime.FormatMediaType("attachment", map[string]string{"filename": d.name}))
+}
+
+func (d *downloadStream) Write(b []byte) (int, error) {
+	if !d.begun {
+		d.begin()
+	}
+	defer d.clearDeadline()
+	n, err := d.w.Write(b)
+	if err == nil {
+		_ = d.control.Flush() // the next write reports a broken connection, and a buffer in memory needs no flush
+	}
+	return n, err
+}
+
+// clearDeadline ignores its error, because a ResponseWriter without deadlines has none to clear.
+func (d *downloadStream) clearDeadline() { _ = d.control.SetWriteDeadline(time.Time{}) }

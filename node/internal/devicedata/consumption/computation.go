@@ -1,0 +1,263 @@
+package consumption
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"sync/atomic"
+	"time"
+
+	"golang.org/x/sync/errgroup"
+
+	"dormouse/codec/ids"
+	"dormouse/codec/words"
+	"dormouse/internal/domain/metering"
+	"dormouse/node/backend"
+	"dormouse/node/internal/devicedata/fleetseries"
+)
+
+// The devices of a query are processed in blocks, so that only the results of one block are in memory at a time.
+const (
+	maxDevicesPerBlock = 4000
+	maxResultsPerBlock = 100_000 // devices × periods
+)
+
+// computation holds the state of one query while it runs.
+type computation struct {
+	*Service
+	query  Query
+	limits *limits
+	plan   metering.Plan
+
+	periodNames []string
+	rowNames    []string // the field "period" of the rows of one device or group
+	expected    []int    // the field "expected" of the rows of one device
+
+	selection *selection
+	groups    Groups
+	rowGroups []ids.Object // the groups that get rows
+
+	read    atomic.Int64     // the number of measurements that have been read
+	tallies []metering.Tally // of all devices, for each period
+}
+
+// prepare checks a query against the limits, and selects its devices and groups. It reads no measurements.
+func (s *Service) prepare(ctx context.Context, q Query, l *limits) (*computation, error) {
+	if err := RequireLevel(s.FormatLevel()); err != nil {
+		return nil, err
+	}
+	periods, err := q.periods()
+	if err != nil {
+		return nil, err
+	}
+	c := &computation{
+		Service: s, query: q, limits: l, plan: metering.NewPlan(q.Rules, periods, time.Now()),
+		tallies: make([]metering.Tally, len(periods)),
+	}
+	allExpected := 0
+	for i, period := range periods {
+		c.periodNames = append(c.periodNames, q.Period.Name(period.Start))
+		c.expected = append(c.expected, c.plan.Periods[i].Expected)
+		allExpected += c.plan.Periods[i].Expected
+	}
+	if c.rowNames = c.periodNames; q.SumPeriods {
+		c.rowNames, c.expected = []string{q.RangeName()}, []int{allExpected}
+	}
+	// In the order words.New, no device moves between the pages of the search.
+	search := words.Search{Words: q.Search.Words, Order: words.New, NamesOnly: true, WithAttributes: q.Search.WithAttributes}
+	if q.ByGroup {
+		if err := c.selectGroups(ctx); err != nil {
+			return nil, err
+		}
+	}
+	if q.Parent != 0 {
+		search.Words = append(slices.Clone(search.Words), words.InGroup(q.Parent).Words...)
+	}
+	if q.Source != 0 {
+		c.selection, err = s.selectDevice(ctx, search, q.Source)
+	} else {
+		c.selection, err = s.selectDevices(ctx, search, c.checkDeviceCount)
+	}
+	return c, err
+}
+
+func (c *computation) selectGroups(ctx context.Context) (err error) {
+	if c.groups, err = c.Finder.GroupsWithParents(ctx); err != nil {
+		return err
+	}
+	if _, found := c.groups[c.query.Parent]; c.query.Parent != 0 && !found {
+		return backend.Refuse(backend.ErrNotFound, "There is no group with ID %s.", c.query.Parent)
+	}
+	c.rowGroups = c.groups.childrenOf(c.query.Parent)
+	return c.checkRowCount(int64(len(c.rowGroups)), "groups")
+}
+
+func (c *computation) checkDeviceCount(devices int64) error {
+	if devices > c.limits.devices {
+		return c.limits.exceeded("The search filter matches %d devices, but the limit is %d.", devices, c.limits.devices)
+	}
+	if c.query.ByGroup {
+		return nil
+	}
+	return c.checkRowCount(devices, "devices")
+}
+
+// checkRowCount returns an error if the given number of devices or groups would have too many rows.
+func (c *computation) checkRowCount(count int64, noun string) error {
+	if rows := count * int64(len(c.rowNames)); rows > c.limits.rows {
+		return c.limits.exceeded("%d %s and %d %ss make %d rows, but the limit is %d.",
+			count, noun, len(c.rowNames), c.query.Period, rows, c.limits.rows)
+	}
+	return nil
+}
+
+func (c *computation) rowCount() int {
+	if c.query.ByGroup {
+		return len(c.rowGroups) * len(c.rowNames)
+	}
+	return len(c.selection.devices) * len(c.rowNames)
+}
+
+// deviceRows passes the rows of all devices to emit, each with the attributes of its device.
+func (c *computation) deviceRows(ctx context.Context, emit func(DeviceRow, []attribute) error) error {
+	c.selection.sortByName()
+	return c.eachDevice(ctx, func(d *device, results *DeviceResults) error {
+		id := d.id.String()
+		for i, r := range results.Periods {
+			row := DeviceRow{
+				ID: id, Name: d.name, Period: c.rowNames[i],
+				Unallocated: r.Unallocated, Readings: r.Readings, Flags: r.Flags.Names(),
+			}
+			if r.HasValue() {
+				row.Value = new(r.Value)
+			}
+			if c.query.Kind == metering.Interval {
+				row.Expected = &c.expected[i]
+			}
+			if err := emit(row, d.attributes); err != nil {
+				return err
+			}
+		}
+		return nil
+	})
+}
+
+// groupRows passes the rows of all groups to emit, after it has read all devices.
+func (c *computation) groupRows(ctx context.Context, emit func(GroupRow, []attribute) error) error {
+	c.selection.sortByID()
+	sums := newGroupSums(c.groups, c.rowGroups, len(c.rowNames))
+	err := c.eachDevice(ctx, func(_ *device, results *DeviceResults) error {
+		sums.add(results.Groups, results.Periods)
+		return nil
+	})
+	if err != nil {
+		return err
+	}
+	for _, id := range c.rowGroups {
+		for i, tally := range sums.tallies[id] {
+			if err := emit(GroupRow{id.String(), c.groups[id].Name, newTotal(c.rowNames[i], tally)}, nil); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
+}
+
+// totals returns the sum of all devices that have been read, for each period.
+func (c *computation) totals() (list []Total) {
+	for i, tally := range c.tallies {
+		list = append(list, newTotal(c.periodNames[i], tally))
+	}
+	return list
+}
+
+// eachDevice reads the selected devices, adds them to the totals, and calls visit for each of them in order. The
+// results that visit gets have one entry for each of c.rowNames.
+func (c *computation) eachDevice(ctx context.Context, visit func(*device, *DeviceResults) error) error {
+	for block := range slices.Chunk(c.selection.devices, min(maxDevicesPerBlock, maxResultsPerBlock/len(c.tallies))) {
+		all, err := c.readBlock(ctx, block)
+		if err != nil {
+			return err
+		}
+		for i := range block {
+			results := &all[i]
+			for period := range results.Periods {
+				c.tallies[period].Add(&results.Periods[period])
+			}
+			if c.query.SumPeriods {
+				results.Periods = []metering.Result{c.plan.Sum(results.Periods)}
+			}
+			if err := visit(&block[i], results); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
+}
+
+// readBlock asks the leaders of the devices' shards for their results, and returns them in the order of the devices.
+func (c *computation) readBlock(ctx context.Context, block []device) ([]DeviceResults, error) {
+	index := make(map[ids.Object]int, len(block))
+	list := make([]ids.Object, len(block))
+	for i := range block {
+		index[block[i].id], list[i] = i, block[i].id
+	}
+	results := make([]DeviceResults, len(block))
+	perCall := min(MaxDevicesPerCall, MaxResultsPerCall/len(c.tallies))
+	err := c.callShards(ctx, list, perCall, c.limits.callsAtOnce, func(ctx context.Context, d fleetseries.Devices) error {
+		part, err := c.readPart(ctx, d)
+		for i := 0; i < len(d.IDs) && err == nil; i++ {
+			results[index[d.IDs[i]]] = part.Devices[i]
+		}
+		return err
+	})
+	return results, err
+}
+
+// readPart reads some devices of one shard. Unless it returns an error, the part has all their results.
+func (c *computation) readPart(ctx context.Context, d fleetseries.Devices) (Part, error) {
+	part, err := c.Reader.ReadConsumption(ctx, Request{
+		Devices: d, Series: c.query.Series, Unit: c.query.Unit, Plan: c.plan, WithGroups: c.query.ByGroup,
+		MaxRead: c.limits.values - c.read.Load(),
+	})
+	if errors.Is(err, backend.ErrUnknown) { // its message is meant for changes, not for reads
+		return part, errUnavailable
+	} else if err != nil {
+		return part, err
+	}
+	if c.read.Add(part.Read) > c.limits.values {
+		return part, c.limits.exceeded("The query would read more than %d million measurements.", c.limits.values/1e6)
+	}
+	hasOtherPeriods := func(r DeviceResults) bool { return len(r.Periods) != len(c.tallies) }
+	if len(part.Devices) != len(d.IDs) || slices.ContainsFunc(part.Devices, hasOtherPeriods) {
+		return part, fmt.Errorf("consumption: the leader of shard %d has returned incomplete results", d.In)
+	}
+	return part, nil
+}
+
+// callShards sorts the IDs of some devices, divides them by shard into lists of at most perCall devices, and invokes
+// call for each list. At most atOnce calls run concurrently, and the first error cancels the others.
+func (s *Service) callShards(
+	ctx context.Context, devices []ids.Object, perCall, atOnce int, call func(context.Context, fleetseries.Devices) error,
+) error {
+	slices.Sort(devices)
+	byShard := make([][]ids.Object, s.Shards)
+	for _, id := range devices {
+		shard := s.Shards.OfObject(id)
+		byShard[shard] = append(byShard[shard], id)
+	}
+	group, ctx := errgroup.WithContext(ctx)
+	group.SetLimit(atOnce)
+	for shard, ofShard := range byShard {
+		for some := range slices.Chunk(ofShard, perCall) {
+			group.Go(func() error {
+				if err := ctx.Err(); err != nil {
+					return err
+				}
+				return call(ctx, fleetseries.Devices{In: ids.Shard(shard), IDs: some})
+			})
+		}
+	}
+	return group.Wait()
+}

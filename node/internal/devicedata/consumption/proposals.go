@@ -1,0 +1,176 @@
+package consumption
+
+import (
+	"cmp"
+	"context"
+	"maps"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"dormouse/codec/ids"
+	"dormouse/codec/series"
+	"dormouse/codec/words"
+	"dormouse/internal/domain/metering"
+	"dormouse/node/backend"
+	"dormouse/node/internal/devicedata/fleetseries"
+)
+
+// Proposals is the API's list of the series for which a consumption can be computed, the most likely series first.
+type Proposals struct {
+	Devices int64      `json:"devices"` // the number of devices that match the search filter
+	Sampled int        `json:"sampled"` // the number of those devices that were examined
+	Series  []Proposal `json:"series"`
+}
+
+// Proposal holds the parameters of a query that suit one stored series in one unit.
+type Proposal struct {
+	Series   string        `json:"series"`
+	Unit     string        `json:"unit"`
+	Kind     metering.Kind `json:"kind"`
+	Interval string        `json:"interval,omitempty"` // the usual time between two readings, also for a total
+	Devices  int           `json:"devices"`            // the number of sampled devices that have the series
+}
+
+// Find returns the most likely proposal for the given series and unit, either of which may be "" to match any. It
+// reports false if there is no such proposal.
+func (p *Proposals) Find(name, unit string) (Proposal, bool) {
+	for _, one := range p.Series {
+		if (name == "" || one.Series == name) && (unit == "" || series.UnitSymbol(one.Unit) == series.UnitSymbol(unit)) {
+			return one, true
+		}
+	}
+	return Proposal{}, false
+}
+
+// SamplePart describes the series of some devices (docs/formats/calls.md).
+type SamplePart struct {
+	Series []SeriesSample `json:"series,omitempty"` // at most MaxProposals
+}
+
+// SeriesSample describes one series in one unit.
+type SeriesSample struct {
+	Series  string `json:"series"`
+	Unit    string `json:"unit"`
+	Devices int    `json:"devices"`
+	// Guesses holds what the newest readings of a few of the devices suggest.
+	Guesses []Guess `json:"guesses,omitempty"`
+}
+
+// Guess is the result of metering.Guess for one device.
+type Guess struct {
+	Kind     metering.Kind `json:"kind,omitempty"`
+	Interval time.Duration `json:"interval,omitempty"`
+}
+
+// Sample returns the entry for a series and unit, and adds it if necessary. It returns nil if the part is full, or if
+// no query could name the series. The entry is valid until the next call.
+func (p *SamplePart) Sample(name, unit string) *SeriesSample {
+	unit = cmp.Or(unit, NoUnit)
+	for i := range p.Series {
+		if s := &p.Series[i]; s.Series == name && series.UnitSymbol(s.Unit) == series.UnitSymbol(unit) {
+			s.Unit = min(s.Unit, unit) // the result must not depend on the order of the devices
+			return s
+		}
+	}
+	if len(p.Series) == MaxProposals || len(name) > MaxNameBytes || len(unit) > MaxNameBytes {
+		return nil
+	}
+	p.Series = append(p.Series, SeriesSample{Series: name, Unit: unit})
+	return &p.Series[len(p.Series)-1]
+}
+
+// Propose lists the series of the selected devices, with the unit, kind and interval that their stored readings
+// suggest.
+func (s *Service) Propose(ctx context.Context, selected Devices) (Proposals, error) {
+	result := Proposals{Series: []Proposal{}}
+	if err := RequireLevel(s.FormatLevel()); err != nil {
+		return result, err
+	}
+	devices, total, err := s.sampleDevices(ctx, selected)
+	if err != nil {
+		return result, err
+	}
+	result.Devices, result.Sampled = total, len(devices)
+	all, err := s.sample(ctx, devices)
+	for i := range all.Series {
+		result.Series = append(result.Series, all.Series[i].proposal())
+	}
+	slices.SortFunc(result.Series, func(a, b Proposal) int {
+		return cmp.Or(cmp.Compare(a.rank(), b.rank()), cmp.Compare(b.Devices, a.Devices),
+			cmp.Compare(a.Series, b.Series), cmp.Compare(a.Unit, b.Unit))
+	})
+	return result, err
+}
+
+// sampleDevices returns the first SampledDevices selected devices by ID, which is a fair sample because IDs are hashes.
+// It also returns the number of all selected devices.
+func (s *Service) sampleDevices(ctx context.Context, selected Devices) (sample []ids.Object, total int64, err error) {
+	search := words.Search{Words: selected.Search.Words, Order: words.ByID, NamesOnly: true}
+	if selected.Source != 0 {
+		_, err := s.selectDevice(ctx, search, selected.Source)
+		return []ids.Object{selected.Source}, 1, err
+	}
+	find := func(p backend.Page) (backend.Found, error) { return s.Finder.Find(ctx, search, p) }
+	found, err := findCompletely(ctx, find, backend.Page{Size: SampledDevices})
+	sample = make([]ids.Object, len(found.Devices))
+	for i := 0; i < len(sample) && err == nil; i++ {
+		sample[i], err = ids.ParseObject(found.Devices[i].ID)
+	}
+	return sample, found.Count.Total, err
+}
+
+// sample asks the leaders of the devices' shards for samples, and merges them.
+func (s *Service) sample(ctx context.Context, devices []ids.Object) (all SamplePart, err error) {
+	var mu sync.Mutex // guards all
+	err = s.callShards(ctx, devices, MaxDevicesPerCall, jsonLimits.callsAtOnce, func(ctx context.Context, d fleetseries.Devices) error {
+		part, err := s.Reader.SampleSeries(ctx, d)
+		mu.Lock()
+		defer mu.Unlock()
+		for _, one := range part.Series {
+			if merged := all.Sample(one.Series, one.Unit); merged != nil {
+				merged.Devices += one.Devices
+				merged.Guesses = append(merged.Guesses, one.Guesses...)
+			}
+		}
+		return err
+	})
+	return all, err
+}
+
+// proposal follows the majority of the guesses. If the readings do not show their kind, regular readings are taken for
+// interval readings. Without a regular interval, only the kind "total" is possible.
+func (s *SeriesSample) proposal() Proposal {
+	kinds, intervals := map[metering.Kind]int{}, map[time.Duration]int{}
+	for _, guess := range s.Guesses {
+		kinds[guess.Kind]++
+		if guess.Interval != 0 {
+			intervals[guess.Interval]++
+		}
+	}
+	p := Proposal{Series: s.Series, Unit: s.Unit, Kind: metering.Total, Devices: s.Devices}
+	if len(intervals) > 0 {
+		byVotes := func(a, b time.Duration) int { return cmp.Compare(intervals[a], intervals[b]) }
+		p.Interval = FormatDuration(slices.MaxFunc(slices.Sorted(maps.Keys(intervals)), byVotes))
+	}
+	if kinds[metering.Interval] > kinds[metering.Total] || kinds[metering.Total] == 0 && p.Interval != "" {
+		p.Kind = metering.Interval
+	}
+	return p
+}
+
+// meteredUnits lists the units of volume and energy in lower case.
+var meteredUnits = strings.Fields("l dl hl kl ml litre litres liter liters m³ nm3 sm3 dm3 gal kgal ft3 ccf " +
+	"wh kwh mwh gwh varh kvarh vah kvah j kj mj gj btu therm")
+
+// rank is lower for a series that is more likely to measure consumption.
+func (p *Proposal) rank() int {
+	switch {
+	case slices.Contains(meteredUnits, strings.ToLower(series.UnitSymbol(p.Unit))):
+		return 0
+	case p.Unit == NoUnit:
+		return 1
+	}
+	return 2
+}

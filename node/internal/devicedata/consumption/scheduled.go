@@ -1,0 +1,76 @@
+package consumption
+
+import (
+	"context"
+	"io"
+	"maps"
+	"net/url"
+	"slices"
+	"strings"
+	"time"
+
+	"dormouse/internal/domain/calendar"
+	"dormouse/node/backend"
+)
+
+// reportParameters lists the parameters that the query of a scheduled report may have.
+var reportParameters = []string{
+	"q", "source", "series", "unit", "kind", "interval", "tolerance", "rollover", "period", "by", "parent", "sumPeriods",
+}
+
+// parseReportQuery parses the URL-encoded query of a scheduled report, which has no range. Every error is a
+// backend.ErrUnprocessable, because the query is part of a request's body.
+func parseReportQuery(query string) (Query, error) {
+	values, err := url.ParseQuery(query)
+	if err != nil {
+		return Query{}, backend.Refuse(backend.ErrUnprocessable,
+			"The query must be URL-encoded, such as series=Water.use&unit=l&kind=total: %v.", err)
+	}
+	p := &parser{get: values.Get}
+	for _, name := range slices.Sorted(maps.Keys(values)) {
+		switch {
+		case name == "dateFrom" || name == "dateTo" || name == "timeZone" || name == "format":
+			p.fail("The query must not have the parameter %s, because the report sets it.", name)
+		case !slices.Contains(reportParameters, name):
+			p.fail("The query has the unknown parameter %.40q. The parameters are %s.",
+				name, strings.Join(reportParameters, ", "))
+		case len(values[name]) > 1:
+			p.fail("The query has the parameter %s more than once.", name)
+		}
+	}
+	q := p.withoutRange()
+	if p.err != nil {
+		_, sentence := backend.Judge(p.err)
+		return q, backend.Refuse(backend.ErrUnprocessable, "%s", sentence)
+	}
+	return q, nil
+}
+
+// CheckReportQuery checks the URL-encoded query of a report that is sent every "day" or every "month". The query has
+// the parameters of the API except dateFrom, dateTo, timeZone and format. An error is a backend.ErrUnprocessable.
+func CheckReportQuery(query, every string) error {
+	q, err := parseReportQuery(query)
+	if err == nil && q.Period == calendar.Month && every == string(calendar.Day) {
+		return backend.Refuse(backend.ErrUnprocessable, "A daily report cannot have period=month in its query.")
+	}
+	return err
+}
+
+// WriteReport is like Export for the query of a scheduled report. The times from and to are starts of days in the zone.
+// If the query names no period, the period is a month if the range consists of whole months, and otherwise a day.
+func (s *Service) WriteReport(
+	ctx context.Context, w io.Writer, query string, from, to time.Time, zone *time.Location, format string,
+) error {
+	q, err := parseReportQuery(query)
+	if err != nil {
+		return err
+	}
+	q.From, q.To = from.In(zone), to.In(zone)
+	if q.Period == "" {
+		q.Period = calendar.Day
+		if calendar.Month.Start(q.From).Equal(from) && calendar.Month.Start(q.To).Equal(to) {
+			q.Period = calendar.Month
+		}
+	}
+	return s.Export(ctx, w, q, format)
+}

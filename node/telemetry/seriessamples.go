@@ -1,0 +1,94 @@
+package telemetry
+
+import (
+	"context"
+	"slices"
+
+	"dormouse/actors/history"
+	"dormouse/codec/series"
+	"dormouse/internal/domain/metering"
+	"dormouse/node/internal/devicedata/consumption"
+	"dormouse/node/internal/devicedata/fleetseries"
+	"dormouse/node/owner"
+)
+
+var sampleSeries = owner.New("sampleSeries", owner.Again, onSnapshot((*Service).sampleSeries))
+
+const (
+	// guessesPerSeries is the number of devices in one call whose readings of a series are examined.
+	guessesPerSeries = 3
+	// sampledMeasurements is the number of a device's newest measurements that are examined.
+	sampledMeasurements = 500
+)
+
+// SampleSeries lists the series and units of some devices of one shard, and guesses the kind of each series from the
+// readings of a few devices. It implements consumption.Reader.
+func (s *Service) SampleSeries(ctx context.Context, d fleetseries.Devices) (consumption.SamplePart, error) {
+	if err := consumption.RequireLevel(s.Env.FormatLevel()); err != nil {
+		return consumption.SamplePart{}, err
+	}
+	return sampleSeries.Call(ctx, s, d)
+}
+
+func (s *Service) sampleSeries(ctx context.Context, _ owner.Here, d *fleetseries.Devices) (part consumption.SamplePart, err error) {
+	stored, done, err := s.measurementsIn(ctx, d.In)
+	if err != nil {
+		return part, err
+	}
+	defer done()
+	for i := 0; i < len(d.IDs) && err == nil && !stored.isEmpty(); i++ {
+		stored.place.Device = d.IDs[i]
+		err = stored.sampleDevice(ctx, &part)
+	}
+	return part, err
+}
+
+// sampleDevice adds the series of the device in m.place to the part.
+func (m *shardMeasurements) sampleDevice(ctx context.Context, part *consumption.SamplePart) error {
+	table, shapes, err := loadShapes(ctx, &m.place, m.shared)
+	if err != nil {
+		return err
+	}
+	counted, needsGuess := map[series.Series]bool{}, false
+	for i := range shapes {
+		for _, one := range shapes[i].Series {
+			if sample := part.Sample(one.Fragment+"."+one.Name, one.Unit); sample != nil && !counted[one] {
+				counted[one] = true
+				sample.Devices++
+				needsGuess = needsGuess || len(sample.Guesses) < guessesPerSeries
+			}
+		}
+	}
+	if !needsGuess {
+		return nil
+	}
+	readings, err := m.newestReadings(table)
+	for one := range counted {
+		slices.Reverse(readings[one])
+		kind, interval := metering.Guess(readings[one])
+		sample := part.Sample(one.Fragment+"."+one.Name, one.Unit)
+		sample.Guesses = append(sample.Guesses, consumption.Guess{Kind: kind, Interval: interval})
+	}
+	return err
+}
+
+// newestReadings returns the values of the device's newest measurements by series, newest first.
+func (m *shardMeasurements) newestReadings(shapes *history.ShapeTable) (map[series.Series][]metering.Sample, error) {
+	readings, read := map[series.Series][]metering.Sample{}, 0
+	for p, err := range m.place.Points(m.oldest, m.end, true, nil) {
+		if read++; err != nil || read > sampledMeasurements {
+			return readings, err
+		}
+		shape, err := shapes.Of(&p.Row)
+		if err != nil {
+			return readings, err
+		}
+		if shape == nil || len(shape.Series) != len(p.Values) {
+			continue
+		}
+		for i, one := range shape.Series {
+			readings[one] = append(readings[one], metering.Sample{At: p.Time, Value: p.Values[i].Float64()})
+		}
+	}
+	return readings, nil
+}

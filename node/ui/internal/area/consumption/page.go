@@ -1,0 +1,221 @@
+package consumption
+
+import (
+	"cmp"
+	"net/http"
+	"net/url"
+	"slices"
+	"time"
+
+	"dormouse/actors/access"
+	"dormouse/codec/platform"
+	"dormouse/internal/domain/calendar"
+	"dormouse/internal/domain/metering"
+	api "dormouse/node/internal/devicedata/consumption"
+	"dormouse/node/ui/internal/kit/fleetchart"
+	"dormouse/node/ui/internal/kit/forms"
+	"dormouse/node/ui/internal/kit/pageurl"
+	"dormouse/node/ui/internal/kit/web"
+	"dormouse/node/ui/words"
+)
+
+// page is the data of the template "consumption".
+type page struct {
+	Settings settings
+	Headline string
+	Detail   string // the sentence below the headline
+	Empty    string // why there is nothing to show
+
+	Series, Units []forms.Choice
+	Readings      string // describes the kind of the readings
+	Proposed      bool   // the kind was not chosen by the user
+	ShowsFields   bool   // the form's further fields are unfolded
+	Ranges        []web.Tab
+
+	CSV, Excel string
+	Schedule   string   // link to the form for a scheduled report, or ""
+	Device     string   // link to the selected device, or ""
+	Back       web.Link // leads from one device to all selected devices
+
+	Bars    *bars
+	Periods []periodRow
+	Table   *table
+	Legend  []flagView
+}
+
+// showConsumption shows the bars and tables for the settings in the URL. After an error, it still shows the form, so
+// that the user can correct the settings.
+func showConsumption(v *web.Visit) (web.View, error) {
+	if web.StreamOf(v.Request) != nil { // the page has no live parts, and loading it is expensive
+		return web.View{Template: "no-live-parts"}, nil
+	}
+	p := &page{Headline: "Consumption"}
+	var err error
+	p.Settings, err = parseSettings(v.URL.Query(), v.Clock)
+	if err == nil {
+		err = p.load(v)
+	}
+	if err != nil {
+		if v.FormError = web.AsError(err); v.FormError.Status == http.StatusForbidden {
+			return web.View{}, err
+		}
+		p.ShowsFields = true
+	}
+	if p.Series == nil && p.Settings.Series != "" {
+		p.addChoices(&api.Proposals{})
+	}
+	p.Ranges, p.Readings = p.Settings.rangeLinks(v.Clock.Now), describeReadings(p.Settings)
+	return web.View{Template: "consumption", Title: "Consumption", Section: "consumption", Data: p}, nil
+}
+
+func (p *page) load(v *web.Visit) error {
+	s := &p.Settings
+	var proposals api.Proposals
+	if err := v.Get(api.SeriesPath, s.devicesQuery(), &proposals); err != nil {
+		return err
+	}
+	p.Proposed = s.complete(&proposals)
+	p.addChoices(&proposals)
+	switch {
+	case proposals.Devices == 0:
+		p.Empty = "No devices match the filter."
+		return nil
+	case s.Series == "":
+		p.Empty = "These devices have no measurements yet. To store a meter's readings, open the device and record " +
+			"them on its Measurements tab."
+		return nil
+	case s.Unit == "" || s.Kind == "":
+		return web.InvalidInput("These devices have no measurements of the series %.64s. Choose another series.", s.Series)
+	case !s.IsTotal() && s.Interval == "":
+		return web.InvalidInput("The readings of this series are not regular. Enter the time between two readings, such as 30m.")
+	}
+	p.addDownloads(v)
+	p.Headline = fleetchart.SeriesTitle(s.Series) + subject(v, *s, proposals.Devices)
+	return p.loadResult(v)
+}
+
+// addChoices lists the series, and the units of the chosen series. The chosen values are always among the options.
+func (p *page) addChoices(proposals *api.Proposals) {
+	s := &p.Settings
+	add := func(list []forms.Choice, value, name, chosen string) []forms.Choice {
+		if value == "" || slices.ContainsFunc(list, func(c forms.Choice) bool { return c.Value == value }) {
+			return list
+		}
+		return append(list, forms.Choice{Value: value, Name: name, Chosen: value == chosen})
+	}
+	for _, one := range append(proposals.Series, api.Proposal{Series: s.Series, Unit: s.Unit}) {
+		p.Series = add(p.Series, one.Series, fleetchart.SeriesTitle(one.Series)+" ("+one.Series+")", s.Series)
+		if one.Series == s.Series {
+			p.Units = add(p.Units, one.Unit, words.Unit(one.Unit), s.Unit)
+		}
+	}
+}
+
+// schedulePage is the form for a new scheduled report.
+const schedulePage = "reports/_new"
+
+func (p *page) addDownloads(v *web.Visit) {
+	query := p.Settings.pageQuery()
+	p.CSV, p.Excel = web.WithQuery(pagePath+"."+api.CSV, query), web.WithQuery(pagePath+"."+api.Excel, query)
+	if v.Can(access.TenantAdmin) && v.Site.Catalog.Pages[schedulePage].Show != nil {
+		p.Schedule = web.WithQuery(web.Root+schedulePage, url.Values{
+			"type": {"consumption"}, "query": {p.Settings.reportQuery().Encode()}, "timeZone": {p.Settings.Zone()},
+		})
+	}
+}
+
+// subject returns the end of the headline, which names the selected device or group, or else counts the devices.
+func subject(v *web.Visit, s settings, devices int64) string {
+	var object struct{ Name string }
+	if id := cmp.Or(s.Source, s.selectedGroup()); id != "" {
+		_ = v.Get(platform.ObjectsPath+"/"+id, url.Values{"withChildren": {"false"}}, &object) // the name is optional
+	}
+	switch {
+	case object.Name == "":
+		return " of " + words.Count(devices, "device")
+	case s.Source != "":
+		return " of " + object.Name
+	}
+	return " of " + words.Count(devices, "device") + " in " + object.Name
+}
+
+// loadResult loads the consumption. A single device gets one row for each period. Otherwise each device or group gets
+// one row for the whole range.
+func (p *page) loadResult(v *web.Visit) error {
+	s := p.Settings
+	query := s.apiQuery()
+	if s.Source == "" {
+		query.Set("sumPeriods", "true")
+	}
+	var devices api.Result[api.DeviceRow]
+	var groups api.Result[api.GroupRow]
+	var result any = &devices
+	if s.ByGroup {
+		result = &groups
+	}
+	if err := v.Get(api.Path, query, result); err != nil {
+		return err
+	}
+	totals := append(devices.Totals, groups.Totals...)
+	p.Bars, p.Periods, p.Detail = newBars(s, totals), newPeriodRows(s, totals), describeSum(s, totals)
+	p.Legend = legendOf(devices.Rows)
+	if s.Source == "" {
+		p.Table = newTable(v, s, devices.Rows, groups.Rows)
+		return nil
+	}
+	for i := range min(len(devices.Rows), len(p.Periods)) {
+		p.Periods[i].row = newDeviceRow(s, &devices.Rows[i])
+	}
+	p.Device = pageurl.Device(s.Source, "measurements")
+	s.Source = ""
+	p.Back = web.Link{Name: "Consumption of all selected devices", Address: s.address()}
+	return nil
+}
+
+// describeReadings says how the readings are interpreted, such as "Interval readings every 30m, in l".
+func describeReadings(s settings) string {
+	text := "Interval readings"
+	switch {
+	case s.Kind == "":
+		return ""
+	case s.IsTotal():
+		text = "Running totals"
+	case s.Interval != "":
+		text += " every " + s.Interval
+	}
+	if s.Unit != api.NoUnit {
+		text += ", in " + words.Unit(s.Unit)
+	}
+	return text
+}
+
+// describeSum returns the sentences that give the consumption in the whole range, and say whether it is complete.
+func describeSum(s settings, totals []api.Total) string {
+	var sum, unallocated metering.Amount
+	hasValue, isComplete := false, true
+	for _, t := range totals {
+		if t.Value != nil {
+			sum, hasValue = sum.Plus(*t.Value), true
+		}
+		unallocated, isComplete = unallocated.Plus(t.Unallocated), isComplete && t.Complete == t.Devices
+	}
+	first, last := periodLabel(s.Period, s.From), periodLabel(s.Period, s.To.Add(-time.Millisecond))
+	when := " from " + first + " to " + last
+	if first == last && s.Period == calendar.Day {
+		when = " on " + first
+	} else if first == last {
+		when = " in " + first
+	}
+	when += " (" + s.Zone() + ")."
+	if !hasValue {
+		return "There are no usable readings" + when
+	}
+	text := quantity(s, &sum) + when
+	if !isComplete {
+		text += " Some values are incomplete or missing."
+	}
+	if !unallocated.IsZero() {
+		text += " A further " + quantity(s, &unallocated) + " was counted across gaps, and is unallocated."
+	}
+	return text
+}

@@ -1,0 +1,191 @@
+package consumption
+
+import (
+	"slices"
+	"strconv"
+	"strings"
+
+	"dormouse/internal/domain/calendar"
+	"dormouse/internal/domain/metering"
+	api "dormouse/node/internal/devicedata/consumption"
+	"dormouse/node/ui/internal/kit/web"
+	"dormouse/node/ui/words"
+)
+
+// rowsPerPage is the number of devices or groups that the table shows at once.
+const rowsPerPage = 50
+
+// row holds the cells of a device, a group or a period.
+type row struct {
+	Value       string // "" if the value is missing
+	Unallocated string // "" if nothing is unallocated
+	Readings    string // for a device
+	Flags       []flagView
+	Devices     string // for a sum: how many devices are complete, incomplete and missing
+}
+
+type periodRow struct {
+	web.Link // leads from a month to its days
+	row
+}
+
+type namedRow struct {
+	web.Link
+	row
+}
+
+// table lists the devices or the groups, each with its consumption in the whole range.
+type table struct {
+	Tabs           []web.Tab
+	Rows           []namedRow
+	ByName         bool   // the rows are sorted by name, rather than by consumption
+	SortByName     string // link
+	SortByValue    string // link
+	Position       string // such as "51 to 100 of 240"; "" if all rows are shown
+	Previous, Next string // links
+}
+
+// flagView is a flag with its explanation.
+type flagView struct {
+	Name, Class, Meaning string
+}
+
+// flagViews explains the flags, by their names in the API.
+var flagViews = map[string]flagView{
+	"gap":       {"gap", "late", "Readings are missing, so the value is probably too low. Nothing is estimated."},
+	"excess":    {"excess", "late", "There are more readings than intervals. Check the interval and the meter's clock."},
+	"reset":     {"reset", "late", "The total has fallen, for example because the meter was replaced. The fall counts as nothing."},
+	"rollover":  {"rollover", "", "The total has passed its maximum and continued from 0. The value is complete."},
+	"discarded": {"discarded", "", "A faulty reading was ignored."},
+	"unit":      {"other unit", "late", "Readings in another unit were ignored."},
+	"open":      {"not ended", "sleep", "The period has not ended yet."},
+	"missing":   {"missing", "", "There are no usable readings."},
+}
+
+// legendOf explains the flags that occur in the rows.
+func legendOf(rows []api.DeviceRow) (legend []flagView) {
+	for _, name := range metering.FlagNames {
+		if slices.ContainsFunc(rows, func(r api.DeviceRow) bool { return slices.Contains(r.Flags, name) }) {
+			legend = append(legend, flagViews[name])
+		}
+	}
+	return legend
+}
+
+// quantity formats an amount with its unit. It returns "" for a missing amount.
+func quantity(s settings, a *metering.Amount) string {
+	switch {
+	case a == nil:
+		return ""
+	case s.Unit == api.NoUnit:
+		return words.Decimal(a.Float64())
+	}
+	return words.Decimal(a.Float64()) + "\u00a0" + words.Unit(s.Unit)
+}
+
+func newRow(s settings, value *metering.Amount, unallocated metering.Amount) row {
+	r := row{Value: quantity(s, value)}
+	if !unallocated.IsZero() {
+		r.Unallocated = quantity(s, &unallocated)
+	}
+	return r
+}
+
+func newDeviceRow(s settings, d *api.DeviceRow) row {
+	r := newRow(s, d.Value, d.Unallocated)
+	if r.Readings = words.Number(int64(d.Readings)); d.Expected != nil {
+		r.Readings += " of " + words.Number(int64(*d.Expected))
+	}
+	for _, name := range d.Flags {
+		r.Flags = append(r.Flags, flagViews[name])
+	}
+	return r
+}
+
+func newSumRow(s settings, t *api.Total) row {
+	var counts []string
+	for i, count := range []int{t.Complete, t.Incomplete, t.Missing} {
+		if count > 0 {
+			counts = append(counts, words.Number(int64(count))+"\u00a0"+[]string{"complete", "incomplete", "missing"}[i])
+		}
+	}
+	r := newRow(s, t.Value, t.Unallocated)
+	if r.Devices = strings.Join(counts, ", "); t.Devices == 0 {
+		r.Devices = "none"
+	}
+	return r
+}
+
+func newPeriodRows(s settings, totals []api.Total) (rows []periodRow) {
+	for i := range totals {
+		start := periodStart(s, totals[i].Period)
+		r := periodRow{web.Link{Name: periodLabel(s.Period, start)}, newSumRow(s, &totals[i])}
+		if s.Period == calendar.Month {
+			r.Address = s.withRange(calendar.Day, start, calendar.Month.Add(start, 1)).address()
+		}
+		rows = append(rows, r)
+	}
+	return rows
+}
+
+// newTable returns the page of the table that the URL asks for. One of the two lists of rows is empty. The rows with the
+// highest consumption come first, unless the URL asks for the API's order, which is by name.
+func newTable(v *web.Visit, s settings, devices []api.DeviceRow, groups []api.GroupRow) *table {
+	byDevice, byGroup := s, s
+	byDevice.ByGroup, byGroup.ByGroup = false, true
+	t := &table{
+		Tabs: []web.Tab{
+			{Name: "By device", Address: byDevice.address(), Here: !s.ByGroup},
+			{Name: "By group", Address: byGroup.address(), Here: s.ByGroup},
+		},
+		ByName:     v.URL.Query().Get("sort") == "name",
+		SortByName: v.AddressWith("sort", "name", "skip", ""), SortByValue: v.AddressWith("sort", "", "skip", ""),
+	}
+	if !t.ByName {
+		slices.SortStableFunc(devices, func(a, b api.DeviceRow) int { return highestFirst(a.Value, b.Value) })
+		slices.SortStableFunc(groups, func(a, b api.GroupRow) int { return highestFirst(a.Value, b.Value) })
+	}
+	first, end := t.paginate(v, len(devices)+len(groups))
+	for i := first; i < end; i++ {
+		if s.ByGroup {
+			g := &groups[i]
+			t.Rows = append(t.Rows, namedRow{web.Link{Name: g.Name, Address: s.inGroup(g.ID).address()}, newSumRow(s, &g.Total)})
+			continue
+		}
+		d, one := &devices[i], s
+		one.Source = d.ID
+		t.Rows = append(t.Rows, namedRow{web.Link{Name: d.Name, Address: one.address()}, newDeviceRow(s, d)})
+	}
+	return t
+}
+
+// highestFirst orders amounts from the highest to the lowest, followed by the missing ones.
+func highestFirst(a, b *metering.Amount) int {
+	switch {
+	case a != nil && b != nil:
+		return b.Compare(*a)
+	case a != nil:
+		return -1
+	case b != nil:
+		return 1
+	}
+	return 0
+}
+
+// paginate returns the indexes of the rows to show out of count rows, and sets the links to the adjacent pages.
+func (t *table) paginate(v *web.Visit, count int) (first, end int) {
+	if first = web.AtoiOrZero(v.URL.Query().Get("skip")); first < 0 || first >= count {
+		first = 0
+	}
+	end = min(first+rowsPerPage, count)
+	if first > 0 {
+		t.Previous = v.AddressWith("skip", strconv.Itoa(max(first-rowsPerPage, 0)))
+	}
+	if end < count {
+		t.Next = v.AddressWith("skip", strconv.Itoa(end))
+	}
+	if end-first < count {
+		t.Position = words.Number(int64(first+1)) + " to " + words.Number(int64(end)) + " of " + words.Number(int64(count))
+	}
+	return first, end
+}
