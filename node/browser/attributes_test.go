@@ -42,12 +42,15 @@ func TestAttributesOnAPhone(t *testing.T) {
 	w.fill("Longitude", "-9,9661")
 	w.press("Save the position")
 	w.until("the stored position", `document.querySelector("[name=longitude]").value === "-9.9661"`)
+	w.picture("attributes-phone")
 	page := ask[string](w, `location.pathname`)
 
 	const suggestions = `[...document.querySelectorAll("#hits b, #hits .matched")].map(e => e.textContent).join("|")`
 	w.fill("Find a device", "hafen 12")
 	w.until("the meter by its address", suggestions+` === "meter-1|Große <b>Hafenstraße</b> 12"`)
-	w.until("suggestions that fit the screen", fitsTheScreen)
+	w.until("suggestions that fit the screen",
+		fitsTheScreen+` && document.querySelector("#hits ul").getBoundingClientRect().left >= 0`)
+	w.picture("attributes-search-phone")
 	w.fill("Find a device", "4711")
 	w.until("one meter by name and one by number", suggestions+` === "meter-4711|meter-1|004711"`)
 
@@ -58,6 +61,8 @@ func TestAttributesOnAPhone(t *testing.T) {
 	w.see("1 device has this text in an attribute")
 
 	w.resize(desktop)
+	w.visit(page)
+	w.picture("attributes-desktop")
 	w.visit("/ui/devices/columns")
 	w.press("Customerno attr.customerno")
 	w.press("Show these columns")
