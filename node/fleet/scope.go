@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"dormouse/actors/access"
+	"dormouse/codec/filter"
 	"dormouse/codec/format"
 	"dormouse/codec/ids"
 	"dormouse/codec/platform"
@@ -16,6 +17,7 @@ import (
 	"dormouse/codec/words"
 	"dormouse/node/internal/scope"
 	"dormouse/node/relations"
+	"dormouse/node/roster"
 )
 
 var (
@@ -209,7 +211,42 @@ const membersPerRead = 512
 // visitsMembersOnly reports whether the turn takes its candidates from the shard's group memberships instead
 // of from all objects, which is much faster for a small scope in a large tenant.
 func (t *turn) visitsMembersOnly() bool {
-	return t.scope != nil && t.q.What.IDs == nil && !t.q.Things && !t.files
+	return t.scope != nil && t.visitsAllKinds() && t.glance.Table == nil
+}
+
+// visitsAllKinds reports whether any object of the shard can be a candidate of the turn.
+func (t *turn) visitsAllKinds() bool { return t.q.What.IDs == nil && !t.q.Things && !t.files }
+
+// memberRange holds the objects of the scope among a range of a shard's IDs.
+type memberRange struct {
+	members  []ids.Object
+	complete bool // the range extends to the end of the shard
+}
+
+// admitsToScope reports whether a candidate of the turn is in the scope. Candidates must arrive in ascending
+// order. It also rejects a device that the in-memory table rules out, so that a query for groups by their
+// type reads no memberships.
+func (t *turn) admitsToScope(id ids.Object) (in bool, err error) {
+	if t.scope.HasGroup(id) || t.visitsMembersOnly() {
+		return true, nil
+	}
+	var device *roster.Entry
+	if t.visitsAllKinds() {
+		device = t.glance.Find(id)
+	}
+	if device == nil { // such candidates are few, so each is looked up
+		t.cost += readCost
+		return t.isMember(t.graph(), id)
+	}
+	t.cost++
+	if t.q.What.Query.Judge(device) == filter.No {
+		return false, nil
+	}
+	if r := &t.inScope; !r.complete && (len(r.members) == 0 || id > r.members[len(r.members)-1]) {
+		r.members, r.complete, err = t.readMembers(id)
+	}
+	_, in = slices.BinarySearch(t.inScope.members, id)
+	return in, err
 }
 
 // eachMember calls take with the IDs of the scope's groups and members in the turn's shard, in ascending

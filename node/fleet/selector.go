@@ -96,6 +96,8 @@ type turn struct {
 	files  bool          // binaries are wanted, which are few among many and have an index
 	glance roster.Cursor // without a table where none helps
 	far    bool          // the devices that are read lie far from one another
+
+	inScope memberRange // see admitsToScope
 	Selected
 }
 
@@ -164,11 +166,8 @@ func sortedIDs(list []ids.Object) []ids.Object {
 
 // take looks at one object; false ends the turn, and the list of this shard.
 func (t *turn) take(id ids.Object) (more bool, err error) {
-	if t.scope != nil && !t.visitsMembersOnly() {
-		t.cost += readCost
-		if member, err := t.isMember(t.graph(), id); err != nil || !member {
-			return true, err
-		}
+	if in, err := t.admitsToScope(id); err != nil || !in {
+		return true, err
 	}
 	behind := id > t.q.Behind
 	full := len(t.Objects) == t.q.Limit
