@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"dormouse/actors/access"
+	"dormouse/codec/ids"
 )
 
 // SingleSignOn configures how people sign in to the web interface through the OpenID Connect provider
@@ -29,6 +30,8 @@ type SingleSignOn struct {
 type GroupGrant struct {
 	Tenant string
 	Role   access.Roles
+	// DeviceGroup is the ID of the device group to which the members are limited, or 0 for the whole tenant.
+	DeviceGroup ids.Object
 }
 
 var singleSignOnSettings = under(loginsTopic,
@@ -38,7 +41,8 @@ var singleSignOnSettings = under(loginsTopic,
 	secrets("oidc-client-secret", "client secret for --oidc-client-id, which a public client does not need; "+
 		"prefer the environment variable, because flags are visible in the process list", func(c *Config) *Secret { return &c.SingleSignOn.ClientSecret }),
 	setting{name: "oidc-group", form: "GROUP=TENANT/ROLE", help: "tenant and role that single sign-on assigns to the members " +
-		"of a group; repeat the flag or separate the entries with commas; " +
+		"of a group; append @ID to the role reader or operator to limit them to the device group with that ID; " +
+		"repeat the flag or separate the entries with commas; " +
 		`write \, for a comma in a group name; off means no groups`,
 		set: addGroupGrants, reset: func(c *Config) { c.SingleSignOn.Groups = nil }, show: showGroupGrants},
 	texts("oidc-groups-claim", "NAME", "claim in the ID token or the userinfo response that lists the user's groups; "+
@@ -88,8 +92,15 @@ func parseGroupGrant(tenant, role string) (g GroupGrant, err error) {
 	if g.Tenant, err = access.ParseTenantID(tenant); err != nil {
 		return g, err
 	}
+	role, deviceGroup, limited := strings.Cut(role, "@")
 	if g.Role, err = access.ParseRoles(role); err != nil {
 		return g, err
+	}
+	if g.DeviceGroup, err = ids.ParseObject(deviceGroup); limited && (err != nil || g.DeviceGroup == 0) {
+		return g, errors.New("@ must be followed by the numeric ID of a device group, which \"dormouse groups list\" shows")
+	}
+	if limited && g.Role&^access.ScopedRoles != 0 {
+		return g, errors.New("only the roles reader and operator can be limited to a device group")
 	}
 	return g, g.Role.In(g.Tenant)
 }
@@ -98,7 +109,11 @@ func showGroupGrants(c *Config) string {
 	var list []string
 	for _, group := range slices.Sorted(maps.Keys(c.SingleSignOn.Groups)) {
 		grant := c.SingleSignOn.Groups[group]
-		list = append(list, strings.ReplaceAll(group, ",", `\,`)+"="+grant.Tenant+"/"+grant.Role.String())
+		item := strings.ReplaceAll(group, ",", `\,`) + "=" + grant.Tenant + "/" + grant.Role.String()
+		if grant.DeviceGroup != 0 {
+			item += "@" + grant.DeviceGroup.String()
+		}
+		list = append(list, item)
 	}
 	return orOff(strings.Join(list, ","))
 }

@@ -88,13 +88,13 @@ func parseGroups(claim json.RawMessage) (groups []string, ok bool) {
 	return groups, true
 }
 
-// grantFor maps a person's groups to a tenant and the union of the granted roles. It rejects the person
+// grantFor maps a person's groups to a tenant and to the rights there; see combine. It rejects the person
 // if the groups map to no tenant or to several tenants, because any choice among several could be
 // wrong.
-func (s *Service) grantFor(p *person) (Grant, error) {
+func (s *Service) grantFor(p *person) (rights, error) {
 	who := cmp.Or(p.label("email"), p.label("preferred_username"), p.label("name"), cleanText(p.Subject))
-	refuse := func(why string, args ...any) (Grant, error) {
-		return Grant{}, s.refuse(backend.ErrForbidden, "The identity provider authenticated you as "+who+", but "+fmt.Sprintf(why, args...), "the subject is "+p.Subject)
+	refuse := func(why string, args ...any) (rights, error) {
+		return rights{}, s.refuse(backend.ErrForbidden, "The identity provider authenticated you as "+who+", but "+fmt.Sprintf(why, args...), "the subject is "+p.Subject)
 	}
 	claim := p.claims.find(s.o.GroupsClaim)
 	groups, ok := parseGroups(claim)
@@ -106,17 +106,17 @@ func (s *Service) grantFor(p *person) (Grant, error) {
 	case !ok:
 		return refuse("its claim “%s” is not a list of groups. Contact the operator of this server.", s.o.GroupsClaim)
 	}
-	roles := map[string]access.Roles{}
+	grants := map[string][]Grant{}
 	for _, group := range groups {
 		if grant, mapped := s.o.Grants[group]; mapped {
-			roles[grant.Tenant] |= grant.Roles
+			grants[grant.Tenant] = append(grants[grant.Tenant], grant)
 		}
 	}
-	switch tenants := slices.Sorted(maps.Keys(roles)); len(tenants) {
+	switch tenants := slices.Sorted(maps.Keys(grants)); len(tenants) {
 	case 0:
 		return refuse("none of your groups has access to this server. Ask the operator of this server for access. Your groups: %s.", cmp.Or(cleanText(strings.Join(groups, ", ")), "none"))
 	case 1:
-		return Grant{tenants[0], roles[tenants[0]]}, nil
+		return combine(grants[tenants[0]]), nil
 	default:
 		return refuse("your groups are mapped to several tenants (%s), and a user can belong to only one. "+
 			"Ask to be removed from the other groups.", strings.Join(tenants, ", "))

@@ -25,6 +25,7 @@ import (
 
 	"dormouse/actors/access"
 	"dormouse/codec/format"
+	"dormouse/codec/ids"
 	"dormouse/node/backend"
 )
 
@@ -40,6 +41,9 @@ type Options struct {
 	GroupsClaim string
 	Grants      map[string]Grant // keyed by group name
 	SessionLife time.Duration
+	// LookUpGroup finds a tenant's device group, or returns backend.ErrNotFound. It is called only for
+	// grants that have a DeviceGroup.
+	LookUpGroup func(ctx context.Context, tenant string, id ids.Object) (access.ScopeGroup, error)
 	// SignIn stores the outcome of a sign-in and starts the user's session, like SignInExternal in
 	// node/access.
 	SignIn    func(context.Context, access.ExternalSignIn) (access.Secret, error)
@@ -52,6 +56,8 @@ type Options struct {
 type Grant struct {
 	Tenant string
 	Roles  access.Roles
+	// DeviceGroup is the ID of the device group to which the members are limited, or 0 for the whole tenant.
+	DeviceGroup ids.Object
 }
 
 const (
@@ -157,8 +163,13 @@ func (s *Service) Finish(ctx context.Context, a Attempt, answer url.Values, sour
 	in := p.signIn()
 	in.Source, in.Browser, in.Life = source, browser, s.o.SessionLife
 	in.PreviousIssuers = strings.Join(s.o.PreviousIssuers, " ")
-	grant, refusal := s.grantFor(p)
-	in.Tenant, in.Roles = grant.Tenant, grant.Roles
+	granted, refusal := s.grantFor(p)
+	if refusal == nil {
+		in.Scope, refusal = s.scopeFor(ctx, granted)
+	}
+	if refusal == nil {
+		in.Tenant, in.Roles = granted.tenant, granted.roles
+	}
 	session, err := s.o.SignIn(ctx, in) // also called for a rejected user, to revoke earlier grants
 	if refusal != nil {
 		return "", refusal

@@ -1,0 +1,64 @@
+package sso
+
+import (
+	"context"
+	"errors"
+
+	"dormouse/actors/access"
+	"dormouse/codec/format"
+	"dormouse/codec/ids"
+	"dormouse/node/backend"
+)
+
+// rights is what all of a person's groups grant together.
+type rights struct {
+	tenant       string
+	roles        access.Roles
+	deviceGroups []ids.Object // nil for the whole tenant
+}
+
+// combine merges one or more grants of the same tenant. If any grant covers the whole tenant, only such
+// grants count, and their roles add up. Otherwise the person gets all of the device groups with the lowest
+// of the roles. Either way, no role applies to devices for which it was not granted.
+func combine(grants []Grant) rights {
+	whole, limited := rights{tenant: grants[0].Tenant}, rights{tenant: grants[0].Tenant, roles: access.AllRoles}
+	for _, g := range grants {
+		if g.DeviceGroup == 0 {
+			whole.roles |= g.Roles
+		} else {
+			limited.roles, limited.deviceGroups = min(limited.roles, g.Roles), append(limited.deviceGroups, g.DeviceGroup)
+		}
+	}
+	if len(limited.deviceGroups) == len(grants) {
+		return limited
+	}
+	return whole
+}
+
+// scopeFor looks up the device groups to which a person is limited. A group that does not exist is left
+// out, so the person may end up with a limit to no group at all.
+func (s *Service) scopeFor(ctx context.Context, r rights) (none access.DeviceScope, err error) {
+	if r.deviceGroups == nil {
+		return none, nil
+	}
+	if err := format.Require(s.o.Level(), format.Fifth, "sign in users who are limited to device groups"); err != nil {
+		return none, err
+	}
+	var groups []access.ScopeGroup
+	for _, id := range r.deviceGroups {
+		switch group, err := s.o.LookUpGroup(ctx, r.tenant, id); {
+		case errors.Is(err, backend.ErrNotFound):
+			s.o.Logger.Warn("--oidc-group names a device group that does not exist", "tenant", r.tenant, "group", id)
+		case err != nil:
+			return none, err
+		default:
+			groups = append(groups, group)
+		}
+	}
+	scope := access.LimitTo(groups...)
+	if n := len(scope.Groups()); n > access.MaxScopeGroups {
+		return none, backend.Refuse(backend.ErrForbidden, "Your groups are mapped to %d device groups, but a user can have "+
+			"at most %d. Contact the operator of this server.", n, access.MaxScopeGroups)
+	}
+	return scope, nil
+}

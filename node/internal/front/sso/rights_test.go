@@ -1,0 +1,59 @@
+package sso
+
+import (
+	"context"
+	"fmt"
+	"net/netip"
+	"net/url"
+	"strings"
+	"testing"
+
+	"dormouse/actors/access"
+	"dormouse/codec/format"
+	"dormouse/codec/ids"
+	"dormouse/node/backend"
+)
+
+func TestSignInLimitedToDeviceGroups(t *testing.T) {
+	grants := map[string]Grant{
+		"staff": {"acme", access.RoleReader, 0}, "north": {"acme", access.RoleOperator, 1}, "south": {"acme", access.RoleReader, 2},
+		"deleted": {"acme", access.RoleOperator, 3}, "unavailable": {"acme", access.RoleOperator, 4},
+	}
+	const revoked = "/ all" // a sign-in without a tenant withdraws the person's earlier roles and sessions
+	for _, c := range []struct {
+		groups          string
+		level           format.Level
+		stored, refusal string
+	}{
+		{`"north"`, format.Fifth, "acme/operator groups 1@100", ""},
+		{`"north","south"`, format.Fifth, "acme/reader groups 1@100 2@200", ""},
+		{`"north","staff"`, format.Fifth, "acme/reader all", ""},
+		{`"deleted"`, format.Fifth, "acme/operator groups", ""},
+		{`"north","unavailable"`, format.Fifth, revoked, "unavailable"},
+		{`"north"`, format.Fourth, revoked, "until its upgrade is finalized"},
+		{`"north","staff"`, format.Fourth, "acme/reader all", ""},
+	} {
+		p := &fakeProvider{key: newKey(), claims: `"name":"Ann","groups":[` + c.groups + `]`}
+		p.signingKey = p.key
+		s, stored := newService(p, "groups"), ""
+		s.o.Grants, s.o.Level = grants, func() format.Level { return c.level }
+		s.o.LookUpGroup = func(_ context.Context, _ string, id ids.Object) (access.ScopeGroup, error) {
+			failures := map[ids.Object]error{3: backend.ErrNotFound, 4: backend.Refuse(backend.ErrBusy, "unavailable")}
+			return access.ScopeGroup{ID: id, Created: 100 * int64(id)}, failures[id]
+		}
+		s.o.SignIn = func(_ context.Context, in access.ExternalSignIn) (access.Secret, error) {
+			scope, err := in.Scope.MarshalText()
+			stored = fmt.Sprintf("%s/%s %s", in.Tenant, in.Roles, scope)
+			return "session", err
+		}
+		_, attempt, err := s.Begin("https://iot.example/callback", false)
+		if err != nil {
+			t.Fatal(err)
+		}
+		p.nonce = attempt.Nonce
+		session, err := s.Finish(t.Context(), attempt, url.Values{"code": {"c"}, "state": {attempt.State}}, netip.Addr{}, "")
+		if stored != c.stored || (session == "") != (c.refusal != "") || !strings.Contains(fmt.Sprint(err), c.refusal) {
+			t.Errorf("groups %s at level %d: stored %q, session %q, error %v", c.groups, c.level, stored, string(session), err)
+		}
+	}
+}
