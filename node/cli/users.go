@@ -14,6 +14,7 @@ func init() { register(declareUsers) }
 
 func declareUsers(p *people) command {
 	generate := func(f *flagSet) { p.generateFlag(f, "password") }
+	var groups []string
 	return command{
 		Use: "users", Short: "manage users and their roles", Topic: cmdtree.Access,
 		Long: `The roles, from least to most privileged, are reader, operator, device-admin, tenant-admin and platform-admin.
@@ -25,7 +26,12 @@ Commands that set a password read it from standard input.`,
 		},
 		Verbs: []command{
 			{Use: "list", Short: "list the users and their roles", Run: p.listUsers, Ignores: "generate"},
-			{Use: "add NAME [ROLE...]", Short: "add a user", Run: p.addUser, Flags: generate},
+			{Use: "add NAME [ROLE...]", Short: "add a user", Run: func() error { return p.addUser(groups) }, Flags: func(f *flagSet) {
+				generate(f)
+				f.StringArrayVar(&groups, "group", nil, "limit the user to the device `GROUP` with this path, name or ID, "+
+					"and to its subgroups; may be repeated")
+			}},
+			p.userScopeCommand(),
 			{Use: "roles NAME [ROLE...]", Short: "replace the roles of a user", Run: p.setRoles, Ignores: "generate"},
 			{Use: "password NAME", Short: "set a new password for a user", Run: p.setPassword, Flags: generate},
 			{Use: "unlock NAME", Short: "unlock a user who was locked out after too many failed logins", Run: p.unlock, Ignores: "generate"},
@@ -59,6 +65,7 @@ func (p *people) user() (string, error) {
 type listedUser struct {
 	UserName, Email string
 	Enabled         bool
+	DeviceGroups    []string // nil if the user is not limited to device groups
 	Groups          struct {
 		References []struct{ Group struct{ Name string } }
 	}
@@ -69,6 +76,7 @@ func (p *people) listUsers() error {
 	if err != nil {
 		return err
 	}
+	describeGroups := p.newGroupDescriber()
 	return table(p, path, platform.UsersList, "USER\tROLES\tSTATE\tEMAIL", all, func(u listedUser) []string {
 		var roles []string
 		for _, r := range u.Groups.References {
@@ -78,20 +86,30 @@ func (p *people) listUsers() error {
 		if !u.Enabled {
 			state = "disabled"
 		}
-		return []string{shown(u.UserName), orNone(strings.Join(roles, " ")), state, orNone(shown(u.Email))}
+		rights := orNone(strings.Join(roles, " "))
+		if u.DeviceGroups != nil {
+			rights += ", limited to " + describeGroups(u.DeviceGroups)
+		}
+		return []string{shown(u.UserName), rights, state, orNone(shown(u.Email))}
 	})
 }
 
-func (p *people) addUser() error {
+func (p *people) addUser(groups []string) error {
 	path, err := p.users()
 	if err != nil {
 		return err
+	}
+	body := map[string]any{"userName": p.arguments[0], "accessRoles": p.arguments[1:]}
+	if len(groups) > 0 {
+		if body["deviceGroups"], err = p.findGroupIDs(groups); err != nil {
+			return err
+		}
 	}
 	password, err := p.password()
 	if err != nil {
 		return err
 	}
-	body := map[string]any{"userName": p.arguments[0], "password": password, "accessRoles": p.arguments[1:]}
+	body["password"] = password
 	if err := p.ask(http.MethodPost, path, body, nil); err != nil {
 		return err
 	}

@@ -50,6 +50,11 @@ const gatewayObject = 25
 // "read /dev1/3303". A prefix is never a number.
 var prefixedPath = regexp.MustCompile(`(^|\s)/[^\s/]*[^\s/0-9][^\s/]*/[0-9]`)
 
+// DeniesCommand reports whether limited users may not use the command with this name at all.
+func DeniesCommand(name string) bool {
+	return name == command.Coap.String() || name == command.FirmwareUpdate.String() || name == command.SoftwareUpdate.String()
+}
+
 // checkOperation returns backend.ErrForbidden unless a limited user may create the operation. It excludes
 // whatever would read the tenant's files, and whatever could reach an end device through its gateway.
 func checkOperation(n *platform.NewOperation) error {
@@ -66,7 +71,7 @@ func checkOperation(n *platform.NewOperation) error {
 	} // any other syntax error is reported when the operation is submitted to the device
 	for i := range lines {
 		switch line := &lines[i]; {
-		case line.Verb == command.Coap, line.Verb == command.FirmwareUpdate, line.Verb == command.SoftwareUpdate:
+		case DeniesCommand(line.Verb.String()):
 			return forbid("use the command " + line.Verb.String())
 		case line.File != "":
 			return forbid("write a file (binary:) to a device")

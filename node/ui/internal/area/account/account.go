@@ -39,7 +39,7 @@ func showMe(v *web.Visit) (web.View, error) {
 	}
 	p := mePage{
 		Name: v.User.User, Tenant: v.User.Home, Zone: prefs.TimeZone, Theme: prefs.Theme,
-		NoShortcuts: prefs.NoShortcuts, Can: v.User.Permissions.Names(), Changed: v.URL.Query().Has("changed"),
+		NoShortcuts: prefs.NoShortcuts, Can: v.User.InScope().Permissions.Names(), Changed: v.URL.Query().Has("changed"),
 	}
 	p.SingleSignOn = v.UsesSingleSignOn()
 	p.BrowserZone, p.Stored = web.LoadZone(web.ReadBrowserSettings(v.Request).Zone).String(), v.Site.StoresPreferences()

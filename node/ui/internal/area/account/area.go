@@ -16,9 +16,11 @@ func Area() web.Area {
 		Templates: templates,
 		Pages: map[string]web.Page{
 			"me": {
-				Show: showMe, Actions: map[string]web.FormAction{"password": changePassword, "taste": savePreferences},
+				InScope: true,
+				Show:    showMe, Actions: map[string]web.FormAction{"password": changePassword, "taste": savePreferences},
 			},
 			"views": {
+				InScope: true,
 				Show:    showViews,
 				Actions: map[string]web.FormAction{"save": saveView, "pin": pinView, "delete": deleteView},
 			},

@@ -59,7 +59,7 @@ type alarmRow struct {
 // showAlarms lists a device's alarms. While the page is open, new alarms are only counted and
 // cleared ones stay in place, so that no row moves.
 func showAlarms(v *web.Visit, top *devicepage.Header) (web.View, error) {
-	p := &alarmsPage{Top: top, CanChange: v.Can(access.DataWrite)}
+	p := &alarmsPage{Top: top, CanChange: v.CanInScope(access.DataWrite)}
 	after := v.URL.Query().Get("after")
 	since := v.LoadTime()
 	open, more, err := web.GetListPage[alarmquery.Alarm](v, platform.AlarmsPath, platform.AlarmsList, url.Values{

@@ -36,19 +36,19 @@ func Area() web.Area {
 			"alarms/rules/{rule}/remove": {
 				Show: confirmRemoveRule, Actions: map[string]web.FormAction{"confirm": removeRule},
 			},
-			"devices/{id}/alarms": {Show: devicepage.WithHeader("alarms", showAlarms),
+			"devices/{id}/alarms": {InScope: true, Show: devicepage.WithHeader("alarms", showAlarms),
 				Actions: map[string]web.FormAction{
 					"ack": setAlarmStatus("ACKNOWLEDGED"), "reopen": setAlarmStatus("ACTIVE"),
 					"clear": setAlarmStatus("CLEARED"), "ackall": acknowledgeAll,
 				}},
-			"alarms": {Show: showFleetAlarms, Actions: map[string]web.FormAction{
+			"alarms": {InScope: true, Show: showFleetAlarms, Actions: map[string]web.FormAction{
 				"ack": setAlarmStatus("ACKNOWLEDGED"), "reopen": setAlarmStatus("ACTIVE"),
 				"clear":  setAlarmStatus("CLEARED"),
 				"ackall": setStatusOfMatchingAlarms("ACKNOWLEDGED"),
 			}},
 			"alarms.csv":  {Send: sendAlarmFile("csv"), InScope: true},
 			"alarms.xlsx": {Send: sendAlarmFile("xlsx"), InScope: true},
-			"alarms/clear": {Show: confirmClearAlarms, Actions: map[string]web.FormAction{
+			"alarms/clear": {InScope: true, Show: confirmClearAlarms, Actions: map[string]web.FormAction{
 				"confirm": forms.RequireTypedCount(setStatusOfMatchingAlarms("CLEARED")),
 			}},
 		},

@@ -19,12 +19,13 @@ func Area() web.Area {
 	return web.Area{
 		Templates: templates,
 		Pages: map[string]web.Page{
-			"data": {Show: showData},
+			"data": {InScope: true, Show: showData},
 			"devices/{id}/measurements": {
+				InScope: true,
 				Show:    devicepage.WithHeader("measurements", showMeasurements),
 				Actions: map[string]web.FormAction{"record": recording.RecordOfDevice},
 			},
-			"data/small": {Show: showSmallChart},
+			"data/small": {InScope: true, Show: showSmallChart},
 		},
 		MainMenu: web.Menu{
 			{

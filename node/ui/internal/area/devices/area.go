@@ -20,18 +20,18 @@ func Area() web.Area {
 		Templates: templates,
 		Pages: map[string]web.Page{
 			"devices/{id}/delete": {Show: showDeletion, Actions: map[string]web.FormAction{"delete": deleteDevice}},
-			"devices/columns": {Show: showColumnsForm, Actions: map[string]web.FormAction{
+			"devices/columns": {InScope: true, Show: showColumnsForm, Actions: map[string]web.FormAction{
 				"save": saveColumns, "reset": resetColumns, "find": web.ShowFormAgain,
 			}},
-			"devices.csv":              {Send: sendDevicesCSV},
-			"devices":                  {Show: showDevices},
-			"devices/{id}/end-devices": {Show: devicepage.WithHeader("end-devices", showEndDevices)},
-			"devices/{id}/events":      {Show: devicepage.WithHeader("events", showEvents)},
-			"devices/{id}/location":    {Show: devicepage.WithHeader("location", showLocation)},
+			"devices.csv":              {InScope: true, Send: sendDevicesCSV},
+			"devices":                  {InScope: true, Show: showDevices},
+			"devices/{id}/end-devices": {InScope: true, Show: devicepage.WithHeader("end-devices", showEndDevices)},
+			"devices/{id}/events":      {InScope: true, Show: devicepage.WithHeader("events", showEvents)},
+			"devices/{id}/location":    {InScope: true, Show: devicepage.WithHeader("location", showLocation)},
 			"devices/{id}/attributes": {
 				Show: devicepage.WithHeader("attributes", showAttributes), Actions: attributeActions, InScope: true,
 			},
-			"map": {Show: showMap},
+			"map": {InScope: true, Show: showMap},
 			"devices/{id}/messages": {
 				Show: showMessages, Actions: map[string]web.FormAction{"record": recordMessages},
 			},

@@ -72,7 +72,7 @@ func sortsByAnyColumn(s *web.Site) bool {
 // with more permissions still works. note explains the removal, and is empty if nothing was removed.
 func readableColumns(v *web.Visit, list devicelist.Columns) (_ devicelist.Columns, note string) {
 	isResource := func(c devicelist.Column) bool { return c.Order == filter.ByValue }
-	if v.Can(access.DataRead) || !slices.ContainsFunc(list, isResource) {
+	if v.CanInScope(access.DataRead) || !slices.ContainsFunc(list, isResource) {
 		return list, ""
 	}
 	return slices.DeleteFunc(slices.Clone(list), isResource), "Columns with resource values are hidden, because you " +

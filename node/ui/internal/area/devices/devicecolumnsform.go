@@ -59,7 +59,7 @@ func showColumnsForm(v *web.Visit) (web.View, error) {
 	switch {
 	case !sortsByAnyColumn(v.Site):
 		f.Unavailable = "You can add columns for values and groups once the cluster upgrade has been finalized."
-	case !v.Can(access.DataRead):
+	case !v.CanInScope(access.DataRead):
 		f.Unavailable = "You cannot add columns for resource values, because you do not have permission to read " +
 			"device data."
 	default:

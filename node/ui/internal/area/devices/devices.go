@@ -129,7 +129,7 @@ func showDevices(v *web.Visit) (web.View, error) {
 	p.CanKeep = desiredstate.FormAddress(v) != ""
 	p.Keeping = desiredstate.NewKeepingDevices(v, search, all)
 	p.Map = pageurl.MapOfFilter(v)
-	if v.Can(pageurl.DataPermissions) {
+	if v.CanInScope(pageurl.DataPermissions) {
 		p.Chart = pageurl.Data(nil, "q", (&filter.Search{Words: search.Words}).String())
 	}
 	if v.Can(access.OperationCreate) && found.Count.Total > 1 {

@@ -39,7 +39,7 @@ type endDeviceRow struct {
 
 func showEndDevices(v *web.Visit, top *devicepage.Header) (_ web.View, err error) {
 	p := &endDevicesPage{
-		Top: top, List: pageurl.Devices(filter.Quote(top.Device.Endpoint + "/")), WithValues: v.Can(access.DataRead),
+		Top: top, List: pageurl.Devices(filter.Quote(top.Device.Endpoint + "/")), WithValues: v.CanInScope(access.DataRead),
 	}
 	if p.Count, err = countEndDevices(v, top.Device.ID); err != nil {
 		return web.View{}, err

@@ -74,7 +74,7 @@ func newPlaceRow(p *geoposition.Position, at time.Time, c words.Clock) placeRow 
 // events.
 func showLocation(v *web.Visit, top *devicepage.Header) (web.View, error) {
 	p := &locationPage{Top: top}
-	if v.Can(access.DataRead) {
+	if v.CanInScope(access.DataRead) {
 		if err := p.loadTrack(v); err != nil {
 			return web.View{}, err
 		}
@@ -111,7 +111,7 @@ func (p *locationPage) loadCurrent(v *web.Visit) (err error) {
 		geoposition.Degrees(math.Remainder(lng+reach, 360)), geoposition.Degrees(min(lat+reach, 90)),
 	}
 	p.Now, p.Nearby = &now, pageurl.Map("bbox", strings.Join(around, ","))
-	if v.Can(access.DataRead) {
+	if v.CanInScope(access.DataRead) {
 		p.Radius, err = accuracy(v, p.Top.Device.ID)
 	}
 	if p.Radius > 0 {

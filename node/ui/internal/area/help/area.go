@@ -16,14 +16,14 @@ func Area() web.Area {
 	return web.Area{
 		Templates: templates,
 		Pages: map[string]web.Page{
-			"keys": {Show: func(*web.Visit) (web.View, error) {
+			"keys": {InScope: true, Show: func(*web.Visit) (web.View, error) {
 				return web.View{Template: "shortcuts", Title: "Keys", Section: "me"}, nil
 			}},
-			"parts":              {Show: showParts},
-			"help":               {Show: showManual},
-			"help/{page...}":     {Show: showManual},
-			"help/openapi":       {Show: showOpenAPI},
-			"help/openapi/{tag}": {Show: showOpenAPI},
+			"parts":              {InScope: true, Show: showParts},
+			"help":               {InScope: true, Show: showManual},
+			"help/{page...}":     {InScope: true, Show: showManual},
+			"help/openapi":       {InScope: true, Show: showOpenAPI},
+			"help/openapi/{tag}": {InScope: true, Show: showOpenAPI},
 		},
 		SearchItems: web.Menu{
 			{Order: 180, Name: "Keys", Address: "keys", Keywords: "keyboard shortcuts"},

@@ -17,7 +17,7 @@ var templates embed.FS
 // Area returns the pages and menu items of this package.
 func Area() web.Area {
 	objects := web.Page{
-		Show: devicepage.WithHeader("", showObjects), Actions: objectActions, MaxUpload: maxWriteFormBytes,
+		Show: devicepage.WithHeader("", showObjects), Actions: objectActions, MaxUpload: maxWriteFormBytes, InScope: true,
 	}
 	return web.Area{
 		Templates: templates,
@@ -26,10 +26,11 @@ func Area() web.Area {
 			"devices/{id}/o/{object}":            objects,
 			"devices/{id}/o/{object}/{instance}": objects,
 			"devices/{id}/shell": {
+				InScope: true,
 				Show:    showShell,
 				Actions: web.MergeActions(operationview.Actions, map[string]web.FormAction{"enter": enterCommand}),
 			},
-			"devices/{id}/shell/complete": {Send: sendCompletions},
+			"devices/{id}/shell/complete": {InScope: true, Send: sendCompletions},
 		},
 		DeviceTabs: web.Menu{
 			{Order: 10, Name: "Objects", Needs: access.InventoryRead},

@@ -37,8 +37,8 @@ type objectsPage struct {
 func showObjects(v *web.Visit, top *devicepage.Header) (web.View, error) {
 	p := objectsPage{
 		Top:      top,
-		CanAsk:   v.Can(access.OperationCreate),
-		CanSee:   v.Can(access.OperationRead),
+		CanAsk:   v.CanInScope(access.OperationCreate),
+		CanSee:   v.CanInScope(access.OperationRead),
 		SendTime: devicepage.DescribeSendTime(top.Status.Rhythm, top.Next, v.Clock),
 	}
 	at, err := chosenInstance(v, top.Device)

@@ -9,6 +9,7 @@ import (
 	"dormouse/actors/access"
 	"dormouse/actors/command"
 	"dormouse/node/internal/front/hazard"
+	"dormouse/node/internal/scope"
 	"dormouse/node/ui/internal/kit/commandform"
 	"dormouse/node/ui/internal/kit/devicepage"
 	"dormouse/node/ui/internal/kit/operationview"
@@ -52,7 +53,7 @@ type shellError struct {
 // showShell shows the recent operations. If the posted text was not sent, it adds the requested
 // help or the syntax error.
 func showShell(v *web.Visit) (web.View, error) {
-	if !v.Can(access.OperationCreate) {
+	if !v.CanInScope(access.OperationCreate) {
 		return web.View{}, &web.Error{
 			Status:  http.StatusForbidden,
 			Message: "You do not have permission to send commands to devices. This requires the operator role.",
@@ -81,6 +82,9 @@ func showShell(v *web.Visit) (web.View, error) {
 			p.Typed, p.Wrong, p.Warning = typed, findShellError(typed), commandform.HazardWarning(v, hazard.Interrupts)
 		} else if top.Gateway != nil && len(p.Help) > 1 {
 			p.Help = slices.DeleteFunc(p.Help, func(h shellHelp) bool { return devicepage.IsGatewayCommand(h.Name) })
+		}
+		if v.IsLimited() && len(p.Help) > 1 {
+			p.Help = slices.DeleteFunc(p.Help, func(h shellHelp) bool { return scope.DeniesCommand(h.Name) })
 		}
 	}
 	return web.View{Template: "shell", Title: "Shell, " + top.Device.Name, Section: "devices", Data: p}, nil

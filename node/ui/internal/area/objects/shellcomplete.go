@@ -10,6 +10,7 @@ import (
 	"dormouse/actors/command"
 	"dormouse/codec/lwm2m"
 	"dormouse/codec/platform"
+	"dormouse/node/internal/scope"
 	"dormouse/node/ui/internal/kit/devicepage"
 	"dormouse/node/ui/internal/kit/objectmodel"
 	"dormouse/node/ui/internal/kit/prose"
@@ -42,6 +43,9 @@ func sendCompletions(v *web.Visit, w http.ResponseWriter) error {
 	refused := func(o completion) bool { return devicepage.IsGatewayCommand(strings.TrimSpace(o.Text)) }
 	if slices.ContainsFunc(offers, refused) && devicepage.IsEndDevice(v, id) {
 		offers = slices.DeleteFunc(offers, refused)
+	}
+	if v.IsLimited() {
+		offers = slices.DeleteFunc(offers, func(o completion) bool { return scope.DeniesCommand(strings.TrimSpace(o.Text)) })
 	}
 	w.Header().Set("Content-Type", "application/json")
 	return json.NewEncoder(w).Encode(append([]completion{}, offers[:min(len(offers), maxCompletions)]...))

@@ -38,9 +38,11 @@ func Area() web.Area {
 				},
 			},
 			"devices/{id}/operations": {
-				Show: devicepage.WithHeader("operations", showDeviceOperations), Actions: operationview.Actions,
+				InScope: true,
+				Show:    devicepage.WithHeader("operations", showDeviceOperations), Actions: operationview.Actions,
 			},
 			"operations/{operation}": {
+				InScope: true,
 				Show:    showOperation,
 				Actions: map[string]web.FormAction{"back": operationview.Cancel, "run": repeatOperation},
 			},

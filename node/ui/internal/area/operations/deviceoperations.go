@@ -29,7 +29,7 @@ type deviceOperationsPage struct {
 // results as seen.
 func showDeviceOperations(v *web.Visit, top *devicepage.Header) (web.View, error) {
 	id, params := top.Device.ID, v.URL.Query()
-	p := &deviceOperationsPage{Top: top, CanAsk: v.Can(access.OperationCreate), Failed: params.Has("failed")}
+	p := &deviceOperationsPage{Top: top, CanAsk: v.CanInScope(access.OperationCreate), Failed: params.Has("failed")}
 	q := url.Values{"deviceId": {id}, "status": {"PENDING,EXECUTING"}, "pageSize": {strconv.Itoa(paging.RowsPerList)}}
 	queue, more, err := operationview.LoadPage(v, q)
 	if err != nil {
@@ -87,7 +87,7 @@ func showOperation(v *web.Visit) (web.View, error) {
 	p := &operationPage{
 		View:   operationview.New(o, v.Clock),
 		Device: web.Link{Name: o.DeviceName},
-		CanAsk: v.Can(access.OperationCreate),
+		CanAsk: v.CanInScope(access.OperationCreate),
 	}
 	if d, err := devicepage.LoadDevice(v, o.DeviceID); err == nil {
 		p.Device = web.Link{Name: d.Name, Address: pageurl.Device(d.ID, "")}

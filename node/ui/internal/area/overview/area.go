@@ -22,7 +22,7 @@ func Area(vocabulary auditlog.Vocabulary) web.Area {
 			"{$}": {Show: vocabulary.PassTo(showOverview), Actions: map[string]web.FormAction{
 				"tomorrow": setProblemAside, "forever": setProblemAside, "back": setProblemAside,
 			}},
-			"menu": {Show: func(*web.Visit) (web.View, error) {
+			"menu": {InScope: true, Show: func(*web.Visit) (web.View, error) {
 				return web.View{Template: "more-menu", Title: "More", Section: "menu"}, nil
 			}},
 		},

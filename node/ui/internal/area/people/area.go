@@ -38,7 +38,8 @@ func Area(vocabulary auditlog.Vocabulary) web.Area {
 				"delete": forms.ChangeAction(deleteTenant),
 			}},
 			"people/tokens": {
-				Show: showTokens,
+				InScope: true,
+				Show:    showTokens,
 				Actions: map[string]web.FormAction{
 					"add": forms.ChangeAction(addToken), "revoke": forms.ChangeAction(revokeToken),
 				},

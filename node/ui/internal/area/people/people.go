@@ -31,7 +31,7 @@ var roleOptions = []forms.InputOption{
 func grantableRoles(v *web.Visit, tenant string) []forms.InputOption {
 	return slices.DeleteFunc(slices.Clone(roleOptions), func(o forms.InputOption) bool {
 		role, err := access.ParseRoles(o.Value)
-		return err != nil || role.In(tenant) != nil || !v.Can(role.Permissions())
+		return err != nil || role.In(tenant) != nil || !v.CanInScope(role.Permissions())
 	})
 }
 
@@ -45,6 +45,9 @@ type user struct {
 		References []struct{ Group struct{ Name string } }
 	}
 	Address string `json:"-"` // link to the user's page
+
+	DeviceGroups []string // IDs; nil if the user is not limited to device groups
+	GroupPaths   []string `json:"-"` // see nameGroups
 }
 
 // Role returns the user's highest role.
@@ -100,29 +103,31 @@ func showPeople(v *web.Visit) (_ web.View, err error) {
 	if p.Pager == (paging.Pager{}) {
 		p.Sentence = words.Count(int64(len(p.Users)), "user") + " in " + usersTenant(v)
 	}
+	nameGroups(v, p.Users)
 	_, prefix := usersAddresses(v)
 	for i := range p.Users {
 		p.Users[i].Address = prefix + url.PathEscape(p.Users[i].UserName)
 	}
 	if v.Can(access.UserAdmin) {
-		p.Add = forms.NewChangeForm(v, "add", "Add the user", "main",
-			forms.Input{Name: "name", Label: "User name", Required: true},
-			forms.Input{
+		inputs := []forms.Input{
+			{Name: "name", Label: "User name", Required: true},
+			{
 				Name: "password", Label: "First password", Type: "password", Required: true,
 				Hint: "Give this password to the user yourself. The server does not email it.",
 			},
-			forms.Input{
-				Name: "role", Label: "Role", Type: "radio", Value: "reader", Options: grantableRoles(v, usersTenant(v)),
-			})
+			{Name: "role", Label: "Role", Type: "radio", Value: "reader", Options: grantableRoles(v, usersTenant(v))},
+		}
+		p.Add = forms.NewChangeForm(v, "add", "Add the user", "main", append(inputs, scopeInputs(v, &user{})...)...)
 	}
 	return web.View{Template: "people", Title: p.Sentence, Section: "people", Data: p}, nil
 }
 
 func addUser(v *web.Visit) (forms.APIChange, error) {
-	return forms.APIChange{Method: http.MethodPost, Path: usersPath(v), Body: map[string]any{
+	body := map[string]any{
 		"userName": v.FormText("name"), "password": forms.Password(v.PostFormValue("password")),
 		"accessRoles": []string{v.FormText("role")},
-	}}, nil
+	}
+	return forms.APIChange{Method: http.MethodPost, Path: usersPath(v), Body: body}, addScope(v, body)
 }
 
 type userPage struct {
@@ -141,6 +146,9 @@ func showUser(v *web.Visit, vocabulary auditlog.Vocabulary) (_ web.View, err err
 	if err := v.Get(userPath(v), nil, &p.user); err != nil {
 		return web.View{}, err
 	}
+	named := []user{p.user}
+	nameGroups(v, named)
+	p.user = named[0]
 	p.List.Address, _ = usersAddresses(v)
 	p.PasswordSet = v.Clock.Moment(p.LastPasswordChange.Time)
 	roles, ownTenant := grantableRoles(v, usersTenant(v)), usersTenant(v) == v.User.Tenant
@@ -176,12 +184,18 @@ func (p *userPage) addForms(v *web.Visit, roles []forms.InputOption, self bool) 
 		}
 		return
 	}
-	p.Save = forms.NewChangeForm(v, "save", "Save", "main",
-		forms.Input{Name: "role", Label: "Role", Type: "radio", Value: p.Role().Value, Options: roles},
-		forms.HiddenInput("was", p.Role().Value), signIn,
-		forms.Input{Name: "firstName", Label: "First name", Value: p.FirstName},
-		forms.Input{Name: "lastName", Label: "Last name", Value: p.LastName},
-		forms.Input{Name: "email", Label: "Email", Type: "email", Value: p.Email})
+	p.Save = forms.NewChangeForm(v, "save", "Save", "main", slices.Concat(
+		[]forms.Input{
+			{Name: "role", Label: "Role", Type: "radio", Value: p.Role().Value, Options: roles},
+			forms.HiddenInput("was", p.Role().Value),
+		},
+		scopeInputs(v, &p.user),
+		[]forms.Input{
+			signIn,
+			{Name: "firstName", Label: "First name", Value: p.FirstName},
+			{Name: "lastName", Label: "Last name", Value: p.LastName},
+			{Name: "email", Label: "Email", Type: "email", Value: p.Email},
+		})...)
 	if self { // users change their own password on their account page, which asks for the old one
 		return
 	}
@@ -199,7 +213,7 @@ func saveUser(v *web.Visit) (forms.APIChange, error) {
 	if role := v.FormText("role"); role != v.FormText("was") {
 		body["accessRoles"] = []string{role}
 	}
-	return forms.APIChange{Method: http.MethodPut, Path: userPath(v), Body: body}, nil
+	return forms.APIChange{Method: http.MethodPut, Path: userPath(v), Body: body}, addScope(v, body)
 }
 
 func enableUser(v *web.Visit) (forms.APIChange, error) {

@@ -16,8 +16,8 @@ func Area() web.Area {
 	return web.Area{
 		Templates: templates,
 		Pages: map[string]web.Page{
-			"find":            {Show: showSearch},
-			"e/{endpoint...}": {Show: redirectToDevice},
+			"find":            {InScope: true, Show: showSearch},
+			"e/{endpoint...}": {InScope: true, Show: redirectToDevice},
 		},
 	}
 }

@@ -47,7 +47,7 @@ type sessionCertificate struct {
 // session that was authenticated by a certificate, or if the session cannot be read at the moment.
 func loadSessionCertificate(v *web.Visit, d *Device) *sessionCertificate {
 	var s sessionCertificate
-	if mode := d.Registration.SecurityMode; mode != "X509" && mode != "EST" {
+	if mode := d.Registration.SecurityMode; mode != "X509" && mode != "EST" || v.IsLimited() {
 		return nil
 	}
 	if err := v.Get(certwatch.SessionPath(d.ID), nil, &s.Session); err != nil || s.Kind != certwatch.Certificate {

@@ -81,19 +81,21 @@ func LoadHeader(v *web.Visit, tab string) (*Header, error) {
 		Device: d, Address: pageurl.Device(d.ID, ""), About: describeDevice(d), Status: newDeviceStatus(r, v.Clock),
 		Suspended: d.Registration.Suspended, Next: r.Next,
 		CanName: v.Can(access.InventoryWrite), CanAdmin: v.Can(access.DeviceAdmin),
-		CanOperate: v.Can(access.OperationCreate),
+		CanOperate: v.CanInScope(access.OperationCreate),
 	}
 	top.Certificate = loadSessionCertificate(v, d)
 	top.Desired, err = desiredstate.Load(v, d.ID)
 	if err != nil {
 		return nil, err
 	}
-	if r.State == "neverSeen" {
+	switch {
+	case v.IsLimited(): // device configurations and rejected connection attempts are not available to such a user
+	case r.State == "neverSeen":
 		top.Status.First, err = LoadFirstContact(v, d)
 		if err != nil {
 			return nil, err
 		}
-	} else if r.State != "awake" && r.State != "suspended" {
+	case r.State != "awake" && r.State != "suspended":
 		top.Status.Refused = rejectedAttemptSince(v, d, r.LastContact)
 	}
 	top.Status.showRejection(r, top.Certificate, v.Clock)

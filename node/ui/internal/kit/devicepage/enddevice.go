@@ -28,6 +28,9 @@ func (top *Header) showAsEndDevice(v *web.Visit, tab string, r *Rhythm) error {
 		Name:    strings.TrimSuffix(d.Endpoint, "/"+d.EndDevice.DeviceID),
 		Address: pageurl.Device(d.EndDevice.Gateway, "end-devices"),
 	}
+	if v.IsLimited() && len(d.DeviceParents.References) == 0 { // the gateway is outside the user's groups
+		top.Gateway.Address = ""
+	}
 	for _, parent := range d.DeviceParents.References {
 		if parent.Object.ID == d.EndDevice.Gateway {
 			top.Gateway.Name = cmp.Or(parent.Object.Name, top.Gateway.Name)

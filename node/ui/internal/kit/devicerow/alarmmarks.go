@@ -39,7 +39,7 @@ func NewAlarmMark(v *web.Visit, d *backend.FoundDevice) AlarmMark {
 		if more := d.OpenAlarms() - 1; more > 0 {
 			mark.More = "and " + words.Count(more, "more alarm")
 		}
-		if !v.Can(access.DataRead) {
+		if !v.CanInScope(access.DataRead) {
 			return mark
 		}
 		mark.Address = pageurl.Device(d.ID, "alarms")

@@ -28,9 +28,9 @@ type Confirmation struct {
 }
 
 // ConfirmationView returns the confirmation page, or a status 403 error if the user lacks the
-// permissions.
+// permissions. A user who is limited to device groups gets here only on a page that is declared as InScope.
 func ConfirmationView(v *web.Visit, needs access.Permissions, section string, c Confirmation) (web.View, error) {
-	if err := v.User.Must(needs); err != nil {
+	if err := v.User.InScope().Must(needs); err != nil {
 		return web.View{}, err
 	}
 	c.Typed, c.Before = c.Count >= MinCountToConfirm, v.Clock.Now.UTC().Format(time.RFC3339Nano)

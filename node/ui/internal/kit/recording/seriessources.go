@@ -35,7 +35,7 @@ type SeriesSource struct {
 // LoadSeriesSources reads the device type of each object that a device has registered.
 func LoadSeriesSources(v *web.Visit, d *devicepage.Device) (*SeriesSources, error) {
 	s := &SeriesSources{Known: map[string]SeriesSource{typeinfo.SignalSeries: {"Signal", "/4/0/2", resourceOrder(4, 2)}}}
-	if !v.Can(access.ProtocolRead) {
+	if !v.CanInScope(access.ProtocolRead) {
 		return s, nil
 	}
 	for _, t := range typeinfo.ParseRegisteredObjects(d.Registration.Objects) {

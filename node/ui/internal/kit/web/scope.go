@@ -43,3 +43,7 @@ func (s *Site) turnAwayLimitedUser(w http.ResponseWriter, v *Visit) {
 		Message: "This page is not available to users who are limited to device groups.",
 	}))
 }
+
+// Limited reports whether the user is limited to device groups. Templates use it to hide links to pages that
+// such a user cannot open.
+func (f *Frame) Limited() bool { return f.visit != nil && f.visit.IsLimited() }

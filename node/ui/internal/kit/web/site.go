@@ -121,7 +121,7 @@ func NewHandler(ctx context.Context, o Options, c *Catalog) http.Handler {
 		}
 		s.mux.Handle(Root+pattern, s.pageHandler(p))
 	}
-	s.mux.Handle(Root, s.pageHandler(Page{Show: ShowNotFound}))
+	s.mux.Handle(Root, s.pageHandler(Page{Show: ShowNotFound, InScope: true}))
 	s.mux.HandleFunc(assets.Root, assets.Serve)
 	s.mux.HandleFunc(manual.ImageRoot, manual.ServeImage)
 	s.mux.HandleFunc("GET "+Root+"events", s.serveStream)
