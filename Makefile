@@ -265,6 +265,10 @@ FLEET ?= 1000000
 million:
 	FLEET=$(FLEET) $(GO) test -count=1 -v -run '^TestMillion$$' -timeout 60m ./node/browser
 
+## limited-million: times of the list, the map and the groups among FLEET devices, for a user limited to a tenth of them
+limited-million:
+	FLEET=$(FLEET) $(GO) test -count=1 -v -run '^TestLimitedUserAmongAMillion$$' -timeout 90m ./node/browser
+
 ## chaos: nodes are killed and stopped under load, the target of a subscription goes away, and the history is judged
 chaos: build
 	bin/dormouse-bench chaos --spawn bin/dormouse --nodes 1 --devices 2000 --for 2m --every 15s \
