@@ -55,6 +55,7 @@ func variants(t *testing.T, n *node, device string) map[string]string {
 		"settings-edit":      keyed + "/settings?edit",
 	})
 	maps.Copy(pages, campaignVariants(t, n))
+	maps.Copy(pages, groupVariants(t, n, device))
 	return pages
 }
 
