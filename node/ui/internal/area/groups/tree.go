@@ -41,6 +41,7 @@ type groupRow struct {
 
 // tree is the part of a page that shows a table of groups.
 type tree struct {
+	Heading     string // "" if the table needs none
 	Rows        []groupRow
 	Missing     []string     // notes on devices that the counts leave out
 	AsOf        words.Moment // set if the counts are noticeably old
@@ -63,6 +64,9 @@ func newTree(v *web.Visit, table *grouptable.Table) tree {
 	t := tree{Rows: newRows(table.Groups, v.CanInScope(access.DataRead)), Missing: devicesearch.DescribeGaps(table.Gaps)}
 	if !table.AsOf.IsZero() && v.Clock.Now.Sub(table.AsOf) > noticeableAge {
 		t.AsOf = v.Clock.Moment(table.AsOf)
+	}
+	if table.Parent != nil {
+		t.Heading = "Subgroups"
 	}
 	if table.Cursor != "" {
 		t.Next = web.WithQuery(v.URL.Path, url.Values{"after": {table.Cursor}})
