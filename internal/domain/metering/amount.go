@@ -33,14 +33,21 @@ const (
 
 // AmountOf converts a stored number, and rounds it to nine decimal places. It reports false if the magnitude of the
 // number is MaxReading or more.
-func AmountOf(n series.Number) (a Amount, valid bool) {
-	approximate := n.Float64()
-	if math.Abs(approximate) < 1e5 { // a float64 of this size is precise enough for nine decimal places
-		billionths := int64(math.Round(approximate * scale))
+func AmountOf(n series.Number) (a Amount, valid bool) { return amountOf(n, n.Float64()) }
+
+// amountOf is AmountOf for a caller that already has the nearest float64 to n.
+func amountOf(n series.Number, approximate float64) (a Amount, valid bool) {
+	// Most readings have at most seven decimal places and 15 digits. The float64 then identifies them exactly.
+	if scaled := math.RoundToEven(approximate * 1e7); math.Abs(scaled) < 1e15 && scaled/1e7 == approximate {
+		billionths := int64(scaled) * (scale / 1e7)
 		return Amount{billionths >> 63, uint64(billionths)}, true
 	}
-	if math.Abs(approximate) >= MaxReading {
+	switch magnitude := math.Abs(approximate); {
+	case magnitude >= MaxReading:
 		return Amount{}, false
+	case magnitude < 1e5: // a float64 of this size is precise enough for nine decimal places
+		billionths := int64(math.Round(approximate * scale))
+		return Amount{billionths >> 63, uint64(billionths)}, true
 	}
 	var buffer [40]byte
 	text := n.AppendText(buffer[:0])

@@ -9,14 +9,16 @@ import (
 
 // reading is one value of the series with its time.
 type reading struct {
-	at     int64
-	amount Amount
-	valid  bool // false if the device has marked the value as invalid
+	at          int64
+	amount      Amount
+	approximate float64 // the amount, for the thresholds of package counter
+	valid       bool    // false if the device has marked the value as invalid
 }
 
 func newReading(at int64, value series.Number) reading {
-	amount, valid := AmountOf(value)
-	return reading{at, amount, valid && !counter.IsMarker(value.Float64())}
+	approximate := value.Float64()
+	amount, valid := amountOf(value, approximate)
+	return reading{at, amount, approximate, valid && !counter.IsMarker(approximate)}
 }
 
 // Meter computes the consumption of one device. It takes the readings in the order of their times, and readings with
@@ -35,8 +37,8 @@ type Meter struct {
 	hasPrevious bool
 	// suspects holds the times of the equal readings after previous that are lower than previous, or implausibly
 	// higher. The next different reading shows whether they were a glitch.
-	suspects      []int64
-	suspectAmount Amount
+	suspects     []int64
+	firstSuspect reading
 	// unchecked is the index of the first period whose start has not been checked for a covering reading.
 	unchecked int
 }
@@ -96,7 +98,7 @@ func (m *Meter) release() {
 		return
 	}
 	m.hasHeld = false
-	switch r := m.held; {
+	switch r := &m.held; {
 	case !r.valid:
 		m.flag(r.at, Discarded)
 	case m.plan.Kind == Total:
@@ -112,26 +114,26 @@ func (m *Meter) release() {
 
 // addTotal first uses a reading of a total to decide on the suspect readings before it. It then accepts the reading,
 // unless the reading is itself suspect.
-func (m *Meter) addTotal(r reading) {
+func (m *Meter) addTotal(r *reading) {
 	if len(m.suspects) > 0 {
-		if r.amount == m.suspectAmount {
+		if r.amount == m.firstSuspect.amount {
 			m.suspects = append(m.suspects, r.at)
 			return
 		}
-		wasLow := m.suspectAmount.Compare(m.previous.amount) < 0
+		wasLow := m.firstSuspect.amount.Compare(m.previous.amount) < 0
 		regained := r.amount.Compare(m.previous.amount) >= 0
-		m.settleSuspects(regained && (wasLow || r.amount.Compare(m.suspectAmount) < 0))
+		m.settleSuspects(regained && (wasLow || r.amount.Compare(m.firstSuspect.amount) < 0))
 	}
-	if m.hasPrevious && isSuspect(m.previous.amount, r.amount) {
-		m.suspects, m.suspectAmount = append(m.suspects, r.at), r.amount
+	if m.hasPrevious && isSuspect(&m.previous, r) {
+		m.suspects, m.firstSuspect = append(m.suspects, r.at), *r
 		return
 	}
 	m.accept(r)
 }
 
 // isSuspect reports whether a total has fallen, or has risen implausibly.
-func isSuspect(from, to Amount) bool {
-	return to.Compare(from) < 0 || counter.IsSpike(from.Float64(), to.Float64())
+func isSuspect(from, to *reading) bool {
+	return to.amount.Compare(from.amount) < 0 || counter.IsSpike(from.approximate, to.approximate)
 }
 
 // settleSuspects discards the suspect readings if they were a glitch, and otherwise accepts them.
@@ -140,17 +142,19 @@ func (m *Meter) settleSuspects(wereGlitch bool) {
 		if wereGlitch {
 			m.flag(at, Discarded)
 		} else {
-			m.accept(reading{at, m.suspectAmount, true})
+			r := m.firstSuspect
+			r.at = at
+			m.accept(&r)
 		}
 	}
 	m.suspects = m.suspects[:0]
 }
 
 // accept books the difference between the previous reading of a total and r in the period of r.
-func (m *Meter) accept(r reading) {
+func (m *Meter) accept(r *reading) {
 	m.checkBoundariesBefore(r.at)
 	previous, hasPrevious := m.previous, m.hasPrevious
-	m.previous, m.hasPrevious = r, true
+	m.previous, m.hasPrevious = *r, true
 	result := m.resultAt(r.at)
 	if result == nil {
 		return
@@ -161,7 +165,7 @@ func (m *Meter) accept(r reading) {
 	result.Flags &^= Missing
 	difference := r.amount.Minus(previous.amount)
 	if r.amount.Compare(previous.amount) < 0 {
-		if !counter.RollsOver(previous.amount.Float64(), r.amount.Float64(), m.plan.Rollover.Float64()) {
+		if !counter.RollsOver(previous.approximate, r.approximate, m.plan.Rollover.Float64()) {
 			result.Flags |= Reset
 			return
 		}
