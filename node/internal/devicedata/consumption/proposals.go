@@ -154,7 +154,7 @@ func (s *SeriesSample) proposal() Proposal {
 		byVotes := func(a, b time.Duration) int { return cmp.Compare(intervals[a], intervals[b]) }
 		p.Interval = FormatDuration(slices.MaxFunc(slices.Sorted(maps.Keys(intervals)), byVotes))
 	}
-	if kinds[metering.Interval] > kinds[metering.Total] || kinds[metering.Total] == 0 && p.Interval != "" {
+	if p.Interval != "" && (kinds[metering.Interval] > kinds[metering.Total] || kinds[metering.Total] == 0) {
 		p.Kind = metering.Interval
 	}
 	return p

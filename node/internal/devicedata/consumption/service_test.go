@@ -209,11 +209,16 @@ func TestProposals(t *testing.T) {
 	for i := range int64(5) {
 		f.store(register, reading{time.Date(2026, 10, 1+int(i), 0, 0, 0, 0, time.UTC), 7000 + 100*i, "m3"})
 	}
+	irregular := f.addDevice("irregular", nil) // falls often, but cannot have interval readings
+	for i, total := range []int64{100, 130, 5, 25} {
+		f.store(irregular, reading{time.Date(2026, 10, 1+9*i, 0, 0, 0, 0, time.UTC), total, "gal"})
+	}
 	got, err := f.Propose(t.Context(), consumption.Devices{})
-	want := `{"devices":4,"sampled":4,"series":[` +
+	want := `{"devices":5,"sampled":5,"series":[` +
 		`{"series":"W.use","unit":"l","kind":"interval","interval":"30m","devices":2},` +
+		`{"series":"W.use","unit":"gal","kind":"total","devices":1},` +
 		`{"series":"W.use","unit":"m3","kind":"total","interval":"1d","devices":1},` +
-		`{"series":"W.temperature","unit":"Cel","kind":"interval","interval":"30m","devices":3}]}`
+		`{"series":"W.temperature","unit":"Cel","kind":"interval","interval":"30m","devices":4}]}`
 	if err != nil || asJSON(t, got) != want {
 		t.Errorf("got  %s, %v\nwant %s", asJSON(t, got), err, want)
 	}
