@@ -92,7 +92,7 @@ func (listening) Invalidate(context.Context, ids.Object) error { return nil }
 func inhabited(t *testing.T, page string) (w *world, fill map[string]string) {
 	all := newPeople(t)
 	room := new(storage)
-	defer func() { w.people, room.full = all, page == whenFull }()
+	defer func() { room.full = page == whenFull }()
 	w = newWorld(t, func(o *admin.Options) {
 		o.Access, o.Cluster, o.Metrics, o.Retention = all, calm{}, http.NotFoundHandler(), retention.New(all.System())
 		o.Defaults = defaults.Store{Group: all.System()}
@@ -121,6 +121,7 @@ func inhabited(t *testing.T, page string) (w *world, fill map[string]string) {
 			return listening{ours(tenant), ours(tenant).(backend.Software)}
 		}
 	})
+	w.people = all
 	w.login = "Basic " + base64.StdEncoding.EncodeToString([]byte("management/admin:"+adminWord))
 	w.backend.Talk = []trace.Exchange{{Number: 1, At: w.backend.Now(), Event: "handshake"}}
 	device := w.device("urn:imei:1")

@@ -149,6 +149,7 @@ func (a *App) listServices() serviceList {
 		{Name: "series of many devices", Routes: admin.FleetSeriesRoutes(a.fleetSeries)},
 		{Name: "consumption", Routes: admin.ConsumptionRoutes(a.consumption)},
 		a.subscriptionsEntry(),
+		a.newReports(),
 		{Name: "streams", Run: hub.Run, Routes: admin.StreamRoutes(hub), Caches: caches{"recent pages of changes": ofHint}},
 		a.newRealtime(hub),
 		a.newNotifications(hub),

@@ -13,6 +13,7 @@ import (
 	"dormouse/codec/wire"
 	"dormouse/internal/domain/changelog"
 	"dormouse/node/internal/dataout/realtime"
+	"dormouse/node/internal/dataout/reports"
 	"dormouse/node/internal/dataout/subscriptions"
 	"dormouse/node/peers"
 )
@@ -34,6 +35,7 @@ var adjustments = []adjustment{
 	{wire.ClassJob, (*restore).adjustConnectorJob},
 	{wire.ClassBulk, (*restore).adjustBulkOperation},
 	{wire.ClassDefinition, (*restore).pauseSubscription},
+	{wire.ClassDefinition, (*restore).pauseReport},
 	{wire.ClassRealtime, (*restore).adjustRealtimeSession},
 	{wire.ClassFirmware, (*restore).adjustFirmwareJob},
 	drop(wire.ClassSideSessions), // download sessions, whose sequence numbers have been used since the backup
@@ -81,6 +83,17 @@ func (r *restore) pauseSubscription(shard ids.Shard, key, value []byte) error {
 	if paused != nil && err == nil {
 		r.batch(shard).Put(wire.ClassDefinition, key, paused)
 		r.counts.SubscriptionsPaused++
+	}
+	return err
+}
+
+// pauseReport pauses a restored report, so that a copy of a cluster sends no emails to the recipients of the
+// original.
+func (r *restore) pauseReport(shard ids.Shard, key, value []byte) error {
+	paused, err := reports.PauseRestored(key, value)
+	if paused != nil && err == nil {
+		r.batch(shard).Put(wire.ClassDefinition, key, paused)
+		r.counts.ReportsPaused++
 	}
 	return err
 }

@@ -40,6 +40,7 @@ type Restored struct {
 
 	SubscriptionsPaused int `json:"subscriptionsPaused,omitempty"`
 	CampaignsPaused     int `json:"campaignsPaused,omitempty"`
+	ReportsPaused       int `json:"reportsPaused,omitempty"`
 
 	// MissingKey is the fingerprint of an encryption key that the backup needs but the key ring lacks.
 	// It can be set only with IgnoreMissingKeys.

@@ -31,10 +31,11 @@ func definition(id int, name string, resources ...string) string {
 	return b.String() + `</Resources></Object></LWM2M>`
 }
 
-// mayDecode lets a town have subscriptions, and a decoder to which nothing is sent.
+// mayDecode lets a town have subscriptions and reports, and a decoder to which nothing is sent.
 func mayDecode(c *config.Config) {
 	c.DecoderTargets = "127.0.0.1/32"
 	maySendOut(c)
+	mayDefineReports(c)
 }
 
 // houses are where the meters of the town are.
@@ -50,6 +51,7 @@ func town(t *testing.T, n *node) string {
 	n.becomes(t, "3/resources/9", batterySeries)
 	n.store(t, http.MethodPost, "/service/lwm2m-agent/decoders", fields{"name": "flow", "url": "http://127.0.0.1:9/flow"})
 	n.subscribe(t, "plant", http.StatusOK, "alarms", "registrations")
+	n.addPausedReport(t)
 	first := ""
 	for i, house := range houses {
 		page := n.meter(t, i, house)

@@ -175,6 +175,9 @@ func (s System) printRestoreSummary(b *archive.Backup, done backup.Restored, l *
 	if done.SubscriptionsPaused > 0 {
 		fmt.Fprintf(s.Out, ".\nSubscriptions: %d paused; you can continue each with dormouse subscriptions resume", done.SubscriptionsPaused)
 	}
+	if done.ReportsPaused > 0 {
+		fmt.Fprintf(s.Out, ".\nReports: %d paused; you can continue each with dormouse reports resume", done.ReportsPaused)
+	}
 	start := "dormouse"
 	for _, flag := range []struct{ name, value string }{{"config", l.File}, {"data", l.Config.Data}, {"seal-key-file", l.Config.SealKeyFile}} {
 		if flag.value != "" {

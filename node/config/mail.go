@@ -12,7 +12,7 @@ import (
 	"dormouse/node/internal/dataout/alarmmail"
 )
 
-// Mail configures the SMTP server through which subscriptions send alarms by e-mail.
+// Mail configures the SMTP server through which alarms and reports are sent by e-mail.
 type Mail struct {
 	Server string // host:port; mail is disabled unless Server, From and Domains are all set
 	TLS    string // "starttls", "tls" or "off"
@@ -33,7 +33,7 @@ var defaultMail = Mail{TLS: alarmmail.StartTLS, Period: 5 * time.Minute}
 const mailTopic = "Alarm email"
 
 var mailSettings = under(mailTopic,
-	setting{name: "mail-server", form: "ADDR", help: "host:port of the SMTP server through which subscriptions send alarms by " +
+	setting{name: "mail-server", form: "ADDR", help: "host:port of the SMTP server through which alarms and reports are sent by " +
 		"email; off disables email",
 		set: setMailServer, show: func(c *Config) string { return orOff(c.Mail.Server) }},
 	setting{name: "mail-tls", form: "starttls|tls|off", help: "how the connection to --mail-server is encrypted; " +
@@ -46,7 +46,7 @@ var mailSettings = under(mailTopic,
 	setting{name: "mail-auth", form: "password|xoauth2", help: "type of credential in --mail-password-file: a password, " +
 		"or an OAuth access token (xoauth2) that another program keeps up to date",
 		set: setMailAuth, show: showMailAuth},
-	setting{name: "mail-from", form: "ADDRESS", help: "sender address of alarm emails, such as dormouse@example.com",
+	setting{name: "mail-from", form: "ADDRESS", help: "sender address of emails, such as dormouse@example.com",
 		set: setMailFrom, show: func(c *Config) string { return c.Mail.From }},
 	setting{name: "mail-domains", form: "DOMAINS", help: "domains to which tenants may send email; " +
 		"repeat the flag or separate the domains with commas; " +

@@ -24,6 +24,7 @@ import (
 	"dormouse/node/ui/internal/area/people"
 	"dormouse/node/ui/internal/area/profiles"
 	"dormouse/node/ui/internal/area/registration"
+	"dormouse/node/ui/internal/area/reports"
 	"dormouse/node/ui/internal/area/search"
 	"dormouse/node/ui/internal/area/settings"
 	"dormouse/node/ui/internal/kit/auditlog"
@@ -54,6 +55,7 @@ func areas() []web.Area {
 		devicetypes.AuditWording(),
 		forwarding.AuditWording(),
 		profiles.AuditWording(),
+		reports.AuditWording(),
 		settings.AuditWording(),
 	}
 	return []web.Area{
@@ -77,6 +79,7 @@ func areas() []web.Area {
 		people.Area(vocabulary),
 		profiles.Area(),
 		registration.Area(),
+		reports.Area(),
 		search.Area(),
 		settings.Area(),
 	}

@@ -68,6 +68,7 @@ var helpTopics = map[string]string{
 	"people/audit":              "logins#audit",
 	"people/tokens":             "logins#logging-in",
 	"profiles":                  "compare#profiles",
+	"reports":                   "scheduled-reports",
 	"settings":                  "devices#defaults-of-a-tenant",
 	"settings/retention":        "data#retention",
 	"tenants":                   "logins#tenants",

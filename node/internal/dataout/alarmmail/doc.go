@@ -8,4 +8,6 @@
 //
 // Emails are plain text. Text from devices and users appears only in the body, with each value confined
 // to a single line.
+//
+// Other packages send their own emails, which may have an attachment, with [Server.Send].
 package alarmmail

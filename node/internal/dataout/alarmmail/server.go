@@ -1,6 +1,8 @@
 package alarmmail
 
 import (
+	"bytes"
+	"cmp"
 	"context"
 	"crypto/rand"
 	"crypto/tls"
@@ -129,10 +131,15 @@ func (r receipt) String() string { return strings.Join(r.problems, "; ") }
 // contentError reports that the SMTP server has permanently rejected the content of an email.
 type contentError struct{ error }
 
-// send submits an email to the SMTP server. A nil error means that the server has accepted the email
+// send submits an email about alarms, with the results of submit.
+func (s *Server) send(ctx context.Context, to []string, l letter) (receipt, error) {
+	return s.submit(ctx, to, &Message{Subject: l.subject, Body: l.body})
+}
+
+// submit submits an email to the SMTP server. A nil error means that the server has accepted the email
 // for at least one recipient, and the receipt lists the other recipients. Errors are readable
 // explanations and never contain the password.
-func (s *Server) send(ctx context.Context, to []string, l letter) (r receipt, err error) {
+func (s *Server) submit(ctx context.Context, to []string, m *Message) (r receipt, err error) {
 	var allowed []string
 	for _, address := range to {
 		if err := s.Domains.check(address); err != nil {
@@ -144,7 +151,7 @@ func (s *Server) send(ctx context.Context, to []string, l letter) (r receipt, er
 	if len(allowed) == 0 {
 		return r, errors.New(r.String())
 	}
-	msg, err := s.newMessage(allowed, l)
+	msg, err := s.newMessage(allowed, m)
 	if err != nil {
 		return r, err
 	}
@@ -155,6 +162,9 @@ func (s *Server) send(ctx context.Context, to []string, l letter) (r receipt, er
 		return r, err
 	}
 	defer c.quit()
+	if err := c.checkSize(m.Attachment); err != nil {
+		return r, err
+	}
 	sender, _ := msg.GetSender(false) // cannot fail, because newMessage has set the sender
 	if err := c.step(stepTimeout, func() error { return c.Mail(sender) }); err != nil {
 		return r, c.explain("the sender", err)
@@ -165,16 +175,19 @@ func (s *Server) send(ctx context.Context, to []string, l letter) (r receipt, er
 	return r, c.sendData(msg)
 }
 
-func (s *Server) newMessage(to []string, l letter) (*mail.Msg, error) {
+func (s *Server) newMessage(to []string, m *Message) (*mail.Msg, error) {
 	msg := mail.NewMsg(mail.WithNoDefaultUserAgent())
 	if err := errors.Join(msg.From(s.From), msg.To(to...)); err != nil {
 		return nil, err
 	}
 	sender := msg.GetFrom()[0].Address
-	msg.SetMessageIDWithValue(rand.Text() + sender[strings.LastIndexByte(sender, '@'):])
+	msg.SetMessageIDWithValue(cmp.Or(m.ID, rand.Text()) + sender[strings.LastIndexByte(sender, '@'):])
 	msg.SetGenHeader("Auto-Submitted", "auto-generated") // suppresses automatic replies (RFC 3834)
-	msg.Subject(l.subject)
-	msg.SetBodyString(mail.TypeTextPlain, l.body)
+	msg.Subject(m.Subject)
+	msg.SetBodyString(mail.TypeTextPlain, m.Body)
+	if a := m.Attachment; a != nil {
+		msg.AttachReadSeeker(a.Name, bytes.NewReader(a.Content), mail.WithFileContentType(mail.ContentType(a.MediaType)))
+	}
 	return msg, nil
 }
 

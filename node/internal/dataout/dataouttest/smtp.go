@@ -19,7 +19,8 @@ import (
 // the XOAUTH2 token.
 //
 // The server rejects the recipient gone@…, and defers the recipient later@… twice. It rejects any email
-// that contains the word "lottery", and all emails while the file "unverified" exists.
+// that contains the word "lottery", and all emails while the file "unverified" exists. While the file
+// "no-attachments" exists, it rejects attachments, and while "small" exists, it announces a limit of 2000 bytes.
 const smtpProgram = `
 import asyncio, base64, email, email.policy, json, os, ssl, sys
 from aiosmtpd.smtp import SMTP, AuthResult
@@ -46,10 +47,15 @@ class Handler:
         m = email.message_from_bytes(envelope.content, policy=email.policy.default)
         if os.path.exists("unverified"):
             return "554 Message rejected: Email address is not verified."
-        if "lottery" in m.get_content():
+        body = m.get_body().get_content()
+        files = [{"Name": a.get_filename(), "Type": a.get_content_type(), "Content": base64.b64encode(a.get_payload(decode=True)).decode()}
+            for a in m.iter_attachments()]
+        if "lottery" in body or files and os.path.exists("no-attachments"):
             return "554 5.7.1 spam"
+        defects = [repr(d) for part in m.walk() for d in [*part.defects, *(d for v in part.values() for d in v.defects)]]
         with open("mails", "a") as f:
-            print(json.dumps({"To": envelope.rcpt_tos, "Header": {k: str(v) for k, v in m.items()}, "Body": m.get_content()}), file=f)
+            print(json.dumps({"To": envelope.rcpt_tos, "Header": {k: str(v) for k, v in m.items()}, "Body": body,
+                "Attachments": files, "Defects": defects}), file=f)
         return "250 OK"
 
 def authenticate(server, session, envelope, mechanism, data):
@@ -57,7 +63,7 @@ def authenticate(server, session, envelope, mechanism, data):
 
 def session():
     return SMTP(Handler(), hostname="mail.test", authenticator=authenticate, auth_required=True, auth_require_tls=mode == "starttls",
-        tls_context=context if mode == "starttls" else None)
+        tls_context=context if mode == "starttls" else None, data_size_limit=2000 if os.path.exists("small") else 1 << 25)
 
 async def main():
     server = await asyncio.get_running_loop().create_server(session, "127.0.0.1", int(port), ssl=context if mode == "tls" else None)
@@ -77,6 +83,12 @@ type Mail struct {
 	To     []string // the envelope recipients
 	Header map[string]string
 	Body   string
+
+	Attachments []struct {
+		Name, Type string
+		Content    []byte
+	}
+	Defects []string // violations of the email format that the parser has found
 }
 
 // StartSMTP starts a mail server that runs until the test ends. mode selects its use of TLS, and takes

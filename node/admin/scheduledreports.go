@@ -1,0 +1,129 @@
+package admin
+
+import (
+	"net/http"
+	"net/url"
+	"time"
+
+	"dormouse/actors/access"
+	"dormouse/node/internal/dataout/reports"
+)
+
+// scheduledReportHandlers holds the HTTP handlers of the routes for reports that are sent by email.
+type scheduledReportHandlers struct{ service *reports.Service }
+
+const (
+	scheduledReportExample = `{"name":"north","type":"alarms","query":"severity=CRITICAL,MAJOR","every":"month",` +
+		`"after":"30h","timeZone":"Europe/Berlin","format":"xlsx","to":["ops@example.com"]}`
+	sendReportExample = `{"period":"2020-01"}`
+)
+
+// ScheduledReportRoutes returns the API routes that manage the reports which are sent by email on a schedule. All
+// routes require the TenantAdmin permission. The service's store writes the audit entries for changed definitions.
+func ScheduledReportRoutes(service *reports.Service) RouteSet {
+	const one = reports.Path + "/{report}"
+	h := scheduledReportHandlers{service}
+	admin := func(do handler) guarded { return need(access.TenantAdmin, do) }
+	return RouteSet{func(*site) []route {
+		return inArea("reports", []route{
+			{id: "listReports", method: "GET", path: reports.Path, serve: admin(withInput(pagingOf, h.list)), scope: denied,
+				summary: "List the reports that are sent by email, with the state of their delivery",
+				query:   pagingParams, answer: pageSchema("reports", scheduledReportSchema)},
+			{id: "createReport", method: "POST", path: reports.Path, serve: admin(h.create), scope: denied,
+				summary: "Create a report; the latest period that is due is sent soon afterwards",
+				body:    scheduledReportChangeSchema, example: scheduledReportExample,
+				status: http.StatusCreated, answer: scheduledReportSchema},
+			{id: "getReport", method: "GET", path: one, serve: admin(h.get), scope: denied,
+				summary: "Show a report with the state of its delivery", answer: scheduledReportSchema},
+			{id: "updateReport", method: "PUT", path: one, serve: admin(h.update), scope: denied, quotaFree: true,
+				summary: "Change, pause or resume a report; omitted fields keep their values",
+				body:    scheduledReportChangeSchema, example: `{"paused":true}`, answer: scheduledReportSchema},
+			{id: "deleteReport", method: "DELETE", path: one, serve: admin(h.remove), scope: denied, summary: "Remove a report"},
+			{id: "sendReport", method: "POST", path: one + "/send", serve: admin(h.send), scope: denied, quotaFree: true, limit: noTimeout,
+				summary: "Send one period of a report immediately, in addition to its schedule",
+				body:    sendReportSchema, example: sendReportExample, answer: sentReportSchema, audit: "report.sent"},
+		})
+	}}
+}
+
+var (
+	scheduledReportChangeSchema = withReportEnums(schemaOf[reports.Change]("ReportChange", notes{
+		"": "A new report requires name, type and to. The fields that describe the state of the delivery are ignored.",
+		"query": "The parameters of the export in the form of a URL's query string, without the time range, the time " +
+			"zone and the format.",
+		"every":    "The period that one email covers. The default is month.",
+		"after":    "How long after the end of a period the email is sent, such as 30h or 2d. The default is 1h.",
+		"timeZone": "The time zone in which days and months begin. The default is UTC.",
+		"format":   "The format of the attached file. The default is xlsx.",
+		"to":       "The recipients, whose domains the setting --mail-domains must allow.",
+	}))
+	scheduledReportSchema = withReportEnums(schemaOf[reports.Report]("Report", notes{
+		"lastPeriod": "The latest period that was sent on schedule, such as 2026-10 or 2026-10-25.",
+		"lastError":  "What went wrong in the latest scheduled attempt. Omitted if that attempt succeeded.",
+		"nextTime":   "When nextPeriod is sent or tried again. A time in the past means as soon as possible.",
+	})).enum("state", "scheduled sending failing paused suspended")
+	sendReportSchema = schemaOf[reports.SendRequest]("ReportSendRequest", notes{
+		"period": "A day or a month that has ended. The default is the latest period that is due.",
+	})
+	sentReportSchema = schemaOf[reports.Sent]("SentReport", notes{
+		"attached": "False if the email has a link instead of the file.",
+		"warning":  "Names the recipients that the mail server has not accepted, or says why it has rejected the file.",
+	})
+)
+
+func withReportEnums(s *schema) *schema {
+	return s.enum("type", "consumption alarms").enum("every", "day month").enum("format", "csv xlsx")
+}
+
+func (h scheduledReportHandlers) list(_ http.ResponseWriter, r *http.Request, g paging) (answer, error) {
+	all, err := h.service.List(callerOf(r).Tenant)
+	if err != nil {
+		return answer{}, err
+	}
+	list, err := cutSorted(g.page(), all, func(one *reports.Report) string { return one.Name })
+	return pageOf(r, "reports", "", g, list, appendJSON[reports.Report], err)
+}
+
+func (h scheduledReportHandlers) create(w http.ResponseWriter, r *http.Request) (answer, error) {
+	var c reports.Change
+	if err := readStrictJSON(w, r, scheduledReportExample, &c); err != nil {
+		return answer{}, err
+	}
+	made, err := h.service.Create(r.Context(), callerOf(r), c)
+	a, err := jsonAnswer("", made, err)
+	a.status, a.location = http.StatusCreated, baseOf(r)+reports.Path+"/"+url.PathEscape(c.Name)
+	return a, err
+}
+
+func (h scheduledReportHandlers) get(_ http.ResponseWriter, r *http.Request) (answer, error) {
+	one, err := h.service.Get(callerOf(r).Tenant, r.PathValue("report"))
+	return jsonAnswer("", one, err)
+}
+
+func (h scheduledReportHandlers) update(w http.ResponseWriter, r *http.Request) (answer, error) {
+	var c reports.Change
+	if err := readStrictJSON(w, r, scheduledReportExample, &c); err != nil {
+		return answer{}, err
+	}
+	changed, err := h.service.Update(r.Context(), callerOf(r), r.PathValue("report"), c)
+	return jsonAnswer("", changed, err)
+}
+
+func (h scheduledReportHandlers) remove(_ http.ResponseWriter, r *http.Request) (answer, error) {
+	return answer{}, h.service.Remove(r.Context(), callerOf(r), r.PathValue("report"))
+}
+
+func (h scheduledReportHandlers) send(w http.ResponseWriter, r *http.Request) (answer, error) {
+	var body reports.SendRequest
+	if r.ContentLength != 0 {
+		if err := readStrictJSON(w, r, sendReportExample, &body); err != nil {
+			return answer{}, err
+		}
+	}
+	// A large export outlasts the listener's deadlines. Requests from pages have none, so the errors are ignored.
+	control := http.NewResponseController(w)
+	_ = control.SetReadDeadline(time.Time{})
+	_ = control.SetWriteDeadline(time.Now().Add(reports.AttemptTimeout + writeTimeout))
+	sent, err := h.service.SendNow(r.Context(), callerOf(r), r.PathValue("report"), body.Period)
+	return jsonAnswer("", sent, err)
+}

@@ -1,0 +1,61 @@
+package app
+
+import (
+	"cmp"
+	"context"
+	"io"
+
+	actors "dormouse/actors/access"
+	"dormouse/codec/ids"
+	"dormouse/codec/words"
+	"dormouse/node/admin"
+	"dormouse/node/backend"
+	"dormouse/node/internal/dataout/reports"
+	"dormouse/node/internal/devicedata/consumption"
+	"dormouse/node/internal/front/alarmlist"
+	"dormouse/node/table"
+)
+
+// newReports creates the service that sends reports by email, and returns its entry in the node's list of services.
+// The service's records are definitions in the system group, which are deleted together with their tenant.
+func (a *App) newReports() serviceEntry {
+	mail, _ := a.mailServer() // openSubscriptions has checked the server's files
+	s := reports.New(reports.Options{
+		Group: a.access.System(), Mail: mail, BaseURL: a.config.PublicURL,
+		Tenants: a.allTenants, Suspended: a.tenants.Suspended,
+		ResolveGroups: func(ctx context.Context, tenant string, searches ...words.Search) ([]words.Groups, error) {
+			return a.fleet.In(tenant).ResolveGroups(ctx, searches...)
+		},
+		Exporters: map[string]reports.Exporter{
+			reports.TypeConsumption: reports.ConsumptionExporter{
+				CheckQuery: consumption.CheckReportQuery, Path: consumption.ExportPath,
+				WriteFile: func(ctx context.Context, w io.Writer, e reports.Export) error {
+					return a.consumption(e.Tenant).WriteReport(ctx, w, e.Query, e.From, e.To, e.Zone, e.Format)
+				},
+			},
+			reports.TypeAlarms: reports.AlarmExporter{
+				Source: func(tenant string) reports.AlarmSource { return a.reported(tenant) },
+				WithSubgroups: func(ctx context.Context, tenant string, group ids.Object) ([]ids.Object, error) {
+					return a.fleet.In(actors.Stored(tenant)).GroupWithSubgroups(ctx, group)
+				},
+				WriteTable: writeAlarmTable,
+			},
+		},
+	})
+	return serviceEntry{
+		Name: "reports by email", Methods: s, Run: s.Run, Routes: admin.ScheduledReportRoutes(s),
+		RewriteFilters: s.RewriteFilters, Caches: caches{"definitions of reports": ofTenant},
+	}
+}
+
+// writeAlarmTable writes the file of an alarm report.
+func writeAlarmTable(ctx context.Context, w io.Writer, s reports.AlarmSource, f backend.AlarmFilter, e reports.Export) (err error) {
+	var t table.Writer
+	if e.Format == reports.CSV {
+		t = table.Download(w)
+	} else if t, err = table.Excel(w, alarmlist.Sheet); err != nil {
+		return err
+	}
+	err = alarmlist.Write(ctx, t, s, f, e.Zone)
+	return cmp.Or(err, t.Close())
+}

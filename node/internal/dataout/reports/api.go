@@ -1,0 +1,102 @@
+package reports
+
+import (
+	"encoding/json"
+	"time"
+)
+
+// Path is the address of the list of reports in the API.
+const Path = "/service/lwm2m-agent/reports"
+
+// These constants are the values of Definition.Type.
+const (
+	TypeConsumption = "consumption"
+	TypeAlarms      = "alarms"
+)
+
+// These constants are the values of Definition.Every.
+const (
+	Day   = "day"
+	Month = "month"
+)
+
+// These constants are the values of Definition.Format.
+const (
+	CSV   = "csv"
+	Excel = "xlsx"
+)
+
+// These constants are the values of Report.State.
+const (
+	Scheduled = "scheduled"
+	Sending   = "sending"
+	Failing   = "failing"
+	Paused    = "paused"
+	Suspended = "suspended" // the tenant is suspended
+)
+
+// Definition says what a report contains, and when and to whom it is sent.
+type Definition struct {
+	Type     string   `json:"type"`
+	Query    string   `json:"query"` // URL-encoded parameters of the export, without its time range
+	Every    string   `json:"every"`
+	After    string   `json:"after"` // how long after its end a period is sent, such as 30h
+	TimeZone string   `json:"timeZone"`
+	Format   string   `json:"format"`
+	To       []string `json:"to"`
+}
+
+// Report is a report as the API shows it.
+type Report struct {
+	Name string `json:"name"`
+	Definition
+	Paused      bool   `json:"paused"`
+	PauseReason string `json:"pauseReason,omitempty"`
+	State       string `json:"state"`
+
+	LastPeriod string    `json:"lastPeriod,omitempty"` // the latest period that was sent on schedule
+	LastSent   time.Time `json:"lastSent,omitzero"`
+	LastError  *Problem  `json:"lastError,omitempty"`
+	NextPeriod string    `json:"nextPeriod,omitempty"`
+	NextTime   time.Time `json:"nextTime,omitzero"` // when NextPeriod is sent or tried again
+}
+
+// Problem describes what went wrong in the latest attempt to send a report.
+type Problem struct {
+	Time    time.Time `json:"time"`
+	Message string    `json:"message"`
+}
+
+// Change is the body of a request that creates or changes a report. A nil field keeps its value or its default.
+type Change struct {
+	Name     string   `json:"name,omitempty"`
+	Type     *string  `json:"type,omitempty"`
+	Query    *string  `json:"query,omitempty"`
+	Every    *string  `json:"every,omitempty"`
+	After    *string  `json:"after,omitempty"`
+	TimeZone *string  `json:"timeZone,omitempty"`
+	Format   *string  `json:"format,omitempty"`
+	To       []string `json:"to,omitempty"`
+	Paused   *bool    `json:"paused,omitempty"`
+
+	// The remaining fields are ignored. They allow a client to send back a Report that it has read.
+	PauseReason json.RawMessage `json:"pauseReason,omitempty"`
+	State       json.RawMessage `json:"state,omitempty"`
+	LastPeriod  json.RawMessage `json:"lastPeriod,omitempty"`
+	LastSent    json.RawMessage `json:"lastSent,omitempty"`
+	LastError   json.RawMessage `json:"lastError,omitempty"`
+	NextPeriod  json.RawMessage `json:"nextPeriod,omitempty"`
+	NextTime    json.RawMessage `json:"nextTime,omitempty"`
+}
+
+// SendRequest is the body of a request that sends a report immediately.
+type SendRequest struct {
+	Period string `json:"period,omitempty"` // by default, the latest period that is due
+}
+
+// Sent describes an email that the SMTP server has accepted for at least one recipient.
+type Sent struct {
+	Period   string `json:"period"`
+	Attached bool   `json:"attached"`          // false if the email has a link instead of the file
+	Warning  string `json:"warning,omitempty"` // names rejected recipients, or says why the file was rejected
+}

@@ -1,0 +1,117 @@
+package reports
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"strconv"
+	"strings"
+
+	"dormouse/node/internal/dataout/alarmmail"
+)
+
+// maxAttachment is the size, in bytes, above which an email has a link instead of the file.
+const maxAttachment = 10 << 20
+
+var mediaTypes = map[string]string{
+	CSV:   "text/csv; charset=utf-8",
+	Excel: "application/vnd.openxmlformats-officedocument.spreadsheetml.sheet",
+}
+
+// email holds all that is needed to write the email for one period of a report.
+type email struct {
+	report *definition
+	period period
+	id     string // see alarmmail.Message.ID
+	link   string // from which the file can be downloaded; only a path if the node has no public URL
+	// file is nil if the email has only the link, and whyNoFile then completes "is not attached, because".
+	file      *alarmmail.Attachment
+	whyNoFile string
+}
+
+// scheduledID returns the part before the "@" of the Message-ID of a scheduled email. It is the same in every attempt
+// and on every node, so that mail programs can recognize a repetition.
+func scheduledID(d *definition, p period) string {
+	return "report." + strconv.FormatUint(d.Record.ID, 36) + "." + p.label
+}
+
+// limitedBuffer collects a file of up to maxAttachment bytes.
+type limitedBuffer struct {
+	content  []byte
+	exceeded bool
+}
+
+func (b *limitedBuffer) Write(data []byte) (int, error) {
+	if b.exceeded = b.exceeded || len(b.content)+len(data) > maxAttachment; b.exceeded {
+		return 0, errors.New("the file is too large for an attachment")
+	}
+	b.content = append(b.content, data...)
+	return len(data), nil
+}
+
+// prepare exports one period of a report. It stops exporting as soon as the file is too large to be attached.
+func (s *Service) prepare(ctx context.Context, d *definition, when schedule, p period) (*email, error) {
+	if err := s.checkGroups(ctx, d); err != nil {
+		return nil, err
+	}
+	r, exporter := &d.Record, s.o.Exporters[d.Record.Type]
+	export := Export{Tenant: d.tenant, Query: r.Query, Every: r.Every, From: p.from, To: p.to, Zone: when.zone, Format: r.Format}
+	e := &email{report: d, period: p, link: strings.TrimSuffix(s.o.BaseURL, "/") + exporter.Link(export)}
+	var file limitedBuffer
+	switch err := exporter.Write(ctx, &file, export); {
+	case file.exceeded:
+		e.whyNoFile = fmt.Sprintf("it is larger than %d MiB", maxAttachment>>20)
+	case err != nil:
+		return nil, err
+	default:
+		name := d.Name + "-" + p.label + "." + r.Format
+		e.file = &alarmmail.Attachment{Name: name, MediaType: mediaTypes[r.Format], Content: file.content}
+	}
+	return e, nil
+}
+
+// deliver sends an email. If the SMTP server rejects the content, as servers with a lower size limit do, deliver
+// removes the file from e and sends the link instead.
+func (s *Service) deliver(ctx context.Context, e *email, to []string) (alarmmail.Receipt, error) {
+	receipt, err := s.o.Mail.Send(ctx, to, e.compose())
+	if e.file == nil || !alarmmail.IsContentRejected(err) {
+		return receipt, err
+	}
+	warning := err.Error() + ", so the email was sent with a link instead of the file"
+	e.file, e.whyNoFile = nil, "the mail server has rejected it"
+	receipt, err = s.o.Mail.Send(ctx, to, e.compose())
+	receipt.Problem = strings.TrimSuffix(warning+"; "+receipt.Problem, "; ")
+	return receipt, err
+}
+
+// compose writes the email. Its headers contain only validated names and fixed words.
+func (e *email) compose() *alarmmail.Message {
+	d, r := e.report, &e.report.Record
+	title := "Consumption"
+	if r.Type == TypeAlarms {
+		title = "Alarms"
+	}
+	const timeLayout = "2006-01-02 15:04"
+	var b strings.Builder
+	fmt.Fprintf(&b, "%s in %s\n\n", title, e.period.label)
+	fmt.Fprintf(&b, "From:      %s\nTo:        %s\nTime zone: %s\n",
+		e.period.from.Format(timeLayout), e.period.to.Format(timeLayout), e.period.from.Location())
+	if r.Query != "" {
+		fmt.Fprintf(&b, "Selection: %s\n", alarmmail.OneLine(r.Query, 500))
+	}
+	switch {
+	case e.file != nil:
+		fmt.Fprintf(&b, "\nThe report is attached as %s.\n", e.file.Name)
+	case strings.HasPrefix(e.link, "/"):
+		fmt.Fprintf(&b, "\nThe report is not attached, because %s.\n"+
+			"To download it, sign in to dormouse and add this path to the server's address:\n%s\n", e.whyNoFile, e.link)
+	default:
+		fmt.Fprintf(&b, "\nThe report is not attached, because %s.\nSign in to dormouse to download it:\n%s\n", e.whyNoFile, e.link)
+	}
+	fmt.Fprintf(&b, "\nYou are receiving this email because of the report %s in the tenant %s, which is sent every %s.\n",
+		d.Name, d.tenant, r.Every)
+	return &alarmmail.Message{
+		ID: e.id, Subject: fmt.Sprintf("[dormouse %s] %s: %s in %s", d.tenant, d.Name, title, e.period.label),
+		Body: b.String(), Attachment: e.file,
+	}
+}

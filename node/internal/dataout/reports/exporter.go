@@ -1,0 +1,65 @@
+package reports
+
+import (
+	"context"
+	"io"
+	"net/url"
+	"time"
+)
+
+// Export selects the content of one email.
+type Export struct {
+	Tenant   string // as in the API
+	Query    string
+	Every    string
+	From, To time.Time // the start of the period and of the next period
+	Zone     *time.Location
+	Format   string
+}
+
+// parameters returns the query together with the parameters that the links of all exporters need.
+func (e Export) parameters() url.Values {
+	values, _ := url.ParseQuery(e.Query) // record.check has validated the query
+	values.Set("dateFrom", e.From.Format(time.DateOnly))
+	values.Set("timeZone", e.Zone.String())
+	values.Set("format", e.Format)
+	return values
+}
+
+// Exporter produces the files of one type of report. Its errors should be of the kinds that backend.Judge can
+// explain, because users read them.
+type Exporter interface {
+	// Check validates the query of a report that is being saved.
+	Check(ctx context.Context, tenant, query, every string) error
+	// Write writes the file. It must give up when w returns an error.
+	Write(ctx context.Context, w io.Writer, e Export) error
+	// Link returns the path and the query string at which a person can download the file.
+	Link(e Export) string
+}
+
+// ConsumptionExporter is the Exporter for reports of TypeConsumption.
+type ConsumptionExporter struct {
+	CheckQuery func(query, every string) error
+	WriteFile  func(ctx context.Context, w io.Writer, e Export) error
+	Path       string // at which a person can download the export
+}
+
+// Check implements Exporter.
+func (x ConsumptionExporter) Check(_ context.Context, _, query, every string) error {
+	return x.CheckQuery(query, every)
+}
+
+// Write implements Exporter.
+func (x ConsumptionExporter) Write(ctx context.Context, w io.Writer, e Export) error {
+	return x.WriteFile(ctx, w, e)
+}
+
+// Link implements Exporter.
+func (x ConsumptionExporter) Link(e Export) string {
+	values := e.parameters()
+	values.Set("dateTo", e.To.Format(time.DateOnly))
+	if values.Get("period") == "" {
+		values.Set("period", e.Every)
+	}
+	return x.Path + "?" + values.Encode()
+}

@@ -1,0 +1,74 @@
+package reports
+
+import (
+	"context"
+	"net/url"
+	"slices"
+	"strings"
+
+	"dormouse/actors/access"
+	"dormouse/codec/words"
+	"dormouse/node/backend"
+	"dormouse/node/system"
+)
+
+// filterParameter is the parameter of a report's query that holds a search filter for devices.
+const filterParameter = "q"
+
+func filterOf(query string) string {
+	values, _ := url.ParseQuery(query) // record.check has validated the query
+	return values.Get(filterParameter)
+}
+
+// checkGroups returns an error if a term of the report's search filter selects only groups that do not exist. The
+// report would otherwise be an empty table, which its recipients could mistake for a period without consumption.
+func (s *Service) checkGroups(ctx context.Context, d *definition) error {
+	search, err := words.Parse(filterOf(d.Record.Query))
+	if err != nil || !search.Needs().Has(words.Group) {
+		return err
+	}
+	resolved, err := s.o.ResolveGroups(ctx, access.Stored(d.tenant), search)
+	if err != nil {
+		return err
+	}
+	exists := func(v words.Value) bool { return len(resolved[0][v.Name()]) > 0 }
+	for _, w := range search.Words {
+		if w.Key == words.Group && !w.Not && len(w.Values) > 0 && !slices.ContainsFunc(w.Values, exists) {
+			return backend.Refuse(backend.ErrUnprocessable, "The group %.100q does not exist.", w.Values[0].Text)
+		}
+	}
+	return nil
+}
+
+// RewriteFilters applies rewrite to the search filter of each of a tenant's reports, so that the reports follow a
+// renamed group. The method is a services.FilterRewriter.
+func (s *Service) RewriteFilters(ctx context.Context, tenant string, rewrite func(filter string) string) error {
+	list, err := listDefinitions(s.o.Group, access.Named(tenant))
+	for i := 0; i < len(list) && err == nil; i++ {
+		d := &list[i]
+		if query := rewriteQuery(d.Record.Query, rewrite); query != d.Record.Query {
+			d.Record.Query = query
+			_, err = kind.Put(ctx, s.o.Group, system.NodeIn(tenant), d.Name, d.Record, d.Revision)
+		}
+	}
+	return err
+}
+
+// rewriteQuery applies rewrite to the search filter in a query. The other parameters keep their order and spelling.
+func rewriteQuery(query string, rewrite func(filter string) string) string {
+	pairs := strings.Split(query, "&")
+	for i, pair := range pairs {
+		if filter := filterOf(pair); filter != "" {
+			if rewritten := rewrite(filter); rewritten != filter {
+				pairs[i] = filterParameter + "=" + EscapeValue(rewritten)
+			}
+		}
+	}
+	return strings.Join(pairs, "&")
+}
+
+var valueEscapes = strings.NewReplacer("%", "%25", "&", "%26", "+", "%2B", ";", "%3B")
+
+// EscapeValue escapes a parameter's value for the query of a report. Unlike url.QueryEscape, it changes only the
+// characters that have a meaning in a query, so that people can still read and edit the result.
+func EscapeValue(value string) string { return valueEscapes.Replace(value) }

@@ -1,0 +1,204 @@
+package reports
+
+import (
+	"context"
+	"errors"
+	"math/rand/v2"
+	"slices"
+	"time"
+
+	"dormouse/actors/access"
+	"dormouse/codec/format"
+	"dormouse/codec/words"
+	"dormouse/node/backend"
+)
+
+// Create adds a report to the caller's tenant. The latest period that is due is sent soon afterwards.
+func (s *Service) Create(ctx context.Context, by *access.Principal, c Change) (Report, error) {
+	if err := format.Require(s.o.Group.FormatLevel(), format.Fifth, "send reports by email"); err != nil {
+		return Report{}, err
+	}
+	if err := checkName(c.Name); err != nil {
+		return Report{}, err
+	}
+	d := definition{tenant: by.Tenant}
+	d.Name, d.Record.ID = c.Name, rand.Uint64()
+	err := s.applyChange(ctx, by, &d, &c)
+	if err == nil {
+		d.Revision, err = s.o.Group.Define(ctx, by, kind.Creating(d.Name, d.Record))
+	}
+	if err != nil {
+		return Report{}, err
+	}
+	return s.present(&d)
+}
+
+// Update changes the named report. A period that has been sent is not sent again.
+func (s *Service) Update(ctx context.Context, by *access.Principal, name string, c Change) (Report, error) {
+	if c.Name != "" && c.Name != name {
+		return Report{}, invalid("name: a report cannot be renamed. Create a new report instead")
+	}
+	d, err := findDefinition(s.o.Group, by.Tenant, name)
+	if err == nil {
+		err = s.applyChange(ctx, by, &d, &c)
+	}
+	if err == nil {
+		d.Revision, err = kind.Put(ctx, s.o.Group, by, name, d.Record, d.Revision)
+	}
+	if err != nil {
+		return Report{}, err
+	}
+	return s.present(&d)
+}
+
+// applyChange writes a request's fields to d and validates them. The query and the recipients are checked only if
+// they change, so that a report can be paused although its group or its domain is gone.
+func (s *Service) applyChange(ctx context.Context, by *access.Principal, d *definition, c *Change) error {
+	if err := by.Must(readsContent); err != nil {
+		return err
+	}
+	r, before := &d.Record, d.Record
+	r.apply(c, by.Actor())
+	if err := r.check(); err != nil {
+		return invalid("%v", err)
+	}
+	if !slices.Equal(r.To, before.To) {
+		if err := s.o.Mail.CheckRecipients(r.To); err != nil {
+			return invalid("to: %v", err)
+		}
+	}
+	if r.Type == before.Type && r.Query == before.Query && r.Every == before.Every {
+		return nil
+	}
+	err := s.o.Exporters[r.Type].Check(ctx, d.tenant, r.Query, r.Every)
+	if err == nil {
+		err = words.CheckLevel(filterOf(r.Query), s.o.Group.FormatLevel())
+	}
+	if err == nil {
+		err = s.checkGroups(ctx, d)
+	}
+	if isUserError(err) {
+		_, message := backend.Judge(err)
+		return invalid("query: %s", message)
+	}
+	return err
+}
+
+// readsContent holds the permissions that a user needs besides access.TenantAdmin. Without them, a restricted token
+// could mail data to its owner that it may not read.
+const readsContent = access.InventoryRead | access.DataRead
+
+// isUserError reports whether err describes a mistake in a query, rather than a failure of the cluster.
+func isUserError(err error) bool {
+	return errors.Is(err, backend.ErrUnprocessable) || errors.Is(err, backend.ErrBadRequest) ||
+		errors.Is(err, backend.ErrNotFound) || errors.Is(err, words.ErrBounds)
+}
+
+// Remove deletes the named report. No email of the report is begun after Remove has returned.
+func (s *Service) Remove(ctx context.Context, by *access.Principal, name string) error {
+	if err := kind.Remove(ctx, s.o.Group, by, name, 0); err != nil {
+		return err
+	}
+	if err := dropProgress.Do(ctx, s, nil, by.Tenant); err != nil {
+		s.logger.Warn("the progress of a removed report stays stored until the next report is removed",
+			"tenant", by.Tenant, "report", name, "error", err)
+	}
+	return nil
+}
+
+// Get returns a tenant's report with the state of its delivery.
+func (s *Service) Get(tenant, name string) (Report, error) {
+	d, err := findDefinition(s.o.Group, tenant, name)
+	if err != nil {
+		return Report{}, err
+	}
+	return s.present(&d)
+}
+
+// List returns a tenant's reports, sorted by name.
+func (s *Service) List(tenant string) ([]Report, error) {
+	defined, err := listDefinitions(s.o.Group, tenant)
+	list := make([]Report, len(defined))
+	for i := 0; i < len(list) && err == nil; i++ {
+		list[i], err = s.present(&defined[i])
+	}
+	return list, err
+}
+
+func (s *Service) present(d *definition) (Report, error) {
+	p, err := loadProgress(s.o.Group, d)
+	if err != nil {
+		return Report{}, err
+	}
+	when, err := d.Record.schedule()
+	if err != nil {
+		return Report{}, err
+	}
+	r := Report{
+		Name: d.Name, Definition: d.Record.Definition, Paused: d.Record.PauseReason != "", PauseReason: d.Record.PauseReason,
+		State: Scheduled, LastPeriod: p.LastPeriod, LastSent: p.LastSent, LastError: p.LastError,
+	}
+	now := time.Now()
+	next := p.nextTask(d, when, now)
+	switch {
+	case r.Paused:
+		r.State = Paused
+	case s.isSuspended(d):
+		r.State = Suspended
+	case p.isClaimed(now):
+		r.State, r.NextPeriod = Sending, p.Period
+	default:
+		r.NextPeriod, r.NextTime = next.period.label, next.due.UTC()
+		if p.isFailing() {
+			r.State = Failing
+		}
+	}
+	return r, nil
+}
+
+func (s *Service) isSuspended(d *definition) bool { return s.o.Suspended()[access.Stored(d.tenant)] }
+
+// SendNow sends one period of a report immediately, even if the report is paused, and returns when the SMTP server
+// has responded. An empty label selects the latest period that is due. The email is an additional one: it has a new
+// Message-ID, and changes neither the schedule nor the report's last period and last error.
+func (s *Service) SendNow(ctx context.Context, by *access.Principal, name, label string) (Sent, error) {
+	if err := by.Must(access.TenantAdmin | readsContent); err != nil {
+		return Sent{}, err
+	}
+	d, err := findDefinition(s.o.Group, by.Tenant, name)
+	if err != nil {
+		return Sent{}, err
+	}
+	when, err := d.Record.schedule()
+	if err != nil {
+		return Sent{}, err
+	}
+	p := when.latestDue(time.Now())
+	if label != "" {
+		named, ok := when.parse(label, 0)
+		if !ok || named.from.Year() < 1970 || named.to.After(time.Now()) {
+			return Sent{}, invalid("period: must be a %s that has ended, such as %s, not %.40q", d.Record.Every, p.label, label)
+		}
+		p = named
+	}
+	if _, busy := s.requested.LoadOrStore(by.Tenant, true); busy {
+		return Sent{}, backend.Refuse(backend.ErrLimit, "This node is already sending a report on request for the tenant. "+
+			"Try again when that report has been sent.")
+	}
+	defer s.requested.Delete(by.Tenant)
+	ctx, cancel := context.WithTimeout(ctx, AttemptTimeout)
+	defer cancel()
+	e, err := s.prepare(ctx, &d, when, p)
+	if isUserError(err) { // the status 404 of a removed group would wrongly say that the report does not exist
+		_, message := backend.Judge(err)
+		return Sent{}, invalid("The report was not sent. %s", message)
+	}
+	if err != nil {
+		return Sent{}, err
+	}
+	receipt, err := s.deliver(ctx, e, d.Record.To)
+	if err != nil {
+		return Sent{}, backend.Refuse(backend.ErrBusy, "The report was not sent, because %v.", err)
+	}
+	return Sent{Period: p.label, Attached: e.file != nil, Warning: receipt.Problem}, nil
+}

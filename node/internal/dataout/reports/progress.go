@@ -1,0 +1,120 @@
+package reports
+
+import (
+	"slices"
+	"time"
+)
+
+const (
+	// claimLife is how long a claim stays valid unless the sending node renews it. It is also the longest delay that
+	// a crash of that node adds.
+	claimLife = time.Minute
+	// The pause after a failed attempt starts at firstBackoff and doubles up to maxBackoff.
+	firstBackoff = 10 * time.Second
+	maxBackoff   = time.Hour
+	// maxDeferredAttempts limits the attempts for recipients that the SMTP server keeps deferring. With the pauses
+	// above, the last attempt is made after about three and a half hours.
+	maxDeferredAttempts = 12
+)
+
+// progress is the stored state of a report's delivery (docs/formats/reports.md). Its methods are pure.
+type progress struct {
+	ID         uint64    `json:"id,string"` // of the report's record
+	LastPeriod string    `json:"lastPeriod,omitempty"`
+	LastSent   time.Time `json:"lastSent,omitzero"`
+	LastError  *Problem  `json:"lastError,omitempty"`
+	Deferred   []string  `json:"deferred,omitempty"` // recipients that are still to receive LastPeriod
+
+	// The following fields describe the attempts to send one period with one revision of the definition. They are
+	// zero when nothing remains to be sent.
+	Period    string    `json:"period,omitempty"`
+	Revision  uint64    `json:"revision,omitempty,string"`
+	Attempts  int       `json:"attempts,omitempty"`
+	Claim     uint64    `json:"claim,omitempty,string"` // random number of the attempt that is running
+	NotBefore time.Time `json:"notBefore,omitzero"`     // the end of the claim, or of the pause after a failure
+}
+
+// task is the next email of a report.
+type task struct {
+	period period
+	to     []string
+	due    time.Time
+}
+
+// nextTask returns the next email of the report d, which has the schedule s.
+func (p progress) nextTask(d *definition, s schedule, now time.Time) task {
+	next := s.next(p.LastPeriod, now)
+	t := task{next, d.Record.To, s.dueAt(next)}
+	if last, ok := s.parse(p.LastPeriod, 0); ok && t.due.After(now) {
+		if waiting := commonAddresses(p.Deferred, d.Record.To); len(waiting) > 0 {
+			t = task{last, waiting, p.LastSent}
+		}
+	}
+	// A new period or a corrected definition ends the pause after a failure, but must wait for a running attempt.
+	isRetry := p.Period == t.period.label && p.Revision == d.Revision
+	if (isRetry || p.Claim != 0) && p.NotBefore.After(t.due) {
+		t.due = p.NotBefore
+	}
+	return t
+}
+
+// isClaimed reports whether a node is sending the report at the given time.
+func (p progress) isClaimed(now time.Time) bool { return p.Claim != 0 && p.NotBefore.After(now) }
+
+// begin returns the progress after an attempt has claimed a period.
+func (p progress) begin(claim uint64, label string, revision uint64, now time.Time) progress {
+	if p.Period != label || p.Revision != revision {
+		p.Period, p.Revision, p.Attempts = label, revision, 0
+	}
+	p.Attempts++
+	p.Claim, p.NotBefore = claim, now.Add(claimLife)
+	return p
+}
+
+// outcome is the result of one attempt to send a report.
+type outcome struct {
+	Period   string   `json:"period"`
+	Accepted bool     `json:"accepted,omitempty"` // for at least one recipient
+	Deferred []string `json:"deferred,omitempty"`
+	// Problem is empty if all went well, and also if the attempt was interrupted and should be repeated at once.
+	Problem string `json:"problem,omitempty"`
+}
+
+// end returns the progress after the attempt with the given claim has ended.
+func (p progress) end(claim uint64, o outcome, now time.Time) progress {
+	if p.Claim != claim { // the claim has expired, or this outcome has been recorded already
+		if o.Accepted && o.Period == p.Period && o.Period != p.LastPeriod {
+			p.LastPeriod, p.LastSent, p.LastError, p.Deferred = o.Period, now, nil, o.Deferred
+		}
+		return p
+	}
+	p.Claim, p.NotBefore = 0, time.Time{}
+	if !o.Accepted && o.Problem == "" {
+		p.Attempts--
+		return p
+	}
+	if p.LastError = nil; o.Problem != "" {
+		p.LastError = &Problem{now, o.Problem}
+	}
+	if o.Accepted {
+		if o.Period != p.LastPeriod {
+			p.Attempts = 1 // deferred recipients get all their attempts, however long the first acceptance took
+		}
+		p.LastPeriod, p.LastSent, p.Deferred = o.Period, now, o.Deferred
+	}
+	if p.LastPeriod == o.Period && (len(p.Deferred) == 0 || p.Attempts >= maxDeferredAttempts) {
+		return progress{ID: p.ID, LastPeriod: p.LastPeriod, LastSent: p.LastSent, LastError: p.LastError}
+	}
+	p.NotBefore = now.Add(min(firstBackoff<<min(p.Attempts-1, 16), maxBackoff))
+	return p
+}
+
+// isFailing reports whether the latest attempt has reached no recipient, so that the period is still to be sent.
+func (p progress) isFailing() bool {
+	return p.LastError != nil && p.Period != "" && p.Period != p.LastPeriod
+}
+
+// commonAddresses returns the addresses that are in both lists.
+func commonAddresses(a, b []string) []string {
+	return slices.DeleteFunc(slices.Clone(a), func(address string) bool { return !slices.Contains(b, address) })
+}

@@ -1,0 +1,47 @@
+// Package reports has the pages of the reports that are sent by email on a schedule. Their list is a tab of the
+// section "Settings".
+package reports
+
+import (
+	"embed"
+	"time"
+
+	"dormouse/actors/access"
+	"dormouse/node/ui/internal/kit/auditlog"
+	"dormouse/node/ui/internal/kit/forms"
+	"dormouse/node/ui/internal/kit/web"
+)
+
+//go:embed *.html
+var templates embed.FS
+
+// sendTimeout limits how long the page waits for a report that is sent on request.
+const sendTimeout = 2 * time.Minute
+
+// Area returns the pages and menu items of this package.
+func Area() web.Area {
+	return web.Area{
+		Templates: templates,
+		Pages: map[string]web.Page{
+			"reports": {Show: showReports},
+			// A report's name cannot begin with an underscore, so "_new" cannot hide a report's page.
+			"reports/_new": {Show: showNewReport, Actions: map[string]web.FormAction{"save": forms.ChangeAction(addReport)}},
+			"reports/{report}": {Show: showReport, FormTimeout: sendTimeout, Actions: map[string]web.FormAction{
+				"save": forms.ChangeAction(changeReport), "send": sendReport, "remove": forms.ChangeAction(removeReport),
+				"pause": setPaused(true), "resume": setPaused(false),
+			}},
+		},
+		SearchItems: web.Menu{
+			{
+				Order: 156, Name: "Reports by email", Address: "reports", Needs: access.TenantAdmin,
+				Keywords: "scheduled monthly daily mail consumption alarms",
+			},
+		},
+		SettingsTabs: web.Menu{{Order: 25, Name: "Reports", Address: "reports", Needs: access.TenantAdmin}},
+	}
+}
+
+// AuditWording returns the wording of the audit entries about reports.
+func AuditWording() auditlog.Wording {
+	return auditlog.Wording{Pages: map[string]string{"report": "reports/"}}
+}

@@ -1,0 +1,117 @@
+package reports
+
+import (
+	"cmp"
+	"net/http"
+	"net/url"
+	"strings"
+
+	"dormouse/codec/format"
+	api "dormouse/node/internal/dataout/reports"
+	"dormouse/node/ui/internal/kit/forms"
+	"dormouse/node/ui/internal/kit/statelook"
+	"dormouse/node/ui/internal/kit/web"
+	"dormouse/node/ui/words"
+)
+
+var stateLooks = map[string]statelook.Look{
+	api.Scheduled: {Icon: "s-on", Kind: "ok", Word: "Scheduled"},
+	api.Sending:   {Icon: "s-on", Kind: "ok", Word: "Sending"},
+	api.Failing:   {Icon: "s-failed", Kind: "bad", Word: "Failing"},
+	api.Paused:    {Icon: "s-held", Kind: "idle", Word: "Paused"},
+	api.Suspended: {Icon: "s-held", Kind: "idle", Word: "Suspended"},
+}
+
+// reportView holds what the pages show of one report.
+type reportView struct {
+	api.Report
+	Address, Content, Recipients string
+	Look                         statelook.Look
+	Sent, Next, FailedAt         words.Moment
+}
+
+func newReportView(r *api.Report, clock words.Clock) reportView {
+	content := "Monthly "
+	if r.Every == api.Day {
+		content = "Daily "
+	}
+	view := reportView{
+		Report: *r, Address: pageOf(r.Name), Content: content + r.Type, Recipients: strings.Join(r.To, ", "),
+		Look: cmp.Or(stateLooks[r.State], statelook.Look{Icon: "s-unknown", Kind: "late", Word: r.State}),
+		Sent: clock.Moment(r.LastSent),
+	}
+	if r.NextTime.After(clock.Now) {
+		view.Next = clock.Moment(r.NextTime)
+	}
+	if r.LastError != nil {
+		view.FailedAt = clock.Moment(r.LastError.Time)
+	}
+	return view
+}
+
+func pageOf(name string) string { return web.Root + "reports/" + url.PathEscape(name) }
+
+// apiPath returns the API's address of the report that the visited page shows.
+func apiPath(v *web.Visit) string { return api.Path + "/" + url.PathEscape(v.PathValue("report")) }
+
+type listPage struct {
+	Sentence, Obstacle string
+	Tabs               []web.Tab
+	Rows               []reportView
+}
+
+func showReports(v *web.Visit) (web.View, error) {
+	var list struct{ Reports []api.Report }
+	err := v.Get(api.Path, url.Values{"pageSize": {"2000"}}, &list)
+	p := listPage{
+		Sentence: "No reports are sent by email", Tabs: v.SectionTabs(v.Site.Catalog.SettingsTabs),
+		Obstacle: v.FormatObstacle(format.Fifth, "send reports by email"),
+	}
+	for i := range list.Reports {
+		p.Rows = append(p.Rows, newReportView(&list.Reports[i], v.Clock))
+		p.Sentence = words.Count(int64(len(p.Rows)), "report") + " by email"
+	}
+	return web.View{Template: "reports", Title: "Reports", Section: "settings", Data: p}, err
+}
+
+type reportPage struct {
+	reportView
+	Saved        bool
+	JustSent     *api.Sent // the result of the button "Send now"
+	Period       string    // as the user has entered it for that button
+	Save, Remove *forms.ChangeForm
+}
+
+func showReport(v *web.Visit) (web.View, error) {
+	var r api.Report
+	if err := v.Get(apiPath(v), nil, &r); err != nil {
+		return web.View{}, err
+	}
+	inputs, err := definitionInputs(v, &r.Definition)
+	p := reportPage{
+		reportView: newReportView(&r, v.Clock), Saved: v.JustSaved(), Period: v.PostForm.Get("period"),
+		Save:   forms.NewChangeForm(v, "save", "Save", "main", inputs...),
+		Remove: forms.NewChangeForm(v, "remove", "Remove the report", "red"),
+	}
+	p.JustSent, _ = v.FormResult.(*api.Sent)
+	return web.View{Template: "report", Title: "Report " + r.Name, Section: "settings", Data: p}, err
+}
+
+func sendReport(v *web.Visit) (string, error) {
+	sent := new(api.Sent)
+	if err := v.Do(http.MethodPost, apiPath(v)+"/send", api.SendRequest{Period: v.FormText("period")}, sent); err != nil {
+		return "", err
+	}
+	v.FormResult = sent
+	return "", web.ErrShowFormAgain
+}
+
+func setPaused(paused bool) web.FormAction {
+	return func(v *web.Visit) (string, error) {
+		return pageOf(v.PathValue("report")), v.Do(http.MethodPut, apiPath(v), api.Change{Paused: &paused}, nil)
+	}
+}
+
+func removeReport(v *web.Visit) (forms.APIChange, error) {
+	return forms.APIChange{Method: http.MethodDelete, Path: apiPath(v), Next: web.Root + "reports"}, nil
+}
