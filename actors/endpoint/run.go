@@ -227,7 +227,7 @@ func (e *Endpoint) unknown() string {
 	window := e.at.awakeFor(e.shard.Env.Settings())
 	switch {
 	case e.connOwner().at.Path.IsStream():
-		return operations.Unknown + ": the device's TCP connection was lost before the response arrived"
+		return operations.Unknown + ": the device lost its TCP connection or registered again before it responded"
 	case e.at.HasWindow:
 		return operations.Unknown
 	case window == 0:

@@ -25,15 +25,13 @@ func (a *App) close() error {
 	if a.admin != nil {
 		a.admin.Drain()
 	}
+	a.closeTCP()
 	a.handOver()
 	if a.backups != nil {
 		a.backups.Close()
 	}
 	if a.sockets != nil {
 		faults = append(faults, a.sockets.StopReading())
-	}
-	if tcp := a.tcp.Load(); tcp != nil {
-		tcp.Close()
 	}
 	if a.front != nil {
 		a.front.Close()

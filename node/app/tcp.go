@@ -83,8 +83,21 @@ func (a *App) reportsUnreachableStream(o shell.Out) bool {
 	if !o.Path.IsStream() || server == nil || !a.peers.IsDown(o.Path.Node) {
 		return false
 	}
-	server.ReportUnreachable(o.Path, o.Endpoint, o.Payload)
-	return true
+	return server.ReportUnreachable(o.Path, o.Endpoint, o.Payload)
+}
+
+// closeTCP releases the devices' connections. Their last messages need the other nodes, so it must be called while this
+// node is still a member of its cluster.
+func (a *App) closeTCP() {
+	server := a.tcp.Load()
+	if server == nil {
+		return
+	}
+	before := server.Dropped()
+	server.Close()
+	if dropped := server.Dropped() - before; dropped > 0 {
+		a.logger.Warn("messages from TCP connections could not be processed before the node stopped", "messages", dropped)
+	}
 }
 
 // CoAPOverTCP returns the addresses of the listeners for unencrypted CoAP over TCP.

@@ -73,6 +73,20 @@ func TestAStoppingNodeStoresTheNotificationsThatItHasReceived(t *testing.T) {
 	awaitMeasured(t, start(t, c, app.Options{}).api, d.values...)
 }
 
+func TestAStoppingMemberDeliversTheNotificationsThatItHasReceived(t *testing.T) {
+	long(t)
+	t.Parallel()
+	nodes := transportTrio(t, app.Options{})
+	observeTemperatures(t, nodes[0])
+	for shard := range ids.Shard(shardsOfATrio) {
+		handOver(t, nodes, shard, nodes[0])
+	}
+	d := newObservedOverTCP(t, nodes[2].dialTCP(t))
+	d.notifyInBurst(t)
+	check(t, nodes[2].Stop())
+	awaitMeasured(t, nodes[0].api, d.values...)
+}
+
 // The endpoint is not told that the connection has closed, as when its node was killed and has started again.
 func TestAnExecuteForAVanishedConnectionWaitsForTheDevice(t *testing.T) {
 	long(t)

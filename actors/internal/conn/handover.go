@@ -1,6 +1,7 @@
 package conn
 
 import (
+	"slices"
 	"time"
 
 	"dormouse/actors/internal/effects"
@@ -10,17 +11,70 @@ import (
 
 // When a device connects again, the node of its old TCP connection may still hold notifications and responses. The device
 // will never repeat them, and the endpoint would reject them once the connection has been replaced. The new connection
-// therefore waits until the old one has delivered everything and has been reported closed.
+// therefore waits until the old one has delivered everything and has been reported closed:
+//
+//	node of the new connection           endpoint          node of the old connection
+//	Register or Update               ──▶
+//	                                 ◀── Pong (repeat it)
+//	CSM (still open), the repetition ──▶ Release       ──▶ delivers its messages
+//	                                                   ◀── Release
+//	the repetition                   ──▶ handled
+//
+// The CSM keeps a delayed request from a connection that the device has abandoned from closing a working connection.
 
 const (
 	// maxHandoverSilence is how long the old connection may deliver nothing. Its node has then probably died.
 	maxHandoverSilence = 2 * time.Second
 	// maxHandover ends the wait for an old connection that keeps delivering messages.
 	maxHandover = 30 * time.Second
+	// maxSuccessorSilence is how long a waiting connection keeps its place without asking again.
+	maxSuccessorSilence = 1500 * time.Millisecond
+	// maxSuccessors limits the connections that keep a place. Further ones wait until there is room.
+	maxSuccessors = 16
 )
 
 // handover is the wait for an old TCP connection.
-type handover struct{ begun, heard time.Time }
+type handover struct {
+	begun      time.Time   // when the old connection was first asked to finish; zero until then
+	heard      time.Time   // when it has last delivered a message since
+	successors []successor // the waiting TCP connections, in the order of their arrival
+}
+
+type successor struct {
+	path   wire.ReturnPath
+	asked  time.Time
+	isOpen bool // its node has confirmed that since it last asked
+}
+
+func (h *handover) indexOf(path wire.ReturnPath) int {
+	return slices.IndexFunc(h.successors, func(s successor) bool { return s.path.SamePeer(path) })
+}
+
+// enqueue notes that a path wants to replace the old connection. It reports whether the path is the next in line, and
+// whether the device is known to be using it. A TLS handshake and a datagram show that by themselves.
+func (h *handover) enqueue(now time.Time, path wire.ReturnPath) (isNext, isInUse bool) {
+	h.successors = slices.DeleteFunc(h.successors, func(s successor) bool {
+		return now.Sub(s.asked) > maxSuccessorSilence && !s.path.SamePeer(path)
+	})
+	if !path.IsStream() {
+		return len(h.successors) == 0, true
+	}
+	i := h.indexOf(path)
+	if i < 0 && len(h.successors) == maxSuccessors {
+		return false, false
+	}
+	if i < 0 {
+		i, h.successors = len(h.successors), append(h.successors, successor{})
+	}
+	isInUse = h.successors[i].isOpen || path.Secure()
+	h.successors[i] = successor{path: path, asked: now}
+	return i == 0, isInUse
+}
+
+// isOverdue reports whether the old connection has had its time to finish.
+func (h *handover) isOverdue(now time.Time) bool {
+	return !h.begun.IsZero() && (now.Sub(h.heard) >= maxHandoverSilence || now.Sub(h.begun) >= maxHandover)
+}
 
 // hasOpenStream reports whether the device's path is a TCP connection that has not been reported closed.
 func (c Conn) hasOpenStream() bool {
@@ -33,24 +87,40 @@ func (c Conn) hasOpenStream() bool {
 	return !c.Host.IsPathLost()
 }
 
-// AwaitsOldStream reports whether the device must wait before path replaces its TCP connection. In that case it asks the
-// node of that connection to finish it, and the caller must leave the device's message or handshake to be repeated.
+// AwaitsOldStream reports whether the device must wait before path replaces its TCP connection. The caller must then
+// leave the device's message or handshake to be repeated.
 func (c Conn) AwaitsOldStream(now time.Time, path wire.ReturnPath, fx *effects.Effects) bool {
-	if !c.hasOpenStream() || path.SamePeer(*c.Record.Path) {
+	if c.State.handover == nil && !c.hasOpenStream() || path.SamePeer(*c.Record.Path) {
 		return false
+	}
+	if c.State.handover == nil {
+		c.State.handover = new(handover)
 	}
 	h := c.State.handover
-	if h == nil || now.Sub(h.begun) > 2*maxHandover { // the device has given up its last attempt
-		h = &handover{begun: now, heard: now}
-		c.State.handover = h
+	isNext, isInUse := h.enqueue(now, path)
+	if c.hasOpenStream() && !h.isOverdue(now) {
+		if isInUse {
+			c.finishStream(now, fx)
+		}
+		return true
 	}
-	if now.Sub(h.heard) >= maxHandoverSilence || now.Sub(h.begun) >= maxHandover {
-		c.State.handover = nil
-		return false
+	if !isNext {
+		return true
+	}
+	c.State.handover = nil
+	if len(h.successors) > 1 {
+		c.State.handover = &handover{successors: h.successors[1:]}
+	}
+	return false
+}
+
+// finishStream asks the node of the current TCP connection to deliver its messages and to close it.
+func (c Conn) finishStream(now time.Time, fx *effects.Effects) {
+	if h := c.State.handover; h.begun.IsZero() {
+		h.begun, h.heard = now, now
 	}
 	finish := coap.Message{Type: coap.NonConfirmable, Code: coap.Release, Payload: []byte("the device has connected again")}
 	fx.SendBytes(*c.Record.Path, c.encode(&finish))
-	return true
 }
 
 // AskToRepeat has the node of a TCP connection repeat a request soon, instead of waiting for its retransmission timeout.
@@ -58,5 +128,12 @@ func (c Conn) AwaitsOldStream(now time.Time, path wire.ReturnPath, fx *effects.E
 func (c Conn) AskToRepeat(path wire.ReturnPath, request *coap.Message, fx *effects.Effects) {
 	if path.IsStream() {
 		fx.SendBytes(path, c.encode(&coap.Message{Type: coap.NonConfirmable, Code: coap.Pong, MessageID: request.MessageID}))
+	}
+}
+
+// noteSuccessorOpen takes a node's confirmation that a waiting connection is still open.
+func (c Conn) noteSuccessorOpen(path wire.ReturnPath) {
+	if h := c.State.handover; h != nil && h.indexOf(path) >= 0 {
+		h.successors[h.indexOf(path)].isOpen = true
 	}
 }

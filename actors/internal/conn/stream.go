@@ -15,7 +15,7 @@ import (
 // Signals of RFC 8323 also travel in the form of datagrams. The node sends coap.Release when the stream has closed, and
 // the endpoint sends coap.Abort to have it closed. Neither is acknowledged. If one is lost, the next message for the
 // closed stream, or from the obsolete one, causes it again. If the node is down, the endpoint's own node answers
-// each request with coap.Ping, which says that the request was not written. handover.go uses two further signals.
+// each request with coap.Ping, which says that the request was not written. handover.go uses further signals.
 
 // tcpChannel is CoAP over TCP without any protection. A stream becomes the current one by a Register or an Update.
 type tcpChannel struct{ plainChannel }
@@ -27,6 +27,9 @@ func (ch tcpChannel) receive(c Conn, now time.Time, d Datagram, fx *effects.Effe
 	}
 	switch {
 	case d.Message.Code == coap.Ping:
+		return Ignored
+	case d.Message.Code == coap.CSM:
+		c.noteSuccessorOpen(*d.Path)
 		return Ignored
 	case d.Message.Code == coap.Release && isCurrent:
 		c.Host.TraceEvent("connection closed", fx)
@@ -95,10 +98,7 @@ func (c Conn) heardFromStream(now time.Time, m *coap.Message) {
 	if m.Code == coap.Release || m.Code == coap.Ping {
 		c.Host.RequestNotWritten(m.Token)
 	}
-	switch {
-	case m.Code == coap.Release:
-		c.State.handover = nil
-	case m.Code != coap.Ping && c.State.handover != nil:
+	if m.Code != coap.Ping && c.State.handover != nil {
 		c.State.handover.heard = now
 	}
 }

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"dormouse/actors/intake"
+	"dormouse/codec/coap"
 	"dormouse/codec/exchange"
 	"dormouse/codec/ids"
 )
@@ -13,9 +14,15 @@ import (
 // whose inbox is full. Until then it keeps reading, because it must answer Pings while the endpoint is overloaded.
 const maxInbox = 16
 
-// quickRepeatPause is the pause before a message is repeated because its endpoint has asked for that, or because the
-// connection must be finished.
-const quickRepeatPause = 100 * time.Millisecond
+// An endpoint asks for a Register or Update to be repeated while the device's previous connection is still open; see
+// actors/internal/conn/handover.go.
+const (
+	// quickRepeatPause is the pause before such a repetition.
+	quickRepeatPause = 100 * time.Millisecond
+	// maxAbandonedWait ends the repetitions for a connection that the device has closed without waiting for the response.
+	// The other connection is then most likely the newer one.
+	maxAbandonedWait = 5 * time.Second
+)
 
 // inbox holds the messages from a device that its endpoint has not acknowledged. Only the oldest is forwarded, because
 // the endpoint recognises duplicates of only the last two requests after a restart. That also keeps their order.
@@ -108,6 +115,10 @@ func (r *relay) advance(now time.Time, out *output) {
 		q.firstSent, q.timeout, q.nextSend, q.isAskedFor = now, q.firstTimeout, now.Add(q.firstTimeout), false
 		out.forwards = append(out.forwards, forward{m.to, m.datagram})
 	}
+	// Until the relay has caught up, flow control may be holding back further messages at the device.
+	if r.farewell != nil && !r.isEnding() && len(q.messages) == 0 {
+		out.stopsReceiving = true
+	}
 	if r.isEnding() && !r.isDone && len(q.messages) == 0 {
 		r.stopWriting(out)
 		r.isDone = true
@@ -134,7 +145,13 @@ func (r *relay) retransmit(now time.Time, out *output) {
 	case !now.Before(q.giveUpTime()):
 		q.clear(out)
 		r.abort(now, "the server could not process a message within 93 seconds; connect again later", out)
+	case q.isAskedFor && r.isEnding() && now.Sub(q.firstSent) >= maxAbandonedWait:
+		q.clear(out)
+		r.advance(now, out)
 	case q.isAskedFor:
+		if !r.isEnding() {
+			out.forward(m.to, &coap.Message{Type: coap.NonConfirmable, Code: coap.CSM})
+		}
 		q.nextSend, q.isAskedFor = now.Add(q.timeout), false
 		out.forwards = append(out.forwards, forward{m.to, m.datagram})
 	case r.isEnding() && m.announcesDevice():

@@ -117,9 +117,10 @@ func (r *relay) reject(now time.Time, kind FaultKind, why string, out *output) {
 // finish ends the connection with a farewell once everything that the device has sent so far is delivered.
 func (r *relay) finish(now time.Time, code coap.Code, why string, out *output) {
 	if r.farewell == nil {
-		r.farewell, out.stopsReceiving = &coap.Message{Code: code, Payload: []byte(why)}, true
+		r.farewell = &coap.Message{Code: code, Payload: []byte(why)}
 	}
 	r.hurry(now, out)
+	r.advance(now, out)
 }
 
 // release finishes the connection because the node is stopping. The device is told that it may connect again.

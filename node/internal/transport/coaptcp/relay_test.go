@@ -310,18 +310,21 @@ func TestAReplacedConnectionDeliversItsMessagesBeforeItCloses(t *testing.T) {
 	r.pass(15 * time.Second) // the shard has no leader, and the back-off grows
 	r.out = output{}
 	r.endpoint(meter, finish)
-	if !r.out.stopsReceiving {
-		t.Error("the reader was not told to stop")
+	if r.out.stopsReceiving {
+		t.Error("the reader was told to stop before the relay had caught up")
 	}
 	r.endpoint(meter, finish)
 	r.endpoint(meter, request(coap.POST, "3/0/4")) // no response could arrive, so it is not written
 	r.want("meter CON 2.05")
 
 	r.device(notification("b")) // it was still in the socket's buffer
-	r.relay.finishReceiving(r.now, &r.out)
 	r.acknowledge(coap.Empty)
 	r.want("meter CON 2.05")
 	r.acknowledge(coap.Empty)
+	if !r.out.stopsReceiving {
+		t.Error("the reader was not told to stop")
+	}
+	r.relay.finishReceiving(r.now, &r.out)
 	if abort := r.want("device 7.05", "meter NON 7.04"); string(abort.Payload) != "connected again" {
 		t.Errorf("the device was told %q", abort.Payload)
 	}
@@ -331,15 +334,25 @@ func TestAReplacedConnectionDeliversItsMessagesBeforeItCloses(t *testing.T) {
 
 func TestARequestIsRepeatedSoonIfTheEndpointAsksForIt(t *testing.T) {
 	r := newRelayRig(t)
-	r.device(register("meter"))
-	r.relay.finishReceiving(r.now, &r.out)
-	for range 3 {
-		r.want("meter CON 0.02")
+	askToRepeat := func() {
 		r.endpoint(meter, &coap.Message{Type: coap.NonConfirmable, Code: coap.Pong, MessageID: r.forwarded.MessageID})
 		r.pass(quickRepeatPause)
 	}
-	r.acknowledge(coap.Created)
-	r.want("device 2.01", "meter CON 0.02", "meter NON 7.04")
+	r.device(register("meter"))
+	r.want("meter CON 0.02")
+	askToRepeat()
+	r.want("meter NON 7.01", "meter CON 0.02")
+
+	// Once the device has closed the connection, the relay no longer confirms that it is open, and gives up after a while.
+	r.relay.finishReceiving(r.now, &r.out)
+	for range maxAbandonedWait/quickRepeatPause - 2 {
+		askToRepeat()
+		r.want("meter CON 0.02")
+	}
+	askToRepeat()
+	if !r.relay.isDone || r.out.dropped != 1 {
+		t.Errorf("the relay is done: %t, and has dropped %d messages", r.relay.isDone, r.out.dropped)
+	}
 }
 
 func TestAConnectionEndsSomeTimeAfterADeregister(t *testing.T) {

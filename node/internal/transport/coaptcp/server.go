@@ -211,15 +211,16 @@ func (s *Server) Send(path wire.ReturnPath, sender ids.Endpoint, datagram []byte
 	s.answerInstead(path, sender, datagram, answerForClosedConnection)
 }
 
-// ReportUnreachable takes a datagram for a connection at another node that is down, and tells its sender so.
-func (s *Server) ReportUnreachable(path wire.ReturnPath, sender ids.Endpoint, datagram []byte) {
-	s.answerInstead(path, sender, datagram, answerForUnreachableNode)
+// ReportUnreachable takes a datagram for a connection at another node that is down. If the datagram expects a response, it
+// tells the sender so and returns true. The caller must then not forward the datagram.
+func (s *Server) ReportUnreachable(path wire.ReturnPath, sender ids.Endpoint, datagram []byte) bool {
+	return s.answerInstead(path, sender, datagram, answerForUnreachableNode)
 }
 
-// answerInstead responds to an endpoint's datagram in place of a relay.
+// answerInstead responds to an endpoint's datagram in place of a relay, and reports whether there was a response.
 func (s *Server) answerInstead(
 	path wire.ReturnPath, sender ids.Endpoint, datagram []byte, answer func(ids.Endpoint, *coap.Message, *output),
-) {
+) bool {
 	var m coap.Message
 	var out output
 	if coap.Parse(datagram, &m) == nil {
@@ -228,6 +229,7 @@ func (s *Server) answerInstead(
 	for _, f := range out.forwards {
 		s.o.Forward(path, f.to, f.datagram)
 	}
+	return len(out.forwards) > 0
 }
 
 // Dropped returns the number of messages that were read from devices and could not be delivered to their endpoints.
