@@ -29,6 +29,7 @@ const (
 type inbox struct {
 	messages []inbound
 	lastID   uint16
+	lastFull time.Time
 
 	firstTimeout time.Duration
 	// These fields concern the oldest message. firstSent is zero until it has been forwarded.
@@ -89,6 +90,10 @@ func (q *inbox) clear(out *output) {
 	q.messages, q.firstSent = nil, time.Time{}
 }
 
+// caughtUpTime returns from when an empty inbox shows that the device has nothing more to deliver. While the inbox was
+// full, TCP's flow control may have held back messages at the device, and they take a moment to follow.
+func (q *inbox) caughtUpTime() time.Time { return q.lastFull.Add(time.Second) }
+
 func (q *inbox) giveUpTime() time.Time { return q.firstSent.Add(exchange.MaxTransmitWait) }
 
 func (q *inbox) deadline() time.Time {
@@ -115,9 +120,11 @@ func (r *relay) advance(now time.Time, out *output) {
 		q.firstSent, q.timeout, q.nextSend, q.isAskedFor = now, q.firstTimeout, now.Add(q.firstTimeout), false
 		out.forwards = append(out.forwards, forward{m.to, m.datagram})
 	}
-	// Until the relay has caught up, flow control may be holding back further messages at the device.
-	if r.farewell != nil && !r.isEnding() && len(q.messages) == 0 {
-		out.stopsReceiving = true
+	if q.isFull() {
+		q.lastFull = now
+	}
+	if r.isCatchingUp() && len(q.messages) == 0 && !now.Before(q.caughtUpTime()) {
+		r.hasStoppedReceiving, out.stopsReceiving = true, true
 	}
 	if r.isEnding() && !r.isDone && len(q.messages) == 0 {
 		r.stopWriting(out)

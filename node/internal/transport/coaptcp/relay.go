@@ -46,9 +46,10 @@ type relay struct {
 	// decided to close the connection.
 	farewell *coap.Message
 
-	hasLastFrame bool // the device has said that it will send no more
-	isClosed     bool // nothing more is read from the connection or written to it
-	isDone       bool // the inbox has also been emptied, and the endpoint has been told
+	hasStoppedReceiving bool // the reader has been told to see the end of the stream
+	hasLastFrame        bool // the device has said that it will send no more
+	isClosed            bool // nothing more is read from the connection or written to it
+	isDone              bool // the inbox has also been emptied, and the endpoint has been told
 }
 
 // output is what a relay wants done.
@@ -156,6 +157,11 @@ func (r *relay) stopWriting(out *output) {
 
 func (r *relay) isEnding() bool { return r.isClosed || r.hasLastFrame }
 
+// isCatchingUp reports whether the connection is to be closed, and is still being read.
+func (r *relay) isCatchingUp() bool {
+	return r.farewell != nil && !r.hasStoppedReceiving && !r.isEnding()
+}
+
 // deadline returns when tick must be called, or the zero time for never.
 func (r *relay) deadline() time.Time {
 	switch {
@@ -163,6 +169,8 @@ func (r *relay) deadline() time.Time {
 		return time.Time{}
 	case r.inbox.isWaiting():
 		return r.inbox.deadline()
+	case r.isCatchingUp():
+		return r.inbox.caughtUpTime()
 	case !r.unregisteredSince.IsZero():
 		return r.unregisteredSince.Add(bindTimeout)
 	case r.pingAfter == 0:
@@ -180,6 +188,8 @@ func (r *relay) tick(now time.Time, out *output) {
 	case deadline.IsZero() || now.Before(deadline):
 	case r.inbox.isWaiting():
 		r.retransmit(now, out)
+	case r.isCatchingUp():
+		r.advance(now, out)
 	case !r.unregisteredSince.IsZero():
 		r.abort(now, "no device has registered over this connection within two minutes", out)
 	case r.isPinging:

@@ -332,6 +332,24 @@ func TestAReplacedConnectionDeliversItsMessagesBeforeItCloses(t *testing.T) {
 	r.want("meter NON 7.04")
 }
 
+func TestAConnectionThatWasHeldBackIsReadALittleLonger(t *testing.T) {
+	r := registeredRig(t)
+	for range maxInbox {
+		r.device(notification("a"))
+	}
+	r.relay.release(r.now, &r.out)
+	for range maxInbox {
+		r.want("meter CON 2.05")
+		r.acknowledge(coap.Empty)
+	}
+	r.pass(time.Second - 1)
+	isEarly := r.out.stopsReceiving
+	r.pass(1)
+	if isEarly || !r.out.stopsReceiving {
+		t.Errorf("the reader was stopped early: %t, and in the end: %t", isEarly, r.out.stopsReceiving)
+	}
+}
+
 func TestARequestIsRepeatedSoonIfTheEndpointAsksForIt(t *testing.T) {
 	r := newRelayRig(t)
 	askToRepeat := func() {
