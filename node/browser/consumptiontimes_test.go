@@ -33,6 +33,9 @@ import (
 
 // TestConsumptionExportTimes prints what the export of a month of half-hour readings costs a node on one core, for a
 // tenth of METERS meters and for all of them. It fails if an export misses the goal for its time or its memory.
+//
+// The first export also fills the store's block cache, which is empty after the start and has its own limit. Its memory
+// is therefore printed, but not compared with the goal.
 func TestConsumptionExportTimes(t *testing.T) {
 	meters, err := strconv.Atoi(os.Getenv("METERS"))
 	if err != nil {
@@ -50,11 +53,10 @@ func TestConsumptionExportTimes(t *testing.T) {
 			idle, cancel := context.WithTimeout(t.Context(), 10*time.Second)
 			defer cancel()
 			fmt.Println("without an export:", f.serveUpdates(t, idle))
-			for _, query := range []string{
-				"series=W.use&kind=interval&interval=30m&format=csv", "series=W.use&kind=interval&interval=30m&format=xlsx",
-				"series=W.total&kind=total&format=csv",
-			} {
-				fmt.Printf("%d meters, %s:\n  %s\n", count, query, f.timeExport(t, address+query))
+			const intervals = "series=W.use&kind=interval&interval=30m&format="
+			for i, query := range []string{intervals + "csv", intervals + "csv", intervals + "xlsx", "series=W.total&kind=total&format=csv"} {
+				isCold := i == 0
+				fmt.Printf("%d meters, %s, empty cache %v:\n  %s\n", count, query, isCold, f.timeExport(t, address+query, isCold))
 			}
 		})
 	}
@@ -175,7 +177,7 @@ func (f *meterFleet) serveUpdates(t *testing.T, during context.Context) string {
 }
 
 // timeExport downloads an export while the meters send Updates, and describes what it has cost.
-func (f *meterFleet) timeExport(t *testing.T, address string) string {
+func (f *meterFleet) timeExport(t *testing.T, address string, isCold bool) string {
 	meter := f.process.Meter()
 	memoryBefore, _ := meter.Memory()
 	cpuBefore, begun, peak := cpuOf(t, meter), time.Now(), memoryBefore
@@ -206,7 +208,7 @@ func (f *meterFleet) timeExport(t *testing.T, address string) string {
 		(rows != f.count || bytes.Contains(reply.Body, []byte("gap")) || bytes.Contains(reply.Body, []byte("missing"))) {
 		t.Errorf("the export has %d rows, or flags: %.300s", rows, reply.Body)
 	}
-	if took > 3*time.Minute || additional > 200 {
+	if took > 3*time.Minute || additional > 200 && !isCold {
 		t.Error("the export has missed the goal of three minutes and 200 MiB")
 	}
 	return fmt.Sprintf("%.1f s, %.1f s of CPU, %d MiB of additional memory, a file of %.1f MiB; %s",
