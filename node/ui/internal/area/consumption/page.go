@@ -117,7 +117,7 @@ const schedulePage = "reports/_new"
 func (p *page) addDownloads(v *web.Visit) {
 	query := p.Settings.pageQuery()
 	p.CSV, p.Excel = web.WithQuery(pagePath+"."+api.CSV, query), web.WithQuery(pagePath+"."+api.Excel, query)
-	if v.Can(access.TenantAdmin) && v.Site.Catalog.Pages[schedulePage].Show != nil {
+	if v.Can(access.TenantAdmin) {
 		p.Schedule = web.WithQuery(web.Root+schedulePage, url.Values{
 			"type": {"consumption"}, "query": {p.Settings.reportQuery().Encode()}, "timeZone": {p.Settings.Zone()},
 		})
