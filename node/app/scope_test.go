@@ -6,6 +6,7 @@ import (
 	"io"
 	"net/http"
 	"net/url"
+	"path/filepath"
 	"strings"
 	"testing"
 
@@ -15,6 +16,7 @@ import (
 	"dormouse/codec/wire"
 	"dormouse/node/app"
 	"dormouse/node/app/apptest"
+	"dormouse/node/cli"
 	"dormouse/node/formats"
 	"dormouse/persistence/store"
 )
@@ -222,6 +224,29 @@ func TestLimitingAUserEndsHerStream(t *testing.T) {
 			return fmt.Errorf("the stream is still open")
 		}
 	}))
+}
+
+func TestLimitSurvivesARestore(t *testing.T) {
+	long(t)
+	t.Parallel()
+	c := settings(t.TempDir())
+	n := start(t, c, app.Options{})
+	d := &scopeWorld{t: t, nodes: []node{n}, admin: n.api}
+	north := d.create(platform.ObjectsPath, `{"name":"North","type":"c8y_DeviceGroup","c8y_IsDeviceGroup":{}}`)
+	d.assign(north, d.register("n1", ""))
+	d.register("s1", "South")
+	d.addUser("ann", `["`+north+`"]`)
+
+	run, file := typed(t, n), filepath.Join(t.TempDir(), "backup.tar")
+	run(cli.Done, "", "backup", file)
+	n.api.Close()
+	check(t, n.Stop())
+	c.SealKeyFile, c.Data = filepath.Join(c.Data, "seal.key"), t.TempDir()
+	run(cli.Done, "", "restore", file, "--data", c.Data, "--seal-key-file", c.SealKeyFile)
+	restored := start(t, c, app.Options{}).api
+	if all, limited := d.countDevices(restored), d.countDevices(restored.As("management/ann", annsWord)); all != 2 || limited != 1 {
+		t.Errorf("after the restore, Ann counts %d of %d devices, want 1 of 2", limited, all)
+	}
 }
 
 func TestLimitsWaitForFormatLevel5(t *testing.T) {
