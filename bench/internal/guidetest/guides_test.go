@@ -24,7 +24,7 @@ type guide struct {
 	until string   // the heading at which the steps end, if the page continues with other examples
 	tools []string // other programs that the steps run
 	long  bool     // the steps wait for simulated devices for more than about 15 seconds
-
+	mails string   // a text in the Excel workbook that the steps send to mailServerAddress
 }
 
 var guides = []guide{
@@ -47,6 +47,7 @@ var guides = []guide{
 	{page: "meters.md", flags: "--accept-unknown", long: true},
 	{page: "migrating.md", tools: []string{"jq"}},
 	{page: "software.md", long: true},
+	{page: "water-utility.md", long: true, mails: "004711"},
 }
 
 func TestGuides(t *testing.T) {
@@ -62,12 +63,19 @@ func TestGuides(t *testing.T) {
 				return
 			}
 			r := &reader{terminal: openTerminal(t, programs), page: "docs/" + g.page}
+			var box mailbox
+			if g.mails != "" {
+				box = openMailbox(t)
+			}
 			steps := r.stepsUntil(g.until)
 			if !startsNode.MatchString(steps[0].commands) {
 				r.startNode("dormouse " + g.flags)
 			}
 			for _, s := range steps {
 				r.follow(s)
+			}
+			if box != nil {
+				box.wantWorkbook(t, g.mails)
 			}
 		})
 	}
