@@ -343,6 +343,11 @@ GROUPS_OF_FLEET ?= 1000
 group-table:
 	FLEET=$(FLEET) GROUPS_OF_FLEET=$(GROUPS_OF_FLEET) $(GO) test -run '^$$' -bench GroupTable -benchtime 5x -timeout 60m ./node/fleet
 
+## attribute-search: time searches by attribute among FLEET devices, and print the memory of the search tables
+.PHONY: attribute-search
+attribute-search:
+	FLEET=$(FLEET) $(GO) test -run '^$$' -bench AttributeSearch -benchtime 5x -timeout 60m ./node/fleet
+
 ## newest: the newest 100 measurements of all devices among a million values and among VALUES, and
 ## the ratio of their costs. PAGES=. adds the oldest 100, and those of half an hour
 VALUES ?= 100000000

@@ -90,7 +90,10 @@ func (v *Value) OccursIn(value string) bool {
 	first := v.Text[0]
 	for i := range len(value) {
 		c := value[i]
-		mayMatch := c|' ' == first|' ' || first >= utf8.RuneSelf && utf8.RuneStart(c)
+		mayMatch := c|' ' == first|' ' // most positions can be ruled out by the first byte
+		if first >= utf8.RuneSelf {
+			mayMatch = c >= utf8.RuneSelf && utf8.RuneStart(c)
+		}
 		if mayMatch && HasPrefix(value[i:], v.Text) {
 			return true
 		}

@@ -56,10 +56,11 @@ func CutPrefix(text string) (name string, found bool) {
 }
 
 // Normalize returns the form in which a value is stored, so that values that look the same are also equal. It
-// replaces each run of line breaks and other control characters by one space, removes white space and invisible
-// marks at both ends, and converts the text to Unicode normalization form NFC.
+// replaces each run of white space and control characters by one space, removes spaces and invisible marks at
+// both ends, and converts the text to Unicode normalization form NFC.
 func Normalize(value string) string {
-	value = strings.Join(strings.FieldsFunc(value, unicode.IsControl), " ")
+	isSeparator := func(r rune) bool { return unicode.IsSpace(r) || unicode.IsControl(r) }
+	value = strings.Join(strings.FieldsFunc(value, isSeparator), " ")
 	isInvisible := func(r rune) bool { return unicode.IsSpace(r) || unicode.Is(unicode.Cf, r) }
 	return norm.NFC.String(strings.TrimFunc(value, isInvisible))
 }

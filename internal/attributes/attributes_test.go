@@ -28,6 +28,7 @@ func TestValidate(t *testing.T) {
 		`null`:                                     `null`,
 		longest:                                    longest,
 		fragmentWith(MaxCount):                     fragmentWith(MaxCount),
+		`{"a":"Mill\u00a0Lane  3"}`:                `{"a":"Mill Lane 3"}`,
 	} {
 		if got, err := Validate([]byte(sent)); err != nil || string(got) != stored {
 			t.Errorf("%s is stored as %s, want %s; %v", sent, got, stored, err)
