@@ -101,7 +101,7 @@ var (
 		"rows":   "The rows of the devices or, with by=group, of the groups, sorted by name and then by period.",
 		"totals": "The sum for each period, in which each device counts once.",
 	}).member("totals", consumptionTotalSchema).member("rows", &schema{
-		tree:  tree{"oneOf": []any{deviceRowSchema.reference(), groupRowSchema.reference()}},
+		tree:  tree{"anyOf": []any{deviceRowSchema.reference(), groupRowSchema.reference()}},
 		parts: []*schema{deviceRowSchema, groupRowSchema},
 	})
 	proposalsSchema = schemaOf[consumption.Proposals]("ConsumptionSeries", notes{
