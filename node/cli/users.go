@@ -100,18 +100,24 @@ func (p *people) addUser(groups []string) error {
 		return err
 	}
 	body := map[string]any{"userName": p.arguments[0], "accessRoles": p.arguments[1:]}
+	var wanted []string
 	if len(groups) > 0 {
-		if body["deviceGroups"], err = p.findGroupIDs(groups); err != nil {
+		if wanted, err = p.findGroupIDs(groups); err != nil {
 			return err
 		}
+		body["deviceGroups"] = wanted
 	}
 	password, err := p.password()
 	if err != nil {
 		return err
 	}
 	body["password"] = password
-	if err := p.ask(http.MethodPost, path, body, nil); err != nil {
+	var created listedUser
+	if err := p.ask(http.MethodPost, path, body, &created); err != nil {
 		return err
+	}
+	if err := checkScopeApplied(wanted, created.DeviceGroups); err != nil {
+		return p.removeWronglyScopedUser(err)
 	}
 	p.told(password)
 	return p.say("The user %s/%s was created, and can now log in.", shown(p.tenant), shown(p.arguments[0]))

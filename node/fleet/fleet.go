@@ -50,6 +50,8 @@ type common struct {
 	ownerHook services.Hook
 	// rewriteFilters is nil unless OnGroupRename has set it.
 	rewriteFilters services.FilterRewriter
+	// limitedViews is nil unless SetLimitedViews has set it.
+	limitedViews LimitedViews
 
 	hasServerCertificate func(name string) bool // may be nil
 

@@ -54,6 +54,9 @@ func (f *Fleet) renameGroup(ctx context.Context, r *groupnames.Rename, c platfor
 		err = fmt.Errorf("%w (%v)", backend.Refuse(backend.ErrBusy, "The group was not renamed, because the filters that name it could not be updated. Try again."), err)
 	} else if m, err = updateObject.Call(ctx, f, objectArgs{ID: r.Group, Change: c}); err == nil {
 		lastStep = r.Finish
+		if err := f.renameInLimitedViews(context.WithoutCancel(ctx), *r); err != nil {
+			f.logger.Warn("some saved views of limited users still contain the old name of a renamed group", "group", r.Group, "error", err)
+		}
 	} else if verdict, _ := backend.Judge(err); verdict.Status >= http.StatusInternalServerError {
 		return m, err
 	}
@@ -77,5 +80,5 @@ func (f *Fleet) FollowRename(ctx context.Context, v words.Value, selected []ids.
 		return nil
 	}
 	r := groupnames.Rename{Group: group, Old: v.Text, New: names[group], Names: names, Level: f.env.FormatLevel()}
-	return f.rewriteFilters(ctx, f.whose.tenant, r.Finish)
+	return errors.Join(f.rewriteFilters(ctx, f.whose.tenant, r.Finish), f.renameInLimitedViews(ctx, r))
 }

@@ -42,16 +42,9 @@ func (f *Fleet) Narrow(s *scope.Scope) (any, error) {
 // ResolveScope implements scope.Resolver. The assigned groups are read for each call, so deleting one takes
 // effect at once. Their subgroups come from a tree that may be groupTreeLife old.
 func (f *Fleet) ResolveScope(ctx context.Context, assigned access.DeviceScope) (*scope.Scope, error) {
-	v := f.request()
-	var roots []ids.Object
-	for _, g := range assigned.Groups() {
-		m, found, err := v.other(g.ID)
-		if err != nil {
-			return nil, err
-		}
-		if found && m.Has(isGroup) && m.Created.UnixMilli() == g.Created {
-			roots = append(roots, g.ID)
-		}
+	roots, err := f.existingGroups(assigned)
+	if err != nil {
+		return nil, err
 	}
 	if len(roots) == 0 {
 		return scope.New(nil), nil
@@ -61,6 +54,21 @@ func (f *Fleet) ResolveScope(ctx context.Context, assigned access.DeviceScope) (
 		return nil, err
 	}
 	return scope.New(tree.matchGroups(&words.Value{}, roots)), nil
+}
+
+// existingGroups returns those of a user's assigned groups that have not been deleted since they were assigned.
+func (f *Fleet) existingGroups(assigned access.DeviceScope) (groups []ids.Object, err error) {
+	v := f.request()
+	for _, g := range assigned.Groups() {
+		m, found, err := v.other(g.ID)
+		if err != nil {
+			return nil, err
+		}
+		if found && m.Has(isGroup) && m.Created.UnixMilli() == g.Created {
+			groups = append(groups, g.ID)
+		}
+	}
+	return groups, nil
 }
 
 // groupTreeLife is how long a node reuses a tenant's group tree for the requests of limited users.

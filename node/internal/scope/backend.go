@@ -220,7 +220,11 @@ func (b Backend) Operations(ctx context.Context, f backend.OperationFilter, p ba
 	if inScope, err := b.contains(ctx, f.Device); err != nil || !inScope {
 		return none, err
 	}
-	return b.inner.Operations(ctx, f, p)
+	list, err := b.inner.Operations(ctx, f, p)
+	for i := range list.Items {
+		list.Items[i] = redacted(list.Items[i])
+	}
+	return list, err
 }
 
 // Operation returns an operation of a device in the scope.
@@ -233,7 +237,7 @@ func (b Backend) Operation(ctx context.Context, id ids.Operation) (platform.Oper
 	if err := b.requireOwner(ctx, op.Device, err, missing); err != nil {
 		return platform.Operation{}, err
 	}
-	return op, nil
+	return redacted(op), nil
 }
 
 // CreateOperation queues commands for a device in the scope.
@@ -246,7 +250,8 @@ func (b Backend) CreateOperation(ctx context.Context, n platform.NewOperation, o
 	if err != nil {
 		return platform.Operation{}, err
 	}
-	return b.inner.CreateOperation(ctx, n, once)
+	op, err := b.inner.CreateOperation(ctx, n, once)
+	return redacted(op), err
 }
 
 // UpdateOperation changes the status of an operation of a device in the scope.
@@ -254,5 +259,6 @@ func (b Backend) UpdateOperation(ctx context.Context, id ids.Operation, c platfo
 	if _, err := b.Operation(ctx, id); err != nil {
 		return platform.Operation{}, err
 	}
-	return b.inner.UpdateOperation(ctx, id, c)
+	op, err := b.inner.UpdateOperation(ctx, id, c)
+	return redacted(op), err
 }

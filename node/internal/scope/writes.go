@@ -43,8 +43,8 @@ func allowedChange(m *platform.ManagedObject, c platform.ObjectChange) (allowed 
 	return allowed, nil
 }
 
-// gatewayObject is the ID of the LwM2M object in which a gateway lists its end devices.
-const gatewayObject = 25
+// GatewayObject is the ID of the LwM2M object in which a gateway lists its end devices.
+const GatewayObject = 25
 
 // prefixedPath matches a command whose path begins with the prefix of an end device, such as
 // "read /dev1/3303". A prefix is never a number.
@@ -75,7 +75,7 @@ func checkOperation(n *platform.NewOperation) error {
 			return forbid("use the command " + line.Verb.String())
 		case line.File != "":
 			return forbid("write a file (binary:) to a device")
-		case slices.Contains(line.Paths, lwm2m.Path{}):
+		case usesRootPath(line):
 			return forbid("use the root path /, because it includes the end devices of a gateway")
 		case changesEndDevices(line):
 			return forbid("change the list of a gateway's end devices (object 25)")
@@ -84,12 +84,19 @@ func checkOperation(n *platform.NewOperation) error {
 	return nil
 }
 
+// AllowsCommands reports whether a limited operator may send the command text to a device of the scope.
+func AllowsCommands(text string) bool {
+	return checkOperation(&platform.NewOperation{Text: text}) == nil
+}
+
+func usesRootPath(line *command.Line) bool { return slices.Contains(line.Paths, lwm2m.Path{}) }
+
 // changesEndDevices reports whether a command does anything to the gateway object other than reading it.
 func changesEndDevices(line *command.Line) bool {
 	if line.Verb == command.Read || line.Verb == command.ReadComposite || line.Verb == command.Discover {
 		return false
 	}
-	inGateway := func(p lwm2m.Path) bool { return p.Len() > 0 && p.Object() == gatewayObject }
+	inGateway := func(p lwm2m.Path) bool { return p.Len() > 0 && p.Object() == GatewayObject }
 	return slices.ContainsFunc(line.Paths, inGateway) ||
 		slices.ContainsFunc(line.Values, func(v command.Value) bool { return inGateway(v.Path) })
 }

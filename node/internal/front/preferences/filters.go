@@ -13,17 +13,60 @@ import (
 // RewriteFilters applies rewrite to the device filter of every saved view of a tenant's users, for example
 // when a device group is renamed. A view is left unchanged if the new filter would exceed a limit, because
 // one user's view must not block the renaming. The method is a services.FilterRewriter.
+//
+// It skips users who are limited to device groups, because rewrite may insert the name of a group that they
+// must not see. RewriteLimitedViews handles their views.
 func (s *Store) RewriteFilters(ctx context.Context, tenant string, rewrite func(filter string) string) error {
+	return s.eachUser(tenant, func(user *access.Principal, assigned access.DeviceScope) error {
+		if assigned.Limited() {
+			return nil
+		}
+		return s.rewriteViews(ctx, user, rewrite)
+	})
+}
+
+// RewriteLimitedViews is like RewriteFilters, for the users who are limited to device groups. It applies the
+// function that rewriterFor returns for a user's groups, and skips the user if that function is nil.
+func (s *Store) RewriteLimitedViews(ctx context.Context, tenant string,
+	rewriterFor func(access.DeviceScope) (func(filter string) string, error)) error {
+	return s.eachUser(tenant, func(user *access.Principal, assigned access.DeviceScope) error {
+		if !assigned.Limited() {
+			return nil
+		}
+		rewrite, err := rewriterFor(assigned)
+		if err != nil || rewrite == nil {
+			return err
+		}
+		return s.rewriteViews(ctx, user, rewrite)
+	})
+}
+
+// eachUser calls visit for each of a tenant's users who has preferences, and stops at the first error.
+func (s *Store) eachUser(tenant string, visit func(*access.Principal, access.DeviceScope) error) error {
 	var users []string
-	prefix := recordKey(access.Named(tenant), "")
+	tenant = access.Named(tenant)
+	prefix := recordKey(tenant, "")
 	err := s.group.Scan(wire.ClassDefinition, prefix, nil, false, func(key, _ []byte) (bool, error) {
 		users = append(users, string(key[len(prefix):]))
 		return true, nil
 	})
 	for i := 0; i < len(users) && err == nil; i++ {
-		err = s.rewriteViews(ctx, &access.Principal{Tenant: access.Named(tenant), Home: access.Named(tenant), User: users[i]}, rewrite)
+		var assigned access.DeviceScope
+		if assigned, err = s.scopeOf(tenant, users[i]); err == nil {
+			err = visit(&access.Principal{Tenant: tenant, Home: tenant, User: users[i]}, assigned)
+		}
 	}
 	return err
+}
+
+// scopeOf returns the device groups to which a user is limited. A user without a stored record has no limit.
+func (s *Store) scopeOf(tenant, name string) (access.DeviceScope, error) {
+	record, found, err := s.group.Get(wire.ClassUser, access.UserKey(tenant, name))
+	if err != nil || !found {
+		return access.DeviceScope{}, err
+	}
+	user, err := access.ParseUser(tenant, name, record)
+	return user.Scope, err
 }
 
 // rewriteViews applies rewrite to the device filter of each of one user's saved views, and stores the

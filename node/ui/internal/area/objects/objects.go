@@ -7,6 +7,7 @@ import (
 
 	"dormouse/actors/access"
 	"dormouse/codec/lwm2m"
+	"dormouse/node/internal/scope"
 	"dormouse/node/ui/internal/kit/devicepage"
 	"dormouse/node/ui/internal/kit/objectmodel"
 	"dormouse/node/ui/internal/kit/operationview"
@@ -25,6 +26,7 @@ type objectsPage struct {
 	Object     *instanceView                // nil for a device without objects
 	Operations []operationview.View
 	CanAsk     bool
+	CanChange  bool       // the user may send other commands than read and discover to the shown object
 	CanRecord  bool       // the user may record the shown object
 	Recorded   bool       // the device type already observes the object automatically
 	CanSee     bool       // the user may see operations
@@ -82,7 +84,8 @@ func showObjects(v *web.Visit, top *devicepage.Header) (web.View, error) {
 		})
 		// Objects 0 to 2 configure servers, so they cannot be recorded.
 		p.CanRecord = p.Object.Known && at.Object() > 2 && v.Can(access.ProtocolWrite)
-		if p.CanAsk {
+		p.CanChange = p.CanAsk && !(v.IsLimited() && at.Object() == scope.GatewayObject)
+		if p.CanChange {
 			p.Object.openForm(v, &found.Objects[here], values)
 		}
 	} else if v.PathValue("object") != "" {

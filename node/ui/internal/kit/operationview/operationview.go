@@ -11,6 +11,7 @@ import (
 	"dormouse/actors/command"
 	"dormouse/codec/platform"
 	"dormouse/node/client"
+	"dormouse/node/internal/scope"
 	"dormouse/node/ui/internal/kit/jsonvalue"
 	"dormouse/node/ui/internal/kit/prose"
 	"dormouse/node/ui/internal/kit/statelook"
@@ -34,6 +35,9 @@ type View struct {
 
 // Short returns the command, shortened for lists.
 func (t View) Short() string { return prose.Clip(t.Text, prose.MaxTextLength) }
+
+// RetryIsInScope reports whether a user who is limited to device groups may send RetryCommand.
+func (t View) RetryIsInScope() bool { return scope.AllowsCommands(t.RetryCommand) }
 
 // LineView is one command line of an operation, with its result.
 type LineView struct {

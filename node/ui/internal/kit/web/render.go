@@ -142,6 +142,7 @@ func (s *Site) Render(w http.ResponseWriter, v *Visit, shown View) {
 	}
 	if live := StreamOf(v.Request); live != nil {
 		live.current = f.parts
+		live.unavailable = shown.Status == http.StatusNotFound || shown.Status == http.StatusForbidden
 		return
 	}
 	status := shown.Status

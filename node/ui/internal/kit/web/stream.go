@@ -45,6 +45,8 @@ type Stream struct {
 	sent    map[string]string // the live parts as last sent, by ID
 	current map[string]string
 
+	unavailable bool // the page's subject, such as a device, has been deleted, or the user may no longer see it
+
 	pause time.Duration // shortest pause between two refreshes; see Visit.SetRefreshPause
 
 	pausedUntil time.Time // an expensive page renders no live part before this time; see IsDue
@@ -143,6 +145,7 @@ func (s *Site) serveStream(w http.ResponseWriter, r *http.Request) {
 	p := &Stream{site: s, sent: map[string]string{}}
 	s.awaitNewSession(r)
 	var lastEvent, nextRefresh time.Time
+	sentUnavailable := false
 	for {
 		if start := time.Now(); !start.Before(nextRefresh) {
 			if err := p.refresh(ctx, r, address); err != nil {
@@ -163,6 +166,11 @@ func (s *Site) serveStream(w http.ResponseWriter, r *http.Request) {
 				return
 			}
 			lastEvent = time.Now()
+		}
+		if p.unavailable != sentUnavailable {
+			if sentUnavailable = p.unavailable; sendEvent(w, out, "unavailable", sentUnavailable) != nil {
+				return
+			}
 		}
 		if !timing.Sleep(ctx, min(time.Until(nextRefresh), heartbeatInterval)) {
 			return

@@ -130,12 +130,31 @@
     closeStream();
     stream = new EventSource(to);
     stream.addEventListener("parts", (e) => { lastEventTime = Date.now(); updateParts(JSON.parse(e.data)); showStreamStatus(); });
+    stream.addEventListener("open", () => showUnavailable(false));
+    stream.addEventListener("unavailable", (e) => showUnavailable(JSON.parse(e.data)));
     stream.addEventListener("over", (e) => {
       streamEnded = true;
       closeStream();
       showStreamStatus();
       if (e.data === '"session"') document.dispatchEvent(new Event("session:ended"));
     });
+  }
+
+  /**
+   * showUnavailable adds or removes the notice that the page's subject, such as a device, has been deleted or
+   * is hidden from the user. An error page needs no such notice.
+   * @param {boolean} unavailable
+   */
+  function showUnavailable(unavailable) {
+    const main = byID("main"), shown = byID("unavailable");
+    if (shown) shown.remove();
+    if (!unavailable || !main || main.querySelector("[data-error-page]")) return;
+    const note = document.createElement("div");
+    note.id = "unavailable";
+    note.className = "note bad";
+    note.setAttribute("role", "alert");
+    note.innerHTML = "<div><b>This page is no longer updated.</b><p>What it shows has been deleted, or you no longer have access to it.</p></div>";
+    main.prepend(note);
   }
 
   function closeStream() {
@@ -157,6 +176,7 @@
   // ---- keyboard shortcuts ----
 
   const destinations = { o: "/ui/", a: "/ui/alarms", p: "/ui/operations", c: "/ui/cluster", d: "/ui/devices", f: "/ui/firmware", t: "/ui/types", m: "/ui/me" };
+  const closedToLimitedUsers = ["p", "c", "f", "t"]; // users who are limited to device groups cannot open these
   let prefixTime = 0; // when "g" was pressed; the next key chooses a destination
 
   /** @param {number} by */
@@ -193,6 +213,8 @@
     if (on.closest("dialog")) return;
     if (e.ctrlKey || e.metaKey || e.altKey || !document.body.hasAttribute("data-keys")) return;
     if (prefixTime && Date.now() - prefixTime < 1500 && e.key in destinations) {
+      prefixTime = 0;
+      if (document.body.hasAttribute("data-limited") && closedToLimitedUsers.includes(e.key)) return;
       location.href = destinations[/** @type {keyof typeof destinations} */ (e.key)];
       return;
     }
