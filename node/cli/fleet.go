@@ -46,7 +46,9 @@ func (p *people) sendFile(method string, f files) error {
 			_ = p.say("Uploading part %d of %d.", i+1, len(list))
 		}
 		n, err := p.sendPart(method, f, part)
-		if err != nil {
+		if err != nil && i+1 < len(list) {
+			return fmt.Errorf("%w\nThe parts after part %d were not uploaded, so run the command again", err, i+1)
+		} else if err != nil {
 			return err
 		}
 		bad += n
@@ -79,6 +81,10 @@ func (p *people) sendPart(method string, f files, sent part) (bad int, err error
 		return 0, err
 	}
 	op, err := platform.ParseOperation(answer)
+	if err != nil {
+		return 0, err
+	}
+	accepted := op.ID
 	for last := ""; err == nil && op.Status != platform.Successful && op.Status != platform.Failed; {
 		time.Sleep(pollFiles)
 		if answer, err = p.api.do(http.MethodGet, platform.OperationsPath+"/"+op.ID.String(), nil); err == nil {
@@ -90,7 +96,8 @@ func (p *people) sendPart(method string, f files, sent part) (bad int, err error
 		}
 	}
 	if err != nil {
-		return 0, err
+		return 0, fmt.Errorf("%w\nThe node had already accepted the upload, and continues to process it, also after a "+
+			"restart. To see the result, run: dormouse operations show %s", err, accepted)
 	}
 	if op.Result == "" && op.Failure != "" {
 		return 0, errors.New(op.Failure)

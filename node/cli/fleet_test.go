@@ -2,6 +2,9 @@ package cli
 
 import (
 	"fmt"
+	"io"
+	"net/http"
+	"net/http/httptest"
 	"strings"
 	"testing"
 )
@@ -37,5 +40,22 @@ func TestPartsOfAFileInUTF16WithATitle(t *testing.T) {
 	list := parts([]byte(file), len(header)+2)
 	if len(list) != 2 || string(list[1].text) != header+"b\n" || list[1].before != 1 {
 		t.Errorf("%+v", list)
+	}
+}
+
+func TestImportSaysThatTheNodeHadAcceptedTheFile(t *testing.T) {
+	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if r.Method != http.MethodPost {
+			panic(http.ErrAbortHandler)
+		}
+		io.WriteString(w, `{"id":"4711","deviceId":"1","status":"PENDING"}`)
+	}))
+	defer server.Close()
+	var told strings.Builder
+	system := System{strings.NewReader("ID\na\n"), io.Discard, &told, func(string) string { return "" }}
+	status := Devices([]string{"import", "-", "--update", "--api", server.URL}, system)
+	if status != Failed || !strings.Contains(told.String(), "had already accepted the upload") ||
+		!strings.Contains(told.String(), "dormouse operations show 4711") {
+		t.Errorf("status %d: %s", status, &told)
 	}
 }

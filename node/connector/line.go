@@ -15,6 +15,7 @@ import (
 	"dormouse/codec/securitystore"
 	"dormouse/internal/util/timing"
 	"dormouse/node/backend"
+	"dormouse/node/fleet"
 )
 
 const (
@@ -85,6 +86,9 @@ func named(text string) (column, reason string) {
 func (w *worker) register(ctx context.Context, line *provision.Line) connector.Outcome {
 	call := w.callOf(line.Number)
 	err := patiently(ctx, func() error {
+		if err := w.checkDuplicate(ctx, line, call); err != nil {
+			return err
+		}
 		group, err := w.groups.at(ctx, w.devices, line.Device.Path)
 		if err != nil {
 			return err
@@ -99,6 +103,21 @@ func (w *worker) register(ctx context.Context, line *provision.Line) connector.O
 		return w.devices.AddChild(ctx, group, platform.ChildAssets, id)
 	})
 	return w.outcome(ctx, line, connector.Created, err)
+}
+
+// checkDuplicate returns backend.ErrConflict if a line names a group and a device that already exists, so that such a
+// line creates no empty group. A device that an earlier attempt of the same call has created is not a duplicate.
+func (w *worker) checkDuplicate(ctx context.Context, line *provision.Line, call fleet.Call) error {
+	if line.Device.Path == "" {
+		return nil
+	}
+	_, err := w.devices.Differences(&provision.Device{Endpoint: line.Device.Endpoint})
+	if err == nil {
+		_, err = w.devices.RegisterAs(ctx, line.Device, call)
+	} else if errors.Is(err, backend.ErrNotFound) {
+		return nil
+	}
+	return err
 }
 
 // maxGroups bounds the groups that are remembered of a file.

@@ -3,6 +3,7 @@ package connector
 import (
 	"context"
 	"errors"
+	"slices"
 	"strings"
 
 	"dormouse/actors/connector"
@@ -10,6 +11,9 @@ import (
 	"dormouse/codec/provision"
 	"dormouse/node/backend"
 )
+
+// pathColumn is the column of an import file that names the device's group.
+const pathColumn = "PATH"
 
 // importLine creates the device that one line of an import file describes. If the device already exists, the
 // result lists the columns in which the line differs from the stored configuration. If update is true, the
@@ -59,7 +63,11 @@ func (w *worker) update(ctx context.Context, line *provision.Line, columns []str
 		if !configurationDiffers {
 			return w.mergeDetails(ctx, line)
 		}
-		group, err := w.groups.at(ctx, w.devices, line.Device.Path)
+		path := line.Device.Path
+		if !slices.Contains(columns, pathColumn) {
+			path = "" // the device stays where it is, so no group needs to be created
+		}
+		group, err := w.groups.at(ctx, w.devices, path)
 		if err == nil {
 			err = w.devices.UpdateFrom(ctx, line.Device, group)
 		}

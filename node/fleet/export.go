@@ -18,14 +18,15 @@ const exportChunk = 64 << 10
 // operator registered as he did, with what their managed objects say by now; those that
 // came by themselves or have credentials alone with what is known of them. Keys are in it
 // where they are wanted. End devices are not: their gateways bring them. The file has
-// columns for attributes and positions only if some device has them.
+// columns for attributes and positions only if some device has them. The column PATH names
+// a group that the device is in now.
 func (f *Fleet) Export(ctx context.Context, keys bool, w io.Writer) error {
 	v := f.request()
 	columns, err := v.exportColumns(ctx)
 	if err != nil {
 		return err
 	}
-	file := columns.AppendHeader(nil)
+	file, groups := columns.AppendHeader(nil), v.newGroupLocator()
 	for _, class := range []wire.Class{wire.ClassObject, wire.ClassCredentials} {
 		for shard := range ids.Shard(f.env.Shards) {
 			devices := class // of other tenants: by their index
@@ -52,6 +53,9 @@ func (f *Fleet) Export(ctx context.Context, keys bool, w io.Writer) error {
 				}
 				if !found {
 					continue
+				}
+				if d.Path, err = groups.exportedPath(id.Object(), d.Path); err != nil {
+					return err
 				}
 				var details provision.Details
 				if known && v.hasAttributes() {

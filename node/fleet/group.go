@@ -48,7 +48,7 @@ func (f *Fleet) groupIn(ctx context.Context, parent ids.Object, name string) (id
 		return 0, backend.Refuse(backend.ErrUnprocessable, "A group name must have 1 to %d bytes, but it is %.80q.", platform.MaxName, name)
 	}
 	for place := range groupPlaces {
-		id := f.env.Key.Endpoint(fmt.Sprintf("group\x00%s\x00%d\x00%d\x00%s", f.whose.tenant, parent, place, name)).Object()
+		id := f.request().groupID(parent, place, name)
 		m, found, err := f.everybodys().object(id, time.Now())
 		if err != nil {
 			return 0, err
@@ -64,6 +64,11 @@ func (f *Fleet) groupIn(ctx context.Context, parent ids.Object, name string) (id
 		}
 	}
 	return f.findGroup(ctx, parent, name)
+}
+
+// groupID returns one of the IDs that a new group with the given parent and name can get. See groupPlaces.
+func (v view) groupID(parent ids.Object, place int, name string) ids.Object {
+	return v.env.Key.Endpoint(fmt.Sprintf("group\x00%s\x00%d\x00%d\x00%s", v.whose.tenant, parent, place, name)).Object()
 }
 
 // isIn reports that a group has the name and the parent, or none yet: its maker may have

@@ -13,20 +13,30 @@ import (
 )
 
 // Differences returns the names of the columns in which a line of an import file differs from the
-// stored configuration of the device. It returns backend.ErrNotFound if the tenant has no device with
-// that endpoint name.
+// stored configuration of the device. The column PATH is compared with the groups that the device is in now.
+// Differences returns backend.ErrNotFound if the tenant has no device with that endpoint name.
 func (f *Fleet) Differences(line *provision.Device) (columns []string, err error) {
-	stored, err := f.readDeviceWithKeys(f.env.Key.Endpoint(line.Endpoint).Object())
-	if err == nil {
-		columns, _ = stored.Difference(line)
+	id := f.env.Key.Endpoint(line.Endpoint).Object()
+	stored, err := f.readDeviceWithKeys(id)
+	if err != nil {
+		return nil, err
 	}
-	return columns, err
+	if line.Path != "" {
+		p, err := f.request().newGroupLocator().place(id, stored.Path)
+		if err != nil {
+			return nil, err
+		}
+		if stored.Path = ""; p.isAt(line.Path) {
+			stored.Path = line.Path
+		}
+	}
+	columns, _ = stored.Difference(line)
+	return columns, nil
 }
 
 // UpdateFrom changes an existing device to match a line of an import file. The line's Path names the device
-// group that the device should be in, and the argument group is that group's ID. The new Path is stored only
-// after the device has been moved, so if the move is interrupted, the next import still sees a difference and
-// repeats the move.
+// group that the device should be in, and the argument group is that group's ID. If group is 0, the device's groups
+// stay as they are. UpdateFrom changes nothing if it cannot tell which of several groups the device should leave.
 func (f *Fleet) UpdateFrom(ctx context.Context, line provision.Device, group ids.Object) error {
 	id := f.env.Key.Endpoint(line.Endpoint).Object()
 	stored, err := f.readDeviceWithKeys(id)
@@ -35,20 +45,24 @@ func (f *Fleet) UpdateFrom(ctx context.Context, line provision.Device, group ids
 	}
 	path := line.Path
 	line.Path = ""
+	p, err := f.request().newGroupLocator().place(id, stored.Path)
+	if err != nil {
+		return err
+	}
+	moves := path != "" && group != 0 && !p.isAt(path)
+	if moves && p.isAmbiguous {
+		return backend.Refuse(backend.ErrUnprocessable, "path %q cannot be changed, because the device is in several "+
+			"groups and it is unclear which one it should leave: assign and unassign the device instead.", path)
+	}
 	if columns, change := stored.Difference(&line); len(columns) > 0 {
 		if _, err := f.ChangeRegistration(ctx, id, change); err != nil {
 			return err
 		}
 	}
-	if path == "" || provision.SamePath(path, stored.Path) {
+	if !moves {
 		return nil
 	}
-	if err := f.moveToGroup(ctx, id, stored.Path, group); err != nil {
-		return err
-	}
-	change, _ := json.Marshal(map[string]string{"path": path}) // a map of strings cannot fail
-	_, err = f.ChangeRegistration(ctx, id, change)
-	return err
+	return f.moveToGroup(ctx, id, stored.Path, p.shown, membership{group, path})
 }
 
 // readDeviceWithKeys returns the configuration that the operator has entered for a device, with its
@@ -62,43 +76,35 @@ func (f *Fleet) readDeviceWithKeys(id ids.Object) (provision.Device, error) {
 	return asObject(d, &r), err
 }
 
-// moveToGroup adds a device to the group whose ID is the argument to, and removes the device from the group
-// that oldPath names. The device stays in its other groups.
-func (f *Fleet) moveToGroup(ctx context.Context, device ids.Object, oldPath string, to ids.Object) error {
-	from, err := f.findParentByPath(ctx, device, provision.GroupNames(oldPath))
-	if err == nil {
-		err = f.AddChild(ctx, to, platform.ChildAssets, device)
-	}
-	if err != nil || from == 0 || from == to {
+// moveToGroup moves a device from one group to another, and leaves it in its other groups. The argument from is zero
+// if the device is in no group, and storedPath is the path in the device's configuration.
+//
+// While the device is in both groups, its configuration has the path of the old one. If the move is interrupted,
+// the next import therefore still sees a difference, and completes the move.
+func (f *Fleet) moveToGroup(ctx context.Context, device ids.Object, storedPath string, from, to membership) error {
+	store := func(path string) error {
+		if provision.SamePath(path, storedPath) {
+			return nil
+		}
+		storedPath = path
+		change, _ := json.Marshal(map[string]string{"path": path}) // a map of strings cannot fail
+		_, err := f.ChangeRegistration(ctx, device, change)
 		return err
 	}
-	if err := f.RemoveChild(ctx, from, platform.ChildAssets, device); !errors.Is(err, backend.ErrNotFound) {
+	leaves := from.group != 0 && from.group != to.group
+	if leaves && isImportable(from.path) {
+		if err := store(from.path); err != nil {
+			return err
+		}
+	}
+	if err := f.AddChild(ctx, to.group, platform.ChildAssets, device); err != nil {
 		return err
 	}
-	return nil
-}
-
-// findParentByPath returns the parent group of child that lies at path, or 0 if there is none.
-// path holds the names of the groups from the root down.
-func (f *Fleet) findParentByPath(ctx context.Context, child ids.Object, path []string) (ids.Object, error) {
-	if len(path) == 0 {
-		return 0, nil
-	}
-	above, name := path[:len(path)-1], path[len(path)-1]
-	parents, err := f.Related(ctx, child, platform.AssetParents, backend.Page{Size: platform.MaxPageSize})
-	if err != nil {
-		return 0, err
-	}
-	for _, group := range parents.Items {
-		if provision.GroupName(group.Name) != name {
-			continue
-		}
-		if len(above) == 0 && len(parentGroupIDs(&group)) == 0 {
-			return group.ID, nil
-		}
-		if grandparent, err := f.findParentByPath(ctx, group.ID, above); err != nil || grandparent != 0 {
-			return group.ID, err
+	if leaves {
+		err := f.RemoveChild(ctx, from.group, platform.ChildAssets, device)
+		if err != nil && !errors.Is(err, backend.ErrNotFound) {
+			return err
 		}
 	}
-	return 0, nil
+	return store(to.path)
 }

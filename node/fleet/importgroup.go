@@ -1,0 +1,160 @@
+package fleet
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+
+	"dormouse/codec/ids"
+	"dormouse/codec/platform"
+	"dormouse/codec/provision"
+	"dormouse/codec/wire"
+)
+
+// The column PATH of an import or export stands for one of the groups that a device is in now. The path in the
+// device's stored configuration only records what was last imported, and serves to choose among several groups.
+
+const (
+	// maxPathBytes is the length of the longest PATH that the import accepts.
+	maxPathBytes = 1024
+	// maxPathsOfGroup limits the paths that are considered for a group with several parents.
+	maxPathsOfGroup = 64
+)
+
+// membership is a group to which a device is directly assigned, with one of the group's paths.
+type membership struct {
+	group ids.Object
+	path  string
+}
+
+// placement describes the groups of a device for the column PATH.
+type placement struct {
+	all []membership // sorted by path
+	// shown is the group that an export writes, and that the device leaves when an import changes its PATH. It is
+	// zero if the device is in no group.
+	shown membership
+	// isAmbiguous is true if the device is in several groups, and none of them is known to be the imported one.
+	isAmbiguous bool
+}
+
+// isAt reports whether an import with the given PATH leaves the groups of the device as they are.
+func (p placement) isAt(path string) bool {
+	return slices.ContainsFunc(p.all, func(m membership) bool {
+		return (p.isAmbiguous || m.group == p.shown.group) && provision.SamePath(m.path, path)
+	})
+}
+
+// groupLocator finds the current paths of groups. It remembers what it has read, so it serves only one request.
+type groupLocator struct {
+	v       view
+	paths   map[ids.Object][]string
+	created map[string][]ids.Object // the results of createdAt
+}
+
+func (v view) newGroupLocator() *groupLocator {
+	return &groupLocator{v, map[ids.Object][]string{}, map[string][]ids.Object{}}
+}
+
+// place returns the placement of a device whose stored configuration has the path imported.
+func (l *groupLocator) place(device ids.Object, imported string) (p placement, err error) {
+	if p.all, err = l.memberships(device); err != nil || len(p.all) == 0 {
+		return p, err
+	}
+	at := slices.IndexFunc(p.all, func(m membership) bool { return provision.SamePath(m.path, imported) })
+	if at < 0 && slices.ContainsFunc(p.all, func(m membership) bool { return m.group != p.all[0].group }) {
+		var created []ids.Object
+		created, err = l.createdAt(imported)
+		at = slices.IndexFunc(p.all, func(m membership) bool { return slices.Contains(created, m.group) })
+		p.isAmbiguous = at < 0
+	}
+	p.shown = p.all[max(at, 0)]
+	return p, err
+}
+
+// memberships returns the groups directly above an object, sorted by path.
+func (l *groupLocator) memberships(child ids.Object) (all []membership, err error) {
+	parents, err := l.v.graph().Related(child, platform.AssetParents)
+	for i := 0; i < len(parents) && err == nil; i++ {
+		var paths []string
+		paths, err = l.pathsOf(parents[i])
+		for _, path := range paths {
+			all = append(all, membership{parents[i], path})
+		}
+	}
+	slices.SortFunc(all, func(a, b membership) int {
+		return cmp.Or(strings.Compare(a.path, b.path), cmp.Compare(a.group, b.group))
+	})
+	return all, err
+}
+
+// pathsOf returns the paths that lead to a group. It returns none for an object that is not a group.
+func (l *groupLocator) pathsOf(id ids.Object) (paths []string, err error) {
+	if paths, known := l.paths[id]; known {
+		return paths, nil
+	}
+	l.paths[id] = nil // ends the recursion if concurrent changes have formed a cycle
+	name, found, err := l.groupName(id)
+	if err != nil || !found {
+		return nil, err
+	}
+	above, err := l.memberships(id)
+	for _, m := range above[:min(len(above), maxPathsOfGroup)] {
+		paths = append(paths, m.path+"/"+name)
+	}
+	if len(above) == 0 {
+		paths = []string{name}
+	}
+	l.paths[id] = paths
+	return paths, err
+}
+
+// groupName returns the normalized name of a group of the view's tenant, without reading the group's members.
+func (l *groupLocator) groupName(id ids.Object) (name string, found bool, err error) {
+	value, found, err := l.v.get(l.v.env.Shards.OfObject(id), wire.ClassObject, wire.ObjectKey(id))
+	if err != nil || !found {
+		return "", false, err
+	}
+	m, tenant, err := parseObject(id, value)
+	return provision.GroupName(m.Name), err == nil && l.v.whose.has(tenant) && m.Has(isGroup), err
+}
+
+// createdAt returns the IDs that EnsureGroup may have given to a group at a path. A group keeps its ID, so this
+// recognizes the group after it, or a group above it, has been renamed or moved.
+func (l *groupLocator) createdAt(path string) ([]ids.Object, error) {
+	if groups, known := l.created[path]; known {
+		return groups, nil
+	}
+	groups := []ids.Object{0}
+	for _, name := range provision.GroupNames(path) {
+		var below []ids.Object
+		for _, parent := range groups {
+			for place := range groupPlaces {
+				id := l.v.groupID(parent, place, name)
+				_, found, err := l.groupName(id)
+				if err != nil {
+					return nil, err
+				}
+				if found || place == 0 { // the subgroups of a removed group still exist
+					below = append(below, id)
+				}
+			}
+		}
+		groups = below
+	}
+	l.created[path] = groups
+	return groups, nil
+}
+
+// exportedPath returns the PATH that an export writes for a device. It is empty if the device is in no group, or if
+// the import would reject the group's path as too long.
+func (l *groupLocator) exportedPath(device ids.Object, imported string) (string, error) {
+	p, err := l.place(device, imported)
+	if !isImportable(p.shown.path) {
+		return "", err
+	}
+	return p.shown.path, err
+}
+
+func isImportable(path string) bool {
+	return len(path) <= maxPathBytes && strings.Count(path, "/") < MaxGroupDepth
+}
