@@ -29,6 +29,14 @@ func (a *App) newReports() serviceEntry {
 		Exporters: map[string]reports.Exporter{
 			reports.TypeConsumption: reports.ConsumptionExporter{
 				CheckQuery: consumption.CheckReportQuery, Path: consumption.ExportPath,
+				CheckDevice: func(ctx context.Context, tenant string, id ids.Object) error {
+					_, err := a.fleet.In(actors.Stored(tenant)).Object(ctx, id)
+					return err
+				},
+				CheckGroup: func(ctx context.Context, tenant string, id ids.Object) error {
+					_, err := a.fleet.In(actors.Stored(tenant)).GroupWithSubgroups(ctx, id)
+					return err
+				},
 				WriteFile: func(ctx context.Context, w io.Writer, e reports.Export) error {
 					return a.consumption(e.Tenant).WriteReport(ctx, w, e.Query, e.From, e.To, e.Zone, e.Format)
 				},

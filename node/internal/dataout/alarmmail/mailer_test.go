@@ -298,7 +298,7 @@ func TestDeferredRecipientAloneIsTriedAgainForAnHour(t *testing.T) {
 			w.set(func() {
 				w.answer = func(to []string, _ letter) (receipt, error) {
 					if len(to) == 2 {
-						return receipt{[]string{"451"}, to[1:]}, nil
+						return receipt{problems: []string{"451"}, deferred: to[1:]}, nil
 					}
 					if tries++; to[0] != "b@example.com" || tries < accepted {
 						return receipt{}, errors.New("451")

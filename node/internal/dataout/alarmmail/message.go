@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"strconv"
+	"strings"
 )
 
 // Message is a plain-text email without sender or recipients.
@@ -27,6 +28,7 @@ type Attachment struct {
 type Receipt struct {
 	Problem  string   // an explanation; empty if the server accepted the email for all recipients
 	Deferred []string // the addresses that the server may accept later
+	Rejected string   // the part of Problem that is about permanently rejected recipients
 }
 
 // Send submits an email to the SMTP server. A nil error means that the server has accepted the email for at
@@ -37,7 +39,7 @@ func (s *Server) Send(ctx context.Context, to []string, m *Message) (Receipt, er
 		return Receipt{}, ErrNoServer
 	}
 	r, err := s.submit(ctx, to, m)
-	return Receipt{r.String(), r.deferred}, err
+	return Receipt{r.String(), r.deferred, strings.Join(r.rejected, "; ")}, err
 }
 
 // IsContentRejected reports whether an error of Send means that the SMTP server will never accept this content,

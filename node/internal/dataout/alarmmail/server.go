@@ -124,6 +124,7 @@ func (s *Server) SendNow(ctx context.Context, sub *Subscription, messages []feed
 type receipt struct {
 	problems []string // an explanation for each such recipient
 	deferred []string // the addresses that the server may accept later
+	rejected []string // those of the problems that a retry will not solve
 }
 
 func (r receipt) String() string { return strings.Join(r.problems, "; ") }
@@ -143,7 +144,7 @@ func (s *Server) submit(ctx context.Context, to []string, m *Message) (r receipt
 	var allowed []string
 	for _, address := range to {
 		if err := s.Domains.check(address); err != nil {
-			r.problems = append(r.problems, err.Error())
+			r.problems, r.rejected = append(r.problems, err.Error()), append(r.rejected, err.Error())
 		} else {
 			allowed = append(allowed, address)
 		}
@@ -266,6 +267,8 @@ func (c *session) addRecipients(to []string, r *receipt) error {
 			return c.explain(address, err)
 		case reply.Code < 500:
 			r.deferred = append(r.deferred, address)
+		default:
+			r.rejected = append(r.rejected, c.explain(address, err).Error())
 		}
 		r.problems = append(r.problems, c.explain(address, err).Error())
 	}

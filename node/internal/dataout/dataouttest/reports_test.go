@@ -15,6 +15,7 @@ import (
 	"strings"
 	"testing"
 
+	"dormouse/node/internal/dataout/alarmmail"
 	"dormouse/node/internal/dataout/reports"
 )
 
@@ -119,10 +120,33 @@ func TestConsumptionReportByMail(t *testing.T) {
 		must(t, os.Remove(filepath.Join(server.dir, rule)))
 	}
 
+	const query = `{"query":"series=W.use&unit=l&kind=total&%s"}`
+	for _, missing := range []string{"source=999999", "by=group&parent=999999"} {
+		expectText(t, in.call(422, http.MethodPut, reports.Path+"/r", fmt.Sprintf(query, missing)), "999999")
+	}
+	in.call(http.StatusOK, http.MethodPut, reports.Path+"/r", fmt.Sprintf(query, "source="+north))
+	in.call(http.StatusOK, http.MethodPut, reports.Path+"/r", fmt.Sprintf(query, `q=-group:\"Nord %26 Süd\"`))
+
 	in.call(http.StatusNoContent, http.MethodDelete, "/inventory/managedObjects/"+group+"?cascade=false", "")
 	in.call(http.StatusOK, http.MethodPut, reports.Path+"/r", `{"paused":false}`)
 	in.awaitReport(`Süd\" does not exist`)
 	server.await(4)
+}
+
+func TestReceiptSeparatesRejectedFromDeferredRecipients(t *testing.T) {
+	t.Parallel()
+	mail := StartSMTP(t, "tls").Settings
+	server := &alarmmail.Server{
+		Address: mail.Server, TLS: mail.TLS, CAFile: mail.CAFile, User: mail.User, PasswordFile: mail.PasswordFile,
+		From: mail.From, Domains: alarmmail.Domains{"example.com"},
+	}
+	to := []string{"a@example.com", "gone@example.com", "later@example.com", "b@example.org"}
+	receipt, err := server.Send(t.Context(), to, &alarmmail.Message{Subject: "Report", Body: "Text"})
+	must(t, err)
+	expectText(t, receipt.Rejected, "gone@example.com: 550", "b@example.org")
+	if strings.Contains(receipt.Rejected, "later@") || strings.Join(receipt.Deferred, ",") != "later@example.com" {
+		t.Errorf("the receipt is %+v", receipt)
+	}
 }
 
 // unzip returns the contents of all files in an Excel workbook.

@@ -4,7 +4,10 @@ import (
 	"context"
 	"io"
 	"net/url"
+	"strings"
 	"time"
+
+	"dormouse/codec/ids"
 )
 
 // Export selects the content of one email.
@@ -40,13 +43,24 @@ type Exporter interface {
 // ConsumptionExporter is the Exporter for reports of TypeConsumption.
 type ConsumptionExporter struct {
 	CheckQuery func(query, every string) error
-	WriteFile  func(ctx context.Context, w io.Writer, e Export) error
-	Path       string // at which a person can download the export
+	// CheckDevice and CheckGroup return backend.ErrNotFound if the tenant has no object with the ID.
+	CheckDevice, CheckGroup func(ctx context.Context, tenant string, id ids.Object) error
+
+	WriteFile func(ctx context.Context, w io.Writer, e Export) error
+	Path      string // at which a person can download the export
 }
 
 // Check implements Exporter.
-func (x ConsumptionExporter) Check(_ context.Context, _, query, every string) error {
-	return x.CheckQuery(query, every)
+func (x ConsumptionExporter) Check(ctx context.Context, tenant, query, every string) error {
+	err := x.CheckQuery(query, every)
+	values, _ := url.ParseQuery(query) // CheckQuery has validated the query, including the syntax of its IDs
+	if id, _ := ids.ParseObject(strings.TrimSpace(values.Get("source"))); err == nil && id != 0 {
+		err = x.CheckDevice(ctx, tenant, id)
+	}
+	if id, _ := ids.ParseObject(strings.TrimSpace(values.Get("parent"))); err == nil && id != 0 {
+		err = x.CheckGroup(ctx, tenant, id)
+	}
+	return err
 }
 
 // Write implements Exporter.

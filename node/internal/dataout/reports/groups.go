@@ -22,6 +22,7 @@ func filterOf(query string) string {
 
 // checkGroups returns an error if a term of the report's search filter selects only groups that do not exist. The
 // report would otherwise be an empty table, which its recipients could mistake for a period without consumption.
+// A negated term must have all its groups, because the report would otherwise include devices that it should exclude.
 func (s *Service) checkGroups(ctx context.Context, d *definition) error {
 	search, err := words.Parse(filterOf(d.Record.Query))
 	if err != nil || !search.Needs().Has(words.Group) {
@@ -33,8 +34,13 @@ func (s *Service) checkGroups(ctx context.Context, d *definition) error {
 	}
 	exists := func(v words.Value) bool { return len(resolved[0][v.Name()]) > 0 }
 	for _, w := range search.Words {
-		if w.Key == words.Group && !w.Not && len(w.Values) > 0 && !slices.ContainsFunc(w.Values, exists) {
-			return backend.Refuse(backend.ErrUnprocessable, "The group %.100q does not exist.", w.Values[0].Text)
+		if w.Key != words.Group || !w.Not && slices.ContainsFunc(w.Values, exists) {
+			continue
+		}
+		for _, v := range w.Values {
+			if isExcludedPattern := w.Not && v.Open; !isExcludedPattern && !exists(v) {
+				return backend.Refuse(backend.ErrUnprocessable, "The group %.100q does not exist.", v.Text)
+			}
 		}
 	}
 	return nil

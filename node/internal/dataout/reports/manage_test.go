@@ -32,6 +32,7 @@ func TestRejectionsNameTheCause(t *testing.T) {
 			"query: must have":       {Query: new("unit=%")},
 			"query: must not be":     {Query: new(strings.Repeat("a", maxQuery+1))},
 			`"Nroth" does not exist`: {Query: new("q=group:Nroth")},
+			`"Gone" does not exist`:  {Query: new("q=-group:North,Gone")},
 			"to: must have 1 to 20":  {To: []string{}},
 			"not a plain email":      {To: []string{"a@example.com\r\nBcc: e@example.org"}},
 			"--mail-domains":         {To: []string{"a@example.org"}},
@@ -41,7 +42,7 @@ func TestRejectionsNameTheCause(t *testing.T) {
 				t.Errorf("%s: %v", cause, err)
 			}
 		}
-		w.update(Change{Query: new("?q=group:Gone,North -group:Gone"), After: new(" 2d ")})
+		w.update(Change{Query: new("?q=group:Gone,North -group:Gone*"), After: new(" 2d ")})
 	})
 }
 
@@ -163,10 +164,12 @@ func TestStoredBytes(t *testing.T) {
 	}
 
 	at := time.Date(2026, 11, 2, 5, 0, 0, 0, time.UTC)
-	value, _ := encodeProgress(progress{35, "2026-10", at, &Problem{at, "451"}, []string{"b@example.com"}, "2026-10", 7, 2, 9, at})
+	value, _ := encodeProgress(progress{
+		35, "2026-10", at, &Problem{at, "451"}, []string{"b@example.com"}, "550", "2026-10", 7, 2, 9, at,
+	})
 	const want = "\x01\x00" + `{"id":"35","lastPeriod":"2026-10","lastSent":"2026-11-02T05:00:00Z",` +
 		`"lastError":{"time":"2026-11-02T05:00:00Z","message":"451"},"deferred":["b@example.com"],` +
-		`"period":"2026-10","revision":"7","attempts":2,"claim":"9","notBefore":"2026-11-02T05:00:00Z"}`
+		`"rejected":"550","period":"2026-10","revision":"7","attempts":2,"claim":"9","notBefore":"2026-11-02T05:00:00Z"}`
 	key := progressKey("acme", "north")
 	if string(value) != want || string(key) != "acme\x00report progress\x00north" {
 		t.Errorf("the progress is %q: %q", key, value)

@@ -2,6 +2,7 @@ package reports
 
 import (
 	"slices"
+	"strings"
 	"time"
 )
 
@@ -24,6 +25,9 @@ type progress struct {
 	LastSent   time.Time `json:"lastSent,omitzero"`
 	LastError  *Problem  `json:"lastError,omitempty"`
 	Deferred   []string  `json:"deferred,omitempty"` // recipients that are still to receive LastPeriod
+	// Rejected explains which recipients will never receive LastPeriod. It is kept while the deferred recipients are
+	// retried, so that their success does not hide the rejections.
+	Rejected string `json:"rejected,omitempty"`
 
 	// The following fields describe the attempts to send one period with one revision of the definition. They are
 	// zero when nothing remains to be sent.
@@ -76,6 +80,7 @@ type outcome struct {
 	Period   string   `json:"period"`
 	Accepted bool     `json:"accepted,omitempty"` // for at least one recipient
 	Deferred []string `json:"deferred,omitempty"`
+	Rejected string   `json:"rejected,omitempty"` // the part of Problem about permanently rejected recipients
 	// Problem is empty if all went well, and also if the attempt was interrupted and should be repeated at once.
 	Problem string `json:"problem,omitempty"`
 }
@@ -84,7 +89,8 @@ type outcome struct {
 func (p progress) end(claim uint64, o outcome, now time.Time) progress {
 	if p.Claim != claim { // the claim has expired, or this outcome has been recorded already
 		if o.Accepted && o.Period == p.Period && o.Period != p.LastPeriod {
-			p.LastPeriod, p.LastSent, p.LastError, p.Deferred = o.Period, now, nil, o.Deferred
+			p.LastPeriod, p.LastSent, p.LastError, p.Deferred = o.Period, now, newProblem(now, o.Problem), o.Deferred
+			p.Rejected = o.Rejected
 		}
 		return p
 	}
@@ -93,20 +99,34 @@ func (p progress) end(claim uint64, o outcome, now time.Time) progress {
 		p.Attempts--
 		return p
 	}
-	if p.LastError = nil; o.Problem != "" {
-		p.LastError = &Problem{now, o.Problem}
+	if o.Period == p.LastPeriod { // only deferred recipients were tried
+		o.Problem, o.Rejected = joinProblems(p.Rejected, o.Problem), joinProblems(p.Rejected, o.Rejected)
 	}
+	p.LastError = newProblem(now, o.Problem)
 	if o.Accepted {
 		if o.Period != p.LastPeriod {
 			p.Attempts = 1 // deferred recipients get all their attempts, however long the first acceptance took
 		}
-		p.LastPeriod, p.LastSent, p.Deferred = o.Period, now, o.Deferred
+		p.LastPeriod, p.LastSent, p.Deferred, p.Rejected = o.Period, now, o.Deferred, o.Rejected
 	}
 	if p.LastPeriod == o.Period && (len(p.Deferred) == 0 || p.Attempts >= maxDeferredAttempts) {
 		return progress{ID: p.ID, LastPeriod: p.LastPeriod, LastSent: p.LastSent, LastError: p.LastError}
 	}
 	p.NotBefore = now.Add(min(firstBackoff<<min(p.Attempts-1, 16), maxBackoff))
 	return p
+}
+
+// newProblem returns nil if the message is empty.
+func newProblem(now time.Time, message string) *Problem {
+	if message == "" {
+		return nil
+	}
+	return &Problem{now, message}
+}
+
+// joinProblems joins two explanations, either of which may be empty.
+func joinProblems(a, b string) string {
+	return strings.TrimPrefix(strings.TrimSuffix(a+"; "+b, "; "), "; ")
 }
 
 // isFailing reports whether the latest attempt has reached no recipient, so that the period is still to be sent.

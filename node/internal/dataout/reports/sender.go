@@ -145,7 +145,10 @@ func (s *Service) sendClaimed(running context.Context, d *definition, a attemptA
 	receipt, err := s.deliver(held, e, g.To)
 	switch {
 	case err == nil:
-		return outcome{Period: g.Period, Accepted: true, Deferred: receipt.Deferred, Problem: receipt.Problem}
+		return outcome{
+			Period: g.Period, Accepted: true,
+			Deferred: receipt.Deferred, Rejected: receipt.Rejected, Problem: receipt.Problem,
+		}
 	case errors.Is(held.Err(), context.Canceled):
 		return outcome{Period: g.Period}
 	}

@@ -249,3 +249,38 @@ func TestFailedExportSendsNothing(t *testing.T) {
 		w.update(Change{Paused: new(true)}) // possible although the query is no longer valid
 	})
 }
+
+func TestRejectionStaysVisibleAfterARetry(t *testing.T) {
+	inWorld(t, func(w *world) {
+		var attempts atomic.Int32
+		w.set(func() {
+			w.respond = func(context.Context, mail) (r alarmmail.Receipt, err error) {
+				switch attempts.Add(1) {
+				case 1:
+					r = alarmmail.Receipt{Problem: "550; 451", Rejected: "550", Deferred: []string{"b@example.com"}}
+				case 2:
+					err = errors.New("452")
+				}
+				return r, err
+			}
+		})
+		expectError := func(want string) {
+			t.Helper()
+			if r, _ := w.Get("acme", "north"); r.LastError == nil || r.LastError.Message != want {
+				t.Fatalf("the last error is %+v, want %s", r.LastError, want)
+			}
+		}
+		w.add(Day)
+		w.wait(soon)
+		expectError("550; 451")
+		w.wait(firstBackoff)
+		expectError("550; 452")
+		w.restart()
+		w.wait(time.Hour)
+		w.restart()
+		w.expectMails("1999-12-31", "1999-12-31")
+		expectError("550")
+		w.wait(13 * time.Hour)
+		w.expectState(Scheduled, "2000-01-01", "")
+	})
+}
