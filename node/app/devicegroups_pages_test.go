@@ -104,6 +104,12 @@ func TestGroupPages(t *testing.T) {
 	f.post(north+"/move", "do=move&parent="+d.harbour, "cannot be moved into itself")
 	f.post(harbour, "do=rename&name=Docks", "Saved.", ">Docks</h1>")
 	f.post(harbour+"/move", "do=move&parent="+d.south, "<title>South/Docks")
+	d.post("/user/management/users", `{"userName":"op","password":%q,"accessRoles":["operator"]}`, tenantPassword)
+	operator := newFormFiller(t, d.node, "op", tenantPassword)
+	if strings.Contains(operator.open(north, north+"/move"), north+"/remove") {
+		t.Error("the page offers an operator to remove the group")
+	}
+	f.open(north, north+"/remove")
 	f.post(north+"/remove", "do=confirm", "<h1>Groups</h1>")
 	f.post("/ui/groups", "do=add&path=West+/+Mill", "<title>West/Mill")
 	d.awaitTable("?depth=all", "South 3 2 3", "South/Docks 1 0 1", "South/Harbour 0 0 0", "West 0 1 0", "West/Mill 0 0 0")

@@ -190,7 +190,7 @@ func (inv *invocation) removeGroup() error {
 	if err != nil {
 		return err
 	}
-	if err := inv.changeGroups(tree.Remove(group), nil); statusOf(err) >= http.StatusInternalServerError {
+	if err := inv.changeGroups(tree.Remove(group)); statusOf(err) >= http.StatusInternalServerError {
 		return fmt.Errorf("the group may have lost only some of its devices, so run the command again: %w", err)
 	} else if err != nil {
 		return err

@@ -111,14 +111,19 @@ func (t Tree) Move(group, parent grouptable.Location) (requests []Request, err e
 }
 
 // Remove returns the requests that delete a group but keep its devices and subgroups. A subgroup without another
-// parent becomes a topmost group.
-func (t Tree) Remove(group grouptable.Location) (requests []Request) {
+// parent becomes a topmost group, so Remove returns an error if another topmost group has that subgroup's name.
+func (t Tree) Remove(group grouptable.Location) (requests []Request, err error) {
 	for _, row := range t {
 		if row.ParentID == group.ID && len(t.Parents(row.ID)) == 1 {
+			if t.checkNameIsFree("", group.ID, row.Name) != nil {
+				return nil, rejection(http.StatusConflict, "The group “%s” cannot be removed, because its subgroup “%s” "+
+					"would move to the top level, where a group with that name already exists. Rename or move the "+
+					"subgroup first.", group.Path, row.Name)
+			}
 			requests = append(requests, setField(row.ID, "type", grouptable.TopType))
 		}
 	}
-	return append(requests, Request{Method: http.MethodDelete, Path: objectPath(group.ID) + "?cascade=false"})
+	return append(requests, Request{Method: http.MethodDelete, Path: objectPath(group.ID) + "?cascade=false"}), nil
 }
 
 // Membership describes how a device belongs to a group.

@@ -66,7 +66,8 @@ func TestChanges(t *testing.T) {
 		{"move into itself", describe(sample.Move(group("1"), group("1"))), "cannot be moved into itself"},
 		{"move below itself", describe(sample.Move(group("5"), group("4"))), "cannot be moved into itself"},
 		{"move beside a namesake", describe(sample.Move(group("2"), group("5"))), "“South/Harbour” already exists"},
-		{"remove", describe(sample.Remove(group("5")), nil), "PUT 6 map[type:c8y_DeviceGroup]; DELETE 5?cascade=false."},
+		{"remove", describe(sample.Remove(group("5"))), "PUT 6 map[type:c8y_DeviceGroup]; DELETE 5?cascade=false."},
+		{"remove above a namesake of a topmost group", describe(sample.Remove(group("1"))), "its subgroup “South” would"},
 	} {
 		if !strings.Contains(c.got, c.want) {
 			t.Errorf("%s: %s\nwant %s", c.name, c.got, c.want)

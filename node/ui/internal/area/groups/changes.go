@@ -13,6 +13,9 @@ import (
 	"dormouse/node/ui/internal/kit/web"
 )
 
+// removesGroups holds the permissions that the removal of a group needs. Deleting any managed object needs DeviceAdmin.
+const removesGroups = access.InventoryWrite | access.DeviceAdmin
+
 // loadGroup reads all groups without their counts, and finds the one that the page's URL names.
 func loadGroup(v *web.Visit) (all groupedit.Tree, group grouptable.Location, err error) {
 	id, err := groupID(v)
@@ -123,29 +126,41 @@ func moveGroup(v *web.Visit, all groupedit.Tree, group grouptable.Location) (_ [
 	return all.Move(group, parent)
 }
 
-func confirmRemoval(v *web.Visit) (web.View, error) {
+// planRemoval returns the group that the page's URL names, and the requests that remove it.
+func planRemoval(v *web.Visit) (group grouptable.Location, requests []groupedit.Request, err error) {
+	if err := v.User.Must(removesGroups); err != nil {
+		return group, nil, err
+	}
 	all, group, err := loadGroup(v)
+	if err == nil {
+		requests, err = all.Remove(group)
+	}
+	return group, requests, err
+}
+
+func confirmRemoval(v *web.Visit) (web.View, error) {
+	group, requests, err := planRemoval(v)
 	if err != nil {
 		return web.View{}, err
 	}
-	return forms.ConfirmationView(v, access.InventoryWrite, "groups", forms.Confirmation{
+	return forms.ConfirmationView(v, removesGroups, "groups", forms.Confirmation{
 		Question: "Remove the group " + group.Path + "?", Button: "Remove group",
 		Effect: "Its devices and their data are kept, and its subgroups move to the top level. Users who are limited " +
 			"to this group or to a group above it lose access to them. Alarm rules and other filters that name the " +
 			"group no longer match its devices.",
 		Back:    web.Link{Name: group.Path, Address: pageurl.Group(group.ID)},
-		Command: curlCommands(v, all.Remove(group)),
+		Command: curlCommands(v, requests),
 	})
 }
 
 func removeGroup(v *web.Visit) (string, error) {
-	all, group, err := loadGroup(v)
+	_, requests, err := planRemoval(v)
 	if err != nil {
 		return "", err
 	}
 	limited, cancel := web.WithTimeout(v, web.PageTimeout*2/3) // leave time to render the page
 	defer cancel()
-	err = groupedit.Send(limited.Context(), limited.API(), all.Remove(group)...)
+	err = groupedit.Send(limited.Context(), limited.API(), requests...)
 	if err != nil && limited.Context().Err() != nil {
 		err = &web.Error{
 			Status: http.StatusAccepted,

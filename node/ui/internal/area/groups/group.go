@@ -23,6 +23,7 @@ type groupPage struct {
 
 	Map, Alarms, Consumption string // links; "" if the user may not open the page
 	Forms                    []foldedForm
+	CanRemove                bool
 }
 
 // foldedForm is a form that is collapsed until the user opens it, or until posting it has failed.
@@ -65,7 +66,7 @@ func showGroup(v *web.Visit) (web.View, error) {
 		p.Consumption = web.WithQuery(web.Root+"consumption", url.Values{"q": {inGroup}})
 	}
 	if canChangeGroups(v) {
-		p.Forms = groupForms(v, g.Name)
+		p.Forms, p.CanRemove = groupForms(v, g.Name), v.Can(removesGroups)
 	}
 	return web.View{Template: "group", Title: g.Path, Section: "groups", Data: p}, nil
 }
