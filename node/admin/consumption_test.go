@@ -105,7 +105,8 @@ func TestConsumptionRoutes(t *testing.T) {
 		w.want(status, "GET", consumption.ExportPath+"?"+withConsumptionParameters(query), "")
 	}
 	file := w.want(200, "GET", consumption.ExportPath+"?"+withConsumptionParameters("by=group"), "")
-	const want = "\ufeffid,name,period,value,unit,unallocated,devices,complete,incomplete,missing\r\n9,North,2026-10,0,l,0,2,0,1,1\r\n"
+	const want = "\ufeffid,name,period,value,unit,unallocated,devices,complete,incomplete,missing\r\n" +
+		"9,North,2026-10,0,l,0,2,0,1,1\r\n,(total),2026-10,0,l,0,2,0,1,1\r\n"
 	if file.body != want || file.header.Get("Content-Disposition") != "attachment; filename=consumption-2026-10.csv" {
 		t.Errorf("%q, %v", file.body, file.header)
 	}

@@ -51,7 +51,7 @@ func TestConsumptionOnThreeNodes(t *testing.T) {
 		m.answers(consumption.Path+day+"&by=group&parent="+north, http.StatusOK, `"name":"Harbour","period":"2026-10-25","value":480,`)
 		m.answers(consumption.ExportPath+day, http.StatusOK, ",n1,2026-10-25,500,l,0,50,50,,004711\r\n"+n2+",n2,2026-10-25,480,l,0,48,50,gap,\r\n")
 	}
-	wantText(t, b.tell(strings.Fields("consumption --group North --since 2026-10-25 --until 2026-10-26 --period day --zone Europe/Berlin")...),
+	wantText(t, b.tell(strings.Fields("consumption --group North --kind interval --since 2026-10-25 --until 2026-10-26 --period day --zone Europe/Berlin")...),
 		"n2      2026-10-25  480 l  -            48 of 50  gap")
 
 	// A user who is limited to North learns nothing about South, and nothing about s1.
@@ -60,7 +60,8 @@ func TestConsumptionOnThreeNodes(t *testing.T) {
 	for address, want := range map[string]string{
 		consumption.Path + day: `"totals":[{` + northTotal, consumption.Path + day + "&by=group": `"totals":[{` + northTotal,
 		consumption.ExportPath + day + "&by=group": ",North,2026-10-25,980,", consumption.ExportPath + day: ",n2,",
-		consumption.SeriesPath: `{"devices":3,"sampled":3,"series":[{"series":"W.use","unit":"l","kind":"interval","interval":"30m","devices":2}]}`,
+		consumption.SeriesPath: `{"devices":3,"sampled":3,"series":[{"series":"W.use","unit":"l",` +
+			`"doubt":"The readings change too rarely to show whether they are running totals.","interval":"30m","devices":2}]}`,
 	} {
 		check(t, apptest.Eventually(func() error { // the node may not know the user yet
 			reply, err := ann.Expect(http.StatusOK, http.MethodGet, address, "")

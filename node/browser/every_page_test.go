@@ -87,6 +87,9 @@ func example(pattern, device string) (string, error) {
 	if strings.Contains(pattern, "{group}") {
 		return ui.Root + "groups", nil // and those of a group
 	}
+	if strings.HasPrefix(pattern, "consumption.") { // the downloads do not propose a series
+		return ui.Root + pattern + "?series=c8y_Water.volume&unit=m3&kind=total", nil
+	}
 	for from, to := range map[string]string{
 		"{$}": "", "{node}": "node-1", "devices/{id}": strings.TrimPrefix(device, ui.Root), "{object}": "3303", "{version}": "1.0", "{instance}": "0",
 		"{page...}": "device-types", "{tag}": "alarm", "{bulk}": "1", "{user}": "service", "{tenant}": "management", "{setting}": "lwm2mRequestTimeout",

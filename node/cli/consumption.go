@@ -38,7 +38,8 @@ func declareConsumption(inv *invocation) command {
 		Once: "series unit kind interval tolerance rollover month since until period zone by output",
 		Long: `The command prints a row for each device and period, followed by the totals. Gaps, resets and rollovers are flagged,
 and nothing is interpolated. The default range is the previous month. If you omit the series, unit, kind or interval,
-the command infers it from the stored measurements, and says what it has chosen.
+the command infers it from the stored measurements, and says what it has chosen. If the measurements do not show the kind,
+you must specify --kind.
 
 With --output or --csv, the command exports up to a million rows, with a column for each attribute of the devices.
 If an export fails, the exit status is 1, and no file is written. On standard output, the last line then states that the export is incomplete.
@@ -223,6 +224,9 @@ func (c *consumptionCommand) chooseSeries(query url.Values) error {
 			return errors.New("the selected devices have no matching series: --list-series shows the series that they have")
 		}
 		c.series, c.unit, c.kind = p.Series, cmp.Or(c.unit, p.Unit), cmp.Or(c.kind, string(p.Kind))
+		if c.kind == "" {
+			return wrong("cannot infer the kind of %s. %s Specify --kind total or --kind interval", shown(c.series), p.Doubt)
+		}
 		chosen := fmt.Sprintf("--series %s --unit %s --kind %s", shown(c.series), shown(c.unit), shown(c.kind))
 		if lacksInterval() {
 			if c.interval = p.Interval; c.interval == "" {

@@ -65,6 +65,19 @@ PERIOD   TOTAL    UNALLOCATED  DEVICES  COMPLETE  INCOMPLETE  MISSING
 	}
 }
 
+func TestConsumptionAsksForADoubtfulKind(t *testing.T) {
+	node := func(w http.ResponseWriter, r *http.Request) {
+		if r.URL.Path != consumption.SeriesPath {
+			t.Errorf("asked for %s", r.URL)
+		}
+		fmt.Fprint(w, `{"series":[{"series":"W.use","unit":"l","doubt":"The devices disagree.","interval":"30m"}]}`)
+	}
+	const want = "W.use. The devices disagree. Specify --kind total or --kind interval"
+	if status, _, told := runAgainst(t, node, "consumption"); status != Usage || !strings.Contains(told, want) {
+		t.Errorf("status %d, %s", status, told)
+	}
+}
+
 func TestFailedConsumptionExportLeavesNoFile(t *testing.T) {
 	const rows = "\ufeffid,name\r\n1,meter\r\n"
 	command := strings.Fields("consumption --series=W.use --unit=l --kind=total")

@@ -40,7 +40,7 @@ func (c *consumptionCommand) printSeries(query url.Values) error {
 	}
 	rows := [][]string{{"SERIES", "UNIT", "KIND", "INTERVAL", "DEVICES"}}
 	for _, p := range list.Series {
-		rows = append(rows, []string{p.Series, p.Unit, string(p.Kind), orNone(p.Interval), strconv.Itoa(p.Devices)})
+		rows = append(rows, []string{p.Series, p.Unit, orNone(string(p.Kind)), orNone(p.Interval), strconv.Itoa(p.Devices)})
 	}
 	return c.printRows(rows)
 }

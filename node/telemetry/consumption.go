@@ -129,24 +129,43 @@ func (r *meterReader) columnOf(shape *series.Shape) meterColumn {
 // results returns the device's result for each period. They are incomplete if the call has read more than it may.
 func (r *meterReader) results(ctx context.Context) ([]metering.Result, error) {
 	plan := &r.request.Plan
-	meter := metering.NewMeter(plan)
 	if found, err := r.findSeries(ctx); err != nil || !found {
-		return meter.Results(), err
+		return metering.NewMeter(plan).Results(), err
 	}
-	from, to := plan.Start.At+1, plan.End()+1
-	if plan.Kind == metering.Total {
-		var baseline metering.Baseline
-		err := r.scan(ctx, plan.Start.At-metering.Reach.Milliseconds(), from, true, func(p *series.Point, c meterColumn) bool {
+	afterStart, afterEnd := plan.Start.At+1, plan.End()+1
+	if plan.Kind != metering.Total {
+		return r.applyPlan(ctx, afterStart, afterEnd)
+	}
+	var baseline metering.Baseline
+	lookBack := func(from, to int64) error {
+		return r.scan(ctx, from, to, true, func(p *series.Point, c meterColumn) bool {
 			return c.index < 0 || c.otherUnit || !baseline.Add(p.Time, p.Values[c.index])
 		})
-		if err != nil {
-			return nil, err
-		}
-		if at, found := baseline.Time(); found {
-			from = at
-		}
-		to += metering.Reach.Milliseconds()
 	}
+	applyFromBaseline := func() ([]metering.Result, error) {
+		from, found := baseline.Time()
+		if !found {
+			from = afterStart
+		}
+		return r.applyPlan(ctx, from, afterEnd+metering.Reach.Milliseconds())
+	}
+	earliest := plan.Start.At - metering.Reach.Milliseconds()
+	if err := lookBack(earliest, afterStart); err != nil {
+		return nil, err
+	}
+	results, err := applyFromBaseline()
+	if err != nil || !baseline.MayBeStuck(results) {
+		return results, err
+	}
+	if err := lookBack(plan.Start.At-metering.StandstillReach.Milliseconds(), earliest); err != nil || baseline.IsConstant() {
+		return results, err
+	}
+	return applyFromBaseline()
+}
+
+// applyPlan computes the device's results from its readings in the time range [from, to).
+func (r *meterReader) applyPlan(ctx context.Context, from, to int64) ([]metering.Result, error) {
+	meter := metering.NewMeter(&r.request.Plan)
 	err := r.scan(ctx, from, to, false, func(p *series.Point, c meterColumn) bool {
 		switch {
 		case !meter.Wants(p.Time):

@@ -16,7 +16,7 @@ var sampleSeries = owner.New("sampleSeries", owner.Again, onSnapshot((*Service).
 
 const (
 	// guessesPerSeries is the number of devices in one call whose readings of a series are examined.
-	guessesPerSeries = 3
+	guessesPerSeries = 10
 	// sampledMeasurements is the number of a device's newest measurements that are examined.
 	sampledMeasurements = 500
 )

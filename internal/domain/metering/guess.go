@@ -12,10 +12,13 @@ type Sample struct {
 }
 
 // Guess infers the kind and the interval of a series from some consecutive readings of one device, oldest first.
-// A total rises much more often than it falls. The kind is "" if the readings change too rarely to tell, and the
-// interval is 0 unless the usual time between two readings is close to a valid interval.
+// The interval is 0 unless the usual time between two readings is close to a valid interval.
+//
+// A total rises much more often than it falls. Interval readings fall repeatedly, and either do so often or are mostly
+// 0. The kind is "" for all other readings, because a total that stands still, with or without some glitches, looks
+// like a steady consumption.
 func Guess(samples []Sample) (kind Kind, interval time.Duration) {
-	var rises, falls int
+	var rises, falls, zeros int
 	var pauses []time.Duration
 	for i := 1; i < len(samples); i++ {
 		before, after := samples[i-1], samples[i]
@@ -23,6 +26,9 @@ func Guess(samples []Sample) (kind Kind, interval time.Duration) {
 			continue
 		}
 		pauses = append(pauses, time.Duration(after.At-before.At)*time.Millisecond)
+		if after.Value == 0 {
+			zeros++
+		}
 		if after.Value > before.Value {
 			rises++
 		} else if after.Value < before.Value {
@@ -30,10 +36,9 @@ func Guess(samples []Sample) (kind Kind, interval time.Duration) {
 		}
 	}
 	switch {
-	case rises+falls < 2:
-	case rises > 3*falls:
+	case rises >= 2 && rises > 3*falls:
 		kind = Total
-	default:
+	case falls >= 3 && (10*falls >= len(pauses) || 2*zeros > len(pauses)):
 		kind = Interval
 	}
 	if len(pauses) > 0 {

@@ -39,6 +39,7 @@ type Meter struct {
 	// higher. The next different reading shows whether they were a glitch.
 	suspects     []int64
 	firstSuspect reading
+	jumps        jumpFinder
 	// unchecked is the index of the first period whose start has not been checked for a covering reading.
 	unchecked int
 }
@@ -53,8 +54,8 @@ func NewMeter(p *Plan) *Meter {
 }
 
 // Wants reports whether readings from the given time on can still change the results. After the end of the last
-// period, that is so only while the last readings of a total may be a glitch. The caller must not add an earlier
-// reading afterwards.
+// period, that is so only while the last readings of a total may be a glitch or a false jump. The caller must not
+// add an earlier reading afterwards.
 func (m *Meter) Wants(at int64) bool {
 	end := m.plan.End()
 	if at <= end {
@@ -63,7 +64,7 @@ func (m *Meter) Wants(at int64) bool {
 	if at != m.held.at {
 		m.release()
 	}
-	return len(m.suspects) > 0 && m.suspects[0] <= end
+	return len(m.suspects) > 0 && m.suspects[0] <= end || m.jumps.mayUndo(m.plan.Start.At, end)
 }
 
 // Add processes the next reading.
@@ -155,6 +156,13 @@ func (m *Meter) accept(r *reading) {
 	m.checkBoundariesBefore(r.at)
 	previous, hasPrevious := m.previous, m.hasPrevious
 	m.previous, m.hasPrevious = *r, true
+	hasFallen := hasPrevious && r.amount.Compare(previous.amount) < 0
+	isReset := hasFallen && !counter.RollsOver(previous.approximate, r.approximate, m.plan.Rollover.Float64())
+	if hasPrevious && r.amount != previous.amount {
+		if at, found := m.jumps.add(previous.amount, r.amount, r.at, isReset); found {
+			m.flag(at, Reset)
+		}
+	}
 	result := m.resultAt(r.at)
 	if result == nil {
 		return
@@ -164,11 +172,11 @@ func (m *Meter) accept(r *reading) {
 	}
 	result.Flags &^= Missing
 	difference := r.amount.Minus(previous.amount)
-	if r.amount.Compare(previous.amount) < 0 {
-		if !counter.RollsOver(previous.approximate, r.approximate, m.plan.Rollover.Float64()) {
-			result.Flags |= Reset
-			return
-		}
+	if isReset {
+		result.Flags |= Reset
+		return
+	}
+	if hasFallen {
 		difference = difference.Plus(m.plan.Rollover)
 		result.Flags |= Rollover
 	}

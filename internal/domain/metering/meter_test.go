@@ -135,6 +135,19 @@ func TestBoundariesAndCounts(t *testing.T) {
 		{"a single reading", months(totals), "10-20 00:00=120", "missing, missing"},
 		{"a glitch at the end of the range", months(totals),
 			"10-01 00:00=1, 11-01 00:00=5, 11-30 12:00=9, 12-01 00:00=0, 12-02 00:00=0, 12-03 00:00=12", "4, 4 discarded"},
+		{"a false jump at the end of the range", months(totals),
+			"10-01 00:00=500, 11-01 00:00=600, 12-01 00:00=9000, 12-02 00:00=9000, 12-03 00:00=602, 12-04 00:00=603",
+			"100, 8400 reset"},
+		{"a jump back to the level before a reset", months(totals),
+			"10-01 00:00=500, 10-31 00:00=0, 11-01 00:00=3, 11-02 00:00=510, 12-01 00:00=520", "3 reset, 517 reset"},
+		{"a replaced meter", months(totals),
+			"10-01 00:00=100, 11-01 00:00=130, 11-10 00:00=5, 12-01 00:00=25", "30, 20 reset"},
+		{"a replaced meter that began at 0", months(totals),
+			"10-01 00:00=0, 11-01 00:00=130, 11-10 00:00=5, 12-01 00:00=25", "130, 20 reset"},
+		{"a new meter that overtakes the old one", months(totals),
+			"10-01 00:00=130, 10-10 00:00=5, 11-01 00:00=25, 12-01 00:00=140", "20 reset, 115"},
+		{"a small correction downwards", months(totals),
+			"10-01 00:00=100, 11-01 00:00=130, 11-10 00:00=128, 12-01 00:00=129", "30, 1 reset"},
 		{"a corrected total", months(totals),
 			"10-01 00:00=1, 11-01 00:00=0, 11-01 00:00=5, 12-01 00:00=9", "4, 4"},
 		{"no reading on the day of 23 hours", days(totals, 3, 29, longAfter),
@@ -147,6 +160,8 @@ func TestBoundariesAndCounts(t *testing.T) {
 			"10-01 00:00=1, 10-02 00:00=2, 10-03 00:00=4, 10-04 00:00=8", "2, 4"},
 		{"a corrected and an additional interval", days(daily, 10, 1, longAfter),
 			"10-02 00:00=2, 10-02 00:00=3, 10-02 12:00=1, 10-03 00:00=4", "3, 5 excess"},
+		{"a negative interval reading", planOf(daily, calendar.Day, calendar.StartOfDay(2026, 10, 1, berlin), 1, longAfter),
+			"10-01 12:00=-2", "-2"},
 		{"other units", days(daily, 10, 1, longAfter),
 			"10-01 12:00, 10-02 00:00=2, 10-03 00:00", "2 unit, unit missing"},
 		{"intervals of a day that has not ended", days(Rules{Kind: Interval, Interval: time.Hour}, 10, 1, noon.Add(-10*time.Hour)),
@@ -176,8 +191,11 @@ func TestSumOfPeriods(t *testing.T) {
 	}
 }
 
-func TestBaselineEndsBetweenTwoRises(t *testing.T) {
-	for totals, want := range map[string]int64{"1 2 3 4": 2, "1 2 3 0": 1, "1 2 2 3 3": 1, "1 2 100 0 110": 1, "5 5 5": 0} {
+func TestBaselineEndsAfterConsecutiveRises(t *testing.T) {
+	for totals, want := range map[string]int64{
+		"1 2 3 4": 0, "5 5 5": 0, "1 2 3 4 5 6 7 8 9 10 11 12 13 14": 2, "1 2 2 3 4 5 6 7 8 9 10 11 12 13 13": 1,
+		"1 2 3 4 5 6 7 8 9 10 11 12 100 0 110": 1,
+	} {
 		var b Baseline
 		for i, total := range slices.Backward(strings.Fields(totals)) {
 			if b.Add(int64(i), number(t, total)) {
@@ -217,7 +235,12 @@ func TestGuess(t *testing.T) {
 	}{
 		{[]float64{100, 100, 104, 109, 109}, time.Hour, "total 1h0m0s"},
 		{[]float64{100, 104, 0, 2, 5, 9}, 7 * Day, "total 0s"},
-		{[]float64{0, 0, 7, 0, 0}, 30*time.Minute + 9*time.Second, "interval 30m0s"},
+		{[]float64{0, 7, 0, 3, 2, 0}, 30*time.Minute + 9*time.Second, "interval 30m0s"},
+		{slices.Repeat(append(make([]float64, 50), 7, 0), 3), time.Hour, "interval 1h0m0s"},
+		{slices.Repeat(append(slices.Repeat([]float64{500000}, 50), 0), 4), time.Hour, " 1h0m0s"},
+		{[]float64{500000, 500000, 500040, 500040}, Day, " 24h0m0s"},
+		{[]float64{500000, 0, 500000, 500040}, Day, " 24h0m0s"},
+		{[]float64{0, 0, 0}, Day, " 24h0m0s"},
 		{[]float64{10, 10, 10}, Day, " 24h0m0s"},
 		{[]float64{10}, Day, " 0s"},
 	} {

@@ -23,6 +23,9 @@ const Day = 24 * time.Hour
 // Reach is how far before and after the range of a query the readings of a running total are considered.
 const Reach = 35 * Day
 
+// StandstillReach replaces Reach before the range for a total that may have been stuck; see [Baseline.MayBeStuck].
+const StandstillReach = 400 * Day
+
 // Rules says how the readings of a series are interpreted.
 type Rules struct {
 	Kind Kind

@@ -7,7 +7,7 @@ type Flags uint8
 const (
 	Gap       Flags = 1 << iota // readings are missing, or no reading covers a boundary of the period
 	Excess                      // the period has more readings than intervals
-	Reset                       // the total has fallen without an explanation
+	Reset                       // the total has fallen without an explanation, or has made a false jump
 	Rollover                    // the total has passed its maximum
 	Discarded                   // a reading was a glitch, and has been ignored
 	OtherUnit                   // a reading had another unit, and has been ignored

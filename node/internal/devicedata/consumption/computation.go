@@ -37,6 +37,7 @@ type computation struct {
 	selection *selection
 	groups    Groups
 	rowGroups []ids.Object // the groups that get rows
+	sums      *groupSums   // set by groupRows
 
 	read    atomic.Int64     // the number of measurements that have been read
 	tallies []metering.Tally // of all devices, for each period
@@ -146,19 +147,38 @@ func (c *computation) deviceRows(ctx context.Context, emit func(DeviceRow, []att
 // groupRows passes the rows of all groups to emit, after it has read all devices.
 func (c *computation) groupRows(ctx context.Context, emit func(GroupRow, []attribute) error) error {
 	c.selection.sortByID()
-	sums := newGroupSums(c.groups, c.rowGroups, len(c.rowNames))
+	c.sums = newGroupSums(c.groups, c.rowGroups, len(c.rowNames))
 	err := c.eachDevice(ctx, func(_ *device, results *DeviceResults) error {
-		sums.add(results.Groups, results.Periods)
+		c.sums.add(results.Groups, results.Periods)
 		return nil
 	})
-	if err != nil {
-		return err
+	for i := 0; i < len(c.rowGroups) && err == nil; i++ {
+		id := c.rowGroups[i]
+		err = c.emitTallies(id.String(), c.groups[id].Name, c.sums.tallies[id], emit)
 	}
-	for _, id := range c.rowGroups {
-		for i, tally := range sums.tallies[id] {
-			if err := emit(GroupRow{id.String(), c.groups[id].Name, newTotal(c.rowNames[i], tally)}, nil); err != nil {
-				return err
-			}
+	return err
+}
+
+// summaryRows passes the rows that follow those of groupRows in a file, and that have no ID: the devices that are in
+// none of the listed groups, if there are any, and then the totals.
+func (c *computation) summaryRows(emit func(GroupRow, []attribute) error) error {
+	if c.sums.others[0] != (metering.Tally{}) {
+		name := "(in no group)"
+		if c.query.Parent != 0 {
+			name = "(directly in " + c.groups[c.query.Parent].Name + ")"
+		}
+		if err := c.emitTallies("", name, c.sums.others, emit); err != nil {
+			return err
+		}
+	}
+	return c.emitTallies("", "(total)", c.sums.all, emit)
+}
+
+// emitTallies passes one row for each of c.rowNames to emit.
+func (c *computation) emitTallies(id, name string, tallies []metering.Tally, emit func(GroupRow, []attribute) error) error {
+	for i, tally := range tallies {
+		if err := emit(GroupRow{id, name, newTotal(c.rowNames[i], tally)}, nil); err != nil {
+			return err
 		}
 	}
 	return nil

@@ -59,7 +59,9 @@ func (s *Service) Export(ctx context.Context, w io.Writer, q Query, format strin
 	}
 	if q.ByGroup {
 		f.header = groupColumns
-		err = c.groupRows(ctx, f.addGroupRow)
+		if err = c.groupRows(ctx, f.addGroupRow); err == nil {
+			err = c.summaryRows(f.addGroupRow)
+		}
 	} else {
 		f.setAttributeColumns(c.selection.sortedAttributeNames())
 		err = c.deviceRows(ctx, f.addDeviceRow)

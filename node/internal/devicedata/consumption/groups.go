@@ -35,15 +35,19 @@ func (g Groups) childrenOf(parent ids.Object) (children []ids.Object) {
 // groupSums sums the results of devices for each of some groups. A device counts once for each of these groups that
 // contains it, directly or through subgroups.
 type groupSums struct {
-	groups  Groups
-	ids     []ids.Object
-	tallies map[ids.Object][]metering.Tally // for each group in ids, one tally per row
+	groups      Groups
+	ids         []ids.Object
+	tallies     map[ids.Object][]metering.Tally // for each group in ids, one tally per row
+	others, all []metering.Tally                // of the devices that are in none of these groups, and of all devices
 	// summed caches, for a group, those groups in ids that are the group itself or its ancestors.
 	summed map[ids.Object][]ids.Object
 }
 
 func newGroupSums(groups Groups, summed []ids.Object, rowsEach int) *groupSums {
-	s := &groupSums{groups, summed, map[ids.Object][]metering.Tally{}, map[ids.Object][]ids.Object{}}
+	s := &groupSums{
+		groups: groups, ids: summed, tallies: map[ids.Object][]metering.Tally{}, summed: map[ids.Object][]ids.Object{},
+		others: make([]metering.Tally, rowsEach), all: make([]metering.Tally, rowsEach),
+	}
 	for _, id := range summed {
 		s.tallies[id] = make([]metering.Tally, rowsEach)
 	}
@@ -58,10 +62,17 @@ func (s *groupSums) add(memberOf []ids.Object, results []metering.Result) {
 	}
 	slices.Sort(containing)
 	for _, id := range slices.Compact(containing) {
-		tallies := s.tallies[id]
-		for i := range results {
-			tallies[i].Add(&results[i])
-		}
+		addResults(s.tallies[id], results)
+	}
+	if len(containing) == 0 {
+		addResults(s.others, results)
+	}
+	addResults(s.all, results)
+}
+
+func addResults(tallies []metering.Tally, results []metering.Result) {
+	for i := range results {
+		tallies[i].Add(&results[i])
 	}
 }
 

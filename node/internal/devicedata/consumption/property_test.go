@@ -79,6 +79,13 @@ func randomReadings(random *rand.Rand, q referenceQuery) (readings []reading) {
 				readings, at = append(readings, r), at.Add(step)
 				r.at = at
 			}
+		case q.isTotal && happens(): // a wrong bit shifts some readings
+			shift := oneOf[int64](random, -65536_000, 65536_000)
+			for range random.IntN(13) {
+				readings, at = append(readings, reading{at, total + shift, "l"}), at.Add(step)
+				total += random.Int64N(40_000)
+			}
+			r.at, r.thousandths = at, total
 		case happens():
 			readings = append(readings, reading{at.Add(oneOf(random, 0, 0, -time.Minute)), random.Int64N(1000_000), "l"})
 		}

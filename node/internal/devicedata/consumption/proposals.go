@@ -28,7 +28,8 @@ type Proposals struct {
 type Proposal struct {
 	Series   string        `json:"series"`
 	Unit     string        `json:"unit"`
-	Kind     metering.Kind `json:"kind"`
+	Kind     metering.Kind `json:"kind,omitempty"`     // "" if the user must choose the kind
+	Doubt    string        `json:"doubt,omitempty"`    // a sentence that says why Kind is ""
 	Interval string        `json:"interval,omitempty"` // the usual time between two readings, also for a total
 	Devices  int           `json:"devices"`            // the number of sampled devices that have the series
 }
@@ -139,8 +140,8 @@ func (s *Service) sample(ctx context.Context, devices []ids.Object) (all SampleP
 	return all, err
 }
 
-// proposal follows the majority of the guesses. If the readings do not show their kind, regular readings are taken for
-// interval readings. Without a regular interval, only the kind "total" is possible.
+// proposal names a kind only if the readings of some device show it, and those of no device contradict it, because the
+// wrong kind can give absurd values without a flag. Without a regular interval, only the kind "total" is possible.
 func (s *SeriesSample) proposal() Proposal {
 	kinds, intervals := map[metering.Kind]int{}, map[time.Duration]int{}
 	for _, guess := range s.Guesses {
@@ -149,13 +150,22 @@ func (s *SeriesSample) proposal() Proposal {
 			intervals[guess.Interval]++
 		}
 	}
-	p := Proposal{Series: s.Series, Unit: s.Unit, Kind: metering.Total, Devices: s.Devices}
+	p := Proposal{Series: s.Series, Unit: s.Unit, Devices: s.Devices}
 	if len(intervals) > 0 {
 		byVotes := func(a, b time.Duration) int { return cmp.Compare(intervals[a], intervals[b]) }
 		p.Interval = FormatDuration(slices.MaxFunc(slices.Sorted(maps.Keys(intervals)), byVotes))
 	}
-	if p.Interval != "" && (kinds[metering.Interval] > kinds[metering.Total] || kinds[metering.Total] == 0) {
+	switch looksTotal, looksInterval := kinds[metering.Total] > 0, kinds[metering.Interval] > 0; {
+	case p.Interval == "":
+		p.Kind = metering.Total
+	case looksTotal && looksInterval:
+		p.Doubt = "Some devices seem to report running totals, and others the consumption in each interval."
+	case looksTotal:
+		p.Kind = metering.Total
+	case looksInterval:
 		p.Kind = metering.Interval
+	default:
+		p.Doubt = "The readings change too rarely to show whether they are running totals."
 	}
 	return p
 }

@@ -62,6 +62,22 @@ func (q referenceQuery) emptyRows() (rows []*referenceRow) {
 
 // compute returns the rows for readings that are listed in the order in which they were stored.
 func (q referenceQuery) compute(stored []reading) []*referenceRow {
+	rows, readings := q.computeLookingBack(stored, 35*day)
+	totalsBefore := map[int64]bool{}
+	for _, r := range readings {
+		if !r.at.After(rows[0].start) {
+			totalsBefore[r.thousandths] = true
+		}
+	}
+	hasRisen := slices.ContainsFunc(rows, func(row *referenceRow) bool { return row.value+row.unallocated != 0 })
+	if q.isTotal && len(totalsBefore) == 1 && hasRisen {
+		rows, _ = q.computeLookingBack(stored, 400*day)
+	}
+	return rows
+}
+
+// computeLookingBack returns the rows, and the valid readings that it has considered.
+func (q referenceQuery) computeLookingBack(stored []reading, lookBack time.Duration) ([]*referenceRow, []reading) {
 	rows := q.emptyRows()
 	rowOf := func(at time.Time) *referenceRow {
 		for _, row := range rows {
@@ -74,7 +90,7 @@ func (q referenceQuery) compute(stored []reading) []*referenceRow {
 	lastStored := map[int64]reading{}
 	for _, r := range stored {
 		switch {
-		case r.at.Before(rows[0].start.Add(-35*day)) || r.at.After(rows[len(rows)-1].end.Add(35*day)):
+		case r.at.Before(rows[0].start.Add(-lookBack)) || r.at.After(rows[len(rows)-1].end.Add(35*day)):
 		case r.unit != "l":
 			rowOf(r.at).flags["unit"] = true
 		default:
@@ -99,7 +115,7 @@ func (q referenceQuery) compute(stored []reading) []*referenceRow {
 			row.flags = map[string]bool{"missing": true, "unit": row.flags["unit"]}
 		}
 	}
-	return rows
+	return rows, readings
 }
 
 // invalidReading is the largest unsigned 32-bit integer, in thousandths.
@@ -157,6 +173,7 @@ func (q referenceQuery) addDifferences(readings []reading, rows []*referenceRow,
 			}
 		}
 	}
+	var changes []referenceChange
 	for i, r := range readings {
 		row := rowOf(r.at)
 		if row.readings++; i == 0 {
@@ -165,18 +182,49 @@ func (q referenceQuery) addDifferences(readings []reading, rows []*referenceRow,
 		previous := readings[i-1]
 		difference := r.thousandths - previous.thousandths
 		fromTopTenth := previous.thousandths >= q.rollover/10*9 && previous.thousandths <= q.rollover
+		toBottomTenth := r.thousandths >= 0 && r.thousandths <= q.rollover/10
 		switch {
 		case difference >= 0:
-		case q.rollover > 0 && fromTopTenth && r.thousandths >= 0 && r.thousandths <= q.rollover/10:
+		case q.rollover > 0 && fromTopTenth && toBottomTenth:
 			difference, row.flags["rollover"] = difference+q.rollover, true
 		default:
 			difference, row.flags["reset"] = 0, true
+		}
+		if r.thousandths != previous.thousandths {
+			isReset := r.thousandths < previous.thousandths && !(q.rollover > 0 && fromTopTenth && toBottomTenth)
+			changes = append(changes, referenceChange{previous.thousandths, r.thousandths, isReset, row})
 		}
 		row.hasValue = true
 		if slices.ContainsFunc(uncovered, func(b time.Time) bool { return !b.Before(previous.at) && b.Before(r.at) }) {
 			row.unallocated += difference
 		} else {
 			row.value += difference
+		}
+	}
+	flagFalseJumps(changes)
+}
+
+// referenceChange is a step between two different totals, with the row of the later one.
+type referenceChange struct {
+	from, to int64
+	isReset  bool
+	row      *referenceRow
+}
+
+func flagFalseJumps(changes []referenceChange) {
+	for i, reset := range changes {
+		if !reset.isReset {
+			continue
+		}
+		if i > 0 {
+			if c := changes[i-1]; c.from != 0 && reset.to >= c.from && 10*(reset.to-c.from) <= c.to-c.from {
+				c.row.flags["reset"] = true
+			}
+		}
+		for _, c := range changes[i+1 : min(i+11, len(changes))] {
+			if c.to >= reset.from && 10*(c.from-reset.to) <= reset.from-reset.to {
+				c.row.flags["reset"] = true
+			}
 		}
 	}
 }

@@ -111,6 +111,21 @@ func TestGroupsCountEachDeviceOnce(t *testing.T) {
 			t.Errorf("below %q: %s, want %s", parent, got, want)
 		}
 	}
+
+	// A file has no field for the totals, so it ends with further rows.
+	const total = ",(total),2026-10-25,980,l,0,3,1,1,1\r\n"
+	wantEnd := func(parameters, want string) {
+		t.Helper()
+		var file strings.Builder
+		err := f.Export(t.Context(), &file, f.query(longDay+"&by=group"+parameters), consumption.CSV)
+		if err != nil || !strings.HasSuffix(file.String(), want) {
+			t.Errorf("%v\n%s\ndoes not end with\n%s", err, &file, want)
+		}
+	}
+	wantEnd("", ",South,2026-10-25,480,l,0,1,0,1,0\r\n"+total)
+	wantEnd("&parent=1", "\r\n,(directly in North),2026-10-25,500,l,0,2,1,0,1\r\n"+total)
+	delete(memberOf, g)
+	wantEnd("&sumPeriods=true", "\r\n,(in no group),2026-10-25,,l,0,1,0,0,1\r\n"+total)
 }
 
 // wantRefusal checks the HTTP status of an error, and a part of its message.
@@ -213,12 +228,27 @@ func TestProposals(t *testing.T) {
 	for i, total := range []int64{100, 130, 5, 25} {
 		f.store(irregular, reading{time.Date(2026, 10, 1+9*i, 0, 0, 0, 0, time.UTC), total, "gal"})
 	}
+	addDaily := func(unit string, values ...int64) {
+		device := f.addDevice("daily", nil)
+		for i, value := range values {
+			f.store(device, reading{time.Date(2026, 10, 1+i, 0, 0, 0, 0, time.UTC), value, unit})
+		}
+	}
+	for _, unit := range []string{"Wh", "kWh"} {
+		addDaily(unit, 5, 2, 7, 0, 3, 1)
+	}
+	addDaily("Wh", 4, 4, 4)
+	addDaily("kWh", 4, 5, 6)
 	got, err := f.Propose(t.Context(), consumption.Devices{})
-	want := `{"devices":5,"sampled":5,"series":[` +
-		`{"series":"W.use","unit":"l","kind":"interval","interval":"30m","devices":2},` +
+	const rarely = `"doubt":"The readings change too rarely to show whether they are running totals."`
+	const mixed = `"doubt":"Some devices seem to report running totals, and others the consumption in each interval."`
+	want := `{"devices":9,"sampled":9,"series":[` +
+		`{"series":"W.use","unit":"Wh","kind":"interval","interval":"1d","devices":2},` +
+		`{"series":"W.use","unit":"kWh",` + mixed + `,"interval":"1d","devices":2},` +
+		`{"series":"W.use","unit":"l",` + rarely + `,"interval":"30m","devices":2},` +
 		`{"series":"W.use","unit":"gal","kind":"total","devices":1},` +
 		`{"series":"W.use","unit":"m3","kind":"total","interval":"1d","devices":1},` +
-		`{"series":"W.temperature","unit":"Cel","kind":"interval","interval":"30m","devices":4}]}`
+		`{"series":"W.temperature","unit":"Cel",` + rarely + `,"interval":"1d","devices":8}]}`
 	if err != nil || asJSON(t, got) != want {
 		t.Errorf("got  %s, %v\nwant %s", asJSON(t, got), err, want)
 	}

@@ -117,6 +117,28 @@ func TestPageListsTheHighestConsumptionFirst(t *testing.T) {
 	}
 }
 
+func TestPageAsksForADoubtfulKind(t *testing.T) {
+	v := visit(pagePath, func(w http.ResponseWriter, r *http.Request) {
+		if r.URL.Path != api.SeriesPath {
+			t.Errorf("asked for %s", r.URL)
+		}
+		fmt.Fprint(w, `{"devices":3,"series":[{"series":"W.use","unit":"l","doubt":"The devices disagree.","interval":"1h"}]}`)
+	})
+	view, err := showConsumption(v)
+	if err != nil || v.FormError != nil {
+		t.Fatal(err, v.FormError)
+	}
+	var html strings.Builder
+	if err := webtest.RenderPage(&html, view.Template, view.Data); err != nil {
+		t.Fatal(err)
+	}
+	for _, part := range []string{"The devices disagree. Choose", `<details class="fold" open>`, `name="kind"><option value="">`} {
+		if !strings.Contains(html.String(), part) {
+			t.Errorf("the page lacks %q:\n%s", part, &html)
+		}
+	}
+}
+
 func TestDownloadShowsARejectionAndPassesOnAnAbort(t *testing.T) {
 	rejected := httptest.NewRecorder()
 	err := sendExport(api.CSV)(visit(pagePath+".csv", func(w http.ResponseWriter, _ *http.Request) {

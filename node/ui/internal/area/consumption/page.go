@@ -84,6 +84,10 @@ func (p *page) load(v *web.Visit) error {
 		p.Empty = "These devices have no measurements yet. To store a meter's readings, open the device and record " +
 			"them on its Measurements tab."
 		return nil
+	case s.Kind == "" && s.Doubt != "":
+		p.Empty = s.Doubt + ` Choose an option under "Each reading is", and select Apply.`
+		p.ShowsFields = true
+		return nil
 	case s.Unit == "" || s.Kind == "":
 		return web.InvalidInput("These devices have no measurements of the series %.64s. Choose another series.", s.Series)
 	case !s.IsTotal() && s.Interval == "":

@@ -30,6 +30,7 @@ type settings struct {
 
 	Series, Unit, Kind            string
 	Interval, Tolerance, Rollover string
+	Doubt                         string // why no kind is proposed
 
 	Period   calendar.Unit
 	From, To time.Time // whole periods; To is the start of the first day after the range
@@ -104,6 +105,7 @@ func (s *settings) complete(list *api.Proposals) (proposed bool) {
 	proposed = found && s.Kind == ""
 	s.Series, s.Unit = cmp.Or(s.Series, p.Series), cmp.Or(s.Unit, p.Unit)
 	s.Kind, s.Interval = cmp.Or(s.Kind, string(p.Kind)), cmp.Or(s.Interval, p.Interval)
+	s.Doubt = p.Doubt
 	return proposed
 }
 

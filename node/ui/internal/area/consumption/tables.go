@@ -52,9 +52,10 @@ type flagView struct {
 
 // flagViews explains the flags, by their names in the API.
 var flagViews = map[string]flagView{
-	"gap":       {"gap", "late", "Readings are missing, so the value is probably too low. Nothing is estimated."},
-	"excess":    {"excess", "late", "There are more readings than intervals. Check the interval and the meter's clock."},
-	"reset":     {"reset", "late", "The total has fallen, for example because the meter was replaced. The fall counts as nothing."},
+	"gap":    {"gap", "late", "Readings are missing, so the value is probably too low. Nothing is estimated."},
+	"excess": {"excess", "late", "There are more readings than intervals. Check the interval and the meter's clock."},
+	"reset": {"reset", "late", "The total has fallen, for example because the meter was replaced. The fall counts as nothing. " +
+		"Or the total has jumped just before or after such a fall, so the value may be far too high."},
 	"rollover":  {"rollover", "", "The total has passed its maximum and continued from 0. The value is complete."},
 	"discarded": {"discarded", "", "A faulty reading was ignored."},
 	"unit":      {"other unit", "late", "Readings in another unit were ignored."},
