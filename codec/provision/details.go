@@ -70,8 +70,11 @@ func (d Details) Difference(line Details) (c DetailsChange) {
 }
 
 // hasLostLeadingZeros reports whether stored consists of digits, and wanted is the same number without its leading
-// zeros.
+// zeros. A spreadsheet may also have added decimals that are all zero, as in 10815,00.
 func hasLostLeadingZeros(stored, wanted string) bool {
+	if at := strings.IndexAny(wanted, ".,"); at > 0 && strings.Trim(wanted[at+1:], "0") == "" {
+		wanted = wanted[:at]
+	}
 	return strings.Trim(stored, "0123456789") == "" && stored != wanted && strings.TrimLeft(stored, "0") == wanted
 }
 
