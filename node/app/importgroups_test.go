@@ -61,8 +61,13 @@ func TestImportAndExportFollowTheCurrentGroups(t *testing.T) {
 	groups("move Harbour /", "rename Harbour Pier", "assign Lab d")
 	expectExport("a:South b:Pier c:Pier d:Key")
 	upload(update, header+"b;;South\nc;;South\n", "^2 updated")
-	upload(update, header+"d;;South\n", "^1 error.*PATH cannot be changed, because the device is in several groups")
+	groups("unassign Pier b") // b was last imported with a path at which the group was not created, so it has stayed
+
+	// d was assigned by hand, and an import does not undo that.
 	upload(update, header+"d;;Lab\n", "^1 duplicate")
+	upload(update, header+"d;;South\n", "^1 updated")
+	d.awaitTable("?depth=all", "Key 2 0 0", "Lab 1 0 0", "Nord 0 0 0", "Pier 0 0 0", "South 4 0 0")
+	groups("unassign South d")
 	d.awaitTable("?depth=all", "Key 2 0 0", "Lab 1 0 0", "Nord 0 0 0", "Pier 0 0 0", "South 3 0 0")
 
 	// An interrupted move leaves a device in both groups, and the next import completes it.

@@ -30,17 +30,17 @@ type membership struct {
 // placement describes the groups of a device for the column PATH.
 type placement struct {
 	all []membership // sorted by path
-	// shown is the group that an export writes, and that the device leaves when an import changes its PATH. It is
-	// zero if the device is in no group.
+	// shown is the group that an export writes. It is zero if the device is in no group.
 	shown membership
-	// isAmbiguous is true if the device is in several groups, and none of them is known to be the imported one.
-	isAmbiguous bool
+	// isImported is true if the last import has put the device into that group. The device then leaves the group when
+	// an import changes its PATH. An import never ends a membership that was assigned in another way.
+	isImported bool
 }
 
 // isAt reports whether an import with the given PATH leaves the groups of the device as they are.
 func (p placement) isAt(path string) bool {
 	return slices.ContainsFunc(p.all, func(m membership) bool {
-		return (p.isAmbiguous || m.group == p.shown.group) && provision.SamePath(m.path, path)
+		return (!p.isImported || m.group == p.shown.group) && provision.SamePath(m.path, path)
 	})
 }
 
@@ -61,13 +61,12 @@ func (l *groupLocator) place(device ids.Object, imported string) (p placement, e
 		return p, err
 	}
 	at := slices.IndexFunc(p.all, func(m membership) bool { return provision.SamePath(m.path, imported) })
-	if at < 0 && slices.ContainsFunc(p.all, func(m membership) bool { return m.group != p.all[0].group }) {
+	if at < 0 && imported != "" {
 		var created []ids.Object
 		created, err = l.createdAt(imported)
 		at = slices.IndexFunc(p.all, func(m membership) bool { return slices.Contains(created, m.group) })
-		p.isAmbiguous = at < 0
 	}
-	p.shown = p.all[max(at, 0)]
+	p.shown, p.isImported = p.all[max(at, 0)], at >= 0
 	return p, err
 }
 

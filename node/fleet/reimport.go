@@ -36,7 +36,7 @@ func (f *Fleet) Differences(line *provision.Device) (columns []string, err error
 
 // UpdateFrom changes an existing device to match a line of an import file. The line's Path names the device
 // group that the device should be in, and the argument group is that group's ID. If group is 0, the device's groups
-// stay as they are. UpdateFrom changes nothing if it cannot tell which of several groups the device should leave.
+// stay as they are.
 func (f *Fleet) UpdateFrom(ctx context.Context, line provision.Device, group ids.Object) error {
 	id := f.env.Key.Endpoint(line.Endpoint).Object()
 	stored, err := f.readDeviceWithKeys(id)
@@ -50,10 +50,6 @@ func (f *Fleet) UpdateFrom(ctx context.Context, line provision.Device, group ids
 		return err
 	}
 	moves := path != "" && group != 0 && !p.isAt(path)
-	if moves && p.isAmbiguous {
-		return backend.Refuse(backend.ErrUnprocessable, "path %q cannot be changed, because the device is in several "+
-			"groups and it is unclear which one it should leave: assign and unassign the device instead.", path)
-	}
 	if columns, change := stored.Difference(&line); len(columns) > 0 {
 		if _, err := f.ChangeRegistration(ctx, id, change); err != nil {
 			return err
@@ -62,7 +58,11 @@ func (f *Fleet) UpdateFrom(ctx context.Context, line provision.Device, group ids
 	if !moves {
 		return nil
 	}
-	return f.moveToGroup(ctx, id, stored.Path, p.shown, membership{group, path})
+	var from membership
+	if p.isImported {
+		from = p.shown
+	}
+	return f.moveToGroup(ctx, id, stored.Path, from, membership{group, path})
 }
 
 // readDeviceWithKeys returns the configuration that the operator has entered for a device, with its
@@ -77,7 +77,7 @@ func (f *Fleet) readDeviceWithKeys(id ids.Object) (provision.Device, error) {
 }
 
 // moveToGroup moves a device from one group to another, and leaves it in its other groups. The argument from is zero
-// if the device is in no group, and storedPath is the path in the device's configuration.
+// if the device leaves no group, and storedPath is the path in the device's configuration.
 //
 // While the device is in both groups, its configuration has the path of the old one. If the move is interrupted,
 // the next import therefore still sees a difference, and completes the move.
