@@ -47,11 +47,7 @@ func TestNotificationsBeforeAReconnectionAreStored(t *testing.T) {
 			t.Parallel()
 			n := start(t, withTCP(settings(t.TempDir())), app.Options{})
 			observeTemperatures(t, n)
-			connect := func() net.Conn { return n.dialTCP(t) }
-			if transport == "TLS" {
-				certificate := addCertified(t, n.api, trustNewCA(t, n.api, "management"), "meter")
-				connect = func() net.Conn { return n.dialTLS(t, certificate) }
-			}
+			connect := n.meterDialer(t, transport)
 			d := newObservedOverTCP(t, connect())
 			d.notifyInBurst(t)
 			d.Set(temperature, lwm2m.Float(99))

@@ -50,6 +50,16 @@ func (n node) wantSuccess(t *testing.T, device ids.Object, command, result strin
 	}
 }
 
+// meterDialer returns a function that connects the device "meter" over the transport "TCP" or "TLS". For TLS, it first
+// adds the device with a certificate.
+func (n node) meterDialer(t *testing.T, transport string) func() net.Conn {
+	if transport == "TCP" {
+		return func() net.Conn { return n.dialTCP(t) }
+	}
+	certificate := addCertified(t, n.api, trustNewCA(t, n.api, "management"), "meter")
+	return func() net.Conn { return n.dialTLS(t, certificate) }
+}
+
 func TestDeviceOverTCPAndTLS(t *testing.T) {
 	t.Parallel()
 	for _, transport := range []string{"TCP", "TLS"} {
@@ -57,11 +67,7 @@ func TestDeviceOverTCPAndTLS(t *testing.T) {
 			t.Parallel()
 			n := start(t, withTCP(settings(t.TempDir())), app.Options{})
 			observeTemperatures(t, n)
-			connect := func() net.Conn { return n.dialTCP(t) }
-			if transport == "TLS" {
-				certificate := addCertified(t, n.api, trustNewCA(t, n.api, "management"), "meter")
-				connect = func() net.Conn { return n.dialTLS(t, certificate) }
-			}
+			connect := n.meterDialer(t, transport)
 			adapter := newTCPAdapter(t, connect())
 			first := adapter.current
 			d := must[*apptest.Device](t)(apptest.NewDevice(adapter.address, "meter"))
