@@ -132,7 +132,7 @@ func (e *Endpoint) RecordBootstrap(now time.Time, path *wire.ReturnPath, m trace
 }
 
 func (e *Endpoint) note(path *wire.ReturnPath, m trace.Message, fx *Effects) {
-	m.Peer, m.Local, m.Secure = path.Peer, path.Local, path.Secure()
+	m.Peer, m.Local, m.Secure, m.TCP = path.Peer, path.Local, path.Secure(), path.IsStream()
 	if e.known && !m.Bootstrap {
 		m.Root = e.reg().Objects.Root
 	}

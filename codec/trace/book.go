@@ -82,7 +82,7 @@ func (b *Book) Add(of ids.Endpoint, era uint32, m Clean) {
 	p := b.findExchange(r, &d, m.Bootstrap)
 	if p == nil || m.Event != "" {
 		p = &place{of: of, Exchange: Exchange{
-			Number: uint64(m.At.UnixMicro()), At: m.At, Peer: m.Peer, Local: m.Local, Secure: m.Secure, Bootstrap: m.Bootstrap,
+			Number: uint64(m.At.UnixMicro()), At: m.At, Peer: m.Peer, Local: m.Local, Secure: m.Secure, TCP: m.TCP, Bootstrap: m.Bootstrap,
 			About: pathsText(m.About), Root: m.Root, Operation: m.Operation, Event: m.Event,
 		}}
 		if n := len(r.places); n > 0 {

@@ -93,7 +93,10 @@ func appendPacket(dst []byte, x *Exchange, d *Datagram) []byte {
 // from the captured packets, and names the operation that caused them.
 func comment(x *Exchange) string {
 	var texts []string
-	if x.Secure {
+	switch {
+	case x.TCP:
+		texts = append(texts, "The original message was sent over "+x.protocol()+", without a message ID or acknowledgements.")
+	case x.Secure:
 		texts = append(texts, "The original message was sent over DTLS, using the server's DTLS port.")
 	}
 	if x.Bootstrap {

@@ -19,7 +19,8 @@ type Message struct {
 	Device bool           // true if the device sent the message
 	Peer   netip.AddrPort // the device's address
 	Local  netip.Addr     // the server's address, if known
-	Secure bool           // true if the message was sent over DTLS
+	Secure bool           // true if the message was sent over DTLS or TLS
+	TCP    bool           // true if the device is connected over TCP or TLS
 	Raw    []byte         // the CoAP message, without DTLS encryption
 
 	Bootstrap bool // true if the server involved is the bootstrap server
@@ -54,6 +55,7 @@ type Exchange struct {
 	Peer      netip.AddrPort `json:"peer"`
 	Local     netip.Addr     `json:"local,omitzero"`
 	Secure    bool           `json:"secure,omitempty"`
+	TCP       bool           `json:"tcp,omitempty"`
 	Bootstrap bool           `json:"bootstrap,omitempty"`
 	About     string         `json:"about,omitempty"` // the LwM2M paths concerned, separated by spaces
 	Root      string         `json:"root,omitempty"`
@@ -62,6 +64,19 @@ type Exchange struct {
 	Blanked   bool           `json:"blanked,omitempty"` // true if secrets were redacted
 	Said      []Datagram     `json:"said,omitempty"`
 	Unkept    int            `json:"unkept,omitempty"` // the number of retransmissions dropped because of maxDatagrams
+}
+
+// protocol names the protocol that has carried the exchange's CoAP messages, or that its event concerns.
+func (x *Exchange) protocol() string {
+	switch {
+	case x.TCP && x.Secure:
+		return "TLS"
+	case x.TCP:
+		return "TCP"
+	case x.Secure || len(x.Said) == 0: // UDP itself has no events
+		return "DTLS"
+	}
+	return "UDP"
 }
 
 // maxDatagrams is the maximum number of datagrams kept per exchange. It is enough for a request that is sent

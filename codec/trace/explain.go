@@ -19,6 +19,7 @@ type Explained struct {
 	Time      string  `json:"time"`
 	From      string  `json:"from"` // the side that started the exchange: "device" or "server"
 	Secure    bool    `json:"secure"`
+	TCP       bool    `json:"tcp,omitempty"`    // true for a connection over TCP or TLS
 	What      string  `json:"what"`             // Register, Read, Notify, DTLS, …
 	Path      string  `json:"path,omitempty"`   // the LwM2M paths concerned, separated by spaces
 	Detail    string  `json:"detail,omitempty"` // the request's query parameters and block number, or the event's text
@@ -70,12 +71,15 @@ func side(device bool) string {
 // Explain returns a human-readable description of the exchange x. registry provides the device's object
 // definitions, which are used to decode and name the values.
 func Explain(x *Exchange, registry *model.Registry) Explained {
-	e := Explained{ID: strconv.FormatUint(x.Number, 10), Time: stamp(x.At), From: "device", Secure: x.Secure, Path: x.About, Blanked: x.Blanked}
+	e := Explained{
+		ID: strconv.FormatUint(x.Number, 10), Time: stamp(x.At), From: "device", Secure: x.Secure, TCP: x.TCP,
+		Path: x.About, Blanked: x.Blanked,
+	}
 	if x.Operation != 0 {
 		e.Operation = x.Operation.String()
 	}
 	if len(x.Said) == 0 {
-		e.What, e.Detail = "DTLS", x.Event
+		e.What, e.Detail = x.protocol(), x.Event
 		return e
 	}
 	var first, answer coap.Message

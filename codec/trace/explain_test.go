@@ -108,3 +108,15 @@ func FuzzExplain(f *testing.F) {
 		Capture("x", list)
 	})
 }
+
+func TestEventsNameTheirProtocol(t *testing.T) {
+	for want, x := range map[string]Exchange{
+		"DTLS": {Event: "handshake", Secure: true},
+		"TLS":  {Event: "session ended by its peer", Secure: true, TCP: true},
+		"TCP":  {Event: "connection closed", TCP: true},
+	} {
+		if e := Explain(&x, nil); e.What != want || e.Detail != x.Event || e.TCP != x.TCP {
+			t.Errorf("an event of %s is explained as %+v", want, e)
+		}
+	}
+}

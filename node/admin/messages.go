@@ -38,8 +38,9 @@ var (
 	exchangeSchema  = schemaOf[trace.Explained]("Exchange", notes{
 		"":               "A message exchange: a request with its retransmissions and response, a notification, or a DTLS handshake.",
 		"from":           "The side that began the exchange.",
-		"secure":         "True if the exchange used DTLS.",
-		"what":           "The kind of exchange, such as Register, Update, Read, Write, Observe, Notify, Send or DTLS.",
+		"secure":         "True if the exchange used DTLS or TLS.",
+		"tcp":            "True if the device was connected over TCP or TLS. Omitted otherwise.",
+		"what":           "The kind of exchange, such as Register, Update, Read, Write, Observe, Notify or Send. An event of the connection is DTLS, TCP or TLS.",
 		"path":           "The path of an object, instance or resource, or several paths separated by spaces.",
 		"code":           "The CoAP response code, such as 2.05.",
 		"answer":         "The meaning of the CoAP response code.",

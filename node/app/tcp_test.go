@@ -92,7 +92,7 @@ func TestDeviceOverTCPAndTLS(t *testing.T) {
 				t.Errorf("the device has the offset %q, and has executed %q", zone, executed)
 			}
 			messages := n.recorded(t, id.String(), "")
-			if e := messages.find("Register"); e.Code != "2.01" || e.Secure != (transport == "TLS") {
+			if e := messages.find("Register"); e.Code != "2.01" || !e.TCP || e.Secure != (transport == "TLS") {
 				t.Errorf("the Register is recorded as %+v", e)
 			}
 			if e := messages.find("Read"); e.Path != "/3/0/0" || e.Code != "2.05" {

@@ -148,11 +148,12 @@ func (r *Row) Matches(filter string) bool {
 // Detail shows an exchange with its values, and its datagrams option by option.
 type Detail struct {
 	Row
-	Secure, Blanked bool
-	Operation       *operationview.View // the operation that caused the exchange, or nil
-	Values          []trace.Named
-	Datagrams       []messageDatagram
-	Text            string // all datagrams as text, for copying
+	Secure, TCP bool
+	Blanked     bool
+	Operation   *operationview.View // the operation that caused the exchange, or nil
+	Values      []trace.Named
+	Datagrams   []messageDatagram
+	Text        string // all datagrams as text, for copying
 }
 
 type messageDatagram struct {
@@ -162,7 +163,7 @@ type messageDatagram struct {
 
 // NewDetail formats the values and the datagrams of an exchange, also as one text to copy.
 func NewDetail(e *trace.Explained, c words.Clock) *Detail {
-	d := &Detail{Row: newMessageRow(e, c), Secure: e.Secure, Blanked: e.Blanked}
+	d := &Detail{Row: newMessageRow(e, c), Secure: e.Secure, TCP: e.TCP, Blanked: e.Blanked}
 	for _, v := range e.Values {
 		v.Unit = objectmodel.FormatUnit(v.Unit)
 		d.Values = append(d.Values, v)
