@@ -58,6 +58,19 @@ func (a *announcer) tell(wait time.Duration) error {
 	return a.update(wait)
 }
 
+// announceLeaving tells the peers that the node is about to leave, unless they have already been told.
+// The caller holds turn.
+func (a *announcer) announceLeaving(wait time.Duration) error {
+	a.mu.Lock()
+	isAnnounced := a.meta.Leaving
+	a.meta.Leaving = true
+	a.mu.Unlock()
+	if isAnnounced {
+		return nil
+	}
+	return a.update(wait)
+}
+
 // leave tells the peers that the node will leave, so that they call it Left
 // when it is gone, and then calls gone. Each takes half of the time at most.
 func (a *announcer) leave(wait time.Duration, gone func(time.Duration) error) error {
@@ -67,10 +80,7 @@ func (a *announcer) leave(wait time.Duration, gone func(time.Duration) error) er
 		return nil
 	}
 	a.left = true
-	a.mu.Lock()
-	a.meta.Leaving = true
-	a.mu.Unlock()
-	return errors.Join(a.update(wait/2), gone(wait/2))
+	return errors.Join(a.announceLeaving(wait/2), gone(wait/2))
 }
 
 // NodeMeta is asked for by memberlist. What Options.validate let pass can be

@@ -170,6 +170,19 @@ func (m *Members) SetFull(full bool) {
 // where the node was started without any.
 func (m *Members) SetKeys(keys [][]byte) error { return m.keys.set(keys) }
 
+// AnnounceLeaving tells the peers that this node is about to leave, while it remains a member. It returns when
+// the announcement has been gossiped, or after half of LeaveWait.
+func (m *Members) AnnounceLeaving() error {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	if m.closed {
+		return ErrClosed
+	}
+	m.announcer.turn.Lock()
+	defer m.announcer.turn.Unlock()
+	return m.announcer.announceLeaving(LeaveWait / 2)
+}
+
 // Leave tells the peers that this node goes on its own will, and waits until
 // the word is out, at most wait (0: LeaveWait). With an error some of them may
 // see a failure instead. The node cannot come back but by another Start.

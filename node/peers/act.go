@@ -149,6 +149,11 @@ func (p *Peers) StepDown(ctx context.Context) {
 		return // it never led
 	}
 	p.leaving.Store(true)
+	// The other nodes must know first. Otherwise they would return each shard to its preferred leader, which is this
+	// node, and the shard would be without a leader when this node stops.
+	if err := p.members.AnnounceLeaving(); err != nil {
+		p.o.Log.Warn("cannot notify the other nodes that this node is stopping", "error", err)
+	}
 	for {
 		led := 0
 		for _, shard := range p.o.Shards.All() {
