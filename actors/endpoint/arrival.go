@@ -2,6 +2,7 @@ package endpoint
 
 import (
 	"bytes"
+	"cmp"
 	"time"
 
 	"dormouse/actors/intake"
@@ -16,6 +17,9 @@ import (
 func (d *Datagram) delivery() agenda.Delivery {
 	return agenda.Delivery{Arrived: d.Arrived, Late: d.Late}
 }
+
+// arrival returns when the cluster has received the datagram, which is being handled at the time now.
+func (d *Datagram) arrival(now time.Time) time.Time { return cmp.Or(d.Arrived, now) }
 
 // retransmitted reports whether d is identical to the previous message of the same event. A single response then
 // serves both messages.
@@ -35,6 +39,9 @@ func (e *Endpoint) superseded(now time.Time, d *Datagram, target intake.Target) 
 	if !d.Late {
 		return false
 	}
+	if isAnnouncement(target) && d.Path.IsStream() && !d.Path.SamePeer(e.at.Path) {
+		return false // its retransmissions keep their age, so conn.Conn.IsOvertaken decides
+	}
 	if !d.received.Authenticated && mayConfuseAddressUsers(e, now, d, target) {
 		return true
 	}
@@ -46,6 +53,11 @@ func (e *Endpoint) superseded(now time.Time, d *Datagram, target intake.Target) 
 		last = e.at.LastContact
 	}
 	return d.Arrived.Before(last) && !last.After(now)
+}
+
+// isAnnouncement reports whether a request, if it succeeds, makes its path the way to the device.
+func isAnnouncement(target intake.Target) bool {
+	return target == intake.Register || target == intake.Update
 }
 
 // mayConfuseAddressUsers reports whether a late unencrypted request could mix up two devices that have used its source

@@ -71,6 +71,11 @@ func (e *Endpoint) request(now time.Time, d *Datagram, target intake.Target, fx 
 		return
 	}
 	if e.superseded(now, d, target) {
+		fx.AddNotice(LateDropped, e.name(), "")
+		return
+	}
+	if isAnnouncement(target) && e.conn().IsOvertaken(now, d.Path, d.arrival(now), e.at.LastUpdate) {
+		e.conn().AbortStream(d.Path, whyConnectedAgain, fx)
 		return
 	}
 	if target != intake.Send && e.conn().AwaitsOldStream(now, d.Path, fx) {

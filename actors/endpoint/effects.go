@@ -57,6 +57,7 @@ const (
 	BootstrapResumed    = effects.BootstrapResumed
 	BootstrapRefused    = effects.BootstrapRefused
 	BootstrapRejected   = effects.BootstrapRejected
+	LateDropped         = effects.LateDropped
 )
 
 // NoticeKinds is the number of kinds, for tables of counters.

@@ -1,6 +1,7 @@
 package endpoint
 
 import (
+	"errors"
 	"fmt"
 	"time"
 
@@ -27,7 +28,12 @@ type Establish struct {
 	IsResumed  bool
 	// WantsToResume means that Resumption must be stored even if the device has had no resumable session before.
 	WantsToResume bool
+	// Age is the time since the end of a TLS handshake, which grows with each attempt to commit it. It is 0 for DTLS.
+	Age time.Duration
 }
+
+// ErrOvertaken rejects a TLS connection because the device has made a newer connection or session in the meantime.
+var ErrOvertaken = errors.New(whyConnectedAgain)
 
 func (ev *Establish) handle(e *Endpoint, now time.Time, fx *Effects) { e.establish(now, ev, fx) }
 func (ev *Establish) refuse(err error)                               { ev.Reply(err) }
@@ -49,6 +55,11 @@ func (e *Endpoint) establish(now time.Time, ev *Establish, fx *Effects) {
 		replyError(ev.Reply, nil, fx)
 		return
 	}
+	begun := now.Add(-ev.Age)
+	if e.conn().IsOvertaken(now, ev.Path, begun, e.at.LastUpdate) {
+		replyError(ev.Reply, ErrOvertaken, fx)
+		return
+	}
 	if e.conn().AwaitsOldStream(now, ev.Path, fx) {
 		replyError(ev.Reply, errAwaitsOldStream, fx)
 		return
@@ -62,6 +73,8 @@ func (e *Endpoint) establish(now time.Time, ev *Establish, fx *Effects) {
 	err = e.conn().Establish(now, h, isPulling, fx)
 	if err != nil {
 		err = fmt.Errorf("%w: %w", ErrCredentials, err)
+	} else if ev.Path.SamePeer(e.at.Path) {
+		e.conn().PathBegun(begun)
 	}
 	replyError(ev.Reply, err, fx)
 }

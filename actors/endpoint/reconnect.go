@@ -35,6 +35,9 @@ func (e *Endpoint) noteRequestsInPause(now time.Time) {
 	e.awaitsEndOfPause = e.isInReconnectPause(now) && e.isDue(now, agenda.WhenAwake)
 }
 
+// whyConnectedAgain is the diagnostic text for a TCP connection that a newer path has replaced.
+const whyConnectedAgain = "the device has connected again"
+
 // pathReplaced is called when a device has begun to use another path than old. If either path is a TCP connection, the
 // device's observations have ended (RFC 8323, section 7), and the server makes them again. The result reports
 // whether that is the case.
@@ -43,7 +46,7 @@ func (e *Endpoint) pathReplaced(now time.Time, old wire.ReturnPath, fx *Effects)
 		return false
 	}
 	if old.IsStream() {
-		e.conn().AbortStream(old, "the device has connected again", fx)
+		e.conn().AbortStream(old, whyConnectedAgain, fx)
 	}
 	observeAgain(e, now, fx)
 	return true

@@ -277,6 +277,7 @@ func (e *Endpoint) moved(now time.Time, d *Datagram, fx *Effects) {
 	old, path := e.at.Path, d.Path
 	e.at.Path = path
 	if e.pathReplaced(now, old, fx) {
+		e.conn().PathBegun(d.arrival(now))
 		e.forgetRequests(now, fx)
 		defer e.gateway().ReachabilityChanged(now, fx)
 	}

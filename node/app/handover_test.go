@@ -66,6 +66,9 @@ type restless struct {
 	over atomic.Bool
 	work sync.WaitGroup
 	said atomic.Int64
+	// repeated counts the Sends that were sent again. A node drops a Send on purpose if it has waited for more than a
+	// second and could be a duplicate, which happens on a slow machine.
+	repeated atomic.Uint64
 }
 
 func (r *restless) begin(t *testing.T, d *apptest.Device) {
@@ -78,6 +81,10 @@ func (r *restless) begin(t *testing.T, d *apptest.Device) {
 				m.Payload = []byte(`[{"n":"/3303/0/5700","v":20}]`)
 			}
 			a, err := d.ExchangeOnce(m)
+			if err != nil && m.Path() == "dp" {
+				r.repeated.Add(1)
+				a, err = d.ExchangeOnce(m)
+			}
 			if err != nil || a.Code != coap.Changed {
 				t.Errorf("%s, message %d: %v, %v", d.Name, n, a, err)
 				return
@@ -151,5 +158,12 @@ func TestHandingOverLosesNothing(t *testing.T) {
 	}
 	others.end()
 	held += nothingDropped(t, nodes[1:])
+	var dropped uint64
+	for _, n := range nodes {
+		dropped += n.LateRequestsDropped()
+	}
+	if repeated := here.repeated.Load() + others.repeated.Load(); repeated > dropped {
+		t.Errorf("%d Sends got no response, and the nodes have dropped %d late requests on purpose", repeated, dropped)
+	}
 	t.Logf("%d exchanges, %v datagrams waited", here.said.Load()+others.said.Load(), held)
 }

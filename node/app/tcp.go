@@ -5,6 +5,7 @@ import (
 	"net/netip"
 	"sync"
 	"syscall"
+	"time"
 
 	"dormouse/actors/intake"
 	"dormouse/actors/shell"
@@ -25,9 +26,9 @@ func (a *App) openTCP(Options) error {
 	server, err := coaptcp.Listen(coaptcp.Options{
 		Addresses: c.CoAP, SecureAddresses: c.CoAPS, Node: a.pathNode(), Key: a.env.Key,
 		MaxConnections: a.maxTCPConnections(), PingAfter: c.Ping, Available: a.tcpObstacle,
-		Forward: func(path wire.ReturnPath, to ids.Endpoint, datagram []byte) {
+		Forward: func(path wire.ReturnPath, to ids.Endpoint, datagram []byte, age time.Duration) {
 			r := routers.Get().(*route.Router)
-			r.Forwarded(&wire.Forward{Path: path, Endpoint: to, Datagram: datagram})
+			r.Forwarded(&wire.Forward{Path: path, Endpoint: to, Datagram: datagram, Waited: age})
 			routers.Put(r)
 		},
 		AwaitTurn: a.front.AwaitTurn, Certificate: a.handshakeCertificate, Establish: a.establishTLS,

@@ -30,19 +30,22 @@ const (
 // establishTLS implements coaptcp.Options.Establish. It applies the rules of DTLS to the client's certificate.
 func (a *App) establishTLS(ctx context.Context, path wire.ReturnPath, chain []*x509.Certificate) (name string, err error) {
 	var credential dtlsfront.Credential
-	kind := dtlsfront.BadCertificate
+	kind, finished := dtlsfront.BadCertificate, time.Now()
 	err = dtlsfront.CheckChain(chain)
 	if err == nil {
-		credential, err = a.authenticateAndCommit(ctx, path, chain)
+		credential, err = a.authenticateAndCommit(ctx, path, chain, finished)
 		pause := minEstablishPause
 		for err != nil && isTransient(err) && timing.Sleep(ctx, pause) {
 			pause = min(2*pause, maxEstablishPause)
-			credential, err = a.authenticateAndCommit(ctx, path, chain)
+			credential, err = a.authenticateAndCommit(ctx, path, chain, finished)
 		}
 		kind = dtlsfront.NotCommitted
 	}
 	if err == nil {
 		return credential.Endpoint, nil
+	}
+	if errors.Is(err, endpoint.ErrOvertaken) { // the device is not at fault, and is connected
+		return "", endpoint.ErrOvertaken
 	}
 	a.failedHandshake(dtlsfront.Failed{Path: path, Kind: kind, Endpoint: credential.Endpoint, Err: err})
 	switch {
@@ -55,7 +58,7 @@ func (a *App) establishTLS(ctx context.Context, path wire.ReturnPath, chain []*x
 }
 
 func (a *App) authenticateAndCommit(
-	ctx context.Context, path wire.ReturnPath, chain []*x509.Certificate,
+	ctx context.Context, path wire.ReturnPath, chain []*x509.Certificate, finished time.Time,
 ) (dtlsfront.Credential, error) {
 	credential, err := a.authenticate(path, dtlsfront.Client{Chain: chain})
 	if err != nil {
@@ -67,7 +70,8 @@ func (a *App) authenticateAndCommit(
 	}
 	done := make(chan error, 1)
 	a.postEstablish(credential.Endpoint, &endpoint.Establish{
-		Session: s, Path: path, Serial: credential.Serial, Reply: func(err error) { done <- err },
+		Session: s, Path: path, Serial: credential.Serial, Age: time.Since(finished),
+		Reply: func(err error) { done <- err },
 	})
 	return credential, timing.Await(ctx, done)
 }

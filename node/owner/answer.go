@@ -47,6 +47,7 @@ var sentinelErrors = []struct {
 }{
 	{"claim taken", claim.ErrTaken}, {"claim reserved", claim.ErrReserved}, {"claim pending", claim.ErrPending},
 	{"endpoint credentials", endpoint.ErrCredentials}, {"endpoint suspended", endpoint.ErrSuspended}, {"endpoint full", endpoint.ErrFull}, {"endpoint busy", endpoint.ErrBusy},
+	{"endpoint overtaken", endpoint.ErrOvertaken},
 }
 
 // encodeError splits an error into a kind and a message, for the response to another node. The kind is

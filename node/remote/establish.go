@@ -5,6 +5,8 @@ import (
 	"encoding/binary"
 	"errors"
 	"fmt"
+	"math"
+	"time"
 
 	"dormouse/actors/endpoint"
 	"dormouse/actors/session"
@@ -29,25 +31,29 @@ const numbersPerTry = 1 << 14
 // that one to the repetition, and begins anew. A client that resumes uses its session
 // earlier, so the endpoint recognises that repetition: see session.Resumption.Turn.
 func (r *Router) Establish(id ids.Endpoint, ev *endpoint.Establish) {
-	request := appendEstablish(nil, id, ev) // an endpoint that failed has changed its copy
+	posted := time.Now()
+	request := func() []byte { // each try gets its own copy, because an endpoint that fails has changed the session
+		aged := *ev
+		aged.Age += time.Since(posted)
+		return appendEstablish(nil, id, &aged)
+	}
 	endTry := func(err error) error {
 		if _, isElsewhere := errors.AsType[*owner.Elsewhere](err); err != nil && !isElsewhere && !ev.Session.IsTLS() {
 			ev.Session.Skip(numbersPerTry)
-			request = appendEstablish(nil, id, ev)
 		}
 		return err
 	}
 	err := r.errand(func(ctx context.Context) {
 		_, err := r.Route(ctx, r.Env.Shards.Of(id), owner.Trip{
 			Here: func(ctx context.Context) error {
-				_, copied, err := parseEstablish(request[1:])
+				_, copied, err := parseEstablish(request()[1:])
 				if err != nil {
 					return err
 				}
 				return endTry(r.establish(ctx, id, copied))
 			},
 			There: func(ctx context.Context, to ids.Node) error {
-				_, err := r.Ask(ctx, to, owner.KindEstablish, request)
+				_, err := r.Ask(ctx, to, owner.KindEstablish, request())
 				return endTry(err)
 			},
 			Repeat: true,
@@ -86,7 +92,7 @@ func settled(ctx context.Context, done <-chan error) error {
 	}
 }
 
-// appendEstablish appends version endpoint(8) serial [resumption] path secret state. It holds
+// appendEstablish appends version endpoint(8) serial [resumption] path [age] secret state. It holds
 // keys: it travels between nodes that know each other, and is never logged.
 func appendEstablish(dst []byte, id ids.Endpoint, ev *endpoint.Establish) []byte {
 	dst = binary.AppendUvarint(id.Append(append(dst, owner.Version)), ev.Serial)
@@ -94,6 +100,9 @@ func appendEstablish(dst []byte, id ids.Endpoint, ev *endpoint.Establish) []byte
 		dst = appendResumption(dst, ev)
 	}
 	dst = appendBytes(dst, ev.Path.Append(nil))
+	if ev.Path.IsStream() {
+		dst = binary.AppendUvarint(dst, uint64(ev.Age.Milliseconds()))
+	}
 	dst = appendBytes(dst, ev.Session.AppendSecret(nil))
 	return ev.Session.AppendState(dst)
 }
@@ -109,12 +118,15 @@ func parseEstablish(b []byte) (id ids.Endpoint, ev endpoint.Establish, err error
 		parseResumption(&f, &ev)
 		path = f.Bytes()
 	}
-	secret, state := f.Bytes(), f.Rest()
-	if f.Err() != nil {
-		return 0, endpoint.Establish{}, malformed
-	}
 	n := 0
 	if ev.Path, n, err = wire.ParseReturnPath(path); err != nil || n != len(path) {
+		return 0, endpoint.Establish{}, malformed
+	}
+	if ev.Path.IsStream() {
+		ev.Age = time.Duration(min(f.Uvarint(), math.MaxInt32)) * time.Millisecond
+	}
+	secret, state := f.Bytes(), f.Rest()
+	if f.Err() != nil {
 		return 0, endpoint.Establish{}, malformed
 	}
 	if ev.Session, err = session.ParseSecret(secret); err != nil || ev.Session.ParseState(state) != nil {

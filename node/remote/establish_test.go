@@ -3,6 +3,7 @@ package remote
 import (
 	"bytes"
 	"encoding/hex"
+	"net/netip"
 	"slices"
 	"strings"
 	"testing"
@@ -12,6 +13,7 @@ import (
 	"dormouse/actors/session"
 	"dormouse/codec/dtlsrec"
 	"dormouse/codec/ids"
+	"dormouse/codec/wire"
 	"dormouse/node/owner"
 )
 
@@ -39,7 +41,12 @@ func goldenEstablishes(t testing.TB) map[string]goldenEstablish {
 			Session: overDTLS, Path: testPath, Serial: 300, Resumption: r, IsResumed: isResumed, WantsToResume: wantsToResume,
 		}
 	}
+	stream := wire.ReturnPath{Peer: netip.MustParseAddrPort("192.0.2.1:5684"), Listener: wire.SecureListener, Stream: 7}
 	return map[string]goldenEstablish{
+		"TLS with an age": {
+			endpoint.Establish{Session: overTLS, Path: stream, Serial: 300, Age: 100 * time.Millisecond},
+			head + "0c" + "2080c0000201163400000007" + "64" + "03" + "02aabb" + "20",
+		},
 		"a session ID":    {event(false, false), head + "00" + "00" + rest},
 		"resumed":         {event(true, false), head + "00" + "01" + rest},
 		"wants to resume": {event(false, true), head + "00" + "02" + rest},

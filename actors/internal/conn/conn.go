@@ -29,7 +29,7 @@ type State struct {
 	sides *[]*sideSession // nil until they are first needed
 	move  *addressMove    // nil until the device's address changes or is probed
 
-	handover *handover // nil unless a new connection is waiting for the old one
+	streams *streams // nil until a TCP connection needs it
 
 	// stateBuffer is the memory for a Record.Session of the usual size, which nearly every message replaces.
 	stateBuffer [8]byte

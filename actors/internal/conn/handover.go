@@ -1,6 +1,7 @@
 package conn
 
 import (
+	"cmp"
 	"slices"
 	"time"
 
@@ -32,6 +33,53 @@ const (
 	// maxSuccessors limits the connections that keep a place. Further ones wait until there is room.
 	maxSuccessors = 16
 )
+
+// overtakingMargin is the tolerated error in the times at which different nodes have first heard from two connections.
+const overtakingMargin = 100 * time.Millisecond
+
+// streams is what an endpoint remembers about its TCP connections while it is in memory.
+type streams struct {
+	begun    time.Time // when the device began to use the current connection; zero if that is not known yet
+	handover *handover // nil unless a new connection is waiting for the old one
+}
+
+func (c Conn) streams() *streams {
+	if c.State.streams == nil {
+		c.State.streams = new(streams)
+	}
+	return c.State.streams
+}
+
+// pendingHandover returns the handover that is in progress, or nil.
+func (c Conn) pendingHandover() *handover {
+	if c.State.streams == nil {
+		return nil
+	}
+	return c.State.streams.handover
+}
+
+// PathBegun notes when the device began to use the path that has just become its current one.
+func (c Conn) PathBegun(begun time.Time) {
+	if c.Record.Path.IsStream() {
+		c.streams().begun = begun
+	}
+}
+
+// IsOvertaken reports whether path is a TCP connection that the device began to use before its current path. Such a
+// connection has been delayed, for example while the shard had no leader, and the device has given it up.
+//
+// The beginning of the current path is not stored, so the time of the last Register or Update stands in for it. The
+// method must therefore be called before each of these requests changes that time.
+func (c Conn) IsOvertaken(now time.Time, path wire.ReturnPath, begun, lastUpdate time.Time) bool {
+	current := lastUpdate
+	if c.Record.Path.IsStream() {
+		s := c.streams()
+		s.begun = cmp.Or(s.begun, lastUpdate)
+		current = s.begun
+	}
+	isOlder := begun.Add(overtakingMargin).Before(current) && !current.After(now) // the clock may have been set back
+	return isOlder && path.IsStream() && !path.SamePeer(*c.Record.Path)
+}
 
 // handover is the wait for an old TCP connection.
 type handover struct {
@@ -90,13 +138,14 @@ func (c Conn) hasOpenStream() bool {
 // AwaitsOldStream reports whether the device must wait before path replaces its TCP connection. The caller must then
 // leave the device's message or handshake to be repeated.
 func (c Conn) AwaitsOldStream(now time.Time, path wire.ReturnPath, fx *effects.Effects) bool {
-	if c.State.handover == nil && !c.hasOpenStream() || path.SamePeer(*c.Record.Path) {
+	if c.pendingHandover() == nil && !c.hasOpenStream() || path.SamePeer(*c.Record.Path) {
 		return false
 	}
-	if c.State.handover == nil {
-		c.State.handover = new(handover)
+	s := c.streams()
+	if s.handover == nil {
+		s.handover = new(handover)
 	}
-	h := c.State.handover
+	h := s.handover
 	isNext, isInUse := h.enqueue(now, path)
 	if c.hasOpenStream() && !h.isOverdue(now) {
 		if isInUse {
@@ -107,16 +156,16 @@ func (c Conn) AwaitsOldStream(now time.Time, path wire.ReturnPath, fx *effects.E
 	if !isNext {
 		return true
 	}
-	c.State.handover = nil
+	s.handover = nil
 	if len(h.successors) > 1 {
-		c.State.handover = &handover{successors: h.successors[1:]}
+		s.handover = &handover{successors: h.successors[1:]}
 	}
 	return false
 }
 
 // finishStream asks the node of the current TCP connection to deliver its messages and to close it.
 func (c Conn) finishStream(now time.Time, fx *effects.Effects) {
-	if h := c.State.handover; h.begun.IsZero() {
+	if h := c.pendingHandover(); h.begun.IsZero() {
 		h.begun, h.heard = now, now
 	}
 	finish := coap.Message{Type: coap.NonConfirmable, Code: coap.Release, Payload: []byte("the device has connected again")}
@@ -133,7 +182,7 @@ func (c Conn) AskToRepeat(path wire.ReturnPath, request *coap.Message, fx *effec
 
 // noteSuccessorOpen takes a node's confirmation that a waiting connection is still open.
 func (c Conn) noteSuccessorOpen(path wire.ReturnPath) {
-	if h := c.State.handover; h != nil && h.indexOf(path) >= 0 {
+	if h := c.pendingHandover(); h != nil && h.indexOf(path) >= 0 {
 		h.successors[h.indexOf(path)].isOpen = true
 	}
 }

@@ -29,7 +29,7 @@ func TestWaitingConnectionsTakeOverInTheOrderOfTheirArrival(t *testing.T) {
 	} {
 		now = now.Add(step.after)
 		if step.isConfirmedOpen {
-			Conn{State: &State{handover: h}}.noteSuccessorOpen(step.path)
+			Conn{State: &State{streams: &streams{handover: h}}}.noteSuccessorOpen(step.path)
 		}
 		if isNext, isInUse := h.enqueue(now, step.path); isNext != step.wantNext || isInUse != step.wantUse {
 			t.Errorf("step %d: the path is next: %t, and in use: %t", i, isNext, isInUse)

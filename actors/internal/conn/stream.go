@@ -14,8 +14,9 @@ import (
 //
 // Signals of RFC 8323 also travel in the form of datagrams. The node sends coap.Release when the stream has closed, and
 // the endpoint sends coap.Abort to have it closed. Neither is acknowledged. If one is lost, the next message for the
-// closed stream, or from the obsolete one, causes it again. If the node is down, the endpoint's own node answers
-// each request with coap.Ping, which says that the request was not written. handover.go uses further signals.
+// closed stream, or from the obsolete one, causes it again. coap.Ping says that a request was not written. The node
+// sends it while the stream is ending, and the endpoint's own node sends it while the stream's node is down.
+// handover.go uses further signals.
 
 // tcpChannel is CoAP over TCP without any protection. A stream becomes the current one by a Register or an Update.
 type tcpChannel struct{ plainChannel }
@@ -98,8 +99,8 @@ func (c Conn) heardFromStream(now time.Time, m *coap.Message) {
 	if m.Code == coap.Release || m.Code == coap.Ping {
 		c.Host.RequestNotWritten(m.Token)
 	}
-	if m.Code != coap.Ping && c.State.handover != nil {
-		c.State.handover.heard = now
+	if h := c.pendingHandover(); h != nil && m.Code != coap.Ping {
+		h.heard = now
 	}
 }
 

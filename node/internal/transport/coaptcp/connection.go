@@ -128,7 +128,7 @@ func (c *connection) update(change func(now time.Time, out *output)) {
 		c.server.dropped.Add(uint64(out.dropped))
 	}
 	for _, f := range out.forwards {
-		c.server.o.Forward(c.path, f.to, f.datagram)
+		c.server.o.Forward(c.path, f.to, f.datagram, f.age)
 	}
 	for _, r := range out.rejected {
 		c.server.o.Rejected(c.path, r.message, r.fault)

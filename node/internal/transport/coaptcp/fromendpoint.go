@@ -16,6 +16,7 @@ func (r *relay) fromEndpoint(now time.Time, sender ids.Endpoint, datagram []byte
 		return
 	}
 	waiting := r.inbox.waiting()
+	isAwaited := waiting != nil && waiting.to == sender
 	switch {
 	case r.isDone:
 		answerForClosedConnection(sender, &m, out)
@@ -27,18 +28,20 @@ func (r *relay) fromEndpoint(now time.Time, sender ids.Endpoint, datagram []byte
 		if waiting != nil && waiting.messageID == m.MessageID {
 			r.takeAcknowledgement(now, &m, out)
 		}
-	case sender != r.endpoint:
-		// The first request of an endpoint can overtake its response to the Register. The endpoint will repeat it.
-		if isNext := waiting != nil && waiting.to == sender; !isNext {
-			answerForClosedConnection(sender, &m, out)
-		}
-	case m.Code == coap.Abort:
+	case m.Code == coap.Abort && (sender == r.endpoint || isAwaited):
 		r.inbox.clear(out)
 		r.abort(now, string(m.Payload), out)
+	case sender != r.endpoint:
+		// The first request of an endpoint can overtake its response to the Register. The endpoint will repeat it.
+		if !isAwaited {
+			answerForClosedConnection(sender, &m, out)
+		}
 	case m.Code == coap.Release: // the device's next connection is waiting for this one
 		r.finish(now, coap.Abort, string(m.Payload), out)
 	case !r.isEnding() && r.farewell == nil: // otherwise no response could arrive, so it must not count as delivered
 		r.takeNewMessage(now, &m, out)
+	case m.Code.IsRequest() && !r.written.has(now, &m):
+		out.reportUnwritten(sender, m.Token)
 	}
 }
 
@@ -53,7 +56,7 @@ func answerForClosedConnection(sender ids.Endpoint, m *coap.Message, out *output
 // intact, so that counts as closed only if the device has a new one.
 func answerForUnreachableNode(sender ids.Endpoint, m *coap.Message, out *output) {
 	if sender != 0 && m.Code.IsRequest() {
-		out.forward(sender, &coap.Message{Type: coap.NonConfirmable, Code: coap.Ping, Token: m.Token})
+		out.reportUnwritten(sender, m.Token)
 		return
 	}
 	answerForClosedConnection(sender, m, out)

@@ -118,7 +118,7 @@ func (r *relay) advance(now time.Time, out *output) {
 			continue
 		}
 		q.firstSent, q.timeout, q.nextSend, q.isAskedFor = now, q.firstTimeout, now.Add(q.firstTimeout), false
-		out.forwards = append(out.forwards, forward{m.to, m.datagram})
+		r.forwardWaiting(now, out)
 	}
 	if q.isFull() {
 		q.lastFull = now
@@ -133,6 +133,17 @@ func (r *relay) advance(now time.Time, out *output) {
 			out.reportClosed(r.endpoint, nil)
 		}
 	}
+}
+
+// forwardWaiting sends the waiting message to its endpoint. A request that would bind the connection to a device carries
+// its age, so that its repetitions cannot displace a connection that the device has made later.
+func (r *relay) forwardWaiting(now time.Time, out *output) {
+	m := r.inbox.waiting()
+	f := forward{to: m.to, datagram: m.datagram}
+	if m.announcesDevice() && m.to != r.endpoint {
+		f.age = now.Sub(r.inbox.firstSent)
+	}
+	out.forwards = append(out.forwards, f)
 }
 
 // hurry repeats the waiting message now, unless it has just been sent. Its back-off may have grown to many seconds while
@@ -160,7 +171,7 @@ func (r *relay) retransmit(now time.Time, out *output) {
 			out.forward(m.to, &coap.Message{Type: coap.NonConfirmable, Code: coap.CSM})
 		}
 		q.nextSend, q.isAskedFor = now.Add(q.timeout), false
-		out.forwards = append(out.forwards, forward{m.to, m.datagram})
+		r.forwardWaiting(now, out)
 	case r.isEnding() && m.announcesDevice():
 		// The connection is of no further use, and the device may have registered over a new connection since.
 		q.pop()
@@ -168,6 +179,6 @@ func (r *relay) retransmit(now time.Time, out *output) {
 	default:
 		q.timeout *= 2
 		q.nextSend = now.Add(q.timeout)
-		out.forwards = append(out.forwards, forward{m.to, m.datagram})
+		r.forwardWaiting(now, out)
 	}
 }

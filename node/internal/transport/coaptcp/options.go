@@ -28,8 +28,9 @@ type Options struct {
 
 	// Available returns why no connection can be served now, or nil.
 	Available func() error
-	// Forward takes a datagram to an endpoint. It may drop the datagram, and must not change or keep it.
-	Forward func(path wire.ReturnPath, to ids.Endpoint, datagram []byte)
+	// Forward takes a datagram to an endpoint. It may drop the datagram, and must not change or keep it. If age is not 0,
+	// the endpoint must treat the datagram as having arrived that long ago.
+	Forward func(path wire.ReturnPath, to ids.Endpoint, datagram []byte, age time.Duration)
 
 	// AwaitTurn blocks until the node's rate limit allows a TLS handshake.
 	AwaitTurn func(ctx context.Context) error

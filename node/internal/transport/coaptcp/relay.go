@@ -67,6 +67,7 @@ type output struct {
 type forward struct {
 	to       ids.Endpoint
 	datagram []byte
+	age      time.Duration // see Options.Forward
 }
 
 // newRelay starts a relay, and adds the server's CSM to out. random makes the message IDs of a device's connections
@@ -92,13 +93,19 @@ func (o *output) write(m *coap.Message) { o.frames, _ = m.AppendFrame(o.frames) 
 
 func (o *output) forward(to ids.Endpoint, m *coap.Message) {
 	datagram, _ := m.Append(nil)
-	o.forwards = append(o.forwards, forward{to, datagram})
+	o.forwards = append(o.forwards, forward{to: to, datagram: datagram})
 }
 
 // reportClosed tells an endpoint that it no longer has the connection. unwritten is the token of the endpoint's request
 // that could not be written for that reason, or nil.
 func (o *output) reportClosed(to ids.Endpoint, unwritten []byte) {
 	o.forward(to, &coap.Message{Type: coap.NonConfirmable, Code: coap.Release, Token: unwritten})
+}
+
+// reportUnwritten tells an endpoint that its request with the given token has not been written to the connection, which
+// has not been reported closed yet.
+func (o *output) reportUnwritten(to ids.Endpoint, token []byte) {
+	o.forward(to, &coap.Message{Type: coap.NonConfirmable, Code: coap.Ping, Token: token})
 }
 
 // abort ends the connection with an Abort that says why. The messages in the inbox are still delivered.

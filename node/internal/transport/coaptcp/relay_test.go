@@ -216,7 +216,7 @@ func TestMessagesBeforeTheCloseAreStillDelivered(t *testing.T) {
 	r.device(notification("b"))
 	r.relay.close(r.now, &r.out)
 	r.endpoint(meter, request(coap.POST, "3/0/4")) // it cannot be written, so it must not be acknowledged
-	r.want("meter CON 2.05")
+	r.want("meter CON 2.05", "meter NON 7.02")
 	r.acknowledge(coap.Empty)
 	r.pass(2 * time.Second) // the Register is not repeated, because the device may have a new connection by now
 	r.want("meter CON 0.02", "meter CON 2.05")
@@ -315,7 +315,7 @@ func TestAReplacedConnectionDeliversItsMessagesBeforeItCloses(t *testing.T) {
 	}
 	r.endpoint(meter, finish)
 	r.endpoint(meter, request(coap.POST, "3/0/4")) // no response could arrive, so it is not written
-	r.want("meter CON 2.05")
+	r.want("meter CON 2.05", "meter NON 7.02")
 
 	r.device(notification("b")) // it was still in the socket's buffer
 	r.acknowledge(coap.Empty)
@@ -384,4 +384,30 @@ func TestAConnectionEndsSomeTimeAfterADeregister(t *testing.T) {
 	r.want("device 2.02")
 	r.pass(1)
 	r.want("device 7.05", "meter NON 7.04")
+}
+
+func TestOnlyARequestThatWouldBindTheConnectionCarriesItsAge(t *testing.T) {
+	for rig, want := range map[*relayRig]time.Duration{newRelayRig(t): 2 * time.Second, registeredRig(t): 0} {
+		rig.device(register("meter"))
+		rig.want("meter CON 0.02")
+		rig.pass(2 * time.Second)
+		if age := rig.out.forwards[0].age; age != want {
+			t.Errorf("the repetition has the age %s, want %s", age, want)
+		}
+		rig.want("meter CON 0.02")
+		rig.endpoint(meter, &coap.Message{Type: coap.NonConfirmable, Code: coap.Abort})
+		if !rig.relay.isDone {
+			t.Error("the endpoint could not abort the connection")
+		}
+	}
+}
+
+func TestARequestThatWasWrittenIsNotReportedAsUnwritten(t *testing.T) {
+	r := registeredRig(t)
+	execute := request(coap.POST, "3/0/4")
+	r.endpoint(meter, execute)
+	r.want("device 0.02", "meter ACK 0.00")
+	r.relay.release(r.now, &r.out)
+	r.endpoint(meter, execute)
+	r.want()
 }

@@ -227,7 +227,7 @@ func (s *Server) answerInstead(
 		answer(sender, &m, &out)
 	}
 	for _, f := range out.forwards {
-		s.o.Forward(path, f.to, f.datagram)
+		s.o.Forward(path, f.to, f.datagram, f.age)
 	}
 	return len(out.forwards) > 0
 }

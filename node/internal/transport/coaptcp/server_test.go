@@ -43,7 +43,7 @@ func withServer(t *testing.T, maxConnections int, test func(t *testing.T, s *ser
 	})
 }
 
-func (s *serverRig) respond(path wire.ReturnPath, to ids.Endpoint, datagram []byte) {
+func (s *serverRig) respond(path wire.ReturnPath, to ids.Endpoint, datagram []byte, _ time.Duration) {
 	var m coap.Message
 	if coap.Parse(datagram, &m) == nil && m.Code.IsRequest() {
 		ack, _ := (&coap.Message{Type: coap.Acknowledgement, Code: coap.Created, MessageID: m.MessageID}).Append(nil)

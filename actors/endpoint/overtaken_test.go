@@ -1,0 +1,97 @@
+package endpoint
+
+import (
+	"errors"
+	"testing"
+	"time"
+
+	"dormouse/actors/internal/conn"
+	"dormouse/actors/session"
+	"dormouse/codec/coap"
+	"dormouse/codec/format"
+	"dormouse/codec/provision"
+	"dormouse/codec/wire"
+)
+
+// updateOver returns an Update that was first sent some time ago over a TCP connection, or over UDP if stream is 0.
+func (w *waiter) updateOver(stream uint32, age time.Duration) *Datagram {
+	d := w.atLocation(9, age)
+	d.Path.Stream, d.Late = stream, age >= time.Second
+	return d
+}
+
+func TestADelayedConnectionDoesNotDisplaceANewerPath(t *testing.T) {
+	const delayed = 2
+	for name, c := range map[string]struct {
+		first      uint32        // the path whose Update is handled first
+		age        time.Duration // of that Update
+		isReloaded bool
+		want       coap.Code // the response to the delayed connection, whose Update is 3 seconds old
+	}{
+		"a newer connection":                 {first: 1, age: 2 * time.Second, want: coap.Abort},
+		"UDP":                                {first: 0, want: coap.Abort},
+		"a newer connection, after a reload": {first: 1, isReloaded: true, want: coap.Abort},
+		"an older connection":                {first: 1, age: 5 * time.Second, want: coap.Pong},
+	} {
+		w := newWaiter(t)
+		w.handle(w.updateOver(c.first, c.age))
+		if c.isReloaded {
+			w.e.connection = conn.State{}
+		}
+		w.handle(w.updateOver(delayed, 3*time.Second))
+		var response coap.Message
+		if len(w.fx.Sends) != 1 || w.fx.Sends[0].Path.Stream != delayed || coap.Parse(w.fx.Sends[0].Payload, &response) != nil {
+			t.Fatalf("%s: the endpoint sends %v", name, w.fx.Sends)
+		}
+		if response.Code != c.want || w.e.at.Path.Stream != c.first {
+			t.Errorf("%s: the response is %s, and the device has the stream %d", name, response.Code, w.e.at.Path.Stream)
+		}
+	}
+}
+
+func TestAnUpdateInTheBacklogOfTheOldConnectionDoesNotAbortTheNewOne(t *testing.T) {
+	w := newWaiter(t)
+	w.handle(w.updateOver(1, 0))
+	w.now, w.e.connection = w.now.Add(time.Hour), conn.State{}
+	w.handle(w.updateOver(1, 0))
+	if second := w.updateOver(2, 3*time.Second); w.e.conn().IsOvertaken(w.now, second.Path, second.Arrived, w.e.at.LastUpdate) {
+		t.Error("the new connection counts as the older one")
+	}
+}
+
+func TestAClockThatWasSetBackAbortsNoConnection(t *testing.T) {
+	w := newWaiter(t)
+	w.handle(w.updateOver(0, 0))
+	w.now = w.now.Add(-time.Minute)
+	w.handle(w.updateOver(1, 0))
+	if w.e.at.Path.Stream != 1 {
+		t.Error("the new connection has not become the device's path")
+	}
+}
+
+func TestADelayedTLSHandshakeDoesNotDisplaceANewerOne(t *testing.T) {
+	w := newWorld(t)
+	w.env.Level = func() format.Level { return format.Fifth }
+	w.handle(&Announce{
+		Device: provision.Device{Endpoint: testName, Mode: provision.X509}, Serial: 1, Reply: func([]string, error) {},
+	})
+	credentials, _, _ := w.e.credentials()
+	establish := func(stream uint32, age time.Duration) (result error) {
+		s, err := session.NewTLS([]byte("certificate"))
+		if err != nil {
+			t.Fatal(err)
+		}
+		path := wire.ReturnPath{Peer: pathTo(w.peer).Peer, Listener: wire.SecureListener, Stream: stream}
+		w.handle(&Establish{Session: s, Path: path, Serial: credentials.Serial, Age: age, Reply: func(err error) { result = err }})
+		return result
+	}
+	if err := establish(1, 2*time.Second); err != nil {
+		t.Fatal(err)
+	}
+	if err := establish(2, 3*time.Second); !errors.Is(err, ErrOvertaken) {
+		t.Errorf("an older handshake gets %v", err)
+	}
+	if err := establish(3, time.Second); !errors.Is(err, errAwaitsOldStream) {
+		t.Errorf("a newer handshake gets %v", err)
+	}
+}
