@@ -108,7 +108,7 @@ var (
 		"devices":         "The number of devices that match the search filter.",
 		"sampled":         fmt.Sprintf("The number of those devices that were examined, which is at most %d.", consumption.SampledDevices),
 		"series":          "One entry for each series and unit. Volumes and energies come first.",
-		"series.kind":     "A guess from the newest readings of some devices. It is absent if they do not show the kind, or disagree.",
+		"series.kind":     "A guess from the newest readings of the sampled devices. It is absent if they do not show the kind, or disagree.",
 		"series.doubt":    "A sentence that says why kind is absent.",
 		"series.interval": "The usual time between two readings, if it is a valid interval.",
 		"series.devices":  "The number of examined devices that have the series.",

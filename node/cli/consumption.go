@@ -230,11 +230,13 @@ func (c *consumptionCommand) chooseSeries(query url.Values) error {
 		chosen := fmt.Sprintf("--series %s --unit %s --kind %s", shown(c.series), shown(c.unit), shown(c.kind))
 		if lacksInterval() {
 			if c.interval = p.Interval; c.interval == "" {
-				return wrong("the readings of %s are not regular: specify the time between two readings with --interval", shown(c.series))
+				return wrong("cannot infer the interval of %s: specify it with --interval, which must divide an hour or be 1d",
+					shown(c.series))
 			}
 			chosen += " --interval " + shown(c.interval)
 		}
 		_ = c.say("Using %s, as the stored measurements suggest.", chosen)
+		c.saySampleSize(&list)
 	}
 	for name, value := range map[string]string{
 		"series": c.series, "unit": c.unit, "kind": c.kind,

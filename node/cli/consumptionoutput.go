@@ -26,6 +26,13 @@ func (c *consumptionCommand) printJSON(address string) error {
 	return err
 }
 
+// saySampleSize warns if the node has examined only some of the devices for its proposals.
+func (c *consumptionCommand) saySampleSize(list *consumption.Proposals) {
+	if int64(list.Sampled) < list.Devices {
+		_ = c.say("The proposal is based on a sample of %d out of %d devices.", list.Sampled, list.Devices)
+	}
+}
+
 func (c *consumptionCommand) printSeries(query url.Values) error {
 	list, err := c.proposals(query)
 	switch {
@@ -35,9 +42,8 @@ func (c *consumptionCommand) printSeries(query url.Values) error {
 		return json.NewEncoder(c.Out).Encode(list)
 	case len(list.Series) == 0:
 		return c.say("The selected devices have no measurements.")
-	case int64(list.Sampled) < list.Devices:
-		_ = c.say("The list is based on a sample of %d out of %d devices.", list.Sampled, list.Devices)
 	}
+	c.saySampleSize(&list)
 	rows := [][]string{{"SERIES", "UNIT", "KIND", "INTERVAL", "DEVICES"}}
 	for _, p := range list.Series {
 		rows = append(rows, []string{p.Series, p.Unit, orNone(string(p.Kind)), orNone(p.Interval), strconv.Itoa(p.Devices)})

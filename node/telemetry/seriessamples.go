@@ -15,14 +15,16 @@ import (
 var sampleSeries = owner.New("sampleSeries", owner.Again, onSnapshot((*Service).sampleSeries))
 
 const (
-	// guessesPerSeries is the number of devices in one call whose readings of a series are examined.
-	guessesPerSeries = 10
-	// sampledMeasurements is the number of a device's newest measurements that are examined.
-	sampledMeasurements = 500
+	// longSample is the number of a device's newest measurements that are examined, for the first longSamples devices
+	// of each series in one call.
+	longSample  = 500
+	longSamples = 10
+	// shortSample applies to all further devices. It is enough to notice a device whose readings are of the other kind.
+	shortSample = 100
 )
 
 // SampleSeries lists the series and units of some devices of one shard, and guesses the kind of each series from the
-// readings of a few devices. It implements consumption.Reader.
+// newest readings of each device. It implements consumption.Reader.
 func (s *Service) SampleSeries(ctx context.Context, d fleetseries.Devices) (consumption.SamplePart, error) {
 	if err := consumption.RequireLevel(s.Env.FormatLevel()); err != nil {
 		return consumption.SamplePart{}, err
@@ -49,20 +51,22 @@ func (m *shardMeasurements) sampleDevice(ctx context.Context, part *consumption.
 	if err != nil {
 		return err
 	}
-	counted, needsGuess := map[series.Series]bool{}, false
+	counted, size := map[series.Series]bool{}, shortSample
 	for i := range shapes {
 		for _, one := range shapes[i].Series {
 			if sample := part.Sample(one.Fragment+"."+one.Name, one.Unit); sample != nil && !counted[one] {
 				counted[one] = true
 				sample.Devices++
-				needsGuess = needsGuess || len(sample.Guesses) < guessesPerSeries
+				if len(sample.Guesses) < longSamples {
+					size = longSample
+				}
 			}
 		}
 	}
-	if !needsGuess {
+	if len(counted) == 0 {
 		return nil
 	}
-	readings, err := m.newestReadings(table)
+	readings, err := m.newestReadings(table, size)
 	for one := range counted {
 		slices.Reverse(readings[one])
 		kind, interval := metering.Guess(readings[one])
@@ -72,11 +76,11 @@ func (m *shardMeasurements) sampleDevice(ctx context.Context, part *consumption.
 	return err
 }
 
-// newestReadings returns the values of the device's newest measurements by series, newest first.
-func (m *shardMeasurements) newestReadings(shapes *history.ShapeTable) (map[series.Series][]metering.Sample, error) {
+// newestReadings returns the values of the device's newest count measurements by series, newest first.
+func (m *shardMeasurements) newestReadings(shapes *history.ShapeTable, count int) (map[series.Series][]metering.Sample, error) {
 	readings, read := map[series.Series][]metering.Sample{}, 0
 	for p, err := range m.place.Points(m.oldest, m.end, true, nil) {
-		if read++; err != nil || read > sampledMeasurements {
+		if read++; err != nil || read > count {
 			return readings, err
 		}
 		shape, err := shapes.Of(&p.Row)

@@ -12,6 +12,7 @@ type Sample struct {
 }
 
 // Guess infers the kind and the interval of a series from some consecutive readings of one device, oldest first.
+// Of several readings with the same time, the last one counts.
 // The interval is 0 unless the usual time between two readings is close to a valid interval.
 //
 // A total rises much more often than it falls. Interval readings fall repeatedly, and either do so often or are mostly
@@ -20,11 +21,9 @@ type Sample struct {
 func Guess(samples []Sample) (kind Kind, interval time.Duration) {
 	var rises, falls, zeros int
 	var pauses []time.Duration
+	samples = withoutCorrected(samples)
 	for i := 1; i < len(samples); i++ {
 		before, after := samples[i-1], samples[i]
-		if after.At == before.At {
-			continue
-		}
 		pauses = append(pauses, time.Duration(after.At-before.At)*time.Millisecond)
 		if after.Value == 0 {
 			zeros++
@@ -46,6 +45,17 @@ func Guess(samples []Sample) (kind Kind, interval time.Duration) {
 		interval = nearestInterval(pauses[(len(pauses)-1)/2])
 	}
 	return kind, interval
+}
+
+// withoutCorrected returns the samples except those that a later one with the same time has replaced.
+func withoutCorrected(samples []Sample) []Sample {
+	kept := make([]Sample, 0, len(samples))
+	for i, s := range samples {
+		if i+1 == len(samples) || samples[i+1].At != s.At {
+			kept = append(kept, s)
+		}
+	}
+	return kept
 }
 
 // usualIntervals lists the intervals that Guess can return.

@@ -1,5 +1,7 @@
 package metering
 
+import "dormouse/internal/domain/counter"
+
 // jumpMemory is the number of changes of a total after a reset in which a return to the old level is recognized.
 const jumpMemory = 10
 
@@ -17,6 +19,7 @@ func (c *change) isRise() bool { return c.to.Compare(c.from) > 0 }
 //
 //	5000, 90000, 5002, 5003   the reset undoes the rise to 90000
 //	5000, 0, 3, 5003          the rise to 5003 undoes the reset
+//	400, 999999, 0, 30        the reset follows a rise that is as steep as a spike
 type jumpFinder struct {
 	last   change
 	resets []change // the resets among the last jumpMemory changes, oldest first
@@ -32,8 +35,9 @@ func (j *jumpFinder) add(from, to Amount, at int64, isReset bool) (jumpAt int64,
 	if isReset {
 		j.resets = append(j.resets, j.last)
 		// A meter that starts at 0 and is then replaced also falls back to where it began.
-		return before.at, before.isRise() && !before.from.IsZero() &&
-			to.Compare(before.from) >= 0 && isInLowestTenth(to, before.from, before.to)
+		isUndone := to.Compare(before.from) >= 0 && isInLowestTenth(to, before.from, before.to)
+		isSpike := counter.IsSpike(before.from.Float64(), before.to.Float64())
+		return before.at, before.isRise() && !before.from.IsZero() && (isUndone || isSpike)
 	}
 	for _, reset := range j.resets {
 		if to.Compare(reset.from) >= 0 && isInLowestTenth(from, reset.to, reset.from) {

@@ -138,6 +138,8 @@ func TestBoundariesAndCounts(t *testing.T) {
 		{"a false jump at the end of the range", months(totals),
 			"10-01 00:00=500, 11-01 00:00=600, 12-01 00:00=9000, 12-02 00:00=9000, 12-03 00:00=602, 12-04 00:00=603",
 			"100, 8400 reset"},
+		{"a spike before a reset", months(totals),
+			"10-01 00:00=100, 10-31 00:00=400, 11-01 00:00=999999, 11-02 00:00=0, 12-01 00:00=30", "999899 reset, 30 reset"},
 		{"a jump back to the level before a reset", months(totals),
 			"10-01 00:00=500, 10-31 00:00=0, 11-01 00:00=3, 11-02 00:00=510, 12-01 00:00=520", "3 reset, 517 reset"},
 		{"a replaced meter", months(totals),
@@ -251,5 +253,16 @@ func TestGuess(t *testing.T) {
 		if kind, interval := Guess(samples); fmt.Sprint(kind, " ", interval) != c.want {
 			t.Errorf("%v: %s %s, want %s", c.values, kind, interval, c.want)
 		}
+	}
+}
+
+func TestGuessIgnoresCorrectedReadings(t *testing.T) {
+	var samples []Sample
+	for day := range int64(10) {
+		at, total := day*Day.Milliseconds(), float64(5000+day)
+		samples = append(samples, Sample{at, total}, Sample{at, 10 * total})
+	}
+	if kind, interval := Guess(samples); kind != Total || interval != Day {
+		t.Errorf("daily totals that were all corrected look like %q with the interval %s", kind, interval)
 	}
 }

@@ -3,6 +3,7 @@ package consumption
 import (
 	"cmp"
 	"context"
+	"fmt"
 	"maps"
 	"slices"
 	"strings"
@@ -55,7 +56,7 @@ type SeriesSample struct {
 	Series  string `json:"series"`
 	Unit    string `json:"unit"`
 	Devices int    `json:"devices"`
-	// Guesses holds what the newest readings of a few of the devices suggest.
+	// Guesses holds what the newest readings of each device suggest.
 	Guesses []Guess `json:"guesses,omitempty"`
 }
 
@@ -141,7 +142,7 @@ func (s *Service) sample(ctx context.Context, devices []ids.Object) (all SampleP
 }
 
 // proposal names a kind only if the readings of some device show it, and those of no device contradict it, because the
-// wrong kind can give absurd values without a flag. Without a regular interval, only the kind "total" is possible.
+// wrong kind can give absurd values without a flag. Without a valid interval, only the kind "total" is possible.
 func (s *SeriesSample) proposal() Proposal {
 	kinds, intervals := map[metering.Kind]int{}, map[time.Duration]int{}
 	for _, guess := range s.Guesses {
@@ -156,11 +157,13 @@ func (s *SeriesSample) proposal() Proposal {
 		p.Interval = FormatDuration(slices.MaxFunc(slices.Sorted(maps.Keys(intervals)), byVotes))
 	}
 	switch looksTotal, looksInterval := kinds[metering.Total] > 0, kinds[metering.Interval] > 0; {
-	case p.Interval == "":
-		p.Kind = metering.Total
 	case looksTotal && looksInterval:
-		p.Doubt = "Some devices seem to report running totals, and others the consumption in each interval."
-	case looksTotal:
+		p.Doubt = fmt.Sprintf("The readings look like running totals for %d of the devices, and like the consumption in "+
+			"each interval for %d.", kinds[metering.Total], kinds[metering.Interval])
+	case looksInterval && p.Interval == "":
+		p.Doubt = "The readings look like the consumption in each interval, but such readings are supported only if " +
+			"the time between them divides an hour, or is one day."
+	case looksTotal, p.Interval == "":
 		p.Kind = metering.Total
 	case looksInterval:
 		p.Kind = metering.Interval

@@ -217,7 +217,9 @@ func flagFalseJumps(changes []referenceChange) {
 			continue
 		}
 		if i > 0 {
-			if c := changes[i-1]; c.from != 0 && reset.to >= c.from && 10*(reset.to-c.from) <= c.to-c.from {
+			c := changes[i-1]
+			isUndone := reset.to >= c.from && 10*(reset.to-c.from) <= c.to-c.from
+			if c.from != 0 && (isUndone || c.to > 1000*max(c.from, 1000)) {
 				c.row.flags["reset"] = true
 			}
 		}

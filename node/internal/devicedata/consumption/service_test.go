@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -241,7 +242,8 @@ func TestProposals(t *testing.T) {
 	addDaily("kWh", 4, 5, 6)
 	got, err := f.Propose(t.Context(), consumption.Devices{})
 	const rarely = `"doubt":"The readings change too rarely to show whether they are running totals."`
-	const mixed = `"doubt":"Some devices seem to report running totals, and others the consumption in each interval."`
+	const mixed = `"doubt":"The readings look like running totals for 1 of the devices, ` +
+		`and like the consumption in each interval for 1."`
 	want := `{"devices":9,"sampled":9,"series":[` +
 		`{"series":"W.use","unit":"Wh","kind":"interval","interval":"1d","devices":2},` +
 		`{"series":"W.use","unit":"kWh",` + mixed + `,"interval":"1d","devices":2},` +
@@ -251,6 +253,30 @@ func TestProposals(t *testing.T) {
 		`{"series":"W.temperature","unit":"Cel",` + rarely + `,"interval":"1d","devices":8}]}`
 	if err != nil || asJSON(t, got) != want {
 		t.Errorf("got  %s, %v\nwant %s", asJSON(t, got), err, want)
+	}
+}
+
+func TestNoKindIsProposedThatWouldGiveWrongValues(t *testing.T) {
+	intervals, totals := []int64{20, 60, 70, 90, 20, 60, 70, 90, 20, 60, 70, 90, 20, 90, 20}, []int64{1, 2, 3, 4, 5}
+	for doubt, c := range map[string]struct {
+		devices [][]int64
+		pause   time.Duration
+	}{
+		"running totals for 1 of the devices": {append(slices.Repeat([][]int64{intervals}, 400), totals), time.Hour},
+		"divides an hour":                     {[][]int64{intervals}, 6 * time.Hour},
+	} {
+		f := newFixture(t)
+		for i, values := range c.devices {
+			var readings []reading
+			for n, value := range values {
+				readings = append(readings, reading{time.Date(2026, 10, 1, 0, 0, 0, 0, time.UTC).Add(time.Duration(n) * c.pause), value, "l"})
+			}
+			f.store(f.addDevice(fmt.Sprint("meter", i), nil), readings...)
+		}
+		got, err := f.Propose(t.Context(), consumption.Devices{})
+		if p, _ := got.Find("W.use", "l"); err != nil || p.Kind != "" || !strings.Contains(p.Doubt, doubt) {
+			t.Errorf("the proposal is %+v, %v; want a doubt with %q", p, err, doubt)
+		}
 	}
 }
 
