@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"io/fs"
 	"net/http"
+	"os"
 	"path/filepath"
 	"regexp"
 	"slices"
@@ -114,6 +115,15 @@ func TestGroupsCountDevicesAndExportAlarms(t *testing.T) {
 	sheet := string(must[[]byte](t)(fs.ReadFile(archive, "xl/worksheets/sheet1.xml")))
 	if strings.Count(sheet, "<row ") != 2 || !strings.Contains(sheet, ">n2</t>") || !strings.Contains(sheet, ">=Leak</t>") {
 		t.Errorf("the sheet is %s", sheet)
+	}
+
+	for _, format := range []string{"csv", "xlsx"} {
+		file := filepath.Join(t.TempDir(), "alarms."+format)
+		d.run(cli.Done, "", "alarms", "export", "--output", file)
+		printed, _ := d.run(cli.Done, "", "alarms", "export", "--format", format)
+		if saved := must[[]byte](t)(os.ReadFile(file)); printed != string(saved) {
+			t.Errorf("standard output gets %q, but a file gets %q", printed, saved)
+		}
 	}
 
 	// A device counts once in a group that has it twice, and all of its alarms count.

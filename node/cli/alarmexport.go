@@ -26,11 +26,15 @@ func (a *alarmsCommand) export() error {
 		named = ""
 	}
 	format := cmp.Or(strings.ToLower(a.format), named, "csv")
+	stdout, isTerminal := a.fileOutput()
+	isPrinted := a.output == "" || a.output == "-"
 	switch {
 	case format != "csv" && format != "xlsx":
 		return wrong("--format must be csv or xlsx")
 	case named != "" && named != format:
 		return wrong("--output names a .%s file, but --format is %s", named, format)
+	case format == "xlsx" && isPrinted && isTerminal:
+		return wrong("an Excel file cannot be shown in a terminal: use --output, or redirect the output to a file")
 	}
 	query, err := a.alarmQuery(series.Statuses, openStatuses)
 	if err != nil {
@@ -54,8 +58,11 @@ func (a *alarmsCommand) export() error {
 		}
 		return nil
 	}
-	if a.output == "" || a.output == "-" {
-		return write(a.Out)
+	switch {
+	case !isPrinted:
+		return replaceFile(a.output, write)
+	case isTerminal:
+		return copyCSV(a.Out, response.Body, false)
 	}
-	return replaceFile(a.output, write)
+	return write(stdout)
 }
