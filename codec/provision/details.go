@@ -3,6 +3,7 @@ package provision
 import (
 	"fmt"
 	"maps"
+	"regexp"
 	"slices"
 	"strings"
 
@@ -70,13 +71,20 @@ func (d Details) Difference(line Details) (c DetailsChange) {
 }
 
 // hasLostLeadingZeros reports whether stored consists of digits, and wanted is the same number without its leading
-// zeros. A spreadsheet may also have added decimals that are all zero, as in 10815,00.
+// zeros. A spreadsheet may also have added decimals that are all zero, as in 10815,00, or thousands separators.
 func hasLostLeadingZeros(stored, wanted string) bool {
-	if at := strings.IndexAny(wanted, ".,"); at > 0 && strings.Trim(wanted[at+1:], "0") == "" {
-		wanted = wanted[:at]
+	number := strings.TrimLeft(stored, "0")
+	if number == stored || strings.Trim(stored, "0123456789") != "" {
+		return false
 	}
-	return strings.Trim(stored, "0123456789") == "" && stored != wanted && strings.TrimLeft(stored, "0") == wanted
+	return withoutSeparators.Replace(wanted) == number ||
+		withoutSeparators.Replace(zeroDecimals.ReplaceAllString(wanted, "")) == number
 }
+
+var (
+	withoutSeparators = strings.NewReplacer(".", "", ",", "", "'", "", " ", "", "\u00a0", "", "\u202f", "")
+	zeroDecimals      = regexp.MustCompile(`[.,]0*$`)
+)
 
 func tooManyAttributes(count int) Fault {
 	return Fault{Reason: fmt.Sprintf("gives the device %d attributes, but the limit is %d", count, attributes.MaxCount)}

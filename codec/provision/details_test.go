@@ -163,6 +163,8 @@ func TestDetailsDifference(t *testing.T) {
 		{Details{Latitude: 54, Longitude: -10.5}, "latitude longitude", `{"c8y_Position":{"lat":54,"lng":-10.5}}`, ""},
 		{Details{Attributes: map[string]string{"customer": "4711"}}, "", "", "attr.customer lacks the leading zeros"},
 		{Details{Attributes: map[string]string{"customer": "4711,00"}}, "", "", "attr.customer lacks the leading zeros"},
+		{Details{Attributes: map[string]string{"customer": "4.711"}}, "", "", "attr.customer lacks the leading zeros"},
+		{Details{Attributes: map[string]string{"customer": "4,711.00"}}, "", "", "attr.customer lacks the leading zeros"},
 		{Details{Attributes: map[string]string{"customer": "4711.0"}}, "", "", "attr.customer lacks the leading zeros"},
 		{Details{Attributes: map[string]string{"customer": "4711,05"}}, "attr.customer",
 			`{"dormouse_Attributes":{"address":"Road 1","customer":"4711,05"}}`, ""},

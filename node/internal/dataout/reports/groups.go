@@ -38,7 +38,11 @@ func (s *Service) checkGroups(ctx context.Context, d *definition) error {
 			continue
 		}
 		for _, v := range w.Values {
-			if isExcludedPattern := w.Not && v.Open; !isExcludedPattern && !exists(v) {
+			switch {
+			case exists(v) || w.Not && v.Open:
+			case v.Open:
+				return backend.Refuse(backend.ErrUnprocessable, "No group matches %.100q.", v.Text+"*")
+			default:
 				return backend.Refuse(backend.ErrUnprocessable, "The group %.100q does not exist.", v.Text)
 			}
 		}
