@@ -39,6 +39,22 @@ func TestCommandsLimitUsers(t *testing.T) {
 	}
 }
 
+func TestLimitedUserCanShowHerDevice(t *testing.T) {
+	t.Parallel()
+	d := newScopeWorld(t)
+	environment := map[string]string{
+		cli.APIVariable: d.nodes[0].api.Base, cli.UserVariable: "ann", cli.PasswordVariable: annsWord,
+	}
+	for _, device := range []string{"n1", "g"} {
+		var out strings.Builder
+		system := cli.System{Out: &out, Err: &out, Getenv: func(name string) string { return environment[name] }}
+		if status := cli.Commands["devices"]([]string{"show", device}, system); status != cli.Done {
+			t.Errorf("devices show %s ends with %d: %s", device, status, &out)
+		}
+		wantText(t, out.String(), `endpointId: "`+device+`"`)
+	}
+}
+
 var hiddenInput = regexp.MustCompile(`<input type="hidden" name="(proof|was|devicesBefore)" value="([^"]*)"`)
 
 func TestPagesLimitUsers(t *testing.T) {

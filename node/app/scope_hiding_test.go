@@ -14,6 +14,7 @@ import (
 	"testing"
 	"time"
 
+	"dormouse/codec/ids"
 	"dormouse/codec/platform"
 	"dormouse/node/app/apptest"
 	"dormouse/node/cli"
@@ -101,6 +102,20 @@ func TestLimitedUserCannotReadRawRequestsToAGateway(t *testing.T) {
 	if shell := page("devices/" + d.id["g"] + "/shell"); strings.Contains(shell, "dev0/"+resource) {
 		t.Errorf("the shell shows the command: %s", shell)
 	}
+	wantText(t, page("operations/"+id), "The commands are hidden")
+	wantText(t, d.as(d.ann, http.StatusForbidden, "PUT", one, `{"status":"FAILED"}`), "commands are hidden")
+}
+
+func TestIdempotencyKeysOfLimitedUserDoNotCollideWithForeignOnes(t *testing.T) {
+	t.Parallel()
+	d := newScopeWorld(t)
+	submit := func(user *apptest.API, device string) ids.Operation {
+		return must[platform.Operation](t)(user.Submit(must[ids.Object](t)(ids.ParseObject(d.id[device])), "read /3/0/0", "key")).ID
+	}
+	foreign, own := submit(d.nodes[0].api, "s1"), submit(d.ann, "n1")
+	if repeated := submit(d.ann, "n1"); own == foreign || repeated != own {
+		t.Errorf("the operations are %v for a foreign device, %v for her own, and %v for its repetition", foreign, own, repeated)
+	}
 }
 
 func TestPagesOfferLimitedUserOnlyWhatWorks(t *testing.T) {
@@ -124,6 +139,7 @@ func TestPagesOfferLimitedUserOnlyWhatWorks(t *testing.T) {
 		{"operations/" + allowed, "Run again", true, true},
 		{"operations/" + denied, "Run again", false, true},
 		{gateway + "/end-devices", "No end devices in your groups", true, false},
+		{"devices", "Pin to the overview", false, true},
 		{"keys", " data-limited", true, false},
 		{"keys", "the cluster</td>", false, true},
 	} {

@@ -180,6 +180,11 @@ type listedRegistration struct {
 	ServerSecurity struct{ SecurityMode string }
 }
 
+// isAbsentOrForbidden reports whether a part of a device's description does not exist, or may not be read by the user.
+func isAbsentOrForbidden(err error) bool {
+	return statusOf(err) == http.StatusNotFound || statusOf(err) == http.StatusForbidden
+}
+
 // showDevice prints the configuration that an operator entered for a device, if there is one, followed
 // by the device's attributes, position, connection state and automatic observations. For a gateway, it finally lists the end
 // devices.
@@ -202,7 +207,7 @@ func (inv *invocation) showDevice() error {
 		if fields, err = platform.ParseFragments(body); err != nil {
 			return fmt.Errorf("cannot read the server's response: %w", err)
 		}
-	case statusOf(err) != http.StatusNotFound: // 404 means that no operator has configured the device
+	case !isAbsentOrForbidden(err): // 404 means that no operator has configured the device
 		return err
 	}
 	for _, name := range []string{attributes.Fragment, attributes.PositionFragment, "c8y_Availability", "c8y_Connection", "c8y_LwM2MRegistration"} {
@@ -225,7 +230,7 @@ func (inv *invocation) showDevice() error {
 		return err
 	}
 	var objects struct{ AutoObserved []struct{ Path, Text string } }
-	if err := inv.ask(http.MethodGet, platform.DeviceAddress(t.id.String(), "objects"), nil, &objects); err != nil && statusOf(err) != http.StatusNotFound {
+	if err := inv.ask(http.MethodGet, platform.DeviceAddress(t.id.String(), "objects"), nil, &objects); err != nil && !isAbsentOrForbidden(err) {
 		return err
 	}
 	for _, marked := range objects.AutoObserved {

@@ -229,6 +229,11 @@ func (b Backend) Operations(ctx context.Context, f backend.OperationFilter, p ba
 
 // Operation returns an operation of a device in the scope.
 func (b Backend) Operation(ctx context.Context, id ids.Operation) (platform.Operation, error) {
+	op, err := b.unredactedOperation(ctx, id)
+	return redacted(op), err
+}
+
+func (b Backend) unredactedOperation(ctx context.Context, id ids.Operation) (platform.Operation, error) {
 	if b.inner == nil {
 		return platform.Operation{}, ErrDenied
 	}
@@ -237,7 +242,7 @@ func (b Backend) Operation(ctx context.Context, id ids.Operation) (platform.Oper
 	if err := b.requireOwner(ctx, op.Device, err, missing); err != nil {
 		return platform.Operation{}, err
 	}
-	return redacted(op), nil
+	return op, nil
 }
 
 // CreateOperation queues commands for a device in the scope.
@@ -250,15 +255,20 @@ func (b Backend) CreateOperation(ctx context.Context, n platform.NewOperation, o
 	if err != nil {
 		return platform.Operation{}, err
 	}
-	op, err := b.inner.CreateOperation(ctx, n, once)
+	op, err := b.inner.CreateOperation(ctx, n, keyOfDevice(once, n.Device))
 	return redacted(op), err
 }
 
-// UpdateOperation changes the status of an operation of a device in the scope.
+// UpdateOperation changes the status of an operation of a device in the scope, unless the operation may concern a
+// foreign end device.
 func (b Backend) UpdateOperation(ctx context.Context, id ids.Operation, c platform.OperationChange) (platform.Operation, error) {
-	if _, err := b.Operation(ctx, id); err != nil {
+	op, err := b.unredactedOperation(ctx, id)
+	if err != nil {
 		return platform.Operation{}, err
 	}
-	op, err := b.inner.UpdateOperation(ctx, id, c)
-	return redacted(op), err
+	if mayReachEndDevice(op.Text) {
+		return platform.Operation{}, backend.Refuse(backend.ErrForbidden,
+			"A user who is limited to device groups cannot change an operation whose commands are hidden.")
+	}
+	return b.inner.UpdateOperation(ctx, id, c)
 }

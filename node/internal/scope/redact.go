@@ -31,6 +31,9 @@ func redacted(op platform.Operation) platform.Operation {
 	return shown
 }
 
+// IsHiddenDescription reports whether an operation with this description has been redacted.
+func IsHiddenDescription(description string) bool { return description == hiddenDescription }
+
 // rawRequest matches a line that begins with the command coap.
 var rawRequest = regexp.MustCompile(`(?im)^\s*coap\b`)
 

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"dormouse/actors/command"
+	"dormouse/codec/ids"
 	"dormouse/codec/lwm2m"
 	"dormouse/codec/platform"
 	"dormouse/node/backend"
@@ -99,4 +100,13 @@ func changesEndDevices(line *command.Line) bool {
 	inGateway := func(p lwm2m.Path) bool { return p.Len() > 0 && p.Object() == GatewayObject }
 	return slices.ContainsFunc(line.Paths, inGateway) ||
 		slices.ContainsFunc(line.Values, func(v command.Value) bool { return inGateway(v.Path) })
+}
+
+// keyOfDevice confines an idempotency key to one device. The keys of a tenant are otherwise shared, so a limited user
+// could notice and block the keys of requests for foreign devices.
+func keyOfDevice(key backend.IdempotencyKey, device ids.Object) backend.IdempotencyKey {
+	if !key.IsZero() {
+		key.Name = backend.NewIdempotencyKey("operations of "+device.String(), string(key.Name[:]), nil).Name
+	}
+	return key
 }

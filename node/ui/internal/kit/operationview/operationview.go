@@ -30,6 +30,7 @@ type View struct {
 	RetryCommand string // the command to run again, or "" if the page should not offer that
 	By           string // the name of the user who created the operation
 	Lines        []LineView
+	IsHidden     bool // the user is limited to device groups, and may neither see nor cancel the commands
 	Unread       bool // the result is newer than the user's last visit
 }
 
@@ -50,7 +51,7 @@ type LineView struct {
 func New(o *Operation, c words.Clock) View {
 	view := View{
 		ID: o.ID, Text: strings.TrimSpace(o.Command.Text), State: statelook.Operations[o.StateKey()],
-		Made: c.Moment(o.Created), By: userNameOf(o.Creator),
+		Made: c.Moment(o.Created), By: userNameOf(o.Creator), IsHidden: scope.IsHiddenDescription(o.Description),
 	}
 	view.Lines = newLineViews(o)
 	if slices.ContainsFunc(o.Lines(), func(l command.Line) bool { return l.Firmware != nil }) {
