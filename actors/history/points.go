@@ -46,8 +46,9 @@ func (p *Place) Points(from, to int64, reverse bool, wanted Wanted) iter.Seq2[*s
 // bucket. It merges the individually stored measurements with the compacted ones. It returns false if the
 // iteration must stop.
 func (p *Place) bucket(from, to int64, reverse bool, wanted Wanted, yield func(*series.Point, error) bool) bool {
-	packed, stop := iter.Pull2(p.packed(from, to, reverse, wanted))
-	defer stop()
+	var packed func() (*series.Point, error, bool)
+	stop := func() {}
+	defer func() { stop() }()
 	var next *series.Point
 	var err error
 	more, begun := false, false
@@ -56,6 +57,7 @@ func (p *Place) bucket(from, to int64, reverse bool, wanted Wanted, yield func(*
 	// because that is the row itself.
 	before := func(row *series.Point) bool {
 		if !begun { // start late, so that a row that is packed concurrently is seen at least once
+			packed, stop = iter.Pull2(p.packed(from, to, reverse, wanted))
 			next, err, more = packed()
 			begun = true
 		}
@@ -89,7 +91,16 @@ func (p *Place) bucket(from, to int64, reverse bool, wanted Wanted, yield func(*
 		going = before(&row) && yield(&row, nil)
 		return going
 	})
-	going = going && failed == nil && scan == nil && before(nil)
+	going = going && failed == nil && scan == nil
+	if going && !begun { // without rows there is nothing to merge, and pulling the packed points would be much slower
+		for next, err = range p.packed(from, to, reverse, wanted) {
+			if going = err == nil && yield(next, nil); !going {
+				break
+			}
+		}
+	} else {
+		going = going && before(nil)
+	}
 	if err := cmp.Or(failed, scan, err); err != nil {
 		yield(nil, fmt.Errorf("history: cannot read the measurements of device %s: %w", p.Device, err))
 		return false
