@@ -66,7 +66,7 @@ func newAttributesForm(v *web.Visit, values map[string]string, usual []string) *
 			Name: attributeField + name, Label: devicelist.AttributeTitle(name), Value: values[name],
 		})
 	}
-	inputs = append(inputs,
+	inputs = append(forms.TrackEdits(inputs),
 		forms.Input{Name: "newName", Label: "Name of a new attribute", Hint: "Letters and digits, such as address."},
 		forms.Input{Name: "newValue", Label: "Value of the new attribute"})
 	return forms.NewChangeForm(v, "attributes", "Save the attributes", "main", inputs...)
@@ -75,8 +75,8 @@ func newAttributesForm(v *web.Visit, values map[string]string, usual []string) *
 // attributeField precedes an attribute's name in the name of its form field.
 const attributeField = "attr-"
 
-// changeAttributes applies the form's fields to the device's current attributes, so that an attribute that was added
-// after the form was loaded stays.
+// changeAttributes applies the edited fields to the device's current attributes, so that an attribute that was added
+// or changed after the form was loaded stays.
 func changeAttributes(v *web.Visit) (c forms.APIChange, err error) {
 	d, err := devicepage.LoadDevice(v, v.PathValue("id"))
 	if err != nil {
@@ -85,7 +85,8 @@ func changeAttributes(v *web.Visit) (c forms.APIChange, err error) {
 	values := map[string]string{}
 	maps.Copy(values, d.Attributes().Map())
 	for field := range v.PostForm {
-		if name, isAttribute := strings.CutPrefix(field, attributeField); isAttribute && attributes.IsName(name) {
+		name, isAttribute := strings.CutPrefix(field, attributeField)
+		if isAttribute && attributes.IsName(name) && forms.IsEdited(v, field) {
 			values[name] = attributes.Normalize(v.PostForm.Get(field))
 		}
 	}

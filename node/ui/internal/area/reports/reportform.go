@@ -141,24 +141,37 @@ func showNewReport(v *web.Visit) (web.View, error) {
 }
 
 // postedDefinition returns the body of an API request with the fields of definitionInputs.
-func postedDefinition(v *web.Visit) map[string]any {
+func postedDefinition(posted func(name string) string) map[string]any {
 	isSeparator := func(r rune) bool { return r == ',' || r == ';' || unicode.IsSpace(r) }
 	body := map[string]any{
-		"query": joinQuery(v.FormText("type"), v.FormText),
-		"to":    append([]string{}, strings.FieldsFunc(v.FormText("to"), isSeparator)...),
+		"query": joinQuery(posted("type"), posted),
+		"to":    append([]string{}, strings.FieldsFunc(posted("to"), isSeparator)...),
 	}
 	for _, name := range []string{"type", "every", "after", "timeZone", "format"} {
-		body[name] = v.FormText(name)
+		body[name] = posted(name)
 	}
 	return body
 }
 
 func addReport(v *web.Visit) (forms.APIChange, error) {
-	body := postedDefinition(v)
+	body := postedDefinition(v.FormText)
 	body["name"] = v.FormText("name")
 	return forms.APIChange{Method: http.MethodPost, Path: api.Path, Body: body, Next: pageOf(v.FormText("name"))}, nil
 }
 
+// changeReport applies the edited fields to the report's current definition.
 func changeReport(v *web.Visit) (forms.APIChange, error) {
-	return forms.APIChange{Method: http.MethodPut, Path: apiPath(v), Body: postedDefinition(v)}, nil
+	var r api.Report
+	if err := v.Get(apiPath(v), nil, &r); err != nil {
+		return forms.APIChange{}, err
+	}
+	current, err := definitionInputs(v, &r.Definition)
+	body := postedDefinition(func(name string) string {
+		i := slices.IndexFunc(current, func(in forms.Input) bool { return in.Name == name })
+		if i < 0 || forms.IsEdited(v, name) {
+			return v.FormText(name)
+		}
+		return current[i].Value
+	})
+	return forms.APIChange{Method: http.MethodPut, Path: apiPath(v), Body: body}, err
 }

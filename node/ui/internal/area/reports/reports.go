@@ -90,7 +90,7 @@ func showReport(v *web.Visit) (web.View, error) {
 	inputs, err := definitionInputs(v, &r.Definition)
 	p := reportPage{
 		reportView: newReportView(&r, v.Clock), Saved: v.JustSaved(), Period: v.PostForm.Get("period"),
-		Save:   forms.NewChangeForm(v, "save", "Save", "main", inputs...),
+		Save:   forms.NewChangeForm(v, "save", "Save", "main", forms.TrackEdits(inputs)...),
 		Remove: forms.NewChangeForm(v, "remove", "Remove the report", "red"),
 	}
 	p.JustSent, _ = v.FormResult.(*api.Sent)

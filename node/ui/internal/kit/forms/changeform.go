@@ -43,11 +43,11 @@ func HiddenInput(name, value string) Input { return Input{Name: name, Type: "hid
 func IdempotencyInput() Input { return HiddenInput("once", rand.Text()) }
 
 // NewChangeForm builds a form whose action has the name do. If the current request has posted this form, the fields
-// keep the user's input, except for passwords. Hidden fields get their new values, except for the idempotency key,
-// which keeps its posted value.
+// keep the user's input, except for passwords. Hidden fields get their new values, except for the idempotency key
+// and the field of TrackEdits, which keep their posted values.
 func NewChangeForm(v *web.Visit, do, button, style string, inputs ...Input) *ChangeForm {
 	for i, in := range inputs {
-		restorable := in.Type != "password" && (in.Type != "hidden" || in.Name == "once")
+		restorable := in.Type != "password" && (in.Type != "hidden" || in.Name == "once" || in.Name == shownField)
 		if v.PostForm.Get("do") == do && restorable {
 			inputs[i].Value = v.PostForm.Get(in.Name)
 		}

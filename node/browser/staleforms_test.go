@@ -1,0 +1,66 @@
+package browser
+
+import (
+	"html"
+	"net/http"
+	"net/url"
+	"slices"
+	"strings"
+	"testing"
+
+	"dormouse/codec/platform"
+	"dormouse/node/internal/dataout/reports"
+)
+
+// openTrackedForm returns the fields of a page's form as a browser would post them if nothing were edited.
+func (r *plainReader) openTrackedForm(t *testing.T, page string) url.Values {
+	t.Helper()
+	form := r.openForm(t, page)
+	form.Set("shown", html.UnescapeString(form.Get("shown")))
+	shown, err := url.ParseQuery(form.Get("shown"))
+	if err != nil || len(shown) == 0 {
+		t.Fatalf("the form of %s has the values %v: %v", page, shown, err)
+	}
+	for name := range shown {
+		form.Set(name, shown.Get(name))
+	}
+	return form
+}
+
+func TestSavingAReportKeepsAChangeMadeMeanwhile(t *testing.T) {
+	t.Parallel()
+	n := start(t, mayDefineReports)
+	const page, query = "/ui/reports/monthly", "series=W.use&unit=l&kind=total"
+	n.store(t, http.MethodPost, reports.Path, fields{
+		"name": "monthly", "type": "consumption", "query": query, "to": []string{"old@example.com"}, "paused": true,
+	})
+	r := reader(t, n)
+	form := r.openTrackedForm(t, page)
+	n.store(t, http.MethodPut, reports.Path+"/monthly", fields{"query": "q=meter&" + query, "to": []string{"new@example.com"}})
+	r.submit(t, page, form, http.StatusOK, "Saved.", "do", "save", "format", "csv", "unit", "m3")
+	var stored reports.Report
+	n.readJSON(t, reports.Path+"/monthly", &stored)
+	if stored.Query != "q=meter&series=W.use&unit=m3&kind=total" || stored.Format != "csv" ||
+		!slices.Equal(stored.To, []string{"new@example.com"}) {
+		t.Errorf("the form has stored %+v", stored)
+	}
+}
+
+func TestSavingAttributesKeepsAChangeMadeMeanwhile(t *testing.T) {
+	t.Parallel()
+	n := start(t)
+	n.store(t, http.MethodPost, platform.RegistrationsPath, fields{"endpointId": "meter", "securityMode": "NO_SEC"})
+	id := allDeviceIDs(t, n, 1)[0]
+	object, page := platform.ObjectsPath+"/"+id, "/ui/devices/"+id+"/attributes"
+	setCustomer := func(number string) {
+		n.store(t, http.MethodPut, object, fields{"dormouse_Attributes": fields{"address": "Road 1", "customer": number}})
+	}
+	setCustomer("004711")
+	r := reader(t, n)
+	form := r.openTrackedForm(t, page)
+	setCustomer("009999")
+	r.submit(t, page, form, http.StatusOK, "Saved", "do", "attributes", "attr-address", "Road 1a")
+	if stored := n.expect(t, http.StatusOK, http.MethodGet, object, ""); !strings.Contains(stored, `"Road 1a","customer":"009999"`) {
+		t.Errorf("the form has stored %s", stored)
+	}
+}

@@ -1,0 +1,29 @@
+package forms
+
+import (
+	"net/url"
+	"strings"
+
+	"dormouse/node/ui/internal/kit/web"
+)
+
+// shownField names the hidden field that holds the values with which a form was first shown.
+const shownField = "shown"
+
+// TrackEdits adds a hidden field to the inputs of a form, with which [IsEdited] can tell what the user has changed. The
+// form's action can then leave the other fields alone, so that it does not undo changes that somebody else has made
+// since the form was shown.
+func TrackEdits(inputs []Input) []Input {
+	shown := url.Values{}
+	for _, in := range inputs {
+		shown.Set(in.Name, in.Value)
+	}
+	return append(inputs, HiddenInput(shownField, shown.Encode()))
+}
+
+// IsEdited reports whether a posted field differs from the value with which it was shown. It is true if that value is
+// not known.
+func IsEdited(v *web.Visit, name string) bool {
+	shown, _ := url.ParseQuery(v.PostForm.Get(shownField)) // keeps the values that are valid
+	return !shown.Has(name) || strings.TrimSpace(shown.Get(name)) != strings.TrimSpace(v.PostForm.Get(name))
+}
