@@ -118,7 +118,7 @@ type meterColumn struct {
 func (r *meterReader) columnOf(shape *series.Shape) meterColumn {
 	for i, one := range shape.Series {
 		if one.Fragment+"."+one.Name == r.request.Series {
-			sameUnit := series.UnitSymbol(one.Unit) == series.UnitSymbol(r.request.Unit) ||
+			sameUnit := consumption.SameUnit(one.Unit, r.request.Unit) ||
 				one.Unit == "" && r.request.Unit == consumption.NoUnit
 			return meterColumn{i, !sameUnit}
 		}

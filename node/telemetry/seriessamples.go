@@ -71,7 +71,9 @@ func (m *shardMeasurements) sampleDevice(ctx context.Context, part *consumption.
 		slices.Reverse(readings[one])
 		kind, interval := metering.Guess(readings[one])
 		sample := part.Sample(one.Fragment+"."+one.Name, one.Unit)
-		sample.Guesses = append(sample.Guesses, consumption.Guess{Kind: kind, Interval: interval})
+		sample.Guesses = append(sample.Guesses, consumption.Guess{
+			Kind: kind, Interval: interval, Level: metering.HighLevel(readings[one]),
+		})
 	}
 	return err
 }

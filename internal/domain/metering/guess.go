@@ -1,6 +1,7 @@
 package metering
 
 import (
+	"math"
 	"slices"
 	"time"
 )
@@ -15,9 +16,9 @@ type Sample struct {
 // Of several readings with the same time, the last one counts.
 // The interval is 0 unless the usual time between two readings is close to a valid interval.
 //
-// A total rises much more often than it falls. Interval readings fall repeatedly, and either do so often or are mostly
-// 0. The kind is "" for all other readings, because a total that stands still, with or without some glitches, looks
-// like a steady consumption.
+// A total rises much more often than it falls, and does not fall back to a usual value of 0. Interval readings fall
+// repeatedly, and either are mostly 0, or fall often and vary noticeably. The kind is "" for all other readings, because
+// a total that stands still, with or without some glitches, looks like a steady consumption.
 func Guess(samples []Sample) (kind Kind, interval time.Duration) {
 	var rises, falls, zeros int
 	var pauses []time.Duration
@@ -34,10 +35,10 @@ func Guess(samples []Sample) (kind Kind, interval time.Duration) {
 			falls++
 		}
 	}
-	switch {
-	case rises >= 2 && rises > 3*falls:
+	switch isMostlyZero := 2*zeros > len(pauses); {
+	case rises >= 2 && rises > 3*falls && (falls == 0 || !isMostlyZero):
 		kind = Total
-	case falls >= 3 && (10*falls >= len(pauses) || 2*zeros > len(pauses)):
+	case falls >= 3 && (isMostlyZero || 10*falls >= len(pauses) && fallsNoticeably(samples)):
 		kind = Interval
 	}
 	if len(pauses) > 0 {
@@ -45,6 +46,35 @@ func Guess(samples []Sample) (kind Kind, interval time.Duration) {
 		interval = nearestInterval(pauses[(len(pauses)-1)/2])
 	}
 	return kind, interval
+}
+
+// fallsNoticeably reports whether a reading is at least 1 % below the one before it. It skips zeros, which are the usual
+// glitch of a total.
+func fallsNoticeably(samples []Sample) bool {
+	var previous float64
+	for _, s := range samples {
+		if s.Value == 0 {
+			continue
+		}
+		if previous != 0 && previous-s.Value >= math.Abs(previous)/100 {
+			return true
+		}
+		previous = s.Value
+	}
+	return false
+}
+
+// HighLevel returns the value that nine tenths of the samples do not exceed, or 0 if there are no samples.
+func HighLevel(samples []Sample) float64 {
+	if len(samples) == 0 {
+		return 0
+	}
+	values := make([]float64, len(samples))
+	for i, s := range samples {
+		values[i] = s.Value
+	}
+	slices.Sort(values)
+	return values[len(values)*9/10]
 }
 
 // withoutCorrected returns the samples except those that a later one with the same time has replaced.

@@ -18,7 +18,7 @@ type reading struct {
 func newReading(at int64, value series.Number) reading {
 	approximate := value.Float64()
 	amount, valid := amountOf(value, approximate)
-	return reading{at, amount, approximate, valid && !counter.IsMarker(approximate)}
+	return reading{at, amount, approximate, valid && !counter.IsMarker(approximate) && approximate != math.MinInt32}
 }
 
 // Meter computes the consumption of one device. It takes the readings in the order of their times, and readings with
@@ -159,9 +159,13 @@ func (m *Meter) accept(r *reading) {
 	hasFallen := hasPrevious && r.amount.Compare(previous.amount) < 0
 	isReset := hasFallen && !counter.RollsOver(previous.approximate, r.approximate, m.plan.Rollover.Float64())
 	if hasPrevious && r.amount != previous.amount {
-		if at, found := m.jumps.add(previous.amount, r.amount, r.at, isReset); found {
+		for _, at := range m.jumps.add(previous.amount, r.amount, r.at, hasFallen && !isReset) {
 			m.flag(at, Reset)
+			m.flag(r.at, Reset)
 		}
+	}
+	if !m.plan.Rollover.IsZero() && r.amount.Compare(m.plan.Rollover) > 0 {
+		m.flag(r.at, Reset)
 	}
 	result := m.resultAt(r.at)
 	if result == nil {

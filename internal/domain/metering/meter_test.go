@@ -62,6 +62,10 @@ func TestFallsOfATotal(t *testing.T) {
 		{"890 15", "1000", "0 reset"},
 		{"990 0 5", "1000", "15 rollover"},
 		{"990 0 995", "1000", "5 discarded"},
+		{"520 99999 540", "100000", "100020 reset rollover"},
+		{"95020 0 3 95050", "100000", "100030 reset rollover"},
+		{"990 9999", "1000", "9009 reset"},
+		{"5020 -2147483648 10 20", "0", "10 reset discarded"},
 		{"100 0 0 0 110", "0", "10 discarded"},
 		{"100 0 0 20", "0", "20 reset"},
 		{"100 99 100", "0", "0 discarded"},
@@ -245,6 +249,10 @@ func TestGuess(t *testing.T) {
 		{[]float64{0, 0, 0}, Day, " 24h0m0s"},
 		{[]float64{10, 10, 10}, Day, " 24h0m0s"},
 		{[]float64{10}, Day, " 0s"},
+		{slices.Repeat([]float64{5000.002, 5000.001, 5000.001}, 10), Day, " 24h0m0s"},
+		{slices.Repeat([]float64{5000, 5000, 5000, 0}, 10), Day, " 24h0m0s"},
+		{append(make([]float64, 20), 5, 9, 14, 20, 0, 0), Day, " 24h0m0s"},
+		{append(make([]float64, 20), 5, 9, 14, 20, 20), Day, "total 24h0m0s"},
 	} {
 		var samples []Sample
 		for i, value := range c.values {

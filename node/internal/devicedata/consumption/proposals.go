@@ -39,7 +39,7 @@ type Proposal struct {
 // reports false if there is no such proposal.
 func (p *Proposals) Find(name, unit string) (Proposal, bool) {
 	for _, one := range p.Series {
-		if (name == "" || one.Series == name) && (unit == "" || series.UnitSymbol(one.Unit) == series.UnitSymbol(unit)) {
+		if (name == "" || one.Series == name) && (unit == "" || SameUnit(one.Unit, unit)) {
 			return one, true
 		}
 	}
@@ -64,6 +64,7 @@ type SeriesSample struct {
 type Guess struct {
 	Kind     metering.Kind `json:"kind,omitempty"`
 	Interval time.Duration `json:"interval,omitempty"`
+	Level    float64       `json:"level,omitempty"` // see metering.HighLevel
 }
 
 // Sample returns the entry for a series and unit, and adds it if necessary. It returns nil if the part is full, or if
@@ -71,7 +72,7 @@ type Guess struct {
 func (p *SamplePart) Sample(name, unit string) *SeriesSample {
 	unit = cmp.Or(unit, NoUnit)
 	for i := range p.Series {
-		if s := &p.Series[i]; s.Series == name && series.UnitSymbol(s.Unit) == series.UnitSymbol(unit) {
+		if s := &p.Series[i]; s.Series == name && SameUnit(s.Unit, unit) {
 			s.Unit = min(s.Unit, unit) // the result must not depend on the order of the devices
 			return s
 		}
@@ -145,8 +146,10 @@ func (s *Service) sample(ctx context.Context, devices []ids.Object) (all SampleP
 // wrong kind can give absurd values without a flag. Without a valid interval, only the kind "total" is possible.
 func (s *SeriesSample) proposal() Proposal {
 	kinds, intervals := map[metering.Kind]int{}, map[time.Duration]int{}
+	levels := map[metering.Kind]float64{}
 	for _, guess := range s.Guesses {
 		kinds[guess.Kind]++
+		levels[guess.Kind] = max(levels[guess.Kind], guess.Level)
 		if guess.Interval != 0 {
 			intervals[guess.Interval]++
 		}
@@ -160,6 +163,9 @@ func (s *SeriesSample) proposal() Proposal {
 	case looksTotal && looksInterval:
 		p.Doubt = fmt.Sprintf("The readings look like running totals for %d of the devices, and like the consumption in "+
 			"each interval for %d.", kinds[metering.Total], kinds[metering.Interval])
+	case looksInterval && levels[""] > 10*levels[metering.Interval]:
+		p.Doubt = "Some devices seem to report the consumption in each interval, but others have much higher readings " +
+			"that hardly change, and may be running totals."
 	case looksInterval && p.Interval == "":
 		p.Doubt = "The readings look like the consumption in each interval, but such readings are supported only if " +
 			"the time between them divides an hour, or is one day."
@@ -171,6 +177,13 @@ func (s *SeriesSample) proposal() Proposal {
 		p.Doubt = "The readings change too rarely to show whether they are running totals."
 	}
 	return p
+}
+
+// SameUnit reports whether a and b are spellings of one unit. The litre has both the symbols l and L, but the case of
+// other symbols matters, as in mWh and MWh.
+func SameUnit(a, b string) bool {
+	isLitre := func(unit string) bool { return unit == "l" || unit == "L" }
+	return series.UnitSymbol(a) == series.UnitSymbol(b) || isLitre(a) && isLitre(b)
 }
 
 // meteredUnits lists the units of volume and energy in lower case.

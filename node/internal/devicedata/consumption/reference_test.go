@@ -176,6 +176,9 @@ func (q referenceQuery) addDifferences(readings []reading, rows []*referenceRow,
 	var changes []referenceChange
 	for i, r := range readings {
 		row := rowOf(r.at)
+		if q.rollover > 0 && r.thousandths > q.rollover {
+			row.flags["reset"] = true
+		}
 		if row.readings++; i == 0 {
 			continue
 		}
@@ -191,8 +194,7 @@ func (q referenceQuery) addDifferences(readings []reading, rows []*referenceRow,
 			difference, row.flags["reset"] = 0, true
 		}
 		if r.thousandths != previous.thousandths {
-			isReset := r.thousandths < previous.thousandths && !(q.rollover > 0 && fromTopTenth && toBottomTenth)
-			changes = append(changes, referenceChange{previous.thousandths, r.thousandths, isReset, row})
+			changes = append(changes, referenceChange{previous.thousandths, r.thousandths, row})
 		}
 		row.hasValue = true
 		if slices.ContainsFunc(uncovered, func(b time.Time) bool { return !b.Before(previous.at) && b.Before(r.at) }) {
@@ -207,25 +209,24 @@ func (q referenceQuery) addDifferences(readings []reading, rows []*referenceRow,
 // referenceChange is a step between two different totals, with the row of the later one.
 type referenceChange struct {
 	from, to int64
-	isReset  bool
 	row      *referenceRow
 }
 
 func flagFalseJumps(changes []referenceChange) {
-	for i, reset := range changes {
-		if !reset.isReset {
+	for i, fall := range changes {
+		if fall.to > fall.from {
 			continue
 		}
 		if i > 0 {
 			c := changes[i-1]
-			isUndone := reset.to >= c.from && 10*(reset.to-c.from) <= c.to-c.from
+			isUndone := fall.to >= c.from && 10*(fall.to-c.from) <= c.to-c.from
 			if c.from != 0 && (isUndone || c.to > 1000*max(c.from, 1000)) {
-				c.row.flags["reset"] = true
+				c.row.flags["reset"], fall.row.flags["reset"] = true, true
 			}
 		}
 		for _, c := range changes[i+1 : min(i+11, len(changes))] {
-			if c.to >= reset.from && 10*(c.from-reset.to) <= reset.from-reset.to {
-				c.row.flags["reset"] = true
+			if c.to >= fall.from && 10*(c.from-fall.to) <= fall.from-fall.to {
+				c.row.flags["reset"], fall.row.flags["reset"] = true, true
 			}
 		}
 	}

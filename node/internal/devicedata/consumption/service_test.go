@@ -263,6 +263,7 @@ func TestNoKindIsProposedThatWouldGiveWrongValues(t *testing.T) {
 		pause   time.Duration
 	}{
 		"running totals for 1 of the devices": {append(slices.Repeat([][]int64{intervals}, 400), totals), time.Hour},
+		"hardly change":                       {[][]int64{intervals, {5000, 5000, 5003}}, time.Hour},
 		"divides an hour":                     {[][]int64{intervals}, 6 * time.Hour},
 	} {
 		f := newFixture(t)
