@@ -78,8 +78,7 @@ func (e *Endpoint) request(now time.Time, d *Datagram, target intake.Target, fx 
 		e.conn().AbortStream(d.Path, whyConnectedAgain, fx)
 		return
 	}
-	if target != intake.Send && e.conn().AwaitsOldStream(now, d.Path, fx) {
-		e.conn().AskToRepeat(d.Path, m, fx)
+	if target != intake.Send && e.blockAwaitsOldStream(now, d, fx) {
 		return
 	}
 	switch target {

@@ -28,7 +28,7 @@ type Establish struct {
 	IsResumed  bool
 	// WantsToResume means that Resumption must be stored even if the device has had no resumable session before.
 	WantsToResume bool
-	// Age is the time since the end of a TLS handshake, which grows with each attempt to commit it. It is 0 for DTLS.
+	// Age is the time since a TLS connection was accepted, which grows with each attempt to commit it. It is 0 for DTLS.
 	Age time.Duration
 }
 

@@ -59,6 +59,46 @@ func TestAnUpdateInTheBacklogOfTheOldConnectionDoesNotAbortTheNewOne(t *testing.
 	}
 }
 
+func TestOnlyAValidRequestClosesTheCurrentConnection(t *testing.T) {
+	withQuery := func(d *Datagram, query string) *Datagram {
+		d.Message.AddString(coap.OptUriQuery, query)
+		return d
+	}
+	withBody := func(d *Datagram, body string) *Datagram {
+		d.Message.Payload = []byte(body)
+		return d
+	}
+	withCode := func(d *Datagram, code coap.Code) *Datagram {
+		d.Message.Code = code
+		return d
+	}
+	w := newWaiter(t)
+	outdatedUpdate, outdatedDeregister := w.atLocation(7, 0), withCode(w.atLocation(7, 0), coap.DELETE)
+	w.handle(w.register(9, 0))
+	w.handle(w.updateOver(1, 0))
+	for name, c := range map[string]struct {
+		request *Datagram
+		want    coap.Code // Release asks the current connection to finish
+	}{
+		"an Update for the previous location":     {outdatedUpdate, coap.NotFound},
+		"a De-register for the previous location": {outdatedDeregister, coap.NotFound},
+		"an unknown version":                      {withQuery(w.register(7, 0), "lwm2m=9.1"), coap.PreconditionFailed},
+		"a malformed lifetime":                    {withQuery(w.atLocation(7, 0), "lt=abc"), coap.BadRequest},
+		"a Register with a malformed list":        {withBody(w.register(7, 0), "<"), coap.BadRequest},
+		"an Update with a malformed list":         {withBody(w.atLocation(7, 0), "<"), coap.BadRequest},
+		"a Register":                              {w.register(7, 0), coap.Release},
+		"an Update":                               {w.atLocation(7, 0), coap.Release},
+		"an Update with parameters":               {withQuery(w.atLocation(7, 0), "lt=60"), coap.Release},
+		"a De-register":                           {withCode(w.atLocation(7, 0), coap.DELETE), coap.Release},
+	} {
+		w.handle(c.request)
+		var sent coap.Message
+		if len(w.fx.Sends) != 1 || coap.Parse(w.fx.Sends[0].Payload, &sent) != nil || sent.Code != c.want {
+			t.Errorf("%s: the endpoint sends %v, want only %s", name, w.fx.Sends, c.want)
+		}
+	}
+}
+
 func TestAClockThatWasSetBackAbortsNoConnection(t *testing.T) {
 	w := newWaiter(t)
 	w.handle(w.updateOver(0, 0))

@@ -6,6 +6,7 @@ import (
 
 	"dormouse/actors/internal/agenda"
 	"dormouse/actors/internal/work/gatewaywork"
+	"dormouse/codec/coap"
 	"dormouse/codec/wire"
 )
 
@@ -37,6 +38,21 @@ func (e *Endpoint) noteRequestsInPause(now time.Time) {
 
 // whyConnectedAgain is the diagnostic text for a TCP connection that a newer path has replaced.
 const whyConnectedAgain = "the device has connected again"
+
+// awaitsOldStream reports whether a valid Register, Update or De-register must be left to be repeated, because the
+// device's previous TCP connection must first deliver its messages. That closes the previous connection, so the caller
+// must already have rejected an invalid request. It is false for a block, which blockAwaitsOldStream has let pass.
+func (e *Endpoint) awaitsOldStream(now time.Time, d *Datagram, fx *Effects) bool {
+	_, isBlock := d.Message.Option(coap.OptBlock1)
+	return !isBlock && e.conn().DefersRequest(now, d.Path, &d.Message, fx)
+}
+
+// blockAwaitsOldStream is awaitsOldStream for a block of such a request. A block must wait before it is validated, because
+// it cannot be added to its body twice.
+func (e *Endpoint) blockAwaitsOldStream(now time.Time, d *Datagram, fx *Effects) bool {
+	_, isBlock := d.Message.Option(coap.OptBlock1)
+	return isBlock && e.conn().DefersRequest(now, d.Path, &d.Message, fx)
+}
 
 // pathReplaced is called when a device has begun to use another path than old. If either path is a TCP connection, the
 // device's observations have ended (RFC 8323, section 7), and the server makes them again. The result reports

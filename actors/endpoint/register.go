@@ -48,6 +48,9 @@ func (e *Endpoint) register(now time.Time, d *Datagram, fx *Effects) {
 		e.refuse(now, d, code, RegisterRefused, reason, fx)
 		return
 	}
+	if e.awaitsOldStream(now, d, fx) {
+		return
+	}
 	if e.reg().Registered {
 		fx.AddNotice(Replaced, e.name(), "")
 	}

@@ -39,6 +39,8 @@ func (e *Endpoint) update(now time.Time, d *Datagram, fx *Effects) {
 		}
 		changed = was.difference(e.outline())
 		e.profile().recheckServerSettings(was, e.outline())
+	} else if e.awaitsOldStream(now, d, fx) {
+		return
 	}
 	e.at.LastUpdate = now
 	e.wakesUp()
@@ -92,7 +94,7 @@ func hasQuery(m *coap.Message) bool {
 	return ok
 }
 
-// change takes the parameters of an Update; false: it was answered.
+// change takes the parameters of an Update; false: it was answered, or must be repeated.
 func (e *Endpoint) change(now time.Time, d *Datagram, fx *Effects) bool {
 	body, ok := e.uploaded(now, d, fx)
 	if !ok {
@@ -102,12 +104,19 @@ func (e *Endpoint) change(now time.Time, d *Datagram, fx *Effects) bool {
 	if !ok {
 		return false
 	}
+	var list link.ObjectList
 	if len(body) > 0 {
-		list, code, reason := e.objectList(&d.Message, body, e.reg().Objects.Root)
+		parsed, code, reason := e.objectList(&d.Message, body, e.reg().Objects.Root)
 		if reason != "" {
 			e.refuse(now, d, code, UpdateRefused, reason, fx)
 			return false
 		}
+		list = parsed
+	}
+	if e.awaitsOldStream(now, d, fx) {
+		return false
+	}
+	if len(body) > 0 {
 		e.gateway().ObjectListReceived(now, list.Objects, false)
 		e.setObjects(now, list, fx)
 	}
@@ -167,6 +176,9 @@ func set[T comparable](e *Endpoint, field *T, value T, given bool) {
 func (e *Endpoint) deregister(now time.Time, d *Datagram, fx *Effects) {
 	if !e.located(&d.Message) {
 		e.misplaced(now, d, fx)
+		return
+	}
+	if e.awaitsOldStream(now, d, fx) {
 		return
 	}
 	e.campaigns().Heard(now, true)

@@ -28,16 +28,18 @@ const (
 )
 
 // establishTLS implements coaptcp.Options.Establish. It applies the rules of DTLS to the client's certificate.
-func (a *App) establishTLS(ctx context.Context, path wire.ReturnPath, chain []*x509.Certificate) (name string, err error) {
+func (a *App) establishTLS(
+	ctx context.Context, path wire.ReturnPath, chain []*x509.Certificate, accepted time.Time,
+) (name string, err error) {
 	var credential dtlsfront.Credential
-	kind, finished := dtlsfront.BadCertificate, time.Now()
+	kind := dtlsfront.BadCertificate
 	err = dtlsfront.CheckChain(chain)
 	if err == nil {
-		credential, err = a.authenticateAndCommit(ctx, path, chain, finished)
+		credential, err = a.authenticateAndCommit(ctx, path, chain, accepted)
 		pause := minEstablishPause
 		for err != nil && isTransient(err) && timing.Sleep(ctx, pause) {
 			pause = min(2*pause, maxEstablishPause)
-			credential, err = a.authenticateAndCommit(ctx, path, chain, finished)
+			credential, err = a.authenticateAndCommit(ctx, path, chain, accepted)
 		}
 		kind = dtlsfront.NotCommitted
 	}
@@ -58,7 +60,7 @@ func (a *App) establishTLS(ctx context.Context, path wire.ReturnPath, chain []*x
 }
 
 func (a *App) authenticateAndCommit(
-	ctx context.Context, path wire.ReturnPath, chain []*x509.Certificate, finished time.Time,
+	ctx context.Context, path wire.ReturnPath, chain []*x509.Certificate, accepted time.Time,
 ) (dtlsfront.Credential, error) {
 	credential, err := a.authenticate(path, dtlsfront.Client{Chain: chain})
 	if err != nil {
@@ -70,7 +72,7 @@ func (a *App) authenticateAndCommit(
 	}
 	done := make(chan error, 1)
 	a.postEstablish(credential.Endpoint, &endpoint.Establish{
-		Session: s, Path: path, Serial: credential.Serial, Age: time.Since(finished),
+		Session: s, Path: path, Serial: credential.Serial, Age: time.Since(accepted),
 		Reply: func(err error) { done <- err },
 	})
 	return credential, timing.Await(ctx, done)

@@ -172,12 +172,14 @@ func (c Conn) finishStream(now time.Time, fx *effects.Effects) {
 	fx.SendBytes(*c.Record.Path, c.encode(&finish))
 }
 
-// AskToRepeat has the node of a TCP connection repeat a request soon, instead of waiting for its retransmission timeout.
-// It does nothing for other paths.
-func (c Conn) AskToRepeat(path wire.ReturnPath, request *coap.Message, fx *effects.Effects) {
-	if path.IsStream() {
+// DefersRequest is AwaitsOldStream for a request. It has the node of a TCP connection repeat a deferred request soon,
+// instead of waiting for its retransmission timeout.
+func (c Conn) DefersRequest(now time.Time, path wire.ReturnPath, request *coap.Message, fx *effects.Effects) bool {
+	isDeferred := c.AwaitsOldStream(now, path, fx)
+	if isDeferred && path.IsStream() {
 		fx.SendBytes(path, c.encode(&coap.Message{Type: coap.NonConfirmable, Code: coap.Pong, MessageID: request.MessageID}))
 	}
+	return isDeferred
 }
 
 // noteSuccessorOpen takes a node's confirmation that a waiting connection is still open.

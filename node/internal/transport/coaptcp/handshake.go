@@ -49,7 +49,7 @@ func (c *connection) handshake() (client authenticated, err error) {
 	}
 	c.stream = secured
 	if o.Available() == nil {
-		client.name, client.rejection = o.Establish(ctx, c.path, secured.ConnectionState().PeerCertificates)
+		client.name, client.rejection = o.Establish(ctx, c.path, secured.ConnectionState().PeerCertificates, c.accepted)
 	}
 	if client.rejection == nil && client.name == "" {
 		client.rejection = errors.New("the server is not available")
