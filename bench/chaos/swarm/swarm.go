@@ -147,7 +147,7 @@ func (s *Swarm) Run(ctx context.Context, stop <-chan struct{}) error {
 func (s *Swarm) RollCall(ctx context.Context) error {
 	missing := func() bool {
 		for i := range s.devices {
-			if d := &s.devices[i]; d.location != nil && !d.known {
+			if d := &s.devices[i]; d.location != nil && !d.known || s.isStillToCome(uint32(i)) {
 				return true
 			}
 		}
@@ -158,6 +158,13 @@ func (s *Swarm) RollCall(ctx context.Context) error {
 		return nil
 	}
 	return err
+}
+
+// isStillToCome reports whether a late device has not managed to register among the faults. It registers during the roll
+// call, so that the number of devices that are checked does not depend on which datagrams were lost.
+func (s *Swarm) isStillToCome(i uint32) bool {
+	d := &s.devices[i]
+	return s.options.late(i) && d.location == nil && !d.known
 }
 
 // longestWait is how late the end is noticed.
@@ -262,7 +269,7 @@ func (s *Swarm) wants(i uint32) bool {
 	case s.mode == settingUp:
 		return !s.options.late(i) && !s.ready(i)
 	case s.mode == rollCall:
-		return d.location != nil && !d.known && s.session(i)
+		return d.location != nil && !d.known && s.session(i) || s.isStillToCome(i)
 	}
 	return true
 }
