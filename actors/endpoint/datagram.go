@@ -78,9 +78,6 @@ func (e *Endpoint) request(now time.Time, d *Datagram, target intake.Target, fx 
 		e.conn().AbortStream(d.Path, whyConnectedAgain, fx)
 		return
 	}
-	if target != intake.Send && e.blockAwaitsOldStream(now, d, fx) {
-		return
-	}
 	switch target {
 	case intake.Register:
 		e.register(now, d, fx)

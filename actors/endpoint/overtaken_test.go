@@ -72,7 +72,12 @@ func TestOnlyAValidRequestClosesTheCurrentConnection(t *testing.T) {
 		d.Message.Code = code
 		return d
 	}
+	asBlock := func(d *Datagram) *Datagram {
+		d.Message.AddUint(coap.OptBlock1, 8) // the first of several blocks of 16 bytes
+		return withBody(d, "</1/0>,</3/0>,</")
+	}
 	w := newWaiter(t)
+	outdatedBlock := asBlock(w.atLocation(7, 0))
 	outdatedUpdate, outdatedDeregister := w.atLocation(7, 0), withCode(w.atLocation(7, 0), coap.DELETE)
 	w.handle(w.register(9, 0))
 	w.handle(w.updateOver(1, 0))
@@ -86,6 +91,9 @@ func TestOnlyAValidRequestClosesTheCurrentConnection(t *testing.T) {
 		"a malformed lifetime":                    {withQuery(w.atLocation(7, 0), "lt=abc"), coap.BadRequest},
 		"a Register with a malformed list":        {withBody(w.register(7, 0), "<"), coap.BadRequest},
 		"an Update with a malformed list":         {withBody(w.atLocation(7, 0), "<"), coap.BadRequest},
+		"a block for the previous location":       {outdatedBlock, coap.NotFound},
+		"a block of a Register":                   {asBlock(w.register(7, 0)), coap.Release},
+		"a block of an Update":                    {asBlock(w.atLocation(7, 0)), coap.Release},
 		"a Register":                              {w.register(7, 0), coap.Release},
 		"an Update":                               {w.atLocation(7, 0), coap.Release},
 		"an Update with parameters":               {withQuery(w.atLocation(7, 0), "lt=60"), coap.Release},

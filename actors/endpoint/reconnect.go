@@ -39,7 +39,7 @@ func (e *Endpoint) noteRequestsInPause(now time.Time) {
 // whyConnectedAgain is the diagnostic text for a TCP connection that a newer path has replaced.
 const whyConnectedAgain = "the device has connected again"
 
-// awaitsOldStream reports whether a valid Register, Update or De-register must be left to be repeated, because the
+// awaitsOldStream reports whether a valid Register or Update must be left to be repeated, because the
 // device's previous TCP connection must first deliver its messages. That closes the previous connection, so the caller
 // must already have rejected an invalid request. It is false for a block, which blockAwaitsOldStream has let pass.
 func (e *Endpoint) awaitsOldStream(now time.Time, d *Datagram, fx *Effects) bool {
@@ -47,8 +47,8 @@ func (e *Endpoint) awaitsOldStream(now time.Time, d *Datagram, fx *Effects) bool
 	return !isBlock && e.conn().DefersRequest(now, d.Path, &d.Message, fx)
 }
 
-// blockAwaitsOldStream is awaitsOldStream for a block of such a request. A block must wait before it is validated, because
-// it cannot be added to its body twice.
+// blockAwaitsOldStream is awaitsOldStream for a block of such a request. A block must wait before the body can be
+// validated, because it cannot be added to that body twice.
 func (e *Endpoint) blockAwaitsOldStream(now time.Time, d *Datagram, fx *Effects) bool {
 	_, isBlock := d.Message.Option(coap.OptBlock1)
 	return isBlock && e.conn().DefersRequest(now, d.Path, &d.Message, fx)

@@ -30,6 +30,9 @@ func (e *Endpoint) register(now time.Time, d *Datagram, fx *Effects) {
 		e.refuse(now, d, code, RegisterRefused, reason, fx)
 		return
 	}
+	if e.blockAwaitsOldStream(now, d, fx) {
+		return
+	}
 	body, ok := e.uploaded(now, d, fx)
 	if !ok {
 		e.hold(now, fx)

@@ -31,6 +31,9 @@ func (e *Endpoint) update(now time.Time, d *Datagram, fx *Effects) {
 		e.misplaced(now, d, fx)
 		return
 	}
+	if e.blockAwaitsOldStream(now, d, fx) {
+		return
+	}
 	changed, before := "", e.conn().TakePreviousAddress()
 	if len(m.Payload) > 0 || hasQuery(m) {
 		was := e.outline()
@@ -178,7 +181,7 @@ func (e *Endpoint) deregister(now time.Time, d *Datagram, fx *Effects) {
 		e.misplaced(now, d, fx)
 		return
 	}
-	if e.awaitsOldStream(now, d, fx) {
+	if e.conn().DefersRequest(now, d.Path, &d.Message, fx) {
 		return
 	}
 	e.campaigns().Heard(now, true)

@@ -13,10 +13,14 @@ import (
 )
 
 // openTrackedForm returns the fields of a page's form as a browser would post them if nothing were edited.
-func (r *plainReader) openTrackedForm(t *testing.T, page string) url.Values {
+func (r *plainReader) openTrackedForm(t *testing.T, page, do string) url.Values {
 	t.Helper()
 	form := r.openForm(t, page)
-	form.Set("shown", html.UnescapeString(form.Get("shown")))
+	_, rest, _ := strings.Cut(r.text(t, page), `name="do" value="`+do+`"`)
+	_, rest, _ = strings.Cut(rest, `name="shown" value="`)
+	value, _, _ := strings.Cut(rest, `"`)
+	form.Set("do", do)
+	form.Set("shown", html.UnescapeString(value))
 	shown, err := url.ParseQuery(form.Get("shown"))
 	if err != nil || len(shown) == 0 {
 		t.Fatalf("the form of %s has the values %v: %v", page, shown, err)
@@ -35,9 +39,9 @@ func TestSavingAReportKeepsAChangeMadeMeanwhile(t *testing.T) {
 		"name": "monthly", "type": "consumption", "query": query, "to": []string{"old@example.com"}, "paused": true,
 	})
 	r := reader(t, n)
-	form := r.openTrackedForm(t, page)
+	form := r.openTrackedForm(t, page, "save")
 	n.store(t, http.MethodPut, reports.Path+"/monthly", fields{"query": "q=meter&" + query, "to": []string{"new@example.com"}})
-	r.submit(t, page, form, http.StatusOK, "Saved.", "do", "save", "format", "csv", "unit", "m3")
+	r.submit(t, page, form, http.StatusOK, "Saved.", "format", "csv", "unit", "m3")
 	var stored reports.Report
 	n.readJSON(t, reports.Path+"/monthly", &stored)
 	if stored.Query != "q=meter&series=W.use&unit=m3&kind=total" || stored.Format != "csv" ||
@@ -52,15 +56,18 @@ func TestSavingAttributesKeepsAChangeMadeMeanwhile(t *testing.T) {
 	n.store(t, http.MethodPost, platform.RegistrationsPath, fields{"endpointId": "meter", "securityMode": "NO_SEC"})
 	id := allDeviceIDs(t, n, 1)[0]
 	object, page := platform.ObjectsPath+"/"+id, "/ui/devices/"+id+"/attributes"
-	setCustomer := func(number string) {
-		n.store(t, http.MethodPut, object, fields{"dormouse_Attributes": fields{"address": "Road 1", "customer": number}})
-	}
-	setCustomer("004711")
+	n.store(t, http.MethodPut, object, fields{"dormouse_Attributes": fields{"address": "Road 1", "customer": "004711"}})
 	r := reader(t, n)
-	form := r.openTrackedForm(t, page)
-	setCustomer("009999")
-	r.submit(t, page, form, http.StatusOK, "Saved", "do", "attributes", "attr-address", "Road 1a")
-	if stored := n.expect(t, http.StatusOK, http.MethodGet, object, ""); !strings.Contains(stored, `"Road 1a","customer":"009999"`) {
+	form, position := r.openTrackedForm(t, page, "attributes"), r.openTrackedForm(t, page, "position")
+	n.store(t, http.MethodPut, object, fields{
+		"dormouse_Attributes": fields{"address": "Road 1", "customer": "009999", "floor": "third"},
+		"c8y_Position":        fields{"lat": 53.5, "lng": 9.9},
+	})
+	r.submit(t, page, form, http.StatusUnprocessableEntity, `name="attr-floor" value="third"`, "newName", "#")
+	r.submit(t, page, form, http.StatusOK, "Saved", "newName", "", "attr-address", "Road 1a")
+	r.submit(t, page, position, http.StatusOK, "Saved")
+	stored := n.expect(t, http.StatusOK, http.MethodGet, object, "")
+	if !strings.Contains(stored, `"Road 1a","customer":"009999","floor":"third"`) || !strings.Contains(stored, "53.5") {
 		t.Errorf("the form has stored %s", stored)
 	}
 }

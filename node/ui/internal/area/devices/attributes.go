@@ -59,7 +59,13 @@ func newAttributesForm(v *web.Visit, values map[string]string, usual []string) *
 			names = append(names, name)
 		}
 	}
+	for field := range v.PostForm { // a form that is shown again keeps an edit of an attribute that has been removed since
+		if name, isAttribute := strings.CutPrefix(field, attributeField); isAttribute && attributes.IsName(name) {
+			names = append(names, name)
+		}
+	}
 	slices.Sort(names)
+	names = slices.Compact(names)
 	var inputs []forms.Input
 	for _, name := range names {
 		inputs = append(inputs, forms.Input{
@@ -127,14 +133,18 @@ func newPositionForm(v *web.Visit, d *devicepage.Device) *forms.ChangeForm {
 		lat, lng := d.Position.Point.Degrees()
 		latitude.Value, longitude.Value = attributes.FormatDegrees(lat), attributes.FormatDegrees(lng)
 	}
-	return forms.NewChangeForm(v, "position", "Save the position", "main", latitude, longitude)
+	return forms.NewChangeForm(v, "position", "Save the position", "main", forms.TrackEdits([]forms.Input{latitude, longitude})...)
 }
 
-// changePosition sets the device's position, or removes it if both fields are empty.
+// changePosition sets the device's position, or removes it if both fields are empty. If the user has edited
+// neither field, it changes nothing.
 func changePosition(v *web.Visit) (c forms.APIChange, err error) {
 	d, err := devicepage.LoadDevice(v, v.PathValue("id"))
 	if err != nil {
 		return c, err
+	}
+	if !forms.IsEdited(v, "latitude") && !forms.IsEdited(v, "longitude") {
+		return forms.APIChange{Method: http.MethodPut, Path: platform.ObjectsPath + "/" + d.ID, Body: map[string]any{}}, nil
 	}
 	if v.FormText("latitude") == "" && v.FormText("longitude") == "" {
 		return changeFragment(d.ID, attributes.PositionFragment, nil), nil

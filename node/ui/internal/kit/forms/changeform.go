@@ -48,7 +48,8 @@ func IdempotencyInput() Input { return HiddenInput("once", rand.Text()) }
 func NewChangeForm(v *web.Visit, do, button, style string, inputs ...Input) *ChangeForm {
 	for i, in := range inputs {
 		restorable := in.Type != "password" && (in.Type != "hidden" || in.Name == "once" || in.Name == shownField)
-		if v.PostForm.Get("do") == do && restorable {
+		isNewField := v.PostForm.Has(shownField) && !v.PostForm.Has(in.Name) // it must not look as if it had been cleared
+		if v.PostForm.Get("do") == do && restorable && !isNewField {
 			inputs[i].Value = v.PostForm.Get(in.Name)
 		}
 	}
