@@ -71,7 +71,9 @@ func (e *Endpoint) request(now time.Time, d *Datagram, target intake.Target, fx 
 		return
 	}
 	if e.superseded(now, d, target) {
-		fx.AddNotice(LateDropped, e.name(), "")
+		if target == intake.Send {
+			fx.AddNotice(SendPostponed, e.name(), "")
+		}
 		return
 	}
 	if isAnnouncement(target) && e.conn().IsOvertaken(now, d.Path, d.arrival(now), e.at.LastUpdate) {

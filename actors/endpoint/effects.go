@@ -57,7 +57,6 @@ const (
 	BootstrapResumed    = effects.BootstrapResumed
 	BootstrapRefused    = effects.BootstrapRefused
 	BootstrapRejected   = effects.BootstrapRejected
-	LateDropped         = effects.LateDropped
 )
 
 // NoticeKinds is the number of kinds, for tables of counters.

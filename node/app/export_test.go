@@ -39,9 +39,9 @@ func (a *App) ID() ids.Node { return a.self.ID }
 // Leads reports that the node takes events of a shard.
 func (a *App) Leads(shard ids.Shard) bool { return a.shell.Leads(shard) }
 
-// LateRequestsDropped returns how many requests the node has dropped because they had waited too long. It also works
+// LateSendsDropped returns how many Sends the node has dropped because they had waited too long. It also works
 // after Stop.
-func (a *App) LateRequestsDropped() uint64 { return a.counts.notices[endpoint.LateDropped].Load() }
+func (a *App) LateSendsDropped() uint64 { return a.counts.notices[endpoint.SendPostponed].Load() }
 
 // Planned is an error until the cluster has a topology. A second node that joins before that
 // takes over half of the shards some seconds later; one that joins after it takes none.

@@ -160,10 +160,10 @@ func TestHandingOverLosesNothing(t *testing.T) {
 	held += nothingDropped(t, nodes[1:])
 	var dropped uint64
 	for _, n := range nodes {
-		dropped += n.LateRequestsDropped()
+		dropped += n.LateSendsDropped()
 	}
 	if repeated := here.repeated.Load() + others.repeated.Load(); repeated > dropped {
-		t.Errorf("%d Sends got no response, and the nodes have dropped %d late requests on purpose", repeated, dropped)
+		t.Errorf("%d Sends got no response, and the nodes have dropped %d late Sends on purpose", repeated, dropped)
 	}
 	t.Logf("%d exchanges, %v datagrams waited", here.said.Load()+others.said.Load(), held)
 }

@@ -49,7 +49,7 @@ const (
 	ObservationEnded // by an error notification, or refused when re-made
 	Sent             // a Send was taken
 	SendRefused
-	SendPostponed // never noticed: an overloaded node lets Sends wait
+	SendPostponed // a Send has waited so long that it could be a duplicate; the device must retransmit it
 	RequestSent
 	RequestTimedOut
 	OperationSuccessful
@@ -74,8 +74,6 @@ const (
 	BootstrapResumed  // after a restart
 	BootstrapRefused  // the device refused one of its requests; it went on
 	BootstrapRejected // the device sent a Reset: the request goes out again
-
-	LateDropped // a request has waited so long that handling it is not safe; the device must retransmit it
 	noticeKinds
 )
 
@@ -91,7 +89,6 @@ var noticeNames = [noticeKinds]string{
 	RecordRefused: "record_refused", AddressMoved: "address_moved", PlainRefused: "plain_refused", SuspendedRefused: "suspended_refused", Probed: "probed",
 	BootstrapStarted: "bootstrap_started", BootstrapDone: "bootstrap_done", BootstrapFailed: "bootstrap_failed",
 	BootstrapResumed: "bootstrap_resumed", BootstrapRefused: "bootstrap_refused", BootstrapRejected: "bootstrap_rejected",
-	LateDropped: "late_dropped",
 }
 
 // NoticeKinds is the number of kinds, for tables of counters.
