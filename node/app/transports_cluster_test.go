@@ -84,7 +84,8 @@ func TestTCPWithLossAndAChangeOfLeader(t *testing.T) {
 		var sending sync.WaitGroup
 		for i, d := range all {
 			command := fmt.Sprintf("execute /3/0/%d", 4+round)
-			operations[i] = append(operations[i], must[platform.Operation](t)(api.Submit(nodes[0].object(t, d).ID, command, "")))
+			key := fmt.Sprint(d.Name, "-", round) // the shard may be moving, which makes the outcome of the request unknown
+			operations[i] = append(operations[i], must[platform.Operation](t)(api.Submit(nodes[0].object(t, d).ID, command, key)))
 			value := len(sent)
 			sent = append(sent, value)
 			sending.Go(func() {
@@ -138,7 +139,7 @@ func TestResumptionAtAnotherNode(t *testing.T) {
 	check(t, nodes[0].Stop())
 	nodes[1].settled(t)
 	id := must[platform.ManagedObject](t)(nodes[1].api.DeviceAt(r.location, r.name)).ID
-	queued := must[platform.Operation](t)(nodes[1].api.Submit(id, "read /3/0/0", ""))
+	queued := must[platform.Operation](t)(nodes[1].api.Submit(id, "read /3/0/0", "queued"))
 	check(t, r.resume(nodes[2].CoAPS()[0]))
 	r.serveRead()
 	if op := must[platform.Operation](t)(nodes[1].api.Ended(queued.ID)); op.Status != platform.Successful {
