@@ -39,7 +39,7 @@ func (e *Endpoint) superseded(now time.Time, d *Datagram, target intake.Target) 
 	if !d.Late {
 		return false
 	}
-	if isAnnouncement(target) && d.Path.IsStream() && !d.Path.SamePeer(e.at.Path) {
+	if target.IsAnnouncement() && d.Path.IsStream() && !d.Path.SamePeer(e.at.Path) {
 		return false // its retransmissions keep their age, so conn.Conn.IsOvertaken decides
 	}
 	if !d.received.Authenticated && mayConfuseAddressUsers(e, now, d, target) {
@@ -53,11 +53,6 @@ func (e *Endpoint) superseded(now time.Time, d *Datagram, target intake.Target) 
 		last = e.at.LastContact
 	}
 	return d.Arrived.Before(last) && !last.After(now)
-}
-
-// isAnnouncement reports whether a request, if it succeeds, makes its path the way to the device.
-func isAnnouncement(target intake.Target) bool {
-	return target == intake.Register || target == intake.Update
 }
 
 // mayConfuseAddressUsers reports whether a late unencrypted request could mix up two devices that have used its source

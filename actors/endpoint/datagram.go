@@ -5,6 +5,7 @@ import (
 	"unicode/utf8"
 
 	"dormouse/actors/intake"
+	"dormouse/actors/internal/conn"
 	"dormouse/codec/coap"
 	"dormouse/codec/exchange"
 	"dormouse/codec/lwm2m"
@@ -63,7 +64,7 @@ func (e *Endpoint) request(now time.Time, d *Datagram, target intake.Target, fx 
 	m := &d.Message
 	isDuplicate, isAnswered := e.conn().AnswerDuplicate(now, d.Path, m, &d.received, fx)
 	if isDuplicate {
-		if isAnswered && (target == intake.Register || target == intake.Update) { // others come by it
+		if isAnswered && target.IsAnnouncement() { // others come by it
 			e.signpostAgain(now, d, fx)
 		}
 		e.wakeBy(now, d)
@@ -76,8 +77,8 @@ func (e *Endpoint) request(now time.Time, d *Datagram, target intake.Target, fx 
 		}
 		return
 	}
-	if isAnnouncement(target) && e.conn().IsOvertaken(now, d.Path, d.arrival(now), e.at.LastUpdate) {
-		e.conn().AbortStream(d.Path, whyConnectedAgain, fx)
+	if target.IsAnnouncement() && e.conn().IsOvertaken(now, d.Path, d.arrival(now), e.at.LastUpdate) {
+		e.conn().AbortStream(d.Path, conn.WhyConnectedAgain, fx)
 		return
 	}
 	switch target {

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"net/netip"
 	"strings"
+	"time"
 
 	"github.com/cockroachdb/datadriven"
 
@@ -43,6 +44,11 @@ type secured struct {
 
 // handshake establishes a session with what a handshake leaves.
 func (w *world) handshake(peer string, cid bool, serial uint64) {
+	w.slowHandshake(peer, cid, serial, 0)
+}
+
+// slowHandshake completes a handshake that has begun some time ago.
+func (w *world) slowHandshake(peer string, cid bool, serial uint64, age time.Duration) {
 	w.start()
 	w.sessions++
 	e := session.Established{
@@ -64,7 +70,7 @@ func (w *world) handshake(peer string, cid bool, serial uint64) {
 	if c, found, _ := w.e.credentials(); found {
 		serial += c.Serial
 	}
-	w.handle(&Establish{Session: s, Path: pathTo(peer), Serial: serial, Reply: func(err error) {
+	w.handle(&Establish{Session: s, Path: pathTo(peer), Serial: serial, Age: age, Reply: func(err error) {
 		w.printf("reply: %v", err)
 		if err == nil {
 			w.device = d

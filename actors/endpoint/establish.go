@@ -28,12 +28,13 @@ type Establish struct {
 	IsResumed  bool
 	// WantsToResume means that Resumption must be stored even if the device has had no resumable session before.
 	WantsToResume bool
-	// Age is the time since a TLS connection was accepted, which grows with each attempt to commit it. It is 0 for DTLS.
+	// Age is the time since a TLS connection was accepted, or since the ClientHello of a DTLS handshake arrived. It
+	// grows with each attempt to commit the session.
 	Age time.Duration
 }
 
-// ErrOvertaken rejects a TLS connection because the device has made a newer connection or session in the meantime.
-var ErrOvertaken = errors.New(whyConnectedAgain)
+// ErrOvertaken rejects a handshake because the device has made a newer connection or session in the meantime.
+var ErrOvertaken = errors.New(conn.WhyConnectedAgain)
 
 func (ev *Establish) handle(e *Endpoint, now time.Time, fx *Effects) { e.establish(now, ev, fx) }
 func (ev *Establish) refuse(err error)                               { ev.Reply(err) }
@@ -48,15 +49,15 @@ func (e *Endpoint) establish(now time.Time, ev *Establish, fx *Effects) {
 		return
 	}
 	h := conn.Handshake{
-		Session: ev.Session, Path: ev.Path, Serial: ev.Serial,
+		Session: ev.Session, Path: ev.Path, Serial: ev.Serial, Begun: now.Add(-ev.Age),
 		Resumption: ev.Resumption, IsResumed: ev.IsResumed, WantsToResume: ev.WantsToResume,
 	}
 	if e.conn().ConfirmEstablished(h, fx) {
 		replyError(ev.Reply, nil, fx)
 		return
 	}
-	begun := now.Add(-ev.Age)
-	if e.conn().IsOvertaken(now, ev.Path, begun, e.at.LastUpdate) {
+	isPulling := e.firmware().Job() != nil && e.firmware().Job().Stage == firmware.Pull
+	if e.conn().IsOvertaken(now, ev.Path, h.Begun, e.at.LastUpdate) || !isPulling && e.isAbandoned(now, &h) {
 		replyError(ev.Reply, ErrOvertaken, fx)
 		return
 	}
@@ -69,12 +70,9 @@ func (e *Endpoint) establish(now time.Time, ev *Establish, fx *Effects) {
 		c.Former = nil
 		e.putCredentials(&c, fx)
 	}
-	isPulling := e.firmware().Job() != nil && e.firmware().Job().Stage == firmware.Pull
 	err = e.conn().Establish(now, h, isPulling, fx)
 	if err != nil {
 		err = fmt.Errorf("%w: %w", ErrCredentials, err)
-	} else if ev.Path.SamePeer(e.at.Path) {
-		e.conn().PathBegun(begun)
 	}
 	replyError(ev.Reply, err, fx)
 }

@@ -20,18 +20,42 @@ func (e *Endpoint) countHandshake(now time.Time, origin conn.Origin, fx *Effects
 	if e.shard.Env.level() < format.Fifth {
 		return
 	}
-	key := wire.EndpointKey(e.id)
-	record, _, err := e.shard.state().Get(e.shard.ID, wire.ClassHandshakes, key, nil)
-	if err != nil {
-		effects.Abort(fmt.Errorf("endpoint %016x: cannot read the handshake history: %w", uint64(e.id), err))
-	}
-	history, _ := handshakes.Parse(record) // a missing or malformed record begins a new history
+	history := e.handshakeHistory()
 	history.Add(
-		handshakes.Handshake{At: now, IsResumed: origin == conn.ResumedHandshake, HasConnectionID: e.conn().HasConnectionID()},
+		handshakes.Handshake{
+			At: now, Begun: e.conn().SessionBegunAt(),
+			IsResumed: origin == conn.ResumedHandshake, HasConnectionID: e.conn().HasConnectionID(),
+		},
 		handshakes.Activity{Beats: e.at.Beats, LastContact: e.at.LastContact},
 		e.at.awakeFor(e.shard.Env.Settings()),
 	)
-	fx.Batch.Put(wire.ClassHandshakes, key, history.Append(nil))
+	fx.Batch.Put(wire.ClassHandshakes, wire.EndpointKey(e.id), history.Append(nil))
+}
+
+// handshakeHistory reads the committed history. A missing or malformed record gives an empty one.
+func (e *Endpoint) handshakeHistory() handshakes.History {
+	record, _, err := e.shard.state().Get(e.shard.ID, wire.ClassHandshakes, wire.EndpointKey(e.id), nil)
+	if err != nil {
+		effects.Abort(fmt.Errorf("endpoint %016x: cannot read the handshake history: %w", uint64(e.id), err))
+	}
+	history, _ := handshakes.Parse(record)
+	return history
+}
+
+// isAbandoned reports whether a full DTLS handshake began clearly before that of the device's current session. The
+// device has then given it up, and its last flight was delayed. For a resumed handshake, session.Resumption.Turn
+// decides that instead.
+func (e *Endpoint) isAbandoned(now time.Time, h *conn.Handshake) bool {
+	if now.Sub(h.Begun) < handshakes.MinPatience || h.IsResumed || h.Path.IsStream() ||
+		!e.at.isConnected() || e.shard.Env.level() < format.Fifth {
+		return false
+	}
+	current := e.conn().SessionBegunAt()
+	if current.IsZero() {
+		history := e.handshakeHistory()
+		current = history.NewestBegun()
+	}
+	return current.Sub(h.Begun) > handshakes.MinPatience && !current.After(now) // the clock may have been set back
 }
 
 // deleteHandshakes deletes the handshake history of a device that is removed or loses its credentials.

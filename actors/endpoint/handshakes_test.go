@@ -78,3 +78,31 @@ func TestHandshakeHistoryEndsWithTheCredentials(t *testing.T) {
 		}
 	}
 }
+
+func TestAnAbandonedHandshakeDoesNotEndANewerSession(t *testing.T) {
+	for name, c := range map[string]struct {
+		currentAge, age time.Duration // at the end of each handshake; the second ends 10 seconds after the first
+		isAccepted      bool
+	}{
+		"abandoned":                     {0, 20 * time.Second, false},
+		"abandoned for a slow one":      {5 * time.Second, 20 * time.Second, false},
+		"slow":                          {0, 8 * time.Second, true},
+		"begun at about the same time":  {0, 10500 * time.Millisecond, true},
+		"the current one was abandoned": {30 * time.Second, 20 * time.Second, true},
+	} {
+		for _, isReloaded := range []bool{false, true} {
+			m := newCountingDevice(t)
+			m.advance(time.Minute)
+			m.slowHandshake(m.peer, true, 0, c.currentAge)
+			current := m.device
+			m.advance(10 * time.Second)
+			if isReloaded {
+				m.e.connection = conn.State{}
+			}
+			m.slowHandshake("192.0.2.99:5684", true, 0, c.age)
+			if isAccepted := m.device != current; isAccepted != c.isAccepted {
+				t.Errorf("%s, reloaded %v: accepted is %v", name, isReloaded, isAccepted)
+			}
+		}
+	}
+}

@@ -2,6 +2,7 @@ package endpoint
 
 import (
 	"errors"
+	"slices"
 	"testing"
 	"time"
 
@@ -92,8 +93,8 @@ func TestOnlyAValidRequestClosesTheCurrentConnection(t *testing.T) {
 		"a Register with a malformed list":        {withBody(w.register(7, 0), "<"), coap.BadRequest},
 		"an Update with a malformed list":         {withBody(w.atLocation(7, 0), "<"), coap.BadRequest},
 		"a block for the previous location":       {outdatedBlock, coap.NotFound},
-		"a block of a Register":                   {asBlock(w.register(7, 0)), coap.Release},
-		"a block of an Update":                    {asBlock(w.atLocation(7, 0)), coap.Release},
+		"a block of a Register":                   {asBlock(w.register(7, 0)), coap.Continue},
+		"a block of an Update":                    {asBlock(w.atLocation(7, 0)), coap.Continue},
 		"a Register":                              {w.register(7, 0), coap.Release},
 		"an Update":                               {w.atLocation(7, 0), coap.Release},
 		"an Update with parameters":               {withQuery(w.atLocation(7, 0), "lt=60"), coap.Release},
@@ -103,6 +104,44 @@ func TestOnlyAValidRequestClosesTheCurrentConnection(t *testing.T) {
 		var sent coap.Message
 		if len(w.fx.Sends) != 1 || coap.Parse(w.fx.Sends[0].Payload, &sent) != nil || sent.Code != c.want {
 			t.Errorf("%s: the endpoint sends %v, want only %s", name, w.fx.Sends, c.want)
+		}
+	}
+}
+
+func TestOnlyTheLastBlockOfAValidRequestClosesTheCurrentConnection(t *testing.T) {
+	const first, last = 0x08, 0x10 // values of the option Block1, for blocks of 16 bytes
+	for name, c := range map[string]struct {
+		request func(w *waiter) *Datagram
+		success coap.Code
+	}{
+		"Register": {func(w *waiter) *Datagram { return w.register(7, 0) }, coap.Created},
+		"Update":   {func(w *waiter) *Datagram { return w.atLocation(7, 0) }, coap.Changed},
+	} {
+		w := newWaiter(t)
+		w.handle(w.updateOver(1, 0))
+		block := func(option uint32, body string, want coap.Code) {
+			t.Helper()
+			d := c.request(w)
+			d.Message.AddUint(coap.OptBlock1, option)
+			d.Message.Payload = []byte(body)
+			w.handle(d)
+			isWanted := func(s Send) bool { return coap.Code(s.Payload[1]) == want }
+			if !slices.ContainsFunc(w.fx.Sends, isWanted) || want != c.success && len(w.fx.Sends) != 1 {
+				t.Fatalf("%s, block %q: the endpoint sends %v, want %s", name, body, w.fx.Sends, want)
+			}
+		}
+		block(last, "5/0>", coap.RequestEntityIncomplete)
+		block(first, "</1/0>,</3/0>,</", coap.Continue)
+		block(last, "5/0", coap.BadRequest)
+		block(first, "</1/0>,</3/0>,</", coap.Continue)
+		if !w.e.awake(w.now) {
+			t.Errorf("%s: an incomplete request holds back the requests for the current connection", name)
+		}
+		block(last, "5/0>", coap.Release)
+		w.now = w.now.Add(time.Minute) // the old connection has not answered
+		block(last, "5/0>", c.success)
+		if objects := w.e.reg().Objects.Objects; len(objects) != 3 || w.e.at.Path.IsStream() || w.e.shard.uploads != 0 {
+			t.Errorf("%s: the objects are %v, the path is %v, and %d bytes are kept", name, objects, w.e.at.Path, w.e.shard.uploads)
 		}
 	}
 }

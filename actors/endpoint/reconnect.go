@@ -5,8 +5,9 @@ import (
 	"time"
 
 	"dormouse/actors/internal/agenda"
+	"dormouse/actors/internal/conn"
 	"dormouse/actors/internal/work/gatewaywork"
-	"dormouse/codec/coap"
+	"dormouse/codec/exchange"
 	"dormouse/codec/wire"
 )
 
@@ -36,22 +37,26 @@ func (e *Endpoint) noteRequestsInPause(now time.Time) {
 	e.awaitsEndOfPause = e.isInReconnectPause(now) && e.isDue(now, agenda.WhenAwake)
 }
 
-// whyConnectedAgain is the diagnostic text for a TCP connection that a newer path has replaced.
-const whyConnectedAgain = "the device has connected again"
-
-// awaitsOldStream reports whether a valid Register or Update must be left to be repeated, because the
-// device's previous TCP connection must first deliver its messages. That closes the previous connection, so the caller
-// must already have rejected an invalid request. It is false for a block, which blockAwaitsOldStream has let pass.
-func (e *Endpoint) awaitsOldStream(now time.Time, d *Datagram, fx *Effects) bool {
-	_, isBlock := d.Message.Option(coap.OptBlock1)
-	return !isBlock && e.conn().DefersRequest(now, d.Path, &d.Message, fx)
+// awaitsOldStream reports whether a valid Register or Update must be left to be repeated, because the device's previous
+// TCP connection must first deliver its messages. That closes the previous connection, so the caller must already have
+// rejected an invalid or incomplete request.
+//
+// The argument before is the result of unfinishedUpload from before the request was read. If the request is the last
+// block of a body, the earlier blocks are put back, so that its repetition can complete the body again.
+func (e *Endpoint) awaitsOldStream(now time.Time, d *Datagram, before exchange.Upload, fx *Effects) bool {
+	isDeferred := e.conn().DefersRequest(now, d.Path, &d.Message, fx)
+	if isDeferred && e.upload != nil {
+		e.uploading(func() { *e.upload = before })
+	}
+	return isDeferred
 }
 
-// blockAwaitsOldStream is awaitsOldStream for a block of such a request. A block must wait before the body can be
-// validated, because it cannot be added to that body twice.
-func (e *Endpoint) blockAwaitsOldStream(now time.Time, d *Datagram, fx *Effects) bool {
-	_, isBlock := d.Message.Option(coap.OptBlock1)
-	return isBlock && e.conn().DefersRequest(now, d.Path, &d.Message, fx)
+// unfinishedUpload returns the blocks of a request body that have arrived so far.
+func (e *Endpoint) unfinishedUpload() exchange.Upload {
+	if e.upload == nil {
+		return exchange.Upload{}
+	}
+	return *e.upload
 }
 
 // pathReplaced is called when a device has begun to use another path than old. If either path is a TCP connection, the
@@ -62,7 +67,7 @@ func (e *Endpoint) pathReplaced(now time.Time, old wire.ReturnPath, fx *Effects)
 		return false
 	}
 	if old.IsStream() {
-		e.conn().AbortStream(old, whyConnectedAgain, fx)
+		e.conn().AbortStream(old, conn.WhyConnectedAgain, fx)
 	}
 	observeAgain(e, now, fx)
 	return true

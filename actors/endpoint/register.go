@@ -30,12 +30,12 @@ func (e *Endpoint) register(now time.Time, d *Datagram, fx *Effects) {
 		e.refuse(now, d, code, RegisterRefused, reason, fx)
 		return
 	}
-	if e.blockAwaitsOldStream(now, d, fx) {
-		return
-	}
+	earlierBlocks := e.unfinishedUpload()
 	body, ok := e.uploaded(now, d, fx)
 	if !ok {
-		e.hold(now, fx)
+		if !e.conn().HasOtherOpenStream(d.Path) { // that connection stays in use until the Register is complete
+			e.hold(now, fx)
+		}
 		return
 	}
 	if _, blocked := d.Message.Option(coap.OptBlock1); blocked { // its first block may say more than this one
@@ -51,7 +51,7 @@ func (e *Endpoint) register(now time.Time, d *Datagram, fx *Effects) {
 		e.refuse(now, d, code, RegisterRefused, reason, fx)
 		return
 	}
-	if e.awaitsOldStream(now, d, fx) {
+	if e.awaitsOldStream(now, d, earlierBlocks, fx) {
 		return
 	}
 	if e.reg().Registered {

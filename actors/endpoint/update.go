@@ -31,9 +31,6 @@ func (e *Endpoint) update(now time.Time, d *Datagram, fx *Effects) {
 		e.misplaced(now, d, fx)
 		return
 	}
-	if e.blockAwaitsOldStream(now, d, fx) {
-		return
-	}
 	changed, before := "", e.conn().TakePreviousAddress()
 	if len(m.Payload) > 0 || hasQuery(m) {
 		was := e.outline()
@@ -42,7 +39,7 @@ func (e *Endpoint) update(now time.Time, d *Datagram, fx *Effects) {
 		}
 		changed = was.difference(e.outline())
 		e.profile().recheckServerSettings(was, e.outline())
-	} else if e.awaitsOldStream(now, d, fx) {
+	} else if e.conn().DefersRequest(now, d.Path, m, fx) {
 		return
 	}
 	e.at.LastUpdate = now
@@ -99,6 +96,7 @@ func hasQuery(m *coap.Message) bool {
 
 // change takes the parameters of an Update; false: it was answered, or must be repeated.
 func (e *Endpoint) change(now time.Time, d *Datagram, fx *Effects) bool {
+	earlierBlocks := e.unfinishedUpload()
 	body, ok := e.uploaded(now, d, fx)
 	if !ok {
 		return false
@@ -116,7 +114,7 @@ func (e *Endpoint) change(now time.Time, d *Datagram, fx *Effects) bool {
 		}
 		list = parsed
 	}
-	if e.awaitsOldStream(now, d, fx) {
+	if e.awaitsOldStream(now, d, earlierBlocks, fx) {
 		return false
 	}
 	if len(body) > 0 {

@@ -22,6 +22,9 @@ const (
 	Pack      // GET /bspack
 )
 
+// IsAnnouncement reports whether a request, if it succeeds, makes its path the way to the device.
+func (t Target) IsAnnouncement() bool { return t == Register || t == Update }
+
 // Sort tells what a message to the LwM2M server is for, or why it is refused.
 func Sort(m *coap.Message) (Target, Fault) { return sort(m, sortRequest) }
 

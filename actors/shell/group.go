@@ -219,7 +219,7 @@ func (l *loop) flush() {
 // answersAnnouncement reports whether the group handles an unencrypted Register or Update.
 func (g *group) answersAnnouncement() bool {
 	for d := g.datagram; d != nil && !d.Sealed; d = d.Next {
-		if target, _ := intake.Sort(&d.Message); target == intake.Register || target == intake.Update {
+		if target, _ := intake.Sort(&d.Message); target.IsAnnouncement() {
 			return true
 		}
 	}

@@ -66,17 +66,15 @@ type Exchange struct {
 	Unkept    int            `json:"unkept,omitempty"` // the number of retransmissions dropped because of maxDatagrams
 }
 
-// protocol names the protocol that has carried the exchange's CoAP messages, or that its event concerns.
+// protocol names the connection of an exchange. It does not apply to unencrypted UDP, which has no connection.
 func (x *Exchange) protocol() string {
 	switch {
 	case x.TCP && x.Secure:
 		return "TLS"
 	case x.TCP:
 		return "TCP"
-	case x.Secure || len(x.Said) == 0: // UDP itself has no events
-		return "DTLS"
 	}
-	return "UDP"
+	return "DTLS"
 }
 
 // maxDatagrams is the maximum number of datagrams kept per exchange. It is enough for a request that is sent

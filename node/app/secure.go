@@ -104,7 +104,7 @@ func (a *App) establish(e dtlsfront.Established, done func(error)) {
 	}
 	a.postEstablish(e.Endpoint, &endpoint.Establish{
 		Session: s, Path: e.Path, Serial: e.Serial, Reply: done, Resumption: e.Resumption, IsResumed: e.IsResumed,
-		WantsToResume: a.wantsToResume(e),
+		WantsToResume: a.wantsToResume(e), Age: e.Age,
 	})
 }
 

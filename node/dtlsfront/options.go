@@ -173,6 +173,8 @@ type Established struct {
 	IsResumed  bool
 	// OfferedSessionID reports whether the client of a full handshake had tried to resume a session.
 	OfferedSessionID bool
+	// Age is the time since the ClientHello with a cookie arrived.
+	Age time.Duration
 }
 
 const (

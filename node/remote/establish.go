@@ -10,8 +10,10 @@ import (
 
 	"dormouse/actors/endpoint"
 	"dormouse/actors/session"
+	"dormouse/codec/format"
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
+	"dormouse/internal/domain/handshakes"
 	"dormouse/node/backend"
 	"dormouse/node/owner"
 )
@@ -26,15 +28,19 @@ const numbersPerTry = 1 << 14
 // block.
 //
 // A try of which nobody knows the outcome is repeated: the client has not seen the
-// last flight, so nobody uses the session that a second time replaces by itself. A
-// client that gave up meanwhile and made another session within patience may lose
-// that one to the repetition, and begins anew. A client that resumes uses its session
-// earlier, so the endpoint recognises that repetition: see session.Resumption.Turn.
+// last flight, so nobody uses the session that a second time replaces by itself. If the
+// client has given up meanwhile and made another session, the endpoint rejects the repetition
+// by its age. Below format level 5, the client loses its new session and begins anew. A client
+// that resumes uses its session earlier, so the endpoint recognises that repetition: see
+// session.Resumption.Turn.
 func (r *Router) Establish(id ids.Endpoint, ev *endpoint.Establish) {
 	posted := time.Now()
 	request := func() []byte { // each try gets its own copy, because an endpoint that fails has changed the session
 		aged := *ev
 		aged.Age += time.Since(posted)
+		if !ev.Path.IsStream() && (aged.Age < handshakes.MinPatience || r.Env.FormatLevel() < format.Fifth) {
+			aged.Age = 0
+		}
 		return appendEstablish(nil, id, &aged)
 	}
 	endTry := func(err error) error {
@@ -92,17 +98,14 @@ func settled(ctx context.Context, done <-chan error) error {
 	}
 }
 
-// appendEstablish appends version endpoint(8) serial [resumption] path [age] secret state. It holds
+// appendEstablish appends version endpoint(8) serial [extension] path secret state. It holds
 // keys: it travels between nodes that know each other, and is never logged.
 func appendEstablish(dst []byte, id ids.Endpoint, ev *endpoint.Establish) []byte {
 	dst = binary.AppendUvarint(id.Append(append(dst, owner.Version)), ev.Serial)
-	if ev.Resumption != nil {
-		dst = appendResumption(dst, ev)
+	if ev.Resumption != nil || ev.Age.Milliseconds() > 0 {
+		dst = appendExtension(dst, ev)
 	}
 	dst = appendBytes(dst, ev.Path.Append(nil))
-	if ev.Path.IsStream() {
-		dst = binary.AppendUvarint(dst, uint64(ev.Age.Milliseconds()))
-	}
 	dst = appendBytes(dst, ev.Session.AppendSecret(nil))
 	return ev.Session.AppendState(dst)
 }
@@ -115,15 +118,12 @@ func parseEstablish(b []byte) (id ids.Endpoint, ev endpoint.Establish, err error
 	ev.Serial = f.Uvarint()
 	path := f.Bytes()
 	if len(path) == 0 {
-		parseResumption(&f, &ev)
+		parseExtension(&f, &ev)
 		path = f.Bytes()
 	}
 	n := 0
 	if ev.Path, n, err = wire.ParseReturnPath(path); err != nil || n != len(path) {
 		return 0, endpoint.Establish{}, malformed
-	}
-	if ev.Path.IsStream() {
-		ev.Age = time.Duration(min(f.Uvarint(), math.MaxInt32)) * time.Millisecond
 	}
 	secret, state := f.Bytes(), f.Rest()
 	if f.Err() != nil {
@@ -135,14 +135,14 @@ func parseEstablish(b []byte) (id ids.Endpoint, ev endpoint.Establish, err error
 	return id, ev, nil
 }
 
-// The flags of the part of a request that concerns resumption.
+// The flags in a request's extension.
 const (
 	establishResumed       = 1 << 0
 	establishWantsToResume = 1 << 1
 )
 
-// appendResumption appends that part, which needs format level 5. It begins with an empty text, which no path is.
-func appendResumption(dst []byte, ev *endpoint.Establish) []byte {
+// appendExtension appends the fields that need format level 5. They begin with an empty text, which no path is.
+func appendExtension(dst []byte, ev *endpoint.Establish) []byte {
 	var flags byte
 	if ev.IsResumed {
 		flags |= establishResumed
@@ -150,17 +150,26 @@ func appendResumption(dst []byte, ev *endpoint.Establish) []byte {
 	if ev.WantsToResume {
 		flags |= establishWantsToResume
 	}
-	return appendBytes(append(dst, 0, flags), ev.Resumption.Append(nil))
+	var resumption []byte
+	if ev.Resumption != nil {
+		resumption = ev.Resumption.Append(nil)
+	}
+	dst = binary.AppendUvarint(append(dst, 0, flags), uint64(ev.Age.Milliseconds()))
+	return appendBytes(dst, resumption)
 }
 
-// parseResumption reads what follows the empty text, and makes f fail if that is malformed.
-func parseResumption(f *wire.Fields, ev *endpoint.Establish) {
+// parseExtension reads what follows the empty text, and makes f fail if that is malformed.
+func parseExtension(f *wire.Fields, ev *endpoint.Establish) {
 	flags := f.Byte()
-	resumption, err := session.ParseResumption(f.Bytes())
+	ev.Age = time.Duration(min(f.Uvarint(), math.MaxInt32)) * time.Millisecond
+	var err error
+	if resumption := f.Bytes(); len(resumption) > 0 || flags != 0 { // both flags concern the resumable session
+		ev.Resumption, err = session.ParseResumption(resumption)
+	}
 	if err != nil || flags&^(establishResumed|establishWantsToResume) != 0 {
 		f.Fail()
 	}
-	ev.Resumption, ev.IsResumed, ev.WantsToResume = resumption, flags&establishResumed != 0, flags&establishWantsToResume != 0
+	ev.IsResumed, ev.WantsToResume = flags&establishResumed != 0, flags&establishWantsToResume != 0
 }
 
 func (r *Router) serveEstablish(ctx context.Context, request, dst []byte) (ids.Shard, []byte, error) {

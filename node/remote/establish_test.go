@@ -33,7 +33,7 @@ func goldenEstablishes(t testing.TB) map[string]goldenEstablish {
 		ID: ids.SessionID{0x20, 15: 1}, Suite: dtlsrec.CCM8, Identity: "i", Serial: 300, Created: time.UnixMilli(1000), Turn: 2,
 	}
 	const head, path = "01" + "0102030405060708" + "ac02", "0c" + "0280" + "c0000201" + "1634" + "c6336407"
-	rest := "56" + "0100" + "20000000000000000000000000000001" + strings.Repeat("00", 48+8) + "c0a8" + "0000" + "0169" + "00" +
+	rest := "00" + "56" + "0100" + "20000000000000000000000000000001" + strings.Repeat("00", 48+8) + "c0a8" + "0000" + "0169" + "00" +
 		"ac02" + "d00f" + "02" + path + "39" + "0101" + "c0a8" + strings.Repeat("7365637265742121", 5) +
 		"0102030405060708" + "020102" + "0169" + "10" + "45" + "03" + "0000000000000001"
 	event := func(isResumed, wantsToResume bool) endpoint.Establish {
@@ -45,7 +45,7 @@ func goldenEstablishes(t testing.TB) map[string]goldenEstablish {
 	return map[string]goldenEstablish{
 		"TLS with an age": {
 			endpoint.Establish{Session: overTLS, Path: stream, Serial: 300, Age: 100 * time.Millisecond},
-			head + "0c" + "2080c0000201163400000007" + "64" + "03" + "02aabb" + "20",
+			head + "00" + "00" + "64" + "00" + "0c" + "2080c0000201163400000007" + "03" + "02aabb" + "20",
 		},
 		"a session ID":    {event(false, false), head + "00" + "00" + rest},
 		"resumed":         {event(true, false), head + "00" + "01" + rest},

@@ -34,12 +34,15 @@ const (
 	maxSuccessors = 16
 )
 
+// WhyConnectedAgain is the diagnostic text for a connection that a newer path has replaced.
+const WhyConnectedAgain = "the device has connected again"
+
 // overtakingMargin is the tolerated error in the times at which different nodes have first heard from two connections.
 const overtakingMargin = 100 * time.Millisecond
 
-// streams is what an endpoint remembers about its TCP connections while it is in memory.
+// streams is what an endpoint remembers about its connections while it is in memory.
 type streams struct {
-	begun    time.Time // when the device began to use the current connection; zero if that is not known yet
+	begun    time.Time // when the device began the current connection or session; zero if that is not known yet
 	handover *handover // nil unless a new connection is waiting for the old one
 }
 
@@ -63,6 +66,15 @@ func (c Conn) PathBegun(begun time.Time) {
 	if c.Record.Path.IsStream() {
 		c.streams().begun = begun
 	}
+}
+
+// SessionBegunAt returns when the device began the handshake of its main session. The result is zero if the endpoint
+// has been loaded since.
+func (c Conn) SessionBegunAt() time.Time {
+	if c.State.streams == nil {
+		return time.Time{}
+	}
+	return c.State.streams.begun
 }
 
 // IsOvertaken reports whether path is a TCP connection that the device began to use before its current path. Such a
@@ -135,6 +147,11 @@ func (c Conn) hasOpenStream() bool {
 	return !c.Host.IsPathLost()
 }
 
+// HasOtherOpenStream reports whether the device has an open TCP connection that is not the given path.
+func (c Conn) HasOtherOpenStream(path wire.ReturnPath) bool {
+	return c.hasOpenStream() && !path.SamePeer(*c.Record.Path)
+}
+
 // AwaitsOldStream reports whether the device must wait before path replaces its TCP connection. The caller must then
 // leave the device's message or handshake to be repeated.
 func (c Conn) AwaitsOldStream(now time.Time, path wire.ReturnPath, fx *effects.Effects) bool {
@@ -168,7 +185,7 @@ func (c Conn) finishStream(now time.Time, fx *effects.Effects) {
 	if h := c.pendingHandover(); h.begun.IsZero() {
 		h.begun, h.heard = now, now
 	}
-	finish := coap.Message{Type: coap.NonConfirmable, Code: coap.Release, Payload: []byte("the device has connected again")}
+	finish := coap.Message{Type: coap.NonConfirmable, Code: coap.Release, Payload: []byte(WhyConnectedAgain)}
 	fx.SendBytes(*c.Record.Path, c.encode(&finish))
 }
 

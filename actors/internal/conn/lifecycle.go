@@ -12,7 +12,8 @@ import (
 type Handshake struct {
 	Session *session.Session
 	Path    wire.ReturnPath
-	Serial  uint64 // the serial number of the credentials that the device has used
+	Serial  uint64    // the serial number of the credentials that the device has used
+	Begun   time.Time // when the server has received the device's first message of the handshake
 
 	// Resumption is the session that the handshake has resumed if IsResumed is set. Otherwise it lets the device resume
 	// the new session, and is nil if the device was given no session ID.
@@ -68,6 +69,7 @@ func (c Conn) Establish(now time.Time, h Handshake, isPullingFirmware bool, fx *
 		c.addSideSession(h, fx)
 		return nil
 	}
+	c.streams().begun = h.Begun
 	c.replaceMainSession(now, h.Session, h.Origin(), h.Path, fx)
 	return nil
 }

@@ -6,6 +6,7 @@
 package handshakes
 
 import (
+	"cmp"
 	"time"
 
 	"dormouse/codec/exchange"
@@ -18,6 +19,9 @@ const (
 	// MinEvidence is the number of wake-ups that must have had a full handshake before a device is said to make them
 	// too often. A new device that is restarted a few times during its installation stays below this number.
 	MinEvidence = 6
+	// MinPatience is the shortest time after which a device gives up a DTLS handshake: the initial retransmission
+	// timeout of RFC 6347. A handshake that took less counts as having begun when it ended.
+	MinPatience = time.Second
 
 	// maxPerWakeUp limits the count of each kind of handshake in one wake-up, which is stored in four bits.
 	maxPerWakeUp = 15
@@ -35,6 +39,7 @@ type wakeUp struct{ full, resumed uint8 }
 // no handshake.
 type History struct {
 	began           time.Time          // the first handshake of wakeUps[0]
+	newestBegun     time.Time          // when the device began its newest handshake
 	wakeUps         [MaxWakeUps]wakeUp // newest first
 	length          uint8              // the number of valid entries in wakeUps
 	hasConnectionID bool
@@ -42,7 +47,8 @@ type History struct {
 
 // Handshake describes a completed handshake.
 type Handshake struct {
-	At              time.Time
+	At              time.Time // when it ended
+	Begun           time.Time // zero if that is not known
 	IsResumed       bool
 	HasConnectionID bool
 }
@@ -68,8 +74,11 @@ func (h *History) Add(handshake Handshake, before Activity, awakeTime time.Durat
 		count = &h.wakeUps[0].resumed
 	}
 	*count = min(*count+1, maxPerWakeUp)
-	h.hasConnectionID = handshake.HasConnectionID
+	h.hasConnectionID, h.newestBegun = handshake.HasConnectionID, cmp.Or(handshake.Begun, handshake.At)
 }
+
+// NewestBegun returns when the device began its newest handshake, or the zero time for an empty history.
+func (h *History) NewestBegun() time.Time { return h.newestBegun }
 
 // addWakeUps adds n wake-ups without a handshake, and forgets the oldest ones that no longer fit.
 func (h *History) addWakeUps(n int) {

@@ -59,7 +59,7 @@ func TestCount(t *testing.T) {
 	}
 }
 
-const goldenRecord = "0101" + "80daa8c6b134" + "03" + "110010"
+const goldenRecord = "0101" + "80daa8c6b134" + "d00f" + "03" + "110010"
 
 func TestRecord(t *testing.T) {
 	h, a := play("F-R", time.Hour)
@@ -71,8 +71,8 @@ func TestRecord(t *testing.T) {
 	if parsed, err := Parse(record); err != nil || parsed != h || !parsed.HasConnectionID() {
 		t.Errorf("parsed as %+v, %v", parsed, err)
 	}
-	malformed := [][]byte{append(h.Append(nil), 0), {2, 0, 1, 1, 0x10}, {1, 2, 1, 1, 0x10}, {1, 0, 1, 0},
-		append([]byte{1, 0, 1, MaxWakeUps + 1}, make([]byte, MaxWakeUps+1)...)}
+	malformed := [][]byte{append(h.Append(nil), 0), {2, 0, 1, 0, 1, 0x10}, {1, 2, 1, 0, 1, 0x10}, {1, 0, 1, 0, 0},
+		append([]byte{1, 0, 1, 0, MaxWakeUps + 1}, make([]byte, MaxWakeUps+1)...)}
 	for n := range record {
 		malformed = append(malformed, record[:n])
 	}

@@ -24,7 +24,7 @@ func (h *History) Append(dst []byte) []byte {
 		flags = flagConnectionID
 	}
 	dst = binary.AppendUvarint(append(dst, recordVersion, flags), uint64(h.began.UnixMilli()))
-	dst = append(dst, h.length)
+	dst = append(binary.AppendVarint(dst, h.newestBegun.UnixMilli()-h.began.UnixMilli()), h.length)
 	for _, w := range h.wakeUps[:h.length] {
 		dst = append(dst, w.full<<4|w.resumed)
 	}
@@ -35,7 +35,11 @@ func (h *History) Append(dst []byte) []byte {
 func Parse(record []byte) (History, error) {
 	f := wire.NewFields(record)
 	version, flags := f.Byte(), f.Byte()
-	h := History{began: time.UnixMilli(int64(f.Uvarint())), length: f.Byte(), hasConnectionID: flags != 0}
+	began, newest := int64(f.Uvarint()), f.Varint()
+	h := History{
+		began: time.UnixMilli(began), newestBegun: time.UnixMilli(began + newest),
+		length: f.Byte(), hasConnectionID: flags != 0,
+	}
 	counts := f.Cut(int(h.length))
 	if f.Err() != nil || version != recordVersion || flags&^flagConnectionID != 0 || h.length == 0 || h.length > MaxWakeUps {
 		return History{}, ErrRecord

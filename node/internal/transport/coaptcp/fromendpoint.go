@@ -67,7 +67,7 @@ func (r *relay) takeAcknowledgement(now time.Time, ack *coap.Message, out *outpu
 	acknowledged := *r.inbox.waiting()
 	r.inbox.pop()
 	r.heard = now // the connection may not have been read while the message waited
-	if acknowledged.announcesDevice() && (ack.Code == coap.Created || ack.Code == coap.Changed) {
+	if acknowledged.target.IsAnnouncement() && (ack.Code == coap.Created || ack.Code == coap.Changed) {
 		r.bind(&acknowledged, out)
 		r.unregisteredSince = time.Time{}
 	}

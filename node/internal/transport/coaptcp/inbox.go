@@ -48,11 +48,6 @@ type inbound struct {
 	name string // from a Register
 }
 
-// announcesDevice reports whether the message, if it succeeds, makes the connection the way to its device.
-func (m *inbound) announcesDevice() bool {
-	return m.target == intake.Register || m.target == intake.Update
-}
-
 func newInbox(random uint32) inbox {
 	jitter := time.Duration(random>>16) * (exchange.DefaultAckTimeout / 2) >> 16
 	return inbox{lastID: uint16(random), firstTimeout: exchange.DefaultAckTimeout + jitter}
@@ -140,7 +135,7 @@ func (r *relay) advance(now time.Time, out *output) {
 func (r *relay) forwardWaiting(now time.Time, out *output) {
 	m := r.inbox.waiting()
 	f := forward{to: m.to, datagram: m.datagram}
-	if m.announcesDevice() && m.to != r.endpoint {
+	if m.target.IsAnnouncement() && m.to != r.endpoint {
 		f.age = now.Sub(r.inbox.firstSent)
 	}
 	out.forwards = append(out.forwards, f)
@@ -172,7 +167,7 @@ func (r *relay) retransmit(now time.Time, out *output) {
 		}
 		q.nextSend, q.isAskedFor = now.Add(q.timeout), false
 		r.forwardWaiting(now, out)
-	case r.isEnding() && m.announcesDevice():
+	case r.isEnding() && m.target.IsAnnouncement():
 		// The connection is of no further use, and the device may have registered over a new connection since.
 		q.pop()
 		r.advance(now, out)
