@@ -54,6 +54,8 @@ type Recorder struct {
 	cachedAlarm func(key []byte) ([]byte, bool) // Keeper.CachedAlarm; nil once alarms is loaded
 	recounted   []*series.Alarm                 // current state of the alarms taken from cachedAlarm
 
+	tracksEarliest bool // the format level allows series.Alarm.Earliest
+
 	log         *changelog.Subject // if nil, changes are not logged
 	pending     pending
 	firstWrites [48]byte // the memory with which the log of pending begins; it holds one measurement

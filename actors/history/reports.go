@@ -85,7 +85,7 @@ func (r *Recorder) OpenAlarms() ([]*series.Alarm, error) {
 }
 
 // Raise raises the alarm a at the given time, writes it to b and returns the alarm's resulting state. If the
-// device already has an uncleared alarm of that type, only that alarm's count and time change. Its count
+// device already has an uncleared alarm of that type, only that alarm's count and times change. Its count
 // increases by a's count, or at least by 1.
 //
 // The argument stamped is true if the time is the device's own timestamp. If that timestamp is not newer than
@@ -119,6 +119,9 @@ func (r *Recorder) raise(at time.Time, stamped bool, a *series.Alarm, latest map
 		r.noteSeverity(old, a)
 		before := old.State()
 		old.Count += max(1, a.Count)
+		if r.tracksEarliest && ms > 0 && ms < old.FirstOccurrence().UnixMilli() {
+			old.Earliest = ms
+		}
 		old.Time, old.Updated, old.Other = max(old.Time, ms), a.Updated, withLatest(old.Other, latest)
 		r.log.RememberState(old, before)
 		r.putOpenAlarm(old, b)

@@ -27,3 +27,16 @@ func TestAnnouncedSection(t *testing.T) {
 		}
 	}
 }
+
+func TestEarliestSection(t *testing.T) {
+	a := &Alarm{Severity: Warning, Status: Active, First: Key{Time: 2000}}
+	plain := hex.EncodeToString(a.Append(nil))
+	a.Earliest = 1000
+	record := a.Append(nil)
+	if got := strings.TrimPrefix(hex.EncodeToString(record), plain); got != "0502"+"e807" {
+		t.Errorf("the section is %s", got)
+	}
+	if _, parsed, _, err := ParseReport(Key{}, record); err != nil || parsed.FirstOccurrence().UnixMilli() != 1000 {
+		t.Errorf("%+v: %v", parsed, err)
+	}
+}

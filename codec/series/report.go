@@ -1,6 +1,7 @@
 package series
 
 import (
+	"cmp"
 	"encoding/binary"
 	"fmt"
 	"slices"
@@ -94,6 +95,14 @@ type Alarm struct {
 	Time     int64  // when the alarm was last raised, in Unix milliseconds
 
 	Announced Announced
+	// Earliest is the time of an occurrence that lies before First but was reported later, in Unix milliseconds. It is
+	// 0 if there is none, and needs format level 5.
+	Earliest int64
+}
+
+// FirstOccurrence returns the time of the alarm's earliest occurrence.
+func (a *Alarm) FirstOccurrence() time.Time {
+	return time.UnixMilli(cmp.Or(a.Earliest, a.First.Time)).UTC()
 }
 
 // reportVersion is the first byte of every record in wire.ClassReport. The second byte is the record's
@@ -112,6 +121,7 @@ const (
 	tagFile
 	tagCause
 	tagAnnounced
+	tagEarliest
 )
 
 func (r *Report) append(dst []byte) []byte {
@@ -148,7 +158,11 @@ func (a *Alarm) Append(dst []byte) []byte {
 	dst = binary.AppendUvarint(append(dst, byte(a.Severity), byte(a.Status)), a.Count)
 	dst = binary.AppendUvarint(binary.AppendUvarint(dst, uint64(a.First.Time)), uint64(a.First.N))
 	dst = a.appendOther(binary.AppendUvarint(dst, uint64(a.Time)))
-	return wire.CloseSection(a.Announced.append(dst), len(dst), tagAnnounced)
+	dst = wire.CloseSection(a.Announced.append(dst), len(dst), tagAnnounced)
+	if a.Earliest != 0 {
+		dst = wire.CloseSection(binary.AppendUvarint(dst, uint64(a.Earliest)), len(dst), tagEarliest)
+	}
+	return dst
 }
 
 // AppendMoved appends a redirect record that points to the given key. An alarm's ID is the key of its first
@@ -202,6 +216,8 @@ func ParseReport(device Key, b []byte) (e *Event, a *Alarm, moved *Key, err erro
 			e.Cause = body.Uint64()
 		case tag == tagAnnounced && a != nil:
 			a.Announced.parse(&body)
+		case tag == tagEarliest && a != nil:
+			a.Earliest = int64(body.Uvarint())
 		}
 		if body.Err() != nil {
 			return nil, nil, nil, ErrRecord

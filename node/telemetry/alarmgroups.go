@@ -111,7 +111,7 @@ func (s *Service) groupAlarms(ctx context.Context, _ owner.Here, args *groupAlar
 		}
 		g := backend.AlarmGroup{
 			Type: a.Type, Severity: a.Severity.String(), Text: a.Text, Count: 1,
-			First: a.First.At(), Last: time.UnixMilli(a.Time).UTC(),
+			First: a.FirstOccurrence(), Last: time.UnixMilli(a.Time).UTC(),
 		}
 		if a.Status == series.Active {
 			g.Active = 1

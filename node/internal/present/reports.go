@@ -60,7 +60,7 @@ func EventFile(event string, f *series.File) *platform.EventFile {
 func Alarm(stored *series.Alarm) (a platform.Alarm, err error) {
 	a = platform.Alarm{
 		ID: stored.First.ID(), Source: stored.First.Device, Type: stored.Type, Text: stored.Text, Severity: stored.Severity, Status: stored.Status,
-		Time: time.UnixMilli(stored.Time).UTC(), First: stored.First.At(), Count: stored.Count, Created: stored.Created, Updated: stored.Updated,
+		Time: time.UnixMilli(stored.Time).UTC(), First: stored.FirstOccurrence(), Count: stored.Count, Created: stored.Created, Updated: stored.Updated,
 	}
 	if stored.Other != nil {
 		a.Other, err = platform.ParseFragments(stored.Other)
