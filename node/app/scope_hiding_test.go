@@ -106,6 +106,22 @@ func TestLimitedUserCannotReadRawRequestsToAGateway(t *testing.T) {
 	wantText(t, d.as(d.ann, http.StatusForbidden, "PUT", one, `{"status":"FAILED"}`), "commands are hidden")
 }
 
+func TestLimitedUserCannotSearchTheFieldsOfAHiddenOperation(t *testing.T) {
+	t.Parallel()
+	d := newScopeWorld(t)
+	create := func(text string) string {
+		body := fmt.Sprintf(`{"deviceId":%q,"c8y_Command":{"text":%q},"acme_Ticket":{}}`, d.id["g"], text)
+		return d.create(platform.OperationsPath, body)
+	}
+	hidden, visible := create(`coap {"method":"get","uri":"/dev0/3303"}`), create("read /3/0/0")
+	list := platform.OperationsPath + "?deviceId=" + d.id["g"] + "&fragmentType="
+	wantText(t, d.do(http.StatusOK, "GET", list+"acme_Ticket", ""), hidden)
+	found := d.as(d.ann, http.StatusOK, "GET", list+"acme_Ticket", "")
+	if strings.Contains(found, hidden) || !strings.Contains(found, visible) {
+		t.Errorf("the hidden operation is %s and the visible one %s, but she finds %s", hidden, visible, found)
+	}
+}
+
 func TestIdempotencyKeysOfLimitedUserDoNotCollideWithForeignOnes(t *testing.T) {
 	t.Parallel()
 	d := newScopeWorld(t)

@@ -125,6 +125,10 @@ type OperationFilter struct {
 	Revert       bool               `json:"revert,omitempty"` // newest first
 	Also         [3]platform.Status `json:"also,omitzero"`    // further ones beside Status that do; DeleteOperations takes none
 
+	// ForLimitedUser keeps FragmentType from matching a fragment that is hidden from users who are limited to device
+	// groups. It needs format level 5.
+	ForLimitedUser bool `json:"forLimitedUser,omitempty"`
+
 	// Agent selects the operations that this agent carries out. Device must be set too. If Device is
 	// the agent itself, the operations of its child devices also match. Otherwise Device must be one
 	// of these child devices, or the result is ErrBadRequest.

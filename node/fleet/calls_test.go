@@ -22,7 +22,7 @@ var full = []any{
 	platform.ObjectChange{Type: pointerTo("type"), Name: pointerTo(""), Owner: pointerTo("owner"), Fragments: mustParseFragments(`{"a":null}`)},
 	platform.NewOperation{Device: 1<<64 - 1, Text: "text", Retry: true, Fragments: mustParseFragments(`{"a":null}`), Creator: "t/u"},
 	platform.OperationChange{Status: platform.Failed, Reason: "reason", Fragments: mustParseFragments(`{"a":null}`)},
-	backend.OperationFilter{Device: 1<<64 - 1, HasDevice: true, Status: platform.Failed, FragmentType: "fragment", From: timeAt(1), To: timeAt(2), Revert: true, Also: [3]platform.Status{platform.Pending}},
+	backend.OperationFilter{Device: 1<<64 - 1, HasDevice: true, Status: platform.Failed, FragmentType: "fragment", From: timeAt(1), To: timeAt(2), Revert: true, Also: [3]platform.Status{platform.Pending}, ForLimitedUser: true},
 	names.Name{Tenant: "tenant", ExternalID: platform.ExternalID{Type: "type", ID: "id", Object: 1<<64 - 1}, Stamp: 1<<64 - 1},
 	linkArgs{relations.Link{Object: 1<<64 - 1, Relation: platform.AdditionParents, Other: 1<<64 - 1}, 1<<64 - 1},
 	platform.NewCredentials{Endpoint: "endpoint", Identity: "identity", Key: []byte{0, 255}},

@@ -13,6 +13,7 @@ import (
 	"dormouse/codec/platform"
 	"dormouse/codec/wire"
 	"dormouse/node/backend"
+	"dormouse/node/internal/scope"
 	"dormouse/node/listing"
 )
 
@@ -162,6 +163,8 @@ func wantedOperation(op *operations.Operation, f backend.OperationFilter) bool {
 		return false
 	case f.FragmentType == "", f.FragmentType == "c8y_Command" && op.Text != "":
 		return true
+	case f.ForLimitedUser && scope.HidesOperation(op.Text):
+		return false
 	}
 	return strings.Contains(op.Extra, `"`+f.FragmentType+`"`) && hasFragment(op.Extra, f.FragmentType)
 }

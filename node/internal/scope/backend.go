@@ -220,6 +220,7 @@ func (b Backend) Operations(ctx context.Context, f backend.OperationFilter, p ba
 	if inScope, err := b.contains(ctx, f.Device); err != nil || !inScope {
 		return none, err
 	}
+	f.ForLimitedUser = true
 	list, err := b.inner.Operations(ctx, f, p)
 	for i := range list.Items {
 		list.Items[i] = redacted(list.Items[i])
@@ -266,7 +267,7 @@ func (b Backend) UpdateOperation(ctx context.Context, id ids.Operation, c platfo
 	if err != nil {
 		return platform.Operation{}, err
 	}
-	if mayReachEndDevice(op.Text) {
+	if HidesOperation(op.Text) {
 		return platform.Operation{}, backend.Refuse(backend.ErrForbidden,
 			"A user who is limited to device groups cannot change an operation whose commands are hidden.")
 	}

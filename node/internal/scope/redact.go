@@ -17,7 +17,7 @@ const (
 // gateway, only its status, times and creator remain. The operation itself stays visible, because it occupies
 // a place in the device's queue.
 func redacted(op platform.Operation) platform.Operation {
-	if !mayReachEndDevice(op.Text) {
+	if !HidesOperation(op.Text) {
 		return op
 	}
 	shown := platform.Operation{
@@ -37,9 +37,10 @@ func IsHiddenDescription(description string) bool { return description == hidden
 // rawRequest matches a line that begins with the command coap.
 var rawRequest = regexp.MustCompile(`(?im)^\s*coap\b`)
 
-// mayReachEndDevice reports whether a command text has one of the forms that checkOperation rejects because they
-// can address an end device through its gateway. Secrets in the text may have been blanked.
-func mayReachEndDevice(text string) bool {
+// HidesOperation reports whether an operation with this command text is redacted for limited users. That applies to
+// the forms that checkOperation rejects because they can address an end device through its gateway. Secrets in the
+// text may have been blanked.
+func HidesOperation(text string) bool {
 	lines, err := command.ParseBlanked(text)
 	if err != nil {
 		return prefixedPath.MatchString(text) || rawRequest.MatchString(text)
