@@ -48,6 +48,10 @@ func TestSavingAReportKeepsAChangeMadeMeanwhile(t *testing.T) {
 		!slices.Equal(stored.To, []string{"new@example.com"}) {
 		t.Errorf("the form has stored %+v", stored)
 	}
+
+	form = r.openTrackedForm(t, page, "save")
+	n.store(t, http.MethodPut, reports.Path+"/monthly", fields{"query": query + "&rollover=1000"})
+	r.submit(t, page, form, http.StatusUnprocessableEntity, "has been changed to “rollover=1000”", "more", "period=day")
 }
 
 func TestSavingAttributesKeepsAChangeMadeMeanwhile(t *testing.T) {
@@ -70,4 +74,9 @@ func TestSavingAttributesKeepsAChangeMadeMeanwhile(t *testing.T) {
 	if !strings.Contains(stored, `"Road 1a","customer":"009999","floor":"third"`) || !strings.Contains(stored, "53.5") {
 		t.Errorf("the form has stored %s", stored)
 	}
+
+	position = r.openTrackedForm(t, page, "position")
+	n.store(t, http.MethodPut, object, fields{"c8y_Position": fields{"lat": 53.5, "lng": 10.1}})
+	r.submit(t, page, position, http.StatusUnprocessableEntity, "“Longitude” has been changed to “10.1”", "latitude", "53.6")
+	r.submit(t, page, position, http.StatusOK, "Saved", "longitude", "10.1")
 }

@@ -37,7 +37,8 @@ func showAttributes(v *web.Visit, top *devicepage.Header) (web.View, error) {
 		p.Unavailable = "You can add attributes once the cluster upgrade has been finalized."
 	}
 	if v.CanInScope(access.InventoryWrite) {
-		p.Position = newPositionForm(v, top.Device)
+		inputs := forms.TrackEdits(positionInputs(top.Device))
+		p.Position = forms.NewChangeForm(v, "position", "Save the position", "main", inputs...)
 	}
 	if v.CanInScope(access.InventoryWrite) && p.Unavailable == "" {
 		usual, err := devicesearch.AttributeNames(v)
@@ -124,16 +125,16 @@ func changeAttributes(v *web.Visit) (c forms.APIChange, err error) {
 // nameSeparators removes the characters that the import also ignores in the name of a column.
 var nameSeparators = strings.NewReplacer(" ", "", "_", "", "-", "")
 
-// newPositionForm returns the form for the device's position. Its fields are plain text fields, because the numeric
+// positionInputs returns the fields for the device's position. They are plain text fields, because the numeric
 // keyboard of a phone may lack the minus sign.
-func newPositionForm(v *web.Visit, d *devicepage.Device) *forms.ChangeForm {
+func positionInputs(d *devicepage.Device) []forms.Input {
 	latitude := forms.Input{Name: "latitude", Label: "Latitude", Hint: "Degrees north, such as 53.5438. South is negative."}
 	longitude := forms.Input{Name: "longitude", Label: "Longitude", Hint: "Degrees east, such as 9.9661. West is negative."}
 	if d.Position.Known() {
 		lat, lng := d.Position.Point.Degrees()
 		latitude.Value, longitude.Value = attributes.FormatDegrees(lat), attributes.FormatDegrees(lng)
 	}
-	return forms.NewChangeForm(v, "position", "Save the position", "main", forms.TrackEdits([]forms.Input{latitude, longitude})...)
+	return []forms.Input{latitude, longitude}
 }
 
 // changePosition sets the device's position, or removes it if both fields are empty. If the user has edited
@@ -145,6 +146,11 @@ func changePosition(v *web.Visit) (c forms.APIChange, err error) {
 	}
 	if !forms.IsEdited(v, "latitude") && !forms.IsEdited(v, "longitude") {
 		return forms.APIChange{Method: http.MethodPut, Path: platform.ObjectsPath + "/" + d.ID, Body: map[string]any{}}, nil
+	}
+	for _, in := range positionInputs(d) { // the coordinates belong together, so a newer one can be neither kept nor undone
+		if err := forms.CheckUnchanged(v, in); err != nil && !forms.IsEdited(v, in.Name) {
+			return c, err
+		}
 	}
 	if v.FormText("latitude") == "" && v.FormText("longitude") == "" {
 		return changeFragment(d.ID, attributes.PositionFragment, nil), nil

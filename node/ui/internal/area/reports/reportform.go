@@ -166,6 +166,15 @@ func changeReport(v *web.Visit) (forms.APIChange, error) {
 		return forms.APIChange{}, err
 	}
 	current, err := definitionInputs(v, &r.Definition)
+	if err != nil {
+		return forms.APIChange{}, err
+	}
+	for _, in := range current {
+		isList := in.Name == "more" || in.Name == "to" || in.Name == "severity" // an edit replaces all of its entries
+		if err := forms.CheckUnchanged(v, in); err != nil && isList && forms.IsEdited(v, in.Name) {
+			return forms.APIChange{}, err
+		}
+	}
 	body := postedDefinition(func(name string) string {
 		i := slices.IndexFunc(current, func(in forms.Input) bool { return in.Name == name })
 		if i < 0 || forms.IsEdited(v, name) {
@@ -173,5 +182,5 @@ func changeReport(v *web.Visit) (forms.APIChange, error) {
 		}
 		return current[i].Value
 	})
-	return forms.APIChange{Method: http.MethodPut, Path: apiPath(v), Body: body}, err
+	return forms.APIChange{Method: http.MethodPut, Path: apiPath(v), Body: body}, nil
 }

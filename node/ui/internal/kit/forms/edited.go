@@ -27,3 +27,14 @@ func IsEdited(v *web.Visit, name string) bool {
 	shown, _ := url.ParseQuery(v.PostForm.Get(shownField)) // keeps the values that are valid
 	return !shown.Has(name) || strings.TrimSpace(shown.Get(name)) != strings.TrimSpace(v.PostForm.Get(name))
 }
+
+// CheckUnchanged returns an error for the user if the stored value of a field is no longer the one with which the form
+// was shown. It serves for values that cannot be merged with the user's edit.
+func CheckUnchanged(v *web.Visit, current Input) error {
+	shown, _ := url.ParseQuery(v.PostForm.Get(shownField)) // keeps the values that are valid
+	if !shown.Has(current.Name) || shown.Get(current.Name) == current.Value || v.FormText(current.Name) == current.Value {
+		return nil
+	}
+	return web.InvalidInput("The field “%s” has been changed to “%s” since you opened this page. "+
+		"Open the page again, and repeat your change.", current.Label, current.Value)
+}
