@@ -61,7 +61,7 @@ func TestConsumptionOnThreeNodes(t *testing.T) {
 		consumption.Path + day: `"totals":[{` + northTotal, consumption.Path + day + "&by=group": `"totals":[{` + northTotal,
 		consumption.ExportPath + day + "&by=group": ",North,2026-10-25,980,", consumption.ExportPath + day: ",n2,",
 		consumption.SeriesPath: `{"devices":3,"sampled":3,"series":[{"series":"W.use","unit":"l",` +
-			`"doubt":"The readings change too rarely to show whether they are running totals.","interval":"30m","devices":2}]}`,
+			`"doubt":"The readings do not show clearly whether they are running totals.","interval":"30m","devices":2}]}`,
 	} {
 		check(t, apptest.Eventually(func() error { // the node may not know the user yet
 			reply, err := ann.Expect(http.StatusOK, http.MethodGet, address, "")

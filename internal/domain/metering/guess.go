@@ -16,9 +16,9 @@ type Sample struct {
 // Of several readings with the same time, the last one counts.
 // The interval is 0 unless the usual time between two readings is close to a valid interval.
 //
-// A total rises much more often than it falls, and does not fall back to a usual value of 0. Interval readings fall
-// repeatedly, and either are mostly 0, or fall often and vary noticeably. The kind is "" for all other readings, because
-// a total that stands still, with or without some glitches, looks like a steady consumption.
+// A total rises much more often than it falls, and neither falls back to a usual value of 0 nor keeps starting again.
+// Interval readings fall repeatedly, and either are mostly 0, or fall often and vary noticeably. The kind is "" for all
+// other readings, because a total that stands still, with or without some glitches, looks like a steady consumption.
 func Guess(samples []Sample) (kind Kind, interval time.Duration) {
 	var rises, falls, zeros int
 	var pauses []time.Duration
@@ -37,7 +37,9 @@ func Guess(samples []Sample) (kind Kind, interval time.Duration) {
 	}
 	switch isMostlyZero := 2*zeros > len(pauses); {
 	case rises >= 2 && rises > 3*falls && (falls == 0 || !isMostlyZero):
-		kind = Total
+		if countRestarts(samples) < 3 { // a counter that starts again each day is of neither kind
+			kind = Total
+		}
 	case falls >= 3 && (isMostlyZero || 10*falls >= len(pauses) && fallsNoticeably(samples)):
 		kind = Interval
 	}
@@ -46,6 +48,23 @@ func Guess(samples []Sample) (kind Kind, interval time.Duration) {
 		interval = nearestInterval(pauses[(len(pauses)-1)/2])
 	}
 	return kind, interval
+}
+
+// countRestarts counts the falls to less than half, from which the readings rise without regaining the previous level.
+func countRestarts(samples []Sample) (restarts int) {
+	for i := 1; i+1 < len(samples); i++ {
+		before, low := samples[i-1].Value, samples[i].Value
+		if low >= before/2 {
+			continue
+		}
+		for i+1 < len(samples) && samples[i+1].Value == low {
+			i++
+		}
+		if i+1 < len(samples) && low < samples[i+1].Value && samples[i+1].Value < before {
+			restarts++
+		}
+	}
+	return restarts
 }
 
 // fallsNoticeably reports whether a reading is at least 1 % below the one before it. It skips zeros, which are the usual
@@ -69,6 +88,7 @@ func HighLevel(samples []Sample) float64 {
 	if len(samples) == 0 {
 		return 0
 	}
+	samples = withoutCorrected(samples)
 	values := make([]float64, len(samples))
 	for i, s := range samples {
 		values[i] = s.Value

@@ -253,6 +253,8 @@ func TestGuess(t *testing.T) {
 		{slices.Repeat([]float64{5000, 5000, 5000, 0}, 10), Day, " 24h0m0s"},
 		{append(make([]float64, 20), 5, 9, 14, 20, 0, 0), Day, " 24h0m0s"},
 		{append(make([]float64, 20), 5, 9, 14, 20, 20), Day, "total 24h0m0s"},
+		{slices.Repeat([]float64{0, 0, 2, 5, 9, 14, 20, 21}, 5), time.Hour, " 1h0m0s"},
+		{[]float64{10, 11, 12, 13, 0, 14, 15, 16, 17, 0, 0, 18, 19, 20, 21, 0, 22, 23}, time.Hour, "total 1h0m0s"},
 	} {
 		var samples []Sample
 		for i, value := range c.values {
@@ -272,5 +274,8 @@ func TestGuessIgnoresCorrectedReadings(t *testing.T) {
 	}
 	if kind, interval := Guess(samples); kind != Total || interval != Day {
 		t.Errorf("daily totals that were all corrected look like %q with the interval %s", kind, interval)
+	}
+	if level := HighLevel([]Sample{{1, 9000}, {1, 5}, {2, 6}}); level != 6 {
+		t.Errorf("the level is %v, want 6", level)
 	}
 }

@@ -174,7 +174,7 @@ func (s *SeriesSample) proposal() Proposal {
 	case looksInterval:
 		p.Kind = metering.Interval
 	default:
-		p.Doubt = "The readings change too rarely to show whether they are running totals."
+		p.Doubt = "The readings do not show clearly whether they are running totals."
 	}
 	return p
 }

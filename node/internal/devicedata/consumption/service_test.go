@@ -241,7 +241,7 @@ func TestProposals(t *testing.T) {
 	addDaily("Wh", 4, 4, 4)
 	addDaily("kWh", 4, 5, 6)
 	got, err := f.Propose(t.Context(), consumption.Devices{})
-	const rarely = `"doubt":"The readings change too rarely to show whether they are running totals."`
+	const rarely = `"doubt":"The readings do not show clearly whether they are running totals."`
 	const mixed = `"doubt":"The readings look like running totals for 1 of the devices, ` +
 		`and like the consumption in each interval for 1."`
 	want := `{"devices":9,"sampled":9,"series":[` +
