@@ -60,18 +60,18 @@ func TestImportAndExportFollowTheCurrentGroups(t *testing.T) {
 	// c leaves the imported group, although that has been moved and renamed, and stays in the other one.
 	groups("move Harbour /", "rename Harbour Pier", "assign Lab d")
 	expectExport("a:South b:Pier c:Pier d:Key")
-	upload(update, header+"b;;South\nc;;South\n", "^2 updated")
+	upload(update, header+"b;;South\nc;;South\n", `^2 updated.*\[b updated  changed: PATH. The device also remains in 1 other group\]`)
 	groups("unassign Pier b") // b was last imported with a path at which the group was not created, so it has stayed
 
 	// d was assigned by hand, and an import does not undo that.
 	upload(update, header+"d;;Lab\n", "^1 duplicate")
-	upload(update, header+"d;;South\n", "^1 updated")
+	upload(update, header+"d;;South\n", "^1 updated.*remains in 2 other groups")
 	d.awaitTable("?depth=all", "Key 2 0 0", "Lab 1 0 0", "Nord 0 0 0", "Pier 0 0 0", "South 4 0 0")
 	groups("unassign South d")
 	d.awaitTable("?depth=all", "Key 2 0 0", "Lab 1 0 0", "Nord 0 0 0", "Pier 0 0 0", "South 3 0 0")
 
 	// An interrupted move leaves a device in both groups, and the next import completes it.
 	groups("assign Pier a")
-	upload(update, header+"a;;Pier\n", "^1 updated")
+	upload(update, header+"a;;Pier\n", `^1 updated.*changed: PATH\]`)
 	d.awaitTable("?depth=all", "Key 2 0 0", "Lab 1 0 0", "Nord 0 0 0", "Pier 1 0 0", "South 2 0 0")
 }

@@ -3,6 +3,7 @@ package connector
 import (
 	"context"
 	"errors"
+	"fmt"
 	"slices"
 	"strings"
 
@@ -80,8 +81,33 @@ func (w *worker) update(ctx context.Context, line *provision.Line, columns []str
 	switch o.Result {
 	case connector.Updated:
 		o.Reason = "changed: " + strings.Join(columns, ", ")
+		if slices.Contains(columns, pathColumn) {
+			o.Reason += w.otherGroupsHint(line)
+		}
 	case connector.Duplicate: // the device's new identity is already taken
 		o.Result = connector.Fault
 	}
 	return o
+}
+
+// groupCounter is implemented by [Devices] that can tell in how many groups a device is.
+type groupCounter interface {
+	CountGroupsOf(endpoint string) (int, error)
+}
+
+// otherGroupsHint returns a remark for the result of a line if its device is still in other groups than the one that
+// the line names, because the user may have expected a move.
+func (w *worker) otherGroupsHint(line *provision.Line) string {
+	counter, ok := w.devices.(groupCounter)
+	if !ok {
+		return ""
+	}
+	switch count, err := counter.CountGroupsOf(line.Device.Endpoint); {
+	case err != nil || count < 2: // the line has been applied, so an error only loses the remark
+		return ""
+	case count == 2:
+		return ". The device also remains in 1 other group"
+	default:
+		return fmt.Sprintf(". The device also remains in %d other groups", count-1)
+	}
 }

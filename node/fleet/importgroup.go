@@ -157,3 +157,13 @@ func (l *groupLocator) exportedPath(device ids.Object, imported string) (string,
 func isImportable(path string) bool {
 	return len(path) <= maxPathBytes && strings.Count(path, "/") < MaxGroupDepth
 }
+
+// CountGroupsOf returns the number of groups to which the device with the endpoint name is directly assigned.
+func (f *Fleet) CountGroupsOf(endpoint string) (int, error) {
+	all, err := f.request().newGroupLocator().memberships(f.env.Key.Endpoint(endpoint).Object())
+	groups := map[ids.Object]bool{}
+	for _, m := range all {
+		groups[m.group] = true
+	}
+	return len(groups), err
+}
