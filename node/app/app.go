@@ -100,6 +100,8 @@ type Options struct {
 	wrapJobDevices func(connector.Devices) connector.Devices
 	// wrapForwarded, where set, lets a test drop datagrams that other nodes send to this one.
 	wrapForwarded func(func(wire.Node, []wire.Forward)) func(wire.Node, []wire.Forward)
+	// keepsLeaders is peers.Options.KeepsLeaders.
+	keepsLeaders func() bool
 }
 
 // App is one node. New opens the data and binds the CoAP sockets; Start serves;

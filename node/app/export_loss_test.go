@@ -13,3 +13,9 @@ func (o Options) LosingDatagrams(isLost func(wire.Forward) bool) Options {
 	}
 	return o
 }
+
+// KeepingLeaders returns the options of a node that does not restore the balance of leaders while isKept says so.
+func (o Options) KeepingLeaders(isKept func() bool) Options {
+	o.keepsLeaders = isKept
+	return o
+}

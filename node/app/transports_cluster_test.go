@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"testing"
 
 	"dormouse/codec/format"
@@ -21,15 +22,19 @@ import (
 	"dormouse/persistence/store"
 )
 
-// transportTrio starts three nodes that serve TCP and TLS, and that resume all DTLS sessions.
+// transportTrio starts three nodes that serve TCP and TLS, and that resume all DTLS sessions. A leadership that the
+// test moves stays where it is, so that no request meets a move that the test has not asked for.
 func transportTrio(t *testing.T, o app.Options) (nodes []node) {
 	t.Helper()
 	var join []string
+	var isBalanced atomic.Bool
+	o = o.KeepingLeaders(isBalanced.Load)
 	for _, name := range []string{"a", "b", "c"} {
 		nodes = append(nodes, start(t, withTCP(resumingAlways(memberOf(t.TempDir(), name, join...))), o))
 		join = []string{nodes[0].ClusterAddress().String()}
 	}
 	awaitBalance(t, nodes)
+	isBalanced.Store(true)
 	return nodes
 }
 
@@ -84,7 +89,7 @@ func TestTCPWithLossAndAChangeOfLeader(t *testing.T) {
 		var sending sync.WaitGroup
 		for i, d := range all {
 			command := fmt.Sprintf("execute /3/0/%d", 4+round)
-			key := fmt.Sprint(d.Name, "-", round) // the shard may be moving, which makes the outcome of the request unknown
+			key := fmt.Sprint(d.Name, "-", round) // allows a repetition after an unknown outcome
 			operations[i] = append(operations[i], must[platform.Operation](t)(api.Submit(nodes[0].object(t, d).ID, command, key)))
 			value := len(sent)
 			sent = append(sent, value)

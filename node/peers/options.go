@@ -86,6 +86,10 @@ type Options struct {
 
 	Suspicion time.Duration // as in members.Options
 
+	// KeepsLeaders, if set, lets a test move the leadership of shards itself. While it returns true, the node does not
+	// transfer leadership to restore the balance.
+	KeepsLeaders func() bool
+
 	// PrepareSystem, where set, gets the actor system before anybody uses it.
 	PrepareSystem func(*provider.System)
 }

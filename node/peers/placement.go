@@ -232,7 +232,8 @@ func (p *Peers) may(m ring.Move) bool {
 	case ring.AddLearner, ring.Promote:
 		return alive
 	case ring.Transfer:
-		return alive && since >= settledAfter && !p.leaving.Load() && p.roomy(m.Node)
+		isKept := p.o.KeepsLeaders != nil && p.o.KeepsLeaders()
+		return !isKept && alive && since >= settledAfter && !p.leaving.Load() && p.roomy(m.Node)
 	}
 	return true
 }
