@@ -32,10 +32,10 @@ type Endpoint struct {
 
 	connection conn.State // see conn
 
-	upload *exchange.Upload // nil until a body comes in blocks
-	client *exchange.Client // nil until something is asked
-	task   task             // what client is busy with, nil for nothing
-	own    ownWork
+	uploads *uploads         // nil unless a body is arriving in blocks
+	client  *exchange.Client // nil until something is asked
+	task    task             // what client is busy with, nil for nothing
+	own     ownWork
 
 	queue  []*operations.Operation // those that have not ended, oldest first; nil: not read yet
 	script *script                 // the command of the oldest one; nil: not parsed
@@ -251,12 +251,12 @@ func (e *Endpoint) Busy() bool {
 
 // Waiting reports a body that comes in blocks and is not whole. It is kept as
 // long as there is room: a device that finds it gone (4.08) begins anew.
-func (e *Endpoint) Waiting() bool { return e.upload != nil && !e.upload.Deadline().IsZero() }
+func (e *Endpoint) Waiting() bool { return e.uploads != nil }
 
 // Left says that the endpoint has left the memory: what it held of the shard's
 // bounds is free.
 func (e *Endpoint) Left() {
-	e.dropUpload()
+	e.dropUploads()
 	for e.backlog != nil {
 		e.dropBacklog()
 	}
@@ -310,8 +310,8 @@ func (e *Endpoint) wake() time.Time {
 		add(e.task.out().deadline)
 		add(e.givesWay())
 	}
-	if e.upload != nil {
-		add(e.upload.Deadline())
+	if e.uploads != nil {
+		add(e.uploads.deadline())
 	}
 	if e.backlog != nil {
 		add(e.backlog.wake)
@@ -324,9 +324,7 @@ func (e *Endpoint) wake() time.Time {
 
 // tick looks at every deadline that lives in memory.
 func (e *Endpoint) tick(now time.Time, fx *Effects) {
-	if e.upload != nil {
-		e.uploading(func() { e.upload.Tick(now) })
-	}
+	e.expireUploads(now)
 	if e.backlog != nil {
 		e.storeNextPart(now, fx)
 	}

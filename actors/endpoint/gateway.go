@@ -51,7 +51,7 @@ func (h gatewayHost) ListsGatewayObject() bool                    { return h.e.l
 func (h gatewayHost) Random() uint32                              { return h.e.shard.Env.Random() }
 func (h gatewayHost) PlanObservations(now time.Time, fx *Effects) { h.e.replan(now, fx) }
 func (h gatewayHost) AwaitsRestart(now time.Time) bool            { return h.e.firmware().AwaitsRestart(now) }
-func (h gatewayHost) DropUpload()                                 { h.e.dropUpload() }
+func (h gatewayHost) DropUpload()                                 { h.e.dropUploads() }
 
 func (h gatewayHost) Role() gatewaywork.Role {
 	return gatewaywork.Role{IsGateway: h.e.isGateway(), Due: agenda.Due(max(h.e.at.AsGateway, 1) - 1)}

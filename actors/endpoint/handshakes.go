@@ -42,12 +42,11 @@ func (e *Endpoint) handshakeHistory() handshakes.History {
 	return history
 }
 
-// isAbandoned reports whether a full DTLS handshake began clearly before that of the device's current session. The
+// isAbandoned reports whether a full DTLS handshake began clearly before that of the device's newest session. The
 // device has then given it up, and its last flight was delayed. For a resumed handshake, session.Resumption.Turn
 // decides that instead.
 func (e *Endpoint) isAbandoned(now time.Time, h *conn.Handshake) bool {
-	if now.Sub(h.Begun) < handshakes.MinPatience || h.IsResumed || h.Path.IsStream() ||
-		!e.at.isConnected() || e.shard.Env.level() < format.Fifth {
+	if now.Sub(h.Begun) < handshakes.MinPatience || h.IsResumed || h.Path.IsStream() || e.shard.Env.level() < format.Fifth {
 		return false
 	}
 	current := e.conn().SessionBegunAt()

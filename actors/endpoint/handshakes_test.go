@@ -81,14 +81,15 @@ func TestHandshakeHistoryEndsWithTheCredentials(t *testing.T) {
 
 func TestAnAbandonedHandshakeDoesNotEndANewerSession(t *testing.T) {
 	for name, c := range map[string]struct {
-		currentAge, age time.Duration // at the end of each handshake; the second ends 10 seconds after the first
-		isAccepted      bool
+		currentAge, age      time.Duration // at the end of each handshake; the second ends 10 seconds after the first
+		isClosed, isAccepted bool
 	}{
-		"abandoned":                     {0, 20 * time.Second, false},
-		"abandoned for a slow one":      {5 * time.Second, 20 * time.Second, false},
-		"slow":                          {0, 8 * time.Second, true},
-		"begun at about the same time":  {0, 10500 * time.Millisecond, true},
-		"the current one was abandoned": {30 * time.Second, 20 * time.Second, true},
+		"abandoned":                        {0, 20 * time.Second, false, false},
+		"abandoned for a slow one":         {5 * time.Second, 20 * time.Second, false, false},
+		"slow":                             {0, 8 * time.Second, false, true},
+		"begun at about the same time":     {0, 10500 * time.Millisecond, false, true},
+		"abandoned for one that is closed": {0, 20 * time.Second, true, false},
+		"the current one was abandoned":    {30 * time.Second, 20 * time.Second, false, true},
 	} {
 		for _, isReloaded := range []bool{false, true} {
 			m := newCountingDevice(t)
@@ -96,6 +97,11 @@ func TestAnAbandonedHandshakeDoesNotEndANewerSession(t *testing.T) {
 			m.slowHandshake(m.peer, true, 0, c.currentAge)
 			current := m.device
 			m.advance(10 * time.Second)
+			if c.isClosed {
+				var fx Effects
+				m.e.conn().Close(m.now, "test", &fx)
+				m.commit(&fx)
+			}
 			if isReloaded {
 				m.e.connection = conn.State{}
 			}

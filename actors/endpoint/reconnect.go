@@ -45,18 +45,10 @@ func (e *Endpoint) noteRequestsInPause(now time.Time) {
 // block of a body, the earlier blocks are put back, so that its repetition can complete the body again.
 func (e *Endpoint) awaitsOldStream(now time.Time, d *Datagram, before exchange.Upload, fx *Effects) bool {
 	isDeferred := e.conn().DefersRequest(now, d.Path, &d.Message, fx)
-	if isDeferred && e.upload != nil {
-		e.uploading(func() { *e.upload = before })
+	if isDeferred && isBlock(&d.Message) {
+		e.setUpload(d.Path, before)
 	}
 	return isDeferred
-}
-
-// unfinishedUpload returns the blocks of a request body that have arrived so far.
-func (e *Endpoint) unfinishedUpload() exchange.Upload {
-	if e.upload == nil {
-		return exchange.Upload{}
-	}
-	return *e.upload
 }
 
 // pathReplaced is called when a device has begun to use another path than old. If either path is a TCP connection, the
@@ -69,6 +61,7 @@ func (e *Endpoint) pathReplaced(now time.Time, old wire.ReturnPath, fx *Effects)
 	if old.IsStream() {
 		e.conn().AbortStream(old, conn.WhyConnectedAgain, fx)
 	}
+	e.dropUploads() // the last block of a request from an abandoned path must not displace the new one
 	observeAgain(e, now, fx)
 	return true
 }

@@ -30,7 +30,7 @@ func (e *Endpoint) register(now time.Time, d *Datagram, fx *Effects) {
 		e.refuse(now, d, code, RegisterRefused, reason, fx)
 		return
 	}
-	earlierBlocks := e.unfinishedUpload()
+	earlierBlocks := e.unfinishedUpload(d.Path)
 	body, ok := e.uploaded(now, d, fx)
 	if !ok {
 		if !e.conn().HasOtherOpenStream(d.Path) { // that connection stays in use until the Register is complete
@@ -38,7 +38,7 @@ func (e *Endpoint) register(now time.Time, d *Datagram, fx *Effects) {
 		}
 		return
 	}
-	if _, blocked := d.Message.Option(coap.OptBlock1); blocked { // its first block may say more than this one
+	if isBlock(&d.Message) { // its first block may say more than this one
 		name := q.Endpoint
 		q, ok = e.query(now, d, RegisterRefused, lwm2m.Version{}, fx)
 		if !ok {
@@ -149,45 +149,6 @@ func registrationCode(err error) coap.Code {
 		return coap.PreconditionFailed
 	}
 	return coap.BadRequest
-}
-
-// maxUploads bounds the bodies of a shard that are not whole, in bytes: strangers
-// could begin one for each name that they invent.
-const maxUploads = 4 << 20
-
-// uploaded is the body of a request once it is whole; until then the blocks
-// are answered here.
-func (e *Endpoint) uploaded(now time.Time, d *Datagram, fx *Effects) (body []byte, done bool) {
-	if _, blocked := d.Message.Option(coap.OptBlock1); !blocked && len(d.Message.Payload) <= maxBody {
-		return d.Message.Payload, true
-	}
-	if e.upload == nil {
-		e.upload = new(exchange.Upload)
-	}
-	if e.shard.uploads+len(d.Message.Payload) > maxUploads {
-		e.reply(now, d, e.unavailable(now), fx)
-		return nil, false
-	}
-	var a *exchange.Answer
-	e.uploading(func() { body, done, a = e.upload.Handle(now, &d.Message, maxBody) })
-	if a != nil {
-		e.reply(now, d, *a, fx)
-	}
-	return body, done
-}
-
-// uploading counts what f changes of the body that is not whole.
-func (e *Endpoint) uploading(f func()) {
-	before := e.upload.Len()
-	f()
-	e.shard.uploads += e.upload.Len() - before
-}
-
-func (e *Endpoint) dropUpload() {
-	if e.upload != nil {
-		e.shard.uploads -= e.upload.Len()
-		e.upload = nil
-	}
 }
 
 // newcomer is the tenant of a device that registers and was not known: that of its

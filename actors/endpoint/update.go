@@ -32,7 +32,7 @@ func (e *Endpoint) update(now time.Time, d *Datagram, fx *Effects) {
 		return
 	}
 	changed, before := "", e.conn().TakePreviousAddress()
-	if len(m.Payload) > 0 || hasQuery(m) {
+	if len(m.Payload) > 0 || hasQuery(m) || isBlock(m) { // the last block of a body may be empty
 		was := e.outline()
 		if !e.change(now, d, fx) {
 			return
@@ -96,7 +96,7 @@ func hasQuery(m *coap.Message) bool {
 
 // change takes the parameters of an Update; false: it was answered, or must be repeated.
 func (e *Endpoint) change(now time.Time, d *Datagram, fx *Effects) bool {
-	earlierBlocks := e.unfinishedUpload()
+	earlierBlocks := e.unfinishedUpload(d.Path)
 	body, ok := e.uploaded(now, d, fx)
 	if !ok {
 		return false
