@@ -41,17 +41,28 @@ func TestSavingAReportKeepsAChangeMadeMeanwhile(t *testing.T) {
 	r := reader(t, n)
 	form := r.openTrackedForm(t, page, "save")
 	n.store(t, http.MethodPut, reports.Path+"/monthly", fields{"query": "q=meter&" + query, "to": []string{"new@example.com"}})
-	r.submit(t, page, form, http.StatusOK, "Saved.", "format", "csv", "unit", "m3")
+	r.submit(t, page, form, http.StatusOK, "Saved.", "format", "csv")
 	var stored reports.Report
 	n.readJSON(t, reports.Path+"/monthly", &stored)
-	if stored.Query != "q=meter&series=W.use&unit=m3&kind=total" || stored.Format != "csv" ||
+	if stored.Query != "q=meter&series=W.use&unit=l&kind=total" || stored.Format != "csv" ||
 		!slices.Equal(stored.To, []string{"new@example.com"}) {
 		t.Errorf("the form has stored %+v", stored)
 	}
 
 	form = r.openTrackedForm(t, page, "save")
 	n.store(t, http.MethodPut, reports.Path+"/monthly", fields{"query": query + "&rollover=1000"})
-	r.submit(t, page, form, http.StatusUnprocessableEntity, "has been changed to “rollover=1000”", "more", "period=day")
+	r.submit(t, page, form, http.StatusUnprocessableEntity, "“Devices” has been emptied", "unit", "m3")
+
+	form = r.openTrackedForm(t, page, "save")
+	n.store(t, http.MethodPut, reports.Path+"/monthly", fields{"to": []string{"third@example.com"}})
+	r.submit(t, page, form, http.StatusUnprocessableEntity, "changed to “third@example.com”", "to", "mine@example.com")
+
+	form = r.openTrackedForm(t, page, "save")
+	n.store(t, http.MethodPut, reports.Path+"/monthly", fields{"type": "alarms", "query": "severity=MAJOR"})
+	r.submit(t, page, form, http.StatusUnprocessableEntity, "type has been changed")
+	if n.readJSON(t, reports.Path+"/monthly", &stored); stored.Query != "severity=MAJOR" {
+		t.Errorf("the form for another type has stored %+v", stored)
+	}
 }
 
 func TestSavingAttributesKeepsAChangeMadeMeanwhile(t *testing.T) {
@@ -75,6 +86,7 @@ func TestSavingAttributesKeepsAChangeMadeMeanwhile(t *testing.T) {
 		t.Errorf("the form has stored %s", stored)
 	}
 
+	r.submit(t, page, form, http.StatusUnprocessableEntity, "changed to “009999”", "attr-customer", "000001")
 	position = r.openTrackedForm(t, page, "position")
 	n.store(t, http.MethodPut, object, fields{"c8y_Position": fields{"lat": 53.5, "lng": 10.1}})
 	r.submit(t, page, position, http.StatusUnprocessableEntity, "“Longitude” has been changed to “10.1”", "latitude", "53.6")

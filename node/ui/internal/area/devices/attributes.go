@@ -69,9 +69,7 @@ func newAttributesForm(v *web.Visit, values map[string]string, usual []string) *
 	names = slices.Compact(names)
 	var inputs []forms.Input
 	for _, name := range names {
-		inputs = append(inputs, forms.Input{
-			Name: attributeField + name, Label: devicelist.AttributeTitle(name), Value: values[name],
-		})
+		inputs = append(inputs, attributeInput(name, values[name]))
 	}
 	inputs = append(forms.TrackEdits(inputs),
 		forms.Input{Name: "newName", Label: "Name of a new attribute", Hint: "Letters and digits, such as address."},
@@ -81,6 +79,10 @@ func newAttributesForm(v *web.Visit, values map[string]string, usual []string) *
 
 // attributeField precedes an attribute's name in the name of its form field.
 const attributeField = "attr-"
+
+func attributeInput(name, value string) forms.Input {
+	return forms.Input{Name: attributeField + name, Label: devicelist.AttributeTitle(name), Value: value}
+}
 
 // changeAttributes applies the edited fields to the device's current attributes, so that an attribute that was added
 // or changed after the form was loaded stays.
@@ -93,9 +95,13 @@ func changeAttributes(v *web.Visit) (c forms.APIChange, err error) {
 	maps.Copy(values, d.Attributes().Map())
 	for field := range v.PostForm {
 		name, isAttribute := strings.CutPrefix(field, attributeField)
-		if isAttribute && attributes.IsName(name) && forms.IsEdited(v, field) {
-			values[name] = attributes.Normalize(v.PostForm.Get(field))
+		if !isAttribute || !attributes.IsName(name) || !forms.IsEdited(v, field) {
+			continue
 		}
+		if err := forms.CheckConflict(v, attributeInput(name, values[name])); err != nil {
+			return c, err
+		}
+		values[name] = attributes.Normalize(v.PostForm.Get(field))
 	}
 	if typed, value := v.FormText("newName"), attributes.Normalize(v.FormText("newValue")); typed != "" || value != "" {
 		name := strings.TrimPrefix(nameSeparators.Replace(strings.ToLower(typed)), attributes.Prefix)
@@ -147,10 +153,8 @@ func changePosition(v *web.Visit) (c forms.APIChange, err error) {
 	if !forms.IsEdited(v, "latitude") && !forms.IsEdited(v, "longitude") {
 		return forms.APIChange{Method: http.MethodPut, Path: platform.ObjectsPath + "/" + d.ID, Body: map[string]any{}}, nil
 	}
-	for _, in := range positionInputs(d) { // the coordinates belong together, so a newer one can be neither kept nor undone
-		if err := forms.CheckUnchanged(v, in); err != nil && !forms.IsEdited(v, in.Name) {
-			return c, err
-		}
+	if err := forms.CheckConflict(v, positionInputs(d)...); err != nil {
+		return c, err
 	}
 	if v.FormText("latitude") == "" && v.FormText("longitude") == "" {
 		return changeFragment(d.ID, attributes.PositionFragment, nil), nil

@@ -166,14 +166,11 @@ func changeReport(v *web.Visit) (forms.APIChange, error) {
 		return forms.APIChange{}, err
 	}
 	current, err := definitionInputs(v, &r.Definition)
+	if err == nil {
+		err = checkConflicts(v, &r.Definition, current)
+	}
 	if err != nil {
 		return forms.APIChange{}, err
-	}
-	for _, in := range current {
-		isList := in.Name == "more" || in.Name == "to" || in.Name == "severity" // an edit replaces all of its entries
-		if err := forms.CheckUnchanged(v, in); err != nil && isList && forms.IsEdited(v, in.Name) {
-			return forms.APIChange{}, err
-		}
 	}
 	body := postedDefinition(func(name string) string {
 		i := slices.IndexFunc(current, func(in forms.Input) bool { return in.Name == name })
@@ -183,4 +180,18 @@ func changeReport(v *web.Visit) (forms.APIChange, error) {
 		return current[i].Value
 	})
 	return forms.APIChange{Method: http.MethodPut, Path: apiPath(v), Body: body}, nil
+}
+
+// checkConflicts returns an error if the user's edits cannot be merged with the report's current definition d, whose
+// fields are in current. The parameters of the query depend on each other, so they count as one field.
+func checkConflicts(v *web.Visit, d *api.Definition, current []forms.Input) error {
+	if v.FormText("type") != d.Type {
+		return web.InvalidInput("Nothing was saved, because the report's type has been changed since you opened this page. " +
+			"Open the page again, and repeat your change.")
+	}
+	err := forms.CheckConflict(v, splitQuery(d.Type, d.Query)...)
+	for i := 0; i < len(current) && err == nil; i++ {
+		err = forms.CheckConflict(v, current[i])
+	}
+	return err
 }

@@ -2,6 +2,7 @@ package forms
 
 import (
 	"net/url"
+	"slices"
 	"strings"
 
 	"dormouse/node/ui/internal/kit/web"
@@ -28,13 +29,22 @@ func IsEdited(v *web.Visit, name string) bool {
 	return !shown.Has(name) || strings.TrimSpace(shown.Get(name)) != strings.TrimSpace(v.PostForm.Get(name))
 }
 
-// CheckUnchanged returns an error for the user if the stored value of a field is no longer the one with which the form
-// was shown. It serves for values that cannot be merged with the user's edit.
-func CheckUnchanged(v *web.Visit, current Input) error {
-	shown, _ := url.ParseQuery(v.PostForm.Get(shownField)) // keeps the values that are valid
-	if !shown.Has(current.Name) || shown.Get(current.Name) == current.Value || v.FormText(current.Name) == current.Value {
+// CheckConflict returns an error for the user if they have edited one of some fields that belong together, and somebody
+// else has changed one of these fields since the form was shown. The fields must have their current values.
+func CheckConflict(v *web.Visit, fields ...Input) error {
+	if !slices.ContainsFunc(fields, func(in Input) bool { return IsEdited(v, in.Name) }) {
 		return nil
 	}
-	return web.InvalidInput("The field “%s” has been changed to “%s” since you opened this page. "+
-		"Open the page again, and repeat your change.", current.Label, current.Value)
+	shown, _ := url.ParseQuery(v.PostForm.Get(shownField)) // keeps the values that are valid
+	for _, in := range fields {
+		if shown.Has(in.Name) && shown.Get(in.Name) != in.Value && v.FormText(in.Name) != in.Value {
+			change := "changed to “" + in.Value + "”"
+			if in.Value == "" {
+				change = "emptied"
+			}
+			return web.InvalidInput("Nothing was saved, because the field “%s” has been %s since you opened this page. "+
+				"Open the page again, and repeat your change.", in.Label, change)
+		}
+	}
+	return nil
 }
