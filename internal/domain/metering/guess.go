@@ -40,7 +40,7 @@ func Guess(samples []Sample) (kind Kind, interval time.Duration) {
 		if countRestarts(samples) < 3 { // a counter that starts again each day is of neither kind
 			kind = Total
 		}
-	case falls >= 3 && (isMostlyZero || 10*falls >= len(pauses) && fallsNoticeably(samples)):
+	case falls >= 3 && (isMostlyZero || 10*falls >= len(pauses) && fallsNoticeably(samples)) && !fallsOnlyToZero(samples):
 		kind = Interval
 	}
 	if len(pauses) > 0 {
@@ -48,6 +48,32 @@ func Guess(samples []Sample) (kind Kind, interval time.Duration) {
 		interval = nearestInterval(pauses[(len(pauses)-1)/2])
 	}
 	return kind, interval
+}
+
+// fallsOnlyToZero reports whether the readings clearly never fall except to 0. That is true of a counter that starts
+// again each day, and of a total with many false zeros.
+func fallsOnlyToZero(samples []Sample) bool {
+	const enough = 5
+	var steps, adjacentSteps int // from one reading other than 0 to the next one, and those with no 0 between them
+	var previous float64
+	hasRisen, hasRestarted := false, false
+	for i, s := range samples {
+		if s.Value == 0 {
+			continue
+		}
+		if previous != 0 {
+			isAdjacent := samples[i-1].Value != 0
+			if s.Value < previous && isAdjacent {
+				return false
+			}
+			if steps++; isAdjacent {
+				adjacentSteps++
+			}
+			hasRisen, hasRestarted = hasRisen || s.Value > previous, hasRestarted || s.Value < previous
+		}
+		previous = s.Value
+	}
+	return adjacentSteps >= enough || steps >= enough && hasRisen && !hasRestarted
 }
 
 // countRestarts counts the falls to less than half, from which the readings rise without regaining the previous level.

@@ -254,6 +254,10 @@ func TestGuess(t *testing.T) {
 		{append(make([]float64, 20), 5, 9, 14, 20, 0, 0), Day, " 24h0m0s"},
 		{append(make([]float64, 20), 5, 9, 14, 20, 20), Day, "total 24h0m0s"},
 		{slices.Repeat([]float64{0, 0, 2, 5, 9, 14, 20, 21}, 5), time.Hour, " 1h0m0s"},
+		{slices.Repeat(append(make([]float64, 15), 30, 60, 100, 150, 200, 250, 280, 300, 300), 4), time.Hour, " 1h0m0s"},
+		{slices.Repeat(append(make([]float64, 21), 300, 300, 300), 4), time.Hour, " 1h0m0s"},
+		{slices.Repeat(append(make([]float64, 20), 30, 80, 40, 10), 4), time.Hour, "interval 1h0m0s"},
+		{[]float64{0, 0, 500, 0, 0, 510, 0, 0, 515, 0, 0, 520, 0, 0, 520, 0, 0, 540, 0}, time.Hour, " 1h0m0s"},
 		{[]float64{10, 11, 12, 13, 0, 14, 15, 16, 17, 0, 0, 18, 19, 20, 21, 0, 22, 23}, time.Hour, "total 1h0m0s"},
 	} {
 		var samples []Sample
