@@ -2,6 +2,8 @@ package app_test
 
 import (
 	"fmt"
+	"os"
+	"path/filepath"
 	"regexp"
 	"slices"
 	"strings"
@@ -74,4 +76,8 @@ func TestImportAndExportFollowTheCurrentGroups(t *testing.T) {
 	groups("assign Pier a")
 	upload(update, header+"a;;Pier\n", `^1 updated.*changed: PATH\]`)
 	d.awaitTable("?depth=all", "Key 2 0 0", "Lab 1 0 0", "Nord 0 0 0", "Pier 1 0 0", "South 2 0 0")
+
+	file := filepath.Join(t.TempDir(), "update.csv")
+	check(t, os.WriteFile(file, []byte(header+"a;;South\nc;;Lab\n"), 0o600))
+	wantText(t, n.runCommand(t, "devices", "import", "--update", file), "also remain in other groups: c.")
 }

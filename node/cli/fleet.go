@@ -136,9 +136,13 @@ func (p *people) printFaults(id ids.Operation, before int) (bad int, err error) 
 	}
 	endpoint := provision.Fields()[0].Column
 	hint := false
+	var inSeveralGroups []string
 	for _, row := range rows[1:] {
 		differs := strings.Contains(row[4], connector.DiffersIn)
 		hint = hint || differs
+		if strings.Contains(row[4], connector.RemainsIn) {
+			inSeveralGroups = append(inSeveralGroups, shown(provision.Unguard(row[1])))
+		}
 		if result := row[2]; result == "created" || result == "updated" || result == "deleted" || result == "duplicate" && row[3] == endpoint && !differs {
 			continue // it was done, or has been before
 		}
@@ -149,7 +153,21 @@ func (p *people) printFaults(id ids.Operation, before int) (bad int, err error) 
 	if hint {
 		_ = p.say("To change existing devices whose settings differ from the file, use --update.")
 	}
+	p.tellOtherGroups(inSeveralGroups)
 	return bad, nil
+}
+
+// tellOtherGroups names the devices whose PATH has changed, but that have not left all their other groups.
+func (p *people) tellOtherGroups(devices []string) {
+	const maxNamed = 20
+	if len(devices) == 0 {
+		return
+	}
+	list := strings.Join(devices[:min(len(devices), maxNamed)], ", ")
+	if len(devices) > maxNamed {
+		list += fmt.Sprintf(" and %d more", len(devices)-maxNamed)
+	}
+	_ = p.say("These devices have joined the group in PATH, and also remain in other groups: %s.", list)
 }
 
 func (p *people) export(keys bool) error {

@@ -106,8 +106,8 @@ func (w *worker) otherGroupsHint(line *provision.Line) string {
 	case err != nil || count < 2: // the line has been applied, so an error only loses the remark
 		return ""
 	case count == 2:
-		return ". The device also remains in 1 other group"
+		return connector.RemainsIn + "1 other group"
 	default:
-		return fmt.Sprintf(". The device also remains in %d other groups", count-1)
+		return fmt.Sprintf("%s%d other groups", connector.RemainsIn, count-1)
 	}
 }
