@@ -169,8 +169,7 @@ func (k *Keeper) Recorder(tenant string, device ids.Object, m Mark, b *wire.Batc
 		return nil, err
 	}
 	r := &Recorder{place: Place{k.State, k.Shard, t, device}, mark: m, packer: p, cachedAlarm: k.CachedAlarm, scratch: k.scratch[:0]}
-	r.pending.log = r.firstWrites[:0]
-	r.tracksEarliest = k.Level != nil && k.Level() >= format.Fifth
+	r.level, r.pending.log = k.Level, r.firstWrites[:0]
 	if !m.Checked {
 		if err := r.checkMark(b); err != nil {
 			return nil, fmt.Errorf("history: cannot verify the history metadata of device %s: %w", device, err)

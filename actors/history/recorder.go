@@ -5,6 +5,7 @@ import (
 	"math"
 	"time"
 
+	"dormouse/codec/format"
 	"dormouse/codec/lwm2m"
 	"dormouse/codec/series"
 	"dormouse/internal/domain/changelog"
@@ -54,7 +55,7 @@ type Recorder struct {
 	cachedAlarm func(key []byte) ([]byte, bool) // Keeper.CachedAlarm; nil once alarms is loaded
 	recounted   []*series.Alarm                 // current state of the alarms taken from cachedAlarm
 
-	tracksEarliest bool // the format level allows series.Alarm.Earliest
+	level func() format.Level // Keeper.Level
 
 	log         *changelog.Subject // if nil, changes are not logged
 	pending     pending

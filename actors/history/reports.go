@@ -12,6 +12,7 @@ import (
 	"strings"
 	"time"
 
+	"dormouse/codec/format"
 	"dormouse/codec/mapping"
 	"dormouse/codec/series"
 	"dormouse/codec/wire"
@@ -119,7 +120,7 @@ func (r *Recorder) raise(at time.Time, stamped bool, a *series.Alarm, latest map
 		r.noteSeverity(old, a)
 		before := old.State()
 		old.Count += max(1, a.Count)
-		if r.tracksEarliest && ms > 0 && ms < old.FirstOccurrence().UnixMilli() {
+		if ms > 0 && ms < old.FirstOccurrence().UnixMilli() && r.level != nil && r.level() >= format.Fifth {
 			old.Earliest = ms
 		}
 		old.Time, old.Updated, old.Other = max(old.Time, ms), a.Updated, withLatest(old.Other, latest)
