@@ -32,6 +32,7 @@ func (c caller) addHalfHourMeter(name string, readings int) (id string) {
 func TestConsumptionOnThreeNodes(t *testing.T) {
 	t.Parallel() // it waits more than it works
 	a, b, third := threeWithDevice(t)
+	a.settled()
 	c := caller{t, a.api}
 	c.post(platform.RetentionPath, `{"maximumAge":3650}`)
 	for _, m := range []*mate{b, third} {

@@ -28,7 +28,8 @@ type fixture struct {
 	node    *telemetrytest.Node
 	devices []backend.FoundDevice
 	groups  consumption.Groups
-	gaps    backend.Gaps
+	// outageEnd is the time until which a shard is missing from each search.
+	outageEnd time.Time
 }
 
 func newFixture(t *testing.T) *fixture {
@@ -65,7 +66,10 @@ func (f *fixture) FindInShard(_ context.Context, shard ids.Shard, _ words.Search
 func (f *fixture) page(all []backend.FoundDevice, p backend.Page) backend.Found {
 	first, _ := strconv.Atoi(p.Cursor)
 	end := min(first+p.Size, len(all))
-	found := backend.Found{Devices: slices.Clone(all[first:end]), Count: backend.FoundCount{Total: int64(len(all))}, Gaps: f.gaps}
+	found := backend.Found{Devices: slices.Clone(all[first:end]), Count: backend.FoundCount{Total: int64(len(all))}}
+	if time.Now().Before(f.outageEnd) {
+		found.Missing = []backend.MissingShards{{}}
+	}
 	if end < len(all) {
 		found.Cursor = strconv.Itoa(end)
 	}

@@ -24,9 +24,11 @@ type Finder interface {
 
 // A search is repeated up to searchRetries times, after pauses of searchPause, while a shard's leader is still
 // loading its table of devices. That happens after a restart, and when a search first needs groups or attributes.
+// A shard that does not respond may be changing its leader, and gets leaderPatience for that.
 const (
-	searchRetries = 25
-	searchPause   = 100 * time.Millisecond
+	searchRetries  = 25
+	searchPause    = 100 * time.Millisecond
+	leaderPatience = 2 * time.Second
 )
 
 var errUnavailable = backend.Refuse(backend.ErrBusy,
@@ -57,12 +59,13 @@ type findFunc func(p backend.Page) (backend.Found, error)
 
 // findCompletely returns a page from which no shard is missing, or else errUnavailable.
 func findCompletely(ctx context.Context, find findFunc, p backend.Page) (backend.Found, error) {
-	for retries := 0; ; retries++ {
+	for retries, begun := 0, time.Now(); ; retries++ {
 		found, err := find(p)
 		if err != nil || found.Gaps.None() {
 			return found, err
 		}
-		if len(found.Missing) > 0 || retries == searchRetries || !timing.Sleep(ctx, searchPause) {
+		isDown := len(found.Missing) > 0 && time.Since(begun) >= leaderPatience
+		if isDown || retries == searchRetries || !timing.Sleep(ctx, searchPause) {
 			return found, errUnavailable
 		}
 	}

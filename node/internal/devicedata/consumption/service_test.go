@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"dormouse/codec/format"
@@ -188,7 +189,6 @@ func TestQueriesThatCannotBeAnswered(t *testing.T) {
 		{addDevices(4000), "dateFrom=2026-10-01&", 422, "4001 devices and 25 days make 100025 rows"},
 		{addDevices(0), "source=77&", 404, "no device with ID 77"},
 		{addDevices(0), "by=group&parent=77&", 404, "no group with ID 77"},
-		{func(f *fixture) { f.gaps.Missing = []backend.MissingShards{{}} }, "", 503, "temporarily unavailable"},
 		{func(f *fixture) { f.node.Env.Level = func() format.Level { return format.Fourth } }, "", 409, "upgrade"},
 		{respond(func(*consumption.Request, *consumption.Part) error { return backend.ErrUnknown }), "", 503, "temporarily"},
 		{respond(func(r *consumption.Request, p *consumption.Part) error { p.Read = r.MaxRead + 1; return nil }), "", 422, "10 million"},
@@ -307,5 +307,18 @@ func TestCallsAreGolden(t *testing.T) {
 	}
 	if got, want := strings.Join(got, "\n"), strings.Join(want, "\n"); got != want {
 		t.Errorf("got\n%s\nwant\n%s", got, want)
+	}
+}
+
+func TestAQueryWaitsForAChangeOfLeaderButNotForAnOutage(t *testing.T) {
+	for outage, want := range map[time.Duration]error{time.Second: nil, time.Minute: backend.ErrBusy} {
+		synctest.Test(t, func(t *testing.T) {
+			f := newFixture(t)
+			f.addDevice("n1", nil)
+			f.outageEnd = time.Now().Add(outage)
+			if _, err := f.ByDevice(t.Context(), f.query(longDay)); !errors.Is(err, want) {
+				t.Errorf("with an outage of %s, the query ends with %v, want %v", outage, err, want)
+			}
+		})
 	}
 }
