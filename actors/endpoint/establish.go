@@ -57,7 +57,7 @@ func (e *Endpoint) establish(now time.Time, ev *Establish, fx *Effects) {
 		return
 	}
 	isPulling := e.firmware().Job() != nil && e.firmware().Job().Stage == firmware.Pull
-	if e.conn().IsOvertaken(now, ev.Path, h.Begun, e.at.LastUpdate) || !isPulling && e.isAbandoned(now, &h) {
+	if e.conn().IsOvertaken(now, ev.Path, h.Begun, e.at.LastUpdate) || !isPulling && e.isAbandoned(now, ev) {
 		replyError(ev.Reply, ErrOvertaken, fx)
 		return
 	}

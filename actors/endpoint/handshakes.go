@@ -45,8 +45,8 @@ func (e *Endpoint) handshakeHistory() handshakes.History {
 // isAbandoned reports whether a full DTLS handshake began clearly before that of the device's newest session. The
 // device has then given it up, and its last flight was delayed. For a resumed handshake, session.Resumption.Turn
 // decides that instead.
-func (e *Endpoint) isAbandoned(now time.Time, h *conn.Handshake) bool {
-	if now.Sub(h.Begun) < handshakes.MinPatience || h.IsResumed || h.Path.IsStream() || e.shard.Env.level() < format.Fifth {
+func (e *Endpoint) isAbandoned(now time.Time, ev *Establish) bool {
+	if ev.Age < handshakes.MinPatience || ev.IsResumed || ev.Path.IsStream() || e.shard.Env.level() < format.Fifth {
 		return false
 	}
 	current := e.conn().SessionBegunAt()
@@ -54,7 +54,7 @@ func (e *Endpoint) isAbandoned(now time.Time, h *conn.Handshake) bool {
 		history := e.handshakeHistory()
 		current = history.NewestBegun()
 	}
-	return current.Sub(h.Begun) > handshakes.MinPatience && !current.After(now) // the clock may have been set back
+	return current.Sub(now.Add(-ev.Age)) > handshakes.MinPatience && !current.After(now) // the clock may have been set back
 }
 
 // deleteHandshakes deletes the handshake history of a device that is removed or loses its credentials.

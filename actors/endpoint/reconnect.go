@@ -46,7 +46,7 @@ func (e *Endpoint) noteRequestsInPause(now time.Time) {
 func (e *Endpoint) awaitsOldStream(now time.Time, d *Datagram, before exchange.Upload, fx *Effects) bool {
 	isDeferred := e.conn().DefersRequest(now, d.Path, &d.Message, fx)
 	if isDeferred && isBlock(&d.Message) {
-		e.setUpload(d.Path, before)
+		e.setUpload(d, before)
 	}
 	return isDeferred
 }

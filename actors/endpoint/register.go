@@ -30,7 +30,7 @@ func (e *Endpoint) register(now time.Time, d *Datagram, fx *Effects) {
 		e.refuse(now, d, code, RegisterRefused, reason, fx)
 		return
 	}
-	earlierBlocks := e.unfinishedUpload(d.Path)
+	earlierBlocks := e.unfinishedUpload(d)
 	body, ok := e.uploaded(now, d, fx)
 	if !ok {
 		if !e.conn().HasOtherOpenStream(d.Path) { // that connection stays in use until the Register is complete
@@ -59,6 +59,7 @@ func (e *Endpoint) register(now time.Time, d *Datagram, fx *Effects) {
 	}
 	cutOffRead := cutsOffJobRead(e)
 	e.stop(now, agenda.Registered)
+	e.dropUploads() // the device may have restarted, and would never complete them
 	e.shelve(now, fx)
 	if err := e.welcome(now, q.Endpoint, fx); err != nil {
 		e.refuse(now, d, coap.ServiceUnavailable, RegisterRefused, "the server cannot read the device's stored records", fx)

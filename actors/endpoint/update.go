@@ -96,7 +96,7 @@ func hasQuery(m *coap.Message) bool {
 
 // change takes the parameters of an Update; false: it was answered, or must be repeated.
 func (e *Endpoint) change(now time.Time, d *Datagram, fx *Effects) bool {
-	earlierBlocks := e.unfinishedUpload(d.Path)
+	earlierBlocks := e.unfinishedUpload(d)
 	body, ok := e.uploaded(now, d, fx)
 	if !ok {
 		return false

@@ -4,34 +4,45 @@ import (
 	"slices"
 	"time"
 
+	"dormouse/actors/intake"
 	"dormouse/codec/coap"
 	"dormouse/codec/exchange"
-	"dormouse/codec/wire"
 )
 
 const (
 	// maxUploads bounds the incomplete bodies of a shard, in bytes: strangers could begin one for each name that they
 	// invent.
 	maxUploads = 4 << 20
-	// maxUploadsOfEndpoint bounds the incomplete bodies of one endpoint.
+	// maxUploadsOfEndpoint bounds the incomplete bodies of one endpoint. It exceeds the three that one connection can have.
 	maxUploadsOfEndpoint = 4
 )
 
-// uploads holds an endpoint's incomplete request bodies, oldest first. Each TCP connection has its own. All datagrams
-// share one, because a NAT can change a device's address between two blocks.
+// uploads holds an endpoint's incomplete request bodies, oldest first.
 type uploads struct{ list []upload }
 
 type upload struct {
 	exchange.Upload
-	stream uint32 // wire.ReturnPath.Stream
+	slot uploadSlot
 }
 
-// indexOf returns the position of the path's body, or -1. u may be nil.
-func (u *uploads) indexOf(path wire.ReturnPath) int {
+// uploadSlot says which body a block belongs to. Each TCP connection has one body for each kind of request. All
+// datagrams count as one connection, because a NAT can change a device's address between two blocks.
+type uploadSlot struct {
+	stream uint32 // wire.ReturnPath.Stream
+	target intake.Target
+}
+
+func slotOf(d *Datagram) uploadSlot {
+	target, _ := intake.Sort(&d.Message)
+	return uploadSlot{d.Path.Stream, target}
+}
+
+// indexOf returns the position of the slot's body, or -1. u may be nil.
+func (u *uploads) indexOf(slot uploadSlot) int {
 	if u == nil {
 		return -1
 	}
-	return slices.IndexFunc(u.list, func(one upload) bool { return one.stream == path.Stream })
+	return slices.IndexFunc(u.list, func(one upload) bool { return one.slot == slot })
 }
 
 func (u *uploads) bytes() (n int) {
@@ -61,36 +72,46 @@ func (e *Endpoint) uploaded(now time.Time, d *Datagram, fx *Effects) (body []byt
 		e.reply(now, d, e.unavailable(now), fx)
 		return nil, false
 	}
-	u := e.unfinishedUpload(d.Path)
+	u := e.unfinishedUpload(d)
+	if slotOf(d).target == intake.Send && u.Overlaps(now, &d.Message) { // joined blocks would acknowledge lost values
+		e.refuse(now, d, coap.ServiceUnavailable, SendRefused, "another block-wise Send is in progress", fx)
+		return nil, false
+	}
 	body, done, a := u.Handle(now, &d.Message, maxBody)
-	e.setUpload(d.Path, u)
+	if b, _, _ := d.Message.Block(coap.OptBlock1); b.Num > 0 || b.More { // a body of one block leaves the other one alone
+		e.setUpload(d, u)
+	}
 	if a != nil {
 		e.reply(now, d, *a, fx)
 	}
 	return body, done
 }
 
-// unfinishedUpload returns a copy of the blocks that have arrived over a path so far.
-func (e *Endpoint) unfinishedUpload(path wire.ReturnPath) exchange.Upload {
-	if i := e.uploads.indexOf(path); i >= 0 {
+// unfinishedUpload returns a copy of the blocks that have arrived before d. It is empty if d is not a block.
+func (e *Endpoint) unfinishedUpload(d *Datagram) exchange.Upload {
+	if !isBlock(&d.Message) {
+		return exchange.Upload{}
+	}
+	if i := e.uploads.indexOf(slotOf(d)); i >= 0 {
 		return e.uploads.list[i].Upload
 	}
 	return exchange.Upload{}
 }
 
-// setUpload replaces the blocks of a path. If there is no room, it drops the oldest body that is not from the device's
-// current path.
-func (e *Endpoint) setUpload(path wire.ReturnPath, blocks exchange.Upload) {
+// setUpload replaces the blocks of the body to which d belongs. If there is no room, it drops the oldest body that is
+// not from the device's current connection.
+func (e *Endpoint) setUpload(d *Datagram, blocks exchange.Upload) {
+	slot := slotOf(d)
 	e.changeUploads(func(u *uploads) {
-		if i := u.indexOf(path); i >= 0 {
+		if i := u.indexOf(slot); i >= 0 {
 			u.list[i].Upload = blocks
 			return
 		}
 		if len(u.list) == maxUploadsOfEndpoint && blocks.Len() > 0 {
-			oldest := slices.IndexFunc(u.list, func(one upload) bool { return one.stream != e.at.Path.Stream })
+			oldest := slices.IndexFunc(u.list, func(one upload) bool { return one.slot.stream != e.at.Path.Stream })
 			u.list = slices.Delete(u.list, oldest, oldest+1)
 		}
-		u.list = append(u.list, upload{blocks, path.Stream})
+		u.list = append(u.list, upload{blocks, slot})
 	})
 }
 

@@ -7,13 +7,20 @@ import (
 	"time"
 
 	"dormouse/codec/coap"
+	"dormouse/codec/exchange"
+	"dormouse/codec/lwm2m"
 )
 
 // updateBlock handles a block of an Update that arrives over a TCP connection, or over UDP if stream is 0, and checks
 // the response. Each block has up to 16 bytes.
 func (w *waiter) updateBlock(stream, number uint32, isLast bool, body string, want coap.Code) {
 	w.t.Helper()
-	d, option := w.updateOver(stream, 0), number<<4
+	w.block(w.updateOver(stream, 0), number, isLast, body, want)
+}
+
+func (w *waiter) block(d *Datagram, number uint32, isLast bool, body string, want coap.Code) {
+	w.t.Helper()
+	option := number << 4
 	if !isLast {
 		option |= 8
 	}
@@ -21,7 +28,7 @@ func (w *waiter) updateBlock(stream, number uint32, isLast bool, body string, wa
 	d.Message.Payload = []byte(body)
 	w.handle(d)
 	if !slices.ContainsFunc(w.fx.Sends, func(s Send) bool { return coap.Code(s.Payload[1]) == want }) {
-		w.t.Fatalf("block %q over stream %d: the endpoint sends %v, want %s", body, stream, w.fx.Sends, want)
+		w.t.Fatalf("block %q over stream %d: the endpoint sends %v, want %s", body, d.Path.Stream, w.fx.Sends, want)
 	}
 }
 
@@ -73,4 +80,37 @@ func TestALastBlockFromAnAbandonedPathDoesNotDisplaceANewerConnection(t *testing
 			t.Errorf("the device has the stream %d", w.e.at.Path.Stream)
 		}
 	}
+}
+
+// sendBlock handles a block of 16 bytes of a Send over UDP, and checks the response.
+func (w *waiter) sendBlock(number uint32, isLast bool, body string, want coap.Code) {
+	w.t.Helper()
+	d := w.atLocation(9, 0)
+	d.Message.Options = nil
+	d.Message.AddString(coap.OptUriPath, "dp")
+	d.Message.AddUint(coap.OptContentFormat, uint32(lwm2m.FormatSenMLJSON))
+	w.block(d, number, isLast, body, want)
+}
+
+// Anjay interleaves the blocks of two Sends, and nothing in a block shows to which of them it belongs.
+func TestOverlappingSendsAreNotJoined(t *testing.T) {
+	const a0, b0, last = `[{"n":"/3/0/9"  `, `[{"n":"/3/0/10" `, `,"v":1}]`
+	w := newWaiter(t)
+	w.sendBlock(0, false, a0, coap.Continue)
+	w.sendBlock(0, false, a0, coap.Continue) // a new attempt
+	w.sendBlock(0, false, b0, coap.ServiceUnavailable)
+	w.sendBlock(0, true, `[]`, coap.BadRequest) // a Send of one block, without values
+	w.updateBlock(0, 0, false, "</1/0>,</3/0>,</", coap.Continue)
+	w.sendBlock(0, false, b0, coap.ServiceUnavailable)
+	if kept := w.e.uploads.list[0].Len(); kept != len(a0) {
+		t.Errorf("%d bytes of the first Send are kept", kept)
+	}
+	w.sendBlock(1, true, last, coap.Changed)
+	w.updateBlock(0, 1, true, "5/0>", coap.Changed)
+
+	w.sendBlock(0, false, b0, coap.Continue)
+	w.now = w.now.Add(exchange.MaxTransmitWait) // the device has given up that Send
+	w.sendBlock(0, false, a0, coap.Continue)
+	w.handle(w.register(9, 0)) // it has restarted
+	w.sendBlock(0, false, b0, coap.Continue)
 }
