@@ -70,7 +70,20 @@ func (o among) Finalize(ctx context.Context) (backend.Format, error) {
 	case err != nil:
 		return backend.Format{}, fmt.Errorf("%w: %w", backend.ErrBusy, err)
 	}
+	o.a.awaitLevel(ctx, level)
 	return backend.Format{Level: int(level)}, nil
+}
+
+// awaitLevel gives this node a few seconds to apply a format level that the cluster has committed, so that the caller's
+// next request can use the new features.
+func (a *App) awaitLevel(ctx context.Context, level format.Level) {
+	ctx, cancel := context.WithTimeout(ctx, 3*time.Second)
+	defer cancel()
+	for a.formats.Level() < level {
+		if !timing.Sleep(ctx, 20*time.Millisecond) {
+			return
+		}
+	}
 }
 
 // levelReadableByAll returns the newest data format version (format level) that all nodes can read, or 0 if the
