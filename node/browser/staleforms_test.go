@@ -78,7 +78,10 @@ func TestSavingAttributesKeepsAChangeMadeMeanwhile(t *testing.T) {
 		"dormouse_Attributes": fields{"address": "Road 1", "customer": "009999", "floor": "third"},
 		"c8y_Position":        fields{"lat": 53.5, "lng": 9.9},
 	})
-	r.submit(t, page, form, http.StatusUnprocessableEntity, `name="attr-floor" value="third"`, "newName", "#")
+	rejected := r.submit(t, page, form, http.StatusUnprocessableEntity, `name="attr-floor" value="third"`, "newName", "#")
+	if !strings.Contains(rejected, "attr-customer=004711&attr-floor=third") {
+		t.Errorf("the form does not remember the values with which its fields were first shown: %s", rejected)
+	}
 	r.submit(t, page, form, http.StatusOK, "Saved", "newName", "", "attr-address", "Road 1a")
 	r.submit(t, page, position, http.StatusOK, "Saved")
 	stored := n.expect(t, http.StatusOK, http.MethodGet, object, "")
@@ -89,6 +92,9 @@ func TestSavingAttributesKeepsAChangeMadeMeanwhile(t *testing.T) {
 	r.submit(t, page, form, http.StatusUnprocessableEntity, "changed to “009999”", "attr-customer", "000001")
 	position = r.openTrackedForm(t, page, "position")
 	n.store(t, http.MethodPut, object, fields{"c8y_Position": fields{"lat": 53.5, "lng": 10.1}})
-	r.submit(t, page, position, http.StatusUnprocessableEntity, "“Longitude” has been changed to “10.1”", "latitude", "53.6")
+	again := r.submit(t, page, position, http.StatusUnprocessableEntity, "“Longitude” has been changed to “10.1”", "latitude", "53.6")
+	if !strings.Contains(again, `value="latitude=53.5&longitude=10.1"`) || strings.Contains(again, "53.6") {
+		t.Errorf("after a conflict, the form does not show the stored position: %s", again)
+	}
 	r.submit(t, page, position, http.StatusOK, "Saved", "longitude", "10.1")
 }

@@ -186,10 +186,10 @@ func changeReport(v *web.Visit) (forms.APIChange, error) {
 // fields are in current. The parameters of the query depend on each other, so they count as one field.
 func checkConflicts(v *web.Visit, d *api.Definition, current []forms.Input) error {
 	if v.FormText("type") != d.Type {
-		return web.InvalidInput("Nothing was saved, because the report's type has been changed since you opened this page. " +
-			"Open the page again, and repeat your change.")
+		return forms.Conflict(v, "The report's type has been changed")
 	}
-	err := forms.CheckConflict(v, splitQuery(d.Type, d.Query)...)
+	query := current[:len(splitQuery(d.Type, d.Query))]
+	err := forms.CheckConflict(v, query...)
 	for i := 0; i < len(current) && err == nil; i++ {
 		err = forms.CheckConflict(v, current[i])
 	}

@@ -51,6 +51,9 @@ func NewChangeForm(v *web.Visit, do, button, style string, inputs ...Input) *Cha
 		isNewField := v.PostForm.Has(shownField) && !v.PostForm.Has(in.Name) // it must not look as if it had been cleared
 		if v.PostForm.Get("do") == do && restorable && !isNewField {
 			inputs[i].Value = v.PostForm.Get(in.Name)
+			if in.Name == shownField && v.PostForm.Has(shownField) {
+				inputs[i].Value = withNewFields(inputs[i].Value, in.Value)
+			}
 		}
 	}
 	return &ChangeForm{do, button, style, inputs}

@@ -1,6 +1,7 @@
 package forms
 
 import (
+	"maps"
 	"net/url"
 	"slices"
 	"strings"
@@ -38,13 +39,27 @@ func CheckConflict(v *web.Visit, fields ...Input) error {
 	shown, _ := url.ParseQuery(v.PostForm.Get(shownField)) // keeps the values that are valid
 	for _, in := range fields {
 		if shown.Has(in.Name) && shown.Get(in.Name) != in.Value && v.FormText(in.Name) != in.Value {
-			change := "changed to “" + in.Value + "”"
 			if in.Value == "" {
-				change = "emptied"
+				return Conflict(v, "The field “"+in.Label+"” has been emptied")
 			}
-			return web.InvalidInput("Nothing was saved, because the field “%s” has been %s since you opened this page. "+
-				"Open the page again, and repeat your change.", in.Label, change)
+			return Conflict(v, "The field “"+in.Label+"” has been changed to “"+OptionLabel(in.Options, in.Value)+"”")
 		}
 	}
 	return nil
+}
+
+// Conflict returns the error for a form that is outdated by a change, which is described by the beginning of a
+// sentence. The form is shown again with the stored values instead of the user's input.
+func Conflict(v *web.Visit, change string) error {
+	v.PostForm.Del("do") // NewChangeForm then takes nothing from the request
+	return web.InvalidInput("%s since you opened this page. The form now shows what is stored. "+
+		"Repeat your change if it is still needed.", change)
+}
+
+// withNewFields returns the posted value of shownField, with the fields that only its current value has.
+func withNewFields(posted, current string) string {
+	all, _ := url.ParseQuery(current)   // TrackEdits has encoded it
+	before, _ := url.ParseQuery(posted) // keeps the values that are valid
+	maps.Copy(all, before)
+	return all.Encode()
 }
