@@ -73,6 +73,7 @@ func (m *shardMeasurements) sampleDevice(ctx context.Context, part *consumption.
 		sample := part.Sample(one.Fragment+"."+one.Name, one.Unit)
 		sample.Guesses = append(sample.Guesses, consumption.Guess{
 			Kind: kind, Interval: interval, Level: metering.HighLevel(readings[one]),
+			Restarts: kind == "" && metering.Accumulates(readings[one]),
 		})
 	}
 	return err

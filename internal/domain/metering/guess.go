@@ -50,6 +50,21 @@ func Guess(samples []Sample) (kind Kind, interval time.Duration) {
 	return kind, interval
 }
 
+// Accumulates reports whether the readings clearly grow between their falls. Whatever their kind is, adding them up as
+// interval readings would count the same consumption many times.
+func Accumulates(samples []Sample) bool {
+	var rises, falls int
+	samples = withoutCorrected(samples)
+	for i := 1; i < len(samples); i++ {
+		if samples[i].Value > samples[i-1].Value {
+			rises++
+		} else if samples[i].Value < samples[i-1].Value {
+			falls++
+		}
+	}
+	return rises >= 10 && rises > 3*falls
+}
+
 // fallsOnlyToZero reports whether the readings clearly never fall except to 0. That is true of a counter that starts
 // again each day, and of a total with many false zeros.
 func fallsOnlyToZero(samples []Sample) bool {

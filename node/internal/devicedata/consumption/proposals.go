@@ -65,6 +65,8 @@ type Guess struct {
 	Kind     metering.Kind `json:"kind,omitempty"`
 	Interval time.Duration `json:"interval,omitempty"`
 	Level    float64       `json:"level,omitempty"` // see metering.HighLevel
+	// Restarts is true if the kind is unknown, although the readings accumulate; see metering.Accumulates.
+	Restarts bool `json:"restarts,omitempty"`
 }
 
 // Sample returns the entry for a series and unit, and adds it if necessary. It returns nil if the part is full, or if
@@ -163,6 +165,9 @@ func (s *SeriesSample) proposal() Proposal {
 	case looksTotal && looksInterval:
 		p.Doubt = fmt.Sprintf("The readings look like running totals for %d of the devices, and like the consumption in "+
 			"each interval for %d.", kinds[metering.Total], kinds[metering.Interval])
+	case looksInterval && slices.ContainsFunc(s.Guesses, func(g Guess) bool { return g.Restarts }):
+		p.Doubt = "Some devices seem to report the consumption in each interval, but others report a counter that " +
+			"starts again regularly."
 	case looksInterval && levels[""] > 10*levels[metering.Interval]:
 		p.Doubt = "Some devices seem to report the consumption in each interval, but others have much higher readings " +
 			"that hardly change, and may be running totals."

@@ -264,6 +264,7 @@ func TestNoKindIsProposedThatWouldGiveWrongValues(t *testing.T) {
 	}{
 		"running totals for 1 of the devices": {append(slices.Repeat([][]int64{intervals}, 400), totals), time.Hour},
 		"hardly change":                       {[][]int64{intervals, {5000, 5000, 5003}}, time.Hour},
+		"starts again regularly":              {[][]int64{intervals, slices.Repeat([]int64{5, 9, 20, 30, 44, 50, 70, 90}, 5)}, time.Hour},
 		"divides an hour":                     {[][]int64{intervals}, 6 * time.Hour},
 	} {
 		f := newFixture(t)
