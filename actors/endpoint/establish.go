@@ -84,6 +84,7 @@ func (h connHost) SessionBeginning(now time.Time, fx *Effects) { h.e.forgetReque
 func (e *Endpoint) forgetRequests(now time.Time, fx *Effects) {
 	e.interrupt(now, fx)
 	e.voidAttempts(now, fx)
+	e.abandonUploads()
 	e.firmware().Tell(now, firmware.NewSession{}, fx)
 }
 

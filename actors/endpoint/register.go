@@ -59,7 +59,7 @@ func (e *Endpoint) register(now time.Time, d *Datagram, fx *Effects) {
 	}
 	cutOffRead := cutsOffJobRead(e)
 	e.stop(now, agenda.Registered)
-	e.dropUploads() // the device may have restarted, and would never complete them
+	e.abandonUploads()
 	e.shelve(now, fx)
 	if err := e.welcome(now, q.Endpoint, fx); err != nil {
 		e.refuse(now, d, coap.ServiceUnavailable, RegisterRefused, "the server cannot read the device's stored records", fx)

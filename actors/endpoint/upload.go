@@ -13,7 +13,7 @@ const (
 	// maxUploads bounds the incomplete bodies of a shard, in bytes: strangers could begin one for each name that they
 	// invent.
 	maxUploads = 4 << 20
-	// maxUploadsOfEndpoint bounds the incomplete bodies of one endpoint. It exceeds the three that one connection can have.
+	// maxUploadsOfEndpoint bounds the incomplete bodies of one endpoint.
 	maxUploadsOfEndpoint = 4
 )
 
@@ -21,20 +21,23 @@ const (
 type uploads struct{ list []upload }
 
 type upload struct {
-	exchange.Upload
+	exchange.GuardedUpload
 	slot uploadSlot
 }
 
-// uploadSlot says which body a block belongs to. Each TCP connection has one body for each kind of request. All
-// datagrams count as one connection, because a NAT can change a device's address between two blocks.
+// uploadSlot says which body a block belongs to. Each TCP connection has one body for each kind of request and each
+// Request-Tag. All datagrams count as one connection, because a NAT can change a device's address between two blocks.
 type uploadSlot struct {
 	stream uint32 // wire.ReturnPath.Stream
 	target intake.Target
+	tag    string
+	hasTag bool
 }
 
 func slotOf(d *Datagram) uploadSlot {
 	target, _ := intake.Sort(&d.Message)
-	return uploadSlot{d.Path.Stream, target}
+	tag, hasTag := d.Message.Option(coap.OptRequestTag)
+	return uploadSlot{d.Path.Stream, target, string(tag), hasTag}
 }
 
 // indexOf returns the position of the slot's body, or -1. u may be nil.
@@ -73,11 +76,11 @@ func (e *Endpoint) uploaded(now time.Time, d *Datagram, fx *Effects) (body []byt
 		return nil, false
 	}
 	u := e.unfinishedUpload(d)
-	if slotOf(d).target == intake.Send && u.Overlaps(now, &d.Message) { // joined blocks would acknowledge lost values
-		e.refuse(now, d, coap.ServiceUnavailable, SendRefused, "another block-wise Send is in progress", fx)
-		return nil, false
+	handle := u.Upload.Handle
+	if slotOf(d).target == intake.Send { // no client overlaps other requests, but one may restart in the middle of them
+		handle = u.Handle
 	}
-	body, done, a := u.Handle(now, &d.Message, maxBody)
+	body, done, a := handle(now, &d.Message, maxBody)
 	if b, _, _ := d.Message.Block(coap.OptBlock1); b.Num > 0 || b.More { // a body of one block leaves the other one alone
 		e.setUpload(d, u)
 	}
@@ -88,27 +91,28 @@ func (e *Endpoint) uploaded(now time.Time, d *Datagram, fx *Effects) (body []byt
 }
 
 // unfinishedUpload returns a copy of the blocks that have arrived before d. It is empty if d is not a block.
-func (e *Endpoint) unfinishedUpload(d *Datagram) exchange.Upload {
+func (e *Endpoint) unfinishedUpload(d *Datagram) exchange.GuardedUpload {
 	if !isBlock(&d.Message) {
-		return exchange.Upload{}
+		return exchange.GuardedUpload{}
 	}
 	if i := e.uploads.indexOf(slotOf(d)); i >= 0 {
-		return e.uploads.list[i].Upload
+		return e.uploads.list[i].GuardedUpload
 	}
-	return exchange.Upload{}
+	return exchange.GuardedUpload{}
 }
 
-// setUpload replaces the blocks of the body to which d belongs. If there is no room, it drops the oldest body that is
-// not from the device's current connection.
-func (e *Endpoint) setUpload(d *Datagram, blocks exchange.Upload) {
+// setUpload replaces the blocks of the body to which d belongs. If there is no room, it drops the oldest body, but
+// spares those of the device's current connection if it can.
+func (e *Endpoint) setUpload(d *Datagram, blocks exchange.GuardedUpload) {
 	slot := slotOf(d)
 	e.changeUploads(func(u *uploads) {
 		if i := u.indexOf(slot); i >= 0 {
-			u.list[i].Upload = blocks
+			u.list[i].GuardedUpload = blocks
 			return
 		}
 		if len(u.list) == maxUploadsOfEndpoint && blocks.Len() > 0 {
 			oldest := slices.IndexFunc(u.list, func(one upload) bool { return one.slot.stream != e.at.Path.Stream })
+			oldest = max(oldest, 0)
 			u.list = slices.Delete(u.list, oldest, oldest+1)
 		}
 		u.list = append(u.list, upload{blocks, slot})
@@ -139,6 +143,13 @@ func (e *Endpoint) expireUploads(now time.Time) {
 			u.list[i].Tick(now)
 		}
 	})
+}
+
+// abandonUploads is called when the device has probably given up its incomplete bodies.
+func (e *Endpoint) abandonUploads() {
+	for i := 0; e.uploads != nil && i < len(e.uploads.list); i++ {
+		e.uploads.list[i].Abandon()
+	}
 }
 
 func (e *Endpoint) dropUploads() {

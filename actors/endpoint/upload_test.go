@@ -82,13 +82,16 @@ func TestALastBlockFromAnAbandonedPathDoesNotDisplaceANewerConnection(t *testing
 	}
 }
 
-// sendBlock handles a block of 16 bytes of a Send over UDP, and checks the response.
-func (w *waiter) sendBlock(number uint32, isLast bool, body string, want coap.Code) {
+// sendBlock handles a block of 16 bytes of a Send over UDP, and checks the response. Each block has a new token.
+func (w *waiter) sendBlock(tag string, number uint32, isLast bool, body string, want coap.Code) {
 	w.t.Helper()
 	d := w.atLocation(9, 0)
-	d.Message.Options = nil
+	d.Message.Options, d.Message.Token = nil, fmt.Append(nil, d.Message.MessageID)
 	d.Message.AddString(coap.OptUriPath, "dp")
 	d.Message.AddUint(coap.OptContentFormat, uint32(lwm2m.FormatSenMLJSON))
+	if tag != "" {
+		d.Message.AddString(coap.OptRequestTag, tag)
+	}
 	w.block(d, number, isLast, body, want)
 }
 
@@ -96,21 +99,28 @@ func (w *waiter) sendBlock(number uint32, isLast bool, body string, want coap.Co
 func TestOverlappingSendsAreNotJoined(t *testing.T) {
 	const a0, b0, last = `[{"n":"/3/0/9"  `, `[{"n":"/3/0/10" `, `,"v":1}]`
 	w := newWaiter(t)
-	w.sendBlock(0, false, a0, coap.Continue)
-	w.sendBlock(0, false, a0, coap.Continue) // a new attempt
-	w.sendBlock(0, false, b0, coap.ServiceUnavailable)
-	w.sendBlock(0, true, `[]`, coap.BadRequest) // a Send of one block, without values
+	w.sendBlock("", 0, false, a0, coap.Continue)
+	w.sendBlock("", 0, true, `[]`, coap.BadRequest) // a Send of one block, without values
+	w.sendBlock("", 0, false, b0, coap.Continue)
+	w.sendBlock("", 1, true, last, coap.RequestEntityIncomplete)
+	w.sendBlock("", 1, true, last, coap.RequestEntityIncomplete)
+
+	// Requests that can be told apart may overlap.
+	w.sendBlock("", 0, false, a0, coap.Continue)
+	w.sendBlock("b", 0, false, b0, coap.Continue)
 	w.updateBlock(0, 0, false, "</1/0>,</3/0>,</", coap.Continue)
-	w.sendBlock(0, false, b0, coap.ServiceUnavailable)
-	if kept := w.e.uploads.list[0].Len(); kept != len(a0) {
-		t.Errorf("%d bytes of the first Send are kept", kept)
-	}
-	w.sendBlock(1, true, last, coap.Changed)
+	w.sendBlock("", 1, true, last, coap.Changed)
+	w.sendBlock("b", 1, true, last, coap.Changed)
 	w.updateBlock(0, 1, true, "5/0>", coap.Changed)
 
-	w.sendBlock(0, false, b0, coap.Continue)
-	w.now = w.now.Add(exchange.MaxTransmitWait) // the device has given up that Send
-	w.sendBlock(0, false, a0, coap.Continue)
-	w.handle(w.register(9, 0)) // it has restarted
-	w.sendBlock(0, false, b0, coap.Continue)
+	for _, giveUp := range []func(){
+		func() { w.now = w.now.Add(exchange.MaxTransmitWait) },
+		func() { w.handle(w.register(9, 0)) },
+		func() { w.e.forgetRequests(w.now, new(Effects)) }, // as for a new session
+	} {
+		w.sendBlock("", 0, false, a0, coap.Continue)
+		giveUp()
+		w.sendBlock("", 0, false, b0, coap.Continue)
+		w.sendBlock("", 1, true, last, coap.Changed)
+	}
 }

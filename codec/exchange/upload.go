@@ -60,20 +60,6 @@ func (u *Upload) Handle(now time.Time, m *coap.Message, limit int) (body []byte,
 	return u.add(now, b, m, limit)
 }
 
-// Overlaps reports whether m begins another body while the sender may still continue this one, and whether nothing
-// would tell the further blocks of the two bodies apart. Handle would then join blocks of both (RFC 9175 section 3.3).
-// A body that begins with the same bytes counts as a new attempt at this one.
-func (u *Upload) Overlaps(now time.Time, m *coap.Message) bool {
-	b, isBlock, err := m.Block(coap.OptBlock1)
-	isFirstOfSeveral := isBlock && err == nil && b.Num == 0 && b.More && fits(b, m.Payload)
-	if !isFirstOfSeveral || u.deadline.IsZero() || u.key != uploadKey(m) {
-		return false
-	}
-	lastBlock := u.deadline.Add(-ExchangeLifetime)
-	common := min(len(u.body), len(m.Payload))
-	return now.Sub(lastBlock) < MaxTransmitWait && !bytes.Equal(u.body[:common], m.Payload[:common])
-}
-
 // add appends a block to the body it continues.
 func (u *Upload) add(now time.Time, b coap.Block, m *coap.Message, limit int) (body []byte, done bool, a *Answer) {
 	switch {
