@@ -1,6 +1,7 @@
 package exchange
 
 import (
+	"math/rand/v2"
 	"strings"
 	"testing"
 	"time"
@@ -8,59 +9,135 @@ import (
 	"dormouse/codec/coap"
 )
 
-// Each step of a script is a block such as A0, or an event. A body has three blocks. Bodies A, B and C differ in all of
-// them, and body D has the first block of A.
-func TestGuardedUpload(t *testing.T) {
-	blockOf := func(name byte, number int) string {
-		if name == 'D' && number == 0 {
-			name = 'A'
-		}
-		return strings.Repeat(string([]byte{name, byte('0' + number)}), 8)
+// senderHabits describes how a client sends a body in blocks.
+type senderHabits struct {
+	szx          uint8
+	keepsToken   bool
+	ignoresSizes bool // it does not use a smaller block size when it is asked to
+}
+
+// bodySender sends one body of three blocks in the initial size.
+type bodySender struct {
+	senderHabits
+	body   string
+	offset int
+}
+
+// newBodySender returns the sender of the body with the given name. Body D has the same first block as body A.
+func newBodySender(name byte, habits senderHabits) *bodySender {
+	size, first := 16<<habits.szx, string(name)
+	if name == 'D' {
+		first = "A"
 	}
+	return &bodySender{senderHabits: habits, body: strings.Repeat(first, size) + strings.Repeat(string(name), 2*size)}
+}
+
+// sendBlock sends the next block, and returns the code of the response.
+func (s *bodySender) sendBlock(t *testing.T, to *GuardedUpload, now time.Time, token int) coap.Code {
+	t.Helper()
+	end := s.offset + 16<<s.szx
+	m := &coap.Message{Code: coap.POST, Token: []byte{s.body[len(s.body)-1], byte(token)}, Payload: []byte(s.body[s.offset:end])}
+	if s.keepsToken {
+		m.Token = m.Token[:1]
+	}
+	m.AddBlock(coap.OptBlock1, coap.Block{Num: uint32(s.offset / (16 << s.szx)), More: end < len(s.body), SZX: s.szx})
+	body, done, a := to.Handle(now, m, 1<<12)
+	if done {
+		if string(body) != s.body {
+			t.Errorf("the body %s is completed as %s", s.body, body)
+		}
+		return coap.Changed
+	}
+	if wanted, found, _ := (&coap.Message{Options: a.Options}).Block(coap.OptBlock1); found && !s.ignoresSizes {
+		s.szx = wanted.SZX
+	}
+	s.offset = end
+	return a.Code
+}
+
+// In a script, A begins the body A, a sends its next block, and a* sends all its remaining blocks.
+func TestGuardedUpload(t *testing.T) {
+	usual, deaf := senderHabits{szx: 3}, senderHabits{szx: 3, ignoresSizes: true}
 	for _, c := range []struct {
-		script      string
-		keepsTokens bool
-		want        string // the completed bodies
+		script string
+		habits senderHabits
+		want   string // the completed bodies
 	}{
-		{script: "A0 A1 A2 B0 B1 B2", want: "AB"},
-		{script: "A0 B0 A1 B1 A2 B2"},
-		{script: "A0 B0 B1 A1 B2 A2"},
-		{script: "A0 B0 C0 A1 B1 C1 A2"},
-		{script: "A0 A1 D0 D1 A2 D2"},
-		{script: "A0 B0 A1 B1", keepsTokens: true},
-		{script: "A0 B0 B1 B2", keepsTokens: true, want: "B"},
-		{script: "A0 B0 B1 B0 B1 B2", want: "B"},
-		{script: "A0 A1 A0 A1 A2", want: "A"},
-		{script: "A0 wait B0 B1 B2", want: "B"},
-		{script: "A0 restart B0 B1 B2", want: "B"},
-		{script: "A0 restart A1 A2", want: "A"},
-		{script: "A0 restart A1 B0 B1 A2"},
+		{"A a* B b*", usual, "ab"},
+		{"A B a* b*", usual, "b"},
+		{"A B b a* b*", usual, "b"},
+		{"A B C a* b* c*", usual, "c"},
+		{"A B a C b* c*", usual, "c"},
+		{"A a D d a* d*", usual, ""},
+		{"A B b*", usual, "b"},
+		{"A a A a*", usual, "a"},
+		{"A B restart a* b*", usual, "b"},
+		{"A restart a*", usual, "a"},
+		{"A B a* b*", deaf, ""},
+		{"A B b* a*", deaf, ""},
+		{"A B b* B b*", deaf, "b"},
+		{"A B b* C c*", deaf, "c"},
+		{"A a A a*", deaf, "a"},
+		{"A wait B b*", deaf, "b"},
+		{"A restart B b*", deaf, "b"},
+		{"A B b*", senderHabits{szx: 3, ignoresSizes: true, keepsToken: true}, "b"},
+		{"A B a* b*", senderHabits{}, ""},
+		{"A B b* C c*", senderHabits{}, "c"},
 	} {
-		var upload GuardedUpload
-		now, got := time.Unix(1e9, 0), ""
-		for i, step := range strings.Fields(c.script) {
-			switch step {
-			case "wait":
-				now = now.Add(MaxTransmitWait)
-				continue
-			case "restart":
-				upload.Abandon()
-				continue
-			}
-			name, number := step[0], int(step[1]-'0')
-			m := &coap.Message{Code: coap.POST, Token: []byte{name, byte(i)}, Payload: []byte(blockOf(name, number))}
-			if c.keepsTokens {
-				m.Token = m.Token[:1]
-			}
-			m.AddUint(coap.OptBlock1, []uint32{0x08, 0x18, 0x20}[number])
-			if body, done, _ := upload.Handle(now, m, 1<<10); done {
-				if got += step[:1]; string(body) != blockOf(name, 0)+blockOf(name, 1)+blockOf(name, 2) {
-					t.Errorf("%s: %s completes the body %s", c.script, step, body)
+		t.Run(c.script, func(t *testing.T) {
+			var upload GuardedUpload
+			now, got, senders, token := time.Unix(1e9, 0), "", map[byte]*bodySender{}, 0
+			for step := range strings.FieldsSeq(c.script) {
+				switch name := step[0] &^ ' '; {
+				case step == "wait":
+					now = now.Add(MaxTransmitWait)
+				case step == "restart":
+					upload.Abandon()
+				default:
+					if name == step[0] {
+						senders[name] = newBodySender(name, c.habits)
+					}
+					code := coap.Continue
+					for isFirst := true; code == coap.Continue && (isFirst || len(step) > 1); isFirst = false {
+						token++
+						code = senders[name].sendBlock(t, &upload, now, token)
+					}
+					if code == coap.Changed {
+						got += step[:1]
+					}
 				}
 			}
+			if got != c.want {
+				t.Errorf("%+v: the bodies %q are completed, want %q", c.habits, got, c.want)
+			}
+		})
+	}
+}
+
+// Like Anjay, the client queues each block behind those of its other bodies, and begins new bodies at any time.
+func TestGuardedUploadJoinsNoInterleavedBodies(t *testing.T) {
+	completed := 0
+	for seed := range uint64(500) {
+		random := rand.New(rand.NewPCG(seed, 0))
+		var upload GuardedUpload
+		var queue []*bodySender
+		for token := range 150 {
+			if len(queue) == 0 || len(queue) < 4 && random.IntN(6) == 0 {
+				queue = append(queue, newBodySender('E'+byte(token%50), senderHabits{szx: 4}))
+			}
+			switch queue[0].sendBlock(t, &upload, time.Unix(1e9, 0), token) {
+			case coap.Continue:
+				queue = append(queue, queue[0])
+			case coap.Changed:
+				completed++
+			}
+			queue = queue[1:]
 		}
-		if got != c.want {
-			t.Errorf("%s: the bodies %q are completed, want %q", c.script, got, c.want)
+		if t.Failed() {
+			t.Fatal("seed", seed)
 		}
+	}
+	if completed == 0 {
+		t.Error("no body was completed")
 	}
 }
