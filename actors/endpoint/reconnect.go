@@ -43,7 +43,7 @@ func (e *Endpoint) noteRequestsInPause(now time.Time) {
 //
 // The argument before is the result of unfinishedUpload from before the request was read. If the request is the last
 // block of a body, the earlier blocks are put back, so that its repetition can complete the body again.
-func (e *Endpoint) awaitsOldStream(now time.Time, d *Datagram, before exchange.GuardedUpload, fx *Effects) bool {
+func (e *Endpoint) awaitsOldStream(now time.Time, d *Datagram, before exchange.UploadSet, fx *Effects) bool {
 	isDeferred := e.conn().DefersRequest(now, d.Path, &d.Message, fx)
 	if isDeferred && isBlock(&d.Message) {
 		e.setUpload(d, before)

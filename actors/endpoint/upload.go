@@ -13,7 +13,7 @@ const (
 	// maxUploads bounds the incomplete bodies of a shard, in bytes: strangers could begin one for each name that they
 	// invent.
 	maxUploads = 4 << 20
-	// maxUploadsOfEndpoint bounds the incomplete bodies of one endpoint.
+	// maxUploadsOfEndpoint bounds the slots of one endpoint; see uploadSlot.
 	maxUploadsOfEndpoint = 4
 )
 
@@ -21,11 +21,11 @@ const (
 type uploads struct{ list []upload }
 
 type upload struct {
-	exchange.GuardedUpload
+	exchange.UploadSet
 	slot uploadSlot
 }
 
-// uploadSlot says which body a block belongs to. Each TCP connection has one body for each kind of request and each
+// uploadSlot says which bodies a block can belong to. Each TCP connection has one slot for each kind of request and each
 // Request-Tag. All datagrams count as one connection, because a NAT can change a device's address between two blocks.
 type uploadSlot struct {
 	stream uint32 // wire.ReturnPath.Stream
@@ -40,11 +40,8 @@ func slotOf(d *Datagram) uploadSlot {
 	return uploadSlot{d.Path.Stream, target, string(tag), hasTag}
 }
 
-// indexOf returns the position of the slot's body, or -1. u may be nil.
+// indexOf returns the position of the slot's body, or -1.
 func (u *uploads) indexOf(slot uploadSlot) int {
-	if u == nil {
-		return -1
-	}
 	return slices.IndexFunc(u.list, func(one upload) bool { return one.slot == slot })
 }
 
@@ -76,38 +73,35 @@ func (e *Endpoint) uploaded(now time.Time, d *Datagram, fx *Effects) (body []byt
 		return nil, false
 	}
 	u := e.unfinishedUpload(d)
-	handle := u.Upload.Handle
-	if slotOf(d).target == intake.Send { // no client overlaps other requests, but one may restart in the middle of them
-		handle = u.Handle
+	if slotOf(d).target != intake.Send { // no client overlaps other requests, so a new body replaces the previous one
+		u.Abandon()
 	}
-	body, done, a := handle(now, &d.Message, maxBody)
-	if b, _, _ := d.Message.Block(coap.OptBlock1); b.Num > 0 || b.More { // a body of one block leaves the other one alone
-		e.setUpload(d, u)
-	}
+	body, done, a := u.Handle(now, &d.Message, maxBody)
+	e.setUpload(d, u)
 	if a != nil {
 		e.reply(now, d, *a, fx)
 	}
 	return body, done
 }
 
-// unfinishedUpload returns a copy of the blocks that have arrived before d. It is empty if d is not a block.
-func (e *Endpoint) unfinishedUpload(d *Datagram) exchange.GuardedUpload {
-	if !isBlock(&d.Message) {
-		return exchange.GuardedUpload{}
+// unfinishedUpload returns a copy of the blocks that have arrived before d.
+func (e *Endpoint) unfinishedUpload(d *Datagram) exchange.UploadSet {
+	if e.uploads == nil {
+		return exchange.UploadSet{}
 	}
 	if i := e.uploads.indexOf(slotOf(d)); i >= 0 {
-		return e.uploads.list[i].GuardedUpload
+		return e.uploads.list[i].UploadSet
 	}
-	return exchange.GuardedUpload{}
+	return exchange.UploadSet{}
 }
 
 // setUpload replaces the blocks of the body to which d belongs. If there is no room, it drops the oldest body, but
 // spares those of the device's current connection if it can.
-func (e *Endpoint) setUpload(d *Datagram, blocks exchange.GuardedUpload) {
+func (e *Endpoint) setUpload(d *Datagram, blocks exchange.UploadSet) {
 	slot := slotOf(d)
 	e.changeUploads(func(u *uploads) {
 		if i := u.indexOf(slot); i >= 0 {
-			u.list[i].GuardedUpload = blocks
+			u.list[i].UploadSet = blocks
 			return
 		}
 		if len(u.list) == maxUploadsOfEndpoint && blocks.Len() > 0 {

@@ -1,7 +1,9 @@
 package exchange
 
 import (
+	"fmt"
 	"math/rand/v2"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -33,10 +35,10 @@ func newBodySender(name byte, habits senderHabits) *bodySender {
 }
 
 // sendBlock sends the next block, and returns the code of the response.
-func (s *bodySender) sendBlock(t *testing.T, to *GuardedUpload, now time.Time, token int) coap.Code {
+func (s *bodySender) sendBlock(t *testing.T, to *UploadSet, now time.Time, token int) coap.Code {
 	t.Helper()
 	end := s.offset + 16<<s.szx
-	m := &coap.Message{Code: coap.POST, Token: []byte{s.body[len(s.body)-1], byte(token)}, Payload: []byte(s.body[s.offset:end])}
+	m := &coap.Message{Code: coap.POST, Token: fmt.Append(nil, s.body[len(s.body)-1:], token), Payload: []byte(s.body[s.offset:end])}
 	if s.keepsToken {
 		m.Token = m.Token[:1]
 	}
@@ -56,7 +58,7 @@ func (s *bodySender) sendBlock(t *testing.T, to *GuardedUpload, now time.Time, t
 }
 
 // In a script, A begins the body A, a sends its next block, and a* sends all its remaining blocks.
-func TestGuardedUpload(t *testing.T) {
+func TestUploadSet(t *testing.T) {
 	usual, deaf := senderHabits{szx: 3}, senderHabits{szx: 3, ignoresSizes: true}
 	for _, c := range []struct {
 		script string
@@ -65,10 +67,13 @@ func TestGuardedUpload(t *testing.T) {
 	}{
 		{"A a* B b*", usual, "ab"},
 		{"A B a* b*", usual, "b"},
-		{"A B b a* b*", usual, "b"},
-		{"A B C a* b* c*", usual, "c"},
-		{"A B a C b* c*", usual, "c"},
-		{"A a D d a* d*", usual, ""},
+		{"A B b a* b*", usual, "ab"},
+		{"A B C a* b* c*", usual, "bc"},
+		{"A B a b A b a b a* b*", usual, "ab"},
+		{"A B b* C a* c*", usual, "bac"},
+		{"A B C E F a* b* c* e*", usual, "bce"},
+		{"A B a C b* c*", usual, "bc"},
+		{"A a D d a* d*", usual, "ad"},
 		{"A B b*", usual, "b"},
 		{"A a A a*", usual, "a"},
 		{"A B restart a* b*", usual, "b"},
@@ -85,7 +90,7 @@ func TestGuardedUpload(t *testing.T) {
 		{"A B b* C c*", senderHabits{}, "c"},
 	} {
 		t.Run(c.script, func(t *testing.T) {
-			var upload GuardedUpload
+			var upload UploadSet
 			now, got, senders, token := time.Unix(1e9, 0), "", map[byte]*bodySender{}, 0
 			for step := range strings.FieldsSeq(c.script) {
 				switch name := step[0] &^ ' '; {
@@ -114,30 +119,31 @@ func TestGuardedUpload(t *testing.T) {
 	}
 }
 
-// Like Anjay, the client queues each block behind those of its other bodies, and begins new bodies at any time.
-func TestGuardedUploadJoinsNoInterleavedBodies(t *testing.T) {
-	completed := 0
+// The client begins bodies at any time, repeats each rejected body at once, and sends their blocks in any order.
+func TestUploadSetCompletesOverlappingBodies(t *testing.T) {
 	for seed := range uint64(500) {
-		random := rand.New(rand.NewPCG(seed, 0))
-		var upload GuardedUpload
-		var queue []*bodySender
-		for token := range 150 {
-			if len(queue) == 0 || len(queue) < 4 && random.IntN(6) == 0 {
-				queue = append(queue, newBodySender('E'+byte(token%50), senderHabits{szx: 4}))
+		random, habits := rand.New(rand.NewPCG(seed, 0)), senderHabits{szx: 4}
+		var upload UploadSet
+		var sending []*bodySender
+		waiting := []byte("EFGHIJKL")
+		for token := 0; len(sending)+len(waiting) > 0; token++ {
+			if len(waiting) > 0 && (len(sending) == 0 || random.IntN(6) == 0) {
+				sending, waiting = append(sending, newBodySender(waiting[0], habits)), waiting[1:]
 			}
-			switch queue[0].sendBlock(t, &upload, time.Unix(1e9, 0), token) {
+			i := random.IntN(len(sending))
+			switch s := sending[i]; s.sendBlock(t, &upload, time.Unix(1e9, 0), token) {
 			case coap.Continue:
-				queue = append(queue, queue[0])
 			case coap.Changed:
-				completed++
+				sending = slices.Delete(sending, i, i+1)
+			default:
+				sending[i] = newBodySender(s.body[0], habits)
 			}
-			queue = queue[1:]
+			if t.Failed() || token > 2000 {
+				t.Fatalf("seed %d: %d bodies are unfinished after %d blocks", seed, len(sending), token)
+			}
 		}
-		if t.Failed() {
-			t.Fatal("seed", seed)
+		if upload.Len() != 0 {
+			t.Errorf("seed %d: %d bytes are kept", seed, upload.Len())
 		}
-	}
-	if completed == 0 {
-		t.Error("no body was completed")
 	}
 }
