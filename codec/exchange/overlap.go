@@ -16,10 +16,10 @@ const maxOverlapping = 4
 //
 // Without a Request-Tag, nothing in a block shows to which body it belongs (RFC 9175 section 3.3). UploadSet therefore
 // asks for each new body in a block size that the other bodies do not have (RFC 7959 section 2.5). A sender may ignore
-// that request, so a block that could belong to two bodies is rejected until the sender has been seen to comply.
+// that request, and may have given up the older bodies. An older body is therefore continued only by a block that
+// cannot belong to the newest one.
 type UploadSet struct {
-	bodies       []partialBody // oldest first
-	followsSizes bool          // the sender has continued a body in the size that it was asked for
+	bodies []partialBody // oldest first
 }
 
 // partialBody is one incomplete body of an UploadSet.
@@ -28,7 +28,8 @@ type partialBody struct {
 	firstToken  string
 	szx         uint8 // the block size in which it is expected to continue
 	ownSZX      uint8 // the size that the sender has used last; it differs from szx until the sender complies
-	isStrict    bool  // another body has proven to be in progress, so no other size than szx is accepted
+	isStrict    bool  // a block was rejected that may have been its own, so only the size szx is accepted
+	hasPriority bool  // it is part of an overlap, and no further body may begin until it has ended
 	isAbandoned bool  // see UploadSet.Abandon
 }
 
@@ -70,7 +71,7 @@ func (s *UploadSet) drop(isOver func(*partialBody) bool) {
 }
 
 // Handle is like Upload.Handle. It also answers 4.08 to a block that could belong to two bodies, and 5.03 to a first
-// block if too many bodies are incomplete.
+// block that must wait for other bodies.
 func (s *UploadSet) Handle(now time.Time, m *coap.Message, limit int) (body []byte, done bool, a *Answer) {
 	s.Tick(now)
 	b, _, err := m.Block(coap.OptBlock1)
@@ -80,27 +81,27 @@ func (s *UploadSet) Handle(now time.Time, m *coap.Message, limit int) (body []by
 	case b.Num == 0:
 		return nil, false, s.begin(now, m, b, limit)
 	}
+	defer s.Tick(now) // a body that has ended has no deadline
 	p := s.continuedBy(m, b)
 	if p == nil {
 		return nil, false, &Answer{Code: coap.RequestEntityIncomplete}
 	}
-	s.followsSizes = s.followsSizes || p.ownSZX != p.szx && b.SZX == p.szx
+	p.hasPriority = p.hasPriority || p.isStrict || p != &s.bodies[len(s.bodies)-1]
 	p.szx, p.ownSZX, p.isAbandoned = b.SZX, b.SZX, false
-	body, done, a = p.Handle(now, m, limit)
-	s.Tick(now) // a body that has ended has no deadline
-	return body, done, a
+	return p.Handle(now, m, limit)
 }
 
 // begin adds the body whose first block is in m.
 func (s *UploadSet) begin(now time.Time, m *coap.Message, b coap.Block, limit int) *Answer {
 	s.drop(func(p *partialBody) bool {
 		silence := now.Sub(p.deadline.Add(-ExchangeLifetime))
-		isReplaced := p.firstToken == string(m.Token) || bytes.Equal(p.body, m.Payload)
+		isReplaced := p.firstToken == string(m.Token) || bytes.HasPrefix(p.body, m.Payload) || bytes.HasPrefix(m.Payload, p.body)
 		return isReplaced || p.isAbandoned || silence >= MaxTransmitWait
 	})
 	szx, isUnused := s.unusedSize(b.SZX)
-	if len(s.bodies) == maxOverlapping || !isUnused && len(s.bodies) > 1 {
-		return &Answer{Code: coap.ServiceUnavailable, Payload: []byte("too many block-wise requests are in progress")}
+	mustWait := slices.ContainsFunc(s.bodies, func(p partialBody) bool { return p.hasPriority })
+	if mustWait || len(s.bodies) == maxOverlapping || !isUnused && len(s.bodies) > 1 {
+		return &Answer{Code: coap.ServiceUnavailable, Payload: []byte("other block-wise requests must be completed first")}
 	}
 	p := partialBody{firstToken: string(m.Token), szx: szx, ownSZX: b.SZX}
 	_, _, a := p.Handle(now, m, limit)
@@ -127,10 +128,11 @@ func (s *UploadSet) unusedSize(limit uint8) (uint8, bool) {
 
 // continuedBy returns the body to which a block other than the first belongs, or nil if that is not certain.
 func (s *UploadSet) continuedBy(m *coap.Message, b coap.Block) *partialBody {
-	var candidates []*partialBody // newest first
-	for i := range slices.Backward(s.bodies) {
+	var candidates []*partialBody
+	for i := range s.bodies {
 		p := &s.bodies[i]
-		hasSize := b.SZX == p.szx || b.SZX == p.ownSZX && !p.isStrict && !s.followsSizes
+		mayChooseSize := i == len(s.bodies)-1 && !p.isStrict
+		hasSize := b.SZX == p.szx || mayChooseSize && b.SZX <= p.ownSZX
 		switch {
 		case p.firstToken == string(m.Token):
 			return p
@@ -138,22 +140,19 @@ func (s *UploadSet) continuedBy(m *coap.Message, b coap.Block) *partialBody {
 			candidates = append(candidates, p)
 		}
 	}
-	differs := func(p *partialBody) bool { return !bytes.Equal(p.body[:b.Offset()], candidates[0].body[:b.Offset()]) }
 	switch {
-	case len(candidates) == 0 && len(s.bodies) == 1 && !s.bodies[0].isStrict:
-		return &s.bodies[0] // the sender has changed its block size, or has skipped a block
-	case len(candidates) == 0:
-		return nil
-	case !slices.ContainsFunc(candidates, differs):
-		for _, earlierAttempt := range candidates[1:] {
-			earlierAttempt.Upload = Upload{}
-		}
+	case len(candidates) == 1:
 		return candidates[0]
+	case len(s.bodies) == 1 && !s.bodies[0].isStrict:
+		return &s.bodies[0] // Upload decides about a block that is larger, or out of order
 	}
-	// The bodies in this block size end, so that the next attempt succeeds. The others must now use their own sizes.
+	// The candidates in this block size end, so that the next attempt succeeds. The other must use its assigned size.
+	// If that has happened before, it also gets priority, because new attempts could otherwise keep ending each other.
+	hasHappenedBefore := slices.ContainsFunc(s.bodies, func(p partialBody) bool { return p.isStrict })
 	for _, p := range candidates {
-		p.isStrict = true
+		if p.isStrict, p.hasPriority = true, p.hasPriority || hasHappenedBefore; p.szx == b.SZX {
+			p.Upload = Upload{}
+		}
 	}
-	s.drop(func(p *partialBody) bool { return p.isStrict && p.szx == b.SZX })
 	return nil
 }

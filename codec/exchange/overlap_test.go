@@ -14,24 +14,21 @@ import (
 // senderHabits describes how a client sends a body in blocks.
 type senderHabits struct {
 	szx          uint8
+	moreBlocks   int // beyond the three that each body has in the initial size
 	keepsToken   bool
 	ignoresSizes bool // it does not use a smaller block size when it is asked to
 }
 
-// bodySender sends one body of three blocks in the initial size.
+// bodySender sends one body.
 type bodySender struct {
 	senderHabits
 	body   string
 	offset int
 }
 
-// newBodySender returns the sender of the body with the given name. Body D has the same first block as body A.
+// newBodySender returns the sender of the body with the given name.
 func newBodySender(name byte, habits senderHabits) *bodySender {
-	size, first := 16<<habits.szx, string(name)
-	if name == 'D' {
-		first = "A"
-	}
-	return &bodySender{senderHabits: habits, body: strings.Repeat(first, size) + strings.Repeat(string(name), 2*size)}
+	return &bodySender{senderHabits: habits, body: strings.Repeat(string(name), (3+habits.moreBlocks)*16<<habits.szx)}
 }
 
 // sendBlock sends the next block, and returns the code of the response.
@@ -43,7 +40,7 @@ func (s *bodySender) sendBlock(t *testing.T, to *UploadSet, now time.Time, token
 		m.Token = m.Token[:1]
 	}
 	m.AddBlock(coap.OptBlock1, coap.Block{Num: uint32(s.offset / (16 << s.szx)), More: end < len(s.body), SZX: s.szx})
-	body, done, a := to.Handle(now, m, 1<<12)
+	body, done, a := to.Handle(now, m, 1<<16)
 	if done {
 		if string(body) != s.body {
 			t.Errorf("the body %s is completed as %s", s.body, body)
@@ -69,11 +66,10 @@ func TestUploadSet(t *testing.T) {
 		{"A B a* b*", usual, "b"},
 		{"A B b a* b*", usual, "ab"},
 		{"A B C a* b* c*", usual, "bc"},
-		{"A B a b A b a b a* b*", usual, "ab"},
-		{"A B b* C a* c*", usual, "bac"},
+		{"A B b* C a* c*", usual, "bc"},
 		{"A B C E F a* b* c* e*", usual, "bce"},
-		{"A B a C b* c*", usual, "bc"},
-		{"A a D d a* d*", usual, "ad"},
+		{"A B a C b* c*", usual, "c"},
+		{"A a A a A a A a A a A a*", usual, "a"},
 		{"A B b*", usual, "b"},
 		{"A a A a*", usual, "a"},
 		{"A B restart a* b*", usual, "b"},
@@ -120,9 +116,10 @@ func TestUploadSet(t *testing.T) {
 }
 
 // The client begins bodies at any time, repeats each rejected body at once, and sends their blocks in any order.
+// With odd seeds, it sends them in turn, as Anjay does.
 func TestUploadSetCompletesOverlappingBodies(t *testing.T) {
 	for seed := range uint64(500) {
-		random, habits := rand.New(rand.NewPCG(seed, 0)), senderHabits{szx: 4}
+		random, habits := rand.New(rand.NewPCG(seed, 0)), senderHabits{szx: 3 + uint8(seed%3), moreBlocks: int(seed % 7)}
 		var upload UploadSet
 		var sending []*bodySender
 		waiting := []byte("EFGHIJKL")
@@ -131,6 +128,9 @@ func TestUploadSetCompletesOverlappingBodies(t *testing.T) {
 				sending, waiting = append(sending, newBodySender(waiting[0], habits)), waiting[1:]
 			}
 			i := random.IntN(len(sending))
+			if seed%2 == 1 {
+				sending, i = append(sending[1:], sending[0]), len(sending)-1
+			}
 			switch s := sending[i]; s.sendBlock(t, &upload, time.Unix(1e9, 0), token) {
 			case coap.Continue:
 			case coap.Changed:
@@ -138,12 +138,39 @@ func TestUploadSetCompletesOverlappingBodies(t *testing.T) {
 			default:
 				sending[i] = newBodySender(s.body[0], habits)
 			}
-			if t.Failed() || token > 2000 {
+			if t.Failed() || token > 5000 {
 				t.Fatalf("seed %d: %d bodies are unfinished after %d blocks", seed, len(sending), token)
 			}
 		}
 		if upload.Len() != 0 {
 			t.Errorf("seed %d: %d bytes are kept", seed, upload.Len())
 		}
+	}
+}
+
+// The client sends one body at a time. It gives some of them up, and may ignore or reduce the block size at any time.
+func TestUploadSetNeverJoinsBodiesThatDoNotOverlap(t *testing.T) {
+	completed := 0
+	for seed := range uint64(500) {
+		random, token := rand.New(rand.NewPCG(seed, 0)), 0
+		var upload UploadSet
+		for _, name := range []byte("ABCDEFGHIJKL") {
+			s := newBodySender(name, senderHabits{szx: uint8(random.IntN(4)), ignoresSizes: random.IntN(2) == 0})
+			code := coap.Continue
+			for ; code == coap.Continue && random.IntN(8) > 0; token++ {
+				if code = s.sendBlock(t, &upload, time.Unix(1e9, 0), token); s.szx > 0 && random.IntN(4) == 0 {
+					s.szx--
+				}
+			}
+			if code == coap.Changed {
+				completed++
+			}
+		}
+		if t.Failed() {
+			t.Fatal("seed", seed)
+		}
+	}
+	if completed == 0 {
+		t.Error("no body was completed")
 	}
 }
