@@ -27,7 +27,6 @@ type partialBody struct {
 	Upload
 	firstToken  string
 	szx         uint8 // the block size in which it is expected to continue
-	ownSZX      uint8 // the size that the sender has used last; it differs from szx until the sender complies
 	isStrict    bool  // a block was rejected that may have been its own, so only the size szx is accepted
 	hasPriority bool  // it is part of an overlap, and no further body may begin until it has ended
 	isAbandoned bool  // see UploadSet.Abandon
@@ -74,9 +73,12 @@ func (s *UploadSet) drop(isOver func(*partialBody) bool) {
 // block that must wait for other bodies.
 func (s *UploadSet) Handle(now time.Time, m *coap.Message, limit int) (body []byte, done bool, a *Answer) {
 	s.Tick(now)
-	b, _, err := m.Block(coap.OptBlock1)
+	b, isBlock, err := m.Block(coap.OptBlock1)
 	switch {
-	case err != nil || !fits(b, m.Payload) || b.Num == 0 && !b.More: // it is malformed or complete
+	case err != nil || isBlock && !fits(b, m.Payload):
+		return nil, false, &Answer{Code: coap.BadRequest}
+	case b.Num == 0 && !b.More: // a complete body
+		s.drop(func(p *partialBody) bool { return p.isAbandoned })
 		return new(Upload).Handle(now, m, limit)
 	case b.Num == 0:
 		return nil, false, s.begin(now, m, b, limit)
@@ -87,7 +89,7 @@ func (s *UploadSet) Handle(now time.Time, m *coap.Message, limit int) (body []by
 		return nil, false, &Answer{Code: coap.RequestEntityIncomplete}
 	}
 	p.hasPriority = p.hasPriority || p.isStrict || p != &s.bodies[len(s.bodies)-1]
-	p.szx, p.ownSZX, p.isAbandoned = b.SZX, b.SZX, false
+	p.szx, p.isAbandoned = b.SZX, false
 	return p.Handle(now, m, limit)
 }
 
@@ -103,7 +105,7 @@ func (s *UploadSet) begin(now time.Time, m *coap.Message, b coap.Block, limit in
 	if mustWait || len(s.bodies) == maxOverlapping || !isUnused && len(s.bodies) > 1 {
 		return &Answer{Code: coap.ServiceUnavailable, Payload: []byte("other block-wise requests must be completed first")}
 	}
-	p := partialBody{firstToken: string(m.Token), szx: szx, ownSZX: b.SZX}
+	p := partialBody{firstToken: string(m.Token), szx: szx}
 	_, _, a := p.Handle(now, m, limit)
 	if a.Code != coap.Continue {
 		return a
@@ -132,7 +134,7 @@ func (s *UploadSet) continuedBy(m *coap.Message, b coap.Block) *partialBody {
 	for i := range s.bodies {
 		p := &s.bodies[i]
 		mayChooseSize := i == len(s.bodies)-1 && !p.isStrict
-		hasSize := b.SZX == p.szx || mayChooseSize && b.SZX <= p.ownSZX
+		hasSize := b.SZX == p.szx || mayChooseSize
 		switch {
 		case p.firstToken == string(m.Token):
 			return p
@@ -144,7 +146,7 @@ func (s *UploadSet) continuedBy(m *coap.Message, b coap.Block) *partialBody {
 	case len(candidates) == 1:
 		return candidates[0]
 	case len(s.bodies) == 1 && !s.bodies[0].isStrict:
-		return &s.bodies[0] // Upload decides about a block that is larger, or out of order
+		return &s.bodies[0] // Upload decides about a block that is out of order
 	}
 	// The candidates in this block size end, so that the next attempt succeeds. The other must use its assigned size.
 	// If that has happened before, it also gets priority, because new attempts could otherwise keep ending each other.

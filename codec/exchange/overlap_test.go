@@ -34,7 +34,7 @@ func newBodySender(name byte, habits senderHabits) *bodySender {
 // sendBlock sends the next block, and returns the code of the response.
 func (s *bodySender) sendBlock(t *testing.T, to *UploadSet, now time.Time, token int) coap.Code {
 	t.Helper()
-	end := s.offset + 16<<s.szx
+	end := min(s.offset+16<<s.szx, len(s.body))
 	m := &coap.Message{Code: coap.POST, Token: fmt.Append(nil, s.body[len(s.body)-1:], token), Payload: []byte(s.body[s.offset:end])}
 	if s.keepsToken {
 		m.Token = m.Token[:1]
@@ -148,7 +148,7 @@ func TestUploadSetCompletesOverlappingBodies(t *testing.T) {
 	}
 }
 
-// The client sends one body at a time. It gives some of them up, and may ignore or reduce the block size at any time.
+// The client sends one body at a time. It gives some of them up, and may ignore or change the block size at any time.
 func TestUploadSetNeverJoinsBodiesThatDoNotOverlap(t *testing.T) {
 	completed := 0
 	for seed := range uint64(500) {
@@ -160,6 +160,8 @@ func TestUploadSetNeverJoinsBodiesThatDoNotOverlap(t *testing.T) {
 			for ; code == coap.Continue && random.IntN(8) > 0; token++ {
 				if code = s.sendBlock(t, &upload, time.Unix(1e9, 0), token); s.szx > 0 && random.IntN(4) == 0 {
 					s.szx--
+				} else if larger := 32 << s.szx; s.offset%larger == 0 && s.offset+larger <= len(s.body) && random.IntN(4) == 0 {
+					s.szx++
 				}
 			}
 			if code == coap.Changed {
