@@ -215,7 +215,11 @@ func TestScriptsOutlastKill(t *testing.T) {
 		caller{t, m.api}.await(tankPath, "const end")
 	}
 	var want, doubled []int
-	for i := 0; i < 72; i += 3 {
+	readings := 72
+	if raced { // the script engine is many times slower, so fewer payloads keep it just as busy
+		readings = 24
+	}
+	for i := 0; i < readings; i += 3 {
 		d := device(t, two.coap(), fmt.Sprint("tank-", i))
 		for _, members := range []string{hourly(0, i, i+1), fmt.Sprintf(`"log":[{"n":%d}]`, i+2), hourly(0, i, i+1)} {
 			sendPayload(t, d, members)
