@@ -20,7 +20,7 @@ type Sample struct {
 // Interval readings fall repeatedly, and either are mostly 0, or fall often and vary noticeably. The kind is "" for all
 // other readings, because a total that stands still, with or without some glitches, looks like a steady consumption.
 func Guess(samples []Sample) (kind Kind, interval time.Duration) {
-	var rises, falls, zeros int
+	var zeros int
 	var pauses []time.Duration
 	samples = withoutCorrected(samples)
 	for i := 1; i < len(samples); i++ {
@@ -29,12 +29,8 @@ func Guess(samples []Sample) (kind Kind, interval time.Duration) {
 		if after.Value == 0 {
 			zeros++
 		}
-		if after.Value > before.Value {
-			rises++
-		} else if after.Value < before.Value {
-			falls++
-		}
 	}
+	rises, falls := countChanges(samples)
 	switch isMostlyZero := 2*zeros > len(pauses); {
 	case rises >= 2 && rises > 3*falls && (falls == 0 || !isMostlyZero):
 		if countRestarts(samples) < 3 { // a counter that starts again each day is of neither kind
@@ -53,8 +49,12 @@ func Guess(samples []Sample) (kind Kind, interval time.Duration) {
 // Accumulates reports whether the readings clearly grow between their falls. Whatever their kind is, adding them up as
 // interval readings would count the same consumption many times.
 func Accumulates(samples []Sample) bool {
-	var rises, falls int
-	samples = withoutCorrected(samples)
+	rises, falls := countChanges(withoutCorrected(samples))
+	return rises >= 10 && rises > 3*falls
+}
+
+// countChanges counts the readings that are higher, and those that are lower, than the reading before them.
+func countChanges(samples []Sample) (rises, falls int) {
 	for i := 1; i < len(samples); i++ {
 		if samples[i].Value > samples[i-1].Value {
 			rises++
@@ -62,7 +62,7 @@ func Accumulates(samples []Sample) bool {
 			falls++
 		}
 	}
-	return rises >= 10 && rises > 3*falls
+	return rises, falls
 }
 
 // fallsOnlyToZero reports whether the readings clearly never fall except to 0. That is true of a counter that starts
