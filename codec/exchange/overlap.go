@@ -32,7 +32,7 @@ type partialBody struct {
 	isAbandoned bool  // see UploadSet.Abandon
 }
 
-// Len is the number of bytes that are kept.
+// Len returns the total size of the incomplete bodies in bytes.
 func (s *UploadSet) Len() (n int) {
 	for i := range s.bodies {
 		n += s.bodies[i].Len()
@@ -40,7 +40,7 @@ func (s *UploadSet) Len() (n int) {
 	return n
 }
 
-// Deadline is when the next body is dropped, or the zero time if there is none.
+// Deadline returns the earliest time at which an incomplete body expires. It returns the zero time if the set is empty.
 func (s *UploadSet) Deadline() (next time.Time) {
 	for i := range s.bodies {
 		if deadline := s.bodies[i].deadline; next.IsZero() || deadline.Before(next) {
@@ -118,7 +118,8 @@ func (s *UploadSet) begin(now time.Time, m *coap.Message, b coap.Block, limit in
 	return a
 }
 
-// unusedSize returns the largest block size up to limit that no body has. If there is none, it returns limit and false.
+// unusedSize returns the largest block size exponent up to limit that is not assigned to an incomplete body. If all of
+// them are assigned, it returns limit and false.
 func (s *UploadSet) unusedSize(limit uint8) (uint8, bool) {
 	for szx := int(limit); szx >= 0; szx-- {
 		if !slices.ContainsFunc(s.bodies, func(p partialBody) bool { return int(p.szx) == szx }) {
@@ -148,11 +149,13 @@ func (s *UploadSet) continuedBy(m *coap.Message, b coap.Block) *partialBody {
 	case len(s.bodies) == 1 && !s.bodies[0].isStrict:
 		return &s.bodies[0] // Upload decides about a block that is out of order
 	}
-	// The candidates in this block size end, so that the next attempt succeeds. The other must use its assigned size.
-	// If that has happened before, it also gets priority, because new attempts could otherwise keep ending each other.
+	// The block is ambiguous. Candidates that were assigned its size are discarded, so that their next attempt succeeds.
+	// A remaining candidate must use its assigned size from now on. After a repeated ambiguity it also gets priority,
+	// because new attempts could otherwise keep discarding each other.
 	hasHappenedBefore := slices.ContainsFunc(s.bodies, func(p partialBody) bool { return p.isStrict })
 	for _, p := range candidates {
-		if p.isStrict, p.hasPriority = true, p.hasPriority || hasHappenedBefore; p.szx == b.SZX {
+		p.isStrict, p.hasPriority = true, p.hasPriority || hasHappenedBefore
+		if p.szx == b.SZX {
 			p.Upload = Upload{}
 		}
 	}

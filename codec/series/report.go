@@ -96,7 +96,7 @@ type Alarm struct {
 
 	Announced Announced
 	// Earliest is the time of an occurrence that lies before First but was reported later, in Unix milliseconds. It is
-	// 0 if there is none, and needs format level 5.
+	// 0 if no such occurrence has been reported. The field is stored from format level 5 on.
 	Earliest int64
 }
 

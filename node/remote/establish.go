@@ -27,12 +27,11 @@ const numbersPerTry = 1 << 14
 // once, from any goroutine, with nil when the session is committed. It does not
 // block.
 //
-// A try of which nobody knows the outcome is repeated: the client has not seen the
-// last flight, so nobody uses the session that a second time replaces by itself. If the
-// client has given up meanwhile and made another session, the endpoint rejects the repetition
-// by its age. Below format level 5, the client loses its new session and begins anew. A client
-// that resumes uses its session earlier, so the endpoint recognises that repetition: see
-// session.Resumption.Turn.
+// An attempt with an unknown outcome is repeated. After a full handshake that is safe, because the client cannot use
+// the session before it has received the server's last flight. If the client has meanwhile given up and made a newer
+// session, the endpoint rejects the repetition because of its Age. Below format level 5 the age is not sent, so the
+// repetition replaces the newer session, and the client must make another handshake. A client that resumes a session
+// uses it before the commit, so the endpoint recognises that repetition by session.Resumption.Turn.
 func (r *Router) Establish(id ids.Endpoint, ev *endpoint.Establish) {
 	posted := time.Now()
 	request := func() []byte { // each try gets its own copy, because an endpoint that fails has changed the session
