@@ -54,6 +54,7 @@ func (e *Endpoint) send(now time.Time, d *Datagram, fx *Effects) {
 
 func (e *Endpoint) confirmSend(now time.Time, d *Datagram, fx *Effects) {
 	e.reply(now, d, exchange.Answer{Code: coap.Changed, Format: lwm2m.FormatNone}, fx)
+	e.conn().ProtectLastResponse()
 	fx.AddNotice(Sent, e.name(), "")
 }
 

@@ -25,6 +25,9 @@ type answered struct {
 	mid  uint16
 	con  bool
 
+	// isCritical means that handling the message twice may do harm. It is not stored, and so is assumed for a loaded entry.
+	isCritical bool
+
 	// The encoded response, which may be empty. Most are plain acknowledgements, and fit into short.
 	length uint8 // of the response in short
 	short  [20]byte
@@ -110,6 +113,24 @@ func (a *Answers) Remember(now time.Time, peer uint32, mid uint16, con bool, ans
 	}
 	a.entries = append(a.entries, answered{at: now.UnixMilli(), peer: peer, mid: mid, con: con})
 	a.entries[len(a.entries)-1].setAnswer(answer)
+}
+
+// MarkCritical notes that the message which was remembered last must not be handled twice. See [Answers.Overtaken].
+func (a *Answers) MarkCritical() {
+	if n := len(a.entries); n > 0 {
+		a.entries[n-1].isCritical = true
+	}
+}
+
+// Overtaken finds the oldest critical message after which a number of newer messages were answered within a short time,
+// and which the device may still repeat. It returns the number of entries from that one on, or 0 if there is none.
+func (a *Answers) Overtaken(now time.Time, newer int, within time.Duration) int {
+	for i := range len(a.entries) - newer {
+		if e := &a.entries[i]; e.isCritical && e.live(now) && a.entries[i+newer].at-e.at <= within.Milliseconds() {
+			return len(a.entries) - i
+		}
+	}
+	return 0
 }
 
 // Len is the number of messages that are remembered.

@@ -93,7 +93,7 @@ func (e *answered) parse(b []byte) (rest []byte, ok bool) {
 	e.at = int64(binary.BigEndian.Uint32(b)) * 1000
 	e.peer = binary.BigEndian.Uint32(b[4:])
 	e.mid = binary.BigEndian.Uint16(b[8:])
-	e.con = b[10] == 1
+	e.con, e.isCritical = b[10] == 1, true
 	length, n := binary.Uvarint(b[11:])
 	if n <= 0 || length > maxStoredAnswer || uint64(len(b)-11-n) < length {
 		return nil, false

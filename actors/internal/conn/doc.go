@@ -60,8 +60,9 @@
 //
 // A response is kept for at most 247 seconds, or 145 seconds if the request was non-confirmable (RFC 7252, section
 // 4.8.2). The responses to all requests share the places, so a Send is handled as new if it is repeated after eight
-// newer responses, or after two if the endpoint has been loaded again. A new session discards all stored responses,
-// because the device may have restarted, unless the session was resumed.
+// newer responses. The contact record holds all eight only for a device that sends in bursts: if two more requests follow
+// a Send within ten seconds, its response stays in the record ([Conn.ProtectLastResponse]). A new session discards all
+// stored responses, because the device may have restarted, unless the session was resumed.
 //
 // A Send with more than 1024 values is stored in several batches, and its response is part of the last one. After a
 // crash in between, the earlier parts are stored, and the retransmission is handled as a new request.

@@ -42,8 +42,12 @@ func (c Conn) Respond(
 	c.State.exchanges.KeepResponse(now, request, r.fingerprint, encoded)
 }
 
+// ProtectLastResponse follows Respond for a request that must not be handled twice, such as a Send whose values were
+// stored. The response then stays in the contact record even if a burst of further requests follows.
+func (c Conn) ProtectLastResponse() { c.State.exchanges.responses.MarkCritical() }
+
 // MayHaveForgottenResponse reports whether a request that has waited since arrived could be a duplicate that
-// AnswerDuplicate does not recognise, because newer responses have since replaced all that were stored.
+// AnswerDuplicate does not recognise, because newer responses may since have replaced all that were stored.
 func (c Conn) MayHaveForgottenResponse(arrived, now time.Time) bool {
 	return c.State.exchanges.responses.Between(arrived, now) >= storedResponses
 }

@@ -44,6 +44,9 @@ func (s *server) Deliver(now time.Time, _ any, r Received, fx *effects.Effects) 
 	if !isDuplicate {
 		s.handled++
 		s.conn.Respond(now, s.path, &s.message, r, exchange.Answer{Code: coap.Changed, Format: lwm2m.FormatNone}, fx)
+		if isSend := len(s.message.Payload) > 0; isSend {
+			s.conn.ProtectLastResponse()
+		}
 	}
 }
 
@@ -86,6 +89,50 @@ func TestDuplicatesAreRecognisedAlsoAfterARestart(t *testing.T) {
 				t.Errorf("%s, restarted %v: handled %d times, sent %v", name, s == restarted, s.handled, s.fx.Sends)
 			}
 		}
+	}
+}
+
+func TestWhichResponsesAreStored(t *testing.T) {
+	send := func(id uint16, second time.Duration) request {
+		return request{id: id, payload: []byte("21.5"), after: second * time.Second}
+	}
+	update := func(id uint16, second time.Duration) request { return request{id: id, after: second * time.Second} }
+	var longBurst []request
+	for id := range uint16(exchange.MaxAnswers + 1) {
+		longBurst = append(longBurst, send(id, 0))
+	}
+	for name, c := range map[string]struct {
+		requests []request
+		stored   int
+	}{
+		"a burst of Sends":             {[]request{send(1, 0), send(2, 0), send(3, 0), send(4, 0)}, 4},
+		"Updates that overtake a Send": {[]request{update(1, 0), send(2, 0), update(3, 1), update(4, 10)}, 3},
+		"a later Send after a burst":   {[]request{send(1, 0), send(2, 0), send(3, 0), send(4, 200)}, 4},
+		"a burst that has expired":     {[]request{send(1, 0), send(2, 0), send(3, 0), send(4, 247)}, 1},
+		"a burst beyond the limit":     {longBurst, exchange.MaxAnswers},
+		"a burst of Updates":           {[]request{update(1, 0), update(2, 0), update(3, 0)}, 2},
+		"one Send among the newest":    {[]request{update(1, 0), send(2, 0), update(3, 0)}, 2},
+		"Sends with pauses":            {[]request{send(1, 0), send(2, 6), send(3, 12), send(4, 18)}, 2},
+	} {
+		t.Run(name, func(t *testing.T) {
+			first, end := startServer(t, nil), c.requests[len(c.requests)-1].after
+			for _, r := range c.requests {
+				first.receive(r)
+			}
+			// The second restart shows that loaded responses are stored again.
+			restarted := startServer(t, first.conn.AppendResponses(nil, start.Add(end)))
+			restarted = startServer(t, restarted.conn.AppendResponses(nil, start.Add(end)))
+			if n := restarted.conn.KeptResponses(); n != c.stored {
+				t.Fatalf("%d responses are stored, want %d", n, c.stored)
+			}
+			for _, r := range c.requests[len(c.requests)-c.stored:] {
+				r.after = end
+				restarted.receive(r)
+			}
+			if restarted.handled != 0 {
+				t.Errorf("%d retransmissions were handled again", restarted.handled)
+			}
+		})
 	}
 }
 

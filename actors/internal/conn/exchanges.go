@@ -8,9 +8,15 @@ import (
 	"dormouse/codec/exchange"
 )
 
-// storedResponses is how many responses are written to the store. A device has only one or two exchanges under way.
-// While the device's state is in memory, exchange.MaxAnswers responses are kept.
-const storedResponses = 2
+const (
+	// storedResponses is how many responses are normally written to the store, because most devices have only one exchange
+	// under way. While the device's state is in memory, exchange.MaxAnswers responses are kept.
+	storedResponses = 2
+	// burstTime tells whether a device may have several exchanges under way. If storedResponses requests follow a Send
+	// within this time, the device may still be waiting for the Send's response, which therefore stays in the store. The
+	// time covers two retransmissions (RFC 7252, section 4.8), and the second by which stored times are rounded.
+	burstTime = 10 * time.Second
+)
 
 // Exchanges holds what CoAP's message layer remembers about one device: the server's last message ID, and the responses
 // to the device's recent requests (RFC 7252, section 4.5). The zero value is ready for use.
@@ -34,7 +40,7 @@ func (x *Exchanges) LastID() uint16 { return x.ids.Last }
 
 // AppendResponses appends the stored form of the newest responses that the device may still ask for again.
 func (x *Exchanges) AppendResponses(dst []byte, now time.Time) []byte {
-	return x.responses.Append(dst, now, storedResponses)
+	return x.responses.Append(dst, now, max(storedResponses, x.responses.Overtaken(now, storedResponses, burstTime)))
 }
 
 // StartRequest has the client begin a request, with the next message ID unless the request repeats an earlier one.

@@ -25,7 +25,7 @@ const (
 )
 
 // inbox holds the messages from a device that its endpoint has not acknowledged. Only the oldest is forwarded, because
-// the endpoint recognises duplicates of only the last two requests after a restart. That also keeps their order.
+// the endpoint may recognise duplicates of only the last two requests after a restart. That also keeps their order.
 type inbox struct {
 	messages []inbound
 	lastID   uint16
