@@ -6,6 +6,7 @@ import (
 	"encoding/binary"
 	"encoding/hex"
 	"fmt"
+	"runtime"
 	"slices"
 	"sync"
 	"time"
@@ -23,10 +24,23 @@ const (
 
 	// reuseForRequests and reuseForAlarms determine how long a shard's count of device certificates is cached,
 	// for user requests and for alarms respectively. Each is multiplied by the number of records that the
-	// count read, so that the share of CPU time spent on counting does not grow with the fleet.
+	// count read, so that the share of CPU time spent on counting does not grow with the fleet. Alarms are
+	// checked all the time and warn days ahead, so they accept much older counts, up to maxReuse.
 	reuseForRequests = time.Millisecond
-	reuseForAlarms   = 10 * time.Millisecond
+	reuseForAlarms   = time.Second
+	maxReuse         = time.Hour
+
+	// recordsPerTurn is how many records a count reads before it lets other goroutines run.
+	recordsPerTurn = 32
 )
+
+// reuseTime returns for how long a count that has read the given number of records may be used.
+func reuseTime(records int, forAlarms bool) time.Duration {
+	if forAlarms {
+		return min(time.Duration(records)*reuseForAlarms, maxReuse)
+	}
+	return min(time.Duration(records)*reuseForRequests, maxReuse)
+}
 
 // shardCount holds a tenant's counts of certificate-based sessions in one shard: the devices per CA,
 // and the devices whose certificates expire soon (docs/formats/calls.md).
@@ -74,13 +88,10 @@ var countCertificates = owner.New("countCertificates", owner.Again, (*Service).c
 // countShard returns a tenant's session counts for one shard. It runs on the shard's leader, and
 // rescans the shard only if the cached counts are too old.
 func (s *Service) countShard(_ context.Context, at owner.Here, a *countArgs) (shardCount, error) {
-	c, reuse := &s.shards[at.Shard()], reuseForRequests
-	if a.ForAlarms {
-		reuse = reuseForAlarms
-	}
+	c := &s.shards[at.Shard()]
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if time.Since(c.at) >= reuse*time.Duration(c.records) {
+	if time.Since(c.at) >= reuseTime(c.records, a.ForAlarms) {
 		tenants, records, err := s.scanSessions(at.Shard())
 		if err != nil {
 			return shardCount{}, fmt.Errorf("certwatch: cannot count the sessions of shard %d: %w", at.Shard(), err)
@@ -97,9 +108,13 @@ func (s *Service) scanSessions(shard ids.Shard) (tenants map[string]shardCount, 
 	if err := s.o.Trust.Refresh(); err != nil {
 		return nil, 0, err
 	}
+	s.scans <- struct{}{}
+	defer func() { <-s.scans }()
 	tenants, now := map[string]shardCount{}, time.Now()
 	err = s.o.Local.Scan(shard, wire.ClassContact, nil, nil, false, func(key, value []byte) bool {
-		records++
+		if records++; records%recordsPerTurn == 0 {
+			runtime.Gosched()
+		}
 		p, found, _ := trust.ReadProof(s.o.Local, shard, s.o.Door.Env.Seal, key, value)
 		if !found {
 			return true

@@ -11,6 +11,7 @@ package certwatch
 import (
 	"log/slog"
 	"net/url"
+	"runtime"
 	"time"
 
 	"dormouse/actors/endpoint"
@@ -48,11 +49,13 @@ type Options struct {
 type Service struct {
 	o      Options
 	shards []shardCache
+	scans  chan struct{} // limits the concurrent scans, so that half of the processors remain for devices
 }
 
 // New returns a certificate monitoring service. It raises alarms only while Run is running.
 func New(o Options) *Service {
-	return &Service{o: o, shards: make([]shardCache, o.Door.Env.Shards)}
+	maxScans := max(1, runtime.GOMAXPROCS(0)/2)
+	return &Service{o: o, shards: make([]shardCache, o.Door.Env.Shards), scans: make(chan struct{}, maxScans)}
 }
 
 // Door returns the router for calls to shard leaders, and an empty tenant name. It implements owner.Service.
