@@ -68,7 +68,8 @@ func (r *reader) rearm(i int) {
 
 // run reads until the socket is closed.
 func (r *reader) run(receive func([]In)) {
-	failures := 0
+	failures, pause := 0, newSleeper()
+	defer pause.close()
 	for {
 		if err := r.sock.bell.raw.Read(r.attempt); err != nil && r.closed(err) {
 			return
@@ -83,7 +84,7 @@ func (r *reader) run(receive func([]In)) {
 		for i := range r.n {
 			r.rearm(i)
 		}
-		time.Sleep(r.gathering.after(time.Now(), r.n, r.n < len(r.hdrs)))
+		pause.sleep(r.gathering.after(time.Now(), r.n, r.n < len(r.hdrs)))
 	}
 }
 
