@@ -41,17 +41,24 @@ phases:
   # The size is enough to fill the socket buffers.
   - name: stall
     load:
-      - {group: stalled, do: stall, size: 40KiB, within: 8s}
+      - {group: stalled, do: stall, size: 40KiB, within: 1s}
       - {group: udp, do: update, rate: 1000/s}
     expect:
       - failed = 0
 
-  # This phase ends before the node closes the stalled connections, which it does after 30 seconds.
+  # The node answers at most 100,000 Pings per second, so it needs about half of this phase to fill the buffers.
+  # The phase ends before the node closes the stalled connections, which it does 30 seconds later.
   - name: beside
-    duration: 15s
+    duration: 45s
     load: *updates
     expect:
       - udp.update.p99 <= 2x usual
       - failed = 0
       - disconnects = 0
       - dormouse_tcp_connections = 1x connect.ok
+
+  # Only the idle connections remain, which shows that the others were really stalled.
+  - name: closed
+    duration: 30s
+    expect:
+      - dormouse_tcp_connections = 1x connect.idle.register.ok

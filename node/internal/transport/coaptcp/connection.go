@@ -25,12 +25,17 @@ type connection struct {
 
 	// stream is the socket, or the TLS connection on top of it. It does not change once there is a relay.
 	stream net.Conn
+	// shortFrame is the reader's buffer for the beginning of a frame, and holds a whole Ping.
+	shortFrame [16]byte
 
 	mu      sync.Mutex
 	changed sync.Cond // signals any change of the fields below
 	relay   *relay    // nil during the TLS handshake
 	timer   *time.Timer
 	fault   *Fault
+
+	localFrames   localFrames
+	isWaitingTurn bool // the reader must pause; see pace.go
 
 	unwritten []byte
 	isWriting bool
@@ -94,19 +99,27 @@ func (c *connection) apply(event func(r *relay, now time.Time, out *output)) {
 	})
 }
 
+// outputs holds empty outputs for reuse. With many connections, each garbage collection is long enough to delay devices,
+// so a frame should leave little garbage.
+var outputs = sync.Pool{New: func() any { return new(output) }}
+
 // update calls change under the lock, and carries out the output.
 func (c *connection) update(change func(now time.Time, out *output)) {
-	var out output
+	out := outputs.Get().(*output)
+	defer func() {
+		*out = output{frames: out.frames[:0]}
+		outputs.Put(out)
+	}()
 	now := time.Now()
 	c.mu.Lock()
 	wasAnonymous := c.relay == nil || c.relay.endpoint == 0
 	wasClosed := c.relay != nil && c.relay.isClosed
-	change(now, &out)
+	change(now, out)
 	if c.relay == nil {
 		c.mu.Unlock()
 		return
 	}
-	c.queueLocked(now, &out)
+	c.queueLocked(now, out)
 	if c.fault == nil {
 		c.fault = out.fault
 	}

@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"io"
 	"os"
-	"runtime"
+	"slices"
 	"time"
 
 	"dormouse/codec/coap"
@@ -27,7 +27,7 @@ func (c *connection) read() {
 		var frame []byte
 		frame, err = c.readFrame(isFirst)
 		if err == nil {
-			c.apply(func(r *relay, now time.Time, out *output) { r.fromDevice(now, frame, out) })
+			c.takeFrame(frame)
 		}
 	}
 	c.apply(func(r *relay, now time.Time, out *output) {
@@ -50,13 +50,32 @@ func (c *connection) read() {
 	}
 }
 
-// awaitRoom reports whether another frame may be read. It blocks while the inbox is full, or while much is waiting to be
-// written. A client that sends many Pings at once could otherwise overflow the buffer although it reads the Pongs.
-func (c *connection) awaitRoom() bool {
-	runtime.Gosched() // a client that sends without a pause must not keep the processor from other goroutines
+// takeFrame passes a frame to the relay, and pauses the reader if the connection has used up its turn.
+func (c *connection) takeFrame(frame []byte) {
+	c.apply(func(r *relay, now time.Time, out *output) {
+		queued := len(r.inbox.messages)
+		r.fromDevice(now, frame, out)
+		if isLocal := len(r.inbox.messages) <= queued; isLocal && c.localFrames.add(now) {
+			c.isWaitingTurn = true
+			time.AfterFunc(c.server.turns.reserve(now), c.beginTurn)
+		}
+	})
+}
+
+func (c *connection) beginTurn() {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	for !c.relay.isClosed && (c.relay.inbox.isFull() || len(c.unwritten) > maxUnwritten/2) {
+	c.isWaitingTurn = false
+	c.changed.Broadcast()
+}
+
+// awaitRoom reports whether another frame may be read. It blocks until the connection's turn, while the inbox is full,
+// and while much is waiting to be written. A client that sends many Pings at once could otherwise overflow the buffer
+// although it reads the Pongs.
+func (c *connection) awaitRoom() bool {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	for !c.relay.isClosed && (c.isWaitingTurn || c.relay.inbox.isFull() || len(c.unwritten) > maxUnwritten/2) {
 		c.changed.Wait()
 	}
 	return !c.relay.isEnding()
@@ -71,9 +90,10 @@ func (c *connection) setReadDeadline(t time.Time) {
 	}
 }
 
-// readFrame reads one frame. It needs no buffer while it waits for the frame to begin.
+// readFrame reads one frame, which is valid until the next call. It needs no large buffer while it waits for the frame to
+// begin.
 func (c *connection) readFrame(isFirst bool) ([]byte, error) {
-	prefix := make([]byte, 1, coap.MaxFramePrefix)
+	prefix := c.shortFrame[:1]
 	if _, err := io.ReadFull(c.stream, prefix); err != nil {
 		return nil, err
 	}
@@ -92,8 +112,8 @@ func (c *connection) readFrame(isFirst bool) ([]byte, error) {
 		return nil, frameError(fmt.Sprintf("the frame has %d bytes, but the server accepts at most %d; "+
 			"use block-wise transfers", length, maxFrame))
 	}
-	frame := make([]byte, length)
-	if _, err := io.ReadFull(c.stream, frame[copy(frame, prefix):]); err != nil {
+	frame := slices.Grow(prefix, int(length)-len(prefix))[:length]
+	if _, err := io.ReadFull(c.stream, frame[len(prefix):]); err != nil {
 		return nil, err
 	}
 	if isFirst && !c.path.Secure() && looksLikeTLS(frame) {

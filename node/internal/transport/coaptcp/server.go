@@ -36,6 +36,7 @@ type Server struct {
 	stop      context.CancelFunc
 	running   sync.WaitGroup
 	dropped   atomic.Uint64
+	turns     turnQueue
 
 	mu          sync.Mutex
 	connections map[uint32]*connection // by the number of their stream

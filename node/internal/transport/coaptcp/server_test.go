@@ -6,6 +6,7 @@ import (
 	"net"
 	"net/netip"
 	"strings"
+	"sync"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -145,6 +146,46 @@ func TestABurstOfPingsIsAnsweredInFull(t *testing.T) {
 			expect(t, device, coap.Pong)
 		}
 	})
+}
+
+func TestFloodsOfPingsShareOneRate(t *testing.T) {
+	const flooders, turnsEach = 5, 20
+	withServer(t, flooders+1, func(t *testing.T, s *serverRig) {
+		device, start := s.connectAs(t, "meter"), time.Now()
+		var floods sync.WaitGroup
+		for range flooders {
+			flooder := s.connectAs(t, "flooder")
+			go func() { _, _ = io.Copy(io.Discard, flooder) }()
+			floods.Go(func() { _, _ = flooder.Write([]byte(strings.Repeat("\x00\xe2", turnsEach*framesPerTurn+1))) })
+		}
+		synctest.Wait()
+
+		// A device neither waits for a turn with a few Pings, nor with any number of requests.
+		_, _ = device.Write([]byte{0, byte(coap.Ping)})
+		expect(t, device, coap.Pong)
+		frame, _ := register("meter").AppendFrame(nil)
+		for range 2 * framesPerTurn {
+			_, _ = device.Write(frame)
+			expect(t, device, coap.Created)
+		}
+		if waited := time.Since(start); waited > 0 {
+			t.Errorf("the device has waited for %s", waited)
+		}
+
+		floods.Wait()
+		if took, want := time.Since(start), flooders*turnsEach*turnInterval; took != want {
+			t.Errorf("the floods took %s, want %s", took, want)
+		}
+	})
+}
+
+func TestPingsThatKeepAConnectionAliveNeedNoTurn(t *testing.T) {
+	var frames localFrames
+	for i := range 10 * framesPerTurn {
+		if frames.add(time.Unix(int64(i), 0)) {
+			t.Fatalf("Ping %d needs a turn", i)
+		}
+	}
 }
 
 func TestASilentClientGivesWayToADevice(t *testing.T) {
