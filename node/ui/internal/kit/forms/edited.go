@@ -52,8 +52,8 @@ func CheckConflict(v *web.Visit, fields ...Input) error {
 // sentence. The form is shown again with the stored values instead of the user's input.
 func Conflict(v *web.Visit, change string) error {
 	v.PostForm.Del("do") // NewChangeForm then takes nothing from the request
-	return web.InvalidInput("%s since you opened this page. The form now shows what is stored. "+
-		"Repeat your change if it is still needed.", change)
+	return web.InvalidInput("%s since you opened this page, either by someone else or because you have already saved "+
+		"this form. The form now shows what is stored. Repeat your change if it is still needed.", change)
 }
 
 // withNewFields returns the posted value of shownField, with the fields that only its current value has.
