@@ -55,7 +55,7 @@ func (c *connection) takeFrame(frame []byte) {
 	c.apply(func(r *relay, now time.Time, out *output) {
 		queued := len(r.inbox.messages)
 		r.fromDevice(now, frame, out)
-		if isLocal := len(r.inbox.messages) <= queued; isLocal && c.localFrames.add(now) {
+		if isLocal := len(r.inbox.messages) <= queued; isLocal && !r.isDraining() && c.localFrames.add(now) {
 			c.isWaitingTurn = true
 			time.AfterFunc(c.server.turns.reserve(now), c.beginTurn)
 		}
@@ -75,10 +75,14 @@ func (c *connection) beginTurn() {
 func (c *connection) awaitRoom() bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	for !c.relay.isClosed && (c.isWaitingTurn || c.relay.inbox.isFull() || len(c.unwritten) > maxUnwritten/2) {
+	for !c.relay.isClosed && c.mustPauseLocked() {
 		c.changed.Wait()
 	}
 	return !c.relay.isEnding()
+}
+
+func (c *connection) mustPauseLocked() bool {
+	return c.isWaitingTurn && !c.relay.isDraining() || c.relay.inbox.isFull() || len(c.unwritten) > maxUnwritten/2
 }
 
 // setReadDeadline changes the deadline, unless it has been set to wake the reader of a closed connection.

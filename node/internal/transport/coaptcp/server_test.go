@@ -1,6 +1,7 @@
 package coaptcp
 
 import (
+	"bytes"
 	"context"
 	"io"
 	"net"
@@ -175,6 +176,29 @@ func TestFloodsOfPingsShareOneRate(t *testing.T) {
 		floods.Wait()
 		if took, want := time.Since(start), flooders*turnsEach*turnInterval; took != want {
 			t.Errorf("the floods took %s, want %s", took, want)
+		}
+	})
+}
+
+func TestAStoppingNodeReadsWithoutTurns(t *testing.T) {
+	withServer(t, 1, func(t *testing.T, s *serverRig) {
+		device := s.connectAs(t, "meter")
+		go func() { _, _ = io.Copy(io.Discard, device) }()
+		pings := []byte(strings.Repeat("\x00\xe2", framesPerTurn))
+		_, _ = device.Write(pings)
+		synctest.Wait()
+
+		// A pipe cannot be half-closed, so it would end at once. An inbox that has just been full keeps it open for a second.
+		for _, c := range s.connections {
+			c.apply(func(r *relay, now time.Time, out *output) {
+				r.inbox.lastFull = now
+				r.release(now, out)
+			})
+		}
+		start := time.Now()
+		_, err := device.Write(bytes.Repeat(pings, 10))
+		if waited := time.Since(start); err != nil || waited > 0 {
+			t.Errorf("the device has waited for %s: %v", waited, err)
 		}
 	})
 }
