@@ -25,11 +25,23 @@ func (e *Endpoint) countHandshake(now time.Time, origin conn.Origin, fx *Effects
 		handshakes.Handshake{
 			At: now, Begun: e.conn().SessionBegunAt(),
 			IsResumed: origin == conn.ResumedHandshake, HasConnectionID: e.conn().HasConnectionID(),
+			Proof: e.conn().Peer().Proof,
 		},
 		handshakes.Activity{Beats: e.at.Beats, LastContact: e.at.LastContact},
 		e.at.awakeFor(e.shard.Env.Settings()),
 	)
 	fx.Batch.Put(wire.ClassHandshakes, wire.EndpointKey(e.id), history.Append(nil))
+}
+
+// SessionsRevoked removes the proof from the history, so that the device no longer counts as a user of its certificate.
+func (h connHost) SessionsRevoked(fx *Effects) {
+	e := h.e
+	if e.at.KeyPair == 0 || e.shard.Env.level() < format.Fifth {
+		return
+	}
+	if history := e.handshakeHistory(); history.ForgetProof() {
+		fx.Batch.Put(wire.ClassHandshakes, wire.EndpointKey(e.id), history.Append(nil))
+	}
 }
 
 // handshakeHistory reads the committed history. A missing or malformed record gives an empty one.

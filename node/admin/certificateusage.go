@@ -32,7 +32,7 @@ func CertificateUsageRoutes(service *certwatch.Service) RouteSet {
 
 var (
 	certificateUsageSchema = schemaOf[certwatch.Usage]("CertificateUsage", notes{
-		"certificates":  "The devices that have a session with the LwM2M server, counted by the nearest trusted certificate in their chain.",
+		"certificates":  "The devices, counted by the nearest trusted certificate in the chain of their last handshake with the LwM2M server.",
 		"endingCount":   "The number of devices whose certificate, or an intermediate CA certificate that they send, expires soon or has expired.",
 		"endingDevices": "The first " + strconv.Itoa(certwatch.MaxListed) + " devices counted in endingCount, sorted by expiry time.",
 		"missingShards": "The number of shards that did not respond. If it is not 0, some devices are missing from the counts.",

@@ -118,7 +118,7 @@ func TestCertificates(t *testing.T) {
 	r.await(t, "/alarm/alarms?type=dormouse_DeviceCertificateExpiry", "1 device has a certificate")
 	r.await(t, backend.DoctorPath, "trusted_ca_expiring")
 	w.visit(page + "/remove")
-	w.see("1 device has a session")
+	w.see("1 device relies on this CA")
 	w.press("Remove")
 	w.see("3 trusted CAs")
 	r.await(t, alarms+"&status=CLEARED", "Meters")

@@ -119,6 +119,7 @@ func (c Conn) CheckProof(now time.Time, fx *effects.Effects) bool {
 	}
 	c.dropAllSideSessions(fx)
 	c.ForbidResumption(fx)
+	c.Host.SessionsRevoked(fx)
 	c.announceEnd(why, fx)
 	rejection := c.Host.DescribeRejection(why)
 	rejection.Proof = string(main.live.Proof)

@@ -43,6 +43,7 @@ type History struct {
 	wakeUps         [MaxWakeUps]wakeUp // newest first
 	length          uint8              // the number of valid entries in wakeUps
 	hasConnectionID bool
+	proof           string // of the newest handshake; see Handshake.Proof
 }
 
 // Handshake describes a completed handshake.
@@ -51,6 +52,7 @@ type Handshake struct {
 	Begun           time.Time // zero if that is not known
 	IsResumed       bool
 	HasConnectionID bool
+	Proof           []byte // identifies the device's certificate or raw public key; empty with a pre-shared key
 }
 
 // Activity is what a device's contact record says about its messages.
@@ -75,6 +77,17 @@ func (h *History) Add(handshake Handshake, before Activity, awakeTime time.Durat
 	}
 	*count = min(*count+1, maxPerWakeUp)
 	h.hasConnectionID, h.newestBegun = handshake.HasConnectionID, cmp.Or(handshake.Begun, handshake.At)
+	h.proof = string(handshake.Proof)
+}
+
+// Proof returns the proof of the newest handshake, which may be empty. It tells which certificate a device uses even after
+// the device has closed its session.
+func (h *History) Proof() []byte { return []byte(h.proof) }
+
+// ForgetProof removes the proof, and reports whether there was one.
+func (h *History) ForgetProof() (hadProof bool) {
+	hadProof, h.proof = h.proof != "", ""
+	return hadProof
 }
 
 // NewestBegun returns when the device began its newest handshake, or the zero time for an empty history.

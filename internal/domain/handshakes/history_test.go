@@ -71,7 +71,7 @@ func TestRecord(t *testing.T) {
 	if parsed, err := Parse(record); err != nil || parsed != h || !parsed.HasConnectionID() {
 		t.Errorf("parsed as %+v, %v", parsed, err)
 	}
-	malformed := [][]byte{append(h.Append(nil), 0), {2, 0, 1, 0, 1, 0x10}, {1, 2, 1, 0, 1, 0x10}, {1, 0, 1, 0, 0},
+	malformed := [][]byte{append(h.Append(nil), 0), {2, 0, 1, 0, 1, 0x10}, {1, 4, 1, 0, 1, 0x10}, {1, 0, 1, 0, 0},
 		append([]byte{1, 0, 1, 0, MaxWakeUps + 1}, make([]byte, MaxWakeUps+1)...)}
 	for n := range record {
 		malformed = append(malformed, record[:n])
@@ -80,6 +80,23 @@ func TestRecord(t *testing.T) {
 		if parsed, err := Parse(b); !errors.Is(err, ErrRecord) || parsed != (History{}) {
 			t.Errorf("%x: %+v, %v", b, parsed, err)
 		}
+	}
+}
+
+func TestTheNewestProofIsStored(t *testing.T) {
+	var h History
+	for _, proof := range []string{"old", "new"} {
+		h.Add(Handshake{At: time.UnixMilli(1), Proof: []byte(proof)}, Activity{}, 0)
+	}
+	record := h.Append(nil)
+	if got, want := hex.EncodeToString(record), "010201000120036e6577"; got != want {
+		t.Errorf("encoded as %s, want %s", got, want)
+	}
+	if parsed, err := Parse(record); err != nil || string(parsed.Proof()) != "new" || parsed.HasConnectionID() {
+		t.Errorf("parsed as %+v, %v", parsed, err)
+	}
+	if _, err := Parse(record[:len(record)-1]); !errors.Is(err, ErrRecord) {
+		t.Errorf("a truncated proof gives %v", err)
 	}
 }
 

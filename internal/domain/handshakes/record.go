@@ -14,6 +14,8 @@ var ErrRecord = errors.New("the record of handshakes is malformed")
 const (
 	recordVersion         = 1
 	flagConnectionID byte = 1
+	flagProof        byte = 2
+	knownFlags            = flagConnectionID | flagProof
 )
 
 // Append appends the encoding of the History, a record of wire.ClassHandshakes, to dst (docs/formats/endpoint.md). The
@@ -23,10 +25,16 @@ func (h *History) Append(dst []byte) []byte {
 	if h.hasConnectionID {
 		flags = flagConnectionID
 	}
+	if h.proof != "" {
+		flags |= flagProof
+	}
 	dst = binary.AppendUvarint(append(dst, recordVersion, flags), uint64(h.began.UnixMilli()))
 	dst = append(binary.AppendVarint(dst, h.newestBegun.UnixMilli()-h.began.UnixMilli()), h.length)
 	for _, w := range h.wakeUps[:h.length] {
 		dst = append(dst, w.full<<4|w.resumed)
+	}
+	if h.proof != "" {
+		dst = append(binary.AppendUvarint(dst, uint64(len(h.proof))), h.proof...)
 	}
 	return dst
 }
@@ -38,10 +46,13 @@ func Parse(record []byte) (History, error) {
 	began, newest := int64(f.Uvarint()), f.Varint()
 	h := History{
 		began: time.UnixMilli(began), newestBegun: time.UnixMilli(began + newest),
-		length: f.Byte(), hasConnectionID: flags != 0,
+		length: f.Byte(), hasConnectionID: flags&flagConnectionID != 0,
 	}
 	counts := f.Cut(int(h.length))
-	if f.Err() != nil || version != recordVersion || flags&^flagConnectionID != 0 || h.length == 0 || h.length > MaxWakeUps {
+	if flags&flagProof != 0 {
+		h.proof = string(f.Bytes())
+	}
+	if f.Err() != nil || version != recordVersion || flags&^knownFlags != 0 || h.length == 0 || h.length > MaxWakeUps {
 		return History{}, ErrRecord
 	}
 	for i, b := range counts {

@@ -101,7 +101,7 @@ func (s *Service) countShard(_ context.Context, at owner.Here, a *countArgs) (sh
 	return c.tenants[a.Tenant], nil
 }
 
-// scanSessions reads the stored DTLS sessions of all devices in a shard, and counts each tenant's sessions
+// scanSessions reads the newest session of each device in a shard, and counts each tenant's sessions
 // that were authenticated by a certificate. It also returns the number of records read. It skips sessions
 // that cannot be decrypted, because their devices cannot use them either.
 func (s *Service) scanSessions(shard ids.Shard) (tenants map[string]shardCount, records int, err error) {
@@ -115,7 +115,7 @@ func (s *Service) scanSessions(shard ids.Shard) (tenants map[string]shardCount, 
 		if records++; records%recordsPerTurn == 0 {
 			runtime.Gosched()
 		}
-		p, found, _ := trust.ReadProof(s.o.Local, shard, s.o.Door.Env.Seal, key, value)
+		p, found, _ := trust.ReadLastProof(s.o.Local, shard, s.o.Door.Env.Seal, key, value)
 		if !found {
 			return true
 		}

@@ -4,8 +4,8 @@
 //	contact records ─▶ a count at each shard's leader ─▶ Usage ─┐
 //	trusted CAs, and the servers' certificates ─────────────────┴▶ Findings ─▶ alarms, doctor
 //
-// The package stores nothing except the alarms. It knows a device's certificate only while the device
-// has a DTLS session with the LwM2M server. Nothing is counted for a tenant that has no trusted CA.
+// The package stores nothing except the alarms. It knows the certificate of a device's newest session with
+// the LwM2M server, unless the server has ended that session. Nothing is counted for a tenant that has no trusted CA.
 package certwatch
 
 import (

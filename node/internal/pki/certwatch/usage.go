@@ -26,7 +26,7 @@ type Usage struct {
 	MissingShards int                `json:"missingShards"`
 }
 
-// CertificateUsage gives the number of devices whose current session was authenticated by one trusted
+// CertificateUsage gives the number of devices whose newest session was authenticated by one trusted
 // certificate.
 type CertificateUsage struct {
 	Fingerprint string `json:"fingerprint"`

@@ -5,6 +5,8 @@ import (
 
 	"dormouse/actors/endpoint"
 	"dormouse/codec/ids"
+	"dormouse/codec/wire"
+	"dormouse/internal/domain/handshakes"
 )
 
 // TenantOf returns the tenant whose CA authenticated a DTLS session, given the session's Proof. The caller
@@ -49,5 +51,24 @@ func ReadProof(state endpoint.State, shard ids.Shard, seal endpoint.Sealer, key,
 		return p, false, err
 	}
 	p, err = ParseProof(stored)
+	return p, err == nil, err
+}
+
+// ReadLastProof is like ReadProof, but falls back to the device's last handshake if the device has closed its session.
+// A device on TLS does that whenever it disconnects.
+func ReadLastProof(state endpoint.State, shard ids.Shard, seal endpoint.Sealer, key, record []byte) (p Proof, found bool, err error) {
+	var contact endpoint.Contact
+	if err := contact.Parse(record); err != nil || contact.KeyPair == 0 {
+		return p, false, err
+	}
+	if contact.Session != nil {
+		return ReadProof(state, shard, seal, key, record)
+	}
+	stored, _, err := state.Get(shard, wire.ClassHandshakes, key, nil)
+	history, _ := handshakes.Parse(stored) // a missing or malformed record gives an empty history
+	if err != nil || len(history.Proof()) == 0 {
+		return p, false, err
+	}
+	p, err = ParseProof(history.Proof())
 	return p, err == nil, err
 }

@@ -170,12 +170,12 @@ func confirmTrustedCARemoval(v *web.Visit) (web.View, error) {
 		return web.View{}, err
 	}
 	n := usage.Devices(c.Fingerprint)
-	effect := words.Count(n, "device") + " " + prose.OneOrMany(n, "has", "have") + " a session that relies on this CA."
+	effect := words.Count(n, "device") + " " + prose.OneOrMany(n, "relies", "rely") + " on this CA."
 	if usage.MissingShards > 0 {
 		effect += " There may be more, because " + words.Count(int64(usage.MissingShards), "shard") +
 			" did not respond."
 	}
-	effect += " Removing the CA ends these sessions, and its devices are rejected unless another trusted CA " +
+	effect += " Removing the CA ends the sessions of its devices, and they are rejected unless another trusted CA " +
 		"covers them."
 	if c.Own {
 		effect += " The CA's private key is deleted permanently, so each device must enrol again."

@@ -1,0 +1,45 @@
+package app_test
+
+import (
+	"encoding/json"
+	"net/http"
+	"strings"
+	"testing"
+
+	"dormouse/codec/platform"
+	"dormouse/node/app"
+	"dormouse/node/internal/pki/certwatch"
+)
+
+func TestADisconnectedTLSDeviceStillCountsForItsCA(t *testing.T) {
+	t.Parallel()
+	n := start(t, withTCP(settings(t.TempDir())), app.Options{})
+	countDevices := func() (devices int64) {
+		var usage certwatch.Usage
+		check(t, json.Unmarshal(sendJSON(t, n.api, http.StatusOK, "GET", certwatch.UsagePath("management"), nil), &usage))
+		for _, c := range usage.Certificates {
+			devices += c.Devices
+		}
+		return devices
+	}
+
+	conn := n.meterDialer(t, "TLS")()
+	d := device(t, newTCPAdapter(t, conn).address, "meter")
+	session := certwatch.SessionPath(n.object(t, d).ID.String())
+	check(t, conn.Close())
+	hasEnded := func() bool {
+		return strings.Contains(string(sendJSON(t, n.api, http.StatusOK, "GET", session, nil)), certwatch.NoKeyPair)
+	}
+	if !pollFor(hasEnded) {
+		t.Fatal("the session has not ended with its connection")
+	}
+	if got := countDevices(); got != 1 {
+		t.Errorf("the CA has %d devices after the disconnection, want 1", got)
+	}
+
+	suspension := platform.DeviceAddress("meter", "suspension")
+	sendJSON(t, n.api, http.StatusOK, "PUT", suspension, map[string]bool{"suspended": true})
+	if !pollFor(func() bool { return countDevices() == 0 }) {
+		t.Error("the suspended device is still counted")
+	}
+}
