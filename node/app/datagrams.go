@@ -37,7 +37,7 @@ func (a *App) receiver() func([]ingress.In) {
 				r.TooLong(batch[i].Path, batch[i].Payload)
 				continue
 			}
-			r.Receive(batch[i].Path, batch[i].Payload)
+			r.ReceiveAfter(batch[i].Waited, batch[i].Path, batch[i].Payload)
 		}
 		routers.Put(r)
 	}
@@ -70,7 +70,7 @@ func guardAll(g *route.Guard, batch []ingress.In) {
 			g.Count(intake.Truncated)
 			continue
 		}
-		g.Receive(batch[i].Path, batch[i].Payload)
+		g.ReceiveAfter(batch[i].Waited, batch[i].Path, batch[i].Payload)
 	}
 }
 

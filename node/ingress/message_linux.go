@@ -4,6 +4,7 @@ import (
 	"encoding/binary"
 	"net/netip"
 	"strconv"
+	"time"
 	"unsafe"
 
 	"golang.org/x/sys/unix"
@@ -22,9 +23,12 @@ type mmsghdr struct {
 //	sockaddr_in6 = family(2, native) port(2) flow(4) address(16) scope(4, native)
 type name [unix.SizeofSockaddrInet6]byte
 
-// controlSpace is room for one packet info of either family and the count of
-// drops; a multiple of 8.
-var controlSpace = unix.CmsgSpace(unix.SizeofInet6Pktinfo) + unix.CmsgSpace(4)
+// controlSpace is room for one packet info of either family, the count of drops
+// and the time of arrival; a multiple of 8.
+var controlSpace = unix.CmsgSpace(unix.SizeofInet6Pktinfo) + unix.CmsgSpace(4) + unix.CmsgSpace(timestampSize)
+
+// timestampSize is the size of struct __kernel_timespec, which has 64-bit seconds and nanoseconds on all platforms.
+const timestampSize = 16
 
 // messages are the buffers of one batch of the kernel's: addresses, control
 // messages and vectors, wired together once.
@@ -103,13 +107,14 @@ func (n *name) put(peer netip.AddrPort, f family) uint32 {
 
 // parseControl reads what the kernel told beside a datagram: the address that
 // was asked, not valid where it is unknown or cannot be answered from, and the
-// socket's count of drops, 0 where there were none.
-func parseControl(b []byte) (local netip.Addr, drops uint32) {
+// socket's count of drops, 0 where there were none. The result arrived is the
+// time at which the kernel received the datagram, or zero if that is unknown.
+func parseControl(b []byte) (local netip.Addr, drops uint32, arrived time.Time) {
 	for len(b) >= unix.SizeofCmsghdr {
 		h := (*unix.Cmsghdr)(unsafe.Pointer(&b[0]))
 		size := int(h.Len)
 		if size < unix.SizeofCmsghdr || size > len(b) {
-			return local, drops
+			return local, drops, arrived
 		}
 		data := b[unix.CmsgLen(0):size]
 		switch {
@@ -123,10 +128,12 @@ func parseControl(b []byte) (local netip.Addr, drops uint32) {
 			}
 		case h.Level == unix.SOL_SOCKET && h.Type == unix.SO_RXQ_OVFL && len(data) >= 4:
 			drops = binary.NativeEndian.Uint32(data)
+		case h.Level == unix.SOL_SOCKET && h.Type == unix.SO_TIMESTAMPNS_NEW && len(data) >= timestampSize:
+			arrived = time.Unix(int64(binary.NativeEndian.Uint64(data)), int64(binary.NativeEndian.Uint64(data[8:])))
 		}
 		b = b[min(unix.CmsgSpace(len(data)), len(b)):]
 	}
-	return local, drops
+	return local, drops, arrived
 }
 
 // putControl writes the address to send from for a wildcard socket of family f

@@ -67,7 +67,7 @@ func TestControl(t *testing.T) {
 	for _, tt := range tests {
 		b := bytes.Repeat([]byte{0xff}, controlSpace)
 		used := putControl(b, netip.MustParseAddr(tt.local), tt.family)
-		got, drops := parseControl(b[:used])
+		got, drops, _ := parseControl(b[:used])
 		if tt.want == "" && (used != 0 || got.IsValid()) || tt.want != "" && got != netip.MustParseAddr(tt.want) {
 			t.Errorf("%s on %d: %d bytes, read back %v", tt.local, tt.family, used, got)
 		}
@@ -94,7 +94,7 @@ func received(local netip.Addr, drops uint32) []byte {
 func TestControlCutAtEveryByte(t *testing.T) {
 	whole := received(netip.MustParseAddr("2001:db8::1"), 77)
 	for n := range len(whole) + 1 {
-		local, drops := parseControl(whole[:n])
+		local, drops, _ := parseControl(whole[:n])
 		if wantLocal := n >= unix.CmsgLen(unix.SizeofInet6Pktinfo); local.IsValid() != wantLocal {
 			t.Errorf("cut at %d: local %v", n, local)
 		}
@@ -107,7 +107,7 @@ func TestControlCutAtEveryByte(t *testing.T) {
 
 // A group that was asked is no address to answer from.
 func TestControlMulticast(t *testing.T) {
-	if local, _ := parseControl(received(netip.MustParseAddr("ff02::fd"), 0)); local.IsValid() {
+	if local, _, _ := parseControl(received(netip.MustParseAddr("ff02::fd"), 0)); local.IsValid() {
 		t.Errorf("local = %v, want none", local)
 	}
 }
@@ -117,12 +117,12 @@ func FuzzControl(f *testing.F) {
 	f.Add(received(netip.MustParseAddr("192.0.2.1"), 1))
 	f.Add([]byte{0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0, 0, 0, 0, 0, 0, 0, 0})
 	f.Fuzz(func(t *testing.T, b []byte) {
-		local, _ := parseControl(b)
+		local, _, _ := parseControl(b)
 		if !local.IsValid() || local.IsUnspecified() {
 			return
 		}
 		control := make([]byte, controlSpace)
-		if again, _ := parseControl(control[:putControl(control, local, bothIP)]); again != local.Unmap() && !local.IsMulticast() {
+		if again, _, _ := parseControl(control[:putControl(control, local, bothIP)]); again != local.Unmap() && !local.IsMulticast() {
 			t.Errorf("%v became %v", local, again)
 		}
 	})

@@ -16,6 +16,10 @@ type In struct {
 	// Truncated says that the datagram was longer than Options.MaxDatagram and
 	// that Payload is its beginning: enough to answer 4.13, never to act upon.
 	Truncated bool
+
+	// Waited is how long the datagram has been in the socket's buffer, or 0 if the kernel does not tell. It is long if the
+	// process was stopped.
+	Waited time.Duration
 }
 
 // Out is a datagram to be sent. Payload stays the caller's: it is not changed,

@@ -135,9 +135,10 @@ func (r *reader) failed(failures int) {
 func (r *reader) take() []In {
 	var bytes, truncated uint64
 	var drops uint32
+	now := time.Now()
 	for i := range r.n {
 		m, in := &r.hdrs[i], &r.in[i]
-		local, d := parseControl(r.controlOf(i)[:m.hdr.Controllen])
+		local, d, arrived := parseControl(r.controlOf(i)[:m.hdr.Controllen])
 		if !r.sock.wildcard {
 			local = r.local
 		}
@@ -145,6 +146,9 @@ func (r *reader) take() []In {
 			drops = d
 		}
 		in.Path = wire.ReturnPath{Peer: r.names[i].parse(), Local: local, Listener: r.sock.index}
+		if in.Waited = 0; !arrived.IsZero() {
+			in.Waited = max(0, now.Sub(arrived))
+		}
 		in.Truncated = m.hdr.Flags&unix.MSG_TRUNC != 0
 		in.Payload = in.Payload[:m.n]
 		bytes += uint64(m.n)

@@ -3,6 +3,7 @@ package ingress
 import (
 	"net/netip"
 	"testing"
+	"time"
 
 	"golang.org/x/sys/unix"
 )
@@ -60,6 +61,21 @@ func TestDropsAreCountedOnce(t *testing.T) {
 	}
 	if len(told) != 5 || told[0] != 5 || told[1] != 4 {
 		t.Errorf("told %v", told)
+	}
+}
+
+func TestADatagramTellsHowLongItHasWaited(t *testing.T) {
+	sockets := listen(t, Options{Addresses: []string{"127.0.0.1:0"}})
+	start := time.Now()
+	if _, err := dial(t, "127.0.0.1", sockets.Addresses()[0].Port()).Write([]byte("x")); err != nil {
+		t.Fatal(err)
+	}
+	waited := make(chan time.Duration, 1)
+	if err := sockets.Serve(func(in []In) { waited <- in[0].Waited }); err != nil {
+		t.Fatal(err)
+	}
+	if got := <-waited; got <= 0 || got > time.Since(start) {
+		t.Errorf("the datagram has waited for %s, and the test has taken %s", got, time.Since(start))
 	}
 }
 

@@ -37,6 +37,21 @@ func TestAShortWaitGivesTheArrivalButIsNotLate(t *testing.T) {
 	})
 }
 
+func TestALongWaitInTheSocketMakesADatagramLate(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		for waited, isLate := range map[time.Duration]bool{999 * time.Millisecond: false, 7 * time.Second: true} {
+			plain, secure, path := &relay{}, &relay{}, wire.ReturnPath{Peer: peer}
+			(&Router{Shell: plain, Key: key}).ReceiveAfter(waited, path, build(con, coap.POST, "dp"))
+			(&Guard{Shell: secure, Front: &keep{}, Key: key, Shards: 8}).ReceiveAfter(waited, path, record(dtlsrec.TypeCID, 1, connection))
+			for _, d := range []*endpoint.Datagram{plain.d, secure.d} {
+				if d.Late != isLate || isLate && time.Since(d.Arrived) != waited {
+					t.Errorf("after %s: late %v, arrived at %s", waited, d.Late, d.Arrived)
+				}
+			}
+		}
+	})
+}
+
 // TestWhatNodesBeforeFoundOut goes with the datagram, also where it must go on; a
 // hint is about the sign that the datagram has, and about nothing where it has none.
 func TestWhatNodesBeforeFoundOut(t *testing.T) {

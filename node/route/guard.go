@@ -1,6 +1,8 @@
 package route
 
 import (
+	"time"
+
 	"dormouse/actors/intake"
 	"dormouse/actors/shell"
 	"dormouse/codec/coap"
@@ -33,14 +35,19 @@ type Guard struct {
 
 // Receive takes one datagram, which it does not keep. Nothing is answered here:
 // who cannot open a record does not know who sent it.
-func (g *Guard) Receive(path wire.ReturnPath, datagram []byte) { g.take(path, datagram, nil) }
+func (g *Guard) Receive(path wire.ReturnPath, datagram []byte) { g.take(path, datagram, 0, nil) }
+
+// ReceiveAfter is Receive for a datagram that has waited in the socket's buffer for the given time.
+func (g *Guard) ReceiveAfter(waited time.Duration, path wire.ReturnPath, datagram []byte) {
+	g.take(path, datagram, waited, nil)
+}
 
 // Forwarded is Receive for one that has crossed links between nodes: handshakes
 // stay where they began, and a signpost that was followed is not looked for again.
-func (g *Guard) Forwarded(f *wire.Forward) { g.take(f.Path, f.Datagram, f) }
+func (g *Guard) Forwarded(f *wire.Forward) { g.take(f.Path, f.Datagram, 0, f) }
 
 // take is told of the forwarded datagram, nil for one that came in here.
-func (g *Guard) take(path wire.ReturnPath, datagram []byte, f *wire.Forward) {
+func (g *Guard) take(path wire.ReturnPath, datagram []byte, waited time.Duration, f *wire.Forward) {
 	h, fragment, _, err := dtlsrec.ParseHeader(datagram, ids.CIDLen)
 	if err != nil {
 		g.Count(intake.NotDTLS)
@@ -75,6 +82,7 @@ func (g *Guard) take(path wire.ReturnPath, datagram []byte, f *wire.Forward) {
 	if f != nil {
 		to = forwarded(d, to, f)
 	}
+	markIfLate(d, waited)
 	if !g.Shell.Deliver(to, d) {
 		g.Count(intake.Overload)
 	}

@@ -47,14 +47,19 @@ type Router struct {
 }
 
 // Receive takes one datagram, which it does not keep.
-func (r *Router) Receive(path wire.ReturnPath, payload []byte) { r.take(path, payload, nil) }
+func (r *Router) Receive(path wire.ReturnPath, payload []byte) { r.take(path, payload, 0, nil) }
+
+// ReceiveAfter is Receive for a datagram that has waited in the socket's buffer for the given time.
+func (r *Router) ReceiveAfter(waited time.Duration, path wire.ReturnPath, payload []byte) {
+	r.take(path, payload, waited, nil)
+}
 
 // Forwarded is Receive for one that has crossed links between nodes. A signpost
 // that was followed there is not looked for again.
-func (r *Router) Forwarded(f *wire.Forward) { r.take(f.Path, f.Datagram, f) }
+func (r *Router) Forwarded(f *wire.Forward) { r.take(f.Path, f.Datagram, 0, f) }
 
 // take is told of the forwarded datagram, nil for one that came in here.
-func (r *Router) take(path wire.ReturnPath, payload []byte, f *wire.Forward) {
+func (r *Router) take(path wire.ReturnPath, payload []byte, waited time.Duration, f *wire.Forward) {
 	if r.spare == nil {
 		r.spare = r.Shell.Take()
 	}
@@ -87,6 +92,7 @@ func (r *Router) take(path wire.ReturnPath, payload []byte, f *wire.Forward) {
 	} else if !path.Bootstrap() {
 		to = r.followAnnouncements(d, to)
 	}
+	markIfLate(d, waited)
 	r.spare = nil
 	if !r.Registers.hold(r.Key, d) && !r.Shell.Deliver(to, d) {
 		r.Count(intake.Overload)
@@ -135,6 +141,14 @@ func forwarded(d *endpoint.Datagram, to shell.Destination, f *wire.Forward) shel
 		return to
 	}
 	return to.Found(f.Endpoint, f.Hinted)
+}
+
+// markIfLate backdates a datagram that has waited for long in the socket's buffer, as it does while the process is
+// stopped. Its device may have retransmitted it to another node in the meantime.
+func markIfLate(d *endpoint.Datagram, waited time.Duration) {
+	if (&wire.Forward{Waited: waited}).Late() {
+		d.Arrived, d.Late = time.Now().Add(-waited), true
+	}
 }
 
 // TooLong answers a datagram of which only the beginning is here: 4.13 to a
