@@ -8,6 +8,7 @@ import (
 	"dormouse/codec/coap"
 	"dormouse/codec/exchange"
 	"dormouse/codec/ids"
+	"dormouse/internal/util/timing"
 )
 
 // maxInbox is how many messages of a device may wait for their endpoint. The server stops reading from a connection
@@ -29,7 +30,7 @@ const (
 type inbox struct {
 	messages []inbound
 	lastID   uint16
-	lastFull time.Time
+	heldBack time.Time // the last time at which the server did not keep up with the connection
 
 	firstTimeout time.Duration
 	// These fields concern the oldest message. firstSent is zero until it has been forwarded.
@@ -86,8 +87,11 @@ func (q *inbox) clear(out *output) {
 }
 
 // caughtUpTime returns from when an empty inbox shows that the device has nothing more to deliver. While the inbox was
-// full, TCP's flow control may have held back messages at the device, and they take a moment to follow.
-func (q *inbox) caughtUpTime() time.Time { return q.lastFull.Add(time.Second) }
+// full or the reader took turns, TCP's flow control may have held back messages at the device, and they take a moment to
+// follow.
+func (q *inbox) caughtUpTime() time.Time { return q.heldBack.Add(time.Second) }
+
+func (q *inbox) noteHeldBack(until time.Time) { q.heldBack = timing.Max(q.heldBack, until) }
 
 func (q *inbox) giveUpTime() time.Time { return q.firstSent.Add(exchange.MaxTransmitWait) }
 
@@ -116,7 +120,7 @@ func (r *relay) advance(now time.Time, out *output) {
 		r.forwardWaiting(now, out)
 	}
 	if q.isFull() {
-		q.lastFull = now
+		q.noteHeldBack(now)
 	}
 	if r.isCatchingUp() && len(q.messages) == 0 && !now.Before(q.caughtUpTime()) {
 		r.hasStoppedReceiving, out.stopsReceiving = true, true

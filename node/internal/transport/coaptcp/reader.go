@@ -55,9 +55,16 @@ func (c *connection) takeFrame(frame []byte) {
 	c.apply(func(r *relay, now time.Time, out *output) {
 		queued := len(r.inbox.messages)
 		r.fromDevice(now, frame, out)
-		if isLocal := len(r.inbox.messages) <= queued; isLocal && !r.isDraining() && c.localFrames.add(now) {
-			c.isWaitingTurn = true
-			time.AfterFunc(c.server.turns.reserve(now), c.beginTurn)
+		if isLocal := len(r.inbox.messages) <= queued; !isLocal || !c.localFrames.add(now) {
+			return
+		}
+		var wait time.Duration
+		if !r.isDraining() {
+			wait, c.isWaitingTurn = c.server.turns.reserve(now), true
+			time.AfterFunc(wait, c.beginTurn)
+		}
+		if r.endpoint != 0 {
+			r.inbox.noteHeldBack(now.Add(wait))
 		}
 	})
 }

@@ -164,9 +164,9 @@ func (r *relay) stopWriting(out *output) {
 
 func (r *relay) isEnding() bool { return r.isClosed || r.hasLastFrame }
 
-// isDraining reports whether the server has decided to close the connection. There is then little time to read the
-// device's last messages, so the reader must not wait for turns.
-func (r *relay) isDraining() bool { return r.farewell != nil }
+// isDraining reports whether the server has decided to close the connection of a device. There is then little time to
+// read the device's last messages, so the reader must not wait for turns.
+func (r *relay) isDraining() bool { return r.farewell != nil && r.endpoint != 0 }
 
 // isCatchingUp reports whether the connection is to be closed, and is still being read.
 func (r *relay) isCatchingUp() bool {

@@ -188,13 +188,9 @@ func TestAStoppingNodeReadsWithoutTurns(t *testing.T) {
 		_, _ = device.Write(pings)
 		synctest.Wait()
 
-		// A pipe cannot be half-closed, so it would end at once. An inbox that has just been full keeps it open for a second.
-		for _, c := range s.connections {
-			c.apply(func(r *relay, now time.Time, out *output) {
-				r.inbox.lastFull = now
-				r.release(now, out)
-			})
-		}
+		// The device may have more to deliver, so the server goes on reading, although a pipe has no buffer.
+		go s.Close()
+		synctest.Wait()
 		start := time.Now()
 		_, err := device.Write(bytes.Repeat(pings, 10))
 		if waited := time.Since(start); err != nil || waited > 0 {
