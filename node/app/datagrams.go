@@ -26,6 +26,9 @@ func (a *App) receiver() func([]ingress.In) {
 		port := a.sharedPort(batch[0].Path.Listener)
 		for i := range batch {
 			batch[i].Path.Node, batch[i].Path.Port = self, port
+			if a.peers == nil { // no other node can have served the device while its datagram waited
+				batch[i].Waited = 0
+			}
 		}
 		if batch[0].Path.Secure() {
 			guardAll(guard, batch)
