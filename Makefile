@@ -156,8 +156,8 @@ bench-million: build
 
 ## bench-herd: 100 000 sleepers send within 2 s, beside notifications, a quiet tenant and a Read (6 minutes)
 ## bench-herd-cluster: the same on three nodes, which share all processors with the bench
-## bench-overload: a million sleepers offer twice the node's pace, and then all they can (25 minutes)
-## bench-restart: a million sleepers offer twice the node's pace, and the node is killed and restarted meanwhile (15 minutes)
+## bench-overload: a million sleepers offer twice the node's pace, and then all they can (30 minutes)
+## bench-restart: a million sleepers offer twice the node's pace, and the node is killed and restarted meanwhile (25 minutes)
 ## bench-failover: 300 000 sleepers send to three nodes at their pace, and one node is killed and stays down (10 minutes)
 ## bench-sends: a million sleepers send at 60 % of the pace for 30 minutes (an hour)
 ## bench-costs: the first Send after kill -9, and a Send that keeps an alarm open (5 minutes)
