@@ -122,8 +122,9 @@ func (a *Answers) MarkCritical() {
 	}
 }
 
-// Overtaken finds the oldest critical message after which a number of newer messages were answered within a short time,
-// and which the device may still repeat. It returns the number of entries from that one on, or 0 if there is none.
+// Overtaken returns how many of the newest entries must be kept so that every overtaken message is among them, or 0 if no
+// message is overtaken. A message is overtaken if it is critical (see [Answers.MarkCritical]), has not expired, and was
+// followed by at least newer further messages within the duration within.
 func (a *Answers) Overtaken(now time.Time, newer int, within time.Duration) int {
 	for i := range len(a.entries) - newer {
 		if e := &a.entries[i]; e.isCritical && e.live(now) && a.entries[i+newer].at-e.at <= within.Milliseconds() {

@@ -72,7 +72,7 @@ func TestRecord(t *testing.T) {
 		t.Errorf("parsed as %+v, %v", parsed, err)
 	}
 	malformed := [][]byte{append(h.Append(nil), 0), {2, 0, 1, 0, 1, 0x10}, {1, 4, 1, 0, 1, 0x10}, {1, 0, 1, 0, 0},
-		append([]byte{1, 0, 1, 0, MaxWakeUps + 1}, make([]byte, MaxWakeUps+1)...)}
+		{1, 2, 1, 0, 1, 0x10}, append([]byte{1, 0, 1, 0, MaxWakeUps + 1}, make([]byte, MaxWakeUps+1)...)}
 	for n := range record {
 		malformed = append(malformed, record[:n])
 	}

@@ -36,10 +36,11 @@ const (
 
 // reuseTime returns for how long a count that has read the given number of records may be used.
 func reuseTime(records int, forAlarms bool) time.Duration {
+	perRecord := reuseForRequests
 	if forAlarms {
-		return min(time.Duration(records)*reuseForAlarms, maxReuse)
+		perRecord = reuseForAlarms
 	}
-	return min(time.Duration(records)*reuseForRequests, maxReuse)
+	return min(time.Duration(records)*perRecord, maxReuse)
 }
 
 // shardCount holds a tenant's counts of certificate-based sessions in one shard: the devices per CA,

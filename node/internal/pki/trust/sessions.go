@@ -43,6 +43,13 @@ func ReadProof(state endpoint.State, shard ids.Shard, seal endpoint.Sealer, key,
 	if err := contact.Parse(record); err != nil || contact.KeyPair == 0 {
 		return p, false, err
 	}
+	return sessionProof(state, shard, seal, key, &contact)
+}
+
+// sessionProof is ReadProof for a contact record that has been parsed.
+func sessionProof(
+	state endpoint.State, shard ids.Shard, seal endpoint.Sealer, key []byte, contact *endpoint.Contact,
+) (p Proof, found bool, err error) {
 	if err := contact.LoadSecret(state, shard, key); err != nil {
 		return p, false, err
 	}
@@ -62,7 +69,7 @@ func ReadLastProof(state endpoint.State, shard ids.Shard, seal endpoint.Sealer, 
 		return p, false, err
 	}
 	if contact.Session != nil {
-		return ReadProof(state, shard, seal, key, record)
+		return sessionProof(state, shard, seal, key, &contact)
 	}
 	stored, _, err := state.Get(shard, wire.ClassHandshakes, key, nil)
 	history, _ := handshakes.Parse(stored) // a missing or malformed record gives an empty history

@@ -5,9 +5,10 @@ import (
 	"time"
 )
 
-// The relay deals with some frames by itself: signals, empty messages and requests that no endpoint can serve. These
-// "local" frames never fill the inbox, so nothing else slows down a client that sends them without a pause. Such clients
-// take turns, which limits the processor time that all of them together can take from the node's devices.
+// This file limits the rate of local frames, which are the frames that the relay handles without an endpoint: signals
+// such as Pings, empty messages, and rejected requests. A full inbox stops a client that sends too many other frames, but
+// local frames never enter the inbox. After a batch of local frames, a connection therefore waits for its next turn in a
+// queue that all connections of the node share. This bounds the CPU time that such clients can use.
 const (
 	// framesPerTurn is how many local frames a connection may send before it must wait for its next turn.
 	framesPerTurn = 100
