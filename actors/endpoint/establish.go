@@ -112,7 +112,8 @@ func (h connHost) PathLost(now time.Time, fx *Effects) {
 	h.e.at.Displaced, h.e.retrying, h.e.saveContact = true, false, true
 }
 
-func (h connHost) SessionEnding(now time.Time, fx *Effects) {
+func (h connHost) SessionEnding(now time.Time, proof []byte, fx *Effects) {
+	h.e.rememberProof(proof, fx)
 	h.e.interrupt(now, fx)
 	h.e.at.Asleep = true
 }

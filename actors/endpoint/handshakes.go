@@ -30,19 +30,33 @@ func (e *Endpoint) countHandshake(now time.Time, origin conn.Origin, fx *Effects
 		handshakes.Activity{Beats: e.at.Beats, LastContact: e.at.LastContact},
 		e.at.awakeFor(e.shard.Env.Settings()),
 	)
-	fx.Batch.Put(wire.ClassHandshakes, wire.EndpointKey(e.id), history.Append(nil))
+	history.Write(&fx.Batch, wire.EndpointKey(e.id))
 }
 
-// SessionsRevoked removes the proof from the history, so that the device no longer counts as a user of its certificate.
-func (h connHost) SessionsRevoked(fx *Effects) {
-	e := h.e
-	if e.at.KeyPair == 0 || e.shard.Env.level() < format.Fifth {
+// rememberProof makes sure that the history holds the proof of a session that ends, so that the expiry of the device's
+// certificate is still watched. The history lacks the proof if the handshake was made below format level 5.
+func (e *Endpoint) rememberProof(proof []byte, fx *Effects) {
+	if len(proof) == 0 || e.shard.Env.level() < format.Fifth {
 		return
 	}
-	if history := e.handshakeHistory(); history.ForgetProof() {
-		fx.Batch.Put(wire.ClassHandshakes, wire.EndpointKey(e.id), history.Append(nil))
+	if history := e.handshakeHistory(); history.SetProof(proof) {
+		history.Write(&fx.Batch, wire.EndpointKey(e.id))
 	}
 }
+
+// forgetProof removes the proof from the history, so that the device no longer counts as a user of its certificate. It
+// must be called after the session has ended. It also writes if the committed history has no proof, because a write
+// that adds one may not be committed yet.
+func (e *Endpoint) forgetProof(fx *Effects) {
+	if !e.at.Secured || e.shard.Env.level() < format.Fifth {
+		return
+	}
+	history := e.handshakeHistory()
+	history.SetProof(nil)
+	history.Write(&fx.Batch, wire.EndpointKey(e.id))
+}
+
+func (h connHost) ProofRejected(fx *Effects) { h.e.forgetProof(fx) }
 
 // handshakeHistory reads the committed history. A missing or malformed record gives an empty one.
 func (e *Endpoint) handshakeHistory() handshakes.History {

@@ -124,6 +124,7 @@ func (e *Endpoint) move(now time.Time, ev *Move, fx *Effects) error {
 	} else {
 		e.conn().ForbidResumption(fx)
 	}
+	e.forgetProof(fx) // it names a CA of the old tenant
 	logObjectDeleted(leaving, e.reg(), &fx.Batch)
 	e.forgetMessages(fx)
 	e.gateway().Moved(now, fx)

@@ -42,4 +42,8 @@ func TestADisconnectedTLSDeviceStillCountsForItsCA(t *testing.T) {
 	if !pollFor(func() bool { return countDevices() == 0 }) {
 		t.Error("the suspended device is still counted")
 	}
+	sendJSON(t, n.api, http.StatusOK, "PUT", suspension, map[string]bool{"suspended": false})
+	if !pollFor(func() bool { return countDevices() == 1 }) {
+		t.Error("the resumed device is not counted again")
+	}
 }

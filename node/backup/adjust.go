@@ -12,6 +12,7 @@ import (
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
 	"dormouse/internal/domain/changelog"
+	"dormouse/internal/domain/handshakes"
 	"dormouse/node/internal/dataout/realtime"
 	"dormouse/node/internal/dataout/reports"
 	"dormouse/node/internal/dataout/subscriptions"
@@ -156,7 +157,9 @@ func (r *restore) adjustContact(shard ids.Shard, key, value []byte) error {
 		return err
 	}
 	if c.Session != nil {
-		r.adjustSession(shard, key, &c)
+		if err := r.adjustSession(shard, key, &c); err != nil {
+			return err
+		}
 	}
 	id := ids.Endpoint(binary.BigEndian.Uint64(key))
 	if err := endpoint.RestoreGateway(r.store, shard, id, &c, r.batch(shard)); err != nil {
@@ -184,7 +187,7 @@ func (r *restore) adjustContact(shard ids.Shard, key, value []byte) error {
 //
 // For a kept session, it also writes the entry that maps the session's Connection ID to the device. The
 // backup may lack that entry, because it is stored in a shard that may have been copied earlier.
-func (r *restore) adjustSession(shard ids.Shard, key []byte, c *endpoint.Contact) {
+func (r *restore) adjustSession(shard ids.Shard, key []byte, c *endpoint.Contact) error {
 	s, err := r.openSession(key, c)
 	if err != nil || r.DropSessions || s.IsTLS() || !s.SkipAhead(r.Now) { // the device must make a new handshake
 		if c.SecretApart {
@@ -192,13 +195,31 @@ func (r *restore) adjustSession(shard ids.Shard, key []byte, c *endpoint.Contact
 		}
 		c.Session, c.Secret, c.SecretApart, c.Unproven, c.Asleep = nil, nil, false, false, true
 		r.counts.SessionsDropped++
-		return
+		return r.rememberProof(shard, key, s)
 	}
 	c.Session = s.AppendState(nil)
 	if s.HasLocal {
 		r.batch(s.Local.Shard()).Put(wire.ClassCID, s.Local[:], key)
 	}
 	r.counts.Sessions++
+	return nil
+}
+
+// rememberProof makes sure that a device's handshake history holds the proof of a dropped session, so that the expiry
+// of the device's certificate is still watched. s is nil if the session could not be read.
+func (r *restore) rememberProof(shard ids.Shard, key []byte, s *session.Session) error {
+	if s == nil || len(s.Proof) == 0 || r.backup.Level < format.Fifth {
+		return nil
+	}
+	record, _, err := r.store.Get(shard, wire.ClassHandshakes, key, nil)
+	if err != nil {
+		return err
+	}
+	history, _ := handshakes.Parse(record) // a missing or malformed record gives an empty history
+	if history.SetProof(s.Proof) {
+		history.Write(r.batch(shard), key)
+	}
+	return nil
 }
 
 // openSession decrypts and parses the DTLS session that is stored in c, a device's record of its connection

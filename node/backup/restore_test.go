@@ -25,6 +25,7 @@ import (
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
 	"dormouse/internal/domain/changelog"
+	"dormouse/internal/domain/handshakes"
 	"dormouse/persistence/archive"
 	"dormouse/persistence/seal"
 	"dormouse/persistence/store"
@@ -219,6 +220,23 @@ func TestRestoredSessionWithASeparateSecret(t *testing.T) {
 		}
 		if got := get(0, wire.ClassSecret, deviceKey); dropped && got != nil || !dropped && !bytes.Equal(got, secret) {
 			t.Errorf("dropped %t: the secret is %x", dropped, got)
+		}
+	}
+}
+
+func TestADroppedSessionLeavesItsProof(t *testing.T) {
+	for level, want := range map[format.Level]string{format.Fourth: "", format.Fifth: "proof"} {
+		p := newPair(t)
+		p.level = level
+		s := session.Session{Secrets: dtlsrec.Secrets{Suite: dtlsrec.ECDSACCM8, KeyBlock: make([]byte, 40)}, Proof: []byte("proof")}
+		before := endpoint.Contact{Secured: true, KeyPair: 1, Session: s.AppendState(nil)}
+		before.Secret = ring.Seal(nil, s.AppendSecret(nil), endpoint.SealPlace(wire.ClassContact, deviceKey))
+		p.put(0, wire.ClassContact, deviceKey, before.Append(nil))
+
+		get, _ := p.restored(t, RestoreOptions{DropSessions: true})
+		history, _ := handshakes.Parse(get(0, wire.ClassHandshakes, deviceKey))
+		if got := string(history.Proof()); got != want {
+			t.Errorf("at level %v, the handshake history has the proof %q, want %q", level, got, want)
 		}
 	}
 }

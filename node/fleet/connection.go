@@ -28,8 +28,8 @@ func (v view) describeConnection(r *records) (*platform.Connection, error) {
 	if err != nil {
 		return nil, err
 	}
-	history, err := handshakes.Parse(record)
-	if err != nil { // the record is missing or malformed, and the next handshake replaces it
+	history, _ := handshakes.Parse(record) // a missing or malformed record gives an empty history
+	if !history.HasHandshakes() {
 		return c, nil
 	}
 	counts := history.Count(handshakes.Activity{Beats: contact.Beats, LastContact: contact.LastContact})

@@ -42,7 +42,12 @@ func TestRhythmSaysHowADeviceConnects(t *testing.T) {
 			return n.device(name, func(_ *endpoint.Registration, c *endpoint.Contact) { change(c) })
 		}
 		const closed = `"disconnected":"connectionClosed"}`
+		var onlyProof handshakes.History
+		onlyProof.SetProof([]byte("proof"))
+		upgraded := add("upgraded", func(c *endpoint.Contact) { c.Path.Listener, c.Secured = wire.SecureListener, true })
+		n.put(n.env.Shards.Of(upgraded), wire.ClassHandshakes, wire.EndpointKey(upgraded), onlyProof.Append(nil))
 		for id, want := range map[ids.Endpoint]string{
+			upgraded: `{"transport":"DTLS"}`,
 			add("never seen", func(c *endpoint.Contact) { c.Path = wire.ReturnPath{} }):        ``,
 			add("plain", func(*endpoint.Contact) {}):                                           `{"transport":"UDP"}`,
 			add("taken", func(c *endpoint.Contact) { c.Displaced, c.Signposted = true, true }): `{"transport":"UDP","disconnected":"addressTaken"}`,

@@ -137,6 +137,5 @@ func (c Conn) Knows(sign wire.Sign) bool {
 // resume any of them. The registration remains.
 func (c Conn) Close(now time.Time, why string, fx *effects.Effects) {
 	c.ForbidResumption(fx)
-	c.Host.SessionsRevoked(fx)
 	c.channel().close(c, now, why, fx)
 }

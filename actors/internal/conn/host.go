@@ -36,11 +36,10 @@ type Receiver interface {
 	SessionBeginning(now time.Time, fx *effects.Effects)
 	// SessionBegun is called once that session is in place. previous is the path that the device had before.
 	SessionBegun(now time.Time, origin Origin, previous wire.ReturnPath, fx *effects.Effects)
-	// SessionEnding is called before the main session is removed without a successor.
-	SessionEnding(now time.Time, fx *effects.Effects)
-	// SessionsRevoked is called when the server withdraws the device's sessions, as opposed to the device closing them. It
-	// is also called if the device has no session at that time.
-	SessionsRevoked(fx *effects.Effects)
+	// SessionEnding is called before the main session is removed without a successor. proof is its Peer.Proof.
+	SessionEnding(now time.Time, proof []byte, fx *effects.Effects)
+	// ProofRejected is called after the main session has ended because JudgeProof has rejected its proof.
+	ProofRejected(fx *effects.Effects)
 	// PathLost is called when the TCP connection of a device without credentials has closed.
 	PathLost(now time.Time, fx *effects.Effects)
 	// IsPathLost reports whether that has happened to the current connection.

@@ -119,12 +119,12 @@ func (c Conn) CheckProof(now time.Time, fx *effects.Effects) bool {
 	}
 	c.dropAllSideSessions(fx)
 	c.ForbidResumption(fx)
-	c.Host.SessionsRevoked(fx)
 	c.announceEnd(why, fx)
 	rejection := c.Host.DescribeRejection(why)
 	rejection.Proof = string(main.live.Proof)
 	c.endSession(now, why, fx)
 	fx.Notices[len(fx.Notices)-1].Refused = rejection
+	c.Host.ProofRejected(fx)
 	return false
 }
 
@@ -142,7 +142,8 @@ func (c Conn) announceEnd(why string, fx *effects.Effects) {
 
 // endSession ends the main session. The device stays registered, but cannot be reached until its next handshake.
 func (c Conn) endSession(now time.Time, why string, fx *effects.Effects) {
-	c.Host.SessionEnding(now, fx)
+	main, _ := c.loadMainSession() // a session that cannot be read is empty, and has no proof
+	c.Host.SessionEnding(now, main.Peer().Proof, fx)
 	c.Host.TraceEvent("session ended "+why, fx)
 	c.removeMainSession(fx)
 	fx.AddNotice(effects.SessionEnded, c.Host.Name(), why)

@@ -84,11 +84,14 @@ func (h *History) Add(handshake Handshake, before Activity, awakeTime time.Durat
 // the device has closed its session.
 func (h *History) Proof() []byte { return []byte(h.proof) }
 
-// ForgetProof removes the proof, and reports whether there was one.
-func (h *History) ForgetProof() (hadProof bool) {
-	hadProof, h.proof = h.proof != "", ""
-	return hadProof
+// SetProof replaces the proof without counting a handshake, and reports whether the proof has changed.
+func (h *History) SetProof(proof []byte) (hasChanged bool) {
+	hasChanged, h.proof = h.proof != string(proof), string(proof)
+	return hasChanged
 }
+
+// HasHandshakes reports whether a handshake has been recorded. A history without one may still hold a proof.
+func (h *History) HasHandshakes() bool { return h.length > 0 }
 
 // NewestBegun returns when the device began its newest handshake, or the zero time for an empty history.
 func (h *History) NewestBegun() time.Time { return h.newestBegun }

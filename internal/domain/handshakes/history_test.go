@@ -100,6 +100,24 @@ func TestTheNewestProofIsStored(t *testing.T) {
 	}
 }
 
+func TestAProofIsStoredWithoutHandshakes(t *testing.T) {
+	var h History
+	if !h.SetProof([]byte("old")) || h.SetProof([]byte("old")) {
+		t.Error("SetProof must report a change only the first time")
+	}
+	record := h.Append(nil)
+	if got, want := hex.EncodeToString(record), "0102000000036f6c64"; got != want {
+		t.Errorf("encoded as %s, want %s", got, want)
+	}
+	parsed, err := Parse(record)
+	if err != nil || parsed != h || parsed.HasHandshakes() || !parsed.NewestBegun().IsZero() {
+		t.Errorf("parsed as %+v, %v", parsed, err)
+	}
+	if got := parsed.Count(Activity{LastContact: time.Unix(2e9, 0)}); got != (Counts{}) {
+		t.Errorf("counts %+v, want none", got)
+	}
+}
+
 func FuzzParse(f *testing.F) {
 	golden, _ := hex.DecodeString(goldenRecord)
 	f.Add(golden)

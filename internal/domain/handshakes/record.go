@@ -18,8 +18,19 @@ const (
 	knownFlags            = flagConnectionID | flagProof
 )
 
+// Write adds the History to a batch, as the record of the endpoint with the given key. An empty history has no record.
+func (h *History) Write(b *wire.Batch, key []byte) {
+	if h.isEmpty() {
+		b.Delete(wire.ClassHandshakes, key)
+		return
+	}
+	b.Put(wire.ClassHandshakes, key, h.Append(nil))
+}
+
+func (h *History) isEmpty() bool { return !h.HasHandshakes() && h.proof == "" }
+
 // Append appends the encoding of the History, a record of wire.ClassHandshakes, to dst (docs/formats/endpoint.md). The
-// history must contain a handshake.
+// history must contain a handshake or a proof.
 func (h *History) Append(dst []byte) []byte {
 	var flags byte
 	if h.hasConnectionID {
@@ -28,8 +39,12 @@ func (h *History) Append(dst []byte) []byte {
 	if h.proof != "" {
 		flags |= flagProof
 	}
-	dst = binary.AppendUvarint(append(dst, recordVersion, flags), uint64(h.began.UnixMilli()))
-	dst = append(binary.AppendVarint(dst, h.newestBegun.UnixMilli()-h.began.UnixMilli()), h.length)
+	var began, newest int64
+	if h.HasHandshakes() {
+		began, newest = h.began.UnixMilli(), h.newestBegun.UnixMilli()
+	}
+	dst = binary.AppendUvarint(append(dst, recordVersion, flags), uint64(began))
+	dst = append(binary.AppendVarint(dst, newest-began), h.length)
 	for _, w := range h.wakeUps[:h.length] {
 		dst = append(dst, w.full<<4|w.resumed)
 	}
@@ -44,15 +59,15 @@ func Parse(record []byte) (History, error) {
 	f := wire.NewFields(record)
 	version, flags := f.Byte(), f.Byte()
 	began, newest := int64(f.Uvarint()), f.Varint()
-	h := History{
-		began: time.UnixMilli(began), newestBegun: time.UnixMilli(began + newest),
-		length: f.Byte(), hasConnectionID: flags&flagConnectionID != 0,
+	h := History{length: f.Byte(), hasConnectionID: flags&flagConnectionID != 0}
+	if h.HasHandshakes() {
+		h.began, h.newestBegun = time.UnixMilli(began), time.UnixMilli(began+newest)
 	}
 	counts := f.Cut(int(h.length))
 	if flags&flagProof != 0 {
 		h.proof = string(f.Bytes())
 	}
-	if f.Err() != nil || version != recordVersion || flags&^knownFlags != 0 || h.length == 0 || h.length > MaxWakeUps {
+	if f.Err() != nil || version != recordVersion || flags&^knownFlags != 0 || h.isEmpty() || h.length > MaxWakeUps {
 		return History{}, ErrRecord
 	}
 	for i, b := range counts {

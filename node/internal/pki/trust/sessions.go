@@ -5,6 +5,7 @@ import (
 
 	"dormouse/actors/endpoint"
 	"dormouse/codec/ids"
+	"dormouse/codec/provision"
 	"dormouse/codec/wire"
 	"dormouse/internal/domain/handshakes"
 )
@@ -61,8 +62,9 @@ func sessionProof(
 	return p, err == nil, err
 }
 
-// ReadLastProof is like ReadProof, but falls back to the device's last handshake if the device has closed its session.
-// A device on TLS does that whenever it disconnects.
+// ReadLastProof is like ReadProof, but falls back to the device's last handshake if the device has no session. That
+// is the case whenever a device on TLS is disconnected. It finds nothing while the device is suspended, or while its
+// security mode uses no certificate.
 func ReadLastProof(state endpoint.State, shard ids.Shard, seal endpoint.Sealer, key, record []byte) (p Proof, found bool, err error) {
 	var contact endpoint.Contact
 	if err := contact.Parse(record); err != nil || contact.KeyPair == 0 {
@@ -70,6 +72,9 @@ func ReadLastProof(state endpoint.State, shard ids.Shard, seal endpoint.Sealer, 
 	}
 	if contact.Session != nil {
 		return sessionProof(state, shard, seal, key, &contact)
+	}
+	if contact.Suspended || contact.SecurityMode() == provision.RPK {
+		return p, false, nil
 	}
 	stored, _, err := state.Get(shard, wire.ClassHandshakes, key, nil)
 	history, _ := handshakes.Parse(stored) // a missing or malformed record gives an empty history

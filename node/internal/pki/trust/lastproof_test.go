@@ -1,0 +1,96 @@
+package trust_test
+
+import (
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"dormouse/actors/endpoint"
+	"dormouse/actors/session"
+	"dormouse/codec/dtlsrec"
+	"dormouse/codec/format"
+	"dormouse/node/internal/pki/trust/trusttest"
+)
+
+// watchedMeter is a device whose certificate expires in a day.
+type watchedMeter struct {
+	*device
+	leaf *pair
+}
+
+// closeSession sends a close_notify alert.
+func (m watchedMeter) closeSession() {
+	m.next++
+	const warning, closeNotify = 1, 0
+	datagram := &endpoint.Datagram{}
+	datagram.TakeSealed(m.path, m.cipher.Seal(nil, dtlsrec.TypeAlert, session.Epoch, m.next, nil, []byte{warning, closeNotify}))
+	m.handle(m.name, datagram)
+}
+
+func (m watchedMeter) setSuspended(isSuspended bool) {
+	m.handle(m.name, &endpoint.Suspend{Suspended: isSuspended, Reply: m.must})
+}
+
+func (m watchedMeter) configure(change fields) { m.change("acme", m.name, change) }
+
+func (m watchedMeter) switchToPSK() {
+	m.configure(fields{"securityMode": "PSK", "lwm2mPskId": "meter", "lwm2mPskKey": "000102030405060708090a0b0c0d0e0f"})
+}
+
+func (m watchedMeter) switchToCertificate() {
+	m.configure(fields{"securityMode": "X509", "lwm2mPskId": nil, "lwm2mPskKey": nil})
+}
+
+var lastCertificateCases = map[string]struct {
+	change    func(m watchedMeter)
+	isCounted bool
+}{
+	"closed":    {watchedMeter.closeSession, true},
+	"suspended": {func(m watchedMeter) { m.setSuspended(true) }, false},
+	"resumed":   {func(m watchedMeter) { m.setSuspended(true); m.setSuspended(false) }, true},
+	"pinned":    {func(m watchedMeter) { m.configure(fields{"x509ClientCertificate": m.leaf.PEM()}) }, true},
+	"raw key": {func(m watchedMeter) {
+		m.configure(fields{"securityMode": "RPK", "rawPublicKey": m.leaf.PublicKeyPEM()})
+	}, false},
+	"PSK":          {watchedMeter.switchToPSK, false},
+	"PSK and back": {func(m watchedMeter) { m.switchToPSK(); m.switchToCertificate() }, true},
+	"revoked":      {func(m watchedMeter) { m.closeSession(); m.revoke("acme", m.leaf) }, false},
+	"moved":        {func(m watchedMeter) { m.move(m.name, "evil") }, false},
+	"moved with a PSK": {func(m watchedMeter) {
+		m.switchToPSK()
+		m.move(m.name, "evil")
+		m.change("evil", m.name, fields{"securityMode": "X509", "lwm2mPskId": nil, "lwm2mPskKey": nil})
+	}, false},
+	"expired while closed": {func(m watchedMeter) { m.closeSession(); <-time.After(2 * oneDay) }, true},
+	"rejected as expired": {func(m watchedMeter) {
+		<-time.After(2 * oneDay)
+		m.want(m.name, "closed: "+endpoint.WhyExpired)
+	}, false},
+}
+
+func TestADeviceCountsWithTheCertificateOfItsLastHandshake(t *testing.T) {
+	for name, c := range lastCertificateCases {
+		for when, level := range map[string]format.Level{"before": format.Fourth, "after": format.Fifth} {
+			t.Run(name+", handshake "+when+" finalization", func(t *testing.T) {
+				synctest.Test(t, func(t *testing.T) {
+					w, root := newWatched(t, 365*oneDay), trusttest.NewCA("Root", nil, longLived())
+					w.node.Env.Level = func() format.Level { return level }
+					w.trust("acme", root)
+					w.trust("evil", root)
+					w.register("acme", "meter", "X509", nil)
+					leaf := root.Issue("meter", validity(-time.Hour, oneDay))
+					meter := watchedMeter{w.connect(atServer, chain(leaf)), leaf}
+					level = format.Fifth
+
+					c.change(meter)
+					want := "0 devices, 0 ending"
+					if c.isCounted {
+						want = "1 devices, 1 ending meter"
+					}
+					w.wantUsage("acme", root, want)
+					w.wantUsage("evil", root, "0 devices, 0 ending")
+				})
+			})
+		}
+	}
+}
