@@ -154,7 +154,7 @@ func TestImportDiamond(t *testing.T) {
 // sharedPackage reports that a file may import a package of the top folder "internal".
 func sharedPackage(pkg string, by source) bool {
 	name, isInternal := strings.CutPrefix(pkg, "internal/")
-	forAll := inside(name, "testkit", "util/errortext", "util/timing", "util/ports", "pemfile", "reading")
+	forAll := inside(name, "testkit", "util/arrival", "util/errortext", "util/timing", "util/ports", "pemfile", "reading")
 	forServer := inside(name, "domain", "util")
 	forCodecToo := inside(name, "omameter", "attributes") && by.tree() != "bench" // simulated meters have their own encoder
 	return isInternal && (forAll || forCodecToo || forServer && inside(by.dir(), "actors", "node", "internal"))
@@ -250,7 +250,7 @@ var homes = []home{
 	{module: "golang.org/x/sync", home: []string{"node"}},
 	{module: "golang.org/x/text", home: []string{"codec/model", "codec/provision", "internal/attributes"}},
 	{module: "golang.org/x/net", home: []string{"node/download"}},
-	{module: "golang.org/x/sys", home: []string{"node/ingress", "cluster/link", "persistence/store", "node/internal/devicedata/script", "bench"}},
+	{module: "golang.org/x/sys", home: []string{"node/ingress", "cluster/link", "internal/util/arrival", "persistence/store", "node/internal/devicedata/script", "bench"}},
 	{module: "modernc.org/quickjs", home: []string{"node/internal/devicedata/script"}},
 	{module: "github.com/chromedp/chromedp", tests: []string{"node/browser"}},
 	{module: "github.com/chromedp/cdproto", tests: []string{"node/browser"}},

@@ -1,11 +1,12 @@
 package link
 
 import (
-	"encoding/binary"
 	"net"
 	"time"
 
 	"golang.org/x/sys/unix"
+
+	"dormouse/internal/util/arrival"
 )
 
 // frameReader reads the next frame into b. It also returns how long the frame has waited in the socket's buffer, or
@@ -22,25 +23,21 @@ func newFrameReader(s Socket) frameReader {
 			return n, 0, err
 		}
 	}
-	control := make([]byte, unix.CmsgSpace(timestampSize))
+	control := make([]byte, unix.CmsgSpace(arrival.Size))
 	return func(b []byte) (int, time.Duration, error) {
 		n, controlSize, _, _, err := conn.ReadMsgUDPAddrPort(b, control)
-		if err != nil || controlSize < unix.CmsgLen(timestampSize) {
+		if err != nil || controlSize < unix.CmsgLen(arrival.Size) {
 			return n, 0, err
 		}
 		stamp := control[unix.CmsgLen(0):] // the timestamp is the only control message that was requested
-		received := time.Unix(int64(binary.NativeEndian.Uint64(stamp)), int64(binary.NativeEndian.Uint64(stamp[8:])))
-		return n, time.Since(received), nil
+		return n, time.Since(arrival.Parse(stamp)), nil
 	}
 }
-
-// timestampSize is the size of struct __kernel_timespec, which has 64-bit seconds and nanoseconds on all platforms.
-const timestampSize = 16
 
 func enableTimestamps(conn *net.UDPConn) (enabled bool) {
 	if raw, err := conn.SyscallConn(); err == nil {
 		_ = raw.Control(func(fd uintptr) { // fails only for a closed socket
-			enabled = unix.SetsockoptInt(int(fd), unix.SOL_SOCKET, unix.SO_TIMESTAMPNS_NEW, 1) == nil
+			enabled = arrival.Enable(int(fd)) == nil
 		})
 	}
 	return enabled

@@ -84,7 +84,10 @@ const (
 )
 
 // Late reports a wait after which the device may have said something that the datagram would undo.
-func (f *Forward) Late() bool { return f.Waited >= time.Second }
+func (f *Forward) Late() bool { return f.Waited >= LateAfter }
+
+// LateAfter is the time from which a datagram that has waited in a socket or on a link counts as late.
+const LateAfter = time.Second
 
 // Sign is what the news of an answer is about: the signpost's of the device's
 // datagram.

@@ -92,7 +92,7 @@ func (l *groupLocator) pathsOf(id ids.Object) (paths []string, err error) {
 		return paths, nil
 	}
 	l.paths[id] = nil // ends the recursion if concurrent changes have formed a cycle
-	name, found, err := l.groupName(id)
+	name, found, err := l.v.groupName(id)
 	if err != nil || !found {
 		return nil, err
 	}
@@ -108,13 +108,13 @@ func (l *groupLocator) pathsOf(id ids.Object) (paths []string, err error) {
 }
 
 // groupName returns the normalized name of a group of the view's tenant, without reading the group's members.
-func (l *groupLocator) groupName(id ids.Object) (name string, found bool, err error) {
-	value, found, err := l.v.get(l.v.env.Shards.OfObject(id), wire.ClassObject, wire.ObjectKey(id))
+func (v view) groupName(id ids.Object) (name string, found bool, err error) {
+	value, found, err := v.get(v.env.Shards.OfObject(id), wire.ClassObject, wire.ObjectKey(id))
 	if err != nil || !found {
 		return "", false, err
 	}
 	m, tenant, err := parseObject(id, value)
-	return provision.GroupName(m.Name), err == nil && l.v.whose.has(tenant) && m.Has(isGroup), err
+	return provision.GroupName(m.Name), err == nil && v.whose.has(tenant) && m.Has(isGroup), err
 }
 
 // createdAt returns the IDs that EnsureGroup may have given to a group at a path. A group keeps its ID, so this
@@ -129,7 +129,7 @@ func (l *groupLocator) createdAt(path string) ([]ids.Object, error) {
 		for _, parent := range groups {
 			for place := range groupPlaces {
 				id := l.v.groupID(parent, place, name)
-				_, found, err := l.groupName(id)
+				_, found, err := l.v.groupName(id)
 				if err != nil {
 					return nil, err
 				}
@@ -160,10 +160,20 @@ func isImportable(path string) bool {
 
 // CountGroupsOf returns the number of groups to which the device with the endpoint name is directly assigned.
 func (f *Fleet) CountGroupsOf(endpoint string) (int, error) {
-	all, err := f.request().newGroupLocator().memberships(f.env.Key.Endpoint(endpoint).Object())
-	groups := map[ids.Object]bool{}
-	for _, m := range all {
-		groups[m.group] = true
+	v := f.request()
+	parents, err := v.graph().Related(f.env.Key.Endpoint(endpoint).Object(), platform.AssetParents)
+	if err != nil {
+		return 0, err
 	}
-	return len(groups), err
+	count := 0
+	for _, parent := range parents {
+		_, found, err := v.groupName(parent)
+		if err != nil {
+			return 0, err
+		}
+		if found {
+			count++
+		}
+	}
+	return count, nil
 }

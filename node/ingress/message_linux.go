@@ -8,6 +8,8 @@ import (
 	"unsafe"
 
 	"golang.org/x/sys/unix"
+
+	"dormouse/internal/util/arrival"
 )
 
 // mmsghdr is the kernel's struct mmsghdr; Go pads it as C does.
@@ -25,10 +27,7 @@ type name [unix.SizeofSockaddrInet6]byte
 
 // controlSpace is room for one packet info of either family, the count of drops
 // and the time of arrival; a multiple of 8.
-var controlSpace = unix.CmsgSpace(unix.SizeofInet6Pktinfo) + unix.CmsgSpace(4) + unix.CmsgSpace(timestampSize)
-
-// timestampSize is the size of struct __kernel_timespec, which has 64-bit seconds and nanoseconds on all platforms.
-const timestampSize = 16
+var controlSpace = unix.CmsgSpace(unix.SizeofInet6Pktinfo) + unix.CmsgSpace(4) + unix.CmsgSpace(arrival.Size)
 
 // messages are the buffers of one batch of the kernel's: addresses, control
 // messages and vectors, wired together once.
@@ -128,8 +127,8 @@ func parseControl(b []byte) (local netip.Addr, drops uint32, arrived time.Time) 
 			}
 		case h.Level == unix.SOL_SOCKET && h.Type == unix.SO_RXQ_OVFL && len(data) >= 4:
 			drops = binary.NativeEndian.Uint32(data)
-		case h.Level == unix.SOL_SOCKET && h.Type == unix.SO_TIMESTAMPNS_NEW && len(data) >= timestampSize:
-			arrived = time.Unix(int64(binary.NativeEndian.Uint64(data)), int64(binary.NativeEndian.Uint64(data[8:])))
+		case h.Level == unix.SOL_SOCKET && h.Type == arrival.ControlType && len(data) >= arrival.Size:
+			arrived = arrival.Parse(data)
 		}
 		b = b[min(unix.CmsgSpace(len(data)), len(b)):]
 	}

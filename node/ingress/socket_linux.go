@@ -9,6 +9,8 @@ import (
 	"syscall"
 
 	"golang.org/x/sys/unix"
+
+	"dormouse/internal/util/arrival"
 )
 
 // open binds one socket. Its options are set before it is bound, so that the
@@ -77,7 +79,7 @@ func configure(fd int, b binding, o Options) (granted int, err error) {
 	if err := unix.SetsockoptInt(fd, unix.SOL_SOCKET, unix.SO_RXQ_OVFL, 1); err != nil {
 		return 0, fmt.Errorf("cannot enable the socket option that counts dropped datagrams: %w", err)
 	}
-	_ = unix.SetsockoptInt(fd, unix.SOL_SOCKET, unix.SO_TIMESTAMPNS_NEW, 1) // Linux before 5.1 leaves In.Waited at 0
+	_ = arrival.Enable(fd) // Linux before 5.1 leaves In.Waited at 0
 	// A smaller write buffer than asked costs waits, which are counted.
 	_ = unix.SetsockoptInt(fd, unix.SOL_SOCKET, unix.SO_SNDBUF, o.WriteBuffer)
 	return setReadBuffer(fd, o.ReadBuffer)

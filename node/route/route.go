@@ -146,7 +146,7 @@ func forwarded(d *endpoint.Datagram, to shell.Destination, f *wire.Forward) shel
 // markIfLate backdates a datagram that has waited for long in the socket's buffer, as it does while the process is
 // stopped. Its device may have retransmitted it to another node in the meantime.
 func markIfLate(d *endpoint.Datagram, waited time.Duration) {
-	if (&wire.Forward{Waited: waited}).Late() {
+	if waited >= wire.LateAfter {
 		d.Arrived, d.Late = time.Now().Add(-waited), true
 	}
 }
