@@ -48,15 +48,13 @@ func (e *Endpoint) rememberProof(proof []byte, fx *Effects) {
 // must be called after the session has ended. It also writes if the committed history has no proof, because a write
 // that adds one may not be committed yet.
 func (e *Endpoint) forgetProof(fx *Effects) {
-	if !e.at.Secured || e.shard.Env.level() < format.Fifth {
+	if e.shard.Env.level() < format.Fifth {
 		return
 	}
 	history := e.handshakeHistory()
 	history.SetProof(nil)
 	history.Write(&fx.Batch, wire.EndpointKey(e.id))
 }
-
-func (h connHost) ProofRejected(fx *Effects) { h.e.forgetProof(fx) }
 
 // handshakeHistory reads the committed history. A missing or malformed record gives an empty one.
 func (e *Endpoint) handshakeHistory() handshakes.History {
@@ -83,9 +81,10 @@ func (e *Endpoint) isAbandoned(now time.Time, ev *Establish) bool {
 	return current.Sub(now.Add(-ev.Age)) > handshakes.MinPatience && !current.After(now) // the clock may have been set back
 }
 
-// deleteHandshakes deletes the handshake history of a device that is removed or loses its credentials.
+// deleteHandshakes deletes the handshake history of a device that is removed or released. It must be called after the
+// session has ended.
 func (e *Endpoint) deleteHandshakes(fx *Effects) {
-	if e.at.Secured && e.shard.Env.level() >= format.Fifth {
+	if e.shard.Env.level() >= format.Fifth {
 		fx.Batch.Delete(wire.ClassHandshakes, wire.EndpointKey(e.id))
 	}
 }

@@ -57,7 +57,7 @@ func TestOnlyHandshakesWriteTheHandshakeHistory(t *testing.T) {
 	}
 }
 
-func TestHandshakeHistoryEndsWithTheCredentials(t *testing.T) {
+func TestHandshakeHistoryEndsWithTheDevice(t *testing.T) {
 	succeeds := func(_ []string, err error) {
 		if err != nil {
 			t.Error(err)
@@ -69,6 +69,7 @@ func TestHandshakeHistoryEndsWithTheCredentials(t *testing.T) {
 	}{
 		{&Remove{Reply: succeeds}, false},
 		{&Release{Reply: succeeds}, false},
+		{&DropCredentials{Reply: succeeds}, true},
 		{&Move{Tenant: "north", Reply: func(err error) { succeeds(nil, err) }}, true},
 	} {
 		m := newCountingDevice(t)

@@ -141,10 +141,10 @@ func (e *Endpoint) withdraw(now time.Time, c *Credentials, fx *Effects) {
 	key := wire.EndpointKey(e.id)
 	e.owned(c.Tenant, wire.ClassCredentials, uint64(e.id), false, fx)
 	e.conn().Close(now, "the device's credentials were deleted", fx)
-	e.deleteHandshakes(fx)
 	fx.Batch.Delete(wire.ClassCredentials, key)
 	e.proof = nil
 	if !e.known {
+		e.deleteHandshakes(fx)
 		fx.Batch.Delete(wire.ClassContact, key)
 		*e = *New(e.shard, e.id)
 		return

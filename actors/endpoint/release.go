@@ -52,6 +52,7 @@ func (e *Endpoint) release(now time.Time, ev *Release, fx *Effects) {
 		if e.at.Registered {
 			e.unregister(now, changelog.Deregistered, "the endpoint name was released", fx)
 		}
+		e.deleteHandshakes(fx)
 		e.rules().KeepOnly(now, nil, fx)
 		e.gateway().Released(now, fx)
 		e.said, e.reg().Released, e.saveRegistration = &nothingSaid, true, true

@@ -24,7 +24,7 @@ func TestEveryClassIsThoughtOf(t *testing.T) {
 		wire.ClassFirmware:   "where the contact says that there is a job",
 		wire.ClassDesired:    "where the contact says that there is a profile",
 		wire.ClassRuleState:  "where the contact says that rules remember something",
-		wire.ClassHandshakes: "where the contact says that it has credentials",
+		wire.ClassHandshakes: "from format level 5 on",
 		wire.ClassCampaigns:  "where the device leaves its campaigns",
 		wire.ClassGateway:    "where the contact says that it is a gateway",
 		wire.ClassFields:     "from format level 4 on", wire.ClassPayload: "with the fields",

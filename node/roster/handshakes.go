@@ -13,6 +13,9 @@ func (e *Entry) FullHandshakePercent() int { return int(e.row.fullHandshakePerce
 
 // fullHandshakePercent computes the result of Entry.FullHandshakePercent from a device's records.
 func fullHandshakePercent(history *handshakes.History, c *endpoint.Contact) uint8 {
+	if !c.Secured { // the history of a device outlives its credentials
+		return 0
+	}
 	counts := history.Count(handshakes.Activity{Beats: c.Beats, LastContact: c.LastContact})
 	if !counts.IsMostlyFull() {
 		return 0

@@ -38,8 +38,6 @@ type Receiver interface {
 	SessionBegun(now time.Time, origin Origin, previous wire.ReturnPath, fx *effects.Effects)
 	// SessionEnding is called before the main session is removed without a successor. proof is its Peer.Proof.
 	SessionEnding(now time.Time, proof []byte, fx *effects.Effects)
-	// ProofRejected is called after the main session has ended because JudgeProof has rejected its proof.
-	ProofRejected(fx *effects.Effects)
 	// PathLost is called when the TCP connection of a device without credentials has closed.
 	PathLost(now time.Time, fx *effects.Effects)
 	// IsPathLost reports whether that has happened to the current connection.

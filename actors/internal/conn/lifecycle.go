@@ -124,7 +124,6 @@ func (c Conn) CheckProof(now time.Time, fx *effects.Effects) bool {
 	rejection.Proof = string(main.live.Proof)
 	c.endSession(now, why, fx)
 	fx.Notices[len(fx.Notices)-1].Refused = rejection
-	c.Host.ProofRejected(fx)
 	return false
 }
 

@@ -9,13 +9,14 @@ import (
 	"dormouse/actors/session"
 	"dormouse/codec/dtlsrec"
 	"dormouse/codec/format"
+	"dormouse/node/internal/pki/trust"
 	"dormouse/node/internal/pki/trust/trusttest"
 )
 
 // watchedMeter is a device whose certificate expires in a day.
 type watchedMeter struct {
 	*device
-	leaf *pair
+	root, leaf *pair
 }
 
 // closeSession sends a close_notify alert.
@@ -32,6 +33,8 @@ func (m watchedMeter) setSuspended(isSuspended bool) {
 }
 
 func (m watchedMeter) configure(change fields) { m.change("acme", m.name, change) }
+
+func (m watchedMeter) switchToNoSecurity() { m.configure(fields{"securityMode": "NO_SEC"}) }
 
 func (m watchedMeter) switchToPSK() {
 	m.configure(fields{"securityMode": "PSK", "lwm2mPskId": "meter", "lwm2mPskKey": "000102030405060708090a0b0c0d0e0f"})
@@ -52,20 +55,27 @@ var lastCertificateCases = map[string]struct {
 	"raw key": {func(m watchedMeter) {
 		m.configure(fields{"securityMode": "RPK", "rawPublicKey": m.leaf.PublicKeyPEM()})
 	}, false},
-	"PSK":          {watchedMeter.switchToPSK, false},
-	"PSK and back": {func(m watchedMeter) { m.switchToPSK(); m.switchToCertificate() }, true},
-	"revoked":      {func(m watchedMeter) { m.closeSession(); m.revoke("acme", m.leaf) }, false},
-	"moved":        {func(m watchedMeter) { m.move(m.name, "evil") }, false},
-	"moved with a PSK": {func(m watchedMeter) {
-		m.switchToPSK()
+	"PSK":                  {watchedMeter.switchToPSK, false},
+	"PSK and back":         {func(m watchedMeter) { m.switchToPSK(); m.switchToCertificate() }, true},
+	"no security":          {watchedMeter.switchToNoSecurity, false},
+	"no security and back": {func(m watchedMeter) { m.switchToNoSecurity(); m.switchToCertificate() }, true},
+	"revoked":              {func(m watchedMeter) { m.closeSession(); m.revoke("acme", m.leaf) }, false},
+	"moved":                {func(m watchedMeter) { m.move(m.name, "evil") }, false},
+	"moved without credentials": {func(m watchedMeter) {
+		m.switchToNoSecurity()
 		m.move(m.name, "evil")
-		m.change("evil", m.name, fields{"securityMode": "X509", "lwm2mPskId": nil, "lwm2mPskKey": nil})
+		m.change("evil", m.name, fields{"securityMode": "X509"})
 	}, false},
 	"expired while closed": {func(m watchedMeter) { m.closeSession(); <-time.After(2 * oneDay) }, true},
 	"rejected as expired": {func(m watchedMeter) {
 		<-time.After(2 * oneDay)
 		m.want(m.name, "closed: "+endpoint.WhyExpired)
-	}, false},
+	}, true},
+	"rejected while the CA was disabled": {func(m watchedMeter) {
+		m.disable("acme", m.root)
+		m.want(m.name, "closed: "+endpoint.WhyUntrusted)
+		m.must(m.update("acme", m.root, trust.Change{Status: new(trust.Enabled)}))
+	}, true},
 }
 
 func TestADeviceCountsWithTheCertificateOfItsLastHandshake(t *testing.T) {
@@ -79,7 +89,7 @@ func TestADeviceCountsWithTheCertificateOfItsLastHandshake(t *testing.T) {
 					w.trust("evil", root)
 					w.register("acme", "meter", "X509", nil)
 					leaf := root.Issue("meter", validity(-time.Hour, oneDay))
-					meter := watchedMeter{w.connect(atServer, chain(leaf)), leaf}
+					meter := watchedMeter{w.connect(atServer, chain(leaf)), root, leaf}
 					level = format.Fifth
 
 					c.change(meter)
