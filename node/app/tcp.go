@@ -136,10 +136,14 @@ func (a *App) measureTCP() {
 		func() float64 { return float64(a.tcp.Load().Connections()) })
 	a.metrics.Counter("tcp_messages_dropped_total", "Messages that arrived over TCP or TLS and could not be processed.",
 		func() float64 { return float64(a.tcp.Load().Dropped()) })
-	for kind := range coaptcp.FaultKind(coaptcp.FaultKinds) {
+	countAborted := func(kind string, count func() uint64) {
 		a.metrics.CounterOf("tcp_connections_aborted_total", "TCP and TLS connections of devices that were rejected or aborted, by reason.",
-			"kind", kind.String(), func() float64 { return float64(a.counts.connectionFaults[kind].Load()) })
+			"kind", kind, func() float64 { return float64(count()) })
 	}
+	for kind := range coaptcp.FaultKind(coaptcp.FaultKinds) {
+		countAborted(kind.String(), a.counts.connectionFaults[kind].Load)
+	}
+	countAborted("device_rejected", func() uint64 { return a.tcp.Load().Rejected() })
 }
 
 // logPendingTransports says which of the configured transports wait for the cluster's upgrade to be finalized.

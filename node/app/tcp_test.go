@@ -226,6 +226,9 @@ func TestTLSConnectionEndsWithTheRightToConnect(t *testing.T) {
 	adapter.current.wantAbort(t, "suspended")
 	adapter.use(n.dialTLS(t, certificate)).wantAbort(t, "suspended")
 	n.awaitRefusal(t, "suspended", "coaps-tcp", "")
+	if got := n.kind(t, "dormouse_tcp_connections_aborted_total", "device_rejected"); got != 2 {
+		t.Errorf("%v rejected devices were counted, want 2", got)
+	}
 	sendJSON(t, n.api, http.StatusOK, "PUT", suspension, map[string]bool{"suspended": false})
 	adapter.use(n.dialTLS(t, certificate))
 	check(t, d.Register())

@@ -8,17 +8,20 @@ import (
 
 	"dormouse/actors/endpoint"
 	"dormouse/actors/session"
+	"dormouse/codec/dtlsrec"
 	"dormouse/codec/wire"
 	"dormouse/internal/util/timing"
 	"dormouse/node/dtlsfront"
+	"dormouse/node/internal/pki/trust"
+	"dormouse/node/internal/transport/coaptcp"
 )
 
 // The texts of these errors are sent to the client. They give no details, because the client is not authenticated; the
 // list of rejected devices has those.
 var (
-	errCertificateRejected = errors.New("the server does not accept the device's certificate")
-	errTLSSuspended        = errors.New("the device or its tenant is suspended")
-	errTLSUnavailable      = errors.New("the server cannot accept the device now; connect again later")
+	errCertificateRejected = &coaptcp.Rejection{Why: "the server does not accept the device's certificate", Alert: dtlsrec.BadCertificate}
+	errTLSSuspended        = &coaptcp.Rejection{Why: "the device or its tenant is suspended", Alert: dtlsrec.AccessDenied}
+	errTLSUnavailable      = &coaptcp.Rejection{Why: "the server cannot accept the device now; connect again later"}
 )
 
 // The pause before another attempt to authenticate a TLS client and commit its session doubles between these limits.
@@ -53,10 +56,10 @@ func (a *App) establishTLS(
 	switch {
 	case errors.Is(err, endpoint.ErrSuspended):
 		return "", errTLSSuspended
-	case isTransient(err) || ctx.Err() != nil || errors.Is(err, endpoint.ErrFull):
-		return "", errTLSUnavailable
+	case kind == dtlsfront.BadCertificate, errors.As(err, new(*trust.Refusal)):
+		return "", errCertificateRejected
 	}
-	return "", errCertificateRejected
+	return "", errTLSUnavailable
 }
 
 func (a *App) authenticateAndCommit(

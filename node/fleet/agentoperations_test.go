@@ -118,6 +118,10 @@ func TestWaiting(t *testing.T) {
 			"never": {func(r *endpoint.Registration, c *endpoint.Contact) {
 				r.Registered, c.Registered, c.LastContact, c.LastUpdate = false, false, time.Time{}, time.Time{}
 			}, 0, platform.WaitsForFirst, "never connected", time.Time{}},
+			"only a handshake": {func(r *endpoint.Registration, c *endpoint.Contact) {
+				r.Registered, c.Registered, c.LastContact, c.LastUpdate = false, false, time.Time{}, time.Time{}
+				c.Secured, c.Path.Listener = true, wire.SecureListener
+			}, 0, platform.WaitsForFirst, "handshake, but has never registered", time.Time{}},
 		} {
 			e := n.device(name, c.device)
 			var last platform.Operation

@@ -76,6 +76,8 @@ func (v view) findWaitReason(older int, op *operations.Operation, r *records, no
 		return &platform.Waiting{Reason: platform.WaitsForResumption, Text: "The device is suspended, and its messages are rejected until it is resumed."}
 	case v.env.Suspended != nil && v.env.Suspended()[r.Record.Tenant]:
 		return &platform.Waiting{Reason: platform.WaitsForResumption, Text: "The tenant is suspended, so its devices are rejected."}
+	case contact.LastContact.IsZero() && contact.Secured && !contact.Path.IsZero():
+		return &platform.Waiting{Reason: platform.WaitsForFirst, Text: "The device has completed a handshake, but has never registered."}
 	case contact.LastContact.IsZero():
 		return &platform.Waiting{Reason: platform.WaitsForFirst, Text: "The device has never connected."}
 	case !r.Record.Registered:

@@ -97,7 +97,7 @@ func TestOpenSSLOverTLS(t *testing.T) {
 	register := registerMeter().request
 	frames, _ := (&coap.Message{Code: coap.CSM}).AppendFrame(nil)
 	frames, _ = register.AppendFrame(frames)
-	for _, version := range []string{"-tls1_2", "-tls1_3"} {
+	for version, rejected := range map[string]string{"-tls1_2": alert + " 42", "-tls1_3": aborted} {
 		t.Run(version, func(t *testing.T) {
 			t.Parallel()
 			n, file := start(t), libcoap{t: t}.file
@@ -116,7 +116,7 @@ func TestOpenSSLOverTLS(t *testing.T) {
 			}{
 				{"no certificate", nil, alert, "tls_handshake"},
 				{"a pre-shared key", []string{"-psk", hex.EncodeToString([]byte(key)), "-psk_identity", "meter"}, alert, "tls_handshake"},
-				{"an unknown CA", certificate(trusttest.NewCA("stranger", nil).Issue("meter")), aborted, "unknown_ca"},
+				{"an unknown CA", certificate(trusttest.NewCA("stranger", nil).Issue("meter")), rejected, "unknown_ca"},
 				{"its own certificate", certificate(device), created, ""},
 			} {
 				// A rejected client runs until the server closes the connection.

@@ -102,7 +102,7 @@ var causeTexts = [causes]struct{ name, sentence string }{
 	NotYetValid: {"not_yet_valid", "The device's certificate, or a CA certificate in its chain, is not yet valid. " +
 		"Check the clocks of the CA and of this server."},
 	Revoked:   {"revoked", "The device's certificate, or a CA certificate in its chain, is revoked."},
-	OtherName: {"other_name", "The certificate was issued for a different name. Its common name (CN) must be the device's endpoint name."},
+	OtherName: {"other_name", "The certificate does not name this device. Its common name (CN) must be the endpoint name of a device that has been added."},
 	WrongMode: {"wrong_mode", "The device is configured with a different security mode than it used. " +
 		"Change securityMode or bootstrapSecurityMode."},
 	OtherKey:       {"other_key", "The device's public key differs from the key in its device configuration for this server."},

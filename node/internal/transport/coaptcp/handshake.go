@@ -3,10 +3,13 @@ package coaptcp
 import (
 	"context"
 	"crypto/tls"
+	"crypto/x509"
 	"errors"
 	"io"
 	"strings"
 	"time"
+
+	"dormouse/internal/util/timing"
 )
 
 // handshakeTimeout is the time for a TLS handshake, including its wait for the rate limit and the commit of its session.
@@ -26,14 +29,17 @@ type authenticated struct {
 }
 
 // handshake makes the TLS handshake, and then has the client's certificate checked. The check comes last because it may
-// add a device, so the client must have proven its key. A rejection is therefore sent as an Abort, not as an alert.
+// add a device, so the client must have proven its key. A Rejection that is sent as an alert is returned as err.
+// The caller must send any other rejection as an Abort.
 func (c *connection) handshake() (client authenticated, err error) {
 	o := &c.server.o
 	ctx, cancel := context.WithTimeout(c.ctx, handshakeTimeout)
 	defer cancel()
-	secured := tls.Server(c.socket, &tls.Config{
+	socket := &lastFlightHolder{Conn: c.socket}
+	defer socket.flush()
+	secured := tls.Server(socket, &tls.Config{
 		MinVersion: tls.VersionTLS12, CipherSuites: cipherSuites, NextProtos: []string{"coap"},
-		ClientAuth: tls.RequireAnyClientCert,
+		ClientAuth: tls.RequireAnyClientCert, VerifyConnection: socket.holdIfTLS12,
 		// Every connection presents its certificate, so that a revoked one is noticed.
 		SessionTicketsDisabled: true,
 		// The rate limit applies from here on, so that clients that never send a hello do not use it up.
@@ -49,7 +55,11 @@ func (c *connection) handshake() (client authenticated, err error) {
 	}
 	c.stream = secured
 	if o.Available() == nil {
-		client.name, client.rejection = o.Establish(ctx, c.path, secured.ConnectionState().PeerCertificates, c.accepted)
+		client = c.establish(ctx, secured.ConnectionState().PeerCertificates)
+	}
+	if r, found := errors.AsType[*Rejection](client.rejection); found && r.Alert != 0 && socket.isHolding {
+		socket.replaceWithAlert(r.Alert)
+		return client, r
 	}
 	if client.rejection == nil && client.name == "" {
 		client.rejection = errors.New("the server is not available")
@@ -57,10 +67,26 @@ func (c *connection) handshake() (client authenticated, err error) {
 	return client, nil
 }
 
+// establish calls Options.Establish. If the client is rejected again and again, it returns later each time.
+func (c *connection) establish(ctx context.Context, chain []*x509.Certificate) (client authenticated) {
+	client.name, client.rejection = c.server.o.Establish(ctx, c.path, chain, c.accepted)
+	certificate := hashCertificate(chain[0].Raw)
+	switch {
+	case client.rejection == nil:
+		c.server.penalties.noteSuccess(certificate)
+	case isRejection(client.rejection):
+		c.server.rejected.Add(1)
+		timing.Sleep(ctx, c.server.penalties.noteRejection(time.Now(), certificate))
+	}
+	return client
+}
+
+func isRejection(err error) bool { return errors.As(err, new(*Rejection)) }
+
 // failHandshake notes the error of a TLS handshake as the connection's fault. The health checks of load balancers connect
-// and close at once, which is no fault.
+// and close at once, which is no fault. A Rejection has already been reported by Options.Establish.
 func (c *connection) failHandshake(err error) {
-	if errors.Is(err, io.EOF) || c.ctx.Err() != nil {
+	if errors.Is(err, io.EOF) || isRejection(err) || c.ctx.Err() != nil {
 		return
 	}
 	why := strings.TrimPrefix(err.Error(), "tls: ")

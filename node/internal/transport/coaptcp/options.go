@@ -8,6 +8,7 @@ import (
 
 	"dormouse/actors/intake"
 	"dormouse/codec/coap"
+	"dormouse/codec/dtlsrec"
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
 )
@@ -39,7 +40,7 @@ type Options struct {
 	// Establish decides whether a client may connect, and makes the connection its endpoint's current one. The client has
 	// proven that it has the key of the first certificate, and nothing else has been checked. Establish may block until
 	// ctx ends. It returns the endpoint's name, and reports any rejection itself. The text of its error is sent to the
-	// client. accepted is when the connection was accepted.
+	// client; see also Rejection. accepted is when the connection was accepted.
 	Establish func(
 		ctx context.Context, path wire.ReturnPath, chain []*x509.Certificate, accepted time.Time,
 	) (name string, err error)
@@ -49,6 +50,17 @@ type Options struct {
 	// Rejected is told of a request that no endpoint could serve.
 	Rejected func(path wire.ReturnPath, m *coap.Message, fault intake.Fault)
 }
+
+// Rejection is an error of Options.Establish after which the device has no connection. The server slows down a client
+// that is rejected repeatedly.
+type Rejection struct {
+	Why string // the text of the Abort
+	// Alert should be set if the client has no right to connect. With TLS 1.2, it then fails the handshake, and no Abort is
+	// sent. Clients tend to reconnect at once if a connection ends after a successful handshake.
+	Alert dtlsrec.AlertDescription
+}
+
+func (r *Rejection) Error() string { return r.Why }
 
 // Fault describes a connection that the server has rejected or aborted.
 type Fault struct {

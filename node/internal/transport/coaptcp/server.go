@@ -36,7 +36,9 @@ type Server struct {
 	stop      context.CancelFunc
 	running   sync.WaitGroup
 	dropped   atomic.Uint64
+	rejected  atomic.Uint64
 	turns     turnQueue
+	penalties penalties
 
 	mu          sync.Mutex
 	connections map[uint32]*connection // by the number of their stream
@@ -235,6 +237,9 @@ func (s *Server) answerInstead(
 
 // Dropped returns the number of messages that were read from devices and could not be delivered to their endpoints.
 func (s *Server) Dropped() uint64 { return s.dropped.Load() }
+
+// Rejected returns the number of TLS clients for which Options.Establish has returned a Rejection.
+func (s *Server) Rejected() uint64 { return s.rejected.Load() }
 
 // Close stops the listeners, delivers what the devices have already sent, and sends each device a Release. It waits until
 // all connections are closed.

@@ -1,0 +1,142 @@
+package coaptcp
+
+import (
+	"context"
+	"crypto/tls"
+	"crypto/x509"
+	"strings"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"dormouse/codec/coap"
+	"dormouse/codec/dtlsrec"
+	"dormouse/codec/wire"
+	"dormouse/node/internal/pki/trust/trusttest"
+)
+
+var errUntrusted = &Rejection{Why: "untrusted", Alert: dtlsrec.BadCertificate}
+
+func tlsCertificate(p *trusttest.Pair) tls.Certificate {
+	return tls.Certificate{Certificate: [][]byte{p.Raw}, PrivateKey: p.Key}
+}
+
+// serveTLS gives the server a certificate, and lets decide accept or reject each client.
+func (s *serverRig) serveTLS(decide func() error) {
+	own := tlsCertificate(trusttest.NewCA("server", nil))
+	s.o.Certificate = func(wire.ReturnPath, string) (*tls.Certificate, error) { return &own, nil }
+	s.o.Establish = func(context.Context, wire.ReturnPath, []*x509.Certificate, time.Time) (string, error) {
+		if err := decide(); err != nil {
+			return "", err
+		}
+		return "meter", nil
+	}
+}
+
+func (s *serverRig) connectTLS(version uint16, certificate tls.Certificate) (*tls.Conn, error) {
+	client := tls.Client(s.connect(wire.SecureListener), &tls.Config{
+		MaxVersion: version, Certificates: []tls.Certificate{certificate}, InsecureSkipVerify: true,
+	})
+	return client, client.Handshake()
+}
+
+func TestHowATLSClientLearnsOfItsRejection(t *testing.T) {
+	for name, c := range map[string]struct {
+		version      uint16
+		rejection    error
+		alert, abort string
+	}{
+		"TLS 1.2, accepted":    {tls.VersionTLS12, nil, "", ""},
+		"TLS 1.2, untrusted":   {tls.VersionTLS12, errUntrusted, "bad certificate", ""},
+		"TLS 1.2, unavailable": {tls.VersionTLS12, &Rejection{Why: "later"}, "", "later"},
+		"TLS 1.3, accepted":    {tls.VersionTLS13, nil, "", ""},
+		"TLS 1.3, untrusted":   {tls.VersionTLS13, errUntrusted, "", "untrusted"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			withServer(t, 1, func(t *testing.T, s *serverRig) {
+				s.serveTLS(func() error { return c.rejection })
+				client, err := s.connectTLS(c.version, tlsCertificate(trusttest.NewCA("meter", nil)))
+				defer client.NetConn().Close()
+				if (err != nil) != (c.alert != "") || err != nil && !strings.Contains(err.Error(), c.alert) {
+					t.Fatalf("the handshake ended with %v, want the alert %q", err, c.alert)
+				}
+				if err == nil {
+					expect(t, client, coap.CSM)
+				}
+				if c.abort != "" && !strings.Contains(expect(t, client, coap.Abort), c.abort) {
+					t.Errorf("the Abort does not say %q", c.abort)
+				}
+				if isCounted := s.Rejected() == 1; isCounted != (c.rejection != nil) || len(s.faults) > 0 {
+					t.Errorf("%d rejections and %d faults were counted", s.Rejected(), len(s.faults))
+				}
+			})
+		})
+	}
+}
+
+func TestAClientWithoutTheKeyOfItsCertificateIsNotAuthenticated(t *testing.T) {
+	for _, version := range []uint16{tls.VersionTLS12, tls.VersionTLS13} {
+		withServer(t, 1, func(t *testing.T, s *serverRig) {
+			s.serveTLS(func() error {
+				t.Error("Establish was called")
+				return nil
+			})
+			copied := tlsCertificate(trusttest.NewCA("meter", nil))
+			copied.PrivateKey = trusttest.NewCA("other", nil).Key
+			client, err := s.connectTLS(version, copied)
+			defer client.NetConn().Close()
+			if err == nil {
+				_, err = client.Read(make([]byte, 1))
+			}
+			if err == nil || !strings.Contains(err.Error(), "error decrypting message") {
+				t.Errorf("%s: got %v, want the alert decrypt_error", tls.VersionName(version), err)
+			}
+			s.wantFault(t, BadHandshake, "invalid signature")
+		})
+	}
+}
+
+func TestRepeatedRejectionsAreDelayed(t *testing.T) {
+	withServer(t, 2, func(t *testing.T, s *serverRig) {
+		var isTrusted atomic.Bool
+		s.serveTLS(func() error {
+			if isTrusted.Load() {
+				return nil
+			}
+			return errUntrusted
+		})
+		meter, other := tlsCertificate(trusttest.NewCA("meter", nil)), tlsCertificate(trusttest.NewCA("other", nil))
+		wantDelays := func(certificate tls.Certificate, seconds ...time.Duration) {
+			t.Helper()
+			for i, want := range seconds {
+				start := time.Now()
+				client, _ := s.connectTLS(tls.VersionTLS12, certificate) // the outcome is tested above
+				_ = client.NetConn().Close()
+				if got := time.Since(start); got != want*time.Second {
+					t.Errorf("attempt %d took %s, want %s", i+1, got, want*time.Second)
+				}
+			}
+		}
+		wantDelays(meter, 0, 0, 0, 1, 2, 4, 8, 16, 30, 30, 30, 30, 30, 30, 30, 30, 30, 30)
+		wantDelays(other, 0)
+		<-time.After(2 * penaltyPeriod)
+		wantDelays(meter, 0, 0, 0, 1)
+		isTrusted.Store(true)
+		wantDelays(meter, 0)
+		isTrusted.Store(false)
+		wantDelays(meter, 0, 0, 0, 1)
+	})
+}
+
+func TestPenaltiesRememberALimitedNumberOfCertificates(t *testing.T) {
+	var p penalties
+	now := time.Now()
+	for i := range maxPenalized {
+		if delay := p.noteRejection(now, certificateHash{byte(i), byte(i >> 8)}); delay != 0 {
+			t.Fatalf("the first rejection of certificate %d is delayed by %s", i, delay)
+		}
+	}
+	if delay := p.noteRejection(now, certificateHash{7: 1}); delay != maxPenalty || len(p.current) != maxPenalized {
+		t.Errorf("beyond the limit, the delay is %s and %d certificates are remembered", delay, len(p.current))
+	}
+}
