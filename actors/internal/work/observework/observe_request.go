@@ -34,7 +34,8 @@ type observeTask struct {
 // sendObserve requests the Pending observation i. The observation normally gets a new token, because the device has
 // forgotten the old one, or holds it for a registration that is over. The token is committed before the request leaves.
 // A renewal keeps the token, so a device that still has the observation replaces it, and needs no room for a second
-// one (RFC 7641 section 4.1).
+// one (RFC 7641 section 4.1). So does a request over TCP: the device may have accepted an earlier request whose response
+// was lost with the shard's previous leader, and it would never repeat the notifications that carry that token.
 func (w Work) sendObserve(now time.Time, i int, fx *effects.Effects) {
 	o := w.observation(i)
 	w.host.RecordChanged()
@@ -49,7 +50,8 @@ func (w Work) sendObserve(now time.Time, i int, fx *effects.Effects) {
 		}
 		return
 	}
-	if m := w.mark(i); !m.Renewal.IsRenewing() {
+	m := w.mark(i)
+	if keepsToken := m.Renewal.IsRenewing() || w.host.Status().IsOnStream; !keepsToken {
 		o.Token = w.host.NewToken()
 	}
 	w.setMark(i, observe.Mark{})
