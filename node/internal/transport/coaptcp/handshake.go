@@ -8,8 +8,6 @@ import (
 	"io"
 	"strings"
 	"time"
-
-	"dormouse/internal/util/timing"
 )
 
 // handshakeTimeout is the time for a TLS handshake, including its wait for the rate limit and the commit of its session.
@@ -54,39 +52,54 @@ func (c *connection) handshake() (client authenticated, err error) {
 		return client, err
 	}
 	c.stream = secured
-	if o.Available() == nil {
-		client = c.establish(ctx, secured.ConnectionState().PeerCertificates)
+	if o.Available() != nil {
+		return authenticated{rejection: errors.New("the server is not available")}, nil
 	}
-	if r, found := errors.AsType[*Rejection](client.rejection); found && r.Alert != 0 && socket.isHolding {
-		socket.replaceWithAlert(r.Alert)
-		return client, r
+	return c.establish(ctx, socket, secured.ConnectionState().PeerCertificates)
+}
+
+// establish calls Options.Establish, and decides how and when the client learns of a Rejection.
+func (c *connection) establish(
+	ctx context.Context, socket *lastFlightHolder, chain []*x509.Certificate,
+) (client authenticated, err error) {
+	socket.holdDuring(func() { client.name, client.rejection = c.server.o.Establish(ctx, c.path, chain, c.accepted) })
+	certificate := hashCertificate(chain[0].Raw)
+	if client.rejection == nil {
+		c.server.penalties.noteSuccess(certificate)
 	}
-	if client.rejection == nil && client.name == "" {
-		client.rejection = errors.New("the server is not available")
+	rejection, isRejected := errors.AsType[*Rejection](client.rejection)
+	if !isRejected {
+		return client, nil
 	}
+	c.server.rejected.Add(1)
+	if rejection.Alert != 0 && socket.isHolding {
+		socket.replaceWithAlert(rejection.Alert)
+		return client, rejection
+	}
+	socket.flush()
+	c.delayAbort(ctx, c.server.penalties.noteRejection(time.Now(), certificate))
 	return client, nil
 }
 
-// establish calls Options.Establish. If the client is rejected again and again, it returns later each time.
-func (c *connection) establish(ctx context.Context, chain []*x509.Certificate) (client authenticated) {
-	client.name, client.rejection = c.server.o.Establish(ctx, c.path, chain, c.accepted)
-	certificate := hashCertificate(chain[0].Raw)
-	switch {
-	case client.rejection == nil:
-		c.server.penalties.noteSuccess(certificate)
-	case isRejection(client.rejection):
-		c.server.rejected.Add(1)
-		timing.Sleep(ctx, c.server.penalties.noteRejection(time.Now(), certificate))
+// delayAbort waits for the given time, or until the rejected client has closed the connection. It discards what the
+// client sends.
+func (c *connection) delayAbort(ctx context.Context, delay time.Duration) {
+	if delay == 0 {
+		return
 	}
-	return client
+	ctx, cancel := context.WithTimeout(ctx, delay)
+	defer cancel()
+	stop := context.AfterFunc(ctx, func() { _ = c.socket.SetReadDeadline(time.Now()) })
+	defer stop()
+	if _, err := io.CopyN(io.Discard, c.stream, maxDiscarded); err == nil {
+		<-ctx.Done()
+	}
 }
-
-func isRejection(err error) bool { return errors.As(err, new(*Rejection)) }
 
 // failHandshake notes the error of a TLS handshake as the connection's fault. The health checks of load balancers connect
 // and close at once, which is no fault. A Rejection has already been reported by Options.Establish.
 func (c *connection) failHandshake(err error) {
-	if errors.Is(err, io.EOF) || isRejection(err) || c.ctx.Err() != nil {
+	if errors.Is(err, io.EOF) || errors.As(err, new(*Rejection)) || c.ctx.Err() != nil {
 		return
 	}
 	why := strings.TrimPrefix(err.Error(), "tls: ")

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"sync/atomic"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"dormouse/codec/coap"
@@ -15,7 +16,10 @@ import (
 	"dormouse/node/internal/pki/trust/trusttest"
 )
 
-var errUntrusted = &Rejection{Why: "untrusted", Alert: dtlsrec.BadCertificate}
+var (
+	errUntrusted = &Rejection{Why: "untrusted", Alert: dtlsrec.BadCertificate}
+	errLater     = &Rejection{Why: "later"}
+)
 
 func tlsCertificate(p *trusttest.Pair) tls.Certificate {
 	return tls.Certificate{Certificate: [][]byte{p.Raw}, PrivateKey: p.Key}
@@ -48,7 +52,7 @@ func TestHowATLSClientLearnsOfItsRejection(t *testing.T) {
 	}{
 		"TLS 1.2, accepted":    {tls.VersionTLS12, nil, "", ""},
 		"TLS 1.2, untrusted":   {tls.VersionTLS12, errUntrusted, "bad certificate", ""},
-		"TLS 1.2, unavailable": {tls.VersionTLS12, &Rejection{Why: "later"}, "", "later"},
+		"TLS 1.2, unavailable": {tls.VersionTLS12, errLater, "", "later"},
 		"TLS 1.3, accepted":    {tls.VersionTLS13, nil, "", ""},
 		"TLS 1.3, untrusted":   {tls.VersionTLS13, errUntrusted, "", "untrusted"},
 	} {
@@ -96,21 +100,27 @@ func TestAClientWithoutTheKeyOfItsCertificateIsNotAuthenticated(t *testing.T) {
 	}
 }
 
-func TestRepeatedRejectionsAreDelayed(t *testing.T) {
+func TestRepeatedAbortsAreDelayed(t *testing.T) {
 	withServer(t, 2, func(t *testing.T, s *serverRig) {
-		var isTrusted atomic.Bool
+		var isAccepted atomic.Bool
 		s.serveTLS(func() error {
-			if isTrusted.Load() {
+			if isAccepted.Load() {
 				return nil
 			}
-			return errUntrusted
+			return errLater
 		})
 		meter, other := tlsCertificate(trusttest.NewCA("meter", nil)), tlsCertificate(trusttest.NewCA("other", nil))
 		wantDelays := func(certificate tls.Certificate, seconds ...time.Duration) {
 			t.Helper()
 			for i, want := range seconds {
 				start := time.Now()
-				client, _ := s.connectTLS(tls.VersionTLS12, certificate) // the outcome is tested above
+				client, err := s.connectTLS(tls.VersionTLS12, certificate)
+				if err != nil || time.Since(start) > 0 {
+					t.Fatalf("the handshake took %s: %v", time.Since(start), err)
+				}
+				if expect(t, client, coap.CSM); !isAccepted.Load() {
+					expect(t, client, coap.Abort)
+				}
 				_ = client.NetConn().Close()
 				if got := time.Since(start); got != want*time.Second {
 					t.Errorf("attempt %d took %s, want %s", i+1, got, want*time.Second)
@@ -121,10 +131,45 @@ func TestRepeatedRejectionsAreDelayed(t *testing.T) {
 		wantDelays(other, 0)
 		<-time.After(2 * penaltyPeriod)
 		wantDelays(meter, 0, 0, 0, 1)
-		isTrusted.Store(true)
+		isAccepted.Store(true)
 		wantDelays(meter, 0)
-		isTrusted.Store(false)
+		isAccepted.Store(false)
 		wantDelays(meter, 0, 0, 0, 1)
+	})
+}
+
+func TestAClientThatGivesUpFreesItsPlaceAtOnce(t *testing.T) {
+	withServer(t, 1, func(t *testing.T, s *serverRig) {
+		s.serveTLS(func() error { return errUntrusted })
+		meter := trusttest.NewCA("meter", nil)
+		for range freeRejections {
+			s.penalties.noteRejection(time.Now(), hashCertificate(meter.Raw))
+		}
+		client, err := s.connectTLS(tls.VersionTLS13, tlsCertificate(meter))
+		if synctest.Wait(); err != nil || s.Connections() != 1 {
+			t.Fatalf("%d connections wait for their Abort: %v", s.Connections(), err)
+		}
+		_ = client.NetConn().Close()
+		if synctest.Wait(); s.Connections() != 0 {
+			t.Error("the closed connection still takes up a place")
+		}
+	})
+}
+
+func TestASlowDecisionDoesNotStallTheHandshake(t *testing.T) {
+	withServer(t, 1, func(t *testing.T, s *serverRig) {
+		s.serveTLS(func() error {
+			<-time.After(handshakeTimeout / 2)
+			return errUntrusted
+		})
+		start := time.Now()
+		client, err := s.connectTLS(tls.VersionTLS12, tlsCertificate(trusttest.NewCA("meter", nil)))
+		defer client.NetConn().Close()
+		if took := time.Since(start); err != nil || took != maxHold {
+			t.Fatalf("the handshake took %s, want %s: %v", took, maxHold, err)
+		}
+		expect(t, client, coap.CSM)
+		expect(t, client, coap.Abort)
 	})
 }
 

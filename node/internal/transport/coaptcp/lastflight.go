@@ -8,6 +8,10 @@ import (
 	"dormouse/codec/dtlsrec"
 )
 
+// maxHold limits how long the last flight is held back. It is well below the handshake timeouts of clients, because
+// some of them do not try again after a timeout.
+const maxHold = 5 * time.Second
+
 // lastFlightHolder is the socket below a TLS connection. It holds back the server's ChangeCipherSpec and Finished of
 // TLS 1.2, so that the handshake can still fail after the client has proven its key. Package crypto/tls has no hook at
 // that point: it calls VerifyConnection before it checks the client's signature.
@@ -31,6 +35,19 @@ func (h *lastFlightHolder) Write(b []byte) (int, error) {
 	}
 	h.held = append(h.held, b...)
 	return len(b), nil
+}
+
+// holdDuring calls decide, and sends the held flight in the meantime if that takes longer than maxHold.
+func (h *lastFlightHolder) holdDuring(decide func()) {
+	flushed := make(chan struct{})
+	timer := time.AfterFunc(maxHold, func() {
+		h.flush()
+		close(flushed)
+	})
+	decide()
+	if !timer.Stop() {
+		<-flushed
+	}
 }
 
 // replaceWithAlert replaces the held flight with a fatal alert. The alert is not encrypted, because the client has not

@@ -51,8 +51,8 @@ type Options struct {
 	Rejected func(path wire.ReturnPath, m *coap.Message, fault intake.Fault)
 }
 
-// Rejection is an error of Options.Establish after which the device has no connection. The server slows down a client
-// that is rejected repeatedly.
+// Rejection is an error of Options.Establish after which the device has no connection. The server delays the Abort for a
+// client that is rejected repeatedly.
 type Rejection struct {
 	Why string // the text of the Abort
 	// Alert should be set if the client has no right to connect. With TLS 1.2, it then fails the handshake, and no Abort is

@@ -67,10 +67,12 @@ func (c *connection) takeUnwritten() (frames []byte) {
 	return frames
 }
 
+// maxDiscarded limits the bytes that are read from a connection that the server is about to close.
+const maxDiscarded = 1 << 20
+
 // linger ends the server's direction, and discards what the client still sends. Closing a socket with unread data would
 // reset the connection, and the client could lose the Abort that explains it.
 func (c *connection) linger() {
-	const maxDiscarded = 1 << 20
 	stop := time.AfterFunc(lingerTime, c.interrupt)
 	defer stop.Stop()
 	if halfCloser, ok := c.stream.(interface{ CloseWrite() error }); ok {
