@@ -37,7 +37,7 @@ func (h observeHost) Status() observework.Status {
 	return observework.Status{
 		Registered: c.Registered, HasPending: c.Restore, Asleep: c.Asleep, IsEndDevice: c.Gateway != 0,
 		RecordChanged: h.e.saveRegistration, LastContact: c.LastContact, Serving: h.e.shard.resumed,
-		IsOnStream: h.e.connOwner().at.Path.IsStream(),
+		IsOnStream: c.Path.IsStream(),
 	}
 }
 

@@ -14,6 +14,7 @@ import (
 	"dormouse/node/dtlsfront"
 	"dormouse/node/internal/pki/trust"
 	"dormouse/node/internal/transport/coaptcp"
+	"dormouse/node/refusals"
 )
 
 // The texts of these errors are sent to the client. They give no details, because the client is not authenticated; the
@@ -53,13 +54,22 @@ func (a *App) establishTLS(
 		return "", endpoint.ErrOvertaken
 	}
 	a.failedHandshake(dtlsfront.Failed{Path: path, Kind: kind, Endpoint: credential.Endpoint, Err: err})
-	switch {
-	case errors.Is(err, endpoint.ErrSuspended):
-		return "", errTLSSuspended
-	case kind == dtlsfront.BadCertificate, errors.As(err, new(*trust.Refusal)):
+	if kind == dtlsfront.BadCertificate {
 		return "", errCertificateRejected
 	}
-	return "", errTLSUnavailable
+	return "", rejectionFor(err)
+}
+
+// rejectionFor returns what a TLS client is told about an error of authenticateAndCommit.
+func rejectionFor(err error) *coaptcp.Rejection {
+	refusal, isRefused := errors.AsType[*trust.Refusal](err)
+	switch {
+	case errors.Is(err, endpoint.ErrSuspended), isRefused && refusal.Cause == refusals.Suspended:
+		return errTLSSuspended
+	case isRefused && refusal.Cause != refusals.DiskFull:
+		return errCertificateRejected
+	}
+	return errTLSUnavailable
 }
 
 func (a *App) authenticateAndCommit(

@@ -58,7 +58,7 @@ type Status struct {
 	HasPending    bool      // the stored result of Work.HasPending
 	Asleep        bool      // a request has timed out since the device's last message
 	IsEndDevice   bool      // the device is behind a gateway
-	IsOnStream    bool      // the device, or its gateway, uses TCP or TLS
+	IsOnStream    bool      // the device has last used TCP or TLS
 	RecordChanged bool      // the current event has changed the registration record
 	LastContact   time.Time // the time of the device's last message
 	Serving       time.Time // when this node started serving the device's shard

@@ -31,11 +31,19 @@ type observeTask struct {
 	format lwm2m.Format // the content format that the request asks for
 }
 
-// sendObserve requests the Pending observation i. The observation normally gets a new token, because the device has
-// forgotten the old one, or holds it for a registration that is over. The token is committed before the request leaves.
+// keepsToken reports whether the Pending observation i is requested with its old token. It normally gets a new one,
+// because the device has forgotten the old one, or holds it for a registration that is over.
+//
 // A renewal keeps the token, so a device that still has the observation replaces it, and needs no room for a second
 // one (RFC 7641 section 4.1). So does a request over TCP: the device may have accepted an earlier request whose response
-// was lost with the shard's previous leader, and it would never repeat the notifications that carry that token.
+// was lost with the shard's previous leader, and it would never repeat the notifications that carry that token. That
+// does not apply to an end device, because its token names a slot of its gateway that it may no longer have.
+func (w Work) keepsToken(i int) bool {
+	m, status := w.mark(i), w.host.Status()
+	return m.Renewal.IsRenewing() || status.IsOnStream && !status.IsEndDevice
+}
+
+// sendObserve requests the Pending observation i. Its token is committed before the request leaves.
 func (w Work) sendObserve(now time.Time, i int, fx *effects.Effects) {
 	o := w.observation(i)
 	w.host.RecordChanged()
@@ -50,8 +58,7 @@ func (w Work) sendObserve(now time.Time, i int, fx *effects.Effects) {
 		}
 		return
 	}
-	m := w.mark(i)
-	if keepsToken := m.Renewal.IsRenewing() || w.host.Status().IsOnStream; !keepsToken {
+	if !w.keepsToken(i) {
 		o.Token = w.host.NewToken()
 	}
 	w.setMark(i, observe.Mark{})
