@@ -62,11 +62,14 @@ func (c *connection) handshake() (client authenticated, err error) {
 func (c *connection) establish(
 	ctx context.Context, socket *lastFlightHolder, chain []*x509.Certificate,
 ) (client authenticated, err error) {
+	c.server.identified(c) // a device that waits for its shard's leader must not give way to a new connection
 	socket.holdDuring(func() { client.name, client.rejection = c.server.o.Establish(ctx, c.path, chain, c.accepted) })
 	certificate := hashCertificate(chain[0].Raw)
 	if client.rejection == nil {
 		c.server.penalties.noteSuccess(certificate)
+		return client, nil
 	}
+	c.server.makeAnonymous(c)
 	rejection, isRejected := errors.AsType[*Rejection](client.rejection)
 	if !isRejected {
 		return client, nil

@@ -173,6 +173,29 @@ func TestASlowDecisionDoesNotStallTheHandshake(t *testing.T) {
 	})
 }
 
+func TestOnlyARejectedTLSClientGivesWayToANewConnection(t *testing.T) {
+	withServer(t, 1, func(t *testing.T, s *serverRig) {
+		decision := make(chan error)
+		s.serveTLS(func() error { return <-decision })
+		meter := trusttest.NewCA("meter", nil)
+		for range freeRejections {
+			s.penalties.noteRejection(time.Now(), hashCertificate(meter.Raw))
+		}
+		client, err := s.connectTLS(tls.VersionTLS13, tlsCertificate(meter))
+		if err != nil {
+			t.Fatal(err)
+		}
+		defer client.NetConn().Close()
+		<-time.After(2 * evictAfter)
+		s.connect(wire.SecureListener)
+		s.wantFault(t, TooManyConnections, "limit")
+
+		decision <- errUntrusted
+		synctest.Wait() // its Abort is now being delayed
+		s.connectAs(t, "other")
+	})
+}
+
 func TestPenaltiesRememberALimitedNumberOfCertificates(t *testing.T) {
 	var p penalties
 	now := time.Now()

@@ -180,6 +180,15 @@ func (s *Server) identified(c *connection) {
 	s.anonymous.Remove(c.anonymous) // it does nothing the second time
 }
 
+// makeAnonymous undoes identified for a TLS client that has been rejected.
+func (s *Server) makeAnonymous(c *connection) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.connections[c.path.Stream] == c { // otherwise it has already been evicted
+		c.anonymous = s.anonymous.PushBack(c)
+	}
+}
+
 func (s *Server) remove(c *connection) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
