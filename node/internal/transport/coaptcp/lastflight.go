@@ -53,8 +53,11 @@ func (h *lastFlightHolder) holdDuring(decide func()) {
 // replaceWithAlert replaces the held flight with a fatal alert. The alert is not encrypted, because the client has not
 // received the server's ChangeCipherSpec (RFC 5246, section 7.2).
 func (h *lastFlightHolder) replaceWithAlert(description dtlsrec.AlertDescription) {
-	const alertRecord, length, fatal = 21, 2, 2
-	h.held = []byte{alertRecord, tls.VersionTLS12 >> 8, tls.VersionTLS12 & 0xff, 0, length, fatal, byte(description)}
+	const length = 2
+	h.held = []byte{
+		byte(dtlsrec.TypeAlert), tls.VersionTLS12 >> 8, tls.VersionTLS12 & 0xff, 0, length,
+		byte(dtlsrec.Fatal), byte(description),
+	}
 }
 
 // flush sends what has been held back, and lets later writes pass.
