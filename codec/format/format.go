@@ -22,10 +22,12 @@ const (
 	Fourth Level = 4
 	// Fifth is the level of release 0.4.0. The pages in docs/formats say what it adds.
 	Fifth Level = 5
+	// Sixth is the level of release 0.5.0. The pages in docs/formats say what it adds.
+	Sixth Level = 6
 )
 
 // newest is the highest level of this source.
-const newest = Fifth
+const newest = Sixth
 
 // Synthetic is the level behind the newest. No release has it: it stands for the
 // next one in tests of upgrades, and is read and written by programs that were linked
