@@ -181,6 +181,9 @@ type Env struct {
 	// Tracer keeps what is said with devices that are recorded; nil: nobody does.
 	Tracer Tracer
 
+	// Clock protects stored data from a wrong wall clock. If it is nil, the wall clock is trusted.
+	Clock Clock
+
 	// Backlog is the measure of package overload. It is called concurrently and must not
 	// block; nil: there is none.
 	Backlog func() int

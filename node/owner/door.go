@@ -10,6 +10,7 @@ import (
 
 	"dormouse/actors/endpoint"
 	"dormouse/codec/ids"
+	"dormouse/node/internal/maintenance"
 )
 
 // Cluster provides the current leader of each shard and sends requests to other nodes. Implementations
@@ -62,6 +63,8 @@ type Door struct {
 	Options
 	targets atomic.Pointer[targets]
 	servers [16]Server // request handlers, indexed by request kind (except KindMethod)
+
+	pacer maintenance.Pacer
 
 	mu      sync.Mutex // guards runners
 	runners []*Runner

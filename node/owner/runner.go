@@ -35,6 +35,7 @@ type Runner struct {
 
 	door    *Door
 	name    string // the log message for a failure of the job
+	task    string // the name of the maintenance task; "" for other jobs
 	job     Job
 	changed chan struct{} // signals that a shard's leadership or due time has changed
 
@@ -48,6 +49,8 @@ type leadership struct {
 	ctx    context.Context
 	cancel context.CancelFunc
 	due    time.Time
+	// dueSince is like due, but stays unchanged until the job has succeeded.
+	dueSince time.Time
 }
 
 // never is a time in the far future. It serves as the due time while the job is running, and for shards
@@ -58,7 +61,12 @@ var never = time.Unix(1<<40, 0)
 // the Runner whenever the node gains or loses a shard. The argument name is the message that is logged when
 // the job fails. Call Run to start the Runner.
 func (d *Door) NewRunner(name string, job Job) *Runner {
-	r := &Runner{door: d, name: name, job: job, changed: make(chan struct{}, 1), leads: map[ids.Shard]*leadership{}}
+	return d.addRunner(&Runner{name: name, job: job})
+}
+
+// addRunner completes r, and registers it for changes of leadership.
+func (d *Door) addRunner(r *Runner) *Runner {
+	r.door, r.changed, r.leads = d, make(chan struct{}, 1), map[ids.Shard]*leadership{}
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	d.runners = append(d.runners, r)
@@ -92,7 +100,7 @@ func (d *Door) allRunners() []*Runner {
 func (r *Runner) Wake(shard ids.Shard) {
 	r.mu.Lock()
 	if l := r.leads[shard]; l != nil {
-		l.due = time.Time{}
+		l.due, l.dueSince = time.Time{}, timing.Min(l.dueSince, time.Now())
 	}
 	r.mu.Unlock()
 	r.wakeLoop()
@@ -148,6 +156,9 @@ func (r *Runner) runIfDue(ctx context.Context, shard ids.Shard) time.Time {
 	if l.due.Equal(never) { // Wake was not called while the job ran
 		l.due = next
 	}
+	if err == nil {
+		l.dueSince = timing.Max(l.due, time.Now())
+	}
 	return l.due
 }
 
@@ -159,7 +170,7 @@ func (r *Runner) claimIfDue(ctx context.Context, shard ids.Shard) (l *leadership
 	defer r.mu.Unlock()
 	now := time.Now()
 	if l = r.leads[shard]; l == nil {
-		l = &leadership{due: now.Add(r.Delay)}
+		l = &leadership{due: now.Add(r.Delay), dueSince: now.Add(r.Delay)}
 		l.ctx, l.cancel = context.WithCancel(ctx)
 		r.leads[shard] = l
 	}

@@ -15,10 +15,14 @@ const yieldStep = 100 * time.Millisecond
 // at most for the given duration, so work that yields between its steps still finishes under lasting load.
 // It returns false if ctx has ended.
 func (d *Door) YieldToDevices(ctx context.Context, atMost time.Duration) bool {
-	for ; atMost > 0 && d.Env.Backlog != nil && d.Env.Backlog() >= overload.PostponeReads; atMost -= yieldStep {
+	for ; atMost > 0 && d.areDevicesWaiting(); atMost -= yieldStep {
 		if !timing.Sleep(ctx, yieldStep) {
 			return false
 		}
 	}
 	return ctx.Err() == nil
+}
+
+func (d *Door) areDevicesWaiting() bool {
+	return d.Env.Backlog != nil && d.Env.Backlog() >= overload.PostponeReads
 }

@@ -1,0 +1,46 @@
+package maintenance
+
+import (
+	"bytes"
+	"context"
+
+	"dormouse/codec/ids"
+	"dormouse/codec/wire"
+)
+
+// One step of [Sweep] reads at most this many records, and ends early once it has read this many bytes.
+const stepRecords, stepBytes = 256, 256 << 10
+
+// Scanner reads the committed records of a shard in the order of their keys.
+type Scanner interface {
+	Scan(shard ids.Shard, class wire.Class, from, to []byte, reverse bool, f func(key, value []byte) bool) error
+}
+
+// Record is a copy of a stored record.
+type Record struct{ Key, Value []byte }
+
+// Sweep is a whole pass over all records of a class. It calls step with a few records at a time, which must commit
+// its changes before it returns. The records may have changed since they were read. Sweep owns the position of the
+// pass in ctx, so a task can have only one sweep.
+func Sweep(ctx context.Context, state Scanner, shard ids.Shard, class wire.Class, step func([]Record) error) error {
+	for from := Position(ctx); ; {
+		var records []Record
+		size, isFull := 0, false
+		err := state.Scan(shard, class, from, nil, false, func(key, value []byte) bool {
+			records = append(records, Record{bytes.Clone(key), bytes.Clone(value)})
+			size += len(value)
+			isFull = len(records) == stepRecords || size >= stepBytes
+			return !isFull
+		})
+		if err != nil || len(records) == 0 {
+			return err
+		}
+		from = append(bytes.Clone(records[len(records)-1].Key), 0)
+		if err := step(records); err != nil || !isFull {
+			return err
+		}
+		if err := Checkpoint(ctx, from); err != nil {
+			return err
+		}
+	}
+}

@@ -1,0 +1,100 @@
+package owner
+
+import (
+	"context"
+	"sync"
+	"time"
+
+	"dormouse/actors/endpoint"
+	"dormouse/codec/format"
+	"dormouse/codec/wire"
+	"dormouse/node/internal/maintenance"
+)
+
+// The position of an interrupted pass is a record of wire.ClassMeta. Its key is positionPrefix followed by the
+// task's name, and its value is positionVersion followed by the position.
+const (
+	positionPrefix  = "maintenance "
+	positionVersion = 1
+)
+
+// NewMaintenance returns a Runner for a maintenance task. The Runner calls work for each pass over a shard, with
+// a context for the functions of package maintenance. Work that deletes by age must take the time from
+// endpoint.Env.MaintenanceTime.
+func (d *Door) NewMaintenance(task maintenance.Task, work func(ctx context.Context, at Here) error) *Runner {
+	created := time.Now()
+	r := &Runner{Delay: task.Delay, task: task.Name, name: "the maintenance task " + task.Name + " failed, and will be repeated"}
+	r.job = func(ctx context.Context, at Here) (time.Time, error) {
+		pass, err := r.newPass(at)
+		if err == nil {
+			err = pass.Run(ctx, func(ctx context.Context) error { return work(ctx, at) })
+		}
+		return time.Now().Add(task.UntilNextPass(time.Since(created), int(at.shard), int(d.Env.Shards))), err
+	}
+	return d.addRunner(r)
+}
+
+// newPass prepares a pass of the runner's maintenance task over a shard.
+func (r *Runner) newPass(at Here) (*maintenance.Pass, error) {
+	d, key := r.door, []byte(positionPrefix+r.task)
+	pass := &maintenance.Pass{Pacer: &d.pacer, Lag: r.lag, AreDevicesWaiting: d.areDevicesWaiting}
+	pass.Save = func(ctx context.Context, position []byte) error {
+		if d.Env.FormatLevel() < format.Sixth {
+			return nil
+		}
+		return at.Write(ctx, func(_ time.Time, _ *endpoint.Shard, fx *endpoint.Effects) error {
+			if position == nil {
+				fx.Batch.Delete(wire.ClassMeta, key)
+			} else {
+				fx.Batch.Put(wire.ClassMeta, key, append([]byte{positionVersion}, position...))
+			}
+			return nil
+		})
+	}
+	value, _, err := d.Env.State.Get(at.shard, wire.ClassMeta, key, nil)
+	if len(value) > 1 && value[0] == positionVersion {
+		pass.From = value[1:]
+	}
+	return pass, err
+}
+
+// MaintenanceLags returns how far each maintenance task is behind, by the task's name. That is the longest time
+// for which a pass has been due in one of this node's shards without completing successfully.
+func (d *Door) MaintenanceLags() map[string]time.Duration {
+	lags := map[string]time.Duration{}
+	for _, r := range d.allRunners() {
+		if r.task != "" {
+			lags[r.task] = r.lag()
+		}
+	}
+	return lags
+}
+
+// WakeMaintenance makes every maintenance task due now, in all shards that this node leads.
+func (d *Door) WakeMaintenance() {
+	for _, r := range d.allRunners() {
+		if r.task != "" {
+			r.WakeAll()
+		}
+	}
+}
+
+// lag returns the longest time for which the job has been due in a shard without succeeding.
+func (r *Runner) lag() (longest time.Duration) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	now := time.Now()
+	for _, l := range r.leads {
+		longest = max(longest, now.Sub(l.dueSince))
+	}
+	return longest
+}
+
+// RunAll runs several runners until ctx is done.
+func RunAll(ctx context.Context, runners ...*Runner) {
+	var all sync.WaitGroup
+	for _, r := range runners {
+		all.Go(func() { r.Run(ctx) })
+	}
+	all.Wait()
+}
