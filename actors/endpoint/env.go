@@ -25,6 +25,7 @@ import (
 	"dormouse/internal/domain/alarmrule"
 	"dormouse/internal/domain/changelog"
 	"dormouse/internal/domain/desired"
+	"dormouse/internal/domain/timeline"
 )
 
 // Errors that events are answered with.
@@ -259,6 +260,8 @@ type Shard struct {
 
 	// Log adds changes to the batches of the shard, for data out.
 	Log changelog.Writer
+	// Timeline adds the entries of the time index to the batches of the shard.
+	Timeline timeline.Writer
 
 	// Served is kept by whoever runs the shard: Resume, Note and Mark.
 	Served  Served
@@ -292,7 +295,7 @@ type Shard struct {
 
 // NewShard reads the highest operation ID of the shard, and what its log of changes is to hold.
 func NewShard(env *Env, id ids.Shard) (*Shard, error) {
-	s := &Shard{Env: env, ID: id, Era: env.eras.Add(1)}
+	s := &Shard{Env: env, ID: id, Era: env.eras.Add(1), Timeline: timeline.Writer{State: env.State, Shard: id}}
 	s.Contact = func(e ids.Endpoint) ([]byte, bool, error) {
 		return s.Env.State.Get(id, wire.ClassContact, wire.EndpointKey(e), nil)
 	}
@@ -308,11 +311,23 @@ func NewShard(env *Env, id ids.Shard) (*Shard, error) {
 	if err != nil {
 		return s, err
 	}
+	indexed, err := operations.LastIndexed(env.State, id)
+	if err != nil {
+		return s, err
+	}
+	s.lastOperation = max(s.lastOperation, indexed)
 	return s, s.Log.Load(env.State, id)
 }
 
+// FinishBatch adds what is derived from the writes of a batch: the rows of the log of changes, and the entries of
+// the time index. Whoever runs the shard calls it before proposing the batch.
+func (s *Shard) FinishBatch(b *wire.Batch, now time.Time) {
+	s.Log.MakeRows(b, now, s.Env.Full)
+	s.Timeline.Index(b, s.Env.level())
+}
+
 // SettleLog tells the log of changes, and Env.Logged, the outcome of a batch that has passed
-// Log.MakeRows. Whoever runs the shard calls both for each batch.
+// FinishBatch. Whoever runs the shard calls both for each batch.
 func (s *Shard) SettleLog(b *wire.Batch, failed error) {
 	s.Log.Settle(b, failed, func(tenant string, bytes int) {
 		if s.Env.Logged != nil {

@@ -81,6 +81,9 @@ func (a *Everyone) leaving() (map[ids.Object]bool, error) {
 	return devices, nil
 }
 
+// LeavingDevices returns the devices that lists must omit, because their data is being transferred to another tenant.
+func (a *Everyone) LeavingDevices() (map[ids.Object]bool, error) { return a.leaving() }
+
 // Sieve selects the data that a transfer moves to the new tenant; the rest is deleted. It is needed
 // because data may still be stored after the old tenant's retention period has ended.
 type Sieve struct {

@@ -28,6 +28,14 @@ const (
 	types
 )
 
+// Types returns all types of events.
+func Types() (all []Type) {
+	for t := Registration; t < types; t++ {
+		all = append(all, t)
+	}
+	return all
+}
+
 // names are the platform's, letter by letter (platform 5).
 var names = [types]string{
 	Registration: "c8y_LWM2MDeviceRegistration", DeRegistration: "c8y_LWM2MDeviceDeRegistration",

@@ -55,7 +55,7 @@ func (l *loop) proposeAll() {
 		if p.mark.IsZero() {
 			l.takeAlong(s, p)
 		}
-		s.Log.MakeRows(&p.batch, l.now, s.Env.Full)
+		s.FinishBatch(&p.batch, l.now)
 		s.writes = nil
 		l.dirty[i] = nil
 		l.committing++

@@ -173,6 +173,12 @@ func AppendMoved(dst []byte, to Key) []byte {
 	return binary.AppendUvarint(dst, uint64(to.N))
 }
 
+// ClassifyReport reports whether a record of wire.ClassReport is an event or an alarm, without decoding it. A
+// forwarding entry is neither.
+func ClassifyReport(b []byte) (event, alarm bool) {
+	return len(b) > 1 && b[1] == isEvent, len(b) > 1 && b[1] == isAlarm
+}
+
 // ParseReport decodes a stored event or alarm: a record of wire.ClassReport, or an alarm of wire.ClassAlarm.
 // On success, exactly one of three results is not nil: the event e, the alarm a, or moved, the key that a
 // redirect record points to (see [AppendMoved]).

@@ -64,6 +64,10 @@ const (
 	ClassHandshakes   Class = ']' // endpoint(8) -> the handshakes of its recent wake-ups; from format level 5 on
 	ClassCampaigns    Class = '~' // endpoint(8) [kind(1)] -> its parts in campaigns, or the newest claim on it; from format level 3 on
 
+	// Indexes for lists, from format level 6 on.
+	ClassTimeline       Class = '['  // kind(1) list(2) time(6) device(8) n(2) -> empty: events and cleared alarms by time
+	ClassOperationIndex Class = '\\' // kind(1) [operation(8)] -> operations by status, and how far their expiry has come
+
 	// In ids.System alone: who may do what (actors/access).
 	ClassTenant Class = 'T' // tenant -> tenant
 	ClassUser   Class = 'U' // tenant 0 name -> user
@@ -84,7 +88,7 @@ const (
 // StateClasses are the classes of a shard's state, in their order: what its log
 // changes, and a snapshot carries.
 var StateClasses = []Class{
-	ClassSecure, ClassBulk, ClassCID, ClassDefinition, ClassExternal, ClassBinary, ClassFirmware, ClassFile, ClassImage, ClassAudit, ClassToken, ClassLock, ClassMeasurement, ClassName, ClassChange, ClassReader, ClassDecoding, ClassRelation, ClassShape, ClassTenant, ClassUser, ClassReport, ClassChunk, ClassDeadLetter, ClassSideSessions, ClassAlarm, ClassHandshakes, ClassGateway, ClassSecret, ClassResumption, ClassAddress, ClassBootstrap, ClassRegistration, ClassByDevice, ClassEvent, ClassBytes, ClassContact, ClassClaim, ClassJob, ClassCredentials,
+	ClassSecure, ClassBulk, ClassCID, ClassDefinition, ClassExternal, ClassBinary, ClassFirmware, ClassFile, ClassImage, ClassAudit, ClassToken, ClassLock, ClassMeasurement, ClassName, ClassChange, ClassReader, ClassDecoding, ClassRelation, ClassShape, ClassTenant, ClassUser, ClassReport, ClassChunk, ClassDeadLetter, ClassSideSessions, ClassAlarm, ClassTimeline, ClassOperationIndex, ClassHandshakes, ClassGateway, ClassSecret, ClassResumption, ClassAddress, ClassBootstrap, ClassRegistration, ClassByDevice, ClassEvent, ClassBytes, ClassContact, ClassClaim, ClassJob, ClassCredentials,
 	ClassObject, ClassOperation, ClassProvision, ClassActive, ClassMeta, ClassTimer, ClassPiece, ClassValue, ClassOwned, ClassOnce, ClassRealtime, ClassDesired, ClassFields, ClassPayload, ClassRuleState, ClassCampaigns,
 }
 

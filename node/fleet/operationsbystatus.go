@@ -13,6 +13,7 @@ import (
 	"dormouse/codec/platform"
 	"dormouse/codec/wire"
 	"dormouse/node/backend"
+	"dormouse/node/internal/devicedata/statusindex"
 	"dormouse/node/owner"
 )
 
@@ -26,6 +27,16 @@ func (f *Fleet) canListByStatus(filter backend.OperationFilter, p backend.Page) 
 	byStatusAlone := filter.Status != "" && !filter.HasDevice && filter.Bulk == 0
 	needsCounting := p.Total || p.Skip != 0 && p.Cursor == ""
 	return byStatusAlone && !needsCounting && f.env.FormatLevel() >= format.Second
+}
+
+// indexedGroupOf returns the group of the index by status that includes all operations which pass the filter, or false
+// if there is no such group.
+func (v view) indexedGroupOf(filter backend.OperationFilter) (statusindex.Group, bool) {
+	group, wanted := statusindex.NotSuccessful, filter.Statuses()
+	if onlyActive(filter) {
+		group = statusindex.Unfinished
+	}
+	return group, len(wanted) > 0 && !slices.Contains(wanted, platform.Successful) && v.env.FormatLevel() >= format.Sixth
 }
 
 // listByStatus returns a page of the operations that have the filter's status. The page starts after the
@@ -131,7 +142,7 @@ func (v view) scanOperations(ctx context.Context, s *operationStream, filter bac
 		return visit(op)
 	}
 	var failed error
-	err := v.state.Scan(s.Shard, wire.ClassOperation, wire.OperationKey(s.From), to, s.Reverse, func(_, record []byte) (more bool) {
+	err := s.State.Scan(s.Shard, wire.ClassOperation, wire.OperationKey(s.From), to, s.Reverse, func(_, record []byte) (more bool) {
 		more, failed = visitRecord(record)
 		return more && failed == nil
 	})

@@ -13,6 +13,7 @@ import (
 	"dormouse/codec/platform"
 	"dormouse/codec/wire"
 	"dormouse/node/backend"
+	"dormouse/node/internal/devicedata/statusindex"
 	"dormouse/node/internal/scope"
 	"dormouse/node/listing"
 )
@@ -63,7 +64,11 @@ func onlyActive(filter backend.OperationFilter) bool {
 
 // streamOf is the operations of a shard.
 func (v view) streamOf(shard ids.Shard, filter backend.OperationFilter, behind ids.Operation) *operationStream {
-	return bound(stream[ids.Operation](v, shard, wire.ClassOperation, 0), filter, behind)
+	s := stream[ids.Operation](v, shard, wire.ClassOperation, 0)
+	if group, isIndexed := v.indexedGroupOf(filter); isIndexed {
+		s.State = statusindex.Candidates{State: s.State, Group: group, Prefix: s.Prefix}
+	}
+	return bound(s, filter, behind)
 }
 
 // bound narrows a stream to the filter's time and to what is behind a cursor.

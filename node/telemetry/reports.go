@@ -77,7 +77,7 @@ func (s *Service) findReports(ctx context.Context, _ owner.Here, a *reportArgs) 
 		f.after.tie = a.Tie
 	}
 	if found && !(a.Alarms && onlyOpen(a.Statuses)) {
-		err = f.run()
+		err = f.addReports()
 	}
 	f.list.done = 0 // lifecycle events and open alarms are stored separately, and can have any time
 	switch {

@@ -23,10 +23,19 @@ type Record struct{ Key, Value []byte }
 // its changes before it returns. The records may have changed since they were read. Sweep owns the position of the
 // pass in ctx, so a task can have only one sweep.
 func Sweep(ctx context.Context, state Scanner, shard ids.Shard, class wire.Class, step func([]Record) error) error {
-	for from := Position(ctx); ; {
+	return SweepPrefix(ctx, state, shard, class, nil, step)
+}
+
+// SweepPrefix is like [Sweep] for the records whose keys begin with prefix.
+func SweepPrefix(ctx context.Context, state Scanner, shard ids.Shard, class wire.Class, prefix []byte, step func([]Record) error) error {
+	from := Position(ctx)
+	if from == nil {
+		from = prefix
+	}
+	for {
 		var records []Record
 		size, isFull := 0, false
-		err := state.Scan(shard, class, from, nil, false, func(key, value []byte) bool {
+		err := state.Scan(shard, class, from, wire.PrefixEnd(prefix), false, func(key, value []byte) bool {
 			records = append(records, Record{bytes.Clone(key), bytes.Clone(value)})
 			size += len(value)
 			isFull = len(records) == stepRecords || size >= stepBytes

@@ -115,7 +115,7 @@ func (n *Node) runTurn(s *endpoint.Shard, turn func(time.Time, *endpoint.Shard, 
 	defer n.turns.Unlock()
 	now := time.Now()
 	turn(now, s, fx)
-	s.Log.MakeRows(&fx.Batch, now, n.Env.Full)
+	s.FinishBatch(&fx.Batch, now)
 	err := n.commit(s.ID, &fx.Batch)
 	s.SettleLog(&fx.Batch, err)
 	return err

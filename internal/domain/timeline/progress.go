@@ -1,0 +1,28 @@
+package timeline
+
+import (
+	"dormouse/codec/ids"
+	"dormouse/codec/wire"
+)
+
+const progressVersion = 1
+
+// startedKey is the key of the record that says that a shard keeps the index.
+var startedKey = []byte{0}
+
+func completeKey(class wire.Class) []byte { return []byte{0, byte(class)} }
+
+// MarkStarted writes to b that the shard keeps the index. Later leaders then keep the index even if they have not yet
+// learned that the cluster is at format level 6.
+func MarkStarted(b *wire.Batch) { b.Put(wire.ClassTimeline, startedKey, []byte{progressVersion}) }
+
+// MarkComplete writes to b that all of the shard's records of a class, wire.ClassReport or wire.ClassEvent, have entries.
+func MarkComplete(b *wire.Batch, class wire.Class) {
+	b.Put(wire.ClassTimeline, completeKey(class), []byte{progressVersion})
+}
+
+// IsComplete reports whether all of the shard's records of a class have entries.
+func IsComplete(state State, shard ids.Shard, class wire.Class) (bool, error) {
+	_, found, err := state.Get(shard, wire.ClassTimeline, completeKey(class), nil)
+	return found, err
+}

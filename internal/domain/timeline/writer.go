@@ -1,0 +1,125 @@
+package timeline
+
+import (
+	"encoding/binary"
+
+	"dormouse/codec/format"
+	"dormouse/codec/ids"
+	"dormouse/codec/series"
+	"dormouse/codec/wire"
+)
+
+// maxRangeReads limits the records that a Writer reads for the range deletions of one batch, because devices are
+// waiting meanwhile. The entries of further records are left to the sweep.
+const maxRangeReads = 8192
+
+// Writer keeps the index of one shard during one leadership. It is used only on the shard's loop.
+type Writer struct {
+	State State
+	Shard ids.Shard
+
+	hasLooked, isStarted bool           // whether the record of MarkStarted has been looked up, and was found
+	watched              map[Entry]bool // see Watch
+	scratch              []byte
+}
+
+// Index appends to b the changes of the index that follow from the writes in b. It must see every batch of the shard.
+// It cannot fail: if a replaced or deleted record cannot be read, that record's entry stays until it is swept.
+func (w *Writer) Index(b *wire.Batch, level format.Level) {
+	readsLeft := maxRangeReads
+	_ = b.Each(func(write wire.Write) error { // Each does not visit the writes that are appended meanwhile
+		switch {
+		case !isIndexed(write.Class) || !w.isEnabled(level):
+		case write.Kind == wire.Put:
+			w.indexPut(b, &write)
+		case write.Kind == wire.Delete:
+			w.indexDelete(b, &write)
+		case !deleteBuckets(b, &write) && readsLeft > 0:
+			_ = w.State.Scan(w.Shard, write.Class, write.Key, write.Value, false, func(key, record []byte) bool {
+				deleteEntryOf(b, write.Class, key, record)
+				readsLeft--
+				return readsLeft > 0
+			})
+		}
+		return nil
+	})
+}
+
+func (w *Writer) isEnabled(level format.Level) bool {
+	if level < format.Sixth && !w.hasLooked {
+		_, found, err := w.State.Get(w.Shard, wire.ClassTimeline, startedKey, nil)
+		w.hasLooked, w.isStarted = err == nil, found
+	}
+	return level >= format.Sixth || w.isStarted
+}
+
+func (w *Writer) indexPut(b *wire.Batch, write *wire.Write) {
+	if write.Class == wire.ClassEvent {
+		if _, hasWrapped, _ := parseLifecycleEvent(write.Key, write.Value); hasWrapped {
+			w.indexDelete(b, write)
+		}
+	}
+	if e, ok := entryOf(write.Class, write.Key, write.Value); ok {
+		b.Put(wire.ClassTimeline, e.Bytes(), nil)
+		delete(w.watched, e)
+	}
+}
+
+func (w *Writer) indexDelete(b *wire.Batch, write *wire.Write) {
+	if write.Class == wire.ClassEvent {
+		w.scratch, _, _ = w.State.Get(w.Shard, write.Class, write.Key, w.scratch[:0])
+		deleteEntryOf(b, write.Class, write.Key, w.scratch)
+	} else if k, tenant, err := series.ParseKey(write.Key); err == nil {
+		for _, l := range listsOf(tenant) { // two deletions are cheaper than reading which one is needed
+			b.Delete(wire.ClassTimeline, Entry{l, k}.Bytes())
+		}
+	}
+}
+
+func listsOf(t series.Tenant) [2]List {
+	return [...]List{{ClearedAlarm, uint16(t)}, {Event, uint16(t)}}
+}
+
+func deleteEntryOf(b *wire.Batch, class wire.Class, key, record []byte) {
+	if e, ok := entryOf(class, key, record); ok {
+		b.Delete(wire.ClassTimeline, e.Bytes())
+	}
+}
+
+// deleteBuckets reports whether a range deletion covers whole time buckets of a tenant. If so, it writes the deletion
+// of their entries to b.
+func deleteBuckets(b *wire.Batch, write *wire.Write) bool {
+	var from, to [4]byte // tenant(2) bucket(2)
+	if write.Class != wire.ClassReport || copy(from[:], write.Key) < len(write.Key) || copy(to[:], write.Value) < len(write.Value) {
+		return false
+	}
+	first, last := binary.BigEndian.Uint32(from[:]), binary.BigEndian.Uint32(to[:])-1
+	if first>>16 != last>>16 || first > last {
+		return false
+	}
+	for _, l := range listsOf(series.Tenant(first >> 16)) {
+		b.DeleteRange(wire.ClassTimeline, l.KeyAt(series.Bucket(first).Start()), l.KeyAt(series.Bucket(last).End()))
+	}
+	return true
+}
+
+// Watch begins the removal of entries that seem to have no record. After b is committed, the caller looks the records
+// up again, and passes the entries that still have none to [Writer.DeleteWatched]. A record that is written before b
+// is found by that lookup, and a record that is written later is noticed by the Writer.
+func (w *Writer) Watch(b *wire.Batch, entries []Entry) {
+	MarkStarted(b) // the commit of an empty batch would not wait for earlier batches
+	w.watched = map[Entry]bool{}
+	for _, e := range entries {
+		w.watched[e] = true
+	}
+}
+
+// DeleteWatched writes to b the deletion of those entries whose records have not been written since [Writer.Watch].
+func (w *Writer) DeleteWatched(b *wire.Batch, entries []Entry) {
+	for _, e := range entries {
+		if w.watched[e] {
+			b.Delete(wire.ClassTimeline, e.Bytes())
+		}
+	}
+	w.watched = nil
+}

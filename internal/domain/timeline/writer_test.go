@@ -1,0 +1,109 @@
+package timeline
+
+import (
+	"fmt"
+	"slices"
+	"testing"
+
+	"dormouse/codec/format"
+	"dormouse/codec/ids"
+	"dormouse/codec/series"
+	"dormouse/codec/wire"
+	"dormouse/internal/testkit/storetest"
+)
+
+type indexedShard struct {
+	storetest.Store
+	Writer
+	level format.Level
+}
+
+func newIndexedShard() *indexedShard {
+	s := &indexedShard{level: format.Sixth}
+	s.State = &s.Store
+	return s
+}
+
+func (s *indexedShard) commit(write func(*wire.Batch)) {
+	var b wire.Batch
+	write(&b)
+	s.Index(&b, s.level)
+	s.Apply(0, &b)
+}
+
+func (s *indexedShard) putEvent(tenant series.Tenant, k series.Key) {
+	s.commit(func(b *wire.Batch) { b.Put(wire.ClassReport, k.Append(nil, tenant), new(series.Event).Append(nil)) })
+}
+
+func (s *indexedShard) entries() (all []Entry) {
+	for _, r := range s.Records(wire.ClassTimeline) {
+		if e, ok := ParseEntry([]byte(r.Key)); ok {
+			all = append(all, e)
+		}
+	}
+	return all
+}
+
+func TestGoldenBytes(t *testing.T) {
+	var b wire.Batch
+	MarkStarted(&b)
+	MarkComplete(&b, wire.ClassReport)
+	Put(&b, wire.ClassReport, series.Key{Device: 7, Time: 0x0102030405, N: 9}.Append(nil, 3), new(series.Alarm).Append(nil))
+	want := "015b01000101" + "015b0200560101" + "015b13" + "61" + "0003" + "000102030405" + "0000000000000007" + "0009" + "00"
+	if got := fmt.Sprintf("%x", b.Bytes()); got != want {
+		t.Errorf("got %s, want %s", got, want)
+	}
+}
+
+func TestDeletionsRemoveExactlyTheirEntries(t *testing.T) {
+	key := func(device ids.Object, b series.Bucket) []byte {
+		return series.Key{Device: device, Time: b.Start()}.Append(nil, 1)
+	}
+	for name, remove := range map[string]func(*wire.Batch){
+		"a record":    func(b *wire.Batch) { b.Delete(wire.ClassReport, key(1, 255)) },
+		"a device":    func(b *wire.Batch) { b.DeleteRange(wire.ClassReport, key(1, 255), key(2, 255)) },
+		"a bucket":    func(b *wire.Batch) { b.DeleteRange(wire.ClassReport, key(0, 255)[:4], wire.PrefixEnd(key(0, 255)[:4])) },
+		"old buckets": func(b *wire.Batch) { b.DeleteRange(wire.ClassReport, key(0, 0)[:4], key(0, 256)[:4]) },
+		"a tenant":    func(b *wire.Batch) { b.DeleteRange(wire.ClassReport, []byte{0, 1}, []byte{0, 2}) },
+	} {
+		s := newIndexedShard()
+		for i := range 27 {
+			s.putEvent(series.Tenant(i%3), series.Key{Device: ids.Object(1 + i/3%3), Time: series.Bucket(254 + i/9).Start()})
+		}
+		s.commit(remove)
+		if left := s.Count(wire.ClassReport); left == 27 || len(s.entries()) != left {
+			t.Errorf("%s: %d entries for %d records", name, len(s.entries()), left)
+		}
+		for _, e := range s.entries() {
+			if record, err := e.ReadRecord(s, 0); record == nil {
+				t.Errorf("%s: %v has no record: %v", name, e, err)
+			}
+		}
+	}
+}
+
+func TestBelowLevelSixOnlyAStartedShardIsIndexed(t *testing.T) {
+	for want := range 2 {
+		s := newIndexedShard()
+		if s.level = format.Fifth; want == 1 {
+			s.commit(MarkStarted)
+		}
+		if s.putEvent(0, series.Key{Device: 1}); len(s.entries()) != want {
+			t.Errorf("%d entries, want %d", len(s.entries()), want)
+		}
+	}
+}
+
+func TestRewrittenRecordKeepsItsWatchedEntry(t *testing.T) {
+	s := newIndexedShard()
+	s.putEvent(0, series.Key{Device: 1})
+	s.putEvent(0, series.Key{Device: 2})
+	s.DeleteClass(wire.ClassReport)
+	stale := s.entries()
+	s.commit(func(b *wire.Batch) { s.Watch(b, stale) })
+	s.putEvent(0, series.Key{Device: 2})
+	s.commit(func(b *wire.Batch) { s.DeleteWatched(b, stale) })
+	if got := s.entries(); !slices.Equal(got, stale[1:]) {
+		t.Errorf("the entries are %v", got)
+	}
+}
