@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"encoding/binary"
 	"fmt"
+	"slices"
 	"strconv"
 
 	"dormouse/codec/coap"
@@ -54,8 +55,7 @@ func (w *writer) append(dst []byte, kind Kind, i uint32, token []byte) (out []by
 		if w.options.Values == nil {
 			err = w.value(lwm2m.FormatSenMLCBOR, uint32(mid))
 		} else {
-			w.m.AddUint(coap.OptContentFormat, uint32(lwm2m.FormatSenMLCBOR))
-			w.m.Payload, err = content.Append(nil, lwm2m.FormatSenMLCBOR, lwm2m.Path{}, w.options.Values(int(i)), content.Options{})
+			err = w.addValues(w.options.Values(int(i)))
 		}
 	case Notify:
 		err = w.notify(&w.fleet.devices[i])
@@ -65,6 +65,18 @@ func (w *writer) append(dst []byte, kind Kind, i uint32, token []byte) (out []by
 	}
 	out, err = w.m.Append(dst)
 	return out, mid, err
+}
+
+// addValues adds the payload of a Send. Readings of a single resource name it only once, so that a hundred of them
+// fit into one datagram.
+func (w *writer) addValues(values []lwm2m.Node) (err error) {
+	var base lwm2m.Path
+	if len(values) > 1 && !slices.ContainsFunc(values, func(n lwm2m.Node) bool { return n.Path != values[0].Path }) {
+		base = values[0].Path
+	}
+	w.m.AddUint(coap.OptContentFormat, uint32(lwm2m.FormatSenMLCBOR))
+	w.m.Payload, err = content.Append(nil, lwm2m.FormatSenMLCBOR, base, values, content.Options{})
+	return err
 }
 
 var pathRD, pathDP = []byte("rd"), []byte("dp")

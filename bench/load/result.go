@@ -28,6 +28,9 @@ type Result struct {
 	ServerRSS   int64             `json:"serverRSS"`          // bytes at the end; 0: not known
 	ServerShare float64           `json:"serverShare"`        // of one processor
 	Sessions    *Sessions         `json:"sessions,omitempty"` // meanwhile; nil without DTLS
+
+	// ServerWritten is the number of bytes that the server wrote to disk per exchange, or 0 if that is not known.
+	ServerWritten int64 `json:"serverWritten,omitempty"`
 }
 
 // Failed is the share of exchanges that did not succeed.

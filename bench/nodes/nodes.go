@@ -213,3 +213,15 @@ func (n *Nodes) Counter(ctx context.Context, metric string) (sum float64, err er
 	}
 	return sum, nil
 }
+
+// Written returns the bytes that all nodes have written to disk since their start.
+func (n *Nodes) Written() (sum int64, err error) {
+	for _, p := range n.list {
+		written, err := p.Meter().Written()
+		if err != nil {
+			return 0, err
+		}
+		sum += written
+	}
+	return sum, nil
+}

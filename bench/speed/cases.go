@@ -23,6 +23,8 @@ const (
 	OwnTimes      Case = "times"     // four readings of one resource, each with its time
 	Webhook       Case = "webhook"   // a subscription posts each measurement
 	Undefined     Case = "undefined" // the resource has no definition, which keeps an alarm open
+	EightSeries   Case = "eight"     // eight sensors, each with its own type of measurement
+	Upload        Case = "upload"    // 96 varying readings of one resource, each with its time
 )
 
 const (
@@ -40,6 +42,10 @@ func (c Case) measurements() int {
 	switch c {
 	case OwnTimes:
 		return readings
+	case EightSeries:
+		return len(station)
+	case Upload:
+		return uploadReadings
 	case Undefined:
 		return 0
 	}
@@ -53,9 +59,19 @@ func (c Case) alarm() string {
 
 // sendValues is the load.Options.Values of the fleet's case.
 func (f *fleet) sendValues() func(device int) []lwm2m.Node {
-	if f.sends != SeveralValues && f.sends != OwnTimes {
-		return nil
+	switch f.sends {
+	case EightSeries:
+		return stationValues()
+	case Upload:
+		return f.uploadValues()
+	case SeveralValues, OwnTimes:
+		return f.fourValues()
 	}
+	return nil
+}
+
+// fourValues returns the load.Options.Values of SeveralValues and OwnTimes.
+func (f *fleet) fourValues() func(device int) []lwm2m.Node {
 	yesterday := time.Now().Add(-24 * time.Hour).Truncate(time.Second)
 	return func(device int) (nodes []lwm2m.Node) {
 		earlier := f.values / f.size // measurements of each device
@@ -81,6 +97,8 @@ func (f *fleet) configure(ctx context.Context) error {
 	switch f.sends {
 	case Undefined:
 		return nil
+	case EightSeries:
+		return f.mapStation(ctx)
 	case SeveralValues:
 		return api.MapTemperatures(ctx, f.base(), moreResources)
 	}

@@ -150,8 +150,9 @@ func (f *fleet) observe(ctx context.Context) error {
 
 // burst is one message of each device. Its result lacks the CPU time of falling asleep.
 type burst struct {
-	result    load.Result
-	cpuBefore time.Duration
+	result        load.Result
+	cpuBefore     time.Duration
+	writtenBefore int64
 }
 
 // awaitSilence returns when the devices have slept for Options.Sleep.
@@ -163,6 +164,9 @@ func (f *fleet) awaitSilence(ctx context.Context) error {
 // wake has each device send one message, and fails unless the nodes acknowledge them all.
 func (f *fleet) wake(ctx context.Context, g Goal) (b burst, err error) {
 	if b.cpuBefore, err = f.nodes.CPU(); err != nil {
+		return b, err
+	}
+	if b.writtenBefore, err = f.nodes.Written(); err != nil {
 		return b, err
 	}
 	if b.result, err = f.devices.Once(ctx, g.Kind, 0, f.size, g.InFlight); err != nil {
@@ -178,11 +182,16 @@ func (f *fleet) wake(ctx context.Context, g Goal) (b burst, err error) {
 	return b, f.awaitDeliveries(ctx)
 }
 
-// finish counts the nodes' CPU time from the start of a burst until all sleep again.
+// finish counts the nodes' CPU time and disk writes from the start of a burst until all sleep again.
 func (f *fleet) finish(ctx context.Context, b burst) (*load.Result, error) {
 	if err := f.awaitSleep(ctx); err != nil {
 		return nil, err
 	}
+	written, err := f.nodes.Written()
+	if err != nil {
+		return nil, err
+	}
+	b.result.ServerWritten = (written - b.writtenBefore) / int64(f.size)
 	cpu, err := f.nodes.CPU()
 	b.result.ServerCPU = (cpu - b.cpuBefore) / time.Duration(f.size)
 	return &b.result, err
@@ -217,7 +226,7 @@ func (f *fleet) checkWork(ctx context.Context) error {
 		return fmt.Errorf("the nodes performed %.0f new handshakes, "+
 			"although the devices should have kept their sessions", handshakes-f.handshakes)
 	}
-	stored, err := api.CountTemperatures(ctx, f.base())
+	stored, err := api.CountMeasurements(ctx, f.base())
 	if err == nil && stored != f.values {
 		return fmt.Errorf("the devices reported %d values, but the nodes stored %d measurements", f.values, stored)
 	}

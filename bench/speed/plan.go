@@ -55,6 +55,8 @@ type Goal struct {
 	Multiple float64       `json:"mostMultiple,omitempty"` // of the echo; 0: no such goal
 	CPU      time.Duration `json:"mostCPU,omitempty"`      // 0: no such goal
 	Quotient float64       `json:"mostQuotient,omitempty"` // of the other program's; 0: no worse, beyond noise
+	Sends    float64       `json:"mostSends,omitempty"`    // the CPU time in Sends of one value; 0: no such goal
+	Written  int64         `json:"mostWritten,omitempty"`  // bytes to disk; 0: no such goal
 }
 
 // Goals are those of the project, in the order of their measurements. Their quotients are set
@@ -64,6 +66,8 @@ var Goals = []Goal{
 	{Name: "Send from sleep, stored", Nodes: 1, Kind: load.Send, Asleep: true, InFlight: 512, Quotient: 0.85},
 	{Name: "Update from sleep", Nodes: 1, Kind: load.Update, Asleep: true, InFlight: 512},
 	{Name: "notification from sleep, stored", Nodes: 1, Kind: load.Notify, Asleep: true, InFlight: 512},
+	{Name: "eight series in a Send", Nodes: 1, Kind: load.Send, Asleep: true, InFlight: 512, Case: EightSeries, Sends: 2},
+	{Name: "upload of 96 readings", Nodes: 1, Kind: load.Send, Asleep: true, InFlight: 512, Case: Upload, Sends: 6, Written: 3000},
 	{Name: "alarm kept open by a Send", Nodes: 1, Kind: load.Send, Asleep: true, InFlight: 512, Case: OpenAlarm},
 	{Name: "values of 4 resources in a Send", Nodes: 1, Kind: load.Send, Asleep: true, InFlight: 512, Case: SeveralValues},
 	{Name: "times of 4 readings in a Send", Nodes: 1, Kind: load.Send, Asleep: true, InFlight: 512, Case: OwnTimes},

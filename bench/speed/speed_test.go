@@ -153,3 +153,19 @@ func TestMediansAndVerdicts(t *testing.T) {
 		}
 	}
 }
+
+func TestSendsAreComparedWithOneValue(t *testing.T) {
+	round := func(cpu time.Duration, written int64) Round {
+		return Round{Program: &load.Result{ServerCPU: cpu * time.Microsecond, ServerWritten: written}}
+	}
+	table := Table{
+		{Goals[0], []Round{round(50, 0)}},
+		{goal(t, "upload of 96 readings"), []Round{round(900, 9000), round(200, 1000), round(400, 6000)}},
+	}
+	var text strings.Builder
+	err := table.WriteText(&text)
+	const want = "stored 50.0 1.00 - - upload of 96 readings 300.0 6.00 3500 6 × one value: met; 3000 bytes: MISSED"
+	if err != nil || !strings.HasSuffix(strings.Join(strings.Fields(text.String()), " "), want) {
+		t.Errorf("%v:\n%s", err, &text)
+	}
+}

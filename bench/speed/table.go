@@ -67,15 +67,16 @@ func (f figures) String() string {
 
 func quotient(program, against figures) float64 { return rounded(program.cpu/against.cpu, 2) }
 
+func outcome(goal string, met bool) string {
+	if met {
+		return goal + ": met"
+	}
+	return goal + ": MISSED"
+}
+
 // verdicts judges each goal of a row for which there are figures.
 func (g *Goal) verdicts(program, against figures) (list []string) {
-	judge := func(goal string, met bool) {
-		if met {
-			list = append(list, goal+": met")
-		} else {
-			list = append(list, goal+": MISSED")
-		}
-	}
+	judge := func(goal string, met bool) { list = append(list, outcome(goal, met)) }
 	switch {
 	case against.rounds == 0:
 	case g.Quotient > 0:
@@ -95,7 +96,7 @@ func (g *Goal) verdicts(program, against figures) (list []string) {
 	return list
 }
 
-// WriteText writes the medians.
+// WriteText writes the medians, and then the mean costs of the Sends.
 func (t Table) WriteText(w io.Writer) error {
 	if len(t) == 0 {
 		return nil
@@ -114,7 +115,7 @@ func (t Table) WriteText(w io.Writer) error {
 		}
 		fmt.Fprintf(out, "%s\t%s\t%s\t%s\t%s\t%s\n", row.Name, echo, program, against, share, goals)
 	}
-	return out.Flush()
+	return cmp.Or(out.Flush(), t.writeSendCosts(w))
 }
 
 // WriteJSON writes all rounds; times are in nanoseconds.
