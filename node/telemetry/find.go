@@ -10,7 +10,6 @@ import (
 	"dormouse/codec/ids"
 	"dormouse/codec/series"
 	"dormouse/codec/wire"
-	"dormouse/node/internal/devicedata/newest"
 	"dormouse/node/owner"
 )
 
@@ -57,30 +56,29 @@ type item struct {
 var findMeasurements = owner.New("findMeasurements", owner.Again, (*Service).findMeasurements)
 
 // findMeasurements returns one shard's part of a list of measurements. It uses the index of the newest
-// measurements if possible, and otherwise scans a snapshot of the store.
+// measurements or keys that were read ahead if possible, and otherwise scans a snapshot of the store.
 func (s *Service) findMeasurements(ctx context.Context, at owner.Here, a *findArgs) (part, error) {
 	tenant, found, err := history.TenantOf(s.Env.State, a.In, s.tenant)
 	if err != nil || !found {
 		return part{}, err
 	}
-	var recent *newest.Keys // read before the snapshot, so a key that the snapshot lacks must have been deleted
-	if s.newest != nil && a.usesIndex() {
-		if recent, err = s.newest.Keys(ctx, a.In, tenant); err != nil {
-			return part{}, err
-		}
+	if a.Device == 0 && len(a.Only) > 0 {
+		return s.findWith(ctx, at, a, tenant, (*finder).lookUpOnly)
 	}
-	if recent != nil && a.Peek {
-		return s.newFinder(ctx, a, tenant).peek(recent), nil
+	if p, complete, err := s.findNewest(ctx, at, a, tenant); complete || err != nil {
+		return p, err
 	}
+	if p, complete, err := s.findAhead(ctx, at, a, tenant); complete || err != nil {
+		return p, err
+	}
+	return s.findWith(ctx, at, a, tenant, (*finder).run)
+}
+
+// findWith runs search with a new finder on a snapshot of the store, and returns what the finder has collected.
+func (s *Service) findWith(ctx context.Context, at owner.Here, a *findArgs, tenant series.Tenant, search func(*finder) error) (part, error) {
 	return onSnapshot(func(s *Service, ctx context.Context, _ owner.Here, a *findArgs) (part, error) {
-		if recent != nil {
-			f := s.newFinder(ctx, a, tenant)
-			if complete, err := f.lookUp(recent); complete || err != nil {
-				return f.result(), err
-			}
-		}
 		f := s.newFinder(ctx, a, tenant)
-		err := f.run()
+		err := search(f)
 		return f.result(), err
 	})(s, ctx, at, a)
 }

@@ -78,11 +78,11 @@ func (s *Service) Measurements(ctx context.Context, f backend.MeasurementFilter,
 // gatherPage collects the measurements for one page of a list from a range of shards. Normally it just calls
 // Service.gather.
 //
-// For a list of the newest measurements of all devices, it first uses the shards' in-memory indexes to find
-// where the page ends, so that the shards read only the measurements on the page. If deleted measurements
+// For the newest measurements of all devices, and for further pages, it first uses the shards' in-memory indexes
+// to find where the page ends, so that the shards read only the measurements on the page. If deleted measurements
 // leave that page too short, it falls back to the normal way.
 func (s *Service) gatherPage(ctx context.Context, a findArgs, first, end ids.Shard) (all []listed, total int64, err error) {
-	if a.usesIndex() && a.Type == "" && a.Fragment == "" && a.Series == "" {
+	if a.readsAhead() || a.usesIndex() && !a.isFiltered() {
 		guess := a
 		guess.Peek = true
 		if all, _, err = s.gather(ctx, guess, first, end); err == nil && len(all) == a.Limit {

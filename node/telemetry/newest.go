@@ -10,6 +10,7 @@ import (
 	"dormouse/codec/series"
 	"dormouse/codec/wire"
 	"dormouse/node/internal/devicedata/newest"
+	"dormouse/node/internal/devicedata/readahead"
 	"dormouse/node/owner"
 )
 
@@ -17,12 +18,16 @@ import (
 // are not indexed yet.
 const prepareEvery = time.Minute
 
-// Follow enables an in-memory index that speeds up lists of the newest measurements. To keep the index
+// Follow enables the in-memory indexes that speed up lists of all devices' measurements. To keep them
 // current, the caller must pass every commit to the returned function before anyone else is told of the
 // commit. Follow must be called before [Service.In] and before the first request.
 func (s *Service) Follow() (wrote func([]wire.ShardBatch)) {
 	s.newest = newest.New(s.Env.State, s.Env.Shards)
-	return s.newest.Wrote
+	s.ahead = readahead.New(s.Env.Shards)
+	return func(batches []wire.ShardBatch) {
+		s.newest.Wrote(batches)
+		s.ahead.Wrote(batches)
+	}
 }
 
 // maxPrepareYield is how long prepareNewest is postponed while devices are waiting. All shards of a new leader
@@ -40,6 +45,34 @@ func (s *Service) prepareNewest(ctx context.Context, at owner.Here) (next time.T
 		err = cmp.Or(err, s.newest.Prepare(ctx, at.Shard(), tenant))
 	}
 	return time.Now().Add(prepareEvery), err
+}
+
+// findNewest serves a page from the index of the newest measurements. If complete is false, the index does not
+// reach far enough.
+func (s *Service) findNewest(ctx context.Context, at owner.Here, a *findArgs, tenant series.Tenant) (p part, complete bool, err error) {
+	if s.newest == nil || !a.usesIndex() || a.readsAhead() && a.isFiltered() {
+		return p, false, nil
+	}
+	// The keys are read before the snapshot, so a key that the snapshot lacks must have been deleted.
+	recent, err := s.newest.Keys(ctx, a.In, tenant)
+	if err != nil {
+		return p, false, err
+	}
+	if a.Peek {
+		f := s.newFinder(ctx, a, tenant)
+		p = f.peek(f.candidates(recent))
+		return p, !a.readsAhead() || len(p.Items) == a.Limit || f.isCoveredBy(recent), nil
+	}
+	p, err = s.findWith(ctx, at, a, tenant, func(f *finder) (err error) {
+		complete, err = f.lookUp(recent)
+		return err
+	})
+	return p, complete, err
+}
+
+// isCoveredBy reports whether the index has the keys of all measurements that may belong on the page.
+func (f *finder) isCoveredBy(recent *newest.Keys) bool {
+	return recent.Floor == series.Key{} || f.isBehind(recent.Floor)
 }
 
 // isBehind reports whether a measurement is too old to appear in the list of the newest measurements
@@ -62,9 +95,8 @@ func (f *finder) candidates(recent *newest.Keys) []series.Key {
 }
 
 // peek returns the IDs of the first measurements that may belong on the requested page. It uses only the
-// in-memory index of the newest measurements, and does not read the store.
-func (f *finder) peek(recent *newest.Keys) (p part) {
-	keys := f.candidates(recent)
+// given keys, and does not read the store.
+func (f *finder) peek(keys []series.Key) (p part) {
 	for _, k := range keys[:min(len(keys), f.args.Limit)] {
 		p.Items = append(p.Items, item{ID: k.ID(), Size: 1})
 	}
@@ -100,6 +132,5 @@ func (f *finder) lookUp(recent *newest.Keys) (complete bool, err error) {
 		})
 	}
 	recent.Forget(gone)
-	covered := recent.Floor == series.Key{} || f.isBehind(recent.Floor)
-	return f.list.full() || covered && !hopeless, cmp.Or(err, failed)
+	return f.list.full() || f.isCoveredBy(recent) && !hopeless, cmp.Or(err, failed)
 }

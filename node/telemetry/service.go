@@ -12,6 +12,7 @@ import (
 	"dormouse/node/backend"
 	"dormouse/node/binaries"
 	"dormouse/node/internal/devicedata/newest"
+	"dormouse/node/internal/devicedata/readahead"
 	"dormouse/node/listing"
 	"dormouse/node/owner"
 )
@@ -70,7 +71,8 @@ type Service struct {
 	frozen Snapshot // the snapshot that the current call reads, or nil
 
 	transfers *owner.Runner
-	newest    *newest.Index // nil unless Follow was called
+	newest    *newest.Index    // nil unless Follow was called
+	ahead     *readahead.Index // likewise
 
 	thinned     *sync.Map                            // maps a thinKey to the Kept.buckets of the last complete run of thin
 	alarmCounts *listing.Counts[backend.AlarmGroups] // by alarmCountsKey

@@ -1,0 +1,106 @@
+package readahead
+
+import (
+	"cmp"
+	"slices"
+	"time"
+
+	"dormouse/codec/series"
+	"dormouse/codec/wire"
+)
+
+// List identifies a list of measurements. Queries for equal lists share their stretches.
+type List struct {
+	Tenant                 series.Tenant
+	Type, Fragment, Series string // the filter that the Scan applies
+	Reverse                bool   // the newest measurement comes first
+}
+
+// Compare orders two keys as the list does: by time, device and sequence number.
+func (l *List) Compare(a, b series.Key) int {
+	if l.Reverse {
+		a, b = b, a
+	}
+	if a.Time != b.Time {
+		return cmp.Compare(a.Time, b.Time)
+	}
+	return cmp.Or(cmp.Compare(a.Device, b.Device), cmp.Compare(a.N, b.N))
+}
+
+// Query asks for the next keys of a list.
+type Query struct {
+	List
+	// After and Before are exclusive. A key with only a Time stands for the beginning of that millisecond.
+	After, Before series.Key
+	Need          int // the number of keys that is enough
+}
+
+// stretch has the keys of all measurements between After and Before. Before moves closer when there are too many.
+type stretch struct {
+	Query
+	capacity int
+	filled   bool // the scan has finished
+	used     time.Time
+
+	sorted []series.Key // readers share it, so it is replaced and never modified
+	added  []series.Key // not merged into sorted yet
+}
+
+func (r *stretch) add(k series.Key) {
+	if r.Compare(k, r.After) <= 0 || r.Compare(k, r.Before) >= 0 {
+		return
+	}
+	if r.added = append(r.added, k); len(r.added) >= r.capacity/4 {
+		r.merge()
+	}
+}
+
+// addRecord adds the measurements of a row or a chunk.
+func (r *stretch) addRecord(w *wire.Write) error {
+	key, tenant, err := series.ParseKey(w.Key)
+	from, last := min(r.After.Time, r.Before.Time), max(r.After.Time, r.Before.Time)
+	if err != nil || tenant != r.Tenant || key.Time > last || series.BucketOf(key.Time).End() <= from {
+		return err
+	}
+	if w.Class == wire.ClassMeasurement {
+		r.add(key)
+		return nil
+	}
+	points, err := series.ParseChunkBetween(w.Value, key.Time, from, last+1, func(uint32, int) bool { return false })
+	for i := range points {
+		r.add(series.Key{Device: key.Device, Time: points[i].Time, N: points[i].N})
+	}
+	return err
+}
+
+// merge moves the added keys into the sorted ones, and shortens the stretch to its capacity.
+func (r *stretch) merge() {
+	if len(r.added) == 0 {
+		return
+	}
+	slices.SortFunc(r.added, r.Compare)
+	merged, rest := make([]series.Key, 0, len(r.sorted)+len(r.added)), r.sorted
+	for _, k := range r.added {
+		n, _ := slices.BinarySearchFunc(rest, k, r.Compare)
+		merged, rest = append(append(merged, rest[:n]...), k), rest[n:]
+	}
+	merged = slices.Compact(append(merged, rest...)) // packing writes a measurement a second time
+	if len(merged) > r.capacity {
+		r.Before, merged = merged[r.capacity], merged[:r.capacity]
+	}
+	r.sorted, r.added = merged, r.added[:0]
+}
+
+// between returns the keys between two positions, and the position up to which they are complete.
+func (r *stretch) between(after, before series.Key) (keys []series.Key, end series.Key) {
+	if r.merge(); r.Compare(r.Before, before) < 0 {
+		before = r.Before
+	}
+	first, found := slices.BinarySearchFunc(r.sorted, after, r.Compare)
+	if found {
+		first++
+	}
+	keys = r.sorted[first:]
+	n, _ := slices.BinarySearchFunc(keys, before, r.Compare)
+	return keys[:n], before
+}
