@@ -12,6 +12,7 @@ import (
 	"dormouse/codec/mapping"
 	"dormouse/codec/protocol"
 	"dormouse/internal/domain/dropped"
+	"dormouse/internal/util/timing"
 )
 
 const (
@@ -56,7 +57,7 @@ func (e *Endpoint) addBacklog(arrival time.Time, nodes []lwm2m.Node, from origin
 	b := &backlog{
 		nodes: sortByTime(arrival, nodes), counts: map[lwm2m.Path]int{}, units: map[lwm2m.Path]lwm2m.Value{},
 		message:  history.Message{Values: len(nodes)},
-		received: arrival, from: from, tenant: e.reg().Tenant, wake: arrival.Add(partPause),
+		received: arrival, from: from, tenant: e.reg().Tenant, wake: timing.Min(arrival, from.storedAt).Add(partPause),
 	}
 	for i := range nodes {
 		b.counts[nodes[i].Path]++

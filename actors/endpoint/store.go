@@ -31,6 +31,7 @@ func (e *Endpoint) store(now time.Time, nodes []lwm2m.Node, from origin, fx *Eff
 	if e.at.Gateway != 0 && len(nodes) > 0 {
 		e.noteContact(timing.Max(arrival, e.at.LastContact))
 	}
+	arrival = e.shard.Env.RecordTime(arrival)
 	timed := e.hasDeviceTimes(nodes)
 	nodes = e.applyTimes(arrival, nodes, timed, &from)
 	if len(nodes) > 0 && !e.listingSuffices(nodes, &from) && !e.loadValues(timed) {

@@ -30,7 +30,8 @@ type Keeper struct {
 	tenants map[string]series.Tenant // tenant numbers that are known to be committed
 	given   map[string]series.Tenant // assigned tenant numbers that may not be committed yet
 	next    int                      // the next tenant number to assign; 0 until determined
-	scratch [512]byte                // buffer shared by all recorders, which keep nothing in it between calls
+	lists   shapeLists
+	scratch [512]byte // buffer shared by all recorders, which keep nothing in it between calls
 }
 
 // tenantPrefix is the key prefix of the wire.ClassMeta records that map a tenant's name to the 2-byte
@@ -169,7 +170,7 @@ func (k *Keeper) Recorder(tenant string, device ids.Object, m Mark, b *wire.Batc
 		return nil, err
 	}
 	r := &Recorder{place: Place{k.State, k.Shard, t, device}, mark: m, packer: p, cachedAlarm: k.CachedAlarm, scratch: k.scratch[:0]}
-	r.level, r.pending.log = k.Level, r.firstWrites[:0]
+	r.level, r.lists, r.pending.log = k.Level, &k.lists, r.firstWrites[:0]
 	if !m.Checked {
 		if err := r.checkMark(b); err != nil {
 			return nil, fmt.Errorf("history: cannot verify the history metadata of device %s: %w", device, err)

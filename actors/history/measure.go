@@ -66,7 +66,7 @@ func (r *Recorder) MeasureAll(m *Message, all []Measurement, b *wire.Batch, done
 			done(0, Outcome{Key: series.Key{Device: r.place.Device, Time: e.Time}})
 			r.putRow(&e.Point, b)
 			r.log.LogMeasurement(b, &all[0].Shape, &e.Point)
-			return r.packOpen(b)
+			return nil
 		}
 	}
 	sorted, err := r.prepare(nil, all, b, done)
@@ -264,6 +264,23 @@ func (r *Recorder) matchRow(m *Message, e *entry) (at position, repeated bool, e
 // (rows). Larger sets are written directly as chunks, which hold many measurements each.
 const maxRows = 256
 
+// minRun is how many measurements of one shape a message must have for a chunk to be smaller than their rows.
+const minRun = 16
+
+// fillsChunk reports whether the measurements of a message in one time bucket are written directly as a chunk.
+func fillsChunk(points []series.Point) bool {
+	if len(points) < minMerge || len(points) > maxRows {
+		return len(points) > maxRows
+	}
+	shapes := make([]uint32, 0, maxRows/minRun+1)
+	for i := 0; i < len(points) && len(shapes)*minRun <= len(points); i++ {
+		if !slices.Contains(shapes, points[i].Shape) {
+			shapes = append(shapes, points[i].Shape)
+		}
+	}
+	return len(shapes)*minRun <= len(points)
+}
+
 // takesRows reports whether the device's measurements in time bucket b may be stored as individual records
 // (rows) rather than in chunks. That requires that the bucket has not been closed for compaction, and that
 // the device has no data in a later bucket.
@@ -278,17 +295,19 @@ func (r *Recorder) write(points []series.Point, b *wire.Batch) error {
 	for len(points) > 0 {
 		bucket := series.BucketOf(points[0].Time)
 		n := countBefore(points, series.Key{Time: bucket.End()})
-		if n <= maxRows && r.takesRows(bucket) {
+		if !fillsChunk(points[:n]) && r.takesRows(bucket) {
 			for i := range n {
 				r.putRow(&points[i], b)
 			}
+		} else if r.isNewest(points[0].Time) { // there is nothing to merge with
+			merger.putChunks(points[:n])
 		} else if err := merger.insert(points[:n]); err != nil {
 			return err
 		}
 		r.advance(&points[n-1])
 		points = points[n:]
 	}
-	return r.packOpen(b)
+	return nil
 }
 
 // putRow writes one measurement to b as its own record (a row), and updates the device's history summary
@@ -300,6 +319,7 @@ func (r *Recorder) putRow(p *series.Point, b *wire.Batch) {
 	r.advance(p)
 	r.mark.Late = r.mark.Late || p.Time < r.mark.Last
 	r.mark.Rows = uint16(min(int(r.mark.Rows)+1, math.MaxUint16))
+	r.noteIfBusy()
 }
 
 // advance records p as the device's newest measurement in its history summary ([Mark]), unless the summary

@@ -27,6 +27,8 @@ type merger struct {
 	recorder *Recorder
 	batch    *wire.Batch
 	spent    int
+	// isThorough is set for packing in the background, which merges all measurements whatever that costs.
+	isThorough bool
 }
 
 // stretch holds the stored chunks (compacted measurement records) around the place where a measurement is to
@@ -58,7 +60,7 @@ func countBefore(points []series.Point, k series.Key) int {
 func (m *merger) insert(points []series.Point) error {
 	p := m.recorder.view()
 	for len(points) > 0 {
-		if m.spent >= mergeBudget {
+		if m.spent >= mergeBudget && !m.isThorough {
 			m.putSingles(points)
 			return nil
 		}
@@ -67,7 +69,7 @@ func (m *merger) insert(points []series.Point) error {
 			return fmt.Errorf("history: cannot read the compacted measurements of device %s: %w", p.Device, err)
 		}
 		n := countBefore(points, s.end)
-		if n+len(s.singles) < minMerge {
+		if n+len(s.singles) < minMerge && !m.isThorough {
 			m.putSingles(points[:n])
 		} else if err := m.rewrite(p, &s, points[:n]); err != nil {
 			return fmt.Errorf("history: cannot merge the measurements of device %s: %w", p.Device, err)
@@ -141,7 +143,8 @@ func (m *merger) rewrite(p *Place, s *stretch, points []series.Point) error {
 			return err
 		}
 		overlaps := compare(&all[0], &head[len(head)-1]) <= 0
-		if overlaps || !s.partial && len(head)+len(all) <= series.MaxChunk {
+		isFew := m.isThorough || len(points) < minMerge // a daily upload must not rewrite the previous days
+		if overlaps || isFew && !s.partial && len(head)+len(all) <= series.MaxChunk {
 			all = mergeSorted(head, all) // the first new chunk overwrites head
 		}
 		for i := range head {
@@ -202,34 +205,4 @@ func (m *merger) putChunk(points []series.Point) {
 	r := m.recorder
 	r.scratch = series.AppendChunk(r.scratch[:0], points)
 	r.pending.put(m.batch, wire.ClassChunk, r.place.key(points[0].Time, points[0].N), r.scratch)
-}
-
-// packOpen compacts a busy device's individually stored measurements in the current time bucket, as soon as
-// there are enough to fill a chunk (a record of many measurements). One call compacts at most two chunks'
-// worth, and later calls do the rest.
-func (r *Recorder) packOpen(b *wire.Batch) error {
-	bucket := series.BucketOf(r.mark.Last)
-	if r.mark.Rows < series.MaxChunk || bucket < r.packer.closed {
-		return nil
-	}
-	p, points, failed := r.view(), make([]series.Point, 0, series.MaxChunk), error(nil)
-	const most = 2 * series.MaxChunk
-	err := p.State.Scan(p.Shard, wire.ClassMeasurement, p.key(bucket.Start(), 0), p.end(bucket.End()), false, func(key, value []byte) bool {
-		var point series.Point
-		_, point, failed = parsePoint(key, value)
-		points = append(points, point)
-		return failed == nil && len(points) < most
-	})
-	if err = cmp.Or(err, failed); err != nil {
-		return fmt.Errorf("history: cannot compact the measurements of device %s: %w", p.Device, err)
-	}
-	if len(points) < most {
-		r.mark.Rows, r.mark.Late = 0, false
-	}
-	if len(points) == 0 {
-		return nil
-	}
-	first, last := &points[0], &points[len(points)-1]
-	r.pending.deleteRange(b, wire.ClassMeasurement, p.key(first.Time, first.N), append(p.key(last.Time, last.N), 0))
-	return (&merger{recorder: r, batch: b}).insert(points)
 }

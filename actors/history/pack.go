@@ -10,69 +10,6 @@ import (
 	"dormouse/codec/wire"
 )
 
-// chunks is a writer that compacts one device's individually stored measurements (rows) in one time bucket
-// into larger records (chunks). Rows must be added in key order.
-type chunks struct {
-	place  *Place
-	batch  *wire.Batch
-	after  series.Key // last row of the newest multi-row chunk; earlier rows become single-row chunks
-	rows   []series.Point
-	values int
-}
-
-// pack returns a writer that packs the device's rows in time bucket b, continuing after the chunks that
-// the bucket already has.
-func (p *Place) pack(b series.Bucket, batch *wire.Batch) (*chunks, error) {
-	c := &chunks{place: p, batch: batch}
-	var failed error
-	scan := p.State.Scan(p.Shard, wire.ClassChunk, p.key(b.Start(), 0), p.end(b.End()), true, func(key, value []byte) bool {
-		if series.ChunkLen(value) == 1 {
-			return true
-		}
-		k, _, err := series.ParseKey(key)
-		if err == nil {
-			var points []series.Point
-			if points, err = series.ParseChunk(value, k.Time, noColumns); err == nil {
-				last := &points[len(points)-1]
-				c.after = series.Key{Device: p.Device, Time: last.Time, N: last.N}
-			}
-		}
-		failed = err
-		return false
-	})
-	return c, cmp.Or(failed, scan)
-}
-
-// add adds the next row to the current chunk, first writing that chunk out if it is full. It retains
-// the slices in point.
-func (c *chunks) add(point series.Point) {
-	if c.after.Time != 0 && (series.Key{Device: c.after.Device, Time: point.Time, N: point.N}).Compare(c.after) < 0 {
-		c.put([]series.Point{point})
-		return
-	}
-	if c.isFull(&point) {
-		c.flush()
-	}
-	c.rows = append(c.rows, point)
-	c.values += len(point.Values)
-}
-
-// isFull reports whether the chunk that is being filled has no room for a point.
-func (c *chunks) isFull(next *series.Point) bool {
-	return len(c.rows) == series.MaxChunk || c.values+len(next.Values) > series.MaxChunkValues
-}
-
-func (c *chunks) flush() {
-	if len(c.rows) > 0 {
-		c.put(c.rows)
-	}
-	c.rows, c.values = c.rows[:0], 0
-}
-
-func (c *chunks) put(points []series.Point) {
-	c.batch.Put(wire.ClassChunk, c.place.key(points[0].Time, points[0].N), series.AppendChunk(nil, points))
-}
-
 // parsePoint decodes the key and value of a stored row. The result shares no memory with value.
 func parsePoint(key, value []byte) (k series.Key, p series.Point, err error) {
 	if k, _, err = series.ParseKey(key); err == nil {
@@ -92,6 +29,10 @@ type Packer struct {
 	closed series.Bucket // buckets below this one accept no more rows
 	flying bool          // the batch of a step has not been committed yet
 	at     []byte        // last packed key in the current tenant and bucket; nil between buckets
+	rows   int           // the number of rows that Step has packed
+	step   *PackStep     // the last step that Begin has returned, until Ended
+
+	busy map[ids.Object]series.Tenant // see TakeBusy
 }
 
 // packerKey is the key of the wire.ClassMeta record that holds the Packer's state: version(1) closed(2)
@@ -139,7 +80,7 @@ func (p *Packer) save(batch *wire.Batch) {
 // Ended tells the packer whether the batch of the last Step was committed. If err is not nil, the
 // packer returns to its stored position.
 func (p *Packer) Ended(err error) {
-	p.flying = false
+	p.flying, p.step = false, nil
 	if err != nil {
 		closed := p.closed
 		if p.Load() != nil { // make the following steps fail until the state can be read
@@ -159,38 +100,33 @@ func (p *Packer) Step(budget int, batch *wire.Batch) (done bool, err error) {
 		return true, err
 	}
 	end := wire.PrefixEnd(bucket.Append(nil, tenant))
-	var c *chunks
-	size, whole := len(batch.Bytes()), true
+	var rows rowBuffer
+	place, size, count, whole := Place{p.State, p.Shard, tenant, 0}, len(batch.Bytes()), 0, true
 	scan := p.State.Scan(p.Shard, wire.ClassMeasurement, first, end, false, func(key, value []byte) bool {
-		k, point, bad := parsePoint(key, value)
-		if err = bad; err != nil {
+		var k series.Key
+		if k, _, err = series.ParseKey(key); err != nil {
 			return false
 		}
-		if c == nil || c.place.Device != k.Device || len(c.rows) == 0 || c.isFull(&point) { // between two chunks
-			if c != nil {
-				c.flush()
-				if whole = len(batch.Bytes())-size < budget; !whole {
-					return false
-				}
-			}
-			if c == nil || c.place.Device != k.Device {
-				place := &Place{p.State, p.Shard, tenant, k.Device}
-				if c, err = place.pack(bucket, batch); err != nil {
-					return false
-				}
-			}
+		if n := len(rows.points); n > 0 && k.Device != place.Device {
+			err = rows.packInto(place, batch)
+			whole = len(batch.Bytes())-size < budget && count < maxStepRows
+		} else if n > 0 && n%series.MaxChunk == 0 { // a step may end after each full chunk of a device
+			whole = rows.bytes < budget/2 && count < maxStepRows
 		}
-		c.add(point)
-		p.at = append(p.at[:0], key...)
-		return true
+		if whole = whole && rows.bytes < maxStepBytes; err != nil || !whole {
+			return false
+		}
+		place.Device, p.at, count = k.Device, append(p.at[:0], key...), count+1
+		err = rows.add(key, value)
+		return err == nil
 	})
+	if p.rows += count; err == nil {
+		err = rows.packInto(place, batch)
+	}
 	if err = cmp.Or(err, scan); err != nil {
 		return true, fmt.Errorf("history: cannot compact the measurements of shard %d: %w", p.Shard, err)
 	}
 	if whole {
-		if c != nil {
-			c.flush()
-		}
 		batch.DeleteRange(wire.ClassMeasurement, bucket.Append(nil, tenant), end)
 		p.at = nil
 	}

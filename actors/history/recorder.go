@@ -47,6 +47,7 @@ type Recorder struct {
 	packer *Packer // the shard's packer, which knows which time buckets are closed
 
 	shapes    []series.Shape // nil until loaded
+	lists     *shapeLists    // of the shard; may be nil
 	reports   assignedSequences
 	alarms    map[string]*series.Alarm // uncleared alarms by type; nil until loaded
 	escalated []*series.Alarm          // see TakeEscalations

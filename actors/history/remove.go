@@ -24,7 +24,7 @@ const maxRead = 20 * series.MaxChunk
 func (r *Recorder) Remove(from, to int64, which func(*series.Point, *series.Shape) bool, b *wire.Batch) (behind int64, err error) {
 	p := r.view()
 	defer r.pending.note(b, len(b.Bytes()))
-	if r.packer.flying {
+	if r.packer.isStepping() {
 		return 0, ErrPacking
 	}
 	shapes, err := p.ShapeTable()

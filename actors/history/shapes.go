@@ -72,18 +72,15 @@ func (r *Recorder) Shapes() ([]series.Shape, error) {
 func (r *Recorder) shapeNumber(s *series.Shape, b *wire.Batch) (uint32, error) {
 	r.scratch = s.Append(r.scratch[:0])
 	fingerprint := shapeFingerprint(r.scratch)
-	for _, k := range r.mark.Shapes {
-		if k.Number != 0 && k.Print == fingerprint {
-			r.mark.touch(k)
-			return k.Number, nil
-		}
+	if number := r.knownNumber(fingerprint); number != 0 {
+		return number, nil
 	}
 	if _, err := r.Shapes(); err != nil {
 		return 0, err
 	}
 	for i := range r.shapes {
 		if r.shapes[i].Equal(s) {
-			r.mark.touch(Known{uint32(i + 1), fingerprint})
+			r.remember(Known{uint32(i + 1), fingerprint})
 			return uint32(i + 1), nil
 		}
 	}
@@ -93,6 +90,6 @@ func (r *Recorder) shapeNumber(s *series.Shape, b *wire.Batch) (uint32, error) {
 	r.shapes = append(r.shapes, series.Shape{Type: s.Type, Series: slices.Clone(s.Series), Other: s.Other})
 	number := uint32(len(r.shapes))
 	r.pending.put(b, wire.ClassShape, r.place.shapeKey(number), r.scratch)
-	r.mark.touch(Known{number, fingerprint})
+	r.remember(Known{number, fingerprint})
 	return number, nil
 }

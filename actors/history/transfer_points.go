@@ -120,14 +120,14 @@ func (s *step) putPoints(points []series.Point, shapes *ShapeTable) error {
 	return s.write(kept, s.batch)
 }
 
-// avoidOwnPoints sorts points, and assigns a new sequence number to each point whose key the new tenant
-// already uses.
-func (s *step) avoidOwnPoints(points []series.Point) error {
+// avoidOwnPoints sorts points, and assigns a new sequence number to each point whose key the device's
+// committed measurements already use.
+func (r *Recorder) avoidOwnPoints(points []series.Point) error {
 	byKey := func(a, b series.Point) int { return compare(&a, &b) }
 	slices.SortFunc(points, byKey)
 	var clashing []int
 	next := map[int64]int{} // for each time with a clash, the first unused sequence number
-	for own, err := range s.place.Points(points[0].Time, points[len(points)-1].Time+1, false, noColumns) {
+	for own, err := range r.place.Points(points[0].Time, points[len(points)-1].Time+1, false, noColumns) {
 		if err != nil {
 			return err
 		}

@@ -150,6 +150,20 @@ groups:
         annotations:
           summary: "A certificate of {{ $labels.instance }} expires within 14 days."
 
+      - alert: DormouseClockDiffers
+        expr: abs(dormouse_clock_difference_seconds) > 3600
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "The clock of {{ $labels.instance }} is more than an hour away from its maintenance time."
+
+      - alert: DormouseMaintenanceBehind
+        expr: dormouse_maintenance_lag_seconds > 86400
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "The maintenance task {{ $labels.task }} is more than a day behind on {{ $labels.instance }}."
+
       - alert: DormouseBackupOld
         expr: time() - max by (job) (max_over_time(dormouse_backup_last_success_timestamp_seconds[14d]) != 0) > 2 * 86400
         for: 10m

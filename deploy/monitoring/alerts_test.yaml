@@ -255,6 +255,26 @@ tests:
 
   - interval: 1m
     input_series:
+      - series: dormouse_clock_difference_seconds{job="dormouse", instance="n1"}
+        values: 600x60 -7200x60
+      - series: dormouse_maintenance_lag_seconds{job="dormouse", instance="n1", task="packing"}
+        values: 7200x60 90000x60
+    alert_rule_test:
+      - {alertname: DormouseClockDiffers, eval_time: 1h, exp_alerts: []}
+      - alertname: DormouseClockDiffers
+        eval_time: 2h
+        exp_alerts:
+          - exp_labels: {severity: warning, job: dormouse, instance: n1}
+            exp_annotations: {summary: "The clock of n1 is more than an hour away from its maintenance time."}
+      - {alertname: DormouseMaintenanceBehind, eval_time: 1h, exp_alerts: []}
+      - alertname: DormouseMaintenanceBehind
+        eval_time: 2h
+        exp_alerts:
+          - exp_labels: {severity: warning, job: dormouse, instance: n1, task: packing}
+            exp_annotations: {summary: "The maintenance task packing is more than a day behind on n1."}
+
+  - interval: 1m
+    input_series:
       - series: dormouse_tenants_over_quota{job="dormouse", instance="n1"}
         values: 0x60 1x60
     alert_rule_test:

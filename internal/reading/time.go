@@ -47,10 +47,15 @@ func (t Time) ahead() bool    { return t.Stamp > t.Arrival }
 // show which reading is newer.
 const maxComparableStampGap = int64(time.Hour)
 
+// maxClockSkew is more than the difference between the clocks of a cluster's nodes, in nanoseconds.
+const maxClockSkew = int64(5 * time.Minute)
+
 // Outdates reports whether the resource's last known reading is newer than an incoming reading. The argument
 // t is the time of the incoming reading, and m is the message that carried it.
 func (last Last) Outdates(t Time, m Message) bool {
 	switch {
+	case last.Order()-m.Now > maxClockSkew: // the server's clock was wrong, and has been corrected
+		return false
 	case last.ahead() && t.ahead() && t.Stamp < last.Stamp && last.Stamp-t.Stamp < maxComparableStampGap:
 		return true
 	case m.Current && t.byDevice() && !last.byDevice():

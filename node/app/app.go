@@ -39,6 +39,7 @@ import (
 	"dormouse/node/internal/pki/servercerts"
 	"dormouse/node/internal/pki/trust"
 	"dormouse/node/internal/transport/coaptcp"
+	"dormouse/node/internal/upkeep/clockguard"
 	"dormouse/node/internal/upkeep/handshakerate"
 	"dormouse/node/internal/upkeep/lastbackup"
 	"dormouse/node/metrics"
@@ -118,6 +119,7 @@ type App struct {
 
 	store         *store.Store
 	formats       *formats.Formats
+	clock         *clockguard.Guard
 	self          wire.Node
 	founder       bool // its data began a cluster: it makes groups that are not there
 	engine        *shards.Engine
@@ -223,7 +225,7 @@ func New(c config.Config, o Options) (a *App, err error) {
 			a = nil
 		}
 	}()
-	for _, open := range []func(Options) error{a.openStore, a.openFormats, a.openSelf, a.openSeal, a.openPeers, a.openEngine, a.openShell, a.openBackups, a.openAccess, a.openFleet, a.openFront, a.openSockets, a.openTCP, a.openDownloads} {
+	for _, open := range []func(Options) error{a.openStore, a.openFormats, a.openSelf, a.openSeal, a.openClock, a.openPeers, a.openEngine, a.openShell, a.openBackups, a.openAccess, a.openFleet, a.openFront, a.openSockets, a.openTCP, a.openDownloads} {
 		if err := open(o); err != nil {
 			return a, err
 		}

@@ -117,7 +117,7 @@ func (a *App) environment() (*endpoint.Env, error) {
 		Revision: func(tenant string, number int64) (desired.Revision, bool, error) {
 			return a.revisions.Get(tenant, number)
 		},
-		Tracer: tracer.New(),
+		Tracer: tracer.New(), Clock: a.clock,
 	}, nil
 }
 

@@ -178,6 +178,9 @@ func (a *App) advanceAutoFinalize(ctx context.Context, now time.Time) error {
 	if s, ok := a.engine.Status(ids.System); !ok || !s.Leads {
 		return nil
 	}
+	if a.clock.Difference() < -time.Minute { // the waiting time would seem to have passed once the clock is corrected
+		return nil
+	}
 	was, byItself, err := a.formats.Rise()
 	if err != nil || !byItself {
 		return err
@@ -192,7 +195,7 @@ func (a *App) advanceAutoFinalize(ctx context.Context, now time.Time) error {
 		next.Put(b)
 		return a.commitSystem(ctx, b)
 	}
-	if due {
+	if due && a.clock.MaintenanceTime(now).Sub(next.Since) >= a.finalizeAfter() {
 		_, err = a.cluster().Finalize(ctx)
 	}
 	return err

@@ -16,6 +16,7 @@ import (
 func (a *App) serveMetrics(ctx context.Context) error {
 	a.measureHealth()
 	a.measureMembers()
+	a.measureMaintenance()
 	a.measureCertificates()
 	if a.config.Metrics == "" {
 		return nil

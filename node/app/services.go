@@ -182,6 +182,7 @@ func (a *App) listServices() serviceList {
 		{Name: "tenants", Run: a.keepTenants, Caches: caches{"device defaults": ofTenant, "counts for quotas": ofHint}},
 		{Name: "quota of stored bytes", Methods: a.storage, Run: a.storage.Run, Caches: caches{"counts of stored bytes": ofHint}},
 		{Name: "format level", Run: a.watchUpgrades, Records: records{wire.ClassMeta: ofNode}},
+		a.newClockService(),
 		{Name: "time of the last backup", Methods: a.lastBackup},
 		{Name: "figures of the node", Run: a.recordVitals},
 		{Name: "figures of the waiting room", Run: a.sampleWaitingRoom},

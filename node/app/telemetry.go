@@ -18,11 +18,11 @@ func (a *App) newTelemetry() *telemetry.Service {
 	ages := retention.New(a.access.System())
 	a.retention = ages
 	a.env.Oldest = func(tenant string) time.Time {
-		kept := ages.Kept(tenant, time.Now())
+		kept := ages.Kept(tenant, a.env.MaintenanceTime(time.Now()))
 		return time.UnixMilli(kept.Oldest(telemetry.AllData))
 	}
 	a.env.Ages = func(tenant string, device ids.Object) endpoint.Ages {
-		kept := ages.Kept(tenant, time.Now())
+		kept := ages.Kept(tenant, a.env.MaintenanceTime(time.Now()))
 		return kept.Ages(device)
 	}
 	return telemetry.New(telemetry.Options{

@@ -1,15 +1,16 @@
 package telemetry
 
 import (
+	"cmp"
 	"context"
 	"errors"
-	"slices"
 	"time"
 
 	"dormouse/actors/history"
 	"dormouse/codec/ids"
 	"dormouse/codec/series"
 	"dormouse/codec/wire"
+	"dormouse/internal/util/timing"
 	"dormouse/node/backend"
 	"dormouse/node/owner"
 )
@@ -25,169 +26,160 @@ func (s *Service) DeleteExpired(ctx context.Context, at owner.Here) error {
 	if err != nil || !found {
 		return err
 	}
+	if err := cmp.Or(s.expireBuckets(ctx, at, number), s.expireFiles(ctx, at)); err != nil {
+		return err
+	}
 	all, kept := history.Everyone{State: s.Env.State, Shard: at.Shard(), Tenant: number}, s.kept()
-	if err := s.expireBuckets(ctx, at, &all, &kept); err != nil {
-		return err
+	first, last, found, err := all.Span(timeClasses...)
+	for b := first; found && err == nil && b <= last && b.Start() < hiddenBefore(&kept, AllData); b++ {
+		err = s.thinBucket(ctx, at, &all, b, 0, func(ids.Object) error { return ctx.Err() })
 	}
-	err = eachExpiring(&all, hiddenBefore(&kept, Measurements), func(b series.Bucket) error {
-		return s.expireMeasurements(ctx, at, &all, &kept, b)
-	}, wire.ClassMeasurement, wire.ClassChunk)
-	if err != nil {
-		return err
-	}
-	return eachExpiring(&all, max(hiddenBefore(&kept, Events), hiddenBefore(&kept, Alarms)), func(b series.Bucket) error {
-		return s.expireReports(ctx, at, &all, &kept, b)
-	}, wire.ClassReport)
+	return err
 }
 
-// hiddenBefore returns the most recent retention cutoff that any rule sets for one kind of data, in Unix
+// timeClasses are the classes of records that are stored by time bucket.
+var timeClasses = []wire.Class{wire.ClassMeasurement, wire.ClassChunk, wire.ClassReport}
+
+// hiddenBefore returns the most recent retention cutoff that any rule sets for the given kinds of data, in Unix
 // milliseconds. Only data that is older than the result can have expired.
-func hiddenBefore(k *Kept, d Data) int64 {
-	before := k.All(d)
+func hiddenBefore(k *Kept, kinds Data) (before int64) {
+	for _, d := range [...]Data{Measurements, Events, Alarms} {
+		if kinds&d != 0 {
+			before = max(before, k.All(d))
+		}
+	}
 	for _, r := range k.Rules {
-		if r.Data&d != 0 {
+		if r.Data&kinds != 0 {
 			before = max(before, r.Since)
 		}
 	}
 	return before
 }
 
-// eachExpiring calls the function expire for each time bucket that may contain expired records of the given
-// classes. The argument before is the retention cutoff: only older records can have expired.
-func eachExpiring(all *history.Everyone, before int64, expire func(series.Bucket) error, classes ...wire.Class) error {
-	first, last, found, err := all.Span(classes...)
-	for b := first; found && err == nil && b <= last && b.Start() < before; b++ {
-		err = expire(b)
-	}
-	return err
-}
-
-// expireBuckets deletes the time buckets of a shard whose data has expired completely. It does nothing
-// if the tenant has no such bucket.
-func (s *Service) expireBuckets(ctx context.Context, at owner.Here, all *history.Everyone, kept *Kept) error {
-	points, _, hasPoints, err := all.Span(wire.ClassMeasurement, wire.ClassChunk)
-	if err != nil {
-		return err
-	}
-	reports, _, hasReports, err := all.Span(wire.ClassReport)
-	expired := hasPoints && points.End() <= kept.Oldest(Measurements) || hasReports && reports.End() <= kept.Oldest(Events|Alarms)
-	if err != nil || !expired {
-		return err
-	}
-	packing := &s.locks.shards[at.Shard()].packing
-	packing.Lock()
-	defer packing.Unlock()
-	return at.Write(context.WithoutCancel(ctx), s.expire)
-}
-
-// expireMeasurements deletes the expired measurements in one time bucket. It first finds the sources
-// that may have such measurements, and then deletes source by source.
-func (s *Service) expireMeasurements(ctx context.Context, at owner.Here, all *history.Everyone, kept *Kept, bucket series.Bucket) error {
-	var (
-		device  ids.Object
-		shapes  *history.ShapeTable // the shapes of device; nil if not read yet
-		failed  error
-		before  = hiddenBefore(kept, Measurements)
-		sources = map[ids.Object]bool{}
-	)
-	err := all.Points(bucket, noValues, func(of ids.Object, p *series.Point) bool {
-		switch {
-		case p.Time >= before || sources[of]:
-		case p.Time < kept.Oldest(Measurements) || p.Shape == 0: // points with an inline shape are rare, so they are not examined here
-			sources[of] = true
-		default:
-			if of != device || shapes == nil {
-				place := history.Place{State: all.State, Shard: all.Shard, Tenant: all.Tenant, Device: of}
-				device = of
-				shapes, failed = place.ShapeTable()
-			}
-			if !shapes.IsOwn(&p.Row) || p.Time < kept.measurementCutoff(of, &shapes.Own[p.Shape-1], p.Other) {
-				sources[of] = true
-			}
+// thinBucket deletes the expired data in one time bucket, of the sources whose IDs are greater than after. It works
+// on a few sources at a time, and then calls stepped with the last of them.
+func (s *Service) thinBucket(ctx context.Context, at owner.Here, all *history.Everyone, bucket series.Bucket, after ids.Object, stepped func(ids.Object) error) error {
+	for {
+		sources, err := all.Sources(bucket, after, sourcesPerStep, timeClasses...)
+		if err != nil || len(sources) == 0 {
+			return err
 		}
-		return failed == nil && ctx.Err() == nil
-	})
-	if err := errors.Join(err, failed, ctx.Err()); err != nil {
-		return err
-	}
-	for source := range sources {
-		for from, more := bucket.Start(), true; more; {
-			var behind int64 // stays 0 if the source is skipped
-			err := s.expireOf(ctx, at, source, func(r *history.Recorder, b *wire.Batch) (err error) {
-				kept := s.kept() // a rule with a longer period may have been added in the meantime
-				hidden := func(p *series.Point, shape *series.Shape) bool {
-					return p.Time < kept.measurementCutoff(source, shape, p.Other)
-				}
-				behind, err = r.Remove(from, min(bucket.End(), before), hidden, b)
-				return err
-			})
-			if from, more = behind, behind != 0; err != nil {
-				return err
-			}
+		err = writeTogether(sources, func(source ids.Object) error {
+			p := &history.Place{State: all.State, Shard: all.Shard, Tenant: all.Tenant, Device: source}
+			return cmp.Or(s.expireMeasurements(ctx, at, p, bucket), s.expireReports(ctx, at, p, bucket))
+		})
+		if after = sources[len(sources)-1]; err == nil {
+			err = stepped(after)
+		}
+		if err != nil {
+			return err
 		}
 	}
-	return nil
 }
 
-// expireReports deletes the expired events and cleared alarms in one time bucket, in batches per
-// source.
-func (s *Service) expireReports(ctx context.Context, at owner.Here, all *history.Everyone, kept *Kept, bucket series.Bucket) error {
-	// Each event or alarm is read again when it is deleted, because it may have changed in the
-	// meantime.
-	type expired struct {
-		id    series.Key
-		alarm bool
-	}
-	var list []expired
-	flush := func() error {
-		batch := slices.Clone(list) // the write may still run after this call has returned
-		if list = list[:0]; len(batch) == 0 {
-			return nil
-		}
-		return s.expireOf(ctx, at, batch[0].id.Device, func(r *history.Recorder, b *wire.Batch) (err error) {
+// expireMeasurements deletes the expired measurements of one source in one time bucket.
+func (s *Service) expireMeasurements(ctx context.Context, at owner.Here, p *history.Place, bucket series.Bucket) error {
+	kept := s.kept()
+	from, to := bucket.Start(), min(bucket.End(), hiddenBefore(&kept, Measurements))
+	more, err := hasExpiredMeasurements(p, &kept, from, to)
+	for more && err == nil {
+		var behind int64 // stays 0 if the source is skipped
+		err = s.rewriteQuietly(ctx, at, p.Device, func(r *history.Recorder, b *wire.Batch) (err error) {
 			kept := s.kept() // a rule with a longer period may have been added in the meantime
-			for i := 0; i < len(batch) && err == nil; i++ {
-				if k := batch[i].id; batch[i].alarm {
-					_, err = r.ChangeAlarm(k, func(a *series.Alarm) (bool, error) {
-						return !kept.hides(history.Report{Key: alarmPosition(a).Key, Alarm: a}), nil
-					}, b)
-				} else {
-					_, err = r.ChangeEvent(k, func(e *series.Event) (stays bool, _ error) {
-						if stays = !kept.hides(history.Report{Key: k, Event: e}); !stays {
-							dropFile(b, k.Device, e)
-						}
-						return stays, nil
-					}, b)
-				}
-			}
+			behind, err = r.Remove(from, to, func(point *series.Point, shape *series.Shape) bool {
+				return point.Time < kept.measurementCutoff(p.Device, shape, point.Other)
+			}, b)
 			return err
 		})
-	}
-	var failed error
-	err := all.Reports(bucket, func(r history.Report) bool {
-		if len(list) == maxExpiredReports || len(list) > 0 && list[0].id.Device != r.Key.Device {
-			failed = flush()
-		}
-		if kept.hides(r) {
-			list = append(list, expired{r.Key, r.Alarm != nil})
-		}
-		return failed == nil && ctx.Err() == nil
-	})
-	if err := errors.Join(err, failed, ctx.Err()); err != nil {
-		return err
-	}
-	return flush()
-}
-
-// expireOf deletes expired data of one managed object: it calls the function remove to build the deletions,
-// and commits them. If the object no longer exists or is busy, expireOf skips it and returns nil.
-func (s *Service) expireOf(ctx context.Context, at owner.Here, source ids.Object, remove func(*history.Recorder, *wire.Batch) error) error {
-	err := s.write(ctx, at, source, asRewrite, func(_ time.Time, r *history.Recorder, b *wire.Batch) error {
-		r.LogAs(nil) // deletions by retention rules do not appear in the change log
-		return remove(r, b)
-	})
-	if errors.Is(err, backend.ErrBusy) || isNotFound(err) {
-		return nil
+		from, more = behind, behind != 0
 	}
 	return err
+}
+
+// hasExpiredMeasurements reports whether a source may have expired measurements in the time range [from, to).
+func hasExpiredMeasurements(p *history.Place, kept *Kept, from, to int64) (bool, error) {
+	var shapes *history.ShapeTable
+	for point, err := range p.Points(from, to, false, noValues) {
+		if err == nil && shapes == nil {
+			shapes, err = p.ShapeTable()
+		}
+		if err != nil {
+			return false, err
+		}
+		// Inline and borrowed shapes are rare, so they are not examined here.
+		if point.Shape == 0 || !shapes.IsOwn(&point.Row) || point.Time < kept.measurementCutoff(p.Device, &shapes.Own[point.Shape-1], point.Other) {
+			return true, nil
+		}
+	}
+	return false, nil
+}
+
+// expiredReport identifies an event or a cleared alarm that has expired.
+type expiredReport struct {
+	id      series.Key
+	isAlarm bool
+}
+
+// expireReports deletes the expired events and cleared alarms of one source in one time bucket.
+func (s *Service) expireReports(ctx context.Context, at owner.Here, p *history.Place, bucket series.Bucket) error {
+	var list []expiredReport
+	kept := s.kept()
+	for r, err := range p.Reports(bucket.Start(), min(bucket.End(), hiddenBefore(&kept, Events|Alarms)), false) {
+		if err == nil && len(list) == maxExpiredReports {
+			list, err = nil, cmp.Or(s.deleteReports(ctx, at, list), ctx.Err())
+		}
+		if err != nil {
+			return err
+		}
+		if kept.hides(r) {
+			list = append(list, expiredReport{r.Key, r.Alarm != nil})
+		}
+	}
+	return s.deleteReports(ctx, at, list)
+}
+
+// deleteReports deletes events and alarms of one source. It reads each of them again, and spares those that have
+// changed, or that a new rule keeps longer.
+func (s *Service) deleteReports(ctx context.Context, at owner.Here, list []expiredReport) error {
+	if len(list) == 0 {
+		return nil
+	}
+	return s.rewriteQuietly(ctx, at, list[0].id.Device, func(r *history.Recorder, b *wire.Batch) (err error) {
+		kept := s.kept()
+		for i := 0; i < len(list) && err == nil; i++ {
+			if k := list[i].id; list[i].isAlarm {
+				_, err = r.ChangeAlarm(k, func(a *series.Alarm) (bool, error) {
+					return !kept.hides(history.Report{Key: alarmPosition(a).Key, Alarm: a}), nil
+				}, b)
+			} else {
+				_, err = r.ChangeEvent(k, func(e *series.Event) (stays bool, _ error) {
+					if stays = !kept.hides(history.Report{Key: k, Event: e}); !stays {
+						dropFile(b, k.Device, e)
+					}
+					return stays, nil
+				}, b)
+			}
+		}
+		return err
+	})
+}
+
+// A rewrite that finds its shard busy is tried up to maxBusyAttempts times, at intervals of busyPause.
+const maxBusyAttempts, busyPause = 20, 100 * time.Millisecond
+
+// rewriteQuietly commits a change to the stored data of one managed object, without an entry in the change log. If the
+// object no longer exists, it does nothing and returns nil.
+func (s *Service) rewriteQuietly(ctx context.Context, at owner.Here, source ids.Object, change func(*history.Recorder, *wire.Batch) error) error {
+	for attempt := 1; ; attempt++ {
+		err := s.write(ctx, at, source, asRewrite, func(_ time.Time, r *history.Recorder, b *wire.Batch) error {
+			r.LogAs(nil)
+			return change(r, b)
+		})
+		if isNotFound(err) {
+			return nil
+		}
+		if !errors.Is(err, backend.ErrBusy) || attempt == maxBusyAttempts || !timing.Sleep(ctx, busyPause) {
+			return err
+		}
+	}
 }

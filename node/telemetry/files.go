@@ -180,26 +180,3 @@ func (s *Service) DeleteEventFile(ctx context.Context, id string) error {
 	}
 	return setFile.Do(ctx, s, fileArgs{keyArgs: keyArgs{id}})
 }
-
-// maxExpired is the maximum number of event files that one call of expireFiles deletes.
-const maxExpired = 1000
-
-// expireFiles adds writes to b that delete the files attached to expired events, up to maxExpired files. It
-// skips the tenants in the set spared.
-func (s *Service) expireFiles(now time.Time, shard ids.Shard, spared map[string]bool, b *wire.Batch) error {
-	since := map[string]int64{}
-	n := 0
-	return binaries.EachFile(s.Env.State, shard, func(source ids.Object, f *binaries.File) bool {
-		oldest, known := since[f.Tenant]
-		if !known {
-			kept := s.Kept(f.Tenant, now)
-			oldest = kept.Oldest(Events | Alarms) // the same cutoff as for the files' events
-			since[f.Tenant] = oldest
-		}
-		if series.BucketOf(f.Time) < series.BucketOf(oldest) && !spared[f.Tenant] { // deleted together with the bucket of its event
-			binaries.DropFile(b, source, f.Upload)
-			n++
-		}
-		return n < maxExpired
-	})
-}

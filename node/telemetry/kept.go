@@ -96,7 +96,7 @@ func (k *Kept) Of(d Data, source ids.Object, kind string, has func(fragment stri
 }
 
 // kept returns the current retention cutoffs of the service's tenant.
-func (s *Service) kept() Kept { return s.Kept(s.tenant, time.Now()) }
+func (s *Service) kept() Kept { return s.Kept(s.tenant, s.Env.MaintenanceTime(time.Now())) }
 
 // measurementCutoff returns the retention cutoff for a measurement of the given source. The argument s describes the
 // measurement's type and series, and the argument other holds its additional JSON fields.

@@ -109,6 +109,7 @@ func (s *Service) dropTenantData(ctx context.Context, at owner.Here, _ *shardArg
 		return err
 	}
 	(&history.Everyone{Tenant: number}).DropAll(&all)
+	all.Delete(wire.ClassMeta, thinnedKey(number))
 	defer s.holdPacker(at.Shard())()
 	return writeBatch(ctx, at, &all)
 }

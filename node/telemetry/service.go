@@ -70,11 +70,12 @@ type Service struct {
 	locks  *locks   // for shards, and for managed objects that are not LwM2M devices
 	frozen Snapshot // the snapshot that the current call reads, or nil
 
+	upkeep    *upkeep
 	transfers *owner.Runner
 	newest    *newest.Index    // nil unless Follow was called
 	ahead     *readahead.Index // likewise
 
-	thinned     *sync.Map                            // maps a thinKey to the Kept.buckets of the last complete run of thin
+	thinned     *sync.Map                            // maps a thinKey to an encoded thinned, below format level 6
 	alarmCounts *listing.Counts[backend.AlarmGroups] // by alarmCountsKey
 }
 
@@ -87,6 +88,7 @@ func New(o Options) *Service {
 		o.State = o.Env.State
 	}
 	s := &Service{Options: &o, locks: &locks{shards: make([]shardLocks, o.Env.Shards)}, thinned: new(sync.Map), alarmCounts: new(listing.Counts[backend.AlarmGroups])}
+	s.upkeep = s.newUpkeep()
 	s.transfers = o.Door.NewRunner("cannot transfer the data of a moved device to its new tenant yet", s.resumeTransfers)
 	return s
 }

@@ -1,58 +1,148 @@
 package telemetry
 
 import (
+	"bytes"
+	"cmp"
 	"context"
+	"encoding/binary"
 	"fmt"
+	"hash/fnv"
+	"maps"
+	"slices"
 
 	"dormouse/actors/history"
+	"dormouse/codec/format"
 	"dormouse/codec/ids"
 	"dormouse/codec/series"
 	"dormouse/codec/wire"
+	"dormouse/node/internal/maintenance"
 	"dormouse/node/owner"
 )
+
+// thinShard deletes a shard's expired data that cannot be removed by dropping whole time buckets. For each
+// tenant, it calls Service.thin, and then deletes the measurements that have expired under rules for a
+// specific source.
+//
+// It does not search for individual measurements that have expired under a rule for all sources, because that
+// would mean reading the whole shard. They are deleted later, with the rest of their bucket's expired data.
+func (s *Service) thinShard(ctx context.Context, at owner.Here) error {
+	tenants, failed := s.tenantsOf(at)
+	for _, name := range slices.Sorted(maps.Keys(tenants)) {
+		in := s.In(name)
+		kept := in.kept()
+		failed = cmp.Or(failed, in.thin(ctx, at, tenants[name], &kept))
+		for _, r := range kept.Rules {
+			if r.Source == 0 || r.Data&Measurements == 0 || s.Env.Shards.OfObject(r.Source) != at.Shard() {
+				continue
+			}
+			if err := in.removeAll(ctx, r.Source, removeArgs{Type: r.Type, Fragment: r.Fragment, To: r.Since}); !isNotFound(err) {
+				failed = cmp.Or(failed, err)
+			}
+			if err := maintenance.Pause(ctx); err != nil {
+				return err
+			}
+		}
+	}
+	return failed
+}
+
+// thin deletes a tenant's expired data from time buckets that cannot be dropped as a whole, because a
+// retention rule keeps some of their data longer.
+//
+// It notes a fingerprint of the rules that have been applied to each such bucket, and reads a bucket again only when
+// that fingerprint changes. The work therefore does not grow with the length of the history.
+func (s *Service) thin(ctx context.Context, at owner.Here, tenant series.Tenant, kept *Kept) error {
+	if !slices.ContainsFunc(kept.Rules, func(r Rule) bool { return r.Data&kept.Default != 0 }) {
+		return nil
+	}
+	all := history.Everyone{State: s.Env.State, Shard: at.Shard(), Tenant: tenant}
+	first, last, found, err := all.Span(timeClasses...)
+	if err != nil || !found {
+		return err
+	}
+	done, err := s.loadThinned(at.Shard(), tenant)
+	maps.DeleteFunc(done, func(b series.Bucket, _ uint64) bool { return b < first })
+	for b := first; err == nil && b <= last && b.Start() < hiddenBefore(kept, AllData); b++ {
+		if !kept.needsThinning(b) || done[b] == kept.fingerprint(b) {
+			continue
+		}
+		// The position of the pass is this prefix, followed by the last source that has been thinned.
+		prefix, after := binary.BigEndian.AppendUint64(b.Append(nil, tenant), kept.fingerprint(b)), ids.Object(0)
+		if rest, ok := bytes.CutPrefix(maintenance.Position(ctx), prefix); ok && len(rest) == 8 {
+			after = ids.Object(binary.BigEndian.Uint64(rest))
+		}
+		err = s.thinBucket(ctx, at, &all, b, after, func(last ids.Object) error {
+			return maintenance.Checkpoint(ctx, binary.BigEndian.AppendUint64(prefix, uint64(last)))
+		})
+		if err == nil {
+			done[b] = kept.fingerprint(b)
+			err = s.saveThinned(ctx, at, tenant, done)
+		}
+	}
+	return err
+}
+
+// needsThinning reports whether a time bucket has passed a general cutoff, and stays only because of a specific rule.
+func (k *Kept) needsThinning(b series.Bucket) bool {
+	end := b.End()
+	return k.Oldest(Measurements) < end && end <= k.All(Measurements) ||
+		k.Oldest(Events|Alarms) < end && end <= min(k.All(Events), k.All(Alarms))
+}
+
+// fingerprint returns a hash of what the rules select, and of the cutoffs that a time bucket has passed.
+func (k *Kept) fingerprint(b series.Bucket) uint64 {
+	hash := fnv.New64a()
+	fmt.Fprint(hash, k.Default)
+	for _, since := range k.Since {
+		fmt.Fprint(hash, " ", b.End() <= since)
+	}
+	for _, r := range k.Rules {
+		fmt.Fprintf(hash, " %d %q %q %d %t", r.Data, r.Type, r.Fragment, r.Source, b.End() <= r.Since)
+	}
+	return hash.Sum64()
+}
+
+// thinned holds the Kept.fingerprint with which each of a tenant's time buckets in a shard was last thinned. It is a
+// record of wire.ClassMeta (docs/formats/series.md). Below format level 6, it is kept in Service.thinned instead.
+type thinned map[series.Bucket]uint64
+
+const thinnedVersion = 1
 
 // thinKey identifies the data of one tenant in one shard, as the key of Service.thinned.
 type thinKey struct {
 	shard  ids.Shard
-	tenant string
+	tenant series.Tenant
 }
 
-// thin deletes a tenant's expired data from time buckets that cannot be dropped as a whole, because a
-// retention rule keeps some of their data longer. To save work, it scans these buckets again only when the
-// rules have changed or a retention cutoff has advanced into another bucket.
-func (s *Service) thin(ctx context.Context, at owner.Here, tenant series.Tenant, kept *Kept) error {
-	key, state := thinKey{at.Shard(), s.tenant}, kept.buckets()
-	if done, _ := s.thinned.Load(key); done == state {
+func thinnedKey(tenant series.Tenant) []byte {
+	return binary.BigEndian.AppendUint16([]byte("thinned "), uint16(tenant))
+}
+
+func (s *Service) loadThinned(shard ids.Shard, tenant series.Tenant) (thinned, error) {
+	value, found, err := s.Env.State.Get(shard, wire.ClassMeta, thinnedKey(tenant), nil)
+	if inMemory, ok := s.thinned.Load(thinKey{shard, tenant}); ok && !found {
+		value = inMemory.([]byte)
+	}
+	done := thinned{}
+	if f := wire.NewFields(value); f.Byte() == thinnedVersion {
+		for f.Len() >= 10 {
+			b := series.Bucket(f.Uint16())
+			done[b] = f.Uint64()
+		}
+	}
+	return done, err
+}
+
+func (s *Service) saveThinned(ctx context.Context, at owner.Here, tenant series.Tenant, done thinned) error {
+	value := []byte{thinnedVersion}
+	for _, b := range slices.Sorted(maps.Keys(done)) {
+		value = binary.BigEndian.AppendUint64(binary.BigEndian.AppendUint16(value, uint16(b)), done[b])
+	}
+	if s.Env.FormatLevel() < format.Sixth {
+		s.thinned.Store(thinKey{at.Shard(), tenant}, value)
 		return nil
 	}
-	all := history.Everyone{State: s.Env.State, Shard: at.Shard(), Tenant: tenant}
-	first, _, found, err := all.Span(wire.ClassMeasurement, wire.ClassChunk, wire.ClassReport)
-	if err != nil || !found {
-		return err
-	}
-	for b := max(first, series.BucketOf(kept.Oldest(Measurements))); b < series.BucketOf(kept.All(Measurements)); b++ {
-		if err := s.expireMeasurements(ctx, at, &all, kept, b); err != nil {
-			return err
-		}
-	}
-	for b := max(first, series.BucketOf(kept.Oldest(Events|Alarms))); b < series.BucketOf(min(kept.All(Events), kept.All(Alarms))); b++ {
-		if err := s.expireReports(ctx, at, &all, kept, b); err != nil {
-			return err
-		}
-	}
-	s.thinned.Store(key, state)
-	return nil
-}
-
-// buckets returns a fingerprint of the retention rules in which each cutoff time is replaced by its time
-// bucket. Service.thin searches for expired data again only when this fingerprint changes.
-func (k *Kept) buckets() string {
-	text := fmt.Sprint(k.Default)
-	for _, since := range k.Since {
-		text += fmt.Sprint(" ", series.BucketOf(since))
-	}
-	for _, r := range k.Rules {
-		text += fmt.Sprintf(" %d %q %q %d %d", r.Data, r.Type, r.Fragment, r.Source, series.BucketOf(r.Since))
-	}
-	return text
+	var b wire.Batch
+	b.Put(wire.ClassMeta, thinnedKey(tenant), value)
+	return writeBatch(ctx, at, &b)
 }

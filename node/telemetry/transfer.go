@@ -38,7 +38,7 @@ func (s *Service) transfer(ctx context.Context, at owner.Here, t history.Transfe
 	defer s.forgetAlarmCounts(t.From)
 	defer s.forgetAlarmCounts(t.To)
 	defer s.transfers.Wake(at.Shard())
-	kept := s.Kept(t.From, time.Now())
+	kept := s.In(t.From).kept()
 	kept.Rules = slices.DeleteFunc(slices.Clone(kept.Rules), func(r Rule) bool { return r.Source != 0 && r.Source != t.Device })
 	retention, err := json.Marshal(kept)
 	if err != nil {

@@ -85,9 +85,7 @@ func Pause(ctx context.Context) error {
 func Checkpoint(ctx context.Context, position []byte) error {
 	if p, ok := ctx.Value(passKey{}).(*Pass); ok && len(position) > 0 && time.Since(p.savedAt) >= saveEvery {
 		p.savedAt, p.isStored = time.Now(), true
-		if err := p.Save(ctx, bytes.Clone(position)); err != nil {
-			return err
-		}
+		_ = p.Save(ctx, bytes.Clone(position)) // a full disk rejects this write, and needs the pass's deletions all the more
 	}
 	return Pause(ctx)
 }

@@ -14,6 +14,7 @@ const CureOfDisk = "Make the disk larger, or remove other files from it; the nod
 // checkDisks reports disks that are full, nearly full or hanging. It returns the summary to show if
 // there are no findings, or "" if some member did not report on its disk.
 func (e *exam) checkDisks() string {
+	e.checkMaintenanceLag()
 	told, least := 0, int64(-1)
 	for _, n := range e.members {
 		for _, c := range n.Status.Conditions {
@@ -64,6 +65,7 @@ const (
 // checkClocks reports the largest clock difference between two nodes, counting only the part that
 // network delay cannot explain. It returns the summary to show if there are no findings.
 func (e *exam) checkClocks() string {
+	e.checkMaintenanceTime()
 	var skew time.Duration
 	var ahead, behind string
 	for _, a := range e.reported {

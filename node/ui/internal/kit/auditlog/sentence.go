@@ -99,6 +99,7 @@ var auditPhrases = map[string]string{
 	"problemAside.changed": "dismissed the problem", "problemAside.removed": "restored the dismissed problem",
 	"operationSweep.created": "turned the periodic check for stuck operations on or off.",
 	"operationSweep.changed": "turned the periodic check for stuck operations on or off.",
+	"clock.confirmed":        "confirmed the clock of a node.",
 	"format.finalized":       "finalized the cluster upgrade.", "settings.reloaded": "reloaded the settings of a node.",
 	"postOperations.created": "set the commands that run after registration.",
 	"postOperations.changed": "changed the commands that run after registration.",

@@ -1,0 +1,36 @@
+package history
+
+import (
+	"dormouse/codec/series"
+	"dormouse/codec/wire"
+)
+
+// Redate moves the measurements in the time range [from, to) back by the given number of milliseconds. It spares
+// those that another system may have supplied (see Mark.OwnFrom). One call does a limited amount of work. If more is
+// true, the caller must commit b and call Redate again. All earlier writes of the recorder must be committed.
+func (r *Recorder) Redate(from, to, by int64, b *wire.Batch) (more bool, err error) {
+	if by <= 0 {
+		return false, nil
+	}
+	var points []series.Point
+	behind, err := r.Remove(max(from, by, r.mark.OwnFrom), to, func(p *series.Point, _ *series.Shape) bool {
+		if len(points) == 2*series.MaxChunk {
+			more = true
+			return false
+		}
+		points = append(points, series.Point{Time: p.Time - by, N: p.N, Row: p.Row})
+		return true
+	}, b)
+	if err != nil || len(points) == 0 {
+		return false, err
+	}
+	newest, _, err := r.view().newestPoint()
+	if err == nil {
+		err = r.avoidOwnPoints(points)
+	}
+	if err != nil {
+		return false, err
+	}
+	r.mark.Last, r.mark.N = newest.Time, newest.N
+	return more || behind != 0, r.write(points, b)
+}

@@ -1,0 +1,34 @@
+package history
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+
+	"dormouse/codec/ids"
+	"dormouse/codec/series"
+	"dormouse/codec/wire"
+)
+
+// Sources returns up to limit managed objects that have records of any of the classes in the time bucket b. They are
+// those with the lowest IDs that are greater than after, in ascending order. Each costs one seek for each class.
+func (a *Everyone) Sources(b series.Bucket, after ids.Object, limit int, classes ...wire.Class) (sources []ids.Object, err error) {
+	end := wire.PrefixEnd(b.Append(nil, a.Tenant))
+	for _, class := range classes {
+		last := Place{Tenant: a.Tenant, Device: after}
+		for range limit {
+			key, err := firstKey(a.State, a.Shard, class, last.end(b.End()), end)
+			if err == nil && key == nil {
+				break
+			}
+			k, _, bad := series.ParseKey(key)
+			if err = cmp.Or(err, bad); err != nil {
+				return nil, fmt.Errorf("history: cannot list the devices that have data in shard %d: %w", a.Shard, err)
+			}
+			sources, last.Device = append(sources, k.Device), k.Device
+		}
+	}
+	slices.Sort(sources)
+	sources = slices.Compact(sources)
+	return sources[:min(limit, len(sources))], nil
+}

@@ -1,0 +1,44 @@
+package cli
+
+import (
+	"fmt"
+	"net/http"
+	"time"
+
+	"dormouse/node/internal/front/cmdtree"
+	"dormouse/node/internal/upkeep/clockguard"
+)
+
+func init() { register(declareClock) }
+
+func declareClock(p *people) command {
+	return command{
+		Use: "clock", Short: "show and confirm the time by which old data is deleted", Topic: cmdtree.Cluster,
+		Long: "A node deletes old data by its maintenance time, which follows a jump of the clock only gradually.",
+		Verbs: []command{
+			{Use: "show", Short: "show the node's clock and its maintenance time",
+				Run: func() error { return requestClock(p, http.MethodGet, clockguard.Path, nil) }},
+			{Use: "confirm DATE", Short: "confirm that the node's clock is right",
+				Long: "DATE is today's date in the form YYYY-MM-DD. Take it from a calendar, and not from the node's machine. If it agrees " +
+					"with the node's clock, all nodes adopt that clock's time, and permanently delete the data that has expired by then.",
+				Run: func() error {
+					return requestClock(p, http.MethodPost, clockguard.ConfirmPath, clockguard.Confirmation{Time: p.arguments[0]})
+				}},
+		},
+	}
+}
+
+// requestClock sends a request whose response is the state of the node's clock, and prints that state.
+func requestClock(p *people, method, path string, body any) error {
+	var s clockguard.Status
+	if err := p.ask(method, path, body, &s); err != nil {
+		return err
+	}
+	fmt.Fprintf(p.Out, "Clock:            %s\nMaintenance time: %s\n", s.Time.Format(time.RFC3339), s.MaintenanceTime.Format(time.RFC3339))
+	if !s.Trusted {
+		expected := time.Unix(s.Time.Unix()-s.DifferenceSeconds, 0).UTC()
+		fmt.Fprintf(p.Err, "The node expected its clock to show %s. If the clock is wrong, correct it. If it is right, run: dormouse clock confirm DATE\n",
+			expected.Format(time.RFC3339))
+	}
+	return nil
+}
