@@ -154,6 +154,21 @@ endif
 bench-million: build
 	$(SPEED) --only Send --sleepers $(or $(SLEEPERS),1000000) --against bin/dormouse --against-sleepers 60000 --json bin/speed-million.json
 
+## bench-aged: a store of 100 000 devices, or SLEEPERS, with 400 days of history, against a fresh one (15 minutes).
+## STORE=folder keeps the store or reuses it, ONLY="disk|send|lists|hour|slow|maintenance" chooses parts, FOR=5s shortens them
+## aged-store: only builds that store into STORE
+## bench-in-step: 5000 devices, or SLEEPERS, send READINGS=3000 in step at INTERVALS="1m 15m" while a bucket is packed (25 minutes)
+## In each, DTLS=1 encrypts the traffic and NODE_FLAGS="..." are passed to the node
+AGED = $(GO) test ./node/internal/devicedata/agedtest -vet=off -run '^$$' -benchtime 1x -timeout 3h \
+	$(if $(SLEEPERS),-devices $(SLEEPERS)) $(if $(DTLS),-dtls) -node-flags="$(NODE_FLAGS)"
+.PHONY: bench-aged aged-store bench-in-step
+bench-aged:
+	$(AGED) -bench Aged -store="$(abspath $(STORE))" $(if $(ONLY),-only "$(ONLY)") $(if $(FOR),-for $(FOR))
+aged-store:
+	$(AGED) -bench Aged -store="$(abspath $(or $(STORE),bin/aged-store))" -only disk
+bench-in-step:
+	$(AGED) -bench InStep $(if $(READINGS),-readings $(READINGS)) $(if $(INTERVALS),-intervals "$(INTERVALS)")
+
 ## bench-herd: 100 000 sleepers send within 2 s, beside notifications, a quiet tenant and a Read (6 minutes)
 ## bench-herd-cluster: the same on three nodes, which share all processors with the bench
 ## bench-overload: a million sleepers offer twice the node's pace, and then all they can (30 minutes)

@@ -122,6 +122,8 @@ func TestImportDiamond(t *testing.T) {
 		"node/internal/campaigns/campaignsim": {"bench/device"},
 		// The goals of data out are measured with nodes as processes.
 		"node/internal/dataout/dataouttest": {"bench/api", "bench/chaos", "bench/load", "bench/server"},
+		// So is a store that has aged.
+		"node/internal/devicedata/agedtest": {"bench/api", "bench/load", "bench/provision", "bench/server"},
 		// Its cases must find the faults of simulated devices.
 		"node/devicecheck": {"bench/device"},
 		// Pages show simulated devices.
@@ -193,7 +195,7 @@ func TestSharedPackagesAreGrouped(t *testing.T) {
 
 // Tests of all layers may use the store and the node in memory. The programs must not get them.
 func TestOnlyTestsImportFakes(t *testing.T) {
-	fakes := []string{"dormouse/internal/util/ports/portstest", "dormouse/internal/testkit/seedtest", "dormouse/internal/testkit/storetest", "dormouse/internal/testkit/wordstest", "dormouse/node/internal/nodetest", "dormouse/node/internal/dataout/dataouttest"}
+	fakes := []string{"dormouse/internal/util/ports/portstest", "dormouse/internal/testkit/seedtest", "dormouse/internal/testkit/shiftedtest", "dormouse/internal/testkit/storetest", "dormouse/internal/testkit/wordstest", "dormouse/node/internal/nodetest", "dormouse/node/internal/dataout/dataouttest"}
 	each(t, func(s source) {
 		for _, imported := range s.imports() {
 			if slices.Contains(fakes, imported) && !s.test && !strings.HasSuffix(s.dir(), "test") {

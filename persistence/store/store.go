@@ -32,6 +32,7 @@ type Store struct {
 	key      ids.Key
 	log      *slog.Logger
 	events   Events
+	options  Options
 
 	commits, writes, refusals, stalls atomic.Int64
 	stalled                           atomic.Bool // writers wait now
@@ -94,7 +95,7 @@ func open(o Options) (*Store, error) {
 // newStore puts the parts together, without Pebble.
 func newStore(o Options) *Store {
 	s := &Store{
-		log: o.Logger, events: o.Events,
+		log: o.Logger, events: o.Events, options: o,
 		failed: make(chan struct{}), quit: make(chan struct{}), watched: make(chan struct{}),
 	}
 	s.ballast = newBallast(o.FS, o.FS.PathJoin(o.Dir, "ballast"), o.BallastBytes)

@@ -1,0 +1,72 @@
+// Package shiftedtest builds the real dormouse program with a wall clock that a test can set, and with a disk that
+// a test can slow down. The monotonic clock and the machine's clock stay as they are, so the program sees what it would
+// see if an administrator had set the time.
+//
+// The build adds the files in testdata to the packages time and persistence/store, through go build -overlay. The
+// first build therefore compiles nearly everything again, which takes a few minutes.
+package shiftedtest
+
+import (
+	"bytes"
+	"encoding/json"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"testing"
+)
+
+// Build builds the program, and returns its path. Start it with [Controls.Start].
+func Build(t testing.TB) (program string) {
+	t.Helper()
+	return build(t, "dormouse/node/cmd/dormouse")
+}
+
+func build(t testing.TB, pkg string) (program string) {
+	t.Helper()
+	dir := t.TempDir()
+	program = filepath.Join(dir, "dormouse")
+	runGo(t, "build", "-trimpath", "-ldflags=-w", "-overlay", writeOverlay(t, dir), "-o", program, pkg)
+	return program
+}
+
+// writeOverlay writes the file for go build -overlay into dir, and returns its path.
+func writeOverlay(t testing.TB, dir string) string {
+	t.Helper()
+	timeDir, module := filepath.Join(runGo(t, "env", "GOROOT"), "src", "time"), filepath.Dir(runGo(t, "env", "GOMOD"))
+	source, err := os.ReadFile(filepath.Join(timeDir, "time.go"))
+	check(t, err)
+	call := []byte(":= runtimeNow()")
+	if bytes.Count(source, call) != 1 {
+		t.Fatalf("cannot shift the clock: time.Now of this Go release does not contain %q exactly once", call)
+	}
+	patched, added := filepath.Join(dir, "time.go"), filepath.Join(module, "internal/testkit/shiftedtest/testdata")
+	check(t, os.WriteFile(patched, bytes.Replace(source, call, []byte(":= shiftedNow()"), 1), 0o600))
+	overlay, err := json.Marshal(map[string]map[string]string{"Replace": {
+		filepath.Join(timeDir, "time.go"):                     patched,
+		filepath.Join(timeDir, "shifted.go"):                  filepath.Join(added, "clock.go"),
+		filepath.Join(module, "persistence/store/shifted.go"): filepath.Join(added, "disk.go"),
+	}})
+	check(t, err)
+	path := filepath.Join(dir, "overlay.json")
+	check(t, os.WriteFile(path, overlay, 0o600))
+	return path
+}
+
+func runGo(t testing.TB, args ...string) string {
+	t.Helper()
+	var errors strings.Builder
+	command := exec.Command("go", args...)
+	command.Env, command.Stderr = append(os.Environ(), "CGO_ENABLED=0"), &errors
+	output, err := command.Output()
+	if err != nil {
+		t.Fatalf("%v: %v\n%s", command, err, &errors)
+	}
+	return strings.TrimSpace(string(output))
+}
+
+func check(t testing.TB, err error) {
+	if t.Helper(); err != nil {
+		t.Fatal(err)
+	}
+}
