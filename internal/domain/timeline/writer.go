@@ -35,11 +35,7 @@ func (w *Writer) Index(b *wire.Batch, level format.Level) {
 		case write.Kind == wire.Delete:
 			w.indexDelete(b, &write)
 		case !deleteBuckets(b, &write) && readsLeft > 0:
-			_ = w.State.Scan(w.Shard, write.Class, write.Key, write.Value, false, func(key, record []byte) bool {
-				deleteEntryOf(b, write.Class, key, record)
-				readsLeft--
-				return readsLeft > 0
-			})
+			readsLeft -= w.indexRangeDelete(b, &write, readsLeft)
 		}
 		return nil
 	})
@@ -74,6 +70,17 @@ func (w *Writer) indexDelete(b *wire.Batch, write *wire.Write) {
 			b.Delete(wire.ClassTimeline, Entry{l, k}.Bytes())
 		}
 	}
+}
+
+// indexRangeDelete deletes the entries of up to limit records in a deleted range, and returns how many records it has read.
+func (w *Writer) indexRangeDelete(b *wire.Batch, write *wire.Write, limit int) (reads int) {
+	class := write.Class // capturing write would allocate for every write of every batch
+	_ = w.State.Scan(w.Shard, class, write.Key, write.Value, false, func(key, record []byte) bool {
+		deleteEntryOf(b, class, key, record)
+		reads++
+		return reads < limit
+	})
+	return reads
 }
 
 func listsOf(t series.Tenant) [2]List {
