@@ -45,7 +45,7 @@ func (a *account) notice(now time.Time, n bootstrap.Notice, fx *endpoint.Effects
 	if a.endpoint.LogBootstrap(now, steps[t], n.Detail, fx); !a.endpoint.Logs() {
 		return
 	}
-	e := lifecycle.Event{Type: t, Number: a.r.Events, At: now, Text: n.Detail}
+	e := lifecycle.Event{Type: t, Number: a.r.Events, At: a.shard.Env.RecordTime(now), Text: n.Detail}
 	e.Put(a.id, &fx.Batch)
 	a.r.Events, a.save = a.r.Events+1, true
 }

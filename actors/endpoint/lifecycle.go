@@ -49,7 +49,7 @@ func (e *Endpoint) tell(now time.Time, t lifecycle.Type, text string, fx *Effect
 		return
 	}
 	r := e.reg()
-	event := lifecycle.Event{Type: t, Number: r.Events, At: now, Text: text}
+	event := lifecycle.Event{Type: t, Number: r.Events, At: e.shard.Env.RecordTime(now), Text: text}
 	event.Put(e.id, &fx.Batch)
 	r.Events++
 	e.saveRegistration = true

@@ -317,7 +317,7 @@ func (e *Endpoint) end(now time.Time, op *operations.Operation, s operations.Sta
 // endFor is end, logged for a subject.
 func (e *Endpoint) endFor(log *changelog.Subject, now time.Time, op *operations.Operation, s operations.Status, failure string, fx *Effects) {
 	before := op.Status
-	op.Status, op.Updated, op.Failure = s, now, failure
+	op.Status, op.Updated, op.Failure = s, e.shard.Env.RecordTime(now), failure
 	blankOperation(op, e.shard.Env.ModelOf(e.reg().Tenant))
 	operations.Log(&fx.Batch, log, before, op)
 	e.putOperation(op, fx)

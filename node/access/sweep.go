@@ -3,6 +3,7 @@ package access
 import (
 	"context"
 	"fmt"
+	"time"
 
 	"dormouse/actors/access"
 	"dormouse/codec/wire"
@@ -53,7 +54,7 @@ func (c *change) sweepLocks() error {
 func (c *change) sweepTokens() error {
 	return c.Scan(wire.ClassToken, []byte{'i'}, nil, false, func(key, value []byte) (bool, error) {
 		t, err := access.ParseToken(access.TokenOfKey(key), value)
-		if err == nil && !c.Now.Before(t.Expires) {
+		if err == nil && !c.maintenanceTime().Before(t.Expires) {
 			c.dropToken(&t)
 		}
 		return c.Batch.Len() < maxSwept, err
@@ -61,7 +62,7 @@ func (c *change) sweepTokens() error {
 }
 
 func (c *change) sweepAudit() error {
-	oldest := access.FirstAudit(c.Now.Add(-c.o.AuditFor))
+	oldest := access.FirstAudit(c.maintenanceTime().Add(-c.o.AuditFor))
 	return c.Scan(wire.ClassTenant, nil, nil, false, func(key, _ []byte) (bool, error) {
 		first, found, err := c.Edge(string(key), false)
 		if err == nil && found && first.ID < oldest {
@@ -69,4 +70,11 @@ func (c *change) sweepAudit() error {
 		}
 		return true, err
 	})
+}
+
+// maintenanceTime returns the time by which records are deleted. A token is rejected by the wall clock, but its record
+// stays until this time, so that the token works again after a clock that ran ahead has been corrected.
+func (c *change) maintenanceTime() time.Time {
+	door, _ := c.group.Door()
+	return door.Env.MaintenanceTime(c.Now)
 }

@@ -9,6 +9,7 @@ import (
 	"dormouse/actors/endpoint"
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
+	"dormouse/node/internal/maintenance"
 )
 
 // Stored is how many bytes a tenant has, by the name that records have for it.
@@ -57,24 +58,36 @@ const maxLeft = 1000
 // Abandoned finds uploads of a shard that broke off: they have no head, and may not
 // get one any more. It looks at one part of each upload.
 func Abandoned(ctx context.Context, s endpoint.State, shard ids.Shard, now time.Time) (left []Left, err error) {
-	for from := []byte{}; from != nil && len(left) < maxLeft && ctx.Err() == nil; {
+	err = SweepAbandoned(ctx, s, shard, now, func(l Left) (bool, error) {
+		left = append(left, l)
+		return len(left) < maxLeft, nil
+	})
+	if ctx.Err() != nil {
+		return left, nil
+	}
+	return left, err
+}
+
+// SweepAbandoned calls drop for each upload that Abandoned would find, without a limit, until drop returns false or
+// an error. Within a maintenance task, it pauses between uploads and resumes an interrupted pass.
+func SweepAbandoned(ctx context.Context, s endpoint.State, shard ids.Shard, now time.Time, drop func(Left) (more bool, err error)) error {
+	for from := maintenance.Position(ctx); ; {
 		at, found, err := next(s, shard, from)
 		if err != nil || !found {
-			return left, err
-		}
-		from = wire.PrefixEnd(UploadKey(at.Object, at.Upload))
-		if now.Sub(at.Upload.Began()) < 2*MaxUpload {
-			continue
+			return err
 		}
 		has, err := Owned(s, shard, at.Object, at.Upload)
-		if err != nil {
-			return left, err
+		more := true
+		if err == nil && !has && now.Sub(at.Upload.Began()) >= 2*MaxUpload {
+			more, err = drop(at)
 		}
-		if !has {
-			left = append(left, at)
+		if from = wire.PrefixEnd(UploadKey(at.Object, at.Upload)); err != nil || !more || from == nil {
+			return err
+		}
+		if err := maintenance.Checkpoint(ctx, from); err != nil {
+			return err
 		}
 	}
-	return left, nil
 }
 
 // Owned reports that an object, one of its events or a firmware update has the bytes of an upload.

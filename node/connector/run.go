@@ -42,7 +42,7 @@ type found struct {
 func (s *Service) start(ctx context.Context, at owner.Here) error {
 	var waiting, old []found
 	ended := map[string][]found{}
-	now := time.Now()
+	now := s.o.Env.MaintenanceTime(time.Now())
 	err := s.jobs(at.Shard(), func(id ids.Operation, j *connector.Job) {
 		switch {
 		case j.State == connector.Waiting:

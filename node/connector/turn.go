@@ -109,6 +109,9 @@ func (s *Service) change(at owner.Here, id ids.Operation, by *endpoint.Shard, f 
 		if err := f(now, j, fx); err != nil {
 			return err
 		}
+		if j.op != nil && j.op.Status.Ended() && !before.Ended() {
+			j.op.Updated = s.o.Env.RecordTime(now)
+		}
 		if j.put(id, fx); j.op != nil {
 			operations.Log(&fx.Batch, j.log, before, j.op)
 		}

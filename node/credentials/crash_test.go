@@ -1,6 +1,7 @@
 package credentials
 
 import (
+	"context"
 	"fmt"
 	"testing"
 	"testing/synctest"
@@ -9,6 +10,7 @@ import (
 	"dormouse/actors/claim"
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
+	"dormouse/node/internal/maintenance"
 )
 
 // crash lets so many commits through, and then none: what was asked is never
@@ -114,13 +116,14 @@ func TestSweep(t *testing.T) {
 
 func TestSweepPausesBetweenClaims(t *testing.T) {
 	inTime(t, func(t *testing.T, n *node) {
-		for i := range 2*scanned + 1 {
+		for i := range 2*256 + 1 {
 			c := claim.Claim{Identity: fmt.Sprint(i), Endpoint: "late", Until: begin(t).Add(claim.ReserveFor)}
 			n.disk.Put(0, wire.ClassClaim, []byte(c.Identity), c.Append(nil))
 		}
-		began := time.Now()
-		if err := n.Sweep(background, n.at(0)); err != nil || time.Since(began) != 2*sweepPause {
-			t.Errorf("it took %v: %v", time.Since(began), err)
+		pauses := 0
+		p := maintenance.Pass{Pacer: new(maintenance.Pacer), Lag: func() time.Duration { return 0 }, AreDevicesWaiting: func() bool { pauses++; return false }}
+		if err := p.Run(background, func(ctx context.Context) error { return n.Sweep(ctx, n.at(0)) }); err != nil || pauses != 3 {
+			t.Errorf("it paused %d times: %v", pauses, err)
 		}
 	})
 }

@@ -6,41 +6,36 @@ import (
 	"errors"
 	"time"
 
-	"dormouse/actors/endpoint"
 	"dormouse/codec/wire"
 	"dormouse/internal/domain/decoded"
+	"dormouse/node/internal/maintenance"
 	"dormouse/node/owner"
 )
 
 const (
-	expireEvery = time.Hour
-	expireBytes = 32 << 10 // the batch size at which deletions are committed
+	expireEvery = 6 * time.Hour
+	expireStep  = 128 // the number of records that one step examines
 )
 
 // expirePayloads deletes the raw device payloads in a shard that have been stored for longer than their
-// decoder's retention period (keepDays). It returns the time at which it should run again. Payloads of a
-// removed decoder are kept for the default period, because the decoder may be added again.
-func (s *Service) expirePayloads(ctx context.Context, at owner.Here) (next time.Time, err error) {
-	var batch wire.Batch
-	flush := func(least int) error {
-		if len(batch.Bytes()) < least {
-			return nil
-		}
-		deletes := batch
-		batch = wire.Batch{}
-		return at.Write(ctx, func(_ time.Time, _ *endpoint.Shard, fx *endpoint.Effects) error {
-			fx.Batch.Append(&deletes)
-			return nil
-		})
-	}
-	err = s.eachRecord(ctx, at.Shard(), wire.ClassPayload, nil, nil, func(key, record []byte) ([]byte, error) {
+// decoder's retention period (keepDays). Payloads of a removed decoder are kept for the default period,
+// because the decoder may be added again.
+func (s *Service) expirePayloads(ctx context.Context, at owner.Here) error {
+	batch, examined := new(wire.Batch), 0
+	err := s.eachRecord(ctx, at.Shard(), wire.ClassPayload, nil, maintenance.Position(ctx), func(key, record []byte) ([]byte, error) {
 		stays, skipTo, err := s.shouldKeepRecord(key, record)
 		if err == nil && !stays {
 			batch.Delete(wire.ClassPayload, key)
 		}
-		return skipTo, cmp.Or(err, flush(expireBytes))
+		if examined++; err != nil || examined%expireStep != 0 {
+			return skipTo, err
+		}
+		if err, batch = at.Commit(ctx, batch), new(wire.Batch); err != nil {
+			return nil, err
+		}
+		return skipTo, maintenance.Checkpoint(ctx, key)
 	})
-	return time.Now().Add(expireEvery), cmp.Or(err, flush(1))
+	return cmp.Or(err, at.Commit(ctx, batch))
 }
 
 // shouldKeepRecord reports whether the scan for expired payloads must keep a record of wire.ClassPayload. A non-nil
@@ -60,7 +55,7 @@ func (s *Service) shouldKeepRecord(key, record []byte) (stays bool, skipTo []byt
 	} else if !errors.Is(err, errNotInside) {
 		return true, nil, err
 	}
-	if k.Arrival().AddDate(0, 0, days).After(time.Now()) {
+	if k.Arrival().AddDate(0, 0, days).After(s.o.Env.MaintenanceTime(time.Now())) {
 		return true, wire.PrefixEnd(k.Prefix()), nil
 	}
 	return false, nil, nil

@@ -14,6 +14,7 @@ import (
 	"dormouse/codec/words"
 	"dormouse/node/backend"
 	"dormouse/node/internal/devicedata/script"
+	"dormouse/node/internal/maintenance"
 	"dormouse/node/owner"
 	"dormouse/node/system"
 )
@@ -78,8 +79,8 @@ func New(o Options) *Service {
 	s.runner = o.Door.NewRunner("cannot send queued values to decoders", service.sendDueInShard)
 	s.workers, s.lanes.running = script.NewPool(script.Options{}), map[lane]func(){}
 	s.redecoder = o.Door.NewRunner("cannot resume decoding stored payloads again", service.resumeRedecoding)
-	s.expiry = o.Door.NewRunner("cannot delete expired payloads", service.expirePayloads)
-	s.expiry.Delay = abandonAfter // a new node may not have received all definitions yet
+	// The delay is for a new node, which may not have received all definitions yet.
+	s.expiry = o.Door.NewMaintenance(maintenance.Task{Name: "payload-expiry", Every: expireEvery, Delay: abandonAfter}, service.expirePayloads)
 	return service
 }
 

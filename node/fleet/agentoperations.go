@@ -123,7 +123,7 @@ func (f *Fleet) updateAgentOperation(ctx context.Context, at owner.Here, id ids.
 	if err := applyAgentReport(op, c); err != nil {
 		return platform.Operation{}, err
 	}
-	op.Updated = time.Now().Truncate(time.Millisecond)
+	op.Updated = f.env.RecordTime(time.Now()).Truncate(time.Millisecond)
 	err = f.writeAbout(ctx, at, device, func(b *wire.Batch, s *changelog.Subject) {
 		operations.Save(b, op)
 		operations.Log(b, s, before, op)

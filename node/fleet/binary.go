@@ -270,13 +270,9 @@ func objectLock(o ids.Object) (name [16]byte) {
 
 // sweepUploads drops those of a shard that broke off.
 func (f *Fleet) sweepUploads(ctx context.Context, at owner.Here) error {
-	left, err := binaries.Abandoned(ctx, f.env.State, at.Shard(), time.Now())
-	for _, l := range left {
-		if err == nil {
-			err = f.everybody().dropUpload(ctx, at, &partArgs{Object: l.Object, Upload: l.Upload})
-		}
-	}
-	return err
+	return binaries.SweepAbandoned(ctx, f.env.State, at.Shard(), f.maintenanceTime(), func(l binaries.Left) (more bool, err error) {
+		return true, f.everybody().dropUpload(ctx, at, &partArgs{Object: l.Object, Upload: l.Upload})
+	})
 }
 
 // everybody is the fleet with what all tenants have, for what keeps order in it.

@@ -95,7 +95,7 @@ func (f *Fleet) createOperation(ctx context.Context, at owner.Here, a *createOpe
 		}
 	}
 	if f.isConnector(n.Device) {
-		return f.command(at, n, once(key, time.Now()))
+		return f.command(at, n, once(key, f.env.RecordTime(time.Now())))
 	}
 	return f.queueOperation(ctx, at, n, key, nil)
 }
@@ -122,10 +122,10 @@ func (f *Fleet) queueOperation(ctx context.Context, at owner.Here, n platform.Ne
 		if err := f.checkAgentQueue(n.Device); err != nil {
 			return platform.Operation{}, err
 		}
-		return f.createAgentOperation(ctx, at, n, once(key, time.Now()), receipt)
+		return f.createAgentOperation(ctx, at, n, once(key, f.env.RecordTime(time.Now())), receipt)
 	}
 	submit := newSubmit(n)
-	submit.Once, submit.Receipt = once(key, time.Now()), receipt
+	submit.Once, submit.Receipt = once(key, f.env.RecordTime(time.Now())), receipt
 	return f.awaitOperation(ctx, at, e, func(reply func(operations.Operation, error)) endpoint.Event {
 		submit.Reply = func(op operations.Operation, err error) {
 			if err == nil {

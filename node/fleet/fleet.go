@@ -69,7 +69,8 @@ type common struct {
 
 	updates firmwareHost
 
-	operationSweep, recordSweep *owner.Runner
+	operationSweep *owner.Runner
+	recordSweeps   []*owner.Runner
 }
 
 var _ backend.Backend = (*Fleet)(nil)
@@ -81,7 +82,7 @@ func New(env *endpoint.Env, state endpoint.State, door *owner.Door, c *credentia
 		door: door, credentials: c, logger: logger, ownerHook: dropHistory, sorting: make(chan struct{}, maxOrdered),
 		limits: BinaryLimits{File: math.MaxInt64},
 	}}
-	f.operationSweep, f.recordSweep = door.NewRunner("sweep", daily(f.sweepOperations)), door.NewRunner("sweep", daily(f.sweepRest))
+	f.operationSweep, f.recordSweeps = door.NewRunner("sweep", daily(f.sweepOperations)), f.newRecordSweeps()
 	f.Govern(Tenants{})
 	return f
 }

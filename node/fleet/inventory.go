@@ -117,7 +117,7 @@ func (f *Fleet) createObject(ctx context.Context, at owner.Here, a *createObject
 	if m.ID, err = f.freeID(shard); err != nil {
 		return m, err
 	}
-	return m, f.writeObject(ctx, at, &m, onceOf(once, now, m.ID))
+	return m, f.writeObject(ctx, at, &m, onceOf(once, f.env.RecordTime(now), m.ID))
 }
 
 // freeID draws an ID of the shard that names nothing yet.

@@ -7,8 +7,8 @@ import (
 	"dormouse/actors/endpoint"
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
-	"dormouse/internal/util/timing"
 	"dormouse/node/backend"
+	"dormouse/node/internal/maintenance"
 	"dormouse/node/names"
 	"dormouse/node/owner"
 )
@@ -129,30 +129,14 @@ func (f *Fleet) takeName(ctx context.Context, at owner.Here, a *namedArgs) error
 // sweepNames frees the names of a shard whose objects do not have them.
 func (f *Fleet) sweepNames(ctx context.Context, at owner.Here) error {
 	all := f.everybody()
-	for from := []byte{}; from != nil && ctx.Err() == nil; {
-		var old []names.Name
-		var next []byte
-		read := 0
-		err := f.env.State.Scan(at.Shard(), wire.ClassName, from, nil, false, func(key, value []byte) bool {
-			if n, err := names.Parse(value); err == nil && time.Since(n.Stamp.Made()) >= names.TakeFor {
-				old = append(old, n)
-			}
-			if read++; read == maxRelations {
-				next = append(append(next, key...), 0)
-			}
-			return next == nil
-		})
-		for _, n := range old {
-			if err == nil {
-				err = all.freeName(ctx, at, &nameArgs{n})
+	return maintenance.Sweep(ctx, f.env.State, at.Shard(), wire.ClassName, func(claims []maintenance.Record) error {
+		for _, r := range claims {
+			if n, err := names.Parse(r.Value); err == nil && f.maintenanceTime().Sub(n.Stamp.Made()) >= names.TakeFor {
+				if err := all.freeName(ctx, at, &nameArgs{n}); err != nil {
+					return err
+				}
 			}
 		}
-		if err != nil {
-			return err
-		}
-		if from = next; next != nil {
-			timing.Sleep(ctx, sweepPause)
-		}
-	}
-	return nil
+		return nil
+	})
 }

@@ -10,6 +10,7 @@ import (
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
 	"dormouse/node/backend"
+	"dormouse/node/internal/maintenance"
 	"dormouse/node/owner"
 )
 
@@ -87,21 +88,15 @@ func once(key backend.IdempotencyKey, now time.Time) *endpoint.Once {
 }
 
 // expireKeys forgets the keys of a shard that are older than keepKeys.
-func (f *Fleet) expireKeys(at owner.Here, now time.Time) error {
-	limit := now.Add(-keepKeys).UnixMilli()
-	var old [][]byte
-	err := f.state.Scan(at.Shard(), wire.ClassOnce, nil, nil, false, func(key, value []byte) bool {
-		if len(value) != onceRecord || int64(binary.BigEndian.Uint64(value)) < limit {
-			old = append(old, append([]byte(nil), key...))
+func (f *Fleet) expireKeys(ctx context.Context, at owner.Here) error {
+	limit := f.maintenanceTime().Add(-keepKeys).UnixMilli()
+	return maintenance.Sweep(ctx, f.env.State, at.Shard(), wire.ClassOnce, func(keys []maintenance.Record) error {
+		var b wire.Batch
+		for _, r := range keys {
+			if len(r.Value) != onceRecord || int64(binary.BigEndian.Uint64(r.Value)) < limit {
+				b.Delete(wire.ClassOnce, r.Key)
+			}
 		}
-		return len(old) < 10_000
+		return at.Commit(ctx, &b)
 	})
-	if err != nil || len(old) == 0 {
-		return err
-	}
-	return at.Do(func(_ time.Time, _ *endpoint.Shard, fx *endpoint.Effects) {
-		for _, key := range old {
-			fx.Batch.Delete(wire.ClassOnce, key)
-		}
-	}, nil)
 }

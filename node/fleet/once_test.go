@@ -104,7 +104,7 @@ func TestKeysExpire(t *testing.T) {
 		}
 		expire := func() {
 			for shard := range ids.Shard(n.env.Shards) {
-				if err := n.expireKeys(n.at(shard), time.Now()); err != nil {
+				if err := n.expireKeys(t.Context(), n.at(shard)); err != nil {
 					t.Fatal(err)
 				}
 			}
@@ -133,7 +133,7 @@ func TestStrangeKeyRecordsAreForgotten(t *testing.T) {
 	if _, found, err := n.used(3, backend.IdempotencyKey{Body: [16]byte{1}}); err != nil || found {
 		t.Errorf("%v, %v", found, err)
 	}
-	if err := n.expireKeys(n.at(3), begin); err != nil || n.count(wire.ClassOnce) != 0 {
+	if err := n.expireKeys(t.Context(), n.at(3)); err != nil || n.count(wire.ClassOnce) != 0 {
 		t.Errorf("%v, %d left", err, n.count(wire.ClassOnce))
 	}
 }

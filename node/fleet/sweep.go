@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"slices"
-	"sync"
 	"time"
 
 	"dormouse/actors/endpoint"
@@ -12,6 +11,7 @@ import (
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
 	"dormouse/internal/util/timing"
+	"dormouse/node/internal/maintenance"
 	"dormouse/node/owner"
 )
 
@@ -28,7 +28,9 @@ const (
 // Led says that the shard is led here from now on: it is swept soon. It does not wait.
 func (f *Fleet) Led(shard ids.Shard) {
 	f.operationSweep.Wake(shard)
-	f.recordSweep.Wake(shard)
+	for _, r := range f.recordSweeps {
+		r.Wake(shard)
+	}
 }
 
 // Sweep looks in the shards that are led here, as soon as they are and then every
@@ -37,10 +39,7 @@ func (f *Fleet) Led(shard ids.Shard) {
 // The first round lets requests that went down with another leader, or before a
 // restart, go out again where the device listens, and shows the rest as PENDING.
 func (f *Fleet) Sweep(ctx context.Context) {
-	var both sync.WaitGroup // operations do not wait for the other records of any shard
-	both.Go(func() { f.operationSweep.Run(ctx) })
-	both.Go(func() { f.recordSweep.Run(ctx) })
-	both.Wait()
+	owner.RunAll(ctx, append([]*owner.Runner{f.operationSweep}, f.recordSweeps...)...)
 }
 
 // daily makes a job of a sweep.
@@ -55,12 +54,19 @@ func (f *Fleet) leads(shard ids.Shard) bool {
 	return led
 }
 
-func (f *Fleet) sweepRest(ctx context.Context, at owner.Here) error {
-	if ctx.Err() != nil {
-		return nil
+// newRecordSweeps returns the maintenance tasks that delete old idempotency keys, and what a crash has left.
+func (f *Fleet) newRecordSweeps() (all []*owner.Runner) {
+	for name, sweep := range map[string]func(context.Context, owner.Here) error{
+		"idempotency-key-expiry": f.expireKeys, "psk-identity-sweep": f.credentials.Sweep,
+		"upload-sweep": f.sweepUploads, "relation-sweep": f.sweepRelations, "external-id-sweep": f.sweepNames,
+	} {
+		all = append(all, f.door.NewMaintenance(maintenance.Task{Name: name, Every: sweepEvery}, sweep))
 	}
-	return errors.Join(f.expireKeys(at, time.Now()), f.credentials.Sweep(ctx, at), f.sweepUploads(ctx, at), f.sweepRelations(ctx, at), f.sweepNames(ctx, at))
+	return all
 }
+
+// maintenanceTime returns the time against which a sweep measures the age of records.
+func (f *Fleet) maintenanceTime() time.Time { return f.env.MaintenanceTime(time.Now()) }
 
 // sweepOperations lets the endpoints look after their operations of which one is
 // EXECUTING. Others need not come into memory for it.

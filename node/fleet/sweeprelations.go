@@ -8,51 +8,34 @@ import (
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
 	"dormouse/node/backend"
+	"dormouse/node/internal/maintenance"
 	"dormouse/node/owner"
 	"dormouse/node/relations"
 )
 
-const (
-	// relateFor is how long a relation may take to be made: the parent's end is left alone
-	// as long.
-	relateFor = 10 * time.Minute
-	// maxRelations bounds the ends that are looked at before they are changed.
-	maxRelations = 1000
-)
+// relateFor is how long a relation may take to be made: the parent's end is left alone
+// as long.
+const relateFor = 10 * time.Minute
 
 // sweepRelations mends what a crash left of the relations that a shard has one end of:
 // ends of objects that are gone, a parent's end without the child's, and the reverse.
 func (f *Fleet) sweepRelations(ctx context.Context, at owner.Here) error {
 	all := f.everybody()
-	for from := []byte{}; from != nil && ctx.Err() == nil; {
-		var links []relations.Link
-		var stamps []relations.Stamp
-		var next []byte
-		err := f.env.State.Scan(at.Shard(), wire.ClassRelation, from, nil, false, func(key, value []byte) bool {
-			if l, ok := relations.ParseKey(key); ok {
-				links, stamps = append(links, l), append(stamps, relations.ParseStamp(value))
-			}
-			if len(links) == maxRelations {
-				next = append(append(next, key...), 0)
-			}
-			return next == nil
-		})
-		for i, l := range links {
-			if err == nil {
-				err = all.mend(ctx, at, l, stamps[i])
+	return maintenance.Sweep(ctx, f.env.State, at.Shard(), wire.ClassRelation, func(ends []maintenance.Record) error {
+		for _, r := range ends {
+			if l, ok := relations.ParseKey(r.Key); ok {
+				if err := all.mend(ctx, at, l, relations.ParseStamp(r.Value)); err != nil {
+					return err
+				}
 			}
 		}
-		if err != nil {
-			return err
-		}
-		from = next
-	}
-	return nil
+		return nil
+	})
 }
 
 // mend looks at one end of a relation from both.
 func (f *Fleet) mend(ctx context.Context, at owner.Here, l relations.Link, s relations.Stamp) error {
-	if time.Since(s.Made()) < relateFor {
+	if f.maintenanceTime().Sub(s.Made()) < relateFor {
 		return nil
 	}
 	v := f.request()

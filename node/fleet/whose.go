@@ -64,3 +64,11 @@ func stream[ID ~uint64](v view, shard ids.Shard, class wire.Class, from ID) *lis
 	}
 	return s
 }
+
+// TenantOfLocal returns the stored name of the tenant that owns a managed object, whichever tenant f acts for. This node
+// must lead the object's shard.
+func (f *Fleet) TenantOfLocal(id ids.Object) (tenant string, found bool, err error) {
+	v := f.everybodys()
+	v.state = f.env.State
+	return v.tenantOf(id)
+}

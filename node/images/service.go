@@ -20,6 +20,7 @@ import (
 	"dormouse/node/backend"
 	"dormouse/node/binaries"
 	"dormouse/node/fleet"
+	"dormouse/node/internal/maintenance"
 	"dormouse/node/owner"
 )
 
@@ -61,8 +62,7 @@ type shared struct {
 func New(o Options) *Service {
 	s := &Service{shared: &shared{o: o, env: o.Door.Env, client: newClient(o.Targets), fetches: newFetches(), probeSlots: make(chan struct{}, maxProbes)}}
 	s.Cache = newCache(newDisk(o.CacheDir, o.CacheSize, s.env.Full, o.Logger), s.readPart)
-	s.runner = o.Door.NewRunner("cannot delete unused firmware images; they stay until the next cleanup", s.sweepNow)
-	s.runner.Delay = sweepEvery
+	s.runner = o.Door.NewMaintenance(maintenance.Task{Name: "firmware-image-sweep", Every: sweepEvery, Delay: sweepEvery}, s.sweepNow)
 	return s
 }
 

@@ -12,6 +12,7 @@ import (
 	"dormouse/codec/platform"
 	"dormouse/node/binaries"
 	"dormouse/node/bulkops"
+	"dormouse/node/internal/maintenance"
 	"dormouse/node/owner"
 )
 
@@ -30,9 +31,8 @@ func (s *Service) Run(ctx context.Context) {
 	s.runner.Run(ctx)
 }
 
-func (s *Service) sweepNow(ctx context.Context, at owner.Here) (next time.Time, err error) {
-	now := time.Now()
-	return now.Add(sweepEvery), s.sweep(ctx, at, now)
+func (s *Service) sweepNow(ctx context.Context, at owner.Here) error {
+	return s.sweep(ctx, at, s.env.MaintenanceTime(time.Now()))
 }
 
 // sweep ends the protection from deletion of those firmware images in a shard that nothing uses any more. An
@@ -105,7 +105,7 @@ func (s *Service) eachJob(ctx context.Context, visit func(*firmware.Job) bool) e
 			more = visit(job)
 			return more && ctx.Err() == nil
 		})
-		if err = errors.Join(err, ctx.Err()); err != nil || !more {
+		if err = errors.Join(err, maintenance.Pause(ctx)); err != nil || !more {
 			return err
 		}
 	}

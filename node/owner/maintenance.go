@@ -34,6 +34,16 @@ func (d *Door) NewMaintenance(task maintenance.Task, work func(ctx context.Conte
 	return d.addRunner(r)
 }
 
+// RunPaced calls work with a context in which maintenance.Pause takes its share of the node's time for maintenance. It is
+// for work that has no schedule and stores no position.
+func (d *Door) RunPaced(ctx context.Context, work func(context.Context) error) error {
+	pass := maintenance.Pass{
+		Pacer: &d.pacer, AreDevicesWaiting: d.areDevicesWaiting, Lag: func() time.Duration { return 0 },
+		Save: func(context.Context, []byte) error { return nil },
+	}
+	return pass.Run(ctx, work)
+}
+
 // newPass prepares a pass of the runner's maintenance task over a shard.
 func (r *Runner) newPass(at Here) (*maintenance.Pass, error) {
 	d, key := r.door, []byte(positionPrefix+r.task)

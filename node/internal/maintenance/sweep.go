@@ -33,14 +33,7 @@ func SweepPrefix(ctx context.Context, state Scanner, shard ids.Shard, class wire
 		from = prefix
 	}
 	for {
-		var records []Record
-		size, isFull := 0, false
-		err := state.Scan(shard, class, from, wire.PrefixEnd(prefix), false, func(key, value []byte) bool {
-			records = append(records, Record{bytes.Clone(key), bytes.Clone(value)})
-			size += len(value)
-			isFull = len(records) == stepRecords || size >= stepBytes
-			return !isFull
-		})
+		records, isFull, err := ReadStep(state, shard, class, from, wire.PrefixEnd(prefix))
 		if err != nil || len(records) == 0 {
 			return err
 		}
@@ -52,4 +45,17 @@ func SweepPrefix(ctx context.Context, state Scanner, shard ids.Shard, class wire
 			return err
 		}
 	}
+}
+
+// ReadStep returns the first records of the range [from, to), as many as one step should handle. If isFull is false,
+// the range has no further records.
+func ReadStep(state Scanner, shard ids.Shard, class wire.Class, from, to []byte) (records []Record, isFull bool, err error) {
+	size := 0
+	err = state.Scan(shard, class, from, to, false, func(key, value []byte) bool {
+		records = append(records, Record{bytes.Clone(key), bytes.Clone(value)})
+		size += len(value)
+		isFull = len(records) == stepRecords || size >= stepBytes
+		return !isFull
+	})
+	return records, isFull, err
 }

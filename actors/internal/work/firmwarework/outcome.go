@@ -7,6 +7,7 @@ import (
 	"dormouse/actors/firmware"
 	"dormouse/actors/internal/effects"
 	"dormouse/actors/operations"
+	"dormouse/internal/util/timing"
 )
 
 // reportStart sets the operation of a job that has just begun to EXECUTING.
@@ -43,6 +44,7 @@ func (w Work) correctOutcome(now time.Time, j *firmware.Job, fx *effects.Effects
 	if err != nil || op.Status != operations.Failed {
 		return // the operation was deleted
 	}
+	ended := op.Updated
 	w.attachStatus(now, op, j)
 	if lines := queue.Lines(op); len(lines) == 1 {
 		result := resultOf(lines[0].Text, j)
@@ -52,7 +54,7 @@ func (w Work) correctOutcome(now time.Time, j *firmware.Job, fx *effects.Effects
 			queue.SetStatus(now, op, operations.Successful, fx)
 		}
 	}
-	op.Updated = now
+	op.Updated = timing.Max(ended, now) // a slow clock must not shorten the retention period
 	operations.Save(&fx.Batch, op)
 }
 

@@ -51,7 +51,7 @@ func (l *Log) maintainLogs(ctx context.Context, at owner.Here) (next time.Time, 
 	for _, tenant := range tenants {
 		faults = append(faults, l.In(tenant).endLeases(ctx, at, now))
 	}
-	faults = append(faults, l.trim(ctx, at, now, tenants), l.announceLosses(ctx, at))
+	faults = append(faults, l.trim(ctx, at, l.env.MaintenanceTime(now), tenants), l.announceLosses(ctx, at))
 	return next, errors.Join(faults...)
 }
 

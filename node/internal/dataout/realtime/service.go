@@ -19,6 +19,7 @@ import (
 	"dormouse/node/backend"
 	"dormouse/node/internal/dataout/feed"
 	"dormouse/node/internal/dataout/streams"
+	"dormouse/node/internal/maintenance"
 	"dormouse/node/owner"
 )
 
@@ -63,8 +64,7 @@ func New(o Options) *Service {
 	for range s.env.Shards {
 		s.locks = append(s.locks, make(chan struct{}, 1))
 	}
-	s.sweeper = o.Door.NewRunner("cannot delete expired realtime sessions", s.sweep)
-	s.sweeper.Delay = time.Minute
+	s.sweeper = o.Door.NewMaintenance(maintenance.Task{Name: "realtime-session-expiry", Every: sessionLife, Delay: time.Minute}, s.sweep)
 	return s
 }
 

@@ -13,17 +13,13 @@ import (
 	"dormouse/codec/format"
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
+	"dormouse/node/internal/maintenance"
 	"dormouse/node/owner"
 )
 
-const (
-	// maxSessions is the maximum number of sessions per user and tenant. When it is reached, a new
-	// session replaces the session that has been idle the longest.
-	maxSessions = 256
-	// maxSwept limits the size of the write batch in which one periodic cleanup deletes expired Bayeux
-	// sessions.
-	maxSwept = 10_000
-)
+// maxSessions is the maximum number of sessions per user and tenant. When it is reached, a new
+// session replaces the session that has been idle the longest.
+const maxSessions = 256
 
 var (
 	editMethod = owner.NewVoid("editRealtimeSession", owner.Again, (*Service).editHere)
@@ -131,11 +127,7 @@ func (s *Service) write(ctx context.Context, at owner.Here, decide func(*wire.Ba
 // scan calls f with the key and the idle time of each session in a shard whose key starts with prefix.
 // A session that cannot be decoded is reported as expired.
 func (s *Service) scan(shard ids.Shard, prefix []byte, f func(key []byte, idle time.Duration)) error {
-	var end []byte
-	if prefix != nil {
-		end = wire.PrefixEnd(prefix)
-	}
-	return s.env.State.Scan(shard, wire.ClassRealtime, prefix, end, false, func(key, value []byte) bool {
+	return s.env.State.Scan(shard, wire.ClassRealtime, prefix, wire.PrefixEnd(prefix), false, func(key, value []byte) bool {
 		stored, _ := parseSession(value)
 		f(key, cmp.Or(stored, new(session)).idle(time.Now()))
 		return true
@@ -158,17 +150,19 @@ func (s *Service) makeRoom(b *wire.Batch, shard ids.Shard, user []byte) error {
 	return err
 }
 
-// sweep is the owner.Job that deletes the expired Bayeux sessions of a shard.
-func (s *Service) sweep(ctx context.Context, at owner.Here) (time.Time, error) {
-	next := time.Now().Add(sessionLife)
-	if !s.hasSessions(at.Shard(), nil, nil) {
-		return next, nil
-	}
-	return next, s.write(ctx, at, func(b *wire.Batch) error {
-		return s.scan(at.Shard(), nil, func(key []byte, idle time.Duration) {
-			if idle > sessionLife && b.Len() < maxSwept {
-				b.Delete(wire.ClassRealtime, key)
-			}
+// sweep deletes the expired Bayeux sessions of a shard. A session expires by the wall clock, but its record stays until
+// the maintenance time agrees.
+func (s *Service) sweep(ctx context.Context, at owner.Here) error {
+	now := s.env.MaintenanceTime(time.Now())
+	return maintenance.Sweep(ctx, s.env.State, at.Shard(), wire.ClassRealtime, func(records []maintenance.Record) error {
+		return s.write(ctx, at, func(b *wire.Batch) error { // the sessions are read again under the lock
+			end := append(records[len(records)-1].Key, 0)
+			return s.env.State.Scan(at.Shard(), wire.ClassRealtime, records[0].Key, end, false, func(key, value []byte) bool {
+				if stored, _ := parseSession(value); stored == nil || stored.idle(now) > sessionLife {
+					b.Delete(wire.ClassRealtime, key)
+				}
+				return true
+			})
 		})
 	})
 }

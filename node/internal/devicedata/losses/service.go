@@ -148,7 +148,7 @@ func (s *Service) report(ctx context.Context, record []byte) (done bool, err err
 	tenant := note.Tenant
 	switch created, err := s.o.Created(tenant); {
 	case err != nil:
-		return time.Since(note.Time) > unknownTenantFor, nil
+		return s.o.Door.Env.MaintenanceTime(time.Now()).Sub(note.Time) > unknownTenantFor, nil
 	case created.After(note.Time) && tenant != access.Stored(access.Management): // the note belongs to an earlier, removed tenant with the same name
 		return true, nil
 	}

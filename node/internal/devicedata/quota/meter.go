@@ -16,6 +16,7 @@ import (
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
 	"dormouse/internal/util/timing"
+	"dormouse/node/owner"
 )
 
 const (
@@ -29,9 +30,6 @@ const (
 	// recountDelayAfterDelete is the delay, per record, before a large set of a tenant's records (one kind of data in
 	// one shard) is recounted after a deletion.
 	recountDelayAfterDelete = 2 * time.Microsecond
-	// pauseFactor limits the load of background counting. After counting a large set of records, the Meter
-	// pauses for pauseFactor times as long as the count took.
-	pauseFactor = 3
 	// forgetAfter is how long the Meter keeps a tenant's cached byte counts if nobody asks for them.
 	forgetAfter = time.Hour
 )
@@ -252,8 +250,8 @@ func (m *Meter) next() *partCount {
 }
 
 // run performs the queued counts of large sets of records and drops unused cached counts, until ctx is done.
-// It passes errors to the callback failed.
-func (m *Meter) run(ctx context.Context, failed func(error)) {
+// The counts are paced like maintenance. It passes errors to the callback failed.
+func (m *Meter) run(ctx context.Context, door *owner.Door, failed func(error)) {
 	for ctx.Err() == nil {
 		m.forgetUnused()
 		c := m.next()
@@ -261,14 +259,16 @@ func (m *Meter) run(ctx context.Context, failed func(error)) {
 			timing.SleepOrWake(ctx, forgetAfter/4, m.wake)
 			continue
 		}
-		begun := time.Now()
-		if err := m.read(ctx, c, math.MaxInt64); err != nil && ctx.Err() == nil {
+		err := door.RunPaced(ctx, func(ctx context.Context) error {
+			err := m.read(ctx, c, math.MaxInt64)
+			m.mu.Lock()
+			defer m.mu.Unlock()
+			c.queued = false
+			return err
+		})
+		if err != nil && ctx.Err() == nil {
 			failed(err)
 		}
-		m.mu.Lock()
-		c.queued = false
-		m.mu.Unlock()
-		timing.Sleep(ctx, pauseFactor*time.Since(begun))
 	}
 }
 

@@ -209,7 +209,7 @@ func TestLargePartsAreReadSeldom(t *testing.T) {
 		if c := w.count("acme", true); !c.Partial || w.visited.Load() > smallPart {
 			t.Errorf("the caller waited for %d records: %+v", w.visited.Load(), c)
 		}
-		go w.meter.run(t.Context(), func(err error) { t.Error(err) })
+		go w.meter.run(t.Context(), owner.NewDoor(owner.Options{Env: w.Env}), func(err error) { t.Error(err) })
 		expect := func(step string, wait time.Duration, fresh bool, want int64) {
 			t.Helper()
 			pass(wait)

@@ -1,6 +1,7 @@
 package quota
 
 import (
+	"bytes"
 	"cmp"
 	"context"
 	"encoding/binary"
@@ -10,6 +11,7 @@ import (
 	"dormouse/actors/endpoint"
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
+	"dormouse/node/internal/maintenance"
 )
 
 // These constants express the cost of counting a tenant's storage as a number of records read. Reading
@@ -34,6 +36,9 @@ type reader struct {
 
 	bytes, work int64
 	err         error
+
+	pausedAt   int64 // the value of work at the last pause
+	isScanning bool
 }
 
 func (r *reader) fail(err error) { r.err = cmp.Or(r.err, err) }
@@ -51,23 +56,30 @@ func (r *reader) Scan(_ ids.Shard, class wire.Class, from, to []byte, reverse bo
 }
 
 // scan calls f for the records in a key range and adds their cost to r.work. It fails with errLarge
-// once the work exceeds r.maxWork.
+// once the work exceeds r.maxWork. After each smallPart of work, it leaves the store and pauses.
 func (r *reader) scan(class wire.Class, from, to []byte, reverse bool, f func(key, value []byte) bool) {
-	if r.err != nil {
-		return
+	isNested := r.isScanning
+	r.isScanning = true
+	defer func() { r.isScanning = isNested }()
+	isPauseDue := func() bool { return !isNested && r.work-r.pausedAt > smallPart }
+	for hasMore := true; hasMore && r.err == nil; {
+		if isPauseDue() {
+			r.pausedAt = r.work
+			r.fail(maintenance.Pause(r.ctx))
+		}
+		r.work, hasMore = r.work+recordsPerSeek, false
+		r.fail(r.state.Scan(r.shard, class, from, to, reverse, func(key, value []byte) bool {
+			if !reverse && isPauseDue() {
+				from, hasMore = bytes.Clone(key), true
+				return false
+			}
+			more := f(key, value)
+			if r.work += 1 + int64(len(value)/bytesPerRecord); r.work > r.maxWork {
+				r.fail(errLarge)
+			}
+			return more && r.err == nil
+		}))
 	}
-	r.work += recordsPerSeek
-	records := 0
-	r.fail(r.state.Scan(r.shard, class, from, to, reverse, func(key, value []byte) bool {
-		more := f(key, value)
-		if r.work += 1 + int64(len(value)/bytesPerRecord); r.work > r.maxWork {
-			r.fail(errLarge)
-		}
-		if records++; records%1024 == 0 {
-			r.fail(r.ctx.Err())
-		}
-		return more && r.err == nil
-	}))
 }
 
 func (r *reader) add(key, value []byte) bool {

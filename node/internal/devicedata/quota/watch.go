@@ -42,7 +42,7 @@ func (s *Service) Run(ctx context.Context) {
 	var loops sync.WaitGroup
 	defer loops.Wait()
 	loops.Go(func() {
-		s.o.Meter.run(ctx, func(err error) { s.o.Logger.Warn("cannot count the bytes that tenants store", "error", err) })
+		s.o.Meter.run(ctx, s.o.Door, func(err error) { s.o.Logger.Warn("cannot count the bytes that tenants store", "error", err) })
 	})
 	loops.Go(func() { s.expire(ctx) })
 	alarms := map[string]alarmState{}

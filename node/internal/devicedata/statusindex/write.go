@@ -42,8 +42,12 @@ func Put(b *wire.Batch, id ids.Operation, status operations.Status) {
 	}
 }
 
-// One step examines this many operations, and ends early once it has read this many bytes.
-const stepOperations, stepBytes = 256, 1 << 20
+// Delete writes the deletion of an operation's entries to b. Without it, they stay until they are swept.
+func Delete(b *wire.Batch, id ids.Operation) {
+	for _, g := range groups {
+		b.Delete(wire.ClassOperationIndex, g.key(id))
+	}
+}
 
 // Tasks returns the maintenance tasks that keep the index.
 func Tasks(door *owner.Door) []*owner.Runner {
@@ -65,28 +69,33 @@ func extend(ctx context.Context, env *endpoint.Env, at owner.Here) error {
 		return nil
 	}
 	last, err := operations.LastIndexed(env.State, at.Shard())
-	for err == nil {
-		var b wire.Batch
-		from, count, size, isFull := wire.OperationKey(last+1), 0, 0, false
-		err = env.State.Scan(at.Shard(), wire.ClassOperation, from, nil, false, func(key, record []byte) bool {
-			last, count, size = idOf(key), count+1, size+len(record)
-			Put(&b, last, statusOf(record))
-			isFull = count == stepOperations || size >= stepBytes
-			return !isFull
-		})
+	if err != nil {
+		return err
+	}
+	for {
+		from := wire.OperationKey(last + 1)
+		records, isFull, err := maintenance.ReadStep(env.State, at.Shard(), wire.ClassOperation, from, nil)
 		if err != nil || !isFull {
 			return err
+		}
+		var b wire.Batch
+		for _, r := range records {
+			last = idOf(r.Key)
+			Put(&b, last, statusOf(r.Value))
 		}
 		// An import gets its ID when its upload begins, but its operation only when the upload is complete.
 		err = env.State.Scan(at.Shard(), wire.ClassJob, from, wire.OperationKey(last+1), false, func(key, _ []byte) bool {
 			Put(&b, idOf(key), operations.Pending)
 			return true
 		})
-		if operations.MarkIndexed(&b, last); err == nil {
-			err = cmp.Or(at.Commit(ctx, &b), maintenance.Pause(ctx))
+		if err != nil {
+			return err
+		}
+		operations.MarkIndexed(&b, last)
+		if err := cmp.Or(at.Commit(ctx, &b), maintenance.Pause(ctx)); err != nil {
+			return err
 		}
 	}
-	return err
 }
 
 // prune deletes the entries of a group's candidates that have left the group or have been deleted.
@@ -99,10 +108,10 @@ func prune(ctx context.Context, state endpoint.State, at owner.Here, g Group) er
 			if err != nil {
 				return err
 			}
-			for _, left := range groups {
-				if !exists || !g.Contains(status) && !left.Contains(status) {
-					b.Delete(wire.ClassOperationIndex, left.key(id))
-				}
+			if !exists || status == operations.Successful {
+				Delete(&b, id)
+			} else if !g.Contains(status) {
+				b.Delete(wire.ClassOperationIndex, entry.Key)
 			}
 		}
 		return at.Commit(ctx, &b)
