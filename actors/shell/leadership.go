@@ -8,6 +8,7 @@ import (
 	"dormouse/actors/contactcache"
 	"dormouse/actors/endpoint"
 	"dormouse/codec/ids"
+	"dormouse/codec/wire"
 )
 
 // shard is what a loop keeps of a shard under one leadership: with the next one
@@ -28,6 +29,8 @@ type shard struct {
 	flying    []*proposal // proposed and not settled, oldest first
 	lane      lane        // of turns
 	gone      bool        // the leadership is lost
+
+	watchedSigns map[wire.Sign]ids.Endpoint // see WatchSigns
 }
 
 // Lead says that the node leads the shard from now on: events for it are taken

@@ -69,6 +69,7 @@ func (l *loop) writeSignpostAfter(told ids.Endpoint, g *group, id ids.Endpoint, 
 		l.hand(g.loop, func() { g.loop.placeSignpost(g, sign) })
 		return
 	}
+	delete(s.watchedSigns, sign)
 	at, needsWrite := claimTime(0), true
 	if sign.Class == wire.ClassAddress {
 		if loser := l.loserOf(s, sign, id, arrived); loser != 0 && loser != told {

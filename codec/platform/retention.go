@@ -6,8 +6,8 @@ import (
 	"strings"
 )
 
-// RetentionRule specifies how long a tenant's matching measurements, events or alarms are kept. The
-// value "*" in a field matches anything.
+// RetentionRule specifies how long a tenant's matching measurements, events, alarms or finished operations are
+// kept. The value "*" in a field matches anything, except that the data type "*" does not include operations.
 type RetentionRule struct {
 	ID         string
 	DataType   string `json:"dataType"` // one of RetainedData
@@ -20,7 +20,19 @@ type RetentionRule struct {
 }
 
 // RetainedData lists the valid values of RetentionRule.DataType.
-var RetainedData = []string{"*", "MEASUREMENT", "EVENT", "ALARM"}
+var RetainedData = []string{"*", "MEASUREMENT", "EVENT", "ALARM", RetainedOperations}
+
+// RetainedOperations is the data type of a rule for finished operations, whose age counts from their end.
+const RetainedOperations = "OPERATION"
+
+// RetentionDefaults holds the retention periods, in days, of data that matches no rule.
+type RetentionDefaults struct {
+	MaximumAge          int64 `json:"maximumAge"`                    // of measurements, events and cleared alarms
+	OperationMaximumAge int64 `json:"operationMaximumAge,omitempty"` // 0 if finished operations do not expire
+}
+
+// RetentionDefaultsPath is the API path of the [RetentionDefaults].
+const RetentionDefaultsPath = "/retention/defaults"
 
 // The API path of retention rules, and the JSON field that holds a list of them.
 const (
@@ -80,6 +92,8 @@ func (r *RetentionRule) Check() error {
 		return fmt.Errorf("%w: maximumAge must be a number of days from 1 to %d", ErrShape, maxDays)
 	case r.DataType == "ALARM" && r.Fragment != "*":
 		return fmt.Errorf("%w: fragmentType must be * in a rule for alarms", ErrShape)
+	case r.DataType == RetainedOperations && r.Type != "*":
+		return fmt.Errorf("%w: type must be * in a rule for operations, which have no type; select them with fragmentType", ErrShape)
 	}
 	return nil
 }

@@ -35,6 +35,11 @@ func (s *site) retentionRoutes() []route {
 			example: `{"dataType":"MEASUREMENT","type":"c8y_Temperature","maximumAge":30}`, answer: shared("RetentionRule")},
 		{id: "deleteRetentionRule", method: "DELETE", path: platform.RetentionPath + "/{id}", serve: need(access.TenantAdmin, s.deleteRetention), scope: denied,
 			summary: "Delete a retention rule"},
+		{id: "getRetentionDefaults", method: "GET", path: platform.RetentionDefaultsPath, serve: need(access.TenantRead, s.getRetentionDefaults), scope: denied,
+			summary: "Show for how many days data is kept if no rule matches", answer: schemaOf[platform.RetentionDefaults]("RetentionDefaults", notes{
+				"maximumAge":          "The days for which measurements, events and cleared alarms are kept.",
+				"operationMaximumAge": "The days for which operations are kept after their end. If the field is absent, they do not expire.",
+			})},
 	})
 }
 
@@ -77,6 +82,15 @@ func (s *site) getRetention(_ http.ResponseWriter, r *http.Request) (answer, err
 	rule, err := s.retention.Rule(callerOf(r), r.PathValue("id"))
 	s.warnIfSourceMissing(r, &rule)
 	return retentionAnswer(r, http.StatusOK, &rule), err
+}
+
+func (s *site) getRetentionDefaults(http.ResponseWriter, *http.Request) (answer, error) {
+	source, ok := s.retention.(backend.RetentionDefaults)
+	if !ok {
+		return answer{}, backend.Refuse(backend.ErrNotFound, "This server does not report its default retention periods.")
+	}
+	defaults, err := source.Defaults()
+	return jsonAnswer("", defaults, err)
 }
 
 func (s *site) createRetention(w http.ResponseWriter, r *http.Request) (answer, error) {

@@ -11,11 +11,11 @@ import (
 	"dormouse/node/internal/campaigns/campaign"
 )
 
-// newBulkOperations creates the bulk operation service. It returns two entries for the node's list of
+// newBulkOperations creates the bulk operation service. It also returns two entries for the node's list of
 // services, one for bulk operations and one for campaigns. Campaigns are a kind of bulk operation, so their
 // background work and stored records are declared in the first entry.
-func (a *App) newBulkOperations() (bulk, campaigns serviceEntry) {
-	s := bulkops.New(bulkops.Options{
+func (a *App) newBulkOperations() (s *bulkops.Service, bulk, campaigns serviceEntry) {
+	s = bulkops.New(bulkops.Options{
 		Door: a.door, State: a.allShards(), Logger: a.logger,
 		Fleet: func(tenant string) bulkops.Fleet { return a.jobFleet(tenant) },
 		Campaigns: bulkops.CampaignOptions{
@@ -36,5 +36,5 @@ func (a *App) newBulkOperations() (bulk, campaigns serviceEntry) {
 	rewriteFilters := func(ctx context.Context, tenant string, rewrite func(string) string) error {
 		return s.In(tenant).Campaigns().RewriteFilters(ctx, rewrite)
 	}
-	return bulk, serviceEntry{Name: "campaigns", Routes: routes, RewriteFilters: rewriteFilters}
+	return s, bulk, serviceEntry{Name: "campaigns", Routes: routes, RewriteFilters: rewriteFilters}
 }

@@ -44,6 +44,7 @@ func (e examiner) Diagnose(ctx context.Context) (backend.Diagnosis, error) {
 	}
 	asking.Go(func() { facts.Subscriptions, facts.SubscriptionsUnread = e.readSubscriptions(ctx) })
 	asking.Go(func() { facts.DTLS = e.readDeviceCertificates(ctx) })
+	facts.TenantsKeepingOperations = e.a.tenantsKeepingOperations()
 	// A fact that cannot be read keeps its zero value, and the diagnosis reports it as not checked.
 	if shards, err := cluster.Shards(ctx); err == nil {
 		facts.Shards = shards

@@ -9,6 +9,7 @@ import (
 	"dormouse/codec/wire"
 	"dormouse/node/formats"
 	"dormouse/node/peers"
+	"dormouse/node/retention"
 )
 
 // openFormats refuses data that this program does not read, before anything is
@@ -42,6 +43,7 @@ func (a *App) foundFormat() error {
 	}
 	b := new(wire.Batch)
 	formats.Found(b, newest)
+	retention.Found(b)
 	return a.writeNode(b)
 }
 

@@ -3,16 +3,37 @@ package app
 import (
 	"context"
 
+	actors "dormouse/actors/access"
+	"dormouse/codec/format"
 	"dormouse/codec/wire"
+	"dormouse/node/bulkops"
+	"dormouse/node/internal/devicedata/operationexpiry"
 	"dormouse/node/internal/devicedata/statusindex"
 	"dormouse/node/owner"
 )
 
 // newOperationStore returns the service entry for the maintenance of stored operations.
-func (a *App) newOperationStore() serviceEntry {
-	tasks := statusindex.Tasks(a.door)
+func (a *App) newOperationStore(bulk *bulkops.Service) serviceEntry {
+	expiry := operationexpiry.Service{
+		Door: a.door, Tenants: a.allTenants, Policy: a.retention.OperationPolicy, TenantOf: a.fleet.TenantOfLocal, NeededIn: bulk.NeededOperations,
+	}
+	tasks := append(statusindex.Tasks(a.door), expiry.Task())
 	return serviceEntry{
 		Name: "index and expiry of operations", Run: func(ctx context.Context) { owner.RunAll(ctx, tasks...) },
 		Records: records{wire.ClassOperationIndex: ofHint},
 	}
+}
+
+// tenantsKeepingOperations returns the tenants that could have a retention rule for all operations, and need one.
+func (a *App) tenantsKeepingOperations() (names []string) {
+	if a.formats.Level() < format.Sixth {
+		return nil
+	}
+	tenants, _ := a.allTenants() // a diagnosis reports this failure with the subscriptions
+	for _, tenant := range tenants {
+		if policy, err := a.retention.OperationPolicy(tenant); err == nil && !policy.CoversAll() {
+			names = append(names, actors.Named(tenant))
+		}
+	}
+	return names
 }

@@ -151,6 +151,9 @@ func upgradeFrom(t *testing.T, r release) {
 	} else {
 		one.refuses("doctor", unfinished)
 	}
+	if r.level < int(format.Sixth) {
+		one.refuses("retention add OPERATION 400", "store a retention rule for operations")
+	}
 	refusal := must[apptest.Reply](t)(one.api.Expect(http.StatusConflict, http.MethodPost, "/cluster/format/finalize", ""))
 	if !strings.Contains(string(refusal.Body), "the release on node two reads format "+r.levels()) {
 		t.Errorf("finalize: %s", refusal.Body)
@@ -192,6 +195,9 @@ func upgradeFrom(t *testing.T, r release) {
 	restored.tell("members", "finalize")
 	restored.format(backend.Format{Level: levelNow})
 	data.compare("the restored data are finalized", restored)
+	if r.level < int(format.Sixth) {
+		restored.refuses("doctor", "dormouse retention add OPERATION 400")
+	}
 	if left != nil {
 		t.Run("left behind, in the backup", func(t *testing.T) { left.checkLists(t, restored) })
 	}

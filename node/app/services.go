@@ -10,6 +10,7 @@ import (
 	"dormouse/node/internal/devicedata/geo"
 	"dormouse/node/internal/grouptable"
 	"dormouse/node/internal/services"
+	"dormouse/node/internal/transport/signposts"
 )
 
 // These aliases keep the service tables below short.
@@ -64,7 +65,8 @@ var (
 // late, because the earlier services may still add to it.
 func (a *App) listServices() serviceList {
 	hub := a.newStreamHub()
-	bulkOperations, campaigns := a.newBulkOperations()
+	sweeper := signposts.New(a.door, a.shell)
+	bulkService, bulkOperations, campaigns := a.newBulkOperations()
 	return serviceList{
 		{
 			Name: "endpoints", Run: a.registers.Run, ChangeOwner: a.forgetRefusal,
@@ -80,6 +82,7 @@ func (a *App) listServices() serviceList {
 				"refusals": ofOwnership,
 			},
 		},
+		{Name: "sweep of routing entries", Methods: sweeper, Run: sweeper.Run},
 		{Name: "shares of tenants", Run: a.tenantReader.Run, Caches: caches{"tenants of endpoints": ofHint}},
 		{Name: "handshakes", Run: func(ctx context.Context) { a.hellos.Run(ctx, a.front) }},
 		{Name: "rate of handshakes", Run: a.governHandshakes},
@@ -108,7 +111,7 @@ func (a *App) listServices() serviceList {
 			},
 			Caches: caches{"table of devices": ofDevice, "counts of the overview": ofHint, "parts of files": ofHint},
 		},
-		a.newOperationStore(),
+		a.newOperationStore(bulkService),
 		{Name: "columns of the device list", Routes: admin.ResourceRoutes(func(tenant string) backend.ResourceFinder { return a.fleet.In(actors.Stored(tenant)) })},
 		{Name: "map", Routes: admin.MapRoutes(func(tenant string) geo.Source { return a.fleet.In(actors.Stored(tenant)) })},
 		{Name: "device groups", Routes: admin.DeviceGroupRoutes(func(tenant string) grouptable.Store { return a.fleet.In(actors.Stored(tenant)) })},

@@ -17,3 +17,8 @@ type Retention interface {
 	PutRule(ctx context.Context, by *access.Principal, r platform.RetentionRule) (platform.RetentionRule, error)
 	RemoveRule(ctx context.Context, by *access.Principal, id string) error
 }
+
+// RetentionDefaults is implemented by a Retention that can tell how long data is kept if no rule matches.
+type RetentionDefaults interface {
+	Defaults() (platform.RetentionDefaults, error)
+}

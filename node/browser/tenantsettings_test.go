@@ -77,6 +77,7 @@ func TestRetentionPage(t *testing.T) {
 	w.press("Remove this rule")
 	w.press("Remove the rule")
 	w.see("Measurements, events and alarms are kept for 400 days")
+	w.see("Finished operations are kept for 400 days after their end.")
 }
 
 func TestConnectorPage(t *testing.T) {

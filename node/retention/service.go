@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"dormouse/actors/access"
+	"dormouse/codec/format"
 	"dormouse/codec/ids"
 	"dormouse/codec/platform"
 	"dormouse/node/backend"
@@ -89,6 +90,11 @@ func (s *Service) withWarning(tenant string, r platform.RetentionRule) platform.
 // PutRule stores a retention rule and returns the stored rule. A rule without an ID is created with a
 // new ID. The method implements backend.Retention.
 func (s *Service) PutRule(ctx context.Context, by *access.Principal, r platform.RetentionRule) (platform.RetentionRule, error) {
+	if r.DataType == platform.RetainedOperations { // an earlier release would apply the rule to all other data
+		if err := format.Require(s.group.FormatLevel(), format.Sixth, "store a retention rule for operations"); err != nil {
+			return platform.RetentionRule{}, err
+		}
+	}
 	if r.ID == "" { // generate a number below 2^53 that increases with the time of creation
 		r.ID = strconv.FormatInt(time.Now().UnixMilli()*1000+rand.Int64N(1000), 10)
 	}
@@ -142,6 +148,9 @@ func cutoffsOf(rules []platform.RetentionRule, now time.Time) (k telemetry.Kept)
 	var whole [3]bool
 	for i := range rules {
 		r := &rules[i]
+		if r.DataType == platform.RetainedOperations {
+			continue
+		}
 		since := max(0, now.AddDate(0, 0, -int(r.MaximumAge)).UnixMilli())
 		rule := telemetry.Rule{Data: dataOf(r.DataType), Type: wildcardToEmpty(r.Type), Fragment: wildcardToEmpty(r.Fragment), Since: since}
 		if source := wildcardToEmpty(r.Source); source != "" {
@@ -170,6 +179,9 @@ func cutoffsOf(rules []platform.RetentionRule, now time.Time) (k telemetry.Kept)
 	return k
 }
 
+// operationData extends the bits of telemetry.Data for the comparison of rules. It is not part of telemetry.AllData.
+const operationData = telemetry.Alarms << 1
+
 func dataOf(name string) telemetry.Data {
 	switch name {
 	case "MEASUREMENT":
@@ -178,6 +190,8 @@ func dataOf(name string) telemetry.Data {
 		return telemetry.Events
 	case "ALARM":
 		return telemetry.Alarms
+	case platform.RetainedOperations:
+		return operationData
 	}
 	return telemetry.AllData
 }

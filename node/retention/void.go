@@ -10,7 +10,7 @@ import (
 )
 
 // kindNames contains the name of each kind of data, in the order of the bits of telemetry.Data.
-var kindNames = [...]string{"measurements", "events", "alarms"}
+var kindNames = [...]string{"measurements", "events", "alarms", "operations"}
 
 // warning returns a message that explains why the retention rule r has no effect on some or all kinds of
 // data. The argument all holds all rules of the tenant. The message also warns if a name in the rule looks

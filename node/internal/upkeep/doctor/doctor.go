@@ -27,6 +27,8 @@ type Facts struct {
 	Subscriptions       []Subscription // of all tenants
 	SubscriptionsUnread bool           // some subscriptions could not be read
 
+	TenantsKeepingOperations []string // the tenants whose finished operations never expire
+
 	DTLS DTLS
 }
 
@@ -77,6 +79,7 @@ const (
 	topicSettings      = "settings"
 	topicDownloads     = "downloads"
 	topicBackup        = "backup"
+	topicRetention     = "retention"
 	topicSubscriptions = "subscriptions"
 	topicObservations  = "observations"
 )
@@ -107,6 +110,7 @@ func Diagnose(f Facts) backend.Diagnosis {
 		{topicSettings, true, e.checkSettings},
 		{topicDownloads, true, e.checkDownloads},
 		{topicBackup, false, e.checkBackup},
+		{topicRetention, false, e.checkRetention},
 		{topicSubscriptions, false, e.checkSubscriptions},
 		{topicObservations, true, e.checkObservations},
 	} {

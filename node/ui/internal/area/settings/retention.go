@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"net/http"
 	"net/url"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -18,11 +19,13 @@ import (
 var retainedData = []forms.InputOption{
 	{Value: "MEASUREMENT", Label: "Measurements"}, {Value: "EVENT", Label: "Events"},
 	{Value: "ALARM", Label: "Cleared alarms"}, {Value: "*", Label: "All data"},
+	{Value: platform.RetainedOperations, Label: "Finished operations"},
 }
 
 type retentionPage struct {
 	Sentence     string
-	Usual        int // days for which data is kept if no rule applies
+	Operations   string // says how long finished operations are kept
+	Usual        int    // days for which data is kept if no rule applies
 	Tabs         []web.Tab
 	Rules        []retentionRow
 	Save, Remove *forms.ChangeForm // Remove is set if a rule is selected
@@ -36,8 +39,11 @@ type retentionRow struct{ ID, Data, Only, Age, Warning string }
 func showRetention(v *web.Visit) (web.View, error) {
 	var list struct{ RetentionRules []platform.RetentionRule }
 	err := v.Get(platform.RetentionPath, url.Values{"pageSize": {"2000"}}, &list)
+	var defaults platform.RetentionDefaults
+	err = cmp.Or(err, v.Get(platform.RetentionDefaultsPath, nil, &defaults))
 	p := retentionPage{
-		Sentence: retentionSentence(list.RetentionRules), Usual: retention.Days,
+		Operations: operationsSentence(list.RetentionRules, defaults),
+		Sentence:   retentionSentence(list.RetentionRules), Usual: retention.Days,
 		Tabs: v.SectionTabs(v.Site.Catalog.SettingsTabs), Saved: v.JustSaved(),
 	}
 	var chosen platform.RetentionRule
@@ -94,19 +100,30 @@ func retentionScope(r *platform.RetentionRule) string {
 func retentionSentence(rules []platform.RetentionRule) string {
 	var ages [3]string
 	for i := range ages {
-		var days int64 // the lowest maximum age among the rules that apply
-		for _, r := range rules {
-			applies := retentionScope(&r) == "" && (r.DataType == "*" || r.DataType == retainedData[i].Value)
-			if applies && (days == 0 || r.MaximumAge < days) {
-				days = r.MaximumAge
-			}
-		}
-		ages[i] = words.Count(cmp.Or(days, retention.Days), "day")
+		ages[i] = words.Count(cmp.Or(shortestPeriod(rules, "*", retainedData[i].Value), retention.Days), "day")
 	}
 	if ages[0] == ages[1] && ages[1] == ages[2] {
 		return "Measurements, events and alarms are kept for " + ages[0]
 	}
 	return "Measurements are kept for " + ages[0] + ", events for " + ages[1] + ", alarms for " + ages[2]
+}
+
+// operationsSentence is like retentionSentence for finished operations.
+func operationsSentence(rules []platform.RetentionRule, defaults platform.RetentionDefaults) string {
+	if days := cmp.Or(shortestPeriod(rules, platform.RetainedOperations), defaults.OperationMaximumAge); days > 0 {
+		return "Finished operations are kept for " + words.Count(days, "day") + " after their end."
+	}
+	return "Finished operations are kept until you add a rule for them."
+}
+
+// shortestPeriod returns the lowest maximum age among the unlimited rules with one of the data types, or 0.
+func shortestPeriod(rules []platform.RetentionRule, dataTypes ...string) (days int64) {
+	for _, r := range rules {
+		if retentionScope(&r) == "" && slices.Contains(dataTypes, r.DataType) && (days == 0 || r.MaximumAge < days) {
+			days = r.MaximumAge
+		}
+	}
+	return days
 }
 
 func saveRetention(v *web.Visit) (forms.APIChange, error) {
