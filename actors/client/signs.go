@@ -2,7 +2,7 @@ package client
 
 import (
 	"dormouse/actors/endpoint"
-	"dormouse/actors/session"
+	"dormouse/actors/internal/conn"
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
 )
@@ -50,11 +50,6 @@ func contactMayUse(env *endpoint.Env, id ids.Endpoint, stored []byte, sign wire.
 	if err := c.LoadSecret(env.State, env.Shards.Of(id), key); err != nil {
 		return true
 	}
-	secret, err := env.Seal.Open(nil, c.Secret, endpoint.SealPlace(wire.ClassContact, key))
-	if err != nil {
-		return true
-	}
-	defer clear(secret)
-	s, err := session.ParseSecret(secret)
-	return err != nil || s.ParseState(c.Session) != nil || s.HasLocal && wire.CIDSign(s.Local) == sign
+	own, err := conn.OpenCIDSign(env.Seal, c.Secret, endpoint.SealPlace(wire.ClassContact, key))
+	return err != nil || own == sign
 }

@@ -76,6 +76,15 @@ func OpenProof(sealer Sealer, secret, data []byte) ([]byte, error) {
 	return live.Proof, nil
 }
 
+// OpenCIDSign is like [OpenProof], but returns the sign of the session's Connection ID, or the zero Sign if it has none.
+func OpenCIDSign(sealer Sealer, secret, data []byte) (wire.Sign, error) {
+	live, err := openSecret(sealer, secret, data, nil)
+	if err != nil || !live.HasLocal {
+		return wire.Sign{}, err
+	}
+	return wire.CIDSign(live.Local), nil
+}
+
 // openSecret decrypts a secret into scratch, parses it and erases the decrypted bytes.
 func openSecret(sealer Sealer, secret, data, scratch []byte) (*session.Session, error) {
 	plain, err := sealer.Open(scratch, secret, data)
