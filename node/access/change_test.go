@@ -286,6 +286,15 @@ func TestAudit(t *testing.T) {
 	if err := w.write(ctx, access.Deed{By: ann, Record: access.Record{Activity: "y"}}); err != nil {
 		t.Fatal(err)
 	}
+	door, _ := w.group.Door()
+	door.Env.Clock = hourAhead{}
+	if err := w.Sweep(ctx); err != nil {
+		t.Fatal(err)
+	}
+	if list, err = w.Audit(&ann, 0, 1000); err != nil || len(list) == 1 {
+		t.Errorf("a wrong clock has left %d entries, %v", len(list), err)
+	}
+	door.Env.Clock = nil
 	if err := w.Sweep(ctx); err != nil {
 		t.Fatal(err)
 	}
@@ -293,6 +302,12 @@ func TestAudit(t *testing.T) {
 		t.Errorf("%d, %v", len(list), err)
 	}
 }
+
+// hourAhead is the endpoint.Clock of a node whose wall clock has jumped forward by an hour.
+type hourAhead struct{}
+
+func (hourAhead) MaintenanceTime(now time.Time) time.Time { return now.Add(-time.Hour) }
+func (hourAhead) RecordTime(now time.Time) time.Time      { return now }
 
 // TestOneChangeAtATime: of many that saw the same revision one is made.
 func TestOneChangeAtATime(t *testing.T) {

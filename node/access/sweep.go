@@ -54,7 +54,11 @@ func (c *change) sweepLocks() error {
 func (c *change) sweepTokens() error {
 	return c.Scan(wire.ClassToken, []byte{'i'}, nil, false, func(key, value []byte) (bool, error) {
 		t, err := access.ParseToken(access.TokenOfKey(key), value)
-		if err == nil && !c.maintenanceTime().Before(t.Expires) {
+		now := c.maintenanceTime()
+		if t.Session { // expired sessions count towards the tenant's limit, so keeping them could prevent logins
+			now = c.Now
+		}
+		if err == nil && !now.Before(t.Expires) {
 			c.dropToken(&t)
 		}
 		return c.Batch.Len() < maxSwept, err
@@ -72,7 +76,7 @@ func (c *change) sweepAudit() error {
 	})
 }
 
-// maintenanceTime returns the time by which records are deleted. A token is rejected by the wall clock, but its record
+// maintenanceTime returns the time by which records are deleted. An API token is rejected by the wall clock, but its record
 // stays until this time, so that the token works again after a clock that ran ahead has been corrected.
 func (c *change) maintenanceTime() time.Time {
 	door, _ := c.group.Door()
