@@ -1,11 +1,13 @@
 package app
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"log/slog"
 	"net"
 	"net/netip"
+	"runtime"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -254,6 +256,7 @@ func (a *App) openShell(o Options) (err error) {
 		Tenant:   a.tenantOfHandle,
 		Events:   a.shellEvents(),
 		MaxAwake: a.config.MaxAwake,
+		Loops:    cmp.Or(a.config.Loops, runtime.GOMAXPROCS(0)), // see docs/decisions/run-loops.md
 		Idle:     o.Idle,
 
 		ContactBytes: int(a.memory.Contacts),

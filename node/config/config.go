@@ -151,6 +151,8 @@ type Config struct {
 	// beyond it the longest idle one goes. Each costs about 2.4 kB, 4.5 kB with a
 	// DTLS session.
 	MaxAwake int
+	// Loops is the number of goroutines that process devices; 0 derives it from the processors.
+	Loops int
 	// DecoderTargets are the networks beside the public Internet in which decoder services may
 	// be, as decoder.ParseTargets reads them; "": none.
 	DecoderTargets string

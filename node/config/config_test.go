@@ -114,6 +114,7 @@ var samples = map[string]struct {
 	"oidc-user-claim":        {"email", "email", func(c Config) bool { return c.OIDCUserClaim == "email" }},
 	"log-level":              {"DEBUG", "debug", func(c Config) bool { return c.LogLevel == slog.LevelDebug }},
 	"cache":                  {"65536KiB", "64MiB", func(c Config) bool { return c.Cache == 64<<20 }},
+	"loops":                  {"4", "4", func(c Config) bool { return c.Loops == 4 }},
 	"max-awake":              {"500", "500", func(c Config) bool { return c.MaxAwake == 500 }},
 	"public-url":             {"https://iot.example/a/", "https://iot.example/a", func(c Config) bool { return c.PublicURL == "https://iot.example/a" }},
 	"changes-keep-read":      {"90s", "1m30s", func(c Config) bool { return c.Changes.KeepRead == 90*time.Second }},

@@ -64,13 +64,29 @@ func Plan(limit int64, cache Size) Memory {
 	return m
 }
 
+// Without a limit, a node may share the machine with other programs and nodes, so its cache gets a smaller share.
+const machineCacheShare, maxMachineCache = 32, 4 << 30
+
+// machineCache returns the default size of the cache on a machine with so many bytes of memory and no limit.
+func machineCache(total uint64) Size {
+	return Size(min(max(total/machineCacheShare, freeCache), maxMachineCache))
+}
+
+// planUnlimited is Plan for a node without a memory limit.
+func planUnlimited(cache Size) Memory {
+	if total, err := memlimit.FromSystem(); err == nil && cache == 0 {
+		cache = machineCache(total)
+	}
+	return Plan(0, cache)
+}
+
 // ApplyMemory reads the control group's limit, divides it, and sets GOMEMLIMIT
 // unless the environment has it. Without a limit nothing is set, nor where it cannot
 // be read, as in namespaces that do not show control groups: that is logged.
 func ApplyMemory(cache Size, logger *slog.Logger) (Memory, error) {
 	limit, err := memlimit.FromCgroup()
 	if errors.Is(err, memlimit.ErrNoLimit) || errors.Is(err, memlimit.ErrCgroupsNotSupported) || errors.Is(err, memlimit.ErrNoCgroup) {
-		return Plan(0, cache), nil
+		return planUnlimited(cache), nil
 	}
 	if err != nil {
 		logger.Warn("cannot read the memory limit of the control group, so no limit is assumed; set GOMEMLIMIT to specify a limit", "error", err)
@@ -82,7 +98,7 @@ func ApplyMemory(cache Size, logger *slog.Logger) (Memory, error) {
 // applyLimit is ApplyMemory behind the control group.
 func applyLimit(limit uint64, cache Size, logger *slog.Logger) (Memory, error) {
 	if limit > 1<<46 { // some kernels write a huge number for "no limit"
-		return Plan(0, cache), nil
+		return planUnlimited(cache), nil
 	}
 	m := Plan(int64(limit), cache)
 	set, err := memlimit.Set(memlimit.WithProvider(memlimit.Limit(uint64(m.GoLimit))), memlimit.WithRatio(1), memlimit.WithLogger(logger))

@@ -85,3 +85,14 @@ func TestHugeHeap(t *testing.T) {
 		}
 	}
 }
+
+func TestCacheFollowsTheMachine(t *testing.T) {
+	for total, want := range map[uint64]Size{1 << 30: 96 << 20, 16 << 30: 512 << 20, 1 << 40: 4 << 30} {
+		if got := machineCache(total); got != want {
+			t.Errorf("of %d bytes: %v, want %v", total, got, want)
+		}
+	}
+	if m := planUnlimited(16 << 20); m != Plan(0, 16<<20) {
+		t.Errorf("with a cache that was set: %+v", m)
+	}
+}

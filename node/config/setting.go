@@ -122,8 +122,9 @@ var settings = slices.Concat(
 			show: func(c *Config) string { return strings.ToLower(c.LogLevel.String()) }},
 		setting{name: "cache", form: "SIZE", help: "amount of memory for caching stored data; " +
 			"up to three times this amount is used in addition to cache sleeping devices; " +
-			"auto derives the size from the memory limit", set: setCache, show: showCache},
+			"auto derives the size from the memory limit or the machine", set: setCache, show: showCache},
 		numbers("max-awake", "maximum number of devices that are fully loaded in memory", func(c *Config) *int { return &c.MaxAwake }),
+		numbers("loops", "number of run loops, which process devices in parallel; more loops help on a slow disk; 0 means one for each processor", func(c *Config) *int { return &c.Loops }),
 	),
 	under(firmwareTopic,
 		sizes("max-binary", "maximum size of a file in /inventory/binaries", func(c *Config) *Size { return &c.MaxBinary }),

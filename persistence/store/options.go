@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"runtime"
 
 	"github.com/cockroachdb/pebble/v2"
 	"github.com/cockroachdb/pebble/v2/bloom"
@@ -131,7 +132,7 @@ func (o Options) pebble(fs vfs.FS, logger pebble.Logger, listener *pebble.EventL
 		L0CompactionThreshold:       8,
 		L0StopWritesThreshold:       24,
 		FormatMajorVersion:          formatMajor,
-		CompactionConcurrencyRange:  func() (int, int) { return 1, 2 },
+		CompactionConcurrencyRange:  func() (int, int) { return 1, maxCompactions(runtime.GOMAXPROCS(0)) },
 	}
 	// Reads never start a compaction: records are found by point look-ups and
 	// short scans, and a read should cost the same whether or not it was made before.
@@ -146,6 +147,9 @@ func (o Options) pebble(fs vfs.FS, logger pebble.Logger, listener *pebble.EventL
 	}
 	return p
 }
+
+// maxCompactions returns how many compactions may run at once. Pebble runs more than one only while it is behind.
+func maxCompactions(processors int) int { return min(max(processors/2, 2), 8) }
 
 // tablesByClass ends a table where its class of records ends. Each message rewrites a contact, and
 // compactions would otherwise also rewrite the registrations and keys that lie around it.
