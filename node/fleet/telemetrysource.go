@@ -26,11 +26,15 @@ func (f *Fleet) TenantOf(id ids.Endpoint) (tenant string, known bool, err error)
 // the tenant, whose name must be in the form used in stored records. Source implements telemetry.Sources.
 func (f *Fleet) Source(tenant string, id ids.Object) (name string, device, found bool, err error) {
 	v := f.viewWithoutAlarms(tenant)
-	if _, device, err = v.records(id.Endpoint()); err != nil {
+	r, device, err := v.records(id.Endpoint())
+	if err != nil {
 		return "", false, false, err
 	}
-	m, found, err := v.object(id, time.Now())
-	return m.Name, device, found, err
+	if device {
+		return v.managedObject(r, time.Now()).Name, true, true, nil
+	}
+	m, found, err := v.other(id)
+	return m.Name, false, found, err
 }
 
 // viewWithoutAlarms returns a reader for a tenant's inventory that omits the alarm counts normally added to

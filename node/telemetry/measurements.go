@@ -150,7 +150,7 @@ func (s *Service) loadMeasurements(ctx context.Context, all []listed, source ids
 
 // showMeasurements converts stored measurements to their API form, and adds the names of their sources.
 func (s *Service) showMeasurements(all []listed) (shown []platform.Measurement, err error) {
-	names, shapes := map[ids.Object]string{}, map[string]*series.Shape{}
+	shapes := map[string]*series.Shape{}
 	for _, one := range all {
 		if one.Row == nil { // the measurement was deleted in the meantime
 			continue
@@ -171,16 +171,9 @@ func (s *Service) showMeasurements(all []listed) (shown []platform.Measurement, 
 		if err != nil {
 			return nil, err
 		}
-		var known bool
-		if m.Name, known = names[m.Source]; !known {
-			if m.Name, _, _, err = s.Sources.Source(s.tenant, m.Source); err != nil {
-				return nil, err
-			}
-			names[m.Source] = m.Name
-		}
 		shown = append(shown, m)
 	}
-	return shown, nil
+	return shown, s.addSourceNames(shown)
 }
 
 // unix converts t to Unix milliseconds, clamped to the range that stored keys can represent. If t is the zero
