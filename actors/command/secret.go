@@ -253,8 +253,13 @@ func (d *Device) blank(values []lwm2m.Node) {
 	if !d.BlankSecrets {
 		return
 	}
-	for i, n := range values {
-		if n.Value != nodes.Unreadable {
+	isSecret := false
+	for i := range values {
+		n := &values[i]
+		if i == 0 || n.Path != values[i-1].Path {
+			isSecret = d.Model.Secret(n.Path)
+		}
+		if isSecret && n.Value != nodes.Unreadable {
 			values[i].Value = d.Model.Blank(n.Path, n.Value)
 		}
 	}

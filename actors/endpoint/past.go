@@ -20,6 +20,7 @@ type mappedDevice struct {
 
 	arrival time.Time // when the values being mapped arrived
 	from    origin    // how they arrived
+	judged  resourceJudge
 	judge   func(lwm2m.Path, lwm2m.Stamp) reading.Verdict
 }
 
@@ -29,7 +30,9 @@ func newMappedDevice() *mappedDevice {
 	d.Version = func(object uint16) lwm2m.Version { return d.e.versionOf(object) }
 	d.Last = func(p lwm2m.Path) (lwm2m.Value, bool) { return d.e.readLastValue(p, d.fx.Fail) }
 	d.Judged = func(object uint16) bool { return rulesInForce(d.e, d.from.storedAt).Reads(object) }
-	d.judge = func(p lwm2m.Path, s lwm2m.Stamp) reading.Verdict { return d.e.judge(d.arrival, p, s, &d.from) }
+	d.judge = func(p lwm2m.Path, s lwm2m.Stamp) reading.Verdict {
+		return d.judged.judge(d.e, d.arrival, p, s, &d.from)
+	}
 	return d
 }
 
@@ -73,7 +76,7 @@ func (e *Endpoint) mappedDevice(fx *Effects) *mapping.Device {
 // reportingDevice is mappedDevice for the values of a message.
 func (e *Endpoint) reportingDevice(arrival time.Time, from *origin, fx *Effects) *mapping.Device {
 	d := e.mappedDevice(fx)
-	e.shard.device.arrival, e.shard.device.from = arrival, *from
+	e.shard.device.arrival, e.shard.device.from, e.shard.device.judged.path = arrival, *from, lwm2m.Path{}
 	d.Cause, d.Asked, d.Unreadable, d.Judge = from.cause, from.paths, from.unreadable, e.shard.device.judge
 	if from.lists != nil {
 		d.Gone = from.lists.gone

@@ -28,9 +28,16 @@ func (e *Endpoint) gatherReadings(arrival time.Time, nodes []lwm2m.Node) reading
 		return nil
 	}
 	all, first, ran := readings{}, int64(0), false
+	var (
+		r     *resourceReadings
+		last  knownValue
+		known bool
+	)
 	for i, n := range mapping.ApplyTimestamps(arrival, nodes, true) {
-		last, known := e.values[n.Path]
-		r := all[n.Path]
+		if i == 0 || n.Path != nodes[i-1].Path {
+			last, known = e.values[n.Path]
+			r = all[n.Path]
+		}
 		if r == nil {
 			r = &resourceReadings{Resource: reading.Resource{Last: last.Last, Known: known, LastStamp: last.Stamp}}
 			all[n.Path] = r
@@ -100,20 +107,40 @@ func (e *Endpoint) delivery(arrival time.Time, from *origin) reading.Message {
 // judge classifies a reading of p that has the timestamp s, for example as new or old. The message does not
 // have to contain that reading.
 func (e *Endpoint) judge(arrival time.Time, p lwm2m.Path, s lwm2m.Stamp, from *origin) reading.Verdict {
-	last, known := e.values[p]
-	r, stamp := reading.Resource{}, absoluteStamp(arrival, s)
-	if gathered := from.readings[p]; gathered != nil {
-		r = gathered.Resource
-		if s == 0 {
-			stamp = gathered.instanceStamp
-		}
+	return new(resourceJudge).judge(e, arrival, p, s, from)
+}
+
+// resourceJudge is like Endpoint.judge, but looks a resource up only once for consecutive readings. It serves one
+// message, and only until a last value changes.
+type resourceJudge struct {
+	resourceReadings
+	path    lwm2m.Path
+	message reading.Message
+}
+
+func (j *resourceJudge) judge(e *Endpoint, arrival time.Time, p lwm2m.Path, s lwm2m.Stamp, from *origin) reading.Verdict {
+	if p != j.path || p.IsRoot() {
+		j.lookUp(e, arrival, p, from)
 	}
+	t, stamp := timeOfReading(arrival, s), int64(0)
+	if s == 0 {
+		stamp = j.instanceStamp
+	} else if s >= lwm2m.RelativeBelow {
+		stamp = t.Stamp
+	}
+	return reading.Judge(t, stamp, &j.Resource, j.message)
+}
+
+func (j *resourceJudge) lookUp(e *Endpoint, arrival time.Time, p lwm2m.Path, from *origin) {
+	j.resourceReadings, j.path, j.message = resourceReadings{}, p, e.delivery(arrival, from)
+	j.message.Overtaken = j.message.Overtaken || from.lists.restoresRemoved(p)
+	if gathered := from.readings[p]; gathered != nil {
+		j.resourceReadings = *gathered
+	}
+	last, known := e.values[p]
 	if !known && p.Len() == 4 { // the resource may have been reported as empty since
 		last, known = e.values[p.Parent()]
 	}
 	// The last value may come from an earlier part of the same backlog.
-	r.Last.Time, r.Last.Distrusted, r.Known = last.Time, last.Distrusted, known
-	m := e.delivery(arrival, from)
-	m.Overtaken = m.Overtaken || from.lists.restoresRemoved(p)
-	return reading.Judge(timeOfReading(arrival, s), stamp, &r, m)
+	j.Last.Time, j.Last.Distrusted, j.Known = last.Time, last.Distrusted, known
 }

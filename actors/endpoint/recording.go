@@ -3,6 +3,7 @@ package endpoint
 import (
 	"hash/fnv"
 	"slices"
+	"sync"
 	"time"
 
 	"dormouse/actors/history"
@@ -80,7 +81,8 @@ func (e *Endpoint) recordAt(now, at time.Time, out *mapping.Result, seen recogni
 	message.Mixed = !e.flag(deviceTimeSetting)
 	var refused refusals
 	if len(out.Measurements) > 0 {
-		var few [2]history.Measurement
+		few := measurementBuffers.Get().(*measurementBuffer)
+		defer measurementBuffers.Put(few)
 		all := e.appendMeasurements(few[:0], out.Measurements)
 		err := r.MeasureAll(message, all, &fx.Batch, func(i int, o history.Outcome) {
 			_ = refused.count(o.Refused)
@@ -154,6 +156,11 @@ func openAlarms(e *Endpoint, fx *Effects) []*series.Alarm {
 	}
 	return alarms
 }
+
+// measurementBuffer holds the measurements of a message of the usual size.
+type measurementBuffer [128]history.Measurement
+
+var measurementBuffers = sync.Pool{New: func() any { return new(measurementBuffer) }}
 
 // appendMeasurements converts mapped measurements to the form that the recorder takes, and appends them to all.
 func (e *Endpoint) appendMeasurements(all []history.Measurement, mapped []mapping.Measurement) []history.Measurement {

@@ -109,8 +109,8 @@ func (e *Endpoint) pushed(now time.Time, m *coap.Message, fx *Effects) (values [
 // admitValues says why the values of a Send cannot be taken. A gateway need not list the objects of its end devices.
 func (e *Endpoint) admitValues(values []lwm2m.Node) (code coap.Code, reason string) {
 	if e.at.Gateway == 0 || len(e.common().Objects.Objects) > 0 {
-		for _, n := range values {
-			if n.Path.IsRoot() || !e.lists(n.Path.Object()) {
+		for i, n := range values {
+			if n.Path.IsRoot() || (i == 0 || n.Path != values[i-1].Path) && !e.lists(n.Path.Object()) {
 				return coap.NotFound, "the object of " + n.Path.String() + " is not in the device's registration"
 			}
 		}

@@ -89,10 +89,15 @@ func (e *Endpoint) newestValues(arrival time.Time, nodes []lwm2m.Node, from *ori
 	if areDistinctResources(nodes) {
 		return nodes
 	}
-	newest, places := make([]lwm2m.Node, 0, min(len(nodes), 64)), make(map[lwm2m.Path]int, min(len(nodes), 64))
-	isOld := func(n *lwm2m.Node) bool { return e.judge(arrival, n.Path, n.At, from).Kind == reading.Old }
+	newest, places := []lwm2m.Node(nil), map[lwm2m.Path]int{}
+	var j resourceJudge
+	isOld := func(n *lwm2m.Node) bool { return j.judge(e, arrival, n.Path, n.At, from).Kind == reading.Old }
+	i, found := 0, false
 	for _, n := range nodes {
-		switch i, found := places[n.Path]; {
+		if !found || newest[i].Path != n.Path {
+			i, found = places[n.Path]
+		}
+		switch {
 		case n.Path.Len() < 3:
 		case !found:
 			places[n.Path], newest = len(newest), append(newest, n)

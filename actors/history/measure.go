@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"math"
 	"slices"
+	"sync"
 
 	"dormouse/codec/series"
 	"dormouse/codec/wire"
@@ -26,6 +27,14 @@ type entry struct {
 	content uint64 // content hash for finding duplicates; see Message
 	free    int    // in the first entry of each time: the first unused sequence number
 }
+
+// workspace is the memory in which MeasureAll processes a message of the usual size.
+type workspace struct {
+	entries [128]entry
+	points  [128]series.Point
+}
+
+var workspaces = sync.Pool{New: func() any { return new(workspace) }}
 
 // Measure writes a measurement to b and returns its key. If the measurement is a duplicate, repeated is
 // true, nothing is written, and the key is that of the stored measurement. After an error, b must not
@@ -64,23 +73,29 @@ func (r *Recorder) MeasureAll(m *Message, all []Measurement, b *wire.Batch, done
 		if e := &entries[0]; r.isNewest(e.Time) && m.canSkipDuplicateSearch(e) { // fast path for the common case
 			r.noteDeviceTime(m, e)
 			done(0, Outcome{Key: series.Key{Device: r.place.Device, Time: e.Time}})
-			r.putRow(&e.Point, b)
+			r.putRows([]series.Point{e.Point}, b)
 			r.log.LogMeasurement(b, &all[0].Shape, &e.Point)
 			return nil
 		}
 	}
-	sorted, err := r.prepare(nil, all, b, done)
+	space := workspaces.Get().(*workspace)
+	defer workspaces.Put(space)
+	sorted, err := r.prepare(space.entries[:0], all, b, done)
 	if err != nil || len(sorted) == 0 {
 		return err
 	}
-	slices.SortFunc(sorted, func(a, b entry) int { return cmp.Or(cmp.Compare(a.Time, b.Time), cmp.Compare(a.index, b.index)) })
+	isSorted := true
 	for i := range sorted {
 		m.measured += len(sorted[i].Values)
+		isSorted = isSorted && (i == 0 || sorted[i-1].Time <= sorted[i].Time)
+	}
+	if !isSorted {
+		slices.SortFunc(sorted, func(a, b entry) int { return cmp.Or(cmp.Compare(a.Time, b.Time), cmp.Compare(a.index, b.index)) })
 	}
 	if err := r.lookUp(m, sorted); err != nil {
 		return err
 	}
-	points, err := r.assignKeys(m, sorted, done)
+	points, err := r.assignKeys(m, sorted, space.points[:0], done)
 	if err != nil {
 		return err
 	}
@@ -97,6 +112,8 @@ func (r *Recorder) MeasureAll(m *Message, all []Measurement, b *wire.Batch, done
 // the callback done with ErrTime.
 func (r *Recorder) prepare(entries []entry, all []Measurement, b *wire.Batch, done func(int, Outcome)) ([]entry, error) {
 	entries = slices.Grow(entries, len(all))
+	var shape *series.Shape // of the previous entry
+	var number uint32
 	for i := range all {
 		m := &all[i]
 		ms := m.Time.UnixMilli()
@@ -104,9 +121,12 @@ func (r *Recorder) prepare(entries []entry, all []Measurement, b *wire.Batch, do
 			done(i, Outcome{Refused: ErrTime})
 			continue
 		}
-		number, err := r.shapeNumber(&m.Shape, b)
-		if err != nil {
-			return nil, err
+		if shape == nil || !shape.Equal(&m.Shape) {
+			var err error
+			if number, err = r.shapeNumber(&m.Shape, b); err != nil {
+				return nil, err
+			}
+			shape = &m.Shape
 		}
 		row := series.Row{Shape: number, Values: m.Values, Other: m.Other}
 		if number == 0 {
@@ -218,10 +238,10 @@ func (r *Recorder) scanLookups(m *Message, times []lookup) (done int, err error)
 	return done + 1, nil
 }
 
-// assignKeys gives each new measurement a sequence number within its millisecond, and returns the points to
-// write. Duplicates are left out. It reports the outcome of every entry to the callback done.
-func (r *Recorder) assignKeys(m *Message, sorted []entry, done func(int, Outcome)) ([]series.Point, error) {
-	points, free := make([]series.Point, 0, len(sorted)), 0
+// assignKeys gives each new measurement a sequence number within its millisecond, and appends those to
+// write to points. Duplicates are left out. It reports the outcome of every entry to the callback done.
+func (r *Recorder) assignKeys(m *Message, sorted []entry, points []series.Point, done func(int, Outcome)) ([]series.Point, error) {
+	points, free := slices.Grow(points, len(sorted)), 0
 	for i := range sorted {
 		e := &sorted[i]
 		if i == 0 || e.Time != sorted[i-1].Time {
@@ -296,9 +316,7 @@ func (r *Recorder) write(points []series.Point, b *wire.Batch) error {
 		bucket := series.BucketOf(points[0].Time)
 		n := countBefore(points, series.Key{Time: bucket.End()})
 		if !fillsChunk(points[:n]) && r.takesRows(bucket) {
-			for i := range n {
-				r.putRow(&points[i], b)
-			}
+			r.putRows(points[:n], b)
 		} else if r.isNewest(points[0].Time) { // there is nothing to merge with
 			merger.putChunks(points[:n])
 		} else if err := merger.insert(points[:n]); err != nil {
@@ -308,18 +326,6 @@ func (r *Recorder) write(points []series.Point, b *wire.Batch) error {
 		points = points[n:]
 	}
 	return nil
-}
-
-// putRow writes one measurement to b as its own record (a row), and updates the device's history summary
-// ([Mark]).
-func (r *Recorder) putRow(p *series.Point, b *wire.Batch) {
-	var key [24]byte
-	r.scratch = p.Row.Append(r.scratch[:0])
-	r.pending.put(b, wire.ClassMeasurement, series.Key{Device: r.place.Device, Time: p.Time, N: p.N}.Append(key[:0], r.place.Tenant), r.scratch)
-	r.advance(p)
-	r.mark.Late = r.mark.Late || p.Time < r.mark.Last
-	r.mark.Rows = uint16(min(int(r.mark.Rows)+1, math.MaxUint16))
-	r.noteIfBusy()
 }
 
 // advance records p as the device's newest measurement in its history summary ([Mark]), unless the summary

@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"dormouse/codec/format"
 	"dormouse/codec/series"
 	"dormouse/codec/wire"
 	"dormouse/internal/testkit/seedtest"
@@ -48,7 +49,8 @@ func mergeMessages(t *testing.T, random *rand.Rand) error {
 	type reading struct{ ms, value int64 }
 	d := newDisk()
 	p, packer := Place{State: d, Device: 7}, &Packer{State: d}
-	r := &Recorder{place: p, packer: packer}
+	level := func() format.Level { return format.Fifth + format.Level(random.IntN(2)) } // with and without row groups
+	r := &Recorder{place: p, packer: packer, level: level}
 	var b wire.Batch
 	commit := func() { d.commit(&b); r.Committed(r.Written()) }
 	keys, stamped := map[series.Key]int64{}, map[reading]int{}
@@ -65,7 +67,11 @@ func mergeMessages(t *testing.T, random *rand.Rand) error {
 			}
 		case 3:
 			commit()
-			r = &Recorder{place: p, mark: r.mark, packer: packer}
+			r = &Recorder{place: p, mark: r.mark, packer: packer, level: level}
+		case 6:
+			if _, err := r.PackOpen(&b); err != nil {
+				return err
+			}
 		case 4, 5:
 			commit()
 		}

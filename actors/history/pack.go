@@ -10,15 +10,6 @@ import (
 	"dormouse/codec/wire"
 )
 
-// parsePoint decodes the key and value of a stored row. The result shares no memory with value.
-func parsePoint(key, value []byte) (k series.Key, p series.Point, err error) {
-	if k, _, err = series.ParseKey(key); err == nil {
-		err = series.ParseRow(append([]byte(nil), value...), &p.Row)
-	}
-	p.Time, p.N = k.Time, k.N
-	return k, p, err
-}
-
 // Packer compacts a shard's individually stored measurements (rows) into larger records (chunks). It works
 // through the closed time buckets, those that accept no new rows, one after another. Its progress is stored
 // in the shard, so it can resume where it stopped.
@@ -110,13 +101,15 @@ func (p *Packer) Step(budget int, batch *wire.Batch) (done bool, err error) {
 		if n := len(rows.points); n > 0 && k.Device != place.Device {
 			err = rows.packInto(place, batch)
 			whole = len(batch.Bytes())-size < budget && count < maxStepRows
-		} else if n > 0 && n%series.MaxChunk == 0 { // a step may end after each full chunk of a device
+		} else if n >= series.MaxChunk { // the next step continues with this device
 			whole = rows.bytes < budget/2 && count < maxStepRows
 		}
 		if whole = whole && rows.bytes < maxStepBytes; err != nil || !whole {
 			return false
 		}
-		place.Device, p.at, count = k.Device, append(p.at[:0], key...), count+1
+		n := series.CountRows(value)
+		k.N += uint16(n - 1)
+		place.Device, p.at, count = k.Device, k.Append(p.at[:0], tenant), count+n
 		err = rows.add(key, value)
 		return err == nil
 	})

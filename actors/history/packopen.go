@@ -41,7 +41,7 @@ func (p *Packer) TakeBusy() map[series.Tenant][]ids.Object {
 }
 
 // PackOpen packs the rows of a busy device in its newest time bucket, before that bucket is closed. It returns the
-// number of rows packed, which is at most two chunks' worth.
+// number of rows packed, which is at most about two chunks' worth.
 func (r *Recorder) PackOpen(b *wire.Batch) (int, error) {
 	bucket := series.BucketOf(r.mark.Last)
 	if r.mark.Rows < minBusyRows || bucket < r.packer.closed {
@@ -52,7 +52,7 @@ func (r *Recorder) PackOpen(b *wire.Batch) (int, error) {
 	isFull := false
 	err := p.State.Scan(p.Shard, wire.ClassMeasurement, from, to, false, func(key, value []byte) bool {
 		failed = rows.add(key, value)
-		isFull = len(rows.points) == maxBusyRows || rows.bytes >= maxStepBytes
+		isFull = len(rows.points) >= maxBusyRows || rows.bytes >= maxStepBytes
 		return failed == nil && !isFull
 	})
 	if err = cmp.Or(err, failed); err != nil {

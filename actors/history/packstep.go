@@ -1,7 +1,6 @@
 package history
 
 import (
-	"cmp"
 	"errors"
 	"slices"
 	"sync/atomic"
@@ -73,27 +72,6 @@ func (p *Packer) Finish(s *PackStep, batch *wire.Batch) error {
 
 // isStepping reports whether a step has begun whose writes may still be committed.
 func (p *Packer) isStepping() bool { return p.flying || p.step != nil && !p.step.isReleased.Load() }
-
-// rowBuffer collects the decoded rows of one device, with few allocations.
-type rowBuffer struct {
-	points []series.Point
-	bytes  int // the stored size of all rows that were ever added
-	values []series.Number
-	row    series.Row
-}
-
-// add decodes a stored row. The buffer shares no memory with value.
-func (b *rowBuffer) add(key, value []byte) error {
-	k, _, err := series.ParseKey(key)
-	if err = cmp.Or(err, series.ParseRow(value, &b.row)); err != nil {
-		return err
-	}
-	row, start := b.row, len(b.values)
-	b.values = append(b.values, row.Values...)
-	row.Values, row.Inline, row.Other = slices.Clip(b.values[start:]), slices.Clone(row.Inline), slices.Clone(row.Other)
-	b.points, b.bytes = append(b.points, series.Point{Time: k.Time, N: k.N, Row: row}), b.bytes+len(value)
-	return nil
-}
 
 // packInto merges the rows into the chunks of a device in a closed time bucket, and empties the buffer.
 func (b *rowBuffer) packInto(place Place, batch *wire.Batch) error {

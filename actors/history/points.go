@@ -82,14 +82,12 @@ func (p *Place) bucket(from, to int64, reverse bool, wanted Wanted, yield func(*
 	scan := p.State.Scan(p.Shard, wire.ClassMeasurement, p.key(from, 0), p.end(to), reverse, func(key, value []byte) bool {
 		k, _, bad := series.ParseKey(key)
 		if failed = bad; failed == nil {
-			failed = series.ParseRow(value, &row.Row)
+			failed = eachRow(k, value, reverse, &row, func() bool {
+				going = before(&row) && yield(&row, nil)
+				return going
+			})
 		}
-		if failed != nil {
-			return false
-		}
-		row.Time, row.N = k.Time, k.N
-		going = before(&row) && yield(&row, nil)
-		return going
+		return going && failed == nil
 	})
 	going = going && failed == nil && scan == nil
 	if going && !begun { // without rows there is nothing to merge, and pulling the packed points would be much slower
@@ -206,13 +204,8 @@ func (p *Place) groupStart(bucket, from int64) (key []byte, err error) {
 // returns nil if there is no such measurement.
 func (p *Place) pointAt(at series.Key) (point *series.Point, err error) {
 	key := p.key(at.Time, at.N)
-	value, found, err := p.State.Get(p.Shard, wire.ClassMeasurement, key, nil)
-	if err != nil {
-		return nil, err
-	}
-	if found {
-		point = &series.Point{Time: at.Time, N: at.N}
-		return point, series.ParseRow(value, &point.Row)
+	if point, err = p.rowAt(at); point != nil || err != nil {
+		return point, err
 	}
 	scan := p.State.Scan(p.Shard, wire.ClassChunk, p.key(series.BucketOf(at.Time).Start(), 0), append(key, 0), true, func(key, value []byte) bool {
 		var k series.Key

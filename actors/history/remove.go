@@ -62,11 +62,14 @@ func (r *Recorder) Remove(from, to int64, which func(*series.Point, *series.Shap
 func (p *Place) removeFrom(from, to int64, goes func(*series.Point) bool, read *int, b *wire.Batch) (behind int64, err error) {
 	start, end := p.key(from, 0), p.end(to)
 	scan := p.State.Scan(p.Shard, wire.ClassMeasurement, start, end, false, func(key, value []byte) bool {
-		var point series.Point
-		if _, point, err = parsePoint(key, value); err == nil && goes(&point) {
+		var rows []series.Point
+		rows, err = parseRows(key, value)
+		if stay := remaining(rows, goes, read); err == nil && len(stay) < len(rows) {
 			b.Delete(wire.ClassMeasurement, key)
+			for i := range stay { // the rest of a row group may have gaps
+				b.Put(wire.ClassMeasurement, p.key(stay[i].Time, stay[i].N), stay[i].Row.Append(nil))
+			}
 		}
-		*read += max(1, len(point.Values))
 		return err == nil
 	})
 	if err = cmp.Or(err, scan); err == nil {
@@ -81,19 +84,14 @@ func (p *Place) removeFrom(from, to int64, goes func(*series.Point) bool, read *
 			behind = k.Time
 			return false
 		}
-		var points, stay []series.Point
+		var points []series.Point
 		if err = bad; err == nil {
 			points, err = series.ParseChunk(append([]byte(nil), value...), k.Time, nil)
 		}
 		if err != nil {
 			return false
 		}
-		for i := range points {
-			if *read += max(1, len(points[i].Values)); !goes(&points[i]) {
-				stay = append(stay, points[i])
-			}
-		}
-		if len(stay) < len(points) {
+		if stay := remaining(points, goes, read); len(stay) < len(points) {
 			b.Delete(wire.ClassChunk, key)
 			if len(stay) > 0 {
 				b.Put(wire.ClassChunk, p.key(stay[0].Time, stay[0].N), series.AppendChunk(nil, stay))
@@ -102,4 +100,14 @@ func (p *Place) removeFrom(from, to int64, goes func(*series.Point) bool, read *
 		return true
 	})
 	return behind, cmp.Or(err, scan)
+}
+
+// remaining returns the points that the predicate does not select, and adds the number of all values to *read.
+func remaining(points []series.Point, goes func(*series.Point) bool, read *int) (stay []series.Point) {
+	for i := range points {
+		if *read += max(1, len(points[i].Values)); !goes(&points[i]) {
+			stay = append(stay, points[i])
+		}
+	}
+	return stay
 }

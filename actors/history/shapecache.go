@@ -68,7 +68,7 @@ func (r *Recorder) knownNumber(fingerprint uint64) uint32 {
 
 // remember notes a shape in the Mark, after the device's shapes have been read.
 func (r *Recorder) remember(k Known) {
-	if n := len(r.shapes); n <= maxKnownShapes || n > maxListLength || r.lists == nil || r.level == nil || r.level() < format.Sixth {
+	if n := len(r.shapes); n <= maxKnownShapes || n > maxListLength || r.lists == nil || !r.writesLevel(format.Sixth) {
 		r.mark.touch(k)
 		return
 	}

@@ -59,12 +59,10 @@ func (s *bucketScan) points(wanted Wanted, visit func(ids.Object, *series.Point)
 	}
 	var point series.Point
 	err := s.each(wire.ClassMeasurement, packer.at, func(k series.Key, value []byte) error {
-		if err := series.ParseRow(value, &point.Row); err != nil {
-			return err
-		}
-		point.Time, point.N = k.Time, k.N
-		s.stopped = !visit(k.Device, &point)
-		return nil
+		return eachRow(k, value, s.window.Reverse, &point, func() bool {
+			s.stopped = !visit(k.Device, &point)
+			return !s.stopped
+		})
 	})
 	if err != nil {
 		return err

@@ -83,8 +83,7 @@ func (s *step) parsePoints(class wire.Class, key, value []byte) ([]series.Point,
 		s.movedValues++
 		return nil, nil
 	}
-	_, point, err := parsePoint(key, value)
-	return []series.Point{point}, err
+	return parseRows(key, value)
 }
 
 // putPoints writes the measurements of one time bucket to the device's new tenant, omitting those that the

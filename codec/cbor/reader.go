@@ -1,10 +1,11 @@
 package cbor
 
 import (
-	"encoding/binary"
 	"errors"
 	"fmt"
 	"math"
+
+	"dormouse/codec/lwm2m"
 )
 
 // MaxDepth bounds the nesting of what Skip passes over.
@@ -74,9 +75,9 @@ func (r *Reader) head() (h head, err error) {
 	if len(r.b) < n {
 		return h, fmt.Errorf("%w: cut", ErrMalformed)
 	}
-	var wide [8]byte
-	copy(wide[8-n:], r.b[:n])
-	h.arg = binary.BigEndian.Uint64(wide[:])
+	for _, b := range r.b[:n] {
+		h.arg = h.arg<<8 | uint64(b)
+	}
 	r.b = r.b[n:]
 	return h, nil
 }
@@ -260,4 +261,35 @@ func (r *Reader) End() error {
 		return fmt.Errorf("%w: %d unexpected bytes after the last item", ErrMalformed, len(r.b))
 	}
 	return nil
+}
+
+// NextSmallInt reads the next item if it is an integer from -24 to 23, which takes one byte. It is much faster than Next.
+func (r *Reader) NextSmallInt() (n int64, ok bool) {
+	if len(r.b) == 0 || r.b[0]>>5 > majorNegative || r.b[0]&31 >= infoUint8 {
+		return 0, false
+	}
+	if n = int64(r.b[0] & 31); r.b[0]>>5 == majorNegative {
+		n = -1 - n
+	}
+	r.b = r.b[1:]
+	return n, true
+}
+
+// NextPlainNumber reads the next item if it is an integer of up to 63 bits or a float of 32 or 64 bits, without a tag.
+// It is much faster than Next and Item.Value.
+func (r *Reader) NextPlainNumber() (v lwm2m.Value, ok bool) {
+	before := r.b
+	switch h, err := r.head(); {
+	case err != nil || h.info == infoIndefinite:
+	case h.major == majorUint && h.arg <= math.MaxInt64:
+		return lwm2m.Integer(int64(h.arg)), true
+	case h.major == majorNegative && h.arg <= math.MaxInt64:
+		return lwm2m.Integer(-1 - int64(h.arg)), true
+	case h.major == majorSimple && h.info == simpleSingle:
+		return lwm2m.Float(float64(math.Float32frombits(uint32(h.arg)))), true
+	case h.major == majorSimple && h.info == simpleDouble:
+		return lwm2m.Float(math.Float64frombits(h.arg)), true
+	}
+	r.b = before
+	return v, false
 }

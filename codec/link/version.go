@@ -1,7 +1,7 @@
 package link
 
 import (
-	"slices"
+	"sort"
 
 	"dormouse/codec/lwm2m"
 )
@@ -32,7 +32,7 @@ func VersionOf(object uint16, listed lwm2m.Version, enabler lwm2m.Version) lwm2m
 // Version is the listed version of an object: that of its own link, else that
 // of one of its instances; zero where none is listed.
 func (l ObjectList) Version(object uint16) lwm2m.Version {
-	i, _ := slices.BinarySearchFunc(l.Objects, lwm2m.NewPath(object), func(o Object, p lwm2m.Path) int { return o.Path.Compare(p) })
+	i := sort.Search(len(l.Objects), func(i int) bool { return l.Objects[i].Path.Object() >= object })
 	for ; i < len(l.Objects) && l.Objects[i].Path.Object() == object; i++ {
 		if v := l.Objects[i].Version; !v.IsZero() {
 			return v

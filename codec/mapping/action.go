@@ -127,7 +127,6 @@ func (m *mapper) signal(n *lwm2m.Node, when Time) {
 	one := m.seriesName(n.Path, signalSeries, m.isFirst(n.Path, signalSeries))
 	one.Unit = signalSeries.Unit
 	x.add(one, value, n.Path)
-	m.link(len(m.Measurements) - 1)
 }
 
 // AppendOther appends the additional fields of a signal strength measurement (see Signal) to dst as one

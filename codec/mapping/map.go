@@ -25,6 +25,20 @@ type mapper struct {
 	shared      bool           // the message is a notification that contains several paths
 	unitsListed bool           // scratch.units has been filled
 
+	linked int // the number of measurements that have been added to kinds
+	latest int // index of the first of the measurements with the latest time
+
+	// A history has many values of one resource, so the last results of resource and seriesOf are kept.
+	defined struct {
+		path     lwm2m.Path
+		resource *protocol.Resource
+	}
+	named struct {
+		path   lwm2m.Path
+		series series.Series
+		type_  string
+	}
+
 	index int  // index in nodes of the value being mapped
 	news  news // how that value relates to earlier values
 
@@ -152,7 +166,10 @@ func (m *mapper) isJudged(p lwm2m.Path) bool {
 func expand(text string, p lwm2m.Path) string { return protocol.Expand(text, p.Instance()) }
 
 func (m *mapper) resource(p lwm2m.Path) *protocol.Resource {
-	return m.device.Protocols.Resource(p, m.version(p))
+	if p != m.defined.path {
+		m.defined.path, m.defined.resource = p, m.device.Protocols.Resource(p, m.version(p))
+	}
+	return m.defined.resource
 }
 
 // version returns the version of p's object on the device, or the zero Version if it is unknown.

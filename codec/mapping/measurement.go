@@ -1,6 +1,8 @@
 package mapping
 
 import (
+	"slices"
+
 	"dormouse/codec/lwm2m"
 	"dormouse/codec/notation"
 	"dormouse/codec/protocol"
@@ -32,16 +34,22 @@ func (m *mapper) measurement(n *lwm2m.Node, when Time, mapping *protocol.Mapping
 		m.raiseProblem(failed, n, when, "is not a number")
 		return
 	}
-	to := mapping.Measurement
-	one, type_ := m.seriesName(n.Path, to, m.isFirst(n.Path, to)), expand(to.Type, n.Path)
+	one, type_ := m.seriesOf(n.Path, mapping.Measurement)
 	one.Unit = m.unit(n, mapping)
 	x := m.findJoinableMeasurement(when, type_, &one, n.Path)
 	if x == nil {
 		x = m.newMeasurement(n.Path, when, type_)
-		m.link(len(m.Measurements) - 1)
 	}
 	x.Unproven = x.Unproven || when.Unproven
 	x.add(one, value, n.Path)
+}
+
+// seriesOf returns the series, without its unit, and the measurement type for a value of the resource p.
+func (m *mapper) seriesOf(p lwm2m.Path, to *protocol.Measurement) (series.Series, string) {
+	if p != m.named.path {
+		m.named.path, m.named.series, m.named.type_ = p, m.seriesName(p, to, m.isFirst(p, to)), expand(to.Type, p)
+	}
+	return m.named.series, m.named.type_
 }
 
 func (x *Measurement) add(s series.Series, v series.Number, from lwm2m.Path) {
@@ -50,16 +58,18 @@ func (x *Measurement) add(s series.Series, v series.Number, from lwm2m.Path) {
 
 // newMeasurement appends an empty measurement to the result and returns it. It reuses the slices left
 // over from the previous message.
-func (r *Result) newMeasurement(p lwm2m.Path, when Time, type_ string) *Measurement {
-	n := len(r.Measurements)
-	var old Measurement
-	if n < cap(r.Measurements) {
-		old = r.Measurements[:n+1][n]
+func (m *mapper) newMeasurement(p lwm2m.Path, when Time, type_ string) *Measurement {
+	n := len(m.Measurements)
+	if n > 0 && when.At.After(m.Measurements[m.latest].At) {
+		m.latest = n
 	}
-	r.Measurements = append(r.Measurements, Measurement{
-		Time: when, Path: p, Shape: series.Shape{Type: type_, Series: old.Shape.Series[:0]}, Values: old.Values[:0], from: old.from[:0], before: -1,
-	})
-	return &r.Measurements[n]
+	m.Measurements = slices.Grow(m.Measurements, 1)[:n+1]
+	x := &m.Measurements[n]
+	names, values, from := x.Shape.Series[:0], x.Values[:0], x.from[:0]
+	*x = Measurement{}
+	x.Time, x.Path, x.before = when, p, -1
+	x.Shape.Type, x.Shape.Series, x.Values, x.from = type_, names, values, from
+	return x
 }
 
 // maxLinearSearch is the maximum number of entries that are searched linearly, for example when looking for an existing
@@ -80,14 +90,19 @@ func (x *Measurement) kind() measurementKind {
 // belongs to the series s and comes from the given path. It returns the newest suitable measurement with the
 // given type and time, or nil if a new measurement is needed.
 func (m *mapper) findJoinableMeasurement(when Time, type_ string, s *series.Series, from lwm2m.Path) *Measurement {
-	if len(m.Measurements) <= maxLinearSearch {
-		for i := len(m.Measurements) - 1; i >= 0; i-- {
+	first := 0
+	if len(m.Measurements) > maxLinearSearch && !when.At.Before(m.Measurements[m.latest].At) {
+		first = m.latest // a history is mapped in the order of time, and needs no index
+	}
+	if len(m.Measurements)-first <= maxLinearSearch {
+		for i := len(m.Measurements) - 1; i >= first; i-- {
 			if x := &m.Measurements[i]; x.Shape.Type == type_ && x.At.Equal(when.At) && x.Device.Equal(when.Device) && x.takes(s, from) {
 				return x
 			}
 		}
 		return nil
 	}
+	m.link()
 	kind := (&Measurement{Time: when, Shape: series.Shape{Type: type_}}).kind()
 	i, ok := m.kinds[kind]
 	for steps := 0; ok && i >= 0 && steps < maxLinearSearch; steps++ {
@@ -99,22 +114,17 @@ func (m *mapper) findJoinableMeasurement(when Time, type_ string, s *series.Seri
 	return nil
 }
 
-// link adds the measurement at index i to the m.kinds index. The index is built only once the result
-// has too many measurements for a linear search.
-func (m *mapper) link(i int) {
-	if i < maxLinearSearch {
-		return
-	}
-	from := i
+// link brings the m.kinds index up to date. The index is built only when a search needs it.
+func (m *mapper) link() {
 	if m.kinds == nil {
-		m.kinds, from = make(map[measurementKind]int), 0
+		m.kinds = make(map[measurementKind]int)
 	}
-	for ; from <= i; from++ {
-		kind := m.Measurements[from].kind()
+	for ; m.linked < len(m.Measurements); m.linked++ {
+		kind := m.Measurements[m.linked].kind()
 		if before, ok := m.kinds[kind]; ok {
-			m.Measurements[from].before = before
+			m.Measurements[m.linked].before = before
 		}
-		m.kinds[kind] = from
+		m.kinds[kind] = m.linked
 	}
 }
 

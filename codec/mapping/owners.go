@@ -142,6 +142,9 @@ func (m *mapper) owner(p lwm2m.Path, to *protocol.Measurement) *owner {
 	}
 	i, ok := slices.BinarySearchFunc(m.owners.list, sourceOf(p).resource(), func(o owner, r uint32) int { return cmp.Compare(o.resource(), r) })
 	if !ok {
+		if len(m.owners.list) == 1 {
+			m.owners.list = slices.Grow(m.owners.list, 7)
+		}
 		m.owners.list = slices.Insert(m.owners.list, i, owner{source: m.findOwner(p, to)})
 	}
 	return &m.owners.list[i]

@@ -142,6 +142,9 @@ func (m *mapper) repeat(p lwm2m.Path) *repeat {
 	if len(m.repeated) == 0 {
 		return nil
 	}
+	if m.repeated[0].path == p {
+		return &m.repeated[0]
+	}
 	i, ok := slices.BinarySearchFunc(m.repeated, p, func(r repeat, p lwm2m.Path) int { return r.path.Compare(p) })
 	if !ok {
 		return nil

@@ -110,3 +110,6 @@ func repair(v lwm2m.Value) lwm2m.Value {
 	}
 	return lwm2m.String(text)
 }
+
+// Expect reserves memory for about n nodes. The number may come from a payload, so it is believed only up to a limit.
+func (l *List) Expect(n int) { l.nodes = slices.Grow(l.nodes, min(n, 256)) }

@@ -2,6 +2,8 @@ package senml
 
 import (
 	"fmt"
+	"math"
+	"time"
 
 	"dormouse/codec/cbor"
 	"dormouse/codec/lwm2m"
@@ -11,6 +13,9 @@ import (
 // of any width, tags on times, labels as numbers or text.
 func DecodeCBOR(base lwm2m.Path, payload []byte, root string, types lwm2m.Types) ([]lwm2m.Node, error) {
 	r := newResolver(base, root, types)
+	if pack, err := cbor.NewReader(payload).Next(); err == nil && pack.Kind == cbor.KindArray {
+		r.list.Expect(int(pack.Num))
+	}
 	return r.result(readCBOR(payload, r.add))
 }
 
@@ -90,6 +95,9 @@ func readPairs(r *cbor.Reader, rec *record) error {
 }
 
 func readLabel(r *cbor.Reader) (label, error) {
+	if n, ok := r.NextSmallInt(); ok {
+		return numberLabel(n), nil
+	}
 	key, err := r.Next()
 	if err != nil {
 		return labelOther, err
@@ -105,6 +113,16 @@ func readLabel(r *cbor.Reader) (label, error) {
 }
 
 func readPair(r *cbor.Reader, rec *record, l label) error {
+	if rest := *r; l == labelValue || l == labelTime { // a history consists of these two
+		switch v, ok := rest.NextPlainNumber(); {
+		case ok && l == labelValue:
+			*r = rest
+			return rec.setValue(l, scalar{value: v})
+		case ok && v.Kind() == lwm2m.KindInteger && -math.MaxUint32 <= v.Int() && v.Int() <= math.MaxUint32:
+			*r, rec.time = rest, lwm2m.Stamp(v.Int()*int64(time.Second))
+			return nil
+		}
+	}
 	item, err := r.Next()
 	if err != nil {
 		return err

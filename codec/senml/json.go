@@ -1,6 +1,7 @@
 package senml
 
 import (
+	"bytes"
 	"encoding/base64"
 	"errors"
 	"fmt"
@@ -15,6 +16,7 @@ import (
 // the order of their records; one path may have several, told apart by stamps.
 func DecodeJSON(base lwm2m.Path, payload []byte, root string, types lwm2m.Types) ([]lwm2m.Node, error) {
 	r := newResolver(base, root, types)
+	r.list.Expect(bytes.Count(payload, []byte{'{'}))
 	return r.result(readJSON(payload, r.add))
 }
 

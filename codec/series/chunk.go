@@ -41,13 +41,14 @@ const chunkVersion = 1
 //	         decimals; or 9, then each number encoded separately
 func AppendChunk(dst []byte, points []Point) []byte {
 	dst = binary.AppendUvarint(append(dst, chunkVersion), uint64(len(points)-1))
-	dst = appendBytes(dst, appendTimes(nil, points))
-	dst = appendBytes(dst, appendNs(nil, points))
+	var buffer [512]byte
+	dst = appendBytes(dst, appendTimes(buffer[:0], points))
+	dst = appendBytes(dst, appendNs(buffer[:0], points))
 	kinds, which := kindsOf(points)
 	dst = appendBytes(dst, appendKinds(nil, kinds, which))
 	dst = appendBytes(dst, appendOthers(nil, points))
 	dst = appendBytes(dst, appendDevice(nil, points))
-	var column []Number
+	column := make([]Number, 0, 128)
 	for k, kind := range kinds {
 		for c := range kind.Values {
 			column = column[:0]
@@ -56,7 +57,7 @@ func AppendChunk(dst []byte, points []Point) []byte {
 					column = append(column, points[i].Values[c])
 				}
 			}
-			dst = appendBytes(dst, appendColumn(nil, column))
+			dst = appendBytes(dst, appendColumn(buffer[:0], column))
 		}
 	}
 	return dst
@@ -78,7 +79,8 @@ func appendTimes(dst []byte, points []Point) []byte {
 // timestamp. It returns nil if N is 0 in all rows.
 func appendNs(dst []byte, points []Point) []byte {
 	some := false
-	for _, p := range points {
+	for i := range points {
+		p := &points[i]
 		some = some || p.N != 0
 		dst = binary.AppendUvarint(dst, uint64(p.N))
 	}
@@ -195,7 +197,7 @@ func (n Number) scaled(places uint8) (m int64, ok bool) {
 	}
 	const room = math.MaxInt64 / 4 // leaves room for sums and differences
 	m, by := int64(n.bits), powers[places-n.kind]
-	if m > room/by || m < -room/by {
+	if magnitude(m) > 1<<32 && (m > room/by || m < -room/by) { // the first test avoids slow divisions
 		return 0, false
 	}
 	return m * by, true

@@ -56,7 +56,22 @@ func Float(v float64) (Number, error) {
 	if math.Abs(v) < 1<<24 && float64(float32(v)) == v {
 		size = 32
 	}
+	if n, ok := shortDecimal(v, size); ok {
+		return n, nil
+	}
 	return parseNumber(strconv.FormatFloat(v, 'e', -1, size))
+}
+
+// shortDecimal converts a float of the given size without formatting it, if it has at most three decimal places. A
+// decimal that rounds to v is the only one of its length if it has at most 6 digits for 32 bits, or 15 for 64 bits.
+func shortDecimal(v float64, size int) (n Number, ok bool) {
+	abs := math.Abs(v)
+	thousandths := math.Floor(abs*1000 + 0.5)
+	nearest := thousandths / 1000
+	if size == 64 && abs < 1e12 && nearest == abs || size == 32 && abs < 1e3 && float32(nearest) == float32(abs) {
+		return decimal(uint64(thousandths), 3, v < 0)
+	}
+	return n, false
 }
 
 // ParseNumber parses a JSON number, and returns ErrNumber for other text. Integers of up to 64 bits and

@@ -20,7 +20,7 @@ type Row struct {
 const (
 	rowOther = 1 << iota
 	rowDevice
-	rowLater // reserved for a later format version
+	rowGroup // the record is not a row, but a group of rows; see AppendGroup
 
 	rowFlags = iota
 )
@@ -60,7 +60,7 @@ func appendBytes(dst, b []byte) []byte {
 func ParseRow(b []byte, r *Row) error {
 	f := wire.NewFields(b)
 	head := f.Uvarint()
-	if f.CutOff() || head&rowLater != 0 || head>>rowFlags > maxShape {
+	if f.CutOff() || head&rowGroup != 0 || head>>rowFlags > maxShape {
 		return ErrRecord
 	}
 	*r = Row{Shape: uint32(head >> rowFlags), Values: r.Values[:0]}

@@ -4,14 +4,16 @@ import "time"
 
 // firstTrusted is the earliest plausible timestamp. A device's clock that was never set starts in 1970,
 // 1980 or 2000, so timestamps are trusted from the year 2001 up to one day in the future.
-var firstTrusted = time.Date(2001, 1, 1, 0, 0, 0, 0, time.UTC)
+var firstTrusted = time.Date(2001, 1, 1, 0, 0, 0, 0, time.UTC).Unix()
 
 const day = int64(24 * time.Hour)
 
 // Trusted reports whether a device's timestamp is plausible: not before the year 2001, and at most one
 // day after its arrival.
 func Trusted(stamp, arrival time.Time) bool {
-	return !stamp.Before(firstTrusted) && stamp.Sub(arrival) <= time.Duration(day)
+	seconds := stamp.Unix() // this is several times faster than Time.Sub
+	excess := seconds - arrival.Unix() - day/int64(time.Second)
+	return seconds >= firstTrusted && (excess < 0 || excess == 0 && stamp.Nanosecond() <= arrival.Nanosecond())
 }
 
 // Time holds the times at which a reading was taken and at which it arrived, in Unix nanoseconds.

@@ -64,6 +64,8 @@ func TestBudget(t *testing.T) {
 		}{
 			{"update", "", (*device).update},
 			{"send", "", (*device).send},
+			{"send-of-8", "", (*device).sendEight},
+			{"upload-of-96", "", (*device).upload},
 			{"notification", `,"autoObserve":true`, (*device).notification},
 		} {
 			row := fmt.Sprintf("%s-%d-nodes", kind.name, nodes)
@@ -130,7 +132,8 @@ func measure(t *testing.T, nodes int, mapping string, message func(*device) *coa
 func recordTemperature(t *testing.T, more string) *protocol.Set {
 	objects := model.Core().Objects()
 	o := objects[slices.IndexFunc(objects, func(o *model.Object) bool { return o.ID == temperature.Object() })]
-	mappings, err := protocol.ParseMappings([]byte(`{"5700":{"measurement":{"type":"heat","series":"heat.T","unit":"C"}`+more+`}}`), o)
+	const extreme = `{"measurement":{"type":"least{instance}","series":"heat.least","unit":"C"}}` // a type for each sensor of sendEight
+	mappings, err := protocol.ParseMappings([]byte(`{"5601":`+extreme+`,"5700":{"measurement":{"type":"heat","series":"heat.T","unit":"C"}`+more+`}}`), o)
 	check(t, err)
 	return protocol.NewSet(nil, &protocol.Uploads{
 		Objects: []*model.Object{o}, Mappings: map[protocol.Key]protocol.Mappings{protocol.KeyOf(o): mappings},

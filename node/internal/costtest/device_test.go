@@ -80,9 +80,33 @@ func (d *device) update() *coap.Message {
 }
 
 func (d *device) send() *coap.Message {
+	return d.withReading(d.emptySend())
+}
+
+func (d *device) emptySend() *coap.Message {
 	m := d.confirmable(coap.POST)
 	m.AddPath("dp")
-	return d.withReading(m)
+	return m
+}
+
+// sendEight returns a Send of eight values, each of which becomes a measurement of its own type.
+func (d *device) sendEight() *coap.Message {
+	values := make([]lwm2m.Node, 8)
+	for i := range values {
+		values[i] = lwm2m.Node{Path: lwm2m.NewPath(3303, uint16(i), 5601), Value: lwm2m.Float(10.5 + float64(d.messageID))}
+	}
+	return d.withValues(d.emptySend(), lwm2m.Path{}, values...)
+}
+
+// upload returns a Send of 96 varying readings, which follow those of the device's previous upload.
+func (d *device) upload() *coap.Message {
+	values := make([]lwm2m.Node, 96)
+	for i := range values {
+		n := int(d.messageID)*len(values) + i
+		at := time.Date(2026, 12, 31, 0, n, 0, 0, time.UTC)
+		values[i] = lwm2m.Node{Path: temperature, Value: lwm2m.Float(float64(80+n*n%37) / 4), At: lwm2m.Stamp(at.UnixNano())}
+	}
+	return d.withValues(d.emptySend(), temperature, values...)
 }
 
 func (d *device) notification() *coap.Message {
@@ -94,8 +118,11 @@ func (d *device) notification() *coap.Message {
 
 // withReading makes a new temperature the payload of m.
 func (d *device) withReading(m *coap.Message) *coap.Message {
-	reading := lwm2m.Node{Path: temperature, Value: lwm2m.Float(20.5 + float64(d.messageID))}
-	payload, err := senml.AppendCBOR(nil, lwm2m.Path{}, []lwm2m.Node{reading}, "")
+	return d.withValues(m, lwm2m.Path{}, lwm2m.Node{Path: temperature, Value: lwm2m.Float(20.5 + float64(d.messageID))})
+}
+
+func (d *device) withValues(m *coap.Message, base lwm2m.Path, values ...lwm2m.Node) *coap.Message {
+	payload, err := senml.AppendCBOR(nil, base, values, "")
 	check(d.cluster.t, err)
 	m.AddUint(coap.OptContentFormat, uint32(lwm2m.FormatSenMLCBOR))
 	m.Payload = payload

@@ -78,7 +78,10 @@ func (s *shardHeads) notePut(w *wire.Write) {
 		return
 	}
 	if w.Class == wire.ClassMeasurement {
-		h.add(key)
+		for range series.CountRows(w.Value) {
+			h.add(key)
+			key.N++
+		}
 	} else if h.addChunk(key, w.Value) != nil {
 		s.dropLocked(h) // the next scan reports the damaged chunk
 	}

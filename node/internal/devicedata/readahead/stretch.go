@@ -63,7 +63,10 @@ func (r *stretch) addRecord(w *wire.Write) error {
 		return err
 	}
 	if w.Class == wire.ClassMeasurement {
-		r.add(key)
+		for range series.CountRows(w.Value) {
+			r.add(key)
+			key.N++
+		}
 		return nil
 	}
 	points, err := series.ParseChunkBetween(w.Value, key.Time, from, last+1, func(uint32, int) bool { return false })

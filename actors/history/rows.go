@@ -1,0 +1,117 @@
+package history
+
+import (
+	"cmp"
+	"math"
+	"slices"
+
+	"dormouse/codec/format"
+	"dormouse/codec/series"
+	"dormouse/codec/wire"
+)
+
+// maxGroupValues limits the values in a row group, which is read as a whole.
+const maxGroupValues = 256
+
+// putRows writes sorted measurements to b as rows, and updates the device's history summary ([Mark]).
+func (r *Recorder) putRows(points []series.Point, b *wire.Batch) {
+	for len(points) > 0 {
+		n, first := r.groupLength(points), &points[0]
+		if n == 1 {
+			r.scratch = first.Row.Append(r.scratch[:0])
+		} else {
+			r.scratch = series.AppendGroup(r.scratch[:0], points[:n])
+		}
+		var key [24]byte
+		r.pending.put(b, wire.ClassMeasurement, series.Key{Device: r.place.Device, Time: first.Time, N: first.N}.Append(key[:0], r.place.Tenant), r.scratch)
+		r.advance(&points[n-1])
+		r.mark.Late = r.mark.Late || first.Time < r.mark.Last
+		r.mark.Rows = uint16(min(int(r.mark.Rows)+n, math.MaxUint16))
+		points = points[n:]
+	}
+	r.noteIfBusy()
+}
+
+// groupLength returns how many of the first points can share one record.
+func (r *Recorder) groupLength(points []series.Point) int {
+	if len(points) == 1 || !r.writesLevel(format.Sixth) {
+		return 1
+	}
+	n, values := 0, 0
+	for ; n < min(len(points), series.MaxGroup); n++ {
+		p := &points[n]
+		if values += len(p.Values); p.Time != points[0].Time || int(p.N) != int(points[0].N)+n || values > maxGroupValues || p.Other != nil || p.Shape == 0 {
+			break
+		}
+	}
+	return max(1, n)
+}
+
+func (r *Recorder) writesLevel(l format.Level) bool { return r.level != nil && r.level() >= l }
+
+// eachRow decodes the rows of the record with the key k into point, one after another, until visit returns false.
+// The point refers to the memory of the record.
+func eachRow(k series.Key, record []byte, reverse bool, point *series.Point, visit func() bool) error {
+	var few [8][]byte
+	rows := series.SplitRows(few[:0], record)
+	for i := range rows {
+		if reverse {
+			i = len(rows) - 1 - i
+		}
+		point.Time, point.N = k.Time, k.N+uint16(i)
+		if err := series.ParseRow(rows[i], &point.Row); err != nil || !visit() {
+			return err
+		}
+	}
+	return nil
+}
+
+// rowBuffer collects decoded rows, with few allocations.
+type rowBuffer struct {
+	points []series.Point
+	bytes  int // the stored size of all rows that were ever added
+	values []series.Number
+	next   series.Point
+}
+
+// add decodes the rows of a stored record. The buffer shares no memory with the record.
+func (b *rowBuffer) add(key, record []byte) error {
+	k, _, err := series.ParseKey(key)
+	if b.bytes += len(record); err != nil {
+		return err
+	}
+	return eachRow(k, record, false, &b.next, func() bool {
+		p, start := b.next, len(b.values)
+		b.values = append(b.values, p.Values...)
+		p.Values, p.Inline, p.Other = slices.Clip(b.values[start:]), slices.Clone(p.Inline), slices.Clone(p.Other)
+		b.points = append(b.points, p)
+		return true
+	})
+}
+
+// parseRows decodes the rows of a stored record. The result shares no memory with the record.
+func parseRows(key, record []byte) ([]series.Point, error) {
+	var b rowBuffer
+	err := b.add(key, record)
+	return b.points, err
+}
+
+// rowAt returns the row with the given key, or nil if there is no such row.
+func (p *Place) rowAt(at series.Key) (*series.Point, error) {
+	var rows []series.Point
+	key := p.key(at.Time, at.N)
+	record, found, err := p.State.Get(p.Shard, wire.ClassMeasurement, key, nil)
+	if err == nil && found {
+		rows, err = parseRows(key, record)
+	} else if err == nil && at.N > 0 { // it may belong to the row group before it
+		scan := p.State.Scan(p.Shard, wire.ClassMeasurement, p.key(at.Time, 0), key, true, func(key, record []byte) bool {
+			rows, err = parseRows(key, record)
+			return false
+		})
+		err = cmp.Or(err, scan)
+	}
+	if i := slices.IndexFunc(rows, func(row series.Point) bool { return row.N == at.N }); i >= 0 && err == nil {
+		return &rows[i], nil
+	}
+	return nil, err
+}
