@@ -123,8 +123,7 @@ func (r *Room) Hold(now time.Time, tenant string, decoders []string, j *Job, b *
 	if err := r.forgetCommitted(); err != nil {
 		return lost, err
 	}
-	r.last = ids.NextOperation(r.Shard, now, r.last)
-	p := Place{Queue: Queue{tenant, heldMark + strings.Join(decoders, heldMark)}, Due: now, ID: r.last}
+	p := Place{Queue: Queue{tenant, heldMark + strings.Join(decoders, heldMark)}, Due: now, ID: r.nextID(now)}
 	r.put(&p, j.Device, record, b)
 	r.held.recent = append(r.held.recent, recentPayload{p, record})
 	return lost, nil

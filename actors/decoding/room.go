@@ -150,6 +150,11 @@ func (r *Room) adjustCounts(p *Place, id ids.Object, record []byte, n int) {
 // limit, Add first evicts the queue's oldest dead letters. It returns ErrValue, ErrDevice or ErrTenant
 // if the job exceeds a limit.
 func (r *Room) Add(now time.Time, q Queue, j *Job, b *wire.Batch) error {
+	return r.AddDue(now, now, q, j, b)
+}
+
+// AddDue is like Add for a job whose time of arrival differs from the time at which it is due.
+func (r *Room) AddDue(arrival, due time.Time, q Queue, j *Job, b *wire.Batch) error {
 	if r.evicted = 0; len(j.Value) > MaxValue {
 		return ErrValue
 	}
@@ -163,10 +168,19 @@ func (r *Room) Add(now time.Time, q Queue, j *Job, b *wire.Batch) error {
 	if err := r.makeRoom(q, j.Inside, len(record), b); err != nil {
 		return err
 	}
-	r.last = ids.NextOperation(r.Shard, now, r.last)
-	p := Place{Queue: q, Due: now, ID: r.last}
+	p := Place{Queue: q, Due: due, ID: r.nextID(arrival)}
 	r.put(&p, j.Device, record, b)
 	return nil
+}
+
+// nextID returns the ID of a new job, which also records the job's arrival. IDs ascend, except after the correction of
+// a clock that was far ahead, because all later readings would otherwise be dated in the future.
+func (r *Room) nextID(arrival time.Time) ids.Operation {
+	if first := ids.NextOperation(r.Shard, arrival, 0); r.last.Time().Sub(first.Time()) > 24*time.Hour {
+		r.last = 0
+	}
+	r.last = ids.NextOperation(r.Shard, arrival, r.last)
+	return r.last
 }
 
 // Evicted returns the number of dead letters that the last call of Add removed to make room, even if

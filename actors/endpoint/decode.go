@@ -18,6 +18,7 @@ import (
 	"dormouse/codec/wire"
 	"dormouse/internal/domain/changelog"
 	"dormouse/internal/domain/dropped"
+	"dormouse/internal/util/timing"
 )
 
 // These are the prefixes of the alarm types that concern decoders.
@@ -43,7 +44,7 @@ func (e *Endpoint) decode(arrival, storedAt time.Time, out *mapping.Result, fx *
 			Device: e.id.Object(), Path: one.Path, At: one.At, Value: one.Bytes, Old: old,
 			Inside: e.decodesInside(one.Decoder),
 		}
-		err := room.Add(arrival, q, &job, &fx.Batch)
+		err := room.AddDue(arrival, timing.Min(arrival, storedAt), q, &job, &fx.Batch)
 		shard.NoteDropped(arrival, dropped.Note{
 			Tenant: q.Tenant, Cause: dropped.DecoderFull, Decoder: q.Decoder,
 			Work: dropped.Work{DeadLetters: room.Evicted()},

@@ -363,7 +363,7 @@ func (s *Shard) ForgetLost(failed error) {
 func (s *Shard) NextOperation(now time.Time) ids.Operation { return s.nextOperation(now) }
 
 func (s *Shard) nextOperation(now time.Time) ids.Operation {
-	s.lastOperation = ids.NextOperation(s.ID, now, s.lastOperation)
+	s.lastOperation = ids.NextOperation(s.ID, s.Env.IDTime(now), s.lastOperation)
 	return s.lastOperation
 }
 

@@ -28,3 +28,15 @@ func (e *Env) RecordTime(now time.Time) time.Time {
 	}
 	return e.Clock.RecordTime(now)
 }
+
+// maxIDJump is the largest unconfirmed jump of the wall clock that IDs follow.
+const maxIDJump = 35 * 24 * time.Hour
+
+// IDTime returns the time for an ID that must be greater than all earlier IDs, such as that of an operation or an
+// audit entry. One such ID from a clock that is years ahead would give all later IDs that date too.
+func (e *Env) IDTime(now time.Time) time.Time {
+	if trusted := e.MaintenanceTime(now); now.Sub(trusted) > maxIDJump {
+		return trusted
+	}
+	return e.RecordTime(now)
+}

@@ -189,3 +189,14 @@ func TestResume(t *testing.T) {
 		t.Errorf("with a malformed mark: %v", err)
 	}
 }
+
+func TestAnOutageOfAWrongClockIsForgotten(t *testing.T) {
+	now := time.Date(2027, 1, 1, 0, 0, 0, 0, time.UTC)
+	served := Served{Until: now}
+	served.Note(now.AddDate(2, 0, 0))
+	served.Mark(now.AddDate(2, 0, 0))
+	served.Note(now.Add(time.Minute))
+	if end := served.Outages.Defer(now.Add(time.Minute), now.Add(time.Hour)); !end.Equal(now.Add(time.Hour)) {
+		t.Errorf("a registration of an hour ends at %v", end)
+	}
+}

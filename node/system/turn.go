@@ -20,10 +20,11 @@ const maxWaiting = 64
 // records, not its own writes. All writes to Batch are committed atomically.
 type Change struct {
 	*Group
-	By    *access.Principal // nil if the node itself makes the change
-	Now   time.Time
-	Batch wire.Batch
-	tails map[string]access.Entry // the newest audit entry that this transaction has written, by tenant
+	By     *access.Principal // nil if the node itself makes the change
+	Now    time.Time
+	Batch  wire.Batch
+	idTime time.Time               // the time in the IDs of audit entries
+	tails  map[string]access.Entry // the newest audit entry that this transaction has written, by tenant
 }
 
 // Turn runs f as a transaction in the system group (the cluster-wide records), while no other transaction
@@ -44,6 +45,7 @@ func (g *Group) Turn(ctx context.Context, at owner.Here, by *access.Principal, f
 		return Elsewhere()
 	}
 	c := &Change{Group: g, By: by, Now: g.o.Now().Truncate(time.Millisecond)}
+	c.idTime = g.o.Door.Env.IDTime(c.Now)
 	if err := f(c); err != nil || c.Batch.Len() == 0 {
 		g.unlock()
 		return Refusal(err)
@@ -88,7 +90,7 @@ func (g *Group) unlock() { <-g.turns }
 // even if it is removed and created again.
 func (c *Change) Revision(tenant string) (uint64, error) {
 	last, _, err := c.Edge(tenant, true)
-	return uint64(access.NextAudit(c.Now, last.ID)), err
+	return uint64(access.NextAudit(c.idTime, last.ID)), err
 }
 
 // Expect returns backend.ErrConflict if a record's stored revision (the argument have) differs from the
@@ -119,7 +121,7 @@ func (c *Change) Note(tenant, activity, what string, before, after any) error {
 			return err
 		}
 	}
-	e.ID, e.Number = access.NextAudit(c.Now, last.ID), last.Number+1
+	e.ID, e.Number = access.NextAudit(c.idTime, last.ID), last.Number+1
 	if c.tails == nil {
 		c.tails = map[string]access.Entry{}
 	}

@@ -3,6 +3,7 @@ package alarmrule
 import (
 	"math"
 	"slices"
+	"time"
 
 	"dormouse/codec/lwm2m"
 	"dormouse/internal/domain/counter"
@@ -123,6 +124,10 @@ func (f *follower) passTime(until int64) {
 func (f *follower) takeSamples(all []sample) {
 	if f.r.Field != "" { // old and repeated readings of a decoded field have already been filtered out
 		f.timed = progress{}
+	}
+	if len(all) > 0 && max(f.current.at, f.timed.at)-max(all[0].Arrival, f.Now.UnixNano()) > int64(time.Hour) {
+		f.timed = progress{} // the server's clock was ahead, and has been corrected
+		f.current.breakRuns()
 	}
 	all = f.skipKnown(f.holdBackLoneCoordinate(all))
 	var late []sample
