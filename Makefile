@@ -101,6 +101,11 @@ cover:
 	@mkdir -p bin
 	$(GOTEST) $(SHORT) -timeout 30m $(TOGETHER) -coverprofile bin/cover.out $(TESTED)
 
+## age: a whole node on a simulated clock, through 800 days and through jumps of the clock
+.PHONY: age
+age:
+	AGE=1 GOGC=400 $(GOTEST) -count=1 -timeout 15m -run '^TestAge(Of|With)' $(ARGS) ./node/app
+
 ## browser: the tests of the web interface in Chromium
 .PHONY: browser
 browser:

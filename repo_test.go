@@ -279,7 +279,7 @@ func TestRoomsOfNode(t *testing.T) {
 				t.Errorf("%s imports node/%s: node/backend knows nobody who does the work", s.path, pkg)
 			case s.dir() == "node/client":
 				t.Errorf("%s imports node/%s: programs that use the client must not get the server", s.path, pkg)
-			case s.dir() == "node/owner" && pkg != "backend":
+			case s.dir() == "node/owner" && pkg != "backend" && pkg != "internal/maintenance": // neither knows a feature
 				t.Errorf("%s imports node/%s: node/owner serves all, and knows none", s.path, pkg)
 			}
 		}
@@ -299,7 +299,7 @@ func TestRoomsOfNode(t *testing.T) {
 func TestGroupsOfNodeStayApart(t *testing.T) {
 	const root = "node/internal/"
 	groups := []string{"campaigns", "dataout", "devicedata", "front", "pki", "transport", "upkeep"}
-	ungrouped := []string{"costtest", "groupnames", "grouptable", "keylock", "nodetest", "outbound", "present", "scope", "services"}
+	ungrouped := []string{"costtest", "groupnames", "grouptable", "keylock", "maintenance", "nodetest", "outbound", "present", "scope", "services"}
 	each(t, func(s source) {
 		dir, within := strings.CutPrefix(s.dir(), root)
 		if !within || s.test {

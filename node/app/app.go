@@ -103,6 +103,8 @@ type Options struct {
 	wrapJobDevices func(connector.Devices) connector.Devices
 	// wrapForwarded, where set, lets a test drop datagrams that other nodes send to this one.
 	wrapForwarded func(func(wire.Node, []wire.Forward)) func(wire.Node, []wire.Forward)
+	// linger is shards.Options.Linger for a node that is alone.
+	linger time.Duration
 	// keepsLeaders is peers.Options.KeepsLeaders.
 	keepsLeaders func() bool
 }
@@ -187,7 +189,8 @@ type App struct {
 	version string
 	level   *slog.LevelVar
 	again   reloading
-	sending func([]byte) // of Options
+	sending func([]byte)                  // of Options
+	tap     func(wire.ReturnPath, []byte) // lets a test without sockets receive all datagrams; usually nil
 
 	wrapJobDevices func(connector.Devices) connector.Devices // see Options
 

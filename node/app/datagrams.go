@@ -265,6 +265,9 @@ var outs = sync.Pool{New: func() any { return new([]ingress.Out) }}
 
 // audit tells a test what leaves.
 func (a *App) audit(path wire.ReturnPath, payload []byte) {
+	if a.tap != nil {
+		a.tap(path, payload)
+	}
 	if a.sending != nil && path.Secure() && !path.IsStream() {
 		a.sending(payload)
 	}

@@ -31,7 +31,7 @@ func (a *App) openEngine(given Options) (err error) {
 		o.Send, o.Fetch, o.Others = a.peers.SendFrame, a.peers.Fetch, a.peers.Others
 		o.Linger, o.LingerPerEntry = clusterLinger, lingerPerEntry
 	} else {
-		o.EnoughToGo = gathered
+		o.Linger, o.EnoughToGo = given.linger, gathered
 	}
 	a.engine, err = shards.Open(o)
 	return err

@@ -149,6 +149,12 @@ func TestDiagnose(t *testing.T) {
 
 		"clocks 7 s apart": {func(f *Facts) { setClock(&f.Nodes[1], 4*time.Second); setClock(&f.Nodes[2], -3*time.Second) },
 			[]string{"warning clock_skew|node b is 7 s ahead of the clock of node c"}, "clocks"},
+		"a clock has jumped ahead": {func(f *Facts) { f.Nodes[1].Report.ClockDifference = 72 * time.Hour }, []string{"warning clock_ahead|node b is 3 days ahead"}, "clocks"},
+		"a clock has jumped back":  {func(f *Facts) { f.Nodes[1].Report.ClockDifference = -72 * time.Hour }, []string{"fault clock_behind|set back by 3 days"}, "clocks"},
+		"packing is behind": {func(f *Facts) {
+			f.Nodes[1].Report.MaintenanceLags = map[string]time.Duration{"expiry": time.Hour, "packing": 72 * time.Hour}
+		},
+			[]string{`warning maintenance_behind|"packing" is 3 days behind on node b`}, "disks"},
 		"clocks too far apart": {func(f *Facts) { setClock(&f.Nodes[1], -stream.DefaultMaxSkew) }, []string{"fault clock_skew|60 s ahead of the clock of node b"}, "clocks"},
 		"a slow answer is no skew": {change: func(f *Facts) {
 			setClock(&f.Nodes[1], 3*time.Second)

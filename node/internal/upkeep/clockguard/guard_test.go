@@ -1,0 +1,157 @@
+package clockguard
+
+import (
+	"errors"
+	"slices"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"dormouse/actors/endpoint"
+	"dormouse/actors/history"
+	"dormouse/codec/ids"
+	"dormouse/codec/series"
+	"dormouse/codec/wire"
+	"dormouse/internal/testkit/seedtest"
+	"dormouse/internal/testkit/storetest"
+	"dormouse/node/backend"
+)
+
+const (
+	day      = 24 * time.Hour
+	twoYears = 730 * day
+)
+
+type memoryStore struct{ storetest.Store }
+
+func (s *memoryStore) Commit(batches []wire.ShardBatch, _ bool) error {
+	s.Apply(batches[0].Shard, batches[0].Batch)
+	return nil
+}
+
+// run lets a node run for a while with a clock that is wrong by offset, and returns the true time afterwards.
+func (s *state) run(now time.Time, offset, d time.Duration) time.Time {
+	*s = s.advance(now.Add(offset), 0)
+	for ; d > 0; d -= time.Minute {
+		now = now.Add(time.Minute)
+		*s = s.advance(now.Add(offset), time.Minute)
+	}
+	return now
+}
+
+var epoch = time.Date(2027, 1, 1, 0, 0, 0, 0, time.UTC)
+
+func TestClockErrors(t *testing.T) {
+	type phase struct{ offset, length time.Duration }
+	for name, tc := range map[string]struct {
+		phases     []phase
+		difference time.Duration
+		undone     []time.Duration
+	}{
+		"ahead":                   {[]phase{{twoYears, 5 * time.Minute}}, twoYears - 5*time.Minute, nil},
+		"behind":                  {[]phase{{-twoYears, day}}, -twoYears, nil},
+		"ahead, then behind":      {[]phase{{twoYears, time.Hour}, {-twoYears, time.Hour}}, -twoYears, nil},
+		"both, then corrected":    {[]phase{{twoYears, time.Hour}, {-twoYears, time.Hour}, {0, 0}}, 0, []time.Duration{twoYears}},
+		"long ahead, corrected":   {[]phase{{twoYears, 3 * day}, {0, 0}}, 0, []time.Duration{twoYears}},
+		"two errors":              {[]phase{{twoYears, time.Hour}, {9 * day, time.Hour}, {0, 0}}, 0, []time.Duration{9 * day, twoYears}},
+		"off for a week":          {[]phase{{7 * day, 3 * day}}, 4 * day, nil},
+		"caught up":               {[]phase{{7 * day, 7 * day}}, 0, nil},
+		"set back by three hours": {[]phase{{-3 * time.Hour, time.Hour}}, -2 * time.Hour, nil},
+	} {
+		s, now, wall := state{Limit: epoch, Estimate: epoch}, epoch, epoch
+		for _, p := range tc.phases {
+			now = s.run(now, p.offset, p.length)
+			wall = now.Add(p.offset)
+		}
+		var undone []time.Duration
+		for _, j := range s.undoneJumps(wall) {
+			undone = append(undone, j.Ahead)
+		}
+		if got := s.difference(wall); got != tc.difference || !slices.Equal(undone, tc.undone) {
+			t.Errorf("%s: the difference is %v, and %v are undone", name, got, undone)
+		}
+	}
+}
+
+func TestNoClockMakesTheClusterRunMoreThanTwiceAsFast(t *testing.T) {
+	random := seedtest.Rand(t)
+	nodes, now := slices.Repeat([]state{{Limit: epoch, Estimate: epoch}}, 3), epoch
+	for range 5000 {
+		d := time.Duration(random.IntN(5)) * time.Minute
+		for i := range nodes {
+			nodes[i].run(now, time.Duration(random.IntN(3)-1)*time.Duration(random.Int64N(int64(twoYears)))>>random.IntN(24), d)
+		}
+		now = now.Add(d)
+		s := &nodes[random.IntN(3)]
+		if *s = s.adopt(announcement{Time: nodes[random.IntN(3)].Estimate}); s.Limit.Sub(epoch) > maxSpeed*now.Sub(epoch) || len(s.Jumps) > maxJumps {
+			t.Fatalf("at %v, the state is %+v", now, s)
+		}
+	}
+}
+
+func TestFirstMaintenanceTime(t *testing.T) {
+	bucket := series.BucketOf(epoch.UnixMilli())
+	for name, tc := range map[string]struct {
+		shard ids.Shard
+		fill  func(*wire.Batch)
+		want  time.Time
+	}{
+		"new data": {0, func(*wire.Batch) {}, epoch.Add(twoYears)},
+		"data of an earlier release": {1, func(b *wire.Batch) {
+			b.Put(wire.ClassMeta, endpoint.ServedKey, (&endpoint.Served{Until: epoch}).Append(nil))
+		}, epoch},
+		"the same without devices": {1, func(b *wire.Batch) { new(history.Packer).Close(bucket, b) }, time.UnixMilli(bucket.End()).Add(history.PackDelay)},
+		"a restored backup": {ids.System, func(b *wire.Batch) {
+			b.Put(wire.ClassMeta, recordKey, []byte("\x01"+`{"generation":1,"time":"2027-01-01T00:00:00Z"}`))
+		}, epoch},
+		"a restart": {ids.System, func(b *wire.Batch) {
+			b.Put(wire.ClassNode, recordKey, []byte("\x01"+`{"limit":"2027-01-01T00:00:00Z","estimate":"2026-12-31T00:00:00Z","generation":1}`))
+		}, epoch},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			<-time.After(time.Until(epoch.Add(twoYears)))
+			store, b := new(memoryStore), new(wire.Batch)
+			tc.fill(b)
+			store.Apply(tc.shard, b)
+			for range 2 { // the second start has only what the first has saved
+				g, err := Open(store, 2)
+				if err != nil || g.Save() != nil {
+					t.Fatal(name, err)
+				}
+				if got := g.MaintenanceTime(time.Now()); !got.Equal(tc.want) {
+					t.Errorf("%s: got %v, want %v", name, got, tc.want)
+				}
+				store.DeleteClass(wire.ClassMeta)
+			}
+		})
+	}
+}
+
+func TestAJumpCountsBeforeItIsSampled(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		g, err := Open(new(memoryStore), 1)
+		if err != nil {
+			t.Fatal(err)
+		}
+		now := time.Now()
+		past := now.Add(-twoYears)
+		if !g.MaintenanceTime(now.Add(twoYears)).Equal(now) || !g.RecordTime(past).Equal(past) {
+			t.Error("the maintenance time has jumped, or an old time was changed although the clock is right")
+		}
+		if g.wall = func() time.Time { return past }; !g.RecordTime(past).Equal(now) || g.Difference() != -twoYears {
+			t.Errorf("a record is dated %v, and the difference is %v", g.RecordTime(past), g.Difference())
+		}
+	})
+}
+
+func TestConfirmationMustAgreeWithTheClock(t *testing.T) {
+	for stated, want := range map[string]error{
+		"2027-01-01": nil, "2026-12-31": nil, "2027-01-01T01:30:00+01:00": nil,
+		"2027-01-02": backend.ErrConflict, "2025-01-01": backend.ErrConflict, "2027-01-01T02:00:00Z": backend.ErrConflict,
+		"": backend.ErrUnprocessable, "1.1.2027": backend.ErrUnprocessable,
+	} {
+		if err := (Confirmation{stated}).check(epoch); !errors.Is(err, want) {
+			t.Errorf("%q: %v, want %v", stated, err, want)
+		}
+	}
+}
