@@ -15,7 +15,7 @@ import (
 const PackDelay = 48 * time.Hour
 
 // One step of packing reads about maxStepRows rows, or rows with maxStepBytes bytes.
-const maxStepRows, maxStepBytes = 16 * series.MaxChunk, 1 << 20
+const maxStepRows, maxStepBytes = 48 * series.MaxChunk, 1 << 20
 
 // IsPackingDue reports whether a shard has time buckets before firstOpen that are not yet closed or not yet packed.
 func IsPackingDue(state State, shard ids.Shard, firstOpen series.Bucket) (bool, error) {

@@ -40,6 +40,9 @@ func (a *App) openStore(o Options) error {
 		Shards: ids.Shards(a.config.Shards), LowSpace: int64(a.config.LowSpace), FullSpace: int64(a.config.FullSpace),
 		Logger: a.logger, Events: a.storeEvents(),
 	}
+	if a.config.Cache == 0 && memory.Limit == 0 { // nobody has set memory aside for the node
+		options.LeastCacheBytes = config.Plan(0, 0).Cache
+	}
 	if a.config.Cluster != "" && len(a.config.Join) > 0 {
 		options.Create = a.join
 	}

@@ -18,7 +18,7 @@ import (
 )
 
 // packBytes limits what one step of packing writes.
-const packBytes = 64 << 10
+const packBytes = 192 << 10
 
 // packClosedBuckets closes the time buckets of a shard that have ended, and packs their measurements.
 func (s *Service) packClosedBuckets(ctx context.Context, at owner.Here) error {

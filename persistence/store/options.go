@@ -32,6 +32,10 @@ type Options struct {
 	// program is built with cgo, and is without.
 	CacheBytes int64
 
+	// LeastCacheBytes, if set, lets the size of the block cache follow the number of devices, between this
+	// size and CacheBytes.
+	LeastCacheBytes int64
+
 	// MemTableBytes is the size of one memtable; default 16 MiB, at least
 	// 256 KiB. Up to four exist at a time. What they hold is replayed from the
 	// log at Open: large ones make a restart slow.

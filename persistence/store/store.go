@@ -19,6 +19,7 @@ import (
 // Store is the open data of a node. Its methods may be called concurrently.
 type Store struct {
 	db       *pebble.DB
+	cache    *pebble.Cache // of db
 	lock     *pebble.Lock
 	guard    *guard
 	space    *meter
@@ -58,10 +59,11 @@ func Open(o Options) (*Store, error) {
 		return nil, fmt.Errorf("cannot open the store in %s: %w", o.Dir, err)
 	}
 	go s.watch(measureEvery)
-	go s.feel()        // Close ends it, and does not wait
-	go s.watchTables() // likewise
-	go s.keepStamps()  // likewise
-	go s.watchFiles(o) // likewise
+	go s.feel()           // Close ends it, and does not wait
+	go s.watchTables()    // likewise
+	go s.keepStamps()     // likewise
+	go s.watchFiles(o)    // likewise
+	go s.keepCacheSize(o) // likewise
 	return s, nil
 }
 
@@ -115,6 +117,9 @@ func newStore(o Options) *Store {
 
 func (s *Store) openDB(o Options) error {
 	p := o.pebble(s.guard, pebbleLogger{o.Logger, s.fail}, s.listener())
+	s.cache = pebble.NewCache(p.CacheSize)
+	defer s.cache.Unref() // the database has its own reference
+	p.Cache = s.cache
 	p.Lock = s.lock
 	db, err := pebble.Open(o.Dir, p)
 	if err != nil {
