@@ -24,6 +24,9 @@ import (
 	"dormouse/persistence/timers"
 )
 
+// leastCache is the size of the default block cache while the fleet is small.
+const leastCache = 64 << 20
+
 // openStore opens the data within the memory that the node may use.
 func (a *App) openStore(o Options) error {
 	memory, err := config.ApplyMemory(a.config.Cache, a.logger)
@@ -41,7 +44,7 @@ func (a *App) openStore(o Options) error {
 		Logger: a.logger, Events: a.storeEvents(),
 	}
 	if a.config.Cache == 0 && memory.Limit == 0 { // nobody has set memory aside for the node
-		options.LeastCacheBytes = config.Plan(0, 0).Cache
+		options.LeastCacheBytes = leastCache
 	}
 	if a.config.Cluster != "" && len(a.config.Join) > 0 {
 		options.Create = a.join

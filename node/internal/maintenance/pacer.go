@@ -16,6 +16,9 @@ const (
 	// OverdueAfter is how long after its due time a pass stops giving way to devices. This makes maintenance
 	// finish under lasting load.
 	OverdueAfter = 6 * time.Hour
+	// minStep is how long a pass works before it rests. Shorter steps are added up, so that a pass with nothing to do
+	// does not wait behind the rests of other passes.
+	minStep = 2 * time.Millisecond
 	// maxStep is the longest duration for which a step is charged. A step that took longer has mostly waited,
 	// for example for its commit or for another node.
 	maxStep = 100 * time.Millisecond

@@ -72,7 +72,7 @@ func Position(ctx context.Context) []byte {
 // Pause ends a step of the pass in ctx, and waits until the next step may begin. It returns ctx.Err(). The caller
 // must hold no lock, and must not be inside a scan of the store.
 func Pause(ctx context.Context) error {
-	if p, ok := ctx.Value(passKey{}).(*Pass); ok {
+	if p, ok := ctx.Value(passKey{}).(*Pass); ok && time.Since(p.stepBegan) >= minStep {
 		now := time.Now()
 		timing.Sleep(ctx, p.Pacer.charge(now, now.Sub(p.stepBegan), p.Lag(), p.AreDevicesWaiting()))
 		p.stepBegan = time.Now()

@@ -78,5 +78,6 @@ func reportRounds(name string, rates []float64) {
 	report(fmt.Sprintf("%smedian of %d rounds", name, len(rates)), median, "/s")
 	report(fmt.Sprintf("%sslowest round, number %d", name, slices.Index(rates, sorted[0])+1), sorted[0], "/s")
 	report(name+"rounds below half the median", float64(slow), "")
+	report(name+"first percentile against the median", sorted[len(sorted)/100]/median, "×")
 	reportAtLeast(name+"slowest round against the median", sorted[0]/median, "×", 0.5)
 }
