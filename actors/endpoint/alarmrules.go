@@ -52,7 +52,7 @@ func (h ruleHost) ChangeAlarms(now time.Time, changes []alarmrule.Change, fx *Ef
 	defer h.e.recorded()
 	var refused refusals
 	for i := range changes {
-		err := refused.count(r.ApplyRule(now, &changes[i], &fx.Batch))
+		err := refused.count(r.ApplyRule(h.e.shard.Env.RecordTime(now), &changes[i], &fx.Batch))
 		if err != nil {
 			return err
 		}

@@ -130,6 +130,7 @@ func (e *Endpoint) recordAlarm(now time.Time, kind string, a mapping.Alarm, fx *
 
 // recordAlarmAt is recordAlarm for an alarm that is caused by a message that arrived at the time at.
 func (e *Endpoint) recordAlarmAt(now, at time.Time, kind string, a mapping.Alarm, fx *Effects) {
+	at = e.shard.Env.RecordTime(at)
 	a.Type, a.At, a.Count = kind, at, 1
 	err := e.recordAt(now, at, &mapping.Result{Alarms: []mapping.Alarm{a}}, nil, fx)
 	if err != nil {

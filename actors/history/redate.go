@@ -5,15 +5,17 @@ import (
 	"dormouse/codec/wire"
 )
 
-// Redate moves the measurements in the time range [from, to) back by the given number of milliseconds. It spares
-// those that another system may have supplied (see Mark.OwnFrom). One call does a limited amount of work. If more is
-// true, the caller must commit b and call Redate again. All earlier writes of the recorder must be committed.
-func (r *Recorder) Redate(from, to, by int64, b *wire.Batch) (more bool, err error) {
+// Redate moves the measurements in the time range [from, to) back by the given number of milliseconds. Before the
+// time began, at which the wrong clock took effect, it moves only the device's own readings (see Mark.OwnFrom).
+//
+// One call does a limited amount of work. If more is true, the caller must commit b and call Redate again.
+// All earlier writes of the recorder must be committed.
+func (r *Recorder) Redate(from, began, to, by int64, b *wire.Batch) (more bool, err error) {
 	if by <= 0 {
 		return false, nil
 	}
 	var points []series.Point
-	behind, err := r.Remove(max(from, by, r.mark.OwnFrom), to, func(p *series.Point, _ *series.Shape) bool {
+	behind, err := r.Remove(max(from, by, min(began, r.mark.OwnFrom)), to, func(p *series.Point, _ *series.Shape) bool {
 		if len(points) == 2*series.MaxChunk {
 			more = true
 			return false
@@ -32,5 +34,6 @@ func (r *Recorder) Redate(from, to, by int64, b *wire.Batch) (more bool, err err
 		return false, err
 	}
 	r.mark.Last, r.mark.N = newest.Time, newest.N
+	r.mark.OwnFrom = min(r.mark.OwnFrom, max(newest.Time, to-by)+1)
 	return more || behind != 0, r.write(points, b)
 }

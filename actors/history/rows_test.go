@@ -129,9 +129,10 @@ func TestRedatedMeasurementsMakeNewOnesCheapAgain(t *testing.T) {
 	s := newStation(t)
 	s.send(start, 1, 1, 0)
 	s.send(start.Add(ahead), 3000, 1, time.Millisecond) // the first will clash with the one above
+	s.mark.OwnFrom = s.mark.Last + 1                    // as after a decoder service's results, or a move
 	for more := true; more; {
 		s.do(func(r *Recorder, b *wire.Batch) (err error) {
-			more, err = r.Redate(start.Add(ahead).UnixMilli(), end, ahead.Milliseconds(), b)
+			more, err = r.Redate(start.Add(ahead/2).UnixMilli(), start.Add(ahead).UnixMilli(), end, ahead.Milliseconds(), b)
 			return err
 		})
 	}

@@ -30,7 +30,7 @@ func newFrameReader(s Socket) frameReader {
 			return n, 0, err
 		}
 		stamp := control[unix.CmsgLen(0):] // the timestamp is the only control message that was requested
-		return n, time.Since(arrival.Parse(stamp)), nil
+		return n, arrival.Age(time.Now(), arrival.Parse(stamp)), nil
 	}
 }
 

@@ -188,7 +188,7 @@ func TestAgeWithAWrongClock(t *testing.T) {
 		n.devices[0].register()
 		n.devices[0].send(heat(0, -3, time.Time{}))
 	})
-	run(-2, "clock_behind", func() {})
+	run(-2, "clock_behind", func() { n.devices[0].send(heat(0, 2000, now)) }) // the next reading clears the alarm
 	run(0, "", func() { n.pass(time.Second) })
 	run(0, "", func() {
 		for _, d := range n.devices {
@@ -199,6 +199,9 @@ func TestAgeWithAWrongClock(t *testing.T) {
 			if !slices.EqualFunc(got, d.readings, isNear) {
 				n.t.Errorf("%s has the readings\n%v, want\n%v", d.name, got, d.readings)
 			}
+		}
+		if alarms := n.do(http.MethodGet, platform.AlarmsPath+"?status=CLEARED", ""); !strings.Contains(string(alarms), "Rule_warm") {
+			n.t.Errorf("the alarm from the time of the slow clock is missing: %s", alarms)
 		}
 		if op := must[platform.Operation](n.t)(n.api.Submit(n.devices[0].id().Object(), "execute /3/0/12", "")); op.Created.Sub(now).Abs() > time.Minute {
 			n.t.Errorf("a new operation is dated %v", op.Created)

@@ -130,7 +130,7 @@ func (a *App) report() *doctor.Report {
 		Received: time.Now(),
 		Program:  fmt.Sprintf("%s (commit %.12s, formats %s)", build.Version, cmp.Or(build.Revision, "unknown"), levels(a.formats.Program())),
 	}
-	r.ClockDifference, r.MaintenanceLags = a.clock.Difference(), a.door.MaintenanceLags()
+	r.ClockDifference, r.FutureDate, r.MaintenanceLags = a.clock.Difference(), a.clock.FutureDate(), a.door.MaintenanceLags()
 	r.Settings = a.sharedSettings()
 	add := func(use string, chain []*x509.Certificate, own bool) {
 		for i, c := range chain {

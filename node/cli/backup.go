@@ -88,6 +88,7 @@ func (s System) backupToFile(node *api, path string) (err error) {
 		return fmt.Errorf("no backup was saved to %s: %w", path, err)
 	}
 	s.reportSavedBackup(node, saved, path)
+	s.warnOfClockAhead(node)
 	return nil
 }
 
@@ -118,6 +119,9 @@ func (s System) backupToDirectory(node *api, path string, keep int) error {
 		return fmt.Errorf("no backup was saved to %s: %w", path, err)
 	}
 	s.reportSavedBackup(node, saved, "the directory "+path)
+	if s.warnOfClockAhead(node) {
+		return nil
+	}
 	removed, err := dir.Prune(keep)
 	if err != nil {
 		return fmt.Errorf("the new backup was saved, but removing older backups failed: %w", err)

@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"encoding/json"
 	"fmt"
 	"net/http"
 	"time"
@@ -41,4 +42,17 @@ func requestClock(p *people, method, path string, body any) error {
 			expected.Format(time.RFC3339))
 	}
 	return nil
+}
+
+// warnOfClockAhead reports whether the backup that the node has just made may be dated in the future, and warns if so.
+func (s System) warnOfClockAhead(node *api) bool {
+	var clock clockguard.Status
+	body, err := node.do(http.MethodGet, clockguard.Path, nil) // earlier releases do not have this route
+	if err != nil || json.Unmarshal(body, &clock) != nil || clock.DifferenceSeconds <= int64(clockguard.Gross/time.Second) {
+		return false
+	}
+	fmt.Fprintf(s.Err, "Warning: the node's clock shows %s, but the node expected %s. If the clock is wrong, this backup cannot be restored before "+
+		"its date. Keep the older backups; --keep removes none for now. Correct the clock, or run: dormouse clock confirm DATE\n",
+		clock.Time.Format(time.DateOnly), clock.MaintenanceTime.Format(time.DateOnly))
+	return true
 }

@@ -55,7 +55,7 @@ func (s *Service) shouldKeepRecord(key, record []byte) (stays bool, skipTo []byt
 	} else if !errors.Is(err, errNotInside) {
 		return true, nil, err
 	}
-	if k.Arrival().AddDate(0, 0, days).After(s.o.Env.MaintenanceTime(time.Now())) {
+	if days > 0 && k.Arrival().AddDate(0, 0, days).After(s.o.Env.MaintenanceTime(time.Now())) {
 		return true, wire.PrefixEnd(k.Prefix()), nil
 	}
 	return false, nil, nil

@@ -10,6 +10,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"dormouse/codec/wire"
+	"dormouse/internal/util/arrival"
 )
 
 // A reader that fails again and again waits this long between attempts, so
@@ -146,9 +147,7 @@ func (r *reader) take() []In {
 			drops = d
 		}
 		in.Path = wire.ReturnPath{Peer: r.names[i].parse(), Local: local, Listener: r.sock.index}
-		if in.Waited = 0; !arrived.IsZero() {
-			in.Waited = max(0, now.Sub(arrived))
-		}
+		in.Waited = arrival.Age(now, arrived)
 		in.Truncated = m.hdr.Flags&unix.MSG_TRUNC != 0
 		in.Payload = in.Payload[:m.n]
 		bytes += uint64(m.n)

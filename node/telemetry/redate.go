@@ -28,9 +28,10 @@ const (
 // redateArgs are the arguments of one step of correcting the times of measurements in a shard.
 type redateArgs struct {
 	shardArgs
-	From int64 `json:"from"` // Unix milliseconds
-	To   int64 `json:"to"`
-	By   int64 `json:"by"` // milliseconds
+	From  int64 `json:"from"` // Unix milliseconds
+	Began int64 `json:"began"`
+	To    int64 `json:"to"`
+	By    int64 `json:"by"` // milliseconds
 
 	// These fields say where the step begins.
 	Tenant series.Tenant `json:"tenant"`
@@ -44,12 +45,13 @@ var redateMeasurements = owner.New("redateMeasurements", owner.Again, (*Service)
 // from and to. It moves them back by the time that the clock was ahead. It changes only measurements that lie
 // more than a day in the future, and can be repeated.
 func (s *Service) Redate(ctx context.Context, from, to time.Time, ahead time.Duration) (failed error) {
+	began := unix(from, 0)
 	from = timing.Max(from.Add(-maxRelativeAge), s.Env.RecordTime(time.Now()).Add(maxLead))
 	if s.Env.FormatLevel() < format.Second || !from.Before(to) {
 		return nil
 	}
 	for shard := range ids.Shard(s.Env.Shards) {
-		next := &redateArgs{shardArgs: shardArgs{shard}, From: min(unix(from, 0), series.MaxTime), To: unix(to, 0), By: ahead.Milliseconds()}
+		next := &redateArgs{shardArgs: shardArgs{shard}, From: min(unix(from, 0), series.MaxTime), Began: began, To: unix(to, 0), By: ahead.Milliseconds()}
 		for err := error(nil); next != nil && err == nil && s.Options.Door.YieldToDevices(ctx, 100*time.Millisecond); {
 			next, err = redateMeasurements.Call(ctx, s, *next)
 			failed = cmp.Or(failed, err)
@@ -92,7 +94,7 @@ func (s *Service) redateSource(ctx context.Context, at owner.Here, source ids.Ob
 	for more := isDevice; more && err == nil; {
 		more = false
 		err = s.rewriteQuietly(ctx, at, source, func(r *history.Recorder, b *wire.Batch) (err error) {
-			more, err = r.Redate(a.From, a.To, a.By, b)
+			more, err = r.Redate(a.From, a.Began, a.To, a.By, b)
 			return err
 		})
 	}

@@ -50,7 +50,7 @@ func (s *Service) thinShard(ctx context.Context, at owner.Here) error {
 // retention rule keeps some of their data longer.
 //
 // It notes a fingerprint of the rules that have been applied to each such bucket, and reads a bucket again only when
-// that fingerprint changes. The work therefore does not grow with the length of the history.
+// that fingerprint changes.
 func (s *Service) thin(ctx context.Context, at owner.Here, tenant series.Tenant, kept *Kept) error {
 	if !slices.ContainsFunc(kept.Rules, func(r Rule) bool { return r.Data&kept.Default != 0 }) {
 		return nil
@@ -89,10 +89,14 @@ func (k *Kept) needsThinning(b series.Bucket) bool {
 		k.Oldest(Events|Alarms) < end && end <= min(k.All(Events), k.All(Alarms))
 }
 
-// fingerprint returns a hash of what the rules select, and of the cutoffs that a time bucket has passed.
+// recheckBuckets is the interval, in time buckets, at which a thinned bucket is read again. It is about 100 days.
+const recheckBuckets = 8
+
+// fingerprint returns a hash of what the rules select, and of the cutoffs that a time bucket has passed. It also
+// changes every recheckBuckets, at a different time for each bucket, because a device that is moved can bring old data.
 func (k *Kept) fingerprint(b series.Bucket) uint64 {
 	hash := fnv.New64a()
-	fmt.Fprint(hash, k.Default)
+	fmt.Fprint(hash, k.Default, (series.BucketOf(hiddenBefore(k, AllData))-b)/recheckBuckets)
 	for _, since := range k.Since {
 		fmt.Fprint(hash, " ", b.End() <= since)
 	}

@@ -2,6 +2,9 @@
 // a test can slow down. The monotonic clock and the machine's clock stay as they are, so the program sees what it would
 // see if an administrator had set the time.
 //
+// The kernel's timestamps of datagrams are not shifted. A cluster whose clocks are ahead by less than 30 days therefore
+// takes its datagrams for old ones, so start the trial of a cluster in the past.
+//
 // The build adds the files in testdata to the packages time and persistence/store, through go build -overlay. The
 // first build therefore compiles nearly everything again, which takes a few minutes.
 package shiftedtest

@@ -22,3 +22,15 @@ func Enable(fd int) error { return unix.SetsockoptInt(fd, unix.SOL_SOCKET, unix.
 func Parse(data []byte) time.Time {
 	return time.Unix(int64(binary.NativeEndian.Uint64(data)), int64(binary.NativeEndian.Uint64(data[8:])))
 }
+
+// maxAge is the longest time for which a datagram is believed to have waited in a socket.
+const maxAge = 30 * 24 * time.Hour
+
+// Age returns how long a datagram has waited. It returns 0 if the time of arrival is zero, or if it shows that the wall
+// clock has been set in the meantime.
+func Age(now, arrived time.Time) time.Duration {
+	if age := now.Sub(arrived); age > 0 && age <= maxAge {
+		return age
+	}
+	return 0
+}

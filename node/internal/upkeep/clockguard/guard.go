@@ -139,6 +139,16 @@ func (g *Guard) Difference() time.Duration {
 	return s.advance(wall, time.Since(g.started)-s.running).difference(wall)
 }
 
+// FutureDate returns a future time with which the wall clock has dated readings that have not been corrected, or the
+// zero time.
+func (g *Guard) FutureDate() time.Time {
+	s := g.current.Load()
+	if i := slices.IndexFunc(s.Jumps, func(j Jump) bool { return j.isAhead(g.RecordTime(s.wall)) }); i >= 0 {
+		return s.Jumps[i].From
+	}
+	return time.Time{}
+}
+
 func readRecord(store Store, class wire.Class, into any) (found bool, err error) {
 	value, found, err := store.Get(ids.System, class, recordKey, nil)
 	if err == nil && found && (len(value) == 0 || value[0] != recordVersion || json.Unmarshal(value[1:], into) != nil) {

@@ -53,7 +53,7 @@ func TestClockErrors(t *testing.T) {
 		"ahead, then behind":      {[]phase{{twoYears, time.Hour}, {-twoYears, time.Hour}}, -twoYears, nil},
 		"both, then corrected":    {[]phase{{twoYears, time.Hour}, {-twoYears, time.Hour}, {0, 0}}, 0, []time.Duration{twoYears}},
 		"long ahead, corrected":   {[]phase{{twoYears, 3 * day}, {0, 0}}, 0, []time.Duration{twoYears}},
-		"two errors":              {[]phase{{twoYears, time.Hour}, {9 * day, time.Hour}, {0, 0}}, 0, []time.Duration{9 * day, twoYears}},
+		"two errors":              {[]phase{{twoYears, time.Hour}, {90 * day, time.Hour}, {0, 0}}, 0, []time.Duration{90 * day, twoYears}},
 		"off for a week":          {[]phase{{7 * day, 3 * day}}, 4 * day, nil},
 		"caught up":               {[]phase{{7 * day, 7 * day}}, 0, nil},
 		"set back by three hours": {[]phase{{-3 * time.Hour, time.Hour}}, -2 * time.Hour, nil},
@@ -69,6 +69,21 @@ func TestClockErrors(t *testing.T) {
 		}
 		if got := s.difference(wall); got != tc.difference || !slices.Equal(undone, tc.undone) {
 			t.Errorf("%s: the difference is %v, and %v are undone", name, got, undone)
+		}
+	}
+}
+
+// After a real week without power, a machine may start once with its old time. Only the operator can tell which is right.
+func TestTheOperatorDecidesAboutAShortJump(t *testing.T) {
+	for confirmed, want := range map[time.Duration]int{0: 1, 7 * day: 0} {
+		s := state{Limit: epoch, Estimate: epoch, Generation: 1}
+		now := s.run(s.run(epoch, 7*day, time.Hour), 0, time.Hour)
+		if len(s.Jumps) != 1 || len(s.undoneJumps(now)) != 0 {
+			t.Errorf("before the confirmation: %+v", s)
+		}
+		now = now.Add(confirmed)
+		if s = s.adopt(announcement{2, now}).advance(now, 0); len(s.Jumps) != want || len(s.undoneJumps(now)) != want {
+			t.Errorf("after confirming %v: %+v", now, s)
 		}
 	}
 }

@@ -129,6 +129,9 @@ func (s *Service) announce(ctx context.Context, at owner.Here, confirmed time.Ti
 		generation = a.Generation
 		return putRecord(&c.Batch, wire.ClassMeta, a)
 	})
+	if err == nil {
+		_, err = s.update()
+	}
 	return generation, err
 }
 

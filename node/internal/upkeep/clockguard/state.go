@@ -16,6 +16,9 @@ const (
 	// shortest retention period and the time by which a device's timestamp may lie in the future.
 	Gross = 24 * time.Hour
 
+	// maxLikelyDowntime is the largest jump that may well be real even if the wall clock comes back, because a machine
+	// can also start with the time at which it was once switched off.
+	maxLikelyDowntime = 35 * 24 * time.Hour
 	// maxJumps limits the remembered jumps. Beyond it, the oldest is forgotten.
 	maxJumps = 16
 	// jumpMargin is added at both ends of a jump, because the wall clock is only sampled.
@@ -27,7 +30,12 @@ type Jump struct {
 	From  time.Time     `json:"from"` // by the wall clock
 	To    time.Time     `json:"to"`
 	Ahead time.Duration `json:"ahead"` // of the estimated true time
+	// Refuted is true if an operator has since confirmed a time before the jump.
+	Refuted bool `json:"refuted,omitempty"`
 }
+
+// isAhead reports whether the data of the jump lies in the future at the given time.
+func (j Jump) isAhead(now time.Time) bool { return j.From.Sub(now) > Gross }
 
 // state is what a node knows about the time. Its JSON encoding is the stored form. No time in it has a
 // monotonic reading.
@@ -59,7 +67,7 @@ func (s state) advance(wall time.Time, elapsed time.Duration) state {
 	if difference := s.difference(wall); difference > Gross {
 		s.Jumps = s.withJump(wall)
 	} else if difference.Abs() <= Tolerance { // a jump that is not in the future has turned out to be real
-		s.Jumps = slices.DeleteFunc(slices.Clone(s.Jumps), func(j Jump) bool { return j.From.Sub(wall) <= Gross })
+		s.Jumps = slices.DeleteFunc(slices.Clone(s.Jumps), func(j Jump) bool { return !j.isAhead(wall) })
 	}
 	return s
 }
@@ -71,7 +79,7 @@ func (s state) withJump(wall time.Time) []Jump {
 		jumps[n-1].To = wall.Add(jumpMargin)
 		return jumps
 	}
-	jumps = append(jumps, Jump{wall.Add(-jumpMargin), wall.Add(jumpMargin), ahead})
+	jumps = append(jumps, Jump{From: wall.Add(-jumpMargin), To: wall.Add(jumpMargin), Ahead: ahead})
 	return jumps[max(0, len(jumps)-maxJumps):]
 }
 
@@ -80,6 +88,10 @@ func (s state) adopt(a announcement) state {
 	switch {
 	case a.Generation > s.Generation:
 		s.Generation, s.Limit, s.Estimate = a.Generation, a.Time, a.Time
+		s.Jumps = slices.Clone(s.Jumps)
+		for i := range s.Jumps {
+			s.Jumps[i].Refuted = a.Generation > 1 && s.Jumps[i].isAhead(a.Time)
+		}
 	case a.Generation == s.Generation:
 		s.Limit, s.Estimate = timing.Max(s.Limit, a.Time), timing.Max(s.Estimate, a.Time)
 	}
@@ -102,5 +114,9 @@ func (s state) undoneJumps(wall time.Time) []Jump {
 	if s.difference(wall).Abs() > Tolerance {
 		return nil
 	}
-	return slices.SortedFunc(slices.Values(s.Jumps), func(a, b Jump) int { return a.From.Compare(b.From) })
+	jumps := slices.SortedFunc(slices.Values(s.Jumps), func(a, b Jump) int { return a.From.Compare(b.From) })
+	if slices.ContainsFunc(jumps, func(j Jump) bool { return !j.Refuted && j.Ahead <= maxLikelyDowntime }) {
+		return nil // the jumps must be corrected in order, so all wait for the operator
+	}
+	return jumps
 }

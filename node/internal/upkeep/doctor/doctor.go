@@ -62,6 +62,7 @@ type Report struct {
 	Observations Observations `json:"observations,omitzero"` // requires format level 5
 
 	ClockDifference time.Duration            `json:"clockDifference,omitempty"` // see clockguard.Guard.Difference
+	FutureDate      time.Time                `json:"futureDate,omitzero"`       // see clockguard.Guard.FutureDate
 	MaintenanceLags map[string]time.Duration `json:"maintenanceLags,omitempty"` // by task
 
 	Settings map[string]string `json:"settings,omitempty"` // the settings that should be equal on all nodes

@@ -16,6 +16,9 @@ const maxMaintenanceLag = 24 * time.Hour
 func (e *exam) checkMaintenanceTime() {
 	const cure = "If the clock is wrong, correct it. If it is right, run this command with today's date: dormouse clock confirm YYYY-MM-DD"
 	for _, n := range e.reported {
+		if at := n.Report.FutureDate; !at.IsZero() {
+			e.add(warning, "future_readings", "The clock of {nodes} has shown "+moment(at)+" for a while. The measurements of that period stay in the future until you confirm the current time.", cure, n.Name)
+		}
 		switch d := n.Report.ClockDifference; {
 		case d > clockguard.Tolerance:
 			e.add(warning, "clock_ahead", fmt.Sprintf("The clock of {nodes} is %s ahead of the maintenance time, so old data is deleted later than usual. "+

@@ -65,6 +65,8 @@ func (e *exam) checkBackup() string {
 		return "No backup has been made yet, but the data is less than a day old. Schedule a regular backup with: dormouse backup DIR/"
 	case b.Last.IsZero():
 		e.add(warning, "no_backup", "No backup of this cluster has been recorded.", cure)
+	case b.Last.Sub(e.Now) > time.Hour:
+		e.add(warning, "future_backup", "The last backup is dated "+moment(b.Last)+", and cannot be restored before that time.", "Correct the clock if it is wrong. Otherwise, make a new backup in another directory.")
 	case e.Now.Sub(b.Last) > maxBackupAge:
 		e.add(warning, "old_backup", fmt.Sprintf("The last backup is %s old. It was saved on %s.", formatDuration(e.Now.Sub(b.Last)), moment(b.Last)), cure)
 	default:

@@ -1,0 +1,25 @@
+package cli
+
+import (
+	"fmt"
+	"net/http"
+	"net/http/httptest"
+	"strings"
+	"testing"
+)
+
+func TestBackupWarnsOfAClockThatIsAhead(t *testing.T) {
+	for response, want := range map[string]bool{`{"differenceSeconds":90000}`: true, `{"differenceSeconds":7200}`: false, `{"differenceSeconds":-90000}`: false, "": false} {
+		node := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+			if response == "" { // an earlier release
+				w.WriteHeader(http.StatusNotFound)
+			}
+			fmt.Fprint(w, response)
+		}))
+		var printed strings.Builder
+		if got := (System{Err: &printed}).warnOfClockAhead(&api{base: node.URL, token: "token"}); got != want || (printed.Len() > 0) != want {
+			t.Errorf("%s: got %t and %q", response, got, &printed)
+		}
+		node.Close()
+	}
+}
