@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"dormouse/actors/claim"
+	"dormouse/actors/endpoint"
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
 	"dormouse/node/internal/maintenance"
@@ -114,12 +115,21 @@ func TestSweep(t *testing.T) {
 	})
 }
 
+// slowScans makes each step of a sweep take simulated time.
+type slowScans struct{ endpoint.State }
+
+func (s slowScans) Scan(shard ids.Shard, class wire.Class, from, to []byte, reverse bool, f func(key, value []byte) bool) error {
+	<-time.After(10 * time.Millisecond)
+	return s.State.Scan(shard, class, from, to, reverse, f)
+}
+
 func TestSweepPausesBetweenClaims(t *testing.T) {
 	inTime(t, func(t *testing.T, n *node) {
 		for i := range 2*256 + 1 {
 			c := claim.Claim{Identity: fmt.Sprint(i), Endpoint: "late", Until: begin(t).Add(claim.ReserveFor)}
 			n.disk.Put(0, wire.ClassClaim, []byte(c.Identity), c.Append(nil))
 		}
+		n.env.State = slowScans{n.env.State}
 		pauses := 0
 		p := maintenance.Pass{Pacer: new(maintenance.Pacer), Lag: func() time.Duration { return 0 }, AreDevicesWaiting: func() bool { pauses++; return false }}
 		if err := p.Run(background, func(ctx context.Context) error { return n.Sweep(ctx, n.at(0)) }); err != nil || pauses != 3 {
