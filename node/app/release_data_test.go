@@ -146,7 +146,7 @@ func storeEveryKind(t *testing.T, at *mate, level int) *releaseData {
 		d.storeSubscription(t, id)
 		d.storeRealtimeSession(t, id)
 		d.storeCampaign(t)
-		d.await(platform.OperationsPath+"?status=EXECUTING", "The device downloads: 50 %") // the progress is stored with a delay
+		d.await(platform.OperationsPath+"?status=EXECUTING", ": 50 %") // the progress is stored with a delay
 	}
 	return d
 }

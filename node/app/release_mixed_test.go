@@ -96,7 +96,11 @@ func (m *mixedCluster) defineCampaigns() {
 	m.new.post(path+"/start", "")
 	m.old.await(path, `"succeeded":6,"failed":0,"skipped":6`)
 	m.checks = append(m.checks, func() {
-		m.new.await(path, `"stop":{"percent":5,"least":3}`)
+		stop := `"stop":{"percent":5,"least":3}`
+		if m.level >= format.Fifth {
+			stop = `"stop":{"percent":5,"least":3,"early":true}`
+		}
+		m.new.await(path, stop)
 		wantText(m.t, string(m.new.do(http.MethodPost, campaign.Path, fmt.Sprintf(plan, `"name":"later"`))), `"early":true`)
 	})
 }

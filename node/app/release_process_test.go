@@ -175,7 +175,11 @@ func upgradeFrom(t *testing.T, r release) {
 	install(two, r.program, r.flags()...)
 	two.terminate()
 	two.start()
-	two.gaveUp(fmt.Sprintf("the cluster writes format level %d, and this program reads %s", levelNow, r.levels()))
+	reads := "and this program reads"
+	if r.level >= int(format.Fifth) {
+		reads = "but this release reads only format"
+	}
+	two.gaveUp(fmt.Sprintf("the cluster writes format level %d, %s %s", levelNow, reads, r.levels()))
 	h.serving(one, three)
 	h.stop()
 	h.verify(one)
