@@ -47,8 +47,8 @@ func writeOverlay(t testing.TB, dir string) string {
 	check(t, os.WriteFile(patched, bytes.Replace(source, call, []byte(":= shiftedNow()"), 1), 0o600))
 	overlay, err := json.Marshal(map[string]map[string]string{"Replace": {
 		filepath.Join(timeDir, "time.go"):                     patched,
-		filepath.Join(timeDir, "shifted.go"):                  filepath.Join(added, "clock.go"),
-		filepath.Join(module, "persistence/store/shifted.go"): filepath.Join(added, "disk.go"),
+		filepath.Join(timeDir, "shifted.go"):                  filepath.Join(added, "clock.go.txt"),
+		filepath.Join(module, "persistence/store/shifted.go"): filepath.Join(added, "disk.go.txt"),
 	}})
 	check(t, err)
 	path := filepath.Join(dir, "overlay.json")
