@@ -26,7 +26,7 @@ const (
 	newestDeadLetters = 5
 	// maxShownMessage is how many characters of a message a page shows. It keeps a page with 50 messages
 	// within the size budget for pages.
-	maxShownMessage = 1400
+	maxShownMessage = 1300
 )
 
 // subscriptionPage shows the status of one subscription and the messages that it has sent.
