@@ -87,8 +87,8 @@ func defineChaos(flags *flag.FlagSet) func(context.Context, io.Writer) error {
 		"before its first retransmission")
 	flags.DurationVar(&o.Recovery, "recovery", 5*time.Second, "maximum time allowed from a fault until exchanges succeed again")
 	flags.Uint64Var(&o.Seed, "seed", 0, "random seed; reuse a seed to repeat the same sequence of faults (default: a new seed for each run)")
-	flags.StringVar(&f.report, "report", "", "also write the report to this file, as JSON")
-	flags.StringVar(&f.events, "history", "", "write every event to this file, as one JSON object per line")
+	flags.StringVar(&f.report, "report", "", "also write the report to this `file`, as JSON")
+	flags.StringVar(&f.events, "history", "", "write every event to this `file`, as one JSON object per line")
 	flags.BoolVar(&f.quiet, "quiet", false, "do not print progress")
 	flags.BoolVar(&f.json, "json", false, "print the report as JSON")
 	return f.run

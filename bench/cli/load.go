@@ -92,7 +92,7 @@ func defineLoad(flags *flag.FlagSet) func(context.Context, io.Writer) error {
 	flags.StringVar(&f.api, "api", "http://127.0.0.1:8080", "URL of the server's API for --kind notify and --provision, "+
 		"if --spawn is not used")
 	flags.IntVar(&f.pid, "pid", 0, "process ID of the server whose CPU and memory usage is measured, if --spawn is not used")
-	flags.StringVar(&f.data, "data", "", "the server's data directory (default with --spawn: a temporary directory)")
+	flags.StringVar(&f.data, "data", "", "the server's data `directory` (default with --spawn: a temporary directory)")
 	flags.StringVar(&f.spawn, "spawn", "", "start the server with this command: the program and its flags, separated by spaces")
 	flags.DurationVar(&f.options.Every, "every", time.Second, "time between two progress lines")
 	flags.BoolVar(&f.quiet, "quiet", false, "do not print progress")

@@ -90,6 +90,8 @@ func (c command) run(ctx context.Context, args []string, stdout, stderr io.Write
 		return 0
 	case err == nil && flags.NArg() > 0 && c.operands == "":
 		err = fmt.Errorf("unexpected argument %q", flags.Arg(0))
+	case err == nil:
+		err = checkPaths(flags)
 	}
 	if err != nil {
 		fmt.Fprintf(stderr, "dormouse-bench %s: %v (see dormouse-bench %s --help)\n", c.name, err, c.name)

@@ -92,3 +92,16 @@ func TestCommandsAreExplained(t *testing.T) {
 		seen[c.name] = true
 	}
 }
+
+func TestCommandsRejectURLsAsPaths(t *testing.T) {
+	for _, line := range []string{
+		"run", "compare", "compare --html", "run --json", "run --profile", "chaos --report", "chaos --history", "load --data",
+		"report --dir", "report --json", "speed --dir", "speed --json", "speed --profiles", "device --ca",
+	} {
+		var out bytes.Buffer
+		status := run(t.Context(), append(strings.Fields(line), "s3://bucket/a"), &out, &out)
+		if status != statusUsage || !strings.Contains(out.String(), "only a local path") {
+			t.Errorf("%s: status %d, %s", line, status, &out)
+		}
+	}
+}

@@ -44,7 +44,7 @@ func defineReport(flags *flag.FlagSet) func(context.Context, io.Writer) error {
 	spawn := flags.String("spawn", "bin/dormouse", "command that starts the server: the program and its flags, separated by spaces")
 	flags.DurationVar(&o.Duration, "duration", 5*time.Second, "duration of each measurement")
 	flags.IntVar(&o.Rounds, "rounds", 3, "number of measurements for each row of the table")
-	flags.StringVar(&o.Dir, "dir", "", "directory in which the data directories are created; "+
+	flags.StringVar(&o.Dir, "dir", "", "`directory` in which the data directories are created; "+
 		"it must be on a disk that really syncs writes (default: the temporary directory)")
 	flags.BoolVar(&o.Rows, "rows", true, "measure and print the main table")
 	flags.IntVar(&o.Population, "devices", 20_000, "number of registered devices in each row of the table")
@@ -60,7 +60,7 @@ func defineReport(flags *flag.FlagSet) func(context.Context, io.Writer) error {
 	flags.IntVar(&o.LongRate, "long-rate", 12_000, "Updates per second for --long")
 	flags.DurationVar(&o.LongDuration, "long-duration", 10*time.Minute, "duration of the --long measurement")
 	quiet := flags.Bool("quiet", false, "do not print progress to standard error")
-	file := flags.String("json", "", "also write all results to this file, as JSON")
+	file := flags.String("json", "", "also write all results to this `file`, as JSON")
 	return func(ctx context.Context, stdout io.Writer) error {
 		words := strings.Fields(*spawn)
 		if len(words) == 0 {

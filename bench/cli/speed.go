@@ -49,9 +49,9 @@ func defineSpeed(flags *flag.FlagSet) func(context.Context, io.Writer) error {
 		"for the rows that measure sleeping devices")
 	flags.IntVar(&o.Devices, "devices", 20_000, "number of devices that register in each round of the rows in which devices stay awake")
 	flags.IntVar(&o.Hot, "hot", 1024, "how many of the --devices send Updates and notifications and therefore stay awake")
-	flags.StringVar(&o.Dir, "dir", "", "directory in which the data directories are created; "+
+	flags.StringVar(&o.Dir, "dir", "", "`directory` in which the data directories are created; "+
 		"it must be on a disk that really syncs writes (default: the temporary directory)")
-	file := flags.String("json", "", "also write the results of all rounds to this file, as JSON")
+	file := flags.String("json", "", "also write the results of all rounds to this `file`, as JSON")
 
 	return func(ctx context.Context, stdout io.Writer) error {
 		o.Program, o.Against = strings.Fields(*spawn), strings.Fields(*against)

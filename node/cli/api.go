@@ -16,6 +16,7 @@ import (
 	"time"
 
 	"dormouse/codec/platform"
+	"dormouse/internal/util/localpath"
 	"dormouse/node/client"
 	"dormouse/node/internal/front/cmdtree"
 )
@@ -108,6 +109,9 @@ func (s System) newAPI(address, user string) (*api, error) {
 func (a *api) trust(file string) error {
 	if file == "" {
 		return nil
+	}
+	if err := localpath.Check(file); err != nil {
+		return fmt.Errorf("%s: %w", CAVariable, err)
 	}
 	text, err := os.ReadFile(file)
 	if err != nil {

@@ -30,6 +30,7 @@ func declareBackup(inv *invocation) command {
 		Long: `If you specify a FILE, the command writes a full backup to that file, or to standard output if FILE is a dash (-).
 If you specify a directory (DIR), the command adds a backup to that directory, and downloads only the data that has changed.
 The argument is treated as a directory if it names an existing directory or ends with a slash.
+It must be a local path, not a URL. To store a backup elsewhere, pipe standard output to a program that uploads it.
 
   dormouse backup backups/ --keep 7
   dormouse backup --verify backups/

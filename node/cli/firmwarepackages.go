@@ -131,6 +131,16 @@ func (f *firmwareCommand) deleteObject(id string) error {
 	return f.ask(http.MethodDelete, platform.ObjectsPath+"/"+id+"?forceCascade=true", nil, nil)
 }
 
+// checkDownloadScheme rejects the URL of an object store or of a local file, which neither a device nor a node can
+// download. Other schemes pass, because a device may support protocols that dormouse does not, such as FTP.
+func checkDownloadScheme(address string) error {
+	switch scheme, _, _ := strings.Cut(strings.ToLower(address), ":"); scheme {
+	case "s3", "gs", "b2", "az", "azure", "swift", "file":
+		return fmt.Errorf("devices cannot download from a %s:// URL: only a local path or a download URL, such as https://…, is supported", scheme)
+	}
+	return nil
+}
+
 // add adds a version to a package, which it creates if necessary. After a failure it deletes the
 // objects that it created.
 func (f *firmwareCommand) add() error {
@@ -138,7 +148,7 @@ func (f *firmwareCommand) add() error {
 	err := u.Check()
 	if source := f.arguments[2]; err == nil && strings.Contains(source, "://") {
 		u.URL = source
-		err = u.Check()
+		err = cmp.Or(checkDownloadScheme(source), u.Check())
 	}
 	if err != nil {
 		return wrong("%v", err)

@@ -17,6 +17,7 @@ import (
 	"dormouse/codec/ids"
 	"dormouse/codec/platform"
 	"dormouse/codec/provision"
+	"dormouse/internal/util/localpath"
 )
 
 // bulkPath is where files of registrations go.
@@ -62,6 +63,9 @@ func (p *people) sendFile(method string, f files) error {
 func (p *people) read(name string) ([]byte, error) {
 	if name == "-" {
 		return io.ReadAll(p.In)
+	}
+	if err := localpath.Check(name); err != nil {
+		return nil, err
 	}
 	text, err := os.ReadFile(name)
 	if err != nil {

@@ -7,6 +7,7 @@ import (
 
 	"go.yaml.in/yaml/v3"
 
+	"dormouse/internal/util/localpath"
 	"dormouse/node/internal/front/yamlfile"
 )
 
@@ -20,6 +21,9 @@ const profilesKey = "profiles"
 func (l *Loaded) readFile(read func(string) ([]byte, error)) error {
 	if l.File == "" {
 		return nil
+	}
+	if err := localpath.Check(l.File); err != nil {
+		return fmt.Errorf("%s: %w", fileName, err)
 	}
 	data, err := read(l.File)
 	if err != nil {

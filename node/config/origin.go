@@ -52,7 +52,7 @@ func (l *Loaded) put(s *setting, text string, from Origin) error {
 	if s.reset != nil && !given {
 		s.reset(&l.Config)
 	}
-	if err := s.set(&l.Config, text); err != nil {
+	if err := s.apply(&l.Config, text); err != nil {
 		return fmt.Errorf("%s (%s): %w", s.name, from.of(s), err)
 	}
 	l.origins[s.name] = from

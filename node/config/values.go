@@ -5,9 +5,12 @@ import (
 	"fmt"
 	"log/slog"
 	"math"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
+
+	"dormouse/internal/util/localpath"
 )
 
 // The functions in this file parse and format the values of settings.
@@ -154,4 +157,30 @@ func setLevel(c *Config, s string) error {
 		return fmt.Errorf("%q is not a valid log level: it must be debug, info, warn or error", s)
 	}
 	return nil
+}
+
+// apply stores a value of the setting in c, following the rules that all settings share. A path must be local. The
+// values false and true stand for off and on, because tools such as Helm convert these words to Booleans.
+func (s *setting) apply(c *Config, text string) error {
+	switch {
+	case s.form == "FILE" || s.form == "DIR":
+		if err := localpath.Check(text); err != nil {
+			return err
+		}
+	case text == "false" && s.acceptsOff():
+		text = off
+	case text == "true" && s.hasChoice(on):
+		text = on
+	}
+	return s.set(c, text)
+}
+
+// hasChoice reports whether the setting takes one of several fixed words, of which word is one.
+func (s *setting) hasChoice(word string) bool {
+	return slices.Contains(strings.Split(s.form, "|"), word)
+}
+
+// acceptsOff reports whether the word off turns the setting off, rather than being an ordinary text.
+func (s *setting) acceptsOff() bool {
+	return s.form == "ADDR" || s.hasChoice(off) || s.show(new(Default())) == off
 }

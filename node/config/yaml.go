@@ -26,17 +26,17 @@ func (s *setting) fromYAML(text string) (string, error) {
 	if strings.IndexAny(text, "“”„‘’") == 0 {
 		return "", errors.New(`the value is enclosed in typographic quotes: use straight quotes (" or ') instead`)
 	}
-	boolean := s.form == "" || s.form == "on|off"
+	boolean := s.form == ""
 	switch strings.ToLower(text) {
 	case "true", "yes", on:
-		if boolean {
+		if boolean || s.hasChoice(on) {
 			return "true", nil
 		}
 	case "false", "no", off:
 		if boolean {
 			return "false", nil
 		}
-		if s.form == "ADDR" || s.form == "NETS" {
+		if s.acceptsOff() {
 			return off, nil
 		}
 	}

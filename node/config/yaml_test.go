@@ -51,3 +51,41 @@ func TestYAMLMistakesAreNamed(t *testing.T) {
 		}
 	}
 }
+
+func TestBooleansStandForOnAndOff(t *testing.T) {
+	for _, s := range settings {
+		for word, boolean := range map[string]string{off: "false", on: "true"} {
+			want, err := loadYAML(s.name + ": " + word)
+			if err != nil || !s.hasChoice(word) && (word == on || !strings.Contains(s.help, " off ") && s.show(new(Default())) != off) {
+				continue // the word has no special meaning for this setting
+			}
+			if got, err := loadYAML(s.name + ": " + boolean); err != nil || !reflect.DeepEqual(got.Config, want.Config) {
+				t.Errorf("%s: %s differs from %s (%v)", s.name, boolean, word, err)
+			}
+			if got, err := Load(Sources{Environ: []string{variable(s.name) + "=" + boolean}}); err != nil || !reflect.DeepEqual(got.Config, want.Config) {
+				t.Errorf("%s=%s differs from %s (%v)", variable(s.name), boolean, word, err)
+			}
+		}
+	}
+	if got, err := loadYAML("zone: no\nmail-tls: false"); err != nil || got.Config.Zone != "no" || got.Config.Mail.TLS != off {
+		t.Errorf("%+v, %v", got, err)
+	}
+}
+
+func TestPathSettingsRejectURLs(t *testing.T) {
+	for _, name := range []string{"config", "data", "seal-key-file", "http-cert", "firmware-key", "mail-password-file", "cluster-ca"} {
+		const url = "s3://bucket/a"
+		_, byFlag := Load(Sources{Args: []string{"--" + name, url}})
+		_, byVariable := Load(Sources{Environ: []string{variable(name) + "=" + url}})
+		failures := []error{byFlag, byVariable}
+		if name != fileName {
+			_, byKey := loadYAML(name + ": " + url)
+			failures = append(failures, byKey)
+		}
+		for _, err := range failures {
+			if err == nil || !strings.Contains(err.Error(), "only a local path") {
+				t.Errorf("%s: %v", name, err)
+			}
+		}
+	}
+}

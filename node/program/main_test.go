@@ -3,6 +3,7 @@ package program
 import (
 	"net/http"
 	"net/http/httptest"
+	"os"
 	"strings"
 	"sync/atomic"
 	"testing"
@@ -97,5 +98,27 @@ func TestReady(t *testing.T) {
 		if status, _, told := call("ready", "--http", node.Listener.Addr().String()); status != want {
 			t.Errorf("answer %d: status %d, %s", answer, status, told)
 		}
+	}
+}
+
+func TestCommandsRejectURLsAsPaths(t *testing.T) {
+	t.Chdir(t.TempDir())
+	node := httptest.NewServer(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) { t.Errorf("%s was requested", r.URL) }))
+	defer node.Close()
+	for _, line := range []string{
+		"backup URL API", "backup --list URL", "restore URL --data d", "restore b --data URL", "doctor --data URL",
+		"certs init --dir URL", "certs issue --dir ca --name n --out URL", "devices import URL API", "types add 3303 URL API",
+		"campaigns set 1 URL API", "subscriptions change s --set-file ca=URL API", "config --data URL", "firmware add a 1 URL API",
+	} {
+		words := strings.NewReplacer("URL", "s3://bucket/a/", "API", "--api "+node.URL).Replace(line)
+		var told strings.Builder
+		getenv := func(name string) string { return map[string]string{"DORMOUSE_PASSWORD": "secret"}[name] }
+		status := run(strings.Fields(words), cli.System{In: strings.NewReader(""), Out: &told, Err: &told, Getenv: getenv})
+		if status == cli.Done || !strings.Contains(told.String(), "only a local path") {
+			t.Errorf("%s: status %d, %s", line, status, &told)
+		}
+	}
+	if left, err := os.ReadDir("."); err != nil || len(left) > 0 {
+		t.Errorf("the commands have created %v (%v)", left, err)
 	}
 }

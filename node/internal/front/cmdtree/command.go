@@ -28,7 +28,8 @@ type System struct {
 // Command declares a command of the dormouse program, or a verb (subcommand) of such a command.
 type Command struct {
 	// Use is the command's name followed by its arguments, such as "add NAME [ROLE...]". Run is called
-	// only if the number of arguments matches and no argument is empty.
+	// only if the number of arguments matches and no argument is empty. An argument or flag whose placeholder is
+	// FILE, DIR, DIRECTORY or FOLDER must not be a URL, unless the placeholder also offers URL.
 	Use string
 	// Short summarizes the command in one imperative phrase, in lower case and without a period.
 	Short string
@@ -142,7 +143,7 @@ func (c Command) build(prepare func([]string, *FlagSet) error) *cobra.Command {
 	cmd := &cobra.Command{
 		Use: c.Use, Short: c.Short, Long: c.Long, DisableFlagParsing: c.Unparsed,
 		Annotations: map[string]string{ignoresKey: c.Ignores, onceKey: c.Once},
-		Args:        checkArguments,
+		Args:        cobra.MatchAll(checkArguments, checkPaths),
 		RunE: func(cmd *cobra.Command, arguments []string) error {
 			if prepare != nil {
 				if err := prepare(arguments, cmd.Flags()); err != nil {
