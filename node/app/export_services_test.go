@@ -2,9 +2,11 @@ package app
 
 import (
 	"context"
+	"sync/atomic"
 
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
+	"dormouse/node/backend"
 	"dormouse/node/internal/dataout/feed"
 	"dormouse/node/internal/services"
 	"dormouse/node/owner"
@@ -50,3 +52,13 @@ func (a *App) ExpireData(ctx context.Context) error {
 
 // LogOfChanges is the node's feed.Log.
 func (a *App) LogOfChanges() *feed.Log { return a.changes }
+
+// LimitMoves makes every move of a device to another tenant fail once left has been used up.
+func (a *App) LimitMoves(left *atomic.Int32) {
+	a.fleet.OnOwnerChange(func(ctx context.Context, at owner.Here, c services.Change, commit func(services.Write) error) error {
+		if c.Kind == services.Move && left.Add(-1) < 0 {
+			return backend.Refuse(backend.ErrUnprocessable, "The move was interrupted.")
+		}
+		return a.services.ChangeOwner(ctx, at, c, commit)
+	})
+}

@@ -77,7 +77,7 @@ func (v view) gatewayOf(id ids.Object) (ids.Object, error) {
 
 // deleteEndDevices deletes all end devices behind a gateway. It first suspends the gateway, which would
 // otherwise recreate them. It returns backend.ErrConflict if there are end devices and c.KeepChildren
-// is set.
+// is set, or if some of them belong to another tenant.
 func (f *Fleet) deleteEndDevices(ctx context.Context, id ids.Object, c backend.Cascade, depth int) error {
 	list, err := f.request().endDevicesOf(id)
 	if err != nil || len(list) == 0 {
@@ -87,6 +87,9 @@ func (f *Fleet) deleteEndDevices(ctx context.Context, id ids.Object, c backend.C
 		return backend.Refuse(backend.ErrConflict, "Cannot delete the gateway %s with cascade=false: its end devices (%d) cannot exist without it. "+
 			"Use cascade=true to delete them too, with their measurements, events and alarms.", id, len(list))
 	}
+	if err := f.checkMoveComplete(id); err != nil {
+		return err
+	}
 	if err := f.Suspend(ctx, id, true); err != nil {
 		return err
 	}
@@ -94,12 +97,32 @@ func (f *Fleet) deleteEndDevices(ctx context.Context, id ids.Object, c backend.C
 		return err
 	}
 	for _, x := range list {
-		tenant, _, err := f.everybody().request().tenantOf(x.ID.Object()) // a move to another tenant may have been interrupted
-		if err == nil {
-			err = f.In(tenant).deleteTree(ctx, x.ID.Object(), c, depth)
-		}
-		if err != nil && !errors.Is(err, backend.ErrNotFound) {
+		// An end device that has been moved since the check is not found, and the gateway then rejects its own deletion.
+		if err := f.deleteTree(ctx, x.ID.Object(), c, depth); err != nil && !errors.Is(err, backend.ErrNotFound) {
 			return err
+		}
+	}
+	return nil
+}
+
+// checkMoveComplete returns backend.ErrConflict if the device is a gateway with an end device in another tenant, which
+// happens while a move is running or after it was interrupted. Deleting or releasing the gateway would then affect
+// the other tenant's devices.
+func (f *Fleet) checkMoveComplete(id ids.Object) error {
+	list, err := f.request().endDevicesOf(id)
+	if err != nil {
+		return err
+	}
+	all := f.everybody().request()
+	for _, x := range list {
+		tenant, found, err := all.tenantOf(x.ID.Object())
+		if err != nil {
+			return err
+		}
+		if found && !f.whose.has(tenant) {
+			return backend.Refuse(backend.ErrConflict, "The gateway %s cannot be deleted or released, because its move to another tenant "+
+				"is incomplete and some of its end devices already belong to that tenant. "+
+				"Ask a platform administrator to repeat the move.", id)
 		}
 	}
 	return nil

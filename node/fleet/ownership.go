@@ -216,6 +216,9 @@ func (f *Fleet) releaseLocked(ctx context.Context, at owner.Here, name string, i
 	if err == nil && (!found || r.Record.Name != name) {
 		_, err = f.Credentials().Get(ctx, name) // the tenant may have only credentials of that name
 	}
+	if err == nil {
+		err = f.checkMoveComplete(id.Object())
+	}
 	if err != nil {
 		return err
 	}
