@@ -191,7 +191,15 @@ func TestCauses(t *testing.T) {
 		} else {
 			seen[name] = true
 		}
-		if s := c.sentence("the given reason"); !strings.HasSuffix(s, ".") || strings.HasSuffix(s, "..") || (c == Other || c >= UnknownCA) != strings.Contains(s, "the given reason") {
+		if s := c.sentence("the given reason", false); !strings.HasSuffix(s, ".") || strings.HasSuffix(s, "..") || (c == Other || c >= UnknownCA) != strings.Contains(s, "the given reason") {
+			t.Errorf("%s: %s", c, s)
+		}
+	}
+}
+
+func TestAdviceAtTheBootstrapServerSparesTheLwM2MKey(t *testing.T) {
+	for c, field := range map[Cause]string{UnknownIdentity: "bootstrapPskId", WrongKey: "bootstrapPskKey", UnknownKey: "bootstrapRawPublicKey"} {
+		if s := c.sentence("", true); !strings.Contains(s, field) || strings.Contains(s, "credentials") || strings.Contains(c.sentence("", false), field) {
 			t.Errorf("%s: %s", c, s)
 		}
 	}

@@ -125,13 +125,28 @@ var causeTexts = [causes]struct{ name, sentence string }{
 		"When every node runs the new release, run dormouse members finalize."},
 }
 
+// bootstrapSentences replaces the explanations whose remedy would change a device's key for the LwM2M server, when it
+// is the bootstrap server that has rejected the device.
+var bootstrapSentences = map[Cause]string{
+	UnknownIdentity: "No device has this PSK identity for the bootstrap server. Check it for typos, or set bootstrapSecurityMode to PSK " +
+		"and enter bootstrapPskId and bootstrapPskKey in the device's configuration.",
+	WrongKey: "The device uses a different key than the one configured for its bootstrap identity. " +
+		"To change the configured key, set bootstrapPskKey in the device's configuration.",
+	UnknownKey: "No device has this raw public key for the bootstrap server. " +
+		"Set bootstrapSecurityMode to RPK and enter bootstrapRawPublicKey in the device's configuration.",
+	WrongMode: "The device is configured with a different security mode for the bootstrap server than it used. Change bootstrapSecurityMode.",
+}
+
 // String returns the machine-readable name of the cause, such as "unknown_endpoint".
 func (c Cause) String() string { return causeTexts[c].name }
 
 // sentence returns the explanation of a rejection cause for users, usually with a remedy. For the cause
 // [Other] and for causes that concern certificates or TCP, the argument why is appended as a detail.
-func (c Cause) sentence(why string) string {
+func (c Cause) sentence(why string, atBootstrap bool) string {
 	s := causeTexts[c].sentence
+	if own, differs := bootstrapSentences[c]; differs && atBootstrap {
+		s = own
+	}
 	if c >= UnknownCA && why != "" {
 		return s + " " + strings.TrimSuffix(clean(why, 2*maxWhy), ".") + "."
 	}
