@@ -74,6 +74,8 @@ type Mailer struct {
 	// read from the log. Neither is called concurrently.
 	Report    func(Outcome)
 	ReportGap func(context.Context, *feed.Message)
+	// ReportAbandoned is called with the deferred recipients of an email that will not be retried any more.
+	ReportAbandoned func(ctx context.Context, to []string)
 
 	send     func(ctx context.Context, to []string, l letter) (receipt, error) // Server.send, unless a test replaces it
 	shards   []progress
@@ -116,6 +118,7 @@ func (m *Mailer) Run(ctx context.Context) {
 		m.shards[shard].unread.Store(true)
 		timing.Wake(woken)
 	}
+	defer func() { m.dropDeferred(ctx, 0, len(m.deferred)) }()
 	defer m.Log.Watch(m.Reader.Tenant, wake)()
 	for shard := range ids.Shard(len(m.shards)) {
 		wake(shard)
@@ -244,7 +247,7 @@ func (m *Mailer) sendSummary(ctx context.Context) {
 	m.summary, m.last, m.due, m.failures = summary{}, nil, now.Add(m.Server.Period), 0
 	m.markMailed()
 	if len(r.deferred) > 0 {
-		m.deferred = slices.Delete(m.deferred, 0, max(0, len(m.deferred)+1-maxDeferred))
+		m.dropDeferred(ctx, 0, max(0, len(m.deferred)+1-maxDeferred))
 		m.deferred = append(m.deferred, deferredMail{l, r.deferred, now.Add(min(deferredPause, m.Server.Period)), now.Add(deferredLife)})
 	}
 }
@@ -266,11 +269,24 @@ func (m *Mailer) retryDeferred(ctx context.Context) {
 		problem = err.Error()
 	}
 	if d.retry = time.Now().Add(min(deferredPause, m.Server.Period)); len(d.to) == 0 || d.retry.After(d.end) {
-		m.deferred = slices.Delete(m.deferred, i, i+1)
+		m.dropDeferred(ctx, i, i+1)
 	}
 	if problem != "" && ctx.Err() == nil {
 		m.Report(Outcome{Problem: problem})
 	}
+}
+
+// dropDeferred ends the retries of m.deferred[i:j], and reports the recipients that have not received these emails. It
+// reports them even if ctx has just ended.
+func (m *Mailer) dropDeferred(ctx context.Context, i, j int) {
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), saveTimeout)
+	defer cancel()
+	for _, d := range m.deferred[i:j] {
+		if len(d.to) > 0 {
+			m.ReportAbandoned(ctx, d.to)
+		}
+	}
+	m.deferred = slices.Delete(m.deferred, i, j)
 }
 
 // saveCursors saves the Mailer's state and its position in each shard's change log, where that position has

@@ -41,6 +41,7 @@ type world struct {
 	mails      []string                                     // taken ones: time and subject
 	outcome    Outcome                                      // the last
 	gaps       int
+	abandoned  []string
 }
 
 func inWorld(t *testing.T, scenario func(*world)) {
@@ -60,9 +61,10 @@ func (w *world) startMailer() {
 		for ctx.Err() == nil {
 			m := Mailer{
 				Server: newServer(), Subscription: subscription, Log: w, Filter: w.filter, Home: 2, State: w.state, send: w.send,
-				Store:     func(_ *wire.Batch, s State) { w.state = s },
-				Report:    func(o Outcome) { w.set(func() { w.outcome = o }) },
-				ReportGap: func(context.Context, *feed.Message) { w.set(func() { w.gaps++ }) },
+				Store:           func(_ *wire.Batch, s State) { w.state = s },
+				Report:          func(o Outcome) { w.set(func() { w.outcome = o }) },
+				ReportGap:       func(context.Context, *feed.Message) { w.set(func() { w.gaps++ }) },
+				ReportAbandoned: func(_ context.Context, to []string) { w.set(func() { w.abandoned = append(w.abandoned, to...) }) },
 			}
 			m.Run(ctx)
 		}
@@ -310,6 +312,14 @@ func TestDeferredRecipientAloneIsTriedAgainForAnHour(t *testing.T) {
 			w.expect(1, "0s MAJOR: 1 alarm raised")
 			if w.pass(3 * time.Hour); tries != wantTries || (len(w.mails) == 1) != (accepted == tries) || w.outcome.Failing {
 				t.Errorf("%d tries, mails %q, %+v", tries, w.mails, w.outcome)
+			}
+			if slices.Equal(w.abandoned, []string{"b@example.com"}) == (accepted == tries) {
+				t.Errorf("after %d tries, %q are reported as abandoned", tries, w.abandoned)
+			}
+			w.set(func() { w.abandoned = nil })
+			w.raise(2)
+			if w.stop(); len(w.abandoned) != 1 {
+				t.Errorf("after a stop, %q are reported as abandoned", w.abandoned)
 			}
 		})
 	}

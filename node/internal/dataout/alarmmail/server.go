@@ -31,18 +31,21 @@ const (
 )
 
 const (
-	// stepTimeout is the timeout for connecting and logging in to the SMTP server, and then for each
-	// SMTP command.
-	stepTimeout = 30 * time.Second
-	// dataTimeout is how long to wait for the SMTP server to accept an email's content. It is long
-	// because the server may scan the email first, and giving up too early would cause the email to be
-	// sent twice.
-	dataTimeout = 2 * time.Minute
+	// dialTimeout limits the wait for a TCP connection to the SMTP server.
+	dialTimeout = 30 * time.Second
+	// stepTimeout limits the wait for the server's greeting and for its reply to a command (RFC 5321, section 4.5.3.2).
+	stepTimeout = 5 * time.Minute
+	// dataTimeout limits the transmission of an email's content, and then again the wait for its confirmation. The server
+	// may scan the email first, and giving up too early would send the email twice (RFC 5321, section 4.5.3.2.6).
+	dataTimeout = 10 * time.Minute
 )
 
 // ErrNoServer is returned when email is used on a node whose operator has not configured an SMTP
 // server.
 var ErrNoServer = errors.New("email is not configured: the nodes must be started with --mail-server, --mail-from and --mail-domains")
+
+// ErrUnconfirmed means that the SMTP server has received a whole email, but has neither accepted nor rejected it.
+var ErrUnconfirmed = errors.New("the mail server has not confirmed the email, but may still deliver it")
 
 // Server holds the connection settings of the operator's SMTP server and the rules for sending alarm
 // emails. A nil *Server rejects all email. Only the operator can configure the address, so connections
@@ -206,7 +209,7 @@ func (s *Server) connect(ctx context.Context) (*session, error) {
 		return nil, err
 	}
 	dial := func(dialing context.Context, _, _ string) (net.Conn, error) {
-		conn, err := new(net.Dialer).DialContext(dialing, "tcp", s.Address)
+		conn, err := (&net.Dialer{Timeout: dialTimeout}).DialContext(dialing, "tcp", s.Address)
 		if err != nil {
 			return nil, err
 		}
@@ -291,9 +294,11 @@ func (c *session) sendData(msg *mail.Msg) error {
 	if err != nil {
 		return c.explain("the email", err)
 	}
-	err = w.Close()
+	err = c.step(dataTimeout, w.Close)
 	if reply, replied := errors.AsType[*textproto.Error](err); replied && reply.Code >= 500 {
 		return contentError{c.explain("the email", err)}
+	} else if err != nil && !replied {
+		return ErrUnconfirmed
 	}
 	return c.explain("the email", err)
 }
@@ -318,7 +323,7 @@ func (c *session) explain(refused string, err error) error {
 		return errors.New("the mail server does not use TLS on this port: check --mail-tls")
 	case errors.As(err, &network) && network.Op == "dial":
 		return fmt.Errorf("the mail server cannot be reached: %v", network.Err)
-	case errors.As(err, &timeout) && timeout.Timeout():
+	case errors.As(err, &timeout) && timeout.Timeout(), errors.Is(err, net.ErrClosed): // the connection is closed when the caller stops waiting
 		return errors.New("the mail server did not respond in time")
 	case errors.Is(err, io.EOF), errors.As(err, &network):
 		return errors.New("the connection to the mail server was interrupted")

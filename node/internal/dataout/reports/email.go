@@ -27,12 +27,25 @@ type email struct {
 	// file is nil if the email has only the link, and whyNoFile then completes "is not attached, because".
 	file      *alarmmail.Attachment
 	whyNoFile string
+	skipped   string // the earlier periods for which no scheduled email was sent, or ""
 }
 
 // scheduledID returns the part before the "@" of the Message-ID of a scheduled email. It is the same in every attempt
 // and on every node, so that mail programs can recognize a repetition.
 func scheduledID(d *definition, p period) string {
 	return "report." + strconv.FormatUint(d.Record.ID, 36) + "." + p.label
+}
+
+// skippedPeriods names the periods between the last one that was sent and p. It returns "" if there are none.
+func skippedPeriods(when schedule, lastSent string, p period) string {
+	first, ok := when.parse(lastSent, 1)
+	if !ok || !first.from.Before(p.from) {
+		return ""
+	}
+	if last, _ := when.parse(p.label, -1); last.label != first.label {
+		return first.label + " to " + last.label
+	}
+	return first.label
 }
 
 // limitedBuffer collects a file of up to maxAttachment bytes.
@@ -107,6 +120,9 @@ func (e *email) compose() *alarmmail.Message {
 			"To download it, sign in to dormouse and add this path to the server's address:\n%s\n", e.whyNoFile, e.link)
 	default:
 		fmt.Fprintf(&b, "\nThe report is not attached, because %s.\nSign in to dormouse to download it:\n%s\n", e.whyNoFile, e.link)
+	}
+	if e.skipped != "" {
+		fmt.Fprintf(&b, "\nNo scheduled email was sent for %s. An administrator can send earlier periods on request.\n", e.skipped)
 	}
 	fmt.Fprintf(&b, "\nYou are receiving this email because of the report %s in the tenant %s, which is sent every %s.\n",
 		d.Name, d.tenant, r.Every)

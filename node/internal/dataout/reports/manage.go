@@ -11,6 +11,7 @@ import (
 	"dormouse/codec/format"
 	"dormouse/codec/words"
 	"dormouse/node/backend"
+	"dormouse/node/internal/dataout/alarmmail"
 )
 
 // Create adds a report to the caller's tenant. The latest period that is due is sent soon afterwards.
@@ -188,7 +189,9 @@ func (s *Service) SendNow(ctx context.Context, by *access.Principal, name, label
 	defer s.requested.Delete(by.Tenant)
 	ctx, cancel := context.WithTimeout(ctx, AttemptTimeout)
 	defer cancel()
-	e, err := s.prepare(ctx, &d, when, p)
+	exporting, stopExport := context.WithTimeout(ctx, exportTimeout)
+	defer stopExport()
+	e, err := s.prepare(exporting, &d, when, p)
 	if isUserError(err) { // the status 404 of a removed group would wrongly say that the report does not exist
 		_, message := backend.Judge(err)
 		return Sent{}, invalid("The report was not sent. %s", message)
@@ -197,6 +200,9 @@ func (s *Service) SendNow(ctx context.Context, by *access.Principal, name, label
 		return Sent{}, err
 	}
 	receipt, err := s.deliver(ctx, e, d.Record.To)
+	if errors.Is(err, alarmmail.ErrUnconfirmed) {
+		return Sent{}, backend.Refuse(backend.ErrUnknown, "The mail server has not confirmed the report, but may still deliver it.")
+	}
 	if err != nil {
 		return Sent{}, backend.Refuse(backend.ErrBusy, "The report was not sent, because %v.", err)
 	}

@@ -17,7 +17,9 @@ import (
 
 const (
 	// AttemptTimeout limits the export and the delivery of one email together.
-	AttemptTimeout = 15 * time.Minute
+	// It leaves time for a slow SMTP server even after the longest export.
+	AttemptTimeout = exportTimeout + 30*time.Minute
+	exportTimeout  = 15 * time.Minute
 
 	watchEvery = time.Second      // how often a node looks for changed definitions
 	checkEvery = time.Minute      // how often it looks for due reports at least, in case its clock has been set
@@ -129,7 +131,7 @@ func (s *Service) sendClaimed(running context.Context, d *definition, a attemptA
 
 	when, _ := d.Record.schedule() // sendDue has checked the schedule
 	p, _ := when.parse(g.Period, 0)
-	exporting, stopExport := context.WithCancel(held)
+	exporting, stopExport := context.WithTimeout(held, exportTimeout)
 	defer stopExport()
 	defer context.AfterFunc(running, stopExport)()
 	e, err := s.prepare(exporting, d, when, p)
@@ -142,6 +144,9 @@ func (s *Service) sendClaimed(running context.Context, d *definition, a attemptA
 	}
 	defer context.AfterFunc(running, func() { timing.Sleep(held, stopGrace); release() })()
 	e.id = scheduledID(d, p)
+	if before, err := loadProgress(s.o.Group, d); err == nil {
+		e.skipped = skippedPeriods(when, before.LastPeriod, p)
+	}
 	receipt, err := s.deliver(held, e, g.To)
 	switch {
 	case err == nil:
@@ -162,7 +167,7 @@ func (s *Service) explain(ctx context.Context, d *definition, err error) string 
 	case context.Canceled:
 		return ""
 	case context.DeadlineExceeded:
-		return fmt.Sprintf("the export did not finish within %d minutes", AttemptTimeout/time.Minute)
+		return fmt.Sprintf("the export did not finish within %d minutes", exportTimeout/time.Minute)
 	}
 	verdict, message := backend.Judge(err)
 	if verdict.Kind == nil {

@@ -240,7 +240,7 @@ func TestFailedExportSendsNothing(t *testing.T) {
 			}
 		})
 		w.add(Month)
-		w.wait(AttemptTimeout + soon)
+		w.wait(exportTimeout + soon)
 		w.expectState(Failing, "", "did not finish within 15 minutes")
 		w.set(func() { w.groups = nil })
 		w.wait(time.Minute)
@@ -283,4 +283,35 @@ func TestRejectionStaysVisibleAfterARetry(t *testing.T) {
 		w.wait(13 * time.Hour)
 		w.expectState(Scheduled, "2000-01-01", "")
 	})
+}
+
+func TestSlowExportLeavesTimeForASlowMailServer(t *testing.T) {
+	inWorld(t, func(w *world) {
+		w.set(func() {
+			w.export = func(ctx context.Context, _ io.Writer) error { timing.Sleep(ctx, 14*time.Minute); return ctx.Err() }
+			w.respond = func(ctx context.Context, _ mail) (alarmmail.Receipt, error) {
+				timing.Sleep(ctx, 10*time.Minute)
+				return alarmmail.Receipt{}, ctx.Err()
+			}
+		})
+		w.add(Month)
+		w.wait(25 * time.Minute)
+		w.expectMails("1999-12")
+	})
+}
+
+func TestEmailNamesTheSkippedPeriods(t *testing.T) {
+	when, err := (&record{Definition: Definition{Every: Month, After: "0s", TimeZone: "UTC"}}).schedule()
+	if err != nil {
+		t.Fatal(err)
+	}
+	p, _ := when.parse("2027-01", 0)
+	for lastSent, want := range map[string]string{
+		"": "", "2027-01": "", "2026-12": "", "2026-10-31": "", "2026-11": "2026-12", "2026-09": "2026-10 to 2026-12",
+	} {
+		e := email{report: &definition{}, period: p, skipped: skippedPeriods(when, lastSent, p)}
+		if e.skipped != want || strings.Contains(e.compose().Body, "No scheduled email was sent for "+want) != (want != "") {
+			t.Errorf("after %q: %q, want %q", lastSent, e.skipped, want)
+		}
+	}
 }

@@ -189,6 +189,10 @@ func TestOnlyTheNewestDeadLettersAreKept(t *testing.T) {
 		if len(next) != 1 || next[0].Endpoint != "bad129-5" {
 			t.Errorf("the second page is %+v", next)
 		}
+		w.wait(time.Minute)
+		if alarms := w.Alarms(); len(alarms) == 0 || !strings.Contains(alarms[0].Text, "too many dead letters") {
+			t.Errorf("the alarms are %+v", alarms)
+		}
 	})
 }
 

@@ -155,6 +155,16 @@ func (s *shared) countGap(ctx context.Context, at owner.Here, r feed.Reader, gen
 	return s.changeLosses(ctx, at, r, func(l *losses, p feed.Place) { l.add(max(cmp.Or(generation, p.Generation), l.generation), gap) })
 }
 
+// noteDiscarded records that dead letters are about to be deleted for lack of room, so that watchLosses raises the alarm.
+// They do not count as a gap, because the change log has not lost them.
+func (s *shared) noteDiscarded(ctx context.Context, shard ids.Shard, r feed.Reader, discarded span) error {
+	at, led := s.o.Door.Led(shard)
+	if !led {
+		return endpoint.ErrElsewhere
+	}
+	return s.changeLosses(ctx, at, r, func(l *losses, _ feed.Place) { l.unraised = l.unraised.join(discarded) })
+}
+
 type gapArgs struct {
 	readerArgs
 	Generation uint64 `json:"generation,omitempty"` // the reader's generation; 0 means the current one

@@ -5,6 +5,8 @@ import (
 	"time"
 
 	"dormouse/actors/access"
+	"dormouse/codec/platform"
+	"dormouse/codec/series"
 	"dormouse/codec/wire"
 	"dormouse/internal/domain/changelog"
 	"dormouse/internal/util/timing"
@@ -67,8 +69,20 @@ func (s *shared) mailAlarms(ctx context.Context, d *definition, h *health) {
 		ReportGap: func(ctx context.Context, gap *feed.Message) {
 			_ = s.reportGap(ctx, d, gap.Shard, 0, spanOf(gap)) // the email reports the gap even if this fails
 		},
+		ReportAbandoned: func(ctx context.Context, to []string) { s.raiseUndelivered(ctx, d, to) },
 	}
 	mailer.Run(ctx)
+}
+
+// raiseUndelivered raises the alarm which reports that some recipients will never get an email. The alarm does not name
+// them, because only the tenant's administrators may see a subscription's target.
+func (s *shared) raiseUndelivered(ctx context.Context, d *definition, to []string) {
+	_, err := s.o.Alarms.Raise(ctx, d.tenant, platform.Alarm{
+		Type: "dormouse_MailUndelivered_" + d.Name, Severity: series.Major, Status: series.Active, Time: time.Now(),
+		Text: "An email of the subscription " + d.Name + " has not reached all its recipients, and will not be retried.",
+	})
+	s.logger.Warn("an email about alarms has not reached all its recipients", "tenant", access.Named(d.tenant),
+		"subscription", d.Name, "recipients", to, "alarmRaised", err == nil)
 }
 
 // addUnlisted increases the count of delivered messages without adding them to the list of recent

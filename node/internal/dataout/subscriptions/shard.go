@@ -198,7 +198,10 @@ func (s *sender) saveLane(ctx context.Context, led *ledShard) {
 // the change log, the counters and the changes to dead letters.
 func (s *sender) commitCheckpoint(ctx context.Context, led *ledShard, c checkpoint) error {
 	r := s.definition.reader()
-	writes, err := s.planDeadLetterWrites(led.shard, r, c.edits)
+	writes, discarded, err := s.planDeadLetterWrites(led.shard, r, c.edits)
+	if err == nil && discarded.To != 0 { // recorded first, so that a crash cannot hide the loss
+		err = s.noteDiscarded(ctx, led.shard, r, discarded)
+	}
 	if err != nil {
 		return err
 	}
@@ -217,13 +220,13 @@ func (s *sender) commitCheckpoint(ctx context.Context, led *ledShard, c checkpoi
 // planDeadLetterWrites computes the writes that apply the given edits to a subscription's dead letters (rejected
 // messages) in one shard. The result maps a message's position in the change log to the record to store, or
 // to nil for a deletion. It also deletes the oldest dead letters if there would be more than maxLetters or
-// maxLettersBytes.
-func (s *shared) planDeadLetterWrites(shard ids.Shard, r feed.Reader, edits []letterEdit) (map[changelog.Cursor][]byte, error) {
+// maxLettersBytes, and returns their time range as discarded.
+func (s *shared) planDeadLetterWrites(shard ids.Shard, r feed.Reader, edits []letterEdit) (writes map[changelog.Cursor][]byte, discarded span, err error) {
 	if len(edits) == 0 {
-		return nil, nil
+		return nil, span{}, nil
 	}
 	writes, sizes := map[changelog.Cursor][]byte{}, map[changelog.Cursor]int{}
-	err := scanLetters(s.env.State, shard, r, func(at changelog.Cursor, value []byte) { sizes[at] = len(value) })
+	err = scanLetters(s.env.State, shard, r, func(at changelog.Cursor, value []byte) { sizes[at] = len(value) })
 	for _, e := range edits {
 		if e.letter == nil {
 			writes[e.at] = nil
@@ -237,7 +240,8 @@ func (s *shared) planDeadLetterWrites(shard ids.Shard, r feed.Reader, edits []le
 	for newer, at := range slices.SortedFunc(maps.Keys(sizes), func(a, b changelog.Cursor) int { return b.Compare(a) }) {
 		if bytes += sizes[at]; newer >= maxLetters || bytes > maxLettersBytes {
 			writes[at] = nil
+			discarded = discarded.join(span{at.Number, at.Number, "too many dead letters"})
 		}
 	}
-	return writes, err
+	return writes, discarded, err
 }
