@@ -25,7 +25,7 @@ func (s *site) backupRoutes() []route {
 		{id: "createBackup", method: "POST", path: backend.BackupPath, serve: needRaw(access.Backup, http.HandlerFunc(s.sendBackup)), scope: denied,
 			summary: "Stream an encrypted backup of all tenants, omitting the chunks listed in the request body. With " +
 				"confirm=true, the backup is recorded as the latest backup only after POST /cluster/backup/saved",
-			query: "confirm", body: shared("BackupRequest"), example: `{"have":[]}`, text: mediaBackup, limit: noTimeout},
+			query: "confirm", body: shared("BackupRequest"), optionalBody: true, example: `{"have":[]}`, text: mediaBackup, limit: noTimeout},
 	})
 }
 

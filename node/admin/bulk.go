@@ -42,7 +42,8 @@ func (s *site) bulkRoutes() []route {
 		{id: "importDevices", method: "POST", path: backend.BulkPath, serve: need(access.DeviceAdmin, s.uploadDevices), scope: denied,
 			summary: "Import devices from a file of at most 10 MB; the returned operation shows the progress. With " +
 				"dryRun, the response has status 200 and lists the errors in the first 20 lines",
-			query: "format dryRun update", form: file, status: http.StatusAccepted, answer: operationSchema,
+			query: "dryRun update", parameters: formatParameter("The format of the file. The default is csv.", "csv", "leshan", "wakaama"),
+			form: file, status: http.StatusAccepted, answer: operationSchema,
 			otherAnswers: answers{http.StatusOK: schemaOf[fileCheck]("FileCheck", nil)}, audit: "devices.imported", anyAccept: true, limit: noTimeout},
 		{id: "deleteDevices", method: "DELETE", path: backend.BulkPath, serve: need(access.DeviceAdmin, s.uploadDevices), scope: denied,
 			summary: "Delete the devices whose endpoint names are listed in a file", form: file, status: http.StatusAccepted, answer: operationSchema,

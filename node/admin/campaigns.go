@@ -47,7 +47,8 @@ func (h campaignHandlers) routes() []route {
 	const one = campaign.Path + "/{campaign}"
 	action := func(verb string, do handler, quotaFree bool, summary string) route {
 		return route{id: verb + "Campaign", method: "POST", path: one + "/" + verb, serve: need(access.OperationCreate, do), scope: denied, quotaFree: quotaFree,
-			summary: summary, body: campaignActionSchema, example: reasonExample, answer: campaignSchema}
+			optionalBody: true,
+			summary:      summary, body: campaignActionSchema, example: reasonExample, answer: campaignSchema}
 	}
 	return inArea("campaigns", []route{
 		{id: "listCampaigns", method: "GET", path: campaign.Path, serve: need(access.OperationRead, h.list), scope: denied,
@@ -68,8 +69,9 @@ func (h campaignHandlers) routes() []route {
 		action("start", h.actionHandler("campaign.started", withoutReason(campaign.Service.Start)), false, "Start a draft campaign: select its devices and open the canary wave"),
 		action("pause", h.actionHandler("campaign.paused", campaign.Service.Pause), true, "Pause a campaign; after 10 seconds, no more devices are told to install"),
 		{id: "resumeCampaign", method: "POST", path: one + "/resume", serve: need(access.OperationCreate, withInput(campaignID, h.resume)), scope: denied, quotaFree: true,
-			summary: "Resume a paused campaign; earlier failures and unresponsive devices are ignored when deciding whether to pause again",
-			body:    campaignResumeSchema, example: reasonExample, answer: campaignSchema},
+			optionalBody: true,
+			summary:      "Resume a paused campaign; earlier failures and unresponsive devices are ignored when deciding whether to pause again",
+			body:         campaignResumeSchema, example: reasonExample, answer: campaignSchema},
 		action("stop", h.actionHandler("campaign.stopped", withoutReason(campaign.Service.Stop)), true, "Stop a campaign, and cancel the change for all devices that have not yet been told to install"),
 		{id: "openCampaignWave", method: "POST", path: one + "/next", serve: need(access.OperationCreate, withInput(campaignID, h.openWave)), scope: denied,
 			summary: "Open the next wave without waiting for its gate condition; responds with 409 if the specified wave is not the next wave", body: nextWaveSchema, example: nextWaveExample, answer: campaignSchema},
@@ -81,7 +83,8 @@ func (h campaignHandlers) routes() []route {
 		{id: "listCampaignDevices", method: "GET", path: one + "/devices", serve: needRaw(access.OperationRead, h.site.selfAnswering("campaigns", h.listDevices)), scope: denied,
 			summary: "List the devices of a campaign, paged by cursor; with Accept: text/csv " +
 				"or the parameter format, export all devices as a table", limit: noTimeout,
-			query: pagingParams + "format", parameters: campaignDeviceParameters, answer: pageSchema("devices", campaignDeviceSchema), text: mediaCSV},
+			query: pagingParams, parameters: append(formatParameter("Return all devices as a table instead of JSON.", "csv"), campaignDeviceParameters...),
+			answer: pageSchema("devices", campaignDeviceSchema), text: mediaCSV},
 	})
 }
 

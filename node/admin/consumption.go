@@ -29,11 +29,13 @@ func (c consumptionRoutes) routes() []route {
 	const needs = access.InventoryRead | access.DataRead
 	return inArea("lwm2m", []route{
 		{id: "getConsumption", method: "GET", path: consumption.Path, serve: need(needs, c.get), scope: filtered,
+			required: "series unit kind dateFrom dateTo",
 			summary: fmt.Sprintf("Compute the consumption per day or month of at most %d devices, for each device or "+
 				"summed by group", consumption.MaxDevices),
 			query: "q timeZone", parameters: consumptionParameters, answer: consumptionSchema},
 		{id: "exportConsumption", method: "GET", path: consumption.ExportPath,
-			serve: needRaw(needs, http.HandlerFunc(c.export)), scope: filtered,
+			required: "series unit kind dateFrom dateTo",
+			serve:    needRaw(needs, http.HandlerFunc(c.export)), scope: filtered,
 			summary: fmt.Sprintf("Stream at most %d rows of consumption as CSV or Excel, with the devices' attributes. "+
 				"If the export fails midway, the connection is aborted", consumption.MaxExportRows),
 			query: "q timeZone format", parameters: consumptionParameters, text: mediaCSV + " " + mediaExcel, limit: fileTransfer},

@@ -19,6 +19,7 @@ func (s *site) credentialsRoutes() []route {
 			example: `{"endpointId":"urn:imei:1","lwm2mPskId":"one","lwm2mPskKey":"000102030405060708090a0b0c0d0e0f"}`, status: http.StatusCreated,
 			answer: shared("Credentials"), otherAnswers: answers{http.StatusOK: shared("Credentials")}, audit: "credentials.created"},
 		{id: "rotateCredentials", method: "POST", path: platform.CredentialsPath + "/rotate", serve: need(access.CredentialsWrite, s.rotateCredentials), scope: denied,
+			optionalBody: true,
 			summary: "Rotate the key of the endpoint in the request body, or of each device that the query " +
 				"parameters select; the old key stays valid until the device uses the new key",
 			query: pagingParams + selectionParams, body: shared("NewCredentials"),

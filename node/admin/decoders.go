@@ -51,7 +51,8 @@ func (s *site) decoderRoutes() []route {
 			example: `{"script":"function decodeUplink(input) { return {data: {level: input.bytes[1]}} }","value":"0064"}`,
 			answer:  decoderTriedSchema, quotaFree: true, onlyItsMethod: true},
 		{id: "redecodePayloads", method: "POST", path: backend.DecodersPath + "/{decoder}/redecode", serve: need(access.ProtocolWrite|access.DataWrite, s.redecode), scope: denied,
-			summary: "Decode the stored payloads again, and replace the measurements and events created from them", body: redecodeSchema, example: `{"dateFrom":"2026-01-01T00:00:00Z"}`,
+			optionalBody: true,
+			summary:      "Decode the stored payloads again, and replace the measurements and events created from them", body: redecodeSchema, example: `{"dateFrom":"2026-01-01T00:00:00Z"}`,
 			status: http.StatusAccepted, answer: redecodeSchema, audit: "decoder.redecoded"},
 	})
 }

@@ -3,9 +3,11 @@ package admin
 import (
 	_ "embed"
 	"encoding/json"
+	"maps"
 	"net/http"
 	"reflect"
 	"regexp"
+	"slices"
 	"strconv"
 	"strings"
 	"sync"
@@ -38,11 +40,12 @@ var openapi []byte
 func document(table map[string]resource) []byte {
 	all := parseTree(openapi)
 	schemas := components(all["components"].(tree)["schemas"].(tree))
+	parameters := all["components"].(tree)["parameters"].(tree)
 	paths := tree{}
 	for pattern, res := range table {
 		item := tree{}
 		for name, r := range res.methods {
-			item[strings.ToLower(name)] = r.operation(schemas)
+			item[strings.ToLower(name)] = r.operation(schemas, parameters)
 		}
 		paths[strings.ReplaceAll(pattern, "...}", "}")] = item
 	}
@@ -76,8 +79,9 @@ func (c components) use(s *schema) tree {
 	return s.reference()
 }
 
-// operation describes a route as an OpenAPI operation, and adds its schemas to c.
-func (r *route) operation(c components) tree {
+// operation describes a route as an OpenAPI operation, and adds its schemas to c. The argument sharedParameters holds
+// the parameters of openapi.json.
+func (r *route) operation(c components, sharedParameters tree) tree {
 	o := tree{"operationId": r.id, "summary": r.summary, "tags": []string{r.area}, "responses": r.responses(c)}
 	o["x-scope"] = r.scope
 	if r.serve.open {
@@ -86,7 +90,7 @@ func (r *route) operation(c components) tree {
 	if r.serve.needs != 0 {
 		o["description"] = "Needs " + r.serve.needs.String() + "."
 	}
-	if parameters := r.describeParameters(); len(parameters) > 0 {
+	if parameters := r.describeParameters(sharedParameters); len(parameters) > 0 {
 		o["parameters"] = parameters
 	}
 	content := tree{}
@@ -101,7 +105,7 @@ func (r *route) operation(c components) tree {
 		content["application/json"] = body
 	}
 	if len(content) > 0 {
-		o["requestBody"] = tree{"required": true, "content": content}
+		o["requestBody"] = tree{"required": !r.optionalBody, "content": content}
 	}
 	return o
 }
@@ -109,15 +113,24 @@ func (r *route) operation(c components) tree {
 var placeholders = regexp.MustCompile(`\{([^}.]+)`)
 
 // describeParameters returns the OpenAPI descriptions of the route's path and query parameters.
-func (r *route) describeParameters() (list []tree) {
+func (r *route) describeParameters(sharedParameters tree) (list []tree) {
 	for _, found := range placeholders.FindAllStringSubmatch(r.path, -1) {
 		list = append(list, tree{"name": found[1], "in": "path", "required": true, "schema": tree{"type": "string"}})
 	}
+	required := strings.Fields(r.required)
 	for name := range strings.FieldsSeq(r.query) {
-		list = append(list, refer("parameters", name+"Param")) // code generators put schemas and parameters into one namespace
+		key := name + "Param" // code generators put schemas and parameters into one namespace
+		p := refer("parameters", key)
+		if slices.Contains(required, name) { // a reference cannot override a field
+			p = maps.Clone(sharedParameters[key].(tree))
+			p["required"] = true
+		}
+		list = append(list, p)
 	}
 	for _, p := range r.parameters {
-		list = append(list, tree{"name": p.name, "in": "query", "description": p.description, "schema": p.schema})
+		list = append(list, tree{
+			"name": p.name, "in": "query", "description": p.description, "schema": p.schema, "required": slices.Contains(required, p.name),
+		})
 	}
 	return list
 }
@@ -133,6 +146,9 @@ func (r *route) responses(c components) tree {
 		}
 		for media := range strings.FieldsSeq(text) {
 			content[media] = tree{}
+			if r.event != nil {
+				content[media] = tree{"schema": c.use(r.event)}
+			}
 		}
 		if len(content) > 0 {
 			response["content"] = content

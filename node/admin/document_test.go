@@ -199,12 +199,10 @@ func address(pattern string, fill map[string]string) string {
 
 // described is what a test reads of the document.
 type described struct {
-	Parameters []struct {
-		Name, In string
-		Ref      string `json:"$ref"`
-	}
+	Parameters  []describedParameter
 	RequestBody struct {
-		Content map[string]struct{ Example json.RawMessage }
+		Required bool
+		Content  map[string]struct{ Example json.RawMessage }
 	}
 	Responses map[string]struct{ Content map[string]json.RawMessage }
 }
@@ -233,6 +231,11 @@ func TestDocument(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			d := documented{T: t, name: name, method: r.Method, pattern: r.Pattern}
 			d.success()
+			if r.Method == "GET" {
+				d.requiredParameters()
+			}
+			d.requiredBody()
+			d.formats()
 			if r.Method == "GET" || !testing.Short() { // each change needs a new world
 				d.parameters(known)
 			}
@@ -247,6 +250,7 @@ type documented struct {
 	world                 *world
 	fill                  map[string]string
 	asked                 map[string]bool // parameters, by the last request
+	query                 url.Values      // of the last request
 }
 
 func (d *documented) op() described {
@@ -313,6 +317,7 @@ func (d *documented) ask(query string) reply {
 	if needed := fill[d.name]; needed != "" && query == "" { // a feature names the query that its route needs
 		query = needed
 	}
+	d.query, _ = url.ParseQuery(query)
 	if query != "" {
 		query = "?" + query
 	}

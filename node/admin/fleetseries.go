@@ -33,6 +33,7 @@ func (f fleetSeries) routes(*site) []route {
 		{id: "listSeriesOfDevices", method: "GET", path: fleetseries.SeriesPath, serve: need(needs, f.listSeries), scope: filtered,
 			summary: "List the measurement series of the devices that match a search filter, most common first", query: "q", answer: seriesListSchema},
 		{id: "chartDevices", method: "GET", path: fleetseries.ChartPath, serve: need(needs, f.chart), scope: filtered,
+			required: "series dateFrom dateTo",
 			summary: fmt.Sprintf("Chart one series across at most %d devices: minimum, mean, maximum, "+
 				"individual lines and outliers. Also available as CSV or Excel", fleetseries.MaxDevices),
 			query: "q dateFrom dateTo aggregationInterval timeZone format", parameters: chartParameters,

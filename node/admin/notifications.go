@@ -54,7 +54,8 @@ type notifications struct {
 func (n notifications) routes() []route {
 	const path = notification2.SubscriptionsPath
 	consumer := route{id: "openNotificationConsumer", method: "GET", path: notification2.ConsumerPath, limit: unlimited, status: http.StatusSwitchingProtocols,
-		serve: publicRaw(n.site.selfAnswering("notification2", n.consume)), scope: denied, parameters: []parameter{tokenParameter, consumerParameter},
+		required: "token",
+		serve:    publicRaw(n.site.selfAnswering("notification2", n.consume)), scope: denied, parameters: []parameter{tokenParameter, consumerParameter},
 		summary: "Open a subscriber's WebSocket, authenticated by the notification token"}
 	withSlash := consumer
 	withSlash.id, withSlash.path = consumer.id+"WithSlash", consumer.path+"/{empty...}"
@@ -76,7 +77,8 @@ func (n notifications) routes() []route {
 			summary: "Create the token with which a subscriber connects", body: notificationTokenRequestSchema, example: notificationTokenExample,
 			answer: schemaOf[notificationToken]("NotificationToken", nil)},
 		{id: "unsubscribeNotificationSubscriber", method: "POST", path: notification2.UnsubscribePath, serve: need(access.TenantAdmin, n.unsubscribe), scope: denied, quotaFree: true,
-			summary: "Unsubscribe the subscriber that a token identifies, and discard its undelivered notifications", parameters: []parameter{tokenParameter},
+			required: "token",
+			summary:  "Unsubscribe the subscriber that a token identifies, and discard its undelivered notifications", parameters: []parameter{tokenParameter},
 			answer: schemaOf[unsubscribeResult]("UnsubscribeResult", nil).enum("result", "DONE")},
 		consumer, withSlash,
 	})

@@ -4,7 +4,9 @@ import (
 	"cmp"
 	"context"
 	"encoding/json"
+	"errors"
 	"net/http"
+	"net/url"
 	"slices"
 	"strings"
 
@@ -123,6 +125,10 @@ func (s *site) serve(res resource, w http.ResponseWriter, r *http.Request) {
 		m = &route{serve: public(nil), scope: neutral}
 	}
 	caller, err := s.login(r, m)
+	if errors.Is(err, access.ErrUnauthorized) && followsReportLink(r) {
+		http.Redirect(w, r, reportDownloadPage+url.QueryEscape(r.URL.RequestURI()), http.StatusSeeOther)
+		return
+	}
 	if err != nil {
 		challenge(w, r, err)
 		s.refuse(w, r, res.area, err)

@@ -27,6 +27,9 @@ type route struct {
 	summary      string      // a sentence without its full stop
 	query        string      // names of parameters of openapi.json, with blanks between them
 	parameters   []parameter // query parameters that openapi.json does not have
+	required     string      // names of the query parameters that every request needs, with blanks between them
+	optionalBody bool        // a request may omit the body
+	event        *schema     // of the data of each server-sent event
 	body         *schema     // of a JSON body
 	example      string      // of that body; tests send it
 	form         tree        // schemas of a body that is no JSON, by media type

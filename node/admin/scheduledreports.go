@@ -3,10 +3,13 @@ package admin
 import (
 	"net/http"
 	"net/url"
+	"strings"
 	"time"
 
 	"dormouse/actors/access"
+	"dormouse/codec/platform"
 	"dormouse/node/internal/dataout/reports"
+	"dormouse/node/internal/devicedata/consumption"
 )
 
 // scheduledReportHandlers holds the HTTP handlers of the routes for reports that are sent by email.
@@ -40,8 +43,9 @@ func ScheduledReportRoutes(service *reports.Service) RouteSet {
 				body:    scheduledReportChangeSchema, example: `{"paused":true}`, answer: scheduledReportSchema},
 			{id: "deleteReport", method: "DELETE", path: one, serve: admin(h.remove), scope: denied, summary: "Remove a report"},
 			{id: "sendReport", method: "POST", path: one + "/send", serve: admin(h.send), scope: denied, quotaFree: true, limit: noTimeout,
-				summary: "Send one period of a report immediately, in addition to its schedule",
-				body:    sendReportSchema, example: sendReportExample, answer: sentReportSchema, audit: "report.sent"},
+				optionalBody: true,
+				summary:      "Send one period of a report immediately, in addition to its schedule",
+				body:         sendReportSchema, example: sendReportExample, answer: sentReportSchema, audit: "report.sent"},
 		})
 	}}
 }
@@ -126,4 +130,15 @@ func (h scheduledReportHandlers) send(w http.ResponseWriter, r *http.Request) (a
 	_ = control.SetWriteDeadline(time.Now().Add(reports.AttemptTimeout + writeTimeout))
 	sent, err := h.service.SendNow(r.Context(), callerOf(r), r.PathValue("report"), body.Period)
 	return jsonAnswer("", sent, err)
+}
+
+// reportDownloadPage, followed by the address of an export, is the web page that lets a person sign in and then
+// downloads the export.
+const reportDownloadPage = "/ui/reports/_download?file="
+
+// followsReportLink reports whether a person has opened the link of a report's email in a browser. Such a person needs
+// the sign-in page, because the browser's own password dialog does not support single sign-on.
+func followsReportLink(r *http.Request) bool {
+	isExport := r.URL.Path == consumption.ExportPath || r.URL.Path == platform.AlarmsPath && r.URL.Query().Has("format")
+	return isExport && r.Method == http.MethodGet && r.Header.Get("Authorization") == "" && strings.Contains(r.Header.Get("Accept"), "text/html")
 }

@@ -38,7 +38,7 @@ func allFeatures() admin.Options {
 type apiDocument struct {
 	Paths      map[string]map[string]described
 	Components struct {
-		Parameters map[string]struct{ Name string }
+		Parameters map[string]describedParameter
 	}
 
 	mux *http.ServeMux // finds the pattern of a request

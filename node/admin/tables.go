@@ -62,6 +62,11 @@ func csvPrefix(r *http.Request) string {
 // a link in a browser cannot set the Accept header.
 var formats = map[string]string{"csv": mediaCSV, "xlsx": mediaExcel}
 
+// formatParameter declares the query parameter "format" for a route whose formats are not csv and xlsx.
+func formatParameter(description string, names ...string) []parameter {
+	return []parameter{{name: "format", description: description, schema: tree{"type": "string", "enum": names}}}
+}
+
 // format returns the media type selected by the query parameter "format" or, if that is absent, by the
 // Accept header. The empty string means JSON.
 func (p *parameters) format(r *http.Request) string {

@@ -15,8 +15,9 @@ import (
 //go:embed *.html
 var templates embed.FS
 
-// sendTimeout limits how long the page waits for a report that is sent on request.
-const sendTimeout = 2 * time.Minute
+// sendTimeout limits how long the page waits for a report that is sent on request. The mail server may take ten
+// minutes to confirm it.
+const sendTimeout = 12 * time.Minute
 
 // Area returns the pages and menu items of this package.
 func Area() web.Area {
@@ -25,7 +26,8 @@ func Area() web.Area {
 		Pages: map[string]web.Page{
 			"reports": {Show: showReports},
 			// A report's name cannot begin with an underscore, so "_new" cannot hide a report's page.
-			"reports/_new": {Show: showNewReport, Actions: map[string]web.FormAction{"save": forms.ChangeAction(addReport)}},
+			"reports/_new":      {Show: showNewReport, Actions: map[string]web.FormAction{"save": forms.ChangeAction(addReport)}},
+			"reports/_download": {Show: showDownload, InScope: true},
 			"reports/{report}": {Show: showReport, FormTimeout: sendTimeout, Actions: map[string]web.FormAction{
 				"save": forms.ChangeAction(changeReport), "send": sendReport, "remove": forms.ChangeAction(removeReport),
 				"pause": setPaused(true), "resume": setPaused(false),

@@ -56,3 +56,17 @@ func TestPagesShowTheDelivery(t *testing.T) {
 		}
 	}
 }
+
+func TestDownloadPageLeadsOnlyToExports(t *testing.T) {
+	for link, want := range map[string]string{
+		"/alarm/alarms?format=csv":                      "/alarm/alarms?format=csv",
+		"/service/lwm2m-agent/consumption/export?q=a+b": "/service/lwm2m-agent/consumption/export?q=a+b",
+		"//example.com/alarm/alarms?format=csv":         "/alarm/alarms?format=csv",
+		"https://example.com/":                          "",
+		"/user/currentUser":                             "",
+	} {
+		if got := exportAddress(link); got != want {
+			t.Errorf("%s leads to %q, want %q", link, got, want)
+		}
+	}
+}

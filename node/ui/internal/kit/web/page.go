@@ -84,6 +84,8 @@ func (s *Site) pageHandler(p Page) http.Handler {
 		limit := PageTimeout
 		if p.FormTimeout > 0 && r.Method == http.MethodPost {
 			limit = p.FormTimeout
+			// The form may outlast the listener's deadline. The error is ignored for the same reason as below.
+			_ = http.NewResponseController(w).SetWriteDeadline(time.Now().Add(limit + PageTimeout))
 		}
 		if p.MaxUpload > 0 && r.Method == http.MethodPost {
 			limit = uploadTimeout
