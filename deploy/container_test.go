@@ -75,3 +75,10 @@ func TestComposeFile(t *testing.T) {
 		tool(t, "docker-compose"), "-f", "docker/compose.yaml", "--profile", "monitoring", "config")
 	contains(t, rendered, "DORMOUSE_PUBLIC_HOST: lwm2m.example.com", "grafana/grafana")
 }
+
+func TestInstallationsGetCurrentTimeZones(t *testing.T) {
+	build := parseDockerfile(read(t, "docker/Dockerfile"))[0]
+	contains(t, strings.Join(all(build, "RUN"), " "), "apt-get update && apt-get install -y --no-install-recommends tzdata")
+	contains(t, image(t, "COPY"), "/usr/share/zoneinfo /usr/share/zoneinfo")
+	contains(t, read(t, "debian/control"), "Recommends: ca-certificates, tzdata")
+}

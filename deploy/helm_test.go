@@ -101,6 +101,22 @@ func TestChartValues(t *testing.T) {
 		"max-awake: 2000000", `founder: ""`, "http-key: /secrets/https/tls.key")
 }
 
+func TestChartPassesVariablesAndVolumes(t *testing.T) {
+	t.Parallel()
+	chart := render(t, "extraEnv[0].name=DORMOUSE_MAIL_TLS,extraEnv[0].value=false,extraEnv[1].name=A,extraEnv[1].valueFrom.secretKeyRef.name=a,"+
+		"extraEnvFrom[0].secretRef.name=sso,extraVolumes[0].name=mail,extraVolumeMounts[0].mountPath=/secrets/mail,settings.metrics=false")
+	chart.expect(t, map[string]any{
+		container + "env 6":                    "map[name:A valueFrom:map[secretKeyRef:map[name:a]]]",
+		container + "envFrom 0 secretRef name": "sso",
+		container + "volumeMounts 4 mountPath": "/secrets/mail",
+		podSpec + "volumes 3 name":             "mail",
+	})
+	if value := chart.at(container + "env 5 value"); value != "false" {
+		t.Errorf("the variable has the value %#v, want a string", value)
+	}
+	contains(t, chart.at("ConfigMap dormouse data dormouse.yaml").(string), "metrics: false")
+}
+
 func TestChartOffersOnlyPublishedDownloads(t *testing.T) {
 	t.Parallel()
 	for values, offered := range map[string]bool{"": false, "devices.httpDownloads=true": true, "settings.firmware-url=https://fw.example.com": true} {

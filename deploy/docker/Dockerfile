@@ -15,17 +15,21 @@ COPY go.mod go.sum ./
 RUN go mod download
 COPY . .
 ARG COMMIT
+# The time zone rules in the base image, and those built into Go, may be months old.
+RUN apt-get update && apt-get install -y --no-install-recommends tzdata
 RUN CGO_ENABLED=0 go build -trimpath -ldflags="-s -w -X dormouse/codec/release.commit=$COMMIT" \
       -o /out/root/ ./node/cmd/dormouse ./bench/cmd/dormouse-bench \
  && mkdir /out/root/licenses \
  && go run ./deploy/internal/licenses >/out/root/licenses/THIRD-PARTY-LICENSES \
  && cp LICENSE NOTICE /out/root/licenses/ \
  && cp /usr/share/doc/ca-certificates/copyright /out/root/licenses/ca-certificates \
+ && cp /usr/share/doc/tzdata/copyright /out/root/licenses/tzdata \
  && mkdir -m 1777 /out/root/tmp \
  && mkdir -m 0700 /out/data
 
 FROM scratch
 COPY --from=build /etc/ssl/certs/ca-certificates.crt /etc/ssl/certs/
+COPY --from=build /usr/share/zoneinfo /usr/share/zoneinfo
 COPY --from=build /out/root/ /
 # The data volume inherits its owner from this directory.
 COPY --from=build --chown=65532:65532 /out/data /data

@@ -103,6 +103,12 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} has dropped datagrams that had waited in its overload queue for 60 s."
 
+      - alert: DormouseTCPMessagesDropped
+        expr: increase(dormouse_tcp_messages_dropped_total[1h]) > 0
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} has dropped messages that devices had sent over TCP or TLS."
+
       - alert: DormouseDevicesSilent
         expr: |
           sum by (job) (rate(dormouse_datagrams_received_total[15m])) == 0

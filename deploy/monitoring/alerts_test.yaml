@@ -179,6 +179,18 @@ tests:
 
   - interval: 1m
     input_series:
+      - series: dormouse_tcp_messages_dropped_total{job="dormouse", instance="n1"}
+        values: 0x60 1x60
+    alert_rule_test:
+      - {alertname: DormouseTCPMessagesDropped, eval_time: 1h, exp_alerts: []}
+      - alertname: DormouseTCPMessagesDropped
+        eval_time: 65m
+        exp_alerts:
+          - exp_labels: {severity: warning, job: dormouse, instance: n1}
+            exp_annotations: {summary: "n1 has dropped messages that devices had sent over TCP or TLS."}
+
+  - interval: 1m
+    input_series:
       - series: dormouse_datagrams_received_total{job="dormouse", instance="n1"}
         values: 0+6000x60 360000x60
     alert_rule_test:

@@ -45,6 +45,13 @@ existingSecret: ""
 # If empty, each node uses a self-signed certificate.
 tlsSecret: ""
 
+# Further environment variables, sources of variables, volumes and mounts for the nodes, in the
+# syntax of a Kubernetes pod. Use them for secrets such as the mail password (docs/kubernetes.md).
+extraEnv: []
+extraEnvFrom: []
+extraVolumes: []
+extraVolumeMounts: []
+
 # The Service for devices. It preserves the devices' source addresses.
 devices:
   type: LoadBalancer

@@ -82,6 +82,17 @@ spec:
               value: /config/dormouse.yaml
             - name: DORMOUSE_ADMIN_PASSWORD
               valueFrom: {secretKeyRef: {name: {{ include "dormouse.secret" . }}, key: admin-password}}
+            {{- range .Values.extraEnv }}
+            {{- $variable := deepCopy . }}
+            {{- /* Kubernetes accepts only strings, but Helm reads off as a Boolean and 100 as a number. */}}
+            {{- if not (or (kindIs "invalid" .value) (kindIs "string" .value)) }}
+            {{- $_ := set $variable "value" (toJson .value) }}
+            {{- end }}
+            - {{ toJson $variable }}
+            {{- end }}
+          {{- with .Values.extraEnvFrom }}
+          envFrom: {{- toYaml . | nindent 12 }}
+          {{- end }}
           ports:
             - {name: coap, containerPort: 5783, protocol: UDP}
             - {name: coaps, containerPort: 5784, protocol: UDP}
@@ -116,6 +127,9 @@ spec:
             {{- if .Values.tlsSecret }}
             - {name: https, mountPath: /secrets/https, readOnly: true}
             {{- end }}
+            {{- with .Values.extraVolumeMounts }}
+            {{- toYaml . | nindent 12 }}
+            {{- end }}
       volumes:
         - name: tmp
           emptyDir: {}
@@ -126,6 +140,9 @@ spec:
         {{- with .Values.tlsSecret }}
         - name: https
           secret: {secretName: {{ . }}, defaultMode: 0440}
+        {{- end }}
+        {{- with .Values.extraVolumes }}
+        {{- toYaml . | nindent 8 }}
         {{- end }}
   volumeClaimTemplates:
     - metadata:
