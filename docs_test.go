@@ -160,3 +160,17 @@ func TestChangelogBeginsWithThisVersion(t *testing.T) {
 		t.Errorf("the first section of CHANGELOG.md is %q, but the program says %s", first, release.Version)
 	}
 }
+
+// Each test that the page of guarantees names must be a link to the file that defines it.
+func TestGuaranteesNameExistingTests(t *testing.T) {
+	mentions := regexp.MustCompile(`\b(Test[A-Z]\w*)(?:\]\(\.\./([^)]+)\))?`).FindAllStringSubmatch(prose(t, "docs/guarantees.md"), -1)
+	if len(mentions) == 0 {
+		t.Fatal("the page names no test")
+	}
+	for _, mention := range mentions {
+		name, file := mention[1], mention[2]
+		if source, err := os.ReadFile(file); err != nil || !bytes.Contains(source, []byte("\nfunc "+name+"(")) {
+			t.Errorf("%s is not defined in the linked file %q", name, file)
+		}
+	}
+}
