@@ -160,12 +160,17 @@ func (ev *DecodedAgain) replace(e *Endpoint, now time.Time, fx *Effects) error {
 		return err
 	}
 	out, receipt := e.historyOf(ev.Result, history.EarliestOf(kept.Receipt))
-	outdated := history.OutdatedBy(kept.Receipt, receipt, kept.At.UnixMilli(), e.receiptsAround(&kept, fx))
+	outdated := history.OutdatedBy(kept.Receipt, receipt, kept.At.UnixMilli(), e.receiptsAround(&kept, true, fx))
+	corrections, err := r.FindCorrections(kept.Receipt, receipt, e.receiptsAround(&kept, false, fx))
+	if err != nil {
+		return err
+	}
 	if err := r.Atomically(&fx.Batch, func(b *wire.Batch) error { return r.TakeBack(outdated, b) }); err != nil {
 		return err
 	}
 	kept.Receipt = receipt
 	fx.Fail(e.record(now, out, fx))
+	fx.Fail(r.Uphold(corrections, &fx.Batch))
 	fx.Batch.Put(wire.ClassPayload, ev.Key, kept.Append(nil))
 	e.changeFields(fx, func(s *decoded.State) { s.Revise(ev.Result) })
 	e.recorded()
@@ -176,11 +181,14 @@ func (ev *DecodedAgain) replace(e *Endpoint, now time.Time, fx *Effects) error {
 // These constants limit the number and total size of the payloads that receiptsAround reads in each direction.
 const maxNeighbours, maxNeighbourBytes = 2048, 1 << 20
 
-// receiptsAround returns the receipts of the device's stored payloads before and after k.
-func (e *Endpoint) receiptsAround(k *decoded.Kept, fx *Effects) iter.Seq[[]byte] {
+// receiptsAround returns the receipts of the device's stored payloads before k and, if withLater is true, after k.
+func (e *Endpoint) receiptsAround(k *decoded.Kept, withLater bool, fx *Effects) iter.Seq[[]byte] {
 	return func(yield func([]byte) bool) {
 		goesOn := true
 		for i, span := range [][2][]byte{{k.Prefix(), k.Key()}, {wire.PrefixEnd(k.Key()), wire.PrefixEnd(k.Prefix())}} {
+			if i > 0 && !withLater {
+				return
+			}
 			count, size := 0, 0
 			visit := func(key, record []byte) bool {
 				other, _ := decoded.ParseKept(key, record) // a damaged record yields an empty receipt

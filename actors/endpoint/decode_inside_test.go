@@ -13,6 +13,7 @@ import (
 	"dormouse/codec/coap"
 	"dormouse/codec/format"
 	"dormouse/codec/lwm2m"
+	"dormouse/codec/series"
 	"dormouse/codec/wire"
 	"dormouse/internal/domain/decoded"
 	"dormouse/internal/testkit/seedtest"
@@ -118,6 +119,44 @@ func TestDecodingAgainLeavesEachReadingOnce(t *testing.T) {
 			}
 		}
 	}
+}
+
+func TestDecodingAgainKeepsLaterCorrections(t *testing.T) {
+	m := newScriptedMeter(t)
+	at := m.now.Add(-time.Hour).UnixMilli()
+	for _, value := range []int{10, 20} { // the second payload corrects the first
+		m.receive(m.post("dp", lwm2m.FormatSenMLCBOR, m.pack(1, m.now, time.Second)))
+		m.decodeOldest([]int64{at}, value)
+	}
+	var result *decoded.Result
+	decodeAgain := func(payload, value int, want string) {
+		t.Helper()
+		record := m.store.classes[wire.ClassPayload][payload]
+		k, err := decoded.ParseKept(record.Key, record.Value)
+		m.expectNoError(err)
+		result = m.logResult(k.Payload, []int64{at}, value)
+		m.handle(&DecodedAgain{Key: record.Key, Result: result, Reply: m.expectNoError})
+		tenant, _, err := history.TenantOf(m.store, 0, "")
+		m.expectNoError(err)
+		place := history.Place{State: m.store, Tenant: tenant, Device: m.e.id.Object()}
+		var got []float64
+		for p, err := range place.Points(at, at+1, false, nil) {
+			m.expectNoError(err)
+			got = append(got, p.Values[0].Float64())
+		}
+		if fmt.Sprint(got) != want {
+			t.Errorf("the values are stored in the order %v, want %s", got, want)
+		}
+	}
+	decodeAgain(0, 11, "[11 20]")
+	decodeAgain(1, 21, "[11 21]")
+	m.handle(&Record{Reply: m.expectNoError, Do: func(_ time.Time, r *history.Recorder, b *wire.Batch) error {
+		byClerk := history.Measurement{Shape: result.Measurements[0].Shape, Time: time.UnixMilli(at), Values: []series.Number{series.Int(90)}}
+		_, err := r.MeasureEvery([]history.Measurement{byClerk}, b)
+		return err
+	}})
+	decodeAgain(1, 22, "[11 22 90]")
+	decodeAgain(1, 22, "[11 22 90]")
 }
 
 func (m *meter) countReadings(from int64) map[string]int {

@@ -1,0 +1,146 @@
+package history
+
+import (
+	"cmp"
+	"iter"
+	"maps"
+	"slices"
+	"time"
+
+	"dormouse/codec/series"
+	"dormouse/codec/wire"
+	"dormouse/internal/domain/changelog"
+)
+
+// Of several values of one series with the same time, the one that was stored last counts. The results of decoding a
+// payload again are stored last, although they are only as new as the payload, so they would undo later corrections.
+
+// Corrections holds values that must still count after a payload has been decoded again.
+type Corrections map[seriesAt]storedValue
+
+// seriesAt identifies a series at one time.
+type seriesAt struct {
+	ms             int64
+	fragment, name string
+}
+
+// storedValue is one value of a stored measurement.
+type storedValue struct {
+	at     position
+	entry  receipted
+	number float64
+}
+
+// lastValues returns the value that was stored last for each series at each of the given times.
+func (r *Recorder) lastValues(times []int64) (map[seriesAt]storedValue, error) {
+	place, last := r.view(), map[seriesAt]storedValue{}
+	shapes, err := place.ShapeTable()
+	for slices.Sort(times); len(times) > 0 && err == nil; {
+		inBucket, _ := slices.BinarySearch(times, series.BucketOf(times[0]).End())
+		for p, err := range place.Points(times[0], times[inBucket-1]+1, false, nil) {
+			if err != nil {
+				return nil, err
+			}
+			shape, err := shapes.Of(&p.Row)
+			if err != nil {
+				return nil, err
+			}
+			if _, wanted := slices.BinarySearch(times, p.Time); !wanted || shape == nil || len(shape.Series) != len(p.Values) {
+				continue
+			}
+			entry := measurementEntry(p.Time, shape, p.Values)
+			for i, s := range shape.Series {
+				last[seriesAt{p.Time, s.Fragment, s.Name}] = storedValue{positionOf(p.Time, p.N), entry, p.Values[i].Float64()}
+			}
+		}
+		times = times[inBucket:]
+	}
+	return last, err
+}
+
+// FindCorrections returns the values that count at the times of a payload's new results, except those from the payload
+// itself and from earlier payloads. The arguments are encoded Receipts, as for [OutdatedBy]. It writes nothing, and
+// returns ErrPacking if [Recorder.Uphold] could not proceed.
+func (r *Recorder) FindCorrections(old, newer []byte, earlier iter.Seq[[]byte]) (Corrections, error) {
+	var times []int64
+	for x := range entriesOf(newer) {
+		if !x.isEvent {
+			times = append(times, x.ms)
+		}
+	}
+	last, err := r.lastValues(times)
+	foreign := map[receipted]bool{}
+	for _, v := range last {
+		foreign[v.entry] = true
+	}
+	exclude := func(receipt []byte) (someLeft bool) {
+		for x := range entriesOf(receipt) {
+			delete(foreign, x)
+		}
+		return len(foreign) > 0
+	}
+	if exclude(old) {
+		earlier(exclude)
+	}
+	maps.DeleteFunc(last, func(_ seriesAt, v storedValue) bool { return !foreign[v.entry] })
+	if len(last) > 0 && r.packer.isStepping() {
+		return nil, ErrPacking
+	}
+	return last, err
+}
+
+// Uphold moves each correction that another value has since displaced behind that value, which gives the correcting
+// measurement a new ID. After an error, b must not be committed.
+func (r *Recorder) Uphold(corrections Corrections, b *wire.Batch) error {
+	if len(corrections) == 0 {
+		return nil
+	}
+	var times []int64
+	for key := range corrections {
+		times = append(times, key.ms)
+	}
+	last, err := r.lastValues(times)
+	displaced := map[position]bool{}
+	for key, v := range corrections {
+		if last[key].number != v.number {
+			displaced[v.at] = true
+		}
+	}
+	if err != nil || len(displaced) == 0 {
+		return err
+	}
+	return r.storeLast(slices.Sorted(maps.Keys(displaced)), b)
+}
+
+// storeLast moves each of the measurements at the sorted positions behind all others with the same time.
+func (r *Recorder) storeLast(positions []position, b *wire.Batch) (err error) {
+	moved := map[position]Measurement{}
+	takes := func(p *series.Point, shape *series.Shape) bool {
+		at := positionOf(p.Time, p.N)
+		if _, found := slices.BinarySearch(positions, at); !found {
+			return false
+		}
+		m := Measurement{
+			Shape: *shape, Time: time.UnixMilli(p.Time), Unproven: true, Values: slices.Clone(p.Values), Other: slices.Clone(p.Other),
+		}
+		if p.Device != 0 {
+			m.Device = time.UnixMilli(p.Device)
+		}
+		moved[at] = m
+		return true
+	}
+	from, to := positions[0].key(&r.place).Time, positions[len(positions)-1].key(&r.place).Time+1
+	for goesOn := true; goesOn; goesOn = from != 0 {
+		if from, err = r.Remove(from, to, takes, b); err != nil {
+			return err
+		}
+	}
+	var all []Measurement
+	for _, at := range slices.Sorted(maps.Keys(moved)) {
+		all = append(all, moved[at])
+		r.log.LogDeletion(b, changelog.Measurements, changelog.Deletion{ID: at.key(&r.place).ID(), Type: moved[at].Shape.Type})
+	}
+	var refused error
+	err = r.MeasureAll(&Message{}, all, b, func(_ int, o Outcome) { refused = cmp.Or(refused, o.Refused) })
+	return cmp.Or(err, refused)
+}
