@@ -79,6 +79,7 @@ func ruleSchema[T any](name string) *schema {
 		"levels.above": limit, "levels.below": limit,
 		"counter": "For the measure change: true if the value is a running total. A reading that is lower than the " +
 			"previous reading then leaves the alarm unchanged. Requires format level 5.",
+		"maxGap":   "The longest time between two readings that count as consecutive for a level's for and times.",
 		"rollover": "For a counter: the total at which the counter wraps around to 0.",
 		"hold": "If true, a value is assumed to last until the next reading, so the periods in " +
 			"the fields for and clearAfter can elapse without a new reading.",
@@ -87,7 +88,8 @@ func ruleSchema[T any](name string) *schema {
 			"alarm is raised instead of one per device. They must also be more than half of the " +
 			"rule's devices, in their radio cell or overall. 0 disables this.",
 	}).enum("measure", "value change distance silence").enum("levels.severity", "WARNING MINOR MAJOR CRITICAL").
-		member("per", ruleDurationSchema).member("clearAfter", ruleDurationSchema).member("levels.for", ruleDurationSchema)
+		member("per", ruleDurationSchema).member("clearAfter", ruleDurationSchema).member("levels.for", ruleDurationSchema).
+		member("maxGap", ruleDurationSchema)
 }
 
 func (a alarmRules) of(r *http.Request) *alarmrules.Service {

@@ -300,3 +300,28 @@ func TestPreviewGoesByTheTimesOfTheLiveRule(t *testing.T) {
 		t.Errorf("%+v", p)
 	}
 }
+
+func TestPreviewKnowsTheReadingsBeforeItsRange(t *testing.T) {
+	t.Parallel()
+	n := start(t, settings(t.TempDir()), app.Options{})
+	admin := caller{t, n.api}
+	typed(t, n)(cli.Done, "", "types", "add", "3303")
+	admin.do("PUT", "/service/lwm2m-agent/deviceProtocols/3303/resources/5700", `{"measurement":{"type":"heat","series":"heat.T"}}`)
+	preview := func(times int) (p alarmrules.Preview) {
+		rule := fmt.Sprintf(`{"path":"/3303/0/5700","levels":[{"severity":"MAJOR","above":8,"times":%d}]}`, times)
+		check(t, json.Unmarshal(admin.do("POST", alarmrules.PreviewPath, rule), &p))
+		return p
+	}
+	check(t, apptest.Eventually(func() error {
+		if preview(1).Series == "" {
+			return errors.New("the mapping is not in force")
+		}
+		return nil
+	}))
+	upload(t, n.device(t, "fridge"), time.Now().Add(-alarmrules.DefaultRange-210*time.Minute), 9, 9, 9, 9, 9, 9)
+	for times, alarms := range map[int]int{6: 1, 7: 0} {
+		if p := preview(times); p.Total != alarms || len(p.Warnings) != 1-alarms {
+			t.Errorf("a rule that needs %d of the six readings: %+v", times, p)
+		}
+	}
+}

@@ -45,6 +45,7 @@ func (d *Definition) read(r *jsonobject.Reader) {
 	jsonobject.Value(r, "rollover", &d.Rollover, 0)
 	jsonobject.Replace(r, "area", &d.Area, (*Area).read)
 	d.Levels = readList(r, "levels", MaxLevels, (*Level).read)
+	ReadDuration(r, "maxGap", &d.MaxGap)
 	jsonobject.Value(r, "hysteresis", &d.Hysteresis, 0)
 	ReadDuration(r, "clearAfter", &d.ClearAfter)
 	jsonobject.Value(r, "hold", &d.Hold, false)
@@ -189,6 +190,7 @@ func (d *Definition) check() error {
 		{"rollover", d.Rollover != 0 && !d.Counter, `can only be set together with "counter": true`},
 		{"rollover", d.Rollover < 0, "must be the positive total at which the counter returns to 0, such as 100000"},
 		{"levels", len(d.Levels) == 0, `must contain one to four levels, as in [{"severity": "MAJOR", "below": 20}]`},
+		{"maxGap", d.MaxGap != 0 && (isSilence || d.Hold), `must not be set for a silence rule, or together with "hold"`},
 		{"hysteresis", d.Hysteresis < 0, "must not be negative"},
 		{"hysteresis", isSilence && d.Hysteresis != 0, notForSilence},
 		{"clearAfter", isSilence && d.ClearAfter != 0, notForSilence},

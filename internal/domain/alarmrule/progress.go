@@ -39,11 +39,14 @@ type run struct {
 // exceeded.
 const clockJump = int64(366 * 24 * time.Hour)
 
+// isGap reports whether readings that are the given number of nanoseconds apart do not count as consecutive.
+func (d *Definition) isGap(pause int64) bool { return d.MaxGap != 0 && pause > int64(d.MaxGap) }
+
 // step processes the next reading, which has the given time and numeric value. For each severity level of the
 // alarm rule, it updates the streak of readings that exceed the level's thresholds.
 func (p *progress) step(r *Rule, l *limits, at int64, number float64) {
 	before := *p
-	if at-before.at > clockJump {
+	if at-before.at > clockJump || r.isGap(at-before.at) {
 		p.breakRuns()
 	}
 	switch {
@@ -148,6 +151,8 @@ func (p *progress) breakRuns() {
 func (p *progress) extendRuns(r *Rule, l *limits, begin int64) {
 	for i, level := range r.Levels {
 		switch x := &p.runs[i]; {
+		case !x.holds && r.isGap(p.at-begin): // an average over a gap does not show that the change was continuous
+			*x = run{}
 		case l[i].isExceededBy(p.value):
 			x.since, x.count, x.back = min(cmp.Or(x.since, begin), begin), min(x.count+1, MaxTimes), 0
 			x.holds = x.holds || x.count >= level.Times && p.at-x.since >= int64(level.For)

@@ -109,3 +109,26 @@ func counterRule(t *testing.T, level, fields string) (*Rule, limits) {
 	l, _ := r.limitsFor(nil)
 	return r, l
 }
+
+func TestRareReadingsShowNoLeak(t *testing.T) {
+	r, l := counterRule(t, `"above":0,"for":"24h","times":12`, `"maxGap":"3h",`)
+	for _, c := range []struct {
+		hours, readings int
+		raises          bool
+	}{{1, 24, false}, {1, 25, true}, {3, 12, false}, {3, 13, true}, {4, 50, false}, {24, 50, false}} {
+		var p progress
+		history := make([]Value, c.readings)
+		for i := range history {
+			at := atHour(i * c.hours)
+			history[i].Stamp, history[i].Arrival = at, at
+			p.step(r, &l, at, float64(100+i))
+		}
+		if _, severity := p.mostSevere(r); (severity != 0) != c.raises || r.CanRaise(history) != c.raises {
+			t.Errorf("%+v: the severity is %d, and CanRaise is %t", c, severity, r.CanRaise(history))
+		}
+		p.step(r, &l, atHour(c.readings*c.hours+48), 200)
+		if _, severity := p.mostSevere(r); (severity != 0) != c.raises {
+			t.Errorf("%+v: after a gap, the severity is %d", c, severity)
+		}
+	}
+}

@@ -2,8 +2,10 @@ package alarmrule
 
 import (
 	"math"
+	"slices"
 	"time"
 
+	"dormouse/codec/lwm2m"
 	"dormouse/internal/domain/decoded"
 	"dormouse/internal/reading"
 )
@@ -27,6 +29,44 @@ func (r *Rule) Replay(d Device, history []Value, end time.Time) (alarms []Fragme
 	}
 	j.Review(r)
 	return alarmsOf(j.Changes)
+}
+
+// LeadIn returns how long before a time, and how many readings before it, a replay must begin to know which levels are
+// active at that time.
+func (d *Definition) LeadIn() (length time.Duration, readings int) {
+	for _, l := range d.Levels {
+		length, readings = max(length, time.Duration(l.For)), max(readings, l.Times-1)
+	}
+	if d.Measure == OfChange || length > 0 {
+		readings++
+	}
+	return length, readings
+}
+
+// CanRaise reports whether the history has enough consecutive readings to activate a level, whatever their values are.
+func (d *Definition) CanRaise(history []Value) bool {
+	times := map[lwm2m.Path][]int64{}
+	for _, v := range history {
+		times[v.Path] = append(times[v.Path], v.Order())
+	}
+	for _, list := range times {
+		slices.Sort(list)
+		first := 0
+		for i, at := range list {
+			if i > 0 && d.isGap(at-list[i-1]) {
+				first = i
+			}
+			count := i - first
+			if d.Measure != OfChange {
+				count++
+			}
+			isMet := func(l Level) bool { return count >= max(l.Times, 1) && (d.Hold || at-list[first] >= int64(l.For)) }
+			if slices.ContainsFunc(d.Levels, isMet) {
+				return true
+			}
+		}
+	}
+	return false
 }
 
 // RaisedByLastValues returns the alarms that the device's last known values would raise as soon as the

@@ -63,6 +63,7 @@ type Definition struct {
 	Rollover   float64  `json:"rollover,omitzero"` // the total at which a counter returns to 0; 0 if unknown
 	Area       *Area    `json:"area,omitempty"`
 	Levels     []Level  `json:"levels"`
+	MaxGap     Duration `json:"maxGap,omitzero"` // readings that are further apart are not consecutive; 0 for no limit
 	Hysteresis float64  `json:"hysteresis,omitzero"`
 	ClearAfter Duration `json:"clearAfter,omitzero"`
 	Hold       bool     `json:"hold,omitzero"`

@@ -39,6 +39,9 @@ func (d *Definition) Sentence(resource string) string {
 	for _, l := range d.Levels {
 		clauses, subject = append(clauses, l.Severity+" when "+subject+" is "+l.condition()), "it"
 	}
+	if d.MaxGap != 0 {
+		clauses = append(clauses, "the readings must be at most "+d.MaxGap.String()+" apart")
+	}
 	return strings.Join(clauses, "; ") + "."
 }
 

@@ -43,6 +43,11 @@ func (s *Service) parse(ctx context.Context, members platform.Fragments, name st
 			return record, err
 		}
 	}
+	if record.Rule.MaxGap != 0 {
+		if err := format.Require(s.env.FormatLevel(), format.Sixth, `use "maxGap" in alarm rules`); err != nil {
+			return record, err
+		}
+	}
 	record.Created = time.Now().UTC().Truncate(time.Millisecond)
 	groups, err := s.ResolveGroups(ctx, s.tenant, record.prepare().Scope)
 	if err == nil {

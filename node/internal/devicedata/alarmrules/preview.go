@@ -142,9 +142,15 @@ func (t *previewRun) replayHistory(now time.Time, d *device) []alarmrule.Fragmen
 			t.part.WithoutHistory++
 			return nil
 		}
+		if !t.rule.CanRaise(values) {
+			t.part.warn("The preview says nothing about some devices, because their readings are too few or too far " +
+				"apart for this rule to raise an alarm.")
+		}
 		now = timing.Min(now, t.args.To)
 	}
-	alarms := t.rule.Replay(d, values, now)
+	alarms := slices.DeleteFunc(t.rule.Replay(d, values, now), func(a alarmrule.Fragment) bool {
+		return !a.Cleared.IsZero() && a.Cleared.Before(t.args.From)
+	})
 	t.part.Tested++
 	t.listAlarms(d, alarms, false)
 	return alarms
@@ -174,7 +180,8 @@ func (t *previewRun) listAlarms(d *device, alarms []alarmrule.Fragment, byLastVa
 }
 
 // readHistory returns the device's stored readings for the rule within the preview's time range, in the
-// order in which they were stored.
+// order in which they were stored. If there are any, the earlier readings on which the rule's state at the start of the
+// range depends precede them.
 func (t *previewRun) readHistory(d *device) (values []alarmrule.Value) {
 	read, to, byArrival := 0, t.args.To, t.usesArrivalTime(d)
 	if time.Since(to) < time.Minute { // include readings that a fast device clock has dated in the future
@@ -192,8 +199,24 @@ func (t *previewRun) readHistory(d *device) (values []alarmrule.Value) {
 		}
 		return read < MaxReadings
 	}
+	leadTime, leadReadings := t.rule.LeadIn()
+	from, recent := t.args.From.Add(-maxRange), 0
+	// isNeeded is called before each record is used, newest first. One reading has valuesEach values.
+	isNeeded := func(at int64, valuesEach int) bool {
+		if at >= t.args.From.UnixMilli() {
+			return true
+		}
+		if len(values) == 0 || at >= t.args.From.Add(-leadTime).UnixMilli() {
+			return len(values) > 0
+		}
+		recent = cmp.Or(recent, len(values))
+		return len(values)-recent < leadReadings*valuesEach
+	}
 	if t.rule.Measure == alarmrule.OfDistance {
-		d.fail(t.stored.Events(d.ID(), t.args.From, to, func(at int64, e *series.Event) bool {
+		d.fail(t.stored.Events(d.ID(), from, to, func(at int64, e *series.Event) bool {
+			if !isNeeded(at, 2) {
+				return false
+			}
 			var fix struct {
 				Position   *alarmrule.Point `json:"c8y_Position"`
 				DeviceTime time.Time
@@ -204,7 +227,10 @@ func (t *previewRun) readHistory(d *device) (values []alarmrule.Value) {
 			return hasRoom()
 		}))
 	} else if paths := t.recordedPaths(d); len(paths) > 0 {
-		d.fail(t.stored.Measurements(d.ID(), t.args.From, to, func(p *series.Point, shape *series.Shape) bool {
+		d.fail(t.stored.Measurements(d.ID(), from, to, func(p *series.Point, shape *series.Shape) bool {
+			if !isNeeded(p.Time, len(paths)) {
+				return false
+			}
 			for i, one := range shape.Series {
 				if path, found := paths[[3]string{shape.Type, one.Fragment, one.Name}]; found {
 					values = append(values, alarmrule.Value{Path: path, Value: lwm2m.Float(p.Values[i].Float64()), Time: timeOf(time.UnixMilli(p.Device), p.Time)})

@@ -65,6 +65,10 @@ var ruleFields = map[string]forms.FieldSpec{
 		Label: "Clear after", Placeholder: "0s",
 		Hint: "How long the value must be back to normal before the alarm clears, such as 30m.",
 	},
+	"maxGap": {
+		Label: "Longest gap between readings",
+		Hint:  "Optional. After a longer gap, such as 3h, a level's duration and its count of readings start again.",
+	},
 	"hold": {
 		Label: "A value lasts until the next one", Kind: forms.SwitchValue,
 		Hint: "Select this for sensors that report only changes, such as door contacts. " +
@@ -236,7 +240,7 @@ func (r *ruleFormReader) corners(text string) (corners []alarmrule.Point) {
 // validation to the API.
 func formToRule(form url.Values) (map[string]any, error) {
 	r := ruleFormReader{form: form}
-	rule := r.members("", "name", "filter", "path", "field", "measure", "per", "counter", "rollover", "hysteresis",
+	rule := r.members("", "name", "filter", "path", "field", "measure", "per", "counter", "rollover", "maxGap", "hysteresis",
 		"clearAfter", "hold", "observe", "flood")
 	if text := form.Get("text"); strings.TrimSpace(text) != "" {
 		rule["text"] = strings.ReplaceAll(text, "\r\n", "\n")

@@ -199,7 +199,7 @@ func (p *ruleFormPage) addFields(isNew bool) {
 	add("A device's own limits",
 		"To use per-device limits, name a numeric field of the managed object, such as limits.warm. "+
 			"Devices without that field use the level's limit.", levels("above.field below.field")...)
-	add("How values arrive", "", column("observed observe hold"))
+	add("How values arrive", "", column("observed observe hold maxGap"))
 	add("Text of the alarm", "", column("text"))
 }
 

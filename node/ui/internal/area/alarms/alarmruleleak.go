@@ -30,13 +30,18 @@ func adaptLeakPreset(v *web.Visit, form url.Values) fleetchart.LinkedNote {
 	if kind := v.URL.Query().Get("meter"); kind != "" {
 		hasIntervals = kind == "intervals"
 	}
+	rare := " It ignores meters whose readings are more than 3 hours apart, because they cannot show that the water has stopped."
+	if v.FormatObstacle(format.Sixth, "limit the gap between readings") != "" {
+		form.Del("maxGap")
+		rare = " Exclude meters whose readings are more than 3 hours apart, because they would get the alarm without a leak."
+	}
 	if !hasIntervals {
 		if v.FormatObstacle(format.Fifth, "have counters") != "" {
 			form.Del("counter")
 		}
 		other := forms.Choice{Name: "My meters report consumption per interval", Value: "?preset=leak&meter=intervals"}
 		return fleetchart.LinkedNote{
-			Text: "This rule is for meters that report a running total.", Links: []forms.Choice{other},
+			Text: "This rule is for meters that report a running total." + rare, Links: []forms.Choice{other},
 		}
 	}
 	form.Set("measure", "value")
@@ -46,7 +51,7 @@ func adaptLeakPreset(v *web.Visit, form url.Values) fleetchart.LinkedNote {
 	form.Del("counter")
 	other := forms.Choice{Name: "My meters report a running total", Value: "?preset=leak&meter=total"}
 	return fleetchart.LinkedNote{
-		Text:  "This rule is for meters that report consumption per interval, using the OMA meter objects.",
+		Text:  "This rule is for meters that report consumption per interval, using the OMA meter objects." + rare,
 		Links: []forms.Choice{other},
 	}
 }

@@ -31,7 +31,7 @@ var rulePresets = []rulePreset{
 		"Raises an alarm when a value stays too high or too low, such as a cold room that is warm for two hours.",
 		`{"path":"/3303/*/5700","levels":[{"severity":"MAJOR","above":8,"below":2,"for":"2h"}]}`},
 	{leakPresetID, "Leak", "Raises an alarm when water has flowed through a meter continuously for a whole day.",
-		`{"measure":"change","path":"/3424/0/1","per":"1h","counter":true,` +
+		`{"measure":"change","path":"/3424/0/1","per":"1h","counter":true,"maxGap":"3h",` +
 			`"levels":[{"severity":"MAJOR","above":0,"for":"24h","times":12}]}`},
 	{"silence", "Silence",
 		"Raises an alarm when a device misses its usual check-ins, or stops reporting a particular value.",
