@@ -102,7 +102,8 @@ var (
 	consumptionSchema = schemaOf[consumption.Result[any]]("Consumption", notes{
 		"rows":   "The rows of the devices or, with by=group, of the groups, sorted by name and then by period.",
 		"totals": "The sum for each period, in which each device counts once.",
-	}).member("totals", consumptionTotalSchema).member("rows", &schema{
+		"range":  "With sumPeriods: the sum for the whole range. It includes what running totals have counted across gaps inside the range.",
+	}).member("totals", consumptionTotalSchema).member("range", consumptionTotalSchema).member("rows", &schema{
 		tree:  tree{"anyOf": []any{deviceRowSchema.reference(), groupRowSchema.reference()}},
 		parts: []*schema{deviceRowSchema, groupRowSchema},
 	})

@@ -67,7 +67,9 @@ func (m *meters) ReadConsumption(_ context.Context, r consumption.Request) (part
 		return part, backend.ErrBusy
 	}
 	for _, id := range r.IDs {
-		periods := metering.NewMeter(&r.Plan).Results()
+		var meter metering.Meter
+		meter.Begin(&r.Plan)
+		periods := meter.Results()
 		if id == 1 {
 			periods[0] = metering.Result{Readings: 1, Flags: metering.Gap}
 		}

@@ -78,6 +78,7 @@ func TestConsumptionOnAPhone(t *testing.T) {
 	w.until("the other series", `document.querySelector("[name=series]").value = "Water.volume"`)
 	w.press("Show")
 	w.see("Running totals, in m³")
-	w.see("was counted across gaps, and is unallocated")
+	w.see("unallocated")
+	w.lacks("was counted across gaps") // the gap lies inside the range
 	look("consumption-device")
 }

@@ -69,7 +69,7 @@ func (c *consumptionCommand) printDevices(address string) error {
 			r.Name, r.Period, c.quantity(r.Value), c.unallocated(r.Unallocated), readings, orNone(strings.Join(r.Flags, " ")),
 		})
 	}
-	return c.printWithTotals(rows, result.Totals)
+	return c.printWithTotals(rows, result.Totals, result.Range)
 }
 
 // totalHeader names the cells that totalCells returns.
@@ -91,17 +91,21 @@ func (c *consumptionCommand) printGroups(address string) error {
 	for _, r := range result.Rows {
 		rows = append(rows, append([]string{r.Name}, c.totalCells(r.Total)...))
 	}
-	return c.printWithTotals(rows, result.Totals)
+	return c.printWithTotals(rows, result.Totals, result.Range)
 }
 
-// printWithTotals prints a table, and the totals as a second table unless a single device is selected.
-func (c *consumptionCommand) printWithTotals(rows [][]string, totals []consumption.Total) error {
+// printWithTotals prints a table, and the totals as a second table unless a single device is selected. The total of
+// the whole range may be nil.
+func (c *consumptionCommand) printWithTotals(rows [][]string, totals []consumption.Total, whole *consumption.Total) error {
 	if err := c.printRows(rows); err != nil || c.device != "" {
 		return err
 	}
 	rows = [][]string{totalHeader}
 	for _, t := range totals {
 		rows = append(rows, c.totalCells(t))
+	}
+	if whole != nil && len(totals) > 1 {
+		rows = append(rows, c.totalCells(*whole))
 	}
 	return c.printSection(rows)
 }

@@ -5,6 +5,7 @@ import (
 	"runtime"
 
 	"dormouse/actors/history"
+	"dormouse/codec/format"
 	"dormouse/codec/ids"
 	"dormouse/codec/platform"
 	"dormouse/codec/series"
@@ -71,8 +72,9 @@ func (s *Service) readConsumption(ctx context.Context, _ owner.Here, r *consumpt
 		return part, err
 	}
 	defer done()
+	var meter metering.Meter
 	for _, id := range r.IDs {
-		reader := meterReader{shardMeasurements: stored, request: r, read: &part.Read}
+		reader := meterReader{shardMeasurements: stored, request: r, read: &part.Read, meter: &meter}
 		reader.place.Device = id
 		var results consumption.DeviceResults
 		if results.Periods, err = reader.results(ctx); err == nil && r.WithGroups {
@@ -81,10 +83,23 @@ func (s *Service) readConsumption(ctx context.Context, _ owner.Here, r *consumpt
 		if err != nil || part.Read > r.MaxRead {
 			return part, err
 		}
+		if s.Env.FormatLevel() < format.Sixth {
+			useOlderFlags(results.Periods)
+		}
 		part.Devices = append(part.Devices, results)
 		runtime.Gosched() // an export takes minutes, and must not keep the devices' messages waiting
 	}
 	return part, nil
+}
+
+// useOlderFlags replaces the flag Implausible, which nodes below format level 6 cannot read, with their flag for a
+// false jump.
+func useOlderFlags(results []metering.Result) {
+	for i := range results {
+		if f := &results[i].Flags; *f&metering.Implausible != 0 {
+			*f = *f&^metering.Implausible | metering.Reset
+		}
+	}
 }
 
 // directGroups returns the IDs of the objects that have the device as a child asset.
@@ -97,136 +112,4 @@ func (s *Service) directGroups(shard ids.Shard, device ids.Object) (groups []ids
 		return true
 	})
 	return groups, err
-}
-
-// meterReader reads the requested series of one device.
-type meterReader struct {
-	shardMeasurements
-	request *consumption.Request
-	read    *int64 // the number of measurements that the call has read
-
-	shapes  *history.ShapeTable
-	columns []meterColumn // for each shape in shapes.Own
-}
-
-// meterColumn says where the requested series is in the measurements of one shape.
-type meterColumn struct {
-	index     int // among the measurement's values, or -1 if the shape lacks the series
-	otherUnit bool
-}
-
-func (r *meterReader) columnOf(shape *series.Shape) meterColumn {
-	for i, one := range shape.Series {
-		if one.Fragment+"."+one.Name == r.request.Series {
-			sameUnit := consumption.SameUnit(one.Unit, r.request.Unit) ||
-				one.Unit == "" && r.request.Unit == consumption.NoUnit
-			return meterColumn{i, !sameUnit}
-		}
-	}
-	return meterColumn{index: -1}
-}
-
-// results returns the device's result for each period. They are incomplete if the call has read more than it may.
-func (r *meterReader) results(ctx context.Context) ([]metering.Result, error) {
-	plan := &r.request.Plan
-	if found, err := r.findSeries(ctx); err != nil || !found {
-		return metering.NewMeter(plan).Results(), err
-	}
-	afterStart, afterEnd := plan.Start.At+1, plan.End()+1
-	if plan.Kind != metering.Total {
-		return r.applyPlan(ctx, afterStart, afterEnd)
-	}
-	var baseline metering.Baseline
-	lookBack := func(from, to int64) error {
-		return r.scan(ctx, from, to, true, func(p *series.Point, c meterColumn) bool {
-			return c.index < 0 || c.otherUnit || !baseline.Add(p.Time, p.Values[c.index])
-		})
-	}
-	applyFromBaseline := func() ([]metering.Result, error) {
-		from, found := baseline.Time()
-		if !found {
-			from = afterStart
-		}
-		return r.applyPlan(ctx, from, afterEnd+metering.Reach.Milliseconds())
-	}
-	earliest := plan.Start.At - metering.Reach.Milliseconds()
-	if err := lookBack(earliest, afterStart); err != nil {
-		return nil, err
-	}
-	results, err := applyFromBaseline()
-	if err != nil || !baseline.MayBeStuck(results) {
-		return results, err
-	}
-	if err := lookBack(plan.Start.At-metering.StandstillReach.Milliseconds(), earliest); err != nil || baseline.IsConstant() {
-		return results, err
-	}
-	return applyFromBaseline()
-}
-
-// applyPlan computes the device's results from its readings in the time range [from, to).
-func (r *meterReader) applyPlan(ctx context.Context, from, to int64) ([]metering.Result, error) {
-	meter := metering.NewMeter(&r.request.Plan)
-	err := r.scan(ctx, from, to, false, func(p *series.Point, c meterColumn) bool {
-		switch {
-		case !meter.Wants(p.Time):
-			return false
-		case c.otherUnit:
-			meter.SkipOtherUnit(p.Time)
-		case c.index >= 0:
-			meter.Add(p.Time, p.Values[c.index])
-		}
-		return true
-	})
-	return meter.Results(), err
-}
-
-// findSeries loads the device's shapes, and reports whether the device may have readings of the series.
-func (r *meterReader) findSeries(ctx context.Context) (found bool, err error) {
-	if r.isEmpty() {
-		return false, nil
-	}
-	var shapes []series.Shape
-	if r.shapes, shapes, err = loadShapes(ctx, &r.place, r.shared); err != nil {
-		return false, err
-	}
-	for i := range shapes {
-		r.columns = append(r.columns, r.columnOf(&shapes[i]))
-		found = found || r.columns[i].index >= 0
-	}
-	return found || len(r.shapes.Own) >= history.MaxShapes, nil // further shapes may be stored inside the rows
-}
-
-// needsColumn implements history.Wanted. It is true for every column of a shape that is not known in advance.
-func (r *meterReader) needsColumn(shape uint32, column int) bool {
-	return r.shared || shape == 0 || int(shape) > len(r.shapes.Own) || r.columns[shape-1].index == column
-}
-
-// scan calls visit for the device's measurements in the time range [from, to), until visit returns false or the call
-// has read more than it may. A measurement that has expired is passed on as one that lacks the series.
-func (r *meterReader) scan(ctx context.Context, from, to int64, reverse bool, visit func(*series.Point, meterColumn) bool) error {
-	for p, err := range r.place.Points(max(from, r.oldest), min(to, r.end), reverse, r.needsColumn) {
-		if *r.read++; err == nil && *r.read%4096 == 0 {
-			err = ctx.Err()
-		}
-		if err != nil || *r.read > r.request.MaxRead {
-			return err
-		}
-		shape, err := r.shapes.Of(&p.Row)
-		if err != nil {
-			return err
-		}
-		column := meterColumn{index: -1}
-		switch {
-		case shape == nil || len(shape.Series) != len(p.Values):
-		case len(r.kept.Rules) > 0 && p.Time < r.kept.measurementCutoff(r.place.Device, shape, p.Other):
-		case r.shapes.IsOwn(&p.Row):
-			column = r.columns[p.Shape-1]
-		default:
-			column = r.columnOf(shape)
-		}
-		if !visit(p, column) {
-			break
-		}
-	}
-	return nil
 }

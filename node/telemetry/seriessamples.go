@@ -69,19 +69,20 @@ func (m *shardMeasurements) sampleDevice(ctx context.Context, part *consumption.
 	readings, err := m.newestReadings(table, size)
 	for one := range counted {
 		slices.Reverse(readings[one])
-		kind, interval := metering.Guess(readings[one])
+		samples := metering.SamplesOf(readings[one])
+		kind, interval := metering.Guess(samples)
 		sample := part.Sample(one.Fragment+"."+one.Name, one.Unit)
 		sample.Guesses = append(sample.Guesses, consumption.Guess{
-			Kind: kind, Interval: interval, Level: metering.HighLevel(readings[one]),
-			Restarts: kind == "" && metering.Accumulates(readings[one]),
+			Kind: kind, Interval: interval, Level: metering.HighLevel(samples),
+			Restarts: kind == "" && metering.Accumulates(samples),
 		})
 	}
 	return err
 }
 
 // newestReadings returns the values of the device's newest count measurements by series, newest first.
-func (m *shardMeasurements) newestReadings(shapes *history.ShapeTable, count int) (map[series.Series][]metering.Sample, error) {
-	readings, read := map[series.Series][]metering.Sample{}, 0
+func (m *shardMeasurements) newestReadings(shapes *history.ShapeTable, count int) (map[series.Series][]metering.Reading, error) {
+	readings, read := map[series.Series][]metering.Reading{}, 0
 	for p, err := range m.place.Points(m.oldest, m.end, true, nil) {
 		if read++; err != nil || read > count {
 			return readings, err
@@ -94,7 +95,7 @@ func (m *shardMeasurements) newestReadings(shapes *history.ShapeTable, count int
 			continue
 		}
 		for i, one := range shape.Series {
-			readings[one] = append(readings[one], metering.Sample{At: p.Time, Value: p.Values[i].Float64()})
+			readings[one] = append(readings[one], readingOf(p, i))
 		}
 	}
 	return readings, nil

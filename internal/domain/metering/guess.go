@@ -13,7 +13,6 @@ type Sample struct {
 }
 
 // Guess infers the kind and the interval of a series from some consecutive readings of one device, oldest first.
-// Of several readings with the same time, the last one counts.
 // The interval is 0 unless the usual time between two readings is close to a valid interval.
 //
 // A total rises much more often than it falls, and neither falls back to a usual value of 0 nor keeps starting again.
@@ -22,7 +21,6 @@ type Sample struct {
 func Guess(samples []Sample) (kind Kind, interval time.Duration) {
 	var zeros int
 	var pauses []time.Duration
-	samples = withoutCorrected(samples)
 	for i := 1; i < len(samples); i++ {
 		before, after := samples[i-1], samples[i]
 		pauses = append(pauses, time.Duration(after.At-before.At)*time.Millisecond)
@@ -37,7 +35,9 @@ func Guess(samples []Sample) (kind Kind, interval time.Duration) {
 			kind = Total
 		}
 	case falls >= 3 && (isMostlyZero || 10*falls >= len(pauses) && fallsNoticeably(samples)) && !fallsOnlyToZero(samples):
-		kind = Interval
+		if falls <= 10 || falls <= 5*rises { // the level of a tank falls nearly all the time
+			kind = Interval
+		}
 	}
 	if len(pauses) > 0 {
 		slices.Sort(pauses)
@@ -49,7 +49,7 @@ func Guess(samples []Sample) (kind Kind, interval time.Duration) {
 // Accumulates reports whether the readings clearly grow between their falls. Whatever their kind is, adding them up as
 // interval readings would count the same consumption many times.
 func Accumulates(samples []Sample) bool {
-	rises, falls := countChanges(withoutCorrected(samples))
+	rises, falls := countChanges(samples)
 	return rises >= 10 && rises > 3*falls
 }
 
@@ -129,24 +129,12 @@ func HighLevel(samples []Sample) float64 {
 	if len(samples) == 0 {
 		return 0
 	}
-	samples = withoutCorrected(samples)
 	values := make([]float64, len(samples))
 	for i, s := range samples {
 		values[i] = s.Value
 	}
 	slices.Sort(values)
 	return values[len(values)*9/10]
-}
-
-// withoutCorrected returns the samples except those that a later one with the same time has replaced.
-func withoutCorrected(samples []Sample) []Sample {
-	kept := make([]Sample, 0, len(samples))
-	for i, s := range samples {
-		if i+1 == len(samples) || samples[i+1].At != s.At {
-			kept = append(kept, s)
-		}
-	}
-	return kept
 }
 
 // usualIntervals lists the intervals that Guess can return.

@@ -45,6 +45,16 @@ func describe(results ...Result) string {
 	return strings.Join(list, ", ")
 }
 
+func newMeter(p *Plan) *Meter {
+	m := new(Meter)
+	m.Begin(p)
+	return m
+}
+
+func (m *Meter) add(at int64, value series.Number) {
+	m.Readings = append(m.Readings, NewReading(at, 0, value))
+}
+
 var longAfter = time.Date(2030, 1, 1, 0, 0, 0, 0, time.UTC)
 
 func planOf(r Rules, unit calendar.Unit, from time.Time, periods int, now time.Time) *Plan {
@@ -62,17 +72,17 @@ func TestFallsOfATotal(t *testing.T) {
 		{"890 15", "1000", "0 reset"},
 		{"990 0 5", "1000", "15 rollover"},
 		{"990 0 995", "1000", "5 discarded"},
-		{"520 99999 540", "100000", "100020 reset rollover"},
-		{"95020 0 3 95050", "100000", "100030 reset rollover"},
-		{"990 9999", "1000", "9009 reset"},
+		{"520 99999 540", "100000", "20 discarded"},
+		{"95020 0 3 95050", "100000", "30 discarded"},
+		{"990 9999", "1000", "9009 reset implausible"},
 		{"5020 -2147483648 10 20", "0", "10 reset discarded"},
 		{"100 0 0 0 110", "0", "10 discarded"},
 		{"100 0 0 20", "0", "20 reset"},
-		{"100 99 100", "0", "0 discarded"},
+		{"100 99 100", "0", "0"},
 		{"100 4294967295 110", "0", "10 discarded"},
 		{"100 18446744073709551615 1e300 110", "0", "10 discarded"},
 		{"100 999999 110", "0", "10 discarded"},
-		{"2 5000 5001", "0", "4999"},
+		{"2 5000 5001", "0", "4999 implausible"},
 		{"7 7 7", "0", "0"},
 		{"0.1 0.3", "0", "0.2"},
 		{"99999999.999999 100000000.000001", "0", "0.000002"},
@@ -81,9 +91,9 @@ func TestFallsOfATotal(t *testing.T) {
 		{"0 0.0000004 0.0000015", "0", "0.000002"},
 	} {
 		plan := planOf(Rules{Kind: Total, Tolerance: Day, Rollover: amount(t, c.rollover)}, calendar.Month, october, 1, longAfter)
-		m, totals := NewMeter(plan), strings.Fields(c.totals)
+		m, totals := newMeter(plan), strings.Fields(c.totals)
 		for i, total := range totals {
-			m.Add(plan.Start.At+(plan.End()-plan.Start.At)*int64(i)/int64(len(totals)-1), number(t, total))
+			m.add(plan.Start.At+(plan.End()-plan.Start.At)*int64(i)/int64(len(totals)-1), number(t, total))
 		}
 		if got := describe(m.Results()...); got != c.want {
 			t.Errorf("%s with rollover %s: %s, want %s", c.totals, c.rollover, got, c.want)
@@ -100,12 +110,10 @@ func feed(t *testing.T, m *Meter, zone *time.Location, readings string) {
 		switch {
 		case err != nil:
 			t.Fatal(err)
-		case !m.Wants(at.UnixMilli()):
-			return
 		case value == "":
 			m.SkipOtherUnit(at.UnixMilli())
 		default:
-			m.Add(at.UnixMilli(), number(t, value))
+			m.add(at.UnixMilli(), number(t, value))
 		}
 	}
 }
@@ -138,14 +146,14 @@ func TestBoundariesAndCounts(t *testing.T) {
 			"10-01 00:00=100, 11-01 00:00=120, 11-30 23:59=150", "20, 30 gap"},
 		{"a single reading", months(totals), "10-20 00:00=120", "missing, missing"},
 		{"a glitch at the end of the range", months(totals),
-			"10-01 00:00=1, 11-01 00:00=5, 11-30 12:00=9, 12-01 00:00=0, 12-02 00:00=0, 12-03 00:00=12", "4, 4 discarded"},
+			"10-01 00:00=1, 11-01 00:00=5, 11-30 12:00=9, 12-01 00:00=0, 12-02 00:00=0, 12-03 00:00=12", "4, 4 gap discarded"},
 		{"a false jump at the end of the range", months(totals),
-			"10-01 00:00=500, 11-01 00:00=600, 12-01 00:00=9000, 12-02 00:00=9000, 12-03 00:00=602, 12-04 00:00=603",
-			"100, 8400 reset"},
+			"10-01 00:00=500, 11-01 00:00=600, 12-01 00:00=9000, 12-02 00:00=9000, 12-03 00:00=702, 12-04 00:00=705",
+			"100, missing"},
 		{"a spike before a reset", months(totals),
-			"10-01 00:00=100, 10-31 00:00=400, 11-01 00:00=999999, 11-02 00:00=0, 12-01 00:00=30", "999899 reset, 30 reset"},
+			"10-01 00:00=100, 10-31 00:00=400, 11-01 00:00=999999, 11-02 00:00=0, 12-01 00:00=30", "999899 implausible, 30 reset"},
 		{"a jump back to the level before a reset", months(totals),
-			"10-01 00:00=500, 10-31 00:00=0, 11-01 00:00=3, 11-02 00:00=510, 12-01 00:00=520", "3 reset, 517 reset"},
+			"10-01 00:00=500, 10-31 00:00=0, 11-01 00:00=3, 11-02 00:00=510, 12-01 00:00=520", "missing, 10+10 gap"},
 		{"a replaced meter", months(totals),
 			"10-01 00:00=100, 11-01 00:00=130, 11-10 00:00=5, 12-01 00:00=25", "30, 20 reset"},
 		{"a replaced meter that began at 0", months(totals),
@@ -153,7 +161,7 @@ func TestBoundariesAndCounts(t *testing.T) {
 		{"a new meter that overtakes the old one", months(totals),
 			"10-01 00:00=130, 10-10 00:00=5, 11-01 00:00=25, 12-01 00:00=140", "20 reset, 115"},
 		{"a small correction downwards", months(totals),
-			"10-01 00:00=100, 11-01 00:00=130, 11-10 00:00=128, 12-01 00:00=129", "30, 1 reset"},
+			"10-01 00:00=100, 11-01 00:00=130, 11-02 00:00=128, 12-01 00:00=149", "30, 19"},
 		{"a corrected total", months(totals),
 			"10-01 00:00=1, 11-01 00:00=0, 11-01 00:00=5, 12-01 00:00=9", "4, 4"},
 		{"no reading on the day of 23 hours", days(totals, 3, 29, longAfter),
@@ -173,7 +181,7 @@ func TestBoundariesAndCounts(t *testing.T) {
 		{"intervals of a day that has not ended", days(Rules{Kind: Interval, Interval: time.Hour}, 10, 1, noon.Add(-10*time.Hour)),
 			"10-01 01:00=1, 10-01 02:00=-3", "-2 open, missing"},
 	} {
-		m := NewMeter(c.plan)
+		m := newMeter(c.plan)
 		feed(t, m, berlin, c.readings)
 		if got := describe(m.Results()...); got != c.want {
 			t.Errorf("%s: %s, want %s", c.name, got, c.want)
@@ -193,23 +201,6 @@ func TestSumOfPeriods(t *testing.T) {
 	} {
 		if got := describe(plan.Sum(results)); got != want {
 			t.Errorf("%s, want %s", got, want)
-		}
-	}
-}
-
-func TestBaselineEndsAfterConsecutiveRises(t *testing.T) {
-	for totals, want := range map[string]int64{
-		"1 2 3 4": 0, "5 5 5": 0, "1 2 3 4 5 6 7 8 9 10 11 12 13 14": 2, "1 2 2 3 4 5 6 7 8 9 10 11 12 13 13": 1,
-		"1 2 3 4 5 6 7 8 9 10 11 12 100 0 110": 1,
-	} {
-		var b Baseline
-		for i, total := range slices.Backward(strings.Fields(totals)) {
-			if b.Add(int64(i), number(t, total)) {
-				break
-			}
-		}
-		if at, found := b.Time(); !found || at != want {
-			t.Errorf("%s: the baseline is reading %d (%v), want %d", totals, at, found, want)
 		}
 	}
 }
@@ -271,15 +262,12 @@ func TestGuess(t *testing.T) {
 }
 
 func TestGuessIgnoresCorrectedReadings(t *testing.T) {
-	var samples []Sample
+	var readings []Reading
 	for day := range int64(10) {
-		at, total := day*Day.Milliseconds(), float64(5000+day)
-		samples = append(samples, Sample{at, total}, Sample{at, 10 * total})
+		readings = append(readings, NewReading(day*dayMillis, 0, series.Int(90000)), NewReading(day*dayMillis, 0, series.Int(day)))
 	}
-	if kind, interval := Guess(samples); kind != Total || interval != Day {
-		t.Errorf("daily totals that were all corrected look like %q with the interval %s", kind, interval)
-	}
-	if level := HighLevel([]Sample{{1, 9000}, {1, 5}, {2, 6}}); level != 6 {
-		t.Errorf("the level is %v, want 6", level)
+	samples := SamplesOf(readings)
+	if kind, interval := Guess(samples); kind != Total || interval != Day || HighLevel(samples) != 9 {
+		t.Errorf("corrected daily totals look like %q with the interval %s and the level %v", kind, interval, HighLevel(samples))
 	}
 }

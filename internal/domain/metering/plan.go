@@ -20,11 +20,12 @@ const (
 // Day is the value of Rules.Interval for one reading per calendar day.
 const Day = 24 * time.Hour
 
-// Reach is how far before and after the range of a query the readings of a running total are considered.
+// Reach is how far before and after the range of a query the readings are considered.
 const Reach = 35 * Day
 
-// StandstillReach replaces Reach before the range for a total that may have been stuck; see [Baseline.MayBeStuck].
-const StandstillReach = 400 * Day
+// LongReach replaces Reach before the range if a result is implausible. Older readings may show that a total has
+// returned from a long time of wrong readings, or that the consumption was as high before a long absence.
+const LongReach = 400 * Day
 
 // Rules says how the readings of a series are interpreted.
 type Rules struct {
@@ -122,6 +123,22 @@ func (p *Plan) IsValid() bool {
 
 // End returns the end of the last period.
 func (p *Plan) End() int64 { return p.Periods[len(p.Periods)-1].End.At }
+
+// Part returns the plan for the periods with the indexes [from, to).
+func (p *Plan) Part(from, to int) *Plan {
+	return &Plan{Kind: p.Kind, Rollover: p.Rollover, Start: p.startOf(from), Periods: p.Periods[from:to]}
+}
+
+// Undivided returns the plan of a total in which the whole range is one period.
+func (p *Plan) Undivided() *Plan {
+	return &Plan{Kind: p.Kind, Rollover: p.Rollover, Start: p.Start, Periods: p.Periods[len(p.Periods)-1:]}
+}
+
+// interval returns the approximate time between two readings of the kind Interval.
+func (p *Plan) interval() int64 {
+	first := &p.Periods[0]
+	return (first.End.At - p.Start.At) / int64(max(first.Allowed, 1))
+}
 
 // startOf returns the start of the period with index i.
 func (p *Plan) startOf(i int) Boundary {

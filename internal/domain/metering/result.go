@@ -1,22 +1,23 @@
 package metering
 
 // Flags is a set of remarks on the consumption in one period. The values of its bits are sent between nodes.
-type Flags uint8
+type Flags uint16
 
 // These are the flags. All of them except Rollover and Discarded make a value incomplete.
 const (
-	Gap       Flags = 1 << iota // readings are missing, or no reading covers a boundary of the period
-	Excess                      // the period has more readings than intervals
-	Reset                       // the total has fallen without an explanation, or has made a false jump
-	Rollover                    // the total has passed its maximum
-	Discarded                   // a reading was a glitch, and has been ignored
-	OtherUnit                   // a reading had another unit, and has been ignored
-	Open                        // the period has not ended yet
-	Missing                     // the period has no value
+	Gap         Flags = 1 << iota // readings are missing, or no reading covers a boundary of the period
+	Excess                        // the period has more readings than intervals
+	Reset                         // the total has fallen too far for backflow, and the fall counts as nothing
+	Rollover                      // the total has passed its maximum
+	Discarded                     // a reading was a glitch, and has been ignored
+	OtherUnit                     // a reading had another unit, and has been ignored
+	Open                          // the period has not ended yet
+	Missing                       // the period has no value
+	Implausible                   // the value includes a step that is far outside the meter's pattern
 )
 
 // FlagNames holds the names of the flags in the API, in the order of their bits.
-var FlagNames = [...]string{"gap", "excess", "reset", "rollover", "discarded", "unit", "open", "missing"}
+var FlagNames = [...]string{"gap", "excess", "reset", "rollover", "discarded", "unit", "open", "missing", "implausible"}
 
 // Names returns the names of the flags that are set. The result is never nil.
 func (f Flags) Names() []string {
@@ -46,7 +47,8 @@ func (r *Result) HasValue() bool { return r.Flags&Missing == 0 }
 func (r *Result) IsComplete() bool { return r.Flags&^(Rollover|Discarded) == 0 }
 
 // Sum combines one device's results for all periods of the plan into a result for the whole range. A period without
-// a value counts as a gap, or as open if it has not ended.
+// a value counts as a gap, or as open if it has not ended. If the sum of a total has the flag Gap, only the plan
+// [Plan.Undivided] shows whether the gap affects the range.
 func (p *Plan) Sum(results []Result) (sum Result) {
 	hasValue := false
 	for i, r := range results {

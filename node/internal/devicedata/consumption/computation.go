@@ -41,6 +41,7 @@ type computation struct {
 
 	read    atomic.Int64     // the number of measurements that have been read
 	tallies []metering.Tally // of all devices, for each period
+	whole   metering.Tally   // of all devices in the whole range, if the query has SumPeriods
 }
 
 // prepare checks a query against the limits, and selects its devices and groups. It reads no measurements.
@@ -196,28 +197,56 @@ func (c *computation) totals() (list []Total) {
 // results that visit gets have one entry for each of c.rowNames.
 func (c *computation) eachDevice(ctx context.Context, visit func(*device, *DeviceResults) error) error {
 	for block := range slices.Chunk(c.selection.devices, min(maxDevicesPerBlock, maxResultsPerBlock/len(c.tallies))) {
-		all, err := c.readBlock(ctx, block)
+		all, err := c.readBlock(ctx, block, &c.plan, &c.read)
 		if err != nil {
 			return err
 		}
-		for i := range block {
-			results := &all[i]
-			for period := range results.Periods {
-				c.tallies[period].Add(&results.Periods[period])
+		for i := range all {
+			for period := range all[i].Periods {
+				c.tallies[period].Add(&all[i].Periods[period])
 			}
-			if c.query.SumPeriods {
-				results.Periods = []metering.Result{c.plan.Sum(results.Periods)}
-			}
-			if err := visit(&block[i], results); err != nil {
-				return err
-			}
+		}
+		if c.query.SumPeriods {
+			err = c.sumPeriods(ctx, block, all)
+		}
+		for i := 0; i < len(block) && err == nil; i++ {
+			err = visit(&block[i], &all[i])
+		}
+		if err != nil {
+			return err
 		}
 	}
 	return nil
 }
 
+// sumPeriods replaces the results of each device with one result for the whole range. A total with a gap is read again
+// as one period, because a gap inside the range does not affect the difference between the range's boundaries.
+func (c *computation) sumPeriods(ctx context.Context, block []device, all []DeviceResults) error {
+	var withGaps []device
+	var indexes []int
+	for i := range all {
+		sum := c.plan.Sum(all[i].Periods)
+		if c.plan.Kind == metering.Total && len(c.plan.Periods) > 1 && sum.Flags&metering.Gap != 0 {
+			withGaps, indexes = append(withGaps, block[i]), append(indexes, i)
+		}
+		all[i].Periods = []metering.Result{sum}
+	}
+	undivided, err := c.readBlock(ctx, withGaps, c.plan.Undivided(), new(atomic.Int64))
+	if err != nil {
+		return err
+	}
+	for n, i := range indexes {
+		all[i].Periods = undivided[n].Periods
+	}
+	for i := range all {
+		c.whole.Add(&all[i].Periods[0])
+	}
+	return nil
+}
+
 // readBlock asks the leaders of the devices' shards for their results, and returns them in the order of the devices.
-func (c *computation) readBlock(ctx context.Context, block []device) ([]DeviceResults, error) {
+// It adds the number of their measurements to read.
+func (c *computation) readBlock(ctx context.Context, block []device, plan *metering.Plan, read *atomic.Int64) ([]DeviceResults, error) {
 	index := make(map[ids.Object]int, len(block))
 	list := make([]ids.Object, len(block))
 	for i := range block {
@@ -226,7 +255,7 @@ func (c *computation) readBlock(ctx context.Context, block []device) ([]DeviceRe
 	results := make([]DeviceResults, len(block))
 	perCall := min(MaxDevicesPerCall, MaxResultsPerCall/len(c.tallies))
 	err := c.callShards(ctx, list, perCall, c.limits.callsAtOnce, func(ctx context.Context, d fleetseries.Devices) error {
-		part, err := c.readPart(ctx, d)
+		part, err := c.readPart(ctx, d, plan, read)
 		for i := 0; i < len(d.IDs) && err == nil; i++ {
 			results[index[d.IDs[i]]] = part.Devices[i]
 		}
@@ -236,20 +265,20 @@ func (c *computation) readBlock(ctx context.Context, block []device) ([]DeviceRe
 }
 
 // readPart reads some devices of one shard. Unless it returns an error, the part has all their results.
-func (c *computation) readPart(ctx context.Context, d fleetseries.Devices) (Part, error) {
+func (c *computation) readPart(ctx context.Context, d fleetseries.Devices, plan *metering.Plan, read *atomic.Int64) (Part, error) {
 	part, err := c.Reader.ReadConsumption(ctx, Request{
-		Devices: d, Series: c.query.Series, Unit: c.query.Unit, Plan: c.plan, WithGroups: c.query.ByGroup,
-		MaxRead: c.limits.values - c.read.Load(),
+		Devices: d, Series: c.query.Series, Unit: c.query.Unit, Plan: *plan, WithGroups: c.query.ByGroup,
+		MaxRead: c.limits.values - read.Load(),
 	})
 	if errors.Is(err, backend.ErrUnknown) { // its message is meant for changes, not for reads
 		return part, errUnavailable
 	} else if err != nil {
 		return part, err
 	}
-	if c.read.Add(part.Read) > c.limits.values {
+	if read.Add(part.Read) > c.limits.values {
 		return part, c.limits.exceeded("The query would read more than %d million measurements.", c.limits.values/1e6)
 	}
-	hasOtherPeriods := func(r DeviceResults) bool { return len(r.Periods) != len(c.tallies) }
+	hasOtherPeriods := func(r DeviceResults) bool { return len(r.Periods) != len(plan.Periods) }
 	if len(part.Devices) != len(d.IDs) || slices.ContainsFunc(part.Devices, hasOtherPeriods) {
 		return part, fmt.Errorf("consumption: the leader of shard %d has returned incomplete results", d.In)
 	}

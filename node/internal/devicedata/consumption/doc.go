@@ -29,7 +29,7 @@ const (
 const (
 	MaxDevices = fleetseries.MaxDevices
 	MaxRows    = 100_000
-	MaxValues  = fleetseries.MaxMeasurements // the measurements that are read, including those of other series
+	MaxValues  = fleetseries.MaxMeasurements // the measurements within the range, including those of other series
 	MaxTime    = fleetseries.MaxTime
 )
 

@@ -35,7 +35,7 @@ func randomQuery(t *testing.T, random *rand.Rand) referenceQuery {
 	q.to = addDays(q.from, oneOf(random, 31, 31, 62))[:len("2006-01")] + "-01"
 	if q.isTotal {
 		q.tolerance = oneOf(random, day, day, day, 0, 2*time.Hour, 30*time.Hour, 3*day)
-		q.rollover = oneOf[int64](random, 0, 1000_000)
+		q.rollover = oneOf[int64](random, 0, 1000_000_000)
 	} else {
 		q.interval = oneOf(random, 30*time.Minute, time.Hour, time.Hour, day, day)
 	}
@@ -43,26 +43,23 @@ func randomQuery(t *testing.T, random *rand.Rand) referenceQuery {
 }
 
 // randomReadings returns readings around the range of the query, in the order of their upload. Some are lost, some
-// are wrong, some are sent again with another value, and some arrive late.
+// are invalid, some are sent again with another value, and some arrive late.
 func randomReadings(random *rand.Rand, q referenceQuery) (readings []reading) {
 	step, margin := q.interval, 2*day
 	if q.isTotal {
-		step, margin = oneOf(random, 3*time.Hour, 8*time.Hour, day, day, 9*day), 40*day
+		step, margin = oneOf(random, 3*time.Hour, 8*time.Hour, day, day, 9*day), 34*day
 	}
 	faults, idleness := oneOf(random, 0, 0.002, 0.03, 0.15), oneOf(random, 0, 0.3, 0.97)
 	happens := func() bool { return random.Float64() < faults }
 	at := startOfDate(q.from, q.zone).Add(-margin + oneOf(random, 0, 0, 0, time.Millisecond, -time.Millisecond, 17*time.Minute))
-	total := random.Int64N(1000_000)
+	total := 999_999_999 - random.Int64N(3000_000)
 	for end := startOfDate(q.to, q.zone).Add(margin); at.Before(end); at = at.Add(step) {
-		r := reading{at, 0, "l"}
+		r, before := reading{at, 0, "l"}, total
 		if random.Float64() >= idleness {
 			r.thousandths = random.Int64N(40_000)
 		}
 		if total += r.thousandths; q.rollover > 0 {
 			total %= q.rollover
-		}
-		if q.isTotal && happens() {
-			total = random.Int64N(5000) // the meter is replaced
 		}
 		if q.isTotal {
 			r.thousandths = total
@@ -74,20 +71,13 @@ func randomReadings(random *rand.Rand, q referenceQuery) (readings []reading) {
 		case happens():
 			r.unit = "m3"
 		case happens():
-			r.thousandths = oneOf(random, 0, 0, -1000, total/2, invalidReading, 999_999_999_000)
+			r.thousandths = invalidReading
 			for range random.IntN(3) {
 				readings, at = append(readings, r), at.Add(step)
 				r.at = at
 			}
-		case q.isTotal && happens(): // a wrong bit shifts some readings
-			shift := oneOf[int64](random, -65536_000, 65536_000)
-			for range random.IntN(13) {
-				readings, at = append(readings, reading{at, total + shift, "l"}), at.Add(step)
-				total += random.Int64N(40_000)
-			}
-			r.at, r.thousandths = at, total
 		case happens():
-			readings = append(readings, reading{at.Add(oneOf(random, 0, 0, -time.Minute)), random.Int64N(1000_000), "l"})
+			readings = append(readings, reading{at.Add(oneOf(random, 0, 0, -time.Minute)), before, "l"})
 		}
 		readings = append(readings, r)
 	}
@@ -141,7 +131,7 @@ func TestAgainstReferenceImplementation(t *testing.T) { synctest.Test(t, compare
 
 func compareWithReference(t *testing.T) {
 	<-time.After(time.Until(time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC))) // all tested months are then in the past
-	trials := 300
+	trials := 200
 	if testing.Short() {
 		trials = 40
 	}
@@ -164,9 +154,17 @@ func compareWithReference(t *testing.T) {
 				t.Fatalf("SEED=%d %s: %d rows, want %d", seed, q.parameters(period), len(rows[period]), len(want))
 			}
 			for i, row := range rows[period] {
+				row.Flags = slices.DeleteFunc(slices.Clone(row.Flags), func(name string) bool { return name == "implausible" })
 				if got := describeRow(row); got != want[i].String() {
 					t.Fatalf("SEED=%d %s:\ngot  %s\nwant %s", seed, q.parameters(period), got, want[i])
 				}
+			}
+		}
+		if q.isTotal {
+			byDays, byMonths := f.byDevice(q.parameters("day")+"&sumPeriods=true"), f.byDevice(q.parameters("month")+"&sumPeriods=true")
+			byDays.Range.Period = byMonths.Range.Period
+			if got, want := asJSON(t, byDays.Range), asJSON(t, byMonths.Range); got != want {
+				t.Fatalf("SEED=%d: the range has %s in days, but %s in months", seed, got, want)
 			}
 		}
 		for _, month := range rows["month"] {

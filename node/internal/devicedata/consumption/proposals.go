@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"maps"
 	"slices"
-	"strings"
 	"sync"
 	"time"
 
@@ -162,6 +161,11 @@ func (s *SeriesSample) proposal() Proposal {
 		p.Interval = FormatDuration(slices.MaxFunc(slices.Sorted(maps.Keys(intervals)), byVotes))
 	}
 	switch looksTotal, looksInterval := kinds[metering.Total] > 0, kinds[metering.Interval] > 0; {
+	case IsMomentary(s.Unit):
+		p.Doubt = fmt.Sprintf("Readings in %s describe a momentary state, so they do not add up to a consumption.",
+			series.UnitSymbol(s.Unit))
+	case !isMetered(s.Unit) && !looksTotal:
+		p.Doubt = "The readings have no unit of volume or energy, and do not look like running totals."
 	case looksTotal && looksInterval:
 		p.Doubt = fmt.Sprintf("The readings look like running totals for %d of the devices, and like the consumption in "+
 			"each interval for %d.", kinds[metering.Total], kinds[metering.Interval])
@@ -184,24 +188,15 @@ func (s *SeriesSample) proposal() Proposal {
 	return p
 }
 
-// SameUnit reports whether a and b are spellings of one unit. The litre has both the symbols l and L, but the case of
-// other symbols matters, as in mWh and MWh.
-func SameUnit(a, b string) bool {
-	isLitre := func(unit string) bool { return unit == "l" || unit == "L" }
-	return series.UnitSymbol(a) == series.UnitSymbol(b) || isLitre(a) && isLitre(b)
-}
-
-// meteredUnits lists the units of volume and energy in lower case.
-var meteredUnits = strings.Fields("l dl hl kl ml litre litres liter liters m³ nm3 sm3 dm3 gal kgal ft3 ccf " +
-	"wh kwh mwh gwh varh kvarh vah kvah j kj mj gj btu therm")
-
 // rank is lower for a series that is more likely to measure consumption.
 func (p *Proposal) rank() int {
 	switch {
-	case slices.Contains(meteredUnits, strings.ToLower(series.UnitSymbol(p.Unit))):
+	case isMetered(p.Unit):
 		return 0
 	case p.Unit == NoUnit:
 		return 1
+	case !IsMomentary(p.Unit):
+		return 2
 	}
-	return 2
+	return 3
 }

@@ -6,9 +6,9 @@ import (
 	"time"
 )
 
-// This file computes consumption from the rules in docs/consumption.md as plainly as possible. It shares no code with
+// This file computes consumption from the rules in the manual as plainly as possible. It shares no code with
 // the implementation: it has all readings in memory, counts in thousandths, and knows the calendar only through the
-// local dates of instants.
+// local dates of instants. It does not judge plausibility, which the simulated meters of package metering test.
 
 // referenceQuery is a query for the series W.use in litres.
 type referenceQuery struct {
@@ -62,22 +62,6 @@ func (q referenceQuery) emptyRows() (rows []*referenceRow) {
 
 // compute returns the rows for readings that are listed in the order in which they were stored.
 func (q referenceQuery) compute(stored []reading) []*referenceRow {
-	rows, readings := q.computeLookingBack(stored, 35*day)
-	totalsBefore := map[int64]bool{}
-	for _, r := range readings {
-		if !r.at.After(rows[0].start) {
-			totalsBefore[r.thousandths] = true
-		}
-	}
-	hasRisen := slices.ContainsFunc(rows, func(row *referenceRow) bool { return row.value+row.unallocated != 0 })
-	if q.isTotal && len(totalsBefore) == 1 && hasRisen {
-		rows, _ = q.computeLookingBack(stored, 400*day)
-	}
-	return rows
-}
-
-// computeLookingBack returns the rows, and the valid readings that it has considered.
-func (q referenceQuery) computeLookingBack(stored []reading, lookBack time.Duration) ([]*referenceRow, []reading) {
 	rows := q.emptyRows()
 	rowOf := func(at time.Time) *referenceRow {
 		for _, row := range rows {
@@ -90,7 +74,7 @@ func (q referenceQuery) computeLookingBack(stored []reading, lookBack time.Durat
 	lastStored := map[int64]reading{}
 	for _, r := range stored {
 		switch {
-		case r.at.Before(rows[0].start.Add(-lookBack)) || r.at.After(rows[len(rows)-1].end.Add(35*day)):
+		case r.at.Before(rows[0].start.Add(-35*day)) || r.at.After(rows[len(rows)-1].end.Add(35*day)):
 		case r.unit != "l":
 			rowOf(r.at).flags["unit"] = true
 		default:
@@ -106,7 +90,19 @@ func (q referenceQuery) computeLookingBack(stored []reading, lookBack time.Durat
 		}
 	}
 	if q.isTotal {
-		q.addDifferences(withoutGlitches(readings, rowOf), rows, rowOf)
+		q.addDifferences(readings, rows, rowOf)
+		endsInvalid := func(boundary time.Time) bool {
+			var last reading
+			for _, r := range lastStored {
+				if r.at.After(last.at) && !r.at.After(boundary) {
+					last = r
+				}
+			}
+			return last.thousandths == invalidReading
+		}
+		for _, row := range rows {
+			row.flags["gap"] = row.flags["gap"] || endsInvalid(row.start) || endsInvalid(row.end)
+		}
 	} else {
 		q.addIntervals(readings, rows, rowOf)
 	}
@@ -115,7 +111,7 @@ func (q referenceQuery) computeLookingBack(stored []reading, lookBack time.Durat
 			row.flags = map[string]bool{"missing": true, "unit": row.flags["unit"]}
 		}
 	}
-	return rows, readings
+	return rows
 }
 
 // invalidReading is the largest unsigned 32-bit integer, in thousandths.
@@ -137,23 +133,6 @@ func (q referenceQuery) addIntervals(readings []reading, rows []*referenceRow, r
 	}
 }
 
-func withoutGlitches(readings []reading, rowOf func(time.Time) *referenceRow) (kept []reading) {
-	for i, r := range readings {
-		isDifferent := func(other reading) bool { return other.thousandths != r.thousandths }
-		if distance := slices.IndexFunc(readings[i:], isDifferent); distance > 0 && len(kept) > 0 {
-			previous, value, next := kept[len(kept)-1].thousandths, r.thousandths, readings[i+distance].thousandths
-			isDip := value < previous && next >= previous
-			isSpike := value > 1000*max(previous, 1000) && next >= previous && next < value
-			if isDip || isSpike {
-				rowOf(r.at).flags["discarded"] = true
-				continue
-			}
-		}
-		kept = append(kept, r)
-	}
-	return kept
-}
-
 func (q referenceQuery) isCovered(boundary time.Time, readings []reading) bool {
 	earliest := boundary.Add(-q.tolerance)
 	if q.tolerance%day == 0 {
@@ -173,61 +152,21 @@ func (q referenceQuery) addDifferences(readings []reading, rows []*referenceRow,
 			}
 		}
 	}
-	var changes []referenceChange
 	for i, r := range readings {
 		row := rowOf(r.at)
-		if q.rollover > 0 && r.thousandths > q.rollover {
-			row.flags["reset"] = true
-		}
 		if row.readings++; i == 0 {
 			continue
 		}
 		previous := readings[i-1]
 		difference := r.thousandths - previous.thousandths
-		fromTopTenth := previous.thousandths >= q.rollover/10*9 && previous.thousandths <= q.rollover
-		toBottomTenth := r.thousandths >= 0 && r.thousandths <= q.rollover/10
-		switch {
-		case difference >= 0:
-		case q.rollover > 0 && fromTopTenth && toBottomTenth:
+		if difference < 0 {
 			difference, row.flags["rollover"] = difference+q.rollover, true
-		default:
-			difference, row.flags["reset"] = 0, true
-		}
-		if r.thousandths != previous.thousandths {
-			changes = append(changes, referenceChange{previous.thousandths, r.thousandths, row})
 		}
 		row.hasValue = true
 		if slices.ContainsFunc(uncovered, func(b time.Time) bool { return !b.Before(previous.at) && b.Before(r.at) }) {
 			row.unallocated += difference
 		} else {
 			row.value += difference
-		}
-	}
-	flagFalseJumps(changes)
-}
-
-// referenceChange is a step between two different totals, with the row of the later one.
-type referenceChange struct {
-	from, to int64
-	row      *referenceRow
-}
-
-func flagFalseJumps(changes []referenceChange) {
-	for i, fall := range changes {
-		if fall.to > fall.from {
-			continue
-		}
-		if i > 0 {
-			c := changes[i-1]
-			isUndone := fall.to >= c.from && 10*(fall.to-c.from) <= c.to-c.from
-			if c.from != 0 && (isUndone || c.to > 1000*max(c.from, 1000)) {
-				c.row.flags["reset"], fall.row.flags["reset"] = true, true
-			}
-		}
-		for _, c := range changes[i+1 : min(i+11, len(changes))] {
-			if c.to >= fall.from && 10*(c.from-fall.to) <= fall.from-fall.to {
-				c.row.flags["reset"], fall.row.flags["reset"] = true, true
-			}
 		}
 	}
 }

@@ -10,6 +10,8 @@ type Result[Row any] struct {
 	TimeZone string  `json:"timeZone"`
 	Rows     []Row   `json:"rows"`
 	Totals   []Total `json:"totals"` // one for each period
+	// Range is the sum of all devices in the whole range. It is nil unless the query has SumPeriods.
+	Range *Total `json:"range,omitempty"`
 }
 
 // DeviceRow is the consumption of one device in one period.

@@ -92,7 +92,9 @@ func collect[Row any](
 			result.Rows = append(result.Rows, row)
 			return nil
 		})
-		result.Totals = c.totals()
+		if result.Totals = c.totals(); q.SumPeriods {
+			result.Range = new(newTotal(q.RangeName(), c.whole))
+		}
 		return err
 	})
 	return result, err

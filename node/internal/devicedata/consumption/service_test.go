@@ -250,7 +250,8 @@ func TestProposals(t *testing.T) {
 		`{"series":"W.use","unit":"l",` + rarely + `,"interval":"30m","devices":2},` +
 		`{"series":"W.use","unit":"gal","kind":"total","devices":1},` +
 		`{"series":"W.use","unit":"m3","kind":"total","interval":"1d","devices":1},` +
-		`{"series":"W.temperature","unit":"Cel",` + rarely + `,"interval":"1d","devices":8}]}`
+		`{"series":"W.temperature","unit":"Cel",` +
+		`"doubt":"Readings in °C describe a momentary state, so they do not add up to a consumption.","interval":"1d","devices":8}]}`
 	if err != nil || asJSON(t, got) != want {
 		t.Errorf("got  %s, %v\nwant %s", asJSON(t, got), err, want)
 	}
@@ -300,7 +301,7 @@ func TestCallsAreGolden(t *testing.T) {
 	want := []string{
 		`{"shard":3,"devices":[7],"series":"W.use","unit":"l","plan":{"kind":"total","rollover":1000,"start":{"at":0,"coveredAfter":-1000},` +
 			`"periods":[{"end":{"at":86400000,"coveredAfter":86399000}}]},"maxRead":10000000}`,
-		`{"devices":[{"periods":[{"value":24.5,"readings":1,"flags":8}]}],"read":3}`,
+		`{"devices":[{"periods":[{"value":24.5,"readings":1,"flags":8}]}],"read":1}`,
 		`{"shard":3,"devices":[7],"series":"W.use","unit":"l","plan":{"kind":"interval","start":{"at":0},` +
 			`"periods":[{"end":{"at":86400000},"expected":24,"allowed":24}]},"maxRead":10000000}`,
 		`{"devices":[{"periods":[{"value":15,"readings":1,"flags":1}]}],"read":1}`,

@@ -36,7 +36,7 @@ type Request struct {
 // Part is the response to a Request.
 type Part struct {
 	Devices []DeviceResults `json:"devices"` // in the order of the request
-	Read    int64           `json:"read"`    // the number of measurements that were read
+	Read    int64           `json:"read"`    // the number of measurements within the range that were read
 }
 
 // DeviceResults is the consumption of one device.

@@ -93,7 +93,8 @@ func TestPageListsTheHighestConsumptionFirst(t *testing.T) {
 			fmt.Fprint(w, `{"devices":3,"series":[{"series":"Water.use","unit":"l","kind":"total"}]}`)
 			return
 		}
-		fmt.Fprint(w, `{"totals":[{"period":"2026-10-16","value":12,"unallocated":30,"devices":3,"complete":1}],"rows":[
+		fmt.Fprint(w, `{"totals":[{"period":"2026-10-16","value":12,"unallocated":30,"devices":3,"complete":1}],
+			"range":{"value":12,"unallocated":30,"devices":3,"complete":1},"rows":[
 			{"id":"1","name":"a","value":null,"flags":["missing"]}, {"id":"2","name":"<b>","value":2},
 			{"id":"3","name":"c","value":10,"unallocated":30,"flags":["gap"]}]}`)
 	})

@@ -10,7 +10,6 @@ import (
 	"dormouse/actors/access"
 	"dormouse/codec/platform"
 	"dormouse/internal/domain/calendar"
-	"dormouse/internal/domain/metering"
 	api "dormouse/node/internal/devicedata/consumption"
 	"dormouse/node/ui/internal/kit/fleetchart"
 	"dormouse/node/ui/internal/kit/forms"
@@ -84,6 +83,9 @@ func (p *page) load(v *web.Visit) error {
 		p.Empty = "These devices have no measurements yet. To store a meter's readings, open the device and record " +
 			"them on its Measurements tab."
 		return nil
+	case s.Kind == "" && api.IsMomentary(s.Unit):
+		p.Empty = s.Doubt + " This page is for the readings of meters, such as litres or kilowatt-hours."
+		return nil
 	case s.Kind == "" && s.Doubt != "":
 		p.Empty = s.Doubt + ` Choose an option under "Each reading is", and select Apply.`
 		p.ShowsFields = true
@@ -148,9 +150,7 @@ func subject(v *web.Visit, s settings, devices int64) string {
 func (p *page) loadResult(v *web.Visit) error {
 	s := p.Settings
 	query := s.apiQuery()
-	if s.Source == "" {
-		query.Set("sumPeriods", "true")
-	}
+	query.Set("sumPeriods", "true")
 	var devices api.Result[api.DeviceRow]
 	var groups api.Result[api.GroupRow]
 	var result any = &devices
@@ -161,12 +161,17 @@ func (p *page) loadResult(v *web.Visit) error {
 		return err
 	}
 	totals := append(devices.Totals, groups.Totals...)
-	p.Bars, p.Periods, p.Detail = newBars(s, totals), newPeriodRows(s, totals), describeSum(s, totals)
-	p.Legend = legendOf(devices.Rows)
+	p.Bars, p.Periods = newBars(s, totals), newPeriodRows(s, totals)
+	p.Detail = describeSum(s, cmp.Or(devices.Range, groups.Range, new(api.Total)))
 	if s.Source == "" {
-		p.Table = newTable(v, s, devices.Rows, groups.Rows)
+		p.Legend, p.Table = legendOf(devices.Rows), newTable(v, s, devices.Rows, groups.Rows)
 		return nil
 	}
+	devices = api.Result[api.DeviceRow]{}
+	if err := v.Get(api.Path, s.apiQuery(), &devices); err != nil {
+		return err
+	}
+	p.Legend = legendOf(devices.Rows)
 	for i := range min(len(devices.Rows), len(p.Periods)) {
 		p.Periods[i].row = newDeviceRow(s, &devices.Rows[i])
 	}
@@ -194,15 +199,7 @@ func describeReadings(s settings) string {
 }
 
 // describeSum returns the sentences that give the consumption in the whole range, and say whether it is complete.
-func describeSum(s settings, totals []api.Total) string {
-	var sum, unallocated metering.Amount
-	hasValue, isComplete := false, true
-	for _, t := range totals {
-		if t.Value != nil {
-			sum, hasValue = sum.Plus(*t.Value), true
-		}
-		unallocated, isComplete = unallocated.Plus(t.Unallocated), isComplete && t.Complete == t.Devices
-	}
+func describeSum(s settings, whole *api.Total) string {
 	first, last := periodLabel(s.Period, s.From), periodLabel(s.Period, s.To.Add(-time.Millisecond))
 	when := " from " + first + " to " + last
 	if first == last && s.Period == calendar.Day {
@@ -211,15 +208,15 @@ func describeSum(s settings, totals []api.Total) string {
 		when = " in " + first
 	}
 	when += " (" + s.Zone() + ")."
-	if !hasValue {
+	if whole.Value == nil {
 		return "There are no usable readings" + when
 	}
-	text := quantity(s, &sum) + when
-	if !isComplete {
+	text := quantity(s, whole.Value) + when
+	if whole.Complete < whole.Devices {
 		text += " Some values are incomplete or missing."
 	}
-	if !unallocated.IsZero() {
-		text += " A further " + quantity(s, &unallocated) + " was counted across gaps, and is unallocated."
+	if !whole.Unallocated.IsZero() {
+		text += " A further " + quantity(s, &whole.Unallocated) + " was counted across gaps, and is unallocated."
 	}
 	return text
 }

@@ -54,8 +54,9 @@ type flagView struct {
 var flagViews = map[string]flagView{
 	"gap":    {"gap", "late", "Readings are missing, so the value is probably too low. Nothing is estimated."},
 	"excess": {"excess", "late", "There are more readings than intervals. Check the interval and the meter's clock."},
-	"reset": {"reset", "late", "The total has fallen, for example because the meter was replaced. The fall counts as nothing. " +
-		"Or the total has jumped just before or after such a fall, so the value may be far too high."},
+	"reset":  {"reset", "late", "The total has jumped, for example because the meter was replaced. A fall counts as nothing."},
+	"implausible": {"implausible", "late", "The value includes readings that are far outside the meter's usual pattern, or that " +
+		"contradict each other. Check for a burst pipe, a replaced meter or a faulty reading."},
 	"rollover":  {"rollover", "", "The total has passed its maximum and continued from 0. The value is complete."},
 	"discarded": {"discarded", "", "A faulty reading was ignored."},
 	"unit":      {"other unit", "late", "Readings in another unit were ignored."},

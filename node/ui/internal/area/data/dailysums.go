@@ -4,7 +4,9 @@ import (
 	"net/url"
 	"time"
 
+	"dormouse/internal/domain/metering"
 	"dormouse/internal/util/timing"
+	"dormouse/node/internal/devicedata/consumption"
 	"dormouse/node/ui/internal/kit/timerange"
 	"dormouse/node/ui/internal/kit/web"
 )
@@ -39,6 +41,48 @@ func sumLinks(q url.Values, s timerange.Range) []timerange.Link {
 		sums.Query = timerange.QueryWith(query, "range", dailyRange)
 	}
 	return []timerange.Link{values, sums}
+}
+
+// sumNote says why a series has no daily sums, or why they may be meaningless.
+type sumNote struct {
+	Text        string
+	Consumption string // link to the series on the Consumption page, or ""
+}
+
+// summableSeries returns those of a device's wanted series whose values may be added up, and notes on the others.
+func summableSeries(device string, wanted []string, proposals *consumption.Proposals) (summable []string, notes []sumNote) {
+	for _, name := range wanted {
+		p, _ := proposals.Find(name, "")
+		link := web.WithQuery(web.Root+"consumption", url.Values{"source": {device}, "series": {name}, "kind": {string(metering.Total)}})
+		switch {
+		case consumption.IsMomentary(p.Unit):
+			notes = append(notes, sumNote{Text: name + " has no daily sums, because it describes a momentary state."})
+		case p.Kind == metering.Total:
+			notes = append(notes, sumNote{name + " has no daily sums, because it looks like a running total.", link})
+		case p.Kind == "":
+			notes = append(notes, sumNote{"If " + name + " is a running total, its sums are meaningless.", link})
+			fallthrough
+		default:
+			summable = append(summable, name)
+		}
+	}
+	return summable, notes
+}
+
+// selectSums returns the series that the page draws if the URL asks for daily sums. If no series has sums, it changes
+// the visit's URL, so that the page draws the values instead.
+func (p *measurementsPage) selectSums(v *web.Visit, wanted []string) (drawn []string) {
+	var proposals consumption.Proposals
+	// Without proposals, each series gets a warning.
+	_ = v.Get(consumption.SeriesPath, url.Values{"source": {p.Top.Device.ID}}, &proposals)
+	if drawn, p.SumNotes = summableSeries(p.Top.Device.ID, wanted, &proposals); len(drawn) > 0 {
+		return drawn
+	}
+	query := v.URL.Query()
+	query.Del("sum")
+	v.Request = v.Request.Clone(v.Request.Context())
+	v.URL.RawQuery = query.Encode()
+	return wanted
 }
 
 // loadDailySums loads the sum of each day in the user's time zone, and places it at noon of that day. A day is

@@ -36,6 +36,7 @@ type measurementsPage struct {
 	Ranges         []timerange.Link
 	Sums           []timerange.Link // to the values, and to their daily sums
 	Daily          bool             // the charts show those sums
+	SumNotes       []sumNote
 	Rows           []seriesRow
 	Reload         string // URL to reload, set when the device has new series
 	Hours          timerange.Axis
@@ -90,6 +91,9 @@ func showMeasurements(v *web.Visit, top *devicepage.Header) (web.View, error) {
 	if p.Hidden > 0 {
 		pageCount := (len(known.Series) + maxSeries - 1) / maxSeries
 		p.More = "after=" + strconv.Itoa((from+maxSeries)%(pageCount*maxSeries)) // the last page links to the first
+	}
+	if showsDailySums(v.URL.Query()) {
+		wanted = p.selectSums(v, wanted)
 	}
 	table, err := p.loadValues(v, wanted)
 	if err != nil {

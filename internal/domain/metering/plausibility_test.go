@@ -1,0 +1,112 @@
+package metering
+
+import (
+	"strings"
+	"testing"
+	"time"
+
+	"dormouse/codec/series"
+	"dormouse/internal/domain/calendar"
+)
+
+const hourMillis = dayMillis / 24
+
+var april = calendar.StartOfDay(2026, 4, 1, time.UTC)
+
+// Each meter reports hourly for three days. Its total begins at 50 000, and it uses 10 in each hour.
+func TestPlausibility(t *testing.T) {
+	type fault func(hour, right int64) int64
+	during := func(first, last, factor, offset int64) fault {
+		return func(hour, right int64) int64 {
+			if hour >= first && hour <= last {
+				return right*factor + offset
+			}
+			return right
+		}
+	}
+	flow := func(first, hours, extra int64) fault {
+		return func(hour, right int64) int64 { return right + extra*min(max(hour-first, 0), hours) }
+	}
+	for _, c := range []struct {
+		name     string
+		kind     Kind
+		reported fault
+		want     string
+	}{
+		{"a higher meter", Total, during(30, 72, 1, 818000), "240, 818240 implausible, 240"},
+		{"a lower meter", Total, during(30, 72, 1, -20000), "240, 230 reset, 240"},
+		{"a dial that is set back", Total, during(30, 72, 1, -500), "240, -260 implausible, 240"},
+		{"ten times too high at midnight", Total, during(23, 24, 10, 0), "220 gap discarded, 260 gap, 240"},
+		{"ten times too high in the last hours", Total, during(71, 72, 10, 0), "240, 240, 456720 implausible"},
+		{"ten times too high for good", Total, during(30, 72, 10, 0), "240, 454560 implausible, 2400 implausible"},
+		{"a little too high", Total, during(30, 33, 1, 300), "240, 240 discarded, 240"},
+		{"stuck at 0", Total, during(30, 72, 0, 0), "240, 50 reset implausible, 0 implausible"},
+		{"a wrong first reading", Total, during(0, 0, 0, 0), "50240 implausible, 240, 240"},
+		{"watering", Total, flow(30, 2, 1000), "240, 2240, 240"},
+		{"a burst across midnight", Total, flow(45, 6, 1000), "240, 3240 implausible, 3240 implausible"},
+		{"backflow", Total, flow(30, 10, -30), "240, -60, 240"},
+		{"back and forth", Total, func(hour, _ int64) int64 { return 50000 - []int64{0, 1, 2, 1}[hour%4] }, "0, 0, 0"},
+		{"a net total that passes 0", Total, func(hour, _ int64) int64 { return 30 - hour }, "-24, -24, -24"},
+		{"a higher meter in an empty house", Total, func(hour, _ int64) int64 { return 50000 + hour/60*20000 }, "0, 0, 20000 implausible"},
+		{"a daily counter", Total, func(hour, _ int64) int64 { return hour % 24 * 10 }, "230 reset, 230 reset, 230 reset"},
+		{"an error code", Interval, during(30, 30, 0, 65535), "240, 65765 implausible, 240"},
+		{"a negative error code", Interval, during(30, 30, 0, -999), "240, -769 implausible, 240"},
+		{"an error code each day", Interval, func(hour, right int64) int64 { return during(5, 6, 0, 9999)(hour%24, right) },
+			"20218 implausible, 20218 implausible, 20218 implausible"},
+	} {
+		m := newMeter(planOf(Rules{Kind: c.kind, Tolerance: Day, Interval: time.Hour}, calendar.Day, april, 3, longAfter))
+		for hour := range int64(73) {
+			right := map[Kind]int64{Interval: 10, Total: 50000 + 10*hour}[c.kind]
+			m.add(april.UnixMilli()+hour*hourMillis, series.Int(c.reported(hour, right)))
+		}
+		if got := describe(m.Results()...); got != c.want {
+			t.Errorf("%s: %s, want %s", c.name, got, c.want)
+		}
+	}
+}
+
+func TestErrorCodes(t *testing.T) {
+	for value, want := range map[float64]bool{
+		4294967.295: true, 429496729.5: true, 214748.3647: true, -2147483.648: true, 4294967296: true, 4294967: false, 0: false,
+	} {
+		if isErrorCode(value) != want {
+			t.Errorf("isErrorCode(%f) is %t", value, !want)
+		}
+	}
+}
+
+// Each reading has the form "stored/device=value", with hours since the start of two days.
+func TestTheTimeForWhichAReadingCounts(t *testing.T) {
+	for _, c := range []struct {
+		name, readings string
+		ownFrom        int64
+		want           string
+	}{
+		{"late and out of order", "0=100 60/48=130 61/24=110", 1, "10, 20"},
+		{"repeated", "0=100 25/24=110 26/24=110 27/24=110 48=130", 1, "10, 20"},
+		{"corrected by the device", "0=100 25/24=110 26/24=112 48=130", 1, "12, 18"},
+		{"corrected by a user at the device's time", "0=100 24=112 25/24=110 48=130", 0, "12, 18"},
+		{"corrected by a user at the stored time", "0=100 25/24=110 25=112 48=130", 0, "12, 18"},
+		{"two values in an unknown order", "0=100 24=112 25/24=110 48=130", 1, "10 implausible, 20 implausible"},
+		{"a clock that stands still", "0/-5=100 24/-5=110 48/-5=130", 1, "10, 20"},
+		{"a clock that is years behind", "0/-30000=100 24/-29976=110 48/-29952=130", 1, "10, 20"},
+		{"a clock that is years ahead", "0/30000=100 24/30024=110 48/30048=130", 1, "10, 20"},
+	} {
+		m := newMeter(planOf(Rules{Kind: Total, Tolerance: Day}, calendar.Day, april, 2, longAfter))
+		m.OwnFrom = c.ownFrom
+		at := func(hours string) int64 {
+			if hours == "" {
+				return 0
+			}
+			return april.UnixMilli() + int64(number(t, hours).Float64())*hourMillis
+		}
+		for text := range strings.FieldsSeq(c.readings) {
+			times, value, _ := strings.Cut(text, "=")
+			stored, device, _ := strings.Cut(times, "/")
+			m.Readings = append(m.Readings, NewReading(at(stored), at(device), number(t, value)))
+		}
+		if got := describe(m.Results()...); got != c.want {
+			t.Errorf("%s: %s, want %s", c.name, got, c.want)
+		}
+	}
+}

@@ -1,0 +1,162 @@
+package metering
+
+import (
+	"math"
+	"slices"
+
+	"dormouse/internal/domain/counter"
+)
+
+// maxSurge is the time after which a lasting change of a meter's flow is accepted as its new pattern.
+const maxSurge = 21 * dayMillis
+
+// step is what a meter has counted up to one reading: the reading of an interval, or the difference between two totals.
+type step struct {
+	at, length int64
+	size       float64
+	dial       float64 // the total before the step; 0 for an interval
+	drastic    bool    // the total has more than doubled, or has lost more than half
+	jump       bool    // see markJumps
+	flags      Flags   // Rollover, Reset and Implausible; a step with Reset counts as nothing
+}
+
+func (s *step) day() int64 { return (s.at - 1) / dayMillis }
+
+// isRestart reports whether a total has lost most of its value, which is never backflow.
+func (s *step) isRestart() bool { return s.drastic && s.size < 0 }
+
+// isFall reports whether the reading is a lower total than the previous one, or a negative interval.
+func (s *step) isFall() bool { return s.size < 0 || s.flags&Rollover != 0 }
+
+// stepBetween returns the step between two totals.
+func stepBetween(from, to *Reading, rollover float64) step {
+	a, b := from.approximate, to.approximate
+	s := step{at: to.at, length: to.at - from.at, size: b - a, dial: a, drastic: a != b && min(a, b) < max(a, b)/2}
+	if b < a && counter.RollsOver(a, b, rollover) {
+		s.size, s.flags = s.size+rollover, Rollover
+	}
+	return s
+}
+
+// findSteps sets m.steps. For a total, the step with the index i leads from reading i to reading i+1.
+func (m *Meter) findSteps() {
+	m.steps = slices.Grow(m.steps[:0], len(m.Readings))
+	if m.plan.Kind == Interval {
+		length := m.plan.interval()
+		for i := range m.Readings {
+			m.steps = append(m.steps, step{at: m.Readings[i].at, length: length, size: m.Readings[i].approximate})
+		}
+		return
+	}
+	rollover, stepsBelowZero := m.plan.Rollover.Float64(), 0
+	for i := 1; i < len(m.Readings); i++ {
+		s := stepBetween(&m.Readings[i-1], &m.Readings[i], rollover)
+		if s.size != 0 && max(s.dial, s.dial+s.size) < 0 {
+			stepsBelowZero++
+		}
+		m.steps = append(m.steps, s)
+	}
+	for i := 0; i < len(m.steps) && stepsBelowZero > 1; i++ { // 0 is an ordinary value for a net total that counts below it
+		m.steps[i].drastic = false
+	}
+}
+
+// markJumps marks the steps that are not comparable to the meter's usual steps, and returns the limit for each day.
+// It does nothing and returns nil if the meter never falls, because jumps serve only to explain falls.
+func markJumps(steps []step) (limits map[int64]float64) {
+	if !slices.ContainsFunc(steps, func(s step) bool { return s.isFall() }) {
+		return nil
+	}
+	limits = jumpLimits(steps)
+	for i := range steps {
+		s := &steps[i]
+		limit := limits[s.day()]
+		fallsToo := func(j int) bool { return j >= 0 && j < len(steps) && steps[j].size < s.size/stepFactor }
+		if s.size < 0 && (fallsToo(i-1) || fallsToo(i+1)) { // a lasting backflow, such as solar power, may be stronger
+			limit *= stepFactor
+		}
+		s.jump = math.Abs(s.size) > limit || s.drastic && (s.isFall() || s.dial <= 0)
+	}
+	return limits
+}
+
+// surge is a sequence of steps in which a meter moves faster than it plausibly can for a whole day.
+type surge struct {
+	began     int64   // 0 if there is no surge
+	usual     float64 // the usual day when the surge began
+	sum       float64
+	unflagged int // the index of the surge's first step that has not been flagged
+}
+
+// judgeSteps flags the steps that are far outside the meter's pattern. Their jumps must have been marked.
+func judgeSteps(steps []step, kind Kind) {
+	p := dailyPattern(steps)
+	var current surge
+	var lastMoved int64
+	next := 0
+	for day, ofDay := range byDay(steps) {
+		usual := p.usualDay(day)
+		if usual == 0 {
+			usual = usualOfOnlyDay(ofDay, len(steps) > 1)
+		}
+		for range ofDay {
+			s := &steps[next]
+			if next++; s.size == 0 {
+				continue
+			}
+			// A meter with a coarse resolution shows a steady flow only in some of its steps.
+			size, allowed := math.Abs(s.size), allowedDays(max(s.length, min(s.at-lastMoved, dayMillis)))
+			lastMoved = s.at
+			if s.size < 0 && s.jump {
+				s.flags, current = Implausible, surge{}
+				if kind == Total && (s.isRestart() || size > dayFactor*usual) {
+					s.flags = Reset
+				}
+				continue
+			}
+			if current.began == 0 || size <= allowed*current.usual || s.at-current.began > maxSurge {
+				current = surge{began: s.at, usual: usual, unflagged: next - 1}
+			}
+			if size <= allowed*current.usual {
+				current = surge{}
+			} else if current.sum += size; current.sum > dayFactor*current.usual {
+				for ; current.unflagged < next; current.unflagged++ {
+					steps[current.unflagged].flags |= Implausible
+				}
+			}
+		}
+	}
+	if kind == Total {
+		doubtUnconfirmed(steps)
+	}
+}
+
+// doubtUnconfirmed flags the steps that follow a doubtful total and do not confirm it. Those are its repetitions,
+// unless the meter later counts on from them, and the steps after a shift of the decimal point.
+func doubtUnconfirmed(steps []step) {
+	const doubts = Reset | Implausible
+	var shiftedUntil int64
+	for i := 0; i < len(steps); {
+		s, end := &steps[i], i+1
+		for end < len(steps) && steps[end].size == 0 {
+			end++
+		}
+		if s.at < shiftedUntil {
+			s.flags |= Implausible
+		} else if s.flags&doubts != 0 && s.shiftsDecimalPoint() {
+			shiftedUntil = s.at + maxSurge
+		}
+		unconfirmed := s.flags&doubts != 0 && (end == len(steps) || steps[end].flags&doubts != 0)
+		for i++; i < end; i++ {
+			if unconfirmed {
+				steps[i].flags |= Implausible
+			}
+		}
+	}
+}
+
+// shiftsDecimalPoint reports whether the step multiplies or divides the total by 10, 100 or 1000, to within about 1 %.
+func (s *step) shiftsDecimalPoint() bool {
+	places := math.Abs(math.Log10(1 + s.size/s.dial))
+	return places > 0.5 && places < 3.5 && math.Abs(places-math.Round(places)) < 0.005
+}
