@@ -26,18 +26,39 @@ type upload struct {
 }
 
 // uploadSlot says which bodies a block can belong to. Each TCP connection has one slot for each kind of request and each
-// Request-Tag. All datagrams count as one connection, because a NAT can change a device's address between two blocks.
+// Request-Tag or ETag. All datagrams count as one connection, because a NAT can change the address between two blocks.
 type uploadSlot struct {
 	stream uint32 // wire.ReturnPath.Stream
 	target intake.Target
 	tag    string
 	hasTag bool
+	etag   string // of a Send; Zephyr puts a hash of the whole body into each block
 }
 
-func slotOf(d *Datagram) uploadSlot {
+// slotOf returns the slot of the block in d. u may be nil.
+func (u *uploads) slotOf(d *Datagram) uploadSlot {
 	target, _ := intake.Sort(&d.Message)
 	tag, hasTag := d.Message.Option(coap.OptRequestTag)
-	return uploadSlot{d.Path.Stream, target, string(tag), hasTag}
+	slot := uploadSlot{stream: d.Path.Stream, target: target, tag: string(tag), hasTag: hasTag}
+	if etag, found := d.Message.Option(coap.OptETag); found && target == intake.Send {
+		slot.etag = string(etag)
+		return slot
+	}
+	if b, _, _ := d.Message.Block(coap.OptBlock1); b.Num == 0 || u == nil {
+		return slot
+	}
+	// Only the first block may have had the ETag. The block then continues that body if there is no other candidate.
+	only, candidates := slot, 0
+	for _, one := range u.list {
+		other := one.slot
+		if other.etag = ""; other == slot {
+			only, candidates = one.slot, candidates+1
+		}
+	}
+	if candidates == 1 {
+		return only
+	}
+	return slot
 }
 
 // indexOf returns the position of the slot's body, or -1.
@@ -73,7 +94,7 @@ func (e *Endpoint) uploaded(now time.Time, d *Datagram, fx *Effects) (body []byt
 		return nil, false
 	}
 	u := e.unfinishedUpload(d)
-	if slotOf(d).target != intake.Send { // no client overlaps other requests, so a new body replaces the previous one
+	if e.uploads.slotOf(d).target != intake.Send { // no client overlaps other requests, so a new body replaces the previous one
 		u.Abandon()
 	}
 	body, done, a := u.Handle(now, &d.Message, maxBody)
@@ -89,7 +110,7 @@ func (e *Endpoint) unfinishedUpload(d *Datagram) exchange.UploadSet {
 	if e.uploads == nil {
 		return exchange.UploadSet{}
 	}
-	if i := e.uploads.indexOf(slotOf(d)); i >= 0 {
+	if i := e.uploads.indexOf(e.uploads.slotOf(d)); i >= 0 {
 		return e.uploads.list[i].UploadSet
 	}
 	return exchange.UploadSet{}
@@ -98,7 +119,7 @@ func (e *Endpoint) unfinishedUpload(d *Datagram) exchange.UploadSet {
 // setUpload replaces the blocks of the body to which d belongs. If there is no room, it drops the oldest body, but
 // spares those of the device's current connection if it can.
 func (e *Endpoint) setUpload(d *Datagram, blocks exchange.UploadSet) {
-	slot := slotOf(d)
+	slot := e.uploads.slotOf(d)
 	e.changeUploads(func(u *uploads) {
 		if i := u.indexOf(slot); i >= 0 {
 			u.list[i].UploadSet = blocks

@@ -18,7 +18,6 @@ type Upload struct {
 	key      uint64        // code, path, Request-Tag
 	said     []coap.Option // query and format
 	body     []byte
-	last     int // where the last block starts in the body
 	deadline time.Time
 }
 
@@ -73,7 +72,6 @@ func (u *Upload) add(now time.Time, b coap.Block, m *coap.Message, limit int) (b
 	case len(u.body)+len(m.Payload) > limit:
 		return nil, false, u.tooLarge(limit)
 	}
-	u.last = len(u.body)
 	u.body = append(u.body, m.Payload...)
 	if !b.More {
 		body = u.body
@@ -85,10 +83,11 @@ func (u *Upload) add(now time.Time, b coap.Block, m *coap.Message, limit int) (b
 	return nil, false, &Answer{Code: coap.Continue}
 }
 
-// repeated reports the last block come again as a new message: the device did
-// not hear our answer and gave up that exchange, not the body.
+// repeated reports whether a block equals bytes that the body already has. The
+// device may not have heard our answer. Zephyr also repeats bytes after a 2.31
+// with a smaller block size, because it continues with block 1 of that size.
 func (u *Upload) repeated(b coap.Block, payload []byte) bool {
-	return b.More && b.Num > 0 && b.Offset() == u.last && bytes.Equal(u.body[u.last:], payload)
+	return b.More && b.Num > 0 && b.Offset() < len(u.body) && bytes.HasPrefix(u.body[b.Offset():], payload)
 }
 
 func (u *Upload) tooLarge(limit int) *Answer {
