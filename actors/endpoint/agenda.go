@@ -66,6 +66,7 @@ func (e *Endpoint) startNextRequest(now time.Time, fx *Effects) {
 	if e.backlog != nil {
 		return
 	}
+	e.rests().recallAll(now)
 	if len(e.shard.lostRests) > 0 {
 		e.rests().addLost(fx)
 	}

@@ -193,7 +193,7 @@ func (e *Endpoint) unregister(now time.Time, step changelog.Step, why string, fx
 		e.logStep(now, step, why, fx)
 	}
 	e.saveRegistration = true
-	e.rests().forget()
+	e.rests().abandonAll(now)
 	e.gateway().ReachabilityChanged(now, fx)
 	if e.at.Signposted {
 		fx.Signposts = append(fx.Signposts, Signpost{Sign: wire.AddressSign(e.at.Path.Peer), Clear: true})

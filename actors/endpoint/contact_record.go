@@ -15,6 +15,9 @@ const seenMarksTag = 1
 // from format level 5 on.
 const renewalMarksTag = 2
 
+// learnedMarksTag tags a section of observation marks with all their fields. It is used from format level 6 on.
+const learnedMarksTag = 3
+
 // flagIf returns flag if set is true, and 0 otherwise.
 func flagIf(set bool, flag byte) byte {
 	if set {
@@ -65,7 +68,9 @@ func (c *Contact) Append(dst []byte) []byte {
 		dst = binary.AppendUvarint(dst, uint64(c.Redelivered))
 		dst = binary.AppendUvarint(dst, uint64(c.Values))
 	}
-	if observe.AnyRenewal(c.Marks) {
+	if observe.AnyLearned(c.Marks) {
+		dst = section(dst, learnedMarksTag, func(b []byte) []byte { return observe.AppendLearnedMarks(b, c.Marks, c.LastContact) })
+	} else if observe.AnyRenewal(c.Marks) {
 		dst = section(dst, renewalMarksTag, func(b []byte) []byte { return observe.AppendRenewalMarks(b, c.Marks) })
 	} else if observe.AnySeen(c.Marks) {
 		dst = section(dst, seenMarksTag, func(b []byte) []byte { return observe.AppendSeenMarks(b, c.Marks) })
@@ -139,6 +144,8 @@ func (c *Contact) Parse(b []byte) error {
 	if flags&contactMarks != 0 {
 		tag, body, ok := f.Section()
 		switch tag {
+		case learnedMarksTag:
+			c.Marks = observe.ParseLearnedMarks(&body, c.LastContact)
 		case renewalMarksTag:
 			c.Marks = observe.ParseRenewalMarks(&body)
 		case seenMarksTag:

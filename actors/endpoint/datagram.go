@@ -85,7 +85,6 @@ func (e *Endpoint) request(now time.Time, d *Datagram, target intake.Target, fx 
 	case intake.Register:
 		e.register(now, d, fx)
 	case intake.Update:
-		noteServerRestart(e, now, fx)
 		e.update(now, d, fx)
 	case intake.Deregister:
 		e.deregister(now, d, fx)

@@ -196,7 +196,7 @@ func TestLostPayloadRaisesAnAlarm(t *testing.T) {
 	_, observed := m.ask("observe /3303/0", m.pack(1, m.now, time.Second))
 	observed.AddUint(coap.OptObserve, 1)
 	m.receive(observed)
-	first := &coap.Message{Type: coap.Confirmable, Code: coap.Content, MessageID: 99, Token: observed.Token, Payload: make([]byte, smallestBlock)}
+	first := &coap.Message{Type: coap.Confirmable, Code: coap.Content, MessageID: 99, Token: observed.Token, Payload: make([]byte, 16)}
 	first.AddUint(coap.OptObserve, 2)
 	first.AddUint(coap.OptBlock2, 8) // more follow
 	m.receive(first)

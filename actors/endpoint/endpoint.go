@@ -220,6 +220,7 @@ func (e *Endpoint) apply(now time.Time, ev Event, fx *Effects) {
 func (e *Endpoint) conclude(now, heard time.Time, fx *Effects) {
 	e.clearUnavailability(now, fx)
 	followProtocols(e, now, heard, fx)
+	noteServerRestart(e, now, heard, fx)
 	e.observer().RenewQuiet(now, fx)
 	e.summarize()
 	if e.at.Campaigns {
@@ -239,6 +240,10 @@ func (e *Endpoint) Wake() time.Time { return e.wake() }
 
 // LastHeard is the time of the device's last message, zero for none.
 func (e *Endpoint) LastHeard() time.Time { return e.at.LastContact }
+
+// RegisteredAt returns the time of the device's last Register, or the zero time if it has never registered. It may read
+// the registration record, so it must be called inside Transact.
+func (e *Endpoint) RegisteredAt() time.Time { return e.reg().Since }
 
 // Timer is the key of its durable timer, as Deadline has it; 0 for none.
 func (e *Endpoint) Timer() int64 { return e.at.Timer }

@@ -8,7 +8,6 @@ import (
 	"dormouse/actors/firmware"
 	"dormouse/actors/internal/conn"
 	"dormouse/actors/internal/work/gatewaywork"
-	"dormouse/actors/internal/work/observework"
 	"dormouse/actors/session"
 	"dormouse/codec/coap"
 	"dormouse/codec/wire"
@@ -98,11 +97,8 @@ func (h connHost) SessionBegun(now time.Time, origin conn.Origin, previous wire.
 	}
 	switch {
 	case origin == conn.FullHandshake:
-		noteLossSign(e, now, observework.FullHandshake, fx)
+		noteFullHandshake(e, now, fx)
 	case e.known && e.at.Registered:
-		if origin == conn.ResumedHandshake && e.at.LastContact.Before(e.shard.resumed) {
-			noteLossSign(e, now, observework.ServerRestarted, fx)
-		}
 		e.reconnected(now)
 	}
 }

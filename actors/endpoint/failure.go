@@ -77,9 +77,11 @@ func (e *Endpoint) storeRest(now time.Time, i int, end agenda.End, unprompted bo
 	if len(s.lostRests) < maxLostRests {
 		s.lostRests[e.id] = e.reg().Observations[i].Token
 	}
+	token := e.reg().Observations[i].Token
 	stored := func(_ time.Time, fx *Effects) {
 		if fx.Failed == nil {
 			e.forgetLostRest(fx)
+			e.rests().noteStored(token)
 		}
 	}
 	e.notified(now, i, &end.Response, unprompted, end.Delivery, fx)

@@ -10,7 +10,6 @@ import (
 	"testing"
 	"time"
 
-	"dormouse/actors/internal/work/observework"
 	"dormouse/actors/operations"
 	"dormouse/codec/coap"
 	"dormouse/codec/format"
@@ -317,7 +316,7 @@ type newSession struct{ Tick }
 func (newSession) handle(e *Endpoint, now time.Time, fx *Effects) {
 	e.interrupt(now, fx)
 	e.voidAttempts(now, fx)
-	noteLossSign(e, now, observework.FullHandshake, fx)
+	noteFullHandshake(e, now, fx)
 }
 
 func TestWhatAnEndDeviceRefuses(t *testing.T) {

@@ -89,7 +89,7 @@ func runModel(t *testing.T, seed uint64, steps int, pool *contactcache.Pool) uin
 		twice: map[string]bool{"delete 1/0": true}, before: map[ids.Operation]operations.Operation{}}
 	m.env.Random, m.pool = random.Uint32, pool
 	m.loss = random.IntN(40)
-	if level := []format.Level{format.First, format.Second, format.Third, format.Fourth, format.Fifth}[seed%5]; level > format.First {
+	if level := format.First + format.Level(seed%6); level > format.First {
 		m.allowOwnWork(level)
 	}
 	defer func() {

@@ -5,7 +5,9 @@ import (
 	"time"
 
 	"dormouse/actors/internal/agenda"
+	"dormouse/actors/internal/renewal"
 	"dormouse/actors/internal/work/observework"
+	"dormouse/actors/observe"
 	"dormouse/codec/coap"
 	"dormouse/codec/exchange"
 	"dormouse/codec/ids"
@@ -17,6 +19,7 @@ import (
 type fetch struct {
 	observation int
 	first       *coap.Message
+	digest      observe.BlockDigest // of the first block, also where first is nil
 }
 
 // response handles what is no request: answers to ours, notifications, and
@@ -65,7 +68,8 @@ func (e *Endpoint) takeResponse(now time.Time, d *Datagram, fx *Effects) {
 	e.stray(d, ours, fx)
 	_, observed := m.Observe()
 	if ours && observed && m.Type != coap.Acknowledgement && e.observer().PredatesRestart() {
-		noteLossSign(e, now, observework.UnknownToken, fx)
+		// After the restore of a backup, the notification's observation may have replaced one that the server knows.
+		noteHint(e, now, renewal.Outage, e.shard.resumed, fx)
 	}
 }
 
@@ -123,16 +127,15 @@ func (e *Endpoint) notification(now time.Time, d *Datagram, i int, fx *Effects) 
 		return
 	}
 	e.acknowledge(d, fx)
-	revived := e.observer().NoteNewest(now, i, m)
+	revived, hint, lostBefore := e.observer().NoteNewest(now, i, m)
+	if hint != renewal.NoHint {
+		noteHint(e, now, hint, lostBefore, fx)
+	}
 	if revived {
 		defer e.replan(now, fx)
 	}
 	if b, ok, err := m.Block(coap.OptBlock2); err == nil && ok && b.More {
-		f := fetch{observation: i}
-		if !e.reg().Restless {
-			f.first = m.Clone()
-		}
-		e.rests().add(f)
+		e.rests().begin(i, m)
 		e.gateway().NotificationMissed(now, e.reg().Observations[i].Paths)
 		return
 	}
@@ -172,6 +175,9 @@ func (e *Endpoint) overtaken(now time.Time, d *Datagram, i int, fx *Effects) {
 		from.overtaken, from.via = true, d.delivery()
 		e.observer().NoteOvertaken(i, m)
 		e.storeNotification(now, o, m, from, fx)
+	} else {
+		e.observer().NoteOvertaken(i, m)
+		e.reportLostPayload(now, o.Paths, fx)
 	}
 	e.acknowledge(d, fx)
 	fx.AddNotice(NotificationOld, e.name(), "")

@@ -80,13 +80,13 @@ func (e *Endpoint) raiseBoundAlarm(now, at time.Time, kind string, count int, te
 	}
 }
 
-// reportLostPayload raises an alarm if the remaining blocks of a notification with a packed payload could not
-// be fetched. For other resources the next value makes up for the loss, but a packed payload contains readings
-// that no later payload repeats.
+// reportLostPayload raises an alarm because the remaining blocks of a notification could not be fetched. Of several
+// observed paths, it names one with a packed payload, because no later value repeats the readings in such a payload.
 func (e *Endpoint) reportLostPayload(now time.Time, paths []lwm2m.Path, fx *Effects) {
-	if i := slices.IndexFunc(paths, func(p lwm2m.Path) bool { return !p.IsRoot() && e.hasPayload(p) }); i >= 0 {
-		fx.Fail(e.raiseBoundAlarm(now, now, payloadLost, 1, "A payload of "+resourceName(e, paths[i])+
-			" was lost: the server acknowledged its first block, "+
-			"but the device did not deliver the remaining blocks.", fx))
+	if e.shard.Env.level() < format.Second {
+		return
 	}
+	p := paths[max(slices.IndexFunc(paths, e.hasPayload), 0)]
+	fx.Fail(e.raiseBoundAlarm(now, now, payloadLost, 1, "A payload of "+resourceName(e, p)+
+		" was lost: the server received the first block of a notification, but could not fetch the remaining blocks.", fx))
 }

@@ -37,7 +37,7 @@ func (h observeHost) Status() observework.Status {
 	return observework.Status{
 		Registered: c.Registered, HasPending: c.Restore, Asleep: c.Asleep, IsEndDevice: c.Gateway != 0,
 		RecordChanged: h.e.saveRegistration, LastContact: c.LastContact, Serving: h.e.shard.resumed,
-		IsOnStream: c.Path.IsStream(),
+		IsOnStream: c.Path.IsStream(), IsSecured: c.Secured,
 	}
 }
 
@@ -46,13 +46,13 @@ func (h observeHost) Learned() (*autoobserve.History, *renewal.Defaults) {
 	return &l.observe, &l.defaultPeriods
 }
 
-func (h observeHost) Suspended() bool { return h.e.Suspended() }
+func (h observeHost) IsDiskFull() bool { return h.e.shard.Env.Full() }
+func (h observeHost) Suspended() bool  { return h.e.Suspended() }
 
 func (h observeHost) Reach(now time.Time) observework.Reach {
 	c, settings := &h.e.connOwner().at, h.e.shard.Env.Settings()
 	return observework.Reach{
 		Awake: h.e.awake(now), AlwaysOnline: c.online(settings), Heard: c.LastContact, Window: c.awakeFor(settings),
-		Lifetime: time.Duration(min(c.Lifetime, maxLifetime)) * time.Second,
 	}
 }
 
@@ -113,7 +113,7 @@ func (h observeHost) ValueRefused(paths []lwm2m.Path, code coap.Code, fx *Effect
 	h.e.refusedValue(paths, code, fx)
 }
 
-func (h observeHost) DropBlocks(now time.Time, i int) { h.e.rests().drop(now, i) }
+func (h observeHost) DropBlocks(now time.Time, i int) { h.e.rests().abandon(now, i) }
 func (h observeHost) Removed(i int)                   { h.e.rests().shiftIndexes(i) }
 
 // observeRequest is the endpoint's task for observeHost.Send.
@@ -144,18 +144,27 @@ func (t *observeRead) stopped(e *Endpoint, now time.Time, end agenda.End) {
 	t.task.Stopped(e.observer(), now, end)
 }
 
-// noteLossSign tells the observations of a device, and those of its end devices, that they may have been lost.
-func noteLossSign(e *Endpoint, now time.Time, sign observework.LossSign, fx *Effects) {
+// noteHint tells the observations of a device and of its end devices that they may have been lost, if they were last
+// confirmed before the given time.
+func noteHint(e *Endpoint, now time.Time, hint renewal.Hint, before time.Time, fx *Effects) {
 	if !e.known || !e.at.Registered {
 		return
 	}
-	e.gateway().VisitAll(now, fx, func(m *gatewaywork.Member) { noteLossSign(endpointOf(m.Device()), now, sign, fx) })
-	e.observer().NoteLossSign(now, sign)
+	e.gateway().VisitAll(now, fx, func(m *gatewaywork.Member) { noteHint(endpointOf(m.Device()), now, hint, before, fx) })
+	e.observer().NoteHint(now, hint, before)
 }
 
-// noteServerRestart is called before an Update is handled. It looks for the sign observework.ServerRestarted.
-func noteServerRestart(e *Endpoint, now time.Time, fx *Effects) {
-	if e.at.LastUpdate.Before(e.shard.resumed) && e.conn().Peer().CanRoam {
-		noteLossSign(e, now, observework.ServerRestarted, fx)
+// noteFullHandshake gives the hint renewal.Handshake to all observations, including those confirmed at this instant.
+func noteFullHandshake(e *Endpoint, now time.Time, fx *Effects) {
+	noteHint(e, now, renewal.Handshake, now.Add(time.Nanosecond), fx)
+}
+
+// noteServerRestart gives the hint renewal.Restart if the current event is the device's first contact since this node
+// began to serve it. That concerns only a device that has resumed its session or has a Connection ID, because any other
+// device reconnects with a full handshake or a Register. heard is the last contact before the event.
+func noteServerRestart(e *Endpoint, now, heard time.Time, fx *Effects) {
+	isFirstContact := heard.Before(e.shard.resumed) && e.at.LastContact.After(heard)
+	if isFirstContact && len(e.at.Marks) > 0 && e.at.Secured && (e.isSilentSinceHandshake || e.conn().Peer().CanRoam) {
+		noteHint(e, now, renewal.Restart, e.shard.resumed, fx)
 	}
 }

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"dormouse/actors/internal/autoobserve"
+	"dormouse/actors/internal/renewal"
 	"dormouse/actors/internal/work/observework"
 	"dormouse/actors/observe"
 	"dormouse/codec/protocol"
@@ -76,7 +77,7 @@ func (r *Registration) LacksPlanned(marked []protocol.Marked) bool {
 }
 
 // QuietObservations reports for each observation of the registration whether the device may have lost
-// it: the device has confirmed it, but not since a handshake, or not for twice its pmax. c is the
+// it: the device has confirmed it, but not since a handshake, or not for unusually long. c is the
 // device's contact record, and listens says whether the device is believed to be awake at now.
 func (r *Registration) QuietObservations(c *Contact, now time.Time, listens bool) []bool {
 	return r.observeRecord().Quiet(c.Marks, now, c.LastContact, listens)
@@ -90,10 +91,12 @@ func (c *Contact) DoubtObservations(now time.Time) {
 	}
 }
 
-// MissesNotifications reports whether the device sends messages, but has not sent a notification that its pmax
-// requires, or has not confirmed a renewal. This information is available from format level 5 on.
+// MissesNotifications reports whether the device sends messages, but has not sent a notification for unusually
+// long, or has not confirmed a renewal. This information is available from format level 5 on.
 func (c *Contact) MissesNotifications() bool {
-	isFailing := func(m observe.Mark) bool { return m.Renewal.IsFailing(c.LastContact) }
+	isFailing := func(m observe.Mark) bool {
+		return m.Renewal.IsFailing(&renewal.Facts{Heard: c.LastContact, Confirmed: m.At})
+	}
 	return c.Registered && !c.Suspended && slices.ContainsFunc(c.Marks, isFailing)
 }
 

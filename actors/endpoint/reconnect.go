@@ -84,6 +84,6 @@ func observeAgain(e *Endpoint, now time.Time, fx *Effects) {
 		return
 	}
 	e.gateway().VisitAll(now, fx, func(m *gatewaywork.Member) { observeAgain(endpointOf(m.Device()), now, fx) })
-	e.rests().forget()
+	e.rests().abandonAll(now)
 	e.observer().ConnectionReplaced()
 }

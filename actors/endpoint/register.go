@@ -229,7 +229,7 @@ func (e *Endpoint) begin(now time.Time, q *query.Registration, list link.ObjectL
 	}
 	e.saveRegistration = true
 	e.client = nil
-	e.rests().forget()
+	e.rests().abandonAll(now)
 	e.observer().Restart(now, fx)
 	e.basics().planAll(now, relisted, fx)
 	e.at.LastUpdate, e.at.SignedOff = now, false

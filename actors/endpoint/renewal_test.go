@@ -5,6 +5,7 @@ import (
 	"encoding/hex"
 	"fmt"
 	"math/rand/v2"
+	"net/netip"
 	"slices"
 	"strings"
 	"testing"
@@ -13,8 +14,10 @@ import (
 	"dormouse/actors/internal/renewal"
 	"dormouse/actors/observe"
 	"dormouse/actors/session"
+	"dormouse/codec/coap"
 	"dormouse/codec/format"
 	"dormouse/codec/ids"
+	"dormouse/codec/wire"
 )
 
 // dtlsClient is a device over DTLS that accepts every request. Its endpoint leaves memory between any two steps.
@@ -24,15 +27,22 @@ type dtlsClient struct {
 	observers map[string]string // tokens in hex, by path; "composite" for an Observe-Composite
 	observes  []string          // the paths of all Observe requests since the last call of renewals
 	sequence  int
+	transport string // DTLS, unless newClientOver has chosen UDP or TCP
 	offerable session.Resumption
 }
 
 func newDTLSClient(t *testing.T, level format.Level, mappings, parameters string) *dtlsClient {
+	return newClientOver(t, "DTLS", level, mappings, parameters)
+}
+
+func newClientOver(t *testing.T, transport string, level format.Level, mappings, parameters string) *dtlsClient {
 	c := &dtlsClient{reporter: &reporter{world: newWorld(t), level: level}, observers: map[string]string{}}
 	c.env.Level = func() format.Level { return c.level }
 	c.define(mappings)
-	c.command("credentials", "")
-	c.play("handshake")
+	if c.transport = transport; transport == "DTLS" {
+		c.command("credentials", "")
+		c.play("handshake")
+	}
 	c.say(`CON POST mid=# token=a1 path=rd query=ep=urn:dev:1&lt=3600&%s payload=</>;ct=110,</1/0>,</40000/0>`, parameters)
 	c.serve()
 	return c
@@ -40,7 +50,27 @@ func newDTLSClient(t *testing.T, level format.Level, mappings, parameters string
 
 func (c *dtlsClient) say(format string, args ...any) {
 	c.mid++
-	c.command("sealed", strings.Replace(fmt.Sprintf(format, args...), "mid=#", fmt.Sprint("mid=", c.mid), 1))
+	line := strings.Replace(fmt.Sprintf(format, args...), "mid=#", fmt.Sprint("mid=", c.mid), 1)
+	if c.transport == "DTLS" {
+		c.command("sealed", line)
+	} else {
+		c.sendPlain(c.parseMessage(line))
+	}
+}
+
+// sendPlain sends an unencrypted message.
+func (c *dtlsClient) sendPlain(m *coap.Message) { c.handle(c.datagramOf(m)) }
+
+func (c *dtlsClient) datagramOf(m *coap.Message) *Datagram {
+	d, path := &Datagram{}, wire.ReturnPath{Peer: netip.MustParseAddrPort(c.peer), Local: netip.IPv6Loopback()}
+	if c.transport == "TCP" {
+		path.Stream = 1
+	}
+	raw, err := m.Append(nil)
+	if err = cmp.Or(err, d.Parse(path, raw)); err != nil {
+		c.t.Fatal(err)
+	}
+	return d
 }
 
 // serve answers the requests that have come.
@@ -108,8 +138,10 @@ func (c *dtlsClient) step(step string) string {
 		c.step("update")
 	case "unknown":
 		c.say("CON 2.05 mid=# token=%x observe=9 ct=110 payload=%s", c.e.newToken(), c.valueOf("composite"))
+	case "full":
+		c.full = true
 	case "finalize":
-		c.level = format.Fifth
+		c.level++
 	case "wait": // it answers at once whenever it is asked
 		d, _ := time.ParseDuration(argument)
 		for end := c.now.Add(d); c.now.Before(end); c.serve() {
@@ -145,6 +177,7 @@ const (
 func TestQuietObservationsAreRenewed(t *testing.T) {
 	const one, online, queue = "40000/0/1", "lwm2m=1.1", "lwm2m=1.1&Q"
 	const notify, none, renewed = "notify " + one, "observes → end", "observes → " + one + " end"
+	flow := strings.Repeat("wait 1s; "+notify+"; ", 3)
 	for _, tc := range []struct {
 		name                 string
 		level                format.Level
@@ -176,6 +209,27 @@ func TestQuietObservationsAreRenewed(t *testing.T) {
 		{"a notification after the restart", format.Fifth, observedFirst, online, "restart; " + notify + "; update; wait 5s; " + none},
 		{"level 4 and a Connection ID", format.Fourth, observedFirst, online, "wait 1s; " + notify + "; restart; update; " + renewed},
 
+		{"a Send after the restart", format.Fifth, observedFirst, online, "restart; send /40000/0/2=1; wait 5s; " + renewed},
+		{"a response after the restart", format.Fifth, observedFirst, online, "restart; submit write /1/0/2 1; wait 5s; " + renewed},
+
+		{"an unusual silence", format.Sixth, observedFirst, online,
+			flow + "wait 2s; send /40000/0/2=1; wait 12s; state → OBSERVED; " + none + "; wait 2s; " + renewed},
+		{"a device that is not heard", format.Sixth, observedFirst, online, flow + "wait 50m; " + none + "; update; wait 3s; " + renewed},
+		{"a device that has been offline", format.Sixth, observedFirst, online,
+			flow + "wait 50m; update; " + flow + none + "; wait 15s; update; wait 5s; " + renewed},
+		{"a loss right after a renewal", format.Sixth, observedFirst, online,
+			flow + strings.Repeat("wait 1m; update; wait 3s; "+renewed+"; ", 2) + strings.Repeat("wait 1h; update; ", 9) + none},
+		{"a full disk", format.Sixth, observedFirst, online, flow + "full; " + flow + "wait 1m; update; wait 1m; " + none},
+		{"a pause becomes usual", format.Sixth, observedFirst, online,
+			flow + "wait 20s; update; wait 10m; " + renewed + "; " + flow + "wait 20s; update; wait 10m; " + none},
+		{"one notification after each Observe", format.Sixth, observedFirst, online, "wait 1s; " + notify + "; wait 1h; update; wait 1m; " + none},
+		{"a Register keeps the usual interval", format.Sixth, observedFirst, online, flow + "register; observes; wait 1m; update; wait 3s; " + renewed},
+		{"a proven loss", format.Sixth, observedFirst, online,
+			"submit observe /40000/0/3; observes; " + flow + "wait 1m; update; wait 3s; " + renewed + "; " + flow + flow + "observes → 40000/0/3 end"},
+		{"seven quiet days", format.Sixth, observedFirst, queue, strings.Repeat("wait 1h; update; ", 167) + none + "; wait 1h; update; " + renewed},
+		{"an observation from before level 6", format.Fifth, observedFirst, online,
+			"finalize; wait 1m; update; wait 5s; " + renewed + "; update; wait 5s; " + none},
+
 		{"a restore", format.Fifth, observedFirst, online, "restore; state → QUIET; wait 5s; " + renewed + "; state → OBSERVED"},
 		{"an unknown token after a restart", format.Fifth, observedFirst, online, "restart; unknown; state → QUIET; wait 5s; " + renewed + "; unknown; wait 5s; " + none},
 		{"level 4 and an unknown token", format.Fourth, observedFirst, online, "unknown; " + none + "; restart; unknown; " + renewed + "; unknown; " + none},
@@ -187,7 +241,7 @@ func TestQuietObservationsAreRenewed(t *testing.T) {
 			strings.Repeat("wait 30s; update; ", 20) + "observes → " + one + " " + one + " end; state → QUIET; failing → true"},
 		{"pmax passes during sleep", format.Fifth, withMaxPeriod, queue,
 			strings.Repeat("wait 30m; state → OBSERVED; update; wait 1s; "+notify+"; ", 3) + none},
-		{"pmax passes in a wake-up", format.Fifth, withMaxPeriod, queue, "wait 30m; update; " + none + "; wait 30m; update; " + renewed},
+		{"pmax passes in a wake-up", format.Fifth, withMaxPeriod, queue, "wait 30m; update; wait 19s; " + none + "; wait 2s; " + renewed},
 		{"an inherited pmax", format.Fifth, observedFirst, online, "submit writeattr /40000 pmax=10; wait 21s; update; " + renewed},
 		{"a pmax below pmin", format.Fifth, observedFirst, online, "submit writeattr /40000 pmax=10; submit writeattr /40000/0 pmin=60; wait 5m; update; " + none},
 		{"a reported Default Maximum Period", format.Fifth, observedFirst, online,
@@ -212,6 +266,9 @@ func TestQuietObservationsAreRenewed(t *testing.T) {
 			if c.play(tc.steps); c.level < format.Fifth && observe.AnyRenewal(c.e.at.Marks) {
 				t.Error("the contact record needs format level 5")
 			}
+			if c.level < format.Sixth && observe.AnyLearned(c.e.at.Marks) {
+				t.Error("the contact record needs format level 6")
+			}
 		})
 	}
 }
@@ -223,6 +280,24 @@ func TestARenewalKeepsTheToken(t *testing.T) {
 	c.play("observes; handshake; update; wait 5s; observes → 40000/0/1 end; notify 40000/0/1")
 	if c.want("series", "T=1 T=2 T=3"); c.observers["40000/0/1"] != before {
 		t.Errorf("the token %s has become %s", before, c.observers["40000/0/1"])
+	}
+}
+
+// The device has accepted an Observe, but its response was lost with the shard's leader.
+func TestAnUnansweredObserveKeepsItsToken(t *testing.T) {
+	for steps, want := range map[string]string{
+		"update; observes → 40000/0/1 end; notify 40000/0/1": "T=1 T=2 T=3",
+		"notify 40000/0/1; update; observes → end":           "T=1 T=2",
+	} {
+		c := newClientOver(t, "UDP", format.Sixth, observedFirst, "lwm2m=1.1")
+		c.ignore("observes; register; restart")
+		token := hex.EncodeToString([]byte(c.asked[len(c.asked)-1].token))
+		c.observers[changing] = token
+		c.define(observedFirst) // a new leader plans again
+		c.play(steps + "; state → OBSERVED")
+		if c.want("series", want); c.observers[changing] != token {
+			t.Errorf("%s: the token %s has become %s", steps, token, c.observers[changing])
+		}
 	}
 }
 
@@ -269,6 +344,15 @@ func TestObservationsOfEndDevicesAreRenewed(t *testing.T) {
 			r.wait(61 * time.Second)
 			r.notify(b)
 			r.wait(61 * time.Second)
+		}, []string{a}},
+		{"an unusual silence", "register", "", func(r *rig) {
+			r.env.Level = func() format.Level { return format.Sixth }
+			for minute := range 9 {
+				r.wait(time.Minute)
+				if r.notify(b); minute < 3 {
+					r.notify(a)
+				}
+			}
 		}, []string{a}},
 		{"pmax behind a gateway that sleeps", "register queue", "writeattr /3303/0/5700 pmax=60", func(r *rig) {
 			for range 2 {
@@ -324,8 +408,19 @@ func TestGoldenContactWithRenewals(t *testing.T) {
 	at := time.UnixMilli(1000)
 	c := Contact{LastContact: at, LastUpdate: at, Marks: []observe.Mark{{Sequence: 7, At: at}, {Sequence: 8, At: at, Seen: observe.Seen{1}}}}
 	c.Marks[0].Renewal.SetPeriod(time.Minute, &renewal.Facts{Now: at, Confirmed: at})
-	c.Marks[0].Renewal.Handshake(&renewal.Facts{Now: at})
+	c.Marks[0].Renewal.NoteHint(renewal.Handshake, &renewal.Facts{Now: at})
 	const want = "020410d00f00" + "000000000000" + "0210" + "07d00f00" + "303c04" + "08d00f0100000001" + "00"
+	var parsed Contact
+	if got := c.Append(nil); hex.EncodeToString(got) != want || parsed.Parse(got) != nil || !slices.Equal(parsed.Marks, c.Marks) {
+		t.Errorf("%x, want %s; read as %+v", got, want, parsed.Marks)
+	}
+}
+
+func TestGoldenContactWithLearnedMarks(t *testing.T) {
+	at := time.UnixMilli(1000)
+	c := Contact{LastContact: at, LastUpdate: at, Marks: []observe.Mark{{Sequence: 7, At: time.UnixMilli(999), Incomplete: 16}, {}}}
+	c.Marks[0].Renewal.StartLearning()
+	const want = "020410d00f00" + "000000000000" + "0314" + "07020000010010" + "00d0efe6a2e2a01c0000000000"
 	var parsed Contact
 	if got := c.Append(nil); hex.EncodeToString(got) != want || parsed.Parse(got) != nil || !slices.Equal(parsed.Marks, c.Marks) {
 		t.Errorf("%x, want %s; read as %+v", got, want, parsed.Marks)

@@ -6,12 +6,15 @@ import (
 
 	"dormouse/actors/internal/agenda"
 	"dormouse/actors/internal/work/observework"
+	"dormouse/actors/observe"
+	"dormouse/codec/coap"
 	"dormouse/codec/exchange"
 	"dormouse/codec/ids"
 	"dormouse/codec/lwm2m"
 )
 
-// restWork fetches the remaining blocks of notifications that use block-wise transfer.
+// restWork fetches the remaining blocks of notifications that use block-wise transfer. The first block has been
+// acknowledged, so each fetch ends either in storeRest or in abandon, which reports the loss.
 type restWork struct{ adapter }
 
 func (e *Endpoint) rests() restWork { return restWork{adapter{Endpoint: e}} }
@@ -27,12 +30,48 @@ func (e restWork) any() bool                { return len(e.fetches()) > 0 }
 func (e restWork) Due(time.Time) agenda.Due { return agenda.WhenAwake.If(e.any()) }
 func (e restWork) add(f fetch)              { e.own.rest = new(append(e.fetches(), f)) }
 func (e restWork) addFirst(f fetch)         { e.own.rest = new(slices.Insert(e.fetches(), 0, f)) }
-func (e restWork) forget()                  { e.own.rest = nil }
+
+// begin schedules the fetch for a notification of observation i, of which m is the first block.
+func (e restWork) begin(i int, m *coap.Message) {
+	f := fetch{observation: i, digest: observe.DigestOf(m.Payload)}
+	if !e.reg().Restless {
+		f.first = m.Clone()
+	}
+	e.add(f)
+	e.observer().SetIncomplete(i, f.digest)
+}
+
+func (e restWork) isWaiting(i int) bool {
+	return slices.ContainsFunc(e.fetches(), func(f fetch) bool { return f.observation == i })
+}
+
+func (e restWork) isInFlight(i int) bool {
+	t, ok := e.task.(*restTask)
+	return ok && t.token == e.reg().Observations[i].Token
+}
+
+// recall schedules a read of the whole value if the mark of observation i names an incomplete notification on which
+// nothing is working. That is the case after a restart or a change of the shard's leader.
+func (e restWork) recall(i int) {
+	if i < len(e.at.Marks) && e.at.Marks[i].Incomplete != 0 && e.backlog == nil && !e.isWaiting(i) && !e.isInFlight(i) {
+		e.add(fetch{observation: i, digest: e.at.Marks[i].Incomplete})
+	}
+}
+
+// recallAll calls recall for each observation if the device is awake.
+func (e restWork) recallAll(now time.Time) {
+	for i := range e.at.Marks {
+		if e.at.Marks[i].Incomplete != 0 && e.awake(now) {
+			e.recall(i)
+		}
+	}
+}
 
 // restTask requests the remaining blocks of a notification, or reads the whole value again instead.
 type restTask struct {
 	outgoing
-	token ids.Token // the token of the observation
+	token  ids.Token // the token of the observation
+	digest observe.BlockDigest
 }
 
 // Next requests the blocks that follow the first block of a notification, with a new token and without the Observe
@@ -43,9 +82,8 @@ func (e restWork) Next(now time.Time, fx *Effects) bool {
 		return false
 	}
 	f := e.fetches()[0]
-	e.own.rest = new(slices.Delete(e.fetches(), 0, 1))
 	o := &e.reg().Observations[f.observation]
-	t := &restTask{outgoing{first: f.first}, o.Token}
+	t := &restTask{outgoing{first: f.first}, o.Token, f.digest}
 	format := o.Format
 	if f.first != nil && f.first.ContentFormat() != lwm2m.FormatNone {
 		format = f.first.ContentFormat()
@@ -53,8 +91,10 @@ func (e restWork) Next(now time.Time, fx *Effects) bool {
 	request, err := observework.Request(o, format, e.device(now))
 	if err != nil {
 		fx.AddNotice(NotificationBad, e.name(), err.Error())
+		e.abandon(now, f.observation)
 		return true
 	}
+	e.own.rest = new(slices.Delete(e.fetches(), 0, 1))
 	t.request = request
 	if !e.reg().observeRecord().TakesObserveQuery() {
 		t.request.Queries = nil
@@ -65,28 +105,38 @@ func (e restWork) Next(now time.Time, fx *Effects) bool {
 	return true
 }
 
-// smallestBlock is the smallest block size in bytes (RFC 7959). A value that fits into it cannot be the value that the
-// device began to send in blocks.
-const smallestBlock = 16
-
 func (t *restTask) answered(e *Endpoint, now time.Time, end agenda.End, fx *Effects) {
 	i := e.reg().Observations.ByToken(t.token[:])
-	if i >= 0 && t.first == nil && (!end.Succeeded() || len(end.Response.Payload) <= smallestBlock) {
-		e.reportLostPayload(now, e.reg().Observations[i].Paths, fx)
-	}
 	switch {
 	case i < 0:
-	case !end.Succeeded():
+	case end.Succeeded():
+		if !t.digest.Begins(end.Response.Payload) { // the device has delivered a newer value instead
+			e.reportLostPayload(now, e.reg().Observations[i].Paths, fx)
+		}
+		e.storeRest(now, i, end, t.first != nil, fx)
+	default:
 		fx.AddNotice(NotificationBad, e.name(),
 			"the remaining blocks of the notification were not received: "+end.Describe())
-		if t.first != nil {
-			if end.Lost() {
-				e.reg().Restless, e.saveRegistration = true, true
-			}
-			e.rests().addFirst(fetch{observation: i})
+		e.rests().addFirst(fetch{observation: i, digest: t.digest})
+		if t.first == nil {
+			e.rests().abandon(now, i)
+		} else if end.Lost() {
+			e.reg().Restless, e.saveRegistration = true, true
 		}
-	default:
-		e.storeRest(now, i, end, t.first != nil, fx)
+	}
+}
+
+// stopped puts the fetch back, so that it is either completed later or abandoned.
+func (t *restTask) stopped(e *Endpoint, _ time.Time, _ agenda.End) {
+	if i := e.reg().Observations.ByToken(t.token[:]); i >= 0 {
+		e.rests().addFirst(fetch{observation: i, digest: t.digest})
+	}
+}
+
+// noteStored records that the long notification of an observation is stored, unless a newer one has begun meanwhile.
+func (e restWork) noteStored(token ids.Token) {
+	if i := e.reg().Observations.ByToken(token[:]); i >= 0 && !e.isWaiting(i) {
+		e.observer().SetIncomplete(i, 0)
 	}
 }
 
@@ -100,18 +150,30 @@ func (e restWork) addLost(fx *Effects) {
 	if !e.known || !e.at.Registered {
 		return
 	}
-	if i := e.reg().Observations.ByToken(token[:]); i >= 0 {
+	if i := e.reg().Observations.ByToken(token[:]); i >= 0 && !e.isWaiting(i) {
 		e.add(fetch{observation: i})
 	}
 }
 
-// drop stops fetching the remaining blocks for observation i, because a newer notification has arrived.
-func (e restWork) drop(now time.Time, i int) {
-	if e.any() {
-		*e.own.rest = slices.DeleteFunc(e.fetches(), func(f fetch) bool { return f.observation == i })
-	}
-	if t, ok := e.task.(*restTask); ok && t.token == e.reg().Observations[i].Token {
+// abandon gives up the incomplete notification of observation i, if there is one, and reports its loss in the effects of
+// the current event.
+func (e restWork) abandon(now time.Time, i int) {
+	if e.isInFlight(i) {
 		e.stop(now, agenda.Withdrawn)
+	}
+	e.recall(i)
+	if !e.isWaiting(i) {
+		return
+	}
+	*e.own.rest = slices.DeleteFunc(e.fetches(), func(f fetch) bool { return f.observation == i })
+	e.observer().SetIncomplete(i, 0)
+	e.reportLostPayload(now, e.reg().Observations[i].Paths, e.shard.effects)
+}
+
+// abandonAll is called when the device's observations have ended with its registration or its connection.
+func (e restWork) abandonAll(now time.Time) {
+	for i := range e.reg().Observations {
+		e.abandon(now, i)
 	}
 }
 

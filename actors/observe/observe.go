@@ -36,8 +36,11 @@ type Observation struct {
 // Mark is the newest notification of an observation (RFC 7641 section 3.4).
 type Mark struct {
 	Sequence uint32
-	At       time.Time
-	Seen     Seen // zero below format level 4
+	// Incomplete identifies the first block of the notification while its other blocks are not stored. It is zero at all
+	// other times, and below format level 6.
+	Incomplete BlockDigest
+	At         time.Time
+	Seen       Seen // zero below format level 4
 	// Renewal says whether the observation has gone quiet, and how often it was renewed. It is zero
 	// below format level 5.
 	Renewal renewal.State

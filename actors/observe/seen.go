@@ -43,13 +43,18 @@ func AnySeen(marks []Mark) bool {
 // format level 4 on.
 func AppendSeenMarks(dst []byte, marks []Mark) []byte {
 	for i := range marks {
-		dst = append(AppendMarks(dst, marks[i:i+1]), 0)
-		present := len(dst) - 1
-		for bit, print := range marks[i].Seen {
-			if print != 0 {
-				dst[present] |= 1 << bit
-				dst = binary.BigEndian.AppendUint32(dst, print)
-			}
+		dst = marks[i].Seen.append(AppendMarks(dst, marks[i:i+1]))
+	}
+	return dst
+}
+
+func (s Seen) append(dst []byte) []byte {
+	present := len(dst)
+	dst = append(dst, 0)
+	for bit, print := range s {
+		if print != 0 {
+			dst[present] |= 1 << bit
+			dst = binary.BigEndian.AppendUint32(dst, print)
 		}
 	}
 	return dst
@@ -64,15 +69,18 @@ func ParseSeenMarks(f *wire.Fields) (marks []Mark) {
 }
 
 func parseSeenMark(f *wire.Fields) Mark {
-	m := Mark{Sequence: uint32(f.Uvarint()), At: f.Time()}
+	return Mark{Sequence: uint32(f.Uvarint()), At: f.Time(), Seen: parseSeen(f)}
+}
+
+func parseSeen(f *wire.Fields) (s Seen) {
 	present := f.Byte()
-	if present>>len(m.Seen) != 0 {
+	if present>>len(s) != 0 {
 		f.Fail()
 	}
-	for bit := range m.Seen {
+	for bit := range s {
 		if present&(1<<bit) != 0 {
-			m.Seen[bit] = uint32(f.Uint16())<<16 | uint32(f.Uint16())
+			s[bit] = uint32(f.Uint16())<<16 | uint32(f.Uint16())
 		}
 	}
-	return m
+	return s
 }

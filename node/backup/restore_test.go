@@ -408,7 +408,7 @@ func TestRestoreDependsOnTheLevel(t *testing.T) {
 		get, counts := p.restored(t, RestoreOptions{})
 		var c endpoint.Contact
 		check(c.Parse(get(0, wire.ClassContact, deviceKey)))
-		if fifth := level == format.Fifth; (counts.OperationsFailed == 0) != fifth || c.Marks[0].Renewal.HasSign() != fifth {
+		if fifth := level == format.Fifth; (counts.OperationsFailed == 0) != fifth || c.Marks[0].Renewal.IsSuspected(time.Time{}) != fifth {
 			t.Errorf("level %d: %+v, %+v", level, counts, c)
 		}
 	}

@@ -10,7 +10,7 @@ import (
 // numbers returns pointers to the optional numeric fields of the stored form, in their stored order. A
 // field is omitted from the stored form if it is 0.
 func (s *State) numbers() [4]*uint32 {
-	return [...]*uint32{&s.period, (*uint32)(&s.handshakeWait), (*uint32)(&s.periodWait), (*uint32)(&s.renewed)}
+	return [...]*uint32{&s.period, (*uint32)(&s.hintWait), (*uint32)(&s.silenceWait), (*uint32)(&s.renewed)}
 }
 
 // presentShift is the position, in the first byte of the stored form, of the presence bit for the first
@@ -21,7 +21,7 @@ const presentShift = 4
 // level 5.
 func (s *State) Append(dst []byte) []byte {
 	head := len(dst)
-	dst = append(dst, byte(s.flags))
+	dst = append(dst, byte(s.flags&basicFlags))
 	for i, n := range s.numbers() {
 		if *n != 0 {
 			dst[head] |= 1 << (presentShift + i)
@@ -29,7 +29,7 @@ func (s *State) Append(dst []byte) []byte {
 		}
 	}
 	if s.renewed != 0 {
-		dst = append(dst, s.count, s.handshakes)
+		dst = append(dst, s.spent, s.repetitions)
 	}
 	return dst
 }
@@ -37,7 +37,7 @@ func (s *State) Append(dst []byte) []byte {
 // Parse decodes a State that State.Append encoded. If the bytes are malformed, it marks f as failed.
 func Parse(f *wire.Fields) (s State) {
 	head := f.Byte()
-	s.flags = flags(head) & allFlags
+	s.flags = flags(head) & basicFlags
 	for i, n := range s.numbers() {
 		if head&(1<<(presentShift+i)) == 0 {
 			continue
@@ -49,7 +49,24 @@ func Parse(f *wire.Fields) (s State) {
 		*n = uint32(value)
 	}
 	if s.renewed != 0 {
-		s.count, s.handshakes = f.Byte(), f.Byte()
+		s.spent, s.repetitions = f.Byte(), f.Byte()
 	}
+	return s
+}
+
+// AppendLearned is Append followed by what the State has learned. The encoding requires format level 6.
+func (s *State) AppendLearned(dst []byte) []byte {
+	return append(s.Append(dst), byte(s.pace), byte(s.flags&learningFlags))
+}
+
+// ParseLearned decodes a State that State.AppendLearned encoded. If the bytes are malformed, it marks f as failed.
+func ParseLearned(f *wire.Fields) State {
+	s := Parse(f)
+	s.pace = pace(f.Byte())
+	more := flags(f.Byte())
+	if s.pace > slowestPace || more&^learningFlags != 0 || more != 0 && !s.IsLearning() {
+		f.Fail()
+	}
+	s.flags |= more
 	return s
 }

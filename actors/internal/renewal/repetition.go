@@ -20,20 +20,20 @@ const (
 // planRepetition schedules a repetition of the unconfirmed renewal after a handshake, unless one is scheduled
 // already or the device may be asleep.
 func (s *State) planRepetition(f *Facts) {
-	if s.handshakeWait != 0 || f.Window != 0 {
+	if s.hintWait != 0 || f.Window != 0 {
 		return
 	}
-	pause := repetitionPause * (1<<min(s.handshakes, maxRepetitions) - 1)
-	s.handshakeWait = max(instantOf(f.Now.Add(Grace)), instantOf(s.renewed.time().Add(pause)))
+	pause := repetitionPause * (1<<min(s.repetitions, maxRepetitions) - 1)
+	s.hintWait = max(instantOf(f.Now.Add(Grace)), instantOf(s.renewed.time().Add(pause)))
 }
 
 // RepeatAt returns the time at which the unconfirmed renewal will be repeated because of a handshake. It returns
 // the zero time if no such repetition is scheduled.
 func (s *State) RepeatAt() time.Time {
-	if !s.IsRenewing() || s.handshakeWait == 0 {
+	if !s.IsRenewing() || s.hintWait == 0 {
 		return time.Time{}
 	}
-	return s.handshakeWait.time()
+	return s.hintWait.time()
 }
 
 // Repeat reports whether the unconfirmed renewal must be repeated now. If so, it counts the repetition.
@@ -41,7 +41,7 @@ func (s *State) Repeat(now time.Time) bool {
 	if at := s.RepeatAt(); at.IsZero() || now.Before(at) {
 		return false
 	}
-	s.handshakeWait, s.handshakes = 0, min(s.handshakes, maxRepetitions-1)+1
+	s.hintWait, s.repetitions = 0, min(s.repetitions, maxRepetitions-1)+1
 	return true
 }
 

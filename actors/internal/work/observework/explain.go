@@ -28,7 +28,7 @@ func (r Record) LacksPlanned(marked []protocol.Marked) bool {
 }
 
 // Quiet reports for each observation whether the device may have lost it. That is so if the device has confirmed the
-// observation, but not since a handshake, or not for twice its pmax. heard is the time of the device's last message, and
+// observation, but not since a hint, or not for unusually long. heard is the time of the device's last message, and
 // isAwake says whether the device is believed to be listening at now.
 func (r Record) Quiet(marks []observe.Mark, now, heard time.Time, isAwake bool) []bool {
 	quiet := make([]bool, len(*r.Observations))
@@ -40,7 +40,7 @@ func (r Record) Quiet(marks []observe.Mark, now, heard time.Time, isAwake bool) 
 		}
 		pmax := r.maxPeriod(o)
 		overdue := m.At.Add(2 * pmax)
-		quiet[i] = m.Renewal.HasSign() || pmax > 0 && now.After(overdue) && (isAwake || heard.After(overdue))
+		quiet[i] = m.Renewal.IsSuspected(now) || pmax > 0 && now.After(overdue) && (isAwake || heard.After(overdue))
 	}
 	return quiet
 }

@@ -59,6 +59,7 @@ type Status struct {
 	Asleep        bool      // a request has timed out since the device's last message
 	IsEndDevice   bool      // the device is behind a gateway
 	IsOnStream    bool      // the device has last used TCP or TLS
+	IsSecured     bool      // the device has credentials
 	RecordChanged bool      // the current event has changed the registration record
 	LastContact   time.Time // the time of the device's last message
 	Serving       time.Time // when this node started serving the device's shard
@@ -81,7 +82,6 @@ type Reach struct {
 	AlwaysOnline bool          // the device never sleeps, and requests can be sent to it
 	Heard        time.Time     // the time of the last message
 	Window       time.Duration // how long the device stays awake after a message; 0 if it never sleeps
-	Lifetime     time.Duration // the lifetime of the registration; 0 if it does not expire
 }
 
 // Planner provides the input of the plan, and takes the alarms about what the plan cannot achieve.
@@ -123,11 +123,13 @@ type Requester interface {
 
 // Receiver handles the values of observations. An index i refers to Record.Observations.
 type Receiver interface {
+	// IsDiskFull reports whether notifications are currently left unacknowledged for lack of space.
+	IsDiskFull() bool
 	// StoreResponse stores the values in the response to the request for observation i.
 	StoreResponse(now time.Time, i int, response *coap.Message, via agenda.Delivery, fx *effects.Effects)
 	// ValueRefused drops last known values if the error code says that the device no longer offers them.
 	ValueRefused(paths []lwm2m.Path, code coap.Code, fx *effects.Effects)
-	// DropBlocks stops fetching the remaining blocks of the last notification of observation i.
+	// DropBlocks stops fetching the remaining blocks of the last notification of observation i, and reports its loss.
 	DropBlocks(now time.Time, i int)
 	// Removed reports that observation i has been removed, so that the indexes of the later ones have decreased.
 	Removed(i int)

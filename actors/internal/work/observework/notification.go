@@ -5,6 +5,7 @@ import (
 
 	"dormouse/actors/internal/autoobserve"
 	"dormouse/actors/internal/effects"
+	"dormouse/actors/internal/renewal"
 	"dormouse/actors/observe"
 	"dormouse/codec/coap"
 	"dormouse/codec/exchange"
@@ -24,7 +25,7 @@ const (
 func (w Work) OrderOf(now time.Time, i int, m *coap.Message) Order {
 	sequence, _ := m.Observe()
 	last := w.mark(i)
-	isFresh := last.At.IsZero() || last.At.After(now) && w.observation(i).Pending ||
+	isFresh := last.At.IsZero() || last.Sequence == requested || last.At.After(now) && w.observation(i).Pending ||
 		exchange.Fresher(last.Sequence, last.At, sequence, now)
 	isRepeated := sequence == last.Sequence && !isFresh // below format level 4, only the sequence number can tell
 	if w.host.Level() >= format.Fourth {
@@ -39,21 +40,30 @@ func (w Work) OrderOf(now time.Time, i int, m *coap.Message) Order {
 	return Newest
 }
 
-// NoteNewest records that m is now the newest notification of observation i. It reports whether the observation was
-// Pending and has turned out to exist after all. The caller must then call Replan, after it has stored the values.
-func (w Work) NoteNewest(now time.Time, i int, m *coap.Message) (revived bool) {
+// NoteNewest records that m is now the newest notification of observation i.
+//
+// revived reports whether the observation was Pending and has turned out to exist after all. The caller must then call
+// Replan, after it has stored the values. If m shows that the device had lost the observation, the caller must pass on
+// the hint to the observations that were last confirmed before lostBefore.
+func (w Work) NoteNewest(now time.Time, i int, m *coap.Message) (revived bool, hint renewal.Hint, lostBefore time.Time) {
 	w.host.DropBlocks(now, i)
-	last := w.mark(i)
-	// A Pending observation has kept its token if it is paused or being renewed.
-	if o := w.observation(i); o.Pending && (last.At.After(now) || last.Renewal.IsRenewing()) {
+	last, facts := w.mark(i), w.renewalFacts(now)
+	switch o := w.observation(i); {
+	case !o.Pending:
+		facts.Confirmed = last.At
+	case last.At.After(now), last.Renewal.IsRenewing(), last.Sequence == requested: // it has kept its token
 		o.Pending, revived = false, true
+		if last.Sequence == requested {
+			o.Since = now
+		}
 		w.host.RecordChanged()
 		w.record().noteAccepted(now, o)
 	}
 	sequence, _ := m.Observe()
 	w.setMark(i, observe.Mark{Sequence: sequence, At: now, Seen: w.addSeen(w.seen(now, i), m)})
-	w.marks()[i].Renewal.Notified(now, last.At)
-	return revived
+	s := &w.marks()[i].Renewal
+	hint = s.Notified(&facts)
+	return revived, hint, s.RenewedAt()
 }
 
 // NoteOvertaken records an overtaken notification of observation i, so that its retransmissions are recognized.

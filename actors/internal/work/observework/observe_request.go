@@ -11,6 +11,7 @@ import (
 	"dormouse/actors/observe"
 	"dormouse/codec/coap"
 	"dormouse/codec/exchange"
+	"dormouse/codec/format"
 	"dormouse/codec/ids"
 	"dormouse/codec/lwm2m"
 )
@@ -35,12 +36,12 @@ type observeTask struct {
 // because the device has forgotten the old one, or holds it for a registration that is over.
 //
 // A renewal keeps the token, so a device that still has the observation replaces it, and needs no room for a second
-// one (RFC 7641 section 4.1). So does a request over TCP: the device may have accepted an earlier request whose response
-// was lost with the shard's previous leader, and it would never repeat the notifications that carry that token. That
-// does not apply to an end device, because its token names a slot of its gateway that it may no longer have.
+// one (RFC 7641 section 4.1). So does the repetition of a request that the device may have accepted, because its
+// notifications carry that token. Over TCP, where a rejected notification is never repeated, every request keeps the
+// token. That does not apply to an end device, because its token names a slot of its gateway that it may no longer have.
 func (w Work) keepsToken(i int) bool {
 	m, status := w.mark(i), w.host.Status()
-	return m.Renewal.IsRenewing() || status.IsOnStream && !status.IsEndDevice
+	return m.Renewal.IsRenewing() || m.Sequence == requested || status.IsOnStream && !status.IsEndDevice
 }
 
 // sendObserve requests the Pending observation i. Its token is committed before the request leaves.
@@ -62,6 +63,9 @@ func (w Work) sendObserve(now time.Time, i int, fx *effects.Effects) {
 		o.Token = w.host.NewToken()
 	}
 	w.setMark(i, observe.Mark{})
+	if w.host.Level() >= format.Sixth {
+		w.marks()[i].Sequence = requested
+	}
 	w.host.Send(now, request, o.Token, &observeTask{token: o.Token, format: request.Accept}, fx)
 }
 
@@ -71,6 +75,9 @@ func (t *observeTask) Answered(w Work, now time.Time, end agenda.End, fx *effect
 		return // the observation stays Pending, and is requested again when the device is next heard
 	}
 	o, response := w.observation(i), &end.Response
+	if end.Answered() && w.mark(i).Sequence == requested {
+		w.setMark(i, observe.Mark{})
+	}
 	if end.Answered() && w.switchFormat(now, o, t.format, response.Code) {
 		return // the observation stays Pending, and is requested in the next format
 	}

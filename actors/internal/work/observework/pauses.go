@@ -70,6 +70,9 @@ func (w Work) pauseObservation(now time.Time, i int, until time.Time, fx *effect
 		return
 	}
 	mark := observe.Mark{At: until, Renewal: w.mark(i).Renewal}
+	if w.mark(i).Sequence == requested {
+		mark.Sequence = requested
+	}
 	if until.After(now) {
 		mark.At = nextRegister
 	}

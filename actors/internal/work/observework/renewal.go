@@ -1,7 +1,6 @@
 package observework
 
 import (
-	"slices"
 	"time"
 
 	"dormouse/actors/internal/agenda"
@@ -17,7 +16,7 @@ import (
 // contact record, so an ordinary message reads and writes no further record for it. To renew an observation, this file
 // makes it Pending, and Work.Next sends the request.
 
-// These are the shortest times between two stored timers that look for a missed pmax. An end device needs the timer,
+// These are the shortest times between two stored timers that look for a long silence. An end device needs the timer,
 // because the messages of its gateway do not load it. Any other device is also checked at each of its messages.
 const (
 	endDeviceCheck = 30 * time.Second
@@ -30,9 +29,7 @@ func (w Work) storesRenewals() bool { return w.host.Level() >= format.Fifth }
 // renewalFacts returns the facts that all observations of the device share.
 func (w Work) renewalFacts(now time.Time) renewal.Facts {
 	reach := w.host.Reach(now)
-	return renewal.Facts{
-		Now: now, Serving: w.host.Status().Serving, Heard: reach.Heard, Window: reach.Window, Lifetime: reach.Lifetime,
-	}
+	return renewal.Facts{Now: now, Serving: w.host.Status().Serving, Heard: reach.Heard, Window: reach.Window}
 }
 
 // TimerFired implements agenda.Work.
@@ -42,7 +39,7 @@ func (w Work) TimerFired(now time.Time, _ *effects.Effects) {
 	case w.storesRenewals():
 		w.copyPeriodsToMarks(now) // the observations may be older than format level 5
 	default:
-		w.renewWithoutState(now, noSign)
+		w.renewWithoutState(now, renewal.NoHint, now)
 	}
 }
 
@@ -50,28 +47,44 @@ func (w Work) TimerFired(now time.Time, _ *effects.Effects) {
 // whose renewal is due, and sets the timer for the others.
 func (w Work) RenewQuiet(now time.Time, fx *effects.Effects) {
 	marks := w.marks()
-	if len(marks) == 0 || !w.host.Status().Registered {
+	if len(marks) == 0 || !w.host.Status().Registered || !w.storesRenewals() {
 		return
 	}
-	if w.host.Status().RecordChanged && w.storesRenewals() {
+	if w.host.Status().RecordChanged {
 		w.copyPeriodsToMarks(now)
 	}
-	if !slices.ContainsFunc(marks, func(m observe.Mark) bool { return m.Renewal.IsWatched() }) || w.host.Suspended() {
+	if w.host.Suspended() {
 		return
 	}
 	facts := w.renewalFacts(now)
+	if w.host.IsDiskFull() { // the server causes the silence, so hearing the device raises no suspicion
+		facts.Heard = time.Time{}
+	}
 	for i := range marks {
-		s := &marks[i].Renewal
-		facts.Confirmed = marks[i].At
-		before := *s
-		if s.IsRenewing() {
-			w.repeatRenewal(now, s, fx)
-		} else {
-			w.renewIfDue(now, i, s, &facts, fx)
+		m := &marks[i]
+		facts.Confirmed = m.At
+		before := m.Renewal
+		if !before.IsLearning() && facts.Heard.Equal(now) && w.host.Level() >= format.Sixth {
+			w.startLearning(m, &facts)
 		}
-		if *s != before {
+		switch {
+		case before.IsRenewing():
+			w.repeatRenewal(now, &m.Renewal, fx)
+		case isConfirmed(now, m) && m.Incomplete == 0:
+			w.renewIfDue(now, i, &m.Renewal, &facts, fx)
+		}
+		if m.Renewal != before {
 			w.host.MarksChanged()
 		}
+	}
+}
+
+// startLearning has an observation learn its usual interval. One from before format level 6 has been through the restarts
+// of an upgrade without that protection. It is therefore in doubt if its device can reconnect without a Register.
+func (w Work) startLearning(m *observe.Mark, facts *renewal.Facts) {
+	m.Renewal.StartLearning()
+	if !m.At.IsZero() && m.At.Before(facts.Now) && w.host.Status().IsSecured {
+		m.Renewal.NoteHint(renewal.Outage, facts)
 	}
 }
 
@@ -83,10 +96,11 @@ func (w Work) renewIfDue(now time.Time, i int, s *renewal.State, facts *renewal.
 	case !isDue:
 		w.setRenewalTimer(s, facts, fx)
 	case i >= len(w.observations()) || w.observation(i).Pending: // the server requests the observation anyway
-		*s = renewal.State{}
+		*s = before
+		s.Reset()
 	default:
 		w.makePending(now, i, time.Time{})
-		if w.host.Status().Asleep && before.AwaitsHandshakeGrace(facts) { // it has sent nothing since its handshake
+		if w.host.Status().Asleep && before.AwaitsGrace(facts) { // it has sent nothing since its handshake
 			w.host.RefreshStatus()
 			w.host.AskAgain(facts.Now)
 		}
@@ -110,17 +124,16 @@ func (w Work) setRenewalTimer(s *renewal.State, facts *renewal.Facts, fx *effect
 	now, isEndDevice, neverSleeps := facts.Now, w.host.Status().IsEndDevice, facts.Window == 0
 	if at := s.RenewAt(facts); !at.IsZero() {
 		isAwake := w.host.Reach(now).Awake
-		if isEndDevice || isAwake && neverSleeps || (isAwake || neverSleeps) && s.AwaitsHandshakeGrace(facts) {
+		staysAwake := isAwake && (neverSleeps || !at.After(facts.SurelyAwakeUntil()))
+		if isEndDevice || staysAwake || (isAwake || neverSleeps) && s.AwaitsGrace(facts) {
 			w.host.SetTimer(now, at, fx)
 		}
 	}
-	switch at := s.OverdueAt(facts); {
-	case at.IsZero():
-	case isEndDevice && at.After(now):
-		w.host.SetTimer(now, timing.Max(at, now.Add(endDeviceCheck)), fx)
-	case isEndDevice: // its gateway is asleep, or the renewal is paused
-		w.host.SetTimer(now, now.Add(min(max(now.Sub(at), endDeviceCheck), onlineCheck)), fx)
-	case neverSleeps && at.After(now):
+	if isEndDevice {
+		// Once the observation is overdue, the timer looks for a message of the gateway at growing intervals.
+		at := s.OverdueAt(facts)
+		w.host.SetTimer(now, timing.Max(at, now.Add(min(max(now.Sub(at), endDeviceCheck), onlineCheck))), fx)
+	} else if at := s.PeriodMissedAt(facts); neverSleeps && at.After(now) {
 		w.host.SetTimer(now, timing.Max(at, now.Add(onlineCheck)), fx)
 	}
 }
@@ -163,8 +176,8 @@ func (w Work) copyPeriodsToMarks(now time.Time) {
 }
 
 // renewWithoutState is for the format levels below 5, which can store neither a wait nor a pause. It renews at once, and
-// only where a loss is likely. It runs at a sign of a loss, and with noSign when the timer fires.
-func (w Work) renewWithoutState(now time.Time, sign LossSign) {
+// only where a loss is likely. It runs at a hint, and with NoHint when the timer fires.
+func (w Work) renewWithoutState(now time.Time, hint renewal.Hint, before time.Time) {
 	if len(w.marks()) == 0 || w.host.Suspended() {
 		return
 	}
@@ -172,13 +185,10 @@ func (w Work) renewWithoutState(now time.Time, sign LossSign) {
 	for i := range *r.Observations {
 		o := &(*r.Observations)[i]
 		facts.Confirmed = w.mark(i).At
-		if o.Pending || facts.Confirmed.IsZero() {
+		if o.Pending || facts.Confirmed.IsZero() || !facts.Confirmed.Before(before) {
 			continue
 		}
-		s := renewal.Assume(r.maxPeriod(o), o.Since, facts.Confirmed)
-		sign.applyTo(&s, &facts)
-		isDue := s.AwaitsHandshakeGrace(&facts) || s.Advance(&facts)
-		if isDue {
+		if renewal.IsDueWithoutState(hint, r.maxPeriod(o), o.Since, &facts) {
 			w.makePending(now, i, time.Time{})
 		}
 	}

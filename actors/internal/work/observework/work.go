@@ -84,7 +84,7 @@ func (w Work) Restart(now time.Time, fx *effects.Effects) {
 		a := &(*r.Attributes)[i]
 		a.Pending, a.onDevice = a.Text != "", false
 	}
-	*w.host.Marks() = make([]observe.Mark, len(*r.Observations))
+	w.resetMarks()
 	w.state.attributesPause = 0
 	w.host.RecordChanged()
 	r.History.Registered(now)
@@ -101,7 +101,7 @@ func (w Work) ConnectionReplaced() {
 	for i := range observations {
 		observations[i].Pending = true
 	}
-	*w.host.Marks() = make([]observe.Mark, len(observations))
+	w.resetMarks()
 	w.host.RecordChanged()
 }
 

@@ -5,8 +5,8 @@ import "fmt"
 // Observations summarizes the state of LwM2M observations among the devices in the shards that a node
 // leads.
 type Observations struct {
-	// Quiet is the number of devices that still contact the server, but have missed an observation's
-	// pmax or have not confirmed its renewal.
+	// Quiet is the number of devices that still contact the server, but have an observation that is
+	// unusually quiet or whose renewal is unconfirmed.
 	Quiet int `json:"quiet,omitempty"`
 	// Example is the ID of one of the devices counted in Quiet.
 	Example string `json:"example,omitempty"`
@@ -19,8 +19,8 @@ type Observations struct {
 }
 
 // checkObservations adds findings about devices whose LwM2M observations may have stopped sending notifications.
-// It always returns an empty summary, so that the diagnosis never claims that observations are healthy: most
-// observations have no pmax, so their loss cannot be detected.
+// It always returns an empty summary, so that the diagnosis never claims that observations are healthy: the loss
+// of an observation whose value rarely changes can remain unnoticed for a week.
 func (e *exam) checkObservations() string {
 	var all Observations
 	for _, n := range e.reported {

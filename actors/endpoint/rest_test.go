@@ -1,0 +1,67 @@
+package endpoint
+
+import (
+	"strings"
+	"testing"
+	"time"
+
+	"dormouse/codec/coap"
+	"dormouse/codec/format"
+)
+
+// The server has acknowledged the first block of a notification with the value 77, and has asked for the second block.
+func TestALongNotificationIsStoredOrItsLossIsReported(t *testing.T) {
+	const lost = payloadLost + "*1"
+	for _, tc := range []struct{ steps, series, alarms string }{
+		{"rest; restart; update", "T=1 T=77", ""},
+		{"rest; overtaken; overtaken", "T=1 T=77", lost},
+		{"notify " + changing, "T=1 T=10", lost},
+		{"register", "T=1", lost},
+		{"reject; reject; restart; update", "T=1", lost},
+		{"reject; whole 77", "T=1 T=77", ""},
+		{"reject; whole 78", "T=1 T=78", lost},
+		{"silence", "T=1", UnavailabilityAlarm + "*1 " + lost},
+		{"interrupt; whole 77", "T=1 T=77", ""},
+		{"restart; update; whole 77", "T=1 T=77", ""},
+		{"restart; update; whole 78", "T=1 T=78", lost},
+		{"restart; notify " + changing, "T=1 T=10", lost},
+		{"restart; register", "T=1", lost},
+		{"restart; silence", "T=1", UnavailabilityAlarm + "*1 " + lost},
+	} {
+		t.Run(tc.steps, func(t *testing.T) {
+			c := newClientOver(t, "UDP", format.Sixth, observedFirst, "lwm2m=1.1")
+			body := func(value string) string { return `[{"v":` + value + `,"n":"/40000/0/1"}]` }
+			sendBlock := func(head string, b coap.Block, payload string) {
+				m := c.parseMessage(head + " ct=110 payload=" + payload)
+				m.AddBlock(coap.OptBlock2, b)
+				c.sendPlain(m)
+			}
+			sendBlock("CON 2.05 mid=900 observe=9 token="+c.observers[changing], coap.Block{More: true}, body("77")[:16])
+			c.sequence = 9
+			for step := range strings.SplitSeq(tc.steps, "; ") {
+				switch verb, value, _ := strings.Cut(step, " "); verb {
+				case "rest":
+					sendBlock("ACK 2.05 mid=$ token=$", coap.Block{Num: 1}, body("77")[16:])
+				case "overtaken":
+					sendBlock("CON 2.05 mid=899 observe=8 token="+c.observers[changing], coap.Block{More: true}, body("76")[:16])
+				case "whole":
+					c.say("ACK 2.05 mid=$ token=$ ct=110 payload=%s", body(value))
+				case "reject":
+					c.say("ACK 5.00 mid=$ token=$")
+				case "interrupt":
+					c.handle(newSession{})
+					c.step("update")
+				case "silence":
+					c.advance(3 * time.Hour)
+				default:
+					c.step(step)
+				}
+			}
+			c.want("series", tc.series)
+			c.want("alarms", tc.alarms)
+			if c.e.rests().any() || c.e.at.Marks[0].Incomplete != 0 {
+				t.Error("the notification is still incomplete")
+			}
+		})
+	}
+}

@@ -1,0 +1,87 @@
+package renewal
+
+import "time"
+
+// A Hint is an event after which a device may have lost its observations. It has an observation renewed after [Grace],
+// without waiting for a long silence.
+type Hint uint8
+
+const (
+	NoHint Hint = iota
+	// Handshake is a DTLS handshake that has not resumed a session. Some healthy devices make one at each wake-up.
+	Handshake
+	// Sibling is a probable loss of another observation of the device.
+	Sibling
+	// Restart is the device's first contact since this node began to serve it, if that needed no full handshake.
+	// The renewal needs no allowance.
+	Restart
+	// Outage is evidence that the device has lost or replaced observations. The renewal needs no allowance.
+	Outage
+)
+
+const (
+	// hintAllowance is the part of the allowance that hints may use. The rest is kept for long silences.
+	hintAllowance = 2
+	// longSession is how long a device must use one DTLS session to show that it does not make one at each wake-up.
+	longSession = 10 * time.Minute
+)
+
+// NoteHint records a hint that has come after the observation's last confirmation.
+func (s *State) NoteHint(h Hint, f *Facts) {
+	if s.IsRenewing() {
+		if h == Handshake {
+			s.planRepetition(f)
+		}
+		return
+	}
+	if h == Restart && s.hintWait.time().After(f.Serving.Add(Grace)) { // a handshake has come before that contact
+		return
+	}
+	if !s.AwaitsGrace(f) {
+		s.hintWait = instantOf(f.Now.Add(Grace))
+	}
+	// A handshake after a restart needs no allowance either, but only once a day for an observation without notifications.
+	if h == Outage || h == Restart || f.Confirmed.Before(f.Serving) && (s.has(notified) || f.Now.Sub(s.renewed.time()) >= day) {
+		s.flags |= afterOutage
+	}
+}
+
+// hintDueAt returns the time at which a hint has the observation renewed, or the zero time if there is no hint.
+func (s *State) hintDueAt(f *Facts) time.Time {
+	switch {
+	case s.hintWait == 0:
+		return time.Time{}
+	case s.has(afterOutage):
+		return s.hintWait.time()
+	case s.expectedGap() == 0 && f.Heard.Sub(s.hintWait.time()) >= longSession: // silence would take a week to tell
+		return s.affordableAt(s.hintWait, hintAllowance+1)
+	}
+	return s.affordableAt(s.hintWait, hintAllowance)
+}
+
+// AwaitsGrace reports whether the observation will be renewed as soon as the [Grace] after a hint ends.
+func (s *State) AwaitsGrace(f *Facts) bool {
+	return s.hintWait != 0 && !s.hintDueAt(f).After(s.hintWait.time())
+}
+
+// IsPostponed reports whether the allowance delays the renewal that a hint has called for, and no missing notification
+// would reveal the loss either. The argument heard is the time of the device's last message, which counts only if it came
+// more than wakeUp after the hint. A device that performs a handshake at each wake-up therefore never qualifies.
+func (s *State) IsPostponed(heard time.Time, wakeUp time.Duration) bool {
+	return s.spent >= hintAllowance && s.hintWait != 0 && !s.IsRenewing() && s.expectedGap() == 0 &&
+		heard.After(s.hintWait.time().Add(wakeUp))
+}
+
+// IsDueWithoutState decides about a renewal in a cluster whose format level cannot store a State. It reports true only
+// if a loss is likely, or if the observation was made more than a week ago. The argument period is the observation's pmax,
+// and since is the time at which the device last accepted it.
+func IsDueWithoutState(h Hint, period time.Duration, since time.Time, f *Facts) bool {
+	s := State{period: seconds(period), renewed: instantOf(since), spent: allowance}
+	if f.Confirmed.After(since) {
+		s.flags, s.spent = notified, hintAllowance
+	}
+	if h != NoHint {
+		s.NoteHint(h, f)
+	}
+	return s.AwaitsGrace(f) || s.Advance(f)
+}
