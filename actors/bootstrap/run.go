@@ -2,7 +2,6 @@ package bootstrap
 
 import (
 	"cmp"
-	"fmt"
 	"slices"
 	"time"
 
@@ -76,6 +75,9 @@ func (s *Session) ask(now time.Time, fx *Effects) {
 	}
 	if s.request = request; s.r.Sealed {
 		s.request.MaxMessage = s.MaxMessage
+	}
+	if request.Method == coap.POST && s.r.Resets == 0 {
+		s.finishSent = now
 	}
 	out := s.exchanges.StartRequest(now, s.client, &s.request, s.env.Random())
 	s.r.Token, s.r.Request = string(s.request.Token), s.client.MessageID()
@@ -344,9 +346,7 @@ func (s *Session) finished(now time.Time, r *exchange.Result, fx *Effects) {
 	case r.Outcome == exchange.Answered && r.Response.Code.IsSuccess() && !s.served():
 		s.fail(now, "the device did not accept any server account"+s.refusals(), fx)
 	case r.Outcome == exchange.Answered && r.Response.Code.IsSuccess():
-		withheld := s.withheld() // end drops the configuration
-		s.end(now, Done, "", fx)
-		s.notice(End, fmt.Sprintf("%d instances written, %d requests rejected%s", len(s.r.Taken), len(s.r.Refused), withheld), fx)
+		s.succeed(now, "", fx)
 	case r.Outcome == exchange.Answered && r.Response.Code == coap.NotAcceptable:
 		s.fail(now, "the device rejected the configuration as inconsistent (4.06 in response to Bootstrap-Finish)"+
 			s.refusals()+s.withheld()+s.missingKey(), fx)

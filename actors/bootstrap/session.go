@@ -60,6 +60,8 @@ type Session struct {
 	block   int            // the size of blocks after a 4.13, in bytes; 0: the usual one
 	packed  packMark
 	save    bool
+
+	finishSent time.Time // when this node sent Bootstrap-Finish; zero if it has not
 }
 
 // New is the session of an endpoint that has no record.
@@ -120,6 +122,8 @@ func (s *Session) Handle(now time.Time, ev Event, fx *Effects) {
 		s.datagram(now, ev, fx)
 	case Tick:
 		s.tick(now, fx)
+	case Registered:
+		s.registered(now, ev, fx)
 	default:
 		panic(fmt.Sprintf("bootstrap: unknown event %T", ev))
 	}

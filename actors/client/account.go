@@ -67,6 +67,7 @@ func (a *account) tick(now time.Time, fx *endpoint.Effects) {
 	if a.r.Timer != 0 && a.r.Timer <= now.UnixMilli() {
 		a.r.Timer, a.save = 0, true
 	}
+	a.noteRegistration(now, fx)
 	if a.session != nil {
 		a.hand(now, bootstrap.Tick{}, fx)
 	}
@@ -74,6 +75,17 @@ func (a *account) tick(now time.Time, fx *endpoint.Effects) {
 		a.closeSecure(fx)
 	}
 	a.keep(now, fx)
+}
+
+// noteRegistration tells a running session when the device has last registered.
+func (a *account) noteRegistration(now time.Time, fx *endpoint.Effects) {
+	if !a.busy() {
+		return
+	}
+	if at := a.endpoint.RegisteredAt(); !at.IsZero() {
+		a.hand(now, bootstrap.Registered{At: at}, fx)
+		a.keep(now, fx)
+	}
 }
 
 // message begins a session with a request, and gives it all that comes.

@@ -55,6 +55,9 @@ func (c *Client) dispatch(now time.Time, ev endpoint.Event, fx *endpoint.Effects
 			break
 		}
 		c.toEndpoint(now, ev, fx)
+		if c.bootstrap != nil && fx.Failed == nil {
+			c.bootstrap.noteRegistration(now, fx)
+		}
 	case *endpoint.Establish:
 		if ev.Path.Bootstrap() {
 			c.account().establish(now, ev, fx)
