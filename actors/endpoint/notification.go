@@ -106,10 +106,7 @@ func (e *Endpoint) notification(now time.Time, d *Datagram, i int, fx *Effects) 
 	_, observed := m.Observe()
 	switch order := e.observer().OrderOf(now, i, m); {
 	case !m.Code.IsSuccess() || !observed:
-		e.acknowledge(d, fx)
-		fx.AddNotice(ObservationEnded, e.name(), m.Code.String())
-		e.refusedValue(e.reg().Observations[i].Paths, m.Code, fx)
-		e.observer().EndedByDevice(now, i, m, fx)
+		e.lastNotification(now, d, i, fx)
 		return
 	case m.BadOption != 0:
 		e.transmit(d.Path, exchange.Rst(m), fx)
@@ -140,6 +137,26 @@ func (e *Endpoint) notification(now time.Time, d *Datagram, i int, fx *Effects) 
 		return
 	}
 	e.notified(now, i, m, true, d.delivery(), fx)
+}
+
+// lastNotification handles the message with which the device ends observation i. It may still carry values.
+func (e *Endpoint) lastNotification(now time.Time, d *Datagram, i int, fx *Effects) {
+	m, o := &d.Message, e.reg().Observations[i]
+	hasValues := m.Code.IsSuccess() && len(m.Payload) > 0 && m.BadOption == 0 && !o.Pending // if Pending, m is a repetition
+	if hasValues && !e.takesNotification(i, m) {
+		return
+	}
+	e.acknowledge(d, fx)
+	if block, _, _ := m.Block(coap.OptBlock2); hasValues && block.More {
+		e.reportLostPayload(now, o.Paths, fx)
+	} else if hasValues {
+		e.notified(now, i, m, true, d.delivery(), fx)
+	}
+	fx.AddNotice(ObservationEnded, e.name(), m.Code.String())
+	e.refusedValue(o.Paths, m.Code, fx)
+	if i = e.reg().Observations.ByToken(m.Token); i >= 0 { // the values may have changed the plan
+		e.observer().EndedByDevice(now, i, m, fx)
+	}
 }
 
 func (e *Endpoint) acknowledge(d *Datagram, fx *Effects) {

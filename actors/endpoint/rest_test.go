@@ -65,3 +65,11 @@ func TestALongNotificationIsStoredOrItsLossIsReported(t *testing.T) {
 		})
 	}
 }
+
+func TestTheNotificationThatEndsAnObservationIsStoredOnce(t *testing.T) {
+	c := newClientOver(t, "UDP", format.Sixth, observedFirst, "lwm2m=1.1")
+	for range 2 {
+		c.say("CON 2.05 mid=900 token=%s ct=110 payload=%s", c.observers[changing], c.pack("/40000/0/1=77"))
+	}
+	c.want("series", "T=1 T=77")
+}
