@@ -10,6 +10,7 @@ import (
 
 	"dormouse/codec/jsontext"
 	"dormouse/codec/platform"
+	"dormouse/internal/attributes"
 )
 
 // Difference compares the stored device configuration d, including its keys, with one line of an imported CSV
@@ -42,9 +43,10 @@ func (d *Device) Difference(line *Device) (columns []string, change []byte) {
 	return columns, members.Append(nil)
 }
 
-// GroupName normalizes a device group's name for comparison by trimming spaces and converting it to
-// Unicode NFC. This is needed because some systems encode "ü" as one code point and others as two.
-func GroupName(name string) string { return norm.NFC.String(strings.TrimSpace(name)) }
+// GroupName normalizes a device group's name, so that names that look the same are equal. It replaces each run of
+// white space by one space, removes spaces and invisible marks at both ends, and converts the name to Unicode NFC,
+// because some systems encode "ü" as one code point and others as two.
+func GroupName(name string) string { return attributes.Normalize(name) }
 
 // GroupSpellings returns the forms in which the group name may have been stored: its Unicode NFC form,
 // and its NFD form if that differs.

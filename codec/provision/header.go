@@ -126,7 +126,7 @@ func (c *cells) header(delimiter byte, withDetails bool) (h header, known int) {
 	h.delimiter = delimiter
 	text := string(c.text)
 	for i := range c.len() {
-		name := c.of(text, i)
+		name := recodeColumnName(c.of(text, i))
 		field, found := columnNames[plainName(name)]
 		switch {
 		case found:

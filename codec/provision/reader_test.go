@@ -101,7 +101,7 @@ func TestHeaders(t *testing.T) {
 	if r, err := NewReader(strings.NewReader(suggested), Options{}); err != nil || len(r.Unknown()) > 0 {
 		t.Errorf("the header that errors suggest: %v", err)
 	}
-	r, err := NewReader(strings.NewReader("ID;a\xffb;;ID;securityMode"), Options{})
+	r, err := NewReader(strings.NewReader("ID;a\x81b;;ID;securityMode"), Options{})
 	if err != nil || !slices.Equal(r.Unknown(), []string{"a\uFFFDb"}) {
 		t.Error(err)
 	}

@@ -96,3 +96,13 @@ func TestNewBootstrapKeyKeepsAGeneratedKey(t *testing.T) {
 		t.Errorf("columns %q, %v", columns, err)
 	}
 }
+
+func TestHeaderInWindows1252(t *testing.T) {
+	r, err := NewReader(strings.NewReader("endpoint id;securityMode\xa0;Stra\xdfe\n"), Options{})
+	if err != nil {
+		t.Fatal(err)
+	}
+	if got := strings.Join(r.Unknown(), ","); got != "Straße" {
+		t.Errorf("the unknown columns are %q", got)
+	}
+}

@@ -48,6 +48,15 @@ func (r *Reader) recodeWindows1252() {
 	r.warn(windows1252Warning)
 }
 
+// recodeColumnName converts a cell of the header from Windows-1252 if it is not UTF-8, so that messages quote the
+// name as its author wrote it.
+func recodeColumnName(name string) string {
+	if decoded, plausible := decodeWindows1252(name); plausible && !utf8.ValidString(name) {
+		return strings.TrimFunc(decoded, padding)
+	}
+	return name
+}
+
 // decodeWindows1252 converts a cell to UTF-8. The result plausible is false if the cell probably has another
 // encoding.
 func decodeWindows1252(cell string) (text string, plausible bool) {

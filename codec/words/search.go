@@ -28,6 +28,9 @@ type Search struct {
 	// the groups have since been renamed. The search is rejected if one of these groups has been
 	// deleted. String does not include this field.
 	Pinned Groups
+	// Purpose determines whether the search is rejected if it names a group that does not exist. String
+	// does not include this field.
+	Purpose Purpose
 	// NamesOnly requests only the ID and the name of each matching device.
 	NamesOnly bool
 	// WithAttributes requests the attributes of each matching device, even if NamesOnly is set.

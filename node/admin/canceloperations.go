@@ -13,6 +13,7 @@ import (
 	"dormouse/codec/platform"
 	"dormouse/codec/words"
 	"dormouse/node/backend"
+	"dormouse/node/internal/groupnames"
 )
 
 const cancelExample = `{"q":"state:lost","before":"2027-01-01T00:00:00Z"}`
@@ -38,12 +39,10 @@ func (s *site) cancelOperations(w http.ResponseWriter, r *http.Request) (answer,
 	if err := checkFilterPermission(r, wanted.Q); err != nil {
 		return answer{}, err
 	}
-	search, err := words.Parse("waiting:>0 " + wanted.Q)
+	search, err := groupnames.ParseSelection("No operations were cancelled: ", "waiting:>0 "+wanted.Q)
 	switch {
 	case err != nil:
 		return answer{}, err
-	case len(search.Unknown) > 0: // ignoring an unknown term would cancel too many operations
-		return answer{}, backend.Refuse(backend.ErrUnprocessable, "No operations were cancelled: %s", search.Unknown[0].Text)
 	case len(search.Words) < 2: // the only term is the one added above
 		return answer{}, backend.Refuse(backend.ErrUnprocessable, "No operations were cancelled: the field \"q\" must contain a search filter, as in %s.", cancelExample)
 	}

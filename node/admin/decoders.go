@@ -220,7 +220,7 @@ func (s *site) listDeadValues(_ http.ResponseWriter, r *http.Request, g paging) 
 // the payload's ID; without an ID, all failed payloads are retried.
 func (s *site) retryDeadValues(w http.ResponseWriter, r *http.Request) (answer, error) {
 	var which struct{ ID string }
-	if _, err := readJSON(w, r, &which); err != nil {
+	if err := readStrictJSON(w, r, `{"id":"…"}`, &which); err != nil {
 		return answer{}, err
 	}
 	n, err := s.decoders.RetryDecoder(r.Context(), callerOf(r).Tenant, r.PathValue("decoder"), which.ID)

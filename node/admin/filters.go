@@ -66,13 +66,16 @@ func (f filterNames) has(name string) bool {
 // make the request affect more data than intended, as with an unsupported filter on a DELETE. Harmless
 // ignored parameters are listed in the response header X-Ignored-Parameters.
 func (f filterNames) check(m *route, w http.ResponseWriter, r *http.Request) error {
-	if r.URL.RawQuery == "" {
+	if r.URL.RawQuery == "" && (m.method == http.MethodGet || m.body != nil) {
 		return nil
 	}
 	q, declared := parseQuery(r.URL.RawQuery), m.parameterNames()
 	reads := m.method == http.MethodGet
 	choosesTargets := func(name string) bool { return f.has(name) && name != "dryRun" && name != "version" }
-	changesMany := !reads && slices.ContainsFunc(declared, choosesTargets)
+	changesMany := !reads && (slices.ContainsFunc(declared, choosesTargets) || slices.Contains(actsOnMany, m.id))
+	if changesMany && m.body == nil && m.form == nil && hasContent(r) {
+		q.fault("this request must not have a body: it was rejected because ignoring the body could affect more data than intended")
+	}
 	readsList := reads && !strings.HasSuffix(r.Pattern, "}")
 	selects := changesMany || m.method == http.MethodDelete || readsList
 	var ignored []string

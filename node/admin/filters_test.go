@@ -21,6 +21,7 @@ func TestParametersNeverWidenInSilence(t *testing.T) {
 		return all
 	}
 	before := counts()
+	w.want(400, "DELETE", "/alarm/alarms?status=ACTIVE", `{"source":{"id":"1"}}`)
 	for _, c := range []struct {
 		request string
 		status  int
@@ -48,6 +49,7 @@ func TestParametersNeverWidenInSilence(t *testing.T) {
 		{"DELETE /inventory/managedObjects/" + fill["id"] + "?dryRun=true", 400, ""},
 		{"DELETE /service/lwm2m-agent/deviceProtocols/40000?version=", 400, ""},
 		{"PUT /service/lwm2m-agent/deviceProtocols/40000/resources/1?Version=2.0", 400, ""},
+		{"POST /service/lwm2m-agent/operations/cancel?deviceId=1", 400, ""},
 		{"POST /service/lwm2m-agent/credentials/rotate?query=", 400, ""},
 		{"POST /service/lwm2m-agent/deviceRegistration?dryrun=true", 400, ""},
 		{"POST /service/lwm2m-agent/deviceRegistration?dryRun", 400, ""},
@@ -68,7 +70,11 @@ func TestParametersNeverWidenInSilence(t *testing.T) {
 		{"GET /inventory/managedObjects/" + fill["id"] + "?type=a", 200, "type"},
 	} {
 		method, path, _ := strings.Cut(c.request, " ")
-		if r := w.do(method, path, `{"status":"CLEARED"}`); r.status != c.status || r.header.Get("X-Ignored-Parameters") != c.ignored {
+		body := `{"status":"CLEARED"}`
+		if method == "DELETE" {
+			body = "{}"
+		}
+		if r := w.do(method, path, body); r.status != c.status || r.header.Get("X-Ignored-Parameters") != c.ignored {
 			t.Errorf("%s: %d %s, ignored %q; want %d, %q", c.request, r.status, r.body, r.header.Get("X-Ignored-Parameters"), c.status, c.ignored)
 		}
 		if now := counts(); now != before {

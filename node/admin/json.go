@@ -65,7 +65,10 @@ func readStrictJSON(w http.ResponseWriter, r *http.Request, example string, into
 	if err := unmarshalStrict(body, into); err != nil {
 		return backend.Refuse(backend.ErrUnprocessable, "The request body must be JSON in the form %s: %s.", example, explainJSONError(err))
 	}
-	return nil
+	if bytes.HasPrefix(bytes.TrimSpace(body), []byte("{")) {
+		_, err = platform.ParseFragments(body) // rejects a repeated field, trailing text and deep nesting
+	}
+	return err
 }
 
 // unmarshalStrict decodes the first JSON value in text, and returns an error for unknown fields.

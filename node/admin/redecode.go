@@ -58,7 +58,9 @@ func readRedecode(w http.ResponseWriter, r *http.Request) (which backend.Redecod
 	err = jsonobject.Read(members, func(o *jsonobject.Reader) {
 		o.Time("dateFrom", &which.From)
 		o.Time("dateTo", &which.To)
-		o.Text("device", &which.Device)
+		if o.Text("device", &which.Device); members.Get("device") != nil && which.Device == "" {
+			o.Fail("device", "must be the ID of a device; omit the field to select all devices")
+		}
 		if to, _ := members.Text("dateTo"); to != "" && !which.To.After(which.From) {
 			o.Fail("dateTo", "it must be later than dateFrom")
 		}

@@ -145,6 +145,8 @@ func TestRotation(t *testing.T) {
 		t.Error(r.body)
 	}
 	w.want(400, "POST", rotate+"?typo=x", "") // would be all
+	w.want(400, "POST", rotate+"?pageSize=100", `{"endpointId":"a","lwm2mPskKey":"cc"}`)
+	w.want(200, "POST", rotate+"?fragmentType=lwm2mEndpoint", "{ }")
 }
 
 // TestUnknownMembers are named in the answer, but for those that answers have themselves.

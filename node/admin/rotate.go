@@ -17,7 +17,11 @@ const atOnce = 16
 // of an endpoint, whose operator brings it the key; with the parameters of an inventory
 // list it is those of a page of devices, each of which gets its key by bootstrap.
 func (s *site) rotateCredentials(w http.ResponseWriter, r *http.Request) (answer, error) {
-	if r.URL.RawQuery != "" {
+	if len(r.URL.Query()) > 0 {
+		if hasContent(r) {
+			return answer{}, backend.Refuse(backend.ErrBadRequest, "No key was rotated, because the request has both a body and "+
+				"query parameters. Name one endpoint in the body, or select devices with query parameters.")
+		}
 		return s.rotateSelected(r)
 	}
 	body, err := readBody(w, r)
@@ -61,7 +65,6 @@ type rotated struct {
 func (s *site) rotateSelected(r *http.Request) (answer, error) {
 	q := parseQuery(r.URL.RawQuery)
 	selection, g := q.selection(), q.paging(platform.MaxPageSize)
-	q.only("query", "q", "type", "owner", "fragmentType", "text", "ids", "pageSize", "currentPage", "cursor", "withTotalPages", "withTotalElements")
 	if q.err != nil {
 		return answer{}, q.err
 	}

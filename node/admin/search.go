@@ -11,6 +11,7 @@ import (
 	"dormouse/codec/platform"
 	"dormouse/codec/words"
 	"dormouse/node/backend"
+	"dormouse/node/internal/groupnames"
 )
 
 // defaultDevicePageSize is the number of devices in a page if the request has no pageSize.
@@ -22,7 +23,7 @@ func (s *site) searchRoutes() []route {
 		{id: "findDevices", method: "GET", path: platform.DevicesPath, serve: need(access.InventoryRead, s.findDevices), scope: filtered,
 			summary: "Find and sort devices with a search filter; by default, late devices come " +
 				"first, followed by the others in order of their next check-in", query: "q pageSize cursor withGroups",
-			parameters: []parameter{valuesParameter, withAttributesParameter}, answer: foundDevicesSchema},
+			parameters: []parameter{valuesParameter, withAttributesParameter, strictParameter}, answer: foundDevicesSchema},
 		{id: "countDevices", method: "GET", path: platform.DevicesPath + "/count", serve: need(access.InventoryRead, s.countDevices), scope: filtered,
 			summary: "Count devices by state, type, firmware, hardware, cell and group", query: "q", answer: deviceCountSchema},
 	})
@@ -34,6 +35,9 @@ var (
 			"device's last known values of these resources. Requires the permission data:read."}
 	withAttributesParameter = parameter{name: "withAttributes", schema: tree{"type": "boolean"},
 		description: "Includes the attributes of each device, such as its address."}
+	strictParameter = parameter{name: "strict", schema: tree{"type": "boolean"},
+		description: "Rejects a search filter that has an invalid term or names a group that does not exist, as a bulk " +
+			"operation does. Use it if you are going to change the devices that are found."}
 	foundDevicesSchema = schemaOf[backend.Found]("FoundDevices", notes{
 		"":              "A page of devices that match a search filter. Fields with unknown values are omitted.",
 		"devices.since": "The time at which the device entered its current state. For a late device, this is when it should have checked in.",
@@ -76,6 +80,9 @@ var (
 func (s *site) findDevices(_ http.ResponseWriter, r *http.Request) (answer, error) {
 	q := parseQuery(r.URL.RawQuery)
 	search := q.permittedSearch(r)
+	if q.bool("strict") && q.err == nil {
+		search, q.err = groupnames.ParseSelection("Correct the filter first: ", q.text("q"))
+	}
 	search.WithValues, search.WithGroups = q.resources("values"), q.bool("withGroups")
 	search.WithAttributes = q.bool("withAttributes")
 	size := q.integer("pageSize", defaultDevicePageSize, 1, math.MaxInt64)

@@ -9,6 +9,8 @@ import (
 	"dormouse/codec/words"
 	"dormouse/node/admin"
 	"dormouse/node/internal/devicedata/alarmrules"
+	"dormouse/node/internal/groupnames"
+	"dormouse/node/internal/services"
 )
 
 // newAlarmRules creates the service that makes each tenant's alarm rules available to the code that processes
@@ -32,6 +34,7 @@ func (a *App) newAlarmRules() serviceEntry {
 	return serviceEntry{
 		Name: "alarm rules", Methods: s, Run: s.Run, Routes: admin.AlarmRuleRoutes(s), ChangeOwner: s.ChangeOwner, ForgetTenant: s.ForgetTenant,
 		RewriteFilters: s.RewriteFilters,
+		Filters:        services.FiltersOf(s.RewriteFilters, groupnames.Stored{Owner: "an alarm rule"}),
 		Records:        records{wire.ClassRuleState: ofOwnership},
 		Caches:         caches{"alarm rules": ofTenant, "counts of alarm rules": ofHint},
 	}

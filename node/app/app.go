@@ -319,6 +319,7 @@ func (a *App) openFleet(Options) error {
 	a.services = a.listServices()
 	a.fleet.OnOwnerChange(a.services.ChangeOwner)
 	a.fleet.OnGroupRename(a.services.RewriteFilters)
+	a.fleet.ProtectFilters(a.services.Filters)
 	a.fleet.SetLimitedViews(a.preferences)
 	a.door.Open(a.shell, a.services.Methods()...)
 	return nil

@@ -9,6 +9,7 @@ import (
 	"dormouse/node/backend"
 	"dormouse/node/bulkops"
 	"dormouse/node/internal/campaigns/campaign"
+	"dormouse/node/internal/groupnames"
 )
 
 // newBulkOperations creates the bulk operation service. It also returns two entries for the node's list of
@@ -36,5 +37,8 @@ func (a *App) newBulkOperations() (s *bulkops.Service, bulk, campaigns serviceEn
 	rewriteFilters := func(ctx context.Context, tenant string, rewrite func(string) string) error {
 		return s.In(tenant).Campaigns().RewriteFilters(ctx, rewrite)
 	}
-	return s, bulk, serviceEntry{Name: "campaigns", Routes: routes, RewriteFilters: rewriteFilters}
+	listFilters := func(_ context.Context, tenant string) ([]groupnames.Stored, error) {
+		return s.In(tenant).Campaigns().Filters()
+	}
+	return s, bulk, serviceEntry{Name: "campaigns", Routes: routes, RewriteFilters: rewriteFilters, Filters: listFilters}
 }

@@ -8,6 +8,7 @@ import (
 	"dormouse/node/admin"
 	"dormouse/node/backend"
 	"dormouse/node/internal/devicedata/geo"
+	"dormouse/node/internal/groupnames"
 	"dormouse/node/internal/grouptable"
 	"dormouse/node/internal/services"
 	"dormouse/node/internal/transport/signposts"
@@ -109,7 +110,7 @@ func (a *App) listServices() serviceList {
 				wire.ClassName:     {Moved: deleted, Removed: deleted, CleanedUp: expires, TenantRemoved: expires},
 				wire.ClassOnce:     ofHint,
 			},
-			Caches: caches{"table of devices": ofDevice, "counts of the overview": ofHint, "parts of files": ofHint},
+			Caches: caches{"table of devices": ofDevice, "counts of the overview": ofHint, "parts of files": ofHint, "index of groups": ofHint},
 		},
 		a.newOperationStore(bulkService),
 		{Name: "columns of the device list", Routes: admin.ResourceRoutes(func(tenant string) backend.ResourceFinder { return a.fleet.In(actors.Stored(tenant)) })},
@@ -134,7 +135,8 @@ func (a *App) listServices() serviceList {
 			Records: records{wire.ClassDecoding: ofOwnership, wire.ClassFields: ofDevice, wire.ClassPayload: ofOwnership},
 			Caches:  caches{"recent calls": {Moved: stays, Removed: stays, CleanedUp: stays, TenantRemoved: deleted}},
 		},
-		{Name: "groups in the filters of decoders", Run: a.followGroupsOfDecoders, RewriteFilters: a.protocols.RewriteFilters},
+		{Name: "groups in the filters of decoders", Run: a.followGroupsOfDecoders, RewriteFilters: a.protocols.RewriteFilters,
+			Filters: services.FiltersOf(a.protocols.RewriteFilters, groupnames.Stored{Owner: "a decoder in a mapping"})},
 		{Name: "alarms about inherited mappings", Run: a.raiseOverdueMappingAlarms},
 		{
 			Name: "measurements, events and alarms", Methods: a.telemetry,

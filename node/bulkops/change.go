@@ -11,6 +11,7 @@ import (
 	"dormouse/node/backend"
 	"dormouse/node/internal/campaigns/campaign"
 	"dormouse/node/internal/campaigns/jobs"
+	"dormouse/node/internal/groupnames"
 	"dormouse/node/owner"
 )
 
@@ -27,6 +28,9 @@ func (s *Service) Create(ctx context.Context, r platform.BulkRequest, by string,
 		return b, err
 	}
 	if err := words.CheckLevel(r.Selection.Filter, s.store.Env.FormatLevel()); err != nil {
+		return b, err
+	}
+	if _, err := groupnames.ParseSelection("filter: ", r.Selection.Filter); err != nil {
 		return b, err
 	}
 	if id := r.Selection.FailedParent; id != 0 {

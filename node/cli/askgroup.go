@@ -137,6 +137,13 @@ func (inv *invocation) findGroup(text string) (managedObject, error) {
 	}
 	switch len(found) {
 	case 0:
+		if _, group, err := inv.loadGroup(text); err == nil { // the text differs in its spaces or its letter case
+			id, err := ids.ParseObject(group.ID)
+			if err != nil {
+				return managedObject{}, fmt.Errorf("the server returned an invalid ID for the group: %w", err)
+			}
+			return inv.fetchObject(id)
+		}
 		return managedObject{}, fmt.Errorf("the group %s does not exist", shown(text))
 	case 1:
 		return found[0], nil

@@ -243,6 +243,9 @@ func (f *Fleet) takeUpload(ctx context.Context, at owner.Here, a *uploadArgs) (m
 	if fresh {
 		m = platform.ManagedObject{ID: o, Created: now}
 	}
+	if isGroupAfter(nil, a.Change) { // it would escape the limits of groups
+		return m, backend.Refuse(backend.ErrUnprocessable, "A file cannot be a device group. Remove the fragment %s.", isGroup)
+	}
 	change, err := f.validateAttributes(a.Change, m.Fragments.Get(attributes.Fragment))
 	if err != nil {
 		return m, err

@@ -25,6 +25,9 @@ const maxDepth = 64
 // DeleteObject removes an object, first what goes with it: a call that ends in between
 // leaves the top, and can be made again.
 func (f *Fleet) DeleteObject(ctx context.Context, id ids.Object, c backend.Cascade) error {
+	if err := f.checkGroupRemoval(ctx, id, c.Children); err != nil {
+		return err
+	}
 	return f.deleteTree(ctx, id, c, maxDepth)
 }
 
@@ -55,6 +58,9 @@ func (f *Fleet) deleteTree(ctx context.Context, id ids.Object, c backend.Cascade
 		return err
 	}
 	f.removeReferences(ctx, lost)
+	if m.Has(isGroup) {
+		f.reportGroup(ctx, id)
+	}
 	return nil
 }
 

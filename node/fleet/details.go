@@ -158,3 +158,18 @@ func (l *searcher) foundAttributes(e *roster.Entry) map[string]string {
 	}
 	return attributes.Set(strings.Clone(string(e.Attributes()))).Map()
 }
+
+// maxDeviceText is the limit in bytes that a device configuration has for the device's name and type.
+const maxDeviceText = 1024
+
+// checkNameAndType rejects a new name or type that is too long for a device configuration, because the device's
+// export could not be imported again. A longer text that the device already has may be sent back unchanged.
+func checkNameAndType(device *platform.ManagedObject, c platform.ObjectChange) error {
+	isTooLong := func(text *string, stored string) bool {
+		return text != nil && *text != stored && len(*text) > maxDeviceText
+	}
+	if isTooLong(c.Name, device.Name) || isTooLong(c.Type, device.Type) {
+		return backend.Refuse(backend.ErrUnprocessable, "The name and the type of a device must not be longer than %d bytes.", maxDeviceText)
+	}
+	return nil
+}

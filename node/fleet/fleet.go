@@ -50,6 +50,8 @@ type common struct {
 	ownerHook services.Hook
 	// rewriteFilters is nil unless OnGroupRename has set it.
 	rewriteFilters services.FilterRewriter
+	// listFilters is nil unless ProtectFilters has set it.
+	listFilters services.FilterLister
 	// limitedViews is nil unless SetLimitedViews has set it.
 	limitedViews LimitedViews
 
@@ -61,7 +63,8 @@ type common struct {
 	overviews listing.Counts[backend.Overview]
 	censuses  listing.Counts[backend.Census]
 
-	groupTrees groupTreeCache
+	groupTrees   groupTreeCache
+	groupIndexes groupIndexes
 
 	limits BinaryLimits
 	parts  binaries.Cache

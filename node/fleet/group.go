@@ -2,19 +2,15 @@ package fleet
 
 import (
 	"context"
-	"encoding/json"
 	"fmt"
-	"net/url"
 	"time"
 
-	"dormouse/codec/filter"
 	"dormouse/codec/ids"
 	"dormouse/codec/platform"
 	"dormouse/codec/provision"
 	"dormouse/node/backend"
 	"dormouse/node/internal/grouptable"
 	"dormouse/node/owner"
-	"dormouse/node/relations"
 )
 
 const (
@@ -30,40 +26,11 @@ const (
 // that there are not yet it makes. Calls at the same time, at whatever nodes, come to the
 // same groups, for the ID of one follows from where it is.
 func (f *Fleet) EnsureGroup(ctx context.Context, path string) (group ids.Object, err error) {
-	names := provision.GroupNames(path)
-	if len(names) == 0 || len(names) > MaxGroupDepth {
-		return 0, backend.Refuse(backend.ErrUnprocessable, "A group path must consist of 1 to %d names separated by slashes, but it is %.80q.", MaxGroupDepth, path)
+	names, err := splitGroupPath(path)
+	if err != nil {
+		return 0, err
 	}
-	for _, name := range names {
-		if group, err = f.groupIn(ctx, group, name); err != nil {
-			return 0, err
-		}
-	}
-	return group, nil
-}
-
-// groupIn is the group of that name in another one, or at the root for 0.
-func (f *Fleet) groupIn(ctx context.Context, parent ids.Object, name string) (ids.Object, error) {
-	if name == "" || len(name) > platform.MaxName {
-		return 0, backend.Refuse(backend.ErrUnprocessable, "A group name must have 1 to %d bytes, but it is %.80q.", platform.MaxName, name)
-	}
-	for place := range groupPlaces {
-		id := f.request().groupID(parent, place, name)
-		m, found, err := f.everybodys().object(id, time.Now())
-		if err != nil {
-			return 0, err
-		}
-		if !found {
-			return f.makeGroup(ctx, parent, name, id)
-		}
-		switch here, err := f.isIn(&m, parent, name); {
-		case err != nil:
-			return 0, err
-		case here:
-			return id, f.join(ctx, parent, id)
-		}
-	}
-	return f.findGroup(ctx, parent, name)
+	return f.ensurePath(ctx, 0, names, true)
 }
 
 // groupID returns one of the IDs that a new group with the given parent and name can get. See groupPlaces.
@@ -90,52 +57,7 @@ func (f *Fleet) join(ctx context.Context, parent, group ids.Object) error {
 	if parent == 0 {
 		return nil
 	}
-	return f.AddChild(ctx, parent, platform.ChildAssets, group)
-}
-
-// makeGroup makes one unless somebody did by hand.
-func (f *Fleet) makeGroup(ctx context.Context, parent ids.Object, name string, id ids.Object) (ids.Object, error) {
-	if there, err := f.findGroup(ctx, parent, name); err != nil || there != 0 {
-		return there, err
-	}
-	kind := grouptable.TopType
-	if parent != 0 {
-		kind = grouptable.SubgroupType
-	}
-	_, err := makeObject.Call(ctx, f, objectArgs{ID: id, Change: platform.ObjectChange{Name: &name, Type: &kind, Fragments: platform.Fragments{{Name: isGroup, Raw: json.RawMessage("{}")}}}})
-	if err != nil {
-		return 0, err
-	}
-	return id, f.join(ctx, parent, id)
-}
-
-// findGroup looks for one that there is, among all that is no device; 0: there is none.
-func (f *Fleet) findGroup(ctx context.Context, parent ids.Object, name string) (ids.Object, error) {
-	for _, spelling := range provision.GroupSpellings(name) {
-		if id, err := f.findGroupSpelled(ctx, parent, spelling); err != nil || id != 0 {
-			return id, err
-		}
-	}
-	return 0, nil
-}
-
-func (f *Fleet) findGroupSpelled(ctx context.Context, parent ids.Object, name string) (ids.Object, error) {
-	query := url.Values{"fragmentType": {isGroup}, "query": {filter.Equal("name", name).String()}}
-	if parent == 0 {
-		query.Set("onlyRoots", "true")
-	}
-	s, err := filter.Language{}.Selection(query)
-	if err != nil {
-		return 0, err
-	}
-	w := walk{view: f.request(), what: s, page: backend.Page{Size: 1}, things: true}
-	if parent != 0 {
-		w.parent = &relations.Link{Relation: platform.AssetParents, Other: parent}
-	}
-	if err := w.inOrderOfIDs(ctx, 0); err != nil || len(w.list.Items) == 0 {
-		return 0, err
-	}
-	return w.list.Items[0].ID, nil
+	return f.addChild(ctx, parent, platform.ChildAssets, group)
 }
 
 var makeObject = owner.New("makeObject", owner.Again, (*Fleet).makeObject)

@@ -2,13 +2,10 @@ package fleet
 
 import (
 	"context"
-	"slices"
 	"strings"
 
 	"dormouse/codec/format"
 	"dormouse/codec/ids"
-	"dormouse/codec/platform"
-	"dormouse/codec/provision"
 	"dormouse/codec/words"
 	"dormouse/node/backend"
 	"dormouse/node/internal/grouptable"
@@ -56,38 +53,33 @@ func (f *Fleet) GroupWithSubgroups(ctx context.Context, group ids.Object) ([]ids
 	return groups.arranged().WithSubgroups(group), nil
 }
 
-// EnsureGroupBelow is like EnsureGroup, but the path begins below a parent group, unless the parent is 0. It checks
-// the whole path and the limit on the number of groups before it creates anything. It implements grouptable.Store.
+// EnsureGroupBelow is like EnsureGroup, but the path begins below a parent group, unless the parent is 0. A name
+// in another letter case is a different group. It implements grouptable.Store.
 func (f *Fleet) EnsureGroupBelow(ctx context.Context, parent ids.Object, path string) (grouptable.Location, error) {
 	var none grouptable.Location
 	if err := format.Require(f.env.FormatLevel(), format.Fifth, "create a device group by its path"); err != nil {
 		return none, err
 	}
-	names := provision.GroupNames(path)
-	isInvalid := func(name string) bool { return name == "" || len(name) > platform.MaxName }
-	if len(names) == 0 || len(names) > MaxGroupDepth || slices.ContainsFunc(names, isInvalid) {
-		return none, backend.Refuse(backend.ErrUnprocessable, "A group path must consist of 1 to %d names, separated "+
-			"by slashes, and each name must have 1 to %d bytes, but the path is %.80q.", MaxGroupDepth, platform.MaxName, path)
-	}
-	groups, err := f.loadGroupTree(ctx)
-	switch {
-	case err != nil:
+	names, err := splitGroupPath(path)
+	if err != nil {
 		return none, err
-	case parent != 0 && groups.lacks(parent):
-		return none, grouptable.NoGroup(parent.String())
-	case len(groups)+len(names) > maxGroups:
-		return none, backend.Refuse(backend.ErrUnprocessable,
-			"The group was not created, because the tenant could exceed its limit of %d groups.", maxGroups)
 	}
 	made := grouptable.Location{Name: names[len(names)-1], Path: strings.Join(names, "/")}
 	if parent != 0 {
-		made.Path = groups.arranged().Locate(parent).Path + "/" + made.Path
-	}
-	group := parent
-	for _, name := range names {
-		if group, err = f.groupIn(ctx, group, name); err != nil {
+		above, err := f.request().newGroupLocator().pathsOf(parent)
+		if err != nil {
 			return none, err
 		}
+		if len(above) == 0 {
+			return none, grouptable.NoGroup(parent.String())
+		}
+		if made.Path = above[0] + "/" + made.Path; strings.Count(made.Path, "/") >= MaxGroupDepth {
+			return none, backend.Refuse(backend.ErrUnprocessable, "The group was not created, because its path would have more than %d names.", MaxGroupDepth)
+		}
+	}
+	group, err := f.ensurePath(ctx, parent, names, false)
+	if err != nil {
+		return none, err
 	}
 	made.ID = group.String()
 	return made, nil

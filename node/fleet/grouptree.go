@@ -2,8 +2,6 @@ package fleet
 
 import (
 	"context"
-	"maps"
-	"math"
 	"net/url"
 	"slices"
 
@@ -15,17 +13,10 @@ import (
 	"dormouse/node/internal/groupnames"
 )
 
-// maxGroups is the maximum number of device groups that are loaded for one tenant. A tenant with more groups
-// cannot search or count devices by group.
-const maxGroups = 10_000
-
 // groupTree holds the device groups of a tenant by ID.
 type groupTree map[ids.Object]groupNode
 
-type groupNode struct {
-	Name    string       `json:"name"`
-	Parents []ids.Object `json:"parents,omitempty"`
-}
+type groupNode = groupnames.Group
 
 func (t groupTree) lacks(id ids.Object) bool {
 	_, known := t[id]
@@ -58,31 +49,6 @@ func (t groupTree) distinctNames(groups []ids.Object) (names []string) {
 	return slices.Compact(names)
 }
 
-// matchGroups returns the sorted IDs of the device groups that the search value v selects, and of all their
-// subgroups. Groups are normally matched by name. A non-empty argument pinned holds the IDs to which the name
-// was resolved earlier, and those IDs replace the name. If v contains a wildcard, both the IDs and the groups
-// that match by name are selected.
-func (t groupTree) matchGroups(v *words.Value, pinned []ids.Object) []ids.Object {
-	matched := map[ids.Object]bool{}
-	for _, id := range pinned {
-		matched[id] = true
-	}
-	byName := len(pinned) == 0 || v.Open
-	isMatched := func(id ids.Object) bool { return matched[id] }
-	for grown := true; grown; { // each pass reaches at least one more level of subgroups
-		grown = false
-		for id, group := range t {
-			if matched[id] {
-				continue
-			}
-			if byName && groupnames.Matches(v, id, group.Name) || slices.ContainsFunc(group.Parents, isMatched) {
-				matched[id], grown = true, true
-			}
-		}
-	}
-	return slices.Sorted(maps.Keys(matched))
-}
-
 // resolveGroups returns the group IDs for each group that a search names. If withTree is true, it also
 // returns the whole group tree, which is needed to count devices per group or to show their groups.
 func (f *Fleet) resolveGroups(ctx context.Context, s *words.Search, withTree bool) (words.Groups, groupTree, error) {
@@ -94,24 +60,11 @@ func (f *Fleet) resolveGroups(ctx context.Context, s *words.Search, withTree boo
 	if err != nil || !named {
 		return nil, t, err
 	}
-	groups, err := t.resolve(s)
+	groups, err := groupnames.Tree(t).Resolve(s, f.env.FormatLevel())
 	if !withTree {
 		t = nil
 	}
 	return groups, t, err
-}
-
-// resolve returns the group IDs for each group that a search names.
-func (t groupTree) resolve(s *words.Search) (words.Groups, error) {
-	groups := words.Groups{}
-	for _, v := range s.GroupValues() {
-		pinned := s.Pinned[v.Name()]
-		if slices.ContainsFunc(pinned, t.lacks) {
-			return nil, backend.Refuse(backend.ErrUnprocessable, "The group %.100q no longer exists.", v.Text)
-		}
-		groups[v.Name()] = t.matchGroups(&v, pinned)
-	}
-	return groups, nil
 }
 
 // treeFor loads the tenant's group tree if any of the searches filters by group, and returns nil
@@ -130,9 +83,15 @@ func (f *Fleet) ResolveGroups(ctx context.Context, searches ...words.Search) ([]
 	t, err := f.treeFor(ctx, searches...)
 	all := make([]words.Groups, len(searches))
 	for i := 0; i < len(all) && err == nil; i++ {
-		all[i], err = t.resolve(&searches[i])
+		all[i], err = groupnames.Tree(t).Resolve(&searches[i], f.env.FormatLevel())
 	}
 	return all, err
+}
+
+// GroupTree returns the names and parents of all groups of the tenant.
+func (f *Fleet) GroupTree(ctx context.Context) (groupnames.Tree, error) {
+	t, err := f.loadGroupTree(ctx)
+	return groupnames.Tree(t), err
 }
 
 // GroupNames returns the names of all groups of the tenant.
@@ -149,8 +108,8 @@ func (t groupTree) names() map[ids.Object]string {
 	return names
 }
 
-// loadGroupTree reads all of the tenant's groups, page by page. It returns backend.ErrUnprocessable if
-// there are more than maxGroups. A Fleet that is narrowed to a scope gets only the groups of that scope.
+// loadGroupTree reads all of the tenant's groups, page by page. A Fleet that is narrowed to a scope
+// gets only the groups of that scope.
 func (f *Fleet) loadGroupTree(ctx context.Context) (groupTree, error) {
 	if f.scope != nil {
 		return f.scopedGroupTree(ctx)
@@ -161,16 +120,13 @@ func (f *Fleet) loadGroupTree(ctx context.Context) (groupTree, error) {
 	}
 	v := f.request()
 	v.skipsChildren = true
-	groups, err := v.listNonDeviceObjects(ctx, s, maxGroups)
+	groups, err := v.listNonDeviceObjects(ctx, s)
 	if err != nil {
 		return nil, err
 	}
-	if len(groups) > maxGroups {
-		return nil, backend.Refuse(backend.ErrUnprocessable, "Devices cannot be searched or counted by group, because the tenant has more than %d groups.", maxGroups)
-	}
 	tree := groupTree{}
 	for _, m := range groups {
-		tree[m.ID] = groupNode{m.Name, parentGroupIDs(&m)}
+		tree[m.ID] = groupNode{Name: m.Name, Parents: parentGroupIDs(&m)}
 	}
 	return tree, nil
 }
@@ -180,7 +136,7 @@ func (f *Fleet) loadGroupTree(ctx context.Context) (groupTree, error) {
 func (f *Fleet) GroupMembers(ctx context.Context, group ids.Object) (devices []ids.Object, others []platform.ManagedObject, err error) {
 	s, err := filter.Language{Groups: true}.Selection(url.Values{"query": {"bygroupid(" + group.String() + ")"}})
 	if err == nil {
-		others, err = f.request().listNonDeviceObjects(ctx, s, math.MaxInt)
+		others, err = f.request().listNonDeviceObjects(ctx, s)
 	}
 	if err != nil {
 		return nil, nil, err
@@ -193,13 +149,12 @@ func (f *Fleet) GroupMembers(ctx context.Context, group ids.Object) (devices []i
 	return slices.DeleteFunc(devices, func(id ids.Object) bool { return isOther[id] }), others, err
 }
 
-// listNonDeviceObjects returns the managed objects that match s and are not LwM2M devices. It stops reading once
-// it has more than limit objects.
-func (v view) listNonDeviceObjects(ctx context.Context, s filter.Selection, limit int) (all []platform.ManagedObject, err error) {
+// listNonDeviceObjects returns the managed objects that match s and are not LwM2M devices.
+func (v view) listNonDeviceObjects(ctx context.Context, s filter.Selection) (all []platform.ManagedObject, err error) {
 	for lastID := ids.Object(0); ; lastID = all[len(all)-1].ID {
 		w := walk{view: v, what: s, page: backend.Page{Size: platform.MaxPageSize}, things: true}
 		err := w.inOrderOfIDs(ctx, lastID)
-		if all = append(all, w.list.Items...); err != nil || len(all) > limit || w.list.Cursor == "" {
+		if all = append(all, w.list.Items...); err != nil || w.list.Cursor == "" {
 			return all, err
 		}
 	}

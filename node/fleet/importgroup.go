@@ -60,7 +60,11 @@ func (l *groupLocator) place(device ids.Object, imported string) (p placement, e
 	if p.all, err = l.memberships(device); err != nil || len(p.all) == 0 {
 		return p, err
 	}
-	at := slices.IndexFunc(p.all, func(m membership) bool { return provision.SamePath(m.path, imported) })
+	spelled, err := l.spelling(p, imported)
+	if err != nil {
+		return p, err
+	}
+	at := slices.IndexFunc(p.all, func(m membership) bool { return provision.SamePath(m.path, spelled) })
 	if at < 0 && imported != "" {
 		var created []ids.Object
 		created, err = l.createdAt(imported)
@@ -68,6 +72,23 @@ func (l *groupLocator) place(device ids.Object, imported string) (p placement, e
 	}
 	p.shown, p.isImported = p.all[max(at, 0)], at >= 0
 	return p, err
+}
+
+// spelling returns the path of one of a device's groups if the given path differs from it only in letter case,
+// because an import treats the two as one group. It returns the given path if a group was created at exactly that path.
+func (l *groupLocator) spelling(p placement, path string) (string, error) {
+	wanted := strings.Join(provision.GroupNames(path), "/")
+	at := slices.IndexFunc(p.all, func(m membership) bool { return strings.EqualFold(m.path, wanted) })
+	if at < 0 || slices.ContainsFunc(p.all, func(m membership) bool { return m.path == wanted }) {
+		return path, nil
+	}
+	created, err := l.createdAt(path)
+	for _, id := range created {
+		if paths, err := l.pathsOf(id); err != nil || slices.Contains(paths, wanted) {
+			return path, err
+		}
+	}
+	return p.all[at].path, err
 }
 
 // memberships returns the groups directly above an object, sorted by path.

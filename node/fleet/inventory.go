@@ -61,7 +61,11 @@ func (v view) other(id ids.Object) (m platform.ManagedObject, found bool, err er
 
 // CreateObject makes an object that is no device: devices come by registering.
 func (f *Fleet) CreateObject(ctx context.Context, c platform.ObjectChange, once backend.IdempotencyKey) (platform.ManagedObject, error) {
-	return createObject.Call(ctx, f, createObjectArgs{f.home(once), c, once})
+	object := createObjectArgs{f.home(once), c, once}
+	if isGroupAfter(nil, c) {
+		return createGroup(ctx, f, newGroupArgs{f.coordinator(), object})
+	}
+	return createObject.Call(ctx, f, object)
 }
 
 type createObjectArgs struct {
@@ -170,11 +174,11 @@ var updateObject = owner.New("updateObject", owner.Again, (*Fleet).updateObject)
 
 // UpdateObject merges a change.
 func (f *Fleet) UpdateObject(ctx context.Context, id ids.Object, c platform.ObjectChange) (platform.ManagedObject, error) {
-	switch rename, err := f.plannedRename(ctx, id, c); {
+	switch ofGroup, err := f.changesGroup(id, c); {
 	case err != nil:
 		return platform.ManagedObject{}, err
-	case rename != nil:
-		return f.renameGroup(ctx, rename, c)
+	case ofGroup:
+		return changeGroup(ctx, f, groupArgs{f.coordinator(), id, c})
 	}
 	return updateObject.Call(ctx, f, objectArgs{ID: id, Change: c})
 }
@@ -189,6 +193,9 @@ func (f *Fleet) updateObject(ctx context.Context, at owner.Here, a *objectArgs) 
 	}
 	if !found {
 		device, err := f.Object(ctx, id)
+		if err == nil {
+			err = checkNameAndType(&device, c)
+		}
 		if err == nil {
 			c, err = f.validateAttributes(c, device.Fragments.Get(attributes.Fragment))
 		}

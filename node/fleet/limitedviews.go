@@ -2,12 +2,8 @@ package fleet
 
 import (
 	"context"
-	"slices"
-	"sync"
 
 	"dormouse/actors/access"
-	"dormouse/codec/ids"
-	"dormouse/codec/words"
 	"dormouse/node/internal/groupnames"
 )
 
@@ -25,30 +21,19 @@ func (f *Fleet) SetLimitedViews(views LimitedViews) { f.limitedViews = views }
 
 // renameInLimitedViews updates the saved views of limited users after a group has been renamed. Each view is
 // rewritten as if the tenant had only the groups of its owner, so the result reveals nothing about other groups.
-func (f *Fleet) renameInLimitedViews(ctx context.Context, r groupnames.Rename) error {
+func (f *Fleet) renameInLimitedViews(ctx context.Context, r *groupnames.Rename) error {
 	if f.limitedViews == nil {
 		return nil
 	}
-	// A cached tree could still contain a group that has just been moved out of a scope.
-	loadTree := sync.OnceValues(func() (groupTree, error) { return f.loadGroupTree(ctx) })
 	return f.limitedViews.RewriteLimitedViews(ctx, f.whose.tenant, func(assigned access.DeviceScope) (func(string) string, error) {
 		roots, err := f.existingGroups(assigned)
 		if err != nil || len(roots) == 0 {
 			return nil, err
 		}
-		tree, err := loadTree()
-		if err != nil {
-			return nil, err
-		}
-		visible := tree.matchGroups(&words.Value{}, roots)
-		if !slices.Contains(visible, r.Group) {
+		inScope := r.Within(roots)
+		if inScope == nil {
 			return nil, nil
 		}
-		inScope := r
-		inScope.Names = make(map[ids.Object]string, len(visible))
-		for _, id := range visible {
-			inScope.Names[id] = tree[id].Name
-		}
-		return inScope.Finish, nil
+		return func(filter string) string { return inScope.Finish(inScope.PrepareView(filter)) }, nil
 	})
 }

@@ -22,11 +22,16 @@ func (f *Fleet) Differences(line *provision.Device) (columns []string, err error
 		return nil, err
 	}
 	if line.Path != "" {
-		p, err := f.request().newGroupLocator().place(id, stored.Path)
+		locator := f.request().newGroupLocator()
+		p, err := locator.place(id, stored.Path)
 		if err != nil {
 			return nil, err
 		}
-		if stored.Path = ""; p.isAt(line.Path) {
+		path, err := locator.spelling(p, line.Path)
+		if err != nil {
+			return nil, err
+		}
+		if stored.Path = ""; p.isAt(path) {
 			stored.Path = line.Path
 		}
 	}

@@ -19,6 +19,10 @@ import (
 // look whether that closed a circle or the parent went meanwhile. Of two calls that
 // close one together at least one sees what the other wrote.
 func (f *Fleet) AddChild(ctx context.Context, parent ids.Object, r platform.Relation, child ids.Object) error {
+	return f.changeParent(ctx, parent, r, child, true, func() error { return f.addChild(ctx, parent, r, child) })
+}
+
+func (f *Fleet) addChild(ctx context.Context, parent ids.Object, r platform.Relation, child ids.Object) error {
 	up := relations.Link{Object: child, Relation: r.Reverse(), Other: parent}
 	if err := f.noCircle(parent, child); err != nil {
 		return err
@@ -46,7 +50,7 @@ func (f *Fleet) AddChild(ctx context.Context, parent ids.Object, r platform.Rela
 		}
 	}
 	if errors.Is(err, backend.ErrConflict) || errors.Is(err, backend.ErrNotFound) {
-		return errors.Join(err, f.RemoveChild(ctx, parent, r, child))
+		return errors.Join(err, f.removeChild(ctx, parent, r, child))
 	}
 	return err
 }
@@ -67,6 +71,10 @@ func (f *Fleet) noCircle(parent, child ids.Object) error {
 
 // RemoveChild implements backend.Relations.
 func (f *Fleet) RemoveChild(ctx context.Context, parent ids.Object, r platform.Relation, child ids.Object) error {
+	return f.changeParent(ctx, parent, r, child, false, func() error { return f.removeChild(ctx, parent, r, child) })
+}
+
+func (f *Fleet) removeChild(ctx context.Context, parent ids.Object, r platform.Relation, child ids.Object) error {
 	up := relations.Link{Object: child, Relation: r.Reverse(), Other: parent}
 	before, err := f.request().graph().Stamp(up)
 	if err == nil {

@@ -14,7 +14,7 @@ import (
 	"dormouse/codec/ids"
 	"dormouse/codec/platform"
 	"dormouse/codec/wire"
-	"dormouse/codec/words"
+	"dormouse/node/internal/groupnames"
 	"dormouse/node/internal/scope"
 	"dormouse/node/relations"
 	"dormouse/node/roster"
@@ -53,7 +53,7 @@ func (f *Fleet) ResolveScope(ctx context.Context, assigned access.DeviceScope) (
 	if err != nil {
 		return nil, err
 	}
-	return scope.New(tree.matchGroups(&words.Value{}, roots)), nil
+	return scope.New(groupnames.Tree(tree).WithSubgroups(roots)), nil
 }
 
 // existingGroups returns those of a user's assigned groups that have not been deleted since they were assigned.

@@ -22,8 +22,9 @@ func (s *Service) ResolveGroupsWith(resolve ResolveGroups) { s.resolveGroups = r
 
 // resolveGroupsOf resolves the group names in the device filters of a mapping, and stores the group IDs
 // in m.Groups.
-func (s *Service) resolveGroupsOf(ctx context.Context, tenant string, m *protocol.Mapping) (err error) {
+func (s *Service) resolveGroupsOf(ctx context.Context, tenant string, m *protocol.Mapping, purpose words.Purpose) (err error) {
 	if terms := m.GroupTerms(); len(terms.Words) > 0 && s.resolveGroups != nil {
+		terms.Purpose = purpose
 		m.Groups, err = s.resolveGroups(ctx, access.Stored(tenant), terms)
 	}
 	return err
@@ -58,7 +59,7 @@ func (s *Service) RewriteFilters(ctx context.Context, tenant string, rewrite fun
 				a.Filter = rewrite(a.Filter)
 			}
 		}
-		if err := s.resolveGroupsOf(ctx, access.Named(tenant), &m); err != nil {
+		if err := s.resolveGroupsOf(ctx, access.Named(tenant), &m, words.ToShow); err != nil {
 			return err
 		}
 		for group, found := range m.Groups {

@@ -14,7 +14,9 @@ import (
 	"dormouse/codec/lwm2m"
 	"dormouse/codec/model"
 	"dormouse/codec/protocol"
+	"dormouse/codec/words"
 	"dormouse/node/backend"
+	"dormouse/node/internal/groupnames"
 	"dormouse/node/system"
 )
 
@@ -205,7 +207,12 @@ func (s *Service) Map(ctx context.Context, by *access.Principal, object uint16, 
 			return m, err
 		}
 	}
-	if err := s.resolveGroupsOf(ctx, by.Tenant, &m); err != nil {
+	for _, a := range m.Actions {
+		if _, err := groupnames.ParseSelection("filter: ", a.Filter); err != nil {
+			return m, err
+		}
+	}
+	if err := s.resolveGroupsOf(ctx, by.Tenant, &m, words.ToStore); err != nil {
 		return m, err
 	}
 	return m, s.defineMapping(ctx, by, object, resource, mappings.Storing(name, mapping{m}, 0))

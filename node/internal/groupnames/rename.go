@@ -1,76 +1,167 @@
-// Package groupnames keeps stored device filters correct when a group is renamed. It only computes
-// texts: node/fleet drives a rename, and each service rewrites the filters that it stores.
-//
-// A filter names a group by its name, and the group and the filter are committed separately. So a rename
-// has three steps, and the filter matches the group's devices before and after each of them:
-//
-//	group:Harbour             before
-//	group:Harbour,Docks       Rename.Prepare has added the new name; then the group is renamed
-//	group:Docks               Rename.Finish has removed the old name
-//
-// Nodes of earlier releases understand all three filters.
 package groupnames
 
 import (
 	"slices"
+	"strings"
+
+	"golang.org/x/text/unicode/norm"
 
 	"dormouse/codec/format"
 	"dormouse/codec/ids"
 	"dormouse/codec/provision"
 	"dormouse/codec/words"
+	"dormouse/node/backend"
 )
 
-// Matches reports whether v, a value of the search term "group:", selects the device group with the given ID
-// and name. The value can match either of the two.
-func Matches(v *words.Value, id ids.Object, name string) bool {
-	return v.GroupID() == id || slices.ContainsFunc(provision.GroupSpellings(name), v.Like)
-}
-
-// Rename describes the renaming of one device group, and rewrites device filters to match.
+// Rename rewrites device filters, so that renaming one group does not change what they select.
+//
+// The group and the filters are committed separately. A rename therefore has three steps, and a filter selects the
+// same groups before and after each of them. If Harbour is renamed to Docks, and group 8 is also called Docks:
+//
+//	group:Harbour           group:Docks    before
+//	group:Harbour,id:7      groupid:8      after Prepare; then the group is renamed
+//	groupid:7               groupid:8      after Finish
+//
+// A filter gets the new name instead of an ID whenever that name is unambiguous.
 type Rename struct {
-	Group    ids.Object
-	Old, New string
-	Names    map[ids.Object]string // the names of all groups of the tenant; the entry for Group is ignored
-	Level    format.Level          // the cluster's current format level
+	group         ids.Object
+	before, after matcher
+	level         format.Level
 }
 
-// Prepare adds the group's new name to each term of a device filter that selects the group by its old
-// name, so that the filter matches both before and after the rename. It returns the filter unchanged if
-// the result would exceed the limits for filters.
-func (r *Rename) Prepare(filter string) string {
-	return words.EditGroups(filter, r.addNewName)
+// NewRename describes the renaming of one of the groups of a tree, whose name in that tree is ignored. The argument
+// level is the cluster's format level. The result must not be used concurrently.
+func NewRename(t Tree, group ids.Object, oldName, newName string, level format.Level) *Rename {
+	named := func(name string) matcher {
+		return matcher{t.With(group, Group{name, t[group].Parents}), words.Groups{}}
+	}
+	return &Rename{group, named(oldName), named(newName), level}
 }
 
-// Finish rewrites a device filter after the group has been renamed. It adds the new name like Prepare,
-// and removes the old name unless another group also has that name. Wildcard patterns are kept.
+// Within returns the same rename as a user sees it who is limited to the given groups and their subgroups. It
+// returns nil if that user cannot see the renamed group.
+func (r *Rename) Within(assigned []ids.Object) *Rename {
+	visible := Tree{}
+	for _, id := range r.before.WithSubgroups(assigned) {
+		visible[id] = r.before.Tree[id]
+	}
+	if !visible.Has(r.group) {
+		return nil
+	}
+	return NewRename(visible, r.group, visible[r.group].Name, r.after.Tree[r.group].Name, r.level)
+}
+
+// matcher is a tree that remembers its matches, because many filters have the same values.
+type matcher struct {
+	Tree
+	known words.Groups
+}
+
+// all returns the groups that any of the values refers to.
+func (m matcher) all(values ...words.Value) (groups []ids.Object) {
+	for _, v := range values {
+		if _, isKnown := m.known[v.Name()]; !isKnown {
+			m.known[v.Name()] = m.Match(&v)
+		}
+		groups = append(groups, m.known[v.Name()]...)
+	}
+	return groups
+}
+
+// Prepare rewrites a filter so that it selects the same groups before and after the rename. Check tells whether
+// that is possible. Repeating Prepare changes nothing.
+func (r *Rename) Prepare(filter string) string { return r.prepare(filter, false) }
+
+// PrepareView is like Prepare for the filter of a saved view, which cannot prevent a rename. It also replaces a
+// pattern that the new name would match by the groups that the pattern matches now.
+func (r *Rename) PrepareView(filter string) string { return r.prepare(filter, true) }
+
+func (r *Rename) prepare(filter string, replacesPatterns bool) string {
+	return words.EditGroups(filter, func(values []words.Value) (kept []words.Value) {
+		meant := r.before.all(values...)
+		for _, v := range values {
+			own, gains := r.before.all(v), len(without(r.after.all(v), meant)) > 0
+			if gains && len(own) > 0 && (!v.Open || replacesPatterns) && r.level >= format.Fifth {
+				kept = append(kept, byID(own)...)
+			} else {
+				kept = append(kept, v)
+			}
+		}
+		return r.addNewNames(kept)
+	})
+}
+
+// Finish rewrites a filter after the group has been renamed. It adds the new name like Prepare, and removes the
+// names and paths that no longer exist. Repeating Finish changes nothing.
 func (r *Rename) Finish(filter string) string {
 	return words.EditGroups(filter, func(values []words.Value) []words.Value {
-		return slices.DeleteFunc(r.addNewName(values), func(v words.Value) bool {
-			return !v.Open && r.selectsBefore(v) && !r.selectsAfter(v) && !r.selectsAnother(v)
+		return slices.DeleteFunc(r.addNewNames(values), func(v words.Value) bool {
+			own := r.before.all(v)
+			awaitsNewGroups := v.Open && slices.Contains(own, r.group)
+			return len(own) > 0 && len(r.after.all(v)) == 0 && !awaitsNewGroups
 		})
 	})
 }
 
-func (r *Rename) addNewName(values []words.Value) []words.Value {
-	if !slices.ContainsFunc(values, r.selectsBefore) || slices.ContainsFunc(values, r.selectsAfter) {
-		return values
-	}
-	added := words.Value{Text: provision.GroupName(r.New)}
-	if r.selectsAnother(added) && r.Level >= format.Fifth { // the new name would also select another group, so use the ID
-		added = words.GroupByID(r.Group)
-	}
-	return append(values, added)
-}
-
-func (r *Rename) selectsBefore(v words.Value) bool { return Matches(&v, r.Group, r.Old) }
-
-func (r *Rename) selectsAfter(v words.Value) bool { return Matches(&v, r.Group, r.New) }
-
-func (r *Rename) selectsAnother(v words.Value) bool {
-	for id, name := range r.Names {
-		if id != r.Group && Matches(&v, id, name) {
-			return true
+// addNewNames extends the values of one term, so that the term loses no group through the rename.
+func (r *Rename) addNewNames(values []words.Value) []words.Value {
+	meant := r.before.all(values...)
+	for _, v := range values {
+		lost := without(r.before.all(v), r.after.all(values...))
+		if len(lost) == 0 {
+			continue
+		}
+		spellings := r.newSpellings(v)
+		at := slices.IndexFunc(spellings, func(s words.Value) bool {
+			isExact := len(without(append(r.before.all(s), r.after.all(s)...), meant)) == 0
+			return len(without(lost, r.after.all(s))) == 0 && (isExact || r.level < format.Fifth) // IDs need level 5
+		})
+		if at >= 0 {
+			values = append(values, spellings[at])
+		} else {
+			values = append(values, byID(lost)...)
 		}
 	}
-	return false
+	return values
+}
+
+// newSpellings returns the values that could replace v: a path with the new name at each position, and that name.
+func (r *Rename) newSpellings(v words.Value) (spellings []words.Value) {
+	name := provision.GroupName(r.after.Tree[r.group].Name)
+	if r.level < format.Sixth { // older nodes compare spaces literally
+		name = norm.NFC.String(strings.TrimSpace(r.after.Tree[r.group].Name))
+	}
+	parts := strings.Split(v.Text, "/")
+	for i := range parts {
+		path := slices.Replace(slices.Clone(parts), i, i+1, name)
+		spellings = append(spellings, words.Value{Text: strings.Join(path, "/"), Open: v.Open && i < len(parts)-1})
+	}
+	return append(spellings, words.Value{Text: name})
+}
+
+// Check returns backend.ErrConflict if the rename would change what a stored filter selects in spite of Prepare.
+// That happens if the new name matches a pattern or a name that no group has, or if the filter would be too long.
+func (r *Rename) Check(f Stored) error {
+	prepared := f
+	if f.Pinned == nil {
+		prepared.Text = r.Prepare(f.Text)
+	}
+	selection := func(m matcher, w words.Word) (groups []ids.Object) {
+		for _, v := range w.Values {
+			if groups = append(groups, f.Pinned[v.Name()]...); v.Open || len(f.Pinned[v.Name()]) == 0 {
+				groups = append(groups, m.all(v)...)
+			}
+		}
+		return m.WithSubgroups(groups)
+	}
+	terms := prepared.terms()
+	for i, w := range f.terms() {
+		meant := selection(r.before, w)
+		if !slices.Equal(meant, selection(r.before, terms[i])) || !slices.Equal(meant, selection(r.after, terms[i])) {
+			return backend.Refuse(backend.ErrConflict, "The group was not renamed, because the term %.200s in the filter of %s "+
+				"would then select other devices. Choose another name, or change that filter first. If the term is meant "+
+				"to cover this group, add the value id:%s to it.", termText(w), f.Owner, r.group)
+		}
+	}
+	return nil
 }

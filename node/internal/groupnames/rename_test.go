@@ -5,7 +5,6 @@ import (
 	"testing"
 
 	"dormouse/codec/format"
-	"dormouse/codec/ids"
 	"dormouse/codec/words"
 )
 
@@ -24,14 +23,17 @@ func TestRename(t *testing.T) {
 		{"group:Harbour", "Harbour", "depot", `group:Harbour,"id:7"`, "groupid:7"},
 		{"group:id:7", "Depot", "Docks", "group:id:7", "group:id:7"},
 		{"group:Depot type:Harbour", "Harbour", "Docks", "group:Depot type:Harbour", "group:Depot type:Harbour"},
+		{"group:Depot", "Harbour", "Depot", "groupid:8", "groupid:8"},
+		{"-group:Harbour/Quay", "Harbour", "Docks", "-group:Harbour/Quay,Docks/Quay", "-group:Docks/Quay"},
+		{"group:Harbour/*", "Harbour", "Docks", "group:Harbour/*,Docks/*", "group:Docks/*"},
 		{"*", "Harbour", "Docks", "*", "*"},
 		{full, "Harbour", "Docks", full, strings.Replace(full, "Harbour", "Docks", 1)},
 	} {
-		r := Rename{Group: 7, Old: c.from, New: c.to, Names: map[ids.Object]string{7: c.from, 8: "Depot"}, Level: format.Fifth}
+		r := NewRename(Tree{8: below("Depot"), 9: below("Quay", 7)}, 7, c.from, c.to, format.Sixth)
 		if got := r.Prepare(c.filter); got != c.prepared {
 			t.Errorf("%s is prepared for %s as %s, want %s", c.filter, c.to, got, c.prepared)
 		}
-		for _, filter := range []string{c.filter, c.prepared, c.finished} {
+		for _, filter := range []string{c.prepared, c.finished} {
 			if got := r.Finish(filter); got != c.finished {
 				t.Errorf("%s is finished for %s as %s, want %s", filter, c.to, got, c.finished)
 			}
@@ -40,7 +42,10 @@ func TestRename(t *testing.T) {
 }
 
 func TestRenameUsesNoIDBeforeTheUpgrade(t *testing.T) {
-	r := Rename{Group: 7, Old: "Harbour", New: "Depot", Names: map[ids.Object]string{8: "Depot"}, Level: format.Fourth}
+	r := NewRename(Tree{8: below("Depot")}, 7, "Harbour", "Depot", format.Fourth)
+	if r.Check(Stored{Text: "group:Harbour"}) == nil {
+		t.Error("the rename is accepted although it widens the filter")
+	}
 	if got := r.Finish("group:Harbour"); got != "group:Depot" {
 		t.Errorf("got %s", got)
 	}

@@ -11,9 +11,9 @@ import (
 	"dormouse/codec/words"
 )
 
-// maxPathNames is the maximum number of names in a row's path. The path of a group that is nested more deeply
+// MaxPathNames is the maximum number of names in a row's path. The path of a group that is nested more deeply
 // begins with an ellipsis.
-const maxPathNames = 16
+const MaxPathNames = 16
 
 // Group is a device group as it is stored.
 type Group struct {
@@ -182,7 +182,7 @@ func (t *Tree) Locate(id ids.Object) Location { return t.location(t.placeOf(id))
 func (t *Tree) location(p *place) Location {
 	l := Location{ID: p.id.String(), Name: t.groups[p.id].Name}
 	var names []string
-	for ; p != nil && len(names) < maxPathNames; p = p.above {
+	for ; p != nil && len(names) < MaxPathNames; p = p.above {
 		names = append(names, t.groups[p.id].Name)
 	}
 	if p != nil {

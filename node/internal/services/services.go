@@ -14,6 +14,7 @@ import (
 	"dormouse/actors/history"
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
+	"dormouse/node/internal/groupnames"
 	"dormouse/node/owner"
 )
 
@@ -42,6 +43,9 @@ type Service[R any] struct {
 	// RewriteFilters must be set by every service that stores device filters, so that its filters are
 	// updated when a group is renamed.
 	RewriteFilters FilterRewriter
+	// Filters must be set by every service that applies stored device filters without a person's review. A group
+	// cannot be renamed or removed in a way that would silently change what these filters select.
+	Filters FilterLister
 	// RemoveTenant deletes the service's data of a tenant from all shards, once the tenant has no
 	// managed objects left. It must be idempotent. tenant is in its stored form (see access.Stored).
 	RemoveTenant func(ctx context.Context, tenant string) error
@@ -138,6 +142,38 @@ func both(first, second Write) Write {
 		}
 		return second(now, r, b)
 	}
+}
+
+// FilterLister is a function that returns the device search filters that a service has stored for a tenant. The
+// tenant name is in its stored form (see access.Stored).
+type FilterLister func(ctx context.Context, tenant string) ([]groupnames.Stored, error)
+
+// FiltersOf returns a FilterLister for the filters that a FilterRewriter visits. The argument kind describes them.
+func FiltersOf(visit FilterRewriter, kind groupnames.Stored) FilterLister {
+	return func(ctx context.Context, tenant string) (all []groupnames.Stored, err error) {
+		err = visit(ctx, tenant, func(filter string) string {
+			one := kind
+			one.Text = filter
+			all = append(all, one)
+			return filter
+		})
+		return all, err
+	}
+}
+
+// Filters returns a tenant's stored device filters in all services.
+func (l List[R]) Filters(ctx context.Context, tenant string) (all []groupnames.Stored, err error) {
+	for i := range l {
+		if l[i].Filters == nil {
+			continue
+		}
+		filters, err := l[i].Filters(ctx, tenant)
+		if err != nil {
+			return nil, fmt.Errorf("cannot read the filters of %s: %w", l[i].Name, err)
+		}
+		all = append(all, filters...)
+	}
+	return all, nil
 }
 
 // rewriteTries is the maximum number of attempts to rewrite a service's device filters. An attempt

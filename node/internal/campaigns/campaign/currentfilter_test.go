@@ -5,11 +5,12 @@ import (
 
 	"dormouse/codec/format"
 	"dormouse/codec/words"
+	"dormouse/node/internal/groupnames"
 )
 
 // A retry copies the filters of its parent, whose groups may have been renamed since its start.
 func TestCurrentFilter(t *testing.T) {
-	names := GroupNames{1: "Clinic", 2: "Hospital", 3: "Harbour"}
+	names := groupnames.Flat(GroupNames{1: "Clinic", 2: "Hospital", 3: "Harbour"})
 	for _, c := range []struct {
 		filter string
 		pinned words.Groups

@@ -1,6 +1,7 @@
 package campaign
 
 import (
+	"cmp"
 	"strings"
 
 	"dormouse/codec/platform"
@@ -38,7 +39,8 @@ func checkFilter(member, text string) error {
 		_, sentence := backend.Judge(err)
 		return backend.Refuse(backend.ErrUnprocessable, "%s: %s", member, strings.TrimPrefix(sentence, "filter: "))
 	}
-	if err := search.CheckFreeWords(text); err != nil {
+	_, err = words.ParseSelection(text)
+	if err := cmp.Or(search.CheckFreeWords(text), err); err != nil {
 		return invalid(member, "%v", err)
 	}
 	return nil

@@ -53,29 +53,8 @@ func (p Pins) Searches(filters []string) (searches []words.Search, err error) {
 // CurrentFilter updates the group names in a campaign's search filter after groups have been renamed. It
 // identifies the groups by the IDs that p records for the filter, and takes their current names from the
 // argument all.
-func (p Pins) CurrentFilter(filter string, all GroupNames, level format.Level) string {
-	search, _ := p.Search(filter) // the plan has already been validated
-	for _, v := range search.GroupValues() {
-		for _, id := range search.Pinned[v.Name()] {
-			if name, exists := all[id]; exists {
-				rename := groupnames.Rename{Group: id, Old: v.Text, New: name, Names: all, Level: level}
-				filter = rename.Prepare(filter)
-			}
-		}
-	}
-	return words.EditGroups(filter, func(values []words.Value) []words.Value {
-		return slices.DeleteFunc(values, func(v words.Value) bool { return isOutdated(&v, search.Pinned[v.Name()], all) })
-	})
-}
-
-// isOutdated reports whether the group name v in a search filter is obsolete because of renaming. The
-// argument pinned lists the groups that the name originally matched. The name is obsolete if it has no
-// wildcard, and all of those groups still exist under other names.
-func isOutdated(v *words.Value, pinned []ids.Object, all GroupNames) bool {
-	return !v.Open && len(pinned) > 0 && !slices.ContainsFunc(pinned, func(id ids.Object) bool {
-		name, exists := all[id]
-		return !exists || groupnames.Matches(v, id, name)
-	})
+func (p Pins) CurrentFilter(filter string, all groupnames.Tree, level format.Level) string {
+	return all.Unpin(filter, p[filter], level)
 }
 
 // WithFilters returns a copy of the plan in which each search filter is replaced by the result of
@@ -125,21 +104,21 @@ func (c *Course) ActivePins() Pins {
 // argument all lists the groups that currently exist. FollowGroups resolves names that have no IDs yet, adds
 // new groups that match a wildcard name, and records each group's current name. It returns an error if a name
 // matches no group, or if a stored group has been deleted.
-func (c *Course) FollowGroups(all GroupNames) error {
+func (c *Course) FollowGroups(all groupnames.Tree) error {
 	return c.pin(all, c.Filters(), c.TargetGroup(), pinning{})
 }
 
 // RenewGroups updates the IDs of the device groups that the campaign's filters refer to. Unlike FollowGroups,
 // it accepts a group that was deleted and recreated: any new groups with the deleted group's last known name
 // replace that group.
-func (c *Course) RenewGroups(all GroupNames) error {
+func (c *Course) RenewGroups(all groupnames.Tree) error {
 	return c.pin(all, c.Filters(), c.TargetGroup(), pinning{replace: true})
 }
 
 // PinExclusion resolves the group names in a filter that excludes devices from the campaign, and stores the
 // group IDs. IDs that were stored for the same filter earlier are kept, so repeating an exclusion never
 // excludes fewer devices.
-func (c *Course) PinExclusion(all GroupNames, filter string) error {
+func (c *Course) PinExclusion(all groupnames.Tree, filter string) error {
 	return c.pin(all, []string{filter}, 0, pinning{byName: true})
 }
 
@@ -171,13 +150,13 @@ const maxNamedDeletedGroups = 5
 // pin resolves the group names in a campaign's filters to group IDs, and checks that the group with the ID
 // target still exists. It stores the results in c.Pins and c.GroupNames. It replaces these maps instead of
 // modifying them, because copies of a Course share them.
-func (c *Course) pin(all GroupNames, filters []string, target ids.Object, how pinning) error {
+func (c *Course) pin(all groupnames.Tree, filters []string, target ids.Object, how pinning) error {
 	pins, names := Pins{}, GroupNames{}
 	maps.Copy(pins, c.Pins)
 	maps.Copy(names, c.GroupNames)
 	var losses []string
-	if name, found := all[target]; found {
-		names[target] = participant.ClipReason(name)
+	if g, found := all[target]; found {
+		names[target] = participant.ClipReason(g.Name)
 	} else if target != 0 {
 		losses = append(losses, fmt.Sprintf("The group %.100q (groupId %s) no longer exists.", names[target], target))
 	}
@@ -191,13 +170,13 @@ func (c *Course) pin(all GroupNames, filters []string, target ids.Object, how pi
 			old := search.Pinned[v.Name()]
 			pinned, lost := c.existingPinnedGroups(all, old, how.replace)
 			if len(old) == 0 || v.Open || how.byName {
-				pinned = append(pinned, all.Matching(&v)...)
+				pinned = append(pinned, all.Match(&v)...)
 			}
 			if losses = append(losses, lost...); len(old)+len(pinned) == 0 {
 				return backend.Refuse(backend.ErrUnprocessable, "The group %.100q does not exist.", v.Text)
 			}
 			for _, id := range pinned {
-				names[id] = participant.ClipReason(all[id])
+				names[id] = participant.ClipReason(all[id].Name)
 			}
 			groups[v.Name()] = slices.Compact(slices.Sorted(slices.Values(pinned)))
 			pins[filter] = groups
@@ -215,14 +194,14 @@ func (c *Course) pin(all GroupNames, filters []string, target ids.Object, how pi
 // existingPinnedGroups checks which of the campaign's device groups, given by their IDs in pinned, still exist. It
 // returns the existing groups, and an error message for each deleted group. If replace is true and other
 // groups now have a deleted group's name, it returns those groups instead of the error message.
-func (c *Course) existingPinnedGroups(all GroupNames, pinned []ids.Object, replace bool) (there []ids.Object, lost []string) {
+func (c *Course) existingPinnedGroups(all groupnames.Tree, pinned []ids.Object, replace bool) (there []ids.Object, lost []string) {
 	for _, id := range pinned {
 		if _, found := all[id]; found {
 			there = append(there, id)
 			continue
 		}
 		last := c.GroupNames[id]
-		heirs := all.find(func(_ ids.Object, name string) bool { return strings.EqualFold(participant.ClipReason(name), last) })
+		heirs := namesakes(all, last)
 		switch heirs = slices.DeleteFunc(heirs, func(heir ids.Object) bool { return slices.Contains(pinned, heir) }); {
 		case len(heirs) == 0:
 			lost = append(lost, fmt.Sprintf("The group %.100q no longer exists.", last))
@@ -236,15 +215,10 @@ func (c *Course) existingPinnedGroups(all GroupNames, pinned []ids.Object, repla
 	return there, lost
 }
 
-// Matching returns the IDs of the groups that match one value of a "group:" search term. Their
-// subgroups are not included.
-func (all GroupNames) Matching(v *words.Value) []ids.Object {
-	return all.find(func(id ids.Object, name string) bool { return groupnames.Matches(v, id, name) })
-}
-
-func (all GroupNames) find(fits func(id ids.Object, name string) bool) (found []ids.Object) {
-	for id, name := range all {
-		if fits(id, name) {
+// namesakes returns the groups whose name is the one that a campaign has recorded for a deleted group.
+func namesakes(all groupnames.Tree, recorded string) (found []ids.Object) {
+	for id, g := range all {
+		if strings.EqualFold(participant.ClipReason(g.Name), recorded) {
 			found = append(found, id)
 		}
 	}

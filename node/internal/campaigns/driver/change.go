@@ -18,6 +18,7 @@ import (
 	"dormouse/node/backend"
 	"dormouse/node/internal/campaigns/campaign"
 	"dormouse/node/internal/campaigns/jobs"
+	"dormouse/node/internal/groupnames"
 	"dormouse/node/owner"
 )
 
@@ -112,7 +113,7 @@ func (a *courseChange) apply(now time.Time, j *jobs.Job) error {
 // pinGroups resolves the group names in a campaign's filters when the campaign is started, resumed or given
 // an exclusion, and stores the group IDs in the campaign. If a group was deleted and recreated, the campaign
 // adopts the new group only when an operator resumes from the pause that reported the deletion.
-func (a *courseChange) pinGroups(c *campaign.Course, all campaign.GroupNames) error {
+func (a *courseChange) pinGroups(c *campaign.Course, all groupnames.Tree) error {
 	switch {
 	case a.Action == excludeFilter && !c.IsOver():
 		return c.PinExclusion(all, a.Text)

@@ -2,10 +2,13 @@ package driver
 
 import (
 	"context"
+	"fmt"
 	"reflect"
+	"slices"
 
 	"dormouse/node/internal/campaigns/campaign"
 	"dormouse/node/internal/campaigns/jobs"
+	"dormouse/node/internal/groupnames"
 )
 
 // RewriteFilters applies rewrite to the device filters of the tenant's draft campaigns, for example after a
@@ -33,12 +36,30 @@ func (c Campaigns) RewriteFilters(ctx context.Context, rewrite func(filter strin
 	return nil
 }
 
+// Filters returns the device filters that can still affect a device in one of the tenant's campaigns.
+func (c Campaigns) Filters() (filters []groupnames.Stored, err error) {
+	all, err := c.s.ReadJobs(c.s.State)
+	for _, j := range all {
+		course := j.Campaign
+		if course == nil || course.IsOver() {
+			continue
+		}
+		for _, text := range course.Filters() {
+			filters = append(filters, groupnames.Stored{
+				Owner: fmt.Sprint("campaign ", j.ID), Text: text, Pinned: course.Pins[text],
+				Excludes: slices.Contains(course.Exclusions, text), Stops: true,
+			})
+		}
+	}
+	return filters, err
+}
+
 // planWithCurrentNames returns a campaign's plan with the group names in its filters brought up to date.
 // Renamed groups are found through the IDs that the campaign stored when it started.
 func (c Campaigns) planWithCurrentNames(ctx context.Context, course *campaign.Course) (campaign.Plan, error) {
 	if len(course.Pins) == 0 {
 		return course.Plan, nil
 	}
-	names, err := c.s.campaignFleet().GroupNames(ctx)
+	names, err := jobs.LoadGroups(ctx, c.s.campaignFleet())
 	return course.Plan.WithFilters(func(filter string) string { return course.Pins.CurrentFilter(filter, names, c.s.Env.FormatLevel()) }), err
 }

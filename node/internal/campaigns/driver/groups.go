@@ -13,6 +13,7 @@ import (
 	"dormouse/node/backend"
 	"dormouse/node/internal/campaigns/campaign"
 	"dormouse/node/internal/campaigns/jobs"
+	"dormouse/node/internal/groupnames"
 )
 
 // This file tracks the device groups that a campaign depends on. An unknown group must never be treated
@@ -21,11 +22,16 @@ import (
 // groupsFor loads the device groups that are needed to evaluate the campaign's filters and the additional
 // filters in the argument more. If any filter names a group, the result contains all of the tenant's groups.
 // It also contains the group that the campaign targets (targets.groupId), if that group still exists.
-func (s *Service) groupsFor(ctx context.Context, c *campaign.Course, more ...string) (campaign.GroupNames, error) {
-	all := campaign.GroupNames{}
+func (s *Service) groupsFor(ctx context.Context, c *campaign.Course, more ...string) (groupnames.Tree, error) {
+	all := groupnames.Tree{}
 	searches, err := c.Pins.Searches(append(c.Filters(), more...))
 	if err == nil && slices.ContainsFunc(searches, func(s words.Search) bool { return s.Needs().Has(words.Group) }) {
-		all, err = s.campaignFleet().GroupNames(ctx)
+		all, err = jobs.LoadGroups(ctx, s.campaignFleet())
+	}
+	for i := 0; i < len(searches) && err == nil; i++ {
+		if searches[i].Pinned == nil {
+			err = all.CheckLevel(&searches[i], s.Env.FormatLevel())
+		}
 	}
 	id := c.TargetGroup()
 	if err != nil || id == 0 {
@@ -33,7 +39,7 @@ func (s *Service) groupsFor(ctx context.Context, c *campaign.Course, more ...str
 	}
 	group, err := s.ReadGroup(ctx, id)
 	if err == nil {
-		all[id] = group.Name
+		all[id] = groupnames.Group{Name: group.Name, Parents: all[id].Parents}
 	} else if errors.Is(err, backend.ErrUnprocessable) && c.State != campaign.Draft {
 		err = nil
 	}
@@ -42,7 +48,7 @@ func (s *Service) groupsFor(ctx context.Context, c *campaign.Course, more ...str
 
 // groupsOfChange loads the device groups that are needed to start or resume a campaign, or to exclude devices
 // from it (see groupsFor). It returns nil for other actions, because they resolve no group names.
-func (s *Service) groupsOfChange(ctx context.Context, a *courseChange) (campaign.GroupNames, error) {
+func (s *Service) groupsOfChange(ctx context.Context, a *courseChange) (groupnames.Tree, error) {
 	if a.Action != startCampaign && a.Action != resumeCampaign && a.Action != excludeFilter {
 		return nil, nil
 	}

@@ -16,6 +16,7 @@ import (
 	"dormouse/internal/util/timing"
 	"dormouse/node/backend"
 	"dormouse/node/internal/campaigns/campaign"
+	"dormouse/node/internal/groupnames"
 )
 
 // Selector finds the devices that a job selects and passes them to a callback, one page at a time. The
@@ -65,7 +66,7 @@ func (s Selector) filter(ctx context.Context, text string) error {
 		return err
 	}
 	search.Order = words.New // the only sort order in which devices do not move between pages
-	search.NamesOnly = true
+	search.NamesOnly, search.Purpose = true, words.ToAct
 	if search.Pinned, err = s.pinGroups(ctx, &search); err != nil {
 		return err
 	}
@@ -77,6 +78,18 @@ type groupLister interface {
 	GroupNames(ctx context.Context) (map[ids.Object]string, error)
 }
 
+// LoadGroups returns the device groups of a fleet. They have no parents unless the fleet has the method GroupTree,
+// which the released interfaces cannot require.
+func LoadGroups(ctx context.Context, fleet groupLister) (groupnames.Tree, error) {
+	if f, hasTree := fleet.(interface {
+		GroupTree(context.Context) (groupnames.Tree, error)
+	}); hasTree {
+		return f.GroupTree(ctx)
+	}
+	names, err := fleet.GroupNames(ctx)
+	return groupnames.Flat(names), err
+}
+
 // pinGroups resolves the group names in a search to IDs, so that renaming a group between two pages
 // does not change the result. It returns nil if the search names no group or the fleet cannot list
 // groups.
@@ -85,10 +98,10 @@ func (s Selector) pinGroups(ctx context.Context, search *words.Search) (words.Gr
 	if !canList || !search.Needs().Has(words.Group) {
 		return nil, nil
 	}
-	names, err := fleet.GroupNames(ctx)
+	tree, err := LoadGroups(ctx, fleet)
 	pinned := words.Groups{}
 	for _, v := range search.GroupValues() {
-		pinned[v.Name()] = campaign.GroupNames(names).Matching(&v)
+		pinned[v.Name()] = tree.Match(&v)
 	}
 	return pinned, err
 }

@@ -8,7 +8,7 @@ import (
 
 	"dormouse/actors/access"
 	"dormouse/codec/words"
-	"dormouse/node/backend"
+	"dormouse/node/internal/groupnames"
 	"dormouse/node/system"
 )
 
@@ -28,6 +28,7 @@ func (s *Service) checkGroups(ctx context.Context, d *definition) error {
 	if err != nil || !search.Needs().Has(words.Group) {
 		return err
 	}
+	search.Purpose = words.ToStore
 	resolved, err := s.o.ResolveGroups(ctx, access.Stored(d.tenant), search)
 	if err != nil {
 		return err
@@ -38,12 +39,8 @@ func (s *Service) checkGroups(ctx context.Context, d *definition) error {
 			continue
 		}
 		for _, v := range w.Values {
-			switch {
-			case exists(v) || w.Not && v.Open:
-			case v.Open:
-				return backend.Refuse(backend.ErrUnprocessable, "No group matches %.100q.", v.Text+"*")
-			default:
-				return backend.Refuse(backend.ErrUnprocessable, "The group %.100q does not exist.", v.Text)
+			if !exists(v) && !(w.Not && v.Open) {
+				return groupnames.Missing(&v)
 			}
 		}
 	}

@@ -12,6 +12,7 @@ import (
 	"dormouse/codec/words"
 	"dormouse/node/backend"
 	"dormouse/node/internal/dataout/alarmmail"
+	"dormouse/node/internal/groupnames"
 )
 
 // Create adds a report to the caller's tenant. The latest period that is due is sent soon afterwards.
@@ -72,6 +73,9 @@ func (s *Service) applyChange(ctx context.Context, by *access.Principal, d *defi
 		return nil
 	}
 	err := s.o.Exporters[r.Type].Check(ctx, d.tenant, r.Query, r.Every)
+	if err == nil {
+		_, err = groupnames.ParseSelection("", filterOf(r.Query))
+	}
 	if err == nil {
 		err = words.CheckLevel(filterOf(r.Query), s.o.Group.FormatLevel())
 	}

@@ -15,9 +15,11 @@ import (
 	"dormouse/codec/lwm2m"
 	"dormouse/codec/model"
 	"dormouse/codec/platform"
+	"dormouse/codec/words"
 	"dormouse/internal/domain/alarmrule"
 	"dormouse/internal/util/jsonobject"
 	"dormouse/node/backend"
+	"dormouse/node/internal/groupnames"
 	"dormouse/node/owner"
 	"dormouse/node/system"
 )
@@ -49,7 +51,15 @@ func (s *Service) parse(ctx context.Context, members platform.Fragments, name st
 		}
 	}
 	record.Created = time.Now().UTC().Truncate(time.Millisecond)
-	groups, err := s.ResolveGroups(ctx, s.tenant, record.prepare().Scope)
+	scope := record.prepare().Scope
+	// An unchanged filter is accepted, so that a rule can still be edited after one of its groups has been removed.
+	if _, stored, err := s.find(record.Rule.Name); err != nil || stored.Record.Rule.Filter != record.Rule.Filter {
+		if _, err := groupnames.ParseSelection("filter: ", record.Rule.Filter); err != nil {
+			return record, err
+		}
+		scope.Purpose = words.ToStore
+	}
+	groups, err := s.ResolveGroups(ctx, s.tenant, scope)
 	if err == nil {
 		record.Groups = groups[0]
 	}

@@ -64,7 +64,7 @@ func TestRuleFollowsARenameByAnOlderNode(t *testing.T) {
 				if group == 0 {
 					return nil
 				}
-				r := groupnames.Rename{Group: group, Old: v.Text, New: current[group], Names: current, Level: format.Fourth}
+				r := groupnames.NewRename(groupnames.Flat(current), group, v.Text, current[group], format.Fourth)
 				return s.RewriteFilters(ctx, tenant, r.Finish)
 			}
 			members, err := platform.ParseFragments([]byte(`{"name":"warm","filter":"group:Harbour","path":"/3303/0/5700","levels":[{"severity":"MAJOR","above":8}]}`))

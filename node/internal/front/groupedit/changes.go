@@ -17,16 +17,23 @@ import (
 type Request struct {
 	Method, Path string
 	Body         map[string]any // nil if the request has no body
+	undo         *Request       // reverses the request; may be nil
 }
 
-// Send sends requests one after another, and stops at the first error.
+// Send sends requests one after another, and stops at the first error. If the server rejects a request because of
+// a conflict, Send reverses the earlier requests that only prepared it.
 func Send(ctx context.Context, c *client.Client, requests ...Request) error {
-	for _, r := range requests {
+	for i, r := range requests {
 		var body any
 		if r.Body != nil {
 			body = r.Body
 		}
 		if err := c.Do(ctx, r.Method, r.Path, body, nil); err != nil {
+			for _, done := range requests[:i] {
+				if done.undo != nil && client.StatusCode(err) == http.StatusConflict {
+					_ = Send(ctx, c, *done.undo) // the conflict is what the user needs to know
+				}
+			}
 			return err
 		}
 	}
@@ -38,7 +45,7 @@ func objectPath(id string) string { return platform.ObjectsPath + "/" + id }
 // Assign returns the request that adds a device or a subgroup to a group.
 func Assign(group, member string) Request {
 	body := map[string]any{"managedObject": map[string]string{"id": member}}
-	return Request{http.MethodPost, objectPath(group) + "/childAssets", body}
+	return Request{Method: http.MethodPost, Path: objectPath(group) + "/childAssets", Body: body}
 }
 
 // Unassign returns the request that takes a device or a subgroup out of a group.
@@ -47,7 +54,7 @@ func Unassign(group, member string) Request {
 }
 
 func setField(group, name, value string) Request {
-	return Request{http.MethodPut, objectPath(group), map[string]any{name: value}}
+	return Request{Method: http.MethodPut, Path: objectPath(group), Body: map[string]any{name: value}}
 }
 
 // CheckName returns an error if a text cannot be the name of a group, because no path could contain it.
@@ -97,6 +104,11 @@ func (t Tree) Move(group, parent grouptable.Location) (requests []Request, err e
 	if err := t.checkNameIsFree(parent.ID, group.ID, group.Name); err != nil {
 		return nil, err
 	}
+	if depth := strings.Count(parent.Path, "/") + 1; parent.ID != "" && depth > strings.Count(group.Path, "/") &&
+		depth+t.height(group.ID) > grouptable.MaxPathNames {
+		return nil, rejection(http.StatusUnprocessableEntity, "The group “%s” cannot be moved there, because a path "+
+			"would then have more than %d names.", group.Path, grouptable.MaxPathNames)
+	}
 	if parent.ID == "" {
 		requests = []Request{setField(group.ID, "type", grouptable.TopType)}
 	} else {
@@ -120,7 +132,9 @@ func (t Tree) Remove(group grouptable.Location) (requests []Request, err error) 
 					"would move to the top level, where a group with that name already exists. Rename or move the "+
 					"subgroup first.", group.Path, row.Name)
 			}
-			requests = append(requests, setField(row.ID, "type", grouptable.TopType))
+			promote := setField(row.ID, "type", grouptable.TopType)
+			promote.undo = new(setField(row.ID, "type", grouptable.SubgroupType))
+			requests = append(requests, promote)
 		}
 	}
 	return append(requests, Request{Method: http.MethodDelete, Path: objectPath(group.ID) + "?cascade=false"}), nil

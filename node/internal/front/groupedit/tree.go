@@ -118,3 +118,17 @@ func (t Tree) WithSubgroups(id string) map[string]bool {
 	}
 	return below
 }
+
+// height returns the number of levels that a group and its subgroups take, up to grouptable.MaxPathNames.
+func (t Tree) height(id string) (levels int) {
+	for level := map[string]bool{id: true}; len(level) > 0 && levels < grouptable.MaxPathNames; levels++ {
+		below := map[string]bool{}
+		for _, row := range t {
+			if level[row.ParentID] {
+				below[row.ID] = true
+			}
+		}
+		level = below
+	}
+	return levels
+}

@@ -88,8 +88,8 @@ func findGroupOfForm(v *web.Visit, kind string) (id, confirmation string, err er
 		return "", "", web.InvalidInput("Enter a group name. The name must not contain an asterisk (*).")
 	}
 	tree, err := groupedit.Load(v.Context(), v.API())
-	if status := client.StatusCode(err); status == http.StatusConflict || status == http.StatusUnprocessableEntity {
-		id, err = findGroupByName(v, name, adds) // the upgrade is not finalized, or there are too many groups
+	if client.StatusCode(err) == http.StatusConflict {
+		id, err = findGroupByName(v, name, adds) // the upgrade is not finalized
 	} else if err == nil {
 		var group grouptable.Location
 		if group, err = tree.Find(name); err == nil {

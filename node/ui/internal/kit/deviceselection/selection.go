@@ -2,11 +2,14 @@ package deviceselection
 
 import (
 	"cmp"
+	"errors"
 	"fmt"
 	"net/url"
+	"strconv"
 
 	"dormouse/codec/platform"
 	filter "dormouse/codec/words"
+	"dormouse/node/backend"
 	"dormouse/node/ui/internal/kit/devicepage"
 	"dormouse/node/ui/internal/kit/devicesearch"
 	"dormouse/node/ui/internal/kit/forms"
@@ -45,13 +48,17 @@ func DescribeSource(v *web.Visit, b *platform.BulkOperation) web.Link {
 const MaxNamed = 8
 
 // ParseFilter returns the search filter of the URL parameter "q" in the form that the API accepts. It returns
-// an error if the filter has unknown terms.
+// an error if a part of the filter is not understood.
 func ParseFilter(v *web.Visit) (string, error) {
-	search, err := filter.Parse(v.URL.Query().Get("q"))
-	if err == nil && len(search.Unknown) > 0 {
-		err = web.InvalidInput("Correct the filter first. %s", search.Unknown[0].Text)
+	typed := v.URL.Query().Get("q")
+	search, err := filter.ParseSelection(typed)
+	if err != nil && !errors.Is(err, filter.ErrBounds) {
+		err = web.InvalidInput("Correct the filter first. %s", err)
 	}
 	search = search.Unsorted()
+	if _, invalid := filter.ParseSelection(search.String()); invalid != nil { // a text such as "or" needs its quotes
+		return typed, err
+	}
 	return cmp.Or(search.String(), platform.AllDevices), err
 }
 
@@ -106,7 +113,9 @@ func (p *Selection) readFiltered(v *web.Visit, limit int) (err error) {
 	if err != nil {
 		return err
 	}
-	found, err := devicesearch.Find(v, v.URL.Query().Get("q"), "", limit)
+	var found backend.Found
+	query := url.Values{"q": {v.URL.Query().Get("q")}, "pageSize": {strconv.Itoa(limit)}, "strict": {"true"}}
+	err = v.Get(platform.DevicesPath, query, &found)
 	p.Count, p.Missing = found.Count.Total, devicesearch.DescribeGaps(found.Gaps)
 	for _, d := range found.Devices {
 		p.add(d.ID, d.Name)

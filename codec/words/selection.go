@@ -1,0 +1,64 @@
+package words
+
+import (
+	"errors"
+	"fmt"
+	"regexp"
+	"strings"
+)
+
+// Purpose says what a search is used for, and thereby how a group that does not exist is treated.
+type Purpose uint8
+
+const (
+	// ToShow is for a list that a person reads. A group that does not exist has no devices.
+	ToShow Purpose = iota
+	// ToStore is for a filter that is being saved, and will be applied without a person's review. Each group that
+	// it excludes must exist, but the filter may wait for a group that it includes.
+	ToStore
+	// ToAct is for a request that changes the matching devices. Each group must exist.
+	ToAct
+)
+
+// These patterns match negated terms that would exclude nothing: one that has the form of a condition but no known
+// key or no plain minus, and one whose value is in quotation marks that have no meaning in a filter.
+var (
+	unknownExclusion   = regexp.MustCompile(`^[\p{Pd}−!][-!\pL_.]+[:=][^:]*$`)
+	misquotedExclusion = regexp.MustCompile(`^-(?:[^"]*[:=,])?['‘‚“”„«»]`)
+)
+
+// foreignOperator matches the logical operators of other query languages, and a minus that is apart from its term.
+var foreignOperator = regexp.MustCompile(`(?i)^(?:and|or|not|&&|\|\||[-!])$`)
+
+// ParseSelection parses a filter that selects devices for an action, and returns a search with the purpose ToAct.
+// Unlike Parse, it returns an error for any part of the filter that it does not understand, because leaving that
+// part out could select more devices than were meant. Except for ErrBounds, the error is a sentence for the user.
+func ParseSelection(typed string) (Search, error) {
+	s, err := Parse(typed)
+	s.Purpose = ToAct
+	switch {
+	case err != nil:
+		return s, err
+	case len(s.Unknown) > 0:
+		return s, errors.New(s.Unknown[0].Text)
+	case strings.Count(typed, `"`)%2 != 0:
+		return s, errors.New("a quotation mark in the filter is not closed")
+	}
+	for t, rest, ok := cut(typed); ok; t, rest, ok = cut(rest) {
+		var term Search
+		if term.addTerm(&t); len(term.Words) == 0 {
+			continue
+		}
+		key := term.Words[0].Key
+		if key == Free && foreignOperator.MatchString(t.typed) {
+			return s, fmt.Errorf("%.60q is not a valid condition: separate terms with spaces, and negate a term as in "+
+				"-hw:M200; to search for this text in device names, put it in double quotes", t.typed)
+		}
+		if key == Free && unknownExclusion.MatchString(t.typed) && !HasPrefix(t.typed, "-urn:") ||
+			key != Group && misquotedExclusion.MatchString(t.typed) {
+			return s, fmt.Errorf(`%.60q is not a valid exclusion: write it as in -hw:M200 or -hw:"M 200"; `+
+				"to exclude a literal text, put that text in straight double quotes", t.typed)
+		}
+	}
+	return s, nil
+}

@@ -1,0 +1,99 @@
+package groupnames
+
+import (
+	"maps"
+	"slices"
+
+	"dormouse/codec/format"
+	"dormouse/codec/ids"
+	"dormouse/codec/words"
+	"dormouse/node/backend"
+)
+
+// Stored is a filter that the server applies without a person's review, such as that of an alarm rule.
+type Stored struct {
+	Owner string // what has the filter, for messages, such as "an alarm rule"
+	Text  string
+	// Pinned holds the groups to which the values were resolved earlier. Such a filter is never rewritten.
+	Pinned words.Groups
+	// Excludes is true if the matching devices are those that the owner leaves alone.
+	Excludes bool
+	// Stops is true if the owner stops and reports the cause when a group that the filter names is missing.
+	Stops bool
+}
+
+func (f Stored) terms() []words.Word {
+	s, _ := words.Parse(f.Text) // the filter was validated when it was stored
+	return groupTerms(&s)
+}
+
+func termText(w words.Word) string { return (&words.Search{Words: []words.Word{w}}).String() }
+
+// ExcludesGroups reports whether the filter's owner leaves the devices of some group alone.
+func (f Stored) ExcludesGroups() bool {
+	return slices.ContainsFunc(f.terms(), func(w words.Word) bool { return w.Not != f.Excludes })
+}
+
+// CheckRemoval returns backend.ErrConflict if deleting the given groups would silently end the exclusion of their
+// members from a stored filter.
+func (t Tree) CheckRemoval(removed []ids.Object, f Stored) error {
+	after := maps.Clone(t)
+	for _, id := range removed {
+		delete(after, id)
+	}
+	touches := func(groups []ids.Object) bool { return len(without(groups, removed)) < len(groups) }
+	for _, w := range f.terms() {
+		if w.Not == f.Excludes {
+			continue
+		}
+		for _, v := range w.Values {
+			named, left := t.matchPinned(&v, f.Pinned), after.matchPinned(&v, f.Pinned)
+			isNoticed := touches(f.Pinned[v.Name()]) || !v.Open && len(left) == 0 && len(without(named, removed)) == 0
+			losesPath := v.Open && len(without(named, left)) > 0 // KeepPaths follows the paths that are not patterns
+			if (touches(t.WithSubgroups(named)) || losesPath) && !(f.Stops && isNoticed) {
+				return backend.Refuse(backend.ErrConflict, "The group was not removed, because the term %.200s excludes its "+
+					"devices from %s, which would then apply to them. Change that filter first, or take all devices and "+
+					"subgroups out of the group.", termText(w), f.Owner)
+			}
+		}
+	}
+	return nil
+}
+
+// KeepPaths rewrites a filter before a group is moved. It replaces each path that would not lead to its groups in
+// the tree after by their IDs. A pattern such as North/* is kept if only the moved group itself leaves it.
+func (t Tree) KeepPaths(filter string, moved ids.Object, after Tree) string {
+	return words.EditGroups(filter, func(values []words.Value) (kept []words.Value) {
+		for _, v := range values {
+			named := t.Match(&v)
+			if lost := without(named, after.Match(&v)); len(lost) == 0 || v.Open && slices.Contains(lost, moved) {
+				kept = append(kept, v)
+			} else {
+				kept = append(kept, byID(named)...)
+			}
+		}
+		return kept
+	})
+}
+
+// Unpin returns a filter that refers by their current names to the groups to which its values were pinned. It uses
+// an ID where a name is ambiguous. A value keeps its text if one of its groups has been deleted.
+func (t Tree) Unpin(filter string, pinned words.Groups, level format.Level) string {
+	return words.EditGroups(filter, func(values []words.Value) (kept []words.Value) {
+		for _, v := range values {
+			meant, named := pinned[v.Name()], t.Match(&v)
+			lost := slices.DeleteFunc(slices.Clone(meant), func(id ids.Object) bool { return !t.Has(id) })
+			if v.Open || len(meant) == 0 || len(lost) < len(meant) || len(named) > 0 && len(without(named, meant)) == 0 {
+				kept, lost = append(kept, v), without(lost, named)
+			}
+			for _, id := range lost {
+				name := words.Value{Text: t[id].Name}
+				if level >= format.Fifth && !slices.Equal(t.Match(&name), []ids.Object{id}) {
+					name = words.GroupByID(id)
+				}
+				kept = append(kept, name)
+			}
+		}
+		return kept
+	})
+}
