@@ -15,16 +15,22 @@ type AddressTaken struct {
 	At   time.Time // when the other device's request arrived
 	// Reply gets nil when the endpoint can no longer send requests to the address.
 	Reply func(error)
+
+	// The remaining fields do not travel between nodes. ByOtherTenant means that the other device belongs to another tenant.
+	ByOtherTenant bool
+	// Withheld is the token of a request of which one transmission has not been sent for that reason, or nil.
+	Withheld []byte
 }
 
 func (ev *AddressTaken) refuse(err error) { ev.Reply(err) }
 
 func (ev *AddressTaken) handle(e *Endpoint, now time.Time, fx *Effects) {
+	connHost{e}.RequestNotWritten(ev.Withheld)
 	hasAddress := e.known && e.at.Registered && e.Knows(ev.Sign)
 	// The event may have been delayed. In doubt, the device keeps its address: the stored time is rounded down.
 	hasReturned := e.at.LastUpdate.Add(time.Millisecond).After(ev.At)
 	// Clients that share one socket on purpose tell their requests apart by their alternate paths.
-	if e.shard.Env.level() < format.Fifth || !hasAddress || hasReturned || e.reg().Objects.Root != "" {
+	if e.shard.Env.level() < format.Fifth || !hasAddress || hasReturned || !ev.ByOtherTenant && e.reg().Objects.Root != "" {
 		// The reply must not wait for this endpoint's earlier events. If two devices have swapped their addresses, each
 		// endpoint's Update is waiting for the other's reply.
 		e.skipConclude = true

@@ -19,7 +19,8 @@ import (
 //
 // Sends that arrived before an address changed hands are dropped, so that they are not stored for the new user. With
 // Options.ExclusiveAddresses, the previous user's endpoint is also told, so that its requests do not reach the new user.
-// That is not the default, because several clients may share one socket on purpose.
+// That is not the default, because several clients may share one socket on purpose. Options.AddressGuard keeps tenants
+// apart in either case.
 
 // claimTime is a time on a loop's clock, in milliseconds modulo 2^32 (49 days). 0 means that the time is unknown.
 type claimTime uint32
@@ -48,6 +49,7 @@ func (l *loop) claim(s *shard, sign wire.Sign, id ids.Endpoint, arrived time.Tim
 		at = newest
 	}
 	if holder != id {
+		l.reportTakeover(s, sign, holder, id, arrived)
 		s.takeovers.add(sign, at, l.claimTimeOf(time.Now()))
 		return at, true
 	}

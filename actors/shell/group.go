@@ -190,6 +190,9 @@ func (l *loop) flush() {
 		for i := range g.fx.Sends {
 			one := &g.fx.Sends[i]
 			out := Out{Path: one.Path, Payload: one.Payload}
+			if l.passToGuard(g, out) {
+				continue
+			}
 			if one.Path.IsStream() && g.owner != nil {
 				out.Endpoint = g.owner.id
 			}

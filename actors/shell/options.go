@@ -127,6 +127,9 @@ type Options struct {
 	// address to another is then told, and stops sending requests there.
 	ExclusiveAddresses bool
 
+	// AddressGuard checks the addresses of unencrypted devices. If it is nil, all requests are sent without a check.
+	AddressGuard AddressGuard
+
 	// RemoteDisplace posts the event to an endpoint whose shard another node leads. It must not block. Loops call it
 	// concurrently. It must call the event's Reply once. nil: the shell is alone.
 	RemoteDisplace func(id ids.Endpoint, ev *endpoint.AddressTaken)

@@ -40,6 +40,7 @@ import (
 	"dormouse/node/internal/pki/certwatch"
 	"dormouse/node/internal/pki/servercerts"
 	"dormouse/node/internal/pki/trust"
+	"dormouse/node/internal/transport/addressguard"
 	"dormouse/node/internal/transport/coaptcp"
 	"dormouse/node/internal/upkeep/clockguard"
 	"dormouse/node/internal/upkeep/handshakerate"
@@ -166,6 +167,8 @@ type App struct {
 	tcp           atomic.Pointer[coaptcp.Server] // other nodes may send to it before it is set
 	registers     *route.RegisterQueue
 	announcements route.Announcements
+	addressGuard  addressguard.Guard
+	weakKeys      weakKeys
 	tenantReader  *route.TenantReader
 	links         *links        // of forwarded
 	admin         *admin.Server // nil: no HTTP listener
@@ -268,6 +271,9 @@ func (a *App) openShell(o Options) (err error) {
 		Chains:       true,
 
 		ExclusiveAddresses: a.config.ExclusiveAddresses,
+	}
+	if a.config.ExclusiveAddresses || !a.config.TenantsShareAddresses {
+		a.addressGuard.Node, options.AddressGuard = guardedNode{a}, &a.addressGuard
 	}
 	door := owner.Options{Env: a.env, Logger: a.logger}
 	if a.peers != nil {

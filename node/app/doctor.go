@@ -157,6 +157,7 @@ func (a *App) report() *doctor.Report {
 			}
 		}
 	}
+	r.WeakKeys = a.weakKeys.list()
 	a.reportOwnCertificates(r)
 	r.Observations = a.findQuietObservations()
 	r.Downloads = a.probeDownloads()

@@ -145,6 +145,7 @@ func (a *App) propose(id ids.Shard, b *wire.Batch, done func(error)) {
 // measurements what was committed.
 func (a *App) wrote(batches []wire.ShardBatch) {
 	a.meter.Wrote(batches)
+	a.tenants.noteWritten(batches)
 	if a.roster != nil {
 		a.roster.Wrote(batches)
 	}

@@ -8,6 +8,8 @@ import (
 	"os"
 	"slices"
 	"strings"
+
+	"dormouse/codec/format"
 )
 
 // sharedSettings returns the current values of the settings that should be the same on all nodes of a
@@ -17,6 +19,9 @@ func (a *App) sharedSettings() map[string]string {
 	defer a.again.mu.Unlock()
 	values := a.again.inForce.Shared(a.digest)
 	values["cluster-key-file"], values["cluster-ca"] = a.again.clusterKeys, a.again.clusterCAs
+	if values["exclusive-addresses"] == "tenants" && a.formats.Level() < format.Sixth {
+		values["exclusive-addresses"] = "off" // the default of earlier releases, which cannot be set to "tenants"
+	}
 	return values
 }
 

@@ -54,6 +54,7 @@ func (a *App) close() error {
 		a.room.Close()
 		a.router.Close()
 	}
+	a.addressGuard.Close()
 	if a.engine != nil {
 		a.engine.Close()
 	}

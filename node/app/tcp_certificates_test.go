@@ -1,6 +1,13 @@
 package app_test
 
 import (
+	"crypto"
+	"crypto/ecdsa"
+	"crypto/elliptic"
+	"crypto/rand"
+	"crypto/rsa"
+	"crypto/tls"
+	"crypto/x509"
 	"encoding/json"
 	"net/http"
 	"strings"
@@ -45,5 +52,28 @@ func TestADisconnectedTLSDeviceStillCountsForItsCA(t *testing.T) {
 	sendJSON(t, n.api, http.StatusOK, "PUT", suspension, map[string]bool{"suspended": false})
 	if !pollFor(func() bool { return countDevices() == 1 }) {
 		t.Error("the resumed device is not counted again")
+	}
+}
+
+func TestDoctorWarnsAboutShortRSAKeys(t *testing.T) {
+	t.Parallel()
+	n := start(t, withTCP(settings(t.TempDir())), app.Options{})
+	ca := trustNewCA(t, n.api, "management")
+	template := addCertified(t, n.api, ca, "meter").Certificate
+	for i, key := range []crypto.Signer{
+		must[*rsa.PrivateKey](t)(rsa.GenerateKey(rand.Reader, 1024)),
+		must[*rsa.PrivateKey](t)(rsa.GenerateKey(rand.Reader, 2048)),
+		must[*ecdsa.PrivateKey](t)(ecdsa.GenerateKey(elliptic.P384(), rand.Reader)),
+	} {
+		der := must[[]byte](t)(x509.CreateCertificate(rand.Reader, template, ca.Certificate, key.Public(), ca.Key))
+		conn := must[*tls.Conn](t)(tls.Dial("tcp", n.CoAPOverTLS()[0].String(), &tls.Config{
+			Certificates: []tls.Certificate{{Certificate: [][]byte{der}, PrivateKey: key}}, InsecureSkipVerify: true,
+		}))
+		device(t, newTCPAdapter(t, conn).address, "meter")
+		check(t, conn.Close())
+		diagnosis := string(sendJSON(t, n.api, http.StatusOK, "GET", "/cluster/doctor", nil))
+		if warns := strings.Contains(diagnosis, "fewer than 2048 bits: meter"); warns != (i == 0) {
+			t.Errorf("after key %d, the diagnosis is %s", i, diagnosis)
+		}
 	}
 }

@@ -23,11 +23,27 @@ const lookEvery = time.Second
 type tenants struct {
 	suspended atomic.Pointer[map[string]bool] // by the name that records have
 	several   atomic.Bool                     // there are others than management
+	added     atomic.Bool                     // another one has been written since the start; unlike several, it does not lag
 	rooms     rooms                           // for devices
 	queues    rooms                           // for operations that have not ended
 	defaults  defaults.Cache
 	after     atomic.Pointer[map[string]string]
 	created   atomic.Pointer[map[string]time.Time] // by the name that records have
+}
+
+// noteWritten sets added if a committed batch has the record of another tenant than management.
+func (t *tenants) noteWritten(batches []wire.ShardBatch) {
+	for _, b := range batches {
+		if b.Shard != ids.System || b.Batch == nil {
+			continue
+		}
+		_ = b.Batch.Each(func(w wire.Write) error { // the store has already parsed the batch
+			if w.Kind == wire.Put && w.Class == wire.ClassTenant && string(w.Key) != actors.Management {
+				t.added.Store(true)
+			}
+			return nil
+		})
+	}
 }
 
 // Suspended is for endpoint.Env.

@@ -48,6 +48,7 @@ func (a *App) establishTLS(
 		kind = dtlsfront.NotCommitted
 	}
 	if err == nil {
+		a.weakKeys.noteHandshake(credential.Endpoint, chain[0])
 		return credential.Endpoint, nil
 	}
 	if errors.Is(err, endpoint.ErrOvertaken) { // the device is not at fault, and is connected

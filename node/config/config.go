@@ -43,6 +43,9 @@ type Config struct {
 	// ExclusiveAddresses means that unencrypted devices never share an address and port. A device that loses its
 	// address to another one then gets no requests until its next Register or Update.
 	ExclusiveAddresses bool
+	// TenantsShareAddresses means that requests are sent to an address even after a device of another tenant has taken it
+	// over. It has no effect together with ExclusiveAddresses.
+	TenantsShareAddresses bool
 	// ESTValidity is the life of a certificate that a device gets by EST.
 	ESTValidity time.Duration
 	// SealKeyFile is the file of the keys that secrets are sealed under where they

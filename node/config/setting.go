@@ -56,9 +56,10 @@ var settings = slices.Concat(
 		setting{name: "dtls-cid", form: "on|off", help: "assign a DTLS Connection ID to devices that support it, " +
 			"so that their sessions continue when their IP address or port changes",
 			set: func(c *Config, s string) error { return parseSwitch(&c.ConnectionIDs, s) }, show: func(c *Config) string { return showSwitch(c.ConnectionIDs) }},
-		switches("exclusive-addresses", "hold back the requests for an unencrypted device after another device has taken over "+
-			"its address and port; turn this on unless several clients share one socket on purpose",
-			func(c *Config) *bool { return &c.ExclusiveAddresses }),
+		setting{name: "exclusive-addresses", form: "tenants|on|off", help: "hold back the requests for an unencrypted device after " +
+			"another device has taken over its address and port; tenants does so if the other device belongs to another tenant, " +
+			"and on does so for any device, which is safer unless several clients share one socket on purpose",
+			set: setExclusiveAddresses, show: showExclusiveAddresses},
 	),
 	transportSettings,
 	under(storageTopic,
@@ -219,12 +220,6 @@ func texts(name, form, help string, field func(*Config) *string) setting {
 	return setting{name: name, form: form, help: help,
 		set:  func(c *Config, s string) error { *field(c) = s; return nil },
 		show: func(c *Config) string { return *field(c) }}
-}
-
-func switches(name, help string, field func(*Config) *bool) setting {
-	return setting{name: name, form: "on|off", help: help,
-		set:  func(c *Config, s string) error { return parseSwitch(field(c), s) },
-		show: func(c *Config) string { return showSwitch(*field(c)) }}
 }
 
 func durations(name, help string, field func(*Config) *time.Duration) setting {

@@ -2,6 +2,7 @@ package config
 
 import (
 	"errors"
+	"fmt"
 	"slices"
 	"strings"
 	"time"
@@ -74,4 +75,23 @@ func (t *TCP) checkPing() string {
 		return ""
 	}
 	return between(t.Ping, time.Second, 24*time.Hour)
+}
+
+// betweenTenants is the value of --exclusive-addresses that lets only the devices of one tenant share an address.
+const betweenTenants = "tenants"
+
+func setExclusiveAddresses(c *Config, text string) error {
+	isOn := false
+	if text != betweenTenants && parseSwitch(&isOn, text) != nil {
+		return fmt.Errorf("%q is not valid: it must be tenants, on or off", text)
+	}
+	c.ExclusiveAddresses, c.TenantsShareAddresses = isOn, !isOn && text != betweenTenants
+	return nil
+}
+
+func showExclusiveAddresses(c *Config) string {
+	if !c.ExclusiveAddresses && !c.TenantsShareAddresses {
+		return betweenTenants
+	}
+	return showSwitch(c.ExclusiveAddresses)
 }

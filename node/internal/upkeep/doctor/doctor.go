@@ -58,6 +58,7 @@ type Report struct {
 	LockedKeys   []string      `json:"lockedKeys,omitempty"` // server certificates whose keys the node cannot decrypt
 	LockedCAs    []string      `json:"lockedCAs,omitempty"`  // tenants whose own CA has a key that the node cannot decrypt
 	UnnamedHosts []UnnamedHost `json:"unnamedHosts,omitempty"`
+	WeakKeys     []string      `json:"weakKeys,omitempty"` // devices that have connected with a short RSA key
 
 	Observations Observations `json:"observations,omitzero"` // requires format level 5
 

@@ -55,6 +55,10 @@ func (e *exam) checkDTLS() {
 			e.add(warning, "ca_key_locked", "{Nodes} cannot decrypt the private key of the tenant CA of "+list(tenants)+", so EST enrolments fail there.",
 				"Provide {nodes} with the seal key that encrypted the private key, or remove that CA.", n.Name)
 		}
+		if devices := n.Report.WeakKeys; len(devices) > 0 {
+			e.add(warning, "device_keys_weak", "Devices have connected to {nodes} over TLS with RSA keys of fewer than 2048 bits: "+list(devices)+".",
+				"Give these devices certificates with P-256 keys or longer RSA keys, and revoke their old certificates.", n.Name)
+		}
 		for _, u := range n.Report.UnnamedHosts {
 			flag := ""
 			if u.Server == "bootstrap" {

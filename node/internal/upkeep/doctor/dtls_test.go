@@ -13,6 +13,7 @@ func TestCertificatesOfDTLS(t *testing.T) {
 		"server_certificate_expired":   func(f *Facts) { f.DTLS.Endings = []Ending{{End: now.Add(-day)}} },
 		"certificates_not_read":        func(f *Facts) { f.DTLS.Unread = true },
 		"server_key_locked":            func(f *Facts) { f.Nodes[1].Report.LockedKeys = []string{"lwm2m"} },
+		"device_keys_weak":             func(f *Facts) { f.Nodes[1].Report.WeakKeys = []string{"meter"} },
 		"ca_key_locked":                func(f *Facts) { f.Nodes[1].Report.LockedCAs = []string{"acme"} },
 		"public_host_not_named": func(f *Facts) {
 			for _, n := range f.Nodes {

@@ -1,0 +1,34 @@
+package app
+
+import (
+	"dormouse/actors/endpoint"
+	"dormouse/actors/shell"
+	"dormouse/codec/ids"
+	"dormouse/codec/wire"
+)
+
+// guardedNode implements addressguard.Node.
+type guardedNode struct{ a *App }
+
+func (n guardedNode) HasSeveralTenants() bool {
+	return n.a.tenants.added.Load() || !n.a.onlyManagement()
+}
+func (n guardedNode) Send(out shell.Out) { n.a.send([]shell.Out{out}) }
+
+func (n guardedNode) TenantOf(id ids.Endpoint) (string, bool, error) { return n.a.fleet.TenantOf(id) }
+
+func (n guardedNode) Holder(sign wire.Sign) (ids.Endpoint, error) {
+	value, found, err := n.a.allShards().Get(n.a.env.SignShard(sign), sign.Class, sign.Key(), nil)
+	if err != nil || !found {
+		return 0, err
+	}
+	return ids.ParseEndpoint(value)
+}
+
+func (n guardedNode) Displace(id ids.Endpoint, ev *endpoint.AddressTaken) {
+	if n.a.router != nil && !n.a.shell.Leads(n.a.env.Shards.Of(id)) {
+		n.a.router.RemoteDisplace(id, ev)
+		return
+	}
+	_ = n.a.shell.Post(id, ev) // if it is dropped, the endpoint's next request causes it again
+}

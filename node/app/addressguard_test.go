@@ -1,0 +1,77 @@
+package app_test
+
+import (
+	"slices"
+	"testing"
+
+	"dormouse/codec/coap"
+	"dormouse/codec/platform"
+	"dormouse/node/app"
+)
+
+// addressTakeovers are the ways in which other devices come to use the address of a device of the management tenant.
+var addressTakeovers = map[string]struct {
+	tenants   []string // of the devices that register from the address, in this order
+	movesLast bool     // the last of them is then moved to the tenant buyer
+	root      string   // the first device's alternate path
+	isHeld    bool
+}{
+	"same":      {tenants: []string{"management"}},
+	"other":     {tenants: []string{buyer}, isHeld: true},
+	"third":     {tenants: []string{"management", buyer}, isHeld: true},
+	"moved":     {tenants: []string{"management"}, movesLast: true, isHeld: true},
+	"alternate": {tenants: []string{buyer}, root: "/lwm2m", isHeld: true},
+}
+
+func checkAddressTakeovers(t *testing.T, n node, isGuarded bool) {
+	s := &sale{T: t, node: n}
+	s.addTenant(buyer)
+	for name, c := range addressTakeovers {
+		t.Log("the case", name)
+		d := n.device(t, name)
+		id := n.object(t, d).ID
+		if c.root != "" {
+			m := d.Registration(name)
+			m.Payload = []byte("<" + c.root + `>;rt="oma.lwm2m",<` + c.root + "/3/0>")
+			d.Location = ask(t, d.Client, m).LocationPath()
+		}
+		for _, tenant := range c.tenants {
+			s.id = s.create(tenant, registrations, `{"endpointId":"`+name+tenant+`","securityMode":"NO_SEC"}`)
+			if code := ask(t, d.Client, d.Registration(name+tenant)).Code; code != coap.Created {
+				t.Fatalf("%s: the Register has the response %s", name, code)
+			}
+		}
+		if c.movesLast {
+			s.move("management", buyer)
+		}
+		reset := must[platform.Operation](t)(n.api.Submit(id, "execute /3/0/4", ""))
+		if c.isHeld && isGuarded {
+			caller{t, n.api}.await(platform.DeviceAddress(id.String(), "rhythm"), string(platform.AddressTaken))
+			if executed := d.Executed(); len(executed) > 0 {
+				t.Errorf("%s: the other tenant's device has executed %q", name, executed)
+			}
+			check(t, d.Register()) // an Execute that had been sent would not be repeated after a Register
+		} else if c.root != "" {
+			continue // the test device serves no alternate path
+		}
+		op := must[platform.Operation](t)(n.api.Ended(reset.ID))
+		if executed := d.Executed(); op.Status != platform.Successful || !slices.Equal(executed, []string{"/3/0/4"}) {
+			t.Errorf("%s: the operation is %s %q, and the device has executed %q", name, op.Status, op.Failure, executed)
+		}
+	}
+}
+
+func TestRequestsDoNotReachAnotherTenantsDevice(t *testing.T) {
+	t.Parallel()
+	for _, isOff := range []bool{false, true} {
+		c := settings(t.TempDir())
+		c.TenantsShareAddresses = isOff
+		checkAddressTakeovers(t, start(t, c, app.Options{}), !isOff)
+	}
+}
+
+func TestRequestsDoNotReachAnotherTenantsDeviceInACluster(t *testing.T) {
+	long(t)
+	t.Parallel()
+	checkAddressTakeovers(t, transportTrio(t, app.Options{})[0], true)
+}

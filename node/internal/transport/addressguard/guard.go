@@ -1,0 +1,130 @@
+// Package addressguard keeps the requests for an unencrypted device from reaching a device of another tenant.
+//
+// A request does not name its device, so whoever uses the address carries it out. The signpost of an address names the
+// device that has announced itself from there last. Before a request leaves, a Guard compares the tenant of that device
+// with the tenant of the request's device. The check needs no state of its own, so it also holds if the address has had
+// many users, if a device has been moved to another tenant, and if an earlier release has written the signpost.
+package addressguard
+
+import (
+	"bytes"
+	"sync"
+	"time"
+
+	"dormouse/actors/endpoint"
+	"dormouse/actors/shell"
+	"dormouse/codec/coap"
+	"dormouse/codec/ids"
+	"dormouse/codec/wire"
+)
+
+const (
+	// maxChecks limits the checks in progress. Further requests are dropped, and their endpoints retransmit them.
+	maxChecks = 4096
+	// maxEarlyChecks is the number of checks in progress from which Guard.AddressChanged does nothing.
+	maxEarlyChecks = 64
+	// maxDelay is how long a request may wait for its check. By then its endpoint is about to retransmit it.
+	maxDelay = 2 * time.Second
+)
+
+// Node is what a Guard needs of its node. The methods are called concurrently, and only those that return an error may block.
+type Node interface {
+	HasSeveralTenants() bool
+	// Holder returns the endpoint that a signpost names, or 0 if there is no such signpost.
+	Holder(sign wire.Sign) (ids.Endpoint, error)
+	TenantOf(id ids.Endpoint) (tenant string, isKnown bool, err error)
+	Send(out shell.Out)
+	// Displace posts the event to an endpoint on any node. It may drop the event.
+	Displace(id ids.Endpoint, ev *endpoint.AddressTaken)
+}
+
+// Guard implements shell.AddressGuard.
+type Guard struct {
+	Node Node
+
+	running  sync.WaitGroup
+	mu       sync.Mutex
+	checks   int
+	isClosed bool
+}
+
+// HoldRequest reports whether it has taken over a request. It sends the request once it knows that no other tenant's
+// device has the address. If it cannot find that out, it drops the request.
+func (g *Guard) HoldRequest(id ids.Endpoint, out shell.Out) bool {
+	if !g.Node.HasSeveralTenants() {
+		return false
+	}
+	held, since := shell.Out{Path: out.Path, Payload: bytes.Clone(out.Payload)}, time.Now()
+	g.start(maxChecks, func() { g.checkRequest(id, held, since) })
+	return true
+}
+
+func (g *Guard) checkRequest(id ids.Endpoint, out shell.Out, since time.Time) {
+	sign := wire.AddressSign(out.Path.Peer)
+	holder, err := g.Node.Holder(sign)
+	if err != nil {
+		return
+	}
+	switch isForeign, err := g.isForeign(id, holder); {
+	case isForeign:
+		var request coap.Message
+		_ = coap.Parse(out.Payload, &request) // the server has encoded it
+		g.displace(id, sign, since, request.Token)
+	case err == nil && time.Since(since) <= maxDelay:
+		g.Node.Send(out)
+	}
+}
+
+// AddressChanged tells the previous user of an address if the new user belongs to another tenant. The device is then
+// shown as disconnected before there is a request for it.
+func (g *Guard) AddressChanged(sign wire.Sign, previous, holder ids.Endpoint, arrived time.Time) {
+	if !g.Node.HasSeveralTenants() {
+		return
+	}
+	g.start(maxEarlyChecks, func() {
+		if isForeign, _ := g.isForeign(previous, holder); isForeign { // after an error, the next request is checked
+			g.displace(previous, sign, arrived, nil)
+		}
+	})
+}
+
+// isForeign reports whether holder is known to be a device of another tenant than id.
+func (g *Guard) isForeign(id, holder ids.Endpoint) (bool, error) {
+	if holder == 0 || holder == id {
+		return false, nil
+	}
+	other, isKnown, err := g.Node.TenantOf(holder)
+	if err != nil || !isKnown {
+		return false, err
+	}
+	own, _, err := g.Node.TenantOf(id)
+	return err == nil && own != other, err
+}
+
+func (g *Guard) displace(id ids.Endpoint, sign wire.Sign, at time.Time, withheld []byte) {
+	g.Node.Displace(id, &endpoint.AddressTaken{Sign: sign, At: at, ByOtherTenant: true, Withheld: withheld, Reply: func(error) {}})
+}
+
+// start runs a check in the background, unless limit checks are in progress.
+func (g *Guard) start(limit int, check func()) {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	if g.isClosed || g.checks >= limit {
+		return
+	}
+	g.checks++
+	g.running.Go(func() {
+		check()
+		g.mu.Lock()
+		defer g.mu.Unlock()
+		g.checks--
+	})
+}
+
+// Close waits for the checks in progress. Later requests that need a check are dropped.
+func (g *Guard) Close() {
+	g.mu.Lock()
+	g.isClosed = true
+	g.mu.Unlock()
+	g.running.Wait()
+}
