@@ -94,12 +94,21 @@ func (e *Endpoint) noteContact(now time.Time) {
 }
 
 // wakeBy begins a wake-up with a message that changes nothing else: a ping, a duplicate, a request
-// that is refused. It costs no write while the device counts as awake. The blocks of a body wake
+// that is refused. It costs a write only if the last contact is stale. The blocks of a body wake
 // nothing, because the device is busy with them.
 func (e *Endpoint) wakeBy(now time.Time, d *Datagram) {
-	if e.known && e.at.Registered && d.Path.SamePeer(e.at.Path) && !e.awake(now) && !e.Waiting() {
+	if e.known && e.at.Registered && d.Path.SamePeer(e.at.Path) && e.isContactStale(now) && !e.Waiting() {
 		e.contacted(now)
 	}
+}
+
+// contactResolution is how far the last contact may lag behind messages that change nothing else. It is half of the
+// shortest required interval, so a device that keeps sending such messages stays available.
+const contactResolution = 30 * time.Second
+
+// isContactStale reports whether even a message that changes nothing else must be stored as a contact.
+func (e *Endpoint) isContactStale(now time.Time) bool {
+	return !e.awake(now) || now.Sub(e.at.LastContact) >= contactResolution
 }
 
 // Expiry is when the registration ends unless it is updated; zero for never.

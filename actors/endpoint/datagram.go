@@ -51,11 +51,18 @@ func (e *Endpoint) message(now time.Time, d *Datagram, fx *Effects) {
 	}
 }
 
+// WhyOSCORE is the reason for rejecting a request that is protected with OSCORE.
+const WhyOSCORE = "it is protected with OSCORE, which this server does not support; turn OSCORE off on the device"
+
 // faulty refuses a message that is for nothing.
 func (e *Endpoint) faulty(d *Datagram, fault intake.Fault, fx *Effects) {
 	var reply coap.Message
 	if intake.Refuse(&d.Message, fault, &reply) {
 		e.transmit(d.Path, &reply, fx)
+	}
+	if d.Message.UsesOSCORE() {
+		fx.AddNotice(RegisterRefused, e.name(), WhyOSCORE)
+		e.describeRefusal(d, WhyOSCORE, fx)
 	}
 }
 
@@ -91,7 +98,7 @@ func (e *Endpoint) request(now time.Time, d *Datagram, target intake.Target, fx 
 	case intake.Send:
 		e.send(now, d, fx)
 	}
-	if !e.awake(now) && (target == intake.Send || e.located(m)) {
+	if e.isContactStale(now) && (target == intake.Send || e.located(m)) {
 		e.wakeBy(now, d) // it may have been refused
 	}
 }

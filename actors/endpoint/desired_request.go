@@ -84,7 +84,7 @@ func (t *desiredTask) answered(e *Endpoint, now time.Time, end agenda.End, fx *E
 	}
 	_, otherFormat := t.take(e, now, end, fx)
 	switch {
-	case end.Lost():
+	case end.Lost(), end.InterruptedTooOften():
 		k.ReadLost()
 	case end.Busy() && k.PostponeRead(now):
 	case !otherFormat:

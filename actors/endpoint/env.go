@@ -286,7 +286,9 @@ type Shard struct {
 	scratch       []byte // of save
 	uploads       int    // bytes of bodies that are not whole
 
-	file     *File    // the one that has come, while its event is handled
+	file          *File // the one that has come, while its event is handled
+	interruptions interruptions
+
 	backlogs int      // that the endpoints are storing
 	storing  *backlog // the one whose part is being stored in this call, nil for none
 

@@ -81,7 +81,7 @@ func (h connHost) SessionBeginning(now time.Time, fx *Effects) { h.e.forgetReque
 // forgetRequests is called when a device has a new session or TCP connection, in which it would not recognise a
 // repetition of any earlier request.
 func (e *Endpoint) forgetRequests(now time.Time, fx *Effects) {
-	e.interrupt(now, fx)
+	e.disconnect(now, fx)
 	e.voidAttempts(now, fx)
 	e.abandonUploads()
 	e.firmware().Tell(now, firmware.NewSession{}, fx)
@@ -104,13 +104,13 @@ func (h connHost) SessionBegun(now time.Time, origin conn.Origin, previous wire.
 }
 
 func (h connHost) PathLost(now time.Time, fx *Effects) {
-	h.e.interrupt(now, fx)
+	h.e.disconnect(now, fx)
 	h.e.at.Displaced, h.e.retrying, h.e.saveContact = true, false, true
 }
 
 func (h connHost) SessionEnding(now time.Time, proof []byte, fx *Effects) {
 	h.e.rememberProof(proof, fx)
-	h.e.interrupt(now, fx)
+	h.e.disconnect(now, fx)
 	h.e.at.Asleep = true
 }
 

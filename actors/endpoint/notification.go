@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"dormouse/actors/internal/agenda"
+	"dormouse/actors/internal/conn"
 	"dormouse/actors/internal/renewal"
 	"dormouse/actors/internal/work/observework"
 	"dormouse/actors/observe"
@@ -41,7 +42,9 @@ func (e *Endpoint) takeResponse(now time.Time, d *Datagram, fx *Effects) {
 	if c.client != nil { // it claims only what belongs to its request
 		out, mine := c.conn().MatchResponse(now, c.client, m)
 		if mine {
-			e.contacted(now)
+			if !conn.IsRelaysResponse(d.Path, m) {
+				e.contacted(now)
+			}
 			if resumed {
 				e.executing(now, e.task.operation(), fx)
 			}
@@ -121,6 +124,7 @@ func (e *Endpoint) notification(now time.Time, d *Datagram, i int, fx *Effects) 
 		e.overtaken(now, d, i, fx)
 		return
 	case !e.takesNotification(i, m):
+		e.connOwner().conn().PostponeNotification(d.Path, m, fx)
 		return
 	}
 	e.acknowledge(d, fx)

@@ -12,6 +12,7 @@ import (
 	"dormouse/codec/format"
 	"dormouse/codec/provision"
 	"dormouse/codec/wire"
+	"dormouse/internal/domain/relaysignal"
 )
 
 // updateOver returns an Update that was first sent some time ago over a TCP connection, or over UDP if stream is 0.
@@ -29,10 +30,10 @@ func TestADelayedConnectionDoesNotDisplaceANewerPath(t *testing.T) {
 		isReloaded bool
 		want       coap.Code // the response to the delayed connection, whose Update is 3 seconds old
 	}{
-		"a newer connection":                 {first: 1, age: 2 * time.Second, want: coap.Abort},
-		"UDP":                                {first: 0, want: coap.Abort},
-		"a newer connection, after a reload": {first: 1, isReloaded: true, want: coap.Abort},
-		"an older connection":                {first: 1, age: 5 * time.Second, want: coap.Pong},
+		"a newer connection":                 {first: 1, age: 2 * time.Second, want: relaysignal.CloseNow},
+		"UDP":                                {first: 0, want: relaysignal.CloseNow},
+		"a newer connection, after a reload": {first: 1, isReloaded: true, want: relaysignal.CloseNow},
+		"an older connection":                {first: 1, age: 5 * time.Second, want: relaysignal.RepeatSoon},
 	} {
 		w := newWaiter(t)
 		w.handle(w.updateOver(c.first, c.age))
@@ -95,10 +96,10 @@ func TestOnlyAValidRequestClosesTheCurrentConnection(t *testing.T) {
 		"a block for the previous location":       {outdatedBlock, coap.NotFound},
 		"a block of a Register":                   {asBlock(w.register(7, 0)), coap.Continue},
 		"a block of an Update":                    {asBlock(w.atLocation(7, 0)), coap.Continue},
-		"a Register":                              {w.register(7, 0), coap.Release},
-		"an Update":                               {w.atLocation(7, 0), coap.Release},
-		"an Update with parameters":               {withQuery(w.atLocation(7, 0), "lt=60"), coap.Release},
-		"a De-register":                           {withCode(w.atLocation(7, 0), coap.DELETE), coap.Release},
+		"a Register":                              {w.register(7, 0), relaysignal.Drain},
+		"an Update":                               {w.atLocation(7, 0), relaysignal.Drain},
+		"an Update with parameters":               {withQuery(w.atLocation(7, 0), "lt=60"), relaysignal.Drain},
+		"a De-register":                           {withCode(w.atLocation(7, 0), coap.DELETE), relaysignal.Drain},
 	} {
 		w.handle(c.request)
 		var sent coap.Message
@@ -137,7 +138,7 @@ func TestOnlyTheLastBlockOfAValidRequestClosesTheCurrentConnection(t *testing.T)
 		if !w.e.awake(w.now) {
 			t.Errorf("%s: an incomplete request holds back the requests for the current connection", name)
 		}
-		block(last, "5/0>", coap.Release)
+		block(last, "5/0>", relaysignal.Drain)
 		w.now = w.now.Add(time.Minute) // the old connection has not answered
 		block(last, "5/0>", c.success)
 		if objects := w.e.reg().Objects.Objects; len(objects) != 3 || w.e.at.Path.IsStream() || w.e.shard.uploads != 0 {

@@ -94,7 +94,7 @@ func (e *Endpoint) register(now time.Time, d *Datagram, fx *Effects) {
 // have restarted, and its memory of message IDs is of no use then.
 func (e *Endpoint) hold(now time.Time, fx *Effects) {
 	if e.known && e.at.Registered {
-		e.interrupt(now, fx)
+		e.disconnect(now, fx)
 		e.at.Asleep, e.saveContact = true, true
 	}
 }

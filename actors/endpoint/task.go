@@ -46,7 +46,7 @@ type outgoing struct {
 	once     time.Time // when the request must not be repeated any more, zero: it may always
 
 	transmissions int // of all its messages
-	unwritten     int // the transmissions that are known not to have reached the device's TCP connection
+	unwritten     int // the transmissions that are known not to have left the server
 }
 
 func (o *outgoing) out() *outgoing { return o }
@@ -63,8 +63,13 @@ func (o *outgoing) stale(now time.Time) bool { return !o.once.IsZero() && !now.B
 // event's batch, before the datagram leaves.
 func (e *Endpoint) ask(now time.Time, t task, fx *Effects) {
 	e.begun(now, t)
+	isGivenUp := e.shard.interruptions.giveUp(e.id, t)
 	e, a := e.connOwner(), t.out()
 	e.saveContact = true
+	if isGivenUp {
+		e.endRequest(now, agenda.End{Result: &exchange.Result{Outcome: exchange.Broken, Err: agenda.ErrInterrupted}}, fx)
+		return
+	}
 	fx.AddNotice(RequestSent, e.name(), "")
 	out := e.conn().StartRequest(now, e.client, &a.request, a.first, e.shard.Env.Random())
 	e.exchanged(now, out, e.at.Path, agenda.Delivery{}, fx)
@@ -188,11 +193,15 @@ func (e *Endpoint) endRequest(now time.Time, end agenda.End, fx *Effects) {
 	e.task = nil
 	e.connOwner().client.Abort()
 	end.Waited, end.Prompt = now.Sub(a.since), a.prompt
+	_, relayed := t.(*relayTask)
+	if !relayed {
+		e.shard.interruptions.noteEnd(now, e.id, t, end)
+	}
 	if end.Stop != 0 {
 		t.stopped(e, now, end)
 		return
 	}
-	if _, relayed := t.(*relayTask); relayed { // a silence is the end device's
+	if relayed { // a silence is the end device's
 		t.answered(e, now, end, fx)
 		return
 	}

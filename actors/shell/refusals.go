@@ -1,6 +1,9 @@
 package shell
 
-import "dormouse/codec/coap"
+import (
+	"dormouse/codec/coap"
+	"dormouse/internal/domain/relaysignal"
+)
 
 // maxRefusals is the maximum number of error responses per shard that may wait to be sent until this node has
 // confirmed that it still leads the shard. Further error responses are dropped.
@@ -25,7 +28,7 @@ func isRefusal(payload []byte) bool {
 		return false
 	}
 	messageType, code := coap.Type(payload[0]>>4&3), payload[1]
-	return code>>5 == 4 || coap.Code(code) == coap.Abort || code == 0 && messageType == coap.Reset
+	return code>>5 == 4 || coap.Code(code) == relaysignal.CloseNow || code == 0 && messageType == coap.Reset
 }
 
 // sendRefusal sends a rejection once this node's leadership of the shard has been confirmed. It retains

@@ -164,3 +164,9 @@ func (m *Message) Clone() *Message {
 
 // Is reports whether the message has exactly this token.
 func (m *Message) Is(token []byte) bool { return string(m.Token) == string(token) }
+
+// UsesOSCORE reports whether the message must be rejected because it has the OSCORE option (RFC 8613, section 2).
+func (m *Message) UsesOSCORE() bool {
+	const optOSCORE = 9
+	return m.BadOption == optOSCORE
+}

@@ -20,6 +20,10 @@ const (
 	OptBlockWiseTransfer OptionID = 4
 )
 
+// OptCustody is the option of a Ping that asks, and of a Pong that confirms, that all messages before the Ping have been
+// processed (RFC 8323, section 5.4.1).
+const OptCustody OptionID = 2
+
 // DefaultMaxMessageSize is the length in bytes of the longest frame that a peer accepts unless its CSM says otherwise.
 const DefaultMaxMessageSize = 1152
 
@@ -29,6 +33,8 @@ type Signal struct {
 	MaxMessageSize uint32
 	// Diagnostic is the payload. It aliases the frame.
 	Diagnostic []byte
+	// Custody is true for a Ping or a Pong that has the option OptCustody.
+	Custody bool
 }
 
 // Signal reads the body of a frame whose code is a signal. An error wraps ErrFormat. RFC 8323 defines no critical option
@@ -46,6 +52,8 @@ func (f Frame) Signal() (s Signal, err error) {
 			return Signal{}, fmt.Errorf("%w: the signal %s has the unknown critical option %d", ErrFormat, f.Code, number)
 		case f.Code == CSM && OptionID(number) == OptMaxMessageSize && length <= 4:
 			s.MaxMessageSize = parseUint(rest[:length])
+		case (f.Code == Ping || f.Code == Pong) && OptionID(number) == OptCustody && length == 0:
+			s.Custody = true
 		}
 		body = rest[length:]
 	}

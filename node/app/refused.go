@@ -96,6 +96,9 @@ func (a *App) astray(path wire.ReturnPath, m *coap.Message, fault intake.Fault) 
 		if m != nil {
 			d.Endpoint = endpoint.Named(m)
 			d.Why = strings.ReplaceAll(fault.String(), "_", " ") + ", " + m.Code.String() + " /" + m.Path()
+			if m.UsesOSCORE() {
+				d.Why = endpoint.WhyOSCORE
+			}
 		}
 		return d
 	})

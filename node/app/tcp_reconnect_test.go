@@ -10,6 +10,7 @@ import (
 	"dormouse/codec/lwm2m"
 	"dormouse/codec/platform"
 	"dormouse/codec/wire"
+	"dormouse/internal/domain/relaysignal"
 	"dormouse/node/app"
 	"dormouse/node/app/apptest"
 )
@@ -89,7 +90,7 @@ func TestAnExecuteForAVanishedConnectionWaitsForTheDevice(t *testing.T) {
 	t.Parallel()
 	isReportOfClose := func(f wire.Forward) bool {
 		var m coap.Message
-		return f.Kind != wire.ToIngress && coap.Parse(f.Datagram, &m) == nil && m.Code == coap.Release && len(m.Token) == 0
+		return f.Kind != wire.ToIngress && coap.Parse(f.Datagram, &m) == nil && m.Code == relaysignal.Closed && len(m.Token) == 0
 	}
 	nodes := transportTrio(t, app.Options{}.LosingDatagrams(isReportOfClose))
 	n := nodes[0]

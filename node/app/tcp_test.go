@@ -281,3 +281,17 @@ func TestBootstrapWritesATCPAddress(t *testing.T) {
 		t.Errorf("the Bootstrap-Pack lacks the URI or the binding T: %s", pack)
 	}
 }
+
+func TestOSCOREIsNamedInTheRejection(t *testing.T) {
+	t.Parallel()
+	n := start(t, withTCP(settings(t.TempDir())), app.Options{})
+	c := dial(t, n.CoAP()[0])
+	m := c.New(coap.Confirmable, coap.POST, "")
+	m.Add(9, []byte{0x09, 0x14})
+	if code := ask(t, c, m).Code; code != coap.BadOption {
+		t.Errorf("the response is %s", code)
+	}
+	n.awaitRefusal(t, "bad_request", "coap", "OSCORE")
+	newTCPAdapter(t, n.meterDialer(t, "TLS")()).current.writeFrame(m)
+	n.awaitRefusal(t, "bad_request", "coaps-tcp", "OSCORE")
+}

@@ -4,6 +4,7 @@
 package agenda
 
 import (
+	"errors"
 	"time"
 
 	"dormouse/codec/coap"
@@ -28,11 +29,19 @@ type End struct {
 type Stop uint8
 
 const (
-	Registered Stop = iota + 1 // the device sent a Register instead of the response
-	SignedOff                  // the device sent a De-register instead of the response
-	Yielded                    // the request gave way to another request that somebody is waiting for
-	Withdrawn                  // the request has become unnecessary, or the device is unreachable
+	Registered   Stop = iota + 1 // the device sent a Register instead of the response
+	SignedOff                    // the device sent a De-register instead of the response
+	Yielded                      // the request gave way to another request that somebody is waiting for
+	Withdrawn                    // the request has become unnecessary, or the device is unreachable
+	Disconnected                 // the device's connection or session has ended, or the device has begun a new one
 )
+
+// ErrInterrupted is the error of a request that the server has given up, because the device has repeatedly disconnected
+// or registered instead of responding. The outcome of such a request is exchange.Broken.
+var ErrInterrupted = errors.New("the device repeatedly lost its connection or registered again instead of responding")
+
+// InterruptedTooOften reports whether the request has ended with ErrInterrupted. A bad network may have been the cause.
+func (e End) InterruptedTooOften() bool { return errors.Is(e.Err, ErrInterrupted) }
 
 // Answered reports whether the device responded, regardless of the response code.
 func (e End) Answered() bool { return e.Outcome == exchange.Answered }

@@ -8,6 +8,7 @@ import (
 	"dormouse/actors/internal/effects"
 	"dormouse/codec/coap"
 	"dormouse/codec/wire"
+	"dormouse/internal/domain/relaysignal"
 )
 
 // When a device connects again, the node of its old TCP connection may still hold notifications and responses. The device
@@ -16,12 +17,12 @@ import (
 //
 //	node of the new connection           endpoint          node of the old connection
 //	Register or Update               ──▶
-//	                                 ◀── Pong (repeat it)
-//	CSM (still open), the repetition ──▶ Release       ──▶ delivers its messages
-//	                                                   ◀── Release
+//	                                 ◀── RepeatSoon
+//	StillOpen, the repetition        ──▶ Drain         ──▶ delivers its messages
+//	                                                   ◀── Closed
 //	the repetition                   ──▶ handled
 //
-// The CSM keeps a delayed request from a connection that the device has abandoned from closing a working connection.
+// StillOpen keeps a delayed request from a connection that the device has abandoned from closing a working connection.
 
 const (
 	// maxHandoverSilence is how long the old connection may deliver nothing. Its node has then probably died.
@@ -185,7 +186,7 @@ func (c Conn) finishStream(now time.Time, fx *effects.Effects) {
 	if h := c.pendingHandover(); h.begun.IsZero() {
 		h.begun, h.heard = now, now
 	}
-	finish := coap.Message{Type: coap.NonConfirmable, Code: coap.Release, Payload: []byte(WhyConnectedAgain)}
+	finish := coap.Message{Type: coap.NonConfirmable, Code: relaysignal.Drain, Payload: []byte(WhyConnectedAgain)}
 	fx.SendBytes(*c.Record.Path, c.encode(&finish))
 }
 
@@ -194,7 +195,7 @@ func (c Conn) finishStream(now time.Time, fx *effects.Effects) {
 func (c Conn) DefersRequest(now time.Time, path wire.ReturnPath, request *coap.Message, fx *effects.Effects) bool {
 	isDeferred := c.AwaitsOldStream(now, path, fx)
 	if isDeferred && path.IsStream() {
-		fx.SendBytes(path, c.encode(&coap.Message{Type: coap.NonConfirmable, Code: coap.Pong, MessageID: request.MessageID}))
+		fx.SendBytes(path, c.encode(&coap.Message{Type: coap.NonConfirmable, Code: relaysignal.RepeatSoon, MessageID: request.MessageID}))
 	}
 	return isDeferred
 }

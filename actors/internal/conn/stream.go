@@ -5,18 +5,17 @@ import (
 
 	"dormouse/actors/internal/effects"
 	"dormouse/codec/coap"
+	"dormouse/codec/format"
 	"dormouse/codec/wire"
+	"dormouse/internal/domain/relaysignal"
 )
 
 // A TCP connection, or stream, ends at the node that has accepted it. Towards the endpoint, that node acts as a device
 // on UDP (package node/internal/transport/coaptcp): it gives each message an ID and retransmits it until it is acknowledged. The
 // path of these messages has the number of the stream, and the endpoint's current stream is the one in Record.Path.
 //
-// Signals of RFC 8323 also travel in the form of datagrams. The node sends coap.Release when the stream has closed, and
-// the endpoint sends coap.Abort to have it closed. Neither is acknowledged. If one is lost, the next message for the
-// closed stream, or from the obsolete one, causes it again. coap.Ping says that a request was not written. The node
-// sends it while the stream is ending, and the endpoint's own node sends it while the stream's node is down.
-// handover.go uses further signals.
+// The node sends an empty ACK for a request, or a CoAP ping, only when it has just read something from the device. Both
+// therefore mean the same as over UDP. Package relaysignal lists what else the node and the endpoint tell each other.
 
 // tcpChannel is CoAP over TCP without any protection. A stream becomes the current one by a Register or an Update.
 type tcpChannel struct{ plainChannel }
@@ -27,17 +26,17 @@ func (ch tcpChannel) receive(c Conn, now time.Time, d Datagram, fx *effects.Effe
 		c.heardFromStream(now, d.Message)
 	}
 	switch {
-	case d.Message.Code == coap.Ping:
+	case d.Message.Code == relaysignal.NotWritten:
 		return Ignored
-	case d.Message.Code == coap.CSM:
+	case d.Message.Code == relaysignal.StillOpen:
 		c.noteSuccessorOpen(*d.Path)
 		return Ignored
-	case d.Message.Code == coap.Release && isCurrent:
+	case d.Message.Code == relaysignal.Closed && isCurrent:
 		c.Host.TraceEvent("connection closed", fx)
 		c.Host.PathLost(now, fx)
 		c.Host.StreamClosed(now, fx)
 		return Accepted
-	case d.Message.Code == coap.Release:
+	case d.Message.Code == relaysignal.Closed:
 		return Ignored
 	case !isCurrent && !d.Message.Code.IsRequest():
 		c.AbortStream(*d.Path, whyReplaced, fx)
@@ -65,13 +64,13 @@ func (tlsChannel) receive(c Conn, now time.Time, d Datagram, fx *effects.Effects
 		c.heardFromStream(now, d.Message)
 	}
 	switch {
-	case d.Message.Code == coap.Ping:
+	case d.Message.Code == relaysignal.NotWritten:
 		return Ignored
-	case d.Message.Code == coap.Release && isCurrent:
+	case d.Message.Code == relaysignal.Closed && isCurrent:
 		c.endSession(now, "by its peer", fx)
 		c.Host.StreamClosed(now, fx)
 		return Accepted
-	case d.Message.Code == coap.Release:
+	case d.Message.Code == relaysignal.Closed:
 		return Ignored
 	case !isCurrent:
 		c.AbortStream(*d.Path, whyReplaced, fx)
@@ -96,10 +95,10 @@ func (tlsChannel) send(c Conn, path wire.ReturnPath, message []byte, fx *effects
 
 // heardFromStream notes a message or a signal that concerns the current TCP connection.
 func (c Conn) heardFromStream(now time.Time, m *coap.Message) {
-	if m.Code == coap.Release || m.Code == coap.Ping {
+	if m.Code == relaysignal.Closed || m.Code == relaysignal.NotWritten {
 		c.Host.RequestNotWritten(m.Token)
 	}
-	if h := c.pendingHandover(); h != nil && m.Code != coap.Ping {
+	if h := c.pendingHandover(); h != nil && m.Code != relaysignal.NotWritten {
 		h.heard = now
 	}
 }
@@ -111,5 +110,19 @@ const (
 
 // AbortStream has the TCP connection of a path closed. why is sent to the device as the diagnostic text.
 func (c Conn) AbortStream(path wire.ReturnPath, why string, fx *effects.Effects) {
-	fx.SendBytes(path, c.encode(&coap.Message{Type: coap.NonConfirmable, Code: coap.Abort, Payload: []byte(why)}))
+	fx.SendBytes(path, c.encode(&coap.Message{Type: coap.NonConfirmable, Code: relaysignal.CloseNow, Payload: []byte(why)}))
+}
+
+// PostponeNotification is called for a notification that stays unacknowledged because there is no room for its values.
+// The node of a TCP connection is told, so that it lets the device's other messages pass.
+func (c Conn) PostponeNotification(path wire.ReturnPath, m *coap.Message, fx *effects.Effects) {
+	if path.IsStream() && c.Host.Level() >= format.Sixth {
+		fx.SendBytes(path, c.encode(&coap.Message{Type: coap.NonConfirmable, Code: relaysignal.NoRoom, MessageID: m.MessageID}))
+	}
+}
+
+// IsRelaysResponse reports whether the node of a TCP connection has responded in the place of the device, as it does to a
+// request that is too long. A device's own responses are never piggybacked.
+func IsRelaysResponse(path wire.ReturnPath, m *coap.Message) bool {
+	return path.IsStream() && m.Type == coap.Acknowledgement && m.Code.IsResponse()
 }

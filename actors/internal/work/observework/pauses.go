@@ -33,10 +33,10 @@ func maxAge(m *coap.Message) time.Duration {
 // firstPause returns the pause from which the history's pauses grow after a temporary refusal. A request that was not
 // even acknowledged has no pause, because it is repeated when the device next sends a message.
 func firstPause(end agenda.End) time.Duration {
-	switch end.Outcome {
-	case exchange.Answered:
+	switch {
+	case end.Answered():
 		return maxAge(&end.Response)
-	case exchange.NotAnswered:
+	case end.Outcome == exchange.NotAnswered, end.InterruptedTooOften():
 		return unansweredPause
 	}
 	return 0
@@ -44,10 +44,10 @@ func firstPause(end agenda.End) time.Duration {
 
 // retryTime returns when to repeat a failed request if there is no history of refusals.
 func retryTime(now time.Time, end agenda.End) time.Time {
-	switch end.Outcome {
-	case exchange.Answered:
+	switch {
+	case end.Answered():
 		return retryTimeOfResponse(now, &end.Response)
-	case exchange.NotAnswered:
+	case end.Outcome == exchange.NotAnswered, end.InterruptedTooOften():
 		return now.Add(unansweredPause)
 	}
 	return nextRegister

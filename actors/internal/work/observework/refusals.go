@@ -53,6 +53,9 @@ func refusalOf(now time.Time, end agenda.End) autoobserve.Refusal {
 	case exchange.NotAcknowledged:
 		refusal.Reason = autoobserve.Silent
 	}
+	if end.InterruptedTooOften() {
+		refusal.Reason = autoobserve.Busy
+	}
 	return refusal
 }
 

@@ -8,7 +8,9 @@
 //
 //	frame with a request or a response ─▶ confirmable datagram, repeated until the endpoint acknowledges it
 //	frame with the response            ◀─ piggybacked response
-//	frame with a request               ◀─ confirmable request, which the relay acknowledges and writes only once
+//	frame with a request               ◀─ confirmable request, which the relay writes only once
+//	any other frame after that request ─▶ empty ACK
+//	Ping, Pong or empty frame          ─▶ CoAP ping
 //
 // The endpoint's detection of duplicates, its effect rule and its failover thus work as they do over UDP, and a connection
 // survives a change of its shard's leader. The relay itself answers the signals of RFC 8323. The endpoint's side is in

@@ -2,6 +2,7 @@ package coaptcp
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
@@ -23,11 +24,12 @@ func (r *relay) fromDevice(now time.Time, data []byte, out *output) {
 	if r.isClosed {
 		return
 	}
-	r.heard, r.isPinging = now, false
+	r.heard, r.isPinging, r.isProbing = now, false, false
 	frame, err := coap.ParseFrame(data)
 	switch {
 	case err != nil:
 	case frame.Code == coap.Empty: // it may be used to keep a connection alive (RFC 8323, section 3.4)
+		r.reportLifeSign(now, out)
 	case frame.Code.IsSignal():
 		err = r.takeSignal(now, frame, out)
 	case frame.Code.IsRequest() || frame.Code.IsResponse():
@@ -51,7 +53,15 @@ func (r *relay) takeSignal(now time.Time, frame coap.Frame, out *output) error {
 			r.deviceMaxFrame = int(min(signal.MaxMessageSize, maxUnwritten))
 		}
 	case coap.Ping:
-		out.write(&coap.Message{Code: coap.Pong, Token: frame.Token})
+		r.reportLifeSign(now, out)
+		if signal.Custody {
+			r.inbox.pings = append(r.inbox.pings, custodyPing{string(frame.Token), r.inbox.received})
+			r.confirmCustody(out)
+		} else {
+			out.write(&coap.Message{Code: coap.Pong, Token: frame.Token})
+		}
+	case coap.Pong:
+		r.reportLifeSign(now, out)
 	case coap.Release:
 		r.finishReceiving(now, out)
 	case coap.Abort:
@@ -63,7 +73,7 @@ func (r *relay) takeSignal(now time.Time, frame coap.Frame, out *output) error {
 // takeMessage puts a request or a response into the inbox.
 func (r *relay) takeMessage(now time.Time, frame coap.Frame, out *output) error {
 	in := inbound{messageID: r.inbox.nextID()}
-	in.datagram = frame.AppendDatagram(nil, coap.Confirmable, in.messageID)
+	in.number, in.datagram = r.inbox.received, frame.AppendDatagram(nil, coap.Confirmable, in.messageID)
 	var m coap.Message
 	err := coap.Parse(in.datagram, &m)
 	if err != nil {
@@ -76,9 +86,19 @@ func (r *relay) takeMessage(now time.Time, frame coap.Frame, out *output) error 
 	}
 	if !r.isAuthenticated && fault != intake.None {
 		r.answerRejected(&m, fault, out)
+		r.reportLifeSign(now, out)
 		return nil
 	}
+	switch {
+	case in.target == intake.Response && r.request.token == string(m.Token):
+		r.request = openRequest{}
+	case in.target != intake.Register && in.target != intake.Deregister: // these end the request anyway
+		r.acknowledgeRequest(now, out)
+	}
 	if in.target == intake.Response {
+		if _, isNotification := m.Observe(); isNotification {
+			in.observation = slices.Clone(m.Token)
+		}
 		in.datagram = r.observations.number(&m, in.datagram)
 		r.written.noteResponse(m.Token, in)
 	}

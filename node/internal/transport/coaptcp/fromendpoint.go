@@ -6,6 +6,7 @@ import (
 	"dormouse/actors/intake"
 	"dormouse/codec/coap"
 	"dormouse/codec/ids"
+	"dormouse/internal/domain/relaysignal"
 )
 
 // fromEndpoint takes a datagram that an endpoint has sent to the connection, and keeps no part of it. The sender is 0 for
@@ -20,7 +21,12 @@ func (r *relay) fromEndpoint(now time.Time, sender ids.Endpoint, datagram []byte
 	switch {
 	case r.isDone:
 		answerForClosedConnection(sender, &m, out)
-	case m.Code == coap.Pong: // the endpoint is waiting for the device's previous connection
+	case m.Code == relaysignal.NoRoom:
+		if isAwaited && waiting.messageID == m.MessageID && len(waiting.observation) > 0 {
+			r.inbox.postponeFirst(now, out)
+			r.advance(now, out)
+		}
+	case m.Code == relaysignal.RepeatSoon:
 		if waiting != nil && waiting.messageID == m.MessageID {
 			r.inbox.nextSend, r.inbox.isAskedFor = now.Add(quickRepeatPause), true
 		}
@@ -28,7 +34,7 @@ func (r *relay) fromEndpoint(now time.Time, sender ids.Endpoint, datagram []byte
 		if waiting != nil && waiting.messageID == m.MessageID {
 			r.takeAcknowledgement(now, &m, out)
 		}
-	case m.Code == coap.Abort && (sender == r.endpoint || isAwaited):
+	case m.Code == relaysignal.CloseNow && (sender == r.endpoint || isAwaited):
 		r.inbox.clear(out)
 		r.abort(now, string(m.Payload), out)
 	case sender != r.endpoint:
@@ -36,7 +42,7 @@ func (r *relay) fromEndpoint(now time.Time, sender ids.Endpoint, datagram []byte
 		if !isAwaited {
 			answerForClosedConnection(sender, &m, out)
 		}
-	case m.Code == coap.Release: // the device's next connection is waiting for this one
+	case m.Code == relaysignal.Drain: // the device's next connection is waiting for this one
 		r.finish(now, coap.Abort, string(m.Payload), out)
 	case !r.isEnding() && r.farewell == nil: // otherwise no response could arrive, so it must not count as delivered
 		r.takeNewMessage(now, &m, out)
@@ -47,7 +53,7 @@ func (r *relay) fromEndpoint(now time.Time, sender ids.Endpoint, datagram []byte
 
 // answerForClosedConnection answers a message for a connection that its sender no longer has.
 func answerForClosedConnection(sender ids.Endpoint, m *coap.Message, out *output) {
-	if sender != 0 && (m.Code.IsRequest() || m.Code == coap.Release) {
+	if sender != 0 && (m.Code.IsRequest() || m.Code == relaysignal.Drain) {
 		out.reportClosed(sender, m.Token)
 	}
 }
@@ -67,6 +73,9 @@ func (r *relay) takeAcknowledgement(now time.Time, ack *coap.Message, out *outpu
 	acknowledged := *r.inbox.waiting()
 	r.inbox.pop()
 	r.heard = now // the connection may not have been read while the message waited
+	if !acknowledged.postponedAt.IsZero() {
+		r.inbox.settlePostponed(now, ack, out)
+	}
 	if acknowledged.target.IsAnnouncement() && (ack.Code == coap.Created || ack.Code == coap.Changed) {
 		r.bind(&acknowledged, out)
 		r.unregisteredSince = time.Time{}
@@ -93,21 +102,25 @@ func (r *relay) bind(request *inbound, out *output) {
 		out.reportClosed(r.endpoint, nil)
 	}
 	r.endpoint, r.name, r.written, r.observations.requests = request.to, request.name, writtenMessages{}, nil
+	r.request = openRequest{}
 }
 
 // takeNewMessage handles a request or a separate response of the endpoint.
 func (r *relay) takeNewMessage(now time.Time, m *coap.Message, out *output) {
 	isRepetition := r.written.has(now, m)
-	switch {
-	case isRepetition:
-		r.repeatResponse(now, m, out)
-	case m.Code.IsResponse():
+	if m.Code.IsRequest() {
+		if isRepetition {
+			r.repeatResponse(now, m, out)
+			r.probe(out)
+		}
+		if isRepetition || r.writeRequest(now, m, out) {
+			r.request = openRequest{messageKey: keyOf(m), transmitted: now}
+		}
+		return
+	}
+	if m.Code.IsResponse() && !isRepetition {
 		r.written.add(now, m)
 		r.writeResponse(m, out)
-	case m.Code.IsRequest():
-		if !r.writeRequest(now, m, out) {
-			return
-		}
 	}
 	if m.Type == coap.Confirmable {
 		out.forward(r.endpoint, &coap.Message{Type: coap.Acknowledgement, MessageID: m.MessageID})

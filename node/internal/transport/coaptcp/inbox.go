@@ -8,12 +8,19 @@ import (
 	"dormouse/codec/coap"
 	"dormouse/codec/exchange"
 	"dormouse/codec/ids"
+	"dormouse/internal/domain/relaysignal"
 	"dormouse/internal/util/timing"
 )
 
 // maxInbox is how many messages of a device may wait for their endpoint. The server stops reading from a connection
 // whose inbox is full. Until then it keeps reading, because it must answer Pings while the endpoint is overloaded.
 const maxInbox = 16
+
+// An inbox is also full if its messages have maxInboxBytes, or if maxSetAside postponed notifications or Pings wait.
+const (
+	maxInboxBytes = 64 << 10
+	maxSetAside   = 256
+)
 
 // An endpoint asks for a Register or Update to be repeated while the device's previous connection is still open; see
 // actors/internal/conn/handover.go.
@@ -29,8 +36,15 @@ const (
 // the endpoint may recognise duplicates of only the last two requests after a restart. That also keeps their order.
 type inbox struct {
 	messages []inbound
+	received uint64 // the number of IDs that have been given out
 	lastID   uint16
 	heldBack time.Time // the last time at which the server did not keep up with the connection
+
+	postponed  []inbound // see postponed.go; the oldest first
+	nextOffer  time.Time
+	lastRelief time.Time // when the endpoint has last taken a postponed notification
+	pings      []custodyPing
+	hasDropped bool
 
 	firstTimeout time.Duration
 	// These fields concern the oldest message. firstSent is zero until it has been forwarded.
@@ -47,6 +61,10 @@ type inbound struct {
 	// to is the endpoint that the message names. If it names none, to is 0 until the message is forwarded.
 	to   ids.Endpoint
 	name string // from a Register
+
+	number      uint64    // grows with each message of the connection
+	observation []byte    // the token of a notification; empty for other messages
+	postponedAt time.Time // zero unless it has been postponed
 }
 
 func newInbox(random uint32) inbox {
@@ -55,15 +73,29 @@ func newInbox(random uint32) inbox {
 }
 
 func (q *inbox) nextID() uint16 {
+	q.received++
 	q.lastID++
 	return q.lastID
 }
 
-func (q *inbox) isFull() bool    { return len(q.messages) >= maxInbox }
+func (q *inbox) isFull() bool {
+	return len(q.messages) >= maxInbox || max(len(q.postponed), len(q.pings)) >= maxSetAside ||
+		countBytes(q.messages)+countBytes(q.postponed) >= maxInboxBytes
+}
+
+func countBytes(messages []inbound) (bytes int) {
+	for i := range messages {
+		bytes += len(messages[i].datagram)
+	}
+	return bytes
+}
+
+func (q *inbox) len() int        { return len(q.messages) + len(q.postponed) }
 func (q *inbox) isWaiting() bool { return !q.firstSent.IsZero() }
 
 func (q *inbox) holds(messageID uint16) bool {
-	return slices.ContainsFunc(q.messages, func(m inbound) bool { return m.messageID == messageID })
+	hasID := func(m inbound) bool { return m.messageID == messageID }
+	return slices.ContainsFunc(q.messages, hasID) || slices.ContainsFunc(q.postponed, hasID)
 }
 
 // waiting returns the message that has been forwarded and is not acknowledged, or nil.
@@ -74,16 +106,24 @@ func (q *inbox) waiting() *inbound {
 	return &q.messages[0]
 }
 
-func (q *inbox) pop() {
-	q.messages, q.firstSent = slices.Delete(q.messages, 0, 1), time.Time{}
-	if len(q.messages) == 0 {
-		q.messages = nil // an idle connection keeps no memory for its inbox
+func (q *inbox) pop() { q.messages, q.firstSent = withoutFirst(q.messages), time.Time{} }
+
+// withoutFirst returns nil instead of an empty list, so that an idle connection keeps no memory for its inbox.
+func withoutFirst[T any](list []T) []T {
+	if len(list) == 1 {
+		return nil
 	}
+	return slices.Delete(list, 0, 1)
 }
 
 func (q *inbox) clear(out *output) {
-	out.dropped += len(q.messages)
-	q.messages, q.firstSent = nil, time.Time{}
+	q.noteDropped(q.len(), out)
+	q.messages, q.postponed, q.firstSent = nil, nil, time.Time{}
+}
+
+func (q *inbox) noteDropped(count int, out *output) {
+	out.dropped += count
+	q.hasDropped = q.hasDropped || count > 0
 }
 
 // caughtUpTime returns from when an empty inbox shows that the device has nothing more to deliver. While the inbox was
@@ -106,26 +146,28 @@ func (q *inbox) deadline() time.Time {
 // connection that is ending once the inbox is empty.
 func (r *relay) advance(now time.Time, out *output) {
 	q := &r.inbox
-	for !q.isWaiting() && len(q.messages) > 0 {
+	for !q.isWaiting() && q.selectNext(now, out) {
 		m := &q.messages[0]
 		if m.to == 0 {
 			m.to = r.endpoint
 		}
 		if m.to == 0 {
 			r.answerUnregistered(m, out)
+			q.hasDropped = q.hasDropped || len(m.observation) > 0
 			q.pop()
 			continue
 		}
 		q.firstSent, q.timeout, q.nextSend, q.isAskedFor = now, q.firstTimeout, now.Add(q.firstTimeout), false
 		r.forwardWaiting(now, out)
 	}
+	r.confirmCustody(out)
 	if q.isFull() {
 		q.noteHeldBack(now)
 	}
-	if r.isCatchingUp() && len(q.messages) == 0 && !now.Before(q.caughtUpTime()) {
+	if r.isCatchingUp() && q.len() == 0 && !now.Before(r.lastReadTime()) {
 		r.hasStoppedReceiving, out.stopsReceiving = true, true
 	}
-	if r.isEnding() && !r.isDone && len(q.messages) == 0 {
+	if r.isEnding() && !r.isDone && q.len() == 0 {
 		r.stopWriting(out)
 		r.isDone = true
 		if r.endpoint != 0 {
@@ -167,13 +209,14 @@ func (r *relay) retransmit(now time.Time, out *output) {
 		r.advance(now, out)
 	case q.isAskedFor:
 		if !r.isEnding() {
-			out.forward(m.to, &coap.Message{Type: coap.NonConfirmable, Code: coap.CSM})
+			out.forward(m.to, &coap.Message{Type: coap.NonConfirmable, Code: relaysignal.StillOpen})
 		}
 		q.nextSend, q.isAskedFor = now.Add(q.timeout), false
 		r.forwardWaiting(now, out)
 	case r.isEnding() && m.target.IsAnnouncement():
 		// The connection is of no further use, and the device may have registered over a new connection since.
 		q.pop()
+		q.hasDropped = true
 		r.advance(now, out)
 	default:
 		q.timeout *= 2

@@ -65,6 +65,7 @@ func (h *lastFlightHolder) flush() {
 	if len(h.held) > 0 {
 		_ = h.SetWriteDeadline(time.Now().Add(writeTimeout))
 		_, _ = h.Conn.Write(h.held) // if the connection is broken, its reader notices that too
+		_ = h.SetWriteDeadline(time.Time{})
 	}
 	h.isHolding, h.held = false, nil
 }

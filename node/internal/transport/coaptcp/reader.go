@@ -53,9 +53,9 @@ func (c *connection) read() {
 // takeFrame passes a frame to the relay, and pauses the reader if the connection has used up its turn.
 func (c *connection) takeFrame(frame []byte) {
 	c.apply(func(r *relay, now time.Time, out *output) {
-		queued := len(r.inbox.messages)
+		queued := r.inbox.len()
 		r.fromDevice(now, frame, out)
-		if isLocal := len(r.inbox.messages) <= queued; !isLocal || !c.localFrames.add(now) {
+		if isLocal := r.inbox.len() <= queued; !isLocal || !c.localFrames.add(now) {
 			return
 		}
 		var wait time.Duration
@@ -119,9 +119,17 @@ func (c *connection) readFrame(isFirst bool) ([]byte, error) {
 	switch {
 	case err != nil:
 		return nil, frameError(errortext.Plain(err.Error()))
+	case length > maxResponseFrame, length > maxFrame && !c.hasDevice():
+		return nil, frameTooLong(length)
 	case length > maxFrame:
-		return nil, frameError(fmt.Sprintf("the frame has %d bytes, but the server accepts at most %d; "+
-			"use block-wise transfers", length, maxFrame))
+		prefix = prefix[:len(prefix)+1]
+		code := prefix[len(prefix)-1:]
+		if _, err := io.ReadFull(c.stream, code); err != nil {
+			return nil, err
+		}
+		if !coap.Code(code[0]).IsResponse() {
+			return nil, frameTooLong(length)
+		}
 	}
 	frame := slices.Grow(prefix, int(length)-len(prefix))[:length]
 	if _, err := io.ReadFull(c.stream, frame[len(prefix):]); err != nil {
@@ -131,6 +139,16 @@ func (c *connection) readFrame(isFirst bool) ([]byte, error) {
 		return nil, frameError("this port serves CoAP over TCP without TLS")
 	}
 	return frame, nil
+}
+
+func frameTooLong(length int64) frameError {
+	return frameError(fmt.Sprintf("the frame has %d bytes, but the server accepts at most %d; use block-wise transfers", length, maxFrame))
+}
+
+func (c *connection) hasDevice() bool {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return c.relay.endpoint != 0
 }
 
 // looksLikeTLS reports whether a frame is really the beginning of a TLS record with a ClientHello.

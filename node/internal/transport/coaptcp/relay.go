@@ -5,13 +5,17 @@ import (
 
 	"dormouse/codec/coap"
 	"dormouse/codec/ids"
+	"dormouse/internal/domain/relaysignal"
 	"dormouse/internal/util/timing"
 )
 
 const (
-	// maxFrame is the length in bytes of the longest frame that the server accepts. It is the default of RFC 8323, so a
+	// maxFrame is the length in bytes of the longest frame that the server announces. It is the default of RFC 8323, so a
 	// client may send before it has the server's CSM, and no client uses blocks of more than 1024 bytes (BERT).
 	maxFrame = coap.DefaultMaxMessageSize
+	// maxResponseFrame is the length of the longest response or notification that the server accepts nevertheless. Some
+	// clients do not split these into blocks.
+	maxResponseFrame = 16 << 10
 	// bindTimeout is how long an unencrypted connection may exist without a successful Register or Update, and how long
 	// any connection may remain after a De-register.
 	bindTimeout = 2 * time.Minute
@@ -34,10 +38,13 @@ type relay struct {
 	inbox        inbox
 	written      writtenMessages
 	observations observations
+	request      openRequest
 
 	deviceMaxFrame int
 	heard          time.Time
-	isPinging      bool
+	isPinging      bool // a Ping after pingAfter is unanswered
+	isProbing      bool // a Ping after a request is unanswered
+	lastLifeSign   time.Time
 	// unregisteredSince is when the connection was opened or its device has de-registered. It is zero while the connection
 	// is in use.
 	unregisteredSince time.Time
@@ -45,6 +52,8 @@ type relay struct {
 	// farewell is the Abort or Release that the device gets when the connection closes. It is set once the server has
 	// decided to close the connection.
 	farewell *coap.Message
+	// graceEnd is until when a stopping node waits for the response to the open request.
+	graceEnd time.Time
 
 	hasStoppedReceiving bool // the reader has been told to see the end of the stream
 	hasLastFrame        bool // the device has said that it will send no more
@@ -99,13 +108,13 @@ func (o *output) forward(to ids.Endpoint, m *coap.Message) {
 // reportClosed tells an endpoint that it no longer has the connection. unwritten is the token of the endpoint's request
 // that could not be written for that reason, or nil.
 func (o *output) reportClosed(to ids.Endpoint, unwritten []byte) {
-	o.forward(to, &coap.Message{Type: coap.NonConfirmable, Code: coap.Release, Token: unwritten})
+	o.forward(to, &coap.Message{Type: coap.NonConfirmable, Code: relaysignal.Closed, Token: unwritten})
 }
 
 // reportUnwritten tells an endpoint that its request with the given token has not been written to the connection, which
 // has not been reported closed yet.
 func (o *output) reportUnwritten(to ids.Endpoint, token []byte) {
-	o.forward(to, &coap.Message{Type: coap.NonConfirmable, Code: coap.Ping, Token: token})
+	o.forward(to, &coap.Message{Type: coap.NonConfirmable, Code: relaysignal.NotWritten, Token: token})
 }
 
 // abort ends the connection with an Abort that says why. The messages in the inbox are still delivered.
@@ -133,6 +142,7 @@ func (r *relay) finish(now time.Time, code coap.Code, why string, out *output) {
 
 // release finishes the connection because the node is stopping. The device is told that it may connect again.
 func (r *relay) release(now time.Time, out *output) {
+	r.graceEnd = now.Add(responseGrace)
 	r.finish(now, coap.Release, "the server node is stopping", out)
 }
 
@@ -173,6 +183,14 @@ func (r *relay) isCatchingUp() bool {
 	return r.farewell != nil && !r.hasStoppedReceiving && !r.isEnding()
 }
 
+// lastReadTime returns until when a connection that is to be closed must be read (RFC 8323, section 5.5).
+func (r *relay) lastReadTime() time.Time {
+	if r.request.exists() {
+		return timing.Max(r.inbox.caughtUpTime(), r.graceEnd)
+	}
+	return r.inbox.caughtUpTime()
+}
+
 // deadline returns when tick must be called, or the zero time for never.
 func (r *relay) deadline() time.Time {
 	switch {
@@ -180,8 +198,10 @@ func (r *relay) deadline() time.Time {
 		return time.Time{}
 	case r.inbox.isWaiting():
 		return r.inbox.deadline()
+	case len(r.inbox.postponed) > 0:
+		return r.inbox.nextOffer
 	case r.isCatchingUp():
-		return r.inbox.caughtUpTime()
+		return r.lastReadTime()
 	case !r.unregisteredSince.IsZero():
 		return r.unregisteredSince.Add(bindTimeout)
 	case r.pingAfter == 0:
@@ -199,7 +219,7 @@ func (r *relay) tick(now time.Time, out *output) {
 	case deadline.IsZero() || now.Before(deadline):
 	case r.inbox.isWaiting():
 		r.retransmit(now, out)
-	case r.isCatchingUp():
+	case len(r.inbox.postponed) > 0, r.isCatchingUp():
 		r.advance(now, out)
 	case !r.unregisteredSince.IsZero():
 		r.abort(now, "no device has registered over this connection within two minutes", out)

@@ -9,6 +9,7 @@ import (
 
 	"dormouse/codec/coap"
 	"dormouse/codec/ids"
+	"dormouse/internal/domain/relaysignal"
 )
 
 var (
@@ -100,7 +101,7 @@ func (r *relayRig) want(lines ...string) (written coap.Message) {
 		_ = coap.Parse(f.datagram, &m)
 		name := map[ids.Endpoint]string{meter: "meter", other: "other"}[f.to]
 		got = append(got, fmt.Sprint(name, " ", m.Type, " ", m.Code))
-		if m.Type == coap.Confirmable || m.Code.IsResponse() {
+		if m.Type == coap.Confirmable && m.Code != coap.Empty || m.Code.IsResponse() {
 			r.forwarded = m
 		}
 	}
@@ -154,7 +155,7 @@ func TestOnlyASuccessfulRegisterBindsTheConnection(t *testing.T) {
 		r.acknowledge(coap.Empty)
 	}
 	r.endpoint(meter, request(coap.POST, "3/0/4"))
-	r.endpoint(meter, &coap.Message{Type: coap.NonConfirmable, Code: coap.Abort})
+	r.endpoint(meter, &coap.Message{Type: coap.NonConfirmable, Code: relaysignal.CloseNow})
 	r.want("meter NON 7.04") // the previous device's request is not written, and it cannot close the connection
 }
 
@@ -170,22 +171,22 @@ func TestARepeatedRequestIsWrittenOnce(t *testing.T) {
 	execute := request(coap.POST, "3/0/4")
 	r.endpoint(meter, execute)
 	r.endpoint(meter, execute)
-	r.want("device 0.02", "meter ACK 0.00", "meter ACK 0.00")
+	r.want("device 0.02", "device 7.02")
 	r.device(&coap.Message{Code: coap.Changed, Token: execute.Token})
 	r.want("meter CON 2.04")
 	r.acknowledge(coap.Empty)
 	r.endpoint(meter, execute)
-	r.want("meter CON 2.04", "meter ACK 0.00")
+	r.want("device 7.02", "meter CON 2.04")
 	r.acknowledge(coap.Empty)
 
 	for id := range uint16(3 * maxWritten) {
 		block := request(coap.PUT, "5/0/0")
 		block.MessageID = id + 1
 		r.endpoint(meter, block)
-		r.want("device 0.03", "meter ACK 0.00")
+		r.want("device 0.03")
 	}
 	r.endpoint(meter, execute)
-	r.want("meter ACK 0.00")
+	r.want()
 }
 
 func TestNotificationsAreNumberedAndCancelledByRequest(t *testing.T) {
@@ -193,7 +194,7 @@ func TestNotificationsAreNumberedAndCancelledByRequest(t *testing.T) {
 	observe := request(coap.GET, "3/0/9")
 	observe.AddUint(coap.OptObserve, observeRegister)
 	r.endpoint(meter, observe)
-	r.want("device 0.01", "meter ACK 0.00")
+	r.want("device 0.01")
 	for want := uint32(1); want <= 3; want++ {
 		r.acknowledge(coap.Empty)
 		r.device(notification("3/0/9"))
@@ -243,7 +244,7 @@ func TestSilentConnections(t *testing.T) {
 	r.want("device 7.02")
 	r.device(&coap.Message{Code: coap.Pong})
 	r.pass(5*time.Minute + pongTimeout - 1)
-	r.want("device 7.02")
+	r.want("device 7.02", "meter CON 0.00")
 	r.pass(1)
 	r.want("device 7.05", "meter NON 7.04")
 }
@@ -305,7 +306,7 @@ func FuzzRelay(f *testing.F) {
 
 func TestAReplacedConnectionDeliversItsMessagesBeforeItCloses(t *testing.T) {
 	r := registeredRig(t)
-	finish := &coap.Message{Type: coap.NonConfirmable, Code: coap.Release, Payload: []byte("connected again")}
+	finish := &coap.Message{Type: coap.NonConfirmable, Code: relaysignal.Drain, Payload: []byte("connected again")}
 	r.device(notification("a"))
 	r.pass(15 * time.Second) // the shard has no leader, and the back-off grows
 	r.out = output{}
@@ -353,7 +354,7 @@ func TestAConnectionThatWasHeldBackIsReadALittleLonger(t *testing.T) {
 func TestARequestIsRepeatedSoonIfTheEndpointAsksForIt(t *testing.T) {
 	r := newRelayRig(t)
 	askToRepeat := func() {
-		r.endpoint(meter, &coap.Message{Type: coap.NonConfirmable, Code: coap.Pong, MessageID: r.forwarded.MessageID})
+		r.endpoint(meter, &coap.Message{Type: coap.NonConfirmable, Code: relaysignal.RepeatSoon, MessageID: r.forwarded.MessageID})
 		r.pass(quickRepeatPause)
 	}
 	r.device(register("meter"))
@@ -395,7 +396,7 @@ func TestOnlyARequestThatWouldBindTheConnectionCarriesItsAge(t *testing.T) {
 			t.Errorf("the repetition has the age %s, want %s", age, want)
 		}
 		rig.want("meter CON 0.02")
-		rig.endpoint(meter, &coap.Message{Type: coap.NonConfirmable, Code: coap.Abort})
+		rig.endpoint(meter, &coap.Message{Type: coap.NonConfirmable, Code: relaysignal.CloseNow})
 		if !rig.relay.isDone {
 			t.Error("the endpoint could not abort the connection")
 		}
@@ -406,8 +407,114 @@ func TestARequestThatWasWrittenIsNotReportedAsUnwritten(t *testing.T) {
 	r := registeredRig(t)
 	execute := request(coap.POST, "3/0/4")
 	r.endpoint(meter, execute)
-	r.want("device 0.02", "meter ACK 0.00")
+	r.want("device 0.02")
 	r.relay.release(r.now, &r.out)
 	r.endpoint(meter, execute)
 	r.want()
+}
+
+// The other tests spell out the codes of the signals for endpoints.
+func TestTheSignalsForARelayKeepTheirCodes(t *testing.T) {
+	got := fmt.Sprint([]coap.Code{relaysignal.RepeatSoon, relaysignal.Drain, relaysignal.CloseNow, relaysignal.NoRoom})
+	if got != "[7.03 7.04 7.05 7.06]" {
+		t.Errorf("the codes are %s", got)
+	}
+}
+
+func TestAStoppingNodeWaitsForAResponse(t *testing.T) {
+	for _, responds := range []bool{true, false} {
+		r := registeredRig(t)
+		execute := request(coap.POST, "3/0/4")
+		r.endpoint(meter, execute)
+		r.relay.release(r.now, &r.out)
+		r.pass(responseGrace - 1)
+		isEarly := r.out.stopsReceiving
+		if responds {
+			r.device(&coap.Message{Code: coap.Changed, Token: execute.Token})
+			r.want("device 0.02", "meter CON 2.04")
+			r.acknowledge(coap.Empty)
+		} else {
+			r.pass(1)
+		}
+		if isEarly || !r.out.stopsReceiving {
+			t.Errorf("responds: %t; the reader was stopped early: %t, and in the end: %t", responds, isEarly, r.out.stopsReceiving)
+		}
+	}
+}
+
+func (r *relayRig) askForCustody() {
+	ping := &coap.Message{Code: coap.Ping, Token: []byte("p")}
+	ping.Add(coap.OptCustody, nil)
+	r.device(ping)
+}
+
+func (r *relayRig) wantPong(hasCustody bool) {
+	r.t.Helper()
+	frame, _ := coap.ParseFrame(r.out.frames)
+	if signal, _ := frame.Signal(); frame.Code != coap.Pong || string(frame.Token) != "p" || signal.Custody != hasCustody {
+		r.t.Errorf("the device gets %x, want a Pong with Custody: %t", r.out.frames, hasCustody)
+	}
+}
+
+func (r *relayRig) haveNoRoom() {
+	r.endpoint(meter, &coap.Message{Type: coap.NonConfirmable, Code: relaysignal.NoRoom, MessageID: r.forwarded.MessageID})
+}
+
+func TestCustodyWaitsOnlyForEarlierMessages(t *testing.T) {
+	r := registeredRig(t)
+	r.askForCustody()
+	r.wantPong(true)
+	r.want("device 7.03", "meter CON 0.00")
+	r.device(notification("a"))
+	r.askForCustody()
+	r.device(notification("b"))
+	r.want("meter CON 2.05")
+	r.acknowledge(coap.Empty)
+	r.wantPong(true)
+}
+
+func TestPostponedNotificationsKeepTheirOrder(t *testing.T) {
+	r := registeredRig(t)
+	for range 2 * maxInbox {
+		r.device(notification("a"))
+	}
+	r.askForCustody()
+	r.device(request(coap.POST, "dp"))
+	r.want("meter CON 2.05", "meter CON 0.00")
+	r.haveNoRoom()
+	r.want("meter CON 0.02")
+	r.acknowledge(coap.ServiceUnavailable)
+	r.want("device 5.03")
+	if r.relay.inbox.isFull() {
+		t.Error("the connection is no longer read")
+	}
+	for i := range uint32(2 * maxInbox) { // together this takes longer than one notification may wait
+		r.pass(postponePause)
+		r.want("meter CON 2.05")
+		if number, _ := r.forwarded.Observe(); number != i+1 {
+			t.Fatalf("notification %d is offered in place of %d", number, i+1)
+		}
+		if r.acknowledge(coap.Empty); r.relay.inbox.isWaiting() {
+			r.want("meter CON 2.05")
+			r.haveNoRoom()
+		}
+	}
+	r.wantPong(true)
+}
+
+func TestADroppedNotificationIsCountedAndNeverConfirmed(t *testing.T) {
+	r := registeredRig(t)
+	r.device(notification("a"))
+	r.askForCustody()
+	r.want("meter CON 2.05", "meter CON 0.00")
+	for range 93 * time.Second / postponePause {
+		r.haveNoRoom()
+		r.pass(postponePause)
+		r.want("meter CON 2.05")
+	}
+	r.haveNoRoom()
+	r.wantPong(false)
+	if r.out.dropped != 1 || r.relay.isClosed {
+		t.Errorf("%d messages were dropped, and the connection is closed: %t", r.out.dropped, r.relay.isClosed)
+	}
 }

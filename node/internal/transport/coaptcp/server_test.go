@@ -241,3 +241,30 @@ func TestAStoppingNodeReleasesItsDevices(t *testing.T) {
 		expect(t, device, coap.Release)
 	})
 }
+
+func TestOnlyResponsesMayExceedTheAnnouncedLength(t *testing.T) {
+	for _, c := range []struct {
+		code, want coap.Code
+		payload    int
+	}{{coap.Content, coap.Pong, 16000}, {coap.Content, coap.Abort, maxResponseFrame}, {coap.POST, coap.Abort, maxFrame}} {
+		withServer(t, 1, func(t *testing.T, s *serverRig) {
+			client := s.connectAs(t, "meter")
+			frame, _ := (&coap.Message{Code: c.code, Token: []byte("a"), Payload: make([]byte, c.payload)}).AppendFrame(nil)
+			go func() { _, _ = client.Write(append(frame, 0, byte(coap.Ping))) }()
+			expect(t, client, c.want)
+		})
+	}
+}
+
+// TLS 1.3 answers a KeyUpdate by writing to the socket while it reads. Go's client cannot send a KeyUpdate.
+func TestAnIdleSocketCanBeWrittenTo(t *testing.T) {
+	withServer(t, 1, func(t *testing.T, s *serverRig) {
+		client, socket := net.Pipe()
+		go func() { _, _ = io.Copy(io.Discard, client) }()
+		s.admit(socket, wire.ReturnPath{})
+		time.Sleep(2 * writeTimeout)
+		if _, err := socket.Write([]byte{0}); err != nil {
+			t.Error(err)
+		}
+	})
+}

@@ -59,6 +59,9 @@ func (c *connection) takeUnwritten() (frames []byte) {
 	defer c.mu.Unlock()
 	frames, c.unwritten = c.unwritten, nil
 	if frames == nil {
+		if !c.isBroken { // TLS also writes while it reads, for example to answer a KeyUpdate
+			_ = c.socket.SetWriteDeadline(time.Time{})
+		}
 		c.isWriting = false
 		c.changed.Broadcast()
 		return nil

@@ -12,7 +12,7 @@ import (
 const maxWritten = 64
 
 // writtenMessages remembers which messages of the endpoint have been written to the device. The endpoint repeats a
-// request if the relay's acknowledgement is lost, and a new leader repeats it with the same message ID and token. TCP has
+// request until it is acknowledged, and a new leader repeats it with the same message ID and token. TCP has
 // no message IDs, so the device would carry out an Execute twice.
 type writtenMessages struct {
 	list []writtenMessage // the oldest first
