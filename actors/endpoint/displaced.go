@@ -3,6 +3,8 @@ package endpoint
 import (
 	"time"
 
+	"dormouse/actors/operations"
+	"dormouse/codec/exchange"
 	"dormouse/codec/format"
 	"dormouse/codec/wire"
 )
@@ -39,9 +41,24 @@ func (ev *AddressTaken) handle(e *Endpoint, now time.Time, fx *Effects) {
 	}
 	replyError(ev.Reply, nil, fx)
 	if e.at.Displaced {
+		e.forgetWithheldAttempt(ev.Withheld, fx)
 		return
 	}
 	e.interrupt(now, fx)
 	e.traceSessionEvent("another device has taken the address", fx)
 	e.at.Displaced, e.retrying, e.saveContact = true, false, true
+}
+
+// forgetWithheldAttempt handles a request that an earlier AddressTaken has stopped while the request was being checked.
+// If the withheld transmission was its only one, even an Execute may be sent again.
+func (e *Endpoint) forgetWithheldAttempt(token []byte, fx *Effects) {
+	op := e.attempted(token)
+	if op == nil {
+		return
+	}
+	sent := op.Attempt.Sent
+	if op.Updated.Sub(sent) < exchange.DefaultAckTimeout && e.at.LastContact.Before(sent) {
+		op.Attempt = operations.Attempt{}
+		e.putOperation(op, fx)
+	}
 }
