@@ -148,6 +148,7 @@ func (e *Endpoint) lastNotification(now time.Time, d *Datagram, i int, fx *Effec
 	m, o := &d.Message, e.reg().Observations[i]
 	hasValues := m.Code.IsSuccess() && len(m.Payload) > 0 && m.BadOption == 0 && !o.Pending // if Pending, m is a repetition
 	if hasValues && !e.takesNotification(i, m) {
+		e.connOwner().conn().PostponeNotification(d.Path, m, fx)
 		return
 	}
 	e.acknowledge(d, fx)

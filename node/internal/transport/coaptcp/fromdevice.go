@@ -96,9 +96,7 @@ func (r *relay) takeMessage(now time.Time, frame coap.Frame, out *output) error 
 		r.acknowledgeRequest(now, out)
 	}
 	if in.target == intake.Response {
-		if _, isNotification := m.Observe(); isNotification {
-			in.observation = slices.Clone(m.Token)
-		}
+		in.observation = slices.Clone(m.Token) // the last notification of an observation looks like any response
 		in.datagram = r.observations.number(&m, in.datagram)
 		r.written.noteResponse(m.Token, in)
 	}

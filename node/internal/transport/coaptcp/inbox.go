@@ -63,7 +63,7 @@ type inbound struct {
 	name string // from a Register
 
 	number      uint64    // grows with each message of the connection
-	observation []byte    // the token of a notification; empty for other messages
+	observation []byte    // the token of a notification or a response; empty for a request
 	postponedAt time.Time // zero unless it has been postponed
 }
 

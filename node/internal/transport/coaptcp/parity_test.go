@@ -119,7 +119,7 @@ var parityScenarios = []struct {
 		r.submit("observe /3/0/9")
 		r.isDiskFull = true
 		for i := range 20 {
-			r.respond("3/0/9", true)
+			r.respond("3/0/9", i > 0) // the first one would end the observation
 			r.update()
 			if !slices.Equal(r.responses, slices.Repeat([]coap.Code{coap.Changed}, i+1)) {
 				r.t.Fatalf("%d Updates have the responses %v", i+1, r.responses)
