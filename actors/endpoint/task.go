@@ -190,11 +190,12 @@ func (e *Endpoint) goesOn(fx *Effects) {
 // endRequest is the only way in which the request under way ends.
 func (e *Endpoint) endRequest(now time.Time, end agenda.End, fx *Effects) {
 	t, a := e.task, e.task.out()
+	isCountedByJob := end.Stop == agenda.Registered && cutsOffJobRead(e) // a firmware job has its own limit for that
 	e.task = nil
 	e.connOwner().client.Abort()
 	end.Waited, end.Prompt = now.Sub(a.since), a.prompt
 	_, relayed := t.(*relayTask)
-	if !relayed {
+	if !relayed && !isCountedByJob {
 		e.shard.interruptions.noteEnd(now, e.id, t, end)
 	}
 	if end.Stop != 0 {
