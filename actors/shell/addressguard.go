@@ -12,7 +12,7 @@ import (
 // concurrently, and the methods must not block.
 type AddressGuard interface {
 	// HoldRequest reports whether the guard takes over the sending of an endpoint's request. It must copy what it keeps.
-	HoldRequest(id ids.Endpoint, out Out) bool
+	HoldRequest(id ids.Endpoint, path wire.ReturnPath, datagram []byte) bool
 	// AddressChanged says that holder claims the address of previous, with a request that arrived at the given time.
 	AddressChanged(sign wire.Sign, previous, holder ids.Endpoint, arrived time.Time)
 }
@@ -26,7 +26,7 @@ func (l *loop) passToGuard(g *group, out Out) bool {
 		return false
 	}
 	isJustHeard := g.datagram != nil && g.datagram.Path.SamePeer(out.Path) && time.Since(g.arrival()) < wire.LateAfter
-	return !isJustHeard && l.options.AddressGuard.HoldRequest(g.owner.id, out)
+	return !isJustHeard && l.options.AddressGuard.HoldRequest(g.owner.id, out.Path, out.Payload)
 }
 
 // reportTakeover tells the AddressGuard that an address changes hands. It leaves out an address that has already done so

@@ -13,7 +13,10 @@ type guardedNode struct{ a *App }
 func (n guardedNode) HasSeveralTenants() bool {
 	return n.a.tenants.added.Load() || !n.a.onlyManagement()
 }
-func (n guardedNode) Send(out shell.Out) { n.a.send([]shell.Out{out}) }
+
+func (n guardedNode) Send(path wire.ReturnPath, datagram []byte) {
+	n.a.send([]shell.Out{{Path: path, Payload: datagram}})
+}
 
 func (n guardedNode) TenantOf(id ids.Endpoint) (string, bool, error) { return n.a.fleet.TenantOf(id) }
 

@@ -12,7 +12,6 @@ import (
 	"time"
 
 	"dormouse/actors/endpoint"
-	"dormouse/actors/shell"
 	"dormouse/codec/coap"
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
@@ -33,7 +32,7 @@ type Node interface {
 	// Holder returns the endpoint that a signpost names, or 0 if there is no such signpost.
 	Holder(sign wire.Sign) (ids.Endpoint, error)
 	TenantOf(id ids.Endpoint) (tenant string, isKnown bool, err error)
-	Send(out shell.Out)
+	Send(path wire.ReturnPath, datagram []byte)
 	// Displace posts the event to an endpoint on any node. It may drop the event.
 	Displace(id ids.Endpoint, ev *endpoint.AddressTaken)
 }
@@ -50,17 +49,17 @@ type Guard struct {
 
 // HoldRequest reports whether it has taken over a request. It sends the request once it knows that no other tenant's
 // device has the address. If it cannot find that out, it drops the request.
-func (g *Guard) HoldRequest(id ids.Endpoint, out shell.Out) bool {
+func (g *Guard) HoldRequest(id ids.Endpoint, path wire.ReturnPath, datagram []byte) bool {
 	if !g.Node.HasSeveralTenants() {
 		return false
 	}
-	held, since := shell.Out{Path: out.Path, Payload: bytes.Clone(out.Payload)}, time.Now()
-	g.start(maxChecks, func() { g.checkRequest(id, held, since) })
+	held, since := bytes.Clone(datagram), time.Now()
+	g.start(maxChecks, func() { g.checkRequest(id, path, held, since) })
 	return true
 }
 
-func (g *Guard) checkRequest(id ids.Endpoint, out shell.Out, since time.Time) {
-	sign := wire.AddressSign(out.Path.Peer)
+func (g *Guard) checkRequest(id ids.Endpoint, path wire.ReturnPath, datagram []byte, since time.Time) {
+	sign := wire.AddressSign(path.Peer)
 	holder, err := g.Node.Holder(sign)
 	if err != nil {
 		return
@@ -68,10 +67,10 @@ func (g *Guard) checkRequest(id ids.Endpoint, out shell.Out, since time.Time) {
 	switch isForeign, err := g.isForeign(id, holder); {
 	case isForeign:
 		var request coap.Message
-		_ = coap.Parse(out.Payload, &request) // the server has encoded it
+		_ = coap.Parse(datagram, &request) // the server has encoded it
 		g.displace(id, sign, since, request.Token)
 	case err == nil && time.Since(since) <= maxDelay:
-		g.Node.Send(out)
+		g.Node.Send(path, datagram)
 	}
 }
 

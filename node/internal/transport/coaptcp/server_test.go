@@ -262,7 +262,7 @@ func TestAnIdleSocketCanBeWrittenTo(t *testing.T) {
 		client, socket := net.Pipe()
 		go func() { _, _ = io.Copy(io.Discard, client) }()
 		s.admit(socket, wire.ReturnPath{})
-		time.Sleep(2 * writeTimeout)
+		<-time.After(2 * writeTimeout) // on the simulated clock
 		if _, err := socket.Write([]byte{0}); err != nil {
 			t.Error(err)
 		}
