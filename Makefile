@@ -141,6 +141,12 @@ race:
 		echo "race tests skipped: there is no gcc on this machine"; \
 	fi
 
+## precompile: compiles what `make race` and `make upgrade` need, without running a test
+.PHONY: precompile
+precompile:
+	@CGO_ENABLED=1 $(GO) list -race -export -test $(RACE) >/dev/null
+	@awk '/^[0-9a-f]/ { print $$1 }' .ci/releases | GO="$(GO)" xargs -n 1 .ci/build-release >/dev/null
+
 ## bench: the goals of CPU per exchange, in turns with the last release or the commit AGAINST,
 ## which is built from the history of git (35 minutes). ONLY="Send|Update from" chooses rows, ROUNDS=n and
 ## SLEEPERS=n set the size, PROFILES=folder saves the nodes' CPU profiles. With ARGS it is `make report`
