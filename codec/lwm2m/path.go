@@ -48,7 +48,9 @@ func ParsePath(s string) (Path, error) {
 		}
 		return p, nil
 	}
-	for seg := range strings.SplitSeq(rest, "/") {
+	for more := true; more; { // strings.SplitSeq would move the callers' strings to the heap
+		var seg string
+		seg, rest, more = strings.Cut(rest, "/")
 		if p.n == 4 {
 			return Path{}, &pathError{path: strings.Clone(s), tooLong: true}
 		}

@@ -34,9 +34,8 @@ type mapper struct {
 		resource *protocol.Resource
 	}
 	named struct {
-		path   lwm2m.Path
-		series series.Series
-		type_  string
+		path lwm2m.Path
+		names
 	}
 
 	index int  // index in nodes of the value being mapped
@@ -56,7 +55,7 @@ type scratch struct {
 	released        []released
 	units           []int // indexes in nodes of the values of resource 5701, sorted by path and time
 	paths           []lwm2m.Path
-	names           map[seriesKey]series.Series
+	names           nameCache
 }
 
 // begin resets the result and returns its mapper, initialized for the device d and its state s.
@@ -71,7 +70,6 @@ func (r *Result) begin(now time.Time, d *Device, s State) *mapper {
 // the device.
 func (m *mapper) end() State {
 	s := m.state
-	clear(m.names)
 	*m = mapper{scratch: scratch{m.stamps[:0], m.repeated[:0], m.marks[:0], m.known[:0], m.reported[:0], m.released[:0], m.units[:0], m.paths[:0], m.names}}
 	return s
 }

@@ -47,7 +47,7 @@ func (m *mapper) measurement(n *lwm2m.Node, when Time, mapping *protocol.Mapping
 // seriesOf returns the series, without its unit, and the measurement type for a value of the resource p.
 func (m *mapper) seriesOf(p lwm2m.Path, to *protocol.Measurement) (series.Series, string) {
 	if p != m.named.path {
-		m.named.path, m.named.series, m.named.type_ = p, m.seriesName(p, to, m.isFirst(p, to)), expand(to.Type, p)
+		m.named.path, m.named.names = p, m.names.get(m.device.Protocols, seriesKey{to, p, m.isFirst(p, to)})
 	}
 	return m.named.series, m.named.type_
 }

@@ -227,28 +227,8 @@ func (m *mapper) hasSuffixedSeries(p lwm2m.Path, to *protocol.Measurement) bool 
 	return m.existing[suffixed] && suffixed != m.seriesName(p, to, true)
 }
 
-// seriesKey is the key of the cache of series names that seriesName maintains.
-type seriesKey struct {
-	to    *protocol.Measurement
-	path  lwm2m.Path
-	first bool
-}
-
-// seriesName returns the measurement series for the value at p, as computed by protocol.Set.SeriesName, and
-// caches it for the current message. The argument first is true for the instance whose series name has no
-// suffix.
+// seriesName returns the measurement series for the value at p, as computed by protocol.Set.SeriesName.
+// The argument first is true for the instance whose series name has no suffix.
 func (m *mapper) seriesName(p lwm2m.Path, to *protocol.Measurement, first bool) series.Series {
-	if first && !to.HasPlaceholder() {
-		return series.Series{Fragment: to.Fragment, Name: to.Series}
-	}
-	key := seriesKey{to, p, first}
-	s, ok := m.names[key]
-	if !ok {
-		if m.names == nil {
-			m.names = map[seriesKey]series.Series{}
-		}
-		s.Fragment, s.Name = m.device.Protocols.SeriesName(to, p, first)
-		m.names[key] = s
-	}
-	return s
+	return m.names.get(m.device.Protocols, seriesKey{to, p, first}).series
 }
