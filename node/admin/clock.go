@@ -3,6 +3,7 @@ package admin
 import (
 	"net/http"
 
+	"dormouse/actors/access"
 	"dormouse/node/internal/upkeep/clockguard"
 )
 
@@ -23,7 +24,7 @@ func ClockRoutes(service clockguard.API) RouteSet {
 	}
 	return RouteSet{func(*site) []route {
 		return inArea("cluster", []route{
-			{id: "getClock", method: "GET", path: clockguard.Path, serve: operate(show), scope: denied,
+			{id: "getClock", method: "GET", path: clockguard.Path, serve: need(access.Backup, show), scope: denied, // a backup checks the clock
 				summary: "Show this node's clock, and the maintenance time by which it deletes old data", answer: clockSchema},
 			{id: "confirmClock", method: "POST", path: clockguard.ConfirmPath, serve: operate(confirm), scope: denied,
 				summary: "Confirm that this node's clock is right. All nodes then delete the data that has expired by that time",
