@@ -262,7 +262,7 @@ func (a *App) openShell(o Options) (err error) {
 		Tenant:   a.tenantOfHandle,
 		Events:   a.shellEvents(),
 		MaxAwake: a.config.MaxAwake,
-		Loops:    cmp.Or(a.config.Loops, runtime.GOMAXPROCS(0)), // see docs/decisions/run-loops.md
+		Loops:    cmp.Or(a.config.Loops, max(1, runtime.GOMAXPROCS(0)-1)), // see docs/decisions/run-loops.md
 		Idle:     o.Idle,
 
 		ContactBytes: int(a.memory.Contacts),
