@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"flag"
 	"fmt"
+	"os"
 	"slices"
 	"strings"
 	"testing"
@@ -42,12 +43,15 @@ func sendInStep(t testing.TB, program string, interval time.Duration, readings i
 	n.round() // it creates the series, and does not count
 
 	var rates []float64
+	var spent []timeSpent
 	nextRound := func() {
 		if at = at.Add(interval); len(rates) >= readings*2/3 && at.Before(closing) {
 			at = closing
 		}
 		n.skipTo(at)
+		before := n.timeSpent()
 		rates = append(rates, float64(n.size)/n.round().Seconds())
+		spent = append(spent, n.timeSpent().since(before))
 	}
 	for len(rates) < readings*2/3 && at.Add(interval).Before(closing) {
 		nextRound()
@@ -67,16 +71,44 @@ func sendInStep(t testing.TB, program string, interval time.Duration, readings i
 	}
 	name := fmt.Sprintf("every %v: ", interval)
 	report(name+"measurements packed", n.metric(packedMetric), "")
-	reportRounds(name, rates)
+	reportRounds(name, rates, spent)
 	check(t, n.Kill())
 }
 
-func reportRounds(name string, rates []float64) {
+// timeSpent tells a node that has more work from a machine that has stalled.
+type timeSpent struct {
+	node     time.Duration // CPU time of the node
+	diskWait time.Duration // of all processors
+	stolen   time.Duration // by the hypervisor
+}
+
+func (n *node) timeSpent() timeSpent {
+	const tick = 10 * time.Millisecond
+	stat, err := os.ReadFile("/proc/stat")
+	check(n.t, err)
+	var other, diskWait, stolen time.Duration
+	_, err = fmt.Sscanf(string(stat), "cpu %d %d %d %d %d %d %d %d", &other, &other, &other, &other, &diskWait, &other, &other, &stolen)
+	check(n.t, err)
+	return timeSpent{n.cpu(), diskWait * tick, stolen * tick}
+}
+
+func (s timeSpent) since(before timeSpent) timeSpent {
+	return timeSpent{s.node - before.node, s.diskWait - before.diskWait, s.stolen - before.stolen}
+}
+
+func reportRounds(name string, rates []float64, spent []timeSpent) {
 	sorted := slices.Sorted(slices.Values(rates))
 	median := sorted[len(sorted)/2]
 	slow, _ := slices.BinarySearch(sorted, median/2)
-	report(fmt.Sprintf("%smedian of %d rounds", name, len(rates)), median, "/s")
-	report(fmt.Sprintf("%sslowest round, number %d", name, slices.Index(rates, sorted[0])+1), sorted[0], "/s")
+	reportRound := func(what string, rate float64) {
+		i := slices.Index(rates, rate)
+		report(fmt.Sprintf("%s%s, number %d of %d", name, what, i+1, len(rates)), rate,
+			fmt.Sprintf("/s    node's CPU %v, disk wait %v, stolen %v", spent[i].node.Round(time.Millisecond), spent[i].diskWait, spent[i].stolen))
+	}
+	reportRound("median round", median)
+	for _, rate := range sorted[:min(max(slow, 1), 20)] {
+		reportRound("slow round", rate)
+	}
 	report(name+"rounds below half the median", float64(slow), "")
 	report(name+"first percentile against the median", sorted[len(sorted)/100]/median, "×")
 	reportAtLeast(name+"slowest round against the median", sorted[0]/median, "×", 0.5)
