@@ -46,10 +46,7 @@ type Outages []Outage
 // longer. A clock that went back makes none.
 func (s *Served) Note(now time.Time) (gap time.Duration) {
 	now = wholeMilliseconds(now)
-	// A clock that was far ahead has left an outage that would keep registrations alive until that time.
-	for n := len(s.Outages); n > 0 && s.Outages[n-1].End.Sub(now) > 24*time.Hour; n-- {
-		s.Outages = s.Outages[: n-1 : n-1]
-	}
+	s.forgetFuture(now)
 	if s.Until.IsZero() || now.Sub(s.Until) < LeastOutage {
 		return 0
 	}

@@ -206,6 +206,12 @@ func TestAgeWithAWrongClock(t *testing.T) {
 		if op := must[platform.Operation](n.t)(n.api.Submit(n.devices[0].id().Object(), "execute /3/0/12", "")); op.Created.Sub(now).Abs() > time.Minute {
 			n.t.Errorf("a new operation is dated %v", op.Created)
 		}
+		check(n.t, n.EachRecord(wire.ClassContact, func(_, record []byte) {
+			var c endpoint.Contact
+			if err := c.Parse(record); err != nil || c.LastUpdate.After(now) || time.UnixMilli(c.Timer).Sub(now).Abs() > 26*time.Hour {
+				n.t.Errorf("a device was updated at %v, and its silence is next checked at %v (%v)", c.LastUpdate, time.UnixMilli(c.Timer), err)
+			}
+		}))
 		check(n.t, n.EachRecord(wire.ClassValue, func(_, record []byte) {
 			if v, err := endpoint.ParseLastValue(record); err != nil || v.Value.Float64() != last {
 				n.t.Errorf("the last known value is %v, want %v (%v)", v.Value, last, err)

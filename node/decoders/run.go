@@ -99,7 +99,7 @@ func (s *Service) sendDue(ctx context.Context, at owner.Here, q decoding.Queue, 
 	waitingPrefix := q.Part(false)
 	err = s.o.Env.State.Scan(at.Shard(), wire.ClassDecoding, waitingPrefix, wire.PrefixEnd(waitingPrefix), false, func(key, value []byte) bool {
 		p, err := decoding.ParsePlace(key)
-		if err == nil && p.Due.After(now) {
+		if err == nil && isWaiting(now, p.Due) {
 			next = p.Due
 			return false
 		}
@@ -120,6 +120,7 @@ func (s *Service) sendDue(ctx context.Context, at owner.Here, q decoding.Queue, 
 				s.releaseSlot(q, p.ID, nil)
 				return false
 			}
+			job.At = correctedTime(s.o.Env.RecordTime(now), p.Due, job.At)
 			s.calls.Go(func() { s.send(ctx, at, to, p, &job) })
 		}
 		seen, size = seen+1, size+len(value)

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"time"
 
+	"dormouse/actors/endpoint"
 	"dormouse/actors/history"
 	"dormouse/codec/format"
 	"dormouse/codec/ids"
@@ -19,8 +20,6 @@ import (
 const (
 	// maxRelativeAge is how far before its arrival a reading with a relative timestamp is searched for.
 	maxRelativeAge = 35 * 24 * time.Hour
-	// maxLead is how far in the future a correct measurement of a device can lie.
-	maxLead = 24 * time.Hour
 	// redateSources is the number of sources that one call of redateStep corrects.
 	redateSources = 64
 )
@@ -46,7 +45,7 @@ var redateMeasurements = owner.New("redateMeasurements", owner.Again, (*Service)
 // more than a day in the future, and can be repeated.
 func (s *Service) Redate(ctx context.Context, from, to time.Time, ahead time.Duration) (failed error) {
 	began := unix(from, 0)
-	from = timing.Max(from.Add(-maxRelativeAge), s.Env.RecordTime(time.Now()).Add(maxLead))
+	from = timing.Max(from.Add(-maxRelativeAge), s.Env.RecordTime(time.Now()).Add(endpoint.MaxClockLead))
 	if s.Env.FormatLevel() < format.Second || !from.Before(to) {
 		return nil
 	}

@@ -48,6 +48,10 @@ func (p place) due() Due { return Due{time.UnixMilli(p.ms), p.endpoint} }
 // deadline was chosen, so that the range never covers a timer not seen yet.
 const KeepBehind = 10 * time.Minute
 
+// rewindAfter is the step back of the clock after which the walk begins again, as it does after a restart. Otherwise
+// every new timer would lie behind the cursor, and be kept in memory.
+const rewindAfter = time.Hour
+
 // Queue walks the timers of one shard. It belongs to one goroutine. The zero
 // Queue is not ready: New.
 type Queue struct {
@@ -72,6 +76,9 @@ func New(reader Reader, shard ids.Shard) *Queue {
 // not after now there is more at once. An error is that of the reader; what was
 // given before it is returned with it, and the next call goes on from there.
 func (q *Queue) Due(now time.Time, limit int) (due []Due, next time.Time, err error) {
+	if q.started && q.cursor.At.Sub(now) > rewindAfter {
+		*q = Queue{reader: q.reader, shard: q.shard, given: q.given}
+	}
 	for len(q.late) > 0 && len(due) < limit && !q.late[0].At.After(now) {
 		due = append(due, q.give(q.late[0]))
 		q.late = q.late[1:]

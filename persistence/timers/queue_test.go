@@ -301,3 +301,21 @@ func fire(t *testing.T, q *Queue, now time.Time, live map[place]bool, r *rand.Ra
 		}
 	}
 }
+
+func TestWalkBeginsAgainAfterTheClockWasAhead(t *testing.T) {
+	s, future := &shelf{}, start.AddDate(2, 0, 0)
+	q := New(s, 0)
+	s.put(Due{future, 1})
+	for i, now := range []time.Time{future, start} {
+		if due, _, err := q.Due(now, 10); len(due) != 1-i || err != nil {
+			t.Fatalf("at %v: %v, %v", now, due, err)
+		}
+	}
+	timer := Due{start.Add(time.Minute), 2}
+	if s.put(timer); q.Armed(timer) {
+		t.Error("a new timer is kept in memory")
+	}
+	if due, _, err := q.Due(timer.At, 10); !slices.Equal(due, []Due{timer}) || err != nil {
+		t.Errorf("due: %v, %v", due, err)
+	}
+}

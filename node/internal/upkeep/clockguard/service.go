@@ -1,6 +1,7 @@
 package clockguard
 
 import (
+	"cmp"
 	"context"
 	"sync"
 	"time"
@@ -207,12 +208,12 @@ func (s *Service) announceIfDue(ctx context.Context) error {
 	return err
 }
 
-// redate corrects the measurements of the jumps that have proved to be errors.
+// redate corrects the timers and the measurements of the jumps that have proved to be errors.
 func (s *Service) redate(ctx context.Context) error {
 	door, _ := s.Door()
 	now := s.Guard.current.Load()
 	for _, j := range now.undoneJumps(now.wall) {
-		if err := s.Redate(ctx, j); err != nil {
+		if err := cmp.Or(s.rearm(ctx, j), s.Redate(ctx, j)); err != nil {
 			return err
 		}
 		s.Guard.forget(j)

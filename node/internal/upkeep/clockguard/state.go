@@ -4,6 +4,7 @@ import (
 	"slices"
 	"time"
 
+	"dormouse/actors/endpoint"
 	"dormouse/internal/util/timing"
 )
 
@@ -14,7 +15,7 @@ const (
 	Tolerance = time.Hour
 	// Gross is the error of the wall clock from which on the dates of data are corrected. It equals both the
 	// shortest retention period and the time by which a device's timestamp may lie in the future.
-	Gross = 24 * time.Hour
+	Gross = endpoint.MaxClockLead
 
 	// maxLikelyDowntime is the largest jump that may well be real even if the wall clock comes back, because a machine
 	// can also start with the time at which it was once switched off.
