@@ -256,3 +256,24 @@ func TestWatchOfACampaignSeesRules(t *testing.T) {
 		}
 	}
 }
+
+func TestRulesCountOnAfterAClockThatWasAhead(t *testing.T) {
+	const ahead = 730 * 24 * time.Hour
+	for _, rule := range []string{
+		`"path":"/40000/0/1","hold":true,"levels":[{"severity":"MAJOR","above":8,"for":"2h"}]`,
+		`"path":"/40000/0/1","measure":"silence","flood":0,"levels":[{"severity":"MAJOR","for":"2h"}]`,
+		`"measure":"silence","flood":0,"levels":[{"severity":"MAJOR","for":"2h"}]`,
+	} {
+		r := newRuled(t, rule)
+		r.now = r.start.Add(ahead)
+		r.play("9")
+		r.now = r.start
+		r.handle(&ClockCorrected{From: r.start.Add(ahead), Ahead: ahead, Reply: func(error) {}})
+		for want, step := range []string{"at 1.9", "at 2.1"} {
+			r.play(step)
+			if r.sweep(); r.posts != want {
+				t.Errorf("%s, %s: the alarms are %s", rule, step, r.shown())
+			}
+		}
+	}
+}

@@ -174,8 +174,6 @@ func (e *Endpoint) deadline(now time.Time, ev Deadline, fx *Effects) {
 		return
 	}
 	e.at.Timer = 0
-	e.shard.Served.forgetFuture(now)
-	e.at.forgetFuture(e.shard.Env.RecordTime(now))
 	e.saveContact = true
 	end := e.expiry()
 	e.raiseUnavailability(now, fx)

@@ -43,19 +43,3 @@ func (e *Env) IDTime(now time.Time) time.Time {
 
 // MaxClockLead is how far in the future a stored time may lie before it is put down to a wall clock that was ahead.
 const MaxClockLead = 24 * time.Hour
-
-// forgetFuture moves the times of contact that a wrong clock has put into the future back to the present.
-func (c *Contact) forgetFuture(now time.Time) {
-	for _, t := range [...]*time.Time{&c.LastContact, &c.LastUpdate} {
-		if t.Sub(now) > MaxClockLead {
-			*t = now
-		}
-	}
-}
-
-// forgetFuture drops the outages that a clock that was ahead has left. They would keep registrations alive until then.
-func (s *Served) forgetFuture(now time.Time) {
-	for n := len(s.Outages); n > 0 && s.Outages[n-1].End.Sub(now) > MaxClockLead; n-- {
-		s.Outages = s.Outages[: n-1 : n-1]
-	}
-}

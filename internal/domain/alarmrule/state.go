@@ -33,6 +33,25 @@ type track struct {
 	shown
 }
 
+// CorrectClock moves back the times, at from or later, that a server clock has given while it was ahead.
+func (s *State) CorrectClock(from time.Time, ahead time.Duration) {
+	correct := func(at *int64) {
+		if *at >= from.UnixNano() {
+			*at -= int64(ahead)
+		}
+	}
+	for _, t := range s.tracks {
+		correct(&t.halfUntil)
+		for _, p := range [...]*progress{&t.current, &t.timed, &t.calm} {
+			correct(&p.at)
+			for i := range p.runs {
+				correct(&p.runs[i].since)
+				correct(&p.runs[i].back)
+			}
+		}
+	}
+}
+
 func (s *State) find(r *Rule, p lwm2m.Path) *track {
 	if i := slices.IndexFunc(s.tracks, func(t *track) bool { return t.rule == r.Name && t.path == p }); i >= 0 {
 		return s.tracks[i]

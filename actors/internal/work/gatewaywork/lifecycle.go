@@ -110,3 +110,11 @@ func (w Work) relationKeys(child ids.Endpoint) [2][]byte {
 		parent.Append(append(wire.EndpointKey(child), byte(platform.DeviceParents))),
 	}
 }
+
+// CorrectClock moves the gateway's last return to now if a clock that was ahead has dated it, at from or later.
+func (w Work) CorrectClock(now, from time.Time) {
+	if w.isGateway() && w.state().Back.UnixMilli() >= from.UnixMilli() {
+		w.state().Back = now
+		w.saveState()
+	}
+}

@@ -137,6 +137,13 @@ func (w Work) Review(now, floodsKnown time.Time, fx *effects.Effects) {
 	})
 }
 
+// CorrectClock applies alarmrule.State.CorrectClock.
+func (w Work) CorrectClock(now, from time.Time, ahead time.Duration, fx *effects.Effects) {
+	if w.host.Status().HasState {
+		w.apply(now, fx, func(j *alarmrule.Judge) { j.State.CorrectClock(from, ahead) })
+	}
+}
+
 // DropInstances clears the alarms of the object instances for which isGone returns true.
 func (w Work) DropInstances(now time.Time, isGone func(lwm2m.Path) bool, fx *effects.Effects) {
 	if w.host.Status().HasState {

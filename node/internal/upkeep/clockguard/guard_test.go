@@ -53,7 +53,7 @@ func TestClockErrors(t *testing.T) {
 		"ahead, then behind":      {[]phase{{twoYears, time.Hour}, {-twoYears, time.Hour}}, -twoYears, nil},
 		"both, then corrected":    {[]phase{{twoYears, time.Hour}, {-twoYears, time.Hour}, {0, 0}}, 0, []time.Duration{twoYears}},
 		"long ahead, corrected":   {[]phase{{twoYears, 3 * day}, {0, 0}}, 0, []time.Duration{twoYears}},
-		"two errors":              {[]phase{{twoYears, time.Hour}, {90 * day, time.Hour}, {0, 0}}, 0, []time.Duration{90 * day, twoYears}},
+		"two errors":              {[]phase{{twoYears, time.Hour}, {365 * day, time.Hour}, {0, 0}}, 0, []time.Duration{365 * day, twoYears}},
 		"off for a week":          {[]phase{{7 * day, 3 * day}}, 4 * day, nil},
 		"caught up":               {[]phase{{7 * day, 7 * day}}, 0, nil},
 		"set back by three hours": {[]phase{{-3 * time.Hour, time.Hour}}, -2 * time.Hour, nil},

@@ -3,6 +3,7 @@ package clockguard
 import (
 	"cmp"
 	"context"
+	"slices"
 	"sync"
 	"time"
 
@@ -208,12 +209,17 @@ func (s *Service) announceIfDue(ctx context.Context) error {
 	return err
 }
 
-// redate corrects the timers and the measurements of the jumps that have proved to be errors.
+// redate corrects the deadlines and the measurements of the jumps that have proved to be errors.
 func (s *Service) redate(ctx context.Context) error {
 	door, _ := s.Door()
 	now := s.Guard.current.Load()
-	for _, j := range now.undoneJumps(now.wall) {
-		if err := cmp.Or(s.rearm(ctx, j), s.Redate(ctx, j)); err != nil {
+	jumps := now.undoneJumps(now.wall)
+	var failed error
+	for _, j := range slices.Backward(jumps) { // each corrects all times from its beginning on
+		failed = cmp.Or(failed, s.correctDevices(ctx, j))
+	}
+	for _, j := range jumps {
+		if err := cmp.Or(s.Redate(ctx, j), failed); err != nil {
 			return err
 		}
 		s.Guard.forget(j)

@@ -19,7 +19,7 @@ const (
 
 	// maxLikelyDowntime is the largest jump that may well be real even if the wall clock comes back, because a machine
 	// can also start with the time at which it was once switched off.
-	maxLikelyDowntime = 35 * 24 * time.Hour
+	maxLikelyDowntime = 360 * 24 * time.Hour
 	// maxJumps limits the remembered jumps. Beyond it, the oldest is forgotten.
 	maxJumps = 16
 	// jumpMargin is added at both ends of a jump, because the wall clock is only sampled.

@@ -1,0 +1,77 @@
+package endpoint
+
+import (
+	"maps"
+	"slices"
+	"time"
+
+	"dormouse/codec/lwm2m"
+	"dormouse/codec/wire"
+)
+
+// ClockCorrected says that all times from From on have come from a wall clock that was ahead by Ahead. The endpoint
+// corrects the times from which its deadlines count, and sets its timer again. The event may be repeated.
+type ClockCorrected struct {
+	From  time.Time
+	Ahead time.Duration
+	Reply func(error)
+}
+
+func (ev *ClockCorrected) refuse(err error) { ev.Reply(err) }
+
+func (ev *ClockCorrected) handle(e *Endpoint, now time.Time, fx *Effects) {
+	replyError(ev.Reply, nil, fx)
+	if !e.known {
+		return
+	}
+	e.shard.Served.forgetFuture(now)
+	for _, t := range [...]*time.Time{&e.at.LastContact, &e.at.LastUpdate} {
+		if ev.covers(*t) {
+			*t = now // the estimated time could be too early, and would then cut the device's lifetime short
+		}
+	}
+	ev.correctValues(e, fx)
+	for i := range e.at.Marks {
+		if at := &e.at.Marks[i].At; ev.covers(*at) && at.Round(0).Sub(now) <= ev.Ahead { // later times stand for pauses
+			*at = now
+		}
+	}
+	e.connOwner().gateway().CorrectClock(now, ev.From)
+	e.rules().CorrectClock(now, ev.From, ev.Ahead, fx)
+	e.saveContact = true
+	e.armFor(now, now, fx)
+}
+
+// covers reports whether t has come from the wrong clock. It must not compare monotonic readings.
+func (ev *ClockCorrected) covers(t time.Time) bool { return t.UnixMilli() >= ev.From.UnixMilli() }
+
+// correctValues moves the times of the last known values back.
+func (ev *ClockCorrected) correctValues(e *Endpoint, fx *Effects) {
+	if !e.readValues() {
+		fx.Fail(errValues)
+	}
+	for _, p := range slices.SortedFunc(maps.Keys(e.values), lwm2m.Path.Compare) {
+		if !ev.covers(time.Unix(0, e.values[p].Arrival)) {
+			continue
+		}
+		key := wire.ValueKey(e.id, p)
+		record, _, err := e.shard.state().Get(e.shard.ID, wire.ClassValue, key, nil)
+		fx.Fail(err)
+		v, err := ParseLastValue(record)
+		if err != nil || !ev.covers(v.Received) {
+			continue
+		}
+		if v.Received = v.Received.Add(-ev.Ahead); v.At.Sub(v.Received) > MaxClockLead {
+			v.At = v.At.Add(-ev.Ahead)
+		}
+		e.values[p] = newKnownValue(&v)
+		fx.Batch.Put(wire.ClassValue, key, v.Append(nil))
+	}
+}
+
+// forgetFuture drops the outages that a clock that was ahead has left. They would keep registrations alive until then.
+func (s *Served) forgetFuture(now time.Time) {
+	for n := len(s.Outages); n > 0 && s.Outages[n-1].End.Sub(now) > MaxClockLead; n-- {
+		s.Outages = s.Outages[: n-1 : n-1]
+	}
+}
