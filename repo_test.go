@@ -250,7 +250,7 @@ var homes = []home{
 	{module: "golang.org/x/term", home: []string{"node/cli", "bench/cli"}},
 	{module: "golang.org/x/crypto", home: []string{"actors/access"}},
 	{module: "golang.org/x/sync", home: []string{"node"}},
-	{module: "golang.org/x/text", home: []string{"codec/model", "codec/provision", "internal/attributes"}},
+	{module: "golang.org/x/text", home: []string{"codec/model", "codec/provision", "internal/attributes", "node/internal/groupnames"}},
 	{module: "golang.org/x/net", home: []string{"node/download"}},
 	{module: "golang.org/x/sys", home: []string{"node/ingress", "cluster/link", "internal/util/arrival", "persistence/store", "node/internal/devicedata/script", "bench"}},
 	{module: "modernc.org/quickjs", home: []string{"node/internal/devicedata/script"}},
