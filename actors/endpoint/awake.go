@@ -3,6 +3,7 @@ package endpoint
 import (
 	"time"
 
+	"dormouse/actors/internal/work/gatewaywork"
 	"dormouse/actors/lifecycle"
 	"dormouse/codec/exchange"
 	"dormouse/codec/format"
@@ -204,6 +205,7 @@ func (e *Endpoint) unregister(now time.Time, step changelog.Step, why string, fx
 	e.saveRegistration = true
 	e.rests().abandonAll(now)
 	e.gateway().ReachabilityChanged(now, fx)
+	e.gateway().VisitAll(now, fx, func(m *gatewaywork.Member) { endpointOf(m.Device()).rests().abandonAll(now) })
 	if e.at.Signposted {
 		fx.Signposts = append(fx.Signposts, Signpost{Sign: wire.AddressSign(e.at.Path.Peer), Clear: true})
 		e.at.Signposted, e.at.Displaced = false, false

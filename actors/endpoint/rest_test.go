@@ -73,3 +73,20 @@ func TestTheNotificationThatEndsAnObservationIsStoredOnce(t *testing.T) {
 	}
 	c.want("series", "T=1 T=77")
 }
+
+func TestAGatewayThatLeavesReportsTheLongNotificationsOfItsEndDevices(t *testing.T) {
+	r := newRig(t)
+	for _, step := range []string{"join A", "register", "observe A", "hold"} {
+		r.play(step)
+	}
+	first := &coap.Message{Type: coap.Confirmable, Code: coap.Content, MessageID: 900, Token: r.observers["dev0/3303/0/5700"], Payload: make([]byte, 16)}
+	first.AddUint(coap.OptObserve, 900)
+	first.AddBlock(coap.OptBlock2, coap.Block{More: true})
+	r.receive(first)
+	deregister := r.toLocation(nil)
+	deregister.Code = coap.DELETE
+	r.receive(deregister)
+	if got := r.play("alarms"); got != "A=PayloadLost" {
+		t.Errorf("the alarms are %s", got)
+	}
+}

@@ -46,7 +46,15 @@ func (d *Device) Difference(line *Device) (columns []string, change []byte) {
 // GroupName normalizes a device group's name, so that names that look the same are equal. It replaces each run of
 // white space by one space, removes spaces and invisible marks at both ends, and converts the name to Unicode NFC,
 // because some systems encode "ü" as one code point and others as two.
-func GroupName(name string) string { return attributes.Normalize(name) }
+func GroupName(name string) string { return attributes.Normalize(strings.Map(dropBreakHint, name)) }
+
+// dropBreakHint removes the invisible characters with which word processors allow or forbid a line break.
+func dropBreakHint(r rune) rune {
+	if r == '\u00ad' || r == '\u200b' || r == '\u2060' {
+		return -1
+	}
+	return r
+}
 
 // GroupSpellings returns the forms in which the group name may have been stored: its Unicode NFC form,
 // and its NFD form if that differs.

@@ -27,6 +27,9 @@ var (
 	misquotedExclusion = regexp.MustCompile(`^-(?:[^"]*[:=,])?['‘‚“”„«»]`)
 )
 
+// misplacedWildcard matches a negated term with a * that would be taken literally.
+var misplacedWildcard = regexp.MustCompile(`^-[^"]*\*[^,]`)
+
 // foreignOperator matches the logical operators of other query languages, and a minus that is apart from its term.
 var foreignOperator = regexp.MustCompile(`(?i)^(?:and|or|not|&&|\|\||[-!])$`)
 
@@ -53,6 +56,10 @@ func ParseSelection(typed string) (Search, error) {
 		if key == Free && foreignOperator.MatchString(t.typed) {
 			return s, fmt.Errorf("%.60q is not a valid condition: separate terms with spaces, and negate a term as in "+
 				"-hw:M200; to search for this text in device names, put it in double quotes", t.typed)
+		}
+		if key != Group && misplacedWildcard.MatchString(t.typed) {
+			return s, fmt.Errorf("%.60q is not a valid exclusion: * is a wildcard only at the end of a value; "+
+				"to exclude a text that contains *, put that text in double quotes", t.typed)
 		}
 		if key == Free && unknownExclusion.MatchString(t.typed) && !HasPrefix(t.typed, "-urn:") ||
 			key != Group && misquotedExclusion.MatchString(t.typed) {

@@ -18,6 +18,8 @@ func TestParseSelection(t *testing.T) {
 		"not group:Hospital":                false,
 		`-hw:"M200 state:late`:              false,
 		"-hw:“M200”":                        false,
+		"-attr.use:*are":                    false,
+		`-hw:A*,B* -hw:"*C"`:                true,
 		"-hw:A,'B'":                         false,
 	} {
 		if s, err := ParseSelection(typed); (err == nil) != isValid || s.Purpose != ToAct {

@@ -2,6 +2,7 @@ package app_test
 
 import (
 	"bytes"
+	"crypto/rand"
 	"fmt"
 	"net"
 	"net/netip"
@@ -77,7 +78,7 @@ func (d *deaf) again(request []byte, wasSent func() bool, by node, op ids.Operat
 func (d *deaf) execute(by node) (ids.Operation, []byte) {
 	d.t.Helper()
 	object := must[ids.Endpoint](d.t)(apptest.EndpointOf(d.location)).Object()
-	op := must[platform.Operation](d.t)(by.api.Submit(object, "execute /3/0/4", ""))
+	op := must[platform.Operation](d.t)(by.api.Submit(object, "execute /3/0/4", rand.Text())) // the leader may change meanwhile
 	request, m := d.receive()
 	if m.Type != coap.Confirmable || m.Code != coap.POST {
 		d.t.Fatalf("asked %v", m)

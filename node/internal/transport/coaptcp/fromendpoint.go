@@ -88,6 +88,7 @@ func (r *relay) takeAcknowledgement(now time.Time, ack *coap.Message, out *outpu
 	case ack.Code.IsResponse():
 		r.writeResponse(ack, out)
 	case ack.Type == coap.Reset:
+		r.inbox.hasRejected = true
 		r.observations.cancel(acknowledged.datagram, out)
 	}
 	r.advance(now, out)

@@ -40,11 +40,12 @@ type inbox struct {
 	lastID   uint16
 	heldBack time.Time // the last time at which the server did not keep up with the connection
 
-	postponed  []inbound // see postponed.go; the oldest first
-	nextOffer  time.Time
-	lastRelief time.Time // when the endpoint has last taken a postponed notification
-	pings      []custodyPing
-	hasDropped bool
+	postponed   []inbound // see postponed.go; the oldest first
+	nextOffer   time.Time
+	lastRelief  time.Time // when the endpoint has last taken a postponed notification
+	pings       []custodyPing
+	hasDropped  bool
+	hasRejected bool // the endpoint has rejected a notification since the last Pong for a custodyPing
 
 	firstTimeout time.Duration
 	// These fields concern the oldest message. firstSent is zero until it has been forwarded.

@@ -518,3 +518,15 @@ func TestADroppedNotificationIsCountedAndNeverConfirmed(t *testing.T) {
 		t.Errorf("%d messages were dropped, and the connection is closed: %t", r.out.dropped, r.relay.isClosed)
 	}
 }
+
+func TestARejectedNotificationIsNotConfirmed(t *testing.T) {
+	r := registeredRig(t)
+	r.device(notification("a"))
+	r.want("meter CON 2.05")
+	r.endpoint(meter, &coap.Message{Type: coap.Reset, MessageID: r.forwarded.MessageID})
+	for _, hasCustody := range []bool{false, true} {
+		r.out = output{}
+		r.askForCustody()
+		r.wantPong(hasCustody)
+	}
+}
