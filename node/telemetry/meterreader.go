@@ -94,6 +94,7 @@ func (r *meterReader) applyPlan(ctx context.Context, plan *metering.Plan, lookBa
 func (r *meterReader) loadReadings(ctx context.Context, plan *metering.Plan, lookBack time.Duration) error {
 	m, start, end := r.meter, plan.Start.At, plan.End()
 	m.Begin(plan)
+	m.Unit = r.request.Unit
 	limit, after, hasDeviceTimes := maxReadingsAtOnce, 0, false
 	if len(plan.Periods) == 1 {
 		limit = maxReadingsPerPeriod

@@ -22,6 +22,7 @@ func (m *Meter) dropDetours(limits map[int64]float64) {
 }
 
 // invalidateDetours marks the detours of at most longest readings as invalid, and reports whether there were any.
+// A detour that may be real makes its periods incomplete, and is kept if it begins with a rise.
 func (m *Meter) invalidateDetours(longest int, limits map[int64]float64) (found bool) {
 	var rises, falls []int
 	for i := range m.steps {
@@ -44,11 +45,37 @@ func (m *Meter) invalidateDetours(longest int, limits map[int64]float64) (found 
 				}
 			}
 		}
-		for ; back != math.MaxInt && away < back; away++ {
-			m.Readings[away+1].valid, found = false, true
+		if back == math.MaxInt {
+			continue
+		}
+		mayBeReal, isRise := m.mayBeReal(away, back, limits[m.steps[away].day()]), !m.steps[away].isFall()
+		for ; away < back; away++ {
+			r := &m.Readings[away+1]
+			if mayBeReal && isRise {
+				r.disputed = true
+				continue
+			}
+			if r.valid, found = false, true; mayBeReal {
+				m.flag(r.at, Gap)
+			}
 		}
 	}
 	return found
+}
+
+// mayBeReal reports whether the two jumps of a detour may be separate events, such as a burst pipe and a new meter.
+func (m *Meter) mayBeReal(away, back int, limit float64) bool {
+	s := &m.steps[away]
+	if s.isRestart() || s.flags&Rollover != 0 || s.shiftsDecimalPoint() {
+		return false
+	}
+	missesCourse := math.Abs(s.size+m.steps[back].size) > limit*float64(back-away+1)
+	return m.countsBetween(away, back) || missesCourse && !s.drastic
+}
+
+// countsBetween reports whether the total changes between the steps with the given indexes.
+func (m *Meter) countsBetween(away, back int) bool {
+	return slices.ContainsFunc(m.steps[away+1:back], func(s step) bool { return s.size != 0 })
 }
 
 // isDetour reports whether the step with the index back undoes the step with the index away. Steps up to the size
@@ -65,7 +92,7 @@ func (m *Meter) isDetour(away, back int, limit float64) bool {
 		return false
 	}
 	// A return to about 0 may be a counter that starts again, and what it had counted was then real.
-	if !slices.ContainsFunc(m.steps[away+1:back], func(s step) bool { return s.size != 0 }) {
+	if !m.countsBetween(away, back) {
 		return before.approximate != 0
 	}
 	// Readings that keep counting may come from a new meter, so they must stay far from the course until they return.

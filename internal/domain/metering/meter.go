@@ -11,6 +11,8 @@ type Meter struct {
 	Readings []Reading
 	// OwnFrom is the time from which all readings come from the device and none from a user, or 0 if that is unknown.
 	OwnFrom int64
+	// Unit is the unit of the readings, if they have one.
+	Unit string
 
 	plan    *Plan
 	steps   []step
@@ -144,10 +146,10 @@ func (m *Meter) Results() []Result {
 	m.findSteps()
 	if limits := markJumps(m.steps); m.plan.Kind == Total {
 		m.dropDetours(limits)
-		judgeSteps(m.steps, Total)
+		m.judgeSteps()
 		m.bookTotals()
 	} else {
-		judgeSteps(m.steps, Interval)
+		m.judgeSteps()
 		m.bookIntervals()
 	}
 	for i := range m.results {

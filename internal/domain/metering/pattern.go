@@ -19,8 +19,8 @@ const (
 	stepFactor = 4
 	// absurdFactor is the number of median days beyond which a day does not become part of the pattern.
 	absurdFactor = 1000
-	// smallAmount is the size up to which a step is plausible for a meter that has no pattern.
-	smallAmount = 1000
+	// A pattern of fewer than few days is extended by distant days. One of many days needs no other evidence.
+	few, many = 3, 14
 )
 
 // pattern holds one figure for each day in UTC on which a meter has moved, oldest first. Days without consumption
@@ -28,11 +28,14 @@ const (
 type pattern struct {
 	days    []int64
 	figures []float64
+	idle    []int64 // the days that were left out
 }
 
 func (p *pattern) add(day int64, figure float64) {
 	if figure > 0 {
 		p.days, p.figures = append(p.days, day), append(p.figures, figure)
+	} else {
+		p.idle = append(p.idle, day)
 	}
 }
 
@@ -41,6 +44,22 @@ func (p *pattern) between(first, last int64) []float64 {
 	from, _ := slices.BinarySearch(p.days, first)
 	to, _ := slices.BinarySearch(p.days, last+1)
 	return p.figures[from:to]
+}
+
+// isMostlyIdle reports whether the meter has moved so rarely around a day that all its movements may be faults.
+func (p *pattern) isMostlyIdle(day int64) bool {
+	from, _ := slices.BinarySearch(p.idle, day-patternDays)
+	to, _ := slices.BinarySearch(p.idle, day+patternDays+1)
+	moving := len(p.between(day-patternDays, day+patternDays))
+	return moving < many && moving <= to-from
+}
+
+// usualOfHistory returns the usual movement on all days before the given one, or 0 if there are not many.
+func (p *pattern) usualOfHistory(day int64) float64 {
+	if before := p.between(0, day-1); len(before) >= many {
+		return median(slices.Clone(before))
+	}
+	return 0
 }
 
 // byDay yields the steps that end on each day.
@@ -90,7 +109,7 @@ func jumpLimits(steps []step) map[int64]float64 {
 	var p pattern
 	count := 0
 	for day, ofDay := range byDay(steps) {
-		sizes := sizesOf(ofDay, func(s *step) bool { return !s.drastic })
+		sizes := sizesOf(ofDay, func(s *step) bool { return !s.drastic && !s.wide })
 		p.add(day, usualHigh(sizes))
 		count += len(sizes)
 	}
@@ -141,7 +160,6 @@ func lengthInDays(steps []step) float64 {
 // usualDay returns the usual movement per day with which a day is compared, or 0 if the meter has moved on no other
 // day. It prefers the preceding days, so that a fault does not become plausible by lasting.
 func (p *pattern) usualDay(day int64) float64 {
-	const few, many = 3, 14
 	before, after := p.between(day-patternDays, day-1), p.between(day+1, day+patternDays)
 	switch {
 	case len(before) >= many, len(before) >= few && len(after) < many:
@@ -163,17 +181,17 @@ func (p *pattern) usualDay(day int64) float64 {
 	return usual
 }
 
-// usualOfOnlyDay replaces usualDay for a meter that has moved only in the given steps of one day. A single step can
-// be compared only with the dial, which is a stricter test if the meter has otherwise stood still.
-func usualOfOnlyDay(steps []step, hasOtherSteps bool) float64 {
+// usualOfOnlyDay replaces usualDay for a meter that has moved only in the given steps of one day. A single step may
+// have the size small. If the meter has no other steps, it may also double the total.
+func usualOfOnlyDay(steps []step, hasOtherSteps bool, small float64) float64 {
 	sizes := sizesOf(steps, func(s *step) bool { return !s.isRestart() })
 	switch s := &steps[0]; {
 	case len(sizes) > 1:
 		return median(sizes) * float64(len(steps)) / lengthInDays(steps)
 	case hasOtherSteps:
-		return max(smallAmount, s.dial/50) / dayFactor
+		return small / dayFactor
 	case s.dial > 0:
-		return max(smallAmount, stepFactor*s.dial) / allowedDays(max(s.length, dayMillis))
+		return max(small, s.dial) / allowedDays(max(s.length, dayMillis))
 	}
 	return math.Inf(1)
 }

@@ -39,7 +39,7 @@ func TestPlausibility(t *testing.T) {
 		{"ten times too high at midnight", Total, during(23, 24, 10, 0), "220 gap discarded, 260 gap, 240"},
 		{"ten times too high in the last hours", Total, during(71, 72, 10, 0), "240, 240, 456720 implausible"},
 		{"ten times too high for good", Total, during(30, 72, 10, 0), "240, 454560 implausible, 2400 implausible"},
-		{"a little too high", Total, during(30, 33, 1, 300), "240, 240 discarded, 240"},
+		{"a little too high", Total, during(30, 33, 1, 300), "240, 240 implausible, 240"},
 		{"stuck at 0", Total, during(30, 72, 0, 0), "240, 50 reset implausible, 0 implausible"},
 		{"a wrong first reading", Total, during(0, 0, 0, 0), "50240 implausible, 240, 240"},
 		{"watering", Total, flow(30, 2, 1000), "240, 2240, 240"},
@@ -65,6 +65,42 @@ func TestPlausibility(t *testing.T) {
 	}
 }
 
+// Each meter reports litres daily, and day 0 is 1 April. April must have the same result with either look-back.
+func TestPlausibilityOfAMonth(t *testing.T) {
+	from := func(day, first int64) int64 { return min(max(day-first+1, 0), 1) }
+	on := func(day, only int64) int64 { return from(day, only) - from(day, only+1) }
+	used := func(day int64) int64 { return 90000 + 240*day }
+	for _, c := range []struct {
+		name     string
+		kind     Kind
+		reported func(day int64) int64
+		want     string
+	}{
+		{"a burst and a lower meter", Total, func(d int64) int64 { return used(d) + 20000*from(d, 3) - 15000*from(d, 25) }, "26960 reset implausible"},
+		{"a burst and a meter on the old course", Total, func(d int64) int64 { return used(d) + 20000*(from(d, 3)-from(d, 25)) }, "26960 reset implausible"},
+		{"a burst and a lower meter a day later", Total, func(d int64) int64 { return used(d) + 20000*from(d, 3) - 17000*from(d, 4) }, "26960 reset implausible"},
+		{"a lower meter and a burst", Total, func(d int64) int64 { return used(d) - 20000*(from(d, 3)-from(d, 25)) }, "7200 gap discarded"},
+		{"a new meter in a vacated house", Total, func(d int64) int64 { return 900000 + used(min(d, -40)) + 17000*from(d, 10) }, "17000 implausible"},
+		{"two new meters in a vacated house", Total, func(d int64) int64 { return used(min(d, -40)) + 80000*from(d, 10) + 70000*from(d, 20) }, "150000 implausible"},
+		{"three spikes in an empty house", Total, func(d int64) int64 { return 50000 + 15535*(on(d, 2)+on(d, 5)+on(d, 30)) }, "15535 discarded implausible"},
+		{"two error codes in an empty house", Interval, func(d int64) int64 { return 65535 * (on(d, 2) + on(d, 6)) }, "131070 implausible"},
+		{"two meters in turn", Total, func(d int64) int64 { return used(d) + 30000*(d&1) }, "7200 implausible"},
+		{"a visit to a house with a dripping tap", Total, func(d int64) int64 { return 50000 + 2*d + 900*from(d, 9) }, "960"},
+		{"a shifted decimal point on a low dial", Total, func(d int64) int64 { return (200 + d) * (1 + 9*from(d, 30)) }, "2100 implausible"},
+	} {
+		for _, first := range []int64{-34, -120} {
+			m := newMeter(planOf(Rules{Kind: c.kind, Tolerance: Day, Interval: Day}, calendar.Month, april, 1, longAfter))
+			m.Unit = "l"
+			for day := first; day <= 30; day++ {
+				m.add(april.UnixMilli()+day*dayMillis, series.Int(c.reported(day)))
+			}
+			if got := describe(m.Results()...); got != c.want {
+				t.Errorf("%s, from day %d: %s, want %s", c.name, first, got, c.want)
+			}
+		}
+	}
+}
+
 func TestErrorCodes(t *testing.T) {
 	for value, want := range map[float64]bool{
 		4294967.295: true, 429496729.5: true, 214748.3647: true, -2147483.648: true, 4294967296: true, 4294967: false, 0: false,
@@ -85,7 +121,12 @@ func TestTheTimeForWhichAReadingCounts(t *testing.T) {
 		{"late and out of order", "0=100 60/48=130 61/24=110", 1, "10, 20"},
 		{"repeated", "0=100 25/24=110 26/24=110 27/24=110 48=130", 1, "10, 20"},
 		{"corrected by the device", "0=100 25/24=110 26/24=112 48=130", 1, "12, 18"},
-		{"corrected by a user at the device's time", "0=100 24=112 25/24=110 48=130", 0, "12, 18"},
+		{"corrected by a user at the device's time", "1/0=100 24=112 25/24=110 49/48=130", 0, "12, 18"},
+		{"corrected next to a pack", "0=100 24=112 25/24=110 48=130", april.UnixMilli() + dayMillis + 1, "12, 18"},
+		{"a dispute and an unrelated post", "0=100 24=112 25/24=110 48=130", longAfter.UnixMilli(), "12 implausible, 18 implausible"},
+		{"a dispute that a user has settled", "0=100 24=112 24=111 25/24=110 48=130", longAfter.UnixMilli(), "11, 19"},
+		{"corrected at both times", "0=100 24=112 25/24=110 25=114 48=130", 0, "14 implausible, 16 implausible"},
+		{"corrected alike at both times", "0=100 24=114 25/24=110 25=114 48=130", 0, "14, 16"},
 		{"corrected by a user at the stored time", "0=100 25/24=110 25=112 48=130", 0, "12, 18"},
 		{"two values in an unknown order", "0=100 24=112 25/24=110 48=130", 1, "10 implausible, 20 implausible"},
 		{"a clock that stands still", "0/-5=100 24/-5=110 48/-5=130", 1, "10, 20"},

@@ -26,7 +26,8 @@ type Reading struct {
 	amount      Amount
 	approximate float64 // the amount, for comparisons with the meter's pattern
 	valid       bool    // false if the device has marked the value as invalid
-	disputed    bool    // the device has sent another value for the same time, and it is unknown which came last
+	disputed    bool    // other readings contradict the value, and it is unknown which are right
+	corrects    bool    // the reading replaces one that is stored under its arrival
 }
 
 // NewReading returns the reading of a measurement that is stored under the given time. If that is the time of its
@@ -65,18 +66,21 @@ func inTimeOrder(readings []Reading, ownFrom int64) []Reading {
 		distrustStoppedClock(readings)
 		for i := 1; i < len(readings); i++ {
 			if r := &readings[i]; !r.isMoved() && r.stored == readings[i-1].stored { // a correction of the stored measurement
-				r.at = readings[i-1].at
+				r.at, r.corrects = readings[i-1].at, true
 			}
 		}
 		slices.SortStableFunc(readings, func(a, b Reading) int { return cmp.Compare(a.at, b.at) })
 	}
-	kept := readings[:0]
-	for _, r := range readings {
-		if last := len(kept) - 1; last >= 0 && kept[last].at == r.at {
-			kept[last] = newerOf(kept[last], r, ownFrom)
-		} else {
-			kept = append(kept, r)
+	kept, followsPack := readings[:0], false
+	for same := firstInstant(readings); len(same) > 0; {
+		readings = readings[len(same):]
+		next := firstInstant(readings)
+		newest := same[0]
+		if len(same) > 1 {
+			newest = newestOf(same, ownFrom, followsPack || looksPacked(next))
 		}
+		followsPack = looksPacked(same)
+		kept, same = append(kept, newest), next
 	}
 	return kept
 }
@@ -96,21 +100,46 @@ func distrustStoppedClock(readings []Reading) {
 	}
 }
 
-// newerOf chooses between two readings for the same time, of which b follows a in the store. If only one of them is
-// stored under its arrival, the store does not show which came last. A user's reading then wins over the device's.
-func newerOf(a, b Reading, ownFrom int64) Reading {
-	if a.isMoved() == b.isMoved() {
-		b.disputed = a.disputed
-		return b
+// firstInstant returns the leading readings that count for the same time.
+func firstInstant(readings []Reading) []Reading {
+	count := 0
+	for count < len(readings) && readings[count].at == readings[0].at {
+		count++
 	}
-	if a.isMoved() {
-		a, b = b, a
+	return readings[:count]
+}
+
+// looksPacked reports whether there are readings, and none of them has arrived alone.
+func looksPacked(same []Reading) bool {
+	return len(same) > 0 && !slices.ContainsFunc(same, func(r Reading) bool { return r.isMoved() })
+}
+
+// newestOf chooses among readings for the same time, which are in the order of the store. If only some of them are
+// stored under their arrival, the store does not show which came last. A user's reading then wins over the device's,
+// and the result is disputed unless exactly one side appears to be a user's.
+func newestOf(same []Reading, ownFrom int64, isNextToPack bool) Reading {
+	var moved, dated Reading
+	datedCount := 0
+	for _, r := range same {
+		if r.isMoved() {
+			moved = r
+		} else {
+			dated, datedCount = r, datedCount+1
+		}
 	}
-	if ownFrom == 0 || a.at < ownFrom || !b.valid {
-		return a
+	differ := dated.valid && dated.amount != moved.amount
+	switch {
+	case datedCount == 0:
+		return moved
+	case !moved.valid:
+		return dated
+	case moved.corrects, ownFrom != 0 && dated.at >= ownFrom:
+		moved.disputed = differ
+		return moved
 	}
-	b.disputed = a.valid && a.amount != b.amount
-	return b
+	isLatestPost := dated.at == ownFrom-1
+	dated.disputed = differ && isNextToPack && datedCount == 1 && !isLatestPost
+	return dated
 }
 
 // SamplesOf returns the valid readings at the times for which they count. It takes the readings in the order of the

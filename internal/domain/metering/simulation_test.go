@@ -24,12 +24,12 @@ type household struct {
 }
 
 // newHousehold simulates one to five people, who draw water at random times while they are awake. They have guests, and
-// go away for up to four weeks. Some have a dripping tap, a pool, or a garden that they water during dry spells.
+// go away for up to ten weeks. Some have a dripping tap, a pool, or a garden that they water during dry spells.
 func newHousehold(random *rand.Rand, days int) household {
 	const slots = 96 // quarters of an hour
 	between := func(low, high float64) float64 { return low + (high-low)*random.Float64() }
 	people := 1 + random.IntN(5)
-	h := household{meanDay: float64(people) * between(80, 160)}
+	h := household{meanDay: float64(people) * between(50, 160)}
 	hasGarden, hasPool, drip := random.IntN(2) == 0, random.IntN(25) == 0, oneOf(random, 0, 0, 0, 0, between(1, 20))
 	use, away, isDry := make([]float64, days*slots), 0, false
 	for today := range slices.Chunk(use, slots) {
@@ -40,7 +40,7 @@ func newHousehold(random *rand.Rand, days int) household {
 		}
 		isDry = isDry != (random.IntN(15) == 0)
 		if away--; away < 0 && random.IntN(40) == 0 {
-			away = oneOf(random, 2, 2, 3, 7, 7, 14, 21, 28)
+			away = oneOf(random, 2, 2, 3, 7, 7, 14, 21, 28, 70)
 		}
 		if away > 0 {
 			continue
@@ -94,6 +94,7 @@ func TestHealthyHouseholdsAreRarelyFlagged(t *testing.T) {
 		h := newHousehold(random, days)
 		plan := planOf(h.rules, calendar.Day, april, days, longAfter)
 		m.Begin(plan)
+		m.Unit = "l"
 		for i := range h.totals {
 			m.add(h.timeOf(i), series.Int(h.reading(i)))
 		}
@@ -181,7 +182,7 @@ func TestSimulatedMetersAreRightOrFlagged(t *testing.T) {
 		stored := h.deliver(random, h.spoil(random))
 		for unit, periods := range map[calendar.Unit]int{calendar.Day: days, calendar.Month: 3} {
 			m := newMeter(planOf(h.rules, unit, april, periods, longAfter))
-			m.Readings, m.OwnFrom = slices.Clone(stored), 1
+			m.Readings, m.OwnFrom, m.Unit = slices.Clone(stored), 1, "l"
 			trueTotal := func(b Boundary) int64 { // Results leaves the readings that it has used
 				i, exact := slices.BinarySearchFunc(m.Readings, b.At, func(r Reading, at int64) int { return cmp.Compare(r.at, at) })
 				if !exact && h.rules.Kind == Total && i > 0 && m.Readings[i-1].at > b.CoveredAfter {

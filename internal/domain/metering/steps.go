@@ -16,6 +16,7 @@ type step struct {
 	size       float64
 	dial       float64 // the total before the step; 0 for an interval
 	drastic    bool    // the total has more than doubled, or has lost more than half
+	wide       bool    // the total has changed by more than a tenth, and by more than a small amount
 	jump       bool    // see markJumps
 	flags      Flags   // Rollover, Reset and Implausible; a step with Reset counts as nothing
 }
@@ -48,16 +49,17 @@ func (m *Meter) findSteps() {
 		}
 		return
 	}
-	rollover, stepsBelowZero := m.plan.Rollover.Float64(), 0
+	rollover, small, stepsBelowZero := m.plan.Rollover.Float64(), m.smallAmount(), 0
 	for i := 1; i < len(m.Readings); i++ {
 		s := stepBetween(&m.Readings[i-1], &m.Readings[i], rollover)
+		s.wide = math.Abs(s.size) > max(small, s.dial/10)
 		if s.size != 0 && max(s.dial, s.dial+s.size) < 0 {
 			stepsBelowZero++
 		}
 		m.steps = append(m.steps, s)
 	}
 	for i := 0; i < len(m.steps) && stepsBelowZero > 1; i++ { // 0 is an ordinary value for a net total that counts below it
-		m.steps[i].drastic = false
+		m.steps[i].drastic, m.steps[i].wide = false, false
 	}
 }
 
@@ -88,17 +90,31 @@ type surge struct {
 	unflagged int // the index of the surge's first step that has not been flagged
 }
 
+// yardstick returns the usual day with which the steps of one day are compared.
+func (m *Meter) yardstick(p *pattern, day int64, ofDay []step) float64 {
+	usual, small := p.usualDay(day), m.smallAmount()
+	if usual == 0 {
+		usual = usualOfOnlyDay(ofDay, len(m.steps) > 1, small)
+	}
+	if p.isMostlyIdle(day) {
+		usual = max(min(usual, small/dayFactor), p.usualOfHistory(day))
+	}
+	least := m.householdAmount()
+	if slices.ContainsFunc(ofDay, func(s step) bool { return s.drastic && s.shiftsDecimalPoint() }) {
+		least = 0
+	}
+	return max(usual, least/dayFactor)
+}
+
 // judgeSteps flags the steps that are far outside the meter's pattern. Their jumps must have been marked.
-func judgeSteps(steps []step, kind Kind) {
+func (m *Meter) judgeSteps() {
+	steps, kind := m.steps, m.plan.Kind
 	p := dailyPattern(steps)
 	var current surge
 	var lastMoved int64
 	next := 0
 	for day, ofDay := range byDay(steps) {
-		usual := p.usualDay(day)
-		if usual == 0 {
-			usual = usualOfOnlyDay(ofDay, len(steps) > 1)
-		}
+		usual := m.yardstick(&p, day, ofDay)
 		for range ofDay {
 			s := &steps[next]
 			if next++; s.size == 0 {
