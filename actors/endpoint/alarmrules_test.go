@@ -266,12 +266,15 @@ func TestRulesCountOnAfterAClockThatWasAhead(t *testing.T) {
 	} {
 		r := newRuled(t, rule)
 		r.now = r.start.Add(ahead)
-		r.play("9")
+		r.shard.Served.Outages = Outages{{r.start, r.now}}
+		if r.play("9"); r.e.at.Values != 1 || !r.e.at.LastContact.Equal(r.now) {
+			t.Fatal("the value was not accepted")
+		}
 		r.now = r.start
-		r.handle(&ClockCorrected{From: r.start.Add(ahead), Ahead: ahead, Reply: func(error) {}})
+		r.handle(&ClockCorrected{From: r.start.Add(ahead - time.Minute), Ahead: ahead, Reply: func(error) {}})
 		for want, step := range []string{"at 1.9", "at 2.1"} {
 			r.play(step)
-			if r.sweep(); r.posts != want {
+			if r.sweep(); strings.Count(r.shown(), "MAJOR") != want {
 				t.Errorf("%s, %s: the alarms are %s", rule, step, r.shown())
 			}
 		}

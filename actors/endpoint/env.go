@@ -185,6 +185,9 @@ type Env struct {
 	// Clock protects stored data from a wrong wall clock. If it is nil, the wall clock is trusted.
 	Clock Clock
 
+	// NodeUpSince returns when a node of the cluster last came up, or the zero time. It must not block, and may be nil.
+	NodeUpSince func(ids.Node) time.Time
+
 	// Backlog is the measure of package overload. It is called concurrently and must not
 	// block; nil: there is none.
 	Backlog func() int

@@ -17,6 +17,7 @@ import (
 	"dormouse/codec/mapping"
 	"dormouse/codec/protocol"
 	"dormouse/internal/domain/gateway"
+	"dormouse/internal/util/timing"
 )
 
 // observeHost is an endpoint as an observework.Host, which describes the methods.
@@ -37,7 +38,7 @@ func (h observeHost) Status() observework.Status {
 	return observework.Status{
 		Registered: c.Registered, HasPending: c.Restore, Asleep: c.Asleep, IsEndDevice: c.Gateway != 0,
 		RecordChanged: h.e.saveRegistration, LastContact: c.LastContact, Serving: h.e.shard.resumed,
-		IsOnStream: c.Path.IsStream(), IsSecured: c.Secured,
+		IsOnStream: c.Path.IsStream(),
 	}
 }
 
@@ -160,11 +161,18 @@ func noteFullHandshake(e *Endpoint, now time.Time, fx *Effects) {
 }
 
 // noteServerRestart gives the hint renewal.Restart if the current event is the device's first contact since this node
-// began to serve it. That concerns only a device that has resumed its session or has a Connection ID, because any other
-// device reconnects with a full handshake or a Register. heard is the last contact before the event.
+// began to serve it, or since the node to which it sends has come up. That concerns only a device that has resumed its
+// session or has a Connection ID, because any other device reconnects with a full handshake or a Register. heard is the
+// last contact before the event.
 func noteServerRestart(e *Endpoint, now, heard time.Time, fx *Effects) {
-	isFirstContact := heard.Before(e.shard.resumed) && e.at.LastContact.After(heard)
-	if isFirstContact && len(e.at.Marks) > 0 && e.at.Secured && (e.isSilentSinceHandshake || e.conn().Peer().CanRoam) {
-		noteHint(e, now, renewal.Restart, e.shard.resumed, fx)
+	if len(e.at.Marks) == 0 || !e.at.Secured || !e.at.LastContact.After(heard) {
+		return
+	}
+	restarted := e.shard.resumed
+	if upSince := e.shard.Env.NodeUpSince; upSince != nil {
+		restarted = timing.Max(restarted, upSince(e.at.Path.Node))
+	}
+	if heard.Before(restarted) && !restarted.After(now) && (e.isSilentSinceHandshake || e.conn().Peer().CanRoam) {
+		noteHint(e, now, renewal.Restart, restarted, fx)
 	}
 }

@@ -40,6 +40,7 @@ func TestAFailedReadChangesNothing(t *testing.T) {
 		"rare events":  playRareEvents,
 		"lost address": playLostAddress,
 		"rules":        TestAlarmRules,
+		"wrong clock":  TestRulesCountOnAfterAClockThatWasAhead,
 		"renewals":     TestObservationsOfEndDevicesAreRenewed,
 		"decoding":     TestOnlyALaterPayloadClearsAFailure,
 		"redecoding":   playDecodingAgain,

@@ -140,6 +140,9 @@ func (c *dtlsClient) step(step string) string {
 		c.say("CON 2.05 mid=# token=%x observe=9 ct=110 payload=%s", c.e.newToken(), c.valueOf("composite"))
 	case "full":
 		c.full = true
+	case "entry-restarts":
+		since := c.now
+		c.env.NodeUpSince = func(ids.Node) time.Time { return since }
 	case "finalize":
 		c.level++
 	case "wait": // it answers at once whenever it is asked
@@ -206,6 +209,8 @@ func TestQuietObservationsAreRenewed(t *testing.T) {
 
 		{"a restart, and a Connection ID that spares the handshake", format.Fifth, observedFirst, online,
 			"restart; update; state → QUIET; wait 5s; " + renewed + "; update; wait 5s; " + none},
+		{"a restart of the node to which the device sends", format.Sixth, observedFirst, online,
+			"wait 1s; entry-restarts; update; wait 5s; " + renewed + "; update; wait 5s; " + none},
 		{"a notification after the restart", format.Fifth, observedFirst, online, "restart; " + notify + "; update; wait 5s; " + none},
 		{"level 4 and a Connection ID", format.Fourth, observedFirst, online, "wait 1s; " + notify + "; restart; update; " + renewed},
 
@@ -353,7 +358,7 @@ func TestObservationsOfEndDevicesAreRenewed(t *testing.T) {
 					r.notify(a)
 				}
 			}
-		}, []string{a}},
+		}, []string{"25", a}}, // the gateway's own observation dates from before level 6
 		{"pmax behind a gateway that sleeps", "register queue", "writeattr /3303/0/5700 pmax=60", func(r *rig) {
 			for range 2 {
 				r.wait(20 * time.Minute)

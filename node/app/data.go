@@ -123,8 +123,15 @@ func (a *App) environment() (*endpoint.Env, error) {
 		Revision: func(tenant string, number int64) (desired.Revision, bool, error) {
 			return a.revisions.Get(tenant, number)
 		},
-		Tracer: tracer.New(), Clock: a.clock,
+		Tracer: tracer.New(), Clock: a.clock, NodeUpSince: a.nodeUpSince,
 	}, nil
+}
+
+func (a *App) nodeUpSince(n ids.Node) time.Time {
+	if a.peers == nil {
+		return time.Time{}
+	}
+	return a.peers.UpSince(n)
 }
 
 // unpredictable draws from the runtime's ChaCha8 generators, one a thread,

@@ -24,6 +24,8 @@ import (
 
 // Peers is a node's place among others. Its methods may be called concurrently.
 type Peers struct {
+	upSince sync.Map // node.since by ids.Node, for callers that must not wait for mu
+
 	o      Options
 	engine Engine      // set by Start
 	ready  atomic.Bool // it is
@@ -249,6 +251,7 @@ func (p *Peers) gossip(events []members.Event, _ []members.Member) {
 		}
 		if alive && (!n.alive || n.Incarnation != e.Member.Incarnation) {
 			n.since, n.compared, n.failedDials = time.Now(), false, 0
+			p.upSince.Store(e.Member.ID, n.since)
 		}
 		if e.Member.Incarnation > n.seen.Incarnation {
 			n.seen, n.outdated = runID{Incarnation: e.Member.Incarnation}, false

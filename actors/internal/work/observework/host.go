@@ -59,7 +59,6 @@ type Status struct {
 	Asleep        bool      // a request has timed out since the device's last message
 	IsEndDevice   bool      // the device is behind a gateway
 	IsOnStream    bool      // the device has last used TCP or TLS
-	IsSecured     bool      // the device has credentials
 	RecordChanged bool      // the current event has changed the registration record
 	LastContact   time.Time // the time of the device's last message
 	Serving       time.Time // when this node started serving the device's shard

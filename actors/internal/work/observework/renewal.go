@@ -65,7 +65,7 @@ func (w Work) RenewQuiet(now time.Time, fx *effects.Effects) {
 		facts.Confirmed = m.At
 		before := m.Renewal
 		if !before.IsLearning() && facts.Heard.Equal(now) && w.host.Level() >= format.Sixth {
-			w.startLearning(m, &facts)
+			startLearning(m, &facts)
 		}
 		switch {
 		case before.IsRenewing():
@@ -80,10 +80,10 @@ func (w Work) RenewQuiet(now time.Time, fx *effects.Effects) {
 }
 
 // startLearning has an observation learn its usual interval. One from before format level 6 has been through the restarts
-// of an upgrade without that protection. It is therefore in doubt if its device can reconnect without a Register.
-func (w Work) startLearning(m *observe.Mark, facts *renewal.Facts) {
+// of an upgrade without that protection, and is therefore in doubt.
+func startLearning(m *observe.Mark, facts *renewal.Facts) {
 	m.Renewal.StartLearning()
-	if !m.At.IsZero() && m.At.Before(facts.Now) && w.host.Status().IsSecured {
+	if !m.At.IsZero() && m.At.Before(facts.Now) {
 		m.Renewal.NoteHint(renewal.Outage, facts)
 	}
 }
