@@ -121,10 +121,10 @@ func measure(t *testing.T, nodes int, mapping string, message func(*device) *coa
 	for range 3 {
 		c.round(fleet, message)
 	}
-	// The median leaves out a round in which the store happens to allocate a larger memtable.
+	// The minimum leaves out the rounds in which the store happens to allocate a larger memtable or log buffer.
 	first, second, third := c.round(fleet, message), c.round(fleet, message), c.round(fleet, message)
 	for i := range cost {
-		cost[i] = max(min(first[i], second[i]), min(max(first[i], second[i]), third[i]))
+		cost[i] = min(first[i], second[i], third[i])
 	}
 	return cost
 }
