@@ -44,6 +44,9 @@ const (
 // counts has one number for each of the columns.
 type counts [6]float64
 
+// allocatedBytes is the index of that column.
+const allocatedBytes = 1
+
 var columns = [...]string{"allocations", "allocated-bytes", "store-reads", "keys-written", "bytes-written", "bytes-between-nodes"}
 
 // TestBudget fails if a count rises above its budget. It also fails if a count falls, so that the gain is recorded
@@ -121,11 +124,18 @@ func measure(t *testing.T, nodes int, mapping string, message func(*device) *coa
 	for range 3 {
 		c.round(fleet, message)
 	}
-	// The minimum leaves out the rounds in which the store happens to allocate a larger memtable or log buffer.
-	first, second, third := c.round(fleet, message), c.round(fleet, message), c.round(fleet, message)
-	for i := range cost {
-		cost[i] = min(first[i], second[i], third[i])
+	var samples [len(cost)][]float64
+	for range 5 {
+		for i, count := range c.round(fleet, message) {
+			samples[i] = append(samples[i], count)
+		}
 	}
+	for i := range cost {
+		slices.Sort(samples[i])
+		cost[i] = samples[i][len(samples[i])/2]
+	}
+	// In most rounds, some store allocates a larger memtable or log buffer.
+	cost[allocatedBytes] = samples[allocatedBytes][0]
 	return cost
 }
 
