@@ -126,7 +126,9 @@ func (s *snapshot) differences(at string, want, got any) (found []string) {
 			spoke := lastMessage(want) != "" && lastMessage(got) > lastMessage(want)
 			for name, member := range want {
 				moved := spoke && (name == "lastUpdated" || name == "c8y_Availability") || name == "expires" && isPutOff(member, got[name])
-				if !moved && !slices.Contains(s.ignored, name) {
+				// A device that is heard after a restart of the nodes has its quiet observations renewed.
+				renewed := name == "since" && strings.Contains(at, ".observations[") && isPutOff(member, got[name])
+				if !moved && !renewed && !slices.Contains(s.ignored, name) {
 					found = append(found, s.differences(at+"."+name, member, got[name])...)
 				}
 			}

@@ -270,7 +270,7 @@ func TestLookIsGolden(t *testing.T) {
 	place := &roster.Place{Key: 3<<32 | 7, Name: "hall", ID: 1<<63 + 1}
 	request := searchRequest{
 		Tenant: "acme", Words: "state:late", Groups: words.Groups{"Kiel": {5}}, Shards: []ids.Shard{0, 7}, Limit: 50, After: place, Count: true,
-		Tree: groupTree{5: {"Kiel", []ids.Object{6}}}, Wait: time.Millisecond,
+		Tree: groupTree{5: {Name: "Kiel", Parents: []ids.Object{6}}}, Wait: time.Millisecond,
 	}
 	const asked = `{"tenant":"acme","words":"state:late","groups":{"Kiel":[5]},"shards":[0,7],"limit":50,"after":{"key":12884901895,"name":"hall","id":9223372036854775809},"count":true,"tree":{"5":{"name":"Kiel","parents":[6]}},"wait":1000000}`
 	at := time.UnixMilli(1_800_000_000_123).UTC()

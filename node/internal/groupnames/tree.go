@@ -61,11 +61,7 @@ func (t Tree) Match(v *words.Value) []ids.Object {
 	if found := t.named(v.Text, v.Open); len(found) > 0 || !strings.Contains(v.Text, "/") {
 		return found
 	}
-	path := strings.TrimPrefix(v.Text, "/")
-	if !v.Open {
-		path = strings.TrimSuffix(path, "/")
-	}
-	return t.atPath(strings.Split(path, "/"), v.Open)
+	return t.atPath(strings.Split(v.Text, "/"), v.Open)
 }
 
 // pattern returns the value that matches normalized names.

@@ -29,7 +29,7 @@ func parse(t *testing.T, filter string) *words.Search {
 
 func TestMatch(t *testing.T) {
 	for value, want := range map[string]string{
-		"hospital": "[2 5]", "id:5": "[5]", "North/Hospital": "[2]", `"/north / hospital/"`: "[2]",
+		"hospital": "[2 5]", "id:5": "[5]", "North/Hospital": "[2]", `"north / hospital"`: "[2]", "/North": "[]",
 		"South/Hospital": "[7]", "Hospital/Ward": "[]", "North/A/B": "[8]",
 		"North/*": "[2 6 8]", "North/H*": "[2]", `"Old  Town"`: "[6]", `"South/Old Town"`: "[6]",
 		`"Old "*`: "[6]", "Old*": "[6 9]", "/": "[]", "North//Hospital": "[]",
