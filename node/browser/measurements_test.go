@@ -121,7 +121,19 @@ func TestMeasurements(t *testing.T) {
 	w.until("the whole range", `!location.search.includes("from=") && location.search.includes("range=")`)
 
 	// A daily sum has the whole day, whatever part of it is in the range.
-	html = plain.text(t, page+"/measurements?sum=day&from=2026-03-01T10:00&to=2026-03-01T14:00")
+	const sums = "/measurements?sum=day&from=2026-03-01T10:00&to=2026-03-01T14:00"
+	if html = plain.text(t, page+sums); !strings.Contains(html, "c8y_Temperature.T has no daily sums") {
+		t.Errorf("temperatures are added up:\n%s", html)
+	}
+	meterPage := n.page(t, n.device(t, "meter-1"))
+	meter := strings.TrimPrefix(meterPage, "/ui/devices/")
+	for hour := range 20 {
+		n.store(t, http.MethodPost, "/measurement/measurements", fields{
+			"source": fields{"id": meter}, "time": fmt.Sprintf("2026-03-01T%02d:00:00Z", hour), "type": "water",
+			"water": fields{"used": fields{"value": hour * 9 % 20, "unit": "l"}},
+		})
+	}
+	html = plain.text(t, meterPage+sums)
 	if !strings.Contains(html, `<td>1 Mar 2026, 12:00</td><td class="r">190</td>`) || !strings.Contains(html, `href="?range=30d&amp;sum=day"`) {
 		t.Errorf("no sum of the day, or another range loses it:\n%s", html)
 	}
@@ -130,7 +142,7 @@ func TestMeasurements(t *testing.T) {
 	}
 	file = regexp.MustCompile(`href="([^"]+format=csv[^"]*)"`).FindStringSubmatch(html)
 	rows := plain.text(t, strings.ReplaceAll(file[1], "&amp;", "&"))
-	if strings.Count(rows, "c8y_Temperature.T") != 1 || !strings.Contains(rows, "2026-03-01T00:00:00.000Z,"+id+",c8y_Temperature.T,190,") {
+	if strings.Count(rows, "water.used") != 1 || !strings.Contains(rows, "2026-03-01T00:00:00.000Z,"+meter+",water.used,190,") {
 		t.Errorf("the file does not have the sum that is shown:\n%s", rows)
 	}
 
