@@ -66,7 +66,8 @@ func (m *Meter) invalidateDetours(longest int, limits map[int64]float64) (found 
 // mayBeReal reports whether the two jumps of a detour may be separate events, such as a burst pipe and a new meter.
 func (m *Meter) mayBeReal(away, back int, limit float64) bool {
 	s := &m.steps[away]
-	if s.isRestart() || s.flags&Rollover != 0 || s.shiftsDecimalPoint() {
+	isBrief := back-away < few || m.steps[back].at-s.at <= dayMillis
+	if s.isRestart() && isBrief || s.flags&Rollover != 0 || s.shiftsDecimalPoint() {
 		return false
 	}
 	missesCourse := math.Abs(s.size+m.steps[back].size) > limit*float64(back-away+1)

@@ -17,6 +17,8 @@ const (
 	dayFactor, gapFactor = 20, 5
 	// stepFactor is the number of usual steps beyond which a step is a jump.
 	stepFactor = 4
+	// spreadFactor limits the usual day to this many median days, so that an earlier leak cannot hide the next fault.
+	spreadFactor = 4
 	// absurdFactor is the number of median days beyond which a day does not become part of the pattern.
 	absurdFactor = 1000
 	// A pattern of fewer than few days is extended by distant days. One of many days needs no other evidence.
@@ -172,7 +174,8 @@ func (p *pattern) usualDay(day int64) float64 {
 		ceiling = absurdFactor * median(slices.Clone(around))
 	}
 	usualOf := func(figures ...[]float64) float64 {
-		return usualHigh(slices.DeleteFunc(slices.Concat(figures...), func(x float64) bool { return x > ceiling }))
+		days := slices.DeleteFunc(slices.Concat(figures...), func(x float64) bool { return x > ceiling })
+		return min(usualHigh(days), spreadFactor*median(days))
 	}
 	usual := usualOf(before, after)
 	if earlier := p.between(day-2*patternDays, day-patternDays-1); len(earlier) >= many { // a tap may drip during a long absence

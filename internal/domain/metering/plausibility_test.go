@@ -80,6 +80,8 @@ func TestPlausibilityOfAMonth(t *testing.T) {
 		{"a burst and a meter on the old course", Total, func(d int64) int64 { return used(d) + 20000*(from(d, 3)-from(d, 25)) }, "26960 reset implausible"},
 		{"a burst and a lower meter a day later", Total, func(d int64) int64 { return used(d) + 20000*from(d, 3) - 17000*from(d, 4) }, "26960 reset implausible"},
 		{"a lower meter and a burst", Total, func(d int64) int64 { return used(d) - 20000*(from(d, 3)-from(d, 25)) }, "7200 gap discarded"},
+		{"a meter from zero and a burst", Total, func(d int64) int64 { return used(d) - used(3)*(from(d, 3)-from(d, 18)) }, "7200 gap discarded"},
+		{"a new meter after an earlier leak", Total, func(d int64) int64 { return used(d) + 10000*min(max(d+45, 0), 8) + 150000*from(d, 10) }, "157200 implausible"},
 		{"a new meter in a vacated house", Total, func(d int64) int64 { return 900000 + used(min(d, -40)) + 17000*from(d, 10) }, "17000 implausible"},
 		{"two new meters in a vacated house", Total, func(d int64) int64 { return used(min(d, -40)) + 80000*from(d, 10) + 70000*from(d, 20) }, "150000 implausible"},
 		{"three spikes in an empty house", Total, func(d int64) int64 { return 50000 + 15535*(on(d, 2)+on(d, 5)+on(d, 30)) }, "15535 discarded implausible"},
