@@ -8,7 +8,7 @@ import (
 	"dormouse/codec/format"
 	"dormouse/codec/wire"
 	"dormouse/node/backend"
-	"dormouse/node/internal/front/preferences"
+	"dormouse/node/internal/front/preferencestore"
 	"dormouse/node/owner"
 	"dormouse/node/system"
 )
@@ -258,7 +258,7 @@ func (s *Service) removeUser(ctx context.Context, at owner.Here, by *access.Prin
 			err = c.dropTokens(u.Tenant, u.Name)
 		}
 		if err == nil {
-			err = preferences.Delete(c.Change, u.Tenant, u.Name)
+			err = preferencestore.Delete(c.Change, u.Tenant, u.Name)
 		}
 		if err != nil {
 			return err

@@ -6,6 +6,7 @@ import (
 
 	"dormouse/node/backend"
 	"dormouse/node/internal/front/preferences"
+	"dormouse/node/internal/front/preferencestore"
 )
 
 const (
@@ -17,11 +18,11 @@ const (
 )
 
 // ownPreferences holds the HTTP handlers for the calling user's preferences and saved views.
-type ownPreferences struct{ store *preferences.Store }
+type ownPreferences struct{ store *preferencestore.Store }
 
 // PreferenceRoutes returns the API routes with which users read and change their own preferences and
 // saved views.
-func PreferenceRoutes(store *preferences.Store) RouteSet {
+func PreferenceRoutes(store *preferencestore.Store) RouteSet {
 	return RouteSet{ownPreferences{store}.routes}
 }
 

@@ -9,6 +9,7 @@ import (
 	"dormouse/codec/format"
 	"dormouse/node/admin"
 	"dormouse/node/internal/front/preferences"
+	"dormouse/node/internal/front/preferencestore"
 	"dormouse/node/system"
 )
 
@@ -16,7 +17,7 @@ func init() {
 	features["PreferenceRoutes"] = feature{
 		declared: admin.PreferenceRoutes(nil),
 		serve: func(_ *testing.T, group *system.Group) admin.RouteSet {
-			return admin.PreferenceRoutes(preferences.New(group, func() format.Level { return format.Third }))
+			return admin.PreferenceRoutes(preferencestore.New(group, func() format.Level { return format.Third }))
 		},
 		populate: func(w *world, route string) map[string]string {
 			if strings.Contains(route, preferences.Path) {

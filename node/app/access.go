@@ -13,7 +13,7 @@ import (
 	"dormouse/internal/util/timing"
 	"dormouse/node/access"
 	"dormouse/node/backend"
-	"dormouse/node/internal/front/preferences"
+	"dormouse/node/internal/front/preferencestore"
 	"dormouse/node/internal/upkeep/lastbackup"
 	"dormouse/node/oidc"
 	"dormouse/node/protocols"
@@ -25,7 +25,7 @@ import (
 func (a *App) openAccess(given Options) error {
 	group := system.New(system.Options{Store: systemStore{a}, Door: a.door})
 	a.lastBackup = lastbackup.New(group)
-	a.preferences = preferences.New(group, a.formats.Level)
+	a.preferences = preferencestore.New(group, a.formats.Level)
 	a.protocols = protocols.New(group, a.formats.Level, a.logger)
 	if err := a.newDecoders(group); err != nil {
 		return err

@@ -36,7 +36,7 @@ import (
 	"dormouse/node/internal/dataout/subscriptions"
 	"dormouse/node/internal/devicedata/consumption"
 	"dormouse/node/internal/devicedata/quota"
-	"dormouse/node/internal/front/preferences"
+	"dormouse/node/internal/front/preferencestore"
 	"dormouse/node/internal/pki/certwatch"
 	"dormouse/node/internal/pki/servercerts"
 	"dormouse/node/internal/pki/trust"
@@ -156,7 +156,7 @@ type App struct {
 	storage       *quota.Service
 	backups       *backup.Service
 	lastBackup    *lastbackup.Service
-	preferences   *preferences.Store
+	preferences   *preferencestore.Store
 	revisions     *revisions.Store
 	downloads     downloads
 	web           *certs.Web                     // nil: HTTP is without TLS

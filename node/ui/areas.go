@@ -38,8 +38,6 @@ import (
 	"dormouse/node/ui/internal/kit/forms"
 	"dormouse/node/ui/internal/kit/objectmodel"
 	"dormouse/node/ui/internal/kit/operationview"
-	"dormouse/node/ui/internal/kit/paging"
-	"dormouse/node/ui/internal/kit/progressbar"
 	"dormouse/node/ui/internal/kit/rejections"
 	"dormouse/node/ui/internal/kit/statelook"
 	"dormouse/node/ui/internal/kit/timerange"
@@ -99,8 +97,6 @@ func sharedTemplates() []fs.FS {
 		forms.Templates,
 		objectmodel.Templates,
 		operationview.Templates,
-		paging.Templates,
-		progressbar.Templates,
 		rejections.Templates,
 		statelook.Templates,
 		timerange.Templates,

@@ -1,9 +1,6 @@
-// Package preferences stores each user's settings for the web interface: time zone, theme, keyboard
-// shortcuts, the columns of the device list, and saved views.
-//
-// Each user has one record in the system group, from format level 3 on. The record is deleted together
-// with the user or the tenant. Changes are not recorded in the audit log, because they affect no other
-// user.
+// Package preferences defines and validates a user's settings for the web interface: time zone, theme, keyboard
+// shortcuts, the columns of the device list, and saved views. Package preferencestore stores them, so that the
+// web interface does not depend on the server's storage.
 package preferences
 
 import (
@@ -29,9 +26,9 @@ const (
 	PageMap     = "map"
 )
 
-// filterParameter is the name of the query parameter that holds a saved view's device filter, on all
+// FilterParameter is the name of the query parameter that holds a saved view's device filter, on all
 // pages with saved views.
-const filterParameter = "q"
+const FilterParameter = "q"
 
 // These are the limits on one user's preferences.
 const (
@@ -126,7 +123,8 @@ func isPlainText(s string) bool {
 	return utf8.ValidString(s) && !strings.ContainsFunc(s, unicode.IsControl)
 }
 
-func (p *Preferences) apply(c *Change) error {
+// Apply validates a change, and replaces the fields of p that the change sets.
+func (p *Preferences) Apply(c *Change) error {
 	if err := c.Check(); err != nil {
 		return err
 	}
@@ -143,9 +141,9 @@ func replace[T any](field, value *T) {
 	}
 }
 
-// saveView validates a view and adds it to the preferences with the given ID. If a view with the same
-// page and name exists, saveView updates that view instead. It returns the saved view.
-func (p *Preferences) saveView(n *NewView, id uint64) (View, error) {
+// SaveView validates a view and adds it to the preferences with the given ID. If a view with the same
+// page and name exists, SaveView updates that view instead. It returns the saved view.
+func (p *Preferences) SaveView(n *NewView, id uint64) (View, error) {
 	name := strings.TrimSpace(n.Name)
 	query, err := url.ParseQuery(strings.TrimPrefix(n.Query, "?"))
 	encoded := query.Encode()
@@ -171,8 +169,8 @@ func (p *Preferences) saveView(n *NewView, id uint64) (View, error) {
 	return p.Views[i], nil
 }
 
-// findView returns the index in p.Views of the view with the given ID, or backend.ErrNotFound.
-func (p *Preferences) findView(id uint64) (int, error) {
+// FindView returns the index in p.Views of the view with the given ID, or backend.ErrNotFound.
+func (p *Preferences) FindView(id uint64) (int, error) {
 	i := slices.IndexFunc(p.Views, func(v View) bool { return v.ID == id })
 	if i < 0 {
 		return 0, backend.Refuse(backend.ErrNotFound, "You have no saved view with ID %d.", id)

@@ -12,7 +12,6 @@ import (
 
 	"dormouse/internal/domain/alarmrule"
 	"dormouse/node/ui/internal/kit/forms"
-	"dormouse/node/ui/internal/kit/jsonvalue"
 	"dormouse/node/ui/internal/kit/prose"
 	"dormouse/node/ui/internal/kit/statelook"
 	"dormouse/node/ui/internal/kit/web"
@@ -139,7 +138,7 @@ func ruleToForm(rule string) url.Values {
 				add(fmt.Sprintf("%s[%d]", name, i), item)
 			}
 		default:
-			form.Set(strings.TrimSuffix(name, ".default"), jsonvalue.ResourceText(raw))
+			form.Set(strings.TrimSuffix(name, ".default"), prose.ResourceText(raw))
 		}
 	}
 	add("", json.RawMessage(rule))

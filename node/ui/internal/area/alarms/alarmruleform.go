@@ -11,7 +11,6 @@ import (
 	"dormouse/node/internal/devicedata/alarmrules"
 	"dormouse/node/ui/internal/kit/fleetchart"
 	"dormouse/node/ui/internal/kit/forms"
-	"dormouse/node/ui/internal/kit/jsonvalue"
 	"dormouse/node/ui/internal/kit/prose"
 	"dormouse/node/ui/internal/kit/web"
 )
@@ -119,7 +118,7 @@ func (p *ruleFormPage) prefill(v *web.Visit) (err error) {
 	case v.PathValue("rule") != "":
 		var r *alarmrules.Rule
 		r, err = alarmRule(v)
-		p.typed, p.About = ruleToForm(jsonvalue.Encode(r.Definition)), "Current rule: "+r.Status.Sentence
+		p.typed, p.About = ruleToForm(prose.EncodeJSON(r.Definition)), "Current rule: "+r.Status.Sentence
 		p.typed.Set("shown", ruleDigest(r))
 	case q.Has("alarm"):
 		p.About = "Unlike a mapping, a rule can wait before it raises an alarm, increase the severity, and list the " +

@@ -10,12 +10,12 @@ import (
 	"dormouse/codec/lwm2m"
 	"dormouse/codec/platform"
 	"dormouse/codec/rule"
-	"dormouse/node/ui/internal/kit/alarmquery"
 	"dormouse/node/ui/internal/kit/devicepage"
 	"dormouse/node/ui/internal/kit/fleetchart"
+	"dormouse/node/ui/internal/kit/fleetsummary"
 	"dormouse/node/ui/internal/kit/forms"
-	"dormouse/node/ui/internal/kit/jsonvalue"
 	"dormouse/node/ui/internal/kit/pageurl"
+	"dormouse/node/ui/internal/kit/prose"
 	"dormouse/node/ui/internal/kit/typeinfo"
 	"dormouse/node/ui/internal/kit/web"
 )
@@ -51,7 +51,7 @@ var notInRuleName = regexp.MustCompile(`[^A-Za-z0-9]+`)
 // ruleFormOfAlarm fills the form from the resource mapping that raised an alarm. The notes explain how the rule
 // would behave differently from the mapping.
 func ruleFormOfAlarm(v *web.Visit, id string) (form url.Values, notes []fleetchart.LinkedNote, err error) {
-	var a alarmquery.Alarm
+	var a fleetsummary.Alarm
 	if err := v.Get(platform.AlarmsPath+"/"+url.PathEscape(id), nil, &a); err != nil {
 		return nil, nil, err
 	}
@@ -61,7 +61,7 @@ func ruleFormOfAlarm(v *web.Visit, id string) (form url.Values, notes []fleetcha
 			"resource mapping.")
 	}
 	name := strings.Trim(notInRuleName.ReplaceAllString(strings.TrimPrefix(a.Type, "c8y_"), "-"), "-")
-	form = ruleToForm(jsonvalue.Encode(map[string]string{
+	form = ruleToForm(prose.EncodeJSON(map[string]string{
 		"name": name, "path": path.String(), "levels[0].severity": a.Severity,
 	}))
 	var t typeinfo.DeviceType

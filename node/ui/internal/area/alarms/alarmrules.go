@@ -15,12 +15,10 @@ import (
 	"dormouse/internal/util/jsonobject"
 	"dormouse/node/backend"
 	"dormouse/node/internal/devicedata/alarmrules"
-	"dormouse/node/ui/internal/kit/alarmquery"
 	"dormouse/node/ui/internal/kit/devicepage"
+	"dormouse/node/ui/internal/kit/fleetsummary"
 	"dormouse/node/ui/internal/kit/forms"
-	"dormouse/node/ui/internal/kit/jsonvalue"
 	"dormouse/node/ui/internal/kit/pageurl"
-	"dormouse/node/ui/internal/kit/paging"
 	"dormouse/node/ui/internal/kit/prose"
 	"dormouse/node/ui/internal/kit/web"
 	"dormouse/node/ui/words"
@@ -56,7 +54,7 @@ type alarmRulesPage struct {
 	CanChange, CanShelve bool
 
 	Blind []alarmrules.BlindDevice
-	Pager paging.Pager
+	Pager web.Pager
 	JSON  string // the full definition, including details that the rule's summary omits
 }
 
@@ -101,9 +99,9 @@ func showAlarmRule(v *web.Visit) (web.View, error) {
 		return web.View{}, err
 	}
 	p, err := newAlarmRulesPage(v, alarmrule.MaxShelves, *r)
-	p.JSON = jsonvalue.Encode(r.Definition)
+	p.JSON = prose.EncodeJSON(r.Definition)
 	if err == nil && web.StreamOf(v.Request) == nil {
-		p.Blind, p.Pager, err = paging.Load[alarmrules.BlindDevice](v, alarmrules.PathOf(r.Name)+"/blind", nil,
+		p.Blind, p.Pager, err = web.LoadPagedList[alarmrules.BlindDevice](v, alarmrules.PathOf(r.Name)+"/blind", nil,
 			"devices")
 	}
 	return web.View{Template: "alarm-rule", Title: "Alarm rule " + r.Name, Section: "alarms", Data: p}, err
@@ -129,7 +127,7 @@ func newAlarmRulesPage(v *web.Visit, maxShelves int, rules ...alarmrules.Rule) (
 			MoreShelves: max(0, len(r.Status.Shelves)-maxShelves),
 			Flood: web.Link{
 				Name:    describeFlood(r.Status.Flooded),
-				Address: alarmquery.Filter{Type: alarmrule.FloodPrefix + r.Name}.Address(""),
+				Address: fleetsummary.AlarmFilter{Type: alarmrule.FloodPrefix + r.Name}.Address(""),
 			},
 		}
 		// With too many alarm types, the API omits some groups. Fall back to the count in the rule's status.
@@ -182,7 +180,7 @@ func openAlarmLinks(rule string, groups []backend.AlarmGroup) (links []web.Link)
 		if _, instance := ruleOfAlarm(alarmType); instance != "" && len(counts) > 1 {
 			text += " of instance " + instance
 		}
-		links = append(links, web.Link{Name: text, Address: alarmquery.Filter{Type: alarmType}.Address("")})
+		links = append(links, web.Link{Name: text, Address: fleetsummary.AlarmFilter{Type: alarmType}.Address("")})
 	}
 	return links
 }

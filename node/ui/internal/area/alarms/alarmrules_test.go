@@ -17,8 +17,8 @@ import (
 	"dormouse/internal/domain/alarmrule"
 	"dormouse/node/backend"
 	"dormouse/node/ui/internal/kit/forms"
-	"dormouse/node/ui/internal/kit/jsonvalue"
 	"dormouse/node/ui/internal/kit/pageurl"
+	"dormouse/node/ui/internal/kit/prose"
 	"dormouse/node/ui/internal/kit/typeinfo"
 	"dormouse/node/ui/internal/kit/web"
 	"dormouse/node/ui/internal/kit/webtest"
@@ -27,7 +27,7 @@ import (
 func parseTestRule(text string) (string, error) {
 	members, malformed := platform.ParseFragments([]byte(text))
 	d, err := alarmrule.Parse(members)
-	return jsonvalue.Encode(d), cmp.Or(malformed, err)
+	return prose.EncodeJSON(d), cmp.Or(malformed, err)
 }
 
 func fieldsOfRuleForm(p ruleFormPage) (fields []forms.FieldView) {
@@ -65,7 +65,7 @@ func TestRuleFormKeepsEveryMember(t *testing.T) {
 			posted.Set(f.Name, strings.ReplaceAll(f.Value, "\n", "\r\n"))
 		}
 		body, unread := formToRule(posted)
-		if got, err := parseTestRule(jsonvalue.Encode(body)); got != want || unread != nil || err != nil {
+		if got, err := parseTestRule(prose.EncodeJSON(body)); got != want || unread != nil || err != nil {
 			t.Errorf("got  %s (%v, %v)\nwant %s", got, unread, err, want)
 		}
 	}
@@ -100,7 +100,7 @@ func TestRuleFormMarksWhatIsWrong(t *testing.T) {
 		maps.Copy(p.typed, changes)
 		body, err := formToRule(p.typed)
 		if err == nil {
-			if _, err = parseTestRule(jsonvalue.Encode(body)); err != nil {
+			if _, err = parseTestRule(prose.EncodeJSON(body)); err != nil {
 				err = backend.Refuse(backend.ErrUnprocessable, "%v", err)
 			}
 		}

@@ -13,10 +13,9 @@ import (
 	"dormouse/codec/platform"
 	"dormouse/internal/domain/alarmrule"
 	"dormouse/node/backend"
-	"dormouse/node/ui/internal/kit/alarmquery"
 	"dormouse/node/ui/internal/kit/campaignview"
 	"dormouse/node/ui/internal/kit/devicepage"
-	"dormouse/node/ui/internal/kit/jsonvalue"
+	"dormouse/node/ui/internal/kit/fleetsummary"
 	"dormouse/node/ui/internal/kit/pageurl"
 	"dormouse/node/ui/internal/kit/prose"
 	"dormouse/node/ui/internal/kit/statelook"
@@ -62,14 +61,14 @@ func showAlarms(v *web.Visit, top *devicepage.Header) (web.View, error) {
 	p := &alarmsPage{Top: top, CanChange: v.CanInScope(access.DataWrite)}
 	after := v.URL.Query().Get("after")
 	since := v.LoadTime()
-	open, more, err := web.GetListPage[alarmquery.Alarm](v, platform.AlarmsPath, platform.AlarmsList, url.Values{
+	open, more, err := web.GetListPage[fleetsummary.Alarm](v, platform.AlarmsPath, platform.AlarmsList, url.Values{
 		"source": {top.Device.ID}, "resolved": {"false"}, "pageSize": {"50"},
 	})
 	if err != nil {
 		return web.View{}, err
 	}
 	q := web.NonEmptyQuery("source", top.Device.ID, "resolved", "true", "pageSize", "50", "cursor", after)
-	past, next, err := web.GetListPage[alarmquery.Alarm](v, platform.AlarmsPath, platform.AlarmsList, q)
+	past, next, err := web.GetListPage[fleetsummary.Alarm](v, platform.AlarmsPath, platform.AlarmsList, q)
 	if err != nil {
 		return web.View{}, err
 	}
@@ -109,7 +108,7 @@ func alarmSentence(n int, more bool) string {
 }
 
 // newRow builds the row of an alarm. An alarm about a mapping gets a link to that mapping.
-func (p *alarmsPage) newRow(v *web.Visit, a *alarmquery.Alarm) alarmRow {
+func (p *alarmsPage) newRow(v *web.Visit, a *fleetsummary.Alarm) alarmRow {
 	r := newAlarmRow(v, a, &p.shelves)
 	if path, is := mappingAlarmPath(a.Type); is && v.Can(access.ProtocolRead) {
 		r.MappingAddress, r.MappingLabel = mappingLink(v, path, p.Top.Device)
@@ -117,7 +116,7 @@ func (p *alarmsPage) newRow(v *web.Visit, a *alarmquery.Alarm) alarmRow {
 	return r
 }
 
-func newAlarmRow(v *web.Visit, a *alarmquery.Alarm, shelves *shelfFinder) alarmRow {
+func newAlarmRow(v *web.Visit, a *fleetsummary.Alarm, shelves *shelfFinder) alarmRow {
 	c := v.Clock
 	r := alarmRow{
 		ID: a.ID, Text: withInstance(a.Text, a.ResourcePath), Type: a.Type, Severity: statelook.Severities[a.Severity],
@@ -128,7 +127,7 @@ func newAlarmRow(v *web.Visit, a *alarmquery.Alarm, shelves *shelfFinder) alarmR
 		r.First = c.Moment(a.FirstOccurrenceTime)
 	}
 	if at, err := time.Parse(time.RFC3339, a.Latest.Time); err == nil && a.Status != "CLEARED" {
-		r.Latest, r.LatestAt = prose.ClipForSentence(jsonvalue.ResourceText(a.Latest.Value)), c.Moment(at)
+		r.Latest, r.LatestAt = prose.ClipForSentence(prose.ResourceText(a.Latest.Value)), c.Moment(at)
 		if a.ResourcePath != "" && a.Latest.Path != a.ResourcePath {
 			r.Latest = withInstance(r.Latest, a.Latest.Path)
 		}
@@ -139,7 +138,7 @@ func newAlarmRow(v *web.Visit, a *alarmquery.Alarm, shelves *shelfFinder) alarmR
 
 // ruleLinks returns the links to open or shelve the rule that raised an alarm. For an alarm that a mapping raised,
 // it returns a link to the form that creates a rule from it.
-func ruleLinks(v *web.Visit, a *alarmquery.Alarm) (links []web.Link) {
+func ruleLinks(v *web.Visit, a *fleetsummary.Alarm) (links []web.Link) {
 	rule, _ := ruleOfAlarm(a.Type)
 	shelve := "/shelve?device=" + a.Source.ID
 	if name, isFlood := strings.CutPrefix(a.Type, alarmrule.FloodPrefix); isFlood {

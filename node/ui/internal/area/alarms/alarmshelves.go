@@ -7,7 +7,7 @@ import (
 	"dormouse/internal/domain/alarmrule"
 	"dormouse/internal/util/timing"
 	"dormouse/node/internal/devicedata/alarmrules"
-	"dormouse/node/ui/internal/kit/alarmquery"
+	"dormouse/node/ui/internal/kit/fleetsummary"
 	"dormouse/node/ui/internal/kit/pageurl"
 	"dormouse/node/ui/internal/kit/web"
 )
@@ -19,7 +19,7 @@ type shelfFinder struct {
 }
 
 // shelvedUntil returns the end of the shelving period that covers an acknowledged alarm, or the zero time.
-func (f *shelfFinder) shelvedUntil(v *web.Visit, a *alarmquery.Alarm) (end time.Time) {
+func (f *shelfFinder) shelvedUntil(v *web.Visit, a *fleetsummary.Alarm) (end time.Time) {
 	name, _ := ruleOfAlarm(a.Type)
 	if flooded, isFlood := strings.CutPrefix(a.Type, alarmrule.FloodPrefix); isFlood {
 		name = flooded

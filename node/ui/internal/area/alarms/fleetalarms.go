@@ -13,13 +13,11 @@ import (
 	"dormouse/codec/platform"
 	"dormouse/node/backend"
 	"dormouse/node/internal/devicedata/suggest"
-	"dormouse/node/ui/internal/kit/alarmquery"
 	"dormouse/node/ui/internal/kit/devicepage"
 	"dormouse/node/ui/internal/kit/devicesearch"
 	"dormouse/node/ui/internal/kit/fleetsummary"
 	"dormouse/node/ui/internal/kit/forms"
 	"dormouse/node/ui/internal/kit/pageurl"
-	"dormouse/node/ui/internal/kit/paging"
 	"dormouse/node/ui/internal/kit/prose"
 	"dormouse/node/ui/internal/kit/statelook"
 	"dormouse/node/ui/internal/kit/web"
@@ -30,8 +28,8 @@ import (
 const maxAlarmGroups = 6
 
 // parseAlarmFilter reads and checks the filter in a URL.
-func parseAlarmFilter(q url.Values) (alarmquery.Filter, error) {
-	c := alarmquery.Filter{
+func parseAlarmFilter(q url.Values) (fleetsummary.AlarmFilter, error) {
+	c := fleetsummary.AlarmFilter{
 		Status: strings.ToUpper(q.Get("status")), Severity: strings.ToUpper(q.Get("severity")),
 		Type: strings.TrimSpace(q.Get("type")), Group: strings.TrimSpace(q.Get("group")),
 	}
@@ -58,7 +56,7 @@ func parseAlarmFilter(q url.Values) (alarmquery.Filter, error) {
 // fleetAlarmsPage lists the alarms of all devices.
 type fleetAlarmsPage struct {
 	Sentence, Detail string
-	Choice           alarmquery.Filter
+	Choice           fleetsummary.AlarmFilter
 	Severities       []forms.Choice
 	Types            []string
 	DeviceGroups     []forms.Choice
@@ -106,16 +104,16 @@ func showFleetAlarms(v *web.Visit) (web.View, error) {
 
 // newFleetAlarmsPage builds the heading, the tabs and the groups from the counts of open alarms.
 // The caller adds the rows.
-func newFleetAlarmsPage(choice alarmquery.Filter, all *backend.AlarmGroups, c words.Clock) *fleetAlarmsPage {
+func newFleetAlarmsPage(choice fleetsummary.AlarmFilter, all *backend.AlarmGroups, c words.Clock) *fleetAlarmsPage {
 	p := &fleetAlarmsPage{
 		Choice: choice, Sentence: alarmSentence(int(all.Total), false), ClearAll: choice.Address("/clear"),
 		Severities: forms.NewChoices([]string{choice.Severity}, "", "Any severity",
 			"CRITICAL", "Critical", "MAJOR", "Major", "MINOR", "Minor", "WARNING", "Warning"),
 	}
-	if n, _ := (alarmquery.Filter{Severity: "CRITICAL"}).Count(all); n > 0 {
+	if n, _ := (fleetsummary.AlarmFilter{Severity: "CRITICAL"}).Count(all); n > 0 {
 		p.Sentence += ", " + words.Number(n) + " critical"
 	}
-	if _, n := (alarmquery.Filter{}).Count(all); n > 0 {
+	if _, n := (fleetsummary.AlarmFilter{}).Count(all); n > 0 {
 		p.Detail = words.Number(n) + prose.OneOrMany(n, " is", " are") + " not acknowledged yet."
 	}
 	found, active := choice.Count(all)
@@ -128,7 +126,7 @@ func newFleetAlarmsPage(choice alarmquery.Filter, all *backend.AlarmGroups, c wo
 	statuses := forms.NewChoices([]string{choice.Status},
 		"", "Open", "ACTIVE", "New", "ACKNOWLEDGED", "Acknowledged", "CLEARED", "Cleared")
 	for _, o := range statuses {
-		other := alarmquery.Filter{Status: o.Value, Severity: choice.Severity, Type: choice.Type, Group: choice.Group}
+		other := fleetsummary.AlarmFilter{Status: o.Value, Severity: choice.Severity, Type: choice.Type, Group: choice.Group}
 		t := web.Tab{ID: o.Name, Name: o.Name, Address: other.Address(""), Here: o.Chosen}
 		if n, _ := other.Count(all); o.Value != "CLEARED" {
 			t.Count = words.Number(n)
@@ -137,13 +135,13 @@ func newFleetAlarmsPage(choice alarmquery.Filter, all *backend.AlarmGroups, c wo
 	}
 	for i := range all.Groups {
 		g := &all.Groups[i]
-		if len(p.Types) < paging.RowsPerList && !slices.Contains(p.Types, g.Type) {
+		if len(p.Types) < web.RowsPerList && !slices.Contains(p.Types, g.Type) {
 			p.Types = append(p.Types, g.Type)
 		}
 		if all.Total >= devicesearch.FewDevices && choice.Matches(g) && choice.Type == "" &&
 			len(p.Groups) < maxAlarmGroups {
 			row := alarmGroupRow(g, c)
-			row.Address = alarmquery.Filter{Severity: g.Severity, Type: g.Type, Group: choice.Group}.Address("")
+			row.Address = fleetsummary.AlarmFilter{Severity: g.Severity, Type: g.Type, Group: choice.Group}.Address("")
 			p.Groups = append(p.Groups, row)
 		}
 	}
@@ -179,9 +177,9 @@ func alarmGroupRow(g *backend.AlarmGroup, c words.Clock) fleetsummary.ProblemRow
 // counted.
 func (p *fleetAlarmsPage) addRows(v *web.Visit) error {
 	q := p.Choice.APIQuery()
-	q.Set("pageSize", strconv.Itoa(paging.RowsPerList))
+	q.Set("pageSize", strconv.Itoa(web.RowsPerList))
 	q.Set("cursor", v.URL.Query().Get("after"))
-	found, next, err := web.GetListPage[alarmquery.Alarm](v, platform.AlarmsPath, platform.AlarmsList, q)
+	found, next, err := web.GetListPage[fleetsummary.Alarm](v, platform.AlarmsPath, platform.AlarmsList, q)
 	if next != "" {
 		p.Next = v.AddressWith("after", next)
 	}

@@ -8,7 +8,6 @@ import (
 	"dormouse/codec/platform"
 	"dormouse/node/ui/internal/kit/auditlog"
 	"dormouse/node/ui/internal/kit/devicesearch"
-	"dormouse/node/ui/internal/kit/paging"
 	"dormouse/node/ui/internal/kit/web"
 	"dormouse/node/ui/words"
 )
@@ -37,7 +36,7 @@ type auditPage struct {
 	Params url.Values // the page's parameters: q, user, until, topic
 	Tabs   []web.Tab
 	Rows   []auditRow
-	Pager  paging.Pager
+	Pager  web.Pager
 }
 
 type auditRow struct {
@@ -68,7 +67,7 @@ func showAudit(v *web.Visit, vocabulary auditlog.Vocabulary) (web.View, error) {
 			query.Set("activity", topic.activities)
 		}
 	}
-	records, pager, err := paging.Load[auditlog.Record](v, platform.AuditPath, query, platform.AuditRecordsList)
+	records, pager, err := web.LoadPagedList[auditlog.Record](v, platform.AuditPath, query, platform.AuditRecordsList)
 	for _, line := range auditlog.Sentences(v, vocabulary, records) {
 		when := v.Clock.Moment(line.At)
 		when.Text = v.Clock.Stamp(line.At)

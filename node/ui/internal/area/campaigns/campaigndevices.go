@@ -10,7 +10,6 @@ import (
 	"dormouse/node/internal/campaigns/campaign"
 	"dormouse/node/ui/internal/kit/campaignview"
 	"dormouse/node/ui/internal/kit/pageurl"
-	"dormouse/node/ui/internal/kit/paging"
 	"dormouse/node/ui/internal/kit/statelook"
 	"dormouse/node/ui/internal/kit/web"
 	"dormouse/node/ui/words"
@@ -26,7 +25,7 @@ type campaignDevicesPage struct {
 	Sentence, File string
 	Tabs, Waves    []web.Tab
 	Devices        []campaignDeviceRow
-	Pager          paging.Pager
+	Pager          web.Pager
 }
 
 type campaignDeviceRow struct {
@@ -106,7 +105,7 @@ func showCampaignDevices(v *web.Visit) (web.View, error) {
 		}
 		f.Wave = &wave
 	}
-	devices, pager, err := paging.Load[campaign.Device](v, campaignPath(v)+"/devices", f.Query(), "devices")
+	devices, pager, err := web.LoadPagedList[campaign.Device](v, campaignPath(v)+"/devices", f.Query(), "devices")
 	v.PaceByDevices(c.Counts.Total)
 	p := newCampaignDevicesPage(c, f)
 	p.Devices, p.Pager = campaignDeviceRows(c, devices, v.Clock), pager

@@ -7,7 +7,7 @@ import (
 
 	"dormouse/codec/format"
 	"dormouse/node/internal/campaigns/campaign"
-	"dormouse/node/ui/internal/kit/jsonvalue"
+	"dormouse/node/ui/internal/kit/prose"
 )
 
 func TestFormSendsTheEarlyStopAsItIsShown(t *testing.T) {
@@ -21,8 +21,8 @@ func TestFormSendsTheEarlyStopAsItIsShown(t *testing.T) {
 	} {
 		typed := maps.Clone(shown)
 		typed.Set(c.field, c.text)
-		if body, err := planChanges(names, shown, typed, time.UTC); err != nil || jsonvalue.Encode(body) != c.want {
-			t.Errorf("%s = %q gives %s (%v), want %s", c.field, c.text, jsonvalue.Encode(body), err, c.want)
+		if body, err := planChanges(names, shown, typed, time.UTC); err != nil || prose.EncodeJSON(body) != c.want {
+			t.Errorf("%s = %q gives %s (%v), want %s", c.field, c.text, prose.EncodeJSON(body), err, c.want)
 		}
 	}
 }

@@ -13,9 +13,7 @@ import (
 	"dormouse/codec/platform"
 	"dormouse/node/internal/campaigns/campaign"
 	"dormouse/node/ui/internal/kit/campaignview"
-	"dormouse/node/ui/internal/kit/commandform"
 	"dormouse/node/ui/internal/kit/deviceselection"
-	"dormouse/node/ui/internal/kit/fieldlabel"
 	"dormouse/node/ui/internal/kit/forms"
 	"dormouse/node/ui/internal/kit/packagerepo"
 	"dormouse/node/ui/internal/kit/prose"
@@ -226,7 +224,7 @@ var numbersOnly = regexp.MustCompile(`^[\d\s\p{Zs}.,;%+-]+$`)
 // parseWaves reads a wave from each line. A line such as "2,5" could mean one percentage or two, so it
 // is an error.
 func parseWaves(text string) (waves []campaign.Wave, err error) {
-	for _, line := range commandform.CommandLines(text) {
+	for _, line := range forms.CommandLines(text) {
 		var w campaign.Wave
 		line, manual := strings.CutSuffix(line, manualGateMark)
 		if manual {
@@ -283,7 +281,7 @@ func parseCampaignField(name, text string, zone *time.Location) (any, error) {
 		return campaign.Firmware{Name: chosen.Get("name"), Version: chosen.Get("version"), URL: chosen.Get("url")}, nil
 	case name == "operationPrototype":
 		return map[string]any{
-			"c8y_Command": map[string]string{"text": strings.Join(commandform.CommandLines(text), "\n")},
+			"c8y_Command": map[string]string{"text": strings.Join(forms.CommandLines(text), "\n")},
 		}, nil
 	case field.Kind == forms.SwitchValue, name == "profile.keep" && text == "true":
 		return true, nil
@@ -365,7 +363,7 @@ func locatePlanError(names []string, e *web.Error) (field, problem string) {
 	if at < 0 {
 		return "", ""
 	}
-	return names[at], prose.FailureSentence(fieldlabel.Replace(problem, campaignLabels()))
+	return names[at], prose.FailureSentence(web.ReplaceFieldNames(problem, campaignLabels()))
 }
 
 // campaignLabels returns the labels of the form's fields, by their names in a plan.

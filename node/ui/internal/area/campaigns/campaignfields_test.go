@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"dormouse/node/internal/campaigns/campaign"
-	"dormouse/node/ui/internal/kit/jsonvalue"
+	"dormouse/node/ui/internal/kit/prose"
 	"dormouse/node/ui/internal/kit/web"
 )
 
@@ -52,7 +52,7 @@ func TestPlanChanges(t *testing.T) {
 		typed := maps.Clone(shown)
 		typed.Set(test.field, test.text)
 		body, err := planChanges(names, shown, typed, berlin)
-		got := jsonvalue.Encode(body)
+		got := prose.EncodeJSON(body)
 		if err == nil {
 			_, err = base.Changed([]byte(got), false)
 		}
@@ -82,7 +82,7 @@ func TestPlanTextsAreReadBack(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if got, err := plain.Changed([]byte(jsonvalue.Encode(body)), false); err != nil || !reflect.DeepEqual(got, want) {
+	if got, err := plain.Changed([]byte(prose.EncodeJSON(body)), false); err != nil || !reflect.DeepEqual(got, want) {
 		t.Errorf("got  %+v, %v\nwant %+v", got, err, want)
 	}
 }

@@ -12,8 +12,8 @@ import (
 	"dormouse/node/ui/internal/kit/campaignview"
 	"dormouse/node/ui/internal/kit/desiredstate"
 	"dormouse/node/ui/internal/kit/forms"
-	"dormouse/node/ui/internal/kit/jsonvalue"
 	"dormouse/node/ui/internal/kit/packagerepo"
+	"dormouse/node/ui/internal/kit/prose"
 	"dormouse/node/ui/internal/kit/web"
 	"dormouse/node/ui/words"
 )
@@ -73,7 +73,7 @@ func startNewCampaign(v *web.Visit) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	plan, err := campaign.ParsePlan([]byte(jsonvalue.Encode(body)))
+	plan, err := campaign.ParsePlan([]byte(prose.EncodeJSON(body)))
 	if err != nil {
 		return "", err
 	}

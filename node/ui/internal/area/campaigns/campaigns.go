@@ -3,7 +3,6 @@ package campaigns
 import (
 	"dormouse/node/internal/campaigns/campaign"
 	"dormouse/node/ui/internal/kit/campaignview"
-	"dormouse/node/ui/internal/kit/paging"
 	"dormouse/node/ui/internal/kit/web"
 )
 
@@ -11,7 +10,7 @@ type campaignsPage struct {
 	Sentence, New string
 	Obstacle      string
 	Rows          []campaignview.Row
-	Pager         paging.Pager
+	Pager         web.Pager
 }
 
 func showCampaigns(v *web.Visit) (web.View, error) {
@@ -21,7 +20,7 @@ func showCampaigns(v *web.Visit) (web.View, error) {
 			Data: campaignsPage{Sentence: "No campaigns yet", Obstacle: obstacle},
 		}, nil
 	}
-	list, pager, err := paging.Load[campaign.Campaign](v, campaign.Path, nil, campaign.ListName)
+	list, pager, err := web.LoadPagedList[campaign.Campaign](v, campaign.Path, nil, campaign.ListName)
 	if err != nil {
 		return web.View{}, err
 	}

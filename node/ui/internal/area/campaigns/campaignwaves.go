@@ -6,7 +6,6 @@ import (
 	"dormouse/node/client"
 	"dormouse/node/internal/campaigns/campaign"
 	"dormouse/node/ui/internal/kit/campaignview"
-	"dormouse/node/ui/internal/kit/progressbar"
 	"dormouse/node/ui/internal/kit/prose"
 	"dormouse/node/ui/internal/kit/statelook"
 	"dormouse/node/ui/internal/kit/web"
@@ -24,7 +23,7 @@ type waveTable struct {
 type waveRow struct {
 	Name, Devices string
 	All           web.Link
-	Bar           []progressbar.Segment
+	Bar           []statelook.BarSegment
 	Cells         []countCell
 	Bad, Limit    string // the stop rule's count of devices and its limit; "" while the wave is closed
 	OverLimit     bool

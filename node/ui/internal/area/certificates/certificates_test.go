@@ -15,7 +15,7 @@ import (
 	"dormouse/node/internal/pki/trust"
 	"dormouse/node/internal/pki/trust/trusttest"
 	"dormouse/node/ui/internal/kit/devicepage"
-	"dormouse/node/ui/internal/kit/jsonvalue"
+	"dormouse/node/ui/internal/kit/prose"
 	"dormouse/node/ui/internal/kit/web"
 	"dormouse/node/ui/internal/kit/webtest"
 )
@@ -51,7 +51,7 @@ func TestAnOldPageOfACASavesOnlyWhatWasChanged(t *testing.T) {
 		posted.Set("do", "save")
 		posted.Set("name", "Meters 2")
 		c.Status, c.AutoRegistration = trust.Disabled, true
-		if change, err := saveTrustedCA(postCertificateForm(nil, posted)); err != nil || jsonvalue.Encode(change.Body) != `{"name":"Meters 2"}` {
+		if change, err := saveTrustedCA(postCertificateForm(nil, posted)); err != nil || prose.EncodeJSON(change.Body) != `{"name":"Meters 2"}` {
 			t.Errorf("it sends %v, %v", change.Body, err)
 		}
 	}

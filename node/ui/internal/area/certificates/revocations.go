@@ -9,7 +9,6 @@ import (
 
 	"dormouse/actors/access"
 	"dormouse/node/internal/pki/trust"
-	"dormouse/node/ui/internal/kit/paging"
 	"dormouse/node/ui/internal/kit/web"
 	"dormouse/node/ui/words"
 )
@@ -19,7 +18,7 @@ const revocationsPerPage = 50
 type revocationsPage struct {
 	certificatesHeader
 	Rows      []revocationRow
-	Pager     paging.Pager
+	Pager     web.Pager
 	CanChange bool
 }
 

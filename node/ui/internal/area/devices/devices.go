@@ -16,7 +16,6 @@ import (
 	"dormouse/node/ui/internal/kit/devicerow"
 	"dormouse/node/ui/internal/kit/devicesearch"
 	"dormouse/node/ui/internal/kit/pageurl"
-	"dormouse/node/ui/internal/kit/paging"
 	"dormouse/node/ui/internal/kit/statelook"
 	"dormouse/node/ui/internal/kit/web"
 	"dormouse/node/ui/words"
@@ -95,7 +94,7 @@ func showDevices(v *web.Visit) (web.View, error) {
 	if devicesearch.SearchesAllAttributes(search) {
 		find = devicesearch.FindWithAttributes
 	}
-	found, err := find(v, shown, sorted.String(), after, paging.PageSize)
+	found, err := find(v, shown, sorted.String(), after, web.PageSize)
 	if err != nil && v.URL.Query().Has("columns") && !search.Needs().Has(filter.LastValue) &&
 		web.AsError(err).Status == http.StatusUnprocessableEntity {
 		return web.View{

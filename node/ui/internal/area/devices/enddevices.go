@@ -14,7 +14,6 @@ import (
 	"dormouse/node/ui/internal/kit/devicerow"
 	"dormouse/node/ui/internal/kit/objectmodel"
 	"dormouse/node/ui/internal/kit/pageurl"
-	"dormouse/node/ui/internal/kit/paging"
 	"dormouse/node/ui/internal/kit/web"
 	"dormouse/node/ui/words"
 )
@@ -26,7 +25,7 @@ type endDevicesPage struct {
 	List       string // address of the device list with all of them
 	Rows       []endDeviceRow
 	WithValues bool // the user may read values
-	Pager      paging.Pager
+	Pager      web.Pager
 }
 
 type endDeviceRow struct {
@@ -45,7 +44,7 @@ func showEndDevices(v *web.Visit, top *devicepage.Header) (_ web.View, err error
 		return web.View{}, err
 	}
 	path, query := client.EndDevicesRequest(top.Device.ID)
-	list, pager, err := paging.Load[struct{ ManagedObject client.Device }](v, path, query, platform.ReferencesList)
+	list, pager, err := web.LoadPagedList[struct{ ManagedObject client.Device }](v, path, query, platform.ReferencesList)
 	if err != nil {
 		return web.View{}, err
 	}

@@ -8,7 +8,6 @@ import (
 	"dormouse/codec/platform"
 	"dormouse/node/ui/internal/kit/devicepage"
 	"dormouse/node/ui/internal/kit/forms"
-	"dormouse/node/ui/internal/kit/geoposition"
 	"dormouse/node/ui/internal/kit/prose"
 	"dormouse/node/ui/internal/kit/web"
 	"dormouse/node/ui/words"
@@ -44,7 +43,7 @@ type event struct {
 		Name   string
 		Length int64
 	} `json:"c8y_IsBinary"`
-	Position *geoposition.Position `json:"c8y_Position"`
+	Position *devicepage.Position `json:"c8y_Position"`
 }
 
 // lifecycleEvents holds the labels of the events that the server itself creates.

@@ -16,7 +16,6 @@ import (
 	"dormouse/internal/reading"
 	"dormouse/node/ui/chart"
 	"dormouse/node/ui/internal/kit/devicepage"
-	"dormouse/node/ui/internal/kit/geoposition"
 	"dormouse/node/ui/internal/kit/objectmodel"
 	"dormouse/node/ui/internal/kit/pageurl"
 	"dormouse/node/ui/internal/kit/timerange"
@@ -57,11 +56,11 @@ type placeRow struct {
 	place chart.Place
 }
 
-func newPlaceRow(p *geoposition.Position, at time.Time, c words.Clock) placeRow {
+func newPlaceRow(p *devicepage.Position, at time.Time, c words.Clock) placeRow {
 	lat, lng := p.Point.Degrees()
 	r := placeRow{
 		At: c.Moment(at), Text: p.Text(),
-		Link:  template.URL("geo:" + geoposition.Degrees(lat) + "," + geoposition.Degrees(lng)),
+		Link:  template.URL("geo:" + devicepage.FormatDegrees(lat) + "," + devicepage.FormatDegrees(lng)),
 		place: chart.Place{Lat: lat, Lng: lng},
 	}
 	if alt, err := p.Alt.Float64(); err == nil {
@@ -107,8 +106,8 @@ func (p *locationPage) loadCurrent(v *web.Visit) (err error) {
 	const reach = 0.01 // degrees, about a kilometre
 	lat, lng := now.place.Lat, now.place.Lng
 	around := []string{
-		geoposition.Degrees(math.Remainder(lng-reach, 360)), geoposition.Degrees(max(lat-reach, -90)),
-		geoposition.Degrees(math.Remainder(lng+reach, 360)), geoposition.Degrees(min(lat+reach, 90)),
+		devicepage.FormatDegrees(math.Remainder(lng-reach, 360)), devicepage.FormatDegrees(max(lat-reach, -90)),
+		devicepage.FormatDegrees(math.Remainder(lng+reach, 360)), devicepage.FormatDegrees(min(lat+reach, 90)),
 	}
 	p.Now, p.Nearby = &now, pageurl.Map("bbox", strings.Join(around, ","))
 	if v.CanInScope(access.DataRead) {

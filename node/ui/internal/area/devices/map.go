@@ -7,11 +7,10 @@ import (
 	"dormouse/actors/access"
 	filter "dormouse/codec/words"
 	"dormouse/node/internal/devicedata/geo"
+	"dormouse/node/ui/internal/kit/devicepage"
 	"dormouse/node/ui/internal/kit/devicerow"
 	"dormouse/node/ui/internal/kit/devicesearch"
-	"dormouse/node/ui/internal/kit/geoposition"
 	"dormouse/node/ui/internal/kit/pageurl"
-	"dormouse/node/ui/internal/kit/paging"
 	"dormouse/node/ui/internal/kit/statelook"
 	"dormouse/node/ui/internal/kit/web"
 	"dormouse/node/ui/words"
@@ -100,7 +99,7 @@ func showMap(v *web.Visit) (web.View, error) {
 	for _, d := range m.Devices {
 		if d.Position != nil {
 			p.Devices = append(p.Devices, mapDeviceRow{
-				d.ID, d.Name, pageurl.Device(d.ID, "location"), geoposition.Format(d.Position.Lat, d.Position.Lng),
+				d.ID, d.Name, pageurl.Device(d.ID, "location"), devicepage.FormatPosition(d.Position.Lat, d.Position.Lng),
 				statelook.Devices[d.State], devicerow.NewAlarmMark(v, &d),
 			})
 		}
@@ -124,7 +123,7 @@ func loadMap(v *web.Visit, search filter.Search, box, zoom, after string) (m geo
 		search.Order = filter.Name
 	}
 	query := web.NonEmptyQuery("q", search.String(), "bbox", box, "zoom", zoom, "cursor", after,
-		"pageSize", strconv.Itoa(paging.PageSize))
+		"pageSize", strconv.Itoa(web.PageSize))
 	err = v.Get(geo.MapPath, query, &m)
 	return m, err
 }
@@ -184,7 +183,7 @@ func countStates(counts map[string]int64, link func(name string) string) (list [
 
 func newClusterRow(c *geo.Cluster, typed string) clusterRow {
 	r := clusterRow{
-		Position: geoposition.Format(c.Lat, c.Lng), States: countStates(c.States, nil),
+		Position: devicepage.FormatPosition(c.Lat, c.Lng), States: countStates(c.States, nil),
 		Alarmed: devicerow.CountAlarmedDevices(c.Alarms, nil),
 	}
 	if c.Count == 1 {

@@ -13,7 +13,6 @@ import (
 	"dormouse/node/ui/internal/kit/devicepage"
 	"dormouse/node/ui/internal/kit/messagelog"
 	"dormouse/node/ui/internal/kit/operationview"
-	"dormouse/node/ui/internal/kit/paging"
 	"dormouse/node/ui/internal/kit/web"
 	"dormouse/node/ui/words"
 )
@@ -70,7 +69,7 @@ func (p *messagesPage) addRows(v *web.Visit) error {
 	if err != nil {
 		return &web.Error{Status: http.StatusBadRequest, Message: "after=" + p.After + " is not a valid message ID."}
 	}
-	limit := paging.RowsPerList + 1
+	limit := web.RowsPerList + 1
 	if p.Filter != "" {
 		limit = trace.Kept
 	}
@@ -86,9 +85,9 @@ func (p *messagesPage) addRows(v *web.Visit) error {
 		func(r messagelog.Row) bool {
 			return before != 0 && r.Order >= before || !r.Matches(p.Filter)
 		})
-	if len(p.Rows) > paging.RowsPerList {
-		p.Rows = p.Rows[:paging.RowsPerList]
-		p.Older = v.AddressWith("after", strconv.FormatInt(p.Rows[paging.RowsPerList-1].Order, 10), "open", "")
+	if len(p.Rows) > web.RowsPerList {
+		p.Rows = p.Rows[:web.RowsPerList]
+		p.Older = v.AddressWith("after", strconv.FormatInt(p.Rows[web.RowsPerList-1].Order, 10), "open", "")
 	}
 	for i := range p.Rows {
 		if r := &p.Rows[i]; r.ID != "" {

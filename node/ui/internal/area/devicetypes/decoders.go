@@ -10,7 +10,6 @@ import (
 
 	"dormouse/actors/access"
 	"dormouse/node/backend"
-	"dormouse/node/ui/internal/kit/jsonvalue"
 	"dormouse/node/ui/internal/kit/prose"
 	"dormouse/node/ui/internal/kit/web"
 	"dormouse/node/ui/words"
@@ -120,7 +119,7 @@ func tryDecoder(v *web.Visit) (string, error) {
 	if err := v.Do(http.MethodPost, decoderPath(v.PathValue("name"))+"/try", body, &tried); err != nil {
 		return "", err
 	}
-	answer := jsonvalue.Indent(tried.Answer)
+	answer := prose.IndentJSON(tried.Answer)
 	v.PostForm.Set("answered",
 		describeDecoderCall(tried.Status, time.Duration(tried.Duration)*time.Millisecond, tried.Failure))
 	v.PostForm.Set("answer", answer)

@@ -14,7 +14,6 @@ import (
 	"dormouse/node/backend"
 	"dormouse/node/internal/front/decoderfile"
 	"dormouse/node/ui/internal/kit/forms"
-	"dormouse/node/ui/internal/kit/jsonvalue"
 	"dormouse/node/ui/internal/kit/prose"
 	"dormouse/node/ui/internal/kit/web"
 )
@@ -166,7 +165,7 @@ func (p *scriptPage) markRejectedField(v *web.Visit) {
 func scriptToForm(d *backend.Decoder) url.Values {
 	form := url.Values{"script": {d.Script}}
 	if d.Output != nil {
-		form.Set("output", jsonvalue.Indent(*d.Output))
+		form.Set("output", prose.IndentJSON(*d.Output))
 	}
 	for name, n := range map[string]*int{"fPort": d.FPort, "keepDays": d.KeepDays} {
 		if n != nil {

@@ -9,7 +9,6 @@ import (
 	"dormouse/codec/ids"
 	"dormouse/node/backend"
 	"dormouse/node/ui/internal/kit/devicesearch"
-	"dormouse/node/ui/internal/kit/jsonvalue"
 	"dormouse/node/ui/internal/kit/prose"
 	"dormouse/node/ui/internal/kit/web"
 	"dormouse/node/ui/words"
@@ -65,8 +64,8 @@ func tryScript(v *web.Visit, typed url.Values) (*scriptTrial, error) {
 	if t.ResourcePath != "" {
 		typed.Del("value") // so that the next test uses the same payload
 	}
-	t.At, t.Returned, t.Stored = v.Clock.Moment(t.Time), jsonvalue.Indent(t.Result), jsonvalue.Indent(t.Answer)
-	t.Proposed = jsonvalue.Indent(t.ProposedOutput)
+	t.At, t.Returned, t.Stored = v.Clock.Moment(t.Time), prose.IndentJSON(t.Result), prose.IndentJSON(t.Answer)
+	t.Proposed = prose.IndentJSON(t.ProposedOutput)
 	t.Outcome = words.Count(int64(len(t.Fields)), "field") + " from " + words.Count(int64(len(t.Value)/2), "byte")
 	return t, nil
 }

@@ -9,7 +9,6 @@ import (
 	"strings"
 
 	"dormouse/node/backend"
-	"dormouse/node/ui/internal/kit/jsonvalue"
 	"dormouse/node/ui/internal/kit/prose"
 	"dormouse/node/ui/internal/kit/typeinfo"
 	"dormouse/node/ui/internal/kit/web"
@@ -40,7 +39,7 @@ func formToDecoders(f url.Values) (actions []json.RawMessage) {
 				Filter:      strings.TrimSpace(f.Get(decoderFilterField(name))),
 				DecodeEmpty: slices.Contains(f["decodeEmpty"], name),
 			}
-			actions = append(actions, json.RawMessage(jsonvalue.Encode(d)))
+			actions = append(actions, json.RawMessage(prose.EncodeJSON(d)))
 		}
 	}
 	return actions

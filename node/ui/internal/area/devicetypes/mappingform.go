@@ -9,7 +9,7 @@ import (
 
 	"dormouse/codec/rule"
 	"dormouse/node/ui/internal/kit/forms"
-	"dormouse/node/ui/internal/kit/jsonvalue"
+	"dormouse/node/ui/internal/kit/prose"
 	"dormouse/node/ui/internal/kit/typeinfo"
 )
 
@@ -37,7 +37,7 @@ func formToMapping(f url.Values) typeinfo.ResourceMapping {
 	}
 	if f.Has("actions") {
 		for _, name := range f["action"] {
-			m.Actions = append(m.Actions, json.RawMessage(jsonvalue.Encode(name)))
+			m.Actions = append(m.Actions, json.RawMessage(prose.EncodeJSON(name)))
 		}
 	}
 	if f.Has("decoding") {

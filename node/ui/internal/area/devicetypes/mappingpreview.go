@@ -11,7 +11,6 @@ import (
 	"dormouse/actors/access"
 	"dormouse/codec/platform"
 	"dormouse/node/backend"
-	"dormouse/node/ui/internal/kit/jsonvalue"
 	"dormouse/node/ui/internal/kit/pageurl"
 	"dormouse/node/ui/internal/kit/prose"
 	"dormouse/node/ui/internal/kit/typeinfo"
@@ -166,7 +165,7 @@ const maxPreviewValue = 40
 func newPreviewRow(t *previewValue, c words.Clock) previewRow {
 	row := previewRow{
 		Path:    t.Path,
-		Value:   prose.Clip(jsonvalue.Unquote(t.Value), maxPreviewValue),
+		Value:   prose.Clip(prose.UnquoteJSON(t.Value), maxPreviewValue),
 		Refused: t.Refused,
 		Came:    c.Moment(t.Time),
 	}
@@ -181,7 +180,7 @@ func (o *previewOutput) label() outputLabel {
 	switch o.Kind {
 	case "MEASUREMENT":
 		return outputLabel{
-			"chart", "", "Measurement", strings.TrimSpace(o.Series + " = " + jsonvalue.Unquote(o.Value) + " " + o.Unit),
+			"chart", "", "Measurement", strings.TrimSpace(o.Series + " = " + prose.UnquoteJSON(o.Value) + " " + o.Unit),
 		}
 	case "ALARM":
 		switch {
@@ -198,6 +197,6 @@ func (o *previewOutput) label() outputLabel {
 	}
 	return outputLabel{
 		"devices", "", "Kept with the device",
-		strings.Trim(o.Fragment+"."+o.Member, ".") + " = " + prose.Clip(jsonvalue.Unquote(o.Value), maxPreviewValue),
+		strings.Trim(o.Fragment+"."+o.Member, ".") + " = " + prose.Clip(prose.UnquoteJSON(o.Value), maxPreviewValue),
 	}
 }

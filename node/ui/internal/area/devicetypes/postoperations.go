@@ -9,7 +9,7 @@ import (
 	"dormouse/codec/platform"
 	"dormouse/node/client"
 	"dormouse/node/internal/front/hazard"
-	"dormouse/node/ui/internal/kit/commandform"
+	"dormouse/node/ui/internal/kit/forms"
 	"dormouse/node/ui/internal/kit/operationview"
 	"dormouse/node/ui/internal/kit/pageurl"
 	"dormouse/node/ui/internal/kit/prose"
@@ -65,7 +65,7 @@ func showPostOperations(v *web.Visit) (web.View, error) {
 		CanWrite: v.Can(access.DeviceAdmin | access.OperationCreate),
 	}
 	p.Sentence = "No commands run after a device registers"
-	if n := len(commandform.CommandLines(stored.Text)); n > 0 {
+	if n := len(forms.CommandLines(stored.Text)); n > 0 {
 		p.Sentence = words.Count(int64(n), "command") + prose.OneOrMany(int64(n), " runs", " run") +
 			" after each registration"
 	}
@@ -76,9 +76,9 @@ func showPostOperations(v *web.Visit) (web.View, error) {
 		if err := v.Do(http.MethodPut, platform.PostOperationsPath+"?dryRun=true", body, &checked); err != nil {
 			return web.View{}, err
 		}
-		p.Faults, p.Checked = checked.Faults, len(checked.Faults) == 0 && len(commandform.CommandLines(p.Text)) > 0
+		p.Faults, p.Checked = checked.Faults, len(checked.Faults) == 0 && len(forms.CommandLines(p.Text)) > 0
 		if do := v.PostFormValue("do"); do == "try" || do == "save" && len(p.Faults) == 0 {
-			p.Warning = commandform.HazardWarning(v, hazard.Interrupts)
+			p.Warning = forms.HazardWarning(v, hazard.Interrupts)
 		}
 		if op := v.PostFormValue("operation"); op != "" {
 			f, err := newTrialStatus(v, op)
@@ -94,7 +94,7 @@ func showPostOperations(v *web.Visit) (web.View, error) {
 
 // postOperationsCommand returns the arguments of the dormouse command that saves the same text.
 func postOperationsCommand(text string) string {
-	lines := commandform.CommandLines(text)
+	lines := forms.CommandLines(text)
 	if len(lines) == 0 {
 		return "post-operations clear"
 	}
@@ -106,7 +106,7 @@ func postOperationsCommand(text string) string {
 }
 
 func savePostOperations(v *web.Visit) (string, error) {
-	if commandform.MustWarn(v, hazard.Interrupts) {
+	if forms.MustWarn(v, hazard.Interrupts) {
 		return "", web.ErrShowFormAgain
 	}
 	return web.Root + "types/after?saved",
@@ -119,7 +119,7 @@ func tryPostOperations(v *web.Visit) (string, error) {
 	if name == "" {
 		return "", web.InvalidInput("Enter the endpoint name of the device on which to test the commands.")
 	}
-	if commandform.MustWarn(v, hazard.Interrupts) {
+	if forms.MustWarn(v, hazard.Interrupts) {
 		return "", web.ErrShowFormAgain
 	}
 	device, err := v.API().DeviceID(v.Context(), name)

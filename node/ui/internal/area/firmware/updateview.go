@@ -7,9 +7,9 @@ import (
 	"time"
 
 	"dormouse/codec/platform"
-	"dormouse/node/ui/internal/kit/fieldlabel"
 	"dormouse/node/ui/internal/kit/operationview"
 	"dormouse/node/ui/internal/kit/statelook"
+	"dormouse/node/ui/internal/kit/web"
 	"dormouse/node/ui/words"
 )
 
@@ -143,7 +143,7 @@ func (o *updateOperation) view(runs string, clock words.Clock) updateView {
 // describe returns the sentence about the update's progress or outcome. If the update is outdated, the sentence
 // names the device's version in the past tense.
 func (o *updateOperation) describe(outdated bool, clock words.Clock) string {
-	style := operationview.TextStyle{Clock: clock, SettingLabels: fieldlabel.Registration, PastTense: outdated}
+	style := operationview.TextStyle{Clock: clock, SettingLabels: web.RegistrationLabels, PastTense: outdated}
 	if text := o.progress().Text; text != "" {
 		return style.Format(text, o.TextDetails.FirmwareText)
 	}

@@ -10,9 +10,7 @@ import (
 	"dormouse/actors/access"
 	"dormouse/node/client"
 	"dormouse/node/ui/internal/kit/forms"
-	"dormouse/node/ui/internal/kit/jsonvalue"
 	"dormouse/node/ui/internal/kit/pageurl"
-	"dormouse/node/ui/internal/kit/paging"
 	"dormouse/node/ui/internal/kit/prose"
 	"dormouse/node/ui/internal/kit/timerange"
 	"dormouse/node/ui/internal/kit/web"
@@ -135,7 +133,7 @@ func sentRows(v *web.Visit, path, member string, query url.Values) ([]sentRow, e
 // newSentRows converts messages into table rows. source is the API URL from which the messages were listed.
 func newSentRows(list []client.SentMessage, source string, clock words.Clock) (rows []sentRow) {
 	for _, m := range list {
-		whole := jsonvalue.Indent(m.Message)
+		whole := prose.IndentJSON(m.Message)
 		row := sentRow{
 			ID:     m.ID,
 			Kind:   forms.OptionLabel(kindOptions, m.Kind),
@@ -197,7 +195,7 @@ func testTarget(v *web.Visit, name string, target map[string]any) error {
 	took := words.Duration(time.Duration(result.Duration) * time.Millisecond)
 	outcome := &testOutcome{
 		result.Delivered, "Delivery of the test message failed after " + took, result.Error,
-		jsonvalue.Indent(result.Message),
+		prose.IndentJSON(result.Message),
 	}
 	v.FormResult = outcome
 	if result.Delivered {
@@ -231,7 +229,7 @@ type deadLettersPage struct {
 	Sentence     string
 	Subscription web.Link
 	Rows         []sentRow
-	Pager        paging.Pager
+	Pager        web.Pager
 }
 
 func showDeadLetters(v *web.Visit) (web.View, error) {
@@ -241,8 +239,8 @@ func showDeadLetters(v *web.Visit) (web.View, error) {
 		return web.View{}, err
 	}
 	path := subscriptionPath(s.Name) + "/deadLetters"
-	list, pager, err := paging.Load[client.SentMessage](v, path, nil, "deadLetters")
-	query := url.Values{"pageSize": {strconv.Itoa(paging.PageSize)}, "cursor": v.URL.Query()["after"]}
+	list, pager, err := web.LoadPagedList[client.SentMessage](v, path, nil, "deadLetters")
+	query := url.Values{"pageSize": {strconv.Itoa(web.PageSize)}, "cursor": v.URL.Query()["after"]}
 	source := path + "?" + query.Encode()
 	p := deadLettersPage{
 		"No dead letters", web.Link{Name: s.Name, Address: subscriptionAddress(s.Name)},

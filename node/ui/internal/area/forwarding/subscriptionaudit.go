@@ -7,7 +7,6 @@ import (
 
 	"dormouse/node/internal/dataout/subscriptions"
 	"dormouse/node/ui/internal/kit/auditlog"
-	"dormouse/node/ui/internal/kit/jsonvalue"
 	"dormouse/node/ui/internal/kit/prose"
 )
 
@@ -45,7 +44,7 @@ func rewordSubscription(r *auditlog.Record, verb string, line *auditlog.Line) {
 		var now string
 		for _, c := range r.Changes {
 			if !slices.Contains(auditlog.NoisyFields, c.Attribute) {
-				members, now = append(members, c.Attribute), jsonvalue.Format(c.NewValue)
+				members, now = append(members, c.Attribute), prose.FormatJSON(c.NewValue)
 			}
 		}
 		switch {

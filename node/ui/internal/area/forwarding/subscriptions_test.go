@@ -12,7 +12,7 @@ import (
 	"dormouse/node/client"
 	"dormouse/node/internal/dataout/target"
 	"dormouse/node/ui/internal/kit/forms"
-	"dormouse/node/ui/internal/kit/jsonvalue"
+	"dormouse/node/ui/internal/kit/prose"
 	"dormouse/node/ui/internal/kit/web"
 	"dormouse/node/ui/internal/kit/webtest"
 	"dormouse/node/ui/words"
@@ -60,7 +60,7 @@ func TestSubscriptionDraftBody(t *testing.T) {
 			}
 		}
 		body, err := d.body()
-		got := jsonvalue.Encode(body)
+		got := prose.EncodeJSON(body)
 		if err != nil {
 			got = web.AsError(err).Message
 		}
@@ -99,7 +99,7 @@ func TestSubscriptionStatusInWords(t *testing.T) {
 	if got := summarizeSubscriptions(all); got != "5 subscriptions, 1 failing, 1 paused, 1 behind, 1 with unknown lag" {
 		t.Error(got)
 	}
-	if got := jsonvalue.Indent([]byte(`{"b":18446744073709551615,"a":1}`)); got != "{\n  \"b\": 18446744073709551615,\n  \"a\": 1\n}" {
+	if got := prose.IndentJSON([]byte(`{"b":18446744073709551615,"a":1}`)); got != "{\n  \"b\": 18446744073709551615,\n  \"a\": 1\n}" {
 		t.Error(got)
 	}
 }

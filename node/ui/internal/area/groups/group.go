@@ -6,7 +6,7 @@ import (
 	"dormouse/actors/access"
 	"dormouse/codec/ids"
 	"dormouse/node/internal/grouptable"
-	"dormouse/node/ui/internal/kit/alarmquery"
+	"dormouse/node/ui/internal/kit/fleetsummary"
 	"dormouse/node/ui/internal/kit/forms"
 	"dormouse/node/ui/internal/kit/pageurl"
 	"dormouse/node/ui/internal/kit/web"
@@ -60,7 +60,7 @@ func showGroup(v *web.Visit) (web.View, error) {
 		p.Above = append(p.Above, web.Link{Name: above.Name, Address: pageurl.Group(above.ID)})
 	}
 	if v.CanInScope(access.DataRead) {
-		p.Alarms = alarmquery.Filter{Group: id}.Address("")
+		p.Alarms = fleetsummary.AlarmFilter{Group: id}.Address("")
 	}
 	if v.Offers(web.MenuItem{Address: "consumption", Needs: pageurl.DataPermissions}) {
 		p.Consumption = web.WithQuery(web.Root+"consumption", url.Values{"q": {inGroup}})

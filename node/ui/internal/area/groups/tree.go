@@ -10,8 +10,8 @@ import (
 	"dormouse/codec/format"
 	filter "dormouse/codec/words"
 	"dormouse/node/internal/grouptable"
-	"dormouse/node/ui/internal/kit/alarmquery"
 	"dormouse/node/ui/internal/kit/devicesearch"
+	"dormouse/node/ui/internal/kit/fleetsummary"
 	"dormouse/node/ui/internal/kit/forms"
 	"dormouse/node/ui/internal/kit/pageurl"
 	"dormouse/node/ui/internal/kit/statelook"
@@ -110,7 +110,7 @@ func newRow(g *grouptable.Row, canReadAlarms bool) groupRow {
 		}
 		severity, address := strings.ToUpper(name), pageurl.Devices(inGroup+" alarm:"+name)
 		if canReadAlarms {
-			address = alarmquery.Filter{Group: g.ID, Severity: severity}.Address("")
+			address = fleetsummary.AlarmFilter{Group: g.ID, Severity: severity}.Address("")
 		}
 		row.Alarms = append(row.Alarms, statelook.StateCount{
 			Look: statelook.Severities[severity], Count: words.Number(g.Alarms[name]), Address: address,

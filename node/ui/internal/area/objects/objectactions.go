@@ -16,9 +16,9 @@ import (
 	"dormouse/codec/platform"
 	"dormouse/node/ui/internal/kit/desiredstate"
 	"dormouse/node/ui/internal/kit/devicepage"
-	"dormouse/node/ui/internal/kit/jsonvalue"
 	"dormouse/node/ui/internal/kit/objectmodel"
 	"dormouse/node/ui/internal/kit/operationview"
+	"dormouse/node/ui/internal/kit/prose"
 	"dormouse/node/ui/internal/kit/recording"
 	"dormouse/node/ui/internal/kit/web"
 	"dormouse/node/ui/words"
@@ -111,7 +111,7 @@ func writeCommand(path lwm2m.Path, kind string, typed map[string]string, c words
 			return "writeb " + path.String() + " " + text, err
 		}
 		if kind == "String" || text == "" || strings.ContainsAny(text, " \t\"") {
-			text = jsonvalue.Encode(text)
+			text = prose.EncodeJSON(text)
 		}
 		return "write " + path.String() + " " + text, nil
 	}
@@ -183,7 +183,7 @@ func jsonValue(kind, text string) json.RawMessage {
 	if kind != "String" && json.Valid([]byte(text)) {
 		return json.RawMessage(text)
 	}
-	return json.RawMessage(jsonvalue.Encode(text))
+	return json.RawMessage(prose.EncodeJSON(text))
 }
 
 // writeFileCommand stores a file in the inventory, and returns the command that writes it to the

@@ -11,8 +11,8 @@ import (
 	"dormouse/node/internal/front/hazard"
 	"dormouse/node/ui/internal/kit/desiredstate"
 	"dormouse/node/ui/internal/kit/forms"
-	"dormouse/node/ui/internal/kit/jsonvalue"
 	"dormouse/node/ui/internal/kit/objectmodel"
+	"dormouse/node/ui/internal/kit/prose"
 	"dormouse/node/ui/internal/kit/web"
 	"dormouse/node/ui/words"
 )
@@ -154,9 +154,9 @@ func writeForm(row *resourceView, values []objectmodel.LastValue, c words.Clock)
 			n, _ := strconv.Atoi(instance)
 			highest = max(highest, n)
 			f.Fields = append(f.Fields,
-				newValueInput(r, "value."+instance, row.Name+" "+instance, jsonvalue.ResourceText(v.Value), c))
+				newValueInput(r, "value."+instance, row.Name+" "+instance, prose.ResourceText(v.Value), c))
 		} else if v.Path == row.Path {
-			current = jsonvalue.ResourceText(v.Value)
+			current = prose.ResourceText(v.Value)
 		}
 	}
 	if r.MultipleInstances {

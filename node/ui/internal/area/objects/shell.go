@@ -10,8 +10,8 @@ import (
 	"dormouse/actors/command"
 	"dormouse/node/internal/front/hazard"
 	"dormouse/node/internal/scope"
-	"dormouse/node/ui/internal/kit/commandform"
 	"dormouse/node/ui/internal/kit/devicepage"
+	"dormouse/node/ui/internal/kit/forms"
 	"dormouse/node/ui/internal/kit/operationview"
 	"dormouse/node/ui/internal/kit/prose"
 	"dormouse/node/ui/internal/kit/web"
@@ -76,10 +76,10 @@ func showShell(v *web.Visit) (web.View, error) {
 	for _, o := range slices.Backward(list) {
 		p.Results = append(p.Results, newShellEntry(&o, operationview.New(&o, v.Clock)))
 	}
-	if typed := commandform.ShellText(v); typed != "" {
+	if typed := forms.ShellText(v); typed != "" {
 		p.Help = shellHelpFor(typed)
 		if p.Help == nil {
-			p.Typed, p.Wrong, p.Warning = typed, findShellError(typed), commandform.HazardWarning(v, hazard.Interrupts)
+			p.Typed, p.Wrong, p.Warning = typed, findShellError(typed), forms.HazardWarning(v, hazard.Interrupts)
 		} else if top.Gateway != nil && len(p.Help) > 1 {
 			p.Help = slices.DeleteFunc(p.Help, func(h shellHelp) bool { return devicepage.IsGatewayCommand(h.Name) })
 		}
@@ -106,9 +106,9 @@ func newShellEntry(o *operationview.Operation, opView operationview.View) shellE
 // enterCommand queues the posted text, unless it asks for help, has a syntax error, or contains a hazardous
 // command about which the user must be warned first.
 func enterCommand(v *web.Visit) (string, error) {
-	text := commandform.ShellText(v)
+	text := forms.ShellText(v)
 	if text == "" || shellHelpFor(text) != nil || findShellError(text) != nil ||
-		commandform.MustWarn(v, hazard.Interrupts) {
+		forms.MustWarn(v, hazard.Interrupts) {
 		return "", web.ErrShowFormAgain
 	}
 	return operationview.SubmitCommand(v, text)

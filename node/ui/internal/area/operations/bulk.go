@@ -17,8 +17,6 @@ import (
 	"dormouse/node/ui/internal/kit/deviceselection"
 	"dormouse/node/ui/internal/kit/forms"
 	"dormouse/node/ui/internal/kit/pageurl"
-	"dormouse/node/ui/internal/kit/paging"
-	"dormouse/node/ui/internal/kit/progressbar"
 	"dormouse/node/ui/internal/kit/statelook"
 	"dormouse/node/ui/internal/kit/web"
 	"dormouse/node/ui/words"
@@ -33,7 +31,7 @@ type bulkRow struct {
 	*platform.BulkOperation
 	Address, Sentence, Who string
 	Began                  words.Moment
-	Bar                    []progressbar.Segment
+	Bar                    []statelook.BarSegment
 }
 
 // newBulkRow describes a bulk operation, and draws its bar of successful, failed and waiting
@@ -44,12 +42,12 @@ func newBulkRow(v *web.Visit, b *platform.BulkOperation) bulkRow {
 		Who: v.ShortActor(b.Creator), Began: v.Clock.Moment(b.Start.Time),
 	}
 	p, before := &b.Progress, int64(0)
-	share := func(n int64) string { return progressbar.Percent(100 * float64(n) / float64(p.All+b.Details.Skipped)) }
+	share := func(n int64) string { return statelook.BarPercent(100 * float64(n) / float64(p.All+b.Details.Skipped)) }
 	kinds := []string{"ok", "bad", "sleep"}
 	waiting := p.Executing + p.Pending - b.Details.Planned
 	for i, n := range []int64{p.Successful, p.Failed, waiting} {
 		if n > 0 {
-			r.Bar = append(r.Bar, progressbar.Segment{Kind: kinds[i], X: share(before), Width: share(n)})
+			r.Bar = append(r.Bar, statelook.BarSegment{Kind: kinds[i], X: share(before), Width: share(n)})
 		}
 		before += n
 	}
@@ -86,11 +84,11 @@ func bulkSentence(b *platform.BulkOperation, clock words.Clock) string {
 
 type bulkListPage struct {
 	Rows  []bulkRow
-	Pager paging.Pager
+	Pager web.Pager
 }
 
 func showBulkList(v *web.Visit) (web.View, error) {
-	list, pager, err := paging.Load[platform.BulkOperation](v, platform.BulkOperationsPath,
+	list, pager, err := web.LoadPagedList[platform.BulkOperation](v, platform.BulkOperationsPath,
 		url.Values{"revert": {"true"}, "withDeleted": {"true"}}, platform.BulkOperationsList)
 	p := bulkListPage{Pager: pager}
 	for i := range list {
@@ -106,7 +104,7 @@ type bulkPage struct {
 	Tabs          []web.Tab
 	Reasons       []bulkReason
 	Devices       []bulkDeviceRow
-	Pager         paging.Pager
+	Pager         web.Pager
 	Cancel, Retry *forms.ChangeForm
 	RetryWarnings []string // warnings about the hazardous commands that a retry would send
 }
@@ -155,7 +153,7 @@ func showBulk(v *web.Visit) (web.View, error) {
 	if b.Details.Campaign {
 		return web.View{Redirect: campaignview.Address(b.ID)}, nil
 	}
-	devices, pager, err := paging.Load[platform.BulkDevice](
+	devices, pager, err := web.LoadPagedList[platform.BulkDevice](
 		v, bulkPath(v)+"/devices", url.Values{"status": {status}}, "devices")
 	p := &bulkPage{
 		bulkRow: newBulkRow(v, b),

@@ -13,7 +13,6 @@ import (
 	"dormouse/actors/access"
 	"dormouse/codec/platform"
 	"dormouse/node/internal/front/hazard"
-	"dormouse/node/ui/internal/kit/commandform"
 	"dormouse/node/ui/internal/kit/desiredstate"
 	"dormouse/node/ui/internal/kit/deviceselection"
 	"dormouse/node/ui/internal/kit/forms"
@@ -106,7 +105,7 @@ func bulkInputs(v *web.Visit, mainInput forms.Input, count int64) []forms.Input 
 		},
 		{Name: "note", Label: "Note", Hint: "Tell other users what this bulk operation is for."},
 	}
-	warning := commandform.HazardWarning(v, hazard.Unknown)
+	warning := forms.HazardWarning(v, hazard.Unknown)
 	confirm := forms.ConfirmInputs(count, warning)
 	if warning != "" {
 		confirm = slices.Insert(confirm, 1, forms.HiddenInput("warned", warning))
@@ -150,10 +149,10 @@ func startBulk(v *web.Visit) (c forms.APIChange, err error) {
 		}
 		c.Body["startDate"] = start.Format(time.RFC3339)
 	}
-	if warning := commandform.HazardWarning(v, hazard.Unknown); warning != "" && !forms.WantsCommand(v) {
+	if warning := forms.HazardWarning(v, hazard.Unknown); warning != "" && !forms.WantsCommand(v) {
 		shown, err := forms.ParseNumber(v, "count", "count")
 		typed, _ := forms.ParseNumber(v, "confirm", "")
-		if err != nil || typed != shown || commandform.MustWarn(v, hazard.Unknown) {
+		if err != nil || typed != shown || forms.MustWarn(v, hazard.Unknown) {
 			return c, web.InvalidInput(
 				"Nothing has been sent yet. %s To confirm, type the number of devices (%s).", warning,
 				words.Number(shown))
@@ -174,7 +173,7 @@ func bulkPrototype(v *web.Visit) map[string]any {
 		}
 	}
 	return map[string]any{
-		"c8y_Command": map[string]string{"text": strings.Join(commandform.CommandLines(v.FormText("text")), "\n")},
+		"c8y_Command": map[string]string{"text": strings.Join(forms.CommandLines(v.FormText("text")), "\n")},
 	}
 }
 

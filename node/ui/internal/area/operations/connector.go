@@ -11,10 +11,8 @@ import (
 	"dormouse/actors/connector"
 	"dormouse/codec/platform"
 	"dormouse/node/backend"
-	"dormouse/node/ui/internal/kit/commandform"
 	"dormouse/node/ui/internal/kit/forms"
 	"dormouse/node/ui/internal/kit/operationview"
-	"dormouse/node/ui/internal/kit/paging"
 	"dormouse/node/ui/internal/kit/prose"
 	"dormouse/node/ui/internal/kit/statelook"
 	"dormouse/node/ui/internal/kit/web"
@@ -28,7 +26,7 @@ type connectorPage struct {
 	Help         [][]string // pairs of a command and its description
 	Tabs         []web.Tab
 	Rows         []connectorRow
-	Pager        paging.Pager
+	Pager        web.Pager
 	Run          *forms.ChangeForm
 }
 
@@ -52,12 +50,12 @@ func showConnector(v *web.Visit) (_ web.View, err error) {
 		Sentence: "The connector device has no operations in progress",
 		Tabs:     v.SectionTabs(v.Site.Catalog.SettingsTabs),
 	}
-	p.Help = slices.Collect(slices.Chunk(commandform.CommandLines(connector.HelpText()), 2))
+	p.Help = slices.Collect(slices.Chunk(forms.CommandLines(connector.HelpText()), 2))
 	p.ID, err = connectorID(v)
 	if err != nil {
 		return web.View{}, err
 	}
-	list, pager, err := paging.Load[operationview.Operation](v, platform.OperationsPath,
+	list, pager, err := web.LoadPagedList[operationview.Operation](v, platform.OperationsPath,
 		url.Values{"deviceId": {p.ID}, "revert": {"true"}}, platform.Operations)
 	p.Pager = pager
 	if pager.First != "" {
@@ -108,7 +106,7 @@ func runConnectorCommand(v *web.Visit) (forms.APIChange, error) {
 		Next:   v.URL.Path,
 		Body: map[string]any{
 			"deviceId":    id,
-			"c8y_Command": map[string]string{"text": strings.Join(commandform.CommandLines(v.FormText("text")), "\n")},
+			"c8y_Command": map[string]string{"text": strings.Join(forms.CommandLines(v.FormText("text")), "\n")},
 		},
 	}, err
 }

@@ -8,7 +8,6 @@ import (
 	"dormouse/node/ui/internal/kit/devicepage"
 	"dormouse/node/ui/internal/kit/operationview"
 	"dormouse/node/ui/internal/kit/pageurl"
-	"dormouse/node/ui/internal/kit/paging"
 	"dormouse/node/ui/internal/kit/web"
 	"dormouse/node/ui/words"
 )
@@ -30,7 +29,7 @@ type deviceOperationsPage struct {
 func showDeviceOperations(v *web.Visit, top *devicepage.Header) (web.View, error) {
 	id, params := top.Device.ID, v.URL.Query()
 	p := &deviceOperationsPage{Top: top, CanAsk: v.CanInScope(access.OperationCreate), Failed: params.Has("failed")}
-	q := url.Values{"deviceId": {id}, "status": {"PENDING,EXECUTING"}, "pageSize": {strconv.Itoa(paging.RowsPerList)}}
+	q := url.Values{"deviceId": {id}, "status": {"PENDING,EXECUTING"}, "pageSize": {strconv.Itoa(web.RowsPerList)}}
 	queue, more, err := operationview.LoadPage(v, q)
 	if err != nil {
 		return web.View{}, err

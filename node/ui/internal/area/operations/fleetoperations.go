@@ -14,7 +14,6 @@ import (
 	"dormouse/node/ui/internal/kit/fleetsummary"
 	"dormouse/node/ui/internal/kit/forms"
 	"dormouse/node/ui/internal/kit/operationview"
-	"dormouse/node/ui/internal/kit/paging"
 	"dormouse/node/ui/internal/kit/prose"
 	"dormouse/node/ui/internal/kit/statelook"
 	"dormouse/node/ui/internal/kit/web"
@@ -193,7 +192,7 @@ func (p *fleetOperationsPage) addRow(v *web.Visit, o *operationview.Operation) {
 // page was loaded are only counted.
 func (p *fleetOperationsPage) listNewest(v *web.Visit, q url.Values) error {
 	q.Set("revert", "true")
-	q.Set("pageSize", strconv.Itoa(paging.RowsPerList))
+	q.Set("pageSize", strconv.Itoa(web.RowsPerList))
 	q.Set("cursor", v.URL.Query().Get("after"))
 	found, next, err := operationview.LoadPage(v, q)
 	if next != "" {

@@ -11,7 +11,6 @@ import (
 
 	"dormouse/actors/access"
 	"dormouse/node/backend"
-	"dormouse/node/ui/internal/kit/alarmquery"
 	"dormouse/node/ui/internal/kit/auditlog"
 	"dormouse/node/ui/internal/kit/campaignview"
 	"dormouse/node/ui/internal/kit/clusterview"
@@ -214,7 +213,7 @@ func (p *overviewPage) readAlarms(v *web.Visit) error {
 	}
 	p.severeAlarms = describeSevereAlarms(&all)
 	for _, severity := range statelook.SeverityOrder {
-		one := alarmquery.Filter{Severity: severity}
+		one := fleetsummary.AlarmFilter{Severity: severity}
 		if n, _ := one.Count(&all); n > 0 {
 			p.Alarms = append(p.Alarms, fleetsummary.CountRow{
 				State: statelook.Severities[severity], Count: words.Number(n), Address: one.Address(""),

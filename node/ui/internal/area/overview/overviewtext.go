@@ -8,7 +8,6 @@ import (
 
 	"dormouse/codec/triage"
 	"dormouse/node/backend"
-	"dormouse/node/ui/internal/kit/alarmquery"
 	"dormouse/node/ui/internal/kit/devicesearch"
 	"dormouse/node/ui/internal/kit/fleetsummary"
 	"dormouse/node/ui/internal/kit/pageurl"
@@ -85,7 +84,7 @@ func describeSevereAlarms(all *backend.AlarmGroups) string {
 	var parts []string
 	var total int64
 	for _, severity := range []string{"CRITICAL", "MAJOR"} {
-		filter := alarmquery.Filter{Severity: severity}
+		filter := fleetsummary.AlarmFilter{Severity: severity}
 		if n, _ := filter.Count(all); n > 0 {
 			parts, total = append(parts, words.Number(n)+" "+strings.ToLower(severity)), total+n
 		}

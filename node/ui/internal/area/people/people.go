@@ -10,7 +10,6 @@ import (
 	"dormouse/codec/platform"
 	"dormouse/node/ui/internal/kit/auditlog"
 	"dormouse/node/ui/internal/kit/forms"
-	"dormouse/node/ui/internal/kit/paging"
 	"dormouse/node/ui/internal/kit/web"
 	"dormouse/node/ui/words"
 )
@@ -86,7 +85,7 @@ type peoplePage struct {
 	Sentence string
 	Tabs     []web.Tab
 	Users    []user
-	Pager    paging.Pager
+	Pager    web.Pager
 	Add      *forms.ChangeForm
 	Saved    bool
 }
@@ -96,11 +95,11 @@ func showPeople(v *web.Visit) (_ web.View, err error) {
 	p := peoplePage{
 		Tabs: v.SectionTabs(v.Site.Catalog.PeopleTabs), Saved: v.JustSaved(), Sentence: "Users of " + usersTenant(v),
 	}
-	p.Users, p.Pager, err = paging.Load[user](v, usersPath(v), nil, platform.UsersList)
+	p.Users, p.Pager, err = web.LoadPagedList[user](v, usersPath(v), nil, platform.UsersList)
 	if err != nil {
 		return web.View{}, err
 	}
-	if p.Pager == (paging.Pager{}) {
+	if p.Pager == (web.Pager{}) {
 		p.Sentence = words.Count(int64(len(p.Users)), "user") + " in " + usersTenant(v)
 	}
 	nameGroups(v, p.Users)

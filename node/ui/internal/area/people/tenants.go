@@ -14,7 +14,6 @@ import (
 	"dormouse/codec/platform"
 	"dormouse/node/backend"
 	"dormouse/node/ui/internal/kit/forms"
-	"dormouse/node/ui/internal/kit/paging"
 	"dormouse/node/ui/internal/kit/web"
 	"dormouse/node/ui/words"
 )
@@ -52,15 +51,15 @@ type tenantsPage struct {
 	Sentence string
 	Tabs     []web.Tab
 	Tenants  []tenant
-	Pager    paging.Pager
+	Pager    web.Pager
 	Add      *forms.ChangeForm
 	Saved    bool
 }
 
 func showTenants(v *web.Visit) (_ web.View, err error) {
 	p := tenantsPage{Sentence: "Tenants", Tabs: v.SectionTabs(v.Site.Catalog.PeopleTabs), Saved: v.JustSaved()}
-	p.Tenants, p.Pager, err = paging.Load[tenant](v, platform.TenantsPath, nil, platform.TenantsList)
-	if p.Pager == (paging.Pager{}) { // all tenants fit on this page
+	p.Tenants, p.Pager, err = web.LoadPagedList[tenant](v, platform.TenantsPath, nil, platform.TenantsList)
+	if p.Pager == (web.Pager{}) { // all tenants fit on this page
 		p.Sentence = words.Count(int64(len(p.Tenants)), "tenant") + " in this cluster"
 	}
 	p.Add = forms.NewChangeForm(v, "add", "Add the tenant", "main",

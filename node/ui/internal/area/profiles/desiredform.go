@@ -23,7 +23,6 @@ import (
 	"dormouse/node/ui/internal/kit/deviceselection"
 	"dormouse/node/ui/internal/kit/forms"
 	"dormouse/node/ui/internal/kit/pageurl"
-	"dormouse/node/ui/internal/kit/paging"
 	"dormouse/node/ui/internal/kit/prose"
 	"dormouse/node/ui/internal/kit/web"
 )
@@ -154,7 +153,7 @@ func (f *desiredForm) droppedSettings(
 ) (dropped map[lwm2m.Path]platform.DesiredValue, affected []string, unchecked int64, err error) {
 	devices := f.Selection.IDs
 	if !f.Ticked {
-		found, err := devicesearch.Find(v, v.URL.Query().Get("q")+" desired:*", "", paging.PageSize)
+		found, err := devicesearch.Find(v, v.URL.Query().Get("q")+" desired:*", "", web.PageSize)
 		if err != nil {
 			return nil, nil, 0, err
 		}

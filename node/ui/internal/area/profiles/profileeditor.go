@@ -19,8 +19,8 @@ import (
 	"dormouse/node/ui/internal/kit/desiredstate"
 	"dormouse/node/ui/internal/kit/devicepage"
 	"dormouse/node/ui/internal/kit/deviceselection"
-	"dormouse/node/ui/internal/kit/jsonvalue"
 	"dormouse/node/ui/internal/kit/objectmodel"
+	"dormouse/node/ui/internal/kit/prose"
 	"dormouse/node/ui/internal/kit/web"
 )
 
@@ -139,7 +139,7 @@ func (e *profileEditor) set(p lwm2m.Path, dataType, text string) *profileRow {
 		}
 	}
 	if strings.ContainsFunc(text, unicode.IsControl) {
-		row.Type, row.Text = quotedType, jsonvalue.Encode(text)
+		row.Type, row.Text = quotedType, prose.EncodeJSON(text)
 	}
 	row.Hint = cmp.Or(map[string]string{
 		quotedType: "Text in quotes, as in JSON.", "Time": "A time such as 2027-01-02T03:04:05Z, or seconds since 1970.",
@@ -178,7 +178,7 @@ func (e *profileEditor) setKept(p lwm2m.Path, wanted json.RawMessage) {
 			e.setKept(p.Child(id), value)
 		}
 	} else if wanted[0] == '"' {
-		e.set(p, "String", jsonvalue.ResourceText(wanted))
+		e.set(p, "String", prose.ResourceText(wanted))
 	} else {
 		e.set(p, "", string(wanted))
 	}

@@ -15,9 +15,8 @@ import (
 	"dormouse/codec/provision"
 	"dormouse/node/backend"
 	"dormouse/node/ui/internal/kit/devicepage"
-	"dormouse/node/ui/internal/kit/fieldlabel"
-	"dormouse/node/ui/internal/kit/jsonvalue"
 	"dormouse/node/ui/internal/kit/operationview"
+	"dormouse/node/ui/internal/kit/prose"
 	"dormouse/node/ui/internal/kit/typeinfo"
 	"dormouse/node/ui/internal/kit/web"
 )
@@ -125,7 +124,7 @@ func flatSettings(object json.RawMessage) map[string]string {
 		if raw[0] == '{' {
 			maps.Copy(flat, flatSettings(raw))
 		} else {
-			flat[name] = jsonvalue.ResourceText(raw)
+			flat[name] = prose.ResourceText(raw)
 		}
 	}
 	return flat
@@ -136,7 +135,7 @@ func flatSettings(object json.RawMessage) map[string]string {
 // which names the device's group, is left out.
 func settingFields(registered bool) []provision.Field {
 	servers := provision.Field{
-		Name: fieldlabel.ServersField,
+		Name: web.ServersField,
 		Description: "To configure several LwM2M servers instead of one, enter a JSON list as in the API. " +
 			"When you change the list, you must enter the servers' keys again.",
 	}
@@ -210,7 +209,7 @@ func newSettingRow(f *provision.Field, own map[string]string, usual settingDefau
 	}
 	row.Shown = cmp.Or(value, usual.Value)
 	switch {
-	case f.Name == fieldlabel.PrivateKeyField:
+	case f.Name == web.PrivateKeyField:
 		row.Shown, row.Default = "never shown", "stays as it is"
 	case f.Kind == provision.KindPEM && value != "":
 		row.Shown = describePEM(value)

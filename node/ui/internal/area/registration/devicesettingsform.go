@@ -13,7 +13,6 @@ import (
 	"dormouse/codec/provision"
 	"dormouse/node/backend"
 	"dormouse/node/ui/internal/kit/devicepage"
-	"dormouse/node/ui/internal/kit/fieldlabel"
 	"dormouse/node/ui/internal/kit/forms"
 	"dormouse/node/ui/internal/kit/web"
 )
@@ -24,7 +23,7 @@ func changedSettings(form url.Values, fields []provision.Field) map[string]strin
 	changed := map[string]string{}
 	for _, f := range fields {
 		value := strings.TrimSpace(form.Get(f.Name))
-		if f.Kind == provision.KindKey && f.Name != fieldlabel.PrivateKeyField {
+		if f.Kind == provision.KindKey && f.Name != web.PrivateKeyField {
 			value = strings.Join(strings.Fields(value), "") // users type keys with spaces
 		}
 		if form.Has(f.Name) && value != strings.TrimSpace(form.Get("was."+f.Name)) {
@@ -57,8 +56,8 @@ func settingsChange(
 	for name, value := range changed {
 		body[name] = value
 	}
-	if list := changed[fieldlabel.ServersField]; json.Valid([]byte(list)) {
-		body[fieldlabel.ServersField] = json.RawMessage(list)
+	if list := changed[web.ServersField]; json.Valid([]byte(list)) {
+		body[web.ServersField] = json.RawMessage(list)
 	}
 	if registered {
 		return platform.RegistrationAddress(d.ID), body, nil
@@ -83,8 +82,8 @@ func settingsChange(
 
 // settingsRequest returns the curl command that makes the same change, with placeholders for keys.
 func settingsRequest(v *web.Visit, d *devicepage.Device, registered bool, changed map[string]string) string {
-	if _, keyChanged := changed[fieldlabel.PrivateKeyField]; keyChanged {
-		changed[fieldlabel.PrivateKeyField] = "THE KEY IN PEM, OR EMPTY"
+	if _, keyChanged := changed[web.PrivateKeyField]; keyChanged {
+		changed[web.PrivateKeyField] = "THE KEY IN PEM, OR EMPTY"
 	}
 	for _, key := range []string{"lwm2mPskKey", "bootstrapPskKey"} {
 		identity, identityChanged := changed[strings.TrimSuffix(key, "Key")+"Id"]

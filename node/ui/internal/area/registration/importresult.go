@@ -8,7 +8,7 @@ import (
 	"strings"
 
 	"dormouse/node/ui/internal/kit/operationview"
-	"dormouse/node/ui/internal/kit/progressbar"
+	"dormouse/node/ui/internal/kit/statelook"
 	"dormouse/node/ui/internal/kit/web"
 	"dormouse/node/ui/words"
 )
@@ -19,7 +19,7 @@ type importResultPage struct {
 	Sentence  string
 	Below     string
 	When      words.Moment
-	Bar       []progressbar.Segment
+	Bar       []statelook.BarSegment
 	Reasons   []failureGroup // why lines failed, the most frequent first
 	Lines     []failedLine   // the first failed lines
 	More      string         // such as "The first 100 of 250", or "" if all failed lines are shown
@@ -128,7 +128,7 @@ func newImportResultPage(
 
 // importBar draws the progress bar. The number of remaining lines is unknown, so the three outcomes
 // share a width that equals the percentage of bytes read.
-func importBar(created, duplicate, wrong, progress int64) (bar []progressbar.Segment) {
+func importBar(created, duplicate, wrong, progress int64) (bar []statelook.BarSegment) {
 	all, at := created+duplicate+wrong, 0.0
 	if all == 0 {
 		return nil
@@ -142,8 +142,8 @@ func importBar(created, duplicate, wrong, progress int64) (bar []progressbar.Seg
 		}
 		width := max(float64(part.n)*float64(progress)/float64(all), 0.3) // keep a tiny share visible
 		width = min(width, 100-at)
-		bar = append(bar, progressbar.Segment{
-			Kind: part.kind, X: progressbar.Percent(at), Width: progressbar.Percent(width),
+		bar = append(bar, statelook.BarSegment{
+			Kind: part.kind, X: statelook.BarPercent(at), Width: statelook.BarPercent(width),
 		})
 		at += width
 	}

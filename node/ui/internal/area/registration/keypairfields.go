@@ -10,7 +10,7 @@ import (
 
 	"dormouse/codec/provision"
 	"dormouse/internal/pemfile"
-	"dormouse/node/ui/internal/kit/fieldlabel"
+	"dormouse/node/ui/internal/kit/web"
 )
 
 // keyPairNeeds gives the value of formField.Needs for the fields of certificates and raw public keys.
@@ -48,7 +48,7 @@ func clearKeyPairSettings(form url.Values, fields []provision.Field, changed map
 	}
 	for _, f := range fields {
 		if isForOtherModes(&f, now) && !isForOtherModes(&f, was) &&
-			(former(f.Name) != "" || f.Name == fieldlabel.PrivateKeyField) {
+			(former(f.Name) != "" || f.Name == web.PrivateKeyField) {
 			clearUnlessTyped(f.Name)
 		}
 	}
@@ -56,7 +56,7 @@ func clearKeyPairSettings(form url.Values, fields []provision.Field, changed map
 		clearUnlessTyped("serverPublicKey")
 	}
 	if key := pinnedKeyOf(former); key != "" && (was.Mode != now.Mode || key != pinnedKeyOf(form.Get)) {
-		clearUnlessTyped(fieldlabel.PrivateKeyField)
+		clearUnlessTyped(web.PrivateKeyField)
 	}
 }
 

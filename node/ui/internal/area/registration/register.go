@@ -16,7 +16,6 @@ import (
 	"dormouse/codec/platform"
 	"dormouse/codec/provision"
 	"dormouse/node/ui/internal/kit/devicepage"
-	"dormouse/node/ui/internal/kit/fieldlabel"
 	"dormouse/node/ui/internal/kit/forms"
 	"dormouse/node/ui/internal/kit/prose"
 	"dormouse/node/ui/internal/kit/web"
@@ -82,9 +81,9 @@ func showRegister(v *web.Visit) (web.View, error) {
 			f.Hint = ""
 		}
 	}
-	p.Steps[1].Fields = append(p.Steps[1].Fields, formField{Name: fieldlabel.ServersField,
-		Label: fieldlabel.Registration[fieldlabel.ServersField], Kind: "list", Optional: true,
-		Value: formValue(fieldlabel.ServersField),
+	p.Steps[1].Fields = append(p.Steps[1].Fields, formField{Name: web.ServersField,
+		Label: web.RegistrationLabels[web.ServersField], Kind: "list", Optional: true,
+		Value: formValue(web.ServersField),
 		Hint: `Replaces the single server above. Enter a JSON list as in the API: ` +
 			`[{"uri":"coap://…","shortServerId":1},…].`})
 	for i := range p.Steps {
@@ -115,7 +114,7 @@ func showRegister(v *web.Visit) (web.View, error) {
 // registerCommand returns the curl command that adds the same device, without its keys.
 func registerCommand(v *web.Visit, body map[string]any) string {
 	for name := range body {
-		if strings.HasSuffix(name, "PskKey") || name == fieldlabel.PrivateKeyField {
+		if strings.HasSuffix(name, "PskKey") || name == web.PrivateKeyField {
 			body[name] = forms.Password("")
 		}
 	}
@@ -198,7 +197,7 @@ func describeFieldError(reason, part string, f *formField) string {
 	if first, _, _ := strings.Cut(reason, " "); slices.Contains(reasonVerbs, first) {
 		reason = "it " + reason
 	}
-	return fieldlabel.Replace(prose.FailureSentence(reason), nil)
+	return web.ReplaceFieldNames(prose.FailureSentence(reason), nil)
 }
 
 // reasonVerbs are the words with which a reason begins if its subject is the field, as in "must be a number". Any other
@@ -217,7 +216,7 @@ func deviceSummary(
 		server = addresses.CoAPS
 	}
 	bootstrap := mode == "PSK_GENERATED" || mode == "EST" || formValue("lwm2mServerUri") != "" ||
-		formValue(fieldlabel.ServersField) != ""
+		formValue(web.ServersField) != ""
 	if bootstrap {
 		identity, key, server = fields["bootstrapPskId"], fields["bootstrapPskKey"], addresses.Bootstrap
 		mode = bootstrapMode

@@ -7,8 +7,8 @@ import (
 	"strings"
 
 	"dormouse/codec/provision"
-	"dormouse/node/ui/internal/kit/fieldlabel"
 	"dormouse/node/ui/internal/kit/forms"
+	"dormouse/node/ui/internal/kit/web"
 	"dormouse/node/ui/words"
 )
 
@@ -43,7 +43,7 @@ var identityFields = []string{
 
 var bootstrapFields = []string{
 	"lwm2mServerUri", "bootstrapSecurityMode", "bootstrapPskId", "bootstrapPskKey", "bootstrapRawPublicKey",
-	fieldlabel.PrivateKeyField, "x509CertificateUsage", "keepFormerKey",
+	web.PrivateKeyField, "x509CertificateUsage", "keepFormerKey",
 	"registrationLifetime", "defaultMinimumPeriod", "defaultMaximumPeriod",
 	"lwm2mShortServerId", "bindingMode", "notificationIfDisabled", "disableTimeout", "securityInstanceOffset",
 	"serverPublicKey", "generateBootstrapServerConfig", "bootstrapShortServerId",
@@ -54,7 +54,7 @@ func stepOf(name string) int {
 	switch {
 	case slices.Contains(identityFields, name):
 		return 0
-	case slices.Contains(bootstrapFields, name), name == fieldlabel.ServersField:
+	case slices.Contains(bootstrapFields, name), name == web.ServersField:
 		return 1
 	}
 	return 2
@@ -73,7 +73,7 @@ const keyHint = "Enter the key in hexadecimal, two digits per byte, such as 00a1
 // the type of input.
 func newFormField(f *provision.Field, value string) formField {
 	r := formField{
-		Name: f.Name, Label: fieldlabel.Registration[f.Name], Hint: f.Description, Kind: "text", Unit: f.Unit,
+		Name: f.Name, Label: web.RegistrationLabels[f.Name], Hint: f.Description, Kind: "text", Unit: f.Unit,
 		Value: value, Optional: f.Need == provision.NeedNever,
 	}
 	r.Label = cmp.Or(r.Label, f.Name)
@@ -110,7 +110,7 @@ func newFormField(f *provision.Field, value string) formField {
 	if needs := keyPairNeeds[f.Need]; needs != "" {
 		r.Needs, r.Optional = needs, f.Need != provision.NeedRPK
 	}
-	if f.Kind == provision.KindPEM || f.Name == fieldlabel.PrivateKeyField {
+	if f.Kind == provision.KindPEM || f.Name == web.PrivateKeyField {
 		r.Kind = "list"
 	}
 	return r
@@ -149,7 +149,7 @@ func registrationBody(formValue func(name string) string, server string) map[str
 	mode, bootstrapMode := chosenSecurityModes(formValue)
 	for _, f := range provision.Fields() {
 		value := strings.TrimSpace(formValue(f.Name))
-		if f.Kind == provision.KindKey && f.Name != fieldlabel.PrivateKeyField {
+		if f.Kind == provision.KindKey && f.Name != web.PrivateKeyField {
 			value = strings.Join(strings.Fields(value), "") // users type keys with spaces
 		}
 		needless := f.Need == provision.NeedPSK && mode != "PSK" ||
@@ -158,10 +158,10 @@ func registrationBody(formValue func(name string) string, server string) map[str
 			body[f.Name] = value
 		}
 	}
-	if list := strings.TrimSpace(formValue(fieldlabel.ServersField)); list != "" {
-		body[fieldlabel.ServersField] = list
+	if list := strings.TrimSpace(formValue(web.ServersField)); list != "" {
+		body[web.ServersField] = list
 		if json.Valid([]byte(list)) {
-			body[fieldlabel.ServersField] = json.RawMessage(list)
+			body[web.ServersField] = json.RawMessage(list)
 		}
 	} else if mode == "PSK_GENERATED" && body["lwm2mServerUri"] == nil && server != "" {
 		body["lwm2mServerUri"] = server // bootstrap delivers a generated key only together with a server address

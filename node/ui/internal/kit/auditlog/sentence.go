@@ -11,7 +11,6 @@ import (
 	"unicode"
 
 	"dormouse/codec/platform"
-	"dormouse/node/ui/internal/kit/jsonvalue"
 	"dormouse/node/ui/internal/kit/pageurl"
 	"dormouse/node/ui/internal/kit/prose"
 	"dormouse/node/ui/internal/kit/web"
@@ -204,7 +203,7 @@ func splitCamelCase(name string) string {
 func (r *Record) Value(name string) string {
 	for _, c := range r.Changes {
 		if c.Attribute == name {
-			return cmp.Or(jsonvalue.Format(c.NewValue), jsonvalue.Format(c.PreviousValue))
+			return cmp.Or(prose.FormatJSON(c.NewValue), prose.FormatJSON(c.PreviousValue))
 		}
 	}
 	return ""
@@ -243,8 +242,8 @@ func (r *Record) detail(all Vocabulary, kind, verb string) string {
 func (r *Record) describeChanges() string {
 	var list []string
 	for _, c := range r.Changes {
-		before, after := prose.ClipForSentence(jsonvalue.Format(c.PreviousValue)),
-			prose.ClipForSentence(jsonvalue.Format(c.NewValue))
+		before, after := prose.ClipForSentence(prose.FormatJSON(c.PreviousValue)),
+			prose.ClipForSentence(prose.FormatJSON(c.NewValue))
 		switch {
 		case slices.Contains(NoisyFields, c.Attribute):
 		case c.Attribute == "passwordChanged":

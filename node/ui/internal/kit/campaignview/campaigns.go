@@ -14,7 +14,6 @@ import (
 	"dormouse/internal/domain/participant"
 	"dormouse/node/client"
 	"dormouse/node/internal/campaigns/campaign"
-	"dormouse/node/ui/internal/kit/progressbar"
 	"dormouse/node/ui/internal/kit/prose"
 	"dormouse/node/ui/internal/kit/statelook"
 	"dormouse/node/ui/internal/kit/web"
@@ -53,7 +52,7 @@ type Row struct {
 	What, Who           string
 	State               statelook.Look
 	Headline, Text, Sum string
-	Bar                 []progressbar.Segment
+	Bar                 []statelook.BarSegment
 	Created             words.Moment
 	NeedsPerson         bool
 }

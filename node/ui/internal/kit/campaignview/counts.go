@@ -2,7 +2,6 @@ package campaignview
 
 import (
 	"dormouse/node/internal/campaigns/campaign"
-	"dormouse/node/ui/internal/kit/progressbar"
 	"dormouse/node/ui/internal/kit/statelook"
 )
 
@@ -59,7 +58,7 @@ func (g *countGroup) Label(c *campaign.Campaign) string {
 const minBarShare = 0.6
 
 // ProgressBar draws the counts as a bar.
-func ProgressBar(n *campaign.Counts) (bar []progressbar.Segment) {
+func ProgressBar(n *campaign.Counts) (bar []statelook.BarSegment) {
 	widths, sum := make([]float64, len(CountGroups)), 0.0
 	for i, g := range CountGroups {
 		if count := g.Count(n); count > 0 {
@@ -71,8 +70,8 @@ func ProgressBar(n *campaign.Counts) (bar []progressbar.Segment) {
 	for i, width := range widths {
 		if width > 0 {
 			width *= 100 / sum
-			bar = append(bar, progressbar.Segment{
-				Kind: CountGroups[i].Kind, X: progressbar.Percent(x), Width: progressbar.Percent(width),
+			bar = append(bar, statelook.BarSegment{
+				Kind: CountGroups[i].Kind, X: statelook.BarPercent(x), Width: statelook.BarPercent(width),
 			})
 			x += width
 		}

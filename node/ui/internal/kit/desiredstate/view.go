@@ -15,7 +15,6 @@ import (
 	"dormouse/internal/domain/desired"
 	"dormouse/node/backend"
 	"dormouse/node/ui/internal/kit/campaignview"
-	"dormouse/node/ui/internal/kit/jsonvalue"
 	"dormouse/node/ui/internal/kit/objectmodel"
 	"dormouse/node/ui/internal/kit/pageurl"
 	"dormouse/node/ui/internal/kit/prose"
@@ -30,7 +29,7 @@ func CompareText(raw json.RawMessage, unit string) string {
 		return ""
 	}
 	text := cmp.Or(map[string]string{"true": "Yes", "false": "No", `""`: "(empty)"}[string(raw)],
-		jsonvalue.ResourceText(raw))
+		prose.ResourceText(raw))
 	if text != strings.TrimSpace(text) { // without quotes, values that differ only in spaces would look alike
 		text = "“" + text + "”"
 	}

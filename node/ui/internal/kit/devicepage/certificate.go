@@ -4,7 +4,7 @@ import (
 	"time"
 
 	"dormouse/actors/access"
-	"dormouse/node/internal/pki/certwatch"
+	"dormouse/codec/platform"
 	"dormouse/node/ui/internal/kit/statelook"
 	"dormouse/node/ui/internal/kit/web"
 	"dormouse/node/ui/words"
@@ -38,7 +38,14 @@ func NewCertificateEnd(clock words.Clock, end time.Time, soon bool) CertificateE
 
 // sessionCertificate describes the certificate of a device's DTLS session, for one line of the device's page.
 type sessionCertificate struct {
-	certwatch.Session
+	// These fields come from the API. Importing their type from package certwatch would make every
+	// page of a device depend on the endpoint.
+	Kind        string    `json:"kind"`
+	NotAfter    time.Time `json:"notAfter"`
+	EndsSoon    bool      `json:"endsSoon"`
+	CA          string    `json:"caName"`
+	Fingerprint string    `json:"caFingerprint"`
+
 	End     CertificateEnd
 	Address string // URL of the page of the certificate's CA, or "" if the user may not open that page
 }
@@ -50,7 +57,7 @@ func loadSessionCertificate(v *web.Visit, d *Device) *sessionCertificate {
 	if mode := d.Registration.SecurityMode; mode != "X509" && mode != "EST" || v.IsLimited() {
 		return nil
 	}
-	if err := v.Get(certwatch.SessionPath(d.ID), nil, &s.Session); err != nil || s.Kind != certwatch.Certificate {
+	if err := v.Get(platform.ObjectsPath+"/"+d.ID+"/sessionCertificate", nil, &s); err != nil || s.Kind != "certificate" {
 		return nil
 	}
 	s.End = NewCertificateEnd(v.Clock, s.NotAfter, s.EndsSoon)

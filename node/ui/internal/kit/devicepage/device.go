@@ -13,7 +13,6 @@ import (
 	"dormouse/node/client"
 	"dormouse/node/ui/internal/kit/desiredstate"
 	"dormouse/node/ui/internal/kit/devicesearch"
-	"dormouse/node/ui/internal/kit/geoposition"
 	"dormouse/node/ui/internal/kit/pageurl"
 	"dormouse/node/ui/internal/kit/web"
 	"dormouse/node/ui/words"
@@ -22,7 +21,7 @@ import (
 // Device is a device as the API returns it, with the additional fragments that pages show.
 type Device struct {
 	client.Device
-	Position      *geoposition.Position
+	Position      *Position
 	AssetParents  struct{ References []devicesearch.GroupReference }
 	DeviceParents struct{ References []devicesearch.GroupReference }
 	Availability  struct{ LastMessage web.OptionalTime }

@@ -5,7 +5,6 @@ import (
 	"time"
 
 	"dormouse/node/backend"
-	"dormouse/node/internal/pki/certwatch"
 	"dormouse/node/ui/internal/kit/devicerow"
 	"dormouse/node/ui/internal/kit/rejections"
 	"dormouse/node/ui/words"
@@ -19,7 +18,7 @@ func TestRefusedDeviceIsNotShownAsAsleep(t *testing.T) {
 	} {
 		r := &Rhythm{State: c.state}
 		page := newDeviceStatus(r, clock)
-		session := &sessionCertificate{Session: certwatch.Session{Fingerprint: "ca", NotAfter: clock.Now}}
+		session := &sessionCertificate{Fingerprint: "ca", NotAfter: clock.Now}
 		if c.cause == "revoked" {
 			session.Fingerprint = ""
 		} else if c.cause != "" {

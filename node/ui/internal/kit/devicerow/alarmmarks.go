@@ -8,7 +8,7 @@ import (
 	"dormouse/codec/platform"
 	filter "dormouse/codec/words"
 	"dormouse/node/backend"
-	"dormouse/node/ui/internal/kit/alarmquery"
+	"dormouse/node/ui/internal/kit/fleetsummary"
 	"dormouse/node/ui/internal/kit/pageurl"
 	"dormouse/node/ui/internal/kit/prose"
 	"dormouse/node/ui/internal/kit/statelook"
@@ -44,7 +44,7 @@ func NewAlarmMark(v *web.Visit, d *backend.FoundDevice) AlarmMark {
 		}
 		mark.Address = pageurl.Device(d.ID, "alarms")
 		q := url.Values{"source": {d.ID}, "resolved": {"false"}, "severity": {severity}, "pageSize": {"1"}}
-		if found, _, err := web.GetListPage[alarmquery.Alarm](v, platform.AlarmsPath, platform.AlarmsList,
+		if found, _, err := web.GetListPage[fleetsummary.Alarm](v, platform.AlarmsPath, platform.AlarmsList,
 			q); err == nil && len(found) > 0 { // otherwise the mark shows the severity without a text
 			mark.Text = prose.Clip(found[0].Text, maxMarkText)
 		}

@@ -1,5 +1,5 @@
-// Package fleetsummary reads the API's summary of the fleet, and defines the rows in which pages show
-// counts and groups of problems.
+// Package fleetsummary reads the API's summary of the fleet, and counts its operations and alarms. It defines
+// the rows in which pages show these counts, and the filter with which pages select alarms and link to them.
 package fleetsummary
 
 import "embed"

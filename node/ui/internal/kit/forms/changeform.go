@@ -11,7 +11,7 @@ import (
 	"strconv"
 	"strings"
 
-	"dormouse/node/ui/internal/kit/jsonvalue"
+	"dormouse/node/ui/internal/kit/prose"
 	"dormouse/node/ui/internal/kit/web"
 )
 
@@ -101,7 +101,7 @@ func ChangeAction(build func(*web.Visit) (APIChange, error)) web.FormAction {
 func (c *APIChange) Send(v *web.Visit, idempotencyKey string) ([]byte, error) {
 	var body io.Reader
 	if c.Body != nil {
-		body = strings.NewReader(jsonvalue.Encode(c.Body))
+		body = strings.NewReader(prose.EncodeJSON(c.Body))
 	}
 	header := http.Header{}
 	if idempotencyKey != "" {
@@ -132,7 +132,7 @@ func (c *APIChange) Curl(v *web.Visit) string {
 			body[name] = "..." // too short for a password, so the API rejects the command until it is edited
 		}
 	}
-	return line + " \\\n  -H 'Content-Type: application/json' -d " + web.SingleQuoted(jsonvalue.Encode(body))
+	return line + " \\\n  -H 'Content-Type: application/json' -d " + web.SingleQuoted(prose.EncodeJSON(body))
 }
 
 // ParseNumber parses a field of the posted form as a whole number. It accepts spaces between digits,

@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"dormouse/actors/access"
-	"dormouse/node/ui/internal/kit/jsonvalue"
+	"dormouse/node/ui/internal/kit/prose"
 	"dormouse/node/ui/internal/kit/web"
 	"dormouse/node/ui/words"
 )
@@ -74,7 +74,7 @@ func CheckTypedCount(v *web.Visit) error {
 // DigestOf returns a hash of a request body, such as a campaign's plan. A form compares the hashes to detect that the
 // user has changed the input since the preview.
 func DigestOf(body map[string]any) string {
-	sum := sha256.Sum256([]byte(jsonvalue.Encode(body)))
+	sum := sha256.Sum256([]byte(prose.EncodeJSON(body)))
 	return fmt.Sprintf("%x", sum[:8])
 }
 

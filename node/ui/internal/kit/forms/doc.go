@@ -1,5 +1,6 @@
 // Package forms provides the building blocks of forms: short forms that send one API request, the
-// fields of long forms, and confirmation pages. A form can also show its request as a curl command.
+// fields of long forms, confirmation pages, and warnings about hazardous device commands.
+// A form can also show its request as a curl command.
 package forms
 
 import "embed"

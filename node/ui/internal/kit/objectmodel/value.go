@@ -6,7 +6,6 @@ import (
 	"time"
 
 	"dormouse/node/internal/devicedata/suggest"
-	"dormouse/node/ui/internal/kit/jsonvalue"
 	"dormouse/node/ui/internal/kit/pageurl"
 	"dormouse/node/ui/internal/kit/prose"
 	"dormouse/node/ui/words"
@@ -38,7 +37,7 @@ const maxHexDigits = 32
 // NewValueView formats a value by its data type, and shortens a long one. Numbers keep all their
 // digits.
 func NewValueView(v *LastValue, unit, device string, c words.Clock) ValueView {
-	text := jsonvalue.ResourceText(v.Value)
+	text := prose.ResourceText(v.Value)
 	s := ValueView{Text: text, Unit: FormatUnit(unit)}
 	switch v.Type {
 	case "Boolean":

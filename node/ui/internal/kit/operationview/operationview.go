@@ -12,7 +12,6 @@ import (
 	"dormouse/codec/platform"
 	"dormouse/node/client"
 	"dormouse/node/internal/scope"
-	"dormouse/node/ui/internal/kit/jsonvalue"
 	"dormouse/node/ui/internal/kit/prose"
 	"dormouse/node/ui/internal/kit/statelook"
 	"dormouse/node/ui/internal/kit/web"
@@ -182,7 +181,7 @@ func describeSuccess(o *Operation) string {
 	for i := range o.Results {
 		for _, raw := range resultValues(&o.Results[i]) {
 			count++
-			value = jsonvalue.ResourceText(raw)
+			value = prose.ResourceText(raw)
 		}
 	}
 	lines := o.Lines()
@@ -266,11 +265,11 @@ func describeLineResult(r *client.LineResult, details platform.LineDetails) stri
 	values := resultValues(r)
 	for _, resource := range details.Resources {
 		label := strings.TrimSpace(resource.Path + " " + resource.Name)
-		out = append(out, label+": "+jsonvalue.ResourceText(values[resource.Path]))
+		out = append(out, label+": "+prose.ResourceText(values[resource.Path]))
 		delete(values, resource.Path)
 	}
 	for _, key := range slices.Sorted(maps.Keys(values)) {
-		out = append(out, strings.TrimSpace(key+" "+jsonvalue.ResourceText(values[key])))
+		out = append(out, strings.TrimSpace(key+" "+prose.ResourceText(values[key])))
 	}
 	return strings.Join(out, "\n")
 }

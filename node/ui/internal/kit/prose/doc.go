@@ -1,3 +1,3 @@
-// Package prose has helpers for writing sentences, such as choosing between singular and plural or
-// shortening a long text. Package words formats numbers and times.
+// Package prose turns values into text for people to read. It formats JSON values, chooses between singular
+// and plural, and shortens long texts. Package words formats numbers and times.
 package prose

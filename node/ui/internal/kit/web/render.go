@@ -11,7 +11,6 @@ import (
 	"strings"
 
 	"dormouse/node/ui/internal/kit/assets"
-	"dormouse/node/ui/internal/kit/fieldlabel"
 	"dormouse/node/ui/words"
 )
 
@@ -204,6 +203,6 @@ func labelledFormError(v *Visit) *Error {
 		return v.FormError
 	}
 	shown := *v.FormError
-	shown.Message = fieldlabel.Replace(shown.Message, v.Site.Catalog.fieldLabels)
+	shown.Message = ReplaceFieldNames(shown.Message, v.Site.Catalog.fieldLabels)
 	return &shown
 }

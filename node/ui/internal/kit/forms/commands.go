@@ -1,10 +1,9 @@
-package commandform
+package forms
 
 import (
 	"strings"
 
 	"dormouse/node/internal/front/hazard"
-	"dormouse/node/ui/internal/kit/forms"
 	"dormouse/node/ui/internal/kit/web"
 )
 
@@ -40,5 +39,5 @@ func CommandLines(text string) (lines []string) {
 
 // ShellText returns the posted command text, with the browser's CR LF turned into LF.
 func ShellText(v *web.Visit) string {
-	return forms.NormalizeText(v.PostFormValue("text"))
+	return NormalizeText(v.PostFormValue("text"))
 }

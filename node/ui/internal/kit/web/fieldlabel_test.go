@@ -1,4 +1,4 @@
-package fieldlabel
+package web
 
 import (
 	"cmp"
@@ -19,7 +19,7 @@ func TestErrorsNameFieldsByTheirLabels(t *testing.T) {
 		"name the group, or open /ui/x?dateFrom=1":        "",
 		"management/admin may not do that":                "",
 	} {
-		if got := Replace(message, map[string]string{"silentAfter": "Silent after"}); got != cmp.Or(want, message) {
+		if got := ReplaceFieldNames(message, map[string]string{"silentAfter": "Silent after"}); got != cmp.Or(want, message) {
 			t.Errorf("%s\nbecomes %s", message, got)
 		}
 	}

@@ -1,24 +1,22 @@
-package paging
+package web
 
 import (
 	"maps"
 	"net/url"
 	"strconv"
-
-	"dormouse/node/ui/internal/kit/web"
 )
 
 // Pager holds the links to the first and the next page of a list. The template "list-pager"
 // shows them.
 type Pager struct{ First, Next string }
 
-// Load reads the page of a list that the URL parameter "after" selects, and returns the
+// LoadPagedList reads the page of a list that the URL parameter "after" selects, and returns the
 // links to the first and the next page.
-func Load[T any](v *web.Visit, path string, query url.Values, list string) (items []T, p Pager, err error) {
+func LoadPagedList[T any](v *Visit, path string, query url.Values, list string) (items []T, p Pager, err error) {
 	pageQuery := v.URL.Query()
 	apiQuery := url.Values{"pageSize": {strconv.Itoa(PageSize)}, "cursor": pageQuery["after"]}
 	maps.Copy(apiQuery, query)
-	items, cursor, err := web.GetListPage[T](v, path, list, apiQuery)
+	items, cursor, err := GetListPage[T](v, path, list, apiQuery)
 	pageQuery.Del("saved")
 	if pageQuery.Has("after") {
 		pageQuery.Del("after")

@@ -1,4 +1,4 @@
-package alarmquery
+package fleetsummary
 
 import (
 	"cmp"

@@ -1,4 +1,4 @@
-package alarmquery
+package fleetsummary
 
 import (
 	"net/url"
@@ -8,21 +8,21 @@ import (
 	"dormouse/node/ui/internal/kit/web"
 )
 
-// Filter is the filter of the alarm list. An empty Status selects all alarms that are not
+// AlarmFilter is the filter of the alarm list. An empty Status selects all alarms that are not
 // cleared. Group is the ID of a device group, or "" for all devices.
-type Filter struct{ Status, Severity, Type, Group string }
+type AlarmFilter struct{ Status, Severity, Type, Group string }
 
-func (c Filter) values() url.Values {
+func (c AlarmFilter) values() url.Values {
 	return web.NonEmptyQuery("status", c.Status, "severity", c.Severity, "type", c.Type, "group", c.Group)
 }
 
 // Address returns the URL of the alarm list, or of a page below it, with this filter.
-func (c Filter) Address(below string) string {
+func (c AlarmFilter) Address(below string) string {
 	return web.WithQuery(web.Root+"alarms"+below, c.values())
 }
 
 // APIQuery returns the filter as parameters for the API.
-func (c Filter) APIQuery() url.Values {
+func (c AlarmFilter) APIQuery() url.Values {
 	q := c.values()
 	if c.Status == "" {
 		q.Set("resolved", "false")
@@ -31,20 +31,20 @@ func (c Filter) APIQuery() url.Values {
 }
 
 // Matches reports whether the filter selects the alarms of a group.
-func (c Filter) Matches(g *backend.AlarmGroup) bool {
+func (c AlarmFilter) Matches(g *backend.AlarmGroup) bool {
 	return (c.Severity == "" || c.Severity == g.Severity) && (c.Type == "" || c.Type == g.Type)
 }
 
 // Count returns how many open alarms match the filter, and how many of those are not acknowledged. The
 // counts in all must be those of the filter's device group.
-func (c Filter) Count(all *backend.AlarmGroups) (found, active int64) {
+func (c AlarmFilter) Count(all *backend.AlarmGroups) (found, active int64) {
 	for i := range all.Groups {
 		if g := &all.Groups[i]; c.Matches(g) {
 			found, active = found+g.Count, active+g.Active
 		}
 	}
 	switch {
-	case c == Filter{Group: c.Group}:
+	case c == AlarmFilter{Group: c.Group}:
 		return all.Total, active
 	case c.Status == "":
 		return found, active
@@ -58,7 +58,7 @@ func (c Filter) Count(all *backend.AlarmGroups) (found, active int64) {
 
 // ChangePath returns the API path at which a PUT changes the status of all matching alarms. If the new status
 // is ACKNOWLEDGED, the path selects only active alarms.
-func (c Filter) ChangePath(to string) string {
+func (c AlarmFilter) ChangePath(to string) string {
 	if to == "ACKNOWLEDGED" {
 		c.Status = "ACTIVE"
 	}

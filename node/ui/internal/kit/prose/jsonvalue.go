@@ -1,4 +1,4 @@
-package jsonvalue
+package prose
 
 import (
 	"bytes"
@@ -6,18 +6,18 @@ import (
 	"strings"
 )
 
-// Format formats a JSON value: a string without quotes, and a list of strings with commas.
-func Format(raw json.RawMessage) string {
+// FormatJSON formats a JSON value: a string without quotes, and a list of strings with commas.
+func FormatJSON(raw json.RawMessage) string {
 	var list []string
 	if len(raw) == 0 || json.Unmarshal(raw, &list) == nil {
 		return strings.Join(list, ", ")
 	}
-	return Unquote(raw)
+	return UnquoteJSON(raw)
 }
 
-// Encode returns a value as JSON, without escaping the characters that are special in HTML. It panics if
+// EncodeJSON returns a value as JSON, without escaping the characters that are special in HTML. It panics if
 // the value cannot be encoded.
-func Encode(body any) string {
+func EncodeJSON(body any) string {
 	var b bytes.Buffer
 	e := json.NewEncoder(&b)
 	e.SetEscapeHTML(false)
@@ -27,8 +27,8 @@ func Encode(body any) string {
 	return strings.TrimSpace(b.String())
 }
 
-// Unquote returns a JSON string without its quotes, and any other JSON value as it is.
-func Unquote(raw json.RawMessage) string {
+// UnquoteJSON returns a JSON string without its quotes, and any other JSON value as it is.
+func UnquoteJSON(raw json.RawMessage) string {
 	var s string
 	if json.Unmarshal(raw, &s) == nil {
 		return s
@@ -36,8 +36,8 @@ func Unquote(raw json.RawMessage) string {
 	return string(raw)
 }
 
-// Indent indents JSON without decoding it, so fields keep their order and numbers their digits.
-func Indent(message json.RawMessage) string {
+// IndentJSON indents JSON without decoding it, so fields keep their order and numbers their digits.
+func IndentJSON(message json.RawMessage) string {
 	var b bytes.Buffer
 	if json.Indent(&b, message, "", "  ") != nil {
 		return string(message)

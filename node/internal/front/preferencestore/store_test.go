@@ -1,4 +1,4 @@
-package preferences
+package preferencestore
 
 import (
 	"errors"
@@ -10,6 +10,7 @@ import (
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
 	"dormouse/node/backend"
+	"dormouse/node/internal/front/preferences"
 	"dormouse/node/owner"
 	"dormouse/node/system"
 	"dormouse/node/system/systemtest"
@@ -29,7 +30,7 @@ func TestRecordLivesFromLevel3UntilItsTenantGoes(t *testing.T) {
 	}
 	ann := &access.Principal{Tenant: "other", Home: "acme", User: "ann"}
 	save := func() error {
-		_, err := s.SaveView(t.Context(), ann, NewView{Name: "Late", Page: PageMap, Query: "q=late"})
+		_, err := s.SaveView(t.Context(), ann, preferences.NewView{Name: "Late", Page: preferences.PageMap, Query: "q=late"})
 		return err
 	}
 	if err := save(); !errors.Is(err, format.ErrUpgrade) {
@@ -57,7 +58,7 @@ func TestRecordLivesFromLevel3UntilItsTenantGoes(t *testing.T) {
 }
 
 func TestEditIsGolden(t *testing.T) {
-	got, err := owner.Encode(nil, edit{&Change{Theme: new("dark")}, &NewView{Name: "A", Page: PageMap, Query: "q=a"}, 3, new(true)})
+	got, err := owner.Encode(nil, edit{&preferences.Change{Theme: new("dark")}, &preferences.NewView{Name: "A", Page: preferences.PageMap, Query: "q=a"}, 3, new(true)})
 	if want := `{"change":{"theme":"dark"},"save":{"name":"A","page":"map","query":"q=a"},"view":3,"pinned":true}` + "\n"; err != nil || string(got) != want {
 		t.Errorf("%s, %v", got, err)
 	}

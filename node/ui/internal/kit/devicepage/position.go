@@ -1,4 +1,4 @@
-package geoposition
+package devicepage
 
 import (
 	"encoding/json"
@@ -25,10 +25,10 @@ func (p *Position) UnmarshalJSON(b []byte) error {
 func (p *Position) Known() bool { return p != nil && p.Point.Known() }
 
 // Text formats the coordinates of the position.
-func (p *Position) Text() string { return Format(p.Point.Degrees()) }
+func (p *Position) Text() string { return FormatPosition(p.Point.Degrees()) }
 
-// Format formats coordinates with five decimals, which is about one metre.
-func Format(lat, lng float64) string { return Degrees(lat) + ", " + Degrees(lng) }
+// FormatPosition formats coordinates with five decimals, which is about one metre.
+func FormatPosition(lat, lng float64) string { return FormatDegrees(lat) + ", " + FormatDegrees(lng) }
 
-// Degrees formats one coordinate with five decimals.
-func Degrees(v float64) string { return strconv.FormatFloat(v, 'f', 5, 64) }
+// FormatDegrees formats one coordinate with five decimals.
+func FormatDegrees(v float64) string { return strconv.FormatFloat(v, 'f', 5, 64) }

@@ -1,4 +1,9 @@
-package preferences
+// Package preferencestore stores each user's preferences and saved views.
+//
+// Each user has one record in the system group, from format level 3 on. The record is deleted together
+// with the user or the tenant. Changes are not recorded in the audit log, because they affect no other
+// user.
+package preferencestore
 
 import (
 	"bytes"
@@ -15,6 +20,7 @@ import (
 	"dormouse/codec/wire"
 	"dormouse/codec/words"
 	"dormouse/node/backend"
+	"dormouse/node/internal/front/preferences"
 	"dormouse/node/owner"
 	"dormouse/node/system"
 )
@@ -47,12 +53,12 @@ func recordKey(tenant, user string) []byte { return []byte(tenant + "\x00prefere
 
 // read returns a user's preferences from this node's replica of the system group, or the defaults if
 // there is no record. revision is the number of times that the record has been changed.
-func (s *Store) read(by *access.Principal) (p Preferences, revision uint64, err error) {
+func (s *Store) read(by *access.Principal) (p preferences.Preferences, revision uint64, err error) {
 	value, found, err := s.group.Get(wire.ClassDefinition, recordKey(by.Home, by.User))
 	if err != nil {
 		return p, 0, err
 	}
-	p = Preferences{DeviceColumns: []string{}, Views: []View{}}
+	p = preferences.Preferences{DeviceColumns: []string{}, Views: []preferences.View{}}
 	if !found {
 		return p, 0, nil
 	}
@@ -65,24 +71,24 @@ func (s *Store) read(by *access.Principal) (p Preferences, revision uint64, err 
 }
 
 // Get returns the user's preferences, or the defaults if the user has chosen nothing.
-func (s *Store) Get(by *access.Principal) (Preferences, error) {
+func (s *Store) Get(by *access.Principal) (preferences.Preferences, error) {
 	p, _, err := s.read(by)
 	return p, err
 }
 
 // Change applies a partial update to the calling user's preferences, and returns the updated
 // preferences.
-func (s *Store) Change(ctx context.Context, by *access.Principal, c Change) (Preferences, error) {
+func (s *Store) Change(ctx context.Context, by *access.Principal, c preferences.Change) (preferences.Preferences, error) {
 	got, err := s.call(ctx, by, edit{Change: &c})
 	return got.Preferences, err
 }
 
 // SaveView stores a view for the calling user, replacing any view with the same page and name, and
 // returns the stored view.
-func (s *Store) SaveView(ctx context.Context, by *access.Principal, n NewView) (View, error) {
-	query, _ := url.ParseQuery(strings.TrimPrefix(n.Query, "?")) // saveView rejects a malformed query
-	if err := words.CheckLevel(query.Get(filterParameter), s.level()); err != nil {
-		return View{}, err
+func (s *Store) SaveView(ctx context.Context, by *access.Principal, n preferences.NewView) (preferences.View, error) {
+	query, _ := url.ParseQuery(strings.TrimPrefix(n.Query, "?")) // SaveView rejects a malformed query
+	if err := words.CheckLevel(query.Get(preferences.FilterParameter), s.level()); err != nil {
+		return preferences.View{}, err
 	}
 	got, err := s.call(ctx, by, edit{Save: &n})
 	return got.View, err
@@ -90,7 +96,7 @@ func (s *Store) SaveView(ctx context.Context, by *access.Principal, n NewView) (
 
 // PinView sets whether one of the calling user's saved views is shown on the overview page, and returns
 // the updated view.
-func (s *Store) PinView(ctx context.Context, by *access.Principal, id uint64, pinned bool) (View, error) {
+func (s *Store) PinView(ctx context.Context, by *access.Principal, id uint64, pinned bool) (preferences.View, error) {
 	got, err := s.call(ctx, by, edit{View: id, Pinned: &pinned})
 	return got.View, err
 }
@@ -116,18 +122,18 @@ func Delete(c *system.Change, tenant, user string) error {
 // view. Edits are sent to a single node, the leader of the system group, which applies them to the stored
 // record. Concurrent changes from two browsers therefore do not overwrite each other.
 type edit struct {
-	Change *Change  `json:"change,omitempty"`
-	Save   *NewView `json:"save,omitempty"`
-	View   uint64   `json:"view,omitempty"`
-	Pinned *bool    `json:"pinned,omitempty"`
+	Change *preferences.Change  `json:"change,omitempty"`
+	Save   *preferences.NewView `json:"save,omitempty"`
+	View   uint64               `json:"view,omitempty"`
+	Pinned *bool                `json:"pinned,omitempty"`
 }
 
 // editResult holds a user's preferences and their revision after an edit, and the view that was saved
 // or pinned.
 type editResult struct {
-	Preferences Preferences `json:"preferences"`
-	Revision    uint64      `json:"revision"`
-	View        View        `json:"view,omitzero"`
+	Preferences preferences.Preferences `json:"preferences"`
+	Revision    uint64                  `json:"revision"`
+	View        preferences.View        `json:"view,omitzero"`
 }
 
 var editMethod = system.NewMethod("editPreferences", owner.Once, (*Store).applyEdit)
@@ -165,8 +171,8 @@ func (s *Store) applyEdit(ctx context.Context, at owner.Here, by *access.Princip
 			return err
 		}
 		after, _ := json.Marshal(got.Preferences)
-		if len(after) > MaxBytes && len(after) > len(before)+len("false") { // always allow unpinning, which adds a byte
-			return backend.Refuse(backend.ErrLimit, "Your preferences and saved views would exceed the limit of %d bytes. Delete a view first.", MaxBytes)
+		if len(after) > preferences.MaxBytes && len(after) > len(before)+len("false") { // always allow unpinning, which adds a byte
+			return backend.Refuse(backend.ErrLimit, "Your preferences and saved views would exceed the limit of %d bytes. Delete a view first.", preferences.MaxBytes)
 		}
 		if !bytes.Equal(before, after) {
 			got.Revision++
@@ -179,20 +185,20 @@ func (s *Store) applyEdit(ctx context.Context, at owner.Here, by *access.Princip
 
 // apply applies the edit to p, and returns the view that was saved or pinned, if any. A newly created
 // view gets the ID newID.
-func (e *edit) apply(p *Preferences, newID uint64) (View, error) {
+func (e *edit) apply(p *preferences.Preferences, newID uint64) (preferences.View, error) {
 	if e.Change != nil {
-		return View{}, p.apply(e.Change)
+		return preferences.View{}, p.Apply(e.Change)
 	}
 	if e.Save != nil {
-		return p.saveView(e.Save, newID)
+		return p.SaveView(e.Save, newID)
 	}
-	i, err := p.findView(e.View)
+	i, err := p.FindView(e.View)
 	if err != nil {
-		return View{}, err
+		return preferences.View{}, err
 	}
 	if e.Pinned == nil {
 		p.Views = slices.Delete(p.Views, i, i+1)
-		return View{}, nil
+		return preferences.View{}, nil
 	}
 	p.Views[i].Pinned = *e.Pinned
 	return p.Views[i], nil

@@ -1,4 +1,4 @@
-package preferences
+package preferencestore
 
 import (
 	"context"
@@ -8,6 +8,7 @@ import (
 	"dormouse/actors/access"
 	"dormouse/codec/wire"
 	"dormouse/node/backend"
+	"dormouse/node/internal/front/preferences"
 )
 
 // RewriteFilters applies rewrite to the device filter of every saved view of a tenant's users, for example
@@ -77,13 +78,13 @@ func (s *Store) rewriteViews(ctx context.Context, user *access.Principal, rewrit
 		return err
 	}
 	for _, view := range p.Views {
-		query, _ := url.ParseQuery(view.Query) // cannot fail: saveView has validated the query
-		filter := rewrite(query.Get(filterParameter))
-		if filter == query.Get(filterParameter) {
+		query, _ := url.ParseQuery(view.Query) // cannot fail: SaveView has validated the query
+		filter := rewrite(query.Get(preferences.FilterParameter))
+		if filter == query.Get(preferences.FilterParameter) {
 			continue
 		}
-		query.Set(filterParameter, filter)
-		_, err := s.call(ctx, user, edit{Save: &NewView{Name: view.Name, Page: view.Page, Query: query.Encode()}})
+		query.Set(preferences.FilterParameter, filter)
+		_, err := s.call(ctx, user, edit{Save: &preferences.NewView{Name: view.Name, Page: view.Page, Query: query.Encode()}})
 		if err != nil && !errors.Is(err, backend.ErrLimit) && !errors.Is(err, backend.ErrUnprocessable) {
 			return err
 		}

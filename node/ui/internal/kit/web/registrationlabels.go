@@ -1,4 +1,4 @@
-package fieldlabel
+package web
 
 // PrivateKeyField names the only field of the kind provision.KindKey whose value is not written in hex digits.
 const PrivateKeyField = "x509ClientPrivateKey"
@@ -7,9 +7,9 @@ const PrivateKeyField = "x509ClientPrivateKey"
 // so forms must add it themselves.
 const ServersField = "servers"
 
-// Registration holds the labels of the fields of a device configuration, by JSON name. Forms show the JSON name for a
+// RegistrationLabels holds the labels of the fields of a device configuration, by JSON name. Forms show the JSON name for a
 // field that has no label.
-var Registration = map[string]string{
+var RegistrationLabels = map[string]string{
 	"endpointId": "Endpoint name", "name": "Name", "type": "Type", "path": "Group", ServersField: "Several servers",
 	"securityMode": "Security", "lwm2mPskId": "Key identity", "lwm2mPskKey": "Key",
 	"bootstrapSecurityMode": "Security of the bootstrap", "bootstrapPskId": "Bootstrap identity",

@@ -1,2 +1,0 @@
-// Package geoposition decodes and formats the position of a device.
-package geoposition

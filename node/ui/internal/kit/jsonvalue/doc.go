@@ -1,2 +1,0 @@
-// Package jsonvalue formats JSON values as text for people to read.
-package jsonvalue
