@@ -6,17 +6,16 @@ package dormouse_test
 
 import (
 	"go/ast"
-	"go/parser"
 	"go/token"
-	"io/fs"
 	"os"
 	"path"
-	"path/filepath"
 	"regexp"
 	"slices"
 	"strings"
 	"sync"
 	"testing"
+
+	"dormouse/internal/testkit/repotest"
 )
 
 // source is one Go file of the repository.
@@ -46,27 +45,8 @@ var positions = token.NewFileSet()
 
 // sources are all Go files, read once.
 var sources = sync.OnceValues(func() (all []source, err error) {
-	err = filepath.WalkDir(".", func(name string, d fs.DirEntry, err error) error {
-		if err != nil {
-			return err
-		}
-		base := d.Name()
-		if d.IsDir() {
-			if name != "." && (strings.HasPrefix(base, ".") || slices.Contains([]string{"bin", "data", "testdata", "node_modules"}, base)) {
-				return fs.SkipDir
-			}
-			return nil
-		}
-		if !strings.HasSuffix(base, ".go") {
-			return nil
-		}
-		text, err := os.ReadFile(name)
-		if err != nil {
-			return err
-		}
-		file, err := parser.ParseFile(positions, name, text, parser.ParseComments)
-		all = append(all, source{filepath.ToSlash(name), strings.HasSuffix(base, "_test.go"), strings.Count(string(text), "\n"), file})
-		return err
+	err = repotest.ParseFiles(".", positions, func(name string, lines int, file *ast.File) {
+		all = append(all, source{name, strings.HasSuffix(name, "_test.go"), lines, file})
 	})
 	return all, err
 })
@@ -195,7 +175,7 @@ func TestSharedPackagesAreGrouped(t *testing.T) {
 
 // Tests of all layers may use the store and the node in memory. The programs must not get them.
 func TestOnlyTestsImportFakes(t *testing.T) {
-	fakes := []string{"dormouse/internal/util/ports/portstest", "dormouse/internal/testkit/seedtest", "dormouse/internal/testkit/shiftedtest", "dormouse/internal/testkit/storetest", "dormouse/internal/testkit/wordstest", "dormouse/node/internal/nodetest", "dormouse/node/internal/dataout/dataouttest"}
+	fakes := []string{"dormouse/internal/util/ports/portstest", "dormouse/internal/testkit/seedtest", "dormouse/internal/testkit/suite", "dormouse/internal/testkit/shiftedtest", "dormouse/internal/testkit/storetest", "dormouse/internal/testkit/wordstest", "dormouse/node/internal/nodetest", "dormouse/node/internal/dataout/dataouttest"}
 	each(t, func(s source) {
 		for _, imported := range s.imports() {
 			if slices.Contains(fakes, imported) && !s.test && !strings.HasSuffix(s.dir(), "test") {

@@ -91,7 +91,10 @@ func TestREADME(t *testing.T) {
 	r := &reader{terminal: openTerminal(t, programs), page: "README.md"}
 	// The folder stands in for a clone in which the programs are already built: with GO=true, make runs
 	// the command true instead of the go tool.
-	check(t, os.WriteFile(filepath.Join(r.folder, "Makefile"), []byte(readFile(t, filepath.Join(root, "Makefile"))), 0o600))
+	check(t, os.Mkdir(filepath.Join(r.folder, "bench"), 0o700))
+	for _, name := range []string{"Makefile", "bench/benchmarks.mk"} {
+		check(t, os.WriteFile(filepath.Join(r.folder, name), []byte(readFile(t, filepath.Join(root, name))), 0o600))
+	}
 
 	r.follow(step{commands: "mkdir bin && ln -s '" + programs + "'/* bin && export GO=true"})
 

@@ -1,4 +1,4 @@
-package dormouse_test
+package repotest
 
 import (
 	"maps"
@@ -25,6 +25,7 @@ func (s surface) add(words ...string) { s[strings.Join(words, " ")] = true }
 // TestCompatibleWithRelease fails for each part of the last release's interfaces that is
 // gone or changed. It compares with the release itself, so there is no record to update.
 func TestCompatibleWithRelease(t *testing.T) {
+	t.Chdir(root)
 	if os.Getenv("COMPAT") == "" {
 		t.Skip("it builds the last release: make compat runs it")
 	}
@@ -110,6 +111,7 @@ func TestOnlyVersionAndLevelMayRise(t *testing.T) {
 }
 
 func TestMissingReleaseIsAnError(t *testing.T) {
+	t.Chdir(root)
 	out, err := exec.Command(".ci/build-release", "0123456789ab").CombinedOutput()
 	if err == nil || !strings.Contains(string(out), "is not in this clone") {
 		t.Errorf("%v\n%s", err, out)

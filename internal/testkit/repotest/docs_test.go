@@ -1,4 +1,4 @@
-package dormouse_test
+package repotest
 
 import (
 	"archive/zip"
@@ -70,6 +70,7 @@ func indexOf(page string) string {
 
 // Every link leads to a file, and to a heading if it names one. Every page of docs is in its index.
 func TestLinksInDocs(t *testing.T) {
+	t.Chdir(root)
 	linked := map[[2]string]bool{} // from, to
 	anchorsOf := map[string][]string{}
 	for _, page := range allPages() {
@@ -104,6 +105,7 @@ func TestLinksInDocs(t *testing.T) {
 // page of the last release therefore still exists, and so does each anchor below its title. To
 // rename a heading, put <a id="old-anchor"></a> on a line of its own above it.
 func TestReleasedLinksKeepWorking(t *testing.T) {
+	t.Chdir(root)
 	releases := strings.Fields(prose(t, ".ci/releases"))
 	last := releases[len(releases)-2] // the last line has a commit and a format level
 	archive, err := exec.Command("git", "archive", "--format=zip", "-0", last, "docs").Output()
@@ -134,6 +136,7 @@ func TestReleasedLinksKeepWorking(t *testing.T) {
 
 // A figure that stands twice soon differs. Times in microseconds are always measured ones.
 func TestFiguresStandOnOnePage(t *testing.T) {
+	t.Chdir(root)
 	for _, page := range allPages() {
 		if figure := microseconds.FindString(prose(t, page)); figure != "" && page != "docs/figures.md" {
 			t.Errorf("%s has the figure %s: it belongs in docs/figures.md", page, figure)
@@ -142,6 +145,7 @@ func TestFiguresStandOnOnePage(t *testing.T) {
 }
 
 func TestPagesNamedInComments(t *testing.T) {
+	t.Chdir(root)
 	pages := allPages()
 	each(t, func(s source) {
 		for _, comment := range s.file.Comments {
@@ -155,6 +159,7 @@ func TestPagesNamedInComments(t *testing.T) {
 }
 
 func TestChangelogBeginsWithThisVersion(t *testing.T) {
+	t.Chdir(root)
 	_, sections, _ := strings.Cut(prose(t, "CHANGELOG.md"), "\n## ")
 	if first, _, _ := strings.Cut(sections, "\n"); first != release.Version {
 		t.Errorf("the first section of CHANGELOG.md is %q, but the program says %s", first, release.Version)
@@ -163,6 +168,7 @@ func TestChangelogBeginsWithThisVersion(t *testing.T) {
 
 // Each test that the page of guarantees names must be a link to the file that defines it.
 func TestGuaranteesNameExistingTests(t *testing.T) {
+	t.Chdir(root)
 	mentions := regexp.MustCompile(`\b(Test[A-Z]\w*)(?:\]\(\.\./([^)]+)\))?`).FindAllStringSubmatch(prose(t, "docs/guarantees.md"), -1)
 	if len(mentions) == 0 {
 		t.Fatal("the page names no test")

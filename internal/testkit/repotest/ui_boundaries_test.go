@@ -1,4 +1,4 @@
-package dormouse_test
+package repotest
 
 import (
 	"go/ast"
@@ -59,4 +59,28 @@ func TestPackagesOfWebInterfaceStaySmall(t *testing.T) {
 			t.Errorf("%s has %d lines, but the limit is %d: split the package", dir, n, maxUIPackageLines)
 		}
 	}
+}
+
+// Nearly all packages of the web interface import these two. If they depended on the endpoint, every change to the
+// endpoint would compile the whole web interface again, and each of its test programs would link the endpoint.
+func TestCoreOfWebInterfaceDoesNotDependOnTheEndpoint(t *testing.T) {
+	imports := map[string][]string{}
+	each(t, func(s source) {
+		if pkg := "dormouse/" + s.dir(); !s.test {
+			imports[pkg] = append(imports[pkg], s.imports()...)
+		}
+	})
+	var follow func(chain, pkg string)
+	follow = func(chain, pkg string) {
+		if pkg == "dormouse/actors/endpoint" {
+			t.Errorf("this chain of imports reaches the endpoint:%s", chain)
+		}
+		next := imports[pkg]
+		delete(imports, pkg)
+		for _, imported := range next {
+			follow(chain+"\n"+pkg, imported)
+		}
+	}
+	follow("", "dormouse/"+uiKit+"/web")
+	follow("", "dormouse/"+uiKit+"/devicepage")
 }

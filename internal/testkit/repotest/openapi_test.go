@@ -1,4 +1,4 @@
-package dormouse_test
+package repotest
 
 import (
 	"os"
@@ -15,6 +15,7 @@ const (
 // TestGeneratedClient generates a client from the OpenAPI document of a running node. The
 // client adds a device, stores a measurement and reads it.
 func TestGeneratedClient(t *testing.T) {
+	t.Chdir(root)
 	if os.Getenv("OPENAPI") == "" {
 		t.Skip("it downloads a generator: make openapi runs it")
 	}

@@ -1,4 +1,4 @@
-package dormouse_test
+package repotest
 
 import (
 	"os"
@@ -11,6 +11,7 @@ import (
 // A finding counts in files that are newer than the first release alone: committed or
 // not, but not where an old one was moved. Nobody silences one there.
 func TestLintLooksAtNewFiles(t *testing.T) {
+	t.Chdir(root)
 	script, err := filepath.Abs(".ci/lint")
 	if err != nil {
 		t.Fatal(err)

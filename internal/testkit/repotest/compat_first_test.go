@@ -1,4 +1,4 @@
-package dormouse_test
+package repotest
 
 import (
 	"os"

@@ -1,4 +1,4 @@
-package dormouse_test
+package repotest
 
 import (
 	"os/exec"
@@ -27,6 +27,7 @@ func findBlindCitation(comment string) string {
 // Comments cite OMA, an RFC or a page of docs, or they state the fact. Files of the first
 // release are left as they are.
 func TestCitationsCanBeLookedUp(t *testing.T) {
+	t.Chdir(root)
 	listing, err := exec.Command("git", "ls-tree", "-r", "--name-only", firstRelease).Output()
 	if err != nil {
 		t.Skipf("commit %s is not in this clone: git fetch --unshallow brings it", firstRelease)

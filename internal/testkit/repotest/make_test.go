@@ -1,0 +1,35 @@
+package repotest
+
+import (
+	"go/ast"
+	"regexp"
+	"strings"
+	"testing"
+)
+
+func TestHelpListsEveryTarget(t *testing.T) {
+	t.Chdir(root)
+	help := mustRun(t, ".", "make", "help")
+	rules := regexp.MustCompile(`(?m)^([a-z][a-z -]*):`).FindAllStringSubmatch(prose(t, "Makefile")+prose(t, "bench/benchmarks.mk"), -1)
+	if len(rules) == 0 {
+		t.Fatal("no target was found")
+	}
+	for _, rule := range rules {
+		for target := range strings.FieldsSeq(rule[1]) {
+			if !strings.Contains(help, "\n  "+target+" ") {
+				t.Errorf("make help does not list %s: put a comment \"## %[1]s: ...\" above its rule", target)
+			}
+		}
+	}
+}
+
+// `make integration` finds its tests by reading the test files. It would miss a test that a helper in
+// another file skips or shortens.
+func TestOnlyTestFilesDependOnShort(t *testing.T) {
+	eachSelector(t, []string{"actors", "bench", "cluster", "codec", "deploy", "internal", "node", "persistence"}, func(s source, x *ast.SelectorExpr, _ bool) {
+		name := qualifier(x) + "." + x.Sel.Name
+		if (name == "testing.Short" || name == "suite.Integration") && s.dir() != "internal/testkit/suite" {
+			t.Errorf("%s: call %s from a test file instead", positions.Position(x.Pos()), name)
+		}
+	})
+}
