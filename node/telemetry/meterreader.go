@@ -64,12 +64,36 @@ func (r *meterReader) results(ctx context.Context) ([]metering.Result, error) {
 	}
 	readBefore := *r.read
 	results, err := r.applyPlan(ctx, plan, metering.Reach)
-	isImplausible := func(result metering.Result) bool { return result.Flags&metering.Implausible != 0 }
-	if err != nil || !slices.ContainsFunc(results, isImplausible) {
+	if err != nil {
+		return nil, err
+	}
+	firstFrom := func(from int64) (first metering.Reading) {
+		if err == nil {
+			first, err = r.firstReading(ctx, from)
+		}
+		return first
+	}
+	if !r.meter.NeedsLongReach(results, plan.Start.At-metering.LongReach.Milliseconds(), firstFrom) || err != nil {
 		return results, err
 	}
 	*r.read = readBefore
 	return r.applyPlan(ctx, plan, metering.LongReach)
+}
+
+// firstReading returns the first reading that is stored at or after the given time, or the zero value if there is none
+// among the next maxSkipped measurements.
+func (r *meterReader) firstReading(ctx context.Context, from int64) (first metering.Reading, err error) {
+	const maxSkipped = 1000
+	skipped := 0
+	err = r.scan(ctx, from, r.end, false, func(p *series.Point, c meterColumn) bool {
+		if c.index >= 0 && !c.otherUnit {
+			first = readingOf(p, c.index)
+			return false
+		}
+		skipped++
+		return skipped < maxSkipped
+	})
+	return first, err
 }
 
 // applyPlan computes the device's results from its readings since lookBack before the plan's range.

@@ -5,6 +5,7 @@
 //  1. Each reading gets the time for which it counts (readings.go).
 //  2. Readings with which a total leaves its course and then returns to it are ignored (detours.go).
 //  3. The steps between the remaining readings are compared with the meter's own pattern (steps.go, pattern.go).
+//     A shifted decimal point and a reversed direction do not become that pattern (shifts.go, reversals.go).
 //  4. Each step is booked in the period in which it ends (meter.go).
 //
 // A period excludes its start and includes its end, because a meter reports what it has counted up to the time of

@@ -15,6 +15,7 @@ type Meter struct {
 	Unit string
 
 	plan    *Plan
+	scale   unitScale
 	steps   []step
 	results []Result
 	ignored []int64 // the times of the readings that were discarded
@@ -143,6 +144,7 @@ func (m *Meter) hasIgnored(from, to int64) bool {
 func (m *Meter) Results() []Result {
 	m.Readings = inTimeOrder(m.Readings, m.OwnFrom)
 	m.dropInvalid()
+	m.findScale()
 	m.findSteps()
 	if limits := markJumps(m.steps); m.plan.Kind == Total {
 		m.dropDetours(limits)

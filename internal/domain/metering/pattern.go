@@ -14,7 +14,9 @@ const (
 	// has the same pattern in every query.
 	patternDays = 30
 	// A meter may count dayFactor usual days within one day, and gapFactor more for each further day between two readings.
-	dayFactor, gapFactor = 20, 5
+	dayFactor, gapFactor = 20, 2
+	// unscaledGapFactor replaces gapFactor if the unit is unknown, so that allowedInGap cannot account for a garden.
+	unscaledGapFactor = 5
 	// stepFactor is the number of usual steps beyond which a step is a jump.
 	stepFactor = 4
 	// spreadFactor limits the usual day to this many median days, so that an earlier leak cannot hide the next fault.
@@ -59,7 +61,7 @@ func (p *pattern) isMostlyIdle(day int64) bool {
 // usualOfHistory returns the usual movement on all days before the given one, or 0 if there are not many.
 func (p *pattern) usualOfHistory(day int64) float64 {
 	if before := p.between(0, day-1); len(before) >= many {
-		return median(slices.Clone(before))
+		return medianOf(before)
 	}
 	return 0
 }
@@ -85,6 +87,12 @@ func median(values []float64) float64 {
 	}
 	slices.Sort(values)
 	return values[(len(values)-1)/2]
+}
+
+// medianOf is median for figures whose order must not change.
+func medianOf(figures []float64) float64 {
+	var buffer [2*patternDays + 1]float64
+	return median(append(buffer[:0], figures...))
 }
 
 // usualHigh sorts the values and returns the one that a fifth of them reach. Of few values it returns the median,
@@ -117,7 +125,7 @@ func jumpLimits(steps []step) map[int64]float64 {
 	}
 	limits := map[int64]float64{}
 	for day, ofDay := range byDay(steps) {
-		usual := median(slices.Clone(p.between(day-patternDays, day+patternDays)))
+		usual := medianOf(p.between(day-patternDays, day+patternDays))
 		if dial := ofDay[0].dial; count <= 2 && dial > 0 { // both steps may belong to one wrong reading
 			usual = min(usual, dial/100)
 		}
@@ -169,13 +177,17 @@ func (p *pattern) usualDay(day int64) float64 {
 	case len(before)+len(after) < few:
 		before, after = p.between(0, day-1), p.between(day+1, math.MaxInt32)
 	}
-	ceiling := math.Inf(1)
-	if around := p.between(day-patternDays, day+patternDays); len(around) > 0 {
-		ceiling = absurdFactor * median(slices.Clone(around))
-	}
+	around := p.between(day-patternDays, day+patternDays)
 	usualOf := func(figures ...[]float64) float64 {
-		days := slices.DeleteFunc(slices.Concat(figures...), func(x float64) bool { return x > ceiling })
-		return min(usualHigh(days), spreadFactor*median(days))
+		days := slices.Concat(figures...)
+		high := usualHigh(days)
+		mayBeExceeded := func(x float64) bool { return days[len(days)-1] > absurdFactor*x }
+		if len(days) > 0 && slices.ContainsFunc(around, mayBeExceeded) { // this is rare, and the median is expensive
+			ceiling := absurdFactor * medianOf(around)
+			days = slices.DeleteFunc(days, func(x float64) bool { return x > ceiling })
+			high = usualHigh(days)
+		}
+		return min(high, spreadFactor*median(days))
 	}
 	usual := usualOf(before, after)
 	if earlier := p.between(day-2*patternDays, day-patternDays-1); len(earlier) >= many { // a tap may drip during a long absence
@@ -185,22 +197,29 @@ func (p *pattern) usualDay(day int64) float64 {
 }
 
 // usualOfOnlyDay replaces usualDay for a meter that has moved only in the given steps of one day. A single step may
-// have the size small. If the meter has no other steps, it may also double the total.
-func usualOfOnlyDay(steps []step, hasOtherSteps bool, small float64) float64 {
+// be the small amount. If the meter has no other steps, it may also double the total.
+func (m *Meter) usualOfOnlyDay(steps []step) float64 {
+	small := m.smallAmount()
 	sizes := sizesOf(steps, func(s *step) bool { return !s.isRestart() })
 	switch s := &steps[0]; {
 	case len(sizes) > 1:
 		return median(sizes) * float64(len(steps)) / lengthInDays(steps)
-	case hasOtherSteps:
+	case len(m.steps) > 1:
 		return small / dayFactor
 	case s.dial > 0:
-		return max(small, s.dial) / allowedDays(max(s.length, dayMillis))
+		return max(small, s.dial) / m.allowedDays(max(s.length, dayMillis))
 	}
 	return math.Inf(1)
 }
 
-// allowedDays returns how many usual days a meter may count in the given time.
-func allowedDays(length int64) float64 {
+// m.allowedDays returns how many usual days a meter may count in the given time.
+func (m *Meter) allowedDays(length int64) float64 {
 	days := float64(length) / dayMillis
-	return min(dayFactor*days, dayFactor+gapFactor*(days-1))
+	switch {
+	case days <= 1:
+		return dayFactor * days
+	case m.scale.household == 0:
+		return dayFactor + unscaledGapFactor*(days-1)
+	}
+	return dayFactor + gapFactor*(days-1)
 }

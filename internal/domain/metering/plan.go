@@ -23,8 +23,9 @@ const Day = 24 * time.Hour
 // Reach is how far before and after the range of a query the readings are considered.
 const Reach = 35 * Day
 
-// LongReach replaces Reach before the range if a result is implausible. Older readings may show that a total has
-// returned from a long time of wrong readings, or that the consumption was as high before a long absence.
+// LongReach replaces Reach before the range if [Meter.NeedsLongReach] says so. Older readings may show that a total has
+// returned from a long time of wrong readings, that the consumption was as high before a long absence, or that the
+// decimal point has shifted.
 const LongReach = 400 * Day
 
 // Rules says how the readings of a series are interpreted.

@@ -1,6 +1,9 @@
 package metering
 
 import (
+	"math"
+	"sort"
+	"strconv"
 	"strings"
 	"testing"
 	"time"
@@ -46,7 +49,9 @@ func TestPlausibility(t *testing.T) {
 		{"a burst across midnight", Total, flow(45, 6, 1000), "240, 3240 implausible, 3240 implausible"},
 		{"backflow", Total, flow(30, 10, -30), "240, -60, 240"},
 		{"back and forth", Total, func(hour, _ int64) int64 { return 50000 - []int64{0, 1, 2, 1}[hour%4] }, "0, 0, 0"},
-		{"a net total that passes 0", Total, func(hour, _ int64) int64 { return 30 - hour }, "-24, -24, -24"},
+		{"a net total that passes 0", Total, func(hour, _ int64) int64 { return 30 - hour + hour%2*2 }, "-24, -24, -24"},
+		{"always backwards", Total, during(0, 72, -1, 200000), "-240 implausible, -240 implausible, -240 implausible"},
+		{"always negative", Interval, during(0, 72, -1, 0), "-240 implausible, -240 implausible, -240 implausible"},
 		{"a higher meter in an empty house", Total, func(hour, _ int64) int64 { return 50000 + hour/60*20000 }, "0, 0, 20000 implausible"},
 		{"a daily counter", Total, func(hour, _ int64) int64 { return hour % 24 * 10 }, "230 reset, 230 reset, 230 reset"},
 		{"an error code", Interval, during(30, 30, 0, 65535), "240, 65765 implausible, 240"},
@@ -99,6 +104,84 @@ func TestPlausibilityOfAMonth(t *testing.T) {
 			if got := describe(m.Results()...); got != c.want {
 				t.Errorf("%s, from day %d: %s, want %s", c.name, first, got, c.want)
 			}
+		}
+	}
+}
+
+// resultsFrom queries the stored readings as a node does, and counts its searches for single older readings.
+func resultsFrom(stored []Reading, plan *Plan, unit string) (results []Result, searches int) {
+	index := func(at int64) int {
+		return sort.Search(len(stored), func(i int) bool { return stored[i].stored >= at })
+	}
+	var m Meter
+	compute := func(since int64) []Result {
+		m.Begin(plan)
+		m.Readings, m.Unit = append(m.Readings, stored[index(since):index(plan.End()+Reach.Milliseconds())]...), unit
+		return m.Results()
+	}
+	since := plan.Start.At - LongReach.Milliseconds()
+	results = compute(plan.Start.At - Reach.Milliseconds())
+	if m.NeedsLongReach(results, since, func(at int64) Reading { searches++; return stored[index(at)] }) {
+		results = compute(since)
+	}
+	return results, searches
+}
+
+// Each meter reports its total from day -360 to the end of April, which is day 30.
+func TestFaultsInALongHistory(t *testing.T) {
+	type dial func(day float64) float64
+	line := func(start, daily float64) dial { return func(d float64) float64 { return start + daily*(d+360) } }
+	changed := func(right dial, first, factor, offset float64) dial {
+		return func(d float64) float64 {
+			if d >= first {
+				return right(d)*factor + offset
+			}
+			return right(d)
+		}
+	}
+	house, idle := line(400_000, 300), line(42, 0)
+	solar := func(d float64) float64 { return 50_000 - 10*math.Abs(d+90) + 20*min(max(d+60, 0), 1) }
+	for _, c := range []struct {
+		name, unit string
+		every      int64 // days
+		total      dial
+		want       string
+	}{
+		{"a higher meter, read every six days", "l", 6, changed(house, 10, 1, 11_000), "20000 implausible"},
+		{"a higher meter, read twice a month", "l", 15, changed(house, 10, 1, 12_000), "21000 implausible"},
+		{"a higher meter, read monthly", "l", 30, changed(house, 10, 1, 18_000), "27000 implausible"},
+		{"a garden, read monthly", "l", 30, changed(line(400_000, 100), 10, 1, 15_000), "18000"},
+		{"a lower meter, read monthly", "l", 30, changed(house, 10, 1, -12_000), "-3000 implausible"},
+		{"a lower electricity meter, read monthly", "kWh", 30, changed(line(9000, 10), 10, 1, -500), "-200 implausible"},
+		{"always backwards", "kWh", 1, line(90_000, -10), "-300 implausible"},
+		{"always backwards, read monthly", "l", 30, line(400_000, -300), "-9000 implausible"},
+		{"turned round long ago", "l", 1, changed(house, -100, -1, 2*house(-100)), "-9000 implausible"},
+		{"a summer of solar power", "kWh", 1, solar, "-300"},
+		{"the same readings of water", "m3", 1, solar, "-300 implausible"},
+		{"shifted last month", "l", 1, changed(house, -25, 10, 0), "90000 implausible"},
+		{"shifted just within the reach", "l", 1, changed(house, -33, 10, 0), "90000 implausible"},
+		{"shifted long ago", "l", 1, changed(house, -300, 1000, 0), "9000000 implausible"},
+		{"shifted down long ago", "l", 1, changed(house, -200, 0.1, 0), "900 implausible"},
+		{"shifted, read monthly", "l", 30, changed(house, -200, 10, 0), "90000 implausible"},
+		{"shifted on a new meter", "l", 1, changed(line(0, 300), -300, 10, 0), "90000 implausible"},
+		{"shifted during the setup", "l", 1, changed(line(40_000, 30), -357, 10, 0), "9000"},
+		{"shifted and shifted back", "l", 1, changed(changed(house, -200, 10, 0), -100, 0.1, 0), "9000"},
+		{"shifted and replaced", "l", 1, changed(changed(house, -300, 10, 0), -50, 0.1, -house(-50)), "9000"},
+		{"a meter that happens to show ten times as much", "l", 1, changed(house, -50, 1, 9*house(-50)), "9000"},
+		{"a new meter", "l", 1, line(5, 300), "9000"},
+		{"a jump of an idle meter", "MWh", 1, changed(idle, 10, 1, 0.5), "0.5 implausible"},
+		{"a jump of an idle meter", "GJ", 1, changed(idle, 10, 1, 3), "3 implausible"},
+		{"a tick of a coarse meter", "MWh", 1, changed(idle, 10, 1, 1), "1"},
+		{"a little use", "mWh", 1, changed(idle, 10, 1, 8000), "8000"},
+	} {
+		var stored []Reading
+		for day := int64(-360); day <= 30; day += c.every {
+			total := number(t, strconv.FormatFloat(c.total(float64(day)), 'f', 3, 64))
+			stored = append(stored, NewReading(april.UnixMilli()+day*dayMillis, 0, total))
+		}
+		results, searches := resultsFrom(stored, planOf(Rules{Kind: Total, Tolerance: Day}, calendar.Month, april, 1, longAfter), c.unit)
+		if got := describe(results...); got != c.want || searches > 15 {
+			t.Errorf("%s in %s: %s after %d searches, want %s", c.name, c.unit, got, searches, c.want)
 		}
 	}
 }

@@ -115,6 +115,38 @@ func TestHealthyHouseholdsAreRarelyFlagged(t *testing.T) {
 	}
 }
 
+func TestHealthyHouseholdsWithFewReadingsAreRarelyFlagged(t *testing.T) {
+	const households, days, months = 500, 365, 12
+	schedules := map[string]func(day int) bool{
+		"weekly":         func(day int) bool { return day%7 == 0 },
+		"monthly":        func(day int) bool { return april.AddDate(0, 0, day).Day() == 1 },
+		"with long gaps": func(day int) bool { return day%60 < 45 },
+	}
+	random, flagged := rand.New(rand.NewPCG(1, 0)), map[string]int{}
+	year := planOf(Rules{Kind: Total, Tolerance: 7 * Day}, calendar.Month, april, months, longAfter)
+	for range households {
+		h := newHousehold(random, days)
+		for name, isRead := range schedules {
+			var stored []Reading
+			for day := range days + 1 {
+				if at := april.UnixMilli() + int64(day)*dayMillis; isRead(day) {
+					stored = append(stored, NewReading(at, 0, series.Int(h.totals[h.indexAt(at)])))
+				}
+			}
+			for month := range months {
+				if results, _ := resultsFrom(stored, year.Part(month, month+1), "l"); results[0].Flags&Implausible != 0 {
+					flagged[name]++
+				}
+			}
+		}
+	}
+	for name := range schedules {
+		if t.Logf("read %s, %d of %d months are flagged", name, flagged[name], households*months); 100*flagged[name] >= households*months {
+			t.Error("want less than 1 %")
+		}
+	}
+}
+
 // spoil returns the household's readings with some faults, each of which is far beyond a household's variation. The
 // first reading is right.
 func (h *household) spoil(random *rand.Rand) []int64 {

@@ -23,11 +23,24 @@ type step struct {
 
 func (s *step) day() int64 { return (s.at - 1) / dayMillis }
 
+func (s *step) start() int64 { return s.at - s.length }
+
+func (s *step) isDoubtful() bool { return s.flags&(Reset|Implausible) != 0 }
+
 // isRestart reports whether a total has lost most of its value, which is never backflow.
 func (s *step) isRestart() bool { return s.drastic && s.size < 0 }
 
 // isFall reports whether the reading is a lower total than the previous one, or a negative interval.
 func (s *step) isFall() bool { return s.size < 0 || s.flags&Rollover != 0 }
+
+func hasFall(steps []step) bool {
+	for i := range steps {
+		if steps[i].isFall() {
+			return true
+		}
+	}
+	return false
+}
 
 // stepBetween returns the step between two totals.
 func stepBetween(from, to *Reading, rollover float64) step {
@@ -66,7 +79,7 @@ func (m *Meter) findSteps() {
 // markJumps marks the steps that are not comparable to the meter's usual steps, and returns the limit for each day.
 // It does nothing and returns nil if the meter never falls, because jumps serve only to explain falls.
 func markJumps(steps []step) (limits map[int64]float64) {
-	if !slices.ContainsFunc(steps, func(s step) bool { return s.isFall() }) {
+	if !hasFall(steps) {
 		return nil
 	}
 	limits = jumpLimits(steps)
@@ -90,16 +103,29 @@ type surge struct {
 	unflagged int // the index of the surge's first step that has not been flagged
 }
 
+// arePlausible reports whether the steps are certain to pass a comparison with the given usual day, or any higher one.
+func (m *Meter) arePlausible(steps []step, usual float64) bool {
+	for i := range steps {
+		if s := &steps[i]; s.size != 0 && (s.size < 0 || s.drastic || s.size > m.allowedDays(s.length)*usual) {
+			return false
+		}
+	}
+	return true
+}
+
 // yardstick returns the usual day with which the steps of one day are compared.
 func (m *Meter) yardstick(p *pattern, day int64, ofDay []step) float64 {
+	least := m.scale.household
+	if m.arePlausible(ofDay, least/dayFactor) { // most days need no pattern, which is expensive to evaluate
+		return least / dayFactor
+	}
 	usual, small := p.usualDay(day), m.smallAmount()
 	if usual == 0 {
-		usual = usualOfOnlyDay(ofDay, len(m.steps) > 1, small)
+		usual = m.usualOfOnlyDay(ofDay)
 	}
 	if p.isMostlyIdle(day) {
 		usual = max(min(usual, small/dayFactor), p.usualOfHistory(day))
 	}
-	least := m.householdAmount()
 	if slices.ContainsFunc(ofDay, func(s step) bool { return s.drastic && s.shiftsDecimalPoint() }) {
 		least = 0
 	}
@@ -121,7 +147,7 @@ func (m *Meter) judgeSteps() {
 				continue
 			}
 			// A meter with a coarse resolution shows a steady flow only in some of its steps.
-			size, allowed := math.Abs(s.size), allowedDays(max(s.length, min(s.at-lastMoved, dayMillis)))
+			size, allowed := math.Abs(s.size), m.allowedDays(max(s.length, min(s.at-lastMoved, dayMillis)))
 			lastMoved = s.at
 			if s.size < 0 && s.jump {
 				s.flags, current = Implausible, surge{}
@@ -133,7 +159,7 @@ func (m *Meter) judgeSteps() {
 			if current.began == 0 || size <= allowed*current.usual || s.at-current.began > maxSurge {
 				current = surge{began: s.at, usual: usual, unflagged: next - 1}
 			}
-			if size <= allowed*current.usual {
+			if size <= allowed*current.usual || size <= m.allowedInGap(s.length) {
 				current = surge{}
 			} else if current.sum += size; current.sum > dayFactor*current.usual {
 				for ; current.unflagged < next; current.unflagged++ {
@@ -143,36 +169,26 @@ func (m *Meter) judgeSteps() {
 		}
 	}
 	if kind == Total {
+		doubtShifted(steps, &p)
 		doubtUnconfirmed(steps)
+	}
+	if hasFall(steps) {
+		m.doubtReversals()
 	}
 }
 
-// doubtUnconfirmed flags the steps that follow a doubtful total and do not confirm it. Those are its repetitions,
-// unless the meter later counts on from them, and the steps after a shift of the decimal point.
+// doubtUnconfirmed flags the repetitions of a doubtful total, unless the meter later counts on from them.
 func doubtUnconfirmed(steps []step) {
-	const doubts = Reset | Implausible
-	var shiftedUntil int64
 	for i := 0; i < len(steps); {
 		s, end := &steps[i], i+1
 		for end < len(steps) && steps[end].size == 0 {
 			end++
 		}
-		if s.at < shiftedUntil {
-			s.flags |= Implausible
-		} else if s.flags&doubts != 0 && s.shiftsDecimalPoint() {
-			shiftedUntil = s.at + maxSurge
-		}
-		unconfirmed := s.flags&doubts != 0 && (end == len(steps) || steps[end].flags&doubts != 0)
+		unconfirmed := s.isDoubtful() && (end == len(steps) || steps[end].isDoubtful())
 		for i++; i < end; i++ {
 			if unconfirmed {
 				steps[i].flags |= Implausible
 			}
 		}
 	}
-}
-
-// shiftsDecimalPoint reports whether the step multiplies or divides the total by 10, 100 or 1000, to within about 1 %.
-func (s *step) shiftsDecimalPoint() bool {
-	places := math.Abs(math.Log10(1 + s.size/s.dial))
-	return places > 0.5 && places < 3.5 && math.Abs(places-math.Round(places)) < 0.005
 }

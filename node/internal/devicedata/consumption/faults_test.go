@@ -35,6 +35,8 @@ func TestWrongTotalsAreNeverComplete(t *testing.T) {
 		{"ten low readings", during(22, 31, tooLow), "2100+0 21/0 [gap discarded]", "2900+1100 30/0 [gap]"},
 		{"stuck at 0 since August", during(-46, 8, stuckAt(0)), "2200+5600 23/0 [gap discarded]", "3000+0 30/0 []"},
 		{"stuck at 7 since August", during(-46, 8, stuckAt(7)), "2200+5600 23/0 [gap discarded]", "3000+0 30/0 []"},
+		{"ten times too high since August", during(-46, 63, func(total int64) int64 { return 10 * total }),
+			"31000+0 31/0 [implausible]", "30000+0 30/0 [implausible]"},
 		{"unused until October", func(day, _ int64) int64 { return max(day-8, 0) * 100 }, "2300+0 31/0 []", "3000+0 30/0 []"},
 	} {
 		f := newFixture(t)

@@ -164,7 +164,7 @@ func (s *SeriesSample) proposal() Proposal {
 	case IsMomentary(s.Unit):
 		p.Doubt = fmt.Sprintf("Readings in %s describe a momentary state, so they do not add up to a consumption.",
 			series.UnitSymbol(s.Unit))
-	case !isMetered(s.Unit) && !looksTotal:
+	case !metering.IsMetered(s.Unit) && !looksTotal:
 		p.Doubt = "The readings have no unit of volume or energy, and do not look like running totals."
 	case looksTotal && looksInterval:
 		p.Doubt = fmt.Sprintf("The readings look like running totals for %d of the devices, and like the consumption in "+
@@ -191,7 +191,7 @@ func (s *SeriesSample) proposal() Proposal {
 // rank is lower for a series that is more likely to measure consumption.
 func (p *Proposal) rank() int {
 	switch {
-	case isMetered(p.Unit):
+	case metering.IsMetered(p.Unit):
 		return 0
 	case p.Unit == NoUnit:
 		return 1

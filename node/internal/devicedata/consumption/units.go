@@ -14,17 +14,9 @@ func SameUnit(a, b string) bool {
 	return series.UnitSymbol(a) == series.UnitSymbol(b) || isLitre(a) && isLitre(b)
 }
 
-// meteredUnits lists the units of volume and energy in lower case.
-var meteredUnits = strings.Fields("l dl hl kl ml litre litres liter liters m³ nm3 sm3 dm3 gal kgal ft3 ccf " +
-	"wh kwh mwh gwh varh kvarh vah kvah j kj mj gj btu therm m^3 dm³ ft³ gallon gallons")
-
 // momentaryUnits lists, in lower case, the units of states that IsMomentary does not recognize by their form.
 var momentaryUnits = strings.Fields("c f k cel celsius far fahrenheit kelvin ℃ ℉ percent rh v mv kv volt volts a ma w mw kw " +
 	"watt watts va kva var kvar ohm ω hz khz mhz rpm pa hpa kpa mpa bar mbar psi lx lux lm ppm ppb ph ntu lat lon rad mph gpm lpm")
-
-func isMetered(unit string) bool {
-	return slices.Contains(meteredUnits, strings.ToLower(series.UnitSymbol(unit)))
-}
 
 // IsMomentary reports whether a unit describes a state or a rate, such as a temperature or a flow. Neither the sum of
 // such readings nor their difference is a consumption.
