@@ -83,6 +83,12 @@ func TestDiagnose(t *testing.T) {
 		"two down": {func(f *Facts) { stop(&f.Nodes[1]); stop(&f.Nodes[2]); f.Nodes[0].Status.Conditions[1].Ready = false }, []string{
 			"fault no_majority|3 of 3 shards and the system group have|nodes b and c are missing|unsafe-recover all --i-accept-data-loss",
 			"fault node_down|Nodes b and c are down", "unchecked not_asked|nodes b and c"}, ofDown},
+		"two that reject connections": {func(f *Facts) {
+			for i := 1; i <= 2; i++ {
+				stop(&f.Nodes[i])
+				f.Nodes[i].Finding = backend.Finding{Code: backend.FindingUnreachable, Sentence: "It rejects connections.", Cure: "Check it."}
+			}
+		}, []string{"fault no_majority|although nodes b and c are running|No data has been lost", "fault unreachable", "unchecked not_asked"}, ofDown},
 		"a lost shard of which the asking node has no copy": {func(f *Facts) {
 			*f = healthy("a", "b", "c", "d", "e")
 			stop(&f.Nodes[3])

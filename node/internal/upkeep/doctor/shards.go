@@ -42,6 +42,17 @@ func (c *shardCount) sentence(all int, predicate string) string {
 	return fmt.Sprintf("%d of %d shards %s", c.shards, all, predicate)
 }
 
+// areAllRunning reports whether the named nodes still gossip, and count as down only because they accept no connections.
+func (e *exam) areAllRunning(names []string) bool {
+	running := 0
+	for _, n := range e.Nodes {
+		if slices.Contains(names, n.Name) && n.Finding.Code == backend.FindingUnreachable {
+			running++
+		}
+	}
+	return running == len(slices.Compact(slices.Sorted(slices.Values(names))))
+}
+
 // checkShards reports shards that have lost their majority, have no leader, or have missing or lagging
 // replicas. It returns the summary to show if there are no findings, or "" if facts are missing.
 func (e *exam) checkShards() string {
@@ -81,7 +92,12 @@ func (e *exam) checkShards() string {
 			e.add(severity, code, c.sentence(all, predicate), cure, c.nodes...)
 		}
 	}
-	add(lost, fault, backend.FindingNoMajority, "have lost the majority of their replicas and serve no requests, because {nodes} {is} missing.", cureOfMajority)
+	if e.areAllRunning(lost.nodes) {
+		add(lost, fault, backend.FindingNoMajority, "have no majority that the queried node can reach, although {nodes} {is} running.",
+			"Check the clocks, the certificates and the network, and query another node with --api. No data has been lost.")
+	} else {
+		add(lost, fault, backend.FindingNoMajority, "have lost the majority of their replicas and serve no requests, because {nodes} {is} missing.", cureOfMajority)
+	}
 	add(leaderless, fault, "no_leader", "have no leader and serve no requests.",
 		"A leader election normally takes a few seconds. If this persists, check the network between the nodes. "+
 			"Run dormouse shards to list the shards.")
