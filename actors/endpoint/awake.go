@@ -206,8 +206,7 @@ func (e *Endpoint) unregister(now time.Time, step changelog.Step, why string, fx
 	e.rests().abandonAll(now)
 	e.gateway().ReachabilityChanged(now, fx)
 	e.gateway().VisitAll(now, fx, func(m *gatewaywork.Member) { endpointOf(m.Device()).rests().abandonAll(now) })
-	if e.at.Signposted {
-		fx.Signposts = append(fx.Signposts, Signpost{Sign: wire.AddressSign(e.at.Path.Peer), Clear: true})
+	if e.at.Signposted { // the signpost stays, because the device may still receive the requests of the address's earlier users
 		e.at.Signposted, e.at.Displaced = false, false
 	}
 }

@@ -1,6 +1,8 @@
 package app
 
 import (
+	"time"
+
 	"dormouse/actors/endpoint"
 	"dormouse/actors/shell"
 	"dormouse/codec/ids"
@@ -26,6 +28,14 @@ func (n guardedNode) Holder(sign wire.Sign) (ids.Endpoint, error) {
 		return 0, err
 	}
 	return ids.ParseEndpoint(value)
+}
+
+func (n guardedNode) Claim(sign wire.Sign, id ids.Endpoint, arrived time.Time) {
+	if shard := n.a.env.SignShard(sign); n.a.router != nil && !n.a.shell.Leads(shard) {
+		n.a.router.RemoteClaim(shard, sign, id, arrived, func(error) {})
+		return
+	}
+	_ = n.a.shell.ClaimSign(sign, id, arrived, func(error) {}) // if it is dropped, the device's next attempt causes it again
 }
 
 func (n guardedNode) Displace(id ids.Endpoint, ev *endpoint.AddressTaken) {

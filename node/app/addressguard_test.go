@@ -13,6 +13,8 @@ import (
 var addressTakeovers = map[string]struct {
 	tenants   []string // of the devices that register from the address, in this order
 	movesLast bool     // the last of them is then moved to the tenant buyer
+	leaves    bool     // the last of them then de-registers
+	isRefused bool     // they need a key, so their Registers are rejected
 	root      string   // the first device's alternate path
 	isHeld    bool
 }{
@@ -20,6 +22,9 @@ var addressTakeovers = map[string]struct {
 	"other":     {tenants: []string{buyer}, isHeld: true},
 	"third":     {tenants: []string{"management", buyer}, isHeld: true},
 	"moved":     {tenants: []string{"management"}, movesLast: true, isHeld: true},
+	"left":      {tenants: []string{"management", buyer}, leaves: true, isHeld: true},
+	"friend":    {tenants: []string{"management"}, leaves: true},
+	"refused":   {tenants: []string{buyer}, isRefused: true, isHeld: true},
 	"alternate": {tenants: []string{buyer}, root: "/lwm2m", isHeld: true},
 }
 
@@ -35,11 +40,25 @@ func checkAddressTakeovers(t *testing.T, n node, isGuarded bool) {
 			m.Payload = []byte("<" + c.root + `>;rt="oma.lwm2m",<` + c.root + "/3/0>")
 			d.Location = ask(t, d.Client, m).LocationPath()
 		}
+		var location string
 		for _, tenant := range c.tenants {
-			s.id = s.create(tenant, registrations, `{"endpointId":"`+name+tenant+`","securityMode":"NO_SEC"}`)
-			if code := ask(t, d.Client, d.Registration(name+tenant)).Code; code != coap.Created {
-				t.Fatalf("%s: the Register has the response %s", name, code)
+			security := `"NO_SEC"`
+			if c.isRefused {
+				security = `"PSK","lwm2mPskId":"` + name + `","lwm2mPskKey":"00112233445566778899aabbccddeeff"`
 			}
+			s.id = s.create(tenant, registrations, `{"endpointId":"`+name+tenant+`","securityMode":`+security+`}`)
+			response := ask(t, d.Client, d.Registration(name+tenant))
+			if location = response.LocationPath(); (response.Code != coap.Created) != c.isRefused {
+				t.Fatalf("%s: the Register has the response %s", name, response.Code)
+			}
+		}
+		if c.leaves {
+			if code := ask(t, d.Client, d.New(coap.Confirmable, coap.DELETE, location)).Code; code != coap.Deleted {
+				t.Fatalf("%s: the De-register has the response %s", name, code)
+			}
+		}
+		if isGuarded && c.tenants[0] == buyer && c.root == "" { // the previous user is told before it has a request
+			caller{t, n.api}.await(platform.DeviceAddress(id.String(), "rhythm"), string(platform.AddressTaken))
 		}
 		if c.movesLast {
 			s.move("management", buyer)

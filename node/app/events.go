@@ -45,6 +45,9 @@ func (a *App) notify(list []endpoint.Notice) {
 		if n.Refused != nil {
 			a.turned(n.Kind, n.Refused)
 		}
+		if r := n.Refused; r != nil && r.Known && r.Asked != "" {
+			a.addressGuard.Rejected(r.Path, a.env.Key.Endpoint(r.Name), r.Tenant)
+		}
 		if debug {
 			a.logger.Debug("endpoint", "event", n.Kind.String(), "name", n.Name, "detail", n.Detail)
 		}

@@ -20,7 +20,7 @@ import (
 const (
 	// maxChecks limits the checks in progress. Further requests are dropped, and their endpoints retransmit them.
 	maxChecks = 4096
-	// maxEarlyChecks is the number of checks in progress from which Guard.AddressChanged does nothing.
+	// maxEarlyChecks is the number of checks in progress from which a Guard starts only those for requests.
 	maxEarlyChecks = 64
 	// maxDelay is how long a request may wait for its check. By then its endpoint is about to retransmit it.
 	maxDelay = 2 * time.Second
@@ -33,13 +33,15 @@ type Node interface {
 	Holder(sign wire.Sign) (ids.Endpoint, error)
 	TenantOf(id ids.Endpoint) (tenant string, isKnown bool, err error)
 	Send(path wire.ReturnPath, datagram []byte)
+	// Claim lets a signpost name an endpoint, unless a later request has claimed it. It may drop the claim.
+	Claim(sign wire.Sign, id ids.Endpoint, arrived time.Time)
 	// Displace posts the event to an endpoint on any node. It may drop the event.
 	Displace(id ids.Endpoint, ev *endpoint.AddressTaken)
 }
 
 // Guard implements shell.AddressGuard.
 type Guard struct {
-	Node Node
+	Node Node // nil if the guard is switched off
 
 	running  sync.WaitGroup
 	mu       sync.Mutex
@@ -83,6 +85,25 @@ func (g *Guard) AddressChanged(sign wire.Sign, previous, holder ids.Endpoint, ar
 	g.start(maxEarlyChecks, func() {
 		if isForeign, _ := g.isForeign(previous, holder); isForeign { // after an error, the next request is checked
 			g.displace(previous, sign, arrived, nil)
+		}
+	})
+}
+
+// Rejected says that the server has rejected a request that named a known device. That device uses the address all
+// the same, so it takes the address from a device of another tenant.
+func (g *Guard) Rejected(path wire.ReturnPath, id ids.Endpoint, tenant string) {
+	if g.Node == nil || !path.Peer.IsValid() || path.Secure() || path.IsStream() || !g.Node.HasSeveralTenants() {
+		return
+	}
+	sign, arrived := wire.AddressSign(path.Peer), time.Now()
+	g.start(maxEarlyChecks, func() {
+		holder, err := g.Node.Holder(sign)
+		if err != nil || holder == 0 {
+			return
+		}
+		if other, isKnown, err := g.Node.TenantOf(holder); err == nil && isKnown && other != tenant {
+			g.Node.Claim(sign, id, arrived)
+			g.displace(holder, sign, arrived, nil)
 		}
 	})
 }
