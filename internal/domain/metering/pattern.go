@@ -212,7 +212,7 @@ func (m *Meter) usualOfOnlyDay(steps []step) float64 {
 	return math.Inf(1)
 }
 
-// m.allowedDays returns how many usual days a meter may count in the given time.
+// allowedDays returns how many usual days a meter may count in the given time.
 func (m *Meter) allowedDays(length int64) float64 {
 	days := float64(length) / dayMillis
 	switch {
