@@ -72,7 +72,7 @@ type BulkRequest struct {
 // the server sets, which are accepted because clients send back what they have read.
 var bulkMembers = []string{
 	"groupId", "failedParentId", "filter", "deviceIds", "startDate", "creationRamp", "operationPrototype", "note",
-	"id", "self", "status", "generalStatus", "progress", "creationTime", "creator", "replacesId", "details",
+	"id", "self", "status", "generalStatus", "progress", "creationTime", "creator", "replacesId", "details", "warnings",
 }
 
 // ParseBulkRequest parses the body of a POST or PUT request for a bulk operation. The error for an
@@ -122,6 +122,8 @@ func (b *BulkRequest) Complete() error {
 			"deviceIds or filter (use the filter %q for all devices)", ErrShape, AllDevices)
 	case b.Prototype == nil && s.FailedParent == 0:
 		return fmt.Errorf("%w: operationPrototype is missing", ErrShape)
+	case s.Filter != "" && PrototypeNamesDevice(b.Prototype):
+		return fmt.Errorf("%w: operationPrototype must not have a deviceId, because the filter selects the devices", ErrShape)
 	}
 	return nil
 }
@@ -135,6 +137,9 @@ func (r *reader) bulkSelection() (s BulkSelection) {
 	if raw := r.fragments.Get("deviceIds"); raw != nil && (json.Unmarshal(raw, &list) != nil || len(list) > MaxBulkDevices) {
 		r.fault(fmt.Errorf("%w: deviceIds must be a list of at most %d IDs; use a filter or a group to select more devices", ErrShape, MaxBulkDevices))
 		return s
+	}
+	if list != nil && len(list) == 0 && (s.Filter != "" || s.Group != 0 || s.FailedParent != 0) {
+		r.fault(fmt.Errorf("%w: an empty list in deviceIds selects no device; omit it to select the devices in another way", ErrShape))
 	}
 	for _, raw := range list {
 		s.Devices = append(s.Devices, ids.Object(r.id("deviceIds", raw, 64)))
@@ -182,6 +187,12 @@ func ParsePrototype(raw json.RawMessage) (NewOperation, error) {
 	return n, err
 }
 
+// PrototypeNamesDevice reports whether an operation prototype has a deviceId that is neither null nor empty.
+func PrototypeNamesDevice(raw json.RawMessage) bool {
+	f, _ := ParseFragments(raw) // an invalid prototype has no fields
+	return !slices.Contains([]string{"", "null", `""`}, string(f.Get("deviceId")))
+}
+
 // BulkOperation is the API representation of a bulk operation, which creates the same operation for
 // many devices.
 type BulkOperation struct {
@@ -201,6 +212,8 @@ type BulkOperation struct {
 	Created       Timestamp       `json:"creationTime"`
 	Creator       string          `json:"creator,omitempty"`
 	Details       BulkDetails     `json:"details"`
+	// Warnings describes the parts of the selection that have no effect. Only the response to the creation has them.
+	Warnings []string `json:"warnings,omitempty"`
 }
 
 // Summary returns a one-line description of the operation that the bulk operation sends to its devices.

@@ -112,7 +112,7 @@ func (a alarmRules) create(w http.ResponseWriter, r *http.Request) (answer, erro
 		return answer{}, err
 	}
 	rule, err := a.of(r).Create(r.Context(), callerOf(r), members)
-	created, err := jsonAnswer("", rule, err)
+	created, err := a.saved(r, rule, err)
 	created.status, created.location = http.StatusCreated, baseOf(r)+alarmrules.PathOf(rule.Name)
 	return created, err
 }
@@ -123,6 +123,14 @@ func (a alarmRules) replace(w http.ResponseWriter, r *http.Request) (answer, err
 		return answer{}, err
 	}
 	rule, err := a.of(r).Replace(r.Context(), callerOf(r), r.PathValue("alarmRule"), members)
+	return a.saved(r, rule, err)
+}
+
+// saved returns the response for a rule that has been stored, unless err is set.
+func (a alarmRules) saved(r *http.Request, rule alarmrules.Rule, err error) (answer, error) {
+	if err == nil {
+		rule.Status.Warnings = append(rule.Status.Warnings, a.site.warnOfExclusions(r, rule.Filter)...)
+	}
 	return jsonAnswer("", rule, err)
 }
 
@@ -138,6 +146,10 @@ func (a alarmRules) preview(w http.ResponseWriter, r *http.Request) (answer, err
 		return answer{}, err
 	}
 	preview, err := a.of(r).Preview(r.Context(), members, from, to)
+	if err == nil {
+		filter, _ := members.Text("filter") // Preview has validated the field
+		preview.Warnings = append(preview.Warnings, a.site.warnOfExclusions(r, filter)...)
+	}
 	return jsonAnswer("", preview, err)
 }
 

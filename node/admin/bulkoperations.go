@@ -30,12 +30,13 @@ func BulkOperationRoutes(of func(tenant string) backend.BulkOperations) RouteSet
 }
 
 // routes declares the API routes for bulk operations.
-func (b bulkOperations) routes(*site) []route {
+func (b bulkOperations) routes(s *site) []route {
+	create := func(w http.ResponseWriter, r *http.Request) (answer, error) { return b.create(s, w, r) }
 	return inArea("devicecontrol", []route{
 		{id: "listBulkOperations", method: "GET", path: platform.BulkOperationsPath, serve: need(access.OperationRead, b.list), scope: denied,
 			summary: "List bulk operations", query: pagingParams + "dateFrom dateTo revert", answer: pageSchema("bulkOperations", bulkOperationSchema),
 			parameters: bulkParameters},
-		{id: "createBulkOperation", method: "POST", path: platform.BulkOperationsPath, serve: need(access.InventoryRead|access.OperationCreate, b.create), scope: denied,
+		{id: "createBulkOperation", method: "POST", path: platform.BulkOperationsPath, serve: need(access.InventoryRead|access.OperationCreate, create), scope: denied,
 			summary: "Create a bulk operation: one operation for each device in a group, a search result or a list", body: bulkRequestSchema,
 			example: `{"filter":"state:late","creationRamp":0.5,"operationPrototype":{"c8y_Command":{"text":"read /3/0/9"}}}`, status: http.StatusCreated,
 			answer: bulkOperationSchema, audit: "bulkOperation.created"},
@@ -47,8 +48,8 @@ func (b bulkOperations) routes(*site) []route {
 		{id: "cancelBulkOperation", method: "DELETE", path: platform.BulkOperationsPath + "/{bulk}", serve: need(access.OperationCreate, withInput(bulkOperationID, b.cancel)), scope: denied,
 			summary: "Cancel a bulk operation, and its operations that are PENDING", audit: "bulkOperation.cancelled", before: withInput(bulkOperationID, b.get)},
 		{id: "listBulkOperationDevices", method: "GET", path: platform.BulkOperationsPath + "/{bulk}/devices", serve: need(access.OperationRead, withInput(bulkOperationID, b.devices)), scope: denied,
-			summary: "List the devices of a bulk operation with their results; paged by cursor only, without totals", query: pagingParams,
-			parameters: statusParameter(bulkDeviceStatuses), answer: pageSchema("devices", bulkDeviceSchema)},
+			summary: "List the devices of a bulk operation with their results; paged by cursor only, without totals", query: cursorParams,
+			parameters: slices.Concat(statusParameter(bulkDeviceStatuses), cursorOnlyParameters), answer: pageSchema("devices", bulkDeviceSchema)},
 	})
 }
 
@@ -74,6 +75,7 @@ var (
 	bulkOperationSchema = schemaOf[platform.BulkOperation]("BulkOperation", notes{
 		"filter":       "A search filter that selects the devices, or * for all devices.",
 		"creationRamp": "The delay between the creation of two consecutive operations, in seconds.",
+		"warnings":     warningsNote,
 	}).enum("status", "ACTIVE IN_PROGRESS COMPLETED DELETED").
 		enum("generalStatus", "SCHEDULED EXECUTING EXECUTING_WITH_ERROR SUCCESSFUL FAILED CANCELED")
 	bulkDeviceSchema = schemaOf[platform.BulkDevice]("BulkDevice", nil).enum("status", bulkDeviceStatuses)
@@ -119,7 +121,7 @@ func (b bulkOperations) list(_ http.ResponseWriter, r *http.Request) (answer, er
 
 // create handles a request to start a bulk operation. Repeating a request with the same Idempotency-Key
 // header does not start a second bulk operation.
-func (b bulkOperations) create(w http.ResponseWriter, r *http.Request) (answer, error) {
+func (b bulkOperations) create(s *site, w http.ResponseWriter, r *http.Request) (answer, error) {
 	body, err := readBody(w, r)
 	if err != nil {
 		return answer{}, err
@@ -135,7 +137,15 @@ func (b bulkOperations) create(w http.ResponseWriter, r *http.Request) (answer, 
 	if err != nil {
 		return answer{}, err
 	}
+	warnings, err := s.checkExclusions(r, wanted.Selection.Filter)
+	if err != nil {
+		return answer{}, err
+	}
+	if platform.PrototypeNamesDevice(wanted.Prototype) {
+		warnings = append(warnings, "The deviceId in operationPrototype is ignored. All selected devices get the operation.")
+	}
 	made, err := b.of(r).Create(r.Context(), wanted, callerOf(r).Actor(), key)
+	made.Warnings = warnings
 	a, err := itemOf(r, mediaBulkOperation, &made, appendBulkOperation, err)
 	a.status, a.location = http.StatusCreated, made.Self
 	return a, err

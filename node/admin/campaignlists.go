@@ -32,6 +32,16 @@ var (
 	}
 )
 
+// A list that is paged by cursor only declares cursorParams and cursorOnlyParameters instead of pagingParams.
+const cursorParams = "pageSize cursor "
+
+var cursorOnlyParameters = []parameter{
+	{name: "currentPage", schema: tree{"type": "integer", "minimum": 1, "default": 1},
+		description: "The page number to show in the response. It does not select a page, so a number above 1 requires the cursor from the next link."},
+	{name: "withTotalPages", schema: tree{"type": "boolean", "const": false}, description: "This list has no totals."},
+	{name: "withTotalElements", schema: tree{"type": "boolean", "const": false}, description: "This list has no totals."},
+}
+
 func stateParameter(names []string) parameter {
 	return parameter{name: "state", schema: tree{"type": "array", "items": tree{"type": "string", "enum": names}},
 		description: "One or more states to filter by. Separate them with commas, or repeat the parameter."}

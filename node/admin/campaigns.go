@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"io"
 	"net/http"
+	"slices"
 	"strconv"
 	"unicode/utf8"
 
@@ -66,7 +67,7 @@ func (h campaignHandlers) routes() []route {
 		{id: "deleteCampaign", method: "DELETE", path: one, serve: need(access.OperationCreate, withInput(h.current, h.remove)), scope: denied,
 			summary: "Delete a draft campaign, or a campaign that has ended"},
 
-		action("start", h.actionHandler("campaign.started", withoutReason(campaign.Service.Start)), false, "Start a draft campaign: select its devices and open the canary wave"),
+		action("start", h.start, false, "Start a draft campaign: select its devices and open the canary wave"),
 		action("pause", h.actionHandler("campaign.paused", campaign.Service.Pause), true, "Pause a campaign; after 10 seconds, no more devices are told to install"),
 		{id: "resumeCampaign", method: "POST", path: one + "/resume", serve: need(access.OperationCreate, withInput(campaignID, h.resume)), scope: denied, quotaFree: true,
 			optionalBody: true,
@@ -83,7 +84,7 @@ func (h campaignHandlers) routes() []route {
 		{id: "listCampaignDevices", method: "GET", path: one + "/devices", serve: needRaw(access.OperationRead, h.site.selfAnswering("campaigns", h.listDevices)), scope: denied,
 			summary: "List the devices of a campaign, paged by cursor; with Accept: text/csv " +
 				"or the parameter format, export all devices as a table", limit: noTimeout,
-			query: pagingParams, parameters: append(formatParameter("Return all devices as a table instead of JSON.", "csv"), campaignDeviceParameters...),
+			query: cursorParams, parameters: slices.Concat(formatParameter("Return all devices as a table instead of JSON.", "csv"), campaignDeviceParameters, cursorOnlyParameters),
 			answer: pageSchema("devices", campaignDeviceSchema), text: mediaCSV},
 	})
 }
@@ -138,10 +139,13 @@ func auditedPlan(c *campaign.Campaign) json.RawMessage {
 // values. Filters on last known values require the same permission.
 func checkPlan(r *http.Request, p *campaign.Plan) error {
 	if p.Profile == nil {
-		return checkFilterPermission(r, append(p.Filters(nil), p.Targets.Filter)...)
+		return checkFilterPermission(r, filtersOf(p)...)
 	}
 	return callerOf(r).Must(access.DataRead)
 }
+
+// filtersOf returns all search filters of a campaign's plan.
+func filtersOf(p *campaign.Plan) []string { return append(p.Filters(nil), p.Targets.Filter) }
 
 // readPlan parses the campaign plan in the request body and checks the caller's permissions for it. It
 // also returns the raw body.
@@ -183,7 +187,12 @@ func (h campaignHandlers) preview(w http.ResponseWriter, r *http.Request) (answe
 			return answer{}, backend.Refuse(backend.ErrBadRequest, "draft: %.40q is not the ID of a campaign.", text)
 		}
 	}
+	warnings, err := h.site.checkExclusions(r, filtersOf(&plan)...)
+	if err != nil && draft == 0 { // a stored draft can be started, so it must have a preview
+		return answer{}, err
+	}
 	preview, err := h.of(r).Preview(r.Context(), plan, draft)
+	preview.Warnings = slices.Insert(preview.Warnings, 0, warnings...)
 	return jsonAnswer("campaignpreview", preview, err)
 }
 
@@ -196,10 +205,15 @@ func (h campaignHandlers) create(w http.ResponseWriter, r *http.Request) (answer
 	if err != nil {
 		return answer{}, err
 	}
+	warnings, err := h.site.checkExclusions(r, filtersOf(&plan)...)
+	if err != nil {
+		return answer{}, err
+	}
 	made, err := h.of(r).Create(r.Context(), callerOf(r), plan, key)
 	if err != nil {
 		return answer{}, err
 	}
+	made.Warnings = warnings
 	return h.created(r, &made), nil
 }
 
@@ -243,9 +257,10 @@ func (h campaignHandlers) update(w http.ResponseWriter, r *http.Request) (answer
 	if err != nil {
 		return answer{}, err
 	}
+	var warnings []string
 	was, err := h.current(r)
 	if err == nil && was.State == campaign.Draft {
-		err = checkDraftChange(r, &was.Plan, body)
+		warnings, err = h.checkDraftChange(r, &was.Plan, body)
 	}
 	if err != nil {
 		return answer{}, err
@@ -254,6 +269,7 @@ func (h campaignHandlers) update(w http.ResponseWriter, r *http.Request) (answer
 	if err != nil {
 		return answer{}, err
 	}
+	now.Warnings = warnings
 	change := access.Record{Activity: "campaign.changed"}
 	change.Before, change.After = changedMembers(auditedPlan(&was), auditedPlan(&now))
 	return h.audited(r, &now, change), nil
@@ -261,16 +277,19 @@ func (h campaignHandlers) update(w http.ResponseWriter, r *http.Request) (answer
 
 // checkDraftChange checks the caller's permissions for editing a draft campaign. It applies the change in
 // body to the current plan, and requires the same permissions as for creating a draft with the resulting
-// plan.
-func checkDraftChange(r *http.Request, was *campaign.Plan, body []byte) error {
+// plan. If the plan's filters change, it also checks their exclusions.
+func (h campaignHandlers) checkDraftChange(r *http.Request, was *campaign.Plan, body []byte) (warnings []string, err error) {
 	if err := callerOf(r).Must(deviceSelectionPermissions); err != nil {
-		return err
+		return nil, err
 	}
 	wanted, err := was.Changed(body, false)
-	if err != nil {
-		return err
+	if err == nil {
+		err = checkPlan(r, &wanted)
 	}
-	return checkPlan(r, &wanted)
+	if err != nil || slices.Equal(filtersOf(was), filtersOf(&wanted)) {
+		return nil, err
+	}
+	return h.site.checkExclusions(r, filtersOf(&wanted)...)
 }
 
 func (h campaignHandlers) remove(_ http.ResponseWriter, r *http.Request, c campaign.Campaign) (answer, error) {
@@ -339,6 +358,18 @@ func (h campaignHandlers) actionHandler(activity string, do campaignAction) hand
 	})
 }
 
+// start starts a draft, and warns about the exclusions in its plan that spare no device at that moment.
+func (h campaignHandlers) start(w http.ResponseWriter, r *http.Request) (answer, error) {
+	startAndWarn := func(s campaign.Service, ctx context.Context, by *access.Principal, id int64, _ string) (campaign.Campaign, error) {
+		c, err := s.Start(ctx, by, id)
+		if err == nil {
+			c.Warnings = h.site.warnOfExclusions(r, filtersOf(&c.Plan)...)
+		}
+		return c, err
+	}
+	return h.actionHandler("campaign.started", startAndWarn)(w, r)
+}
+
 // resume continues a paused campaign. After a restore from a backup, the request must say explicitly that
 // devices may run an operation with a side effect again.
 func (h campaignHandlers) resume(w http.ResponseWriter, r *http.Request, id int64) (answer, error) {
@@ -389,9 +420,14 @@ func (h campaignHandlers) exclude(w http.ResponseWriter, r *http.Request, id int
 	if err != nil {
 		return answer{}, err
 	}
+	warnings, err := h.site.checkSpared(r, e.Filter)
+	if err != nil {
+		return answer{}, err
+	}
 	c, err := h.of(r).Exclude(r.Context(), callerOf(r), id, e)
 	if err != nil {
 		return answer{}, err
 	}
+	c.Warnings = warnings
 	return h.audited(r, &c, access.Record{Activity: "campaign.narrowed", After: auditedAction{Name: c.Name, Filter: e.Filter, Devices: len(e.Devices)}}), nil
 }

@@ -42,6 +42,7 @@ var (
 		"waitsForPerson":     "True if the next wave opens only when an operator approves it with POST …/next.",
 		"selecting":          "True while the campaign is still selecting its devices, so the counts may still grow.",
 		"blockingInstalls":   "The number of devices with an unconfirmed installation. Present only while that number is at its limit.",
+		"warnings":           warningsNote,
 		"held":               "The reason why some devices of a running campaign cannot start yet.",
 		"progress.soakUntil": "The end of the wave's soak time. Present only while the next wave is waiting for that time.",
 		"forecast":           "The estimated schedule of the campaign. Omitted in lists.",

@@ -46,9 +46,19 @@ func (s *site) cancelOperations(w http.ResponseWriter, r *http.Request) (answer,
 	case len(search.Words) < 2: // the only term is the one added above
 		return answer{}, backend.Refuse(backend.ErrUnprocessable, "No operations were cancelled: the field \"q\" must contain a search filter, as in %s.", cancelExample)
 	}
+	warnings, err := s.checkExclusions(r, wanted.Q)
+	if err != nil {
+		return answer{}, err
+	}
 	c := &canceller{fleet: s.in(r), before: wanted.Before, deadline: time.Now().Add(cancelTime)}
 	more, err := c.run(r.Context(), search.Unsorted())
-	return jsonAnswer("", backend.Cancelled{Count: c.count.Load(), More: more}, err)
+	return jsonAnswer("", cancelResponse{backend.Cancelled{Count: c.count.Load(), More: more}, warnings}, err)
+}
+
+// cancelResponse adds warnings to backend.Cancelled, which must remain a comparable type.
+type cancelResponse struct {
+	backend.Cancelled
+	Warnings []string `json:"warnings,omitempty"`
 }
 
 // canceller holds the state of one request that cancels the pending operations of many devices.

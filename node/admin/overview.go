@@ -60,7 +60,7 @@ var (
 	}).member("problems", problemSchema)
 	alarmGroupsSchema = schemaOf[backend.AlarmGroups]("AlarmGroups", notes{"groups.active": "The number of alarms in the group that are not acknowledged."})
 	sweepSchema       = schemaOf[backend.Sweep]("Sweep", notes{"starvedAfter": "The number of seconds after which an unchanged EXECUTING operation counts as stuck. 0 means never."}).require("enabled")
-	cancelledSchema   = schemaOf[backend.Cancelled]("Cancelled", nil)
+	cancelledSchema   = schemaOf[cancelResponse]("Cancelled", notes{"warnings": warningsNote})
 	problemSchema     = schemaOf[backend.Problem]("Problem", notes{
 		"kind":   "The kind of problem. unlisted means that the devices were rejected and have never been registered.",
 		"cause":  "The cause of the rejection, if the devices were rejected.",

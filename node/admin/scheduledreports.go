@@ -13,7 +13,10 @@ import (
 )
 
 // scheduledReportHandlers holds the HTTP handlers of the routes for reports that are sent by email.
-type scheduledReportHandlers struct{ service *reports.Service }
+type scheduledReportHandlers struct {
+	site    *site
+	service *reports.Service
+}
 
 const (
 	scheduledReportExample = `{"name":"north","type":"alarms","query":"severity=CRITICAL,MAJOR","every":"month",` +
@@ -25,9 +28,9 @@ const (
 // routes require the TenantAdmin permission. The service's store writes the audit entries for changed definitions.
 func ScheduledReportRoutes(service *reports.Service) RouteSet {
 	const one = reports.Path + "/{report}"
-	h := scheduledReportHandlers{service}
 	admin := func(do handler) guarded { return need(access.TenantAdmin, do) }
-	return RouteSet{func(*site) []route {
+	return RouteSet{func(s *site) []route {
+		h := scheduledReportHandlers{s, service}
 		return inArea("reports", []route{
 			{id: "listReports", method: "GET", path: reports.Path, serve: admin(withInput(pagingOf, h.list)), scope: denied,
 				summary: "List the reports that are sent by email, with the state of their delivery",
@@ -63,6 +66,7 @@ var (
 	}))
 	scheduledReportSchema = withReportEnums(schemaOf[reports.Report]("Report", notes{
 		"lastPeriod": "The latest period that was sent on schedule, such as 2026-10 or 2026-10-25.",
+		"warnings":   warningsNote,
 		"lastError":  "What went wrong in the latest scheduled attempt. Omitted if that attempt succeeded.",
 		"nextTime":   "When nextPeriod is sent or tried again. A time in the past means as soon as possible.",
 	})).enum("state", "scheduled sending failing paused suspended")
@@ -94,6 +98,9 @@ func (h scheduledReportHandlers) create(w http.ResponseWriter, r *http.Request) 
 		return answer{}, err
 	}
 	made, err := h.service.Create(r.Context(), callerOf(r), c)
+	if err == nil {
+		made.Warnings = h.site.warnOfExclusions(r, c.Filter())
+	}
 	a, err := jsonAnswer("", made, err)
 	a.status, a.location = http.StatusCreated, baseOf(r)+reports.Path+"/"+url.PathEscape(c.Name)
 	return a, err
@@ -110,6 +117,9 @@ func (h scheduledReportHandlers) update(w http.ResponseWriter, r *http.Request) 
 		return answer{}, err
 	}
 	changed, err := h.service.Update(r.Context(), callerOf(r), r.PathValue("report"), c)
+	if err == nil {
+		changed.Warnings = h.site.warnOfExclusions(r, c.Filter())
+	}
 	return jsonAnswer("", changed, err)
 }
 

@@ -37,7 +37,7 @@ var (
 		description: "Includes the attributes of each device, such as its address."}
 	strictParameter = parameter{name: "strict", schema: tree{"type": "boolean"},
 		description: "Rejects a search filter that has an invalid term or names a group that does not exist, as a bulk " +
-			"operation does. Use it if you are going to change the devices that are found."}
+			"operation does, and checks its exclusions. Use it if you are going to change the devices that are found."}
 	foundDevicesSchema = schemaOf[backend.Found]("FoundDevices", notes{
 		"":              "A page of devices that match a search filter. Fields with unknown values are omitted.",
 		"devices.since": "The time at which the device entered its current state. For a late device, this is when it should have checked in.",
@@ -55,6 +55,7 @@ var (
 		"devices.values": "The last known values, keyed by path, of the resources in the parameter values and in the sort: " +
 			"term. String and opaque values are truncated after 256 bytes. A multiple-instance resource has up " +
 			"to 16 instances instead of value, and is sorted by the lowest of them.",
+		"warnings":  "The exclusions that match no device. Included only with strict, on the first page, if count.exact is true.",
 		"resources": "The names of the resources in devices.values.",
 		"cursor": "The cursor for the next page. Omitted on the last page. A page with " +
 			"fewer devices than requested is not necessarily the last.",
@@ -97,6 +98,9 @@ func (s *site) findDevices(_ http.ResponseWriter, r *http.Request) (answer, erro
 		return answer{}, backend.Refuse(backend.ErrForbidden, "Showing or sorting by the resource values of devices requires the permission %s.", access.DataRead)
 	}
 	found, err := s.in(r).Find(r.Context(), search, page)
+	if err == nil && search.Purpose == words.ToAct && page.Cursor == "" && found.None() {
+		found.Warnings, err = s.checkExclusions(r, q.text("q"))
+	}
 	a, err := jsonAnswer(mediaFound, found, err)
 	if n := len(found.Devices); n > 1 && len(a.body) > maxPageBytes {
 		largest := 0

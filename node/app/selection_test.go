@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"dormouse/codec/platform"
+	"dormouse/node/app/apptest"
 	"dormouse/node/backend"
 	"dormouse/node/cli"
 	"dormouse/node/internal/campaigns/campaign"
@@ -59,6 +60,66 @@ func TestSelectionsNeverWiden(t *testing.T) {
 	expect(http.StatusNoContent, "DELETE", harbour, "")
 }
 
+// wantAnswer requires a response with the given status that contains a text.
+func (d *districts) wantAnswer(status int, method, path, body, text string) {
+	d.t.Helper()
+	if got, err := d.api.Expect(status, method, path, body, "Accept", "application/json"); err != nil || !strings.Contains(string(got.Body), text) {
+		d.t.Errorf("%s %s %s: %v, %s; want %s", method, path, body, err, got.Body, text)
+	}
+}
+
+func TestSelectionsWithoutEffectAreReported(t *testing.T) {
+	t.Parallel()
+	d := newDistricts(t)
+	const (
+		rejected = http.StatusUnprocessableEntity
+		warning  = "hw:M20O” currently excludes no device."
+		read     = `"operationPrototype":{"c8y_Command":{"text":"read /3/0/0"}}`
+		bulk     = `{"filter":%q,` + read + `}`
+		plan     = `{"targets":{"filter":%q},` + read + `}`
+		rule     = `{"name":"warm","filter":"-hw:M20O","path":"/3303/*/5700","observe":false,"levels":[{"severity":"MAJOR","above":15}]}`
+	)
+	d.await(platform.DevicesPath+"?q=group:Harbour", `"total":1`)
+	draft := campaign.Path + "/" + d.post(campaign.Path, plan, "*")
+	for _, r := range []struct {
+		status             int
+		method, path, body string
+	}{
+		{http.StatusCreated, "POST", platform.BulkOperationsPath, bulk},
+		{http.StatusCreated, "POST", campaign.Path, plan},
+		{http.StatusOK, "POST", campaign.Path + "/preview", plan},
+		{http.StatusOK, "PUT", draft, `{"requires":%q}`},
+		{http.StatusOK, "POST", backend.CancelOperationsPath, `{"q":%q}`},
+	} {
+		for _, filter := range []string{"-attr.usage:care", "-North/Harbour", `-"group:Harbour"`} {
+			d.wantAnswer(rejected, r.method, r.path, fmt.Sprintf(r.body, filter), "excludes no device")
+		}
+		d.wantAnswer(r.status, r.method, r.path, fmt.Sprintf(r.body, "-hw:M20O"), warning)
+	}
+	d.wantAnswer(rejected, "GET", platform.DevicesPath+"?strict=true&q=-Harbour", "", "group:Harbour")
+	d.wantAnswer(http.StatusOK, "GET", platform.DevicesPath+"?strict=true&q=-hw:M20O", "", warning)
+	d.wantAnswer(rejected, "POST", draft+"/exclude", `{"filter":"Harbour"}`, "group:Harbour")
+	d.wantAnswer(http.StatusOK, "POST", alarmrules.PreviewPath, rule, warning)
+	d.wantAnswer(http.StatusCreated, "POST", alarmrules.Path, rule, warning)
+	f := newFormFiller(t, d.node, "admin", apptest.AdminPassword)
+	f.open("/ui/bulk/new?q=-hw:M20O", warning)
+	f.open("/ui/bulk/change?kind=delete&q=-hw:M20O", warning)
+	f.open("/ui/devices/keep?q=-hw:M20O&value/3/0/15=UTC&preview", warning)
+	f.open("/ui/firmware/campaigns/1/start", warning)
+	f.post("/ui/firmware/campaigns/1/exclude", "do=exclude&filter=hw:X", "The exclusion was added, but check its filter.")
+	d.command(cli.Done, "campaigns exclude 1 --filter hw:M20O", warning)
+	d.command(cli.Done, "campaigns start 1", warning)
+	d.command(cli.Done, "bulk run --filter=-hw:M20O read /3/0/0", warning)
+
+	forOneDevice := strings.NewReplacer(`"c8y_Command"`, `"deviceId":"7","c8y_Command"`)
+	for path, body := range map[string]string{platform.BulkOperationsPath: bulk, campaign.Path: plan} {
+		d.wantAnswer(rejected, "POST", path, strings.Replace(body, "%q", `"*","deviceIds":[]`, 1), "selects no device")
+		d.wantAnswer(http.StatusCreated, "POST", path, strings.Replace(body, "%q", `"*","deviceIds":null`, 1), `"filter":"*"`)
+		d.wantAnswer(rejected, "POST", path, forOneDevice.Replace(fmt.Sprintf(body, "*")), "must not have a deviceId")
+	}
+	d.wantAnswer(http.StatusCreated, "POST", platform.BulkOperationsPath, forOneDevice.Replace(`{"groupId":"`+d.north+`",`+read+`}`), "is ignored")
+}
+
 func TestNamesAndPathsAreLimitedOnEveryWayIn(t *testing.T) {
 	t.Parallel()
 	d := newDistricts(t)
@@ -70,4 +131,16 @@ func TestNamesAndPathsAreLimitedOnEveryWayIn(t *testing.T) {
 	check(t, err)
 	d.command(cli.Failed, "groups move North Deep", "more than 16 names")
 	d.command(cli.Done, "groups move South Deep", "")
+
+	children := func(id string) string { return platform.ObjectsPath + "/" + id + "/childAssets" }
+	const group = `{"name":"g","c8y_IsDeviceGroup":{}}`
+	asset := d.post(platform.ObjectsPath, `{"name":"asset"}`)
+	d.do("POST", children(d.south), `{"managedObject":{"id":"`+asset+`"}}`)
+	for _, r := range [][3]string{
+		{"POST", children(deep), `{"managedObject":{"id":"` + d.north + `"}}`},
+		{"POST", children(d.south), group},
+		{"PUT", platform.ObjectsPath + "/" + asset, group},
+	} {
+		d.wantAnswer(http.StatusUnprocessableEntity, r[0], r[1], r[2], "more than 16 names")
+	}
 }

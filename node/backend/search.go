@@ -31,6 +31,7 @@ type Found struct {
 	Gaps
 
 	Resources []Resource `json:"resources,omitempty"` // describes the resources in FoundDevice.Values
+	Warnings  []string   `json:"warnings,omitempty"`  // names the exclusions of a strict search that match no device
 }
 
 // FoundCount is the number of devices that match a search, across all pages.

@@ -159,6 +159,7 @@ func (b *bulkCommand) create() error {
 		return err
 	}
 	fmt.Fprintln(b.Out, made.ID)
+	b.printWarnings(made.Warnings)
 	switch {
 	case made.Details.Selecting && b.wait == 0:
 		return b.say("The server is still looking up the devices. To see the progress, run: dormouse bulk show %d", made.ID)

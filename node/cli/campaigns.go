@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
+	"slices"
 	"strconv"
 	"time"
 
@@ -25,6 +26,8 @@ type campaignsCommand struct {
 	filter                   string // the --filter flag of the exclude subcommand
 	wait, rerun              bool
 	waitLimit                time.Duration // 0 means no limit
+
+	warned []string // the warnings that were printed last
 }
 
 func init() { register(declareCampaigns) }
@@ -128,13 +131,17 @@ type receivedCampaign struct {
 	raw json.RawMessage
 }
 
-// call sends an API request and decodes the response as a campaign.
+// call sends an API request and decodes the response as a campaign. It prints the response's warnings.
 func (c *campaignsCommand) call(method, path string, body any) (got receivedCampaign, err error) {
 	if err = c.ask(method, path, body, &got.raw); err != nil {
 		return got, err
 	}
 	if err := json.Unmarshal(got.raw, &got.Campaign); err != nil {
 		return got, fmt.Errorf("cannot read the server's response: %w", err)
+	}
+	if !slices.Equal(got.Warnings, c.warned) { // with --start, two responses have the same warnings
+		c.printWarnings(got.Warnings)
+		c.warned = got.Warnings
 	}
 	return got, nil
 }

@@ -34,3 +34,10 @@ func (inv *invocation) warnOfHazards(text string, forMany bool) {
 		time.Sleep(hazardDelay)
 	}
 }
+
+// printWarnings prints the warnings of an API response to standard error.
+func (inv *invocation) printWarnings(warnings []string) {
+	for _, warning := range warnings {
+		_ = inv.say("dormouse: warning: %s", printable(warning))
+	}
+}

@@ -103,6 +103,7 @@ func (r *reportsCommand) add() error {
 	if err := r.api.client().Do(context.Background(), http.MethodPost, reports.Path, c, &made); err != nil {
 		return r.api.explain(err)
 	}
+	r.printWarnings(made.Warnings)
 	return r.say("The report %s is added. Its first email is sent now, for %s.", shown(r.name()), printable(made.NextPeriod))
 }
 
@@ -116,9 +117,11 @@ func (r *reportsCommand) change() error {
 
 // update sends a change, and prints a confirmation that ends with the argument outcome.
 func (r *reportsCommand) update(c reports.Change, outcome string) error {
-	if err := r.api.client().Do(context.Background(), http.MethodPut, r.path(), c, nil); err != nil {
+	var changed reports.Report
+	if err := r.api.client().Do(context.Background(), http.MethodPut, r.path(), c, &changed); err != nil {
 		return r.api.explain(err)
 	}
+	r.printWarnings(changed.Warnings)
 	return r.say("The report %s is %s.", shown(r.name()), outcome)
 }
 

@@ -57,7 +57,7 @@ func (f *Fleet) changeGroup(ctx context.Context, a *groupArgs) (platform.Managed
 	case !m.Has(isGroup):
 		var x *groupIndex
 		if x, err = f.loadGroupIndex(ctx); err == nil {
-			err = cmp.Or(checkGroupName(name), x.checkRoom(1))
+			err = cmp.Or(checkGroupName(name), x.checkRoom(1), f.checkDepthAsGroup(x, a.ID))
 		}
 	case name != m.Name:
 		if err = checkGroupName(name); err == nil && f.rewriteFilters != nil {
@@ -97,7 +97,8 @@ func (f *Fleet) checkGroupRemoval(ctx context.Context, id ids.Object, cascades b
 }
 
 // changeParent calls commit, which adds a child to a parent if joins is true, and otherwise takes the child out of
-// that parent. If the child is a group, changeParent updates the stored filters first, and the index afterwards.
+// that parent. If the child is a group, changeParent first checks its depth and updates the stored filters, and
+// updates the index afterwards.
 func (f *Fleet) changeParent(ctx context.Context, parent ids.Object, r platform.Relation, child ids.Object, joins bool, commit func() error) error {
 	if r != platform.ChildAssets {
 		return commit()
@@ -107,6 +108,11 @@ func (f *Fleet) changeParent(ctx context.Context, parent ids.Object, r platform.
 		return err
 	case !found:
 		return commit()
+	}
+	if joins {
+		if _, err := checkGroupDepth(ctx, f, depthArgs{f.coordinator(), child, parent}); err != nil {
+			return cmp.Or(f.noCircle(parent, child), err)
+		}
 	}
 	err := f.keepPaths(ctx, child, func(t groupnames.Tree) {
 		g := t[child]
@@ -120,6 +126,31 @@ func (f *Fleet) changeParent(ctx context.Context, parent ids.Object, r platform.
 	}
 	defer f.reportGroup(ctx, child)
 	return commit()
+}
+
+type depthArgs struct {
+	atCoordinator
+	ID     ids.Object `json:"id"`
+	Parent ids.Object `json:"parent"`
+}
+
+// checkGroupDepth returns an error if adding a group to a parent would exceed MaxGroupDepth.
+var checkGroupDepth = coordinated("checkGroupDepth", owner.Again, func(f *Fleet, ctx context.Context, a *depthArgs) (owner.Nothing, error) {
+	defer f.lockGroups(ctx)()
+	x, err := f.loadGroupIndex(ctx)
+	if err == nil {
+		err = groupnames.Tree(x.groups).CheckDepth(a.ID, []ids.Object{a.Parent}, MaxGroupDepth)
+	}
+	return owner.Nothing{}, err
+})
+
+// checkDepthAsGroup returns an error if turning a managed object into a group would exceed MaxGroupDepth.
+func (f *Fleet) checkDepthAsGroup(x *groupIndex, id ids.Object) error {
+	parents, err := f.request().graph().Related(id, platform.AssetParents)
+	if err != nil {
+		return err
+	}
+	return groupnames.Tree(x.groups).CheckDepth(id, parents, MaxGroupDepth)
 }
 
 // keepPaths replaces the paths in stored filters that a change of one group's position would break. The function

@@ -58,6 +58,8 @@ type Campaign struct {
 	BlockingInstalls int64 `json:"blockingInstalls,omitempty"`
 	// Held says why some devices of a running campaign cannot start yet, for example because a disk is full.
 	Held string `json:"held,omitempty"`
+	// Warnings names the exclusions that match no device. Only the response to a change has them.
+	Warnings []string `json:"warnings,omitempty"`
 	// Selecting is true while the campaign's devices are being looked up, so the counts may still grow.
 	Selecting bool `json:"selecting,omitempty"`
 

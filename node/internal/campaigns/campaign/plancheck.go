@@ -79,6 +79,8 @@ func (p *Plan) checkPrototype() error {
 	switch {
 	case err != nil:
 		return invalid(member, "%s", backend.SentenceOf(err))
+	case (p.Targets.Filter != "" || p.Targets.Group != 0) && platform.PrototypeNamesDevice(p.Prototype):
+		return invalid(member, "must not have a deviceId, because the field \"targets\" selects the devices")
 	case len(lines) > 1 && slices.ContainsFunc(lines, func(l command.Line) bool { return l.Firmware != nil }):
 		return invalid(member, "%s and %s cannot be combined with other commands; create a separate campaign for each update", command.FirmwareUpdate, command.SoftwareUpdate)
 	}

@@ -178,11 +178,15 @@ func (t *Targets) read(r *jsonobject.Reader) {
 	r.Text("filter", &t.Filter)
 	jsonobject.Value(r, "groupId", &t.Group, 0)
 	t.Devices = readDeviceIDs(r, "deviceIds")
+	hasEmptyList := t.Devices == nil && r.Gives("deviceIds")
 	var parent ObjectID
 	if jsonobject.Value(r, "failedParentId", &parent, 0); parent > math.MaxInt64 {
 		r.Fail("failedParentId", "%s is not a valid ID of a campaign or bulk operation", parent)
 	}
 	t.FailedParent = int64(parent)
+	if hasEmptyList && (t.Filter != "" || t.Group != 0 || parent != 0) {
+		r.Fail("deviceIds", "is empty, and so selects no device; omit it to select the devices in another way")
+	}
 	if jsonobject.Value(r, "dynamic", &t.Dynamic, false); t.Dynamic {
 		t.Every = defaultLookupInterval
 	}

@@ -59,6 +59,9 @@ type Report struct {
 	LastError  *Problem  `json:"lastError,omitempty"`
 	NextPeriod string    `json:"nextPeriod,omitempty"`
 	NextTime   time.Time `json:"nextTime,omitzero"` // when NextPeriod is sent or tried again
+
+	// Warnings names the exclusions that match no device. Only the response to a change has them.
+	Warnings []string `json:"warnings,omitempty"`
 }
 
 // Problem describes what went wrong in the latest attempt to send a report.
@@ -87,6 +90,15 @@ type Change struct {
 	LastError   json.RawMessage `json:"lastError,omitempty"`
 	NextPeriod  json.RawMessage `json:"nextPeriod,omitempty"`
 	NextTime    json.RawMessage `json:"nextTime,omitempty"`
+	Warnings    json.RawMessage `json:"warnings,omitempty"`
+}
+
+// Filter returns the search filter that the change sets, or "" if it sets none.
+func (c *Change) Filter() string {
+	if c.Query == nil {
+		return ""
+	}
+	return filterOf(*c.Query)
 }
 
 // SendRequest is the body of a request that sends a report immediately.
