@@ -91,7 +91,7 @@ func TestSelectionsWithoutEffectAreReported(t *testing.T) {
 		{http.StatusOK, "PUT", draft, `{"requires":%q}`},
 		{http.StatusOK, "POST", backend.CancelOperationsPath, `{"q":%q}`},
 	} {
-		for _, filter := range []string{"-attr.usage:care", "-North/Harbour", `-"group:Harbour"`} {
+		for _, filter := range []string{"-North/Harbour", `-"group:Harbour"`} {
 			d.wantAnswer(rejected, r.method, r.path, fmt.Sprintf(r.body, filter), "excludes no device")
 		}
 		d.wantAnswer(r.status, r.method, r.path, fmt.Sprintf(r.body, "-hw:M20O"), warning)

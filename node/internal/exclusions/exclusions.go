@@ -125,8 +125,13 @@ func (c *checker) checkValue(w words.Word) {
 	if w.Not = false; !c.check(name, w) {
 		return
 	}
+	warning := &c.Warnings[len(c.Warnings)-1]
+	if w.Attribute != "" { // this may be intended, like -attr.done:yes before the first device is done
+		if found, err := c.matchesAny(hasAttribute(w.Attribute)); err == nil && !found {
+			*warning += fmt.Sprintf(" No device has the attribute %q.", w.Attribute)
+		}
+	}
 	if reason := c.explain(w); reason != "" {
-		warning := &c.Warnings[len(c.Warnings)-1]
 		if *warning += " " + reason; c.Mistake == nil {
 			c.Mistake = backend.Refuse(backend.ErrUnprocessable, "Correct the filter first: %s", *warning)
 		}
@@ -138,11 +143,6 @@ func (c *checker) explain(w words.Word) string {
 	text := w.Values[0].Text
 	if strings.ContainsFunc(text, func(r rune) bool { return unicode.Is(unicode.Cf, r) }) {
 		return fmt.Sprintf("The text %.100q contains an invisible character.", text)
-	}
-	if w.Attribute != "" && text != "" { // -attr.done:* asks for the devices that lack the attribute, which all may
-		if found, err := c.matchesAny(hasAttribute(w.Attribute)); err == nil && !found {
-			return fmt.Sprintf("No device has the attribute %q.", w.Attribute)
-		}
 	}
 	if w.Key != words.Free {
 		return ""

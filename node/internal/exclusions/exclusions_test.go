@@ -46,12 +46,12 @@ func TestCheck(t *testing.T) {
 
 		"-hw:M20O": "-hw:M20O", "hw!=M20O": "-hw:M20O", "-ward,old": "“-old”", "-fw:2.0": "-fw:2.0",
 		"-state:suspended": "suspended", "-attr.use:home": "home", "-attr.done:*": "done", `attr.done:""`: "done",
+		"-attr.usage:care": `attribute "usage"`, "attr.usage!=care": `attribute "usage"`,
 		"-group:Empty": "Empty", `-"region:north"`: "region", "-urn:imei:1": "urn", "-node-7": "node-7",
 	} {
 		want(t, filter, Check(t.Context(), find, filter, filter), warning, false)
 	}
 	for filter, reason := range map[string]string{
-		"-attr.usage:care": `attribute "usage"`, "attr.usage!=care": `attribute "usage"`,
 		"-North/Hospital": "exclude group:North/Hospital?", "-ward,hospital": "exclude group:hospital?",
 		`-"group:Hospital"`: "exclude group:Hospital?", "-group：Hospital": "exclude group:Hospital?",
 		`-"(hw:M200)"`: "exclude hw:M200?", "-ward,hw:M200": "exclude hw:M200?",
@@ -77,7 +77,7 @@ func TestIncompleteSearchRejectsNothing(t *testing.T) {
 		warning   string
 		isMistake bool
 	}{
-		"read in time":  {backend.Gaps{Counting: 1}, time.Second, "No device has", true},
+		"read in time":  {backend.Gaps{Counting: 1}, time.Second, "Did you mean", true},
 		"read too late": {backend.Gaps{Counting: 1}, time.Hour, "could not check", false},
 		"node down":     {backend.Gaps{Missing: []backend.MissingShards{{}}}, time.Second, "could not check", false},
 	} {
@@ -91,7 +91,7 @@ func TestIncompleteSearchRejectsNothing(t *testing.T) {
 				}
 				return find(ctx, s, p)
 			}
-			want(t, name, Check(ctx, withGaps, "-attr.usage:care"), c.warning, c.isMistake)
+			want(t, name, Check(ctx, withGaps, "-Hospital"), c.warning, c.isMistake)
 		})
 	}
 }
