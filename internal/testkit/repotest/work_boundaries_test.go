@@ -30,30 +30,83 @@ func TestKindsOfWorkImportNeitherEachOtherNorTheEndpoint(t *testing.T) {
 	}
 }
 
-// The state of a kind of work has no exported fields, so the compiler keeps all other packages out of it. An
-// interface describes one role, and a Host with several roles embeds an interface for each.
+// The state of a kind of work has no exported fields, so the compiler keeps all other packages out of it.
 func TestKindsOfWorkHavePrivateStateAndSmallInterfaces(t *testing.T) {
-	const mostMethods = 12
-	eachType(t, workTree, func(s source, spec *ast.TypeSpec) {
-		switch declared := spec.Type.(type) {
-		case *ast.StructType:
-			for _, field := range declared.Fields.List {
-				isExported := len(field.Names) == 0 && ast.IsExported(strings.TrimLeft(types.ExprString(field.Type), "*")) ||
-					slices.ContainsFunc(field.Names, (*ast.Ident).IsExported)
-				if spec.Name.Name == "State" && isExported {
-					t.Errorf("%s: State must have no exported fields", positions.Position(field.Pos()))
-				}
-			}
-		case *ast.InterfaceType:
-			methods := 0
-			for _, method := range declared.Methods.List {
-				methods += len(method.Names)
-			}
-			if methods > mostMethods {
-				t.Errorf("%s: %s declares %d methods, at most %d", s.path, spec.Name, methods, mostMethods)
+	eachType(t, workTree, func(_ source, spec *ast.TypeSpec) {
+		declared, isStruct := spec.Type.(*ast.StructType)
+		if !isStruct || spec.Name.Name != "State" {
+			return
+		}
+		for _, field := range declared.Fields.List {
+			if len(field.Names) == 0 && ast.IsExported(strings.TrimLeft(types.ExprString(field.Type), "*")) ||
+				slices.ContainsFunc(field.Names, (*ast.Ident).IsExported) {
+				t.Errorf("%s: State must have no exported fields", positions.Position(field.Pos()))
 			}
 		}
 	})
+	counts := countMethods(t, "actors/internal")
+	for name, count := range counts {
+		if limit := max(mostMethods, wideInterfaces[name]); count > limit {
+			t.Errorf("%s has %d methods, including embedded ones, but may have at most %d", name, count, limit)
+		}
+	}
+	for name, limit := range wideInterfaces {
+		if counts[name] < limit {
+			t.Errorf("%s now has only %d methods: lower its entry in wideInterfaces", name, counts[name])
+		}
+	}
+}
+
+// mostMethods limits the methods of an interface below actors/internal, including those that it embeds.
+const mostMethods = 12
+
+// wideInterfaces has the sizes of the interfaces that exceed mostMethods. Do not add an entry or raise a number.
+var wideInterfaces = map[string]int{
+	"campaignwork.Host":       21,
+	"campaignwork.Operations": 13,
+	"conn.Host":               22,
+	"firmwarework.Host":       28,
+	"gatewaywork.EndDevice":   24,
+	"gatewaywork.Host":        20,
+	"observework.Host":        27,
+}
+
+// countMethods returns the size of the method set of each interface in a tree, by a name such as rulework.Host.
+func countMethods(t *testing.T, tree string) map[string]int {
+	interfaces := map[string]*ast.InterfaceType{}
+	counts := map[string]int{}
+	for _, layer := range []string{"actors", "codec", "internal/domain"} {
+		eachType(t, layer, func(s source, spec *ast.TypeSpec) {
+			if declared, isInterface := spec.Type.(*ast.InterfaceType); isInterface {
+				name := s.file.Name.Name + "." + spec.Name.Name
+				if interfaces[name] = declared; inside(s.dir(), tree) {
+					counts[name] = 0
+				}
+			}
+		})
+	}
+	var collect func(name string, methods map[string]bool)
+	collect = func(name string, methods map[string]bool) {
+		if interfaces[name] == nil {
+			t.Fatalf("the methods of the embedded %s cannot be counted, because its declaration was not found", name)
+		}
+		pkg, _, _ := strings.Cut(name, ".")
+		for _, field := range interfaces[name].Methods.List {
+			if len(field.Names) > 0 {
+				methods[field.Names[0].Name] = true
+			} else if local, isLocal := field.Type.(*ast.Ident); isLocal {
+				collect(pkg+"."+local.Name, methods)
+			} else {
+				collect(types.ExprString(field.Type), methods)
+			}
+		}
+	}
+	for name := range counts {
+		methods := map[string]bool{}
+		collect(name, methods)
+		counts[name] = len(methods)
+	}
+	return counts
 }
 
 // A type that embeds the endpoint can reach all of its state. Only a few small kinds of work do so.
