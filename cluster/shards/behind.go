@@ -28,7 +28,7 @@ func (g *group) updateBehind() {
 				}
 				silent[id] = g.silentMembers[id] + 1
 			}
-			if silent[id] > maxSilentTicks || p.State != stateReplicate || p.Match+maxBehind < g.log.last() {
+			if silent[id] > maxSilentTicks || p.State != stateReplicate || p.Match < g.log.head.index || p.Match+maxBehind < g.log.last() {
 				behind = append(behind, ids.Node(id))
 			}
 		})

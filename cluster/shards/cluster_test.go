@@ -339,7 +339,7 @@ func TestWhoIsRemovedDropsItsData(t *testing.T) {
 
 func TestALaggardTakesTheState(t *testing.T) {
 	in(t, 1, func(w *net) {
-		small := func(o *shards.Options) { o.LogBytes = 16 << 10 }
+		small := func(o *shards.Options) { o.LogBytes, o.HoldBytes = 16<<10, 16<<10 }
 		w.start(1, disk.New(), true, small)
 		w.start(2, disk.New(), false, small)
 		c := w.start(3, disk.New(), false, small)

@@ -31,6 +31,15 @@ type Engine struct {
 
 	writing writing
 
+	offers []stateOffer // waiting for their turn
+	replay replayWindow
+
+	rate           atomic.Int64 // see SetTransferRate
+	network, local budget
+	incoming       sync.Map     // ids.Shard -> *transferProgress
+	retained       atomic.Int64 // see Stats.Retained
+	served         atomic.Int64 // see Stats.Served
+
 	status  sync.Map // ids.Shard -> Status
 	fetches fetches
 	ctx     context.Context // ends what runs beside the engine
@@ -59,6 +68,7 @@ func Open(o Options) (*Engine, error) {
 		ended: make(chan struct{}), fatal: make(chan struct{}),
 	}
 	e.ctx, e.cancel = context.WithCancel(context.Background())
+	e.SetTransferRate(int64(o.FetchBytes))
 	if e.o.Go == nil {
 		e.o.Go = e.beside.Go
 	}
@@ -113,7 +123,7 @@ var first = mark{index: 10, term: 5}
 func (e *Engine) found() error {
 	var batches []wire.ShardBatch
 	for _, shard := range e.o.Shards.All() {
-		_, found, err := readLog(e.o.Storage, shard, e.o.LogBytes)
+		_, found, err := readReplica(e.o.Storage, shard)
 		if err != nil {
 			return err
 		}
@@ -261,7 +271,7 @@ func (e *Engine) Stats() Stats {
 		Proposals: e.proposals.Load(), Rounds: e.rounds.Load(), Failed: e.failed.Load(), Busy: e.busy.Load(),
 		Dropped: e.dropped.Load(), Pending: pending, Bytes: bytes,
 		Sent: e.sentBytes.Load(), Received: e.receivedBytes.Load(), Installed: e.installed.Load(),
-		Copied: e.copied.Load(), Kept: e.kept.Load(),
+		Copied: e.copied.Load(), Kept: e.kept.Load(), Served: e.served.Load(), Retained: e.retained.Load(),
 	}
 }
 

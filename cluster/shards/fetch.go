@@ -7,6 +7,7 @@ import (
 	"go.etcd.io/raft/v3"
 	pb "go.etcd.io/raft/v3/raftpb"
 
+	"dormouse/codec/ids"
 	"dormouse/internal/util/timing"
 )
 
@@ -24,6 +25,9 @@ import (
 //
 // A crash before raft took it leaves parts that are removed; one after it, and the
 // next start installs them again from the beginning.
+//
+// A new replica of a device shard has no state to protect, and nobody reads it. Its records are
+// therefore written in place, and only an empty part is staged, which marks them as incomplete.
 
 // arrival is a state that lies staged.
 type arrival struct {
@@ -35,7 +39,7 @@ type arrival struct {
 	copied, kept int // bytes
 }
 
-// takeState begins to fetch what a leader named.
+// takeState queues the fetching of what a leader named.
 func (e *Engine) takeState(g *group, r *received) {
 	if g.fetching || e.o.Fetch == nil {
 		return
@@ -45,8 +49,13 @@ func (e *Engine) takeState(g *group, r *received) {
 		_ = g.node.Step(r.msg) // raft tells the leader how far it is
 		return
 	}
+	e.queueOffer(g, r.msg)
+}
+
+// startFetch begins to fetch the state that a leader has offered.
+func (e *Engine) startFetch(g *group, msg pb.Message) {
 	g.fetching = true
-	msg, from, base := r.msg, r.from, g.log.applied.index
+	from, base := ids.Node(msg.From), g.log.applied.index
 	e.o.Go(func() {
 		a, err := e.fetch(g.shard, from, base)
 		e.inbox.call(func() { e.fetched(g, msg, a, err) })
@@ -73,16 +82,8 @@ func (e *Engine) fetched(g *group, msg pb.Message, a arrival, err error) {
 	g.partial = a.partial
 	_ = g.node.Step(msg) // raft says no where it has gone on meanwhile
 	g.touch()
-	e.copied.Add(int64(a.copied))
 	e.kept.Add(int64(a.kept))
 	e.o.Log.Info("fetched a shard snapshot from another node", "shard", int(g.shard), "entry", a.as.index, "copied", a.copied, "kept", a.kept)
-}
-
-// pace keeps to FetchBytes a second.
-func (e *Engine) pace(n int) {
-	if e.o.FetchBytes > 0 {
-		e.wait(time.Duration(n) * time.Second / time.Duration(e.o.FetchBytes))
-	}
 }
 
 // wait lets time pass, unless the engine ends.

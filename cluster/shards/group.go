@@ -44,13 +44,14 @@ type group struct {
 	silentMembers map[uint64]int // ticks for which each has not answered this leader
 
 	asked    map[ids.Node]int // who was sent a snapshot, and the ticks since it was heard of
-	holds    map[ids.Node]*hold
-	silent   int  // ticks since a message came
-	fetching bool // a state is on its way here
-	partial  bool // and has only what differs from the one here
-	away     bool // a state is being installed: raft must wait
-	listed   bool // in engine.dirty
-	resigns  bool // stood down, and raft is to know it (stuck.go)
+	holds    map[ids.Node]hold
+	needed   uint64 // some member needs the entries after this one (hold.go)
+	silent   int    // ticks since a message came
+	fetching bool   // a state is on its way here
+	partial  bool   // and has only what differs from the one here
+	away     bool   // a state is being installed: raft must wait
+	listed   bool   // in engine.dirty
+	resigns  bool   // stood down, and raft is to know it (stuck.go)
 }
 
 // flight is what one entry carries.
@@ -61,7 +62,7 @@ type flight struct {
 }
 
 func newGroup(e *Engine, shard ids.Shard, l *entryLog) (*group, error) {
-	g := &group{engine: e, shard: shard, log: l, kept: l.applied.index, asked: map[ids.Node]int{}, holds: map[ids.Node]*hold{}}
+	g := &group{engine: e, shard: shard, log: l, kept: l.applied.index, asked: map[ids.Node]int{}, holds: map[ids.Node]hold{}}
 	return g, g.open()
 }
 
@@ -70,7 +71,7 @@ func (g *group) open() (err error) {
 	g.log.hard.Commit = max(g.log.hard.Commit, g.log.applied.index)
 	g.node, err = raft.NewRawNode(&raft.Config{
 		ID: uint64(g.engine.o.Self), ElectionTick: electionTicks, HeartbeatTick: heartbeatTicks,
-		Storage: g.log, Applied: g.log.applied.index,
+		Storage: windowedLog{g.log, g.engine}, Applied: g.log.applied.index,
 		MaxSizePerMsg: 512 << 10, MaxCommittedSizePerReady: 8 << 20, MaxInflightMsgs: 128, MaxInflightBytes: 8 << 20,
 		CheckQuorum: true, PreVote: true, DisableProposalForwarding: true, StepDownOnRemoval: true,
 		Logger: raftLogger{g.engine.o.Log, g.shard},
@@ -264,7 +265,6 @@ func (g *group) tick() {
 			g.touch()
 		}
 	}
-	g.passHolds()
 	for to, ticks := range g.asked {
 		if ticks++; ticks < fetchTicks {
 			g.asked[to] = ticks
@@ -301,6 +301,7 @@ func (g *group) observe() {
 	if leads && !g.leads {
 		g.leads, g.term = true, s.Term
 		clear(g.asked)
+		g.holdForAll()
 	}
 	if g.leads && !g.serving && !g.resigns && g.log.applied.term == g.term {
 		g.serving = true

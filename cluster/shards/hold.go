@@ -1,80 +1,138 @@
 package shards
 
 import (
-	"go.etcd.io/raft/v3"
+	"cmp"
+	"maps"
+	"slices"
 
+	"go.etcd.io/raft/v3"
+	pb "go.etcd.io/raft/v3/raftpb"
+
+	"dormouse/codec/format"
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
 )
 
-// A member that copies a shard's state from the leader afterwards needs the log entries that were
-// written during the copy. The leader therefore retains its log for that member, on disk only. If the
-// leader trimmed the log as usual, a busy shard would send one copy after another, and each would be
-// outdated on arrival.
+// A replica retains on disk the log entries that another member still needs, because that member is down, is slow
+// or is copying the state. The leader determines the position after which entries are needed (group.needed), and
+// announces it with each append and heartbeat. Its followers therefore retain the same entries, and any of them can
+// take over. A replica that has just started retains all that it has, until it learns the position.
+//
+// Retention is limited by size, not by time. It never affects correctness: a member whose entries are gone copies
+// the state instead.
 
-// hold tracks a Raft member that is copying the shard's state. The leader does not trim its log meanwhile, so
-// that the member can catch up from the log afterwards.
+// hold is the position from which a leader expects a member to continue, as long as the member has not
+// acknowledged a later entry.
 type hold struct {
-	ticks int    // ticks since the member last showed progress
-	match uint64 // index of the last entry that the member had at that time
+	index   uint64
+	copying bool // the member is copying the state as of that entry
 }
-
-// holdTicks is the number of ticks without progress after which the leader stops retaining its log for
-// a member. It is long because the member is silent while it installs the copied state.
-const holdTicks = 3000
 
 // holdFor makes a leader retain its log from now on for the member n, which is about to copy the state.
 func (g *group) holdFor(n ids.Node) {
 	if g.leads {
-		g.holds[n] = &hold{}
+		g.holds[n] = hold{index: g.log.applied.index, copying: true}
 	}
 }
 
-// noteCopyProgress records that the member n is still copying the state, which restarts its timeouts.
+// holdForAll makes a new leader retain its whole log for each member, until it knows what the member has.
+func (g *group) holdForAll() {
+	clear(g.holds)
+	for _, id := range slices.Concat(g.log.conf.Voters, g.log.conf.Learners) {
+		g.holds[ids.Node(id)] = hold{index: g.log.erased.index}
+	}
+}
+
+// noteCopyProgress records that the member n is still copying the state, so that the leader does not offer it again.
 func (g *group) noteCopyProgress(n ids.Node) {
 	if _, asked := g.asked[n]; asked {
 		g.asked[n] = 0
 	}
-	if h := g.holds[n]; h != nil {
-		h.ticks = 0
+}
+
+// updateNeeded determines, on the leader, the position after which some member needs the log. It ignores members
+// whose next entry is no longer on disk.
+func (g *group) updateNeeded() {
+	g.needed = g.log.last()
+	if g.single() {
+		return
+	}
+	g.node.WithProgress(func(id uint64, _ raft.ProgressType, p progress) {
+		if p.Match >= g.log.head.index && p.State == stateReplicate {
+			delete(g.holds, ids.Node(id)) // the member has caught up
+		}
+		if has := max(p.Match, g.holds[ids.Node(id)].index); has >= g.log.erased.index {
+			g.needed = min(g.needed, has)
+		}
+	})
+}
+
+// carriesNeeded reports whether m is an append or a heartbeat. Raft does not use their field RejectHint, so it
+// carries the number of committed entries that some member still needs. The field is always encoded, which makes
+// the announcement free while no member lags.
+func carriesNeeded(m *pb.Message) bool { return m.Type == pb.MsgApp || m.Type == pb.MsgHeartbeat }
+
+// announceNeeded adds the position after which the log is needed to a leader's outgoing message.
+func (g *group) announceNeeded(m *pb.Message) {
+	if carriesNeeded(m) && g.needed < m.Commit && g.engine.o.Level() >= format.Sixth {
+		m.RejectHint = m.Commit - g.needed
 	}
 }
 
-// passHolds runs once per tick, and decides whether the leader must keep retaining its Raft log for members
-// that are copying the shard's state. It stops retaining the log for a member that has caught up, left the
-// group or timed out. It stops for all members if the retained log has grown too large or the disk is full.
-func (g *group) passHolds() {
-	if len(g.holds) == 0 {
-		return
+// learnNeeded takes the position after which the log is needed from a leader's incoming message.
+func (g *group) learnNeeded(m *pb.Message) {
+	if carriesNeeded(m) && m.Term >= g.log.hard.Term {
+		g.needed = m.Commit - min(m.RejectHint, m.Commit)
 	}
-	if !g.leads {
-		clear(g.holds)
-		return
-	}
-	if most := g.engine.o.HoldBytes; g.log.stored > most || g.engine.o.Storage.Refuses(g.shard, someWrite) != nil {
-		clear(g.holds)
-		g.engine.o.Log.Warn("a node is copying a shard snapshot too slowly; the log entries written in the meantime are no longer kept for it",
-			"shard", int(g.shard), "bytes", g.log.stored, "most", most)
-		return
-	}
-	for n := range g.holds {
-		if !g.isMember(n) {
-			delete(g.holds, n)
+}
+
+// limitRetainedLogs runs once per tick. It discards each retained log that exceeds Options.HoldBytes, and then the
+// largest ones until the rest fits into Options.SpareBytes.
+func (e *Engine) limitRetainedLogs() error {
+	var retaining []*group
+	var total int64
+	for _, g := range e.list {
+		maps.DeleteFunc(g.holds, func(n ids.Node, _ hold) bool { return !g.leads || !g.isMember(n) })
+		if g.log.stored > 0 && !g.away {
+			retaining, total = append(retaining, g), total+int64(g.log.stored)
 		}
 	}
-	g.node.WithProgress(func(id uint64, _ raft.ProgressType, p progress) {
-		h := g.holds[ids.Node(id)]
-		if h == nil {
-			return
+	slices.SortStableFunc(retaining, func(a, b *group) int { return cmp.Compare(b.log.stored, a.log.stored) })
+	for _, g := range retaining {
+		limit := g.retentionLimit(total > e.o.SpareBytes())
+		if g.log.stored <= limit {
+			continue
 		}
-		if h.ticks++; p.Match > h.match {
-			h.match, h.ticks = p.Match, 0
+		if g.leads {
+			e.o.Log.Warn("discarded the log entries that were kept for an absent or slow node, which will have to compare and copy the shard",
+				"shard", int(g.shard), "bytes", g.log.stored, "most", limit, "lowSpace", limit < e.o.HoldBytes)
 		}
-		near := p.State == stateReplicate && g.log.behind(p.Match) <= g.engine.o.LogBytes/2
-		if near || h.ticks > holdTicks {
-			delete(g.holds, ids.Node(id))
+		total -= int64(g.log.stored)
+		maps.DeleteFunc(g.holds, func(_ ids.Node, h hold) bool { return h.index < g.log.head.index })
+		if err := e.eraseLog(g, g.log.head); err != nil {
+			return err
 		}
-	})
+	}
+	e.retained.Store(total)
+	return nil
+}
+
+// retentionLimit returns how many bytes of the log this replica may retain. A leader that is short of space still
+// bridges brief outages. It also retains the log for a running copy until its disk is full, because copying may be
+// the only way to move data off this node.
+func (g *group) retentionLimit(shortOfSpace bool) int {
+	o := &g.engine.o
+	copying := false
+	for _, h := range g.holds {
+		copying = copying || h.copying
+	}
+	switch {
+	case (copying || !shortOfSpace) && o.Storage.Refuses(g.shard, someWrite) == nil:
+		return o.HoldBytes
+	case g.leads:
+		return o.LogBytes
+	}
+	return 0
 }
 
 // someWrite is a sample batch with which to ask the storage whether it still accepts log writes.
@@ -84,14 +142,36 @@ var someWrite = func() *wire.Batch {
 	return b
 }()
 
-// behind returns the size in bytes of the log entries after the given index. If that index is no longer
-// in memory, the result is larger than the whole in-memory log.
-func (l *entryLog) behind(index uint64) (bytes int) {
-	if index < l.head.index {
-		return l.bytes + l.stored
+// segment is a run of log entries that are only on disk. Such entries are deleted in whole segments, so that their
+// size is known without reading them.
+type segment struct {
+	last  mark
+	bytes int
+}
+
+const segmentBytes = 1 << 20
+
+// retain accounts for an entry that leaves memory but stays on disk.
+func (l *entryLog) retain(e *pb.Entry) {
+	if n := len(l.segments); n == 0 || l.segments[n-1].bytes >= segmentBytes {
+		l.segments = append(l.segments, segment{})
 	}
-	for i := len(l.entries) - 1; i >= 0 && l.entries[i].Index > index; i-- {
-		bytes += size(&l.entries[i])
+	s := &l.segments[len(l.segments)-1]
+	s.last, s.bytes = mark{e.Index, e.Term}, s.bytes+size(e)
+	l.stored += size(e)
+}
+
+// erasableUpTo returns the last position, not after the entry with the given index, at which the log on disk can be cut.
+func (l *entryLog) erasableUpTo(index uint64) mark {
+	if index > l.head.index {
+		return mark{index, l.entries[index-l.head.index-1].Term}
 	}
-	return bytes
+	m := l.erased
+	for _, s := range l.segments {
+		if s.last.index > index {
+			break
+		}
+		m = s.last
+	}
+	return m
 }

@@ -80,6 +80,7 @@ func TestALeaderRestartsWithALongLog(t *testing.T) {
 		})
 		w.crash(w.nodes[2], 0)
 		a = w.start(1, w.crash(a, 0), false, options)
+		w.changes(shards.Remove, 2)
 		w.writes("last")
 		w.until("the log is short", func() bool { return a.logBytes() <= 16<<10 })
 		if a.get(0, "first") != "v" || a.get(0, "last") != "v" {

@@ -70,7 +70,7 @@ func TestAMemberThatLagsFetchesWhatDiffers(t *testing.T) {
 				var travelled atomic.Int64
 				options := func(old bool) func(*shards.Options) {
 					return func(o *shards.Options) {
-						o.LogBytes = 16 << 10
+						o.LogBytes, o.HoldBytes = 16<<10, 16<<10
 						o.Level = func() format.Level { return c.level }
 						fetch := o.Fetch
 						o.Fetch = func(ctx context.Context, from ids.Node, request []byte) ([]byte, error) {
@@ -135,7 +135,7 @@ func TestEntriesThatComeDuringATransfer(t *testing.T) {
 		var mu sync.Mutex
 		var late [][]byte // frames that node 2 did not get
 		a := w.start(1, disk.New(), true, func(o *shards.Options) {
-			o.LogBytes = 16 << 10
+			o.LogBytes, o.HoldBytes = 16<<10, 16<<10
 			send := o.Send
 			o.Send = func(to ids.Node, frame []byte) {
 				mu.Lock()

@@ -17,7 +17,7 @@ import (
 //
 //	cut ─── on the disk alone ─── head ─── entries ─── last
 //
-// cut and head differ while a member takes over a state (see hold.go). Otherwise the first
+// cut and head differ while entries are retained for another member (see hold.go). Otherwise the first
 // entries may be in memory alone, up to erased.
 type entryLog struct {
 	hard    pb.HardState
@@ -32,6 +32,8 @@ type entryLog struct {
 
 	erased      mark // of the entry before the first on the disk; never before cut
 	erasedBytes int  // of the entries in memory alone
+
+	segments []segment // of the entries on the disk alone
 
 	storage Storage
 	shard   ids.Shard
@@ -168,7 +170,7 @@ func (l *entryLog) unload(m mark) {
 	for i := range n {
 		e := &l.entries[i]
 		if l.bytes -= size(e); e.Index > l.erased.index {
-			l.stored += size(e)
+			l.retain(e)
 		} else {
 			l.cut, l.erasedBytes = mark{e.Index, e.Term}, l.erasedBytes-size(e)
 		}
@@ -177,12 +179,15 @@ func (l *entryLog) unload(m mark) {
 	l.head = m
 }
 
-// eraseTo notes that the disk has no entries up to m, which is head or behind it.
+// eraseTo notes that the disk has no entries up to m, which is in memory or ends a segment.
 func (l *entryLog) eraseTo(m mark) {
+	for len(l.segments) > 0 && l.segments[0].last.index <= m.index {
+		l.cut, l.stored, l.segments = l.segments[0].last, l.stored-l.segments[0].bytes, l.segments[1:]
+	}
 	for i := max(l.erased.index, l.head.index); i < m.index; i++ {
 		l.erasedBytes += size(&l.entries[i-l.head.index])
 	}
-	l.cut, l.erased, l.stored = l.head, m, 0
+	l.erased = m
 }
 
 // setConf takes over who is in the group.
@@ -194,13 +199,12 @@ func (l *entryLog) setConf(c pb.ConfState) {
 // restore begins anew behind a snapshot.
 func (l *entryLog) restore(m mark, c pb.ConfState) {
 	l.cut, l.head, l.applied, l.entries, l.bytes, l.stored = m, m, m, nil, 0, 0
-	l.erased, l.erasedBytes = m, 0
+	l.erased, l.erasedBytes, l.segments = m, 0, nil
 	l.setConf(c)
 }
 
-// readLog reads a replica, and of what it has applied no more than so many bytes
-// into memory. found is false where the storage has none.
-func readLog(s Storage, shard ids.Shard, most int) (l *entryLog, found bool, err error) {
+// readReplica reads the records of a replica, without its entries.
+func readReplica(s Storage, shard ids.Shard) (l *entryLog, found bool, err error) {
 	l = &entryLog{storage: s, shard: shard}
 	read := func(key []byte, take func([]byte) error) {
 		var value []byte
@@ -224,6 +228,15 @@ func readLog(s Storage, shard ids.Shard, most int) (l *entryLog, found bool, err
 	if l.applied.index < l.cut.index {
 		l.applied = l.cut
 	}
+	return l, true, nil
+}
+
+// readLog reads a replica, and of what it has applied no more than an eighth of so many
+// bytes into memory. found is false where the storage has none.
+func readLog(s Storage, shard ids.Shard, most int) (l *entryLog, found bool, err error) {
+	if l, found, err = readReplica(s, shard); !found {
+		return nil, false, err
+	}
 	var bad error
 	err = s.Scan(shard, wire.ClassLog, logKey(l.cut.index+1), nil, false, func(key, value []byte) bool {
 		var e pb.Entry
@@ -236,7 +249,7 @@ func readLog(s Storage, shard ids.Shard, most int) (l *entryLog, found bool, err
 			return false
 		}
 		l.append([]pb.Entry{e})
-		if l.bytes > 2*most && e.Index <= l.applied.index {
+		if l.bytes > most/8 && e.Index <= l.applied.index {
 			l.unload(mark{e.Index, e.Term})
 		}
 		return true

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"math"
 	"time"
 
 	"dormouse/codec/format"
@@ -128,18 +129,27 @@ type Options struct {
 	// until the write returns. Default: it waits as long as it takes.
 	Stuck time.Duration
 
-	// LogBytes is what a group keeps of its log for members that lag behind, per
-	// replica: of those beyond the state is copied. Default 4 MiB; where nobody
-	// lags it keeps a 64th, and followers a 16th. The disk has less of it than memory.
+	// LogBytes is what a leader keeps of its log in memory for members that respond but
+	// lag behind, per replica. Default 4 MiB; where nobody lags it keeps a 64th, and
+	// followers a 16th. The disk then has less of it than memory.
 	LogBytes int
 
-	// HoldBytes is what a leader keeps of its log, on the disk alone, for members that take
-	// over the state of a group meanwhile: one that takes longer begins again,
-	// with less to copy. Default 256 MiB, more where LogBytes is.
+	// HoldBytes is what a replica retains of its log, on disk only, for members that are
+	// absent or are copying the state. A member that needs more copies the state.
+	// Default 256 MiB, more where LogBytes is.
 	HoldBytes int
 
-	// FetchBytes is the rate at which a replica takes over a state, in bytes a
-	// second; default 32 MiB, negative: as fast as it can.
+	// SpareBytes returns the free disk space that the node can do without. The retained logs
+	// of all groups together stay below it, so they take at most half of what was spare
+	// without them. It must be quick. Default: no limit.
+	SpareBytes func() int64
+
+	// StateBytes estimates the uncompressed size of a shard's state for TransferStatus.Total.
+	// It may read from disk. Default: there is no estimate.
+	StateBytes func(ids.Shard) (int64, error)
+
+	// FetchBytes limits the sum of the states that this node sends and receives, in bytes a
+	// second; default 32 MiB, negative: no limit. See also Engine.SetTransferRate.
 	FetchBytes int
 
 	// PartBytes is how much of a state one answer to Fetch has, and a record more;
@@ -153,6 +163,8 @@ type Options struct {
 	// Log is where the groups' own words go; default nowhere.
 	Log *slog.Logger
 }
+
+const defaultTransferRate = 32 << 20
 
 // Ticks of the groups.
 const (
@@ -179,8 +191,8 @@ func (o Options) withDefaults() (Options, error) {
 	o.LogBytes = orDefault(o.LogBytes, 4<<20)
 	o.HoldBytes = max(orDefault(o.HoldBytes, 256<<20), o.LogBytes)
 	o.PartBytes = orDefault(o.PartBytes, 1<<20)
-	if o.FetchBytes == 0 {
-		o.FetchBytes = 32 << 20
+	if o.SpareBytes == nil {
+		o.SpareBytes = func() int64 { return math.MaxInt64 }
 	}
 	if o.Tick <= 0 {
 		o.Tick = 100 * time.Millisecond
@@ -224,6 +236,8 @@ type Stats struct {
 	Installed int64 // states taken over from other nodes
 	Copied    int64 // bytes of states that came from other nodes
 	Kept      int64 // bytes of older states that were the same there
+	Served    int64 // bytes of states and their digests that went to other nodes
+	Retained  int64 // bytes of log entries that are now kept on disk for other members
 }
 
 func (s Stats) String() string {

@@ -27,6 +27,7 @@ const (
 	askRanges  = 1 // digests of the key ranges from a position on; the body is grain(varint) class(1) key
 	askRecords = 2 // the records of the spans in the body
 	askEnd     = 3 // ends the session
+	askSize    = 4 // the estimated size of the state; from format level 6 on
 )
 
 // question is a request for one part of a shard's state during a state transfer.
@@ -75,7 +76,7 @@ func parseQuestion(b []byte) (q question, err error) {
 			for f.Len() > 0 && !f.CutOff() {
 				q.spans = append(q.spans, span{wire.Class(f.Byte()), f.Bytes(), f.Bytes()})
 			}
-		case askEnd:
+		case askEnd, askSize:
 		default:
 			f.Fail()
 		}

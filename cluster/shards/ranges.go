@@ -115,7 +115,7 @@ func divide(m scanner, shard ids.Shard, from place, grain, most int) (list []dig
 // with the same result are merged into one span.
 type comparison struct {
 	same, other []span
-	kept, read  int // local bytes in the equal ranges, and local bytes read in total
+	kept        int // local bytes in the equal ranges
 }
 
 // compare computes the local digest of each range in list, and sorts the ranges into those that equal
@@ -153,7 +153,6 @@ func compare(s scanner, shard ids.Shard, list []digested) (c comparison, err err
 			end(&run[i])
 		}
 	}
-	c.read = sum.read
 	return c, nil
 }
 

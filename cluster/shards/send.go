@@ -22,6 +22,7 @@ func (e *Engine) sendAll(w *ready) error {
 		if m.Type == pb.MsgSnap {
 			g.asked[to] = 0
 		}
+		g.announceNeeded(m)
 		frame, err := appendMessage(e.frames[to], g.shard, m)
 		if err != nil {
 			return err

@@ -35,6 +35,10 @@ type session struct {
 	conf   pb.ConfState
 	on     place // where the next part begins, in protocol version 1
 	used   int64 // engine tick of the last request; guarded by fetches.mu
+
+	progress       *transferProgress
+	sent, compared int64 // bytes
+	estimated      bool  // progress.total has been set
 }
 
 // fetchIdle is the number of ticks after which a transfer session without requests is closed. An open
@@ -44,7 +48,7 @@ const fetchIdle = 300
 var errSession = errors.New("shards: the snapshot transfer is unknown or has timed out")
 
 // Serve handles a state transfer request that another node sent through its Options.Fetch, and returns
-// the response. It blocks only on the storage and on the engine's goroutine.
+// the response. It blocks only on the storage, on the engine's goroutine and to keep to the transfer rate.
 func (e *Engine) Serve(ctx context.Context, from ids.Node, request []byte) ([]byte, error) {
 	type answer struct {
 		read func() ([]byte, error)
@@ -101,12 +105,26 @@ func (e *Engine) answerFrom(s *session, q *question) (answer []byte, err error) 
 	if s.over {
 		return nil, errSession
 	}
+	if !s.estimated && e.o.StateBytes != nil {
+		if total, err := e.o.StateBytes(s.shard); err == nil { // the transfer does not depend on the estimate
+			s.progress.total.Store(total)
+		}
+		s.estimated = true
+	}
 	end := q.asks == askEnd
 	if q.version == wholeVersion {
-		answer, end, err = s.next(q.session, e.o.PartBytes)
+		answer, end, err = s.next(q.session, e.partBytes())
 	} else {
-		answer, err = s.answer(q, e.o.PartBytes)
+		answer, err = s.answer(q, e.partBytes(), func(read int) {
+			s.compared += int64(read)
+			e.pace(&e.local, read/compareFaster, nil)
+		})
 	}
+	e.pace(&e.network, len(answer), nil)
+	e.served.Add(int64(len(answer)))
+	s.sent += int64(len(answer))
+	s.progress.done.Store(max(s.sent, s.compared))
+	e.fetches.touch(s, e.ticks.Load())
 	if err != nil || end {
 		e.fetches.close(q.session)
 	}
@@ -156,10 +174,13 @@ func (s *session) next(id uint64, most int) (answer []byte, end bool, err error)
 // one request for records returns. It can be large because only the small digests cross the network.
 const readParts = 16
 
-// answer builds the response to a request of protocol version 2.
-func (s *session) answer(q *question, most int) ([]byte, error) {
+// answer builds the response to a request of protocol version 2. It calls pause with the bytes that it has
+// read for digests.
+func (s *session) answer(q *question, most int, pause func(read int)) ([]byte, error) {
 	answer := s.head(rangeVersion, q.session)
 	switch {
+	case q.asks == askSize:
+		return binary.AppendUvarint(answer, uint64(s.progress.total.Load())), nil
 	case q.asks == askRecords:
 		b := new(wire.Batch)
 		left, err := collect(s.moment, s.shard, q.spans, b, most)
@@ -171,7 +192,7 @@ func (s *session) answer(q *question, most int) ([]byte, error) {
 		}
 		return appendRanges(answer, all, place{}), nil
 	case q.asks == askRanges:
-		list, next, err := divide(s.moment, s.shard, q.from, q.grain, readParts*most)
+		list, next, err := divide(pacedScanner{s.moment, pause}, s.shard, q.from, q.grain, readParts*most)
 		return appendRanges(answer, list, next), err
 	}
 	return answer, nil
@@ -192,6 +213,7 @@ func (e *Engine) openSession(shard ids.Shard, from ids.Node) (id uint64, s *sess
 		return 0, nil, err
 	}
 	s = &session{shard: shard, from: from, moment: m, as: g.log.applied, conf: g.log.conf, used: e.ticks.Load()}
+	s.progress = &transferProgress{shard: shard, peer: from}
 	if id, err = e.fetches.add(s); err == nil {
 		g.holdFor(from)
 	}
@@ -248,6 +270,13 @@ func (f *fetches) find(id uint64, shard ids.Shard, from ids.Node, now int64) (*s
 	}
 	s.used = now
 	return s, nil
+}
+
+// touch restarts a session's idle time, which must not include the time that a response has waited here.
+func (f *fetches) touch(s *session, now int64) {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	s.used = now
 }
 
 func (f *fetches) close(id uint64) {

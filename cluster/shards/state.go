@@ -1,7 +1,7 @@
 package shards
 
 import (
-	"errors"
+	"bytes"
 	"fmt"
 
 	"go.etcd.io/raft/v3"
@@ -19,7 +19,7 @@ func (e *Engine) install(w *ready) {
 	e.o.Go(func() {
 		err := beginInstall(e.o.Storage, shard, rd, partial)
 		if err == nil {
-			err = finishInstall(e.o.Storage, shard, partial)
+			err = finishInstall(e.o.Storage, shard, partial, func(n int) { e.pace(&e.local, n/installFaster, nil) })
 		}
 		e.inbox.call(func() { e.installedState(g, rd, err) })
 	})
@@ -71,8 +71,8 @@ func beginInstall(s Storage, shard ids.Shard, rd raft.Ready, partial bool) error
 }
 
 // finishInstall puts what is staged in the place of the state. It may be done
-// again from the beginning.
-func finishInstall(s Storage, shard ids.Shard, partial bool) error {
+// again from the beginning. It calls pause with the size of each part.
+func finishInstall(s Storage, shard ids.Shard, partial bool, pause func(bytes int)) error {
 	commit := func(b *wire.Batch, sync bool) error {
 		return s.Commit([]wire.ShardBatch{{Shard: shard, Batch: b}}, sync)
 	}
@@ -80,16 +80,21 @@ func finishInstall(s Storage, shard ids.Shard, partial bool) error {
 	if !partial {
 		err = commit(wipe(new(wire.Batch)), false)
 	}
-	if err == nil {
-		var bad error
-		err = s.Scan(shard, wire.ClassStaged, nil, nil, false, func(_, part []byte) bool {
-			var b *wire.Batch
-			if b, bad = wire.ParseBatch(part); bad == nil {
-				bad = commit(b, false)
-			}
-			return bad == nil
+	// Each part has a scan of its own, because an open scan keeps the storage from freeing memory and files.
+	for next, found := []byte(nil), true; found && err == nil; {
+		var part []byte
+		found = false
+		err = s.Scan(shard, wire.ClassStaged, next, nil, false, func(key, value []byte) bool {
+			next, part, found = append(bytes.Clone(key), 0), bytes.Clone(value), true
+			return false
 		})
-		err = errors.Join(err, bad)
+		if err == nil && len(part) > 0 {
+			var b *wire.Batch
+			if b, err = wire.ParseBatch(part); err == nil {
+				err = commit(b, false)
+				pause(len(part))
+			}
+		}
 	}
 	if err == nil {
 		b := new(wire.Batch)
@@ -116,18 +121,20 @@ func (e *Engine) resumeInstalls() error {
 			if err != nil {
 				return wrapShard(shard, err)
 			}
-			if err := finishInstall(e.o.Storage, shard, partial); err != nil {
+			if err := finishInstall(e.o.Storage, shard, partial, func(int) {}); err != nil {
 				return err
 			}
 			continue
 		}
-		staged := false
-		if err := e.o.Storage.Scan(shard, wire.ClassStaged, nil, nil, false, func(_, _ []byte) bool { staged = true; return false }); err != nil {
+		staged, inPlace := false, false
+		if err := e.o.Storage.Scan(shard, wire.ClassStaged, nil, nil, false, func(_, part []byte) bool {
+			staged, inPlace = true, len(part) == 0
+			return false
+		}); err != nil {
 			return wrapShard(shard, err)
 		}
 		if staged {
-			b := new(wire.Batch)
-			b.DeleteRange(wire.ClassStaged, nil, nil)
+			b := discardFetched(inPlace)
 			if err := e.o.Storage.Commit([]wire.ShardBatch{{Shard: shard, Batch: b}}, false); err != nil {
 				return wrapShard(shard, err)
 			}

@@ -1,7 +1,9 @@
 package shards
 
 import (
+	"context"
 	"encoding/binary"
+	"errors"
 	"fmt"
 	"strings"
 	"time"
@@ -21,12 +23,22 @@ type transfer struct {
 	a      arrival
 	parts  uint64     // number of parts staged so far
 	before wire.Batch // writes, such as range deletions, that must precede the next part
+
+	inPlace  bool // the parts are written to the state instead of being staged
+	progress *transferProgress
+	asked    time.Time // when the last request ended
 }
 
 // fetch copies the state of a shard from another node into the staging area. base is the index of the
 // last log entry in the local copy of the state, or 0 if there is no local copy.
 func (e *Engine) fetch(shard ids.Shard, from ids.Node, base uint64) (arrival, error) {
-	begin := func() *transfer { return &transfer{e: e, shard: shard, from: from} }
+	progress := &transferProgress{shard: shard, peer: from}
+	e.incoming.Store(shard, progress)
+	defer e.incoming.Delete(shard)
+	inPlace := base == 0 && shard != ids.System && e.o.Level() >= format.Second
+	begin := func() *transfer {
+		return &transfer{e: e, shard: shard, from: from, inPlace: inPlace, progress: progress}
+	}
 	t := begin()
 	err := t.ranges(base)
 	if err != nil && strings.Contains(err.Error(), errQuestion.Error()) { // the other node runs a release without protocol version 2
@@ -34,8 +46,11 @@ func (e *Engine) fetch(shard ids.Shard, from ids.Node, base uint64) (arrival, er
 		err = t.fetchWholeState()
 	}
 	if err != nil {
+		t.endSession()
+		err = errors.Join(err, t.commit(discardFetched(inPlace)))
 		return arrival{}, fmt.Errorf("shards: cannot fetch a snapshot of shard %d from node %v: %w", shard, from, err)
 	}
+	t.a.partial = t.a.partial || inPlace // the installation must keep what is in place
 	return t.a, nil
 }
 
@@ -53,6 +68,14 @@ func (t *transfer) ranges(base uint64) error {
 	if base > 0 {
 		q.grain = max(t.e.o.PartBytes/rangesOfPart, 1)
 		t.a.partial = t.e.o.Level() >= format.Second
+	}
+	if t.e.o.Level() >= format.Sixth {
+		body, err := t.ask(&question{asks: askSize})
+		if err != nil {
+			return err
+		}
+		total, _ := binary.Uvarint(body)
+		t.progress.total.Store(int64(total))
 	}
 	seen := map[wire.Class]bool{}
 	for q.from.class != 0 {
@@ -72,8 +95,7 @@ func (t *transfer) ranges(base uint64) error {
 		}
 		q.from = next
 	}
-	end := question{version: rangeVersion, shard: t.shard, session: t.id, asks: askEnd}
-	_, _ = t.e.o.Fetch(t.e.ctx, t.from, end.append(nil)) // if this request is lost, the session expires
+	t.endSession()
 	for _, class := range wire.StateClasses {
 		if t.a.partial && !seen[class] { // a node of another release may not know every class
 			t.before.DeleteRange(class, nil, nil)
@@ -92,10 +114,11 @@ func (t *transfer) fetchDifferingRanges(list []digested, base uint64) error {
 		}
 	} else {
 		var err error
-		if c, err = compare(t.e.o.Storage, t.shard, list); err != nil {
+		pause := func(read int) { t.e.pace(&t.e.local, read/compareFaster, t.keepAlive) }
+		if c, err = compare(pacedScanner{t.e.o.Storage, pause}, t.shard, list); err != nil {
 			return err
 		}
-		t.e.pace(c.read / readFaster)
+		t.progress.done.Add(int64(c.kept))
 	}
 	if len(c.same) > 0 {
 		t.a.base = base
@@ -126,10 +149,6 @@ func (t *transfer) fetchDifferingRanges(list []digested, base uint64) error {
 	return nil
 }
 
-// readFaster is the factor by which the rate limit for comparing local records exceeds the rate limit
-// for copying records.
-const readFaster = 8
-
 // stageLocalRecords copies the local records of the given key ranges, which equal the sender's, into the staging area, so
 // that the staged state is complete. This is needed at format level 1, because an older release might install
 // the staged data, and that release can install only complete states.
@@ -143,6 +162,7 @@ func (t *transfer) stageLocalRecords(same []span) error {
 		if err := t.stage(b.Bytes()); err != nil {
 			return err
 		}
+		t.e.pace(&t.e.local, len(b.Bytes())/installFaster, t.keepAlive)
 		same = left
 	}
 	return nil
@@ -150,7 +170,39 @@ func (t *transfer) stageLocalRecords(same []span) error {
 
 func (t *transfer) copied(n int) {
 	t.a.copied += n
-	t.e.pace(n)
+	t.e.copied.Add(int64(n))
+	t.progress.done.Add(int64(n))
+	t.e.pace(&t.e.network, n, t.keepAlive)
+}
+
+// keepAlive asks for no records if the session has been idle for a while. Otherwise, a sender would end the session
+// of a receiver whose rate is much lower than its own.
+func (t *transfer) keepAlive() {
+	if time.Since(t.asked) >= fetchTicks/2*t.e.o.Tick {
+		t.notify(askRecords)
+	}
+}
+
+// endSession lets the sender release its snapshot.
+func (t *transfer) endSession() { t.notify(askEnd) }
+
+// notify sends a request whose response does not matter. At worst, the session expires.
+func (t *transfer) notify(asks byte) {
+	if t.id != 0 {
+		q := question{version: rangeVersion, shard: t.shard, session: t.id, asks: asks}
+		_, _ = t.call(q.append(nil))
+	}
+}
+
+// requestTimeout keeps a sender whose disk hangs from occupying one of the receiver's few transfers for ever.
+const requestTimeout = 2 * time.Minute
+
+func (t *transfer) call(request []byte) ([]byte, error) {
+	ctx, cancel := context.WithTimeout(t.e.ctx, requestTimeout)
+	defer cancel()
+	answer, err := t.e.o.Fetch(ctx, t.from, request)
+	t.asked = time.Now()
+	return answer, err
 }
 
 // Retry policy for the requests of a state transfer (protocol version 2). The constant tries is the total
@@ -165,10 +217,10 @@ const (
 func (t *transfer) ask(q *question) ([]byte, error) {
 	q.version, q.shard, q.session = rangeVersion, t.shard, t.id
 	request := q.append(nil)
-	answer, err := t.e.o.Fetch(t.e.ctx, t.from, request)
+	answer, err := t.call(request)
 	for try := 1; err != nil && t.id != 0 && try < tries && t.e.ctx.Err() == nil; try++ {
 		t.e.wait(tryAfter)
-		answer, err = t.e.o.Fetch(t.e.ctx, t.from, request)
+		answer, err = t.call(request)
 	}
 	if err != nil {
 		return nil, err
@@ -200,7 +252,7 @@ func (t *transfer) fetchWholeState() error {
 	}
 	for more := true; more; {
 		q := question{version: wholeVersion, shard: t.shard, session: t.id}
-		answer, err := t.e.o.Fetch(t.e.ctx, t.from, q.append(nil))
+		answer, err := t.call(q.append(nil))
 		if err != nil {
 			return err
 		}
@@ -223,15 +275,43 @@ func (t *transfer) fetchWholeState() error {
 	return nil
 }
 
-// clear deletes any staged data that an earlier transfer left behind.
+// clear deletes whatever an earlier transfer has left behind. If the records are to be written in place, it also
+// stages the empty part that marks them as incomplete.
 func (t *transfer) clear() error {
+	b := discardFetched(t.inPlace)
+	if t.inPlace {
+		b.Put(wire.ClassStaged, binary.BigEndian.AppendUint64(nil, 0), nil)
+	}
+	return t.commit(b)
+}
+
+// discardFetched returns the writes that delete an incomplete copy of a state.
+func discardFetched(inPlace bool) *wire.Batch {
 	b := new(wire.Batch)
+	if inPlace {
+		wipe(b)
+	}
 	b.DeleteRange(wire.ClassStaged, nil, nil)
+	return b
+}
+
+// writeInPlace adds a fetched part to the state of a new replica, unless the disk is full.
+func (t *transfer) writeInPlace(part []byte) error {
+	b, err := wire.ParseBatch(part)
+	if err != nil {
+		return err
+	}
+	if err := t.e.o.Storage.Refuses(t.shard, b); err != nil {
+		return err
+	}
 	return t.commit(b)
 }
 
 // stage stores a fetched part, preceded by the writes in t.before, until the state is installed.
 func (t *transfer) stage(part []byte) error {
+	if t.inPlace {
+		return t.writeInPlace(part)
+	}
 	part = append(t.before.Bytes(), part...)
 	t.before = wire.Batch{}
 	if len(part) == 0 {

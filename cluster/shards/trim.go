@@ -4,6 +4,7 @@ import (
 	"fmt"
 
 	"go.etcd.io/raft/v3"
+	"go.etcd.io/raft/v3/tracker"
 
 	"dormouse/codec/wire"
 )
@@ -17,7 +18,8 @@ const (
 
 // trimLog discards the Raft log entries that are no longer needed. The in-memory log retains some
 // entries for lagging members. The log on disk retains fewer, because entries that are deleted while
-// still in the storage's memtable never have to be written to a table.
+// still in the storage's memtable never have to be written to a table. However, the disk keeps all entries
+// that another member needs (see hold.go).
 func (e *Engine) trimLog(g *group) error {
 	l, most := g.log, e.o.LogBytes
 	least := most / 16 // keep more on a follower or a new leader, which does not know who lags
@@ -28,13 +30,12 @@ func (e *Engine) trimLog(g *group) error {
 	if l.bytes >= 2*least {
 		cut = g.trimPoint(l.head, l.bytes-least)
 	}
-	if len(g.holds) > 0 {
-		l.unload(cut)
-		return nil
-	}
 	erase := cut
-	if onDisk := l.bytes - l.erasedBytes; onDisk >= most/eraseShare && g.deferred.Len() == 0 {
+	if onDisk := l.bytes - l.erasedBytes; onDisk >= most/eraseShare && g.deferred.Len() == 0 && g.needed > later(l.head, l.erased).index {
 		erase = later(cut, g.trimPoint(later(l.head, l.erased), onDisk-most/tailShare))
+	}
+	if erase.index > g.needed {
+		erase = l.erasableUpTo(g.needed)
 	}
 	if err := e.eraseLog(g, erase); err != nil {
 		return err
@@ -52,13 +53,14 @@ func later(a, b mark) mark {
 
 // trimPoint returns the position up to which the Raft log may be trimmed. It lies the given number of bytes
 // after the starting position, but no later than the last applied entry. A leader also keeps the entries that
-// a lagging member still needs, as long as the log is smaller than Options.LogBytes.
+// a responding member can still get from memory, as long as the log is smaller than Options.LogBytes.
 func (g *group) trimPoint(from mark, bytes int) mark {
 	l := g.log
 	to := l.applied.index
 	if g.leads && l.bytes < g.engine.o.LogBytes {
 		g.node.WithProgress(func(id uint64, _ raft.ProgressType, pr progress) {
-			if id != uint64(g.engine.o.Self) && (pr.RecentActive || pr.Match > l.cut.index) {
+			unknown := pr.Match == 0 && pr.State == tracker.StateProbe
+			if id != uint64(g.engine.o.Self) && g.silentMembers[id] <= maxSilentTicks && (unknown || pr.Match >= l.head.index) {
 				to = min(to, pr.Match)
 			}
 		})

@@ -53,6 +53,10 @@ func (e *Engine) turn(ticks int) (open bool, err error) {
 	}
 	if ticks > 0 {
 		e.fetches.expire(e.ticks.Add(int64(ticks)))
+		e.replay.expire(e.ticks.Load())
+		if err := e.limitRetainedLogs(); err != nil {
+			return false, err
+		}
 		if err := e.catchUpDue(ticks); err != nil {
 			return false, err
 		}
@@ -72,7 +76,7 @@ func (e *Engine) turn(ticks int) (open bool, err error) {
 		e.closeGroups()
 		return false, e.catchUpDue(deferTicks)
 	}
-	return true, nil
+	return true, e.acceptOffers()
 }
 
 // closeGroups answers all that is left.
@@ -123,14 +127,13 @@ func (e *Engine) step(r *received) error {
 		}
 	}
 	if r.msg.Type == pb.MsgSnap {
-		if err := e.catchUp(g); err != nil { // a transfer compares the stored state
-			return err
-		}
 		e.takeState(g, r)
 		return nil
 	}
 	g.silent = 0
 	g.touch()
+	g.learnNeeded(&r.msg)
+	e.replay.acknowledge(g.shard, &r.msg)
 	if g.isTakenForAnother(&r.msg) {
 		e.frames[r.from] = appendLost(e.frames[r.from], g.shard, mark{g.log.last() + 1, r.msg.Term})
 		r.msg.Commit = 0
@@ -198,6 +201,9 @@ func (e *Engine) collect() bool {
 		}
 		status := g.node.BasicStatus()
 		r := ready{group: g, Ready: g.node.Ready(), early: g.leads && status.RaftState == raft.StateLeader && status.Term == g.term}
+		if r.early {
+			g.updateNeeded()
+		}
 		e.round.work = append(e.round.work, r)
 	}
 	e.dirty = e.dirty[:0]

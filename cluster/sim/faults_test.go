@@ -40,13 +40,13 @@ func (w *world) newProfile() profile {
 		length: w.between(20*second, 40*second), pace: int64(pick(300, 800, 2000)) * millisecond,
 		think: int64(pick(20, 50, 150)) * millisecond,
 		nodes: 5, clients: 2, keys: pick(1, 4, 10), shards: ids.Shards(pick(1, 1, 2)),
-		logBytes: pick(1<<10, 4<<10, 4<<20), partBytes: pick(200, 2000, 1<<20), holdBytes: pick(0, 8<<10), entryBytes: pick(100, 1<<20),
+		logBytes: pick(512, 2<<10, 4<<20), partBytes: pick(200, 2000, 1<<20), holdBytes: pick(1, 4<<10), entryBytes: pick(100, 1<<20),
 		maxPending: pick(4, 1000, 1000), valueBytes: pick(10, 100),
 		ordered: w.chance(2), loss: float64(pick(0, 0, 1, 5, 20)) / 100, double: float64(pick(0, 1, 10)) / 100,
 		crash: often(), points: often(), cuts: often(), parts: often(), pauses: often(), slow: often(), full: w.chance(3),
 		moves: often(), suspicion: w.chance(3), breaks: often(),
 	}
-	if p.level = format.Level(pick(1, 2, 2)); p.level == format.First {
+	if p.level = format.Level(pick(1, 2, 6)); p.level == format.First {
 		p.old = pick(0, 2)
 	}
 	return p

@@ -100,7 +100,7 @@ func TestASeedIsARun(t *testing.T) {
 // TestMutationsAreFound: what the simulation checks, it would see.
 func TestMutationsAreFound(t *testing.T) {
 	// The search begins at seeds that find the mutation soon.
-	first := map[mutation]uint64{forgetfulDisk: 3, earlyEffects: 1, localReads: 111, earlyNumbers: 7, hopefulAnswers: 25}
+	first := map[mutation]uint64{forgetfulDisk: 3, earlyEffects: 1, localReads: 121, earlyNumbers: 7, hopefulAnswers: 28}
 	for m := none + 1; m <= hopefulAnswers; m++ {
 		t.Run(m.String(), func(t *testing.T) {
 			const most = 200

@@ -43,6 +43,7 @@ func BenchmarkState(b *testing.B) {
 		for n := range uint32(10) { // of 100 devices each, in 10 entries
 			one.ask(func(done func(error)) { one.engine.Load().Propose(0, messages(devices/10, buckets, n), done) })
 		}
+		<-time.After(time.Second) // the retained log is discarded at a tick
 		two.takes(b, "away", func() { two.open(b, false) })
 		for _, h := range []*holder{one, two} {
 			h.engine.Load().Close()
@@ -84,7 +85,7 @@ func newHolder(b *testing.B, id ids.Node) *holder {
 
 func (h *holder) open(b *testing.B, found bool) {
 	e, err := shards.Open(shards.Options{
-		Self: h.id, Shards: 1, Found: found, Storage: timed{h.Store, func(metrics.Commit) {}, func([]wire.ShardBatch) {}}, FetchBytes: -1, LogBytes: 1 << 10,
+		Self: h.id, Shards: 1, Found: found, Storage: timed{h.Store, func(metrics.Commit) {}, func([]wire.ShardBatch) {}}, FetchBytes: -1, LogBytes: 1 << 10, HoldBytes: 1 << 10,
 		Level: func() format.Level { return format.Second },
 		Send: func(_ ids.Node, frame []byte) {
 			if o := h.other.engine.Load(); o != nil {
