@@ -47,7 +47,7 @@ func TestKindsOfWorkHavePrivateStateAndSmallInterfaces(t *testing.T) {
 	counts := countMethods(t, "actors/internal")
 	for name, count := range counts {
 		if limit := max(mostMethods, wideInterfaces[name]); count > limit {
-			t.Errorf("%s has %d methods, including embedded ones, but may have at most %d", name, count, limit)
+			t.Errorf("%s has %d methods in all, but may have at most %d", name, count, limit)
 		}
 	}
 	for name, limit := range wideInterfaces {
@@ -57,21 +57,24 @@ func TestKindsOfWorkHavePrivateStateAndSmallInterfaces(t *testing.T) {
 	}
 }
 
-// mostMethods limits the methods of an interface below actors/internal, including those that it embeds.
+// mostMethods limits the methods of an interface below actors/internal, as countMethods counts them.
 const mostMethods = 12
 
 // wideInterfaces has the sizes of the interfaces that exceed mostMethods. Do not add an entry or raise a number.
 var wideInterfaces = map[string]int{
-	"campaignwork.Host":       21,
+	"campaignwork.Host":       41,
 	"campaignwork.Operations": 13,
 	"conn.Host":               22,
-	"firmwarework.Host":       28,
+	"firmwarework.Host":       46,
 	"gatewaywork.EndDevice":   24,
-	"gatewaywork.Host":        20,
-	"observework.Host":        27,
+	"gatewaywork.Host":        44,
+	"gatewaywork.Inventory":   27,
+	"observework.Host":        29,
+	"rulework.Host":           19,
 }
 
-// countMethods returns the size of the method set of each interface in a tree, by a name such as rulework.Host.
+// countMethods returns the number of methods of each interface in a tree, by a name such as rulework.Host. It includes
+// the embedded interfaces, and those of the same package that a method takes or returns.
 func countMethods(t *testing.T, tree string) map[string]int {
 	interfaces := map[string]*ast.InterfaceType{}
 	counts := map[string]int{}
@@ -93,7 +96,18 @@ func countMethods(t *testing.T, tree string) map[string]int {
 		pkg, _, _ := strings.Cut(name, ".")
 		for _, field := range interfaces[name].Methods.List {
 			if len(field.Names) > 0 {
-				methods[field.Names[0].Name] = true
+				method := name + "." + field.Names[0].Name
+				if methods[method] {
+					continue
+				}
+				methods[method] = true
+				ast.Inspect(field.Type, func(n ast.Node) bool {
+					if used, isName := n.(*ast.Ident); isName && interfaces[pkg+"."+used.Name] != nil {
+						collect(pkg+"."+used.Name, methods)
+					}
+					_, isForeign := n.(*ast.SelectorExpr)
+					return !isForeign
+				})
 			} else if local, isLocal := field.Type.(*ast.Ident); isLocal {
 				collect(pkg+"."+local.Name, methods)
 			} else {
