@@ -9,6 +9,8 @@ import (
 	"testing"
 
 	"go.yaml.in/yaml/v3"
+
+	"dormouse/internal/testkit/suite"
 )
 
 // image returns the arguments of all such instructions in the last stage of the Dockerfile.
@@ -19,6 +21,7 @@ func image(t *testing.T, instruction string) string {
 
 // The program runs with the variables of the image, but for the folder and the port.
 func TestImageServesTLSAndIsHealthy(t *testing.T) {
+	suite.Integration(t)
 	t.Parallel()
 	program, data := dormouse(t), t.TempDir()
 	env := func(port string) []string {
@@ -44,6 +47,7 @@ func TestDockerRunPublishesAllPorts(t *testing.T) {
 }
 
 func TestComposeFile(t *testing.T) {
+	suite.Integration(t)
 	t.Parallel()
 	var file struct {
 		Services map[string]struct {

@@ -12,6 +12,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"dormouse/internal/testkit/suite"
 )
 
 func read(t *testing.T, name string) string {
@@ -25,6 +27,7 @@ func read(t *testing.T, name string) string {
 
 // An empty image has no loader and no libraries.
 func TestServerIsStatic(t *testing.T) {
+	suite.Integration(t)
 	f, err := elf.Open(dormouse(t))
 	if err != nil {
 		t.Fatal(err)
@@ -152,6 +155,7 @@ func TestUnitIsHardened(t *testing.T) {
 // systemd's own opinion: the unit is well-formed, and of its exposure (0 none,
 // 10 all) little is left. The network is the point of a server.
 func TestUnitBySystemd(t *testing.T) {
+	suite.Integration(t)
 	analyze, err := exec.LookPath("systemd-analyze")
 	if err != nil {
 		t.Skip("systemd-analyze is not installed: ", err)
@@ -183,6 +187,7 @@ func TestSysctl(t *testing.T) {
 // The script speaks of flags and commands that there are, and signals no process
 // but those that it started.
 func TestThreeNodesScript(t *testing.T) {
+	suite.Integration(t)
 	const name = "local/three-nodes.sh"
 	text := read(t, name)
 	if bash, err := exec.LookPath("bash"); err == nil {

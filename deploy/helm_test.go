@@ -13,6 +13,7 @@ import (
 	"go.yaml.in/yaml/v3"
 
 	"dormouse/codec/release"
+	"dormouse/internal/testkit/suite"
 )
 
 const (
@@ -64,6 +65,7 @@ func (m manifests) expect(t *testing.T, values map[string]any) {
 }
 
 func TestChartDefaults(t *testing.T) {
+	suite.Integration(t)
 	t.Parallel()
 	chart := render(t, "")
 	pods := chart.at("StatefulSet dormouse spec selector matchLabels")
@@ -87,6 +89,7 @@ func TestChartDefaults(t *testing.T) {
 }
 
 func TestChartValues(t *testing.T) {
+	suite.Integration(t)
 	t.Parallel()
 	chart := render(t, "existingSecret=keys,tlsSecret=web,found=false,podMonitor.enabled=true,settings.max-awake=2000000")
 	chart.expect(t, map[string]any{
@@ -102,6 +105,7 @@ func TestChartValues(t *testing.T) {
 }
 
 func TestChartPassesVariablesAndVolumes(t *testing.T) {
+	suite.Integration(t)
 	t.Parallel()
 	chart := render(t, "extraEnv[0].name=DORMOUSE_MAIL_TLS,extraEnv[0].value=false,extraEnv[1].name=A,extraEnv[1].valueFrom.secretKeyRef.name=a,"+
 		"extraEnvFrom[0].secretRef.name=sso,extraVolumes[0].name=mail,extraVolumeMounts[0].mountPath=/secrets/mail,settings.metrics=false")
@@ -118,6 +122,7 @@ func TestChartPassesVariablesAndVolumes(t *testing.T) {
 }
 
 func TestChartOffersOnlyPublishedDownloads(t *testing.T) {
+	suite.Integration(t)
 	t.Parallel()
 	for values, offered := range map[string]bool{"": false, "devices.httpDownloads=true": true, "settings.firmware-url=https://fw.example.com": true} {
 		file := t.TempDir() + "/dormouse.yaml"
@@ -130,6 +135,7 @@ func TestChartOffersOnlyPublishedDownloads(t *testing.T) {
 }
 
 func TestChartSecurityContext(t *testing.T) {
+	suite.Integration(t)
 	t.Parallel()
 	const context = podSpec + "securityContext "
 	// An upgrade with --reuse-values lacks the values that its release did not have.
@@ -142,6 +148,7 @@ func TestChartSecurityContext(t *testing.T) {
 }
 
 func TestChartRestoresFromStandardInput(t *testing.T) {
+	suite.Integration(t)
 	t.Parallel()
 	const job = "Job dormouse-restore spec template spec "
 	k := &kubelet{t: t, chart: render(t, ""), program: dormouse(t), root: t.TempDir()}
@@ -250,6 +257,7 @@ func (k *kubelet) formed(pods []node) {
 }
 
 func TestChartFormsACluster(t *testing.T) {
+	suite.Integration(t)
 	t.Parallel()
 	k := &kubelet{t: t, chart: render(t, ""), program: dormouse(t), root: t.TempDir()}
 	var pods []node

@@ -10,6 +10,8 @@ import (
 	"testing"
 
 	"go.yaml.in/yaml/v3"
+
+	"dormouse/internal/testkit/suite"
 )
 
 type rule struct{ Alert, Expr string }
@@ -38,6 +40,7 @@ func dashboardQueries(t *testing.T) (queries []string) {
 }
 
 func TestEveryAlertFires(t *testing.T) {
+	suite.Integration(t)
 	t.Parallel()
 	tests, manual := read(t, "monitoring/alerts_test.yaml"), read(t, "../docs/alerts.md")
 	for _, r := range alertRules(t) {
@@ -53,6 +56,7 @@ func TestEveryAlertFires(t *testing.T) {
 }
 
 func TestDashboardQueriesArePromQL(t *testing.T) {
+	suite.Integration(t)
 	rules := "groups:\n- name: dashboard\n  rules:\n"
 	for i, query := range dashboardQueries(t) {
 		rules += fmt.Sprintf("  - {record: query%d, expr: %q}\n", i, query)
@@ -65,6 +69,7 @@ func TestDashboardQueriesArePromQL(t *testing.T) {
 // A real node has each metric that the dashboard, the alerts and the manual name, with the
 // label values that they select. All of its metrics follow the conventions of Prometheus.
 func TestMetricsExist(t *testing.T) {
+	suite.Integration(t)
 	t.Parallel()
 	program, data := dormouse(t), t.TempDir()
 	n := startNode(t, program, nil, "--data="+data, "--http=:0", "--cluster=127.0.0.1:0", "--outbound-targets=127.0.0.1")

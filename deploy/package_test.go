@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"dormouse/codec/release"
+	"dormouse/internal/testkit/suite"
 )
 
 // programs is the variable for a folder such as bin. dormouse-bench is only copied, so any
@@ -20,6 +21,7 @@ func programs(t *testing.T) string {
 }
 
 func TestInstallAndUninstall(t *testing.T) {
+	suite.Integration(t)
 	t.Parallel()
 	prefix := t.TempDir()
 	env := []string{programs(t), "PREFIX=" + prefix, "DESTDIR="}
@@ -43,6 +45,7 @@ func TestInstallAndUninstall(t *testing.T) {
 }
 
 func TestDebianPackage(t *testing.T) {
+	suite.Integration(t)
 	t.Parallel()
 	dpkg, root := tool(t, "dpkg-deb"), filepath.Join(t.TempDir(), "root")
 	deb := strings.TrimSpace(run(t, []string{programs(t), "COMPRESSION=none"}, "debian/build.sh"))
@@ -65,6 +68,7 @@ func TestDebianPackage(t *testing.T) {
 
 // The program of another architecture is packed, and never run.
 func TestDebianPackageForOtherArchitecture(t *testing.T) {
+	suite.Integration(t)
 	t.Parallel()
 	dpkg, bin := tool(t, "dpkg-deb"), t.TempDir()
 	write(t, bin+"/dormouse", "")
@@ -104,6 +108,7 @@ func TestSBOMNamesScriptsOfPages(t *testing.T) {
 
 // SECURITY.md says that the server is not affected by the known flaws of these packages.
 func TestServerLinksNoFlawedPackage(t *testing.T) {
+	suite.Integration(t)
 	t.Parallel()
 	linked := run(t, nil, "go", "list", "-deps", "../node/cmd/dormouse")
 	for _, flawed := range []string{"github.com/pion/dtls/v2/pkg/crypto/ciphersuite", "golang.org/x/crypto/openpgp"} {
@@ -114,6 +119,7 @@ func TestServerLinksNoFlawedPackage(t *testing.T) {
 }
 
 func TestManualPagesHaveNoWarnings(t *testing.T) {
+	suite.Integration(t)
 	for _, page := range []string{run(t, nil, dormouse(t), "manual"), read(t, "man/dormouse-bench.1")} {
 		groff := command(nil, tool(t, "groff"), "-k", "-man", "-Tutf8", "-wall", "-z")
 		groff.Stdin = strings.NewReader(page)

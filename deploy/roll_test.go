@@ -13,6 +13,8 @@ import (
 	"strings"
 	"sync"
 	"testing"
+
+	"dormouse/internal/testkit/suite"
 )
 
 const rollerPod = "Deployment dormouse-roller spec template "
@@ -147,6 +149,7 @@ func (c *controller) startRoller() node {
 }
 
 func TestChartUpgradeTakesNoSecondNode(t *testing.T) {
+	suite.Integration(t)
 	t.Parallel()
 	c := &controller{kubelet: &kubelet{t: t, chart: render(t, "image.tag=old"), program: dormouse(t), root: t.TempDir()}}
 	c.schedule()
@@ -191,6 +194,7 @@ func TestChartUpgradeTakesNoSecondNode(t *testing.T) {
 }
 
 func TestChartRoller(t *testing.T) {
+	suite.Integration(t)
 	t.Parallel()
 	chart := render(t, "")
 	chart.expect(t, map[string]any{
@@ -212,6 +216,7 @@ func TestChartRoller(t *testing.T) {
 
 // The chart looks up how the StatefulSet was applied. This API server knows nothing else.
 func TestChartLeavesTheDefaultStrategy(t *testing.T) {
+	suite.Integration(t)
 	t.Parallel()
 	const byDefault, once = `{"type":"RollingUpdate","rollingUpdate":{"partition":0}}`, "rollingUpdate: null type: OnDelete"
 	for _, c := range []struct{ operation, strategy, want string }{

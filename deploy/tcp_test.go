@@ -8,9 +8,12 @@ import (
 	"testing"
 
 	"go.yaml.in/yaml/v3"
+
+	"dormouse/internal/testkit/suite"
 )
 
 func TestUnitHasFilesForTCPConnections(t *testing.T) {
+	suite.Integration(t)
 	const otherFiles = 2048 // which a node keeps for its store and its other connections
 	limit, err := strconv.Atoi(strings.Join(parseUnit(read(t, "systemd/dormouse.service"))["LimitNOFILE"], ""))
 	check(t, err)
@@ -24,6 +27,7 @@ func TestUnitHasFilesForTCPConnections(t *testing.T) {
 }
 
 func TestComposeFileForTCP(t *testing.T) {
+	suite.Integration(t)
 	t.Parallel()
 	var file struct {
 		Services map[string]struct {
@@ -60,6 +64,7 @@ func tcpListeners(settings string) string {
 }
 
 func TestChartPublishesTCPListeners(t *testing.T) {
+	suite.Integration(t)
 	t.Parallel()
 	const service = "Service dormouse-tcp "
 	for _, c := range []struct {

@@ -10,6 +10,7 @@ import (
 	"dormouse/codec/content"
 	"dormouse/codec/lwm2m"
 	"dormouse/codec/model"
+	"dormouse/internal/testkit/suite"
 )
 
 // samples are values of each type as a line writes them and as a result shows
@@ -29,6 +30,7 @@ var samples = map[lwm2m.Kind][]struct{ written, shown string }{
 // TestModel writes and reads every resource of every object that is known, in
 // every format: what was written is what the answer to a Read shows.
 func TestModel(t *testing.T) {
+	suite.Integration(t)
 	tried := 0
 	for _, o := range model.Core().Objects() {
 		d := device(lwm2m.V1_1)

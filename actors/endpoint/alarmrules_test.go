@@ -17,6 +17,7 @@ import (
 	"dormouse/internal/domain/participant"
 	"dormouse/internal/reading"
 	"dormouse/internal/testkit/seedtest"
+	"dormouse/internal/testkit/suite"
 )
 
 // Each case has steps with ";" between them. "→" says what the alarms are then, and "posts" how often data out has heard.
@@ -133,6 +134,7 @@ func TestAlarmRules(t *testing.T) {
 }
 
 func TestTimedReadingsGiveTheSameAlarmsHoweverTheyCome(t *testing.T) {
+	suite.Integration(t)
 	random, raised := seedtest.Rand(t), 0
 	for range 60 {
 		rule := fmt.Sprintf(`"path":"/40000/*/1","measure":%s,"hold":%v,"hysteresis":%d,"clearAfter":"%dm","levels":[`+

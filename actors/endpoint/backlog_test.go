@@ -8,6 +8,7 @@ import (
 
 	"dormouse/actors/operations"
 	"dormouse/codec/lwm2m"
+	"dormouse/internal/testkit/suite"
 )
 
 // backlogOrders are the ways in which backlog number i can lie among those before it.
@@ -28,6 +29,7 @@ var backlogOrders = []struct {
 
 // Ten times the readings cost the store about ten times the work, whatever lies there already.
 func TestBacklogCostIsLinear(t *testing.T) {
+	suite.Integration(t)
 	for _, order := range backlogOrders {
 		t.Run(order.name, func(t *testing.T) {
 			t.Parallel()

@@ -17,6 +17,7 @@ import (
 	"dormouse/codec/wire"
 	"dormouse/internal/domain/decoded"
 	"dormouse/internal/testkit/seedtest"
+	"dormouse/internal/testkit/suite"
 )
 
 // newScriptedMeter has its temperatures decoded inside the node.
@@ -84,6 +85,7 @@ func TestPayloadWithoutRoomIsNotAcknowledged(t *testing.T) {
 
 // Payloads overlap, repeat and come in any order. A mended script changes their values and their times.
 func TestDecodingAgainLeavesEachReadingOnce(t *testing.T) {
+	suite.Integration(t)
 	random := seedtest.Rand(t)
 	for range 6 {
 		m := newScriptedMeter(t)

@@ -11,6 +11,7 @@ import (
 	"dormouse/codec/mapping"
 	"dormouse/codec/series"
 	"dormouse/codec/wire"
+	"dormouse/internal/testkit/suite"
 )
 
 func TestSeriesNamesHoldWhenTheLevelRises(t *testing.T) {
@@ -149,6 +150,7 @@ func TestOldValueChangesNothingCurrent(t *testing.T) {
 }
 
 func TestRuleAndLastValueAgreeOnTheNewestOfAMessage(t *testing.T) {
+	suite.Integration(t)
 	times := []string{"", "@-500", "@-400", "@5", "@3600", "@200000", "@-900000000"} // the last two are not trusted
 	for _, before := range times {
 		for _, hot := range times {

@@ -19,6 +19,7 @@ import (
 	"dormouse/internal/domain/alarmrule"
 	"dormouse/internal/domain/gateway"
 	"dormouse/internal/testkit/seedtest"
+	"dormouse/internal/testkit/suite"
 )
 
 // show lists what f says of each device that it says anything of.
@@ -209,6 +210,7 @@ func TestGateway(t *testing.T) {
 // Sensors come and go, and the gateway reports each change before it goes on. Requests are lost, and the
 // server restarts. No value or Write may reach the wrong sensor, and a lost value must have its alarm.
 func TestPrefixesPassAtRandom(t *testing.T) {
+	suite.Integration(t)
 	random := seedtest.Rand(t)
 	for range 60 {
 		r, sent := newRig(t), map[int]string{}

@@ -20,6 +20,7 @@ import (
 	"dormouse/codec/format"
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
+	"dormouse/internal/testkit/suite"
 )
 
 // TestModel lets a device, platform clients, the clock and the node itself do
@@ -32,6 +33,7 @@ import (
 //
 //	go test ./actors/endpoint -run 'TestModel$' -rewrite
 func TestModel(t *testing.T) {
+	suite.Integration(t)
 	const file, steps = "testdata/model.sums", 400
 	stored, err := os.ReadFile(file)
 	runs, rewrite, sums := 120, flag.Lookup("rewrite").Value.String() == "true", ""

@@ -11,6 +11,7 @@ import (
 
 	"dormouse/codec/format"
 	"dormouse/codec/lwm2m"
+	"dormouse/internal/testkit/suite"
 )
 
 func TestPlanFitsTheDevice(t *testing.T) {
@@ -65,6 +66,7 @@ func TestPlanFitsTheDevice(t *testing.T) {
 }
 
 func TestPlanFitsTheServer(t *testing.T) {
+	suite.Integration(t)
 	c := newSmallClient(t, bounds{}, 100, "1:st=2 2 3")
 	c.register()
 	if c.checkStatus(); len(c.observers) != 256 || c.alarmTexts() != "" {
@@ -102,6 +104,7 @@ func (c *smallClient) checkStatus() {
 
 // A refusal for good costs few requests, whatever the device does and asks for.
 func TestRefusalsCostFewRequests(t *testing.T) {
+	suite.Integration(t)
 	for _, answer := range []string{"4.05", "4.04", "4.06", "5.00", "5.03", "5.03 maxage=1", "2.05"} {
 		for _, habit := range []string{"waits", "updates", "registers"} {
 			t.Run(answer+" "+habit, func(t *testing.T) {
@@ -279,6 +282,7 @@ func TestPlanAtTheSecondLevel(t *testing.T) {
 // Whatever the device's bounds are and whatever happens, each marked resource is observed or named
 // in an alarm, the status is true, and the server stops asking.
 func TestPlanWithRandomDevices(t *testing.T) {
+	suite.Integration(t)
 	seeds := uint64(150)
 	if testing.Short() {
 		seeds = 40

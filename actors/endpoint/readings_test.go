@@ -12,6 +12,7 @@ import (
 	"dormouse/codec/format"
 	"dormouse/internal/domain/changelog"
 	"dormouse/internal/testkit/seedtest"
+	"dormouse/internal/testkit/suite"
 )
 
 // A clock gives the stamp of a reading in SenML, "" for none.
@@ -102,6 +103,7 @@ var clocked = []clockedDevice{
 // Each reading that a device took is stored. It is stored twice only if it was sent anew with a stamp that
 // proves nothing. The last value and the alarm end on the newest reading.
 func TestEachReadingIsStored(t *testing.T) {
+	suite.Integration(t)
 	for _, m := range clocked {
 		t.Run(m.name, func(t *testing.T) {
 			for range 8 {

@@ -19,6 +19,7 @@ import (
 	"dormouse/codec/wire"
 	"dormouse/internal/domain/changelog"
 	"dormouse/internal/domain/decoded"
+	"dormouse/internal/testkit/suite"
 )
 
 // handleEvent is how the rigs of this package give an event to an endpoint. The search for read faults replaces it.
@@ -32,6 +33,7 @@ var handleEvent = (*Endpoint).Handle
 // The test finds the kinds of events in the source, and fails if no story has one of them. Add a new
 // kind to playRareEvents, or add a test that uses it to the stories.
 func TestAFailedReadChangesNothing(t *testing.T) {
+	suite.Integration(t)
 	search := newFaultSearch(t)
 	handleEvent = search.handle
 	defer func() { handleEvent = (*Endpoint).Handle }()

@@ -11,6 +11,7 @@ import (
 	"dormouse/codec/exchange"
 	"dormouse/codec/format"
 	"dormouse/internal/testkit/seedtest"
+	"dormouse/internal/testkit/suite"
 )
 
 // flowDevice is a simulated device with two observations. The value of the first changes, and that of the second does not.
@@ -74,6 +75,7 @@ func (d *flowDevice) waitUntil(end time.Time) {
 
 // A device silently drops its observations at random moments, and the server sometimes restarts.
 func TestDroppedObservationsReturn(t *testing.T) {
+	suite.Integration(t)
 	for range 40 {
 		seed := seedtest.Next(t)
 		random := rand.New(rand.NewPCG(seed, 0))
@@ -106,6 +108,7 @@ func TestDroppedObservationsReturn(t *testing.T) {
 
 // Package renewal tests the same limit with many more kinds of values.
 func TestBurstsCostAtMostEightRenewalsIn30Days(t *testing.T) {
+	suite.Integration(t)
 	for seed := range uint64(4) {
 		random := rand.New(rand.NewPCG(seed, 13))
 		d := newFlowDevice(t, random, observedFirst, time.Hour)

@@ -14,6 +14,7 @@ import (
 	"dormouse/codec/wire"
 	"dormouse/internal/testkit/seedtest"
 	"dormouse/internal/testkit/storetest"
+	"dormouse/internal/testkit/suite"
 )
 
 // resumptionModel adds resumed handshakes, late and repeated Establish events, backups and restores to sessionModel.
@@ -33,6 +34,7 @@ type resumptionModel struct {
 // No pair of key and nonce is used twice, across retransmissions, late and repeated Establish events, failed commits,
 // the loss of a node and restores. A restart and a failover look the same to an endpoint: it is loaded from the store.
 func TestNoNonceIsUsedTwiceWithResumption(t *testing.T) {
+	suite.Integration(t)
 	runs, resumed, rejected := 200, 0, 0
 	if testing.Short() {
 		runs = 40

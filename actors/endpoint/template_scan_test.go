@@ -11,6 +11,7 @@ import (
 	"dormouse/codec/ids"
 	"dormouse/codec/lwm2m"
 	"dormouse/codec/wire"
+	"dormouse/internal/testkit/suite"
 )
 
 // cloneMeter stores further devices like the meter, each with count(n) more last values.
@@ -31,6 +32,7 @@ func cloneMeter(m *meter, devices int, count func(n int) int) (all []ids.Endpoin
 }
 
 func TestScannedTemplatesAreThoseOfTheEndpoints(t *testing.T) {
+	suite.Integration(t)
 	m := newMeter(t, measured)
 	counts := []int{0, 1, 2, 2, 0, 30, maxListed, maxListed + 1}
 	all := cloneMeter(m, 200, func(n int) int {

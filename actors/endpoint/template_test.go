@@ -17,6 +17,7 @@ import (
 	"dormouse/codec/series"
 	"dormouse/codec/wire"
 	"dormouse/internal/domain/changelog"
+	"dormouse/internal/testkit/suite"
 )
 
 // reloaded returns an endpoint as it wakes next, with its template or without.
@@ -114,6 +115,7 @@ func TestTenantOfASleeperIsRemembered(t *testing.T) {
 // Two endpoints get the same events and sleep at the same times. Only one has a cache, with its
 // template and its alarms.
 func TestTemplatesChangeNothing(t *testing.T) {
+	suite.Integration(t)
 	const mappings = `{"1":{` + heatSeries + `,` + hotAlarm + `},"2":{` + doorEvent + `,"customActions":["device:updateManufacturer"]},"4":{"measurement":{"type":"l","series":"l.L"}}}`
 	paths := []string{"/40000/0/1", "/40000/1/1", "/40000/0/2", "/40000/0/3", "/40000/0/4/0", "/40000/0/4/1", "/40000/0/9", "/3/0/11/0", "/3/0/11/1", "/3/0/9", "/6/0/0", "/6/0/1"}
 	fragments := []string{`{"enableResourceLevelTimestamp":true}`, `{"enableResourceLevelTimestamp":false}`, `{"disableInternalObjectInstanceActions":true}`,

@@ -13,6 +13,7 @@ import (
 	"dormouse/codec/format"
 	"dormouse/codec/lwm2m"
 	"dormouse/codec/wire"
+	"dormouse/internal/testkit/suite"
 )
 
 // responder is a device that answers each request at once. A request is written as in the
@@ -310,6 +311,7 @@ func TestReadAfterRegisterSurvivesACrash(t *testing.T) {
 // TestRefusedRequestsAreRare: a device that sleeps refuses all requests, and registers or
 // updates every two minutes for three hours.
 func TestRefusedRequestsAreRare(t *testing.T) {
+	suite.Integration(t)
 	for _, answer := range []string{"4.00", "4.04", "4.05", "4.06", "4.15", "5.00", "5.03", ""} {
 		for _, habit := range []string{"updates", "registers", "registers with other objects"} {
 			r := newResponder(t, func(string) string { return answer })

@@ -12,6 +12,7 @@ import (
 	"dormouse/codec/wire"
 	"dormouse/internal/testkit/seedtest"
 	"dormouse/internal/testkit/storetest"
+	"dormouse/internal/testkit/suite"
 )
 
 // disk is a State that has what was committed to shard 0.
@@ -109,6 +110,7 @@ func TestRepetitions(t *testing.T) {
 
 // Whatever is written, late or in time, packed or not, is read in its order, each once.
 func TestAllIsRead(t *testing.T) {
+	suite.Integration(t)
 	seed := seedtest.Next(t)
 	random := rand.New(rand.NewPCG(seed, 0))
 	for range 15 {

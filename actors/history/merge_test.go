@@ -13,6 +13,7 @@ import (
 	"dormouse/codec/series"
 	"dormouse/codec/wire"
 	"dormouse/internal/testkit/seedtest"
+	"dormouse/internal/testkit/suite"
 )
 
 // checkChunks fails if chunks of several rows overlap. It returns how many chunks have one row.
@@ -37,6 +38,7 @@ func checkChunks(d *disk) (singles int, err error) {
 
 // Messages of any size and order are stored once, while commits lag and buckets are packed.
 func TestMessagesAreMerged(t *testing.T) {
+	suite.Integration(t)
 	for range 6 {
 		seed := seedtest.Next(t)
 		if err := mergeMessages(t, rand.New(rand.NewPCG(seed, 0))); err != nil {

@@ -6,11 +6,13 @@ import (
 	"time"
 
 	"dormouse/codec/series"
+	"dormouse/internal/testkit/suite"
 )
 
 // Each call of Remove reads a bounded part of a bucket, and all of them together remove exactly
 // what is chosen.
 func TestRemoveInBoundedSteps(t *testing.T) {
+	suite.Integration(t)
 	s, rng := newTenants(t), rand.New(rand.NewPCG(1, 0))
 	const count = 5 * maxRead
 	var mark Mark

@@ -12,6 +12,7 @@ import (
 	"dormouse/codec/ids"
 	"dormouse/codec/series"
 	"dormouse/codec/wire"
+	"dormouse/internal/testkit/suite"
 )
 
 // tenants is a shard in which several tenants have data of the same devices.
@@ -176,6 +177,7 @@ func (s *tenants) transfer(t Transfer, sieve Sieve) (steps int) {
 // A transfer brings all data with its IDs, and leaves the devices beside it alone. Where the new
 // tenant has data of the same times, both stay.
 func TestTransfer(t *testing.T) {
+	suite.Integration(t)
 	seeds := uint64(6)
 	if testing.Short() {
 		seeds = 4 // the others need several steps, and seconds

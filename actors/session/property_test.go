@@ -8,6 +8,7 @@ import (
 
 	"dormouse/codec/dtlsrec"
 	"dormouse/internal/testkit/seedtest"
+	"dormouse/internal/testkit/suite"
 )
 
 var errTwice = errors.New("twice")
@@ -124,6 +125,7 @@ func run(t *testing.T, seed uint64, careful bool) error {
 // TestNothingTwiceOverCrashes: whatever is lost, repeated or crashes, no number
 // leaves twice and no record has its effect twice.
 func TestNothingTwiceOverCrashes(t *testing.T) {
+	suite.Integration(t)
 	first := seedtest.Next(t)
 	for i := range uint64(300) {
 		if err := run(t, first+i, true); err != nil {

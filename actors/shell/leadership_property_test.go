@@ -13,6 +13,7 @@ import (
 	"dormouse/actors/endpoint"
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
+	"dormouse/internal/testkit/suite"
 )
 
 // land is a world whose shards come and go: between two leaderships of a shard
@@ -29,6 +30,7 @@ type land struct {
 // TestTheRuleHoldsWhileShardsComeAndGo: nothing is released that is not stored,
 // and nothing of a leadership after its end; and each call is answered once.
 func TestTheRuleHoldsWhileShardsComeAndGo(t *testing.T) {
+	suite.Integration(t)
 	for seed := range uint64(40) {
 		for _, harm := range []bool{false, true} {
 			synctest.Test(t, func(t *testing.T) {

@@ -13,6 +13,7 @@ import (
 	"dormouse/actors/endpoint"
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
+	"dormouse/internal/testkit/suite"
 )
 
 // world drives a shell at random and knows what must hold.
@@ -32,6 +33,7 @@ type world struct {
 // TestTheRuleHolds lets devices write, read, move and sleep while commits come
 // late, out of order between shards, and not at all.
 func TestTheRuleHolds(t *testing.T) {
+	suite.Integration(t)
 	for seed := range uint64(60) {
 		for _, harm := range []bool{false, true} {
 			synctest.Test(t, func(t *testing.T) {

@@ -12,6 +12,7 @@ import (
 	"dormouse/actors/overload"
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
+	"dormouse/internal/testkit/suite"
 )
 
 const (
@@ -159,6 +160,7 @@ func (c *crowd) hear(outs []Out) {
 }
 
 func TestQuietTenantsAreAnsweredAtTheFirstTry(t *testing.T) {
+	suite.Integration(t)
 	const twice = 2 * diskRate
 	for name, c := range map[string]struct{ loud, quiet senders }{
 		"by location":           {senders{devices: 1000, rate: twice, by: byLocation}, senders{devices: 50, rate: 100, by: byLocation}},
@@ -192,6 +194,7 @@ func TestQuietTenantSuffersWithoutTurns(t *testing.T) {
 }
 
 func TestTenantAloneIsDelayedAndLosesNothing(t *testing.T) {
+	suite.Integration(t)
 	alone := senders{devices: 30_000, rate: 2 * diskRate, by: bySignpost}
 	if stats := playCrowd(t, true, 8<<20, &alone); alone.answered != alone.sent || stats.Dropped != 0 {
 		t.Errorf("%d of %d were answered, and %d dropped", alone.answered, alone.sent, stats.Dropped)

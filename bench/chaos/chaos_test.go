@@ -17,6 +17,7 @@ import (
 	"dormouse/bench/chaos/lab/labtest"
 	"dormouse/bench/chaos/syncs"
 	"dormouse/bench/server/servertest"
+	"dormouse/internal/testkit/suite"
 )
 
 // TestMain makes the test program a node in miniature.
@@ -51,6 +52,7 @@ func passes(t *testing.T, o Options, most time.Duration) (*Report, string) {
 // One node is killed twice while devices and clients go on, half of the devices
 // over DTLS: nothing is lost, and nothing done twice.
 func TestNodeIsKilled(t *testing.T) {
+	suite.Integration(t)
 	t.Parallel() // it waits more than it works
 	var events bytes.Buffer
 	o := Options{
@@ -94,18 +96,14 @@ func three(t *testing.T, faults ...string) {
 
 // Nodes are killed, stopped, killed again, and one has a write cut off.
 func TestThreeNodesAreKilledAndStopped(t *testing.T) {
-	if testing.Short() {
-		t.Skip("it takes a minute: make test SHORT= runs it")
-	}
+	suite.Integration(t)
 	t.Parallel() // it waits more than it works
 	three(t, "kill", "stop", "kill", "disk")
 }
 
 // The network of a node is cut in one direction, and disks are slow and full.
 func TestThreeNodesAreTroubled(t *testing.T) {
-	if testing.Short() {
-		t.Skip("it takes a minute: make test SHORT= runs it")
-	}
+	suite.Integration(t)
 	t.Parallel() // it waits more than it works
 	if labtest.Within(t) {
 		three(t, "cut", "slow", "full")

@@ -13,6 +13,7 @@ import (
 	"dormouse/bench/device/secure"
 	"dormouse/bench/server"
 	"dormouse/bench/server/servertest"
+	"dormouse/internal/testkit/suite"
 )
 
 // until is an output that ends a context once it has a text.
@@ -31,9 +32,7 @@ func (u *until) Write(b []byte) (int, error) {
 }
 
 func TestCertificatesAtANode(t *testing.T) {
-	if testing.Short() {
-		t.Skip("it builds and runs dormouse")
-	}
+	suite.Integration(t)
 	check := func(err error) {
 		t.Helper()
 		if err != nil {

@@ -10,6 +10,7 @@ import (
 
 	"dormouse/bench/echo"
 	"dormouse/bench/server/servertest"
+	"dormouse/internal/testkit/suite"
 )
 
 // TestMain makes the test program the whole program when echo calls it, and a
@@ -25,6 +26,7 @@ func TestMain(m *testing.M) {
 }
 
 func TestRun(t *testing.T) {
+	suite.Integration(t)
 	self, err := os.Executable()
 	if err != nil {
 		t.Fatal(err)

@@ -10,6 +10,7 @@ import (
 
 	"dormouse/bench/server"
 	"dormouse/bench/server/servertest"
+	"dormouse/internal/testkit/suite"
 )
 
 const transportsScenario = `
@@ -43,9 +44,7 @@ phases:
     expect: [ok = 1]`
 
 func TestResumptionAndTCPAtANode(t *testing.T) {
-	if testing.Short() {
-		t.Skip("it builds and runs dormouse")
-	}
+	suite.Integration(t)
 	program := servertest.Build(t)
 	t.Chdir(t.TempDir())
 

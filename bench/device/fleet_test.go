@@ -13,6 +13,7 @@ import (
 	"dormouse/codec/coap"
 	"dormouse/codec/exchange"
 	"dormouse/codec/lwm2m"
+	"dormouse/internal/testkit/suite"
 )
 
 // udpServer answers registrations over a real socket, reads once from every
@@ -170,6 +171,7 @@ func TestOptions(t *testing.T) {
 // Ten thousand devices fit into a process: a registered one with an observation
 // takes at most 20 KB.
 func TestMemory(t *testing.T) {
+	suite.Integration(t)
 	product, err := NewProduct(Options{})
 	if err != nil {
 		t.Fatal(err)

@@ -9,6 +9,7 @@ import (
 
 	"dormouse/bench/wheel"
 	"dormouse/codec/coap"
+	"dormouse/internal/testkit/suite"
 )
 
 // rig is exchanges without a network: what they send is looked at, what they
@@ -116,6 +117,7 @@ func TestFailedAnswersAreToldAndCounted(t *testing.T) {
 // What is not acknowledged is repeated after 2 to 3 s, 4 to 6, 8 to 12 and 16
 // to 24, the same bytes, and given up 32 to 48 s later.
 func TestRepetition(t *testing.T) {
+	suite.Integration(t)
 	for seed := range uint64(50) {
 		r := newRig(t, Update, 1, 1)
 		r.random = rand.New(rand.NewPCG(seed, 0))

@@ -12,6 +12,7 @@ import (
 
 	"dormouse/bench/server/servertest"
 	"dormouse/codec/coap"
+	"dormouse/internal/testkit/suite"
 )
 
 // stalling is a loop without a network whose server answers after a
@@ -180,6 +181,7 @@ func TestDevicesShareAddresses(t *testing.T) {
 // A datagram that is lost is sent again: this takes the two seconds of
 // ACK_TIMEOUT, in real time.
 func TestLossOverLoopback(t *testing.T) {
+	suite.Integration(t)
 	s := newServer(t)
 	s.Ignore(2)
 	g := openGenerator(t, s, Options{Devices: 8})

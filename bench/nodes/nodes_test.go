@@ -11,14 +11,13 @@ import (
 	"dormouse/bench/load"
 	"dormouse/bench/server/servertest"
 	"dormouse/codec/ids"
+	"dormouse/internal/testkit/suite"
 )
 
 // Three nodes are started; updates that are aimed at owners cross no link, and
 // those that go astray cross two each, there and back.
 func TestAimedUpdates(t *testing.T) {
-	if testing.Short() {
-		t.Skip("it is long: make test SHORT= runs it")
-	}
+	suite.Integration(t)
 	ctx, cancel := context.WithTimeout(t.Context(), 2*time.Minute)
 	defer cancel()
 	dir := t.TempDir()

@@ -12,6 +12,7 @@ import (
 	"dormouse/bench/echo"
 	"dormouse/bench/load"
 	"dormouse/bench/server/servertest"
+	"dormouse/internal/testkit/suite"
 )
 
 func goal(t *testing.T, name string) Goal {
@@ -31,6 +32,7 @@ func fullLoadEcho(_ context.Context, o echo.Options) (echo.Report, error) {
 }
 
 func TestRunWithRealNodes(t *testing.T) {
+	suite.Integration(t)
 	t.Parallel()
 	program := []string{servertest.Build(t)}
 	table, err := Run(t.Context(), Options{
@@ -49,9 +51,7 @@ func TestRunWithRealNodes(t *testing.T) {
 
 // The endpoints stay in memory here: each sleep would take 10 s.
 func TestSleepersWithRealNodes(t *testing.T) {
-	if testing.Short() {
-		t.Skip("it is long: make test SHORT= runs it")
-	}
+	suite.Integration(t)
 	t.Parallel()
 	program := []string{servertest.Build(t)}
 	table, err := Run(t.Context(), Options{
@@ -76,9 +76,7 @@ func TestSleepersWithRealNodes(t *testing.T) {
 
 // Run fails unless the node has the measurements, alarms and deliveries of each case.
 func TestCasesWithRealNodes(t *testing.T) {
-	if testing.Short() {
-		t.Skip("it is long: make test SHORT= runs it")
-	}
+	suite.Integration(t)
 	t.Parallel()
 	cases := slices.DeleteFunc(slices.Clone(Goals), func(g Goal) bool { return g.Case == "" })
 	table, err := Run(t.Context(), Options{
@@ -96,6 +94,7 @@ func TestCasesWithRealNodes(t *testing.T) {
 }
 
 func TestWorkThatWasNotDoneFails(t *testing.T) {
+	suite.Integration(t)
 	t.Parallel()
 	ctx := t.Context()
 	f := &fleet{subject: subject{options: &Options{Dir: t.TempDir()}, command: []string{servertest.Build(t)}}, size: 5}

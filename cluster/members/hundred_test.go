@@ -154,7 +154,7 @@ func informed(all []*memberlist.Memberlist) (n int) {
 // hundred is lost; one that dies is noticed by all others in time, and nobody else.
 func TestAHundredNodes(t *testing.T) {
 	if testing.Short() {
-		t.Skip("it is long: make test SHORT= runs it")
+		t.Skip("it is long: make integration runs it")
 	}
 	const (
 		nodes = 100

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"dormouse/codec/ids"
+	"dormouse/internal/testkit/suite"
 )
 
 func TestCallBothWays(t *testing.T) {
@@ -80,6 +81,7 @@ func TestErrorsTravel(t *testing.T) {
 // Many calls of the largest size at once make batches that are longer than what
 // a peer takes, had they not been split.
 func TestLargeCallsTogether(t *testing.T) {
+	suite.Integration(t)
 	oa, ob := options(nodeA, nil), options(nodeB, func(_ context.Context, _ ids.Node, _ byte, request []byte) ([]byte, error) { return request, nil })
 	oa.Pending, ob.Pending = 16*MaxPayload, 16*MaxPayload
 	oa.WindowBytes, ob.WindowBytes = 16*MaxPayload, 16*MaxPayload // so that no answer is forgotten before it is asked for again

@@ -9,6 +9,7 @@ import (
 
 	"dormouse/codec/ids"
 	"dormouse/internal/testkit/seedtest"
+	"dormouse/internal/testkit/suite"
 )
 
 // sizes of clusters, and the zones that their nodes are dealt out to.
@@ -149,6 +150,7 @@ func TestBalanceAndMovement(t *testing.T) {
 // same for nodes in any order, and stays when nothing happens. The seeds that
 // are named found something once.
 func TestLife(t *testing.T) {
+	suite.Integration(t)
 	seeds := []uint64{5015409837439388549} // a chain that closes its own way
 	for range 40 {
 		seeds = append(seeds, seedtest.Next(t))
@@ -202,6 +204,7 @@ func happen(r *rand.Rand, nodes []Node, zones int) []Node {
 // TestManyChanges: what is left of each change does not add up. A hundred nodes,
 // of which any number up to ten come and go at once, a hundred times.
 func TestManyChanges(t *testing.T) {
+	suite.Integration(t)
 	seed := seedtest.Next(t)
 	r := rand.New(rand.NewPCG(seed, 0))
 	nodes := many(r, 100, 1)

@@ -16,6 +16,7 @@ import (
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
 	"dormouse/internal/testkit/seedtest"
+	"dormouse/internal/testkit/suite"
 )
 
 // net is some nodes that speak to one another without loss, in the time of a
@@ -338,6 +339,7 @@ func TestWhoIsRemovedDropsItsData(t *testing.T) {
 }
 
 func TestALaggardTakesTheState(t *testing.T) {
+	suite.Integration(t)
 	in(t, 1, func(w *net) {
 		small := func(o *shards.Options) { o.LogBytes, o.HoldBytes = 16<<10, 16<<10 }
 		w.start(1, disk.New(), true, small)
@@ -365,6 +367,7 @@ func TestALaggardTakesTheState(t *testing.T) {
 // TestCrashesKeepWhatWasAcknowledged crashes nodes at random moments, with disks
 // that keep any part of what was not synced.
 func TestCrashesKeepWhatWasAcknowledged(t *testing.T) {
+	suite.Integration(t)
 	for range 10 {
 		seed := seedtest.Next(t)
 		in(t, 2, func(w *net) {

@@ -8,6 +8,7 @@ import (
 	"dormouse/cluster/shards"
 	"dormouse/cluster/sim/disk"
 	"dormouse/codec/wire"
+	"dormouse/internal/testkit/suite"
 )
 
 // loaded writes to shard 0 without a pause, some 20 kB a second, until it is ended.
@@ -35,6 +36,7 @@ func (w *net) loaded() (end func()) {
 // TestAStateArrivesUnderLoad though far more is written meanwhile than a log keeps,
 // and the log is short again afterwards.
 func TestAStateArrivesUnderLoad(t *testing.T) {
+	suite.Integration(t)
 	in(t, 1, func(w *net) {
 		options := func(o *shards.Options) {
 			o.LogBytes, o.PartBytes, o.FetchBytes = 16<<10, 4<<10, 20<<10

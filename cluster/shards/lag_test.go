@@ -17,6 +17,7 @@ import (
 	"dormouse/codec/format"
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
+	"dormouse/internal/testkit/suite"
 )
 
 // measured adds a measurement of each of 50 devices.
@@ -51,6 +52,7 @@ var errOld = errors.New("shards: malformed frame: a request for a state")
 // TestAMemberThatLagsFetchesWhatDiffers prints how many bytes travel to one that was
 // away for a minute, in which 50 devices sent a message a second.
 func TestAMemberThatLagsFetchesWhatDiffers(t *testing.T) {
+	suite.Integration(t)
 	for _, c := range []struct {
 		name              string
 		level             format.Level
@@ -64,7 +66,7 @@ func TestAMemberThatLagsFetchesWhatDiffers(t *testing.T) {
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			if testing.Short() && c.level == 1 {
-				t.Skip("it is long: make test SHORT= runs it")
+				t.Skip("it is long: make integration runs it")
 			}
 			in(t, 1, func(w *net) {
 				var travelled atomic.Int64

@@ -7,6 +7,8 @@ import (
 	"strconv"
 	"testing"
 	"time"
+
+	"dormouse/internal/testkit/suite"
 )
 
 // raced: the race detector is there. It makes all slow and has nothing to find in
@@ -16,6 +18,7 @@ var raced bool
 // TestSimulation runs seeds that are the same each time. SIM_SEED repeats one
 // and, with -v, shows it; SIM_SEEDS runs more of them.
 func TestSimulation(t *testing.T) {
+	suite.Integration(t)
 	if seed := number64(t, "SIM_SEED", 0); seed != 0 {
 		r := simulate(seed, none, testing.Verbose())
 		t.Logf("%+v", r.stats)

@@ -9,6 +9,7 @@ import (
 
 	"dormouse/codec/coap"
 	"dormouse/codec/lwm2m"
+	"dormouse/internal/testkit/suite"
 )
 
 var seed = flag.Uint64("seed", 0, "run the simulation with this seed alone")
@@ -17,6 +18,7 @@ var seed = flag.Uint64("seed", 0, "run the simulation with this seed alone")
 // does, each request ends with exactly one result, no body is ever wrong, nothing
 // is done twice, and nothing is found to be inconsistent.
 func TestSimulation(t *testing.T) {
+	suite.Integration(t)
 	outcomes := map[Outcome]int{}
 	first, last := uint64(1), uint64(1500)
 	if *seed != 0 {

@@ -11,6 +11,7 @@ import (
 	"dormouse/codec/content"
 	"dormouse/codec/lwm2m"
 	"dormouse/codec/notation"
+	"dormouse/internal/testkit/suite"
 )
 
 // mixed maps the resources of sensor in many ways.
@@ -77,6 +78,7 @@ func (r random) message() []lwm2m.Node {
 // Whatever a device says: nothing panics, nothing is lost, the order of its values is kept,
 // states are bounded, and a result that is used again holds nothing of the one before.
 func TestAnyMessages(t *testing.T) {
+	suite.Integration(t)
 	var again Result
 	for seed := range uint64(500) {
 		r := random{rand.New(rand.NewPCG(seed, 0))}

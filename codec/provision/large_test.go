@@ -8,6 +8,8 @@ import (
 	"runtime"
 	"strings"
 	"testing"
+
+	"dormouse/internal/testkit/suite"
 )
 
 const largeHeader = "endpoint id;securityMode;lwm2m psk_id;lwm2m psk_key;registrationLifetime;bindingMode;NAME;comment\r\n"
@@ -55,6 +57,7 @@ func largeFile(most int, seed uint64) (file []byte, wrong map[int]string) {
 
 // TestLargeFile: each of 100 000 lines, 1000 of them wrong in one of ten ways.
 func TestLargeFile(t *testing.T) {
+	suite.Integration(t)
 	const most = 100_001
 	file, wrong := largeFile(most, 1)
 	if len(wrong) != 1000 || len(file) < 9_700_000 {
@@ -91,6 +94,7 @@ func TestLargeFile(t *testing.T) {
 
 // TestBoundedMemory: a file without names takes what the input takes.
 func TestBoundedMemory(t *testing.T) {
+	suite.Integration(t)
 	line := []byte(strings.Repeat("x", 100) + ";NO_SEC;y\n") // three columns: at fault
 	source := io.MultiReader(strings.NewReader("endpoint id;securityMode\n"), &repeated{line: line, left: 500_000})
 	r, err := NewReader(source, Options{MaxFile: 1 << 40})

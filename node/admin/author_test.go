@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"dormouse/codec/platform"
+	"dormouse/internal/testkit/suite"
 	"dormouse/node/admin"
 	"dormouse/node/backend"
 	"dormouse/node/defaults"
@@ -38,6 +39,7 @@ var signed = map[string]string{
 // TestEveryChangeHasAnAuthor sends what the OpenAPI document shows to each route that changes
 // something. The audit must then have a new entry that names the caller.
 func TestEveryChangeHasAnAuthor(t *testing.T) {
+	suite.Integration(t)
 	options := admin.Options{Cluster: calm{}, Telemetry: func(string) backend.Telemetry { return nil }, Protocols: protocolstest.New(), Retention: retention.New(nil)}
 	options.Profiles = profiles.New(nil)
 	options.Defaults = defaults.Store{}

@@ -20,6 +20,7 @@ import (
 	"dormouse/codec/lwm2m"
 	"dormouse/codec/platform"
 	"dormouse/codec/trace"
+	"dormouse/internal/testkit/suite"
 	"dormouse/node/admin"
 	"dormouse/node/backend"
 	"dormouse/node/backend/backendtest"
@@ -237,7 +238,11 @@ func TestDocument(t *testing.T) {
 			d.requiredBody()
 			d.formats()
 			if r.Method == "GET" || !testing.Short() { // each change needs a new world
-				d.parameters(known)
+				t.Run("parameters", func(t *testing.T) {
+					suite.Integration(t)
+					d.T = t
+					d.parameters(known)
+				})
 			}
 		})
 	}

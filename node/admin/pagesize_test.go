@@ -13,7 +13,7 @@ import (
 
 func TestLargePageIsRefusedWithASizeThatFits(t *testing.T) {
 	if testing.Short() {
-		t.Skip("it is long: make test SHORT= runs it")
+		t.Skip("it is long: make integration runs it")
 	}
 	w, fill := inhabited(t, "")
 	body := fmt.Sprintf(`{"source":{"id":%q},"time":%q,"type":"large","text":"x","note":%q}`, fill["id"], time.Now().Format(time.RFC3339), strings.Repeat("x", 1_000_000))

@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"dormouse/codec/platform"
+	"dormouse/internal/testkit/suite"
 	"dormouse/node/app"
 	"dormouse/node/app/apptest"
 )
@@ -62,6 +63,7 @@ const (
 // TestPeopleOnTwoNodes: whoever is made, changed, locked or removed at one node is so at
 // the other, and nobody reads a secret anywhere.
 func TestPeopleOnTwoNodes(t *testing.T) {
+	suite.Integration(t)
 	t.Parallel()
 	p := newPair(t)
 	p.at(1, boss, apptest.AdminPassword, 201, "POST", "/tenant/tenants", `{"id":"Acme","company":"Acme Inc.","adminName":"ann","adminPass":"`+annsWord+`"}`)
@@ -190,6 +192,7 @@ func (p *pair) keepsSecrets(more ...string) {
 // TestAttacksAreSlowed: guesses at one node lock the name at the other, whether or not
 // there is such a user; who was let in before from where he is goes on.
 func TestAttacksAreSlowed(t *testing.T) {
+	suite.Integration(t)
 	t.Parallel()
 	p := newPair(t)
 	p.at(1, boss, apptest.AdminPassword, 201, "POST", "/tenant/tenants", `{"id":"acme","adminName":"ann","adminPass":"`+annsWord+`"}`)

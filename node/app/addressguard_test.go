@@ -6,6 +6,7 @@ import (
 
 	"dormouse/codec/coap"
 	"dormouse/codec/platform"
+	"dormouse/internal/testkit/suite"
 	"dormouse/node/app"
 )
 
@@ -90,7 +91,7 @@ func TestRequestsDoNotReachAnotherTenantsDevice(t *testing.T) {
 }
 
 func TestRequestsDoNotReachAnotherTenantsDeviceInACluster(t *testing.T) {
-	long(t)
+	suite.Integration(t)
 	t.Parallel()
 	checkAddressTakeovers(t, transportTrio(t, app.Options{})[0], true)
 }

@@ -19,6 +19,7 @@ import (
 	"dormouse/codec/wire"
 	"dormouse/internal/domain/alarmrule"
 	"dormouse/internal/domain/changelog"
+	"dormouse/internal/testkit/suite"
 	"dormouse/node/app"
 	"dormouse/node/app/apptest"
 	"dormouse/node/cli"
@@ -156,6 +157,7 @@ func TestAlarmRuleFromPreviewToRemoval(t *testing.T) {
 }
 
 func TestAlarmRuleObservesItsGroup(t *testing.T) {
+	suite.Integration(t)
 	t.Parallel()
 	n := start(t, settings(t.TempDir()), app.Options{})
 	admin, inside, outside := caller{t, n.api}, n.device(t, "inside"), n.device(t, "outside")
@@ -173,6 +175,7 @@ func TestAlarmRuleObservesItsGroup(t *testing.T) {
 }
 
 func TestAlarmsOfRulesEndWithTheOwner(t *testing.T) {
+	suite.Integration(t)
 	s, f := newFollowedSale(t)
 	s.addTenant(buyer)
 	as := func(tenant string) caller { return caller{t, s.api.As(tenant+"/"+boss, apptest.AdminPassword)} }
@@ -199,6 +202,7 @@ func TestAlarmsOfRulesEndWithTheOwner(t *testing.T) {
 
 // The devices that stand for the sound ones have a long lifetime, so that they are never due.
 func TestSilentCellRaisesOneAlarm(t *testing.T) {
+	suite.Integration(t)
 	t.Parallel()
 	n := start(t, settings(t.TempDir()), app.Options{})
 	admin := caller{t, n.api}
@@ -230,7 +234,7 @@ func TestSilentCellRaisesOneAlarm(t *testing.T) {
 
 // Each device is in the middle of two durations when a node dies: one that a reading completes, and one that time does.
 func TestDurationsOutlastKillAndRestore(t *testing.T) {
-	long(t)
+	suite.Integration(t)
 	t.Parallel()
 	key, backups := keyFile(t, 7), t.TempDir()
 	member := func(name string) *mate { return newMate(t, name, "--seal-key-file", key) }

@@ -14,6 +14,7 @@ import (
 	"testing"
 
 	"dormouse/codec/platform"
+	"dormouse/internal/testkit/suite"
 	"dormouse/node/app"
 	"dormouse/node/app/apptest"
 	"dormouse/persistence/store"
@@ -83,6 +84,7 @@ func TestWithoutListeners(t *testing.T) {
 // A directory belongs to one process. The second one says what is the matter,
 // and does no harm to the first.
 func TestOneProcessPerDirectory(t *testing.T) {
+	suite.Integration(t)
 	c := settings(t.TempDir())
 	n := start(t, c, app.Options{})
 	d := n.device(t, "first")
@@ -124,6 +126,7 @@ func TestPortsThatAreTaken(t *testing.T) {
 // Stop in the middle of Registers and operations: what was acknowledged before
 // it or while it ran is there afterwards.
 func TestStopDrains(t *testing.T) {
+	suite.Integration(t)
 	t.Parallel()
 	c := settings(t.TempDir())
 	a := must[*app.App](t)(app.New(c, app.Options{Store: small}))

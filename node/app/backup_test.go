@@ -13,6 +13,7 @@ import (
 	"dormouse/codec/coap"
 	"dormouse/codec/ids"
 	"dormouse/codec/platform"
+	"dormouse/internal/testkit/suite"
 	"dormouse/node/app"
 	"dormouse/node/app/apptest"
 	"dormouse/node/cli"
@@ -21,7 +22,7 @@ import (
 // TestBackupDrill: three nodes are backed up under load, live on, and are lost. The backup
 // becomes a cluster of two, and when that is lost too, a single node.
 func TestBackupDrill(t *testing.T) {
-	long(t)
+	suite.Integration(t)
 	t.Parallel()
 	key, backups := keyFile(t, 7), t.TempDir()
 	member := func(name string) *mate { return newMate(t, name, "--seal-key-file", key) }

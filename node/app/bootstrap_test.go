@@ -12,6 +12,7 @@ import (
 	simulated "dormouse/bench/device"
 	"dormouse/bench/device/secure"
 	"dormouse/codec/platform"
+	"dormouse/internal/testkit/suite"
 	"dormouse/node/app"
 	"dormouse/node/app/apptest"
 )
@@ -139,6 +140,7 @@ func TestBootstrap(t *testing.T) {
 // TestBootstrapOutlivesTheNode: it is killed while devices are being given their servers,
 // and goes on with them when it is started again, DTLS sessions included.
 func TestBootstrapOutlivesTheNode(t *testing.T) {
+	suite.Integration(t)
 	t.Parallel() // it waits more than it works
 	data := t.TempDir()
 	p := must[*process](t)(launch(t, data))
@@ -165,6 +167,7 @@ func TestBootstrapOutlivesTheNode(t *testing.T) {
 // TestBootstrapAtAnyNode: devices ask whichever node, and are served by the one that leads
 // their shard.
 func TestBootstrapAtAnyNode(t *testing.T) {
+	suite.Integration(t)
 	t.Parallel() // it waits more than it works
 	first := start(t, memberOf(t.TempDir(), "a"), app.Options{})
 	nodes := []node{first, start(t, memberOf(t.TempDir(), "b", first.ClusterAddress().String()), app.Options{})}

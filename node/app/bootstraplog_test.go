@@ -11,12 +11,14 @@ import (
 	"dormouse/codec/exchange"
 	"dormouse/codec/lwm2m"
 	"dormouse/codec/platform"
+	"dormouse/internal/testkit/suite"
 	"dormouse/node/app"
 	"dormouse/node/app/apptest"
 )
 
 // The message log has a bootstrap step by step, and never the key that it hands over.
 func TestBootstrapInTheMessageLog(t *testing.T) {
+	suite.Integration(t)
 	t.Parallel()
 	c := memberOf(t.TempDir(), "a")
 	c.CoAPS, c.BootstrapCoAP = []string{"127.0.0.1:0"}, []string{"127.0.0.1:0"}

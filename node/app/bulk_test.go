@@ -13,6 +13,7 @@ import (
 
 	"dormouse/codec/ids"
 	"dormouse/codec/platform"
+	"dormouse/internal/testkit/suite"
 	"dormouse/node/app"
 	"dormouse/node/app/apptest"
 )
@@ -99,7 +100,7 @@ func (n node) outcomes(t testing.TB, op platform.Operation) map[int][]string {
 // line, the same file again changes nothing, and a file of names deletes what was made.
 // BULK is the number of lines: 100000 are 10 MB.
 func TestBulkRegistration(t *testing.T) {
-	long(t)
+	suite.Integration(t)
 	last, _ := strconv.Atoi(os.Getenv("BULK"))
 	if last == 0 {
 		last = 3000
@@ -161,7 +162,7 @@ func TestBulkRegistration(t *testing.T) {
 // tells of each line what this file did, though the first life had done some of it and
 // kept no outcome.
 func TestBulkAfterKill(t *testing.T) {
-	long(t)
+	suite.Integration(t)
 	t.Parallel()
 	last := 4000
 	data := t.TempDir()

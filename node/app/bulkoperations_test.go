@@ -8,13 +8,14 @@ import (
 
 	"dormouse/codec/ids"
 	"dormouse/codec/platform"
+	"dormouse/internal/testkit/suite"
 	"dormouse/node/app/apptest"
 )
 
 // Each of three nodes is killed in turn while a bulk operation creates its operations.
 // In the end each device has exactly one.
 func TestBulkOperationSurvivesKills(t *testing.T) {
-	long(t)
+	suite.Integration(t)
 	t.Parallel()
 	const devices = 120
 	all := []*mate{newMate(t, "one"), newMate(t, "two"), newMate(t, "three")}

@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"dormouse/codec/lwm2m"
+	"dormouse/internal/testkit/suite"
 	"dormouse/node/app"
 	"dormouse/node/app/apptest"
 	"dormouse/node/cli"
@@ -131,6 +132,7 @@ func TestCampaignThatPausesItselfReachesAWebhook(t *testing.T) {
 }
 
 func TestRestoredCampaignIsPaused(t *testing.T) {
+	suite.Integration(t)
 	t.Parallel()
 	key, backups := keyFile(t, 7), t.TempDir()
 	lost := newMate(t, "lost", "--seal-key-file", key)

@@ -20,6 +20,7 @@ import (
 	"dormouse/codec/platform"
 	"dormouse/codec/wire"
 	"dormouse/internal/pemfile"
+	"dormouse/internal/testkit/suite"
 	"dormouse/node/app"
 	"dormouse/node/app/apptest"
 	"dormouse/node/backend"
@@ -119,6 +120,7 @@ func (m certifiedMouse) owner(mates ...*mate) (owner *mate, others []*mate) {
 }
 
 func TestCertificatesOnThreeNodes(t *testing.T) {
+	suite.Integration(t)
 	if testing.Short() {
 		t.Skip("three processes, and an election")
 	}
@@ -152,6 +154,7 @@ func TestCertificatesOnThreeNodes(t *testing.T) {
 }
 
 func TestRevokedDeviceShowsAsRefused(t *testing.T) {
+	suite.Integration(t)
 	t.Parallel()
 	n := newMate(t, "alone")
 	n.startWith()
@@ -179,6 +182,7 @@ func TestRevokedDeviceShowsAsRefused(t *testing.T) {
 // TestCertificatesSurvive takes all that concerns certificates through a restore, and then through a
 // rotation of the seal key.
 func TestCertificatesSurvive(t *testing.T) {
+	suite.Integration(t)
 	if testing.Short() {
 		t.Skip("four starts of a process")
 	}

@@ -12,6 +12,7 @@ import (
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
 	"dormouse/internal/domain/changelog"
+	"dormouse/internal/testkit/suite"
 	"dormouse/node/app"
 	"dormouse/node/app/apptest"
 	"dormouse/node/internal/dataout/feed"
@@ -70,6 +71,7 @@ func (n node) postEvent(t *testing.T, source ids.Object, text string) {
 
 // A reader at one node gets the events of all shards in order, while their leaders change.
 func TestLogOfChangesOnThreeNodes(t *testing.T) {
+	suite.Integration(t)
 	t.Parallel() // it waits more than it works
 	first := start(t, memberOf(t.TempDir(), "a"), app.Options{})
 	second := start(t, memberOf(t.TempDir(), "b", first.ClusterAddress().String()), app.Options{})

@@ -8,6 +8,7 @@ import (
 
 	"dormouse/codec/ids"
 	"dormouse/codec/platform"
+	"dormouse/internal/testkit/suite"
 	"dormouse/node/app"
 	"dormouse/node/app/apptest"
 	"dormouse/node/cli"
@@ -105,6 +106,7 @@ func TestInvalidateEndsOnlyTheRegistrationOfThatID(t *testing.T) {
 
 // TestCancelledFile: what is done stays, and the rest is not begun.
 func TestCancelledFile(t *testing.T) {
+	suite.Integration(t)
 	t.Parallel()
 	n := start(t, settings(t.TempDir()), app.Options{})
 	reply := must[apptest.Reply](t)(n.api.Expect(http.StatusAccepted, http.MethodPost, bulkPath, bulkFile(50_000)))
@@ -200,6 +202,7 @@ func TestDevicesByFile(t *testing.T) {
 // TestFilesAtAnyNode: whatever node gets a file, the one that leads the connector device
 // works it off, and every node has its results.
 func TestFilesAtAnyNode(t *testing.T) {
+	suite.Integration(t)
 	t.Parallel() // it waits more than it works
 	first := start(t, memberOf(t.TempDir(), "a"), app.Options{})
 	nodes := []node{first, start(t, memberOf(t.TempDir(), "b", first.ClusterAddress().String()), app.Options{})}

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"dormouse/codec/platform"
+	"dormouse/internal/testkit/suite"
 	"dormouse/node/app/apptest"
 	"dormouse/node/internal/devicedata/consumption"
 )
@@ -30,6 +31,7 @@ func (c caller) addHalfHourMeter(name string, readings int) (id string) {
 
 // North contains n1, g and the subgroup Harbour with n2. South contains n2 and s1.
 func TestConsumptionOnThreeNodes(t *testing.T) {
+	suite.Integration(t)
 	t.Parallel() // it waits more than it works
 	a, b, third := threeWithDevice(t)
 	a.settled()

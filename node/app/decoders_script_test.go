@@ -14,6 +14,7 @@ import (
 	"dormouse/codec/model"
 	"dormouse/codec/platform"
 	"dormouse/codec/wire"
+	"dormouse/internal/testkit/suite"
 	"dormouse/node/app"
 	"dormouse/node/app/apptest"
 	"dormouse/node/backend"
@@ -198,7 +199,7 @@ func TestKeptPayloadsEnd(t *testing.T) {
 
 // The script is slow, so that payloads wait when a node dies.
 func TestScriptsOutlastKill(t *testing.T) {
-	long(t)
+	suite.Integration(t)
 	t.Parallel()
 	key := keyFile(t, 7)
 	member := func(name string) *mate { return newMate(t, name, "--seal-key-file", key) }

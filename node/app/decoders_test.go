@@ -23,6 +23,7 @@ import (
 	"dormouse/codec/lwm2m"
 	"dormouse/codec/model"
 	"dormouse/codec/platform"
+	"dormouse/internal/testkit/suite"
 	"dormouse/node/app"
 	"dormouse/node/app/apptest"
 	"dormouse/node/backend"
@@ -161,6 +162,7 @@ func TestDecoders(t *testing.T) {
 // TestDecodersAfterKill: values that wait for a decoder survive the node, and each is
 // recorded once.
 func TestDecodersAfterKill(t *testing.T) {
+	suite.Integration(t)
 	t.Parallel()
 	data := t.TempDir()
 	p := must[*process](t)(launch(t, data))
@@ -204,6 +206,7 @@ func TestDecodersAfterKill(t *testing.T) {
 // TestDecodersOfCluster: whoever leads the shard of a device asks the decoder, and each node
 // tells of all calls and dead letters, and sends these again.
 func TestDecodersOfCluster(t *testing.T) {
+	suite.Integration(t)
 	t.Parallel()
 	first := start(t, memberOf(t.TempDir(), "a"), app.Options{})
 	nodes := []node{first}

@@ -9,6 +9,7 @@ import (
 	"dormouse/codec/coap"
 	"dormouse/codec/lwm2m"
 	"dormouse/codec/platform"
+	"dormouse/internal/testkit/suite"
 	"dormouse/node/app"
 	"dormouse/node/app/apptest"
 	"dormouse/node/backend"
@@ -18,6 +19,7 @@ import (
 const tankMapping = backend.ProtocolsPath + "/3303/resources/5701"
 
 func TestInheritedDecoderIsChangedOrRemoved(t *testing.T) {
+	suite.Integration(t)
 	t.Parallel()
 	s := &sale{T: t, node: start(t, settings(t.TempDir()), app.Options{})}
 	s.addTenant(seller)

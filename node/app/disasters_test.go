@@ -12,6 +12,7 @@ import (
 	"testing"
 	"time"
 
+	"dormouse/internal/testkit/suite"
 	"dormouse/node/app/apptest"
 	"dormouse/node/backend"
 	"dormouse/node/cli"
@@ -89,7 +90,7 @@ func (m *mate) replace(join *mate) {
 const oneDown = "node_down not_asked short_of_copies"
 
 func TestDisasterFirstNodeLosesItsDisk(t *testing.T) {
-	long(t)
+	suite.Integration(t)
 	t.Parallel() // it waits more than it works
 	a, b, _ := threeWithDevice(t)
 	backup := filepath.Join(t.TempDir(), "backup.tar")
@@ -117,7 +118,7 @@ func TestDisasterFirstNodeLosesItsDisk(t *testing.T) {
 }
 
 func TestDisasterTwoNodesOfOneName(t *testing.T) {
-	long(t)
+	suite.Integration(t)
 	t.Parallel() // it waits more than it works
 	a, b, c := threeWithDevice(t)
 	double := newMate(t, "c", c.flags...)
@@ -143,7 +144,7 @@ func TestDisasterTwoNodesOfOneName(t *testing.T) {
 }
 
 func TestDisasterDiskSetBack(t *testing.T) {
-	long(t)
+	suite.Integration(t)
 	t.Parallel() // it waits more than it works
 	a, b, c := threeWithDevice(t)
 	snapshot := filepath.Join(t.TempDir(), "snapshot")
@@ -172,7 +173,7 @@ func TestDisasterDiskSetBack(t *testing.T) {
 }
 
 func TestDisasterMajorityLost(t *testing.T) {
-	long(t)
+	suite.Integration(t)
 	t.Parallel() // it waits more than it works
 	a, b, c := threeWithDevice(t)
 	const recoverAll = "unsafe-recover all --i-accept-data-loss"
@@ -202,6 +203,7 @@ func TestDisasterMajorityLost(t *testing.T) {
 
 // Of two nodes that are left of three, each has the only vote of some shards.
 func TestRemoveKeepsTheOnlyVoter(t *testing.T) {
+	suite.Integration(t)
 	t.Parallel() // it waits more than it works
 	stays, lost, drained := threeWithDevice(t)
 	stays.tell("drain", drained.name, "--wait")
@@ -224,6 +226,7 @@ func TestRemoveKeepsTheOnlyVoter(t *testing.T) {
 
 // A single node gets a damaged table, loses its log, then its disk. The backup survives that, and brings all back.
 func TestDisasterSingleNode(t *testing.T) {
+	suite.Integration(t)
 	t.Parallel() // it waits more than it works
 	m := newMate(t, "single")
 	shareSeal(t, m)
@@ -278,6 +281,7 @@ func TestDisasterSingleNode(t *testing.T) {
 // A node that was set back cannot replace a newer backup. One that loses its files and its key
 // while it runs takes no writes, and its backup brings all back.
 func TestDisasterOlderDataAndDeletedFiles(t *testing.T) {
+	suite.Integration(t)
 	t.Parallel() // it waits more than it works
 	m, dir := newMate(t, "single"), t.TempDir()
 	file, backups, snapshot := filepath.Join(dir, "b.tar"), filepath.Join(dir, "b")+"/", filepath.Join(dir, "snapshot")

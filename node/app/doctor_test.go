@@ -12,6 +12,7 @@ import (
 	"testing"
 	"time"
 
+	"dormouse/internal/testkit/suite"
 	"dormouse/node/app/apptest"
 	"dormouse/node/backend"
 	"dormouse/node/cli"
@@ -57,6 +58,7 @@ func mentions(t *testing.T, text string, parts ...string) {
 
 // The cures of the findings on certificates work, and every node knows of a backup.
 func TestDoctorOnCertificatesAndBackups(t *testing.T) {
+	suite.Integration(t)
 	t.Parallel() // it waits more than it works
 	a, b := newMate(t, "a"), newMate(t, "b")
 	shareSeal(t, a, b)
@@ -101,6 +103,7 @@ func TestDoctorOnCertificatesAndBackups(t *testing.T) {
 }
 
 func TestDoctorOnDownloadsAndRights(t *testing.T) {
+	suite.Integration(t)
 	t.Parallel() // it waits more than it works
 	taken := must[net.Listener](t)(net.Listen("tcp", "127.0.0.1:0"))
 	defer taken.Close()

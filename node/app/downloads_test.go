@@ -16,6 +16,7 @@ import (
 	"dormouse/codec/coap"
 	"dormouse/codec/lwm2m"
 	"dormouse/codec/platform"
+	"dormouse/internal/testkit/suite"
 	"dormouse/node/app"
 	"dormouse/node/app/apptest"
 )
@@ -67,6 +68,7 @@ func (p pull) delivered(t *testing.T, n node) {
 // One node makes the URI, and is killed at 50 %. The download meets the other nodes, which
 // joined after the file was deleted.
 func TestDownloadOutlivesItsNode(t *testing.T) {
+	suite.Integration(t)
 	t.Parallel()
 	a, b, c := newMate(t, "a"), newMate(t, "b"), newMate(t, "c")
 	shareSeal(t, a, b, c)

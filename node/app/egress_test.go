@@ -12,6 +12,7 @@ import (
 	"strings"
 	"testing"
 
+	"dormouse/internal/testkit/suite"
 	"dormouse/node/app/apptest"
 	"dormouse/node/cli"
 )
@@ -51,7 +52,7 @@ ip -n $P-r route add 10.77.0.1/32 via 10.77.1.2
 // TestDirectEgress: with --egress direct nodes that have the same address answer
 // devices of which they heard by another node. It runs in network namespaces.
 func TestDirectEgress(t *testing.T) {
-	long(t)
+	suite.Integration(t)
 	t.Parallel() // it waits more than it works
 	if prefix := os.Getenv(spaceVariable); prefix != "" {
 		directEgress(t, prefix)

@@ -13,6 +13,7 @@ import (
 	"dormouse/codec/ids"
 	"dormouse/codec/lwm2m"
 	"dormouse/codec/platform"
+	"dormouse/internal/testkit/suite"
 	"dormouse/node/app"
 	"dormouse/node/app/apptest"
 	"dormouse/persistence/store"
@@ -96,6 +97,7 @@ func (n node) takes(t *testing.T, d *apptest.Device, m ids.Object, name string, 
 }
 
 func TestDiskFull(t *testing.T) {
+	suite.Integration(t)
 	t.Parallel()
 	n, disk := onDisk(t)
 	d := n.device(t, "known")

@@ -15,6 +15,7 @@ import (
 	"dormouse/bench/device/fota"
 	"dormouse/codec/ids"
 	"dormouse/codec/platform"
+	"dormouse/internal/testkit/suite"
 	"dormouse/node/app"
 	"dormouse/node/app/apptest"
 	"dormouse/node/cli"
@@ -39,6 +40,7 @@ func updatable(t *testing.T, n node, name string, o fota.Options) (id ids.Object
 }
 
 func TestFirmwareCommand(t *testing.T) {
+	suite.Integration(t)
 	t.Parallel()
 	c := settings(t.TempDir())
 	c.FirmwareProbation = 0
@@ -103,6 +105,7 @@ func TestFirmwareCommand(t *testing.T) {
 }
 
 func TestRollout(t *testing.T) {
+	suite.Integration(t)
 	t.Parallel()
 	c := settings(t.TempDir())
 	c.FirmwareProbation = 0

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"dormouse/codec/platform"
+	"dormouse/internal/testkit/suite"
 	"dormouse/node/app"
 	"dormouse/node/internal/campaigns/campaign"
 	"dormouse/node/internal/devicedata/alarmrules"
@@ -29,6 +30,7 @@ func (c caller) renameGroup(id, name string) {
 }
 
 func TestStoredFiltersFollowARenamedGroup(t *testing.T) {
+	suite.Integration(t)
 	t.Parallel()
 	config := settings(t.TempDir())
 	config.Shards = 2

@@ -8,6 +8,7 @@ import (
 
 	"dormouse/codec/ids"
 	"dormouse/codec/platform"
+	"dormouse/internal/testkit/suite"
 	"dormouse/node/app/apptest"
 )
 
@@ -15,7 +16,7 @@ import (
 // clusters. Its data, with devices, operations that wait and credentials, becomes
 // that of a cluster while devices work. Then the node that all came from goes.
 func TestOneBecomesThree(t *testing.T) {
-	long(t)
+	suite.Integration(t)
 	t.Parallel() // it waits more than it works
 	one, two, three := newMate(t, "one"), newMate(t, "two"), newMate(t, "three")
 	one.startWith()

@@ -11,6 +11,7 @@ import (
 	"dormouse/codec/coap"
 	"dormouse/codec/ids"
 	"dormouse/codec/lwm2m"
+	"dormouse/internal/testkit/suite"
 	"dormouse/node/app"
 	"dormouse/node/app/apptest"
 )
@@ -122,6 +123,7 @@ func nothingDropped(t *testing.T, nodes []node) (held float64) {
 // whatever devices send at any node is answered, without a repetition, and so it is
 // when one of the nodes is stopped.
 func TestHandingOverLosesNothing(t *testing.T) {
+	suite.Integration(t)
 	nodes := trio(t)
 	for shard := range ids.Shard(shardsOfATrio) {
 		handOver(t, nodes, shard, nodes[int(shard)%3])

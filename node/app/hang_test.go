@@ -14,6 +14,7 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs/errorfs"
 
 	"dormouse/codec/coap"
+	"dormouse/internal/testkit/suite"
 	"dormouse/node/app"
 	"dormouse/node/app/apptest"
 	"dormouse/node/backend"
@@ -100,6 +101,7 @@ func (n node) allGroups(t *testing.T, ready func(backend.ShardGroup) bool) {
 // TestADiskThatHangs: the node says so, others lead what it led, and devices
 // and clients that speak to it go on, by them. It leads again some time after.
 func TestADiskThatHangs(t *testing.T) {
+	suite.Integration(t)
 	t.Parallel() // it waits more than it works
 	var disk syncs
 	a := start(t, memberOf(t.TempDir(), "a"), disk.options())
@@ -145,6 +147,7 @@ func TestADiskThatHangs(t *testing.T) {
 
 // TestADiskThatHangsOfANodeThatIsAlone: the node says so within 5 s, devices wait, and HTTP is refused quickly.
 func TestADiskThatHangsOfANodeThatIsAlone(t *testing.T) {
+	suite.Integration(t)
 	t.Parallel()
 	var disk syncs
 	n := start(t, settings(t.TempDir()), disk.options())

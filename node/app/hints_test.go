@@ -7,6 +7,7 @@ import (
 	"dormouse/bench/device/secure"
 	"dormouse/codec/coap"
 	"dormouse/codec/lwm2m"
+	"dormouse/internal/testkit/suite"
 	"dormouse/node/app"
 	"dormouse/node/app/apptest"
 )
@@ -25,6 +26,7 @@ func crossed(t *testing.T, nodes []node) (sum int) {
 // takes two links and its answer one; from then on it is one and one. A Send
 // of plain CoAP is found by its address, which may change hands, so it takes two links each time.
 func TestTheSecondDatagramTakesOneLink(t *testing.T) {
+	suite.Integration(t)
 	t.Parallel() // it waits more than it works
 	a := memberOf(t.TempDir(), "a")
 	a.CoAPS = []string{"127.0.0.1:0"}

@@ -12,6 +12,7 @@ import (
 
 	"dormouse/codec/platform"
 	"dormouse/internal/testkit/seedtest"
+	"dormouse/internal/testkit/suite"
 	"dormouse/node/app/apptest"
 )
 
@@ -21,6 +22,7 @@ import (
 // same addresses; the clients notice nothing but a delay, since they repeat
 // what was not answered. In the end nothing that was acknowledged is missing.
 func TestKill(t *testing.T) {
+	suite.Integration(t)
 	t.Parallel()
 	devices, kills := 10_000, 3
 	if testing.Short() || raced {

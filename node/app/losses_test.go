@@ -7,6 +7,7 @@ import (
 	"dormouse/codec/lwm2m"
 	"dormouse/codec/model"
 	"dormouse/codec/platform"
+	"dormouse/internal/testkit/suite"
 	"dormouse/node/app"
 	"dormouse/node/app/apptest"
 	"dormouse/node/backend"
@@ -19,6 +20,7 @@ func (s *sale) as(tenant string) caller {
 
 // The tenant that loses a payload gets an alarm, and the other tenant learns nothing.
 func TestPayloadsOfALeavingDeviceRaiseAnAlarm(t *testing.T) {
+	suite.Integration(t)
 	t.Parallel()
 	for reason, leave := range map[string]func(*sale){
 		"the device was moved to another tenant": func(s *sale) { s.move(seller, buyer) },
@@ -40,6 +42,7 @@ func TestPayloadsOfALeavingDeviceRaiseAnAlarm(t *testing.T) {
 }
 
 func TestTenantIsToldOfARemovedInheritedMapping(t *testing.T) {
+	suite.Integration(t)
 	t.Parallel()
 	const (
 		deviceType = backend.ProtocolsPath + "/3303"

@@ -63,13 +63,6 @@ type node struct {
 	api *apptest.API
 }
 
-// long leaves a test out of a short run, unless the race detector watches.
-func long(t *testing.T) {
-	if testing.Short() && !raced {
-		t.Skip("it is long: make test SHORT= runs it")
-	}
-}
-
 // start runs a node until the end of the test, which it must reach in peace.
 func start(t *testing.T, c config.Config, o app.Options) node {
 	t.Helper()

@@ -17,6 +17,7 @@ import (
 	"dormouse/codec/lwm2m"
 	"dormouse/codec/platform"
 	"dormouse/codec/trace"
+	"dormouse/internal/testkit/suite"
 	"dormouse/node/app"
 	"dormouse/node/app/apptest"
 )
@@ -48,6 +49,7 @@ func (r *recorded) find(what string) *trace.Explained {
 // TestMessages: what new devices say, over CoAP and over DTLS, is recorded by the node that
 // leads their shards, and told by each; keys are not in it.
 func TestMessages(t *testing.T) {
+	suite.Integration(t)
 	t.Parallel()
 	c := memberOf(t.TempDir(), "a")
 	c.CoAPS = []string{"127.0.0.1:0"}

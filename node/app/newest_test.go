@@ -9,12 +9,14 @@ import (
 	"time"
 
 	"dormouse/codec/platform"
+	"dormouse/internal/testkit/suite"
 	"dormouse/node/app/apptest"
 )
 
 // Each node of a cluster lists the same newest measurements with the index as without, also
 // after shards have changed their leaders. A list with its total does not use the index.
 func TestNewestMeasurementsInCluster(t *testing.T) {
+	suite.Integration(t)
 	t.Parallel() // it waits more than it works
 	a, b, c := threeWithDevice(t)
 	begun := time.Now().Add(-time.Hour)

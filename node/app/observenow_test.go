@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"dormouse/codec/lwm2m"
+	"dormouse/internal/testkit/suite"
 	"dormouse/node/app/apptest"
 	"dormouse/node/internal/devicedata/suggest"
 )
@@ -13,6 +14,7 @@ import (
 // Devices that listen are observed as soon as their object is recorded, whichever node owns them.
 // They send nothing meanwhile.
 func TestRecordedObjectIsObservedAtOnce(t *testing.T) {
+	suite.Integration(t)
 	if testing.Short() {
 		t.Skip("it starts three nodes")
 	}

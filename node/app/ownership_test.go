@@ -13,6 +13,7 @@ import (
 	"dormouse/codec/lwm2m"
 	"dormouse/codec/platform"
 	"dormouse/codec/wire"
+	"dormouse/internal/testkit/suite"
 	"dormouse/node/app"
 	"dormouse/node/app/apptest"
 	"dormouse/node/internal/services"
@@ -264,6 +265,7 @@ func TestMovedDeviceLosesItsPath(t *testing.T) {
 // The old tenant sees nothing from the first commit of a move on, and the next leader brings
 // the rest.
 func TestMoveThatIsInterrupted(t *testing.T) {
+	suite.Integration(t)
 	t.Parallel()
 	s := newSale(t)
 	s.measure(seller, 20_000)
@@ -291,6 +293,7 @@ func TestMoveThatIsInterrupted(t *testing.T) {
 
 // A DELETE of the new tenant also covers what is still on its way.
 func TestDeleteDuringAMove(t *testing.T) {
+	suite.Integration(t)
 	t.Parallel()
 	s := newSale(t)
 	s.measure(seller, 30_000)

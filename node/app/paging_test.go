@@ -11,6 +11,7 @@ import (
 
 	"dormouse/codec/coap"
 	"dormouse/codec/platform"
+	"dormouse/internal/testkit/suite"
 	"dormouse/node/app"
 	"dormouse/node/app/apptest"
 )
@@ -63,6 +64,7 @@ func statistics(c platform.Collection) string {
 }
 
 func TestPages(t *testing.T) {
+	suite.Integration(t)
 	t.Parallel()
 	const devices = 2500 // one of them is the connector device
 	n := start(t, settings(t.TempDir()), app.Options{})

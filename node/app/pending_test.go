@@ -19,6 +19,7 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs"
 
 	"dormouse/codec/platform"
+	"dormouse/internal/testkit/suite"
 	"dormouse/node/app"
 	"dormouse/node/app/apptest"
 	"dormouse/node/backend"
@@ -48,6 +49,7 @@ var disruptions = []disruption{
 // TestPendingWorkSurvivesDisruptions crosses each row of workRows with each disruption. The work must
 // come to its end, or its tenant must find a record of the loss. No side effect may happen twice.
 func TestPendingWorkSurvivesDisruptions(t *testing.T) {
+	suite.Integration(t)
 	t.Parallel()
 	for _, d := range disruptions {
 		t.Run(d.name, func(t *testing.T) {

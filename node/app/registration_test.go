@@ -14,6 +14,7 @@ import (
 	"dormouse/bench/device/secure"
 	"dormouse/codec/coap"
 	"dormouse/codec/platform"
+	"dormouse/internal/testkit/suite"
 	"dormouse/node/app"
 	"dormouse/node/app/apptest"
 )
@@ -90,6 +91,7 @@ func TestRegisteredDevices(t *testing.T) {
 // two with the same identity. One of them does each time, and the other one says whose
 // it is.
 func TestOneOfTwoRegisters(t *testing.T) {
+	suite.Integration(t)
 	t.Parallel() // it waits more than it works
 	rounds := 1000
 	if testing.Short() || raced {

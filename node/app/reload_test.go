@@ -11,6 +11,7 @@ import (
 	"testing"
 
 	"dormouse/codec/platform"
+	"dormouse/internal/testkit/suite"
 	"dormouse/node/app"
 	"dormouse/node/app/apptest"
 	"dormouse/node/certs"
@@ -148,6 +149,7 @@ func certified(t *testing.T, c *config.Config, ca, name string) (folder string) 
 // TestReloadBrokenFiles: a file that cannot be read is named, with what stays in force;
 // the node goes on with that, and nodes still meet.
 func TestReloadBrokenFiles(t *testing.T) {
+	suite.Integration(t)
 	t.Parallel()
 	ca := filepath.Join(t.TempDir(), "ca")
 	a := memberOf(t.TempDir(), "a")
@@ -187,6 +189,7 @@ func TestReloadBrokenFiles(t *testing.T) {
 
 // TestCertificateOfAnotherNode: a node does not start with it, where names count.
 func TestCertificateOfAnotherNode(t *testing.T) {
+	suite.Integration(t)
 	t.Parallel()
 	ca := filepath.Join(t.TempDir(), "ca")
 	c := memberOf(t.TempDir(), "a")

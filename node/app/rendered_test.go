@@ -16,6 +16,7 @@ import (
 	"dormouse/codec/model"
 	"dormouse/codec/platform"
 	"dormouse/internal/domain/changelog"
+	"dormouse/internal/testkit/suite"
 	"dormouse/node/app"
 	"dormouse/node/app/apptest"
 	"dormouse/node/backend"
@@ -86,6 +87,7 @@ func newFollowedSale(t *testing.T) (*sale, *follower) {
 const withReferences = "?withChildren=true&withParents=true&skipChildrenNames=true"
 
 func TestMessagesAreWhatGETAnswers(t *testing.T) {
+	suite.Integration(t)
 	s, f := newFollowedSale(t)
 	s.id = s.create(seller, registrations, `{"endpointId":"meter","securityMode":"NO_SEC","name":"Cellar \u2028<&>"}`)
 	device := f.wantAsGET("device.created", withReferences)

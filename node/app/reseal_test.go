@@ -6,12 +6,13 @@ import (
 	"testing"
 
 	"dormouse/bench/device/secure"
+	"dormouse/internal/testkit/suite"
 )
 
 // TestSealKeyRotationInACluster: a node that starts does not lead all shards, and still
 // learns when the old key may go.
 func TestSealKeyRotationInACluster(t *testing.T) {
-	long(t)
+	suite.Integration(t)
 	t.Parallel()
 	file := keyFile(t, 1)
 	flags := []string{"--seal-key-file", file, "--read-after-register", "off"} // a mouse takes no request during a handshake

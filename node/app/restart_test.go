@@ -10,6 +10,7 @@ import (
 	"dormouse/bench/load"
 	"dormouse/bench/provision"
 	"dormouse/codec/platform"
+	"dormouse/internal/testkit/suite"
 	"dormouse/node/app/apptest"
 )
 
@@ -18,6 +19,7 @@ import (
 // and none makes a handshake; those that listen are reached without having spoken
 // first. No nonce is used twice over all four lives of the node.
 func TestRestart(t *testing.T) {
+	suite.Integration(t)
 	devices, kills := 10_000, 3
 	if testing.Short() || raced {
 		devices = 1_000

@@ -12,6 +12,7 @@ import (
 	"dormouse/codec/dtlsrec"
 	"dormouse/codec/lwm2m"
 	"dormouse/codec/platform"
+	"dormouse/internal/testkit/suite"
 	"dormouse/node/app"
 	"dormouse/node/app/apptest"
 	"dormouse/node/backend"
@@ -81,6 +82,7 @@ func TestSendBehindTheFinishedIsStoredOnce(t *testing.T) {
 }
 
 func TestReplayedResumptionLeavesTheSessionAlone(t *testing.T) {
+	suite.Integration(t)
 	t.Parallel()
 	c := resumingAlways(settings(t.TempDir()))
 	c.CoAPS = standing(t)[:1]
@@ -112,6 +114,7 @@ func TestReplayedResumptionLeavesTheSessionAlone(t *testing.T) {
 }
 
 func TestWhatEndsResumption(t *testing.T) {
+	suite.Integration(t)
 	t.Parallel()
 	n := start(t, resumingAlways(settings(t.TempDir())), app.Options{})
 	server, admin := n.CoAPS()[0], caller{t, n.api}
@@ -173,7 +176,7 @@ func TestOldSessionIsNotResumed(t *testing.T) {
 }
 
 func TestSessionOfAnExpiredCertificateIsNotResumed(t *testing.T) {
-	long(t)
+	suite.Integration(t)
 	t.Parallel()
 	n := start(t, resumingAlways(settings(t.TempDir())), app.Options{})
 	ca := trustNewCA(t, n.api, "management")
@@ -189,7 +192,7 @@ func TestSessionOfAnExpiredCertificateIsNotResumed(t *testing.T) {
 }
 
 func TestRestoreEndsResumption(t *testing.T) {
-	long(t)
+	suite.Integration(t)
 	t.Parallel()
 	keys, backups := keyFile(t, 1), t.TempDir()
 	flags := []string{"--seal-key-file", keys, "--dtls-resume", "always"}

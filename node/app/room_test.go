@@ -9,6 +9,7 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs"
 
 	"dormouse/codec/coap"
+	"dormouse/internal/testkit/suite"
 	"dormouse/node/app"
 	"dormouse/node/app/apptest"
 	"dormouse/persistence/store"
@@ -17,6 +18,7 @@ import (
 // A node whose disk is full leads nothing while others have room, so that new devices
 // are taken; when it has room again, it leads what it should.
 func TestWhoHasRoomLeads(t *testing.T) {
+	suite.Integration(t)
 	t.Parallel() // it waits more than it works
 	d := &disk{FS: vfs.NewMem()}
 	d.available.Store(1 << 30)

@@ -11,6 +11,7 @@ import (
 	"testing"
 
 	"dormouse/bench/device/secure"
+	"dormouse/internal/testkit/suite"
 	"dormouse/node/app"
 	"dormouse/node/app/apptest"
 	"dormouse/node/backend"
@@ -65,7 +66,7 @@ func restoreWithNamedKeys(t *testing.T, at *mate, backups string, newest byte, m
 // The seal key of three nodes is replaced three times. Each time another step misses another node,
 // and the operator goes on regardless.
 func TestForgottenStepsOfARotation(t *testing.T) {
-	long(t)
+	suite.Integration(t)
 	t.Parallel()
 	var nodes []*mate
 	var files []string
@@ -178,7 +179,7 @@ func TestMetricOfTheLastBackup(t *testing.T) {
 
 // What is true for one node is not reported for the cluster: a setting, a reset, a removal.
 func TestWhatOneNodeDoesToTheCluster(t *testing.T) {
-	long(t)
+	suite.Integration(t)
 	t.Parallel()
 	a, b, c := newMate(t, "a"), newMate(t, "b"), newMate(t, "c", "--public-host", "127.0.0.1", "--reset-admin")
 	shareSeal(t, a, b, c)

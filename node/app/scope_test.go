@@ -14,6 +14,7 @@ import (
 	"dormouse/codec/ids"
 	"dormouse/codec/platform"
 	"dormouse/codec/wire"
+	"dormouse/internal/testkit/suite"
 	"dormouse/node/app"
 	"dormouse/node/app/apptest"
 	"dormouse/node/cli"
@@ -198,7 +199,7 @@ func TestScopeOfAUserIsChecked(t *testing.T) {
 }
 
 func TestLimitingAUserEndsHerStream(t *testing.T) {
-	long(t)
+	suite.Integration(t)
 	t.Parallel()
 	d := &scopeWorld{t: t, nodes: []node{start(t, settings(t.TempDir()), app.Options{})}}
 	d.admin = d.nodes[0].api
@@ -227,7 +228,7 @@ func TestLimitingAUserEndsHerStream(t *testing.T) {
 }
 
 func TestLimitSurvivesARestore(t *testing.T) {
-	long(t)
+	suite.Integration(t)
 	t.Parallel()
 	c := settings(t.TempDir())
 	n := start(t, c, app.Options{})

@@ -20,6 +20,7 @@ import (
 	"dormouse/codec/ids"
 	"dormouse/codec/platform"
 	"dormouse/internal/testkit/seedtest"
+	"dormouse/internal/testkit/suite"
 	"dormouse/node/app"
 )
 
@@ -27,6 +28,7 @@ import (
 // records, guess Connection IDs, send noise, and begin handshakes that come to
 // nothing. The devices notice nothing: no handshake more, no answer lost.
 func TestSoakSecured(t *testing.T) {
+	suite.Integration(t)
 	t.Parallel() // it waits more than it works
 	duration := soakTime(t)
 	seed := seedtest.Next(t)

@@ -15,6 +15,7 @@ import (
 	"dormouse/codec/coap"
 	"dormouse/codec/lwm2m"
 	"dormouse/internal/testkit/seedtest"
+	"dormouse/internal/testkit/suite"
 	"dormouse/node/app"
 	"dormouse/node/app/apptest"
 )
@@ -45,6 +46,7 @@ const (
 // and the memory of the node does not grow: it is measured twice, when all is
 // quiet, after a quarter of the time and at the end.
 func TestSoak(t *testing.T) {
+	suite.Integration(t)
 	duration := soakTime(t)
 	seed := seedtest.Next(t)
 	t.Logf("seed %d, for %v", seed, duration)

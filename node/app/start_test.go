@@ -9,6 +9,7 @@ import (
 	"strings"
 	"testing"
 
+	"dormouse/internal/testkit/suite"
 	"dormouse/node/app"
 	"dormouse/node/config"
 )
@@ -16,6 +17,7 @@ import (
 // TestAPortThatIsTaken: whichever it is, alone or in a cluster, New or Start names it and
 // gives all back.
 func TestAPortThatIsTaken(t *testing.T) {
+	suite.Integration(t)
 	tcp := must[net.Listener](t)(net.Listen("tcp4", standing(t)[0])) // the next ports are free: a cluster binds them first
 	defer tcp.Close()
 	udp := must[net.PacketConn](t)(net.ListenPacket("udp4", "127.0.0.1:0"))
@@ -46,6 +48,7 @@ func TestAPortThatIsTaken(t *testing.T) {
 
 // TestAStartThatIsInterrupted: a node that looks for its cluster ends when it is told to.
 func TestAStartThatIsInterrupted(t *testing.T) {
+	suite.Integration(t)
 	c := memberOf(t.TempDir(), "late", "127.0.0.1:1")
 	ctx, cancel := context.WithCancel(t.Context())
 	logger := slog.New(slog.NewTextHandler(io.Discard, &slog.HandlerOptions{ReplaceAttr: func(_ []string, a slog.Attr) slog.Attr {

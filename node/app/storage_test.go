@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"dormouse/codec/platform"
+	"dormouse/internal/testkit/suite"
 	"dormouse/node/app"
 	"dormouse/node/app/apptest"
 	"dormouse/node/backend"
@@ -17,6 +18,7 @@ import (
 
 // A tenant fills its quota at two nodes, is told so, and gets room again in each way there is.
 func TestQuotaOfStoredBytes(t *testing.T) {
+	suite.Integration(t)
 	t.Parallel()
 	const acme, quota = "acme/" + boss, 1_000_000
 	p := newPair(t)

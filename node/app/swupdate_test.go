@@ -14,6 +14,7 @@ import (
 	simulated "dormouse/bench/device"
 	"dormouse/bench/device/fota"
 	"dormouse/codec/platform"
+	"dormouse/internal/testkit/suite"
 	"dormouse/node/app"
 	"dormouse/node/app/apptest"
 	"dormouse/node/cli"
@@ -74,6 +75,7 @@ func (n *softwareNode) answers(status int, method, path, body, want string) {
 }
 
 func TestSoftwareCommand(t *testing.T) {
+	suite.Integration(t)
 	t.Parallel()
 	n := startWithSoftware(t, 1)
 	order := func(status int, members, want string) {
@@ -102,6 +104,7 @@ func TestSoftwareCommand(t *testing.T) {
 }
 
 func TestCampaignForAComponentStopsAtItsCanary(t *testing.T) {
+	suite.Integration(t)
 	t.Parallel()
 	n := startWithSoftware(t, 2)
 	rollOut := func(name string) string {

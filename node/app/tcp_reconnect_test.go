@@ -11,6 +11,7 @@ import (
 	"dormouse/codec/platform"
 	"dormouse/codec/wire"
 	"dormouse/internal/domain/relaysignal"
+	"dormouse/internal/testkit/suite"
 	"dormouse/node/app"
 	"dormouse/node/app/apptest"
 )
@@ -42,6 +43,7 @@ func (d *observedOverTCP) notifyInBurst(t *testing.T) {
 }
 
 func TestNotificationsBeforeAReconnectionAreStored(t *testing.T) {
+	suite.Integration(t)
 	t.Parallel()
 	for _, transport := range []string{"TCP", "TLS"} {
 		t.Run(transport, func(t *testing.T) {
@@ -71,7 +73,7 @@ func TestAStoppingNodeStoresTheNotificationsThatItHasReceived(t *testing.T) {
 }
 
 func TestAStoppingMemberDeliversTheNotificationsThatItHasReceived(t *testing.T) {
-	long(t)
+	suite.Integration(t)
 	t.Parallel()
 	nodes := transportTrio(t, app.Options{})
 	observeTemperatures(t, nodes[0])
@@ -86,7 +88,7 @@ func TestAStoppingMemberDeliversTheNotificationsThatItHasReceived(t *testing.T) 
 
 // The endpoint is not told that the connection has closed, as when its node was killed and has started again.
 func TestAnExecuteForAVanishedConnectionWaitsForTheDevice(t *testing.T) {
-	long(t)
+	suite.Integration(t)
 	t.Parallel()
 	isReportOfClose := func(f wire.Forward) bool {
 		var m coap.Message

@@ -18,6 +18,7 @@ import (
 	"dormouse/codec/ids"
 	"dormouse/codec/lwm2m"
 	"dormouse/codec/platform"
+	"dormouse/internal/testkit/suite"
 	"dormouse/node/app"
 	"dormouse/node/app/apptest"
 	"dormouse/node/cli"
@@ -169,6 +170,7 @@ func TestGatewayOverTCP(t *testing.T) {
 }
 
 func TestFirmwareOverTCP(t *testing.T) {
+	suite.Integration(t)
 	t.Parallel()
 	c := withTCP(settings(t.TempDir()))
 	c.FirmwareProbation = 0

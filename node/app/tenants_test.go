@@ -8,12 +8,14 @@ import (
 
 	"dormouse/codec/coap"
 	"dormouse/codec/platform"
+	"dormouse/internal/testkit/suite"
 	"dormouse/node/app/apptest"
 )
 
 // TestDevicesOfTenants: a device belongs to one tenant at all nodes, moves by a
 // platform-admin's hand, and is refused while its tenant is suspended.
 func TestDevicesOfTenants(t *testing.T) {
+	suite.Integration(t)
 	t.Parallel()
 	p := newPair(t)
 	as := func(tenant string) string { return tenant + "/" + boss }

@@ -2,6 +2,8 @@ package app_test
 
 import (
 	"testing"
+
+	"dormouse/internal/testkit/suite"
 )
 
 // TestThreeNodes is the life of a cluster, each node a process, with devices and
@@ -9,7 +11,7 @@ import (
 // one is drained and goes for good, and another one takes its place. Nothing that
 // was acknowledged is lost, and everything goes on meanwhile.
 func TestThreeNodes(t *testing.T) {
-	long(t)
+	suite.Integration(t)
 	t.Parallel() // it waits more than it works
 	one, two, three, four := newMate(t, "one"), newMate(t, "two"), newMate(t, "three"), newMate(t, "four")
 	shareSeal(t, one, two, three, four)

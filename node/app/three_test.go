@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"dormouse/codec/platform"
+	"dormouse/internal/testkit/suite"
 	"dormouse/node/app"
 	"dormouse/node/app/apptest"
 	"dormouse/node/config"
@@ -33,6 +34,7 @@ func (n node) settled(t *testing.T) {
 // Three nodes in one process: whatever node is asked, the change is made where the
 // device is led; and so it is when one of them has started again.
 func TestThreeNodesInOneProcess(t *testing.T) {
+	suite.Integration(t)
 	t.Parallel() // it waits more than it works
 	a := memberOf(t.TempDir(), "a")
 	a.Cluster = standing(t)[0]

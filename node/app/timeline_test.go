@@ -8,11 +8,13 @@ import (
 	"dormouse/actors/lifecycle"
 	"dormouse/codec/platform"
 	"dormouse/codec/wire"
+	"dormouse/internal/testkit/suite"
 	"dormouse/node/app"
 	"dormouse/node/app/apptest"
 )
 
 func TestRegisterIsListedThroughTheTimeIndex(t *testing.T) {
+	suite.Integration(t)
 	t.Parallel()
 	c := settings(t.TempDir())
 	n := start(t, c, app.Options{})

@@ -14,6 +14,7 @@ import (
 	"dormouse/codec/ids"
 	"dormouse/codec/platform"
 	"dormouse/codec/wire"
+	"dormouse/internal/testkit/suite"
 	"dormouse/node/app"
 	"dormouse/node/app/apptest"
 	"dormouse/node/backend"
@@ -64,7 +65,7 @@ func (l *lossyLink) isLost(f wire.Forward) bool {
 // Devices are connected to the first node. Their shards move between the two other nodes while Sends and Executes are
 // under way.
 func TestTCPWithLossAndAChangeOfLeader(t *testing.T) {
-	long(t)
+	suite.Integration(t)
 	t.Parallel()
 	const devices, rounds = 8, 3
 	link := &lossyLink{dropped: map[string]bool{}}
@@ -132,7 +133,7 @@ func TestTCPWithLossAndAChangeOfLeader(t *testing.T) {
 }
 
 func TestResumptionAtAnotherNode(t *testing.T) {
-	long(t)
+	suite.Integration(t)
 	t.Parallel()
 	nodes := transportTrio(t, app.Options{})
 	r := newResumer(t, nodes[0].api, nodes[0].CoAPS()[0], "meter", nil)

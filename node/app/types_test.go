@@ -13,6 +13,7 @@ import (
 	"dormouse/codec/lwm2m"
 	"dormouse/codec/model"
 	"dormouse/codec/platform"
+	"dormouse/internal/testkit/suite"
 	"dormouse/node/app"
 	"dormouse/node/app/apptest"
 	"dormouse/node/backend"
@@ -47,6 +48,7 @@ func measured(api *apptest.API) (all []int, err error) {
 // next values are measurements, at once. The node is killed amid them: none is missing, none
 // is there twice.
 func TestDeviceTypes(t *testing.T) {
+	suite.Integration(t)
 	t.Parallel()
 	data := t.TempDir()
 	p := must[*process](t)(launch(t, data))
@@ -108,6 +110,7 @@ func TestDeviceTypes(t *testing.T) {
 // TestDeviceTypesOfCluster: what is defined at one node holds at the others, for their
 // devices and for what they answer.
 func TestDeviceTypesOfCluster(t *testing.T) {
+	suite.Integration(t)
 	t.Parallel()
 	first := start(t, memberOf(t.TempDir(), "a"), app.Options{})
 	nodes := []node{first}

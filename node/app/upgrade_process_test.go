@@ -15,6 +15,7 @@ import (
 	"dormouse/codec/format"
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
+	"dormouse/internal/testkit/suite"
 	"dormouse/node/app/apptest"
 	"dormouse/node/backend"
 	"dormouse/persistence/store"
@@ -35,7 +36,7 @@ func nextRelease(t *testing.T) string {
 		t.Skip("there is no go here to link the next release with")
 	}
 	name := filepath.Join(t.TempDir(), "next.test")
-	c := exec.Command(goTool, "test", "-c", "-o", name, "-ldflags", "-s -w -X dormouse/codec/format.synthetic=yes", ".")
+	c := exec.Command(goTool, "test", "-c", "-vet=off", "-o", name, "-ldflags", "-s -w -X dormouse/codec/format.synthetic=yes", ".")
 	c.Env = append(os.Environ(), "CGO_ENABLED=0")
 	if words, err := c.CombinedOutput(); err != nil {
 		t.Fatalf("%v: %s", err, words)
@@ -73,11 +74,12 @@ func (m *mate) format(want backend.Format) {
 // all agree on the next format level they write it, and the release before is refused.
 // Nothing that was acknowledged is lost.
 func TestUpgrade(t *testing.T) {
+	suite.Integration(t)
 	if raced {
 		t.Skip("its nodes are processes: TestThreeNodes has raced ones")
 	}
 	if testing.Short() {
-		t.Skip("it builds a second program: make test SHORT= runs it")
+		t.Skip("it builds a second program: make integration runs it")
 	}
 	t.Parallel() // it waits more than it works
 	old, next := os.Args[0], nextRelease(t)

@@ -21,6 +21,7 @@ import (
 	"dormouse/codec/format"
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
+	"dormouse/internal/testkit/suite"
 	"dormouse/node/backend"
 	"dormouse/node/owner"
 	"dormouse/persistence/archive"
@@ -114,6 +115,7 @@ func recordsOf(b *archive.Backup) map[string]string {
 
 // TestLargeShard: each record is there once, and one that is added costs a chunk or two.
 func TestLargeShard(t *testing.T) {
+	suite.Integration(t)
 	p, random, want := newPair(t), rand.NewChaCha8([32]byte{1}), map[string]string{}
 	put := func(class wire.Class, n uint32, size int) {
 		key, value := binary.BigEndian.AppendUint32(nil, n), make([]byte, size)

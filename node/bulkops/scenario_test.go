@@ -15,6 +15,7 @@ import (
 	"dormouse/codec/platform"
 	"dormouse/codec/provision"
 	"dormouse/codec/wire"
+	"dormouse/internal/testkit/suite"
 	"dormouse/node/backend"
 	"dormouse/node/bulkops"
 	"dormouse/node/bulkops/bulkopstest"
@@ -210,6 +211,7 @@ func TestCountStoresStates(t *testing.T) {
 // Writes and answers are lost, the service restarts, and a second one works on the same job
 // as a deposed leader would.
 func TestExactlyOnceUnderFaults(t *testing.T) {
+	suite.Integration(t)
 	for seed := range uint64(8) {
 		t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) {
 			scenario(t, func(w *world) {
@@ -381,6 +383,7 @@ func TestIdempotencyKeyAndTenants(t *testing.T) {
 }
 
 func TestLimits(t *testing.T) {
+	suite.Integration(t)
 	scenario(t, func(w *world) {
 		later := byID(w.relays(1)...) + `,"startDate":"2027-01-01",` + read
 		for range 201 {

@@ -10,6 +10,7 @@ import (
 	"dormouse/codec/coap"
 	"dormouse/codec/lwm2m"
 	"dormouse/codec/platform"
+	"dormouse/internal/testkit/suite"
 	"dormouse/node/config"
 )
 
@@ -129,6 +130,7 @@ func TestEmpty(t *testing.T) {
 // A value of each type, single and in a multiple resource, in each format, as it
 // is written, and as it comes back.
 func TestEveryType(t *testing.T) {
+	suite.Integration(t)
 	each(t, since10, func(t *testing.T, c *client) {
 		formats := []string{"TLV", "JSON"}
 		if c.registration().Version != "1.0" {

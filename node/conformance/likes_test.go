@@ -11,6 +11,7 @@ import (
 	"dormouse/bench/device"
 	"dormouse/codec/lwm2m"
 	"dormouse/codec/platform"
+	"dormouse/internal/testkit/suite"
 	"dormouse/node/backend"
 	"dormouse/node/config"
 )
@@ -58,6 +59,7 @@ func (c *client) has(p string, want lwm2m.Value) {
 }
 
 func TestLikesRead(t *testing.T) {
+	suite.Integration(t)
 	eachLike(t, likes, func(t *testing.T, o device.Options) {
 		c := meet(t, common, o)
 		for text, want := range map[string]string{
@@ -78,6 +80,7 @@ func TestLikesRead(t *testing.T) {
 }
 
 func TestLikesWrite(t *testing.T) {
+	suite.Integration(t)
 	long := strings.Repeat("0123456789abcdef", 300)
 	eachLike(t, likes, func(t *testing.T, o device.Options) {
 		c := meet(t, common, o)
@@ -222,6 +225,7 @@ func TestEqualObserveNumbersAreStored(t *testing.T) {
 }
 
 func TestLikesBootstrap(t *testing.T) {
+	suite.Integration(t)
 	eachLike(t, likes, func(t *testing.T, o device.Options) {
 		for name, fields := range map[string]string{
 			"plain": noSec, "key": `"securityMode":"PSK_GENERATED"`, "queue": noSec + `,"bindingMode":"UQ"`,

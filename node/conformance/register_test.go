@@ -12,6 +12,7 @@ import (
 	"dormouse/codec/coap"
 	"dormouse/codec/lwm2m"
 	"dormouse/codec/platform"
+	"dormouse/internal/testkit/suite"
 )
 
 func TestOMA101(t *testing.T) {
@@ -107,6 +108,7 @@ func together(t *testing.T, kinds []device.Options) (clients []*client) {
 }
 
 func TestOMA102(t *testing.T) {
+	suite.Integration(t)
 	t.Parallel()
 	begin := time.Now().Truncate(time.Millisecond)
 	ends := map[*client]time.Time{}
@@ -158,6 +160,7 @@ func TestOMA103(t *testing.T) {
 }
 
 func TestOMA104(t *testing.T) {
+	suite.Integration(t)
 	t.Parallel()
 	ends := map[*client]time.Time{}
 	for _, c := range together(t, since10) {

@@ -13,6 +13,7 @@ import (
 
 	simulated "dormouse/bench/device"
 	"dormouse/codec/lwm2m"
+	"dormouse/internal/testkit/suite"
 )
 
 func everything(cases ...int) Options {
@@ -53,6 +54,7 @@ func (s *memoryServer) run(o Options, failed ...int) Report {
 }
 
 func TestCorrectDevicesPass(t *testing.T) {
+	suite.Integration(t)
 	for name, tt := range map[string]struct {
 		device simulated.Options
 		passed int
@@ -72,6 +74,7 @@ func TestCorrectDevicesPass(t *testing.T) {
 }
 
 func TestEachFaultFailsOneCase(t *testing.T) {
+	suite.Integration(t)
 	findings := map[simulated.Fault]struct {
 		id  int
 		got string

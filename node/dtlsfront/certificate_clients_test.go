@@ -18,6 +18,7 @@ import (
 
 	"dormouse/codec/dtlsrec"
 	"dormouse/codec/wire"
+	"dormouse/internal/testkit/suite"
 )
 
 // pemFiles are the paths of what a client needs.
@@ -66,6 +67,7 @@ func opensslArguments(f pemFiles, address string, more ...string) []string {
 }
 
 func TestOpenSSLWithCertificates(t *testing.T) {
+	suite.Integration(t)
 	files := savePEM(t, pki().device)
 	for name, c := range map[string]struct {
 		arguments []string
@@ -92,6 +94,7 @@ func TestOpenSSLWithCertificates(t *testing.T) {
 }
 
 func TestOpenSSLIsRefused(t *testing.T) {
+	suite.Integration(t)
 	foreign := savePEM(t, issue("device-1", newKey(), 0, issue("foreign", newKey(), x509.KeyUsageCertSign, nil)))
 	for want, c := range map[Failure]struct {
 		arguments []string
@@ -124,6 +127,7 @@ func gnutlsCLI(t *testing.T, port uint16, arguments ...string) string {
 }
 
 func TestGnuTLSWithCertificatesAndRawKeys(t *testing.T) {
+	suite.Integration(t)
 	f := savePEM(t, pki().device)
 	chain := []string{"--x509certfile", f.chain, "--x509keyfile", f.key}
 	raw := []string{"--rawpkfile", f.publicKey, "--rawpkkeyfile", f.key}
@@ -168,6 +172,7 @@ func TestGnuTLSWithCertificatesAndRawKeys(t *testing.T) {
 
 // The path drops what is too large, so our flight must be repeated twice: up to 9 s.
 func TestClientsOnAPathWithAnMTUOf256(t *testing.T) {
+	suite.Integration(t)
 	if testing.Short() {
 		t.Skip("waits for the timers of other programs")
 	}
@@ -193,6 +198,7 @@ func TestClientsOnAPathWithAnMTUOf256(t *testing.T) {
 }
 
 func TestLibcoapWithCertificatesAndRawKeys(t *testing.T) {
+	suite.Integration(t)
 	f := savePEM(t, pki().device)
 	direct := savePEM(t, issue("device-1", newKey(), 0, pki().root)) // over OpenSSL, libcoap sends no chain
 	for name, arguments := range map[string][]string{

@@ -15,6 +15,7 @@ import (
 
 	"dormouse/codec/dtlsrec"
 	"dormouse/codec/wire"
+	"dormouse/internal/testkit/suite"
 )
 
 // tool is a program that CI must have.
@@ -103,6 +104,7 @@ func runClient(t *testing.T, program, want string, arguments ...string) string {
 // OpenSSL is a second implementation of every suite, of the transcript with the
 // cookie in it, and of the extended master secret.
 func TestOpenSSLClient(t *testing.T) {
+	suite.Integration(t)
 	for suite, cipher := range map[dtlsrec.Suite]string{
 		dtlsrec.CCM8: "PSK-AES128-CCM8", dtlsrec.CCM: "PSK-AES128-CCM",
 		dtlsrec.GCM: "PSK-AES128-GCM-SHA256", dtlsrec.CBCSHA256: "PSK-AES128-CBC-SHA256",
@@ -126,6 +128,7 @@ func TestOpenSSLClient(t *testing.T) {
 
 // Its user is told at once, and the same in both cases.
 func TestOpenSSLClientWithWrongCredentials(t *testing.T) {
+	suite.Integration(t)
 	for identity, want := range map[string]Failure{"device-1": WrongKey, "stranger": UnknownIdentity} {
 		n, address := listen(t, nil)
 		out := sClient(t, "alert decrypt error", "-connect", address.String(), "-cipher", "PSK-AES128-CCM8:@SECLEVEL=0",
@@ -139,6 +142,7 @@ func TestOpenSSLClientWithWrongCredentials(t *testing.T) {
 
 // The clients of libcoap are those of OpenSSL and GnuTLS as CoAP uses them.
 func TestLibcoapClients(t *testing.T) {
+	suite.Integration(t)
 	for _, name := range []string{"coap-client-openssl", "coap-client-gnutls"} {
 		t.Run(name, func(t *testing.T) {
 			program := tool(t, name, "libcoap3-bin")

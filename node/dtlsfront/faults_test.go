@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"dormouse/codec/dtlsrec"
+	"dormouse/internal/testkit/suite"
 )
 
 // faultKind is what the network does to the first transmission of one of the client's messages.
@@ -176,6 +177,7 @@ func faultsOf(lengths []int) (faults []fault) {
 // No fault in any of the client's messages leads to a session without a verified Finished. Loss, repetition, reordering
 // and truncation all end in exactly one session once the client has retransmitted.
 func TestEveryFaultInEveryClientMessage(t *testing.T) {
+	suite.Integration(t)
 	for _, kind := range []string{"psk", "certificate"} {
 		for _, resumes := range []bool{false, true} {
 			for _, hasCID := range []bool{false, true} {

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"dormouse/codec/dtlsrec"
+	"dormouse/internal/testkit/suite"
 )
 
 func fragmentOf(body []byte, from, to int) []byte {
@@ -66,6 +67,7 @@ func TestFragmentsAreBounded(t *testing.T) {
 
 // With this MTU and all its ciphers OpenSSL cuts both of its hellos.
 func TestOpenSSLClientWithSmallMTU(t *testing.T) {
+	suite.Integration(t)
 	n, address := listen(t, nil)
 	out := sClient(t, "GOOD MORNING", "-connect", address.String(), "-mtu", "256", "-cipher", "ALL:@SECLEVEL=0",
 		"-psk", hex.EncodeToString(testKey), "-psk_identity", "device-1")

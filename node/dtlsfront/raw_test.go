@@ -8,6 +8,7 @@ import (
 
 	"dormouse/codec/dtlsrec"
 	"dormouse/codec/wire"
+	"dormouse/internal/testkit/suite"
 )
 
 // helloBody is a ClientHello of the four suites, with extended master secret.
@@ -188,6 +189,7 @@ func TestHalfOpenLimits(t *testing.T) {
 // Hellos from 50 000 invented addresses, with and without invented cookies,
 // leave nothing behind.
 func TestFloodOfHellosKeepsNothing(t *testing.T) {
+	suite.Integration(t)
 	n := newNetwork(t, func(n *network, o *Options) {
 		o.Send = func(wire.ReturnPath, []byte) {}
 		o.Events = Events{}

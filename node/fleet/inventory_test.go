@@ -15,6 +15,7 @@ import (
 	"dormouse/codec/lwm2m"
 	"dormouse/codec/platform"
 	"dormouse/codec/wire"
+	"dormouse/internal/testkit/suite"
 	"dormouse/node/backend"
 )
 
@@ -49,6 +50,7 @@ func key(name, body string) backend.IdempotencyKey {
 
 // TestObjectsByPages: devices and others together, in the order of their IDs.
 func TestObjectsByPages(t *testing.T) {
+	suite.Integration(t)
 	for seed := range uint64(20) {
 		random := rand.New(rand.NewPCG(seed, 5))
 		n := newNode()

@@ -12,6 +12,7 @@ import (
 	"dormouse/codec/filter"
 	"dormouse/codec/ids"
 	"dormouse/codec/platform"
+	"dormouse/internal/testkit/suite"
 	"dormouse/node/backend"
 )
 
@@ -54,6 +55,7 @@ func pages(t *testing.T, n *node, f backend.OperationFilter, size int, total boo
 // TestOperationsAreMergedByTime: whatever the filter and the size of the pages,
 // cursors lead through what matches, in order, each once.
 func TestOperationsAreMergedByTime(t *testing.T) {
+	suite.Integration(t)
 	for seed := range uint64(30) {
 		random := rand.New(rand.NewPCG(seed, 2))
 		n := newNode()

@@ -15,6 +15,7 @@ import (
 	"dormouse/codec/platform"
 	"dormouse/codec/wire"
 	"dormouse/codec/words"
+	"dormouse/internal/testkit/suite"
 	"dormouse/node/backend"
 	"dormouse/node/roster"
 )
@@ -60,6 +61,7 @@ var queries = []string{
 
 // TestTablesChangeNoList: a list is the same with tables and without.
 func TestTablesChangeNoList(t *testing.T) {
+	suite.Integration(t)
 	inTime(t, func(t *testing.T, n *node) {
 		n.addVariedDevices()
 		for _, tenant := range []string{"", "acme"} {

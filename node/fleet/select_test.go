@@ -15,6 +15,7 @@ import (
 	"dormouse/codec/ids"
 	"dormouse/codec/platform"
 	"dormouse/codec/wire"
+	"dormouse/internal/testkit/suite"
 	"dormouse/node/backend"
 )
 
@@ -52,6 +53,7 @@ func mixed(t *testing.T, n *node, random *rand.Rand, count int) (all []platform.
 // TestSortedLists: pages by cursor and by number show what a sort of everything
 // shows, each object once.
 func TestSortedLists(t *testing.T) {
+	suite.Integration(t)
 	for seed := range uint64(8) {
 		random := rand.New(rand.NewPCG(seed, 7))
 		n := newNode()

@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"dormouse/codec/platform"
+	"dormouse/internal/testkit/suite"
 )
 
 // announce registers a device with further fields, each behind a comma.
@@ -22,6 +23,7 @@ func (n node) announce(t *testing.T, endpoint, fields string) {
 // TestLibcoapBootstraps: what a device asks first, and how it is refused. The client
 // answers nothing, so that the bootstrap itself fails.
 func TestLibcoapBootstraps(t *testing.T) {
+	suite.Integration(t)
 	c, n := startLibcoap(t)
 	n.announce(t, "known", "")
 	n.announce(t, "sealed", `,"bootstrapSecurityMode":"PSK","bootstrapPskId":"id","bootstrapPskKey":"00"`)
@@ -52,6 +54,7 @@ func TestLibcoapBootstraps(t *testing.T) {
 
 // TestLibcoapFetchesAPack in blocks, each of which is cut from the same whole.
 func TestLibcoapFetchesAPack(t *testing.T) {
+	suite.Integration(t)
 	c, n := startLibcoap(t)
 	n.announce(t, "known", "")
 	c.base = "coap://" + n.bootstrap.String()
@@ -66,6 +69,7 @@ func TestLibcoapFetchesAPack(t *testing.T) {
 // TestSealedBootstrap: the bootstrap server has keys of its own, and knows by them who
 // asks.
 func TestSealedBootstrap(t *testing.T) {
+	suite.Integration(t)
 	sealed(t, func(t *testing.T, c libcoap, n node) {
 		n.announce(t, "known", fmt.Sprintf(`,"bootstrapSecurityMode":"PSK","bootstrapPskId":"account","bootstrapPskKey":"%x"`, key))
 		server := c.provisioned(n, "other")

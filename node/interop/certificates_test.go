@@ -14,6 +14,7 @@ import (
 
 	"dormouse/codec/coap"
 	"dormouse/codec/platform"
+	"dormouse/internal/testkit/suite"
 	"dormouse/node/app/apptest"
 	"dormouse/node/internal/pki/servercerts"
 	"dormouse/node/internal/pki/trust"
@@ -67,6 +68,7 @@ func (c libcoap) wantRefused(n node, kind string) {
 }
 
 func TestLibcoapWithACertificate(t *testing.T) {
+	suite.Integration(t)
 	sealed(t, func(t *testing.T, c libcoap, n node) {
 		maker := trusttest.NewCA("maker", nil)
 		trustCA(t, n.API, maker)
@@ -85,6 +87,7 @@ func TestLibcoapWithACertificate(t *testing.T) {
 }
 
 func TestLibcoapWithARawKey(t *testing.T) {
+	suite.Integration(t)
 	program := tool(t, "coap-client-gnutls", "libcoap3-bin") // over OpenSSL, libcoap has no raw keys
 	n, maker := start(t), trusttest.NewCA("maker", nil)
 	key := maker.Issue("")
@@ -104,6 +107,7 @@ func TestLibcoapWithARawKey(t *testing.T) {
 // OpenSSL and GnuTLS carry a Register. The device sends an intermediate CA that the tenant has
 // not uploaded, in datagrams for an MTU of 256, and asks for records of 512 bytes.
 func TestRegisterWithAChain(t *testing.T) {
+	suite.Integration(t)
 	n, root := start(t), trusttest.NewCA("root", nil)
 	trustCA(t, n.API, root)
 	plant, file := trusttest.NewCA("plant", root), libcoap{t: t}.file

@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"dormouse/codec/platform"
+	"dormouse/internal/testkit/suite"
 )
 
 // coapNode is a device that client.js plays with the npm package coap-node.
@@ -20,6 +21,7 @@ func startCoapNode(t *testing.T, n node, endpoint string) coapNode {
 // A whole life: registered as LwM2M 1.0, read in all formats that it has,
 // written, executed, discovered, observed, updated, gone.
 func TestCoapNode(t *testing.T) {
+	suite.Integration(t)
 	n := start(t)
 	c := startCoapNode(t, n, "coap-node")
 	registered := c.hear("registered")

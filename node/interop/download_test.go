@@ -16,11 +16,13 @@ import (
 	"dormouse/bench/device/secure/securetest"
 	"dormouse/codec/coap"
 	"dormouse/codec/platform"
+	"dormouse/internal/testkit/suite"
 	"dormouse/node/app/apptest"
 )
 
 // libcoap and curl download the URI that a device was given, until its update is cancelled.
 func TestFirmwareDownloads(t *testing.T) {
+	suite.Integration(t)
 	const key = "sixteen byte key"
 	n, image := start(t), make([]byte, 150_001)
 	rand.Read(image)

@@ -12,6 +12,7 @@ import (
 
 	"dormouse/codec/platform"
 	"dormouse/internal/pemfile"
+	"dormouse/internal/testkit/suite"
 	"dormouse/node/internal/pki/est"
 	"dormouse/node/internal/pki/trust"
 	"dormouse/node/internal/pki/trust/trusttest"
@@ -54,6 +55,7 @@ func leafOf(t *testing.T, text string) *x509.Certificate {
 }
 
 func TestLibcoapEnrolsByEST(t *testing.T) {
+	suite.Integration(t)
 	sealed(t, func(t *testing.T, c libcoap, n node) {
 		maker := trusttest.NewCA("maker", nil)
 		trustCA(t, n.API, maker)

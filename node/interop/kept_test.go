@@ -10,6 +10,7 @@ import (
 	"strings"
 	"testing"
 
+	"dormouse/internal/testkit/suite"
 	"dormouse/node/app/apptest"
 )
 
@@ -59,6 +60,7 @@ const (
 // What a node acknowledges it has: each member of a request is in the answer of the next GET,
 // or refused by its name.
 func TestWhatIsAcknowledgedIsKept(t *testing.T) {
+	suite.Integration(t)
 	n := start(t)
 	must := func(status int, method, path, body string) map[string]json.RawMessage {
 		t.Helper()

@@ -16,6 +16,7 @@ import (
 	"time"
 
 	"dormouse/codec/platform"
+	"dormouse/internal/testkit/suite"
 )
 
 // libcoap is a command-line client of libcoap, speaking to one node. It knows
@@ -128,6 +129,7 @@ func (c libcoap) locationOf(h heard) string {
 }
 
 func TestLibcoapLifeOfARegistration(t *testing.T) {
+	suite.Integration(t)
 	c, n := startLibcoap(t)
 	links, paths := manyObjects()
 	body := c.file(links)
@@ -168,6 +170,7 @@ func TestLibcoapLifeOfARegistration(t *testing.T) {
 }
 
 func TestLibcoapRegistersNonConfirmable(t *testing.T) {
+	suite.Integration(t)
 	c, n := startLibcoap(t)
 	h := c.last("2.01", "-N", "-m", "post", "-t", "40", "-e", "</3/0>", "/rd?ep=dormant&lt=300&lwm2m=1.1")
 	if h.kind != "NON" {
@@ -179,6 +182,7 @@ func TestLibcoapRegistersNonConfirmable(t *testing.T) {
 // What a device sends of its own comes in blocks, from the port that it
 // registered from, and is refused to anybody else.
 func TestLibcoapSendsInBlocks(t *testing.T) {
+	suite.Integration(t)
 	c, n := startLibcoap(t)
 	port := c.port()
 	h := c.last("2.01", "-p", port, "-m", "post", "-t", "40", "-e", "</3303/0>", "/rd?ep=sender&lt=300&lwm2m=1.1")
@@ -194,6 +198,7 @@ func TestLibcoapSendsInBlocks(t *testing.T) {
 }
 
 func TestLibcoapRefused(t *testing.T) {
+	suite.Integration(t)
 	c, _ := startLibcoap(t)
 	for _, x := range []struct {
 		code      string
@@ -220,6 +225,7 @@ func TestLibcoapRefused(t *testing.T) {
 
 // A body beyond all bounds ends with 4.13, before it has come in whole.
 func TestLibcoapTooLarge(t *testing.T) {
+	suite.Integration(t)
 	c, _ := startLibcoap(t)
 	body := c.file("</3/0>" + strings.Repeat(",</3303/1>", 200_000))
 	all := c.ask("-m", "post", "-t", "40", "-b", "1024", "-f", body, "/rd?ep=large&lwm2m=1.1")
@@ -229,6 +235,7 @@ func TestLibcoapTooLarge(t *testing.T) {
 }
 
 func TestLibcoapDiscovers(t *testing.T) {
+	suite.Integration(t)
 	c, _ := startLibcoap(t)
 	h := c.last("2.05", "-m", "get", "/.well-known/core")
 	if !strings.Contains(h.options, "Content-Format:application/link-format") || !strings.Contains(h.payload, "</rd>") {
@@ -240,6 +247,7 @@ func TestLibcoapDiscovers(t *testing.T) {
 // The client, which waits all the same, pings where nothing was said for a
 // second, and hears nothing but the answers to its pings.
 func TestLibcoapPingsInSilence(t *testing.T) {
+	suite.Integration(t)
 	c, n := startLibcoap(t)
 	for _, h := range c.ask("-K", "1", "-B", "2", "-N", "-m", "post", "-t", "40", "-O", "258,0x1a", "-e", "</3/0>", "/rd?ep=silent") {
 		if h.kind != "RST" || h.code != "0.00" {

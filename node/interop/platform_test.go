@@ -3,12 +3,14 @@ package interop
 import (
 	"testing"
 
+	"dormouse/internal/testkit/suite"
 	"dormouse/node/app/apptest"
 )
 
 // The public client of the platform, as it comes from the registry, serves its users
 // at a node as it does there. What they do stands in platform.js.
 func TestPlatformClient(t *testing.T) {
+	suite.Integration(t)
 	const endpoint = "platform-client"
 	n := start(t)
 	device := startCoapNode(t, n, endpoint)

@@ -8,10 +8,13 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"dormouse/internal/testkit/suite"
 )
 
 // OpenSSL renegotiates when it reads the line "R", and ends when that is declined.
 func TestRenegotiationIsDeclined(t *testing.T) {
+	suite.Integration(t)
 	openssl := tool(t, "openssl", "openssl")
 	n := start(t)
 	if err := n.Provision("meter", "meter", []byte(key)); err != nil {

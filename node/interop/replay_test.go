@@ -18,6 +18,7 @@ import (
 	"dormouse/codec/coap"
 	"dormouse/codec/ids"
 	"dormouse/codec/platform"
+	"dormouse/internal/testkit/suite"
 	"dormouse/node/app/apptest"
 )
 
@@ -26,6 +27,7 @@ import (
 // values. Only what a node draws by chance is replaced: its message IDs, its
 // tokens, the locations of registrations and the addresses of downloads.
 func TestReplay(t *testing.T) {
+	suite.Integration(t)
 	files, err := filepath.Glob("testdata/clients/*/*.hex")
 	if err != nil {
 		t.Fatal(err)

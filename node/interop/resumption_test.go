@@ -9,6 +9,7 @@ import (
 
 	"dormouse/codec/coap"
 	"dormouse/codec/platform"
+	"dormouse/internal/testkit/suite"
 	"dormouse/node/app/apptest"
 	"dormouse/node/config"
 	"dormouse/node/internal/pki/trust/trusttest"
@@ -142,6 +143,7 @@ func (n node) wantResumptions(t *testing.T, result string, want float64) {
 
 // By default, the server stores a session only for a device that has tried to resume one.
 func TestOpenSSLResumesFromItsThirdConnection(t *testing.T) {
+	suite.Integration(t)
 	t.Parallel()
 	withEachCredential(t, config.Default().Resumption.Mode, func(t *testing.T, m *meter) {
 		m.connectOpenSSL("", registerMeter())
@@ -162,6 +164,7 @@ func TestOpenSSLResumesFromItsThirdConnection(t *testing.T) {
 }
 
 func TestOpenSSLGetsNoSessionIDWhenResumptionIsOff(t *testing.T) {
+	suite.Integration(t)
 	t.Parallel()
 	m := meterWithKey(t, start(t, func(c *config.Config) { c.Resumption.Mode = config.ResumeOff }))
 	if s := m.connectOpenSSL("", registerMeter()); !strings.Contains(s.printed, "Session-ID: \n") {
@@ -171,6 +174,7 @@ func TestOpenSSLGetsNoSessionIDWhenResumptionIsOff(t *testing.T) {
 
 // With --resume, gnutls-cli makes a full handshake, closes the session with close_notify, and connects again.
 func TestGnuTLSResumes(t *testing.T) {
+	suite.Integration(t)
 	t.Parallel()
 	program := tool(t, "gnutls-cli", "gnutls-bin")
 	withEachCredential(t, config.ResumeAlways, func(t *testing.T, m *meter) {

@@ -5,6 +5,7 @@ import (
 	"strings"
 	"testing"
 
+	"dormouse/internal/testkit/suite"
 	"dormouse/node/app/apptest"
 )
 
@@ -55,6 +56,7 @@ func registering(queries string) []string {
 }
 
 func TestSealedLifeOfARegistration(t *testing.T) {
+	suite.Integration(t)
 	sealed(t, func(t *testing.T, c libcoap, n node) {
 		c = c.provisioned(n, "sealed")
 		links, paths := manyObjects()
@@ -85,6 +87,7 @@ func TestSealedLifeOfARegistration(t *testing.T) {
 }
 
 func TestSealedEndpointAndIdentity(t *testing.T) {
+	suite.Integration(t)
 	sealed(t, func(t *testing.T, c libcoap, n node) {
 		other := c.provisioned(n, "other")
 		foreign := other.locationOf(other.last("2.01", registering("&ep=other")...))
@@ -111,6 +114,7 @@ func TestSealedEndpointAndIdentity(t *testing.T) {
 // A wrong key and an identity that nobody has fail alike. What was taken away
 // is such an identity.
 func TestSealedRefused(t *testing.T) {
+	suite.Integration(t)
 	sealed(t, func(t *testing.T, c libcoap, n node) {
 		known := c.provisioned(n, "known")
 		c.as("psk of known", "another byte key").shut(registering("&ep=known")...)
@@ -126,6 +130,7 @@ func TestSealedRefused(t *testing.T) {
 // Every client must manage identities of 128 bytes and keys of 64 (RFC 4279
 // section 5.3), and so must a server.
 func TestSealedLongCredentials(t *testing.T) {
+	suite.Integration(t)
 	sealed(t, func(t *testing.T, c libcoap, n node) {
 		identity, key := strings.Repeat("i", 128), strings.Repeat("k", 64)
 		if err := n.Provision("long", identity, []byte(key)); err != nil {
@@ -147,6 +152,7 @@ var suites = []struct{ cipher, suite string }{
 // The records of all four suites are those of GnuTLS, too: left with one of them
 // it registers, and updates in blocks.
 func TestSealedBySuite(t *testing.T) {
+	suite.Integration(t)
 	path := tool(t, "coap-client-gnutls", "libcoap3-bin")
 	n := start(t)
 	c := libcoap{t: t, tool: path, base: "coaps://" + n.coaps.String()}.provisioned(n, "suite")

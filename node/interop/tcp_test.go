@@ -11,6 +11,7 @@ import (
 
 	"dormouse/codec/coap"
 	"dormouse/codec/platform"
+	"dormouse/internal/testkit/suite"
 	"dormouse/node/app/apptest"
 	"dormouse/node/backend"
 	"dormouse/node/internal/pki/trust/trusttest"
@@ -39,6 +40,7 @@ func (c libcoap) registerOverTCP(n node, securityMode string) (location string) 
 }
 
 func TestLibcoapOverTCP(t *testing.T) {
+	suite.Integration(t)
 	t.Parallel()
 	c, n := startLibcoap(t)
 	c.base = "coap+tcp://" + n.tcp.String()
@@ -53,6 +55,7 @@ func TestLibcoapOverTCP(t *testing.T) {
 }
 
 func TestLibcoapOverTLS(t *testing.T) {
+	suite.Integration(t)
 	t.Parallel()
 	sealed(t, func(t *testing.T, c libcoap, n node) {
 		device := addCertifiedMeter(t, n)
@@ -91,6 +94,7 @@ func (n node) wantRejection(t *testing.T, cause string) {
 
 // OpenSSL sends a CSM and a Register. Only the device's own certificate gets a response.
 func TestOpenSSLOverTLS(t *testing.T) {
+	suite.Integration(t)
 	t.Parallel()
 	openssl := tool(t, "openssl", "openssl")
 	const created, aborted, alert = "\x41token", "the server does not accept the device's certificate", "SSL alert number"

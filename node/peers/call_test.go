@@ -13,6 +13,7 @@ import (
 	"dormouse/cluster/provider"
 	"dormouse/cluster/stream"
 	"dormouse/codec/ids"
+	"dormouse/internal/testkit/suite"
 )
 
 const kind = FirstKind + 3
@@ -247,6 +248,7 @@ func TestRestart(t *testing.T) {
 // Who has no certificate, or one of another CA, and who is of another cluster, is
 // refused at the door of protoactor, too.
 func TestStrangersAreRefused(t *testing.T) {
+	suite.Integration(t)
 	identity := identities(t)
 	a := start(t, options(1, identity("node-0000000000000001")))
 	own, address := identity("node-0000000000000002"), a.actors.Self()

@@ -10,6 +10,7 @@ import (
 	"dormouse/codec/format"
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
+	"dormouse/internal/testkit/suite"
 	"dormouse/node/backend"
 	"dormouse/node/formats"
 )
@@ -112,6 +113,7 @@ func (noReplicas) Status(ids.Shard) (shards.Status, bool) { return shards.Status
 
 // A node that gossips and takes no connection is not up.
 func TestUnreachableNodeIsDown(t *testing.T) {
+	suite.Integration(t)
 	t.Parallel()
 	o := options(1, nil)
 	o.State = withMember{id: 2}

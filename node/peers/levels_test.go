@@ -12,6 +12,7 @@ import (
 	"dormouse/codec/format"
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
+	"dormouse/internal/testkit/suite"
 )
 
 // release and next are programs of the first release, and of one that no source has yet.
@@ -25,6 +26,7 @@ var (
 // TestLevelOnTheWire: what a node sends is of the level that was agreed on, not of
 // the newest that its program knows. It leads the system group, of which it tells first.
 func TestLevelOnTheWire(t *testing.T) {
+	suite.Integration(t)
 	for level, frame := range map[format.Level]string{format.First: "0201" + "0800", format.Synthetic: "02ee" + "8010"} {
 		o, _ := on(t, options(1, nil), at(level), next)
 		p := start(t, o)

@@ -4,6 +4,7 @@ import (
 	"strings"
 	"testing"
 
+	"dormouse/internal/testkit/suite"
 	"dormouse/node/cli"
 	"dormouse/node/internal/front/cmdtree"
 )
@@ -64,6 +65,7 @@ func fillIn(synopsis string) string {
 // With a flag of a sibling, a verb either does nothing and ends with status 2, or warns and does
 // exactly what it does without the flag.
 func TestEachVerbWithEachFlagOfItsSiblings(t *testing.T) {
+	suite.Integration(t)
 	api, o := newRecordingAPI(t), newOutline()
 	refused, warned := 0, 0
 	for _, verb := range o.verbs {

@@ -11,6 +11,7 @@ import (
 	"dormouse/codec/model"
 	"dormouse/codec/protocol"
 	"dormouse/internal/omameter"
+	"dormouse/internal/testkit/suite"
 	"dormouse/node/backend"
 	"dormouse/node/internal/devicedata/suggest"
 	"dormouse/node/protocols/protocolstest"
@@ -28,6 +29,7 @@ func (c client) record(object uint16, v lwm2m.Version) []suggest.RecordedType {
 // Every object of the registry can be recorded. A device with any of its versions then has a type,
 // each mapping is one that a user could save, and no two resources share a series.
 func TestRecordEveryObject(t *testing.T) {
+	suite.Integration(t)
 	t.Parallel()
 	_, acme, _ := meterClients(t)
 	for _, o := range suggest.Registry() {

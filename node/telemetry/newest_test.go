@@ -15,6 +15,7 @@ import (
 	"dormouse/codec/series"
 	"dormouse/codec/wire"
 	"dormouse/internal/testkit/storetest"
+	"dormouse/internal/testkit/suite"
 	"dormouse/node/backend"
 	"dormouse/node/internal/services"
 	"dormouse/node/telemetry"
@@ -254,6 +255,7 @@ func (m *listModel) compare() {
 
 // Lists of all devices are those of a plain model, whatever the index knows.
 func TestListsFollowModel(t *testing.T) {
+	suite.Integration(t)
 	seeds := uint64(12)
 	if testing.Short() {
 		seeds = 2

@@ -9,6 +9,7 @@ import (
 
 	"dormouse/codec/platform"
 	"dormouse/codec/series"
+	"dormouse/internal/testkit/suite"
 	"dormouse/node/backend"
 )
 
@@ -36,6 +37,7 @@ func (m *listModel) readPages(f backend.MeasurementFilter, size int, between fun
 
 // The records that are read for each measurement do not depend on the number of devices.
 func TestPagesOfAnHourReadInProportion(t *testing.T) {
+	suite.Integration(t)
 	const mostPerItem = 12
 	for _, devices := range []int{200, 1600} {
 		synctest.Test(t, func(t *testing.T) {
@@ -65,6 +67,7 @@ func TestPagesOfAnHourReadInProportion(t *testing.T) {
 
 // Each page shows the present state, although measurements arrive, expire, move and are deleted between the pages.
 func TestPagesFollowChanges(t *testing.T) {
+	suite.Integration(t)
 	for seed := range uint64(4) {
 		synctest.Test(t, func(t *testing.T) {
 			m := newListModel(t, seed, 20)

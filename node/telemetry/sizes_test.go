@@ -10,6 +10,7 @@ import (
 
 	"dormouse/codec/platform"
 	"dormouse/codec/series"
+	"dormouse/internal/testkit/suite"
 	"dormouse/node/backend"
 )
 
@@ -37,6 +38,7 @@ func checkPages[T any](t *testing.T, want []string, read func(backend.Page) (bac
 }
 
 func TestLargeItemsAreListedWhole(t *testing.T) {
+	suite.Integration(t)
 	n, ctx := newNode(), context.Background()
 	var want []string
 	for i := range 36 {
@@ -60,6 +62,7 @@ func TestLargeItemsAreListedWhole(t *testing.T) {
 }
 
 func TestFarPageOfOneSource(t *testing.T) {
+	suite.Integration(t)
 	n, ctx := newNode(), context.Background()
 	all := make([]platform.Measurement, 10_010)
 	for i := range all {

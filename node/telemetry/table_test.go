@@ -9,6 +9,7 @@ import (
 
 	"dormouse/codec/platform"
 	"dormouse/codec/series"
+	"dormouse/internal/testkit/suite"
 	"dormouse/node/backend"
 )
 
@@ -44,6 +45,7 @@ func wide(at time.Time, fragment string, count int) platform.Measurement {
 }
 
 func TestSeriesAreBounded(t *testing.T) {
+	suite.Integration(t)
 	n, ctx := newNode(), context.Background()
 	var all []platform.Measurement
 	for i := range 300 { // two at each time

@@ -17,6 +17,7 @@ import (
 	"dormouse/codec/series"
 	"dormouse/codec/wire"
 	"dormouse/internal/testkit/storetest"
+	"dormouse/internal/testkit/suite"
 	"dormouse/node/backend"
 	"dormouse/node/telemetry/telemetrytest"
 )
@@ -127,6 +128,7 @@ func TestFirstPagesReadLittleOfTheHistory(t *testing.T) {
 
 // A list with a total does not use the index, so it serves as the reference.
 func TestIndexedPagesEqualScannedPages(t *testing.T) {
+	suite.Integration(t)
 	synctest.Test(t, func(t *testing.T) {
 		f := newAgedFleet(t)
 		f.maintain(format.Sixth, time.Hour)
@@ -163,6 +165,7 @@ func TestIndexedPagesEqualScannedPages(t *testing.T) {
 }
 
 func TestSweepRemovesStaleIndexEntries(t *testing.T) {
+	suite.Integration(t)
 	synctest.Test(t, func(t *testing.T) {
 		f := newAgedFleet(t)
 		f.maintain(format.Sixth, time.Hour)

@@ -9,6 +9,7 @@ import (
 	"dormouse/bench/device/fota"
 	"dormouse/codec/coap"
 	"dormouse/internal/domain/participant"
+	"dormouse/internal/testkit/suite"
 )
 
 // registerEvery has the device send a Register at each wake-up, as Anjay does without DTLS.
@@ -20,6 +21,7 @@ func (w *world) registerEvery(gap time.Duration, times int) {
 }
 
 func TestRegistersOfASleeper(t *testing.T) {
+	suite.Integration(t)
 	const loops = "failed begun told (boot-loop)"
 	for name, c := range map[string]struct {
 		lifetime      int64
@@ -62,6 +64,7 @@ func TestRegistersOfASleeper(t *testing.T) {
 }
 
 func TestCampaignKnowsADeviceThatIsStuck(t *testing.T) {
+	suite.Integration(t)
 	const stuck = "failed begun told unheard (stuck)"
 	hangs := device.Options{Lifetime: 30, Firmware: fota.Options{Fault: fota.Hangs}}
 	play(t, "in state 3", hangs, func(w *campaignWorld) {

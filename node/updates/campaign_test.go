@@ -14,6 +14,7 @@ import (
 	"dormouse/bench/device/fota"
 	"dormouse/codec/series"
 	"dormouse/internal/domain/participant"
+	"dormouse/internal/testkit/suite"
 )
 
 func TestCampaignUpdatesAndWatches(t *testing.T) {
@@ -98,6 +99,7 @@ func TestCampaignRetriesNetworkFaults(t *testing.T) {
 }
 
 func TestCampaignAndMuteDevices(t *testing.T) {
+	suite.Integration(t)
 	const silent, failed = "silent begun told unheard (silent)", "failed begun told unheard (silent)"
 	mute := device.Options{Firmware: fota.Options{Fault: fota.Mute, MuteFor: 60 * time.Hour, Deregister: true}}
 	for _, failAfter := range []time.Duration{2 * time.Hour, 48 * time.Hour} { // the job gives up after 24 h

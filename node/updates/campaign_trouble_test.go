@@ -13,6 +13,7 @@ import (
 	"dormouse/codec/series"
 	"dormouse/codec/wire"
 	"dormouse/internal/domain/participant"
+	"dormouse/internal/testkit/suite"
 )
 
 func TestCampaignWatchSeesAlarmsRise(t *testing.T) {
@@ -62,6 +63,7 @@ func TestCampaignWatchesOnlyChosenAlarms(t *testing.T) {
 }
 
 func TestCampaignFailsADeviceThatIgnoresExecute(t *testing.T) {
+	suite.Integration(t)
 	type terms struct{ silentAfter, failAfter, within time.Duration }
 	for _, terms := range []terms{{30 * time.Minute, 24 * time.Hour, 65 * time.Minute}, {30 * time.Second, time.Minute, 3 * time.Minute}} {
 		for how, answers := range map[string]bool{"answers": true, "never answers": false} {
@@ -92,6 +94,7 @@ func TestCampaignFailsADeviceThatIgnoresExecute(t *testing.T) {
 func (w *world) losePackage() { w.device.Firmware().WriteURI("") }
 
 func TestCampaignSendsALostPackageAgain(t *testing.T) {
+	suite.Integration(t)
 	for name, o := range map[string]device.Options{"push": {}, "sleeper": sleeper, "pull": {Firmware: fota.Options{Pull: byCoAP}}} {
 		play(t, name+" while it waits", o, func(w *campaignWorld) {
 			c := w.rollOut(refuseInstall)

@@ -6,6 +6,7 @@ import (
 
 	"dormouse/bench/device"
 	"dormouse/codec/coap"
+	"dormouse/internal/testkit/suite"
 )
 
 const (
@@ -30,6 +31,7 @@ func (w *world) hideVersion(answer coap.Message, times int) {
 }
 
 func TestWatchPassesOnlyWithTheVersion(t *testing.T) {
+	suite.Integration(t)
 	for name, answer := range map[string]coap.Message{
 		"busy":      {Type: coap.Acknowledgement, Code: coap.ServiceUnavailable},
 		"not found": {Type: coap.Acknowledgement, Code: coap.NotFound},

@@ -16,6 +16,7 @@ import (
 	"dormouse/bench/device/fota"
 	"dormouse/codec/coap"
 	"dormouse/codec/wire"
+	"dormouse/internal/testkit/suite"
 )
 
 // world.verdict holds every image that the device executed against the package.
@@ -55,6 +56,7 @@ func TestWakaamaDropsBlocks(t *testing.T) {
 
 // TestWalkWithCancel cancels an update at each datagram. Another one follows at once, or later.
 func TestWalkWithCancel(t *testing.T) {
+	suite.Integration(t)
 	for _, c := range clients {
 		for _, pull := range [][]string{nil, byCoAP} {
 			for _, pause := range []time.Duration{0, time.Minute, time.Hour} {
@@ -80,6 +82,7 @@ func TestWalkWithCancel(t *testing.T) {
 
 // TestTwoGaps takes the link away at each pair of datagrams of a push.
 func TestTwoGaps(t *testing.T) {
+	suite.Integration(t)
 	for _, c := range slices.Concat(wholeClients, []client{{dialect: fota.AnjayLiteNoCache}}) {
 		for _, gap := range []time.Duration{time.Second, 70 * time.Second, 270 * time.Second} {
 			for first := 8; first < 18; first++ {
@@ -280,6 +283,7 @@ func TestNoResetWithoutBrokenPush(t *testing.T) {
 
 // TestRestoreInMidPush makes a backup at each datagram, and restores it when the push has gone further.
 func TestRestoreInMidPush(t *testing.T) {
+	suite.Integration(t)
 	for _, c := range slices.Concat(wholeClients, []client{{}}) {
 		for at := range 16 {
 			w := withClient(t, c, fota.Options{})

@@ -16,6 +16,7 @@ import (
 	"dormouse/codec/wire"
 	"dormouse/internal/domain/participant"
 	"dormouse/internal/testkit/storetest"
+	"dormouse/internal/testkit/suite"
 )
 
 // restore replaces the disk with a backup, and gives its job the events of a restore.
@@ -32,6 +33,7 @@ func (w *world) restore(backup *storetest.Store, events ...firmware.Event) {
 // TestRestoredUpdateRunsOnce makes a backup at each datagram before the installation, and lets the
 // old cluster go on for a while.
 func TestRestoredUpdateRunsOnce(t *testing.T) {
+	suite.Integration(t)
 	for _, c := range []struct {
 		name, verdict string
 		goOn          func(*world)
@@ -78,6 +80,7 @@ func TestRestoredUpdateThatFailedIsNotRepeated(t *testing.T) {
 
 // With --rerun-operations a list goes on. It leaves a device alone that has got its software since the backup.
 func TestRerunListLeavesTheWantedVersionAlone(t *testing.T) {
+	suite.Integration(t)
 	for _, item := range []string{"evaluation 2.0", "app 2.0"} {
 		for at, over := 0, false; !over; at += 3 {
 			playSoftware(t, fmt.Sprint(item, ", backup at datagram ", at), withParts(fota.Options{}), func(w *campaignWorld) {

@@ -19,6 +19,7 @@ import (
 	"dormouse/codec/wire"
 	"dormouse/internal/domain/participant"
 	"dormouse/internal/testkit/seedtest"
+	"dormouse/internal/testkit/suite"
 )
 
 // withParts are the options of a device with three components, and the package "evaluation" 1.0.0.
@@ -189,6 +190,7 @@ func TestVerdictsOfLists(t *testing.T) {
 }
 
 func TestListsSurviveLossSleepAndDeaths(t *testing.T) {
+	suite.Integration(t)
 	first := seedtest.Next(t)
 	for n := range uint64(24) {
 		o := withParts([]fota.Options{{}, {Pull: byCoAP}}[n%2])

@@ -14,6 +14,7 @@ import (
 	"dormouse/bench/device/fota"
 	"dormouse/codec/coap"
 	"dormouse/codec/lwm2m"
+	"dormouse/internal/testkit/suite"
 )
 
 const (
@@ -124,6 +125,7 @@ func (c client) options(o fota.Options) device.Options {
 // The update that succeeds gets every mishap with every client. Those that fail take
 // clients and mishaps in turn, unless walksAll.
 func TestWalk(t *testing.T) {
+	suite.Integration(t)
 	runs := 0
 	for i, ending := range endings {
 		for j, pull := range [][]string{nil, byCoAP} {
@@ -218,6 +220,7 @@ func (w *world) expectTruth() {
 // It may fail, but it ends, tells the truth and executes no other image. SEEDS sets
 // the number of runs.
 func TestManyMishaps(t *testing.T) {
+	suite.Integration(t)
 	seeds, err := strconv.Atoi(os.Getenv("SEEDS"))
 	if err != nil {
 		seeds = 100
@@ -263,6 +266,7 @@ func anyDevice(r *rand.Rand) device.Options {
 // TestMegabyte loses a tenth of the datagrams in each direction. The node is killed and
 // back twice, then another one takes over.
 func TestMegabyte(t *testing.T) {
+	suite.Integration(t)
 	for name, o := range map[string]fota.Options{"push": {}, "push to Anjay": {Dialect: fota.Anjay}, "pull": {Pull: byCoAP}} {
 		t.Run(name, func(t *testing.T) {
 			w := with(t, o)

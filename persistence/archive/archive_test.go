@@ -16,6 +16,7 @@ import (
 
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
+	"dormouse/internal/testkit/suite"
 	"dormouse/persistence/seal"
 )
 
@@ -130,6 +131,7 @@ func TestGolden(t *testing.T) {
 
 // TestEveryCutAndChangedByte gives the right records, where padding was hit, or a named cause.
 func TestEveryCutAndChangedByte(t *testing.T) {
+	suite.Integration(t)
 	whole := sample()
 	f := must(os.Create(filepath.Join(t.TempDir(), "backup")))
 	defer f.Close()
@@ -250,6 +252,7 @@ func TestDirectory(t *testing.T) {
 }
 
 func TestTarUnpacksAFileToADirectory(t *testing.T) {
+	suite.Integration(t)
 	tar := exec.Command("tar", "-xmf", "-")
 	if tar.Err != nil {
 		t.Skip("this machine has no tar")

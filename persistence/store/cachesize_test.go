@@ -8,11 +8,13 @@ import (
 	"time"
 
 	"dormouse/codec/wire"
+	"dormouse/internal/testkit/suite"
 
 	"github.com/cockroachdb/pebble/v2/vfs"
 )
 
 func TestCacheGrowsWithDevicesButNotWithHistory(t *testing.T) {
+	suite.Integration(t)
 	for class, grows := range map[wire.Class]bool{wire.ClassChunk: false, wire.ClassRegistration: true} {
 		synctest.Test(t, func(t *testing.T) {
 			s, err := Open(Options{

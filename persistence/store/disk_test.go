@@ -13,6 +13,7 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs/errorfs"
 
 	"dormouse/codec/wire"
+	"dormouse/internal/testkit/suite"
 )
 
 const mib = 1 << 20
@@ -48,6 +49,7 @@ func mustHave(t *testing.T, s *Store, rounds int) {
 }
 
 func TestADiskThatFillsUpIsToldBeforeItIsFull(t *testing.T) {
+	suite.Integration(t)
 	disk := newTinyDisk(vfs.NewCrashableMem(), 48*mib)
 	var seen [3]atomic.Bool
 	o := crowded(disk)
@@ -250,6 +252,7 @@ func TestWhatPebbleCannotSurviveIsToldAndFrozen(t *testing.T) {
 // TestFullDiskElsewhereIsSurvived lets each kind of operation find no room a
 // few times, under load, and nothing is lost and nobody is told of an end.
 func TestFullDiskElsewhereIsSurvived(t *testing.T) {
+	suite.Integration(t)
 	for _, tc := range []struct {
 		name, file string
 		kind       errorfs.OpKind

@@ -9,6 +9,8 @@ import (
 
 	"github.com/cockroachdb/pebble/v2/vfs"
 	"github.com/cockroachdb/pebble/v2/vfs/errorfs"
+
+	"dormouse/internal/testkit/suite"
 )
 
 // TestPulse is a disk that hangs, answers for a while and hangs again.
@@ -68,6 +70,7 @@ func TestPulseWithoutPlaces(t *testing.T) {
 
 // TestEachOperationThatHangsIsFelt: of the log, of a flush, of a directory, of reads.
 func TestEachOperationThatHangsIsFelt(t *testing.T) {
+	suite.Integration(t)
 	for _, tc := range []struct {
 		name, file string
 		kinds      []errorfs.OpKind

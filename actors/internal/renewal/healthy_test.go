@@ -7,6 +7,8 @@ import (
 	"slices"
 	"testing"
 	"time"
+
+	"dormouse/internal/testkit/suite"
 )
 
 // healthyGaps gives the time before change number n of a value, for several kinds of values.
@@ -97,6 +99,7 @@ func runHealthyDevice(random *rand.Rand, values []*healthyValue, window time.Dur
 }
 
 func TestAHealthyDevicePaysForAtMostEightRenewalsIn30Days(t *testing.T) {
+	suite.Integration(t)
 	kinds := slices.Sorted(maps.Keys(healthyGaps))
 	for seed := range uint64(400) {
 		random := rand.New(rand.NewPCG(seed, 0))

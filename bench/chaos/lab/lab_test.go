@@ -14,6 +14,7 @@ import (
 
 	"dormouse/bench/chaos/lab"
 	"dormouse/bench/chaos/lab/labtest"
+	"dormouse/internal/testkit/suite"
 )
 
 // echo is what the test program does in the network of a node, where it is
@@ -107,6 +108,7 @@ func (b *bench) passes(from, to int) bool {
 // A cut has one direction, between two nodes or of one and all others, and the
 // bench reaches all of them all the time, from any address of a device.
 func TestCut(t *testing.T) {
+	suite.Integration(t)
 	l := labtest.Open(t, nodes)
 	if l == nil {
 		return
@@ -171,6 +173,7 @@ func (b *bench) settle() {
 
 // A disk is full for a while, and then it is not.
 func TestDisk(t *testing.T) {
+	suite.Integration(t)
 	dir := t.TempDir() // removed once the lab is closed
 	l := labtest.Open(t, 1)
 	if l == nil {

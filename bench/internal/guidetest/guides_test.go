@@ -13,6 +13,7 @@ import (
 	"dormouse/bench/chaos/lab"
 	"dormouse/bench/chaos/lab/labtest"
 	"dormouse/bench/server/servertest"
+	"dormouse/internal/testkit/suite"
 )
 
 const root = "../../.."
@@ -23,7 +24,6 @@ type guide struct {
 	flags string   // the flags of the node that the prerequisites ask for
 	until string   // the heading at which the steps end, if the page continues with other examples
 	tools []string // other programs that the steps run
-	long  bool     // the steps wait for simulated devices for more than about 15 seconds
 	mails string   // a text in the Excel workbook that the steps send to mailServerAddress
 }
 
@@ -40,23 +40,21 @@ var guides = []guide{
 	{page: "desired-state.md", flags: "--accept-unknown"},
 	{page: "device-types.md", flags: "--accept-unknown", until: "## Recording a standard object"},
 	{page: "devices.md", until: "## Adding a device over HTTP"},
-	{page: "firmware.md", flags: "--accept-unknown --firmware-probation 10s", until: "## Starting and cancelling updates", long: true},
+	{page: "firmware.md", flags: "--accept-unknown --firmware-probation 10s", until: "## Starting and cancelling updates"},
 	{page: "gateways.md", flags: "--accept-unknown"},
 	{page: "groups.md", until: "## What can go wrong"},
 	{page: "import.md"},
-	{page: "meters.md", flags: "--accept-unknown", long: true},
+	{page: "meters.md", flags: "--accept-unknown"},
 	{page: "migrating.md", tools: []string{"jq"}},
-	{page: "software.md", long: true},
-	{page: "water-utility.md", long: true, mails: "004711"},
+	{page: "software.md"},
+	{page: "water-utility.md", mails: "004711"},
 }
 
 func TestGuides(t *testing.T) {
+	suite.Integration(t)
 	programs := buildPrograms(t)
 	for _, g := range guides {
 		t.Run("page-"+g.page, func(t *testing.T) {
-			if g.long && testing.Short() {
-				t.Skip("the guide waits for devices; make test SHORT= runs it")
-			}
 			t.Parallel()
 			needTools(t, g.tools...)
 			if !enterNamespace(t) {
@@ -83,6 +81,7 @@ func TestGuides(t *testing.T) {
 
 // The README is followed up to the installation, which needs root or a container engine.
 func TestREADME(t *testing.T) {
+	suite.Integration(t)
 	programs := buildPrograms(t)
 	needTools(t, "make")
 	if !enterNamespace(t) {
@@ -103,7 +102,7 @@ func TestREADME(t *testing.T) {
 	if !strings.HasPrefix(run, "make run") || !strings.HasPrefix(test, "make test") {
 		t.Fatalf("the README must begin with make run and make test, but has\n%s", steps[0].commands)
 	}
-	r.startNode(run) // make test is what runs this test
+	r.startNode(run) // CI runs make test separately
 	for _, s := range steps[1:] {
 		s.commands = strings.Replace(s.commands, "export DORMOUSE_PASSWORD=…", r.login, 1)
 		r.follow(s)

@@ -10,10 +10,12 @@ import (
 	"dormouse/bench/scenario/results"
 	"dormouse/bench/server"
 	"dormouse/bench/server/servertest"
+	"dormouse/internal/testkit/suite"
 )
 
 // TestCampaignExample plays the example against a real node, with a sixth of its devices. It mostly waits.
 func TestCampaignExample(t *testing.T) {
+	suite.Integration(t)
 	must := func(err error) {
 		if t.Helper(); err != nil {
 			t.Fatal(err)

@@ -10,9 +10,11 @@ import (
 	"dormouse/bench/scenario/results"
 	"dormouse/bench/server"
 	"dormouse/bench/server/servertest"
+	"dormouse/internal/testkit/suite"
 )
 
 func TestSendsAreStored(t *testing.T) {
+	suite.Integration(t)
 	must := func(err error) {
 		if t.Helper(); err != nil {
 			t.Fatal(err)
@@ -47,6 +49,7 @@ phases:
 }
 
 func TestReadingsOfMetersAreStored(t *testing.T) {
+	suite.Integration(t)
 	s, err := scenario.Parse([]byte(`
 groups: [{name: a, devices: 3, meter: true}]
 phases:
@@ -78,6 +81,7 @@ phases:
 
 // The object list and /25 of the larger gateway need several blocks.
 func TestValuesOfEndDevicesAreStored(t *testing.T) {
+	suite.Integration(t)
 	s, err := scenario.Parse([]byte(`
 map-temperature: true
 groups: [{name: a, devices: 2, end-devices: 3}, {name: b, devices: 1, end-devices: 120, security: dtls-cid}, {name: c, devices: 1}]

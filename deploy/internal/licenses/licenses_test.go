@@ -6,6 +6,8 @@ import (
 	"strings"
 	"testing"
 	"testing/fstest"
+
+	"dormouse/internal/testkit/suite"
 )
 
 const (
@@ -45,6 +47,7 @@ func TestReadModule(t *testing.T) {
 
 // This test fails when a program links a module whose license is unknown.
 func TestNoticesOfThePrograms(t *testing.T) {
+	suite.Integration(t)
 	const root = "../../.."
 	modules, err := linkedModules(root)
 	var notices strings.Builder

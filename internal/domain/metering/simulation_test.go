@@ -12,6 +12,7 @@ import (
 	"dormouse/codec/series"
 	"dormouse/internal/domain/calendar"
 	"dormouse/internal/testkit/seedtest"
+	"dormouse/internal/testkit/suite"
 )
 
 func oneOf[T any](random *rand.Rand, choices ...T) T { return choices[random.IntN(len(choices))] }
@@ -86,6 +87,7 @@ func (h *household) reading(i int) int64 {
 }
 
 func TestHealthyHouseholdsAreRarelyFlagged(t *testing.T) {
+	suite.Integration(t)
 	const households, days, months = 1000, 183, 6
 	random := rand.New(rand.NewPCG(1, 0)) // a fixed population, whose figures are in docs/figures.md
 	var m Meter
@@ -204,6 +206,7 @@ func (h *household) deliver(random *rand.Rand, values []int64) (stored []Reading
 // first seed is fixed unless SEED is set, because one in several thousand meters has more faulty days than days on
 // which it moves, so that its faults are its pattern.
 func TestSimulatedMetersAreRightOrFlagged(t *testing.T) {
+	suite.Integration(t)
 	const meters, days = 400, 91
 	t.Setenv("SEED", cmp.Or(os.Getenv("SEED"), "1"))
 	complete := 0

@@ -23,6 +23,7 @@ import (
 	"dormouse/codec/model"
 	"dormouse/codec/protocol"
 	"dormouse/codec/wire"
+	"dormouse/internal/testkit/suite"
 )
 
 var rewrite = flag.Bool("rewrite", false, "write the measured costs to "+budgetFile)
@@ -73,6 +74,9 @@ func TestBudget(t *testing.T) {
 		} {
 			row := fmt.Sprintf("%s-%d-nodes", kind.name, nodes)
 			t.Run(row, func(t *testing.T) {
+				if row != "send-1-nodes" && !*rewrite {
+					suite.Integration(t)
+				}
 				var cost counts
 				synctest.Test(t, func(t *testing.T) { cost = measure(t, nodes, kind.mapping, kind.message) })
 				runtime.GC()

@@ -13,6 +13,7 @@ import (
 	"dormouse/codec/ids"
 	"dormouse/codec/words"
 	"dormouse/internal/testkit/seedtest"
+	"dormouse/internal/testkit/suite"
 )
 
 // confusableNames has few names, so that they often collide with each other, with paths and with patterns.
@@ -63,6 +64,7 @@ func selectedDevices(t *testing.T, tree Tree, filter string) string {
 
 // Groups are created, moved, deleted and renamed at random. A rename may be interrupted, and its steps repeated.
 func TestNoRenameChangesWhatAFilterSelects(t *testing.T) {
+	suite.Integration(t)
 	r, accepted, refused := seedtest.Rand(t), 0, 0
 	for range 30 {
 		tree, filters := Tree{1: below("North"), 2: below("Harbour", 1)}, []string{"group:Harbour", "-group:North/Harbour"}

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"dormouse/codec/ids"
+	"dormouse/internal/testkit/suite"
 )
 
 var previewTime = time.Date(2026, 12, 1, 12, 0, 0, 0, time.UTC)
@@ -83,6 +84,7 @@ func TestPreviewWarnings(t *testing.T) {
 }
 
 func TestForecastFollowsEachLimit(t *testing.T) {
+	suite.Integration(t)
 	const (
 		oneWave = `"canary":{"devices":0},"waves":[],`
 		fast    = `"startsPerMinute":1000000,"running":1000000,"unheard":1000000`

@@ -9,6 +9,7 @@ import (
 
 	"dormouse/codec/ids"
 	"dormouse/internal/domain/participant"
+	"dormouse/internal/testkit/suite"
 )
 
 // The decisions alone, against a model of sleepers, so that there can be hundreds of runs.
@@ -194,6 +195,7 @@ func badShare(share float64) func(*rand.Rand) fate {
 var checkInIntervals = []time.Duration{time.Hour, 24 * time.Hour}
 
 func TestGoodReleaseSeldomPauses(t *testing.T) {
+	suite.Integration(t)
 	size := 2000
 	if testing.Short() {
 		size = 600
@@ -216,6 +218,7 @@ func TestGoodReleaseSeldomPauses(t *testing.T) {
 }
 
 func TestBadReleaseAlwaysPauses(t *testing.T) {
+	suite.Integration(t)
 	plans := map[string]func(*Plan){
 		"defaults":            func(*Plan) {},
 		"no canary":           func(p *Plan) { p.Canary.Devices, p.Waves = new(0), []Wave{{Percent: 100}} },

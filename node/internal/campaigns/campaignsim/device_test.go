@@ -11,6 +11,7 @@ import (
 	"dormouse/codec/platform"
 	"dormouse/codec/series"
 	"dormouse/internal/domain/participant"
+	"dormouse/internal/testkit/suite"
 	"dormouse/node/backend"
 	"dormouse/node/internal/campaigns/campaign"
 )
@@ -159,6 +160,7 @@ func TestCommands(t *testing.T) {
 
 // Only the device of the first wave has a location, so it alone succeeds.
 func TestFailedCommandKeepsItsPlaceUntilTheDeviceIsHeard(t *testing.T) {
+	suite.Integration(t)
 	t.Parallel()
 	listener, sleeper := device.Options{Lifetime: 300}, device.Options{Lifetime: 300, Queue: true}
 	const reset, locate = "execute " + resetPath, "read /6/0/0"

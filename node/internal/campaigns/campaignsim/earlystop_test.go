@@ -7,6 +7,7 @@ import (
 
 	"dormouse/bench/device/fota"
 	"dormouse/codec/format"
+	"dormouse/internal/testkit/suite"
 	"dormouse/node/internal/campaigns/campaign"
 )
 
@@ -29,6 +30,7 @@ func isPausedOrOver(c campaign.Campaign) bool {
 }
 
 func TestDefaultPlanPausesOnFailingHardware(t *testing.T) {
+	suite.Integration(t)
 	scenario(t, func(w *world) {
 		r, bad := startOnFailingHardware(w, format.Fifth)
 		c := r.until(time.Hour, "a pause", isPausedOrOver)
@@ -47,6 +49,7 @@ func TestDefaultPlanPausesOnFailingHardware(t *testing.T) {
 }
 
 func TestOtherPlansDoNotPauseEarly(t *testing.T) {
+	suite.Integration(t)
 	for name, c := range map[string]struct {
 		level format.Level
 		stop  string

@@ -10,6 +10,7 @@ import (
 
 	"dormouse/bench/device"
 	"dormouse/bench/device/fota"
+	"dormouse/internal/testkit/suite"
 	"dormouse/node/internal/campaigns/campaign"
 )
 
@@ -45,6 +46,7 @@ func isEnded(c campaign.Campaign) bool { return c.State == campaign.Ended }
 // The bad devices may come first by chance. So the test resumes, and leaves the share of such runs to
 // the statistical test of node/internal/campaigns/campaign.
 func TestGoodReleaseReachesAllSleepers(t *testing.T) {
+	suite.Integration(t)
 	seeded(t, func(w *world) {
 		n := sized(50, 300)
 		bad, good := w.switchOn(n/50, with(slowest(), "A", fota.Options{Fail: 8})), w.switchOn(n/3, hourly)
@@ -71,6 +73,7 @@ func TestGoodReleaseReachesAllSleepers(t *testing.T) {
 }
 
 func TestBadReleasePauses(t *testing.T) {
+	suite.Integration(t)
 	t.Parallel()
 	for release, f := range map[string]fota.Options{"fails": {Fail: 8}, "mutes": {Fault: fota.Mute}} {
 		for _, plan := range []struct {
@@ -111,6 +114,7 @@ func (w *world) crowd(n int) []*meter {
 const tightLimits = `"limits":{"startsPerMinute":24,"running":5,"perCell":3,"unheard":10}`
 
 func TestLimitsAreReachedAndKept(t *testing.T) {
+	suite.Integration(t)
 	t.Parallel()
 	const loose = `"startsPerMinute":6000,"perCell":0,`
 	for limit, peak := range map[string]func(peaks) int{
@@ -135,6 +139,7 @@ func TestLimitsAreReachedAndKept(t *testing.T) {
 
 // A lost turn may put off a transfer whose permit is used. So starts may bunch, and are not judged here.
 func TestFaultsRepeatNothing(t *testing.T) {
+	suite.Integration(t)
 	seeded(t, func(w *world) {
 		n := sized(30, 100)
 		meters := w.crowd(n)

@@ -10,6 +10,7 @@ import (
 
 	"dormouse/codec/ids"
 	"dormouse/codec/platform"
+	"dormouse/internal/testkit/suite"
 	"dormouse/node/backend"
 	"dormouse/node/internal/campaigns/campaign"
 )
@@ -57,6 +58,7 @@ func (r rollout) pausesWith(words ...string) {
 
 // Groups change between the canary and the next wave. V1 and V2 are empty at first, and one meter is to be spared.
 func TestChangesOfGroupsSpareNoFewerDevices(t *testing.T) {
+	suite.Integration(t)
 	replace := func(r rollout, group ids.Object, name string, spared *meter) {
 		r.deleteGroup(group)
 		r.pausesWith(`"` + name + `" no longer exists.`)
@@ -190,6 +192,7 @@ func TestRetryKeepsThePinsOfGroups(t *testing.T) {
 
 // Newcomers are found by the periodic lookup while the pilots' wave is open, or only by that of next.
 func TestNewcomersKeepTheSharesOfClosedWaves(t *testing.T) {
+	suite.Integration(t)
 	for _, every := range []string{"10m", "24h"} {
 		t.Run(every, func(t *testing.T) {
 			scenario(t, func(w *world) {

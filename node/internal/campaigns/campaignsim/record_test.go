@@ -14,6 +14,7 @@ import (
 	"dormouse/codec/lwm2m"
 	"dormouse/codec/platform"
 	"dormouse/codec/wire"
+	"dormouse/internal/testkit/suite"
 	"dormouse/node/backend"
 	"dormouse/node/bulkops"
 	"dormouse/node/internal/campaigns/campaign"
@@ -209,6 +210,7 @@ func TestSecretsStayBlanked(t *testing.T) {
 }
 
 func TestCampaignThatStandsStillCostsLittle(t *testing.T) {
+	suite.Integration(t)
 	scenario(t, func(w *world) {
 		w.add(5, hourly)
 		w.add(2, online)

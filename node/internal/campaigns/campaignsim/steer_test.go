@@ -12,6 +12,7 @@ import (
 	"dormouse/bench/device"
 	"dormouse/bench/device/fota"
 	"dormouse/internal/domain/participant"
+	"dormouse/internal/testkit/suite"
 	"dormouse/node/backend"
 	"dormouse/node/internal/campaigns/campaign"
 )
@@ -23,6 +24,7 @@ const oneAMinute = `"limits":{"startsPerMinute":1}`
 var failing = with(online, "B", fota.Options{Fail: 8})
 
 func TestPauseHoldsWithinTenSeconds(t *testing.T) {
+	suite.Integration(t)
 	scenario(t, func(w *world) {
 		meters := append(w.add(3, hourly), w.add(10, online)...)
 		r := w.start(oneWave, noWatch, `"limits":{"startsPerMinute":12}`)
@@ -44,6 +46,7 @@ func TestPauseHoldsWithinTenSeconds(t *testing.T) {
 }
 
 func TestPauseEndsTheRepetitionsOfALostRequest(t *testing.T) {
+	suite.Integration(t)
 	for _, row := range []struct {
 		name, change, end string
 		told              int
@@ -211,6 +214,7 @@ func TestScheduledStart(t *testing.T) {
 }
 
 func TestWindowIsInTheZoneOfTheDevice(t *testing.T) {
+	suite.Integration(t)
 	scenario(t, func(w *world) {
 		opensAt := map[string]int{"Asia/Tokyo": 14, "+07:00": 16} // in UTC
 		meters := map[string][]*meter{}

@@ -12,6 +12,7 @@ import (
 
 	"dormouse/internal/domain/metering"
 	"dormouse/internal/testkit/seedtest"
+	"dormouse/internal/testkit/suite"
 	"dormouse/node/internal/devicedata/consumption"
 )
 
@@ -127,7 +128,10 @@ func describeRow(r consumption.DeviceRow) string {
 
 // The readings go through the real store, partly before and partly after it has compacted them.
 // Compaction pauses between its steps, which takes no time on the simulated clock.
-func TestAgainstReferenceImplementation(t *testing.T) { synctest.Test(t, compareWithReference) }
+func TestAgainstReferenceImplementation(t *testing.T) {
+	suite.Integration(t)
+	synctest.Test(t, compareWithReference)
+}
 
 func compareWithReference(t *testing.T) {
 	<-time.After(time.Until(time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC))) // all tested months are then in the past

@@ -14,6 +14,7 @@ import (
 
 	"dormouse/codec/format"
 	"dormouse/codec/ids"
+	"dormouse/internal/testkit/suite"
 	"dormouse/node/backend"
 	"dormouse/node/internal/devicedata/consumption"
 	"dormouse/node/telemetry"
@@ -258,6 +259,7 @@ func TestProposals(t *testing.T) {
 }
 
 func TestNoKindIsProposedThatWouldGiveWrongValues(t *testing.T) {
+	suite.Integration(t)
 	intervals, totals := []int64{20, 60, 70, 90, 20, 60, 70, 90, 20, 60, 70, 90, 20, 90, 20}, []int64{1, 2, 3, 4, 5}
 	for doubt, c := range map[string]struct {
 		devices [][]int64

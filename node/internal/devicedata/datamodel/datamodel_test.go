@@ -22,6 +22,8 @@ import (
 	"strconv"
 	"testing"
 	"time"
+
+	"dormouse/internal/testkit/suite"
 )
 
 // basicActions have one sensor for each device, no alarms, and no change of an owner.
@@ -87,6 +89,7 @@ func testSeed(t *testing.T, seed uint64) {
 }
 
 func TestModel(t *testing.T) {
+	suite.Integration(t)
 	if text := os.Getenv("MODEL_SEED"); text != "" {
 		seed, err := strconv.ParseUint(text, 10, 64)
 		if err != nil {

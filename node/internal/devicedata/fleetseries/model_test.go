@@ -14,6 +14,7 @@ import (
 	"dormouse/codec/platform"
 	"dormouse/codec/series"
 	"dormouse/internal/testkit/seedtest"
+	"dormouse/internal/testkit/suite"
 	"dormouse/node/backend"
 	"dormouse/node/internal/devicedata/fleetseries"
 	"dormouse/node/telemetry"
@@ -22,6 +23,7 @@ import (
 // TestChartAgreesWithTheListOfMeasurements computes charts of random fleets naively, from what
 // /measurement/measurements lists.
 func TestChartAgreesWithTheListOfMeasurements(t *testing.T) {
+	suite.Integration(t)
 	seeds := []uint64{1, 2, seedtest.Next(t)}
 	for !testing.Short() && len(seeds) < 25 {
 		seeds = append(seeds, seedtest.Next(t))

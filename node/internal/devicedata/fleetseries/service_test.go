@@ -18,6 +18,7 @@ import (
 	"dormouse/codec/platform"
 	"dormouse/codec/series"
 	"dormouse/codec/words"
+	"dormouse/internal/testkit/suite"
 	"dormouse/node/backend"
 	"dormouse/node/internal/devicedata/fleetseries"
 	"dormouse/node/owner"
@@ -121,6 +122,7 @@ func TestSleepersKeepTheBandSteady(t *testing.T) {
 }
 
 func TestOutliers(t *testing.T) {
+	suite.Integration(t)
 	for name, test := range map[string]struct {
 		value func(device int, hour float64) float64
 		want  []string

@@ -10,6 +10,7 @@ import (
 
 	"dormouse/codec/ids"
 	"dormouse/codec/series"
+	"dormouse/internal/testkit/suite"
 	"dormouse/node/backend"
 	"dormouse/node/owner"
 )
@@ -26,6 +27,7 @@ func (w *world) post(s *Service, bytes int) error {
 
 // No time passes here: the nodes count again only because of what they have admitted.
 func TestSlack(t *testing.T) {
+	suite.Integration(t)
 	const quota, request = 100_000, 300
 	for nodes, slack := range map[int]int64{1: request, 3: request + 2*(quota/freeSpaceDivisor+request)} {
 		for _, burst := range []int{1, 40, 1000} { // requests to one node in a row

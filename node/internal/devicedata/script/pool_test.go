@@ -14,6 +14,8 @@ import (
 	"syscall"
 	"testing"
 	"time"
+
+	"dormouse/internal/testkit/suite"
 )
 
 // idleWorker runs a script, and returns the worker that gets the next call.
@@ -46,6 +48,7 @@ func readProc(pid int, name string) string {
 }
 
 func TestManyCallersGetTheirOwnResults(t *testing.T) {
+	suite.Integration(t)
 	p := openPool(t, Options{Workers: 3, CPU: time.Minute})
 	var callers sync.WaitGroup
 	for i := range 300 {

@@ -5,6 +5,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"dormouse/internal/testkit/suite"
 )
 
 // patient has a limit that no slow machine reaches.
@@ -208,6 +210,7 @@ func TestLargestLogAndResult(t *testing.T) {
 const spinInBuiltIn = "Array.prototype.indexOf.call({ length: 2 ** 50 }, 1)"
 
 func TestLimits(t *testing.T) {
+	suite.Integration(t)
 	var variables strings.Builder
 	for i := range 10_000 {
 		fmt.Fprintf(&variables, "var v%d;", i)

@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"dormouse/codec/model"
+	"dormouse/internal/testkit/suite"
 )
 
 // pack returns a ZIP file whose entries all have the text.
@@ -38,6 +39,7 @@ func TestZIPFilesOfWindowsAndMacOS(t *testing.T) {
 }
 
 func TestZIPFilesThatAreRefused(t *testing.T) {
+	suite.Integration(t)
 	good := pack(t, zip.FileHeader{}, "text", "a.xml")
 	for want, file := range map[string][]byte{
 		"contains no .xml file":       pack(t, deflated, ""),

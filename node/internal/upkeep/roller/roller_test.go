@@ -15,6 +15,8 @@ import (
 	"testing"
 	"testing/synctest"
 	"time"
+
+	"dormouse/internal/testkit/suite"
 )
 
 const (
@@ -153,6 +155,7 @@ type act struct {
 }
 
 func TestRoller(t *testing.T) {
+	suite.Integration(t)
 	const finished = "pods are up to date and ready"
 	upgrade := func(revision string) func(*kubernetes) { return func(k *kubernetes) { k.revision = revision } }
 	allRun := func(revision string) func(*kubernetes) {
