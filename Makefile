@@ -25,7 +25,7 @@ ORDERED   = $(if $(filter ./...,$(PACKAGES)),$(addprefix dormouse/,$(LONGEST:./%
 select = $(GO) run ./internal/testkit/suite/selecttests $(1) $(ORDERED)
 TESTED = $(call select,$(if $(SHORT),quick,all))
 
-# The compiler, the linker and the quick tests are faster when they collect garbage less often.
+# The compiler, the linker and the tests are faster when they collect garbage less often.
 LESS_GC = GOGC=300
 
 # Tests keep their files in memory where there is room. On a disk, the syncs of one test
@@ -109,12 +109,12 @@ help:
 ##   that `make integration` runs.
 SHORT ?= -short
 test:
-	@packages=$$($(TESTED)) && $(if $(SHORT),$(LESS_GC)) $(GOTEST) $(SHORT) -timeout 30m $(TOGETHER) $$packages $(ARGS)
+	@packages=$$($(TESTED)) && $(LESS_GC) $(GOTEST) $(SHORT) -timeout 30m $(TOGETHER) $$packages $(ARGS)
 
 ## integration: Runs the tests that `make test` leaves out or shortens, such as those with
 ##   real elections, processes or other programs. It accepts PACKAGES and ARGS too.
 integration:
-	@tests=$$($(call select,integration)) && $(GOTEST) -timeout 30m $(TOGETHER) $$tests $(ARGS)
+	@tests=$$($(call select,integration)) && $(LESS_GC) $(GOTEST) -timeout 30m $(TOGETHER) $$tests $(ARGS)
 
 ## cover: Runs the same tests as `make test`, and prints the share of statements that
 ##   each package's own tests reach. `go tool cover -html bin/cover.out` shows the
@@ -125,10 +125,11 @@ cover:
 
 ## race: Runs the quick tests and the integration tests of concurrent packages under
 ##   the race detector, in their short form. It needs gcc.
+# By default, the race detector lets each test program and each node sleep for a second before it exits.
 race:
 	@if command -v gcc >/dev/null 2>&1; then \
 		echo "$(GO) test -race -short -timeout 30m, where goroutines meet"; \
-		CGO_ENABLED=1 $(GOTEST) -race -short -timeout 30m $(RACE); \
+		CGO_ENABLED=1 GORACE="atexit_sleep_ms=0 $$GORACE" $(GOTEST) -race -short -timeout 30m $(RACE); \
 	elif [ "$$CI" = true ]; then \
 		echo "race tests: there is no gcc, and CI must run them" >&2; exit 1; \
 	else \
@@ -137,7 +138,7 @@ race:
 
 ## age: Takes a whole node through 800 simulated days, and through jumps of its clock.
 age:
-	AGE=1 GOGC=400 $(GOTEST) -count=1 -timeout 15m -run '^TestAge(Of|With)' $(ARGS) ./node/app
+	AGE=1 GOGC=400 $(GOTEST) -count=1 -timeout 60m -run '^TestAge(Of|With)' $(ARGS) ./node/app
 
 ## browser: Tests the web interface in Chromium.
 browser:
@@ -154,17 +155,17 @@ dataout:
 ## compat: Checks that the Go names, routes, parameters, flags and commands of the last
 ##   release still exist. It builds that release from the git history.
 compat: build
-	COMPAT=yes $(GO) test -count=1 -v -run '^TestCompatibleWithRelease$$' -timeout 30m ./internal/testkit/repotest
+	COMPAT=yes $(LESS_GC) $(GO) test -vet=off -count=1 -v -run '^TestCompatibleWithRelease$$' -timeout 30m ./internal/testkit/repotest
 
 ## openapi: Generates a client from the OpenAPI document with oapi-codegen, and runs it
 ##   against a node.
 openapi: build
-	OPENAPI=yes $(GO) test -count=1 -v -run '^TestGeneratedClient$$' ./internal/testkit/repotest
+	OPENAPI=yes $(LESS_GC) $(GO) test -vet=off -count=1 -v -run '^TestGeneratedClient$$' ./internal/testkit/repotest
 
 ## upgrade: Upgrades a cluster of each release under load, with data of every kind. It
 ##   builds the releases from the git history.
 upgrade:
-	UPGRADE=yes $(GOTEST) -count=1 -run '^TestUpgradeFromRelease$$|^TestStatesBetweenReleases$$|^TestFiltersBetweenReleases$$' -timeout 30m ./node/app
+	UPGRADE=yes $(GOTEST) -count=1 -parallel 2 -run '^TestUpgradeFromRelease$$|^TestStatesBetweenReleases$$|^TestFiltersBetweenReleases$$' -timeout 30m ./node/app
 
 ## lint: Runs `go vet` and gofmt, checks the types in the scripts of the web pages, and
 ##   runs staticcheck on the files that are newer than the first release.

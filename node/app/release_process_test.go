@@ -40,6 +40,7 @@ func forEachRelease(t *testing.T, test func(*testing.T, release)) {
 			build := exec.Command("../../.ci/build-release", commit)
 			build.Stderr = os.Stderr
 			r.program = filepath.Join(strings.TrimSpace(string(must[[]byte](t)(build.Output()))), "dormouse")
+			t.Parallel() // the clusters spend most of their time waiting for elections
 			test(t, r)
 		})
 	}
