@@ -86,7 +86,7 @@ func (o among) Nodes(context.Context) ([]backend.Node, error) {
 		list[i] = backend.Node{
 			Name: v.Name, ID: v.ID.String(), Zone: v.Zone, Address: v.Addr.String(), State: state(v), Incarnation: v.Incarnation,
 			Replicas: v.Replicas, Leads: v.Leads, Self: v.ID == o.a.self.ID,
-			Formats: levels(v.Reads), Finding: v.Finding,
+			Formats: levels(v.Reads), Finding: v.Finding, Repair: v.Repair,
 		}
 		if list[i].Self {
 			list[i].Version = o.a.version

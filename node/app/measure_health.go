@@ -18,6 +18,7 @@ func (a *App) serveMetrics(ctx context.Context) error {
 	a.measureMembers()
 	a.measureMaintenance()
 	a.measureCertificates()
+	a.measureRepair()
 	if a.config.Metrics == "" {
 		return nil
 	}

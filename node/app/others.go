@@ -113,7 +113,7 @@ func (a *App) openPeers(o Options) error {
 		HTTP: httpPort(a.config.HTTP), Shards: a.store.Shards(), State: a.store,
 		Formats: a.formats, Unfit: a.unfit, PrepareSystem: shell.CompactRegistry, Suspicion: o.Suspicion,
 		Welcome: a.welcomed, Serve: a.serveOther, Reload: a.Reload, Datagrams: forwarded, Heard: a.heard, Full: a.full, Log: a.logger,
-		KeepsLeaders: o.keepsLeaders,
+		RepairAfter: a.config.RepairAfter, Disk: a.store, KeepsLeaders: o.keepsLeaders,
 	})
 	return err
 }

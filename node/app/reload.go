@@ -78,6 +78,9 @@ func (a *App) obey(c config.Config) error {
 		a.front.SetMaxHalfOpen(c.MaxHandshakes)
 		a.handshakeRate.Fix(c.HandshakeRate)
 	}
+	if a.peers != nil {
+		a.peers.SetRepairAfter(c.RepairAfter)
+	}
 	if a.level != nil {
 		a.level.Set(c.LogLevel)
 	}

@@ -73,6 +73,7 @@ type Node struct {
 	Formats     string `json:"formats,omitempty"` // format levels that the node can read, such as 1 or 1-2
 
 	Finding Finding `json:"finding,omitzero"` // why the node is down or foreign, if the cause is known
+	Repair  Repair  `json:"repair,omitzero"`  // what happens to the replicas of a node that is down
 }
 
 // ShardGroup describes the Raft group of one shard: its leader and the nodes that hold its replicas.

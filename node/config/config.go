@@ -97,6 +97,9 @@ type Config struct {
 	// Replace lets a node come that has the name of one whose data is lost, in
 	// its place.
 	Replace bool
+	// RepairAfter is how long a node is down before its replicas are rebuilt on other nodes. 0 turns repair off.
+	RepairAfter time.Duration
+
 	// FinalizeAfter is how long every node must have run a newer release until the cluster
 	// finishes the upgrade by itself; 0: never. A cluster that the first release founded
 	// never does.
@@ -213,6 +216,7 @@ func Default() Config {
 		LifetimeGrace:        14400 * time.Second,
 		MaxPendingOperations: 10, MaxQueuedOperations: 1000, StarvedAfter: 48 * time.Hour,
 		RepairEvery:       24 * time.Hour,
+		RepairAfter:       30 * time.Minute,
 		FirmwareProbation: 10 * time.Minute,
 		OIDCTenantClaim:   "tenant", OIDCUserClaim: "sub",
 		SingleSignOn: SingleSignOn{Scopes: "profile,email", GroupsClaim: "groups", Session: 12 * time.Hour},

@@ -95,6 +95,7 @@ var samples = map[string]struct {
 	"max-queued-operations":  {"5", "5", func(c Config) bool { return c.MaxQueuedOperations == 5 }},
 	"starved-after":          {"90m", "1h30m", func(c Config) bool { return c.StarvedAfter == 90*time.Minute }},
 	"repair-every":           {"90s", "1m30s", func(c Config) bool { return c.RepairEvery == 90*time.Second }},
+	"repair-after":           {"off", "off", func(c Config) bool { return c.RepairAfter == 0 }},
 	"firmware-probation":     {"90s", "1m30s", func(c Config) bool { return c.FirmwareProbation == 90*time.Second }},
 	"admin-password":         {"hunter2-hunter2", redacted, func(c Config) bool { return c.AdminPassword.Reveal() == "hunter2-hunter2" }},
 	"outbound-targets":       {"10.0.0.0/8,::1", "10.0.0.0/8,::1", func(c Config) bool { return c.OutboundTargets == "10.0.0.0/8,::1" }},

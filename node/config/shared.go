@@ -14,7 +14,7 @@ var shared = []string{
 	"request-timeout", "max-request-timeout", "lifetime-grace", "max-pending-operations", "max-queued-operations",
 	"starved-after", "repair-every", "firmware-probation", "max-binary", "decoder-targets", "firmware-targets", "outbound-targets",
 	"changes-", "oidc-", "mail-server", "mail-tls", "mail-user", "mail-from", "mail-domains", "mail-period",
-	"cluster-cert-names", "egress", "exclusive-addresses", "dtls-resume", "dtls-resume-age", "finalize-after",
+	"cluster-cert-names", "egress", "exclusive-addresses", "dtls-resume", "dtls-resume-age", "finalize-after", "repair-after",
 }
 
 // Shared returns the settings that should be the same on all nodes of a cluster, as a map from name to

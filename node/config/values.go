@@ -110,6 +110,26 @@ func showAwakeTime(c *Config) string {
 	return showDuration(c.AwakeTime)
 }
 
+func setRepairAfter(c *Config, s string) error {
+	if s == off {
+		c.RepairAfter = 0
+		return nil
+	}
+	d, err := time.ParseDuration(s)
+	if err != nil || d < 10*time.Second {
+		return fmt.Errorf("%q is not valid: use a duration of at least 10s, such as 30m, or off", s)
+	}
+	c.RepairAfter = d
+	return nil
+}
+
+func showRepairAfter(c *Config) string {
+	if c.RepairAfter == 0 {
+		return off
+	}
+	return showDuration(c.RepairAfter)
+}
+
 func setFinalizeAfter(c *Config, s string) error {
 	if s == never {
 		c.FinalizeAfter = 0

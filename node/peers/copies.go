@@ -62,7 +62,7 @@ func (p *Peers) countCopies(ctx context.Context) (done int) {
 	if _, placed := t.Node(p.o.Self.ID); !placed {
 		return 0
 	}
-	records, err := p.records()
+	c, err := p.cluster()
 	if err != nil {
 		return 0 // placeOnce logs the error
 	}
@@ -75,7 +75,7 @@ func (p *Peers) countCopies(ctx context.Context) (done int) {
 		if h := v.Wanted; len(h) > 0 {
 			want = ring.Wanted{Voters: h.Voters(), Learners: h.Learners()}
 		} else { // the topology does not cover the system group
-			want = systemWanted(v.Status, records)
+			want = c.SystemWanted(v.Status)
 		}
 		if p.hasPlannedRole(v, want) {
 			done++

@@ -76,6 +76,10 @@ type Options struct {
 	// Full says that the disk has no room for anything new: others lead then, where
 	// one of them has. It must not wait. nil: never.
 	Full func() bool
+	// RepairAfter is how long a node is down before its replicas are rebuilt on other nodes. 0 turns repair off.
+	RepairAfter time.Duration
+	// Disk measures this node's disk for repair. A node without one receives no rebuilt replicas.
+	Disk Disk
 	// Heard says that another node was heard to lead something that it was not known
 	// to lead. It must not wait. nil: nobody listens.
 	Heard func()
@@ -105,6 +109,7 @@ const (
 	kindLed     = 5 // the groups that a node leads
 	kindReload  = 6 // a node reads its keys and certificates anew
 	kindCompare = 7 // what a node knows of the caller
+	kindSurvey  = 9 // the free space and the replicas of a node, during a repair
 	kindAct     = 4 // something that the leader of a shard, or of the system group, is asked to do
 )
 

@@ -48,6 +48,7 @@ type Peers struct {
 	deciding chan struct{} // of one place: see decide
 
 	place   placing
+	repair  repairing
 	leaving atomic.Bool
 	full    atomic.Bool            // as the others were told last
 	fault   atomic.Pointer[string] // of the last hello; nil: none
@@ -97,6 +98,7 @@ func New(o Options) (*Peers, error) {
 	}
 	p := &Peers{o: o, nodes: map[ids.Node]*node{}, leads: map[ids.Shard]lead{}, news: make(chan struct{}, 1), deciding: make(chan struct{}, 1), cancel: func() {}}
 	p.nonce, p.met, p.greet = rand.Uint64()|1, make(chan struct{}, 1), make(chan struct{}, 1)
+	p.SetRepairAfter(o.RepairAfter)
 	if err := p.open(); err != nil {
 		return nil, errors.Join(err, p.Close())
 	}
@@ -195,6 +197,7 @@ func (p *Peers) Start(e Engine) error {
 	p.group.Go(func() { p.run(ctx, helloEvery, p.greet, p.hello) })
 	p.group.Go(func() { p.run(ctx, compareEvery, p.met, p.compareAll) })
 	p.group.Go(func() { p.run(ctx, compareEvery, nil, p.reachAbsent) })
+	p.group.Go(func() { p.run(ctx, surveyEvery, nil, p.followRepair) })
 	p.group.Go(func() { p.awaitCopies(ctx) })
 	return nil
 }

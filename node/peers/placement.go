@@ -5,163 +5,131 @@ import (
 	"encoding/binary"
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 	"sync"
 	"sync/atomic"
+	"time"
 
 	"dormouse/cluster/ring"
 	"dormouse/cluster/shards"
+	"dormouse/codec/format"
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
 	"dormouse/internal/util/timing"
+	"dormouse/node/internal/upkeep/placement"
 )
 
 // placing is what the placement loop keeps between two rounds.
 type placing struct {
 	topology atomic.Pointer[ring.Topology]
 
-	mu      sync.Mutex
-	moving  map[ids.Shard]bool // changes that were asked for and not answered
-	adding  int                // of them, those that copy a state
-	writing bool               // a topology of this node's is on its way
+	mu     sync.Mutex
+	moving map[ids.Shard]ring.MoveKind // changes that were asked for and not answered
 
-	planned plannedFor // the placement loop's own
+	writing atomic.Bool // a plan of this node's is on its way
+
+	// Only the placement loop uses these.
+	planner   placement.Planner
+	plannedAt time.Time
 }
-
-// plannedFor is what a plan was made of that stands.
-type plannedFor struct {
-	version uint64
-	records []Record
-}
-
-// maxAdding bounds the states that one node sends at a time.
-const maxAdding = 4
-
-// systemVoters is how many nodes vote on what the whole cluster must know.
-const systemVoters = 5
 
 // placeOnce looks at all that this node leads.
 func (p *Peers) placeOnce(context.Context) {
 	p.followFormat()
 	p.followSpace()
+	// This is decided before anything is read, so that a plan never builds on a topology that is being replaced.
+	system, _ := p.engine.Status(ids.System)
+	mayPlan := system.Leads && !p.place.writing.Load()
 	t, err := p.topology()
 	if err != nil {
 		p.o.Log.Error("the topology cannot be read", "error", err)
 		return
 	}
-	if s, ok := p.engine.Status(ids.System); ok && s.Leads {
-		if records, err := p.records(); err != nil {
-			p.o.Log.Error("cannot read the stored list of cluster nodes", "error", err)
-		} else {
-			p.plan(t, records)
-			p.nearer(s, systemWanted(s, records))
-		}
-	}
-	p.forget()
-	if t.Version == 0 {
-		return
-	}
-	if before := p.place.topology.Load(); before == nil || before.Version != t.Version {
+	if before := p.place.topology.Load(); t.Version != 0 && (before == nil || before.Version != t.Version) {
 		p.place.topology.Store(&t)
 		p.members.SetTopology(t.Version)
 	}
-	for shard := range ids.Shard(p.o.Shards) {
-		if s, ok := p.engine.Status(shard); ok && s.Leads {
-			h := t.Of(shard)
-			p.nearer(s, ring.Wanted{Voters: h.Voters(), Learners: h.Learners()})
-		}
-	}
-}
-
-// plan makes the next topology where the nodes are others than those of the one in
-// force. The leader of the system group alone does so.
-func (p *Peers) plan(t ring.Topology, records []Record) {
-	if planned := &p.place.planned; planned.version == t.Version && slices.Equal(planned.records, records) {
-		return // what follows from these is in force
-	}
-	var nodes []ring.Node
-	for _, r := range records {
-		if !r.Removed {
-			nodes = append(nodes, ring.Node{ID: r.ID, Zone: r.Zone, Weight: r.Weight, Draining: r.Draining})
-		}
-	}
-	if len(nodes) == 0 {
-		return // this node's own record is on its way
-	}
-	var next ring.Topology
-	var err error
-	if t.Version == 0 {
-		next, err = ring.Place(nodes, int(p.o.Shards), p.o.Replicas)
-	} else {
-		next, err = ring.Replan(t, nodes)
-	}
-	switch {
-	case err != nil:
-		p.o.Log.Error("cannot assign the shards to nodes", "error", err)
-	case next.Version != t.Version:
-		b := new(wire.Batch)
-		b.Put(wire.ClassMeta, topologyKey, next.Append(nil))
-		p.write(b, func(err error) {
-			if err == nil {
-				p.o.Log.Info("stored a new cluster topology", "version", next.Version, "nodes", len(nodes))
-			}
-		})
-	default:
-		p.place.planned = plannedFor{t.Version, records}
-	}
-}
-
-// write proposes to the system group, one change at a time.
-func (p *Peers) write(b *wire.Batch, done func(error)) {
-	p.place.mu.Lock()
-	defer p.place.mu.Unlock()
-	if p.place.writing {
+	p.forget()
+	c, err := p.cluster()
+	if err != nil {
+		p.o.Log.Error("cannot read the stored list of cluster nodes", "error", err)
 		return
 	}
-	p.place.writing = true
-	p.engine.Propose(ids.System, b, func(err error) {
-		p.place.mu.Lock()
-		p.place.writing = false
-		p.place.mu.Unlock()
-		done(err)
-	})
+	if mayPlan {
+		p.plan(c, system, t)
+	}
+	p.place.mu.Lock()
+	pending := maps.Clone(p.place.moving)
+	p.place.mu.Unlock()
+	keeps := p.leaving.Load() || p.o.KeepsLeaders != nil && p.o.KeepsLeaders()
+	for _, m := range c.Moves(t, placement.Leader{Groups: p.statuses(true), Pending: pending, KeepsLeaderships: keeps}) {
+		p.move(m)
+	}
 }
 
-// systemWanted is who should be in the system group: all nodes, of which some
-// vote, an odd number of them. Who votes goes on voting.
-func systemWanted(s shards.Status, records []Record) (w ring.Wanted) {
-	var stay, leave []ids.Node
+// cluster combines the stored records of the members with what gossip says about them.
+func (p *Peers) cluster() (c placement.Cluster, err error) {
+	records, err := p.records()
+	if err != nil {
+		return c, err
+	}
 	for _, r := range records {
-		switch {
-		case r.Removed:
-		case r.Draining:
-			leave = append(leave, r.ID)
-		default:
-			stay = append(stay, r.ID)
+		if r.Removed {
+			continue
 		}
+		m := placement.Member{ID: r.ID, Zone: r.Zone, Weight: r.Weight, Draining: r.Draining, IgnoresZones: r.Reads.Newest < format.Sixth}
+		if r.ID == p.o.Self.ID {
+			m.Up, m.Settled, m.Full = true, true, p.full.Load()
+		} else if alive, since := p.alive(r.ID); alive && p.acceptsConnections(r.ID) {
+			m.Up, m.Settled, m.Full = true, since >= settledAfter, !p.roomy(r.ID)
+		}
+		c.Members = append(c.Members, m)
 	}
-	if len(stay) == 0 {
-		stay, leave = leave, nil
-	}
-	if len(stay) == 0 {
-		return ring.Wanted{Voters: s.Voters, Learners: s.Learners}
-	}
-	slices.SortStableFunc(stay, func(a, b ids.Node) int { return rank(s, a) - rank(s, b) })
-	voters := min(len(stay), systemVoters)
-	voters -= 1 - voters%2
-	w.Voters = stay[:voters]
-	w.Learners = append(append([]ids.Node(nil), stay[voters:]...), leave...)
-	return w
+	c.Outages, err = p.outages()
+	return c, err
 }
 
-func rank(s shards.Status, n ids.Node) int {
-	switch {
-	case n == s.Leader:
-		return 0
-	case slices.Contains(s.Voters, n):
-		return 1
+// acceptsConnections reports whether another node is known, and has not been found unreachable.
+func (p *Peers) acceptsConnections(id ids.Node) bool {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	n := p.nodes[id]
+	return n != nil && n.failedDials < maxFailedDials
+}
+
+// plan stores the next topology and the outages, if they differ from those in force. Only the leader of the
+// system group calls it.
+func (p *Peers) plan(c placement.Cluster, system shards.Status, t ring.Topology) {
+	if t.Version == 0 {
+		t = ring.Topology{Replicas: p.o.Replicas, Shards: make([]ring.Holders, p.o.Shards)}
 	}
-	return 2
+	now := time.Now()
+	next, outages, err := p.place.planner.Plan(placement.Facts{
+		Cluster: c, System: system, Topology: t, Survey: p.recentSurvey(), Elapsed: now.Sub(p.place.plannedAt), RepairAfter: p.repairAfter(),
+	})
+	p.place.plannedAt = now
+	if err != nil {
+		p.o.Log.Error("cannot assign the shards to nodes", "error", err)
+		return
+	}
+	b := new(wire.Batch)
+	if next.Version != t.Version {
+		b.Put(wire.ClassMeta, topologyKey, next.Append(nil))
+	}
+	if !maps.Equal(outages, c.Outages) {
+		putOutages(b, outages)
+	}
+	if b.Len() == 0 {
+		return
+	}
+	p.place.writing.Store(true)
+	p.engine.Propose(ids.System, b, func(err error) {
+		p.place.writing.Store(false)
+		if err == nil && next.Version != t.Version {
+			p.o.Log.Info("stored a new cluster topology", "version", next.Version, "nodes", len(next.Nodes))
+		}
+	})
 }
 
 var changes = map[ring.MoveKind]shards.Change{
@@ -177,44 +145,17 @@ func (p *Peers) followSpace() {
 	}
 }
 
-// nearer brings a group that this node leads nearer to where it should be: to a
-// leader with room before all else.
-func (p *Peers) nearer(s shards.Status, want ring.Wanted) {
-	if p.full.Load() {
-		if heir, found := p.heir(s); found && p.roomy(heir) {
-			p.move(ring.Move{Kind: ring.Transfer, Shard: s.Shard, Node: heir})
-			return
-		}
-	}
-	g := ring.Group{Shard: s.Shard, Voters: s.Voters, Learners: s.Learners, Leader: s.Leader}
-	if m, more := g.Toward(want); more && p.may(m) {
-		p.move(m)
-	}
-}
-
 // move makes a change of a group that this node leads.
 func (p *Peers) move(m ring.Move) {
 	p.place.mu.Lock()
 	if p.place.moving == nil {
-		p.place.moving = map[ids.Shard]bool{}
+		p.place.moving = map[ids.Shard]ring.MoveKind{}
 	}
-	busy := p.place.moving[m.Shard]
-	adds := m.Kind == ring.AddLearner
-	if busy || adds && p.place.adding >= maxAdding {
-		p.place.mu.Unlock()
-		return
-	}
-	p.place.moving[m.Shard] = true
-	if adds {
-		p.place.adding++
-	}
+	p.place.moving[m.Shard] = m.Kind
 	p.place.mu.Unlock()
 	p.engine.Change(m.Shard, changes[m.Kind], m.Node, func(err error) {
 		p.place.mu.Lock()
 		delete(p.place.moving, m.Shard)
-		if adds {
-			p.place.adding--
-		}
 		p.place.mu.Unlock()
 		if err == nil {
 			p.o.Log.Info("moved " + m.String())
@@ -222,20 +163,6 @@ func (p *Peers) move(m ring.Move) {
 			p.o.Log.Debug("could not move "+m.String(), "error", err)
 		}
 	})
-}
-
-// may says that a move is of use now: nothing new goes to a node that is not
-// there, and a node leads again only when it has been there for a while.
-func (p *Peers) may(m ring.Move) bool {
-	alive, since := p.alive(m.Node)
-	switch m.Kind {
-	case ring.AddLearner, ring.Promote:
-		return alive
-	case ring.Transfer:
-		isKept := p.o.KeepsLeaders != nil && p.o.KeepsLeaders()
-		return !isKept && alive && since >= settledAfter && !p.leaving.Load() && p.roomy(m.Node)
-	}
-	return true
 }
 
 // hello makes sure that the cluster knows this node, and where it is.

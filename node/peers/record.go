@@ -37,6 +37,7 @@ const (
 var (
 	nodePrefix  = []byte("n")
 	topologyKey = []byte("topology")
+	outagesKey  = []byte("outages")
 )
 
 func nodeKey(n ids.Node) []byte { return binary.BigEndian.AppendUint64(nil, uint64(n)) }
@@ -122,8 +123,8 @@ func (p *Peers) topology() (t ring.Topology, err error) {
 	return ring.ParseTopology(value)
 }
 
-// IsMembership reports that a key of wire.ClassMeta in the system group is that of a node or
-// of the topology.
+// IsMembership reports that a key of wire.ClassMeta in the system group is that of a node,
+// of the topology or of the outages.
 func IsMembership(key []byte) bool {
-	return bytes.Equal(key, topologyKey) || len(key) == len(nodePrefix)+8 && bytes.HasPrefix(key, nodePrefix)
+	return bytes.Equal(key, topologyKey) || bytes.Equal(key, outagesKey) || len(key) == len(nodePrefix)+8 && bytes.HasPrefix(key, nodePrefix)
 }

@@ -27,6 +27,7 @@ type NodeView struct {
 
 	Stranger bool            // it gossips, and is no member, or none yet
 	Finding  backend.Finding // why it takes no part; zero: nothing is known
+	Repair   backend.Repair  // of a member that is down
 }
 
 // Nodes are those of the records and those that gossip has, by name.
@@ -75,6 +76,9 @@ func (p *Peers) Nodes() ([]NodeView, error) {
 		if owner, known := p.Owner(shard); known && views[owner] != nil {
 			views[owner].Leads++
 		}
+	}
+	if err := p.describeRepairs(views); err != nil {
+		return nil, err
 	}
 	list := make([]NodeView, 0, len(views))
 	for _, v := range views {

@@ -71,6 +71,8 @@ func (p *Peers) serveMesh(ctx context.Context, from wire.Node, kind byte, reques
 		return nil, p.o.Reload()
 	case kindCompare:
 		return p.serveCompare(request)
+	case kindSurvey:
+		return p.serveSurvey()
 	case kindLed:
 		return p.serveLed()
 	case kindAct:

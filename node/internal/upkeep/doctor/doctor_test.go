@@ -102,6 +102,17 @@ func TestDiagnose(t *testing.T) {
 				f.Shards[i].Voters = []string{"a"}
 			}
 		}, []string{"fault node_down|never start a lost node with its old data|members remove NODE", "unchecked not_asked", "warning short_of_copies|3 of 3 shards have an unavailable replica"}, ofDown},
+		"being repaired": {func(f *Facts) { stop(&f.Nodes[2]); f.Nodes[2].Repair.State = backend.RepairRunning },
+			[]string{"fault node_down", "unchecked not_asked", "warning short_of_copies", "warning repairing|replicas of node c are being rebuilt"}, ofDown},
+		"a blocked repair": {func(f *Facts) {
+			stop(&f.Nodes[2])
+			f.Nodes[2].Repair = backend.Repair{State: backend.RepairBlocked, Obstacle: backend.Finding{Code: backend.FindingRepairNoSpace, Sentence: "No space.", Cure: "Add some."}}
+		}, []string{"fault node_down", "unchecked not_asked", "warning short_of_copies", "warning repair_no_space|node c cannot all be rebuilt. No space.|Add some."}, ofDown},
+		"repaired, which is not the same as drained": {func(f *Facts) {
+			*f = healthy("a", "b", "c", "d")
+			stop(&f.Nodes[3])
+			f.Nodes[3].Replicas, f.Nodes[3].Repair.State = 0, backend.RepairDone
+		}, []string{"fault node_down|have been rebuilt|Start or reconnect", "unchecked not_asked"}, ofDown},
 		"one hangs": {func(f *Facts) { silence(&f.Nodes[1]) }, []string{"fault node_silent|Node b appears to be running, but does not respond", "unchecked not_asked"}, ofDown},
 		"an election": {func(f *Facts) { f.Shards[0].Leader, f.Nodes[1].Status.Conditions[1].Ready = "", false },
 			[]string{"fault no_leader|The system group, which stores users and settings, has no leader and serves"}, "shards nodes"},

@@ -11,7 +11,7 @@ import (
 
 // isRetired reports whether a node has been drained of its shards and has then been stopped.
 func (e *exam) isRetired(n Node) bool {
-	return n.State == "down" && n.Replicas == 0 && n.Finding.Code == "" && len(e.Shards) > 0 && !e.holdsShards(n.Name)
+	return n.State == "down" && n.Replicas == 0 && n.Repair.State == "" && n.Finding.Code == "" && len(e.Shards) > 0 && !e.holdsShards(n.Name)
 }
 
 // holdsShards reports whether the named node is a voter or learner of any shard. A non-voting replica
@@ -27,6 +27,7 @@ func (e *exam) holdsShards(name string) bool {
 func (e *exam) checkNodes() string {
 	for _, n := range e.Nodes {
 		e.checkState(n)
+		e.checkRepair(n)
 	}
 	for _, n := range e.members {
 		if e.predatesRecovery(n) {
@@ -88,12 +89,12 @@ func (e *exam) checkState(n Node) {
 		e.checkJoining(n)
 	case e.isRetired(n):
 		e.add(warning, "drained", "{Nodes} {is} drained and stopped, but not yet removed from the cluster.", "Run: dormouse members remove {NODE}", n.Name)
-	case n.State == "down" && len(e.Shards) > 0 && !e.holdsShards(n.Name) && !e.has(backend.FindingNoMajority):
+	case n.State == "down" && len(e.Shards) > 0 && !e.holdsShards(n.Name) && !e.isReplacedByRepair(n) && !e.has(backend.FindingNoMajority):
 		e.add(fault, "node_down", "{Nodes} {is} down and hold{s} no shard replicas.",
 			"After unsafe-recover, never start a lost node with its old data. "+
 				"Run dormouse members remove {NODE}, and then join a node with an empty data directory.", n.Name)
 	case n.State == "down":
-		e.add(fault, "node_down", "{Nodes} {is} down or unreachable.", e.cureOfDown(), n.Name)
+		e.add(fault, "node_down", "{Nodes} {is} down or unreachable."+repairOutlook[n.Repair.State], e.cureOfDown(), n.Name)
 	case n.State == "leaving":
 		e.add(warning, "stopping", "{Nodes} {is} stopping.", "Do not stop any other node in the meantime.", n.Name)
 	case n.State == "draining":

@@ -1,0 +1,16 @@
+// Package placement decides where replicas, votes and leaderships belong while nodes fail and return. It builds on
+// cluster/ring, which shares the shards among the members without knowing whether they are running.
+//
+//	leader of the system group:  Planner.Plan ─▶ the topology and the Outages, which it stores in the system group
+//	leader of any group:         Cluster.Moves ─▶ the next change of each Raft group that it leads
+//
+// A node is down as soon as gossip misses it, and lost once it has been down for the time that --repair-after gives.
+// Repair assigns the replicas of a lost node to other nodes. It guarantees that:
+//
+//   - a voter is removed only after its replacement has caught up and votes;
+//   - a node receives a replica only if it has reported enough free disk space;
+//   - with three or more zones, neither the plan nor any step towards it gives one zone the majority of a group.
+//
+// The package has no clock and does no I/O. Package node/peers supplies the facts and carries out the decisions,
+// and so does the simulation in this package's tests.
+package placement

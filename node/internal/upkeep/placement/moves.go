@@ -1,0 +1,186 @@
+package placement
+
+import (
+	"slices"
+
+	"dormouse/cluster/ring"
+	"dormouse/cluster/shards"
+	"dormouse/codec/ids"
+)
+
+// maxCopying limits the shards for which one leader has a new replica under way. The system group does not count.
+const maxCopying = 4
+
+// Leader describes the node that asks for Moves.
+type Leader struct {
+	Groups  []shards.Status             // the groups that the node leads
+	Pending map[ids.Shard]ring.MoveKind // the moves that the node has begun, and that are not committed yet
+	// KeepsLeaderships prevents transfers of leadership, except away from a full disk.
+	KeepsLeaderships bool
+}
+
+// Moves returns at most one change for each group of a leader. The change brings the group closer to the topology,
+// or to SystemWanted. It depends only on the group's present state, so another leader can continue at any point.
+func (c Cluster) Moves(t ring.Topology, l Leader) (moves []ring.Move) {
+	var groups []group
+	for _, s := range l.Groups {
+		g := group{Cluster: c, Status: s, keepsLeader: l.KeepsLeaderships}
+		if s.Shard == ids.System {
+			g.want = c.SystemWanted(s)
+		} else if holders := t.Of(s.Shard); len(holders) > 0 {
+			g.want = ring.Wanted{Voters: holders.Voters(), Learners: holders.Learners()}
+		}
+		if len(g.want.Voters) > 0 {
+			groups = append(groups, g)
+		}
+	}
+	copying := count(groups, func(g group) bool { return g.isCopying() || l.Pending[g.Shard] == ring.AddLearner })
+	for _, g := range preferring(groups, group.lacksVoter) {
+		kind, node := g.next()
+		if kind == 0 || l.Pending[g.Shard] != 0 {
+			continue
+		}
+		if kind == ring.AddLearner && g.Shard != ids.System {
+			if copying >= maxCopying {
+				continue
+			}
+			copying++
+		}
+		moves = append(moves, ring.Move{Shard: g.Shard, Kind: kind, Node: node})
+	}
+	return moves
+}
+
+// group is a Raft group as its leader sees it, together with the members that it should have.
+type group struct {
+	Cluster
+	shards.Status
+	want        ring.Wanted
+	keepsLeader bool
+}
+
+// next returns the first step that is both due and safe, or the kind 0. A step that has to wait, for example for a
+// node that is down, does not hold up the steps after it.
+func (g group) next() (ring.MoveKind, ids.Node) {
+	for _, step := range []func(group) (ring.MoveKind, ids.Node){
+		group.leaveFullDisk, group.removeVoter, group.promoteLearner, group.removeLearner, group.transferLeadership, group.addLearner,
+	} {
+		if kind, node := step(g); kind != 0 {
+			return kind, node
+		}
+	}
+	return 0, 0
+}
+
+func (g group) leaveFullDisk() (ring.MoveKind, ids.Node) {
+	if !g.member(g.Leader).Full {
+		return 0, 0
+	}
+	heirs := filter(g.Voters, func(id ids.Node) bool { return g.isCurrent(id) && !g.member(id).Full })
+	if len(heirs) == 0 {
+		return 0, 0
+	}
+	return ring.Transfer, heirs[int(g.Shard)%len(heirs)]
+}
+
+// removeVoter takes the vote from an unwanted voter if the group has more voters than it should.
+func (g group) removeVoter() (ring.MoveKind, ids.Node) {
+	if len(g.Voters) <= len(g.want.Voters) {
+		return 0, 0
+	}
+	surplus := filter(without(g.Voters, g.want.Voters...), func(id ids.Node) bool {
+		rest := without(g.Voters, id)
+		return g.keepsZonesSafe(rest) && (!g.isCurrent(id) || isMajority(rest, g.isCurrent))
+	})
+	if len(surplus) == 0 {
+		return 0, 0
+	}
+	id := preferring(surplus,
+		func(id ids.Node) bool { return !g.isUp(id) },
+		func(id ids.Node) bool { return !g.isCurrent(id) },
+		func(id ids.Node) bool { return id != g.Leader },
+		func(id ids.Node) bool { return !g.isWanted(id) })[0]
+	switch {
+	case id == g.Leader:
+		return firstOf(ring.Transfer, filter(g.want.Voters, g.mayLead))
+	case g.isWanted(id):
+		return ring.Demote, id
+	case g.hasSpareMember():
+		return ring.Remove, id
+	}
+	return 0, 0
+}
+
+func (g group) promoteLearner() (ring.MoveKind, ids.Node) {
+	return firstOf(ring.Promote, filter(g.want.Voters, func(id ids.Node) bool {
+		return slices.Contains(g.Learners, id) && g.isCurrent(id) && g.keepsZonesSafe(append(slices.Clone(g.Voters), id))
+	}))
+}
+
+func (g group) removeLearner() (ring.MoveKind, ids.Node) {
+	if !g.hasSpareMember() {
+		return 0, 0
+	}
+	return firstOf(ring.Remove, filter(g.Learners, func(id ids.Node) bool { return !g.isWanted(id) }))
+}
+
+// transferLeadership hands the group to its preferred leader. A new leader may have to begin a running copy again,
+// so the transfer waits for the copy, unless the load of a failed node has to be shared.
+func (g group) transferLeadership() (ring.MoveKind, ids.Node) {
+	if g.isCopying() && !slices.ContainsFunc(g.Members, func(m Member) bool { return !m.Up }) {
+		return 0, 0
+	}
+	return firstOf(ring.Transfer, filter(g.want.Voters[:1], g.mayLead))
+}
+
+// addLearner begins one copy at a time, first in a zone where the group has no running voter.
+func (g group) addLearner() (ring.MoveKind, ids.Node) {
+	missing := filter(slices.Concat(g.want.Voters, g.want.Learners), func(id ids.Node) bool {
+		return !isInGroup(g.Status, id) && g.isUp(id) && (g.Shard == ids.System || !g.member(id).Full)
+	})
+	if len(missing) == 0 || g.isCopying() {
+		return 0, 0
+	}
+	running := filter(g.Voters, g.isUp)
+	return firstOf(ring.AddLearner, preferring(missing, func(id ids.Node) bool { return g.countInZone(running, g.member(id).Zone) == 0 }))
+}
+
+// keepsZonesSafe reports whether the group may pass through a set of voters. It may not if that gives one zone a
+// majority that the group neither has now nor is meant to have.
+func (g group) keepsZonesSafe(voters []ids.Node) bool {
+	return !g.hasZoneMajority(voters) || g.hasZoneMajority(g.Voters) || g.hasZoneMajority(g.want.Voters)
+}
+
+// isCurrent reports whether a member of the group is running and has caught up with the leader.
+func (g group) isCurrent(id ids.Node) bool {
+	return id == g.Leader || g.isUp(id) && !slices.Contains(g.Behind, id)
+}
+
+func (g group) isWanted(id ids.Node) bool {
+	return slices.Contains(g.want.Voters, id) || slices.Contains(g.want.Learners, id)
+}
+
+func (g group) mayLead(id ids.Node) bool {
+	m := g.member(id)
+	return !g.keepsLeader && id != g.Leader && slices.Contains(g.Voters, id) && g.isCurrent(id) && m.Settled && !m.Full
+}
+
+func (g group) hasSpareMember() bool {
+	return len(g.Voters)+len(g.Learners) > len(g.want.Voters)+len(g.want.Learners)
+}
+
+// isCopying reports whether a running node is still receiving a new replica of a shard of devices.
+func (g group) isCopying() bool {
+	return g.Shard != ids.System && slices.ContainsFunc(g.Learners, func(id ids.Node) bool {
+		return g.isWanted(id) && g.isUp(id) && !g.member(id).Full && !g.isCurrent(id)
+	})
+}
+
+func (g group) lacksVoter() bool { return count(g.Voters, g.isUp) < len(g.want.Voters) }
+
+func firstOf(kind ring.MoveKind, nodes []ids.Node) (ring.MoveKind, ids.Node) {
+	if len(nodes) == 0 {
+		return 0, 0
+	}
+	return kind, nodes[0]
+}

@@ -1,0 +1,106 @@
+package peers
+
+import (
+	"time"
+
+	"dormouse/codec/format"
+	"dormouse/codec/ids"
+	"dormouse/node/backend"
+	"dormouse/node/internal/upkeep/placement"
+)
+
+var repairObstacles = map[placement.Obstacle]backend.Finding{
+	placement.NoNode: {
+		Code:     backend.FindingRepairNoNode,
+		Sentence: "Every other running node already has a replica or is being drained.",
+		Cure:     "Start the nodes that are down, or add a node to the cluster.",
+	},
+	placement.NoZone: {
+		Code:     backend.FindingRepairNoZone,
+		Sentence: "A replica on any other running node would give one zone the majority of a shard.",
+		Cure:     "Start or add a node in the zone that has failed, or add a node in a new zone.",
+	},
+	placement.NoSpace: {
+		Code:     backend.FindingRepairNoSpace,
+		Sentence: "No suitable node has enough free disk space, which is twice the size of the shard in addition to --low-space.",
+		Cure:     "Free or add disk space, or add a node to the cluster.",
+	},
+	placement.NoMajority: {
+		Code:     backend.FindingRepairNoMajority,
+		Sentence: "A shard or the system group has lost its majority, so replicas cannot be moved.",
+		Cure:     "Start or reconnect the nodes that are down.",
+	},
+}
+
+var repairNotFinalized = backend.Finding{
+	Code:     backend.FindingRepairNotFinalized,
+	Sentence: "Automatic repair is not available until the upgrade has been finalized.",
+	Cure:     "Start or remove the nodes that are down. When all nodes run the new release, run: dormouse members finalize",
+}
+
+// describeRepairs fills in the state of repair for the members that are down.
+func (p *Peers) describeRepairs(views map[ids.Node]*NodeView) error {
+	outages, err := p.outages()
+	if err != nil {
+		return err
+	}
+	system, _ := p.engine.Status(ids.System)
+	running := 0
+	for _, id := range system.Voters {
+		if v := views[id]; v != nil && v.Alive {
+			running++
+		}
+	}
+	for id, v := range views {
+		if !v.Alive && !v.Stranger && !v.Draining {
+			v.Repair = describeRepair(outages[id], time.Duration(p.repair.after.Load()), p.o.Formats.Level(), 2*running > len(system.Voters))
+		}
+	}
+	return nil
+}
+
+// describeRepair returns the state of repair of a node that is down. hasMajority is true if most voters of the
+// system group are running; without them, nobody updates the outage.
+func describeRepair(o placement.Outage, after time.Duration, level format.Level, hasMajority bool) backend.Repair {
+	r := backend.Repair{State: backend.RepairBlocked, Remaining: o.Remaining}
+	switch {
+	case o.Lost && o.Remaining == 0:
+		r.State = backend.RepairDone
+	case after == 0:
+		r.State = backend.RepairOff
+	case level < format.Sixth:
+		r.Obstacle = repairNotFinalized
+	case !hasMajority:
+		r.Obstacle = repairObstacles[placement.NoMajority]
+	case !o.Lost:
+		r.State, r.StartsIn = backend.RepairWaiting, int(max(0, after-o.DownFor)/time.Second)
+	case o.Obstacle != 0:
+		r.Obstacle = repairObstacles[o.Obstacle]
+	default:
+		r.State = backend.RepairRunning
+	}
+	return r
+}
+
+// logRepairs logs each change in the state of repair of a lost node.
+func (p *Peers) logRepairs(outages placement.Outages) {
+	logged := map[ids.Node]string{}
+	for id, outage := range outages {
+		if !outage.Lost {
+			continue
+		}
+		r := describeRepair(outage, p.repairAfter(), p.o.Formats.Level(), true)
+		if logged[id] = r.State + r.Obstacle.Code; logged[id] == p.repair.logged[id] {
+			continue
+		}
+		switch name, _ := p.nameOf(id); r.State {
+		case backend.RepairRunning:
+			p.o.Log.Warn("rebuilding the replicas of a node that is down", "name", name, "remaining", r.Remaining)
+		case backend.RepairBlocked:
+			p.o.Log.Warn("cannot rebuild all replicas of a node that is down", "name", name, "reason", r.Obstacle.Error())
+		case backend.RepairDone:
+			p.o.Log.Info("all replicas of a node that is down have been rebuilt on other nodes", "name", name)
+		}
+	}
+	p.repair.logged = logged
+}
