@@ -20,7 +20,7 @@ type deviceSearch struct {
 }
 
 const deviceSearchHelp = `The WORD arguments form a search filter, with the same syntax as in the web interface. Examples are state:late,
-attr.customer:0047*, battery:<10, /4/0/2:<-100, sort:-alarms and sort:/3303/0/5700; docs/api.md describes the full syntax.
+attr.customer:0047*, battery:<10, /4/0/2:<-100, sort:-alarms and sort:/3303/0/5700; docs/search.md describes the full syntax.
 Put the filter in quotes. If it begins with a dash, put -- before it. By default, the devices are sorted by name.`
 
 func (s *deviceSearch) flags(f *flagSet) {
