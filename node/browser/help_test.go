@@ -40,6 +40,12 @@ func TestHelpSearch(t *testing.T) {
 	w.press("Search")
 	w.press("Active, acknowledged and cleared")
 	w.until("the part", `location.pathname === "/ui/help/alarms" && document.querySelector(":target")`)
+	w.press("Operate")
+	w.press("Backing up and restoring")
+	w.until("the page in its chapter", `document.querySelector(".chapter[open] [aria-current]")?.pathname === "/ui/help/backup"`)
+	w.visit("/ui/help?q=golden+bytes")
+	w.press("Include the development pages")
+	w.until("a format", `document.querySelector(".found a[href*='/formats/']")`)
 	w.visit("/ui/help?q=<b>xyzzy")
 	w.see("No results for “<b>xyzzy”")
 	for name, page := range map[string]string{"hits": "?q=acknowledge+alarm", "alarms": "/alarms", "glossary": "/glossary"} {

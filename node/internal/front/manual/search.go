@@ -33,7 +33,7 @@ type section struct {
 	Hit
 	lines    []string
 	lower    string // all lines, in lower case
-	forUsers bool   // false for pages in subfolders, which are for developers
+	forUsers bool   // false in the chapter Development
 }
 
 var (
@@ -45,11 +45,11 @@ var (
 // sections returns the searchable sections of all manual pages. The first call renders all pages.
 var sections = sync.OnceValue(func() (all []section) {
 	for _, name := range slices.Sorted(maps.Keys(pages())) {
-		page := Find(name)
+		page, forUsers := Find(name), ChapterOf(name) != development
 		for i, part := range headingStart.Split(page.HTML, -1)[1:] {
 			anchor, part, _ := strings.Cut(part, `">`)
 			heading, body, _ := strings.Cut(part, "</h")
-			s := section{Hit: Hit{Title: page.Title, Address: Address(name)}, forUsers: !strings.Contains(name, "/")}
+			s := section{Hit: Hit{Title: page.Title, Address: Address(name)}, forUsers: forUsers}
 			if i > 0 {
 				s.Heading, s.Address = withoutTags(heading), s.Address+"#"+anchor
 			}
@@ -65,13 +65,17 @@ func withoutTags(text string) string { return html.UnescapeString(anyTag.Replace
 
 // Search returns up to MaxHits sections of the manual that contain every word of the query, best match
 // first. Matching ignores case and includes parts of longer words. Matches in a heading score highest.
-func Search(query string) (hits []Hit) {
+// The chapter Development is searched only if withDevelopment is set.
+func Search(query string, withDevelopment bool) (hits []Hit) {
 	words := strings.Fields(strings.ToLower(query))
 	words = words[:min(len(words), maxWords)]
 	for i, word := range words {
 		words[i] = cmp.Or(strings.Trim(word, `"'?,.`), word)
 	}
 	for _, s := range sections() {
+		if !s.forUsers && !withDevelopment {
+			continue
+		}
 		if s.score = s.rate(words); s.score > 0 {
 			s.Excerpt = s.excerpt(words)
 			hits = append(hits, s.Hit)
@@ -90,9 +94,6 @@ func (s *section) rate(words []string) (score int) {
 			return 0
 		}
 		score += n
-	}
-	if s.forUsers {
-		score *= 4
 	}
 	return score
 }

@@ -15,6 +15,9 @@ type manualPage struct {
 	Body     template.HTML
 	Headings []manual.Heading
 	IsIndex  bool
+	Address  string
+	Chapter  string // the title of the page's chapter
+	Chapters []manual.Chapter
 }
 
 // manualSearch holds the results of a search of the manual.
@@ -22,6 +25,8 @@ type manualSearch struct {
 	Typed string
 	Hits  []manual.Hit
 	More  bool // there may be more than these
+
+	WithDevelopment bool // the pages for developers were searched too
 }
 
 func showManual(v *web.Visit) (web.View, error) {
@@ -32,12 +37,13 @@ func showManual(v *web.Visit) (web.View, error) {
 	}
 	v.SetRefreshPause(web.MaxRefreshPause)
 	if typed := strings.TrimSpace(v.URL.Query().Get("q")); typed != "" {
-		hits := manual.Search(typed)
+		withDevelopment := v.URL.Query().Get("development") == "on"
+		hits := manual.Search(typed, withDevelopment)
 		return web.View{
 			Template: "manual-hits",
 			Title:    "Manual search results",
 			Section:  "help",
-			Data:     manualSearch{typed, hits, len(hits) == manual.MaxHits},
+			Data:     manualSearch{typed, hits, len(hits) == manual.MaxHits, withDevelopment},
 		}, nil
 	}
 	title, body, _ := strings.Cut(found.HTML, "</h1>")
@@ -47,6 +53,9 @@ func showManual(v *web.Visit) (web.View, error) {
 		Body:     template.HTML(body),
 		Headings: found.Headings,
 		IsIndex:  name == manual.Index,
+		Address:  manual.Address(name),
+		Chapter:  manual.ChapterOf(name),
+		Chapters: manual.Chapters(),
 	}
 	return web.View{Template: "manual", Title: found.Title, Section: "help", Data: p}, nil
 }
