@@ -25,6 +25,7 @@ type guide struct {
 	until string   // the heading at which the steps end, if the page continues with other examples
 	tools []string // other programs that the steps run
 	mails string   // a text in the Excel workbook that the steps send to mailServerAddress
+	then  string   // a page whose examples continue from the steps
 }
 
 var guides = []guide{
@@ -35,7 +36,7 @@ var guides = []guide{
 	{page: "certificates.md", tools: []string{"openssl"}},
 	{page: "commands.md", tools: []string{"curl", "jq"}},
 	{page: "compare.md", flags: "--accept-unknown"},
-	{page: "data.md", tools: []string{"curl", "jq"}},
+	{page: "data.md", then: "data-reference.md", tools: []string{"curl", "jq"}},
 	{page: "decoder-scripts.md"},
 	{page: "desired-state.md", flags: "--accept-unknown"},
 	{page: "device-types.md", flags: "--accept-unknown", until: "## Recording a standard object"},
@@ -71,6 +72,12 @@ func TestGuides(t *testing.T) {
 			}
 			for _, s := range steps {
 				r.follow(s)
+			}
+			if g.then != "" {
+				r.page = "docs/" + g.then
+				for _, s := range r.stepsUntil("") {
+					r.follow(s)
+				}
 			}
 			if box != nil {
 				box.wantWorkbook(t, g.mails)
