@@ -230,7 +230,7 @@ var homes = []home{
 	{module: "golang.org/x/term", home: []string{"node/cli", "bench/cli"}},
 	{module: "golang.org/x/crypto", home: []string{"actors/access"}},
 	{module: "golang.org/x/sync", home: []string{"node"}},
-	{module: "golang.org/x/text", home: []string{"codec/model", "codec/provision", "internal/attributes", "node/internal/groupnames"}},
+	{module: "golang.org/x/text", home: []string{"codec/model", "codec/provision", "internal/attributes", "node/internal/exclusions", "node/internal/groupnames"}},
 	{module: "golang.org/x/net", home: []string{"node/download"}},
 	{module: "golang.org/x/sys", home: []string{"node/ingress", "cluster/link", "internal/util/arrival", "persistence/store", "node/internal/devicedata/script", "bench"}},
 	{module: "modernc.org/quickjs", home: []string{"node/internal/devicedata/script"}},
@@ -279,7 +279,7 @@ func TestRoomsOfNode(t *testing.T) {
 func TestGroupsOfNodeStayApart(t *testing.T) {
 	const root = "node/internal/"
 	groups := []string{"campaigns", "dataout", "devicedata", "front", "pki", "transport", "upkeep"}
-	ungrouped := []string{"costtest", "groupnames", "grouptable", "keylock", "maintenance", "nodetest", "outbound", "present", "scope", "services"}
+	ungrouped := []string{"costtest", "exclusions", "groupnames", "grouptable", "keylock", "maintenance", "nodetest", "outbound", "present", "scope", "services"}
 	each(t, func(s source) {
 		dir, within := strings.CutPrefix(s.dir(), root)
 		if !within || s.test {
