@@ -1,7 +1,7 @@
 # The Makefile in the top folder includes these targets, so run them from there. docs/benchmarks.md explains them.
 
 ### Benchmarks of messages
-.PHONY: bench bench-million bench-five-million bench-dataout report pulls scenario
+.PHONY: bench bench-nodes bench-million bench-five-million bench-dataout report pulls scenario
 
 ## bench: Measures the CPU time per message, alternating with the last release or the
 ##   commit AGAINST (35 minutes). ONLY="Send|Update from" selects rows, ROUNDS=n
@@ -16,6 +16,13 @@ bench: build
 else
 bench: report
 endif
+
+## bench-nodes: Compares the CPU time of a Send on 3, 5 and 9 nodes (or SIZES=3,5), with the
+##   traffic between the nodes (5 minutes). ROUNDS=n and SLEEPERS=n set the size.
+SIZES ?= 3,5,9
+bench-nodes: build
+	bin/dormouse-bench speed --spawn "$(strip bin/dormouse $(NODE_FLAGS))" --cluster-sizes $(SIZES) --duration 2s \
+		--rounds $(or $(ROUNDS),3) --sleepers $(or $(SLEEPERS),20000) --json bin/speed-nodes.json $(ARGS)
 
 ## bench-million: Compares a Send among a million sleeping devices (or SLEEPERS=n) with one
 ##   among 60 000 (20 minutes).

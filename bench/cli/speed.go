@@ -2,16 +2,19 @@ package cli
 
 import (
 	"context"
+	"encoding/json"
 	"errors"
 	"flag"
 	"fmt"
 	"io"
 	"os"
 	"slices"
+	"strconv"
 	"strings"
 	"time"
 
 	"dormouse/bench/echo"
+	"dormouse/bench/nodes"
 	"dormouse/bench/speed"
 )
 
@@ -51,10 +54,17 @@ func defineSpeed(flags *flag.FlagSet) func(context.Context, io.Writer) error {
 	flags.IntVar(&o.Hot, "hot", 1024, "how many of the --devices send Updates and notifications and therefore stay awake")
 	flags.StringVar(&o.Dir, "dir", "", "`directory` in which the data directories are created; "+
 		"it must be on a disk that really syncs writes (default: the temporary directory)")
+	sizes := flags.String("cluster-sizes", "", "instead of the usual rows, compare a Send from sleep on clusters with these numbers of nodes, such as 3,5,9")
 	file := flags.String("json", "", "also write the results of all rounds to this `file`, as JSON")
 
 	return func(ctx context.Context, stdout io.Writer) error {
 		o.Program, o.Against = strings.Fields(*spawn), strings.Fields(*against)
+		if *sizes != "" {
+			if *against != "" || *only != "" || o.Fresh || o.Profiles != "" {
+				return statusError{statusUsage, errors.New("--cluster-sizes cannot be combined with --against, --only, --fresh or --profiles")}
+			}
+			return compareClusters(ctx, o, *sizes, stdout, *file)
+		}
 		var err error
 		if o.Goals, err = chooseGoals(*only); err != nil {
 			return statusError{statusUsage, err}
@@ -62,6 +72,20 @@ func defineSpeed(flags *flag.FlagSet) func(context.Context, io.Writer) error {
 		table, err := speed.Run(ctx, o)
 		return errors.Join(err, table.WriteText(stdout), writeFile(*file, table.WriteJSON))
 	}
+}
+
+// compareClusters measures clusters of the comma-separated sizes, and also writes the results to jsonFile if it is set.
+func compareClusters(ctx context.Context, o speed.Options, list string, stdout io.Writer, jsonFile string) error {
+	var sizes []int
+	for text := range strings.SplitSeq(list, ",") {
+		n, err := strconv.Atoi(strings.TrimSpace(text))
+		if err != nil || n < 1 || n > nodes.Most {
+			return statusError{statusUsage, fmt.Errorf("--cluster-sizes: %q is not a number between 1 and %d", text, nodes.Most)}
+		}
+		sizes = append(sizes, n)
+	}
+	costs, err := speed.CompareClusters(ctx, o, sizes)
+	return errors.Join(err, costs.WriteText(stdout), writeFile(jsonFile, func(w io.Writer) error { return json.NewEncoder(w).Encode(costs) }))
 }
 
 // chooseGoals returns the goals whose names have one of the beginnings in only.

@@ -53,6 +53,8 @@ type Engine struct {
 	ticks atomic.Int64 // since the start
 
 	proposals, rounds, failed, busy, dropped, sentBytes, receivedBytes, installed, copied, kept atomic.Int64
+
+	sentMessages, proposedEntries atomic.Int64
 }
 
 // Open reads the replicas that the storage has, and makes those of Options.Found.
@@ -268,6 +270,7 @@ func (e *Engine) Stats() Stats {
 	pending, bytes := e.inbox.count, e.inbox.bytes
 	e.inbox.mu.Unlock()
 	return Stats{
+		Entries: e.proposedEntries.Load(), Messages: e.sentMessages.Load(),
 		Proposals: e.proposals.Load(), Rounds: e.rounds.Load(), Failed: e.failed.Load(), Busy: e.busy.Load(),
 		Dropped: e.dropped.Load(), Pending: pending, Bytes: bytes,
 		Sent: e.sentBytes.Load(), Received: e.receivedBytes.Load(), Installed: e.installed.Load(),

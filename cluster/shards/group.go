@@ -185,6 +185,7 @@ func (g *group) send(list []proposal, size int) bool {
 		return false
 	}
 	g.engine.entries++
+	g.engine.proposedEntries.Add(1)
 	g.sent = append(g.sent, flight{proposals: append([]proposal(nil), list...)})
 	return true
 }

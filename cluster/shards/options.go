@@ -226,6 +226,8 @@ func orDefault(v, def int) int {
 type Stats struct {
 	Proposals int64 // committed
 	Rounds    int64 // synced writes
+	Entries   int64 // that this node has created for proposals
+	Messages  int64 // sent to other nodes
 	Failed    int64 // refused by the storage, or lost with the leadership
 	Busy      int64 // answered ErrBusy
 	Dropped   int64 // frames that found no room

@@ -28,6 +28,7 @@ func (e *Engine) sendAll(w *ready) error {
 			return err
 		}
 		e.frames[to] = frame
+		e.sentMessages.Add(1)
 		if len(frame) >= frameBytes {
 			e.sendFrame(to)
 		}
