@@ -2,12 +2,15 @@ package admin
 
 import (
 	"encoding/json"
+	"fmt"
 	"net/http"
 	"slices"
 	"strconv"
 	"strings"
 
 	"dormouse/actors/access"
+	"dormouse/codec/filter"
+	"dormouse/codec/ids"
 	"dormouse/codec/platform"
 	"dormouse/codec/series"
 	"dormouse/node/backend"
@@ -43,7 +46,8 @@ func (s *site) alarmRoutes() []route {
 	if s.reported == nil {
 		return nil
 	}
-	statusAndGroup := append(slices.Clone(alarmStatus), alarmGroupParameter)
+	statusAndSources := append(slices.Clone(alarmStatus), sourcesParameter)
+	statusAndGroup := append(slices.Clone(statusAndSources), alarmGroupParameter)
 	return inArea("alarm", []route{
 		{id: "listAlarms", method: "GET", path: platform.AlarmsPath, serve: need(access.DataRead, s.listAlarms), scope: filtered,
 			summary: "List alarms, newest first; with the parameter format, export them as a table", query: pagingParams + alarmParams + "format timeZone",
@@ -56,7 +60,7 @@ func (s *site) alarmRoutes() []route {
 			summary: "Change the status of all alarms that match a filter", query: alarmParams, parameters: statusAndGroup, body: shared("AlarmChange"), example: `{"status":"ACKNOWLEDGED"}`,
 			answer: shared("Empty"), audit: "alarms.changed", quotaFree: true},
 		{id: "deleteAlarms", method: "DELETE", path: platform.AlarmsPath, serve: need(access.DataWrite, s.deleteAlarms), scope: denied,
-			summary: "Delete the alarms of a source or in a time range", query: alarmParams, parameters: alarmStatus, audit: "alarms.removed"},
+			summary: "Delete the alarms of a source or in a time range", query: alarmParams, parameters: statusAndSources, audit: "alarms.removed"},
 		{id: "countAlarms", method: "GET", path: platform.AlarmsPath + "/count", serve: need(access.DataRead, s.countAlarms), scope: filtered,
 			summary: "Count alarms", query: alarmParams, parameters: statusAndGroup, answer: shared("Count"), anyAccept: true},
 		{id: "getAlarm", method: "GET", path: platform.AlarmsPath + "/{id}", serve: need(access.DataRead, s.getAlarm), scope: filtered,
@@ -107,10 +111,33 @@ func (s *site) addDescendants(r *http.Request, q *parameters, f *backend.ReportF
 	}
 }
 
+var sourcesParameter = parameter{name: "sources", schema: tree{"type": "string"},
+	description: fmt.Sprintf("Up to %d comma-separated IDs of managed objects whose alarms are selected. It cannot be combined with source.", filter.MaxIDs)}
+
+// addSources parses the query parameter "sources" into f.
+func (p *parameters) addSources(f *backend.ReportFilter) {
+	if !p.values.Has("sources") {
+		return
+	}
+	list := p.list("sources")
+	if len(f.Sources) > 0 || len(list) == 0 || len(list) > filter.MaxIDs {
+		p.fault("the query parameter \"sources\" must have 1 to %d IDs, and cannot be combined with \"source\"", filter.MaxIDs)
+		return
+	}
+	for _, text := range list {
+		if id, err := ids.ParseObject(text); err != nil {
+			p.fault("sources=%.40s is not valid: it must be the ID of a managed object", text)
+		} else if !slices.Contains(f.Sources, id) {
+			f.Sources = append(f.Sources, id)
+		}
+	}
+}
+
 // alarmFilter parses the query parameters that select alarms. It records any error in q.
 func (s *site) alarmFilter(r *http.Request, q *parameters) backend.AlarmFilter {
 	f := backend.AlarmFilter{ReportFilter: q.reportFilter()}
 	s.addDescendants(r, q, &f.ReportFilter)
+	q.addSources(&f.ReportFilter)
 	if r.Method != http.MethodDelete {
 		f.Groups = s.selectedGroups(r, q)
 	}

@@ -1,11 +1,15 @@
 package admin
 
 import (
+	"context"
 	"net/http"
+	"slices"
 
+	"dormouse/codec/filter"
 	"dormouse/codec/ids"
 	"dormouse/codec/platform"
 	"dormouse/node/backend"
+	"dormouse/node/relations"
 )
 
 // maxDescendants is the maximum number of managed objects in a hierarchy whose data can be queried with
@@ -15,30 +19,85 @@ const maxDescendants = 1000
 // descendants walks the inventory hierarchy below a managed object, following the given kinds of parent-child
 // relation. It returns the object's own ID, followed by the IDs of all its descendants, without duplicates.
 // It returns an error if there are more than maxDescendants.
-func (s *site) descendants(r *http.Request, of ids.Object, relations []platform.Relation) ([]ids.Object, error) {
-	all, seen := []ids.Object{of}, map[ids.Object]bool{of: true}
-	for i := 0; i < len(all); i++ { // all grows as children are found
-		for _, relation := range relations {
-			page := backend.Page{Size: platform.MaxPageSize, MaxBytes: maxPageBytes}
-			for {
-				list, err := s.in(r).Related(r.Context(), all[i], relation, page)
-				if err != nil {
-					return nil, err
-				}
-				for k := range list.Items {
-					if id := list.Items[k].ID; !seen[id] {
-						seen[id] = true
-						all = append(all, id)
-					}
-				}
-				if len(all) > maxDescendants {
-					return nil, backend.Refuse(backend.ErrUnprocessable, "Managed object %s has more than %d descendants, which is too many for one request. Query its children separately.", of, maxDescendants)
-				}
-				if page.Cursor = list.Cursor; page.Cursor == "" {
-					break
-				}
+func (s *site) descendants(r *http.Request, of ids.Object, kinds []platform.Relation) ([]ids.Object, error) {
+	w := hierarchyWalk{inventory: s.in(r), kinds: kinds, all: []ids.Object{of}, seen: map[ids.Object]bool{of: true}}
+	for _, kind := range kinds {
+		w.unlisted = append(w.unlisted, relations.Link{Object: of, Relation: kind})
+	}
+	for len(w.unlisted) > 0 || len(w.referenced) > 0 {
+		read := w.nextList(r.Context())
+		for page := (backend.Page{Size: platform.MaxPageSize, MaxBytes: maxPageBytes}); ; {
+			list, err := read(page)
+			if err != nil {
+				return nil, err
+			}
+			for i := range list.Items {
+				w.add(&list.Items[i])
+			}
+			if len(w.all) > maxDescendants {
+				return nil, backend.Refuse(backend.ErrUnprocessable, "Managed object %s has more than %d descendants, which is too many for one request. Query its children separately.", of, maxDescendants)
+			}
+			if page.Cursor = list.Cursor; page.Cursor == "" {
+				break
 			}
 		}
 	}
-	return all, nil
+	return w.all, nil
+}
+
+// hierarchyWalk collects descendants. It follows the references that come with each object, so that it can read the
+// children of many parents with one request.
+type hierarchyWalk struct {
+	inventory backend.Backend
+	kinds     []platform.Relation
+	all       []ids.Object
+	seen      map[ids.Object]bool
+
+	referenced []ids.Object     // children that have yet to be read
+	unlisted   []relations.Link // parents whose references may be incomplete, so that their children must be listed
+}
+
+type objectList = backend.List[platform.ManagedObject]
+
+// nextList takes some of the remaining work, and returns a function that reads a page of the resulting children.
+func (w *hierarchyWalk) nextList(ctx context.Context) func(backend.Page) (objectList, error) {
+	if len(w.unlisted) > 0 {
+		parent := w.unlisted[0]
+		w.unlisted = w.unlisted[1:]
+		return func(p backend.Page) (objectList, error) {
+			return w.inventory.Related(ctx, parent.Object, parent.Relation, p)
+		}
+	}
+	n := min(len(w.referenced), platform.MaxPageSize)
+	wanted := filter.Selection{IDs: slices.Compact(slices.Sorted(slices.Values(w.referenced[:n])))}
+	w.referenced = w.referenced[n:]
+	return func(p backend.Page) (objectList, error) {
+		list, err := w.inventory.Objects(ctx, wanted, p)
+		list.Items = slices.DeleteFunc(list.Items, w.isDetached)
+		return list, err
+	}
+}
+
+// isDetached reports whether an object has no parent among the descendants. The parent's side of a relation can
+// outlast the child's side, which is the authoritative one.
+func (w *hierarchyWalk) isDetached(m platform.ManagedObject) bool {
+	return !slices.ContainsFunc(w.kinds, func(kind platform.Relation) bool {
+		return slices.ContainsFunc(m.References[kind.Reverse()], func(parent platform.Reference) bool { return w.seen[parent.ID] })
+	})
+}
+
+func (w *hierarchyWalk) add(m *platform.ManagedObject) {
+	if w.seen[m.ID] {
+		return
+	}
+	w.seen[m.ID], w.all = true, append(w.all, m.ID)
+	for _, kind := range w.kinds {
+		if len(m.References[kind]) >= relations.MaxShown {
+			w.unlisted = append(w.unlisted, relations.Link{Object: m.ID, Relation: kind})
+			continue
+		}
+		for _, child := range m.References[kind] {
+			w.referenced = append(w.referenced, child.ID)
+		}
+	}
 }

@@ -1,6 +1,7 @@
 package admin
 
 import (
+	"context"
 	"errors"
 	"net/http"
 	"strings"
@@ -51,19 +52,26 @@ func (s *site) listRetention(_ http.ResponseWriter, r *http.Request, g paging) (
 		return answer{}, err
 	}
 	list, err := cutSorted(g.page(), all, func(rule *platform.RetentionRule) string { return rule.ID })
+	var sources []ids.Object
+	for _, rule := range list.Items {
+		if id, err := ids.ParseObject(rule.Source); err == nil {
+			sources = append(sources, id)
+		}
+	}
+	inventory := preloadObjects(r.Context(), s.in(r), sources)
 	for i := range list.Items {
-		s.warnIfSourceMissing(r, &list.Items[i])
+		warnIfSourceMissing(r.Context(), inventory, &list.Items[i])
 	}
 	return pageOf(r, platform.RetentionList, mediaRetentions, g, list, platform.AppendRetentionRule, err)
 }
 
 // warnIfSourceMissing adds a warning to a rule whose source names a managed object that does not exist.
-func (s *site) warnIfSourceMissing(r *http.Request, rule *platform.RetentionRule) {
+func warnIfSourceMissing(ctx context.Context, inventory backend.Inventory, rule *platform.RetentionRule) {
 	id, err := ids.ParseObject(rule.Source)
 	if err != nil { // the source is *
 		return
 	}
-	if _, err := s.in(r).Object(r.Context(), id); errors.Is(err, backend.ErrNotFound) {
+	if _, err := inventory.Object(ctx, id); errors.Is(err, backend.ErrNotFound) {
 		rule.Warning = strings.TrimSpace(rule.Warning + " Managed object " + rule.Source + " does not exist, so the rule applies only to any data that remains from that object.")
 	}
 }
@@ -80,7 +88,7 @@ func retentionAnswer(r *http.Request, status int, rule *platform.RetentionRule) 
 
 func (s *site) getRetention(_ http.ResponseWriter, r *http.Request) (answer, error) {
 	rule, err := s.retention.Rule(callerOf(r), r.PathValue("id"))
-	s.warnIfSourceMissing(r, &rule)
+	warnIfSourceMissing(r.Context(), s.in(r), &rule)
 	return retentionAnswer(r, http.StatusOK, &rule), err
 }
 
@@ -125,7 +133,7 @@ func (s *site) putRetention(w http.ResponseWriter, r *http.Request, old *platfor
 	if rule, err = s.retention.PutRule(r.Context(), callerOf(r), rule); err != nil {
 		return a, "", err
 	}
-	s.warnIfSourceMissing(r, &rule)
+	warnIfSourceMissing(r.Context(), s.in(r), &rule)
 	if members, _ := platform.ParseFragments(body); string(members.Get("editable")) == "false" { // the body was parsed successfully above
 		rule.Warning = strings.TrimSpace(rule.Warning + " The field editable has no effect, because every retention rule can be changed.")
 	}

@@ -142,8 +142,9 @@ func (s *site) listUsers(_ http.ResponseWriter, r *http.Request, by *access.Prin
 		return slices.DeleteFunc(list, func(u access.User) bool { return wanted != nil && !wanted(&u) }), err
 	}
 	list, err := cut(g.page(), read, func(u *access.User) string { return u.Name })
+	inventory := s.preloadGroupsOf(r, by.Tenant, list.Items...)
 	item := func(dst []byte, u *access.User, base string) []byte {
-		shown := s.showUser(r, u)
+		shown := showUserWith(r.Context(), inventory, u)
 		return platform.AppendUser(dst, &shown, base)
 	}
 	return pageOf(r, platform.UsersList, platform.MediaUsers, g, list, item, err)

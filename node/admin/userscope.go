@@ -1,6 +1,7 @@
 package admin
 
 import (
+	"context"
 	"encoding/json"
 	"errors"
 	"net/http"
@@ -17,9 +18,24 @@ import (
 // since they were assigned. Otherwise a client that sends the user back would assign a newer group that has
 // the same ID.
 func (s *site) showUser(r *http.Request, u *access.User) platform.User {
+	return showUserWith(r.Context(), s.preloadGroupsOf(r, u.Tenant, *u), u)
+}
+
+// preloadGroupsOf returns a tenant's inventory, after reading the groups to which the users are limited.
+func (s *site) preloadGroupsOf(r *http.Request, tenant string, users ...access.User) backend.Inventory {
+	var groups []ids.Object
+	for i := range users {
+		for _, assigned := range users[i].Scope.Groups() {
+			groups = append(groups, assigned.ID)
+		}
+	}
+	return preloadObjects(r.Context(), s.backend(tenant), groups)
+}
+
+func showUserWith(ctx context.Context, inventory backend.Inventory, u *access.User) platform.User {
 	shown := shownUser(u)
 	for _, assigned := range u.Scope.Groups() {
-		current, err := scope.LookUpGroup(r.Context(), s.backend(u.Tenant), assigned.ID)
+		current, err := scope.LookUpGroup(ctx, inventory, assigned.ID)
 		if errors.Is(err, backend.ErrNotFound) || err == nil && current != assigned {
 			shown.DeviceGroups = slices.DeleteFunc(shown.DeviceGroups, func(id string) bool { return id == assigned.ID.String() })
 		}

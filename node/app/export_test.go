@@ -33,6 +33,11 @@ func (o Options) WrappingJobDevices(wrap func(connector.Devices) connector.Devic
 	return o
 }
 
+// CallsToOtherNodes returns the number of calls and commands that the node has sent.
+func (a *App) CallsToOtherNodes() int {
+	return int(a.peers.MeshStats().Calls) + int(a.peers.Actors().Stats().Calls)
+}
+
 // ID is that of the node.
 func (a *App) ID() ids.Node { return a.self.ID }
 

@@ -79,6 +79,7 @@ var scopeFixtures = map[string][]string{
 	"getEventFile": {"/event/events/{event}/binaries"},
 	"listAlarms": {
 		"/alarm/alarms?pageSize=100&withTotalElements=true", "/alarm/alarms?source={device}",
+		"/alarm/alarms?sources={device},{gateway}",
 		"/alarm/alarms?group={group}", "/alarm/alarms?format=csv", "/alarm/alarms?group={group}&format=csv",
 		"/alarm/alarms?source={group}&withSourceAssets=true&withSourceDevices=true",
 	},

@@ -120,15 +120,17 @@ func (s *Service) Devices(ctx context.Context, id int64, statuses []string, p ba
 	if len(targets) > p.Size {
 		targets, list.Cursor = targets[:p.Size], targets[p.Size-1].Device.String()
 	}
-	list.Items = make([]platform.BulkDevice, len(targets))
 	text, registry := j.CommandText(), s.store.ModelOf(j)
-	return list, jobs.InParallel(targets, jobs.CallsAtOnce, func(i int, t target) (err error) {
+	ctx, state := listing.ShareRequest(ctx, s.store.State)
+	list.Items, err = listing.Map(ctx, state, targets, func(t target) (platform.BulkDevice, error) {
 		t.Reason = command.BlankReason(t.Reason, text, registry)
-		if list.Items[i], err = s.describe(ctx, t); errors.Is(err, backend.ErrNotFound) {
-			return nil // the device was deleted
+		d, err := s.describe(ctx, t)
+		if errors.Is(err, backend.ErrNotFound) {
+			return d, nil // the device was deleted
 		}
-		return err
+		return d, err
 	})
+	return list, err
 }
 
 // targets reads a page of a bulk operation's per-device records (targets) from all shards. It returns at most
@@ -136,13 +138,13 @@ func (s *Service) Devices(ctx context.Context, id int64, statuses []string, p ba
 // states to include; if it is empty, all states are included.
 func (s *Service) targets(ctx context.Context, j *jobs.Job, after ids.Object, limit int, in []jobs.State) (list []target, err error) {
 	stored := j.Counts.Total() > maxRecountOnRead && len(in) > 0
-	for _, shard := range s.shardsAfter(j, after) {
-		some, err := listTargets.Call(ctx, s, listArgs{j.In(shard), after, limit - len(list), in, stored, j.Campaign != nil})
-		if list = append(list, some...); err != nil || len(list) == limit {
-			return list, err
-		}
-	}
-	return list, nil
+	err = listing.AskInOrder(s.store.State, s.shardsAfter(j, after), func(shard ids.Shard) ([]target, error) {
+		return listTargets.Call(ctx, s, listArgs{j.In(shard), after, limit - len(list), in, stored, j.Campaign != nil})
+	}, func(some []target) (more bool, err error) {
+		list = append(list, some[:min(len(some), limit-len(list))]...)
+		return len(list) < limit, nil
+	})
+	return list, err
 }
 
 // describe returns the API representation of one device in a bulk operation. It supplements the stored record

@@ -2,7 +2,6 @@ package credentials
 
 import (
 	"context"
-	"errors"
 
 	"dormouse/actors/endpoint"
 	"dormouse/codec/ids"
@@ -27,11 +26,20 @@ func (s *Store) List(ctx context.Context, p backend.Page) (list backend.List[pla
 	}
 	pager := listing.Pager[platform.Credentials]{Page: p, List: &list}
 	state := listing.Request(s.state)
-	err = s.each(ctx, state, from, func(e ids.Endpoint) (more bool, err error) {
+	type entry struct {
+		id          ids.Endpoint
+		credentials endpoint.Credentials
+		found       bool
+	}
+	load := func(e ids.Endpoint) (entry, error) {
 		c, found, err := s.recordOf(state, e)
+		return entry{e, c, found}, err
+	}
+	err = listing.EachID(ctx, state, listing.Expected(p), s.streams(state, from), load, func(one entry) (more bool, err error) {
+		e, c := one.id, one.credentials
 		switch {
-		case err != nil || !found || c.Tenant != s.tenant || c.Mode != "": // taken away meanwhile, another's, or a key pair
-			return true, err
+		case !one.found || c.Tenant != s.tenant || c.Mode != "": // taken away meanwhile, another's, or a key pair
+			return true, nil
 		case p.Cursor != "" && e <= behind.Endpoint():
 			return pager.Before(), nil
 		case !pager.Wanted():
@@ -42,27 +50,15 @@ func (s *Store) List(ctx context.Context, p backend.Page) (list backend.List[pla
 	return list, err
 }
 
-// each visits the endpoints that have credentials, those of other tenants among
-// management's, in order, until visit says no more. The order of the shards is that
-// of the hashes.
-func (s *Store) each(ctx context.Context, state endpoint.State, from ids.Endpoint, visit func(ids.Endpoint) (bool, error)) error {
+// streams returns the endpoints that have credentials, shard by shard, which is the order of their IDs. For the
+// management tenant, they include those of other tenants.
+func (s *Store) streams(state endpoint.State, from ids.Endpoint) (all []*listing.Stream[ids.Endpoint]) {
 	for shard := s.env.Shards.Of(from); shard < ids.Shard(s.env.Shards); shard++ {
 		stream := listing.Stream[ids.Endpoint]{State: state, Shard: shard, Class: wire.ClassCredentials, From: from}
 		if s.tenant != "" {
 			stream.Class, stream.Prefix = wire.ClassOwned, wire.OwnedPrefix(s.tenant, wire.ClassCredentials)
 		}
-		for {
-			_, more, err := stream.Head()
-			if err = errors.Join(err, ctx.Err()); err != nil {
-				return err
-			}
-			if !more {
-				break
-			}
-			if more, err := visit(stream.Take()); err != nil || !more {
-				return err
-			}
-		}
+		all = append(all, &stream)
 	}
-	return nil
+	return all
 }

@@ -59,14 +59,13 @@ func (s *Service) readQueueState(_ context.Context, at owner.Here, a *queueArgs)
 // with each result.
 func (s *Service) eachQueueState(ctx context.Context, tenant, name string, visit func(ids.Shard, queueState)) error {
 	tenantService := s.In(access.Stored(tenant))
-	for shard := range ids.Shard(s.o.Env.Shards) {
-		state, err := decoderState.Call(ctx, tenantService, queueArgs{In: shard, Decoder: name})
-		if err != nil {
-			return err
-		}
-		visit(shard, state)
+	states, err := owner.AskShards(s.o.Env.Shards, func(shard ids.Shard) (queueState, error) {
+		return decoderState.Call(ctx, tenantService, queueArgs{In: shard, Decoder: name})
+	})
+	for i := 0; i < len(states) && err == nil; i++ {
+		visit(ids.Shard(i), states[i])
 	}
-	return nil
+	return err
 }
 
 // checkExists returns backend.ErrNotFound if the tenant has no such decoder.

@@ -8,10 +8,8 @@ import (
 	"dormouse/actors/operations"
 	"dormouse/codec/ids"
 	"dormouse/codec/platform"
-	"dormouse/codec/wire"
 	"dormouse/node/backend"
 	"dormouse/node/listing"
-	"dormouse/node/relations"
 )
 
 // An agent carries out its own operations and those of its child devices, at any depth. A child that
@@ -39,31 +37,32 @@ func (v view) devicesOfAgent(ctx context.Context, filter backend.OperationFilter
 		return nil, err
 	}
 	devices, seen := []ids.Object{filter.Agent}, map[ids.Object]bool{filter.Agent: true}
-	for i := 0; i < len(devices); i++ {
-		children := listing.Stream[ids.Object]{
-			State: v.state, Shard: v.env.Shards.OfObject(devices[i]), Class: wire.ClassRelation, Prefix: relations.Prefix(devices[i], platform.ChildDevices),
+	v.skipsAlarms = true
+	load := func(child ids.Object) (served []ids.Object, err error) {
+		if seen[child] {
+			return nil, nil
 		}
-		for {
-			child, ok, err := children.Head()
-			if err = errors.Join(err, ctx.Err()); err != nil {
-				return nil, err
-			}
-			if !ok {
-				break
-			}
-			if children.Take(); seen[child] {
-				continue
-			}
-			if seen[child] = true; len(seen) > 1+maxAgentDevices {
-				return nil, backend.Refuse(backend.ErrUnprocessable, "The agent %s has more than %d child devices. Use deviceId instead of agentId.", filter.Agent, maxAgentDevices)
-			}
-			m, _, err := v.other(child) // an LwM2M device is not found here, and is never an agent
-			if err != nil {
-				return nil, err
-			}
-			if !m.Has(agentFragment) {
-				devices = append(devices, child)
-			}
+		if seen[child] = true; len(seen) > 1+maxAgentDevices {
+			return nil, backend.Refuse(backend.ErrUnprocessable, "The agent %s has more than %d child devices. Use deviceId instead of agentId.", filter.Agent, maxAgentDevices)
+		}
+		m, _, err := v.other(child) // an LwM2M device is not found here, and is never an agent
+		if m.Has(agentFragment) {
+			return nil, err
+		}
+		return []ids.Object{child}, err
+	}
+	for done := 0; done < len(devices); { // one level of the hierarchy at a time
+		var children []*objectStream
+		for ; done < len(devices); done++ {
+			ofDevice := (&walk{view: v}).others(devices[done], platform.ChildDevices)
+			children = append(children, &ofDevice)
+		}
+		err := listing.EachID(ctx, v.state, listing.All, children, load, func(served []ids.Object) (bool, error) {
+			devices = append(devices, served...)
+			return true, nil
+		})
+		if err != nil {
+			return nil, err
 		}
 	}
 	switch {
@@ -88,13 +87,13 @@ func forDevice(filter backend.OperationFilter, device ids.Object) backend.Operat
 
 // visitMatching calls visit for each operation that matches the filter, in order, until visit returns false.
 // The argument behind is a paging position: the visits start after the operation with that ID.
-func (v view) visitMatching(ctx context.Context, filter backend.OperationFilter, behind ids.Operation, visit func(*operations.Operation) (bool, error)) error {
+func (v view) visitMatching(ctx context.Context, filter backend.OperationFilter, behind ids.Operation, expected int, visit func(*operations.Operation) (bool, error)) error {
 	if !filter.HasAgent {
 		streams, err := v.streams(filter, behind)
 		if err != nil {
 			return err
 		}
-		return v.visit(ctx, streams, filter, visit)
+		return v.visit(ctx, streams, filter, expected, visit)
 	}
 	devices, err := v.devicesOfAgent(ctx, filter)
 	if err != nil {
@@ -104,22 +103,20 @@ func (v view) visitMatching(ctx context.Context, filter backend.OperationFilter,
 	anyDevice.HasDevice = false
 	if filter.Bulk != 0 { // the index of a bulk operation is not divided by device
 		slices.Sort(devices)
-		return v.visit(ctx, v.bulkStreams(anyDevice, behind), anyDevice, func(op *operations.Operation) (bool, error) {
+		return v.visit(ctx, v.bulkStreams(anyDevice, behind), anyDevice, expected, func(op *operations.Operation) (bool, error) {
 			if _, found := slices.BinarySearch(devices, op.Device); !found {
 				return true, nil
 			}
 			return visit(op)
 		})
 	}
-	var streams []*operationStream
-	for _, device := range devices {
-		ofDevice, err := v.streams(forDevice(filter, device), behind)
-		if err != nil {
-			return err
-		}
-		streams = append(streams, ofDevice...)
+	streams, err := listing.Map(ctx, v.state, devices, func(device ids.Object) ([]*operationStream, error) {
+		return v.streams(forDevice(filter, device), behind)
+	})
+	if err != nil {
+		return err
 	}
-	return v.visit(ctx, streams, anyDevice, visit)
+	return v.visit(ctx, slices.Concat(streams...), anyDevice, expected, visit)
 }
 
 // deleteOperationsOfAgent deletes the matching operations of an agent and of the child devices that it

@@ -19,7 +19,7 @@ type candidate struct {
 	view    view
 	records records
 	now     time.Time
-	climb   *relations.Climb
+	turn    *turn
 	failed  error // of In
 
 	parsed    bool
@@ -39,7 +39,7 @@ func (t *turn) candidate(id ids.Object) (*candidate, bool, error) {
 	if err != nil {
 		return nil, false, err
 	}
-	c := &candidate{id: id, view: t.view, records: r, now: t.now, climb: &t.climb}
+	c := &candidate{id: id, view: t.view, records: r, now: t.now, turn: t}
 	if !found {
 		var m platform.ManagedObject
 		m, found, err = t.other(id)
@@ -102,7 +102,7 @@ func (c *candidate) atHand(name string) (v filter.Value, known bool) {
 // In implements filter.Grouped. Its own parents an object knows here; those of groups are
 // read wherever they are.
 func (c *candidate) In(group ids.Object, below bool) (in bool) {
-	if member, err := c.view.isMember(c.climb.Graph, group); err != nil || !member {
+	if member, err := c.turn.isVisibleParent(group); err != nil || !member {
 		c.failed = errors.Join(c.failed, err)
 		return false // a group outside the view's scope is treated like a nonexistent one
 	}
@@ -115,7 +115,8 @@ func (c *candidate) In(group ids.Object, below bool) (in bool) {
 		}
 		return false
 	}
-	in, _, err := c.climb.Reaches(c.id, group)
+	c.turn.preloadAncestors(c.id)
+	in, _, err := c.turn.climb.Reaches(c.id, group)
 	c.failed = errors.Join(c.failed, err)
 	return in
 }

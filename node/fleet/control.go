@@ -19,12 +19,13 @@ import (
 )
 
 // Operation shows one operation.
-func (f *Fleet) Operation(_ context.Context, id ids.Operation) (platform.Operation, error) {
-	op, err := f.stored(id)
+func (f *Fleet) Operation(ctx context.Context, id ids.Operation) (platform.Operation, error) {
+	v := f.requestIn(ctx)
+	op, err := v.stored(id)
 	if err != nil {
 		return platform.Operation{}, err
 	}
-	return f.presentOperation(op)
+	return v.presentOperation(op)
 }
 
 // stored is an operation of a device of the view.
@@ -300,7 +301,7 @@ func (f *Fleet) deleteOperations(ctx context.Context, at owner.Here, a *deleteOp
 			}
 		}
 		var found []ids.Operation
-		err := v.visit(ctx, from, a.Filter, func(op *operations.Operation) (bool, error) {
+		err := v.visit(ctx, from, a.Filter, deleteChunk, func(op *operations.Operation) (bool, error) {
 			found = append(found, op.ID)
 			return len(found) < deleteChunk, nil
 		})
@@ -326,6 +327,22 @@ func (f *Fleet) Operations(ctx context.Context, filter backend.OperationFilter, 
 		}
 		behind = id
 	}
+	if !p.Total || !f.canCountAtLeaders(filter) {
+		return f.pageOfOperations(ctx, filter, behind, p)
+	}
+	p.Total = false
+	list, err := f.pageOfOperations(ctx, filter, behind, p)
+	if err == nil {
+		list.Total, err = f.countAtLeaders(ctx, filter)
+	}
+	return list, err
+}
+
+// maxUnpresentedBytes limits the stored operations that a list collects in order to read their devices together.
+const maxUnpresentedBytes = 1 << 20
+
+// pageOfOperations returns the page that starts after the operation ID in the argument behind.
+func (f *Fleet) pageOfOperations(ctx context.Context, filter backend.OperationFilter, behind ids.Operation, p backend.Page) (list backend.List[platform.Operation], err error) {
 	if f.canListByStatus(filter, p) {
 		return f.listByStatus(ctx, filter, behind, p)
 	}
@@ -335,18 +352,31 @@ func (f *Fleet) Operations(ctx context.Context, filter backend.OperationFilter, 
 	}
 	pager := listing.Pager[platform.Operation]{Page: p, List: &list}
 	v := f.request()
-	err := v.visitMatching(ctx, filter, start, func(op *operations.Operation) (bool, error) {
+	var collected []*operations.Operation
+	bytes := 0
+	addCollected := func() (more bool, err error) {
+		err = listing.Each(ctx, v.state, listing.All, listing.Keys(collected), v.presentOperation, func(shown platform.Operation) (bool, error) {
+			more = pager.AddSized(shown, operationSize(&shown), shown.ID.String)
+			return more, nil
+		})
+		collected, bytes = nil, 0
+		return more, err
+	}
+	err = v.visitMatching(ctx, filter, start, listing.Expected(p), func(op *operations.Operation) (bool, error) {
 		if c := compareOperations(op.ID, behind); behind != 0 && (c == 0 || c < 0 != filter.Revert) {
 			return pager.Before(), nil
 		}
 		if !pager.Wanted() {
 			return pager.Pass(), nil
 		}
-		shown, err := v.presentOperation(op)
-		if err != nil {
-			return false, err
+		collected, bytes = append(collected, op), bytes+len(op.Text)+len(op.Output)+len(op.Extra)
+		if len(list.Items)+len(collected) < p.Size && bytes < maxUnpresentedBytes {
+			return true, nil
 		}
-		return pager.AddSized(shown, operationSize(&shown), func() string { return op.ID.String() }), nil
+		return addCollected()
 	})
+	if err == nil {
+		_, err = addCollected()
+	}
 	return list, err
 }

@@ -17,6 +17,7 @@ import (
 	"dormouse/internal/attributes"
 	"dormouse/node/backend"
 	"dormouse/node/internal/devicedata/geo"
+	"dormouse/node/listing"
 	"dormouse/node/owner"
 	"dormouse/node/roster"
 )
@@ -119,36 +120,35 @@ func (v view) exportColumns(ctx context.Context) (columns provision.DetailColumn
 		}
 		return ctx.Err()
 	}
-	for shard := ids.Shard(0); shard < ids.Shard(v.env.Shards) && err == nil; shard++ {
-		err = v.eachRegistrationRecord(shard, include)
-	}
+	err = v.eachRegistrationRecord(ctx, include)
 	return columns, err
 }
 
-// eachRegistrationRecord calls visit with the registration record of each of the view's devices in a shard, until
+// eachRegistrationRecord calls visit with the registration record of each of the view's devices, until
 // visit returns an error. It may also visit the records of other tenants.
-func (v view) eachRegistrationRecord(shard ids.Shard, visit func(record []byte) error) (failed error) {
-	if !v.whose.scattered() {
+func (v view) eachRegistrationRecord(ctx context.Context, visit func(record []byte) error) (failed error) {
+	if v.whose.scattered() {
+		load := func(id ids.Object) ([]byte, error) {
+			record, _, err := v.get(v.env.Shards.OfObject(id), wire.ClassRegistration, wire.EndpointKey(id.Endpoint()))
+			return record, err
+		}
+		return listing.EachID(ctx, v.state, listing.All, v.streamsFrom(wire.ClassObject, 0), load, func(record []byte) (bool, error) {
+			if len(record) == 0 { // the object is not a device
+				return true, nil
+			}
+			return true, visit(record)
+		})
+	}
+	for shard := ids.Shard(0); shard < ids.Shard(v.env.Shards) && failed == nil; shard++ {
 		err := v.state.Scan(shard, wire.ClassRegistration, nil, nil, false, func(key, record []byte) bool {
 			if len(key) == 8 {
 				failed = visit(record)
 			}
 			return failed == nil
 		})
-		return cmp.Or(err, failed)
+		failed = cmp.Or(err, failed)
 	}
-	for objects := stream[ids.Endpoint](v, shard, wire.ClassObject, 0); ; {
-		if _, more, err := objects.Head(); err != nil || !more {
-			return err
-		}
-		record, isDevice, err := v.get(shard, wire.ClassRegistration, wire.EndpointKey(objects.Take()))
-		if isDevice {
-			err = visit(record)
-		}
-		if err != nil {
-			return err
-		}
-	}
+	return failed
 }
 
 // foundAttributes returns the attributes of a device for a search result, or nil unless the search requests them.

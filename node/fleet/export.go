@@ -2,13 +2,13 @@ package fleet
 
 import (
 	"context"
-	"errors"
 	"io"
 
 	"dormouse/actors/endpoint"
 	"dormouse/codec/ids"
 	"dormouse/codec/provision"
 	"dormouse/codec/wire"
+	"dormouse/node/listing"
 )
 
 // exportChunk is how much of a file is written at a time, bytes.
@@ -28,46 +28,37 @@ func (f *Fleet) Export(ctx context.Context, keys bool, w io.Writer) error {
 	}
 	file, groups := columns.AppendHeader(nil), v.newGroupLocator()
 	for _, class := range []wire.Class{wire.ClassObject, wire.ClassCredentials} {
-		for shard := range ids.Shard(f.env.Shards) {
-			devices := class // of other tenants: by their index
-			if !v.whose.scattered() && class == wire.ClassObject {
-				devices = wire.ClassRegistration
+		devices := class // of other tenants: by their index
+		if !v.whose.scattered() && class == wire.ClassObject {
+			devices = wire.ClassRegistration
+		}
+		loadLine := func(id ids.Object) ([]byte, error) {
+			r, known, err := v.records(id.Endpoint())
+			if err != nil {
+				return nil, err
 			}
-			stream := stream[ids.Endpoint](v, shard, devices, 0)
-			for {
-				_, more, err := stream.Head()
-				if err = errors.Join(err, ctx.Err()); err != nil {
-					return err
-				}
-				if !more {
-					break
-				}
-				id := stream.Take()
-				r, known, err := v.records(id)
-				if err != nil {
-					return err
-				}
-				d, found, err := v.exported(id, r, known, class, keys)
-				if err != nil {
-					return err
-				}
-				if !found {
-					continue
-				}
-				if d.Path, err = groups.exportedPath(id.Object(), d.Path); err != nil {
-					return err
-				}
-				var details provision.Details
-				if known && v.hasAttributes() {
-					details = detailsOf([]byte(r.Record.Settings.Fragments))
-				}
-				if file = columns.AppendCSV(file, d, details); len(file) >= exportChunk {
-					if _, err := w.Write(file); err != nil {
-						return err
-					}
-					file = file[:0]
-				}
+			d, found, err := v.exported(id.Endpoint(), r, known, class, keys)
+			if err != nil || !found {
+				return nil, err
 			}
+			if d.Path, err = groups.exportedPath(id, d.Path); err != nil {
+				return nil, err
+			}
+			var details provision.Details
+			if known && v.hasAttributes() {
+				details = detailsOf([]byte(r.Record.Settings.Fragments))
+			}
+			return columns.AppendCSV(nil, d, details), nil
+		}
+		err := listing.EachID(ctx, v.state, listing.All, v.streamsFrom(devices, 0), loadLine, func(line []byte) (more bool, err error) {
+			if file = append(file, line...); len(file) >= exportChunk {
+				_, err = w.Write(file)
+				file = file[:0]
+			}
+			return true, err
+		})
+		if err != nil {
+			return err
 		}
 	}
 	_, err = w.Write(file)

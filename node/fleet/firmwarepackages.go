@@ -19,6 +19,8 @@ import (
 	"dormouse/node/backend"
 	"dormouse/node/binaries"
 	"dormouse/node/bulkops"
+	"dormouse/node/listing"
+	"dormouse/node/relations"
 )
 
 var _ backend.Packages = (*Fleet)(nil)
@@ -48,9 +50,17 @@ func (f *Fleet) readRepository(ctx context.Context, r repository, deviceType str
 		return all, err
 	}
 	all = backend.FirmwarePackages{Packages: []backend.FirmwarePackage{}, Truncated: w.list.Cursor != ""}
-	for i := range w.list.Items {
-		m := &w.list.Items[i]
-		if deviceType != "" && !fitsType(memberText(m, "c8y_Filter", "type"), deviceType) {
+	packages := slices.DeleteFunc(w.list.Items, func(m platform.ManagedObject) bool {
+		return deviceType != "" && !fitsType(memberText(&m, "c8y_Filter", "type"), deviceType)
+	})
+	versions, err := w.referencedVersions(ctx, packages, r.packageType)
+	if err != nil {
+		return all, err
+	}
+	for i := range packages {
+		m := &packages[i]
+		if len(m.References[platform.ChildAdditions]) < relations.MaxShown { // the references are complete
+			all.Packages = append(all.Packages, newPackage(m, versions[m.ID]))
 			continue
 		}
 		p, err := f.readPackage(ctx, m)
@@ -66,6 +76,28 @@ func (f *Fleet) readRepository(ctx context.Context, r repository, deviceType str
 		return cmp.Compare(strings.ToLower(a.Name), strings.ToLower(b.Name))
 	})
 	return all, nil
+}
+
+// referencedVersions reads the versions that the references of packages name, and returns them by package.
+func (v view) referencedVersions(ctx context.Context, packages []platform.ManagedObject, packageType string) (map[ids.Object][]backend.FirmwareVersion, error) {
+	var links []relations.Link
+	for i := range packages {
+		for _, child := range packages[i].References[platform.ChildAdditions] {
+			links = append(links, relations.Link{Object: child.ID, Relation: platform.AdditionParents, Other: packages[i].ID})
+		}
+	}
+	found, err := listing.Map(ctx, v.state, links, func(l relations.Link) ([]backend.FirmwareVersion, error) {
+		if stamp, err := v.graph().Stamp(l); err != nil || stamp == 0 { // the child's side of a relation is authoritative
+			return nil, err
+		}
+		child, _, err := v.object(l.Object, time.Now())
+		return versionsAmong(packageType, child), err
+	})
+	versions := map[ids.Object][]backend.FirmwareVersion{}
+	for i := range found {
+		versions[links[i].Other] = append(versions[links[i].Other], found[i]...)
+	}
+	return versions, err
 }
 
 // FirmwarePackage implements backend.Packages. It returns one firmware package, including each
@@ -90,11 +122,14 @@ func (f *Fleet) describePackage(ctx context.Context, r repository, id ids.Object
 		return p, err
 	}
 	updates, err := v.countUpdates(ctx, p.Versions)
-	for i := 0; i < len(p.Versions) && err == nil; i++ {
-		version := &p.Versions[i]
+	if err != nil {
+		return p, err
+	}
+	p.Versions, err = listing.Map(ctx, v.state, p.Versions, func(version backend.FirmwareVersion) (_ backend.FirmwareVersion, err error) {
 		version.Updates = updates[canonicalURL(version.URL)]
 		version.File, err = v.describeFile(version.URL)
-	}
+		return version, err
+	})
 	return p, err
 }
 
@@ -127,20 +162,33 @@ func (f *Fleet) UpdatesUsing(ctx context.Context, id ids.Object) (count int64, e
 // objects, but older API clients store a version in the package's own object.
 func (f *Fleet) readPackage(ctx context.Context, m *platform.ManagedObject) (backend.FirmwarePackage, error) {
 	children, err := f.Related(ctx, m.ID, platform.ChildAdditions, backend.Page{Size: maxVersions})
+	p := newPackage(m, versionsAmong(m.Type, children.Items...))
+	p.Truncated = children.Cursor != ""
+	return p, err
+}
+
+// versionsAmong returns those children of a package that are its versions.
+func versionsAmong(packageType string, children ...platform.ManagedObject) (versions []backend.FirmwareVersion) {
+	for i := range children {
+		if child := &children[i]; child.Type == packageType+"Binary" {
+			versions = append(versions, toFirmwareVersion(child))
+		}
+	}
+	return versions
+}
+
+// newPackage returns the package m with the given versions and the one in its own object, newest first.
+func newPackage(m *platform.ManagedObject, versions []backend.FirmwareVersion) backend.FirmwarePackage {
 	p := backend.FirmwarePackage{
 		ID: m.ID.String(), Name: m.Name, Description: memberText(m, "description"), DeviceType: memberText(m, "c8y_Filter", "type"),
-		Versions: []backend.FirmwareVersion{}, Truncated: children.Cursor != "",
+		Versions: []backend.FirmwareVersion{},
 	}
 	if address := memberText(m, "url"); address != "" {
 		p.Versions = append(p.Versions, backend.FirmwareVersion{ID: p.ID, Version: memberText(m, "version"), URL: address, Created: m.Created})
 	}
-	for i := range children.Items {
-		if child := &children.Items[i]; child.Type == m.Type+"Binary" {
-			p.Versions = append(p.Versions, toFirmwareVersion(child))
-		}
-	}
+	p.Versions = append(p.Versions, versions...)
 	slices.SortStableFunc(p.Versions, func(a, b backend.FirmwareVersion) int { return b.Created.Compare(a.Created) })
-	return p, err
+	return p
 }
 
 func toFirmwareVersion(m *platform.ManagedObject) backend.FirmwareVersion {
@@ -211,7 +259,7 @@ func (v view) countUpdates(ctx context.Context, versions []backend.FirmwareVersi
 	for _, version := range versions {
 		counts[canonicalURL(version.URL)] = 0
 	}
-	for shard := range ids.Shard(v.env.Shards) {
+	return counts, listing.ReadAll(ctx, v.state, listing.ShardRange(0, ids.Shard(v.env.Shards)), func(shard ids.Shard) error {
 		err := firmware.Each(v.state, shard, func(_ ids.Endpoint, job *firmware.Job) bool {
 			for _, p := range job.Packages() {
 				source := canonicalURL(p.URL)
@@ -227,9 +275,6 @@ func (v view) countUpdates(ctx context.Context, versions []backend.FirmwareVersi
 				counts[source] += r.Planned
 			}
 		})
-		if err = errors.Join(err, rolloutsErr, ctx.Err()); err != nil {
-			return nil, err
-		}
-	}
-	return counts, nil
+		return errors.Join(err, rolloutsErr, ctx.Err())
+	})
 }

@@ -49,10 +49,11 @@ type groupLocator struct {
 	v       view
 	paths   map[ids.Object][]string
 	created map[string][]ids.Object // the results of createdAt
+	below   []ids.Object            // the groups through which the current call of pathsOf was reached
 }
 
 func (v view) newGroupLocator() *groupLocator {
-	return &groupLocator{v, map[ids.Object][]string{}, map[string][]ids.Object{}}
+	return &groupLocator{v, map[ids.Object][]string{}, map[string][]ids.Object{}, nil}
 }
 
 // place returns the placement of a device whose stored configuration has the path imported.
@@ -112,12 +113,23 @@ func (l *groupLocator) pathsOf(id ids.Object) (paths []string, err error) {
 	if paths, known := l.paths[id]; known {
 		return paths, nil
 	}
-	l.paths[id] = nil // ends the recursion if concurrent changes have formed a cycle
+	if slices.Contains(l.below, id) { // concurrent changes have formed a cycle
+		return nil, nil
+	}
 	name, found, err := l.v.groupName(id)
-	if err != nil || !found {
+	if err != nil {
 		return nil, err
 	}
-	above, err := l.memberships(id)
+	if !found {
+		l.paths[id] = nil
+		return nil, nil
+	}
+	upwards := *l // an export interleaves the calls for many devices, so they may share only finished results
+	upwards.below = append(slices.Clip(l.below), id)
+	above, err := upwards.memberships(id)
+	if err != nil {
+		return nil, err
+	}
 	for _, m := range above[:min(len(above), maxPathsOfGroup)] {
 		paths = append(paths, m.path+"/"+name)
 	}
@@ -125,7 +137,7 @@ func (l *groupLocator) pathsOf(id ids.Object) (paths []string, err error) {
 		paths = []string{name}
 	}
 	l.paths[id] = paths
-	return paths, err
+	return paths, nil
 }
 
 // groupName returns the normalized name of a group of the view's tenant, without reading the group's members.

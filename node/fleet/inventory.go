@@ -15,8 +15,8 @@ import (
 )
 
 // Object shows one managed object.
-func (f *Fleet) Object(_ context.Context, id ids.Object) (platform.ManagedObject, error) {
-	v := f.request()
+func (f *Fleet) Object(ctx context.Context, id ids.Object) (platform.ManagedObject, error) {
+	v := f.requestIn(ctx)
 	m, found, err := v.object(id, time.Now())
 	if err == nil && !found {
 		err = noObject(id)

@@ -26,7 +26,7 @@ func (f *Fleet) renameInLimitedViews(ctx context.Context, r *groupnames.Rename) 
 		return nil
 	}
 	return f.limitedViews.RewriteLimitedViews(ctx, f.whose.tenant, func(assigned access.DeviceScope) (func(string) string, error) {
-		roots, err := f.existingGroups(assigned)
+		roots, err := f.existingGroups(ctx, assigned)
 		if err != nil || len(roots) == 0 {
 			return nil, err
 		}

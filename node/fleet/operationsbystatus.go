@@ -14,6 +14,7 @@ import (
 	"dormouse/codec/wire"
 	"dormouse/node/backend"
 	"dormouse/node/internal/devicedata/statusindex"
+	"dormouse/node/listing"
 	"dormouse/node/owner"
 )
 
@@ -21,12 +22,32 @@ import (
 // one status, the leader of each shard therefore scans its own records and sends only the matching IDs.
 
 // canListByStatus reports whether a request to list operations can use the fast path [Fleet.listByStatus].
-// The filter must select by status, and not by device or bulk operation. The request must neither ask for a
-// total nor skip items without a cursor. The cluster's data format must be at level 2 or higher.
+// The filter must select by status or fragment, and not by device or bulk operation. The request must neither ask for a
+// total nor skip more than maxPlaces items. The cluster's data format must be at level 2 or higher.
 func (f *Fleet) canListByStatus(filter backend.OperationFilter, p backend.Page) bool {
-	byStatusAlone := filter.Status != "" && !filter.HasDevice && filter.Bulk == 0
-	needsCounting := p.Total || p.Skip != 0 && p.Cursor == ""
-	return byStatusAlone && !needsCounting && f.env.FormatLevel() >= format.Second
+	isSelective := (filter.Status != "" || filter.FragmentType != "") && coversAllDevices(filter)
+	needsCounting := p.Total || p.Skip > maxPlaces && p.Cursor == ""
+	return isSelective && !needsCounting && p.Size > 0 && f.env.FormatLevel() >= format.Second
+}
+
+func coversAllDevices(filter backend.OperationFilter) bool {
+	return !filter.HasDevice && !filter.HasAgent && filter.Bulk == 0
+}
+
+// canCountAtLeaders reports whether [Fleet.countAtLeaders] supports the filter.
+func (f *Fleet) canCountAtLeaders(filter backend.OperationFilter) bool {
+	return coversAllDevices(filter) && f.env.FormatLevel() >= format.Sixth
+}
+
+// countAtLeaders counts the matching operations with one call for each shard.
+func (f *Fleet) countAtLeaders(ctx context.Context, filter backend.OperationFilter) (total int64, err error) {
+	counts, err := owner.AskShards(f.env.Shards, func(shard ids.Shard) (int64, error) {
+		return countOperations.Call(ctx, f, findOperationsArgs{In: shard, Filter: filter})
+	})
+	for _, n := range counts {
+		total += n
+	}
+	return total, err
 }
 
 // indexedGroupOf returns the group of the index by status that includes all operations which pass the filter, or false
@@ -39,13 +60,16 @@ func (v view) indexedGroupOf(filter backend.OperationFilter) (statusindex.Group,
 	return group, len(wanted) > 0 && !slices.Contains(wanted, platform.Successful) && v.env.FormatLevel() >= format.Sixth
 }
 
-// listByStatus returns a page of the operations that have the filter's status. The page starts after the
+// listByStatus returns a page of the operations that match the filter. The page starts after the
 // operation ID in the argument behind. It collects the matching IDs from all shards, and reads only the
 // records for the page.
 func (f *Fleet) listByStatus(ctx context.Context, filter backend.OperationFilter, behind ids.Operation, p backend.Page) (list backend.List[platform.Operation], err error) {
-	size, bytes := p.Size, 0
+	size, skip, bytes := p.Size, 0, 0
+	if p.Cursor == "" {
+		skip = int(p.Skip)
+	}
 	parts, err := owner.AskShards(f.env.Shards, func(shard ids.Shard) ([]ids.Operation, error) {
-		return findOperations.Call(ctx, f, findOperationsArgs{shard, filter, behind, size + 1})
+		return findOperations.Call(ctx, f, findOperationsArgs{shard, filter, behind, skip + size + 1})
 	})
 	if err != nil {
 		return list, err
@@ -55,30 +79,32 @@ func (f *Fleet) listByStatus(ctx context.Context, filter backend.OperationFilter
 	if filter.Revert {
 		slices.Reverse(found)
 	}
-	if len(found) > size {
+	if found = found[min(skip, len(found)):]; len(found) > size {
 		found, list.Cursor = found[:size], found[size-1].String()
 	}
 	v := f.request()
-	for i, id := range found {
-		if p.MaxBytes > 0 && bytes >= p.MaxBytes {
-			list.Cursor, list.Cut = found[i-1].String(), true
-			break
-		}
+	load := func(id ids.Operation) (*platform.Operation, error) {
 		op, err := v.anybodys(id)
 		if errors.Is(err, backend.ErrNotFound) || err == nil && !wantedOperation(op, filter) {
-			continue // the operation was changed or deleted in the meantime
+			return nil, nil // the operation was changed or deleted in the meantime
 		}
 		if err != nil {
-			return list, err
+			return nil, err
 		}
 		shown, err := v.presentOperation(op)
-		if err != nil {
-			return list, err
-		}
-		list.Items = append(list.Items, shown)
-		bytes += operationSize(&shown)
+		return &shown, err
 	}
-	return list, nil
+	err = listing.Each(ctx, v.state, listing.All, listing.Keys(found), load, func(shown *platform.Operation) (more bool, err error) {
+		if shown == nil {
+			return true, nil
+		}
+		list.Items = append(list.Items, *shown)
+		if bytes += operationSize(shown); p.MaxBytes > 0 && bytes >= p.MaxBytes && shown.ID != found[len(found)-1] {
+			list.Cursor, list.Cut = shown.ID.String(), true
+		}
+		return !list.Cut, nil
+	})
+	return list, err
 }
 
 // operationSize estimates the bytes that an operation adds to a page.
@@ -105,22 +131,38 @@ var findOperations = owner.New("findOperations", owner.Again, (*Fleet).findOpera
 // findOperations returns the IDs of up to a.Limit matching operations. It runs at the shard's
 // leader and reads the local store.
 func (f *Fleet) findOperations(ctx context.Context, _ owner.Here, a *findOperationsArgs) (found []ids.Operation, err error) {
+	err = f.visitLocalOperations(ctx, a, func(op *operations.Operation) (more bool, err error) {
+		found = append(found, op.ID)
+		return len(found) < a.Limit, nil
+	})
+	return found, err
+}
+
+var countOperations = owner.New("countOperations", owner.Again, (*Fleet).countOperations)
+
+// countOperations returns the number of matching operations in a shard. It ignores a.Limit.
+func (f *Fleet) countOperations(ctx context.Context, _ owner.Here, a *findOperationsArgs) (count int64, err error) {
+	err = f.visitLocalOperations(ctx, a, func(*operations.Operation) (more bool, err error) {
+		count++
+		return true, ctx.Err()
+	})
+	return count, err
+}
+
+// visitLocalOperations calls visit for the matching operations of a shard that this node leads.
+func (f *Fleet) visitLocalOperations(ctx context.Context, a *findOperationsArgs, visit func(*operations.Operation) (bool, error)) (err error) {
 	if !f.awaitBarriers(ctx, []ids.Shard{a.In})[0] {
-		return nil, cmp.Or(ctx.Err(), owner.Translate(endpoint.ErrMoved))
+		return cmp.Or(ctx.Err(), owner.Translate(endpoint.ErrMoved))
 	}
 	v := f.request()
 	v.state = f.env.State
 	stream := v.streamOf(a.In, a.Filter, a.Behind)
-	collect := func(op *operations.Operation) (more bool, err error) {
-		found = append(found, op.ID)
-		return len(found) < a.Limit, nil
-	}
 	if v.whose.scattered() { // the tenant's index skips the records of other tenants
-		err = v.visit(ctx, []*operationStream{stream}, a.Filter, collect)
+		err = v.visit(ctx, []*operationStream{stream}, a.Filter, listing.All, visit)
 	} else {
-		err = v.scanOperations(ctx, stream, a.Filter, collect)
+		err = v.scanOperations(ctx, stream, a.Filter, visit)
 	}
-	return found, err
+	return cmp.Or(err, f.door.Leads(a.In)) // the records of a shard that has moved may already be deleted
 }
 
 // scanOperations calls visit for each matching operation in the ID range of s. Unlike view.visit, it

@@ -111,35 +111,37 @@ func boolean(b bool) ids.Operation {
 	return 0
 }
 
-// visit visits those that match, in order, until visit says no more.
-func (v view) visit(ctx context.Context, streams []*operationStream, filter backend.OperationFilter, visit func(*operations.Operation) (bool, error)) error {
+// visit visits those that match, in order, until visit says no more. See listing.Each for expected.
+func (v view) visit(ctx context.Context, streams []*operationStream, filter backend.OperationFilter, expected int, visit func(*operations.Operation) (bool, error)) error {
 	read := v.stored
 	// The indexes of a device and of a tenant lead to the view's. That of a bulk operation also
 	// leads to those of devices that were moved.
 	if filter.Bulk == 0 && (filter.HasDevice || v.whose.scattered()) {
 		read = v.anybodys
 	}
-	for {
+	if err := listing.Preload(ctx, v.state, streams); err != nil {
+		return err
+	}
+	merged := func() (ids.Operation, bool, error) {
 		s, err := next(streams, filter.Revert)
 		if err != nil || s == nil {
-			return err
+			return 0, false, err
 		}
-		op, err := read(s.Take())
-		switch {
-		case errors.Is(err, backend.ErrNotFound): // deleted meanwhile
-			continue
-		case err != nil:
-			return err
-		case !wantedOperation(op, filter):
-			if err := ctx.Err(); err != nil {
-				return err
-			}
-			continue
-		}
-		if more, err := visit(op); err != nil || !more || ctx.Err() != nil {
-			return errors.Join(err, ctx.Err())
-		}
+		return s.Take(), true, nil
 	}
+	load := func(id ids.Operation) (*operations.Operation, error) {
+		op, err := read(id)
+		if errors.Is(err, backend.ErrNotFound) || err == nil && !wantedOperation(op, filter) {
+			return nil, nil // deleted meanwhile, or not wanted
+		}
+		return op, err
+	}
+	return listing.Each(ctx, v.state, expected, merged, load, func(op *operations.Operation) (bool, error) {
+		if op == nil {
+			return true, nil
+		}
+		return visit(op)
+	})
 }
 
 // next is the stream whose head comes first, nil where all are at their end.

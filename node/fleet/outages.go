@@ -1,11 +1,13 @@
 package fleet
 
 import (
+	"errors"
 	"sync"
 	"time"
 
 	"dormouse/actors/endpoint"
 	"dormouse/codec/ids"
+	"dormouse/node/listing"
 )
 
 // outagesFor is how long what a shard says of its outages is believed: it changes
@@ -47,6 +49,8 @@ func (v view) outagesOf(shard ids.Shard, now time.Time) endpoint.Outages {
 	if served, err := endpoint.ReadServed(v.state, shard); err == nil {
 		served.Note(now) // a leader stores what it finds with its first mark
 		last.outages = served.Outages
+	} else if errors.Is(err, listing.ErrAbandoned) { // the shard was not asked
+		return last.outages
 	}
 	last.at = now
 	v.outages.mu.Lock()

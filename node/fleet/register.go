@@ -3,7 +3,6 @@ package fleet
 import (
 	"context"
 	"encoding/binary"
-	"errors"
 	"fmt"
 	"time"
 
@@ -164,7 +163,7 @@ func (f *Fleet) Registrations(ctx context.Context, p backend.Page) (list backend
 	}
 	pager := listing.Pager[backend.Registration]{Page: p, List: &list}
 	v := f.request()
-	err = v.eachRegistration(ctx, from, func(p *endpoint.Provision, r *records) bool {
+	err = v.eachRegistration(ctx, from, listing.Expected(p), func(p *endpoint.Provision, r *records) bool {
 		switch id := r.ID.Object(); {
 		case pager.Page.Cursor != "" && id <= behind:
 			return pager.Before()
@@ -178,28 +177,23 @@ func (f *Fleet) Registrations(ctx context.Context, p backend.Page) (list backend
 }
 
 // eachRegistration visits those of the view in order, until visit says no more.
-func (v view) eachRegistration(ctx context.Context, from ids.Object, visit func(*endpoint.Provision, *records) bool) error {
+func (v view) eachRegistration(ctx context.Context, from ids.Object, expected int, visit func(*endpoint.Provision, *records) bool) error {
 	class := wire.ClassProvision
 	if v.whose.scattered() {
 		class = wire.ClassObject // its devices, few of which have no registration
 	}
-	for shard := v.env.Shards.OfObject(from); shard < ids.Shard(v.env.Shards); shard++ {
-		stream := stream(v, shard, class, from)
-		for {
-			_, more, err := stream.Head()
-			if err = errors.Join(err, ctx.Err()); err != nil {
-				return err
-			}
-			if !more {
-				break
-			}
-			p, r, found, err := v.provisioned(stream.Take())
-			if err != nil || found && !visit(&p, &r) {
-				return err
-			}
-		}
+	type entry struct {
+		provision endpoint.Provision
+		records   records
+		found     bool
 	}
-	return nil
+	load := func(id ids.Object) (e entry, err error) {
+		e.provision, e.records, e.found, err = v.provisioned(id)
+		return e, err
+	}
+	return listing.EachID(ctx, v.state, expected, v.streamsFrom(class, from), load, func(e entry) (bool, error) {
+		return !e.found || visit(&e.provision, &e.records), nil
+	})
 }
 
 // ChangeRegistration implements backend.Devices.

@@ -2,7 +2,6 @@ package fleet
 
 import (
 	"context"
-	"errors"
 	"time"
 
 	"dormouse/codec/ids"
@@ -30,25 +29,14 @@ func (f *Fleet) Related(ctx context.Context, of ids.Object, r platform.Relation,
 	if !p.Total {
 		others.From = cursor
 	}
-	for more := true; more; {
-		id, ok, err := others.Head()
-		if err != nil || !ok || ctx.Err() != nil {
-			if err = errors.Join(err, ctx.Err()); err != nil {
-				return list, err
-			}
-			break
-		}
-		others.Take()
-		if shown, err := w.showsRelated(of, r, id); err != nil {
-			return list, err
-		} else if !shown {
-			continue
-		}
+	err = w.eachShownRelated(ctx, of, r, listing.Expected(p), &others, func(id ids.Object) (more bool) {
 		if p.Cursor != "" && id <= cursor {
-			more = pager.Before()
-			continue
+			return pager.Before()
 		}
-		more = pager.Add(Rank{ID: id}, id.String)
+		return pager.Add(Rank{ID: id}, id.String)
+	})
+	if err != nil {
+		return list, err
 	}
 	if !r.Parents() { // this end may name some that are none
 		w.parent = &relations.Link{Relation: r.Reverse(), Other: of}

@@ -16,6 +16,7 @@ import (
 	"dormouse/codec/wire"
 	"dormouse/node/internal/groupnames"
 	"dormouse/node/internal/scope"
+	"dormouse/node/listing"
 	"dormouse/node/relations"
 	"dormouse/node/roster"
 )
@@ -42,7 +43,7 @@ func (f *Fleet) Narrow(s *scope.Scope) (any, error) {
 // ResolveScope implements scope.Resolver. The assigned groups are read for each call, so deleting one takes
 // effect at once. Their subgroups come from a tree that may be groupTreeLife old.
 func (f *Fleet) ResolveScope(ctx context.Context, assigned access.DeviceScope) (*scope.Scope, error) {
-	roots, err := f.existingGroups(assigned)
+	roots, err := f.existingGroups(ctx, assigned)
 	if err != nil {
 		return nil, err
 	}
@@ -57,18 +58,16 @@ func (f *Fleet) ResolveScope(ctx context.Context, assigned access.DeviceScope) (
 }
 
 // existingGroups returns those of a user's assigned groups that have not been deleted since they were assigned.
-func (f *Fleet) existingGroups(assigned access.DeviceScope) (groups []ids.Object, err error) {
+func (f *Fleet) existingGroups(ctx context.Context, assigned access.DeviceScope) ([]ids.Object, error) {
 	v := f.request()
-	for _, g := range assigned.Groups() {
+	groups, err := listing.Map(ctx, v.state, assigned.Groups(), func(g access.ScopeGroup) ([]ids.Object, error) {
 		m, found, err := v.other(g.ID)
-		if err != nil {
-			return nil, err
-		}
 		if found && m.Has(isGroup) && m.Created.UnixMilli() == g.Created {
-			groups = append(groups, g.ID)
+			return []ids.Object{g.ID}, err
 		}
-	}
-	return groups, nil
+		return nil, err
+	})
+	return slices.Concat(groups...), err
 }
 
 // groupTreeLife is how long a node reuses a tenant's group tree for the requests of limited users.
@@ -140,7 +139,16 @@ func scopeOfRequest(groups []ids.Object) *scope.Scope {
 
 // InScope implements scope.Inventory.
 func (f *Fleet) InScope(_ context.Context, id ids.Object) (bool, error) {
+	return f.request().isInScope(id)
+}
+
+// EachInScope implements scope.Inventory.
+func (f *Fleet) EachInScope(ctx context.Context, objects []ids.Object) ([]bool, error) {
 	v := f.request()
+	return listing.Map(ctx, v.state, objects, v.isInScope)
+}
+
+func (v view) isInScope(id ids.Object) (bool, error) {
 	if member, err := v.isMember(v.graph(), id); err != nil || !member {
 		return false, err
 	}
@@ -169,48 +177,64 @@ func (v view) showsRelated(of ids.Object, r platform.Relation, other ids.Object)
 	return v.isMember(v.graph(), other)
 }
 
+// eachShownRelated calls visit with those IDs of a stream that pass showsRelated, until visit returns false.
+func (v view) eachShownRelated(ctx context.Context, of ids.Object, r platform.Relation, expected int, others *objectStream, visit func(ids.Object) bool) error {
+	type entry struct {
+		id    ids.Object
+		shown bool
+	}
+	load := func(id ids.Object) (entry, error) {
+		shown, err := v.showsRelated(of, r, id)
+		return entry{id, shown}, err
+	}
+	return listing.Each(ctx, v.state, expected, others.Next, load, func(e entry) (bool, error) { return !e.shown || visit(e.id), nil })
+}
+
 // PruneReferences implements scope.Inventory.
-func (f *Fleet) PruneReferences(ctx context.Context, objects []platform.ManagedObject) (err error) {
+func (f *Fleet) PruneReferences(ctx context.Context, objects []platform.ManagedObject) error {
+	var links []relations.Link
+	for i := range objects {
+		for r, references := range objects[i].References {
+			for _, other := range references {
+				links = append(links, relations.Link{Object: objects[i].ID, Relation: platform.Relation(r), Other: other.ID})
+			}
+		}
+	}
 	v := f.request()
+	shown, err := listing.Map(ctx, v.state, links, func(l relations.Link) (bool, error) { return v.showsRelated(l.Object, l.Relation, l.Other) })
+	if err != nil {
+		return err
+	}
 	for i := range objects {
 		m := &objects[i]
 		for r, references := range m.References {
-			if m.References[r], err = v.pruneReferences(ctx, m.ID, platform.Relation(r), references); err != nil {
+			if m.References[r], err = v.pruneReferences(ctx, m.ID, platform.Relation(r), references, shown); err != nil {
 				return err
 			}
+			shown = shown[len(references):]
 		}
 	}
 	return nil
 }
 
-// pruneReferences returns those references of one relation that are in the scope. A list that was cut off at
+// pruneReferences returns those references of one relation for which shown is true. A list that was cut off at
 // relations.MaxShown is filled up again, because a shorter list means that there are no more references.
-func (v view) pruneReferences(ctx context.Context, of ids.Object, r platform.Relation, all []platform.Reference) (kept []platform.Reference, err error) {
-	add := func(id ids.Object) error {
-		shown, err := v.showsRelated(of, r, id)
-		if shown {
-			kept = append(kept, platform.Reference{ID: id})
-		}
-		return errors.Join(err, ctx.Err())
-	}
-	for _, reference := range all {
-		if err := add(reference.ID); err != nil {
-			return nil, err
+func (v view) pruneReferences(ctx context.Context, of ids.Object, r platform.Relation, all []platform.Reference, shown []bool) (kept []platform.Reference, err error) {
+	for i, reference := range all {
+		if shown[i] {
+			kept = append(kept, platform.Reference{ID: reference.ID})
 		}
 	}
-	if len(all) < relations.MaxShown {
+	if len(all) < relations.MaxShown || len(kept) == len(all) {
 		return kept, nil
 	}
 	rest := (&walk{view: v}).others(of, r)
-	for rest.From = all[len(all)-1].ID + 1; len(kept) < relations.MaxShown; {
-		if _, more, err := rest.Head(); err != nil || !more {
-			return kept, err
-		}
-		if err := add(rest.Take()); err != nil {
-			return nil, err
-		}
-	}
-	return kept, nil
+	rest.From = all[len(all)-1].ID + 1
+	err = v.eachShownRelated(ctx, of, r, relations.MaxShown, &rest, func(id ids.Object) (more bool) {
+		kept = append(kept, platform.Reference{ID: id})
+		return len(kept) < relations.MaxShown
+	})
+	return kept, err
 }
 
 // membersPerRead is how many members of a scope one scan of a shard's relations collects.
@@ -302,10 +326,30 @@ func (t *turn) readMembers(from ids.Object) (members []ids.Object, complete bool
 
 // hasVisibleParent reports whether one of an object's parents is in the scope.
 func (t *turn) hasVisibleParent(parents []relations.Link) (bool, error) {
+	if slices.ContainsFunc(parents, func(l relations.Link) bool { return t.scope.HasGroup(l.Other) }) {
+		return true, nil // the usual case needs no read from another shard
+	}
 	for _, link := range parents {
-		if member, err := t.isMember(t.climb.Graph, link.Other); err != nil || member {
+		if member, err := t.isVisibleParent(link.Other); err != nil || member {
 			return member, err
 		}
 	}
 	return false, nil
+}
+
+// isVisibleParent reports whether an object of any shard is in the scope. It remembers the result, because many
+// candidates of a turn ask about the same parent.
+func (t *turn) isVisibleParent(id ids.Object) (bool, error) {
+	if visible, known := t.visibleParents[id]; known {
+		return visible, nil
+	}
+	visible, err := t.isMember(t.climb.Graph, id)
+	if err != nil {
+		return false, err
+	}
+	if t.visibleParents == nil {
+		t.visibleParents = map[ids.Object]bool{}
+	}
+	t.visibleParents[id] = visible
+	return visible, nil
 }

@@ -19,6 +19,7 @@ import (
 	"dormouse/codec/words"
 	"dormouse/internal/util/timing"
 	"dormouse/node/backend"
+	"dormouse/node/listing"
 	"dormouse/node/relations"
 	"dormouse/node/roster"
 )
@@ -176,20 +177,21 @@ func (f *Fleet) Resources(ctx context.Context, s words.Search, name string) (bac
 	}
 	v, registry := f.request(), f.env.ModelOf(f.whose.tenant)
 	devices := map[lwm2m.Path]int{} // number of sampled devices that have a value
-	for _, d := range sample.Devices {
+	err = listing.ReadAll(ctx, v.state, sample.Devices, func(d backend.FoundDevice) error {
 		id, err := ids.ParseObject(d.ID)
 		if err != nil {
-			return backend.Resources{}, err
+			return err
 		}
 		hasValue, err := v.resourcesWithValues(id.Endpoint())
-		if err = cmp.Or(err, ctx.Err()); err != nil {
-			return backend.Resources{}, err
-		}
 		for path := range hasValue {
 			if path.IsResource() {
 				devices[path]++
 			}
 		}
+		return err
+	})
+	if err != nil {
+		return backend.Resources{}, err
 	}
 	if name != "" {
 		addDefinedResources(devices, registry)

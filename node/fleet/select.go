@@ -10,6 +10,7 @@ import (
 	"dormouse/codec/ids"
 	"dormouse/codec/platform"
 	"dormouse/node/backend"
+	"dormouse/node/listing"
 	"dormouse/node/relations"
 )
 
@@ -144,26 +145,49 @@ func (w *walk) inOrderOfIDs(ctx context.Context, cursor ids.Object) error {
 // turns goes through the shards from an ID on, each in as many turns as it takes:
 // before each, set says what is still wanted. false of take ends them.
 func (w *walk) turns(ctx context.Context, q Select, from ids.Object, set func(*Select), take func(Selected) (more bool)) error {
-	for shard := w.env.Shards.OfObject(from); shard < ids.Shard(w.env.Shards); shard++ {
-		q.Shard, q.Tenant, q.From, q.What, q.Parent = shard, w.whose.tenant, from, w.what, w.parent
-		q.Things, q.Scope, q.ParentsOnly = w.things, w.scope.Groups(), w.skipsChildren
-		if w.what.IDs != nil {
-			if q.What.IDs = w.inShard(shard); len(q.What.IDs) == 0 {
-				continue
-			}
-		}
-		for {
-			set(&q)
-			found, err := w.oneTurn(ctx, q)
-			if err != nil || !take(found) {
-				return err
-			}
-			if q.From = found.Next; q.From == 0 {
-				break
-			}
-		}
+	q.Tenant, q.From, q.What, q.Parent = w.whose.tenant, from, w.what, w.parent
+	q.Things, q.Scope, q.ParentsOnly = w.things, w.scope.Groups(), w.skipsChildren
+	shards := listing.ShardRange(w.env.Shards.OfObject(from), ids.Shard(w.env.Shards))
+	if w.what.IDs != nil {
+		shards = slices.DeleteFunc(shards, func(shard ids.Shard) bool { return len(w.inShard(shard)) == 0 })
 	}
-	return nil
+	type firstTurn struct {
+		asked Select
+		found Selected
+	}
+	set(&q)
+	return listing.AskInOrder(w.state, shards, func(shard ids.Shard) (t firstTurn, err error) {
+		t.asked = q
+		t.asked.Shard, t.asked.What.IDs = shard, w.inShard(shard)
+		t.found, err = w.oneTurn(ctx, t.asked)
+		return t, err
+	}, func(t firstTurn) (more bool, err error) {
+		wanted := t.asked
+		if set(&wanted); !t.found.adjust(&wanted) {
+			t.found, err = w.oneTurn(ctx, wanted)
+		}
+		for err == nil && take(t.found) {
+			if wanted.From = t.found.Next; wanted.From == 0 {
+				set(&q)
+				return true, nil
+			}
+			set(&wanted)
+			t.found, err = w.oneTurn(ctx, wanted)
+		}
+		return false, err
+	})
+}
+
+// adjust converts the result of a turn that was asked for before the results of earlier shards were known. These may
+// have lowered Skip and Limit since. It returns false if the turn has skipped objects that are now wanted.
+func (s *Selected) adjust(wanted *Select) bool {
+	if s.Skipped > wanted.Skip {
+		return false
+	}
+	if surplus := len(s.Objects) - wanted.Limit; surplus > 0 {
+		s.Objects, s.Later = s.Objects[:wanted.Limit], s.Later+int64(surplus)
+	}
+	return true
 }
 
 // inShard are the IDs of the walk that lie in a shard.

@@ -11,6 +11,7 @@ import (
 	"dormouse/codec/ids"
 	"dormouse/codec/platform"
 	"dormouse/codec/wire"
+	"dormouse/node/listing"
 	"dormouse/node/relations"
 	"dormouse/node/roster"
 )
@@ -97,13 +98,15 @@ type turn struct {
 	glance roster.Cursor // without a table where none helps
 	far    bool          // the devices that are read lie far from one another
 
-	inScope memberRange // see admitsToScope
+	visibleParents map[ids.Object]bool // see isVisibleParent
+	ancestorsUpTo  ids.Object          // see preloadAncestors
+	inScope        memberRange         // see admitsToScope
 	Selected
 }
 
 func (v view) turn(ctx context.Context, q Select) (Selected, error) {
 	t := &turn{view: v, q: q, now: time.Now(), ranks: ranks{query: q.What.Query, most: q.Best},
-		climb:  relations.Climb{Graph: relations.Graph{State: v.whole, Shards: v.env.Shards}, Through: down},
+		climb:  relations.Climb{Graph: relations.Graph{State: listing.Request(v.whole), Shards: v.env.Shards}, Through: down},
 		counts: q.What.IDs == nil && q.What.All() && !q.What.OnlyRoots && q.Parent == nil && q.Best == 0 && v.scope == nil && v.counts()}
 	t.files = q.What.IDs == nil && slices.Contains(q.What.Query.Plan().Has, platform.IsBinary)
 	if err := t.loadTableIfUseful(ctx); err != nil {

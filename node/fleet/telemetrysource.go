@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"time"
 
+	"dormouse/actors/endpoint"
 	"dormouse/codec/ids"
 	"dormouse/node/binaries"
 	"dormouse/node/internal/present"
@@ -35,6 +36,14 @@ func (f *Fleet) Source(tenant string, id ids.Object) (name string, device, found
 	}
 	m, found, err := v.other(id)
 	return m.Name, false, found, err
+}
+
+// SourcesIn returns the same sources, read from the given state of all shards. The telemetry service uses it to look up
+// the sources of a list together.
+func (f *Fleet) SourcesIn(state endpoint.State) telemetry.Sources {
+	in := *f
+	in.state = state
+	return &in
 }
 
 // viewWithoutAlarms returns a reader for a tenant's inventory that omits the alarm counts normally added to

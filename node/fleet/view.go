@@ -1,6 +1,7 @@
 package fleet
 
 import (
+	"context"
 	"fmt"
 
 	"dormouse/actors/endpoint"
@@ -33,11 +34,22 @@ type view struct {
 	whose  whose
 	single func() bool           // there is no tenant but management
 	owners map[ids.Endpoint]bool // whether a device is the view's, of one request; nil: not remembered
+	memo   map[any]any           // see listing.Shared; nil outside of a request
 }
 
 // request is a view for one list: it shows at least what was committed before.
 func (v view) request() view {
 	v.state, v.owners = listing.Request(v.state), map[ids.Endpoint]bool{}
+	v.memo = map[any]any{}
+	return v
+}
+
+// requestIn is like request, but joins the request that the caller has shared through the context, if there is one.
+func (v view) requestIn(ctx context.Context) view {
+	v = v.request()
+	if shared, found := listing.SharedRequest(ctx); found {
+		v.state, v.memo = shared.State, shared.Memo
+	}
 	return v
 }
 

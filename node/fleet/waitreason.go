@@ -47,7 +47,7 @@ func (v view) explainHold(w *platform.Waiting, op *operations.Operation, r *reco
 	}
 	var paused, known bool
 	if campaign != 0 && v.env.CampaignPaused != nil {
-		paused, known = v.env.CampaignPaused(r.Record.Tenant, campaign)
+		paused, known = v.isPaused(campaignKey{r.Record.Tenant, campaign})
 	}
 	switch listens := w.Reason == platform.WaitsForStart || w.Reason == platform.WaitsForTurn; {
 	case paused && listens:
@@ -65,6 +65,26 @@ func (v view) explainHold(w *platform.Waiting, op *operations.Operation, r *reco
 		return err
 	}
 	return nil
+}
+
+type campaignKey struct {
+	tenant string
+	id     int64
+}
+
+type pauseState struct{ paused, known bool }
+
+// isPaused returns the result of Env.CampaignPaused. A request asks only once for each campaign, whose record may be
+// on another node.
+func (v view) isPaused(campaign campaignKey) (paused, known bool) {
+	state, asked := v.memo[campaign].(pauseState)
+	if !asked {
+		state.paused, state.known = v.env.CampaignPaused(campaign.tenant, campaign.id)
+	}
+	if v.memo != nil {
+		v.memo[campaign] = state
+	}
+	return state.paused, state.known
 }
 
 // findWaitReason returns the most fundamental reason why an operation cannot be sent to its device now. The

@@ -65,6 +65,14 @@ func stream[ID ~uint64](v view, shard ids.Shard, class wire.Class, from ID) *lis
 	return s
 }
 
+// streamsFrom returns the result of stream for each shard that can have managed objects from the given ID on.
+func (v view) streamsFrom(class wire.Class, from ids.Object) (all []*objectStream) {
+	for shard := v.env.Shards.OfObject(from); shard < ids.Shard(v.env.Shards); shard++ {
+		all = append(all, stream(v, shard, class, from))
+	}
+	return all
+}
+
 // TenantOfLocal returns the stored name of the tenant that owns a managed object, whichever tenant f acts for. This node
 // must lead the object's shard.
 func (f *Fleet) TenantOfLocal(id ids.Object) (tenant string, found bool, err error) {

@@ -63,3 +63,14 @@ func (p *Pager[T]) AddSized(item T, bytes int, cursor func() string) (more bool)
 	}
 	return true
 }
+
+// Expected returns how many items a list must visit for a page, if all of them pass its filter. See [Each].
+func Expected(p backend.Page) int {
+	switch {
+	case p.Total:
+		return All
+	case p.Cursor != "":
+		return p.Size + 2 // some lists begin with the cursor's own item
+	}
+	return int(min(p.Skip, All/2)) + p.Size + 1
+}

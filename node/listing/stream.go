@@ -16,6 +16,9 @@ import (
 // chunk is how many IDs of a stream are read ahead.
 const chunk = 128
 
+// remoteChunk replaces chunk after the first read from a Batcher, where each read may be a call to another node.
+const remoteChunk = 1664
+
 // Request is a State for the reads of one request, one after another, which may
 // then cost less than one by one: it shows at least what was committed before the
 // call.
@@ -38,8 +41,9 @@ type Stream[ID ~uint64] struct {
 	To      ID     // the bound above, exclusive; 0: none
 	Reverse bool
 
-	ahead []ID
-	end   bool // nothing is behind ahead
+	ahead  []ID
+	isLong bool // a chunk has been read before
+	end    bool // nothing is behind ahead
 }
 
 // Head is the next ID; ok is false at the end.
@@ -60,6 +64,14 @@ func (s *Stream[ID]) Take() ID {
 	return id
 }
 
+// Next consumes and returns the next ID. It is a [Source].
+func (s *Stream[ID]) Next() (id ID, ok bool, err error) {
+	if id, ok, err = s.Head(); ok {
+		s.Take()
+	}
+	return id, ok, err
+}
+
 // SkipTo discards all IDs below the given one, without reading those that have not been read yet. The stream must
 // not be reversed.
 func (s *Stream[ID]) SkipTo(id ID) {
@@ -75,14 +87,19 @@ func (s *Stream[ID]) fill() error {
 	if s.To != 0 {
 		to = s.key(s.To)
 	}
+	size := chunk
+	if _, isRemote := s.State.(Batcher); isRemote && s.isLong {
+		size = remoteChunk
+	}
+	s.isLong = true
 	err := s.State.Scan(s.Shard, s.Class, s.key(s.From), to, s.Reverse, func(key, _ []byte) bool {
 		if len(key) == len(s.Prefix)+8 {
 			s.ahead = append(s.ahead, ID(binary.BigEndian.Uint64(key[len(s.Prefix):])))
 		}
-		return len(s.ahead) < chunk
+		return len(s.ahead) < size
 	})
 	n := len(s.ahead)
-	if s.end = n < chunk; s.end {
+	if s.end = n < size; s.end {
 		return err
 	}
 	if last := s.ahead[n-1]; s.Reverse {

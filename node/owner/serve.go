@@ -23,6 +23,7 @@ const (
 	KindSigns                     // write several signposts; requires format level 2
 	KindChanges                   // read a part of a change log; requires format level 3
 	KindWatch                     // wait for commits to change logs; requires format level 3
+	KindReads                     // carry out several requests of KindGet and KindScan; requires format level 6
 )
 
 // KindProcess is the kind of request that queries a node's status or tells the node to stop. It is not
@@ -45,7 +46,7 @@ func (d *Door) Serve(ctx context.Context, _ ids.Node, kind byte, request []byte)
 	if serve == nil {
 		return nil, RequestError(fmt.Sprintf("the request from another node has the unknown kind %d", kind))
 	}
-	if readsRecords := kind <= KindScan; !readsRecords && !d.IsOpen() {
+	if readsRecords := kind <= KindScan || kind == KindReads; !readsRecords && !d.IsOpen() {
 		return d.appendErrorAnswer(nil, 0, &Elsewhere{By: "this node, which is starting,"}), nil
 	}
 	shard, answer, err := serve(ctx, f.Rest(), []byte{statusDone})

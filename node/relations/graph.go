@@ -117,6 +117,9 @@ func (c *Climb) Reaches(from, above ids.Object) (found, full bool, err error) {
 	return false, false, nil
 }
 
+// Remember returns the parents of an object, and keeps them for later calls of Reaches.
+func (c *Climb) Remember(o ids.Object) ([]Link, error) { return c.parents(o, true) }
+
 // parents remembers those of what has children: it is met again.
 func (c *Climb) parents(o ids.Object, met bool) ([]Link, error) {
 	list, known := c.known[o]

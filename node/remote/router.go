@@ -50,7 +50,7 @@ func New(d *owner.Door) *Router {
 	r := &Router{Door: d, most: maxErrands, signs: signBatches{open: map[ids.Node]*[]signChange{}}}
 	r.life, r.end = context.WithCancel(context.Background())
 	for kind, serve := range map[byte]owner.Server{
-		owner.KindGet: r.serveGet, owner.KindFind: r.serveFind, owner.KindScan: r.serveScan,
+		owner.KindGet: r.serveGet, owner.KindFind: r.serveFind, owner.KindScan: r.serveScan, owner.KindReads: r.serveReads,
 		owner.KindEstablish: r.serveEstablish, owner.KindSign: r.serveSign, owner.KindSigns: r.serveSigns, owner.KindSelect: r.serveSelect,
 	} {
 		d.Handle(kind, serve)

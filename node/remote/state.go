@@ -28,14 +28,21 @@ const (
 // State reads all shards, wherever they are led. A method takes at most patience
 // for a record or a chunk of them.
 type State struct {
-	r *Router
+	r       *Router
+	request *request // nil: each read is a request of its own
+}
+
+// request is what the reads of one request share.
+type request struct {
+	running *task // see RunTasks
+
+	mu sync.Mutex // guards passed
 	// passed are the barriers of this request: who led a shard then, and has had
-	// all that was committed before the request ever since. nil: each read is a
-	// request of its own.
+	// all that was committed before the request ever since.
 	passed map[ids.Shard]ids.Node
 }
 
-// here stands for this node in State.passed.
+// here stands for this node in request.passed.
 const here ids.Node = 0
 
 var (
@@ -48,18 +55,27 @@ func (r *Router) State() State { return State{r: r} }
 
 // Request is a State for reads one after another that show at least what was
 // committed before the call: one barrier for each shard, not for each read.
-func (s State) Request() endpoint.State { return State{s.r, map[ids.Shard]ids.Node{}} }
+func (s State) Request() endpoint.State {
+	return State{s.r, &request{passed: map[ids.Shard]ids.Node{}}}
+}
 
 // pass remembers a barrier.
 func (s State) pass(shard ids.Shard, at ids.Node) {
-	if s.passed != nil {
-		s.passed[shard] = at
+	if s.request != nil {
+		s.request.mu.Lock()
+		defer s.request.mu.Unlock()
+		s.request.passed[shard] = at
 	}
 }
 
 // behind reports that a read at that node needs no barrier any more.
 func (s State) behind(shard ids.Shard, at ids.Node) bool {
-	passed, found := s.passed[shard]
+	if s.request == nil {
+		return false
+	}
+	s.request.mu.Lock()
+	defer s.request.mu.Unlock()
+	passed, found := s.request.passed[shard]
 	return found && passed == at
 }
 
@@ -70,6 +86,23 @@ func (r *Router) bounded() (context.Context, context.CancelFunc) {
 
 // Get implements endpoint.State.
 func (s State) Get(shard ids.Shard, class wire.Class, key, dst []byte) (value []byte, found bool, err error) {
+	if s.runningTask() == nil {
+		return s.getAlone(shard, class, key, dst)
+	}
+	answer, err := s.readWithOthers(shard, owner.KindGet, func(behind bool) []byte {
+		return (&getRequest{shard, class, behind, key}).append(nil)
+	})
+	if answer != nil {
+		value, found = append(dst, answer[1:]...), answer[0] == 1
+	} else if err == nil {
+		value, found, err = s.getAlone(shard, class, key, dst)
+	}
+	s.countLoaded(len(value))
+	return value, found, err
+}
+
+// getAlone reads a record without waiting for the reads of other tasks.
+func (s State) getAlone(shard ids.Shard, class wire.Class, key, dst []byte) (value []byte, found bool, err error) {
 	if s.behind(shard, here) { // the usual case, without a clock
 		value, found, err = s.r.get(s.r.life, getRequest{shard, class, true, key}, dst)
 		if !owner.IsElsewhere(err) {
@@ -166,6 +199,17 @@ func (s State) Scan(shard ids.Shard, class wire.Class, from, to []byte, reverse 
 
 // chunk gets the next records from another node, or shows all of them to f.
 func (s State) chunk(q *scanRequest, f func(key, value []byte) bool) (records []record, more bool, err error) {
+	answer, err := s.readWithOthers(q.shard, owner.KindScan, func(behind bool) []byte {
+		q.behind = behind
+		return q.append(nil)
+	})
+	if err != nil {
+		return nil, false, err
+	}
+	if answer != nil {
+		s.countLoaded(len(answer))
+		return parseRecords(answer)
+	}
 	ctx, cancel := s.r.bounded()
 	defer cancel()
 	_, err = s.r.Route(ctx, q.shard, owner.Trip{
@@ -266,26 +310,9 @@ func (s State) Find(ctx context.Context, class wire.Class, key []byte, in []ids.
 // find reads a key in those of the shards that are led here. All barriers are
 // waited for together.
 func (r *Router) find(ctx context.Context, class wire.Class, key []byte, in []ids.Shard) (values [][]byte) {
-	passed := make(chan ids.Shard, len(in))
-	for _, shard := range in {
-		r.Cluster.Read(shard, func(err error) {
-			if err != nil {
-				shard = ids.System // none of endpoints
-			}
-			passed <- shard
-		})
-	}
-	for range in {
-		select {
-		case shard := <-passed:
-			if !r.Exists(shard) {
-				continue
-			}
-			if value, found, err := r.Env.State.Get(shard, class, key, nil); err == nil && found {
-				values = append(values, value)
-			}
-		case <-ctx.Done():
-			return values
+	for _, shard := range r.awaitBarriers(ctx, in) {
+		if value, found, err := r.Env.State.Get(shard, class, key, nil); err == nil && found {
+			values = append(values, value)
 		}
 	}
 	return values

@@ -52,7 +52,7 @@ func (s *Service) alarm(r *report) (platform.Alarm, error) {
 // Alarms returns one page of the tenant's alarms that match the filter. It implements
 // backend.Telemetry.
 func (s *Service) Alarms(ctx context.Context, f backend.AlarmFilter, p backend.Page) (list backend.List[platform.Alarm], err error) {
-	return readPage(ctx, s, &f.ReportFilter, p, reportArgs{Alarms: true, Severities: f.Severities, Statuses: f.Statuses}, s.alarm)
+	return readPage(ctx, s, &f.ReportFilter, p, reportArgs{Alarms: true, Severities: f.Severities, Statuses: f.Statuses}, (*Service).alarm)
 }
 
 // Alarm returns the alarm with the given ID, or backend.ErrNotFound. It implements backend.Telemetry.

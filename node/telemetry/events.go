@@ -15,6 +15,7 @@ import (
 	"dormouse/internal/util/timing"
 	"dormouse/node/backend"
 	"dormouse/node/internal/present"
+	"dormouse/node/listing"
 	"dormouse/node/owner"
 )
 
@@ -40,11 +41,12 @@ func (s *Service) list(ctx context.Context, f *backend.ReportFilter, p backend.P
 			"Follow the next links, or specify a time range.")
 	}
 	a.Inline = inlineSize(a.Limit)
+	view := s.request()
+	if err := listing.ReadAll(ctx, view.State, f.Sources, view.checkSource); err != nil {
+		return nil, 0, err
+	}
 	in := map[ids.Shard][]ids.Object{}
 	for _, source := range f.Sources {
-		if err := s.checkSource(source); err != nil {
-			return nil, 0, err
-		}
 		shard := s.Env.Shards.OfObject(source)
 		in[shard] = append(in[shard], source)
 	}
@@ -84,7 +86,7 @@ func (s *Service) Reported(ctx context.Context, f backend.ReportFilter, p backen
 		}
 		return s.Lives(s.tenant).Events(ctx, old, p)
 	}
-	return readPage(ctx, s, &f, p, reportArgs{}, s.event)
+	return readPage(ctx, s, &f, p, reportArgs{}, (*Service).event)
 }
 
 // event converts a stored event to its API form, and adds the name of the event's source.

@@ -27,7 +27,7 @@ type lifecycleFinder struct {
 // addLifecycleEvents adds the lifecycle events of the requested devices to the list, or those of all of the tenant's
 // devices if none are specified.
 func (f *reportFinder) addLifecycleEvents(s *Service) error {
-	if err := (&lifecycleFinder{f, s, map[ids.Object]bool{}}).find(); err != nil {
+	if err := (&lifecycleFinder{f, s.request(), map[ids.Object]bool{}}).find(); err != nil {
 		return fmt.Errorf("telemetry: cannot read the device lifecycle events of shard %d: %w", f.all.Shard, err)
 	}
 	return nil

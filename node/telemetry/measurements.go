@@ -11,6 +11,7 @@ import (
 	"dormouse/codec/series"
 	"dormouse/node/backend"
 	"dormouse/node/internal/present"
+	"dormouse/node/listing"
 )
 
 // maxSkip is the maximum number of items that paging by page number may skip in a list over all
@@ -71,7 +72,7 @@ func (s *Service) Measurements(ctx context.Context, f backend.MeasurementFilter,
 	if err := s.loadMeasurements(ctx, all, f.Source); err != nil {
 		return list, err
 	}
-	list.Items, err = s.showMeasurements(all)
+	list.Items, err = s.showMeasurements(ctx, all)
 	return list, err
 }
 
@@ -100,23 +101,26 @@ func (s *Service) gatherPage(ctx context.Context, a findArgs, first, end ids.Sha
 // tells each shard where the page ends according to the results so far, so that the shard can skip
 // measurements beyond that point.
 func (s *Service) gather(ctx context.Context, a findArgs, first, end ids.Shard) (all []listed, total int64, err error) {
-	for i := range end - first {
-		// Measurements with equal times are ordered by device ID, and the shards are visited in the
-		// same order.
-		if a.In = first + i; a.Revert {
-			a.In = end - 1 - i
-		}
-		part, err := findMeasurements.Call(ctx, s, a)
-		if err == nil {
-			all, err = part.appendTo(all)
-		}
-		if total += part.Total; err != nil {
-			return nil, 0, err
-		}
+	// Measurements with equal times are ordered by device ID, and the shards are visited in the same order.
+	shards := listing.ShardRange(first, end)
+	if a.Revert {
+		slices.Reverse(shards)
+	}
+	err = listing.AskInOrder(s.State, shards, func(shard ids.Shard) (part, error) {
+		a := a
+		a.In = shard
+		return findMeasurements.Call(ctx, s, a)
+	}, func(p part) (more bool, err error) {
+		all, err = p.appendTo(all)
+		total += p.Total
 		slices.SortFunc(all, func(x, y listed) int { return compare(x.key, y.key, a.Revert) })
 		if len(all) >= a.Limit {
 			all, a.Until = all[:a.Limit], all[a.Limit-1].ID
 		}
+		return true, err
+	})
+	if err != nil {
+		return nil, 0, err
 	}
 	return all, total, nil
 }
@@ -149,7 +153,7 @@ func (s *Service) loadMeasurements(ctx context.Context, all []listed, source ids
 }
 
 // showMeasurements converts stored measurements to their API form, and adds the names of their sources.
-func (s *Service) showMeasurements(all []listed) (shown []platform.Measurement, err error) {
+func (s *Service) showMeasurements(ctx context.Context, all []listed) (shown []platform.Measurement, err error) {
 	shapes := map[string]*series.Shape{}
 	for _, one := range all {
 		if one.Row == nil { // the measurement was deleted in the meantime
@@ -173,7 +177,7 @@ func (s *Service) showMeasurements(all []listed) (shown []platform.Measurement, 
 		}
 		shown = append(shown, m)
 	}
-	return shown, s.addSourceNames(shown)
+	return shown, s.addSourceNames(ctx, shown)
 }
 
 // unix converts t to Unix milliseconds, clamped to the range that stored keys can represent. If t is the zero
@@ -235,7 +239,7 @@ func (s *Service) Measurement(ctx context.Context, id string) (platform.Measurem
 	if err != nil {
 		return platform.Measurement{}, err
 	}
-	all, err := s.showMeasurements(one)
+	all, err := s.showMeasurements(ctx, one)
 	if err != nil || len(all) == 0 {
 		return platform.Measurement{}, cmp.Or(err, noMeasurement(id))
 	}

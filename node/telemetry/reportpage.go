@@ -7,11 +7,12 @@ import (
 	"dormouse/codec/platform"
 	"dormouse/codec/series"
 	"dormouse/node/backend"
+	"dormouse/node/listing"
 )
 
 // readPage reads one page of events or alarms from all shards, and converts each item to its API form
 // with show.
-func readPage[T any](ctx context.Context, s *Service, f *backend.ReportFilter, p backend.Page, a reportArgs, show func(*report) (T, error)) (list backend.List[T], err error) {
+func readPage[T any](ctx context.Context, s *Service, f *backend.ReportFilter, p backend.Page, a reportArgs, show func(*Service, *report) (T, error)) (list backend.List[T], err error) {
 	all, total, err := s.list(ctx, f, p, a)
 	if err != nil {
 		return list, err
@@ -23,15 +24,13 @@ func readPage[T any](ctx context.Context, s *Service, f *backend.ReportFilter, p
 	if err := s.loadReports(ctx, all, a.Alarms); err != nil {
 		return list, err
 	}
-	for i := range all {
-		if all[i].Stored == nil { // the item was deleted or raised again in the meantime
-			continue
-		}
-		item, err := show(&all[i])
-		if err != nil {
-			return backend.List[T]{}, err
-		}
-		list.Items = append(list.Items, item)
+	// Items without content were deleted or raised again in the meantime.
+	if all = slices.DeleteFunc(all, func(r report) bool { return r.Stored == nil }); len(all) == 0 {
+		return list, nil
+	}
+	view := s.request()
+	if list.Items, err = listing.Map(ctx, view.State, all, func(r report) (T, error) { return show(view, &r) }); err != nil {
+		return backend.List[T]{}, err
 	}
 	return list, nil
 }

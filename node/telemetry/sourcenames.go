@@ -1,38 +1,41 @@
 package telemetry
 
 import (
-	"golang.org/x/sync/errgroup"
+	"context"
 
+	"dormouse/actors/endpoint"
 	"dormouse/codec/ids"
 	"dormouse/codec/platform"
+	"dormouse/node/listing"
 )
 
-// nameReaders is the number of sources that one page looks up at once. In a cluster, most lookups wait for another node.
-const nameReaders = 8
+// request returns a view of the service for one list, whose lookups of sources share their read barriers. Package
+// listing can combine these lookups, given the view's State.
+func (s *Service) request() *Service {
+	sources, canShare := s.Sources.(interface{ SourcesIn(endpoint.State) Sources })
+	if _, isRemote := s.State.(listing.Batcher); !isRemote || !canShare {
+		return s
+	}
+	view, options := *s, *s.Options
+	options.State = listing.Request(s.State)
+	options.Sources, view.Options = sources.SourcesIn(options.State), &options
+	return &view
+}
 
 // addSourceNames sets the name of each measurement's source. It looks up each source once.
-func (s *Service) addSourceNames(all []platform.Measurement) error {
+func (s *Service) addSourceNames(ctx context.Context, all []platform.Measurement) error {
 	first := map[ids.Object]*platform.Measurement{}
-	unnamed := make(chan *platform.Measurement, len(all))
+	var unnamed []*platform.Measurement
 	for i := range all {
 		if m := &all[i]; first[m.Source] == nil {
-			first[m.Source] = m
-			unnamed <- m
+			first[m.Source], unnamed = m, append(unnamed, m)
 		}
 	}
-	close(unnamed)
-	var readers errgroup.Group
-	for range min(nameReaders, len(first)) {
-		readers.Go(func() (err error) {
-			for m := range unnamed {
-				if m.Name, _, _, err = s.Sources.Source(s.tenant, m.Source); err != nil {
-					break
-				}
-			}
-			return err
-		})
-	}
-	err := readers.Wait()
+	view := s.request()
+	err := listing.ReadAll(ctx, view.State, unnamed, func(m *platform.Measurement) (err error) {
+		m.Name, _, _, err = view.Sources.Source(s.tenant, m.Source)
+		return err
+	})
 	for i := range all {
 		all[i].Name = first[all[i].Source].Name
 	}

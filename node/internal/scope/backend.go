@@ -20,6 +20,8 @@ type Inventory interface {
 	// InScope reports whether the managed object is one of the scope's groups, or directly in one of them.
 	// It is false for an object that does not exist.
 	InScope(ctx context.Context, id ids.Object) (bool, error)
+	// EachInScope returns the result of InScope for each of the objects.
+	EachInScope(ctx context.Context, objects []ids.Object) ([]bool, error)
 	// PruneReferences removes the references to foreign objects from the given objects.
 	PruneReferences(ctx context.Context, objects []platform.ManagedObject) error
 }
@@ -56,7 +58,11 @@ func (b Backend) contains(ctx context.Context, id ids.Object) (bool, error) {
 // require returns backend.ErrNotFound unless the object is in the scope. Foreign and nonexistent objects
 // both end here, so their responses cannot differ.
 func (b Backend) require(ctx context.Context, id ids.Object) error {
-	return b.requireOwner(ctx, id, nil, backend.Refuse(backend.ErrNotFound, "There is no managed object with ID %s.", id))
+	return b.requireOwner(ctx, id, nil, errNoObject(id))
+}
+
+func errNoObject(id ids.Object) error {
+	return backend.Refuse(backend.ErrNotFound, "There is no managed object with ID %s.", id)
 }
 
 // requireOwner checks a record, such as an alarm, that has been read with the error readErr and belongs to

@@ -2,6 +2,7 @@ package scope
 
 import (
 	"context"
+	"slices"
 
 	"dormouse/codec/ids"
 	"dormouse/codec/platform"
@@ -31,12 +32,11 @@ func errNoRecord(what, id string) error {
 
 // requireAll returns backend.ErrNotFound unless all sources are in the scope.
 func (t Telemetry) requireAll(ctx context.Context, sources []ids.Object) error {
-	for _, id := range sources {
-		if err := t.objects.require(ctx, id); err != nil {
-			return err
-		}
+	inScope, err := t.objects.inner.EachInScope(ctx, sources)
+	if i := slices.Index(inScope, false); i >= 0 {
+		return errNoObject(sources[i])
 	}
-	return nil
+	return err
 }
 
 // Measurements lists the measurements of one source in the scope.

@@ -162,30 +162,31 @@ func (c Campaigns) Devices(ctx context.Context, id int64, f campaign.DeviceFilte
 		j = c.countedSince(ctx, j, listedCountAge)
 	}
 	var found []listedTarget
-	for _, shard := range j.Shards {
-		if shard < first || len(found) > p.Size {
-			continue
+	shards := slices.DeleteFunc(slices.Clone(j.Shards), func(shard ids.Shard) bool { return shard < first })
+	err = listing.AskInOrder(c.s.State, shards, func(shard ids.Shard) ([]listedTarget, error) {
+		a := participantsArgs{jobs.To(shard, id), f, nil, p.Size + 1 - len(found)}
+		if shard == first {
+			a.After = after
 		}
-		if shard > first {
-			after = nil
-		}
-		some, err := listParticipants.Call(ctx, c.s, participantsArgs{jobs.To(shard, id), f, after, p.Size + 1 - len(found)})
-		if err != nil {
-			return list, err
-		}
+		return listParticipants.Call(ctx, c.s, a)
+	}, func(some []listedTarget) (more bool, err error) {
 		found = append(found, some...)
+		return len(found) <= p.Size, nil
+	})
+	if err != nil {
+		return list, err
 	}
 	if len(found) > p.Size {
 		last := found[p.Size-1]
 		found, list.Cursor = found[:p.Size], fmt.Sprintf("%d.%x", c.s.Env.Shards.OfObject(last.Device), last.Place)
 	}
-	list.Items = make([]campaign.Device, len(found))
 	text, registry := j.CommandText(), c.s.ModelOf(j)
-	return list, jobs.InParallel(found, jobs.CallsAtOnce, func(i int, t listedTarget) (err error) {
+	ctx, state := listing.ShareRequest(ctx, c.s.State)
+	list.Items, err = listing.Map(ctx, state, found, func(t listedTarget) (campaign.Device, error) {
 		t.Reason = command.BlankReason(t.Reason, text, registry)
-		list.Items[i], err = c.describe(ctx, &t.Target)
-		return err
+		return c.describe(ctx, &t.Target)
 	})
+	return list, err
 }
 
 func parseDeviceCursor(cursor string) (shard ids.Shard, place []byte, err error) {

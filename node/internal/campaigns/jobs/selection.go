@@ -17,6 +17,7 @@ import (
 	"dormouse/node/backend"
 	"dormouse/node/internal/campaigns/campaign"
 	"dormouse/node/internal/groupnames"
+	"dormouse/node/listing"
 )
 
 // Selector finds the devices that a job selects and passes them to a callback, one page at a time. The
@@ -293,7 +294,8 @@ func (s *Store) CheckOperation(ctx context.Context, prototype []byte, find func(
 // CheckIDs returns backend.ErrUnprocessable if any of the device IDs does not exist in the tenant's
 // inventory.
 func (s *Store) CheckIDs(ctx context.Context, devices []ids.Object) error {
-	return InParallel(devices, CallsAtOnce, func(_ int, id ids.Object) error {
+	ctx, state := listing.ShareRequest(ctx, s.State)
+	return listing.ReadAll(ctx, state, devices, func(id ids.Object) error {
 		_, err := s.Fleet().Object(ctx, id)
 		if errors.Is(err, backend.ErrNotFound) {
 			err = backend.Refuse(backend.ErrUnprocessable, "deviceIds: the device %s does not exist.", id)

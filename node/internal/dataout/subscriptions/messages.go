@@ -15,6 +15,7 @@ import (
 	"dormouse/codec/wire"
 	"dormouse/internal/domain/changelog"
 	"dormouse/node/internal/dataout/feed"
+	"dormouse/node/listing"
 	"dormouse/node/owner"
 )
 
@@ -81,7 +82,10 @@ func (s *Service) readMessages(_ context.Context, at owner.Here, a *readerArgs) 
 // first. To get the next page, pass the SortKey of the previous page's last entry as the argument after.
 func (s *Service) DeadLetters(by *access.Principal, name, after string, limit int) (list []Sent, err error) {
 	d, err := s.findReadable(by, name)
-	for shard := ids.Shard(0); shard < ids.Shard(s.env.Shards) && err == nil; shard++ {
+	if err != nil {
+		return nil, err
+	}
+	err = listing.AskInOrder(s.o.State, listing.ShardRange(0, ids.Shard(s.env.Shards)), func(shard ids.Shard) (list []Sent, err error) {
 		var bad error
 		err = scanLetters(s.o.State, shard, d.reader(), func(_ changelog.Cursor, value []byte) {
 			if l, err := parseLetter(value); err != nil {
@@ -90,10 +94,13 @@ func (s *Service) DeadLetters(by *access.Principal, name, after string, limit in
 				list = append(list, sent)
 			}
 		})
-		err = errors.Join(err, bad)
+		return list, errors.Join(err, bad)
+	}, func(some []Sent) (more bool, err error) {
+		list = append(list, some...)
 		slices.SortFunc(list, newestFirst)
 		list = slices.Delete(list, min(len(list), limit), len(list))
-	}
+		return true, nil
+	})
 	return list, err
 }
 

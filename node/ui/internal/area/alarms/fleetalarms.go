@@ -186,19 +186,23 @@ func (p *fleetAlarmsPage) addRows(v *web.Visit) error {
 	var shelves shelfFinder
 	loaded := v.LoadTime()
 	p.Loaded = loaded.UTC().Format(time.RFC3339Nano)
+	var sources []string
+	for _, a := range found {
+		sources = append(sources, a.Source.ID)
+	}
+	devices, _ := devicepage.LoadDevices(v, sources) // a row whose device cannot be read has no links
+	showsMappings := v.Can(access.ProtocolRead) && web.StreamOf(v.Request) == nil
 	for _, a := range found {
 		if a.CreationTime.After(loaded) {
 			p.New++
 			continue
 		}
 		row := fleetAlarmRow{
-			newAlarmRow(v, &a, &shelves), devicesearch.SourceLink(v, a.Source.ID, a.Source.Name, "alarms"),
+			newAlarmRow(v, &a, &shelves), devicepage.SourceLink(devices, a.Source.ID, a.Source.Name, "alarms"),
 		}
 		row.Text = prose.Clip(row.Text, 300)
-		if path, is := mappingAlarmPath(a.Type); is && v.Can(access.ProtocolRead) && web.StreamOf(v.Request) == nil {
-			if d, err := devicepage.LoadDevice(v, a.Source.ID); err == nil {
-				row.MappingAddress, row.MappingLabel = mappingLink(v, path, d)
-			}
+		if path, is := mappingAlarmPath(a.Type); is && showsMappings && devices[a.Source.ID] != nil {
+			row.MappingAddress, row.MappingLabel = mappingLink(v, path, devices[a.Source.ID])
 		}
 		p.Rows = append(p.Rows, row)
 	}

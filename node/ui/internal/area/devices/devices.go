@@ -143,8 +143,9 @@ func showDevices(v *web.Visit) (web.View, error) {
 	p.Few = len(search.Words) == 0 && len(search.Unknown) == 0 && !search.Sorted &&
 		found.Count.Total < devicesearch.FewDevices && after == ""
 	inFile := p.fillTable(v, shown, sorted, &found)
+	marks := devicerow.NewAlarmMarks(v, found.Devices)
 	for i := range p.Rows {
-		p.Rows[i].Alarm = devicerow.NewAlarmMark(v, &found.Devices[i])
+		p.Rows[i].Alarm = marks[i]
 		p.Rows[i].Matched = devicesearch.MatchedAttributes(search, &found.Devices[i])
 	}
 	if !search.Needs().Has(filter.State) { // these counts cover all states

@@ -96,11 +96,12 @@ func showMap(v *web.Visit) (web.View, error) {
 	for _, c := range m.Clusters {
 		p.Clusters = append(p.Clusters, newClusterRow(&c, typed))
 	}
-	for _, d := range m.Devices {
+	marks := devicerow.NewAlarmMarks(v, m.Devices)
+	for i, d := range m.Devices {
 		if d.Position != nil {
 			p.Devices = append(p.Devices, mapDeviceRow{
 				d.ID, d.Name, pageurl.Device(d.ID, "location"), devicepage.FormatPosition(d.Position.Lat, d.Position.Lng),
-				statelook.Devices[d.State], devicerow.NewAlarmMark(v, &d),
+				statelook.Devices[d.State], marks[i],
 			})
 		}
 	}

@@ -10,6 +10,7 @@ import (
 
 	"dormouse/actors/access"
 	"dormouse/node/backend"
+	"dormouse/node/ui/internal/kit/devicepage"
 	"dormouse/node/ui/internal/kit/devicesearch"
 	"dormouse/node/ui/internal/kit/fleetsummary"
 	"dormouse/node/ui/internal/kit/forms"
@@ -98,6 +99,8 @@ type fleetOperationRow struct {
 	operationview.View
 	Device web.Link
 	Behind int64 // number of the device's further operations that are not listed
+
+	deviceID string
 }
 
 // operationCounts reads the fleet overview. It returns an error with status 403 if the user may not see the
@@ -138,6 +141,7 @@ func showFleetOperations(v *web.Visit) (web.View, error) {
 		})
 	}
 	p.followShownRows(v)
+	p.linkDevices(v)
 	return web.View{Template: "fleet-operations", Title: p.Sentence, Section: "operations", Data: p}, err
 }
 
@@ -181,11 +185,21 @@ func newFleetOperationsPage(o *backend.Overview, show string, c words.Clock) *fl
 }
 
 func (p *fleetOperationsPage) addRow(v *web.Visit, o *operationview.Operation) {
-	row := fleetOperationRow{
-		View: operationview.New(o, v.Clock), Device: devicesearch.SourceLink(v, o.DeviceID, o.DeviceName, "operations"),
-	}
+	row := fleetOperationRow{View: operationview.New(o, v.Clock), Device: web.Link{Name: o.DeviceName}, deviceID: o.DeviceID}
 	row.RetryCommand = "" // only the operation's own page offers to repeat it
 	p.Rows = append(p.Rows, row)
+}
+
+// linkDevices links the rows to their devices, which it reads together.
+func (p *fleetOperationsPage) linkDevices(v *web.Visit) {
+	var wanted []string
+	for i := range p.Rows {
+		wanted = append(wanted, p.Rows[i].deviceID)
+	}
+	devices, _ := devicepage.LoadDevices(v, wanted) // a row whose device cannot be read has no link
+	for i, id := range wanted {
+		p.Rows[i].Device = devicepage.SourceLink(devices, id, p.Rows[i].Device.Name, "operations")
+	}
 }
 
 // listNewest adds one page of the operations that match q, newest first. Those created after the

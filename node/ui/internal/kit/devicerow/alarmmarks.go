@@ -2,6 +2,8 @@ package devicerow
 
 import (
 	"net/url"
+	"slices"
+	"strconv"
 	"strings"
 
 	"dormouse/actors/access"
@@ -27,30 +29,59 @@ type AlarmMark struct {
 	Address  string // link to the device's alarms, or ""
 }
 
-// NewAlarmMark returns the alarm mark of a device. It reads the text of only one alarm, so the cost of a page
+// NewAlarmMarks returns the alarm mark of each device. It reads only a few alarms for each device, so the cost of a page
 // depends on its number of rows, and not on the size of the fleet.
-func NewAlarmMark(v *web.Visit, d *backend.FoundDevice) AlarmMark {
-	for _, name := range filter.Severities {
-		if d.Alarms[name] == 0 {
+func NewAlarmMarks(v *web.Visit, devices []backend.FoundDevice) []AlarmMark {
+	marks, bySeverity := make([]AlarmMark, len(devices)), map[string][]string{}
+	for i, d := range devices {
+		worst := slices.IndexFunc(filter.Severities[:], func(name string) bool { return d.Alarms[name] > 0 })
+		if worst < 0 {
 			continue
 		}
-		severity := strings.ToUpper(name)
-		mark := AlarmMark{Severity: statelook.Severities[severity]}
+		severity := strings.ToUpper(filter.Severities[worst])
+		marks[i].Severity = statelook.Severities[severity]
 		if more := d.OpenAlarms() - 1; more > 0 {
-			mark.More = "and " + words.Count(more, "more alarm")
+			marks[i].More = "and " + words.Count(more, "more alarm")
 		}
-		if !v.CanInScope(access.DataRead) {
-			return mark
+		if v.CanInScope(access.DataRead) {
+			marks[i].Address = pageurl.Device(d.ID, "alarms")
+			bySeverity[severity] = append(bySeverity[severity], d.ID)
 		}
-		mark.Address = pageurl.Device(d.ID, "alarms")
-		q := url.Values{"source": {d.ID}, "resolved": {"false"}, "severity": {severity}, "pageSize": {"1"}}
-		if found, _, err := web.GetListPage[fleetsummary.Alarm](v, platform.AlarmsPath, platform.AlarmsList,
-			q); err == nil && len(found) > 0 { // otherwise the mark shows the severity without a text
-			mark.Text = prose.Clip(found[0].Text, maxMarkText)
-		}
-		return mark
 	}
-	return AlarmMark{}
+	texts := map[string]string{}
+	for severity, sources := range bySeverity {
+		for some := range slices.Chunk(sources, web.PageSize) {
+			readAlarmTexts(v, severity, some, texts)
+		}
+	}
+	for i := range marks {
+		marks[i].Text = texts[devices[i].ID]
+	}
+	return marks
+}
+
+// alarmsPerSource is how many alarms readAlarmTexts requests for each device at a time.
+const alarmsPerSource = 4
+
+// readAlarmTexts adds the text of each source's newest open alarm with the severity to texts. It omits a source whose
+// alarms cannot be read, so that its mark shows only the severity.
+func readAlarmTexts(v *web.Visit, severity string, sources []string, texts map[string]string) {
+	q := url.Values{
+		"sources": {strings.Join(sources, ",")}, "resolved": {"false"}, "severity": {severity},
+		"pageSize": {strconv.Itoa(alarmsPerSource * len(sources))},
+	}
+	found, next, err := web.GetListPage[fleetsummary.Alarm](v, platform.AlarmsPath, platform.AlarmsList, q)
+	if half := len(sources) / 2; web.IsNotFound(err) && half > 0 { // one of the devices has just been deleted
+		readAlarmTexts(v, severity, sources[:half], texts)
+		readAlarmTexts(v, severity, sources[half:], texts)
+	}
+	for _, a := range slices.Backward(found) {
+		texts[a.Source.ID] = prose.Clip(a.Text, maxMarkText)
+	}
+	rest := slices.DeleteFunc(slices.Clone(sources), func(id string) bool { _, known := texts[id]; return known })
+	if next != "" && len(rest) > 0 && len(rest) < len(sources) {
+		readAlarmTexts(v, severity, rest, texts)
+	}
 }
 
 // CountAlarmedDevices lists, for each severity, how many devices have that severity as their highest. The

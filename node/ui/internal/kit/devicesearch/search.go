@@ -1,7 +1,6 @@
 package devicesearch
 
 import (
-	"cmp"
 	"net/url"
 	"slices"
 
@@ -9,7 +8,6 @@ import (
 	filter "dormouse/codec/words"
 	"dormouse/node/backend"
 	"dormouse/node/internal/front/devicelist"
-	"dormouse/node/ui/internal/kit/pageurl"
 	"dormouse/node/ui/internal/kit/web"
 	"dormouse/node/ui/words"
 )
@@ -57,16 +55,6 @@ func DescribeGaps(g backend.Gaps) (list []string) {
 		list = append(list, what+m.Reason)
 	}
 	return list
-}
-
-// SourceLink returns a link to a tab of the device with the given ID. Managed objects that are not devices
-// have no page, so their link has a name but no address.
-func SourceLink(v *web.Visit, id, name, tab string) web.Link {
-	link := web.Link{Name: cmp.Or(name, "Object "+id)}
-	if v.Get(platform.DeviceAddress(id, "rhythm"), nil, nil) == nil {
-		link.Address = pageurl.Device(id, tab)
-	}
-	return link
 }
 
 // TraitLabels holds two labels for each trait that devices can share, by the trait's search keyword. Title is

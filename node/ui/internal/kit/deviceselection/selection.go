@@ -97,11 +97,13 @@ func (p *Selection) readTicked(v *web.Visit, ticked []string) error {
 		return web.InvalidInput("You can select at most %d devices individually. "+
 			"To include more devices, use a search filter.", MaxSelectedDevices)
 	}
+	devices, err := devicepage.LoadDevices(v, ticked)
+	if err != nil {
+		return err
+	}
 	for _, id := range ticked {
-		if d, err := devicepage.LoadDevice(v, id); err == nil {
+		if d := devices[id]; d != nil {
 			p.add(id, d.Name)
-		} else if !web.IsNotFound(err) {
-			return err
 		}
 	}
 	p.Count = int64(len(p.IDs))
