@@ -148,6 +148,10 @@ type Options struct {
 	// It may read from disk. Default: there is no estimate.
 	StateBytes func(ids.Shard) (int64, error)
 
+	// AdmitsBulk reports whether the storage can take another part of a state without delaying
+	// other writes. Transfers wait while it cannot. Default: it always can.
+	AdmitsBulk func() bool
+
 	// FetchBytes limits the sum of the states that this node sends and receives, in bytes a
 	// second; default 32 MiB, negative: no limit. See also Engine.SetTransferRate.
 	FetchBytes int

@@ -119,3 +119,15 @@ func (s pacedScanner) Scan(shard ids.Shard, class wire.Class, from, to []byte, r
 	s.pause(read)
 	return err
 }
+
+// admissionPause is the interval at which a transfer asks a congested storage again.
+const admissionPause = 10 * time.Millisecond
+
+// awaitStorage waits until the storage can take another part, or the engine ends. It calls keepAlive as pace does.
+func (e *Engine) awaitStorage(keepAlive func()) {
+	for e.o.AdmitsBulk != nil && !e.o.AdmitsBulk() && timing.Sleep(e.ctx, admissionPause) {
+		if keepAlive != nil {
+			keepAlive()
+		}
+	}
+}

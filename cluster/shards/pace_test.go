@@ -179,3 +179,19 @@ func TestComparingIsPaced(t *testing.T) {
 		})
 	}
 }
+
+func TestATransferWaitsForACongestedStorage(t *testing.T) {
+	in(t, 1, func(w *net) {
+		const state = 512 << 10
+		a, free := w.startFilled(state, withRate(state)), time.Now().Add(time.Minute)
+		b := w.start(2, disk.New(), false, withRate(0), func(o *shards.Options) {
+			o.AdmitsBulk = func() bool { return time.Now().After(free) }
+		})
+		w.addLearner(0, 2)
+		w.takes(time.Minute, func() bool { return b.records(0, wire.ClassMeta) > 0 })
+		w.awaitSameState(a, b)
+		if copied := b.engine.Stats().Copied; copied > state*101/100 {
+			t.Errorf("it copied %d bytes, so it had to start again", copied)
+		}
+	})
+}

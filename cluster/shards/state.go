@@ -19,7 +19,10 @@ func (e *Engine) install(w *ready) {
 	e.o.Go(func() {
 		err := beginInstall(e.o.Storage, shard, rd, partial)
 		if err == nil {
-			err = finishInstall(e.o.Storage, shard, partial, func(n int) { e.pace(&e.local, n/installFaster, nil) })
+			err = finishInstall(e.o.Storage, shard, partial, func(n int) {
+				e.pace(&e.local, n/installFaster, nil)
+				e.awaitStorage(nil)
+			})
 		}
 		e.inbox.call(func() { e.installedState(g, rd, err) })
 	})
@@ -134,7 +137,7 @@ func (e *Engine) resumeInstalls() error {
 			return wrapShard(shard, err)
 		}
 		if staged {
-			b := discardFetched(inPlace)
+			b := discardFetched(e.o.Storage, shard, inPlace)
 			if err := e.o.Storage.Commit([]wire.ShardBatch{{Shard: shard, Batch: b}}, false); err != nil {
 				return wrapShard(shard, err)
 			}

@@ -47,7 +47,7 @@ func (e *Engine) fetch(shard ids.Shard, from ids.Node, base uint64) (arrival, er
 	}
 	if err != nil {
 		t.endSession()
-		err = errors.Join(err, t.commit(discardFetched(inPlace)))
+		err = errors.Join(err, t.commit(discardFetched(e.o.Storage, shard, inPlace)))
 		return arrival{}, fmt.Errorf("shards: cannot fetch a snapshot of shard %d from node %v: %w", shard, from, err)
 	}
 	t.a.partial = t.a.partial || inPlace // the installation must keep what is in place
@@ -278,18 +278,24 @@ func (t *transfer) fetchWholeState() error {
 // clear deletes whatever an earlier transfer has left behind. If the records are to be written in place, it also
 // stages the empty part that marks them as incomplete.
 func (t *transfer) clear() error {
-	b := discardFetched(t.inPlace)
+	b := discardFetched(t.e.o.Storage, t.shard, t.inPlace)
 	if t.inPlace {
 		b.Put(wire.ClassStaged, binary.BigEndian.AppendUint64(nil, 0), nil)
 	}
 	return t.commit(b)
 }
 
-// discardFetched returns the writes that delete an incomplete copy of a state.
-func discardFetched(inPlace bool) *wire.Batch {
+// discardFetched returns the writes that delete an incomplete copy of a state. It leaves out the classes that
+// are known to be empty, because the storage would write a table file for each deletion.
+func discardFetched(s Storage, shard ids.Shard, inPlace bool) *wire.Batch {
 	b := new(wire.Batch)
 	if inPlace {
-		wipe(b)
+		for _, class := range wire.StateClasses {
+			empty := true
+			if err := s.Scan(shard, class, nil, nil, false, func(_, _ []byte) bool { empty = false; return false }); err != nil || !empty {
+				b.DeleteRange(class, nil, nil)
+			}
+		}
 	}
 	b.DeleteRange(wire.ClassStaged, nil, nil)
 	return b
@@ -309,6 +315,7 @@ func (t *transfer) writeInPlace(part []byte) error {
 
 // stage stores a fetched part, preceded by the writes in t.before, until the state is installed.
 func (t *transfer) stage(part []byte) error {
+	t.e.awaitStorage(t.keepAlive)
 	if t.inPlace {
 		return t.writeInPlace(part)
 	}

@@ -124,5 +124,11 @@ func (a *App) measureGroups() {
 			func(s shards.Stats) int64 { return s.Copied }},
 		{"raft_states_kept_bytes_total", "Bytes of shard snapshots that were not copied because this node already had them.",
 			func(s shards.Stats) int64 { return s.Kept }},
+		{"raft_states_sent_bytes_total", "Bytes of shard snapshots, and of their digests, sent to other nodes.",
+			func(s shards.Stats) int64 { return s.Served }},
+	})
+	register(a.metrics.Gauge, a.engine.Stats, []metric[shards.Stats, int64]{
+		{"raft_log_retained_bytes", "Uncompressed size of the Raft log that is kept on disk for absent or lagging replicas.",
+			func(s shards.Stats) int64 { return s.Retained }},
 	})
 }

@@ -72,6 +72,7 @@ func (a *App) obey(c config.Config) error {
 	if err := a.store.SetSpace(int64(c.LowSpace), int64(c.FullSpace)); err != nil {
 		return err
 	}
+	a.engine.SetTransferRate(int64(c.TransferRate))
 	a.env.Change(endpoints)
 	a.shell.SetMaxAwake(c.MaxAwake)
 	if a.front != nil {

@@ -29,6 +29,8 @@ func (a *App) openEngine(given Options) (err error) {
 	}
 	if a.peers != nil {
 		o.Send, o.Fetch, o.Others = a.peers.SendFrame, a.peers.Fetch, a.peers.Others
+		o.FetchBytes, o.AdmitsBulk = int(a.config.TransferRate), a.store.AdmitsBulk
+		o.SpareBytes, o.StateBytes = a.store.Room, a.store.StateBytes
 		o.Linger, o.LingerPerEntry = clusterLinger, lingerPerEntry
 	} else {
 		o.Linger, o.EnoughToGo = given.linger, gathered

@@ -9,7 +9,7 @@ import (
 // Live are the settings that a node takes over while it runs, and Profiles; all
 // others need a restart.
 var Live = []string{
-	"log-level", "accept-unknown", "awake-time", "read-after-register", "request-timeout", "max-request-timeout", "lifetime-grace", "repair-after",
+	"log-level", "accept-unknown", "awake-time", "read-after-register", "request-timeout", "max-request-timeout", "lifetime-grace", "repair-after", "transfer-rate",
 	"max-pending-operations", "max-queued-operations", "starved-after", "repair-every", "firmware-probation", "max-awake", "max-handshakes", "handshake-rate", "low-space", "full-space", "finalize-after", profilesKey,
 }
 
@@ -46,6 +46,7 @@ func (c Config) TakeLive(other Config) Config {
 	c.RequestTimeout, c.MaxRequestTimeout, c.LifetimeGrace = other.RequestTimeout, other.MaxRequestTimeout, other.LifetimeGrace
 	c.MaxPendingOperations, c.MaxQueuedOperations, c.StarvedAfter = other.MaxPendingOperations, other.MaxQueuedOperations, other.StarvedAfter
 	c.RepairEvery, c.RepairAfter = other.RepairEvery, other.RepairAfter
+	c.TransferRate = other.TransferRate
 	c.FirmwareProbation = other.FirmwareProbation
 	c.MaxAwake, c.MaxHandshakes, c.HandshakeRate = other.MaxAwake, other.MaxHandshakes, other.HandshakeRate
 	c.FinalizeAfter = other.FinalizeAfter

@@ -90,6 +90,8 @@ type Config struct {
 	// Zone is what fails as one with the node: replicas of a shard are put into
 	// different ones.
 	Zone string
+	// TransferRate limits the shard data that the node sends and receives, in bytes per second.
+	TransferRate Size
 	// DirectEgress: what is for a device leaves from the node that owns it, where
 	// that has the address and the port that the device asked, instead of from the
 	// node that the device spoke to. It is for service addresses that all nodes have.
@@ -221,7 +223,7 @@ func Default() Config {
 		OIDCTenantClaim:   "tenant", OIDCUserClaim: "sub",
 		SingleSignOn: SingleSignOn{Scopes: "profile,email", GroupsClaim: "groups", Session: 12 * time.Hour},
 		LogLevel:     slog.LevelInfo, MaxAwake: 50_000, MaxBinary: 512 << 20, Downloads: defaultDownloads, Changes: defaultChanges, Mail: defaultMail, Shards: 32,
-		LowSpace: 1 << 30, FullSpace: 256 << 20, ClusterName: "dormouse", ClusterCertNames: true, FinalizeAfter: 24 * time.Hour,
+		LowSpace: 1 << 30, FullSpace: 256 << 20, TransferRate: 32 << 20, ClusterName: "dormouse", ClusterCertNames: true, FinalizeAfter: 24 * time.Hour,
 	}
 }
 

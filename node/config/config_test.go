@@ -158,6 +158,7 @@ var samples = map[string]struct {
 	"metrics":                {"127.0.0.1:9783", "127.0.0.1:9783", func(c Config) bool { return c.Metrics == "127.0.0.1:9783" }},
 	"replace":                {"true", "true", func(c Config) bool { return c.Replace }},
 	"finalize-after":         {"never", "never", func(c Config) bool { return c.FinalizeAfter == 0 }},
+	"transfer-rate":          {"16MiB", "16MiB", func(c Config) bool { return c.TransferRate == 16<<20 }},
 	"low-space":              {"2GB", "1953125KiB", func(c Config) bool { return c.LowSpace == 2e9 }},
 	"full-space":             {"100", "100", func(c Config) bool { return c.FullSpace == 100 }},
 }
@@ -252,6 +253,7 @@ func TestRefusals(t *testing.T) {
 		{"--log-level loud", "", "", `log-level (--log-level): "loud" is not a valid log level: it must be debug, info, warn or error`},
 		{"--cache 0", "", "", "cache (--cache): the cache size must be auto or a size greater than 0"},
 		{"--cache 1MiB", "", "", "cache (--cache): 1MiB is too small: it must be at least 8MiB"},
+		{"--transfer-rate 32", "", "", "transfer-rate (--transfer-rate): 32 is too small: it must be at least 64KiB"},
 		{"--low-space lots", "", "", `low-space (--low-space): "lots" is not a valid size`},
 		{"--full-space 2GiB", "", "", "full-space (--full-space): 2GiB must not be larger than low-space (1GiB)"},
 		{"--http-cert c --http-insecure", "", "", "http-cert (--http-cert): a certificate cannot be combined with http-insecure"},

@@ -189,6 +189,8 @@ var settings = slices.Concat(
 			set: func(c *Config, s string) error { return parseSwitch(&c.ClusterCertNames, s) }, show: func(c *Config) string { return showSwitch(c.ClusterCertNames) }},
 		texts("zone", "NAME", "failure domain of this node, such as a rack or a data centre; "+
 			"the replicas of a shard are placed in different zones", func(c *Config) *string { return &c.Zone }),
+		sizes("transfer-rate", "bytes per second that this node may send and receive in total when shards are copied between nodes; "+
+			"at least 64KiB", func(c *Config) *Size { return &c.TransferRate }),
 		setting{name: "egress", form: "via-ingress|direct", help: "which node sends datagrams to a device: " +
 			"via-ingress uses the node that the device contacted; " +
 			"direct uses the node that owns the device, and is meant for a service address that all nodes share",

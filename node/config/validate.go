@@ -67,6 +67,7 @@ func (l *Loaded) validate() error {
 		{"reset-admin", l.Config.checkReset()},
 		{"join", l.Config.checkJoin()},
 		{"full-space", l.Config.checkSpace()},
+		{"transfer-rate", l.Config.checkTransferRate()},
 	} {
 		if check.says != "" {
 			faults = append(faults, fmt.Errorf("%s (%s): %s", check.name, l.origins[check.name].of(find(check.name)), check.says))
@@ -214,6 +215,16 @@ func (c *Config) checkCache() string {
 		return ""
 	}
 	return fmt.Sprintf("%s is too small: it must be at least %s", c.Cache, Size(minCache))
+}
+
+// minTransferRate rejects a rate whose unit was forgotten, with which no transfer would ever end.
+const minTransferRate Size = 64 << 10
+
+func (c *Config) checkTransferRate() string {
+	if c.TransferRate >= minTransferRate {
+		return ""
+	}
+	return fmt.Sprintf("%s is too small: it must be at least %s, which is a size per second", c.TransferRate, minTransferRate)
 }
 
 func (c *Config) checkSpace() string {

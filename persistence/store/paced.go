@@ -35,6 +35,7 @@ type paced struct {
 	vfs.FS
 	hurry   func() bool
 	giveWay func() bool
+	bulk    func() bool // flushes must keep up with bulk writes
 }
 
 func (p paced) Create(name string, c vfs.DiskWriteCategory) (vfs.File, error) {
@@ -45,6 +46,8 @@ func (p paced) Create(name string, c vfs.DiskWriteCategory) (vfs.File, error) {
 	file := &pacedFile{f, p.hurry, func() bool { return false }, flushRest, time.Now().Add(workSlice), time.Sleep}
 	if c == "pebble-compaction" {
 		file.giveWay, file.rest = p.giveWay, compactionRest
+	} else {
+		file.hurry = func() bool { return p.hurry() || p.bulk() }
 	}
 	return file, nil
 }

@@ -23,7 +23,7 @@ func TestOnlyTablesArePaced(t *testing.T) {
 			{"3.sst", "pebble-compaction", false, 30 * time.Millisecond},
 			{"4.sst", "pebble-compaction", true, 10 * time.Millisecond},
 		} {
-			f, err := paced{vfs.NewMem(), func() bool { return c.hurry }, never}.Create(c.name, c.category)
+			f, err := paced{vfs.NewMem(), func() bool { return c.hurry }, never, never}.Create(c.name, c.category)
 			began := time.Now()
 			for i := 0; i < 100 && err == nil; i++ {
 				<-time.After(100 * time.Microsecond)
@@ -40,7 +40,7 @@ func TestOnlyTablesArePaced(t *testing.T) {
 func TestLongRestsLeaveTablesTheirShare(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		for category, want := range map[vfs.DiskWriteCategory]time.Duration{"pebble-memtable-flush": 2 * time.Second, "pebble-compaction": 3 * time.Second} {
-			f, err := paced{vfs.NewMem(), never, never}.Create("1.sst", category)
+			f, err := paced{vfs.NewMem(), never, never, never}.Create("1.sst", category)
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -70,7 +70,7 @@ func TestCompactionsGiveWay(t *testing.T) {
 			began := time.Now()
 			hurry := func() bool { return time.Since(began) >= c.behind }
 			giveWay := func() bool { return time.Since(began) < c.peak }
-			f, err := paced{vfs.NewMem(), hurry, giveWay}.Create("1.sst", c.category)
+			f, err := paced{vfs.NewMem(), hurry, giveWay, never}.Create("1.sst", c.category)
 			if err == nil {
 				_, err = f.Write([]byte("block"))
 			}

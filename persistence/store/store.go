@@ -37,7 +37,9 @@ type Store struct {
 
 	commits, writes, refusals, stalls atomic.Int64
 	stalled                           atomic.Bool // writers wait now
-	givesWay                          atomic.Bool
+
+	bulkAsked atomic.Pointer[time.Time] // see AdmitsBulk
+	givesWay  atomic.Bool
 
 	failOnce sync.Once
 	failure  error         // read after failed is closed
@@ -111,7 +113,7 @@ func newStore(o Options) *Store {
 	s.space = newMeter(marks{o.LowSpace, o.FullSpace}, usage, s.ballast, s.spaceChanged)
 	s.pulse = newPulse()
 	s.stamps = newStamps(o)
-	s.guard = &guard{FS: paced{buffered{vfs.OnDiskFull(felt{o.FS, s.pulse}, s.space.exhaust)}, s.hurries, s.givesWay.Load}, space: s.space, fatal: s.fail}
+	s.guard = &guard{FS: paced{buffered{vfs.OnDiskFull(felt{o.FS, s.pulse}, s.space.exhaust)}, s.hurries, s.givesWay.Load, s.hasBulkWriter}, space: s.space, fatal: s.fail}
 	return s
 }
 
