@@ -65,7 +65,7 @@ scenario: build
 
 ### Benchmarks of stored history
 ## SLEEPERS=n sets the number of devices, DTLS=1 encrypts the traffic, and NODE_FLAGS adds flags.
-.PHONY: bench-aged aged-store bench-in-step
+.PHONY: bench-aged aged-store bench-in-step bench-transfer
 
 ## bench-aged: Compares a store of 100 000 devices and 400 days of history with a fresh store
 ##   (15 minutes). STORE=folder keeps or reuses the store,
@@ -74,12 +74,18 @@ scenario: build
 ## aged-store: Only builds that store, in the folder STORE.
 ## bench-in-step: Lets 5000 devices send READINGS=3000 readings in step at INTERVALS="1m 15m"
 ##   while a time bucket is packed (25 minutes).
+## bench-transfer: Joins and drains a node under load, on an aged store of MB=2000 megabytes,
+##   and restarts a node that has missed MISSED=125000 Sends per shard (15 minutes).
+##   STORE=folder keeps or reuses the store, and ONLY="move|reboot" selects parts.
 AGED = $(GO) test ./node/internal/devicedata/agedtest -vet=off -run '^$$' -benchtime 1x -timeout 3h \
 	$(if $(SLEEPERS),-devices $(SLEEPERS)) $(if $(DTLS),-dtls) -node-flags="$(NODE_FLAGS)"
 bench-aged:
 	$(AGED) -bench Aged -store="$(abspath $(STORE))" $(if $(ONLY),-only "$(ONLY)") $(if $(FOR),-for $(FOR))
 aged-store:
 	$(AGED) -bench Aged -store="$(abspath $(or $(STORE),bin/aged-store))" -only disk
+bench-transfer:
+	$(AGED) -bench 'Transfer/($(ONLY))' -store="$(abspath $(STORE))" $(if $(MB),-megabytes $(MB)) \
+		$(if $(MISSED),-missed $(MISSED)) $(if $(RATE),-transfer-rate $(RATE))
 bench-in-step:
 	$(AGED) -bench InStep $(if $(READINGS),-readings $(READINGS)) $(if $(INTERVALS),-intervals "$(INTERVALS)")
 

@@ -142,6 +142,11 @@ func (g *Generator) Run(ctx context.Context, t Traffic) (Result, error) {
 		if m == nil {
 			return start, false
 		}
+		select {
+		case <-t.Stop:
+			return now, true
+		default:
+		}
 		end := m.at.Add(t.Duration)
 		return end, !now.Before(end)
 	})

@@ -103,6 +103,8 @@ type Traffic struct {
 	Aim      Aim
 	Rate     int           // exchanges begun per second, answered or not; 0: as InFlight says
 	Duration time.Duration // of the measurement, default 10 s; a tenth of it, 2 s at most, goes before
+	// Stop ends the measurement early when it is closed. It may be nil.
+	Stop <-chan struct{}
 }
 
 // Aim is which of several servers an exchange goes to.

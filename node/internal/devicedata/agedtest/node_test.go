@@ -13,6 +13,7 @@ import (
 	"dormouse/bench/load"
 	"dormouse/bench/provision"
 	"dormouse/bench/server"
+	"dormouse/codec/lwm2m"
 	"dormouse/internal/testkit/shiftedtest"
 	"dormouse/internal/util/timing"
 )
@@ -49,14 +50,21 @@ type node struct {
 	t       testing.TB
 	devices *load.Generator
 	size    int
+	values  []lwm2m.Node // of each Send; nil means one temperature
 }
 
 // startNode starts a node whose clock shows the given time. It is killed at the end of the benchmark.
 func startNode(t testing.TB, program, dir string, at time.Time) *node {
-	n := &node{Controls: shiftedtest.NewControls(t), t: t}
-	n.SetTime(at)
+	controls := shiftedtest.NewControls(t)
+	controls.SetTime(at)
+	return startNodeWith(t, controls, program, dir, nil)
+}
+
+func startNodeWith(t testing.TB, controls *shiftedtest.Controls, program, dir string, flags []string) *node {
+	n := &node{Controls: controls, t: t}
+	flags = append(flags, strings.Fields(*nodeFlags)...)
 	var err error
-	n.Process, err = server.Start(t.Context(), server.Options{Program: program, Flags: strings.Fields(*nodeFlags), Data: dir, Begin: n.Controls.Start})
+	n.Process, err = server.Start(t.Context(), server.Options{Program: program, Flags: flags, Data: dir, Begin: n.Controls.Start})
 	check(t, err)
 	t.Cleanup(func() {
 		if t.Failed() {
@@ -71,6 +79,9 @@ func startNode(t testing.TB, program, dir string, at time.Time) *node {
 // join registers the first devices of the fleet.
 func (n *node) join(size int, dtls bool) {
 	o := load.Options{Target: n.CoAP(), Devices: size, Prefix: namePrefix, Lifetime: lifetime, Seed: uint64(n.Now().Unix())}
+	if n.values != nil {
+		o.Values = func(int) []lwm2m.Node { return n.values }
+	}
 	if dtls {
 		o.Target, o.Security = n.CoAPS(), &load.Security{Memory: 1}
 	}
