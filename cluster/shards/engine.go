@@ -46,6 +46,8 @@ type Engine struct {
 	cancel  context.CancelFunc
 	beside  sync.WaitGroup
 
+	handovers, elections atomic.Int64 // see Stats
+
 	begun atomic.Bool
 	ended chan struct{} // closed when run has returned
 	fatal chan struct{} // closed when nothing is committed any more
@@ -272,6 +274,7 @@ func (e *Engine) Stats() Stats {
 	return Stats{
 		Entries: e.proposedEntries.Load(), Messages: e.sentMessages.Load(),
 		Proposals: e.proposals.Load(), Rounds: e.rounds.Load(), Failed: e.failed.Load(), Busy: e.busy.Load(),
+		Handovers: e.handovers.Load(), Elections: e.elections.Load(),
 		Dropped: e.dropped.Load(), Pending: pending, Bytes: bytes,
 		Sent: e.sentBytes.Load(), Received: e.receivedBytes.Load(), Installed: e.installed.Load(),
 		Copied: e.copied.Load(), Kept: e.kept.Load(), Served: e.served.Load(), Retained: e.retained.Load(),

@@ -37,6 +37,8 @@ type group struct {
 	reads   []readRound
 	readID  uint64
 
+	handedTerm uint64 // the last term for which a leader asked this node to take over
+
 	heir      ids.Node // leadership goes to it as soon as nothing is on its way; 0: nobody
 	heirTicks int      // since that is so
 
@@ -300,6 +302,11 @@ func (g *group) observe() {
 		g.lose()
 	}
 	if leads && !g.leads {
+		if s.Term == g.handedTerm {
+			g.engine.handovers.Add(1)
+		} else if !g.alone() {
+			g.engine.elections.Add(1)
+		}
 		g.leads, g.term = true, s.Term
 		clear(g.asked)
 		g.holdForAll()

@@ -232,6 +232,8 @@ type Stats struct {
 	Rounds    int64 // synced writes
 	Entries   int64 // that this node has created for proposals
 	Messages  int64 // sent to other nodes
+	Handovers int64 // leaderships that the previous leader handed to this node
+	Elections int64 // other leaderships that this node won, in groups with several voters
 	Failed    int64 // refused by the storage, or lost with the leadership
 	Busy      int64 // answered ErrBusy
 	Dropped   int64 // frames that found no room

@@ -138,6 +138,9 @@ func (e *Engine) step(r *received) error {
 		e.frames[r.from] = appendLost(e.frames[r.from], g.shard, mark{g.log.last() + 1, r.msg.Term})
 		r.msg.Commit = 0
 	}
+	if r.msg.Type == pb.MsgTimeoutNow {
+		g.handedTerm = r.msg.Term + 1
+	}
 	// What raft refuses is from a member that was, or to one that is not yet.
 	_ = g.node.Step(r.msg)
 	return nil

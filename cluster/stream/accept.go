@@ -69,8 +69,9 @@ func (m *Mesh) receive(raw net.Conn, greeted func()) {
 	greeted()
 	defer m.guests.leave(g, c)
 	defer context.AfterFunc(m.ctx, func() { c.fail(ErrClosed) })()
+	c.callBytes = &m.count.callBytesReceived
 	var writer sync.WaitGroup
-	writer.Go(func() { c.write(func(int, int) {}) })
+	writer.Go(func() { c.write(func(_, bytes int) { m.count.callBytesSent.Add(uint64(bytes)) }) })
 	if p == forFrames {
 		c.fail(m.hearFrames(c, g))
 	} else {

@@ -36,6 +36,8 @@ type pipe struct {
 	reading atomic.Bool  // the reader waits for the network, not for who takes what it read
 	quiet   atomic.Int32 // beats in which it did and got nothing
 
+	callBytes *atomic.Uint64 // counts the requests and responses that are read; may be nil
+
 	once    sync.Once
 	broken  chan struct{}
 	cause   error  // why; read behind broken
@@ -173,7 +175,11 @@ func (c *pipe) readMessage() (message, error) {
 	if _, err := io.ReadFull(c.reader, c.head[:]); err != nil {
 		return message{}, err
 	}
-	return parseMessage(c.head, c.longest)
+	m, err := parseMessage(c.head, c.longest)
+	if isKeepAlive := c.head == ([messageHeader]byte{}); err == nil && !isKeepAlive && c.callBytes != nil {
+		c.callBytes.Add(uint64(messageHeader + m.length))
+	}
+	return m, err
 }
 
 func (c *pipe) readBody(m message) ([]byte, error) {

@@ -22,6 +22,8 @@ type Stats struct {
 	Served             uint64 // of others
 	Busy               uint64 // of others, for which there was no room
 
+	CallBytesSent, CallBytesReceived uint64 // requests and responses, with their headers
+
 	Connected    uint64 // connections that this node made
 	Broken       uint64 // of them
 	DialFailures uint64
@@ -38,6 +40,7 @@ func (s Stats) String() string {
 }
 
 type counters struct {
+	callBytesSent, callBytesReceived                       atomic.Uint64
 	sent, sentBytes, received, receivedBytes               atomic.Uint64
 	droppedFull, droppedAway, droppedLength, droppedBroken atomic.Uint64
 	calls, callsFailed, served, busy                       atomic.Uint64
@@ -50,6 +53,7 @@ func (c *counters) snapshot() Stats {
 		Sent: c.sent.Load(), SentBytes: c.sentBytes.Load(), Received: c.received.Load(), ReceivedBytes: c.receivedBytes.Load(),
 		DroppedFull: c.droppedFull.Load(), DroppedAway: c.droppedAway.Load(), DroppedLength: c.droppedLength.Load(), DroppedBroken: c.droppedBroken.Load(),
 		Calls: c.calls.Load(), CallsFailed: c.callsFailed.Load(), Served: c.served.Load(), Busy: c.busy.Load(),
+		CallBytesSent: c.callBytesSent.Load(), CallBytesReceived: c.callBytesReceived.Load(),
 		Connected: c.connected.Load(), Broken: c.broken.Load(), DialFailures: c.dialFailures.Load(), RefusedOut: c.refusedOut.Load(),
 		RefusedIn: c.refusedIn.Load(), Crowded: c.crowded.Load(), AcceptErrors: c.acceptErrors.Load(),
 	}

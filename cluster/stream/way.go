@@ -156,6 +156,7 @@ func (w *way) use(ctx context.Context, c *pipe) {
 	}
 	w.mesh.count.connected.Add(1)
 	w.mesh.o.Log.Debug("stream: connected", "node", w.id.String(), "for", w.purpose.String())
+	c.callBytes = &w.mesh.count.callBytesReceived
 	var writer sync.WaitGroup
 	writer.Go(func() { c.write(w.wrote) })
 	if w.purpose == forCalls {
@@ -179,6 +180,8 @@ func (w *way) wrote(messages, bytes int) {
 	if w.purpose == forFrames {
 		w.mesh.count.sent.Add(uint64(messages))
 		w.mesh.count.sentBytes.Add(uint64(bytes))
+	} else {
+		w.mesh.count.callBytesSent.Add(uint64(bytes))
 	}
 }
 

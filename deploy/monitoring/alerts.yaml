@@ -37,6 +37,48 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} sees no leader for some shards. Devices in these shards get no responses."
 
+      # The second line keeps the alert silent if only an isolated node considers the shards unavailable.
+      - alert: DormouseShardsUnavailable
+        expr: |
+          sum by (job) (dormouse_shards_unavailable) > 0
+          and min by (job) (dormouse_shards_without_leader) > 0
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "No node of {{ $labels.job }} can serve some of the shards."
+
+      - alert: DormouseReplicasMissing
+        expr: sum by (job) (dormouse_replicas_missing) > 0
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: "Shards of {{ $labels.job }} have fewer replicas than they should."
+
+      - alert: DormouseFollowerBehind
+        expr: sum by (job, follower) (dormouse_replicas_behind) > 0
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "Replicas on node {{ $labels.follower }} of {{ $labels.job }} lag behind their leaders."
+
+      # A single failure causes many elections at once, so the rule looks for elections that keep occurring.
+      - alert: DormouseFrequentElections
+        expr: sum by (job) (increase(dormouse_raft_elections_total{kind="unplanned"}[10m])) > 0
+        for: 20m
+        labels: {severity: warning}
+        annotations:
+          summary: "Shards of {{ $labels.job }} keep losing their leaders."
+
+      # The second line keeps the alert silent while the devices of some shards are not counted.
+      - alert: DormouseRegistrationsDropped
+        expr: |
+          sum by (job) (dormouse_devices_registered) < 0.8 * (sum by (job) (dormouse_devices_registered offset 1h) >= 100)
+          unless sum by (job) (dormouse_shards_led) < sum by (job) (dormouse_shards_led offset 1h)
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.job }} has lost more than 20 % of its registered devices within an hour."
+
       - alert: DormouseMemberDown
         expr: max by (job) (dormouse_cluster_nodes{state="down"}) > 0
         for: 10m

@@ -343,3 +343,85 @@ tests:
           - exp_labels: {severity: critical, job: dormouse, tenant: acme, subscription: restored}
             exp_annotations: {summary: "The subscription restored of acme has lost changes that it had not delivered yet."}
       - {alertname: DormouseSubscriptionGap, eval_time: 6h, exp_alerts: []}
+
+  - interval: 1m
+    input_series:
+      - series: dormouse_shards_unavailable{job="dormouse", instance="n1"}
+        values: 0x20 9x39 3x60
+      - series: dormouse_shards_without_leader{job="dormouse", instance="n1"}
+        values: 0x20 9x39 3x60
+      - series: dormouse_shards_unavailable{job="dormouse", instance="n2"}
+        values: 0x121
+      - series: dormouse_shards_without_leader{job="dormouse", instance="n2"}
+        values: 0x60 3x60
+      - series: dormouse_shards_without_leader{job="dormouse", instance="n3"}
+        values: 0x60 stale
+    alert_rule_test:
+      - {alertname: DormouseShardsUnavailable, eval_time: 1h, exp_alerts: []}
+      - alertname: DormouseShardsUnavailable
+        eval_time: 2h
+        exp_alerts:
+          - exp_labels: {severity: critical, job: dormouse}
+            exp_annotations: {summary: "No node of dormouse can serve some of the shards."}
+
+  - interval: 1m
+    input_series:
+      - series: dormouse_replicas_missing{job="dormouse", instance="n1"}
+        values: 0x50 4x9 0x60
+      - series: dormouse_replicas_missing{job="dormouse", instance="n2"}
+        values: 0x60 4x60
+      - series: dormouse_replicas_missing{job="dormouse", instance="n3"}
+        values: 0x50 stale
+    alert_rule_test:
+      - {alertname: DormouseReplicasMissing, eval_time: 1h, exp_alerts: []}
+      - alertname: DormouseReplicasMissing
+        eval_time: 2h
+        exp_alerts:
+          - exp_labels: {severity: warning, job: dormouse}
+            exp_annotations: {summary: "Shards of dormouse have fewer replicas than they should."}
+
+  - interval: 1m
+    input_series:
+      - series: dormouse_replicas_behind{job="dormouse", instance="n1", follower="n3"}
+        values: 0x56 2x55 0x9
+      - series: dormouse_replicas_behind{job="dormouse", instance="n2", follower="n3"}
+        values: 0x112 2x9
+    alert_rule_test:
+      - {alertname: DormouseFollowerBehind, eval_time: 1h, exp_alerts: []}
+      - alertname: DormouseFollowerBehind
+        eval_time: 2h
+        exp_alerts:
+          - exp_labels: {severity: warning, job: dormouse, follower: n3}
+            exp_annotations: {summary: "Replicas on node n3 of dormouse lag behind their leaders."}
+
+  - interval: 1m
+    input_series:
+      - series: dormouse_raft_elections_total{job="dormouse", instance="n1", kind="unplanned"}
+        values: 0x45 30x24 30+1x50
+      - series: dormouse_raft_elections_total{job="dormouse", instance="n1", kind="planned"}
+        values: 0+1x120
+    alert_rule_test:
+      - {alertname: DormouseFrequentElections, eval_time: 1h, exp_alerts: []}
+      - alertname: DormouseFrequentElections
+        eval_time: 2h
+        exp_alerts:
+          - exp_labels: {severity: warning, job: dormouse}
+            exp_annotations: {summary: "Shards of dormouse keep losing their leaders."}
+
+  - interval: 1m
+    input_series:
+      - series: dormouse_devices_registered{job="dormouse", instance="n1"}
+        values: 500x120 1000x69 700x50
+      - series: dormouse_shards_led{job="dormouse", instance="n1"}
+        values: 4x120 8x120
+      - series: dormouse_devices_registered{job="dormouse", instance="n2"}
+        values: 500x80 stale
+      - series: dormouse_shards_led{job="dormouse", instance="n2"}
+        values: 4x80 stale
+    alert_rule_test:
+      - {alertname: DormouseRegistrationsDropped, eval_time: 2h, exp_alerts: []}
+      - alertname: DormouseRegistrationsDropped
+        eval_time: 4h
+        exp_alerts:
+          - exp_labels: {severity: warning, job: dormouse}
+            exp_annotations: {summary: "dormouse has lost more than 20 % of its registered devices within an hour."}

@@ -32,6 +32,7 @@ var diagnosisSchema = schemaOf[backend.Diagnosis]("Diagnosis", notes{
 	"status":        "The highest severity among the findings.",
 	"findings":      "The problems that were found, most severe first.",
 	"findings.code": "A machine-readable code for the finding, such as node_down.",
+	"tolerance":     "The running nodes and the zones of which any one may fail now, and those that are needed. A single node omits this field.",
 	"checked":       "The topics that were checked completely without finding a problem.",
 }).enum("status", "well warning unchecked fault").
 	enum("findings.severity", "warning unchecked fault")

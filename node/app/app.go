@@ -141,6 +141,8 @@ type App struct {
 	shell         *shell.Shell
 	services      serviceList
 	fleet         *fleet.Fleet
+	received      transferMeter           // see sampleTransfers
+	shardSizes    sync.Map                // ids.Shard -> shardSize
 	roster        *roster.Roster          // set before the engine starts
 	noteNewest    func([]wire.ShardBatch) // likewise
 	telemetry     *telemetry.Service

@@ -130,6 +130,11 @@ func (o among) Shards(ctx context.Context) ([]backend.ShardGroup, error) {
 	if err != nil {
 		return nil, err
 	}
+	return o.describeShards(views)
+}
+
+// describeShards converts shards to the form of the API, in which nodes have names.
+func (o among) describeShards(views []peers.ShardView) ([]backend.ShardGroup, error) {
 	nodes, err := o.a.peers.Nodes()
 	if err != nil {
 		return nil, err

@@ -66,7 +66,7 @@ func (a *App) measureShell() {
 			func(s shell.Stats) uint64 { return s.Forwarded }},
 		{"shell_hinted_total", "Datagrams routed by a cached Connection ID.",
 			func(s shell.Stats) uint64 { return s.Hinted }},
-		{"shell_disowned_total", "Datagrams for which the route from a cached address or Connection ID was wrong.",
+		{"shell_disowned_total", "Datagrams for which the route from a cached Connection ID was wrong.",
 			func(s shell.Stats) uint64 { return s.Disowned }},
 		{"shell_dropped_total", "Datagrams dropped because the node was overloaded or could not forward them.",
 			func(s shell.Stats) uint64 { return s.Dropped }},

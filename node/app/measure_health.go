@@ -14,6 +14,8 @@ import (
 // serveMetrics registers the health metrics on which alerts are based, and opens the listener given by
 // --metrics, if any. It is called after the node has started and loaded its certificates.
 func (a *App) serveMetrics(ctx context.Context) error {
+	a.measureReplicas()
+	a.measureDevices(ctx)
 	a.measureHealth()
 	a.measureMembers()
 	a.measureMaintenance()
@@ -43,7 +45,7 @@ func (a *App) measureHealth() {
 		return float64(bit(!slices.ContainsFunc(a.ready(), func(c backend.Condition) bool { return !c.Ready })))
 	})
 	a.metrics.Gauge("format_level", "Format level (data format version) that the cluster writes.", func() float64 { return float64(a.formats.Level()) })
-	a.metrics.Gauge("shards_led", "Shards that this node leads.", func() float64 { return countOf(a.env.Shards.All(), a.shell.Leads) })
+	a.metrics.Gauge("shards_led", "Shards that this node leads, not counting the system group.", func() float64 { return countOf(a.env.Shards.All(), a.shell.Leads) })
 	a.metrics.Gauge("shards_without_leader", "Shards for which this node knows no leader, including the system group.", func() float64 {
 		return countOf(a.env.Shards.All(), a.leaderless)
 	})
@@ -54,8 +56,7 @@ func (a *App) leaderless(shard ids.Shard) bool {
 		status, _ := a.engine.Status(shard)
 		return !status.Leads
 	}
-	_, known := a.peers.Owner(shard)
-	return !known
+	return a.peers.KnownLeader(shard) == 0
 }
 
 func (a *App) measureMembers() {

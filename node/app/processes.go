@@ -11,6 +11,7 @@ import (
 	"dormouse/codec/ids"
 	"dormouse/node/backend"
 	"dormouse/node/internal/upkeep/doctor"
+	"dormouse/node/internal/upkeep/redundancy"
 	"dormouse/node/internal/upkeep/rotation"
 	"dormouse/node/owner"
 	"dormouse/node/vitals"
@@ -59,14 +60,18 @@ type processRequest struct {
 	Details bool `json:"details,omitempty"`
 	Stop    bool `json:"stop,omitempty"`
 	Report  bool `json:"report,omitempty"`
+
+	Progress *progressRequest `json:"progress,omitempty"`
 }
 
 // processAnswer is a node's response to a status or stop request (processRequest). A node that runs an
-// earlier release may omit the field Report or SealKeys.
+// earlier release may omit the field Report, SealKeys or Progress.
 type processAnswer struct {
 	backend.NodeStatus
 	Report   *doctor.Report `json:"report,omitempty"`
 	SealKeys *rotation.Keys `json:"sealKeys,omitempty"`
+
+	Progress *redundancy.Report `json:"progress,omitempty"`
 }
 
 func noAnswer(n backend.Node, why string) processAnswer {
@@ -191,6 +196,9 @@ func (p processes) answer(r processRequest) processAnswer {
 		status.Day, status.Warnings = nil, nil
 	}
 	answer := processAnswer{NodeStatus: status, SealKeys: new(p.a.sealKeys.state())}
+	if r.Progress != nil && p.a.serves.Load() {
+		answer.Progress = new(p.a.reportProgress(*r.Progress))
+	}
 	switch {
 	case r.Report && p.a.serves.Load():
 		answer.Report = p.a.report()

@@ -85,6 +85,9 @@ func (a *App) heard() {
 }
 
 func (a *App) yieldedShard(id ids.Shard) {
+	if a.peers != nil {
+		a.peers.LeadsChanged()
+	}
 	if a.room != nil {
 		a.room.Yielded(id)
 	}

@@ -27,6 +27,18 @@ type Diagnosis struct {
 	Status   Severity       `json:"status"`   // the highest severity among the findings
 	Findings []RatedFinding `json:"findings"` // most severe first
 	Checked  []Check        `json:"checked"`
+
+	Tolerance *Tolerance `json:"tolerance,omitempty"` // nil for a single node, and if the shards are unknown
+}
+
+// Tolerance says which running nodes and which zones the cluster can lose now. Any one of the expendable nodes
+// or zones may fail without making a shard or the system group unavailable.
+type Tolerance struct {
+	Sentence        string   `json:"sentence"`
+	ExpendableNodes []string `json:"expendableNodes"`
+	NeededNodes     []string `json:"neededNodes"`
+	ExpendableZones []string `json:"expendableZones"`
+	NeededZones     []string `json:"neededZones"`
 }
 
 // Severity classifies how serious a finding of the cluster's health check is.

@@ -152,7 +152,7 @@ func TestDrainAndStop(t *testing.T) {
 	operator.see("Live, a")
 
 	owner.press("Continue to the cluster")
-	owner.see("Do not stop a or b")
+	owner.see("The cluster cannot currently tolerate the failure or shutdown of any node.")
 	owner.see("Node c is drained and stopped")
 	owner.press("Remove c")
 	owner.press("Remove the node")
@@ -168,6 +168,8 @@ func TestDrainAndStop(t *testing.T) {
 	operator.visit("/ui/cluster")
 	operator.see("not served")
 	operator.see("because node b is missing")
+	operator.see("Some shards are unavailable already")
+	operator.see("The repair of node b")
 	operator.inspect("cluster-findings")
 	operator.visit("/ui/")
 	operator.see("The state of some devices is currently unavailable")

@@ -107,7 +107,11 @@ func (c *clusterCommand) shards() error {
 	for _, g := range groups {
 		fmt.Fprintf(table, "%s\t%s\t%s\t%s\n", g.Shard, orNone(g.Leader), orNone(copies(g)), orNone(wanted(g)))
 	}
-	return flushed(table)
+	if err := flushed(table); err != nil {
+		return err
+	}
+	c.printNotes(c.describeProgress())
+	return nil
 }
 
 // act asks for a change of a node, by a verb of `dormouse members`.
@@ -144,10 +148,14 @@ func (c *clusterCommand) list() error {
 	if err != nil || c.json {
 		return c.printJSON(body, err)
 	}
+	layout := &backend.Layout{Nodes: nodes}
+	if layout.Shards, _, err = c.groups(); err != nil {
+		return err
+	}
 	table := tabwriter.NewWriter(c.Out, 0, 0, 2, ' ', 0)
 	fmt.Fprintln(table, "NODE\tSTATE\tCOPIES\tLEADS\tADDRESS\tZONE\tFORMATS\tID")
 	for _, n := range nodes {
-		fmt.Fprintf(table, "%s\t%s\t%d\t%d\t%s\t%s\t%s\t%s\n", shown(n.Name), n.State, n.Replicas, n.Leads, orNone(n.Address), orNone(n.Zone), orNone(n.Formats), n.ID)
+		fmt.Fprintf(table, "%s\t%s\t%d\t%d\t%s\t%s\t%s\t%s\n", shown(n.Name), n.State, countCopies(layout, n), n.Leads, orNone(n.Address), orNone(n.Zone), orNone(n.Formats), n.ID)
 	}
 	if err := flushed(table); err != nil {
 		return err
@@ -157,6 +165,7 @@ func (c *clusterCommand) list() error {
 			fmt.Fprintf(c.Err, "\n%s\n%s\n", n.Finding.Sentence, n.Finding.Cure)
 		}
 	}
+	c.printNotes(append(describePlans(layout), c.describeProgress())...)
 	c.tellUpgrade()
 	return nil
 }

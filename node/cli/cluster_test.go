@@ -176,9 +176,9 @@ func TestMembers(t *testing.T) {
 	const list = `NODE       STATE  COPIES  LEADS  ADDRESS         ZONE   FORMATS  ID
 mouse-1    up     2       1      127.0.0.1:7946  attic  1-2      00000000000000a1
 "mouse 2"  up     2       1      127.0.0.1:7956  -      -        00000000000000a2
-mouse-3    down   2       0      127.0.0.1:7966  -      -        00000000000000a3
+mouse-3    down   1       0      127.0.0.1:7966  -      -        00000000000000a3
 `
-	if out != list || told != "" {
+	if out != list || told != "\nReplicas on mouse-3: 1 held, 2 planned.\n" {
 		t.Errorf("listed\n%s%s\nwant\n%s", out, told, list)
 	}
 	for _, step := range []struct{ args, told, state string }{

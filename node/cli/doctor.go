@@ -200,5 +200,8 @@ func writeDiagnosis(to *strings.Builder, d backend.Diagnosis) {
 	if len(d.Checked) > 0 {
 		to.WriteByte('\n')
 	}
+	if d.Tolerance != nil {
+		fmt.Fprintf(to, "%s\n\n", d.Tolerance.Sentence)
+	}
 	fmt.Fprintln(to, d.Summary())
 }

@@ -3,25 +3,33 @@ package cli
 import (
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"dormouse/codec/ids"
 	"dormouse/node/backend"
 )
 
+// pollsPerProgress is the number of polls after which drain --wait reads the progress again, even if no shard has
+// finished.
+const pollsPerProgress = 4
+
 // wait looks until a node that is drained holds nothing, and tells of the way
 // there.
 func (c *clusterCommand) wait(name string) error {
-	last, faults := -1, 0
-	for {
+	last, faults, lastLine := -1, 0, ""
+	for poll := 0; ; poll++ {
 		held, err := c.held(name)
 		switch {
 		case err == nil && held == 0:
 			fmt.Fprintf(c.Err, "%s no longer holds any data. You can now stop the node and remove it from the cluster.\n", shown(name))
 			return nil
-		case err == nil && held != last:
-			fmt.Fprintf(c.Err, "Shards still to be moved: %d.\n", held)
-			last = held
+		case err == nil && (held != last || poll%pollsPerProgress == 0):
+			line := strings.TrimSpace(fmt.Sprintf("Shards still to be moved: %d. %s", held, c.describeProgress()))
+			if line != lastLine {
+				fmt.Fprintln(c.Err, line)
+			}
+			last, lastLine = held, line
 		}
 		if faults++; err == nil {
 			faults = 0

@@ -73,7 +73,7 @@ func (p *Peers) Nodes() ([]NodeView, error) {
 		}
 	}
 	for shard := range ids.Shard(p.o.Shards) {
-		if owner, known := p.Owner(shard); known && views[owner] != nil {
+		if owner := p.KnownLeader(shard); views[owner] != nil {
 			views[owner].Leads++
 		}
 	}

@@ -73,6 +73,7 @@ type Report struct {
 const (
 	topicNodes         = "nodes"
 	topicShards        = "shards"
+	topicZones         = "zones"
 	topicDisks         = "disks"
 	topicOverload      = "overload"
 	topicClocks        = "clocks"
@@ -104,6 +105,7 @@ func Diagnose(f Facts) backend.Diagnosis {
 	}{
 		{topicShards, false, e.checkShards},
 		{topicNodes, false, e.checkNodes},
+		{topicZones, false, e.checkZones},
 		{topicDisks, false, e.checkDisks},
 		{topicOverload, false, e.checkOverload},
 		{topicClocks, true, e.checkClocks},
@@ -123,7 +125,9 @@ func Diagnose(f Facts) backend.Diagnosis {
 			checked = append(checked, backend.Check{Topic: topic.name, Sentence: sentence})
 		}
 	}
-	return backend.NewDiagnosis(e.findingsWithNodeNames(), checked)
+	d := backend.NewDiagnosis(e.findingsWithNodeNames(), checked)
+	d.Tolerance = e.tolerance
+	return d
 }
 
 // exam holds the state of one cluster diagnosis in progress. It has one check method per topic, such as disks
@@ -136,6 +140,8 @@ type exam struct {
 	reported []Node // members that have a Report
 	topic    string
 	findings []backend.RatedFinding
+
+	tolerance *backend.Tolerance // see assessTolerance
 }
 
 func newExam(f Facts) *exam {
@@ -149,6 +155,7 @@ func newExam(f Facts) *exam {
 			e.reported = append(e.reported, n)
 		}
 	}
+	e.tolerance = e.assessTolerance()
 	return e
 }
 

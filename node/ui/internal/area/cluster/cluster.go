@@ -11,6 +11,7 @@ import (
 	"strings"
 
 	"dormouse/node/backend"
+	"dormouse/node/internal/upkeep/redundancy"
 	"dormouse/node/ui/internal/kit/clusterview"
 	"dormouse/node/ui/internal/kit/statelook"
 	"dormouse/node/ui/internal/kit/web"
@@ -21,6 +22,8 @@ import (
 type clusterPage struct {
 	Sentence, Detail string
 	Diagnosis        backend.Diagnosis
+	Progress         redundancy.Progress
+	Repairs          []string
 	Nodes, Folded    []nodeRow
 	LastShard, Width int
 	Moves            []string
@@ -57,6 +60,9 @@ func showCluster(v *web.Visit) (web.View, error) {
 	if err := v.Get(backend.DoctorPath, nil, &p.Diagnosis); err != nil {
 		return web.View{}, err
 	}
+	if err := v.Get(redundancy.ProgressPath, nil, &p.Progress); err != nil {
+		return web.View{}, err
+	}
 	return web.View{Template: "cluster", Title: "Cluster", Section: "cluster", Data: p}, nil
 }
 
@@ -79,6 +85,7 @@ func newClusterPage(c *clusterview.State, clock words.Clock) *clusterPage {
 	if len(p.Nodes) > maxUnfoldedNodes {
 		p.Nodes, p.Folded = p.Nodes[:maxUnfoldedNodes], p.Nodes[maxUnfoldedNodes:]
 	}
+	p.Repairs = redundancy.DescribeRepairs(c.Nodes)
 	p.Changes = noteLines(c.Changes(), clock)
 	return p
 }

@@ -4,12 +4,14 @@ import (
 	"fmt"
 	"net/http"
 	"net/url"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
 
 	"dormouse/actors/access"
 	"dormouse/node/backend"
+	"dormouse/node/internal/upkeep/redundancy"
 	"dormouse/node/ui/chart"
 	"dormouse/node/ui/internal/kit/clusterview"
 	"dormouse/node/ui/internal/kit/forms"
@@ -22,7 +24,8 @@ type nodePage struct {
 	nodeRow
 	Node        *backend.Node
 	Sentence    string
-	AlsoStop    bool // offer "Stop" beside the next step
+	Progress    string // of the copying that concerns this node
+	AlsoStop    bool   // offer "Stop" beside the next step
 	Started     words.Moment
 	Charts      []loadChart
 	WaitingRoom *clusterview.WaitingRoomView
@@ -74,6 +77,13 @@ func showNode(v *web.Visit) (web.View, error) {
 	p.Sentence, p.AlsoStop = "Node "+n.Name+" is "+strings.ToLower(p.State.Word), p.Step.Name == "Drain"
 	if n.State == "draining" {
 		p.CancelDrain = v.CliCommand("members keep " + web.ShellWord(n.Name))
+	}
+	var progress redundancy.Progress
+	if err := v.Get(redundancy.ProgressPath, nil, &progress); err != nil {
+		return web.View{}, err
+	}
+	if p.Copies != int64(n.Replicas) || slices.Contains(progress.Receivers, n.Name) {
+		p.Progress = progress.Describe()
 	}
 	return web.View{Template: "cluster-node", Title: p.Sentence, Section: "cluster", Data: p}, nil
 }

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"dormouse/node/backend"
+	"dormouse/node/internal/upkeep/redundancy"
 	"dormouse/node/ui/internal/kit/webtest"
 	"dormouse/node/ui/words"
 )
@@ -18,6 +19,21 @@ func TestLoadOfADayIsDrawn(t *testing.T) {
 	var html strings.Builder
 	err := webtest.RenderPart(&html, "node-charts", p)
 	for _, want := range []string{"M0 100", "L1000 0", "<span>07:30</span>", "The peak was 200 since 07:00."} {
+		if err != nil || !strings.Contains(html.String(), want) {
+			t.Fatalf("no %q in %s: %v", want, &html, err)
+		}
+	}
+}
+
+// The transfers of a browser test end too quickly to be seen.
+func TestProgressIsShown(t *testing.T) {
+	p := clusterPage{
+		Progress: redundancy.Progress{ReplicasLeft: 2, BytesDone: 10e6, BytesTotal: 30e6, SecondsLeft: 4},
+		Repairs:  []string{"The repair is running."},
+	}
+	var html strings.Builder
+	err := webtest.RenderPart(&html, "cluster-progress", p)
+	for _, want := range []string{"10 MB of about 30 MB done, about 4 s left.", p.Repairs[0]} {
 		if err != nil || !strings.Contains(html.String(), want) {
 			t.Fatalf("no %q in %s: %v", want, &html, err)
 		}

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"dormouse/node/backend"
+	"dormouse/node/internal/upkeep/redundancy"
 	"dormouse/node/ui/internal/kit/prose"
 	"dormouse/node/ui/internal/kit/statelook"
 	"dormouse/node/ui/internal/kit/web"
@@ -59,7 +60,7 @@ func (c *State) countShards(is func(*backend.ShardGroup) bool) (n int64) {
 
 // CountCopies returns the number of data shards of which a node currently holds a replica.
 func (c *State) CountCopies(name string) int64 {
-	return c.countShards(func(s *backend.ShardGroup) bool { return slices.Contains(s.Holders(), name) })
+	return int64(redundancy.CountHeld(&c.Layout, name))
 }
 
 // Changes returns the history of changes to the cluster, as recorded by the node with the longest uptime.
@@ -86,6 +87,9 @@ func (c *State) NodeState(n *backend.Node) statelook.Look {
 		}
 	case n.Finding.Code != "":
 		return statelook.Look{Icon: "s-lost", Kind: "bad", Word: "Down", Means: n.Finding.Error()}
+	case n.Repair.State != "":
+		return statelook.Look{Icon: "s-lost", Kind: "bad", Word: "Down",
+			Means: "Start the node again, or remove it if it is permanently lost. " + redundancy.DescribeRepair(*n)}
 	case n.State == "down" && n.Replicas == 0 && copies == 0:
 		return statelook.Look{
 			Icon: "s-left", Kind: "idle", Word: "Stopped",
@@ -179,30 +183,28 @@ func (c *State) Headline() string {
 	return fmt.Sprintf("All %d shards are served", all)
 }
 
-// Advice says whether a node can safely be stopped now.
+// Advice says which node or zone the cluster can lose now.
 func (c *State) Advice() string {
 	if len(c.Nodes) == 1 {
 		return "Add a second and a third node to keep the service running if this node fails."
 	}
-	var down, needed []string
+	var down, silent []string
 	for _, n := range c.Nodes {
-		switch runs := c.Runs(n.Name); {
-		case !runs && c.CountCopies(n.Name) > 0:
+		switch {
+		case !c.Runs(n.Name) && c.CountCopies(n.Name) > 0:
 			down = append(down, n.Name)
-		case runs && c.AgainstStop(n.Name) != "":
-			needed = append(needed, n.Name)
+		case c.Statuses[n.Name].Missing != "" && n.Formats != "1":
+			silent = append(silent, n.Name)
 		}
 	}
+	tolerance := redundancy.AssessTolerance(&c.Layout, silent).Sentence
 	switch {
 	case len(down) > 0:
-		return "Down: " + strings.Join(down, ", ") + ". Do not stop or remove another node now."
+		return "Down: " + strings.Join(down, ", ") + ". " + tolerance
 	case len(c.Moves()) > 0:
-		return "Shards are being moved. Wait until that has finished before you stop or remove a node."
-	case len(needed) > 0:
-		return "Do not stop " + strings.Join(needed, " or ") +
-			", because shards would lose their quorum. A cluster needs three nodes to tolerate the loss of one."
+		return "Shards are being moved. " + tolerance
 	}
-	return "The cluster can currently tolerate the failure or shutdown of any one node."
+	return tolerance
 }
 
 // Moves returns a sentence for each shard whose replicas are not yet on the intended nodes.

@@ -15,7 +15,8 @@ func TestClusterInWords(t *testing.T) {
 			"The cluster can currently tolerate the failure or shutdown of any one node"},
 		{"up up down", "a b c", "a b c", "All 2 shards are served, but 2 of them lack a copy. Down: c."},
 		{"up down down", "a b c", "a b c", "2 of 2 shards are not served. Down: b, c."},
-		{"up up draining", "a/b", "a b", "All 2 shards are served. Do not stop a,"},
+		{"up up draining", "a/b", "a b", "All 2 shards are served. " +
+			"The cluster can currently tolerate the failure or shutdown of any one node except a."},
 		{"up up draining up", "a b c/d", "a b d", "All 2 shards are served. Shards are being moved."},
 	} {
 		var cluster State
