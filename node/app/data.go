@@ -46,6 +46,9 @@ func (a *App) openStore(o Options) error {
 	if a.config.Cache == 0 && memory.Limit == 0 { // nobody has set memory aside for the node
 		options.LeastCacheBytes = leastCache
 	}
+	if a.config.Cluster != "" && options.Shards == defaultShards {
+		options.Shards = 0 // a node that has joined without --shards has the cluster's number
+	}
 	if a.config.Cluster != "" && len(a.config.Join) > 0 {
 		options.Create = a.join
 	}
