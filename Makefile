@@ -140,6 +140,12 @@ race:
 age:
 	AGE=1 GOGC=400 $(GOTEST) -count=1 -timeout 60m -run '^TestAge(Of|With)' $(ARGS) ./node/app
 
+## balancers: Lets clusters lose nodes and zones behind HAProxy and nginx, with the
+##   configurations in deploy.
+.PHONY: balancers
+balancers:
+	BALANCERS=yes $(GOTEST) -count=1 -timeout 20m $(ARGS) ./bench/internal/balancertest
+
 ## browser: Tests the web interface in Chromium.
 browser:
 	$(GOTEST) -timeout 30m -parallel 2 ./node/browser

@@ -83,7 +83,7 @@ func TestChartDefaults(t *testing.T) {
 		podSpec + "terminationGracePeriodSeconds":                60,
 		podSpec + "volumes 2 secret defaultMode":                 0o440,
 		container + "lifecycle preStop sleep seconds":            30,
-		container + "readinessProbe httpGet path":                "/readyz",
+		container + "readinessProbe httpGet path":                "/readyz?partial=true",
 		container + "image":                                      "dormouse:" + release.Version,
 	})
 }
@@ -102,6 +102,26 @@ func TestChartValues(t *testing.T) {
 	write(t, file, chart.at("ConfigMap dormouse data dormouse.yaml").(string))
 	contains(t, run(t, nil, dormouse(t), "config", "--config", file),
 		"max-awake: 2000000", `founder: ""`, "http-key: /secrets/https/tls.key")
+}
+
+func TestChartZones(t *testing.T) {
+	t.Parallel()
+	const spread, zone = podSpec + "topologySpreadConstraints 0 ", container + "env 5 "
+	render(t, "zones=null").expect(t, map[string]any{spread: nil, zone: nil}) // as after an upgrade with --reuse-values
+	for values, label := range map[string]string{"": "topology.kubernetes.io/zone", "replicas=6,zones.podLabel=site": "site"} {
+		chart := render(t, "zones.enabled=true,"+values)
+		chart.expect(t, map[string]any{
+			spread + "topologyKey":                "topology.kubernetes.io/zone",
+			spread + "labelSelector":              chart.at("StatefulSet dormouse spec selector"),
+			zone + "name":                         "DORMOUSE_ZONE",
+			zone + "valueFrom fieldRef fieldPath": "metadata.labels['" + label + "']",
+		})
+	}
+	for version, want := range map[string]string{"1.34.2": "needs Kubernetes 1.35", "1.35.0-gke.1": "DORMOUSE_ZONE"} {
+		out, _ := command([]string{"KUBECONFIG=" + os.DevNull}, tool(t, "helm"), "template", "dormouse", "helm/dormouse",
+			"--kube-version="+version, "--set=image.repository=dormouse,zones.enabled=true,replicas=6").CombinedOutput()
+		contains(t, string(out), want)
+	}
 }
 
 func TestChartPassesVariablesAndVolumes(t *testing.T) {

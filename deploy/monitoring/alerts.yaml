@@ -171,8 +171,8 @@ groups:
 
       - alert: DormouseAPIErrors
         expr: |
-          sum by (job, instance) (rate(dormouse_http_requests_total{status=~"5..", route!="/readyz"}[5m]))
-          > 0.05 * sum by (job, instance) (rate(dormouse_http_requests_total{route!~"/readyz|/livez"}[5m]))
+          sum by (job, instance) (rate(dormouse_http_requests_total{status=~"5..", route!~"/readyz|/servez"}[5m]))
+          > 0.05 * sum by (job, instance) (rate(dormouse_http_requests_total{route!~"/readyz|/servez|/livez"}[5m]))
         for: 10m
         labels: {severity: warning}
         annotations:

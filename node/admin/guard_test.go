@@ -58,7 +58,7 @@ func TestEveryMethodIsGuarded(t *testing.T) {
 			t.Errorf("%s %s: whoever is logged in may ask for that", r.Method, r.Pattern)
 		}
 	}
-	if open != "/ /cep/realtime /livez /notification/operations /notification/realtime /notification2/consumer /notification2/consumer/{empty...} /readyz /tenant/loginOptions /tenant/oauth /version " {
+	if open != "/ /cep/realtime /livez /notification/operations /notification/realtime /notification2/consumer /notification2/consumer/{empty...} /readyz /servez /tenant/loginOptions /tenant/oauth /version " {
 		t.Errorf("open to strangers: %s", open)
 	}
 }

@@ -18,6 +18,11 @@ func (s *site) operatorRoutes(o Options) []route {
 			summary: "Check that the process is running", answer: healthSchema, limit: unlimited},
 		{id: "checkReadiness", method: "GET", path: "/readyz", serve: public(s.readiness), scope: neutral,
 			summary: "Check that the node is ready to serve requests; if not, the 503 response gives the reason", answer: healthSchema,
+			otherAnswers: answers{http.StatusServiceUnavailable: healthSchema}, limit: unlimited,
+			parameters: []parameter{{name: "partial", schema: tree{"type": "boolean"},
+				description: "If true, shards without a leader are tolerated as long as the node reaches the leader of another shard."}}},
+		{id: "checkServing", method: "GET", path: "/servez", serve: public(servingCheck(o.Serving)), scope: neutral,
+			summary: "Check that a load balancer should send traffic to the node; if not, the 503 response gives the reason", answer: healthSchema,
 			otherAnswers: answers{http.StatusServiceUnavailable: healthSchema}, limit: unlimited},
 		{id: "getVersion", method: "GET", path: "/version", serve: public(versionOf(o.Version)), scope: neutral,
 			summary: "Show the version of the program", answer: versionSchema, limit: unlimited},
@@ -44,7 +49,7 @@ var (
 	healthSchema  = schemaOf[status]("Health", nil)
 )
 
-// status is the body of /livez and /readyz.
+// status is the body of /livez, /readyz and /servez.
 type status struct {
 	Status     string              `json:"status"`
 	NotReady   []string            `json:"notReady,omitempty"`
@@ -64,8 +69,23 @@ func (s *site) live(http.ResponseWriter, *http.Request) (answer, error) {
 
 // readiness answers 503 and names what is not ready; ?verbose has no effect,
 // since all conditions are always shown.
-func (s *site) readiness(http.ResponseWriter, *http.Request) (answer, error) {
-	body := status{Status: "ready", Conditions: s.ready()}
+func (s *site) readiness(_ http.ResponseWriter, r *http.Request) (answer, error) {
+	if parseQuery(r.URL.RawQuery).bool("partial") { // an invalid value selects the stricter check
+		return answerConditions("ready", s.partlyReady())
+	}
+	return answerConditions("ready", s.ready())
+}
+
+// servingCheck returns the handler of the health check for load balancers.
+func servingCheck(conditions func() []backend.Condition) handler {
+	return func(http.ResponseWriter, *http.Request) (answer, error) {
+		return answerConditions("serving", conditions())
+	}
+}
+
+// answerConditions responds with 200 and the given state if all conditions are met, and with 503 otherwise.
+func answerConditions(state string, conditions []backend.Condition) (answer, error) {
+	body := status{Status: state, Conditions: conditions}
 	for _, c := range body.Conditions {
 		if !c.Ready {
 			body.NotReady = append(body.NotReady, c.Name)
@@ -74,7 +94,7 @@ func (s *site) readiness(http.ResponseWriter, *http.Request) (answer, error) {
 	if len(body.NotReady) == 0 {
 		return body.answer(http.StatusOK)
 	}
-	body.Status = "not ready"
+	body.Status = "not " + state
 	return body.answer(http.StatusServiceUnavailable)
 }
 

@@ -36,8 +36,10 @@ type Server struct {
 func Start(o Options) (*Server, error) {
 	o = o.withDefaults()
 	s := &Server{done: make(chan struct{})}
-	conditions := o.Ready
-	o.Ready = func() []backend.Condition { return s.conditions(conditions()) }
+	unlessStopping := func(conditions func() []backend.Condition) func() []backend.Condition {
+		return func() []backend.Condition { return s.conditions(conditions()) }
+	}
+	o.Ready, o.PartlyReady, o.Serving = unlessStopping(o.Ready), unlessStopping(o.PartlyReady), unlessStopping(o.Serving)
 	s.http = &http.Server{
 		Handler:           NewHandler(o),
 		ReadHeaderTimeout: readHeaderTimeout, ReadTimeout: readTimeout,
@@ -75,7 +77,7 @@ func (s *Server) conditions(list []backend.Condition) []backend.Condition {
 // Address is where the server listens.
 func (s *Server) Address() net.Addr { return s.listener.Addr() }
 
-// Drain makes /readyz answer 503 while all else is served as before, so that
+// Drain makes /readyz and /servez answer 503 while all else is served as before, so that
 // whoever sends requests here looks for another node.
 func (s *Server) Drain() { s.stopping.Store(true) }
 

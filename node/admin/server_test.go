@@ -38,8 +38,10 @@ func TestServerDrainsAndStops(t *testing.T) {
 		t.Errorf("ready: %d %s", code, body)
 	}
 	s.Drain()
-	if code, body := get(t, url+"/readyz"); code != 503 || !strings.Contains(body, "stopping") {
-		t.Errorf("draining: %d %s", code, body)
+	for _, path := range []string{"/readyz", "/readyz?partial=true", "/servez"} {
+		if code, body := get(t, url+path); code != 503 || !strings.Contains(body, "stopping") {
+			t.Errorf("%s while draining: %d %s", path, code, body)
+		}
 	}
 	// A request at work is answered before Shutdown returns.
 	answered := make(chan int, 1)

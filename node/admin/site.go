@@ -67,6 +67,9 @@ type Options struct {
 	// Ready lists what must be well for the node to serve; nil: nothing. It
 	// is called by every /readyz, concurrently, and must not block.
 	Ready func() []backend.Condition
+	// PartlyReady lists the conditions of /readyz?partial=true, and Serving lists those of /servez.
+	// They are called like Ready, which is also their default.
+	PartlyReady, Serving func() []backend.Condition
 	// Pages makes the web interface of the API and of who asks from where; nil: there is none.
 	Pages func(api http.Handler, source func(*http.Request) netip.Addr) http.Handler
 	// Metrics answers /metrics; nil: 404.
@@ -110,6 +113,12 @@ func (o Options) withDefaults() Options {
 	if o.Ready == nil {
 		o.Ready = func() []backend.Condition { return nil }
 	}
+	if o.PartlyReady == nil {
+		o.PartlyReady = o.Ready
+	}
+	if o.Serving == nil {
+		o.Serving = o.Ready
+	}
 	return o
 }
 
@@ -134,6 +143,7 @@ type site struct {
 	logger         *slog.Logger
 	timeout        time.Duration
 	ready          func() []backend.Condition
+	partlyReady    func() []backend.Condition
 	inFlight       chan struct{}
 	files          chan struct{}       // a place for each file that comes or goes
 	table          map[string]resource // by pattern: all that there is
@@ -150,7 +160,7 @@ func newSite(o Options) (*site, *http.ServeMux) {
 	o = o.withDefaults()
 	s := &site{
 		backend: o.Backend, access: o.Access, cluster: o.Cluster, bulk: o.Bulk, reported: o.Telemetry, retention: o.Retention, postOperations: o.PostOperations, protocols: o.Protocols, decoders: o.Decoders, anyHost: o.AnyHost, proxied: o.Proxied,
-		logger: o.Logger, timeout: o.Timeout, ready: o.Ready, inFlight: make(chan struct{}, o.InFlight),
+		logger: o.Logger, timeout: o.Timeout, ready: o.Ready, partlyReady: o.PartlyReady, inFlight: make(chan struct{}, o.InFlight),
 		model: o.Model, files: make(chan struct{}, maxFiles), table: map[string]resource{}, storage: o.Storage, profiles: o.Profiles, doctor: o.Doctor,
 	}
 	mux := http.NewServeMux()

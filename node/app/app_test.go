@@ -33,7 +33,7 @@ func TestLifeCycle(t *testing.T) {
 		t.Errorf("CoAP on %v", ports)
 	}
 	api := apptest.NewAPI(a.HTTP().String())
-	for path, want := range map[string]string{"/livez": "alive", "/readyz": "ready", "/version": "1.2.3"} {
+	for path, want := range map[string]string{"/livez": "alive", "/readyz": "ready", "/readyz?partial=true": "ready", "/servez": "serving", "/version": "1.2.3"} {
 		r := must[apptest.Reply](t)(api.Expect(http.StatusOK, http.MethodGet, path, ""))
 		var body struct{ Status, Version string }
 		if err := json.Unmarshal(r.Body, &body); err != nil || body.Status+body.Version != want {

@@ -61,6 +61,11 @@ func (n node) leave(t *testing.T, d *disk, available uint64, status int, words s
 		return err
 	}))
 	r := must[apptest.Reply](t)(n.api.Expect(status, http.MethodGet, "/readyz", ""))
+	must[apptest.Reply](t)(n.api.Expect(status, http.MethodGet, "/readyz?partial=true", ""))
+	check(t, apptest.Eventually(func() error {
+		_, err := n.api.Expect(http.StatusOK, http.MethodGet, "/servez", "")
+		return err
+	}))
 	named := strings.Contains(string(r.Body), `"notReady":["disk"]`)
 	if !strings.Contains(string(r.Body), words) || named != (status != http.StatusOK) {
 		t.Errorf("with %d bytes available: %s", available, r.Body)

@@ -93,7 +93,8 @@ func (p *Peers) hasPlannedRole(v ShardView, want ring.Wanted) bool {
 	if !votes && !learns {
 		return true
 	}
-	if _, here := p.engine.Status(v.Shard); !here || slices.Contains(v.Behind, self) {
+	// Only a status that comes from the leader shows who is behind.
+	if _, here := p.engine.Status(v.Shard); !here || !v.Leads || slices.Contains(v.Behind, self) {
 		return false
 	}
 	if len(v.Voters) > len(want.Voters) && slices.ContainsFunc(v.Voters, func(n ids.Node) bool {

@@ -91,6 +91,14 @@ resources:
   limits:
     memory: 1Gi
 
+zones:
+  # Spreads the pods evenly over the availability zones, and tells each node its zone, so that
+  # a cluster in three zones survives the loss of one zone (docs/kubernetes.md).
+  enabled: false
+  # The pod label that names the pod's zone. If empty, the chart uses topology.kubernetes.io/zone,
+  # which Kubernetes 1.35 and later adds to each pod.
+  podLabel: ""
+
 # The pods are spread so that no two run on Kubernetes nodes with the same value of this label.
 # An empty value removes this restriction, which is suitable only for testing.
 antiAffinityKey: kubernetes.io/hostname

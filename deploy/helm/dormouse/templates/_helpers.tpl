@@ -42,6 +42,14 @@ readOnlyRootFilesystem: true
 capabilities: {drop: [ALL]}
 {{- end }}
 
+{{/* The pod label that names the pod's zone. Three nodes can do without it, because each of them holds all shards. */}}
+{{- define "dormouse.zoneLabel" -}}
+{{- if and (not .Values.zones.podLabel) (gt (int .Values.replicas) 3) (semverCompare "<1.35.0-0" .Capabilities.KubeVersion.Version) }}
+{{- fail "zones.enabled with more than 3 replicas needs Kubernetes 1.35, which labels each pod with its zone; if something else adds such a label, set zones.podLabel to its name" }}
+{{- end }}
+{{- .Values.zones.podLabel | default "topology.kubernetes.io/zone" }}
+{{- end }}
+
 {{- define "dormouse.claim" -}}
 accessModes: [ReadWriteOnce]
 {{- with .Values.storage.className }}

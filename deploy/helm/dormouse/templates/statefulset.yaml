@@ -66,6 +66,16 @@ spec:
               labelSelector:
                 matchLabels: {{- include "dormouse.selector" $ | nindent 18 }}
       {{- end }}
+      {{- if (.Values.zones).enabled }}
+      topologySpreadConstraints:
+        - topologyKey: topology.kubernetes.io/zone
+          maxSkew: 1
+          whenUnsatisfiable: DoNotSchedule
+          # A failed zone must not count as an empty one, or pods could not restart in the other zones.
+          nodeTaintsPolicy: Honor
+          labelSelector:
+            matchLabels: {{- include "dormouse.selector" . | nindent 14 }}
+      {{- end }}
       securityContext: {{- include "dormouse.podSecurityContext" . | nindent 8 }}
       containers:
         - name: dormouse
@@ -82,6 +92,10 @@ spec:
               value: /config/dormouse.yaml
             - name: DORMOUSE_ADMIN_PASSWORD
               valueFrom: {secretKeyRef: {name: {{ include "dormouse.secret" . }}, key: admin-password}}
+            {{- if (.Values.zones).enabled }}
+            - name: DORMOUSE_ZONE
+              valueFrom: {fieldRef: {fieldPath: "metadata.labels['{{ include "dormouse.zoneLabel" . }}']"}}
+            {{- end }}
             {{- range .Values.extraEnv }}
             {{- $variable := deepCopy . }}
             {{- /* Kubernetes accepts only strings, but Helm reads off as a Boolean and 100 as a number. */}}
@@ -111,7 +125,9 @@ spec:
             timeoutSeconds: 5
             failureThreshold: 6
           readinessProbe:
-            httpGet: {path: /readyz, port: https, scheme: HTTPS}
+            # Like /servez, this check passes while only some shards have a leader, so the Services keep their endpoints.
+            # Unlike /servez, it waits until the node has caught up, on which the disruption budget relies.
+            httpGet: {path: "/readyz?partial=true", port: https, scheme: HTTPS}
             periodSeconds: 5
             timeoutSeconds: 3
           lifecycle:

@@ -85,7 +85,8 @@ func (p pod) stuck() bool {
 	return stuck
 }
 
-// probeURLs returns the URLs of the HTTP readiness probes of the pod's containers.
+// probeURLs returns the URLs of the HTTP readiness probes of the pod's containers, without their queries.
+// The chart's query makes a node tolerate shards without a leader, but no node may be stopped in that state.
 func (p pod) probeURLs() (urls []string) {
 	for _, c := range p.Spec.Containers {
 		probe := c.ReadinessProbe.HTTPGet
@@ -98,7 +99,8 @@ func (p pod) probeURLs() (urls []string) {
 				port = named.ContainerPort
 			}
 		}
-		urls = append(urls, strings.ToLower(probe.Scheme)+"://"+net.JoinHostPort(p.Status.PodIP, fmt.Sprint(port))+probe.Path)
+		path, _, _ := strings.Cut(probe.Path, "?")
+		urls = append(urls, strings.ToLower(probe.Scheme)+"://"+net.JoinHostPort(p.Status.PodIP, fmt.Sprint(port))+path)
 	}
 	return urls
 }

@@ -52,6 +52,7 @@ type kubernetes struct {
 	pods                 []*fakePod
 	revision, strategy   string
 	unobserved, refusing bool // the controller lags; the API server fails
+	leaderless           bool // some shards have no leader
 	surplus              int  // pods that a scale-down has not ended yet
 	replaced             []int
 }
@@ -80,7 +81,7 @@ func (k *kubernetes) RoundTrip(r *http.Request) (*http.Response, error) {
 		if !k.pods[i].died.IsZero() {
 			return nil, errors.New("no route to host")
 		}
-		if !k.pods[i].serves() {
+		if !k.pods[i].serves() || k.leaderless && r.URL.RawQuery == "" {
 			w.WriteHeader(http.StatusServiceUnavailable)
 		}
 		return w.Result(), nil
@@ -117,7 +118,7 @@ func (k *kubernetes) writePod(w http.ResponseWriter, i int) {
 		phase, state = "Pending", `{"waiting":{"reason":"ImagePullBackOff"}}`
 	}
 	fmt.Fprintf(w, `{"metadata":{"name":"db-%d","uid":"%d","deletionTimestamp":%s,"labels":{"controller-revision-hash":%q}},
-		"spec":{"containers":[{"ports":[{"name":"https","containerPort":8443}],"readinessProbe":{"httpGet":{"scheme":"HTTPS","port":"https","path":"/readyz"}}},{}]},
+		"spec":{"containers":[{"ports":[{"name":"https","containerPort":8443}],"readinessProbe":{"httpGet":{"scheme":"HTTPS","port":"https","path":"/readyz?partial=true"}}},{}]},
 		"status":{"phase":%q,"podIP":"pod-%[1]d","conditions":[{"type":"Ready","status":%[6]q}],"containerStatuses":[{"state":%s}]}}`,
 		i, p.uid, deleted, p.revision, phase, map[bool]string{true: "True", false: "False"}[p.readyFor(0)], state)
 }
@@ -183,6 +184,10 @@ func TestRoller(t *testing.T) {
 		"a node that is not ready may be needed for the majority": {
 			{change: func(k *kubernetes) { k.revision, k.pods[0].catchingUp, k.pods[1].catchingUp = "new", true, true }, says: "waiting for db-1"},
 			{change: func(k *kubernetes) { k.pods[0].catchingUp = false }, replaced: []int{1, 2, 0}, says: finished},
+		},
+		"all pods take traffic, but some shards have no leader": {
+			{change: func(k *kubernetes) { k.revision, k.leaderless = "new", true }, says: "health check of the pod db-0"},
+			{change: func(k *kubernetes) { k.leaderless = false }, replaced: []int{2, 1, 0}, says: finished},
 		},
 		"a bad image breaks one pod, and a rollback mends it": {
 			{change: upgrade("crash"), replaced: []int{2}, says: "waiting for db-2"},

@@ -1,0 +1,42 @@
+package app
+
+import (
+	"slices"
+
+	"dormouse/node/backend"
+)
+
+// servingConditions returns the conditions under which a load balancer should send traffic to this node. A full disk
+// is not among them, because the node still forwards requests, serves reads and accepts registration updates.
+func (a *App) servingConditions() []backend.Condition {
+	disk := backend.Condition{Name: "disk", Ready: true}
+	if _, stuck := a.store.Stuck(); stuck {
+		disk.Ready, disk.Detail = false, "The disk does not respond."
+	}
+	if a.peers == nil {
+		return []backend.Condition{disk}
+	}
+	return []backend.Condition{disk, a.leaderCondition()}
+}
+
+func (a *App) leaderCondition() backend.Condition {
+	if a.peers.ReachesLeader() {
+		return backend.Condition{Name: "cluster", Ready: true}
+	}
+	return backend.Condition{Name: "cluster", Detail: "The node cannot reach the leader of any shard. Request /readyz for details."}
+}
+
+// partialReadiness returns the conditions of readiness, but tolerates shards without a leader as long as the node
+// reaches the leader of another shard. The node must still have caught up, except while a lost majority may
+// prevent that.
+func (a *App) partialReadiness() []backend.Condition {
+	conditions := a.ready()
+	i := slices.IndexFunc(conditions, func(c backend.Condition) bool { return c.Name == "cluster" })
+	if i < 0 {
+		return conditions
+	}
+	if _, copying := a.peers.Copying(); !copying || conditions[i].Finding.Code == backend.FindingNoMajority {
+		conditions[i] = a.leaderCondition()
+	}
+	return conditions
+}
