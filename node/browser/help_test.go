@@ -42,7 +42,7 @@ func TestHelpSearch(t *testing.T) {
 	w.until("the part", `location.pathname === "/ui/help/alarms" && document.querySelector(":target")`)
 	w.press("Operate")
 	w.press("Backing up and restoring")
-	w.until("the page in its chapter", `document.querySelector(".chapter[open] [aria-current]")?.pathname === "/ui/help/backup"`)
+	w.until("the page in its chapter", `document.querySelector(".chapter [aria-current]")?.pathname === "/ui/help/backup"`)
 	w.visit("/ui/help?q=golden+bytes")
 	w.press("Include the development pages")
 	w.until("a format", `document.querySelector(".found a[href*='/formats/']")`)

@@ -11,8 +11,9 @@ import (
 // Chapter is a part of the manual, such as "Devices". The index defines the chapters: each of its
 // second-level headings begins one, and the first column of the tables below it lists the pages.
 type Chapter struct {
-	Title string
-	Pages []Link
+	Title   string
+	Address string // of the chapter's heading in the index
+	Pages   []Link
 }
 
 // Link is an entry of the manual's navigation.
@@ -29,7 +30,7 @@ func Chapters() []Chapter { return chapters() }
 var chapters = sync.OnceValue(func() (all []Chapter) {
 	index := Find(Index)
 	for i, part := range strings.Split(index.HTML, "<h2 ")[1:] {
-		chapter := Chapter{Title: index.Headings[i].Text}
+		chapter := Chapter{Title: index.Headings[i].Text, Address: Root + "#" + index.Headings[i].Anchor}
 		for _, link := range linkInFirstColumn.FindAllStringSubmatch(part, -1) {
 			chapter.Pages = append(chapter.Pages, Link{Text: withoutTags(link[2]), Address: link[1]})
 		}
