@@ -37,7 +37,7 @@ func CheckValues(lines []Line, d *Device, judge func([]lwm2m.Node) error) error 
 			return l.toSyntaxError(err)
 		}
 		if err := judge(nodes); err != nil {
-			return l.fail(len(l.Verb.String())+1, "%s", BlankReason(err.Error(), l.Text, d.Model))
+			return l.fail(len(l.Verb.String())+1, "%s", l.blankRejection(err, d.Model))
 		}
 	}
 	return nil

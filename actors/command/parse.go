@@ -18,7 +18,7 @@ const (
 // fault; no line of a faulty text is returned. The error repeats no secret of a built-in object.
 func Parse(text string) ([]Line, error) {
 	lines, err := parse(text, false)
-	if at, is := errors.AsType[*SyntaxError](err); is && repeatedValue.MatchString(at.Reason) {
+	if at, is := errors.AsType[*SyntaxError](err); is && quotedText.MatchString(at.Reason) {
 		at.Reason = BlankReason(at.Reason, firstLines(text, at.Line), nil)
 	}
 	return lines, err

@@ -11,6 +11,7 @@ import (
 	"dormouse/codec/link"
 	"dormouse/codec/lwm2m"
 	"dormouse/internal/util/errortext"
+	"dormouse/internal/util/msgcode"
 )
 
 // Result is what became of one line.
@@ -29,6 +30,8 @@ type Result struct {
 	OK     bool // success: 2.xx, with a payload that could be read
 
 	Unlisted int // how many of Nodes are in neither Values nor Text
+
+	ErrorCode msgcode.Code // the meaning of Error, if it has a code that the format level can store
 }
 
 // maxListed bounds the values that a result lists. The operation's record holds them twice, and

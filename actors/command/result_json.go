@@ -24,7 +24,7 @@ import (
 // to say.
 func (r Result) AppendJSON(dst []byte) []byte {
 	dst = appendString(append(dst, `{"line":`...), r.Line)
-	for _, part := range []struct{ name, text string }{{"code", r.Code}, {"format", r.Format}, {"error", r.Error}} {
+	for _, part := range []struct{ name, text string }{{"code", r.Code}, {"format", r.Format}, {"error", r.Error}, {"errorCode", string(r.ErrorCode)}} {
 		if part.text != "" {
 			dst = append(append(append(dst, `,"`...), part.name...), `":`...)
 			dst = appendString(dst, part.text)

@@ -13,7 +13,9 @@ import (
 	"dormouse/codec/lwm2m"
 	"dormouse/codec/model"
 	"dormouse/codec/nodes"
+	"dormouse/codec/rule"
 	"dormouse/codec/trace"
+	"dormouse/internal/util/msgcode"
 )
 
 // span is the byte range of a secret in a command text. A quoted secret keeps its quotes when it is
@@ -239,10 +241,8 @@ func (r *Raw) blankPayload(format lwm2m.Format, payload []byte, registry *model.
 }
 
 var (
-	// repeatedValue matches a quoted, possibly truncated value in an error message.
-	repeatedValue = regexp.MustCompile(`\b(found|value|parsing|nodes:|number:) "(\\.|[^"\\])*\\?("|$)`)
-	// brokenRule matches the unquoted value in the error message of a validation rule.
-	brokenRule = regexp.MustCompile(`(?s)(/\d+ "[^"]*": the value )(?:.*( breaks the validation rule)|.*)`)
+	// quotedText matches a quoted, possibly truncated text in an error message.
+	quotedText = regexp.MustCompile(`"(\\.|[^"\\])*\\?("|$)`)
 	// refusal matches a device's error response code followed by its diagnostic text.
 	refusal = regexp.MustCompile(`(?s)^([45]\.\d\d[A-Za-z -]*): .+`)
 )
@@ -267,10 +267,10 @@ func (d *Device) blank(values []lwm2m.Node) {
 
 // blankError returns a payload decoding error with all values that its message quotes redacted.
 func blankError(err error) error {
-	if !repeatedValue.MatchString(err.Error()) {
+	if !quotedText.MatchString(err.Error()) {
 		return err
 	}
-	return errors.New(repeatedValue.ReplaceAllString(err.Error(), `$1 "`+model.Blanked+`"`))
+	return errors.New(quotedText.ReplaceAllString(err.Error(), `"`+model.Blanked+`"`))
 }
 
 // BlankReason redacts secrets from reason, the message that explains why a command text was rejected or
@@ -282,16 +282,38 @@ func BlankReason(reason, text string, registry *model.Registry) string {
 	}
 	if len(findSecrets(strings.ReplaceAll(text, "\r\n", "\n"), registry)) > 0 {
 		reason = refusal.ReplaceAllString(reason, "$1: "+model.Blanked)
-		reason = brokenRule.ReplaceAllString(reason, "${1}"+model.Blanked+"$2")
+		reason = blankQuotedInput(msgcode.BlankRuleValue(reason), text, Blank(text, registry))
 	} else if lines, _ := ParseBlanked(text); !slices.ContainsFunc(lines, func(l Line) bool { return l.touchesSecret(registry) }) {
 		return reason
 	}
-	shown := Blank(text, registry)
-	return repeatedValue.ReplaceAllStringFunc(reason, func(found string) string {
-		word, value, _ := strings.Cut(found, " ")
-		if word == "found" && strings.Contains(shown, strings.Trim(value, `"`)) {
-			return found // this part of the command text is not secret
+	return msgcode.BlankRepeatedValues(reason, Blank(text, registry))
+}
+
+// blankQuotedInput redacts each quotation in reason that comes from a secret part of a command text, whatever the
+// words around it are. The argument shown is the redacted command text.
+func blankQuotedInput(reason, text, shown string) string {
+	hidesEscapes := strings.Count(text, `\`) > strings.Count(shown, `\`) // a message may spell such a secret differently
+	text = strings.ReplaceAll(text, "\r\n", "\n")
+	return quotedText.ReplaceAllStringFunc(reason, func(quoted string) string {
+		value, err := strconv.Unquote(quoted)
+		if err != nil { // the message was truncated
+			value = strings.Trim(quoted, `"`)
 		}
-		return word + ` "` + model.Blanked + `"`
+		value = strings.TrimSuffix(value, "…")
+		if strings.Contains(shown, value) || !hidesEscapes && !strings.Contains(text, value) {
+			return quoted
+		}
+		return `"` + model.Blanked + `"`
 	})
+}
+
+// blankRejection returns the message of an error that rejects the line's values, with secrets redacted.
+func (l *Line) blankRejection(err error, registry *model.Registry) string {
+	reason := err.Error()
+	writesSecret := len(l.secrets(registry)) > 0 || slices.ContainsFunc(l.Paths, registry.Secret)
+	if broken, ok := errors.AsType[*rule.Broken](err); ok && writesSecret {
+		blanked := rule.Broken{Value: lwm2m.String(model.Blanked), Rules: broken.Rules}
+		reason = strings.Replace(reason, broken.Error(), blanked.Error(), 1)
+	}
+	return BlankReason(reason, l.Text, registry)
 }

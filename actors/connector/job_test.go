@@ -10,6 +10,7 @@ import (
 
 	"dormouse/actors/operations"
 	"dormouse/codec/ids"
+	"dormouse/internal/util/msgcode"
 )
 
 func full() Job {
@@ -107,5 +108,16 @@ func TestFaultsAreBounded(t *testing.T) {
 	var shown []struct{ Line int }
 	if err := json.Unmarshal(j.faults(), &shown); err != nil || len(shown) != MaxFaults || shown[MaxFaults-1].Line != MaxFaults-1 || j.Lines() != 3*MaxFaults {
 		t.Errorf("%d faults, %v", len(shown), err)
+	}
+}
+
+func TestCodesOfRowsAreShownOnlyOnRequest(t *testing.T) {
+	rows := (&Outcome{Line: 2, Name: "a", Result: Duplicate, Reason: "r", Code: msgcode.Differs}).AppendRow(nil)
+	rows = (&Outcome{Line: 3, Name: "b"}).AppendRow(rows)
+	if got, err := GuardRows(rows); err != nil || string(got) != "2;a;duplicate;;r\r\n3;b;created;;\r\n" {
+		t.Errorf("without codes: %q, %v", got, err)
+	}
+	if got, err := GuardCodedRows(rows); err != nil || string(got) != "2;a;duplicate;;r;DIFFERS\r\n3;b;created;;;\r\n" {
+		t.Errorf("with codes: %q, %v", got, err)
 	}
 }

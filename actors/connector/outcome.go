@@ -7,6 +7,7 @@ import (
 	"strconv"
 
 	"dormouse/codec/provision"
+	"dormouse/internal/util/msgcode"
 )
 
 // Result is what became of one line of a file, or of one device.
@@ -41,6 +42,8 @@ type Outcome struct {
 	Column  string // of the file, "" for a fault of the line as a whole
 	Reason  string // a sentence's second half, whose subject is the column; never a value
 	Differs bool   // a Duplicate whose line says something else than the device has
+
+	Code msgcode.Code // the meaning of the remark in Reason, if any; from format level 6
 }
 
 // DiffersIn stands in the reason of such a Duplicate, before the columns.
@@ -52,25 +55,42 @@ const RemainsIn = ". The device also remains in "
 // ResultsHeader is the first line of a file of results; AppendRow appends the others.
 const ResultsHeader = "line;endpoint id;result;column;reason\r\n"
 
+// CodedResultsHeader is the first line of a file of results whose rows come from GuardCodedRows.
+const CodedResultsHeader = "line;endpoint id;result;column;reason;code\r\n"
+
 // AppendRow appends the outcome as a line of a file of results.
 func (o *Outcome) AppendRow(dst []byte) []byte {
 	dst = strconv.AppendInt(dst, int64(o.Line), 10)
 	for _, cell := range [...]string{o.Name, o.Result.String(), o.Column, o.Reason} {
 		dst = provision.AppendCell(append(dst, ';'), cell)
 	}
+	if o.Code != "" {
+		dst = append(append(dst, ';'), o.Code...)
+	}
 	return append(dst, '\r', '\n')
 }
 
-// GuardRows returns rows that AppendRow wrote, with provision.Guard applied to each cell.
-func GuardRows(rows []byte) (guarded []byte, err error) {
+// GuardRows returns rows that AppendRow wrote, with provision.Guard applied to each cell. It omits their codes.
+func GuardRows(rows []byte) (guarded []byte, err error) { return guardRows(rows, resultColumns) }
+
+// GuardCodedRows is like GuardRows, but ends each row with a cell for its code.
+func GuardCodedRows(rows []byte) ([]byte, error) { return guardRows(rows, resultColumns+1) }
+
+// resultColumns is the number of columns in ResultsHeader.
+const resultColumns = 5
+
+func guardRows(rows []byte, columns int) (guarded []byte, err error) {
 	r := csv.NewReader(bytes.NewReader(rows))
-	r.Comma = ';'
+	r.Comma, r.FieldsPerRecord = ';', -1
 	all, err := r.ReadAll()
 	if err != nil {
 		return nil, fmt.Errorf("connector: cannot read stored results: %w", err)
 	}
 	for _, row := range all {
-		for _, cell := range row {
+		if len(row) < resultColumns {
+			return nil, fmt.Errorf("connector: cannot read stored results: %w", csv.ErrFieldCount)
+		}
+		for _, cell := range append(row, "")[:columns] {
 			guarded = append(provision.AppendCell(guarded, provision.Guard(cell)), ';')
 		}
 		guarded = append(guarded[:len(guarded)-1], '\r', '\n')

@@ -111,9 +111,10 @@ func (h endDeviceHost) FailUnconfirmed(now time.Time, op *operations.Operation, 
 		return
 	}
 	text := "not sent, because the end device's Device ID could not be verified: " + why
-	if !op.Attempt.Sent.IsZero() {
-		text = operations.Unknown + "; " + text
-	}
 	line := e.lines(op)[op.Line]
-	e.answerLine(now, &lineTask{op: op, line: line}, line.Failed(text), fx)
+	result := line.Failed(text)
+	if !op.Attempt.Sent.IsZero() {
+		result = e.unknownResult(&line, "; "+text)
+	}
+	e.answerLine(now, &lineTask{op: op, line: line}, result, fx)
 }

@@ -15,6 +15,7 @@ import (
 	"dormouse/codec/ids"
 	"dormouse/codec/lwm2m"
 	"dormouse/internal/domain/changelog"
+	"dormouse/internal/util/msgcode"
 )
 
 // operationWork sends the lines of operations, whoever has made them.
@@ -118,12 +119,12 @@ func (e *Endpoint) startLine(now time.Time, op *operations.Operation, line comma
 	case op.Attempt.Repeats(now, e.reg().Count):
 		t.repeat()
 	case e.isSpent(op, &line):
-		e.answerLine(now, t, line.Failed(operations.Unknown), fx)
+		e.answerLine(now, t, e.unknownResult(&line, ""), fx)
 		return
 	case op.Attempt.Sent.IsZero() || op.Retry || line.Idempotent():
 		t.request.Token = e.lineToken(&line)
 	default:
-		e.answerLine(now, t, line.Failed(e.unknown()), fx)
+		e.answerLine(now, t, e.unknownResult(&line, e.unknown()), fx)
 		return
 	}
 	e.attempt(now, t, fx)
@@ -221,21 +222,29 @@ func (t *lineTask) settle(e *Endpoint, now time.Time, m *coap.Message, via agend
 	}
 }
 
+// unknownResult returns the result of a line whose request may have arrived. The detail continues its message.
+func (e *Endpoint) unknownResult(line *command.Line, detail string) command.Result {
+	level := e.shard.Env.level()
+	result := line.Failed(msgcode.AnswerUnknown.TextAt(level) + detail)
+	result.ErrorCode = msgcode.AnswerUnknown.At(level)
+	return result
+}
+
 // unknown says why an operation ends whose request may have arrived. A device that sleeps
 // sooner than the server believes is the usual cause, where nobody said when it does.
 func (e *Endpoint) unknown() string {
 	window := e.at.awakeFor(e.shard.Env.Settings())
 	switch {
 	case e.connOwner().at.Path.IsStream():
-		return operations.Unknown + ": the device lost its TCP connection or registered again before it responded"
+		return ": the device lost its TCP connection or registered again before it responded"
 	case e.at.HasWindow:
-		return operations.Unknown
+		return ""
 	case window == 0:
-		return operations.Unknown + ": the server assumes that the device is always online; if the device sleeps, " +
+		return ": the server assumes that the device is always online; if the device sleeps, " +
 			"set its awakeTimeRegistrationParameter"
 	}
-	return fmt.Sprintf("%s: the server assumes that the device stays awake for %v after each message; "+
-		"if the device sleeps sooner, set its awakeTimeRegistrationParameter", operations.Unknown, window)
+	return fmt.Sprintf(": the server assumes that the device stays awake for %v after each message; "+
+		"if the device sleeps sooner, set its awakeTimeRegistrationParameter", window)
 }
 
 func failureText(end agenda.End) string {
@@ -267,7 +276,7 @@ func (e *Endpoint) answerLine(now time.Time, t *lineTask, result command.Result,
 	if !result.OK && result.Code == "" && !op.Attempt.Sent.IsZero() {
 		e.profile().followUnansweredLine(now, t, fx)
 	}
-	op.Add(result.AppendJSON(nil), result.Text, result.Error, result.OK)
+	op.AddResult(&result)
 	if !result.OK && observework.IsObserve(&t.line) && len(t.line.Attributes) > 0 {
 		e.replan(now, fx) // it takes back the attributes that were written for the line
 	}
@@ -317,7 +326,8 @@ func (e *Endpoint) end(now time.Time, op *operations.Operation, s operations.Sta
 // endFor is end, logged for a subject.
 func (e *Endpoint) endFor(log *changelog.Subject, now time.Time, op *operations.Operation, s operations.Status, failure string, fx *Effects) {
 	before := op.Status
-	op.Status, op.Updated, op.Failure = s, e.shard.Env.RecordTime(now), failure
+	op.Status, op.Updated = s, e.shard.Env.RecordTime(now)
+	op.SetFailure(failure)
 	blankOperation(op, e.shard.Env.ModelOf(e.reg().Tenant))
 	operations.Log(&fx.Batch, log, before, op)
 	e.putOperation(op, fx)

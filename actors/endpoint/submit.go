@@ -6,11 +6,11 @@ import (
 	"time"
 
 	"dormouse/actors/command"
-	"dormouse/actors/firmware"
 	"dormouse/actors/internal/agenda"
 	"dormouse/actors/operations"
 	"dormouse/codec/format"
 	"dormouse/codec/wire"
+	"dormouse/internal/util/msgcode"
 )
 
 // maxQueuedText bounds the commands of a device that have not ended, in bytes.
@@ -157,12 +157,12 @@ func (e *Endpoint) setOperation(now time.Time, ev *SetOperation, fx *Effects) {
 }
 
 // cancelReason returns the failure of an operation that a person cancels. Two beginnings of a failure
-// are codes, by which bulk operations, campaigns and pages decide. Only the server writes those.
+// stand for codes in the records of earlier releases. Only the server writes those.
 func cancelReason(given string) string {
 	switch {
 	case given == "":
 		return "cancelled"
-	case operations.IsUnknown(given), firmware.IsOverdue(given):
+	case msgcode.OfFailure("", given) != "":
 		return "cancelled: " + given
 	}
 	return given

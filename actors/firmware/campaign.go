@@ -5,6 +5,7 @@ import (
 
 	"dormouse/codec/lwm2m"
 	"dormouse/internal/domain/participant"
+	"dormouse/internal/util/msgcode"
 )
 
 // Summary describes the progress of a firmware job, as far as a campaign needs to know it.
@@ -42,7 +43,7 @@ func (j *Job) Summary() Summary {
 		Lingers:  j.Stage == Install && j.last.state >= stateDownloaded && j.registers == 0,
 		Updating: j.Stage == Install && j.last.state == stateUpdating, Unreadable: j.Stage == Install && j.errors > 0,
 		LastRead: j.lastRead, UsualGap: j.usualGap,
-		Lost: j.lastFailure == lostPackageText,
+		Lost: j.lastFailure.code == msgcode.PackageLost,
 	}
 	if j.delivery == byForeignURL && j.last.state == stateDownloading { // the server cannot see this download's progress
 		s.Progressed = j.lastRead

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"dormouse/internal/domain/participant"
+	"dormouse/internal/util/msgcode"
 )
 
 // The components (object 33629) in a list are downloaded one after another. A single Execute on the
@@ -113,7 +114,7 @@ func (m machine) gatherComponents(r reading) bool {
 		i := &l.items[n]
 		if other, _ := r.all.of(i.instance); i.progress == held && other.state != stateDownloaded {
 			if i.progress, l.losses = open, l.losses+1; l.losses > maxRetries {
-				m.failItem(i.Name, participant.NotDelivered, lostPackageText+" This happened repeatedly.")
+				m.failItem(i.Name, participant.NotDelivered, msgcode.PackageLost.Text()+" This happened repeatedly.")
 				return false
 			}
 		}

@@ -81,7 +81,7 @@ func (m machine) uriFor(d delivery, r reading) string {
 func (m machine) prepareDelivery(r reading) (d delivery, uri string, ready bool) {
 	switch d, uri = m.chooseDelivery(r); {
 	case d == noDelivery:
-		m.fail("%s", cmp.Or(m.lastFailure, "The device does not support push delivery, "+
+		m.fail("%s", cmp.Or(m.lastFailure.text, "The device does not support push delivery, "+
 			"and this server offers none of the device's download protocols. "+
 			"A device that connects over TCP can download only over HTTP or HTTPS."))
 	case d != byForeignURL && m.Image.IsZero():

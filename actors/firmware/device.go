@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"dormouse/codec/format"
 	"dormouse/codec/lwm2m"
 )
 
@@ -28,6 +29,8 @@ type Device struct {
 	// AtFifthLevel is true if the cluster is at format level 5 or higher, so the job may store that
 	// level's flags.
 	AtFifthLevel bool
+	// Level is the format level in force. It selects the wording of outcomes that earlier releases recognize.
+	Level format.Level
 	// NewToken returns a new download token for the next package in a list.
 	NewToken func() Token
 

@@ -151,7 +151,7 @@ func (ev ImageFailed) apply(m machine) {
 	switch {
 	case !m.isBeforeInstall():
 	case errors.As(ev.Err, &permanent):
-		m.failFor(participant.NoImage, "%s %.1000s.", m.lastFailure, reason)
+		m.failFor(participant.NoImage, "%s %.1000s.", m.lastFailure.text, reason)
 	case m.now.Sub(m.imageFailing) >= imagePatience:
 		m.failFor(participant.NoImage, "The server tried for an hour, but could not fetch the package: %.1000s.", reason)
 	default:

@@ -8,6 +8,7 @@ import (
 
 	"dormouse/codec/coap"
 	"dormouse/internal/domain/participant"
+	"dormouse/internal/util/msgcode"
 )
 
 const (
@@ -26,8 +27,6 @@ const (
 	// maxRegisters is the threshold for detecting a boot loop after an installation: this many Register
 	// requests during the verification period, with no routine wake-up between them.
 	maxRegisters = 3
-
-	lostPackageText = "The device lost the package before it was installed." // stored, and compared by Summary
 )
 
 // execute plans the Execute request that installs or removes the package. For a component, it does so
@@ -49,7 +48,7 @@ func (m machine) watchReady(r reading) {
 		m.becomeInstall()
 		m.verify(r)
 	case r.state != stateDownloaded || !m.mayHoldPackage(r):
-		m.retry(lostPackageText, 0)
+		m.retryLostPackage()
 	case !m.deferred.IsZero() && m.now.Before(nextTry):
 		m.read(nextTry.Sub(m.now))
 		m.waitFor("%s", m.resultText(resultDeferred))
@@ -224,10 +223,10 @@ func (m machine) notInstalled(r reading) {
 // has lost the package. It retries the transfer unless the job was cancelled.
 func (m machine) refusedWithoutPackage() {
 	if m.stopped {
-		m.failFor(participant.Withdrawn, "Cancelled. %s", lostPackageText)
+		m.failFor(participant.Withdrawn, "Cancelled. %s", msgcode.PackageLost.Text())
 		return
 	}
-	m.retry(lostPackageText, 0)
+	m.retryLostPackage()
 }
 
 // handleDeferral handles a device that has deferred the installation. The job repeats Execute every hour, and
@@ -295,12 +294,20 @@ func (j *Job) silenceLimit() time.Time {
 	return time.Time{}
 }
 
-const silentText = "The device has been silent since the installation began"
+// FailureCode returns the code of the job's Verdict, or the empty code if the verdict has none.
+func (j *Job) FailureCode() msgcode.Code {
+	if j.Stage == Failed && j.overdue {
+		return msgcode.DeviceSilent
+	}
+	return ""
+}
 
 // IsOverdue reports whether an update's failure message says that the device has been silent since the
 // installation began. Such a failure is provisional, and is corrected if the device contacts the server
-// again.
-func IsOverdue(failure string) bool { return strings.HasPrefix(failure, silentText) }
+// again. IsOverdue is for callers that have only the message; the server decides by [Job.FailureCode].
+func IsOverdue(failure string) bool {
+	return msgcode.OfFailure("", failure) == msgcode.DeviceSilent || strings.HasPrefix(failure, msgcode.DeviceSilent.Text())
+}
 
 // endAfterSilence ends an update job whose deadline (see silenceLimit) has passed. The job succeeds if it was
 // already verifying a completed installation, and fails otherwise. If the device was silent, the job is
@@ -314,7 +321,7 @@ func (m machine) endAfterSilence() {
 		m.fail("The device did not finish the installation within %s (state %d).%s", formatRoughDuration(silentAfter), m.last.state, m.versionRemark())
 		return
 	}
-	m.failFor(participant.Silence, "%s at %s.", silentText, formatTime(m.began[installPhase]))
+	m.failFor(participant.Silence, "%s at %s.", msgcode.DeviceSilent.TextAt(m.device.Level), formatTime(m.began[installPhase]))
 	m.overdue, m.errors = true, 0
 	m.read(0)
 }

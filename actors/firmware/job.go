@@ -6,6 +6,7 @@ import (
 	"dormouse/codec/coap"
 	"dormouse/codec/lwm2m"
 	"dormouse/internal/domain/participant"
+	"dormouse/internal/util/msgcode"
 )
 
 // Stage is the state of a job's state machine. The values are stored, so they must not change.
@@ -98,7 +99,7 @@ type Job struct {
 	retries     int    // the attempts that count against maxRetries
 	retried     uint16 // a bit for each result code that has used its single retry
 	excluded    uint16 // a bit for each delivery method that has failed
-	lastFailure string
+	lastFailure failure
 	result      int // the /5/0/5 value that caused the failure
 	blockSize   int
 
@@ -206,3 +207,11 @@ func (j *Job) Wake(now time.Time) time.Time {
 	}
 	return limit
 }
+
+// failure is the reason why a job had to start again. It has a code if the job bases a decision on it.
+type failure struct {
+	code msgcode.Code
+	text string
+}
+
+func failureOf(code msgcode.Code) failure { return failure{code, code.Text()} }

@@ -307,7 +307,7 @@ func (m machine) convertToComponentUpdate() {
 func (m machine) endItem(s Stage, text string) {
 	l := m.list
 	if s == Failed {
-		if !IsOverdue(text) {
+		if m.cause != participant.Silence { // earlier releases recognize silence by the beginning of the text
 			text = m.label() + text
 		}
 		m.failList(m.cause, text)

@@ -134,10 +134,10 @@ func (a Answer) wantedSize() int {
 // interrupted push. The device would mix the two images, and only a reboot clears its state, so the job
 // reboots the device or fails.
 func (m machine) staleTransfer() {
-	m.lastFailure = "The device responded to an intermediate block as if it were the last block. " +
-		"Either it still holds an earlier transfer, or it does not support block-wise transfers."
+	m.lastFailure = failure{text: "The device responded to an intermediate block as if it were the last block. " +
+		"Either it still holds an earlier transfer, or it does not support block-wise transfers."}
 	if !m.reboot() {
-		m.fail("%s Nothing was installed.", m.lastFailure)
+		m.fail("%s Nothing was installed.", m.lastFailure.text)
 	}
 }
 

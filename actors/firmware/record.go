@@ -7,8 +7,10 @@ import (
 	"slices"
 	"time"
 
+	"dormouse/codec/format"
 	"dormouse/codec/lwm2m"
 	"dormouse/codec/wire"
+	"dormouse/internal/util/msgcode"
 )
 
 // ErrRecord is returned if stored bytes are not a valid job record.
@@ -22,8 +24,17 @@ const (
 )
 
 // Append appends the job's stored form (docs/formats/firmware-job.md) to dst and returns the extended
-// slice.
-func (j *Job) Append(dst []byte) []byte {
+// slice. It writes the form that needs no message codes.
+func (j *Job) Append(dst []byte) []byte { return j.AppendAt(dst, format.Fifth) }
+
+// AppendAt is like Append, but stores the code of the last failure if the format level allows that.
+func (j *Job) AppendAt(dst []byte, level format.Level) []byte {
+	if code := j.lastFailure.code; code != "" {
+		stored := *j
+		stored.lastFailure = failure{code.At(level), code.TextAt(level)}
+		j = &stored
+	}
+	hasCode := j.lastFailure.code != ""
 	c := coder{out: append(dst, recordVersion)}
 	if j.list != nil {
 		c.out[len(dst)] = listVersion
@@ -32,14 +43,17 @@ func (j *Job) Append(dst []byte) []byte {
 	j.code(&c)
 	if j.VersionResource != (lwm2m.Path{}) {
 		c.out = wire.AppendText(c.out, j.VersionResource.String())
-	} else if j.usualGap != 0 || j.cutOffs != 0 {
+	} else if j.usualGap != 0 || j.cutOffs != 0 || hasCode {
 		c.out = wire.AppendText(c.out, "")
 	}
-	if j.usualGap != 0 || j.cutOffs != 0 {
+	if j.usualGap != 0 || j.cutOffs != 0 || hasCode {
 		numbers(&c, &j.usualGap)
 	}
-	if j.cutOffs != 0 {
+	if j.cutOffs != 0 || hasCode {
 		numbers(&c, &j.cutOffs)
+	}
+	if hasCode {
+		c.out = wire.AppendText(c.out, string(j.lastFailure.code))
 	}
 	return c.out
 }
@@ -67,6 +81,10 @@ func Parse(b []byte) (*Job, error) {
 	if len(in.Peek()) > 0 {
 		numbers(&coder{in: &in}, &j.cutOffs)
 	}
+	if len(in.Peek()) > 0 {
+		j.lastFailure.code = msgcode.Code(in.Text())
+	}
+	j.lastFailure.code = msgcode.OfJobRestart(j.lastFailure.code, j.lastFailure.text)
 	if version != recordVersion || err != nil || in.Err() != nil || !j.valid() {
 		return nil, ErrRecord
 	}
@@ -109,7 +127,7 @@ func (j *Job) code(c *coder) {
 	}
 	c.texts(&j.Tenant, &j.Package.Name, &j.Package.Version, &j.Package.URL, &j.Image.Ref, &j.uri)
 	c.texts(&j.token, &j.sent.Token, &j.versionBefore, &j.versionNow, &j.versionInstalled)
-	c.texts(&j.waiting, &j.lastFailure, &j.Verdict)
+	c.texts(&j.waiting, &j.lastFailure.text, &j.Verdict)
 }
 
 func (j *Job) validList() bool {

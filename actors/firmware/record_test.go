@@ -7,7 +7,9 @@ import (
 	"testing"
 	"time"
 
+	"dormouse/codec/format"
 	"dormouse/codec/lwm2m"
+	"dormouse/internal/util/msgcode"
 )
 
 // The machine is tested with its endpoint and the simulated client, in node/updates.
@@ -26,7 +28,7 @@ func full() *Job {
 		versionBefore: "1.0", versionNow: "1.1", versionInstalled: "1.2",
 		touched: true, leftover: true, stopped: true, rebooted: true, overdue: true, accepted: true, deferred: at(11),
 		resets: 9, errors: 10, unanswered: 11, executes: 12, attempts: 13, retries: 14,
-		retried: 15, excluded: 16, lastFailure: "failure", result: 17, blockSize: 512,
+		retried: 15, excluded: 16, lastFailure: failure{text: "failure"}, result: 17, blockSize: 512,
 		transfer: transfer{byPush, "uri", true, true, 1024, 1536, 1, true, true, needsState, "token", 0x88, rate{18, 19, at(12)}},
 	}
 }
@@ -135,13 +137,28 @@ func TestToken(t *testing.T) {
 	}
 }
 
-// Two stored sentences are read again, so their words must not change.
+// Earlier releases stored these sentences without a code.
 func TestStoredSentencesKeepTheirMeaning(t *testing.T) {
 	const lost, silent = "The device lost the package before it was installed.", "The device has been silent since the installation began."
 	for _, text := range []string{lost, silent, "cancelled: " + lost, "cancelled: " + silent} {
-		j := Job{lastFailure: text}
+		j, err := Parse((&Job{lastFailure: failure{text: text}}).Append(nil))
+		if err != nil {
+			t.Fatal(err)
+		}
 		if j.Summary().Lost != (text == lost) || IsOverdue(text) != (text == silent) {
 			t.Errorf("%q: lost %t, overdue %t", text, j.Summary().Lost, IsOverdue(text))
+		}
+	}
+}
+
+func TestLastFailureKeepsItsCodeAtEachLevel(t *testing.T) {
+	for _, code := range []msgcode.Code{msgcode.PackageLost, msgcode.JobRestored, msgcode.MayHaveRun} {
+		for level, tail := range map[format.Level]string{format.Fifth: "", format.Sixth: "\x00\x00\x00\x0c" + string(code)} {
+			record := (&Job{lastFailure: failure{code, "any wording"}}).AppendAt(nil, level)
+			plain := (&Job{lastFailure: failure{text: code.TextAt(level)}}).Append(nil)
+			if j, err := Parse(record); err != nil || j.lastFailure.code != code || string(record) != string(plain)+tail {
+				t.Errorf("%s at level %d: %q, %v", code, level, record, err)
+			}
 		}
 	}
 }

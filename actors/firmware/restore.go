@@ -5,17 +5,11 @@ import (
 
 	"dormouse/codec/coap"
 	"dormouse/internal/domain/participant"
+	"dormouse/internal/util/msgcode"
 )
 
 // A job that is restored from a backup may be behind its device, because the old cluster continued
 // after the backup was made. The job therefore reads the device's state before it writes again.
-
-// These messages are stored in Job.lastFailure when a job is restored from a backup. They also act as markers
-// that make the job check the next Read for signs that the update has already run.
-const (
-	restoredText   = "The server was restored from a backup."
-	mayHaveRunText = "The server was restored from a backup, and checks whether the update has run since."
-)
 
 // Restored is the event that tells an update job that it was restored from a backup. The device may have
 // received more of the image than the backup shows. This event can be handled without a [Device].
@@ -32,14 +26,15 @@ func (Restored) apply(m machine) {
 	case m.Stage == Planned:
 		return
 	case m.Stage == Push && !m.started:
-		m.beginAgain(restoredText, 0)
+		m.beginAgain(msgcode.JobRestored.Text(), 0)
+		m.lastFailure.code = msgcode.JobRestored
 	case m.Stage == Reset:
 		m.Stage = Check
 	}
 	if m.kind == firmwareKind {
 		m.plan(ReadVersion, 0)
 	} else {
-		m.lastFailure = restoredText
+		m.lastFailure = failureOf(msgcode.JobRestored)
 		m.plan(ReadObject, 0)
 	}
 }
@@ -65,13 +60,15 @@ type MayHaveRun struct {
 
 func (ev MayHaveRun) apply(m machine) {
 	if m.isBeforeInstall() {
-		m.versionBefore, m.lastFailure = cmp.Or(m.versionBefore, ev.Version), mayHaveRunText
+		m.versionBefore, m.lastFailure = cmp.Or(m.versionBefore, ev.Version), failureOf(msgcode.MayHaveRun)
 	}
 }
 
 // mayHaveRun reports whether the job was restored from a backup and has yet to check whether the device
 // installed the update after the backup was made.
-func (j *Job) mayHaveRun() bool { return j.lastFailure == mayHaveRunText && j.isBeforeInstall() }
+func (j *Job) mayHaveRun() bool {
+	return j.lastFailure.code == msgcode.MayHaveRun && j.isBeforeInstall()
+}
 
 // endIfVersionChanged ends a job that was restored from a backup if the device's firmware version has changed
 // since the backup, and reports whether it ended the job. A 5.03 response is not treated as a change: the
@@ -80,7 +77,7 @@ func (m machine) endIfVersionChanged(a Answer) bool {
 	if !m.mayHaveRun() || m.versionNow == m.versionBefore || a.Code == coap.ServiceUnavailable {
 		return false
 	}
-	m.lastFailure = ""
+	m.lastFailure = failure{}
 	switch {
 	case m.runsPackage():
 		m.versionBefore = m.versionNow
@@ -101,8 +98,8 @@ func (m machine) endIfVersionChanged(a Answer) bool {
 // the update has already run. It reports whether it ended the job.
 func (m machine) endIfRunSinceBackup(r reading) bool {
 	switch {
-	case m.lastFailure == restoredText && m.isBeforeInstall() && m.kind != firmwareKind:
-		m.lastFailure = ""
+	case m.lastFailure.code == msgcode.JobRestored && m.isBeforeInstall() && m.kind != firmwareKind:
+		m.lastFailure = failure{}
 		if m.Force || m.removes() || !m.runsPackage() || r.inactive || m.kind == packageKind && !r.installed {
 			return false
 		}
@@ -110,11 +107,11 @@ func (m machine) endIfRunSinceBackup(r reading) bool {
 	case !m.mayHaveRun(), r.state == stateUpdating:
 		return false
 	case r.state != stateDownloading && r.result == resultNotInstalled, r.state == stateIdle && r.result == resultInstalled && !m.versionShowsInstallation():
-		m.lastFailure = ""
+		m.lastFailure = failure{}
 		m.failFor(participant.Unverified, "The server was restored from a backup, and the device reports an installation result (%d). "+
 			"The update may already have run, so it is not repeated.", r.result)
 	default:
-		m.lastFailure = ""
+		m.lastFailure = failure{}
 		return false
 	}
 	return true

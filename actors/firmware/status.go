@@ -31,7 +31,7 @@ func (j *Job) Status(now time.Time, away *platform.Waiting) platform.FirmwareSta
 		Phase: phaseNames[preparePhase], State: j.Stage.String(), Text: j.describe(now),
 		Delivery: j.deliveryName(), Bytes: j.bytes, Size: j.Image.Size,
 		BytesPerSecond: math.Round(j.rate.perSecond()*10) / 10,
-		Attempt:        j.attempts, LastFailure: j.lastFailure, Result: j.kind.reported(j.result),
+		Attempt:        j.attempts, LastFailure: j.lastFailure.text, Result: j.kind.reported(j.result),
 		VersionBefore: j.versionBefore, VersionNow: j.versionNow,
 		Late: j.late(now), Cancellable: j.Cancellable(), Ended: shown(j.ended),
 	}
@@ -95,7 +95,7 @@ func (j *Job) describe(now time.Time) string {
 	case Push, Pull:
 		return j.describeTransfer()
 	case Retry:
-		return j.lastFailure + " The transfer will be restarted."
+		return j.lastFailure.text + " The transfer will be restarted."
 	case Ready:
 		if j.removes() {
 			return "The package is about to be removed."

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"dormouse/codec/coap"
+	"dormouse/internal/util/msgcode"
 )
 
 // retryPauses lists the delays before the successive retries of a transfer after a lost connection. A
@@ -150,10 +151,18 @@ func (m machine) retry(why string, after time.Duration) {
 	m.beginAgain(why, after)
 }
 
+// retryLostPackage restarts the transfer at once, because the device has lost a package that it had received.
+func (m machine) retryLostPackage() {
+	m.retry(msgcode.PackageLost.Text(), 0)
+	if m.Stage == Retry {
+		m.lastFailure.code = msgcode.PackageLost
+	}
+}
+
 // beginAgain restarts the transfer after the given delay, without counting the restart against
 // maxRetries.
 func (m machine) beginAgain(why string, after time.Duration) {
-	m.Stage, m.lastFailure, m.deferred = Retry, why, time.Time{}
+	m.Stage, m.lastFailure, m.deferred = Retry, failure{text: why}, time.Time{}
 	m.errors = 0
 	clear(m.began[checkPhase:])
 	m.progress()

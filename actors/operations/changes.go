@@ -23,7 +23,7 @@ func Log(b *wire.Batch, s *changelog.Subject, before Status, op *Operation) {
 	command.BlankOperation(&p, s.Model)
 	shown := Operation{
 		ID: op.ID, Endpoint: op.Endpoint, Device: op.Device, Status: op.Status, Retry: op.Retry, Updated: op.Updated, Creator: op.Creator,
-		Text: p.Text, Results: string(p.Results), Output: p.Result, Failure: p.Failure,
+		Text: p.Text, Results: string(p.Results), Output: p.Result, Failure: p.Failure, FailureCode: op.FailureCode,
 	}
 	if len(p.Fragments) > 0 {
 		shown.Extra = string(p.Fragments.Append(nil))

@@ -1,11 +1,12 @@
 package operations
 
 import (
-	"strings"
 	"time"
 
+	"dormouse/actors/command"
 	"dormouse/codec/exchange"
 	"dormouse/codec/ids"
+	"dormouse/internal/util/msgcode"
 )
 
 // Status of an operation, as the platform spells it.
@@ -57,6 +58,9 @@ type Operation struct {
 	Faults  bool   // a line failed
 	Failure string // failureReason
 	Output  string // c8y_Command.result
+
+	// FailureCode is the stored code of Failure. It is empty below format level 6, so decide by [Operation.Code].
+	FailureCode msgcode.Code
 
 	Attempt Attempt
 }
@@ -110,4 +114,23 @@ func (o *Operation) Add(result []byte, text, failure string, ok bool) {
 const Unknown = "sent, answer unknown"
 
 // IsUnknown reports that a stored failure, of an operation or of a line, begins with Unknown.
-func IsUnknown(failure string) bool { return strings.HasPrefix(failure, Unknown) }
+// If you have the operation, use [Operation.Code] instead.
+func IsUnknown(failure string) bool { return msgcode.OfFailure("", failure) == msgcode.AnswerUnknown }
+
+// Code returns the meaning of the operation's failure, at whichever format level the failure was stored.
+func (o *Operation) Code() msgcode.Code { return msgcode.OfFailure(o.FailureCode, o.Failure) }
+
+// AddResult records the result of the current line like Add, and also keeps the code of the first failure.
+func (o *Operation) AddResult(r *command.Result) {
+	if !r.OK && o.Failure == "" {
+		o.FailureCode = r.ErrorCode
+	}
+	o.Add(r.AppendJSON(nil), r.Text, r.Error, r.OK)
+}
+
+// SetFailure sets the operation's failure. If that replaces another failure, the code of the other one is dropped.
+func (o *Operation) SetFailure(failure string) {
+	if failure != o.Failure {
+		o.Failure, o.FailureCode = failure, ""
+	}
+}

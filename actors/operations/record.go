@@ -7,6 +7,7 @@ import (
 
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
+	"dormouse/internal/util/msgcode"
 )
 
 // ErrRecord is returned for stored bytes that are no operation.
@@ -23,6 +24,7 @@ const (
 	flagSilence // twice: Attempt.Silences up to 3
 	_
 	flagCreator
+	flagFailureCode
 
 	silences = MaxSilences * flagSilence
 )
@@ -47,6 +49,9 @@ func (o *Operation) Append(dst []byte) []byte {
 	if o.Creator != "" {
 		dst = wire.AppendText(dst, o.Creator)
 	}
+	if o.FailureCode != "" {
+		dst = wire.AppendText(dst, string(o.FailureCode))
+	}
 	return dst
 }
 
@@ -65,6 +70,9 @@ func (o *Operation) flags() (f byte) {
 	}
 	if o.Creator != "" {
 		f |= flagCreator
+	}
+	if o.FailureCode != "" {
+		f |= flagFailureCode
 	}
 	return f | byte(min(o.Attempt.Silences, MaxSilences))*flagSilence
 }
@@ -93,6 +101,9 @@ func Parse(b []byte) (*Operation, error) {
 	}
 	if flags&flagCreator != 0 {
 		o.Creator = f.Text()
+	}
+	if flags&flagFailureCode != 0 {
+		o.FailureCode = msgcode.Code(f.Text())
 	}
 	if f.Err() != nil || o.Status < Pending || o.Status > Failed || o.Line < 0 {
 		return nil, ErrRecord

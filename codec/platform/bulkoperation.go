@@ -253,6 +253,8 @@ type BulkDetails struct {
 	Failure   string           `json:"failure,omitempty"`        // why the devices could not be looked up
 	// Campaign is true if the bulk operation is also a campaign, which has the same ID.
 	Campaign bool `json:"campaign,omitempty"`
+	// LinesSucceeded is true if some command lines have taken effect on a device that counts as failed.
+	LinesSucceeded bool `json:"linesSucceeded,omitempty"`
 }
 
 // BulkDevice is the status and result of a bulk operation for one device.

@@ -45,6 +45,11 @@ type Operation struct {
 	// text stands here under that name.
 	Fragments Fragments `json:"fragments,omitempty"`
 	Waiting   *Waiting  `json:"waiting,omitempty"` // dormouse_Waiting: why it is PENDING, nil where it is not
+
+	// FailureCode is dormouse_FailureCode, the meaning of Failure for programs. Most failures have no code.
+	FailureCode string `json:"failureCode,omitempty"`
+	// Hidden is dormouse_Hidden. It is true if the command and its results were removed for a limited user.
+	Hidden bool `json:"hidden,omitempty"`
 }
 
 // OperationsPath is where operations are found.
@@ -55,12 +60,15 @@ const (
 	resultsName = "dormouse_Results"
 	waitingName = "dormouse_Waiting"
 	creatorName = "creator"
+
+	failureCodeName = "dormouse_FailureCode"
+	hiddenName      = "dormouse_Hidden"
 )
 
 // reservedOperation are the members that Operation has fields for, and those
 // that are the server's to say.
 var reservedOperation = []string{"id", "self", "deviceId", "deviceName", "status", "creationTime", "lastUpdated",
-	commandName, resultsName, waitingName, creatorName, "failureReason", "retry", TextDetailsFragment}
+	commandName, resultsName, waitingName, creatorName, "failureReason", "retry", TextDetailsFragment, failureCodeName, hiddenName}
 
 // AppendOperation appends the operation as the platform shows it; base is as
 // for AppendManagedObject.
@@ -75,6 +83,10 @@ func AppendOperation(dst []byte, p *Operation, base string) []byte {
 	o.time("lastUpdated", p.Updated)
 	o.optional(creatorName, p.Creator)
 	o.optional("failureReason", p.Failure)
+	o.optional(failureCodeName, p.FailureCode)
+	if p.Hidden {
+		o.raw(hiddenName, json.RawMessage("true"))
+	}
 	if p.Retry {
 		o.raw("retry", json.RawMessage("true"))
 	}
@@ -111,6 +123,7 @@ func ParseOperation(body []byte) (p Operation, err error) {
 	r := newReader(body)
 	id, status := r.text("id"), r.text("status")
 	p.DeviceName, p.Failure, p.Creator = r.text("deviceName"), r.text("failureReason"), r.text(creatorName)
+	p.FailureCode, p.Hidden = r.text(failureCodeName), r.bool(hiddenName)
 	p.Created, p.Updated = r.time("creationTime"), r.time("lastUpdated")
 	if r.err != nil {
 		return Operation{}, r.err

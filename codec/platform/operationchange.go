@@ -41,7 +41,7 @@ var errNoStatus = fmt.Errorf("%w: the field status is missing", ErrShape)
 // are read-only or have their own field in OperationChange. Read-only fields are ignored rather than
 // rejected, because clients send back what they have read.
 var reservedOperationFields = []string{"id", "self", "deviceId", "deviceName", "creationTime", "lastUpdated", "status", "failureReason", resultsName, waitingName, creatorName,
-	TextDetailsFragment}
+	TextDetailsFragment, failureCodeName, hiddenName}
 
 // Ends checks that a client's update does nothing but end p, an operation of an LwM2M device, and returns an
 // error otherwise. The update must set the status and may set the failure reason. Any other field must repeat

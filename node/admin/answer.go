@@ -73,7 +73,7 @@ func (s *site) refuse(w http.ResponseWriter, r *http.Request, area string, err e
 	}
 	fault := platform.Fault{Error: area + "/" + http.StatusText(v.Status), Message: sentence, Info: v.Info()}
 	body := platform.AppendFault(nil, fault)
-	if fields := backend.FieldErrors(v, sentence); len(fields) > 0 {
+	if fields := backend.RejectedFields(err); len(fields) > 0 {
 		body = appendField(body, "fieldErrors", fields)
 	}
 	answer{status: v.Status, media: "error", body: body}.write(w, r)

@@ -49,7 +49,7 @@ func (s *site) bulkRoutes() []route {
 			summary: "Delete the devices whose endpoint names are listed in a file", form: file, status: http.StatusAccepted, answer: operationSchema,
 			audit: "devices.removed", anyAccept: true, limit: noTimeout},
 		{id: "getDeviceFileResults", method: "GET", path: backend.BulkPath + "/{operation}/results", serve: needRaw(access.OperationRead, http.HandlerFunc(s.bulkResults)), scope: denied,
-			summary: "List the result for each line of an uploaded device file", text: mediaCSV, limit: noTimeout},
+			summary: "List the result for each line of an uploaded device file", query: "withCodes", text: mediaCSV, limit: noTimeout},
 	})
 }
 
@@ -141,14 +141,29 @@ func (u uploaded) Read(b []byte) (int, error) {
 	return n, err
 }
 
+// codedResults is implemented by a backend that can add the column "code" to the results of a device file.
+type codedResults interface {
+	CodedResults(context.Context, ids.Operation, io.Writer) error
+}
+
 func (s *site) bulkResults(w http.ResponseWriter, r *http.Request) {
 	id, err := ids.ParseOperation(r.PathValue("operation"))
 	if err != nil {
 		s.refuse(w, r, "lwm2m", backend.Refuse(backend.ErrNotFound, "There is no operation with ID %q.", r.PathValue("operation")))
 		return
 	}
+	q := parseQuery(r.URL.RawQuery)
+	withCodes := q.bool("withCodes")
+	if q.err != nil {
+		s.refuse(w, r, "lwm2m", q.err)
+		return
+	}
 	s.stream(w, r, "results-"+id.String()+".csv", func(to io.Writer) error {
-		return s.bulk(callerOf(r).Tenant).Results(r.Context(), id, to)
+		files := s.bulk(callerOf(r).Tenant)
+		if coded, ok := files.(codedResults); ok && withCodes {
+			return coded.CodedResults(r.Context(), id, to)
+		}
+		return files.Results(r.Context(), id, to)
 	})
 }
 

@@ -184,7 +184,7 @@ func (h campaignHandlers) preview(w http.ResponseWriter, r *http.Request) (answe
 	var draft int64
 	if text := r.URL.Query().Get("draft"); text != "" {
 		if draft, err = strconv.ParseInt(text, 10, 64); err != nil || draft < 1 {
-			return answer{}, backend.Refuse(backend.ErrBadRequest, "draft: %.40q is not the ID of a campaign.", text)
+			return answer{}, backend.RefuseField(backend.ErrBadRequest, "draft", "%.40q is not the ID of a campaign.", text)
 		}
 	}
 	warnings, err := h.site.checkExclusions(r, filtersOf(&plan)...)
@@ -324,7 +324,7 @@ type resumeRequest struct {
 
 func checkCampaignReason(reason string) error {
 	if utf8.RuneCountInString(reason) > maxCampaignReason {
-		return backend.Refuse(backend.ErrUnprocessable, "reason: must not be longer than %d characters.", maxCampaignReason)
+		return backend.RefuseField(backend.ErrUnprocessable, "reason", "must not be longer than %d characters.", maxCampaignReason)
 	}
 	return nil
 }
@@ -403,7 +403,7 @@ func (h campaignHandlers) openWave(w http.ResponseWriter, r *http.Request, id in
 		return answer{}, err
 	}
 	if body.Wave == nil {
-		return answer{}, backend.Refuse(backend.ErrUnprocessable, "wave: specify the number of the wave to open, as in %s. The campaign's field nextWave shows this number.", nextWaveExample)
+		return answer{}, backend.RefuseField(backend.ErrUnprocessable, "wave", "specify the number of the wave to open, as in %s. The campaign's field nextWave shows this number.", nextWaveExample)
 	}
 	c, err := h.of(r).Next(r.Context(), callerOf(r), id, *body.Wave)
 	if err != nil {

@@ -190,7 +190,7 @@ func (s *site) updateDecoder(w http.ResponseWriter, r *http.Request) (answer, er
 	}
 	name := r.PathValue("decoder")
 	if given, err := members.Text("name"); err != nil || given != "" && given != name {
-		return answer{}, backend.Refuse(backend.ErrUnprocessable, "name: the decoder %s cannot be renamed. Add a new decoder instead.", name)
+		return answer{}, backend.RefuseField(backend.ErrUnprocessable, "name", "the decoder %s cannot be renamed. Add a new decoder instead.", name)
 	}
 	d, err := s.decoders.PutDecoder(r.Context(), callerOf(r), name, c, false)
 	return jsonAnswer(mediaDecoder, d, err)

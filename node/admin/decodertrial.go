@@ -73,7 +73,7 @@ func (s *site) tryDecoder(w http.ResponseWriter, r *http.Request) (answer, error
 	var t decoderTrial
 	switch value := members.Get("value"); {
 	case name == "" && v.Script == nil:
-		return answer{}, backend.Refuse(backend.ErrUnprocessable, "script: a script is required to test a decoder that is not saved.")
+		return answer{}, backend.RefuseField(backend.ErrUnprocessable, "script", "a script is required to test a decoder that is not saved.")
 	case v.Value != "" || string(value) == `""`:
 	case v.Device != "":
 		last, err := s.findLastPayload(r, cmp.Or(name, v.Name), v.Device, v.Path)
@@ -83,7 +83,7 @@ func (s *site) tryDecoder(w http.ResponseWriter, r *http.Request) (answer, error
 		t.Path, t.Time = last.Path.String(), timeOfValue(last).UTC()
 		v.Value, v.Path, v.Time = hex.EncodeToString(mapping.Payload(last.Value)), t.Path, cmp.Or(v.Time, t.Time)
 	case inNode: // an HTTP service is called with an empty payload instead
-		return answer{}, backend.Refuse(backend.ErrUnprocessable, "value: specify the payload in hexadecimal, or a device whose last known value should be decoded.")
+		return answer{}, backend.RefuseField(backend.ErrUnprocessable, "value", "specify the payload in hexadecimal, or a device whose last known value should be decoded.")
 	}
 	t.Tried, err = s.decoders.TryDecoder(r.Context(), callerOf(r).Tenant, name, v)
 	return jsonAnswer("", t, err)
@@ -100,12 +100,12 @@ func (s *site) findLastPayload(r *http.Request, decoder, device, path string) (n
 	var below lwm2m.Path
 	if path != "" {
 		if below, err = lwm2m.ParsePath(path); err != nil || below.Len() < 3 {
-			return none, backend.Refuse(backend.ErrUnprocessable, "resourcePath: %.40q is not a valid resource path. Use a path such as /3303/0/5700.", path)
+			return none, backend.RefuseField(backend.ErrUnprocessable, "resourcePath", "%.40q is not a valid resource path. Use a path such as /3303/0/5700.", path)
 		}
 	}
 	definitions := s.definitionsOf(callerOf(r))
 	if definitions.Secret(below) {
-		return none, backend.Refuse(backend.ErrUnprocessable, "resourcePath: %s contains a secret, so its value cannot be used to test a decoder.", below)
+		return none, backend.RefuseField(backend.ErrUnprocessable, "resourcePath", "%s contains a secret, so its value cannot be used to test a decoder.", below)
 	}
 	values, err := s.readLastValues(r, device, below)
 	if err != nil {
@@ -122,9 +122,9 @@ func (s *site) findLastPayload(r *http.Request, decoder, device, path string) (n
 		slices.Reverse(values) // for equal times, the highest instance counts as the newest
 		return slices.MaxFunc(values, func(a, b platform.LastValue) int { return timeOfValue(a).Compare(timeOfValue(b)) }), nil
 	case path != "":
-		return none, backend.Refuse(backend.ErrUnprocessable, "resourcePath: the device has not reported a value for %s yet.", below)
+		return none, backend.RefuseField(backend.ErrUnprocessable, "resourcePath", "the device has not reported a value for %s yet.", below)
 	}
-	return none, backend.Refuse(backend.ErrUnprocessable, "device: there is no payload to test the decoder with, because the device has not yet reported an opaque value or a value that is "+
+	return none, backend.RefuseField(backend.ErrUnprocessable, "device", "there is no payload to test the decoder with, because the device has not yet reported an opaque value or a value that is "+
 		"mapped to this decoder. Specify a resource path or a payload.")
 }
 

@@ -173,7 +173,7 @@ func (h subscriptionHandlers) rewind(w http.ResponseWriter, r *http.Request) (an
 	}
 	to, err := platform.ParseTime(body.Time)
 	if err != nil {
-		return answer{}, backend.Refuse(backend.ErrUnprocessable, "time: a valid time is required, as in %s.", rewindExample)
+		return answer{}, backend.RefuseField(backend.ErrUnprocessable, "time", "a valid time is required, as in %s.", rewindExample)
 	}
 	s, err := h.service.Rewind(r.Context(), callerOf(r), subscriptionName(r), to)
 	return jsonAnswer("", s, err)

@@ -145,7 +145,7 @@ func (s *site) createTenant(w http.ResponseWriter, r *http.Request) (answer, err
 		return answer{}, backend.Refuse(backend.ErrUnprocessable, "adminName and adminPass must be specified together, because this server does not send emails for setting a password.")
 	}
 	if c.Status != nil && *c.Status != platform.TenantActive {
-		return answer{}, backend.Refuse(backend.ErrUnprocessable, "status: a new tenant must be ACTIVE. You can suspend the tenant after creating it.")
+		return answer{}, backend.RefuseField(backend.ErrUnprocessable, "status", "a new tenant must be ACTIVE. You can suspend the tenant after creating it.")
 	}
 	if first.Name != "" { // before the tenant is there
 		if err := access.CheckPassword(first.Name, first.Password); err != nil {

@@ -76,7 +76,7 @@ func (s *site) scopeChange(r *http.Request, by *access.Principal, body []byte, u
 		id, _ := ids.ParseObject(text) // no object has the ID 0
 		group, err := scope.LookUpGroup(r.Context(), s.backend(by.Tenant), id)
 		if errors.Is(err, backend.ErrNotFound) {
-			err = backend.Refuse(backend.ErrUnprocessable, "deviceGroups: %.40q is not the ID of a device group.", text)
+			err = backend.RefuseField(backend.ErrUnprocessable, "deviceGroups", "%.40q is not the ID of a device group.", text)
 		}
 		if err != nil {
 			return nil, err

@@ -105,7 +105,7 @@ func subscriptionFacts(tenant, name string, s *subscriptions.Status) doctor.Subs
 	facts := doctor.Subscription{
 		Tenant: tenant, Name: name, State: s.State, Reason: s.PauseReason, Warning: s.Warning, Partial: s.UnreachableShards > 0,
 		Lag: time.Duration(s.Lag * float64(time.Second)), Left: time.Duration(s.HoursLeft * float64(time.Hour)),
-		PausedByServer: s.State == subscriptions.Paused && !subscriptions.IsPausedByPerson(s.PauseReason),
+		PausedByServer: s.State == subscriptions.Paused && !s.IsPausedByPerson(),
 	}
 	if s.State == subscriptions.Failing && s.LastError != nil {
 		facts.Reason = s.LastError.Message

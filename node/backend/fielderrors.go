@@ -1,36 +1,67 @@
 package backend
 
 import (
+	"errors"
+	"fmt"
 	"net/http"
 	"slices"
 	"strings"
 
 	"dormouse/codec/platform"
 	"dormouse/codec/provision"
-	"dormouse/internal/util/jsonobject"
+	"dormouse/internal/util/errortext"
+	"dormouse/internal/util/msgcode"
 )
 
-// FieldErrors returns the rejected fields that a message of [Judge] names, or nil if it names none. It recognizes
-// the form "FIELD: reason" of [jsonobject.Invalid], and the list that [RefuseFaults] writes.
-//
-// The fields must be recovered from the message, because a rejection travels between nodes only as its kind and
-// its message (see [Describe]).
+// RefuseField is like [Refuse] for a request with one invalid field. The formatted text is the reason.
+func RefuseField(kind error, field, format string, args ...any) error {
+	return Refuse(kind, "%v", msgcode.RejectField(field, fmt.Sprintf(format, args...)))
+}
+
+// RejectedFields returns the invalid fields that an error names, or nil if it names none.
+func RejectedFields(err error) []platform.FieldError {
+	v, message := Judge(err)
+	if fields := DetailsOf(err).Fields; len(fields) > 0 && v.Status < http.StatusInternalServerError {
+		return fields
+	}
+	return FieldErrors(v, message)
+}
+
+// DetailsOf returns the fields that an error of [Refuse] carries. The result is empty for other errors.
+func DetailsOf(err error) msgcode.Details {
+	if r, ok := errors.AsType[*refusal](err); ok {
+		return r.details
+	}
+	return msgcode.Details{}
+}
+
+// WithDetails adds the details that another node has sent to an error of [Described]. It returns other errors unchanged.
+func WithDetails(err error, details msgcode.Details) error {
+	if r, ok := err.(*refusal); ok {
+		return &refusal{kind: r.kind, sentence: r.sentence, details: details}
+	}
+	return err
+}
+
+// ReleasedSentence returns the message of an error in the form from which [FieldErrors] and earlier releases recover
+// its details. It returns "" if the error has no such form.
+func ReleasedSentence(err error) string {
+	if r, ok := errors.AsType[*refusal](err); ok {
+		return errortext.Plain(r.released)
+	}
+	return ""
+}
+
+// FieldErrors returns the rejected fields that a message of [Judge] names, or nil if it names none. It is for
+// rejections that carry only a message, such as those of an older node. If you have the error, use [RejectedFields].
 func FieldErrors(v Verdict, message string) (list []platform.FieldError) {
 	if v.Status >= http.StatusInternalServerError {
 		return nil
 	}
-	if field, reason, found := jsonobject.RejectedField(message); found {
-		return []platform.FieldError{{Field: field, Reason: reason}}
+	if list = msgcode.RecoverField(message); list != nil || v.Kind != ErrUnprocessable {
+		return list
 	}
-	if v.Kind != ErrUnprocessable {
-		return nil
-	}
-	for fault := range strings.SplitSeq(strings.TrimSuffix(message, "."), "; ") {
-		if field, reason, _ := strings.Cut(fault, " "); isConfigurationField(field) {
-			list = append(list, platform.FieldError{Field: field, Reason: reason})
-		}
-	}
-	return list
+	return msgcode.RecoverSettings(message, isConfigurationField)
 }
 
 // isConfigurationField reports whether name is a JSON field of a device configuration, or a part of its server list.

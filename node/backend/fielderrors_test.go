@@ -1,6 +1,8 @@
 package backend
 
 import (
+	"cmp"
+	"errors"
 	"fmt"
 	"testing"
 
@@ -22,7 +24,7 @@ func TestFieldErrorsSurviveTheWayBetweenNodes(t *testing.T) {
 		{rejected(jsonobject.Invalid("waves[1].percent", "too large: 101")), "[{waves[1].percent too large: 101}]"},
 		{rejected(jsonobject.Invalid("filter", "did you mean state?")), "[{filter did you mean state?}]"},
 		{Refuse(ErrConflict, "name: is taken."), "[{name is taken}]"},
-		{rejected(jsonobject.Fault(`Unknown field "output.x".`)), `[{output Unknown field "output.x"}]`},
+		{rejected(errors.New(`Unknown field "output.x".`)), `[{output Unknown field "output.x"}]`},
 		{unknownField(`{"colour":1}`), "[]"},
 		{RefuseFaults(provision.Faults{
 			{Column: "ID", Name: "endpointId", Reason: "is missing"}, {Reason: "something else is wrong"},
@@ -33,7 +35,11 @@ func TestFieldErrorsSurviveTheWayBetweenNodes(t *testing.T) {
 		{Refuse(ErrBusy, "externalId: try again."), "[]"},
 		{ErrNotFound, "[]"},
 	} {
-		received, _ := Described(Describe(c.err))
+		if got := fmt.Sprint(RejectedFields(c.err)); got != c.want {
+			t.Errorf("%v: got %s on the same node, want %s", c.err, got, c.want)
+		}
+		kind, sentence := Describe(c.err)
+		received, _ := Described(kind, cmp.Or(ReleasedSentence(c.err), sentence))
 		if got := fmt.Sprint(FieldErrors(Judge(received))); got != c.want {
 			t.Errorf("%v: got %s, want %s", c.err, got, c.want)
 		}

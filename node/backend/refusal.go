@@ -13,6 +13,7 @@ import (
 	"dormouse/codec/platform"
 	"dormouse/codec/words"
 	"dormouse/internal/util/errortext"
+	"dormouse/internal/util/msgcode"
 )
 
 // The kinds of errors with which a Backend rejects a request. Each kind maps to an HTTP status code.
@@ -46,15 +47,24 @@ var (
 type refusal struct {
 	kind     error
 	sentence string
+	details  msgcode.Details
+	released string // the sentence for nodes that cannot receive the details, or "" to send sentence
 }
 
 func (r *refusal) Error() string { return r.kind.Error() + ": " + r.sentence }
 func (r *refusal) Unwrap() error { return r.kind }
 
 // Refuse returns an error that rejects an API request. The error wraps kind, such as ErrNotFound, which
-// determines the HTTP status. The formatted message is shown to the client.
+// determines the HTTP status. The formatted message is shown to the client. If the only argument is an
+// error that names rejected fields, the result names them too (see [RejectedFields]).
 func Refuse(kind error, format string, args ...any) error {
-	return &refusal{kind, fmt.Sprintf(format, args...)}
+	r := &refusal{kind: kind, sentence: fmt.Sprintf(format, args...)}
+	if len(args) == 1 {
+		if cause, ok := args[0].(*msgcode.Rejection); ok {
+			r.details, r.released = cause.Details, strings.Replace(r.sentence, cause.Text, cause.Released, 1)
+		}
+	}
+	return r
 }
 
 // Refused reports whether err, or an error that it wraps, was created by [Refuse].
@@ -161,7 +171,7 @@ func Describe(err error) (kind, sentence string) {
 func Described(kind, sentence string) (err error, ok bool) {
 	for _, v := range verdicts {
 		if v.name == kind {
-			return &refusal{v.Kind, sentence}, true
+			return &refusal{kind: v.Kind, sentence: sentence}, true
 		}
 	}
 	return nil, false

@@ -3,7 +3,6 @@ package backend
 import (
 	"context"
 	"errors"
-	"strings"
 	"time"
 
 	"dormouse/codec/ids"
@@ -13,6 +12,7 @@ import (
 	"dormouse/codec/protocol"
 	"dormouse/codec/provision"
 	"dormouse/codec/trace"
+	"dormouse/internal/util/msgcode"
 )
 
 // Devices provides the actions with which operators configure and manage devices, both before and after
@@ -158,10 +158,9 @@ func RefuseFaults(err error) error {
 	if !errors.As(err, &faults) {
 		return err
 	}
-	texts := make([]string, len(faults))
+	list := make([]platform.FieldError, len(faults))
 	for i, f := range faults {
-		f.Column = ""
-		texts[i] = f.Error()
+		list[i] = platform.FieldError{Field: f.Name, Reason: f.Reason}
 	}
-	return Refuse(ErrUnprocessable, "%s.", strings.Join(texts, "; "))
+	return Refuse(ErrUnprocessable, "%v", msgcode.RejectSettings(list, isConfigurationField))
 }

@@ -44,7 +44,8 @@ func (r *restore) adjustOperation(shard ids.Shard, key, _ []byte) error {
 	if err != nil {
 		return err
 	}
-	op.Status, op.Updated, op.Failure = operations.Failed, r.Now, r.mayHaveRunReason()
+	op.Status, op.Updated = operations.Failed, r.Now
+	op.SetFailure(r.mayHaveRunReason())
 	if j != nil && j.Operation == op.ID && j.Aftermath() != "" {
 		op.Failure += ". " + j.Aftermath()
 	}
@@ -142,7 +143,7 @@ func (r *restore) adjustFirmwareJob(shard ids.Shard, key, value []byte) error {
 		r.batch(shard).Delete(wire.ClassFirmware, key)
 		return nil
 	}
-	r.batch(shard).Put(wire.ClassFirmware, key, j.Append(nil))
+	r.batch(shard).Put(wire.ClassFirmware, key, j.AppendAt(nil, r.backup.Level))
 	return nil
 }
 
@@ -175,7 +176,7 @@ func (r *restore) adjustConnectorJob(shard ids.Shard, key, value []byte) error {
 // adjustBulkOperation stops a restored bulk operation, or pauses a restored campaign, if it could send a
 // command with a side effect to devices a second time.
 func (r *restore) adjustBulkOperation(shard ids.Shard, key, value []byte) error {
-	stopped, err := bulkops.StopRestored(key, value, r.Now, r.mayHaveRunReason(), func(prototype json.RawMessage) bool {
+	stopped, err := bulkops.StopRestoredAt(r.backup.Level, key, value, r.Now, r.mayHaveRunReason(), func(prototype json.RawMessage) bool {
 		return r.RerunOperations || r.actions.mayRepeatPrototype(prototype)
 	})
 	if stopped != nil {

@@ -6,9 +6,11 @@ import (
 	"time"
 
 	"dormouse/actors/operations"
+	"dormouse/codec/format"
 	"dormouse/codec/ids"
 	"dormouse/codec/platform"
 	"dormouse/codec/wire"
+	"dormouse/internal/util/msgcode"
 	"dormouse/node/internal/campaigns/jobs"
 	"dormouse/node/owner"
 )
@@ -33,7 +35,7 @@ func TestRecordsAreGolden(t *testing.T) {
 		t.Errorf("key: %q, %q, %d", key, tenant, id)
 	}
 	const targetRecord = "\x01\x04\x00\x00\x00\x00\x00\x00\x00\x09no"
-	want := target{5, jobs.Failed, 9, "no"}
+	want := target{5, jobs.Failed, 9, "no", 0}
 	if got, err := parseTarget(5, []byte(targetRecord)); err != nil || got != want || string(want.record()) != targetRecord {
 		t.Errorf("target: %+v, %v, %q", got, err, want.record())
 	}
@@ -63,5 +65,16 @@ func TestArgumentsAreGolden(t *testing.T) {
 		if got, err := owner.Encode(nil, args); err != nil || string(got) != want+"\n" {
 			t.Errorf("%s, %v; want %s", got, err, want)
 		}
+	}
+}
+
+func TestTargetKeepsTheCodesOfItsFailure(t *testing.T) {
+	var want target
+	want.setFailure(&operations.Operation{
+		Text: "read /3\nread /4", Results: `[{},{"error":"any wording"}]`, Failure: "any wording", FailureCode: msgcode.DeviceSilent,
+	}, format.Sixth)
+	record := want.record()
+	if got, err := parseTarget(0, record); err != nil || got != want || !got.overdue() || record[1] != 0xc4 {
+		t.Errorf("%q is read as %+v, %v", record, got, err)
 	}
 }

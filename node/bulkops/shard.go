@@ -60,7 +60,7 @@ func (s *Service) listTargets(ctx context.Context, at owner.Here, a *listArgs) (
 	}
 	if a.Campaign {
 		err = s.driver.EachTarget(at, a.Job, a.After, func(t campaign.Target) bool {
-			if plain := (target{t.Device, jobs.PlainStates[t.State], t.Operation, t.Reason}); a.wants(plain.State) {
+			if plain := (target{Device: t.Device, State: jobs.PlainStates[t.State], Operation: t.Operation, Reason: t.Reason}); a.wants(plain.State) {
 				found = append(found, plain)
 			}
 			return len(found) < a.Limit
@@ -149,6 +149,7 @@ func (s *Service) countTargets(ctx context.Context, at owner.Here, a *jobs.Addre
 			if err := p.refresh(&t); err != nil {
 				return false, err
 			}
+			c.Flags |= t.Flags
 			switch c.Add(t.State, t.Reason); {
 			case t == stored:
 			case stored.State == jobs.Failed:

@@ -8,10 +8,11 @@ import (
 	"time"
 
 	"dormouse/actors/endpoint"
-	"dormouse/actors/firmware"
 	"dormouse/actors/operations"
+	"dormouse/codec/format"
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
+	"dormouse/internal/util/msgcode"
 	"dormouse/node/internal/campaigns/jobs"
 	"dormouse/node/internal/present"
 	"dormouse/node/owner"
@@ -25,22 +26,39 @@ type target struct {
 	State     jobs.State    `json:"state"`
 	Operation ids.Operation `json:"operation,omitempty"` // 0 if no operation was created
 	Reason    string        `json:"reason,omitempty"`    // why the operation failed
+
+	Flags jobs.FailureFlags `json:"flags,omitempty"`
 }
 
 // overdue reports whether the device's operation is a firmware update that was counted as failed because the
 // device stayed silent. That result is corrected if the device comes back.
-func (t *target) overdue() bool { return t.State == jobs.Failed && firmware.IsOverdue(t.Reason) }
+func (t *target) overdue() bool {
+	return t.State == jobs.Failed && (t.Flags&jobs.DeviceSilent != 0 || msgcode.OfFailure("", t.Reason) == msgcode.DeviceSilent)
+}
+
+// setFailure copies the failure of the device's operation to t.
+func (t *target) setFailure(op *operations.Operation, level format.Level) {
+	reason, someSucceeded := present.WithLines(jobs.Shorten(op.Failure), op, level)
+	t.State, t.Reason, t.Flags = jobs.Failed, reason, 0
+	if op.FailureCode == msgcode.DeviceSilent {
+		t.Flags |= jobs.DeviceSilent
+	}
+	if someSucceeded && level >= msgcode.FirstLevel {
+		t.Flags |= jobs.LinesSucceeded
+	}
+}
 
 // record encodes the target for storage as a version byte, a state byte, an 8-byte operation ID and the
 // failure reason.
 func (t *target) record() []byte {
-	return append(t.Operation.Append([]byte{targetVersion, byte(t.State)}), t.Reason...)
+	return append(t.Operation.Append([]byte{targetVersion, byte(t.State) | byte(t.Flags)}), t.Reason...)
 }
 
 func parseTarget(device ids.Object, record []byte) (target, error) {
 	f := wire.NewFields(record)
-	version := f.Byte()
-	t := target{Device: device, State: jobs.State(f.Byte()), Operation: ids.Operation(f.Uint64()), Reason: string(f.Rest())}
+	version, state := f.Byte(), f.Byte()
+	flags := jobs.FailureFlags(state) & (jobs.DeviceSilent | jobs.LinesSucceeded)
+	t := target{Device: device, State: jobs.State(state &^ byte(flags)), Flags: flags, Operation: ids.Operation(f.Uint64()), Reason: string(f.Rest())}
 	if f.CutOff() || version != targetVersion || int(t.State) >= len(jobs.StateNames) {
 		return target{}, fmt.Errorf("bulkops: cannot decode the bulk operation's record of device %s: %w", device, wire.ErrFields)
 	}
@@ -106,9 +124,9 @@ func (p part) refresh(t *target) error {
 	case err != nil:
 		return err
 	case op != nil && op.Status == operations.Failed:
-		t.State, t.Reason = jobs.Failed, present.WithLines(jobs.Shorten(op.Failure), op)
+		t.setFailure(op, p.store.Env.FormatLevel())
 	case op != nil:
-		t.State, t.Reason = jobs.State(op.Status), ""
+		t.State, t.Reason, t.Flags = jobs.State(op.Status), "", 0
 	case t.State.IsOpen():
 		t.State = jobs.Removed
 	}

@@ -162,7 +162,7 @@ func (s *Service) recount(ctx context.Context, at owner.Here, j *jobs.Job) (*job
 		return s.driver.Recount(ctx, at, j)
 	}
 	sum, _, err := s.countShards(ctx, j)
-	if err != nil || sum.Of == j.Counts.Of && maps.Equal(sum.Reasons, j.Counts.Reasons) {
+	if err != nil || sum.Of == j.Counts.Of && sum.Flags == j.Counts.Flags && maps.Equal(sum.Reasons, j.Counts.Reasons) {
 		return j, err
 	}
 	return s.store.ChangeJob(ctx, at, j.ID, func(_ time.Time, j *jobs.Job) {

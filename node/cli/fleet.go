@@ -13,11 +13,11 @@ import (
 	"strings"
 	"time"
 
-	"dormouse/actors/connector"
 	"dormouse/codec/ids"
 	"dormouse/codec/platform"
 	"dormouse/codec/provision"
 	"dormouse/internal/util/localpath"
+	"dormouse/internal/util/msgcode"
 )
 
 // bulkPath is where files of registrations go.
@@ -126,7 +126,7 @@ const pollFiles = 500 * time.Millisecond
 // the file came in other parts.
 func (p *people) printFaults(id ids.Operation, before int) (bad int, err error) {
 	var results bytes.Buffer
-	if err := p.api.copy(bulkPath+"/"+id.String()+"/results", &results); err != nil {
+	if err := p.api.copy(bulkPath+"/"+id.String()+"/results?withCodes=true", &results); err != nil {
 		return 0, err
 	}
 	r := csv.NewReader(&results)
@@ -142,9 +142,11 @@ func (p *people) printFaults(id ids.Operation, before int) (bad int, err error) 
 	hint := false
 	var inSeveralGroups []string
 	for _, row := range rows[1:] {
-		differs := strings.Contains(row[4], connector.DiffersIn)
+		row = append(row, "") // an older server sends no column for the code
+		code := msgcode.OfImportedLine(msgcode.Code(row[5]), row[4])
+		differs := code == msgcode.Differs
 		hint = hint || differs
-		if strings.Contains(row[4], connector.RemainsIn) {
+		if code == msgcode.InOtherGroups {
 			inSeveralGroups = append(inSeveralGroups, shown(provision.Unguard(row[1])))
 		}
 		if result := row[2]; result == "created" || result == "updated" || result == "deleted" || result == "duplicate" && row[3] == endpoint && !differs {

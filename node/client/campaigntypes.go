@@ -116,6 +116,8 @@ type CampaignPause struct {
 	Time   time.Time `json:"time"`
 	Wave   int       `json:"wave"`
 	Reason string    `json:"reason"`
+	// Code is MAY_REPEAT or CHECKS_DEVICES if resuming needs care after a restore from a backup.
+	Code string `json:"code,omitempty"`
 	// Shared is the failing hardware, if that caused the pause.
 	Shared *SharedTrait `json:"shared,omitempty"`
 }

@@ -36,6 +36,9 @@ type Operation struct {
 	Created       time.Time `json:"creationTime"`
 	Updated       time.Time `json:"lastUpdated"`
 
+	FailureCode string `json:"dormouse_FailureCode,omitempty"` // ANSWER_UNKNOWN, DEVICE_SILENT or empty
+	Hidden      bool   `json:"dormouse_Hidden,omitempty"`      // the command is hidden from a limited user
+
 	Command Command           `json:"c8y_Command"`
 	Results []LineResult      `json:"dormouse_Results"` // one for each line of Command.Text that has run
 	Waiting *platform.Waiting `json:"dormouse_Waiting"` // why the operation is pending, or nil
@@ -71,6 +74,8 @@ type LineResult struct {
 	Code   string          `json:"code"`   // the device's CoAP code, such as "2.05"
 	Error  string          `json:"error"`  // why the line failed, or ""
 	Values json.RawMessage `json:"values"` // by path, such as {"/3/0/0":"Acme"}
+
+	ErrorCode string `json:"errorCode,omitempty"` // the code of Error, as in Operation.FailureCode
 }
 
 // A Request describes an operation to create for a device. Set Command or Firmware, or put a fragment

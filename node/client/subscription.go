@@ -29,8 +29,9 @@ type Subscription struct {
 type SubscriptionStatus struct {
 	State       string             `json:"state"` // active, failing, paused, or suspended with its tenant
 	PauseReason string             `json:"pauseReason,omitempty"`
-	Lag         float64            `json:"lag"`   // the age of the oldest undelivered change, in seconds
-	Trend       string             `json:"trend"` // the trend of Lag: steady, rising or falling
+	PauseCode   string             `json:"pauseCode,omitempty"` // PAUSED_BY_USER or empty
+	Lag         float64            `json:"lag"`                 // the age of the oldest undelivered change, in seconds
+	Trend       string             `json:"trend"`               // the trend of Lag: steady, rising or falling
 	LastError   *SubscriptionError `json:"lastError,omitempty"`
 	Delivered   uint64             `json:"delivered"`
 	DeadLetters int                `json:"deadLetters"`

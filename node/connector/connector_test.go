@@ -13,6 +13,7 @@ import (
 	"dormouse/codec/ids"
 	"dormouse/codec/platform"
 	"dormouse/codec/wire"
+	"dormouse/internal/util/msgcode"
 	"dormouse/node/backend"
 )
 
@@ -189,7 +190,7 @@ func TestNamed(t *testing.T) {
 		`endpointId "a \" b" is already registered.`:     "endpoint id|is already registered",
 		"The tenant has as many devices as it may have.": "|The tenant has as many devices as it may have",
 	} {
-		if column, reason := named(text); column+"|"+reason != want {
+		if column, reason := named(msgcode.RecoverSubject(text)); column+"|"+reason != want {
 			t.Errorf("%s: %s|%s", text, column, reason)
 		}
 	}

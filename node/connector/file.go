@@ -87,6 +87,15 @@ func sentence(err error) string {
 
 // Results writes the outcomes of all lines so far, as CSV.
 func (s *Service) Results(ctx context.Context, tenant string, id ids.Operation, w io.Writer) error {
+	return s.writeResults(ctx, tenant, id, w, connector.ResultsHeader, connector.GuardRows)
+}
+
+// CodedResults is like Results, with a further column for the code of each line's remark.
+func (s *Service) CodedResults(ctx context.Context, tenant string, id ids.Operation, w io.Writer) error {
+	return s.writeResults(ctx, tenant, id, w, connector.CodedResultsHeader, connector.GuardCodedRows)
+}
+
+func (s *Service) writeResults(ctx context.Context, tenant string, id ids.Operation, w io.Writer, header string, guard func([]byte) ([]byte, error)) error {
 	none := backend.Refuse(backend.ErrNotFound, "There are no results for the operation with ID %s. Results are kept only for the last %d uploaded device files.", id, keepJobs)
 	_, shard := s.device(tenant)
 	if id.Shard() != shard {
@@ -106,7 +115,7 @@ func (s *Service) Results(ctx context.Context, tenant string, id ids.Operation, 
 	case j.Tenant != tenant || j.State == connector.Receiving:
 		return none
 	}
-	if _, err := io.WriteString(w, connector.ResultsHeader); err != nil {
+	if _, err := io.WriteString(w, header); err != nil {
 		return err
 	}
 	for n := range j.Results {
@@ -115,7 +124,7 @@ func (s *Service) Results(ctx context.Context, tenant string, id ids.Operation, 
 			err = errOver
 		}
 		if err == nil {
-			piece, err = connector.GuardRows(piece)
+			piece, err = guard(piece)
 		}
 		if err == nil {
 			_, err = w.Write(piece)

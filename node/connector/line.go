@@ -1,10 +1,9 @@
 package connector
 
 import (
+	"cmp"
 	"context"
 	"errors"
-	"strconv"
-	"strings"
 	"sync"
 	"time"
 
@@ -13,6 +12,7 @@ import (
 	"dormouse/codec/platform"
 	"dormouse/codec/provision"
 	"dormouse/codec/securitystore"
+	"dormouse/internal/util/msgcode"
 	"dormouse/internal/util/timing"
 	"dormouse/node/backend"
 	"dormouse/node/fleet"
@@ -61,24 +61,20 @@ func (w *worker) outcome(ctx context.Context, line *provision.Line, good connect
 	if kind == "" { // whose text is for the log
 		w.o.Logger.Error("processing a line of an uploaded device file failed", "operation", w.id.String(), "line", line.Number, "error", err)
 	}
-	o.Column, o.Reason = named(text)
+	o.Column, o.Reason = named(cmp.Or(backend.DetailsOf(err).Subject, msgcode.RecoverSubject(text)))
 	return o
 }
 
-// named parts a sentence such as `lwm2mPskId "x" belongs to another endpoint.` into the
-// column of the file and the rest. The value goes: a key may stand in its place.
-func named(text string) (column, reason string) {
-	name, rest, _ := strings.Cut(text, " ")
-	quoted, err := strconv.QuotedPrefix(rest)
-	if err != nil {
-		return "", strings.TrimSuffix(text, ".")
-	}
+// named returns the column of the file for a rejected field, and the reason. The reason does not repeat the
+// value, because a key may stand in its place.
+func named(subject platform.FieldError) (column, reason string) {
+	name := subject.Field
 	for _, f := range provision.Fields() {
 		if f.Name == name {
 			name = f.Column
 		}
 	}
-	return name, strings.TrimSuffix(strings.TrimSpace(rest[len(quoted):]), ".")
+	return name, subject.Reason
 }
 
 // register registers a device and puts it into the group of its path. Each step may be

@@ -10,6 +10,7 @@ import (
 	"dormouse/actors/connector"
 	"dormouse/codec/format"
 	"dormouse/codec/provision"
+	"dormouse/internal/util/msgcode"
 	"dormouse/node/backend"
 )
 
@@ -50,7 +51,7 @@ func (w *worker) importLine(ctx context.Context, line *provision.Line, update bo
 	o := w.outcome(ctx, line, connector.Duplicate, nil)
 	o.Column, o.Reason = provision.Fields()[0].Column, "is already registered"
 	if len(columns) > 0 {
-		o.Reason += connector.DiffersIn + strings.Join(columns, ", ")
+		w.addRemark(&o, msgcode.Differs, strings.Join(columns, ", "))
 		o.Differs = w.o.Env.FormatLevel() >= format.Second // format level 1 cannot store this count
 	}
 	return o
@@ -82,7 +83,7 @@ func (w *worker) update(ctx context.Context, line *provision.Line, columns []str
 	case connector.Updated:
 		o.Reason = "changed: " + strings.Join(columns, ", ")
 		if slices.Contains(columns, pathColumn) {
-			o.Reason += w.otherGroupsHint(line)
+			w.noteOtherGroups(&o, line)
 		}
 	case connector.Duplicate: // the device's new identity is already taken
 		o.Result = connector.Fault
@@ -95,19 +96,25 @@ type groupCounter interface {
 	CountGroupsOf(endpoint string) (int, error)
 }
 
-// otherGroupsHint returns a remark for the result of a line if its device is still in other groups than the one that
+// noteOtherGroups adds a remark to the result of a line if its device is still in other groups than the one that
 // the line names, because the user may have expected a move.
-func (w *worker) otherGroupsHint(line *provision.Line) string {
+func (w *worker) noteOtherGroups(o *connector.Outcome, line *provision.Line) {
 	counter, ok := w.devices.(groupCounter)
 	if !ok {
-		return ""
+		return
 	}
 	switch count, err := counter.CountGroupsOf(line.Device.Endpoint); {
 	case err != nil || count < 2: // the line has been applied, so an error only loses the remark
-		return ""
 	case count == 2:
-		return connector.RemainsIn + "1 other group"
+		w.addRemark(o, msgcode.InOtherGroups, "1 other group")
 	default:
-		return fmt.Sprintf("%s%d other groups", connector.RemainsIn, count-1)
+		w.addRemark(o, msgcode.InOtherGroups, fmt.Sprintf("%d other groups", count-1))
 	}
+}
+
+// addRemark gives the result of a line a code, and appends the code's text and the detail to its reason.
+func (w *worker) addRemark(o *connector.Outcome, code msgcode.Code, detail string) {
+	level := w.o.Env.FormatLevel()
+	o.Code = code.At(level)
+	o.Reason += code.TextAt(level) + detail
 }

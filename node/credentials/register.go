@@ -4,7 +4,6 @@ import (
 	"context"
 	secret "crypto/rand"
 	"errors"
-	"fmt"
 	"math/rand/v2"
 	"time"
 
@@ -13,6 +12,7 @@ import (
 	"dormouse/actors/history"
 	"dormouse/codec/provision"
 	"dormouse/codec/wire"
+	"dormouse/internal/util/msgcode"
 	"dormouse/internal/util/timing"
 	"dormouse/node/backend"
 	"dormouse/node/owner"
@@ -154,32 +154,33 @@ func (s *Store) drop(ctx context.Context, at owner.Here, name string, event func
 
 // translateDevice turns the errors of a registration into those of the API.
 func translateDevice(d *provision.Device, err error) error {
-	var of *identityFault
-	what := "endpointId"
-	if errors.As(err, &of) {
-		what = describeIdentity(d, of.identity)
+	reject := func(reason string) any {
+		if of, ok := errors.AsType[*identityFault](err); ok {
+			return rejectIdentity(d, of.identity, reason)
+		}
+		return "endpointId " + reason + "."
 	}
 	t := translator{
-		{claim.ErrTaken, backend.ErrConflict, what + " belongs to another endpoint."},
-		{claim.ErrReserved, backend.ErrBusy, what + " is currently being assigned to another endpoint. Try again."},
-		{claim.ErrPending, backend.ErrBusy, what + " is currently being changed. Try again."},
-		{endpoint.ErrTenant, backend.ErrConflict, fmt.Sprintf("endpointId %q is already registered.", d.Endpoint)},
-		{endpoint.ErrAnnounced, backend.ErrConflict, fmt.Sprintf("endpointId %q is already registered.", d.Endpoint)},
-		{endpoint.ErrCredentials, backend.ErrConflict, fmt.Sprintf("endpointId %q cannot be registered, because another endpoint name has the same hash.", d.Endpoint)},
+		{claim.ErrTaken, backend.ErrConflict, reject("belongs to another endpoint")},
+		{claim.ErrReserved, backend.ErrBusy, reject("is currently being assigned to another endpoint. Try again")},
+		{claim.ErrPending, backend.ErrBusy, reject("is currently being changed. Try again")},
+		{endpoint.ErrTenant, backend.ErrConflict, msgcode.RejectValue("endpointId", d.Endpoint, "is already registered")},
+		{endpoint.ErrAnnounced, backend.ErrConflict, msgcode.RejectValue("endpointId", d.Endpoint, "is already registered")},
+		{endpoint.ErrCredentials, backend.ErrConflict, msgcode.RejectValue("endpointId", d.Endpoint, "cannot be registered, because another endpoint name has the same hash")},
 		{endpoint.ErrQuota, backend.ErrLimit, "The tenant has reached its limit of devices."},
 	}
 	return t.translate(err)
 }
 
-// describeIdentity names an identity for people. The hash of a raw key would tell them nothing.
-func describeIdentity(d *provision.Device, identity string) string {
+// rejectIdentity tells people why an identity cannot be used. The hash of a raw key would tell them nothing.
+func rejectIdentity(d *provision.Device, identity, reason string) any {
 	switch identity {
 	case provision.KeyIdentity(d.RawPublicKey):
-		return "rawPublicKey"
+		return "rawPublicKey " + reason + "."
 	case d.BootstrapKey():
-		return "bootstrapRawPublicKey"
+		return "bootstrapRawPublicKey " + reason + "."
 	}
-	return fmt.Sprintf("%s %q", memberOf(d, identity), identity)
+	return msgcode.RejectValue(memberOf(d, identity), identity, reason)
 }
 
 // memberOf is the member that has an identity.

@@ -14,7 +14,7 @@ import (
 // mean for a request.
 type translator []struct {
 	from, to error
-	sentence string
+	sentence any // a string, or a rejection that names a field
 }
 
 // everybodys are the errors that mean the same to all.
@@ -37,9 +37,9 @@ func (t translator) translate(err error) error {
 			t.from = endpoint.ErrElsewhere // and nothing was done, either
 		}
 		if t.from == endpoint.ErrElsewhere || t.from == endpoint.ErrClosed {
-			return fmt.Errorf("%w (%w)", backend.Refuse(t.to, "%s", t.sentence), t.from)
+			return fmt.Errorf("%w (%w)", backend.Refuse(t.to, "%v", t.sentence), t.from)
 		}
-		return backend.Refuse(t.to, "%s", t.sentence)
+		return backend.Refuse(t.to, "%v", t.sentence)
 	}
 	return err
 }

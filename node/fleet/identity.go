@@ -113,7 +113,7 @@ func (f *Fleet) AddExternalID(ctx context.Context, e platform.ExternalID) error 
 }
 
 func taken(e platform.ExternalID) error {
-	return backend.Refuse(backend.ErrConflict, "externalId: duplicate: %q of type %s already belongs to the managed object %s.", e.ID, e.Type, e.Object)
+	return backend.RefuseField(backend.ErrConflict, "externalId", "duplicate: %q of type %s already belongs to the managed object %s.", e.ID, e.Type, e.Object)
 }
 
 // free removes the claim to a name that its object does not have; the sweep does else.

@@ -56,11 +56,11 @@ func (f *Fleet) claimName(ctx context.Context, at owner.Here, a *nameArgs) error
 		case err != nil:
 			return err
 		case !before.Same(&n): // of the same hash
-			return backend.Refuse(backend.ErrConflict, "externalId: %q of type %s cannot be used, because another external ID has the same hash. Choose a different ID.", n.ID, n.Type)
+			return backend.RefuseField(backend.ErrConflict, "externalId", "%q of type %s cannot be used, because another external ID has the same hash. Choose a different ID.", n.ID, n.Type)
 		case has:
 			return taken(before.ExternalID)
 		case time.Since(before.Stamp.Made()) < names.TakeFor:
-			return backend.Refuse(backend.ErrBusy, "externalId: %q of type %s is currently being assigned to a managed object. Try again.", n.ID, n.Type)
+			return backend.RefuseField(backend.ErrBusy, "externalId", "%q of type %s is currently being assigned to a managed object. Try again.", n.ID, n.Type)
 		}
 	}
 	return f.write(ctx, at, func(fx *endpoint.Effects) {

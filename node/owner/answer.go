@@ -1,8 +1,10 @@
 package owner
 
 import (
+	"cmp"
 	"context"
 	"encoding/binary"
+	"encoding/json"
 	"errors"
 	"fmt"
 
@@ -10,6 +12,7 @@ import (
 	"dormouse/actors/endpoint"
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
+	"dormouse/internal/util/msgcode"
 	"dormouse/node/backend"
 )
 
@@ -100,7 +103,13 @@ func (d *Door) appendErrorAnswer(dst []byte, shard ids.Shard, err error) []byte 
 	if kind == "" {
 		d.Logger.Error("a request from another node failed", "shard", shard, "error", err)
 	}
-	return wire.AppendText(wire.AppendText(append(dst, statusRefused), kind), sentence)
+	dst = wire.AppendText(append(dst, statusRefused), kind)
+	details := backend.DetailsOf(err)
+	if details.IsZero() || d.Env.FormatLevel() < msgcode.FirstLevel {
+		return wire.AppendText(dst, cmp.Or(backend.ReleasedSentence(err), sentence))
+	}
+	encoded, _ := json.Marshal(details) // strings always encode
+	return append(wire.AppendText(dst, sentence), encoded...)
 }
 
 // parseAnswer parses the response from another node. It returns the payload of a successful response,
@@ -112,8 +121,9 @@ func parseAnswer(from ids.Node, answer []byte) ([]byte, error) {
 		return f.Rest(), nil
 	case statusRefused:
 		kind, sentence := f.Text(), f.Text()
-		if f.Err() == nil {
-			return nil, decodeError(from, kind, sentence)
+		var details msgcode.Details
+		if rest := f.Rest(); !f.CutOff() && (len(rest) == 0 || json.Unmarshal(rest, &details) == nil) {
+			return nil, backend.WithDetails(decodeError(from, kind, sentence), details)
 		}
 	case statusElsewhere:
 		hint := ids.Node(f.Uint64())

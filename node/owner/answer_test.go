@@ -4,11 +4,14 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"slices"
 	"testing"
 
 	"dormouse/actors/claim"
 	"dormouse/actors/endpoint"
+	"dormouse/codec/format"
 	"dormouse/codec/platform"
+	"dormouse/internal/util/msgcode"
 	"dormouse/node/backend"
 )
 
@@ -47,6 +50,22 @@ func TestRefusalsTravel(t *testing.T) {
 	for _, answer := range []string{"", "\x20", "\x11", "\x11\x01a", "\x11\x01a\x01bc", "\x12\x00", "\x12\x00\x00\x00\x00\x00\x00\x00\x00\x00"} {
 		if _, err := parseAnswer(7, []byte(answer)); !errors.Is(err, ErrAnswer) {
 			t.Errorf("%q: %v", answer, err)
+		}
+	}
+}
+
+func TestRejectedFieldsTravel(t *testing.T) {
+	cause := msgcode.RejectField("name", "is taken.")
+	cause.Text = "Any wording."
+	for level, want := range map[format.Level]string{
+		format.Fifth: "\x11\x08conflict\x0fname: is taken.",
+		format.Sixth: "\x11\x08conflict\x0cAny wording." + `{"fields":[{"field":"name","reason":"is taken"}]}`,
+	} {
+		d := NewDoor(Options{Env: &endpoint.Env{Shards: 1, Level: func() format.Level { return level }}, Logger: slog.New(slog.DiscardHandler)})
+		answer := d.appendErrorAnswer(nil, 0, backend.Refuse(backend.ErrConflict, "%v", cause))
+		_, err := parseAnswer(7, answer)
+		if got := backend.RejectedFields(err); string(answer) != want || !slices.Equal(got, cause.Fields) {
+			t.Errorf("level %d: %q names the fields %v", level, answer, got)
 		}
 	}
 }

@@ -238,7 +238,7 @@ func (s *Service) checkDecodersExist(tenant string, actions []protocol.Action) e
 	if len(missing) == 0 {
 		return nil
 	}
-	return backend.Refuse(backend.ErrUnprocessable, "customActions: the decoder %s does not exist. Add it at %s first.", strings.Join(missing, ", "), backend.DecodersPath)
+	return backend.RefuseField(backend.ErrUnprocessable, "customActions", "the decoder %s does not exist. Add it at %s first.", strings.Join(missing, ", "), backend.DecodersPath)
 }
 
 // Decoded returns the resources, such as "3303/5700", whose mappings in a tenant use the given decoder.

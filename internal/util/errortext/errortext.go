@@ -58,7 +58,7 @@ func Plain(text string) string {
 			if found := prefix.FindString(text[i:]); found != "" {
 				replacement, isSentinel := rewordings[found]
 				if i += len(found) - 1; !isSentinel && strings.HasPrefix(text[i+1:], `"`) {
-					replacement = "the value " // command.BlankReason recognizes a secret by the preceding word
+					replacement = "the value " // earlier releases recognize a secret by the preceding word
 				}
 				plain.WriteString(replacement)
 				continue

@@ -8,7 +8,6 @@ import (
 	"errors"
 	"fmt"
 	"reflect"
-	"regexp"
 	"slices"
 	"strings"
 	"time"
@@ -16,6 +15,7 @@ import (
 	"dormouse/codec/platform"
 	"dormouse/codec/words"
 	"dormouse/internal/util/errortext"
+	"dormouse/internal/util/msgcode"
 )
 
 // Reader extracts typed fields from one JSON object, and remembers the first error.
@@ -27,46 +27,16 @@ type Reader struct {
 }
 
 // Fault is an error that describes, in complete sentences for the user, what is wrong with a JSON
-// object.
-type Fault string
-
-func (f Fault) Error() string { return string(f) }
-
-func faultf(format string, args ...any) error { return Fault(fmt.Sprintf(format, args...)) }
+// object. It also names the invalid field.
+type Fault = msgcode.Rejection
 
 // Invalid returns a Fault for the named field, with a message formatted as by fmt.Sprintf.
 func Invalid(member, format string, args ...any) error {
-	if looksLikePackage(member) {
-		member = "The " + member
-	}
 	text := strings.TrimSuffix(fmt.Sprintf(format, args...), ".")
 	if !strings.HasSuffix(text, "?") {
 		text += "."
 	}
-	return Fault(member + ": " + text)
-}
-
-// looksLikePackage reports whether errortext.Plain would mistake a field name for a package name, and remove it.
-func looksLikePackage(member string) bool { return errortext.Plain(member+": ") == "" }
-
-var (
-	invalidFieldMessage = regexp.MustCompile(`(?s)^(The )?([a-z]\w*(?:\.[^\s:]+|\[[^\]]*\])*): (.+)`)
-	unknownFieldMessage = regexp.MustCompile(`^Unknown field "(\w+)[.\[]`)
-)
-
-// RejectedField recovers the field and the reason from a message that [Invalid] has built, or that has the same
-// form. If the message is about an unknown field in a nested object, it returns the top-level field that contains
-// this object, with the whole message as the reason. The reason has no final full stop.
-func RejectedField(message string) (field, reason string, found bool) {
-	message = strings.TrimSuffix(message, ".")
-	if m := unknownFieldMessage.FindStringSubmatch(message); m != nil {
-		return m[1], message, true
-	}
-	m := invalidFieldMessage.FindStringSubmatch(message)
-	if m == nil || m[1] != "" && !looksLikePackage(m[2]) {
-		return "", "", false
-	}
-	return m[2], m[3], true
+	return msgcode.RejectField(member, text)
 }
 
 // Read parses a JSON object by passing a [Reader] for its fields to the given callback. It returns a [Fault]
@@ -84,11 +54,11 @@ func (r *Reader) finish() error {
 	if r.err != nil || len(unknown) == 0 {
 		return r.err
 	}
-	name := fmt.Sprintf("%.40q", r.path+unknown[0].Name)
+	name := r.path + unknown[0].Name
 	if meant := words.Nearest(unknown[0].Name, r.known); meant != "" {
-		return faultf("Unknown field %s; did you mean %q?", name, r.path+meant)
+		return msgcode.RejectUnknownField(name, fmt.Sprintf("; did you mean %q?", r.path+meant))
 	}
-	return faultf("Unknown field %s. The valid fields are %s.", name, strings.Join(r.known, ", "))
+	return msgcode.RejectUnknownField(name, ". The valid fields are "+strings.Join(r.known, ", ")+".")
 }
 
 // Fail records an error for the named field, unless an earlier error has been recorded.

@@ -52,7 +52,7 @@ func (b *Backend) AddExternalID(ctx context.Context, e platform.ExternalID) erro
 		return backend.ErrNotFound
 	}
 	if has, _, err := b.named(e.Type, e.ID); err == nil {
-		return backend.Refuse(backend.ErrConflict, "externalId: duplicate: it is that of %s.", has.Object)
+		return backend.RefuseField(backend.ErrConflict, "externalId", "duplicate: it is that of %s.", has.Object)
 	}
 	b.names = append(b.names, e)
 	return nil

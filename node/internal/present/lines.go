@@ -7,6 +7,8 @@ import (
 
 	"dormouse/actors/command"
 	"dormouse/actors/operations"
+	"dormouse/codec/format"
+	"dormouse/internal/util/msgcode"
 )
 
 // maxNamedLines is the maximum number of command lines that an operation's failure reason lists for
@@ -15,12 +17,13 @@ const maxNamedLines = 4
 
 // WithLines extends the failure reason of an operation that has several command lines. It appends which
 // lines failed, which succeeded and which got no response, because the successful lines have already
-// taken effect on the device. For an operation with a single line, it returns reason unchanged.
-func WithLines(reason string, op *operations.Operation) string {
+// taken effect on the device. For an operation with a single line, it returns reason unchanged. The result
+// someSucceeded reports whether the text lists a successful line.
+func WithLines(reason string, op *operations.Operation, level format.Level) (text string, someSucceeded bool) {
 	lines, _ := command.ParseBlanked(op.Text) // the text was validated before the operation was sent
 	var results []struct{ Error string }
 	if len(lines) < 2 || json.Unmarshal([]byte(op.Results), &results) != nil {
-		return reason
+		return reason, false
 	}
 	var failed, ran, left []string
 	for i, line := range lines {
@@ -34,12 +37,9 @@ func WithLines(reason string, op *operations.Operation) string {
 			ran = append(ran, name)
 		}
 	}
-	return strings.TrimSuffix(reason, ".") + "." + listLines("Failed", failed) + listLines("Succeeded", ran) + listLines("Not finished", left)
+	return strings.TrimSuffix(reason, ".") + "." + listLines("Failed", failed) +
+		listLines(msgcode.LinesSucceeded.TextAt(level), ran) + listLines("Not finished", left), len(ran) > 0
 }
-
-// SomeLinesSucceeded reports whether a failure reason that WithLines produced lists at least one
-// command line as successful.
-func SomeLinesSucceeded(reason string) bool { return strings.Contains(reason, ". Succeeded: line ") }
 
 // verbAndPath returns the verb and the first path of a command line. It omits the line's values, which
 // may be secrets.

@@ -4,6 +4,8 @@ import (
 	"testing"
 
 	"dormouse/actors/operations"
+	"dormouse/codec/format"
+	"dormouse/internal/util/msgcode"
 )
 
 func TestReasonSaysWhichLinesRan(t *testing.T) {
@@ -14,8 +16,9 @@ func TestReasonSaysWhichLinesRan(t *testing.T) {
 		{two, "[{}]", "cancelled", "cancelled. Succeeded: line 1 (write /3/0/15). Not finished: line 2 (execute /3/0/5)."},
 		{two, "", "cancelled", "cancelled"},
 	} {
-		if got := WithLines(c.failure, &operations.Operation{Text: c.text, Results: c.results}); got != c.want || SomeLinesSucceeded(got) != (got != c.failure) {
-			t.Errorf("%q (lines succeeded: %t), want %q", got, SomeLinesSucceeded(got), c.want)
+		if got, some := WithLines(c.failure, &operations.Operation{Text: c.text, Results: c.results}, format.Fifth); got != c.want ||
+			some != msgcode.ListsSucceededLines(got) || some != (got != c.failure) {
+			t.Errorf("%q (lines succeeded: %t), want %q", got, some, c.want)
 		}
 	}
 }

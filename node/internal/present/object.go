@@ -43,7 +43,7 @@ func Operation(op *operations.Operation) (p platform.Operation, err error) {
 	p = platform.Operation{
 		ID: op.ID, Device: op.Device, Status: platform.Status(op.Status.String()),
 		Created: op.Created(), Updated: op.Updated, Creator: op.Creator, Text: op.Text, Result: op.Output,
-		Results: json.RawMessage(op.Results), Failure: op.Failure, Retry: op.Retry,
+		Results: json.RawMessage(op.Results), Failure: op.Failure, FailureCode: string(op.FailureCode), Retry: op.Retry,
 	}
 	if op.Extra != "" {
 		p.Fragments, err = platform.ParseFragments([]byte(op.Extra))

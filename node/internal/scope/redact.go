@@ -22,7 +22,7 @@ func redacted(op platform.Operation) platform.Operation {
 	}
 	shown := platform.Operation{
 		ID: op.ID, Device: op.Device, DeviceName: op.DeviceName, Status: op.Status, Created: op.Created,
-		Updated: op.Updated, Creator: op.Creator, Retry: op.Retry, Waiting: op.Waiting, Failure: op.Failure,
+		Updated: op.Updated, Creator: op.Creator, Retry: op.Retry, Waiting: op.Waiting, Failure: op.Failure, Hidden: true,
 		Fragments: platform.Fragments{{Name: "description", Raw: []byte(`"` + hiddenDescription + `"`)}},
 	}
 	if op.Failure != "" && op.Failure != "cancelled" { // a reason can quote the command or the response
@@ -30,9 +30,6 @@ func redacted(op platform.Operation) platform.Operation {
 	}
 	return shown
 }
-
-// IsHiddenDescription reports whether an operation with this description has been redacted.
-func IsHiddenDescription(description string) bool { return description == hiddenDescription }
 
 // rawRequest matches a line that begins with the command coap.
 var rawRequest = regexp.MustCompile(`(?im)^\s*coap\b`)

@@ -10,6 +10,7 @@ import (
 	"dormouse/actors/operations"
 	"dormouse/codec/format"
 	"dormouse/internal/domain/participant"
+	"dormouse/internal/util/msgcode"
 )
 
 // Dismiss takes the device out of a campaign, and reports whether the device had a part in it.
@@ -52,7 +53,9 @@ func (w Work) stopOperation(now time.Time, p *participation.Part, d participant.
 func (w Work) cancelOperation(now time.Time, op *operations.Operation, reason string, fx *effects.Effects) {
 	failure := "cancelled: " + cmp.Or(reason, "the device was removed from the campaign")
 	if !op.Attempt.Sent.IsZero() {
-		failure = operations.Unknown + "; " + failure
+		level := w.host.Level()
+		failure = msgcode.AnswerUnknown.TextAt(level) + "; " + failure
+		op.Failure, op.FailureCode = failure, msgcode.AnswerUnknown.At(level)
 	}
 	w.host.Operations().End(now, op, operations.Failed, failure, fx)
 }

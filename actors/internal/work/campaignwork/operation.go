@@ -12,6 +12,7 @@ import (
 	"dormouse/actors/internal/participation"
 	"dormouse/actors/operations"
 	"dormouse/internal/domain/participant"
+	"dormouse/internal/util/msgcode"
 )
 
 // Owns reports whether a campaign waits for the outcome of an operation.
@@ -76,10 +77,13 @@ func changesDevice(op *operations.Operation) bool {
 
 // causeOfFailure derives the cause from the first line that has failed, starting at the line with the index from.
 func causeOfFailure(op *operations.Operation, from int) participant.Cause {
-	var results []struct{ Code, Error string }
+	var results []struct {
+		Code, Error string
+		ErrorCode   msgcode.Code
+	}
 	_ = json.Unmarshal([]byte(op.Results), &results) // there may be no results
 	for _, r := range results[min(from, len(results)):] {
-		if operations.IsUnknown(r.Error) {
+		if msgcode.OfFailure(r.ErrorCode, r.Error) == msgcode.AnswerUnknown {
 			break
 		}
 		if r.Error != "" {

@@ -15,6 +15,7 @@ import (
 	"dormouse/internal/domain/desired"
 	"dormouse/internal/domain/participant"
 	"dormouse/internal/util/errortext"
+	"dormouse/internal/util/msgcode"
 )
 
 // The operation of a profile campaign begins with Reads. When its last line has ended, the part's desired.Rollout either
@@ -48,7 +49,7 @@ func noteRolloutResult(now time.Time, r *desired.Rollout, line *command.Line, re
 func (w Work) continueRollout(now time.Time, p *participation.Part, op *operations.Operation, fx *effects.Effects) bool {
 	queue := w.host.Operations()
 	wrote := p.Rollout.Writes()
-	writeFailed := wrote && op.Faults && !operations.IsUnknown(op.Failure)
+	writeFailed := wrote && op.Faults && op.Code() != msgcode.AnswerUnknown
 	outcome, text := p.Rollout.Next(now, w.host.Registration().Objects)
 	// The profile is kept even if a write has failed. That write counts as the first failed repair attempt.
 	if p.Keeps() && outcome != desired.GoesOn && (text == "" || p.Rollout.HasWritten()) {
@@ -57,7 +58,8 @@ func (w Work) continueRollout(now time.Time, p *participation.Part, op *operatio
 	if (outcome == desired.NotKept || outcome == desired.Unreadable) && writeFailed {
 		return false // the error of the failed line says more than the rollout's reason
 	}
-	op.Faults, op.Failure = false, ""
+	op.Faults = false
+	op.SetFailure("")
 	if outcome != desired.GoesOn {
 		w.endRollout(now, p, op, outcome, text, fx)
 		return true

@@ -26,7 +26,7 @@ func (w Work) device() *firmware.Device {
 		}
 	}
 	d.HasObject, _ = findObject(facts.Objects.Objects, firmware.FirmwareObject)
-	d.Probation, d.AtFifthLevel = facts.Probation, level >= format.Fifth
+	d.Probation, d.AtFifthLevel, d.Level = facts.Probation, level >= format.Fifth, level
 	if level >= format.Fourth {
 		d.HasComponents, d.ListedComponents = findObject(facts.Objects.Objects, firmware.ComponentObject)
 		d.HasPackages, d.ListedPackages = findObject(facts.Objects.Objects, firmware.PackageObject)

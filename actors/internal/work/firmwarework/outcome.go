@@ -32,7 +32,7 @@ func (w Work) reportOutcome(now time.Time, j *firmware.Job, fx *effects.Effects)
 	}
 	w.attachStatus(now, op, j)
 	if j.Stage != firmware.Cancelled { // whoever has cancelled the job ends the whole operation
-		queue.AnswerLine(now, op, command.Line{}, resultOf(queue.Lines(op)[op.Line].Text, j), fx)
+		queue.AnswerLine(now, op, command.Line{}, w.resultOf(queue.Lines(op)[op.Line].Text, j), fx)
 	}
 }
 
@@ -47,9 +47,10 @@ func (w Work) correctOutcome(now time.Time, j *firmware.Job, fx *effects.Effects
 	ended := op.Updated
 	w.attachStatus(now, op, j)
 	if lines := queue.Lines(op); len(lines) == 1 {
-		result := resultOf(lines[0].Text, j)
-		op.Line, op.Results, op.Output, op.Failure, op.Faults = 0, "", "", "", false
-		op.Add(result.AppendJSON(nil), result.Text, result.Error, result.OK)
+		result := w.resultOf(lines[0].Text, j)
+		op.Line, op.Results, op.Output, op.Faults = 0, "", "", false
+		op.SetFailure("")
+		op.AddResult(&result)
 		if result.OK {
 			queue.SetStatus(now, op, operations.Successful, fx)
 		}
@@ -66,10 +67,10 @@ func (w Work) attachStatus(now time.Time, op *operations.Operation, j *firmware.
 	op.Extra = string(fragmentsOf(op).WithFirmwareStatus(j.Status(now, nil)).Append(nil))
 }
 
-func resultOf(line string, j *firmware.Job) command.Result {
+func (w Work) resultOf(line string, j *firmware.Job) command.Result {
 	r := command.Result{Line: line, Text: j.Verdict, OK: j.Succeeded()}
 	if !r.OK {
-		r.Error = j.Verdict
+		r.Error, r.ErrorCode = j.Verdict, j.FailureCode().At(w.host.Level())
 	}
 	return r
 }

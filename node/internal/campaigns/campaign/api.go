@@ -5,6 +5,7 @@ import (
 
 	"dormouse/codec/ids"
 	"dormouse/internal/domain/participant"
+	"dormouse/internal/util/msgcode"
 )
 
 // The API path of campaigns, and the name of the JSON field that holds a list of campaigns.
@@ -170,6 +171,8 @@ type Pause struct {
 	Wave   int       `json:"wave"`
 	Reason string    `json:"reason"`
 	Shared *Shared   `json:"shared,omitempty"` // the failing hardware, if that caused the pause
+	// Code says what resuming requires after a restore from a backup. It is stored from format level 6 on.
+	Code msgcode.Code `json:"code,omitempty"`
 }
 
 // Outcome identifies the way in which a campaign ends.

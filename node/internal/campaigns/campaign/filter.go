@@ -2,7 +2,6 @@ package campaign
 
 import (
 	"cmp"
-	"strings"
 
 	"dormouse/codec/platform"
 	"dormouse/codec/words"
@@ -20,7 +19,7 @@ func ParseFilter(text string) (search words.Search, err error) {
 	switch search, err = words.Parse(text); {
 	case err != nil:
 	case len(search.Unknown) > 0:
-		err = backend.Refuse(backend.ErrUnprocessable, "filter: %s", search.Unknown[0].Text)
+		err = backend.RefuseField(backend.ErrUnprocessable, "filter", "%s", search.Unknown[0].Text)
 	case len(search.Words) == 0:
 		err = backend.Refuse(backend.ErrUnprocessable, "The search filter must contain at least one condition. To select all devices, use %q.", platform.AllDevices)
 	}
@@ -37,7 +36,10 @@ func checkFilter(member, text string) error {
 	search, err := ParseFilter(text)
 	if err != nil {
 		_, sentence := backend.Judge(err)
-		return backend.Refuse(backend.ErrUnprocessable, "%s: %s", member, strings.TrimPrefix(sentence, "filter: "))
+		if fields := backend.RejectedFields(err); len(fields) > 0 {
+			return invalid(member, "%s", fields[0].Reason)
+		}
+		return backend.RefuseField(backend.ErrUnprocessable, member, "%s", sentence)
 	}
 	_, err = words.ParseSelection(text)
 	if err := cmp.Or(search.CheckFreeWords(text), err); err != nil {

@@ -11,6 +11,7 @@ import (
 	"dormouse/codec/ids"
 	"dormouse/codec/words"
 	"dormouse/internal/domain/participant"
+	"dormouse/internal/util/msgcode"
 	"dormouse/node/backend"
 	"dormouse/node/internal/groupnames"
 )
@@ -133,10 +134,12 @@ func (c *Course) PauseForGroup(now time.Time, reason string) {
 	if c.State == Draft || c.IsOver() || c.IsPausedForGroup() {
 		return
 	}
-	if c.Pause != nil {
+	var code msgcode.Code
+	if c.Pause != nil { // a guard against repeating the campaign must survive
+		code = c.Pause.Code
 		reason += " Earlier pause: " + c.Pause.Sentence()
 	}
-	c.State, c.Pause = Paused, &Pause{Kind: ByGroup, Time: now, Wave: max(len(c.Opened)-1, 0), Reason: reason}
+	c.State, c.Pause = Paused, &Pause{Kind: ByGroup, Time: now, Wave: max(len(c.Opened)-1, 0), Reason: reason, Code: code}
 }
 
 type pinning struct {

@@ -6,6 +6,8 @@ import (
 	"time"
 
 	"dormouse/actors/access"
+	"dormouse/codec/format"
+	"dormouse/internal/util/msgcode"
 	"dormouse/node/backend"
 )
 
@@ -13,18 +15,16 @@ import (
 // running after the backup and may have opened any wave, so every device that the backup shows as unchanged
 // may already have run the campaign's operation.
 
-// repeatWarning ends the reason of a pause that only an explicit rerun may end. The warning is the stored
-// mark of such a pause, because a backup is restored at its own format level, and every level can store a
-// reason.
-const repeatWarning = "Devices may have run the operation after the backup. If the campaign continues, a command runs on them a second time, " +
-	"and a device that has got a newer version since is downgraded."
+// code returns the code of a pause, which may be nil. A backup is restored at its own format level, so the pause
+// may have only a reason.
+func (p *Pause) code() msgcode.Code {
+	if p == nil {
+		return ""
+	}
+	return msgcode.OfCampaignPause(p.Code, p.Reason)
+}
 
-// checkNotice ends the reason of a restored firmware campaign's pause. Like repeatWarning, it is also the
-// stored mark of such a pause.
-const checkNotice = "When you resume, a device that shows signs of an update since the backup does not get the update again. " +
-	"Below format level 5, only a device that has the campaign's version is left alone, so first exclude the others that were updated."
-
-func (p *Pause) needsRerun() bool { return p != nil && strings.HasSuffix(p.Reason, repeatWarning) }
+func (p *Pause) needsRerun() bool { return p.code() == msgcode.MayRepeat }
 
 // MayRepeat reports whether continuing the campaign could run its operation a second time on some devices,
 // because a backup was restored. Such a campaign continues only through [Rerunner.Rerun].
@@ -41,19 +41,19 @@ type Rerunner interface {
 // twice. If it is not, [Course.NeedsDeviceChecks] is true from now on for a firmware campaign, and
 // [Course.CheckResume] fails for any other. That also applies to a campaign that was already paused, because an
 // operator may have resumed it after the backup.
-func (c *Course) PauseForRestore(now time.Time, repeatable bool) (changed bool) {
+func (c *Course) PauseForRestore(now time.Time, repeatable bool, level format.Level) (changed bool) {
 	const reason = "The server was restored from a backup, so devices may have progressed further than the counts show."
 	changed = c.State == Scheduled || c.State == Running
 	if changed {
 		c.State, c.Pause = Paused, &Pause{Kind: ByRestore, Time: now, Wave: max(len(c.Opened)-1, 0), Reason: reason}
 	}
-	mark := repeatWarning
+	code := msgcode.MayRepeat
 	if c.Plan.Firmware != nil {
-		mark = checkNotice
+		code = msgcode.ChecksDevices
 	}
 	isNotDue := c.Started.IsZero() && c.Plan.Start.After(now)
 	// A campaign for a profile reads what the device has, and changes only what differs.
-	if c.State != Paused || repeatable || c.Plan.Profile != nil || isNotDue || strings.HasSuffix(c.Pause.Reason, mark) {
+	if c.State != Paused || repeatable || c.Plan.Profile != nil || isNotDue || c.Pause.code() == code {
 		return changed
 	}
 	if c.Pause.Kind != ByRestore {
@@ -62,14 +62,15 @@ func (c *Course) PauseForRestore(now time.Time, repeatable bool) (changed bool) 
 		}
 		c.Pause.Reason += reason
 	}
-	c.Pause.Reason += " " + mark
+	c.Pause.Reason += " " + code.TextAt(level)
+	c.Pause.Code = code.At(level)
 	return true
 }
 
 // NeedsDeviceChecks reports whether the campaign is a firmware campaign that is paused after a restore. Before
 // it resumes, [Course.ChecksDevices] should be set.
 func (c *Course) NeedsDeviceChecks() bool {
-	return c.Pause != nil && strings.HasSuffix(c.Pause.Reason, checkNotice)
+	return c.Pause.code() == msgcode.ChecksDevices
 }
 
 // CheckResume returns a conflict error if resuming the campaign could repeat a side effect, because a backup
@@ -80,5 +81,5 @@ func (c *Course) CheckResume() error {
 	}
 	return backend.Refuse(backend.ErrConflict, "The campaign was not resumed, because the server was restored from a backup. %s "+
 		`Exclude such devices, and then resume with the flag --rerun-operations, or with "rerunOperations": true in the request. `+
-		"Alternatively, stop the campaign.", repeatWarning)
+		"Alternatively, stop the campaign.", msgcode.MayRepeat.Text())
 }

@@ -233,7 +233,7 @@ func (c Campaigns) Exclude(ctx context.Context, _ *access.Principal, id int64, e
 	err = jobs.InParallel(devices, jobs.CallsAtOnce, func(_ int, device ids.Object) error {
 		_, found, err := c.s.State.Get(c.s.Env.Shards.OfObject(device), wire.ClassBulk, device.Append(wire.BulkKey(wire.BulkParticipant, c.s.Tenant, id)), nil)
 		if err == nil && !found {
-			err = backend.Refuse(backend.ErrUnprocessable, "deviceIds: the device %s is not part of this campaign.", device)
+			err = backend.RefuseField(backend.ErrUnprocessable, "deviceIds", "the device %s is not part of this campaign.", device)
 		}
 		return err
 	})

@@ -6,8 +6,8 @@ import (
 	"slices"
 	"strings"
 
-	"dormouse/actors/firmware"
 	"dormouse/internal/domain/participant"
+	"dormouse/internal/util/msgcode"
 )
 
 // State is the status of one device in a job. The numeric values are stored on disk, and the values
@@ -50,7 +50,18 @@ func Shorten(text string) string {
 type Counts struct {
 	Of      [states]int64    `json:"of"`
 	Reasons map[string]int64 `json:"reasons,omitempty"`
+	Flags   FailureFlags     `json:"flags,omitempty"` // the flags that at least one failed device has
 }
+
+// FailureFlags holds the codes of a device's failure. They are stored from format level 6 on, in the same byte as
+// the device's State.
+type FailureFlags uint8
+
+// The flags for the codes of the same names in package msgcode.
+const (
+	DeviceSilent   FailureFlags = 64
+	LinesSucceeded FailureFlags = 128
+)
 
 // Total returns the number of devices in all states together.
 func (c *Counts) Total() (n int64) {
@@ -66,11 +77,11 @@ func (c *Counts) Total() (n int64) {
 func (c *Counts) HasOverdue() bool {
 	unexplained := c.Of[Failed]
 	for reason, n := range c.Reasons {
-		if unexplained -= n; firmware.IsOverdue(reason) {
+		if unexplained -= n; msgcode.OfFailure("", reason) == msgcode.DeviceSilent {
 			return true
 		}
 	}
-	return unexplained > 0
+	return unexplained > 0 || c.Flags&DeviceSilent != 0
 }
 
 // ended returns the number of devices that have reached a final state.
@@ -91,6 +102,7 @@ func (c *Counts) Add(s State, reason string) {
 
 // Merge adds other, usually the counts of another shard, to c.
 func (c *Counts) Merge(other *Counts) {
+	c.Flags |= other.Flags
 	for s, n := range other.Of {
 		c.Of[s] += n
 	}

@@ -179,7 +179,8 @@ func (j *Job) Show() platform.BulkOperation {
 		Created: platform.Timestamp{Time: j.Created}, Creator: j.Creator,
 		Details: platform.BulkDetails{
 			Selecting: !j.Selected, Finished: j.Step() == Finished, Reasons: j.Counts.Reasons, Failure: j.Failure,
-			Planned: n[Planned], Skipped: n[Skipped], Removed: n[Removed],
+			LinesSucceeded: j.Counts.Flags&LinesSucceeded != 0,
+			Planned:        n[Planned], Skipped: n[Skipped], Removed: n[Removed],
 		},
 	}
 	b.Details.Campaign = j.Campaign != nil

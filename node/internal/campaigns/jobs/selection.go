@@ -298,7 +298,7 @@ func (s *Store) CheckIDs(ctx context.Context, devices []ids.Object) error {
 	return listing.ReadAll(ctx, state, devices, func(id ids.Object) error {
 		_, err := s.Fleet().Object(ctx, id)
 		if errors.Is(err, backend.ErrNotFound) {
-			err = backend.Refuse(backend.ErrUnprocessable, "deviceIds: the device %s does not exist.", id)
+			err = backend.RefuseField(backend.ErrUnprocessable, "deviceIds", "the device %s does not exist.", id)
 		}
 		return err
 	})

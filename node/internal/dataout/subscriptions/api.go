@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"dormouse/internal/util/msgcode"
 	"dormouse/node/backend"
 	"dormouse/node/internal/dataout/target"
 )
@@ -54,7 +55,7 @@ func (c *Change) ReadNulls(body []byte) error {
 		case "ratelimit":
 			c.RateLimit = new(0)
 		case "name", "kinds", "target", "paused":
-			return backend.Refuse(backend.ErrUnprocessable, "%s: must not be null. Specify a value, or omit the field.", name)
+			return backend.RefuseField(backend.ErrUnprocessable, name, "must not be null. Specify a value, or omit the field.")
 		}
 	}
 	return nil
@@ -103,14 +104,15 @@ const (
 
 // Status reports the delivery state of a subscription, aggregated over the whole cluster.
 type Status struct {
-	State       string   `json:"state"`
-	PauseReason string   `json:"pauseReason,omitempty"`
-	Lag         float64  `json:"lag"` // age of the oldest undelivered change, in seconds
-	Trend       string   `json:"trend"`
-	LastError   *Problem `json:"lastError,omitempty"`
-	Delivered   uint64   `json:"delivered"`
-	DeadLetters int      `json:"deadLetters"`
-	Gaps        uint64   `json:"gaps"`
+	State       string       `json:"state"`
+	PauseReason string       `json:"pauseReason,omitempty"`
+	PauseCode   msgcode.Code `json:"pauseCode,omitempty"`
+	Lag         float64      `json:"lag"` // age of the oldest undelivered change, in seconds
+	Trend       string       `json:"trend"`
+	LastError   *Problem     `json:"lastError,omitempty"`
+	Delivered   uint64       `json:"delivered"`
+	DeadLetters int          `json:"deadLetters"`
+	Gaps        uint64       `json:"gaps"`
 	// HoursLeft estimates how many more hours the change log will keep the oldest undelivered change if
 	// nothing is delivered. It is 0 only if the log has already dropped that change.
 	HoursLeft float64 `json:"hoursLeft"`

@@ -10,6 +10,7 @@ import (
 
 	"dormouse/actors/access"
 	"dormouse/internal/domain/changelog"
+	"dormouse/internal/util/msgcode"
 	"dormouse/node/backend"
 	"dormouse/node/internal/dataout/feed"
 	"dormouse/node/internal/dataout/target"
@@ -35,8 +36,9 @@ type record struct {
 	Sealed      []byte          `json:"sealed,omitempty"`  // target.Secrets as encrypted JSON
 	SecretNames []string        `json:"secrets,omitempty"` // names of the secrets in Sealed
 	RateLimit   int             `json:"rateLimit,omitempty"`
-	PauseReason string          `json:"paused,omitempty"`   // empty unless the subscription is paused
-	RewoundTo   time.Time       `json:"rewoundTo,omitzero"` // time of the last rewind's destination, for the audit log
+	PauseReason string          `json:"paused,omitempty"`    // empty unless the subscription is paused
+	PauseCode   msgcode.Code    `json:"pauseCode,omitempty"` // from format level 6 on
+	RewoundTo   time.Time       `json:"rewoundTo,omitzero"`  // time of the last rewind's destination, for the audit log
 	// CommandSession identifies the MQTT session in which the broker queues commands. It gets a new
 	// random value whenever commands are enabled or their broker or topic changes, so that commands
 	// queued in an older session never run.
@@ -78,8 +80,9 @@ func (r *record) auditView() any {
 		Secrets   []string      `json:"secrets,omitempty"`
 		RateLimit int           `json:"rateLimit,omitempty"`
 		Paused    string        `json:"paused,omitempty"`
+		PauseCode msgcode.Code  `json:"pauseCode,omitempty"`
 		RewoundTo time.Time     `json:"rewoundTo,omitzero"`
-	}{r.Kinds.Names(), r.Filter, to, r.SecretNames, r.RateLimit, r.PauseReason, r.RewoundTo}
+	}{r.Kinds.Names(), r.Filter, to, r.SecretNames, r.RateLimit, r.PauseReason, r.PauseCode, r.RewoundTo}
 }
 
 // auditURL returns a target's URL for the audit log. It redacts the path and the query of a webhook
@@ -114,7 +117,7 @@ var validName = regexp.MustCompile(`^[A-Za-z0-9][A-Za-z0-9._-]{0,63}$`)
 
 func checkName(name string) error {
 	if !validName.MatchString(name) {
-		return backend.Refuse(backend.ErrUnprocessable, "name: %.80q must consist of 1 to 64 letters, digits, dots, hyphens or underscores, and must begin with a letter or digit.", name)
+		return backend.RefuseField(backend.ErrUnprocessable, "name", "%.80q must consist of 1 to 64 letters, digits, dots, hyphens or underscores, and must begin with a letter or digit.", name)
 	}
 	return nil
 }

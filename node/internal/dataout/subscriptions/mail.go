@@ -24,9 +24,9 @@ func (r *record) checkMail() error {
 	switch {
 	case !r.isMail():
 	case r.Kinds != changelog.Alarms:
-		return backend.Refuse(backend.ErrUnprocessable, "kinds: an email subscription supports only alarms.")
+		return backend.RefuseField(backend.ErrUnprocessable, "kinds", "an email subscription supports only alarms.")
 	case r.RateLimit != 0:
-		return backend.Refuse(backend.ErrUnprocessable, "rateLimit: is not supported for email subscriptions, because they send one summary per period.")
+		return backend.RefuseField(backend.ErrUnprocessable, "rateLimit", "is not supported for email subscriptions, because they send one summary per period.")
 	}
 	return nil
 }

@@ -6,12 +6,12 @@ import (
 	"errors"
 	"fmt"
 	"math/rand/v2"
-	"strings"
 	"time"
 
 	"dormouse/actors/access"
 	"dormouse/codec/format"
 	"dormouse/internal/domain/changelog"
+	"dormouse/internal/util/msgcode"
 	"dormouse/node/backend"
 	"dormouse/node/internal/dataout/feed"
 	"dormouse/node/internal/dataout/target"
@@ -69,7 +69,7 @@ func (s *shared) undoCreate(ctx context.Context, d *definition) {
 // after every shard has applied the new definition. For other changes, it waits at most stopPatience.
 func (s *Service) Update(ctx context.Context, by *access.Principal, name string, c Change) (Subscription, error) {
 	if c.Name != "" && c.Name != name {
-		return Subscription{}, backend.Refuse(backend.ErrUnprocessable, "name: a subscription cannot be renamed. Create a new subscription instead.")
+		return Subscription{}, backend.RefuseField(backend.ErrUnprocessable, "name", "a subscription cannot be renamed. Create a new subscription instead.")
 	}
 	var newSecret string
 	d, err := s.edit(ctx, by, name, func(d *definition) (err error) {
@@ -98,7 +98,7 @@ func (s *shared) applyChange(by *access.Principal, d *definition, c *Change) (ne
 	if c.Kinds != nil {
 		kinds, err := changelog.ParseKinds(c.Kinds...)
 		if err != nil {
-			return "", backend.Refuse(backend.ErrUnprocessable, "kinds: %v.", err)
+			return "", backend.RefuseField(backend.ErrUnprocessable, "kinds", "%v.", err)
 		}
 		r.Kinds, r.FormerKinds = kinds, (r.FormerKinds|r.Kinds)&^kinds
 	}
@@ -114,9 +114,10 @@ func (s *shared) applyChange(by *access.Principal, d *definition, c *Change) (ne
 	switch {
 	case c.Paused == nil:
 	case !*c.Paused:
-		r.PauseReason = ""
+		r.PauseReason, r.PauseCode = "", ""
 	case r.PauseReason == "":
-		r.PauseReason = by.Actor() + " " + pausedByPerson
+		level := s.env.FormatLevel()
+		r.PauseReason, r.PauseCode = by.Actor()+" "+msgcode.PausedByUser.TextAt(level), msgcode.PausedByUser.At(level)
 	}
 	if err := r.check(); err != nil {
 		return "", backend.Refuse(backend.ErrUnprocessable, "%v.", err)
@@ -128,7 +129,7 @@ func (s *shared) applyChange(by *access.Principal, d *definition, c *Change) (ne
 			err = filter.CheckForMail()
 		}
 		if err != nil {
-			return "", backend.Refuse(backend.ErrUnprocessable, "filter: %v.", err)
+			return "", backend.RefuseField(backend.ErrUnprocessable, "filter", "%v.", err)
 		}
 		if err := filter.CheckLevel(r.Kinds, s.env.FormatLevel()); err != nil {
 			return "", err
@@ -190,7 +191,7 @@ func (s *Service) Rewind(ctx context.Context, by *access.Principal, name string,
 		return Subscription{}, err
 	}
 	if to.After(time.Now().Add(clockSlack)) || to.Unix() < 0 {
-		return Subscription{}, backend.Refuse(backend.ErrUnprocessable, "time: must not be before 1970 or in the future.")
+		return Subscription{}, backend.RefuseField(backend.ErrUnprocessable, "time", "must not be before 1970 or in the future.")
 	}
 	s.findGaps(ctx, &d) // after the move, these gaps could not be detected
 	// Continue even if Seek fails: the shards that did move must restart their delivery, whether or not
@@ -205,7 +206,7 @@ func (s *Service) Rewind(ctx context.Context, by *access.Principal, name string,
 // pauseForTarget pauses a subscription because its target has reported that it accepts no more
 // messages. It does nothing if the subscription has been changed since d was read.
 func (s *shared) pauseForTarget(ctx context.Context, d definition, reason string) {
-	d.Record.PauseReason = reason
+	d.Record.PauseReason, d.Record.PauseCode = reason, ""
 	_, err := kind.Put(ctx, s.o.Group, system.NodeIn(d.tenant), d.Name, d.Record, d.Revision)
 	if err != nil && ctx.Err() == nil && !errors.Is(err, backend.ErrConflict) && !errors.Is(err, backend.ErrNotFound) {
 		s.logger.Warn("a subscription cannot be paused", "tenant", access.Named(d.tenant), "subscription", d.Name, "error", err)
@@ -231,15 +232,7 @@ func (s *Service) RemoveTenant(ctx context.Context, tenant string) error {
 	return err
 }
 
-// pausedByPerson is the text that follows the user's name in the PauseReason of a subscription that a
-// user has paused.
-const pausedByPerson = "has paused it"
-
-// IsPausedByPerson reports whether a subscription's PauseReason shows that a user, rather than the server,
-// paused it. Such a reason is a user name without spaces, followed by "has paused it". The whole text after
-// the first space must match. Checking only the suffix would be unsafe, because the server's reasons can end
-// with arbitrary text from the target.
-func IsPausedByPerson(reason string) bool {
-	_, did, _ := strings.Cut(reason, " ")
-	return did == pausedByPerson
+// IsPausedByPerson reports whether a user, rather than the server, has paused the subscription.
+func (s *Status) IsPausedByPerson() bool {
+	return msgcode.OfSubscriptionPause(s.PauseCode, s.PauseReason) == msgcode.PausedByUser
 }

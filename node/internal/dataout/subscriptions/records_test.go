@@ -56,7 +56,7 @@ func TestGoldenJSON(t *testing.T) {
 	for want, v := range map[string]any{
 		`{"id":"18446744073709551615","created":"1970-01-01T00:00:01Z","kinds":8,"formerKinds":1,"filter":"f","target":{"type":"webhook","url":"u"},` +
 			`"sealed":"AQ==","secrets":["secret"],"rateLimit":5,"paused":"p","rewoundTo":"1970-01-01T00:00:01Z","commandSession":6}`: record{
-			1<<64 - 1, at, changelog.Alarms, changelog.Values, "f", target.Config{Type: "webhook", URL: "u"}, []byte{1}, []string{"secret"}, 5, "p", at, 6,
+			1<<64 - 1, at, changelog.Alarms, changelog.Values, "f", target.Config{Type: "webhook", URL: "u"}, []byte{1}, []string{"secret"}, 5, "p", "", at, 6,
 		},
 		`{"shard":1,"revision":"2"}`: syncArgs{inShard{1}, 2},
 		`{"shard":1,"reader":"2"}`:   readerArgs{inShard{1}, 2},

@@ -123,7 +123,7 @@ func (s *Service) Replace(ctx context.Context, by *access.Principal, name string
 	b, stored, missing := s.find(name)
 	record, err := s.parse(ctx, members, name)
 	if err = cmp.Or(missing, err); err == nil && record.Rule.Name != name {
-		err = backend.Refuse(backend.ErrUnprocessable, "name: the rule %q cannot be renamed, because its alarms are identified by its name. Create a new rule instead.", name)
+		err = backend.RefuseField(backend.ErrUnprocessable, "name", "the rule %q cannot be renamed, because its alarms are identified by its name. Create a new rule instead.", name)
 	}
 	if err = cmp.Or(err, b.checkRuleLimits(&record.Rule)); err == nil {
 		record.Created = stored.Record.Created

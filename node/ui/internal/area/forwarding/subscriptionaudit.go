@@ -5,7 +5,7 @@ import (
 	"encoding/json"
 	"slices"
 
-	"dormouse/node/internal/dataout/subscriptions"
+	"dormouse/internal/util/msgcode"
 	"dormouse/node/ui/internal/kit/auditlog"
 	"dormouse/node/ui/internal/kit/prose"
 )
@@ -42,8 +42,11 @@ func rewordSubscription(r *auditlog.Record, verb string, line *auditlog.Line) {
 	case "changed":
 		var members []string
 		var now string
+		var code msgcode.Code
 		for _, c := range r.Changes {
-			if !slices.Contains(auditlog.NoisyFields, c.Attribute) {
+			if c.Attribute == "pauseCode" {
+				code = msgcode.Code(prose.FormatJSON(c.NewValue))
+			} else if !slices.Contains(auditlog.NoisyFields, c.Attribute) {
 				members, now = append(members, c.Attribute), prose.FormatJSON(c.NewValue)
 			}
 		}
@@ -54,7 +57,7 @@ func rewordSubscription(r *auditlog.Record, verb string, line *auditlog.Line) {
 			line.Did, line.Detail = "resumed the subscription", ""
 		case slices.Equal(members, []string{"paused"}):
 			line.Did, line.Detail = "paused the subscription", ""
-			if !subscriptions.IsPausedByPerson(now) {
+			if msgcode.OfSubscriptionPause(code, now) != msgcode.PausedByUser {
 				line.Detail = prose.ClipForSentence(now)
 			}
 		}

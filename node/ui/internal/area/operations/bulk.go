@@ -11,8 +11,8 @@ import (
 
 	"dormouse/actors/access"
 	"dormouse/codec/platform"
+	"dormouse/internal/util/msgcode"
 	"dormouse/node/internal/front/hazard"
-	"dormouse/node/internal/present"
 	"dormouse/node/ui/internal/kit/campaignview"
 	"dormouse/node/ui/internal/kit/deviceselection"
 	"dormouse/node/ui/internal/kit/forms"
@@ -62,7 +62,7 @@ func bulkSentence(b *platform.BulkOperation, clock words.Clock) string {
 	if p.Failed > 0 {
 		counts += ", " + words.Number(p.Failed) + " failed"
 	}
-	if slices.ContainsFunc(slices.Collect(maps.Keys(b.Details.Reasons)), present.SomeLinesSucceeded) {
+	if b.Details.LinesSucceeded || slices.ContainsFunc(slices.Collect(maps.Keys(b.Details.Reasons)), msgcode.ListsSucceededLines) {
 		counts += ", although some commands succeeded"
 	}
 	switch {

@@ -8,9 +8,9 @@ import (
 	"strings"
 
 	"dormouse/actors/command"
-	"dormouse/actors/operations"
 	"dormouse/codec/model"
 	"dormouse/codec/platform"
+	"dormouse/internal/util/msgcode"
 	"dormouse/node/client"
 	"dormouse/node/ui/internal/kit/web"
 )
@@ -57,7 +57,7 @@ func QueueCommand(v *web.Visit, device, text string) (string, error) {
 // StateKey returns the operation's key in statelook.Operations: its status, or "unknown" if it failed
 // but the device may have carried it out.
 func (o *Operation) StateKey() string {
-	if o.Status == "FAILED" && operations.IsUnknown(o.FailureReason) {
+	if o.Status == "FAILED" && msgcode.OfFailure(msgcode.Code(o.FailureCode), o.FailureReason) == msgcode.AnswerUnknown {
 		return "unknown"
 	}
 	return o.Status

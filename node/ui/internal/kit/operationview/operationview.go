@@ -50,7 +50,7 @@ type LineView struct {
 func New(o *Operation, c words.Clock) View {
 	view := View{
 		ID: o.ID, Text: strings.TrimSpace(o.Command.Text), State: statelook.Operations[o.StateKey()],
-		Made: c.Moment(o.Created), By: userNameOf(o.Creator), IsHidden: scope.IsHiddenDescription(o.Description),
+		Made: c.Moment(o.Created), By: userNameOf(o.Creator), IsHidden: o.Hidden,
 	}
 	view.Lines = newLineViews(o)
 	if slices.ContainsFunc(o.Lines(), func(l command.Line) bool { return l.Firmware != nil }) {

@@ -28,7 +28,7 @@ func AsError(err error) *Error {
 	seconds, _ := strconv.Atoi(classified.Retry)
 	return &Error{
 		Status: classified.Status, Message: message, RetryAfter: time.Duration(seconds) * time.Second,
-		Body: fieldErrorsBody(backend.FieldErrors(classified, message)),
+		Body: fieldErrorsBody(backend.RejectedFields(err)),
 	}
 }
 

@@ -1,0 +1,23 @@
+package msgcode
+
+// texts holds the current wording of each code's message, or of the part of it that does not vary. No decision
+// depends on these texts. However, the manual promises the text of AnswerUnknown to API clients.
+var texts = map[Code]string{
+	AnswerUnknown:  "sent, answer unknown",
+	DeviceSilent:   "The device has been silent since the installation began",
+	LinesSucceeded: "Succeeded",
+	PackageLost:    "The device lost the package before it was installed.",
+	JobRestored:    "The server was restored from a backup.",
+	MayHaveRun:     "The server was restored from a backup, and checks whether the update has run since.",
+	MayRepeat: "Devices may have run the operation after the backup. If the campaign continues, a command runs on them a second time, " +
+		"and a device that has got a newer version since is downgraded.",
+	ChecksDevices: "When you resume, a device that shows signs of an update since the backup does not get the update again. " +
+		"Below format level 5, only a device that has the campaign's version is left alone, so first exclude the others that were updated.",
+	PausedByUser:   "has paused it",
+	Differs:        ", and differs: ",
+	InOtherGroups:  ". The device also remains in ",
+	invalidField:   "%s: %s",
+	unknownField:   "Unknown field %.40q%s",
+	invalidSetting: "%s %s",
+	rejectedValue:  "%s %q %s.",
+}
