@@ -332,7 +332,8 @@ func (f *Fleet) Operations(ctx context.Context, filter backend.OperationFilter, 
 	}
 	p.Total = false
 	list, err := f.pageOfOperations(ctx, filter, behind, p)
-	if err == nil {
+	list.Total = int64(len(list.Items))
+	if isOnlyPage := p.Cursor == "" && p.Skip == 0 && list.Cursor == "" && p.Size > 0; err == nil && !isOnlyPage {
 		list.Total, err = f.countAtLeaders(ctx, filter)
 	}
 	return list, err
