@@ -11,6 +11,7 @@ import (
 
 	"dormouse/codec/content"
 	"dormouse/codec/lwm2m"
+	"dormouse/codec/lwm2mcbor"
 	"dormouse/codec/model"
 	"dormouse/codec/nodes"
 	"dormouse/codec/rule"
@@ -267,7 +268,8 @@ func (d *Device) blank(values []lwm2m.Node) {
 
 // blankError returns a payload decoding error with all values that its message quotes redacted.
 func blankError(err error) error {
-	if !quotedText.MatchString(err.Error()) {
+	quotesOnlyNames := errors.Is(err, lwm2m.ErrPath) || errors.Is(err, lwm2mcbor.ErrGateway)
+	if quotesOnlyNames || !quotedText.MatchString(err.Error()) {
 		return err
 	}
 	return errors.New(quotedText.ReplaceAllString(err.Error(), `"`+model.Blanked+`"`))

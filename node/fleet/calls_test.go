@@ -17,7 +17,7 @@ import (
 // full has a value in every field; a field that is new is set here too.
 var full = []any{
 	platform.Operation{ID: 1<<63 - 1, Device: 1<<64 - 1, DeviceName: "name", Status: platform.Failed, Created: timeAt(1), Updated: timeAt(2), Creator: "t/u", Text: "read <&> \u2028", Result: "result \x00", Results: json.RawMessage(`[{"a":1.50e400}]`),
-		Failure: "failure", Retry: true, Fragments: mustParseFragments(`{"c8y_X":{"<&>":18446744073709551615},"b":[null,1.0]}`), Waiting: &platform.Waiting{Reason: platform.WaitsForDevice, Text: "It sleeps.", Until: timeAt(3)}},
+		Failure: "failure", FailureCode: "code", Hidden: true, Retry: true, Fragments: mustParseFragments(`{"c8y_X":{"<&>":18446744073709551615},"b":[null,1.0]}`), Waiting: &platform.Waiting{Reason: platform.WaitsForDevice, Text: "It sleeps.", Until: timeAt(3)}},
 	platform.ManagedObject{ID: 1<<64 - 1, Type: "type", Name: "name", Owner: "owner", Created: timeAt(1), Updated: timeAt(2), References: platform.References{platform.ChildAssets: {{ID: 1<<64 - 1, Name: "<child>"}}}, Fragments: mustParseFragments(`{"a":"<>"}`)},
 	platform.ObjectChange{Type: pointerTo("type"), Name: pointerTo(""), Owner: pointerTo("owner"), Fragments: mustParseFragments(`{"a":null}`)},
 	platform.NewOperation{Device: 1<<64 - 1, Text: "text", Retry: true, Fragments: mustParseFragments(`{"a":null}`), Creator: "t/u"},

@@ -23,7 +23,7 @@ type Task struct {
 }
 
 // ErrAbandoned is the result of a read for an item that the list no longer needs.
-var ErrAbandoned = errors.New("listing: the item is no longer needed")
+var ErrAbandoned = errors.New("the item of the list is no longer needed")
 
 // All is the number of expected items for a list that is read to its end.
 const All = 1 << 30

@@ -14,6 +14,7 @@ import (
 	"dormouse/bench/load"
 	"dormouse/codec/lwm2m"
 	"dormouse/internal/testkit/shiftedtest"
+	"dormouse/internal/util/timing"
 )
 
 var (
@@ -55,7 +56,7 @@ func measureMoves(t testing.TB, program string) {
 	first.round()
 	first.settle()
 	c.setTransferRate(*rateFlag)
-	c.underLoad("at rest", "n0 n1 n2", func() { time.Sleep(*forFlag) })
+	c.underLoad("at rest", "n0 n1 n2", func() { timing.Sleep(c.t.Context(), *forFlag) }) // the length of the measurement
 	c.measureMove("join", "n0 n1 n2 n3", func() { c.addNode() })
 	c.measureMove("drain", "n0 n2 n3", func() { first.post("/cluster/nodes/n1/drain", "") })
 }
@@ -81,7 +82,7 @@ func (c *cluster) underLoad(name, placement string, change func()) time.Duration
 		r, err = devices.Run(c.t.Context(), load.Traffic{Kind: load.Send, Rate: sendsPerSecond, Duration: day, Stop: stop})
 		return err
 	})
-	time.Sleep(2 * time.Second) // the generator's warm-up
+	timing.Sleep(c.t.Context(), 2*time.Second) // the generator's warm-up
 	before, growth := map[*node]float64{}, map[*node]float64{}
 	sample := func() {
 		for _, n := range c.nodes {
