@@ -29,8 +29,8 @@ func noteDropped(e *Endpoint, now time.Time, tenant string, cause dropped.Cause,
 }
 
 // noteLeaving counts the work that a device loses when it leaves its tenant, and notes it. The
-// caller drops that work in the same commit. Messages that wait at a gateway are not lost
-// when the gateway moves to another tenant.
+// caller drops that work in the same commit. Incomplete notifications, and messages that wait at
+// a gateway, are not lost when the device moves to another tenant.
 func noteLeaving(e *Endpoint, now time.Time, cause dropped.Cause, b *wire.Batch) (err error) {
 	if e.shard.Env.level() < format.Fifth {
 		return nil
@@ -45,6 +45,11 @@ func noteLeaving(e *Endpoint, now time.Time, cause dropped.Cause, b *wire.Batch)
 			w.Values += len(part.nodes)
 		}
 		w.GatewayMessages = e.gateway().CountWaiting()
+		for _, mark := range e.at.Marks {
+			if mark.Incomplete != 0 && e.backlog == nil { // otherwise it has arrived, and its values were counted
+				w.Notifications++
+			}
+		}
 	}
 	noteDropped(e, now, e.reg().Tenant, cause, w, b)
 	return nil

@@ -124,11 +124,24 @@ type observeRequest struct {
 }
 
 func (t *observeRequest) answered(e *Endpoint, now time.Time, end agenda.End, fx *Effects) {
+	t.reportLostResponse(e, now, end)
 	t.task.Answered(e.observer(), now, end, fx)
 }
 
 func (t *observeRequest) stopped(e *Endpoint, now time.Time, end agenda.End) {
+	t.reportLostResponse(e, now, end)
 	t.task.Stopped(e.observer(), now, end)
+}
+
+// reportLostResponse raises an alarm if the block-wise response to an Observe has broken off. That response is the
+// observation's first notification, and the device may have a newer value by the time the Observe is repeated.
+func (t *observeRequest) reportLostResponse(e *Endpoint, now time.Time, end agenda.End) {
+	if !t.isPartial || t.request.Observe != exchange.RegisterObserve || end.Succeeded() {
+		return
+	}
+	if i := e.reg().Observations.ByToken(t.request.Token); i >= 0 {
+		e.reportLostPayload(now, e.reg().Observations[i].Paths, e.shard.effects)
+	}
 }
 
 // observeRead is the endpoint's task for observeHost.Read.

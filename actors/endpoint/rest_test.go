@@ -1,12 +1,15 @@
 package endpoint
 
 import (
+	"slices"
 	"strings"
 	"testing"
 	"time"
 
 	"dormouse/codec/coap"
 	"dormouse/codec/format"
+	"dormouse/codec/wire"
+	"dormouse/internal/domain/dropped"
 )
 
 // The server has acknowledged the first block of a notification with the value 77, and has asked for the second block.
@@ -88,5 +91,59 @@ func TestAGatewayThatLeavesReportsTheLongNotificationsOfItsEndDevices(t *testing
 	r.receive(deregister)
 	if got := r.play("alarms"); got != "A=PayloadLost" {
 		t.Errorf("the alarms are %s", got)
+	}
+}
+
+// sendFirstBlock sends the first 16 bytes of a payload that continues with secondBlock.
+func (c *dtlsClient) sendFirstBlock(head string) {
+	m := c.parseMessage(head + ` ct=110 payload=[{"v":77,"n":"/4`)
+	m.AddBlock(coap.OptBlock2, coap.Block{More: true})
+	c.sendPlain(m)
+}
+
+const secondBlock = `0000/0/1"}]`
+
+func TestAnObserveResponseThatBreaksOffIsReported(t *testing.T) {
+	const lost = payloadLost + "*1"
+	for _, tc := range []struct{ step, series, alarms string }{
+		{"rest", "T=1 T=77", ""},
+		{"reject", "T=1", lost},
+		{"register", "T=1", lost},
+		{"silence", "T=1", lost},
+	} {
+		t.Run(tc.step, func(t *testing.T) {
+			c := newClientOver(t, "UDP", format.Sixth, observedFirst, "lwm2m=1.1")
+			c.step("register")
+			c.sendFirstBlock("ACK 2.05 mid=$ token=$ observe=0")
+			switch tc.step {
+			case "rest":
+				m := c.parseMessage("ACK 2.05 mid=$ token=$ ct=110 payload=" + secondBlock)
+				m.AddBlock(coap.OptBlock2, coap.Block{Num: 1})
+				c.sendPlain(m)
+			case "reject":
+				c.say("ACK 5.03 mid=$ token=$")
+			case "silence":
+				c.advance(5 * time.Minute)
+			default:
+				c.step(tc.step)
+			}
+			c.want("series", tc.series)
+			c.want("alarms", tc.alarms)
+		})
+	}
+}
+
+func TestDeletingADeviceNotesItsIncompleteNotification(t *testing.T) {
+	c := newClientOver(t, "UDP", format.Sixth, observedFirst, "lwm2m=1.1")
+	c.sendFirstBlock("CON 2.05 mid=900 observe=9 token=" + c.observers[changing])
+	c.handle(&Remove{Reply: func([]string, error) {}})
+	var lost []dropped.Work
+	for _, record := range c.store.classes[wire.ClassMeta] {
+		if note, err := dropped.Parse(record.Value); err == nil {
+			lost = append(lost, note.Work)
+		}
+	}
+	if !slices.Equal(lost, []dropped.Work{{Notifications: 1}}) {
+		t.Errorf("the notes count %+v", lost)
 	}
 }

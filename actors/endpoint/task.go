@@ -35,15 +35,16 @@ type task interface {
 
 // outgoing is the one request under way (NSTART 1).
 type outgoing struct {
-	request  exchange.Request
-	first    *coap.Message // block 0 of what the request asks the rest of, nil for none
-	since    time.Time
-	deadline time.Time // of the answer as a whole; the client's own is never before it
-	idle     bool      // nobody waits for it: silence says nothing of the device
-	stays    bool      // it is idle, and gives way to nothing any more
-	patient  bool      // it waits for the whole time-out, also in queue mode: the device may erase flash
-	prompt   bool      // it began as the device spoke
-	once     time.Time // when the request must not be repeated any more, zero: it may always
+	request   exchange.Request
+	first     *coap.Message // block 0 of what the request asks the rest of, nil for none
+	since     time.Time
+	deadline  time.Time // of the answer as a whole; the client's own is never before it
+	idle      bool      // nobody waits for it: silence says nothing of the device
+	stays     bool      // it is idle, and gives way to nothing any more
+	patient   bool      // it waits for the whole time-out, also in queue mode: the device may erase flash
+	prompt    bool      // it began as the device spoke
+	isPartial bool      // the first block of the response has arrived, and the server has asked for more
+	once      time.Time // when the request must not be repeated any more, zero: it may always
 
 	transmissions int // of all its messages
 	unwritten     int // the transmissions that are known not to have left the server
@@ -158,6 +159,8 @@ func (e *Endpoint) exchanged(now time.Time, out exchange.Out, back wire.ReturnPa
 		}
 		e.approach(now, m, fx)
 		if conn.IsFollowUp(e.client, m) {
+			block, _, _ := m.Block(coap.OptBlock2)
+			e.task.out().isPartial = e.task.out().isPartial || block.Num > 0
 			e.goesOn(fx)
 		}
 	}

@@ -15,6 +15,7 @@ var addressTakeovers = map[string]struct {
 	tenants   []string // of the devices that register from the address, in this order
 	movesLast bool     // the last of them is then moved to the tenant buyer
 	leaves    bool     // the last of them then de-registers
+	isDeleted bool     // the last of them is finally deleted by the tenant buyer
 	isRefused bool     // they need a key, so their Registers are rejected
 	root      string   // the first device's alternate path
 	isHeld    bool
@@ -24,6 +25,8 @@ var addressTakeovers = map[string]struct {
 	"third":     {tenants: []string{"management", buyer}, isHeld: true},
 	"moved":     {tenants: []string{"management"}, movesLast: true, isHeld: true},
 	"left":      {tenants: []string{"management", buyer}, leaves: true, isHeld: true},
+	"deleted":   {tenants: []string{"management", buyer}, isDeleted: true, isHeld: true},
+	"sold":      {tenants: []string{"management"}, movesLast: true, isDeleted: true, isHeld: true},
 	"friend":    {tenants: []string{"management"}, leaves: true},
 	"refused":   {tenants: []string{buyer}, isRefused: true, isHeld: true},
 	"alternate": {tenants: []string{buyer}, root: "/lwm2m", isHeld: true},
@@ -63,6 +66,9 @@ func checkAddressTakeovers(t *testing.T, n node, isGuarded bool) {
 		}
 		if c.movesLast {
 			s.move("management", buyer)
+		}
+		if c.isDeleted {
+			s.ask(buyer, 204, "DELETE", platform.ObjectsPath+"/"+s.id, "")
 		}
 		reset := must[platform.Operation](t)(n.api.Submit(id, "execute /3/0/4", ""))
 		if c.isHeld && isGuarded {

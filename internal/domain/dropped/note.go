@@ -52,6 +52,7 @@ type Work struct {
 	DeadLetters     int `json:"deadLetters,omitempty"`     // payloads that a decoder had failed to decode
 	GatewayMessages int `json:"gatewayMessages,omitempty"` // messages that were waiting for a gateway's list of end devices
 	Values          int `json:"values,omitempty"`          // values of a large message that was being stored in parts
+	Notifications   int `json:"notifications,omitempty"`   // block-wise notifications whose remaining blocks had not arrived
 }
 
 // Note records which queued work of a tenant was dropped, and when and why.
@@ -83,6 +84,7 @@ func (n *Note) Text() string {
 		{n.DeadLetters, "dead letter", "dead letters"},
 		{n.GatewayMessages, "message with values of end devices", "messages with values of end devices"},
 		{n.Values, "value of a large message", "values of a large message"},
+		{n.Notifications, "incomplete notification", "incomplete notifications"},
 	} {
 		if kind.count == 1 {
 			items = append(items, "1 "+kind.one)

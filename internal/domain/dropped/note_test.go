@@ -11,7 +11,7 @@ import (
 func TestGoldenRecord(t *testing.T) {
 	const want = "\x01" + `{"tenant":"acme","time":"2026-01-02T03:04:05Z","cause":"moved","deviceId":"7","deviceName":"meter","decoder":"tank",` +
 		`"operations":1,"payloads":2,"deadLetters":3,"gatewayMessages":4,"values":5}`
-	note := Note{"acme", time.Date(2026, 1, 2, 3, 4, 5, 0, time.UTC), Moved, "7", "meter", "tank", Work{1, 2, 3, 4, 5}}
+	note := Note{"acme", time.Date(2026, 1, 2, 3, 4, 5, 0, time.UTC), Moved, "7", "meter", "tank", Work{1, 2, 3, 4, 5, 0}}
 	var b wire.Batch
 	note.Put(&b, 9)
 	store := new(storetest.Store)

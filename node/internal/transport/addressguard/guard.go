@@ -67,7 +67,7 @@ func (g *Guard) checkRequest(id ids.Endpoint, path wire.ReturnPath, datagram []b
 		return
 	}
 	switch isForeign, err := g.isForeign(id, holder); {
-	case isForeign:
+	case isForeign, holder == 0: // without a signpost, a later user has left or has been deleted, and its tenant is unknown
 		var request coap.Message
 		_ = coap.Parse(datagram, &request) // the server has encoded it
 		g.displace(id, sign, since, request.Token)
