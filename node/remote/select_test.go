@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"net/url"
 	"strings"
+	"sync/atomic"
 	"testing"
 
 	"dormouse/codec/filter"
@@ -63,9 +64,11 @@ func TestSelectWhileShardsMove(t *testing.T) {
 		for i := range 60 {
 			w.device(fmt.Sprint("d", i))
 		}
-		tries := 0
+		w.loose.Store(true) // the shards are read in parallel, so one may move during its scan
+		var calls atomic.Int64
 		w.set(func(ids.Node, byte, []byte) (before, behind bool) {
-			if tries++; tries%5 == 2 {
+			tries := calls.Add(1)
+			if tries%5 == 2 {
 				w.move(ids.Shard(tries%shards), ids.Node(tries%nodes)+1)
 			}
 			return tries%3 == 0, tries%4 == 0
