@@ -54,6 +54,13 @@ groups:
         annotations:
           summary: "Shards of {{ $labels.job }} have fewer replicas than they should."
 
+      - alert: DormouseRepairBlocked
+        expr: max by (job) (dormouse_cluster_repairs{state="blocked"}) > 0
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "The replicas of a failed node of {{ $labels.job }} cannot be rebuilt."
+
       - alert: DormouseFollowerBehind
         expr: sum by (job, follower) (dormouse_replicas_behind) > 0
         for: 10m

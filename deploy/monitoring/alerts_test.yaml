@@ -382,6 +382,20 @@ tests:
 
   - interval: 1m
     input_series:
+      - series: dormouse_cluster_repairs{job="dormouse", instance="n1", state="running"}
+        values: 1x60 0x60
+      - series: dormouse_cluster_repairs{job="dormouse", instance="n1", state="blocked"}
+        values: 0x60 1x60
+    alert_rule_test:
+      - {alertname: DormouseRepairBlocked, eval_time: 1h, exp_alerts: []}
+      - alertname: DormouseRepairBlocked
+        eval_time: 2h
+        exp_alerts:
+          - exp_labels: {severity: warning, job: dormouse}
+            exp_annotations: {summary: "The replicas of a failed node of dormouse cannot be rebuilt."}
+
+  - interval: 1m
+    input_series:
       - series: dormouse_replicas_behind{job="dormouse", instance="n1", follower="n3"}
         values: 0x56 2x55 0x9
       - series: dormouse_replicas_behind{job="dormouse", instance="n2", follower="n3"}

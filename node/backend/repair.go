@@ -9,7 +9,7 @@ type Repair struct {
 	// Remaining is the number of shards in which the node has not been replaced yet, once the repair has begun. The
 	// system group counts while the node has a vote in it.
 	Remaining int     `json:"remaining,omitempty"`
-	Obstacle  Finding `json:"obstacle,omitzero"` // the reason for the state "blocked"
+	Obstacle  Finding `json:"obstacle,omitzero"` // why the repair is blocked, or will be blocked after the wait
 }
 
 // The values of Repair.State.

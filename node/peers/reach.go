@@ -13,25 +13,9 @@ func (p *Peers) reachesLeader(isConnected func(ids.Node) bool) bool {
 		return false
 	}
 	for shard := range ids.Shard(p.o.Shards) {
-		if leader, known := p.activeLeader(shard); known && (leader == p.o.Self.ID || isConnected(leader)) {
+		if leader := p.KnownLeader(shard); leader != 0 && (leader == p.o.Self.ID || isConnected(leader)) {
 			return true
 		}
 	}
 	return false
-}
-
-// activeLeader returns the leader of a shard. Unlike Owner, it never guesses from the topology. It also ignores a
-// leader that is down or has resigned, because a replica without a vote remembers its last leader forever.
-func (p *Peers) activeLeader(shard ids.Shard) (leader ids.Node, known bool) {
-	s, here := p.engine.Status(shard)
-	if here && s.Leader == p.o.Self.ID {
-		return s.Leader, true
-	}
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	announced := p.leads[shard]
-	if here && s.Term > announced.term {
-		return s.Leader, p.isThere(s.Leader)
-	}
-	return announced.node, !announced.over && p.isThere(announced.node)
 }

@@ -1,6 +1,8 @@
 package peers
 
 import (
+	"maps"
+	"slices"
 	"time"
 
 	"dormouse/codec/format"
@@ -51,9 +53,19 @@ func (p *Peers) describeRepairs(views map[ids.Node]*NodeView) error {
 			running++
 		}
 	}
+	var c placement.Cluster
+	for _, id := range slices.Sorted(maps.Keys(views)) {
+		if v := views[id]; !v.Stranger {
+			c.Members = append(c.Members, placement.Member{ID: id, Zone: v.Zone, Draining: v.Draining, Up: v.Alive})
+		}
+	}
 	for id, v := range views {
 		if !v.Alive && !v.Stranger && !v.Draining {
-			v.Repair = describeRepair(outages[id], time.Duration(p.repair.after.Load()), p.o.Formats.Level(), 2*running > len(system.Voters))
+			outage := outages[id]
+			if !outage.Lost {
+				outage.Obstacle = c.ForeseenObstacle(p.o.Replicas)
+			}
+			v.Repair = describeRepair(outage, time.Duration(p.repair.after.Load()), p.o.Formats.Level(), 2*running > len(system.Voters))
 		}
 	}
 	return nil
@@ -74,6 +86,7 @@ func describeRepair(o placement.Outage, after time.Duration, level format.Level,
 		r.Obstacle = repairObstacles[placement.NoMajority]
 	case !o.Lost:
 		r.State, r.StartsIn = backend.RepairWaiting, int(max(0, after-o.DownFor)/time.Second)
+		r.Obstacle = repairObstacles[o.Obstacle]
 	case o.Obstacle != 0:
 		r.Obstacle = repairObstacles[o.Obstacle]
 	default:

@@ -14,7 +14,7 @@ func (p *Peers) KnownLeader(shard ids.Shard) ids.Node {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	switch announced := p.leads[shard]; {
-	case s.Leads:
+	case s.Leads, s.Leader == p.o.Self.ID:
 		return p.o.Self.ID
 	case s.Term > announced.term && p.isThere(s.Leader): // the announcement is on its way
 		return s.Leader

@@ -20,7 +20,7 @@ func (e *exam) checkRepair(n Node) {
 		e.add(warning, "repairing", "The replicas of {nodes} are being rebuilt on other nodes.",
 			"Wait, and do not stop any other node in the meantime. Run dormouse shards to see the progress.", n.Name)
 	case obstacle.Code == backend.FindingRepairNoMajority && e.has(backend.FindingNoMajority): // already explained
-	case obstacle.Code != "":
+	case n.Repair.State == backend.RepairBlocked:
 		e.add(warning, obstacle.Code, "The replicas of {nodes} cannot all be rebuilt. "+obstacle.Sentence, obstacle.Cure, n.Name)
 	}
 }

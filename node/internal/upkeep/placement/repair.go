@@ -9,8 +9,8 @@ import (
 	"dormouse/codec/ids"
 )
 
-// spaceFactor is the free space that a new replica needs, as a multiple of its size. The receiver stages the whole
-// copy before it installs it.
+// spaceFactor is the free space that a new replica needs, as a multiple of its size. The receiver's store needs
+// room to compact the copy, and the size is only an estimate.
 const spaceFactor = 2
 
 // repair is one round of assigning replicas while nodes are lost. Every round checks the unfinished copies again,
@@ -201,4 +201,23 @@ func (r *repair) progress(lost ids.Node, obstacles map[ids.Shard]Obstacle) (rema
 		}
 	}
 	return remaining + 1, worst
+}
+
+// ForeseenObstacle returns the obstacle that the number and the zones of the running nodes would put in the way of
+// a repair of shards with the given number of replicas, or 0.
+func (c Cluster) ForeseenObstacle(replicas int) Obstacle {
+	running := filter(c.staying(), func(m Member) bool { return m.Up })
+	inZone, usable, limit := map[string]int{}, 0, c.zoneLimit(replicas)
+	for _, m := range running {
+		if inZone[m.Zone]++; inZone[m.Zone] <= limit {
+			usable++
+		}
+	}
+	switch {
+	case len(running) < replicas:
+		return NoNode
+	case usable < replicas:
+		return NoZone
+	}
+	return 0
 }

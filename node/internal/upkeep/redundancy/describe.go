@@ -32,6 +32,9 @@ func DescribeRepair(n backend.Node) string {
 	subject := "The repair of node " + n.Name
 	switch r := n.Repair; r.State {
 	case backend.RepairWaiting:
+		if r.Obstacle.Code != "" {
+			return subject + " will not be possible. " + r.Obstacle.Error()
+		}
 		return subject + " starts in about " + formatSeconds(int64(max(1, r.StartsIn))) + ", unless the node returns first."
 	case backend.RepairRunning:
 		return subject + " is running, with " + formatCount(r.Remaining, "replica") + " left to rebuild."

@@ -67,11 +67,12 @@ func TestReportBytes(t *testing.T) {
 
 func TestDescribeRepairs(t *testing.T) {
 	for want, repair := range map[string]backend.Repair{
-		"starts in about 25 min":        {State: backend.RepairWaiting, StartsIn: 1500},
-		"3 replicas left":               {State: backend.RepairRunning, Remaining: 3},
-		"blocked. No room. Add a disk.": {State: backend.RepairBlocked, Obstacle: backend.Finding{Sentence: "No room.", Cure: "Add a disk."}},
-		"node b is done":                {State: backend.RepairDone},
-		"--repair-after is off":         {State: backend.RepairOff},
+		"starts in about 25 min":                  {State: backend.RepairWaiting, StartsIn: 1500},
+		"3 replicas left":                         {State: backend.RepairRunning, Remaining: 3},
+		"will not be possible. No node. Add one.": {State: backend.RepairWaiting, Obstacle: backend.Finding{Code: backend.FindingRepairNoNode, Sentence: "No node.", Cure: "Add one."}},
+		"blocked. No room. Add a disk.":           {State: backend.RepairBlocked, Obstacle: backend.Finding{Sentence: "No room.", Cure: "Add a disk."}},
+		"node b is done":                          {State: backend.RepairDone},
+		"--repair-after is off":                   {State: backend.RepairOff},
 	} {
 		if got := DescribeRepairs([]backend.Node{{Name: "a"}, {Name: "b", Repair: repair}}); len(got) != 1 || !strings.Contains(got[0], want) {
 			t.Errorf("got %q, want %q", got, want)

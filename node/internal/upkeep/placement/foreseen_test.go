@@ -1,0 +1,19 @@
+package placement
+
+import (
+	"testing"
+	"unicode"
+)
+
+func TestForeseenObstacle(t *testing.T) {
+	// Each letter is the zone of a node. A capital letter means that the node is down.
+	for zones, want := range map[string]Obstacle{"aaA": NoNode, "abC": NoNode, "aaaA": 0, "aabB": 0, "aabC": NoZone, "aabbCC": NoZone, "abcC": 0, "abcD": 0} {
+		var c Cluster
+		for _, zone := range zones {
+			c.Members = append(c.Members, Member{Zone: string(unicode.ToLower(zone)), Up: unicode.IsLower(zone)})
+		}
+		if got := c.ForeseenObstacle(3); got != want {
+			t.Errorf("%s: the obstacle is %v, want %v", zones, got, want)
+		}
+	}
+}
