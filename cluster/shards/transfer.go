@@ -29,6 +29,9 @@ type transfer struct {
 	asked    time.Time // when the last request ended
 }
 
+// unknownVersionText is part of the error with which the first release rejects protocol version 2. It must never change.
+const unknownVersionText = "a request for a state"
+
 // fetch copies the state of a shard from another node into the staging area. base is the index of the
 // last log entry in the local copy of the state, or 0 if there is no local copy.
 func (e *Engine) fetch(shard ids.Shard, from ids.Node, base uint64) (arrival, error) {
@@ -41,7 +44,7 @@ func (e *Engine) fetch(shard ids.Shard, from ids.Node, base uint64) (arrival, er
 	}
 	t := begin()
 	err := t.ranges(base)
-	if err != nil && strings.Contains(err.Error(), errQuestion.Error()) { // the other node runs a release without protocol version 2
+	if err != nil && strings.Contains(err.Error(), unknownVersionText) {
 		t = begin()
 		err = t.fetchWholeState()
 	}

@@ -25,3 +25,6 @@ func (f Finding) Error() string { return f.Sentence + " " + f.Cure }
 // FindingLostFiles is the Finding.Code which reports that a node's data files were deleted while the node was
 // running.
 const FindingLostFiles = "lost_files"
+
+// FindingDiskHangs is the Finding.Code which reports that a node's disk does not respond.
+const FindingDiskHangs = "disk_hangs"

@@ -210,7 +210,7 @@ func (d *decodersCommand) add() error {
 		method, path = http.MethodPut, d.decoderPath("")
 	}
 	if err := d.ask(method, path, change, nil); err != nil {
-		if statusOf(err) == http.StatusConflict && change["url"] == nil && strings.Contains(err.Error(), "There is a decoder") {
+		if statusOf(err) == http.StatusConflict && change["url"] == nil && !d.replace && d.ask(http.MethodGet, d.decoderPath(""), nil, nil) == nil {
 			return fmt.Errorf("%w (use --replace to change the existing decoder)", err)
 		}
 		return err

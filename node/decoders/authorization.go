@@ -28,7 +28,7 @@ func authorizationAssociatedData(tenant, name string) []byte {
 func (s *Service) changeAuthorization(r *record, oldURL string, associatedData []byte, given *string) error {
 	if given == nil {
 		if r.Authorization != nil && originOf(oldURL) != originOf(r.URL) {
-			return unprocessable("authorization: must be specified again or removed, because the new URL points to a different server.")
+			return rejectField("authorization", "must be specified again or removed, because the new URL points to a different server.")
 		}
 		return nil
 	}
@@ -38,7 +38,7 @@ func (s *Service) changeAuthorization(r *record, oldURL string, associatedData [
 		r.Authorization = nil
 		return nil
 	case len(header) > maxAuthorization || !authorizationForm.MatchString(header):
-		return unprocessable("authorization: must be one line of at most %d ASCII characters, "+
+		return rejectField("authorization", "must be one line of at most %d ASCII characters, "+
 			"such as \"Basic dXNlcjpwYXNzd29yZA==\" or \"Bearer TOKEN\".", maxAuthorization)
 	case s.o.Env.Seal == nil:
 		return errors.New("decoders: no seal key is available to encrypt the Authorization header")

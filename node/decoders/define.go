@@ -74,7 +74,7 @@ func checkName(name string) error {
 	forbidden := func(r rune) bool { return !unicode.IsPrint(r) || r == '/' || r == unicode.ReplacementChar }
 	emptyOrDots := strings.Trim(name, ".") == ""
 	if emptyOrDots || name != strings.TrimSpace(name) || len(name) > maxName || strings.ContainsFunc(name, forbidden) {
-		return unprocessable("name: %.80q is not valid: it must be 1 to %d bytes of text without slashes and without leading or trailing spaces.", name, maxName)
+		return rejectField("name", "%.80q is not valid: it must be 1 to %d bytes of text without slashes and without leading or trailing spaces.", name, maxName)
 	}
 	return nil
 }
@@ -204,7 +204,7 @@ func (s *Service) PutDecoder(ctx context.Context, by *access.Principal, name str
 	before := d.Record.Inside
 	switch d.Name = name; {
 	case isSet(c.URL) && (isSet(c.Script) || isSet(c.Builtin)), isSet(c.Script) && isSet(c.Builtin), !found && c.URL == nil && c.Script == nil && !isSet(c.Builtin):
-		err = unprocessable("url: a decoder must have exactly one of the fields \"url\", \"script\" and \"builtin\".")
+		err = rejectField("url", "a decoder must have exactly one of the fields \"url\", \"script\" and \"builtin\".")
 	case !isSet(c.URL) && (c.Script != nil || isSet(c.Builtin) || d.Record.Inside != nil):
 		err = s.In(access.Stored(by.Tenant)).applyInside(ctx, &d.Record, &c)
 	default:
@@ -244,19 +244,19 @@ func (s *Service) applyChange(r *record, tenant, name string, c *backend.Decoder
 		r.URL = strings.TrimSpace(*c.URL)
 	}
 	if len(r.URL) > maxURL {
-		return unprocessable("url: has %d bytes, but the limit is %d.", len(r.URL), maxURL)
+		return rejectField("url", "has %d bytes, but the limit is %d.", len(r.URL), maxURL)
 	}
 	address, err := decoder.Address(r.URL)
 	if err == nil {
 		err = explainTarget(outbound.CheckURL(&s.o.Guard, address))
 	}
 	if err != nil {
-		return unprocessable("url: %v.", err)
+		return rejectField("url", "%v.", err)
 	}
 	if raw := strings.TrimSpace(string(c.Timeout)); raw != "" && raw != "null" {
 		wanted, err := parseTimeout(raw)
 		if err != nil {
-			return unprocessable("timeout: %v.", err)
+			return rejectField("timeout", "%v.", err)
 		}
 		r.Timeout = wanted.Milliseconds()
 	}
@@ -265,7 +265,7 @@ func (s *Service) applyChange(r *record, tenant, name string, c *backend.Decoder
 	case *c.Secret == "":
 		r.Secret = nil
 	case len(*c.Secret) > maxSecret:
-		return unprocessable("secret: has %d bytes, but the limit is %d.", len(*c.Secret), maxSecret)
+		return rejectField("secret", "has %d bytes, but the limit is %d.", len(*c.Secret), maxSecret)
 	case s.o.Env.Seal == nil:
 		return errors.New("decoders: no seal key is available to encrypt the secret")
 	default:

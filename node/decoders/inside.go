@@ -32,6 +32,10 @@ type insideRecord struct {
 	KeepDays int             `json:"keepDays"`
 }
 
+func rejectField(field, format string, args ...any) error {
+	return backend.RefuseField(backend.ErrUnprocessable, field, format, args...)
+}
+
 func unprocessable(format string, args ...any) error {
 	return backend.Refuse(backend.ErrUnprocessable, format, args...)
 }
@@ -60,19 +64,19 @@ func (s *Service) changeInside(old *insideRecord, c *backend.DecoderChange) (*in
 	case isSet(c.Secret) || isSet(c.Authorization) || len(c.Timeout) > 0 && string(c.Timeout) != "null":
 		return nil, unprocessable("The fields secret, authorization and timeout apply only to a decoder with a url.")
 	case r.Builtin != "" && r.Builtin != omameter.Name:
-		return nil, unprocessable("builtin: %.40q does not exist. The only built-in decoder is %s.", r.Builtin, omameter.Name)
+		return nil, rejectField("builtin", "%.40q does not exist. The only built-in decoder is %s.", r.Builtin, omameter.Name)
 	case r.Builtin != "" && c.FPort != nil:
-		return nil, unprocessable("fPort: applies only to a script, not to a built-in decoder.")
+		return nil, rejectField("fPort", "applies only to a script, not to a built-in decoder.")
 	case r.Builtin == "" && len(bytes.TrimSpace(r.Script)) == 0:
-		return nil, unprocessable("script: must not be empty. It must define a function decodeUplink(input).")
+		return nil, rejectField("script", "must not be empty. It must define a function decodeUplink(input).")
 	case len(r.Script) > script.MaxSource:
-		return nil, unprocessable("script: has %d bytes, but the limit is %d (%d KiB).", len(r.Script), script.MaxSource, script.MaxSource>>10)
+		return nil, rejectField("script", "has %d bytes, but the limit is %d (%d KiB).", len(r.Script), script.MaxSource, script.MaxSource>>10)
 	case len(c.Output) > maxOutput:
-		return nil, unprocessable("output: has %d bytes, but the limit is %d.", len(c.Output), maxOutput)
+		return nil, rejectField("output", "has %d bytes, but the limit is %d.", len(c.Output), maxOutput)
 	case r.FPort < 0 || r.FPort > maxPort:
-		return nil, unprocessable("fPort: %d is not valid: it must be between 0 and %d.", r.FPort, maxPort)
+		return nil, rejectField("fPort", "%d is not valid: it must be between 0 and %d.", r.FPort, maxPort)
 	case r.KeepDays < 0 || r.KeepDays > maxKeepDays:
-		return nil, unprocessable("keepDays: %d is not valid: it must be between 0 and %d.", r.KeepDays, maxKeepDays)
+		return nil, rejectField("keepDays", "%d is not valid: it must be between 0 and %d.", r.KeepDays, maxKeepDays)
 	}
 	d, err := r.prepare()
 	if err == nil && (old == nil || !sameJSON(old.Output, r.Output)) {
@@ -103,7 +107,7 @@ func (s *Service) applyInside(ctx context.Context, r *record, c *backend.Decoder
 	}
 	problem, err := s.workers.Check(ctx, s.tenant, d.program)
 	if problem != "" {
-		return unprocessable("script: %s", problem)
+		return rejectField("script", "%s", problem)
 	} else if err != nil {
 		return err
 	}

@@ -83,7 +83,7 @@ func (s *Service) Redecode(ctx context.Context, tenant, name string, r backend.R
 	case d.Kind == backend.DecoderURL:
 		return unprocessable("Only scripts and built-in decoders keep their payloads, but %s is an HTTP service.", name)
 	case r.Device != "" && (badDevice != nil || device == 0):
-		return unprocessable("device: %.40q is not a valid device ID.", r.Device)
+		return rejectField("device", "%.40q is not a valid device ID.", r.Device)
 	case !r.To.IsZero() && !r.From.Before(r.To):
 		return unprocessable("dateFrom must be earlier than dateTo.")
 	case *d.Redecoding:

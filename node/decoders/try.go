@@ -29,13 +29,13 @@ func (s *Service) TryDecoder(ctx context.Context, tenant, name string, v backend
 	}
 	request := decoder.Request{Service: to.name}
 	if request.Value, err = parseHex(v.Value); err != nil || len(request.Value) > decoding.MaxValue {
-		return t, unprocessable("value: must consist of hex digits, two for each byte, for at most %d bytes.", decoding.MaxValue)
+		return t, rejectField("value", "must consist of hex digits, two for each byte, for at most %d bytes.", decoding.MaxValue)
 	}
 	if request.Path, err = lwm2m.ParsePath(cmp.Or(v.Path, "/0/0/0")); err != nil || request.Path.Len() < 3 {
-		return t, unprocessable("resourcePath: %.40q is not a valid resource path, such as /3303/0/5700.", v.Path)
+		return t, rejectField("resourcePath", "%.40q is not a valid resource path, such as /3303/0/5700.", v.Path)
 	}
 	if request.Device, err = ids.ParseObject(cmp.Or(v.Device, "0")); err != nil {
-		return t, unprocessable("device: %.40q is not a valid device ID.", v.Device)
+		return t, rejectField("device", "%.40q is not a valid device ID.", v.Device)
 	}
 	id := ids.NextOperation(0, time.Now(), 0)
 	if at := cmp.Or(v.Time, id.Time()).UTC(); to.inside != nil {

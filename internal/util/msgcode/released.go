@@ -82,6 +82,9 @@ func ListsSucceededLines(reason string) bool {
 	return strings.Contains(reason, ". "+releasedTexts[LinesSucceeded]+": line ")
 }
 
+// IsHangingDisk reports whether the readiness condition "disk" of an earlier release describes a disk that does not respond.
+func IsHangingDisk(detail string) bool { return strings.Contains(detail, "hangs") }
+
 var (
 	invalidFieldMessage = regexp.MustCompile(`(?s)^(The )?([a-z]\w*(?:\.[^\s:]+|\[[^\]]*\])*): (.+)`)
 	unknownFieldMessage = regexp.MustCompile(`^Unknown field "(\w+)[.\[]`)

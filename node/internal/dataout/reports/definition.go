@@ -125,13 +125,17 @@ var validName = regexp.MustCompile(`^[A-Za-z0-9][A-Za-z0-9._-]{0,63}$`)
 
 func checkName(name string) error {
 	if !validName.MatchString(name) {
-		return invalid("name: %.80q must consist of 1 to 64 letters, digits, dots, hyphens or underscores, "+
+		return invalidField("name", "%.80q must consist of 1 to 64 letters, digits, dots, hyphens or underscores, "+
 			"and must begin with a letter or digit", name)
 	}
 	return nil
 }
 
 // invalid returns the error for a field that a user must correct.
+func invalidField(field, format string, args ...any) error {
+	return backend.RefuseField(backend.ErrUnprocessable, field, "%s.", strings.TrimSuffix(fmt.Sprintf(format, args...), "."))
+}
+
 func invalid(format string, args ...any) error {
 	return backend.Refuse(backend.ErrUnprocessable, "%s.", strings.TrimSuffix(fmt.Sprintf(format, args...), "."))
 }

@@ -38,7 +38,7 @@ func (s *Service) Create(ctx context.Context, by *access.Principal, c Change) (R
 // Update changes the named report. A period that has been sent is not sent again.
 func (s *Service) Update(ctx context.Context, by *access.Principal, name string, c Change) (Report, error) {
 	if c.Name != "" && c.Name != name {
-		return Report{}, invalid("name: a report cannot be renamed. Create a new report instead")
+		return Report{}, invalidField("name", "a report cannot be renamed. Create a new report instead")
 	}
 	d, err := findDefinition(s.o.Group, by.Tenant, name)
 	if err == nil {
@@ -66,7 +66,7 @@ func (s *Service) applyChange(ctx context.Context, by *access.Principal, d *defi
 	}
 	if !slices.Equal(r.To, before.To) {
 		if err := s.o.Mail.CheckRecipients(r.To); err != nil {
-			return invalid("to: %v", err)
+			return invalidField("to", "%v", err)
 		}
 	}
 	if r.Type == before.Type && r.Query == before.Query && r.Every == before.Every {
@@ -84,7 +84,7 @@ func (s *Service) applyChange(ctx context.Context, by *access.Principal, d *defi
 	}
 	if isUserError(err) {
 		_, message := backend.Judge(err)
-		return invalid("query: %s", message)
+		return invalidField("query", "%s", message)
 	}
 	return err
 }
@@ -182,7 +182,7 @@ func (s *Service) SendNow(ctx context.Context, by *access.Principal, name, label
 	if label != "" {
 		named, ok := when.parse(label, 0)
 		if !ok || named.from.Year() < 1970 || named.to.After(time.Now()) {
-			return Sent{}, invalid("period: must be a %s that has ended, such as %s, not %.40q", d.Record.Every, p.label, label)
+			return Sent{}, invalidField("period", "must be a %s that has ended, such as %s, not %.40q", d.Record.Every, p.label, label)
 		}
 		p = named
 	}

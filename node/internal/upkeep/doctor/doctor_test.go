@@ -159,6 +159,9 @@ func TestDiagnose(t *testing.T) {
 			f.Nodes[0].Status.Conditions[0].Detail, f.Nodes[2].Status.Conditions[0].Detail = "The disk is getting full.", "The disk is getting full."
 			f.Nodes[1].Status.Conditions[0] = backend.Condition{Name: "disk", Detail: "The disk is full."}
 		}, []string{"fault disk_full|of node b is full", "warning disk_low|of nodes a and c is nearly full"}, "disks nodes"},
+		"a disk hangs, in other words": {func(f *Facts) {
+			f.Nodes[1].Status.Conditions[0] = backend.Condition{Name: "disk", Finding: backend.Finding{Code: backend.FindingDiskHangs}}
+		}, []string{"fault disk_hangs|node b"}, "disks nodes"},
 		"a disk hangs": {func(f *Facts) {
 			f.Nodes[1].Status.Conditions[0] = backend.Condition{Name: "disk", Detail: "The disk hangs: …"}
 		},

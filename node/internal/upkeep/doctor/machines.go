@@ -2,9 +2,9 @@ package doctor
 
 import (
 	"fmt"
-	"strings"
 	"time"
 
+	"dormouse/internal/util/msgcode"
 	"dormouse/node/backend"
 )
 
@@ -40,12 +40,11 @@ func (e *exam) checkDisks() string {
 }
 
 // checkDisk adds a finding if a node's readiness condition "disk" shows a problem. The check relies on that
-// condition because nodes of earlier releases report it too. The condition's text is the only way to tell a
-// hanging disk from a full one.
+// condition because nodes of earlier releases report it too.
 func (e *exam) checkDisk(node string, c backend.Condition) {
 	switch {
-	case strings.Contains(c.Detail, "hangs"):
-		e.add(fault, "disk_hangs", "The disk of {nodes} is not responding, so no requests are served there.", "Check the disk. If it is broken, replace the node.", node)
+	case c.Finding.Code == backend.FindingDiskHangs, msgcode.IsHangingDisk(c.Detail):
+		e.add(fault, backend.FindingDiskHangs, "The disk of {nodes} is not responding, so no requests are served there.", "Check the disk. If it is broken, replace the node.", node)
 	case !c.Ready:
 		e.add(fault, "disk_full", "The disk of {nodes} is full: it has less free space than --full-space, so no new data is accepted there.", CureOfDisk, node)
 	case c.Detail != "":
