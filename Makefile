@@ -14,6 +14,10 @@ export CGO_ENABLED ?= 0
 # The same objects for programs, tests, and the programs that tests build.
 export GOFLAGS := $(GOFLAGS) $(if $(findstring -trimpath,$(GOFLAGS)),,-trimpath)
 
+# The compiler is faster without DWARF, which stack traces and profiles do not need. For a
+# debugger, build with GOFLAGS=-gcflags=all=-dwarf=true in the environment.
+GOFLAGS += $(if $(findstring -gcflags,$(GOFLAGS)),,-gcflags=all=-dwarf=false)
+
 # Many tests wait, for elections, lifetimes and processes: so many packages, and tests in
 # each, run at a time, however few processors there are. Those that take longest come first.
 PACKAGES ?= ./...
@@ -32,10 +36,14 @@ LESS_GC = GOGC=300
 # wait behind the linker of the next, and its cluster loses a leader.
 GOTEST = TMPDIR="$$(.ci/tmpdir)" $(GO) test -vet=off
 
-# Where goroutines meet. The four that are left out look at nodes from outside, or run them
-# by a clock of their own: what they run is raced in node/app and cluster/shards. -short
-# makes tests shorter that were run at length before.
-RACE = $$($(GO) list ./actors/... ./node/... ./cluster/... | grep -v -e /node/conformance -e /node/interop -e /node/browser -e /cluster/sim -e /dataouttest)
+# The race detector runs in the packages that start goroutines or use package sync. Those that
+# are left out look at nodes from outside, or run them by a clock of their own.
+RACE = $(filter-out %/conformance/ %/interop/ %/browser/ %/sim/ %/dataouttest/,$(sort $(dir $(shell \
+	grep -rlE --include='*.go' --exclude-dir=node_modules --exclude-dir=testdata '^[[:space:]]*go [a-zA-Z]|\.Go\b|^[[:space:]]"sync["/]' ./actors ./node ./cluster))))
+
+# In these packages, it also runs the integration tests. Those of the other packages are long simulations
+# and large inputs for code that the quick tests already cover.
+RACE_INTEGRATION = ./node/app/ ./node/peers/ ./node/dtlsfront/ ./actors/shell/ ./cluster/shards/ ./cluster/provider/
 
 ### Building and running
 .PHONY: run cluster build install uninstall deb dist clean help
@@ -123,13 +131,15 @@ cover:
 	@mkdir -p bin
 	@packages=$$($(call select,all)) && $(GOTEST) $(SHORT) -timeout 30m $(TOGETHER) -coverprofile bin/cover.out $$packages $(ARGS)
 
-## race: Runs the quick tests and the integration tests of concurrent packages under
-##   the race detector, in their short form. It needs gcc.
+## race: Runs the quick tests of concurrent packages under the race detector, and the
+##   integration tests of nodes and clusters in their short form. It needs gcc.
 # By default, the race detector lets each test program and each node sleep for a second before it exits.
 race:
 	@if command -v gcc >/dev/null 2>&1; then \
 		echo "$(GO) test -race -short -timeout 30m, where goroutines meet"; \
-		CGO_ENABLED=1 GORACE="atexit_sleep_ms=0 $$GORACE" $(GOTEST) -race -short -timeout 30m $(RACE); \
+		export CGO_ENABLED=1 GORACE="atexit_sleep_ms=0 $$GORACE" $(LESS_GC); \
+		INTEGRATION=yes $(GOTEST) -race -short -timeout 30m $(RACE_INTEGRATION) && \
+		$(GOTEST) -race -short -timeout 30m $(filter-out $(RACE_INTEGRATION),$(RACE)); \
 	elif [ "$$CI" = true ]; then \
 		echo "race tests: there is no gcc, and CI must run them" >&2; exit 1; \
 	else \
@@ -189,7 +199,7 @@ lint: vet
 
 ## vet: Runs `go vet`.
 vet:
-	$(GO) vet -tags servers $(PACKAGES)
+	$(LESS_GC) $(GO) vet -tags servers $(PACKAGES)
 
 ## vulncheck: Looks for known vulnerabilities at vuln.go.dev, or in the database of
 ##   ARGS="-db URL". SECURITY.md explains the findings.

@@ -113,6 +113,9 @@ func TestQueriesCallEachShardOnlyAFewTimes(t *testing.T) {
 		{"management", p.ann, signInToPages(t, n, "ann", annsWord), 100},
 		{"acme", p.admin, nil, 50},
 	} {
+		if testing.Short() && user.api != p.ann { // the limited user's queries take the most paths
+			continue
+		}
 		var before int
 		get := func(address string) (status int) {
 			if strings.HasPrefix(address, ui.Root) && user.browser != nil {
