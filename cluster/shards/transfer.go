@@ -30,7 +30,7 @@ type transfer struct {
 }
 
 // unknownVersionText is part of the error with which the first release rejects protocol version 2. It must never change.
-const unknownVersionText = "a request for a state"
+const unknownVersionText = "shards: malformed frame: a request for a state"
 
 // fetch copies the state of a shard from another node into the staging area. base is the index of the
 // last log entry in the local copy of the state, or 0 if there is no local copy.

@@ -131,7 +131,7 @@ func checkName(name string) error {
 	return nil
 }
 
-// invalid returns the error for a field that a user must correct.
+// invalidField returns the error for a field that a user must correct.
 func invalidField(field, format string, args ...any) error {
 	return backend.RefuseField(backend.ErrUnprocessable, field, "%s.", strings.TrimSuffix(fmt.Sprintf(format, args...), "."))
 }
