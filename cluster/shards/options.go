@@ -152,6 +152,9 @@ type Options struct {
 	// other writes. Transfers wait while it cannot. Default: it always can.
 	AdmitsBulk func() bool
 
+	// NewLoader returns the Loader for a new replica. Default: its records are written with Storage.Commit.
+	NewLoader func(ids.Shard) Loader
+
 	// FetchBytes limits the sum of the states that this node sends and receives, in bytes a
 	// second; default 32 MiB, negative: no limit. See also Engine.SetTransferRate.
 	FetchBytes int

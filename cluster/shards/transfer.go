@@ -24,7 +24,8 @@ type transfer struct {
 	parts  uint64     // number of parts staged so far
 	before wire.Batch // writes, such as range deletions, that must precede the next part
 
-	inPlace  bool // the parts are written to the state instead of being staged
+	inPlace  bool   // the parts are written to the state instead of being staged
+	loader   Loader // writes them
 	progress *transferProgress
 	asked    time.Time // when the last request ended
 }
@@ -39,14 +40,19 @@ func (e *Engine) fetch(shard ids.Shard, from ids.Node, base uint64) (arrival, er
 	e.incoming.Store(shard, progress)
 	defer e.incoming.Delete(shard)
 	inPlace := base == 0 && shard != ids.System && e.o.Level() >= format.Second
+	loader := e.newLoader(shard)
+	defer loader.Close()
 	begin := func() *transfer {
-		return &transfer{e: e, shard: shard, from: from, inPlace: inPlace, progress: progress}
+		return &transfer{e: e, shard: shard, from: from, inPlace: inPlace, loader: loader, progress: progress}
 	}
 	t := begin()
 	err := t.ranges(base)
 	if err != nil && strings.Contains(err.Error(), unknownVersionText) {
 		t = begin()
 		err = t.fetchWholeState()
+	}
+	if err == nil && inPlace {
+		err = loader.Flush()
 	}
 	if err != nil {
 		t.endSession()
@@ -279,13 +285,15 @@ func (t *transfer) fetchWholeState() error {
 }
 
 // clear deletes whatever an earlier transfer has left behind. If the records are to be written in place, it also
-// stages the empty part that marks them as incomplete.
+// stages the empty part that marks them as incomplete. That mark is synced, because a Loader can make
+// records durable before earlier writes.
 func (t *transfer) clear() error {
 	b := discardFetched(t.e.o.Storage, t.shard, t.inPlace)
 	if t.inPlace {
 		b.Put(wire.ClassStaged, binary.BigEndian.AppendUint64(nil, 0), nil)
 	}
-	return t.commit(b)
+	t.loader.Close()
+	return t.e.o.Storage.Commit([]wire.ShardBatch{{Shard: t.shard, Batch: b}}, t.inPlace)
 }
 
 // discardFetched returns the writes that delete an incomplete copy of a state. It leaves out the classes that
@@ -313,7 +321,7 @@ func (t *transfer) writeInPlace(part []byte) error {
 	if err := t.e.o.Storage.Refuses(t.shard, b); err != nil {
 		return err
 	}
-	return t.commit(b)
+	return b.Each(t.loader.Add)
 }
 
 // stage stores a fetched part, preceded by the writes in t.before, until the state is installed.

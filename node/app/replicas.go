@@ -30,6 +30,7 @@ func (a *App) openEngine(given Options) (err error) {
 	if a.peers != nil {
 		o.Send, o.Fetch, o.Others = a.peers.SendFrame, a.peers.Fetch, a.peers.Others
 		o.FetchBytes, o.AdmitsBulk = int(a.config.TransferRate), a.store.AdmitsBulk
+		o.NewLoader = func(shard ids.Shard) shards.Loader { return a.store.NewLoader(shard, a.wrote) }
 		o.SpareBytes, o.StateBytes = a.store.Room, a.store.StateBytes
 		o.Linger, o.LingerPerEntry = clusterLinger, lingerPerEntry
 	} else {

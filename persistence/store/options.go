@@ -143,6 +143,8 @@ func (o Options) pebble(fs vfs.FS, logger pebble.Logger, listener *pebble.EventL
 	p.Experimental.ReadSamplingMultiplier = -1
 	p.Experimental.EnableColumnarBlocks = func() bool { return true }
 	p.Experimental.SpanPolicyFunc = tablesByClass
+	// The table of a Loader can then go to the lowest level, even if a table there spans the shards on both sides.
+	p.Experimental.IngestSplit = func() bool { return true }
 	for i := range p.Levels {
 		p.Levels[i].BlockSize = blockSize
 		p.Levels[i].IndexBlockSize = indexBlockSize

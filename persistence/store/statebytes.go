@@ -1,6 +1,7 @@
 package store
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 
@@ -31,7 +32,7 @@ func (s *Store) StateBytes(shard ids.Shard) (int64, error) {
 		}
 		for _, table := range slices.Concat(levels...) {
 			p := table.Properties
-			share := min(1, float64(table.ApproximateSpanBytes)/float64(max(p.DataSize, 1)))
+			share := min(1, float64(table.ApproximateSpanBytes)/float64(cmp.Or(p.DataSize, table.Size, 1))) // a virtual table has no DataSize
 			sum += share * max(0, float64(p.RawKeySize+p.RawValueSize)-tableKeyExcess*float64(p.NumEntries))
 		}
 	}

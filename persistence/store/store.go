@@ -86,6 +86,9 @@ func open(o Options) (*Store, error) {
 	s := newStore(o)
 	s.lock = lock
 	if err = s.checkStamp(o); err == nil {
+		err = removeUnfinishedTables(o)
+	}
+	if err == nil {
 		err = s.openDB(o)
 	}
 	if err != nil {

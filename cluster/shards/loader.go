@@ -1,0 +1,45 @@
+package shards
+
+import (
+	"dormouse/codec/ids"
+	"dormouse/codec/wire"
+)
+
+// Loader stores the records of a new replica, which arrive in key order. A crash may keep any of them.
+type Loader interface {
+	Add(wire.Write) error
+	// Flush stores the records that have been added. The next synced Commit makes them durable.
+	Flush() error
+	// Close discards the records that have not been stored.
+	Close()
+}
+
+func (e *Engine) newLoader(shard ids.Shard) Loader {
+	if e.o.NewLoader != nil {
+		return e.o.NewLoader(shard)
+	}
+	return &batchLoader{storage: e.o.Storage, shard: shard}
+}
+
+const loadedBatchBytes = 64 << 10
+
+// batchLoader is the Loader for a storage that has none of its own.
+type batchLoader struct {
+	storage Storage
+	shard   ids.Shard
+	batch   wire.Batch
+}
+
+func (l *batchLoader) Add(w wire.Write) error {
+	if l.batch.Put(w.Class, w.Key, w.Value); len(l.batch.Bytes()) < loadedBatchBytes {
+		return nil
+	}
+	return l.Flush()
+}
+
+func (l *batchLoader) Flush() error {
+	defer l.Close()
+	return l.storage.Commit([]wire.ShardBatch{{Shard: l.shard, Batch: &l.batch}}, false)
+}
+
+func (l *batchLoader) Close() { l.batch = wire.Batch{} }
