@@ -36,9 +36,10 @@ type Engine struct {
 
 	rate           atomic.Int64 // see SetTransferRate
 	network, local budget
-	incoming       sync.Map     // ids.Shard -> *transferProgress
-	retained       atomic.Int64 // see Stats.Retained
-	served         atomic.Int64 // see Stats.Served
+	working        chan struct{} // has an element while a transfer works on a part
+	incoming       sync.Map      // ids.Shard -> *transferProgress
+	retained       atomic.Int64  // see Stats.Retained
+	served         atomic.Int64  // see Stats.Served
 
 	status  sync.Map // ids.Shard -> Status
 	fetches fetches
@@ -69,7 +70,7 @@ func Open(o Options) (*Engine, error) {
 	}
 	e := &Engine{
 		o: o, inbox: newInbox(o.EnoughToGo), groups: map[ids.Shard]*group{}, frames: map[ids.Node][]byte{},
-		ended: make(chan struct{}), fatal: make(chan struct{}),
+		ended: make(chan struct{}), fatal: make(chan struct{}), working: make(chan struct{}, 1),
 	}
 	e.ctx, e.cancel = context.WithCancel(context.Background())
 	e.SetTransferRate(int64(o.FetchBytes))

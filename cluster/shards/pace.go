@@ -21,8 +21,8 @@ const (
 	// maxCredit is the time for which an unused budget accumulates. It lets the work on a part, and the wait at
 	// the other node, count towards the pause after the part.
 	maxCredit = 250 * time.Millisecond
-	// partsPerSecond makes the parts of a state smaller at low rates, so that a part fits into the credit.
-	partsPerSecond = 16
+	// partsPerSecond sets the size of a state's parts, so that the work on one occupies a processor only briefly.
+	partsPerSecond = 64
 	// maxPause is the time after which a waiting transfer notices a new rate.
 	maxPause = time.Second
 )
@@ -93,6 +93,14 @@ func (e *Engine) partBytes() int {
 		return int(min(int64(e.o.PartBytes), rate/partsPerSecond+1))
 	}
 	return e.o.PartBytes
+}
+
+// takeTurn runs the work on a part when no other transfer of this node is working. Goroutines have no priorities, so
+// several transfers could otherwise occupy all processors of a small node, and delay each step of a device's request.
+func (e *Engine) takeTurn(work func()) {
+	e.working <- struct{}{}
+	defer func() { <-e.working }()
+	work()
 }
 
 // pacedScanner reports the bytes that it reads to a function that may pause.

@@ -36,6 +36,7 @@ type session struct {
 	on     place // where the next part begins, in protocol version 1
 	used   int64 // engine tick of the last request; guarded by fetches.mu
 
+	part           wire.Batch // is reused for each response
 	progress       *transferProgress
 	sent, compared int64 // bytes
 	estimated      bool  // progress.total has been set
@@ -112,9 +113,12 @@ func (e *Engine) answerFrom(s *session, q *question) (answer []byte, err error) 
 		s.estimated = true
 	}
 	end := q.asks == askEnd
-	if q.version == wholeVersion {
+	switch {
+	case q.version == wholeVersion:
 		answer, end, err = s.next(q.session, e.partBytes())
-	} else {
+	case q.asks == askRecords:
+		e.takeTurn(func() { answer, err = s.records(q, e.partBytes()) })
+	default:
 		answer, err = s.answer(q, e.partBytes(), func(read int) {
 			s.compared += int64(read)
 			e.pace(&e.local, read/compareFaster, nil)
@@ -174,17 +178,20 @@ func (s *session) next(id uint64, most int) (answer []byte, end bool, err error)
 // one request for records returns. It can be large because only the small digests cross the network.
 const readParts = 16
 
-// answer builds the response to a request of protocol version 2. It calls pause with the bytes that it has
+// records builds the response to a request for records.
+func (s *session) records(q *question, most int) ([]byte, error) {
+	s.part.Reset()
+	left, err := collect(s.moment, s.shard, q.spans, &s.part, most)
+	return appendRecords(s.head(rangeVersion, q.session), left, &s.part), err
+}
+
+// answer builds the response to any other request of protocol version 2. It calls pause with the bytes that it has
 // read for digests.
 func (s *session) answer(q *question, most int, pause func(read int)) ([]byte, error) {
 	answer := s.head(rangeVersion, q.session)
 	switch {
 	case q.asks == askSize:
 		return binary.AppendUvarint(answer, uint64(s.progress.total.Load())), nil
-	case q.asks == askRecords:
-		b := new(wire.Batch)
-		left, err := collect(s.moment, s.shard, q.spans, b, most)
-		return appendRecords(answer, left, b), err
 	case q.asks == askRanges && q.grain == 0:
 		var all []digested
 		for _, class := range wire.StateClasses {

@@ -321,7 +321,8 @@ func (t *transfer) writeInPlace(part []byte) error {
 	if err := t.e.o.Storage.Refuses(t.shard, b); err != nil {
 		return err
 	}
-	return b.Each(t.loader.Add)
+	t.e.takeTurn(func() { err = b.Each(t.loader.Add) })
+	return err
 }
 
 // stage stores a fetched part, preceded by the writes in t.before, until the state is installed.
