@@ -138,12 +138,13 @@ func TestDeletingADeviceNotesItsIncompleteNotification(t *testing.T) {
 	c.sendFirstBlock("CON 2.05 mid=900 observe=9 token=" + c.observers[changing])
 	c.handle(&Remove{Reply: func([]string, error) {}})
 	var lost []dropped.Work
-	for _, record := range c.store.classes[wire.ClassMeta] {
-		if note, err := dropped.Parse(record.Value); err == nil {
+	err := c.store.Scan(c.env.Shards.Of(c.e.id), wire.ClassMeta, nil, nil, false, func(_, record []byte) bool {
+		if note, err := dropped.Parse(record); err == nil {
 			lost = append(lost, note.Work)
 		}
-	}
-	if !slices.Equal(lost, []dropped.Work{{Notifications: 1}}) {
-		t.Errorf("the notes count %+v", lost)
+		return true
+	})
+	if err != nil || !slices.Equal(lost, []dropped.Work{{Notifications: 1}}) {
+		t.Errorf("the notes count %+v, %v", lost, err)
 	}
 }
