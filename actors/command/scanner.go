@@ -168,7 +168,7 @@ func (s *scanner) quoted() (string, error) {
 	var out string
 	quoted := strings.ReplaceAll(s.text[start:s.pos], "\t", `\t`) // a tab is the one control character that a terminal types
 	if err := json.Unmarshal([]byte(quoted), &out); err != nil {
-		return "", s.fail(start, `expected only the escape sequences \" \\ \/ \b \f \n \r \t \uXXXX in the quoted value`)
+		return "", s.fail(start, `expected only the escape sequences \\ \/ \b \f \n \r \t \uXXXX and escaped quotes in the quoted value`)
 	}
 	return out, nil
 }

@@ -34,5 +34,9 @@ func TestRestoredCampaignIsGuardedAgainstARepeat(t *testing.T) {
 		if c.Pause.Code != code || !strings.HasSuffix(c.Pause.Reason, msgcode.MayRepeat.TextAt(level)) {
 			t.Errorf("level %d: the pause is stored as %+v", level, c.Pause)
 		}
+		changed := c.PauseForRestore(c.Pause.Time, false, format.Sixth)
+		if changed != (code == "") || c.Pause.Code != msgcode.MayRepeat {
+			t.Errorf("level %d: a second restore at level 6 gives %+v, changed: %v", level, c.Pause, changed)
+		}
 	}
 }

@@ -53,7 +53,11 @@ func (c *Course) PauseForRestore(now time.Time, repeatable bool, level format.Le
 	}
 	isNotDue := c.Started.IsZero() && c.Plan.Start.After(now)
 	// A campaign for a profile reads what the device has, and changes only what differs.
-	if c.State != Paused || repeatable || c.Plan.Profile != nil || isNotDue || c.Pause.code() == code {
+	if c.State != Paused || repeatable || c.Plan.Profile != nil || isNotDue {
+		return changed
+	}
+	if c.Pause.code() == code { // an earlier restore has paused it, perhaps without storing the code
+		changed, c.Pause.Code = c.Pause.Code != code.At(level), code.At(level)
 		return changed
 	}
 	if c.Pause.Kind != ByRestore {

@@ -15,6 +15,7 @@ import (
 	"dormouse/codec/platform"
 	"dormouse/codec/wire"
 	"dormouse/internal/testkit/suite"
+	"dormouse/internal/util/msgcode"
 	"dormouse/node/backend"
 	"dormouse/node/bulkops"
 	"dormouse/node/internal/campaigns/campaign"
@@ -184,6 +185,17 @@ func TestRestoredCommandNeedsARerun(t *testing.T) {
 		w.pass(10 * time.Minute)
 		r.is("PAUSED open=2 succeeded=1")
 		r.must(w.campaigns().Rerun(w.Context(), ann, r.id))
+		r.becomes(time.Hour, "ENDED succeeded=3")
+	})
+}
+
+func TestATypedReasonIsNotTakenForTheGuardOfARestore(t *testing.T) {
+	scenario(t, func(w *world) {
+		w.level.Store(uint32(format.Sixth))
+		w.add(3, online)
+		r := w.start(oneWave, noWatch, oneAMinute, commandOf("execute "+resetPath))
+		r.must(w.campaigns().Pause(w.Context(), ann, r.id, msgcode.MayRepeat.TextAt(format.Fifth)))
+		r.must(w.campaigns().Resume(w.Context(), ann, r.id))
 		r.becomes(time.Hour, "ENDED succeeded=3")
 	})
 }

@@ -15,6 +15,7 @@ import (
 	"dormouse/codec/format"
 	"dormouse/codec/ids"
 	"dormouse/codec/platform"
+	"dormouse/internal/util/msgcode"
 	"dormouse/node/backend"
 	"dormouse/node/internal/campaigns/campaign"
 	"dormouse/node/internal/campaigns/jobs"
@@ -71,7 +72,7 @@ var errChanged = backend.Refuse(backend.ErrConflict, "The campaign was changed a
 // apply performs the requested action, such as start or pause, on the campaign in j. Replacing the plan and
 // starting a draft are prepared from an earlier read of the campaign. For these actions, apply returns
 // errChanged if the campaign has changed since that read.
-func (a *courseChange) apply(now time.Time, j *jobs.Job) error {
+func (a *courseChange) apply(now time.Time, j *jobs.Job, level format.Level) error {
 	c := j.Campaign
 	if (a.Action == setPlan || a.Action == startCampaign && c.State == campaign.Draft) && a.Revision != c.Revision {
 		return errChanged
@@ -85,7 +86,9 @@ func (a *courseChange) apply(now time.Time, j *jobs.Job) error {
 	case startCampaign:
 		return c.Start(now)
 	case pauseCampaign:
-		return c.SetPaused(campaign.Pause{Kind: campaign.ByPerson, By: a.By, Time: now, Wave: max(len(c.Opened)-1, 0), Reason: a.Text})
+		return c.SetPaused(campaign.Pause{
+			Kind: campaign.ByPerson, By: a.By, Time: now, Wave: max(len(c.Opened)-1, 0), Reason: a.Text, Code: msgcode.PausedByUser.At(level),
+		})
 	case resumeCampaign:
 		if c.NeedsDeviceChecks() {
 			c.ChecksDevices = a.CheckDevices
@@ -141,7 +144,7 @@ func (s *Service) changeCourse(ctx context.Context, at owner.Here, a *courseChan
 	}
 	err = s.WriteJobs(ctx, at, func(now time.Time) (_ []*jobs.Job, err error) {
 		if j, err = s.Campaigns().read(s.Env.State, a.Job); err == nil {
-			err = cmp.Or(s.followParents(j, a.Action), a.pinGroups(j.Campaign, groups), a.apply(now, j))
+			err = cmp.Or(s.followParents(j, a.Action), a.pinGroups(j.Campaign, groups), a.apply(now, j, s.Env.FormatLevel()))
 		}
 		if err == nil && a.Action == setPlan {
 			s.RememberSecrets(j)
