@@ -152,6 +152,9 @@ func (o among) describeShards(views []peers.ShardView) ([]backend.ShardGroup, er
 	list := make([]backend.ShardGroup, len(views))
 	for i, v := range views {
 		list[i] = group(v.Status, v.Wanted, name)
+		for _, n := range v.RemoteVoters {
+			list[i].RemoteVoters = append(list[i].RemoteVoters, name(n))
+		}
 	}
 	return list, nil
 }

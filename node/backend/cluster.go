@@ -3,6 +3,7 @@ package backend
 import (
 	"context"
 	"io"
+	"slices"
 	"strconv"
 
 	"dormouse/codec/ids"
@@ -85,7 +86,13 @@ type ShardGroup struct {
 	Learners []string `json:"learners"`
 	Wanted   []string `json:"wanted,omitempty"` // the nodes that the topology assigns, preferred leader first
 	Behind   []string `json:"behind,omitempty"` // replicas that do not respond to the leader, or lag far behind
+	// RemoteVoters is set if Voters is empty because the shard has neither a leader nor a replica on the responding
+	// node. It lists the voters according to a replica on another node.
+	RemoteVoters []string `json:"remoteVoters,omitempty"`
 }
+
+// KnownVoters returns the voters that any replica has reported, or nil if none has.
+func (s *ShardGroup) KnownVoters() []string { return slices.Concat(s.Voters, s.RemoteVoters) }
 
 // ShardName returns the name of a shard in the API: "system" for the system group, and otherwise the
 // shard number.

@@ -155,8 +155,8 @@ func (l *Layout) shardAgainstStop(name string) string {
 // permanent, so that vote or replica could never come back.
 func (l *Layout) AgainstRemove(name string) string {
 	for _, s := range l.Shards {
-		if len(s.Voters) == 0 { // the voters are unknown without a leader or a local replica
-			s.Voters = s.Wanted
+		if s.Voters = s.KnownVoters(); len(s.Voters) == 0 { // the plan is no proof, because the shard may be moving
+			s.Voters = []string{name}
 		}
 		if left := l.running(&s, name); !slices.Contains(s.Voters, name) || 2*left > len(s.Voters) {
 			continue

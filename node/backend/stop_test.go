@@ -37,6 +37,9 @@ func TestRemoveKeepsNeededVotes(t *testing.T) {
 	}{
 		{"up", "down", ShardGroup{Voters: all}, ""},
 		{"down", "down", ShardGroup{Voters: all}, "unsafe-recover"},
+		{"down", "down", ShardGroup{RemoteVoters: all, Wanted: []string{"a", "b", "d"}}, "unsafe-recover"}, // it is being moved
+		{"down", "down", ShardGroup{Wanted: []string{"a", "b", "d"}}, "unsafe-recover"},
+		{"down", "down", ShardGroup{RemoteVoters: []string{"a", "b", "d"}}, ""},
 		{"down", "down", ShardGroup{Wanted: all}, "unsafe-recover"},
 		{"down", "down", ShardGroup{Voters: []string{"a"}, Wanted: all}, ""}, // it was recovered
 		{"up", "down", ShardGroup{Voters: []string{"c"}, Learners: []string{"a"}}, "the shard's last copy"},

@@ -236,7 +236,7 @@ func (c *clusterCommand) get(path string, v any) (body []byte, err error) {
 // copies names voters, and learners in brackets.
 func copies(g backend.ShardGroup) string {
 	var names []string
-	for _, n := range g.Voters {
+	for _, n := range g.KnownVoters() {
 		names = append(names, shown(n))
 	}
 	for _, n := range g.Learners {

@@ -78,7 +78,16 @@ func (p *Peers) followRepair(ctx context.Context) {
 		return
 	}
 	survey := &timedSurvey{placement.NewSurvey(), time.Now()}
-	var mu sync.Mutex // guards survey
+	for n, report := range p.fetchReports(ctx) {
+		survey.Add(n, report)
+	}
+	p.repair.survey.Store(survey)
+}
+
+// fetchReports returns the reports of all nodes that respond.
+func (p *Peers) fetchReports(ctx context.Context) map[ids.Node]placement.Report {
+	reports := map[ids.Node]placement.Report{}
+	var mu sync.Mutex // guards reports
 	var asking sync.WaitGroup
 	for _, n := range append(p.Others(), p.o.Self.ID) {
 		asking.Go(func() {
@@ -89,11 +98,11 @@ func (p *Peers) followRepair(ctx context.Context) {
 			}
 			mu.Lock()
 			defer mu.Unlock()
-			survey.Add(n, report)
+			reports[n] = report
 		})
 	}
 	asking.Wait()
-	p.repair.survey.Store(survey)
+	return reports
 }
 
 // recentSurvey returns the last survey, or nil if there is none or it is too old.

@@ -1,10 +1,13 @@
 package peers
 
 import (
+	"slices"
 	"testing"
 	"time"
 
+	"dormouse/cluster/shards"
 	"dormouse/codec/format"
+	"dormouse/codec/ids"
 	"dormouse/node/backend"
 	"dormouse/node/internal/upkeep/placement"
 )
@@ -45,5 +48,16 @@ func TestRepairWaitsForFinalization(t *testing.T) {
 func TestRestoreLeavesOutOutages(t *testing.T) {
 	if !IsMembership(outagesKey) {
 		t.Error("a restored cluster would inherit the outages of nodes that it does not have")
+	}
+}
+
+func TestTheNewestReplicaNamesTheVotersOfAShardWithoutALeader(t *testing.T) {
+	report := func(term uint64, voters ...ids.Node) placement.Report {
+		return placement.Report{Replicas: []placement.Replica{{Group: shards.Status{Term: term, Voters: voters}}}}
+	}
+	views := []ShardView{{}, {Status: shards.Status{Voters: []ids.Node{1}}}}
+	addRemoteVoters(views, map[ids.Node]placement.Report{2: report(4, 2, 3, 4), 3: report(5, 3, 4, 5), 6: report(6)})
+	if !slices.Equal(views[0].RemoteVoters, []ids.Node{3, 4, 5}) || views[1].RemoteVoters != nil {
+		t.Errorf("the views are %+v", views)
 	}
 }

@@ -11,8 +11,10 @@ import (
 
 	"dormouse/cluster/ring"
 	"dormouse/cluster/shards"
+	"dormouse/codec/format"
 	"dormouse/codec/ids"
 	"dormouse/node/backend"
+	"dormouse/node/internal/upkeep/placement"
 )
 
 // NodeView is a node as this one sees it.
@@ -108,7 +110,8 @@ func (p *Peers) Doubles() (list []backend.Node) {
 // ShardView is a shard with who should hold it.
 type ShardView struct {
 	shards.Status
-	Wanted ring.Holders
+	Wanted       ring.Holders
+	RemoteVoters []ids.Node // see backend.ShardGroup
 }
 
 // askEach bounds what one node is given for its part.
@@ -151,7 +154,27 @@ func (p *Peers) Shards(ctx context.Context) ([]ShardView, error) {
 		}
 		views = append(views, ShardView{Status: s, Wanted: topology.Of(shard)})
 	}
+	if p.o.Formats.Level() >= format.Sixth && slices.ContainsFunc(views, func(v ShardView) bool { return len(v.Voters) == 0 }) {
+		addRemoteVoters(views, p.fetchReports(ctx))
+	}
 	return views, ctx.Err()
+}
+
+// addRemoteVoters completes the views without voters from the replica with the highest term.
+func addRemoteVoters(views []ShardView, reports map[ids.Node]placement.Report) {
+	newest := map[ids.Shard]shards.Status{}
+	for _, report := range reports {
+		for _, r := range report.Replicas {
+			if len(r.Group.Voters) > 0 && r.Group.Term >= newest[r.Group.Shard].Term {
+				newest[r.Group.Shard] = r.Group
+			}
+		}
+	}
+	for i, v := range views {
+		if len(v.Voters) == 0 {
+			views[i].RemoteVoters = newest[v.Shard].Voters
+		}
+	}
 }
 
 // askLed asks a node for the groups that it leads.

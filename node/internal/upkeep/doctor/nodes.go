@@ -18,7 +18,7 @@ func (e *exam) isRetired(n Node) bool {
 // of the system group does not count, because every node has one.
 func (e *exam) holdsShards(name string) bool {
 	return slices.ContainsFunc(e.Shards, func(s backend.ShardGroup) bool {
-		return slices.Contains(s.Voters, name) || s.Shard != "system" && slices.Contains(s.Learners, name)
+		return slices.Contains(s.KnownVoters(), name) || s.Shard != "system" && slices.Contains(s.Learners, name)
 	})
 }
 

@@ -63,7 +63,7 @@ func (e *exam) checkShards() string {
 	}
 	var lost, leaderless, short, behind shardCount
 	for _, s := range e.Shards {
-		if len(s.Voters) == 0 { // this node has no replica of the shard, and no leader reported the voters
+		if s.Voters = s.KnownVoters(); len(s.Voters) == 0 {
 			s.Voters = s.Wanted
 		}
 		down := slices.DeleteFunc(slices.Concat(s.Holders(), s.Wanted), func(name string) bool {

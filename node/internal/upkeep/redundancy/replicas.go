@@ -19,6 +19,8 @@ const systemGroup = "system"
 func holds(l *backend.Layout, s *backend.ShardGroup, name string) bool {
 	isPlanned := slices.Contains(s.Wanted, name)
 	switch {
+	case len(s.RemoteVoters) > 0:
+		return slices.Contains(s.RemoteVoters, name)
 	case len(s.Voters) == 0: // no replica has described the group, so only the plan is known
 		return isPlanned
 	case !slices.Contains(s.Learners, name):
