@@ -102,8 +102,9 @@ func TestASeedIsARun(t *testing.T) {
 
 // TestMutationsAreFound: what the simulation checks, it would see.
 func TestMutationsAreFound(t *testing.T) {
+	suite.Integration(t)
 	// The search begins at seeds that find the mutation soon.
-	first := map[mutation]uint64{forgetfulDisk: 3, earlyEffects: 1, localReads: 121, earlyNumbers: 7, hopefulAnswers: 28}
+	first := map[mutation]uint64{forgetfulDisk: 3, earlyEffects: 1, localReads: 136, earlyNumbers: 10, hopefulAnswers: 29}
 	for m := none + 1; m <= hopefulAnswers; m++ {
 		t.Run(m.String(), func(t *testing.T) {
 			const most = 200

@@ -211,6 +211,7 @@ type described struct {
 // TestDocument sends what the OpenAPI document shows to the handlers, and holds their
 // answers, statuses and parameters against it.
 func TestDocument(t *testing.T) {
+	suite.Integration(t)
 	w, _ := inhabited(t, "")
 	w.want(200, "GET", strings.TrimPrefix(member(t, w.want(200, "GET", "/", "").body, "openapi"), w.url), "")
 	var known []string
@@ -239,7 +240,6 @@ func TestDocument(t *testing.T) {
 			d.formats()
 			if r.Method == "GET" || !testing.Short() { // each change needs a new world
 				t.Run("parameters", func(t *testing.T) {
-					suite.Integration(t)
 					d.T = t
 					d.parameters(known)
 				})

@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"dormouse/actors/access"
+	"dormouse/internal/testkit/suite"
 	"dormouse/node/admin"
 	"dormouse/node/backend"
 	"dormouse/node/backend/backendtest"
@@ -19,6 +20,7 @@ var wildcard = regexp.MustCompile(`\{[^}]*\}`)
 // TestEveryMethodIsGuarded: strangers get nothing but what says nothing, and a role
 // nothing that its permissions do not have.
 func TestEveryMethodIsGuarded(t *testing.T) {
+	suite.Integration(t)
 	reached := errors.New("reached")
 	options := func(a backend.Access) admin.Options {
 		b := backendtest.New()

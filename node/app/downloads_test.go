@@ -92,6 +92,7 @@ func TestDownloadOutlivesItsNode(t *testing.T) {
 // A device downloads in a second DTLS session. Its first one carries notifications and commands
 // meanwhile, and both outlive a restart of the node.
 func TestSecondSessionDownloads(t *testing.T) {
+	suite.Integration(t)
 	t.Parallel()
 	for name, noCID := range map[string]bool{"with Connection ID": false, "by address": true} {
 		t.Run(name, func(t *testing.T) {

@@ -12,6 +12,7 @@ import (
 	"dormouse/codec/content"
 	"dormouse/codec/lwm2m"
 	"dormouse/codec/platform"
+	"dormouse/internal/testkit/suite"
 	"dormouse/node/app"
 	"dormouse/node/app/apptest"
 	"dormouse/node/backend"
@@ -40,6 +41,7 @@ func sendLong(t *testing.T, d *apptest.Device, payload []byte) coap.Code {
 // TestOddData: a clock of 1970 or 2099, five thousand resources in one message, and files that
 // are no definitions. What a device says is kept, with the time that can be true.
 func TestOddData(t *testing.T) {
+	suite.Integration(t)
 	t.Parallel()
 	n := start(t, settings(t.TempDir()), app.Options{})
 	define(t, n.api)

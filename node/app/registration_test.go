@@ -196,6 +196,7 @@ func TestRotatedKey(t *testing.T) {
 // TestDevicesSealedAgain: when the key of stored secrets was changed, the old one may go:
 // credentials, those on notice and the registration are all under the new one.
 func TestDevicesSealedAgain(t *testing.T) {
+	suite.Integration(t)
 	t.Parallel()
 	data := t.TempDir()
 	var log words

@@ -16,6 +16,7 @@ import (
 
 	"dormouse/codec/ids"
 	"dormouse/codec/platform"
+	"dormouse/internal/testkit/suite"
 	"dormouse/node/app/apptest"
 	"dormouse/node/cli"
 	"dormouse/node/internal/front/preferences"
@@ -167,6 +168,7 @@ func TestPagesOfferLimitedUserOnlyWhatWorks(t *testing.T) {
 }
 
 func TestLivePageReportsThatItsDeviceLeftTheScope(t *testing.T) {
+	suite.Integration(t)
 	t.Parallel()
 	d := newScopeWorld(t)
 	browser := signInToPages(t, d.nodes[0], "ann", annsWord)

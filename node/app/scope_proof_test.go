@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"dormouse/codec/platform"
+	"dormouse/internal/testkit/suite"
 	"dormouse/node/admin"
 	"dormouse/node/app"
 	"dormouse/node/app/apptest"
@@ -297,6 +298,7 @@ func (p *proof) counts(routes []documentedRoute) map[string]string {
 // TestLimitedUserSeesNothingForeign calls every route and every page as a user who is limited to one group, with
 // own, foreign and nonexistent IDs. A short run uses one node instead of three.
 func TestLimitedUserSeesNothingForeign(t *testing.T) {
+	suite.Integration(t)
 	t.Parallel()
 	var nodes []node
 	if testing.Short() {

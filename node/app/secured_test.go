@@ -16,6 +16,7 @@ import (
 	"dormouse/codec/dtlsrec"
 	"dormouse/codec/ids"
 	"dormouse/codec/platform"
+	"dormouse/internal/testkit/suite"
 	"dormouse/node/app"
 	"dormouse/node/app/apptest"
 )
@@ -55,6 +56,7 @@ func (n node) deviceOf(t testing.TB, m *mouse) platform.ManagedObject {
 // is no handshake, no message is lost, and answers go to where it is. A replayed
 // or forged record moves nothing.
 func TestRebinding(t *testing.T) {
+	suite.Integration(t)
 	t.Parallel()
 	messages := 1000
 	if testing.Short() || raced {

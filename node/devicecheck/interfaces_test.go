@@ -15,6 +15,7 @@ import (
 	"dormouse/codec/lwm2m"
 	"dormouse/codec/model"
 	"dormouse/codec/trace"
+	"dormouse/internal/testkit/suite"
 )
 
 var (
@@ -52,6 +53,7 @@ func answersBootstrap(what string, code coap.Code) func(*memoryServer, *coap.Mes
 
 // TestQueueSendFirmwareBootstrap runs each case with a correct device, and with faulty ones.
 func TestQueueSendFirmwareBootstrap(t *testing.T) {
+	suite.Integration(t)
 	type spoiler = func(*memoryServer, *coap.Message) (lost bool)
 	sets := func(p string, v lwm2m.Value) spoiler {
 		return func(s *memoryServer, _ *coap.Message) bool { s.device.Tree().Set(path(p), v); return false }

@@ -12,6 +12,7 @@ import (
 	"testing"
 
 	"dormouse/codec/coap"
+	"dormouse/internal/testkit/suite"
 )
 
 // A recording is what a client and a node once said to each other, in order,
@@ -113,6 +114,7 @@ func parseDatagram(s step) (step, error) {
 }
 
 func TestParseRecording(t *testing.T) {
+	suite.Integration(t)
 	text := "# a remark\n\n> 40010102\n< 60440102\n! read /3/0/0\n! \"a\\nb\"\n= FAILED [1]\n? /3/0/0 \"x\"\n% {}\n"
 	steps, err := parseRecording(strings.NewReader(text))
 	if err != nil {
@@ -132,6 +134,7 @@ func TestParseRecording(t *testing.T) {
 }
 
 func TestParseRecordingRefuses(t *testing.T) {
+	suite.Integration(t)
 	for _, line := range []string{
 		">", "> ", "> 4", "> 40", "> 4001010", "< zz", ">40010102", "x 40010102", "!! read /3",
 		"> 40010102ff",       // a payload marker without a payload

@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"dormouse/codec/dtlsrec"
+	"dormouse/internal/testkit/suite"
 	"dormouse/node/config"
 )
 
@@ -114,6 +115,7 @@ var printedSessionID = regexp.MustCompile(`Session-ID: ([0-9A-F]+)\n`)
 // A recording cannot complete a handshake, because the keys depend on the server's random. It can show that the server
 // agrees to resume a session for Anjay's cipher suites and extensions. OpenSSL makes the session that the hello offers.
 func TestAnjaysResumingHello(t *testing.T) {
+	suite.Integration(t)
 	t.Parallel()
 	withEachCredential(t, config.ResumeAlways, func(t *testing.T, m *meter) {
 		first, second := readHellos(t, "testdata/clients/anjay/resume-"+path.Base(t.Name())+".dtls")

@@ -160,6 +160,7 @@ func TestPilotWaveHoldsBackOtherDevices(t *testing.T) {
 }
 
 func TestResumeLooksUpDynamicTargets(t *testing.T) {
+	suite.Integration(t)
 	scenario(t, func(w *world) {
 		sleepers, group := w.add(2, hourly), w.group("V")
 		w.cut(true, sleepers...)

@@ -155,6 +155,7 @@ func TestStopAndEndCancelThoseThatWereNotTold(t *testing.T) {
 }
 
 func TestGates(t *testing.T) {
+	suite.Integration(t)
 	scenario(t, func(w *world) {
 		a, b, c := w.add(4, with(online, "A", fota.Options{})), w.add(4, with(online, "B", fota.Options{})), w.add(4, with(online, "C", fota.Options{}))
 		r := w.start(`"canary":{"devices":3},"waves":[{"filter":"hw:A"},{"filter":"hw:B","gate":"manual"},{"percent":100}],"watch":"20m","soak":"1h"`)

@@ -125,6 +125,7 @@ func TestModel(t *testing.T) {
 // TestModelFindsFaultsOfRelease shows that the model test can fail. The second release passes
 // the basic steps, and each further action alone brings out one of its known faults.
 func TestModelFindsFaultsOfRelease(t *testing.T) {
+	suite.Integration(t)
 	program := os.Getenv("MODEL_RELEASE")
 	if program == "" {
 		t.Skip("it needs the program of the second release: make model-release builds that")
