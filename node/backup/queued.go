@@ -16,6 +16,7 @@ import (
 	"dormouse/codec/ids"
 	"dormouse/codec/link"
 	"dormouse/codec/wire"
+	"dormouse/internal/util/msgcode"
 	"dormouse/node/bulkops"
 )
 
@@ -46,6 +47,7 @@ func (r *restore) adjustOperation(shard ids.Shard, key, _ []byte) error {
 	}
 	op.Status, op.Updated = operations.Failed, r.Now
 	op.SetFailure(r.mayHaveRunReason())
+	op.FailureCode = msgcode.AnswerUnknown.At(r.backup.Level)
 	if j != nil && j.Operation == op.ID && j.Aftermath() != "" {
 		op.Failure += ". " + j.Aftermath()
 	}
@@ -164,7 +166,7 @@ func (r *restore) adjustConnectorJob(shard ids.Shard, key, value []byte) error {
 		return nil
 	}
 	j.End(op, r.mayHaveRunReason())
-	op.Updated = r.Now
+	op.Updated, op.FailureCode = r.Now, msgcode.AnswerUnknown.At(r.backup.Level)
 	b := r.batch(shard)
 	b.Put(wire.ClassJob, key, j.Append(nil))
 	operations.Save(b, op)

@@ -26,6 +26,7 @@ import (
 	"dormouse/codec/wire"
 	"dormouse/internal/domain/changelog"
 	"dormouse/internal/domain/handshakes"
+	"dormouse/internal/util/msgcode"
 	"dormouse/persistence/archive"
 	"dormouse/persistence/seal"
 	"dormouse/persistence/store"
@@ -67,6 +68,7 @@ func TestRestoredOperations(t *testing.T) {
 		{operations.Operation{Endpoint: device + 1, Text: "execute /3/0/4", Retry: true}, false},
 	}
 	p := newPair(t)
+	p.level = format.Sixth
 	p.put(0, wire.ClassContact, deviceKey, (&endpoint.Contact{Active: 11}).Append(nil))
 	for i, c := range cases {
 		c.ID, c.Status = ids.Operation(i), operations.Pending
@@ -77,8 +79,8 @@ func TestRestoredOperations(t *testing.T) {
 		get, _ := p.restored(t, RestoreOptions{RerunOperations: rerun})
 		for i, c := range cases {
 			op := must(operations.Parse(get(0, wire.ClassOperation, wire.OperationKey(ids.Operation(i)))))
-			if op.Status.Ended() != (c.fails && !rerun) {
-				t.Errorf("rerun %t: %q is %s", rerun, c.Text, op.Status)
+			if op.Status.Ended() != (c.fails && !rerun) || op.Status.Ended() != (op.Code() == msgcode.AnswerUnknown) {
+				t.Errorf("rerun %t: %q is %s, with the code %q", rerun, c.Text, op.Status, op.Code())
 			}
 		}
 		var c endpoint.Contact
