@@ -87,11 +87,11 @@ type ShardGroup struct {
 	Wanted   []string `json:"wanted,omitempty"` // the nodes that the topology assigns, preferred leader first
 	Behind   []string `json:"behind,omitempty"` // replicas that do not respond to the leader, or lag far behind
 	// RemoteVoters is set if Voters is empty because the shard has neither a leader nor a replica on the responding
-	// node. It lists the voters according to a replica on another node.
+	// node. It lists the voters according to a replica on another node, or else the silent nodes that may have the shard.
 	RemoteVoters []string `json:"remoteVoters,omitempty"`
 }
 
-// KnownVoters returns the voters that any replica has reported, or nil if none has.
+// KnownVoters returns the voters as far as any node knows them.
 func (s *ShardGroup) KnownVoters() []string { return slices.Concat(s.Voters, s.RemoteVoters) }
 
 // ShardName returns the name of a shard in the API: "system" for the system group, and otherwise the

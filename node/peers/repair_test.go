@@ -55,9 +55,9 @@ func TestTheNewestReplicaNamesTheVotersOfAShardWithoutALeader(t *testing.T) {
 	report := func(term uint64, voters ...ids.Node) placement.Report {
 		return placement.Report{Replicas: []placement.Replica{{Group: shards.Status{Term: term, Voters: voters}}}}
 	}
-	views := []ShardView{{}, {Status: shards.Status{Voters: []ids.Node{1}}}}
-	addRemoteVoters(views, map[ids.Node]placement.Report{2: report(4, 2, 3, 4), 3: report(5, 3, 4, 5), 6: report(6)})
-	if !slices.Equal(views[0].RemoteVoters, []ids.Node{3, 4, 5}) || views[1].RemoteVoters != nil {
+	views := []ShardView{{}, {Status: shards.Status{Voters: []ids.Node{1}}}, {Status: shards.Status{Shard: 1}, Wanted: []ids.Node{2, 3, 5}}}
+	addRemoteVoters(views, map[ids.Node]placement.Report{2: report(4, 2, 3, 4), 3: report(5, 3, 4, 5), 6: report(6)}, []Record{{ID: 2}, {ID: 4, Removed: true}, {ID: 5}})
+	if !slices.Equal(views[0].RemoteVoters, []ids.Node{3, 4, 5}) || views[1].RemoteVoters != nil || !slices.Equal(views[2].RemoteVoters, []ids.Node{5}) {
 		t.Errorf("the views are %+v", views)
 	}
 }

@@ -155,13 +155,25 @@ func (p *Peers) Shards(ctx context.Context) ([]ShardView, error) {
 		views = append(views, ShardView{Status: s, Wanted: topology.Of(shard)})
 	}
 	if p.o.Formats.Level() >= format.Sixth && slices.ContainsFunc(views, func(v ShardView) bool { return len(v.Voters) == 0 }) {
-		addRemoteVoters(views, p.fetchReports(ctx))
+		records, err := p.records()
+		if err != nil {
+			return nil, err
+		}
+		addRemoteVoters(views, p.fetchReports(ctx), records)
 	}
 	return views, ctx.Err()
 }
 
-// addRemoteVoters completes the views without voters from the replica with the highest term.
-func addRemoteVoters(views []ShardView, reports map[ids.Node]placement.Report) {
+// addRemoteVoters completes the views without voters from the replica with the highest term. If no node reports a
+// replica, although a planned holder has responded, the shard is still on the members that have not responded.
+func addRemoteVoters(views []ShardView, reports map[ids.Node]placement.Report, records []Record) {
+	hasResponded := func(n ids.Node) bool { _, found := reports[n]; return found }
+	var silent []ids.Node
+	for _, r := range records {
+		if !r.Removed && !hasResponded(r.ID) {
+			silent = append(silent, r.ID)
+		}
+	}
 	newest := map[ids.Shard]shards.Status{}
 	for _, report := range reports {
 		for _, r := range report.Replicas {
@@ -171,8 +183,12 @@ func addRemoteVoters(views []ShardView, reports map[ids.Node]placement.Report) {
 		}
 	}
 	for i, v := range views {
-		if len(v.Voters) == 0 {
-			views[i].RemoteVoters = newest[v.Shard].Voters
+		switch reported := newest[v.Shard].Voters; {
+		case len(v.Voters) > 0:
+		case len(reported) > 0:
+			views[i].RemoteVoters = reported
+		case slices.ContainsFunc(v.Wanted, hasResponded):
+			views[i].RemoteVoters = silent
 		}
 	}
 }
