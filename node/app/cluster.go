@@ -233,6 +233,13 @@ func (o among) Recover(ctx context.Context, shard ids.Shard) error {
 	if o.a.peers.ForgetLostLeader(ctx, shard); ctx.Err() != nil {
 		return ctx.Err()
 	}
+	if s, here := o.a.engine.Status(shard); here && s.Leader == 0 {
+		if newer, err := o.a.peers.NewerReplica(ctx, shard); err != nil {
+			return err
+		} else if newer != "" {
+			return backend.Refuse(backend.ErrConflict, "Node %s has newer data of shard %s. Run the command against that node.", newer, backend.ShardName(shard))
+		}
+	}
 	done := make(chan error, 1)
 	o.a.engine.Recover(shard, func(err error) { done <- err })
 	err := timing.Await(ctx, done)

@@ -172,6 +172,15 @@ func TestDisasterDiskSetBack(t *testing.T) {
 	c.replace(a)
 }
 
+func TestTwoStopsInARowKeepTheMajority(t *testing.T) {
+	suite.Integration(t)
+	t.Parallel()
+	a, _, _ := threeWithDevice(t)
+	a.isWell()
+	a.tell("members", "stop", "b")
+	a.refuses("members stop c", "Without node c")
+}
+
 func TestDisasterMajorityLost(t *testing.T) {
 	suite.Integration(t)
 	t.Parallel() // it waits more than it works

@@ -72,6 +72,7 @@ type processAnswer struct {
 	SealKeys *rotation.Keys `json:"sealKeys,omitempty"`
 
 	Progress *redundancy.Report `json:"progress,omitempty"`
+	Stopping bool               `json:"stopping,omitempty"` // the node has been asked to stop
 }
 
 func noAnswer(n backend.Node, why string) processAnswer {
@@ -102,6 +103,8 @@ func (p processes) Status(ctx context.Context, name string) (backend.NodeStatus,
 }
 
 func (p processes) Stop(ctx context.Context, name string) error {
+	p.a.stopChecks.Lock()
+	defer p.a.stopChecks.Unlock()
 	n, nodes, err := p.find(ctx, name)
 	if err != nil {
 		return err
@@ -110,6 +113,7 @@ func (p processes) Stop(ctx context.Context, name string) error {
 	if layout.Shards, err = p.a.cluster().Shards(ctx); err != nil {
 		return err
 	}
+	p.confirmRunning(ctx, layout.Nodes)
 	against := layout.AgainstStop(n.Name)
 	if against == "" {
 		against = p.ask(ctx, n, processRequest{Stop: true}).Missing
@@ -118,6 +122,23 @@ func (p processes) Stop(ctx context.Context, name string) error {
 		return backend.Refuse(backend.ErrConflict, "%s", against)
 	}
 	return nil
+}
+
+// confirmRunning corrects the state of the nodes that do not respond or have been asked to stop. Gossip tells that
+// only a second or two later, which would let two stops in a row take away a majority.
+func (p processes) confirmRunning(ctx context.Context, nodes []backend.Node) {
+	var asking sync.WaitGroup
+	for i, n := range nodes {
+		if n.State == "down" || n.Formats == "1" { // the first release cannot be asked
+			continue
+		}
+		asking.Go(func() {
+			if answer := p.ask(ctx, n, processRequest{}); answer.Stopping || answer.Missing != "" {
+				nodes[i].State = "leaving"
+			}
+		})
+	}
+	asking.Wait()
 }
 
 // find returns the node that has the given name or ID, followed by the list of all nodes. It returns
@@ -187,6 +208,7 @@ func (p processes) serve(_ context.Context, request, dst []byte) (ids.Shard, []b
 // schedules the stop after stopDelay.
 func (p processes) answer(r processRequest) processAnswer {
 	if r.Stop {
+		p.a.isAskedToStop.Store(true)
 		time.AfterFunc(stopDelay, func() { p.a.fail(ErrStopAsked) })
 	}
 	status := p.a.vitals.Status()
@@ -195,7 +217,7 @@ func (p processes) answer(r processRequest) processAnswer {
 	if !r.Details {
 		status.Day, status.Warnings = nil, nil
 	}
-	answer := processAnswer{NodeStatus: status, SealKeys: new(p.a.sealKeys.state())}
+	answer := processAnswer{NodeStatus: status, SealKeys: new(p.a.sealKeys.state()), Stopping: p.a.isAskedToStop.Load()}
 	if r.Progress != nil && p.a.serves.Load() {
 		answer.Progress = new(p.a.reportProgress(*r.Progress))
 	}

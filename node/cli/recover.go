@@ -66,25 +66,32 @@ func (c *clusterCommand) recoverAll() (err error) {
 	}
 	recovered := 0
 	var elsewhere []string
+	var refusals error // another node can recover these shards
 	for _, g := range layout.Shards {
 		switch {
 		case layout.HasMajority(&g):
 		case len(g.Voters) == 0: // the node knows no voters of a shard that it has no copy of
 			elsewhere = append(elsewhere, g.Shard)
 		default:
-			if err := c.recoverShard(g.Shard); err != nil {
+			if err := c.recoverShard(g.Shard); statusOf(err) == http.StatusConflict {
+				refusals = errors.Join(refusals, err)
+				continue
+			} else if err != nil {
 				return fmt.Errorf("%s recovered, but then the recovery of shard %s failed: %w", countOf(int64(recovered), "shard"), g.Shard, err)
 			}
 			recovered++
 		}
 	}
-	if recovered == 0 && len(elsewhere) == 0 {
+	if recovered == 0 && len(elsewhere) == 0 && refusals == nil {
 		return errors.New("no shard needs to be recovered, because every shard still has a majority of its replicas; nothing was changed")
 	}
 	fmt.Fprintf(c.Err, "Shards recovered from the data on this node: %d.\n", recovered)
 	if len(elsewhere) > 0 {
-		return fmt.Errorf("this node has no replica of the shards %s: run the command against each of the other remaining nodes, "+
-			"and restore a backup if no node has these shards", strings.Join(elsewhere, ", "))
+		refusals = errors.Join(refusals, fmt.Errorf("this node has no replica of the shards %s: run the command against each of the other remaining nodes, "+
+			"and restore a backup if no node has these shards", strings.Join(elsewhere, ", ")))
+	}
+	if refusals != nil {
+		return refusals
 	}
 	fmt.Fprintln(c.Err, "Never start the failed nodes again with their old data. Remove them from the cluster, and then add nodes with "+
 		"empty data directories:")

@@ -56,12 +56,12 @@ func (p *Peers) missingMajority() (f backend.Finding, missing bool) {
 const leaderSilence = 3 * time.Second
 
 // ForgetLostLeader prepares the recovery of a shard by making the local Raft replica forget its leader, if
-// gossip considers that leader down. A non-voting replica has no election timeout, so it would otherwise
+// that leader is down or has resigned. A non-voting replica has no election timeout, so it would otherwise
 // remember the leader forever and block the recovery. The method then waits for leaderSilence, which gives a
 // leader that is actually alive time to contact the replica again.
 func (p *Peers) ForgetLostLeader(ctx context.Context, shard ids.Shard) {
 	s, here := p.engine.Status(shard)
-	if alive, _ := p.alive(s.Leader); !here || s.Leads || s.Leader == 0 || alive {
+	if alive, _ := p.alive(s.Leader); !here || s.Leads || s.Leader == 0 || alive && p.KnownLeader(shard) != 0 {
 		return
 	}
 	p.engine.Forget(s.Leader)

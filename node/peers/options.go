@@ -80,6 +80,8 @@ type Options struct {
 	RepairAfter time.Duration
 	// Disk measures this node's disk for repair. A node without one receives no rebuilt replicas.
 	Disk Disk
+	// Applied is shards.Engine.AppliedIndexes. It may be nil.
+	Applied func(context.Context) (map[ids.Shard]uint64, error)
 	// Heard says that another node was heard to lead something that it was not known
 	// to lead. It must not wait. nil: nobody listens.
 	Heard func()

@@ -115,7 +115,7 @@ func (p *Peers) recentSurvey() *placement.Survey {
 
 func (p *Peers) fetchReport(ctx context.Context, n ids.Node) (report placement.Report, err error) {
 	if n == p.o.Self.ID {
-		return p.localReport()
+		return p.localReport(ctx)
 	}
 	ctx, cancel := context.WithTimeout(ctx, askEach)
 	defer cancel()
@@ -126,21 +126,29 @@ func (p *Peers) fetchReport(ctx context.Context, n ids.Node) (report placement.R
 	return report, err
 }
 
-func (p *Peers) serveSurvey() ([]byte, error) {
-	report, err := p.localReport()
+func (p *Peers) serveSurvey(ctx context.Context) ([]byte, error) {
+	report, err := p.localReport(ctx)
 	if err != nil {
 		return nil, err
 	}
 	return json.Marshal(report)
 }
 
-func (p *Peers) localReport() (report placement.Report, err error) {
+func (p *Peers) localReport(ctx context.Context) (report placement.Report, err error) {
 	if p.o.Disk == nil {
 		return report, nil
 	}
+	var applied map[ids.Shard]uint64
+	if p.o.Applied != nil {
+		ctx, cancel := context.WithTimeout(ctx, askEach)
+		defer cancel()
+		if applied, err = p.o.Applied(ctx); err != nil {
+			return report, err
+		}
+	}
 	// The groups are read before the free space, so that the space of a finished copy is never counted as free.
 	for _, s := range p.statuses(false) {
-		replica := placement.Replica{Group: s}
+		replica := placement.Replica{Group: s, Applied: applied[s.Shard]}
 		if s.Leads {
 			if replica.Bytes, err = p.o.Disk.ShardBytes(s.Shard); err != nil {
 				return placement.Report{}, err

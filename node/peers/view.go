@@ -154,12 +154,15 @@ func (p *Peers) Shards(ctx context.Context) ([]ShardView, error) {
 		}
 		views = append(views, ShardView{Status: s, Wanted: topology.Of(shard)})
 	}
-	if p.o.Formats.Level() >= format.Sixth && slices.ContainsFunc(views, func(v ShardView) bool { return len(v.Voters) == 0 }) {
+	if slices.ContainsFunc(views, func(v ShardView) bool { return len(v.Voters) == 0 }) {
 		records, err := p.records()
 		if err != nil {
 			return nil, err
 		}
-		addRemoteVoters(views, p.fetchReports(ctx), records)
+		// A node of an earlier release never reports, so its silence would prove nothing.
+		if !slices.ContainsFunc(records, func(r Record) bool { return !r.Removed && r.Reads.Newest < format.Sixth }) {
+			addRemoteVoters(views, p.fetchReports(ctx), records)
+		}
 	}
 	return views, ctx.Err()
 }

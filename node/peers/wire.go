@@ -72,7 +72,7 @@ func (p *Peers) serveMesh(ctx context.Context, from wire.Node, kind byte, reques
 	case kindCompare:
 		return p.serveCompare(request)
 	case kindSurvey:
-		return p.serveSurvey()
+		return p.serveSurvey(ctx)
 	case kindLed:
 		return p.serveLed()
 	case kindAct:

@@ -14,8 +14,9 @@ type Report struct {
 
 // Replica describes a node's replica of a shard.
 type Replica struct {
-	Group shards.Status `json:"group"`
-	Bytes int64         `json:"bytes,omitempty"` // the size on disk; only the leader reports it
+	Group   shards.Status `json:"group"`
+	Bytes   int64         `json:"bytes,omitempty"`   // the size on disk; only the leader reports it
+	Applied uint64        `json:"applied,omitempty"` // the index of the last applied log entry
 }
 
 // Survey combines the reports of the nodes that responded.

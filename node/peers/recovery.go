@@ -1,0 +1,41 @@
+package peers
+
+import (
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+
+	"dormouse/codec/ids"
+	"dormouse/node/internal/upkeep/placement"
+)
+
+// NewerReplica returns the name of the running node that has applied the most entries of a shard, or "" if no node
+// has applied more than this one. Only such a node may recover the shard. Any other would give new entries the
+// indexes of entries that a survivor has already applied, and that survivor would keep a different state for ever.
+// Nodes of release 0.4.0 do not report their replicas.
+func (p *Peers) NewerReplica(ctx context.Context, shard ids.Shard) (name string, err error) {
+	reports := p.fetchReports(ctx)
+	if _, found := reports[p.o.Self.ID]; !found {
+		return "", fmt.Errorf("peers: cannot read the local replica of shard %d", shard)
+	}
+	if newest := newestReplica(reports, shard, p.o.Self.ID); newest != p.o.Self.ID {
+		if name, _ = p.nameOf(newest); name == "" {
+			name = newest.String()
+		}
+	}
+	return name, ctx.Err()
+}
+
+// newestReplica returns the node that has applied the most entries of a shard. In a tie, it prefers self.
+func newestReplica(reports map[ids.Node]placement.Report, shard ids.Shard, self ids.Node) ids.Node {
+	newest, most := self, uint64(0)
+	for _, n := range append([]ids.Node{self}, slices.Sorted(maps.Keys(reports))...) {
+		for _, r := range reports[n].Replicas {
+			if r.Group.Shard == shard && r.Applied > most {
+				newest, most = n, r.Applied
+			}
+		}
+	}
+	return newest
+}
