@@ -199,14 +199,14 @@ type App struct {
 
 	wrapJobDevices func(connector.Devices) connector.Devices // see Options
 
-	failed        chan error // gets the first fault that ends the node
-	sweeping      sync.WaitGroup
-	cancel        context.CancelFunc // ends the sweeper
-	starting      sync.Once
-	started       error
 	stopChecks    sync.Mutex // lets one request to stop a node see the result of the previous one
 	isAskedToStop atomic.Bool
 
+	failed   chan error // gets the first fault that ends the node
+	sweeping sync.WaitGroup
+	cancel   context.CancelFunc // ends the sweeper
+	starting sync.Once
+	started  error
 	stopping sync.Once
 	stopped  error
 }

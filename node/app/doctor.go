@@ -25,7 +25,7 @@ type examiner struct{ a *App }
 func (e examiner) NoteBackup(ctx context.Context) error { return e.a.lastBackup.Note(ctx) }
 
 // Diagnose collects facts from all nodes and returns the cluster's health report. The nodes are queried
-// concurrently, so any number of unresponsive nodes delay the result by only one timeout (nodeStatusTimeout).
+// concurrently, so any number of unresponsive nodes delay the result by at most two timeouts (nodeStatusTimeout).
 func (e examiner) Diagnose(ctx context.Context) (backend.Diagnosis, error) {
 	cluster := e.a.cluster()
 	nodes, err := cluster.Nodes(ctx)
