@@ -2,6 +2,7 @@ package shards
 
 import (
 	"fmt"
+	"slices"
 
 	pb "go.etcd.io/raft/v3/raftpb"
 
@@ -41,17 +42,22 @@ func (e *Engine) recover(g *group) error {
 	g.lose()
 	// A term that the lost members cannot have: what they still send is old.
 	hard := g.node.BasicStatus().HardState
-	hard = pb.HardState{Term: hard.Term + recoverTerms, Commit: g.log.applied.index}
+	applied, unapplied := g.log.renumbered(recoverEntries)
+	hard = pb.HardState{Term: hard.Term + recoverTerms, Commit: applied.index}
 	conf := pb.ConfState{Voters: []uint64{uint64(e.o.Self)}}
 	b := new(wire.Batch)
 	b.Put(wire.ClassRaft, keyHard, appendHard(nil, hard))
 	b.Put(wire.ClassRaft, keyConf, appendConf(nil, conf))
+	g.log.restore(applied, conf)
 	g.keep(b)
+	b.Put(wire.ClassRaft, keyCut, applied.append(nil))
+	b.DeleteRange(wire.ClassLog, nil, logKey(applied.index))
+	g.log.write(b, unapplied, nil)
 	if err := e.commit([]wire.ShardBatch{{Shard: g.shard, Batch: b}}, true); err != nil {
 		panic(err) // run ends the engine by it
 	}
 	g.log.hard = hard
-	g.log.setConf(conf)
+	g.log.append(unapplied)
 	if err := g.open(); err != nil {
 		return err
 	}
@@ -61,3 +67,16 @@ func (e *Engine) recover(g *group) error {
 
 // recoverTerms is how much the term grows.
 const recoverTerms = 1000
+
+// recoverEntries is how far the log's indexes jump. Another replica may have applied entries that this one never
+// had, and would keep their effects if it continued from the log. After the jump, it has to compare its state instead.
+const recoverEntries = 1 << 40
+
+// renumbered returns the last applied position and the entries after it, with their indexes raised by offset.
+func (l *entryLog) renumbered(offset uint64) (applied mark, unapplied []pb.Entry) {
+	unapplied = slices.Clone(l.entries[l.applied.index-l.head.index:])
+	for i := range unapplied {
+		unapplied[i].Index += offset
+	}
+	return mark{l.applied.index + offset, l.applied.term}, unapplied
+}

@@ -51,3 +51,38 @@ func TestOneOfThreeIsLeft(t *testing.T) {
 		w.until("it has the state", func() bool { return d.get(0, "b") == "v" })
 	})
 }
+
+func TestANewerReplicaTakesTheRecoveredState(t *testing.T) {
+	in(t, 1, func(w *net) {
+		w.startVoters()
+		b, c := w.nodes[2], w.nodes[3]
+		w.awaitSameState(b, c)
+		w.isolate(3, true)
+		w.writes("lost")
+		w.until("the follower has applied it", func() bool { return b.get(0, "lost") == "v" })
+		w.crash(w.nodes[1], 0)
+		w.until("the outdated replica recovers", func() bool { return c.recover() == nil })
+		w.until("it alone leads", func() bool { return w.leader(0) == c })
+		w.writes("new")
+		w.isolate(3, false)
+		w.addLearner(0, 2)
+		w.until("the follower has the recovered state", func() bool { return b.get(0, "new") == "v" && b.get(0, "lost") != "v" })
+		w.awaitSameState(b, c)
+	})
+}
+
+// The survivor cannot know whether the lost nodes had committed such an entry.
+func TestRecoveryKeepsEntriesThatWereNotApplied(t *testing.T) {
+	in(t, 1, func(w *net) {
+		w.startVoters()
+		w.writes("first")
+		a := w.leader(0)
+		w.isolate(a.id, true)
+		if err := a.propose(0, put("in doubt", "v")); err == nil {
+			t.Fatal("a leader without followers has committed")
+		}
+		w.until("it recovers", func() bool { return a.recover() == nil })
+		a = w.start(a.id, w.crash(a, 0), false)
+		w.until("the entry is applied", func() bool { return a.get(0, "in doubt") == "v" && a.get(0, "first") == "v" })
+	})
+}

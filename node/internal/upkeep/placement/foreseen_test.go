@@ -3,6 +3,8 @@ package placement
 import (
 	"testing"
 	"unicode"
+
+	"dormouse/cluster/ring"
 )
 
 func TestForeseenObstacle(t *testing.T) {
@@ -15,5 +17,12 @@ func TestForeseenObstacle(t *testing.T) {
 		if got := c.ForeseenObstacle(3); got != want {
 			t.Errorf("%s: the obstacle is %v, want %v", zones, got, want)
 		}
+	}
+}
+
+func TestARepairIsNotDoneWhileNoRunningNodeHasAShard(t *testing.T) {
+	r := repair{Facts: Facts{Survey: NewSurvey()}, plan: ring.Topology{Shards: []ring.Holders{{1, 2, 4}}}}
+	if remaining, obstacle := r.progress(3, nil); remaining != 1 || obstacle != NoMajority {
+		t.Errorf("%d shards remain, with the obstacle %v", remaining, obstacle)
 	}
 }

@@ -182,7 +182,8 @@ func (r *repair) isAvailable(id ids.Node) bool {
 func (r *repair) progress(lost ids.Node, obstacles map[ids.Shard]Obstacle) (remaining int, worst Obstacle) {
 	for shard, holders := range r.plan.Shards {
 		g := r.Survey.shards[ids.Shard(shard)].Group
-		if !slices.Contains(holders, lost) && !slices.Contains(g.Voters, lost) {
+		// If no running node has the shard, any lost node may have its last copy, whatever the plan says.
+		if len(g.Voters) > 0 && !slices.Contains(holders, lost) && !slices.Contains(g.Voters, lost) {
 			continue
 		}
 		remaining++

@@ -295,7 +295,7 @@ func (w *world) plan(m *machine, f Facts) {
 		for _, peer := range filter(w.machines, m.reaches) {
 			report := Report{Room: w.room(peer)}
 			for _, s := range w.replicas(peer) {
-				report.Replicas = append(report.Replicas, Replica{s, shardBytes})
+				report.Replicas = append(report.Replicas, Replica{Group: s, Bytes: shardBytes})
 			}
 			m.survey.Add(peer.ID, report)
 		}
