@@ -136,10 +136,9 @@ cover:
 # By default, the race detector lets each test program and each node sleep for a second before it exits.
 race:
 	@if command -v gcc >/dev/null 2>&1; then \
-		echo "$(GO) test -race -short -timeout 30m, where goroutines meet"; \
-		export CGO_ENABLED=1 GORACE="atexit_sleep_ms=0 $$GORACE" $(LESS_GC); \
-		INTEGRATION=yes $(GOTEST) -race -short -timeout 30m $(RACE_INTEGRATION) && \
-		$(GOTEST) -race -short -timeout 30m $(filter-out $(RACE_INTEGRATION),$(RACE)); \
+		echo "$(GO) test -race -short, where goroutines meet"; \
+		CGO_ENABLED=1 GORACE="atexit_sleep_ms=0 $$GORACE" $(LESS_GC) INTEGRATION="$(RACE_INTEGRATION)" \
+			$(GOTEST) -race -short -timeout 45m $(RACE_INTEGRATION) $(RACE) $(ARGS); \
 	elif [ "$$CI" = true ]; then \
 		echo "race tests: there is no gcc, and CI must run them" >&2; exit 1; \
 	else \
