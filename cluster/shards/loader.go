@@ -23,7 +23,7 @@ func (e *Engine) newLoader(shard ids.Shard) Loader {
 
 const loadedBatchBytes = 64 << 10
 
-// batchLoader is the Loader for a storage that has none of its own.
+// batchLoader writes the records with Storage.Commit. The engine uses it if Options.NewLoader is nil.
 type batchLoader struct {
 	storage Storage
 	shard   ids.Shard
