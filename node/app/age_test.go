@@ -85,6 +85,11 @@ func (n *agingNode) compareWithModel() {
 	}
 }
 
+// peakDays is the length of the two periods whose peak sizes are compared. Each must contain a whole cycle of every
+// class. The index of operations has the longest cycle: it grows only after every 256 operations of a shard, which
+// takes 128 days if the meter, with two operations per day, has a shard to itself.
+const peakDays = 130
+
 // notePeaks raises the entry of each class of records to its current size in bytes.
 func (n *agingNode) notePeaks(peaks map[wire.Class]int) {
 	for _, class := range wire.StateClasses {
@@ -118,9 +123,9 @@ func TestAgeOf800Days(t *testing.T) {
 					n.pass(time.Minute)
 					n.compareWithModel()
 				}
-				if day >= 750 {
+				if day >= 800-peakDays {
 					n.notePeaks(late)
-				} else if day >= 450 && day < 500 {
+				} else if day >= 450 && day < 450+peakDays {
 					n.notePeaks(early)
 				}
 				metrics := must[map[string]float64](t)(n.api.Metrics())
@@ -143,7 +148,7 @@ func TestAgeOf800Days(t *testing.T) {
 	}
 	for _, class := range wire.StateClasses {
 		if late[class] > 0 {
-			t.Logf("class %c: %d bytes around day 475, and %d around day 775", class, early[class], late[class])
+			t.Logf("class %c: at most %d bytes in the earlier period, and %d in the later one", class, early[class], late[class])
 		}
 		if late[class] > early[class]*105/100+64 {
 			t.Errorf("the records of class %c keep growing", class)
