@@ -105,3 +105,14 @@ func TestEarlyStopCountsAcrossWaves(t *testing.T) {
 		}
 	}
 }
+
+func TestPausedWaveIsNotShownAsPassed(t *testing.T) {
+	c := runningCourse()
+	c.Plan.Stop.Early, c.Plan.Canary.Gate, c.Tally = true, Manual, tallyOf("++++ffff "+many("p", 50))
+	later := evening.AddDate(0, 1, 0)
+	passed := c.showWave(0, later)
+	c.Pause = c.findPause()
+	if paused := c.showWave(0, later); passed.State != WavePassed || paused.State != WaveOpen || paused.Waits == passed.Waits {
+		t.Errorf("the wave is %+v before the pause, and %+v afterwards", passed, paused)
+	}
+}

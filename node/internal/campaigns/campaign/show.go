@@ -59,7 +59,10 @@ func (c *Course) showWave(wave int, now time.Time) WaveProgress {
 	g := c.gateOf(wave, now)
 	p.State, p.Opened = WaveOpen, c.Opened[wave]
 	pausedHere := c.Plan.Stop.Early && c.Pause != nil && c.Pause.Kind == ByStopRule && c.Pause.Wave == wave
-	if g.passed && !pausedHere || wave < len(c.Opened)-1 || c.Outcome == Completed {
+	if g.passed && pausedHere {
+		g = gate{waits: "The stop rule has paused the campaign in this wave, so the next wave cannot open."}
+	}
+	if g.passed || wave < len(c.Opened)-1 || c.Outcome == Completed {
 		p.State = WavePassed
 	}
 	if wave+1 == c.NextWave() {
