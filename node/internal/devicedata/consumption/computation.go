@@ -42,7 +42,13 @@ type computation struct {
 
 	read    atomic.Int64     // the number of measurements that have been read
 	tallies []metering.Tally // of all devices, for each period
-	whole   metering.Tally   // of all devices in the whole range, as the sum of their rows
+	whole   rangeTally
+}
+
+// rangeTally sums the rows of all devices in the whole range.
+type rangeTally struct {
+	metering.Tally
+	excluded int // the devices that count as complete, but have the flag Excluded
 }
 
 // prepare checks a query against the limits, and selects its devices and groups. It reads no measurements.
@@ -234,6 +240,9 @@ func (c *computation) addToWhole(rows []metering.Result) {
 		sum = c.plan.Sum(rows)
 	}
 	c.whole.Add(&sum)
+	if sum.IsComplete() && sum.Flags&metering.Excluded != 0 {
+		c.whole.excluded++
+	}
 }
 
 // sumPeriods replaces the results of each device with one result for the whole range. A total with a gap is read again

@@ -1,12 +1,15 @@
 package consumption_test
 
 import (
+	"context"
 	"fmt"
+	"io"
 	"strings"
 	"testing"
 	"time"
 
 	"dormouse/codec/format"
+	"dormouse/internal/domain/metering"
 	"dormouse/node/internal/devicedata/consumption"
 )
 
@@ -44,4 +47,26 @@ func TestReadingsForBilling(t *testing.T) {
 	}
 	wantRefusal(t, "by group", consumption.CheckReportQuery(report+"&by=group", "month", format.Sixth), 422, "no dial")
 	wantRefusal(t, "level 5", consumption.CheckReportQuery(report, "month", format.Fifth), 409, "readings of meters")
+}
+
+// excludingReader flags every value as if its meter had also counted outside its time in service.
+type excludingReader struct{ consumption.Reader }
+
+func (r excludingReader) ReadConsumption(ctx context.Context, request consumption.Request) (consumption.Part, error) {
+	part, err := r.Reader.ReadConsumption(ctx, request)
+	for _, d := range part.Devices {
+		d.Periods[0].Flags |= metering.Excluded
+	}
+	return part, err
+}
+
+func TestExcludedConsumptionMakesAMeterDoubtfulOnce(t *testing.T) {
+	f, berlin := newFixture(t), loadZone(t, "Europe/Berlin")
+	f.addMeters()
+	f.Reader = excludingReader{f.Reader}
+	day := time.Date(2026, 10, 25, 0, 0, 0, 0, berlin)
+	summary, err := f.WriteReport(t.Context(), io.Discard, "series=W.use&unit=l&kind=interval&interval=30m", day, day.AddDate(0, 0, 1), berlin, "csv")
+	if err != nil || !strings.Contains(summary, "Doubtful:  3 (1 incomplete, 1 missing, 1 with") {
+		t.Errorf("%v\n%s", err, summary)
+	}
 }

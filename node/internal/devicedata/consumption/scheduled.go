@@ -83,17 +83,21 @@ func (s *Service) WriteReport(
 }
 
 // summarize states the total of a report, and how many of its meters need a check.
-func summarize(whole Total, unit string) string {
+func summarize(whole rangeTally, unit string) string {
 	if unit = " " + strings.Join(strings.Fields(unit), " "); unit == " "+NoUnit {
 		unit = ""
 	}
 	total := "no usable readings"
-	if whole.Value != nil {
+	if whole.Complete+whole.Incomplete > 0 {
 		total = whole.Value.String() + unit
 	}
 	if !whole.Unallocated.IsZero() {
 		total += ", and a further " + whole.Unallocated.String() + unit + " unallocated"
 	}
-	return fmt.Sprintf("Total:     %s\nMeters:    %d\nDoubtful:  %d (%d incomplete, %d missing)\n",
-		total, whole.Devices, whole.Incomplete+whole.Missing, whole.Incomplete, whole.Missing)
+	causes := fmt.Sprintf("%d incomplete, %d missing", whole.Incomplete, whole.Missing)
+	if whole.excluded > 0 {
+		causes += fmt.Sprintf(", %d with consumption outside the time in service", whole.excluded)
+	}
+	return fmt.Sprintf("Total:     %s\nMeters:    %d\nDoubtful:  %d (%s)\n",
+		total, whole.Complete+whole.Incomplete+whole.Missing, whole.Incomplete+whole.Missing+whole.excluded, causes)
 }
