@@ -36,7 +36,7 @@ func TestDataCommands(t *testing.T) {
 		must[apptest.Reply](t)(n.api.Expect(http.StatusCreated, http.MethodPost, path, body))
 	}
 	for i, name := range []string{"=one", "two"} {
-		run(cli.Done, "", "devices", "add", name)
+		run(cli.Done, "", "devices", "add", name, fmt.Sprint("attr.address=Mill Lane ", i), "attr.floor=2")
 		id := regexp.MustCompile(`"id":"(\d+)"`).FindStringSubmatch(says(cli.Done, "devices list --json "+name, ""))[1]
 		at := fmt.Sprintf(`"source":{"id":"%s"},"time":"%sT1%d:00:00Z"`, id, day, i)
 		post(platform.AlarmsPath, `{`+at+`,"type":"smoke","severity":"CRITICAL","text":"a\u001b[2J\nb","TEXT":"no"}`)
@@ -54,6 +54,7 @@ func TestDataCommands(t *testing.T) {
 
 	says(cli.Done, "alarms list --severity Critical --last 1", `critical +active +1 +two +smoke +a\\u001b\[2J\\u000ab\nThe list of alarms shows only the newest 1`)
 	says(cli.Done, "alarms list --severity critical --last 2", `=one[^\n]*\n$`)
+	says(cli.Done, "alarms list --type door --with-attributes", `two +address: Mill Lane 1; floor: 2 +door.*=one +address: Mill Lane 0;`)
 	id := strings.Fields(strings.Split(says(cli.Done, "alarms list two --type smoke", ""), "\n")[1])[0]
 	says(cli.Failed, "alarms clear --device nobody", "no device has")
 	says(cli.Done, "alarms clear "+id, `^1 alarm cleared`)

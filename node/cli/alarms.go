@@ -20,7 +20,7 @@ type alarmsCommand struct {
 	severity, status string
 	group            string
 	output, format   string
-	all              bool
+	all, attributes  bool
 }
 
 // openStatuses lists the statuses of an alarm that has not been cleared.
@@ -56,6 +56,7 @@ no longer exists. Active and acknowledged alarms are called open. The time of an
 			{Use: "list [DEVICE]", Short: "list the open alarms, newest first", Run: a.list, Flags: func(f *flagSet) {
 				filterFlags(f, "list the alarms with these comma-separated `STATUSES` instead of the open alarms: active, acknowledged, cleared")
 				a.listFlags(f)
+				f.BoolVar(&a.attributes, "with-attributes", false, "add a column with the attributes of each device, such as its address")
 			}},
 			{Use: "export", Short: "write the open alarms as a CSV file or an Excel workbook", Run: a.export, Flags: func(f *flagSet) {
 				filterFlags(f, "export the alarms with these comma-separated `STATUSES` instead of the open alarms: active, acknowledged, cleared")
@@ -126,14 +127,18 @@ func (a *alarmsCommand) list() error {
 	if a.status == "" {
 		empty = "No open alarms match the filter. To list cleared alarms, use --status cleared."
 	}
-	return dataList[listedReport]{
+	table := dataList[listedReport]{
 		path: platform.AlarmsPath, member: platform.AlarmsList, empty: empty,
 		header: []string{"ID", "TIME", "SEVERITY", "STATUS", "COUNT", "DEVICE", "TYPE", "TEXT"},
 		rows: func(r *listedReport) [][]string {
 			return [][]string{{r.ID, a.formatTime(r.Time), strings.ToLower(r.Severity), strings.ToLower(r.Status),
 				strconv.FormatInt(r.Count, 10), r.device(), shown(r.Type), orNone(r.Text)}}
 		},
-	}.print(&a.dataFilter, query)
+	}
+	if a.attributes {
+		return a.printWithAttributes(table, query)
+	}
+	return table.print(&a.dataFilter, query)
 }
 
 // change gives a new status (the argument to) to the alarms that the user has selected by ID, by a filter or
