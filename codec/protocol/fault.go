@@ -20,6 +20,14 @@ type Fault struct {
 // Faults is an error that lists all validation errors found in a request body.
 type Faults []Fault
 
+// Members returns the path of each fault.
+func (f Faults) Members() (paths []string) {
+	for _, one := range f {
+		paths = append(paths, one.Member)
+	}
+	return paths
+}
+
 func (f Faults) Error() string {
 	texts := make([]string, len(f))
 	for i, one := range f {

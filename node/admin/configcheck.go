@@ -3,9 +3,12 @@ package admin
 import (
 	"context"
 	"encoding/json"
+	"errors"
 	"net/http"
 
 	"dormouse/actors/access"
+	"dormouse/codec/platform"
+	"dormouse/internal/util/msgcode"
 	"dormouse/node/backend"
 	"dormouse/node/internal/configcheck"
 	"dormouse/node/internal/dataout/subscriptions"
@@ -57,7 +60,7 @@ func CheckItemAs[T any](check func(context.Context, *access.Principal, string, T
 	return func(ctx context.Context, by *access.Principal, name string, text json.RawMessage) (none configcheck.Result, err error) {
 		var item T
 		if err := unmarshalStrict(text, &item); err != nil {
-			return none, backend.Refuse(backend.ErrUnprocessable, "%s.", explainJSONError(err))
+			return none, rejectItem(err)
 		}
 		if change, ok := any(&item).(*subscriptions.Change); ok {
 			if err := change.ReadNulls(text); err != nil {
@@ -66,4 +69,14 @@ func CheckItemAs[T any](check func(context.Context, *access.Principal, string, T
 		}
 		return check(ctx, by, name, item)
 	}
+}
+
+// rejectItem explains why an item cannot be decoded, and names the field that has the wrong type, if any.
+func rejectItem(err error) error {
+	var details msgcode.Details
+	reason := explainJSONError(err)
+	if wrong, ok := errors.AsType[*json.UnmarshalTypeError](err); ok && wrong.Field != "" {
+		details.Fields = []platform.FieldError{{Field: memberPath(wrong.Field), Reason: reason}}
+	}
+	return backend.WithDetails(backend.Refuse(backend.ErrUnprocessable, "%s.", reason), details)
 }

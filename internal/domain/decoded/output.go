@@ -2,6 +2,7 @@ package decoded
 
 import (
 	"encoding/json"
+	"errors"
 	"strings"
 
 	"dormouse/codec/format"
@@ -161,7 +162,8 @@ func (o *Output) readFields(r *jsonobject.Reader) {
 		m, err := protocol.ParseMapping(member.Raw, nil)
 		switch o.checkScope(r, member.Name, name); {
 		case err != nil:
-			r.Fail(member.Name, "%s", errortext.Plain(err.Error()))
+			faults, _ := errors.AsType[protocol.Faults](err)
+			r.FailWithin(member.Name, faults.Members(), errortext.Plain(err.Error()))
 		case m.UnitFromDevice, m.Alarm != nil && m.Alarm.When != nil && m.Alarm.When.Type == rule.ObjectLink:
 			r.Fail(member.Name, "unitFromDevice and objectLink cannot be used for a decoded field, because they read other resources")
 		case m.Measurement != nil:

@@ -32,7 +32,11 @@ type Fault = msgcode.Rejection
 
 // Invalid returns a Fault for the named field, with a message formatted as by fmt.Sprintf.
 func Invalid(member, format string, args ...any) error {
-	text := strings.TrimSuffix(fmt.Sprintf(format, args...), ".")
+	return newFault(member, fmt.Sprintf(format, args...))
+}
+
+func newFault(member, reason string) *Fault {
+	text := strings.TrimSuffix(reason, ".")
 	if !strings.HasSuffix(text, "?") {
 		text += "."
 	}
@@ -64,6 +68,15 @@ func (r *Reader) finish() error {
 // Fail records an error for the named field, unless an earlier error has been recorded.
 func (r *Reader) Fail(name, format string, args ...any) {
 	r.err = cmp.Or(r.err, Invalid(r.path+name, format, args...))
+}
+
+// FailWithin is like Fail for a field that another parser has read. The paths of its faults are relative to the field.
+func (r *Reader) FailWithin(name string, paths []string, reason string) {
+	fault := newFault(r.path+name, reason)
+	for _, path := range paths {
+		fault.Within = append(fault.Within, r.path+name+"."+path)
+	}
+	r.err = cmp.Or(r.err, error(fault))
 }
 
 // Get returns the raw JSON value of a field, and marks the field as known. The result raw is nil if the field

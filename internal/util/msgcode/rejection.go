@@ -23,6 +23,9 @@ type Rejection struct {
 	Details
 	Text     string // the message for the user
 	Released string // the same message in the form from which earlier releases recover the details
+
+	// Within lists the paths of the faults, if they lie below the invalid field. The API does not show it.
+	Within []string
 }
 
 func (r *Rejection) Error() string { return r.Text }
@@ -52,6 +55,7 @@ func RejectUnknownField(path, advice string) *Rejection {
 	r := newRejection(unknownField, path, advice)
 	if end := strings.IndexAny(path, ".["); end > 0 {
 		r.addField(path[:end], r.Text)
+		r.Within = []string{path}
 	}
 	return r
 }

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"dormouse/internal/domain/decoded"
 	"dormouse/node/internal/front/decoderfile"
 )
 
@@ -36,6 +37,9 @@ func hideDecoderURL(body object) { hideURL(body, variablePrefix("decoder", body)
 
 func prepareDecoder(s *session, wanted, stored *item) error {
 	s.decoders[wanted.name] = true
+	if _, err := decoded.ParseOutput(encode(wanted.body["output"])); err != nil { // the server names a less exact field
+		return err
+	}
 	request := toObject(wanted.body)
 	if err := s.expandSecrets(wanted, request, cmp.Or(stored, &item{}).body, "", decoderSecrets); err != nil {
 		return err

@@ -68,6 +68,14 @@ func checkKeys(o object, path string, known []string) error {
 	return nil
 }
 
+// checkScalar rejects a list or an object in a field that would accept it as a text.
+func checkScalar(field string, value any) error {
+	if listOf(value) != nil || objectOf(value) != nil {
+		return invalid(field, "must be a single value; put a text that begins with [ or {, or contains \": \", in quotes")
+	}
+	return nil
+}
+
 func sortedKeys[V any](m map[string]V) []string { return slices.Sorted(maps.Keys(m)) }
 
 func indexed(field string, i int) string { return fmt.Sprintf("%s[%d]", field, i) }

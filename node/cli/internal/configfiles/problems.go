@@ -5,9 +5,7 @@ import (
 	"fmt"
 	"net/http"
 	"path/filepath"
-	"regexp"
 	"slices"
-	"strconv"
 	"strings"
 
 	"dormouse/codec/model"
@@ -36,6 +34,7 @@ func invalid(field, format string, args ...any) error {
 type requestError struct {
 	status int    // 0 if there was no response
 	field  string // the field that the server has rejected, if it names one
+	reason string // what is wrong with that field
 	error
 }
 
@@ -51,47 +50,33 @@ func isFatal(err error) bool {
 		failed.status >= http.StatusInternalServerError)
 }
 
-// rejectedField returns the path of the field that an error names, or "".
-func rejectedField(err error) string {
+// rejectedFields returns the paths of the fields that an error names.
+func rejectedFields(err error) (paths []string) {
 	if e, ok := errors.AsType[fieldError](err); ok {
-		return e.field
+		return []string{e.field}
 	}
 	if e, ok := errors.AsType[*msgcode.Rejection](err); ok && len(e.Fields) > 0 {
-		return e.Fields[0].Field
+		return append(slices.Clone(e.Within), e.Fields[0].Field)
 	}
 	if e, ok := errors.AsType[protocol.Faults](err); ok {
-		return "mappings." + e[0].Member
+		for _, member := range e.Members() {
+			paths = append(paths, "mappings."+member)
+		}
+		return paths
 	}
 	failed, _ := errors.AsType[requestError](err)
-	return failed.field
+	return []string{failed.field}
 }
 
-var (
-	fieldName  = regexp.MustCompile(`\w+(\.\w+|\[\d+\])*`)
-	lineNumber = regexp.MustCompile(`\bline (\d+)`)
-)
-
-// lineOf returns the line of the field that an error rejects, or of the closest field above a missing one. For an
-// error without a field, it returns the line of the first field that the message mentions.
-func lineOf(text []byte, err error) int {
-	positions, mentioned, field := yamlfile.Positions(text), fieldName.FindAllString(err.Error(), -1), rejectedField(err)
-	for _, word := range mentioned { // the message may name a field within the rejected one
-		if strings.HasPrefix(word, field+".") || strings.HasPrefix(word, field+"[") {
-			field = word
+// lineOf returns the line of the first of the fields that the file has, or else of the closest field above them.
+func lineOf(text []byte, fields []string) int {
+	lines := yamlfile.Lines(text)
+	for ; len(fields) > 0; fields = fields[1:] {
+		if line, found := lines[fields[0]]; found {
+			return line
 		}
-	}
-	for ; field != ""; field = field[:max(strings.LastIndexAny(field, ".["), 0)] {
-		for _, p := range positions {
-			if p.Path == field {
-				return p.Line
-			}
-		}
-	}
-	for _, word := range mentioned {
-		for _, p := range positions {
-			if strings.HasSuffix("."+p.Path, "."+word) {
-				return p.Line
-			}
+		if end := strings.LastIndexAny(fields[0], ".["); end > 0 {
+			fields = append(fields, fields[0][:end])
 		}
 	}
 	return 1
@@ -99,25 +84,26 @@ func lineOf(text []byte, err error) int {
 
 // report records an error of the item of a file.
 func (s *session) report(it *item, err error) {
-	if it.attached != "" && statusOf(err) != 0 && rejectedField(err) == it.kind.attachment.field {
-		s.reportSyntax(it.attached, err)
+	if failed, _ := errors.AsType[requestError](err); it.attached != "" && failed.field == it.kind.attachment.field {
+		line := 1
+		_, _ = fmt.Sscanf(failed.reason, "line %d", &line) // the API has no field for the line of a script
+		s.reportAt(it.attached, line, failed.reason)
 		return
 	}
-	s.reportAt(it.file, lineOf(it.text, err), it.redact(err.Error()))
+	s.reportAt(it.file, lineOf(it.text, rejectedFields(err)), it.redact(err.Error()))
 }
 
-// reportSyntax records an error of a parser, which has the line only in its message.
+// reportSyntax records an error of a parser.
 func (s *session) reportSyntax(file string, err error) {
-	line := 1
+	at, _ := errors.AsType[yamlfile.LineError](err)
 	if e, ok := errors.AsType[*model.DDFError](err); ok && len(e.Faults) > 0 {
-		line = max(e.Faults[0].Line, 1)
-	} else if found := lineNumber.FindAllStringSubmatch(err.Error(), -1); found != nil {
-		line, _ = strconv.Atoi(found[len(found)-1][1]) // the likely cause follows the YAML parser's own message
+		at.Line = e.Faults[0].Line
 	}
-	s.reportAt(file, line, strings.TrimPrefix(strings.TrimPrefix(err.Error(), "yaml: "), fmt.Sprintf("line %d: ", line)))
+	s.reportAt(file, max(at.Line, 1), strings.TrimPrefix(err.Error(), "yaml: "))
 }
 
 func (s *session) reportAt(file string, line int, message string) {
+	message = strings.TrimPrefix(message, fmt.Sprintf("line %d: ", line))
 	message = strings.ReplaceAll(errortext.Plain(message), "\n", "; ")
 	if problem := fmt.Sprintf("%s:%d: %s", s.pathOf(file), line, message); !slices.Contains(s.problems, problem) {
 		s.problems = append(s.problems, problem)

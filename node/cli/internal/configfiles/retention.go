@@ -53,11 +53,15 @@ func loadRetention(s *session, k *kind) ([]object, error) {
 	return slices.Collect(maps.Values(merged)), err
 }
 
-func prepareRetention(_ *session, wanted, _ *item) error {
-	rule, err := platform.ParseRetentionRule(encode(wanted.body), nil)
-	if err == nil {
-		wanted.body, err = wanted.kind.canonical(toObject(json.RawMessage(platform.AppendRetentionRule(nil, &rule, ""))))
+// prepareRetention parses one field at a time, so that it knows which of them makes the rule invalid.
+func prepareRetention(_ *session, wanted, _ *item) (err error) {
+	var rule platform.RetentionRule
+	for _, field := range append([]string{"maximumAge", "dataType"}, retentionSelectors...) {
+		if rule, err = platform.ParseRetentionRule(encode(object{field: wanted.body[field]}), &rule); err != nil {
+			return fieldError{field, err}
+		}
 	}
+	wanted.body, err = wanted.kind.canonical(toObject(json.RawMessage(platform.AppendRetentionRule(nil, &rule, ""))))
 	return err
 }
 

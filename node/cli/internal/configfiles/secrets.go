@@ -143,6 +143,9 @@ func (s *session) expandSecrets(it *item, o, stored object, path string, secrets
 		case nil:
 		case object: // headers, of which some may be no secrets
 			for _, name := range sortedKeys(value) {
+				if err := checkScalar(path+field+"."+name, value[name]); err != nil {
+					return err
+				}
 				expanded, missing := s.expand(it, fmt.Sprint(cmp.Or(value[name], any(""))))
 				value[name], unset = expanded, append(unset, missing...)
 			}

@@ -58,7 +58,7 @@ func (s *session) explain(err error) error {
 	}
 	failed := requestError{status: client.StatusCode(err), error: s.Explain(err)}
 	if response, ok := errors.AsType[*client.Error](err); ok && len(response.FieldErrors()) > 0 {
-		failed.field = response.FieldErrors()[0].Field
+		failed.field, failed.reason = response.FieldErrors()[0].Field, response.FieldErrors()[0].Reason
 	}
 	return failed
 }

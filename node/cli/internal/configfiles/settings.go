@@ -1,55 +1,17 @@
 package configfiles
 
 import (
-	"cmp"
 	"encoding/json"
-	"errors"
 	"net/http"
 	"slices"
 	"strings"
 
 	"dormouse/actors/command"
-	"dormouse/codec/compare"
 	"dormouse/codec/model"
 	"dormouse/node/defaults"
 )
 
-// This file has the kinds that hold settings for devices: profiles, device defaults and post-operations.
-
-func prepareProfile(s *session, wanted, _ *item) error {
-	profile := compare.Profile{Name: wanted.name, Source: textOf(wanted.body["source"])}
-	for i, value := range listOf(wanted.body["values"]) {
-		field := indexed("values", i)
-		if err := checkKeys(objectOf(value), field+".", []string{"path", "type", "value"}); err != nil {
-			return err
-		}
-		var setting compare.Setting
-		if err := json.Unmarshal(encode(value), &setting); err != nil {
-			return invalid(field, "%v", cmp.Or(errors.Unwrap(err), err))
-		}
-		if compare.Excluded(setting.Path, s.typeSet().Registry()) {
-			return invalid(field, "%s is secret or specific to one device, so a profile cannot contain it", setting.Path)
-		}
-		profile.Values = append(profile.Values, setting)
-	}
-	body, err := wanted.kind.canonical(toObject(profile))
-	wanted.body = body
-	return cmp.Or(profile.Check(), err)
-}
-
-func reviewProfiles(s *session, changes []*change) error {
-	for _, c := range changes {
-		if c.stored != nil {
-			s.notef("Devices that keep the %s as their desired state continue to keep its earlier values; see docs/desired-state.md.", c.stored)
-		}
-	}
-	return nil
-}
-
-func saveProfile(s *session, wanted, stored *item) error {
-	wanted.request["replace"] = stored != nil
-	return s.send(http.MethodPost, wanted.kind.path, wanted.request)
-}
+// This file has the kinds of which a tenant has a single item: device defaults and post-operations.
 
 // saveEmpty removes the item of a kind that has a single item.
 func saveEmpty(s *session, stored *item) error {

@@ -6,7 +6,6 @@ import (
 	"bytes"
 	"encoding/json"
 	"errors"
-	"fmt"
 	"io"
 	"regexp"
 	"strings"
@@ -79,7 +78,7 @@ func convertLatin1(text string, matches [][]int) (string, error) {
 		}
 		if r == utf8.RuneError && !strings.HasPrefix(text[at:], "\ufffd") {
 			if inComment := len(matches) > 0 && matches[0][2] <= at; !inComment && !isUnitSign(text, at) {
-				return "", fmt.Errorf("line %d is not valid UTF-8; save the file as UTF-8", 1+strings.Count(text[:at], "\n"))
+				return "", yamlfile.ErrorAt(1+strings.Count(text[:at], "\n"), " is not valid UTF-8; save the file as UTF-8")
 			}
 			if text[at] >= 0xa0 { // lower bytes are control characters, and one of them ends a line in YAML
 				r = rune(text[at])

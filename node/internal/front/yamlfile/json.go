@@ -51,7 +51,7 @@ func readYAML(data []byte, textKeys []string) (any, error) {
 func convertNode(n *yaml.Node, isText bool, textKeys []string) (_ any, err error) {
 	switch {
 	case n.Kind == yaml.AliasNode || n.Anchor != "" || n.Style&yaml.TaggedStyle != 0 && n.Tag != "!!str":
-		return nil, fmt.Errorf("line %d: a value that begins with *, & or ! must be in quotes", n.Line)
+		return nil, ErrorAt(n.Line, ": a value that begins with *, & or ! must be in quotes")
 	case n.Kind == yaml.ScalarNode:
 		return convertScalar(n, isText)
 	case n.Kind == yaml.SequenceNode:
@@ -67,7 +67,7 @@ func convertNode(n *yaml.Node, isText bool, textKeys []string) (_ any, err error
 	for pair := range slices.Chunk(n.Content, 2) {
 		key := pair[0].Value
 		if _, twice := members[key]; twice {
-			return nil, fmt.Errorf("line %d: duplicate key %.40q", pair[0].Line, key)
+			return nil, ErrorAt(pair[0].Line, ": duplicate key %.40q", key)
 		}
 		if members[key], err = convertNode(pair[1], slices.Contains(textKeys, key), textKeys); err != nil {
 			return nil, err
@@ -82,7 +82,7 @@ func convertNode(n *yaml.Node, isText bool, textKeys []string) (_ any, err error
 func convertScalar(n *yaml.Node, isText bool) (any, error) {
 	switch {
 	case n.Style == 0 && strings.IndexAny(n.Value, "“”„‘’") == 0:
-		return nil, fmt.Errorf(`line %d: the value is in typographic quotes; use " or ' instead`, n.Line)
+		return nil, ErrorAt(n.Line, `: the value is in typographic quotes; use " or ' instead`)
 	case n.Tag == "!!null":
 		return nil, nil
 	case isText:
@@ -99,7 +99,7 @@ func convertScalar(n *yaml.Node, isText bool) (any, error) {
 func readJSON(data []byte) (any, error) {
 	lineAt := func(offset int64) int { return 1 + bytes.Count(data[:offset], []byte("\n")) }
 	if fault, found := errors.AsType[*json.SyntaxError](json.Unmarshal(data, new(json.RawMessage))); found {
-		return nil, fmt.Errorf("line %d: %w", lineAt(fault.Offset), fault)
+		return nil, ErrorAt(lineAt(fault.Offset), ": %w", fault)
 	}
 	if !utf8.Valid(data) { // encoding/json would silently replace the invalid bytes
 		return nil, errors.New("the file is not valid UTF-8; save it as UTF-8")
@@ -108,7 +108,7 @@ func readJSON(data []byte) (any, error) {
 	decoder.UseNumber()
 	value, err := decodeValue(decoder)
 	if err != nil {
-		return nil, fmt.Errorf("line %d: %w", lineAt(decoder.InputOffset()), err)
+		return nil, ErrorAt(lineAt(decoder.InputOffset()), ": %w", err)
 	}
 	return value, nil
 }

@@ -27,14 +27,24 @@ func Parse(data []byte) (root *yaml.Node, err error) {
 		case errors.Is(err, io.EOF):
 			return root, nil
 		case err != nil:
-			return nil, errors.Join(err, likelyCause(data))
+			return nil, explainSyntax(err, data)
 		case len(document.Content) == 0 || document.Content[0].Tag == "!!null":
 		case root != nil:
-			return nil, fmt.Errorf("line %d: the file must contain only one YAML document; remove the ---", document.Line)
+			return nil, ErrorAt(document.Line, ": the file must contain only one YAML document; remove the ---")
 		default:
 			root = document.Content[0]
 		}
 	}
+}
+
+// explainSyntax adds the likely cause and the line to an error of the YAML library.
+func explainSyntax(err error, data []byte) error {
+	if cause := likelyCause(data); cause != nil {
+		return errors.Join(err, cause)
+	}
+	line := 1
+	_, _ = fmt.Sscanf(err.Error(), "yaml: line %d:", &line) // the library has the line only in its message
+	return LineError{line, err}
 }
 
 // usualMistakes lists patterns for common mistakes that the YAML parser's own messages do not explain,
@@ -60,11 +70,11 @@ var usualMistakes = []struct {
 func likelyCause(data []byte) error {
 	for i, line := range bytes.Split(data, []byte("\n")) {
 		if !utf8.Valid(line) {
-			return fmt.Errorf("line %d is not valid UTF-8; save the file as UTF-8", i+1)
+			return ErrorAt(i+1, " is not valid UTF-8; save the file as UTF-8")
 		}
 		for _, m := range usualMistakes {
 			if m.line.Match(line) {
-				return fmt.Errorf("line %d %s", i+1, m.advice)
+				return ErrorAt(i+1, " %s", m.advice)
 			}
 		}
 	}

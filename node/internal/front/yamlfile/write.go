@@ -71,31 +71,3 @@ func sortKeys(object map[string]any, first []string) []string {
 		return cmp.Or(cmp.Compare(rank(a), rank(b)), strings.Compare(a, b))
 	})
 }
-
-// Position is the place of a field in a file.
-type Position struct {
-	Path string // such as levels[0].severity
-	Line int
-}
-
-// Positions lists the fields and list items of a file in their order. It returns nil if the file is not valid.
-func Positions(data []byte) (list []Position) {
-	var visit func(n *yaml.Node, path string)
-	visit = func(n *yaml.Node, path string) {
-		for i, child := range n.Content {
-			p := Position{path + "[" + strconv.Itoa(i) + "]", child.Line}
-			if n.Kind == yaml.MappingNode {
-				if i%2 == 0 {
-					continue
-				}
-				p = Position{strings.TrimPrefix(path+"."+n.Content[i-1].Value, "."), n.Content[i-1].Line}
-			}
-			list = append(list, p)
-			visit(child, p.Path)
-		}
-	}
-	if root, _ := Parse(data); root != nil {
-		visit(root, "")
-	}
-	return list
-}
