@@ -148,7 +148,10 @@ func (c *converter) addRow(r *row) error {
 }
 
 func (c *converter) addCell(stored *cell, row int) {
-	role := c.list.roles[stored.column]
+	role := ignored
+	if row > c.list.headerRow {
+		role = c.list.roles[stored.column]
+	}
 	text, fault := c.textOf(stored, role)
 	if stored.isNumber() && role != ignored && looksRounded(text) {
 		c.roundedRow = cmp.Or(c.roundedRow, row)

@@ -26,6 +26,8 @@ type numberFormat struct {
 	decimals  int    // the least number of decimals
 	suffix    string
 	isPercent bool
+
+	beforeText, afterText string // what the last section adds to a cell that holds a text
 }
 
 // The placeholders in numberFormat.pattern.
@@ -68,10 +70,11 @@ func parseFormat(code string) *numberFormat {
 		return &numberFormat{kind: unsupported}
 	}
 	tokens := formatToken.FindAllString(code, -1)
+	before, after := aroundText(tokens)
 	if end := slices.Index(tokens, ";"); end >= 0 {
 		tokens = tokens[:end]
 	}
-	f, inFraction := &numberFormat{kind: kindOfFormat(tokens)}, false
+	f, inFraction := &numberFormat{kind: kindOfFormat(tokens), beforeText: before, afterText: after}, false
 	for _, token := range tokens {
 		isOptional := token == "#" || token == "?" || token == "@" || strings.EqualFold(token, "general")
 		switch {
@@ -94,6 +97,18 @@ func parseFormat(code string) *numberFormat {
 		f.kind = unsupported
 	}
 	return f
+}
+
+// aroundText returns the fixed text before and after the placeholder @, within its section.
+func aroundText(tokens []string) (before, after string) {
+	at := slices.Index(tokens, "@")
+	for i := at - 1; i >= 0 && tokens[i] != ";"; i-- {
+		before = fixedText(tokens[i]) + before
+	}
+	for i := at + 1; at >= 0 && i < len(tokens) && tokens[i] != ";"; i++ {
+		after += fixedText(tokens[i])
+	}
+	return before, after
 }
 
 func kindOfFormat(tokens []string) formatKind {

@@ -35,6 +35,8 @@ type rowReader struct {
 	visitRow    func(*row) error // is called for each row that has a value, in order; it must not keep the row
 	visitMerged func(firstColumn, firstRow, lastRow int)
 
+	columnStyles []int // by column; they apply to cells without a style, as in Gnumeric and LibreOffice
+
 	inData bool
 	row    row
 	cell   cell
@@ -63,6 +65,8 @@ func (r *rowReader) startElement(e token) error {
 		column, firstRow := parseReference(from)
 		_, lastRow := parseReference(to)
 		r.visitMerged(column, firstRow, lastRow)
+	case name == "col":
+		r.addColumnStyle(e)
 	case !r.inData:
 	case name == "row":
 		return r.startRow(e)
@@ -74,6 +78,17 @@ func (r *rowReader) startElement(e token) error {
 		r.cell.hasResult = true
 	}
 	return nil
+}
+
+// addColumnStyle records the style of a range of columns. The ranges are in ascending order.
+func (r *rowReader) addColumnStyle(e token) {
+	number := func(name string) int { n, _ := strconv.Atoi(e.attribute(name)); return n } // an invalid range is empty
+	first, last, style := number("min"), min(number("max"), maxColumns), number("style")
+	for column := len(r.columnStyles); column <= last; column++ {
+		if r.columnStyles = append(r.columnStyles, 0); column >= first {
+			r.columnStyles[column] = style
+		}
+	}
 }
 
 func (r *rowReader) startRow(e token) error {
@@ -100,6 +115,8 @@ func (r *rowReader) startCell(e token) error {
 	r.cell = cell{column: column, kind: strings.Clone(e.attribute("t"))}
 	if style := e.attribute("s"); style != "" {
 		r.cell.style, _ = strconv.Atoi(style) // an invalid style is the default style
+	} else if column < len(r.columnStyles) {
+		r.cell.style = r.columnStyles[column]
 	}
 	return nil
 }

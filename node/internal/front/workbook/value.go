@@ -55,8 +55,20 @@ func (b *book) textOf(c *cell, r role) (string, provision.CellFault) {
 		return b.textOfNumber(c, r)
 	case strings.ContainsRune(c.value, provision.SheetFaultMark):
 		return "", provision.CellUnreadable
+	case c.value != "" && (r == label || r == identifier):
+		format := b.formatOf(c)
+		return strings.TrimSpace(format.beforeText + c.value + format.afterText), 0
 	}
 	return c.value, 0
+}
+
+var general = &numberFormat{}
+
+func (b *book) formatOf(c *cell) *numberFormat {
+	if 0 <= c.style && c.style < len(b.formats) {
+		return b.formats[c.style]
+	}
+	return general
 }
 
 // lacksResult reports whether a formula was never calculated. Libraries that write workbooks store either no result
@@ -69,10 +81,7 @@ func (b *book) lacksResult(c *cell) bool {
 }
 
 func (b *book) textOfNumber(c *cell, r role) (string, provision.CellFault) {
-	format := &numberFormat{}
-	if 0 <= c.style && c.style < len(b.formats) {
-		format = b.formats[c.style]
-	}
+	format := b.formatOf(c)
 	n, err := strconv.ParseFloat(c.value, 64)
 	switch {
 	case r == hexDigits:
