@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"io"
 	"regexp"
+	"sort"
 	"unicode/utf8"
 
 	"go.yaml.in/yaml/v3"
@@ -21,13 +22,21 @@ func Parse(data []byte) (root *yaml.Node, err error) {
 	if data, err = io.ReadAll(provision.Decode(bytes.NewReader(data))); err != nil {
 		return nil, err
 	}
+	root, err = parseUTF8(data)
+	if _, hasLine := errors.AsType[LineError](err); err != nil && !hasLine {
+		err = explainSyntax(err, data)
+	}
+	return root, err
+}
+
+func parseUTF8(data []byte) (root *yaml.Node, _ error) {
 	for decoder := yaml.NewDecoder(bytes.NewReader(data)); ; {
 		var document yaml.Node
 		switch err := decoder.Decode(&document); {
 		case errors.Is(err, io.EOF):
 			return root, nil
 		case err != nil:
-			return nil, explainSyntax(err, data)
+			return nil, err
 		case len(document.Content) == 0 || document.Content[0].Tag == "!!null":
 		case root != nil:
 			return nil, ErrorAt(document.Line, ": the file must contain only one YAML document; remove the ---")
@@ -37,14 +46,22 @@ func Parse(data []byte) (root *yaml.Node, err error) {
 	}
 }
 
-// explainSyntax adds the likely cause and the line to an error of the YAML library.
+// libraryPrefix matches the beginning of the YAML library's messages.
+var libraryPrefix = regexp.MustCompile(`^yaml: (line \d+: )?`)
+
+// explainSyntax adds the line and the likely cause to an error of the YAML library. The library often names the start
+// of the enclosing block, so the line is instead the last one that is needed to cause the same error.
 func explainSyntax(err error, data []byte) error {
-	if cause := likelyCause(data); cause != nil {
-		return errors.Join(err, cause)
+	lines := bytes.SplitAfter(data, []byte("\n"))
+	line := sort.Search(len(lines), func(n int) bool {
+		_, ofPart := parseUTF8(bytes.Join(lines[:n], nil))
+		return ofPart != nil && ofPart.Error() == err.Error()
+	})
+	cause := likelyCause(data)
+	if at, found := errors.AsType[LineError](cause); found && at.Line == line-1 { // it shows only in the next line
+		line = at.Line
 	}
-	line := 1
-	_, _ = fmt.Sscanf(err.Error(), "yaml: line %d:", &line) // the library has the line only in its message
-	return LineError{line, err}
+	return errors.Join(LineError{line, fmt.Errorf("yaml: line %d: %s", line, libraryPrefix.ReplaceAllString(err.Error(), ""))}, cause)
 }
 
 // usualMistakes lists patterns for common mistakes that the YAML parser's own messages do not explain,
@@ -59,6 +76,7 @@ var usualMistakes = []struct {
 	{regexp.MustCompile(`^[^#]*\x{A0}`), "contains a non-breaking space; replace it with a normal space"},
 	{regexp.MustCompile(`^[^#"']*: +\*\s*$`), "has an unquoted *; put it in quotes"},
 	{regexp.MustCompile(`^[^#]*: *[{\[]([^#"']|"[^"]*"|'[^']*')*\$\{`), "has an unquoted ${…} within braces or brackets; put the value in quotes"},
+	{regexp.MustCompile(`^[^#"']*: +\{\w+\} *[^\s#]`), "has a text that begins with a brace; put it in quotes"},
 	{regexp.MustCompile(`^[a-z-]+(:\S| *=)`), "must be key: value, with a space after the colon"},
 	{regexp.MustCompile(`^[^#"']*\[[0-9a-fA-F:]*\]:`), "has an unquoted IPv6 address; put it in quotes"},
 	{regexp.MustCompile(`^[^#"']*[\[,] *:[0-9]`), "has an unquoted address in a [list]; put it in quotes"},
