@@ -101,6 +101,10 @@ func (f *Fleet) findGroup(x *groupIndex, parent ids.Object, name string, anyCase
 	}
 }
 
+// makeGroupTimeout limits the two commits of a new subgroup. They continue if the client disconnects, because the
+// first one alone leaves the group at the top level.
+const makeGroupTimeout = 15 * time.Second
+
 // makeGroup creates a group below a parent, and adds it to the index.
 func (f *Fleet) makeGroup(ctx context.Context, x *groupIndex, parent ids.Object, name string) (ids.Object, error) {
 	id, _, err := f.groupIn(ctx, parent, name)
@@ -111,6 +115,8 @@ func (f *Fleet) makeGroup(ctx context.Context, x *groupIndex, parent ids.Object,
 	if parent != 0 {
 		c.Type = new(grouptable.SubgroupType)
 	}
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), makeGroupTimeout)
+	defer cancel()
 	var m platform.ManagedObject
 	if id != 0 {
 		m, err = makeObject.Call(ctx, f, objectArgs{ID: id, Change: c})
