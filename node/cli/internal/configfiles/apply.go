@@ -40,7 +40,7 @@ func (p *Plan) Diff() string {
 		after, attachedAfter := c.wanted.render(base)
 		lines := it.redact(p.diffFile(file, before, after)) +
 			p.diffFile(cmp.Or(it.attached, base+it.kind.attachment.extension), attachedBefore, attachedAfter)
-		if c.stored != nil && (it.secretsDiffer || lines == "") {
+		if c.stored != nil && (it.secretsDiffer || lines == "" && len(c.stored.refs.literal) == 0) {
 			out.WriteString("# A secret differs from the stored one.\n")
 		}
 		out.WriteString(lines)
@@ -61,7 +61,9 @@ func (p *Plan) Apply(out io.Writer, allowLoss bool) error {
 	}
 	for done := 0; done < len(p.changes); {
 		step := nextStep(p.changes[done:])
-		if c, err := step[0], p.s.makeStep(step, allowLoss); err != nil {
+		c, err := step[0], p.s.makeStep(step, allowLoss)
+		mustReplan := errors.Is(err, errOutdated) && p.replans < maxReplans
+		if err != nil && !mustReplan {
 			what := c.verb() + " the " + c.item().String()
 			if len(step) > 1 {
 				what = "save the " + c.item().kind.name
@@ -72,9 +74,29 @@ func (p *Plan) Apply(out io.Writer, allowLoss bool) error {
 		for _, c := range step {
 			fmt.Fprintf(out, "%sd %s\n", c.verb(), c.item())
 		}
-		done += len(step)
+		if done += len(step); mustReplan {
+			if err := p.replan(done, allowLoss); err != nil { // not as Problems, which imply that nothing has changed
+				return fmt.Errorf("%d changes are complete, but the others cannot be made: %v", done, err)
+			}
+		}
 	}
 	return nil
+}
+
+// errOutdated says that a step has succeeded, but has had an effect that the rest of the plan does not expect.
+var errOutdated = errors.New("the server has changed in an unexpected way")
+
+const maxReplans = 3
+
+// replan compares the folder with the server again, and replaces the changes that are not done yet.
+func (p *Plan) replan(done int, allowLoss bool) error {
+	rest, err := NewPlan(p.s.ctx, p.s.Options, p.prune)
+	if err != nil {
+		return err
+	}
+	p.s, p.changes, p.Unchanged = rest.s, append(p.changes[:done], rest.changes...), max(rest.Unchanged-done, 0)
+	p.replans++
+	return p.s.failure(rest.checkAllowed(allowLoss))
 }
 
 // nextStep returns the first change, and those that are made together with it.

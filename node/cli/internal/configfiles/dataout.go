@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"maps"
 	"reflect"
+	"slices"
 	"strings"
 
 	"dormouse/node/internal/dataout/reports"
@@ -46,6 +47,11 @@ func prepareSubscription(s *session, wanted, stored *item) (err error) {
 	}
 	if err := checkKeys(to, "target.", jsonFields[target.Config]()); err != nil {
 		return err
+	}
+	for _, field := range sortedKeys(to) {
+		if field != "url" && !slices.Contains(jsonFields[target.Secrets](), field) && len(variablesIn(string(encode(to[field])))) > 0 {
+			s.notef("In %s, target.%s is taken literally. Variables work only in the URL and in secrets.", s.pathOf(wanted.file), field)
+		}
 	}
 	// A null removes what the file omits. A webhook always has a signing secret, so a null would replace that one.
 	setDefault(wanted.request, "filter", nil)

@@ -5,11 +5,17 @@ import (
 	"slices"
 	"strings"
 
+	"dormouse/codec/model"
 	"dormouse/internal/domain/decoded"
 	"dormouse/node/internal/front/decoderfile"
 )
 
 var decoderSecrets = []string{"secret", "authorization"}
+
+func readScript(data []byte) (string, []model.Note, error) {
+	script, err := decoderfile.Script(data)
+	return script, nil, err
+}
 
 func loadDecoders(s *session, k *kind) ([]object, error) {
 	all, err := loadDetails(s, k)

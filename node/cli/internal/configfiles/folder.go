@@ -24,6 +24,8 @@ func listFiles(root fs.FS, dir string) (files []string, err error) {
 		var info fs.FileInfo
 		if info, err = fs.Stat(root, found[0]); err == nil && info.IsDir() {
 			found, err = listFiles(root, found[0])
+		} else if err != nil && entries[i].Type()&fs.ModeSymlink != 0 {
+			err = fmt.Errorf("the symbolic link %s must have a relative path to something within the folder", found[0])
 		}
 		files = append(files, found...)
 	}
@@ -54,7 +56,7 @@ func kindOf(file string) *kind {
 // read counts as a problem, because pruning would remove that item.
 func (s *session) readFolder(root fs.FS) (map[*kind][]*item, error) {
 	files, err := listFiles(root, ".")
-	items, first := map[*kind][]*item{}, map[string]*item{}
+	items, first, isAttached := map[*kind][]*item{}, map[string]*item{}, map[string]bool{}
 	for _, file := range files {
 		switch k := kindOf(file); {
 		case k == nil && isItemFile(file):
@@ -71,7 +73,12 @@ func (s *session) readFolder(root fs.FS) (map[*kind][]*item, error) {
 				s.report(it, fieldError{strings.Fields(k.fields)[0], fmt.Errorf("%s also defines the %s", s.pathOf(other.file), it)})
 				continue
 			}
-			first[it.String()], items[k] = it, append(items[k], it)
+			first[it.String()], items[k], isAttached[it.attached] = it, append(items[k], it), true
+		}
+	}
+	for _, file := range files {
+		if len(s.problems) == 0 && kindOf(file) != nil && hasExtension(file, ".js", ".xml") && !isAttached[file] {
+			s.notef("%s is ignored, because no YAML file names it.", s.pathOf(file))
 		}
 	}
 	return items, err
@@ -114,7 +121,7 @@ func (s *session) readItem(root fs.FS, k *kind, file string) *item {
 		s.report(it, invalid(field, "must name a file within the folder, but %.60q cannot be read: %v", it.body[field], errors.Unwrap(err)))
 		return nil
 	}
-	if it.body[field], err = k.attachment.read(data); err != nil {
+	if it.body[field], it.remarks, err = k.attachment.read(data); err != nil {
 		s.reportSyntax(it.attached, err)
 		return nil
 	}

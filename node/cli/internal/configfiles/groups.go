@@ -2,10 +2,8 @@ package configfiles
 
 import (
 	"cmp"
-	"maps"
 	"math"
 	"net/http"
-	"net/url"
 	"regexp"
 	"slices"
 	"strings"
@@ -13,8 +11,6 @@ import (
 	"dormouse/codec/ids"
 	"dormouse/codec/platform"
 	"dormouse/codec/provision"
-	"dormouse/node/client"
-	"dormouse/node/internal/configcheck"
 	"dormouse/node/internal/front/groupedit"
 	"dormouse/node/internal/groupnames"
 	"dormouse/node/internal/grouptable"
@@ -107,11 +103,16 @@ func loadGroups(s *session, _ *kind) (bodies []object, err error) {
 	s.groups = groupIndex{tree: groupnames.Tree{}, places: map[place]ids.Object{}, paths: map[ids.Object]string{}, pruned: map[place]bool{}}
 	x := &s.groups
 	rows, err := groupedit.Load(s.ctx, s.Client)
+	hasSubgroups := map[string]bool{} // of two groups with the same path, the one with subgroups is preferred
+	for _, row := range rows {
+		hasSubgroups[row.ParentID+"/"+row.Name] = hasSubgroups[row.ParentID+"/"+row.Name] || row.Subgroups > 0
+	}
 	for _, row := range rows {
 		id, _ := ids.ParseObject(row.ID)
 		parent, _ := ids.ParseObject(row.ParentID) // 0 at the top level
 		at := place{parent, provision.GroupName(row.Name)}
-		if at.name == "" || x.places[at] != 0 || parent != 0 && x.paths[parent] == "" {
+		isTaken := x.places[at] != 0 || row.Subgroups == 0 && hasSubgroups[row.ParentID+"/"+row.Name]
+		if at.name == "" || isTaken || parent != 0 && x.paths[parent] == "" {
 			s.notef("The group %s (ID %s) is left out, because its path is not unique or has an empty name.", row.Path, row.ID)
 			x.link(at, id)
 			continue
@@ -180,7 +181,22 @@ func (x *groupIndex) checkPlace(at place, id ids.Object, above int) error {
 	return nil
 }
 
-// saveGroup creates a place, and replaces its provisional ID.
+// reviewGroups points out new groups that are probably meant to be existing ones.
+func reviewGroups(s *session, changes []*change) error {
+	existing := map[string]string{}
+	for path := range s.stored["groups"] {
+		existing[strings.ToLower(path)] = path
+	}
+	for _, c := range changes {
+		if similar := existing[strings.ToLower(c.item().name)]; c.stored == nil && similar != "" {
+			s.notef("The %s is new, and does not get the devices of the group %s, which differs only in case.", c.wanted, similar)
+		}
+	}
+	return nil
+}
+
+// saveGroup creates a place, and replaces its provisional ID. If a node died between creating a subgroup and linking
+// it, the plan has seen that group at the top level, and the server now moves it to its place.
 func saveGroup(s *session, wanted, _ *item) (err error) {
 	x := &s.groups
 	at := x.placeOf(wanted)
@@ -200,80 +216,8 @@ func saveGroup(s *session, wanted, _ *item) (err error) {
 	if err = s.Client.Do(s.ctx, http.MethodPost, path, body, &made); err == nil {
 		x.places[at], err = ids.ParseObject(made.ID)
 	}
+	if err == nil && x.tree.Has(x.places[at]) {
+		return errOutdated
+	}
 	return s.explain(err)
-}
-
-func removeGroup(s *session, stored *item) error {
-	x := &s.groups
-	at := x.placeOf(stored)
-	id := x.places[at]
-	g := x.tree[id]
-	if g.Parents = slices.DeleteFunc(g.Parents, func(p ids.Object) bool { return p == at.parent }); len(g.Parents) > 0 {
-		x.tree[id] = g
-		return s.explain(groupedit.Send(s.ctx, s.Client, groupedit.Unassign(at.parent.String(), id.String())))
-	}
-	return s.send(http.MethodDelete, objectPath(id)+"?cascade=false", nil)
-}
-
-// checkGroupRemoval must be called for the subgroups of a group first.
-func checkGroupRemoval(s *session, stored *item) (reason string, err error) {
-	x := &s.groups
-	if x.uses == nil {
-		if x.uses, err = s.findGroupUses(); err != nil {
-			return "", err
-		}
-	}
-	at := x.placeOf(stored)
-	id := x.places[at]
-	if reason := x.uses[id.String()]; reason != "" {
-		return reason, nil
-	}
-	type child struct{ ManagedObject struct{ ID string } }
-	for _, relation := range []string{"childAssets", "childDevices", "childAdditions"} {
-		query := url.Values{"withChildren": {"false"}, "withParents": {"false"}}
-		for c, err := range client.List[child](s.ctx, s.Client, objectPath(id)+"/"+relation, platform.ReferencesList, query) {
-			member, _ := ids.ParseObject(c.ManagedObject.ID)
-			switch below := (place{id, x.tree[member].Name}); {
-			case err != nil:
-				return "", s.explain(err)
-			case !x.tree.Has(member):
-				return "it has devices", nil
-			case !x.pruned[below] || x.places[below] != member:
-				return "one of its subgroups stays", nil
-			}
-		}
-	}
-	x.pruned[at] = true
-	return "", nil
-}
-
-var (
-	groupFunction = regexp.MustCompile(`(?i)(bygroupid|isinhierarchyof)\s*\([^)]*\)`)
-	number        = regexp.MustCompile(`\d+`)
-)
-
-// findGroupUses returns, by group ID, what will still refer to a group after the plan has been applied.
-func (s *session) findGroupUses() (map[string]string, error) {
-	result, checkErr := s.check(configcheck.Request{Kind: "groups", Remove: true})
-	dynamic, err := s.list(platform.ObjectsPath, platform.ManagedObjects, url.Values{"fragmentType": {"c8y_DeviceQueryString"}})
-	uses := map[string]string{}
-	maps.Copy(uses, result.InUse)
-	for _, g := range dynamic {
-		calls := groupFunction.FindAllString(textOf(g["c8y_DeviceQueryString"]), -1)
-		for _, id := range number.FindAllString(strings.Join(calls, ""), -1) {
-			uses[id] = "the dynamic group " + textOf(g["name"]) + " names it"
-		}
-	}
-	for _, name := range sortedKeys(s.remaining) {
-		for _, it := range s.remaining[name] {
-			named := slices.Clone(it.refs.groups)
-			for _, f := range it.refs.filters {
-				named = append(named, s.groups.tree.NamedBy(groupnames.Stored{Text: f.text})...)
-			}
-			for _, id := range named {
-				uses[id.String()] = "the " + it.String() + " names it"
-			}
-		}
-	}
-	return uses, cmp.Or(checkErr, err)
 }

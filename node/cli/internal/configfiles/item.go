@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strings"
 
+	"dormouse/codec/model"
 	"dormouse/node/config"
 )
 
@@ -27,6 +28,7 @@ type item struct {
 	// The remaining fields are used only for the item of a file.
 	file, attached string            // the paths of its files below the folder
 	text           []byte            // the content of file
+	remarks        []model.Note      // warnings about the attached file
 	request        object            // the fields to save, including secrets
 	variables      map[string]string // the values of the environment variables that it uses
 	secretsDiffer  bool

@@ -10,12 +10,12 @@ import (
 	"strings"
 
 	"dormouse/actors/endpoint"
+	"dormouse/codec/model"
 	"dormouse/codec/platform"
 	"dormouse/node/backend"
 	"dormouse/node/internal/dataout/reports"
 	"dormouse/node/internal/dataout/subscriptions"
 	"dormouse/node/internal/devicedata/alarmrules"
-	"dormouse/node/internal/front/decoderfile"
 )
 
 // kind describes one kind of item. Its lists of fields are separated by spaces. Each function may be nil.
@@ -63,14 +63,14 @@ type kind struct {
 type attachment struct {
 	field, extension string
 	keyword          string // a value of the field that is not a file name
-	read             func(data []byte) (string, error)
+	read             func(data []byte) (text string, remarks []model.Note, err error)
 }
 
 // kinds lists every kind after those to which it can refer. Items are saved in this order, and removed in reverse.
 var kinds = []*kind{
 	{
 		name: "groups", noun: "group", basic: true, fields: "path sameAs", texts: "path sameAs",
-		identify: identifyGroup, load: loadGroups, arrange: arrangeGroups,
+		identify: identifyGroup, load: loadGroups, arrange: arrangeGroups, review: reviewGroups,
 		checkRemoval: checkGroupRemoval, save: saveGroup, remove: removeGroup,
 	},
 	{
@@ -78,7 +78,7 @@ var kinds = []*kind{
 		fields:     "name script builtin url timeout secret authorization fPort keepDays output",
 		status:     "kind signed hasAuthorization inherited waiting dead redecoding lastRedecode mappings",
 		texts:      "name script type time series unit text lat lng",
-		attachment: attachment{field: "script", extension: ".js", read: decoderfile.Script},
+		attachment: attachment{field: "script", extension: ".js", read: readScript},
 		load:       loadDecoders, fromAPI: decoderFromAPI, hide: hideDecoderURL,
 		prepare: prepareDecoder, checkRemoval: checkDecoderRemoval,
 	},

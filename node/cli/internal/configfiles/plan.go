@@ -16,6 +16,8 @@ type Plan struct {
 
 	s       *session
 	changes []*change
+	prune   bool
+	replans int
 }
 
 // change creates an item if stored is nil, removes an item if wanted is nil, and otherwise replaces an item.
@@ -36,7 +38,7 @@ func NewPlan(ctx context.Context, o Options, prune bool) (*Plan, error) {
 	if err = s.failure(err); err != nil {
 		return nil, err
 	}
-	p := &Plan{s: s}
+	p := &Plan{s: s, prune: prune}
 	for _, k := range kinds {
 		err := s.load(k)
 		if statusOf(err) == http.StatusForbidden && !k.basic && !prune && len(wanted[k]) == 0 {
@@ -110,7 +112,7 @@ func (s *session) compare(it, stored *item) (differs bool, err error) {
 		s.notef("The %s stays paused. To resume it, write \"paused: false\" in %s.", it, s.pathOf(it.file))
 	}
 	// An exact copy is not validated, so an item that has become invalid on the server does not block the others.
-	if stored != nil && equal(it.body, stored.body) && (k.hide == nil || !strings.Contains(string(it.text), "${")) {
+	if it.matches(stored) && (k.hide == nil || !strings.Contains(string(it.text), "${")) {
 		it.refs = stored.refs
 		return false, nil
 	}
@@ -131,10 +133,28 @@ func (s *session) compare(it, stored *item) (differs bool, err error) {
 			return false, err
 		}
 	}
-	if stored == nil && it.isEmpty || stored != nil && equal(it.body, stored.body) && !it.secretsDiffer {
+	if stored == nil && it.isEmpty || it.matches(stored) && !it.secretsDiffer {
 		return false, nil
 	}
+	s.noteChange(it, stored)
 	return true, s.checkReferences(it)
+}
+
+// matches reports whether the item of a file says the same as the stored item, which may be nil.
+func (it *item) matches(stored *item) bool {
+	return stored != nil && equal(it.body, stored.body) && len(stored.refs.literal) == 0
+}
+
+// noteChange points out what a person should know before an item is saved.
+func (s *session) noteChange(it, stored *item) {
+	for _, remark := range it.remarks {
+		s.notef("%s: %s", s.pathOf(it.attached), remark)
+	}
+	for _, id := range it.refs.groups {
+		if path := s.groups.paths[id]; stored != nil && s.stored["groups"][path] == nil {
+			s.notef("The %s changes to the new group %s, which has no devices yet.", it, path)
+		}
+	}
 }
 
 // listSurplus returns the server's items that have no file. Each comes before the items to which it can refer.

@@ -30,6 +30,7 @@ type references struct {
 	filters []fieldText  // search filters, with IDs
 	groups  []ids.Object // groups that it refers to by their IDs
 	unnamed []fieldText  // IDs that are in its file as such
+	literal []string     // paths that the server has stored in the notation of files, which it does not understand
 }
 
 // translator converts between the IDs of one server and names. It keeps the first error.
@@ -106,6 +107,8 @@ func (t *translator) convertFilter(field, text string) string {
 			case t.to == toIDs && !v.Open && strings.HasPrefix(v.Text, "/"):
 				id, _ := ids.ParseObject(t.convert(field, v.Text)) // convert has recorded any error
 				values[i] = words.GroupByID(id)
+			case !v.Open && strings.HasPrefix(v.Text, "/") && t.s.groups.find(splitPath(v.Text)) != 0:
+				t.literal = append(t.literal, v.Text)
 			}
 		}
 		return values

@@ -1,7 +1,6 @@
 package configfiles
 
 import (
-	"bytes"
 	"cmp"
 	"fmt"
 	"regexp"
@@ -107,7 +106,7 @@ func (s *session) keepStored(it *item, field string, unset []string, isStored bo
 		return invalid(field, "the environment variable %s is not set", strings.Join(unset, " or "))
 	}
 	for _, name := range unset {
-		s.notef("%s is not set, so the stored value stays in the %s.", name, it)
+		s.notef("%s is not set, so the stored value of %s stays in the %s.", name, field, it)
 	}
 	return nil
 }
@@ -119,12 +118,22 @@ func (s *session) expandVisible(it *item, field, text string, stored []string) (
 	if len(unset) == 0 {
 		return expanded, nil
 	}
-	pattern, err := regexp.Compile("^" + strings.ReplaceAll(regexp.QuoteMeta(expanded), unsetMark, ".+") + "$")
+	pattern, err := compileWithUnset(expanded)
 	at := slices.IndexFunc(stored, func(one string) bool { return err == nil && pattern.MatchString(one) })
 	if err := s.keepStored(it, field, unset, at >= 0); err != nil {
 		return "", err
 	}
 	return stored[at], nil
+}
+
+// compileWithUnset returns a pattern in which each unsetMark matches one parameter, path segment, string or word,
+// depending on its place. If it matched more, deleting the text beside a variable would go unnoticed.
+func compileWithUnset(expanded string) (*regexp.Regexp, error) {
+	const parameter = `[^&#\s]+`
+	return regexp.Compile("^" + strings.NewReplacer(
+		"="+unsetMark, "="+parameter, "&"+unsetMark, "&"+parameter, "?"+unsetMark, "?"+parameter,
+		"/"+unsetMark, `/[^/?#\s]+`, `"`+unsetMark, `"(?:[^"\\]|\\.)+`, unsetMark, `\S+`,
+	).Replace(regexp.QuoteMeta(expanded)) + "$")
 }
 
 // expandSecrets expands the URL and the secret fields of the object o, which is at the given path of an item. It
@@ -135,32 +144,51 @@ func (s *session) expandSecrets(it *item, o, stored object, path string, secrets
 	}
 	for i := 0; i < len(secrets) && err == nil; i++ {
 		field := secrets[i]
-		if bytes.ContainsRune(encode(o[field]), '\u00a0') { // nobody could see it in the stored secret
-			return invalid(path+field, "contains a non-breaking space; replace it with a normal space")
+		if o[field] == nil {
+			continue
 		}
 		var unset []string
-		switch value := o[field].(type) {
-		case nil:
-		case object: // headers, of which some may be no secrets
-			for _, name := range sortedKeys(value) {
-				if err := checkScalar(path+field+"."+name, value[name]); err != nil {
-					return err
-				}
-				expanded, missing := s.expand(it, fmt.Sprint(cmp.Or(value[name], any(""))))
-				value[name], unset = expanded, append(unset, missing...)
-			}
-		default:
-			if len(variablesIn(textOf(value))) == 0 {
-				return invalid(path+field, "a secret must be a reference to an environment variable, such as ${MY_SECRET}")
-			}
-			o[field], unset = s.expand(it, textOf(value))
-		}
-		if len(unset) > 0 {
+		if o[field], unset, err = s.expandSecret(it, path+field, o[field]); err == nil && len(unset) > 0 {
 			delete(o, field)
 			err = s.keepStored(it, path+field, unset, stored[field] != nil && stored["type"] == o["type"] && stored["url"] == o["url"])
 		}
 	}
 	return err
+}
+
+// secretHeader matches the names of headers that usually carry credentials.
+var secretHeader = regexp.MustCompile(`(?i)(authorization|api-?key|token|secret|password)$`)
+
+// expandSecret expands a secret field, which is a text or an object of headers. The server can keep or replace the
+// field only as a whole, so either all of its parts must be known, or none.
+func (s *session) expandSecret(it *item, field string, value any) (expanded any, unset []string, err error) {
+	parts := 0
+	expand := func(field string, value any, isSecret bool) string {
+		text := fmt.Sprint(cmp.Or(value, any("")))
+		variables := len(variablesIn(text))
+		switch err = cmp.Or(err, checkScalar(field, value)); {
+		case err != nil:
+		case strings.ContainsRune(text, '\u00a0'): // nobody could see it in the stored secret
+			err = invalid(field, "contains a non-breaking space; replace it with a normal space")
+		case isSecret && variables == 0:
+			err = invalid(field, "a secret must be a reference to an environment variable, such as ${MY_SECRET}")
+		}
+		text, missing := s.expand(it, text)
+		parts, unset = parts+max(variables, 1), append(unset, missing...)
+		return text
+	}
+	if headers, isObject := value.(object); isObject {
+		for _, name := range sortedKeys(headers) {
+			headers[name] = expand(field+"."+name, headers[name], secretHeader.MatchString(name))
+		}
+	} else {
+		value = expand(field, value, true)
+	}
+	if err == nil && len(unset) > 0 && len(unset) < parts {
+		err = invalid(field, "the environment variable %s is not set, and the server cannot compare or change the rest "+
+			"of this field without it", strings.Join(unset, " or "))
+	}
+	return value, unset, err
 }
 
 // minRedacted is the length from which a variable's value is hidden. Shorter values would match all over a text.

@@ -112,6 +112,10 @@ func (s *session) load(k *kind) (err error) {
 		if err == nil {
 			err = it.identify()
 		}
+		for _, path := range it.refs.literal {
+			s.notef("The stored %s does not select the group %s, because only files may have the leading slash. "+
+				"Applying its file corrects that.", it, path)
+		}
 		s.stored[k.name][it.name] = it
 	}
 	if err != nil {

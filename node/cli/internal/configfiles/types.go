@@ -55,12 +55,9 @@ func (t *shownType) definition(key protocol.Key) *model.Object {
 func formatDefinitions(objects ...*model.Object) string { return string(model.AppendDDF(nil, objects)) }
 
 // readDefinitions returns the canonical text of a definition file.
-func readDefinitions(data []byte) (string, error) {
+func readDefinitions(data []byte) (string, []model.Note, error) {
 	read, err := model.ReadDDF(data)
-	if err != nil {
-		return "", err
-	}
-	return formatDefinitions(read.Objects...), nil
+	return formatDefinitions(read.Objects...), read.Remarks, err
 }
 
 func keyOf(body object) (key protocol.Key, err error) {
