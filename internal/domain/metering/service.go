@@ -110,6 +110,28 @@ func (m *Meter) limitToService(i int) {
 	if lacksNothing {
 		r.Flags &^= Missing
 	}
+	r.Flags |= m.doubtsAtExchange(r)
+}
+
+// maxUncounted is how far a meter's closest total may be from the exchange. It allows for daily readings. A longer
+// tolerance does not apply, because the consumption in between is lost, and not just moved to another period.
+const maxUncounted = 25 * dayMillis / 24
+
+// doubtsAtExchange returns further flags for the result of a total whose service begins or ends in the period.
+func (m *Meter) doubtsAtExchange(r *Result) (flags Flags) {
+	n := len(m.Readings)
+	if m.plan.Kind != Total || n == 0 {
+		return 0
+	}
+	last := &m.Readings[n-1]
+	if r.Flags&Installed != 0 && m.Readings[0].at-m.Service.From > maxUncounted ||
+		r.Flags&Replaced != 0 && m.Service.Until-last.at > maxUncounted {
+		flags |= Gap
+	}
+	if r.Flags&(Replaced|Reset) == Replaced && n > 1 && m.isSetBack(&m.Readings[n-2], last) {
+		flags |= Implausible // a final reading is often typed in, and no later one will correct it
+	}
+	return flags
 }
 
 // expectedBetween returns how many readings are due in a part of the period, which begins at start. That part seldom

@@ -54,6 +54,7 @@ func describeInService(results ...Result) string {
 func TestTimeInService(t *testing.T) {
 	total, daily := Rules{Kind: Total, Tolerance: Day}, Rules{Kind: Interval, Interval: Day}
 	wrapping := Rules{Kind: Total, Tolerance: Day, Rollover: NewReading(0, 0, series.Int(1000)).amount}
+	weekly := Rules{Kind: Total, Tolerance: 8 * Day}
 	for name, c := range map[string]struct {
 		rules       Rules
 		from, until int
@@ -74,6 +75,9 @@ func TestTimeInService(t *testing.T) {
 		"first reading too late":     {total, 34, 0, []int{60, 7, 72, 17}, "-, 0 [missing], 17-7=10 [gap]"},
 		"installed at midnight":      {total, 24, 0, []int{24, 0, 48, 10, 72, 20}, "-, 10-0=10 [installed], 20-10=10"},
 		"the middle of a chain":      {total, 30, 40, []int{30, 0, 40, 5, 48, 9}, "-, 5-0=5 [installed replaced excluded], -"},
+		"last read days before":      {weekly, 0, 34, []int{-170, 430, -2, 500}, "0 [missing], 500-500=0 [gap replaced], -"},
+		"first read days after":      {weekly, 50, 0, []int{120, 40}, "-, -, 40-40=0 [gap installed]"},
+		"a lower final reading":      {total, 0, 34, []int{-24, 490, 0, 500, 24, 510, 34, 508}, "510-500=10, 508-510=-2 [implausible replaced], -"},
 		"old intervals":              {daily, 0, 34, []int{24, 10, 48, 11, 72, 12}, "10, 0 [replaced excluded], -"},
 		"new intervals":              {daily, 34, 0, []int{24, 10, 48, 11, 72, 12}, "-, 11 [installed excluded], 12"},
 		"a missing interval":         {Rules{Kind: Interval, Interval: time.Hour}, 0, 3, []int{1, 10, 3, 10, 4, 10}, "20 [gap replaced excluded], -, -"},
@@ -120,5 +124,16 @@ func TestLostIntervalBesideAnExchange(t *testing.T) {
 				t.Fatalf("exchanged at %d, without hour %d: %s", exchange, lost, describeInService(old[1], next[1]))
 			}
 		}
+	}
+}
+
+func TestReadingAfterALongSilenceKeepsItsDifference(t *testing.T) {
+	var stored []Reading
+	for _, day := range []int{-72, -71, -70, 1} {
+		stored = append(stored, NewReading(serviceHour(24*day).UnixMilli(), 0, series.Int(int64(50_000+300*day))))
+	}
+	plan := NewPlan(Rules{Kind: Total, Tolerance: Day}, slices.Collect(calendar.Day.Periods(serviceHour(0), serviceHour(24))), serviceHour(1000))
+	if results, _ := resultsFrom(stored, &plan, "l"); results[0].Flags != Gap || results[0].Unallocated.String() != "21300" {
+		t.Errorf("got %+v", results[0])
 	}
 }

@@ -66,7 +66,8 @@ func doubtShifted(steps []step, p *pattern) {
 }
 
 // NeedsLongReach reports whether the results that the meter has just returned must be computed again with LongReach.
-// That is so if one of them is implausible, or if the total may have shifted its decimal point since the given time.
+// That is so if one of them is implausible, if a total has returned from a silence that is longer than Reach, or if it
+// may have shifted its decimal point since the given time.
 //
 // The function firstFrom returns the first reading that is stored at or after a time, or the zero value. It is called
 // once for most meters, and a few more times if the total has fallen or multiplied.
@@ -78,6 +79,9 @@ func (m *Meter) NeedsLongReach(results []Result, since int64, firstFrom func(int
 		return false
 	}
 	oldest := firstFrom(since)
+	if m.resultAt(m.Readings[0].at) != nil && oldest.stored != 0 && oldest.stored < m.plan.Start.At-Reach.Milliseconds() {
+		return true
+	}
 	since = max(since, oldest.stored)
 	var mayShift func(from, to Sample) bool
 	mayShift = func(from, to Sample) bool {

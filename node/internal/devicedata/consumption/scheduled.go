@@ -90,6 +90,8 @@ func summarize(whole rangeTally, unit string) string {
 	total := "no usable readings"
 	if whole.Complete+whole.Incomplete > 0 {
 		total = whole.Value.String() + unit
+	} else if whole.Missing == 0 {
+		total = "none, because the report selects no meter that was in service"
 	}
 	if !whole.Unallocated.IsZero() {
 		total += ", and a further " + whole.Unallocated.String() + unit + " unallocated"
