@@ -49,7 +49,7 @@ func (s *site) deviceNamed(r *http.Request) (ids.Object, error) {
 
 // deviceCalled is deviceNamed for any text.
 func (s *site) deviceCalled(r *http.Request, text string) (ids.Object, error) {
-	missing := backend.Refuse(backend.ErrNotFound, "There is no device with the name or the ID %q.", text)
+	missing := backend.Refuse(backend.ErrNotFound, "There is no device with the endpoint name or the ID %q.", text)
 	if text == "" || !utf8.ValidString(text) {
 		return 0, missing
 	}

@@ -94,6 +94,9 @@ func (x replacementRoutes) replace(w http.ResponseWriter, r *http.Request) (answ
 	return jsonAnswer("", shown, err)
 }
 
+// commissioning is how long before the exchange a new device may report without causing a warning.
+const commissioning = 30 * time.Minute
+
 // checkTime warns about measurements outside the time in service, which suggest a wrong time or a wrong device.
 func (x replacementRoutes) checkTime(r *http.Request, old, successor ids.Object, at time.Time) (warnings []string) {
 	const advice = " If the time or a device is wrong, undo the replacement and record it again."
@@ -108,7 +111,7 @@ func (x replacementRoutes) checkTime(r *http.Request, old, successor ids.Object,
 	}
 	warn(backend.MeasurementFilter{Source: old, From: at.Add(time.Millisecond), Revert: true},
 		"The old device has readings until %s. What it counted after the exchange is left out of the consumption.")
-	warn(backend.MeasurementFilter{Source: successor, To: at},
+	warn(backend.MeasurementFilter{Source: successor, To: at.Add(-commissioning)},
 		"The new device has readings since %s. What it counted before the exchange is left out of the consumption.")
 	return warnings
 }

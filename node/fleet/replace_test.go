@@ -311,3 +311,14 @@ func TestRepeatedReplacementReportsAMissingGroup(t *testing.T) {
 		wantWarnings(1)
 	})
 }
+
+func TestOverwrittenNameAndPositionCauseWarnings(t *testing.T) {
+	for details, want := range map[string]int{`{"name":"c"}`: 0, `{"name":"Quay 2","c8y_Position":{"lat":1,"lng":2}}`: 2} {
+		inSwap(t, func(t *testing.T, s *swap) {
+			s.edit(s.c, details)
+			if shown, err := s.Replace(t.Context(), s.a, s.c, time.Time{}); err != nil || len(shown.Warnings) != want {
+				t.Errorf("%s: want %d warnings, got %q, %v", details, want, shown.Warnings, err)
+			}
+		})
+	}
+}

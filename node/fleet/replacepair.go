@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strconv"
 	"strings"
 	"time"
 
@@ -142,6 +143,10 @@ func (p devicePair) warnings(ownGroups int) (list []string) {
 	for _, key := range slices.Sorted(maps.Keys(t.Before)) {
 		if attribute, is := strings.CutPrefix(key, attributes.Prefix); is {
 			list = append(list, fmt.Sprintf("The attribute %s of %s has changed from %q to %q.", attribute, name, t.Before[key], t.Given[key]))
+		} else if key == attributes.PositionFragment {
+			list = append(list, "The position of "+name+" has been overwritten with that of the old device.")
+		} else if t.Before[key] != strconv.Quote(name) {
+			list = append(list, fmt.Sprintf("The name of %s has changed from %s to %s.", name, t.Before[key], t.Given[key]))
 		}
 	}
 	if ownGroups > 0 {
