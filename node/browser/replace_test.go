@@ -53,6 +53,8 @@ func TestReplaceAMeterAndReadItsDial(t *testing.T) {
 	look("readings")
 	w.press("quay-2")
 	w.see("not in service")
+	w.see("The first reading is")
+	look("readings-of-one")
 	w.press("Consumption of all selected devices")
 	w.see("of 2 devices")
 	w.press("Last month")

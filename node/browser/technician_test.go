@@ -40,6 +40,7 @@ func TestMeterAtAGlance(t *testing.T) {
 			"time": now.Add(-time.Duration(hoursAgo) * time.Hour), "Water": fields{series: fields{"value": value, "unit": unit}}})
 	}
 	measure(48, "volume", 812.345, "m3") // a rare series, behind many values of another one
+	measure(-48, "flow", 99, "l/h")      // from a wrong clock
 	for hour := range 25 {
 		measure(hour, "flow", 7.5+float64(hour), "l/h")
 	}

@@ -39,6 +39,8 @@ func TestSettingsBecomeAnAPIQuery(t *testing.T) {
 		"described=W.use&series=W.use&kind=total&interval=30m&rollover=99": lastDays + "kind=total&period=day&rollover=99&series=W.use&timeZone=UTC&unit=l",
 		"q=groupid:7&by=group":                       "by=group&" + lastDays + use + "parent=7&period=day&q=groupid:7&series=W.use&timeZone=UTC&unit=l",
 		"from=2026-09-20&to=2026-10-01&period=month": "dateFrom=2026-09-01&dateTo=2026-11-01&" + use + "period=month&series=W.use&timeZone=UTC&unit=l",
+		"from=2026-09-20&to=2026-10-01&period=month&series=W.total&withReadings=true": "dateFrom=2026-09-20&dateTo=2026-10-02&" +
+			"kind=total&period=day&series=W.total&timeZone=UTC&unit=m3&withReadings=true",
 		"dateFrom=2026-09-30T22:00:00Z&dateTo=2026-11&timeZone=Europe/Berlin": "dateFrom=2026-10-01&dateTo=2026-11-01&" + use +
 			"period=day&series=W.use&timeZone=Europe/Berlin&unit=l",
 	} {

@@ -34,6 +34,7 @@ type page struct {
 	CSV, Excel string
 	Schedule   string   // link to the form for a scheduled report, or ""
 	Device     string   // link to the selected device, or ""
+	Dials      string   // link to the first and last reading of that device, or ""
 	Back       web.Link // leads from one device to all selected devices
 
 	Bars    *bars
@@ -166,6 +167,7 @@ func (p *page) loadResult(v *web.Visit) (inService int64, err error) {
 	whole := cmp.Or(devices.Range, groups.Range, new(api.Total))
 	p.Detail = describeSum(s, whole)
 	if s.Source != "" {
+		p.Detail += describeDials(s, devices.Rows)
 		return 1, p.loadPeriodsOfDevice(v, totals)
 	}
 	p.Legend, p.Table = legendOf(devices.Rows), newTable(v, s, devices.Rows, groups.Rows)
@@ -176,7 +178,9 @@ func (p *page) loadResult(v *web.Visit) (inService int64, err error) {
 func (p *page) loadPeriodsOfDevice(v *web.Visit, totals []api.Total) error {
 	s := p.Settings
 	var devices api.Result[api.DeviceRow]
-	if err := v.Get(api.Path, s.apiQuery(), &devices); err != nil {
+	query := s.apiQuery()
+	query.Del("withReadings")
+	if err := v.Get(api.Path, query, &devices); err != nil {
 		return err
 	}
 	p.Legend = legendOf(devices.Rows)
@@ -187,6 +191,9 @@ func (p *page) loadPeriodsOfDevice(v *web.Visit, totals []api.Total) error {
 		}
 	}
 	p.Device = pageurl.Device(s.Source, "measurements")
+	if s.IsTotal() && !s.WithReadings {
+		p.Dials = s.address() + "&withReadings=true"
+	}
 	s.Source = ""
 	p.Back = web.Link{Name: "Consumption of all selected devices", Address: s.address()}
 	return nil
@@ -230,4 +237,14 @@ func describeSum(s settings, whole *api.Total) string {
 		text += " A further " + quantity(s, &whole.Unallocated) + " was counted across gaps, and is unallocated."
 	}
 	return text
+}
+
+// describeDials returns a sentence with the first and the last reading of a single meter, or "" if its row has none.
+func describeDials(s settings, rows []api.DeviceRow) string {
+	if len(rows) == 0 || rows[0].FirstReading == nil {
+		return ""
+	}
+	r := &rows[0]
+	first, last := newDialView(s, r.FirstReading, r.FirstReadingTime), newDialView(s, r.LastReading, r.LastReadingTime)
+	return " The first reading is " + first.Value + " (" + first.Time + "), and the last reading is " + last.Value + " (" + last.Time + ")."
 }

@@ -63,7 +63,8 @@ func parseSettings(q url.Values, clock words.Clock) (settings, error) {
 	return s, err
 }
 
-// parseRange sets the range and its periods. It extends the range to whole periods.
+// parseRange sets the range and its periods. It extends the range to whole periods, except that meter readings keep
+// their due date and get days as their periods.
 func (s *settings) parseRange(get func(name string) string, now time.Time) (err error) {
 	from, to := calendar.Day.Add(now, -defaultDays), calendar.Day.Start(now)
 	parse := func(text string, daysLater int) time.Time {
@@ -90,7 +91,8 @@ func (s *settings) parseRange(get func(name string) string, now time.Time) (err 
 	if err != nil {
 		return err
 	}
-	if get("period") == string(calendar.Month) {
+	areWholeMonths := calendar.Month.Start(from).Equal(from) && calendar.Month.Start(to).Equal(to)
+	if get("period") == string(calendar.Month) && (areWholeMonths || !s.WithReadings) {
 		s.Period = calendar.Month
 	}
 	s.From, s.To = s.Period.Start(from), s.Period.Add(to.Add(-time.Millisecond), 1)
@@ -114,9 +116,9 @@ func (s *settings) complete(list *api.Proposals) (proposed bool) {
 // IsTotal reports whether the readings are running totals.
 func (s settings) IsTotal() bool { return s.Kind == string(metering.Total) }
 
-// ShowsReadings reports whether the table of devices and the downloads have the meters' first and last readings.
+// ShowsReadings reports whether the page and the downloads have the meters' first and last readings.
 func (s settings) ShowsReadings() bool {
-	return s.WithReadings && s.IsTotal() && !s.ByGroup && s.Source == ""
+	return s.WithReadings && s.IsTotal() && !s.ByGroup
 }
 
 // FirstDay returns the first day of the range, formatted for a date field.

@@ -28,7 +28,9 @@ const (
 	recentMeasurements = 20
 	// rareSeriesPeriod limits how far before these measurements a further request looks for a series that they lack.
 	rareSeriesPeriod = 35 * 24 * time.Hour
-	batteryPath      = "/3/0/9"
+	// maxClockLead keeps a reading with a wrong date in the future from hiding the current one.
+	maxClockLead = time.Hour
+	batteryPath  = "/3/0/9"
 )
 
 // deviceSummary begins the first page of a device: its open alarms, latest readings and battery level.
@@ -153,7 +155,8 @@ func (l latestValues) load(v *web.Visit, device, series string, from time.Time, 
 	fragment, name, _ := strings.Cut(series, ".")
 	measurements, _, err := web.GetListPage[client.Measurement](v, platform.MeasurementsPath, platform.MeasurementsList,
 		web.NonEmptyQuery("source", device, "valueFragmentType", fragment, "valueFragmentSeries", name,
-			"dateFrom", from.UTC().Format(time.RFC3339), "revert", "true", "pageSize", strconv.Itoa(count)))
+			"dateFrom", from.UTC().Format(time.RFC3339), "dateTo", v.Clock.Now.Add(maxClockLead).UTC().Format(time.RFC3339),
+			"revert", "true", "pageSize", strconv.Itoa(count)))
 	for _, m := range measurements {
 		oldest = m.Time
 		for _, value := range m.Values {

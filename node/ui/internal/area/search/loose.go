@@ -36,6 +36,7 @@ func looseMatcher(v *web.Visit, typed string) *loosesearch.Matcher {
 func (p *searchPage) addLooseMatches(v *web.Visit, m *loosesearch.Matcher, size int) (found backend.Found, err error) {
 	err = v.Get(platform.DevicesPath, web.NonEmptyQuery("q", p.Typed, "loose", "true", "withAttributes", "true",
 		"pageSize", strconv.Itoa(size), "cursor", v.URL.Query().Get("after")), &found)
+	preferInService(found.Devices)
 	for i := range found.Devices {
 		d := &found.Devices[i]
 		row := devicerow.New(d, v.Clock)
@@ -51,6 +52,15 @@ func (p *searchPage) addLooseMatches(v *web.Visit, m *loosesearch.Matcher, size 
 	}
 	p.Missing, p.Counting = devicesearch.DescribeGaps(found.Gaps), found.Counting > 0
 	return found, err
+}
+
+// preferInService moves a device before the replaced ones that have its name and directly precede it.
+func preferInService(devices []backend.FoundDevice) {
+	for i := len(devices) - 1; i > 0; i-- {
+		if a, b := &devices[i-1], &devices[i]; a.Name == b.Name && !a.ReplacedAt.IsZero() && b.ReplacedAt.IsZero() {
+			*a, *b = *b, *a
+		}
+	}
 }
 
 // showMatches responds to the Enter key. It opens the device list if that shows all suggested devices. Otherwise it
