@@ -51,13 +51,16 @@ func Split(s words.Search) (*Matcher, words.Search) {
 			rest.Words = append(rest.Words, w)
 			continue
 		}
+		if slices.ContainsFunc(w.Values, func(v words.Value) bool { return v.Text == "" }) {
+			continue // an asterisk matches every device
+		}
 		var alternatives [][]byte
 		for _, v := range w.Values {
 			alternatives = append(alternatives, appendFolded(nil, []byte(v.Text)))
 		}
 		m.terms = append(m.terms, alternatives)
 	}
-	if len(m.terms) == 0 {
+	if len(rest.Words) == len(s.Words) {
 		return nil, s
 	}
 	return m, rest
@@ -68,6 +71,9 @@ func (m *Matcher) Clone() *Matcher { return &Matcher{terms: m.terms} }
 
 // Rank reports whether the device has all terms. A lower rank means a better match.
 func (m *Matcher) Rank(d *words.Device) (rank int, matches bool) {
+	if len(m.terms) == 0 {
+		return wholeText, true
+	}
 	m.setTexts(d.Attributes, d.Name, d.Endpoint, d.Serial)
 	for _, term := range m.terms {
 		best := m.rankTerm(term)
@@ -100,9 +106,6 @@ func (m *Matcher) setTexts(values attributes.Set, texts ...string) {
 func (m *Matcher) rankTerm(alternatives [][]byte) int {
 	best, end := absent, len(m.texts)-1
 	for _, typed := range alternatives {
-		if len(typed) == 0 { // an asterisk matches every device
-			return wholeText
-		}
 		for at := 1; at < end; at++ {
 			skipped := bytes.Index(m.texts[at:end], typed)
 			if skipped < 0 {

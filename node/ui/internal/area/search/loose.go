@@ -1,6 +1,7 @@
 package search
 
 import (
+	"cmp"
 	"maps"
 	"slices"
 	"strconv"
@@ -63,8 +64,12 @@ func preferInService(devices []backend.FoundDevice) {
 	}
 }
 
-// showMatches responds to the Enter key. It opens the device list if that shows all suggested devices. Otherwise it
-// opens the only matching device, or lists the matches.
+// maxDevicesToList is the size of the largest fleet in which Enter opens the device list for a plain text. That list
+// scans all devices up to five more times, which would take more than a second in a larger fleet.
+const maxDevicesToList = 250_000
+
+// showMatches responds to the Enter key. It opens the device list if that shows all suggested devices, and does so
+// quickly. Otherwise it opens the only matching device, or lists the matches.
 func showMatches(v *web.Visit, typed string) (web.View, error) {
 	toList := web.View{Redirect: pageurl.Devices(typed)}
 	m := looseMatcher(v, typed)
@@ -73,13 +78,16 @@ func showMatches(v *web.Visit, typed string) (web.View, error) {
 	}
 	p := searchPage{Typed: typed}
 	found, err := p.addLooseMatches(v, m, web.PageSize)
-	total := found.Count.Total
-	if err != nil || found.None() && total == 0 {
+	if err != nil {
 		return toList, err
 	}
-	listed, err := countInDeviceList(v, typed, &found)
+	total, listed := found.Count.Total, countInDeviceList(typed, found.Devices)
+	opensList := false
+	if found.None() && listed == int64(len(found.Devices)) {
+		opensList, err = listShowsAllQuickly(v, typed, &found)
+	}
 	switch {
-	case err != nil || found.None() && listed >= total:
+	case err != nil || opensList:
 		return toList, err
 	case found.None() && total == 1 && len(p.Rows) == 1:
 		return web.View{Redirect: pageurl.Device(p.Rows[0].ID, "")}, nil
@@ -93,21 +101,27 @@ func showMatches(v *web.Visit, typed string) (web.View, error) {
 	return web.View{Template: "search-matches", Title: p.Sentence, Section: "devices", Data: p}, nil
 }
 
-// countInDeviceList returns at least how many of the matches the device list shows for a text. If no name matches, that
-// list looks for the text in the attributes. Each search scans all devices, so the count comes from the page of matches
-// unless the further pages decide whether the list shows all of them.
-func countInDeviceList(v *web.Visit, typed string, matches *backend.Found) (int64, error) {
+// countInDeviceList returns how many of the devices the device list shows for a text. If no name matches, that list
+// looks for the text in the attributes.
+func countInDeviceList(typed string, devices []backend.FoundDevice) int64 {
 	byName, _ := filter.Parse(typed) // the API has accepted this text
 	byName.Words = slices.DeleteFunc(byName.Words, func(w filter.Word) bool { return w.Key != filter.Free })
-	switch n := countMatching(byName, matches.Devices); {
-	case n == 0:
-		byAttribute, _ := byName.InAttributes()
-		return countMatching(byAttribute, matches.Devices), nil
-	case n < int64(len(matches.Devices)) || n == matches.Count.Total:
-		return n, nil
+	byAttribute, _ := byName.InAttributes()
+	return cmp.Or(countMatching(byName, devices), countMatching(byAttribute, devices))
+}
+
+// listShowsAllQuickly reports whether the fleet is small enough for the device list, and whether that list, which has
+// all matches of this page, also has those of the other pages.
+func listShowsAllQuickly(v *web.Visit, typed string, matches *backend.Found) (bool, error) {
+	var fleet backend.Found // a loose search needs only the tables that are already loaded
+	switch err := v.Get(platform.DevicesPath, web.NonEmptyQuery("q", "*", "loose", "true", "pageSize", "1"), &fleet); {
+	case err != nil || fleet.Count.Total > maxDevicesToList:
+		return false, err
+	case matches.Count.Total == int64(len(matches.Devices)):
+		return true, nil
 	}
-	found, err := devicesearch.Find(v, typed, "", 1)
-	return found.Count.Total, err
+	listed, err := devicesearch.Find(v, typed, "", 1)
+	return listed.Count.Total >= matches.Count.Total, err
 }
 
 // countMatching counts the devices that match a search by names or attributes.
