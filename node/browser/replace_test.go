@@ -49,6 +49,7 @@ func TestReplaceAMeterAndReadItsDial(t *testing.T) {
 	w.press("Meter readings")
 	w.see("First reading")
 	w.see("installed")
+	w.see("Some consumption is excluded")
 	w.lacks("missing")
 	look("readings")
 	w.press("quay-2")

@@ -63,6 +63,8 @@ func TestMeterAtAGlance(t *testing.T) {
 	w.within("hits", "490154203237518")
 	ask[bool](w, `document.querySelector(".side .find").requestSubmit(), true`)
 	w.until("the only match", `location.pathname === `+quoted(page))
+	w.visit("/ui/find?q=hafenstrasse+49") // the number begins the serial number of another house
+	w.see("1 device matches")
 	w.visit("/ui/find?q=hafenstrasse")
 	w.see("2 devices match")
 	w.until("matches that fit the screen", fitsTheScreen)

@@ -45,7 +45,7 @@ func TestLooseSearch(t *testing.T) {
 	for typed, want := range map[string]string{
 		"4711": "d b c a", "4711 sort:name": "a b c d", "4711 -urn": "d c", "4711 attr.address:*": "d", "884711,99004711": "b c",
 		"strasse 12": "d e", "Hafenstraße 12,": "d e", "GROẞE": "d", "MÜHLENSTRAS": "Mühlenstraße 112", "e hafen": "e",
-		"* gross": "d", "124711": "", "nobody": "", "@az[AZ{": "g", "über@az": "g",
+		"* gross": "d", "Hafenstr. 12": "d e", ".": "", "124711": "", "nobody": "", "@az[AZ{": "g", "über@az": "g",
 	} {
 		if got, err := find(typed); got != want || err != nil {
 			t.Errorf("%s finds %q, %v; want %q", typed, got, err, want)

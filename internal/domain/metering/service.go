@@ -113,9 +113,9 @@ func (m *Meter) limitToService(i int) {
 	r.Flags |= m.doubtsAtExchange(r)
 }
 
-// maxUncounted is how far a meter's closest total may be from the exchange. It allows for daily readings. A longer
-// tolerance does not apply, because the consumption in between is lost, and not just moved to another period.
-const maxUncounted = 25 * dayMillis / 24
+// maxFromExchange is how far a meter's opening or final total may be from the exchange. It allows for daily readings.
+// A longer tolerance does not apply, because no other period makes up for the consumption in between.
+const maxFromExchange = 25 * dayMillis / 24
 
 // doubtsAtExchange returns further flags for the result of a total whose service begins or ends in the period.
 func (m *Meter) doubtsAtExchange(r *Result) (flags Flags) {
@@ -123,9 +123,9 @@ func (m *Meter) doubtsAtExchange(r *Result) (flags Flags) {
 	if m.plan.Kind != Total || n == 0 {
 		return 0
 	}
-	last := &m.Readings[n-1]
-	if r.Flags&Installed != 0 && m.Readings[0].at-m.Service.From > maxUncounted ||
-		r.Flags&Replaced != 0 && m.Service.Until-last.at > maxUncounted {
+	first, last := &m.Readings[0], &m.Readings[n-1]
+	if r.Flags&Installed != 0 && max(first.at-m.Service.From, m.Service.From-first.at) > maxFromExchange ||
+		r.Flags&Replaced != 0 && m.Service.Until-last.at > maxFromExchange {
 		flags |= Gap
 	}
 	if r.Flags&(Replaced|Reset) == Replaced && n > 1 && m.isSetBack(&m.Readings[n-2], last) {

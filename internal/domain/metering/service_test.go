@@ -77,6 +77,7 @@ func TestTimeInService(t *testing.T) {
 		"the middle of a chain":      {total, 30, 40, []int{30, 0, 40, 5, 48, 9}, "-, 5-0=5 [installed replaced excluded], -"},
 		"last read days before":      {weekly, 0, 34, []int{-170, 430, -2, 500}, "0 [missing], 500-500=0 [gap replaced], -"},
 		"first read days after":      {weekly, 50, 0, []int{120, 40}, "-, -, 40-40=0 [gap installed]"},
+		"read in the factory":        {weekly, 50, 0, []int{-50, 0, 72, 40}, "-, -, 40-0=40 [gap installed]"},
 		"a lower final reading":      {total, 0, 34, []int{-24, 490, 0, 500, 24, 510, 34, 508}, "510-500=10, 508-510=-2 [implausible replaced], -"},
 		"old intervals":              {daily, 0, 34, []int{24, 10, 48, 11, 72, 12}, "10, 0 [replaced excluded], -"},
 		"new intervals":              {daily, 34, 0, []int{24, 10, 48, 11, 72, 12}, "-, 11 [installed excluded], 12"},

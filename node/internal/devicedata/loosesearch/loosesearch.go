@@ -7,9 +7,11 @@ package loosesearch
 
 import (
 	"bytes"
+	"cmp"
 	"encoding/binary"
 	"math/bits"
 	"slices"
+	"strings"
 	"unicode"
 	"unicode/utf8"
 
@@ -56,7 +58,8 @@ func Split(s words.Search) (*Matcher, words.Search) {
 		}
 		var alternatives [][]byte
 		for _, v := range w.Values {
-			alternatives = append(alternatives, appendFolded(nil, []byte(v.Text)))
+			text := cmp.Or(strings.TrimSuffix(v.Text, "."), v.Text) // an abbreviation, such as Hafenstr.
+			alternatives = append(alternatives, appendFolded(nil, []byte(text)))
 		}
 		m.terms = append(m.terms, alternatives)
 	}

@@ -166,6 +166,9 @@ func (p *page) loadResult(v *web.Visit) (inService int64, err error) {
 	p.Bars, p.Periods = newBars(s, totals), newPeriodRows(s, totals)
 	whole := cmp.Or(devices.Range, groups.Range, new(api.Total))
 	p.Detail = describeSum(s, whole)
+	if slices.Contains(legendOf(devices.Rows), flagViews["excluded"]) {
+		p.Detail += " Some consumption is excluded, because it lies outside a meter's time in service."
+	}
 	if s.Source != "" {
 		p.Detail += describeDials(s, devices.Rows)
 		return 1, p.loadPeriodsOfDevice(v, totals)

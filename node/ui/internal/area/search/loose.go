@@ -5,6 +5,7 @@ import (
 	"maps"
 	"slices"
 	"strconv"
+	"strings"
 	"time"
 
 	"dormouse/codec/format"
@@ -69,7 +70,8 @@ func preferInService(devices []backend.FoundDevice) {
 const maxDevicesToList = 250_000
 
 // showMatches responds to the Enter key. It opens the device list if that shows all suggested devices, and does so
-// quickly. Otherwise it opens the only matching device, or lists the matches.
+// quickly. Otherwise it lists the matches, or opens the only device that matches a single word. Several words can
+// match by accident: a house number may be found in the serial number of a neighbour.
 func showMatches(v *web.Visit, typed string) (web.View, error) {
 	toList := web.View{Redirect: pageurl.Devices(typed)}
 	m := looseMatcher(v, typed)
@@ -89,7 +91,7 @@ func showMatches(v *web.Visit, typed string) (web.View, error) {
 	switch {
 	case err != nil || opensList:
 		return toList, err
-	case found.None() && total == 1 && len(p.Rows) == 1:
+	case found.None() && total == 1 && len(p.Rows) == 1 && len(strings.Fields(typed)) == 1:
 		return web.View{Redirect: pageurl.Device(p.Rows[0].ID, "")}, nil
 	case listed > 0:
 		p.List = web.Link{Name: "Use the text as a filter", Address: toList.Redirect}
