@@ -148,6 +148,7 @@ func TestCells(t *testing.T) {
 		{"attr.a", "@", number("0"), "[a:0]"},
 		{"attr.a", `0;0;0;"WM-"@\x_)`, `<c s="1" t="str"><v>007</v></c>`, "[a:WM-007x]"},
 		{"attr.a", `"WM-"0`, `<c s="1" t="str"><v>007</v></c>`, "[a:007]"},
+		{"attr.a", `"WM-"@`, number("7"), "number format"},
 		{"attr.a", "# ?/?", number("12.5"), "number format"},
 		{"attr.a", "[<100]000;0", number("7"), "number format"},
 		{"attr.a", "", `<c s="2"><v>46082.5</v></c>`, "[a:2026-03-01 12:00:00]"},
@@ -191,6 +192,8 @@ func TestSheetsAndRows(t *testing.T) {
 		"unfinished sheet":    {testBook{sheets: []string{strings.TrimSuffix(one, "</row></sheetData>")}}, false, []string{"damaged"}},
 		"format of a column": {testBook{format: "00000", sheets: []string{`<cols><col min="2" max="3" style="1"/></cols>` +
 			data(texts("ID", "attr.a", "attr.b"), `<c><v>7</v></c><c><v>1067</v></c><c s="0"><v>8</v></c>`)}}, false, []string{"2 7 ", "[a:01067 b:8]"}},
+		"format of a row": {testBook{format: "000", sheets: []string{`<sheetData><row>` + texts("ID") + `</row>` +
+			`<row s="1" customFormat="1"><c><v>7</v></c></row><row><c><v>8</v></c></row></sheetData>`}}, false, []string{"2 007 ", "3 8 "}},
 		"format of a header": {testBook{format: `"M"@`, sheets: []string{`<col min="1" max="1" style="1"/>` + one}}, false, []string{"2 Mone"}},
 		"dates from 1904": {testBook{properties: `<workbookPr date1904="1"/><x15:workbookPr/>`, format: "d.m.yy",
 			sheets: []string{data(texts("ID", "attr.a"), texts("m")+number("44620"))}}, false, []string{"[a:2026-03-01]"}},

@@ -96,6 +96,9 @@ func parseFormat(code string) *numberFormat {
 	if f.kind == digits && f.pattern == "" && f.suffix != "" { // the format shows a text in place of the number
 		f.kind = unsupported
 	}
+	if slices.Contains(tokens, "@") && before+after != "" { // it is unclear whether a number gets the fixed text too
+		f.kind = unsupported
+	}
 	return f
 }
 

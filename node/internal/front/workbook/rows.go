@@ -1,6 +1,7 @@
 package workbook
 
 import (
+	"cmp"
 	"strconv"
 	"strings"
 )
@@ -15,6 +16,7 @@ const (
 type row struct {
 	number   int // from 1
 	isHidden bool
+	style    string // for cells without a style; "" if the row has none
 	cells    []cell
 	size     int // bytes of all values
 }
@@ -101,6 +103,9 @@ func (r *rowReader) startRow(e token) error {
 	}
 	clear(r.row.cells)
 	r.row, r.cell = row{number: number, isHidden: isTrue(e.attribute("hidden")), cells: r.row.cells[:0]}, cell{}
+	if isTrue(e.attribute("customFormat")) {
+		r.row.style = strings.Clone(e.attribute("s"))
+	}
 	return nil
 }
 
@@ -113,7 +118,7 @@ func (r *rowReader) startCell(e token) error {
 		return errDamaged
 	}
 	r.cell = cell{column: column, kind: strings.Clone(e.attribute("t"))}
-	if style := e.attribute("s"); style != "" {
+	if style := cmp.Or(e.attribute("s"), r.row.style); style != "" {
 		r.cell.style, _ = strconv.Atoi(style) // an invalid style is the default style
 	} else if column < len(r.columnStyles) {
 		r.cell.style = r.columnStyles[column]

@@ -55,7 +55,7 @@ func (b *book) textOf(c *cell, r role) (string, provision.CellFault) {
 		return b.textOfNumber(c, r)
 	case strings.ContainsRune(c.value, provision.SheetFaultMark):
 		return "", provision.CellUnreadable
-	case c.value != "" && (r == label || r == identifier):
+	case c.value != "" && r != ignored && r != quantity:
 		format := b.formatOf(c)
 		return strings.TrimSpace(format.beforeText + c.value + format.afterText), 0
 	}
