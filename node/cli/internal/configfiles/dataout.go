@@ -72,7 +72,16 @@ func prepareSubscription(s *session, wanted, stored *item) (err error) {
 			return err
 		}
 	}
-	return s.checkSave(wanted)
+	inFile := objectOf(wanted.body["target"])
+	if err := s.checkSave(wanted); err != nil {
+		return err
+	}
+	for _, field := range jsonFields[target.Secrets]() { // for example, sending secret without previousSecret removes the latter
+		if _, isSent := to[field]; !isSent && inFile[field] != nil && objectOf(wanted.body["target"])[field] == nil {
+			return invalid("target."+field, "the server would remove this secret, so its environment variable must be set")
+		}
+	}
+	return nil
 }
 
 // parseHeaders parses the value of a variable that holds all headers of a webhook.
@@ -83,8 +92,8 @@ func parseHeaders(text string) (headers map[string]string, err error) {
 	headers = map[string]string{}
 	for line := range strings.Lines(text) {
 		name, value, found := strings.Cut(line, ":")
-		if !found {
-			return nil, invalid("target.headers", `the variable must have a line such as "Authorization: Bearer TOKEN" for each header`)
+		if _, isRepeated := headers[strings.TrimSpace(name)]; !found || isRepeated {
+			return nil, invalid("target.headers", `the variable must have one line such as "Authorization: Bearer TOKEN" for each header`)
 		}
 		headers[strings.TrimSpace(name)] = strings.TrimSpace(value)
 	}

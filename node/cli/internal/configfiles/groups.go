@@ -124,9 +124,7 @@ func loadGroups(s *session, _ *kind) (bodies []object, err error) {
 
 // arrangeGroups returns an item for each place on the paths of the files, with parents before their subgroups.
 func arrangeGroups(s *session, files []*item) (wanted []*item) {
-	slices.SortFunc(files, func(a, b *item) int {
-		return cmp.Or(strings.Compare(textOf(a.body["sameAs"]), textOf(b.body["sameAs"])), strings.Compare(a.name, b.name))
-	})
+	sortGroupFiles(files)
 	x, seen, declared := &s.groups, map[place]bool{}, map[ids.Object]*item{}
 	for _, file := range files {
 		names, parent := splitPath(file.name), ids.Object(0)
@@ -162,13 +160,33 @@ func arrangeGroups(s *session, files []*item) (wanted []*item) {
 	return wanted
 }
 
+// sortGroupFiles sorts files by their paths. Those with sameAs, and those below them, follow all others, which define
+// the groups that sameAs names.
+func sortGroupFiles(files []*item) {
+	isLink, links := map[string]bool{}, map[*item]int{}
+	for _, file := range files {
+		isLink[file.name] = file.body["sameAs"] != nil
+	}
+	for _, file := range files {
+		path := ""
+		for _, name := range splitPath(file.name) {
+			if path = joinPath(path, name); isLink[path] {
+				links[file]++
+			}
+		}
+	}
+	slices.SortFunc(files, func(a, b *item) int { return cmp.Or(links[a]-links[b], strings.Compare(a.name, b.name)) })
+}
+
 // checkPlace returns an error if a group cannot be at a place, which has the given number of groups above it.
 func (x *groupIndex) checkPlace(at place, id ids.Object, above int) error {
 	switch g, exists := x.tree[id]; {
-	case id != 0 && x.places[at] == id:
+	case id == 0:
+		return invalid("sameAs", "that group is neither in the folder nor on the server")
+	case x.places[at] == id:
 	case above >= grouptable.MaxPathNames || len(at.name) > platform.MaxName:
 		return invalid("path", "must have at most %d names, each of at most %d bytes", grouptable.MaxPathNames, platform.MaxName)
-	case id != 0 && !exists:
+	case !exists:
 	case g.Name != at.name || len(g.Parents) == 0 || at.parent == 0:
 		return invalid("sameAs", "must be the path of a group with the same name, and neither path may be at the top level")
 	case x.places[at] != 0:

@@ -80,6 +80,9 @@ func TestHideInURLs(t *testing.T) {
 	for text, want := range map[string]string{
 		"https://a-very-long-host-name1.example:8443/meter-readings-v2": "https://a-very-long-host-name1.example:8443/meter-readings-v2",
 		"https://h/services/T01/Zq8x7Lk2Zq8x7Lk2":                       "https://h/services/T01/${V1}",
+		"https://token@h/a?YQ==":                                        "https://${V1}@h/a?${V2}",
+		`execute /9/0/4 0='http://h/f?t=K',1='b'`:                       `execute /9/0/4 0='http://h/f?t=${V1}',1='b'`,
+		`write /9/0 {"3":"http:\/\/h\/f?t=K"}`:                          `write /9/0 {"3":"http:\/\/h\/f?t=${V1}"}`,
 		"https://h/a?sig=x/y=&empty=&bare":                              "https://h/a?sig=${V1}&${V2}&${V3}",
 		`write /5/0/1 "coap://ann:pw@h/f" ${x}`:                         `write /5/0/1 "coap://ann:${V1}@h/f" $${x}`,
 	} {

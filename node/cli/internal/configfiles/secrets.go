@@ -45,9 +45,10 @@ func numberedReferences(name string) func() string {
 }
 
 var (
-	anyURL = regexp.MustCompile(`[A-Za-z][A-Za-z0-9+]*://[^\s"]+`)
-	// urlPart matches the host with any password before it, a segment of the path, or a parameter.
-	urlPart = regexp.MustCompile(`(://[^/?#:@]*:)([^/?#]+)(@[^/?#]*)|://[^/?#]*|/([^/?#]*)|([?&#](?:[^=&#]*=)?)([^&#]+)`)
+	// anyURL matches a URL, which may be in single quotes, or have the escaped slashes of JSON.
+	anyURL = regexp.MustCompile(`'[\w+]+://[^\s"']+|[\w+]+:\\?/\\?/[^\s"]+`)
+	// urlPart matches the host with any password or token before it, a segment of the path, or a parameter.
+	urlPart = regexp.MustCompile(`(://(?:[^/?#:@]*:)?)([^/?#]+)(@[^/?#]*)|://[^/?#]*|/([^/?#]*)|([?&#](?:[^=&#]*=)?)([^=&#][^&#]*)`)
 	// plainWords matches a segment of a path that is not a token, such as meter-readings-v2.
 	plainWords = regexp.MustCompile(`^(.{0,15}|([a-z]{1,15}[-_.])+[a-z]{1,15}\d?)$`)
 )
@@ -118,22 +119,24 @@ func (s *session) expandVisible(it *item, field, text string, stored []string) (
 	if len(unset) == 0 {
 		return expanded, nil
 	}
-	pattern, err := compileWithUnset(expanded)
-	at := slices.IndexFunc(stored, func(one string) bool { return err == nil && pattern.MatchString(one) })
+	at := findWithUnset(expanded, stored)
 	if err := s.keepStored(it, field, unset, at >= 0); err != nil {
 		return "", err
 	}
 	return stored[at], nil
 }
 
-// compileWithUnset returns a pattern in which each unsetMark matches one parameter, path segment, string or word,
-// depending on its place. If it matched more, deleting the text beside a variable would go unnoticed.
-func compileWithUnset(expanded string) (*regexp.Regexp, error) {
+// findWithUnset returns the index of the first stored text that matches an expanded one, or -1. Each unsetMark matches
+// one parameter, path segment, string or word, depending on its place. If it matched more, deleting the text beside a
+// variable would go unnoticed.
+func findWithUnset(expanded string, stored []string) int {
 	const parameter = `[^&#\s]+`
-	return regexp.Compile("^" + strings.NewReplacer(
+	pattern, err := regexp.Compile("^" + strings.NewReplacer(
+		"="+unsetMark+"'", `=[^&#']+'`, // at the end of an argument of an execute command
 		"="+unsetMark, "="+parameter, "&"+unsetMark, "&"+parameter, "?"+unsetMark, "?"+parameter,
 		"/"+unsetMark, `/[^/?#\s]+`, `"`+unsetMark, `"(?:[^"\\]|\\.)+`, unsetMark, `\S+`,
 	).Replace(regexp.QuoteMeta(expanded)) + "$")
+	return slices.IndexFunc(stored, func(one string) bool { return err == nil && pattern.MatchString(one) })
 }
 
 // expandSecrets expands the URL and the secret fields of the object o, which is at the given path of an item. It

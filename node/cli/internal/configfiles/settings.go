@@ -122,6 +122,11 @@ func prepareCommands(s *session, wanted, stored *item) error {
 		}
 		lines = append(lines, line)
 	}
+	for i, entry := range commands {
+		if expanded, unset := s.expand(wanted, textOf(entry)); len(unset) > 0 && findWithUnset(expanded, unused) >= 0 {
+			return invalid(indexed("commands", i), "fits several stored commands, so %s must be set", strings.Join(unset, " and "))
+		}
+	}
 	text := strings.Join(lines, "\n")
 	wanted.request, wanted.body = object{"text": text}, newCommandsBody(command.Blank(text, registry))
 	err := s.checkSave(wanted)

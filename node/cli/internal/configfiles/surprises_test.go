@@ -73,3 +73,24 @@ func TestLikelyMistakesArePointedOut(t *testing.T) {
 	u.edit("rules/a.yaml", "Docks", "New")
 	u.run(1, "diff DIR", "has no devices yet")
 }
+
+func TestUnsetVariableLosesNoSecret(t *testing.T) {
+	suite.Integration(t)
+	u := startNode(t)
+	all := u.with("A", "one").with("B", "two").with("OLD", "whsec_hush000GKYqrTwjUPD8ILPZIo2LaLaSw")
+	const first = "  - write /5/0/1 coap://h/a?t=${A}\n"
+	u.write("post-operations.yaml", "commands:\n"+first+"  - write /5/0/1 coap://h/a?t=${B}\n")
+	u.edit("subscriptions/erp.yaml", "  headers", "  previousSecret: ${OLD}\n  headers")
+	all.run(0, "apply DIR")
+	u.with("SUBSCRIPTION_ERP_SECRET", "").run(0, "diff DIR")
+	u.edit("post-operations.yaml", first, "")
+	u.changesNothing(func() { u.run(1, "apply DIR", "erp.yaml:10: ", "post-operations.yaml:2: ") })
+}
+
+func TestSubgroupBelowASecondParent(t *testing.T) {
+	suite.Integration(t)
+	u := startNode(t)
+	u.write("groups/pier.yaml", "path: East/Docks/Pier")
+	u.run(0, "apply DIR", "23 created")
+	u.run(0, "diff DIR --prune")
+}
