@@ -24,6 +24,9 @@ const (
 	maxEarlyChecks = 64
 	// maxDelay is how long a request may wait for its check. By then its endpoint is about to retransmit it.
 	maxDelay = 2 * time.Second
+	// A signpost can name a device that does not exist: one that has been deleted, or one whose first Register is not
+	// committed yet. A check looks for the device at intervals of creationPoll, and after creationWait takes it as deleted.
+	creationWait, creationPoll = 500 * time.Millisecond, 50 * time.Millisecond
 )
 
 // Node is what a Guard needs of its node. The methods are called concurrently, and only those that return an error may block.
@@ -66,12 +69,18 @@ func (g *Guard) checkRequest(id ids.Endpoint, path wire.ReturnPath, datagram []b
 	if err != nil {
 		return
 	}
-	switch isForeign, err := g.isForeign(id, holder); {
-	case isForeign, holder == 0: // without a signpost, a later user has left or has been deleted, and its tenant is unknown
+	user, err := g.classify(id, holder)
+	for err == nil && user == unknown && holder != 0 && time.Since(since) < creationWait {
+		time.Sleep(creationPoll)
+		user, err = g.classify(id, holder)
+	}
+	switch {
+	case err != nil:
+	case user != sameTenant:
 		var request coap.Message
 		_ = coap.Parse(datagram, &request) // the server has encoded it
 		g.displace(id, sign, since, request.Token)
-	case err == nil && time.Since(since) <= maxDelay:
+	case time.Since(since) <= maxDelay:
 		g.Node.Send(path, datagram)
 	}
 }
@@ -83,7 +92,7 @@ func (g *Guard) AddressChanged(sign wire.Sign, previous, holder ids.Endpoint, ar
 		return
 	}
 	g.start(maxEarlyChecks, func() {
-		if isForeign, _ := g.isForeign(previous, holder); isForeign { // after an error, the next request is checked
+		if user, _ := g.classify(previous, holder); user == otherTenant { // after an error, the next request is checked
 			g.displace(previous, sign, arrived, nil)
 		}
 	})
@@ -108,17 +117,34 @@ func (g *Guard) Rejected(path wire.ReturnPath, id ids.Endpoint, tenant string) {
 	})
 }
 
-// isForeign reports whether holder is known to be a device of another tenant than id.
-func (g *Guard) isForeign(id, holder ids.Endpoint) (bool, error) {
-	if holder == 0 || holder == id {
-		return false, nil
+// lastUser says whose device has used an address last.
+type lastUser int
+
+const (
+	unknown lastUser = iota // the device has left or has been deleted, so it may have belonged to any tenant
+	sameTenant
+	otherTenant
+)
+
+// classify compares the tenant of holder, which may be 0, with that of id.
+func (g *Guard) classify(id, holder ids.Endpoint) (lastUser, error) {
+	switch holder {
+	case 0:
+		return unknown, nil
+	case id:
+		return sameTenant, nil
 	}
 	other, isKnown, err := g.Node.TenantOf(holder)
 	if err != nil || !isKnown {
-		return false, err
+		return unknown, err
 	}
-	own, _, err := g.Node.TenantOf(id)
-	return err == nil && own != other, err
+	switch own, _, err := g.Node.TenantOf(id); {
+	case err != nil:
+		return unknown, err
+	case own != other:
+		return otherTenant, nil
+	}
+	return sameTenant, nil
 }
 
 func (g *Guard) displace(id ids.Endpoint, sign wire.Sign, at time.Time, withheld []byte) {
