@@ -14,6 +14,7 @@ import (
 
 	"dormouse/codec/coap"
 	"dormouse/codec/lwm2m"
+	"dormouse/codec/trace"
 	"dormouse/internal/testkit/seedtest"
 	"dormouse/internal/testkit/suite"
 	"dormouse/node/app"
@@ -56,6 +57,7 @@ func TestSoak(t *testing.T) {
 	n := start(t, c, app.Options{Idle: 200 * time.Millisecond, Logger: slog.New(slog.NewTextHandler(words, &slog.HandlerOptions{Level: slog.LevelError}))})
 	s := newSoak(t, n, seed)
 
+	s.fillMessageLogs()
 	s.run(duration / 4)
 	before := s.quiet()
 	s.run(duration - duration/4)
@@ -117,6 +119,22 @@ func newSoak(t *testing.T, n node, seed uint64) *soak {
 		s.floods = append(s.floods, newFlood(t, n.CoAP()[0], rand.New(rand.NewPCG(seed, uint64(200+i)))))
 	}
 	return s
+}
+
+// fillMessageLogs brings the message log of each well-behaved device to its limit. Otherwise, the speed of the machine
+// would decide how much the logs grow between the two measurements.
+func (s *soak) fillMessageLogs() {
+	var workers sync.WaitGroup
+	for _, g := range s.good {
+		workers.Go(func() {
+			for range trace.Kept {
+				if !s.fault(g.Name, g.update()) {
+					return
+				}
+			}
+		})
+	}
+	workers.Wait()
 }
 
 // run lets everybody work for a while.
@@ -185,14 +203,15 @@ func (s *soak) quiet() footprint {
 	runtime.GC() // pools and finalizers take two
 	runtime.GC()
 	runtime.ReadMemStats(&m)
-	return footprint{m.HeapInuse, m.HeapObjects, runtime.NumGoroutine()}
+	// HeapInuse would include the free space between live objects, which depends on GOGC and on earlier tests.
+	return footprint{m.HeapAlloc, m.HeapObjects, runtime.NumGoroutine()}
 }
 
 // Bounds of what may come on top between two measurements, however long it
 // is: the store's memtables and cache fill up (they are in the heap where cgo
 // is not), tables are known by name, buffers grow to the largest use.
 const (
-	maxHeapGrowth   = 48 << 20
+	maxHeapGrowth   = 32 << 20
 	maxObjectGrowth = 40_000
 	maxGoroutines   = 20
 )
