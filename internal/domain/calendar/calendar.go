@@ -30,6 +30,11 @@ func StartOfDay(year int, month time.Month, day int, zone *time.Location) time.T
 // Start returns the start of the period that contains t, in the time zone of t.
 func (u Unit) Start(t time.Time) time.Time { return u.Add(t, 0) }
 
+// Divides reports whether the range between the two times consists of whole days or months.
+func (u Unit) Divides(from, to time.Time) bool {
+	return u.Start(from).Equal(from) && u.Start(to).Equal(to)
+}
+
 // Add returns the start of the period that lies n periods after the period that contains t, in the time zone of t.
 // The number n may be negative.
 func (u Unit) Add(t time.Time, n int) time.Time {

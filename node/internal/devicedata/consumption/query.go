@@ -92,7 +92,7 @@ func ParseQuery(get func(name string) string) (Query, error) {
 
 // choosePeriod gives a query without a period months if its range consists of whole months, and otherwise days.
 func (q *Query) choosePeriod() {
-	if calendar.Month.Start(q.From).Equal(q.From) && calendar.Month.Start(q.To).Equal(q.To) {
+	if calendar.Month.Divides(q.From, q.To) {
 		q.Period = cmp.Or(q.Period, calendar.Month)
 	}
 	q.Period = cmp.Or(q.Period, calendar.Day)

@@ -87,10 +87,10 @@ func summarize(whole rangeTally, unit string) string {
 	if unit = " " + strings.Join(strings.Fields(unit), " "); unit == " "+NoUnit {
 		unit = ""
 	}
-	total := "no usable readings"
-	if whole.Complete+whole.Incomplete > 0 {
-		total = whole.Value.String() + unit
-	} else if whole.Missing == 0 {
+	sum, total := newTotal("", whole.Tally), "no usable readings"
+	if sum.Value != nil {
+		total = sum.Value.String() + unit
+	} else if sum.Devices == 0 {
 		total = "none, because the report selects no meter that was in service"
 	}
 	if !whole.Unallocated.IsZero() {
@@ -101,5 +101,5 @@ func summarize(whole rangeTally, unit string) string {
 		causes += fmt.Sprintf(", %d with consumption outside the time in service", whole.excluded)
 	}
 	return fmt.Sprintf("Total:     %s\nMeters:    %d\nDoubtful:  %d (%s)\n",
-		total, whole.Complete+whole.Incomplete+whole.Missing, whole.Incomplete+whole.Missing+whole.excluded, causes)
+		total, sum.Devices, whole.Incomplete+whole.Missing+whole.excluded, causes)
 }

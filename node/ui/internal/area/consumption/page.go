@@ -165,15 +165,15 @@ func (p *page) loadResult(v *web.Visit) (inService int64, err error) {
 	totals := append(devices.Totals, groups.Totals...)
 	p.Bars, p.Periods = newBars(s, totals), newPeriodRows(s, totals)
 	whole := cmp.Or(devices.Range, groups.Range, new(api.Total))
-	p.Detail = describeSum(s, whole)
-	if slices.Contains(legendOf(devices.Rows), flagViews["excluded"]) {
+	p.Detail, p.Legend = describeSum(s, whole), legendOf(devices.Rows)
+	if slices.Contains(p.Legend, flagViews["excluded"]) {
 		p.Detail += " Some consumption is excluded, because it lies outside a meter's time in service."
 	}
 	if s.Source != "" {
 		p.Detail += describeDials(s, devices.Rows)
 		return 1, p.loadPeriodsOfDevice(v, totals)
 	}
-	p.Legend, p.Table = legendOf(devices.Rows), newTable(v, s, devices.Rows, groups.Rows)
+	p.Table = newTable(v, s, devices.Rows, groups.Rows)
 	return int64(whole.Devices), nil
 }
 

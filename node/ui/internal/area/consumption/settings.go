@@ -91,8 +91,7 @@ func (s *settings) parseRange(get func(name string) string, now time.Time) (err 
 	if err != nil {
 		return err
 	}
-	areWholeMonths := calendar.Month.Start(from).Equal(from) && calendar.Month.Start(to).Equal(to)
-	if get("period") == string(calendar.Month) && (areWholeMonths || !s.WithReadings) {
+	if get("period") == string(calendar.Month) && (calendar.Month.Divides(from, to) || !s.WithReadings) {
 		s.Period = calendar.Month
 	}
 	s.From, s.To = s.Period.Start(from), s.Period.Add(to.Add(-time.Millisecond), 1)
