@@ -98,6 +98,9 @@ func (m *Meter) limitToService(i int) {
 	if s.endsBefore(end + 1) {
 		to, r.Flags = s.Until, r.Flags|Replaced
 	}
+	if m.plan.Kind == Total && m.isAtOpening(start) { // the meter only begins to count with its first total
+		r.Flags |= Installed
+	}
 	isPartial := to-from < end-start
 	// The time in service can be too short for a reading, or for a difference. Nothing is missing then.
 	lacksNothing := (isPartial || m.isAtOpening(start)) && r.Flags&Gap == 0
@@ -117,7 +120,7 @@ func (m *Meter) limitToService(i int) {
 // A longer tolerance does not apply, because no other period makes up for the consumption in between.
 const maxFromExchange = 25 * dayMillis / 24
 
-// doubtsAtExchange returns further flags for the result of a total whose service begins or ends in the period.
+// doubtsAtExchange returns further flags for the result of a total that has the flag Installed or Replaced.
 func (m *Meter) doubtsAtExchange(r *Result) (flags Flags) {
 	n := len(m.Readings)
 	if m.plan.Kind != Total || n == 0 {
