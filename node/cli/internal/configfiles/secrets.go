@@ -119,24 +119,24 @@ func (s *session) expandVisible(it *item, field, text string, stored []string) (
 	if len(unset) == 0 {
 		return expanded, nil
 	}
-	at := findWithUnset(expanded, stored)
+	at := slices.IndexFunc(stored, matcherWithUnset(expanded))
 	if err := s.keepStored(it, field, unset, at >= 0); err != nil {
 		return "", err
 	}
 	return stored[at], nil
 }
 
-// findWithUnset returns the index of the first stored text that matches an expanded one, or -1. Each unsetMark matches
+// matcherWithUnset returns a function that compares a stored text with an expanded one. Each unsetMark matches
 // one parameter, path segment, string or word, depending on its place. If it matched more, deleting the text beside a
 // variable would go unnoticed.
-func findWithUnset(expanded string, stored []string) int {
+func matcherWithUnset(expanded string) func(stored string) bool {
 	const parameter = `[^&#\s]+`
 	pattern, err := regexp.Compile("^" + strings.NewReplacer(
 		"="+unsetMark+"'", `=[^&#']+'`, // at the end of an argument of an execute command
 		"="+unsetMark, "="+parameter, "&"+unsetMark, "&"+parameter, "?"+unsetMark, "?"+parameter,
 		"/"+unsetMark, `/[^/?#\s]+`, `"`+unsetMark, `"(?:[^"\\]|\\.)+`, unsetMark, `\S+`,
 	).Replace(regexp.QuoteMeta(expanded)) + "$")
-	return slices.IndexFunc(stored, func(one string) bool { return err == nil && pattern.MatchString(one) })
+	return func(stored string) bool { return err == nil && pattern.MatchString(stored) }
 }
 
 // expandSecrets expands the URL and the secret fields of the object o, which is at the given path of an item. It

@@ -122,10 +122,8 @@ func prepareCommands(s *session, wanted, stored *item) error {
 		}
 		lines = append(lines, line)
 	}
-	for i, entry := range commands {
-		if expanded, unset := s.expand(wanted, textOf(entry)); len(unset) > 0 && findWithUnset(expanded, unused) >= 0 {
-			return invalid(indexed("commands", i), "fits several stored commands, so %s must be set", strings.Join(unset, " and "))
-		}
+	if err := s.checkUnambiguous(wanted, stored); err != nil {
+		return err
 	}
 	text := strings.Join(lines, "\n")
 	wanted.request, wanted.body = object{"text": text}, newCommandsBody(command.Blank(text, registry))
@@ -137,6 +135,32 @@ func prepareCommands(s *session, wanted, stored *item) error {
 	}
 	wanted.secretsDiffer = !isSame && equal(wanted.get("commands"), stored.get("commands"))
 	return err
+}
+
+// checkUnambiguous rejects a command that fits several stored commands because a variable is unset. The server does not
+// know the names of variables, so such commands are accepted only if all of them are there as an export writes them.
+func (s *session) checkUnambiguous(wanted, stored *item) error {
+	commands, shown := listOf(wanted.body["commands"]), listOf(stored.get("commands"))
+	exported := slices.Clone(shown)
+	hideInCommands(object{"commands": exported})
+	for i, entry := range commands {
+		expanded, unset := s.expand(wanted, textOf(entry))
+		if len(unset) == 0 {
+			continue
+		}
+		var fitting []any
+		fits, isFitting := matcherWithUnset(expanded), map[any]bool{}
+		for at, line := range shown {
+			if fits(textOf(line)) {
+				fitting, isFitting[exported[at]] = append(fitting, exported[at]), true
+			}
+		}
+		inFile := slices.DeleteFunc(slices.Clone(commands), func(c any) bool { return !isFitting[c] })
+		if len(fitting) > 1 && !slices.Equal(inFile, fitting) {
+			return invalid(indexed("commands", i), "fits several stored commands, so %s must be set", strings.Join(unset, " and "))
+		}
+	}
+	return nil
 }
 
 func saveCommands(s *session, wanted, _ *item) error {

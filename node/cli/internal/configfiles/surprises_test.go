@@ -82,9 +82,29 @@ func TestUnsetVariableLosesNoSecret(t *testing.T) {
 	u.write("post-operations.yaml", "commands:\n"+first+"  - write /5/0/1 coap://h/a?t=${B}\n")
 	u.edit("subscriptions/erp.yaml", "  headers", "  previousSecret: ${OLD}\n  headers")
 	all.run(0, "apply DIR")
-	u.with("SUBSCRIPTION_ERP_SECRET", "").run(0, "diff DIR")
+	all.with("SUBSCRIPTION_ERP_SECRET", "").with("OLD", "").run(0, "diff DIR")
 	u.edit("post-operations.yaml", first, "")
 	u.changesNothing(func() { u.run(1, "apply DIR", "erp.yaml:10: ", "post-operations.yaml:2: ") })
+}
+
+func TestCommandsThatDifferOnlyInUnsetVariables(t *testing.T) {
+	suite.Integration(t)
+	const one, two = "POST_OPERATIONS_WRITE_33000_0_2_SECRET1", "POST_OPERATIONS_WRITE_33000_0_2_SECRET2"
+	u := startNode(t)
+	writeCommands := func(variables ...string) {
+		text := "commands:\n"
+		for _, name := range variables {
+			text += "  - write /33000/0/2 ${" + name + "}\n"
+		}
+		u.write("post-operations.yaml", text)
+	}
+	writeCommands(one, two)
+	u.with(two, "hush-5").run(0, "apply DIR")
+	u.with(one, "").run(0, "diff DIR")
+	for _, variables := range [][]string{{two, one}, {one, one}, {one}, {two}, {"B", "A"}} {
+		writeCommands(variables...)
+		u.changesNothing(func() { u.with(one, "").run(1, "apply DIR", "post-operations.yaml:2: ", "fits several") })
+	}
 }
 
 func TestSubgroupBelowASecondParent(t *testing.T) {
