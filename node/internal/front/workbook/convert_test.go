@@ -149,6 +149,8 @@ func TestCells(t *testing.T) {
 		{"attr.a", `0;0;0;"WM-"@\x_)`, `<c s="1" t="str"><v>007</v></c>`, "[a:WM-007x]"},
 		{"attr.a", `"WM-"0`, `<c s="1" t="str"><v>007</v></c>`, "[a:007]"},
 		{"attr.a", `"WM-"@`, number("7"), "number format"},
+		{"attr.a", `0.0,"k"`, number("4711"), "number format"},
+		{"attr.a", "#,##0,,", number("4711000"), "number format"},
 		{"attr.a", "# ?/?", number("12.5"), "number format"},
 		{"attr.a", "[<100]000;0", number("7"), "number format"},
 		{"attr.a", "", `<c s="2"><v>46082.5</v></c>`, "[a:2026-03-01 12:00:00]"},

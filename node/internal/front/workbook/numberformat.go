@@ -128,10 +128,21 @@ func kindOfFormat(tokens []string) formatKind {
 		return partialDate
 	case has("e+", "e-"):
 		return scientific
-	case has("/", "[<", "[>", "[="):
+	case has("/", "[<", "[>", "[="), dividesByThousand(tokens):
 		return unsupported
 	}
 	return digits
+}
+
+// dividesByThousand reports whether a comma ends a sequence of digits, as in 0.0,"k".
+func dividesByThousand(tokens []string) bool {
+	isDigit := func(i int) bool { return i < len(tokens) && strings.Contains("0#?", tokens[i]) }
+	for i := 1; i < len(tokens); i++ {
+		if tokens[i] == "," && isDigit(i-1) && !isDigit(i+1) {
+			return true
+		}
+	}
+	return false
 }
 
 // fixedText returns the text that an element of a format code adds to a number. Thousands separators, padding and
