@@ -14,7 +14,7 @@ const (
 	Open                          // the period has not ended yet
 	Missing                       // the period has no value
 	Implausible                   // the value includes a step that is far outside the meter's pattern
-	Installed                     // the meter has replaced another one, and does not count from the start of the period
+	Installed                     // the meter has replaced another one in the period, or was not read in service before it
 	Replaced                      // the meter has been replaced in the period
 	Excluded                      // the meter also counted directly before or after its time in service
 )

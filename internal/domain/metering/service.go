@@ -77,6 +77,11 @@ func (m *Meter) isAtOpening(at int64) bool {
 	return s.From != 0 && len(m.Readings) > 0 && m.Readings[0].at <= s.From+s.Tolerance && at <= max(s.From, m.Readings[0].at-1)
 }
 
+// awaitsFirstTotal reports whether a new meter has not been read between its installation and the given time.
+func (m *Meter) awaitsFirstTotal(at int64) bool {
+	return m.isAtOpening(at) || len(m.Readings) > 0 && m.Service.beginsAtOrAfter(m.dialAt(at).At+1)
+}
+
 // isOpen reports whether the meter can still count in the period with index i.
 func (m *Meter) isOpen(i int) bool {
 	period := &m.plan.Periods[i]
@@ -98,7 +103,7 @@ func (m *Meter) limitToService(i int) {
 	if s.endsBefore(end + 1) {
 		to, r.Flags = s.Until, r.Flags|Replaced
 	}
-	if m.plan.Kind == Total && m.isAtOpening(start) { // the meter only begins to count with its first total
+	if m.plan.Kind == Total && m.awaitsFirstTotal(start) {
 		r.Flags |= Installed
 	}
 	isPartial := to-from < end-start
@@ -154,7 +159,11 @@ func (m *Meter) expectedBetween(p *Period, start, from, to int64) int {
 	case before < upToEnd:
 		first, last := m.Readings[before].at, m.Readings[upToEnd-1].at
 		earlier, later := (first-from-leeway-1)/length, max(to-last, 0)/length
-		due = earlier + 1 + (last-first+length/2)/length + later
+		rounding := length / 2
+		if last == m.Service.Until { // a closing reading for part of an interval must not make up for a lost one
+			rounding = length - leeway - 1
+		}
+		due = earlier + 1 + (last-first+rounding)/length + later
 	case before > 0:
 		previous := m.Readings[before-1].at
 		due = (to-previous)/length - (from-previous)/length

@@ -54,7 +54,7 @@ func describeInService(results ...Result) string {
 func TestTimeInService(t *testing.T) {
 	total, daily := Rules{Kind: Total, Tolerance: Day}, Rules{Kind: Interval, Interval: Day}
 	wrapping := Rules{Kind: Total, Tolerance: Day, Rollover: NewReading(0, 0, series.Int(1000)).amount}
-	weekly := Rules{Kind: Total, Tolerance: 8 * Day}
+	weekly, everyFourHours := Rules{Kind: Total, Tolerance: 8 * Day}, Rules{Kind: Interval, Interval: 4 * time.Hour}
 	for name, c := range map[string]struct {
 		rules       Rules
 		from, until int
@@ -80,9 +80,12 @@ func TestTimeInService(t *testing.T) {
 		"first read two periods on":  {weekly, 10, 0, []int{60, 40, 228, 110}, "40-40=0 [gap installed], 40-40=0 [gap installed], 40-40=0 [gap installed]"},
 		"installed before the range": {weekly, -30, 0, []int{10, 40, 20, 45, 40, 50}, "45-40=5 [gap installed], 50-45=5, 0 [missing]"},
 		"read in the factory":        {weekly, 50, 0, []int{-50, 0, 72, 40}, "-, -, 40-0=40 [gap installed]"},
+		"from a bench reading":       {weekly, 10, 0, []int{-50, 9, 40, 40, 60, 50}, "9-9=0 [gap installed], 40-9=31 [gap installed], 50-40=10"},
 		"a lower final reading":      {total, 0, 34, []int{-24, 490, 0, 500, 24, 510, 34, 508}, "510-500=10, 508-510=-2 [implausible replaced], -"},
 		"old intervals":              {daily, 0, 34, []int{24, 10, 48, 11, 72, 12}, "10, 0 [replaced excluded], -"},
 		"new intervals":              {daily, 34, 0, []int{24, 10, 48, 11, 72, 12}, "-, 11 [installed excluded], 12"},
+		"a closing interval":         {everyFourHours, 0, 13, []int{4, 8, 8, 8, 12, 8, 13, 2}, "26 [replaced], -, -"},
+		"closed after a loss":        {everyFourHours, 0, 13, []int{4, 8, 12, 8, 13, 2}, "18 [gap replaced], -, -"},
 		"a missing interval":         {Rules{Kind: Interval, Interval: time.Hour}, 0, 3, []int{1, 10, 3, 10, 4, 10}, "20 [gap replaced excluded], -, -"},
 	} {
 		if days, _, _ := inService(c.rules, c.from, c.until, c.readings...); describeInService(days...) != c.want {
