@@ -99,7 +99,7 @@ func prepareCommands(s *session, wanted, stored *item) error {
 		return invalid("commands", "must be a list with one command in each entry")
 	}
 	registry := s.typeSet().Registry()
-	var unused, lines []string
+	var unused, lines, redacted []string
 	for _, line := range listOf(stored.get("commands")) {
 		unused = append(unused, textOf(line))
 	}
@@ -120,9 +120,9 @@ func prepareCommands(s *session, wanted, stored *item) error {
 		if at := slices.Index(unused, line); at >= 0 {
 			unused = slices.Delete(unused, at, at+1)
 		}
-		lines = append(lines, line)
+		lines, redacted = append(lines, line), append(redacted, command.Blank(line, registry))
 	}
-	if err := s.checkUnambiguous(wanted, stored); err != nil {
+	if err := s.checkUnambiguous(wanted, stored, redacted); err != nil {
 		return err
 	}
 	text := strings.Join(lines, "\n")
@@ -137,27 +137,35 @@ func prepareCommands(s *session, wanted, stored *item) error {
 	return err
 }
 
-// checkUnambiguous rejects a command that fits several stored commands because a variable is unset. The server does not
-// know the names of variables, so such commands are accepted only if all of them are there as an export writes them.
-func (s *session) checkUnambiguous(wanted, stored *item) error {
+// checkUnambiguous rejects a command with an unset variable if it could get the secret of a similar command. The server
+// does not know the names of variables, so similar commands keep their secrets only together: the file must have them
+// as an export writes them, and none of their variables may be set. The argument redacted holds the file's commands as
+// the server would show them.
+func (s *session) checkUnambiguous(wanted, stored *item, redacted []string) error {
 	commands, shown := listOf(wanted.body["commands"]), listOf(stored.get("commands"))
 	exported := slices.Clone(shown)
 	hideInCommands(object{"commands": exported})
+	isSet := func(name string) bool { return wanted.variables[name] != "" }
 	for i, entry := range commands {
 		expanded, unset := s.expand(wanted, textOf(entry))
 		if len(unset) == 0 {
 			continue
 		}
-		var fitting []any
-		fits, isFitting := matcherWithUnset(expanded), map[any]bool{}
+		var onServer, inFile []string
+		fits := matcherWithUnset(expanded)
 		for at, line := range shown {
 			if fits(textOf(line)) {
-				fitting, isFitting[exported[at]] = append(fitting, exported[at]), true
+				onServer = append(onServer, textOf(exported[at]))
 			}
 		}
-		inFile := slices.DeleteFunc(slices.Clone(commands), func(c any) bool { return !isFitting[c] })
-		if len(fitting) > 1 && !slices.Equal(inFile, fitting) {
-			return invalid(indexed("commands", i), "fits several stored commands, so %s must be set", strings.Join(unset, " and "))
+		for at, line := range redacted {
+			if fits(line) {
+				inFile = append(inFile, textOf(commands[at]))
+			}
+		}
+		isUntouched := slices.Equal(inFile, onServer) && !slices.ContainsFunc(variablesIn(strings.Join(inFile, "\n")), isSet)
+		if max(len(onServer), len(inFile)) > 1 && !isUntouched {
+			return invalid(indexed("commands", i), "cannot be told apart from a similar command, so %s must be set", strings.Join(unset, " and "))
 		}
 	}
 	return nil

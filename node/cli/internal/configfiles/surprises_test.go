@@ -89,21 +89,30 @@ func TestUnsetVariableLosesNoSecret(t *testing.T) {
 
 func TestCommandsThatDifferOnlyInUnsetVariables(t *testing.T) {
 	suite.Integration(t)
-	const one, two = "POST_OPERATIONS_WRITE_33000_0_2_SECRET1", "POST_OPERATIONS_WRITE_33000_0_2_SECRET2"
 	u := startNode(t)
-	writeCommands := func(variables ...string) {
-		text := "commands:\n"
-		for _, name := range variables {
-			text += "  - write /33000/0/2 ${" + name + "}\n"
+	for line, name := range map[string]string{
+		"write /33000/0/2 ":        "POST_OPERATIONS_WRITE_33000_0_2_SECRET",
+		"write /5/0/1 coap://h?t=": "POST_OPERATIONS_WRITE_5_0_1_COAP_H_T_SECRET",
+	} {
+		one, two := name+"1", name+"2"
+		writeCommands := func(variables ...string) {
+			text := "commands:\n"
+			for _, variable := range variables {
+				text += "  - " + line + "${" + variable + "}\n"
+			}
+			u.write("post-operations.yaml", text)
 		}
-		u.write("post-operations.yaml", text)
-	}
-	writeCommands(one, two)
-	u.with(two, "hush-5").run(0, "apply DIR")
-	u.with(one, "").run(0, "diff DIR")
-	for _, variables := range [][]string{{two, one}, {one, one}, {one}, {two}, {"B", "A"}} {
-		writeCommands(variables...)
-		u.changesNothing(func() { u.with(one, "").run(1, "apply DIR", "post-operations.yaml:2: ", "fits several") })
+		for _, stored := range [][]string{{one}, {one, two}} {
+			writeCommands(stored...)
+			u.with(one, "hush-4").with(two, "hush-5").run(0, "apply DIR")
+			u.with(one, "").run(0, "diff DIR")
+			writeCommands(one, two)
+			u.changesNothing(func() { u.with(one, "hush-6").run(1, "apply DIR", "post-operations.yaml:3: ", two+" must be set") })
+		}
+		for _, variables := range [][]string{{two, one}, {one, one}, {one}, {two}, {"B", "A"}} {
+			writeCommands(variables...)
+			u.changesNothing(func() { u.with(one, "").run(1, "apply DIR", "post-operations.yaml:2: ", "must be set") })
+		}
 	}
 }
 
