@@ -167,7 +167,8 @@ func (m *Meter) Results() []Result {
 	}
 	for i := range m.results {
 		r, period := &m.results[i], &m.plan.Periods[i]
-		if m.limitToService(i); r.OutOfService {
+		allowed := m.limitToService(i)
+		if r.OutOfService {
 			continue
 		}
 		r.Value, r.Unallocated = r.Value.Rounded(), r.Unallocated.Rounded()
@@ -184,7 +185,7 @@ func (m *Meter) Results() []Result {
 		if m.plan.Kind == Interval && r.Readings < period.Expected-r.Excused {
 			r.Flags |= Gap
 		}
-		if m.plan.Kind == Interval && r.Readings > period.Allowed {
+		if m.plan.Kind == Interval && r.Readings > allowed {
 			r.Flags |= Excess
 		}
 	}

@@ -49,7 +49,7 @@ type Result struct {
 
 	// OutOfService says that the whole period lies outside the meter's Service. Such a result counts nowhere.
 	OutOfService bool   `json:"outOfService,omitempty"`
-	Excused      int    `json:"excused,omitempty"` // how many of the period's expected readings lie outside the Service
+	Excused      int    `json:"excused,omitempty"` // the period's expected readings outside the Service, less a closing reading
 	Dials        *Dials `json:"dials,omitempty"`   // see Meter.WithDials
 }
 

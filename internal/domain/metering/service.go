@@ -88,15 +88,16 @@ func (m *Meter) isOpen(i int) bool {
 	return period.Open && !m.Service.endsBefore(period.End.At)
 }
 
-// limitToService adjusts the result of the period with index i if the meter was not in service for all of it.
-func (m *Meter) limitToService(i int) {
+// limitToService adjusts the result of the period with index i if the meter was not in service for all of it. It returns
+// the highest number of interval readings that the meter can have in the period.
+func (m *Meter) limitToService(i int) (allowed int) {
 	s, r, period := m.Service, &m.results[i], &m.plan.Periods[i]
 	start, end := m.plan.startOf(i).At, period.End.At
 	if s.beginsAtOrAfter(end) || s.endsBefore(start+1) {
 		*r = Result{OutOfService: true, Excused: period.Expected}
-		return
+		return 0
 	}
-	from, to := start, end
+	from, to, allowed := start, end, period.Allowed
 	if s.beginsAtOrAfter(start) {
 		from, r.Flags = s.From, r.Flags|Installed
 	}
@@ -110,15 +111,19 @@ func (m *Meter) limitToService(i int) {
 	// The time in service can be too short for a reading, or for a difference. Nothing is missing then.
 	lacksNothing := (isPartial || m.isAtOpening(start)) && r.Flags&Gap == 0
 	if m.plan.Kind == Interval {
-		if isPartial {
-			r.Excused = period.Expected - m.expectedBetween(period, start, from, to)
+		hasOwnCount := isPartial || r.Flags&(Installed|Replaced) != 0 && len(m.Readings) > 0
+		if hasOwnCount {
+			var expected int
+			expected, allowed = m.countIntervals(period, start, from, to)
+			r.Excused = period.Expected - expected
 		}
-		lacksNothing = isPartial && r.Excused == period.Expected
+		lacksNothing = hasOwnCount && r.Excused == period.Expected
 	}
 	if lacksNothing {
 		r.Flags &^= Missing
 	}
 	r.Flags |= m.doubtsAtExchange(r)
+	return allowed
 }
 
 // maxFromExchange is how far a meter's opening or final total may be from the exchange. It allows for daily readings.
@@ -142,28 +147,34 @@ func (m *Meter) doubtsAtExchange(r *Result) (flags Flags) {
 	return flags
 }
 
-// expectedBetween returns how many readings are due in a part of the period, which begins at start. That part seldom
-// consists of whole intervals, so the number depends on the meter's schedule, which its closest readings show.
-func (m *Meter) expectedBetween(p *Period, start, from, to int64) int {
+// countIntervals returns how many readings are due in a part of the period, which begins at start, and how many there
+// can be at most. That part seldom consists of whole intervals, so the numbers depend on the meter's schedule, which its
+// closest readings show.
+func (m *Meter) countIntervals(p *Period, start, from, to int64) (expected, allowed int) {
 	before, upToEnd := m.countUpTo(from), m.countUpTo(to)
 	length := max((p.End.At-start)/int64(max(p.Allowed, 1)), 1)
 	if length > dayMillis/2 { // a change of the clocks distorts the average
 		length = dayMillis
 	}
+	leeway := length / 24 // for a late reading, or a day of 25 hours
+	// A reading at the time of the removal closes the last interval early, and says nothing about the schedule.
+	closing := 0
+	if before < upToEnd && m.Readings[upToEnd-1].at == m.Service.Until {
+		closing, upToEnd, to = 1, upToEnd-1, to-leeway-1
+	}
 	if p.Open {
 		to = min(to, start+int64(p.Expected)*length)
 	}
-	leeway := length / 24 // for a late reading, or a day of 25 hours
-	var due int64
+	var due, fitting int64
 	switch {
 	case before < upToEnd:
 		first, last := m.Readings[before].at, m.Readings[upToEnd-1].at
 		earlier, later := (first-from-leeway-1)/length, max(to-last, 0)/length
-		rounding := length / 2
-		if last == m.Service.Until { // a closing reading for part of an interval must not make up for a lost one
-			rounding = length - leeway - 1
+		if before > 0 && first-m.Readings[before-1].at > length*3/2 { // the first reading follows a loss, and is not late
+			earlier = (first - from - 1) / length
 		}
-		due = earlier + 1 + (last-first+rounding)/length + later
+		due = earlier + 1 + (last-first+length/2)/length + later
+		fitting = 1 + (last-first+length-leeway-1)/length
 	case before > 0:
 		previous := m.Readings[before-1].at
 		due = (to-previous)/length - (from-previous)/length
@@ -171,5 +182,8 @@ func (m *Meter) expectedBetween(p *Period, start, from, to int64) int {
 		next := m.Readings[0].at
 		due = (next-from-leeway-1)/length - (next-to-1)/length
 	}
-	return min(int(max(due, (to-from)/length, 0)), p.Expected)
+	if from == m.Service.From && len(m.Readings) > 0 { // no reading is due directly after the installation
+		from += leeway
+	}
+	return min(int(max(due, (to-from)/length, 0)), p.Expected) + closing, min(int(fitting), p.Allowed) + closing
 }

@@ -133,6 +133,55 @@ func TestLostIntervalBesideAnExchange(t *testing.T) {
 	}
 }
 
+// For each schedule and time of the exchange, faultless readings are complete, and a lost or doubled one is flagged.
+func TestIntervalsAreCountedInService(t *testing.T) {
+	const hour, week = dayMillis / 24, 7 * 24
+	start, end := serviceHour(0).UnixMilli(), serviceHour(week).UnixMilli()
+	days := slices.Collect(calendar.Day.Periods(serviceHour(0), serviceHour(week)))
+	for _, periods := range [][]calendar.Period{days, {{Start: serviceHour(0), End: serviceHour(week)}}} {
+		plan := NewPlan(Rules{Kind: Interval, Interval: Day}, periods, serviceHour(1000))
+		check := func(s Service, times []int64, want Flags) {
+			t.Helper()
+			var m Meter
+			m.Begin(&plan)
+			m.Service = s
+			for _, at := range times {
+				m.Readings = append(m.Readings, NewReading(at, 0, series.Int(240)))
+			}
+			sum := plan.Sum(m.Results())
+			isOnlyReadingLost := want == Gap && sum.Readings == 0 && sum.Flags == Missing
+			if got := sum.Flags &^ remarks; got != want && !isOnlyReadingLost {
+				t.Fatalf("%d periods, %+v, %v: got %v, want %v", len(periods), s, times, got.Names(), want.Names())
+			}
+		}
+		for _, offset := range []int64{0, 10_000, 6 * hour, 23 * hour} {
+			for exchange := start + 2*dayMillis; exchange <= end; exchange += 2 * hour {
+				var old, next []int64
+				installed := exchange - 2*dayMillis
+				for at := start - 2*dayMillis + offset; at < end+2*dayMillis; at += dayMillis {
+					if at < exchange {
+						old = append(old, at)
+					}
+					if at > installed+hour {
+						next = append(next, at)
+					}
+				}
+				for s, times := range map[Service][]int64{{Until: exchange}: append(old, exchange), {From: installed}: next} {
+					check(s, times, 0)
+					for i, at := range times {
+						// The closing reading can stand for a regular one that was due just before it.
+						if at <= start || at > end || s.endsBefore(at+hour+1) {
+							continue
+						}
+						check(s, slices.Delete(slices.Clone(times), i, i+1), Gap)
+						check(s, slices.Insert(slices.Clone(times), i, at-1000), Excess)
+					}
+				}
+			}
+		}
+	}
+}
+
 func TestReadingAfterALongSilenceKeepsItsDifference(t *testing.T) {
 	var stored []Reading
 	for _, day := range []int{-72, -71, -70, 1} {
