@@ -24,10 +24,12 @@ const (
 	Fifth Level = 5
 	// Sixth is the level of release 0.5.0. The pages in docs/formats say what it adds.
 	Sixth Level = 6
+	// Seventh is the level of release 0.6.0. The pages in docs/formats say what it adds.
+	Seventh Level = 7
 )
 
 // newest is the highest level of this source.
-const newest = Sixth
+const newest = Seventh
 
 // Synthetic is the level behind the newest. No release has it: it stands for the
 // next one in tests of upgrades, and is read and written by programs that were linked

@@ -24,7 +24,8 @@ import (
 )
 
 // classesSince are the classes of records that each format level added (docs/formats/batch.md).
-var classesSince = map[int]string{1: "ACEFJKLNRTUabcdefhijkmopqstuvwx", 2: "BDGHIMQSVWYZ", 3: "OPXyz~", 4: "^{|}", 5: "_"}
+// The index of operations is left out, because a release writes it only after a minute.
+var classesSince = map[int]string{1: "ACEFJKLNRTUabcdefhijkmopqstuvwx", 2: "BDGHIMQSVWYZ", 3: "OPXyz~", 4: "^{|}", 5: "_", 6: "["}
 
 // holdsEveryClass checks that a stopped node has records of all classes of a format level.
 // It opens a copy, so that the release's files stay as they are.
