@@ -60,10 +60,10 @@ func (s *Store) Commit(batches []wire.ShardBatch, sync bool) error {
 	return s.write(batches, pebble.NoSync)
 }
 
-// Refuses answers what Apply would, were b not to be written for sure: ErrFull, ErrLost or
+// Refuses answers what Apply would, were b not to be written for sure: ErrFull, ErrLost, ErrDamaged or
 // nil.
 func (s *Store) Refuses(shard ids.Shard, b *wire.Batch) error {
-	if !s.space.refuses() && s.lost.Load() == nil {
+	if !s.space.refuses() && s.lost.Load() == nil && !s.isClogged() {
 		return nil
 	}
 	return s.writable([]wire.ShardBatch{{Shard: shard, Batch: b}})
@@ -99,6 +99,9 @@ func (s *Store) writable(batches []wire.ShardBatch) error {
 	}
 	if s.lost.Load() != nil {
 		return ErrLost
+	}
+	if s.isClogged() {
+		return errClogged
 	}
 	if s.space.refuses() && (s.space.spent() || !onlyDeletes(batches)) {
 		s.refusals.Add(1)

@@ -111,24 +111,6 @@ func TestGoesOnWithoutLogWhenTold(t *testing.T) {
 	}
 }
 
-func TestDamageFoundByARead(t *testing.T) {
-	o := stoppedStore(t)
-	path, content := newestFile(t, o, "*.sst")
-	content[20] ^= 0xff
-	noError(t, os.WriteFile(path, content, 0o600))
-	noError(t, os.Remove(filepath.Join(o.Dir, stampFile)))
-	found := make(chan error, 2)
-	o.Events.Fatal = func(err error) { found <- err }
-	go func() { // a fatal error never lets it go
-		s, err := Open(o)
-		if err == nil {
-			_, _, err = s.Get(1, wire.ClassContact, []byte("old"), nil)
-		}
-		found <- err
-	}()
-	wantDamage(t, <-found)
-}
-
 // A release without stamps writes, flushes and drops logs, and leaves the stamps as they are.
 func TestStampSurvivesAnEarlierRelease(t *testing.T) {
 	o := stoppedStore(t)

@@ -53,15 +53,13 @@ func (e *FatalError) Fatal() bool { return true }
 func (s *Store) listener() *pebble.EventListener {
 	return &pebble.EventListener{
 		BackgroundError: func(err error) {
-			s.log.Error("store: background work failed", "err", err.Error()) // not err, which prints a stack
+			s.backgroundFailed(err)
 			if s.events.Background != nil {
 				s.events.Background(err)
 			}
 		},
 		DataCorruption: func(info pebble.DataCorruptionInfo) {
-			if s.guard.armed.Load() { // until then Open returns the error
-				s.fail(damagedFile(info.Path))
-			}
+			s.findings.suspect(s.options.FS.PathBase(info.Path))
 		},
 		WriteStallBegin: func(info pebble.WriteStallBeginInfo) {
 			s.stalls.Add(1)

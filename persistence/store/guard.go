@@ -33,6 +33,8 @@ type guard struct {
 	// armed is set at the end of Open; until then errors go back to Open.
 	armed atomic.Bool
 
+	synced syncRecorder
+
 	open sync.Map // the inode of each *guardedFile that is open
 }
 
@@ -111,9 +113,12 @@ type guardedFile struct {
 	vfs.File
 	guard *guard
 	name  string
+
+	written atomic.Int64
 }
 
 func (f *guardedFile) Write(p []byte) (n int, err error) {
+	defer func() { f.written.Add(int64(n)) }()
 	if n, err = f.File.Write(p); err == nil {
 		return n, nil
 	}
@@ -126,9 +131,19 @@ func (f *guardedFile) Write(p []byte) (n int, err error) {
 	return n, err
 }
 
-func (f *guardedFile) Sync() error { return f.guard.never("syncing", f.name, f.File.Sync()) }
+func (f *guardedFile) Sync() error { return f.syncWith(f.File.Sync) }
 
-func (f *guardedFile) SyncData() error { return f.guard.never("syncing", f.name, f.File.SyncData()) }
+func (f *guardedFile) SyncData() error { return f.syncWith(f.File.SyncData) }
+
+// syncWith syncs the file and records its length. Markers and directories have none.
+func (f *guardedFile) syncWith(sync func() error) error {
+	length := f.written.Load()
+	err := f.guard.never("syncing", f.name, sync())
+	if err == nil && length > 0 {
+		f.guard.synced.note(syncedLength{f.guard.PathBase(f.name), length})
+	}
+	return err
+}
 
 func (f *guardedFile) SyncTo(length int64) (full bool, err error) {
 	full, err = f.File.SyncTo(length)

@@ -32,11 +32,10 @@ func start(t testing.TB, o Options) *Store {
 	if err := o.validate(); err != nil {
 		t.Fatal(err)
 	}
-	s, err := open(o)
+	s, err := open(o, time.Millisecond)
 	if err != nil {
 		t.Fatal(err)
 	}
-	go s.watch(time.Millisecond)
 	return s
 }
 

@@ -3,6 +3,7 @@ package store
 import (
 	"errors"
 	"io/fs"
+	"math/rand/v2"
 	"slices"
 	"strings"
 	"syscall"
@@ -48,12 +49,20 @@ func (s *Store) checkFiles(o Options) {
 		return
 	}
 	defer s.gate.leave()
+	s.repeatFailedRead()
+	defer s.updateFindings()
 	// Check twice, because Pebble may delete an obsolete file during the first check. The second check
 	// no longer expects that file.
 	missing := s.missingFiles(o)
 	if len(missing) > 0 {
 		again := s.missingFiles(o)
 		missing = slices.DeleteFunc(missing, func(path string) bool { return !slices.Contains(again, path) })
+	}
+	if s.toleratesLostTables {
+		for _, path := range missing {
+			s.findings.suspect(o.FS.PathBase(path))
+		}
+		missing = slices.DeleteFunc(missing, func(path string) bool { return strings.HasSuffix(path, ".sst") })
 	}
 	if len(missing) == 0 {
 		s.lost.Store(nil)
@@ -77,7 +86,11 @@ func (s *Store) missingFiles(o Options) (missing []string) {
 	}
 	slices.Sort(names)
 	expected := []string{"marker.format-version.", "marker.manifest."}
-	for _, table := range slices.Concat(levels...) {
+	tables := slices.Concat(levels...)
+	if len(tables) > 0 {
+		s.sample.Store(new(tables[rand.N(len(tables))]))
+	}
+	for _, table := range tables {
 		expected = append(expected, table.BackingSSTNum.String()+".sst")
 	}
 	for _, prefix := range expected {

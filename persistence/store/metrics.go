@@ -49,6 +49,7 @@ func (s *Store) Metrics() Metrics {
 	m.Flushes, m.Compactions = p.Flush.Count, p.Compact.Count
 	m.CompactionDebt, m.ReadAmp = int64(p.Compact.EstimatedDebt), p.ReadAmp()
 	m.FilterHits, m.FilterMisses = p.Filter.Hits, p.Filter.Misses
+	s.overlap.Store(p.Levels[0].Sublevels)
 	s.measured.Store(&m)
 	return m
 }

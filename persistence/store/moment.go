@@ -15,6 +15,7 @@ import (
 type Moment struct {
 	store    *Store
 	snapshot *pebble.Snapshot
+	view     view
 	once     sync.Once
 }
 
@@ -24,17 +25,19 @@ func (s *Store) Moment() (*Moment, error) {
 	if err := s.gate.enter(); err != nil {
 		return nil, err
 	}
-	return &Moment{store: s, snapshot: s.db.NewSnapshot()}, nil
+	generation := s.holes.Load().generation
+	snapshot := s.db.NewSnapshot()
+	return &Moment{store: s, snapshot: snapshot, view: view{snapshot, &s.holes, generation}}, nil
 }
 
 // Get is that of Store.
 func (m *Moment) Get(shard ids.Shard, class wire.Class, key, dst []byte) (value []byte, found bool, err error) {
-	return getFrom(m.snapshot, shard, class, key, dst)
+	return getFrom(m.view, shard, class, key, dst)
 }
 
 // Scan is that of Store.
 func (m *Moment) Scan(shard ids.Shard, class wire.Class, from, to []byte, reverse bool, f func(key, value []byte) bool) error {
-	return scan(m.snapshot, shard, class, from, to, reverse, f)
+	return scan(m.view, shard, class, from, to, reverse, f)
 }
 
 // Close lets go of the moment. It may be called again.

@@ -2,6 +2,7 @@ package store
 
 import (
 	"cmp"
+	"context"
 	"errors"
 	"fmt"
 	"log/slog"
@@ -64,6 +65,13 @@ type Options struct {
 
 	// Events is told what happens to the store.
 	Events Events
+
+	// HasReplicas says that other nodes can supply what this store loses. Open then treats a missing or truncated
+	// table as a Damage instead of failing, and never continues without acknowledged writes.
+	HasReplicas bool
+
+	// Context ends the wait of Open for free space; default: it waits as long as it takes.
+	Context context.Context
 }
 
 const (
@@ -79,6 +87,8 @@ const (
 
 	// memTables is how many of them may exist before writes wait for a flush.
 	memTables = 4
+	// stopWritesAt is the number of overlapping tables in level 0 at which writes wait for a compaction.
+	stopWritesAt = 24
 )
 
 // withDefaults fills what was left zero.
@@ -87,6 +97,9 @@ func (o Options) withDefaults() Options {
 	o.MemTableBytes = cmp.Or(o.MemTableBytes, defaultMemTable)
 	o.watermarks()
 	o.BallastBytes = max(cmp.Or(o.BallastBytes, defaultBallast), 0)
+	if o.Context == nil {
+		o.Context = context.Background()
+	}
 	if o.FS == nil {
 		o.FS = vfs.Default
 	}
@@ -127,14 +140,14 @@ func (o *Options) checkWatermarks() error {
 // docs/formats/store.md.
 func (o Options) pebble(fs vfs.FS, logger pebble.Logger, listener *pebble.EventListener) *pebble.Options {
 	p := &pebble.Options{
-		FS:                          fs,
+		FS:                          withoutOptionsFile{fs},
 		Logger:                      logger,
 		EventListener:               listener,
 		CacheSize:                   o.CacheBytes + 2*o.MemTableBytes,
 		MemTableSize:                uint64(o.MemTableBytes),
 		MemTableStopWritesThreshold: memTables,
 		L0CompactionThreshold:       8,
-		L0StopWritesThreshold:       24,
+		L0StopWritesThreshold:       stopWritesAt,
 		FormatMajorVersion:          formatMajor,
 		CompactionConcurrencyRange:  func() (int, int) { return 1, maxCompactions(runtime.GOMAXPROCS(0)) },
 	}

@@ -1,9 +1,11 @@
 package store
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"io"
+	"sync/atomic"
 
 	"github.com/cockroachdb/pebble/v2"
 
@@ -19,16 +21,23 @@ func (s *Store) Get(shard ids.Shard, class wire.Class, key, dst []byte) (value [
 		return dst, false, err
 	}
 	defer s.gate.leave()
-	return getFrom(s.db, shard, class, key, dst)
+	return getFrom(s.viewOf(s.db), shard, class, key, dst)
 }
 
-func getFrom(r reader, shard ids.Shard, class wire.Class, key, dst []byte) (value []byte, found bool, err error) {
-	got, closer, err := r.Get(appendKey(make([]byte, 0, prefixLen+len(key)), shard, class, key))
+func getFrom(r view, shard ids.Shard, class wire.Class, key, dst []byte) (value []byte, found bool, err error) {
+	physical := appendKey(make([]byte, 0, prefixLen+len(key)+1), shard, class, key)
+	got, closer, err := r.Get(physical)
+	if r.hasHole(keySpan{physical, append(physical, 0)}) {
+		if err == nil {
+			_ = closer.Close()
+		}
+		err = errUnreadable
+	}
 	if errors.Is(err, pebble.ErrNotFound) {
 		return dst, false, nil
 	}
 	if err != nil {
-		return dst, false, fmt.Errorf("cannot read a record of class %q in shard %d: %w", class, shard, err)
+		return dst, false, fmt.Errorf("cannot read a record of class %q in shard %d: %w", class, shard, explainFailedRead(err))
 	}
 	dst = append(dst, got...)
 	if err := closer.Close(); err != nil {
@@ -43,6 +52,18 @@ type reader interface {
 	NewIter(*pebble.IterOptions) (*pebble.Iterator, error)
 }
 
+// view is a reader together with the generation of holes in which it began.
+type view struct {
+	reader
+	holes      *atomic.Pointer[holeSet]
+	generation int
+}
+
+func (s *Store) viewOf(r reader) view { return view{r, &s.holes, s.holes.Load().generation} }
+
+// hasHole must be called after Pebble has chosen the tables to read, because a hole can appear until then.
+func (v view) hasHole(span keySpan) bool { return v.holes.Load().hides(span, v.generation) }
+
 // Scan calls f for the records of a class in a shard whose key is at or above
 // from and below to, ascending, or descending with reverse, until f answers
 // false. An empty from or to is the first or the end of the class. Key (without
@@ -53,19 +74,20 @@ func (s *Store) Scan(shard ids.Shard, class wire.Class, from, to []byte, reverse
 		return err
 	}
 	defer s.gate.leave()
-	return scan(s.db, shard, class, from, to, reverse, f)
+	return scan(s.viewOf(s.db), shard, class, from, to, reverse, f)
 }
 
-func scan(r reader, shard ids.Shard, class wire.Class, from, to []byte, reverse bool, f func(key, value []byte) bool) error {
-	it, err := r.NewIter(&pebble.IterOptions{
-		LowerBound: appendKey(nil, shard, class, from),
-		UpperBound: appendEnd(nil, shard, class, to),
-	})
+func scan(r view, shard ids.Shard, class wire.Class, from, to []byte, reverse bool, f func(key, value []byte) bool) error {
+	span := keySpan{appendKey(nil, shard, class, from), appendEnd(nil, shard, class, to)}
+	it, err := r.NewIter(&pebble.IterOptions{LowerBound: span.from, UpperBound: span.to})
+	if err == nil && r.hasHole(span) {
+		err = cmp.Or(it.Close(), errUnreadable)
+	}
 	if err == nil {
-		err = errors.Join(walk(it, reverse, f), it.Close())
+		err = cmp.Or(walk(it, reverse, f), it.Close())
 	}
 	if err != nil {
-		return fmt.Errorf("cannot scan the records of class %q in shard %d: %w", class, shard, err)
+		return fmt.Errorf("cannot scan the records of class %q in shard %d: %w", class, shard, explainFailedRead(err))
 	}
 	return nil
 }

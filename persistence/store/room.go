@@ -18,9 +18,7 @@ func (s *Store) Room() int64 {
 	case available < 0:
 		return math.MaxInt64
 	}
-	s.space.mu.Lock()
-	defer s.space.mu.Unlock()
-	return max(0, available-s.space.low)
+	return max(0, available-s.space.lowMark.Load())
 }
 
 // ShardBytes estimates the disk space that the state of a shard takes. Writes that are only in the write-ahead log

@@ -13,7 +13,7 @@ import (
 
 func TestRoomEndsAtLowSpace(t *testing.T) {
 	for available, want := range map[int64]int64{1500: 500, 1000: 0, 300: 0, -1: math.MaxInt64} {
-		s := &Store{pulse: newPulse(), space: &meter{marks: marks{low: 1000, full: 100}}}
+		s := &Store{pulse: newPulse(), space: newMeter(marks{low: 1000, full: 100}, nil, nil, nil)}
 		s.space.available.Store(available)
 		if got := s.Room(); got != want {
 			t.Errorf("with %d bytes available, the room is %d, want %d", available, got, want)

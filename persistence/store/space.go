@@ -57,6 +57,7 @@ func (s *Store) SetSpace(low, full int64) error {
 	s.space.mu.Lock()
 	defer s.space.mu.Unlock()
 	s.space.marks = marks{o.LowSpace, o.FullSpace}
+	s.space.lowMark.Store(o.LowSpace)
 	return nil
 }
 
@@ -78,6 +79,7 @@ type meter struct {
 	state     atomic.Uint32 // a Space
 	refuse    atomic.Bool
 	available atomic.Int64
+	lowMark   atomic.Int64 // marks.low, for readers that must not wait for a measurement
 
 	mu        sync.Mutex // guards all below; the ballast is filled and freed under it
 	exhausted bool
@@ -86,7 +88,9 @@ type meter struct {
 }
 
 func newMeter(m marks, usage func() (int64, bool), b *ballast, changed func(from, to Space, available int64)) *meter {
-	return &meter{marks: m, usage: usage, ballast: b, changed: changed, measured: make(chan struct{})}
+	space := &meter{marks: m, usage: usage, ballast: b, changed: changed, measured: make(chan struct{})}
+	space.lowMark.Store(m.low)
+	return space
 }
 
 func (m *meter) current() Space { return Space(m.state.Load()) }

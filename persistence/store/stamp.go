@@ -49,6 +49,9 @@ func (s *stamps) claim() bool { return s.due.Load() && s.due.CompareAndSwap(true
 func (s *Store) applyStamped(b *pebble.Batch) error {
 	s.stamps.last++
 	err := b.Set(stampKey, binary.BigEndian.AppendUint64(nil, s.stamps.last), nil)
+	if err == nil { // Salvage needs this record, and then has a second copy in the log
+		err = b.Set(recordKey, record{s.shards, s.key}.append(nil), nil)
+	}
 	if err == nil {
 		err = s.db.Apply(b, pebble.Sync)
 	}
@@ -71,6 +74,7 @@ func (s *Store) keepStamps() {
 				return
 			}
 			s.saveStamp(stampRecord{stamp: stamp})
+			s.guard.synced.persist()
 			s.gate.leave()
 		case <-s.quit:
 			return
@@ -87,9 +91,11 @@ func (s *Store) keepStamps() {
 // closeDB closes the database. It first writes a final stamp (a counter used to detect lost writes), so that
 // the next start can verify that all writes survived. If the disk is full or has failed, it skips the stamp.
 func (s *Store) closeDB() error {
+	defer s.guard.synced.close()
 	if s.space.refuses() || s.broken() != nil {
 		return s.db.Close()
 	}
+	s.rewriteRecord(pebble.NoSync)
 	s.stamps.last++
 	err := s.db.Set(stampKey, binary.BigEndian.AppendUint64(nil, s.stamps.last), pebble.Sync)
 	if err = errors.Join(err, s.db.Close()); err != nil {
@@ -162,43 +168,4 @@ func readStamp(db *pebble.DB) (uint64, error) {
 		return 0, fmt.Errorf("%w: the stamp record has an invalid length of %d bytes", ErrVersion, len(value))
 	}
 	return binary.BigEndian.Uint64(value), nil
-}
-
-// checkStamp returns an error if the database has lost synced writes. It opens the database read-only,
-// so that an operator can still put a missing log file back afterwards.
-func (s *Store) checkStamp(o Options) error {
-	want := s.stamps.load()
-	if want.stamp == 0 {
-		return nil
-	}
-	db, err := s.openReadOnly(o, want)
-	if err != nil {
-		return err
-	}
-	return db.Close()
-}
-
-// openReadOnly opens the database read-only and checks it for lost writes. The argument want is the record of
-// how far the database had been written. If the database contains less than that, openReadOnly returns
-// ErrDamaged.
-func (s *Store) openReadOnly(o Options, want stampRecord) (*pebble.DB, error) {
-	if info, err := o.FS.Stat(o.FS.PathJoin(o.Dir, want.manifest)); err == nil && info.Size() < want.size {
-		return nil, damaged(fmt.Sprintf("the file %s is truncated", want.manifest))
-	}
-	p := o.pebble(o.FS, pebbleLogger{o.Logger, s.fail}, s.listener())
-	p.Lock, p.ReadOnly, p.DisableTableStats = s.lock, true, true
-	db, err := pebble.Open(o.Dir, p)
-	if err != nil {
-		return nil, markMissingFile(err)
-	}
-	have, err := readStamp(db)
-	if err == nil && have < want.stamp {
-		damage := damaged("acknowledged writes are missing, because a *.log file was truncated or deleted")
-		damage.Cure += ". Alternatively, a single node can continue without those writes if you delete " + s.stamps.path
-		err = damage
-	}
-	if err != nil {
-		return nil, errors.Join(err, db.Close())
-	}
-	return db, nil
 }

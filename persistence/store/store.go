@@ -41,6 +41,14 @@ type Store struct {
 	bulkAsked atomic.Pointer[time.Time] // see AdmitsBulk
 	givesWay  atomic.Bool
 
+	disk                felt // the file system below the guard
+	toleratesLostTables bool // see Options.HasReplicas
+	findings            findings
+	holes               atomic.Pointer[holeSet]
+	holesMu             sync.Mutex                         // orders the changes of holes
+	sample              atomic.Pointer[pebble.SSTableInfo] // a random table, for Probe
+	overlap             atomic.Int32                       // of the tables in level 0
+
 	failOnce sync.Once
 	failure  error         // read after failed is closed
 	failed   chan struct{} // closed by the first fatal error
@@ -56,11 +64,10 @@ func Open(o Options) (*Store, error) {
 	if err := o.validate(); err != nil {
 		return nil, err
 	}
-	s, err := open(o)
+	s, err := open(o, measureEvery)
 	if err != nil {
 		return nil, fmt.Errorf("cannot open the store in %s: %w", o.Dir, err)
 	}
-	go s.watch(measureEvery)
 	go s.feel()           // Close ends it, and does not wait
 	go s.watchTables()    // likewise
 	go s.keepStamps()     // likewise
@@ -72,7 +79,7 @@ func Open(o Options) (*Store, error) {
 // measureEvery is the time between two looks at the disk.
 const measureEvery = time.Second
 
-func open(o Options) (*Store, error) {
+func open(o Options, every time.Duration) (*Store, error) {
 	if err := makeDir(o.FS, o.Dir); err != nil {
 		return nil, err
 	}
@@ -85,17 +92,22 @@ func open(o Options) (*Store, error) {
 	}
 	s := newStore(o)
 	s.lock = lock
-	if err = s.checkStamp(o); err == nil {
+	if err = s.preflight(o); err == nil {
 		err = removeUnfinishedTables(o)
 	}
+	go s.watch(every) // a flush in openDB may wait for a measurement
 	if err == nil {
 		err = s.openDB(o)
 	}
 	if err != nil {
+		close(s.quit)
+		<-s.watched
+		s.guard.synced.close()
 		return nil, errors.Join(explainDamage(err), lock.Close())
 	}
 	s.space.measure()
 	s.guard.armed.Store(true)
+	s.loadFindings()
 	return s, nil
 }
 
@@ -116,7 +128,11 @@ func newStore(o Options) *Store {
 	s.space = newMeter(marks{o.LowSpace, o.FullSpace}, usage, s.ballast, s.spaceChanged)
 	s.pulse = newPulse()
 	s.stamps = newStamps(o)
-	s.guard = &guard{FS: paced{buffered{vfs.OnDiskFull(felt{o.FS, s.pulse}, s.space.exhaust)}, s.hurries, s.givesWay.Load, s.hasBulkWriter}, space: s.space, fatal: s.fail}
+	s.disk = felt{o.FS, s.pulse, new(diskMonitor)}
+	s.findings.tables = map[uint64]tableFinding{}
+	s.holes.Store(new(holeSet))
+	s.guard = &guard{FS: paced{buffered{vfs.OnDiskFull(s.disk, s.space.exhaust)}, s.hurries, s.givesWay.Load, s.hasBulkWriter}, space: s.space, fatal: s.fail}
+	s.guard.synced = syncRecorder{fs: s.disk, path: o.path(syncedFile)}
 	return s
 }
 
@@ -126,13 +142,19 @@ func (s *Store) openDB(o Options) error {
 	defer s.cache.Unref() // the database has its own reference
 	p.Cache = s.cache
 	p.Lock = s.lock
+	p.DisableConsistencyCheck = true // preflight has made it
+	// Otherwise CutOut could leave its work to a flush, which would fail for ever if it met other damage.
+	p.Experimental.DisableIngestAsFlushable = func() bool { return len(s.findings.list()) > 0 }
 	db, err := pebble.Open(o.Dir, p)
 	if err != nil {
-		return markMissingFile(err)
+		return err
 	}
 	r, err := openRecord(db, o.Shards, o.Create)
 	if err == nil {
 		s.stamps.last, err = readStamp(db)
+	}
+	if err == nil {
+		err = s.loadHoles(db)
 	}
 	if err != nil {
 		return errors.Join(err, db.Close())
@@ -156,11 +178,7 @@ func makeDir(fs vfs.FS, dir string) error {
 	if err := fs.MkdirAll(dir, 0o700); err != nil {
 		return err
 	}
-	d, err := fs.OpenDir(parent)
-	if err != nil {
-		return err
-	}
-	return errors.Join(d.Sync(), d.Close())
+	return syncDir(fs, parent)
 }
 
 // Key is the cluster's secret, made once with the data.
@@ -194,6 +212,7 @@ func (s *Store) Close() error {
 	// Awaited below, but in a store that fails: there it stays with the process.
 	go func() {
 		<-idle
+		s.updateFindings() // so that the next start knows them
 		done <- errors.Join(s.closeDB(), s.lock.Close())
 	}()
 	<-s.watched

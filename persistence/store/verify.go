@@ -4,12 +4,12 @@ import (
 	"errors"
 	"io"
 	"io/fs"
+	"maps"
 	"os"
 	"path/filepath"
 	"slices"
 	"strings"
 
-	"github.com/cockroachdb/pebble/v2"
 	"github.com/cockroachdb/pebble/v2/vfs"
 	"golang.org/x/sys/unix"
 )
@@ -40,16 +40,42 @@ func Verify(dir string, read func(*Store) error) (free int64, err error) {
 	}
 	o := Options{Dir: dir, FS: lockless{vfs.Default}}.withDefaults()
 	s := newStore(o)
-	if s.db, err = s.openReadOnly(o, s.stamps.load()); err != nil {
+	_, err = s.checkRecordFiles(o)
+	if err != nil {
+		return free, err
+	}
+	s.db, err = s.openReadOnly(o)
+	if err != nil {
 		return free, explainDamage(err)
 	}
-	if err = s.db.CheckLevels(nil); err == nil {
+	err = s.verifyTables()
+	if err == nil {
 		err = read(s)
 	}
-	if info := pebble.ExtractDataCorruptionInfo(err); info != nil {
-		err = damagedFile(info.Path)
-	}
 	return free, errors.Join(explainDamage(err), s.db.Close())
+}
+
+// verifyTables returns ErrDamaged if a table is damaged, or if a repair is unfinished.
+func (s *Store) verifyTables() error {
+	i := s.newInspection()
+	files := listedTables(s.db)
+	for _, number := range slices.Sorted(maps.Keys(files)) {
+		damage, err := i.inspect(files[number])
+		if err != nil {
+			return err
+		}
+		if len(damage) > 0 {
+			return damage[0].Err()
+		}
+	}
+	err := s.loadHoles(s.db)
+	if err != nil {
+		return err
+	}
+	if holes := s.Health().Holes; len(holes) > 0 {
+		return holes[0].Err()
+	}
+	return s.db.CheckLevels(nil)
 }
 
 func isDataFile(e fs.DirEntry) bool {

@@ -54,9 +54,9 @@ func TestVerifyFindsAFlippedBit(t *testing.T) {
 	wantDamage(t, verify(o.Dir))
 }
 
-// BenchmarkCheckStamp measures what the first of a start's two opens costs, with a log that
+// BenchmarkPreflight measures what the checks at a start cost, with a log that
 // is nearly a memtable long.
-func BenchmarkCheckStamp(b *testing.B) {
+func BenchmarkPreflight(b *testing.B) {
 	o := Options{Dir: b.TempDir(), BallastBytes: -1, LowSpace: -1, FullSpace: -1}.withDefaults()
 	s, err := Open(o)
 	for i := 0; err == nil && s.db.Metrics().WAL.Size < 7<<20; i++ {
@@ -70,7 +70,7 @@ func BenchmarkCheckStamp(b *testing.B) {
 		b.Fatal(err)
 	}
 	for b.Loop() {
-		if err := newStore(o).checkStamp(o); err != nil {
+		if err := newStore(o).preflight(o); err != nil {
 			b.Fatal(err)
 		}
 	}
