@@ -33,6 +33,12 @@ func (g *group) apply(entries []pb.Entry, b *wire.Batch) (sync bool, err error) 
 			}
 			sync = true
 		case len(e.Data) == 0:
+		case e.Data[0] == entryEpoch:
+			err = g.applyEpoch(e, b)
+			once = true
+		case e.Data[0] == entryCompare:
+			err = g.applyCompare(e, b)
+			once = true
 		case e.Data[0] != entryBatch:
 			return true, fmt.Errorf("%w: log entry %d of shard %d has the unknown kind %d", errRecord, e.Index, g.shard, e.Data[0])
 		default:
@@ -45,6 +51,9 @@ func (g *group) apply(entries []pb.Entry, b *wire.Batch) (sync bool, err error) 
 			}
 			g.deferred.Append(writes)
 			once = g.journal.Record(e.Index, writes, &g.deferred) || once
+		}
+		if err != nil {
+			return true, err
 		}
 		g.log.applied = mark{e.Index, e.Term}
 	}
@@ -63,8 +72,14 @@ const keepEvery = 256
 // keep adds the applied index, and all writes up to it that are not stored yet.
 func (g *group) keep(b *wire.Batch) {
 	g.release(b)
-	b.Put(wire.ClassRaft, keyApplied, g.log.applied.append(nil))
-	g.kept = g.log.applied.index
+	g.putApplied(b)
+}
+
+func (g *group) putApplied(b *wire.Batch) {
+	if g.kept != g.log.applied.index {
+		b.Put(wire.ClassRaft, keyApplied, g.log.applied.append(nil))
+		g.kept = g.log.applied.index
+	}
 }
 
 func (g *group) applyConf(e *pb.Entry, b *wire.Batch) error {

@@ -15,7 +15,8 @@ const maxSilentTicks = 3 * heartbeatTicks
 // updateBehind records which members of the Raft group could not help to commit a new entry right now,
 // because they are silent or lag too far. It is called once per tick.
 func (g *group) updateBehind() {
-	var behind []ids.Node
+	var behind, stalled []ids.Node
+	var standstills map[ids.Node]standstill
 	var silent map[uint64]int
 	if g.leads && !g.single() {
 		g.node.WithProgress(func(id uint64, _ raft.ProgressType, p progress) {
@@ -29,12 +30,35 @@ func (g *group) updateBehind() {
 				silent[id] = g.silentMembers[id] + 1
 			}
 			if silent[id] > maxSilentTicks || p.State != stateReplicate || p.Match < g.log.head.index || p.Match+maxBehind < g.log.last() {
-				behind = append(behind, ids.Node(id))
+				n := ids.Node(id)
+				behind = append(behind, n)
+				if standstills == nil {
+					standstills = map[ids.Node]standstill{}
+				}
+				standstills[n] = g.standstills[n].tick(p.Match)
+				if standstills[n].ticks >= stalledTicks {
+					stalled = append(stalled, n)
+				}
 			}
 		})
 	}
-	g.silentMembers = silent
-	if !slices.Equal(behind, g.behind) {
-		g.behind, g.told = behind, published{} // makes the next pass publish the status again
+	g.silentMembers, g.standstills = silent, standstills
+	if !slices.Equal(behind, g.behind) || !slices.Equal(stalled, g.stalled) {
+		g.behind, g.stalled, g.told = behind, stalled, published{} // makes the next pass publish the status again
 	}
+}
+
+const stalledTicks = 300
+
+// standstill counts the ticks for which a member has stayed at one entry.
+type standstill struct {
+	match uint64
+	ticks int
+}
+
+func (s standstill) tick(match uint64) standstill {
+	if match != s.match {
+		return standstill{match: match}
+	}
+	return standstill{match, s.ticks + 1}
 }

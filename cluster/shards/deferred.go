@@ -28,8 +28,12 @@ func (g *group) defers() bool {
 	return !g.leads && !g.fetching && g.shard != ids.System && len(g.deferred.Bytes()) < g.engine.o.LogBytes/deferShare
 }
 
-// release moves the group's deferred writes into the batch b.
+// release moves the group's deferred writes into the batch b. With other members, it adds the applied index too,
+// because a conflict of histories can be detected only among entries that are known to be applied.
 func (g *group) release(b *wire.Batch) {
+	if g.deferred.Len() > 0 && !g.single() {
+		g.putApplied(b)
+	}
 	b.Append(&g.deferred)
 	if g.deferred.Reset(); cap(g.deferred.Bytes()) > maxSpare {
 		g.deferred = wire.Batch{}

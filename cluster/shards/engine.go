@@ -31,13 +31,16 @@ type Engine struct {
 
 	writing writing
 
-	offers []stateOffer // waiting for their turn
-	replay replayWindow
+	offers  []stateOffer // waiting for their turn
+	resyncs []resync     // to begin at the end of this turn
+	replay  replayWindow
 
 	rate           atomic.Int64 // see SetTransferRate
 	network, local budget
 	working        chan struct{} // has an element while a transfer works on a part
 	incoming       sync.Map      // ids.Shard -> *transferProgress
+	furthest       sync.Map      // ids.Shard -> the most bytes that any attempt at the present transfer has reached
+	advances       atomic.Int64  // see Stats.Advances
 	retained       atomic.Int64  // see Stats.Retained
 	served         atomic.Int64  // see Stats.Served
 
@@ -237,6 +240,10 @@ type Status struct {
 	Voters, Learners []ids.Node
 	// Behind are the members that do not answer or lack much of the log. Only the leader knows.
 	Behind []ids.Node `json:",omitempty"`
+	// Stalled are those of Behind that have acknowledged no further entry for 300 ticks.
+	Stalled []ids.Node `json:",omitempty"`
+	// Diverged is not 0 if this replica is not trusted.
+	Diverged Divergence `json:",omitempty"`
 }
 
 // Status tells of the replica of a shard; false: there is none here.
@@ -265,6 +272,10 @@ func (e *Engine) publish(g *group, s basicStatus) {
 	now := Status{
 		Shard: g.shard, Leader: ids.Node(s.Lead), Term: s.Term, Leads: g.serving,
 		Voters: nodes(g.log.conf.Voters), Learners: nodes(g.log.conf.Learners), Behind: g.behind,
+		Stalled: g.stalled, Diverged: g.log.diverged,
+	}
+	if g.isFrozen() { // its term says nothing about the group
+		now.Leader, now.Term = 0, 0
 	}
 	e.status.Store(g.shard, now)
 }
@@ -288,7 +299,7 @@ func (e *Engine) Stats() Stats {
 		Handovers: e.handovers.Load(), Elections: e.elections.Load(),
 		Dropped: e.dropped.Load(), Pending: pending, Bytes: bytes,
 		Sent: e.sentBytes.Load(), Received: e.receivedBytes.Load(), Installed: e.installed.Load(),
-		Copied: e.copied.Load(), Kept: e.kept.Load(), Served: e.served.Load(), Retained: e.retained.Load(),
+		Copied: e.copied.Load(), Kept: e.kept.Load(), Served: e.served.Load(), Retained: e.retained.Load(), Advances: e.advances.Load(),
 	}
 }
 

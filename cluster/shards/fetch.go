@@ -41,7 +41,7 @@ type arrival struct {
 
 // takeState queues the fetching of what a leader named.
 func (e *Engine) takeState(g *group, r *received) {
-	if g.fetching || e.o.Fetch == nil {
+	if g.fetching || g.isDiverged() || e.o.Fetch == nil {
 		return
 	}
 	if r.msg.Snapshot == nil || r.msg.Snapshot.Metadata.Index <= g.log.applied.index {
@@ -65,7 +65,7 @@ func (e *Engine) startFetch(g *group, msg pb.Message) {
 // fetched gives raft the snapshot that now lies here.
 func (e *Engine) fetched(g *group, msg pb.Message, a arrival, err error) {
 	g.fetching = false
-	if e.groups[g.shard] != g || g.away {
+	if e.groups[g.shard] != g || g.away || g.isDiverged() {
 		return
 	}
 	if err == nil && a.base != 0 && a.base != g.log.applied.index {

@@ -28,6 +28,7 @@ const (
 	kindMessage  = 1
 	kindGone     = 2
 	kindLost     = 3
+	kindLineage  = 4 // from format level 7 on; it belongs to the next message (history.go)
 )
 
 func appendMessage(dst []byte, shard ids.Shard, m *pb.Message) ([]byte, error) {
@@ -74,13 +75,21 @@ func parseFrame(from ids.Node, frame []byte) (list []received, err error) {
 		return nil, fmt.Errorf("%w: the frame has version %d, but this node supports version %d", ErrFrame, v, frameVersion)
 	}
 	list = make([]received, 0, usualMessages)
+	var next *lineage
 	for f.Len() > 0 {
 		kind, shard, body := f.Byte(), ids.Shard(f.Uint16()), f.Bytes()
 		if f.CutOff() {
 			return nil, fmt.Errorf("%w: cut", ErrFrame)
 		}
-		r := received{shard: shard, from: from}
+		r := received{shard: shard, from: from, lineage: next}
+		next = nil
 		switch kind {
+		case kindLineage:
+			next, err = parseLineage(body)
+			if err != nil {
+				return nil, err
+			}
+			continue
 		case kindMessage:
 			if err := r.msg.Unmarshal(body); err != nil {
 				return nil, fmt.Errorf("%w: %w", ErrFrame, err)

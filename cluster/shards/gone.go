@@ -51,7 +51,7 @@ const idleTicks = 50
 // that learns does not look for a leader as a voter does, and would never hear
 // that it was removed, so it asks.
 func (e *Engine) idle(g *group) error {
-	if g.silent <= idleTicks || g.away || g.fetching {
+	if g.silent <= idleTicks || g.away || g.fetching || g.isFrozen() {
 		return nil
 	}
 	out := !g.isMember(e.o.Self)
@@ -87,6 +87,9 @@ func (e *Engine) ask(g *group) (err error) {
 // drop removes a replica with its state. Its vote stays: it must not be given
 // twice, whatever becomes of this node.
 func (e *Engine) drop(g *group) error {
+	if g.isDiverged() {
+		return nil
+	}
 	g.lose()
 	g.listed = true // so that nothing lists it again
 	e.dirty = slices.DeleteFunc(e.dirty, func(d *group) bool { return d == g })
@@ -101,7 +104,7 @@ func (e *Engine) drop(g *group) error {
 	b := wipe(new(wire.Batch))
 	b.DeleteRange(wire.ClassLog, nil, nil)
 	b.DeleteRange(wire.ClassStaged, nil, nil)
-	for _, key := range [][]byte{keyConf, keyApplied, keyCut, keyInstall} {
+	for _, key := range [][]byte{keyConf, keyApplied, keyCut, keyInstall, keyHistory} {
 		b.Delete(wire.ClassRaft, key)
 	}
 	hard := g.node.BasicStatus().HardState

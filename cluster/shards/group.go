@@ -29,7 +29,7 @@ type group struct {
 	leads   bool   // raft says so
 	term    uint64 // in which it does
 	serving bool   // and the state has all of the terms before: Led was told
-	noop    uint64 // term whose first entry was seen
+	noop    mark   // the first entry of the last term in which that entry was seen
 	leader  ids.Node
 	told    published
 
@@ -40,13 +40,20 @@ type group struct {
 	reads   []readRound
 	readID  uint64
 
+	epochTerm    uint64              // the last term in which this node has proposed its epoch (history.go)
+	repeatsEpoch bool                // a member copies the state, and lacks the history
+	followedIn   map[ids.Node]uint64 // the last term in which each member has accepted entries from this node
+	appliesUpTo  uint64              // during a Resync, the last entry that may be applied; otherwise 0
+
 	handedTerm uint64 // the last term for which a leader asked this node to take over
 
 	heir      ids.Node // leadership goes to it as soon as nothing is on its way; 0: nobody
 	heirTicks int      // since that is so
 
-	behind        []ids.Node     // see Status.Behind
-	silentMembers map[uint64]int // ticks for which each has not answered this leader
+	behind        []ids.Node              // see Status.Behind
+	stalled       []ids.Node              // see Status.Stalled
+	standstills   map[ids.Node]standstill // of the members that are behind
+	silentMembers map[uint64]int          // ticks for which each has not answered this leader
 
 	asked    map[ids.Node]int // who was sent a snapshot, and the ticks since it was heard of
 	holds    map[ids.Node]hold
@@ -72,6 +79,7 @@ func newGroup(e *Engine, shard ids.Shard, l *entryLog) (*group, error) {
 		return nil, wrapShard(shard, err)
 	}
 	g := &group{engine: e, shard: shard, log: l, journal: recorder, kept: l.applied.index, asked: map[ids.Node]int{}, holds: map[ids.Node]hold{}}
+	g.followedIn = map[ids.Node]uint64{}
 	return g, g.open()
 }
 
@@ -157,8 +165,12 @@ func (g *group) feed() {
 	g.queue = nil
 }
 
-// entryBatch begins the data of an entry that is a batch of writes.
-const entryBatch = 1
+// The first byte of an entry's data is its kind.
+const (
+	entryBatch   = 1 // writes
+	entryEpoch   = 2 // from format level 7 on; see history.go
+	entryCompare = 3 // likewise; see comparison.go
+)
 
 // bequeath begins the transfer of the leadership when all that was proposed is
 // committed: so nobody is left not knowing, and what waits is known not to be done
@@ -219,8 +231,8 @@ func (g *group) placed(entries []pb.Entry, term uint64) {
 			continue
 		}
 		empty := e.Type == pb.EntryNormal && len(e.Data) == 0
-		if empty && g.noop != term {
-			g.noop = term
+		if empty && g.noop.term != term {
+			g.noop = mark{e.Index, term}
 			continue
 		}
 		if len(g.sent) == 0 {
@@ -256,8 +268,11 @@ func (g *group) blank() bool { return len(g.log.conf.Voters) == 0 }
 
 // tick passes time.
 func (g *group) tick() {
-	if g.away {
+	if g.away || g.isFrozen() {
 		return
+	}
+	if g.isDiverged() {
+		g.abdicate()
 	}
 	g.silent++
 	if !g.single() || !g.leads { // one that is left by its leader must become it
@@ -318,7 +333,7 @@ func (g *group) observe() {
 		clear(g.asked)
 		g.holdForAll()
 	}
-	if g.leads && !g.serving && !g.resigns && g.log.applied.term == g.term {
+	if g.leads && !g.serving && !g.resigns && !g.isDiverged() && g.log.applied.term == g.term {
 		g.serving = true
 		g.engine.tell(func(ev *Events) {
 			if ev.Led != nil {

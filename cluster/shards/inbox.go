@@ -28,6 +28,8 @@ type received struct {
 	msg   pb.Message
 	gone  mark // where it is no message: the sender's group has no such member as of this entry
 	lost  mark // nor: the sender lacks this entry, by which the leader of the term goes on
+
+	lineage *lineage // of the sender, if it has sent it
 }
 
 // inbox is how others reach the engine's goroutine. Proposals and messages are

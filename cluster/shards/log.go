@@ -35,6 +35,9 @@ type entryLog struct {
 
 	segments []segment // of the entries on the disk alone
 
+	history  history
+	diverged Divergence
+
 	storage Storage
 	shard   ids.Shard
 }
@@ -116,7 +119,7 @@ func (l *entryLog) read(from, to, maxSize uint64) (list []pb.Entry, err error) {
 	if err = errors.Join(err, bad); err == nil && len(list) == 0 {
 		err = fmt.Errorf("%w: Raft log entry %d is missing", errRecord, from)
 	}
-	if err != nil { // raft gives up by it, and so does the engine
+	if err != nil {
 		return nil, fmt.Errorf("shards: cannot read the log of shard %d: %w", l.shard, err)
 	}
 	return list, nil
@@ -200,6 +203,7 @@ func (l *entryLog) setConf(c pb.ConfState) {
 func (l *entryLog) restore(m mark, c pb.ConfState) {
 	l.cut, l.head, l.applied, l.entries, l.bytes, l.stored = m, m, m, nil, 0, 0
 	l.erased, l.erasedBytes, l.segments = m, 0, nil
+	l.history, l.diverged = nil, 0
 	l.setConf(c)
 }
 
@@ -221,6 +225,8 @@ func readReplica(s Storage, shard ids.Shard) (l *entryLog, found bool, err error
 	read(keyConf, func(b []byte) (err error) { l.conf, err = parseConf(b); return err })
 	read(keyCut, func(b []byte) (err error) { l.cut, err = parseMark(b); return err })
 	read(keyApplied, func(b []byte) (err error) { l.applied, err = parseMark(b); return err })
+	read(keyHistory, func(b []byte) (err error) { l.history, err = parseHistory(b); return err })
+	read(keyDiverged, func(b []byte) (err error) { l.diverged, err = parseDivergence(b); return err })
 	if err != nil || !found {
 		return nil, false, wrapShard(shard, err)
 	}

@@ -18,6 +18,10 @@ var (
 	keyApplied = []byte("a") // an entry up to which the state has all
 	keyCut     = []byte("t") // the last entry that is not in the log any more
 	keyInstall = []byte("i") // a state that lies staged and is being installed
+
+	// From format level 7 on.
+	keyHistory  = []byte("e") // the epochs, as of the applied entry
+	keyDiverged = []byte("d") // a Divergence
 )
 
 // recordVersion begins each of the records and entries.

@@ -122,7 +122,7 @@ func (g *group) lacks(n ids.Node) (entries uint64) {
 func (e *Engine) Forget(n ids.Node) {
 	e.inbox.call(func() {
 		for _, g := range e.list {
-			if g.away || g.leader != n || g.leads {
+			if g.away || g.isFrozen() || g.leader != n || g.leads {
 				continue
 			}
 			_ = g.node.ForgetLeader() // refused by one that follows nobody

@@ -46,7 +46,7 @@ func (e *Engine) acceptOffers() error {
 	waiting := e.offers[:0]
 	for _, o := range e.offers {
 		switch g := o.group; {
-		case e.groups[g.shard] != g, o.msg.Term < g.log.hard.Term, o.msg.Snapshot.Metadata.Index <= g.log.applied.index:
+		case e.groups[g.shard] != g, g.fetching, g.away, g.isDiverged(), o.msg.Term < g.log.hard.Term, o.msg.Snapshot.Metadata.Index <= g.log.applied.index:
 		case running >= maxIncoming && g.shard != ids.System:
 			waiting = append(waiting, o)
 		default:

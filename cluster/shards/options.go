@@ -65,12 +65,17 @@ type Events struct {
 	// Fatal: nothing is committed any more and no callback comes; the process
 	// should end. It must not call Close. Default: the engine stands still.
 	Fatal func(error)
+	// Compare receives the snapshot that Engine.Compare has asked for, and must close it.
+	Compare func(shard ids.Shard, id uint64, state Moment)
 }
 
 // Options of an engine. The zero value of a field is its default.
 type Options struct {
 	// Self is this node. It must be the same for the whole life of the storage.
 	Self ids.Node
+	// Run is a random number that identifies this start of the node. Without it, the engine does not detect
+	// conflicting histories.
+	Run uint64
 	// Shards are 0 to Shards-1, and ids.System.
 	Shards ids.Shards
 	// Found makes the groups that the storage has nothing of, with this node as
@@ -249,6 +254,7 @@ type Stats struct {
 	Kept      int64 // bytes of older states that were the same there
 	Served    int64 // bytes of states and their digests that went to other nodes
 	Retained  int64 // bytes of log entries that are now kept on disk for other members
+	Advances  int64 // steps by which incoming states have progressed, not counting what a failed attempt had reached
 }
 
 func (s Stats) String() string {

@@ -156,6 +156,27 @@ func compare(s scanner, shard ids.Shard, list []digested) (c comparison, err err
 	return c, nil
 }
 
+// compareReadable is like compare, but a range that cannot be read counts as different.
+func compareReadable(s scanner, shard ids.Shard, list []digested) comparison {
+	c, err := compare(s, shard, list)
+	switch {
+	case err == nil:
+		return c
+	case len(list) == 1:
+		return comparison{other: []span{list[0].span}}
+	}
+	c = compareReadable(s, shard, list[:len(list)/2])
+	rest := compareReadable(s, shard, list[len(list)/2:])
+	for _, same := range rest.same {
+		c.same = join(c.same, same)
+	}
+	for _, other := range rest.other {
+		c.other = join(c.other, other)
+	}
+	c.kept += rest.kept
+	return c
+}
+
 // join appends s to a sorted list of spans, merging it with the last span if the two are adjacent.
 func join(list []span, s span) []span {
 	if n := len(list); n > 0 && list[n-1].class == s.class && len(s.from) > 0 && bytes.Equal(list[n-1].to, s.from) {

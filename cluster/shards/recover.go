@@ -1,6 +1,7 @@
 package shards
 
 import (
+	"bytes"
 	"fmt"
 	"slices"
 
@@ -36,7 +37,7 @@ func (e *Engine) recover(g *group) error {
 	switch {
 	case g.away || g.fetching:
 		return fmt.Errorf("%w: shard %d: this node is still receiving a snapshot of the shard", ErrMove, g.shard)
-	case g.leader != 0:
+	case g.leader != 0 && !g.isFrozen():
 		return fmt.Errorf("%w: shard %d: node %v is its leader, so the shard still has a majority", ErrMove, g.shard, g.leader)
 	}
 	g.lose()
@@ -49,6 +50,7 @@ func (e *Engine) recover(g *group) error {
 	b.Put(wire.ClassRaft, keyHard, appendHard(nil, hard))
 	b.Put(wire.ClassRaft, keyConf, appendConf(nil, conf))
 	g.log.restore(applied, conf)
+	forgetHistory(b)
 	g.keep(b)
 	b.Put(wire.ClassRaft, keyCut, applied.append(nil))
 	b.DeleteRange(wire.ClassLog, nil, logKey(applied.index))
@@ -77,6 +79,9 @@ func (l *entryLog) renumbered(offset uint64) (applied mark, unapplied []pb.Entry
 	unapplied = slices.Clone(l.entries[l.applied.index-l.head.index:])
 	for i := range unapplied {
 		unapplied[i].Index += offset
+		if e := &unapplied[i]; e.Type == pb.EntryNormal && bytes.HasPrefix(e.Data, []byte{entryEpoch}) {
+			e.Data = nil // it has the old indexes
+		}
 	}
 	return mark{l.applied.index + offset, l.applied.term}, unapplied
 }

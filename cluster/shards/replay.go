@@ -3,6 +3,7 @@ package shards
 import (
 	"slices"
 
+	"go.etcd.io/raft/v3"
 	pb "go.etcd.io/raft/v3/raftpb"
 
 	"dormouse/codec/ids"
@@ -65,10 +66,28 @@ func (l windowedLog) Entries(from, to, maxSize uint64) ([]pb.Entry, error) {
 		return nil, nil
 	}
 	list, err := l.entryLog.Entries(from, to, min(maxSize, replayMessageBytes))
+	if err != nil {
+		return nil, l.asCompacted(err)
+	}
 	sent := replayed{shard: l.shard, tick: l.engine.ticks.Load()}
 	for i := range list {
 		sent.last, sent.bytes = list[i].Index, sent.bytes+size(&list[i])
 	}
 	w.messages = append(w.messages, sent)
-	return list, err
+	return list, nil
+}
+
+// Term implements raft.Storage.
+func (l windowedLog) Term(index uint64) (uint64, error) {
+	term, err := l.entryLog.Term(index)
+	if err != nil && index > l.cut.index && index < l.head.index {
+		return 0, l.asCompacted(err)
+	}
+	return term, err
+}
+
+// asCompacted hides a failed read of applied entries from Raft, which would panic. Raft then offers the state instead.
+func (l windowedLog) asCompacted(err error) error {
+	l.engine.o.Log.Debug("cannot read retained log entries", "shard", int(l.shard), "error", err)
+	return raft.ErrCompacted
 }

@@ -101,7 +101,11 @@ func (e *Engine) well(f func() error) bool {
 // any more.
 func (e *Engine) guarded(f func() error) (err error) {
 	defer func() {
-		if r := recover(); r != nil {
+		switch r := recover().(type) {
+		case nil:
+		case error:
+			err = fmt.Errorf("shards: fatal Raft error: %w", r)
+		default:
 			err = fmt.Errorf("shards: fatal Raft error: %v", r)
 		}
 	}()

@@ -23,6 +23,9 @@ func (e *Engine) sendAll(w *ready) error {
 			g.asked[to] = 0
 		}
 		g.announceNeeded(m)
+		if g.needsLineage(m) {
+			g.sendLineage(to)
+		}
 		frame, err := appendMessage(e.frames[to], g.shard, m)
 		if err != nil {
 			return err

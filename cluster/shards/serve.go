@@ -209,7 +209,7 @@ func (s *session) answer(q *question, most int, pause func(read int)) ([]byte, e
 // between two passes of its loop, so that the storage snapshot corresponds to a known Raft log entry.
 func (e *Engine) openSession(shard ids.Shard, from ids.Node) (id uint64, s *session, err error) {
 	g := e.groups[shard]
-	if g == nil || g.away || g.log.applied.index == 0 {
+	if g == nil || g.away || g.isDiverged() || g.log.applied.index == 0 {
 		return 0, nil, ErrNoReplica
 	}
 	if err := e.catchUp(g); err != nil {
@@ -223,6 +223,8 @@ func (e *Engine) openSession(shard ids.Shard, from ids.Node) (id uint64, s *sess
 	s.progress = &transferProgress{shard: shard, peer: from}
 	if id, err = e.fetches.add(s); err == nil {
 		g.holdFor(from)
+		g.repeatsEpoch = true
+		g.touch()
 	}
 	return id, s, err
 }

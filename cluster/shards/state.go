@@ -14,23 +14,36 @@ import (
 // install replaces the state of a group by what is staged. It takes its time, so
 // it is done beside the engine; meanwhile the group hears nothing.
 func (e *Engine) install(w *ready) {
-	g := w.group
+	g, rd := w.group, w.Ready
+	e.replaceState(g, rd, func() error { return nil }, func() error {
+		err := e.sendAll(&ready{group: g, Ready: rd})
+		g.node.Advance(rd)
+		return err
+	})
+}
+
+// replaceState does the work of install. It then calls written beside the engine, and resume on the engine's goroutine.
+func (e *Engine) replaceState(g *group, rd raft.Ready, written, resume func() error) {
 	g.away = true
-	rd, shard, partial := w.Ready, g.shard, g.partial
+	shard, partial := g.shard, g.partial
 	e.o.Go(func() {
 		err := beginInstall(e.o.Storage, shard, rd, partial)
 		if err == nil {
 			err = finishInstall(e.o.Storage, shard, partial, func(n int) {
 				e.pace(&e.local, n/installFaster, nil)
 				e.awaitStorage(nil)
+				e.advances.Add(1)
 			})
 		}
-		e.inbox.call(func() { e.installedState(g, rd, err) })
+		if err == nil {
+			err = written()
+		}
+		e.inbox.call(func() { e.installedState(g, rd, resume, err) })
 	})
 }
 
 // installedState lets the group go on with its new state.
-func (e *Engine) installedState(g *group, rd raft.Ready, err error) {
+func (e *Engine) installedState(g *group, rd raft.Ready, resume func() error, err error) {
 	if err == nil {
 		g.journal, err = journal.NewRecorder(e.o.Storage, g.shard)
 	}
@@ -47,10 +60,11 @@ func (e *Engine) installedState(g *group, rd raft.Ready, err error) {
 		g.log.hard = rd.HardState
 	}
 	e.installed.Add(1)
-	if err := e.sendAll(&ready{group: g, Ready: rd}); err != nil {
+	e.furthest.Delete(g.shard)
+	err = resume()
+	if err != nil {
 		panic(err)
 	}
-	g.node.Advance(rd)
 	g.touch()
 }
 
@@ -67,6 +81,7 @@ func beginInstall(s Storage, shard ids.Shard, rd raft.Ready, partial bool) error
 	b.Put(wire.ClassRaft, keyCut, as.append(nil))
 	b.Put(wire.ClassRaft, keyApplied, as.append(nil))
 	b.Put(wire.ClassRaft, keyConf, appendConf(nil, meta.ConfState))
+	forgetHistory(b)
 	b.Put(wire.ClassRaft, keyInstall, appendInstall(as, partial))
 	for i := range rd.Entries {
 		b.Put(wire.ClassLog, logKey(rd.Entries[i].Index), appendEntry(nil, &rd.Entries[i]))
@@ -119,33 +134,33 @@ func finishInstall(s Storage, shard ids.Shard, partial bool, pause func(bytes in
 // that did not come whole.
 func (e *Engine) resumeInstalls() error {
 	for _, shard := range e.o.Shards.All() {
-		value, found, err := e.o.Storage.Get(shard, wire.ClassRaft, keyInstall, nil)
+		err := resumeInstall(e.o.Storage, shard)
 		if err != nil {
-			return wrapShard(shard, err)
-		}
-		if found {
-			partial, err := parseInstall(value)
-			if err != nil {
-				return wrapShard(shard, err)
-			}
-			if err := finishInstall(e.o.Storage, shard, partial, func(int) {}); err != nil {
-				return err
-			}
-			continue
-		}
-		staged, inPlace := false, false
-		if err := e.o.Storage.Scan(shard, wire.ClassStaged, nil, nil, false, func(_, part []byte) bool {
-			staged, inPlace = true, len(part) == 0
-			return false
-		}); err != nil {
-			return wrapShard(shard, err)
-		}
-		if staged {
-			b := discardFetched(e.o.Storage, shard, inPlace)
-			if err := e.o.Storage.Commit([]wire.ShardBatch{{Shard: shard, Batch: b}}, false); err != nil {
-				return wrapShard(shard, err)
-			}
+			return err
 		}
 	}
 	return nil
+}
+
+func resumeInstall(s Storage, shard ids.Shard) error {
+	value, found, err := s.Get(shard, wire.ClassRaft, keyInstall, nil)
+	if err != nil {
+		return wrapShard(shard, err)
+	}
+	if found {
+		partial, err := parseInstall(value)
+		if err != nil {
+			return wrapShard(shard, err)
+		}
+		return finishInstall(s, shard, partial, func(int) {})
+	}
+	staged, inPlace := false, false
+	err = s.Scan(shard, wire.ClassStaged, nil, nil, false, func(_, part []byte) bool {
+		staged, inPlace = true, len(part) == 0
+		return false
+	})
+	if err == nil && staged {
+		err = s.Commit([]wire.ShardBatch{{Shard: shard, Batch: discardFetched(s, shard, inPlace)}}, false)
+	}
+	return wrapShard(shard, err)
 }

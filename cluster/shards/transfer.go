@@ -122,12 +122,9 @@ func (t *transfer) fetchDifferingRanges(list []digested, base uint64) error {
 			c.other = append(c.other, list[i].span)
 		}
 	} else {
-		var err error
 		pause := func(read int) { t.e.pace(&t.e.local, read/compareFaster, t.keepAlive) }
-		if c, err = compare(pacedScanner{t.e.o.Storage, pause}, t.shard, list); err != nil {
-			return err
-		}
-		t.progress.done.Add(int64(c.kept))
+		c = compareReadable(pacedScanner{t.e.o.Storage, pause}, t.shard, list)
+		t.advance(c.kept)
 	}
 	if len(c.same) > 0 {
 		t.a.base = base
@@ -177,10 +174,20 @@ func (t *transfer) stageLocalRecords(same []span) error {
 	return nil
 }
 
+// advance accounts for bytes that have been copied or found equal.
+func (t *transfer) advance(bytes int) {
+	done := t.progress.done.Add(int64(bytes))
+	before, _ := t.e.furthest.LoadOrStore(t.shard, int64(0))
+	if done > before.(int64) {
+		t.e.furthest.Store(t.shard, done)
+		t.e.advances.Add(1)
+	}
+}
+
 func (t *transfer) copied(n int) {
 	t.a.copied += n
 	t.e.copied.Add(int64(n))
-	t.progress.done.Add(int64(n))
+	t.advance(n)
 	t.e.pace(&t.e.network, n, t.keepAlive)
 }
 

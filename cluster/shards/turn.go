@@ -76,7 +76,7 @@ func (e *Engine) turn(ticks int) (open bool, err error) {
 		e.closeGroups()
 		return false, e.catchUpDue(deferTicks)
 	}
-	return true, e.acceptOffers()
+	return true, cmp.Or(e.startResyncs(), e.acceptOffers())
 }
 
 // closeGroups answers all that is left.
@@ -102,6 +102,12 @@ func (e *Engine) closeGroups() {
 // step gives a message to its group.
 func (e *Engine) step(r *received) error {
 	g := e.groups[r.shard]
+	if g != nil && (g.away || g.isFrozen()) {
+		return nil
+	}
+	if g != nil && r.lineage != nil && r.lineage.conflictsWith(g.log.history, g.log.applied) {
+		return e.rejectConflict(g, r)
+	}
 	if r.gone != (mark{}) {
 		return e.dismissed(g, r)
 	}
@@ -117,10 +123,8 @@ func (e *Engine) step(r *received) error {
 		}
 		g = e.groups[r.shard]
 	}
-	if g.away {
-		return nil
-	}
 	if !g.blank() && !g.isMember(r.from) && asks(&r.msg) {
+		g.sendLineage(r.from)
 		e.frames[r.from] = appendGone(e.frames[r.from], g.shard, g.log.applied)
 		if !g.mayKnowBetter(&r.msg) {
 			return nil
@@ -137,6 +141,12 @@ func (e *Engine) step(r *received) error {
 	if g.isTakenForAnother(&r.msg) {
 		e.frames[r.from] = appendLost(e.frames[r.from], g.shard, mark{g.log.last() + 1, r.msg.Term})
 		r.msg.Commit = 0
+	}
+	if g.appliesUpTo != 0 {
+		r.msg.Commit = min(r.msg.Commit, g.appliesUpTo)
+	}
+	if r.msg.Type == pb.MsgAppResp && !r.msg.Reject {
+		g.followedIn[r.from] = r.msg.Term
 	}
 	if r.msg.Type == pb.MsgTimeoutNow {
 		g.handedTerm = r.msg.Term + 1
@@ -172,6 +182,7 @@ func (e *Engine) advance() error {
 			return err
 		}
 		for _, g := range e.dirty {
+			g.proposeEpoch()
 			g.feed()
 			g.bequeath()
 			g.askReads()
