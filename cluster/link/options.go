@@ -13,7 +13,8 @@ import (
 var ErrOptions = errors.New("link: invalid options")
 
 // Socket is a bound UDP socket; a *net.UDPConn is one (see Listen). Reads and
-// writes come from one goroutine each. Close ends both with net.ErrClosed.
+// writes come from one goroutine each, except those of Link.Probe.
+// Close ends both with net.ErrClosed.
 type Socket interface {
 	ReadFromUDPAddrPort(b []byte) (n int, from netip.AddrPort, err error)
 	WriteToUDPAddrPort(b []byte, to netip.AddrPort) (n int, err error)

@@ -3,6 +3,7 @@ package link
 import (
 	"net/netip"
 	"sync"
+	"sync/atomic"
 
 	"dormouse/codec/wire"
 )
@@ -16,7 +17,8 @@ type Peer struct {
 // peer is one life of another node. When the node starts again, or is a peer
 // again after it was none, it is another peer.
 type peer struct {
-	node wire.Node
+	node   wire.Node
+	probes atomic.Uint64 // that have arrived
 
 	tx struct {
 		sync.Mutex

@@ -1,6 +1,7 @@
 package link
 
 import (
+	"bytes"
 	"errors"
 	"net"
 	"time"
@@ -54,6 +55,9 @@ func (l *Link) frame(r *reader, frame []byte) {
 		l.count.drop(why, 1)
 		return
 	}
+	if len(r.batch) == 0 { // a probe
+		return
+	}
 	l.count.gotFrame(len(r.batch), len(frame))
 	r.addAge()
 	l.o.Receive(from, r.batch)
@@ -93,6 +97,11 @@ func (l *Link) open(r *reader, frame []byte) (from wire.Node, why Drop, ok bool)
 	}
 	if r.text, why, ok = p.open(r.text[:0], &h, frame, &r.nonce); !ok {
 		return from, why, false
+	}
+	if bytes.HasPrefix(r.text, probeMark) {
+		p.probes.Add(1)
+		r.batch = r.batch[:0]
+		return p.node, 0, true
 	}
 	if r.batch, err = parseDatagrams(r.batch[:0], r.text); err != nil {
 		return from, DropMalformed, false

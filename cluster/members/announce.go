@@ -17,6 +17,8 @@ const announceWait = 100 * time.Millisecond
 // announcer tells the peers what changed in the node's own metadata. It is
 // memberlist's Delegate; of user messages there are none.
 type announcer struct {
+	probes sync.Map // an *atomic.Uint64 by ids.Node; see probe.go
+
 	update func(time.Duration) error // memberlist reads NodeMeta and gossips it
 	wake   chan struct{}             // one place
 
@@ -98,7 +100,6 @@ func (a *announcer) NodeMeta(limit int) []byte {
 
 // The rest of memberlist.Delegate.
 
-func (a *announcer) NotifyMsg([]byte)                {}
 func (a *announcer) GetBroadcasts(_, _ int) [][]byte { return nil }
 func (a *announcer) LocalState(bool) []byte          { return nil }
 func (a *announcer) MergeRemoteState([]byte, bool)   {}

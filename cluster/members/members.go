@@ -14,6 +14,7 @@ import (
 	"github.com/hashicorp/memberlist"
 
 	"dormouse/codec/format"
+	"dormouse/codec/ids"
 )
 
 // LeaveWait bounds Leave where its caller does not.
@@ -25,6 +26,7 @@ var ErrClosed = errors.New("members: the cluster membership service has been shu
 // Members is the membership of this node. All methods may be called at any
 // time, from any goroutine.
 type Members struct {
+	id        ids.Node
 	listener  Listener
 	list      *memberlist.Memberlist
 	addr      netip.AddrPort
@@ -55,7 +57,7 @@ func Start(o Options) (*Members, error) {
 		return nil, err
 	}
 	m := &Members{
-		listener: o.Listener, keys: keys, log: &logger{to: o.Log},
+		id: o.ID, listener: o.Listener, keys: keys, log: &logger{to: o.Log},
 		tracker: newTracker(o.Name), announcer: newAnnouncer(o.meta()),
 	}
 	if err := m.create(o); err != nil {

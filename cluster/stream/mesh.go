@@ -97,6 +97,22 @@ func (m *Mesh) Connected(to ids.Node) bool {
 	return p != nil && p.frames.open.Load() != nil
 }
 
+// Segments returns how many TCP segments with data the open connections to a peer have sent, and how many of those
+// were retransmissions. Both are 0 on systems other than Linux.
+func (m *Mesh) Segments(to ids.Node) (sent, repeated uint32) {
+	p := (*m.peers.Load())[to]
+	if p == nil {
+		return 0, 0
+	}
+	for _, w := range []*way{p.frames, p.calls} {
+		if o := w.open.Load(); o != nil {
+			s, r := segmentsOf(o.pipe.raw)
+			sent, repeated = sent+s, repeated+r
+		}
+	}
+	return sent, repeated
+}
+
 // Send queues a copy of a frame for a peer, and reports whether it will be tried.
 // It is not where the frame is empty or too long, the node is no peer or not
 // connected, or the queue is full. It never waits.

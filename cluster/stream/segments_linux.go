@@ -1,0 +1,27 @@
+package stream
+
+import (
+	"net"
+	"syscall"
+
+	"golang.org/x/sys/unix"
+)
+
+// segmentsOf returns zeros if the connection is closed or is no TCP socket.
+func segmentsOf(conn net.Conn) (sent, repeated uint32) {
+	socket, isSocket := conn.(syscall.Conn)
+	if !isSocket {
+		return 0, 0
+	}
+	raw, err := socket.SyscallConn()
+	if err != nil {
+		return 0, 0
+	}
+	_ = raw.Control(func(fd uintptr) {
+		info, err := unix.GetsockoptTCPInfo(int(fd), unix.IPPROTO_TCP, unix.TCP_INFO)
+		if err == nil && info.Data_segs_out > 0 { // kernels before 4.6 lack this count
+			sent, repeated = info.Data_segs_out, info.Total_retrans
+		}
+	})
+	return sent, repeated
+}
