@@ -70,7 +70,7 @@ func drop(class wire.Class) adjustment {
 // contain the change log's entries.
 func (r *restore) announceGap(shard ids.Shard, key, value []byte) error {
 	p, err := changelog.ParsePlace(key, value)
-	if err == nil {
+	if err == nil && !r.keepsChanges {
 		p.Restore(r.batch(shard), r.Now, r.backup.Time)
 	}
 	return err

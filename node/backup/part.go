@@ -90,7 +90,7 @@ func AuditParts(s *store.Store, b *wire.Batch, now time.Time, parts []restorepar
 		}
 		sum = sum.withPart(counts)
 	}
-	return audit(s, b, now, parts[0].Backup, sum)
+	return audit(s, b, now, restoredEntry(parts[0].Backup, sum))
 }
 
 // withPart adds the figures of another part. Those of the system group are the same in every part, and count once.

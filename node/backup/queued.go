@@ -113,6 +113,9 @@ func (r *restore) firmwareVersion(shard ids.Shard, j *firmware.Job) (string, err
 // mayHaveRunReason returns the failure reason that a restore gives to operations and jobs that the old cluster may
 // have carried out after the backup was taken.
 func (r *restore) mayHaveRunReason() string {
+	if r.isSalvage {
+		return "outcome unknown: the server's data was salvaged after damage, and the command may already have run"
+	}
 	return fmt.Sprintf("outcome unknown: the server was restored from its backup of %s, and the command may have run since",
 		r.backup.Time.Format(time.RFC3339))
 }

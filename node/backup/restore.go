@@ -139,14 +139,8 @@ func Restore(ctx context.Context, b *archive.Backup, o RestoreOptions) (Restored
 	if err != nil {
 		return Restored{}, err
 	}
-	r := &restore{
-		RestoreOptions: o, backup: b, countProgress: o.progressCounter(o.Bytes(b.Manifest)), actions: builtInActionResources(),
-		neededKeys: keySet{}, chunkClasses: map[archive.ID]wire.Class{}, pending: map[ids.Shard]*wire.Batch{},
-	}
-	r.store, err = store.Open(store.Options{
-		Dir: o.Dir, CacheBytes: 16 << 20, MemTableBytes: 8 << 20, BallastBytes: -1,
-		Create: func() (ids.Shards, ids.Key, error) { return b.DeviceShards(), secrets.Key, nil },
-	})
+	r := newRestore(b, o)
+	err = r.openStore(b.DeviceShards(), secrets.Key)
 	if err == nil {
 		err = errors.Join(r.fill(ctx), r.store.Close())
 	}
@@ -171,8 +165,26 @@ type restore struct {
 	endedUpdates map[ids.Endpoint][]string
 
 	actions actionResources
-	pending map[ids.Shard]*wire.Batch // writes that flush has not stored yet
-	writes  int                       // the approximate number of pending writes
+
+	isSalvage    bool                      // the records come from a damaged store, and backup has only a time and a level
+	keepsChanges bool                      // the log of changes is complete
+	pending      map[ids.Shard]*wire.Batch // writes that flush has not stored yet
+	writes       int                       // the approximate number of pending writes
+}
+
+func newRestore(b *archive.Backup, o RestoreOptions) *restore {
+	return &restore{
+		RestoreOptions: o, backup: b, countProgress: o.progressCounter(o.Bytes(b.Manifest)), actions: builtInActionResources(),
+		neededKeys: keySet{}, chunkClasses: map[archive.ID]wire.Class{}, pending: map[ids.Shard]*wire.Batch{},
+	}
+}
+
+func (r *restore) openStore(shards ids.Shards, key ids.Key) (err error) {
+	r.store, err = store.Open(store.Options{
+		Dir: r.Dir, CacheBytes: 16 << 20, MemTableBytes: 8 << 20, BallastBytes: -1,
+		Create: func() (ids.Shards, ids.Key, error) { return shards, key, nil },
+	})
+	return err
 }
 
 // fill copies the backup's records into the empty store, applies all adjustments, and syncs the store
@@ -186,12 +198,9 @@ func (r *restore) fill(ctx context.Context) error {
 			return err
 		}
 	}
-	for _, a := range finalAdjustments {
-		for _, shard := range shards {
-			if err := r.adjust(ctx, shard, a); err != nil {
-				return err
-			}
-		}
+	err := r.adjustAcrossShards(ctx, shards)
+	if err != nil {
+		return err
 	}
 	if r.backup.Level >= format.Third {
 		lastbackup.Put(r.batch(ids.System), r.backup.Time)
@@ -210,10 +219,26 @@ func (r *restore) restoreShard(ctx context.Context, shard archive.Shard) error {
 	if err := r.copyShard(ctx, shard); err != nil {
 		return err
 	}
+	return r.adjustShard(ctx, shard)
+}
+
+func (r *restore) adjustShard(ctx context.Context, shard archive.Shard) error {
 	r.endedUpdates = map[ids.Endpoint][]string{}
 	for _, a := range adjustments {
 		if err := r.adjust(ctx, shard, a); err != nil {
 			return err
+		}
+	}
+	return nil
+}
+
+// adjustAcrossShards runs when all shards have been copied and adjusted.
+func (r *restore) adjustAcrossShards(ctx context.Context, shards []archive.Shard) error {
+	for _, a := range finalAdjustments {
+		for _, shard := range shards {
+			if err := r.adjust(ctx, shard, a); err != nil {
+				return err
+			}
 		}
 	}
 	return nil
@@ -253,7 +278,7 @@ func (r *restore) finish() (err error) {
 	if r.IsPartial() {
 		err = r.describePart(&last)
 	} else {
-		err = audit(r.store, &last, r.Now, r.backup.Time, r.counts)
+		err = audit(r.store, &last, r.Now, r.auditEntry())
 	}
 	if err != nil {
 		return err
@@ -319,7 +344,7 @@ func (r *restore) adjust(ctx context.Context, shard archive.Shard, a adjustment)
 
 // audit adds an entry about the restore to the management tenant's audit log. The entry explains the
 // gap in the log between the backup and the restore.
-func audit(s *store.Store, b *wire.Batch, now, backupTime time.Time, counts Restored) (err error) {
+func audit(s *store.Store, b *wire.Batch, now time.Time, e access.Entry) (err error) {
 	var last access.Entry
 	prefix := access.AuditOf(access.Management)
 	scanErr := s.Scan(ids.System, wire.ClassAudit, prefix, wire.PrefixEnd(prefix), true, func(key, value []byte) bool {
@@ -327,10 +352,19 @@ func audit(s *store.Store, b *wire.Batch, now, backupTime time.Time, counts Rest
 		last, err = access.ParseEntry(tenant, id, value)
 		return false
 	})
-	e := access.Entry{
-		Number: last.Number + 1, Actor: "node", Activity: "backup.restored",
-		What: "backup/" + backupTime.Format(time.RFC3339), After: access.Shown(counts),
-	}
+	e.Number = last.Number + 1
 	b.Put(wire.ClassAudit, access.AuditKey(access.Management, access.NextAudit(now, last.ID)), e.Append(nil))
 	return errors.Join(err, scanErr)
+}
+
+func restoredEntry(backupTime time.Time, counts Restored) access.Entry {
+	return access.Entry{Actor: "node", Activity: "backup.restored", What: "backup/" + backupTime.Format(time.RFC3339), After: access.Shown(counts)}
+}
+
+func (r *restore) auditEntry() access.Entry {
+	e := restoredEntry(r.backup.Time, r.counts)
+	if r.isSalvage {
+		e.Activity, e.What = "data.salvaged", "cluster"
+	}
+	return e
 }

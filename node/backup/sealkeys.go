@@ -27,14 +27,18 @@ func (s keySet) add(keys ...string) {
 // records that cannot be parsed, because no key would make those readable.
 func (s keySet) addRecords(records *wire.Batch) {
 	_ = records.Each(func(w wire.Write) error { // cannot fail: the batch was built or parsed by this process
-		if slices.Contains(client.SealedClasses, w.Class) {
-			parts, _ := client.Sealed(w.Class, w.Value)
-			for _, sealed := range parts {
-				s.add(seal.KeyOf(sealed))
-			}
-		}
+		s.addRecord(w)
 		return nil
 	})
+}
+
+func (s keySet) addRecord(w wire.Write) {
+	if slices.Contains(client.SealedClasses, w.Class) {
+		parts, _ := client.Sealed(w.Class, w.Value)
+		for _, sealed := range parts {
+			s.add(seal.KeyOf(sealed))
+		}
+	}
 }
 
 func (s keySet) sorted() []string { return slices.Sorted(maps.Keys(s)) }

@@ -37,8 +37,8 @@ func claimTarget(dir string) (*target, error) {
 	t := &target{dir: dir}
 	for _, e := range entries {
 		name := e.Name()
-		if ext := filepath.Ext(name); ext != ".key" && ext != ".crt" && name != "lost+found" && name[0] != '.' {
-			return nil, fmt.Errorf("%s is not empty, and a restore never overwrites data; specify another directory with --data, or move this one away", dir)
+		if !isKeyFile(name) && name != "lost+found" && name[0] != '.' {
+			return nil, fmt.Errorf("%s is not empty, and a restore never overwrites data; specify another directory, or move this one away", dir)
 		}
 		t.before = append(t.before, name)
 	}
@@ -50,6 +50,8 @@ func claimTarget(dir string) (*target, error) {
 	}
 	return t, f.Close()
 }
+
+func isKeyFile(name string) bool { return filepath.Ext(name) == ".key" || filepath.Ext(name) == ".crt" }
 
 // Claim reserves a data directory for a restore, so that no node can start in it while the backup is still
 // being read. The caller must call the returned function release before calling [Restore].
@@ -85,7 +87,7 @@ func (t *target) undo() error {
 	entries, err := os.ReadDir(t.dir)
 	for _, e := range entries {
 		if e.Name() != restoringFile && !slices.Contains(t.before, e.Name()) {
-			err = errors.Join(err, os.Remove(filepath.Join(t.dir, e.Name())))
+			err = errors.Join(err, os.RemoveAll(filepath.Join(t.dir, e.Name())))
 		}
 	}
 	if err != nil {

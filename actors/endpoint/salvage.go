@@ -1,0 +1,60 @@
+package endpoint
+
+import (
+	"slices"
+
+	"dormouse/codec/format"
+	"dormouse/codec/ids"
+	"dormouse/codec/lwm2m"
+	"dormouse/codec/wire"
+)
+
+// MendRecords adds the writes that make a device usable again after some of its records were lost. A device that has
+// lost its contact record or its registration must register again. A device that has credentials stays protected.
+//
+// The argument tenant is the device's tenant according to wire.ClassOwned.
+func MendRecords(state State, shard ids.Shard, id ids.Endpoint, tenant string, level format.Level, b *wire.Batch) error {
+	key := wire.EndpointKey(id)
+	stored := map[wire.Class][]byte{}
+	for _, class := range []wire.Class{wire.ClassContact, wire.ClassRegistration, wire.ClassCredentials, wire.ClassProvision} {
+		value, _, err := state.Get(shard, class, key, nil)
+		if err != nil {
+			return err
+		}
+		stored[class] = value
+	}
+	// A record that is missing cannot be parsed.
+	var c Contact
+	contactErr := c.Parse(stored[wire.ClassContact])
+	r, registrationErr := ParseRegistration(stored[wire.ClassRegistration])
+	credentials, credentialsErr := ParseCredentials(stored[wire.ClassCredentials])
+	configuration, configurationErr := ParseProvision(stored[wire.ClassProvision])
+	if contactErr == nil && c.Bare == (registrationErr != nil) && (c.Secured || credentialsErr != nil) {
+		return nil
+	}
+
+	// The flags for operations, a firmware job and values only make somebody look for these records.
+	c = Contact{Suspended: c.Suspended, Secured: c.Secured, KeyPair: c.KeyPair, Gateway: c.Gateway, Active: 1, Updating: true, Values: 1}
+	if credentialsErr == nil {
+		c.Secured, c.KeyPair = true, KeyPairMode(slices.Index(keyPairModes, credentials.Mode))
+	}
+	b.Delete(wire.ClassSecret, key)
+	if registrationErr != nil && configurationErr != nil { // the device is new when it returns
+		b.DeleteRange(wire.ClassActive, key, wire.PrefixEnd(key))
+	}
+	switch {
+	case registrationErr == nil:
+	case configurationErr == nil:
+		r = &Registration{Name: configuration.Device.Endpoint, Tenant: tenant, Created: configuration.Changed, Settings: Settings{Format: lwm2m.FormatNone}}
+	case c.Secured:
+		b.Put(wire.ClassContact, key, (&Contact{Bare: true, Secured: true, KeyPair: c.KeyPair}).Append(nil))
+		return nil
+	default:
+		b.Delete(wire.ClassContact, key)
+		return nil
+	}
+	r.Registered, c.Count = false, r.Count
+	b.Put(wire.ClassRegistration, key, r.AppendAt(level, nil))
+	b.Put(wire.ClassContact, key, c.Append(nil))
+	return nil
+}

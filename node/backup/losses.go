@@ -1,0 +1,209 @@
+package backup
+
+import (
+	"bytes"
+	"cmp"
+	"encoding/binary"
+	"slices"
+	"time"
+
+	"dormouse/actors/endpoint"
+	"dormouse/codec/ids"
+	"dormouse/codec/series"
+	"dormouse/codec/wire"
+	"dormouse/node/backend"
+	"dormouse/persistence/store"
+)
+
+// Loss describes a damaged part of a salvaged store.
+type Loss struct {
+	What string `json:"what"`
+	// IsCorrected is true if a flipped bit was corrected, so that nothing is lost.
+	IsCorrected bool `json:"corrected,omitempty"`
+	// Affected lists what that part may have held. If it is empty, that is not known.
+	Affected []Affected `json:"affected,omitempty"`
+	// Until is the time up to which a damaged log was written.
+	Until time.Time `json:"until,omitzero"`
+	// MayReviveAccess is true if a key, a user, a token or a trusted certificate may be valid again that had been
+	// deleted, changed or revoked.
+	MayReviveAccess bool `json:"mayReviveAccess,omitempty"`
+}
+
+// Affected describes records of one kind in one shard. The other fields are set as far as they are known.
+type Affected struct {
+	Kind    string           `json:"kind"`
+	Shard   string           `json:"shard"`
+	Devices []AffectedDevice `json:"devices,omitempty"`
+	From    time.Time        `json:"from,omitzero"`
+	To      time.Time        `json:"to,omitzero"`
+}
+
+// AffectedDevice identifies a device. Its endpoint name is empty if that is lost.
+type AffectedDevice struct {
+	ID   string `json:"id"`
+	Name string `json:"name,omitempty"`
+}
+
+// keyForm says what the keys of a class reveal.
+type keyForm int
+
+const (
+	noDevice  keyForm = iota
+	anyDevice         // the records belong to the shard's devices, but are not ordered by them
+	deviceFirst
+	seriesKey
+	operationKey
+)
+
+// recordKind is a user's name for some classes.
+type recordKind struct {
+	name           string
+	form           keyForm
+	controlsAccess bool
+	classes        []wire.Class
+}
+
+var recordKinds = []recordKind{
+	{"measurements", seriesKey, false, []wire.Class{wire.ClassMeasurement, wire.ClassChunk}},
+	{`names and units of measurements, whose values now have the type "salvaged"`, anyDevice, false, []wire.Class{wire.ClassShape}},
+	{"events and cleared alarms", seriesKey, false, []wire.Class{wire.ClassReport}},
+	{"active alarms", anyDevice, false, []wire.Class{wire.ClassAlarm}},
+	{"operations", operationKey, false, []wire.Class{wire.ClassOperation}},
+	{"lists of operations", deviceFirst, false, []wire.Class{wire.ClassActive, wire.ClassByDevice}},
+	{"last known values", deviceFirst, false, []wire.Class{wire.ClassValue, wire.ClassFields}},
+	{"devices and their registrations", deviceFirst, true, []wire.Class{wire.ClassRegistration, wire.ClassContact, wire.ClassGateway}},
+	{"device configurations and keys", deviceFirst, true, []wire.Class{wire.ClassCredentials, wire.ClassProvision, wire.ClassBootstrap}},
+	{"DTLS sessions", deviceFirst, true, []wire.Class{wire.ClassSecret, wire.ClassSideSessions, wire.ClassResumption}},
+	{"connection histories", deviceFirst, false, []wire.Class{wire.ClassEvent, wire.ClassHandshakes}},
+	{"the progress of updates, campaigns, profiles and alarm rules", deviceFirst, false,
+		[]wire.Class{wire.ClassFirmware, wire.ClassCampaigns, wire.ClassDesired, wire.ClassRuleState}},
+	{"managed objects, group memberships and external IDs", deviceFirst, false, []wire.Class{wire.ClassObject, wire.ClassRelation, wire.ClassExternal}},
+	{"files and firmware images", deviceFirst, false, []wire.Class{wire.ClassBinary, wire.ClassFile, wire.ClassBytes, wire.ClassImage}},
+	{"payloads for decoders", anyDevice, false, []wire.Class{wire.ClassDecoding, wire.ClassPayload}},
+	{"timers of devices", anyDevice, false, []wire.Class{wire.ClassTimer}},
+	{"indexes for lists, which are built again", noDevice, false, []wire.Class{wire.ClassTimeline, wire.ClassOperationIndex, wire.ClassOwned}},
+	{"routing entries and reserved identities", noDevice, false, []wire.Class{wire.ClassAddress, wire.ClassSecure, wire.ClassCID, wire.ClassClaim, wire.ClassName}},
+	{"bulk operations, campaigns and imports", noDevice, false, []wire.Class{wire.ClassBulk, wire.ClassJob, wire.ClassPiece}},
+	{"data that waits to be forwarded", noDevice, false, []wire.Class{wire.ClassChange, wire.ClassReader, wire.ClassDeadLetter, wire.ClassRealtime}},
+	{"tenants, users and tokens", noDevice, true, []wire.Class{wire.ClassTenant, wire.ClassUser, wire.ClassToken, wire.ClassLock}},
+	{"device types, rules, trusted certificates, revocations and other settings", noDevice, true, []wire.Class{wire.ClassDefinition}},
+	{"the audit log", noDevice, false, []wire.Class{wire.ClassAudit}},
+	{"the replication log, which matters only for the last writes before a crash", noDevice, false, []wire.Class{wire.ClassLog}},
+	{"the server's own bookkeeping", noDevice, false, []wire.Class{wire.ClassMeta, wire.ClassOnce, wire.ClassJournal, wire.ClassRaft, wire.ClassStaged, wire.ClassNode}},
+}
+
+func kindOf(class wire.Class) (recordKind, bool) {
+	for _, kind := range recordKinds {
+		if slices.Contains(kind.classes, class) {
+			return kind, true
+		}
+	}
+	return recordKind{}, false
+}
+
+// describeLosses translates ranges of keys into devices, kinds of data and times. It takes the devices from s.
+func describeLosses(s *store.Store, losses []store.Loss) ([]Loss, error) {
+	described := []Loss{}
+	for _, l := range losses {
+		d := Loss{What: l.What, IsCorrected: l.IsCorrected, Until: l.Until.UTC()}
+		controlsAccess := len(l.Ranges) == 0
+		for _, r := range l.Ranges {
+			kind, isInUse := kindOf(r.Class)
+			if !isInUse {
+				continue
+			}
+			a, err := describeRange(s, r, kind)
+			if err != nil {
+				return nil, err
+			}
+			d.Affected = append(d.Affected, a)
+			controlsAccess = controlsAccess || kind.controlsAccess
+		}
+		d.MayReviveAccess = controlsAccess && !l.IsCorrected
+		described = append(described, d)
+	}
+	return described, nil
+}
+
+// A series key is tenant(2) bucket(2) device(8) offset(4) n(2).
+const seriesBucket, seriesDevice, seriesOffset, seriesEnd = 2, 4, 12, 16
+
+func describeRange(s *store.Store, r store.KeyRange, kind recordKind) (a Affected, err error) {
+	a = Affected{Kind: kind.name, Shard: backend.ShardName(r.Shard)}
+	// The ends of the range may be shortened keys.
+	first := slices.Concat(r.From, make([]byte, seriesEnd))
+	last := slices.Concat(r.To, bytes.Repeat([]byte{0xff}, seriesEnd))
+	var firstDevice, lastDevice []byte
+	switch kind.form {
+	case noDevice:
+		return a, nil
+	case deviceFirst:
+		firstDevice, lastDevice = first[:8], last[:8]
+	case seriesKey:
+		a.From, a.To = seriesTimes(first, last, r.Class)
+		if bytes.HasPrefix(last, first[:seriesDevice]) {
+			firstDevice, lastDevice = first[seriesDevice:seriesOffset], last[seriesDevice:seriesOffset]
+		}
+	case operationKey:
+		if len(r.From) >= 8 && len(r.To) >= 8 {
+			a.From = ids.Operation(binary.BigEndian.Uint64(first)).Time().UTC()
+			a.To = ids.Operation(binary.BigEndian.Uint64(last)).Time().UTC()
+		}
+	}
+	a.Devices, err = devicesBetween(s, r.Shard, firstDevice, lastDevice)
+	return a, err
+}
+
+// seriesTimes returns the times between which all records lie that have keys from first to last.
+func seriesTimes(first, last []byte, class wire.Class) (from, to time.Time) {
+	isOpenEnded := binary.BigEndian.Uint16(first[seriesBucket:]) == 0 || last[seriesBucket] == 0xff
+	if isOpenEnded || !bytes.HasPrefix(last, first[:seriesBucket]) { // or it covers several tenants
+		return from, to
+	}
+	length := series.Bucket(1).Start()
+	fromOffset, toOffset := int64(0), length
+	if bytes.HasPrefix(last, first[:seriesOffset]) {
+		fromOffset = int64(binary.BigEndian.Uint32(first[seriesOffset:]))
+		if class != wire.ClassChunk { // a chunk has the key of its first measurement
+			toOffset = min(length, int64(binary.BigEndian.Uint32(last[seriesOffset:])))
+		}
+	}
+	start := func(key []byte) int64 { return series.Bucket(binary.BigEndian.Uint16(key[seriesBucket:])).Start() }
+	return time.UnixMilli(start(first) + fromOffset).UTC(), time.UnixMilli(start(last) + toOffset).UTC()
+}
+
+// devicesBetween names the devices of a shard whose IDs lie between two keys, or all if these are nil.
+func devicesBetween(s *store.Store, shard ids.Shard, first, last []byte) (devices []AffectedDevice, err error) {
+	names := map[uint64]string{}
+	for _, class := range []wire.Class{wire.ClassContact, wire.ClassProvision, wire.ClassRegistration} { // any of them may be lost
+		err = s.Scan(shard, class, first, wire.PrefixEnd(last), false, func(key, value []byte) bool {
+			id := binary.BigEndian.Uint64(key)
+			names[id] = cmp.Or(deviceNameIn(class, value), names[id])
+			return true
+		})
+		if err != nil {
+			return nil, err
+		}
+	}
+	for id, name := range names {
+		devices = append(devices, AffectedDevice{ids.Object(id).String(), name})
+	}
+	slices.SortFunc(devices, func(a, b AffectedDevice) int { return cmp.Or(cmp.Compare(a.Name, b.Name), cmp.Compare(a.ID, b.ID)) })
+	return devices, nil
+}
+
+func deviceNameIn(class wire.Class, value []byte) string {
+	switch class {
+	case wire.ClassRegistration:
+		r, err := endpoint.ParseRegistration(value)
+		if err == nil {
+			return r.Name
+		}
+	case wire.ClassProvision:
+		p, err := endpoint.ParseProvision(value)
+		if err == nil {
+			return p.Device.Endpoint
+		}
+	}
+	return ""
+}

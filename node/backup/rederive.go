@@ -1,0 +1,154 @@
+package backup
+
+import (
+	"bytes"
+	"encoding/binary"
+	"slices"
+
+	"dormouse/actors/access"
+	"dormouse/actors/endpoint"
+	"dormouse/actors/history"
+	"dormouse/actors/operations"
+	"dormouse/codec/ids"
+	"dormouse/codec/wire"
+	"dormouse/node/internal/present"
+	"dormouse/persistence/archive"
+	"dormouse/persistence/store"
+)
+
+// rederive writes the lost records of a shard again without which intact records would be invisible or misread.
+func (s *salvage) rederive(shard archive.Shard, all []store.Loss) error {
+	losses, keeper := lossesIn(all, shard.ID), &history.Keeper{State: s.store, Shard: shard.ID}
+	var steps []adjustment
+	if mayLack(losses, wire.ClassOwned, wire.ClassByDevice, wire.ClassActive) {
+		steps = append(steps, indexOwner(wire.ClassRegistration, wire.ClassObject), indexOwner(wire.ClassObject, wire.ClassObject),
+			indexOwner(wire.ClassCredentials, wire.ClassCredentials), adjustment{wire.ClassOperation, (*restore).indexOperation})
+	}
+	if mayLack(losses, wire.ClassShape) {
+		steps = append(steps, mendShapes(keeper, wire.ClassMeasurement), mendShapes(keeper, wire.ClassChunk),
+			adjustment{wire.ClassContact, (*restore).forgetShapesOfDevice}, adjustment{wire.ClassShape, (*restore).forgetShapesOfObject})
+	}
+	if mayLack(lossesIn(all, ids.System), wire.ClassTenant) {
+		steps = append(steps, adjustment{wire.ClassUser, (*restore).recreateTenant}, adjustment{wire.ClassOwned, (*restore).recreateTenant})
+	}
+	for _, step := range steps {
+		err := s.adjust(s.ctx, shard, step)
+		if err != nil {
+			return err
+		}
+	}
+	for _, index := range []wire.Class{wire.ClassTimeline, wire.ClassOperationIndex} {
+		if mayLack(losses, index) { // lists do without these indexes until the node has built them again
+			s.batch(shard.ID).DeleteRange(index, nil, nil)
+		}
+	}
+	if mayLack(losses, wire.ClassMeta) {
+		err := keeper.MendTenants(s.ownerOf, s.batch(shard.ID))
+		if err != nil {
+			return err
+		}
+	}
+	return s.flush()
+}
+
+// lossesIn returns the losses that may affect a shard.
+func lossesIn(all []store.Loss, shard ids.Shard) []store.Loss {
+	return slices.DeleteFunc(slices.Clone(all), func(l store.Loss) bool {
+		return len(l.Ranges) > 0 && !slices.ContainsFunc(l.Ranges, func(r store.KeyRange) bool { return r.Shard == shard })
+	})
+}
+
+// ownerOf returns the stored name of the tenant of a device or another managed object.
+func (r *restore) ownerOf(id ids.Object) (tenant string, found bool, err error) {
+	for _, class := range []wire.Class{wire.ClassRegistration, wire.ClassObject, wire.ClassCredentials} {
+		value, found, err := r.store.Get(r.store.Shards().OfObject(id), class, wire.ObjectKey(id), nil)
+		if err != nil {
+			return "", false, err
+		}
+		if found {
+			tenant, err = tenantIn(class, id, value)
+			return tenant, true, err
+		}
+	}
+	return "", false, nil
+}
+
+func tenantIn(class wire.Class, id ids.Object, value []byte) (string, error) {
+	switch class {
+	case wire.ClassObject:
+		_, tenant, err := present.Object(id, value)
+		return tenant, err
+	case wire.ClassCredentials:
+		c, err := endpoint.ParseCredentials(value)
+		return c.Tenant, err
+	}
+	r, err := endpoint.ParseRegistration(value)
+	if err != nil {
+		return "", err
+	}
+	return r.Tenant, nil
+}
+
+func indexOwner(class, listedAs wire.Class) adjustment {
+	return adjustment{class, func(r *restore, shard ids.Shard, key, _ []byte) error {
+		id := ids.Object(binary.BigEndian.Uint64(key))
+		tenant, _, err := r.ownerOf(id)
+		if tenant != "" {
+			r.batch(shard).Put(wire.ClassOwned, id.Append(wire.OwnedPrefix(tenant, listedAs)), nil)
+		}
+		return err
+	}}
+}
+
+// indexOperation may queue an operation again. The later adjustments end it unless it is safe to repeat.
+func (r *restore) indexOperation(shard ids.Shard, _, value []byte) error {
+	op, err := operations.Parse(value)
+	if err != nil {
+		return err
+	}
+	tenant, found, err := r.ownerOf(op.Endpoint.Object())
+	if !found || op.Endpoint.Object() == r.store.Key().Connector(tenant) {
+		operations.CreateUnqueued(r.batch(shard), tenant, op)
+	} else {
+		operations.Create(r.batch(shard), tenant, op)
+	}
+	return err
+}
+
+func mendShapes(keeper *history.Keeper, class wire.Class) adjustment {
+	mender := history.ShapeMender{Keeper: keeper}
+	return adjustment{class, func(r *restore, shard ids.Shard, key, value []byte) error {
+		return mender.Mend(wire.Write{Class: class, Key: key, Value: value}, r.batch(shard))
+	}}
+}
+
+func (r *restore) forgetShapesOfDevice(shard ids.Shard, key, value []byte) error {
+	var c endpoint.Contact
+	err := c.Parse(value)
+	if err != nil || len(c.Data) == 0 {
+		return err
+	}
+	c.Data, err = history.ForgetShapes(c.Data)
+	r.batch(shard).Put(wire.ClassContact, key, c.Append(nil))
+	return err
+}
+
+func (r *restore) forgetShapesOfObject(shard ids.Shard, key, value []byte) error {
+	if isMark := bytes.HasSuffix(key, []byte{0, 0, 0, 0}); !isMark {
+		return nil
+	}
+	mark, err := history.ForgetShapes(value)
+	r.batch(shard).Put(wire.ClassShape, key, mark)
+	return err
+}
+
+// recreateTenant creates the tenant with whose name a key begins, unless it exists.
+func (r *restore) recreateTenant(_ ids.Shard, key, _ []byte) error {
+	name, _, _ := bytes.Cut(key, []byte{0})
+	t := access.Tenant{ID: string(name), Status: access.Active, Created: r.Now, Revision: 1}
+	_, found, err := r.store.Get(ids.System, wire.ClassTenant, access.TenantKey(t.ID), nil)
+	if !found {
+		r.batch(ids.System).Put(wire.ClassTenant, access.TenantKey(t.ID), t.Append(nil))
+	}
+	return err
+}

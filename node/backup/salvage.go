@@ -1,0 +1,262 @@
+package backup
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"slices"
+	"time"
+
+	"dormouse/cluster/shards"
+	"dormouse/codec/format"
+	"dormouse/codec/ids"
+	"dormouse/codec/wire"
+	"dormouse/node/formats"
+	"dormouse/persistence/archive"
+	"dormouse/persistence/store"
+)
+
+// Salvaged summarizes a salvage.
+type Salvaged struct {
+	Restored
+	Shards  ids.Shards `json:"shards"`
+	Records int64      `json:"records"`
+	Losses  []Loss     `json:"losses"`
+	// AbsentShards are those of which a cluster member had no replica.
+	AbsentShards []ids.Shard `json:"absentShards,omitempty"`
+}
+
+// Salvage copies everything that is readable in a stopped node's data directory into o.Dir, with the keys and
+// certificates in that directory. The copy may lack the newest writes, so it is adjusted like a restored backup, and
+// starts a new cluster. If Salvage fails, o.Dir is returned to its previous contents.
+func Salvage(ctx context.Context, from string, o RestoreOptions) (Salvaged, error) {
+	written, err := lastModified(from)
+	if err != nil {
+		return Salvaged{}, err
+	}
+	if o.Now.Add(clockSlack).Before(written) {
+		return Salvaged{}, fmt.Errorf("this machine's clock is earlier than the last change in %s (%s); correct the clock first, "+
+			"because IDs and DTLS sequence numbers are derived from the time", from, written.UTC().Format(time.RFC3339))
+	}
+	target, err := claimTarget(o.Dir)
+	if err != nil {
+		return Salvaged{}, err
+	}
+	o.Part = Part{}
+	s := &salvage{restore: newRestore(&archive.Backup{Manifest: &archive.Manifest{Time: written.UTC()}}, o), ctx: ctx, held: map[ids.Shard]bool{}}
+	s.isSalvage = true
+	err = s.fill(from)
+	if s.loader != nil {
+		s.loader.Close()
+	}
+	if s.store != nil {
+		err = errors.Join(err, s.store.Close())
+	}
+	if err == nil {
+		err = copyKeyFiles(from, target)
+	}
+	if err != nil {
+		return Salvaged{}, errors.Join(err, target.undo())
+	}
+	s.result.Restored = s.counts
+	return s.result, target.finish(false)
+}
+
+// salvage is a restore whose records come from a damaged store. It implements store.SalvageTarget.
+type salvage struct {
+	*restore
+	ctx    context.Context
+	result Salvaged
+
+	loader  *store.Loader
+	loading ids.Shard
+	held    map[ids.Shard]bool // the shards that have any record of their state or log
+}
+
+func (s *salvage) Begin(shards ids.Shards, key ids.Key) error {
+	s.result.Shards = shards
+	return s.openStore(shards, key)
+}
+
+func (s *salvage) Put(shard ids.Shard, w wire.Write) error {
+	if w.Class == wire.ClassNode {
+		return nil
+	}
+	s.held[shard] = s.held[shard] || w.Class != wire.ClassRaft
+	if s.loader == nil || shard != s.loading {
+		err := s.flushLoader()
+		if err != nil {
+			return err
+		}
+		s.loader, s.loading = s.store.NewLoader(shard, func([]wire.ShardBatch) {}), shard
+	}
+	if s.result.Records%flushEvery == 0 {
+		var sample wire.Batch
+		sample.Put(w.Class, w.Key, nil)
+		err := cmp.Or(context.Cause(s.ctx), s.checkSpace(shard, &sample))
+		if err != nil {
+			return err
+		}
+	}
+	s.result.Records++
+	s.neededKeys.addRecord(w)
+	return s.loader.Add(w)
+}
+
+func (s *salvage) flushLoader() error {
+	if s.loader == nil {
+		return nil
+	}
+	return s.loader.Flush()
+}
+
+func (s *salvage) fill(from string) error {
+	losses, err := store.Salvage(from, s)
+	if err != nil {
+		return err
+	}
+	err = s.flushLoader()
+	if err != nil {
+		return err
+	}
+	s.keepsChanges = !mayLack(losses, wire.ClassChange, wire.ClassReader)
+	var all []archive.Shard
+	for _, shard := range s.result.Shards.All() {
+		all = append(all, archive.Shard{ID: shard})
+		if !s.held[shard] {
+			s.result.AbsentShards = append(s.result.AbsentShards, shard)
+		}
+		err = s.dissolveReplica(shard, losses)
+		if err != nil {
+			return err
+		}
+	}
+	err = s.readLevel(losses)
+	if err != nil {
+		return err
+	}
+	s.result.Losses, err = describeLosses(s.store, losses)
+	if err != nil {
+		return err
+	}
+	for _, shard := range all {
+		if mayLack(losses, wire.StateClasses...) {
+			err = s.mendShard(shard, losses)
+		}
+		if err == nil {
+			err = s.adjustShard(s.ctx, shard)
+		}
+		if err != nil {
+			return err
+		}
+	}
+	err = s.adjustAcrossShards(s.ctx, all)
+	if err != nil {
+		return err
+	}
+	s.neededKeys.add(s.Ring.Keys()[0])
+	return s.finish()
+}
+
+// mayLack reports whether records of any of the classes may have been lost.
+func mayLack(losses []store.Loss, classes ...wire.Class) bool {
+	hasClass := func(r store.KeyRange) bool { return slices.Contains(classes, r.Class) }
+	return slices.ContainsFunc(losses, func(l store.Loss) bool {
+		return !l.IsCorrected && (len(l.Ranges) == 0 || slices.ContainsFunc(l.Ranges, hasClass))
+	})
+}
+
+// dissolveReplica leaves only the state of a shard, as a backup has it.
+func (s *salvage) dissolveReplica(shard ids.Shard, losses []store.Loss) error {
+	var before, after wire.Batch
+	for _, l := range losses {
+		for _, r := range l.Ranges {
+			// The entries before a lost end of the log would undo later writes.
+			if !l.IsCorrected && r.Shard == shard && r.Class == wire.ClassLog && len(r.From) > 0 {
+				before.DeleteRange(wire.ClassLog, nil, r.From)
+			}
+		}
+	}
+	err := s.write(shard, &before)
+	if err != nil {
+		return err
+	}
+	err = shards.Dissolve(replicaStorage{s.store}, shard)
+	if err != nil {
+		return err
+	}
+	after.DeleteRange(rebuiltClass, nil, nil)
+	if !s.keepsChanges {
+		after.DeleteRange(wire.ClassChange, nil, nil)
+	}
+	return s.write(shard, &after)
+}
+
+type replicaStorage struct{ *store.Store }
+
+func (r replicaStorage) Moment() (shards.Moment, error) { return r.Store.Moment() }
+
+// readLevel finds the format level. It takes the newest level, which is right for all data, if the record may be
+// lost or if the level does not allow addresses to be dropped.
+func (s *salvage) readLevel(losses []store.Loss) error {
+	f, err := formats.Open(format.Program(), s.store, 0)
+	if err != nil {
+		return err
+	}
+	s.backup.Level = f.Level()
+	s.DropAddresses = s.DropAddresses || mayLack(losses, wire.ClassAddress) // an older entry would give a Send to the wrong device
+	if f.Level() == format.First && mayLack(losses, wire.ClassMeta) || s.DropAddresses && f.Level() < format.Fifth {
+		s.backup.Level = format.Program().Newest
+		formats.Found(s.batch(ids.System), s.backup.Level)
+	}
+	return s.flush()
+}
+
+// lastModified returns the time of the last change to a file in a directory.
+func lastModified(dir string) (last time.Time, err error) {
+	entries, err := os.ReadDir(dir)
+	for _, e := range entries {
+		info, err := e.Info()
+		if err == nil && info.ModTime().After(last) {
+			last = info.ModTime()
+		}
+	}
+	return last, err
+}
+
+// copyKeyFiles copies the keys and certificates in a directory and in its folders, unless the target has them.
+func copyKeyFiles(from string, to *target) error {
+	top, _ := fs.Glob(os.DirFS(from), "*") // the patterns are valid
+	below, _ := fs.Glob(os.DirFS(from), "*/*")
+	for _, name := range slices.Concat(top, below) {
+		if !isKeyFile(name) || slices.Contains(to.before, name) {
+			continue
+		}
+		err := copyPrivateFile(filepath.Join(from, name), filepath.Join(to.dir, name))
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func copyPrivateFile(from, to string) error {
+	content, err := os.ReadFile(from)
+	if err != nil {
+		return err
+	}
+	err = os.MkdirAll(filepath.Dir(to), 0o700)
+	if err != nil {
+		return err
+	}
+	f, err := os.OpenFile(to, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)
+	if err != nil {
+		return err
+	}
+	_, err = f.Write(content)
+	return errors.Join(err, f.Sync(), f.Close())
+}
