@@ -121,6 +121,9 @@ func TestImportDiamond(t *testing.T) {
 			return
 		}
 		trees, known := mayImport[s.tree()]
+		if s.dir() == "internal/placement" { // it belongs to cluster, but node could not import it from cluster/internal
+			trees = mayImport["cluster"]
+		}
 		if !known {
 			t.Errorf("%s: %s is no tree of this repository", s.path, s.tree())
 			return
@@ -139,7 +142,8 @@ func sharedPackage(pkg string, by source) bool {
 	forAll := inside(name, "testkit", "util/arrival", "util/errortext", "util/journal", "util/localpath", "util/timing", "util/ports", "pemfile", "reading")
 	forServer := inside(name, "domain", "util")
 	forCodecToo := inside(name, "omameter", "attributes") && by.tree() != "bench" // simulated meters have their own encoder
-	return isInternal && (forAll || forCodecToo || forServer && inside(by.dir(), "actors", "node", "internal"))
+	forCluster := name == "placement" && inside(by.dir(), "cluster", "node", "internal/placement")
+	return isInternal && (forAll || forCluster || forCodecToo || forServer && inside(by.dir(), "actors", "node", "internal"))
 }
 
 // The codec tree imports these packages, so they must not depend on anything above it.
@@ -162,7 +166,7 @@ func TestPackagesBelowCodecImportNothingAboveIt(t *testing.T) {
 func TestSharedPackagesAreGrouped(t *testing.T) {
 	each(t, func(s source) {
 		name, isShared := strings.CutPrefix(s.dir(), "internal/")
-		if isShared && !inside(name, "domain", "util", "testkit", "attributes", "omameter", "pemfile", "reading") {
+		if isShared && !inside(name, "domain", "util", "testkit", "attributes", "omameter", "pemfile", "placement", "reading") {
 			t.Errorf("%s: put the package into internal/domain, internal/util or internal/testkit", s.path)
 		}
 		for _, imported := range s.imports() {
@@ -231,7 +235,7 @@ var homes = []home{
 	{module: "github.com/yuin/goldmark", home: []string{"node/internal/front/manual"}},
 	{module: "golang.org/x/term", home: []string{"node/cli", "bench/cli"}},
 	{module: "golang.org/x/crypto", home: []string{"actors/access"}},
-	{module: "golang.org/x/sync", home: []string{"node"}},
+	{module: "golang.org/x/sync", home: []string{"node", "bench/internal/faulttest"}},
 	{module: "golang.org/x/text", home: []string{"codec/model", "codec/provision", "internal/attributes", "node/internal/exclusions", "node/internal/groupnames", "node/internal/upkeep/s3store"}},
 	{module: "golang.org/x/net", home: []string{"node/download"}},
 	{module: "golang.org/x/sys", home: []string{"node/ingress", "cluster/link", "internal/util/arrival", "persistence/store", "node/internal/devicedata/script", "bench"}},

@@ -18,6 +18,7 @@
 //   - One node at most serves a shard in a term.
 //   - An effect happens once at most, whoever owns the shard, and a number of a
 //     session is used once at most.
+//   - No replica takes itself for diverged, also while replicas are being repaired.
 //   - No node ends but by a crash of the script.
 //   - When the faults are over, every shard is served and is where it should be
 //     within a bounded number of ticks.

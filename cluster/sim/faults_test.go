@@ -8,6 +8,7 @@ import (
 	"dormouse/cluster/sim/disk"
 	"dormouse/codec/format"
 	"dormouse/codec/ids"
+	"dormouse/internal/placement"
 )
 
 // profile is what a run is like. Each kind of fault is left out of some runs:
@@ -46,7 +47,7 @@ func (w *world) newProfile() profile {
 		crash: often(), points: often(), cuts: often(), parts: often(), pauses: often(), slow: often(), full: w.chance(3),
 		moves: often(), suspicion: w.chance(3), breaks: often(),
 	}
-	if p.level = format.Level(pick(1, 2, 6)); p.level == format.First {
+	if p.level = format.Level(pick(1, 2, 6, 7, 7)); p.level == format.First {
 		p.old = pick(0, 2)
 	}
 	return p
@@ -98,11 +99,13 @@ func (w *world) place() {
 	for _, s := range w.shards() {
 		for _, l := range w.live() {
 			st, ok := l.engine.Status(s)
+			if st.Diverged != 0 && w.mutant != forgetfulDisk {
+				w.fail("node %d takes its replica of shard %d for diverged", l.m.id, s)
+			}
 			if !ok || !st.Leads || l.m.paused {
 				continue
 			}
-			g := ring.Group{Shard: s, Voters: st.Voters, Learners: st.Learners, Leader: l.m.id}
-			move, more := g.Next(w.want[s])
+			move, more := w.nextMove(st)
 			if !more {
 				continue
 			}
@@ -117,6 +120,33 @@ func (w *world) place() {
 	}
 }
 
+// nextMove asks the server's planner. The system group is presented as a shard of devices, so that it moves as
+// freely as the others; the tests of package placement cover the choice of its voters.
+func (w *world) nextMove(st shards.Status) (ring.Move, bool) {
+	var c placement.Cluster
+	for _, m := range w.machines {
+		c.Members = append(c.Members, placement.Member{ID: m.id, Up: m.life != nil, Settled: m.life != nil})
+	}
+	shard := st.Shard
+	st.Shard = 0
+	moves := c.Moves(ring.Topology{Shards: []ring.Holders{w.want[shard]}}, placement.Leader{Groups: []shards.Status{st}})
+	if len(moves) == 0 {
+		return ring.Move{}, false
+	}
+	moves[0].Shard = shard
+	return moves[0], true
+}
+
+// resync repairs a replica from its leader, as a node does after damage.
+func (w *world) resync(m *machine) {
+	list := w.shards()
+	s := list[w.r.IntN(len(list))]
+	if lead := w.server(s); w.profile.level >= format.Seventh && lead != nil && lead.m != m && m.life != nil && !m.paused {
+		m.life.engine.Resync(s, lead.m.id, func() error { return nil }, func(error) {})
+		m.life.wake()
+	}
+}
+
 // trouble does one thing after the other that nobody wants.
 func (w *world) trouble() {
 	if w.quiet {
@@ -128,7 +158,9 @@ func (w *world) trouble() {
 		m = lead.m
 	}
 	way := [2]ids.Node{m.id, w.machines[w.r.IntN(len(w.machines))].id}
-	switch w.r.IntN(12) {
+	switch w.r.IntN(14) {
+	case 12, 13:
+		w.resync(m)
 	case 0:
 		if p.crash && m.life != nil {
 			m.life.die()

@@ -10,7 +10,6 @@ import (
 
 	"github.com/anishathalye/porcupine"
 
-	"dormouse/cluster/ring"
 	"dormouse/cluster/sim/disk"
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
@@ -196,8 +195,9 @@ func (w *world) placed(s ids.Shard) error {
 		return fmt.Errorf("nobody leads shard %d", s)
 	}
 	st, _ := leader.engine.Status(s)
-	if move, more := (ring.Group{Shard: s, Voters: st.Voters, Learners: st.Learners, Leader: leader.m.id}).Next(want); more {
-		return fmt.Errorf("%v is left to do; voters %v, learners %v", move, st.Voters, st.Learners)
+	sorted := func(nodes []ids.Node) []ids.Node { return slices.Sorted(slices.Values(nodes)) }
+	if st.Leader != want.Leader() || !slices.Equal(st.Voters, sorted(want.Voters())) || !slices.Equal(st.Learners, sorted(want.Learners())) {
+		return fmt.Errorf("shard %d should be on %v; leader %v, voters %v, learners %v", s, want, st.Leader, st.Voters, st.Learners)
 	}
 	for _, m := range w.machines {
 		if m.life == nil {

@@ -60,7 +60,7 @@ func (m *machine) start(found bool) {
 	w.note("start", nil, uint64(m.id))
 	p := &w.profile
 	e, err := shards.Open(shards.Options{
-		Self: m.id, Shards: p.shards, Found: found, Storage: storage{l}, Send: l.send, Fetch: l.fetch, Go: l.beside, Others: w.everybody,
+		Self: m.id, Run: w.r.Uint64() | 1, Shards: p.shards, Found: found, Storage: storage{l}, Send: l.send, Fetch: l.fetch, Go: l.beside, Others: w.everybody,
 		Events:   shards.Events{Led: l.led, Yielded: l.yielded, Fatal: l.fatal},
 		LogBytes: p.logBytes, HoldBytes: p.holdBytes, PartBytes: p.partBytes, EntryBytes: p.entryBytes, MaxPending: p.maxPending,
 		FetchBytes: -1, Linger: -1, Log: w.log(m.id), Level: func() format.Level { return p.level },

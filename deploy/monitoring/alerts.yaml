@@ -117,6 +117,41 @@ groups:
         annotations:
           summary: "The disk of {{ $labels.instance }} is full."
 
+      - alert: DormouseDiskFails
+        expr: dormouse_node_fault{kind=~"disk_fails|lost_files"} > 0
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "The disk of {{ $labels.instance }} returns errors or has lost files."
+
+      - alert: DormouseDataDamaged
+        expr: dormouse_node_fault{kind="damaged_data"} > 0
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "A data file of {{ $labels.instance }} is damaged."
+
+      - alert: DormouseReplicaDiffers
+        expr: dormouse_node_fault{kind="replica_differs"} > 0
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "A replica on {{ $labels.instance }} differs from the other replicas."
+
+      - alert: DormouseNodeImpaired
+        expr: dormouse_node_fault{kind=~"disk_slow|channel_broken|catch_up_stalled|move_without_room"} > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} has the fault {{ $labels.kind }}."
+
+      - alert: DormouseScrubOverdue
+        expr: dormouse_scrub_age_seconds > 14 * 86400
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} has not verified its files for two weeks."
+
       - alert: DormouseDiskHangs
         expr: dormouse_store_disk_hangs == 1 or increase(dormouse_store_disk_hangs_total[15m]) > 2
         for: 1m

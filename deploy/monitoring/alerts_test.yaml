@@ -439,3 +439,63 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning, job: dormouse}
             exp_annotations: {summary: "dormouse has lost more than 20 % of its registered devices within an hour."}
+
+  - interval: 1m
+    input_series:
+      - series: dormouse_node_fault{job="dormouse", instance="n1", kind="disk_fails"}
+        values: 0x60 1x60
+    alert_rule_test:
+      - {alertname: DormouseDiskFails, eval_time: 1h, exp_alerts: []}
+      - alertname: DormouseDiskFails
+        eval_time: 2h
+        exp_alerts:
+          - exp_labels: {severity: critical, job: dormouse, instance: n1, kind: disk_fails}
+            exp_annotations: {summary: "The disk of n1 returns errors or has lost files."}
+
+  - interval: 1m
+    input_series:
+      - series: dormouse_node_fault{job="dormouse", instance="n1", kind="damaged_data"}
+        values: 0x60 1x60
+    alert_rule_test:
+      - {alertname: DormouseDataDamaged, eval_time: 1h, exp_alerts: []}
+      - alertname: DormouseDataDamaged
+        eval_time: 2h
+        exp_alerts:
+          - exp_labels: {severity: critical, job: dormouse, instance: n1, kind: damaged_data}
+            exp_annotations: {summary: "A data file of n1 is damaged."}
+
+  - interval: 1m
+    input_series:
+      - series: dormouse_node_fault{job="dormouse", instance="n1", kind="replica_differs"}
+        values: 0x60 1x60
+    alert_rule_test:
+      - {alertname: DormouseReplicaDiffers, eval_time: 1h, exp_alerts: []}
+      - alertname: DormouseReplicaDiffers
+        eval_time: 2h
+        exp_alerts:
+          - exp_labels: {severity: critical, job: dormouse, instance: n1, kind: replica_differs}
+            exp_annotations: {summary: "A replica on n1 differs from the other replicas."}
+
+  - interval: 1m
+    input_series:
+      - series: dormouse_node_fault{job="dormouse", instance="n1", kind="channel_broken"}
+        values: 0x60 1x60
+    alert_rule_test:
+      - {alertname: DormouseNodeImpaired, eval_time: 1h, exp_alerts: []}
+      - alertname: DormouseNodeImpaired
+        eval_time: 2h
+        exp_alerts:
+          - exp_labels: {severity: warning, job: dormouse, instance: n1, kind: channel_broken}
+            exp_annotations: {summary: "n1 has the fault channel_broken."}
+
+  - interval: 1m
+    input_series:
+      - series: dormouse_scrub_age_seconds{job="dormouse", instance="n1"}
+        values: 700000x60 1300000x60
+    alert_rule_test:
+      - {alertname: DormouseScrubOverdue, eval_time: 1h, exp_alerts: []}
+      - alertname: DormouseScrubOverdue
+        eval_time: 2h
+        exp_alerts:
+          - exp_labels: {severity: warning, job: dormouse, instance: n1}
+            exp_annotations: {summary: "n1 has not verified its files for two weeks."}

@@ -55,7 +55,7 @@ func (s *site) clusterRoutes() []route {
 }
 
 var (
-	nodeSchema   = schemaOf[backend.Node]("Node", nil).enum("state", "up full down draining leaving alone joining foreign")
+	nodeSchema   = schemaOf[backend.Node]("Node", nil).enum("state", "up full failing down draining leaving alone joining foreign")
 	formatSchema = schemaOf[backend.Format]("Format", nil)
 )
 

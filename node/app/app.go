@@ -45,7 +45,9 @@ import (
 	"dormouse/node/internal/upkeep/clockguard"
 	"dormouse/node/internal/upkeep/handshakerate"
 	"dormouse/node/internal/upkeep/lastbackup"
+	"dormouse/node/internal/upkeep/rebuild"
 	"dormouse/node/internal/upkeep/restoreparts"
+	"dormouse/node/internal/upkeep/scrub"
 	"dormouse/node/metrics"
 	"dormouse/node/owner"
 	"dormouse/node/peers"
@@ -181,6 +183,10 @@ type App struct {
 
 	consumptionExports consumption.Exports
 
+	scrub   *scrub.Service
+	healing healing
+	member  rebuild.Member // as it was recorded at the start
+
 	serverCertificates *servercerts.Service
 	certificateWatch   *certwatch.Service
 	trust              *trust.Service
@@ -240,7 +246,10 @@ func New(c config.Config, o Options) (a *App, err error) {
 			a = nil
 		}
 	}()
-	for _, open := range []func(Options) error{a.openStore, a.openFormats, a.openRestoredPart, a.openSelf, a.openSeal, a.openClock, a.openPeers, a.awaitOtherParts, a.openEngine, a.openShell, a.openBackups, a.openAccess, a.openFleet, a.openFront, a.openSockets, a.openTCP, a.openDownloads} {
+	for _, open := range []func(Options) error{
+		a.resumeRebuild, a.openStore, a.openFormats, a.openRestoredPart, a.openSelf, a.openSeal, a.openClock, a.noteNewIdentity, a.openPeers, a.awaitOtherParts,
+		a.openEngine, a.openShell, a.openScrub, a.openBackups, a.openAccess, a.openFleet, a.openFront, a.openSockets, a.openTCP, a.openDownloads,
+	} {
 		if err := open(o); err != nil {
 			return a, err
 		}

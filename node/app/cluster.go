@@ -1,6 +1,7 @@
 package app
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -46,7 +47,7 @@ func (o alone) Self(context.Context) (backend.Node, error) {
 	return backend.Node{
 		Name: o.a.name(), ID: o.a.self.ID.String(), Zone: o.a.config.Zone, State: "alone", Incarnation: o.a.self.Incarnation,
 		Replicas: n, Leads: n, Self: true, Version: o.a.version,
-		Formats: levels(o.a.formats.Program()),
+		Formats: levels(o.a.formats.Program()), Fault: cmp.Or(o.a.health().Faults(o.a.self.ID)...),
 	}, nil
 }
 
@@ -86,7 +87,7 @@ func (o among) Nodes(context.Context) ([]backend.Node, error) {
 		list[i] = backend.Node{
 			Name: v.Name, ID: v.ID.String(), Zone: v.Zone, Address: v.Addr.String(), State: state(v), Incarnation: v.Incarnation,
 			Replicas: v.Replicas, Leads: v.Leads, Self: v.ID == o.a.self.ID,
-			Formats: levels(v.Reads), Finding: v.Finding, Repair: v.Repair,
+			Formats: levels(v.Reads), Finding: v.Finding, Repair: v.Repair, Fault: v.Fault,
 		}
 		if list[i].Self {
 			list[i].Version = o.a.version
@@ -105,6 +106,8 @@ func state(v peers.NodeView) string {
 		return "joining"
 	case v.Leaving:
 		return "leaving"
+	case v.Failing:
+		return "failing"
 	case v.Draining:
 		return "draining"
 	case v.Full:
@@ -149,9 +152,12 @@ func (o among) describeShards(views []peers.ShardView) ([]backend.ShardGroup, er
 		}
 		return n.String()
 	}
-	list := make([]backend.ShardGroup, len(views))
+	list, model := make([]backend.ShardGroup, len(views)), o.a.health()
 	for i, v := range views {
 		list[i] = group(v.Status, v.Wanted, name)
+		for _, n := range nodes {
+			addReplicaHealth(&list[i], v.Status, n.ID, model, name)
+		}
 		for _, n := range v.RemoteVoters {
 			list[i].RemoteVoters = append(list[i].RemoteVoters, name(n))
 		}
@@ -196,7 +202,7 @@ func (o among) Remove(ctx context.Context, name string) error {
 	// The leader of the system group refuses a node that runs and is not drained. If that
 	// group has no majority, the refusal is a 503 which names the cause.
 	at := slices.IndexFunc(layout.Nodes, func(n backend.Node) bool { return n.Name == name || n.ID == name })
-	if at >= 0 && (layout.Nodes[at].State == "down" || layout.Nodes[at].State == "draining") && layout.HasMajority(&layout.Shards[0]) {
+	if at >= 0 && slices.Contains([]string{"down", "failing", "draining"}, layout.Nodes[at].State) && layout.HasMajority(&layout.Shards[0]) {
 		if against := layout.AgainstRemove(layout.Nodes[at].Name); against != "" {
 			return backend.Refuse(backend.ErrConflict, "%s", against)
 		}

@@ -1,6 +1,7 @@
 package app
 
 import (
+	"errors"
 	"fmt"
 	"math/rand/v2"
 	"net"
@@ -41,7 +42,7 @@ func (a *App) openStore(o Options) error {
 	options := store.Options{
 		Dir: a.config.Data, CacheBytes: memory.Cache, MemTableBytes: memory.MemTable,
 		Shards: ids.Shards(a.config.Shards), LowSpace: int64(a.config.LowSpace), FullSpace: int64(a.config.FullSpace),
-		Logger: a.logger, Events: a.storeEvents(),
+		Logger: a.logger, Events: a.storeEvents(), Context: a.starts,
 	}
 	if a.config.Cache == 0 && memory.Limit == 0 { // nobody has set memory aside for the node
 		options.LeastCacheBytes = leastCache
@@ -61,10 +62,14 @@ func (a *App) openStore(o Options) error {
 	if a.config.Replace && options.Create == nil {
 		options.Create = func() (ids.Shards, ids.Key, error) { return 0, ids.Key{}, errReplaceAlone }
 	}
+	a.protectMembership(&options)
 	if o.Store != nil {
 		o.Store(&options)
 	}
 	if a.store, err = store.Open(options); err != nil {
+		if errors.Is(err, store.ErrFull) {
+			return errors.Join(a.interrupted(), err)
+		}
 		return err
 	}
 	a.logger.Info("opened the data directory", "dir", a.config.Data, "shards", int(a.store.Shards()), "cache", memory.Cache, "memtable", memory.MemTable,

@@ -61,7 +61,7 @@ func (e examiner) Diagnose(ctx context.Context) (backend.Diagnosis, error) {
 			facts.Shards = shards
 		}
 	}
-	facts.Now = time.Now()
+	facts.Now, facts.Health = time.Now(), e.a.health()
 	return doctor.Diagnose(facts), nil
 }
 

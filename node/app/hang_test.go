@@ -123,7 +123,10 @@ func TestADiskThatHangs(t *testing.T) {
 	t.Cleanup(answers)
 	go func() { _, _ = devices[0].Update("lt=4000") }() // something to write
 	a.says(t, http.StatusServiceUnavailable, "The disk hangs")
-	must[apptest.Reply](t)(a.api.Expect(http.StatusServiceUnavailable, http.MethodGet, "/servez", ""))
+	check(t, apptest.Eventually(func() error {
+		_, err := a.api.Expect(http.StatusServiceUnavailable, http.MethodGet, "/servez", "")
+		return err
+	}))
 	for _, d := range devices {
 		update(t, d, "lt=5000")
 	}

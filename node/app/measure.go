@@ -157,13 +157,6 @@ func (a *App) measureSockets() {
 	})
 }
 
-// full says that the disk takes nothing new: it has no room, hangs, or has lost files.
-func (a *App) full() bool {
-	_, stuck := a.store.Stuck()
-	_, lost := a.store.Lost()
-	return stuck || lost || a.store.Space() == store.Full
-}
-
 // ready names what must be well for the node to serve.
 func (a *App) ready() []backend.Condition {
 	space := a.store.Space()
@@ -192,5 +185,5 @@ func (a *App) ready() []backend.Condition {
 	} else if f, copying := a.peers.Copying(); copying {
 		c.Ready, c.Detail, c.Finding = false, f.Error(), f
 	}
-	return append(conditions, c)
+	return append(append(conditions, c), a.outOfService()...)
 }

@@ -17,6 +17,7 @@ func (a *App) serveMetrics(ctx context.Context) error {
 	a.measureReplicas()
 	a.measureDevices(ctx)
 	a.measureHealth()
+	a.measureFaults()
 	a.measureMembers()
 	a.measureMaintenance()
 	a.measureCertificates()
@@ -60,7 +61,7 @@ func (a *App) leaderless(shard ids.Shard) bool {
 }
 
 func (a *App) measureMembers() {
-	for _, state := range []string{"alone", "up", "full", "draining", "leaving", "down", "joining", "foreign"} {
+	for _, state := range []string{"alone", "up", "full", "failing", "draining", "leaving", "down", "joining", "foreign"} {
 		a.metrics.GaugeOf("cluster_nodes", "Number of cluster nodes in each state, as seen by this node.", metrics.Labels{"state": state}, func() float64 {
 			nodes, _ := a.cluster().Nodes(context.Background()) // empty while the members cannot be read
 			return countOf(nodes, func(n backend.Node) bool { return n.State == state })

@@ -112,7 +112,7 @@ func (a *App) openPeers(o Options) error {
 		Bind: bind, Advertise: advertise, Join: a.config.Join, Keys: keys, Identity: identity, AnyName: !a.config.ClusterCertNames,
 		HTTP: httpPort(a.config.HTTP), Shards: a.store.Shards(), State: a.store,
 		Formats: a.formats, Unfit: a.unfit, PrepareSystem: shell.CompactRegistry, Suspicion: o.Suspicion,
-		Welcome: a.welcomed, Serve: a.serveOther, Reload: a.Reload, Datagrams: forwarded, Heard: a.heard, Full: a.full, Log: a.logger,
+		Welcome: a.welcomed, Serve: a.serveOther, Reload: a.Reload, Datagrams: forwarded, Heard: a.heard, Health: a.describeHealth, Log: a.logger,
 		RepairAfter: a.config.RepairAfter, Disk: a.store, KeepsLeaders: o.keepsLeaders, Restore: a.restore,
 		Applied: func(ctx context.Context) (map[ids.Shard]uint64, error) { return a.engine.AppliedIndexes(ctx) },
 	})

@@ -13,6 +13,7 @@ import (
 	"dormouse/node/internal/upkeep/doctor"
 	"dormouse/node/internal/upkeep/redundancy"
 	"dormouse/node/internal/upkeep/rotation"
+	"dormouse/node/internal/upkeep/scrub"
 	"dormouse/node/owner"
 	"dormouse/node/vitals"
 )
@@ -62,6 +63,10 @@ type processRequest struct {
 	Report  bool `json:"report,omitempty"`
 
 	Progress *progressRequest `json:"progress,omitempty"`
+
+	// The response to one of these has no status.
+	Scrub   *scrub.Message `json:"scrub,omitempty"`
+	Discard *ids.Shard     `json:"discard,omitempty"`
 }
 
 // processAnswer is a node's response to a status or stop request (processRequest). A node that runs an
@@ -72,6 +77,7 @@ type processAnswer struct {
 	SealKeys *rotation.Keys `json:"sealKeys,omitempty"`
 
 	Progress *redundancy.Report `json:"progress,omitempty"`
+	Scrub    *scrub.Response    `json:"scrub,omitempty"`
 	Stopping bool               `json:"stopping,omitempty"` // the node has been asked to stop
 }
 
@@ -207,6 +213,12 @@ func (p processes) serve(_ context.Context, request, dst []byte) (ids.Shard, []b
 // answer returns this node's response to a processRequest. If the request asks the node to stop, answer
 // schedules the stop after stopDelay.
 func (p processes) answer(r processRequest) processAnswer {
+	if r.Scrub != nil {
+		return p.a.serveScrub(*r.Scrub)
+	}
+	if r.Discard != nil {
+		return processAnswer{NodeStatus: backend.NodeStatus{Missing: p.a.discardHere(*r.Discard)}}
+	}
 	if r.Stop {
 		p.a.isAskedToStop.Store(true)
 		time.AfterFunc(stopDelay, func() { p.a.fail(ErrStopAsked) })

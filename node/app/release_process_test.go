@@ -36,6 +36,9 @@ func forEachRelease(t *testing.T, test func(*testing.T, release)) {
 		var commit string
 		var r release
 		must[int](t)(fmt.Sscan(line, &commit, &r.level))
+		if chosen := strings.Fields(os.Getenv("RELEASES")); len(chosen) > 0 && !slices.Contains(chosen, commit) {
+			continue
+		}
 		t.Run(commit, func(t *testing.T) {
 			build := exec.Command("../../.ci/build-release", commit)
 			build.Stderr = os.Stderr
@@ -169,6 +172,7 @@ func upgradeFrom(t *testing.T, r release) {
 	}
 	h.progress("the upgrade is finalized")
 	data.compare("the upgrade is finalized", all...)
+	one.tell("scrub") // no release has left anything that differs between replicas
 	for _, check := range mixedChecks {
 		check()
 	}

@@ -3,6 +3,7 @@ package app
 import (
 	"errors"
 	"fmt"
+	"math/rand/v2"
 	"time"
 
 	"dormouse/actors/endpoint"
@@ -32,6 +33,8 @@ func (a *App) openEngine(given Options) (err error) {
 		o.FetchBytes, o.AdmitsBulk = int(a.config.TransferRate), a.store.AdmitsBulk
 		o.NewLoader = func(shard ids.Shard) shards.Loader { return a.store.NewLoader(shard, a.wrote) }
 		o.SpareBytes, o.StateBytes = a.store.Room, a.store.StateBytes
+		o.Run = rand.Uint64() | 1
+		o.Events.Compare = func(shard ids.Shard, id uint64, state shards.Moment) { a.scrub.Digest(shard, id, state) }
 		o.Linger, o.LingerPerEntry = clusterLinger, lingerPerEntry
 	} else {
 		o.Linger, o.EnoughToGo = given.linger, gathered
@@ -55,7 +58,7 @@ const (
 )
 
 // ledShard lets the shell take what is for a shard.
-func (a *App) ledShard(id ids.Shard, _ uint64) {
+func (a *App) ledShard(id ids.Shard, term uint64) {
 	if a.peers != nil {
 		a.peers.LeadsChanged()
 	}
@@ -64,17 +67,41 @@ func (a *App) ledShard(id ids.Shard, _ uint64) {
 		return
 	}
 	a.shell.Lead(id, func(err error) {
-		if err != nil && !errors.Is(err, endpoint.ErrClosed) {
-			a.fail(fmt.Errorf("app: cannot take over as the leader of shard %d: %w", id, err))
-		}
-		if err == nil {
+		switch {
+		case err == nil:
 			a.door.LeadGained(id)
+		case errors.Is(err, endpoint.ErrClosed):
+		case errors.Is(err, store.ErrDamaged), a.store.Health().Failure != "":
+			a.logger.Error("cannot serve a shard, because its records cannot be read", "shard", int(id), "error", err)
+			a.leadAgainLater(id, term)
+			err = nil // the other shards can be served
+		default:
+			a.fail(fmt.Errorf("app: cannot take over as the leader of shard %d: %w", id, err))
 		}
 		a.heard()
 		select {
 		case a.leading <- err:
 		default: // nobody waits any more
 		}
+	})
+}
+
+const leadAgainAfter = 5 * time.Second
+
+// leadAgainLater repeats ledShard if no healthier node has taken over meanwhile. The callback of a read runs in
+// order with yieldedShard.
+func (a *App) leadAgainLater(id ids.Shard, term uint64) {
+	time.AfterFunc(leadAgainAfter, func() {
+		a.engine.Read(id, func(err error) {
+			s, _ := a.engine.Status(id)
+			switch {
+			case !s.Leads || s.Term != term:
+			case err == nil:
+				a.ledShard(id, term)
+			case errors.Is(err, shards.ErrTimeout):
+				a.leadAgainLater(id, term)
+			}
+		})
 	})
 }
 
@@ -134,7 +161,7 @@ func (a *App) propose(id ids.Shard, b *wire.Batch, done func(error)) {
 		case err == nil:
 		case errors.Is(err, store.ErrFull):
 			err = fmt.Errorf("%w: %w", endpoint.ErrFull, err)
-		case errors.Is(err, shards.ErrBusy), errors.Is(err, store.ErrLost):
+		case errors.Is(err, shards.ErrBusy), errors.Is(err, store.ErrLost), errors.Is(err, store.ErrDamaged):
 			err = fmt.Errorf("%w: %w", endpoint.ErrBusy, err)
 		case errors.Is(err, shards.ErrClosed):
 			err = fmt.Errorf("%w: %w", endpoint.ErrClosed, err)

@@ -10,13 +10,13 @@ import (
 // is not among them, because the node still forwards requests, serves reads and accepts registration updates.
 func (a *App) servingConditions() []backend.Condition {
 	disk := backend.Condition{Name: "disk", Ready: true}
-	if _, stuck := a.store.Stuck(); stuck {
+	if _, stuck := a.store.Stuck(); stuck && a.peers == nil {
 		disk.Ready, disk.Detail = false, "The disk does not respond."
 	}
 	if a.peers == nil {
 		return []backend.Condition{disk}
 	}
-	return []backend.Condition{disk, a.leaderCondition()}
+	return append([]backend.Condition{disk, a.leaderCondition()}, a.outOfService()...)
 }
 
 func (a *App) leaderCondition() backend.Condition {

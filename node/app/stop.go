@@ -58,6 +58,9 @@ func (a *App) close() error {
 	if a.engine != nil {
 		a.engine.Close()
 	}
+	if a.scrub != nil {
+		a.scrub.Close()
+	}
 	if a.peers != nil {
 		faults = append(faults, a.peers.Close())
 	}

@@ -53,7 +53,7 @@ func (a *App) storeCondition() backend.Condition {
 			"Then stop the node, move the data directory away, and restore that backup with the node's seal key.",
 	}
 	if a.peers != nil {
-		f.Cure = "If the other nodes are healthy, stop this node, move its data directory away, " +
+		f.Cure = "If the other nodes are healthy and this node does not rebuild itself within a minute, stop it, move its data directory away, " +
 			"and start it empty with --join and --replace. Otherwise: " + f.Cure
 	}
 	return backend.Condition{Name: "store", Detail: f.Error(), Finding: f}

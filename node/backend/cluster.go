@@ -65,7 +65,7 @@ type Node struct {
 	ID          string `json:"id"` // 16 hexadecimal digits
 	Zone        string `json:"zone,omitempty"`
 	Address     string `json:"address,omitempty"` // the node's gossip address
-	State       string `json:"state"`             // up, full (disk), down, draining, leaving or alone; for non-members, joining or foreign
+	State       string `json:"state"`             // up, full (disk), failing (disk), down, draining, leaving or alone; for non-members, joining or foreign
 	Incarnation uint64 `json:"incarnation,omitempty"`
 	Replicas    int    `json:"replicas"` // number of shards that the node should hold
 	Leads       int    `json:"leads"`    // number of shards that the node is known to lead
@@ -75,6 +75,7 @@ type Node struct {
 
 	Finding Finding `json:"finding,omitzero"` // why the node is down or foreign, if the cause is known
 	Repair  Repair  `json:"repair,omitzero"`  // what happens to the replicas of a node that is down
+	Fault   string  `json:"fault,omitempty"`  // the code of the most severe fault of a running node
 }
 
 // ShardGroup describes the Raft group of one shard: its leader and the nodes that hold its replicas.
@@ -89,6 +90,11 @@ type ShardGroup struct {
 	// RemoteVoters is set if Voters is empty because the shard has neither a leader nor a replica on the responding
 	// node. It lists the voters according to a replica on another node, or else the silent nodes that may have the shard.
 	RemoteVoters []string `json:"remoteVoters,omitempty"`
+
+	Damaged   []string `json:"damaged,omitempty"`   // replicas of which some records are unreadable
+	Differing []string `json:"differing,omitempty"` // replicas that differ from the others, and are kept but not used
+	// BrokenLinks lists the pairs of running voters that cannot replicate with each other.
+	BrokenLinks [][2]string `json:"brokenLinks,omitempty"`
 }
 
 // KnownVoters returns the voters as far as any node knows them.

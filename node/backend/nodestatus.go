@@ -61,7 +61,7 @@ type Layout struct {
 // Runs reports whether the named node is a running member of the cluster that is not about to stop.
 func (l *Layout) Runs(name string) bool {
 	return slices.ContainsFunc(l.Nodes, func(n Node) bool {
-		return n.Name == name && !slices.Contains([]string{"down", "leaving", "joining", "foreign"}, n.State)
+		return n.Name == name && !slices.Contains([]string{"down", "failing", "leaving", "joining", "foreign"}, n.State)
 	})
 }
 
@@ -109,11 +109,26 @@ func (s *ShardGroup) Arriving() (names []string) {
 // voters, followed by the learners.
 func (s *ShardGroup) Holders() []string { return slices.Concat(s.Voters, s.Learners) }
 
+// IsIntact reports whether the replica on the named node is neither damaged nor different from the others.
+func (s *ShardGroup) IsIntact(name string) bool {
+	return !slices.Contains(s.Damaged, name) && !slices.Contains(s.Differing, name)
+}
+
+// CanElect reports whether one of the named voters is intact, and reaches enough of them to have a majority.
+func (s *ShardGroup) CanElect(voters []string) bool {
+	return slices.ContainsFunc(voters, func(leader string) bool {
+		reached := slices.DeleteFunc(slices.Clone(voters), func(other string) bool {
+			return slices.Contains(s.BrokenLinks, [2]string{leader, other}) || slices.Contains(s.BrokenLinks, [2]string{other, leader})
+		})
+		return s.IsIntact(leader) && 2*len(reached) > len(s.Voters)
+	})
+}
+
 // LacksCopy reports whether the shard has fewer complete replicas on running nodes than the cluster's
 // placement plan (the topology) requires.
 func (l *Layout) LacksCopy(s *ShardGroup) bool {
 	arriving := s.Arriving()
-	whole := slices.DeleteFunc(s.Holders(), func(name string) bool { return !l.Runs(name) || slices.Contains(arriving, name) })
+	whole := slices.DeleteFunc(s.Holders(), func(name string) bool { return !l.Runs(name) || !s.IsIntact(name) || slices.Contains(arriving, name) })
 	return len(whole) < len(s.Wanted)
 }
 
@@ -143,6 +158,10 @@ func (l *Layout) shardAgainstStop(name string) string {
 		if left := l.running(s, name); slices.Contains(s.Voters, name) && 2*left <= len(s.Voters) {
 			return fmt.Sprintf("Without node %s, shard %s would lose its majority: only %d of its %d voting replicas would remain.", name, s.Shard, left, len(s.Voters))
 		}
+		rest := slices.DeleteFunc(slices.Clone(s.Voters), func(other string) bool { return other == name || !l.Runs(other) })
+		if slices.Contains(s.Voters, name) && slices.ContainsFunc(s.Voters, s.IsIntact) && !s.CanElect(rest) {
+			return fmt.Sprintf("Shard %s needs node %s, because its other replicas are not intact or cannot reach each other. Run dormouse doctor.", s.Shard, name)
+		}
 		if behind := l.lagging(s, name); slices.Contains(s.Voters, name) && 2*(l.running(s, name)-len(behind)) <= len(s.Voters) {
 			return fmt.Sprintf("Without node %s, shard %s would be unavailable until node %s has caught up. Wait until that node has caught up.", name, s.Shard, behind[0])
 		}
@@ -155,6 +174,10 @@ func (l *Layout) shardAgainstStop(name string) string {
 // permanent, so that vote or replica could never come back.
 func (l *Layout) AgainstRemove(name string) string {
 	for _, s := range l.Shards {
+		if slices.Contains(s.Differing, name) {
+			return fmt.Sprintf("The replica of shard %s on node %s differs from the others, and may be the only copy of some writes. "+
+				"Run dormouse doctor to learn how to save or discard it. If the node's disk is lost, first start the node empty with --join and --replace.", s.Shard, name)
+		}
 		if s.Voters = s.KnownVoters(); len(s.Voters) == 0 { // the plan is no proof, because the shard may be moving
 			s.Voters = []string{name}
 		}

@@ -13,6 +13,7 @@ import (
 	"syscall"
 	"time"
 
+	"dormouse/codec/ids"
 	"dormouse/node/backup"
 	"dormouse/node/config"
 	"dormouse/node/internal/front/cmdtree"
@@ -158,10 +159,7 @@ func (inv *invocation) nodeSettings() config.Sources {
 // loadSealKeys loads the keys that decrypt a backup: from the settings, or else from seal.key in the
 // data directory.
 func loadSealKeys(c config.Config, b *archive.Backup) (*seal.Ring, error) {
-	if c.SealKey != "" {
-		return seal.Parse(strings.ReplaceAll(c.SealKey.Reveal(), ",", "\n"))
-	}
-	ring, err := seal.Load(cmp.Or(c.SealKeyFile, filepath.Join(c.Data, "seal.key")))
+	ring, err := configuredSealKeys(c)
 	if c.SealKeyFile == "" && errors.Is(err, fs.ErrNotExist) {
 		return nil, fmt.Errorf("the backup is encrypted: use --seal-key-file to specify the seal key (fingerprint %s) of the cluster "+
 			"that was backed up. "+
@@ -171,6 +169,13 @@ func loadSealKeys(c config.Config, b *archive.Backup) (*seal.Ring, error) {
 	return ring, err
 }
 
+func configuredSealKeys(c config.Config) (*seal.Ring, error) {
+	if c.SealKey != "" {
+		return seal.Parse(strings.ReplaceAll(c.SealKey.Reveal(), ",", "\n"))
+	}
+	return seal.Load(cmp.Or(c.SealKeyFile, filepath.Join(c.Data, "seal.key")))
+}
+
 // printRestoreSummary prints what was restored, and the command that starts the node.
 func (s System) printRestoreSummary(b *archive.Backup, o backup.RestoreOptions, done backup.Restored, l *config.Loaded) {
 	what := describeBackup(b.Manifest)
@@ -178,6 +183,17 @@ func (s System) printRestoreSummary(b *archive.Backup, o backup.RestoreOptions, 
 		what = fmt.Sprintf("part %v (%s) of %s", o.Part, formatSize(o.Bytes(b.Manifest)), what)
 	}
 	fmt.Fprintf(s.Out, "Restored %s into %s.\n", what, l.Config.Data)
+	s.printAdjustments(done, " after the backup was made")
+	if o.IsPartial() {
+		fmt.Fprintf(s.Out, "\nRestore each other part of the same backup (%s) on its own node, with the same flags.\n"+
+			"Then start all %d nodes with their cluster settings. On the nodes without part 1, --join must name the node with part 1.\n", b.Name(), o.Part.Count)
+		return
+	}
+	s.printStartCommand(l, b.DeviceShards())
+}
+
+// printAdjustments prints what a restore or a salvage did to sessions and queued work.
+func (s System) printAdjustments(done backup.Restored, when string) {
 	if done.MissingKey != "" {
 		fmt.Fprintf(s.Err, "The seal key with the fingerprint %s is missing. Devices whose keys were encrypted with it cannot connect "+
 			"until they get new keys.\n", done.MissingKey)
@@ -185,11 +201,11 @@ func (s System) printRestoreSummary(b *archive.Backup, o backup.RestoreOptions, 
 	fmt.Fprintf(s.Out, "DTLS sessions: %d restored, %d dropped.\n", done.Sessions, done.SessionsDropped)
 	fmt.Fprintf(s.Out, "Queued operations: %d stay queued", done.Operations)
 	if done.OperationsFailed > 0 {
-		fmt.Fprintf(s.Out, ", %d marked as FAILED because they may already have run after the backup was made (--rerun-operations "+
-			"keeps them queued)", done.OperationsFailed)
+		fmt.Fprintf(s.Out, ", %d marked as FAILED because they may already have run%s (--rerun-operations "+
+			"keeps them queued)", done.OperationsFailed, when)
 	}
 	if done.BulkStopped > 0 {
-		fmt.Fprintf(s.Out, ".\nBulk operations: %d stopped because they may have continued after the backup was made", done.BulkStopped)
+		fmt.Fprintf(s.Out, ".\nBulk operations: %d stopped because they may have continued%s", done.BulkStopped, when)
 	}
 	if done.CampaignsPaused > 0 {
 		fmt.Fprintf(s.Out, ".\nCampaigns: %d paused; you can continue each with dormouse campaigns resume, which needs "+
@@ -201,19 +217,18 @@ func (s System) printRestoreSummary(b *archive.Backup, o backup.RestoreOptions, 
 	if done.ReportsPaused > 0 {
 		fmt.Fprintf(s.Out, ".\nReports: %d paused; you can continue each with dormouse reports resume", done.ReportsPaused)
 	}
-	if o.IsPartial() {
-		fmt.Fprintf(s.Out, ".\n\nRestore each other part of the same backup (%s) on its own node, with the same flags.\n"+
-			"Then start all %d nodes with their cluster settings. On the nodes without part 1, --join must name the node with part 1.\n", b.Name(), o.Part.Count)
-		return
-	}
+	fmt.Fprintln(s.Out, ".")
+}
+
+func (s System) printStartCommand(l *config.Loaded, shards ids.Shards) {
 	start := "dormouse"
 	for _, flag := range []struct{ name, value string }{{"config", l.File}, {"data", l.Config.Data}, {"seal-key-file", l.Config.SealKeyFile}} {
 		if flag.value != "" {
 			start += " --" + flag.name + " " + shown(flag.value)
 		}
 	}
-	if int(b.DeviceShards()) != l.Config.Shards {
-		start += fmt.Sprint(" --shards ", b.DeviceShards())
+	if int(shards) != l.Config.Shards {
+		start += fmt.Sprint(" --shards ", shards)
 	}
-	fmt.Fprintf(s.Out, ".\n\nStart this node first, without --join. Then add the other nodes with empty data directories.\n\n  %s\n", start)
+	fmt.Fprintf(s.Out, "\nStart this node first, without --join. Then add the other nodes with empty data directories.\n\n  %s\n", start)
 }

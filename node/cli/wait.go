@@ -68,6 +68,9 @@ func (c *clusterCommand) held(name string) (held int, err error) {
 		return 0, err
 	}
 	for _, g := range groups {
+		if slices.Contains(g.Differing, nodes[at].Name) {
+			return 0, fmt.Errorf("%s keeps its replica of shard %s, which differs from the others; run dormouse doctor to learn how to save or discard it", shown(name), g.Shard)
+		}
 		if has(g, nodes[at]) {
 			held++
 		}

@@ -197,7 +197,8 @@ var settings = slices.Concat(
 			set: setEgress, show: showEgress},
 		setting{name: "replace", help: "replace a cluster member that has the same node name and has lost its data",
 			set: func(c *Config, s string) error { return parseBool(&c.Replace, s) }, show: func(c *Config) string { return strconv.FormatBool(c.Replace) }},
-		setting{name: "repair-after", form: "DUR|off", help: "rebuild the replicas of a node on other nodes once it has been down for this long (at least 10s)",
+		setting{name: "repair-after", form: "DUR|off", help: "rebuild the replicas of a node on other nodes once it has been down for this long (at least 10s); " +
+			"off also turns off the repair of damaged data",
 			set: setRepairAfter, show: showRepairAfter},
 		setting{name: "finalize-after", form: "DUR", help: "finalize an upgrade automatically once all nodes have run the new " +
 			"release for this long; a finalized cluster cannot be " +

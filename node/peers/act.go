@@ -177,9 +177,9 @@ func (p *Peers) StepDown(ctx context.Context) {
 }
 
 // heir is a voter that is there, the first behind this node's own place, so that
-// what one node leads goes to several; one that has room, if there is one.
+// what one node leads goes to several; one of the healthiest.
 func (p *Peers) heir(s shards.Status) (heir ids.Node, found bool) {
-	n := len(s.Voters)
+	n, model := len(s.Voters), p.Health()
 	for i := range n {
 		v := s.Voters[(int(s.Shard)+i)%n]
 		if v == p.o.Self.ID {
@@ -188,22 +188,11 @@ func (p *Peers) heir(s shards.Status) (heir ids.Node, found bool) {
 		if alive, _ := p.alive(v); !alive {
 			continue
 		}
-		if p.roomy(v) {
-			return v, true
-		}
-		if !found {
+		if !found || model.Handicap(v, s.Shard) < model.Handicap(heir, s.Shard) {
 			heir, found = v, true
 		}
 	}
 	return heir, found
-}
-
-// roomy says that another node has not said that its disk is full.
-func (p *Peers) roomy(n ids.Node) bool {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	m := p.nodes[n]
-	return m != nil && !m.Full
 }
 
 // Leave tells the others that this node goes on its own will.

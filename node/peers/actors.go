@@ -115,6 +115,9 @@ func (p *Peers) closeActors() error {
 
 // serveCall answers what is asked of Options.Serve, by whatever way.
 func (p *Peers) serveCall(ctx context.Context, from ids.Node, kind byte, request []byte) ([]byte, error) {
+	if kind == kindPing {
+		return nil, nil
+	}
 	if kind < FirstKind || p.o.Serve == nil {
 		return nil, fmt.Errorf("peers: unsupported kind of call %d", kind)
 	}

@@ -7,10 +7,11 @@ import (
 	"dormouse/cluster/provider"
 	"dormouse/cluster/stream"
 	"dormouse/codec/ids"
+	"dormouse/node/internal/upkeep/health"
 )
 
 // Command asks another node's Options.Serve by protoactor, and over the mesh where
-// the node does not know that, is not there as far as gossip knows, or the request
+// the node does not know that, is not reached that way, or the request
 // is longer than an envelope. It is carried out once at most, and is asked again
 // when the way to the node breaks. An error with a method NotSent() that returns true
 // says that it was not begun and will not be; one with a method Code() is what Serve
@@ -35,7 +36,7 @@ func (p *Peers) reachesActors(to ids.Node) bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	n := p.nodes[to]
-	return n != nil && n.hasActors()
+	return n != nil && n.hasActors() && !n.probes.channels[health.Calls].IsAvoided()
 }
 
 // notSent is the error of a call that was not begun.

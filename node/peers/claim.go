@@ -4,6 +4,7 @@ import (
 	"context"
 	"crypto/x509"
 	"fmt"
+	"slices"
 
 	"dormouse/cluster/stream"
 	"dormouse/codec/ids"
@@ -45,9 +46,10 @@ func (p *Peers) nameOf(n ids.Node) (string, bool) {
 	return m.Name, true
 }
 
-// mayAsk lets strangers ask to join or to compare, and nothing else.
+// mayAsk lets strangers ask to join, to compare or to be rebuilt. A probe checks its
+// caller itself, without the store.
 func (p *Peers) mayAsk(from ids.Node, kind byte) error {
-	if p.claims() == nil || kind == kindWelcome || kind == kindHello || kind == kindCompare {
+	if p.claims() == nil || slices.Contains([]byte{kindWelcome, kindHello, kindCompare, kindRebuild, kindProbe, kindPing}, kind) {
 		return nil
 	}
 	if _, known := p.nameOf(from); !known {

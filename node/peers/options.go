@@ -13,6 +13,7 @@ import (
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
 	"dormouse/node/formats"
+	"dormouse/node/internal/upkeep/health"
 )
 
 // State reads what is committed, and here.
@@ -78,6 +79,8 @@ type Options struct {
 	// Full says that the disk has no room for anything new: others lead then, where
 	// one of them has. It must not wait. nil: never.
 	Full func() bool
+	// Health describes this node's disk and replicas. It must not wait, and may be nil.
+	Health func() health.Report
 	// RepairAfter is how long a node is down before its replicas are rebuilt on other nodes. 0 turns repair off.
 	RepairAfter time.Duration
 	// Disk measures this node's disk for repair. A node without one receives no rebuilt replicas.
@@ -120,6 +123,11 @@ const (
 	kindAct     = 4 // something that the leader of a shard, or of the system group, is asked to do
 
 	kindRestore = 10 // the report of a node that has restored a part of a backup
+
+	// Only nodes that read format level 7 are asked these.
+	kindProbe   = 11 // an exchange of health reports
+	kindPing    = 12 // an empty response, over the mesh or by protoactor
+	kindRebuild = 13 // a damaged node asks whether it may start again empty
 )
 
 // Intervals of what is done again and again.

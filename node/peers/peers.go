@@ -20,6 +20,7 @@ import (
 	"dormouse/codec/wire"
 	"dormouse/internal/util/ports"
 	"dormouse/internal/util/timing"
+	"dormouse/node/internal/upkeep/health"
 )
 
 // Peers is a node's place among others. Its methods may be called concurrently.
@@ -50,6 +51,11 @@ type Peers struct {
 
 	deciding chan struct{} // of one place: see decide
 
+	readRecords    atomic.Pointer[[]Record] // see Members
+	rebuildWaiters sync.Map                 // rebuildWaiter by ids.Node
+
+	health  healthState
+	detour  detour
 	place   placing
 	repair  repairing
 	leaving atomic.Bool
@@ -79,6 +85,11 @@ type node struct {
 	outdated    bool  // its run precedes seen
 	failedDials int   // in a row
 	dialError   error
+
+	isLostToGossip bool // probes decide whether it is alive (liveness.go)
+	probes         probeState
+	report         health.Report
+	reportedAt     time.Time
 }
 
 // lead is who said last that it leads a shard.
@@ -101,6 +112,7 @@ func New(o Options) (*Peers, error) {
 	}
 	p := &Peers{o: o, nodes: map[ids.Node]*node{}, leads: map[ids.Shard]lead{}, news: make(chan struct{}, 1), deciding: make(chan struct{}, 1), cancel: func() {}}
 	p.nonce, p.met, p.greet = rand.Uint64()|1, make(chan struct{}, 1), make(chan struct{}, 1)
+	p.health.news, p.detour.arrived = make(chan struct{}, 1), make(chan detoured, maxDetoured)
 	p.SetRepairAfter(o.RepairAfter)
 	if err := p.open(); err != nil {
 		return nil, errors.Join(err, p.Close())
@@ -159,7 +171,7 @@ func (p *Peers) openLink() error {
 	}
 	ring, err := p.ring(p.o.Keys)
 	if err == nil {
-		p.link, err = link.New(socket, link.Options{Self: p.o.Self, Ring: ring, Receive: link.Receive(p.o.Datagrams), Linger: 2 * time.Millisecond})
+		p.link, err = link.New(socket, link.Options{Self: p.o.Self, Ring: ring, Receive: p.deliver, Linger: 2 * time.Millisecond})
 	}
 	if err != nil {
 		return errors.Join(err, socket.Close())
@@ -205,6 +217,9 @@ func (p *Peers) Start(e Engine) error {
 	p.group.Go(func() { p.run(ctx, compareEvery, p.met, p.compareAll) })
 	p.group.Go(func() { p.run(ctx, compareEvery, nil, p.reachAbsent) })
 	p.group.Go(func() { p.run(ctx, surveyEvery, nil, p.followRepair) })
+	p.group.Go(func() { p.run(ctx, healthEvery, p.health.news, p.followHealth) })
+	p.group.Go(func() { p.run(ctx, placeEvery, nil, p.yieldShards) })
+	p.group.Go(func() { p.deliverDetoured(ctx) })
 	p.group.Go(func() { p.awaitCopies(ctx) })
 	return nil
 }
@@ -243,7 +258,8 @@ func (p *Peers) run(ctx context.Context, every time.Duration, news <-chan struct
 // gossip takes over who is there. A node that failed stays a peer, until forget: gossip
 // may be wrong, and raft and the link lose nothing by trying.
 func (p *Peers) gossip(events []members.Event, _ []members.Member) {
-	for _, e := range events {
+	responds := p.stillRespond(events)
+	for i, e := range events {
 		if e.Member.ID == p.o.Self.ID {
 			continue
 		}
@@ -254,32 +270,32 @@ func (p *Peers) gossip(events []members.Event, _ []members.Member) {
 			n = &node{}
 			p.nodes[e.Member.ID] = n
 		}
-		alive := e.Kind == members.Joined || e.Kind == members.Updated
+		alive := e.Kind == members.Joined || e.Kind == members.Updated || responds[i]
 		if n.alive && n.Name != e.Member.Name && e.Member.Incarnation < n.Incarnation {
 			p.mu.Unlock() // the event is of an earlier run under another name
 			continue
 		}
 		if alive && (!n.alive || n.Incarnation != e.Member.Incarnation) {
-			n.since, n.compared, n.failedDials = time.Now(), false, 0
-			p.upSince.Store(e.Member.ID, n.since)
+			p.noteArrivalLocked(e.Member.ID, n)
 		}
 		if e.Member.Incarnation > n.seen.Incarnation {
 			n.seen, n.outdated = runID{Incarnation: e.Member.Incarnation}, false
 		}
-		n.Member, n.alive = e.Member, alive
+		n.Member, n.alive, n.isLostToGossip = e.Member, alive, e.Kind == members.Failed
 		p.mu.Unlock()
 		if alive && !p.hasOtherLineage(&node{Member: e.Member}) {
 			p.compare(e.Member)
 		}
 	}
 	p.setPeers()
-	for _, e := range events {
-		if e.Kind == members.Failed || e.Kind == members.Left {
+	for i, e := range events {
+		if e.Kind == members.Failed && !responds[i] || e.Kind == members.Left {
 			p.engine.Forget(e.Member.ID)
 		}
 	}
 	p.LeadsChanged()
 	wake(p.met)
+	wake(p.health.news)
 }
 
 // wake lets a loop of run go on at once. It does not wait.

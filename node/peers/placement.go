@@ -16,8 +16,9 @@ import (
 	"dormouse/codec/format"
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
+	"dormouse/internal/placement"
 	"dormouse/internal/util/timing"
-	"dormouse/node/internal/upkeep/placement"
+	"dormouse/node/internal/upkeep/health"
 )
 
 // placing is what the placement loop keeps between two rounds.
@@ -32,12 +33,13 @@ type placing struct {
 	// Only the placement loop uses these.
 	planner   placement.Planner
 	plannedAt time.Time
+	sizes     map[ids.Shard]int64 // see shardBytes
+	sizedAt   time.Time
 }
 
 // placeOnce looks at all that this node leads.
 func (p *Peers) placeOnce(context.Context) {
 	p.followFormat()
-	p.followSpace()
 	// This is decided before anything is read, so that a plan never builds on a topology that is being replaced.
 	system, _ := p.engine.Status(ids.System)
 	mayPlan := system.Leads && !p.place.writing.Load()
@@ -56,6 +58,9 @@ func (p *Peers) placeOnce(context.Context) {
 	p.forget()
 	p.followSuccessors()
 	c, err := p.cluster()
+	if err == nil {
+		err = p.readDiffering()
+	}
 	if err != nil {
 		p.o.Log.Error("cannot read the stored list of cluster nodes", "error", err)
 		return
@@ -67,31 +72,63 @@ func (p *Peers) placeOnce(context.Context) {
 	pending := maps.Clone(p.place.moving)
 	p.place.mu.Unlock()
 	keeps := p.leaving.Load() || p.o.KeepsLeaders != nil && p.o.KeepsLeaders()
-	for _, m := range c.Moves(t, placement.Leader{Groups: p.statuses(true), Pending: pending, KeepsLeaderships: keeps}) {
+	leader := placement.Leader{Groups: p.statuses(true), Pending: pending, KeepsLeaderships: keeps, ShardBytes: p.shardBytes}
+	for _, m := range c.Moves(t, leader) {
 		p.move(m)
+	}
+	var withoutRoom []health.Replica
+	for _, m := range c.MovesWithoutRoom(t, leader) {
+		withoutRoom = append(withoutRoom, health.Replica{Shard: m.Shard, Node: m.Node})
+	}
+	p.health.withoutRoom.Store(&withoutRoom)
+}
+
+// yieldShards hands shards to healthier nodes. Unlike placeOnce, it works while the store cannot be read.
+func (p *Peers) yieldShards(context.Context) {
+	for _, m := range p.clusterOf(p.Members()).Handovers(p.statuses(true)) {
+		p.engine.Change(m.Shard, shards.Transfer, m.Node, func(error) {}) // the next round repeats it if necessary
 	}
 }
 
-// cluster combines the stored records of the members with what gossip says about them.
+// shardBytes returns a recent estimate of a shard's size on the disk.
+func (p *Peers) shardBytes(shard ids.Shard) int64 {
+	if time.Since(p.place.sizedAt) > maxSurveyAge {
+		p.place.sizes, p.place.sizedAt = map[ids.Shard]int64{}, time.Now()
+	}
+	if _, isKnown := p.place.sizes[shard]; !isKnown && p.o.Disk != nil {
+		p.place.sizes[shard], _ = p.o.Disk.ShardBytes(shard) // a copy also stops when its node runs out of room
+	}
+	return p.place.sizes[shard]
+}
+
+// cluster reads the members and their outages.
 func (p *Peers) cluster() (c placement.Cluster, err error) {
 	records, err := p.records()
 	if err != nil {
 		return c, err
 	}
+	c = p.clusterOf(records)
+	c.Outages, err = p.outages()
+	return c, err
+}
+
+// clusterOf combines the records of the members with what gossip and the health model say about them.
+func (p *Peers) clusterOf(records []Record) (c placement.Cluster) {
+	model := p.Health()
 	for _, r := range records {
 		if r.Removed {
 			continue
 		}
 		m := placement.Member{ID: r.ID, Zone: r.Zone, Weight: r.Weight, Draining: r.Draining, IgnoresZones: r.Reads.Newest < format.Sixth}
 		if r.ID == p.o.Self.ID {
-			m.Up, m.Settled, m.Full = true, true, p.full.Load()
+			m.Up, m.Settled = true, true
 		} else if alive, since := p.alive(r.ID); alive && p.acceptsConnections(r.ID) {
-			m.Up, m.Settled, m.Full = true, since >= settledAfter, !p.roomy(r.ID)
+			m.Up, m.Settled = true, since >= settledAfter
 		}
-		c.Members = append(c.Members, m)
+		m.AwaitsReport = r.Reads.Newest >= format.Seventh && model.Reports[r.ID].Sequence == 0
+		c.Members = append(c.Members, withHealth(m, model))
 	}
-	c.Outages, err = p.outages()
-	return c, err
+	return c
 }
 
 // acceptsConnections reports whether another node is known, and has not been found unreachable.
@@ -124,6 +161,7 @@ func (p *Peers) plan(c placement.Cluster, system shards.Status, t ring.Topology)
 	if !maps.Equal(outages, c.Outages) {
 		putOutages(b, outages)
 	}
+	p.putDiffering(b)
 	if b.Len() == 0 {
 		return
 	}
@@ -139,14 +177,6 @@ func (p *Peers) plan(c placement.Cluster, system shards.Status, t ring.Topology)
 var changes = map[ring.MoveKind]shards.Change{
 	ring.AddLearner: shards.AddLearner, ring.Promote: shards.Promote, ring.Transfer: shards.Transfer,
 	ring.Demote: shards.Demote, ring.Remove: shards.Remove,
-}
-
-// followSpace tells the others when the disk has no room any more, and when it has.
-func (p *Peers) followSpace() {
-	full := p.o.Full()
-	if p.full.Swap(full) != full {
-		p.members.SetFull(full)
-	}
 }
 
 // move makes a change of a group that this node leads.

@@ -5,6 +5,7 @@ import (
 	"encoding/binary"
 	"fmt"
 	"net/netip"
+	"slices"
 
 	"dormouse/cluster/ring"
 	"dormouse/codec/format"
@@ -102,7 +103,18 @@ func (p *Peers) records() (list []Record, err error) {
 	if err == nil {
 		err = bad
 	}
+	if err == nil {
+		p.readRecords.Store(new(slices.DeleteFunc(slices.Clone(list), func(r Record) bool { return r.Removed })))
+	}
 	return list, err
+}
+
+// Members returns the nodes that have not been removed, as they were last read from the store. The list must not be changed.
+func (p *Peers) Members() []Record {
+	if list := p.readRecords.Load(); list != nil {
+		return *list
+	}
+	return nil
 }
 
 func (p *Peers) record(n ids.Node) (r Record, found bool, err error) {
@@ -124,7 +136,8 @@ func (p *Peers) topology() (t ring.Topology, err error) {
 }
 
 // IsMembership reports that a key of wire.ClassMeta in the system group is that of a node,
-// of the topology or of the outages.
+// of the topology, of the outages or of a rebuild.
 func IsMembership(key []byte) bool {
-	return bytes.Equal(key, topologyKey) || bytes.Equal(key, outagesKey) || len(key) == len(nodePrefix)+8 && bytes.HasPrefix(key, nodePrefix)
+	return bytes.Equal(key, topologyKey) || bytes.Equal(key, outagesKey) || bytes.Equal(key, rebuildKey) ||
+		len(key) == len(nodePrefix)+8 && bytes.HasPrefix(key, nodePrefix)
 }

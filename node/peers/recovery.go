@@ -7,7 +7,7 @@ import (
 	"slices"
 
 	"dormouse/codec/ids"
-	"dormouse/node/internal/upkeep/placement"
+	"dormouse/internal/placement"
 )
 
 // NewerReplica returns the name of the running node that has applied the most entries of a shard, or "" if no node

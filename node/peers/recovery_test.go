@@ -5,7 +5,7 @@ import (
 
 	"dormouse/cluster/shards"
 	"dormouse/codec/ids"
-	"dormouse/node/internal/upkeep/placement"
+	"dormouse/internal/placement"
 )
 
 func TestOnlyTheNewestReplicaRecoversAShard(t *testing.T) {

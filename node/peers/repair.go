@@ -10,7 +10,7 @@ import (
 	"dormouse/codec/format"
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
-	"dormouse/node/internal/upkeep/placement"
+	"dormouse/internal/placement"
 )
 
 const (

@@ -8,8 +8,8 @@ import (
 	"dormouse/cluster/shards"
 	"dormouse/codec/format"
 	"dormouse/codec/ids"
+	"dormouse/internal/placement"
 	"dormouse/node/backend"
-	"dormouse/node/internal/upkeep/placement"
 )
 
 func TestDescribeRepair(t *testing.T) {

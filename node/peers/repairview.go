@@ -7,8 +7,8 @@ import (
 
 	"dormouse/codec/format"
 	"dormouse/codec/ids"
+	"dormouse/internal/placement"
 	"dormouse/node/backend"
-	"dormouse/node/internal/upkeep/placement"
 )
 
 var repairObstacles = map[placement.Obstacle]backend.Finding{
@@ -56,11 +56,11 @@ func (p *Peers) describeRepairs(views map[ids.Node]*NodeView) error {
 	var c placement.Cluster
 	for _, id := range slices.Sorted(maps.Keys(views)) {
 		if v := views[id]; !v.Stranger {
-			c.Members = append(c.Members, placement.Member{ID: id, Zone: v.Zone, Draining: v.Draining, Up: v.Alive})
+			c.Members = append(c.Members, placement.Member{ID: id, Zone: v.Zone, Draining: v.Draining, Up: v.Alive && !v.Failing})
 		}
 	}
 	for id, v := range views {
-		if !v.Alive && !v.Stranger && !v.Draining {
+		if (!v.Alive || v.Failing) && !v.Stranger && !v.Draining {
 			outage := outages[id]
 			if !outage.Lost {
 				outage.Obstacle = c.ForeseenObstacle(p.o.Replicas)

@@ -1,6 +1,7 @@
 package peers
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"fmt"
@@ -13,8 +14,8 @@ import (
 	"dormouse/cluster/shards"
 	"dormouse/codec/format"
 	"dormouse/codec/ids"
+	"dormouse/internal/placement"
 	"dormouse/node/backend"
-	"dormouse/node/internal/upkeep/placement"
 )
 
 // NodeView is a node as this one sees it.
@@ -26,6 +27,9 @@ type NodeView struct {
 	Full        bool // its disk has no room for anything new
 	Replicas    int  // that it should hold
 	Leads       int  // shards, as far as is known here
+
+	Failing bool   // it runs, but counts as down because it cannot store or read
+	Fault   string // the most severe kind of fault that it has, if any
 
 	Stranger bool            // it gossips, and is no member, or none yet
 	Finding  backend.Finding // why it takes no part; zero: nothing is known
@@ -61,11 +65,19 @@ func (p *Peers) Nodes() ([]NodeView, error) {
 		} else {
 			v.Finding = n.finding()
 		}
-		v.Alive, v.Leaving, v.Full, v.Incarnation = n.alive && p.fits(n) && v.Finding.Code == "", n.Leaving, n.Full, n.Incarnation
+		v.Alive, v.Leaving, v.Incarnation = n.alive && p.fits(n) && v.Finding.Code == "", n.Leaving, n.Incarnation
 	}
 	p.mu.Unlock()
 	if v := views[p.o.Self.ID]; v != nil {
-		v.Alive, v.Leaving, v.Full, v.Incarnation = true, p.leaving.Load(), p.full.Load(), p.o.Self.Incarnation
+		v.Alive, v.Leaving, v.Incarnation = true, p.leaving.Load(), p.o.Self.Incarnation
+	}
+	model := p.Health()
+	for id, v := range views {
+		if v.Alive {
+			v.Full, v.Failing, v.Fault = model.Reports[id].Disk.IsFull, model.CountsAsDown(id), cmp.Or(model.Faults(id)...)
+		} else {
+			v.Finding = cmp.Or(v.Finding, p.rebuildFinding(v.Record))
+		}
 	}
 	if t := p.place.topology.Load(); t != nil {
 		for _, l := range t.Loads() {

@@ -11,8 +11,9 @@ import (
 
 // Frames of the mesh begin with what they are.
 const (
-	frameEngine = 1 // of cluster/shards
-	frameLeads  = 2 // see leads.go
+	frameEngine   = 1 // of cluster/shards
+	frameLeads    = 2 // see leads.go
+	frameDatagram = 3 // see detour.go
 )
 
 // SendFrame is shards.Options.Send.
@@ -24,9 +25,6 @@ func (p *Peers) SendFrame(to ids.Node, frame []byte) {
 func (p *Peers) Fetch(ctx context.Context, from ids.Node, request []byte) ([]byte, error) {
 	return p.mesh.Call(ctx, from, kindFetch, request)
 }
-
-// Forward sends a datagram of a device to another node; see link.Send.
-func (p *Peers) Forward(to ids.Node, fwd wire.Forward) bool { return p.link.Send(to, fwd) }
 
 // LinkStats are figures of the datagrams between nodes.
 func (p *Peers) LinkStats() link.Stats { return p.link.Stats() }
@@ -42,6 +40,8 @@ func (p *Peers) frame(from wire.Node, frame []byte) {
 	switch frame[0] {
 	case frameEngine:
 		err = p.engine.Receive(from.ID, frame[1:])
+	case frameDatagram:
+		p.detour.queue(from, frame[1:])
 	case frameLeads:
 		err = p.heardLeads(from.ID, frame[1:])
 	}
@@ -73,6 +73,10 @@ func (p *Peers) serveMesh(ctx context.Context, from wire.Node, kind byte, reques
 			return nil, err
 		}
 		return nil, p.takeHello(ctx, request)
+	case kindProbe:
+		return p.serveProbe(from.ID, request)
+	case kindRebuild:
+		return p.serveRebuild(ctx, request)
 	case kindReload:
 		return nil, p.o.Reload()
 	case kindCompare:

@@ -14,6 +14,7 @@ import (
 	"dormouse/node/cli"
 	"dormouse/node/config"
 	"dormouse/node/internal/front/cmdtree"
+	"dormouse/persistence/store"
 )
 
 // runNode reads the settings, and runs a node until it stops.
@@ -80,24 +81,41 @@ func readSettings(args []string, logger *slog.Logger) (config.Config, error) {
 }
 
 // serve starts a node, and runs it until the process receives SIGINT or SIGTERM, the API requests a
-// stop, or the node fails. SIGHUP reloads the settings.
+// stop, or the node fails. SIGHUP reloads the settings. A member with damaged data starts again to rebuild itself.
 func serve(c config.Config, o app.Options) error {
-	logger := o.Logger
 	stopping, restoreSignals := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	defer restoreSignals()
 	context.AfterFunc(stopping, restoreSignals) // a second signal terminates the process immediately
 	hangups := make(chan os.Signal, 1)
 	signal.Notify(hangups, syscall.SIGHUP)
 	o.Context = stopping
+	for {
+		err := runUntilStop(c, o, hangups)
+		if err == nil {
+			return nil
+		}
+		if errors.Is(err, store.ErrDamaged) {
+			c = currentSettings(c, o)
+		}
+		err = app.Rebuild(c, o, store.WithAdvice(err))
+		if stopping.Err() != nil && errors.Is(err, app.ErrInterrupted) {
+			o.Logger.Info("the node was stopped by a signal before it finished starting", "reason", err)
+			return nil
+		}
+		if err != nil {
+			return err
+		}
+	}
+}
+
+// runUntilStop starts the node once, and returns when it has stopped.
+func runUntilStop(c config.Config, o app.Options, hangups <-chan os.Signal) error {
+	logger, stopping := o.Logger, o.Context
 	node, err := app.New(c, o)
 	if err == nil {
 		if err = node.Start(); err != nil {
 			err = errors.Join(err, node.Stop())
 		}
-	}
-	if stopping.Err() != nil && errors.Is(err, app.ErrInterrupted) {
-		logger.Info("the node was stopped by a signal before it finished starting", "reason", err)
-		return nil
 	}
 	if err != nil {
 		return err
@@ -118,4 +136,14 @@ func serve(c config.Config, o app.Options) error {
 			return errors.Join(err, node.Stop())
 		}
 	}
+}
+
+// currentSettings reads the settings again, because they may have been reloaded since the start. It returns the
+// previous ones if the new ones are invalid, or name another data directory.
+func currentSettings(previous config.Config, o app.Options) config.Config {
+	c, err := o.Settings()
+	if err != nil || c.Data != previous.Data {
+		return previous
+	}
+	return c
 }

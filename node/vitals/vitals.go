@@ -87,6 +87,7 @@ func prependNote(list []backend.Note, at time.Time, text string) []backend.Note 
 
 var becomes = map[string]string{
 	"up": "is healthy again", "down": "went down", "draining": "is being drained", "leaving": "is stopping", "full": "has a full disk",
+	"failing": "has a failing disk",
 	"joining": "is joining", "foreign": "is not a cluster member",
 }
 

@@ -17,7 +17,7 @@ const packages = `access alarmmail alarmrule app backend binaries bootstrap bulk
 	connector content credentials decoded decoder decoders decoding download dropped dtlsfront dtlsrec endpoint exchange firmware fleet formats gateway
 	history images ingress journal jsontext lastbackup lifecycle link lwm2m lwm2mcbor mapping members model names nodes omajson operations
 	owner peers platform preferences protocol protocols provider provision quota realtime relations remote replacement rhythm ring roller
-	roster seal securitystore senml series servercerts session shards shell store stream subscriptions system table telemetry tlv trust ui wire words workbook`
+	roster scrub seal securitystore senml series servercerts session shards shell statefile store stream subscriptions system table telemetry tlv trust ui wire words workbook`
 
 // rewordings maps the messages of sentinel errors to their replacements, for cases in which removing
 // the package name is not enough.

@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"dormouse/node/backend"
+	"dormouse/node/internal/upkeep/health"
 	"dormouse/node/internal/upkeep/rotation"
 )
 
@@ -29,7 +30,8 @@ type Facts struct {
 
 	TenantsKeepingOperations []string // the tenants whose finished operations never expire
 
-	DTLS DTLS
+	DTLS   DTLS
+	Health health.Model
 }
 
 // Node holds what is known about one cluster node during a diagnosis: how the diagnosing node sees it, and
@@ -75,6 +77,8 @@ const (
 	topicShards        = "shards"
 	topicZones         = "zones"
 	topicDisks         = "disks"
+	topicData          = "data"
+	topicNetwork       = "network"
 	topicOverload      = "overload"
 	topicClocks        = "clocks"
 	topicCertificates  = "certificates"
@@ -103,8 +107,10 @@ func Diagnose(f Facts) backend.Diagnosis {
 		needsReports bool
 		check        func() (whenWell string)
 	}{
+		{topicData, false, e.checkData},
 		{topicShards, false, e.checkShards},
 		{topicNodes, false, e.checkNodes},
+		{topicNetwork, false, e.checkNetwork},
 		{topicZones, false, e.checkZones},
 		{topicDisks, false, e.checkDisks},
 		{topicOverload, false, e.checkOverload},

@@ -15,6 +15,7 @@ const CureOfDisk = "Make the disk larger, or remove other files from it; the nod
 // there are no findings, or "" if some member did not report on its disk.
 func (e *exam) checkDisks() string {
 	e.checkMaintenanceLag()
+	e.checkDiskHealth()
 	told, least := 0, int64(-1)
 	for _, n := range e.members {
 		for _, c := range n.Status.Conditions {
@@ -44,7 +45,7 @@ func (e *exam) checkDisks() string {
 func (e *exam) checkDisk(node string, c backend.Condition) {
 	switch {
 	case c.Finding.Code == backend.FindingDiskHangs, msgcode.IsHangingDisk(c.Detail):
-		e.add(fault, backend.FindingDiskHangs, "The disk of {nodes} is not responding, so no requests are served there.", "Check the disk. If it is broken, replace the node.", node)
+		e.addHangingDisk(node)
 	case !c.Ready:
 		e.add(fault, "disk_full", "The disk of {nodes} is full: it has less free space than --full-space, so no new data is accepted there.", CureOfDisk, node)
 	case c.Detail != "":

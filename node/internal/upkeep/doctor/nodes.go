@@ -173,7 +173,7 @@ func (e *exam) checkAnswer(n Node) {
 func (e *exam) checkCondition(node string, c backend.Condition) {
 	switch {
 	case c.Ready:
-	case c.Finding.Code == backend.FindingLostFiles, c.Finding.Code == backend.FindingIncompleteRestore:
+	case c.Finding.Code == backend.FindingLostFiles, c.Finding.Code == backend.FindingIncompleteRestore, c.Finding.Code == OutOfService:
 		e.add(fault, c.Finding.Code, c.Finding.Sentence, c.Finding.Cure, node)
 	case c.Finding.Code == backend.FindingCopying:
 		e.add(warning, c.Finding.Code, "{Nodes} {is} still catching up with the cluster's data, and {is} not ready yet.", c.Finding.Cure, node)

@@ -42,15 +42,21 @@ func (c *shardCount) sentence(all int, predicate string) string {
 	return fmt.Sprintf("%d of %d shards %s", c.shards, all, predicate)
 }
 
-// areAllRunning reports whether the named nodes still gossip, and count as down only because they accept no connections.
-func (e *exam) areAllRunning(names []string) bool {
-	running := 0
+// unreachable returns those of the named nodes that still gossip, and count as down only because they accept no
+// connections from the queried node.
+func (e *exam) unreachable(names []string) (running []string) {
 	for _, n := range e.Nodes {
 		if slices.Contains(names, n.Name) && n.Finding.Code == backend.FindingUnreachable {
-			running++
+			running = append(running, n.Name)
 		}
 	}
-	return running == len(slices.Compact(slices.Sorted(slices.Values(names))))
+	return running
+}
+
+// hasRunningMajority reports whether most voters of a shard are running, even if they are unreachable.
+func (e *exam) hasRunningMajority(s backend.ShardGroup) bool {
+	down := slices.DeleteFunc(slices.Clone(s.Voters), e.layout.Runs)
+	return 2*(len(down)-len(e.unreachable(down))) < len(s.Voters)
 }
 
 // checkShards reports shards that have lost their majority, have no leader, or have missing or lagging
@@ -61,7 +67,8 @@ func (e *exam) checkShards() string {
 		e.add(unchecked, "not_asked", "The shards were not checked because the node could not list them in time.", "Run doctor again, or query another node with --api.")
 		return ""
 	}
-	var lost, leaderless, short, behind shardCount
+	e.checkProgress()
+	var lost, unreached, leaderless, short, behind shardCount
 	for _, s := range e.Shards {
 		if s.Voters = s.KnownVoters(); len(s.Voters) == 0 {
 			s.Voters = s.Wanted
@@ -71,14 +78,17 @@ func (e *exam) checkShards() string {
 		})
 		lagging := slices.DeleteFunc(slices.Concat(s.Arriving(), s.Behind), func(name string) bool {
 			outdated := slices.ContainsFunc(e.members, func(n Node) bool { return n.Name == name && e.predatesRecovery(n) })
+			outdated = outdated || !s.IsIntact(name) || e.cannotCatchUp(name)
 			if outdated {
 				down = append(down, name)
 			}
 			return outdated || !e.layout.Runs(name) || len(s.Wanted) > 0 && !slices.Contains(s.Wanted, name)
 		})
 		switch {
-		case len(down) > 0 && !e.layout.HasMajority(&s):
+		case len(down) > 0 && !e.hasRunningMajority(s):
 			lost.count(s.Shard, down)
+		case len(down) > 0 && !e.layout.HasMajority(&s):
+			unreached.count(s.Shard, e.unreachable(down))
 		case !e.layout.Runs(s.Leader):
 			leaderless.count(s.Shard, nil)
 		case len(down) > 0:
@@ -92,12 +102,9 @@ func (e *exam) checkShards() string {
 			e.add(severity, code, c.sentence(all, predicate), cure, c.nodes...)
 		}
 	}
-	if e.areAllRunning(lost.nodes) {
-		add(lost, fault, backend.FindingNoMajority, "have no majority that the queried node can reach, although {nodes} {is} running.",
-			"Check the clocks, the certificates and the network, and query another node with --api. No data has been lost.")
-	} else {
-		add(lost, fault, backend.FindingNoMajority, "have lost the majority of their replicas and serve no requests, because {nodes} {is} missing.", cureOfMajority)
-	}
+	add(unreached, fault, backend.FindingNoMajority, "have no majority that the queried node can reach, although {nodes} {is} running.",
+		"Check the clocks, the certificates and the network, and query another node with --api. No data has been lost.")
+	add(lost, fault, backend.FindingNoMajority, "have lost the majority of their replicas and serve no requests, because {nodes} {is} missing.", cureOfMajority)
 	add(leaderless, fault, "no_leader", "have no leader and serve no requests.",
 		"A leader election normally takes a few seconds. If this persists, check the network between the nodes. "+
 			"Run dormouse shards to list the shards. If a node was lost before it had copied its restored shards to other nodes, "+

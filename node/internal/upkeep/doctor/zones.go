@@ -25,6 +25,7 @@ func (e *exam) assessTolerance() *backend.Tolerance {
 // checkZones warns if a cluster with at least three zones would not survive the loss of one. With fewer zones,
 // no placement can survive that.
 func (e *exam) checkZones() string {
+	e.checkMissingZones()
 	zones := map[string]bool{}
 	for _, n := range e.members {
 		if n.Zone != "" && (n.State != "draining" || e.holdsShards(n.Name)) {
@@ -52,4 +53,17 @@ func (e *exam) checkZones() string {
 		"Start any nodes that are down, finalize any upgrade, and wait until all replicas have moved and caught up. "+
 			"Run dormouse shards to see which nodes vote.", nodes...)
 	return ""
+}
+
+// checkMissingZones warns if only some nodes have a zone.
+func (e *exam) checkMissingZones() {
+	if !slices.ContainsFunc(e.members, func(n Node) bool { return n.Zone != "" && n.State != "draining" }) {
+		return
+	}
+	for _, n := range e.members {
+		if n.Zone == "" && n.State != "draining" {
+			e.add(warning, "zone_missing", "{Nodes} {has} no zone. Until all nodes have one, new or changed zones do not affect where shards are placed.",
+				"Restart {it} with --zone.", n.Name)
+		}
+	}
 }

@@ -49,7 +49,7 @@ func CountMissing(l *backend.Layout) (missing int) {
 		s, available := &l.Shards[i], 0
 		for _, name := range slices.Compact(slices.Sorted(slices.Values(append(s.Holders(), s.Wanted...)))) {
 			isIncomplete := slices.Contains(s.Learners, name) && slices.Contains(s.Behind, name)
-			if l.Runs(name) && holds(l, s, name) && !isIncomplete {
+			if l.Runs(name) && holds(l, s, name) && !isIncomplete && s.IsIntact(name) {
 				available++
 			}
 		}

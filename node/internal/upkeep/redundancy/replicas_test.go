@@ -2,6 +2,7 @@ package redundancy
 
 import (
 	"fmt"
+	"slices"
 	"strconv"
 	"strings"
 	"testing"
@@ -74,6 +75,16 @@ func TestTolerance(t *testing.T) {
 		got := AssessTolerance(layout(tc.nodes, tc.shards), strings.Fields(tc.silent))
 		if fmt.Sprint(got.NeededNodes, got.NeededZones) != tc.needed || !strings.Contains(got.Sentence, tc.says) {
 			t.Errorf("%s: got %+v, want %s and %q", name, got, tc.needed, tc.says)
+		}
+	}
+}
+
+func TestANodeThatTheOthersDependOnIsNeeded(t *testing.T) {
+	for _, s := range []backend.ShardGroup{{BrokenLinks: [][2]string{{"b", "c"}}}, {Damaged: []string{"b"}, Differing: []string{"c"}}} {
+		s.Shard, s.Leader, s.Voters = "0", "a", []string{"a", "b", "c"}
+		l := backend.Layout{Nodes: []backend.Node{{Name: "a", State: "up"}, {Name: "b", State: "up"}, {Name: "c", State: "up"}}, Shards: []backend.ShardGroup{s}}
+		if needed := AssessTolerance(&l, nil).NeededNodes; !slices.Equal(needed, []string{"a"}) || l.AgainstStop("a") == "" || l.AgainstStop("b") != "" {
+			t.Errorf("%+v: the needed nodes are %v, and stops get %q and %q", s, needed, l.AgainstStop("a"), l.AgainstStop("b"))
 		}
 	}
 }

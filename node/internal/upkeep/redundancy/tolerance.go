@@ -9,8 +9,8 @@ import (
 )
 
 // AssessTolerance determines which single node, and which single zone, the cluster can lose now. A loss is
-// tolerated if every shard and the system group keep a majority of voters that are running and up to date. The
-// planned placement plays no part. The nodes in silent appear to run but do not respond, so their votes are not
+// tolerated if every shard and the system group keep a majority of voters that are running, up to date and connected.
+// The planned placement plays no part. The nodes in silent appear to run but do not respond, so their votes are not
 // relied on.
 func AssessTolerance(l *backend.Layout, silent []string) backend.Tolerance {
 	t := backend.Tolerance{ExpendableNodes: []string{}, NeededNodes: []string{}, ExpendableZones: []string{}, NeededZones: []string{}}
@@ -26,15 +26,16 @@ func AssessTolerance(l *backend.Layout, silent []string) backend.Tolerance {
 	isServing := len(l.Shards) > 0 && CountUnavailable(l) == 0
 	canLose := func(lost ...string) bool {
 		return isServing && !slices.ContainsFunc(l.Shards, func(s backend.ShardGroup) bool {
-			isAffected, votes := false, 0
+			isAffected := false
+			var remaining []string
 			for _, name := range s.Voters {
 				if slices.Contains(lost, name) {
 					isAffected = true
 				} else if slices.Contains(running, name) && !slices.Contains(s.Behind, name) && !slices.Contains(silent, name) {
-					votes++
+					remaining = append(remaining, name)
 				}
 			}
-			return isAffected && 2*votes <= len(s.Voters)
+			return isAffected && !s.CanElect(remaining)
 		})
 	}
 	for _, name := range running {

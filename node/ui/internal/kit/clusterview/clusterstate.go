@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"dormouse/node/backend"
+	"dormouse/node/internal/upkeep/health"
 	"dormouse/node/internal/upkeep/redundancy"
 	"dormouse/node/ui/internal/kit/prose"
 	"dormouse/node/ui/internal/kit/statelook"
@@ -87,6 +88,9 @@ func (c *State) NodeState(n *backend.Node) statelook.Look {
 		}
 	case n.Finding.Code != "":
 		return statelook.Look{Icon: "s-lost", Kind: "bad", Word: "Down", Means: n.Finding.Error()}
+	case n.State == "failing":
+		return statelook.Look{Icon: "s-failed", Kind: "bad", Word: "Disk failing",
+			Means: "The node cannot store or read, so it counts as down. " + redundancy.DescribeRepair(*n)}
 	case n.Repair.State != "":
 		return statelook.Look{Icon: "s-lost", Kind: "bad", Word: "Down",
 			Means: "Start the node again, or remove it if it is permanently lost. " + redundancy.DescribeRepair(*n)}
@@ -124,6 +128,8 @@ func (c *State) NodeState(n *backend.Node) statelook.Look {
 			Icon: "s-failed", Kind: "bad", Word: "Out of disk",
 			Means: "The node's disk is full or unresponsive. Nodes with free disk space now lead its shards.",
 		}
+	case n.Fault != "":
+		return statelook.Look{Icon: "s-failed", Kind: "bad", Word: "Impaired", Means: health.Describe(n.Fault)}
 	case status.Missing != "":
 		return statelook.Look{Icon: "s-unknown", Kind: "late", Word: "Up, without statistics", Means: status.Missing}
 	}
@@ -191,6 +197,8 @@ func (c *State) Advice() string {
 	var down, silent []string
 	for _, n := range c.Nodes {
 		switch {
+		case n.State == "failing":
+			down = append(down, n.Name+" (its disk is failing)")
 		case !c.Runs(n.Name) && c.CountCopies(n.Name) > 0:
 			down = append(down, n.Name)
 		case c.Statuses[n.Name].Missing != "" && n.Formats != "1":

@@ -16,6 +16,18 @@ type Member struct {
 	Up       bool // the node is running, and is not about to stop
 	Settled  bool // the node has been up for long enough to be trusted with leaderships again
 	Full     bool // the node's disk accepts no new data
+	// Room is the number of bytes that the node can store before its disk is low on space. It is nil if the node's
+	// release does not report it.
+	Room *int64
+	// AwaitsReport is true until the node's first report of its health has arrived.
+	AwaitsReport bool
+	// Handicap says how unfit the node is to lead a shard; see Cluster.handicap. It is nil for a healthy node.
+	Handicap func(ids.Shard) int
+	// CutOff lists the running members with which the node cannot replicate.
+	CutOff []ids.Node
+	// Diverged lists the shards whose replica on this node may be the only copy of something.
+	Diverged []ids.Shard
+
 	// IgnoresZones is true if the node's release assigns the votes of the system group without regard to zones.
 	IgnoresZones bool
 }
@@ -37,6 +49,14 @@ func (c Cluster) member(id ids.Node) Member {
 
 func (c Cluster) isUp(id ids.Node) bool   { return c.member(id).Up }
 func (c Cluster) isLost(id ids.Node) bool { return c.Outages[id].Lost }
+
+// handicap is 0 for a node that is fit to lead a shard. A node leads only while no other voter has a lower one.
+func (c Cluster) handicap(id ids.Node, shard ids.Shard) int {
+	if m := c.member(id); m.Handicap != nil {
+		return m.Handicap(shard)
+	}
+	return 0
+}
 
 // staying returns the members that may hold data: those that are not being drained, or all if there are no others.
 func (c Cluster) staying() []Member {

@@ -15,25 +15,16 @@ const maxCopying = 4
 type Leader struct {
 	Groups  []shards.Status             // the groups that the node leads
 	Pending map[ids.Shard]ring.MoveKind // the moves that the node has begun, and that are not committed yet
-	// KeepsLeaderships prevents transfers of leadership, except away from a full disk.
+	// KeepsLeaderships prevents transfers of leadership.
 	KeepsLeaderships bool
+	// ShardBytes returns the size of a shard on the disk. If it is nil, all shards count as empty.
+	ShardBytes func(ids.Shard) int64
 }
 
 // Moves returns at most one change for each group of a leader. The change brings the group closer to the topology,
 // or to SystemWanted. It depends only on the group's present state, so another leader can continue at any point.
 func (c Cluster) Moves(t ring.Topology, l Leader) (moves []ring.Move) {
-	var groups []group
-	for _, s := range l.Groups {
-		g := group{Cluster: c, Status: s, keepsLeader: l.KeepsLeaderships}
-		if s.Shard == ids.System {
-			g.want = c.SystemWanted(s)
-		} else if holders := t.Of(s.Shard); len(holders) > 0 {
-			g.want = ring.Wanted{Voters: holders.Voters(), Learners: holders.Learners()}
-		}
-		if len(g.want.Voters) > 0 {
-			groups = append(groups, g)
-		}
-	}
+	groups := c.groupsOf(t, l)
 	copying := count(groups, func(g group) bool { return g.isCopying() || l.Pending[g.Shard] == ring.AddLearner })
 	for _, g := range preferring(groups, group.lacksVoter) {
 		kind, node := g.next()
@@ -51,19 +42,61 @@ func (c Cluster) Moves(t ring.Topology, l Leader) (moves []ring.Move) {
 	return moves
 }
 
+// Handovers returns a transfer of leadership for each group that has a healthier voter than its leader.
+func (c Cluster) Handovers(led []shards.Status) (moves []ring.Move) {
+	for _, s := range led {
+		if c.handicap(s.Leader, s.Shard) == 0 {
+			continue
+		}
+		heirs := filter(s.Voters, group{Cluster: c, Status: s}.isHealthiest)
+		if len(heirs) > 0 && !slices.Contains(heirs, s.Leader) {
+			moves = append(moves, ring.Move{Shard: s.Shard, Kind: ring.Transfer, Node: heirs[int(s.Shard)%len(heirs)]})
+		}
+	}
+	return moves
+}
+
+// MovesWithoutRoom returns the new replicas that Moves holds back because their nodes lack room.
+func (c Cluster) MovesWithoutRoom(t ring.Topology, l Leader) (moves []ring.Move) {
+	for _, g := range c.groupsOf(t, l) {
+		for _, id := range g.missingMembers() {
+			if !g.hasRoom(id) && !g.member(id).AwaitsReport {
+				moves = append(moves, ring.Move{Shard: g.Shard, Kind: ring.AddLearner, Node: id})
+			}
+		}
+	}
+	return moves
+}
+
+func (c Cluster) groupsOf(t ring.Topology, l Leader) (groups []group) {
+	for _, s := range l.Groups {
+		g := group{Cluster: c, Status: s, keepsLeader: l.KeepsLeaderships, shardBytes: l.ShardBytes}
+		if s.Shard == ids.System {
+			g.want = c.SystemWanted(s)
+		} else if holders := t.Of(s.Shard); len(holders) > 0 {
+			g.want = ring.Wanted{Voters: holders.Voters(), Learners: holders.Learners()}
+		}
+		if len(g.want.Voters) > 0 {
+			groups = append(groups, g)
+		}
+	}
+	return groups
+}
+
 // group is a Raft group as its leader sees it, together with the members that it should have.
 type group struct {
 	Cluster
 	shards.Status
 	want        ring.Wanted
 	keepsLeader bool
+	shardBytes  func(ids.Shard) int64
 }
 
 // next returns the first step that is both due and safe, or the kind 0. A step that has to wait, for example for a
 // node that is down, does not hold up the steps after it.
 func (g group) next() (ring.MoveKind, ids.Node) {
 	for _, step := range []func(group) (ring.MoveKind, ids.Node){
-		group.leaveFullDisk, group.removeVoter, group.promoteLearner, group.removeLearner, group.transferLeadership, group.addLearner,
+		group.removeVoter, group.promoteLearner, group.removeLearner, group.transferLeadership, group.addLearner,
 	} {
 		if kind, node := step(g); kind != 0 {
 			return kind, node
@@ -72,15 +105,23 @@ func (g group) next() (ring.MoveKind, ids.Node) {
 	return 0, 0
 }
 
-func (g group) leaveFullDisk() (ring.MoveKind, ids.Node) {
-	if !g.member(g.Leader).Full {
-		return 0, 0
+// isHealthiest reports whether a voter is current, and no other current voter has a lower rank.
+func (g group) isHealthiest(id ids.Node) bool {
+	own := g.rank(id)
+	return g.isCurrent(id) && !slices.ContainsFunc(g.Voters, func(other ids.Node) bool {
+		return g.isCurrent(other) && g.rank(other) < own
+	})
+}
+
+// rank orders the voters by their handicaps. Among equals, one that is cut off from a healthier voter comes last, so
+// that the leadership reaches that voter in two steps.
+func (g group) rank(id ids.Node) int {
+	own := g.handicap(id, g.Shard)
+	isHealthierVoter := func(other ids.Node) bool { return slices.Contains(g.Voters, other) && g.handicap(other, g.Shard) < own }
+	if slices.ContainsFunc(g.member(id).CutOff, isHealthierVoter) {
+		return 2*own + 1
 	}
-	heirs := filter(g.Voters, func(id ids.Node) bool { return g.isCurrent(id) && !g.member(id).Full })
-	if len(heirs) == 0 {
-		return 0, 0
-	}
-	return ring.Transfer, heirs[int(g.Shard)%len(heirs)]
+	return 2 * own
 }
 
 // removeVoter takes the vote from an unwanted voter if the group has more voters than it should.
@@ -103,7 +144,7 @@ func (g group) removeVoter() (ring.MoveKind, ids.Node) {
 	switch {
 	case id == g.Leader:
 		return firstOf(ring.Transfer, filter(g.want.Voters, g.mayLead))
-	case g.isWanted(id):
+	case g.isWanted(id), g.hasDiverged(id):
 		return ring.Demote, id
 	case g.hasSpareMember():
 		return ring.Remove, id
@@ -117,11 +158,16 @@ func (g group) promoteLearner() (ring.MoveKind, ids.Node) {
 	}))
 }
 
+// removeLearner removes an unwanted learner, or gives up a copy whose node has run out of room.
 func (g group) removeLearner() (ring.MoveKind, ids.Node) {
 	if !g.hasSpareMember() {
 		return 0, 0
 	}
-	return firstOf(ring.Remove, filter(g.Learners, func(id ids.Node) bool { return !g.isWanted(id) }))
+	return firstOf(ring.Remove, filter(g.Learners, func(id ids.Node) bool {
+		room := g.member(id).Room
+		isOutOfRoom := g.Shard != ids.System && !g.isCurrent(id) && room != nil && *room == 0
+		return (!g.isWanted(id) || isOutOfRoom) && !g.hasDiverged(id)
+	}))
 }
 
 // transferLeadership hands the group to its preferred leader. A new leader may have to begin a running copy again,
@@ -135,15 +181,38 @@ func (g group) transferLeadership() (ring.MoveKind, ids.Node) {
 
 // addLearner begins one copy at a time, first in a zone where the group has no running voter.
 func (g group) addLearner() (ring.MoveKind, ids.Node) {
-	missing := filter(slices.Concat(g.want.Voters, g.want.Learners), func(id ids.Node) bool {
-		return !isInGroup(g.Status, id) && g.isUp(id) && (g.Shard == ids.System || !g.member(id).Full)
-	})
+	missing := filter(g.missingMembers(), g.hasRoom)
 	if len(missing) == 0 || g.isCopying() {
 		return 0, 0
 	}
 	running := filter(g.Voters, g.isUp)
 	return firstOf(ring.AddLearner, preferring(missing, func(id ids.Node) bool { return g.countInZone(running, g.member(id).Zone) == 0 }))
 }
+
+// missingMembers returns the running nodes that should have a replica, but are not in the group.
+func (g group) missingMembers() []ids.Node {
+	return filter(slices.Concat(g.want.Voters, g.want.Learners), func(id ids.Node) bool { return !isInGroup(g.Status, id) && g.isUp(id) })
+}
+
+// hasRoom reports whether a node may receive a replica. A group that is still growing to its size accepts a disk
+// that is low on space, because a cluster with small disks would otherwise never get its redundancy.
+func (g group) hasRoom(id ids.Node) bool {
+	m := g.member(id)
+	isGrowing := len(g.Voters)+len(g.Learners) < len(g.want.Voters)+len(g.want.Learners)
+	switch {
+	case g.Shard == ids.System:
+		return true
+	case m.Full || isGrowing:
+		return !m.Full
+	case m.Room == nil:
+		return !m.AwaitsReport
+	case g.shardBytes == nil:
+		return *m.Room > 0
+	}
+	return *m.Room > spaceFactor*g.shardBytes(g.Shard)
+}
+
+func (g group) hasDiverged(id ids.Node) bool { return slices.Contains(g.member(id).Diverged, g.Shard) }
 
 // keepsZonesSafe reports whether the group may pass through a set of voters. It may not if that gives one zone a
 // majority that the group neither has now nor is meant to have.
@@ -162,7 +231,7 @@ func (g group) isWanted(id ids.Node) bool {
 
 func (g group) mayLead(id ids.Node) bool {
 	m := g.member(id)
-	return !g.keepsLeader && id != g.Leader && slices.Contains(g.Voters, id) && g.isCurrent(id) && m.Settled && !m.Full
+	return !g.keepsLeader && id != g.Leader && slices.Contains(g.Voters, id) && g.isHealthiest(id) && m.Settled
 }
 
 func (g group) hasSpareMember() bool {

@@ -40,6 +40,7 @@ func (p *Planner) Plan(f Facts) (ring.Topology, Outages, error) {
 	if len(f.Members) == 0 {
 		return f.Topology, f.Outages, nil
 	}
+	f.Members = f.withZonesInForce()
 	hadLost := f.Outages.HasLost()
 	p.countDowntime(f)
 	f.Outages = p.nextOutages(f)
@@ -64,6 +65,23 @@ func (p *Planner) Plan(f Facts) (ring.Topology, Outages, error) {
 	}
 	next.Version = f.Topology.Version + 1
 	return ring.BalanceLeaders(next), f.Outages, nil
+}
+
+// withZonesInForce returns the members with the zones by which shards are placed. While only some nodes have a zone,
+// changes of zones do not count yet. Otherwise the first node to get one would receive a replica of every shard.
+func (f Facts) withZonesInForce() []Member {
+	staying := f.staying()
+	if zoned := count(staying, func(m Member) bool { return m.Zone != "" }); zoned == 0 || zoned == len(staying) {
+		return f.Members
+	}
+	usesZones := slices.ContainsFunc(f.Topology.Nodes, func(n ring.Node) bool { return n.Zone != "" })
+	members := slices.Clone(f.Members)
+	for i, m := range members {
+		if before, isKnown := f.Topology.Node(m.ID); isKnown || !usesZones {
+			members[i].Zone = before.Zone
+		}
+	}
+	return members
 }
 
 // countDowntime advances the time for which each member has been down. A new leader continues from the stored time.

@@ -1,0 +1,54 @@
+package admin
+
+import (
+	"context"
+	"net/http"
+
+	"dormouse/codec/ids"
+	"dormouse/node/backend"
+	"dormouse/node/internal/upkeep/scrub"
+)
+
+// ScrubRoutes returns the API routes that verify the stored data, and that discard a replica which differs.
+func ScrubRoutes(service scrub.API, discardReplica func(ctx context.Context, node string, shard ids.Shard) error) RouteSet {
+	const confirmation = `{"confirm":"` + confirmLoss + `"}`
+	respondWith := func(get func(context.Context) (scrub.Status, error)) func(http.ResponseWriter, *http.Request) (answer, error) {
+		return func(_ http.ResponseWriter, r *http.Request) (answer, error) {
+			status, err := get(r.Context())
+			return jsonAnswer("", status, err)
+		}
+	}
+	discard := func(w http.ResponseWriter, r *http.Request) (answer, error) {
+		shard, err := parseShard(r.PathValue("id"))
+		if err != nil {
+			return answer{}, err
+		}
+		var body struct {
+			Confirm string `json:"confirm"`
+		}
+		err = readStrictJSON(w, r, confirmation, &body)
+		if err != nil {
+			return answer{}, err
+		}
+		if body.Confirm != confirmLoss {
+			return answer{}, backend.Refuse(backend.ErrUnprocessable, "Whatever only this replica has will be lost. To proceed, send %s.", confirmation)
+		}
+		return answer{}, discardReplica(r.Context(), r.PathValue("name"), shard)
+	}
+	return RouteSet{func(*site) []route {
+		return inArea("cluster", []route{
+			{id: "getScrub", method: "GET", path: scrub.Path, serve: operate(respondWith(service.Status)), scope: denied,
+				summary: "Show the progress and the findings of the running or the last scrub", answer: scrubSchema},
+			{id: "startScrub", method: "POST", path: scrub.Path, serve: operate(respondWith(service.Start)), scope: denied,
+				summary: "Make all nodes verify their files and compare their replicas now", answer: scrubSchema, audit: "scrub.started"},
+			{id: "discardReplica", method: "POST", path: "/cluster/shards/{id}/replicas/{name}/discard", serve: operate(discard), scope: denied,
+				summary: "Begin to replace a node's differing replica with a copy of the leader's; data may be lost",
+				body:    shared("Confirmation"), example: confirmation, audit: "replica.discarded"},
+		})
+	}}
+}
+
+var scrubSchema = schemaOf[scrub.Status]("Scrub", notes{
+	"totalBytes":  "The size of the table files on all nodes.",
+	"totalShards": "The number of shards including the system group, or 0 on a single node.",
+})

@@ -1,0 +1,190 @@
+package app
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"log/slog"
+	"reflect"
+	"slices"
+	"time"
+
+	"dormouse/cluster/stream"
+	"dormouse/codec/format"
+	"dormouse/codec/ids"
+	"dormouse/codec/wire"
+	"dormouse/internal/util/timing"
+	"dormouse/node/certs"
+	"dormouse/node/config"
+	"dormouse/node/internal/upkeep/health"
+	"dormouse/node/internal/upkeep/rebuild"
+	"dormouse/node/peers"
+	"dormouse/persistence/store"
+)
+
+const (
+	askToRebuildEvery = time.Second
+	// rewriteMemberEvery is how soon a member's record outside the store is written again if it has been damaged.
+	rewriteMemberEvery = time.Minute
+	// reverifyAfter is how long a rebuild that lacks room waits before it has the other nodes verified again.
+	reverifyAfter = 10 * time.Minute
+)
+
+// Rebuild prepares a member whose data is damaged to start again empty. The argument cause is the error of New,
+// Start or Failed, after which the node must have been stopped. Rebuild waits until the cluster gives its
+// permission, and returns nil if the caller should then call New again. Any other cause is returned as it is.
+func Rebuild(c config.Config, o Options, cause error) error {
+	if c.Cluster == "" || !errors.Is(cause, store.ErrDamaged) {
+		return cause
+	}
+	ctx, logger := cmp.Or(o.Context, context.Background()), cmp.Or(o.Logger, slog.New(slog.DiscardHandler))
+	request := rebuild.Request{Cause: cause.Error()}
+	if damage, isDescribed := errors.AsType[*store.DamageError](cause); isDescribed {
+		request.Cause = damage.What
+	}
+	for ctx.Err() == nil {
+		d := rebuild.Decision{Obstacle: errHealingOff.Error(), IsFinal: true}
+		if c.RepairAfter != 0 {
+			d = askToRebuild(ctx, c, request)
+		}
+		switch {
+		case d.IsPermitted:
+			logger.Error("the data is damaged, so this node is rebuilding itself from the other nodes", "damage", request.Cause)
+			return rebuild.Dir(c.Data).Enter(rebuild.Moving)
+		case d.IsFinal:
+			return fmt.Errorf("%w. The node does not rebuild itself, because %s", cause, d.Obstacle)
+		case d.Obstacle != request.Obstacle:
+			logger.Error("the data is damaged, and this node waits until it may rebuild itself", "damage", request.Cause, "reason", d.Obstacle)
+		}
+		request.Obstacle = d.Obstacle
+		timing.Sleep(ctx, askToRebuildEvery)
+	}
+	return fmt.Errorf("%w while the node was waiting to rebuild itself", ErrInterrupted)
+}
+
+func askToRebuild(ctx context.Context, c config.Config, request rebuild.Request) rebuild.Decision {
+	dir := rebuild.Dir(c.Data)
+	if obstacle := dir.Obstacle(time.Now()); obstacle != "" {
+		return rebuild.Decision{Obstacle: obstacle, IsFinal: true}
+	}
+	dial := stream.DialOptions{Self: wire.Node{ID: newNodeID(), Incarnation: 1}, Cluster: c.ClusterName}
+	if c.ClusterCert != "" {
+		identity, err := certs.LoadIdentity(c.ClusterCert, c.ClusterKey, c.ClusterCA)
+		if err != nil {
+			return rebuild.Decision{Obstacle: fmt.Sprintf("its certificate cannot be loaded (%v)", err), IsFinal: true}
+		}
+		dial.Identity = identity.Credentials
+	}
+	member := dir.Member()
+	request.Node = member.Node
+	return peers.AskToRebuild(ctx, member.Addresses(c.Join), dial, request)
+}
+
+// stopForRebuild makes a running node fail with its damage, but only if the cluster can do without it.
+func (a *App) stopForRebuild(ctx context.Context, own health.Report) error {
+	damage := store.Damage{File: own.Disk.LostFile, What: "was deleted or replaced"}
+	for _, d := range a.store.Health().Damage {
+		if d.AffectsNode {
+			damage = d
+		}
+	}
+	d := askToRebuild(ctx, a.config, rebuild.Request{Cause: damage.String()})
+	if !d.IsPermitted {
+		return errors.New(d.Obstacle)
+	}
+	a.fail(damage.Err())
+	return nil
+}
+
+// resumeRebuild gives a node that is being rebuilt the settings of a replacement.
+func (a *App) resumeRebuild(Options) (err error) {
+	a.healing.isOff.Store(a.config.RepairAfter == 0)
+	a.member, err = rebuild.Dir(a.config.Data).Prepare()
+	if a.member.Phase != "" {
+		a.config.Join, a.config.Replace = a.member.Addresses(a.config.Join), true
+	}
+	return err
+}
+
+// protectMembership keeps a member that has lost its whole store from founding a second cluster.
+func (a *App) protectMembership(o *store.Options) {
+	wasMember := len(a.member.Peers) > 0
+	o.HasReplicas = wasMember && a.config.Cluster != ""
+	if !a.config.Replace && (wasMember || rebuild.Dir(a.config.Data).HasDamagedFiles()) {
+		o.Create = func() (ids.Shards, ids.Key, error) {
+			return 0, ids.Key{}, store.Damage{File: "MANIFEST-*", What: "of this cluster member is missing"}.Err()
+		}
+	}
+}
+
+// noteNewIdentity records that the new store of a rebuild is complete enough to be kept.
+func (a *App) noteNewIdentity(Options) error {
+	if a.member.Phase != rebuild.Joining {
+		return nil
+	}
+	return rebuild.Dir(a.config.Data).Enter(rebuild.Copying)
+}
+
+// recordMember completes a rebuild, and then keeps the record that the next one needs up to date, until ctx ends.
+func (a *App) recordMember(ctx context.Context) {
+	if a.member.Phase != "" {
+		a.completeRebuild(ctx)
+	}
+	var saved rebuild.Member
+	var savedAt time.Time
+	for a.peers != nil && ctx.Err() == nil {
+		m, isKnown := a.describeMember()
+		if isKnown && (!reflect.DeepEqual(m, saved) || time.Since(savedAt) >= rewriteMemberEvery) {
+			saved, savedAt = m, time.Now()
+			err := rebuild.Dir(a.config.Data).Save(m)
+			if err != nil {
+				a.logger.Warn("cannot record the other nodes, which this node needs in order to rebuild itself", "error", err)
+			}
+		}
+		timing.Sleep(ctx, healEvery)
+	}
+}
+
+func (a *App) describeMember() (m rebuild.Member, isKnown bool) {
+	own := a.describeHealth()
+	m = rebuild.Member{Node: a.self.ID, HasDiverged: len(own.Diverged) > 0}
+	for _, r := range a.peers.Members() {
+		if r.ID == a.self.ID {
+			isKnown = true
+		} else {
+			m.Peers = append(m.Peers, r.Addr.String())
+		}
+	}
+	return m, isKnown && own.Disk.LostFile == "" && a.formats.Level() >= format.Seventh
+}
+
+// completeRebuild waits until the node has all its replicas again, and then deletes the damaged files.
+func (a *App) completeRebuild(ctx context.Context) {
+	dir := rebuild.Dir(a.config.Data)
+	var verifiedAt time.Time
+	for ; ctx.Err() == nil; timing.Sleep(ctx, healEvery) {
+		_, isCopying := a.peers.Copying()
+		var err error
+		switch {
+		case slices.ContainsFunc(a.peers.Members(), func(r peers.Record) bool { return r.ID == a.member.Node }):
+			_ = a.peers.Remove(ctx, a.member.Node.String()) // it is replaced by name, unless it was named after its ID
+		case !isCopying:
+			err = dir.Finish(time.Now())
+			if err == nil {
+				a.logger.Warn("this node has rebuilt itself; check its disk")
+				return
+			}
+		case len(a.health().WithoutRoom(a.self.ID)) > 0 && dir.HasDamagedFiles() && time.Since(verifiedAt) >= reverifyAfter:
+			err = a.scrub.VerifyOthers(ctx)
+			verifiedAt = time.Now()
+			if err == nil {
+				a.logger.Warn("deleting the damaged files early, because the rebuild needs their room and the other replicas are intact")
+				err = dir.DeleteDamagedFiles()
+			}
+		}
+		if err != nil {
+			a.logger.Error("cannot delete the damaged files yet", "error", err)
+		}
+	}
+}

@@ -1,0 +1,32 @@
+package app
+
+import (
+	"context"
+	"slices"
+
+	"dormouse/codec/format"
+	"dormouse/node/backend"
+	"dormouse/node/internal/upkeep/scrub"
+)
+
+// openScrub creates the service that verifies files and compares replicas.
+func (a *App) openScrub(Options) error {
+	a.scrub = scrub.New(scrub.Options{
+		Dir: a.config.Data, Name: a.name(), Store: a.store, Engine: a.engine, Health: a.health, Log: a.logger, Paced: a.door.RunPaced,
+		Compares: func() error { return format.Require(a.formats.Level(), format.Seventh, "compare its replicas") },
+		Members: func(ctx context.Context) ([]backend.Node, error) {
+			nodes, err := a.cluster().Nodes(ctx)
+			return slices.DeleteFunc(nodes, func(n backend.Node) bool { return n.State == "joining" || n.State == "foreign" }), err
+		},
+		Ask: func(ctx context.Context, to backend.Node, m scrub.Message) *scrub.Response {
+			return processes{a}.ask(ctx, to, processRequest{Scrub: &m}).Scrub
+		},
+	})
+	return nil
+}
+
+func (a *App) serveScrub(m scrub.Message) processAnswer {
+	ctx, cancel := context.WithTimeout(context.Background(), nodeStatusTimeout)
+	defer cancel()
+	return processAnswer{Scrub: a.scrub.Serve(ctx, m)}
+}

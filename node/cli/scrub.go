@@ -1,0 +1,143 @@
+package cli
+
+import (
+	"errors"
+	"fmt"
+	"net/http"
+	"net/url"
+	"slices"
+	"time"
+
+	"dormouse/node/backend"
+	"dormouse/node/internal/front/cmdtree"
+	"dormouse/node/internal/upkeep/scrub"
+)
+
+func init() {
+	register(declareScrub)
+	register(declareDiscardReplica)
+}
+
+const (
+	scrubPollEvery = 500 * time.Millisecond
+	// scrubPatience is how long the node may fail to respond. It may be rebuilding itself after a finding.
+	scrubPatience = time.Minute
+	// scrubSettling is how long a scrub waits for a node or a leader that is missing at its end.
+	scrubSettling = 5 * time.Second
+)
+
+func declareScrub(p *people) command {
+	c := &clusterCommand{people: p}
+	var onlyFollows bool
+	return command{
+		Use: "scrub", Short: "verify all files and compare all replicas now", Topic: cmdtree.Cluster,
+		Long: `Each node reads all its files from the disk and verifies their checksums. The replicas of each shard are then compared.
+The nodes do this once a week by themselves. They give way to devices, and continue if you interrupt the command.
+
+The exit status is 0 if everything is intact, 1 if something was found, even if it has been repaired since, and 4 if nothing was
+found but some files or replicas could not be checked.`,
+		Run: func() error { return c.scrub(onlyFollows) },
+		Flags: func(f *flagSet) {
+			f.BoolVar(&onlyFollows, "status", false, "follow the running scrub or show the last result, instead of starting a scrub")
+			f.BoolVar(&c.json, "json", false, "print the findings as JSON")
+		},
+	}
+}
+
+func (c *clusterCommand) scrub(onlyFollows bool) error {
+	method := http.MethodPost
+	if onlyFollows {
+		method = http.MethodGet
+	}
+	_, err := c.api.do(method, scrub.Path, nil)
+	if statusOf(err) == http.StatusNotFound {
+		return errors.New("the node runs a release before 0.6.0, which cannot scrub")
+	}
+	if err != nil {
+		return err
+	}
+	status := c.followScrub()
+	var checked []backend.Check
+	if len(status.Findings) == 0 {
+		checked = append(checked, backend.Check{Topic: "files", Sentence: "All files are intact. Their tables hold " + formatSize(status.TotalBytes) + "."})
+	}
+	if len(status.Findings) == 0 && status.TotalShards > 0 {
+		checked = append(checked, backend.Check{Topic: "replicas", Sentence: "The replicas of each shard and of the system group are equal."})
+	}
+	return c.printDiagnosis(backend.NewDiagnosis(status.Findings, checked))
+}
+
+// followScrub prints the progress until the scrub has ended. The result includes every fault that was reported
+// on the way, because its node may be down at the end.
+func (c *clusterCommand) followScrub() (last scrub.Status) {
+	printed, heardAt, ranAt := "", time.Now(), time.Now()
+	for {
+		var status scrub.Status
+		_, err := c.get(scrub.Path, &status)
+		if err == nil {
+			heardAt = time.Now()
+		} else {
+			status = scrub.Status{IsRunning: time.Since(heardAt) < scrubPatience, Findings: diagnoseUnreachable(err).Findings}
+		}
+		isUnchecked := slices.ContainsFunc(status.Findings, func(f backend.RatedFinding) bool { return f.Severity == backend.SeverityUnchecked })
+		for _, f := range last.Findings {
+			if f.Severity == backend.SeverityFault {
+				status.Include(f)
+			}
+		}
+		last = status
+		if line := describeScrub(status); err == nil && line != printed {
+			fmt.Fprintln(c.Err, line)
+			printed = line
+		}
+		if status.IsRunning {
+			ranAt = time.Now()
+		} else if !isUnchecked || time.Since(ranAt) >= scrubSettling {
+			return last
+		}
+		time.Sleep(scrubPollEvery)
+	}
+}
+
+func describeScrub(s scrub.Status) string {
+	percent := 100 * s.VerifiedBytes / max(s.TotalBytes, 1)
+	if s.TotalBytes == 0 && !s.IsRunning {
+		percent = 100
+	}
+	if s.TotalShards == 0 {
+		return fmt.Sprintf("Verified %d %% of the files.", percent)
+	}
+	return fmt.Sprintf("Verified %d %% of the files, and compared %d of %d shards.", percent, s.ComparedShards, s.TotalShards)
+}
+
+func declareDiscardReplica(p *people) command {
+	c := &clusterCommand{people: p}
+	var isAccepted bool
+	return command{
+		Use: "discard-replica NODE SHARD...", Short: "replace a replica that differs from the others", Topic: cmdtree.Cluster,
+		Long: `This command can lose data. The node replaces its replica of each shard with a copy of the leader's, so whatever only this
+replica has is lost. To keep that data, first stop the node and run dormouse salvage on its data directory.
+
+SHARD is a shard number or the word system, as dormouse doctor prints it. The command rejects a replica that is not known to differ.`,
+		Run: func() error { return c.discardReplicas(c.arguments[0], c.arguments[1:], isAccepted) },
+		Flags: func(f *flagSet) {
+			f.BoolVar(&isAccepted, "i-accept-data-loss", false, "confirm that data may be lost; required")
+		},
+	}
+}
+
+func (c *clusterCommand) discardReplicas(node string, shards []string, isAccepted bool) error {
+	if !isAccepted {
+		return wrong("this command can lose data: to confirm that you accept this, add --i-accept-data-loss")
+	}
+	var failures error
+	for _, shard := range shards {
+		path := shardsPath + "/" + url.PathEscape(shard) + "/replicas/" + url.PathEscape(node) + "/discard"
+		_, err := c.api.do(http.MethodPost, path, []byte(`{"confirm":"data may be lost"}`))
+		failures = errors.Join(failures, err)
+		if err == nil {
+			fmt.Fprintf(c.Err, "Node %s has begun to copy shard %s again. dormouse doctor reports the replica until the copy is complete.\n", shown(node), shown(shard))
+		}
+	}
+	return failures
+}

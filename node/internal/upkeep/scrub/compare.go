@@ -1,0 +1,159 @@
+package scrub
+
+import (
+	"cmp"
+	"context"
+	"math/rand/v2"
+	"slices"
+	"time"
+
+	"dormouse/cluster/shards"
+	"dormouse/codec/ids"
+	"dormouse/internal/util/timing"
+	"dormouse/node/backend"
+	"dormouse/node/internal/maintenance"
+)
+
+// digest says how far a replica has come with a comparison. The zero value means that it has not begun.
+type digest struct {
+	IsRunning bool    `json:"running,omitempty"`
+	IsDone    bool    `json:"done,omitempty"`
+	HasFailed bool    `json:"failed,omitempty"`
+	Digests   Digests `json:"digests,omitempty"`
+}
+
+type digestJob struct {
+	id     uint64
+	cancel context.CancelFunc
+	result digest
+}
+
+// Digest is shards.Events.Compare. It computes the digests of a snapshot in the background.
+func (s *Service) Digest(shard ids.Shard, id uint64, state shards.Moment) {
+	ctx, cancel := context.WithCancel(context.Background())
+	job := &digestJob{id, cancel, digest{IsRunning: true}}
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if earlier := s.digests[shard]; earlier != nil {
+		earlier.cancel()
+	}
+	s.digests[shard] = job
+	s.jobs.Go(func() {
+		defer state.Close()
+		var digests Digests
+		err := s.o.Paced(ctx, func(ctx context.Context) (err error) {
+			digests, err = shards.DigestState(state, shard, func(int) error { return maintenance.Pause(ctx) })
+			return err
+		})
+		s.mu.Lock()
+		defer s.mu.Unlock()
+		job.result = digest{IsDone: err == nil, HasFailed: err != nil, Digests: digests}
+	})
+}
+
+// Close ends the computation of digests, and releases their snapshots.
+func (s *Service) Close() {
+	s.mu.Lock()
+	for _, job := range s.digests {
+		job.cancel()
+	}
+	s.mu.Unlock()
+	s.jobs.Wait()
+}
+
+func (s *Service) digestOf(id uint64) digest {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	for _, job := range s.digests {
+		if job.id == id {
+			return job.result
+		}
+	}
+	return digest{}
+}
+
+// compare compares the replicas of a group that this node leads, and tells them the result. If it cannot begin,
+// the group stays due.
+func (s *Service) compare(ctx context.Context, group shards.Status) {
+	replicas, err := s.o.Members(ctx)
+	if err != nil {
+		return
+	}
+	replicas = slices.DeleteFunc(replicas, func(n backend.Node) bool {
+		return !slices.ContainsFunc(slices.Concat(group.Voters, group.Learners), func(id ids.Node) bool { return id.String() == n.ID })
+	})
+	result := Result{Shard: group.Shard, Request: s.State().Request, Began: time.Now()}
+	if len(replicas) > 1 {
+		err = s.collectDigests(ctx, replicas, &result)
+		if err != nil {
+			return
+		}
+	}
+	for _, n := range replicas {
+		response := s.o.Ask(ctx, n, Message{Result: &result})
+		if response == nil && slices.Contains(result.Differing, n.Name) {
+			result.IsDisputed = true // the replica is still in use, so the leader reports it, and tries again
+			s.update(func(state *State) { state.Shards[result.Shard] = result })
+		}
+	}
+}
+
+func (s *Service) collectDigests(ctx context.Context, replicas []backend.Node, result *Result) error {
+	id := rand.Uint64() | 1
+	proposed := make(chan error, 1)
+	s.o.Engine.Compare(result.Shard, id, func(err error) { proposed <- err })
+	err := timing.Await(ctx, proposed)
+	if err != nil {
+		return err
+	}
+	all := map[string]Digests{}
+	for _, n := range replicas {
+		d := s.awaitDigest(ctx, n, id)
+		if d.IsDone {
+			all[n.Name] = d.Digests
+		} else {
+			result.Missing = append(result.Missing, n.Name)
+		}
+	}
+	if group, _ := s.o.Engine.Status(result.Shard); len(result.Missing) > 0 && !group.Leads {
+		return shards.ErrLeadershipLost // the next leader's comparison may have displaced this one
+	}
+	result.Differing, result.IsDisputed = findDiffering(all)
+	if len(result.Differing) > 0 || result.IsDisputed {
+		s.o.Log.Error("the replicas of a shard differ", "shard", int(result.Shard), "differing", result.Differing, "digests", all)
+	}
+	return ctx.Err()
+}
+
+// replicaPatience is how long a replica may take to begin, or be silent.
+const replicaPatience = 10 * time.Second
+
+// awaitDigest waits for as long as a replica is working.
+func (s *Service) awaitDigest(ctx context.Context, n backend.Node, id uint64) digest {
+	heardAt := time.Now()
+	for pause := 25 * time.Millisecond; n.State != "down" && ctx.Err() == nil; pause = min(2*pause, time.Second) {
+		timing.Sleep(ctx, pause)
+		response := cmp.Or(s.o.Ask(ctx, n, Message{Comparison: id}), &Response{})
+		switch d := response.Digest; {
+		case d.IsRunning && n.State != "failing":
+			heardAt = time.Now()
+		case d.IsDone, d.HasFailed, time.Since(heardAt) > replicaPatience:
+			return d
+		}
+	}
+	return digest{}
+}
+
+// acceptResult lets every replica know the result, so that the next leader does not repeat the comparison.
+func (s *Service) acceptResult(ctx context.Context, r Result) error {
+	if slices.Contains(r.Differing, s.o.Name) {
+		marked := make(chan error, 1)
+		s.o.Engine.MarkDifferent(r.Shard, func(err error) { marked <- err })
+		err := timing.Await(ctx, marked)
+		if err != nil {
+			return err
+		}
+	}
+	s.update(func(state *State) { state.Shards[r.Shard] = r })
+	return nil
+}

@@ -1,0 +1,77 @@
+package scrub
+
+import (
+	"errors"
+	"fmt"
+	"testing"
+	"time"
+
+	"dormouse/codec/ids"
+	"dormouse/codec/wire"
+)
+
+func TestFindDiffering(t *testing.T) {
+	for digests, want := range map[string]string{"xxx": "[] false", "xyx": "[1] false", "xyz": "[] true", "xy": "[] true", "x": "[] false", "": "[] false", "xxyzx": "[2 3] false"} {
+		replicas := map[string]Digests{}
+		for i, sum := range digests {
+			replicas[fmt.Sprint(i)] = Digests{wire.ClassValue: string(sum)}
+		}
+		if got := fmt.Sprint(findDiffering(replicas)); got != want {
+			t.Errorf("%q: %s", digests, got)
+		}
+	}
+}
+
+func TestWhenFilesAreDue(t *testing.T) {
+	now := time.Now()
+	yesterday := now.Add(-24 * time.Hour)
+	for name, c := range map[string]struct {
+		state State
+		want  bool
+	}{
+		"a new node":     {State{Since: yesterday}, false},
+		"after a week":   {State{Since: now.Add(-Every)}, true},
+		"done recently":  {State{Files: FilePass{Began: yesterday}}, false},
+		"failed":         {State{Files: FilePass{Began: yesterday, Failure: "EIO"}}, true},
+		"requested":      {State{Request: 1, Files: FilePass{Began: now}}, true},
+		"interrupted":    {State{Since: now, Running: &FilePass{}}, true},
+		"a clock jumped": {State{Files: FilePass{Began: now.AddDate(2, 0, 0)}}, true},
+	} {
+		if got := c.state.areFilesDue(now); got != c.want {
+			t.Errorf("%s: due is %v", name, got)
+		}
+	}
+}
+
+// A scrub passes only if every file and every replica was checked after the request.
+func TestStatus(t *testing.T) {
+	now := time.Now()
+	for name, c := range map[string]struct {
+		change func(f *facts, a *State)
+		want   string
+	}{
+		"complete":          {func(*facts, *State) {}, ""},
+		"old files":         {func(_ *facts, a *State) { a.Files.Request = 1 }, "running"},
+		"old comparison":    {func(_ *facts, a *State) { a.Shards[0] = Result{Request: 1, Began: now} }, "running"},
+		"no leader":         {func(f *facts, a *State) { a.Shards, f.leaders = nil, nil }, "not_compared"},
+		"a silent node":     {func(f *facts, _ *State) { f.states["b"] = nil }, "not_verified"},
+		"a missing replica": {func(_ *facts, a *State) { a.Shards[0] = Result{Request: 2, Began: now, Missing: []string{"b"}} }, "not_compared"},
+		"a low level":       {func(f *facts, _ *State) { f.cannotCompare = errors.New("no") }, "not_compared"},
+		"repaired damage":   {func(_ *facts, a *State) { a.Files.Found = []string{"x"} }, "damaged_data"},
+		"a difference":      {func(_ *facts, a *State) { a.Shards[0] = Result{Request: 2, Began: now, Differing: []string{"b"}} }, "replica_differs"},
+	} {
+		a := &State{Request: 2, Files: FilePass{Request: 2, Began: now}, Shards: map[ids.Shard]Result{0: {Request: 2, Began: now}}}
+		f := facts{states: map[string]*State{"a": a}, shards: []ids.Shard{0}, leaders: map[ids.Shard]string{0: "a"}}
+		c.change(&f, a)
+		s, got := f.status(), ""
+		if s.IsRunning {
+			got = "running"
+		}
+		for _, finding := range s.Findings {
+			got += finding.Code
+		}
+		if got != c.want {
+			t.Errorf("%s: %q", name, got)
+		}
+	}
+}
