@@ -72,9 +72,9 @@ STAMP = -ldflags="$(STRIP_FLAGS) -X=dormouse/codec/release.commit=$(shell git re
 # Go knows best what is up to date.
 .PHONY: bin/dormouse bin/dormouse-bench
 bin/dormouse:
-	$(GO) build -trimpath $(STAMP) -o $@ ./node/cmd/dormouse
+	$(LESS_GC) $(GO) build -trimpath $(STAMP) -o $@ ./node/cmd/dormouse
 bin/dormouse-bench:
-	$(GO) build -trimpath $(STAMP) -o $@ ./bench/cmd/dormouse-bench
+	$(LESS_GC) $(GO) build -trimpath $(STAMP) -o $@ ./bench/cmd/dormouse-bench
 
 # This fails if a program links a module whose license is unknown.
 .PHONY: bin/THIRD-PARTY-LICENSES
@@ -160,6 +160,12 @@ age:
 balancers:
 	BALANCERS=yes $(GOTEST) -count=1 -timeout 20m $(ARGS) ./bench/internal/balancertest
 
+## faults: Gives real nodes damaged files, failing disks and broken links. It needs strace
+##   and nft. TRIALS=n runs more trials, SEED=n repeats one, and ARGS="-v" shows them.
+.PHONY: faults
+faults: build
+	FAULTS=$(abspath bin/dormouse) $(GOTEST) -count=1 -parallel 4 -timeout 0 $(ARGS) ./bench/internal/faulttest
+
 ## s3: Tests backups against a real S3 server on loopback, and kills the command, the
 ##   node and the server. The server is rclone, or SeaweedFS with S3=seaweedfs.
 ##   `make integration` runs the same tests with rclone.
@@ -191,9 +197,10 @@ openapi: build
 	OPENAPI=yes $(LESS_GC) $(GO) test -vet=off -count=1 -v -run '^TestGeneratedClient$$' ./internal/testkit/repotest
 
 ## upgrade: Upgrades a cluster of each release under load, with data of every kind. It
-##   builds the releases from the git history.
+##   builds the releases from the git history. RELEASES="commit ..." selects some.
+RELEASES ?= $(shell awk '/^[0-9a-f]/ { print $$1 }' .ci/releases)
 upgrade:
-	UPGRADE=yes $(GOTEST) -count=1 -parallel 2 -run '^TestUpgradeFromRelease$$|^TestStatesBetweenReleases$$|^TestFiltersBetweenReleases$$' -timeout 30m ./node/app
+	UPGRADE=yes RELEASES="$(RELEASES)" $(GOTEST) -count=1 -parallel 2 -run '^TestUpgradeFromRelease$$|^TestStatesBetweenReleases$$|^TestFiltersBetweenReleases$$' -timeout 30m ./node/app
 
 ## lint: Runs `go vet` and gofmt, checks the types in the scripts of the web pages, and
 ##   runs staticcheck on the files that are newer than the first release.
@@ -221,7 +228,7 @@ vulncheck:
 ## precompile: Compiles what `make upgrade` and `make race` need, without running a test.
 precompile:
 	@CGO_ENABLED=1 $(GO) list -race -export -test $(RACE) >/dev/null
-	@awk '/^[0-9a-f]/ { print $$1 }' .ci/releases | GO="$(GO)" xargs -n 1 .ci/build-release >/dev/null
+	@echo $(RELEASES) | GO="$(GO)" xargs -n 1 .ci/build-release >/dev/null
 
 ### Long-running and randomized tests
 .PHONY: fuzz soak sim model model-release chaos firmware-walk firmware-kill campaign-kill outage

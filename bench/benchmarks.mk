@@ -65,7 +65,7 @@ scenario: build
 
 ### Benchmarks of stored history
 ## SLEEPERS=n sets the number of devices, DTLS=1 encrypts the traffic, and NODE_FLAGS adds flags.
-.PHONY: bench-aged aged-store bench-in-step bench-transfer bench-backup bench-restore
+.PHONY: bench-aged aged-store bench-in-step bench-transfer bench-backup bench-restore bench-scrub
 
 ## bench-aged: Compares a store of 100 000 devices and 400 days of history with a fresh store
 ##   (15 minutes). STORE=folder keeps or reuses the store,
@@ -82,6 +82,8 @@ scenario: build
 ## bench-restore: Backs up six nodes with an aged store of MB=2000 megabytes, and restores the
 ##   backup onto one node, six and five (15 minutes). STORE=folder keeps or reuses
 ##   the store.
+## bench-scrub: Scrubs three nodes with an aged store beside 500 Sends per second (15 minutes).
+##   It takes MB and STORE as bench-transfer does.
 AGED = $(GO) test ./node/internal/devicedata/agedtest -vet=off -run '^$$' -benchtime 1x -timeout 3h \
 	$(if $(SLEEPERS),-devices $(SLEEPERS)) $(if $(DTLS),-dtls) -node-flags="$(NODE_FLAGS)"
 bench-aged:
@@ -93,6 +95,8 @@ bench-transfer:
 		$(if $(MISSED),-missed $(MISSED)) $(if $(RATE),-transfer-rate $(RATE))
 bench-backup:
 	$(AGED) -bench Backup -store="$(abspath $(STORE))" $(if $(MB),-megabytes $(MB))
+bench-scrub:
+	$(AGED) -bench Scrub -store="$(abspath $(STORE))" $(if $(MB),-megabytes $(MB))
 bench-restore:
 	$(AGED) -bench Restore -store="$(abspath $(STORE))" $(if $(MB),-megabytes $(MB))
 bench-in-step:

@@ -8,6 +8,7 @@ import (
 	"os/exec"
 	"strings"
 	"testing"
+	"time"
 
 	"dormouse/bench/chaos/lab"
 )
@@ -51,8 +52,12 @@ func again(t *testing.T) {
 	if _, err := exec.LookPath("ip"); err != nil {
 		missing(t, "there is no ip (iproute2)")
 	}
+	timeout := time.Duration(0)
+	if deadline, has := t.Deadline(); has {
+		timeout = time.Until(deadline) * 9 / 10 // so that the output from within is still shown
+	}
 	var out bytes.Buffer
-	status, err := lab.Enter(t.Context(), []string{"-test.run=^" + t.Name() + "$", "-test.v", "-test.timeout=10m"}, func(c *exec.Cmd) {
+	status, err := lab.Enter(t.Context(), []string{"-test.run=^" + t.Name() + "$", "-test.v", "-test.timeout=" + timeout.String()}, func(c *exec.Cmd) {
 		c.Stdin, c.Stdout, c.Stderr = nil, &out, &out
 	})
 	switch {

@@ -43,18 +43,8 @@ func BenchmarkTransfer(b *testing.B) {
 
 // measureMoves adds a fourth node to three nodes with the aged store, and then drains one of the three.
 func measureMoves(t testing.TB, program string) {
-	*devicesFlag = cmp.Or(*devicesFlag, *megabytesFlag*1e6/agedBytesPerDevice)
-	s := openStores(t, program)
-	measureDisk(t, s)
-	c := newCluster(t, program, s.dir, s.Built.Add(downtime))
-	copyStore(t, filepath.Join(s.dir, agedDir), c.dataDir(0))
-	first := c.addNode()
-	c.addNode()
-	c.addNode()
-	c.awaitPlacement("n0 n1 n2", func() {})
-	first.join(s.Devices, s.DTLS)
-	first.round()
-	first.settle()
+	c := startAgedCluster(t, program)
+	first := c.nodes[0]
 	c.setTransferRate(*rateFlag)
 	c.underLoad("at rest", "n0 n1 n2", func() { timing.Sleep(c.t.Context(), *forFlag) }) // the length of the measurement
 	c.measureMove("join", "n0 n1 n2 n3", func() { c.addNode() })
@@ -151,4 +141,21 @@ func measureReboot(t testing.TB, program string) {
 	})
 	reportAtMost("reboot: compared or copied", absent.metric(copiedMetric)+absent.metric(keptMetric), "B", 0)
 	first.await("the retained log is deleted", func() bool { return first.metric(retainedMetric)+second.metric(retainedMetric) == 0 })
+}
+
+// startAgedCluster forms three nodes from the aged store, and connects its devices to the first.
+func startAgedCluster(t testing.TB, program string) *cluster {
+	*devicesFlag = cmp.Or(*devicesFlag, *megabytesFlag*1e6/agedBytesPerDevice)
+	s := openStores(t, program)
+	measureDisk(t, s)
+	c := newCluster(t, program, s.dir, s.Built.Add(downtime))
+	copyStore(t, filepath.Join(s.dir, agedDir), c.dataDir(0))
+	first := c.addNode()
+	c.addNode()
+	c.addNode()
+	c.awaitPlacement("n0 n1 n2", func() {})
+	first.join(s.Devices, s.DTLS)
+	first.round()
+	first.settle()
+	return c
 }
