@@ -3,6 +3,7 @@ package endpoint
 import (
 	"slices"
 
+	"dormouse/actors/operations"
 	"dormouse/codec/format"
 	"dormouse/codec/ids"
 	"dormouse/codec/lwm2m"
@@ -40,7 +41,7 @@ func MendRecords(state State, shard ids.Shard, id ids.Endpoint, tenant string, l
 	}
 	b.Delete(wire.ClassSecret, key)
 	if registrationErr != nil && configurationErr != nil { // the device is new when it returns
-		b.DeleteRange(wire.ClassActive, key, wire.PrefixEnd(key))
+		operations.ClearQueue(b, id)
 	}
 	switch {
 	case registrationErr == nil:

@@ -70,6 +70,12 @@ func DeleteAll(b *wire.Batch, tenant string, e ids.Endpoint, all []ids.Operation
 	b.DeleteRange(wire.ClassByDevice, from, to)
 }
 
+// ClearQueue writes to b that device e has no queued operations. The operations themselves remain.
+func ClearQueue(b *wire.Batch, e ids.Endpoint) {
+	from := wire.EndpointKey(e)
+	b.DeleteRange(wire.ClassActive, from, wire.PrefixEnd(from))
+}
+
 func disown(b *wire.Batch, tenant string, id ids.Operation) {
 	if tenant != "" {
 		b.Delete(wire.ClassOwned, ownedKey(tenant, id))

@@ -43,10 +43,18 @@ func (s *salvage) mendShard(shard archive.Shard, losses []store.Loss) error {
 // operations also loses those that have ended, so that an entry which has come back cannot repeat a command.
 func dropLostOperations(list wire.Class) adjustment {
 	return adjustment{list, func(r *restore, shard ids.Shard, key, _ []byte) error {
-		op, err := r.readOperation(shard, key[len(key)/2:])
-		if op == nil || list == wire.ClassActive && (op.Status == operations.Successful || op.Status == operations.Failed) {
-			r.batch(shard).Delete(list, key)
+		op, err := r.readOperation(shard, key[8:])
+		switch {
+		case err != nil:
+			return err
+		case op == nil:
+			device := ids.Endpoint(binary.BigEndian.Uint64(key))
+			tenant, _, err := r.ownerOf(device.Object())
+			operations.Delete(r.batch(shard), tenant, device, ids.Operation(binary.BigEndian.Uint64(key[8:])))
+			return err
+		case list == wire.ClassActive && op.Status.Ended():
+			operations.Save(r.batch(shard), op)
 		}
-		return err
+		return nil
 	}}
 }
