@@ -238,7 +238,7 @@ var homes = []home{
 	{module: "golang.org/x/sync", home: []string{"node", "bench/internal/faulttest"}},
 	{module: "golang.org/x/text", home: []string{"codec/model", "codec/provision", "internal/attributes", "node/internal/exclusions", "node/internal/groupnames", "node/internal/upkeep/s3store"}},
 	{module: "golang.org/x/net", home: []string{"node/download"}},
-	{module: "golang.org/x/sys", home: []string{"node/ingress", "cluster/link", "internal/util/arrival", "persistence/store", "node/internal/devicedata/script", "bench"}},
+	{module: "golang.org/x/sys", home: []string{"node/ingress", "cluster/link", "cluster/stream", "internal/util/arrival", "persistence/store", "node/internal/devicedata/script", "bench"}},
 	{module: "modernc.org/quickjs", home: []string{"node/internal/devicedata/script"}},
 	{module: "github.com/chromedp/chromedp", tests: []string{"node/browser"}},
 	{module: "github.com/chromedp/cdproto", tests: []string{"node/browser"}},

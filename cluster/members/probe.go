@@ -20,7 +20,7 @@ func (m *Members) ProbeUDP(to Member) {
 // ProbeTCP opens a connection to the gossip port of a member. It waits for a few seconds at most.
 func (m *Members) ProbeTCP(to Member) error { return m.list.SendReliable(nodeOf(to), nil) }
 
-// ProbesFrom returns the number of UDP probes that have arrived from a node.
+// ProbesFrom returns the number of UDP probes that have arrived from a node since the first call for that node.
 func (m *Members) ProbesFrom(from ids.Node) uint64 { return m.announcer.probesFrom(from).Load() }
 
 func nodeOf(m Member) *memberlist.Node {
@@ -34,7 +34,10 @@ func (a *announcer) probesFrom(from ids.Node) *atomic.Uint64 {
 
 // NotifyMsg implements memberlist.Delegate.
 func (a *announcer) NotifyMsg(b []byte) {
-	if len(b) == 8 {
-		a.probesFrom(ids.Node(binary.BigEndian.Uint64(b))).Add(1)
+	if len(b) != 8 {
+		return
+	}
+	if count, isAwaited := a.probes.Load(ids.Node(binary.BigEndian.Uint64(b))); isAwaited {
+		count.(*atomic.Uint64).Add(1)
 	}
 }
