@@ -94,7 +94,7 @@ func (p *Peers) describeSelf() (r health.Report) {
 	for _, id := range slices.Sorted(maps.Keys(p.nodes)) {
 		n := p.nodes[id]
 		for c := range health.Channels {
-			if n.alive && n.probes.channels[c].IsBroken() {
+			if n.alive && n.isBroken(c) {
 				r.Broken = append(r.Broken, health.Broken{To: id, Channel: c, Port: n.port(c)})
 			}
 		}
@@ -127,7 +127,7 @@ func (p *Peers) newModel(own health.Report) health.Model {
 			reports = append(reports, r)
 		default:
 			silent := health.Report{Node: n.ID, Name: n.Name}
-			silent.Disk.IsFull = n.Full
+			silent.Disk.IsFull, silent.Leads = n.Full, leaders[n.ID] || leaders[0]
 			reports = append(reports, silent)
 		}
 	}

@@ -73,9 +73,13 @@ type introduction struct {
 	Meta    []byte         `json:"meta"`
 }
 
-func (p *Peers) unconnected() (list []string) {
+// sought returns the members that are not connected, or that have restarted without a word from gossip.
+func (p *Peers) sought() (list []string) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
 	for _, r := range p.Members() {
-		if r.ID != p.o.Self.ID && !p.mesh.Connected(r.ID) {
+		n := p.nodes[r.ID]
+		if r.ID != p.o.Self.ID && (n == nil || n.report.Incarnation > n.Incarnation || !p.mesh.Connected(r.ID)) {
 			list = append(list, r.ID.String())
 		}
 	}
@@ -106,10 +110,11 @@ func (p *Peers) meet(found []introduction) {
 		}
 		p.mu.Lock()
 		n := cmp.Or(p.nodes[meta.ID], &node{})
-		isNew := !n.alive && meta.Incarnation > n.Incarnation
+		isNew := (!n.alive || n.isLostToGossip) && meta.Incarnation > n.Incarnation
 		if isNew {
 			n.Member, n.isLostToGossip = members.Member{Name: i.Name, Addr: i.Address, Meta: meta}, true
 			p.nodes[meta.ID] = n
+			p.noteArrivalLocked(meta.ID, n)
 		}
 		p.mu.Unlock()
 		if isNew {

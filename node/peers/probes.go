@@ -41,7 +41,7 @@ type probeState struct {
 // probeRequest and probeResponse are the bodies of the call kindProbe (docs/formats/peers.md).
 type probeRequest struct {
 	Report health.Report `json:"report"`
-	Seeks  []string      `json:"seeks,omitempty"` // the IDs of the members to which the caller is not connected
+	Seeks  []string      `json:"seeks,omitempty"` // see Peers.sought
 }
 
 type probeResponse struct {
@@ -53,6 +53,15 @@ type probeResponse struct {
 }
 
 func answersProbes(m members.Member) bool { return m.Reads.Newest >= format.Seventh }
+
+// isBroken judges a node of an earlier release only by the attempts to connect to it. It waits for enough of them
+// that gossip would have noticed the node's death.
+func (n *node) isBroken(c health.Channel) bool {
+	if !answersProbes(n.Member) {
+		return c == health.Raft && n.failedDials >= 2*maxFailedDials
+	}
+	return n.probes.channels[c].IsBroken()
+}
 
 func (n *node) port(c health.Channel) uint16 {
 	switch c {
@@ -130,7 +139,7 @@ func (p *Peers) probeGossip(_ context.Context, m members.Member) bool {
 
 // exchangeReports probes the Raft channel. Its response also tells how the probes over UDP have fared.
 func (p *Peers) exchangeReports(ctx context.Context, m members.Member) bool {
-	request, _ := json.Marshal(probeRequest{p.Health().Reports[p.o.Self.ID], p.unconnected()}) // a report is always valid
+	request, _ := json.Marshal(probeRequest{p.Health().Reports[p.o.Self.ID], p.sought()}) // a report is always valid
 	body, err := p.Call(ctx, m.ID, kindProbe, fmt.Appendf(nil, "%-*s", probePadding, request))
 	works := hasArrived(err) && p.mesh.Connected(m.ID)
 	p.overruleGossip(m, works)
