@@ -136,7 +136,8 @@ func (c *clusterCommand) discardReplicas(node string, shards []string, isAccepte
 		_, err := c.api.do(http.MethodPost, path, []byte(`{"confirm":"data may be lost"}`))
 		failures = errors.Join(failures, err)
 		if err == nil {
-			fmt.Fprintf(c.Err, "Node %s has begun to copy shard %s again. dormouse doctor reports the replica until the copy is complete.\n", shown(node), shown(shard))
+			fmt.Fprintf(c.Err, "Node %s has begun to copy shard %s again. dormouse doctor reports the replica until the copy is complete. "+
+				"If the node restarts before then, run this command again.\n", shown(node), shown(shard))
 		}
 	}
 	return failures

@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -13,6 +14,8 @@ import (
 // pollsPerProgress is the number of polls after which drain --wait reads the progress again, even if no shard has
 // finished.
 const pollsPerProgress = 4
+
+var errReplicaDiffers = errors.New("the replica differs from the others; run dormouse doctor to learn how to save or discard it")
 
 // wait looks until a node that is drained holds nothing, and tells of the way
 // there.
@@ -34,7 +37,7 @@ func (c *clusterCommand) wait(name string) error {
 		if faults++; err == nil {
 			faults = 0
 		}
-		if faults >= pollFaults {
+		if faults >= pollFaults || errors.Is(err, errReplicaDiffers) {
 			return err
 		}
 		if err == nil && !c.drained(name) {
@@ -69,7 +72,7 @@ func (c *clusterCommand) held(name string) (held int, err error) {
 	}
 	for _, g := range groups {
 		if slices.Contains(g.Differing, nodes[at].Name) {
-			return 0, fmt.Errorf("%s keeps its replica of shard %s, which differs from the others; run dormouse doctor to learn how to save or discard it", shown(name), g.Shard)
+			return 0, fmt.Errorf("%s keeps its replica of shard %s: %w", shown(name), g.Shard, errReplicaDiffers)
 		}
 		if has(g, nodes[at]) {
 			held++

@@ -68,7 +68,7 @@ func (e *exam) checkShards() string {
 		return ""
 	}
 	e.checkProgress()
-	var lost, unreached, leaderless, short, behind shardCount
+	var lost, unreached, ledElsewhere, leaderless, short, behind shardCount
 	for _, s := range e.Shards {
 		if s.Voters = s.KnownVoters(); len(s.Voters) == 0 {
 			s.Voters = s.Wanted
@@ -89,6 +89,8 @@ func (e *exam) checkShards() string {
 			lost.count(s.Shard, down)
 		case len(down) > 0 && !e.layout.HasMajority(&s):
 			unreached.count(s.Shard, e.unreachable(down))
+		case !e.layout.Runs(s.Leader) && len(e.unreachable(down)) > 0:
+			ledElsewhere.count(s.Shard, e.unreachable(down))
 		case !e.layout.Runs(s.Leader):
 			leaderless.count(s.Shard, nil)
 		case len(down) > 0:
@@ -105,6 +107,8 @@ func (e *exam) checkShards() string {
 	add(unreached, fault, backend.FindingNoMajority, "have no majority that the queried node can reach, although {nodes} {is} running.",
 		"Check the clocks, the certificates and the network, and query another node with --api. No data has been lost.")
 	add(lost, fault, backend.FindingNoMajority, "have lost the majority of their replicas and serve no requests, because {nodes} {is} missing.", cureOfMajority)
+	add(ledElsewhere, fault, "no_leader", "have no leader that the queried node can reach, and may be led by {nodes}.",
+		"Check the network, and query another node with --api.")
 	add(leaderless, fault, "no_leader", "have no leader and serve no requests.",
 		"A leader election normally takes a few seconds. If this persists, check the network between the nodes. "+
 			"Run dormouse shards to list the shards. If a node was lost before it had copied its restored shards to other nodes, "+
