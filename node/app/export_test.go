@@ -33,9 +33,9 @@ func (o Options) WrappingJobDevices(wrap func(connector.Devices) connector.Devic
 	return o
 }
 
-// CallsToOtherNodes returns the number of calls and commands that the node has sent.
+// CallsToOtherNodes returns the number of calls and commands that the node has sent, apart from probes.
 func (a *App) CallsToOtherNodes() int {
-	return int(a.peers.MeshStats().Calls) + int(a.peers.Actors().Stats().Calls)
+	return int(a.peers.MeshStats().Calls) + int(a.peers.Actors().Stats().Calls) - int(a.peers.ProbeCalls())
 }
 
 // ID is that of the node.

@@ -27,6 +27,7 @@ type healthState struct {
 	withoutRoom atomic.Pointer[[]health.Replica] // from the placement loop
 	differing   atomic.Pointer[differing]        // from the placement loop
 	news        chan struct{}                    // another node's condition has changed
+	probeCalls  atomic.Int64
 
 	// Only followHealth uses these.
 	judge    health.DiskJudge

@@ -128,7 +128,11 @@ func hasArrived(err error) bool {
 	return err == nil || isResponse || errors.Is(err, stream.ErrBusy) || errors.Is(err, provider.ErrBusy)
 }
 
+// ProbeCalls returns how many of this node's calls and commands were probes.
+func (p *Peers) ProbeCalls() int64 { return p.health.probeCalls.Load() }
+
 func (p *Peers) probeCalls(ctx context.Context, m members.Member) bool {
+	p.health.probeCalls.Add(1)
 	_, err := p.actors.Call(ctx, m.ID, kindPing, make([]byte, probePadding))
 	return hasArrived(fromActors(err))
 }
@@ -140,6 +144,7 @@ func (p *Peers) probeGossip(_ context.Context, m members.Member) bool {
 // exchangeReports probes the Raft channel. Its response also tells how the probes over UDP have fared.
 func (p *Peers) exchangeReports(ctx context.Context, m members.Member) bool {
 	request, _ := json.Marshal(probeRequest{p.Health().Reports[p.o.Self.ID], p.sought()}) // a report is always valid
+	p.health.probeCalls.Add(1)
 	body, err := p.Call(ctx, m.ID, kindProbe, fmt.Appendf(nil, "%-*s", probePadding, request))
 	works := hasArrived(err) && p.mesh.Connected(m.ID)
 	p.overruleGossip(m, works)
