@@ -140,7 +140,7 @@ func (o *Options) checkWatermarks() error {
 // docs/formats/store.md.
 func (o Options) pebble(fs vfs.FS, logger pebble.Logger, listener *pebble.EventListener) *pebble.Options {
 	p := &pebble.Options{
-		FS:                          withoutOptionsFile{fs},
+		FS:                          withoutOptionsFile{orderedMarkers{fs}},
 		Logger:                      logger,
 		EventListener:               listener,
 		CacheSize:                   o.CacheBytes + 2*o.MemTableBytes,

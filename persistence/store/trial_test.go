@@ -189,3 +189,28 @@ func TestPowerCutsAreNoDamage(t *testing.T) {
 		noError(t, s.Close())
 	}
 }
+
+// A start replaces the manifest. Random power cuts rarely meet that moment, so this test tries each operation.
+func TestPowerCutDuringAStart(t *testing.T) {
+	disk := vfs.NewCrashableMem()
+	s := start(t, small(disk))
+	apply(t, s, put(1, wire.ClassContact, "key", "value"))
+	noError(t, s.Close())
+	cuts := make(chan *vfs.MemFS, 1000)
+	s = start(t, small(errorfs.Wrap(disk, errorfs.InjectorFunc(func(op errorfs.Op) error {
+		if op.Kind.ReadOrWrite() == errorfs.OpIsWrite && len(cuts) < cap(cuts)/2 {
+			for range 4 {
+				cuts <- disk.CrashClone(crashKeeping(50, uint64(len(cuts))))
+			}
+		}
+		return nil
+	}))))
+	noError(t, s.Close())
+	for len(cuts) > 0 {
+		s = start(t, small(<-cuts))
+		if get(t, s, 1, wire.ClassContact, "key") != "value" {
+			t.Error("the record is lost")
+		}
+		noError(t, s.Close())
+	}
+}
