@@ -200,7 +200,7 @@ openapi: build
 ##   builds the releases from the git history. RELEASES="commit ..." selects some.
 RELEASES ?= $(shell awk '/^[0-9a-f]/ { print $$1 }' .ci/releases)
 upgrade:
-	UPGRADE=yes RELEASES="$(RELEASES)" $(GOTEST) -count=1 -parallel 2 -run '^TestUpgradeFromRelease$$|^TestStatesBetweenReleases$$|^TestFiltersBetweenReleases$$' -timeout 30m ./node/app
+	UPGRADE=yes RELEASES="$(RELEASES)" $(GOTEST) -count=1 -parallel 2 -run '^TestUpgrade(FromRelease|ThroughReleases)$$|^TestStatesBetweenReleases$$|^TestFiltersBetweenReleases$$' -timeout 30m ./node/app
 
 ## lint: Runs `go vet` and gofmt, checks the types in the scripts of the web pages, and
 ##   runs staticcheck on the files that are newer than the first release.

@@ -21,15 +21,13 @@ func (m *Members) ProbeUDP(to Member) {
 func (m *Members) ProbeTCP(to Member) error { return m.list.SendReliable(nodeOf(to), nil) }
 
 // ProbesFrom returns the number of UDP probes that have arrived from a node since the first call for that node.
-func (m *Members) ProbesFrom(from ids.Node) uint64 { return m.announcer.probesFrom(from).Load() }
+func (m *Members) ProbesFrom(from ids.Node) uint64 {
+	count, _ := m.announcer.probes.LoadOrStore(from, new(atomic.Uint64))
+	return count.(*atomic.Uint64).Load()
+}
 
 func nodeOf(m Member) *memberlist.Node {
 	return &memberlist.Node{Name: m.Name, Addr: m.Addr.Addr().AsSlice(), Port: m.Addr.Port()}
-}
-
-func (a *announcer) probesFrom(from ids.Node) *atomic.Uint64 {
-	count, _ := a.probes.LoadOrStore(from, new(atomic.Uint64))
-	return count.(*atomic.Uint64)
 }
 
 // NotifyMsg implements memberlist.Delegate.

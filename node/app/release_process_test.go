@@ -19,30 +19,42 @@ import (
 
 // release is a program that was released.
 type release struct {
+	commit  string
 	program string
 	level   int // the highest format level that it reads
 }
 
-// forEachRelease builds each release of .ci/releases from the history, and runs a subtest
-// with it. A release that cannot be built fails the test.
-func forEachRelease(t *testing.T, test func(*testing.T, release)) {
+// chosenReleases returns the releases of .ci/releases that RELEASES selects, oldest first.
+func chosenReleases(t *testing.T) (list []release) {
 	if os.Getenv("UPGRADE") == "" {
 		t.Skip("it builds earlier releases: make upgrade runs it")
 	}
+	chosen := strings.Fields(os.Getenv("RELEASES"))
 	for line := range strings.Lines(string(must[[]byte](t)(os.ReadFile("../../.ci/releases")))) {
 		if strings.HasPrefix(line, "#") {
 			continue
 		}
-		var commit string
 		var r release
-		must[int](t)(fmt.Sscan(line, &commit, &r.level))
-		if chosen := strings.Fields(os.Getenv("RELEASES")); len(chosen) > 0 && !slices.Contains(chosen, commit) {
-			continue
+		must[int](t)(fmt.Sscan(line, &r.commit, &r.level))
+		if len(chosen) == 0 || slices.Contains(chosen, r.commit) {
+			list = append(list, r)
 		}
-		t.Run(commit, func(t *testing.T) {
-			build := exec.Command("../../.ci/build-release", commit)
-			build.Stderr = os.Stderr
-			r.program = filepath.Join(strings.TrimSpace(string(must[[]byte](t)(build.Output()))), "dormouse")
+	}
+	return list
+}
+
+// build builds the release from the git history, and sets r.program.
+func (r *release) build(t *testing.T) {
+	build := exec.Command("../../.ci/build-release", r.commit)
+	build.Stderr = os.Stderr
+	r.program = filepath.Join(strings.TrimSpace(string(must[[]byte](t)(build.Output()))), "dormouse")
+}
+
+// forEachRelease runs a subtest with each of the chosen releases.
+func forEachRelease(t *testing.T, test func(*testing.T, release)) {
+	for _, r := range chosenReleases(t) {
+		t.Run(r.commit, func(t *testing.T) {
+			r.build(t)
 			t.Parallel() // the clusters spend most of their time waiting for elections
 			test(t, r)
 		})

@@ -139,5 +139,5 @@ func (p *Peers) topology() (t ring.Topology, err error) {
 // of the topology, of the outages or of a rebuild.
 func IsMembership(key []byte) bool {
 	return bytes.Equal(key, topologyKey) || bytes.Equal(key, outagesKey) || bytes.Equal(key, rebuildKey) ||
-		len(key) == len(nodePrefix)+8 && bytes.HasPrefix(key, nodePrefix)
+		bytes.Equal(key, differingKey) || len(key) == len(nodePrefix)+8 && bytes.HasPrefix(key, nodePrefix)
 }

@@ -27,8 +27,6 @@ func TestNoFalseAlarms(t *testing.T) {
 		return
 	}
 	c := startCluster(t, 3, l)
-	_, err := c.run(c.nodes[0], "retention", "add", "EVENT", "1")
-	check(t, err)
 	dropPackets(t, "numgen random mod 100 < 5")
 	const slow = "delay_enter=120ms"
 	for _, n := range c.nodes {
@@ -37,8 +35,7 @@ func TestNoFalseAlarms(t *testing.T) {
 	c.overload()
 	for i, began := 0, time.Now(); i < total || time.Since(began) < duration; i++ {
 		n := c.nodes[i%len(c.nodes)]
-		// A confirmation of the clock makes all maintenance due.
-		_, _ = c.call(n, http.MethodPost, "/cluster/clock/confirm", fmt.Sprintf(`{"time":%q}`, time.Now().Format(time.RFC3339)))
+		c.expireOldEvents(n, 380-13*min(i, 24))
 		c.watchForAlarms(min(duration, 2*time.Minute) + 10*time.Second)
 		counts, _ := server.Metrics(t.Context(), n.API(), []string{"dormouse_packed_measurements_total", "dormouse_expired_buckets_total", "dormouse_shell_shed_total"})
 		check(t, errors.Join(n.Stop(), n.Start(t.Context())))
@@ -73,13 +70,24 @@ func (c *cluster) overload() {
 	})
 }
 
-// watchForAlarms also stores data that is due for packing and expiry.
+// expireOldEvents stores events of the given age, and then shortens the retention so that their time bucket expires.
+// An overloaded cluster may reject any of these requests, so the test logs how many buckets have expired.
+func (c *cluster) expireOldEvents(n *server.Process, days int) {
+	old := time.Now().AddDate(0, 0, 1-days).Format(time.RFC3339)
+	_ = c.eachDevice(func(d *device) error {
+		_, err := c.call(n, http.MethodPost, "/event/events", fmt.Sprintf(`{"source":{"id":"%v"},"type":"old","text":"Old","time":%q}`, d.id, old))
+		return err
+	})
+	_, _ = c.call(n, http.MethodPost, "/retention/retentions", fmt.Sprintf(`{"maximumAge":%d}`, days-13))
+	// A confirmation of the clock makes all maintenance due.
+	_, _ = c.call(n, http.MethodPost, "/cluster/clock/confirm", fmt.Sprintf(`{"time":%q}`, time.Now().Format(time.RFC3339)))
+}
+
+// watchForAlarms also stores measurements that are due for packing.
 func (c *cluster) watchForAlarms(duration time.Duration) {
 	for began, isFirst := time.Now(), true; isFirst || time.Since(began) < duration; isFirst = false {
 		_ = c.eachDevice((*device).send) // an overloaded cluster may drop them
 		for _, n := range c.nodes {
-			expired := time.Now().AddDate(0, -2, 0).Format(time.RFC3339)
-			_, _ = c.call(n, http.MethodPost, "/event/events", fmt.Sprintf(`{"source":{"id":"%v"},"type":"old","text":"Old","time":%q}`, c.devices[0].id, expired))
 			_, err := c.call(n, http.MethodGet, "/servez", "")
 			if err != nil && duration > 0 { // a node that has just started may not know a leader yet
 				c.t.Log(err)
