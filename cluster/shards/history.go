@@ -1,7 +1,6 @@
 package shards
 
 import (
-	"cmp"
 	"encoding/binary"
 	"fmt"
 	"math"
@@ -21,7 +20,7 @@ import (
 
 // epoch is the part of a log that one leadership has written.
 type epoch struct {
-	first uint64 // the index of the entry that began it
+	first uint64 // the index of the empty entry with which Raft began the term
 	term  uint64
 	run   uint64 // Options.Run of the leader
 }
@@ -42,6 +41,11 @@ func (h history) at(index uint64) epoch {
 }
 
 func (h history) last() epoch { return h.at(math.MaxUint64) }
+
+// awaits reports whether a replica has applied the first entries of an epoch, but not yet the one that records it.
+func (h history) awaits(e epoch, applied mark) bool {
+	return applied.term == e.term && h.last().term < e.term
+}
 
 func (h history) append(dst []byte) []byte {
 	for _, e := range h {
@@ -77,7 +81,7 @@ func (g *group) proposeEpoch() {
 		return // the first entry is not committed yet
 	}
 	if !isProposed {
-		h = append(slices.Clone(h[max(0, len(h)+1-maxEpochs):]), epoch{term: g.term, run: g.engine.o.Run})
+		h = append(slices.Clone(h[max(0, len(h)+1-maxEpochs):]), epoch{g.noop.index, g.term, g.engine.o.Run})
 	}
 	isAccepted := g.proposeOwn(h.append([]byte{entryEpoch}))
 	if isAccepted {
@@ -98,14 +102,11 @@ func (g *group) proposeOwn(data []byte) bool {
 	return true
 }
 
-// applyEpoch takes over the history in an entry. A new epoch begins at the entry itself.
+// applyEpoch takes over the history in an entry.
 func (g *group) applyEpoch(e *pb.Entry, b *wire.Batch) error {
 	h, err := parseHistory(e.Data[1:])
 	if err != nil {
 		return err
-	}
-	for i := range h {
-		h[i].first = cmp.Or(h[i].first, e.Index)
 	}
 	g.log.history = h
 	b.Put(wire.ClassRaft, keyHistory, h.append(nil))
@@ -114,19 +115,20 @@ func (g *group) applyEpoch(e *pb.Entry, b *wire.Batch) error {
 
 // lineage accompanies a message, and says what its sender has applied.
 type lineage struct {
-	applied uint64
+	applied mark
 	leader  epoch // the sender's leadership, from its very first entry; zero if it does not lead
 	history history
 }
 
 func (l *lineage) append(dst []byte) []byte {
-	dst = binary.AppendUvarint(dst, l.applied)
+	dst = binary.AppendUvarint(dst, l.applied.index)
+	dst = binary.AppendUvarint(dst, l.applied.term)
 	return l.history.append(history{l.leader}.append(dst))
 }
 
 func parseLineage(b []byte) (*lineage, error) {
 	f := wire.NewFields(b)
-	applied := f.Uvarint()
+	applied := mark{f.Uvarint(), f.Uvarint()}
 	h, err := parseHistory(f.Rest())
 	if err != nil || len(h) == 0 {
 		return nil, fmt.Errorf("%w: invalid lineage %x", ErrFrame, b)
@@ -136,10 +138,11 @@ func parseLineage(b []byte) (*lineage, error) {
 
 // conflictsWith reports whether the sender cannot have the entries that a replica has applied.
 func (l *lineage) conflictsWith(own history, applied mark) bool {
-	common := min(l.applied, applied.index)
+	common := min(l.applied.index, applied.index)
 	theirs, ours := l.history.at(common), own.at(common)
+	areKnown := theirs != epoch{} && ours != epoch{} && !own.awaits(theirs, applied) && !l.history.awaits(ours, l.applied)
 	switch {
-	case theirs != epoch{} && ours != epoch{} && theirs != ours:
+	case areKnown && theirs != ours:
 		return true
 	case l.leader == epoch{}:
 		return false
@@ -167,7 +170,7 @@ func (g *group) sendLineage(to ids.Node) {
 	if !e.tracksHistory() {
 		return
 	}
-	l := lineage{applied: g.log.applied.index, history: g.log.history}
+	l := lineage{applied: g.log.applied, history: g.log.history}
 	if s := g.node.BasicStatus(); s.RaftState == raft.StateLeader && g.noop.term == s.Term {
 		l.leader = epoch{g.noop.index, s.Term, e.o.Run}
 	}
