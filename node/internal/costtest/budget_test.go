@@ -30,8 +30,11 @@ var rewrite = flag.Bool("rewrite", false, "write the measured costs to "+budgetF
 
 const (
 	budgetFile = "testdata/budget.txt"
-	// tolerance is the share by which a count may differ from its budget.
+	// tolerance is the share by which a count may exceed its budget.
 	tolerance = 0.02
+	// slack is the share by which a count may stay below its budget before that is outdated. It is larger, because the
+	// allocations of a cluster vary by more than 2 % between machines.
+	slack = 0.06
 
 	fleetSize = 1024
 	batchSize = 64
@@ -83,7 +86,7 @@ func TestBudget(t *testing.T) {
 				fmt.Fprint(rows, row)
 				for i, count := range cost {
 					fmt.Fprintf(rows, "\t%.2f", count)
-					if allowed := budget[row][i]; !*rewrite && max(count-allowed, allowed-count) > tolerance*allowed+0.01 {
+					if allowed := budget[row][i]; !*rewrite && (count > allowed*(1+tolerance)+0.01 || count < allowed*(1-slack)-0.01) {
 						t.Errorf("%s: %.2f, but the budget is %.2f. If the change is intended, run this test with -rewrite.", columns[i], count, allowed)
 					}
 				}
