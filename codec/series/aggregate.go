@@ -102,8 +102,12 @@ func (a *Aggregate) Add(n Number) {
 	a.Sum = a.Sum.plus(n)
 	v := n.Float64()
 	d := v - a.Mean
-	a.Mean += d / float64(a.Count)
-	a.Rest += d * (v - a.Mean)
+	if count := float64(a.Count); math.IsInf(d, 0) {
+		a.Mean += v/count - a.Mean/count
+	} else {
+		a.Mean += d / count
+	}
+	a.Rest = min(a.Rest+d*(v-a.Mean), math.MaxFloat64) // JSON cannot hold an infinity
 }
 
 // Value returns the result of the aggregation function f. ok is false if the result is undefined: every
@@ -123,6 +127,8 @@ func (a *Aggregate) Value(f Function) (n Number, ok bool) {
 		v = a.Mean
 	case f == "sum":
 		return a.Sum, true
+	case a.Rest == math.MaxFloat64: // it has overflowed
+		return n, false
 	case f == "stdDevPop":
 		v = math.Sqrt(a.Rest / float64(a.Count))
 	case f == "stdDevSamp" && a.Count > 1:
