@@ -7,6 +7,7 @@ import (
 	"regexp"
 	"strconv"
 	"strings"
+	"unicode/utf16"
 )
 
 // The first bytes of a ZIP file, and of the compound file that holds an .xls workbook or an encrypted workbook.
@@ -21,6 +22,9 @@ type book struct {
 	sheets         []sheet // the visible sheets
 	from1904       bool    // dates count from 1904 instead of 1900
 	isUncalculated bool    // the program that wrote the file asks for all formulas to be calculated
+	// inheritsStyles is true for Gnumeric, which omits the style of a cell if its column has the same. In ECMA-376, such a
+	// cell has style 0.
+	inheritsStyles bool
 
 	strings    string          // the shared strings, one after another
 	stringEnds []uint32        // where each of them ends
@@ -62,6 +66,12 @@ func openBook(ctx context.Context, file []byte) (*book, error) {
 	}
 	if part := related.byType["styles"]; part != "" && err == nil {
 		err = b.readStyles(part)
+	}
+	if part := root.byType["extended-properties"]; part != "" && err == nil {
+		_ = b.walk(part, maxIndex, func(t token) error { // the values can be read without this part
+			b.inheritsStyles = b.inheritsStyles || t.kind == characters && strings.EqualFold(string(t.text), "gnumeric")
+			return nil
+		})
 	}
 	return b, err
 }
@@ -161,8 +171,8 @@ func (c *textCollector) add(t token) error {
 	return nil
 }
 
-// escapedCharacter matches a character that XML cannot hold, such as _x000D_.
-var escapedCharacter = regexp.MustCompile(`_x[0-9A-Fa-f]{4}_`)
+// escapedCharacters matches a run of UTF-16 code units that are written like _x000D_.
+var escapedCharacters = regexp.MustCompile(`(_x[0-9A-Fa-f]{4}_)+`)
 
 // flush returns the collected text, and begins a new one.
 func (c *textCollector) flush() string {
@@ -170,8 +180,12 @@ func (c *textCollector) flush() string {
 	if c.text = c.text[:0]; !strings.Contains(text, "_x") {
 		return text
 	}
-	return escapedCharacter.ReplaceAllStringFunc(text, func(escaped string) string {
-		r, _ := strconv.ParseUint(escaped[2:6], 16, 16) // cannot fail: the pattern matched four hex digits
-		return string(rune(r))
+	return escapedCharacters.ReplaceAllStringFunc(text, func(escaped string) string {
+		var units []uint16
+		for ; escaped != ""; escaped = escaped[len("_x000D_"):] {
+			unit, _ := strconv.ParseUint(escaped[2:6], 16, 16) // cannot fail: the pattern matched four hex digits
+			units = append(units, uint16(unit))
+		}
+		return string(utf16.Decode(units))
 	})
 }

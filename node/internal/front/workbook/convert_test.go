@@ -23,11 +23,14 @@ type testBook struct {
 	format     string   // the format code of style 1
 	strings    string
 	properties string
+	program    string
 }
 
 func (b testBook) pack(t testing.TB) []byte {
 	parts := map[string]string{
-		"_rels/.rels":    `<Relationships><Relationship Type="x/officeDocument" Target="xl/book.xml"/></Relationships>`,
+		"_rels/.rels": `<Relationships><Relationship Type="x/officeDocument" Target="xl/book.xml"/>` +
+			`<Relationship Type="x/extended-properties" Target="app.xml"/></Relationships>`,
+		"app.xml":        "<Properties><Application>" + b.program + "</Application></Properties>",
 		"xl/strings.xml": "<sst>" + b.strings + "</sst>",
 		"xl/styles.xml": `<styleSheet><numFmts><numFmt numFmtId="164" formatCode="` + html.EscapeString(b.format) + `"/></numFmts>` +
 			`<cellStyleXfs><xf numFmtId="9"/></cellStyleXfs><cellXfs><xf/><xf numFmtId="164"/><xf numFmtId="14"/></cellXfs></styleSheet>`,
@@ -192,11 +195,11 @@ func TestSheetsAndRows(t *testing.T) {
 		"unknown string":      {testBook{sheets: []string{data(`<c t="s"><v>0</v></c>`)}}, false, []string{"damaged"}},
 		"column out of range": {testBook{sheets: []string{data(`<c r="ZZZZZZZZZZZZZZZZ1"/>`)}}, false, []string{"damaged"}},
 		"unfinished sheet":    {testBook{sheets: []string{strings.TrimSuffix(one, "</row></sheetData>")}}, false, []string{"damaged"}},
-		"format of a column": {testBook{format: "00000", sheets: []string{`<cols><col min="2" max="3" style="1"/></cols>` +
+		"format of a column": {testBook{program: "gnumeric", format: "00000", sheets: []string{`<cols><col min="2" max="3" style="1"/></cols>` +
 			data(texts("ID", "attr.a", "attr.b"), `<c><v>7</v></c><c><v>1067</v></c><c s="0"><v>8</v></c>`)}}, false, []string{"2 7 ", "[a:01067 b:8]"}},
 		"format of a row": {testBook{format: "000", sheets: []string{`<sheetData><row>` + texts("ID") + `</row>` +
-			`<row s="1" customFormat="1"><c><v>7</v></c></row><row><c><v>8</v></c></row></sheetData>`}}, false, []string{"2 007 ", "3 8 "}},
-		"format of a header": {testBook{format: `"M"@`, sheets: []string{`<col min="1" max="1" style="1"/>` + one}}, false, []string{"2 Mone"}},
+			`<row s="1" customFormat="1"><c><v>7</v></c></row><row><c><v>8</v></c></row></sheetData>`}}, false, []string{"2 7 ", "3 8 "}},
+		"format of a header": {testBook{program: "gnumeric", format: `"M"@`, sheets: []string{`<col min="1" max="1" style="1"/>` + one}}, false, []string{"2 Mone"}},
 		"dates from 1904": {testBook{properties: `<workbookPr date1904="1"/><x15:workbookPr/>`, format: "d.m.yy",
 			sheets: []string{data(texts("ID", "attr.a"), texts("m")+number("44620"))}}, false, []string{"[a:2026-03-01]"}},
 	} {
@@ -262,5 +265,20 @@ func BenchmarkConvert(b *testing.B) {
 		if _, err := Convert(b.Context(), file, Options{MaxSize: 5 * provision.MaxFile}); err != nil {
 			b.Fatal(err)
 		}
+	}
+}
+
+func TestCellsAsLibrariesStoreThem(t *testing.T) {
+	for cell, want := range map[string]string{
+		`<c><f>4700+11</f><v>0.0</v></c>`:                      "is a formula without",
+		`<c t="inlineStr"><v>4711</v><is><t>4711</t></is></c>`: `"4711"`,
+		`<c><v>4711</v></c>`:                                   `"4711"`,
+		`<c t="inlineStr"><is><t>_xD842__xDFB7_田</t></is></c>`: `"𠮷田"`,
+		`<c t="d"><v>2026-03-01T00:00:00.000Z</v></c>`:         `"2026-03-01"`,
+	} {
+		sheet := `<cols><col min="3" max="3" style="1"/></cols><sheetData><row>` + texts("endpoint id", "securityMode", "name") +
+			`</row><row>` + texts("one", "NO_SEC") + cell + `</row></sheetData>`
+		book := testBook{format: "00000000", properties: `<calcPr fullCalcOnLoad="true"/>`, sheets: []string{sheet}}
+		wantAll(t, cell, describe(t, book.pack(t), false), want)
 	}
 }

@@ -1,7 +1,6 @@
 package workbook
 
 import (
-	"cmp"
 	"strconv"
 	"strings"
 )
@@ -16,7 +15,6 @@ const (
 type row struct {
 	number   int // from 1
 	isHidden bool
-	style    string // for cells without a style; "" if the row has none
 	cells    []cell
 	size     int // bytes of all values
 }
@@ -26,6 +24,7 @@ type cell struct {
 	column    int    // from 1
 	kind      string // the attribute t, such as "s" for a shared string; "" or "n" for a number
 	value     string
+	inline    *string // the text of the element is, if the cell has one
 	style     int
 	isFormula bool
 	hasResult bool // the cell has an element v, even if that is empty
@@ -37,7 +36,7 @@ type rowReader struct {
 	visitRow    func(*row) error // is called for each row that has a value, in order; it must not keep the row
 	visitMerged func(firstColumn, firstRow, lastRow int)
 
-	columnStyles []int // by column; they apply to cells without a style, as in Gnumeric and LibreOffice
+	columnStyles []int // by column; see inheritsStyles
 
 	inData bool
 	row    row
@@ -67,7 +66,7 @@ func (r *rowReader) startElement(e token) error {
 		column, firstRow := parseReference(from)
 		_, lastRow := parseReference(to)
 		r.visitMerged(column, firstRow, lastRow)
-	case name == "col":
+	case name == "col" && r.inheritsStyles:
 		r.addColumnStyle(e)
 	case !r.inData:
 	case name == "row":
@@ -103,9 +102,6 @@ func (r *rowReader) startRow(e token) error {
 	}
 	clear(r.row.cells)
 	r.row, r.cell = row{number: number, isHidden: isTrue(e.attribute("hidden")), cells: r.row.cells[:0]}, cell{}
-	if isTrue(e.attribute("customFormat")) {
-		r.row.style = strings.Clone(e.attribute("s"))
-	}
 	return nil
 }
 
@@ -118,7 +114,7 @@ func (r *rowReader) startCell(e token) error {
 		return errDamaged
 	}
 	r.cell = cell{column: column, kind: strings.Clone(e.attribute("t"))}
-	if style := cmp.Or(e.attribute("s"), r.row.style); style != "" {
+	if style := e.attribute("s"); style != "" {
 		r.cell.style, _ = strconv.Atoi(style) // an invalid style is the default style
 	} else if column < len(r.columnStyles) {
 		r.cell.style = r.columnStyles[column]
@@ -130,6 +126,10 @@ func (r *rowReader) endElement(name string) error {
 	switch {
 	case name == "sheetData" || !r.inData:
 		r.inData = false
+	case name == "v":
+		r.cell.value = r.text.flush()
+	case name == "is":
+		r.cell.inline = new(r.text.flush())
 	case name == "c":
 		return r.endCell()
 	case name == "row" && len(r.row.cells) > 0:
@@ -140,7 +140,12 @@ func (r *rowReader) endElement(name string) error {
 
 func (r *rowReader) endCell() (err error) {
 	c := r.cell
-	if c.value = r.text.flush(); c.kind == "s" && c.value != "" {
+	c.value += r.text.flush()
+	if c.inline != nil && (c.kind == "inlineStr" || c.value == "") { // an edited cell can have both elements
+		c.value = *c.inline
+	}
+	c.inline = nil
+	if c.kind == "s" && c.value != "" {
 		c.value, err = r.sharedString(c.value)
 	}
 	if r.row.size += len(c.value) + len(c.kind); r.row.size > maxText {

@@ -49,8 +49,8 @@ func (b *book) textOf(c *cell, r role) (string, provision.CellFault) {
 		return strings.ToUpper(strconv.FormatBool(isTrue(c.value))), 0
 	case c.kind == "d" && r != label:
 		return "", provision.CellDate
-	case c.kind == "d": // ISO 8601
-		return strings.TrimSuffix(strings.Replace(strings.TrimSuffix(c.value, "Z"), "T", " ", 1), " 00:00:00"), 0
+	case c.kind == "d":
+		return textOfISODate(c.value)
 	case c.isNumber():
 		return b.textOfNumber(c, r)
 	case strings.ContainsRune(c.value, provision.SheetFaultMark):
@@ -72,12 +72,13 @@ func (b *book) formatOf(c *cell) *numberFormat {
 }
 
 // lacksResult reports whether a formula was never calculated. Libraries that write workbooks store either no result
-// or, like XlsxWriter, the result 0.
+// or, like XlsxWriter and Apache POI, the result 0.
 func (b *book) lacksResult(c *cell) bool {
 	if c.value == "" {
 		return c.isNumber() || !c.hasResult
 	}
-	return b.isUncalculated && c.isNumber() && c.value == "0"
+	n, err := strconv.ParseFloat(c.value, 64)
+	return b.isUncalculated && c.isNumber() && err == nil && n == 0
 }
 
 func (b *book) textOfNumber(c *cell, r role) (string, provision.CellFault) {
@@ -130,6 +131,16 @@ func (b *book) textOfDate(days float64) (string, provision.CellFault) {
 	}
 	at := time.Unix(int64(math.Round((days-year1970)*24*60*60)), 0).UTC()
 	return strings.TrimSuffix(at.Format(time.DateTime), " 00:00:00"), 0
+}
+
+// textOfISODate formats a date of ISO 8601 as textOfDate does.
+func textOfISODate(value string) (string, provision.CellFault) {
+	for _, layout := range []string{time.RFC3339, "2006-01-02T15:04:05", "2006-01-02T15:04", time.DateOnly} {
+		if at, err := time.Parse(layout, value); err == nil {
+			return strings.TrimSuffix(at.Round(time.Second).Format(time.DateTime), " 00:00:00"), 0
+		}
+	}
+	return "", provision.CellDate
 }
 
 // looksRounded reports whether a long number has only the digits that remain of 4.90154E+14. This happens if the

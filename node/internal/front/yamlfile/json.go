@@ -20,6 +20,9 @@ import (
 // and nil. In YAML, the value of a key in textKeys is a string even if it looks like a number. A
 // duplicate key is an error.
 func ReadObject(data []byte, textKeys ...string) (map[string]any, error) {
+	if len(data) > MaxSize {
+		return nil, ErrTooLarge
+	}
 	data, err := io.ReadAll(provision.Decode(bytes.NewReader(data)))
 	if err != nil {
 		return nil, err

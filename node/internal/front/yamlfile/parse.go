@@ -9,6 +9,7 @@ import (
 	"io"
 	"regexp"
 	"sort"
+	"strings"
 	"unicode/utf8"
 
 	"go.yaml.in/yaml/v3"
@@ -19,6 +20,9 @@ import (
 // Parse returns the root node of a YAML file, or nil if the file is empty. It returns an error if the
 // file contains more than one document.
 func Parse(data []byte) (root *yaml.Node, err error) {
+	if len(data) > MaxSize {
+		return nil, ErrTooLarge
+	}
 	if data, err = io.ReadAll(provision.Decode(bytes.NewReader(data))); err != nil {
 		return nil, err
 	}
@@ -26,7 +30,36 @@ func Parse(data []byte) (root *yaml.Node, err error) {
 	if _, hasLine := errors.AsType[LineError](err); err != nil && !hasLine {
 		err = explainSyntax(err, data)
 	}
+	if root != nil && bytes.Contains(data, []byte("!")) {
+		var lines [][]rune
+		for _, line := range lineBreak.Split(strings.TrimPrefix(string(data), "\ufeff"), -1) {
+			lines = append(lines, []rune(line))
+		}
+		err = checkBareTags(root, lines)
+	}
 	return root, err
+}
+
+// MaxSize limits a file, because parsing it can take more than a hundred times its size in memory.
+const MaxSize = 1 << 20
+
+// ErrTooLarge rejects a file of more than MaxSize bytes.
+var ErrTooLarge = errors.New("the file is larger than the limit of 1 MiB")
+
+var lineBreak = regexp.MustCompile("\r\n|[\r\n\u0085\u2028\u2029]")
+
+// checkBareTags rejects a value such as "! group:North". YAML takes the mark for a tag, of which the library leaves no trace.
+func checkBareTags(n *yaml.Node, lines [][]rune) error {
+	isInFile := n.Line <= len(lines) && n.Column <= len(lines[n.Line-1])
+	if n.Kind == yaml.ScalarNode && n.Style&yaml.TaggedStyle == 0 && isInFile && lines[n.Line-1][n.Column-1] == '!' {
+		return ErrorAt(n.Line, ": a value that begins with ! must be in quotes; to negate a term of a filter, write -group:North")
+	}
+	for _, child := range n.Content {
+		if err := checkBareTags(child, lines); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 func parseUTF8(data []byte) (root *yaml.Node, _ error) {
