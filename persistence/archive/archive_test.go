@@ -43,15 +43,16 @@ func record(value string) *wire.Batch {
 
 // source is a cluster whose one shard has a chunk for each value.
 type source struct {
-	cluster string
-	hour    int
-	values  []string
-	sent    []string // by the last fetch
+	cluster        string
+	hour           int
+	mark, restored int64
+	values         []string
+	sent           []string // by the last fetch
 }
 
 func (s *source) fetch(have []ID) (io.ReadCloser, error) {
 	s.hour, s.sent = s.hour+1, nil
-	m := &Manifest{Time: time.Date(2027, 1, 15, s.hour, 0, 0, 0, time.UTC), Cluster: s.cluster, Level: 2,
+	m := &Manifest{Time: time.Date(2027, 1, 15, s.hour, 0, 0, 0, time.UTC), Cluster: s.cluster, Level: 2, Mark: s.mark, Restored: s.restored,
 		Keys: ring.Keys(), Shards: []Shard{{}, {ID: ids.System}}}
 	var out bytes.Buffer
 	w := must(NewWriter(&out, m.Time))

@@ -59,6 +59,9 @@ func Open(path string) (*Backup, error) {
 	} else {
 		err = b.openTar(path)
 	}
+	if err == nil {
+		err = checkUnambiguous(b.Manifest, list[:len(list)-1], readManifest)
+	}
 	if err != nil {
 		b.Close()
 		return nil, err

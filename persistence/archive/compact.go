@@ -66,10 +66,10 @@ func (p *pruning) copyUsedChunks(ctx context.Context, packs []*pack) (damaged ma
 			data, err := p.readReplaceable(ctx, pack.name, 0, 0)
 			mu.Lock()
 			defer mu.Unlock()
-			if err == nil {
+			if err == nil || isUnavailable(err) {
 				contents[pack] = data
 			}
-			return unlessMissing(err)
+			return unlessFault(err)
 		})
 		for pack, data := range contents {
 			for i := 0; i < pack.table.len() && err == nil; i++ {
@@ -91,7 +91,7 @@ func (p *pruning) copyUsedChunks(ctx context.Context, packs []*pack) (damaged ma
 		p.observer.progress(Compacting, done, total)
 	}
 	if len(damaged) > 0 {
-		p.observer.notice("Damaged objects that retained backups need: %d. Use --verify to see which backups are affected.", len(damaged))
+		p.observer.notice("Objects that retained backups need, and that are damaged, archived or unreadable: %d. Use --verify to see which backups are affected.", len(damaged))
 	}
 	return damaged, packer.finish()
 }

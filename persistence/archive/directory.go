@@ -21,6 +21,7 @@ type Directory struct {
 	marker *os.File // the marker file, locked exclusively until Close
 
 	observer *Observer
+	author   *Author
 }
 
 // OpenDirectory opens and locks a backup directory for writing. If the directory is missing or empty,
@@ -124,12 +125,16 @@ func readChunk(dir string, id ID) ([]byte, error) {
 // readable one.
 func (d *Directory) newest() (*Manifest, error) {
 	list, err := manifestsIn(d.path)
-	for _, path := range slices.Backward(list) {
-		if m, err := readManifest(path); err == nil {
-			return m, nil
-		}
+	if err != nil {
+		return new(Manifest), err
 	}
-	return new(Manifest), err
+	return d.author.predecessor(list, func(path string) (*Manifest, error) {
+		m, err := readManifest(path)
+		if err != nil {
+			return nil, ErrDamaged
+		}
+		return m, nil
+	})
 }
 
 // Newest returns the manifest of the most recent readable backup, on which the next incremental backup
@@ -152,7 +157,7 @@ func mayFollow(before, next *Manifest) error {
 	case before.Cluster != "" && before.Cluster != next.Cluster:
 		return fmt.Errorf("the directory contains backups of cluster %s, but the node belongs to cluster %s; use another directory",
 			before.Cluster, next.Cluster)
-	case next.Time.Before(before.Time):
+	case next.Mark == 0 && next.Time.Before(before.Time): // a cluster with marks has proved that its data is newer
 		return fmt.Errorf("the existing backup %s is dated later than the node's clock; correct the clock, or move that file away", before.Name())
 	}
 	return nil
@@ -165,6 +170,14 @@ func (d *Directory) commit(m *Manifest, changed map[string]bool) error {
 		if err := syncDir(dir); err != nil {
 			return err
 		}
+	}
+	stored, err := manifestsIn(d.path)
+	if err != nil {
+		return err
+	}
+	err = d.author.keepInOrder(stored, m, readManifest, *d.observer, func(from, to string) error { return os.Rename(from, filepath.Join(d.path, to)) })
+	if err != nil {
+		return err
 	}
 	if err := writeWhole(filepath.Join(d.path, m.Name()), m.write); err != nil {
 		return err
@@ -180,11 +193,13 @@ func (d *Directory) Prune(keep int) (removed int, err error) {
 	if err != nil {
 		return 0, err
 	}
-	if keep > 0 {
-		removed = max(len(list)-keep, 0)
+	old, _, err := d.author.divide(list, keep, readManifest, *d.observer)
+	if err != nil {
+		return 0, err
 	}
+	removed = len(old)
 	needed := new(IDSet)
-	for _, path := range list[removed:] {
+	for _, path := range without(list, old) {
 		m, err := readManifest(path)
 		if err != nil {
 			return 0, err
@@ -193,7 +208,7 @@ func (d *Directory) Prune(keep int) (removed int, err error) {
 			needed.Add(id)
 		}
 	}
-	for _, path := range list[:removed] {
+	for _, path := range old {
 		if err := os.Remove(path); err != nil {
 			return 0, err
 		}

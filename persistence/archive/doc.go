@@ -29,6 +29,12 @@ var (
 	ErrKey        = errors.New("the seal key does not match the backup")
 )
 
+// Errors that a Store may wrap. Neither says that the stored data is damaged.
+var (
+	ErrArchived  = errors.New("the object is in an archive storage class")
+	ErrThrottled = errors.New("the store is throttling requests")
+)
+
 const (
 	markerName  = "dormouse-backup"
 	markerText  = "dormouse backup, format 1\n"

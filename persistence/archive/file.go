@@ -8,6 +8,7 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"time"
 )
 
 // Fetch requests a new backup from a node and returns it as a tar stream. The argument have lists the chunks
@@ -36,10 +37,10 @@ func SaveFileWithProgress(path string, fetch Fetch, report func(Progress)) (r Re
 		if r, err = CopyWithProgress(to, from, report); err != nil {
 			return err
 		}
-		if err := checkSameCluster(path, r.Manifest); err != nil {
+		if err := to.Flush(); err != nil {
 			return err
 		}
-		return to.Flush()
+		return makeWay(path, r.Manifest)
 	})
 	if err != nil {
 		return r, err
@@ -70,10 +71,11 @@ func mayReplace(path string) error {
 	return nil
 }
 
-// checkSameCluster returns an error if the file at path is a backup of a different cluster than the new
+// makeWay returns an error if the file at path is a backup of a different cluster than the new
 // backup (the argument next). This stops a node that started with empty data from overwriting the backup of
 // the real cluster. A truncated or damaged file passes the check, because it cannot be restored anyway.
-func checkSameCluster(path string, next *Manifest) error {
+// The backup of another copy of the same cluster is moved to AsidePath.
+func makeWay(path string, next *Manifest) error {
 	var old Backup
 	err := old.openTar(path)
 	old.Close()
@@ -85,8 +87,21 @@ func checkSameCluster(path string, next *Manifest) error {
 	case old.Cluster != next.Cluster:
 		return fmt.Errorf("the file is a backup of cluster %s, but the node belongs to cluster %s; "+
 			"if the node has lost its data, restore this file; otherwise specify another file", old.Cluster, next.Cluster)
+	case old.Restored < next.Restored && old.isAfter(next.Restored):
+		return fmt.Errorf("%s has written this file since this copy of it was restored; specify another file, or move the file "+
+			"away if that cluster is gone", old.Author())
+	case old.Restored != next.Restored:
+		return os.Rename(path, AsidePath(path, old.Manifest))
 	}
 	return nil
+}
+
+// AsidePath returns where SaveFile keeps the backup at path when another copy of its cluster takes over the path.
+func AsidePath(path string, m *Manifest) string {
+	if m.Restored == 0 {
+		return path + ".original"
+	}
+	return path + ".restored-" + time.UnixMilli(m.Restored).UTC().Format("2006-01-02T15-04-05.000Z")
 }
 
 // InFile returns the manifest of the backup file at path, or an empty manifest if the file cannot be

@@ -80,13 +80,14 @@ func Local(path string, o Observer) Location {
 	if marker, _ := os.ReadFile(filepath.Join(dir, markerName)); string(marker) == packedMarkerText {
 		return packedLocation{store: fileStore(dir), selected: selected, observer: o, checkCycle: 1}
 	}
-	return plainLocation{path, o}
+	return plainLocation{path: path, observer: o}
 }
 
 // plainLocation is a tar file, or a directory with one file for each chunk.
 type plainLocation struct {
 	path     string
 	observer Observer
+	author   *Author
 }
 
 func (l plainLocation) Open(context.Context) (*Backup, error) { return Open(l.path) }
@@ -97,6 +98,7 @@ func (l plainLocation) OpenRepository(context.Context) (Repository, error) {
 		return nil, err
 	}
 	d.observer = &l.observer
+	d.author = l.author
 	return d, nil
 }
 

@@ -21,6 +21,12 @@ type Manifest struct {
 
 	Mark int64 `json:"mark,omitempty"` // a marker present in all data that includes this backup; 0 if there is no marker
 
+	// Restored is when the cluster's data was last restored, in Unix milliseconds, or 0 if it never was. It tells a
+	// cluster from its copies, which have the same value in Cluster.
+	Restored int64 `json:"restored,omitempty"`
+	// Expected is the time that the node expected, if its clock was ahead of that time and may have been wrong.
+	Expected time.Time `json:"expected,omitzero"`
+
 	stored envelope // the stored form from which the manifest was parsed
 }
 

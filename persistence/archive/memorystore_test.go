@@ -34,7 +34,7 @@ func newBucket() *bucket { return &bucket{objects: map[string]storedObject{}} }
 func (b *bucket) clone() *bucket { return &bucket{objects: maps.Clone(b.objects), now: b.now} }
 
 func (b *bucket) set(name string, data []byte) {
-	b.objects[name] = storedObject{Object{name, int64(len(data)), b.now, fmt.Sprintf("%x", md5.Sum(data))}, data}
+	b.objects[name] = storedObject{Object{name, int64(len(data)), b.now, fmt.Sprintf("%x", md5.Sum(data)), false}, data}
 }
 
 // rot changes one byte of an object, but not its ETag.
@@ -105,6 +105,8 @@ func (c client) Get(_ context.Context, name string, offset, length int64) (data 
 	})
 	if err == nil && o.Name == "" {
 		err = fs.ErrNotExist
+	} else if o.Archived {
+		return nil, ErrArchived
 	} else if o.Size > 0 && o.data == nil {
 		err = errors.New("internal error")
 	}

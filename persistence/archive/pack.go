@@ -104,23 +104,24 @@ type pack struct {
 	bare      bool // it is a chunk file, which has no header
 	wrongSize bool
 	wrongETag bool
+	archived  bool
 	retired   bool // a command may delete it at any time
 }
 
 // packOf describes a listed object, or returns nil if the object is not a pack.
 func packOf(o Object) *pack {
 	if id, ok := chunkAt(o.Name); ok && o.Size > 0 && o.Size <= maxPart {
-		return &pack{name: o.Name, size: o.Size, table: table{}.with(id, o.Size), bare: true}
+		return &pack{name: o.Name, size: o.Size, table: table{}.with(id, o.Size), bare: true, archived: o.Archived}
 	}
 	sum, size, ok := parseContentName(strings.TrimPrefix(o.Name, packsName+"/"))
 	if !ok {
 		return nil
 	}
-	return &pack{name: o.Name, size: o.Size, wrongSize: size != o.Size, wrongETag: o.ETag != "" && o.ETag != sum}
+	return &pack{name: o.Name, size: o.Size, wrongSize: size != o.Size, wrongETag: o.ETag != "" && o.ETag != sum, archived: o.Archived}
 }
 
 // reliable reports whether a backup may depend on the pack.
-func (p *pack) reliable() bool { return p.table != nil && !p.wrongSize && !p.retired }
+func (p *pack) reliable() bool { return p.table != nil && !p.wrongSize && !p.retired && !p.archived }
 
 // extent returns where the i-th chunk begins and ends in the object.
 func (p *pack) extent(i int) (from, to int64) {

@@ -35,6 +35,7 @@ type packedLocation struct {
 	store      Store
 	selected   string
 	observer   Observer
+	author     *Author
 	checkCycle int64 // the number of backups that together verify all packs
 }
 
@@ -65,6 +66,11 @@ type listing struct {
 	leases  []Object
 	indexes []string
 	foreign []string
+}
+
+// manifests returns the names of the complete and the pending backups, oldest first.
+func (l listing) manifests() []string {
+	return slices.Sorted(slices.Values(slices.Concat(l.backups, l.pending)))
 }
 
 func (s *session) list(ctx context.Context) (l listing, err error) {
@@ -106,6 +112,9 @@ func (s *session) list(ctx context.Context) (l listing, err error) {
 // directory is valid too, and so is a marker that an interrupted write has truncated.
 func (s *session) readMarker(ctx context.Context) (packed bool, err error) {
 	text, err := s.store.Get(ctx, markerName, 0, 0)
+	if errors.Is(err, ErrArchived) {
+		return false, nil
+	}
 	packed = string(text) == packedMarkerText
 	truncated := strings.HasPrefix(packedMarkerText, string(text)) && !strings.HasSuffix(string(text), "\n")
 	if err != nil || packed || truncated {
@@ -121,29 +130,48 @@ func (s *session) readManifest(ctx context.Context, name string) (*Manifest, err
 	return ReadManifest(name, &objectReader{ctx: ctx, store: s.store, name: name})
 }
 
+func (s *session) manifestReader(ctx context.Context) manifestReader {
+	return func(name string) (*Manifest, error) { return s.readManifest(ctx, name) }
+}
+
 // maxUnreadable is the number of failed reads after which a session blames the store instead of the objects.
 const maxUnreadable = 16
 
-// readReplaceable is like Store.Get, for an object that can be replaced if it is damaged. Some servers notice damage
-// themselves, and then fail every read of the object. If the store works otherwise, such an object is returned as
-// empty, so that it does not stop all later backups.
+// errUnreadable says that one object cannot be read although the store works. That may pass, so it proves no damage.
+var errUnreadable = errors.New("a stored object is unavailable")
+
+// readReplaceable is like Store.Get, for an object that a backup can replace. Some servers notice damage themselves,
+// and then fail every read of the object. The error is then errUnreadable, which does not stop later backups.
 func (s *session) readReplaceable(ctx context.Context, name string, offset, length int64) ([]byte, error) {
 	data, err := s.store.Get(ctx, name, offset, length)
-	if unlessMissing(err) == nil || errors.Is(err, fs.ErrPermission) || ctx.Err() != nil {
+	if err == nil || isFault(err) || errors.Is(err, fs.ErrPermission) || errors.Is(err, ErrThrottled) || ctx.Err() != nil {
 		return data, err
 	}
 	ctx, cancel := context.WithTimeout(ctx, cleanupTimeout)
 	defer cancel()
-	if _, down := s.store.Get(ctx, markerName, 0, 0); down != nil || s.unreadable.Add(1) > maxUnreadable {
+	_, down := s.store.Get(ctx, markerName, 0, 0)
+	failures := s.unreadable.Add(1)
+	if down != nil || failures > maxUnreadable {
 		return nil, err
 	}
-	s.observer.notice("An object is treated as damaged: %v", err)
-	return nil, nil
+	return nil, fmt.Errorf("%w (%s): %w", errUnreadable, name, err)
 }
 
-// isFault reports whether an error is about the stored data, rather than about the access to the store.
+// isFault reports whether an error is about one stored object, rather than about the access to the store.
 func isFault(err error) bool {
-	return errors.Is(err, ErrDamaged) || errors.Is(err, ErrIncomplete) || errors.Is(err, fs.ErrNotExist)
+	return errors.Is(err, ErrDamaged) || errors.Is(err, ErrIncomplete) || errors.Is(err, fs.ErrNotExist) || isUnavailable(err)
+}
+
+// isUnavailable reports whether an object cannot be read now, but may be intact.
+func isUnavailable(err error) bool {
+	return errors.Is(err, ErrArchived) || errors.Is(err, errUnreadable)
+}
+
+func unlessFault(err error) error {
+	if isFault(err) {
+		return nil
+	}
+	return err
 }
 
 // view is the state of a repository as a session has seen it.
@@ -163,7 +191,7 @@ func (s *session) look(ctx context.Context) (v view, err error) {
 	retired := map[string]bool{}
 	for _, note := range v.notes {
 		text, err := s.store.Get(ctx, note.Name, 0, 0)
-		if unlessMissing(err) != nil {
+		if unlessFault(err) != nil {
 			return v, err
 		}
 		var names []string

@@ -283,7 +283,8 @@ func TestKillAtEveryRequest(t *testing.T) {
 				expect(t, "faults", verify(b.location()), nil)
 			}
 			must(backUp(b.location(), 3, "abe", 1))
-			expect(t, "backups", b.restoreAll(t), "abe")
+			// The killed backup can be restored if it lacks only its flag. It stays until it counts as debris.
+			expect(t, "backups", strings.TrimPrefix(b.restoreAll(t), "aef "), "abe")
 			b.now = b.now.Add(debrisLifetime + 1)
 			must(backUp(b.location(), 4, "x", 1))
 			if len(b.objects) != 5 { // the marker, the cursor, a manifest, a pack and an index

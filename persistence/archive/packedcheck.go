@@ -7,11 +7,13 @@ import (
 	"fmt"
 	"io/fs"
 	"slices"
+	"strings"
 	"sync"
 )
 
 const (
-	// cursorName is the object that names the last pack that a backup has verified.
+	// cursorName is the object that names the last pack that a backup has verified. Its further lines name packs
+	// that the next backup verifies in any case.
 	cursorName = "dormouse-verified"
 	// minShare is the least number of bytes that a backup verifies.
 	minShare = 16 << 20
@@ -22,35 +24,39 @@ type checker struct {
 	*session
 	total int64 // the number of bytes that are expected to be checked
 
-	mu      sync.Mutex
-	done    int64
-	intact  map[*pack]bool // has an entry for each checked pack
-	damaged []*pack
+	mu          sync.Mutex
+	done        int64
+	intact      map[*pack]bool // has an entry for each checked pack
+	damaged     []*pack
+	unavailable []*pack
 }
 
 // check verifies those of the packs that it has not verified yet, and reports whether all of these are intact.
 func (c *checker) check(ctx context.Context, packs []*pack) (ok bool, err error) {
-	known := len(c.damaged)
+	known := len(c.damaged) + len(c.unavailable)
 	packs = selectPacks(packs, func(p *pack) bool {
 		_, checked := c.intact[p]
 		return !checked
 	})
 	err = inParallel(ctx, largeRequests, packs, func(ctx context.Context, p *pack) error {
 		data, err := c.readReplaceable(ctx, p.name, 0, 0)
-		if unlessMissing(err) != nil {
+		if unlessFault(err) != nil {
 			return err
 		}
 		intact := p.intact(data)
 		c.mu.Lock()
 		defer c.mu.Unlock()
-		if c.intact[p] = intact; !intact {
+		c.intact[p] = intact
+		if isUnavailable(err) {
+			c.unavailable = append(c.unavailable, p)
+		} else if !intact {
 			c.damaged = append(c.damaged, p)
 		}
 		c.done += p.size
 		c.observer.progress(Checking, c.done, max(c.done, c.total))
 		return nil
 	})
-	return len(c.damaged) == known, err
+	return len(c.damaged)+len(c.unavailable) == known, err
 }
 
 // checkShare verifies the next share of the packs, and continues with further shares for as long as it finds damage.
@@ -60,15 +66,23 @@ func (s *session) checkShare(ctx context.Context, stored *catalog) error {
 	if len(packs) == 0 {
 		return nil
 	}
-	cursor, err := s.readReplaceable(ctx, cursorName, 0, 0)
-	if unlessMissing(err) != nil {
+	cursor, suspects, err := s.readCursor(ctx)
+	if err != nil {
 		return err
 	}
-	next := max(slices.IndexFunc(packs, func(p *pack) bool { return p.name > string(cursor) }), 0)
+	next := max(slices.IndexFunc(packs, func(p *pack) bool { return p.name > cursor }), 0)
 	packs = slices.Concat(packs[next:], packs[:next])
 	share := max(sizeOf(packs)/s.checkCycle+1, minShare)
 	c := &checker{session: s, total: min(share, sizeOf(packs)), intact: map[*pack]bool{}}
+	_, err = c.check(ctx, selectPacks(packs, func(p *pack) bool { return slices.Contains(suspects, p.name) }))
+	if err != nil {
+		return err
+	}
 	n, err := c.checkFirst(ctx, packs, share)
+	if err == nil && len(c.unavailable) > 0 {
+		s.observer.notice("Objects that are archived or cannot be read: %d, such as %s. They will not be reused.", len(c.unavailable), c.unavailable[0].name)
+		_, err = s.retire(ctx, c.unavailable)
+	}
 	if len(c.damaged) > 0 {
 		s.observer.notice("Damaged objects found: %d, such as %s. They will not be reused.", len(c.damaged), c.damaged[0].name)
 		_, failed := s.retire(ctx, c.damaged)
@@ -78,6 +92,20 @@ func (s *session) checkShare(ctx context.Context, stored *catalog) error {
 		return err
 	}
 	return s.store.Put(ctx, cursorName, contentOf([]byte(packs[n-1].name)))
+}
+
+func (s *session) readCursor(ctx context.Context) (last string, suspects []string, err error) {
+	text, err := s.readReplaceable(ctx, cursorName, 0, 0)
+	lines := strings.Split(string(text), "\n")
+	return lines[0], lines[1:], unlessFault(err)
+}
+
+// suspect asks the next backup to verify packs. If the command may not write, they are verified in their turn.
+func (s *session) suspect(ctx context.Context, packs []*pack) {
+	last, _, err := s.readCursor(ctx)
+	if err == nil {
+		_ = s.store.Put(ctx, cursorName, contentOf([]byte(last+"\n"+strings.Join(namesOf(packs), "\n"))))
+	}
 }
 
 // checkFirst verifies the packs whose ETags suggest damage, and then the first n packs, up to the end of a share
@@ -113,24 +141,30 @@ func (l packedLocation) Inspect(ctx context.Context, verify bool, report Report)
 	}
 	stored := r.catalog
 	c := &checker{session: s, total: sizeOf(stored.packs), intact: map[*pack]bool{}}
-	err = s.eachBackup(ctx, names, report, func(m *Manifest) error {
-		packs, _ := stored.packsOf(m) // r.chunk reports a missing chunk
-		if _, err := c.check(ctx, packs); err != nil {
-			return err
-		}
-		for _, id := range m.Chunks() {
-			if at, _ := stored.find(id); !c.intact[at.pack] {
-				if _, err := r.chunk(ctx, id); err != nil {
-					return err
-				}
-			}
-		}
-		return nil
-	})
+	err = s.eachBackup(ctx, names, report, func(m *Manifest) error { return c.verify(ctx, r, stored, m) })
 	if err != nil {
 		return err
 	}
+	if len(c.unavailable) > 0 {
+		s.suspect(ctx, c.unavailable)
+	}
 	return s.recordDamage(ctx, c.damaged)
+}
+
+// verify returns an error unless each chunk of a backup has an intact copy.
+func (c *checker) verify(ctx context.Context, r *packReader, stored *catalog, m *Manifest) error {
+	packs, _ := stored.packsOf(m) // r.chunk reports a missing chunk
+	if _, err := c.check(ctx, packs); err != nil {
+		return err
+	}
+	for _, id := range m.Chunks() {
+		if at, _ := stored.find(id); !c.intact[at.pack] {
+			if _, err := r.chunk(ctx, id); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
 }
 
 // eachBackup reports the named backups, each with the fault that check finds in it.

@@ -53,15 +53,22 @@ func (p *pruning) run(ctx context.Context, keep int) (removed int, remaining []*
 	if err != nil {
 		return 0, nil, err
 	}
-	var old []string
-	if keep > 0 && len(p.backups) >= keep {
-		removed = len(p.backups) - keep
-		old, p.backups = slices.Clone(p.backups[:removed]), p.backups[removed:]
-		// A pending backup that is older than all retained backups would be deleted even if it were completed.
-		for !others.all && len(p.pending) > 0 && p.pending[0] < p.backups[0] {
-			old, p.pending = append(old, p.pending[0]), p.pending[1:]
-		}
+	old, kept, err := p.author.divide(p.backups, keep, p.manifestReader(ctx), p.observer)
+	if err != nil {
+		return 0, nil, err
 	}
+	removed = len(old)
+	if keep > 0 && len(kept) == keep && !others.all {
+		// A pending backup that is older than all retained backups would be deleted even if it were completed.
+		older, _ := slices.BinarySearch(p.pending, kept[0])
+		abandoned, err := p.author.own(p.pending[:older], p.manifestReader(ctx))
+		if err != nil {
+			return 0, nil, err
+		}
+		old = append(old, abandoned...)
+	}
+	p.backups = without(p.backups, old)
+	p.pending = without(p.pending, old)
 	if err := p.readManifests(ctx); err != nil {
 		return 0, nil, err
 	}
@@ -82,7 +89,7 @@ func (p *pruning) readManifests(ctx context.Context) error {
 		}
 		m, err := p.readManifest(ctx, name)
 		switch {
-		case isFault(err) && slices.Contains(p.pending, name):
+		case isFault(err) && !isUnavailable(err) && slices.Contains(p.pending, name):
 			continue // its author has not finished writing it, so it has not made its check either
 		case errors.Is(err, fs.ErrNotExist):
 			return errOtherPruning

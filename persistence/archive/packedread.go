@@ -29,17 +29,53 @@ func (s *session) findBackups(ctx context.Context) ([]string, error) {
 	if _, err := s.readMarker(ctx); err != nil {
 		return nil, err
 	}
-	return s.selectBackups(l)
+	v := view{listing: l}
+	if len(l.pending) > 0 {
+		if v, err = s.look(ctx); err != nil {
+			return nil, err
+		}
+	}
+	return s.selectBackups(ctx, v)
 }
 
-func (s *session) selectBackups(l listing) ([]string, error) {
+// wholePending returns the pending backups of which all chunks are stored. Release 0.5.0 completed a backup only by
+// deleting its flag, which the replication of a bucket does not copy by default.
+func (s *session) wholePending(ctx context.Context, v view) (whole []string, err error) {
+	if len(v.pending) == 0 {
+		return nil, nil
+	}
+	complete, err := s.newest(ctx, v.backups)
+	if err != nil {
+		return nil, err
+	}
+	for _, name := range v.pending {
+		m, err := s.readManifest(ctx, name)
+		if err == nil {
+			_, err = v.packsOf(m)
+		}
+		if unlessFault(err) != nil {
+			return nil, err
+		}
+		if err == nil && cmp.Or(complete.Cluster, m.Cluster) == m.Cluster {
+			whole = append(whole, name)
+		}
+	}
+	return whole, nil
+}
+
+func (s *session) selectBackups(ctx context.Context, v view) ([]string, error) {
+	whole, err := s.wholePending(ctx, v)
+	if err != nil {
+		return nil, err
+	}
+	names := listing{backups: v.backups, pending: whole}.manifests()
 	switch {
-	case len(l.backups) == 0:
+	case len(names) == 0:
 		return nil, fmt.Errorf("%w: no backup has been completed at this location", ErrIncomplete)
 	case s.selected == "":
-		return l.backups, nil
-	case !slices.Contains(l.backups, s.selected):
-		return nil, fmt.Errorf("there is no complete backup with this name; the newest is %s", l.backups[len(l.backups)-1])
+		return names, nil
+	case !slices.Contains(names, s.selected):
+		return nil, fmt.Errorf("there is no complete backup with this name; the newest is %s", names[len(names)-1])
 	}
 	return []string{s.selected}, nil
 }
@@ -58,7 +94,7 @@ func (l packedLocation) Open(ctx context.Context) (b *Backup, err error) {
 	if err != nil {
 		return nil, err
 	}
-	m, err := s.readManifest(ctx, names[len(names)-1])
+	m, err := r.readNewest(ctx, names)
 	if err != nil {
 		return nil, err
 	}
@@ -72,9 +108,27 @@ func (l packedLocation) Open(ctx context.Context) (b *Backup, err error) {
 	return &Backup{Manifest: m, packs: r, chunk: func(id ID) ([]byte, error) { return r.chunk(context.WithoutCancel(ctx), id) }}, nil
 }
 
+// readNewest returns the last of the named backups. It verifies a pending backup first.
+func (r *packReader) readNewest(ctx context.Context, names []string) (*Manifest, error) {
+	last := len(names) - 1
+	m, err := r.readManifest(ctx, names[last])
+	if err != nil {
+		return nil, err
+	}
+	if slices.Contains(r.pending, names[last]) {
+		r.observer.notice("The backup %s is not marked as complete, so all of its data is verified first.", names[last])
+		c := &checker{session: r.session, intact: map[*pack]bool{}}
+		if err := c.verify(ctx, r, r.catalog, m); err != nil {
+			return nil, err
+		}
+	}
+	return m, checkUnambiguous(m, names[:last], r.manifestReader(ctx))
+}
+
 // packReader reads chunks from packs.
 type packReader struct {
 	*session
+	pending []string
 	mu      sync.Mutex
 	catalog *catalog
 }
@@ -91,8 +145,8 @@ func (s *session) newReader(ctx context.Context) (r *packReader, backups []strin
 		s.observer.notice("This command cannot write to the location, so it cannot stop a concurrent backup with --keep " +
 			"from deleting a backup that it is reading.")
 	}
-	backups, err = s.selectBackups(v.listing)
-	return &packReader{session: s, catalog: v.catalog}, backups, err
+	backups, err = s.selectBackups(ctx, v)
+	return &packReader{session: s, pending: v.pending, catalog: v.catalog}, backups, err
 }
 
 // current returns the reader's catalog. If that is the outdated catalog given, it first loads a new one.
@@ -124,6 +178,10 @@ func (r *packReader) chunk(ctx context.Context, id ID) ([]byte, error) {
 			data, err := r.readReplaceable(ctx, at.pack.name, from, to-from)
 			if errors.Is(err, fs.ErrNotExist) {
 				outdated = c
+				continue
+			}
+			if isUnavailable(err) {
+				fault = err
 				continue
 			}
 			if packed := at.pack.cut(at.entry, data, from); err != nil || packed != nil {
@@ -240,7 +298,7 @@ func (r *packReader) load(requests *workers, w *window) error {
 					c.packed = bytes.Clone(c.packed) // do not keep the unwanted bytes in memory
 				}
 			}
-			return unlessMissing(err)
+			return unlessFault(err) // another pack may have the chunks
 		})
 		if err != nil {
 			w.loading.Done()

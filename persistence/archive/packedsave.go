@@ -46,10 +46,15 @@ func (s *session) Add(ctx context.Context, source Source) (r Received, err error
 		return r, err
 	}
 	before, err := s.newest(ctx, v.backups)
+	if len(v.backups) == 0 {
+		before, err = s.newest(ctx, v.pending)
+	}
 	if err != nil {
 		return r, err
 	}
-	if !v.holdsAll(before) {
+	if slices.ContainsFunc(v.packs, func(p *pack) bool { return p.archived }) {
+		s.observer.notice(archiveNotice)
+	} else if !v.holdsAll(before) {
 		s.observer.notice(damageNotice)
 	}
 	before = before.identity()
@@ -59,17 +64,54 @@ func (s *session) Add(ctx context.Context, source Source) (r Received, err error
 	if err != nil {
 		return r, err
 	}
+	if r.Mark != 0 {
+		err = s.author.keepInOrder(v.backups, r.Manifest, s.manifestReader(ctx), s.observer, func(from, to string) error { return s.rename(ctx, from, to) })
+	}
+	if err != nil {
+		return r, err
+	}
 	return r, s.commit(ctx, r.Manifest, before)
 }
 
-// newest returns the last of the named manifests that is intact, or else an empty manifest.
-func (s *session) newest(ctx context.Context, names []string) (*Manifest, error) {
-	for _, name := range slices.Backward(names) {
-		if m, err := s.readManifest(ctx, name); !isFault(err) {
-			return m, err
-		}
+const archiveNotice = "Warning: some objects are in an archive storage class. This backup uploads their data again, but older backups " +
+	"may not be restorable until you retrieve those objects. Exclude this prefix from the bucket's lifecycle transitions."
+
+// rename gives a stored backup another name. Without the permission to delete, the backup keeps both names.
+func (s *session) rename(ctx context.Context, from, to string) error {
+	m, err := s.readManifest(ctx, from)
+	if err != nil {
+		return err
 	}
-	return new(Manifest), nil
+	if err := s.putPending(ctx, to, m); err != nil {
+		return err
+	}
+	if err := s.complete(ctx, to); err != nil || s.appendOnly {
+		return err
+	}
+	return s.store.Delete(ctx, from)
+}
+
+func (s *session) putPending(ctx context.Context, name string, m *Manifest) error {
+	if err := s.store.Put(ctx, name+pendingSuffix, contentOf()); err != nil {
+		return err
+	}
+	return s.store.Put(ctx, name, m.write)
+}
+
+// complete marks a pending backup as complete. It overwrites the flag before it deletes it, because a replica of the
+// bucket may receive only the writes.
+func (s *session) complete(ctx context.Context, name string) error {
+	if err := s.store.Put(ctx, name+pendingSuffix, contentOf([]byte("complete\n"))); err != nil {
+		return err
+	}
+	err := s.store.Delete(ctx, name+pendingSuffix)
+	s.appendOnly = errors.Is(err, fs.ErrPermission)
+	return nil // pruning deletes a flag that has stayed
+}
+
+// newest returns the one of the named backups that a new backup follows.
+func (s *session) newest(ctx context.Context, names []string) (*Manifest, error) {
+	return s.author.predecessor(names, s.manifestReader(ctx))
 }
 
 // receive stores the chunks of a new backup. Even if the backup fails or is interrupted, it tries to store the chunks
@@ -96,11 +138,11 @@ func (s *session) receive(ctx context.Context, source Source, before *Manifest, 
 	return r, cmp.Or(err, packer.finish())
 }
 
-var errOvertaken = errors.New("stored data that the backup needs was deleted or found damaged while the backup was running; " +
+var errOvertaken = errors.New("stored data that the backup needs was deleted, archived or found damaged while the backup was running; " +
 	"run the command again")
 
 // commit makes a backup visible. While the empty flag object exists, the manifest protects its chunks from pruning, but
-// is not listed. A manifest that was written only in part is therefore never taken for a damaged backup.
+// does not count towards the retained backups. A manifest that was written only in part is therefore never taken for a damaged backup.
 func (s *session) commit(ctx context.Context, m, before *Manifest) error {
 	flag := m.Name() + pendingSuffix
 	l, err := s.list(ctx)
@@ -110,10 +152,7 @@ func (s *session) commit(ctx context.Context, m, before *Manifest) error {
 	if slices.Contains(l.backups, m.Name()) || slices.ContainsFunc(l.flags, func(o Object) bool { return o.Name == flag }) {
 		return fmt.Errorf("another backup with the name %s began at the same time; run the command again", m.Name())
 	}
-	if err := s.store.Put(ctx, flag, contentOf()); err != nil {
-		return err
-	}
-	if err := s.store.Put(ctx, m.Name(), m.write); err != nil {
+	if err := s.putPending(ctx, m.Name(), m); err != nil {
 		return err
 	}
 	v, err := s.look(ctx)
@@ -132,9 +171,5 @@ func (s *session) commit(ctx context.Context, m, before *Manifest) error {
 			return err
 		}
 	}
-	err = s.store.Delete(ctx, flag)
-	if s.appendOnly = errors.Is(err, fs.ErrPermission); s.appendOnly {
-		err = s.store.Put(ctx, flag, contentOf([]byte("complete\n")))
-	}
-	return err
+	return s.complete(ctx, m.Name())
 }

@@ -66,7 +66,7 @@ func (s *session) loadTables(ctx context.Context, indexes []string, packs []*pac
 		if err == nil {
 			s.tables.addIndex(name, data)
 		}
-		return unlessMissing(err)
+		return unlessFault(err)
 	})
 	if err != nil {
 		return err
@@ -81,7 +81,7 @@ func (s *session) loadTables(ctx context.Context, indexes []string, packs []*pac
 		data, err := s.readReplaceable(ctx, p.name, 0, min(p.size, maxHeaderSize))
 		p.table = parseHeader(data)
 		s.tables.put(p.name, p.table)
-		return unlessMissing(err)
+		return unlessFault(err)
 	})
 }
 

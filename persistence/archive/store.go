@@ -13,7 +13,7 @@ import (
 
 // Store is an object store, such as a prefix of an S3 bucket. Once a write or a deletion has returned, all later reads
 // and listings must reflect it. Nothing else is required: there are no conditional writes, and a failed write may leave
-// a truncated object. An error wraps fs.ErrNotExist or fs.ErrPermission where that applies.
+// a truncated object. An error wraps fs.ErrNotExist, fs.ErrPermission, ErrArchived or ErrThrottled where that applies.
 type Store interface {
 	// List returns all objects below a folder, in any order. If folder is empty, it returns the objects outside all folders.
 	List(ctx context.Context, folder string) ([]Object, error)
@@ -33,6 +33,7 @@ type Object struct {
 	Size     int64
 	Modified time.Time // by the clock of the store
 	ETag     string    // on many stores the MD5 of the content, in hexadecimal
+	Archived bool      // its storage class cannot be read directly
 }
 
 // contentOf returns a function that writes the given parts, for Store.Put.

@@ -9,6 +9,8 @@ import (
 	"net/http"
 	"regexp"
 
+	"dormouse/persistence/archive"
+
 	"github.com/minio/minio-go/v7"
 )
 
@@ -30,7 +32,7 @@ func isTemporary(err error) bool {
 // rejection is an error response of the server.
 type rejection struct {
 	text string
-	kind error // fs.ErrNotExist, fs.ErrPermission or nil
+	kind error // one of the errors that archive.Store names, or nil
 }
 
 func (r rejection) Error() string { return r.text }
@@ -58,12 +60,24 @@ func (s *Store) explain(err error) error {
 	if advice := s.advise(response); advice != "" {
 		r.text += ": " + advice
 	}
-	if response.Code == minio.NoSuchKey {
+	switch {
+	case response.Code == minio.NoSuchKey:
 		r.kind = fs.ErrNotExist
-	} else if response.StatusCode == http.StatusForbidden {
+	case response.Code == "InvalidObjectState":
+		r.kind = archive.ErrArchived
+	case response.StatusCode == http.StatusForbidden:
 		r.kind = fs.ErrPermission
+	case isThrottling(response):
+		r.kind = archive.ErrThrottled
 	}
 	return r
+}
+
+// isThrottling reports whether the server asks for fewer requests. MinIO's SlowDownRead means something else: too few
+// of its disks can supply that object.
+func isThrottling(response minio.ErrorResponse) bool {
+	return response.StatusCode == http.StatusTooManyRequests ||
+		response.StatusCode == http.StatusServiceUnavailable && response.Code != "SlowDownRead"
 }
 
 func (s *Store) advise(response minio.ErrorResponse) string {
@@ -84,6 +98,8 @@ func (s *Store) advise(response minio.ErrorResponse) string {
 		return "the object has been moved to an archive storage class, from which it cannot be read directly"
 	}
 	switch {
+	case isThrottling(response):
+		return "the server is throttling requests or is overloaded; try again later"
 	case s.region != "" && response.Region != s.region && regionForm.MatchString(response.Region):
 		return "the bucket is in another region; set AWS_REGION to " + response.Region
 	case response.Code == minio.AuthorizationHeaderMalformed, response.StatusCode/100 == 3:

@@ -10,6 +10,7 @@ import (
 	"os"
 	"strings"
 
+	"github.com/minio/minio-go/v7"
 	"github.com/minio/minio-go/v7/pkg/credentials"
 
 	"dormouse/internal/pemfile"
@@ -19,6 +20,8 @@ import (
 type settings struct {
 	endpoint    *url.URL
 	region      string
+	addressing  minio.BucketLookupType
+	dualStack   bool
 	tls         *tls.Config
 	credentials *credentials.Credentials // nil if a role provides them
 }
@@ -30,6 +33,12 @@ func loadSettings(o Options) (s settings, err error) {
 	s.region = cmp.Or(getenv("AWS_REGION"), getenv("AWS_DEFAULT_REGION"), p.values["region"])
 	s.endpoint, err = parseEndpoint(cmp.Or(getenv("AWS_ENDPOINT_URL_S3"), getenv("AWS_ENDPOINT_URL"),
 		p.values["s3.endpoint_url"], p.values["endpoint_url"], "https://s3.amazonaws.com"))
+	if err != nil {
+		return s, err
+	}
+	s.dualStack = strings.Contains(s.endpoint.Host, ".dualstack.") ||
+		strings.EqualFold(cmp.Or(getenv("AWS_USE_DUALSTACK_ENDPOINT"), p.values["use_dualstack_endpoint"], p.values["s3.use_dualstack_endpoint"]), "true")
+	s.addressing, err = parseAddressing(cmp.Or(o.Addressing, p.values["s3.addressing_style"], "auto"))
 	if err == nil {
 		s.tls, err = trust(cmp.Or(getenv("AWS_CA_BUNDLE"), p.values["ca_bundle"]))
 	}
@@ -37,6 +46,18 @@ func loadSettings(o Options) (s settings, err error) {
 		s.credentials, err = staticCredentials(getenv, p)
 	}
 	return s, err
+}
+
+func parseAddressing(style string) (minio.BucketLookupType, error) {
+	switch strings.ToLower(style) {
+	case "auto":
+		return minio.BucketLookupAuto, nil
+	case "path":
+		return minio.BucketLookupPath, nil
+	case "virtual":
+		return minio.BucketLookupDNS, nil
+	}
+	return 0, errors.New("the S3 addressing style (--s3-addressing or the profile's addressing_style) must be auto, path or virtual")
 }
 
 func parseEndpoint(text string) (*url.URL, error) {

@@ -15,6 +15,7 @@ import (
 	"io"
 	"io/fs"
 	"net/http"
+	"slices"
 	"strings"
 	"sync"
 	"time"
@@ -31,6 +32,8 @@ type Options struct {
 	// RoleCredentials selects the credentials of the instance's or pod's role. Without it, no metadata service is
 	// contacted.
 	RoleCredentials bool
+	// Addressing is "auto", "path" or "virtual". If it is empty, the profile decides.
+	Addressing string
 }
 
 // Store implements [archive.Store].
@@ -64,11 +67,11 @@ func openThrough(transport *http.Transport, at Address, o Options) (*Store, erro
 	}
 	s := &Store{Address: at, endpoint: set.endpoint.Scheme + "://" + set.endpoint.Host, region: set.region, watch: &watchdog{next: transport}}
 	s.client, err = minio.NewCore(set.endpoint.Host, &minio.Options{Creds: set.credentials, Secure: set.endpoint.Scheme == "https",
-		Region: set.region, Transport: s.watch, MaxRetries: quickTries})
+		Region: set.region, Transport: s.watch, MaxRetries: quickTries, BucketLookup: set.addressing})
 	if err != nil {
 		return nil, fmt.Errorf("cannot use the S3 endpoint %s: %w", s.endpoint, err)
 	}
-	s.client.SetS3EnableDualstack(false) // use the same host names as the AWS tools, which firewalls expect
+	s.client.SetS3EnableDualstack(set.dualStack) // use the same host names as the AWS tools, which firewalls expect
 	return s, nil
 }
 
@@ -89,7 +92,8 @@ func (s *Store) List(ctx context.Context, folder string) (objects []archive.Obje
 				return o.Err
 			}
 			if name, inside := strings.CutPrefix(o.Key, s.Prefix); inside && !strings.HasSuffix(o.Key, "/") {
-				objects = append(objects, archive.Object{Name: name, Size: o.Size, Modified: o.LastModified, ETag: o.ETag})
+				objects = append(objects, archive.Object{Name: name, Size: o.Size, Modified: o.LastModified, ETag: o.ETag,
+					Archived: o.StorageClass == "GLACIER" || o.StorageClass == "DEEP_ARCHIVE"})
 			}
 		}
 		return ctx.Err() // the client ends a cancelled listing as if it were complete
@@ -137,7 +141,21 @@ func (s *Store) Get(ctx context.Context, name string, offset, length int64) (dat
 		data = buffer.Bytes()
 		return err
 	})
+	if errors.Is(err, fs.ErrPermission) && s.isUnlisted(ctx, name) {
+		return nil, fmt.Errorf("cannot read %s: %w", name, fs.ErrNotExist)
+	}
 	return data, err
+}
+
+// isUnlisted reports whether a listing shows that an object does not exist. If the permission to list is limited to a
+// prefix, Ceph responds to the read of a missing object with 403.
+func (s *Store) isUnlisted(ctx context.Context, name string) bool {
+	folder, _, isInFolder := strings.Cut(name, "/")
+	if !isInFolder {
+		folder = ""
+	}
+	objects, err := s.List(ctx, folder)
+	return err == nil && !slices.ContainsFunc(objects, func(o archive.Object) bool { return o.Name == name })
 }
 
 // Put implements [archive.Store]. It uses a single request, for which S3 allows 5 GB, so an interruption leaves no

@@ -23,6 +23,7 @@ import (
 	"golang.org/x/text/encoding/unicode"
 
 	"dormouse/internal/pemfile"
+	"dormouse/persistence/archive"
 )
 
 const keys = "AWS_ACCESS_KEY_ID=id AWS_SECRET_ACCESS_KEY=hush AWS_SESSION_TOKEN=hush-token "
@@ -173,7 +174,7 @@ func TestLastingFailures(t *testing.T) {
 		{nil, "connection refused", nil},
 		{stall, "does not respond", nil},
 		{trickle(time.Hour), "does not respond", nil},
-		{reject(503, "SlowDown", ""), "status 503 (SlowDown)", nil},
+		{reject(503, "SlowDown", ""), "status 503 (SlowDown)", archive.ErrThrottled},
 		{reject(404, "NoSuchBucket", ""), `the bucket "bucket" does not exist`, nil},
 		{reject(404, "NoSuchKey", ""), "does not exist", fs.ErrNotExist},
 		{reject(403, "SignatureDoesNotMatch", ""), "secret access key is wrong", fs.ErrPermission},
@@ -313,5 +314,31 @@ func TestPrivateCA(t *testing.T) {
 			err = s.Put(t.Context(), "x", func(io.Writer) error { return nil })
 		}
 		expect(t, "saved", err, want)
+	}
+}
+
+func TestAddressing(t *testing.T) {
+	for style, want := range map[string]string{"": "s3.test/bucket/a/x", "path": "s3.test/bucket/a/x", "virtual": "bucket.s3.test/a/x"} {
+		o := environment(keys + "AWS_REGION=a AWS_ENDPOINT_URL=http://s3.test")
+		o.Addressing = style
+		s := mock(t, o, func(w http.ResponseWriter, r *http.Request) { serve(w, r, r.Host+r.URL.Path) })
+		data, err := s.Get(t.Context(), "x", 0, 0)
+		expect(t, string(data), err, want)
+	}
+}
+
+func TestForbiddenObjectIsMissingUnlessItIsListed(t *testing.T) {
+	s := mock(t, environment(keys+"AWS_REGION=a"), func(w http.ResponseWriter, r *http.Request) {
+		if !r.URL.Query().Has("prefix") {
+			reject(403, "AccessDenied", "")(w, r)
+			return
+		}
+		fmt.Fprint(w, "<ListBucketResult><Contents><Key>a/listed</Key></Contents></ListBucketResult>")
+	})
+	for name, want := range map[string]error{"listed": fs.ErrPermission, "unlisted": fs.ErrNotExist} {
+		_, err := s.Get(t.Context(), name, 0, 0)
+		if !errors.Is(err, want) {
+			t.Errorf("%s: got %v, want %v", name, err, want)
+		}
 	}
 }

@@ -1,0 +1,157 @@
+package archive
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"path/filepath"
+	"slices"
+	"time"
+)
+
+// Author is the cluster that adds backups to a location. A restored cluster may be a rehearsal beside its origin, so
+// each of the two follows, counts and deletes only the backups that it has made itself.
+type Author struct {
+	Restored  int64 // as in Manifest
+	TakesOver bool  // Repository.Retain also counts and deletes the backups of the other copies
+}
+
+// WithAuthor returns a location of Local or InStore that an author uses. Without one, all backups count as one series.
+func WithAuthor(l Location, a Author) Location {
+	switch l := l.(type) {
+	case plainLocation:
+		l.author = &a
+		return l
+	case packedLocation:
+		l.author = &a
+		return l
+	}
+	return l
+}
+
+// Names returns the names of the manifests at a location of Local or InStore, oldest first. It creates nothing.
+func Names(ctx context.Context, l Location) ([]string, error) {
+	if plain, isPlain := l.(plainLocation); isPlain {
+		l = packedLocation{store: fileStore(plain.path)}
+	}
+	found, err := l.(packedLocation).newSession().list(ctx)
+	return found.manifests(), err
+}
+
+// Author describes the cluster that made the backup, for people.
+func (m *Manifest) Author() string {
+	if m.Restored == 0 {
+		return "the original cluster"
+	}
+	return "the cluster that was restored at " + time.UnixMilli(m.Restored).UTC().Format(time.RFC3339)
+}
+
+// manifestReader reads a manifest by its name or path.
+type manifestReader func(name string) (*Manifest, error)
+
+func timeOf(manifestPath string) time.Time {
+	t, _ := time.Parse(nameLayout, filepath.Base(manifestPath)) // isManifest has accepted the name
+	return t
+}
+
+// predecessor returns the author's newest readable backup. If only other copies have made backups, it returns the newest
+// of those without its mark, because the author need not have its data. The result is empty if there is no backup.
+func (a *Author) predecessor(names []string, read manifestReader) (*Manifest, error) {
+	other := new(Manifest)
+	for _, name := range slices.Backward(names) {
+		m, err := read(name)
+		switch {
+		case isFault(err):
+		case err != nil:
+			return nil, err
+		case a == nil || m.Restored == a.Restored:
+			return m, nil
+		case other.Cluster == "":
+			other = m
+			other.Mark = 0
+		}
+	}
+	return other, nil
+}
+
+// own returns those of the backups that the author may delete.
+func (a *Author) own(names []string, read manifestReader) (own []string, err error) {
+	if a == nil || a.TakesOver {
+		return names, nil
+	}
+	for _, name := range names {
+		m, err := read(name)
+		if err != nil && !isFault(err) {
+			return nil, err
+		}
+		if err == nil && m.Restored == a.Restored || err != nil && timeOf(name).UnixMilli() > a.Restored {
+			own = append(own, name)
+		}
+	}
+	return own, nil
+}
+
+// divide splits the author's backups into the newest keep and the older ones. It returns nothing if keep is 0.
+func (a *Author) divide(names []string, keep int, read manifestReader, o Observer) (old, kept []string, err error) {
+	if keep == 0 {
+		return nil, nil, nil
+	}
+	own, err := a.own(names, read)
+	if err == nil && len(own) < len(names) {
+		o.notice("Backups that another copy of this cluster has made here: %d. --keep neither counts nor deletes them. If both clusters "+
+			"are running, give each its own destination. If the other one is gone, run this command with --take-over.", len(names)-len(own))
+	}
+	first := max(0, len(own)-keep)
+	return slices.Clone(own[:first]), own[first:], err
+}
+
+func without(names, unwanted []string) []string {
+	return slices.DeleteFunc(slices.Clone(names), func(name string) bool { return slices.Contains(unwanted, name) })
+}
+
+// stillRunningFor is how long after its last backup a cluster is assumed to be running. It allows for weekly backups.
+const stillRunningFor = 8 * 24 * time.Hour
+
+func checkUnambiguous(newest *Manifest, earlier []string, read manifestReader) error {
+	isMisdated := !newest.Expected.IsZero() && newest.Time.After(time.Now()) // any other copy's backup may then be newer
+	restores := []int64{newest.Restored}                                     // of the authors of later backups, because a rehearsal may have been restored in turn
+	for _, name := range slices.Backward(earlier) {
+		if !isMisdated && (newest.Restored == 0 || newest.Time.Sub(timeOf(name)) > stillRunningFor) {
+			break
+		}
+		m, err := read(name)
+		if err != nil || m.Restored == newest.Restored {
+			continue
+		}
+		ranOnAfter := func(restore int64) bool { return m.Restored < restore && m.isAfter(restore) }
+		if isMisdated || slices.ContainsFunc(restores, ranOnAfter) {
+			return fmt.Errorf("two copies of the cluster have made backups here at the same time, so add the name of the one to restore: "+
+				"%s is the newest of %s, and %s is the newest of %s", filepath.Base(name), m.Author(), newest.Name(), newest.Author())
+		}
+		restores = append(restores, m.Restored)
+	}
+	return nil
+}
+
+// TrustedTime returns a time that had certainly been reached when the backup was made.
+func (m *Manifest) TrustedTime() time.Time { return cmp.Or(m.Expected, m.Time) }
+
+func (m *Manifest) isAfter(restore int64) bool { return m.TrustedTime().UnixMilli() > restore }
+
+// keepInOrder renames the author's backups whose names sort after a new backup, as those of a clock that was ahead do.
+// They would otherwise pass for the newest ones until their date.
+func (a *Author) keepInOrder(stored []string, next *Manifest, read manifestReader, o Observer, rename func(from, to string) error) error {
+	later := slices.DeleteFunc(slices.Clone(stored), func(name string) bool { return !timeOf(name).After(next.Time) })
+	later, err := a.own(later, read)
+	if err != nil {
+		return err
+	}
+	for i, name := range later {
+		to := next.Time.Add(time.Duration(i-len(later)) * time.Millisecond).UTC().Format(nameLayout)
+		if err := rename(name, to); err != nil {
+			return fmt.Errorf("the existing backup %s is dated later than the node's clock, and cannot be renamed: %w", filepath.Base(name), err)
+		}
+		o.notice("The existing backup %s is dated later than the new one. It is now named %s.", filepath.Base(name), to)
+	}
+	return nil
+}
