@@ -111,7 +111,7 @@ clean:
 help:
 	@awk '/^### / { printf "\n%s\n", substr($$0, 5) } \
 		/^## [A-Z]/ { print substr($$0, 4) } \
-		/^## [a-z-]+: / { printf "  %-19s %s\n", substr($$2, 1, length($$2) - 1), substr($$0, length($$2) + 5) } \
+		/^## [a-z0-9-]+: / { printf "  %-19s %s\n", substr($$2, 1, length($$2) - 1), substr($$0, length($$2) + 5) } \
 		/^##   / { printf "  %-19s %s\n", "", substr($$0, 6) }' $(MAKEFILE_LIST)
 
 ### Testing
@@ -160,11 +160,17 @@ age:
 balancers:
 	BALANCERS=yes $(GOTEST) -count=1 -timeout 20m $(ARGS) ./bench/internal/balancertest
 
-## faults: Gives real nodes damaged files, failing disks and broken links. It needs strace
-##   and nft. TRIALS=n runs more trials, SEED=n repeats one, and ARGS="-v" shows them.
+## faults: Gives real nodes damaged files, failing disks and broken links. It needs strace,
+##   nft and conntrack. TRIALS=n runs more trials, SEED=n repeats one, and ARGS="-v" shows them.
 .PHONY: faults
 faults: build
 	FAULTS=$(abspath bin/dormouse) $(GOTEST) -count=1 -parallel 4 -timeout 0 $(ARGS) ./bench/internal/faulttest
+
+## kubernetes: Installs, upgrades and restores the Helm chart on a real Kubernetes control
+##   plane without containers. It needs helm, kubectl, etcd and the Kubernetes servers.
+.PHONY: kubernetes
+kubernetes:
+	KUBERNETES=yes $(GOTEST) -count=1 -timeout 20m -run '^TestKubernetes' $(ARGS) ./deploy
 
 ## s3: Tests backups against a real S3 server on loopback, and kills the command, the
 ##   node and the server. The server is rclone, or SeaweedFS with S3=seaweedfs.

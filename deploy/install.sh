@@ -63,7 +63,7 @@ put 644 "$to/share/man/man1/dormouse-bench.1" cat deploy/man/dormouse-bench.1
 put 644 "$to/share/bash-completion/completions/dormouse" "$native" completion bash
 put 644 "$to/share/zsh/$zsh/_dormouse" "$native" completion zsh
 put 644 "$to/share/fish/vendor_completions.d/dormouse.fish" "$native" completion fish
-for file in README.md SECURITY.md LICENSE NOTICE docs/*.md deploy/monitoring/alerts.yaml deploy/monitoring/dashboard.json deploy/haproxy/* deploy/nginx/*; do
+for file in README.md SECURITY.md LICENSE NOTICE docs/*.md deploy/monitoring/alerts.yaml deploy/monitoring/dashboard.json deploy/haproxy/* deploy/nginx/* deploy/nftables/*; do
 	put 644 "$to/share/doc/dormouse/$file" cat "$file"
 done
 example=bench/internal/demo/config

@@ -255,11 +255,14 @@ groups:
           summary: "The maintenance task {{ $labels.task }} is more than a day behind on {{ $labels.instance }}."
 
       - alert: DormouseBackupOld
-        expr: time() - max by (job) (max_over_time(dormouse_backup_last_success_timestamp_seconds[14d]) != 0) > 2 * 86400
+        expr: |
+          time() - max by (job) (last_over_time(dormouse_backup_last_success_timestamp_seconds[14d]) != 0) > 2 * 86400
+          or max by (job) (max_over_time(dormouse_backup_last_success_timestamp_seconds[2d])) == 0
+          and count by (job) (last_over_time(dormouse_backup_last_success_timestamp_seconds[12d] offset 2d))
         for: 10m
         labels: {severity: warning}
         annotations:
-          summary: "The last backup of {{ $labels.job }} is older than two days."
+          summary: "No backup of {{ $labels.job }} has succeeded for two days."
 
       - alert: DormouseSubscriptionLags
         expr: |

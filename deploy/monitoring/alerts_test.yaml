@@ -263,7 +263,19 @@ tests:
         eval_time: 2h
         exp_alerts:
           - exp_labels: {severity: warning, job: dormouse}
-            exp_annotations: {summary: "The last backup of dormouse is older than two days."}
+            exp_annotations: {summary: "No backup of dormouse has succeeded for two days."}
+
+  - interval: 1h
+    input_series:
+      - series: dormouse_backup_last_success_timestamp_seconds{job="dormouse", instance="n1"}
+        values: 0x50
+    alert_rule_test:
+      - {alertname: DormouseBackupOld, eval_time: 47h, exp_alerts: []}
+      - alertname: DormouseBackupOld
+        eval_time: 49h
+        exp_alerts:
+          - exp_labels: {severity: warning, job: dormouse}
+            exp_annotations: {summary: "No backup of dormouse has succeeded for two days."}
 
   - interval: 1m
     input_series:

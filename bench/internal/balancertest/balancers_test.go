@@ -28,7 +28,7 @@ func (c *cluster) adapt(name string) string {
 		return lines
 	})
 	replacements := []string{
-		"bind :", "bind 127.0.0.1:", "listen ", "listen 127.0.0.1:",
+		"bind :::", "bind ::ffff:127.0.0.1:", "listen [::]", "listen [::ffff:127.0.0.1]",
 		"/dev/log", "stderr", "/var/log/nginx/error.log", "stderr", "/run/", c.dir + "/",
 	}
 	for _, port := range standardPorts {

@@ -12,6 +12,7 @@ import (
 	"os/exec"
 	"slices"
 	"strconv"
+	"strings"
 	"testing"
 	"time"
 
@@ -68,8 +69,8 @@ func nameOf(node int) string { return fmt.Sprint("node-", node) }
 
 const gossipPort = 7946
 
-// startCluster starts the nodes on loopback, or in l if it is not nil.
-func startCluster(t *testing.T, count int, l *lab.Lab) *cluster {
+// startCluster starts the nodes on loopback, or in l if it is not nil. In labFlags, HOST stands for a node's address.
+func startCluster(t *testing.T, count int, l *lab.Lab, labFlags ...string) *cluster {
 	c := &cluster{t: t, program: os.Getenv("FAULTS")}
 	o := nodes.Options{Program: c.program, Count: count, Flags: []string{"--shards", fmt.Sprint(shards), "--low-space", "256MiB", "--full-space", "64MiB"}}
 	if l != nil {
@@ -77,7 +78,12 @@ func startCluster(t *testing.T, count int, l *lab.Lab) *cluster {
 			o.Addresses = append(o.Addresses, netip.AddrPortFrom(lab.Address(i), gossipPort))
 		}
 		o.Node = func(i int) (server.Options, error) {
-			return server.Options{Host: lab.Address(i), Begin: func(command *exec.Cmd) error { return l.Start(i, command) }}, nil
+			return server.Options{Host: lab.Address(i), Begin: func(command *exec.Cmd) error {
+				for _, flag := range labFlags {
+					command.Args = append(command.Args, strings.ReplaceAll(flag, "HOST", lab.Address(i).String()))
+				}
+				return l.Start(i, command)
+			}}, nil
 		}
 		o.Flags = append(o.Flags, "--firmware-http", "off", "--firmware-https", "off")
 	}
@@ -111,13 +117,17 @@ func get[T any](c *cluster, n *server.Process, path string) (result T, err error
 	return result, err
 }
 
-// run runs a command of the program against a node.
-func (c *cluster) run(n *server.Process, arguments ...string) (string, error) {
+func password() string {
 	login := http.Request{Header: http.Header{}}
 	api.Authorize(&login)
-	_, password, _ := login.BasicAuth()
+	_, text, _ := login.BasicAuth()
+	return text
+}
+
+// run runs a command of the program against a node.
+func (c *cluster) run(n *server.Process, arguments ...string) (string, error) {
 	command := exec.CommandContext(c.t.Context(), c.program, arguments...)
-	command.Env = []string{"DORMOUSE_API=" + n.API(), "DORMOUSE_PASSWORD=" + password}
+	command.Env = []string{"DORMOUSE_API=" + n.API(), "DORMOUSE_PASSWORD=" + password()}
 	output, err := command.CombinedOutput()
 	if err != nil {
 		err = fmt.Errorf("%v: %w: %s", arguments, err, output)

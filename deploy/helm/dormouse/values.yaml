@@ -30,6 +30,10 @@ backup:
   timeZone: Etc/UTC
   # The number of backups to keep, or 0 to keep all.
   keep: 14
+  # A backup that has not finished after this time fails, so that the next one can start.
+  deadlineSeconds: 82800
+  # Further flags of dormouse backup, such as --take-over.
+  flags: []
   # The name of a Secret whose key "token" holds an API token with the permission backup:create.
   # If empty, it is the name of the StatefulSet followed by -backup.
   tokenSecret: ""
@@ -46,6 +50,10 @@ backup:
     region: ""
     # The URL of a server other than Amazon's.
     endpoint: ""
+    # The name of a Secret whose ca.crt is the private CA of that server.
+    caSecret: ""
+    # virtual puts the bucket into the host name, and path into the path. If empty, the endpoint decides.
+    addressing: ""
     # If true, the Jobs use the role of their service account or of their machine instead of a Secret.
     roleCredentials: false
     serviceAccountName: ""
@@ -112,6 +120,7 @@ web:
 drainSeconds: 30
 
 storage:
+  # Kubernetes does not let helm upgrade change this by itself; see "Enlarging the volumes" in docs/kubernetes.md.
   size: 20Gi
   # If empty, the default storage class is used. Use SSDs, because every write waits for an fsync.
   className: ""
@@ -129,6 +138,8 @@ zones:
   # Spreads the pods evenly over the availability zones, and tells each node its zone, so that
   # a cluster in three zones survives the loss of one zone (docs/kubernetes.md).
   enabled: false
+  # The number of zones. No zone gets more than its share of the pods.
+  count: 3
   # The pod label that names the pod's zone. If empty, the chart uses topology.kubernetes.io/zone,
   # which Kubernetes 1.35 and later adds to each pod.
   podLabel: ""

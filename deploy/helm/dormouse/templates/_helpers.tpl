@@ -50,6 +50,57 @@ capabilities: {drop: [ALL]}
 {{- .Values.zones.podLabel | default "topology.kubernetes.io/zone" }}
 {{- end }}
 
+{{/*
+The fields of a pod that spread the pods with the given labels over machines and zones.
+
+An ordinary spread constraint compares a zone with the emptiest one, so a zone that is lost or cordoned keeps pods from
+restarting in the others. With more minDomains than there are zones, maxSkew is simply a limit for each zone. That limit
+is never lower than what a zone already has, because volumes cannot move.
+*/}}
+{{- define "dormouse.spreading" -}}
+{{- $values := .chart.Values }}
+{{- $labels := .labels }}
+{{- $zones := ($values.zones).enabled }}
+{{- if or $values.antiAffinityKey $zones -}}
+affinity:
+  podAntiAffinity:
+    {{- with $values.antiAffinityKey }}
+    requiredDuringSchedulingIgnoredDuringExecution:
+      - topologyKey: {{ . }}
+        labelSelector: {matchLabels: {{ toJson $labels }}}
+    {{- end }}
+    {{- if $zones }}
+    preferredDuringSchedulingIgnoredDuringExecution:
+      - weight: 100
+        podAffinityTerm:
+          topologyKey: topology.kubernetes.io/zone
+          labelSelector: {matchLabels: {{ toJson $labels }}}
+    {{- end }}
+{{- end }}
+{{- if $zones }}
+{{- $limit := divf $values.replicas ($values.zones.count | default 3) | ceil | int }}
+{{- $zoneLabel := include "dormouse.zoneLabel" .chart }}
+{{- $counts := dict }}
+{{- range (lookup "v1" "Pod" .chart.Release.Namespace "").items }}
+{{- $own := .metadata.labels | default dict }}
+{{- $zone := get $own $zoneLabel }}
+{{- if and $zone (deepEqual (pick $own "app.kubernetes.io/name" "app.kubernetes.io/instance") $labels) }}
+{{- $_ := set $counts $zone (add1 (get $counts $zone | default 0)) }}
+{{- $limit = max $limit (get $counts $zone) }}
+{{- end }}
+{{- end }}
+topologySpreadConstraints:
+  - topologyKey: topology.kubernetes.io/zone
+    maxSkew: {{ $limit }}
+    {{- if gt (int $limit) 1 }}
+    minDomains: 100
+    {{- end }}
+    whenUnsatisfiable: DoNotSchedule
+    nodeTaintsPolicy: Ignore
+    labelSelector: {matchLabels: {{ toJson $labels }}}
+{{- end }}
+{{- end }}
+
 {{/* The items of a container's env that locate the S3 server. */}}
 {{- define "dormouse.s3Environment" -}}
 {{- with ((.Values.backup).s3).region }}
@@ -57,6 +108,9 @@ capabilities: {drop: [ALL]}
 {{- end }}
 {{- with ((.Values.backup).s3).endpoint }}
 - {name: AWS_ENDPOINT_URL, value: {{ . | quote }}}
+{{- end }}
+{{- if ((.Values.backup).s3).caSecret }}
+- {name: AWS_CA_BUNDLE, value: /secrets/s3/ca.crt}
 {{- end }}
 {{- end }}
 

@@ -22,6 +22,8 @@ spec:
     spec:
       # The command can fail after it has saved a backup, so further attempts could displace older backups.
       backoffLimit: 0
+      # A pod that cannot start would otherwise hold back all later backups. An interrupted backup is continued by the next one.
+      activeDeadlineSeconds: {{ $backup.deadlineSeconds | default 82800 | int }}
       template:
         metadata:
           labels: {{- toYaml $labels | nindent 12 }}
@@ -48,6 +50,12 @@ spec:
                 {{- if and $toS3 ($backup.s3).roleCredentials }}
                 - --s3-role-credentials
                 {{- end }}
+                {{- with and $toS3 ($backup.s3).addressing }}
+                - --s3-addressing={{ . }}
+                {{- end }}
+                {{- range $backup.flags }}
+                - {{ quote . }}
+                {{- end }}
               env:
                 # A node shows its cluster certificate to a client that asks for the cluster's name.
                 - name: DORMOUSE_API
@@ -72,6 +80,9 @@ spec:
                 {{- if $backup.claim }}
                 - {name: backup, mountPath: /backup}
                 {{- end }}
+                {{- if ($backup.s3).caSecret }}
+                - {name: s3-ca, mountPath: /secrets/s3, readOnly: true}
+                {{- end }}
           volumes:
             - name: tmp
               emptyDir: {}
@@ -83,5 +94,9 @@ spec:
             {{- with $backup.claim }}
             - name: backup
               persistentVolumeClaim: {claimName: {{ . | quote }}}
+            {{- end }}
+            {{- with ($backup.s3).caSecret }}
+            - name: s3-ca
+              secret: {secretName: {{ quote . }}, items: [{key: ca.crt, path: ca.crt}]}
             {{- end }}
 {{- end }}

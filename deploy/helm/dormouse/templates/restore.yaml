@@ -14,6 +14,9 @@
 {{- else if and $inParts (not $source) }}
 {{- fail "restore.inParts needs restore.source or restore.claim, because a part cannot be read from standard input" }}
 {{- end }}
+{{- if (.Values.zones).enabled }}
+{{- $_ := include "dormouse.zoneLabel" . }}{{/* It fails now if the nodes could not start after the restore. */}}
+{{- end }}
 {{- $podLabels := dict "app.kubernetes.io/name" "dormouse-restore" "app.kubernetes.io/instance" .Release.Name }}
 {{- range $pod := until (and $inParts .Values.replicas | default 1 | int) }}
 {{- with $ }}
@@ -51,22 +54,8 @@ spec:
       nodeSelector: {{- toYaml .Values.nodeSelector | nindent 8 }}
       tolerations: {{- toYaml .Values.tolerations | nindent 8 }}
       {{- /* A volume may be tied to the machine or zone of its first pod, so the Jobs are spread like the nodes. */}}
-      {{- with and $inParts .Values.antiAffinityKey }}
-      affinity:
-        podAntiAffinity:
-          requiredDuringSchedulingIgnoredDuringExecution:
-            - topologyKey: {{ . }}
-              labelSelector:
-                matchLabels: {{- toYaml $podLabels | nindent 18 }}
-      {{- end }}
-      {{- if and $inParts (.Values.zones).enabled }}
-      topologySpreadConstraints:
-        - topologyKey: topology.kubernetes.io/zone
-          maxSkew: 1
-          whenUnsatisfiable: DoNotSchedule
-          nodeTaintsPolicy: Honor
-          labelSelector:
-            matchLabels: {{- toYaml $podLabels | nindent 14 }}
+      {{- if $inParts }}
+      {{- include "dormouse.spreading" (dict "chart" . "labels" $podLabels) | nindent 6 }}
       {{- end }}
       securityContext: {{- include "dormouse.podSecurityContext" . | nindent 8 }}
       containers:
@@ -83,6 +72,9 @@ spec:
             {{- end }}
             {{- if $s3.roleCredentials }}
             - --s3-role-credentials
+            {{- end }}
+            {{- with $s3.addressing }}
+            - --s3-addressing={{ . }}
             {{- end }}
             {{- range .Values.restore.flags }}
             - {{ quote . }}
@@ -108,6 +100,9 @@ spec:
             {{- if $claim }}
             - {name: backup, mountPath: /backup, readOnly: true}
             {{- end }}
+            {{- if $s3.caSecret }}
+            - {name: s3-ca, mountPath: /secrets/s3, readOnly: true}
+            {{- end }}
       volumes:
         - name: data
           persistentVolumeClaim: {claimName: data-{{ $name }}-{{ $pod }}}
@@ -115,6 +110,10 @@ spec:
           emptyDir: {}
         - name: cluster
           secret: {secretName: {{ include "dormouse.secret" . }}, defaultMode: 0440}
+        {{- with $s3.caSecret }}
+        - name: s3-ca
+          secret: {secretName: {{ quote . }}, items: [{key: ca.crt, path: ca.crt}]}
+        {{- end }}
         {{- with $claim }}
         - name: backup
           persistentVolumeClaim: {claimName: {{ . }}, readOnly: true}

@@ -58,24 +58,7 @@ spec:
       imagePullSecrets: {{- toYaml .Values.imagePullSecrets | nindent 8 }}
       nodeSelector: {{- toYaml .Values.nodeSelector | nindent 8 }}
       tolerations: {{- toYaml .Values.tolerations | nindent 8 }}
-      {{- with .Values.antiAffinityKey }}
-      affinity:
-        podAntiAffinity:
-          requiredDuringSchedulingIgnoredDuringExecution:
-            - topologyKey: {{ . }}
-              labelSelector:
-                matchLabels: {{- include "dormouse.selector" $ | nindent 18 }}
-      {{- end }}
-      {{- if (.Values.zones).enabled }}
-      topologySpreadConstraints:
-        - topologyKey: topology.kubernetes.io/zone
-          maxSkew: 1
-          whenUnsatisfiable: DoNotSchedule
-          # A failed zone must not count as an empty one, or pods could not restart in the other zones.
-          nodeTaintsPolicy: Honor
-          labelSelector:
-            matchLabels: {{- include "dormouse.selector" . | nindent 14 }}
-      {{- end }}
+      {{- include "dormouse.spreading" (dict "chart" . "labels" (include "dormouse.selector" . | fromYaml)) | nindent 6 }}
       securityContext: {{- include "dormouse.podSecurityContext" . | nindent 8 }}
       containers:
         - name: dormouse
