@@ -85,7 +85,7 @@ func (l *Limiter) table(s *Subject) *table {
 // Check answers how long the subject is locked still, 0: it is not. shared is what
 // the cluster knows of it.
 func (l *Limiter) Check(s Subject, shared Count, now time.Time) time.Duration {
-	c := l.table(&s).get(s).Merge(shared)
+	c := l.table(&s).get(s).plausibleAt(now).Merge(shared.plausibleAt(now))
 	return max(0, c.Until.Sub(now))
 }
 
@@ -93,7 +93,7 @@ func (l *Limiter) Check(s Subject, shared Count, now time.Time) time.Duration {
 // says that it locked the subject: others should know.
 func (l *Limiter) Fail(s Subject, shared Count, now time.Time) (c Count, locked bool) {
 	t := l.table(&s)
-	before := t.get(s).Merge(shared)
+	before := t.get(s).plausibleAt(now).Merge(shared.plausibleAt(now))
 	c = s.policy().Fail(before, now)
 	t.set(s, c)
 	return c, c.Until.After(before.Until)
@@ -160,4 +160,12 @@ func (t *table) forget(s Subject) {
 		t.order.Remove(e)
 		delete(t.at, s)
 	}
+}
+
+// plausibleAt drops a lock that lasts longer than any policy allows, because a clock that was ahead has set it.
+func (c Count) plausibleAt(now time.Time) Count {
+	if c.Until.Sub(now) > 24*time.Hour {
+		return Count{}
+	}
+	return c
 }

@@ -38,12 +38,26 @@ func (ev *ClockCorrected) handle(e *Endpoint, now time.Time, fx *Effects) {
 	}
 	e.connOwner().gateway().CorrectClock(now, ev.From)
 	e.rules().CorrectClock(now, ev.From, ev.Ahead, fx)
+	e.campaigns().CorrectClock(ev.correct, fx)
+	e.firmware().CorrectClock(now, ev.correct, fx)
+	if k := e.profile().kept(); k != nil {
+		k.CorrectClock(ev.correct)
+	}
 	e.saveContact = true
 	e.armFor(now, now, fx)
 }
 
 // covers reports whether t has come from the wrong clock. It must not compare monotonic readings.
 func (ev *ClockCorrected) covers(t time.Time) bool { return t.UnixMilli() >= ev.From.UnixMilli() }
+
+// correct moves those of the times back that have come from the wrong clock.
+func (ev *ClockCorrected) correct(times ...*time.Time) {
+	for _, t := range times {
+		if ev.covers(*t) {
+			*t = t.Add(-ev.Ahead).Truncate(time.Millisecond)
+		}
+	}
+}
 
 // correctValues moves the times of the last known values back.
 func (ev *ClockCorrected) correctValues(e *Endpoint, fx *Effects) {

@@ -172,6 +172,7 @@ func (e *Endpoint) welcome(now time.Time, name string, fx *Effects) error {
 	}
 	if !e.known {
 		e.create(now, name, tenant, fx)
+		traceFromFirst(e)
 	}
 	e.reg().Released = false
 	return nil
@@ -186,9 +187,6 @@ func (e *Endpoint) create(now time.Time, name, tenant string, fx *Effects) {
 	e.at = e.at.beforeRegistration()
 	e.conn().SeedIDs(e.shard.Env.Random())
 	e.reg().Count = uint16(e.shard.Env.Random()) // a device that was deleted does not get its old locations
-	if e.at.LastContact.IsZero() && e.shard.Env.Tracer != nil && e.shard.Env.level() >= format.Second {
-		e.at.Traced = traceFirst
-	}
 	e.queued, e.values, e.listed = true, map[lwm2m.Path]knownValue{}, listing{}
 }
 

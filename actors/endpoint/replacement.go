@@ -150,7 +150,7 @@ func (r *replacer) takeOver(s *replacement.Step) error {
 		return errOtherReplacement
 	}
 	t := replacement.Takeover{Link: s.Other, Groups: s.Groups}
-	settings, err := r.settingsWith(t.Give(r.details(), s.Details))
+	settings, err := r.settingsWith(t.Give(r.details(s.Details), s.Details))
 	keep, rejected := r.admitProfile(s.Profile)
 	if err = cmp.Or(err, rejected); err != nil || s.Action == replacement.Check {
 		return err
@@ -172,7 +172,7 @@ func (r *replacer) giveBack(predecessor replacement.Link) error {
 	case r.record.IsReplaced():
 		return errOtherReplacement
 	}
-	settings, err := r.settingsWith(t.Revert(r.details()))
+	settings, err := r.settingsWith(t.Revert(r.details(t.Given)))
 	if err != nil {
 		return err
 	}
@@ -191,8 +191,8 @@ func (r *replacer) setTakeover(t replacement.Takeover, settings Settings) {
 	r.e.rules().Review(r.now, time.Time{}, r.fx) // a rule's filter may refer to the name
 }
 
-func (r *replacer) details() replacement.Details {
-	return replacement.DetailsOf(storedFragments(r.e.reg().Settings.Fragments))
+func (r *replacer) details(like replacement.Details) replacement.Details {
+	return replacement.DetailsOf(storedFragments(r.e.reg().Settings.Fragments), like)
 }
 
 func (r *replacer) settingsWith(change platform.Fragments) (Settings, error) {

@@ -37,6 +37,7 @@ func (e *Endpoint) send(now time.Time, d *Datagram, fx *Effects) {
 		return
 	case reason != "":
 		e.refuse(now, d, code, SendRefused, reason, fx)
+		reportRejectedSend(e, now, code, reason, fx)
 		return
 	case relayed != nil:
 		relayed.Store(now, &m, d.delivery(), fx)

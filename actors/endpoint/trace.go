@@ -72,6 +72,13 @@ func (c *Contact) TracedUntil(now time.Time) (until time.Time, waits bool) {
 	return until, false
 }
 
+// traceFromFirst asks for the recording of an unknown device that the server has just accepted.
+func traceFromFirst(e *Endpoint) {
+	if e.at.LastContact.IsZero() && e.shard.Env.Tracer != nil && e.shard.Env.level() >= format.Second {
+		e.at.Traced = traceFirst
+	}
+}
+
 // updateTracing is called for a message from the device. It starts a recording that was waiting for the first
 // message, or ends one that has expired.
 func (e *Endpoint) updateTracing(now time.Time) {
@@ -97,8 +104,9 @@ func (e *Endpoint) traceReceived(d *Datagram, fx *Effects) bool {
 }
 
 // traceSent records a message to the device if recording is on.
+// If recording has ended with the request of the current event, the response is still recorded.
 func (e *Endpoint) traceSent(path *wire.ReturnPath, raw []byte, fx *Effects) {
-	if e.at.Traced == 0 {
+	if e.at.Traced == 0 && (len(fx.Traced) == 0 || coap.Code(raw[1]).IsRequest()) {
 		return
 	}
 	m := trace.Message{Raw: append([]byte(nil), raw...)}

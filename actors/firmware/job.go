@@ -215,3 +215,11 @@ type failure struct {
 }
 
 func failureOf(code msgcode.Code) failure { return failure{code, code.Text()} }
+
+// CorrectClock passes the job's times to a function that corrects those of a clock that was ahead.
+func (j *Job) CorrectClock(correct func(...*time.Time)) {
+	correct(&j.due, &j.ended, &j.imageFailing, &j.lastRead, &j.deferred)
+	for i := range j.began {
+		correct(&j.began[i])
+	}
+}

@@ -1,6 +1,10 @@
 package filter
 
-import "slices"
+import (
+	"fmt"
+	"slices"
+	"strings"
+)
 
 // Excludes reports whether the partially known object o certainly does not match the query, whatever the
 // values of its unknown fields. The callback reports whether a top-level field is known.
@@ -37,4 +41,41 @@ func canGive(n node, result bool, o Object, known func(Path) bool) bool {
 		return !known(n.path) || n.match(o) == result
 	}
 	return true
+}
+
+// Remainder describes the condition that is left for the unknown top-level fields of o, after its known fields have been
+// evaluated. If two objects have the same remainder, the query treats them alike whenever their unknown fields are equal.
+func (q Query) Remainder(o Object, known func(name string) bool) string {
+	if q.where == nil {
+		return "true"
+	}
+	return remainder(q.where, o, func(p Path) bool { return known(p[0]) })
+}
+
+func remainder(n node, o Object, known func(Path) bool) string {
+	switch {
+	case !canGive(n, false, o, known):
+		return "true"
+	case !canGive(n, true, o, known):
+		return "false"
+	}
+	join := func(parts []node, junction, neutral string) string {
+		var open []string
+		for _, part := range parts {
+			text := remainder(part, o, known)
+			if text != neutral {
+				open = append(open, text)
+			}
+		}
+		return "(" + strings.Join(open, junction) + ")"
+	}
+	switch n := n.(type) {
+	case all:
+		return join(n, " and ", "true")
+	case some:
+		return join(n, " or ", "false")
+	case not:
+		return "not " + remainder(n.of, o, known)
+	}
+	return fmt.Sprint(n)
 }

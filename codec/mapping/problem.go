@@ -1,9 +1,9 @@
 package mapping
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
-	"strconv"
 	"strings"
 	"time"
 
@@ -69,16 +69,32 @@ func (m *mapper) raiseProblem(kind bool, n *lwm2m.Node, when Time, what string) 
 		return
 	}
 	mark.alarm = len(m.Alarms)
+	if !p.Failed {
+		what = m.adviseOnUndefined(p.Path)
+	}
 	m.Alarms = append(m.Alarms, p.alarm(n, NameOf(m.device.Protocols, n.Path, m.version(n.Path)), when, what))
+}
+
+// adviseOnUndefined says how to get the values of a resource without a definition mapped.
+func (m *mapper) adviseOnUndefined(p lwm2m.Path) string {
+	object := p.Object()
+	version := cmp.Or(m.version(p), lwm2m.Version{Major: 1})
+	advice := fmt.Sprintf("upload the definition of object %d", object)
+	if m.device.Protocols.Protocol(object, m.version(p)) != nil {
+		advice = fmt.Sprintf("upload a definition of version %s of object %d that has this resource", version, object)
+	} else if slices.ContainsFunc(m.device.Protocols.Protocols(), func(other *protocol.Protocol) bool { return other.Object.ID == object }) {
+		advice = fmt.Sprintf("upload the definition of version %s of object %d, because the device uses that version and only others are defined", version, object)
+	}
+	return "To map them, " + advice + ". Then record the object, or add a mapping for the resource."
 }
 
 // alarm builds the alarm that reports the mapping problem p for the value n of the resource with the given name.
 // The argument what explains why the value failed, and is empty if the value could not be decoded.
+// For a resource without a definition, it is the advice.
 func (p Problem) alarm(n *lwm2m.Node, name string, when Time, what string) Alarm {
 	a := Alarm{Time: when, Path: p.Path, Type: p.alarmType(), Status: "ACTIVE", Count: 1}
 	if !p.Failed {
-		a.Severity, a.Text = "MINOR", "No device type defines the resource "+p.Path.String()+". Its values are stored, but not mapped. "+
-			"To map them, upload the definition of object "+strconv.Itoa(int(p.Path.Object()))+"."
+		a.Severity, a.Text = "MINOR", "No device type defines the resource "+p.Path.String()+". Its values are stored, but not mapped. "+what
 		return a
 	}
 	if what == "" {

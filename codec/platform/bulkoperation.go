@@ -212,7 +212,8 @@ type BulkOperation struct {
 	Created       Timestamp       `json:"creationTime"`
 	Creator       string          `json:"creator,omitempty"`
 	Details       BulkDetails     `json:"details"`
-	// Warnings describes the parts of the selection that have no effect. Only the response to the creation has them.
+	// Warnings describes the parts of the selection that have no effect. Only the response to the creation has those.
+	// Any response can say that the start is waiting for a confirmation of the clock.
 	Warnings []string `json:"warnings,omitempty"`
 }
 

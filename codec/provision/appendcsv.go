@@ -5,7 +5,8 @@ import (
 	"strings"
 )
 
-// RemarkColumn stands behind the fields of an exported file. A Reader looks in it for guardedRemark alone.
+// RemarkColumn stands behind the fields of an exported file. A Reader looks in it for guardedRemark,
+// SuspendedRemark and ReplacedRemark.
 const RemarkColumn = "remark"
 
 // AppendHeader appends the first line of a file of registrations, which AppendCSV goes on

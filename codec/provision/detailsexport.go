@@ -46,6 +46,22 @@ func (c *DetailColumns) AppendHeader(dst []byte) []byte {
 // AppendCSV is like [Device.AppendCSV], but includes the device's details in the columns c. If the device has an
 // attribute for which there is no column, the line's remark says so.
 func (c *DetailColumns) AppendCSV(dst []byte, device Device, d Details) []byte {
+	return c.AppendMarkedCSV(dst, device, d)
+}
+
+// These remarks mark the line of a device that is out of service. A Reader sets Line.Suspended for them.
+const (
+	SuspendedRemark = "is suspended"
+	ReplacedRemark  = "has been replaced"
+)
+
+func marksSuspension(remarks string) bool {
+	parts := strings.Split(strings.TrimSpace(remarks), " and ")
+	return slices.Contains(parts, SuspendedRemark) || slices.Contains(parts, ReplacedRemark)
+}
+
+// AppendMarkedCSV is like AppendCSV, with further remarks.
+func (c *DetailColumns) AppendMarkedCSV(dst []byte, device Device, d Details, remarks ...string) []byte {
 	var cells []byte
 	guarded, written := false, 0
 	for _, name := range c.names {
@@ -61,7 +77,6 @@ func (c *DetailColumns) AppendCSV(dst []byte, device Device, d Details) []byte {
 	} else if c.position {
 		cells = append(cells, ";;"...)
 	}
-	var remarks []string
 	if written < len(d.Attributes) {
 		remarks = append(remarks, "has attributes for which this file has no column")
 	}

@@ -38,6 +38,8 @@ type Line struct {
 	Incomplete Faults
 	// Details are the attributes and the position in the line. They are empty if the line has Faults.
 	Details Details
+	// Suspended is true if an export has marked the device as out of service.
+	Suspended bool
 }
 
 // Reader reads a CSV file of registrations. A line has exactly as many cells as
@@ -244,6 +246,7 @@ func (r *Reader) read(line *Line) bool {
 		return true
 	}
 	line.Device, line.Details = b.device, details
+	line.Suspended = r.header.remark > 0 && marksSuspension(c.of(string(c.text), r.header.remark-1))
 	r.earlier.add(&b.device, line.Number)
 	return true
 }

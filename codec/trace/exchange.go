@@ -108,6 +108,7 @@ func (x *Exchange) takes(d *Datagram) bool {
 		old, _ := headerOf(x.Said[i].Raw)
 		switch same := x.Said[i].Device == d.Device; {
 		case old.id != h.id:
+		case h.code.IsResponse() && !bytes.Equal(old.token, h.token): // it is not the response (RFC 7252, 5.3.2)
 		case same && bytes.Equal(x.Said[i].Raw, d.Raw), !same && h.kind >= coap.Acknowledgement && old.kind < coap.Acknowledgement:
 			return true
 		}

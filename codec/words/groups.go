@@ -33,11 +33,17 @@ func (v *Value) GroupID() ids.Object {
 // values of each such term by the result of the callback edit, and returns the new text. Unchanged terms keep
 // their spelling. If the new text would exceed the limits of [Parse], the original text is returned.
 func EditGroups(typed string, edit func(values []Value) []Value) string {
+	return EditTerms(typed, Group, edit)
+}
+
+// EditTerms is like EditGroups for the terms with any one key.
+func EditTerms(typed string, key Key, edit func(values []Value) []Value) string {
 	var edited []byte
 	copied := 0 // number of bytes of typed that have been processed into edited
 	for t, rest, ok := cut(typed); ok; t, rest, ok = cut(rest) {
 		var term Search
-		if term.addTerm(&t); len(term.Words) == 0 || term.Words[0].Key != Group {
+		term.addTerm(&t)
+		if len(term.Words) == 0 || term.Words[0].Key != key {
 			continue
 		}
 		w := term.Words[0]

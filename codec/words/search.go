@@ -31,7 +31,7 @@ type Search struct {
 	// Purpose determines whether the search is rejected if it names a group that does not exist. String
 	// does not include this field.
 	Purpose Purpose
-	// NamesOnly requests only the ID and the name of each matching device.
+	// NamesOnly requests only the ID, the name and the endpoint name of each matching device.
 	NamesOnly bool
 	// WithAttributes requests the attributes of each matching device, even if NamesOnly is set.
 	WithAttributes bool

@@ -9,6 +9,7 @@ import (
 	"dormouse/codec/ids"
 	"dormouse/codec/platform"
 	"dormouse/internal/domain/alarmrule"
+	"dormouse/node/internal/configcheck"
 	"dormouse/node/internal/devicedata/alarmrules"
 )
 
@@ -28,15 +29,17 @@ const readsRules = access.InventoryRead | access.DataRead
 func (a alarmRules) routes() []route {
 	const one, writes = alarmrules.Path + "/{alarmRule}", readsRules | access.ProtocolWrite
 	const levels = `"path":"/3/0/9","levels":[{"severity":"MAJOR","below":20}],"hysteresis":5}`
+	withCounts := []parameter{{name: "withCounts", schema: tree{"type": "boolean"},
+		description: "By default, the response waits up to three seconds for the rule's devices to be counted. If false, it does not wait."}}
 	return inArea("alarm", []route{
 		{id: "listAlarmRules", method: "GET", path: alarmrules.Path, serve: need(readsRules, a.list), scope: denied,
 			summary: "List the alarm rules, with the number of devices and alarms of each rule", answer: listSchema("AlarmRules", "alarmRules", alarmRuleSchema)},
-		{id: "createAlarmRule", method: "POST", path: alarmrules.Path, serve: need(writes, a.create), scope: denied, status: http.StatusCreated,
+		{id: "createAlarmRule", method: "POST", path: alarmrules.Path, serve: need(writes, a.create), scope: denied, parameters: withCounts, status: http.StatusCreated,
 			summary: "Create an alarm rule, and evaluate it immediately on the last known values", body: ruleRequestSchema, example: `{"name":"low-battery",` + levels, answer: alarmRuleSchema},
 		{id: "previewAlarmRule", method: "POST", path: alarmrules.PreviewPath, serve: need(readsRules, a.preview), scope: denied, query: "dateFrom dateTo", quotaFree: true,
 			summary: "Preview the alarms that a rule would have raised on stored data (by default, of the last week), without saving anything", body: ruleRequestSchema, example: "{" + levels, answer: rulePreviewSchema},
 		{id: "getAlarmRule", method: "GET", path: one, serve: need(readsRules, a.get), scope: denied, summary: "Show an alarm rule", answer: alarmRuleSchema},
-		{id: "replaceAlarmRule", method: "PUT", path: one, serve: need(writes, a.replace), scope: denied,
+		{id: "replaceAlarmRule", method: "PUT", path: one, serve: need(writes, a.replace), scope: denied, parameters: withCounts,
 			summary: "Replace an alarm rule; open alarms stay open if their value is still beyond a threshold", body: ruleRequestSchema, example: "{" + levels, answer: alarmRuleSchema},
 		{id: "deleteAlarmRule", method: "DELETE", path: one, serve: need(writes, a.remove), scope: denied, summary: "Remove an alarm rule, and clear its alarms"},
 		{id: "listBlindDevices", method: "GET", path: one + "/blind", serve: need(readsRules, withInput(pagingOf, a.blind)), scope: denied, query: pagingParams,
@@ -96,6 +99,17 @@ func (a alarmRules) of(r *http.Request) *alarmrules.Service {
 	return a.service.In(access.Stored(callerOf(r).Tenant))
 }
 
+// readChange returns the body of a request that saves a rule, and the service that is to save it.
+func (a alarmRules) readChange(w http.ResponseWriter, r *http.Request) (platform.Fragments, *alarmrules.Service, error) {
+	service := a.of(r)
+	q := parseQuery(r.URL.RawQuery)
+	if q.text("withCounts") != "" && !q.bool("withCounts") {
+		service = service.WithoutRecount()
+	}
+	members, err := parseBody(w, r, platform.ParseFragments)
+	return members, service, cmp.Or(err, q.err)
+}
+
 func (a alarmRules) list(_ http.ResponseWriter, r *http.Request) (answer, error) {
 	list, err := a.of(r).List(r.Context())
 	return jsonAnswer("", list, err)
@@ -107,22 +121,27 @@ func (a alarmRules) get(_ http.ResponseWriter, r *http.Request) (answer, error) 
 }
 
 func (a alarmRules) create(w http.ResponseWriter, r *http.Request) (answer, error) {
-	members, err := parseBody(w, r, platform.ParseFragments)
+	members, service, err := a.readChange(w, r)
 	if err != nil {
 		return answer{}, err
 	}
-	rule, err := a.of(r).Create(r.Context(), callerOf(r), members)
+	rule, err := service.Create(r.Context(), callerOf(r), members)
 	created, err := a.saved(r, rule, err)
 	created.status, created.location = http.StatusCreated, baseOf(r)+alarmrules.PathOf(rule.Name)
 	return created, err
 }
 
 func (a alarmRules) replace(w http.ResponseWriter, r *http.Request) (answer, error) {
-	members, err := parseBody(w, r, platform.ParseFragments)
+	members, service, err := a.readChange(w, r)
 	if err != nil {
 		return answer{}, err
 	}
-	rule, err := a.of(r).Replace(r.Context(), callerOf(r), r.PathValue("alarmRule"), members)
+	filter, _ := members.Text("filter") // Replace rejects any other value
+	warnings := a.site.reviewSelector(r, configcheck.Rules, r.PathValue("alarmRule"), &filter)
+	rule, err := service.Replace(r.Context(), callerOf(r), r.PathValue("alarmRule"), members)
+	if err == nil {
+		rule.Status.Warnings = append(rule.Status.Warnings, warnings...)
+	}
 	return a.saved(r, rule, err)
 }
 

@@ -88,7 +88,7 @@ var (
 		"unallocated":  "The increase of a running total across a gap that ends in this period. It is not part of value.",
 		"readings":     "The number of readings that were used.",
 		"expected":     "The number of intervals that have ended in the period. It is null for kind=total.",
-		"flags":        "Every flag except rollover, discarded, installed, replaced and excluded makes the value incomplete.",
+		"flags":        "Every flag except rollover, discarded, installed and replaced makes the value incomplete.",
 		"endpoint":     "With withReadings: the endpoint name, which distinguishes a meter from its replacement.",
 		"firstReading": "With withReadings: the total from which the row counts, which is the lastReading of the preceding range.",
 		"lastReading": "With withReadings: the last total up to the end of the row. Without the flags reset, rollover and " +
@@ -100,7 +100,7 @@ var (
 	consumptionSumNotes = notes{
 		"value":      "The sum of the devices' values, including incomplete ones. It is null if no device has a value.",
 		"complete":   "The number of devices whose value is complete.",
-		"incomplete": "The number of devices whose value has a flag other than rollover, discarded, installed, replaced and excluded.",
+		"incomplete": "The number of devices whose value has a flag other than rollover, discarded, installed and replaced.",
 		"missing":    "The number of devices without a value.",
 	}
 	groupRowSchema = schemaOf[consumption.GroupRow]("GroupConsumption", consumptionSumNotes).

@@ -10,6 +10,7 @@ import (
 	"dormouse/codec/ids"
 	"dormouse/codec/platform"
 	"dormouse/node/backend"
+	"dormouse/node/internal/services"
 )
 
 // packageRoutes returns the API routes that read the firmware and software repositories.
@@ -87,7 +88,14 @@ func (s *site) deleteAndWarn(w http.ResponseWriter, r *http.Request, id ids.Obje
 	ctx, cancel := context.WithTimeout(r.Context(), countUpdatesTimeout)
 	defer cancel()
 	updates, _ := s.in(r).UpdatesUsing(ctx, id)
-	if err := s.in(r).DeleteObject(r.Context(), id, c); err != nil {
+	var deleted services.Deletions
+	err := s.in(r).DeleteObject(services.WithDeletions(r.Context(), &deleted), id, c)
+	if deleted.Count > 0 { // also if the request has failed or timed out after deleting some
+		ctx, cancel := context.WithTimeout(context.WithoutCancel(r.Context()), s.timeout)
+		defer cancel()
+		s.audit(r.WithContext(ctx), access.Record{Activity: "devices.deletedByCascade", What: r.URL.Path, Before: deleted})
+	}
+	if err != nil {
 		return err
 	}
 	if updates > 0 {

@@ -139,7 +139,11 @@ func (s *site) updateObject(w http.ResponseWriter, r *http.Request, id ids.Objec
 	if err != nil {
 		return answer{}, err
 	}
-	m, err := s.in(r).UpdateObject(r.Context(), id, change)
+	var m platform.ManagedObject
+	err = s.editAndWarn(w, r, id, func() (err error) {
+		m, err = s.in(r).UpdateObject(r.Context(), id, change)
+		return err
+	})
 	if err != nil {
 		return answer{}, err
 	}

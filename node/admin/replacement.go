@@ -53,8 +53,11 @@ func (x replacementRoutes) routes() []route {
 
 var (
 	replaceRequestSchema = schemaOf[replacement.Request]("ReplaceRequest", notes{
-		"device": "The endpoint name or the ID of the new device.",
-		"at":     "When the devices were exchanged. The default is now or, for a repeated request, the time that is already recorded.",
+		"device":     "The endpoint name or the ID of the new device.",
+		"at":         "When the devices were exchanged. The default is now or, for a repeated request, the time that is already recorded.",
+		"oldReading": "The old meter's total at the exchange, in the unit of its readings. It is stored as a measurement.",
+		"newReading": "The new meter's total at the exchange.",
+		"series":     "The series of the two readings, such as Water.total. It is needed if the old meter has several.",
 	})
 	otherDeviceSchema = schemaOf[replacement.Other]("ReplacementLink", notes{
 		"id":    "The other device. This field and endpoint are absent if that device is gone, or outside the caller's groups.",
@@ -62,6 +65,7 @@ var (
 	}).enum("state", "completed unfinished undoing")
 	replacementSchema = schemaOf[replacement.View]("Replacement", notes{
 		"warnings": "What to check after the replacement. Only the request that replaces a device returns warnings.",
+		"followed": "The alarm rules, reports, subscriptions and retention rules to which that request has added the new device.",
 	}).member("replaces", otherDeviceSchema).member("replacedBy", otherDeviceSchema)
 )
 
@@ -87,11 +91,27 @@ func (x replacementRoutes) replace(w http.ResponseWriter, r *http.Request) (answ
 	if err = cmp.Or(err, unknown); err != nil {
 		return answer{}, err
 	}
+	readings, err := x.planReadings(r, wanted, old, successor)
+	if err != nil {
+		return answer{}, err
+	}
 	shown, err := x.of(callerOf(r).Tenant).Replace(r.Context(), old, successor, wanted.At)
-	if err == nil && shown.ReplacedBy != nil && x.reported != nil {
+	if err != nil || shown.ReplacedBy == nil {
+		return jsonAnswer("", shown, err)
+	}
+	if x.coverage != nil {
+		var warnings []string
+		shown.Followed, warnings, err = x.coverage.Follow(r.Context(), callerOf(r), old, successor)
+		if err != nil {
+			warnings = append(warnings, "The rules, reports and subscriptions of the old device could not be checked. Repeat the request to do so.")
+		}
+		shown.Warnings = append(shown.Warnings, warnings...)
+	}
+	if x.reported != nil {
+		shown.Warnings = append(shown.Warnings, x.storeReadings(r, readings, shown.ReplacedBy.At)...)
 		shown.Warnings = append(shown.Warnings, x.checkTime(r, old, successor, shown.ReplacedBy.At)...)
 	}
-	return jsonAnswer("", shown, err)
+	return jsonAnswer("", shown, nil)
 }
 
 // commissioning is how long before the exchange a new device may report without causing a warning.

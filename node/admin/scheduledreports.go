@@ -8,6 +8,7 @@ import (
 
 	"dormouse/actors/access"
 	"dormouse/codec/platform"
+	"dormouse/node/internal/configcheck"
 	"dormouse/node/internal/dataout/reports"
 	"dormouse/node/internal/devicedata/consumption"
 )
@@ -97,9 +98,10 @@ func (h scheduledReportHandlers) create(w http.ResponseWriter, r *http.Request) 
 	if err := readStrictJSON(w, r, scheduledReportExample, &c); err != nil {
 		return answer{}, err
 	}
+	warnings := h.site.reviewSelector(r, configcheck.Reports, c.Name, c.Query)
 	made, err := h.service.Create(r.Context(), callerOf(r), c)
 	if err == nil {
-		made.Warnings = h.site.warnOfExclusions(r, c.Filter())
+		made.Warnings = append(warnings, h.site.warnOfExclusions(r, c.Filter())...)
 	}
 	a, err := jsonAnswer("", made, err)
 	a.status, a.location = http.StatusCreated, baseOf(r)+reports.Path+"/"+url.PathEscape(c.Name)
@@ -116,9 +118,10 @@ func (h scheduledReportHandlers) update(w http.ResponseWriter, r *http.Request) 
 	if err := readStrictJSON(w, r, scheduledReportExample, &c); err != nil {
 		return answer{}, err
 	}
+	warnings := h.site.reviewSelector(r, configcheck.Reports, r.PathValue("report"), c.Query)
 	changed, err := h.service.Update(r.Context(), callerOf(r), r.PathValue("report"), c)
 	if err == nil {
-		changed.Warnings = h.site.warnOfExclusions(r, c.Filter())
+		changed.Warnings = append(warnings, h.site.warnOfExclusions(r, c.Filter())...)
 	}
 	return jsonAnswer("", changed, err)
 }

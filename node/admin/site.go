@@ -11,6 +11,7 @@ import (
 
 	"dormouse/codec/model"
 	"dormouse/node/backend"
+	"dormouse/node/internal/dataout/coverage"
 )
 
 // Options is what the HTTP face needs. Backend is mandatory.
@@ -35,6 +36,8 @@ type Options struct {
 	Processes backend.Processes
 	// Doctor examines the cluster; nil: 404.
 	Doctor backend.Doctor
+	// Coverage works out what changes do to stored selections of devices. It may be nil.
+	Coverage coverage.API
 	// Bulk is files of registrations, as a tenant sees them; nil: there are none.
 	Bulk func(tenant string) backend.Bulk
 	// Defaults are the device defaults of all tenants; nil: 404.
@@ -128,6 +131,7 @@ type site struct {
 	access         backend.Access
 	cluster        backend.Cluster
 	doctor         backend.Doctor
+	coverage       coverage.API
 	bulk           func(tenant string) backend.Bulk
 	reported       func(tenant string) backend.Telemetry
 	postOperations backend.PostOperations
@@ -162,6 +166,7 @@ func newSite(o Options) (*site, *http.ServeMux) {
 		backend: o.Backend, access: o.Access, cluster: o.Cluster, bulk: o.Bulk, reported: o.Telemetry, retention: o.Retention, postOperations: o.PostOperations, protocols: o.Protocols, decoders: o.Decoders, anyHost: o.AnyHost, proxied: o.Proxied,
 		logger: o.Logger, timeout: o.Timeout, ready: o.Ready, partlyReady: o.PartlyReady, inFlight: make(chan struct{}, o.InFlight),
 		model: o.Model, files: make(chan struct{}, maxFiles), table: map[string]resource{}, storage: o.Storage, profiles: o.Profiles, doctor: o.Doctor,
+		coverage: o.Coverage,
 	}
 	mux := http.NewServeMux()
 	if o.BulkOperations != nil {

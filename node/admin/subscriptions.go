@@ -9,13 +9,17 @@ import (
 	"dormouse/codec/platform"
 	"dormouse/internal/domain/changelog"
 	"dormouse/node/backend"
+	"dormouse/node/internal/configcheck"
 	"dormouse/node/internal/dataout/subscriptions"
 	"dormouse/node/internal/dataout/target"
 )
 
 // subscriptionHandlers holds the HTTP handlers of the routes for subscriptions, which forward a
 // tenant's changes to other servers.
-type subscriptionHandlers struct{ service *subscriptions.Service }
+type subscriptionHandlers struct {
+	service *subscriptions.Service
+	site    *site
+}
 
 const (
 	subscriptionExample = `{"name":"plant","kinds":["measurements","alarms"],"target":{"type":"webhook","url":"https://example.com/hook"}}`
@@ -28,9 +32,9 @@ const (
 // store writes the audit entries.
 func SubscriptionRoutes(service *subscriptions.Service) RouteSet {
 	const one = subscriptions.Path + "/{subscription}"
-	h := subscriptionHandlers{service}
 	admin := func(do handler) guarded { return need(access.TenantAdmin, do) }
-	return RouteSet{func(*site) []route {
+	return RouteSet{func(s *site) []route {
+		h := subscriptionHandlers{service, s}
 		return inArea("subscriptions", []route{
 			{id: "listSubscriptions", method: "GET", path: subscriptions.Path, serve: admin(withInput(pagingOf, h.list)), scope: denied,
 				summary: "List the subscriptions with their status", query: pagingParams, answer: pageSchema("subscriptions", subscriptionSchema)},
@@ -135,7 +139,9 @@ func (h subscriptionHandlers) create(w http.ResponseWriter, r *http.Request) (an
 	if err := readSubscriptionJSON(w, r, &c); err != nil {
 		return answer{}, err
 	}
+	warnings := h.site.reviewSelector(r, configcheck.Subscriptions, c.Name, c.Filter)
 	made, err := h.service.Create(r.Context(), callerOf(r), c)
+	made.Warnings = warnings
 	a, err := jsonAnswer("", made, err)
 	a.status, a.location = http.StatusCreated, baseOf(r)+subscriptions.Path+"/"+url.PathEscape(c.Name)
 	return a, err
@@ -151,7 +157,9 @@ func (h subscriptionHandlers) update(w http.ResponseWriter, r *http.Request) (an
 	if err := readSubscriptionJSON(w, r, &c); err != nil {
 		return answer{}, err
 	}
+	warnings := h.site.reviewSelector(r, configcheck.Subscriptions, subscriptionName(r), c.Filter)
 	s, err := h.service.Update(r.Context(), callerOf(r), subscriptionName(r), c)
+	s.Warnings = warnings
 	return jsonAnswer("", s, err)
 }
 

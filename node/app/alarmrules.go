@@ -14,8 +14,8 @@ import (
 )
 
 // newAlarmRules creates the service that makes each tenant's alarm rules available to the code that processes
-// device messages. It returns the service's entry in the node's list of services.
-func (a *App) newAlarmRules() serviceEntry {
+// device messages. It also returns the service's entry in the node's list of services.
+func (a *App) newAlarmRules() (*alarmrules.Service, serviceEntry) {
 	s := alarmrules.New(alarmrules.Options{
 		Group: a.access.System(), Data: a.telemetry, Tenants: a.allTenants,
 		FieldMeasurement: func(tenant, decoder, field string) *protocol.Measurement {
@@ -31,7 +31,7 @@ func (a *App) newAlarmRules() serviceEntry {
 			return a.fleet.In(tenant).FollowRename(ctx, v, selected)
 		},
 	})
-	return serviceEntry{
+	return s, serviceEntry{
 		Name: "alarm rules", Methods: s, Run: s.Run, Routes: admin.AlarmRuleRoutes(s), ChangeOwner: s.ChangeOwner, ForgetTenant: s.ForgetTenant,
 		RewriteFilters: s.RewriteFilters,
 		Filters:        services.FiltersOf(s.RewriteFilters, groupnames.Stored{Owner: "an alarm rule"}),

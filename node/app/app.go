@@ -32,6 +32,7 @@ import (
 	"dormouse/node/formats"
 	"dormouse/node/ingress"
 	"dormouse/node/internal/campaigns/revisions"
+	"dormouse/node/internal/dataout/coverage"
 	"dormouse/node/internal/dataout/feed"
 	"dormouse/node/internal/dataout/subscriptions"
 	"dormouse/node/internal/devicedata/consumption"
@@ -162,6 +163,7 @@ type App struct {
 	backups       *backup.Service
 	restore       *restoreparts.Assembly
 	lastBackup    *lastbackup.Service
+	coverage      *coverage.Service
 	preferences   *preferencestore.Store
 	revisions     *revisions.Store
 	downloads     downloads

@@ -13,24 +13,30 @@ import (
 	"dormouse/actors/command"
 	"dormouse/codec/model"
 	"dormouse/codec/protocol"
+	"dormouse/internal/domain/alarmrule"
 	"dormouse/node/admin"
 	"dormouse/node/backend"
+	"dormouse/node/bulkops"
 	"dormouse/node/internal/configcheck"
+	"dormouse/node/internal/dataout/coverage"
 	"dormouse/node/internal/dataout/reports"
+	"dormouse/node/internal/devicedata/alarmrules"
 	"dormouse/node/internal/groupnames"
-	"dormouse/node/internal/services"
 	"dormouse/node/system"
 )
 
 // newConfigurationCheck connects the route that checks changes of a configuration to the services that store it.
-func (a *App) newConfigurationCheck(scheduled *reports.Service, campaignFilters services.FilterLister) serviceEntry {
+func (a *App) newConfigurationCheck(scheduled *reports.Service, bulk *bulkops.Service) serviceEntry {
 	roomFor := func(kind string) func(context.Context, *actors.Principal, int) error {
 		return func(_ context.Context, by *actors.Principal, added int) error {
 			return a.access.System().CheckRoom(by, kind, added)
 		}
 	}
+	mayOverwrite := func(ctx context.Context, by *actors.Principal, _ int) error { // a tenant has one record, which may be empty
+		return roomFor("postOperations")(ctx, by, 0)
+	}
 	groupUses := func(ctx context.Context, by *actors.Principal, _ string) (r configcheck.Result, err error) {
-		r.InUse, err = a.findGroupUses(ctx, actors.Stored(by.Tenant), campaignFilters)
+		r.InUse, err = a.findGroupUses(ctx, actors.Stored(by.Tenant), bulk)
 		return r, err
 	}
 	kinds := map[string]configcheck.Kind{
@@ -41,13 +47,24 @@ func (a *App) newConfigurationCheck(scheduled *reports.Service, campaignFilters 
 		"rules":           {Room: roomFor("alarmRule")},
 		"profiles":        {Room: roomFor("device profile")},
 		"device-defaults": {Room: roomFor("deviceDefault")},
-		"post-operations": {Room: roomFor("postOperations"), Save: admin.CheckItemAs(postOperations{a}.checkSave)},
+		"post-operations": {Room: mayOverwrite, Save: admin.CheckItemAs(postOperations{a}.checkSave)},
 		"subscriptions":   {Room: roomFor("subscription"), Save: admin.CheckItemAs(a.subscriptions.CheckSave), Remove: a.subscriptions.CheckRemoval},
 		"reports":         {Room: roomFor("report"), Save: admin.CheckItemAs(scheduled.CheckSave)},
 		"retention":       {Room: roomFor("retention rule")},
 	}
 	checker := configcheck.Checker{Level: a.access.System().FormatLevel, Kinds: kinds}
 	return serviceEntry{Name: "check of configuration files", Routes: admin.ConfigurationCheckRoutes(checker)}
+}
+
+// newCoverage creates the service that works out what changes do to stored selections of devices.
+func (a *App) newCoverage(rules *alarmrules.Service, scheduled *reports.Service) serviceEntry {
+	a.coverage = &coverage.Service{
+		Fleet:      func(tenant string) coverage.Fleet { return a.fleet.In(actors.Stored(tenant)) },
+		AlarmRules: func(tenant string) *alarmrule.Set { return a.env.AlarmRules(time.Now(), actors.Stored(tenant)) },
+		Stores:     map[string]coverage.Store{configcheck.Rules: rules, configcheck.Reports: scheduled, configcheck.Subscriptions: a.subscriptions},
+		Data:       a.reported, Retention: a.retention,
+	}
+	return serviceEntry{Name: "effects of changes", Routes: admin.EffectRoutes(a.coverage)}
 }
 
 func (a *App) checkRoomForGroups(ctx context.Context, by *actors.Principal, added int) error {
@@ -82,12 +99,14 @@ func (a *App) checkTypeRemoval(_ context.Context, by *actors.Principal, name str
 
 // findGroupUses returns, by group ID, the uses of a tenant's groups that are not part of its configuration files.
 // The texts name no user, because the caller may lack the permission to list users.
-func (a *App) findGroupUses(ctx context.Context, tenant string, campaignFilters services.FilterLister) (map[string]string, error) {
+func (a *App) findGroupUses(ctx context.Context, tenant string, bulk *bulkops.Service) (map[string]string, error) {
 	tree, treeErr := a.fleet.In(tenant).GroupTree(ctx)
-	filters, campaignErr := campaignFilters(ctx, tenant)
+	filters, campaignErr := bulk.In(tenant).Campaigns().Filters()
+	targets, bulkErr := bulk.In(tenant).Campaigns().ScheduledTargets()
+	filters = append(filters, targets...)
 	views, viewErr := a.preferences.Filters(ctx, tenant)
 	users, userErr := a.access.Users(system.NodeIn(tenant), "", math.MaxInt)
-	if err := cmp.Or(treeErr, campaignErr, viewErr, userErr); err != nil {
+	if err := cmp.Or(treeErr, campaignErr, bulkErr, viewErr, userErr); err != nil {
 		return nil, err
 	}
 	for _, text := range views {

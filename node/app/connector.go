@@ -9,6 +9,7 @@ import (
 	"dormouse/codec/wire"
 	"dormouse/node/backend"
 	"dormouse/node/connector"
+	"dormouse/node/internal/dataout/coverage"
 	"dormouse/node/owner"
 )
 
@@ -22,6 +23,9 @@ func (a *App) newConnector() *connector.Service {
 				return a.wrapJobDevices(a.jobFleet(tenant))
 			}
 			return a.jobFleet(tenant)
+		},
+		Watch: func(tenant string) *coverage.Watch {
+			return a.coverage.Watch(&actors.Principal{Tenant: actors.Named(tenant), Permissions: actors.InventoryRead})
 		},
 		Ensure: func(ctx context.Context, at owner.Here, tenant string) error {
 			return a.fleet.In(tenant).EnsureConnector(ctx, at)

@@ -142,6 +142,7 @@ func (a *App) report() *doctor.Report {
 		Program:  fmt.Sprintf("%s (commit %.12s, formats %s)", build.Version, cmp.Or(build.Revision, "unknown"), levels(a.formats.Program())),
 	}
 	r.ClockDifference, r.FutureDate, r.MaintenanceLags = a.clock.Difference(), a.clock.FutureDate(), a.door.MaintenanceLags()
+	r.HoldsSchedules = a.env.DistrustsClock(time.Now())
 	r.Settings = a.sharedSettings()
 	add := func(use string, chain []*x509.Certificate, own bool) {
 		for i, c := range chain {

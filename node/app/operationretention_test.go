@@ -63,7 +63,7 @@ func TestUpgradedClusterKeepsOperationsUntilThereIsARule(t *testing.T) {
 	wantSuggestion := func(want bool) {
 		t.Helper()
 		body := must[apptest.Reply](t)(n.api.Expect(http.StatusOK, "GET", backend.DoctorPath, "")).Body
-		if strings.Contains(string(body), "operations_never_expire") != want {
+		if strings.Contains(string(body), "retention add OPERATION") != want {
 			t.Errorf("the diagnosis is %s", body)
 		}
 	}

@@ -217,7 +217,7 @@ func upgradeFrom(t *testing.T, r release) {
 	restored.format(backend.Format{Level: levelNow})
 	data.compare("the restored data are finalized", restored)
 	if r.level < int(format.Sixth) {
-		restored.refuses("doctor", "dormouse retention add OPERATION 400")
+		restored.answers(backend.DoctorPath, http.StatusOK, "dormouse retention add OPERATION 400")
 	}
 	if left != nil {
 		t.Run("left behind, in the backup", func(t *testing.T) { left.checkLists(t, restored) })

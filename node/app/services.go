@@ -68,6 +68,7 @@ func (a *App) listServices() serviceList {
 	hub := a.newStreamHub()
 	sweeper := signposts.New(a.door, a.shell)
 	bulkService, bulkOperations, campaigns := a.newBulkOperations()
+	ruleService, alarmRules := a.newAlarmRules()
 	reportService, scheduledReports := a.newReports()
 	return serviceList{
 		{
@@ -121,7 +122,7 @@ func (a *App) listServices() serviceList {
 		a.desiredStateEntry(),
 		{Name: "replacement of devices", Routes: admin.ReplacementRoutes(func(tenant string) admin.DeviceReplacer { return a.fleet.In(actors.Stored(tenant)) })},
 		a.newObserveNow(),
-		a.newAlarmRules(),
+		alarmRules,
 		{
 			Name: "imports", Methods: a.connector, Run: a.connector.Run, RemoveTenant: a.connector.Retire,
 			Records: records{wire.ClassJob: ofTenant, wire.ClassPiece: ofTenant},
@@ -160,7 +161,8 @@ func (a *App) listServices() serviceList {
 		{Name: "consumption", Routes: admin.ConsumptionRoutes(a.consumption)},
 		a.subscriptionsEntry(),
 		scheduledReports,
-		a.newConfigurationCheck(reportService, campaigns.Filters),
+		a.newConfigurationCheck(reportService, bulkService),
+		a.newCoverage(ruleService, reportService),
 		{Name: "streams", Run: hub.Run, Routes: admin.StreamRoutes(hub), Caches: caches{"recent pages of changes": ofHint}},
 		a.newRealtime(hub),
 		a.newNotifications(hub),
@@ -194,7 +196,7 @@ func (a *App) listServices() serviceList {
 		a.newClockService(),
 		{Name: "journal for backups", Run: a.backups.Run, Records: records{wire.ClassJournal: ofHint}},
 		a.newProgressService(),
-		{Name: "time of the last backup", Methods: a.lastBackup},
+		{Name: "time of the last backup", Methods: a.lastBackup, Routes: admin.BackupDestinationRoutes(a.lastBackup)},
 		{Name: "probes of the disk", Run: a.probeDisk},
 		{Name: "scrub", Run: a.scrub.Run, Routes: admin.ScrubRoutes(a.scrub, a.discard)},
 		{Name: "healing", Run: a.heal},

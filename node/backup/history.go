@@ -47,7 +47,7 @@ func (r *run) markManifest(ctx context.Context, m *archive.Manifest) (err error)
 		}
 		if !has {
 			return backend.Refuse(backend.ErrConflict, "The destination already has a backup with data that this node lacks. "+
-				"Either the node was rolled back or restored from an older backup, or a copy of the node made that backup. "+
+				"Either the node was rolled back, or a copy of its disk made that backup. "+
 				"If data is missing, restore that backup. Otherwise specify another file or directory.")
 		}
 		if has, err = r.hasShardMark(ids.System, r.follows.Mark); err != nil {

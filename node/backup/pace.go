@@ -3,7 +3,6 @@ package backup
 import (
 	"context"
 	"runtime"
-	"runtime/metrics"
 	"time"
 
 	"dormouse/actors/overload"
@@ -42,27 +41,5 @@ func (s *Service) newPause(ctx context.Context) func() {
 			runtime.Gosched()
 		}
 		began = time.Now()
-	}
-}
-
-// Reading fills the store's block cache, which lies in the Go heap, and turns each evicted block into garbage. The
-// runtime would let a quiet node grow by twice the size of the cache. A backup therefore collects its own garbage, as
-// long as the heap is small enough for that to be cheap.
-const (
-	collectEvery = 32 << 20  // bytes of records
-	collectBelow = 512 << 20 // bytes of live heap
-)
-
-// collector counts the bytes that have been read since the last collection.
-type collector int
-
-func (c *collector) noteRead(bytes int) {
-	if *c += collector(bytes); *c < collectEvery {
-		return
-	}
-	*c = 0
-	live := []metrics.Sample{{Name: "/gc/heap/live:bytes"}}
-	if metrics.Read(live); live[0].Value.Uint64() < collectBelow {
-		runtime.GC()
 	}
 }

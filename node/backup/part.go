@@ -10,6 +10,7 @@ import (
 
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
+	"dormouse/node/internal/upkeep/lastbackup"
 	"dormouse/node/internal/upkeep/restoreparts"
 	"dormouse/node/peers"
 	"dormouse/persistence/archive"
@@ -90,6 +91,7 @@ func AuditParts(s *store.Store, b *wire.Batch, now time.Time, parts []restorepar
 		}
 		sum = sum.withPart(counts)
 	}
+	lastbackup.PutRestored(b, now)
 	return audit(s, b, now, restoredEntry(parts[0].Backup, sum))
 }
 

@@ -28,7 +28,6 @@ type shardReader struct {
 	listed  map[string]listedChunk // by position
 	buffer  []byte                 // for their records
 	scratch wire.Batch
-	garbage collector
 }
 
 type listedChunk struct {
@@ -89,7 +88,6 @@ func (r *shardReader) list(from position, pause func()) (l listing, err error) {
 // read fills r.scratch with the chunk at a position.
 func (r *shardReader) read(at position) (catalogEntry, error) {
 	next, err := readChunk(r.from, r.shard, at, &r.scratch)
-	r.garbage.noteRead(len(r.scratch.Bytes()))
 	return catalogEntry{chunkInfo{ID: archive.IDOf(r.ring, &r.scratch), From: at, Records: r.scratch.Len(), Bytes: len(r.scratch.Bytes())}, next}, err
 }
 

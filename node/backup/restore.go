@@ -11,6 +11,7 @@ import (
 	"dormouse/codec/format"
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
+	"dormouse/internal/util/timing"
 	"dormouse/node/internal/upkeep/lastbackup"
 	"dormouse/node/internal/upkeep/restoreparts"
 	"dormouse/persistence/archive"
@@ -80,9 +81,9 @@ func checkRestorable(b *archive.Backup, o RestoreOptions) (archive.Secrets, erro
 		err = fmt.Errorf("the backup has format level %d, but this release reads only format %v; restore the backup with the release that created it", b.Level, format.Program())
 	case o.DropAddresses && b.Level < format.Fifth:
 		err = fmt.Errorf("--drop-addresses needs a backup of format level 5 or later, but this backup has format level %d", b.Level)
-	case o.Now.Add(clockSlack).Before(b.Time):
+	case o.Now.Add(clockSlack).Before(b.TrustedTime()) && !o.DropSessions:
 		err = fmt.Errorf("this machine's clock (%s) is earlier than the time of the backup (%s); correct the clock first, "+
-			"because IDs and DTLS sequence numbers are derived from the time",
+			"because IDs and DTLS sequence numbers are derived from the time; if it is the backup that has a wrong date, add --drop-sessions",
 			o.Now.UTC().Format(time.RFC3339), b.Time.Format(time.RFC3339))
 	}
 	return secrets, err
@@ -138,6 +139,9 @@ func Restore(ctx context.Context, b *archive.Backup, o RestoreOptions) (Restored
 	target, err := claimTarget(o.Dir)
 	if err != nil {
 		return Restored{}, err
+	}
+	if o.Now.Add(clockSlack).Before(timing.Max(b.Time, time.UnixMilli(b.Restored))) {
+		o.DropSessions = true // one of the two clocks is wrong, so the time gives no safe sequence numbers
 	}
 	r := newRestore(b, o)
 	err = r.openStore(b.DeviceShards(), secrets.Key)
@@ -203,7 +207,7 @@ func (r *restore) fill(ctx context.Context) error {
 		return err
 	}
 	if r.backup.Level >= format.Third {
-		lastbackup.Put(r.batch(ids.System), r.backup.Time)
+		lastbackup.Put(r.batch(ids.System), timing.Min(r.backup.Time, r.Now))
 	}
 	if err := r.flush(); err != nil {
 		return err
@@ -278,6 +282,9 @@ func (r *restore) finish() (err error) {
 	if r.IsPartial() {
 		err = r.describePart(&last)
 	} else {
+		if r.backup.Level >= format.Third {
+			lastbackup.PutRestored(&last, r.Now)
+		}
 		err = audit(r.store, &last, r.Now, r.auditEntry())
 	}
 	if err != nil {

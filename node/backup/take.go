@@ -1,6 +1,7 @@
 package backup
 
 import (
+	"cmp"
 	"context"
 	"crypto/sha256"
 	"encoding/hex"
@@ -16,9 +17,12 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
+	"dormouse/actors/endpoint"
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
 	"dormouse/node/backend"
+	"dormouse/node/internal/upkeep/clockguard"
+	"dormouse/node/internal/upkeep/lastbackup"
 	"dormouse/node/owner"
 	"dormouse/persistence/archive"
 	"dormouse/persistence/seal"
@@ -160,7 +164,17 @@ func (r *run) addClusterKeys(ctx context.Context) {
 func (r *run) newManifest() (*archive.Manifest, archive.Secrets, error) {
 	secrets := archive.Secrets{Key: r.o.Store.Key()}
 	cluster := sha256.Sum256(secrets.Key[:])
-	m := &archive.Manifest{Time: time.Now().UTC().Truncate(time.Millisecond), Cluster: hex.EncodeToString(cluster[:8])}
+	restored, err := lastbackup.Restored(r.o.Store)
+	if err != nil {
+		return nil, secrets, err
+	}
+	env := cmp.Or(r.o.Door.Env, new(endpoint.Env))
+	wall := time.Now()
+	now := lastbackup.Date(env, restored, wall).UTC().Truncate(time.Millisecond)
+	m := &archive.Manifest{Time: now, Cluster: hex.EncodeToString(cluster[:8]), Restored: restored}
+	if expected := env.MaintenanceTime(wall); now.Sub(expected) > clockguard.Tolerance {
+		m.Expected = expected.UTC().Truncate(time.Second)
+	}
 	checks, err := r.o.SealChecks()
 	for _, check := range checks {
 		secrets.SealCheck = wire.AppendText(secrets.SealCheck, string(check))

@@ -7,8 +7,10 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"time"
 
 	"dormouse/actors/command"
+	"dormouse/actors/endpoint"
 	"dormouse/codec/ids"
 	"dormouse/codec/platform"
 	"dormouse/node/backend"
@@ -170,6 +172,9 @@ func (s *Service) describe(ctx context.Context, t target) (platform.BulkDevice, 
 func (s *Service) show(j *jobs.Job) platform.BulkOperation {
 	b, registry, text := j.Show(), s.store.ModelOf(j), j.CommandText()
 	b.Prototype, b.Note = command.BlankJSON(j.Prototype, registry), command.BlankNote(j.Note, text, registry)
+	if j.Step() == jobs.Creating && !j.Begun() && j.Start.Before(time.Now()) && s.store.Env.DistrustsClock(time.Now()) {
+		b.Warnings = []string{endpoint.WaitsForClock}
+	}
 	if len(j.Counts.Reasons) > 0 {
 		b.Details.Reasons = map[string]int64{}
 	}

@@ -39,7 +39,16 @@ func (s *Service) drive(ctx context.Context, shared *jobs.Worker) {
 
 // advance performs the job's next step. If nothing is due, it returns how long to wait.
 func (w *worker) advance(ctx context.Context, j *jobs.Job) (wait time.Duration, err error) {
-	step, toBatch, toCount := j.Step(), time.Until(j.NextBatch()), time.Until(w.countAt)
+	now := w.store.Env.ScheduleTime(time.Now())
+	latest := w.store.Env.LatestPast(time.Now())
+	isCorrected := j.ForgetFuture(now, latest)
+	if isCorrected {
+		_, err = w.store.ChangeJob(ctx, w.At, w.ID, func(now time.Time, j *jobs.Job) { j.ForgetFuture(now, latest) })
+		return 0, err
+	}
+	step := j.Step()
+	toBatch := j.NextBatch().Sub(now)
+	toCount := time.Until(w.countAt)
 	switch {
 	case step == jobs.Selecting:
 		return 0, w.selectDevices(ctx, j)

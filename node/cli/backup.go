@@ -7,8 +7,10 @@ import (
 	"fmt"
 	"io"
 	"iter"
+	"maps"
 	"net/http"
 	"os"
+	"path/filepath"
 	"slices"
 	"strings"
 	"time"
@@ -25,6 +27,7 @@ func init() { registerOffline(declareBackup) }
 func declareBackup(inv *invocation) command {
 	var keep int
 	var list, verify bool
+	var choices backupChoices
 	return command{
 		Use: "backup FILE|DIR|URL", Short: "save an encrypted backup of a running cluster", Topic: cmdtree.Cluster,
 		Long: `If you specify a FILE, the command writes a full backup to that file, or to standard output if FILE is a dash (-).
@@ -45,13 +48,16 @@ before the backup began. You need the permission backup:create.
 
 The backup is encrypted with the cluster's seal key (the key that encrypts stored secrets), and does not contain that key.
 You need the seal key to restore the backup, so keep a copy of the key in a separate place.`,
-		Run: func() error { return inv.backup(inv.arguments[0], keep, list, verify) },
+		Run: func() error { return inv.backup(inv.arguments[0], keep, list, verify, choices) },
 		Flags: inv.withLoginFlags(func(f *flagSet) {
 			f.IntVar(&keep, "keep", 0, "after saving the backup, delete all but the newest `N` backups in the directory or S3 prefix")
 			f.BoolVar(&list, "list", false, "list the existing backups instead of creating one; this needs neither a running node nor "+
 				"the seal key")
 			f.BoolVar(&verify, "verify", false, "list the existing backups and verify all their checksums; the exit status is 1 if a "+
 				"backup is damaged")
+			f.BoolVar(&choices.takesOver, "take-over", false, "let --keep also count and delete the backups of the cluster from which "+
+				"this one was restored, and those of other copies")
+			f.BoolVar(&choices.startsOver, "start-over", false, "accept a destination that no longer holds the backups that were saved to it")
 			inv.storageFlags(f)
 		}),
 	}
@@ -59,7 +65,7 @@ You need the seal key to restore the backup, so keep a copy of the key in a sepa
 
 // backup runs `dormouse backup`. Depending on the flags, it lists or verifies the backups at path, or
 // saves a new backup there.
-func (inv *invocation) backup(path string, keep int, list, verify bool) error {
+func (inv *invocation) backup(path string, keep int, list, verify bool, choices backupChoices) error {
 	progress := inv.showProgress(string(archive.Saving))
 	location, err := inv.backupLocation(path, progress.observer())
 	isRepository := s3store.IsAddress(path) || isDirectoryPath(path)
@@ -68,10 +74,12 @@ func (inv *invocation) backup(path string, keep int, list, verify bool) error {
 		return wrong("--keep must be 1 or more, or 0 to keep all backups")
 	case keep > 0 && (list || verify || !isRepository && err == nil):
 		return wrong("--keep can be used only when saving a new backup to a directory or to S3; to specify a directory, end its name with a slash")
+	case choices.takesOver && keep == 0:
+		return wrong("--take-over needs --keep")
 	case err != nil:
 		return err
 	case list || verify:
-		inv.warnUnused("with --list or --verify", "api", "user")
+		inv.warnUnused("with --list or --verify", "api", "user", "start-over")
 		return inv.listBackups(location, path, verify, progress)
 	}
 	if err := inv.openAPI(); err != nil {
@@ -82,7 +90,7 @@ func (inv *invocation) backup(path string, keep int, list, verify bool) error {
 	}
 	ctx, stop := untilSignal()
 	defer stop()
-	run := backupRun{inv.System, inv.api, progress}
+	run := backupRun{inv.System, choices, inv.api, progress}
 	if isRepository {
 		return run.toRepository(ctx, location, path, keep)
 	}
@@ -94,9 +102,13 @@ func isDirectoryPath(path string) bool {
 	return strings.HasSuffix(path, "/") || err == nil && info.IsDir()
 }
 
+// backupChoices are the flags with which an operator overrides the protection of stored backups.
+type backupChoices struct{ takesOver, startsOver bool }
+
 // backupRun saves one backup from a node.
 type backupRun struct {
 	System
+	backupChoices
 	node     *api
 	progress *byteProgress
 }
@@ -105,21 +117,56 @@ func (r backupRun) report(p archive.Progress) { r.progress.update(p.Done, p.Tota
 
 func (r backupRun) toFile(ctx context.Context, path string) (err error) {
 	var saved archive.Received
+	var d destination
 	if path == "-" {
 		path = "standard output"
 		saved, err = r.toOutput(ctx)
 	} else {
-		saved, err = archive.SaveFileWithProgress(path, func(have []archive.ID) (io.ReadCloser, error) {
-			return r.source(ctx)(archive.InFile(path), slices.Values(have))
-		}, r.report)
+		saved, d, err = r.replaceFile(ctx, path)
 	}
 	r.progress.end()
 	if err != nil {
 		return fmt.Errorf("no backup was saved to %s: %w", path, err)
 	}
-	r.reportSavedBackup(r.node, saved, path)
-	r.warnOfClockAhead(r.node)
+	r.reportSavedBackup(saved, path)
+	r.confirm(d, saved.Manifest)
+	r.warnOfClockAhead(r.node, saved.Manifest)
 	return nil
+}
+
+func (r backupRun) replaceFile(ctx context.Context, path string) (saved archive.Received, d destination, err error) {
+	old := archive.InFile(path)
+	d, err = r.examineDestination(filepath.Dir(path), []string{old.Name()})
+	if err != nil {
+		return saved, d, err
+	}
+	d.isEmptied = false // files are often moved away, or have a new name each night
+	if old.Restored != d.remembered.Restored {
+		old.Mark = 0 // the file will be kept, so this cluster need not have its data
+	}
+	saved, err = archive.SaveFileWithProgress(path, func(have []archive.ID) (io.ReadCloser, error) {
+		return r.source(ctx)(old, slices.Values(have))
+	}, r.report)
+	if err == nil && old.Cluster != "" && old.Restored != saved.Restored {
+		r.progress.warn(fmt.Sprintf("The file held a backup of %s, which is now in %s. If both clusters are running, give each "+
+			"its own file.", old.Author(), archive.AsidePath(path, old)))
+	}
+	return saved, d, err
+}
+
+// openRepository examines a directory or an S3 prefix, and opens it for the backups of the node's cluster.
+func (r backupRun) openRepository(ctx context.Context, location archive.Location, path string) (archive.Repository, destination, error) {
+	names, err := archive.Names(ctx, location)
+	if err != nil {
+		return nil, destination{}, err
+	}
+	d, err := r.examineDestination(path, names)
+	if err != nil {
+		return nil, d, err
+	}
+	author := archive.Author{Restored: d.remembered.Restored, TakesOver: r.takesOver}
+	repository, err := archive.WithAuthor(location, author).OpenRepository(ctx)
+	return repository, d, err
 }
 
 func (r backupRun) toOutput(ctx context.Context) (archive.Received, error) {
@@ -139,7 +186,7 @@ func (r backupRun) toOutput(ctx context.Context) (archive.Received, error) {
 // argument keep is positive, it then deletes the oldest backups so that no more than that many remain.
 func (r backupRun) toRepository(ctx context.Context, location archive.Location, path string, keep int) error {
 	var saved archive.Received
-	repository, err := location.OpenRepository(ctx)
+	repository, d, err := r.openRepository(ctx, location, path)
 	if err == nil {
 		defer repository.Close()
 		saved, err = repository.Add(ctx, r.source(ctx))
@@ -151,8 +198,10 @@ func (r backupRun) toRepository(ctx context.Context, location archive.Location, 
 	if !s3store.IsAddress(path) {
 		path = "the directory " + path
 	}
-	r.reportSavedBackup(r.node, saved, path)
-	if r.warnOfClockAhead(r.node) {
+	r.reportSavedBackup(saved, path)
+	isCounted := r.confirm(d, saved.Manifest)
+	isAhead := r.warnOfClockAhead(r.node, saved.Manifest)
+	if isAhead || !isCounted && !d.isEmptied { // a backup that the cluster remembers must stay
 		keep = 0
 	}
 	removed, err := repository.Retain(ctx, keep)
@@ -169,9 +218,8 @@ func (r backupRun) toRepository(ctx context.Context, location archive.Location, 
 	return nil
 }
 
-// reportSavedBackup tells the user that a backup has been saved, and sends a confirmation to the cluster. The
-// cluster does not count a backup as its latest until it receives this confirmation.
-func (s System) reportSavedBackup(node *api, saved archive.Received, to string) {
+// reportSavedBackup tells the user that a backup has been saved.
+func (s System) reportSavedBackup(saved archive.Received, to string) {
 	fmt.Fprintf(s.Err, "Saved %s to %s; %s of encrypted data written.\n", describeBackup(saved.Manifest), to, formatSize(saved.Bytes))
 	if p := saved.Progress; p.Reused > 0 {
 		fmt.Fprintf(s.Err, "The nodes read %s of data, and skipped %s that had not changed.\n", formatSize(p.Read), formatSize(p.Reused))
@@ -181,11 +229,6 @@ func (s System) reportSavedBackup(node *api, saved archive.Received, to string) 
 		needs = "To restore this backup, you need all seal keys with the fingerprints %s. The keys are not included in the backup.\n"
 	}
 	fmt.Fprintf(s.Err, needs, strings.Join(saved.Keys, ", "))
-	// Earlier releases respond with 404, and find the latest backup in their audit log instead.
-	if _, err := node.do(http.MethodPost, backend.BackupSavedPath, nil); err != nil && statusOf(err) != http.StatusNotFound {
-		fmt.Fprintf(s.Err, "The backup was saved, but the cluster could not be notified, so dormouse doctor will not count it as the "+
-			"latest backup: %v\n", err)
-	}
 }
 
 func describeBackup(m *archive.Manifest) string {
@@ -208,12 +251,14 @@ func (s System) listBackups(location archive.Location, path string, verify bool,
 	defer stop()
 	table := columns{out: s.Out}
 	faults := []error{table.row("TIME", "DEVICES", "DATA", "SHARDS", "SEAL KEY", "BACKUP")}
+	newest := map[string]string{} // by author
 	err := location.Inspect(ctx, verify, func(path string, m *archive.Manifest, fault error) {
 		if fault != nil {
 			faults = append(faults, fmt.Errorf("%s: %w", path, fault))
 			return
 		}
 		progress.end()
+		newest[m.Author()] = path
 		devices, bytes := m.Totals()
 		faults = append(faults, table.row(m.Time.Format(time.RFC3339), fmt.Sprint(devices), formatSize(bytes),
 			fmt.Sprint(m.DeviceShards()), shown(strings.Join(m.Keys, ",")), path))
@@ -222,7 +267,13 @@ func (s System) listBackups(location archive.Location, path string, verify bool,
 	if err != nil {
 		faults = append(faults, fmt.Errorf("%s: %w", path, err))
 	}
-	if err = table.end(errors.Join(faults...)); err == nil && verify {
+	err = table.end(errors.Join(faults...))
+	if len(newest) > 1 {
+		for _, author := range slices.Sorted(maps.Keys(newest)) {
+			fmt.Fprintf(s.Err, "The newest backup of %s is %s\n", author, newest[author])
+		}
+	}
+	if err == nil && verify {
 		fmt.Fprintln(s.Err, "All checksums are correct.")
 	}
 	return err

@@ -12,12 +12,17 @@ import (
 	"dormouse/persistence/archive"
 )
 
-const roleFlag = "s3-role-credentials"
+const (
+	roleFlag       = "s3-role-credentials"
+	addressingFlag = "s3-addressing"
+)
 
 // storageFlags declares the flags that backupLocation reads.
 func (inv *invocation) storageFlags(f *flagSet) {
 	f.Bool(roleFlag, false, "access S3 with the role of this instance or pod instead of access keys; without this flag, "+
 		"no metadata service is contacted")
+	f.String(addressingFlag, "", "the `STYLE` of S3 requests: virtual puts the bucket into the host name, path puts it into the path, "+
+		"and auto chooses by the endpoint; the default is the profile's addressing_style, or else auto")
 }
 
 // backupLocation returns the location that a path or an S3 URL names. Unless it succeeds, the argument must not be
@@ -27,7 +32,7 @@ func (inv *invocation) backupLocation(path string, o archive.Observer) (archive.
 		if err := localpath.Check(path); err != nil {
 			return nil, wrong("a URL must have the form s3://BUCKET/PREFIX/. Otherwise, %v", err)
 		}
-		inv.warnUnused("with a local path", roleFlag)
+		inv.warnUnused("with a local path", roleFlag, addressingFlag)
 		return archive.Local(path, o), nil
 	}
 	address, err := s3store.ParseAddress(path)
@@ -35,7 +40,8 @@ func (inv *invocation) backupLocation(path string, o archive.Observer) (archive.
 		return nil, wrong("%v", err)
 	}
 	useRole, _ := inv.flags.GetBool(roleFlag) // storageFlags has declared it
-	store, err := s3store.Open(address, s3store.Options{Getenv: inv.Getenv, RoleCredentials: useRole})
+	addressing, _ := inv.flags.GetString(addressingFlag)
+	store, err := s3store.Open(address, s3store.Options{Getenv: inv.Getenv, RoleCredentials: useRole, Addressing: addressing})
 	if err != nil {
 		return nil, err
 	}

@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"dormouse/codec/platform"
+	"dormouse/internal/util/timing"
 	"dormouse/node/internal/front/cmdtree"
 )
 
@@ -160,6 +161,9 @@ func (b *bulkCommand) create() error {
 	}
 	fmt.Fprintln(b.Out, made.ID)
 	b.printWarnings(made.Warnings)
+	if sentence := describePace(&made); sentence != "" {
+		_ = b.say("%s", sentence)
+	}
 	switch {
 	case made.Details.Selecting && b.wait == 0:
 		return b.say("The server is still looking up the devices. To see the progress, run: dormouse bulk show %d", made.ID)
@@ -169,6 +173,20 @@ func (b *bulkCommand) create() error {
 		return b.show(made.ID)
 	}
 	return b.say("Devices: %d. To see the progress, run: dormouse bulk show %d", made.Progress.All, made.ID)
+}
+
+// describePace says when a slow bulk operation reaches its last device, because --every can be mistaken for a repetition.
+func describePace(made *platform.BulkOperation) string {
+	seconds := made.Ramp * float64(max(made.Progress.All-1, 0))
+	if max(seconds, made.Ramp) < time.Minute.Seconds() {
+		return ""
+	}
+	pace := fmt.Sprintf("Each device gets the operation once, and the next device follows after %v.", time.Duration(made.Ramp*float64(time.Second)))
+	if made.Details.Selecting {
+		return pace
+	}
+	last := time.Unix(timing.Max(made.Start.Time, made.Created.Time).Unix()+int64(seconds), 0)
+	return pace + " The last device is reached at about " + last.UTC().Format(time.RFC3339) + "."
 }
 
 func (b *bulkCommand) cancel(id int64) error {
@@ -196,6 +214,7 @@ func (b *bulkCommand) show(id int64) error {
 	op, err := b.await(id)
 	if err == nil {
 		err = b.print(&op)
+		b.printWarnings(op.Warnings)
 	}
 	switch {
 	case err != nil || b.wait == 0 || op.GeneralStatus == platform.BulkSuccessful:

@@ -8,6 +8,7 @@ import (
 
 	"dormouse/node/internal/front/cmdtree"
 	"dormouse/node/internal/upkeep/clockguard"
+	"dormouse/persistence/archive"
 )
 
 func init() { register(declareClock) }
@@ -44,15 +45,20 @@ func requestClock(p *people, method, path string, body any) error {
 	return nil
 }
 
-// warnOfClockAhead reports whether the backup that the node has just made may be dated in the future, and warns if so.
-func (s System) warnOfClockAhead(node *api) bool {
+// warnOfClockAhead reports whether the backup that the node has just made may contain data that is dated in the future, and warns if so.
+func (s System) warnOfClockAhead(node *api, saved *archive.Manifest) bool {
+	if time.Until(saved.Time) > clockguard.Gross {
+		fmt.Fprintf(s.Err, "Warning: this machine's clock shows %s, so the backup is dated in the future. Until its date, restore it with "+
+			"--drop-sessions. --keep removes no older backup for now. Correct the clock, or run: dormouse clock confirm DATE\n", time.Now().Format(time.DateOnly))
+		return true
+	}
 	var clock clockguard.Status
 	body, err := node.do(http.MethodGet, clockguard.Path, nil) // earlier releases do not have this route
 	if err != nil || json.Unmarshal(body, &clock) != nil || clock.DifferenceSeconds <= int64(clockguard.Gross/time.Second) {
 		return false
 	}
-	fmt.Fprintf(s.Err, "Warning: the node's clock shows %s, but the node expected %s. If the clock is wrong, this backup cannot be restored before "+
-		"its date. Keep the older backups; --keep removes none for now. Correct the clock, or run: dormouse clock confirm DATE\n",
+	fmt.Fprintf(s.Err, "Warning: the node's clock shows %s, but the node expected %s. If the clock is wrong, this backup contains wrongly "+
+		"dated data, so --keep removes no older backup for now. Correct the clock, or run: dormouse clock confirm DATE\n",
 		clock.Time.Format(time.DateOnly), clock.MaintenanceTime.Format(time.DateOnly))
 	return true
 }

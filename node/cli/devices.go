@@ -24,6 +24,7 @@ func declareDevices(p *people) command {
 	var list deviceList
 	var search deviceSearch
 	const harmless = "json generate format update" // for a verb that adds no device and handles no file
+	var selected exportSelection
 	return command{
 		Use: "devices", Short: "list, add, import, export and remove devices", Topic: cmdtree.Devices,
 		Long: `DEVICE is the endpoint name or the ID of a device. A device behind an LwM2M gateway (an end device) has the endpoint name
@@ -67,7 +68,8 @@ To read a certificate or key from a file, write @FILE as the value, for example 
 					f.BoolVar(&file.update, "update", false, "also update devices that already exist; an empty cell leaves the "+
 						"existing value unchanged")
 				}},
-			{Use: "export", Short: "print the configuration of all added devices as CSV", Run: func() error { return p.export(file.keys) }, Ignores: "json format=csv generate update", Flags: func(f *flagSet) {
+			{Use: "export", Short: "print the configuration of all added devices as CSV", Run: func() error { return selected.exportDevices(p, file.keys) }, Once: "group filter", Ignores: "json format=csv generate update", Flags: func(f *flagSet) {
+				selected.flags(f)
 				f.BoolVar(&file.keys, "keys", false, "include the devices' keys; this requires the role platform-admin, and is "+
 					"recorded in the audit log")
 			}},
@@ -131,7 +133,11 @@ func (p *people) addDevice(psk string) error {
 	for i, name := range keys {
 		member(name, made[i])
 	}
-	response, err := p.api.do(http.MethodPost, platform.RegistrationsPath, append(body, '}'))
+	body = append(body, '}')
+	if _, faults := provision.ParseDetails(body); len(faults) > 0 { // the server would add the device without them
+		return fmt.Errorf("the device was not added: %s: %s", faults[0].Name, faults[0].Reason)
+	}
+	response, err := p.api.do(http.MethodPost, platform.RegistrationsPath, body)
 	if err != nil {
 		return err
 	}

@@ -135,7 +135,7 @@ func (f *firmwareCommand) fetchUpdates(t target) (list []listedOperation, err er
 func (f *firmwareCommand) currentUpdate(t target) (op listedOperation, err error) {
 	list, err := f.fetchUpdates(t)
 	if err == nil && len(list) == 0 {
-		err = fmt.Errorf("%s has not had any %s updates", shown(t.endpoint), f.repository.noun)
+		err = fmt.Errorf("%s has no stored %s updates; finished updates are deleted with their operations, when these expire", shown(t.endpoint), f.repository.noun)
 	}
 	for i, other := range list {
 		if i == 0 || !hasEnded(other.Status) {

@@ -57,7 +57,11 @@ func (inv *invocation) loadGroup(text string) (tree groupedit.Tree, group groupt
 // changeGroups sends the requests of a change, unless planning it has failed.
 func (inv *invocation) changeGroups(requests []groupedit.Request, err error) error {
 	if err == nil {
+		warnings := groupedit.Preview(context.Background(), inv.api.client(), requests...)
 		err = groupedit.Send(context.Background(), inv.api.client(), requests...)
+		if err == nil {
+			inv.printWarnings(warnings)
+		}
 	}
 	return inv.api.explain(err)
 }

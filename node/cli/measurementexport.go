@@ -11,11 +11,14 @@ import (
 	"fmt"
 	"io"
 	"io/fs"
+	"iter"
+	"maps"
 	"net/http"
 	"net/url"
 	"os"
 	"os/signal"
 	"path/filepath"
+	"slices"
 	"strconv"
 	"strings"
 	"syscall"
@@ -38,14 +41,18 @@ func (m *measurementsCommand) export() error {
 	if err != nil {
 		return err
 	}
+	queries, err := m.queryEachDevice(query)
+	if err != nil {
+		return err
+	}
 	ctx, stop, err := m.untilSignal()
 	if err != nil {
 		return err
 	}
 	defer stop()
 	if m.output != "" && m.output != "-" {
-		err = replaceFile(m.output, func(file io.Writer) error { return m.exportPages(ctx, query, file, true) })
-	} else if err = m.exportPages(ctx, query, m.Out, false); err != nil {
+		err = replaceFile(m.output, func(file io.Writer) error { return m.exportAll(ctx, queries, file, true) })
+	} else if err = m.exportAll(ctx, queries, m.Out, false); err != nil {
 		fmt.Fprint(m.Out, incompleteMark)
 	}
 	if err != nil && ctx.Err() != nil {
@@ -53,6 +60,36 @@ func (m *measurementsCommand) export() error {
 		return ending(Interrupted)
 	}
 	return err
+}
+
+// queryEachDevice returns a query for each device that --group and --filter select, or else only the given query.
+func (m *measurementsCommand) queryEachDevice(query url.Values) (iter.Seq[url.Values], error) {
+	if !m.selected.isSet() {
+		return slices.Values([]url.Values{query}), nil
+	}
+	if query.Has("source") {
+		return nil, wrong("specify either one device, or --group and --filter")
+	}
+	sources, _, err := m.selected.devices(m.invocation)
+	return func(yield func(url.Values) bool) {
+		for _, id := range sources {
+			query.Set("source", id)
+			if !yield(maps.Clone(query)) {
+				return
+			}
+		}
+	}, err
+}
+
+func (m *measurementsCommand) exportAll(ctx context.Context, queries iter.Seq[url.Values], to io.Writer, forExcel bool) error {
+	withHeader := true
+	for query := range queries {
+		if err := m.exportPages(ctx, query, to, forExcel, withHeader); err != nil {
+			return err
+		}
+		withHeader = false
+	}
+	return nil
 }
 
 // untilSignal returns a context that is cancelled by Ctrl-C or SIGTERM. It prompts for the password
@@ -71,7 +108,7 @@ func (inv *invocation) untilSignal() (ctx context.Context, stop func(), err erro
 // exportPages fetches the matching measurements page by page, and writes each page once it has arrived
 // completely. If forExcel is true, CSV output begins with a byte order mark and uses CR LF line
 // endings.
-func (m *measurementsCommand) exportPages(ctx context.Context, query url.Values, to io.Writer, forExcel bool) error {
+func (m *measurementsCommand) exportPages(ctx context.Context, query url.Values, to io.Writer, forExcel, withHeader bool) error {
 	query.Set("pageSize", strconv.Itoa(platform.MaxPageSize))
 	fetch := m.fetchJSONLines
 	if !m.json {
@@ -79,7 +116,7 @@ func (m *measurementsCommand) exportPages(ctx context.Context, query url.Values,
 		query.Set("format", "csv")
 		query.Set("timeZone", m.zoneName)
 	}
-	for isFirst := true; query != nil; {
+	for isFirst := withHeader; query != nil; {
 		text, next, err := fetch(ctx, query)
 		if shrinkPage(query, err) {
 			continue

@@ -15,6 +15,7 @@ import (
 type measurementsCommand struct {
 	dataFilter
 	series, output string
+	selected       exportSelection
 }
 
 func init() { register(declareMeasurements) }
@@ -39,11 +40,13 @@ With --json, each matching measurement is printed with all of its series, even i
 				filterFlags(f)
 				m.listFlags(f)
 			}},
-			{Use: "export [DEVICE]", Short: "print all matching measurements as CSV, oldest first", Run: m.export,
+			{Use: "export [DEVICE]", Short: "print all matching measurements as CSV, oldest first", Run: m.export, Once: "group filter",
 				Long: `Text that a spreadsheet would interpret as a formula is prefixed with an apostrophe.
+With --group or --filter, the measurements of one device follow those of another.
 If the export fails, the exit status is 1, and the last line of the output states that the export is incomplete.`,
 				Flags: func(f *flagSet) {
 					filterFlags(f)
+					m.selected.flags(f)
 					f.StringVar(&m.output, "output", "", "write to this `FILE` instead of standard output, in a form that Excel can "+
 						"open; the file is created or replaced only if the export completes")
 					f.BoolVar(&m.json, "json", false, "print each measurement as a line of JSON")

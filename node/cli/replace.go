@@ -1,15 +1,18 @@
 package cli
 
 import (
+	"context"
 	"fmt"
 	"net/http"
 	"strings"
 	"time"
 
 	"dormouse/codec/ids"
+	"dormouse/codec/jsontext"
 	"dormouse/codec/platform"
 	"dormouse/internal/domain/replacement"
 	"dormouse/node/backend"
+	"dormouse/node/internal/configcheck"
 )
 
 // replaceCommand holds the flags of the commands that replace a device.
@@ -17,19 +20,24 @@ type replaceCommand struct {
 	*invocation
 	at, zone string
 	isNew    bool
+	request  replacement.Request
 }
 
 // replaceVerbs returns the subcommands of `dormouse devices` that replace a device, and undo that.
 func replaceVerbs(inv *invocation) []command {
 	c := &replaceCommand{invocation: inv}
 	return []command{
-		{Use: "replace OLD NEW", Short: "put a new device in the place of an old one", Run: c.replace, Once: "at zone",
-			Long: "Add the new device first. It gets the old device's display name, groups, attributes, position and kept profile. " +
+		{Use: "replace OLD NEW", Short: "put a new device in the place of an old one", Run: c.replace, Once: "at zone old-reading new-reading series",
+			Long: "Add the new device first. It gets the old device's display name, groups, attributes, position and kept profile, " +
+				"and its type and alarm thresholds unless it has its own. It is added to the rules, reports and subscriptions that name the old device. " +
 				"The old device is suspended, its operations are cancelled and its alarms are cleared, but it keeps its history. " +
 				"In consumption, each device counts only for its time in service. If the command is interrupted, repeat it.",
 			Flags: func(f *flagSet) {
 				f.StringVar(&c.at, "at", "", "the `TIME` at which the devices were exchanged, such as 2026-10-14T10:30; the default is now")
 				f.StringVar(&c.zone, "zone", "", "the time `ZONE` of --at, such as Europe/Berlin; the default is this computer's zone")
+				f.StringVar((*string)(&c.request.OldReading), "old-reading", "", "the `TOTAL` on the old meter's dial at the exchange, in the unit of its readings")
+				f.StringVar((*string)(&c.request.NewReading), "new-reading", "", "the `TOTAL` on the new meter's dial at the exchange")
+				f.StringVar(&c.request.Series, "series", "", "the `SERIES` of these readings, such as Water.total, if the old meter has several")
 			}},
 		{Use: "undo-replace DEVICE", Short: "undo a replacement, and return the old device to service", Run: c.undo,
 			Long: "DEVICE is the old device. The new device loses what the replacement gave it, except for what you have changed " +
@@ -64,6 +72,9 @@ func (c *replaceCommand) replace() error {
 	if err != nil {
 		return err
 	}
+	if err := c.request.NormalizeReadings(); err != nil {
+		return wrong("%v", err)
+	}
 	old, err := c.findDevice(c.arguments[0])
 	if err != nil {
 		return err
@@ -72,9 +83,14 @@ func (c *replaceCommand) replace() error {
 	if err != nil {
 		return err
 	}
+	c.request.Device = successor.endpoint
+	c.request.At = at
 	done := replacement.View{ReplacedBy: new(replacement.Other)}
-	if err := c.ask(http.MethodPut, replacementAddress(old.id), replacement.Request{Device: successor.endpoint, At: at}, &done); err != nil {
+	if err := c.ask(http.MethodPut, replacementAddress(old.id), c.request, &done); err != nil {
 		return err
+	}
+	for _, sentence := range done.Followed {
+		_ = c.say("%s", jsontext.EscapeControls(sentence))
 	}
 	c.printWarnings(done.Warnings)
 	return c.say("%[1]s has replaced %[2]s as of %[3]s. %[2]s is suspended, and keeps its history.",
@@ -100,9 +116,15 @@ func (c *replaceCommand) undo() error {
 	case was.ReplacedBy == nil:
 		return c.say("%s is not replaced, so nothing was changed.", name)
 	}
+	plan := configcheck.Plan{Undo: device.id}
+	if !c.isNew {
+		plan.Undo, _ = ids.ParseObject(was.ReplacedBy.ID) // 0 if the new device is gone
+	}
+	warnings := plan.Preview(context.Background(), c.api.client())
 	if err := c.ask(http.MethodDelete, address, nil, nil); err != nil {
 		return err
 	}
+	c.printWarnings(warnings)
 	return c.say("The replacement is undone. Cancelled operations stay cancelled.")
 }
 

@@ -83,6 +83,7 @@ func (inv *invocation) restore(path string, settings config.Sources, o backup.Re
 		return err
 	}
 	defer b.Close()
+	inv.warnOfDoubtfulBackup(b.Manifest, o.Now)
 	o.Dir = loaded.Config.Data
 	if o.Ring, err = loadSealKeys(loaded.Config, b); err != nil {
 		return err
@@ -110,6 +111,21 @@ func (inv *invocation) restore(path string, settings config.Sources, o backup.Re
 	}
 	inv.printRestoreSummary(b, o, done, loaded)
 	return nil
+}
+
+// warnOfDoubtfulBackup names the signs that a backup may not be the one that the operator wants.
+func (s System) warnOfDoubtfulBackup(m *archive.Manifest, now time.Time) {
+	if m.Restored != 0 {
+		fmt.Fprintf(s.Err, "This backup was made by %s.\n", m.Author())
+	}
+	const day = 24 * time.Hour
+	switch age := now.Sub(m.Time); {
+	case age < -time.Hour:
+		fmt.Fprintln(s.Err, "Warning: by this machine's clock, the backup is dated in the future, so its DTLS sessions cannot be restored. "+
+			"A backup with an earlier date may be newer.")
+	case age > 35*day:
+		fmt.Fprintf(s.Err, "Warning: by this machine's clock, the backup is %d days old. If the clock is wrong, correct it and restore again.\n", age/day)
+	}
 }
 
 type restoreProgress struct{ *byteProgress }

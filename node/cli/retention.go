@@ -60,7 +60,7 @@ func (inv *invocation) addRetentionRule(only *platform.RetentionRule) error {
 	if err := inv.ask(http.MethodPost, platform.RetentionPath, body, &added); err != nil {
 		return err
 	}
-	return inv.say("%s", shown(strings.TrimSpace("The retention rule "+added.ID+" was added. "+added.Warning)))
+	return inv.say("%s", printable(strings.TrimSpace("The retention rule "+added.ID+" was added. "+added.Warning)))
 }
 
 func (inv *invocation) removeRetentionRule() error {

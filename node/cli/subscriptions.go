@@ -176,6 +176,7 @@ func (s *subscriptionsCommand) reportSaved(saved *client.Subscription, err error
 	if err != nil {
 		return s.api.explain(err)
 	}
+	s.printWarnings(saved.Warnings)
 	if secret, made := saved.Target["secret"].(string); made {
 		fmt.Fprintln(s.Out, printable(secret))
 		return s.say("The subscription %s is %s. Its requests are signed with the printed secret. Save the secret now, because it will "+

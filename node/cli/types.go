@@ -251,6 +251,9 @@ func (t *typesCommand) printUploadResult(file string, u *uploadedTypes) {
 		for _, c := range o.Changes {
 			fmt.Fprintf(t.Out, "  %s\n", describeChange(c.Resource, c.Member, c.Old, c.New))
 		}
+		if result == "created" {
+			_ = t.say("A definition alone turns no value into a measurement. To record the values of this object, run: dormouse types add %d --version %s", o.ObjectID, o.Version)
+		}
 		if o.OtherObject != "" {
 			_ = t.say("%s: the object ID %d is also used by a different object, named %s.", shown(file), o.ObjectID, strconv.Quote(o.OtherObject))
 		}

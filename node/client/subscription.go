@@ -23,6 +23,9 @@ type Subscription struct {
 	RateLimit int                 `json:"rateLimit,omitempty"` // messages per second
 	Paused    bool                `json:"paused"`
 	Status    *SubscriptionStatus `json:"status,omitempty"` // nil in the response to a change
+
+	// Warnings is set only in the response to a change.
+	Warnings []string `json:"warnings,omitempty"`
 }
 
 // SubscriptionStatus describes the delivery state of a subscription, aggregated over the whole cluster.

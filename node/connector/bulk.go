@@ -35,6 +35,9 @@ func (w *worker) bulk(ctx context.Context) error {
 	if err != nil || !found || j.State != connector.Waiting {
 		return err
 	}
+	if j.Kind == connector.Update && w.o.Watch != nil {
+		w.watch = w.o.Watch(j.Tenant)
+	}
 	ctx, cancel := context.WithCancel(ctx)
 	var lines sync.WaitGroup
 	defer func() { cancel(); lines.Wait() }()
@@ -54,6 +57,7 @@ func (w *worker) bulk(ctx context.Context) error {
 	switch err := <-end; {
 	case err == io.EOF:
 		w.unknown = w.all
+		w.warnOfLostDevices(ctx, begun.Done > 0)
 		return w.end("")
 	case ctx.Err() != nil:
 		return ctx.Err()

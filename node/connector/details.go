@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 
+	"dormouse/codec/ids"
 	"dormouse/codec/provision"
 )
 
@@ -51,4 +52,15 @@ func hasOnlyDetails(line *provision.Line) bool {
 	unconfigured := provision.Device{Endpoint: line.Device.Endpoint}
 	columns, _ := unconfigured.Difference(&line.Device)
 	return len(columns) == 0
+}
+
+// suspend keeps a device that was exported as suspended or replaced out of service.
+func (w *worker) suspend(ctx context.Context, id ids.Object) error {
+	devices, ok := w.devices.(interface {
+		Suspend(context.Context, ids.Object, bool) error
+	})
+	if !ok {
+		return errors.New("connector: the inventory cannot suspend devices")
+	}
+	return devices.Suspend(ctx, id, true)
 }

@@ -90,6 +90,9 @@ func (w *worker) register(ctx context.Context, line *provision.Line) connector.O
 			return err
 		}
 		id, err := w.devices.RegisterAs(ctx, line.Device, call)
+		if err == nil && line.Suspended {
+			err = w.suspend(ctx, id)
+		}
 		if err == nil {
 			err = w.mergeDetails(ctx, line)
 		}

@@ -9,6 +9,7 @@ import (
 
 	"dormouse/actors/connector"
 	"dormouse/codec/format"
+	"dormouse/codec/platform"
 	"dormouse/codec/provision"
 	"dormouse/internal/util/msgcode"
 	"dormouse/node/backend"
@@ -61,7 +62,7 @@ func (w *worker) importLine(ctx context.Context, line *provision.Line, update bo
 // columns lists the columns that differ, and is reported in the result. If configurationDiffers is false,
 // only attributes or the position differ.
 func (w *worker) update(ctx context.Context, line *provision.Line, columns []string, configurationDiffers bool) connector.Outcome {
-	err := patiently(ctx, func() error {
+	err := w.editPatiently(ctx, line.Device.Endpoint, func() error {
 		if !configurationDiffers {
 			return w.mergeDetails(ctx, line)
 		}
@@ -89,6 +90,27 @@ func (w *worker) update(ctx context.Context, line *provision.Line, columns []str
 		o.Result = connector.Fault
 	}
 	return o
+}
+
+// editPatiently is like patiently for a function that edits a device, and lets the worker's watch see the edit.
+func (w *worker) editPatiently(ctx context.Context, endpoint string, try func() error) error {
+	return patiently(ctx, func() error {
+		device, err := w.devices.ExternalID(ctx, platform.Serial, endpoint)
+		if err != nil && !errors.Is(err, backend.ErrNotFound) {
+			return err
+		}
+		return w.watch.Edit(ctx, device.Object, try)
+	})
+}
+
+// warnOfLostDevices adds the results of the watch to the warnings of the file.
+func (w *worker) warnOfLostDevices(ctx context.Context, wasResumed bool) {
+	for _, warning := range w.watch.Warnings(ctx) {
+		w.warned = append(w.warned, strings.TrimSuffix(warning, "."))
+	}
+	if w.watch != nil && wasResumed {
+		w.warned = append(w.warned, "the import was interrupted, so only its last part was checked for devices that leave rules and reports")
+	}
 }
 
 // groupCounter is implemented by [Devices] that can tell in how many groups a device is.

@@ -10,6 +10,7 @@ import (
 	"dormouse/codec/ids"
 	"dormouse/internal/util/timing"
 	"dormouse/node/backend"
+	"dormouse/node/internal/dataout/coverage"
 	"dormouse/node/owner"
 )
 
@@ -132,7 +133,8 @@ type worker struct {
 	id      ids.Operation
 	devices Devices
 	groups  groups
-	unknown []string // columns of the file, set before its first line is handed over
-	all     []string // of them, when the last line is read
-	warned  []string // warnings about its cells, set with all
+	unknown []string        // columns of the file, set before its first line is handed over
+	all     []string        // of them, when the last line is read
+	warned  []string        // warnings about its cells, set with all
+	watch   *coverage.Watch // nil unless the file updates devices
 }

@@ -12,6 +12,7 @@ import (
 	"dormouse/codec/provision"
 	"dormouse/node/backend"
 	"dormouse/node/fleet"
+	"dormouse/node/internal/dataout/coverage"
 	"dormouse/node/owner"
 )
 
@@ -61,6 +62,8 @@ type Options struct {
 	// Tenants lists all, by the names that records have for them.
 	Tenants func() ([]string, error)
 	Logger  *slog.Logger
+	// Watch counts the devices that rules and reports lose through an update. It may be nil.
+	Watch func(tenant string) *coverage.Watch
 }
 
 // Service is the connector devices. All methods may be called concurrently.

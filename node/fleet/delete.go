@@ -1,6 +1,7 @@
 package fleet
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"time"
@@ -56,6 +57,9 @@ func (f *Fleet) deleteTree(ctx context.Context, id ids.Object, c backend.Cascade
 	}
 	if err := removeObject.Do(ctx, f, objectArgs{ID: id}); err != nil {
 		return err
+	}
+	if name, _ := m.Fragments.Text("lwm2mEndpoint"); depth < maxDepth && (name != "" || m.Has("c8y_IsDevice")) {
+		services.NoteDeletion(ctx, cmp.Or(name, m.Name))
 	}
 	f.removeReferences(ctx, lost)
 	if m.Has(isGroup) {

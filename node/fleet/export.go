@@ -48,7 +48,13 @@ func (f *Fleet) Export(ctx context.Context, keys bool, w io.Writer) error {
 			if known && v.hasAttributes() {
 				details = detailsOf([]byte(r.Record.Settings.Fragments))
 			}
-			return columns.AppendCSV(nil, d, details), nil
+			var remarks []string
+			if known && r.Record.Replacement().IsReplaced() {
+				remarks = []string{provision.ReplacedRemark}
+			} else if known && r.Contact.Suspended {
+				remarks = []string{provision.SuspendedRemark}
+			}
+			return columns.AppendMarkedCSV(nil, d, details, remarks...), nil
 		}
 		err := listing.EachID(ctx, v.state, listing.All, v.streamsFrom(devices, 0), loadLine, func(line []byte) (more bool, err error) {
 			if file = append(file, line...); len(file) >= exportChunk {

@@ -131,8 +131,12 @@ func (v view) takeoverStep(p devicePair) (step replacement.Step, ownGroups int, 
 		stored = stored.Without("name") // such a name identifies the hardware, not its place
 	}
 	step = replacement.Step{
-		Action: replacement.Check, Other: p.linkTo(p.old), Details: replacement.DetailsOf(stored),
+		Action: replacement.Check, Other: p.linkTo(p.old), Details: replacement.DetailsOf(stored, nil),
 		Profile: old.Replacement().Next.Profile,
+	}
+	if v.env.FormatLevel() >= format.Seventh { // an earlier release could not undo these details
+		own, _ := platform.ParseFragments([]byte(p.successor.Record.Settings.Fragments))
+		step.Details.AddUnset(stored, own, v.inheritedFields())
 	}
 	if p.old.Contact.Desired != desired.None {
 		k, _, err := v.keptProfile(p.old.ID.Object())
@@ -159,6 +163,17 @@ func (v view) takeoverStep(p devicePair) (step replacement.Step, ownGroups int, 
 			"parents. Remove it from some of its groups first.", old.Name, relations.MaxParents)
 	}
 	return step, ownGroups, err
+}
+
+// inheritedFields returns the type, and the fields from which the tenant's alarm rules take thresholds.
+func (v view) inheritedFields() []string {
+	fields := []string{"type"}
+	if v.env.AlarmRules != nil {
+		for _, rule := range v.env.AlarmRules(time.Now(), v.whose.tenant).Rules() {
+			fields = append(fields, rule.ThresholdFields()...)
+		}
+	}
+	return fields
 }
 
 // UndoReplacement reverses the replacement in which the device is the old one, or the new one if isNew is true. It does

@@ -145,7 +145,7 @@ func (p devicePair) warnings(ownGroups int) (list []string) {
 			list = append(list, fmt.Sprintf("The attribute %s of %s has changed from %q to %q.", attribute, name, t.Before[key], t.Given[key]))
 		} else if key == attributes.PositionFragment {
 			list = append(list, "The position of "+name+" has been overwritten with that of the old device.")
-		} else if t.Before[key] != strconv.Quote(name) {
+		} else if key == "name" && t.Before[key] != strconv.Quote(name) {
 			list = append(list, fmt.Sprintf("The name of %s has changed from %s to %s.", name, t.Before[key], t.Given[key]))
 		}
 	}

@@ -131,7 +131,10 @@ func (f *Fleet) searchCluster(ctx context.Context, s words.Search, request searc
 		request.Tree = f.tryLoadGroupTree(ctx)
 	} else if request.ByGroup { // the caller has set the tree
 		all.ByGroup = grouptable.Counts{}
-	} else if request.Groups, request.Tree, err = f.resolveGroups(ctx, &s, request.Count || request.WithGroups); err != nil {
+	} else if request.Groups == nil {
+		request.Groups, request.Tree, err = f.resolveGroups(ctx, &s, request.Count || request.WithGroups)
+	}
+	if err != nil {
 		return all, gaps, err
 	}
 	all.Census, all.Grid = census{}, geo.NewGrid()

@@ -38,7 +38,7 @@ type searchRequest struct {
 	// The following fields are used from format level 3 on.
 	Values     []string `json:"values,omitempty"`     // add the last values of these resources to each device
 	WithGroups bool     `json:"withGroups,omitempty"` // add the names of each device's groups
-	NamesOnly  bool     `json:"namesOnly,omitempty"`  // only the ID and name of each device are needed
+	NamesOnly  bool     `json:"namesOnly,omitempty"`  // only the ID and the names of each device are needed
 
 	// Scope restricts the search to the devices that are directly in one of these groups. If it is nil, there
 	// is no restriction; if it is empty, no device matches. It is used from format level 5 on.
@@ -367,7 +367,7 @@ func (l *searcher) fillPage() error {
 	return nil
 }
 
-// nameFromTable builds a device's search result, with only the ID and the name, from the in-memory device
+// nameFromTable builds a device's search result, with only the ID and the names, from the in-memory device
 // table. This avoids a read of the store. The result enough is false if the caller must read the device's
 // records after all:
 //
@@ -382,6 +382,7 @@ func (l *searcher) nameFromTable(id ids.Object) (d backend.FoundDevice, enough b
 	l.cursor = roster.Cursor{Table: l.tables[l.env.Shards.OfObject(id)]}
 	entry := l.cursor.Find(id)
 	d = backend.FoundDevice{ID: id.String(), Name: strings.Clone(entry.Name()), Attributes: l.foundAttributes(entry)}
+	d.Endpoint = strings.Clone(entry.Endpoint())
 	return d, entry.Knows("name")
 }
 

@@ -2,6 +2,7 @@ package metrics
 
 import (
 	"net/http"
+	"regexp"
 	"strconv"
 
 	"github.com/prometheus/client_golang/prometheus"
@@ -27,7 +28,8 @@ const namespace = "dormouse"
 // New makes a registry with the process's and the Go runtime's own metrics.
 func New() *Registry {
 	r := &Registry{registry: prometheus.NewRegistry()}
-	r.registry.MustRegister(collectors.NewGoCollector(), collectors.NewProcessCollector(collectors.ProcessCollectorOpts{}))
+	liveHeap := collectors.WithGoCollectorRuntimeMetrics(collectors.GoRuntimeMetricsRule{Matcher: regexp.MustCompile(`^/gc/heap/live:bytes$`)})
+	r.registry.MustRegister(collectors.NewGoCollector(liveHeap), collectors.NewProcessCollector(collectors.ProcessCollectorOpts{}))
 	r.commits = r.counter("commits_total", "Commits to the store, each with one fsync.")
 	r.batches = r.counter("commit_batches_total", "Batches of endpoint changes in the commits to the store.")
 	r.commitBytes = r.counter("commit_bytes_total", "Bytes written by commits to the store.")

@@ -113,7 +113,7 @@ func TestFlagsThatWouldChangeTheResultAreRefused(t *testing.T) {
 	for _, line := range []string{
 		"types remove 20000 --dry-run", "types set 3 1 {} --dry-run", "types -dry-run remove 20000", "types add - --version 1.1",
 		"operations cancel --device m1 --last 1", "operations cancel --device m1 --last 50", "operations cancel --device m1 --status failed", "operations cancel 9 --since 2h",
-		"devices add m1 --state suspended", "devices add m1 --group g", "devices add m1 --generate", "devices export --group nosuch", "devices export --silent 7d",
+		"devices add m1 --state suspended", "devices add m1 --group g", "devices add m1 --generate", "devices export --silent 7d",
 		"devices import - --group g", "devices import - --generate", "devices remove m1 --silent 7d", "devices remove-all - --state suspended", "devices remove-all - --format leshan",
 		"devices remove m1 --keys", "devices remove m1 --psk id", "devices remove-all - --keys", "devices list --psk id", "devices export --format leshan",
 		"decoders remove a --secret-file f", "decoders remove a --authorization-file f", "decoders try a 00 --timeout 5s",

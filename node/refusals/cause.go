@@ -128,14 +128,18 @@ var causeTexts = [causes]struct{ name, sentence string }{
 // bootstrapSentences replaces the explanations whose remedy would change a device's key for the LwM2M server, when it
 // is the bootstrap server that has rejected the device.
 var bootstrapSentences = map[Cause]string{
-	UnknownIdentity: "No device has this PSK identity for the bootstrap server. Check it for typos, or set bootstrapSecurityMode to PSK " +
+	UnknownIdentity: "No device has this PSK identity for the bootstrap server. " + wrongPort + "check the identity for typos, or set bootstrapSecurityMode to PSK " +
 		"and enter bootstrapPskId and bootstrapPskKey in the device's configuration.",
 	WrongKey: "The device uses a different key than the one configured for its bootstrap identity. " +
 		"To change the configured key, set bootstrapPskKey in the device's configuration.",
-	UnknownKey: "No device has this raw public key for the bootstrap server. " +
-		"Set bootstrapSecurityMode to RPK and enter bootstrapRawPublicKey in the device's configuration.",
-	WrongMode: "The device is configured with a different security mode for the bootstrap server than it used. Change bootstrapSecurityMode.",
+	UnknownKey: "No device has this raw public key for the bootstrap server. " + wrongPort +
+		"set bootstrapSecurityMode to RPK and enter bootstrapRawPublicKey in the device's configuration.",
+	WrongMode: "The device is configured with a different security mode for the bootstrap server than it used. " + wrongPort + "change bootstrapSecurityMode.",
 }
+
+// wrongPort names the most common cause of a rejection by the bootstrap server, whose port most clients use by default.
+const wrongPort = "If the device is meant to register, it uses the wrong port: by default, 5684 is the port of the bootstrap server, " +
+	"and 5784 is that of the LwM2M server. Otherwise, "
 
 // String returns the machine-readable name of the cause, such as "unknown_endpoint".
 func (c Cause) String() string { return causeTexts[c].name }

@@ -6,6 +6,7 @@ import (
 	"math/rand/v2"
 	"slices"
 	"strconv"
+	"strings"
 	"sync"
 	"time"
 
@@ -88,7 +89,7 @@ func (s *Service) withWarning(tenant string, r platform.RetentionRule) platform.
 }
 
 // PutRule stores a retention rule and returns the stored rule. A rule without an ID is created with a
-// new ID. The method implements backend.Retention.
+// new ID. The result also warns about the rules that it overrides. The method implements backend.Retention.
 func (s *Service) PutRule(ctx context.Context, by *access.Principal, r platform.RetentionRule) (platform.RetentionRule, error) {
 	if r.DataType == platform.RetainedOperations { // an earlier release would apply the rule to all other data
 		if err := format.Require(s.group.FormatLevel(), format.Sixth, "store a retention rule for operations"); err != nil {
@@ -99,9 +100,15 @@ func (s *Service) PutRule(ctx context.Context, by *access.Principal, r platform.
 		r.ID = strconv.FormatInt(time.Now().UnixMilli()*1000+rand.Int64N(1000), 10)
 	}
 	r.Warning = ""
+	others, _ := s.Rules(by) // on failure, only the warnings are missing
+	others = slices.DeleteFunc(others, func(o platform.RetentionRule) bool { return o.ID == r.ID })
 	_, err := kind.Put(ctx, s.group, by, r.ID, r, 0)
 	s.forget(by.Tenant)
-	return s.withWarning(by.Tenant, r), err
+	r.Warning = warning(&r, others)
+	for _, overridden := range newWarnings(append(others, r)) {
+		r.Warning = strings.TrimSpace(r.Warning + " " + overridden.Warning)
+	}
+	return r, err
 }
 
 // RemoveRule deletes the retention rule with the given ID. It implements backend.Retention.

@@ -239,3 +239,6 @@ func (e *Entry) Each(visit func(words.Key, string)) {
 // counted maps each text attribute used in device statistics to the index of its text in the shared card, the
 // list of strings that devices with equal attributes share.
 var counted = [...]int{words.Cell: sharedCell, words.Firmware: sharedFirmware, words.Hardware: sharedHardware}
+
+// Endpoint returns the endpoint name, which may be truncated like the name.
+func (e *Entry) Endpoint() string { return e.own(ownEndpoint) }

@@ -89,6 +89,10 @@ func (s *Service) readConsumption(ctx context.Context, _ owner.Here, r *consumpt
 		if s.Env.FormatLevel() < format.Sixth {
 			useOlderFlags(results.Periods)
 		}
+		if s.Env.FormatLevel() >= format.Seventh {
+			results.Predecessor = reader.predecessor
+			results.Successor = reader.successor
+		}
 		part.Devices = append(part.Devices, results)
 		runtime.Gosched() // an export takes minutes, and must not keep the devices' messages waiting
 	}

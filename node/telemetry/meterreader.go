@@ -10,6 +10,7 @@ import (
 
 	"dormouse/actors/endpoint"
 	"dormouse/actors/history"
+	"dormouse/codec/ids"
 	"dormouse/codec/series"
 	"dormouse/codec/wire"
 	"dormouse/internal/domain/metering"
@@ -38,6 +39,8 @@ type meterReader struct {
 
 	shapes  *history.ShapeTable
 	columns []meterColumn // for each shape in shapes.Own
+
+	predecessor, successor ids.Object
 }
 
 // meterColumn says where the requested series is in the measurements of one shape.
@@ -68,6 +71,8 @@ func (r *meterReader) readRegistration() (name string, err error) {
 		return "", err
 	}
 	links, err := replacement.Parse(g.Replacement)
+	r.predecessor = links.Previous.Device
+	r.successor = links.Next.Device
 	r.service = metering.Service{From: links.Previous.At, Until: links.Next.At, Tolerance: r.request.Tolerance}
 	if r.request.WithReadings {
 		name = string(g.Name)

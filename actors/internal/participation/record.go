@@ -230,3 +230,9 @@ func ParseClaim(b []byte) (Claim, error) {
 	}
 	return c, nil
 }
+
+// CorrectClock passes the stored times to a function that corrects them.
+func (p *Part) CorrectClock(correct func(...*time.Time)) {
+	_, _, times, _ := p.fields(new(optional))
+	correct(append(times, &p.Progress.Since)...)
+}

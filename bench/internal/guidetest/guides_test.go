@@ -49,6 +49,7 @@ var guides = []guide{
 	{page: "import.md"},
 	{page: "meters.md", flags: "--accept-unknown"},
 	{page: "migrating.md", tools: []string{"jq"}},
+	{page: "recovering-devices.md"},
 	{page: "replacing-devices.md"},
 	{page: "software.md"},
 	{page: "water-utility.md", mails: "004711"},
@@ -158,6 +159,9 @@ func (r *reader) stepsUntil(heading string) []step {
 func (r *reader) follow(s step) {
 	r.t.Helper()
 	switch {
+	case startsNode.MatchString(s.commands) && strings.Contains(s.commands, "--coap off"):
+		r.run(inBackground(s.commands)) // a restored copy has the original's password, and prints none
+		return
 	case startsNode.MatchString(s.commands):
 		r.startNode(s.commands)
 		return

@@ -38,14 +38,14 @@ const UnavailabilityAlarm = "c8y_UnavailabilityAlarm"
 // IsSilence reports whether a rule raised the alarm because the whole device, rather than a single
 // resource, stopped reporting.
 func IsSilence(a *series.Alarm) bool {
-	return strings.HasPrefix(a.Type, TypePrefix) && memberAt(a.Other, FragmentName) != nil && memberAt(a.Other, FragmentName+".path") == nil
+	return strings.HasPrefix(a.Type, TypePrefix) && FieldAt(a.Other, FragmentName) != nil && FieldAt(a.Other, FragmentName+".path") == nil
 }
 
 // RaisedAt returns the time of the reading that raised the alarm. For an alarm that no rule raised, it
 // returns the time of the alarm's first occurrence.
 func RaisedAt(a *series.Alarm) time.Time {
 	var f Fragment
-	if json.Unmarshal(memberAt(a.Other, FragmentName), &f) != nil {
+	if json.Unmarshal(FieldAt(a.Other, FragmentName), &f) != nil {
 		return time.UnixMilli(a.First.Time)
 	}
 	return f.Raised.Time

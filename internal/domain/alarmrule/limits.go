@@ -88,7 +88,7 @@ func (r *Rule) limitsFor(d Subject) (all limits, lacking string) {
 		if !l.hasField() {
 			return l.byDefault()
 		}
-		raw := memberAt(fragments, l.Field)
+		raw := FieldAt(fragments, l.Field)
 		text, _ := filter.AppendPlain(nil, raw)
 		if n, err := series.ParseNumber(strings.TrimSpace(string(text))); err == nil {
 			return n.Float64()
@@ -106,6 +106,18 @@ func (r *Rule) limitsFor(d Subject) (all limits, lacking string) {
 	return all, lacking
 }
 
+// ThresholdFields returns the fields of a managed object from which the rule takes thresholds.
+func (r *Rule) ThresholdFields() (fields []string) {
+	for _, level := range r.Levels {
+		for _, l := range []*Limit{level.Above, level.Below} {
+			if l.hasField() && !slices.Contains(fields, l.Field) {
+				fields = append(fields, l.Field)
+			}
+		}
+	}
+	return fields
+}
+
 // none is NaN, and represents a missing value or limit.
 var none = math.NaN()
 
@@ -118,9 +130,9 @@ func (l *Limit) byDefault() float64 {
 	return *l.Default
 }
 
-// memberAt returns the raw value at a dot-separated path, such as "limits.warm", in a JSON object. It
+// FieldAt returns the raw value at a dot-separated path, such as "limits.warm", in a JSON object. It
 // returns nil if the path does not exist.
-func memberAt(object []byte, field string) []byte {
+func FieldAt(object []byte, field string) []byte {
 	for wanted := range strings.SplitSeq(field, ".") {
 		var found []byte
 		filter.Members(object, func(name, value []byte) bool {

@@ -166,7 +166,7 @@ type Flood struct {
 func (f Flood) Change(now time.Time, name string, open *series.Alarm) (c Change, changes bool) {
 	c = Change{Type: FloodPrefix + name, Text: f.Text, Fragment: Fragment{Name: name, Raised: timestamp(now.UnixNano())}}
 	if open != nil {
-		_ = json.Unmarshal(memberAt(open.Other, FragmentName), &c.Fragment) // a user may have removed the fragment
+		_ = json.Unmarshal(FieldAt(open.Other, FragmentName), &c.Fragment) // a user may have removed the fragment
 	}
 	if f.Rule == nil {
 		c.Action, c.Fragment.Cleared = Clear, timestamp(now.UnixNano())

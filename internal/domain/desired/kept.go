@@ -187,3 +187,6 @@ func (k *Kept) HasWork() bool {
 	_, reads := k.NextRead()
 	return reads || k.Repair != 0 || k.NeedsRepair()
 }
+
+// CorrectClock passes the times from which pauses count to a function that corrects them.
+func (k *Kept) CorrectClock(correct func(...*time.Time)) { correct(&k.Written, &k.peace, &k.answered) }

@@ -17,14 +17,15 @@ const (
 	Installed                     // the meter has replaced another one in the period, or was not read in service before it
 	Replaced                      // the meter has been replaced in the period
 	Excluded                      // the meter also counted directly before or after its time in service
+	Unpaired                      // the query does not select the other meter of an exchange in the period
 )
 
-const remarks = Rollover | Discarded | Installed | Replaced | Excluded
+const remarks = Rollover | Discarded | Installed | Replaced
 
 // FlagNames holds the names of the flags in the API, in the order of their bits.
 var FlagNames = [...]string{
 	"gap", "excess", "reset", "rollover", "discarded", "unit", "open", "missing", "implausible",
-	"installed", "replaced", "excluded",
+	"installed", "replaced", "excluded", "unpaired",
 }
 
 // Names returns the names of the flags that are set. The result is never nil.

@@ -126,9 +126,13 @@ func (m *Meter) limitToService(i int) (allowed int) {
 	return allowed
 }
 
-// maxFromExchange is how far a meter's opening or final total may be from the exchange. It allows for daily readings.
-// A longer tolerance does not apply, because no other period makes up for the consumption in between.
-const maxFromExchange = 25 * dayMillis / 24
+const (
+	// maxUnread is how long a meter may be in service before its opening total, or after its final total. The
+	// tolerance does not apply, because no other period makes up for the consumption in that time.
+	maxUnread = 60_000
+	// maxOpeningAge is how long before the exchange the opening total may have been read. It allows for daily readings.
+	maxOpeningAge = 25 * dayMillis / 24
+)
 
 // doubtsAtExchange returns further flags for the result of a total that has the flag Installed or Replaced.
 func (m *Meter) doubtsAtExchange(r *Result) (flags Flags) {
@@ -137,8 +141,8 @@ func (m *Meter) doubtsAtExchange(r *Result) (flags Flags) {
 		return 0
 	}
 	first, last := &m.Readings[0], &m.Readings[n-1]
-	if r.Flags&Installed != 0 && max(first.at-m.Service.From, m.Service.From-first.at) > maxFromExchange ||
-		r.Flags&Replaced != 0 && m.Service.Until-last.at > maxFromExchange {
+	lacksOpening := first.at-m.Service.From > maxUnread && first.approximate != 0 || m.Service.From-first.at > maxOpeningAge
+	if r.Flags&Installed != 0 && lacksOpening || r.Flags&Replaced != 0 && m.Service.Until-last.at > maxUnread {
 		flags |= Gap
 	}
 	if r.Flags&(Replaced|Reset) == Replaced && n > 1 && m.isSetBack(&m.Readings[n-2], last) {

@@ -65,13 +65,13 @@ func TestTimeInService(t *testing.T) {
 		"idle after the removal":     {total, 0, 34, []int{0, 500, 24, 510, 34, 514, 40, 514}, "510-500=10, 514-510=4 [replaced], -"},
 		"idle at first, then not":    {total, 0, 34, []int{0, 500, 24, 510, 34, 514, 36, 514, 40, 520}, "510-500=10, 514-510=4 [replaced excluded], -"},
 		"a rollover at the start":    {wrapping, 34, 0, []int{33, 995, 48, 5, 72, 15}, "-, 5-995=10 [rollover installed], 15-5=10"},
-		"no reading on the last day": {total, 0, 34, []int{0, 500, 24, 510}, "510-500=10, 510-510=0 [replaced], -"},
+		"no reading on the last day": {total, 0, 34, []int{0, 500, 24, 510}, "510-500=10, 510-510=0 [gap replaced], -"},
 		"removed at midnight":        {total, 0, 24, []int{0, 500, 24, 510, 48, 520}, "510-500=10 [replaced excluded], -, -"},
 		"silent before the removal":  {total, 0, 60, []int{0, 500, 24, 510}, "510-500=10, 0 [missing], 0 [missing]"},
-		"bench readings":             {total, 34, 0, []int{1, 0, 2, 90, 48, 100, 72, 110}, "-, 100-100=0 [installed], 110-100=10"},
+		"bench readings":             {total, 34, 0, []int{1, 0, 2, 90, 48, 100, 72, 110}, "-, 100-100=0 [gap installed], 110-100=10"},
 		"a reading just before":      {total, 34, 0, []int{2, 0, 33, 90, 48, 100, 72, 110}, "-, 100-90=10 [installed excluded], 110-100=10"},
 		"set back after the bench":   {total, 34, 0, []int{33, 900, 35, 0, 48, 6, 72, 16}, "-, 6-0=6 [installed], 16-6=10"},
-		"first reading next morning": {total, 34, 0, []int{54, 7, 78, 17}, "-, 7-7=0 [installed], 7-7=0 [installed]"},
+		"first reading next morning": {total, 34, 0, []int{54, 7, 78, 17}, "-, 7-7=0 [gap installed], 7-7=0 [gap installed]"},
 		"first reading too late":     {total, 34, 0, []int{60, 7, 72, 17}, "-, 0 [missing], 17-7=10 [gap]"},
 		"installed at midnight":      {total, 24, 0, []int{24, 0, 48, 10, 72, 20}, "-, 10-0=10 [installed], 20-10=10"},
 		"the middle of a chain":      {total, 30, 40, []int{30, 0, 40, 5, 48, 9}, "-, 5-0=5 [installed replaced excluded], -"},
@@ -94,7 +94,8 @@ func TestTimeInService(t *testing.T) {
 	}
 }
 
-// Wherever the exchange lies between regular readings, the days are complete, join, and add up to the whole range.
+// Wherever the exchange lies between regular readings, the days join and add up to the whole range. They lack
+// only what was consumed between the exchange and the nearest reading.
 func TestDaysInServiceJoin(t *testing.T) {
 	for _, every := range []int{5, 24} {
 		for exchange := 1; exchange < 72; exchange++ {
@@ -104,7 +105,7 @@ func TestDaysInServiceJoin(t *testing.T) {
 					readings = append(readings, hour, 5000+10*hour)
 				}
 				days, sum, whole := inService(Rules{Kind: Total, Tolerance: Day}, c.from, c.until, readings...)
-				if !sum.IsComplete() || describeInService(sum) != describeInService(whole) {
+				if sum.Flags&^(remarks|Gap|Excluded) != 0 || describeInService(sum) != describeInService(whole) {
 					t.Fatalf("%+v every %d hours: %s, but the range has %s", c, every, describeInService(days...), describeInService(whole))
 				}
 			}
@@ -112,7 +113,7 @@ func TestDaysInServiceJoin(t *testing.T) {
 	}
 }
 
-// Wherever the exchange lies in an interval, a meter is complete exactly if it has lost no reading in service.
+// Wherever the exchange lies in an interval, a meter has a gap exactly if it has lost a reading in service.
 func TestLostIntervalBesideAnExchange(t *testing.T) {
 	const every = 4
 	rules := Rules{Kind: Interval, Interval: every * time.Hour}
@@ -126,6 +127,8 @@ func TestLostIntervalBesideAnExchange(t *testing.T) {
 			}
 			old, _, _ := inService(rules, 0, exchange, readings...)
 			next, _, _ := inService(rules, exchange, 0, readings...)
+			old[1].Flags &^= Excluded
+			next[1].Flags &^= Excluded
 			if old[1].IsComplete() != (lost == 24 || lost > exchange) || next[1].IsComplete() != (lost <= exchange) {
 				t.Fatalf("exchanged at %d, without hour %d: %s", exchange, lost, describeInService(old[1], next[1]))
 			}

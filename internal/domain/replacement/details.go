@@ -1,6 +1,7 @@
 package replacement
 
 import (
+	"bytes"
 	"encoding/json"
 	"maps"
 	"slices"
@@ -8,16 +9,18 @@ import (
 
 	"dormouse/codec/platform"
 	"dormouse/internal/attributes"
+	"dormouse/internal/domain/devicetexts"
 )
 
-// Details holds the parts of a managed object that describe where a device serves. The keys "name" and "c8y_Position"
-// have the JSON of these fragments, and a key "attr.NAME" has the text of an attribute.
+// Details holds the parts of a managed object that describe where a device serves. A key "attr.NAME" has the text of
+// an attribute. Any other key, such as "name" or "c8y_Position", has the JSON of that fragment.
 type Details map[string]string
 
-// DetailsOf returns the details in a device's stored fragments.
-func DetailsOf(stored platform.Fragments) Details {
+// DetailsOf returns the name, the position and the attributes in a device's stored fragments, and the further
+// fragments for which like has a key.
+func DetailsOf(stored platform.Fragments, like Details) Details {
 	d := Details{}
-	for _, name := range []string{"name", attributes.PositionFragment} {
+	for _, name := range slices.AppendSeq([]string{"name", attributes.PositionFragment}, maps.Keys(like)) {
 		if raw := stored.Get(name); raw != nil {
 			d[name] = string(raw)
 		}
@@ -26,6 +29,43 @@ func DetailsOf(stored platform.Fragments) Details {
 		d[attributes.Prefix+name] = value
 	}
 	return d
+}
+
+// AddUnset adds the fields that the old device has and the new device lacks, such as limits.warm. The default type
+// counts as no type. The new device keeps the other members of each fragment.
+func (d Details) AddUnset(old, successor platform.Fragments, fields []string) {
+	if kind, _ := successor.Text("type"); kind == "" || kind == devicetexts.DefaultType {
+		successor = successor.Without("type")
+	}
+	for _, field := range fields {
+		path := strings.Split(field, ".")
+		if path[0] == attributes.Fragment || path[0] == attributes.PositionFragment {
+			continue // these are always inherited
+		}
+		own := successor.Get(path[0])
+		if filled := fill(own, old.Get(path[0]), path[1:]); !bytes.Equal(filled, own) {
+			successor = successor.With(path[0], filled)
+			d[path[0]] = string(filled)
+		}
+	}
+}
+
+// fill returns the JSON value own, with the member at a path taken from other if own has none.
+func fill(own, other []byte, path []string) []byte {
+	isUnset := own == nil || string(own) == "null"
+	if len(path) == 0 && isUnset && other != nil {
+		return other
+	}
+	members, err := platform.ParseFragments(own)
+	if len(path) == 0 || err != nil && !isUnset {
+		return own
+	}
+	others, _ := platform.ParseFragments(other) // any other value has no members
+	filled := fill(members.Get(path[0]), others.Get(path[0]), path[1:])
+	if bytes.Equal(filled, members.Get(path[0])) {
+		return own
+	}
+	return members.With(path[0], filled).Append(nil)
 }
 
 // Give notes which of the offered details differ from the device's current ones, and returns the change of fragments

@@ -175,6 +175,16 @@ func (w Work) reportProgress(now time.Time, p *participation.Part, fx *effects.E
 	}
 }
 
+// CorrectClock passes the times of the device's parts in campaigns to a function that corrects them.
+func (w Work) CorrectClock(correct func(...*time.Time), fx *effects.Effects) {
+	for _, p := range w.Parts() {
+		p.CorrectClock(correct)
+	}
+	if len(w.Parts()) > 0 {
+		w.storeParts(fx)
+	}
+}
+
 // storeParts drops the parts that have ended, and writes the record if it has changed.
 func (w Work) storeParts(fx *effects.Effects) {
 	run := w.run()

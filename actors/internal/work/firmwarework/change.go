@@ -17,6 +17,13 @@ func (w Work) Tell(now time.Time, ev firmware.Event, fx *effects.Effects) {
 	}
 }
 
+// CorrectClock passes the times of the device's job to a function that corrects them.
+func (w Work) CorrectClock(now time.Time, correct func(...*time.Time), fx *effects.Effects) {
+	if w.host.HasJob() {
+		w.change(now, fx, func(j *firmware.Job, _ *firmware.Device) { j.CorrectClock(correct) })
+	}
+}
+
 // change applies a change to the job, and then updates everything that depends on the job: the campaigns, the
 // observations, the image, the request in progress, the managed object and the operation.
 func (w Work) change(now time.Time, fx *effects.Effects, apply func(*firmware.Job, *firmware.Device)) {

@@ -146,9 +146,9 @@ func (s *session) makeStep(step []*change, allowLoss bool) error {
 	case k.save != nil:
 		return k.save(s, wanted, stored)
 	case stored == nil:
-		return s.send(http.MethodPost, k.path, wanted.request)
+		return s.save(http.MethodPost, k.path, wanted)
 	}
-	return s.send(http.MethodPut, k.pathOf(wanted.name), wanted.request)
+	return s.save(http.MethodPut, k.pathOf(wanted.name), wanted)
 }
 
 // remove checks a removal again before making it, because devices and data may have arrived since the planning.

@@ -198,7 +198,7 @@ func TestApplyCompletesAfterInterruptions(t *testing.T) {
 	u.check(err)
 	proxy := httputil.NewSingleHostReverseProxy(address)
 	proxy.ModifyResponse = func(r *http.Response) error {
-		if r.Request.Method != http.MethodGet && r.Request.URL.Path != configcheck.Path {
+		if r.Request.Method != http.MethodGet && r.Request.URL.Path != configcheck.Path && r.Request.URL.Path != configcheck.EffectsPath {
 			r.StatusCode = http.StatusBadGateway
 		}
 		return nil

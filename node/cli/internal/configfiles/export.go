@@ -12,6 +12,9 @@ import (
 	"slices"
 	"strings"
 
+	"golang.org/x/text/cases"
+	"golang.org/x/text/unicode/norm"
+
 	"dormouse/node/internal/front/yamlfile"
 )
 
@@ -88,7 +91,9 @@ func (k *kind) fileNames(names []string) []string {
 		return slices.Repeat([]string{k.name}, len(names))
 	}
 	bases, uses := make([]string, len(names)), map[string]int{}
-	fold := func(base string) string { return strings.ToLower(strings.ToUpper(base)) }
+	fold := func(base string) string {
+		return norm.NFD.String(cases.Fold().String(strings.ToUpper(norm.NFD.String(base))))
+	}
 	for i, name := range names {
 		base := strings.Trim(fmt.Sprintf("%.55s", unsafeInFileName.ReplaceAllString(name, "-")), "-.")
 		if base == "" || windowsDevice.MatchString(base) {

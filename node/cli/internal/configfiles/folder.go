@@ -116,7 +116,7 @@ func (s *session) readItem(root fs.FS, k *kind, file string) *item {
 		return it
 	}
 	field := k.attachment.field
-	data, err := fs.ReadFile(root, it.attached)
+	data, err := readFile(root, it.attached)
 	if err != nil {
 		s.report(it, invalid(field, "must name a file within the folder, but %.60q cannot be read: %v", it.body[field], errors.Unwrap(err)))
 		return nil
@@ -128,10 +128,22 @@ func (s *session) readItem(root fs.FS, k *kind, file string) *item {
 	return it
 }
 
+// maxFileSize exceeds the limit of every kind of file.
+const maxFileSize = 32 << 20
+
+// readFile rejects a file that is far too large before reading it.
+func readFile(root fs.FS, file string) ([]byte, error) {
+	info, err := fs.Stat(root, file)
+	if err == nil && info.Size() > maxFileSize {
+		return nil, fmt.Errorf("%s: %w", file, errors.New("the file is too large"))
+	}
+	return fs.ReadFile(root, file)
+}
+
 // parseItem parses a file without validating it. It returns an item even together with an error.
 func parseItem(root fs.FS, k *kind, file string) (it *item, err error) {
 	it = &item{kind: k, file: file, variables: map[string]string{}}
-	if it.text, err = fs.ReadFile(root, file); err == nil {
+	if it.text, err = readFile(root, file); err == nil {
 		it.body, err = yamlfile.ReadObject(it.text, strings.Fields(k.texts)...)
 	}
 	if a := k.attachment; a.field != "" {

@@ -88,8 +88,14 @@ func (x *groupIndex) add(at place, id ids.Object) object {
 	return object{"path": path}
 }
 
+// maxDepth bounds the work for one path. It exceeds the limit for new groups, because earlier releases had no limit.
+const maxDepth = 1000
+
 func identifyGroup(body object) (path string, err error) {
 	names := splitPath(textOf(body["path"]))
+	if len(names) > maxDepth {
+		return "", invalid("path", "must have at most %d names", grouptable.MaxPathNames)
+	}
 	if len(names) == 0 || slices.Contains(names, "") {
 		return "", invalid("path", "must consist of names that are separated by slashes, such as North/Harbour")
 	}

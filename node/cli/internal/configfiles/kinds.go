@@ -29,6 +29,7 @@ type kind struct {
 	fields     string // the fields of a file, in their order
 	status     string // the other fields that the API shows
 	texts      string // the keys, at any depth, whose values are texts even if they look like numbers
+	selector   string // the field that selects devices, if the server can tell what changing it does
 	attachment attachment
 
 	// identify returns the name of an item. By default, that is its field "name".
@@ -105,31 +106,31 @@ var kinds = []*kind{
 		load: loadCommands, hide: hideInCommands, prepare: prepareCommands, save: saveCommands, remove: saveEmpty,
 	},
 	{ // before the rules, so that the alarms of new rules are forwarded
-		name: "subscriptions", noun: "subscription", path: subscriptions.Path, list: "subscriptions",
-		fields: "name kinds filter rateLimit paused target", status: "id secrets status",
+		name: "subscriptions", noun: "subscription", path: subscriptions.Path, list: "subscriptions", selector: "filter",
+		fields: "name kinds filter rateLimit paused target", status: "id secrets status warnings",
 		texts:   "name filter user topic commandTopic schema",
 		fromAPI: subscriptionFromAPI, references: translateCondition, hide: hideTargetURL,
 		prepare: prepareSubscription, checkRemoval: (*session).checkRemoval,
 	},
 	{
-		name: "rules", noun: "alarm rule", path: alarmrules.Path, list: "alarmRules",
+		name: "rules", noun: "alarm rule", path: alarmrules.Path, list: "alarmRules", selector: "filter",
 		fields: "name filter path field measure per counter rollover area levels maxGap hysteresis clearAfter hold " +
 			"observe flood text",
 		status: "status", texts: "name filter text field",
 		references: translateRule, prepare: prepareRule, review: reviewRules,
 	},
 	{
-		name: "reports", noun: "report", path: reports.Path, list: "reports",
+		name: "reports", noun: "report", path: reports.Path, list: "reports", selector: "query",
 		fields:  "name type query every after timeZone format to paused",
 		status:  "pauseReason state lastPeriod lastSent lastError nextPeriod nextTime warnings",
 		texts:   "name after timeZone",
 		fromAPI: omitNotPaused, references: translateQuery, prepare: prepareReport, review: reviewReports,
 	},
 	{
-		name: "retention", noun: "retention rule", path: platform.RetentionPath, list: platform.RetentionList,
+		name: "retention", noun: "retention rule", path: platform.RetentionPath, list: platform.RetentionList, selector: "source",
 		fields: "dataType type fragmentType source maximumAge", status: "id self warning editable",
 		texts:    "type fragmentType source",
 		identify: identifyRetention, load: loadRetention, references: translateSource,
-		prepare: prepareRetention, review: reviewRetention, save: saveRetention, remove: removeRetention,
+		prepare: prepareRetention, save: saveRetention, remove: removeRetention,
 	},
 }

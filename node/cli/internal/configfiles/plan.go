@@ -68,7 +68,10 @@ func NewPlan(ctx context.Context, o Options, prune bool) (*Plan, error) {
 			err = k.review(s, changes)
 		}
 	}
-	return p, s.failure(err)
+	if err = s.failure(err); err != nil {
+		return p, err
+	}
+	return p, s.reviewEffects(p.changes)
 }
 
 // failure returns err, or else the problems that have been recorded, or else nil.

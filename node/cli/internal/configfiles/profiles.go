@@ -25,6 +25,9 @@ func prepareProfile(s *session, wanted, _ *item) error {
 		if compare.Excluded(setting.Path, s.typeSet().Registry()) {
 			return invalid(field, "%s is secret or specific to one device, so a profile cannot contain it", setting.Path)
 		}
+		if len(variablesIn(textOf(objectOf(value)["value"]))) > 0 {
+			s.notef("In %s, %s.value is taken literally. Variables work only in URLs and secrets.", s.pathOf(wanted.file), field)
+		}
 		profile.Values = append(profile.Values, setting)
 	}
 	body, err := wanted.kind.canonical(toObject(profile))

@@ -30,6 +30,7 @@ type session struct {
 	Options
 	ctx      context.Context
 	problems Problems
+	warned   map[string]bool
 
 	stored    map[string]map[string]*item // by the names of the kind and of the item
 	remaining map[string][]*item          // the items of files, and those that pruning keeps, by kind
@@ -44,7 +45,7 @@ type session struct {
 
 func newSession(ctx context.Context, o Options) *session {
 	return &session{
-		Options: o, ctx: ctx, stored: map[string]map[string]*item{}, remaining: map[string][]*item{},
+		Options: o, ctx: ctx, warned: map[string]bool{}, stored: map[string]map[string]*item{}, remaining: map[string][]*item{},
 		decoders: map[string]bool{}, definitions: map[protocol.Key]*model.Object{}, builtIn: map[protocol.Key]*model.Object{},
 	}
 }

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"dormouse/internal/domain/participant"
+	"dormouse/internal/util/timing"
 	"dormouse/node/backend"
 )
 
@@ -284,6 +285,26 @@ func (c *Course) EndSelection() {
 // counting began. If the count is out of date (see [Course.IsCurrent]), Judge acts only on the plan's start
 // and end times.
 func (c *Course) Judge(now time.Time, revision int64, t Tally) {
+	c.JudgeBy(Clock{Now: now}, revision, t)
+}
+
+// Clock is what a campaign's node knows about the time.
+type Clock struct {
+	Now        time.Time
+	LatestPast time.Time // later events were dated by a clock that was ahead; zero if unknown
+	// IsDistrusted keeps further waves closed, because a jump of the clock may have cut the monitoring periods short.
+	IsDistrusted bool
+}
+
+// JudgeBy is like Judge, for a clock that may be wrong, or may have been wrong.
+func (c *Course) JudgeBy(clock Clock, revision int64, t Tally) {
+	now := clock.Now
+	for i, opened := range c.Opened {
+		if !clock.LatestPast.IsZero() && opened.After(clock.LatestPast) {
+			c.Opened[i] = now
+			c.Started = timing.Min(c.Started, now)
+		}
+	}
 	c.Tally = t
 	c.runIfDue(now)
 	if c.State != Draft && !c.Plan.End.IsZero() && !now.Before(c.Plan.End) {
@@ -301,7 +322,7 @@ func (c *Course) Judge(now time.Time, revision int64, t Tally) {
 	case all.undecided() == 0 && !c.Plan.Targets.Dynamic:
 		c.State, c.Outcome, c.Ended = Ended, Completed, now
 	default:
-		for len(c.Opened) == 0 || c.IsCurrent(revision) && c.NextWave() > 0 && c.gateOf(len(c.Opened)-1, now).waits == "" {
+		for len(c.Opened) == 0 || !clock.IsDistrusted && c.IsCurrent(revision) && c.NextWave() > 0 && c.gateOf(len(c.Opened)-1, now).waits == "" {
 			c.openWave(now)
 		}
 	}

@@ -63,7 +63,7 @@ func TestJudge(t *testing.T) {
 		text        string
 	}{
 		{name: "three failures", waves: "fffzzz p", state: Running, opened: 1, text: "3 more devices"},
-		{name: "the fourth verdict", waves: "ffsfzz p", state: Paused, opened: 1, text: "In the canary, 4 of 4 devices failed or went silent."},
+		{name: "the fourth verdict", waves: "ffsfzz p", state: Paused, opened: 1, text: "In the canary, 4 of the 4 devices with a result so far failed or went silent."},
 		{name: "8 of 108", waves: many("w", 100) + many("f", 8) + " p", state: Running, opened: 1},
 		{name: "9 of 109", waves: many("w", 100) + many("f", 9) + " p", state: Paused, opened: 1},
 		{name: "already dilutes nothing", waves: many("=", 100) + "ffffz p", state: Paused, opened: 1},

@@ -138,7 +138,7 @@ func (c *Course) findEarlyPause() *Pause {
 			"To continue without that hardware, exclude it and resume the campaign.",
 			s.Count, devices(s.Of), s.Filter)
 	case rule.trips(all.Bad, all.installed()):
-		p.Reason = fmt.Sprintf("Across all open waves, %d of %s failed or went silent.", all.Bad, devices(all.Bad+all.installed()))
+		p.Reason = fmt.Sprintf("Across all open waves, %d of the %s with a result so far failed or went silent.", all.Bad, devices(all.Bad+all.installed()))
 	default:
 		return nil
 	}

@@ -50,7 +50,7 @@ func (c *Course) findPause() *Pause {
 		judged := w.Bad + w.installed()
 		switch {
 		case rule.trips(w.Bad, w.installed()):
-			return &Pause{Kind: ByStopRule, Wave: wave, Reason: fmt.Sprintf("In %s, %d of %s failed or went silent.", name, w.Bad, devices(judged))}
+			return &Pause{Kind: ByStopRule, Wave: wave, Reason: fmt.Sprintf("In %s, %d of the %s with a result so far failed or went silent.", name, w.Bad, devices(judged))}
 		case StopRule{Percent: networkPercent, Least: rule.Least}.trips(w.Network, judged):
 			return &Pause{Kind: ByNetwork, Wave: wave, Reason: fmt.Sprintf("In %s, %d of %s lost the connection during the download.", name, w.Network, devices(judged+w.Network))}
 		case w.Bad+w.Network > 0 && w.installed() == 0 && w.Open() == w.Absent:

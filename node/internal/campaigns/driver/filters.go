@@ -59,6 +59,22 @@ func (c Campaigns) Filters() (filters []groupnames.Stored, err error) {
 	return filters, err
 }
 
+// ScheduledTargets returns the filters and groups of the plain bulk operations that have not begun.
+func (c Campaigns) ScheduledTargets() (filters []groupnames.Stored, err error) {
+	all, err := c.s.ReadJobs(c.s.State)
+	for _, j := range all {
+		if j.Campaign != nil || j.Begun() || j.Stop != "" {
+			continue
+		}
+		text := j.Selection.Filter
+		if j.Selection.Group != 0 {
+			text += " groupid:" + j.Selection.Group.String()
+		}
+		filters = append(filters, groupnames.Stored{Owner: fmt.Sprint("bulk operation ", j.ID), Text: text})
+	}
+	return filters, err
+}
+
 // planWithCurrentNames returns a campaign's plan with the group names in its filters brought up to date.
 // Renamed groups are found through the IDs that the campaign stored when it started.
 func (c Campaigns) planWithCurrentNames(ctx context.Context, course *campaign.Course) (campaign.Plan, error) {

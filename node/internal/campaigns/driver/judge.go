@@ -81,10 +81,11 @@ func (w *judge) advance(ctx context.Context, j *jobs.Job) (wait time.Duration, e
 	w.judged = make(chan struct{})
 	w.mu.Unlock()
 
+	now := w.Env.ScheduleTime(time.Now())
 	if judged.Campaign.Revision != j.Campaign.Revision {
 		wait = 0
-	} else if due := judged.Campaign.Due(time.Now()); !due.IsZero() {
-		wait = min(wait, max(time.Until(due), 10*time.Millisecond))
+	} else if due := judged.Campaign.Due(now); !due.IsZero() {
+		wait = min(wait, max(due.Sub(now), 10*time.Millisecond))
 	}
 	if err := w.updatePauseAlarm(ctx, judged); err != nil && ctx.Err() == nil {
 		w.Logger.Warn("cannot raise or clear the alarm for a paused campaign", "tenant", w.Tenant, "id", w.ID, "error", err)
@@ -154,11 +155,13 @@ func (c Campaigns) countAndJudge(ctx context.Context, at owner.Here, j *jobs.Job
 	}
 	decide := func(now time.Time, course *campaign.Course) {
 		course.Shared, course.FailingHardware = shared, hardware
-		course.Judge(now, j.Campaign.Revision, sum.Tally)
+		clock := campaign.Clock{Now: now, LatestPast: c.s.Env.LatestPast(time.Now()), IsDistrusted: c.s.Env.DistrustsClock(time.Now())}
+		course.JudgeBy(clock, j.Campaign.Revision, sum.Tally)
 	}
 	tried := *j.Campaign
 	tried.Opened, tried.Sweeps = slices.Clone(tried.Opened), slices.Clone(tried.Sweeps)
-	if decide(time.Now(), &tried); reflect.DeepEqual(&tried, j.Campaign) {
+	decide(c.s.Env.ScheduleTime(time.Now()), &tried)
+	if reflect.DeepEqual(&tried, j.Campaign) {
 		return j, sum.Used, nil
 	}
 	judged, err := c.s.ChangeJob(ctx, at, j.ID, func(now time.Time, j *jobs.Job) { decide(now, j.Campaign) })

@@ -141,6 +141,9 @@ func (s *Service) answerAsks(ctx context.Context, id int64, asks []endpoint.Perm
 		r := campaign.Request{PermitRequest: ask.PermitRequest, Cell: f.Cell}
 		if plan.Window != nil && (ask.Install || plan.Profile != nil || plan.Window.Covers == campaign.CoversAll) {
 			r.Closed = plan.Window.Wait(now, f)
+			if s.Env.DistrustsClock(now) { // the time of day is unknown
+				r.Closed = time.Minute
+			}
 		}
 		a.Requests, forwarded = append(a.Requests, r), append(forwarded, ask)
 	}

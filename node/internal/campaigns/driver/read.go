@@ -48,7 +48,11 @@ func (c Campaigns) read(from endpoint.State, id int64) (*jobs.Job, error) {
 
 // show returns the API representation of a campaign, with the secrets in its command redacted.
 func (c Campaigns) show(j *jobs.Job) campaign.Campaign {
-	v, registry := j.Campaign.Show(time.Now()), c.s.ModelOf(j)
+	v := j.Campaign.Show(c.s.Env.ScheduleTime(time.Now()))
+	if (v.State == campaign.Scheduled || v.State == campaign.Running) && c.s.Env.DistrustsClock(time.Now()) {
+		v.Text += " " + endpoint.WaitsForClock
+	}
+	registry := c.s.ModelOf(j)
 	v.ID, v.Creator, v.Created = j.ID, j.Creator, j.Created
 	v.Name, v.Note = command.BlankNote(v.Name, j.CommandText(), registry), command.BlankNote(v.Note, j.CommandText(), registry)
 	if v.Prototype != nil {

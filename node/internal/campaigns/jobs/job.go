@@ -105,6 +105,17 @@ func (j *Job) NextBatch() time.Time {
 	return j.Start
 }
 
+// ForgetFuture corrects the time of the next batch if the last one is dated after latest, by a clock that was ahead.
+// It reports whether it has done so.
+func (j *Job) ForgetFuture(now, latest time.Time) bool {
+	pause := max(time.Duration(j.Ramp*float64(time.Second)), batchTime)
+	if !j.Due.After(latest.Add(pause)) {
+		return false
+	}
+	j.Due = now.Add(pause)
+	return true
+}
+
 // TakeBatch returns how many operations the job may create now. It then sets j.Due, the time of the next
 // batch, so that operations are on average j.Ramp seconds apart. The job does not catch up on lost time, so
 // devices get no burst of operations after an outage.

@@ -77,7 +77,7 @@ func Each(from endpoint.State, shard ids.Shard, prefix []byte, wanted func(recor
 func (s *Store) WriteJobs(ctx context.Context, at owner.Here, decide func(now time.Time) ([]*Job, error)) error {
 	return s.jobLocks[at.Shard()].hold(ctx, func(ctx context.Context) error {
 		return at.Write(ctx, func(now time.Time, _ *endpoint.Shard, fx *endpoint.Effects) error {
-			jobs, err := decide(now.UTC().Truncate(time.Millisecond))
+			jobs, err := decide(s.Env.ScheduleTime(now).UTC().Truncate(time.Millisecond))
 			if err != nil {
 				return err
 			}

@@ -2,6 +2,7 @@ package feed
 
 import (
 	"bytes"
+	"cmp"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -11,6 +12,8 @@ import (
 
 	"dormouse/actors/access"
 	"dormouse/codec/filter"
+	"dormouse/codec/ids"
+	"dormouse/codec/jsontext"
 	"dormouse/internal/domain/changelog"
 )
 
@@ -63,6 +66,37 @@ func (f Filter) Passes(m *Message) bool {
 		}
 		return f.query.Match(filtered{&earlier})
 	})
+}
+
+func (f Filter) Covers(device ids.Object, endpoint, name string) bool {
+	return f.query.All() || !f.query.Excludes(anyMessage{device, endpoint, name}, isDeviceField)
+}
+
+// Remainder describes which messages of a device pass the filter. It is meant only for comparing two devices.
+func (f Filter) Remainder(device ids.Object, endpoint, name string) string {
+	return f.query.Remainder(anyMessage{device, endpoint, name}, isDeviceField)
+}
+
+func isDeviceField(name string) bool {
+	return name == "deviceId" || name == "endpoint" || name == "source"
+}
+
+// anyMessage has the fields that all messages of a device share.
+type anyMessage struct {
+	device         ids.Object
+	endpoint, name string
+}
+
+// Value implements filter.Object.
+func (a anyMessage) Value(field string) filter.Value {
+	var m Message
+	m.Kind = changelog.Measurements
+	m.Device = a.device
+	m.Endpoint = a.endpoint
+	if field == "source" {
+		m.Data = fmt.Appendf(nil, `{"source":{"id":"%s","name":%s}}`, a.device, jsontext.AppendString(nil, cmp.Or(a.name, a.endpoint)))
+	}
+	return filtered{&m}.Value(field)
 }
 
 // isSteady reports whether the alarm field p can be assumed to have had only the values that the alarm's

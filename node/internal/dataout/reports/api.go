@@ -98,7 +98,7 @@ func (c *Change) Filter() string {
 	if c.Query == nil {
 		return ""
 	}
-	return filterOf(*c.Query)
+	return FilterOf(*c.Query)
 }
 
 // SendRequest is the body of a request that sends a report immediately.

@@ -1,6 +1,7 @@
 package reports
 
 import (
+	"cmp"
 	"context"
 	"net/url"
 	"slices"
@@ -8,6 +9,7 @@ import (
 
 	"dormouse/actors/access"
 	"dormouse/codec/words"
+	"dormouse/node/internal/configcheck"
 	"dormouse/node/internal/groupnames"
 	"dormouse/node/system"
 )
@@ -15,7 +17,8 @@ import (
 // filterParameter is the parameter of a report's query that holds a search filter for devices.
 const filterParameter = "q"
 
-func filterOf(query string) string {
+// FilterOf returns the search filter in the query of a report.
+func FilterOf(query string) string {
 	values, _ := url.ParseQuery(query) // record.check has validated the query
 	return values.Get(filterParameter)
 }
@@ -24,7 +27,7 @@ func filterOf(query string) string {
 // report would otherwise be an empty table, which its recipients could mistake for a period without consumption.
 // A negated term must have all its groups, because the report would otherwise include devices that it should exclude.
 func (s *Service) checkGroups(ctx context.Context, d *definition) error {
-	search, err := words.Parse(filterOf(d.Record.Query))
+	search, err := words.Parse(FilterOf(d.Record.Query))
 	if err != nil || !search.Needs().Has(words.Group) {
 		return err
 	}
@@ -58,7 +61,7 @@ func (s *Service) RewriteFilters(ctx context.Context, tenant string, rewrite fun
 	list, err := listDefinitions(s.o.Group, access.Named(tenant))
 	for i := 0; i < len(list) && err == nil; i++ {
 		d := &list[i]
-		if query := rewriteQuery(d.Record.Query, rewrite); query != d.Record.Query {
+		if query := RewriteQuery(d.Record.Query, rewrite); query != d.Record.Query {
 			d.Record.Query = query
 			_, err = kind.Put(ctx, s.o.Group, system.NodeIn(tenant), d.Name, d.Record, d.Revision)
 		}
@@ -66,11 +69,34 @@ func (s *Service) RewriteFilters(ctx context.Context, tenant string, rewrite fun
 	return err
 }
 
-// rewriteQuery applies rewrite to the search filter in a query. The other parameters keep their order and spelling.
-func rewriteQuery(query string, rewrite func(filter string) string) string {
+// Selectors returns the queries of a tenant's reports. It implements coverage.Store.
+func (s *Service) Selectors(by *access.Principal) (map[string]string, error) {
+	list, err := listDefinitions(s.o.Group, by.Tenant)
+	queries := map[string]string{}
+	for _, d := range list {
+		queries[d.Name] = d.Record.Query
+	}
+	return queries, err
+}
+
+// ReplaceSelector implements coverage.Store.
+func (s *Service) ReplaceSelector(ctx context.Context, by *access.Principal, name, old, query string) error {
+	d, err := findDefinition(s.o.Group, by.Tenant, name)
+	if err != nil || d.Record.Query != old {
+		return cmp.Or(err, configcheck.ErrStale)
+	}
+	if err := s.applyChange(ctx, by, &d, &Change{Query: &query}, true); err != nil {
+		return err
+	}
+	_, err = kind.Put(ctx, s.o.Group, by, name, d.Record, d.Revision)
+	return err
+}
+
+// RewriteQuery applies rewrite to the search filter in a query. The other parameters keep their order and spelling.
+func RewriteQuery(query string, rewrite func(filter string) string) string {
 	pairs := strings.Split(query, "&")
 	for i, pair := range pairs {
-		if filter := filterOf(pair); filter != "" {
+		if filter := FilterOf(pair); filter != "" {
 			if rewritten := rewrite(filter); rewritten != filter {
 				pairs[i] = filterParameter + "=" + EscapeValue(rewritten)
 			}

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"dormouse/actors/access"
+	"dormouse/actors/endpoint"
 	"dormouse/codec/format"
 	"dormouse/codec/words"
 	"dormouse/node/backend"
@@ -91,10 +92,10 @@ func (s *Service) applyChange(ctx context.Context, by *access.Principal, d *defi
 	}
 	err := s.o.Exporters[r.Type].Check(ctx, d.tenant, r.Query, r.Every)
 	if err == nil || !mustExist && errors.Is(err, backend.ErrNotFound) {
-		_, err = groupnames.ParseSelection("", filterOf(r.Query))
+		_, err = groupnames.ParseSelection("", FilterOf(r.Query))
 	}
 	if err == nil {
-		err = words.CheckLevel(filterOf(r.Query), s.o.Group.FormatLevel())
+		err = words.CheckLevel(FilterOf(r.Query), s.o.Group.FormatLevel())
 	}
 	if err == nil && mustExist {
 		err = s.checkGroups(ctx, d)
@@ -160,7 +161,8 @@ func (s *Service) present(d *definition) (Report, error) {
 		Name: d.Name, Definition: d.Record.Definition, Paused: d.Record.PauseReason != "", PauseReason: d.Record.PauseReason,
 		State: Scheduled, LastPeriod: p.LastPeriod, LastSent: p.LastSent, LastError: p.LastError,
 	}
-	now := time.Now()
+	wall := time.Now()
+	now := s.door.Env.ScheduleTime(wall)
 	next := p.nextTask(d, when, now)
 	switch {
 	case r.Paused:
@@ -173,6 +175,8 @@ func (s *Service) present(d *definition) (Report, error) {
 		r.NextPeriod, r.NextTime = next.period.label, next.due.UTC()
 		if p.isFailing() {
 			r.State = Failing
+		} else if s.door.Env.DistrustsClock(wall) {
+			r.LastError = newProblem(wall.UTC(), endpoint.WaitsForClock)
 		}
 	}
 	return r, nil
@@ -195,7 +199,7 @@ func (s *Service) SendNow(ctx context.Context, by *access.Principal, name, label
 	if err != nil {
 		return Sent{}, err
 	}
-	p := when.latestDue(time.Now())
+	p := when.latestDue(s.door.Env.ScheduleTime(time.Now()))
 	if label != "" {
 		named, ok := when.parse(label, 0)
 		if !ok || named.from.Year() < 1970 || named.to.After(time.Now()) {

@@ -114,7 +114,7 @@ func TestReportFollowsARenamedGroup(t *testing.T) {
 		w.check(w.RewriteFilters(w.t.Context(), "acme", rename))
 		w.wait(soon)
 		r, _ := w.Get("acme", "north")
-		if r.Query != `q=group:"R%26D %2B 5%25"&series=W.use` || filterOf(r.Query) != `group:"R&D + 5%"` {
+		if r.Query != `q=group:"R%26D %2B 5%25"&series=W.use` || FilterOf(r.Query) != `group:"R&D + 5%"` {
 			t.Errorf("the query is %s", r.Query)
 		}
 		w.expectMails("1999-12")
@@ -165,9 +165,9 @@ func TestStoredBytes(t *testing.T) {
 
 	at := time.Date(2026, 11, 2, 5, 0, 0, 0, time.UTC)
 	value, _ := encodeProgress(progress{
-		35, "2026-10", at, &Problem{at, "451"}, []string{"b@example.com"}, "550", "2026-10", 7, 2, 9, at,
+		35, "2026-10", "2026-09", at, &Problem{at, "451"}, []string{"b@example.com"}, "550", "2026-10", 7, 2, 9, at,
 	})
-	const want = "\x01\x00" + `{"id":"35","lastPeriod":"2026-10","lastSent":"2026-11-02T05:00:00Z",` +
+	const want = "\x01\x00" + `{"id":"35","lastPeriod":"2026-10","previous":"2026-09","lastSent":"2026-11-02T05:00:00Z",` +
 		`"lastError":{"time":"2026-11-02T05:00:00Z","message":"451"},"deferred":["b@example.com"],` +
 		`"rejected":"550","period":"2026-10","revision":"7","attempts":2,"claim":"9","notBefore":"2026-11-02T05:00:00Z"}`
 	key := progressKey("acme", "north")

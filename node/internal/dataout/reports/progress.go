@@ -22,6 +22,7 @@ const (
 type progress struct {
 	ID         uint64    `json:"id,string"` // of the report's record
 	LastPeriod string    `json:"lastPeriod,omitempty"`
+	Previous   string    `json:"previous,omitempty"` // the period that was sent before LastPeriod; from format level 7 on
 	LastSent   time.Time `json:"lastSent,omitzero"`
 	LastError  *Problem  `json:"lastError,omitempty"`
 	Deferred   []string  `json:"deferred,omitempty"` // recipients that are still to receive LastPeriod
@@ -36,6 +37,25 @@ type progress struct {
 	Attempts  int       `json:"attempts,omitempty"`
 	Claim     uint64    `json:"claim,omitempty,string"` // random number of the attempt that is running
 	NotBefore time.Time `json:"notBefore,omitzero"`     // the end of the claim, or of the pause after a failure
+}
+
+// withoutFuture forgets what a clock that was ahead has recorded after the time latest. An email of that time lacked
+// data, so its period is sent again when it is really due.
+func (p progress) withoutFuture(s schedule, latest time.Time) progress {
+	if p.NotBefore.After(latest.Add(maxBackoff)) {
+		p.NotBefore = time.Time{}
+	}
+	if !p.LastSent.After(latest) {
+		return p
+	}
+	p.LastPeriod = ""
+	if previous, ok := s.parse(p.Previous, 0); ok && !previous.to.After(latest) {
+		p.LastPeriod = p.Previous
+	}
+	p.LastSent = time.Time{}
+	p.LastError = nil
+	p.Deferred = nil
+	return p
 }
 
 // task is the next email of a report.

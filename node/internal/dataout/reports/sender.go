@@ -77,7 +77,8 @@ func (s *Service) homeOf(d *definition) ids.Shard {
 // sendDue is the owner.Job of a home shard. It sends the one report that has been due for the longest time, so that
 // the reports of other shards get their turn in between.
 func (s *Service) sendDue(_ context.Context, at owner.Here) (next time.Time, failed error) {
-	now := time.Now()
+	wall := time.Now()
+	now := s.door.Env.ScheduleTime(wall)
 	next = now.Add(checkEvery)
 	var first *definition
 	for _, d := range *s.defined.Load() {
@@ -93,7 +94,7 @@ func (s *Service) sendDue(_ context.Context, at owner.Here) (next time.Time, fai
 		}
 	}
 	if next.After(now) {
-		return next, failed
+		return wall.Add(next.Sub(now)), failed
 	}
 	// The attempt does not end when the shard gets another leader, because that could interrupt an email which the
 	// SMTP server has already accepted. The claim keeps the new leader from sending the report as well.

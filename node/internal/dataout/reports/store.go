@@ -5,8 +5,10 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"time"
 
 	"dormouse/actors/access"
+	"dormouse/codec/format"
 	"dormouse/codec/wire"
 	"dormouse/node/backend"
 	"dormouse/node/owner"
@@ -38,6 +40,10 @@ func loadProgress(g *system.Group, d *definition) (p progress, err error) {
 	if p.ID != d.Record.ID {
 		p = progress{ID: d.Record.ID}
 	}
+	if when, invalid := d.Record.schedule(); invalid == nil {
+		door, _ := g.Door()
+		p = p.withoutFuture(when, door.Env.LatestPast(time.Now()))
+	}
 	return p, err
 }
 
@@ -68,7 +74,7 @@ var (
 // editProgress lets edit change the progress of a report in one transaction. It does nothing if the report has been
 // removed, or has another revision than the caller expects.
 func (s *Service) editProgress(ctx context.Context, at owner.Here, a *attemptArgs,
-	edit func(c *system.Change, d *definition, p *progress) (changed bool),
+	edit func(now time.Time, d *definition, p *progress) (changed bool),
 ) error {
 	return s.o.Group.Turn(ctx, at, nil, func(c *system.Change) error {
 		d, err := findDefinition(c.Group, a.Tenant, a.Name)
@@ -79,8 +85,16 @@ func (s *Service) editProgress(ctx context.Context, at owner.Here, a *attemptArg
 			return err
 		}
 		p, err := loadProgress(c.Group, &d)
-		if err != nil || !edit(c, &d, &p) {
+		if err != nil {
 			return err
+		}
+		before := p
+		changed := edit(s.door.Env.ScheduleTime(c.Now).UTC(), &d, &p)
+		if !changed {
+			return nil
+		}
+		if p.LastPeriod != before.LastPeriod && c.FormatLevel() >= format.Seventh {
+			p.Previous = before.LastPeriod
 		}
 		value, err := encodeProgress(p)
 		c.Batch.Put(wire.ClassDefinition, progressKey(d.tenant, d.Name), value)
@@ -91,19 +105,19 @@ func (s *Service) editProgress(ctx context.Context, at owner.Here, a *attemptArg
 // claimAtLeader reserves the next email of a report for one attempt, if that email is due. The decision is made here,
 // because the replica of the calling node may not have the latest progress.
 func (s *Service) claimAtLeader(ctx context.Context, at owner.Here, _ *access.Principal, a *attemptArgs) (g grant, err error) {
-	err = s.editProgress(ctx, at, a, func(c *system.Change, d *definition, p *progress) bool {
+	err = s.editProgress(ctx, at, a, func(now time.Time, d *definition, p *progress) bool {
 		when, err := d.Record.schedule()
 		if err != nil || d.Record.PauseReason != "" {
 			return false
 		}
 		if p.Claim == a.Claim { // the call is repeated because its response was lost
-			*p = p.end(a.Claim, outcome{}, c.Now)
+			*p = p.end(a.Claim, outcome{}, now)
 		}
-		t := p.nextTask(d, when, c.Now)
-		if t.due.After(c.Now) {
+		t := p.nextTask(d, when, now)
+		if t.due.After(now) {
 			return false
 		}
-		*p, g = p.begin(a.Claim, t.period.label, d.Revision, c.Now.UTC()), grant{t.period.label, t.to}
+		*p, g = p.begin(a.Claim, t.period.label, d.Revision, now), grant{t.period.label, t.to}
 		return true
 	})
 	return g, err
@@ -111,8 +125,8 @@ func (s *Service) claimAtLeader(ctx context.Context, at owner.Here, _ *access.Pr
 
 // renewAtLeader extends a claim, and reports whether the attempt still holds it.
 func (s *Service) renewAtLeader(ctx context.Context, at owner.Here, _ *access.Principal, a *attemptArgs) (held bool, err error) {
-	err = s.editProgress(ctx, at, a, func(c *system.Change, _ *definition, p *progress) bool {
-		held, p.NotBefore = p.Claim == a.Claim, c.Now.UTC().Add(claimLife)
+	err = s.editProgress(ctx, at, a, func(now time.Time, _ *definition, p *progress) bool {
+		held, p.NotBefore = p.Claim == a.Claim, now.Add(claimLife)
 		return held
 	})
 	return held, err
@@ -123,8 +137,8 @@ func (s *Service) finishAtLeader(ctx context.Context, at owner.Here, _ *access.P
 	if a.Outcome == nil {
 		return errors.New("the end of an attempt was reported without its outcome")
 	}
-	return s.editProgress(ctx, at, a, func(c *system.Change, _ *definition, p *progress) bool {
-		*p = p.end(a.Claim, *a.Outcome, c.Now.UTC())
+	return s.editProgress(ctx, at, a, func(now time.Time, _ *definition, p *progress) bool {
+		*p = p.end(a.Claim, *a.Outcome, now)
 		return true
 	})
 }

@@ -27,9 +27,10 @@ type Change struct {
 
 	// These read-only fields are accepted and ignored, so that a client can send back a subscription
 	// that it has read.
-	ID      json.RawMessage `json:"id,omitempty"`
-	Secrets json.RawMessage `json:"secrets,omitempty"`
-	Status  json.RawMessage `json:"status,omitempty"`
+	ID       json.RawMessage `json:"id,omitempty"`
+	Secrets  json.RawMessage `json:"secrets,omitempty"`
+	Status   json.RawMessage `json:"status,omitempty"`
+	Warnings json.RawMessage `json:"warnings,omitempty"`
 
 	nullInTarget []string // names of the fields of the target that are null in the request
 }
@@ -84,7 +85,8 @@ type Subscription struct {
 	Secrets   []string      `json:"secrets"`             // names of the stored secrets
 	RateLimit int           `json:"rateLimit,omitempty"` // messages per second
 	Paused    bool          `json:"paused"`
-	Status    *Status       `json:"status,omitempty"` // nil in the response to a create or update request
+	Status    *Status       `json:"status,omitempty"`   // nil in the response to a create or update request
+	Warnings  []string      `json:"warnings,omitempty"` // only in the response to an update
 }
 
 // These constants are the possible values of Status.State.

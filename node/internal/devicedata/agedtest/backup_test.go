@@ -100,9 +100,9 @@ func (r *backupRun) besideSends(work func()) {
 var writtenPattern = regexp.MustCompile(`([0-9.]+) ([kMG])B of encrypted data`)
 
 func (r *backupRun) backUp(name, to string) (c backupCost) {
-	read, reused, before, growth := r.metric(backupReadMetric), r.metric(backupReusedMetric), r.residentMiB(), 0.0
+	read, reused, before, growth := r.metric(backupReadMetric), r.metric(backupReusedMetric), r.liveMiB(), 0.0
 	var output string
-	c.seconds, output = r.command(name, func() { growth = max(growth, r.residentMiB()-before) }, "backup", "--api", r.API(), to)
+	c.seconds, output = r.command(name, func() { growth = max(growth, r.liveMiB()-before) }, "backup", "--api", r.API(), to)
 	written := writtenPattern.FindStringSubmatch(output)
 	if written == nil {
 		r.t.Fatalf("the command does not say how much it has written: %s", output)
@@ -188,3 +188,6 @@ func (r *backupRun) scan(open series.Bucket) float64 {
 	report(r.age+": plain scan of the store", all/1e6/time.Since(began).Seconds(), "MB/s")
 	return current / 1e6
 }
+
+// liveMiB returns the heap that was in use at the node's last garbage collection.
+func (r *backupRun) liveMiB() float64 { return r.metric("go_gc_heap_live_bytes") / mebibyte }

@@ -1,9 +1,11 @@
 package alarmrules
 
 import (
+	"cmp"
 	"context"
 
 	"dormouse/actors/access"
+	"dormouse/node/internal/configcheck"
 	"dormouse/node/system"
 )
 
@@ -15,19 +17,44 @@ func (s *Service) RewriteFilters(ctx context.Context, tenant string, rewrite fun
 	if err != nil {
 		return err
 	}
-	for name, stored := range rules {
-		record := stored.Record
-		if record.Rule.Filter = rewrite(record.Rule.Filter); record.Rule.Filter == stored.Record.Rule.Filter {
-			continue
-		}
-		groups, err := s.ResolveGroups(ctx, tenant, record.prepare().Scope)
-		if err != nil {
-			return err
-		}
-		record.Groups = groups[0]
-		if _, err := ruleKind.Put(ctx, s.Group, system.NodeIn(tenant), name, record, stored.Revision); err != nil {
+	for _, stored := range rules {
+		if err := s.setFilter(ctx, system.NodeIn(tenant), stored, rewrite(stored.Record.Rule.Filter)); err != nil {
 			return err
 		}
 	}
 	return nil
+}
+
+func (s *Service) setFilter(ctx context.Context, by *access.Principal, stored system.Defined[ruleRecord], filter string) error {
+	record := stored.Record
+	if record.Rule.Filter == filter {
+		return nil
+	}
+	record.Rule.Filter = filter
+	groups, err := s.ResolveGroups(ctx, access.Stored(by.Tenant), record.prepare().Scope)
+	if err != nil {
+		return err
+	}
+	record.Groups = groups[0]
+	_, err = ruleKind.Put(ctx, s.Group, by, record.Rule.Name, record, stored.Revision)
+	return err
+}
+
+// Selectors returns the filters of a tenant's rules. It implements coverage.Store.
+func (s *Service) Selectors(by *access.Principal) (map[string]string, error) {
+	rules, _, err := ruleKind.All(s.Group, by.Tenant, nil)
+	filters := map[string]string{}
+	for name, stored := range rules {
+		filters[name] = stored.Record.Rule.Filter
+	}
+	return filters, err
+}
+
+// ReplaceSelector implements coverage.Store.
+func (s *Service) ReplaceSelector(ctx context.Context, by *access.Principal, name, old, filter string) error {
+	stored, found, err := ruleKind.Get(s.Group, by.Tenant, name)
+	if err != nil || !found || stored.Record.Rule.Filter != old {
+		return cmp.Or(err, configcheck.ErrStale)
+	}
+	return s.setFilter(ctx, by, stored, filter)
 }

@@ -48,7 +48,8 @@ type Options struct {
 // Service manages the alarm rules of one tenant. Its methods may be called concurrently.
 type Service struct {
 	*shared
-	tenant string // the tenant's name as it appears in stored records
+	tenant       string // the tenant's name as it appears in stored records
+	skipsRecount bool
 }
 
 type shared struct {
@@ -86,7 +87,12 @@ func New(o Options) *Service {
 func (s *Service) Door() (*owner.Door, string) { return s.door, s.tenant }
 
 // In returns the Service for the given tenant. It implements owner.Service.
-func (s *Service) In(tenant string) *Service { return &Service{s.shared, tenant} }
+func (s *Service) In(tenant string) *Service { return &Service{shared: s.shared, tenant: tenant} }
+
+// WithoutRecount returns the same service, except that a change does not wait for the rule's devices to be counted.
+func (s *Service) WithoutRecount() *Service {
+	return &Service{shared: s.shared, tenant: s.tenant, skipsRecount: true}
+}
 
 // Run performs the background work for alarm rules until ctx is done. It periodically scans the devices,
 // resolves the group names in the rules' filters, and detects mass outages.

@@ -51,7 +51,11 @@ func (s *Service) showChanged(ctx context.Context, name string, failed error) (R
 	if failed != nil {
 		return Rule{}, failed
 	}
-	r, err := s.show(ctx, name, changeWait)
+	wait := changeWait
+	if s.skipsRecount {
+		wait = 0
+	}
+	r, err := s.show(ctx, name, wait)
 	if err != nil { // this node's replica is behind, or the rule was already removed
 		err = fmt.Errorf("%w: %v", backend.ErrUnknown, err)
 	}

@@ -42,13 +42,7 @@ type computation struct {
 
 	read    atomic.Int64     // the number of measurements that have been read
 	tallies []metering.Tally // of all devices, for each period
-	whole   rangeTally
-}
-
-// rangeTally sums the rows of all devices in the whole range.
-type rangeTally struct {
-	metering.Tally
-	excluded int // the devices that count as complete, but have the flag Excluded
+	whole   metering.Tally
 }
 
 // prepare checks a query against the limits, and selects its devices and groups. It reads no measurements.
@@ -240,9 +234,6 @@ func (c *computation) addToWhole(rows []metering.Result) {
 		sum = c.plan.Sum(rows)
 	}
 	c.whole.Add(&sum)
-	if sum.IsComplete() && sum.Flags&metering.Excluded != 0 {
-		c.whole.excluded++
-	}
 }
 
 // sumPeriods replaces the results of each device with one result for the whole range. A total with a gap is read again
@@ -284,6 +275,9 @@ func (c *computation) readBlock(ctx context.Context, block []device, plan *meter
 		}
 		return err
 	})
+	for i := range results {
+		c.flagUnpaired(&results[i])
+	}
 	return results, err
 }
 

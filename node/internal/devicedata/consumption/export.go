@@ -46,7 +46,7 @@ func (s *Service) Export(ctx context.Context, w io.Writer, q Query, format strin
 }
 
 // export is Export, and also returns the sum of all devices in the whole range.
-func (s *Service) export(ctx context.Context, w io.Writer, q Query, format string) (whole rangeTally, err error) {
+func (s *Service) export(ctx context.Context, w io.Writer, q Query, format string) (whole metering.Tally, err error) {
 	if format != CSV && format != Excel {
 		return whole, backend.Refuse(backend.ErrBadRequest, "format=%.40s is not valid: it must be csv or xlsx.", format)
 	}

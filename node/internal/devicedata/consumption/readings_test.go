@@ -66,7 +66,7 @@ func TestExcludedConsumptionMakesAMeterDoubtfulOnce(t *testing.T) {
 	f.Reader = excludingReader{f.Reader}
 	day := time.Date(2026, 10, 25, 0, 0, 0, 0, berlin)
 	summary, err := f.WriteReport(t.Context(), io.Discard, "series=W.use&unit=l&kind=interval&interval=30m", day, day.AddDate(0, 0, 1), berlin, "csv")
-	if err != nil || !strings.Contains(summary, "Doubtful:  3 (1 incomplete, 1 missing, 1 with") {
+	if err != nil || !strings.Contains(summary, "Doubtful:  3 (2 incomplete, 1 missing)") {
 		t.Errorf("%v\n%s", err, summary)
 	}
 }

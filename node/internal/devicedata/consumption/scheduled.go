@@ -12,6 +12,7 @@ import (
 
 	"dormouse/codec/format"
 	"dormouse/internal/domain/calendar"
+	"dormouse/internal/domain/metering"
 	"dormouse/node/backend"
 )
 
@@ -83,11 +84,11 @@ func (s *Service) WriteReport(
 }
 
 // summarize states the total of a report, and how many of its meters need a check.
-func summarize(whole rangeTally, unit string) string {
+func summarize(whole metering.Tally, unit string) string {
 	if unit = " " + strings.Join(strings.Fields(unit), " "); unit == " "+NoUnit {
 		unit = ""
 	}
-	sum, total := newTotal("", whole.Tally), "no usable readings"
+	sum, total := newTotal("", whole), "no usable readings"
 	if sum.Value != nil {
 		total = sum.Value.String() + unit
 	} else if sum.Devices == 0 {
@@ -97,9 +98,6 @@ func summarize(whole rangeTally, unit string) string {
 		total += ", and a further " + whole.Unallocated.String() + unit + " unallocated"
 	}
 	causes := fmt.Sprintf("%d incomplete, %d missing", whole.Incomplete, whole.Missing)
-	if whole.excluded > 0 {
-		causes += fmt.Sprintf(", %d with consumption outside the time in service", whole.excluded)
-	}
 	return fmt.Sprintf("Total:     %s\nMeters:    %d\nDoubtful:  %d (%s)\n",
-		total, sum.Devices, whole.Incomplete+whole.Missing+whole.excluded, causes)
+		total, sum.Devices, whole.Incomplete+whole.Missing, causes)
 }

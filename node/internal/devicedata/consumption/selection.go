@@ -52,6 +52,7 @@ type selection struct {
 	// attributeNames maps each attribute name that occurs to itself, so that all devices share one copy of the name.
 	attributeNames map[string]string
 	textBytes      int
+	sortedIDs      []ids.Object // built by the first call of has
 }
 
 // findFunc returns one page of a search.

@@ -101,7 +101,7 @@ func collect[Row any](
 			return nil
 		})
 		if result.Totals = c.totals(); q.SumPeriods {
-			result.Range = new(newTotal(q.RangeName(), c.whole.Tally))
+			result.Range = new(newTotal(q.RangeName(), c.whole))
 		}
 		return err
 	})

@@ -48,4 +48,8 @@ type DeviceResults struct {
 	Periods  []metering.Result `json:"periods"`            // one for each period of the plan
 	Groups   []ids.Object      `json:"groups,omitempty"`   // the groups that directly contain the device, if requested
 	Endpoint string            `json:"endpoint,omitempty"` // only with Request.WithReadings
+
+	// From format level 7 on, these are the other meters of the device's replacements.
+	Predecessor ids.Object `json:"predecessor,omitempty"`
+	Successor   ids.Object `json:"successor,omitempty"`
 }

@@ -10,14 +10,16 @@ import (
 	"dormouse/codec/platform"
 	"dormouse/codec/provision"
 	"dormouse/node/client"
+	"dormouse/node/internal/configcheck"
 	"dormouse/node/internal/grouptable"
 )
 
 // Request is one request to the API.
 type Request struct {
 	Method, Path string
-	Body         map[string]any // nil if the request has no body
-	undo         *Request       // reverses the request; may be nil
+	Body         map[string]any   // nil if the request has no body
+	undo         *Request         // reverses the request; may be nil
+	plan         configcheck.Plan // what the request does to the tree and its members
 }
 
 // Send sends requests one after another, and stops at the first error. If the server rejects a request because of
@@ -45,12 +47,12 @@ func objectPath(id string) string { return platform.ObjectsPath + "/" + id }
 // Assign returns the request that adds a device or a subgroup to a group.
 func Assign(group, member string) Request {
 	body := map[string]any{"managedObject": map[string]string{"id": member}}
-	return Request{Method: http.MethodPost, Path: objectPath(group) + "/childAssets", Body: body}
+	return Request{Method: http.MethodPost, Path: objectPath(group) + "/childAssets", Body: body, plan: linkPlan(group, member, false)}
 }
 
 // Unassign returns the request that takes a device or a subgroup out of a group.
 func Unassign(group, member string) Request {
-	return Request{Method: http.MethodDelete, Path: objectPath(group) + "/childAssets/" + member}
+	return Request{Method: http.MethodDelete, Path: objectPath(group) + "/childAssets/" + member, plan: linkPlan(group, member, true)}
 }
 
 func setField(group, name, value string) Request {
@@ -137,7 +139,7 @@ func (t Tree) Remove(group grouptable.Location) (requests []Request, err error) 
 			requests = append(requests, promote)
 		}
 	}
-	return append(requests, Request{Method: http.MethodDelete, Path: objectPath(group.ID) + "?cascade=false"}), nil
+	return append(requests, Request{Method: http.MethodDelete, Path: objectPath(group.ID) + "?cascade=false", plan: removalPlan(group.ID)}), nil
 }
 
 // Membership describes how a device belongs to a group.

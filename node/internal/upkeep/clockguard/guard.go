@@ -132,6 +132,12 @@ func (g *Guard) RecordTime(now time.Time) time.Time {
 	return s.Estimate.Add(time.Since(g.started) - s.running)
 }
 
+// EstimatedTime returns the last time at which the wall clock was trusted, plus the running time since then.
+func (g *Guard) EstimatedTime() time.Time {
+	s := g.current.Load()
+	return s.Estimate.Add(time.Since(g.started) - s.running)
+}
+
 // Difference returns how far the wall clock is ahead of the time that the node trusts. It is negative if the wall
 // clock is behind.
 func (g *Guard) Difference() time.Duration {

@@ -20,6 +20,9 @@ func (e *exam) checkMaintenanceTime() {
 			e.add(warning, "future_readings", "The clock of {nodes} has shown "+moment(at)+" for a while. The measurements of that period stay in the future until you confirm the current time.", cure, n.Name)
 		}
 		switch d := n.Report.ClockDifference; {
+		case n.Report.HoldsSchedules:
+			e.add(warning, "clock_ahead", fmt.Sprintf("The clock of {nodes} is %s ahead of the maintenance time. The reports, bulk operations and "+
+				"campaigns that this jump has made due are waiting, and old data is deleted later than usual.", formatDuration(d)), cure, n.Name)
 		case d > clockguard.Tolerance:
 			e.add(warning, "clock_ahead", fmt.Sprintf("The clock of {nodes} is %s ahead of the maintenance time, so old data is deleted later than usual. "+
 				"Either the clock is wrong, or the data was not in use for that long.", formatDuration(d)), cure, n.Name)

@@ -1,7 +1,7 @@
 package doctor
 
-// checkRetention suggests a retention rule for the tenants whose finished operations never expire. It has no summary,
-// because the finding is possible only in a cluster that an earlier release has founded.
+// checkRetention suggests a retention rule for the tenants whose finished operations never expire. That is possible
+// only in a cluster that an earlier release has founded. The suggestion is no finding, so it leaves the status alone.
 func (e *exam) checkRetention() string {
 	tenants := e.TenantsKeepingOperations
 	if len(tenants) == 0 {
@@ -11,7 +11,6 @@ func (e *exam) checkRetention() string {
 	if len(tenants) > 1 {
 		whose = "the tenants "
 	}
-	e.add(warning, "operations_never_expire", "The finished operations of "+whose+list(tenants)+" never expire, so they take more and more disk space.",
-		"To delete operations 400 days after their end, run this command in each tenant: dormouse retention add OPERATION 400")
-	return ""
+	return "The finished operations of " + whose + list(tenants) + " never expire. " +
+		"To delete them 400 days after their end, run this command in each tenant: dormouse retention add OPERATION 400"
 }

@@ -88,7 +88,7 @@ func (e *exam) checkBackup() string {
 	case b.Last.IsZero():
 		e.add(warning, "no_backup", "No backup of this cluster has been recorded.", cure)
 	case b.Last.Sub(e.Now) > time.Hour:
-		e.add(warning, "future_backup", "The last backup is dated "+moment(b.Last)+", and cannot be restored before that time.", "Correct the clock if it is wrong. Otherwise, make a new backup in another directory.")
+		e.add(warning, "future_backup", "The last backup is dated "+moment(b.Last)+", which is in the future.", "Correct or confirm the clock, and then make a new backup.")
 	case e.Now.Sub(b.Last) > maxBackupAge:
 		e.add(warning, "old_backup", fmt.Sprintf("The last backup is %s old. It was saved on %s.", formatDuration(e.Now.Sub(b.Last)), moment(b.Last)), cure)
 	default:

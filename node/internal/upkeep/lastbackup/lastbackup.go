@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"dormouse/actors/access"
+	"dormouse/actors/endpoint"
 	"dormouse/codec/format"
 	"dormouse/codec/wire"
 	"dormouse/node/owner"
@@ -61,8 +62,10 @@ func (s *Service) System() *system.Group { return s.group }
 var noteBackup = system.NewVoidMethod("noteBackup", owner.Again,
 	func(s *Service, ctx context.Context, at owner.Here, _ *access.Principal, _ *owner.Nothing) error {
 		return s.group.Turn(ctx, at, nil, func(c *system.Change) error {
-			Put(&c.Batch, c.Now)
-			return nil
+			door, _ := s.Door()
+			restored, err := Restored(door.Env.State)
+			Put(&c.Batch, Date(door.Env, restored, c.Now))
+			return err
 		})
 	})
 
@@ -136,4 +139,16 @@ func (s *Service) searchAudit() (auditedBackup, error) {
 // not announce a separate confirmation.
 func provesBackup(e *access.Entry) bool {
 	return e.Activity == "backup.saved" || e.Activity == "backup.finished" && !bytes.Contains(e.After, []byte(`"confirm":true`))
+}
+
+// restoreVouchesFor is how long after a restore the clock of the restoring machine supports that of the node.
+const restoreVouchesFor = 35 * 24 * time.Hour
+
+// Date returns the time of a backup that is made when the wall clock shows now. It does not follow a large unconfirmed
+// jump, unless that is only the age of the backup from which the cluster was restored.
+func Date(env *endpoint.Env, restored int64, now time.Time) time.Time {
+	if restored != 0 && now.Sub(time.UnixMilli(restored)).Abs() < restoreVouchesFor {
+		return now
+	}
+	return env.IDTime(now)
 }

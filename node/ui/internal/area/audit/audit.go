@@ -15,7 +15,7 @@ import (
 // auditTopics holds the tabs of the audit log, each with the prefixes of its activities.
 var auditTopics = []struct{ id, name, activities string }{
 	{"", "All", ""},
-	{"deleted", "Deleted devices", "device.removed,devices.removed,object.removed"},
+	{"deleted", "Deleted devices", "device.removed,devices.removed,devices.deletedByCascade,object.removed"},
 	{
 		"devices", "Devices and keys",
 		"device.,devices.,object.,child.,externalId.,credentials.,messages.,trustedCertificate.,certificate," +

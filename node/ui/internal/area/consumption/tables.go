@@ -91,6 +91,7 @@ var flagViews = map[string]flagView{
 	"missing":   {"missing", "", "There are no usable readings."},
 	"installed": {"installed", "", "The meter has replaced another one, and counts from the time of the exchange."},
 	"replaced":  {"replaced", "", "The meter has been replaced, and counts up to the time of the exchange."},
+	"unpaired":  {"other meter not included", "late", "The other meter of the exchange is not in this selection, so the total lacks its consumption."},
 	"excluded":  {"partly excluded", "late", "The meter also counted directly outside its time in service, and that amount is left out. Check the time of the exchange."},
 }
 

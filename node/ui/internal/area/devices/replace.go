@@ -7,8 +7,10 @@ import (
 
 	"dormouse/actors/access"
 	"dormouse/codec/format"
+	"dormouse/codec/ids"
 	"dormouse/codec/platform"
 	"dormouse/internal/domain/replacement"
+	"dormouse/node/internal/configcheck"
 	"dormouse/node/ui/internal/kit/devicepage"
 	"dormouse/node/ui/internal/kit/forms"
 	"dormouse/node/ui/internal/kit/pageurl"
@@ -22,7 +24,8 @@ type replacePage struct {
 	By             *replacement.Other // nil unless the device is replaced
 	Successor      web.Link
 	When           string
-	Warnings       []string
+	Result         replacement.View // of the form that was just sent
+	UndoWarnings   []string
 	Replace, Undo  *forms.ChangeForm
 }
 
@@ -43,13 +46,15 @@ func showReplace(v *web.Visit) (web.View, error) {
 		Device: d, Back: pageurl.Device(d.ID, ""), Obstacle: v.FormatObstacle(format.Sixth, "replace devices"),
 		By: links.ReplacedBy, Successor: web.Link{Name: "a device that is no longer here"},
 	}
-	p.Warnings, _ = v.FormResult.([]string)
+	p.Result, _ = v.FormResult.(replacement.View)
 	if p.By == nil {
 		p.Replace = newReplaceForm(v)
 	} else {
 		p.When, p.Undo = v.Clock.Stamp(p.By.At), forms.NewChangeForm(v, "undo", "Undo the replacement", "danger")
 		if p.By.ID != "" {
 			p.Successor = web.Link{Name: p.By.Endpoint, Address: pageurl.Device(p.By.ID, "")}
+			successor, _ := ids.ParseObject(p.By.ID)
+			p.UndoWarnings = configcheck.Plan{Undo: successor}.Preview(v.Context(), v.API())
 		}
 		if p.By.ID != "" && p.By.State != replacement.Completed {
 			p.Replace = forms.NewChangeForm(v, "replace", "Finish the replacement", "main", forms.HiddenInput("device", p.By.Endpoint))
@@ -63,7 +68,11 @@ func newReplaceForm(v *web.Visit) *forms.ChangeForm {
 		forms.Input{Name: "device", Label: "New device", Required: true, Hint: "The endpoint name of a device that you have already added."},
 		forms.Input{Name: "at", Label: "Time of the exchange", Type: "datetime-local",
 			Hint: "In the time zone " + web.ZoneOf(v.Clock).String() + ". The default is the current time. " +
-				"In consumption, the old device counts up to this time, and the new device from then on."})
+				"In consumption, the old device counts up to this time, and the new device from then on."},
+		forms.Input{Name: "oldReading", Label: "Final reading of the old meter",
+			Hint: "The total on its dial, in the unit of its stored readings. Without both readings, the consumption around the exchange is incomplete."},
+		forms.Input{Name: "newReading", Label: "First reading of the new meter"},
+		forms.Input{Name: "series", Label: "Series of the readings", Hint: "Needed only if the old meter has several, for example Water.total."})
 }
 
 func replaceDevice(v *web.Visit) (forms.APIChange, error) {
@@ -75,13 +84,22 @@ func replaceDevice(v *web.Visit) (forms.APIChange, error) {
 		}
 		body["at"] = at.In(web.ZoneOf(v.Clock)).Format(time.RFC3339)
 	}
+	dials := replacement.Request{OldReading: json.Number(v.FormText("oldReading")), NewReading: json.Number(v.FormText("newReading"))}
+	if err := dials.NormalizeReadings(); err != nil {
+		return forms.APIChange{}, web.InvalidInput("%v.", err)
+	}
+	for field, value := range map[string]any{"oldReading": dials.OldReading, "newReading": dials.NewReading, "series": v.FormText("series")} {
+		if v.FormText(field) != "" {
+			body[field] = value
+		}
+	}
 	return forms.APIChange{
 		Method: http.MethodPut, Path: platform.DeviceAddress(v.PathValue("id"), replacement.Resource), Body: body,
 		OnAnswer: func(answer []byte) (string, error) {
 			done := replacement.View{ReplacedBy: new(replacement.Other)}
 			err := json.Unmarshal(answer, &done)
-			if len(done.Warnings) > 0 {
-				v.FormResult = done.Warnings
+			if len(done.Warnings)+len(done.Followed) > 0 {
+				v.FormResult = done
 				return "", web.ErrShowFormAgain
 			}
 			return pageurl.Device(done.ReplacedBy.ID, ""), err

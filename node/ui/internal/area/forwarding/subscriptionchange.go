@@ -172,10 +172,14 @@ func saveSubscription(v *web.Visit) (string, error) {
 				" since you opened this form. Reopen the form to see that change, or save again to overwrite it.",
 		}
 	}
-	var saved client.Subscription
+	var saved struct {
+		Target   map[string]any
+		Warnings []string
+	}
 	if err := v.Do(method, path, body, &saved); err != nil {
 		return "", err
 	}
+	v.Warnings = saved.Warnings
 	v.Secret = forms.FieldText(saved.Target["secret"])
 	if v.Secret != "" {
 		return "", web.ErrShowFormAgain

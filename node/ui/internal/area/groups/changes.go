@@ -46,6 +46,7 @@ func changeGroup(build plan) web.FormAction {
 			v.Command = curlCommands(v, requests)
 			return "", web.ErrShowFormAgain
 		}
+		v.Warnings = groupedit.Preview(v.Context(), v.API(), requests...)
 		return pageurl.Group(group.ID) + "?saved", groupedit.Send(v.Context(), v.API(), requests...)
 	}
 }
@@ -148,8 +149,9 @@ func confirmRemoval(v *web.Visit) (web.View, error) {
 		Effect: "Its devices and their data are kept, and its subgroups move to the top level. Users who are limited " +
 			"to this group or to a group above it lose access to them. Alarm rules and other filters that name the " +
 			"group no longer match its devices.",
-		Back:    web.Link{Name: group.Path, Address: pageurl.Group(group.ID)},
-		Command: curlCommands(v, requests),
+		Back:     web.Link{Name: group.Path, Address: pageurl.Group(group.ID)},
+		Command:  curlCommands(v, requests),
+		Warnings: groupedit.Preview(v.Context(), v.API(), requests...),
 	})
 }
 

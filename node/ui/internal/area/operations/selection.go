@@ -161,6 +161,9 @@ func changeSelection(v *web.Visit) (next string, err error) {
 		requests[i] = c.request(device, group)
 	}
 	if !forms.WantsCommand(v) {
+		if group != "" {
+			v.Warnings = previewGroupChange(v, c.kind, group, devices)
+		}
 		return next, sendAll(v, requests)
 	}
 	for _, r := range requests {

@@ -135,3 +135,16 @@ func createGroup(v *web.Visit, path string, body map[string]any) (id string, err
 	err = v.Do(create.Method, create.Path, create.Body, &made)
 	return made.ID, err
 }
+
+// previewGroupChange returns the server's warnings about the devices that rules and reports would lose.
+func previewGroupChange(v *web.Visit, kind, group string, devices []string) []string {
+	request := groupedit.Assign
+	if kind == "ungroup" {
+		request = groupedit.Unassign
+	}
+	var requests []groupedit.Request
+	for _, device := range devices {
+		requests = append(requests, request(group, device))
+	}
+	return groupedit.Preview(v.Context(), v.API(), requests...)
+}

@@ -80,6 +80,7 @@ var auditPhrases = map[string]string{
 	"device.created": "registered the device", "device.invalidated": "ended the registration of",
 	"device.released": "released the endpoint name of", "device.moved": "changed the tenant of the device",
 	"device.replacementUndone": "undid the replacement of",
+	"devices.deletedByCascade": "deleted devices together with their group or gateway.",
 	"devices.migrated":         "migrated device records.",
 	"devices.imported":         "registered the devices listed in", "devices.removed": "deleted the devices listed in",
 	"devices.exported": "exported the keys of all devices.", "child.added": "added a member to",

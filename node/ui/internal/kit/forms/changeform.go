@@ -11,6 +11,7 @@ import (
 	"strconv"
 	"strings"
 
+	"dormouse/node/internal/configcheck"
 	"dormouse/node/ui/internal/kit/prose"
 	"dormouse/node/ui/internal/kit/web"
 )
@@ -84,7 +85,9 @@ func ChangeAction(build func(*web.Visit) (APIChange, error)) web.FormAction {
 			v.Command = c.Curl(v)
 			return "", web.ErrShowFormAgain
 		}
-		switch answer, err := c.Send(v, v.PostFormValue("once")); {
+		answer, err := c.Send(v, v.PostFormValue("once"))
+		v.Warnings = configcheck.WarningsIn(answer)
+		switch {
 		case err != nil:
 			return "", err
 		case c.OnAnswer != nil:

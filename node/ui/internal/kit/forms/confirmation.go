@@ -18,6 +18,7 @@ import (
 // with the value "confirm", and the field "before" with the time at which the page was rendered.
 type Confirmation struct {
 	Question, Effect string
+	Warnings         []string
 	Obstacle         string // why the action is not possible now; if set, the page has no button
 	Button, Command  string
 	Back             web.Link

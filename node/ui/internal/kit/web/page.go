@@ -74,6 +74,9 @@ type Visit struct {
 	Secret     string // a secret that the form created, which is shown only once
 	uncached   bool   // the page holds a password, so the browser must not store it
 	FormResult any    // a result that an action passes to the page that is shown after it
+
+	// Warnings are about a change that has been made. They are shown before the user goes on to the next page.
+	Warnings []string
 }
 
 // Can reports whether the user has the permissions. Pages hide buttons that the API would reject.
@@ -215,7 +218,7 @@ func (s *Site) handleForm(w http.ResponseWriter, v *Visit, p Page) bool {
 	if v.FormError != nil {
 		return false
 	}
-	to, err := do(v)
+	to, err := runAction(v, do)
 	if errors.Is(err, ErrShowFormAgain) {
 		return false
 	}
@@ -223,7 +226,12 @@ func (s *Site) handleForm(w http.ResponseWriter, v *Visit, p Page) bool {
 		v.FormError = AsError(err)
 		return false
 	}
-	http.Redirect(w, v.Request, cmp.Or(to, v.URL.RequestURI()), http.StatusSeeOther)
+	to = cmp.Or(to, v.URL.RequestURI())
+	if len(v.Warnings) > 0 {
+		s.Render(w, v, View{Template: "saved-with-warnings", Title: "Saved with warnings", Data: warningsPage{v.Warnings, to}})
+		return true
+	}
+	http.Redirect(w, v.Request, to, http.StatusSeeOther)
 	return true
 }
 

@@ -1,0 +1,34 @@
+package endpoint
+
+import (
+	"fmt"
+	"time"
+
+	"dormouse/codec/coap"
+	"dormouse/codec/format"
+	"dormouse/codec/mapping"
+	"dormouse/internal/util/errortext"
+)
+
+// SendRejectedAlarm is the type of the alarm about a Send whose content the server cannot accept. Only a user clears it,
+// because a device's other Sends say nothing about the rejected one.
+const SendRejectedAlarm = "c8y_LWM2MSendRejected"
+
+// repeatRejectedAfter keeps a device that repeats a rejected Send from causing a flood of changes.
+const repeatRejectedAfter = time.Hour
+
+func reportRejectedSend(e *Endpoint, now time.Time, code coap.Code, reason string, fx *Effects) {
+	// A gateway has alarms of its own for the end devices that it does not know.
+	isOfContent := code == coap.BadRequest || code == coap.UnsupportedContentFormat || code == coap.NotFound && !e.isGateway()
+	if !isOfContent || e.shard.Env.Full() || e.shard.Env.level() < format.Second {
+		return
+	}
+	for _, a := range openAlarms(e, fx) {
+		if a.Type == SendRejectedAlarm && now.Sub(time.UnixMilli(a.Time)) < repeatRejectedAfter {
+			return
+		}
+	}
+	text := fmt.Sprintf("The server has rejected a Send, and has stored none of its values: %.300s. "+
+		"Correct the device or its device type, and then clear this alarm.", errortext.Plain(reason))
+	e.recordAlarm(now, SendRejectedAlarm, mapping.Alarm{Status: "ACTIVE", Severity: "MAJOR", Text: text}, fx)
+}

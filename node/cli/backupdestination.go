@@ -1,0 +1,102 @@
+package cli
+
+import (
+	"crypto/sha256"
+	"encoding/json"
+	"fmt"
+	"net/http"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"syscall"
+
+	"dormouse/node/backend"
+	"dormouse/node/internal/upkeep/lastbackup"
+	"dormouse/node/internal/upkeep/s3store"
+	"dormouse/persistence/archive"
+)
+
+// destination is a place that is about to receive a backup, with what the cluster remembers about it.
+type destination struct {
+	remembered lastbackup.Destination // its ID is empty if the node is of an earlier release
+	mount      string                 // the present mount point; empty in S3
+	isEmptied  bool                   // it holds none of the backups that the cluster has saved there
+}
+
+// examineDestination compares a directory or an S3 prefix, which holds the named backups, with the cluster's memory
+// of it. It fails if the file system that received the earlier backups is not mounted.
+func (r backupRun) examineDestination(place string, names []string) (d destination, err error) {
+	identity := strings.TrimRight(place, "/")
+	if !s3store.IsAddress(place) {
+		place, err = filepath.Abs(place)
+		if err != nil {
+			return d, err
+		}
+		machine, _ := os.ReadFile("/etc/machine-id") // a container usually has none
+		identity = string(machine) + place
+		d.mount = mountPoint(place)
+	}
+	body, err := r.node.do(http.MethodGet, fmt.Sprintf("%s%.16x", lastbackup.DestinationPath, sha256.Sum256([]byte(identity))), nil)
+	if statusOf(err) == http.StatusNotFound {
+		return d, nil
+	}
+	if err == nil {
+		err = json.Unmarshal(body, &d.remembered)
+	}
+	if err != nil || r.startsOver || len(d.remembered.Backups) == 0 {
+		return d, err
+	}
+	d.isEmptied = !slices.ContainsFunc(names, func(name string) bool { return slices.Contains(d.remembered.Backups, name) })
+	if d.isEmptied && len(d.mount) < len(d.remembered.Mount) {
+		return d, fmt.Errorf("the earlier backups went to the file system at %s, which is not mounted; mount it, or add --start-over "+
+			"to use the file system at %s from now on", shown(d.remembered.Mount), shown(d.mount))
+	}
+	return d, nil
+}
+
+// mountPoint returns the highest directory of an absolute path that is on the same file system as the path's existing part.
+func mountPoint(path string) (mount string) {
+	var last syscall.Stat_t
+	for ; ; path = filepath.Dir(path) {
+		var info syscall.Stat_t
+		err := syscall.Stat(path, &info)
+		if err == nil && mount != "" && info.Dev != last.Dev {
+			return mount
+		}
+		if err == nil {
+			mount = path
+			last = info
+		}
+		if path == filepath.Dir(path) {
+			return mount
+		}
+	}
+}
+
+const emptiedWarning = "Warning: none of the backups that this cluster has saved to this destination is there any more. A share may not be " +
+	"mounted, or the backups were moved or deleted. The cluster does not count the new backup as successful. If this is the right " +
+	"place, run the command again with --start-over."
+
+// confirm tells the cluster that a backup has been saved, and reports whether the cluster now counts it as its latest.
+func (r backupRun) confirm(d destination, saved *archive.Manifest) bool {
+	if d.isEmptied {
+		fmt.Fprintln(r.Err, emptiedWarning)
+		return false
+	}
+	var err error
+	if d.remembered.ID != "" {
+		body, _ := json.Marshal(lastbackup.Saved{Mount: d.mount, Backup: saved.Name()}) // it consists of strings
+		_, err = r.node.do(http.MethodPost, lastbackup.DestinationPath+d.remembered.ID, body)
+	}
+	if err == nil || statusOf(err) == http.StatusNotFound {
+		_, err = r.node.do(http.MethodPost, backend.BackupSavedPath, nil)
+	}
+	// Earlier releases respond with 404, and find the latest backup in their audit log instead.
+	if err != nil && statusOf(err) != http.StatusNotFound {
+		fmt.Fprintf(r.Err, "The backup was saved, but the cluster could not be notified, so dormouse doctor will not count it as the "+
+			"latest backup: %v\n", err)
+		return false
+	}
+	return true
+}

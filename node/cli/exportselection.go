@@ -1,0 +1,102 @@
+package cli
+
+import (
+	"context"
+	"encoding/csv"
+	"errors"
+	"fmt"
+	"io"
+	"net/http"
+	"net/url"
+	"strconv"
+
+	"dormouse/codec/provision"
+	"dormouse/codec/words"
+	"dormouse/node/internal/front/devicelist"
+)
+
+// exportSelection holds the flags that limit an export to some devices.
+type exportSelection struct{ group, filter string }
+
+func (s *exportSelection) flags(f *flagSet) {
+	f.StringVar(&s.group, "group", "", "export only the devices of this `GROUP` and its subgroups")
+	f.StringVar(&s.filter, "filter", "", "export only the devices that match this search `FILTER`, such as type:water")
+}
+
+func (s exportSelection) isSet() bool { return s != exportSelection{} }
+
+// devices returns the IDs and the endpoint names of the selected devices. It fails if there are none.
+func (s exportSelection) devices(inv *invocation) (ids, endpoints []string, err error) {
+	var search words.Search
+	if s.filter != "" {
+		if search, err = words.ParseSelection(s.filter); err != nil {
+			return nil, nil, wrong("--filter: %v", err)
+		}
+	}
+	if s.group != "" {
+		_, group, err := inv.loadGroup(s.group)
+		if err != nil {
+			return nil, nil, err
+		}
+		inGroup, _ := words.Parse("groupid:" + group.ID)
+		search.Words = append(search.Words, inGroup.Words...)
+	}
+	search.Order = words.Name
+	get := func(path string, query url.Values, result any) error {
+		query.Set("strict", "true")
+		return inv.ask(http.MethodGet, path+"?"+query.Encode(), nil, result)
+	}
+	for d, err := range (devicelist.Columns{}).All(context.Background(), get, search) {
+		if err != nil {
+			return nil, nil, err
+		}
+		ids = append(ids, d.ID)
+		endpoints = append(endpoints, d.Endpoint)
+	}
+	if len(ids) == 0 {
+		return nil, nil, errors.New("no device matches the selection")
+	}
+	return ids, endpoints, nil
+}
+
+// exportDevices prints the selected rows of the export of all devices.
+func (s exportSelection) exportDevices(inv *invocation, keys bool) error {
+	if !s.isSet() {
+		return inv.export(keys)
+	}
+	_, endpoints, err := s.devices(inv)
+	if err != nil {
+		return err
+	}
+	wanted := map[string]bool{}
+	for _, name := range endpoints {
+		wanted[provision.Guard(name)] = true
+	}
+	file, err := inv.api.withoutTimeout().stream(context.Background(), http.MethodGet, bulkPath+"?keys="+strconv.FormatBool(keys), nil)
+	if err != nil {
+		return err
+	}
+	defer file.Close()
+	in := csv.NewReader(provision.Decode(file))
+	in.Comma = ';'
+	out := csv.NewWriter(inv.Out)
+	out.Comma = ';'
+	for isHeader := true; ; isHeader = false {
+		row, err := in.Read()
+		if errors.Is(err, io.EOF) {
+			break
+		}
+		if err != nil {
+			return fmt.Errorf("the export is incomplete: %w", err)
+		}
+		if isHeader || wanted[row[0]] {
+			_ = out.Write(row) // out.Error repeats a failure
+			delete(wanted, row[0])
+		}
+	}
+	if len(wanted) > 0 {
+		_ = inv.say("Selected devices without a configuration of their own, such as the end devices of gateways, are not in the file: %d.", len(wanted))
+	}
+	out.Flush()
+	return out.Error()
+}

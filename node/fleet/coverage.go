@@ -1,0 +1,49 @@
+package fleet
+
+import (
+	"context"
+	"slices"
+
+	"dormouse/codec/ids"
+	"dormouse/codec/platform"
+	"dormouse/codec/words"
+	"dormouse/internal/attributes"
+	"dormouse/internal/domain/devicetexts"
+	"dormouse/internal/domain/replacement"
+	"dormouse/node/backend"
+	"dormouse/node/internal/dataout/coverage"
+)
+
+// CountResolved counts the devices that match a search whose groups the caller has resolved, possibly in a planned tree.
+func (f *Fleet) CountResolved(ctx context.Context, s words.Search, groups words.Groups) (backend.FoundCount, error) {
+	all, gaps, err := f.searchCluster(ctx, s, searchRequest{Limit: 1, NamesOnly: true, Groups: groups})
+	return backend.FoundCount{Total: all.Total, Exact: gaps.None()}, err
+}
+
+// DescribeDevice reads what stored items can select a device by. If withoutInherited is true, it leaves out what the device
+// has received from the device that it replaces.
+func (f *Fleet) DescribeDevice(id ids.Object, withoutInherited bool) (coverage.Device, error) {
+	v := f.request()
+	device, err := v.requireDevice(id)
+	if err != nil {
+		return coverage.Device{}, err
+	}
+	groups, err := v.graph().Related(id, platform.AssetParents)
+	if err != nil {
+		return coverage.Device{}, err
+	}
+	fragments, _ := platform.ParseFragments([]byte(device.Record.Settings.Fragments)) // an empty string yields no fragments
+	if t := device.Record.Replacement().Previous; withoutInherited {
+		fragments = fragments.Merge(t.Revert(replacement.DetailsOf(fragments, t.Given)))
+		groups = slices.DeleteFunc(groups, func(group ids.Object) bool { return slices.Contains(t.Groups, group) })
+	}
+	d := coverage.Device{ID: id, Replaces: device.Record.Replacement().Previous.Link, Fragments: fragments.Append(nil)}
+	d.Device = devicetexts.Describe([]byte(device.Record.Name), d.Fragments)
+	d.Groups = groups
+	d.Attributes = attributes.Read(fragments.Get(attributes.Fragment))
+	p, err := v.pairOf(&device, false)
+	if p.successor != nil {
+		d.Successor = p.successor.ID.Object()
+	}
+	return d, err
+}

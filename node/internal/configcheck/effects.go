@@ -1,0 +1,109 @@
+package configcheck
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"net/http"
+
+	"dormouse/codec/ids"
+	"dormouse/codec/platform"
+	"dormouse/node/backend"
+	"dormouse/node/client"
+)
+
+// EffectsPath is the API path that tells what a Plan would do to a tenant's stored selections of devices.
+const EffectsPath = "/service/lwm2m-agent/configuration/effects"
+
+// These are the kinds of an Item and of an Effect.
+const (
+	Rules         = "rules"
+	Reports       = "reports"
+	Subscriptions = "subscriptions"
+	Retention     = "retention"
+	Groups        = "groups"       // only of an Effect, whose name is then the group's ID
+	Measurements  = "measurements" // likewise
+)
+
+// Item is a stored or planned item that selects devices.
+type Item struct {
+	Kind string `json:"kind"`
+	Name string `json:"name"`
+	// Selector is the filter of an alarm rule or a subscription, or the query of a report.
+	Selector string `json:"selector,omitempty"`
+	// Rule is set for a retention rule. It stands for all stored rules that select the same data.
+	Rule    *platform.RetentionRule `json:"rule,omitempty"`
+	Removed bool                    `json:"removed,omitempty"`
+}
+
+// Plan describes changes that are made together.
+type Plan struct {
+	Items  []Item        `json:"items,omitempty"`
+	Groups []GroupChange `json:"groups,omitempty"`
+	Links  []Link        `json:"links,omitempty"`
+	// Undo is the new device of a replacement that is to be undone.
+	Undo ids.Object `json:"undo,string,omitempty"`
+
+	SkipsExclusions bool `json:"-"` // the caller examines the exclusions of new selectors itself
+}
+
+// GroupChange creates a group with a provisional ID, or removes a group.
+type GroupChange struct {
+	ID      ids.Object `json:"id,string"`
+	Name    string     `json:"name,omitempty"`
+	Removed bool       `json:"removed,omitempty"`
+}
+
+// Link puts a device or a group into a group, or takes it out.
+type Link struct {
+	Group   ids.Object `json:"group,string"`
+	Member  ids.Object `json:"member,string"`
+	Removed bool       `json:"removed,omitempty"`
+}
+
+// Effect is something that a change does to one item, and that the user should know.
+type Effect struct {
+	Kind string `json:"kind"`
+	Name string `json:"name"`
+	Lost int64  `json:"lost,omitempty"` // the number of devices that the item stops covering
+
+	Warning  string `json:"warning,omitempty"`  // one or more sentences
+	DataLoss string `json:"dataLoss,omitempty"` // a clause that describes the data that is deleted
+}
+
+// Effects is the response to a Plan.
+type Effects struct {
+	Effects []Effect `json:"effects"`
+}
+
+// Warnings returns all effects as sentences.
+func (e Effects) Warnings() (list []string) {
+	for _, effect := range e.Effects {
+		list = append(list, cmp.Or(effect.Warning, "Data is lost, because "+effect.DataLoss+"."))
+	}
+	return list
+}
+
+// Preview asks a node for the warnings about a plan. A node of an earlier release has none, and a user who is limited to
+// device groups gets none.
+func (p Plan) Preview(ctx context.Context, c *client.Client) []string {
+	var effects Effects
+	err := c.Do(ctx, http.MethodPost, EffectsPath, p, &effects)
+	if status := client.StatusCode(err); err != nil && status != http.StatusNotFound && status != http.StatusForbidden {
+		return []string{"The effects of this change on rules and reports could not be checked."}
+	}
+	return effects.Warnings()
+}
+
+// WarningsIn returns the warnings in the API's response to a change.
+func WarningsIn(response []byte) []string {
+	var r struct {
+		Warnings []string
+		Status   struct{ Warnings []string }
+	}
+	_ = json.Unmarshal(response, &r) // fields of other shapes hold no warnings
+	return append(r.Warnings, r.Status.Warnings...)
+}
+
+// ErrStale rejects the change of a selector that is no longer the expected one.
+var ErrStale = backend.Refuse(backend.ErrConflict, "Somebody else has just changed it. Try again.")

@@ -1,0 +1,132 @@
+package coverage
+
+import (
+	"context"
+	"maps"
+	"reflect"
+	"slices"
+	"sync"
+
+	"dormouse/actors/access"
+	"dormouse/codec/ids"
+	"dormouse/codec/words"
+	"dormouse/node/internal/groupnames"
+)
+
+const (
+	maxPendingEdits = 5000 // limits the memory of a Watch
+	maxWarnings     = 20   // so that they fit into HTTP headers, or into the output of an import
+)
+
+// Watch counts the devices that stored items lose while devices are edited. It is safe for concurrent use.
+type Watch struct {
+	service *Service
+	by      *access.Principal
+
+	mu      sync.Mutex
+	pending []edit
+	lost    map[string]int64 // by the subject of the warning
+	hasGaps bool
+}
+
+type edit struct{ before, after Device }
+
+// Watch begins to watch the edits of a user.
+func (s *Service) Watch(by *access.Principal) *Watch {
+	return &Watch{service: s, by: by, lost: map[string]int64{}}
+}
+
+// Edit calls change, and notes what that has done to the device. A nil Watch only calls change.
+func (w *Watch) Edit(ctx context.Context, id ids.Object, change func() error) error {
+	if w == nil {
+		return change()
+	}
+	fleet := w.service.Fleet(w.by.Tenant)
+	before, err := fleet.DescribeDevice(id, false)
+	if err != nil { // either it is no device, or the change will fail as well
+		return change()
+	}
+	result := change()
+	after, err := fleet.DescribeDevice(id, false)
+
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	if err != nil {
+		w.hasGaps = true
+	} else if !reflect.DeepEqual(before.Device, after.Device) {
+		w.pending = append(w.pending, edit{Device{Device: before.Device, ID: id}, Device{Device: after.Device, ID: id}})
+	}
+	if len(w.pending) == maxPendingEdits {
+		w.flush(ctx)
+	}
+	return result
+}
+
+// Warnings returns a sentence for each item that has lost devices.
+func (w *Watch) Warnings(ctx context.Context) (warnings []string) {
+	if w == nil {
+		return nil
+	}
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	w.flush(ctx)
+	if w.hasGaps {
+		warnings = append(warnings, "The effects on rules and reports could not be checked for all devices.")
+	}
+	for _, item := range slices.Sorted(maps.Keys(w.lost)) {
+		warnings = append(warnings, item+" loses "+countOf(w.lost[item], "device")+".")
+	}
+	if len(warnings) > maxWarnings {
+		rest := int64(len(warnings) - maxWarnings)
+		warnings = append(warnings[:maxWarnings], "Devices have also left "+countOf(rest, "more item")+".")
+	}
+	return warnings
+}
+
+func (w *Watch) flush(ctx context.Context) {
+	if len(w.pending) == 0 {
+		return
+	}
+	err := w.countPending(ctx)
+	w.hasGaps = w.hasGaps || err != nil
+	w.pending = nil
+}
+
+func (w *Watch) countPending(ctx context.Context) error {
+	stored, err := w.service.storedItems(w.by)
+	if err != nil {
+		return err
+	}
+	// Reading all groups takes long, and most edits do not need them.
+	loadTree := sync.OnceValues(func() (groupnames.Tree, error) { return w.service.Fleet(w.by.Tenant).GroupTree(ctx) })
+	for _, it := range stored {
+		if !slices.ContainsFunc(w.pending, selectionOf(it, nil).mayLose) {
+			continue
+		}
+		tree, err := loadTree()
+		if err != nil {
+			return err
+		}
+		s := selectionOf(it, tree)
+		for i := range w.pending {
+			e := &w.pending[i]
+			if s.covers(&e.before) && !s.covers(&e.after) {
+				w.lost[subject(it)]++
+			}
+		}
+	}
+	return nil
+}
+
+// mayLose reports whether an edit can take its device away from the selection in any tree of groups.
+func (s selection) mayLose(e edit) bool {
+	if s.condition != "" {
+		return e.before.Name != e.after.Name
+	}
+	return slices.ContainsFunc(s.terms, func(term words.Word) bool {
+		if term.Key == words.Group {
+			return !slices.Equal(e.before.Groups, e.after.Groups)
+		}
+		return matches(&e.before.Device, nil, term) && !matches(&e.after.Device, nil, term)
+	})
+}
