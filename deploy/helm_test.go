@@ -249,7 +249,7 @@ func TestChartRestoresFromS3(t *testing.T) {
 		whole + "containers 0 args 1": "s3://b/p/", whole + "containers 0 args 4": nil, whole + "containers 0 stdin": nil,
 		whole + "containers 0 envFrom 0 secretRef name": "aws", whole + "containers 0 env 0 value": "http://127.0.0.1:9000",
 	})
-	chart := render(t, values+"restore.inParts=true,replicas=5,zones.enabled=true,backup.s3.roleCredentials=true,backup.s3.serviceAccountName=reader")
+	chart := render(t, values+"restore.inParts=true,replicas=5,zones.enabled=true,zones.podLabel=zone,backup.s3.roleCredentials=true,backup.s3.serviceAccountName=reader")
 	chart.expect(t, map[string]any{
 		part + "containers 0 args 4": "--part=5/5", part + "containers 0 args 5": "--s3-role-credentials", part + "serviceAccountName": "reader",
 		part + "topologySpreadConstraints 0 labelSelector matchLabels": chart.at("Job dormouse-part-1 spec template metadata labels"),

@@ -15,7 +15,7 @@ import (
 	"dormouse/node/internal/upkeep/clockguard"
 )
 
-// A backup with a date in the future cannot be restored yet, so it must not replace one that can.
+// A backup with a date in the future holds wrongly dated data, so it must not replace an older one.
 func TestBackupsAreNotPrunedWhileTheClockIsAhead(t *testing.T) {
 	t.Parallel()
 	n, dir := start(t, settings(t.TempDir()), app.Options{}), t.TempDir()+"/"

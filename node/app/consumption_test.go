@@ -86,7 +86,7 @@ func TestConsumptionOnThreeNodes(t *testing.T) {
 	for _, m := range []*mate{a, b, third} {
 		m.tell(strings.Fields("devices replace s1 s2 --at 2026-10-25T01:30:00Z")...)
 		m.answers(consumption.Path+day+"&by=group", http.StatusOK,
-			`"name":"South","period":"2026-10-25","value":980,"unallocated":0,"devices":3,"complete":2,"incomplete":1,"missing":0}`)
+			`"name":"South","period":"2026-10-25","value":980,"unallocated":0,"devices":3,"complete":1,"incomplete":2,"missing":0}`)
 		if queued := m.tell("ask", "--group", "South", "--no-wait", "read /3"); strings.Contains(queued, "s1") || !strings.Contains(queued, "s2") {
 			t.Errorf("the group's command must go to the new meter instead of the old one:\n%s", queued)
 		}

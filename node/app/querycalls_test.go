@@ -27,6 +27,8 @@ const (
 var extraCalls = map[string]int{
 	ui.Root: mostCallsOfAQuery / 2,
 
+	"/ui/people/audit": mostCallsOfAQuery, // it looks up a name for each entry of one page, on whichever node that is
+
 	"/ui/devices/{device}": mostCallsOfAQuery, "/ui/e/{endpoint}": mostCallsOfAQuery, "/ui/find?q={endpoint}": mostCallsOfAQuery,
 }
 

@@ -49,7 +49,7 @@ func requestClock(p *people, method, path string, body any) error {
 func (s System) warnOfClockAhead(node *api, saved *archive.Manifest) bool {
 	if time.Until(saved.Time) > clockguard.Gross {
 		fmt.Fprintf(s.Err, "Warning: this machine's clock shows %s, so the backup is dated in the future. Until its date, restore it with "+
-			"--drop-sessions. --keep removes no older backup for now. Correct the clock, or run: dormouse clock confirm DATE\n", time.Now().Format(time.DateOnly))
+			"--drop-sessions. --keep removes none of the older backups for now. Correct the clock, or run: dormouse clock confirm DATE\n", time.Now().Format(time.DateOnly))
 		return true
 	}
 	var clock clockguard.Status
@@ -58,7 +58,7 @@ func (s System) warnOfClockAhead(node *api, saved *archive.Manifest) bool {
 		return false
 	}
 	fmt.Fprintf(s.Err, "Warning: the node's clock shows %s, but the node expected %s. If the clock is wrong, this backup contains wrongly "+
-		"dated data, so --keep removes no older backup for now. Correct the clock, or run: dormouse clock confirm DATE\n",
+		"dated data, so --keep removes none of the older backups for now. Correct the clock, or run: dormouse clock confirm DATE\n",
 		clock.Time.Format(time.DateOnly), clock.MaintenanceTime.Format(time.DateOnly))
 	return true
 }

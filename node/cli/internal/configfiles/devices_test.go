@@ -7,6 +7,7 @@ import (
 
 	"dormouse/codec/platform"
 	"dormouse/internal/testkit/suite"
+	"dormouse/node/app/apptest"
 )
 
 func TestDevicesReturnAsTheyWereAfterADeletionWithTheirGroup(t *testing.T) {
@@ -23,14 +24,16 @@ func TestDevicesReturnAsTheyWereAfterADeletionWithTheirGroup(t *testing.T) {
 	u.write("north.csv", exported)
 
 	u.call("DELETE", platform.ObjectsPath+"/"+strings.TrimSpace(group)+"?forceCascade=true", "")
-	audit := fmt.Sprint(u.call("GET", "/audit/auditRecords?pageSize=200", ""))
-	if !strings.Contains(audit, "devices.deletedByCascade") || !strings.Contains(audit, "count:3") {
-		t.Errorf("the audit log is %s", audit)
-	}
+	u.check(apptest.Eventually(func() error { // the entry is written in the background
+		audit := fmt.Sprint(u.call("GET", "/audit/auditRecords?pageSize=200", ""))
+		if !strings.Contains(audit, "devices.deletedByCascade") || !strings.Contains(audit, "attribute:count changeType:REMOVED previousValue:3") {
+			return fmt.Errorf("the audit log is %.900s", audit)
+		}
+		return nil
+	}))
 
 	u.run(0, "devices import DIR/north.csv", "3 created")
-	suspended := u.find("state:suspended")
-	if len(suspended) != 2 || len(u.find("new state:suspended")) != 0 {
-		t.Errorf("the suspended devices are %v", suspended)
-	}
+	u.run(0, "devices show old", "suspended: true")
+	u.run(0, "devices show idle", "suspended: true")
+	u.run(0, "devices show new", "suspended: false")
 }

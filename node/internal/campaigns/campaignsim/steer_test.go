@@ -87,7 +87,7 @@ func TestResumeSetsTheBadDevicesAside(t *testing.T) {
 			w.expect(d.SetAside, "%+v is set aside", d)
 		}
 		text = r.becomes(time.Hour, "PAUSED open=2 failed=4").Pause.Reason
-		w.expect(strings.Contains(text, "2 of 2 devices") && strings.Contains(text, "include devices that the stop rule now ignores"), "it says why its numbers differ: %s", text)
+		w.expect(strings.Contains(text, "2 of the 2 devices") && strings.Contains(text, "include devices that the stop rule now ignores"), "it says why its numbers differ: %s", text)
 		r.hasAlarms("MAJOR ACTIVE, MAJOR CLEARED")
 		r.stop()
 		r.becomes(5*time.Second, "ENDED failed=4 cancelled=2")

@@ -173,7 +173,7 @@ func TestDiagnose(t *testing.T) {
 		"a clock has jumped ahead": {func(f *Facts) { f.Nodes[1].Report.ClockDifference = 72 * time.Hour }, []string{"warning clock_ahead|node b is 3 days ahead"}, "clocks"},
 		"a clock has jumped back":  {func(f *Facts) { f.Nodes[1].Report.ClockDifference = -72 * time.Hour }, []string{"fault clock_behind|set back by 3 days"}, "clocks"},
 		"readings in the future":   {func(f *Facts) { f.Nodes[1].Report.FutureDate = now.AddDate(0, 0, 7) }, []string{"warning future_readings|node b"}, "clocks"},
-		"a backup from the future": {func(f *Facts) { f.Backup.Last = now.AddDate(2, 0, 0) }, []string{"warning future_backup|cannot be restored"}, "backup"},
+		"a backup from the future": {func(f *Facts) { f.Backup.Last = now.AddDate(2, 0, 0) }, []string{"warning future_backup|in the future"}, "backup"},
 		"packing is behind": {func(f *Facts) {
 			f.Nodes[1].Report.MaintenanceLags = map[string]time.Duration{"expiry": time.Hour, "packing": 72 * time.Hour}
 		},

@@ -17,8 +17,9 @@ import (
 
 func TestTimeComesFromTheAuditUntilThereIsARecord(t *testing.T) {
 	level, now := format.Second, time.UnixMilli(1_800_000_000_000)
-	door := owner.NewDoor(owner.Options{Env: &endpoint.Env{Shards: 1, Level: func() format.Level { return level }}})
-	group := system.New(system.Options{Store: systemtest.New(), Door: door, Now: func() time.Time { return now }})
+	store := systemtest.New()
+	door := owner.NewDoor(owner.Options{Env: &endpoint.Env{Shards: 1, State: store, Level: func() format.Level { return level }}})
+	group := system.New(system.Options{Store: store, Door: door, Now: func() time.Time { return now }})
 	s := New(group)
 	door.Open(nil, s)
 	check := func(err error) {
