@@ -16,7 +16,8 @@ func BackupDestinationRoutes(service lastbackup.Destinations) RouteSet {
 	}
 	note := func(w http.ResponseWriter, r *http.Request) (answer, error) {
 		var saved lastbackup.Saved
-		if err := readStrictJSON(w, r, example, &saved); err != nil {
+		err := readStrictJSON(w, r, example, &saved)
+		if err != nil {
 			return answer{}, err
 		}
 		return answer{}, service.NoteDestination(r.Context(), r.PathValue("name"), saved)

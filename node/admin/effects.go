@@ -16,7 +16,8 @@ func EffectRoutes(service coverage.API) RouteSet {
 	const example = `{"items":[{"kind":"rules","name":"battery","selector":"group:North"}]}`
 	preview := func(w http.ResponseWriter, r *http.Request) (answer, error) {
 		var plan configcheck.Plan
-		if err := readStrictJSON(w, r, example, &plan); err != nil {
+		err := readStrictJSON(w, r, example, &plan)
+		if err != nil {
 			return answer{}, err
 		}
 		effects, err := service.Preview(r.Context(), callerOf(r), plan)

@@ -29,7 +29,8 @@ func (s exportSelection) isSet() bool { return s != exportSelection{} }
 func (s exportSelection) devices(inv *invocation) (ids, endpoints []string, err error) {
 	var search words.Search
 	if s.filter != "" {
-		if search, err = words.ParseSelection(s.filter); err != nil {
+		search, err = words.ParseSelection(s.filter)
+		if err != nil {
 			return nil, nil, wrong("--filter: %v", err)
 		}
 	}

@@ -84,7 +84,8 @@ func (m *measurementsCommand) queryEachDevice(query url.Values) (iter.Seq[url.Va
 func (m *measurementsCommand) exportAll(ctx context.Context, queries iter.Seq[url.Values], to io.Writer, forExcel bool) error {
 	withHeader := true
 	for query := range queries {
-		if err := m.exportPages(ctx, query, to, forExcel, withHeader); err != nil {
+		err := m.exportPages(ctx, query, to, forExcel, withHeader)
+		if err != nil {
 			return err
 		}
 		withHeader = false

@@ -72,7 +72,8 @@ func (c *replaceCommand) replace() error {
 	if err != nil {
 		return err
 	}
-	if err := c.request.NormalizeReadings(); err != nil {
+	err = c.request.NormalizeReadings()
+	if err != nil {
 		return wrong("%v", err)
 	}
 	old, err := c.findDevice(c.arguments[0])
@@ -86,7 +87,8 @@ func (c *replaceCommand) replace() error {
 	c.request.Device = successor.endpoint
 	c.request.At = at
 	done := replacement.View{ReplacedBy: new(replacement.Other)}
-	if err := c.ask(http.MethodPut, replacementAddress(old.id), c.request, &done); err != nil {
+	err = c.ask(http.MethodPut, replacementAddress(old.id), c.request, &done)
+	if err != nil {
 		return err
 	}
 	for _, sentence := range done.Followed {

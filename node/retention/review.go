@@ -26,10 +26,12 @@ func (s *Service) Review(by *access.Principal, changes []configcheck.Item) (effe
 		return nil, backend.Refuse(backend.ErrUnprocessable, "A tenant can have at most %d retention rules.", maxRules)
 	}
 	var before policy
-	if before.defaults, err = s.Defaults(); err != nil {
+	before.defaults, err = s.Defaults()
+	if err != nil {
 		return nil, err
 	}
-	if before.rules, err = s.Rules(by); err != nil {
+	before.rules, err = s.Rules(by)
+	if err != nil {
 		return nil, err
 	}
 	after := policy{before.defaults, slices.Clone(before.rules)}

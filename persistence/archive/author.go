@@ -148,7 +148,8 @@ func (a *Author) keepInOrder(stored []string, next *Manifest, read manifestReade
 	}
 	for i, name := range later {
 		to := next.Time.Add(time.Duration(i-len(later)) * time.Millisecond).UTC().Format(nameLayout)
-		if err := rename(name, to); err != nil {
+		err := rename(name, to)
+		if err != nil {
 			return fmt.Errorf("the existing backup %s is dated later than the node's clock, and cannot be renamed: %w", filepath.Base(name), err)
 		}
 		o.notice("The existing backup %s is dated later than the new one. It is now named %s.", filepath.Base(name), to)

@@ -37,7 +37,8 @@ func SaveFileWithProgress(path string, fetch Fetch, report func(Progress)) (r Re
 		if r, err = CopyWithProgress(to, from, report); err != nil {
 			return err
 		}
-		if err := to.Flush(); err != nil {
+		err = to.Flush()
+		if err != nil {
 			return err
 		}
 		return makeWay(path, r.Manifest)

@@ -154,12 +154,14 @@ func (l packedLocation) Inspect(ctx context.Context, verify bool, report Report)
 // verify returns an error unless each chunk of a backup has an intact copy.
 func (c *checker) verify(ctx context.Context, r *packReader, stored *catalog, m *Manifest) error {
 	packs, _ := stored.packsOf(m) // r.chunk reports a missing chunk
-	if _, err := c.check(ctx, packs); err != nil {
+	_, err := c.check(ctx, packs)
+	if err != nil {
 		return err
 	}
 	for _, id := range m.Chunks() {
 		if at, _ := stored.find(id); !c.intact[at.pack] {
-			if _, err := r.chunk(ctx, id); err != nil {
+			_, err := r.chunk(ctx, id)
+			if err != nil {
 				return err
 			}
 		}

@@ -31,7 +31,8 @@ func (s *session) findBackups(ctx context.Context) ([]string, error) {
 	}
 	v := view{listing: l}
 	if len(l.pending) > 0 {
-		if v, err = s.look(ctx); err != nil {
+		v, err = s.look(ctx)
+		if err != nil {
 			return nil, err
 		}
 	}
@@ -118,7 +119,8 @@ func (r *packReader) readNewest(ctx context.Context, names []string) (*Manifest,
 	if slices.Contains(r.pending, names[last]) {
 		r.observer.notice("The backup %s is not marked as complete, so all of its data is verified first.", names[last])
 		c := &checker{session: r.session, intact: map[*pack]bool{}}
-		if err := c.verify(ctx, r, r.catalog, m); err != nil {
+		err := c.verify(ctx, r, r.catalog, m)
+		if err != nil {
 			return nil, err
 		}
 	}

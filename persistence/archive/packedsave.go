@@ -82,17 +82,20 @@ func (s *session) rename(ctx context.Context, from, to string) error {
 	if err != nil {
 		return err
 	}
-	if err := s.putPending(ctx, to, m); err != nil {
+	err = s.putPending(ctx, to, m)
+	if err != nil {
 		return err
 	}
-	if err := s.complete(ctx, to); err != nil || s.appendOnly {
+	err = s.complete(ctx, to)
+	if err != nil || s.appendOnly {
 		return err
 	}
 	return s.store.Delete(ctx, from)
 }
 
 func (s *session) putPending(ctx context.Context, name string, m *Manifest) error {
-	if err := s.store.Put(ctx, name+pendingSuffix, contentOf()); err != nil {
+	err := s.store.Put(ctx, name+pendingSuffix, contentOf())
+	if err != nil {
 		return err
 	}
 	return s.store.Put(ctx, name, m.write)
@@ -101,10 +104,11 @@ func (s *session) putPending(ctx context.Context, name string, m *Manifest) erro
 // complete marks a pending backup as complete. It overwrites the flag before it deletes it, because a replica of the
 // bucket may receive only the writes.
 func (s *session) complete(ctx context.Context, name string) error {
-	if err := s.store.Put(ctx, name+pendingSuffix, contentOf([]byte("complete\n"))); err != nil {
+	err := s.store.Put(ctx, name+pendingSuffix, contentOf([]byte("complete\n")))
+	if err != nil {
 		return err
 	}
-	err := s.store.Delete(ctx, name+pendingSuffix)
+	err = s.store.Delete(ctx, name+pendingSuffix)
 	s.appendOnly = errors.Is(err, fs.ErrPermission)
 	return nil // pruning deletes a flag that has stayed
 }
@@ -152,7 +156,8 @@ func (s *session) commit(ctx context.Context, m, before *Manifest) error {
 	if slices.Contains(l.backups, m.Name()) || slices.ContainsFunc(l.flags, func(o Object) bool { return o.Name == flag }) {
 		return fmt.Errorf("another backup with the name %s began at the same time; run the command again", m.Name())
 	}
-	if err := s.putPending(ctx, m.Name(), m); err != nil {
+	err = s.putPending(ctx, m.Name(), m)
+	if err != nil {
 		return err
 	}
 	v, err := s.look(ctx)

@@ -36,7 +36,8 @@ func (b balancer) execute(script string) string {
 	command.Stdout = &output
 	command.Stderr = &output
 	check(b.t, b.lab.Start(balancerHost, command))
-	if err := command.Wait(); err != nil {
+	err := command.Wait()
+	if err != nil {
 		b.t.Fatalf("%s: %v: %s", script, err, &output)
 	}
 	return output.String()

@@ -143,7 +143,8 @@ func readFile(root fs.FS, file string) ([]byte, error) {
 // parseItem parses a file without validating it. It returns an item even together with an error.
 func parseItem(root fs.FS, k *kind, file string) (it *item, err error) {
 	it = &item{kind: k, file: file, variables: map[string]string{}}
-	if it.text, err = readFile(root, file); err == nil {
+	it.text, err = readFile(root, file)
+	if err == nil {
 		it.body, err = yamlfile.ReadObject(it.text, strings.Fields(k.texts)...)
 	}
 	if a := k.attachment; a.field != "" {

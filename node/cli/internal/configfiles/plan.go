@@ -68,7 +68,8 @@ func NewPlan(ctx context.Context, o Options, prune bool) (*Plan, error) {
 			err = k.review(s, changes)
 		}
 	}
-	if err = s.failure(err); err != nil {
+	err = s.failure(err)
+	if err != nil {
 		return p, err
 	}
 	return p, s.reviewEffects(p.changes)

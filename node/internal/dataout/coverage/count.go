@@ -80,7 +80,8 @@ func (c *counter) countOne(id ids.Object, all []selection) (int64, error) {
 
 func (c *counter) countListed(all []selection) (n int64, err error) {
 	if c.listed == nil {
-		if c.listed, err = c.list(); err != nil {
+		c.listed, err = c.list()
+		if err != nil {
 			return 0, err
 		}
 	}

@@ -41,7 +41,8 @@ func (s *Service) Preview(ctx context.Context, by *access.Principal, plan config
 	p := &preview{counter: counter{review: r}, plan: plan}
 	p.planGroups()
 	for _, step := range []func() error{p.reviewStored, p.reviewSaved, p.reviewRetention, p.reviewMembers, p.reviewRemovedGroups, p.reviewUndo} {
-		if err := step(); err != nil {
+		err := step()
+		if err != nil {
 			return configcheck.Effects{}, err
 		}
 	}

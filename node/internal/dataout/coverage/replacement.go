@@ -32,7 +32,8 @@ func (s *Service) Follow(ctx context.Context, by *access.Principal, old, success
 		return nil, nil, err
 	}
 	x := &succession{counter: counter{review: r}}
-	if x.old, err = r.fleet.DescribeDevice(old, false); err != nil {
+	x.old, err = r.fleet.DescribeDevice(old, false)
+	if err != nil {
 		return nil, nil, err
 	}
 	spare, installed, err := r.describeSuccessor(successor)
@@ -123,7 +124,8 @@ func (x *succession) change(it configcheck.Item, save func() error) (obstacle st
 	if !x.by.Permissions.Has(kinds[it.Kind].needs) {
 		return "You may not change it. An administrator can do so by repeating the replacement."
 	}
-	if err := save(); err != nil {
+	err := save()
+	if err != nil {
 		_, reason := backend.Describe(err)
 		return "It could not be changed: " + reason
 	}

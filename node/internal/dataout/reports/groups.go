@@ -85,7 +85,8 @@ func (s *Service) ReplaceSelector(ctx context.Context, by *access.Principal, nam
 	if err != nil || d.Record.Query != old {
 		return cmp.Or(err, configcheck.ErrStale)
 	}
-	if err := s.applyChange(ctx, by, &d, &Change{Query: &query}, true); err != nil {
+	err = s.applyChange(ctx, by, &d, &Change{Query: &query}, true)
+	if err != nil {
 		return err
 	}
 	_, err = kind.Put(ctx, s.o.Group, by, name, d.Record, d.Revision)

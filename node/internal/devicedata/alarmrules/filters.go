@@ -18,7 +18,8 @@ func (s *Service) RewriteFilters(ctx context.Context, tenant string, rewrite fun
 		return err
 	}
 	for _, stored := range rules {
-		if err := s.setFilter(ctx, system.NodeIn(tenant), stored, rewrite(stored.Record.Rule.Filter)); err != nil {
+		err := s.setFilter(ctx, system.NodeIn(tenant), stored, rewrite(stored.Record.Rule.Filter))
+		if err != nil {
 			return err
 		}
 	}

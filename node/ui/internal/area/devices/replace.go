@@ -85,7 +85,8 @@ func replaceDevice(v *web.Visit) (forms.APIChange, error) {
 		body["at"] = at.In(web.ZoneOf(v.Clock)).Format(time.RFC3339)
 	}
 	dials := replacement.Request{OldReading: json.Number(v.FormText("oldReading")), NewReading: json.Number(v.FormText("newReading"))}
-	if err := dials.NormalizeReadings(); err != nil {
+	err := dials.NormalizeReadings()
+	if err != nil {
 		return forms.APIChange{}, web.InvalidInput("%v.", err)
 	}
 	for field, value := range map[string]any{"oldReading": dials.OldReading, "newReading": dials.NewReading, "series": v.FormText("series")} {
