@@ -24,7 +24,7 @@ func EffectRoutes(service coverage.API) RouteSet {
 		return jsonAnswer("", effects, err)
 	}
 	return RouteSet{func(*site) []route {
-		return inArea("lwm2m", []route{{
+		return inArea("inventory", []route{{
 			id: "previewEffects", method: "POST", path: configcheck.EffectsPath,
 			serve: need(access.InventoryRead, preview), scope: denied, quotaFree: true,
 			summary: "Show which devices alarm rules, reports and subscriptions would lose through planned changes, and which data would be deleted",

@@ -109,7 +109,9 @@ func (t inProcessTransport) RoundTrip(sent *http.Request) (*http.Response, error
 	r.Host, r.RemoteAddr, r.TLS = t.browser.Host, t.browser.RemoteAddr, t.browser.TLS
 	w := &responseBuffer{header: http.Header{}, status: http.StatusOK}
 	t.api.ServeHTTP(w, r)
-	collectWarnings(r.Context(), w.header)
+	if r.Method != http.MethodDelete { // the page that confirms a deletion has described its effects
+		collectWarnings(r.Context(), w.header)
+	}
 	if sent.Body != nil {
 		sent.Body.Close()
 	}
