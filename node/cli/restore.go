@@ -116,7 +116,7 @@ func (inv *invocation) restore(path string, settings config.Sources, o backup.Re
 // warnOfDoubtfulBackup names the signs that a backup may not be the one that the operator wants.
 func (s System) warnOfDoubtfulBackup(m *archive.Manifest, now time.Time) {
 	if m.Restored != 0 {
-		fmt.Fprintf(s.Err, "This backup was made by %s.\n", m.Author())
+		fmt.Fprintf(s.Err, "This backup was made by %s. If that was a rehearsal, choose another backup with dormouse backup --list.\n", m.Author())
 	}
 	const day = 24 * time.Hour
 	switch age := now.Sub(m.Time); {

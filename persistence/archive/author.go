@@ -114,7 +114,8 @@ const stillRunningFor = 8 * 24 * time.Hour
 
 func checkUnambiguous(newest *Manifest, earlier []string, read manifestReader) error {
 	isMisdated := !newest.Expected.IsZero() && newest.Time.After(time.Now()) // any other copy's backup may then be newer
-	restores := []int64{newest.Restored}                                     // of the authors of later backups, because a rehearsal may have been restored in turn
+	// These are the times at which the authors of later backups left their origins. A rehearsal may have been restored in turn.
+	restores := []int64{newest.branchedAt()}
 	for _, name := range slices.Backward(earlier) {
 		if !isMisdated && (newest.Restored == 0 || newest.Time.Sub(timeOf(name)) > stillRunningFor) {
 			break
@@ -128,13 +129,19 @@ func checkUnambiguous(newest *Manifest, earlier []string, read manifestReader) e
 			return fmt.Errorf("two copies of the cluster have made backups here at the same time, so add the name of the one to restore: "+
 				"%s is the newest of %s, and %s is the newest of %s", filepath.Base(name), m.Author(), newest.Name(), newest.Author())
 		}
-		restores = append(restores, m.Restored)
+		restores = append(restores, m.branchedAt())
 	}
 	return nil
 }
 
 // TrustedTime returns a time that had certainly been reached when the backup was made.
 func (m *Manifest) TrustedTime() time.Time { return cmp.Or(m.Expected, m.Time) }
+
+// branchedAt returns a time after which the author has no data of its origin. That is the time of its restore, unless its
+// trusted time shows that it was restored from a much older backup.
+func (m *Manifest) branchedAt() int64 {
+	return min(m.Restored, m.TrustedTime().Add(24*time.Hour).UnixMilli())
+}
 
 func (m *Manifest) isAfter(restore int64) bool { return m.TrustedTime().UnixMilli() > restore }
 

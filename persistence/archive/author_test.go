@@ -148,3 +148,13 @@ func TestPassingFaultIsNoDamage(t *testing.T) {
 		expect(t, "sent by the next backup", must(backUp(b.location(), 2, "a", 0)), "")
 	}
 }
+
+func TestCopyOfAnOldBackupIsNotChosenSilently(t *testing.T) {
+	restored := time.Date(2026, 6, 1, 12, 0, 0, 0, time.UTC)
+	origin := &Manifest{Time: restored.Add(-10 * time.Hour)}
+	for daysBehind, isAmbiguous := range map[int]bool{0: false, 40: true} {
+		newest := &Manifest{Time: restored.Add(time.Hour), Restored: restored.UnixMilli(), Expected: origin.Time.AddDate(0, 0, -daysBehind)}
+		err := checkUnambiguous(newest, []string{origin.Name()}, func(string) (*Manifest, error) { return origin, nil })
+		expect(t, fmt.Sprint("the refusal after days: ", daysBehind), err != nil, isAmbiguous)
+	}
+}

@@ -173,7 +173,8 @@ func TestReplacementTakesThePlaceOfTheOldDevice(t *testing.T) {
 	if fmt.Sprint(spare["limits"]) != "map[low:35]" || spare["type"] != "water" {
 		t.Errorf("the new device is %v", spare)
 	}
-	u.run(0, "devices replace m01 s1", "warning: The report by-source covers m01, but not s1")
+	u.call("POST", subscriptions.Path, `{"name":"named","kinds":["alarms"],"filter":"name eq 'm01'","target":{"type":"webhook","url":"http://127.0.0.1:32648/"}}`)
+	u.run(0, "devices replace m01 s1", "warning: The report by-source covers m01, but not s1", "subscription named mentions m01")
 	u.run(0, "devices replace m02 s2", "subscription by-id now also covers s2", "partly now treats s2 like m02")
 	u.run(1, "diff DIR --prune", "rule by-name loses 1 of its 2 devices", "subscription by-id names m02, but not s2", "400 instead of 3650 days")
 

@@ -208,7 +208,7 @@ func (p *preview) mayName(s selection) (list []ids.Object, err error) {
 	}
 	if s.condition != "" {
 		for _, d := range p.listed {
-			if s.mentions(d.id, d.endpoint) && len(list) < maxReplaced {
+			if mentions(s.condition, d.id, d.endpoint) && len(list) < maxReplaced {
 				list = append(list, d.id)
 			}
 		}

@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"strings"
 	"time"
 
 	"dormouse/actors/access"
@@ -72,8 +71,8 @@ func (x *succession) follow(it configcheck.Item, spare *Device) {
 		x.warn(it, 1, " selects devices by their state, so it now leaves out %s, also for the time before the exchange.", x.old.Endpoint)
 	}
 	if s.treatsAlike(&x.old, &x.successor) {
-		if s.condition == "" && strings.Contains(it.Selector, x.old.ID.String()) && !strings.Contains(it.Selector, x.successor.ID.String()) {
-			x.warn(it, 0, " contains the ID of %s, but not that of %s.", x.old.Endpoint, x.successor.Endpoint)
+		if it.Kind == configcheck.Subscriptions && mentions(it.Selector, x.old.ID, x.old.Endpoint) && !mentions(it.Selector, x.successor.ID, x.successor.Endpoint) {
+			x.warn(it, 0, " mentions %s in its filter, but not %s.", x.old.Endpoint, x.successor.Endpoint)
 		}
 		if !coversOld && s.covers(spare) {
 			x.warn(it, 1, " no longer covers %s.", x.successor.Endpoint)

@@ -124,9 +124,9 @@ func (s selection) treatsAlike(a, b *Device) bool {
 	return s.covers(a) == s.covers(b) && s.filter.Remainder(a.ID, a.Endpoint, a.Name) == s.filter.Remainder(b.ID, b.Endpoint, b.Name)
 }
 
-// mentions reports whether the ID or the endpoint name of a device occurs in the condition.
-func (s selection) mentions(id ids.Object, endpoint string) bool {
-	return strings.Contains(s.condition, id.String()) || strings.Contains(s.condition, "'"+endpoint+"'")
+// mentions reports whether the ID or the endpoint name of a device occurs in a selector.
+func mentions(selector string, id ids.Object, endpoint string) bool {
+	return strings.Contains(selector, id.String()) || strings.Contains(selector, "'"+endpoint+"'")
 }
 
 func (s selection) isEverything() bool {

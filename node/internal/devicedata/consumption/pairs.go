@@ -11,8 +11,9 @@ import (
 // flagUnpaired flags the periods in which a meter was exchanged for one that the query does not select, because the total
 // then lacks a part of the period. A query that names its devices asks only about those.
 func (c *computation) flagUnpaired(d *DeviceResults) {
-	isName := func(w words.Word) bool { return w.Key == words.Free && !w.Not }
-	if d.Predecessor|d.Successor == 0 || c.query.Source != 0 || slices.ContainsFunc(c.query.Search.Words, isName) {
+	terms := c.query.Search.Words
+	hasOnlyNames := len(terms) > 0 && !slices.ContainsFunc(terms, func(w words.Word) bool { return w.Key != words.Free || w.Not })
+	if d.Predecessor|d.Successor == 0 || c.query.Source != 0 || hasOnlyNames {
 		return
 	}
 	for i := range d.Periods {
