@@ -30,6 +30,9 @@ func TestUpgradeThroughReleases(t *testing.T) {
 	formed(t, 3, all...)
 	one.settled()
 	data := storeEveryKind(t, one, releases[0].level)
+	for _, m := range all { // a download's progress is stored with a delay, and must not change after it is recorded
+		m.become(m.binary, all...)
+	}
 	data.record(one)
 
 	h := newHerd(t, 2, all...)
