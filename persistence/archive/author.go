@@ -54,8 +54,9 @@ func timeOf(manifestPath string) time.Time {
 	return t
 }
 
-// predecessor returns the author's newest readable backup. If only other copies have made backups, it returns the newest
-// of those without its mark, because the author need not have its data. The result is empty if there is no backup.
+// predecessor returns the backup on which the next one builds, which is the author's newest readable backup, or else
+// the newest backup of another copy. In the second case it clears Manifest.Mark, so that the author is not rejected
+// for lacking that copy's writes. The result is empty if there is no backup.
 func (a *Author) predecessor(names []string, read manifestReader) (*Manifest, error) {
 	other := new(Manifest)
 	for _, name := range slices.Backward(names) {
@@ -124,7 +125,7 @@ func checkUnambiguous(newest *Manifest, earlier []string, read manifestReader) e
 		if err != nil || m.Restored == newest.Restored {
 			continue
 		}
-		ranOnAfter := func(restore int64) bool { return m.Restored < restore && m.isAfter(restore) }
+		ranOnAfter := func(restore int64) bool { return m.Restored < restore && m.isBetween(restore, newest) }
 		if isMisdated || slices.ContainsFunc(restores, ranOnAfter) {
 			return fmt.Errorf("two copies of the cluster have made backups here at the same time, so add the name of the one to restore: "+
 				"%s is the newest of %s, and %s is the newest of %s", filepath.Base(name), m.Author(), newest.Name(), newest.Author())
@@ -143,7 +144,14 @@ func (m *Manifest) branchedAt() int64 {
 	return min(m.Restored, m.TrustedTime().Add(24*time.Hour).UnixMilli())
 }
 
-func (m *Manifest) isAfter(restore int64) bool { return m.TrustedTime().UnixMilli() > restore }
+// isBetween reports whether the backup was made after a restore. A time that its author distrusted counts if a later
+// backup shows that it has been reached.
+func (m *Manifest) isBetween(restore int64, later *Manifest) bool {
+	if m.Time.After(later.Time) {
+		return m.TrustedTime().UnixMilli() > restore
+	}
+	return m.Time.UnixMilli() > restore
+}
 
 // keepInOrder renames the author's backups whose names sort after a new backup, as those of a clock that was ahead do.
 // They would otherwise pass for the newest ones until their date.

@@ -158,3 +158,11 @@ func TestCopyOfAnOldBackupIsNotChosenSilently(t *testing.T) {
 		expect(t, fmt.Sprint("the refusal after days: ", daysBehind), err != nil, isAmbiguous)
 	}
 }
+
+func TestOriginThatDistrustsItsClockIsNotOverlooked(t *testing.T) {
+	restored := time.Date(2026, 6, 1, 12, 0, 0, 0, time.UTC)
+	origin := &Manifest{Time: restored.Add(time.Hour), Expected: restored.AddDate(0, 0, -40)}
+	newest := &Manifest{Time: restored.Add(2 * time.Hour), Restored: restored.UnixMilli()}
+	err := checkUnambiguous(newest, []string{origin.Name()}, func(string) (*Manifest, error) { return origin, nil })
+	expect(t, "the refusal", err != nil, true)
+}

@@ -88,7 +88,7 @@ func makeWay(path string, next *Manifest) error {
 	case old.Cluster != next.Cluster:
 		return fmt.Errorf("the file is a backup of cluster %s, but the node belongs to cluster %s; "+
 			"if the node has lost its data, restore this file; otherwise specify another file", old.Cluster, next.Cluster)
-	case old.Restored < next.Restored && old.isAfter(next.Restored):
+	case old.Restored < next.Restored && old.isBetween(next.Restored, next):
 		return fmt.Errorf("%s has written this file since this copy of it was restored; specify another file, or move the file "+
 			"away if that cluster is gone", old.Author())
 	case old.Restored != next.Restored:
