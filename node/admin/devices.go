@@ -82,7 +82,8 @@ func (s *site) moveDevice(w http.ResponseWriter, r *http.Request, id ids.Object)
 	if err != nil {
 		return answer{}, backend.Refuse(backend.ErrUnprocessable, "tenant %q is not a valid tenant ID.", tenant)
 	}
-	if err := s.in(r).MoveDevice(r.Context(), id, to); err != nil {
+	err = s.editAndWarn(w, r, id, func() error { return s.in(r).MoveDevice(r.Context(), id, to) })
+	if err != nil {
 		return answer{}, err
 	}
 	return answer{status: http.StatusOK, media: mediaMove, body: platform.AppendMove(nil, to)}, nil

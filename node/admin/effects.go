@@ -63,7 +63,8 @@ func (s *site) reviewSelector(r *http.Request, kind, name string, selector *stri
 	return effects.Warnings()
 }
 
-// editAndWarn calls change, which edits a device, and adds a Warning header for each stored item that loses the device.
+// editAndWarn calls change, which edits, moves or deletes a device, and adds a Warning header for each stored item that
+// loses the device.
 func (s *site) editAndWarn(w http.ResponseWriter, r *http.Request, id ids.Object, change func() error) error {
 	if s.coverage == nil || callerOf(r).Scope.Limited() { // such a user cannot see the items
 		return change()

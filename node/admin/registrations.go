@@ -167,12 +167,12 @@ func (s *site) changeRegistration(w http.ResponseWriter, r *http.Request, id ids
 	return registrationAnswer(http.StatusOK, &g, provision.Unknown(body)...), nil
 }
 
-func (s *site) removeRegistration(_ http.ResponseWriter, r *http.Request, id ids.Object) (answer, error) {
+func (s *site) removeRegistration(w http.ResponseWriter, r *http.Request, id ids.Object) (answer, error) {
 	b := s.in(r)
 	if _, err := b.Registration(r.Context(), id); err != nil {
 		return answer{}, err
 	}
-	return answer{}, b.DeleteObject(r.Context(), id, backend.Cascade{})
+	return answer{}, s.editAndWarn(w, r, id, func() error { return b.DeleteObject(r.Context(), id, backend.Cascade{}) })
 }
 
 func (s *site) registrationSchema(_ http.ResponseWriter, r *http.Request) (answer, error) {

@@ -9,6 +9,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"log"
 	"net/http"
 	"os"
 	"strings"
@@ -18,6 +19,7 @@ import (
 	"dormouse/codec/platform"
 	"dormouse/internal/util/localpath"
 	"dormouse/node/client"
+	"dormouse/node/internal/configcheck"
 	"dormouse/node/internal/front/cmdtree"
 )
 
@@ -52,6 +54,8 @@ type api struct {
 	http     http.Client
 	media    string // of bodies; "": application/json
 	once     string // the Idempotency-Key of a request that may be repeated, "" for none
+
+	warnings *log.Logger // prints the Warning headers of responses, which may arrive concurrently
 }
 
 // withLoginFlags adds the flags that name the node and the user to a command's own, which may be nil.
@@ -86,7 +90,7 @@ func (s System) newAPI(address, user string) (*api, error) {
 	}
 	a := &api{
 		base: strings.TrimRight(address, "/"), user: cmp.Or(user, getenv(UserVariable), DefaultUser),
-		token: getenv(TokenVariable),
+		token: getenv(TokenVariable), warnings: log.New(s.Err, "warning: ", 0),
 		http: http.Client{
 			Timeout: timeout,
 			// A key goes to the address that was given, and nowhere else.
@@ -205,6 +209,9 @@ func (a *api) RoundTrip(request *http.Request) (*http.Response, error) {
 	response, err := a.http.Do(request)
 	if err != nil {
 		return nil, apiError{0, a.unreachable(err)}
+	}
+	for _, text := range configcheck.HeaderWarnings(response.Header) {
+		a.warnings.Print(printable(text))
 	}
 	return response, nil
 }

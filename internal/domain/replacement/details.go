@@ -50,7 +50,8 @@ func (d Details) AddUnset(old, successor platform.Fragments, fields []string) {
 	}
 }
 
-// fill returns the JSON value own, with the member at a path taken from other if own has none.
+// fill copies the member at a path from the JSON value other into the JSON value own, and returns the result. If own
+// already has that member, it is returned unchanged.
 func fill(own, other []byte, path []string) []byte {
 	isUnset := own == nil || string(own) == "null"
 	if len(path) == 0 && isUnset && other != nil {

@@ -5,6 +5,8 @@ import (
 	"context"
 	"encoding/json"
 	"net/http"
+	"strconv"
+	"strings"
 
 	"dormouse/codec/ids"
 	"dormouse/codec/platform"
@@ -84,8 +86,8 @@ func (e Effects) Warnings() (list []string) {
 	return list
 }
 
-// Preview asks a node for the warnings about a plan. A node of an earlier release has none, and a user who is limited to
-// device groups gets none.
+// Preview asks a node for the warnings about a plan. The result is empty if the node runs a release without this
+// route, or if the user may not call it.
 func (p Plan) Preview(ctx context.Context, c *client.Client) []string {
 	var effects Effects
 	err := c.Do(ctx, http.MethodPost, EffectsPath, p, &effects)
@@ -107,3 +109,14 @@ func WarningsIn(response []byte) []string {
 
 // ErrStale rejects the change of a selector that is no longer the expected one.
 var ErrStale = backend.Refuse(backend.ErrConflict, "Somebody else has just changed it. Try again.")
+
+// HeaderWarnings returns the texts of the Warning headers in a response of the API.
+func HeaderWarnings(header http.Header) (texts []string) {
+	for _, value := range header.Values("Warning") {
+		text, err := strconv.Unquote(strings.TrimPrefix(value, "299 - "))
+		if err == nil {
+			texts = append(texts, text)
+		}
+	}
+	return texts
+}

@@ -198,6 +198,7 @@ func TestChangesNameTheirEffects(t *testing.T) {
 	u.write("types.csv", "endpoint id;type\nm00;gas\nm03;water\n")
 	u.run(0, "devices import --update DIR/types.csv", "rule by-type loses 1 device")
 	u.run(0, "groups remove South", "report by-filter loses 2 of its 2 devices")
+	u.run(0, "devices remove m01", "report by-source loses 1 device")
 
 	u.export()
 	_, totals := u.try("groups add Totals")

@@ -6,6 +6,7 @@ import (
 	"reflect"
 	"slices"
 
+	"dormouse/codec/words"
 	"dormouse/node/internal/campaigns/campaign"
 	"dormouse/node/internal/campaigns/jobs"
 	"dormouse/node/internal/groupnames"
@@ -47,7 +48,8 @@ func (c Campaigns) Filters() (filters []groupnames.Stored, err error) {
 		}
 		texts := course.Filters()
 		if group := course.TargetGroup(); group != 0 {
-			texts = append(texts, "groupid:"+group.String())
+			inGroup := words.InGroup(group)
+			texts = append(texts, inGroup.String())
 		}
 		for _, text := range texts {
 			filters = append(filters, groupnames.Stored{

@@ -2,6 +2,7 @@ package coverage
 
 import (
 	"context"
+	"errors"
 	"maps"
 	"reflect"
 	"slices"
@@ -10,6 +11,7 @@ import (
 	"dormouse/actors/access"
 	"dormouse/codec/ids"
 	"dormouse/codec/words"
+	"dormouse/node/backend"
 	"dormouse/node/internal/groupnames"
 )
 
@@ -29,7 +31,10 @@ type Watch struct {
 	hasGaps bool
 }
 
-type edit struct{ before, after Device }
+type edit struct {
+	before, after Device
+	isGone        bool // the device was deleted, or moved to another tenant
+}
 
 // Watch begins to watch the edits of a user.
 func (s *Service) Watch(by *access.Principal) *Watch {
@@ -51,10 +56,11 @@ func (w *Watch) Edit(ctx context.Context, id ids.Object, change func() error) er
 
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	if err != nil {
+	isGone := errors.Is(err, backend.ErrNotFound)
+	if err != nil && !isGone {
 		w.hasGaps = true
 	} else if !reflect.DeepEqual(before.Device, after.Device) {
-		w.pending = append(w.pending, edit{Device{Device: before.Device, ID: id}, Device{Device: after.Device, ID: id}})
+		w.pending = append(w.pending, edit{Device{Device: before.Device, ID: id}, Device{Device: after.Device, ID: id}, isGone})
 	}
 	if len(w.pending) == maxPendingEdits {
 		w.flush(ctx)
@@ -100,7 +106,14 @@ func (w *Watch) countPending(ctx context.Context) error {
 	// Reading all groups takes long, and most edits do not need them.
 	loadTree := sync.OnceValues(func() (groupnames.Tree, error) { return w.service.Fleet(w.by.Tenant).GroupTree(ctx) })
 	for _, it := range stored {
-		if !slices.ContainsFunc(w.pending, selectionOf(it, nil).mayLose) {
+		withoutTree := selectionOf(it, nil)
+		concerns := func(e edit) bool {
+			if e.isGone { // it goes without saying that the device also leaves the other items
+				return names(it, &e.before)
+			}
+			return withoutTree.mayLose(e)
+		}
+		if !slices.ContainsFunc(w.pending, concerns) {
 			continue
 		}
 		tree, err := loadTree()
@@ -110,7 +123,7 @@ func (w *Watch) countPending(ctx context.Context) error {
 		s := selectionOf(it, tree)
 		for i := range w.pending {
 			e := &w.pending[i]
-			if s.covers(&e.before) && !s.covers(&e.after) {
+			if s.covers(&e.before) && (e.isGone || !s.covers(&e.after)) {
 				w.lost[subject(it)]++
 			}
 		}

@@ -3,9 +3,9 @@ package web
 import (
 	"context"
 	"net/http"
-	"strconv"
-	"strings"
 	"sync"
+
+	"dormouse/node/internal/configcheck"
 )
 
 type warningsPage struct {
@@ -37,10 +37,5 @@ func collectWarnings(ctx context.Context, header http.Header) {
 	}
 	collected.mu.Lock()
 	defer collected.mu.Unlock()
-	for _, value := range header.Values("Warning") {
-		text, err := strconv.Unquote(strings.TrimPrefix(value, "299 - "))
-		if err == nil {
-			collected.texts = append(collected.texts, text)
-		}
-	}
+	collected.texts = append(collected.texts, configcheck.HeaderWarnings(header)...)
 }
