@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"dormouse/codec/wire"
+	"dormouse/internal/util/stage"
 )
 
 // maxRead is the longest UDP payload.
@@ -26,6 +27,7 @@ type reader struct {
 
 // read takes frames from the socket until it is closed.
 func (l *Link) read() {
+	stage.Enter("link reader")
 	var r reader
 	buf := make([]byte, maxRead)
 	failed := false

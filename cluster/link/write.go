@@ -3,6 +3,8 @@ package link
 import (
 	"context"
 	"time"
+
+	"dormouse/internal/util/stage"
 )
 
 // sender is what the writing goroutine keeps from one round to the next.
@@ -18,6 +20,7 @@ type sender struct {
 // A socket that is full makes this goroutine wait, nobody else: the queues
 // fill up, and Send drops.
 func (l *Link) write() {
+	stage.Enter("link writer")
 	s := &sender{}
 	for {
 		var flushed chan struct{}

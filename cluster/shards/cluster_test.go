@@ -65,7 +65,7 @@ func (w *net) start(id ids.Node, d *disk.Disk, found bool, more ...func(*shards.
 	w.t.Helper()
 	m := &member{id: id, disk: d, led: map[ids.Shard]bool{}}
 	o := shards.Options{
-		Self: id, Shards: w.n, Found: found, Storage: d,
+		Self: id, Shards: w.n, Found: found, Storage: d, AsyncLog: true, Workers: int(id) % 3,
 		Events: shards.Events{
 			Led: func(s ids.Shard, _ uint64) {
 				m.mu.Lock()

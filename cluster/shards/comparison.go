@@ -35,18 +35,17 @@ func (e *Engine) Compare(shard ids.Shard, id uint64, done func(error)) {
 	})
 }
 
-// applyCompare stores all writes before the entry, including those in b, and takes the snapshot.
-func (g *group) applyCompare(entry *pb.Entry, b *wire.Batch) error {
+// applyCompare stores all writes before the entry, and takes the snapshot.
+func (g *group) applyCompare(entry *pb.Entry) error {
 	e := g.engine
 	if e.o.Events.Compare == nil {
 		return nil
 	}
-	g.keep(b)
-	err := e.commit([]wire.ShardBatch{{Shard: g.shard, Batch: b}}, false)
+	g.keep()
+	err := e.catchUp(g)
 	if err != nil {
 		return err
 	}
-	b.Reset()
 	m, err := e.o.Storage.Moment()
 	if err != nil {
 		return err

@@ -1,8 +1,6 @@
 package shards
 
 import (
-	"fmt"
-
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
 )
@@ -28,41 +26,29 @@ func (g *group) defers() bool {
 	return !g.leads && !g.fetching && g.shard != ids.System && len(g.deferred.Bytes()) < g.engine.o.LogBytes/deferShare
 }
 
-// release moves the group's deferred writes into the batch b. With other members, it adds the applied index too,
+// release queues the group's deferred writes. With other members, it adds the applied index too,
 // because a conflict of histories can be detected only among entries that are known to be applied.
-func (g *group) release(b *wire.Batch) {
-	if g.deferred.Len() > 0 && !g.single() {
-		g.putApplied(b)
+func (g *group) release() {
+	g.state.released = g.log.applied
+	if g.deferred.Len() == 0 {
+		return
 	}
-	b.Append(&g.deferred)
-	if g.deferred.Reset(); cap(g.deferred.Bytes()) > maxSpare {
+	if !g.single() {
+		g.putApplied()
+	}
+	g.pending().Append(&g.deferred)
+	g.deferred.Reset()
+	if cap(g.deferred.Bytes()) > maxSpare {
 		g.deferred = wire.Batch{}
 	}
 }
 
-// catchUp writes the group's deferred writes to the storage immediately.
-func (e *Engine) catchUp(g *group) error {
-	if g.deferred.Len() == 0 {
-		return nil
-	}
-	b := new(wire.Batch)
-	g.release(b)
-	if err := e.commit([]wire.ShardBatch{{Shard: g.shard, Batch: b}}, false); err != nil {
-		return fmt.Errorf("shards: cannot store the state of shard %d: %w", g.shard, err)
-	}
-	return nil
-}
-
-// catchUpDue stores the postponed writes (see catchUp) of each Raft group whose time to do so came within the
-// given number of past ticks. Different groups are due on different ticks, so that no single pass of the
-// engine's loop takes long.
-func (e *Engine) catchUpDue(ticks int) error {
+// releaseDue queues the deferred writes of each Raft group whose time to do so came within the
+// given number of past ticks. Different groups are due on different ticks, so that no single write takes long.
+func (e *Engine) releaseDue(ticks int) {
 	for _, g := range e.list {
 		if (e.ticks.Load()+int64(g.shard))%deferTicks < int64(ticks) {
-			if err := e.catchUp(g); err != nil {
-				return err
-			}
+			g.release()
 		}
 	}
-	return nil
 }

@@ -46,9 +46,9 @@ func (e *Engine) withReplica(shard ids.Shard, fail func(error), f func(*group)) 
 func (e *Engine) markDiverged(g *group, why Divergence) error {
 	why = max(why, g.log.diverged)
 	b := new(wire.Batch)
-	g.keep(b)
+	g.keep()
 	b.Put(wire.ClassRaft, keyDiverged, []byte{byte(why)})
-	err := e.commit([]wire.ShardBatch{{Shard: g.shard, Batch: b}}, true)
+	err := e.commit(g, b)
 	if err != nil {
 		return fmt.Errorf("shards: cannot mark the replica of shard %d as diverged: %w", g.shard, err)
 	}

@@ -11,7 +11,8 @@
 //
 // There is a group of raft (go.etcd.io/raft) for each shard and one for what the
 // whole cluster must know (ids.System). One goroutine runs all groups of a node,
-// so whatever came meanwhile is one turn, one entry a shard and one sync. A node
+// so whatever came meanwhile is one turn, one entry a shard and one sync. Other goroutines
+// may perform the writes (writes.go), and batching.go decides when. A node
 // that is alone runs the same code with one voter in each group.
 //
 //   - Callbacks of one shard come in the order of its proposals, each once. They

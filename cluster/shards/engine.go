@@ -21,13 +21,18 @@ type Engine struct {
 	o     Options
 	inbox inbox
 
-	groups  map[ids.Shard]*group // touched by the engine's goroutine alone
-	list    []*group             // the same, in the order of their shards
-	dirty   []*group
-	frames  map[ids.Node][]byte // of this turn; their memory is used again
-	events  []func(*Events)     // of this pass
-	round   round
-	entries int // made of proposals, since the start
+	groups   map[ids.Shard]*group // touched by the engine's goroutine alone
+	list     []*group             // the same, in the order of their shards
+	dirty    []*group
+	frames   map[ids.Node][]byte // of this turn; their memory is used again
+	events   []func(*Events)     // of this pass
+	passing  []*group            // those of the current pass
+	writes   writes
+	appends  appends
+	unstored []*group // with writes to their states that are waiting, oldest first
+	storing  int      // writes to states that are in progress
+	intake   intake   // of the last turn
+	entries  int      // made of proposals, since the start
 
 	writing writing
 
@@ -51,6 +56,8 @@ type Engine struct {
 	beside  sync.WaitGroup
 
 	handovers, elections atomic.Int64 // see Stats
+
+	isBatching atomic.Bool // see IntakeDelay
 
 	begun atomic.Bool
 	ended chan struct{} // closed when run has returned
@@ -190,12 +197,20 @@ func (e *Engine) Propose(shard ids.Shard, b *wire.Batch, done func(error)) {
 // this node led (Status): ErrNotLeader where that leadership is over, though it led
 // again. Term 0 is any.
 func (e *Engine) ProposeIn(shard ids.Shard, term uint64, b *wire.Batch, done func(error)) {
-	p := proposal{shard: shard, batch: b, term: term, done: done}
-	if b != nil {
-		p.size = len(b.Bytes())
+	e.propose(proposal{shard: shard, batch: b, term: term, done: done})
+}
+
+// ProposeRoutine is like Propose, for a batch that may wait for Options.Period because no further step depends on it.
+func (e *Engine) ProposeRoutine(shard ids.Shard, b *wire.Batch, done func(error)) {
+	e.propose(proposal{shard: shard, batch: b, isRoutine: true, done: done})
+}
+
+func (e *Engine) propose(p proposal) {
+	if p.batch != nil {
+		p.size = len(p.batch.Bytes())
 	}
 	if !e.inbox.propose(p, &e.o) {
-		done(ErrClosed)
+		p.done(ErrClosed)
 	}
 }
 
@@ -377,9 +392,7 @@ func (e *Engine) tellAll() {
 // none. The engine's goroutine may ask, from a callback, and who calls Turn.
 func (e *Engine) Applied(shard ids.Shard) (index uint64) {
 	if g := e.groups[shard]; g != nil && !g.away {
-		if index = g.log.applied.index; g.deferred.Len() > 0 {
-			index = g.deferredAfter
-		}
+		index = g.state.stored.index
 	}
 	return index
 }

@@ -109,7 +109,7 @@ func (e *Engine) drop(g *group) error {
 	}
 	hard := g.node.BasicStatus().HardState
 	b.Put(wire.ClassRaft, keyHard, appendHard(nil, pb.HardState{Term: hard.Term, Vote: hard.Vote}))
-	if err := e.commit([]wire.ShardBatch{{Shard: g.shard, Batch: b}}, true); err != nil {
+	if err := e.commit(g, b); err != nil {
 		return fmt.Errorf("shards: cannot remove the replica of shard %d: %w", g.shard, err)
 	}
 	delete(e.groups, g.shard)
@@ -167,6 +167,9 @@ func (e *Engine) forgotten(g *group, r *received) (err error) {
 		return nil
 	}
 	e.o.Log.Warn("giving up the leadership of a shard, because another node no longer has log entries that it had acknowledged", "shard", int(g.shard), "node", r.from)
+	if err := e.drain(g); err != nil {
+		return err
+	}
 	if err := g.open(); err != nil {
 		return err
 	}

@@ -23,8 +23,9 @@ type group struct {
 
 	journal *journal.Recorder // for the present state
 
-	deferred      wire.Batch // writes of applied entries that are not stored yet (deferred.go)
-	deferredAfter uint64     // the entry before the first of those
+	deferred   wire.Batch // writes of applied entries that are not stored yet (deferred.go)
+	state      stateQueue
+	lastAppend *write // the last write to its log, until that is finished
 
 	leads   bool   // raft says so
 	term    uint64 // in which it does
@@ -71,6 +72,7 @@ type flight struct {
 	index, term uint64
 	proposals   []proposal
 	conf        bool // a change of the group
+	isCommitted bool
 }
 
 func newGroup(e *Engine, shard ids.Shard, l *entryLog) (*group, error) {
@@ -80,6 +82,7 @@ func newGroup(e *Engine, shard ids.Shard, l *entryLog) (*group, error) {
 	}
 	g := &group{engine: e, shard: shard, log: l, journal: recorder, kept: l.applied.index, asked: map[ids.Node]int{}, holds: map[ids.Node]hold{}}
 	g.followedIn = map[ids.Node]uint64{}
+	g.resetState()
 	return g, g.open()
 }
 
@@ -90,7 +93,7 @@ func (g *group) open() (err error) {
 		ID: uint64(g.engine.o.Self), ElectionTick: electionTicks, HeartbeatTick: heartbeatTicks,
 		Storage: windowedLog{g.log, g.engine}, Applied: g.log.applied.index,
 		MaxSizePerMsg: 512 << 10, MaxCommittedSizePerReady: 8 << 20, MaxInflightMsgs: 128, MaxInflightBytes: 8 << 20,
-		CheckQuorum: true, PreVote: true, DisableProposalForwarding: true, StepDownOnRemoval: true,
+		CheckQuorum: true, PreVote: true, DisableProposalForwarding: true, StepDownOnRemoval: true, AsyncStorageWrites: true,
 		Logger: raftLogger{g.engine.o.Log, g.shard},
 	})
 	if err != nil {
@@ -333,7 +336,7 @@ func (g *group) observe() {
 		clear(g.asked)
 		g.holdForAll()
 	}
-	if g.leads && !g.serving && !g.resigns && !g.isDiverged() && g.log.applied.term == g.term {
+	if g.leads && !g.serving && !g.resigns && !g.isDiverged() && g.state.stored.term == g.term {
 		g.serving = true
 		g.engine.tell(func(ev *Events) {
 			if ev.Led != nil {

@@ -103,13 +103,13 @@ func (g *group) proposeOwn(data []byte) bool {
 }
 
 // applyEpoch takes over the history in an entry.
-func (g *group) applyEpoch(e *pb.Entry, b *wire.Batch) error {
+func (g *group) applyEpoch(e *pb.Entry) error {
 	h, err := parseHistory(e.Data[1:])
 	if err != nil {
 		return err
 	}
 	g.log.history = h
-	b.Put(wire.ClassRaft, keyHistory, h.append(nil))
+	g.pending().Put(wire.ClassRaft, keyHistory, h.append(nil))
 	return nil
 }
 

@@ -88,7 +88,7 @@ func (g *group) learnNeeded(m *pb.Message) {
 
 // limitRetainedLogs runs once per tick. It discards each retained log that exceeds Options.HoldBytes, and then the
 // largest ones until the rest fits into Options.SpareBytes.
-func (e *Engine) limitRetainedLogs() error {
+func (e *Engine) limitRetainedLogs() {
 	var retaining []*group
 	var total int64
 	for _, g := range e.list {
@@ -109,12 +109,9 @@ func (e *Engine) limitRetainedLogs() error {
 		}
 		total -= int64(g.log.stored)
 		maps.DeleteFunc(g.holds, func(_ ids.Node, h hold) bool { return h.index < g.log.head.index })
-		if err := e.eraseLog(g, g.log.head); err != nil {
-			return err
-		}
+		g.eraseLog(g.log.head)
 	}
 	e.retained.Store(total)
-	return nil
 }
 
 // retentionLimit returns how many bytes of the log this replica may retain. A leader that is short of space still

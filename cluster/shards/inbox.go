@@ -19,6 +19,8 @@ type proposal struct {
 	term  uint64 // of the leadership that it is for; 0: any
 	err   error
 	done  func(error)
+
+	isRoutine bool // see ProposeRoutine
 }
 
 // received is one message of another node.
@@ -51,7 +53,8 @@ type inbox struct {
 	closed   bool
 	dead     bool          // a fatal error: what comes is dropped, without a callback
 	wake     chan struct{} // there is something
-	lingers  bool          // proposals wait, unless there are enoughAt
+	admits   admission     // other proposals wait, unless there are enoughAt
+	intake   intake        // of proposals
 	enoughAt int
 }
 
@@ -75,6 +78,7 @@ func (q *inbox) propose(p proposal, o *Options) bool {
 		q.bytes += p.size
 	}
 	q.proposals = append(q.proposals, p)
+	q.intake.add(&p)
 	if q.due() {
 		timing.Wake(q.wake)
 	}
@@ -123,6 +127,7 @@ type taken struct {
 	messages  []received
 	calls     []call
 	closed    bool
+	intake    intake
 }
 
 // takeAsked is what a node that leads nothing refuses; the rest stays.
@@ -145,11 +150,12 @@ func (q *inbox) takeAsked() (proposals []proposal, asks []func()) {
 func (q *inbox) take() (t taken) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
-	t = taken{nil, q.messages, q.calls, q.closed}
+	t = taken{nil, q.messages, q.calls, q.closed, intake{}}
 	q.messages, q.calls = q.spare.messages[:0], q.spare.calls[:0]
 	q.spare.messages, q.spare.calls = t.messages, t.calls
 	if q.due() {
-		t.proposals, q.lingers = q.proposals, false
+		t.proposals = q.proposals
+		t.intake, q.intake = q.intake, intake{}
 		q.proposals, q.spare.proposals = q.spare.proposals[:0], t.proposals
 	}
 	q.waiting = 0
@@ -164,15 +170,18 @@ func (q *inbox) answered(count, bytes int) {
 	q.bytes -= bytes
 }
 
-// linger begins or ends the time in which proposals wait for company.
-func (q *inbox) linger(on bool) {
+// setAdmission decides which proposals the next turn takes, and reports whether such proposals are waiting.
+func (q *inbox) setAdmission(a admission) (isDue bool) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
-	q.lingers = on
+	q.admits = a
+	return len(q.proposals) > 0 && q.due()
 }
 
 // due reports that the next turn takes the proposals. mu is held.
-func (q *inbox) due() bool { return !q.lingers || len(q.proposals) >= q.enoughAt || q.closed }
+func (q *inbox) due() bool {
+	return q.admits.takes(q.intake) || len(q.proposals) >= q.enoughAt || q.closed
+}
 
 func (q *inbox) close() {
 	q.mu.Lock()

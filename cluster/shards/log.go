@@ -13,7 +13,7 @@ import (
 
 // entryLog is what raft reads of a replica (raft.Storage): each entry is in the
 // storage, in memory or in both. What is in the storage is written by the
-// engine, in the batch of its turn, and taken over here when that is on the disk.
+// engine, and taken over here when that write is queued. Raft itself knows which entries are not synced yet.
 //
 //	cut ─── on the disk alone ─── head ─── entries ─── last
 //
@@ -146,7 +146,7 @@ func (l *entryLog) write(b *wire.Batch, entries []pb.Entry, scratch []byte) []by
 	return scratch
 }
 
-// append takes over entries that are in the storage; those that they replace go.
+// append takes over entries that are in the storage, or on their way there; those that they replace go.
 func (l *entryLog) append(entries []pb.Entry) {
 	if len(entries) == 0 {
 		return

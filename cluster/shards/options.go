@@ -124,6 +124,16 @@ type Options struct {
 	LingerPerEntry time.Duration
 	// EnoughToGo proposals wait for no more; default 1024.
 	EnoughToGo int
+	// Period is how often a busy node proposes the batches of ProposeRoutine; see batching.go. Default: they are like others.
+	Period time.Duration
+
+	// AsyncLog lets another goroutine write and sync the logs, so that messages and ticks are handled meanwhile.
+	AsyncLog bool
+	// Workers is the number of goroutines that store committed entries. Default: the engine's goroutine does it.
+	Workers int
+	// Schedule replaces the goroutines of AsyncLog and Workers for a caller of Turn. It must call the function later,
+	// and then make a turn.
+	Schedule func(write func())
 
 	// Tick is the unit of time of the groups: heartbeats leave every second
 	// tick, a leader that is silent for 12 to 24 is replaced. Default 100 ms.

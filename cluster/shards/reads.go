@@ -58,7 +58,7 @@ func (g *group) confirmReads(states []raft.ReadState) {
 // finishReads answers those whose entry is applied.
 func (g *group) finishReads() {
 	g.reads = slices.DeleteFunc(g.reads, func(r readRound) bool {
-		if r.index == 0 || r.index > g.log.applied.index {
+		if r.index == 0 || r.index > g.state.stored.index {
 			return false
 		}
 		for _, one := range r.list {

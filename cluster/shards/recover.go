@@ -41,6 +41,9 @@ func (e *Engine) recover(g *group) error {
 		return fmt.Errorf("%w: shard %d: node %v is its leader, so the shard still has a majority", ErrMove, g.shard, g.leader)
 	}
 	g.lose()
+	if err := e.drain(g); err != nil {
+		panic(err) // run ends the engine by it
+	}
 	// A term that the lost members cannot have: what they still send is old.
 	hard := g.node.BasicStatus().HardState
 	applied, unapplied := g.log.renumbered(recoverEntries)
@@ -51,11 +54,13 @@ func (e *Engine) recover(g *group) error {
 	b.Put(wire.ClassRaft, keyConf, appendConf(nil, conf))
 	g.log.restore(applied, conf)
 	forgetHistory(b)
-	g.keep(b)
+	g.resetState()
+	g.kept = applied.index
+	b.Put(wire.ClassRaft, keyApplied, applied.append(nil))
 	b.Put(wire.ClassRaft, keyCut, applied.append(nil))
 	b.DeleteRange(wire.ClassLog, nil, logKey(applied.index))
 	g.log.write(b, unapplied, nil)
-	if err := e.commit([]wire.ShardBatch{{Shard: g.shard, Batch: b}}, true); err != nil {
+	if err := e.commit(g, b); err != nil {
 		panic(err) // run ends the engine by it
 	}
 	g.log.hard = hard

@@ -1,6 +1,7 @@
 package shards
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 
@@ -31,22 +32,27 @@ type resync struct {
 	done     func(error)
 }
 
-// startResyncs runs at the end of a turn, when each replica has applied all that it knows to be committed.
+// startResyncs begins to fetch for each replica that has applied all that it knows to be committed.
 func (e *Engine) startResyncs() error {
+	var waiting []resync
 	for _, r := range e.resyncs {
 		g := r.group
+		g.appliesUpTo = cmp.Or(g.appliesUpTo, g.node.BasicStatus().Commit)
+		if g.log.applied.index < g.appliesUpTo { // the remaining entries are not synced yet
+			waiting = append(waiting, r)
+			continue
+		}
 		err := e.catchUp(g)
 		if err != nil {
 			return err
 		}
 		base := g.log.applied.index
-		g.appliesUpTo = base
 		e.o.Go(func() {
 			a, err := e.fetch(g.shard, r.from, base)
 			e.inbox.call(func() { e.installResync(r, base, a, err) })
 		})
 	}
-	e.resyncs = nil
+	e.resyncs = waiting
 	return nil
 }
 

@@ -1,10 +1,12 @@
 package shards
 
 import (
-	"cmp"
 	"fmt"
 	"slices"
 	"time"
+
+	"dormouse/internal/util/stage"
+	"dormouse/internal/util/timing"
 )
 
 // stop is the end of an engine whose storage cannot go on.
@@ -18,54 +20,66 @@ func (e *Engine) stop(err error) {
 
 // run is the engine's goroutine.
 func (e *Engine) run() {
+	stage.Enter("Raft")
+	e.writes.toAppender = e.startWriters(1, "Raft log")
+	defer close(e.writes.toAppender)
+	e.writes.toWorkers = e.startWriters(e.o.Workers, "apply workers (parallel)")
+	defer close(e.writes.toWorkers)
 	ticker := time.NewTicker(e.o.Tick)
 	defer ticker.Stop()
+	timer := time.NewTimer(0)
+	defer timer.Stop()
 	if !e.Begin() {
 		return
 	}
-	var lingered <-chan time.Time
-	var grace time.Duration // how much longer proposals wait then, while the entries before are in flight
-	inGrace := false
+	b := batcher{o: &e.o}
 	for {
 		ticks := 0
 		select {
 		case <-e.inbox.wake:
-		case <-lingered:
-			if inGrace = grace > 0 && e.inFlight(); inGrace {
-				lingered, grace = time.After(grace), 0
-				continue
-			}
-			e.inbox.linger(false)
+		case <-timer.C:
 		case <-ticker.C:
 			ticks = 1
 		}
-		began, before := time.Now(), e.entries
-		if !e.Turn(ticks) {
+		next, open := e.batchedTurn(&b, time.Now(), ticks)
+		switch {
+		case !open:
 			return
-		}
-		linger := e.o.lingerAfter(e.entries - before)
-		switch wait := linger - time.Since(began); {
-		case wait > 0, linger > 0 && e.inFlight():
-			e.inbox.linger(true)
-			lingered, grace, inGrace = time.After(wait), graceLingers*linger, false
-		case inGrace && !e.inFlight():
-			lingered, inGrace = time.After(0), false
+		case next.IsZero():
+			timer.Stop()
+		default:
+			timer.Reset(time.Until(next))
 		}
 	}
 }
 
-// graceLingers bounds the wait for entries in flight, in lingers. Where a round takes longer than
-// the linger, the nodes are busy as a rule, and more rounds would only add to their work.
-const graceLingers = 2
+// batchedTurn makes a turn within the batcher's rules. It returns when the next one is due, or zero if nothing is held back.
+func (e *Engine) batchedTurn(b *batcher, now time.Time, ticks int) (next time.Time, open bool) {
+	wasInFlight := e.inFlight()
+	admits, _ := b.admission(now, wasInFlight)
+	e.inbox.setAdmission(admits)
+	e.appends.isHeld = b.holdsSync(now)
+	before := e.entries
+	open = e.Turn(ticks)
+	if e.entries > before {
+		b.noteEntries(now, e.entries-before, e.intake, wasInFlight)
+	}
+	e.isBatching.Store(now.Before(b.busyEnd))
+	b.noteUnsynced(now, e.appends.next != nil)
+	admits, next = b.admission(now, e.inFlight())
+	isDue := e.inbox.setAdmission(admits)
+	if isDue {
+		timing.Wake(e.inbox.wake)
+	}
+	if b.syncAt.After(now) && (next.IsZero() || b.syncAt.Before(next)) {
+		next = b.syncAt
+	}
+	return next, open
+}
 
 // inFlight reports that an entry of this node waits for its majority.
 func (e *Engine) inFlight() bool {
 	return slices.ContainsFunc(e.list, func(g *group) bool { return len(g.flights) > 0 })
-}
-
-// lingerAfter is the time from the start of a turn that made so many entries to the next entries.
-func (o *Options) lingerAfter(entries int) time.Duration {
-	return min(o.Linger, time.Duration(entries)*cmp.Or(o.LingerPerEntry, o.Linger))
 }
 
 // Begin and Turn are what Start calls on a goroutine of the engine's: who has
@@ -114,6 +128,8 @@ func (e *Engine) guarded(f func() error) (err error) {
 
 // begin lets the groups that this node is alone in have their leader at once.
 func (e *Engine) begin() error {
+	e.writes.inPlace = true
+	defer func() { e.writes.inPlace = false }()
 	for _, g := range e.list {
 		if g.alone() {
 			if err := g.node.Campaign(); err != nil {

@@ -9,44 +9,61 @@ import (
 	"dormouse/codec/ids"
 )
 
-// sendAll appends a Raft group's outgoing messages to the frame for each receiving node, and sends any
-// frame that becomes full.
-func (e *Engine) sendAll(w *ready) error {
-	g := w.group
-	for i := range w.Messages {
-		m := &w.Messages[i]
-		if w.onlyTellsCommit(m) {
-			continue
+// route passes on the messages of a Ready whose writes have been queued. With hidesCommit, it drops the appends that
+// only announce the commit index.
+func (e *Engine) route(g *group, messages []pb.Message, hidesCommit bool) (err error) {
+	for i := range messages {
+		switch m := &messages[i]; {
+		case m.Type == pb.MsgStorageAppend:
+			err = e.deliverAfterSync(g, m.Responses)
+		case m.Type == pb.MsgStorageApply: // the engine itself waits for the state where it must
+			err = e.deliver(g, m.Responses)
+		case m.Type == pb.MsgVote: // otherwise a node could lead a term, forget it in a crash, and lead it again
+			err = e.deliverAfterSync(g, messages[i:i+1])
+		case m.Type == pb.MsgApp && len(m.Entries) == 0 && hidesCommit:
+		default:
+			err = e.send(g, m)
 		}
-		to := ids.Node(m.To)
-		if m.Type == pb.MsgSnap {
-			g.asked[to] = 0
-		}
-		g.announceNeeded(m)
-		if g.needsLineage(m) {
-			g.sendLineage(to)
-		}
-		frame, err := appendMessage(e.frames[to], g.shard, m)
 		if err != nil {
 			return err
-		}
-		e.frames[to] = frame
-		e.sentMessages.Add(1)
-		if len(frame) >= frameBytes {
-			e.sendFrame(to)
 		}
 	}
 	return nil
 }
 
-// onlyTellsCommit reports whether the Raft message m only announces a new commit index and can be dropped.
+// send appends a message to the frame for its receiver, and sends the frame if it is full.
+func (e *Engine) send(g *group, m *pb.Message) error {
+	to := ids.Node(m.To)
+	if m.Type == pb.MsgSnap {
+		g.asked[to] = 0
+	}
+	g.announceNeeded(m)
+	if g.needsLineage(m) {
+		g.sendLineage(to)
+	}
+	frame, err := appendMessage(e.frames[to], g.shard, m)
+	if err != nil {
+		return err
+	}
+	e.frames[to] = frame
+	e.sentMessages.Add(1)
+	if len(frame) >= frameBytes {
+		e.sendFrame(to)
+	}
+	return nil
+}
+
+// mayHideCommit reports whether the commit index has advanced beyond the given one, and needs no message of its own.
 // Nobody reads a follower's copy of a device shard, so the follower can wait for the next entry or heartbeat
 // to learn the index. It returns false for commits that must be announced immediately: those in the system
 // group (cluster-wide data), a new leader's first entry, and membership changes.
-func (w *ready) onlyTellsCommit(m *pb.Message) bool {
-	urgent := func(e pb.Entry) bool { return e.Type != pb.EntryNormal || len(e.Data) == 0 }
-	return m.Type == pb.MsgApp && len(m.Entries) == 0 && w.group.shard != ids.System &&
-		len(w.CommittedEntries) > 0 && !slices.ContainsFunc(w.CommittedEntries, urgent)
+func (g *group) mayHideCommit(before uint64) bool {
+	l := g.log
+	if g.shard == ids.System || l.hard.Commit <= before || before < l.head.index {
+		return false
+	}
+	isUrgent := func(e pb.Entry) bool { return isMembershipChange(e) || len(e.Data) == 0 }
+	return !slices.ContainsFunc(l.entries[before-l.head.index:l.hard.Commit-l.head.index], isUrgent)
 }
 
 // frameBytes is the size at which a frame of Raft messages is sent without waiting for more messages.

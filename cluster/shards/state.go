@@ -13,17 +13,15 @@ import (
 
 // install replaces the state of a group by what is staged. It takes its time, so
 // it is done beside the engine; meanwhile the group hears nothing.
-func (e *Engine) install(w *ready) {
-	g, rd := w.group, w.Ready
-	e.replaceState(g, rd, func() error { return nil }, func() error {
-		err := e.sendAll(&ready{group: g, Ready: rd})
-		g.node.Advance(rd)
-		return err
-	})
+func (e *Engine) install(g *group, rd raft.Ready) {
+	e.replaceState(g, rd, func() error { return nil }, func() error { return e.route(g, rd.Messages, false) })
 }
 
 // replaceState does the work of install. It then calls written beside the engine, and resume on the engine's goroutine.
 func (e *Engine) replaceState(g *group, rd raft.Ready, written, resume func() error) {
+	if err := e.drain(g); err != nil {
+		panic(err) // run ends the engine by it
+	}
 	g.away = true
 	shard, partial := g.shard, g.partial
 	e.o.Go(func() {
@@ -54,6 +52,7 @@ func (e *Engine) installedState(g *group, rd raft.Ready, resume func() error, er
 	as := mark{meta.Index, meta.Term}
 	g.away = false
 	g.log.restore(as, meta.ConfState)
+	g.resetState()
 	g.kept = as.index
 	g.log.append(rd.Entries)
 	if !raft.IsEmptyHardState(rd.HardState) {

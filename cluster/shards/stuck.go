@@ -6,43 +6,43 @@ import (
 
 	"go.etcd.io/raft/v3"
 	pb "go.etcd.io/raft/v3/raftpb"
-
-	"dormouse/codec/wire"
 )
 
-// If a storage write of the engine hangs, it blocks all Raft groups. No heartbeats are sent, so the
+// If a storage write hangs, the engine's goroutine waits for it after hungTicks. No heartbeats are sent then, so the
 // other members elect new leaders, while this node would still consider itself the leader and accept
 // proposals that it cannot commit. To prevent that, a watchdog makes the node stand down, changing only
 // its in-memory state:
 //
-//	engine's goroutine   ── Commit ───────────────── hangs ─────────────── returns ─▶ resign
+//	engine's goroutine   ── await ────────────────── hangs ─────────────── returns ─▶ resign
 //	watch                        └─ Stuck later ─▶ standDown, then reject new proposals
 //
 // The watchdog accesses the groups only while it holds writing.mu. The engine's goroutine needs that
 // lock to return from its write, so the two never access the groups concurrently.
 
-// writing describes the storage write that the engine's goroutine is currently performing.
+// writing describes the storage write for which the engine's goroutine is waiting.
 type writing struct {
 	mu    sync.Mutex
 	since time.Time // when the write began; zero if there is no write
 	stood bool      // the watchdog made this node stand down during the write
 }
 
-// commit writes batches to the storage on behalf of the engine's goroutine, and records the start time
-// so that the watchdog can detect a write that hangs.
-func (e *Engine) commit(batches []wire.ShardBatch, sync bool) error {
-	if e.o.Stuck == 0 {
-		return e.o.Storage.Commit(batches, sync)
+func (w *writing) setStart(since time.Time) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	w.since = since
+}
+
+// hungTicks is how long the groups carry on beside a write. Without this limit, a node with a dead disk would keep its
+// leaderships by sending heartbeats.
+const hungTicks = 15
+
+// awaitOlderThan waits for the writes that were started at least so many ticks ago.
+func (e *Engine) awaitOlderThan(ticks int64) {
+	for _, w := range e.writes.started {
+		if e.ticks.Load()-w.tick >= ticks && !w.isDone() {
+			e.await(w)
+		}
 	}
-	w := &e.writing
-	w.mu.Lock()
-	w.since = time.Now()
-	w.mu.Unlock()
-	err := e.o.Storage.Commit(batches, sync)
-	w.mu.Lock()
-	w.since = time.Time{}
-	w.mu.Unlock()
-	return err
 }
 
 // stuckChecksPerPeriod is the number of times that the watchdog checks the current write within one Options.Stuck

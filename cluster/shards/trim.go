@@ -1,8 +1,6 @@
 package shards
 
 import (
-	"fmt"
-
 	"go.etcd.io/raft/v3"
 	"go.etcd.io/raft/v3/tracker"
 
@@ -20,7 +18,7 @@ const (
 // entries for lagging members. The log on disk retains fewer, because entries that are deleted while
 // still in the storage's memtable never have to be written to a table. However, the disk keeps all entries
 // that another member needs (see hold.go).
-func (e *Engine) trimLog(g *group) error {
+func (e *Engine) trimLog(g *group) {
 	l, most := g.log, e.o.LogBytes
 	least := most / 16 // keep more on a follower or a new leader, which does not know who lags
 	if g.serving || g.single() {
@@ -37,11 +35,8 @@ func (e *Engine) trimLog(g *group) error {
 	if erase.index > g.needed {
 		erase = l.erasableUpTo(g.needed)
 	}
-	if err := e.eraseLog(g, erase); err != nil {
-		return err
-	}
+	g.eraseLog(erase)
 	l.unload(cut)
-	return nil
 }
 
 func later(a, b mark) mark {
@@ -72,19 +67,15 @@ func (g *group) trimPoint(from mark, bytes int) mark {
 	return from
 }
 
-// eraseLog deletes the Raft log entries up to the position m from the disk. The same atomic write stores the
+// eraseLog queues the deletion of the Raft log entries up to the position m. The deletion follows the
 // changes of all applied entries, so a crash cannot lose an entry whose changes have not been stored.
-func (e *Engine) eraseLog(g *group, m mark) error {
+func (g *group) eraseLog(m mark) {
 	if m.index <= g.log.erased.index {
-		return nil
+		return
 	}
-	b := new(wire.Batch)
-	g.keep(b)
+	g.keep()
+	b := g.pending()
 	b.Put(wire.ClassRaft, keyCut, m.append(nil))
 	b.DeleteRange(wire.ClassLog, logKey(g.log.erased.index+1), logKey(m.index+1))
-	if err := e.commit([]wire.ShardBatch{{Shard: g.shard, Batch: b}}, false); err != nil {
-		return fmt.Errorf("shards: cannot trim the log of shard %d: %w", g.shard, err)
-	}
 	g.log.eraseTo(m)
-	return nil
 }

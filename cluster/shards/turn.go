@@ -2,36 +2,20 @@ package shards
 
 import (
 	"cmp"
-	"fmt"
 	"slices"
 
 	"go.etcd.io/raft/v3"
 	pb "go.etcd.io/raft/v3/raftpb"
 
 	"dormouse/codec/ids"
-	"dormouse/codec/wire"
 )
 
 type basicStatus = raft.BasicStatus
 
-// round is the memory of a pass.
-type round struct {
-	work    []ready
-	batches []wire.ShardBatch
-	spare   []*wire.Batch
-	scratch []byte
-}
-
-// ready is what raft wants of one group in one pass.
-type ready struct {
-	group *group
-	raft.Ready
-	early bool // it led before: entries may go to others while they are written here
-}
-
 // turn takes what has come and does all that follows from it. open: there will be another turn.
 func (e *Engine) turn(ticks int) (open bool, err error) {
 	t := e.inbox.take()
+	e.intake = t.intake
 	for i := range t.messages {
 		if err := e.step(&t.messages[i]); err != nil {
 			return false, err
@@ -54,12 +38,13 @@ func (e *Engine) turn(ticks int) (open bool, err error) {
 	if ticks > 0 {
 		e.fetches.expire(e.ticks.Add(int64(ticks)))
 		e.replay.expire(e.ticks.Load())
-		if err := e.limitRetainedLogs(); err != nil {
-			return false, err
-		}
-		if err := e.catchUpDue(ticks); err != nil {
-			return false, err
-		}
+		e.limitRetainedLogs()
+		e.releaseDue(ticks)
+		e.awaitOlderThan(hungTicks)
+	}
+	if t.closed {
+		e.writes.inPlace = true
+		e.awaitOlderThan(0)
 	}
 	for range ticks {
 		for _, g := range e.list {
@@ -74,9 +59,17 @@ func (e *Engine) turn(ticks int) (open bool, err error) {
 	}
 	if t.closed {
 		e.closeGroups()
-		return false, e.catchUpDue(deferTicks)
+		e.releaseDue(deferTicks)
+		e.startStores()
+		return false, e.firstFailure()
 	}
-	return true, cmp.Or(e.startResyncs(), e.acceptOffers())
+	if err := e.startResyncs(); err != nil {
+		return false, err
+	}
+	if err := e.acceptOffers(); err != nil {
+		return false, err
+	}
+	return true, e.advance() // those two may have written
 }
 
 // closeGroups answers all that is left.
@@ -174,142 +167,78 @@ func (e *Engine) addReplica(shard ids.Shard) error {
 	return e.addGroup(shard, l)
 }
 
-// advance makes passes until no group wants anything. Each is one write: what
-// raft wants stored of all groups, and what they have committed.
+// advance makes passes until all groups are waiting for a message, a tick or a write.
 func (e *Engine) advance() error {
+	if _, err := e.finishWrites(); err != nil {
+		return err
+	}
 	for {
 		if err := e.resign(); err != nil {
 			return err
 		}
-		for _, g := range e.dirty {
-			g.proposeEpoch()
-			g.feed()
-			g.bequeath()
-			g.askReads()
-		}
-		if !e.collect() {
-			e.flushFrames()
-			e.tellAll()
-			return nil
-		}
 		if err := e.pass(); err != nil {
 			return err
+		}
+		e.flushFrames() // Raft, section 10.2.1: the leader may write while others do
+		e.startStores()
+		e.startDueAppend()
+		found, err := e.finishWrites()
+		if err != nil {
+			return err
+		}
+		if !found && len(e.dirty) == 0 {
+			e.tellAll()
+			return nil
 		}
 	}
 }
 
-// collect asks the groups that were touched, in the order of their numbers: a
+// pass asks the groups that were touched, in the order of their numbers: a
 // turn is the same however its map is walked.
-func (e *Engine) collect() bool {
-	e.round.work = e.round.work[:0]
-	slices.SortFunc(e.dirty, func(a, b *group) int { return cmp.Compare(a.shard, b.shard) })
-	for _, g := range e.dirty {
+func (e *Engine) pass() error {
+	e.dirty, e.passing = e.passing[:0], e.dirty
+	slices.SortFunc(e.passing, func(a, b *group) int { return cmp.Compare(a.shard, b.shard) })
+	for _, g := range e.passing {
 		g.listed = false
 		if g.away {
 			continue
 		}
-		if !g.node.HasReady() {
-			g.observe()
-			g.finishReads()
-			continue
-		}
-		status := g.node.BasicStatus()
-		r := ready{group: g, Ready: g.node.Ready(), early: g.leads && status.RaftState == raft.StateLeader && status.Term == g.term}
-		if r.early {
-			g.updateNeeded()
-		}
-		e.round.work = append(e.round.work, r)
-	}
-	e.dirty = e.dirty[:0]
-	return len(e.round.work) > 0
-}
-
-// pass stores what the groups want, in one write, then does what had to wait for it.
-func (e *Engine) pass() error {
-	rd := &e.round
-	rd.batches = rd.batches[:0]
-	used, synced := 0, false
-	for i := range rd.work {
-		w := &rd.work[i]
-		if w.early { // Raft, section 10.2.1: the leader may write while others do
-			if err := e.sendAll(w); err != nil {
+		g.observe()
+		g.proposeEpoch()
+		g.feed()
+		g.bequeath()
+		g.askReads()
+		if g.node.HasReady() {
+			if err := e.handleReady(g); err != nil {
 				return err
 			}
 		}
-		if !raft.IsEmptySnap(w.Snapshot) {
-			e.install(w)
-			continue
-		}
-		if used == len(rd.spare) {
-			rd.spare = append(rd.spare, new(wire.Batch))
-		}
-		b := rd.spare[used]
-		b.Reset()
-		rd.scratch = w.group.write(&w.Ready, b, rd.scratch)
-		sync, err := w.group.apply(w.CommittedEntries, b)
-		if err != nil {
-			return err
-		}
-		synced = synced || sync || w.MustSync
-		if b.Len() > 0 {
-			used++
-			rd.batches = append(rd.batches, wire.ShardBatch{Shard: w.group.shard, Batch: b})
-		}
-	}
-	e.flushFrames()
-	if len(rd.batches) > 0 {
-		if err := e.commit(rd.batches, synced); err != nil {
-			return fmt.Errorf("shards: cannot write the changes of %d Raft groups: %w", len(rd.batches), err)
-		}
-		if synced {
-			e.rounds.Add(1)
-		}
-	}
-	e.trimSpare()
-	for i := range rd.work {
-		if err := e.after(&rd.work[i]); err != nil {
-			return err
-		}
-		rd.work[i] = ready{}
+		g.finishReads()
 	}
 	return nil
 }
 
-// maxSpare is the memory of a batch that is kept for the next use.
-const maxSpare = 1 << 20
-
-func (e *Engine) trimSpare() {
-	for i, b := range e.round.spare {
-		if cap(b.Bytes()) > maxSpare {
-			e.round.spare[i] = new(wire.Batch)
-		}
-	}
-	if cap(e.round.scratch) > maxSpare {
-		e.round.scratch = nil
-	}
-}
-
-// after does what may happen when a group's part is stored.
-func (e *Engine) after(w *ready) error {
-	g := w.group
-	if g.away {
+// handleReady queues what raft wants stored, and passes on its messages.
+func (e *Engine) handleReady(g *group) error {
+	rd := g.node.Ready()
+	if !raft.IsEmptySnap(rd.Snapshot) {
+		e.install(g, rd)
 		return nil
 	}
-	if h := w.HardState; !raft.IsEmptyHardState(h) {
-		g.log.hard = h
+	committed := g.log.hard.Commit
+	e.queueAppend(g, &rd)
+	g.placed(rd.Entries, g.log.hard.Term)
+	if g.leads {
+		g.updateNeeded()
 	}
-	g.placed(w.Entries, g.node.BasicStatus().Term)
-	g.log.append(w.Entries)
-	if !w.early {
-		if err := e.sendAll(w); err != nil {
-			return err
-		}
+	if err := g.apply(rd.CommittedEntries); err != nil {
+		return err
 	}
-	g.confirmReads(w.ReadStates)
-	g.settle(w.CommittedEntries)
-	g.node.Advance(w.Ready)
-	g.observe()
-	g.finishReads()
-	g.touch()
-	return e.trimLog(g)
+	if err := e.route(g, rd.Messages, g.mayHideCommit(committed)); err != nil {
+		return err
+	}
+	g.confirmReads(rd.ReadStates)
+	g.settle()
+	e.trimLog(g)
+	return nil
 }

@@ -63,6 +63,7 @@ func (m *machine) start(found bool) {
 		Self: m.id, Run: w.r.Uint64() | 1, Shards: p.shards, Found: found, Storage: storage{l}, Send: l.send, Fetch: l.fetch, Go: l.beside, Others: w.everybody,
 		Events:   shards.Events{Led: l.led, Yielded: l.yielded, Fatal: l.fatal},
 		LogBytes: p.logBytes, HoldBytes: p.holdBytes, PartBytes: p.partBytes, EntryBytes: p.entryBytes, MaxPending: p.maxPending,
+		AsyncLog: !w.chance(5), Workers: w.r.IntN(4), Schedule: l.schedule,
 		FetchBytes: -1, Linger: -1, Log: w.log(m.id), Level: func() format.Level { return p.level },
 	})
 	l.engine = e
@@ -119,6 +120,22 @@ func (l *life) wake() {
 			return
 		}
 		l.turn(0)
+	})
+}
+
+// schedule delays a write of the engine, sometimes for longer than an election takes. Other writes may overtake it, and a
+// crash may come first.
+func (l *life) schedule(write func()) {
+	w := l.w
+	delay := w.about(2 * millisecond)
+	if !w.quiet && w.chance(100) {
+		delay = w.about(400 * millisecond)
+	}
+	w.after(delay, func() {
+		if !l.dead {
+			write()
+			l.wake()
+		}
 	})
 }
 

@@ -13,6 +13,8 @@ type gathering struct {
 	waited  bool          // whether the reader waited before reading these datagrams
 	futile  int           // consecutive waits that yielded too few datagrams
 	resume  time.Time     // the reader does not wait again before this time
+
+	slack func(time.Time) time.Duration // see Options.Slack
 }
 
 const (
@@ -46,6 +48,9 @@ func (g *gathering) after(now time.Time, n int, emptied bool) time.Duration {
 	}
 	gap := took / time.Duration(max(count, 1)) // average time between two datagrams
 	if gap > g.longest/leastBatch || now.Before(g.resume) {
+		if g.slack != nil {
+			return min(g.slack(now), gap*fullBatch)
+		}
 		return 0
 	}
 	g.waited = true

@@ -33,3 +33,14 @@ func TestAPeerThatWaitsForEachAnswerIsHardlyDelayed(t *testing.T) {
 		t.Errorf("waits %v though the socket has more", wait)
 	}
 }
+
+func TestSlackAppliesOnlyBelowSteadyLoad(t *testing.T) {
+	for rate, want := range map[int]time.Duration{200: 20 * time.Millisecond, 10_000: 6 * time.Millisecond} {
+		start := time.Unix(1000, 0)
+		g := gathering{longest: 6 * time.Millisecond, last: start, slack: func(time.Time) time.Duration { return 20 * time.Millisecond }}
+		got := g.after(start.Add(time.Second), rate, true)
+		if got != want {
+			t.Errorf("%d a second: waits %v, want %v", rate, got, want)
+		}
+	}
+}

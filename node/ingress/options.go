@@ -75,6 +75,9 @@ type Options struct {
 	// Gather is the longest time for which datagrams wait in the kernel under steady load,
 	// to be read together; default: not at all.
 	Gather time.Duration
+	// Slack returns how long datagrams may wait in the kernel because they would otherwise wait at a later stage. It
+	// applies while the load is too low for Gather. nil: there is none.
+	Slack func(now time.Time) time.Duration
 
 	// Readers per socket, default 1. With more, datagrams of one socket are
 	// handled concurrently and may overtake one another.

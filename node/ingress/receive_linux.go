@@ -42,7 +42,7 @@ func newReader(sock *socket, o Options, closing <-chan struct{}) *reader {
 	r := &reader{
 		sock: sock, events: o.Events, closing: closing,
 		messages: newMessages(o.Batch), in: make([]In, o.Batch), recv: recvmmsg,
-		gathering: gathering{longest: o.Gather},
+		gathering: gathering{longest: o.Gather, slack: o.Slack},
 	}
 	if !sock.wildcard {
 		r.local = sock.address.Addr().WithZone("")

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"dormouse/codec/wire"
+	"dormouse/internal/util/stage"
 )
 
 // ErrClosed is returned by Send and Serve after Close.
@@ -99,7 +100,10 @@ func (s *Sockets) Serve(receive func([]In)) error {
 	for _, sock := range s.sockets {
 		for range s.options.Readers {
 			r := newReader(sock, s.options, s.closing)
-			s.readers.Go(func() { r.run(receive) })
+			s.readers.Go(func() {
+				stage.Enter("socket reader")
+				r.run(receive)
+			})
 		}
 	}
 	return nil

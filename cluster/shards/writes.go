@@ -1,0 +1,187 @@
+package shards
+
+import (
+	"fmt"
+	"slices"
+	"sync/atomic"
+	"time"
+
+	"dormouse/codec/wire"
+	"dormouse/internal/util/stage"
+	"dormouse/internal/util/timing"
+)
+
+// The engine's goroutine decides what to store, and other goroutines store it:
+//
+//	Ready ─┬─ entries, term, vote ─▶ one synced write for all groups (appends.go) ─▶ acknowledgements and votes
+//	       └─ committed entries ───▶ one write at a time for each group (stores.go) ─▶ callbacks, reads, Led
+//
+// The two kinds need no order between them. Raft hands out an entry for applying only after it is synced here, and
+// never replaces such an entry. Rare changes that touch both, such as the installation of a state, first call drain.
+
+// write is one call of Storage.Commit.
+type write struct {
+	batches []wire.ShardBatch
+	sync    bool
+
+	// Only the engine's goroutine uses these fields.
+	responses []responses // if it appends to logs
+	stores    []stored    // if it changes states
+	tick      int64       // at which it was started
+	began     time.Time
+
+	isTaken atomic.Bool   // some goroutine has begun to perform it
+	done    chan struct{} // closed when err is set
+	err     error
+}
+
+// writes holds the engine's writes, from their start until their completion has been handled.
+type writes struct {
+	started []*write // in the order of their starts
+	inPlace bool     // the engine is starting or closing, and its goroutine performs all writes itself
+	spare   []*wire.Batch
+
+	toAppender, toWorkers chan *write
+}
+
+// perform stores w, unless another goroutine has already begun to do so.
+func (e *Engine) perform(w *write) {
+	isFirst := w.isTaken.CompareAndSwap(false, true)
+	if !isFirst {
+		return
+	}
+	w.err = e.guarded(func() error { return e.o.Storage.Commit(w.batches, w.sync) })
+	close(w.done)
+}
+
+func (w *write) isDone() bool {
+	select {
+	case <-w.done:
+		return true
+	default:
+		return false
+	}
+}
+
+// startWriters starts n goroutines that perform writes until the returned channel is closed. The name appears in
+// CPU profiles.
+func (e *Engine) startWriters(n int, name string) chan *write {
+	queue := make(chan *write, n)
+	for range n {
+		go func() {
+			stage.Enter(name)
+			for w := range queue {
+				e.perform(w)
+				timing.Wake(e.inbox.wake)
+			}
+		}()
+	}
+	return queue
+}
+
+// start begins a write. With isAsync, it passes the write to the queue. Otherwise it returns when the write is done.
+func (e *Engine) start(w *write, isAsync bool, queue chan *write) {
+	w.done = make(chan struct{})
+	w.tick = e.ticks.Load()
+	w.began = time.Now()
+	e.writes.started = append(e.writes.started, w)
+	switch {
+	case !isAsync || e.writes.inPlace:
+		e.await(w)
+	case e.o.Schedule != nil:
+		e.o.Schedule(func() { e.perform(w) })
+	default:
+		select {
+		case queue <- w:
+		default: // the queue still holds writes that await has taken over
+			e.await(w)
+		}
+	}
+}
+
+// await blocks the engine's goroutine until a started write is done. The next pass handles its completion.
+func (e *Engine) await(w *write) {
+	e.writing.setStart(w.began)
+	e.perform(w)
+	<-w.done
+	e.writing.setStart(time.Time{})
+}
+
+// firstFailure returns the error of the first write that has failed, which must stop the engine.
+func (e *Engine) firstFailure() error {
+	for _, w := range e.writes.started {
+		if w.isDone() && w.err != nil {
+			return fmt.Errorf("shards: cannot write the changes of %d Raft groups: %w", len(w.batches), w.err)
+		}
+	}
+	return nil
+}
+
+// drain returns when the storage has the whole log and all applied entries of a group. It leaves the state of Raft
+// unchanged.
+func (e *Engine) drain(g *group) error {
+	if g.lastAppend != nil {
+		err := e.awaitAppends()
+		if err != nil {
+			return err
+		}
+	}
+	return e.catchUp(g)
+}
+
+// commit drains a group, and then stores and syncs one more batch for it.
+func (e *Engine) commit(g *group, b *wire.Batch) error {
+	err := e.drain(g)
+	if err != nil {
+		return err
+	}
+	e.start(&write{batches: []wire.ShardBatch{{Shard: g.shard, Batch: b}}, sync: true}, false, nil)
+	return e.firstFailure()
+}
+
+// finishWrites does everything that has waited for the writes that are done, and reports whether there were any.
+func (e *Engine) finishWrites() (found bool, err error) {
+	for {
+		i := slices.IndexFunc(e.writes.started, (*write).isDone)
+		if i < 0 {
+			return found, nil
+		}
+		w := e.writes.started[i]
+		if w.err != nil {
+			return true, e.firstFailure()
+		}
+		found = true
+		e.writes.started = slices.Delete(e.writes.started, i, i+1)
+		if w.sync {
+			e.rounds.Add(1)
+		}
+		e.finishStores(w)
+		err = e.finishAppends(w)
+		if err != nil {
+			return true, err
+		}
+		for _, b := range w.batches {
+			e.recycle(b.Batch)
+		}
+	}
+}
+
+// maxSpare is the capacity of the largest buffer that is kept for the next use.
+const maxSpare = 1 << 20
+
+func (e *Engine) newBatch() *wire.Batch {
+	last := len(e.writes.spare) - 1
+	if last < 0 {
+		return new(wire.Batch)
+	}
+	b := e.writes.spare[last]
+	e.writes.spare = e.writes.spare[:last]
+	return b
+}
+
+func (e *Engine) recycle(b *wire.Batch) {
+	if cap(b.Bytes()) <= maxSpare && len(e.writes.spare) < len(e.list) {
+		b.Reset()
+		e.writes.spare = append(e.writes.spare, b)
+	}
+}
