@@ -26,7 +26,7 @@ const minSlowChecks = 3
 type pulse struct {
 	zero   time.Time
 	next   atomic.Uint32
-	begun  [64]atomic.Int64 // start of each running operation, in nanoseconds since zero; 0 marks a free slot
+	begun  [256]atomic.Int64 // start of each running operation, in nanoseconds since zero; 0 marks a free slot
 	stuck  atomic.Bool
 	since  atomic.Int64 // start of the current or most recent hang, in nanoseconds since zero
 	hangs  atomic.Int64 // number of hangs so far

@@ -28,6 +28,7 @@ type Store struct {
 	lost     atomic.Pointer[string] // the path that Lost returns
 	ballast  *ballast
 	gate     gate
+	ahead    readAhead
 	stamps   *stamps
 	shards   ids.Shards
 	key      ids.Key
@@ -137,7 +138,7 @@ func newStore(o Options) *Store {
 }
 
 func (s *Store) openDB(o Options) error {
-	p := o.pebble(s.guard, pebbleLogger{o.Logger, s.fail}, s.listener())
+	p := o.pebble(readingAhead{s.guard, &s.ahead}, pebbleLogger{o.Logger, s.fail}, s.listener())
 	s.cache = pebble.NewCache(p.CacheSize)
 	defer s.cache.Unref() // the database has its own reference
 	p.Cache = s.cache
@@ -234,7 +235,8 @@ func (s *Store) watch(every time.Duration) {
 	defer t.Stop()
 	for {
 		select {
-		case <-t.C:
+		case now := <-t.C:
+			s.ahead.expire(now)
 			s.space.measure()
 		case <-s.quit:
 			return
