@@ -144,7 +144,7 @@ func TestCacheAgreesWithTheStore(t *testing.T) {
 }
 
 func TestReadingAheadFillsTheCache(t *testing.T) {
-	const devices = 5 * recordsAhead / 2
+	const devices = 5 * RecordsAhead / 2
 	s := newShard(t, newPool(t, 200), devices)
 	for n := 1; n < devices; n += 7 {
 		s.secrets[string(key(n))] = key(n)

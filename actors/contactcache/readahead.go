@@ -21,8 +21,8 @@ type readAhead struct {
 	scannedTemplates bool
 }
 
-// recordsAhead is the number of contact records that one call of ReadAhead loads, in about a millisecond.
-const recordsAhead = 1024
+// RecordsAhead is the number of contact records that one call of ReadAhead loads, in about a millisecond.
+const RecordsAhead = 1024
 
 // ExpectMiss has the same effect on ShouldReadAhead as a miss.
 func (c *Cache) ExpectMiss() { c.ahead.missed = true }
@@ -37,7 +37,7 @@ func (c *Cache) ReadAhead() {
 	buffer.reset()
 	var next []byte
 	err := c.state.Scan(c.shard, wire.ClassContact, c.ahead.next, nil, false, func(key, value []byte) bool {
-		if len(buffer.ids) == recordsAhead {
+		if len(buffer.ids) == RecordsAhead {
 			next = slices.Clone(key)
 		} else if id, err := ids.ParseEndpoint(key); err == nil {
 			buffer.add(id, value)
@@ -116,3 +116,6 @@ func (c *Cache) HasTemplatesAhead() bool {
 	a := &c.ahead
 	return !a.scannedTemplates && (a.scanned || bytes.Compare(a.nextTemplate, a.next) < 0)
 }
+
+// NextAhead returns the keys at which ReadAhead and ReadTemplatesAhead will continue. They must not be changed.
+func (c *Cache) NextAhead() (contact, template []byte) { return c.ahead.next, c.ahead.nextTemplate }

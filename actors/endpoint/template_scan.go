@@ -12,7 +12,7 @@ import (
 
 // These limits keep one call of ScanTemplates at about a millisecond.
 const (
-	maxScannedDevices = 512
+	MaxScannedDevices = 512
 	maxScannedValues  = 4096
 )
 
@@ -94,10 +94,10 @@ func (all *scannedKinds) kindOf(s *Shard, record []byte) *scannedKind {
 // fraction of reading them one by one. It returns the key at which to continue, or nil if no endpoint is left.
 // Records that cannot be read are skipped.
 func (s *Shard) ScanTemplates(from, to []byte, note func(ids.Endpoint, uint64)) (next []byte) {
-	devices := make([]scannedDevice, 0, maxScannedDevices)
+	devices := make([]scannedDevice, 0, MaxScannedDevices)
 	kinds := scannedKinds{byKey: map[string]*scannedKind{}}
 	_ = s.Env.State.Scan(s.ID, wire.ClassRegistration, from, to, false, func(key, value []byte) bool {
-		if len(devices) == maxScannedDevices {
+		if len(devices) == MaxScannedDevices {
 			next = slices.Clone(key)
 			return false
 		}

@@ -45,7 +45,7 @@ func TestScannedTemplatesAreThoseOfTheEndpoints(t *testing.T) {
 	for next, steps := []byte{}, 0; next != nil; steps++ {
 		m.store.work = 0
 		next = shard.ScanTemplates(next, nil, func(id ids.Endpoint, template uint64) { scanned[id] = shard.templates.find(template) })
-		if m.store.work > maxScannedValues+4*maxScannedDevices || steps > len(all) {
+		if m.store.work > maxScannedValues+4*MaxScannedDevices || steps > len(all) {
 			t.Fatalf("step %d costs %d", steps, m.store.work)
 		}
 	}

@@ -1,7 +1,6 @@
 package shell
 
 import (
-	"cmp"
 	"encoding/binary"
 	"errors"
 	"fmt"
@@ -43,6 +42,13 @@ func (l *loop) toEndpoint(id ids.Endpoint, m *message) {
 		l.discard(m, endpoint.ErrMoved) // its caller tries again; records of the old session may be on their way
 		return
 	}
+	if !m.isDatagram() && !m.isDeviceRead && !s.holds() {
+		l.serveWaiting(id)
+	}
+	isParked := l.parkForDevice(s, id, m)
+	if isParked {
+		return
+	}
 	if !m.isDatagram() {
 		gateway, err := s.GatewayOf(id)
 		if err != nil {
@@ -50,10 +56,27 @@ func (l *loop) toEndpoint(id ids.Endpoint, m *message) {
 			l.discard(m, err)
 			return
 		}
-		if id = cmp.Or(gateway, id); !s.holds() {
-			l.serveWaiting(id)
+		if gateway != 0 {
+			l.toGateway(s, gateway, m)
+			return
 		}
 	}
+	l.toDevice(s, id, m)
+}
+
+// toGateway passes an event for an end device to its gateway, behind the gateway's datagrams.
+func (l *loop) toGateway(s *shard, gateway ids.Endpoint, m *message) {
+	if !s.holds() {
+		l.serveWaiting(gateway)
+	}
+	isParked := l.parkForDevice(s, gateway, m)
+	if !isParked {
+		l.toDevice(s, gateway, m)
+	}
+}
+
+// toDevice loads the endpoint if it is not in memory.
+func (l *loop) toDevice(s *shard, id ids.Endpoint, m *message) {
 	c := s.cells.find(id)
 	if c == nil {
 		var err error
@@ -92,6 +115,10 @@ func (l *loop) toHandle(m *message) {
 	s := l.shards[shard]
 	if s == nil {
 		l.elsewhere(shard, m)
+		return
+	}
+	isParked := l.parkForDevice(s, ids.Endpoint(m.to.value), m) // a token begins with the handle
+	if isParked {
 		return
 	}
 	binary.BigEndian.PutUint64(l.token[:], m.to.value)
@@ -165,8 +192,12 @@ func (l *loop) shardOfSign(m *message) *shard {
 }
 
 // followSign follows a signpost of the shard s. It reports that m now names an endpoint of this loop.
-// Otherwise it has passed m to another loop or node, or disposed of it. missing takes m if there is no signpost.
+// Otherwise it has parked m, passed it to another loop or node, or disposed of it. missing takes m if there is no signpost.
 func (l *loop) followSign(s *shard, m *message, missing func(*shard, *message)) (here bool) {
+	isParked := l.parkForSign(s, m)
+	if isParked {
+		return false
+	}
 	id, found, err := l.signpost(s, m.to.sign)
 	if err != nil {
 		l.loadFailed(0, err)

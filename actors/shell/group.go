@@ -72,6 +72,15 @@ func (g *group) idle() bool {
 		len(fx.Replies) == 0 && len(fx.Notices) == 0 && g.timer == 0
 }
 
+// isUrgent reports whether a caller, or the next step of an exchange with the device, waits for the group's commit.
+func (g *group) isUrgent() bool {
+	if g.datagram == nil {
+		return len(g.fx.Replies) > 0
+	}
+	state := g.owner.state
+	return state != nil && (state.Busy() || state.Waiting())
+}
+
 func (l *loop) newGroup(s *shard, owner *cell) *group {
 	var g *group
 	if n := len(l.spare); n > 0 {

@@ -14,6 +14,8 @@ type message struct {
 	event endpoint.Event
 	do    *errand
 	timer *shard // whose durable timer this is, nil: it is none
+
+	isSignRead, isDeviceRead bool // it has been parked for that; see parking.go
 }
 
 func (m *message) isDatagram() bool {

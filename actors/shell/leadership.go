@@ -23,6 +23,7 @@ type shard struct {
 	warmUp    warmUp
 	contacts  *contactcache.Cache
 	posts     posts
+	parked    map[parkingKey][]message
 	takeovers takeovers
 	refusals  refusals
 	writes    *proposal   // of this turn, nil for none
@@ -47,6 +48,7 @@ func (s *Shell) Lead(id ids.Shard, done func(error)) {
 		done(fmt.Errorf("shell: shard %d does not exist", id))
 		return
 	}
+	s.assignment.lead(id)
 	l := s.loopOf(id)
 	l.inbox.order(order{
 		run:   func() { done(l.open(id)) },
@@ -66,10 +68,12 @@ func (s *Shell) Yield(id ids.Shard, done func()) {
 		return
 	}
 	s.leads[id].Store(false)
+	s.assignment.yield(id)
 	l := s.loopOf(id)
 	l.inbox.order(order{
 		run: func() {
 			l.close(id)
+			s.assignment.closed(id)
 			l.left = append(l.left, done)
 		},
 		ended: done,
@@ -87,7 +91,7 @@ func (l *loop) open(id ids.Shard) error {
 	case l.shards[id] != nil:
 		return nil
 	}
-	s := &shard{cells: make(places), posts: make(posts), hints: hints{limit: l.hintsOfShard()}}
+	s := &shard{cells: make(places), posts: make(posts), parked: map[parkingKey][]message{}, hints: hints{limit: l.hintsOfShard()}}
 	err, gap := error(ErrPanic), time.Duration(0)
 	l.guard(0, func() {
 		if s.Shard, err = endpoint.NewShard(l.options.Env, id); err != nil {
@@ -145,6 +149,9 @@ func (l *loop) close(id ids.Shard) {
 	l.lines.leadsChanged = true
 	for i := range waiting {
 		l.dispatch(&waiting[i]) // the shard is not led: they go elsewhere
+	}
+	for key := range s.parked {
+		l.unpark(s, key)
 	}
 }
 

@@ -1,7 +1,9 @@
 package shell
 
 import (
+	"fmt"
 	"math"
+	"slices"
 	"time"
 
 	"github.com/asynkron/protoactor-go/actor"
@@ -9,6 +11,7 @@ import (
 	"dormouse/actors/contactcache"
 	"dormouse/actors/internal/waitingroom"
 	"dormouse/codec/wire"
+	"dormouse/internal/util/stage"
 )
 
 // maxTurn is how many messages a loop handles before it proposes and sends.
@@ -51,6 +54,9 @@ type loop struct {
 	again  []message // waited for a cell to be loaded again
 
 	lines lines // see waiting.go
+
+	parked   int      // messages; see parking.go
+	unparked []func() // each handles parked messages whose records have been read
 
 	dirty      []*shard // with a proposal of this turn
 	released   []*group
@@ -99,6 +105,7 @@ func (l *loop) clockOf(t time.Time) int64 { return int64(t.Sub(l.epoch)) }
 
 // run is the loop's goroutine.
 func (l *loop) run() {
+	stage.Enter(fmt.Sprint("loop ", slices.Index(l.shell.loops, l)))
 	timer := time.NewTimer(time.Hour)
 	defer timer.Stop()
 	for {
@@ -134,6 +141,7 @@ func (l *loop) turn() (more bool) {
 	}
 	l.flush() // answers that are committed do not wait for the work of this turn
 	l.handleAgain()
+	l.handleUnparked()
 	if l.behind() {
 		l.handleByTurns()
 	} else {
@@ -153,10 +161,10 @@ func (l *loop) turn() (more bool) {
 		l.left[i] = nil
 	}
 	l.left = l.left[:0]
-	l.stats.inFlight.Store(int64(l.inFlight))
+	l.stats.inFlight.Store(int64(l.inFlight + l.parked))
 	l.publishLines()
 	stalled := len(l.rest) > 0 && l.inFlight >= l.options.Inbox
-	if more || len(l.again) > 0 || len(l.rest) > 0 && !stalled || l.linesReady() || !l.inbox.sleep(len(l.rest)) {
+	if more || len(l.again)+len(l.unparked) > 0 || len(l.rest) > 0 && !stalled || l.linesReady() || !l.inbox.sleep(len(l.rest)) {
 		return true
 	}
 	l.report()

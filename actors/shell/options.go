@@ -87,6 +87,9 @@ type Options struct {
 	// until then. An error means that nothing of it is or will be stored.
 	Propose func(shard ids.Shard, b *wire.Batch, done func(error))
 
+	// ProposeRoutine replaces Propose for a batch that may wait a little longer, because it holds up neither a caller
+	// nor the next step of an exchange. The two keep a common order. Default: Propose.
+	ProposeRoutine func(shard ids.Shard, b *wire.Batch, done func(error))
 	// Send sends datagrams; it may drop, not block. Loops call it concurrently.
 	Send func([]Out)
 
@@ -151,6 +154,8 @@ type Options struct {
 	// Default: true.
 	Known func(handle uint32) bool
 
+	// ReadsAreSlow reports whether reads of Env.State should be made ahead by other goroutines. It must be quick. Default: false.
+	ReadsAreSlow func() bool
 	// RoomBytes is the most memory for datagrams that wait; default 8 MiB.
 	RoomBytes int
 
@@ -227,6 +232,9 @@ func (o Options) withDefaults() (Options, error) {
 	o.MarkEvery = cmp.Or(o.MarkEvery, 10*time.Second)
 	o.Drain = cmp.Or(o.Drain, 10*time.Second)
 	o.RoomBytes = cmp.Or(o.RoomBytes, 8<<20)
+	if o.ReadsAreSlow == nil {
+		o.ReadsAreSlow = func() bool { return false }
+	}
 	if o.Known == nil {
 		o.Known = func(uint32) bool { return true }
 	}

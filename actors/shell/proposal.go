@@ -1,6 +1,7 @@
 package shell
 
 import (
+	"slices"
 	"time"
 
 	"dormouse/codec/wire"
@@ -60,7 +61,11 @@ func (l *loop) proposeAll() {
 		l.dirty[i] = nil
 		l.committing++
 		s.flying = append(s.flying, p)
-		l.options.Propose(s.ID, &p.batch, p.done)
+		if l.options.ProposeRoutine == nil || len(p.posts) > 0 || slices.ContainsFunc(p.waiters, (*group).isUrgent) {
+			l.options.Propose(s.ID, &p.batch, p.done)
+		} else {
+			l.options.ProposeRoutine(s.ID, &p.batch, p.done)
+		}
 	}
 	l.dirty = l.dirty[:0]
 }

@@ -16,13 +16,15 @@ import (
 
 // Shell runs the endpoints of a node. Its methods may be called concurrently.
 type Shell struct {
-	options Options
-	system  *actor.ActorSystem
-	loops   []*loop
-	gates   []*actor.PID
-	leads   []atomic.Bool // by shard; written by its loop, and by Yield
-	pool    sync.Pool
-	recall  *recall
+	options    Options
+	system     *actor.ActorSystem
+	loops      []*loop
+	gates      []*actor.PID
+	leads      []atomic.Bool // by shard; written by its loop, and by Yield
+	pool       sync.Pool
+	recall     *recall
+	assignment *assignment
+	readers    chan struct{} // has an element for each read of parking.go that is in progress
 
 	maxAwake atomic.Int64 // of Options, or of SetMaxAwake
 
@@ -39,6 +41,8 @@ func New(o Options) (*Shell, error) {
 		return nil, err
 	}
 	s := &Shell{options: o, system: o.System, stop: make(chan struct{}), leads: make([]atomic.Bool, o.Env.Shards), recall: newRecall()}
+	s.assignment = newAssignment(int(o.Env.Shards), o.Loops)
+	s.readers = make(chan struct{}, maxReaders)
 	s.maxAwake.Store(int64(o.MaxAwake))
 	s.pool.New = func() any { return new(endpoint.Datagram) }
 	if s.system == nil {
@@ -90,7 +94,7 @@ func (s *Shell) Start() {
 // System is the actor system in which cells and gates are.
 func (s *Shell) System() *actor.ActorSystem { return s.system }
 
-func (s *Shell) loopOf(id ids.Shard) *loop { return s.loops[int(id)%len(s.loops)] }
+func (s *Shell) loopOf(id ids.Shard) *loop { return s.loops[s.assignment.loops[id].Load()] }
 
 // Take gives an empty datagram to fill with Parse and to Deliver.
 func (s *Shell) Take() *endpoint.Datagram { return s.pool.Get().(*endpoint.Datagram) }

@@ -66,7 +66,7 @@ func (s *Shell) drain() {
 
 // report answers drain when nothing is left to do.
 func (l *loop) report() {
-	if l.leaving == nil || l.inFlight > 0 || l.committing > 0 || len(l.rest) > 0 || l.lines.len() > 0 {
+	if l.leaving == nil || l.inFlight+l.parked > 0 || l.committing > 0 || len(l.rest) > 0 || l.lines.len() > 0 {
 		return
 	}
 	l.leaving <- tally{l.sent, l.received}
@@ -92,6 +92,9 @@ func (l *loop) abandon() {
 			l.drop(c)
 		})
 		l.abandonLane(&s.lane)
+		for _, messages := range s.parked {
+			l.discardAll(messages)
+		}
 	}
 }
 

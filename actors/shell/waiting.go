@@ -63,7 +63,7 @@ func (n *lines) len() int { return len(n.commands) + len(n.strangers) + n.room.D
 // them directly. That is the case while messages are already queued, while a shard is changing leaders, or
 // when the backlog reaches the threshold overload.ShareTurns.
 func (l *loop) behind() bool {
-	return l.lines.len() > 0 || l.lines.holding || l.options.Tenant != nil && len(l.rest)+l.inFlight >= overload.ShareTurns
+	return l.lines.len() > 0 || l.lines.holding || l.options.Tenant != nil && len(l.rest)+l.inFlight+l.parked >= overload.ShareTurns
 }
 
 // handleByTurns processes the event loop's messages fairly during overload, and is called instead of
@@ -117,7 +117,8 @@ func (l *loop) mayCommit() bool {
 // roomReady reports whether datagrams in the overload queue can be served or forwarded immediately.
 func (l *loop) roomReady() bool {
 	n := &l.lines
-	return n.room.Devices() > 0 && n.nextForward <= l.clock+int64(forwardBurst) && (len(n.leaving) > 0 || n.room.HasTurns() && l.mayCommit())
+	mayPark := l.parked < enoughParked || l.parked < l.options.Inbox && n.room.HasWarm()
+	return n.room.Devices() > 0 && n.nextForward <= l.clock+int64(forwardBurst) && (len(n.leaving) > 0 || n.room.HasTurns() && l.mayCommit() && mayPark)
 }
 
 // linesReady reports whether any of the overload queues has a message that can be served immediately.

@@ -30,6 +30,7 @@ const maxWarmUpSteps = 256
 // warmUp records which of a shard's caches need filling. The cache of contact records keeps its own state.
 type warmUp struct {
 	templatesMissed bool
+	lookahead       lookahead
 
 	missedSigns  []wire.Class // the classes of routing entries that have had a miss, in that order
 	scannedSigns int          // how many classes in missedSigns have been read completely
@@ -57,6 +58,8 @@ func (s *shard) needsDevices() bool { return s.contacts.ShouldReadAhead() || s.n
 // warmUpShare returns the share of the loop's time that the warm-up may take now.
 func (l *loop) warmUpShare() float64 {
 	switch {
+	case l.parked > 0 && l.clock < l.headStartEnd:
+		return 7. / 8
 	case l.lines.room.Devices() == 0:
 		return 1. / 2
 	case l.favoursWarmUp():
@@ -97,8 +100,12 @@ func (l *loop) messageWeight() int {
 
 // finishSigns caches the remaining routing entries of a shard at once. The overload queue calls it before it
 // looks up an entry, because it must take in datagrams much faster than the store can look up single entries. The
-// size of the cache limits the delay to about a second for all shards together, and once per leadership.
+// size of the cache limits the delay to about a second for all shards together, and once per leadership. On a
+// slow disk, the datagrams are parked instead, as long as there is room for them.
 func (l *loop) finishSigns(s *shard) {
+	if l.options.ReadsAreSlow() && l.parked < 2*l.options.Inbox {
+		return
+	}
 	for s.needsSigns() && l.guard(0, func() { l.readSignsAhead(s) }) {
 	}
 }
@@ -106,11 +113,26 @@ func (l *loop) finishSigns(s *shard) {
 // warmUpStep runs the most valuable step that is due. It returns false if no step is due, or if the step panics.
 // The routing entries of all shards come first, because every datagram needs one, even if it is only queued.
 func (l *loop) warmUpStep() bool {
-	if i := slices.IndexFunc(l.led, (*shard).needsSigns); i >= 0 {
-		return l.guard(0, func() { l.readSignsAhead(l.led[i]) })
+	l.startLookaheads()
+	if s := l.firstReady((*shard).needsSigns); s != nil {
+		s.warmUp.lookahead = notRead
+		return l.guard(0, func() { l.readSignsAhead(s) })
 	}
-	i := slices.IndexFunc(l.led, (*shard).needsDevices)
-	return i >= 0 && l.guard(0, l.led[i].readDevicesAhead)
+	if s := l.firstReady((*shard).needsDevices); s != nil {
+		s.warmUp.lookahead = notRead
+		return l.guard(0, s.readDevicesAhead)
+	}
+	return false
+}
+
+// firstReady returns the first shard that needs a step and is not waiting for the disk, or nil.
+func (l *loop) firstReady(needs func(*shard) bool) *shard {
+	for _, s := range l.led {
+		if s.warmUp.lookahead != beingRead && needs(s) {
+			return s
+		}
+	}
+	return nil
 }
 
 // readDevicesAhead runs one step of a shard's warm-up. If some devices have a cached contact record but no template
