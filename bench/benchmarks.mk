@@ -1,7 +1,7 @@
 # The Makefile in the top folder includes these targets, so run them from there. docs/benchmarks.md explains them.
 
 ### Benchmarks of messages
-.PHONY: bench bench-nodes bench-million bench-five-million bench-dataout report pulls scenario
+.PHONY: bench bench-nodes bench-stages bench-million bench-five-million bench-dataout report pulls scenario
 
 ## bench: Measures the CPU time per message, alternating with the last release or the
 ##   commit AGAINST (35 minutes). ONLY="Send|Update from" selects rows, ROUNDS=n
@@ -19,10 +19,20 @@ endif
 
 ## bench-nodes: Compares the CPU time of a Send on 3, 5 and 9 nodes (or SIZES=3,5), with the
 ##   traffic between the nodes (5 minutes). ROUNDS=n and SLEEPERS=n set the size.
+##   RATE=200 sets the Sends per second of each node, and compares with the last release.
 SIZES ?= 3,5,9
 bench-nodes: build
-	bin/dormouse-bench speed --spawn "$(strip bin/dormouse $(NODE_FLAGS))" --cluster-sizes $(SIZES) --duration 2s \
+	bin/dormouse-bench speed --spawn "$(strip bin/dormouse $(NODE_FLAGS))" --cluster-sizes $(SIZES) --duration $(if $(RATE),10s,2s) \
+		$(if $(RATE),--rate-per-node $(RATE) --against "$$(GO="$(GO)" .ci/build-release $(AGAINST))/dormouse") \
 		--rounds $(or $(ROUNDS),3) --sleepers $(or $(SLEEPERS),20000) --json bin/speed-nodes.json $(ARGS)
+
+## bench-stages: Prints each stage's share of the CPU time on three nodes with the settings of 16
+##   cores (3 minutes).
+bench-stages: build
+	rm -rf bin/stages
+	GOMAXPROCS=16 bin/dormouse-bench speed --spawn bin/dormouse --cluster-sizes 3 --rate-per-node $(or $(RATE),1100) \
+		--duration 20s --rounds 3 --sleepers $(or $(SLEEPERS),20000) --profiles bin/stages $(ARGS)
+	$(GO) tool pprof -tags bin/stages/*program*
 
 ## bench-million: Compares a Send among a million sleeping devices (or SLEEPERS=n) with one
 ##   among 60 000 (20 minutes).
@@ -65,7 +75,7 @@ scenario: build
 
 ### Benchmarks of stored history
 ## SLEEPERS=n sets the number of devices, DTLS=1 encrypts the traffic, and NODE_FLAGS adds flags.
-.PHONY: bench-aged aged-store bench-in-step bench-transfer bench-backup bench-restore bench-scrub
+.PHONY: bench-aged aged-store bench-in-step bench-transfer bench-backup bench-restore bench-scrub bench-cold
 
 ## bench-aged: Compares a store of 100 000 devices and 400 days of history with a fresh store
 ##   (15 minutes). STORE=folder keeps or reuses the store,
@@ -84,6 +94,8 @@ scenario: build
 ##   the store.
 ## bench-scrub: Scrubs three nodes with an aged store beside 500 Sends per second (15 minutes).
 ##   It takes MB and STORE as bench-transfer does.
+## bench-cold: Restarts and kills nodes on a modelled cloud disk (45 minutes). STORE=folder keeps
+##   or reuses the store, and ONLY="reads|restart|failover|million" selects parts.
 AGED = $(GO) test ./node/internal/devicedata/agedtest -vet=off -run '^$$' -benchtime 1x -timeout 3h \
 	$(if $(SLEEPERS),-devices $(SLEEPERS)) $(if $(DTLS),-dtls) -node-flags="$(NODE_FLAGS)"
 bench-aged:
@@ -95,6 +107,9 @@ bench-transfer:
 		$(if $(MISSED),-missed $(MISSED)) $(if $(RATE),-transfer-rate $(RATE))
 bench-backup:
 	$(AGED) -bench Backup -store="$(abspath $(STORE))" $(if $(MB),-megabytes $(MB))
+bench-cold:
+	against=$$(GO="$(GO)" .ci/build-release $(AGAINST)) && \
+		$(AGED) -bench 'Cold/($(ONLY))' -store="$(abspath $(STORE))" -against="$$(realpath "$$against/src")"
 bench-scrub:
 	$(AGED) -bench Scrub -store="$(abspath $(STORE))" $(if $(MB),-megabytes $(MB))
 bench-restore:

@@ -55,15 +55,19 @@ func defineSpeed(flags *flag.FlagSet) func(context.Context, io.Writer) error {
 	flags.StringVar(&o.Dir, "dir", "", "`directory` in which the data directories are created; "+
 		"it must be on a disk that really syncs writes (default: the temporary directory)")
 	sizes := flags.String("cluster-sizes", "", "instead of the usual rows, compare a Send from sleep on clusters with these numbers of nodes, such as 3,5,9")
+	rate := flags.Int("rate-per-node", 0, "with --cluster-sizes, make this many Sends per second for each node during --duration, instead of a burst")
 	file := flags.String("json", "", "also write the results of all rounds to this `file`, as JSON")
 
 	return func(ctx context.Context, stdout io.Writer) error {
 		o.Program, o.Against = strings.Fields(*spawn), strings.Fields(*against)
+		if *rate < 0 || *rate > 0 && *sizes == "" {
+			return statusError{statusUsage, errors.New("--rate-per-node must be positive, and needs --cluster-sizes")}
+		}
 		if *sizes != "" {
-			if *against != "" || *only != "" || o.Fresh || o.Profiles != "" {
-				return statusError{statusUsage, errors.New("--cluster-sizes cannot be combined with --against, --only, --fresh or --profiles")}
+			if *only != "" || o.Fresh || *rate == 0 && (*against != "" || o.Profiles != "") {
+				return statusError{statusUsage, errors.New("--cluster-sizes cannot be combined with --only or --fresh, and needs --rate-per-node for --against or --profiles")}
 			}
-			return compareClusters(ctx, o, *sizes, stdout, *file)
+			return compareClusters(ctx, o, *sizes, *rate, stdout, *file)
 		}
 		var err error
 		if o.Goals, err = chooseGoals(*only); err != nil {
@@ -75,7 +79,7 @@ func defineSpeed(flags *flag.FlagSet) func(context.Context, io.Writer) error {
 }
 
 // compareClusters measures clusters of the comma-separated sizes, and also writes the results to jsonFile if it is set.
-func compareClusters(ctx context.Context, o speed.Options, list string, stdout io.Writer, jsonFile string) error {
+func compareClusters(ctx context.Context, o speed.Options, list string, rate int, stdout io.Writer, jsonFile string) error {
 	var sizes []int
 	for text := range strings.SplitSeq(list, ",") {
 		n, err := strconv.Atoi(strings.TrimSpace(text))
@@ -84,7 +88,13 @@ func compareClusters(ctx context.Context, o speed.Options, list string, stdout i
 		}
 		sizes = append(sizes, n)
 	}
-	costs, err := speed.CompareClusters(ctx, o, sizes)
+	var costs interface{ WriteText(io.Writer) error }
+	var err error
+	if rate > 0 {
+		costs, err = speed.MeasureSteady(ctx, o, sizes, rate)
+	} else {
+		costs, err = speed.CompareClusters(ctx, o, sizes)
+	}
 	return errors.Join(err, costs.WriteText(stdout), writeFile(jsonFile, func(w io.Writer) error { return json.NewEncoder(w).Encode(costs) }))
 }
 

@@ -23,6 +23,9 @@ func (f *fleet) startProfiles(ctx context.Context, g Goal, round int, start func
 		return
 	}
 	length := f.options.Sleep + time.Duration(1+f.size/slowestBurst)*time.Second
+	if g.Rate > 0 {
+		length = f.options.Duration
+	}
 	for i, node := range f.nodes.List() {
 		name := fmt.Sprintf("%v-%dnodes-%s-round%d-node%d.pprof", cmp.Or(string(g.Case), g.Kind.String()), g.Nodes, f.role, round+1, i)
 		start(func() error {

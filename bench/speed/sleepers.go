@@ -32,10 +32,7 @@ func (o *Options) measureSleepers(ctx context.Context, rows Table) error {
 
 // measureFleets gives each program one fleet, and adds so many rounds to each row.
 func (o *Options) measureFleets(ctx context.Context, rows Table, rounds int) (err error) {
-	fleets := []*fleet{{subject: subject{options: o, command: o.Program}, role: programRole, size: o.Sleepers}}
-	if len(o.Against) > 0 {
-		fleets = append(fleets, &fleet{subject: subject{options: o, command: o.Against}, role: againstRole, size: cmp.Or(o.AgainstSleepers, o.Sleepers)})
-	}
+	fleets := o.newFleets()
 	defer func() { err = errors.Join(err, together(fleets, (*fleet).close)) }()
 	for i := range rows {
 		if err := o.measureRow(ctx, fleets, &rows[i], rounds); err != nil {
@@ -117,4 +114,13 @@ func together(fleets []*fleet, do func(*fleet) error) error {
 	}
 	running.Wait()
 	return errors.Join(errs...)
+}
+
+// newFleets returns a fleet for each program.
+func (o *Options) newFleets() []*fleet {
+	fleets := []*fleet{{subject: subject{options: o, command: o.Program}, role: programRole, size: o.Sleepers}}
+	if len(o.Against) > 0 {
+		fleets = append(fleets, &fleet{subject: subject{options: o, command: o.Against}, role: againstRole, size: cmp.Or(o.AgainstSleepers, o.Sleepers)})
+	}
+	return fleets
 }

@@ -25,30 +25,42 @@ func Build(t testing.TB) (program string) {
 	return build(t, "dormouse/node/cmd/dormouse")
 }
 
+// BuildFrom is like Build for another copy of the source, such as that of a release. The path must be absolute.
+func BuildFrom(t testing.TB, source string) (program string) {
+	t.Helper()
+	return buildFrom(t, source, "dormouse/node/cmd/dormouse")
+}
+
 func build(t testing.TB, pkg string) (program string) {
+	t.Helper()
+	return buildFrom(t, filepath.Dir(runGo(t, "env", "GOMOD")), pkg)
+}
+
+func buildFrom(t testing.TB, source, pkg string) (program string) {
 	t.Helper()
 	dir := t.TempDir()
 	program = filepath.Join(dir, "dormouse")
-	runGo(t, "build", "-trimpath", "-ldflags=-w", "-overlay", writeOverlay(t, dir), "-o", program, pkg)
+	runGo(t, "build", "-C", source, "-trimpath", "-ldflags=-w", "-overlay", writeOverlay(t, dir, source), "-o", program, pkg)
 	return program
 }
 
 // writeOverlay writes the file for go build -overlay into dir, and returns its path.
-func writeOverlay(t testing.TB, dir string) string {
+func writeOverlay(t testing.TB, dir, source string) string {
 	t.Helper()
 	timeDir, module := filepath.Join(runGo(t, "env", "GOROOT"), "src", "time"), filepath.Dir(runGo(t, "env", "GOMOD"))
-	source, err := os.ReadFile(filepath.Join(timeDir, "time.go"))
+	original, err := os.ReadFile(filepath.Join(timeDir, "time.go"))
 	check(t, err)
 	call := []byte(":= runtimeNow()")
-	if bytes.Count(source, call) != 1 {
+	if bytes.Count(original, call) != 1 {
 		t.Fatalf("cannot shift the clock: time.Now of this Go release does not contain %q exactly once", call)
 	}
 	patched, added := filepath.Join(dir, "time.go"), filepath.Join(module, "internal/testkit/shiftedtest/testdata")
-	check(t, os.WriteFile(patched, bytes.Replace(source, call, []byte(":= shiftedNow()"), 1), 0o600))
+	check(t, os.WriteFile(patched, bytes.Replace(original, call, []byte(":= shiftedNow()"), 1), 0o600))
 	overlay, err := json.Marshal(map[string]map[string]string{"Replace": {
-		filepath.Join(timeDir, "time.go"):                     patched,
-		filepath.Join(timeDir, "shifted.go"):                  filepath.Join(added, "clock.go.txt"),
-		filepath.Join(module, "persistence/store/shifted.go"): filepath.Join(added, "disk.go.txt"),
+		filepath.Join(timeDir, "time.go"):                          patched,
+		filepath.Join(timeDir, "shifted.go"):                       filepath.Join(added, "clock.go.txt"),
+		filepath.Join(source, "persistence/store/shiftedcloud.go"): filepath.Join(added, "clouddisk.go.txt"),
+		filepath.Join(source, "persistence/store/shifted.go"):      filepath.Join(added, "disk.go.txt"),
 	}})
 	check(t, err)
 	path := filepath.Join(dir, "overlay.json")

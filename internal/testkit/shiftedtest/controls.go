@@ -17,8 +17,11 @@ type Controls struct {
 	shared *controlFile
 }
 
-// controlFile is the layout of the file that the test and the programs map into memory. The unit is the nanosecond.
-type controlFile struct{ offset, readDelay, syncDelay atomic.Int64 }
+// controlFile is the layout of the file that the test and the programs map into memory. Times are in nanoseconds.
+type controlFile struct {
+	offset, readDelay, syncDelay atomic.Int64
+	cloud                        atomic.Int64 // 0 for the machine's own disk; each other value starts with an empty page cache
+}
 
 // NewControls returns controls with the machine's time and without delays. They are valid until the test ends.
 func NewControls(t testing.TB) *Controls {
@@ -53,3 +56,10 @@ func (c *Controls) DelayDisk(read, sync time.Duration) {
 	c.shared.readDelay.Store(int64(read))
 	c.shared.syncDelay.Store(int64(sync))
 }
+
+// UseCloudDisk gives each program a network disk with an empty page cache. Reads take 1 ms and syncs 2 ms, and the disk
+// allows 3000 operations and 125 MB per second. A program that starts later also has an empty page cache.
+func (c *Controls) UseCloudDisk() { c.shared.cloud.Store(time.Now().UnixNano()) }
+
+// UseOwnDisk ends UseCloudDisk.
+func (c *Controls) UseOwnDisk() { c.shared.cloud.Store(0) }

@@ -8,7 +8,6 @@ import (
 	"testing"
 	"time"
 
-	"dormouse/bench/load"
 	"dormouse/bench/server"
 	"dormouse/codec/series"
 	"dormouse/internal/testkit/shiftedtest"
@@ -43,7 +42,7 @@ func BenchmarkAged(b *testing.B) {
 		"send":        func() { compareSends(aged(), s.start(b, program, freshDir)) },
 		"lists":       func() { measureFirstPages(aged()) },
 		"hour":        func() { measureHours(aged(), s.End) },
-		"slow":        func() { measureSlowDisk(aged()) },
+		"slow":        func() { measureColdRestarts(aged()) },
 		"maintenance": func() { measureMaintenance(aged(), s.End) },
 	}
 	for _, name := range parts {
@@ -90,22 +89,6 @@ func compareSends(aged, fresh *node) {
 	reportAtMost("aged against fresh: CPU time per Send", cpu[1]/cpu[0], "×", 1.25)
 	reportAtMost("aged against fresh: memory", memory[1]/memory[0], "×", 1.25)
 	check(fresh.t, fresh.Kill())
-}
-
-func measureSlowDisk(n *node) {
-	measure := func(name string) {
-		n.DelayDisk(time.Millisecond, 2*time.Millisecond)
-		defer n.DelayDisk(0, 0)
-		r, err := n.devices.Run(n.t.Context(), load.Traffic{Kind: load.Send, InFlight: inFlight, Duration: *forFlag})
-		check(n.t, err)
-		report(name, r.Rate*(1-r.Failed()), "/s")
-	}
-	measure("slow disk: Sends")
-	check(n.t, n.Stop())
-	check(n.t, n.Process.Start(n.t.Context()))
-	measure("slow disk: Sends right after a restart")
-	n.round()
-	n.settle()
 }
 
 // measureMaintenance skips to a time at which the open bucket is closed and the oldest bucket has expired. The
