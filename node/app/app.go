@@ -164,6 +164,7 @@ type App struct {
 	restore       *restoreparts.Assembly
 	lastBackup    *lastbackup.Service
 	coverage      *coverage.Service
+	registered    *roster.RegisteredCounter
 	preferences   *preferencestore.Store
 	revisions     *revisions.Store
 	downloads     downloads
@@ -288,6 +289,8 @@ func (a *App) openShell(o Options) (err error) {
 		Known:        a.knowsHandle,
 		Chains:       true,
 
+		ProposeRoutine:     a.proposeRoutine,
+		ReadsAreSlow:       a.store.ReadsAreSlow,
 		ExclusiveAddresses: a.config.ExclusiveAddresses,
 	}
 	if a.config.ExclusiveAddresses || !a.config.TenantsShareAddresses {
@@ -329,6 +332,7 @@ func (a *App) openFleet(Options) error {
 		return err
 	}
 	a.roster = a.fleet.Follow(a.nameOf)
+	a.registered = roster.NewRegisteredCounter(a.roster.Options)
 	if a.router != nil {
 		a.router.Join(a.shell, a.fleet)
 	}

@@ -21,6 +21,7 @@ func (a *App) openSockets(Options) (err error) {
 	a.sockets, err = ingress.Listen(ingress.Options{
 		Addresses: c.CoAP, Secure: c.CoAPS, Bootstrap: c.BootstrapCoAP, SecureBootstrap: c.BootstrapCoAPS,
 		Gather: gatherFor, GivesWay: givesWay, Events: a.socketEvents(),
+		Slack: func(now time.Time) time.Duration { return a.engine.IntakeDelay(now) },
 	})
 	if err != nil {
 		return fmt.Errorf("app: cannot listen for CoAP: %w", err)

@@ -7,7 +7,6 @@ import (
 	"dormouse/node/backend"
 	"dormouse/node/internal/upkeep/redundancy"
 	"dormouse/node/metrics"
-	"dormouse/node/roster"
 )
 
 // scrapePatience is how long a scrape waits for a value that depends on the disk.
@@ -85,9 +84,9 @@ func (a *App) readFollowerLags() map[string]float64 {
 	return byName
 }
 
-// measureDevices registers the number of registered devices, which is counted on demand until ctx is done.
+// measureDevices registers the number of registered devices, which is counted until ctx is done.
 func (a *App) measureDevices(ctx context.Context) {
-	counter := roster.NewRegisteredCounter(a.roster.Options)
+	counter := a.registered
 	a.sweeping.Go(func() { counter.Run(ctx) })
 	a.metrics.GaugeSeries("devices_registered", "Devices with a current LwM2M registration, in the shards that this node leads. Sum over all nodes.", nil,
 		func() []metrics.Series {

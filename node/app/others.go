@@ -114,6 +114,7 @@ func (a *App) openPeers(o Options) error {
 		Formats: a.formats, Unfit: a.unfit, PrepareSystem: shell.CompactRegistry, Suspicion: o.Suspicion,
 		Welcome: a.welcomed, Serve: a.serveOther, Reload: a.Reload, Datagrams: forwarded, Heard: a.heard, Health: a.describeHealth, Log: a.logger,
 		RepairAfter: a.config.RepairAfter, Disk: a.store, KeepsLeaders: o.keepsLeaders, Restore: a.restore,
+		Prepare: func(ctx context.Context, id ids.Shard) { a.shell.Prepare(ctx, id) },
 		Applied: func(ctx context.Context) (map[ids.Shard]uint64, error) { return a.engine.AppliedIndexes(ctx) },
 	})
 	return err

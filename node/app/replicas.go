@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"math/rand/v2"
+	"runtime"
 	"time"
 
 	"dormouse/actors/endpoint"
@@ -27,7 +28,9 @@ func (a *App) openEngine(given Options) (err error) {
 		Level:   a.formats.Level,
 		Tick:    given.RaftTick,
 		Stuck:   max(stuckAfter, 30*given.RaftTick),
+		Workers: applyWorkers(runtime.GOMAXPROCS(0)),
 	}
+	o.AsyncLog = a.peers != nil || o.Workers > 0
 	if a.peers != nil {
 		o.Send, o.Fetch, o.Others = a.peers.SendFrame, a.peers.Fetch, a.peers.Others
 		o.FetchBytes, o.AdmitsBulk = int(a.config.TransferRate), a.store.AdmitsBulk
@@ -36,6 +39,7 @@ func (a *App) openEngine(given Options) (err error) {
 		o.Run = rand.Uint64() | 1
 		o.Events.Compare = func(shard ids.Shard, id uint64, state shards.Moment) { a.scrub.Digest(shard, id, state) }
 		o.Linger, o.LingerPerEntry = clusterLinger, lingerPerEntry
+		o.Period = routinePeriod
 	} else {
 		o.Linger, o.EnoughToGo = given.linger, gathered
 	}
@@ -55,7 +59,11 @@ const gathered = 8
 const (
 	lingerPerEntry = 1500 * time.Microsecond
 	clusterLinger  = 16 * time.Millisecond
+	routinePeriod  = 40 * time.Millisecond
 )
+
+// applyWorkers returns how many goroutines store committed entries, which takes about a quarter of a node's CPU time.
+func applyWorkers(processors int) int { return min(processors/4, 8) }
 
 // ledShard lets the shell take what is for a shard.
 func (a *App) ledShard(id ids.Shard, term uint64) {
@@ -156,7 +164,15 @@ func (a *App) lead() error {
 
 // propose turns refusals into those that endpoints' callers know.
 func (a *App) propose(id ids.Shard, b *wire.Batch, done func(error)) {
-	a.engine.Propose(id, b, func(err error) {
+	a.engine.Propose(id, b, withEndpointErrors(done))
+}
+
+func (a *App) proposeRoutine(id ids.Shard, b *wire.Batch, done func(error)) {
+	a.engine.ProposeRoutine(id, b, withEndpointErrors(done))
+}
+
+func withEndpointErrors(done func(error)) func(error) {
+	return func(err error) {
 		switch {
 		case err == nil:
 		case errors.Is(err, store.ErrFull):
@@ -171,7 +187,7 @@ func (a *App) propose(id ids.Shard, b *wire.Batch, done func(error)) {
 			err = fmt.Errorf("%w: %w", endpoint.ErrElsewhere, err)
 		}
 		done(err)
-	})
+	}
 }
 
 // wrote tells the counts of stored bytes, the tables of devices and the index of the newest
@@ -181,6 +197,7 @@ func (a *App) wrote(batches []wire.ShardBatch) {
 	a.tenants.noteWritten(batches)
 	if a.roster != nil {
 		a.roster.Wrote(batches)
+		a.registered.Wrote(batches)
 	}
 	if a.noteNewest != nil {
 		a.noteNewest(batches)

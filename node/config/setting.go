@@ -125,7 +125,7 @@ var settings = slices.Concat(
 			"up to three times this amount is used in addition to cache sleeping devices; " +
 			"auto derives the size from the memory limit or the machine", set: setCache, show: showCache},
 		numbers("max-awake", "maximum number of devices that are fully loaded in memory", func(c *Config) *int { return &c.MaxAwake }),
-		numbers("loops", "number of run loops, which process devices in parallel; more loops help on a slow disk; 0 means one fewer than the processors, but at least one", func(c *Config) *int { return &c.Loops }),
+		numbers("loops", "number of run loops, which process devices in parallel; 0 means one fewer than the processors, but at least one", func(c *Config) *int { return &c.Loops }),
 	),
 	under(firmwareTopic,
 		sizes("max-binary", "maximum size of a file in /inventory/binaries", func(c *Config) *Size { return &c.MaxBinary }),

@@ -59,7 +59,7 @@ func (s *Service) readQueueState(_ context.Context, at owner.Here, a *queueArgs)
 // with each result.
 func (s *Service) eachQueueState(ctx context.Context, tenant, name string, visit func(ids.Shard, queueState)) error {
 	tenantService := s.In(access.Stored(tenant))
-	states, err := owner.AskShards(s.o.Env.Shards, func(shard ids.Shard) (queueState, error) {
+	states, err := owner.AskLeaders(s.o.Door, func(shard ids.Shard) (queueState, error) {
 		return decoderState.Call(ctx, tenantService, queueArgs{In: shard, Decoder: name})
 	})
 	for i := 0; i < len(states) && err == nil; i++ {

@@ -65,7 +65,7 @@ func (s *Service) Reach(ctx context.Context, tenant string, object uint16, m *pr
 			return nil, err
 		}
 	}
-	parts, err := owner.AskShards(s.o.Env.Shards, func(shard ids.Shard) ([]backend.DecoderReach, error) {
+	parts, err := owner.AskLeaders(s.o.Door, func(shard ids.Shard) ([]backend.DecoderReach, error) {
 		args := a
 		args.In = shard
 		return countDecoderReach.Call(ctx, s, args)

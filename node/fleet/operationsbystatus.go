@@ -41,7 +41,7 @@ func (f *Fleet) canCountAtLeaders(filter backend.OperationFilter) bool {
 
 // countAtLeaders counts the matching operations with one call for each shard.
 func (f *Fleet) countAtLeaders(ctx context.Context, filter backend.OperationFilter) (total int64, err error) {
-	counts, err := owner.AskShards(f.env.Shards, func(shard ids.Shard) (int64, error) {
+	counts, err := owner.AskLeaders(f.door, func(shard ids.Shard) (int64, error) {
 		return countOperations.Call(ctx, f, findOperationsArgs{In: shard, Filter: filter})
 	})
 	for _, n := range counts {
@@ -68,7 +68,7 @@ func (f *Fleet) listByStatus(ctx context.Context, filter backend.OperationFilter
 	if p.Cursor == "" {
 		skip = int(p.Skip)
 	}
-	parts, err := owner.AskShards(f.env.Shards, func(shard ids.Shard) ([]ids.Operation, error) {
+	parts, err := owner.AskLeaders(f.door, func(shard ids.Shard) ([]ids.Operation, error) {
 		return findOperations.Call(ctx, f, findOperationsArgs{shard, filter, behind, skip + size + 1})
 	})
 	if err != nil {

@@ -151,7 +151,7 @@ func SharedRequest(ctx context.Context) (s Shared, found bool) {
 }
 
 // maxShardsAtOnce is the number of shards that AskInOrder asks concurrently.
-const maxShardsAtOnce = 8
+const maxShardsAtOnce = 64
 
 // AskInOrder calls ask for each shard, and passes the results to use in the order of the shards, until use returns false
 // or an error occurs. The first shard often fills a page, so it is asked alone. If state is a [Batcher], the others are

@@ -27,3 +27,33 @@ func AskShards[T any](shards ids.Shards, ask func(ids.Shard) (T, error)) ([]T, e
 	}
 	return answers, group.Wait()
 }
+
+// shardsOfANodeAtOnce is how many shards of each leader AskLeaders queries concurrently.
+const shardsOfANodeAtOnce = 16
+
+// AskLeaders is like AskShards, but asks all nodes of a cluster at once.
+func AskLeaders[T any](d *Door, ask func(ids.Shard) (T, error)) ([]T, error) {
+	if _, single := d.Cluster.(singleNode); single {
+		return AskShards(d.Env.Shards, ask)
+	}
+	answers := make([]T, d.Env.Shards)
+	group, untilError := errgroup.WithContext(context.Background())
+	slotsByLeader := map[ids.Node]chan struct{}{}
+	for shard := range ids.Shard(d.Env.Shards) {
+		leader, _, _ := d.Cluster.Owner(shard)
+		slots := slotsByLeader[leader]
+		if slots == nil {
+			slots = make(chan struct{}, shardsOfANodeAtOnce)
+			slotsByLeader[leader] = slots
+		}
+		group.Go(func() (err error) {
+			slots <- struct{}{}
+			defer func() { <-slots }()
+			if untilError.Err() == nil {
+				answers[shard], err = ask(shard)
+			}
+			return err
+		})
+	}
+	return answers, group.Wait()
+}

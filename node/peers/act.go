@@ -154,6 +154,7 @@ func (p *Peers) StepDown(ctx context.Context) {
 	if err := p.members.AnnounceLeaving(); err != nil {
 		p.o.Log.Warn("cannot notify the other nodes that this node is stopping", "error", err)
 	}
+	p.prepareHeirs(ctx)
 	for {
 		led := 0
 		for _, shard := range p.o.Shards.All() {

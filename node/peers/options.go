@@ -85,6 +85,8 @@ type Options struct {
 	RepairAfter time.Duration
 	// Disk measures this node's disk for repair. A node without one receives no rebuilt replicas.
 	Disk Disk
+	// Prepare fills the caches for a shard that this node is about to lead. It may be nil.
+	Prepare func(context.Context, ids.Shard)
 	// Applied is shards.Engine.AppliedIndexes. It may be nil.
 	Applied func(context.Context) (map[ids.Shard]uint64, error)
 	// Heard says that another node was heard to lead something that it was not known
@@ -128,6 +130,7 @@ const (
 	kindProbe   = 11 // an exchange of health reports
 	kindPing    = 12 // an empty response, over the mesh or by protoactor
 	kindRebuild = 13 // a damaged node asks whether it may start again empty
+	kindPrepare = 14 // a node fills its caches for a shard that it is about to lead
 )
 
 // Intervals of what is done again and again.

@@ -38,7 +38,7 @@ type placing struct {
 }
 
 // placeOnce looks at all that this node leads.
-func (p *Peers) placeOnce(context.Context) {
+func (p *Peers) placeOnce(ctx context.Context) {
 	p.followFormat()
 	// This is decided before anything is read, so that a plan never builds on a topology that is being replaced.
 	system, _ := p.engine.Status(ids.System)
@@ -74,7 +74,7 @@ func (p *Peers) placeOnce(context.Context) {
 	keeps := p.leaving.Load() || p.o.KeepsLeaders != nil && p.o.KeepsLeaders()
 	leader := placement.Leader{Groups: p.statuses(true), Pending: pending, KeepsLeaderships: keeps, ShardBytes: p.shardBytes}
 	for _, m := range c.Moves(t, leader) {
-		p.move(m)
+		p.move(ctx, m)
 	}
 	var withoutRoom []health.Replica
 	for _, m := range c.MovesWithoutRoom(t, leader) {
@@ -175,19 +175,19 @@ func (p *Peers) plan(c placement.Cluster, system shards.Status, t ring.Topology)
 }
 
 var changes = map[ring.MoveKind]shards.Change{
-	ring.AddLearner: shards.AddLearner, ring.Promote: shards.Promote, ring.Transfer: shards.Transfer,
+	ring.AddLearner: shards.AddLearner, ring.Promote: shards.Promote,
 	ring.Demote: shards.Demote, ring.Remove: shards.Remove,
 }
 
 // move makes a change of a group that this node leads.
-func (p *Peers) move(m ring.Move) {
+func (p *Peers) move(ctx context.Context, m ring.Move) {
 	p.place.mu.Lock()
 	if p.place.moving == nil {
 		p.place.moving = map[ids.Shard]ring.MoveKind{}
 	}
 	p.place.moving[m.Shard] = m.Kind
 	p.place.mu.Unlock()
-	p.engine.Change(m.Shard, changes[m.Kind], m.Node, func(err error) {
+	done := func(err error) {
 		p.place.mu.Lock()
 		delete(p.place.moving, m.Shard)
 		p.place.mu.Unlock()
@@ -196,7 +196,12 @@ func (p *Peers) move(m ring.Move) {
 		} else if !errors.Is(err, shards.ErrMove) {
 			p.o.Log.Debug("could not move "+m.String(), "error", err)
 		}
-	})
+	}
+	if m.Kind == ring.Transfer {
+		p.group.Go(func() { p.handOver(ctx, m, done) })
+		return
+	}
+	p.engine.Change(m.Shard, changes[m.Kind], m.Node, done)
 }
 
 // hello makes sure that the cluster knows this node, and where it is.

@@ -77,6 +77,8 @@ func (p *Peers) serveMesh(ctx context.Context, from wire.Node, kind byte, reques
 		return p.serveProbe(from.ID, request)
 	case kindRebuild:
 		return p.serveRebuild(ctx, request)
+	case kindPrepare:
+		return nil, p.servePrepare(ctx, request)
 	case kindReload:
 		return nil, p.o.Reload()
 	case kindCompare:

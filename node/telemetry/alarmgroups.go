@@ -46,7 +46,7 @@ func (s *Service) AlarmGroupsIn(ctx context.Context, groups []ids.Object) (backe
 	if s.Env.FormatLevel() < format.Second {
 		return all.AlarmGroups, nil // this level stores no alarms, and older nodes do not support the call
 	}
-	parts, err := owner.AskShards(s.Env.Shards, func(shard ids.Shard) (shardAlarms, error) {
+	parts, err := owner.AskLeaders(s.Options.Door, func(shard ids.Shard) (shardAlarms, error) {
 		return groupAlarms.Call(ctx, s, groupAlarmsArgs{shardArgs{shard}, groups})
 	})
 	if err != nil {

@@ -50,7 +50,7 @@ func (s *Service) list(ctx context.Context, f *backend.ReportFilter, p backend.P
 		shard := s.Env.Shards.OfObject(source)
 		in[shard] = append(in[shard], source)
 	}
-	parts, err := owner.AskShards(s.Env.Shards, func(shard ids.Shard) (reports, error) {
+	parts, err := owner.AskLeaders(s.Options.Door, func(shard ids.Shard) (reports, error) {
 		a := a
 		if a.In, a.Devices = shard, in[shard]; len(f.Sources) > 0 && a.Devices == nil {
 			return reports{}, nil

@@ -137,7 +137,7 @@ func (l *Log) End(ctx context.Context, tenant string) (Position, error) {
 	if err := l.requireLevel(); err != nil {
 		return nil, err
 	}
-	return owner.AskShards(l.env.Shards, func(shard ids.Shard) (changelog.Cursor, error) {
+	return owner.AskLeaders(l.Options.Door, func(shard ids.Shard) (changelog.Cursor, error) {
 		return endMethod.Call(ctx, l.In(tenant), inShard{shard})
 	})
 }

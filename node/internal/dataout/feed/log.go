@@ -123,6 +123,6 @@ func (a inShard) Shard(*endpoint.Env) ids.Shard { return a.In }
 
 // eachShard calls f for every shard, several at a time, and stops at the first error.
 func (l *Log) eachShard(f func(inShard) error) error {
-	_, err := owner.AskShards(l.env.Shards, func(shard ids.Shard) (owner.Nothing, error) { return owner.Nothing{}, f(inShard{shard}) })
+	_, err := owner.AskLeaders(l.Options.Door, func(shard ids.Shard) (owner.Nothing, error) { return owner.Nothing{}, f(inShard{shard}) })
 	return err
 }

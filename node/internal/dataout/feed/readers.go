@@ -51,7 +51,7 @@ func (l *Log) Register(ctx context.Context, r Reader, kinds changelog.Kinds, lea
 	if err := l.requireLevel(); err != nil {
 		return nil, err
 	}
-	return owner.AskShards(l.env.Shards, func(shard ids.Shard) (changelog.Cursor, error) {
+	return owner.AskLeaders(l.Options.Door, func(shard ids.Shard) (changelog.Cursor, error) {
 		return registerMethod.Call(ctx, l.In(r.Tenant), registerArgs{readerArgs: readerArgs{inShard{shard}, r.ID}, Service: r.Service, Kinds: kinds, Lease: lease})
 	})
 }

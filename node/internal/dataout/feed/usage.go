@@ -27,7 +27,7 @@ func (l *Log) Usage(ctx context.Context, tenant string) (Usage, error) {
 	if l.requireLevel() != nil {
 		return sum, nil
 	}
-	all, err := owner.AskShards(l.env.Shards, func(shard ids.Shard) (Usage, error) {
+	all, err := owner.AskLeaders(l.Options.Door, func(shard ids.Shard) (Usage, error) {
 		return usageMethod.Call(ctx, l.In(tenant), inShard{shard})
 	})
 	for _, u := range all {

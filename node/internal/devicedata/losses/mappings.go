@@ -71,7 +71,7 @@ func (s *Service) findTenantsWith(ctx context.Context, object uint16) ([]string,
 	}
 	ctx, cancel := context.WithTimeout(ctx, mappingAlarmTimeout)
 	defer cancel()
-	lists, err := owner.AskShards(s.o.Door.Env.Shards, func(shard ids.Shard) ([]string, error) {
+	lists, err := owner.AskLeaders(s.o.Door, func(shard ids.Shard) ([]string, error) {
 		return tenantsWithObject.Call(ctx, s, objectArgs{shard, object})
 	})
 	return slices.Concat(lists...), err
