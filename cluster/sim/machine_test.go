@@ -64,6 +64,7 @@ func (m *machine) start(found bool) {
 		Events:   shards.Events{Led: l.led, Yielded: l.yielded, Fatal: l.fatal},
 		LogBytes: p.logBytes, HoldBytes: p.holdBytes, PartBytes: p.partBytes, EntryBytes: p.entryBytes, MaxPending: p.maxPending,
 		AsyncLog: !w.chance(5), Workers: w.r.IntN(4), Schedule: l.schedule,
+		NewLoader:  func(s ids.Shard) shards.Loader { return &loader{l: l, shard: s} },
 		FetchBytes: -1, Linger: -1, Log: w.log(m.id), Level: func() format.Level { return p.level },
 	})
 	l.engine = e
@@ -284,6 +285,32 @@ func (s storage) Scan(shard ids.Shard, class wire.Class, from, to []byte, revers
 }
 
 func (s storage) Moment() (shards.Moment, error) { return s.l.disk.Moment() }
+
+// loader stores the records of a new replica. It never gives way to other jobs, because the engine holds a lock during Add.
+type loader struct {
+	l     *life
+	shard ids.Shard
+	batch wire.Batch
+}
+
+func (d *loader) Add(w wire.Write) error {
+	d.batch.Put(w.Class, w.Key, w.Value)
+	if len(d.batch.Bytes()) < 4<<10 {
+		return nil
+	}
+	return d.Flush()
+}
+
+func (d *loader) Flush() error {
+	defer d.Close()
+	isAlive := d.l.point()
+	if !isAlive {
+		return errDead
+	}
+	return d.l.disk.Commit([]wire.ShardBatch{{Shard: d.shard, Batch: &d.batch}}, false)
+}
+
+func (d *loader) Close() { d.batch.Reset() }
 
 // job is what runs beside the engine: it gives way at each write and at each
 // question to another node.
