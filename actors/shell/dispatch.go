@@ -19,6 +19,10 @@ func (l *loop) dispatch(m *message) {
 	if m.timer != nil && m.timer.gone {
 		return // who leads the shard now has the timer from the store
 	}
+	isHere := l.followSends(m)
+	if !isHere {
+		return
+	}
 	switch m.to.kind {
 	case toEndpoint:
 		l.toEndpoint(ids.Endpoint(m.to.value), m)
@@ -214,7 +218,11 @@ func (l *loop) followSign(s *shard, m *message, missing func(*shard, *message)) 
 	}
 	m.to = m.to.Found(id, false)
 	signposted(m, id)
-	shard := l.options.Env.Shards.Of(id)
+	return l.passOn(l.options.Env.Shards.Of(id), m)
+}
+
+// passOn passes m to the loop or node that has a shard, unless that is this loop.
+func (l *loop) passOn(shard ids.Shard, m *message) (here bool) {
 	target := l.shell.loopOf(shard)
 	if target == l {
 		return true

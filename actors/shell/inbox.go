@@ -16,6 +16,7 @@ type message struct {
 	timer *shard // whose durable timer this is, nil: it is none
 
 	isSignRead, isDeviceRead bool // it has been parked for that; see parking.go
+	followsSends             bool // see sameaddress.go
 }
 
 func (m *message) isDatagram() bool {

@@ -42,11 +42,11 @@ func (d *coldDesk) Scan(shard ids.Shard, class wire.Class, from, to []byte, reve
 	return d.desk.Scan(shard, class, from, to, reverse, f)
 }
 
-// onColdDisk runs f with one loop, which has device 1 in memory.
-func onColdDisk(t *testing.T, f func(r *rig)) {
+// onColdDisk runs f with a shell that has device 1 in memory.
+func onColdDisk(t *testing.T, loops int, f func(r *rig)) {
 	synctest.Test(t, func(t *testing.T) {
 		var disk coldDesk
-		r := newRig(t, Options{Loops: 1, ReadsAreSlow: disk.isCold.Load})
+		r := newRig(t, Options{Loops: loops, ReadsAreSlow: disk.isCold.Load})
 		disk.desk = r.desk
 		r.shell.options.Env.State = &disk
 		r.start()
@@ -60,7 +60,7 @@ func onColdDisk(t *testing.T, f func(r *rig)) {
 }
 
 func TestColdDeviceHoldsUpOnlyItself(t *testing.T) {
-	onColdDisk(t, func(r *rig) {
+	onColdDisk(t, 1, func(r *rig) {
 		warm, cold := device(1), device(1)+1<<32
 		r.tell(ToEndpoint(cold), "r")
 		command := r.submit(cold, "w")
@@ -74,7 +74,7 @@ func TestColdDeviceHoldsUpOnlyItself(t *testing.T) {
 }
 
 func TestColdRoutingEntryHoldsUpOnlyItself(t *testing.T) {
-	onColdDisk(t, func(r *rig) {
+	onColdDisk(t, 1, func(r *rig) {
 		sign := signOf(peer(7))
 		var b wire.Batch
 		b.Put(sign.Class, sign.Key(), device(2).Append(nil))
@@ -90,7 +90,7 @@ func TestColdRoutingEntryHoldsUpOnlyItself(t *testing.T) {
 }
 
 func TestColdDevicesAreReadInParallel(t *testing.T) {
-	onColdDisk(t, func(r *rig) {
+	onColdDisk(t, 1, func(r *rig) {
 		for i := range 2 * maxReaders {
 			r.tell(ToEndpoint(device(2+i)), "r")
 		}
@@ -104,7 +104,7 @@ func TestColdDevicesAreReadInParallel(t *testing.T) {
 }
 
 func TestParkedMessagesFollowTheirShard(t *testing.T) {
-	onColdDisk(t, func(r *rig) {
+	onColdDisk(t, 1, func(r *rig) {
 		command := r.submit(device(2), "w")
 		r.tell(ToEndpoint(device(2)), "w")
 		r.shell.Yield(r.shell.options.Env.Shards.Of(device(2)), func() {})
@@ -116,4 +116,24 @@ func TestParkedMessagesFollowTheirShard(t *testing.T) {
 			r.t.Errorf("%d datagrams were forwarded, and %d messages are left", forwarded, r.shell.Backlog())
 		}
 	})
+}
+
+func TestNoDatagramOvertakesASendFromItsAddress(t *testing.T) {
+	for _, loops := range []int{1, 8} {
+		onColdDisk(t, loops, func(r *rig) {
+			for n := 2; n < 10; n++ {
+				sign := signOf(peer(n))
+				var b wire.Batch
+				b.Put(sign.Class, sign.Key(), device(n).Append(nil))
+				r.desk.Apply(r.shell.options.Env.SignShard(sign), &b)
+				r.tell(ToSign(sign), "w")
+				update := r.shell.Take()
+				update.Buffer = []byte("r")
+				update.Path = wire.ReturnPath{Peer: peer(n)}
+				r.shell.Deliver(ToEndpoint(device(n)), update)
+				pass(2 * time.Second)
+				r.wantSent(said("wrote", 1, device(n)), said("read", 1, device(n)))
+			}
+		})
+	}
 }

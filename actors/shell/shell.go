@@ -127,7 +127,9 @@ func (s *Shell) Deliver(to Destination, d *endpoint.Datagram) bool {
 	if !s.Leads(shard) {
 		return s.forward(l, shard, d)
 	}
-	if err := l.inbox.put(message{to: to, event: d}); err != nil {
+	m := message{to: to, event: d}
+	l = s.firstLoop(&m, d, l)
+	if err := l.inbox.put(m); err != nil {
 		l.stats.dropped.Add(1)
 		s.release(d)
 		return false

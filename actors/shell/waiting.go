@@ -151,6 +151,10 @@ func (l *loop) enqueue(m *message) {
 		l.lines.commands = append(l.lines.commands, *m)
 		return
 	}
+	isHere := l.followSends(m)
+	if !isHere {
+		return
+	}
 	if m.to.kind == toSign {
 		s := l.shardOfSign(m)
 		if s == nil {
