@@ -139,7 +139,7 @@ func TestImportDiamond(t *testing.T) {
 // sharedPackage reports that a file may import a package of the top folder "internal".
 func sharedPackage(pkg string, by source) bool {
 	name, isInternal := strings.CutPrefix(pkg, "internal/")
-	forAll := inside(name, "testkit", "util/arrival", "util/errortext", "util/journal", "util/localpath", "util/timing", "util/ports", "pemfile", "reading")
+	forAll := inside(name, "testkit", "util/arrival", "util/errortext", "util/journal", "util/localpath", "util/stage", "util/timing", "util/ports", "pemfile", "reading")
 	forServer := inside(name, "domain", "util")
 	forCodecToo := inside(name, "omameter", "attributes") && by.tree() != "bench" // simulated meters have their own encoder
 	forCluster := name == "placement" && inside(by.dir(), "cluster", "node", "internal/placement")
@@ -235,7 +235,7 @@ var homes = []home{
 	{module: "github.com/yuin/goldmark", home: []string{"node/internal/front/manual"}},
 	{module: "golang.org/x/term", home: []string{"node/cli", "bench/cli"}},
 	{module: "golang.org/x/crypto", home: []string{"actors/access"}},
-	{module: "golang.org/x/sync", home: []string{"node", "bench/internal/faulttest"}},
+	{module: "golang.org/x/sync", home: []string{"node", "bench/internal/faulttest", "bench/speed"}},
 	{module: "golang.org/x/text", home: []string{"codec/model", "codec/provision", "internal/attributes", "node/cli/internal/configfiles", "node/internal/exclusions", "node/internal/groupnames", "node/internal/upkeep/s3store"}},
 	{module: "golang.org/x/net", home: []string{"node/download"}},
 	{module: "golang.org/x/sys", home: []string{"node/ingress", "cluster/link", "cluster/stream", "internal/util/arrival", "persistence/store", "node/internal/devicedata/script", "bench"}},

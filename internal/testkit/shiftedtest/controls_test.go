@@ -8,7 +8,7 @@ import (
 )
 
 func TestOnlyTheWallClockJumps(t *testing.T) {
-	controls, command := NewControls(t), exec.CommandContext(t.Context(), build(t, "./testdata/year"))
+	controls, command := NewControls(t), exec.CommandContext(t.Context(), build(t, "./internal/testkit/shiftedtest/testdata/year"))
 	input, err := command.StdinPipe()
 	check(t, err)
 	output, err := command.StdoutPipe()
