@@ -75,6 +75,9 @@ func TestSyncsDoNotGrowWithTheCluster(t *testing.T) {
 	const perNode = 1100
 	r := rand.New(rand.NewPCG(seedtest.Next(t), 0))
 	for nodes, count := range map[int]ids.Shards{3: 32, 9: 64, 30: 128} {
+		if testing.Short() && nodes > 3 {
+			continue
+		}
 		// Frames that are a period apart have the same effect as clocks that disagree.
 		for skew, limit := range map[time.Duration]int64{time.Millisecond: 60, period: 210} {
 			in(t, count, func(w *net) {

@@ -116,6 +116,11 @@ func (e *Engine) step(r *received) error {
 		}
 		g = e.groups[r.shard]
 	}
+	if g.blank() && (r.msg.Type == pb.MsgPreVote || r.msg.Type == pb.MsgVote) {
+		// The node may have been a voter before it dropped its replica. A candidate that has missed that
+		// would count the vote, although it lacks entries that this node had acknowledged.
+		return nil
+	}
 	if !g.blank() && !g.isMember(r.from) && asks(&r.msg) {
 		g.sendLineage(r.from)
 		e.frames[r.from] = appendGone(e.frames[r.from], g.shard, g.log.applied)
