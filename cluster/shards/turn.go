@@ -140,7 +140,8 @@ func (e *Engine) step(r *received) error {
 		e.frames[r.from] = appendLost(e.frames[r.from], g.shard, mark{g.log.last() + 1, r.msg.Term})
 		r.msg.Commit = 0
 	}
-	if g.appliesUpTo != 0 {
+	// A replica that stores a membership change must learn that the previous one is committed, even if its Resync then fails.
+	if g.appliesUpTo != 0 && !slices.ContainsFunc(r.msg.Entries, isMembershipChange) {
 		r.msg.Commit = min(r.msg.Commit, g.appliesUpTo)
 	}
 	if r.msg.Type == pb.MsgAppResp && !r.msg.Reject {
@@ -238,6 +239,11 @@ func (e *Engine) handleReady(g *group) error {
 	}
 	if err := g.apply(rd.CommittedEntries); err != nil {
 		return err
+	}
+	if g.state.sync { // a removed member may leave once it hears of the commit, so its leader must not forget that in a crash
+		if err := e.catchUp(g); err != nil {
+			return err
+		}
 	}
 	if err := e.route(g, rd.Messages, g.mayHideCommit(committed)); err != nil {
 		return err
