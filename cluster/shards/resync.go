@@ -47,6 +47,7 @@ func (e *Engine) startResyncs() error {
 			return err
 		}
 		base := g.log.applied.index
+		g.resumeForMembership(g.log.entries[base-g.log.head.index:])
 		e.o.Go(func() {
 			a, err := e.fetch(g.shard, r.from, base)
 			e.inbox.call(func() { e.installResync(r, base, a, err) })
@@ -85,4 +86,12 @@ func (e *Engine) installResync(r resync, base uint64, a arrival, err error) {
 		r.done(err)
 		return err
 	})
+}
+
+// resumeForMembership lets a replica apply entries again if one of them changes the membership, which makes its Resync
+// fail. Otherwise it would take part in elections with an outdated list of voters.
+func (g *group) resumeForMembership(unapplied []pb.Entry) {
+	if g.appliesUpTo != 0 && slices.ContainsFunc(unapplied, isMembershipChange) {
+		g.appliesUpTo = 0
+	}
 }

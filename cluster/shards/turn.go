@@ -140,8 +140,8 @@ func (e *Engine) step(r *received) error {
 		e.frames[r.from] = appendLost(e.frames[r.from], g.shard, mark{g.log.last() + 1, r.msg.Term})
 		r.msg.Commit = 0
 	}
-	// A replica that stores a membership change must learn that the previous one is committed, even if its Resync then fails.
-	if g.appliesUpTo != 0 && !slices.ContainsFunc(r.msg.Entries, isMembershipChange) {
+	g.resumeForMembership(r.msg.Entries)
+	if g.appliesUpTo != 0 {
 		r.msg.Commit = min(r.msg.Commit, g.appliesUpTo)
 	}
 	if r.msg.Type == pb.MsgAppResp && !r.msg.Reject {
