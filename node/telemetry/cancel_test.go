@@ -23,6 +23,7 @@ func TestCancelledWritesCommitInOrder(t *testing.T) {
 
 		ctx, cancel := context.WithCancel(t.Context())
 		cancel()
+		var pause time.Duration
 		for name, write := range map[string]func() (any, error){
 			"CreateEvent": func() (any, error) { return n.CreateEvent(ctx, event) },
 			"UpdateEvent": func() (any, error) { return n.UpdateEvent(ctx, eventID, platform.EventChange{Text: &text}) },
@@ -32,7 +33,9 @@ func TestCancelledWritesCommitInOrder(t *testing.T) {
 				return n.CreateMeasurements(ctx, []platform.Measurement{temperature(source, at, 20)})
 			},
 		} {
-			time.AfterFunc(time.Second, n.Pause())
+			// A write waits for the lock until the previous pause ends, so its own pause must end later.
+			pause += time.Second
+			time.AfterFunc(pause, n.Pause())
 			if _, err := write(); !errors.Is(err, context.Canceled) {
 				t.Errorf("%s returned %v", name, err)
 			}
