@@ -38,8 +38,8 @@ func (l *loop) parkForSign(s *shard, m *message) bool {
 	return l.park(s, parkingKey{sign: m.to.sign}, m, !isPosted && !isCached && !m.isSignRead)
 }
 
-// parkForDevice parks a message whose device is not in memory, and reports whether it has done so. Only a datagram can
-// do with a device's template.
+// parkForDevice parks a message whose device is not in memory, and reports whether it has done so. A cached template is
+// enough to handle a datagram, whereas all other messages need the device's stored records.
 func (l *loop) parkForDevice(s *shard, id ids.Endpoint, m *message) bool {
 	if len(s.parked) == 0 && !l.options.ReadsAreSlow() {
 		return false
@@ -86,14 +86,17 @@ func readAhead(state endpoint.State, shard ids.Shard, to Destination) {
 	record, found, _ := state.Get(shard, wire.ClassContact, key, nil)
 	var contact endpoint.Contact
 	_ = contact.Parse(record)
-	for class, isNeeded := range map[wire.Class]bool{
-		wire.ClassRegistration: found, wire.ClassSecret: contact.SecretApart, wire.ClassRuleState: contact.Rules,
-		wire.ClassProvision: !contact.Registered, wire.ClassFirmware: contact.Updating, wire.ClassCampaigns: contact.Campaigns,
-	} {
+	readIf := func(isNeeded bool, class wire.Class) {
 		if isNeeded {
 			_, _, _ = state.Get(shard, class, key, nil)
 		}
 	}
+	readIf(found, wire.ClassRegistration)
+	readIf(contact.SecretApart, wire.ClassSecret)
+	readIf(contact.Rules, wire.ClassRuleState)
+	readIf(!contact.Registered, wire.ClassProvision)
+	readIf(contact.Updating, wire.ClassFirmware)
+	readIf(contact.Campaigns, wire.ClassCampaigns)
 	if contact.Values > 0 {
 		skim(state, shard, wire.ClassValue, key, wire.PrefixEnd(key), maxRecordsAhead)
 	}

@@ -86,14 +86,9 @@ func (l *loop) disown(m *message) {
 	if d.Hops > 0 {
 		l.guard(0, func() { l.options.Disowned(d.Path, m.to.sign) })
 	}
-	shard := l.shell.shardOf(m.to)
-	target := l.shell.loopOf(shard)
-	if target == l {
+	isHere := l.passOn(l.shell.shardOf(m.to), m)
+	if isHere {
 		l.toSign(m)
-	} else if !l.shell.Leads(shard) {
-		l.elsewhere(shard, m)
-	} else if err := target.inbox.put(*m); err != nil {
-		l.discard(m, err)
 	}
 }
 

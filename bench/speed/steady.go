@@ -49,16 +49,15 @@ func MeasureSteady(ctx context.Context, o Options, sizes []int, ratePerNode int)
 
 func (o *Options) alternateSteady(ctx context.Context, fleets []*fleet, g Goal) (medians SteadyCosts, err error) {
 	fmt.Fprintf(o.Progress, "preparing %d sleeping devices on %d nodes\n", o.Sleepers, g.Nodes)
-	err = together(fleets, func(f *fleet) error {
+	for _, f := range fleets { // preparing two large clusters at once would overload a small machine
 		err := f.join(ctx, g.Nodes)
 		if err != nil {
-			return err
+			return nil, f.blame(err)
 		}
 		_, err = f.wake(ctx, Goal{Kind: load.Send, InFlight: setupInFlight}) // it creates the series
-		return err
-	})
-	if err != nil {
-		return nil, err
+		if err != nil {
+			return nil, f.blame(err)
+		}
 	}
 	rounds := make([]SteadyCosts, len(fleets))
 	for round := range o.Rounds {

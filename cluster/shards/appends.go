@@ -13,10 +13,11 @@ import (
 // appends collects what all groups add to their logs. One write is in progress at a time, and everything that arrives
 // meanwhile shares the next one.
 type appends struct {
-	running, next *write // nil if there is none
-	isUrgent      bool   // next has a term, a vote or an entry of the system group
-	isHeld        bool   // next should wait for more entries, unless it is urgent (batching.go)
-	scratch       []byte
+	running  *write // the write that is in progress, or nil
+	next     *write // the write that collects new entries, or nil
+	isUrgent bool   // whether the next write has a term, a vote or an entry of the system group
+	isHeld   bool   // whether the next write should wait for more entries, unless it is urgent (see batching.go)
+	scratch  []byte
 }
 
 // responses are messages that may be delivered only when a group's log is synced up to some point.

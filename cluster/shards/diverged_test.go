@@ -145,3 +145,32 @@ func TestDifferingReplicaVotesButNeverServes(t *testing.T) {
 		}
 	})
 }
+
+func TestRepairGivesWayToAMembershipChange(t *testing.T) {
+	in(t, 1, func(w *net) {
+		gate := make(chan struct{})
+		var isGated atomic.Bool
+		a, b, c := w.threeAtLevel7(func(o *shards.Options) {
+			fetch := o.Fetch
+			o.Fetch = func(ctx context.Context, from ids.Node, request []byte) ([]byte, error) {
+				response, err := fetch(ctx, from, request)
+				if isGated.Load() {
+					<-gate
+				}
+				return response, err
+			}
+		})
+		isGated.Store(true)
+		done := w.resync(b)
+		synctest.Wait()
+		w.until("the removal", func() bool { return a.change(0, shards.Remove, c.id) == nil })
+		<-time.After(time.Second)
+		status, _ := b.engine.Status(0)
+		close(gate)
+		err := <-done
+		if len(status.Voters) != 2 || err == nil {
+			t.Errorf("the replica under repair knew the voters %v, and the repair returned %v", status.Voters, err)
+		}
+		w.store("later", a, b)
+	})
+}

@@ -80,7 +80,7 @@ func newGroup(e *Engine, shard ids.Shard, l *entryLog) (*group, error) {
 	if err != nil {
 		return nil, wrapShard(shard, err)
 	}
-	g := &group{engine: e, shard: shard, log: l, journal: recorder, kept: l.applied.index, asked: map[ids.Node]int{}, holds: map[ids.Node]hold{}}
+	g := &group{engine: e, shard: shard, log: l, journal: recorder, asked: map[ids.Node]int{}, holds: map[ids.Node]hold{}}
 	g.followedIn = map[ids.Node]uint64{}
 	g.resetState()
 	return g, g.open()

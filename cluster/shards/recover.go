@@ -55,7 +55,6 @@ func (e *Engine) recover(g *group) error {
 	g.log.restore(applied, conf)
 	forgetHistory(b)
 	g.resetState()
-	g.kept = applied.index
 	b.Put(wire.ClassRaft, keyApplied, applied.append(nil))
 	b.Put(wire.ClassRaft, keyCut, applied.append(nil))
 	b.DeleteRange(wire.ClassLog, nil, logKey(applied.index))

@@ -53,7 +53,6 @@ func (e *Engine) installedState(g *group, rd raft.Ready, resume func() error, er
 	g.away = false
 	g.log.restore(as, meta.ConfState)
 	g.resetState()
-	g.kept = as.index
 	g.log.append(rd.Entries)
 	if !raft.IsEmptyHardState(rd.HardState) {
 		g.log.hard = rd.HardState

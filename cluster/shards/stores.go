@@ -14,9 +14,9 @@ import (
 // stateQueue holds the writes to a group's state that are waiting for a worker. They include the applied index and the
 // trimming of the log, so that neither can get ahead of the state.
 type stateQueue struct {
-	batch    *wire.Batch // nil if nothing is waiting
-	sync     bool        // the batch changes the membership
-	running  *write      // nil if there is none
+	batch    *wire.Batch // the changes that wait for a worker, or nil
+	sync     bool        // whether the batch must be synced, because it changes the membership
+	running  *write      // the write that a worker is performing, or nil
 	released mark        // the last entry whose writes have entered the queue
 	stored   mark        // the last entry whose writes can be read from the storage
 }
@@ -33,6 +33,7 @@ const maxUnstored = 32 << 20
 // resetState notes that the storage has exactly the applied entries. The group must have been drained.
 func (g *group) resetState() {
 	g.state = stateQueue{released: g.log.applied, stored: g.log.applied}
+	g.kept = g.log.applied.index
 }
 
 // pending returns the batch that the group's next write to its state will store. The caller must add to it.

@@ -75,8 +75,8 @@ type Options struct {
 	// Gather is the longest time for which datagrams wait in the kernel under steady load,
 	// to be read together; default: not at all.
 	Gather time.Duration
-	// Slack returns how long datagrams may wait in the kernel because they would otherwise wait at a later stage. It
-	// applies while the load is too low for Gather. nil: there is none.
+	// Slack returns how long datagrams may stay in the kernel without delaying their responses, because their writes would
+	// wait for the next batch anyway. It applies while the load is too low for Gather. If it is nil, datagrams are read at once.
 	Slack func(now time.Time) time.Duration
 
 	// Readers per socket, default 1. With more, datagrams of one socket are

@@ -113,7 +113,7 @@ func (r *readAhead) find(key extentKey) []byte {
 	return e.data
 }
 
-// read fetches the data. After an error, each block is read by itself, so that a bad sector fails only its own block.
+// read fetches the data. After an error, each block is read separately, so that a bad sector fails only its own block.
 func (e *extent) read() {
 	defer close(e.isRead)
 	offset := e.number * extentSize

@@ -88,7 +88,7 @@ func (s *Service) count(ctx context.Context, tenant string, authorities map[stri
 	}
 	ctx, cancel := context.WithTimeout(ctx, askTimeout)
 	defer cancel()
-	counts, _ := owner.AskShards(s.o.Door.Env.Shards, func(shard ids.Shard) (*shardCount, error) {
+	counts, _ := owner.AskLeaders(s.o.Door, func(shard ids.Shard) (*shardCount, error) {
 		c, err := countCertificates.Call(ctx, s, countArgs{shard, tenant, forAlarms})
 		if err != nil {
 			s.o.Logger.Debug("cannot get the certificate counts from a shard's leader", "shard", shard, "error", err)
