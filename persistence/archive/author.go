@@ -113,24 +113,28 @@ func without(names, unwanted []string) []string {
 // stillRunningFor is how long after its last backup a cluster is assumed to be running. It allows for weekly backups.
 const stillRunningFor = 8 * 24 * time.Hour
 
+// checkUnambiguous returns an error if the newest backup may be that of a rehearsal, because several copies of the cluster
+// have recently been running side by side.
 func checkUnambiguous(newest *Manifest, earlier []string, read manifestReader) error {
 	isMisdated := !newest.Expected.IsZero() && newest.Time.After(time.Now()) // any other copy's backup may then be newer
-	// These are the times at which the authors of later backups left their origins. A rehearsal may have been restored in turn.
-	restores := []int64{newest.branchedAt()}
+	copies := []*Manifest{newest}                                            // the newest backup of each
+	choices := newest.Name() + " is the newest of " + newest.Author()
+	isAmbiguous := false
 	for _, name := range slices.Backward(earlier) {
 		if !isMisdated && (newest.Restored == 0 || newest.Time.Sub(timeOf(name)) > stillRunningFor) {
 			break
 		}
 		m, err := read(name)
-		if err != nil || m.Restored == newest.Restored {
+		if err != nil || slices.ContainsFunc(copies, func(later *Manifest) bool { return later.Restored == m.Restored }) {
 			continue
 		}
-		ranOnAfter := func(restore int64) bool { return m.Restored < restore && m.isBetween(restore, newest) }
-		if isMisdated || slices.ContainsFunc(restores, ranOnAfter) {
-			return fmt.Errorf("two copies of the cluster have made backups here at the same time, so add the name of the one to restore: "+
-				"%s is the newest of %s, and %s is the newest of %s", filepath.Base(name), m.Author(), newest.Name(), newest.Author())
-		}
-		restores = append(restores, m.branchedAt())
+		ranBeside := func(later *Manifest) bool { return m.isBetween(later.branchedAt(), newest) }
+		isAmbiguous = isAmbiguous || isMisdated || slices.ContainsFunc(copies, ranBeside)
+		copies = append(copies, m)
+		choices += "; " + filepath.Base(name) + " is the newest of " + m.Author()
+	}
+	if isAmbiguous {
+		return fmt.Errorf("several copies of the cluster have recently made backups here, so add the name of the one to restore: %s", choices)
 	}
 	return nil
 }

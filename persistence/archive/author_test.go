@@ -166,3 +166,24 @@ func TestOriginThatDistrustsItsClockIsNotOverlooked(t *testing.T) {
 	err := checkUnambiguous(newest, []string{origin.Name()}, func(string) (*Manifest, error) { return origin, nil })
 	expect(t, "the refusal", err != nil, true)
 }
+
+func TestRehearsalThatWasRestoredFirstDoesNotPassForProduction(t *testing.T) {
+	rehearsal, production := Author{Restored: restoredAtThree}, Author{Restored: restoredAtThree + 60_000}
+	l := Local(t.TempDir(), Observer{})
+	backUpAs(l, Author{}, 2, "a")
+	backUpAs(l, production, 4, "b")
+	backUpAs(l, rehearsal, 5, "x")
+	_, err := restore(l)
+	for _, hour := range []string{"02", "04", "05"} {
+		wantError(t, err, "T"+hour+"-00-00.000Z.json is the newest of")
+	}
+
+	path := filepath.Join(t.TempDir(), "nightly.tar")
+	must(SaveFile(path, backupBy(production, 4, "b").fetch))
+	_, err = SaveFile(path, backupBy(rehearsal, 5, "x").fetch)
+	wantError(t, err, "has written this file")
+	later := Author{Restored: restoredAtThree + (3 * time.Hour).Milliseconds()}
+	must(SaveFile(path, backupBy(later, 7, "y").fetch))
+	must(SaveFile(path, backupBy(production, 8, "c").fetch))
+	expect(t, "the file", InFile(path).Mark, 8)
+}

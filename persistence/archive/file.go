@@ -88,13 +88,19 @@ func makeWay(path string, next *Manifest) error {
 	case old.Cluster != next.Cluster:
 		return fmt.Errorf("the file is a backup of cluster %s, but the node belongs to cluster %s; "+
 			"if the node has lost its data, restore this file; otherwise specify another file", old.Cluster, next.Cluster)
-	case old.Restored < next.Restored && old.isBetween(next.Restored, next):
+	case old.Restored != next.Restored && old.isBetween(next.Restored, next) && !mayTakeBack(path, old.Manifest, next):
 		return fmt.Errorf("%s has written this file since this copy of it was restored; specify another file, or move the file "+
 			"away if that cluster is gone", old.Author())
 	case old.Restored != next.Restored:
 		return os.Rename(path, AsidePath(path, old.Manifest))
 	}
 	return nil
+}
+
+// mayTakeBack reports whether the author of next is the original cluster, or has lost the path to a younger copy.
+func mayTakeBack(path string, old, next *Manifest) bool {
+	_, err := os.Lstat(AsidePath(path, next))
+	return next.Restored == 0 || next.Restored < old.Restored && err == nil
 }
 
 // AsidePath returns where SaveFile keeps the backup at path when another copy of its cluster takes over the path.
