@@ -82,7 +82,7 @@ func (s *site) moveDevice(w http.ResponseWriter, r *http.Request, id ids.Object)
 	if err != nil {
 		return answer{}, backend.Refuse(backend.ErrUnprocessable, "tenant %q is not a valid tenant ID.", tenant)
 	}
-	err = s.editAndWarn(w, r, id, func() error { return s.in(r).MoveDevice(r.Context(), id, to) })
+	err = s.moveAndWarn(w, r, id, to)
 	if err != nil {
 		return answer{}, err
 	}

@@ -63,16 +63,44 @@ func (s *site) reviewSelector(r *http.Request, kind, name string, selector *stri
 	return effects.Warnings()
 }
 
-// editAndWarn calls change, which edits, moves or deletes a device, and adds a Warning header for each stored item that
-// loses the device.
-func (s *site) editAndWarn(w http.ResponseWriter, r *http.Request, id ids.Object, change func() error) error {
-	if s.coverage == nil || callerOf(r).Scope.Limited() { // such a user cannot see the items
-		return change()
+// watchFor returns nil if the caller may not learn about stored items.
+func (s *site) watchFor(r *http.Request) *coverage.Watch {
+	by := callerOf(r)
+	if s.coverage == nil || by.Scope.Limited() || !by.Permissions.Has(access.InventoryRead) {
+		return nil
 	}
-	watch := s.coverage.Watch(callerOf(r))
+	return s.coverage.Watch(by)
+}
+
+// editAndWarn calls change, which edits a device, and adds a Warning header for each stored item that loses the device.
+func (s *site) editAndWarn(w http.ResponseWriter, r *http.Request, id ids.Object, change func() error) error {
+	watch := s.watchFor(r)
 	err := watch.Edit(r.Context(), id, change)
-	for _, warning := range watch.Warnings(r.Context()) {
+	addWarningHeaders(w, watch.Warnings(r.Context()))
+	return err
+}
+
+// removeAndWarn is editAndWarn for the deletion of a device.
+func (s *site) removeAndWarn(w http.ResponseWriter, r *http.Request, id ids.Object, remove func() error) error {
+	watch := s.watchFor(r)
+	err := watch.Remove(r.Context(), id, remove)
+	addWarningHeaders(w, watch.Warnings(r.Context()))
+	return err
+}
+
+// moveAndWarn moves a device to another tenant, and warns about the items that lose it and about a shorter retention.
+func (s *site) moveAndWarn(w http.ResponseWriter, r *http.Request, id ids.Object, to string) error {
+	move := func() error { return s.in(r).MoveDevice(r.Context(), id, to) }
+	if s.coverage == nil {
+		return move()
+	}
+	warnings, err := s.coverage.Move(r.Context(), id, to, move)
+	addWarningHeaders(w, warnings)
+	return err
+}
+
+func addWarningHeaders(w http.ResponseWriter, warnings []string) {
+	for _, warning := range warnings {
 		w.Header().Add("Warning", "299 - "+strconv.Quote(warning))
 	}
-	return err
 }

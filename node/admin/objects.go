@@ -161,5 +161,5 @@ func (s *site) deleteObject(w http.ResponseWriter, r *http.Request, id ids.Objec
 	if err := s.checkFileRemoval(r, id); err != nil {
 		return answer{}, err
 	}
-	return answer{}, s.editAndWarn(w, r, id, func() error { return s.deleteAndWarn(w, r, id, c) })
+	return answer{}, s.removeAndWarn(w, r, id, func() error { return s.deleteAndWarn(w, r, id, c) })
 }

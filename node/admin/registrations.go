@@ -172,7 +172,7 @@ func (s *site) removeRegistration(w http.ResponseWriter, r *http.Request, id ids
 	if _, err := b.Registration(r.Context(), id); err != nil {
 		return answer{}, err
 	}
-	return answer{}, s.editAndWarn(w, r, id, func() error { return b.DeleteObject(r.Context(), id, backend.Cascade{}) })
+	return answer{}, s.removeAndWarn(w, r, id, func() error { return b.DeleteObject(r.Context(), id, backend.Cascade{}) })
 }
 
 func (s *site) registrationSchema(_ http.ResponseWriter, r *http.Request) (answer, error) {

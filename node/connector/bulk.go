@@ -35,7 +35,7 @@ func (w *worker) bulk(ctx context.Context) error {
 	if err != nil || !found || j.State != connector.Waiting {
 		return err
 	}
-	if j.Kind == connector.Update && w.o.Watch != nil {
+	if (j.Kind == connector.Update || j.Kind == connector.Remove) && w.o.Watch != nil {
 		w.watch = w.o.Watch(j.Tenant)
 	}
 	ctx, cancel := context.WithCancel(ctx)

@@ -159,7 +159,7 @@ func (w *worker) remove(ctx context.Context, line *provision.Line) connector.Out
 			return w.devices.Credentials().Remove(ctx, name)
 		}
 		if err == nil {
-			err = w.devices.DeleteObject(ctx, e.Object, backend.Cascade{})
+			err = w.watch.Remove(ctx, e.Object, func() error { return w.devices.DeleteObject(ctx, e.Object, backend.Cascade{}) })
 		}
 		return err
 	})

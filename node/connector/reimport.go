@@ -109,7 +109,7 @@ func (w *worker) warnOfLostDevices(ctx context.Context, wasResumed bool) {
 		w.warned = append(w.warned, strings.TrimSuffix(warning, "."))
 	}
 	if w.watch != nil && wasResumed {
-		w.warned = append(w.warned, "the import was interrupted, so only its last part was checked for devices that leave rules and reports")
+		w.warned = append(w.warned, "the work was interrupted, so only the last part of the file was checked for devices that leave rules and reports")
 	}
 }
 

@@ -136,5 +136,5 @@ type worker struct {
 	unknown []string        // columns of the file, set before its first line is handed over
 	all     []string        // of them, when the last line is read
 	warned  []string        // warnings about its cells, set with all
-	watch   *coverage.Watch // nil unless the file updates devices
+	watch   *coverage.Watch // nil unless the file updates or removes devices
 }

@@ -4,6 +4,7 @@ import (
 	"context"
 	"slices"
 
+	"dormouse/actors/access"
 	"dormouse/codec/ids"
 	"dormouse/codec/platform"
 	"dormouse/codec/words"
@@ -46,4 +47,22 @@ func (f *Fleet) DescribeDevice(id ids.Object, withoutInherited bool) (coverage.D
 		d.Successor = p.successor.ID.Object()
 	}
 	return d, err
+}
+
+// EndDeviceIDs returns the devices behind a gateway. Any other object has none.
+func (f *Fleet) EndDeviceIDs(gateway ids.Object) (all []ids.Object, err error) {
+	list, err := f.request().endDevicesOf(gateway)
+	for _, entry := range list {
+		all = append(all, entry.ID.Object())
+	}
+	return all, err
+}
+
+// TenantOfDevice returns the name of the tenant that a device belongs to, which need not be that of f.
+func (f *Fleet) TenantOfDevice(id ids.Object) (string, error) {
+	device, err := f.everybody().request().requireDevice(id)
+	if err != nil {
+		return "", err
+	}
+	return access.Named(device.Record.Tenant), nil
 }

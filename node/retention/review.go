@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"dormouse/actors/access"
+	"dormouse/codec/ids"
 	"dormouse/codec/platform"
 	"dormouse/node/backend"
 	"dormouse/node/internal/configcheck"
@@ -50,6 +51,37 @@ func (s *Service) Review(by *access.Principal, changes []configcheck.Item) (effe
 		}
 	}
 	return append(effects, newWarnings(after.rules)...), nil
+}
+
+// ReviewMove says which data of the devices another tenant would keep for a shorter time, or returns "".
+func (s *Service) ReviewMove(from, to string, devices []ids.Object) (string, error) {
+	before, err := s.policyOfDevices(from, devices)
+	if err != nil {
+		return "", err
+	}
+	after, err := s.policyOfDevices(to, devices)
+	if err != nil {
+		return "", err
+	}
+	for i, rule := range slices.Concat(before.rules, after.rules) {
+		if loss := describeShortening(before, after, rule, i < len(before.rules)); loss != "" {
+			return loss, nil
+		}
+	}
+	return "", nil
+}
+
+// policyOfDevices returns a tenant's policy without the rules that name other devices.
+func (s *Service) policyOfDevices(tenant string, devices []ids.Object) (p policy, err error) {
+	p.defaults, err = s.Defaults()
+	if err != nil {
+		return p, err
+	}
+	p.rules, err = s.read(tenant)
+	p.rules = slices.DeleteFunc(p.rules, func(r platform.RetentionRule) bool {
+		return !slices.ContainsFunc(devices, func(id ids.Object) bool { return covers(r.Source, id.String()) })
+	})
+	return p, err
 }
 
 // newWarnings describes the rules that need a warning, but do not have one yet.

@@ -235,3 +235,14 @@ func TestFilesMeanWhatTheySay(t *testing.T) {
 		t.Error("two groups have the same file on a Mac")
 	}
 }
+
+func TestDevicesThatLeaveNameTheirEffects(t *testing.T) {
+	suite.Integration(t)
+	t.Parallel()
+	u := startSelecting(t)
+	u.write("gone.csv", "endpoint id\nm01\n")
+	u.run(0, "devices remove-all DIR/gone.csv", "report by-source loses 1 device")
+	u.call("POST", "/tenant/tenants", `{"id":"other","company":"Other"}`)
+	u.run(0, "retention add EVENT 3650")
+	u.run(0, "devices move m03 other", "some events are kept for 400 instead of 3650 days")
+}

@@ -35,6 +35,8 @@ type Fleet interface {
 	Find(context.Context, words.Search, backend.Page) (backend.Found, error)
 	CountResolved(context.Context, words.Search, words.Groups) (backend.FoundCount, error)
 	DescribeDevice(id ids.Object, withoutInherited bool) (Device, error)
+	EndDeviceIDs(gateway ids.Object) ([]ids.Object, error)
+	TenantOfDevice(id ids.Object) (string, error)
 }
 
 // Store holds the items of one kind that have a selector.
@@ -50,6 +52,7 @@ type Retention interface {
 	Rules(*access.Principal) ([]platform.RetentionRule, error)
 	PutRule(context.Context, *access.Principal, platform.RetentionRule) (platform.RetentionRule, error)
 	Review(*access.Principal, []configcheck.Item) ([]configcheck.Effect, error)
+	ReviewMove(from, to string, devices []ids.Object) (string, error)
 }
 
 // Service serves all tenants. Its functions take the name of a tenant.
@@ -66,6 +69,7 @@ type API interface {
 	Preview(context.Context, *access.Principal, configcheck.Plan) (configcheck.Effects, error)
 	Follow(ctx context.Context, by *access.Principal, old, successor ids.Object) (followed, warnings []string, err error)
 	Watch(*access.Principal) *Watch
+	Move(ctx context.Context, id ids.Object, to string, move func() error) (warnings []string, err error)
 }
 
 // kinds has the noun for each kind of item, and the permission that changing such an item needs.

@@ -68,6 +68,40 @@ func (w *Watch) Edit(ctx context.Context, id ids.Object, change func() error) er
 	return result
 }
 
+// Remove is Edit for a change that deletes or moves a device, together with its end devices.
+func (w *Watch) Remove(ctx context.Context, id ids.Object, change func() error) error {
+	if w == nil {
+		return change()
+	}
+	endDevices, _ := w.service.Fleet(w.by.Tenant).EndDeviceIDs(id) // after an error, the change will fail as well
+	for _, member := range endDevices {
+		inner := change
+		change = func() error { return w.Edit(ctx, member, inner) }
+	}
+	return w.Edit(ctx, id, change)
+}
+
+// Move calls move, which gives a device of any tenant to another one, and returns the warnings about that.
+func (s *Service) Move(ctx context.Context, id ids.Object, to string, move func() error) (warnings []string, err error) {
+	from, err := s.Fleet(to).TenantOfDevice(id)
+	if err != nil { // it has no inventory entry, or the move will fail as well
+		return nil, move()
+	}
+	endDevices, _ := s.Fleet(from).EndDeviceIDs(id) // likewise
+	shortening, err := s.Retention.ReviewMove(from, to, append(endDevices, id))
+	if err != nil {
+		return nil, err
+	}
+	watch := s.Watch(&access.Principal{Tenant: from, Permissions: access.InventoryRead})
+	err = watch.Remove(ctx, id, move)
+	warnings = watch.Warnings(ctx)
+	if err == nil && shortening != "" {
+		warnings = append(warnings, "In the tenant "+to+", "+shortening+". Older data of the device is hidden, and will soon be deleted. "+
+			"To keep it, add a retention rule to that tenant now, even if you want to move the device back.")
+	}
+	return warnings, err
+}
+
 // Warnings returns a sentence for each item that has lost devices.
 func (w *Watch) Warnings(ctx context.Context) (warnings []string) {
 	if w == nil {
@@ -109,7 +143,7 @@ func (w *Watch) countPending(ctx context.Context) error {
 		withoutTree := selectionOf(it, nil)
 		concerns := func(e edit) bool {
 			if e.isGone { // it goes without saying that the device also leaves the other items
-				return names(it, &e.before)
+				return slices.ContainsFunc(withoutTree.terms, isNameTerm) || names(it, &e.before)
 			}
 			return withoutTree.mayLose(e)
 		}
@@ -130,6 +164,8 @@ func (w *Watch) countPending(ctx context.Context) error {
 	}
 	return nil
 }
+
+func isNameTerm(w words.Word) bool { return w.Key == words.Free && !w.Not }
 
 // mayLose reports whether an edit can take its device away from the selection in any tree of groups.
 func (s selection) mayLose(e edit) bool {
