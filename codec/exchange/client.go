@@ -101,6 +101,7 @@ func (c *Client) Repeat() *coap.Message {
 		return nil
 	}
 	c.active.tx.repeated = true
+	c.active.tx.estimate = nil // the device has probably not received the first transmission
 	return c.active.tx.message
 }
 
@@ -173,6 +174,9 @@ func (c *Client) handleResponse(now time.Time, m *coap.Message, mids *MIDs) Out 
 		c.heard.add(now, m)
 	}
 	next, err := c.active.deliver(now, m)
+	if next != stepWait {
+		c.active.tx.measure(now) // a separate response can take the place of the acknowledgement
+	}
 	c.proceed(now, next, err, mids, &out)
 	return out
 }

@@ -48,12 +48,16 @@ func (x *outstanding) owns(m *coap.Message) bool {
 // transmit makes the next message and starts its repetition.
 func (x *outstanding) transmit(now time.Time, mids *MIDs) *coap.Message {
 	m := x.compose()
+	estimate := x.req.RoundTrip
 	if x.tx.message == nil && x.req.UseMessageID {
 		m.MessageID = x.req.MessageID
+		estimate = nil // the response may belong to the earlier delivery
 	} else {
 		m.MessageID = mids.Next()
 	}
 	x.tx.start(now, m, x.params, x.random)
+	x.tx.adapt(x.req.AckTimeout, x.random)
+	x.tx.estimate = estimate
 	x.random = x.random*1664525 + 1013904223 // another spread for the next block
 	return m
 }

@@ -43,6 +43,12 @@ type Request struct {
 	// the device may not serve, and what can be asked otherwise.
 	Once bool
 
+	// AckTimeout is the shortest time between two transmissions on a slow link, or 0. It never shortens a timer of
+	// Params. No retransmission then leaves later than MaxTransmitWait after the first transmission.
+	AckTimeout time.Duration
+	// RoundTrip learns from the acknowledgements of the request, unless it is nil.
+	RoundTrip *RoundTrip
+
 	// MessageID is that of the first datagram where UseMessageID is set: the
 	// redelivery of a request that the device may have seen.
 	MessageID    uint16

@@ -16,12 +16,30 @@ type transmission struct {
 	acked    bool
 	repeated bool
 	deadline time.Time
+
+	began    time.Time     // the time of the first transmission
+	adapted  time.Duration // Request.AckTimeout with its random part
+	estimate *RoundTrip    // nil if the time of the acknowledgement says nothing about the link
 }
 
 // start sends m for the first time.
 func (t *transmission) start(now time.Time, m *coap.Message, p Params, random uint32) {
-	*t = transmission{message: m, timeout: firstTimeout(p, random), left: p.MaxRetransmit}
+	*t = transmission{message: m, timeout: firstTimeout(p, random), left: p.MaxRetransmit, began: now}
 	t.deadline = now.Add(t.timeout)
+}
+
+// adapt lengthens the timers of a transmission that has just started.
+func (t *transmission) adapt(timeout time.Duration, random uint32) {
+	t.adapted = firstTimeout(Params{AckTimeout: timeout, AckRandomFactor: adaptedRandomFactor}, random)
+	t.deadline = t.began.Add(max(t.timeout, t.adapted))
+}
+
+// measure passes the time of the first acknowledgement or response to the estimator.
+func (t *transmission) measure(now time.Time) {
+	if t.estimate != nil {
+		t.estimate.add(now.Sub(t.began), t.repeated)
+		t.estimate = nil
+	}
 }
 
 // firstTimeout is AckTimeout times a factor between 1 and AckRandomFactor.
@@ -36,6 +54,7 @@ func (t *transmission) acknowledge(now time.Time, wait time.Duration) {
 	if t.acked {
 		return
 	}
+	t.measure(now)
 	t.acked = true
 	t.deadline = now.Add(wait)
 }
@@ -54,6 +73,9 @@ func (t *transmission) tick(now time.Time) (again *coap.Message, ended Outcome) 
 	t.left--
 	t.repeated = true
 	t.timeout *= 2
-	t.deadline = now.Add(t.timeout)
+	t.deadline = now.Add(max(t.timeout, t.adapted))
+	if t.adapted > 0 && t.deadline.Sub(t.began) > MaxTransmitWait {
+		t.left = 0
+	}
 	return t.message, 0
 }
