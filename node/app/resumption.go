@@ -31,8 +31,9 @@ func (a *App) allowResumption(o *dtlsfront.Options) {
 }
 
 // wantsToResume reports whether the session of a full handshake is stored even if the device has had no resumable one.
+// A device with a Connection ID rarely needs that record, which would add more than a tenth to its storage.
 func (a *App) wantsToResume(e dtlsfront.Established) bool {
-	return e.OfferedSessionID || a.config.Resumption.Mode == config.ResumeAlways
+	return !e.HasCID || e.OfferedSessionID || a.config.Resumption.Mode == config.ResumeAlways
 }
 
 // newSessionID makes the ID of a DTLS session. It does not check that the signpost is free, because a collision is rare
