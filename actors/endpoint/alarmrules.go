@@ -71,7 +71,7 @@ func rulesInForce(e *Endpoint, now time.Time) *alarmrule.Set {
 
 // markedResources returns the resources that device types and alarm rules want observed on the device.
 func markedResources(e *Endpoint, now time.Time, fx *Effects) []protocol.Marked {
-	marked := e.protocols().Marked(e.common().Objects, e.common().Version)
+	marked := e.common().MarkedByTypes(e.shard.Env)
 	if rules := rulesInForce(e, now); rules != nil {
 		return rules.Mark(marked, judgedDevice{e: e, now: now, fx: fx})
 	}

@@ -33,7 +33,10 @@ func (e *Endpoint) datagram(now time.Time, d *Datagram, fx *Effects) bool {
 	}, fx)
 	if outcome == conn.Unprotected {
 		e.rejectUnprotected(d, fx)
+		e.shard.meter.sends = len(fx.Sends) // anybody may have sent it, so the rejection does not count either
+		return false
 	}
+	e.countReceived(d)
 	return outcome == conn.Accepted
 }
 

@@ -1,13 +1,16 @@
 package endpoint
 
 import (
+	"encoding/binary"
 	"time"
 
 	"dormouse/actors/observe"
+	"dormouse/codec/exchange"
 	"dormouse/codec/ids"
 	"dormouse/codec/rhythm"
 	"dormouse/codec/wire"
 	"dormouse/internal/domain/desired"
+	"dormouse/internal/domain/traffic"
 )
 
 // Contact is the record of an endpoint that is written with every message
@@ -72,6 +75,9 @@ type Contact struct {
 	Secret  []byte // its secret (session.AppendSecret), sealed; nil where Session is
 
 	Gateway ids.Endpoint // of an end device, 0 for all others; from format level 4 on
+
+	Traffic   traffic.Usage      // from format level 7 on
+	RoundTrip exchange.RoundTrip // from format level 7 on
 }
 
 // isConnected reports whether a device with credentials has a connection over which it can be reached.
@@ -83,6 +89,7 @@ func (c *Contact) beforeRegistration() Contact {
 	return Contact{
 		Secured: c.Secured, KeyPair: c.KeyPair, LastContact: c.LastContact, LastUpdate: c.LastUpdate,
 		Path: c.Path, Unproven: c.Unproven, Session: c.Session, Secret: c.Secret, SecretApart: c.SecretApart,
+		Traffic: c.Traffic,
 	}
 }
 
@@ -132,13 +139,15 @@ const (
 	contactLocated      byte = 128
 )
 
-// Fifth byte of flags, of version 5. The two highest bits are free.
+// Fifth byte of flags, of version 5.
 const (
 	contactRole        byte = 3 // the two lowest bits are a GatewayRole
 	contactOverdue     byte = 4
-	contactEndDevice   byte = 8  // its gateway follows
-	contactSecretApart byte = 16 // from format level 5 on
-	contactDisplaced   byte = 32 // from format level 5 on
+	contactEndDevice   byte = 8   // its gateway follows
+	contactSecretApart byte = 16  // from format level 5 on
+	contactDisplaced   byte = 32  // from format level 5 on
+	contactTraffic     byte = 64  // from format level 7 on
+	contactRoundTrip   byte = 128 // from format level 7 on
 )
 
 const (
@@ -203,7 +212,24 @@ func (c *Contact) fifth() byte {
 	if c.Gateway != 0 && c.Overdue {
 		flags |= contactOverdue
 	}
-	return flags | flagIf(c.SecretApart, contactSecretApart) | flagIf(c.Displaced, contactDisplaced)
+	return flags | flagIf(c.SecretApart, contactSecretApart) | flagIf(c.Displaced, contactDisplaced) |
+		flagIf(c.Traffic.Month != 0, contactTraffic) | flagIf(c.RoundTrip != exchange.RoundTrip{}, contactRoundTrip)
+}
+
+// appendFifth appends the fields that the fifth byte of flags announces.
+func (c *Contact) appendFifth(dst []byte, flags byte) []byte {
+	if flags&contactEndDevice != 0 {
+		dst = c.Gateway.Append(dst)
+	}
+	if flags&contactTraffic != 0 {
+		dst = c.Traffic.Append(dst)
+	}
+	if flags&contactRoundTrip != 0 {
+		for _, n := range [...]uint16{c.RoundTrip.Smoothed, c.RoundTrip.Variation, c.RoundTrip.Weak} {
+			dst = binary.BigEndian.AppendUint16(dst, n)
+		}
+	}
+	return dst
 }
 
 // parseFifth reads that byte and what it announces. It reports whether Append could have written them.
@@ -213,6 +239,12 @@ func (c *Contact) parseFifth(f *wire.Fields) bool {
 	c.SecretApart, c.Displaced = flags&contactSecretApart != 0, flags&contactDisplaced != 0
 	if flags&contactEndDevice != 0 {
 		c.Gateway = ids.Endpoint(f.Uint64())
+	}
+	if flags&contactTraffic != 0 {
+		c.Traffic.Parse(f)
+	}
+	if flags&contactRoundTrip != 0 {
+		c.RoundTrip = exchange.RoundTrip{Smoothed: f.Uint16(), Variation: f.Uint16(), Weak: f.Uint16()}
 	}
 	return flags != 0 && flags == c.fifth()
 }

@@ -39,9 +39,7 @@ func (c *Contact) Append(dst []byte) []byte {
 		flagIf(len(c.Marks) > 0, contactMarks)
 	if more, last, fourth, fifth := c.more(), c.last(), c.fourth(), c.fifth(); fifth != 0 {
 		dst = append(dst, contactVersion5, flags, more, last, fourth, fifth)
-		if c.Gateway != 0 {
-			dst = c.Gateway.Append(dst)
-		}
+		dst = c.appendFifth(dst, fifth)
 	} else if fourth != 0 {
 		dst = append(dst, contactVersion4, flags, more, last, fourth)
 	} else if more&contactData != 0 || last != 0 {

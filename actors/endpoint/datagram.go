@@ -9,6 +9,7 @@ import (
 	"dormouse/codec/coap"
 	"dormouse/codec/exchange"
 	"dormouse/codec/lwm2m"
+	"dormouse/internal/domain/traffic"
 )
 
 // maxBody bounds what a device may send in blocks: object lists and Sends.
@@ -18,6 +19,7 @@ const maxBody = 1 << 20
 func (e *Endpoint) message(now time.Time, d *Datagram, fx *Effects) {
 	d.noted = e.traceReceived(d, fx)
 	if d.retransmitted() {
+		e.shard.meter.count(traffic.Retransmissions)
 		fx.AddNotice(Duplicate, e.name(), "")
 		return
 	}
@@ -75,6 +77,7 @@ func (e *Endpoint) request(now time.Time, d *Datagram, target intake.Target, fx 
 			e.signpostAgain(now, d, fx)
 		}
 		e.wakeBy(now, d)
+		e.shard.meter.count(traffic.Retransmissions)
 		fx.AddNotice(Duplicate, e.name(), "")
 		return
 	}

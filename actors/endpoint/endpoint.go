@@ -191,11 +191,13 @@ func (e *Endpoint) Handle(now time.Time, ev Event, fx *Effects) {
 func (e *Endpoint) apply(now time.Time, ev Event, fx *Effects) {
 	e.skipConclude, e.objectChange, e.noAlarms = false, 0, false
 	heard := e.at.LastContact
+	e.shard.meter.begin(fx)
 	ev.handle(e, now, fx)
 	if fx.Failed != nil {
 		return
 	}
 	if e.skipConclude {
+		e.bookTraffic(now, false, fx)
 		if len(fx.Traced) > 0 {
 			e.tellTracer(now, fx)
 		}
@@ -226,6 +228,7 @@ func (e *Endpoint) conclude(now, heard time.Time, fx *Effects) {
 	if e.at.Campaigns {
 		e.campaigns().Follow(now, fx)
 	}
+	e.failExpired(now, fx)
 	e.startNextRequest(now, fx)
 	e.noteRequestsInPause(now)
 	for _, w := range e.agenda() {
@@ -283,6 +286,7 @@ func (e *Endpoint) save(now time.Time, fx *Effects) {
 	}
 	e.conn().Flush()
 	e.flushObjectChange(now, fx)
+	e.bookTraffic(now, e.saveContact || e.saveRegistration, fx)
 	b := e.id.Append(e.shard.scratch[:0])
 	key := b[:len(b):len(b)]
 	if e.saveRegistration {

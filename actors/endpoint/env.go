@@ -10,6 +10,7 @@ import (
 	"dormouse/actors/history"
 	"dormouse/actors/internal/conn"
 	"dormouse/actors/internal/effects"
+	"dormouse/actors/internal/renewal"
 	"dormouse/actors/operations"
 	"dormouse/actors/overload"
 	"dormouse/actors/session"
@@ -280,6 +281,8 @@ type Shard struct {
 	flags   flagCache
 
 	connScratch conn.Scratch
+	meter       trafficMeter
+	renewals    renewal.Pacer
 
 	effects *Effects // of the event that is being handled, nil between events
 

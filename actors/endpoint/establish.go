@@ -11,6 +11,7 @@ import (
 	"dormouse/actors/session"
 	"dormouse/codec/coap"
 	"dormouse/codec/wire"
+	"dormouse/internal/domain/traffic"
 )
 
 // Establish says that a handshake is done: its last flight leaves when Reply is
@@ -30,6 +31,8 @@ type Establish struct {
 	// Age is the time since a TLS connection was accepted, or since the ClientHello of a DTLS handshake arrived. It
 	// grows with each attempt to commit the session.
 	Age time.Duration
+
+	Traffic traffic.Handshake // from format level 7 on
 }
 
 // ErrOvertaken rejects a handshake because the device has made a newer connection or session in the meantime.
@@ -69,6 +72,9 @@ func (e *Endpoint) establish(now time.Time, ev *Establish, fx *Effects) {
 		c.Former = nil
 		e.putCredentials(&c, fx)
 	}
+	e.shard.meter.event.Add(&ev.Traffic.Counts)
+	e.shard.meter.count(traffic.Handshakes)
+	e.at.Traffic.RecordOverhead = ev.Traffic.RecordOverhead
 	err = e.conn().Establish(now, h, isPulling, fx)
 	if err != nil {
 		err = fmt.Errorf("%w: %w", ErrCredentials, err)

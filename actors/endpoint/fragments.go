@@ -25,8 +25,12 @@ func (e *Endpoint) setFragments(now time.Time, ev *SetFragments, fx *Effects) {
 	changed, err := e.reg().Settings.With(ev.Fragments)
 	if err == nil && changed != e.reg().Settings {
 		changed.Changed = now.Truncate(time.Millisecond)
+		usedDeviceTime := e.flag(deviceTimeSetting)
 		e.reg().Settings = changed
 		e.saveRegistration = true
+		if e.flag(deviceTimeSetting) != usedDeviceTime {
+			e.replan(now, fx)
+		}
 		e.objectChanged()
 		e.rules().Review(now, time.Time{}, fx)
 		e.raiseHeldAlarms(now, fx)

@@ -103,6 +103,7 @@ func (e *Endpoint) move(now time.Time, ev *Move, fx *Effects) error {
 	e.owned(from, wire.ClassObject, uint64(e.id), false, fx)
 	e.owned(ev.Tenant, wire.ClassObject, uint64(e.id), true, fx)
 	e.countInQuota(ev.Tenant)
+	e.forgetTraffic()
 	e.reg().Tenant, e.saveRegistration = ev.Tenant, true
 	if l := e.reg().learned; l != nil {
 		l.replacement = nil // it names devices and groups of the old tenant

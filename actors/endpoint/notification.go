@@ -13,6 +13,7 @@ import (
 	"dormouse/codec/exchange"
 	"dormouse/codec/ids"
 	"dormouse/internal/domain/changelog"
+	"dormouse/internal/domain/traffic"
 )
 
 // fetch is a notification of which only the first block is here, or, where first is
@@ -117,6 +118,7 @@ func (e *Endpoint) notification(now time.Time, d *Datagram, i int, fx *Effects) 
 	case order == observework.Repeated, order == observework.Overtaken && d.Path.IsStream():
 		// The node of a TCP connection forwards a message only when the previous one is acknowledged, so an older
 		// notification is a delayed copy.
+		e.shard.meter.count(traffic.Retransmissions)
 		e.acknowledge(d, fx)
 		fx.AddNotice(NotificationOld, e.name(), "")
 		return
@@ -128,11 +130,11 @@ func (e *Endpoint) notification(now time.Time, d *Datagram, i int, fx *Effects) 
 		return
 	}
 	e.acknowledge(d, fx)
-	revived, hint, lostBefore := e.observer().NoteNewest(now, i, m)
+	needsPlan, hint, lostBefore := e.observer().NoteNewest(now, i, m)
 	if hint != renewal.NoHint {
 		noteHint(e, now, hint, lostBefore, fx)
 	}
-	if revived {
+	if needsPlan {
 		defer e.replan(now, fx)
 	}
 	if b, ok, err := m.Block(coap.OptBlock2); err == nil && ok && b.More {

@@ -52,9 +52,13 @@ func (h observeHost) Suspended() bool  { return h.e.Suspended() }
 
 func (h observeHost) Reach(now time.Time) observework.Reach {
 	c, settings := &h.e.connOwner().at, h.e.shard.Env.Settings()
-	return observework.Reach{
+	reach := observework.Reach{
 		Awake: h.e.awake(now), AlwaysOnline: c.online(settings), Heard: c.LastContact, Window: c.awakeFor(settings),
 	}
+	if reach.AlwaysOnline && !c.Queue && (c.Secured || c.Path.IsStream()) {
+		reach.Pacer = &h.e.shard.renewals
+	}
+	return reach
 }
 
 func (h observeHost) Targets(now time.Time, fx *Effects) (marked []protocol.Marked, extra []lwm2m.Path) {

@@ -55,6 +55,26 @@ func (r *Registration) AutoObserved(protocols *protocol.Set, configuration *Prov
 	return r.ExplainMarked(protocols.Marked(r.Objects, r.Version), configuration)
 }
 
+// MarkedByTypes returns the resources that the tenant's device types want observed on the device.
+func (r *Registration) MarkedByTypes(env *Env) []protocol.Marked {
+	marked := env.ProtocolsOf(r.Tenant).Marked(r.Objects, r.Version)
+	for i := range marked {
+		marked[i].ValuesAlone = marked[i].ValuesAlone && !r.usesDeviceTime(env) // the timestamp is another resource
+	}
+	return marked
+}
+
+func (r *Registration) usesDeviceTime(env *Env) bool {
+	if r.Settings.has(deviceTimeSetting) {
+		return r.Settings.flag(deviceTimeSetting)
+	}
+	if env.Defaults == nil {
+		return false
+	}
+	d := env.Defaults(r.Tenant)
+	return d != nil && d.on[deviceTimeSetting]
+}
+
 // ExplainMarked is AutoObserved for any marked resources, which may include those of alarm rules.
 func (r *Registration) ExplainMarked(marked []protocol.Marked, configuration *Provision) []AutoObserved {
 	return r.observeRecord().Explain(marked, configuredPeriods(configuration))
@@ -80,7 +100,7 @@ func (r *Registration) LacksPlanned(marked []protocol.Marked) bool {
 // it: the device has confirmed it, but not since a handshake, or not for unusually long. c is the
 // device's contact record, and listens says whether the device is believed to be awake at now.
 func (r *Registration) QuietObservations(c *Contact, now time.Time, listens bool) []bool {
-	return r.observeRecord().Quiet(c.Marks, now, c.LastContact, listens)
+	return r.observeRecord().Quiet(c.Marks, now, c.LastContact, listens, !c.Queue && c.Window == 0)
 }
 
 // DoubtObservations marks the observations in a contact record from a backup as possibly lost, so that they are renewed

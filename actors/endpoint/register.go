@@ -16,6 +16,7 @@ import (
 	"dormouse/codec/query"
 	"dormouse/codec/wire"
 	"dormouse/internal/domain/changelog"
+	"dormouse/internal/domain/traffic"
 )
 
 // register handles POST /rd (OMA Core 6.2.1): the whole of what is known is
@@ -78,6 +79,7 @@ func (e *Endpoint) register(now time.Time, d *Datagram, fx *Effects) {
 		{ID: coap.OptLocationPath, Value: e.reg().Location(e.id).Append(nil)},
 	}}
 	e.reply(now, d, a, fx)
+	e.shard.meter.count(traffic.Registers)
 	fx.AddNotice(Registered, e.name(), "")
 	text := e.registeredText(d.Path.Peer)
 	e.tell(now, lifecycle.Registration, text, fx)

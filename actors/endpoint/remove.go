@@ -107,6 +107,7 @@ func (e *Endpoint) wipe(now time.Time, cause dropped.Cause, also *wire.Batch, fx
 	}
 	e.conn().Close(now, "the device was removed", fx)
 	e.deleteHandshakes(fx)
+	e.forgetTraffic()
 	if path := e.at.Path; e.at.Signposted || path.Peer.IsValid() && !path.Secure() && !path.IsStream() {
 		fx.Signposts = append(fx.Signposts, Signpost{Sign: wire.AddressSign(e.at.Path.Peer), Clear: true})
 	}

@@ -89,8 +89,11 @@ func (c *dtlsClient) serve() {
 }
 
 func (c *dtlsClient) valueOf(path string) string {
-	if c.sequence++; path == "composite" {
+	if c.sequence++; path == "composite" || path == "40000/0" {
 		path = "40000/0/2"
+	}
+	if path == "40000/0/5701" {
+		return `[{"n":"/40000/0/5701","vs":"Cel"}]`
 	}
 	return c.pack(fmt.Sprintf("/%s=%d", path, c.sequence))
 }
@@ -180,6 +183,7 @@ const (
 func TestQuietObservationsAreRenewed(t *testing.T) {
 	const one, online, queue = "40000/0/1", "lwm2m=1.1", "lwm2m=1.1&Q"
 	const notify, none, renewed = "notify " + one, "observes → end", "observes → " + one + " end"
+	const unencrypted = online + "&b=U" // such a device is not known to listen, unlike those in listening_test.go
 	flow := strings.Repeat("wait 1s; "+notify+"; ", 3)
 	for _, tc := range []struct {
 		name                 string
@@ -219,17 +223,17 @@ func TestQuietObservationsAreRenewed(t *testing.T) {
 
 		{"an unusual silence", format.Sixth, observedFirst, online,
 			flow + "wait 2s; send /40000/0/2=1; wait 12s; state → OBSERVED; " + none + "; wait 2s; " + renewed},
-		{"a device that is not heard", format.Sixth, observedFirst, online, flow + "wait 50m; " + none + "; update; wait 3s; " + renewed},
-		{"a device that has been offline", format.Sixth, observedFirst, online,
+		{"a device that is not heard", format.Sixth, observedFirst, unencrypted, flow + "wait 50m; " + none + "; update; wait 3s; " + renewed},
+		{"a device that has been offline", format.Sixth, observedFirst, unencrypted,
 			flow + "wait 50m; update; " + flow + none + "; wait 15s; update; wait 5s; " + renewed},
 		{"a loss right after a renewal", format.Sixth, observedFirst, online,
 			flow + strings.Repeat("wait 1m; update; wait 3s; "+renewed+"; ", 2) + strings.Repeat("wait 1h; update; ", 9) + none},
 		{"a full disk", format.Sixth, observedFirst, online, flow + "full; " + flow + "wait 1m; update; wait 1m; " + none},
-		{"a pause becomes usual", format.Sixth, observedFirst, online,
+		{"a pause becomes usual", format.Sixth, observedFirst, unencrypted,
 			flow + "wait 20s; update; wait 10m; " + renewed + "; " + flow + "wait 20s; update; wait 10m; " + none},
 		{"one notification after each Observe", format.Sixth, observedFirst, online, "wait 1s; " + notify + "; wait 1h; update; wait 1m; " + none},
 		{"a Register keeps the usual interval", format.Sixth, observedFirst, online, flow + "register; observes; wait 1m; update; wait 3s; " + renewed},
-		{"a proven loss", format.Sixth, observedFirst, online,
+		{"a proven loss", format.Sixth, observedFirst, unencrypted,
 			"submit observe /40000/0/3; observes; " + flow + "wait 1m; update; wait 3s; " + renewed + "; " + flow + flow + "observes → 40000/0/3 end"},
 		{"seven quiet days", format.Sixth, observedFirst, queue, strings.Repeat("wait 1h; update; ", 167) + none + "; wait 1h; update; " + renewed},
 		{"an observation from before level 6", format.Fifth, observedFirst, online,
@@ -239,9 +243,9 @@ func TestQuietObservationsAreRenewed(t *testing.T) {
 		{"an unknown token after a restart", format.Fifth, observedFirst, online, "restart; unknown; state → QUIET; wait 5s; " + renewed + "; unknown; wait 5s; " + none},
 		{"level 4 and an unknown token", format.Fourth, observedFirst, online, "unknown; " + none + "; restart; unknown; " + renewed + "; unknown; " + none},
 
-		{"pmax passes twice", format.Fifth, withMaxPeriod, online,
+		{"pmax passes twice", format.Fifth, withMaxPeriod, unencrypted,
 			"wait 10s; " + notify + "; wait 19s; update; state → OBSERVED; " + none + "; wait 2s; state → QUIET; update; " + renewed},
-		{"and the device says nothing else", format.Fifth, withMaxPeriod, online, "wait 16m; " + renewed},
+		{"and the device says nothing else", format.Fifth, withMaxPeriod, unencrypted, "wait 16m; " + renewed},
 		{"a device that ignores pmax", format.Fifth, withMaxPeriod, online,
 			strings.Repeat("wait 30s; update; ", 20) + "observes → " + one + " " + one + " end; state → QUIET; failing → true"},
 		{"pmax passes during sleep", format.Fifth, withMaxPeriod, queue,
@@ -266,7 +270,11 @@ func TestQuietObservationsAreRenewed(t *testing.T) {
 		{"an observation from before level 5", format.Fourth, withMaxPeriod, online, "finalize; wait 30m; update; wait 32m; " + renewed},
 	} {
 		t.Run(tc.name, func(t *testing.T) {
-			c := newDTLSClient(t, tc.level, tc.mappings, tc.parameters)
+			transport := "DTLS"
+			if tc.parameters == unencrypted {
+				transport = "UDP"
+			}
+			c := newClientOver(t, transport, tc.level, tc.mappings, tc.parameters)
 			c.observes = nil
 			if c.play(tc.steps); c.level < format.Fifth && observe.AnyRenewal(c.e.at.Marks) {
 				t.Error("the contact record needs format level 5")

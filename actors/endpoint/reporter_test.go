@@ -48,6 +48,7 @@ func (r *reporter) define(mappings string) {
 	for id := uint16(1); id <= 4; id++ {
 		o.Resources = append(o.Resources, model.Resource{ID: id, Operations: model.Read, Type: lwm2m.KindFloat, Multiple: id == 4})
 	}
+	o.Resources = append(o.Resources, model.Resource{ID: protocol.SensorUnits, Operations: model.Read, Type: lwm2m.KindString})
 	m, err := protocol.ParseMappings([]byte(mappings), o)
 	if err != nil {
 		r.t.Fatal(err)

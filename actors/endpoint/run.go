@@ -81,6 +81,9 @@ func (e operationWork) Next(now time.Time, fx *Effects) bool {
 // and does not keep the younger ones from going out in this one.
 func (e *Endpoint) untried(now time.Time) *operations.Operation {
 	for _, op := range e.activeOperations() {
+		if !e.isBeforeExpiry(now, e.expiryOf(op)) {
+			continue
+		}
 		if !e.wasTried(op.ID) && !e.firmware().HoldsOperation(now, op) && !e.campaigns().HoldsOperation(now, op) {
 			return op
 		}

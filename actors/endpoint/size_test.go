@@ -11,7 +11,7 @@ func TestSizes(t *testing.T) {
 	if size := unsafe.Sizeof(Registration{}); size > 512 {
 		t.Errorf("a Registration takes %d bytes, at most 512 wanted", size)
 	}
-	if size := unsafe.Sizeof(Endpoint{}); size > 768-8-40 {
-		t.Errorf("an Endpoint takes %d bytes, at most 720 wanted, because a Client adds 40", size)
+	if size := unsafe.Sizeof(Endpoint{}); size > 896-8-40 {
+		t.Errorf("an Endpoint takes %d bytes, at most 848 wanted, because a Client adds 40", size)
 	}
 }

@@ -10,8 +10,10 @@ import (
 	"dormouse/actors/operations"
 	"dormouse/codec/coap"
 	"dormouse/codec/exchange"
+	"dormouse/codec/format"
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
+	"dormouse/internal/domain/traffic"
 )
 
 var (
@@ -46,6 +48,7 @@ type outgoing struct {
 	isPartial bool      // the first block of the response has arrived, and the server has asked for more
 	once      time.Time // when the request must not be repeated any more, zero: it may always
 
+	lastSent      *coap.Message
 	transmissions int // of all its messages
 	unwritten     int // the transmissions that are known not to have left the server
 }
@@ -89,6 +92,10 @@ func (e *Endpoint) begun(now time.Time, t task) {
 	}
 	if a.request.Observe == exchange.RegisterObserve {
 		a.request.RestToken = e.newToken()
+	}
+	if e.shard.Env.level() >= format.Seventh && !c.at.Path.IsStream() {
+		a.request.RoundTrip = &c.at.RoundTrip
+		a.request.AckTimeout = min(c.at.RoundTrip.Timeout(), e.requestTimeout()*3/4) // one retransmission must fit
 	}
 	a.request.Patience = c.patience()
 	if a.idle {
@@ -170,15 +177,24 @@ func (e *Endpoint) exchanged(now time.Time, out exchange.Out, back wire.ReturnPa
 	}
 }
 
-// approach sends a message of the outstanding request, unless a campaign withholds it.
+// approach sends a message of the outstanding request, unless a campaign withholds it or its operation has expired.
 func (e *Endpoint) approach(now time.Time, m *coap.Message, fx *Effects) {
 	isAdmitted := !e.at.Campaigns || e.campaigns().AdmitDatagram(now, m)
-	if e.task != nil {
-		e.task.out().transmissions++
+	if e.task == nil {
+		return
 	}
-	if isAdmitted {
-		e.conn().SendRequest(m, fx)
+	a, expiry := e.task.out(), e.expiryOf(e.task.operation())
+	a.transmissions++
+	if !isAdmitted || !e.isBeforeExpiry(now, expiry) {
+		return
 	}
+	if m == a.lastSent {
+		e.shard.meter.count(traffic.Retransmissions)
+	}
+	a.lastSent = m
+	first := len(fx.Sends)
+	e.conn().SendRequest(m, fx)
+	fx.ExpireSends(first, expiry)
 }
 
 // goesOn notes that a request needs more than its first datagram (blocks, Echo):

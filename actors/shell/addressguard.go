@@ -19,14 +19,22 @@ type AddressGuard interface {
 
 // passToGuard offers an unencrypted request over UDP to the AddressGuard, and reports whether the guard has taken it. A
 // request needs no check if its device has just been heard from the same address.
-func (l *loop) passToGuard(g *group, out Out) bool {
+func (l *loop) passToGuard(g *group, out Out, expiry time.Time) bool {
 	isPlain := !out.Path.Secure() && !out.Path.IsStream() && !out.Path.Bootstrap()
 	isRequest := len(out.Payload) > 1 && coap.Code(out.Payload[1]).IsRequest()
 	if !isPlain || !isRequest || l.options.AddressGuard == nil || g.owner == nil {
 		return false
 	}
 	isJustHeard := g.datagram != nil && g.datagram.Path.SamePeer(out.Path) && time.Since(g.arrival()) < wire.LateAfter
+	if guard, ok := l.options.AddressGuard.(expiringGuard); ok {
+		return !isJustHeard && guard.HoldExpiringRequest(g.owner.id, out.Path, out.Payload, expiry)
+	}
 	return !isJustHeard && l.options.AddressGuard.HoldRequest(g.owner.id, out.Path, out.Payload)
+}
+
+// expiringGuard is an AddressGuard that can drop a request at its expiry. The zero time means that there is none.
+type expiringGuard interface {
+	HoldExpiringRequest(id ids.Endpoint, path wire.ReturnPath, datagram []byte, expiry time.Time) bool
 }
 
 // reportTakeover tells the AddressGuard that an address changes hands. It leaves out an address that has already done so

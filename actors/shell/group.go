@@ -197,9 +197,13 @@ func (l *loop) flush() {
 			continue
 		}
 		for i := range g.fx.Sends {
+			expiry := g.fx.ExpiryOfSend(i)
+			if !expiry.IsZero() && !time.Now().Before(expiry) {
+				continue
+			}
 			one := &g.fx.Sends[i]
 			out := Out{Path: one.Path, Payload: one.Payload}
-			if l.passToGuard(g, out) {
+			if l.passToGuard(g, out, expiry) {
 				continue
 			}
 			if one.Path.IsStream() && g.owner != nil {

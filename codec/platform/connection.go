@@ -1,5 +1,7 @@
 package platform
 
+import "encoding/json"
+
 // Connection is the API's description of how a device connects to the server.
 type Connection struct {
 	// Transport is the transport that the device has used last.
@@ -10,6 +12,10 @@ type Connection struct {
 	Disconnected Disconnection `json:"disconnected,omitempty"`
 	// Handshakes is nil if no handshake has been recorded.
 	Handshakes *Handshakes `json:"handshakes,omitempty"`
+	// Traffic is nil below format level 7.
+	Traffic *RecentTraffic `json:"traffic,omitempty"`
+	// RoundTripMillis is the estimated round-trip time of a device that takes more than 2 seconds, and otherwise 0.
+	RoundTripMillis int64 `json:"roundTripMillis,omitempty"`
 }
 
 // Transport names a protocol that carries CoAP.
@@ -61,6 +67,13 @@ func (c *Connection) append(dst []byte) []byte {
 		counts.integer("wakeUps", int64(h.WakeUps))
 		counts.bool("mostlyFull", h.MostlyFull)
 		o.buf = counts.close()
+	}
+	if c.Traffic != nil {
+		raw, _ := json.Marshal(c.Traffic) // numbers and plain text cannot fail
+		o.raw("traffic", raw)
+	}
+	if c.RoundTripMillis != 0 {
+		o.integer("roundTripMillis", c.RoundTripMillis)
 	}
 	return o.close()
 }

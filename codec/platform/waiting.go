@@ -29,6 +29,8 @@ const (
 
 	// WaitsForConnection means that the server has no connection or address for the device; see Disconnection.
 	WaitsForConnection WaitingReason = "DISCONNECTED"
+	// WaitsForClock means that the operation has an expiry, and the server distrusts its clock.
+	WaitsForClock WaitingReason = "CLOCK"
 )
 
 // append appends w to dst as a JSON object with the fields "reason", "text", "until" and "position".

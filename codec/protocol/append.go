@@ -44,6 +44,9 @@ func AppendMapping(dst []byte, m *Mapping) []byte {
 	if m.AutoObserve {
 		dst = append(jsontext.AppendMember(dst, "autoObserve"), "true"...)
 	}
+	if m.ObserveAlone {
+		dst = append(jsontext.AppendMember(dst, "observeAlone"), "true"...)
+	}
 	if len(m.Attributes) > 0 {
 		dst = appendTexts(dst, "attributes", strings.Join(query.AppendAttributes(nil, m.Attributes), "&"))
 	}

@@ -24,6 +24,9 @@ type Mapping struct {
 	// UnitFromDevice takes the measurement's unit from the SensorUnits resource of the same object
 	// instance. Measurement.Unit applies until the device has reported a unit.
 	UnitFromDevice bool
+	// ObserveAlone lets AutoObserve observe the resource instead of its instance or object, as long as nothing else of
+	// the instance is needed. It requires format level 7.
+	ObserveAlone bool
 	// Groups maps the device group names used in decoder filters to group IDs. The server resolves the
 	// names, and the IDs appear only in the stored form of the mapping.
 	Groups words.Groups

@@ -6,6 +6,7 @@ import (
 	"dormouse/codec/link"
 	"dormouse/codec/lwm2m"
 	"dormouse/codec/query"
+	"dormouse/codec/rule"
 	"dormouse/internal/omameter"
 )
 
@@ -15,6 +16,9 @@ type Marked struct {
 	Object    uint16
 	Instances []uint16
 	Resources []MarkedResource
+	// ValuesAlone says that the mappings ask for their resources to be observed alone (Mapping.ObserveAlone), and that no
+	// mapping, alarm rule or setting needs another resource of the instance.
+	ValuesAlone bool
 }
 
 // MarkedResource is a resource that the server observes automatically in every instance of its object.
@@ -43,7 +47,9 @@ func (s *Set) Marked(list link.ObjectList, enabler lwm2m.Version) (out []Marked)
 				m.Instances = append(m.Instances, list.Objects[i].Path.Instance())
 			}
 		}
-		m.Resources = s.markedResources(m.Object, link.VersionOf(m.Object, list.Version(m.Object), enabler))
+		version := link.VersionOf(m.Object, list.Version(m.Object), enabler)
+		m.Resources = s.markedResources(m.Object, version)
+		m.ValuesAlone = len(m.Resources) > 0 && !slices.ContainsFunc(s.Protocol(m.Object, version).list, needsInstance)
 		if s.isDelivered(m.Object, out, list, enabler) {
 			latest, _ := omameter.Latest(m.Object)
 			m.Resources = slices.DeleteFunc(m.Resources, func(r MarkedResource) bool { return r.ID == latest })
@@ -53,6 +59,16 @@ func (s *Set) Marked(list link.ObjectList, enabler lwm2m.Version) (out []Marked)
 		}
 	}
 	return out
+}
+
+// needsInstance reports whether the mapping of a resource may rely on an observation of the whole instance.
+func needsInstance(r Resource) bool {
+	m := r.Mapping
+	if m == nil || !m.Maps() {
+		return false
+	}
+	comparesResources := m.Alarm != nil && m.Alarm.When != nil && m.Alarm.When.Type == rule.ObjectLink
+	return !m.ObserveAlone || comparesResources
 }
 
 // isDelivered reports whether an OMA meter object needs no observation of its own, because its payloads
@@ -107,7 +123,7 @@ type Observation struct {
 func (s *Set) Observed(list link.ObjectList, enabler lwm2m.Version) (out []Observation) {
 	for _, m := range s.Marked(list, enabler) {
 		switch _, isMeter := omameter.Latest(m.Object); {
-		case isMeter || len(m.Instances)*len(m.Resources) == 1 || slices.ContainsFunc(m.Resources, hasAttributes):
+		case isMeter || m.ValuesAlone || len(m.Instances)*len(m.Resources) == 1 || slices.ContainsFunc(m.Resources, hasAttributes):
 			for _, instance := range m.Instances {
 				for _, r := range m.Resources {
 					out = append(out, Observation{lwm2m.NewPath(m.Object, instance, r.ID), r.Attributes})

@@ -16,6 +16,9 @@ const mappingVersion = "2"
 // Level returns the lowest cluster format level that supports all features used by the mapping, and at
 // which it can therefore be stored.
 func (m *Mapping) Level() format.Level {
+	if m.ObserveAlone {
+		return format.Seventh
+	}
 	if slices.ContainsFunc(m.Actions, func(a Action) bool { return a.Filter != "" || a.DecodeEmpty }) {
 		return format.Fifth
 	}

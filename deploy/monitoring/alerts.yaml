@@ -211,6 +211,16 @@ groups:
         annotations:
           summary: "Most DTLS handshakes with {{ $labels.job }} fail."
 
+      - alert: DormouseRecordsWithoutSession
+        expr: |
+          sum by (job) (increase(dormouse_dtls_records_without_session_total[15m])) >= 50
+          and sum by (job) (rate(dormouse_dtls_records_without_session_total[15m]))
+          >= 0.01 * sum by (job) (rate(dormouse_datagrams_received_total[15m]))
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.job }} drops many DTLS records that match no session, probably because a NAT or a load balancer has changed the ports of devices without a Connection ID."
+
       - alert: DormouseAPIErrors
         expr: |
           sum by (job, instance) (rate(dormouse_http_requests_total{status=~"5..", route!~"/readyz|/servez"}[5m]))

@@ -217,6 +217,20 @@ tests:
 
   - interval: 1m
     input_series:
+      - series: dormouse_dtls_records_without_session_total{job="dormouse", instance="n1"}
+        values: 0+5x60 300+100x60
+      - series: dormouse_datagrams_received_total{job="dormouse", instance="n1"}
+        values: 0+1000x121
+    alert_rule_test:
+      - {alertname: DormouseRecordsWithoutSession, eval_time: 1h, exp_alerts: []}
+      - alertname: DormouseRecordsWithoutSession
+        eval_time: 2h
+        exp_alerts:
+          - exp_labels: {severity: warning, job: dormouse}
+            exp_annotations: {summary: "dormouse drops many DTLS records that match no session, probably because a NAT or a load balancer has changed the ports of devices without a Connection ID."}
+
+  - interval: 1m
+    input_series:
       - series: dormouse_http_requests_total{status="503", route="/platform", job="dormouse", instance="n1"}
         values: 0+1x60 60+20x60
       - series: dormouse_http_requests_total{status="200", route="/platform", job="dormouse", instance="n1"}

@@ -17,6 +17,7 @@ import (
 	"dormouse/codec/protocol"
 	"dormouse/codec/provision"
 	"dormouse/internal/domain/desired"
+	"dormouse/internal/util/timing"
 	"dormouse/node/backup"
 	"dormouse/node/config"
 	"dormouse/node/internal/upkeep/datadir"
@@ -125,9 +126,11 @@ func (a *App) environment() (*endpoint.Env, error) {
 		Decode:        func(id ids.Shard) { a.decoders.Look(id) },
 		DecodesInside: func(tenant, name string) bool { return a.decoders.DecodesInside(tenant, name) },
 		After:         a.tenants.After, Defaults: a.tenants.defaults.Of, Protocols: func(tenant string) *protocol.Set { return a.protocols.Set(tenant) },
-		ProtocolsChanged: func(now time.Time) time.Time { return a.protocols.LastChange(now) },
-		Backlog:          func() int { return a.shell.Backlog() },
-		CheckProof:       func(now time.Time, proof []byte) (string, error) { return a.trust.CheckProof(now, proof) },
+		ProtocolsChanged: func(now time.Time) time.Time {
+			return timing.Max(a.protocols.LastChange(now), a.tenants.defaults.LastChange()) // both decide what is observed
+		},
+		Backlog:    func() int { return a.shell.Backlog() },
+		CheckProof: func(now time.Time, proof []byte) (string, error) { return a.trust.CheckProof(now, proof) },
 		Revision: func(tenant string, number int64) (desired.Revision, bool, error) {
 			return a.revisions.Get(tenant, number)
 		},

@@ -280,5 +280,8 @@ func (a *App) stray(d *endpoint.Datagram) []byte {
 	if _, fault := intake.Sort(&d.Message); d.Sealed || fault != intake.Ping { // the router has counted a ping
 		a.counts.fault(intake.Nobodys)
 	}
+	if d.Sealed {
+		a.counts.strayRecords.Add(1)
+	}
 	return route.Stray(d)
 }

@@ -172,6 +172,7 @@ func (a *App) report() *doctor.Report {
 	r.WeakKeys = a.weakKeys.list()
 	a.reportOwnCertificates(r)
 	r.Observations = a.findQuietObservations()
+	r.StrayRecords = a.counts.strayHistory.Recent(a.totalStrayRecords())
 	r.Downloads = a.probeDownloads()
 	r.Sent = time.Now()
 	return r

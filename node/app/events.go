@@ -15,6 +15,7 @@ import (
 	"dormouse/node/dtlsfront"
 	"dormouse/node/ingress"
 	"dormouse/node/internal/transport/coaptcp"
+	"dormouse/node/internal/upkeep/doctor"
 	"dormouse/node/metrics"
 	"dormouse/persistence/store"
 )
@@ -31,6 +32,9 @@ type counts struct {
 	failed      [dtlsfront.FailureKinds]atomic.Uint64
 	refused     [dtlsfront.Refusals]atomic.Uint64
 	resumptions [dtlsfront.ResumptionResults]atomic.Uint64
+
+	strayRecords atomic.Uint64 // DTLS records that have matched no session
+	strayHistory doctor.StrayHistory
 
 	connectionFaults [coaptcp.FaultKinds]atomic.Uint64
 }

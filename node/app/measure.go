@@ -139,6 +139,8 @@ func (a *App) measureStore() {
 }
 
 func (a *App) measureSockets() {
+	a.metrics.Counter("dtls_records_without_session_total", "DTLS records that were dropped because they matched no session.",
+		func() float64 { return float64(a.counts.strayRecords.Load()) })
 	register(a.metrics.Counter, a.sockets.Stats, []metric[ingress.Stats, uint64]{
 		{"datagrams_received_total", "Datagrams received from devices.",
 			func(s ingress.Stats) uint64 { return s.Received }},

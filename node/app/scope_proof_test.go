@@ -29,6 +29,7 @@ var scopeFixtures = map[string][]string{
 		"~/devices?withAttributes=true&q=sort:attr.street", "~/devices?q=attr.street:{groupName}*",
 	},
 	"countDevices":        {"~/devices/count", "~/devices/count?q=group:{groupName}"},
+	"rankTraffic":         {"~/devices/traffic", "~/devices/traffic?q=group:{groupName}"},
 	"mapDevices":          {"~/devices/map?pageSize=50", "~/devices/map?q=group:{groupName}"},
 	"findResources":       {"~/devices/resources", "~/devices/resources?q={endpoint}"},
 	"listSeriesOfDevices": {"~/devices/supportedSeries", "~/devices/supportedSeries?q={endpoint}"},

@@ -11,6 +11,7 @@ import (
 	"dormouse/codec/dtlsrec"
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
+	"dormouse/internal/domain/traffic"
 	"dormouse/node/backend"
 	"dormouse/node/dtlsfront"
 	"dormouse/node/refusals"
@@ -104,7 +105,7 @@ func (a *App) establish(e dtlsfront.Established, done func(error)) {
 	}
 	a.postEstablish(e.Endpoint, &endpoint.Establish{
 		Session: s, Path: e.Path, Serial: e.Serial, Reply: done, Resumption: e.Resumption, IsResumed: e.IsResumed,
-		WantsToResume: a.wantsToResume(e), Age: e.Age,
+		WantsToResume: a.wantsToResume(e), Age: e.Age, Traffic: traffic.Handshake{Counts: e.Traffic},
 	})
 }
 

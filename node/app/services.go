@@ -8,6 +8,7 @@ import (
 	"dormouse/node/admin"
 	"dormouse/node/backend"
 	"dormouse/node/internal/devicedata/geo"
+	"dormouse/node/internal/devicedata/trafficrank"
 	"dormouse/node/internal/groupnames"
 	"dormouse/node/internal/grouptable"
 	"dormouse/node/internal/services"
@@ -116,6 +117,7 @@ func (a *App) listServices() serviceList {
 		},
 		a.newOperationStore(bulkService),
 		{Name: "columns of the device list", Routes: admin.ResourceRoutes(func(tenant string) backend.ResourceFinder { return a.fleet.In(actors.Stored(tenant)) })},
+		{Name: "traffic", Run: a.sampleStrayRecords, Routes: admin.TrafficRoutes(func(tenant string) trafficrank.Source { return a.fleet.In(actors.Stored(tenant)) })},
 		{Name: "map", Routes: admin.MapRoutes(func(tenant string) geo.Source { return a.fleet.In(actors.Stored(tenant)) })},
 		{Name: "device groups", Routes: admin.DeviceGroupRoutes(func(tenant string) grouptable.Store { return a.fleet.In(actors.Stored(tenant)) })},
 		bulkOperations, campaigns,

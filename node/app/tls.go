@@ -2,14 +2,12 @@ package app
 
 import (
 	"context"
-	"crypto/x509"
 	"errors"
 	"time"
 
 	"dormouse/actors/endpoint"
 	"dormouse/actors/session"
 	"dormouse/codec/dtlsrec"
-	"dormouse/codec/wire"
 	"dormouse/internal/util/timing"
 	"dormouse/node/dtlsfront"
 	"dormouse/node/internal/pki/trust"
@@ -32,29 +30,27 @@ const (
 )
 
 // establishTLS implements coaptcp.Options.Establish. It applies the rules of DTLS to the client's certificate.
-func (a *App) establishTLS(
-	ctx context.Context, path wire.ReturnPath, chain []*x509.Certificate, accepted time.Time,
-) (name string, err error) {
+func (a *App) establishTLS(ctx context.Context, h coaptcp.Handshake) (name string, err error) {
 	var credential dtlsfront.Credential
 	kind := dtlsfront.BadCertificate
-	err = dtlsfront.CheckChain(chain)
+	err = dtlsfront.CheckChain(h.Chain)
 	if err == nil {
-		credential, err = a.authenticateAndCommit(ctx, path, chain, accepted)
+		credential, err = a.authenticateAndCommit(ctx, h)
 		pause := minEstablishPause
 		for err != nil && isTransient(err) && timing.Sleep(ctx, pause) {
 			pause = min(2*pause, maxEstablishPause)
-			credential, err = a.authenticateAndCommit(ctx, path, chain, accepted)
+			credential, err = a.authenticateAndCommit(ctx, h)
 		}
 		kind = dtlsfront.NotCommitted
 	}
 	if err == nil {
-		a.weakKeys.noteHandshake(credential.Endpoint, chain[0])
+		a.weakKeys.noteHandshake(credential.Endpoint, h.Chain[0])
 		return credential.Endpoint, nil
 	}
 	if errors.Is(err, endpoint.ErrOvertaken) { // the device is not at fault, and is connected
 		return "", endpoint.ErrOvertaken
 	}
-	a.failedHandshake(dtlsfront.Failed{Path: path, Kind: kind, Endpoint: credential.Endpoint, Err: err})
+	a.failedHandshake(dtlsfront.Failed{Path: h.Path, Kind: kind, Endpoint: credential.Endpoint, Err: err})
 	if kind == dtlsfront.BadCertificate {
 		return "", errCertificateRejected
 	}
@@ -73,10 +69,8 @@ func rejectionFor(err error) *coaptcp.Rejection {
 	return errTLSUnavailable
 }
 
-func (a *App) authenticateAndCommit(
-	ctx context.Context, path wire.ReturnPath, chain []*x509.Certificate, accepted time.Time,
-) (dtlsfront.Credential, error) {
-	credential, err := a.authenticate(path, dtlsfront.Client{Chain: chain})
+func (a *App) authenticateAndCommit(ctx context.Context, h coaptcp.Handshake) (dtlsfront.Credential, error) {
+	credential, err := a.authenticate(h.Path, dtlsfront.Client{Chain: h.Chain})
 	if err != nil {
 		return credential, err
 	}
@@ -86,7 +80,7 @@ func (a *App) authenticateAndCommit(
 	}
 	done := make(chan error, 1)
 	a.postEstablish(credential.Endpoint, &endpoint.Establish{
-		Session: s, Path: path, Serial: credential.Serial, Age: time.Since(accepted),
+		Session: s, Path: h.Path, Serial: credential.Serial, Age: time.Since(h.Accepted), Traffic: h.Traffic,
 		Reply: func(err error) { done <- err },
 	})
 	return credential, timing.Await(ctx, done)

@@ -38,6 +38,10 @@ func (r *restore) adjustOperation(shard ids.Shard, key, _ []byte) error {
 		}
 	}
 	if stays {
+		if !op.ExpiresAt().IsZero() {
+			op.MarkRestored()
+			operations.Save(r.batch(shard), op)
+		}
 		r.counts.Operations++
 		return nil
 	}

@@ -11,6 +11,7 @@ import (
 	"dormouse/node/backend"
 	"dormouse/node/internal/campaigns/campaign"
 	"dormouse/node/internal/campaigns/jobs"
+	"dormouse/node/internal/devicedata/expiry"
 	"dormouse/node/internal/groupnames"
 	"dormouse/node/owner"
 )
@@ -51,6 +52,9 @@ func (s *Service) Create(ctx context.Context, r platform.BulkRequest, by string,
 			r.Ramp = &parent.Ramp
 		}
 	}
+	if err := s.checkExpiry(r.Prototype, r.Start); err != nil {
+		return b, err
+	}
 	if err := s.store.CheckIDs(ctx, r.Selection.Devices); err != nil {
 		return b, err
 	}
@@ -80,6 +84,13 @@ func (s *Service) Update(ctx context.Context, id int64, r platform.BulkRequest, 
 	if s.isShownPrototype(r.Prototype, j) {
 		r.Prototype = nil
 	}
+	changed := *j
+	changed.Apply(&r)
+	if r.Prototype != nil || !changed.Start.Equal(j.Start) {
+		if err := s.checkExpiry(changed.Prototype, changed.Start); err != nil {
+			return b, err
+		}
+	}
 	if r.Prototype != nil {
 		r.Prototype, err = s.store.CheckOperation(ctx, r.Prototype, func(sample jobs.Selector) error { return sample.EarlierJob(ctx, id, jobs.Planned) })
 	}
@@ -90,6 +101,18 @@ func (s *Service) Update(ctx context.Context, id int64, r platform.BulkRequest, 
 		return b, err
 	}
 	return s.show(s.await(ctx, j)), nil
+}
+
+func (s *Service) checkExpiry(prototype []byte, start time.Time) error {
+	n, err := platform.ParsePrototype(prototype)
+	if err != nil {
+		return err
+	}
+	err = expiry.CheckSupported(&n, s.store.Env.FormatLevel())
+	if err != nil {
+		return err
+	}
+	return expiry.CheckAhead(&n, s.store.Env.ScheduleTime(time.Now()), start)
 }
 
 func changesDevices(wanted, is *platform.BulkSelection) bool {

@@ -12,6 +12,7 @@ import (
 	"syscall"
 	"time"
 
+	"dormouse/codec/platform"
 	"dormouse/node/internal/front/cmdtree"
 )
 
@@ -23,10 +24,12 @@ type askCommand struct {
 	*invocation
 	group        string
 	json, noWait bool
-	timeout      time.Duration   // 0 if --timeout was not given
-	text         string          // the commands of the operation
-	requestSlots chan struct{}   // a semaphore that limits concurrent requests
-	signalled    context.Context // cancelled by Ctrl-C
+	timeout      time.Duration // 0 if --timeout was not given
+	text         string        // the commands of the operation
+	expires      expiryFlag
+	fragments    platform.Fragments // further fields of the operation
+	requestSlots chan struct{}      // a semaphore that limits concurrent requests
+	signalled    context.Context    // cancelled by Ctrl-C
 }
 
 func init() { register(declareAsk) }
@@ -57,6 +60,7 @@ The exit status is 0 if the device responded successfully to all commands, 1 if 
 				"device is awake", a.setTimeout)
 			f.BoolVar(&a.noWait, "no-wait", false, "print the ID of the operation, and exit without waiting for the response")
 			f.BoolVar(&a.json, "json", false, "print each operation as a line of JSON")
+			a.expires.declare(f, "from now")
 			a.yesFlag(f)
 		},
 	}
@@ -84,6 +88,10 @@ func (a *askCommand) run() error {
 	}
 	var err error
 	if a.text, err = a.operationText(words); err != nil {
+		return err
+	}
+	a.fragments, err = a.expires.fragments(a.invocation, time.Now())
+	if err != nil {
 		return err
 	}
 	a.warnOfHazards(a.text, a.group != "")

@@ -33,7 +33,7 @@ func hasEnded(s platform.Status) bool { return s == platform.Successful || s == 
 // createOperation creates the operation for q's device through the API, and stores the operation or the
 // error in q.
 func (a *askCommand) createOperation(ctx context.Context, q *deviceOperation) {
-	body := platform.NewOperation{Device: q.id, Text: a.text}.Append(nil)
+	body := platform.NewOperation{Device: q.id, Text: a.text, Fragments: a.fragments}.Append(nil)
 	idempotent := *a.api
 	idempotent.once = rand.Text() // an idempotency key, so that a retry creates no second operation
 	q.err = a.requestOperation(ctx, q, func() ([]byte, error) { return idempotent.do(http.MethodPost, platform.OperationsPath, body) })
@@ -190,6 +190,9 @@ func (a *askCommand) printOutcome(q *deviceOperation) error {
 	} else {
 		_ = a.say("Operation %s is queued, and will be delivered when the device connects. Use \"dormouse operations show %[1]s\" to "+
 			"see its result, or \"dormouse operations cancel %[1]s\" to cancel it.", id)
+	}
+	if at, _ := q.op.Fragments.ExpiresAt(); !at.IsZero() {
+		_ = a.say("It expires at %s, and is not sent after that.", at.Local().Format(time.RFC3339))
 	}
 	return ending(status)
 }

@@ -25,6 +25,7 @@ type bulkCommand struct {
 	devices []string
 	wait    time.Duration
 	json    bool
+	expires expiryFlag
 }
 
 func init() { register(declareBulk) }
@@ -48,11 +49,18 @@ It runs in the cluster, so it continues after this command has exited.
   dormouse bulk run --filter 'state:late cell:31007' 'read /3/0/9'`,
 		Verbs: []command{
 			{Use: "run COMMAND...", Short: "send a command to the selected devices, and print the ID of the bulk operation", Run: b.runCommand,
-				Flags: func(f *flagSet) { b.startFlags(f); b.yesFlag(f) }},
+				Flags: func(f *flagSet) {
+					b.startFlags(f)
+					b.expires.declare(f, "from the start")
+					b.yesFlag(f)
+				}},
 			{Use: "firmware NAME VERSION", Short: "install a firmware package on the selected devices, and print the ID of the " +
 				"bulk operation", Run: b.updateFirmware, Flags: b.startFlags},
 			{Use: "retry ID", Short: "start a new bulk operation for the devices that failed in an earlier " +
-				"bulk operation", Run: withID(b.retry), Flags: b.scheduleFlags},
+				"bulk operation", Run: withID(b.retry), Flags: func(f *flagSet) {
+				b.scheduleFlags(f)
+				b.expires.declare(f, "from the start")
+			}},
 			{Use: "list", Short: "list the bulk operations, newest first", Run: b.list, Ignores: "every note wait json"},
 			{Use: "show ID", Short: "show the progress of a bulk operation", Run: withID(b.show), Flags: b.resultFlags, Ignores: "every note start"},
 			{Use: "devices ID [STATUS]", Short: "list the devices of a bulk operation, optionally only the devices with a STATUS such as failed",
@@ -140,13 +148,36 @@ func (b *bulkCommand) start(fragment string, members map[string]string) error {
 	if err != nil {
 		return err
 	}
-	b.body["deviceIds"], b.body["operationPrototype"] = devices, map[string]any{fragment: members}
+	b.body["deviceIds"] = devices
+	return b.createWith(map[string]any{fragment: members})
+}
+
+// createWith creates the bulk operation with the given prototype, to which it adds the expiry.
+func (b *bulkCommand) createWith(prototype map[string]any) error {
+	typed, _ := b.body["startDate"].(string)
+	start, _ := platform.ParseTime(typed) // the server rejects an invalid start
+	fields, err := b.expires.fragments(b.invocation, cmp.Or(start, time.Now()))
+	if err != nil {
+		return err
+	}
+	for _, field := range fields {
+		prototype[field.Name] = field.Raw
+	}
+	b.body["operationPrototype"] = prototype
 	return b.create()
 }
 
 func (b *bulkCommand) retry(id int64) error {
 	b.body["failedParentId"] = id
-	return b.create()
+	if b.expires.text == nil {
+		return b.create()
+	}
+	earlier := struct{ OperationPrototype map[string]any }{map[string]any{}}
+	err := b.ask(http.MethodGet, platform.BulkOperationAddress(id), nil, &earlier)
+	if err != nil {
+		return err
+	}
+	return b.createWith(earlier.OperationPrototype)
 }
 
 // create sends the request that creates the bulk operation, and prints the new ID. With --wait, it also

@@ -45,6 +45,13 @@ func printConnection(out io.Writer, c *platform.Connection) {
 	if phrase := disconnectionPhrases[c.Disconnected]; phrase != "" {
 		fmt.Fprintf(out, "connection: %q\n", "The device "+phrase+".")
 	}
+	if c.RoundTripMillis != 0 {
+		fmt.Fprintf(out, "roundTrip: \"about %.1f s\"\n", float64(c.RoundTripMillis)/1000)
+	}
+	if c.Traffic != nil {
+		printTraffic(out, "trafficThisMonth", c.Traffic.ThisMonth)
+		printTraffic(out, "trafficLastMonth", c.Traffic.LastMonth)
+	}
 	h := c.Handshakes
 	if h == nil {
 		return

@@ -25,22 +25,30 @@ func (s *exportSelection) flags(f *flagSet) {
 
 func (s exportSelection) isSet() bool { return s != exportSelection{} }
 
-// devices returns the IDs and the endpoint names of the selected devices. It fails if there are none.
-func (s exportSelection) devices(inv *invocation) (ids, endpoints []string, err error) {
-	var search words.Search
+// search returns the filter that combines both flags.
+func (s exportSelection) search(inv *invocation) (search words.Search, err error) {
 	if s.filter != "" {
 		search, err = words.ParseSelection(s.filter)
 		if err != nil {
-			return nil, nil, wrong("--filter: %v", err)
+			return search, wrong("--filter: %v", err)
 		}
 	}
 	if s.group != "" {
 		_, group, err := inv.loadGroup(s.group)
 		if err != nil {
-			return nil, nil, err
+			return search, err
 		}
 		inGroup, _ := words.Parse("groupid:" + group.ID)
 		search.Words = append(search.Words, inGroup.Words...)
+	}
+	return search, nil
+}
+
+// devices returns the IDs and the endpoint names of the selected devices. It fails if there are none.
+func (s exportSelection) devices(inv *invocation) (ids, endpoints []string, err error) {
+	search, err := s.search(inv)
+	if err != nil {
+		return nil, nil, err
 	}
 	search.Order = words.Name
 	get := func(path string, query url.Values, result any) error {

@@ -36,7 +36,7 @@ type Operation struct {
 	Created       time.Time `json:"creationTime"`
 	Updated       time.Time `json:"lastUpdated"`
 
-	FailureCode string `json:"dormouse_FailureCode,omitempty"` // ANSWER_UNKNOWN, DEVICE_SILENT or empty
+	FailureCode string `json:"dormouse_FailureCode,omitempty"` // ANSWER_UNKNOWN, DEVICE_SILENT, EXPIRED or empty
 	Hidden      bool   `json:"dormouse_Hidden,omitempty"`      // the command is hidden from a limited user
 
 	Command Command           `json:"c8y_Command"`
@@ -56,6 +56,12 @@ type Operation struct {
 // UnmarshalJSON implements json.Unmarshaler.
 func (o *Operation) UnmarshalJSON(text []byte) error {
 	return decodeObject(text, o, &o.Members)
+}
+
+// ExpiresAt returns the time after which the server sends nothing of the operation, or the zero time.
+func (o *Operation) ExpiresAt() time.Time {
+	at, _ := platform.Fragments{{Name: platform.ExpiresAtFragment, Raw: o.Members[platform.ExpiresAtFragment]}}.ExpiresAt()
+	return at
 }
 
 // Ended reports whether the operation has succeeded or failed.
@@ -89,6 +95,8 @@ type Request struct {
 	Fragments map[string]any
 	// IdempotencyKey, if set, makes it safe to repeat the call: the node creates nothing twice.
 	IdempotencyKey string
+	// ExpiresAt, if set, is the time after which the server sends nothing of the operation. Nodes before 0.6.0 ignore it.
+	ExpiresAt time.Time
 }
 
 // members returns the JSON fields of the requested operation, except for the device ID.
@@ -102,6 +110,9 @@ func (r *Request) members() map[string]any {
 	}
 	if r.Description != "" {
 		members["description"] = r.Description
+	}
+	if !r.ExpiresAt.IsZero() {
+		members[platform.ExpiresAtFragment] = r.ExpiresAt
 	}
 	maps.Copy(members, r.Fragments)
 	return members

@@ -12,7 +12,7 @@ import (
 type ResumeMode string
 
 const (
-	// ResumeAuto stores the sessions of devices that have once tried to resume a session.
+	// ResumeAuto stores the sessions of devices that lack a Connection ID or have once tried to resume a session.
 	ResumeAuto ResumeMode = "auto"
 	// ResumeAlways stores the sessions of all devices.
 	ResumeAlways ResumeMode = "always"
@@ -47,7 +47,7 @@ var (
 
 var transportSettings = under(devicesTopic,
 	setting{name: "dtls-resume", form: "auto|always|off", help: "which devices may resume their DTLS sessions; " +
-		"auto stores a session only for a device that has once tried to resume one, and always stores one for every device",
+		"auto stores a session only for a device that lacks a Connection ID or has once tried to resume one, and always stores one for every device",
 		set: setResumeMode, show: func(c *Config) string { return string(c.Resumption.Mode) }},
 	durations("dtls-resume-age", "maximum time after a full DTLS handshake during which the session can be resumed; "+
 		"the time is shortened by up to a quarter at random", func(c *Config) *time.Duration { return &c.Resumption.MaxAge }),

@@ -11,6 +11,7 @@ import (
 	"slices"
 	"strings"
 	"sync/atomic"
+	"time"
 
 	"dormouse/actors/access"
 	"dormouse/actors/endpoint"
@@ -112,6 +113,15 @@ type Cache struct{ last atomic.Pointer[snapshot] }
 type snapshot struct {
 	mark     string // the definitions mark at the time of reading
 	byTenant map[string]*endpoint.Defaults
+	since    time.Time // when it was read
+}
+
+// LastChange returns when the cache was last loaded with any defaults, or the zero time.
+func (c *Cache) LastChange() time.Time {
+	if s := c.last.Load(); s != nil && len(s.byTenant) > 0 {
+		return s.since
+	}
+	return time.Time{}
 }
 
 // Of returns the cached device defaults of a tenant, or nil if the tenant has none. It serves as a
@@ -131,7 +141,7 @@ func (c *Cache) Refresh(from Store, tenants func() ([]string, error)) error {
 	if last := c.last.Load(); err != nil || last != nil && last.mark == mark {
 		return err
 	}
-	next := &snapshot{mark, map[string]*endpoint.Defaults{}}
+	next := &snapshot{mark: mark, byTenant: map[string]*endpoint.Defaults{}}
 	all, err := tenants()
 	for _, tenant := range all {
 		values, failed := from.Defaults(cmp.Or(tenant, access.Management))
@@ -141,6 +151,7 @@ func (c *Cache) Refresh(from Store, tenants func() ([]string, error)) error {
 		err = errors.Join(err, failed)
 	}
 	if err == nil {
+		next.since = time.Now()
 		c.last.Store(next)
 	}
 	return err

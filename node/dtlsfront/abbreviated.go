@@ -194,7 +194,7 @@ func (f *Front) commitAbbreviatedLocked(r *running) (commit func()) {
 		RecordLimit: cmp.Or(r.hellos.limit.limit(), s.RecordLimit), // it lasts for the session (RFC 6066 section 4)
 		HasCID:      r.cid != nil, PeerCID: bytes.Clone(r.hellos.peerCID()),
 		NextSequence: r.firstSequenceOfCommit(abbreviatedNextSequence), ReceivedSequence: a.received,
-		Identity: []byte(s.Identity), Endpoint: r.credential.Endpoint, Age: time.Since(r.since),
+		Identity: []byte(s.Identity), Endpoint: r.credential.Endpoint, Age: time.Since(r.since), Traffic: r.traffic,
 	}
 	copy(e.LocalCID[:], r.cid)
 	return func() { f.o.Commit(e, func(err error) { f.committedAbbreviated(r, err) }) }

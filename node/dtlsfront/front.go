@@ -129,6 +129,7 @@ func (f *Front) Receive(path wire.ReturnPath, datagram []byte) {
 		f.o.Events.refused(path, Stray)
 		return
 	}
+	r.traffic.AddReceived(len(datagram))
 	if r.isAbbreviated {
 		actions := f.receiveAbbreviatedLocked(r, datagram, time.Now())
 		f.mu.Unlock()
@@ -243,6 +244,7 @@ func (f *Front) start(path wire.ReturnPath, c *clientHello, now time.Time) (gree
 		over = f.giveUp(old, Replaced, errReplaced)
 	}
 	r := &running{path: path, prefix: prefixOf(path.Peer.Addr()), suite: c.agreedSuite(), since: now, heard: now, hello: c.message, next: c.record}
+	r.countHellos()
 	r.timer = time.AfterFunc(f.o.Timeout, func() { f.expire(r) })
 	f.handshakes[path] = r
 	f.count.Store(int64(len(f.handshakes)))

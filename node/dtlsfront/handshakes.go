@@ -6,6 +6,7 @@ import (
 
 	"dormouse/codec/dtlsrec"
 	"dormouse/codec/wire"
+	"dormouse/internal/domain/traffic"
 )
 
 // stage is how far a handshake is.
@@ -54,6 +55,8 @@ type running struct {
 	holder    *time.Timer // release; nil if it was never held
 	inherited bool        // it has the turn of the handshake before it
 	earlier   *hellos     // of that one, if our answer is to be the same; set before greet, which reads it
+
+	traffic traffic.Counts
 
 	next    uint64 // number of our next record in epoch 0
 	commits uint64 // how often Options.Commit has been called

@@ -238,7 +238,7 @@ func (f *Front) establish(r *running, check *finishedCheck) error {
 		HasCID: r.cid != nil, PeerCID: bytes.Clone(last.peerCID), ReceivedSequence: check.received,
 		NextSequence: r.firstSequenceOfCommit(finishedRecords),
 		Resumption:   r.hellos.resumption(c, r.identity, credential), OfferedSessionID: len(r.hellos.client.sessionID) > 0,
-		Age: time.Since(r.since),
+		Age: time.Since(r.since), Traffic: r.trafficWithLastFlight(),
 	}
 	copy(e.LocalCID[:], r.cid)
 	r.check = nil

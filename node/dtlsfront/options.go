@@ -13,6 +13,7 @@ import (
 	"dormouse/codec/format"
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
+	"dormouse/internal/domain/traffic"
 )
 
 // ErrOptions is returned by New for options that make no front.
@@ -175,6 +176,8 @@ type Established struct {
 	OfferedSessionID bool
 	// Age is the time since the ClientHello with a cookie arrived.
 	Age time.Duration
+	// Traffic counts the datagrams of the handshake, including the last flight that is still to be sent.
+	Traffic traffic.Counts
 }
 
 const (

@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"dormouse/codec/wire"
+	"dormouse/internal/domain/traffic"
 )
 
 const (
@@ -31,6 +32,9 @@ func (f *Front) helloFlightLocked(r *running) [][]byte {
 		datagrams = r.abbreviatedFlight()
 	} else {
 		datagrams = r.helloFlight()
+	}
+	for _, d := range datagrams {
+		r.traffic.AddSent(len(d))
 	}
 	if (len(datagrams) > 1 || r.isAbbreviated) && r.ownRepeats < maxOwnRepeats {
 		f.armRepeaterLocked(r, firstRepeat<<r.ownRepeats)
@@ -68,6 +72,8 @@ func (f *Front) retransmitOnTimer(r *running) {
 // hello's record sequence number. The result is nil if the handshake has already progressed past the hello,
 // or if the response has been sent maxHelloFlights times. The caller must hold f.mu.
 func (f *Front) repeatLocked(r *running, record uint64, now time.Time) [][]byte {
+	r.traffic.AddReceived(recordHeaderLen + len(r.hello))
+	r.traffic[traffic.Retransmissions]++
 	if r.stage != talking || r.sent >= maxHelloFlights || r.isAbbreviated && r.abbreviated.isProven {
 		return nil
 	}

@@ -32,7 +32,7 @@ func (f *Fleet) QueueWithReceipt(ctx context.Context, at owner.Here, n platform.
 func (f *Fleet) CheckOperation(ctx context.Context, n platform.NewOperation) (platform.NewOperation, error) {
 	_, err := f.endpointOf(n.Device)
 	if errors.Is(err, backend.ErrNotFound) { // not an LwM2M device; commands for agents are not validated
-		return n, f.requireAgent(n.Device)
+		return n, f.checkForAgent(&n)
 	}
 	if err != nil {
 		return n, err

@@ -4,12 +4,15 @@ import (
 	"cmp"
 	"slices"
 	"strings"
+	"time"
 
+	"dormouse/codec/format"
 	"dormouse/codec/platform"
 	"dormouse/codec/rhythm"
 	"dormouse/codec/wire"
 	"dormouse/internal/domain/handshakes"
 	"dormouse/node/backend"
+	"dormouse/node/internal/devicedata/trafficrank"
 	"dormouse/node/internal/present"
 	"dormouse/node/roster"
 )
@@ -20,6 +23,14 @@ func (v view) describeConnection(r *records) (*platform.Connection, error) {
 	c := &platform.Connection{Transport: present.Transport(contact), Disconnected: present.Disconnection(contact)}
 	if c.Transport == "" {
 		return nil, nil
+	}
+	c.RoundTripMillis = contact.RoundTrip.Time().Milliseconds()
+	if v.env.FormatLevel() >= format.Seventh {
+		month := v.env.TrafficMonth(time.Now())
+		c.Traffic = &platform.RecentTraffic{
+			ThisMonth: trafficrank.Describe(contact.Traffic.In(month), month),
+			LastMonth: trafficrank.Describe(contact.Traffic.In(month-1), month-1),
+		}
 	}
 	if !contact.Secured {
 		return c, nil

@@ -13,6 +13,7 @@ import (
 	"dormouse/codec/platform"
 	"dormouse/codec/wire"
 	"dormouse/node/backend"
+	"dormouse/node/internal/devicedata/expiry"
 	"dormouse/node/internal/present"
 	"dormouse/node/listing"
 	"dormouse/node/owner"
@@ -77,6 +78,9 @@ func (f *Fleet) CreateOperation(ctx context.Context, n platform.NewOperation, on
 	if err := command.CheckNotBlanked(n.Text, f.env.ModelOf(f.whose.tenant)); err != nil {
 		return platform.Operation{}, backend.Refuse(backend.ErrUnprocessable, "%v", err)
 	}
+	if err := expiry.CheckSupported(&n, f.env.FormatLevel()); err != nil {
+		return platform.Operation{}, err
+	}
 	return createOperation.Call(ctx, f, createOperationArgs{n, once})
 }
 
@@ -95,6 +99,9 @@ func (f *Fleet) createOperation(ctx context.Context, at owner.Here, a *createOpe
 			return platform.Operation{}, err
 		}
 	}
+	if err := f.checkNewExpiry(&n); err != nil {
+		return platform.Operation{}, err
+	}
 	if f.isConnector(n.Device) {
 		return f.command(at, n, once(key, f.env.RecordTime(time.Now())))
 	}
@@ -106,7 +113,7 @@ func (f *Fleet) queueOperation(ctx context.Context, at owner.Here, n platform.Ne
 	e, err := f.endpointOf(n.Device)
 	other := errors.Is(err, backend.ErrNotFound)
 	if other {
-		err = f.requireAgent(n.Device)
+		err = f.checkForAgent(&n)
 	} else if err == nil {
 		n, err = f.prepareForLwM2M(ctx, n)
 	}
@@ -158,7 +165,7 @@ func (f *Fleet) checkTenantQueue() error {
 }
 
 // serverFragments say what the server has made of an operation. A copy of that operation has them too.
-var serverFragments = []string{"dormouse_PostOperations", "dormouse_Repair", platform.FirmwareStatusFragment}
+var serverFragments = []string{"dormouse_PostOperations", "dormouse_Repair", operations.RestoredFragment, platform.FirmwareStatusFragment}
 
 func newSubmit(n platform.NewOperation) *endpoint.Submit {
 	submit := &endpoint.Submit{Text: n.Text, Retry: n.Retry, Creator: n.Creator}

@@ -57,7 +57,7 @@ func (v view) explainAutoObserved(r *records) (shown []backend.AutoObserved, mar
 	if !provisioned {
 		entered = nil
 	}
-	marks := v.env.ProtocolsOf(r.Record.Tenant).Marked(r.Record.Objects, r.Record.Version)
+	marks := r.Record.MarkedByTypes(v.env)
 	if v.env.AlarmRules != nil {
 		groups, err := v.graph().Related(r.ID.Object(), platform.AssetParents)
 		if err != nil {

@@ -13,6 +13,7 @@ import (
 	"dormouse/node/backend"
 	"dormouse/node/internal/devicedata/geo"
 	"dormouse/node/internal/devicedata/loosesearch"
+	"dormouse/node/internal/devicedata/trafficrank"
 	"dormouse/node/internal/grouptable"
 	"dormouse/node/roster"
 )
@@ -47,6 +48,8 @@ type searchRequest struct {
 	WithAttributes bool `json:"withAttributes,omitempty"` // add each device's attributes; from format level 5 on
 
 	Loose bool `json:"loose,omitempty"` // see words.Search.Loose; from format level 6 on
+
+	Traffic *trafficrank.Query `json:"traffic,omitempty"` // rank the devices by their traffic; from format level 7 on
 }
 
 // searchResult is one node's response to a searchRequest, or the merged responses of several nodes.
@@ -63,6 +66,8 @@ type searchResult struct {
 	Grid     *geo.Grid      `json:"grid,omitempty"`
 
 	ByGroup grouptable.Counts `json:"byGroup,omitempty"`
+
+	Traffic []trafficrank.Candidate `json:"traffic,omitempty"`
 }
 
 // rankedDevice is a found device with its position in the sort order.
@@ -130,7 +135,7 @@ func (f *Fleet) searchLocal(ctx context.Context, a *searchRequest) (result searc
 	l.sortedBy = resource
 	waitCtx, cancel := context.WithTimeout(ctx, a.Wait)
 	defer cancel()
-	onlyTexts := l.needsOnlyTexts()
+	onlyTexts := l.needsOnlyTexts() && a.Traffic == nil
 	loadTable := func(ctx context.Context, shard ids.Shard) (*roster.Table, error) {
 		if onlyTexts {
 			return f.roster.Texts(ctx, shard, columns&roster.Groups != 0)
@@ -183,7 +188,13 @@ func (f *Fleet) searchLocal(ctx context.Context, a *searchRequest) (result searc
 		if t := l.tables[shard]; t != nil {
 			l.scanTable(t, l.values[shard], cursors[shard])
 			l.countClasses()
+			if err := l.rankTraffic(shard); err != nil {
+				return result, err
+			}
 		}
+	}
+	if err := l.nameRankedDevices(); err != nil {
+		return result, err
 	}
 	if l.byGroup != nil {
 		result.ByGroup = l.byGroup.Counts()
@@ -243,6 +254,7 @@ type searcher struct {
 	classes roster.Classes // device classes of the current table, for a census
 
 	byGroup *grouptable.Counter // nil unless args.ByGroup is set
+	matched []ids.Object        // the devices of the current table, if args.Traffic is set
 
 	loose *loosesearch.Matcher // nil unless args.Loose is set; it has taken the plain terms out of search
 	rank  int                  // how well device matches these terms
@@ -282,6 +294,9 @@ func (l *searcher) scanTable(t *roster.Table, column *roster.ValueColumn, cursor
 			continue
 		}
 		l.result.Total++
+		if q := l.args.Traffic; q != nil && e.ID() > q.After {
+			l.matched = append(l.matched, e.ID())
+		}
 		if l.result.Census != nil {
 			l.classes.Add(e)
 		}

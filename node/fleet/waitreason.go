@@ -30,6 +30,10 @@ func (v view) explainWait(op *operations.Operation, r *records, now time.Time) (
 			return nil, err
 		}
 	}
+	if !op.ExpiresAt().IsZero() && !v.env.CanJudgeExpiry(now) {
+		w = &platform.Waiting{Reason: platform.WaitsForClock, Text: "The node's clock has jumped, so the server cannot tell whether the " +
+			"operation has expired. An operator must correct the clock, or confirm it with dormouse clock confirm."}
+	}
 	w.Position = older + 1
 	return w, v.explainHold(w, op, r)
 }

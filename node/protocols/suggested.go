@@ -89,7 +89,10 @@ func (s *Service) planMappings(t *suggest.RecordedType, p *protocol.Protocol, ta
 	if resources == nil {
 		resources = suggest.Resources(p.Object)
 		mappingOf = func(r *model.Resource) protocol.Mapping {
-			return suggest.Mapping(p.Object, r, func(series string) bool { return taken[series] })
+			m := suggest.Mapping(p.Object, r, func(series string) bool { return taken[series] })
+			// Several values of one instance are cheaper in one notification.
+			m.ObserveAlone = len(resources) == 1 && s.level() >= format.Seventh
+			return m
 		}
 	}
 	for _, r := range resources {

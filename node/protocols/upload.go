@@ -213,7 +213,9 @@ func (s *Service) planMapping(ctx context.Context, tenant string, object uint16,
 	}
 	if level := m.Level(); level > format.Second {
 		feature := protocol.Placeholder + ", {value}, {limit} or unitFromDevice"
-		if level >= format.Fifth {
+		if m.ObserveAlone {
+			feature = "observeAlone"
+		} else if level >= format.Fifth {
 			feature = "a decoder that has a filter or decodeEmpty"
 		}
 		if err := format.Require(s.level(), level, "store a mapping with "+feature); err != nil {

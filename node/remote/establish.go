@@ -14,6 +14,7 @@ import (
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
 	"dormouse/internal/domain/handshakes"
+	"dormouse/internal/domain/traffic"
 	"dormouse/node/backend"
 	"dormouse/node/owner"
 )
@@ -39,6 +40,9 @@ func (r *Router) Establish(id ids.Endpoint, ev *endpoint.Establish) {
 		aged.Age += time.Since(posted)
 		if !ev.Path.IsStream() && (aged.Age < handshakes.MinPatience || r.Env.FormatLevel() < format.Fifth) {
 			aged.Age = 0
+		}
+		if r.Env.FormatLevel() < format.Seventh {
+			aged.Traffic = traffic.Handshake{}
 		}
 		return appendEstablish(nil, id, &aged)
 	}
@@ -101,7 +105,7 @@ func settled(ctx context.Context, done <-chan error) error {
 // keys: it travels between nodes that know each other, and is never logged.
 func appendEstablish(dst []byte, id ids.Endpoint, ev *endpoint.Establish) []byte {
 	dst = binary.AppendUvarint(id.Append(append(dst, owner.Version)), ev.Serial)
-	if ev.Resumption != nil || ev.Age.Milliseconds() > 0 {
+	if ev.Resumption != nil || ev.Age.Milliseconds() > 0 || ev.Traffic != (traffic.Handshake{}) {
 		dst = appendExtension(dst, ev)
 	}
 	dst = appendBytes(dst, ev.Path.Append(nil))
@@ -138,6 +142,7 @@ func parseEstablish(b []byte) (id ids.Endpoint, ev endpoint.Establish, err error
 const (
 	establishResumed       = 1 << 0
 	establishWantsToResume = 1 << 1
+	establishTraffic       = 1 << 2 // from format level 7 on
 )
 
 // appendExtension appends the fields that need format level 5. They begin with an empty text, which no path is.
@@ -149,11 +154,17 @@ func appendExtension(dst []byte, ev *endpoint.Establish) []byte {
 	if ev.WantsToResume {
 		flags |= establishWantsToResume
 	}
+	if ev.Traffic != (traffic.Handshake{}) {
+		flags |= establishTraffic
+	}
 	var resumption []byte
 	if ev.Resumption != nil {
 		resumption = ev.Resumption.Append(nil)
 	}
 	dst = binary.AppendUvarint(append(dst, 0, flags), uint64(ev.Age.Milliseconds()))
+	if flags&establishTraffic != 0 {
+		dst = ev.Traffic.Counts.Append(append(dst, ev.Traffic.RecordOverhead))
+	}
 	return appendBytes(dst, resumption)
 }
 
@@ -161,6 +172,11 @@ func appendExtension(dst []byte, ev *endpoint.Establish) []byte {
 func parseExtension(f *wire.Fields, ev *endpoint.Establish) {
 	flags := f.Byte()
 	ev.Age = time.Duration(min(f.Uvarint(), math.MaxInt32)) * time.Millisecond
+	if flags&establishTraffic != 0 {
+		ev.Traffic.RecordOverhead = f.Byte()
+		ev.Traffic.Counts = traffic.ParseCounts(f)
+		flags &^= establishTraffic
+	}
 	var err error
 	if resumption := f.Bytes(); len(resumption) > 0 || flags != 0 { // both flags concern the resumable session
 		ev.Resumption, err = session.ParseResumption(resumption)

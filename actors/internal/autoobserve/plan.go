@@ -35,6 +35,8 @@ type Step struct {
 	// Probe is true if the server requests the observation despite NoRoom, to test whether the device's
 	// limit still applies.
 	Probe bool
+	// OnChangeOnly is true for the observation of a unit, which should send no periodic notifications.
+	OnChangeOnly bool
 
 	resources int // the number of marked resources covered, each multiplied by its weight
 }
@@ -46,7 +48,8 @@ type Step struct {
 //
 // By default, several resources share one observation of their instance, and several instances share one
 // observation of their object. If any resource has notification attributes, each resource of its object is
-// observed separately, because thresholds apply only to a single resource. Plan departs from both defaults if
+// observed separately, because thresholds apply only to a single resource. The same applies to an object
+// with Marked.ValuesAlone. Plan departs from these defaults if
 // the failures recorded in h require it. The resources of an object that carries a meter payload never share
 // an observation.
 func Plan(w *Wanted, h *History) (steps []Step) {
@@ -109,7 +112,7 @@ func (l *layout) instance(i int) lwm2m.Path { return lwm2m.NewPath(l.Object, l.I
 // the observations.
 func (p planner) choose(m *protocol.Marked) layout {
 	l := layout{Marked: m, shared: make([]bool, len(m.Instances))}
-	plain := !slices.ContainsFunc(m.Resources, func(r protocol.MarkedResource) bool { return len(r.Attributes) > 0 || r.Alone })
+	plain := !m.ValuesAlone && !slices.ContainsFunc(m.Resources, func(r protocol.MarkedResource) bool { return len(r.Attributes) > 0 || r.Alone })
 	l.whole = plain && len(m.Instances) > 1 && p.canShare(l.path())
 	for i := 0; i < len(l.shared) && !l.whole; i++ {
 		l.shared[i] = (plain && len(m.Resources) > 1 || p.needsInstance(m, l.instance(i))) && p.canShare(l.instance(i))
@@ -145,6 +148,8 @@ func (p planner) needsInstance(m *protocol.Marked, instance lwm2m.Path) (needs b
 			return false
 		case r != nil && !resource.Unit && r.Reason == Rejected && r.Code != coap.NotAcceptable:
 			needs = true
+		case r != nil && resource.Unit && m.ValuesAlone && r.Reason != Full && r.Code != coap.NotFound:
+			needs = true // the values would lack their unit
 		}
 	}
 	return needs
@@ -268,7 +273,12 @@ func (p planner) appendSteps(steps []Step, l *layout) []Step {
 			if r.Unit {
 				resources = 0
 			}
-			steps = slices.Insert(steps, at, p.step(l.instance(i).Child(r.ID), r.Attributes, resources))
+			step := p.step(l.instance(i).Child(r.ID), r.Attributes, resources)
+			if r.Unit && l.ValuesAlone {
+				step.OnChangeOnly = true
+				step.Attributes = r.Attributes
+			}
+			steps = slices.Insert(steps, at, step)
 		}
 	}
 	return steps

@@ -34,6 +34,8 @@ type Effects struct {
 	arena []byte   // the bytes of Sends
 	undos []func() // see UndoOnFailure
 
+	expiries map[int]time.Time // by index in Sends; see ExpireSends
+
 	recorder *history.Recorder // nil if the event has not used one
 	recorded int               // the recorder's position at the end of Batch
 }
@@ -60,6 +62,7 @@ func (e *Effects) Reset() {
 	clear(e.Replies)
 	e.Replies = e.Replies[:0]
 	e.undos = nil
+	e.expiries = nil
 	clear(e.Notices)
 	e.Notices = e.Notices[:0]
 	e.Wake, e.Failed, e.Traced, e.recorder = time.Time{}, nil, nil, nil

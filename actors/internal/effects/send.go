@@ -1,6 +1,8 @@
 package effects
 
 import (
+	"time"
+
 	"dormouse/actors/session"
 	"dormouse/codec/coap"
 	"dormouse/codec/wire"
@@ -46,3 +48,20 @@ func (e *Effects) sendAppended(path wire.ReturnPath, arena []byte) (payload []by
 	}
 	return payload
 }
+
+// ExpireSends forbids the datagrams from the index first on to leave after the given time, even if their commit takes that
+// long. The zero time changes nothing.
+func (e *Effects) ExpireSends(first int, at time.Time) {
+	if at.IsZero() {
+		return
+	}
+	if e.expiries == nil {
+		e.expiries = map[int]time.Time{}
+	}
+	for i := first; i < len(e.Sends); i++ {
+		e.expiries[i] = at
+	}
+}
+
+// ExpiryOfSend returns the time that ExpireSends has given to the datagram with an index, or the zero time.
+func (e *Effects) ExpiryOfSend(i int) time.Time { return e.expiries[i] }

@@ -12,6 +12,8 @@
 // notifications that follow show it. If they return at their usual pace, the loss is proven. Otherwise the silence was a
 // pause, which counts as usual from then on, and the renewal has used up part of a small allowance.
 //
+// A device that is known to listen need not be heard first (listening.go).
+//
 // A hint, such as a DTLS handshake, only brings a renewal forward (hints.go).
 //
 // The package uses no clock and performs no I/O. It stores times in whole seconds.

@@ -55,7 +55,7 @@ type healthyValue struct {
 }
 
 // runHealthyDevice simulates 30 days of a device that sends an Update each hour.
-func runHealthyDevice(random *rand.Rand, values []*healthyValue, window time.Duration, shakesHands bool) {
+func runHealthyDevice(random *rand.Rand, values []*healthyValue, window time.Duration, shakesHands, listens bool) {
 	f := &Facts{Now: start, Window: window}
 	hint := func(h Hint, before time.Time) {
 		for _, v := range values {
@@ -86,9 +86,17 @@ func runHealthyDevice(random *rand.Rand, values []*healthyValue, window time.Dur
 		}
 		next := update
 		for _, v := range values {
-			if f.Confirmed = v.confirmed; v.Advance(f) {
+			f.Confirmed = v.confirmed
+			if listens && v.IsQuiet(f) {
+				v.PlanRenewal(f.Now)
+			}
+			if v.Advance(f) {
 				v.Confirm()
 				v.confirmed, v.renewals = f.Now, v.renewals+1
+			}
+			if listens {
+				f.Confirmed = v.confirmed
+				next = earliest(next, v.QuietAt(f))
 			}
 			if next = earliest(next, v.next); window == 0 || !v.RenewAt(f).After(f.SurelyAwakeUntil()) {
 				next = earliest(next, v.RenewAt(f))
@@ -107,11 +115,24 @@ func TestAHealthyDevicePaysForAtMostEightRenewalsIn30Days(t *testing.T) {
 		for i := range values {
 			values[i] = &healthyValue{kind: kinds[random.IntN(len(kinds))], confirmed: start, next: start}
 		}
-		runHealthyDevice(random, values, time.Duration(seed%2)*93*time.Second, seed%4 == 1)
+		runHealthyDevice(random, values, time.Duration(seed%2)*93*time.Second, seed%4 == 1, seed%4 == 2)
 		for _, v := range values {
 			if v.renewals > 8 {
 				t.Errorf("seed %d: %d renewals of a value of the kind %q", seed, v.renewals, v.kind)
 			}
 		}
+	}
+}
+
+func TestPacerSpreadsRenewals(t *testing.T) {
+	var p Pacer
+	var last time.Time
+	for range 60*renewalsPerSecond + 1 {
+		last = p.Reserve(start)
+	}
+	later := start.Add(time.Hour)
+	afterPause := p.Reserve(later)
+	if last.Sub(start) != time.Minute || !afterPause.Equal(later) {
+		t.Errorf("the last renewal is at %v, and the one after a pause at %v", last, afterPause)
 	}
 }

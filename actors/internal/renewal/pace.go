@@ -72,3 +72,9 @@ func (s *State) IsLearning() bool { return s.pace != notLearning }
 
 // StartLearning makes the observation learn its usual interval from now on.
 func (s *State) StartLearning() { s.pace = max(s.pace, unknownPace) }
+
+// HasUsualInterval reports whether the observation has sent enough notifications for a usual interval.
+func (s *State) HasUsualInterval() bool { return s.pace.interval() != 0 }
+
+// ForgetUsualInterval is for an observation whose earlier notifications say nothing about the next one.
+func (s *State) ForgetUsualInterval() { s.pace = min(s.pace, unknownPace) }

@@ -214,7 +214,14 @@ func (r *Rule) isCalm(n *lwm2m.Node) bool {
 func (s *Set) Mark(marked []protocol.Marked, d Subject) []protocol.Marked {
 	for _, r := range s.Rules() {
 		instances := r.Source().listedInstances(d.Objects())
-		if !r.Observes() || len(instances) == 0 || !r.InScope(d) {
+		lacking := slices.IndexFunc(marked, r.lacksValuesIn)
+		if !r.Observes() && lacking < 0 || len(instances) == 0 || !r.InScope(d) {
+			continue
+		}
+		if lacking >= 0 {
+			marked[lacking].ValuesAlone = false
+		}
+		if !r.Observes() {
 			continue
 		}
 		m := findOrInsert(&marked, protocol.Marked{Object: r.Source().path.Object()}, func(m protocol.Marked) uint16 { return m.Object })
@@ -228,6 +235,15 @@ func (s *Set) Mark(marked []protocol.Marked, d Subject) []protocol.Marked {
 		}
 	}
 	return marked
+}
+
+// lacksValuesIn reports whether the rule reads a resource of m's object that is not among those that are observed alone.
+func (r *Rule) lacksValuesIn(m protocol.Marked) bool {
+	isUnmarked := func(id uint16) bool {
+		return !slices.ContainsFunc(m.Resources, func(marked protocol.MarkedResource) bool { return marked.ID == id })
+	}
+	path := r.Source().path
+	return m.ValuesAlone && !path.IsRoot() && path.Object() == m.Object && slices.ContainsFunc(r.resources(), isUnmarked)
 }
 
 // countsReadings reports whether the alarm rule computes changes or counts readings, so that repeated

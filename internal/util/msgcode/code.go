@@ -15,6 +15,7 @@ type Code string
 const (
 	AnswerUnknown  Code = "ANSWER_UNKNOWN"  // the request was sent, and the device may have carried it out
 	DeviceSilent   Code = "DEVICE_SILENT"   // the outcome of an update is corrected if the device returns
+	Expired        Code = "EXPIRED"         // the operation was unfinished at its expiry; from format level 7 on
 	LinesSucceeded Code = "LINES_SUCCEEDED" // other lines of the failed operation have taken effect
 )
 

@@ -62,8 +62,8 @@ func checkOperation(n *platform.NewOperation) error {
 	forbid := func(what string) error {
 		return backend.Refuse(backend.ErrForbidden, "A user who is limited to device groups cannot %s.", what)
 	}
-	if others := n.Fragments.Without("c8y_Command", "description"); len(others) > 0 || n.Text == "" {
-		return forbid("create operations with other fields than c8y_Command, description and retry")
+	if others := n.Fragments.Without("c8y_Command", "description", platform.ExpiresAtFragment); len(others) > 0 || n.Text == "" {
+		return forbid("create operations with other fields than c8y_Command, description, dormouse_ExpiresAt and retry")
 	}
 	const throughGateway = "address an end device through its gateway. Send the command to the end device itself"
 	lines, err := command.Parse(n.Text)

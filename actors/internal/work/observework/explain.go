@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"dormouse/actors/internal/autoobserve"
+	"dormouse/actors/internal/renewal"
 	"dormouse/actors/observe"
 	"dormouse/codec/protocol"
 )
@@ -29,8 +30,8 @@ func (r Record) LacksPlanned(marked []protocol.Marked) bool {
 
 // Quiet reports for each observation whether the device may have lost it. That is so if the device has confirmed the
 // observation, but not since a hint, or not for unusually long. heard is the time of the device's last message, and
-// isAwake says whether the device is believed to be listening at now.
-func (r Record) Quiet(marks []observe.Mark, now, heard time.Time, isAwake bool) []bool {
+// isAwake says whether the device is believed to be listening at now. neverSleeps says that no sleep explains a silence.
+func (r Record) Quiet(marks []observe.Mark, now, heard time.Time, isAwake, neverSleeps bool) []bool {
 	quiet := make([]bool, len(*r.Observations))
 	for i := range min(len(quiet), len(marks)) {
 		o, m := &(*r.Observations)[i], &marks[i]
@@ -40,7 +41,8 @@ func (r Record) Quiet(marks []observe.Mark, now, heard time.Time, isAwake bool) 
 		}
 		pmax := r.maxPeriod(o)
 		overdue := m.At.Add(2 * pmax)
-		quiet[i] = m.Renewal.IsSuspected(now) || pmax > 0 && now.After(overdue) && (isAwake || heard.After(overdue))
+		isUnusual := isAwake && neverSleeps && m.Renewal.IsQuiet(&renewal.Facts{Now: now, Confirmed: m.At})
+		quiet[i] = isUnusual || m.Renewal.IsSuspected(now) || pmax > 0 && now.After(overdue) && (isAwake || heard.After(overdue))
 	}
 	return quiet
 }

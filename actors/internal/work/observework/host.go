@@ -81,6 +81,8 @@ type Reach struct {
 	AlwaysOnline bool          // the device never sleeps, and requests can be sent to it
 	Heard        time.Time     // the time of the last message
 	Window       time.Duration // how long the device stays awake after a message; 0 if it never sleeps
+	// Pacer is nil unless the device is not in queue mode, never sleeps, and has a DTLS session or an open connection.
+	Pacer *renewal.Pacer
 }
 
 // Planner provides the input of the plan, and takes the alarms about what the plan cannot achieve.

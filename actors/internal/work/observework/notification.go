@@ -42,17 +42,18 @@ func (w Work) OrderOf(now time.Time, i int, m *coap.Message) Order {
 
 // NoteNewest records that m is now the newest notification of observation i.
 //
-// revived reports whether the observation was Pending and has turned out to exist after all. The caller must then call
-// Replan, after it has stored the values. If m shows that the device had lost the observation, the caller must pass on
+// needsPlan is true if a Pending observation has turned out to exist after all, or a unit has begun to repeat. The
+// caller must then call Replan,
+// after it has stored the values. If m shows that the device had lost the observation, the caller must pass on
 // the hint to the observations that were last confirmed before lostBefore.
-func (w Work) NoteNewest(now time.Time, i int, m *coap.Message) (revived bool, hint renewal.Hint, lostBefore time.Time) {
+func (w Work) NoteNewest(now time.Time, i int, m *coap.Message) (needsPlan bool, hint renewal.Hint, lostBefore time.Time) {
 	w.host.DropBlocks(now, i)
 	last, facts := w.mark(i), w.renewalFacts(now)
 	switch o := w.observation(i); {
 	case !o.Pending:
 		facts.Confirmed = last.At
 	case last.At.After(now), last.Renewal.IsRenewing(), last.Sequence == requested: // it has kept its token
-		o.Pending, revived = false, true
+		o.Pending, needsPlan = false, true
 		if last.Sequence == requested {
 			o.Since = now
 		}
@@ -63,7 +64,8 @@ func (w Work) NoteNewest(now time.Time, i int, m *coap.Message) (revived bool, h
 	w.setMark(i, observe.Mark{Sequence: sequence, At: now, Seen: w.addSeen(w.seen(now, i), m)})
 	s := &w.marks()[i].Renewal
 	hint = s.Notified(&facts)
-	return revived, hint, s.RenewedAt()
+	needsPlan = needsPlan || !last.Renewal.HasUsualInterval() && w.repeatsUnit(i)
+	return needsPlan, hint, s.RenewedAt()
 }
 
 // NoteOvertaken records an overtaken notification of observation i, so that its retransmissions are recognized.

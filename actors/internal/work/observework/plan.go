@@ -50,6 +50,7 @@ func (w Work) followPlan(now time.Time, fx *effects.Effects) (*autoobserve.Wante
 	wanted := w.record().wanted(marked, periods)
 	wanted.Extra = extra
 	steps := autoobserve.Plan(wanted, w.history())
+	w.silenceUnits(steps)
 	w.planObservations(now, steps, fx)
 	w.planAttributes(now, steps, fx)
 	return wanted, steps

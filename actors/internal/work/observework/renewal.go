@@ -21,6 +21,7 @@ import (
 const (
 	endDeviceCheck = 30 * time.Second
 	onlineCheck    = 15 * time.Minute
+	listeningCheck = 30 * time.Second
 )
 
 // storesRenewals reports whether the contact record can store the state of renewals.
@@ -90,6 +91,7 @@ func startLearning(m *observe.Mark, facts *renewal.Facts) {
 
 // renewIfDue advances the state s of observation i, which is not being renewed yet.
 func (w Work) renewIfDue(now time.Time, i int, s *renewal.State, facts *renewal.Facts, fx *effects.Effects) {
+	w.watchListeningDevice(s, facts, fx)
 	before := *s
 	isDue := s.Advance(facts)
 	switch {
@@ -104,6 +106,20 @@ func (w Work) renewIfDue(now time.Time, i int, s *renewal.State, facts *renewal.
 			w.host.RefreshStatus()
 			w.host.AskAgain(facts.Now)
 		}
+	}
+}
+
+// watchListeningDevice plans a renewal if a device that listens has been quiet for too long, and otherwise sets the timer
+// for the next look.
+func (w Work) watchListeningDevice(s *renewal.State, facts *renewal.Facts, fx *effects.Effects) {
+	now := facts.Now
+	pacer := w.host.Reach(now).Pacer
+	switch {
+	case pacer == nil || s.QuietAt(facts).IsZero():
+	case s.IsQuiet(facts) && !facts.Heard.Equal(now) && !w.host.IsDiskFull(): // a message starts a wait of its own
+		s.PlanRenewal(pacer.Reserve(now))
+	default:
+		w.host.SetTimer(now, timing.Max(s.QuietAt(facts), now.Add(listeningCheck)), fx)
 	}
 }
 
@@ -123,9 +139,10 @@ func (w Work) repeatRenewal(now time.Time, s *renewal.State, fx *effects.Effects
 func (w Work) setRenewalTimer(s *renewal.State, facts *renewal.Facts, fx *effects.Effects) {
 	now, isEndDevice, neverSleeps := facts.Now, w.host.Status().IsEndDevice, facts.Window == 0
 	if at := s.RenewAt(facts); !at.IsZero() {
-		isAwake := w.host.Reach(now).Awake
+		reach := w.host.Reach(now)
+		isAwake := reach.Awake
 		staysAwake := isAwake && (neverSleeps || !at.After(facts.SurelyAwakeUntil()))
-		if isEndDevice || staysAwake || (isAwake || neverSleeps) && s.AwaitsGrace(facts) {
+		if isEndDevice || reach.Pacer != nil || staysAwake || (isAwake || neverSleeps) && s.AwaitsGrace(facts) {
 			w.host.SetTimer(now, at, fx)
 		}
 	}
@@ -168,7 +185,11 @@ func (w Work) copyPeriodsToMarks(now time.Time) {
 		m := &marks[i]
 		before := m.Renewal
 		facts.Confirmed = m.At
-		m.Renewal.SetPeriod(r.maxPeriod(&(*r.Observations)[i]), &facts)
+		period := r.maxPeriod(&(*r.Observations)[i])
+		if period == unitPeriod && w.repeatsUnit(i) {
+			m.Renewal.ForgetUsualInterval()
+		}
+		m.Renewal.SetPeriod(period, &facts)
 		if m.Renewal != before {
 			w.host.MarksChanged()
 		}

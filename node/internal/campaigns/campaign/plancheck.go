@@ -75,10 +75,12 @@ func (p *Plan) checkPrototype() error {
 	if len(p.Prototype) > platform.MaxBulkPrototype {
 		return invalid(member, "must not be larger than %d bytes", platform.MaxBulkPrototype)
 	}
-	_, lines, err := parsePrototype(p.Prototype)
+	n, lines, err := parsePrototype(p.Prototype)
 	switch {
 	case err != nil:
 		return invalid(member, "%s", backend.SentenceOf(err))
+	case n.Fragments.Get(platform.ExpiresAtFragment) != nil:
+		return invalid(member, "must not have %s; use a bulk operation for commands that expire", platform.ExpiresAtFragment)
 	case (p.Targets.Filter != "" || p.Targets.Group != 0) && platform.PrototypeNamesDevice(p.Prototype):
 		return invalid(member, "must not have a deviceId, because the field \"targets\" selects the devices")
 	case len(lines) > 1 && slices.ContainsFunc(lines, func(l command.Line) bool { return l.Firmware != nil }):

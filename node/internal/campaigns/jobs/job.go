@@ -99,11 +99,24 @@ func (j *Job) Begun() bool { return !j.Due.IsZero() }
 
 // NextBatch returns the earliest time at which the job may create its next batch of operations.
 func (j *Job) NextBatch() time.Time {
-	if j.Begun() {
-		return j.Due
+	if !j.Begun() {
+		return j.Start
 	}
-	return j.Start
+	if expiry := j.expiresAt(); !expiry.IsZero() && expiry.Before(j.Due) {
+		return expiry
+	}
+	return j.Due
 }
+
+// expiresAt returns the expiry of the job's operations, or the zero time.
+func (j *Job) expiresAt() time.Time {
+	fields, _ := platform.ParseFragments(j.Prototype) // it was validated when the job was created
+	at, _ := fields.ExpiresAt()
+	return at
+}
+
+// expiredBatch is how many operations are created at a time once they have expired. They fail at once, and need no ramp.
+const expiredBatch = 1000
 
 // ForgetFuture corrects the time of the next batch if the last one is dated after latest, by a clock that was ahead.
 // It reports whether it has done so.
@@ -122,6 +135,10 @@ func (j *Job) ForgetFuture(now, latest time.Time) bool {
 func (j *Job) TakeBatch(now time.Time) int {
 	if j.Step() != Creating || now.Before(j.NextBatch()) {
 		return 0
+	}
+	if expiry := j.expiresAt(); !expiry.IsZero() && !now.Before(expiry) {
+		j.Due = now
+		return expiredBatch
 	}
 	ramp := max(time.Duration(j.Ramp*float64(time.Second)), minRamp)
 	n := max(batchTime/ramp, 1)

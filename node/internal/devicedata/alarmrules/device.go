@@ -172,8 +172,7 @@ func (d *device) quietObservations() []bool {
 // resourcesToObserve returns the resources that the server should observe on the device, according to the tenant's device
 // types and the given alarm rules.
 func (d *device) resourcesToObserve(rules *alarmrule.Set) []protocol.Marked {
-	r := d.registration()
-	return rules.Mark(d.env.ProtocolsOf(d.tenant).Marked(r.Objects, r.Version), d)
+	return rules.Mark(d.registration().MarkedByTypes(d.env), d)
 }
 
 // scanChunk is the number of devices that a scan reads at a time.

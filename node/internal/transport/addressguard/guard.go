@@ -55,15 +55,20 @@ type Guard struct {
 // HoldRequest reports whether it has taken over a request. It sends the request once it knows that no other tenant's
 // device has the address. If it cannot find that out, it drops the request.
 func (g *Guard) HoldRequest(id ids.Endpoint, path wire.ReturnPath, datagram []byte) bool {
+	return g.HoldExpiringRequest(id, path, datagram, time.Time{})
+}
+
+// HoldExpiringRequest is HoldRequest for a request that must not leave after the given time, unless that is zero.
+func (g *Guard) HoldExpiringRequest(id ids.Endpoint, path wire.ReturnPath, datagram []byte, expiry time.Time) bool {
 	if !g.Node.HasSeveralTenants() {
 		return false
 	}
 	held, since := bytes.Clone(datagram), time.Now()
-	g.start(maxChecks, func() { g.checkRequest(id, path, held, since) })
+	g.start(maxChecks, func() { g.checkRequest(id, path, held, since, expiry) })
 	return true
 }
 
-func (g *Guard) checkRequest(id ids.Endpoint, path wire.ReturnPath, datagram []byte, since time.Time) {
+func (g *Guard) checkRequest(id ids.Endpoint, path wire.ReturnPath, datagram []byte, since, expiry time.Time) {
 	sign := wire.AddressSign(path.Peer)
 	holder, err := g.Node.Holder(sign)
 	if err != nil {
@@ -80,7 +85,7 @@ func (g *Guard) checkRequest(id ids.Endpoint, path wire.ReturnPath, datagram []b
 		var request coap.Message
 		_ = coap.Parse(datagram, &request) // the server has encoded it
 		g.displace(id, sign, since, request.Token)
-	case time.Since(since) <= maxDelay:
+	case time.Since(since) <= maxDelay && (expiry.IsZero() || time.Now().Before(expiry)):
 		g.Node.Send(path, datagram)
 	}
 }

@@ -8,6 +8,9 @@ import (
 	"io"
 	"strings"
 	"time"
+
+	"dormouse/codec/wire"
+	"dormouse/internal/domain/traffic"
 )
 
 // handshakeTimeout is the time for a TLS handshake, including its wait for the rate limit and the commit of its session.
@@ -18,6 +21,14 @@ const handshakeTimeout = time.Minute
 var cipherSuites = []uint16{
 	tls.TLS_ECDHE_ECDSA_WITH_AES_128_GCM_SHA256, tls.TLS_ECDHE_ECDSA_WITH_AES_256_GCM_SHA384,
 	tls.TLS_ECDHE_ECDSA_WITH_CHACHA20_POLY1305_SHA256, tls.TLS_ECDHE_ECDSA_WITH_AES_128_CBC_SHA256,
+}
+
+// Handshake describes a TLS handshake in which the client has proven its key.
+type Handshake struct {
+	Path     wire.ReturnPath
+	Chain    []*x509.Certificate
+	Accepted time.Time // when the connection was accepted
+	Traffic  traffic.Handshake
 }
 
 // authenticated is the result of Options.Establish. It is zero for a connection without TLS.
@@ -33,7 +44,8 @@ func (c *connection) handshake() (client authenticated, err error) {
 	o := &c.server.o
 	ctx, cancel := context.WithTimeout(c.ctx, handshakeTimeout)
 	defer cancel()
-	socket := &lastFlightHolder{Conn: c.socket}
+	done := Handshake{Path: c.path, Accepted: c.accepted}
+	socket := &lastFlightHolder{Conn: c.socket, counts: &done.Traffic.Counts}
 	defer socket.flush()
 	secured := tls.Server(socket, &tls.Config{
 		MinVersion: tls.VersionTLS12, CipherSuites: cipherSuites, NextProtos: []string{"coap"},
@@ -51,20 +63,38 @@ func (c *connection) handshake() (client authenticated, err error) {
 	if err := secured.HandshakeContext(ctx); err != nil {
 		return client, err
 	}
+	socket.counts = nil
 	c.stream = secured
 	if o.Available() != nil {
 		return authenticated{rejection: errors.New("the server is not available")}, nil
 	}
-	return c.establish(ctx, socket, secured.ConnectionState().PeerCertificates)
+	state := secured.ConnectionState()
+	done.Chain = state.PeerCertificates
+	done.Traffic.RecordOverhead = recordOverhead(&state)
+	return c.establish(ctx, socket, done)
+}
+
+// recordOverhead returns the number of bytes that TLS adds to each message.
+func recordOverhead(state *tls.ConnectionState) uint8 {
+	const header, tag, contentType, nonce, iv, mac, averagePadding = 5, 16, 1, 8, 16, 32, 8
+	switch {
+	case state.Version >= tls.VersionTLS13:
+		return header + contentType + tag
+	case state.CipherSuite == tls.TLS_ECDHE_ECDSA_WITH_CHACHA20_POLY1305_SHA256:
+		return header + tag
+	case state.CipherSuite == tls.TLS_ECDHE_ECDSA_WITH_AES_128_CBC_SHA256:
+		return header + iv + mac + averagePadding
+	}
+	return header + nonce + tag
 }
 
 // establish calls Options.Establish, and decides how and when the client learns of a Rejection.
 func (c *connection) establish(
-	ctx context.Context, socket *lastFlightHolder, chain []*x509.Certificate,
+	ctx context.Context, socket *lastFlightHolder, h Handshake,
 ) (client authenticated, err error) {
 	c.server.identified(c) // a device that waits for its shard's leader must not give way to a new connection
-	socket.holdDuring(func() { client.name, client.rejection = c.server.o.Establish(ctx, c.path, chain, c.accepted) })
-	certificate := hashCertificate(chain[0].Raw)
+	socket.holdDuring(func() { client.name, client.rejection = c.server.o.Establish(ctx, h) })
+	certificate := hashCertificate(h.Chain[0].Raw)
 	if client.rejection == nil {
 		c.server.penalties.noteSuccess(certificate)
 		return client, nil

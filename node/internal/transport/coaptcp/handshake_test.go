@@ -3,7 +3,6 @@ package coaptcp
 import (
 	"context"
 	"crypto/tls"
-	"crypto/x509"
 	"strings"
 	"sync/atomic"
 	"testing"
@@ -29,7 +28,7 @@ func tlsCertificate(p *trusttest.Pair) tls.Certificate {
 func (s *serverRig) serveTLS(decide func() error) {
 	own := tlsCertificate(trusttest.NewCA("server", nil))
 	s.o.Certificate = func(wire.ReturnPath, string) (*tls.Certificate, error) { return &own, nil }
-	s.o.Establish = func(context.Context, wire.ReturnPath, []*x509.Certificate, time.Time) (string, error) {
+	s.o.Establish = func(context.Context, Handshake) (string, error) {
 		if err := decide(); err != nil {
 			return "", err
 		}

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"dormouse/codec/dtlsrec"
+	"dormouse/internal/domain/traffic"
 )
 
 // maxHold limits how long the last flight is held back. It is well below the handshake timeouts of clients, because
@@ -21,6 +22,8 @@ type lastFlightHolder struct {
 	net.Conn
 	isHolding bool
 	held      []byte
+
+	counts *traffic.Counts // of the handshake; nil once it is over
 }
 
 // holdIfTLS12 is a tls.Config.VerifyConnection.
@@ -29,7 +32,18 @@ func (h *lastFlightHolder) holdIfTLS12(state tls.ConnectionState) error {
 	return nil
 }
 
+func (h *lastFlightHolder) Read(b []byte) (int, error) {
+	n, err := h.Conn.Read(b)
+	if h.counts != nil {
+		h.counts[traffic.BytesFromDevice] += uint64(n)
+	}
+	return n, err
+}
+
 func (h *lastFlightHolder) Write(b []byte) (int, error) {
+	if h.counts != nil {
+		h.counts[traffic.BytesToDevice] += uint64(len(b))
+	}
 	if !h.isHolding {
 		return h.Conn.Write(b)
 	}

@@ -3,7 +3,6 @@ package coaptcp
 import (
 	"context"
 	"crypto/tls"
-	"crypto/x509"
 	"time"
 
 	"dormouse/actors/intake"
@@ -40,10 +39,8 @@ type Options struct {
 	// Establish decides whether a client may connect, and makes the connection its endpoint's current one. The client has
 	// proven that it has the key of the first certificate, and nothing else has been checked. Establish may block until
 	// ctx ends. It returns the endpoint's name, and reports any rejection itself. The text of its error is sent to the
-	// client; see also Rejection. accepted is when the connection was accepted.
-	Establish func(
-		ctx context.Context, path wire.ReturnPath, chain []*x509.Certificate, accepted time.Time,
-	) (name string, err error)
+	// client; see also Rejection.
+	Establish func(ctx context.Context, h Handshake) (name string, err error)
 
 	// Faulted is told why a connection was rejected or aborted. It may block, which delays only that connection.
 	Faulted func(path wire.ReturnPath, f Fault)

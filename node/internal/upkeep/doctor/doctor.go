@@ -63,6 +63,7 @@ type Report struct {
 	WeakKeys     []string      `json:"weakKeys,omitempty"` // devices that have connected with a short RSA key
 
 	Observations Observations `json:"observations,omitzero"` // requires format level 5
+	StrayRecords StrayRecords `json:"strayRecords,omitzero"`
 
 	ClockDifference time.Duration            `json:"clockDifference,omitempty"` // see clockguard.Guard.Difference
 	FutureDate      time.Time                `json:"futureDate,omitzero"`       // see clockguard.Guard.FutureDate
@@ -90,6 +91,7 @@ const (
 	topicRetention     = "retention"
 	topicSubscriptions = "subscriptions"
 	topicObservations  = "observations"
+	topicSessions      = "sessions"
 )
 
 const (
@@ -124,6 +126,7 @@ func Diagnose(f Facts) backend.Diagnosis {
 		{topicRetention, false, e.checkRetention},
 		{topicSubscriptions, false, e.checkSubscriptions},
 		{topicObservations, true, e.checkObservations},
+		{topicSessions, true, e.checkSessions},
 	} {
 		e.topic = topic.name
 		before := len(e.findings)

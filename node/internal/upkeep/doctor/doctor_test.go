@@ -308,7 +308,7 @@ func TestReportBytes(t *testing.T) {
 	got, err := json.Marshal(Report{
 		now, now.Add(time.Second), "p", []Certificate{{UseHTTP, true, true, now.Add(day)}},
 		Downloads{true, []Offer{{"http", "h:1", "public-host", "l", "p"}}}, []backend.Node{{Name: "b", ID: "2", Address: "h:2", State: "joining"}},
-		[]string{"0"}, []string{"k"}, []string{"t"}, []UnnamedHost{{"lwm2m", "h"}}, []string{"d"}, Observations{2, "7", 1, "8", true}, time.Second, now, false, map[string]time.Duration{"packing": 5}, map[string]string{"egress": "direct"},
+		[]string{"0"}, []string{"k"}, []string{"t"}, []UnnamedHost{{"lwm2m", "h"}}, []string{"d"}, Observations{2, "7", 1, "8", true}, StrayRecords{}, time.Second, now, false, map[string]time.Duration{"packing": 5}, map[string]string{"egress": "direct"},
 	})
 	if err != nil || string(got) != golden {
 		t.Errorf("got %s, %v", got, err)

@@ -32,7 +32,10 @@ func Area() web.Area {
 			"devices/{id}/attributes": {
 				Show: devicepage.WithHeader("attributes", showAttributes), Actions: attributeActions, InScope: true,
 			},
-			"map": {InScope: true, Show: showMap},
+			"devices/{id}/traffic": {InScope: true, Show: devicepage.WithHeader("traffic", showDeviceTraffic)},
+			"traffic":              {InScope: true, Show: showRanking},
+			"traffic.csv":          {InScope: true, Send: sendTrafficCSV},
+			"map":                  {InScope: true, Show: showMap},
 			"devices/{id}/messages": {
 				Show: showMessages, Actions: map[string]web.FormAction{"record": recordMessages},
 			},
@@ -53,11 +56,16 @@ func Area() web.Area {
 				Order: 40, Name: "Silent devices", Address: "devices?q=state:late,lost", Needs: access.InventoryRead,
 				Keywords: "late lost offline missing",
 			},
+			{
+				Order: 39, Name: "Traffic of devices", Address: "traffic", Needs: access.InventoryRead,
+				Keywords: "bytes datagrams handshakes retransmissions sim",
+			},
 		},
 		DeviceTabs: web.Menu{
 			{Order: 15, Name: "End devices", Address: "end-devices", Needs: access.InventoryRead},
 			{Order: 40, Name: "Events", Address: "events", Needs: access.DataRead},
 			{Order: 80, Name: "Messages", Address: "messages", Needs: access.DataRead},
+			{Order: 85, Name: "Traffic", Address: "traffic", Needs: access.InventoryRead},
 			{Order: 90, Name: "Location", Address: "location", Needs: access.InventoryRead},
 			{Order: 95, Name: "Attributes", Address: "attributes", Needs: access.InventoryRead},
 		},

@@ -19,6 +19,7 @@ var templates embed.FS
 func Area() web.Area {
 	typeActions := map[string]web.FormAction{
 		"save": saveMapping, "try": web.ShowFormAgain, "unmap": removeMapping, "remove": removeType,
+		"alone": observeAlone,
 	}
 	for i := range rule.MaxGroups + 1 { // "rule"+i adds an empty rule to group i
 		typeActions["rule"+strconv.Itoa(i)] = web.ShowFormAgain

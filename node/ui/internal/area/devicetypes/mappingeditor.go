@@ -32,6 +32,7 @@ type mappingEditor struct {
 	Actions                  []forms.Choice
 	Decoders                 []decoderOption
 	CanFilter                bool // the cluster can store a decoder's filter
+	CanObserveAlone          bool // the cluster can store observeAlone
 	RuleGroups               [][]ruleLine
 	Origin                   string // where an inherited mapping comes from, or ""
 	Own, Saved               bool
@@ -81,6 +82,7 @@ func newMappingEditor(v *web.Visit, t *typeinfo.DeviceType, r *typeinfo.TypeReso
 	}
 	editor.RuleGroups = ruleGroups(parseRuleGroups(editor.Fields), choices, groupToExtend)
 	editor.CanFilter = v.Site.FormatLevel == nil || v.Site.FormatLevel() >= format.Fifth
+	editor.CanObserveAlone = canObserveAlone(v)
 	var err error
 	editor.Decoders, err = decoderOptions(v, editor.Fields)
 	if err != nil {
@@ -186,6 +188,7 @@ func mappingToForm(m *typeinfo.ResourceMapping, f url.Values) url.Values {
 	tickIf("decoding", len(f["decoder"]) > 0)
 	tickIf("ignore", m.IgnoreEmpty)
 	tickIf("observe", m.Observe)
+	tickIf("alone", m.Alone)
 	f.Set("attributes", m.Attributes)
 	tickIf("validation", len(m.Validation) > 0)
 	for i, group := range m.Validation {

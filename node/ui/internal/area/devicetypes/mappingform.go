@@ -20,6 +20,7 @@ func formToMapping(f url.Values) typeinfo.ResourceMapping {
 	m := typeinfo.ResourceMapping{IgnoreEmpty: f.Has("ignore"), Observe: f.Has("observe")}
 	if m.Observe {
 		m.Attributes = text("attributes")
+		m.Alone = f.Has("alone")
 	}
 	if f.Has("measurement") {
 		m.Measurement = &typeinfo.MappedSeries{

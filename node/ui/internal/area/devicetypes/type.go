@@ -25,7 +25,8 @@ type typePage struct {
 	BuiltIn           string // what the server does with the object without a mapping
 	Recorded          string // result of the "record" action that redirected to this page
 	Rows              []resourceRow
-	Chosen            *mappingEditor // nil if the type has no resources
+	Chosen            *mappingEditor         // nil if the type has no resources
+	Wasteful          *typeinfo.TypeResource // the resource that the page offers to observe alone, or nil
 
 	CanRemove, Removing bool
 	Here                string // URL of the page without the prompt to confirm removing the type
@@ -69,6 +70,7 @@ func showType(v *web.Visit) (web.View, error) {
 		Command:   v.CliCommand("types remove " + strconv.Itoa(t.ObjectID) + " --version " + t.Version),
 	}
 	p.Recorded = recording.RecordedNote(v)
+	p.Wasteful = findWastefulMapping(v, t)
 	p.Removing = p.CanRemove && v.URL.Query().Has("remove")
 	at := chosenResource(t.Resources, v.URL.Query().Get("r"))
 	used := 0

@@ -31,6 +31,7 @@ type shellPage struct {
 	Results  []shellEntry // newest last
 	Typed    string       // the posted text, if it was not sent
 	Wrong    *shellError
+	Expires  string // the posted expiry, if the text was not sent
 	Warning  string // warning about the hazardous commands in Typed
 	Help     []shellHelp
 	SendTime web.Phrase
@@ -79,6 +80,7 @@ func showShell(v *web.Visit) (web.View, error) {
 	if typed := forms.ShellText(v); typed != "" {
 		p.Help = shellHelpFor(typed)
 		if p.Help == nil {
+			p.Expires = v.FormText("expires")
 			p.Typed, p.Wrong, p.Warning = typed, findShellError(typed), forms.HazardWarning(v, hazard.Interrupts)
 		} else if top.Gateway != nil && len(p.Help) > 1 {
 			p.Help = slices.DeleteFunc(p.Help, func(h shellHelp) bool { return devicepage.IsGatewayCommand(h.Name) })
@@ -98,7 +100,7 @@ func newShellEntry(o *operationview.Operation, opView operationview.View) shellE
 	for i := range e.Lines {
 		l := &e.Lines[i]
 		l.Text, l.Result = prose.Clip(l.Text, shellResult), prose.Clip(l.Result, shellResult)
-		e.LinesShowOutcome = e.LinesShowOutcome || l.Failed && o.StateKey() == "FAILED"
+		e.LinesShowOutcome = e.LinesShowOutcome || l.Failed && o.StateKey() == "FAILED" && !o.HasExpired()
 	}
 	return e
 }

@@ -16,6 +16,7 @@ import (
 	"dormouse/node/ui/internal/kit/desiredstate"
 	"dormouse/node/ui/internal/kit/deviceselection"
 	"dormouse/node/ui/internal/kit/forms"
+	"dormouse/node/ui/internal/kit/operationview"
 	"dormouse/node/ui/internal/kit/packagerepo"
 	"dormouse/node/ui/internal/kit/pageurl"
 	"dormouse/node/ui/internal/kit/web"
@@ -117,6 +118,14 @@ func bulkInputs(v *web.Visit, mainInput forms.Input, count int64) []forms.Input 
 		},
 		{Name: "note", Label: "Note", Hint: "Tell other users what this bulk operation is for."},
 	}
+	if mainInput.Name == "text" { // an update cannot expire
+		list = slices.Insert(list, len(list)-1, forms.Input{
+			Name:  "expires",
+			Label: "Expiry",
+			Hint: "A duration from the start, such as 8h, or a time such as 2027-03-01T06:00. Nothing is sent after that. " +
+				"Leave empty to wait for every device.",
+		})
+	}
 	warning := forms.HazardWarning(v, hazard.Unknown)
 	confirm := forms.ConfirmInputs(count, warning)
 	if warning != "" {
@@ -127,10 +136,11 @@ func bulkInputs(v *web.Visit, mainInput forms.Input, count int64) []forms.Input 
 
 // startBulk builds the request that creates a bulk operation from the form.
 func startBulk(v *web.Visit) (c forms.APIChange, err error) {
+	prototype := bulkPrototype(v)
 	c = forms.APIChange{
 		Method:   http.MethodPost,
 		Path:     platform.BulkOperationsPath,
-		Body:     map[string]any{"operationPrototype": bulkPrototype(v)},
+		Body:     map[string]any{"operationPrototype": prototype},
 		OnAnswer: createdBulkAddress,
 	}
 	if ticked := v.URL.Query()["device"]; len(ticked) > 0 {
@@ -153,13 +163,21 @@ func startBulk(v *web.Visit) (c forms.APIChange, err error) {
 		}
 		c.Body["creationRamp"] = seconds
 	}
+	start := v.Clock.Now
 	if typed := v.FormText("start"); typed != "" {
-		start, err := time.ParseInLocation("2006-01-02T15:04", typed, v.Clock.Zone)
+		start, err = time.ParseInLocation("2006-01-02T15:04", typed, v.Clock.Zone)
 		if err != nil || start.Before(v.Clock.Now.Add(-5*time.Minute)) {
 			return c, web.InvalidInput(
 				"The start time “%s” is not a valid time in the future. Leave it empty to start now.", typed)
 		}
 		c.Body["startDate"] = start.Format(time.RFC3339)
+	}
+	expiresAt, err := operationview.TypedExpiry(v, start)
+	if err != nil {
+		return c, err
+	}
+	if !expiresAt.IsZero() {
+		prototype[platform.ExpiresAtFragment] = expiresAt.Format(time.RFC3339)
 	}
 	if warning := forms.HazardWarning(v, hazard.Unknown); warning != "" && !forms.WantsCommand(v) {
 		shown, err := forms.ParseNumber(v, "count", "count")

@@ -45,9 +45,13 @@ func LoadOfDevice(v *web.Visit, id string, limit int) ([]Operation, error) {
 	return list, err
 }
 
-// QueueCommand creates an operation from a command text, and returns its ID.
+// QueueCommand creates an operation from a command text, with the expiry of the posted form, and returns its ID.
 func QueueCommand(v *web.Visit, device, text string) (string, error) {
-	o, err := v.API().CreateOperation(v.Context(), device, client.Request{Command: text})
+	expiresAt, err := TypedExpiry(v, v.Clock.Now)
+	if err != nil {
+		return "", err
+	}
+	o, err := v.API().CreateOperation(v.Context(), device, client.Request{Command: text, ExpiresAt: expiresAt})
 	if err != nil {
 		return "", err
 	}
@@ -78,9 +82,9 @@ func (o *Operation) Lines() []command.Line {
 }
 
 // TextToRepeat returns the command text with which the operation can be run again. It returns "" if the API has
-// redacted a secret in the text, because the text is then incomplete.
+// redacted a secret in the text, because the text is then incomplete, or if the repetition would lose an expiry.
 func (o *Operation) TextToRepeat() string {
-	if strings.Contains(o.Command.Text, model.Blanked) {
+	if strings.Contains(o.Command.Text, model.Blanked) || !o.ExpiresAt().IsZero() {
 		return ""
 	}
 	return o.Command.Text

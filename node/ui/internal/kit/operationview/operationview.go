@@ -82,6 +82,9 @@ func New(o *Operation, c words.Clock) View {
 			view.State.Icon, view.State.Kind, view.State.Word = "s-left", "idle", "Cancelled"
 		}
 	}
+	if at := o.ExpiresAt(); !at.IsZero() && !o.Ended() {
+		view.More += " It expires on " + c.Stamp(at) + "."
+	}
 	// A firmware update has its own progress text, and cannot be cancelled in every state.
 	if update := o.FirmwareStatus; update != nil && !o.Cancelled() {
 		style := TextStyle{Clock: c}
@@ -152,6 +155,8 @@ func describeWaiting(o *Operation, c words.Clock) web.Phrase {
 	case platform.WaitsForCampaign:
 		reason := TextStyle{Clock: c}.Format(w.Text, o.TextDetails.Waiting)
 		return web.Phrase{Before: "Held back by its campaign. " + reason}
+	case platform.WaitsForClock:
+		return web.Phrase{Before: w.Text}
 	case platform.WaitsForResumption:
 		return web.Phrase{Before: "Waiting for the suspended device to be resumed."}
 	}
@@ -202,6 +207,9 @@ func describeSuccess(o *Operation) string {
 // describeFailure explains why an operation failed. Unless the operation was cancelled, it describes the first line
 // that failed. If no line has failed, it returns the operation's failure reason.
 func describeFailure(o *Operation) string {
+	if o.HasExpired() {
+		return o.FailureReason
+	}
 	lines := o.Lines()
 	if o.Cancelled() && len(o.Results) > 0 {
 		return "The operation was cancelled." + describeSucceededLines(o, len(lines))

@@ -18,6 +18,7 @@ type ResourceMapping struct {
 	Actions     []json.RawMessage `json:"customActions,omitempty"` // a name, or {"decoder":"name"}
 	IgnoreEmpty bool              `json:"ignoreEmptyValues,omitempty"`
 	Observe     bool              `json:"autoObserve,omitempty"`
+	Alone       bool              `json:"observeAlone,omitempty"`
 	Attributes  string            `json:"attributes,omitempty"`
 	Validation  [][]MappedRule    `json:"validation,omitempty"`
 }

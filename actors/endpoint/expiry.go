@@ -1,0 +1,77 @@
+package endpoint
+
+import (
+	"slices"
+	"time"
+
+	"dormouse/actors/operations"
+	"dormouse/codec/format"
+	"dormouse/internal/util/msgcode"
+)
+
+const (
+	// lateResponseTime is how long an expired operation still waits for the response to a request that left in time.
+	lateResponseTime = 30 * time.Second
+	// clockCheckInterval is how often an operation that waits for a distrusted clock looks at that clock again.
+	clockCheckInterval = 45 * time.Second
+)
+
+// CanJudgeExpiry reports whether the wall clock, which shows now, is trusted to tell whether an operation has expired.
+func (e *Env) CanJudgeExpiry(now time.Time) bool {
+	return !e.DistrustsClock(now) && !e.RecordTime(now).After(now)
+}
+
+// expiryOf returns the expiry of an operation, which may be nil. The zero time means that there is none.
+func (e *Endpoint) expiryOf(op *operations.Operation) time.Time {
+	if op == nil || e.shard.Env.level() < format.Seventh {
+		return time.Time{}
+	}
+	return op.ExpiresAt()
+}
+
+// isBeforeExpiry reports whether a request with the given expiry may be sent now.
+func (e *Endpoint) isBeforeExpiry(now, expiry time.Time) bool {
+	return expiry.IsZero() || now.Before(expiry) && e.shard.Env.CanJudgeExpiry(now)
+}
+
+// failExpired ends the operations that have expired, and sets the timer for those that will.
+func (e *Endpoint) failExpired(now time.Time, fx *Effects) {
+	if e.shard.Env.level() < format.Seventh {
+		return
+	}
+	for _, op := range slices.Clone(e.activeOperations()) {
+		end := op.ExpiresAt()
+		if end.IsZero() {
+			continue
+		}
+		if op.Status == operations.Executing && !op.Attempt.Sent.IsZero() {
+			end = end.Add(lateResponseTime)
+		}
+		switch {
+		case !e.shard.Env.CanJudgeExpiry(now):
+			e.armFor(now, now.Add(clockCheckInterval), fx)
+		case now.Before(end):
+			e.armFor(now, end, fx)
+		default:
+			e.expire(now, op, fx)
+		}
+	}
+}
+
+func (e *Endpoint) expire(now time.Time, op *operations.Operation, fx *Effects) {
+	_, err := e.firmware().CancelOperation(now, op, isAway(e, now), fx)
+	if err != nil { // an earlier release has accepted the expiry for an update, which can no longer be stopped
+		return
+	}
+	e.abandon(now, op)
+	lines := e.lines(op)
+	op.Failure = op.DescribeExpiry(len(lines))
+	op.FailureCode = msgcode.Expired
+	if !op.Attempt.Sent.IsZero() && op.Line < len(lines) {
+		t := &lineTask{op: op, line: lines[op.Line]}
+		e.profile().followUnansweredLine(now, t, fx)
+		result := e.unknownResult(&t.line, "")
+		op.AddResult(&result)
+	}
+	e.end(now, op, operations.Failed, op.Failure, fx)
+}

@@ -1,0 +1,61 @@
+package endpoint
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+	"time"
+
+	"dormouse/codec/format"
+	"dormouse/codec/platform"
+)
+
+var threeNotifications = strings.Repeat("wait 1s; notify 40000/0/1; ", 3) + "observes"
+
+func TestListeningDeviceNeedNotSpeakFirst(t *testing.T) {
+	const renewed = "40000/0/1 end"
+	for _, c := range []struct{ transport, parameters, state, want string }{
+		{"DTLS", "", "QUIET", renewed}, {"TCP", "", "QUIET", renewed}, {"UDP", "", "QUIET", "end"},
+		{"DTLS", "&Q", "OBSERVED", "end"}, {"TCP", "&Q", "OBSERVED", "end"},
+	} {
+		client := newClientOver(t, c.transport, format.Seventh, observedFirst, "lwm2m=1.1"+c.parameters)
+		client.play(threeNotifications + "; restart; wait 20s; state → " + c.state + "; wait 15s; observes → " + c.want)
+	}
+}
+
+func TestRenewalsBackOffBehindANAT(t *testing.T) {
+	c := newDTLSClient(t, format.Seventh, observedFirst, "lwm2m=1.1")
+	c.play(threeNotifications)
+	c.advance(55 * time.Minute)
+	if requests := len(c.asked) - c.served; requests < 3 || requests > 6 {
+		t.Errorf("the server has made %d attempts", requests)
+	}
+}
+
+const valueAlone = `"1":{"measurement":{"type":"heat","series":"heat.T","unitFromDevice":true},"autoObserve":true,"observeAlone":true}`
+
+func TestValueIsObservedAloneUnlessMoreIsNeeded(t *testing.T) {
+	newDTLSClient(t, format.Seventh, `{`+valueAlone+`,"2":{"event":{"type":"e","text":"E"}}}`, "lwm2m=1.1").play("observes → 40000/0 end")
+
+	c := newDTLSClient(t, format.Seventh, `{`+valueAlone+`}`, "lwm2m=1.1")
+	c.play("observes → 40000/0/5701 40000/0/1 end")
+	c.handle(&SetFragments{Fragments: platform.Fragments{{Name: deviceTimeSetting, Raw: []byte("true")}}, Reply: func(error) {}})
+	c.play("wait 1s; observes → 40000/0 40000/0 end") // it is made again after the cancellations of its resources
+}
+
+func TestPeriodicUnitIsSilenced(t *testing.T) {
+	c := newDTLSClient(t, format.Seventh, `{`+valueAlone+`}`, "lwm2m=1.1")
+	for _, step := range []struct {
+		steps  string
+		writes int
+	}{
+		{"wait 10s; notify 40000/0/5701", 0},
+		{"wait 10s; notify 40000/0/5701; observes; wait 50m; update; wait 1m; observes → end; quiet → [false false]", 1},
+		{"register", 2},
+	} {
+		c.play(step.steps)
+		if writes := strings.Count(fmt.Sprint(c.asked), "pmax=1814400"); writes != step.writes {
+			t.Fatalf("after %q, the period was written %d times:\n%s", step.steps, writes, c.out.String())
+		}
+	}
+}

@@ -1,0 +1,112 @@
+package endpoint
+
+import (
+	"time"
+
+	"dormouse/codec/coap"
+	"dormouse/codec/format"
+	"dormouse/codec/ids"
+	"dormouse/codec/wire"
+	"dormouse/internal/domain/traffic"
+)
+
+// An event collects its traffic in Shard.meter, and the counts enter the contact record when that is written for another
+// reason. An event that writes nothing, such as a duplicate, leaves its counts with the shard until the next write.
+
+// trafficMeter holds the traffic that is not yet part of a contact record.
+type trafficMeter struct {
+	event   traffic.Counts                  // of the current event
+	sends   int                             // how many of that event's Effects.Sends have been dealt with
+	unsaved map[ids.Endpoint]traffic.Counts // of earlier events
+}
+
+// maxUnsaved limits the devices of a shard whose counts wait for a write. The counts of further devices are lost.
+const maxUnsaved = 4096
+
+// begin starts the counts of an event.
+func (m *trafficMeter) begin(fx *Effects) {
+	m.event = traffic.Counts{}
+	m.sends = len(fx.Sends)
+}
+
+func (m *trafficMeter) count(c traffic.Counter) { m.event[c]++ }
+
+// lengthOnWire returns how many bytes a datagram takes between the device and the server, or 0 if it stays in the cluster.
+func (e *Endpoint) lengthOnWire(path *wire.ReturnPath, datagram []byte) int {
+	if !path.IsStream() {
+		return len(datagram)
+	}
+	length := traffic.FrameLength(datagram)
+	if length > 0 {
+		length += e.recordOverhead(path)
+	}
+	return length
+}
+
+func (e *Endpoint) recordOverhead(stream *wire.ReturnPath) int {
+	if !stream.Secure() {
+		return 0
+	}
+	return int(e.at.Traffic.RecordOverhead)
+}
+
+// countReceived counts a datagram from the device.
+func (e *Endpoint) countReceived(d *Datagram) {
+	counts := &e.shard.meter.event
+	length := e.lengthOnWire(&d.Path, d.Buffer)
+	isPing := d.Message.Code == coap.Empty && d.Message.Type == coap.Confirmable
+	if isPing && (!e.at.Secured || d.Path.IsStream()) {
+		if d.Path.IsStream() {
+			const pingFrame = 2
+			length = pingFrame + e.recordOverhead(&d.Path)
+		}
+		counts.AddSent(length) // the router or the relay has answered it
+	}
+	if length > 0 {
+		counts.AddReceived(length)
+	}
+}
+
+// bookTraffic ends the counts of an event. isWriting says whether the caller is about to write the contact record.
+func (e *Endpoint) bookTraffic(now time.Time, isWriting bool, fx *Effects) {
+	hasRecord := e.known || e.at.Secured
+	if !hasRecord || e.at.Gateway != 0 || e.shard.Env.level() < format.Seventh {
+		return // the messages of an end device count for its gateway
+	}
+	m := &e.shard.meter
+	for i := m.sends; i < len(fx.Sends); i++ {
+		if length := e.lengthOnWire(&fx.Sends[i].Path, fx.Sends[i].Payload); length > 0 {
+			m.event.AddSent(length)
+		}
+	}
+	if e.at.Path.IsStream() && m.event[traffic.Retransmissions] > 0 {
+		m.event = traffic.Counts{} // only the relay of the connection has seen these copies
+	}
+	counts, isWaiting := m.unsaved[e.id]
+	counts.Add(&m.event)
+	switch {
+	case counts == traffic.Counts{}:
+	case isWriting:
+		delete(m.unsaved, e.id)
+		if e.at.Traffic.Month != traffic.MonthOf(now) {
+			e.at.Traffic.Advance(e.shard.Env.TrafficMonth(now))
+		}
+		e.at.Traffic.This.Add(&counts)
+	case m.unsaved == nil:
+		m.unsaved = map[ids.Endpoint]traffic.Counts{e.id: counts}
+	case isWaiting || len(m.unsaved) < maxUnsaved:
+		m.unsaved[e.id] = counts
+	}
+}
+
+// forgetTraffic resets the counts of a device that leaves its tenant.
+func (e *Endpoint) forgetTraffic() {
+	delete(e.shard.meter.unsaved, e.id)
+	e.at.Traffic.This = traffic.Counts{}
+	e.at.Traffic.Last = traffic.Counts{}
+}
+
+// TrafficMonth returns the month in which traffic is counted. It does not follow a wall clock that is distrusted.
+func (e *Env) TrafficMonth(now time.Time) traffic.Month {
+	return traffic.MonthOf(e.ScheduleTime(e.RecordTime(now)))
+}

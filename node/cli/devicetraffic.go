@@ -1,0 +1,137 @@
+package cli
+
+import (
+	"encoding/json"
+	"fmt"
+	"io"
+	"net/http"
+	"net/url"
+	"slices"
+	"strconv"
+	"strings"
+
+	"dormouse/codec/platform"
+	"dormouse/node/internal/devicedata/trafficrank"
+	sheet "dormouse/node/table"
+)
+
+// trafficCommand holds the flags of `dormouse devices traffic`.
+type trafficCommand struct {
+	*invocation
+	selected       exportSelection
+	by, month      string
+	limit          int
+	all, csv, json bool
+}
+
+func trafficVerbs(inv *invocation) []command {
+	t := &trafficCommand{invocation: inv}
+	return []command{{
+		Use: "traffic", Short: "rank devices by their bytes, datagrams, handshakes, Registers or retransmissions", Run: t.run, Once: "group filter",
+		Long: "The counts are those of a calendar month in UTC. UP is the direction from the device to the server. " +
+			"docs/traffic.md says what is counted.",
+		Flags: func(f *flagSet) {
+			f.StringVar(&t.selected.group, "group", "", "rank only the devices"+groupFlagHelp)
+			f.StringVar(&t.selected.filter, "filter", "", "rank only the devices that match this search `FILTER`, such as type:water")
+			f.StringVar(&t.by, "by", "bytes", "rank by this `COUNTER`: "+strings.Join(trafficrank.CounterNames(), ", "))
+			f.StringVar(&t.month, "month", "this", "the `MONTH`: this or last")
+			f.IntVar(&t.limit, "limit", 20, "print this `NUMBER` of devices, at most 2000")
+			f.BoolVar(&t.all, "all", false, "export all selected devices without ranking them; this requires --csv or --json")
+			f.BoolVar(&t.csv, "csv", false, "print the devices as CSV")
+			f.BoolVar(&t.json, "json", false, "print each device as a line of JSON")
+		},
+	}}
+}
+
+func (t *trafficCommand) checkFlags() error {
+	switch {
+	case !slices.Contains(trafficrank.CounterNames(), t.by):
+		return wrong("--by must be one of %s", strings.Join(trafficrank.CounterNames(), ", "))
+	case t.month != "this" && t.month != "last":
+		return wrong("--month must be this or last")
+	case t.limit < 1 || t.limit > trafficrank.MaxLimit:
+		return wrong("--limit must be a number from 1 to %d; use --all to export more devices", trafficrank.MaxLimit)
+	case t.csv && t.json:
+		return wrong("--csv cannot be combined with --json")
+	case t.all && !t.csv && !t.json:
+		return wrong("--all requires --csv or --json")
+	}
+	return nil
+}
+
+func (t *trafficCommand) run() error {
+	err := t.checkFlags()
+	if err != nil {
+		return err
+	}
+	switch {
+	case t.json:
+		return t.read(t.printLines)
+	case !t.csv:
+		return t.read(t.printTable)
+	}
+	file := trafficrank.File{Open: func() sheet.Writer { return sheet.CSV(t.Out) }}
+	err = t.read(file.Write)
+	if err != nil {
+		return err
+	}
+	return file.Close()
+}
+
+// read passes the ranking to visit, or with --all each page of the selected devices.
+func (t *trafficCommand) read(visit func([]trafficrank.Device) error) error {
+	search, err := t.selected.search(t.invocation)
+	if err != nil {
+		return err
+	}
+	query := url.Values{"by": {t.by}, "month": {t.month}, "pageSize": {strconv.Itoa(t.limit)}}
+	if filter := search.String(); filter != "" {
+		query.Set("q", filter)
+	}
+	get := func(path string, query url.Values, result any) error {
+		return t.ask(http.MethodGet, path+"?"+query.Encode(), nil, result)
+	}
+	if t.all {
+		t.warnUnused("with --all", "by", "limit")
+		return trafficrank.EachPage(get, query, visit)
+	}
+	var ranking trafficrank.Ranking
+	err = get(platform.TrafficPath, query, &ranking)
+	if err != nil {
+		return err
+	}
+	_ = t.say("The traffic of %d of %s in %s.", len(ranking.Devices), countOf(ranking.Count, "device"), ranking.Month)
+	return visit(ranking.Devices)
+}
+
+func (t *trafficCommand) printLines(devices []trafficrank.Device) error {
+	out := json.NewEncoder(t.Out)
+	for _, d := range devices {
+		if err := out.Encode(d); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func (t *trafficCommand) printTable(devices []trafficrank.Device) error {
+	rows := [][]string{{"DEVICE", "BYTES UP", "BYTES DOWN", "DATAGRAMS UP", "DATAGRAMS DOWN", "HANDSHAKES", "REGISTERS", "RETRANSMISSIONS"}}
+	for _, d := range devices {
+		c, row := &d.Traffic, []string{shown(d.Endpoint)}
+		for _, n := range []int64{c.BytesFromDevice, c.BytesToDevice, c.DatagramsFromDevice, c.DatagramsToDevice, c.Handshakes, c.Registers, c.Retransmissions} {
+			row = append(row, strconv.FormatInt(n, 10))
+		}
+		rows = append(rows, row)
+	}
+	return t.printRows(rows)
+}
+
+// printTraffic prints one month for `dormouse devices show`, unless nothing was counted in it.
+func printTraffic(out io.Writer, key string, c platform.Traffic) {
+	if c == (platform.Traffic{Month: c.Month}) {
+		return
+	}
+	fmt.Fprintf(out, "%s: \"%d bytes in %s from the device, %d bytes in %s to it, %s, %s, %s\"\n", key,
+		c.BytesFromDevice, countOf(c.DatagramsFromDevice, "datagram"), c.BytesToDevice, countOf(c.DatagramsToDevice, "datagram"),
+		countOf(c.Handshakes, "handshake"), countOf(c.Registers, "Register"), countOf(c.Retransmissions, "retransmission"))
+}

@@ -1,0 +1,49 @@
+package cli
+
+import (
+	"fmt"
+	"net/http"
+	"time"
+
+	"dormouse/codec/platform"
+	"dormouse/codec/release"
+	"dormouse/node/internal/devicedata/expiry"
+)
+
+// expiryFlag holds the text of --expires, which is nil if the flag was not given.
+type expiryFlag struct{ text *string }
+
+func (e *expiryFlag) declare(f *flagSet, counted string) {
+	f.Func("expires", "send nothing after this `TIME`, which is a duration "+counted+", such as 8h, or a time such as "+
+		"2027-03-01T06:00+01:00", func(text string) error {
+		e.text = &text
+		return nil
+	})
+}
+
+// fragments returns the field that gives an operation its expiry, or nil without the flag. A duration counts from start.
+func (e *expiryFlag) fragments(inv *invocation, start time.Time) (platform.Fragments, error) {
+	if e.text == nil {
+		return nil, nil
+	}
+	at, err := expiry.Parse(*e.text, start, nil)
+	if err != nil {
+		return nil, wrong("--expires: %v", err)
+	}
+	return platform.Fragments{}.WithExpiry(at), inv.checkNodeKnowsExpiry()
+}
+
+// checkNodeKnowsExpiry fails for a node of a release before 0.6.0, which would store the field and ignore it.
+func (inv *invocation) checkNodeKnowsExpiry() error {
+	var build release.Build
+	err := inv.ask(http.MethodGet, "/version", nil, &build)
+	if err != nil {
+		return err
+	}
+	var minor int
+	_, err = fmt.Sscanf(build.Version, "0.%d", &minor)
+	if err == nil && minor < 6 {
+		return fmt.Errorf("the node runs release %s, which would ignore --expires", build.Version)
+	}
+	return nil
+}
