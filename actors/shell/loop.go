@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"math"
 	"slices"
+	"sync/atomic"
 	"time"
 
 	"github.com/asynkron/protoactor-go/actor"
@@ -55,8 +56,9 @@ type loop struct {
 
 	lines lines // see waiting.go
 
-	parked   int      // messages; see parking.go
-	unparked []func() // each handles parked messages whose records have been read
+	parked          int          // messages; see parking.go
+	publishedParked atomic.Int64 // parked, for other goroutines
+	unparked        []func()     // each handles parked messages whose records have been read
 
 	dirty      []*shard // with a proposal of this turn
 	released   []*group
@@ -162,6 +164,7 @@ func (l *loop) turn() (more bool) {
 	}
 	l.left = l.left[:0]
 	l.stats.inFlight.Store(int64(l.inFlight + l.parked))
+	l.publishedParked.Store(int64(l.parked))
 	l.publishLines()
 	stalled := len(l.rest) > 0 && l.inFlight >= l.options.Inbox
 	if more || len(l.again)+len(l.unparked) > 0 || len(l.rest) > 0 && !stalled || l.linesReady() || !l.inbox.sleep(len(l.rest)) {

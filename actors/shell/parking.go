@@ -22,6 +22,15 @@ const (
 	maxRecordsAhead = 4096
 )
 
+// WaitsForDisk reports whether devices keep all readers busy, so that any other use of the disk delays them.
+func (s *Shell) WaitsForDisk() bool {
+	var parked int64
+	for _, l := range s.loops {
+		parked += l.publishedParked.Load()
+	}
+	return parked >= maxReaders
+}
+
 // parkingKey is what parked messages wait for: a routing entry, or else the devices with a handle.
 type parkingKey struct {
 	sign   wire.Sign

@@ -95,6 +95,9 @@ func TestColdDevicesAreReadInParallel(t *testing.T) {
 			r.tell(ToEndpoint(device(2+i)), "r")
 		}
 		for second := 1; second <= 2; second++ {
+			if !r.shell.WaitsForDisk() {
+				r.t.Error("background work is not told to yield")
+			}
 			pass(time.Second)
 			if served := int(r.shell.Stats().Loaded) - 1; served != second*maxReaders {
 				r.t.Errorf("%d devices are served after %d s", served, second)

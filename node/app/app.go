@@ -300,6 +300,7 @@ func (a *App) openShell(o Options) (err error) {
 	if a.peers != nil {
 		door.Cluster = others{a}
 	}
+	door.WaitsForDisk = func() bool { return a.shell.WaitsForDisk() }
 	a.door = owner.NewDoor(door)
 	a.door.Handle(owner.KindProcess, processes{a}.serve)
 	a.door.Handle(owner.KindRefusals, a.serveKnocked)

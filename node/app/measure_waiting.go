@@ -26,7 +26,7 @@ func (a *App) sampleWaitingRoom(ctx context.Context) {
 		case <-next.C:
 			room, stats := a.shell.Waiting(), a.shell.Stats()
 			// A new leader reads its routing entries before it queues any datagram, so the backlog counts too.
-			a.store.GiveWay(room.Devices > 0 || a.shell.Backlog() >= overload.ShareTurns)
+			a.store.GiveWay(room.Devices > 0 || a.shell.Backlog() >= overload.ShareTurns || a.shell.WaitsForDisk())
 			a.vitals.RecordWaiting(time.Now(), vitals.RoomSample{Devices: room.Devices, Longest: room.Longest, Shed: stats.Shed, Expired: stats.Expired})
 		case <-ctx.Done():
 			return

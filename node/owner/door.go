@@ -55,6 +55,8 @@ type Options struct {
 	Cluster Cluster // nil for a node without a cluster
 	Env     *endpoint.Env
 	Logger  *slog.Logger
+	// WaitsForDisk reports whether devices are waiting for reads of the store. It may be nil.
+	WaitsForDisk func() bool
 }
 
 // Door routes each change to the node that leads its shard. Its methods may be called

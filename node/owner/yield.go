@@ -24,5 +24,8 @@ func (d *Door) YieldToDevices(ctx context.Context, atMost time.Duration) bool {
 }
 
 func (d *Door) areDevicesWaiting() bool {
+	if d.WaitsForDisk != nil && d.WaitsForDisk() {
+		return true
+	}
 	return d.Env.Backlog != nil && d.Env.Backlog() >= overload.PostponeReads
 }

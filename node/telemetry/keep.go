@@ -55,7 +55,9 @@ func (s *Service) newUpkeep() *upkeep {
 func (s *Service) Keep(ctx context.Context, _ *slog.Logger) {
 	runners := append(slices.Clone(s.upkeep.runners), s.transfers)
 	if s.newest != nil {
-		runners = append(runners, s.Options.Door.NewRunner("cannot find the newest measurements", s.prepareNewest))
+		index := s.Options.Door.NewRunner("cannot find the newest measurements", s.prepareNewest)
+		index.Delay = 5 * time.Second // devices need the disk first, and have not arrived yet when a leadership begins
+		runners = append(runners, index)
 	}
 	owner.RunAll(ctx, runners...)
 }
