@@ -33,6 +33,9 @@ func (a *App) allowResumption(o *dtlsfront.Options) {
 // wantsToResume reports whether the session of a full handshake is stored even if the device has had no resumable one.
 // A device with a Connection ID rarely needs that record, which would add more than a tenth to its storage.
 func (a *App) wantsToResume(e dtlsfront.Established) bool {
+	if e.Resumption == nil {
+		return false
+	}
 	return !e.HasCID || e.OfferedSessionID || a.config.Resumption.Mode == config.ResumeAlways
 }
 

@@ -141,24 +141,18 @@ func (n node) wantResumptions(t *testing.T, result string, want float64) {
 	}
 }
 
-// By default, the server stores a session only for a device that has tried to resume one.
-func TestOpenSSLResumesFromItsThirdConnection(t *testing.T) {
+// By default, the server stores the first session of a device that has no Connection ID.
+func TestOpenSSLResumesItsFirstSession(t *testing.T) {
 	suite.Integration(t)
 	t.Parallel()
 	withEachCredential(t, config.Default().Resumption.Mode, func(t *testing.T, m *meter) {
-		m.connectOpenSSL("", registerMeter())
-		// The device has not offered a session yet, so even its second handshake leaves none on the server.
-		first := m.connectOpenSSL("", sendBatteryLevel())
-		second := m.connectOpenSSL(first.file, sendBatteryLevel())
-		if second.isResumed {
-			t.Fatal("the server had stored the session of a device that had never offered one")
-		}
+		first := m.connectOpenSSL("", registerMeter())
 		for range 2 {
-			if s := m.connectOpenSSL(second.file, sendBatteryLevel()); !s.isResumed {
+			if s := m.connectOpenSSL(first.file, sendBatteryLevel()); !s.isResumed {
 				t.Fatalf("the session was not resumed:\n%s", s.printed)
 			}
 		}
-		m.node.wantResumptions(t, "unknown", 1)
+		m.node.wantResumptions(t, "unknown", 0)
 		m.node.wantResumptions(t, "resumed", 2)
 	})
 }
