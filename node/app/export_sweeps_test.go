@@ -9,8 +9,8 @@ import (
 	"dormouse/node/internal/transport/signposts"
 )
 
-// WakeMaintenanceTasks makes every maintenance task due now.
-func (a *App) WakeMaintenanceTasks() { a.door.WakeMaintenance() }
+// WakeTask makes one maintenance task due now, so that it need not share its time with the others.
+func (a *App) WakeTask(name string) { a.door.WakeTask(name) }
 
 // SweepSignposts makes one pass over the routing entries of a class, in the shards that the node leads.
 func (a *App) SweepSignposts(ctx context.Context, class wire.Class) (err error) {

@@ -36,7 +36,7 @@ func (n node) storeOldOperations(t *testing.T, ages ...int) {
 
 func (n node) expireOperationsDownTo(t *testing.T, want int) {
 	t.Helper()
-	if !pollFor(func() bool { n.WakeMaintenanceTasks(); return n.recordsOfClass(t, wire.ClassOperation) == want }) {
+	if !pollFor(func() bool { n.WakeTask("operation-expiry"); return n.recordsOfClass(t, wire.ClassOperation) == want }) {
 		t.Fatalf("%d operations are left, want %d", n.recordsOfClass(t, wire.ClassOperation), want)
 	}
 }

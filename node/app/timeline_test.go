@@ -20,7 +20,8 @@ func TestRegisterIsListedThroughTheTimeIndex(t *testing.T) {
 	n := start(t, c, app.Options{})
 	progressRecords := 3 * int(c.Shards)
 	if !pollFor(func() bool {
-		n.WakeMaintenanceTasks()
+		n.WakeTask("event-index")
+		n.WakeTask("lifecycle-index")
 		return n.recordsOfClass(t, wire.ClassTimeline) == progressRecords
 	}) {
 		t.Fatal("the index does not become complete")

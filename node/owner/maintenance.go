@@ -89,6 +89,15 @@ func (d *Door) WakeMaintenance() {
 	}
 }
 
+// WakeTask is like WakeMaintenance for the one task with the given name.
+func (d *Door) WakeTask(name string) {
+	for _, r := range d.allRunners() {
+		if r.task == name {
+			r.WakeAll()
+		}
+	}
+}
+
 // lag returns the longest time for which the job has been due in a shard without succeeding.
 func (r *Runner) lag() (longest time.Duration) {
 	r.mu.Lock()

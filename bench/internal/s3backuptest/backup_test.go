@@ -236,7 +236,9 @@ func TestKillsDuringBackupsToS3(t *testing.T) {
 		for _, backup := range after {
 			s.run(0, "is intact", "restore", "--dry-run", backup)
 		}
-		if c.ProcessState.Success() && (len(after) != 1 || slices.Contains(before, after[0])) {
+		mayKeepOlder := round%4 == 1 // a node that is down cannot confirm the new backup
+		hasNew := slices.ContainsFunc(after, func(backup string) bool { return !slices.Contains(before, backup) })
+		if c.ProcessState.Success() && (!hasNew || len(after) > 1 && !mayKeepOlder) {
 			t.Fatalf("a successful backup has turned %q into %q", before, after)
 		}
 	}
