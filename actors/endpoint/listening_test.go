@@ -23,6 +23,21 @@ func TestListeningDeviceNeedNotSpeakFirst(t *testing.T) {
 	}
 }
 
+func TestListeningDeviceOfAnOlderReleaseGetsItsTimer(t *testing.T) {
+	c := newDTLSClient(t, format.Seventh, observedFirst, "lwm2m=1.1")
+	c.play(threeNotifications)
+	lacksTimer := func() bool { return c.e.at.LacksSilenceTimer(c.now, c.e.shard.Env.Settings()) }
+	if lacksTimer() {
+		t.Fatal("the timer of this release is not recognized")
+	}
+	c.e.at.Timer = c.now.Add(time.Hour).UnixMilli()
+	if !lacksTimer() {
+		t.Fatal("the late timer is not noticed")
+	}
+	c.handle(Replan{})
+	c.play("wait 35s; observes → 40000/0/1 end")
+}
+
 func TestRenewalsBackOffBehindANAT(t *testing.T) {
 	c := newDTLSClient(t, format.Seventh, observedFirst, "lwm2m=1.1")
 	c.play(threeNotifications)

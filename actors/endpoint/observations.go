@@ -55,7 +55,7 @@ func (h observeHost) Reach(now time.Time) observework.Reach {
 	reach := observework.Reach{
 		Awake: h.e.awake(now), AlwaysOnline: c.online(settings), Heard: c.LastContact, Window: c.awakeFor(settings),
 	}
-	if reach.AlwaysOnline && !c.Queue && (c.Secured || c.Path.IsStream()) {
+	if c.isListening(settings) {
 		reach.Pacer = &h.e.shard.renewals
 	}
 	return reach

@@ -111,6 +111,21 @@ func (c *Contact) DoubtObservations(now time.Time) {
 	}
 }
 
+// isListening reports whether the device never sleeps, and uses a session or a connection.
+func (c *Contact) isListening(s *Config) bool {
+	return c.online(s) && !c.Queue && (c.Secured || c.Path.IsStream())
+}
+
+// LacksSilenceTimer reports whether nothing would notice in time that an observation of a listening device has gone quiet.
+// Releases before 0.6.0 set no such timer. The event Replan sets it.
+func (c *Contact) LacksSilenceTimer(now time.Time, s *Config) bool {
+	var timer time.Time
+	if c.Timer != 0 {
+		timer = time.UnixMilli(c.Timer)
+	}
+	return c.Registered && !c.Suspended && c.isListening(s) && observework.IsTimerLate(now, timer, c.Marks)
+}
+
 // MissesNotifications reports whether the device sends messages, but has not sent a notification for unusually
 // long, or has not confirmed a renewal. This information is available from format level 5 on.
 func (c *Contact) MissesNotifications() bool {

@@ -21,6 +21,9 @@ type Marked struct {
 	ValuesAlone bool
 }
 
+// maxInstancesAlone limits Marked.ValuesAlone, which costs two requests for each instance after every Register.
+const maxInstancesAlone = 4
+
 // MarkedResource is a resource that the server observes automatically in every instance of its object.
 type MarkedResource struct {
 	ID         uint16
@@ -49,7 +52,8 @@ func (s *Set) Marked(list link.ObjectList, enabler lwm2m.Version) (out []Marked)
 		}
 		version := link.VersionOf(m.Object, list.Version(m.Object), enabler)
 		m.Resources = s.markedResources(m.Object, version)
-		m.ValuesAlone = len(m.Resources) > 0 && !slices.ContainsFunc(s.Protocol(m.Object, version).list, needsInstance)
+		m.ValuesAlone = len(m.Resources) > 0 && len(m.Instances) <= maxInstancesAlone &&
+			!slices.ContainsFunc(s.Protocol(m.Object, version).list, needsInstance)
 		if s.isDelivered(m.Object, out, list, enabler) {
 			latest, _ := omameter.Latest(m.Object)
 			m.Resources = slices.DeleteFunc(m.Resources, func(r MarkedResource) bool { return r.ID == latest })

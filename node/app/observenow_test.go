@@ -28,7 +28,7 @@ func TestRecordedObjectIsObservedAtOnce(t *testing.T) {
 		t.Fatal(err)
 	}
 	for _, d := range devices {
-		if !pollFor(func() bool { return d.Token(lwm2m.NewPath(3303, 0)) != nil }) {
+		if !pollFor(func() bool { return d.Token(lwm2m.NewPath(3303, 0, 5700)) != nil }) {
 			t.Fatalf("%s is not observed", d.Name)
 		}
 	}

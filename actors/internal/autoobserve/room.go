@@ -1,6 +1,10 @@
 package autoobserve
 
-import "time"
+import (
+	"time"
+
+	"dormouse/codec/lwm2m"
+)
 
 // A 5.00 response to an Observe does not reveal whether the device has reached its limit of
 // observations or cannot read the value. Merging observations helps in the first case, but needlessly
@@ -89,4 +93,16 @@ func (h *History) Conclude(held int) bool {
 	}
 	h.setObservationLimit(*witness)
 	return true
+}
+
+// RoomFreed lets the observations below p be requested again at once if they may have failed for lack of room. It is called
+// when the observation of p, which they replace, has been cancelled.
+func (h *History) RoomFreed(p lwm2m.Path) {
+	for i := 0; h != nil && i < len(h.Refusals); i++ {
+		r := &h.Refusals[i]
+		mayLackRoom := r.Reason == Full || r.Reason == Failed
+		if r.Kind == Observation && mayLackRoom && r.Tries <= quickTries && r.Path != p && p.Contains(r.Path) {
+			r.Next = r.At
+		}
+	}
 }

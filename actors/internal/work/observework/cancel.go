@@ -28,6 +28,7 @@ func (w Work) cancelAutoObservation(now time.Time, i int) {
 	if o := w.observation(i); !o.Pending && w.record().hasPath(o.Paths[0]) {
 		w.queueCancellation(*o)
 		w.remakeNested(o.Paths[0])
+		w.history().RoomFreed(o.Paths[0])
 	}
 	w.removeObservation(now, i)
 }

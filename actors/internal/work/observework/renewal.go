@@ -1,6 +1,7 @@
 package observework
 
 import (
+	"slices"
 	"time"
 
 	"dormouse/actors/internal/agenda"
@@ -121,6 +122,14 @@ func (w Work) watchListeningDevice(s *renewal.State, facts *renewal.Facts, fx *e
 	default:
 		w.host.SetTimer(now, timing.Max(s.QuietAt(facts), now.Add(listeningCheck)), fx)
 	}
+}
+
+// IsTimerLate reports whether the stored timer of a listening device fires later than watchListeningDevice would have it.
+func IsTimerLate(now, timer time.Time, marks []observe.Mark) bool {
+	return slices.ContainsFunc(marks, func(m observe.Mark) bool {
+		at := m.Renewal.QuietAt(&renewal.Facts{Now: now, Serving: now, Confirmed: m.At})
+		return !at.IsZero() && (timer.IsZero() || timer.After(timing.Max(at, now.Add(listeningCheck))))
+	})
 }
 
 // repeatRenewal has an unanswered renewal sent again if a handshake has called for that, or sets the timer for the time

@@ -2,6 +2,8 @@
 // currently listening. Without it, the observations would start at each device's next check-in, which
 // can be a day away for an always-on device. The package stores nothing, so after a change of leader
 // the observations start at that check-in instead.
+//
+// It also gives listening devices the timer that notices their silence, if an older release has left them without one.
 package observenow
 
 import (
@@ -73,7 +75,11 @@ func New(door *owner.Door) *Service {
 }
 
 // Run processes the requests for the shards that this node leads, until ctx is done.
-func (s *Service) Run(ctx context.Context) { s.runner.Run(ctx) }
+func (s *Service) Run(ctx context.Context) {
+	timers := s.door.NewRunner("cannot check which listening devices have gone quiet", s.setSilenceTimers)
+	timers.Delay = silenceTimersDelay
+	owner.RunAll(ctx, s.runner, timers)
+}
 
 // Door returns the router for calls to shard leaders, and the service's tenant. It implements owner.Service.
 func (s *Service) Door() (*owner.Door, string) { return s.door, s.tenant }
