@@ -7,6 +7,7 @@ import (
 	"dormouse/codec/format"
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
+	"dormouse/internal/domain/relaysignal"
 	"dormouse/internal/domain/traffic"
 )
 
@@ -74,13 +75,17 @@ func (e *Endpoint) bookTraffic(now time.Time, isWriting bool, fx *Effects) {
 		return // the messages of an end device count for its gateway
 	}
 	m := &e.shard.meter
+	isRelayCopy := e.at.Path.IsStream() && m.event[traffic.Retransmissions] > 0
 	for i := m.sends; i < len(fx.Sends); i++ {
-		if length := e.lengthOnWire(&fx.Sends[i].Path, fx.Sends[i].Payload); length > 0 {
+		s := &fx.Sends[i]
+		if length := e.lengthOnWire(&s.Path, s.Payload); length > 0 {
 			m.event.AddSent(length)
+		} else if relaysignal.Postpones(s.Payload) {
+			isRelayCopy = true
 		}
 	}
-	if e.at.Path.IsStream() && m.event[traffic.Retransmissions] > 0 {
-		m.event = traffic.Counts{} // only the relay of the connection has seen these copies
+	if isRelayCopy {
+		m.event = traffic.Counts{} // the relay of a connection repeats messages, but each crosses the connection only once
 	}
 	counts, isWaiting := m.unsaved[e.id]
 	counts.Add(&m.event)

@@ -52,7 +52,7 @@ func TestRankingSpansTheCluster(t *testing.T) {
 	out, _ := run(0, "", "devices", "traffic", "--by", "registers", "--limit", "3", "--csv")
 	lines := strings.Split(strings.TrimSpace(out), "\n")[1:]
 	for i, line := range lines {
-		if len(lines) != 3 || !strings.HasPrefix(line, fmt.Sprintf("'=meter-%d,", 11-i)) {
+		if len(lines) != 3 || strings.Contains(line, `\`) || !strings.HasPrefix(line, fmt.Sprintf("'=meter-%d,", 11-i)) {
 			t.Fatalf("the ranking is\n%s", out)
 		}
 	}

@@ -70,7 +70,7 @@ func (t *trafficCommand) run() error {
 	case !t.csv:
 		return t.read(t.printTable)
 	}
-	file := trafficrank.File{Open: func() sheet.Writer { return sheet.CSV(t.Out) }}
+	file := trafficrank.File{Open: func() sheet.Writer { return sheet.CSVLines(t.tableOutput()) }}
 	err = t.read(file.Write)
 	if err != nil {
 		return err

@@ -30,3 +30,12 @@ func (s System) fileOutput() (out io.Writer, terminal bool) {
 	f, is := out.(*os.File)
 	return out, is && term.IsTerminal(int(f.Fd()))
 }
+
+// tableOutput returns the writer for a CSV file, which escapes control characters only on a terminal.
+func (s System) tableOutput() io.Writer {
+	out, isTerminal := s.fileOutput()
+	if isTerminal {
+		return s.Out
+	}
+	return out
+}

@@ -88,7 +88,7 @@ func (s exportSelection) exportDevices(inv *invocation, keys bool) error {
 	defer file.Close()
 	in := csv.NewReader(provision.Decode(file))
 	in.Comma = ';'
-	out := csv.NewWriter(inv.Out)
+	out := csv.NewWriter(inv.tableOutput())
 	out.Comma = ';'
 	for isHeader := true; ; isHeader = false {
 		row, err := in.Read()

@@ -162,6 +162,7 @@ func (f *Front) receiveHello(path wire.ReturnPath, h dtlsrec.Header, fragment []
 		f.o.Events.refused(path, Malformed)
 		return
 	}
+	hello.isFragmented = h.Length < len(hello.message)
 	c, now := &hello, time.Now()
 	// A hello that follows a HelloVerifyRequest is never the client's first message.
 	if c.sequence == 0 || !f.secrets.cookieGood(path, c, now) {
@@ -244,7 +245,7 @@ func (f *Front) start(path wire.ReturnPath, c *clientHello, now time.Time) (gree
 		over = f.giveUp(old, Replaced, errReplaced)
 	}
 	r := &running{path: path, prefix: prefixOf(path.Peer.Addr()), suite: c.agreedSuite(), since: now, heard: now, hello: c.message, next: c.record}
-	r.countHellos()
+	r.countHellos(c)
 	r.timer = time.AfterFunc(f.o.Timeout, func() { f.expire(r) })
 	f.handshakes[path] = r
 	f.count.Store(int64(len(f.handshakes)))

@@ -25,6 +25,8 @@ type clientHello struct {
 	sequence uint16 // of the message: how many HelloVerifyRequests the client has followed
 	message  []byte // with its header: what the client hashes
 
+	isFragmented bool // it has come in several records
+
 	version uint16
 	random  [32]byte
 	cookie  []byte

@@ -8,13 +8,23 @@ import (
 // The lengths of the headers of an unencrypted record and of a handshake message (RFC 6347, sections 4.1 and 4.2.2).
 const recordHeaderLen, messageHeaderLen = 13, 12
 
-// countHellos counts the datagrams up to the ClientHello with a cookie. The front has kept no state for the first two,
-// but their lengths follow from the third.
-func (r *running) countHellos() {
+// maxEarlierHellos is more than a client sends before it gives up. A higher record number does not count transmissions.
+const maxEarlierHellos = 8
+
+// countHellos counts the datagrams up to the ClientHello with a cookie. The front has kept no state for the earlier ones, but
+// their lengths follow from this one, and their number from its record number.
+func (r *running) countHellos(c *clientHello) {
 	const versionAndLength = 3
-	r.traffic.AddReceived(recordHeaderLen + len(r.hello) - cookieLen)
-	r.traffic.AddSent(recordHeaderLen + messageHeaderLen + versionAndLength + cookieLen)
-	r.traffic.AddReceived(recordHeaderLen + len(r.hello))
+	earlier := max(c.record, 1)
+	if c.isFragmented || earlier > maxEarlierHellos {
+		earlier = 1
+	}
+	for range earlier {
+		r.traffic.AddReceived(recordHeaderLen + len(c.message) - cookieLen)
+		r.traffic.AddSent(recordHeaderLen + messageHeaderLen + versionAndLength + cookieLen)
+	}
+	r.traffic[traffic.Retransmissions] += earlier - 1
+	r.traffic.AddReceived(recordHeaderLen + len(c.message))
 }
 
 // trafficWithLastFlight returns the counts of a full handshake whose last flight waits for the commit.

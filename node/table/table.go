@@ -43,6 +43,9 @@ func CSV(w io.Writer) Writer {
 	return &rows{csv: c, guard: escapeFormula}
 }
 
+// CSVLines is like CSV, but ends each row with a line feed alone, as the output of a command does.
+func CSVLines(w io.Writer) Writer { return &rows{csv: csv.NewWriter(w), guard: escapeFormula} }
+
 // ByteOrderMark is written at the start of CSV files that are meant for spreadsheets. Without it, Excel
 // interprets UTF-8 as a legacy code page.
 const ByteOrderMark = "\ufeff"

@@ -31,3 +31,8 @@ const (
 	// NoRoom says that the notification with the signal's message ID cannot be stored now. It needs format level 6.
 	NoRoom coap.Code = 7<<5 | 6
 )
+
+// Postpones reports whether a datagram for a relay says that the relay must deliver a message again.
+func Postpones(datagram []byte) bool {
+	return len(datagram) > 1 && (coap.Code(datagram[1]) == RepeatSoon || coap.Code(datagram[1]) == NoRoom)
+}
