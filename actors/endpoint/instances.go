@@ -25,7 +25,7 @@ func (e *Endpoint) followInstances(
 		e.profile().followLine(now, t, change, fx)
 	}
 	e.changeInstances(now, change, fx)
-	if change.Unsure.IsRoot() || !e.lists(change.Unsure.Object()) || !e.isFree() {
+	if change.Unsure.IsRoot() || !e.lists(change.Unsure.Object()) || !e.isFree() || !e.isBeforeExpiry(now, e.expiryOf(t.op)) {
 		return false
 	}
 	discover := command.Line{Verb: command.Discover, Paths: []lwm2m.Path{change.Unsure}, Depth: -1}

@@ -23,6 +23,13 @@ func (f Fragments) ExpiresAt() (time.Time, error) {
 	return at, nil
 }
 
+// ExpiresAt returns the expiry of the bulk operation's operations, or the zero time.
+func (b *BulkOperation) ExpiresAt() time.Time {
+	fields, _ := ParseFragments(b.Prototype) // it was validated when the bulk operation was created
+	at, _ := fields.ExpiresAt()
+	return at
+}
+
 // HasOffset reports whether a time that ParseTime accepts means the same instant in every time zone.
 func HasOffset(text string) bool {
 	inUTC, _ := ParseTime(text)

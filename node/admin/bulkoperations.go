@@ -145,7 +145,7 @@ func (b bulkOperations) create(s *site, w http.ResponseWriter, r *http.Request) 
 		warnings = append(warnings, "The deviceId in operationPrototype is ignored. All selected devices get the operation.")
 	}
 	made, err := b.of(r).Create(r.Context(), wanted, callerOf(r).Actor(), key)
-	made.Warnings = warnings
+	made.Warnings = append(warnings, made.Warnings...)
 	a, err := itemOf(r, mediaBulkOperation, &made, appendBulkOperation, err)
 	a.status, a.location = http.StatusCreated, made.Self
 	return a, err

@@ -21,6 +21,7 @@ func TestExpiriesThatAreRejected(t *testing.T) {
 		read + later: 201, read + `null`: 201,
 		read + `"2020-01-01T00:00:00Z"`: 422, read + `"2199-01-01T00:00:00"`: 422, read + `"8h"`: 422, read + `""`: 422, read + `7258118400`: 422,
 		`"c8y_Command":{"text":"read /3/0/0","dormouse_ExpiresAt":` + later + `}`:                            422,
+		strings.ToLower(`"dormouse_ExpiresAt":`) + later + `,"c8y_Restart":{}`:                               422,
 		`"c8y_Firmware":{"name":"a","version":"2","url":"coap://127.0.0.1/a"},"dormouse_ExpiresAt":` + later: 422,
 	} {
 		c.expectStatus(status, "POST", platform.OperationsPath, fmt.Sprintf(`{"deviceId":%q,%s}`, device, fields))
@@ -41,4 +42,6 @@ func TestBulkOperationEndsAtItsExpiry(t *testing.T) {
 	}
 	id, _ := typed(t, n)(0, "", "bulk", "run", "--filter", "*", "--every", "24h", "--expires", "10s", "read /3/0/0")
 	caller{t, n.api}.await(platform.BulkOperationsPath+"/"+strings.TrimSpace(id), `"The operation expired. Its command did not run.":3`)
+	id, _ = typed(t, n)(0, "", "bulk", "retry", strings.TrimSpace(id), "--expires", "30h")
+	caller{t, n.api}.await(platform.BulkOperationsPath+"/"+strings.TrimSpace(id), "expires before it has reached all devices")
 }

@@ -3,6 +3,7 @@ package bulkops
 import (
 	"context"
 	"errors"
+	"slices"
 	"time"
 
 	"dormouse/codec/format"
@@ -52,7 +53,7 @@ func (s *Service) Create(ctx context.Context, r platform.BulkRequest, by string,
 			r.Ramp = &parent.Ramp
 		}
 	}
-	if err := s.checkExpiry(r.Prototype, r.Start); err != nil {
+	if err := s.checkExpiry(r.Prototype, r.Start); err != nil && !s.isRepetition(once) {
 		return b, err
 	}
 	if err := s.store.CheckIDs(ctx, r.Selection.Devices); err != nil {
@@ -113,6 +114,15 @@ func (s *Service) checkExpiry(prototype []byte, start time.Time) error {
 		return err
 	}
 	return expiry.CheckAhead(&n, s.store.Env.ScheduleTime(time.Now()), start)
+}
+
+// isRepetition reports whether a job has been created with an idempotency key. Its request is valid even after the expiry.
+func (s *Service) isRepetition(once backend.IdempotencyKey) bool {
+	if once.IsZero() {
+		return false
+	}
+	all, _ := s.store.ReadJobs(s.store.State) // after an error, the request is rejected
+	return slices.ContainsFunc(all, func(j *jobs.Job) bool { return j.Key == once })
 }
 
 func changesDevices(wanted, is *platform.BulkSelection) bool {

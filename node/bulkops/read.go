@@ -13,6 +13,7 @@ import (
 	"dormouse/actors/endpoint"
 	"dormouse/codec/ids"
 	"dormouse/codec/platform"
+	"dormouse/internal/util/timing"
 	"dormouse/node/backend"
 	"dormouse/node/internal/campaigns/campaign"
 	"dormouse/node/internal/campaigns/jobs"
@@ -174,6 +175,10 @@ func (s *Service) show(j *jobs.Job) platform.BulkOperation {
 	b.Prototype, b.Note = command.BlankJSON(j.Prototype, registry), command.BlankNote(j.Note, text, registry)
 	if j.Step() == jobs.Creating && !j.Begun() && j.Start.Before(time.Now()) && s.store.Env.DistrustsClock(time.Now()) {
 		b.Warnings = []string{endpoint.WaitsForClock}
+	}
+	rampSeconds := j.Ramp * float64(b.Progress.All-1)
+	if at := b.ExpiresAt(); !at.IsZero() && j.Step() == jobs.Creating && rampSeconds >= at.Sub(timing.Max(j.Start, j.Created)).Seconds() {
+		b.Warnings = append(b.Warnings, "At this rate, the bulk operation expires before it has reached all devices.")
 	}
 	if len(j.Counts.Reasons) > 0 {
 		b.Details.Reasons = map[string]int64{}

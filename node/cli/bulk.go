@@ -263,6 +263,9 @@ func (b *bulkCommand) print(op *platform.BulkOperation) error {
 	p, d := &op.Progress, &op.Details
 	fmt.Fprintf(b.Out, "%s: %s\n", op.GeneralStatus, shown(op.Summary()))
 	fmt.Fprintf(b.Out, "%d in all: %d successful, %d failed, %d executing, %d pending\n", p.All, p.Successful, p.Failed, p.Executing, p.Pending)
+	if at := op.ExpiresAt(); !at.IsZero() {
+		fmt.Fprintf(b.Out, "expiry: %s\n", at.UTC().Format(time.RFC3339))
+	}
 	if d.Skipped+d.Removed > 0 {
 		fmt.Fprintf(b.Out, "left out: %d skipped, %d removed\n", d.Skipped, d.Removed)
 	}

@@ -97,7 +97,8 @@ func (s *Service) Move(ctx context.Context, id ids.Object, to string, move func(
 	warnings = watch.Warnings(ctx)
 	if err == nil && shortening != "" {
 		warnings = append(warnings, "In the tenant "+to+", "+shortening+". Older data of the device is hidden, and will soon be deleted. "+
-			"To keep it, add a retention rule to that tenant now, even if you want to move the device back.")
+			"To keep it, change the retention rules of that tenant now, even if you want to move the device back. The shortest matching "+
+			"rule applies, so lengthen that one, or add a rule if none matches.")
 	}
 	return warnings, err
 }

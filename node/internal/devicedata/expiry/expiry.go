@@ -50,6 +50,11 @@ func CheckSupported(n *platform.NewOperation, level format.Level) error {
 	if inCommand.Get(platform.ExpiresAtFragment) != nil {
 		return Refuse("the field belongs beside c8y_Command, not inside it")
 	}
+	for _, f := range n.Fragments {
+		if f.Name != platform.ExpiresAtFragment && strings.EqualFold(f.Name, platform.ExpiresAtFragment) {
+			return Refuse("the field is misspelled as " + f.Name)
+		}
+	}
 	at, err := n.Fragments.ExpiresAt()
 	if err != nil || at.IsZero() {
 		return err
@@ -70,7 +75,7 @@ func CheckAhead(n *platform.NewOperation, now, start time.Time) error {
 	case err != nil || at.IsZero():
 		return err
 	case !at.After(now):
-		return Refuse("the time " + at.UTC().Format(time.RFC3339) + " has already passed")
+		return Refuse("the time " + at.UTC().Format(time.RFC3339) + " has already passed, so give a new expiry")
 	case !at.After(start):
 		return Refuse("the operation would expire before its start")
 	}

@@ -2,6 +2,7 @@ package operations
 
 import (
 	"cmp"
+	"encoding/json"
 	"fmt"
 	"maps"
 	"net/http"
@@ -16,6 +17,7 @@ import (
 	"dormouse/node/ui/internal/kit/campaignview"
 	"dormouse/node/ui/internal/kit/deviceselection"
 	"dormouse/node/ui/internal/kit/forms"
+	"dormouse/node/ui/internal/kit/operationview"
 	"dormouse/node/ui/internal/kit/pageurl"
 	"dormouse/node/ui/internal/kit/statelook"
 	"dormouse/node/ui/internal/kit/web"
@@ -106,6 +108,7 @@ type bulkPage struct {
 	Devices       []bulkDeviceRow
 	Pager         web.Pager
 	Cancel, Retry *forms.ChangeForm
+	Expiry        string   // empty if the operations do not expire
 	RetryWarnings []string // warnings about the hazardous commands that a retry would send
 }
 
@@ -180,12 +183,18 @@ func showBulk(v *web.Visit) (web.View, error) {
 	if v.Can(access.OperationCreate) && !b.Details.Finished && b.Status != platform.BulkDeleted {
 		p.Cancel = forms.NewChangeForm(v, "cancel", "Cancel the rest", "danger")
 	}
+	if at := b.ExpiresAt(); !at.IsZero() {
+		p.Expiry = v.Clock.Stamp(at)
+	}
 	stoppedEarly := b.Details.Failure != "" && b.Details.Skipped > 0
 	if v.Can(access.OperationCreate) && (b.Progress.Failed > 0 || stoppedEarly) {
 		p.RetryWarnings = hazard.Warnings(p.text(), hazard.Interrupts)
 		// The idempotency key "once" makes repeated clicks retry the same failures only once.
-		p.Retry = forms.NewChangeForm(v, "retry", "Try the failed ones again", "",
-			forms.HiddenInput("once", fmt.Sprint("retry-", b.ID, "-", b.Progress.Failed)))
+		inputs := []forms.Input{forms.HiddenInput("once", fmt.Sprint("retry-", b.ID, "-", b.Progress.Failed))}
+		if p.Expiry != "" {
+			inputs = append(inputs, forms.Input{Name: "expires", Label: "New expiry", Hint: "A duration such as 8h, or a time."})
+		}
+		p.Retry = forms.NewChangeForm(v, "retry", "Try the failed ones again", "", inputs...)
 	}
 	return web.View{Template: "bulk", Title: p.Sentence, Section: "operations", Data: p}, err
 }
@@ -226,10 +235,22 @@ func cancelBulk(v *web.Visit) (forms.APIChange, error) {
 }
 
 func retryBulk(v *web.Visit) (forms.APIChange, error) {
-	return forms.APIChange{
+	c := forms.APIChange{
 		Method:   http.MethodPost,
 		Path:     platform.BulkOperationsPath,
 		Body:     map[string]any{"failedParentId": v.PathValue("bulk")},
 		OnAnswer: createdBulkAddress,
-	}, nil
+	}
+	expiresAt, err := operationview.TypedExpiry(v, v.Clock.Now)
+	if err != nil || expiresAt.IsZero() {
+		return c, err
+	}
+	var earlier platform.BulkOperation
+	err = v.Get(platform.BulkOperationsPath+"/"+url.PathEscape(v.PathValue("bulk")), nil, &earlier)
+	if err != nil {
+		return c, err
+	}
+	fields, err := platform.ParseFragments(earlier.Prototype)
+	c.Body["operationPrototype"] = json.RawMessage(fields.WithExpiry(expiresAt).Append(nil))
+	return c, err
 }
