@@ -300,8 +300,8 @@ func (a *App) openShell(o Options) (err error) {
 	if a.peers != nil {
 		door.Cluster = others{a}
 	}
-	door.WaitsForDisk = func() bool { return a.shell.WaitsForDisk() }
 	a.door = owner.NewDoor(door)
+	a.door.WaitsForDisk = func() bool { return a.shell.WaitsForDisk() }
 	a.door.Handle(owner.KindProcess, processes{a}.serve)
 	a.door.Handle(owner.KindRefusals, a.serveKnocked)
 	if a.peers != nil {

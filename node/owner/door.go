@@ -55,14 +55,16 @@ type Options struct {
 	Cluster Cluster // nil for a node without a cluster
 	Env     *endpoint.Env
 	Logger  *slog.Logger
-	// WaitsForDisk reports whether devices are waiting for reads of the store. It may be nil.
-	WaitsForDisk func() bool
 }
 
 // Door routes each change to the node that leads its shard. Its methods may be called
 // concurrently.
 type Door struct {
 	Options
+	// WaitsForDisk reports whether devices are waiting for reads of the store. It may be nil, and must be set before the
+	// Door is used.
+	WaitsForDisk func() bool
+
 	targets atomic.Pointer[targets]
 	servers [16]Server // request handlers, indexed by request kind (except KindMethod)
 
