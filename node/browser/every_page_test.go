@@ -175,6 +175,9 @@ func (w *window) suits(axe string) {
 	w.t.Helper()
 	page := ask[string](w, "location.pathname")
 	most := maxWeight
+	if page == "/ui/help/command-line" { // it is generated, and grows with every command
+		most = maxReferenceWeight
+	}
 	if ask[bool](w, `!!document.querySelector(".map-canvas")`) {
 		most = maxMapWeight
 		w.until("the outlines", `performance.getEntries().some(e => e.name.includes("/outlines-"))`)
