@@ -8,7 +8,11 @@ import (
 )
 
 func (a *App) totalStrayRecords() doctor.StrayRecords {
-	return doctor.StrayRecords{Dropped: a.counts.strayRecords.Load(), Received: a.sockets.Stats().Received}
+	total := doctor.StrayRecords{Dropped: a.counts.strayRecords.Load()}
+	if a.sockets != nil { // A node can run without UDP listeners.
+		total.Received = a.sockets.Stats().Received
+	}
+	return total
 }
 
 // sampleStrayRecords lets the doctor see the recent part of the totals.
