@@ -21,7 +21,8 @@ func (e *Env) CanJudgeExpiry(now time.Time) bool {
 	return !e.DistrustsClock(now) && !e.RecordTime(now).After(now)
 }
 
-// expiryOf returns the expiry of an operation, which may be nil. The zero time means that there is none.
+// expiryOf returns the time at which op expires. It returns the zero time if op is nil or has no expiry, and below
+// format level 7.
 func (e *Endpoint) expiryOf(op *operations.Operation) time.Time {
 	if op == nil || e.shard.Env.level() < format.Seventh {
 		return time.Time{}

@@ -32,7 +32,8 @@ func (l *loop) passToGuard(g *group, out Out, expiry time.Time) bool {
 	return !isJustHeard && l.options.AddressGuard.HoldRequest(g.owner.id, out.Path, out.Payload)
 }
 
-// expiringGuard is an AddressGuard that can drop a request at its expiry. The zero time means that there is none.
+// expiringGuard is an AddressGuard that drops a held request once its operation has expired. A zero expiry means that
+// the operation never expires.
 type expiringGuard interface {
 	HoldExpiringRequest(id ids.Endpoint, path wire.ReturnPath, datagram []byte, expiry time.Time) bool
 }

@@ -24,8 +24,11 @@ func (f Fragments) ExpiresAt() (time.Time, error) {
 }
 
 // ExpiresAt returns the expiry of the bulk operation's operations, or the zero time.
-func (b *BulkOperation) ExpiresAt() time.Time {
-	fields, _ := ParseFragments(b.Prototype) // it was validated when the bulk operation was created
+func (b *BulkOperation) ExpiresAt() time.Time { return PrototypeExpiry(b.Prototype) }
+
+// PrototypeExpiry returns the expiry in the stored prototype of a bulk operation, or the zero time if there is none.
+func PrototypeExpiry(prototype []byte) time.Time {
+	fields, _ := ParseFragments(prototype) // it was validated when the bulk operation was created
 	at, _ := fields.ExpiresAt()
 	return at
 }

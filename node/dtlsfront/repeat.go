@@ -3,6 +3,7 @@ package dtlsfront
 import (
 	"time"
 
+	"dormouse/codec/dtlsrec"
 	"dormouse/codec/wire"
 	"dormouse/internal/domain/traffic"
 )
@@ -72,7 +73,7 @@ func (f *Front) retransmitOnTimer(r *running) {
 // hello's record sequence number. The result is nil if the handshake has already progressed past the hello,
 // or if the response has been sent maxHelloFlights times. The caller must hold f.mu.
 func (f *Front) repeatLocked(r *running, record uint64, now time.Time) [][]byte {
-	r.traffic.AddReceived(recordHeaderLen + len(r.hello))
+	r.traffic.AddReceived(dtlsrec.HeaderLen + len(r.hello))
 	r.traffic[traffic.Retransmissions]++
 	if r.stage != talking || r.sent >= maxHelloFlights || r.isAbbreviated && r.abbreviated.isProven {
 		return nil

@@ -5,9 +5,6 @@ import (
 	"dormouse/internal/domain/traffic"
 )
 
-// The lengths of the headers of an unencrypted record and of a handshake message (RFC 6347, sections 4.1 and 4.2.2).
-const recordHeaderLen, messageHeaderLen = 13, 12
-
 // maxEarlierHellos is more than a client sends before it gives up. A higher record number does not count transmissions.
 const maxEarlierHellos = 8
 
@@ -20,16 +17,16 @@ func (r *running) countHellos(c *clientHello) {
 		earlier = 1
 	}
 	for range earlier {
-		r.traffic.AddReceived(recordHeaderLen + len(c.message) - cookieLen)
-		r.traffic.AddSent(recordHeaderLen + messageHeaderLen + versionAndLength + cookieLen)
+		r.traffic.AddReceived(dtlsrec.HeaderLen + len(c.message) - cookieLen)
+		r.traffic.AddSent(dtlsrec.HeaderLen + dtlsrec.HandshakeHeaderLen + versionAndLength + cookieLen)
 	}
 	r.traffic[traffic.Retransmissions] += earlier - 1
-	r.traffic.AddReceived(recordHeaderLen + len(c.message))
+	r.traffic.AddReceived(dtlsrec.HeaderLen + len(c.message))
 }
 
 // trafficWithLastFlight returns the counts of a full handshake whose last flight waits for the commit.
 func (r *running) trafficWithLastFlight() traffic.Counts {
-	const changeCipherSpec = recordHeaderLen + 1
+	const changeCipherSpec = dtlsrec.HeaderLen + 1
 	counts := r.traffic
 	// This record is only measured and never sent, so its sequence number remains unused.
 	finished := r.last.cipher.Seal(nil, dtlsrec.TypeHandshake, 1, 0, r.last.peerCID, r.last.finished)

@@ -43,9 +43,8 @@ func (w Work) OrderOf(now time.Time, i int, m *coap.Message) Order {
 // NoteNewest records that m is now the newest notification of observation i.
 //
 // needsPlan is true if a Pending observation has turned out to exist after all, or a unit has begun to repeat. The
-// caller must then call Replan,
-// after it has stored the values. If m shows that the device had lost the observation, the caller must pass on
-// the hint to the observations that were last confirmed before lostBefore.
+// caller must then call Replan, after it has stored the values. If m shows that the device had lost the observation,
+// the caller must pass on the hint to the observations that were last confirmed before lostBefore.
 func (w Work) NoteNewest(now time.Time, i int, m *coap.Message) (needsPlan bool, hint renewal.Hint, lostBefore time.Time) {
 	w.host.DropBlocks(now, i)
 	last, facts := w.mark(i), w.renewalFacts(now)

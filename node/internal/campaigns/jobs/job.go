@@ -102,17 +102,10 @@ func (j *Job) NextBatch() time.Time {
 	if !j.Begun() {
 		return j.Start
 	}
-	if expiry := j.expiresAt(); !expiry.IsZero() && expiry.Before(j.Due) {
+	if expiry := platform.PrototypeExpiry(j.Prototype); !expiry.IsZero() && expiry.Before(j.Due) {
 		return expiry
 	}
 	return j.Due
-}
-
-// expiresAt returns the expiry of the job's operations, or the zero time.
-func (j *Job) expiresAt() time.Time {
-	fields, _ := platform.ParseFragments(j.Prototype) // it was validated when the job was created
-	at, _ := fields.ExpiresAt()
-	return at
 }
 
 // expiredBatch is how many operations are created at a time once they have expired. They fail at once, and need no ramp.
@@ -136,7 +129,7 @@ func (j *Job) TakeBatch(now time.Time) int {
 	if j.Step() != Creating || now.Before(j.NextBatch()) {
 		return 0
 	}
-	if expiry := j.expiresAt(); !expiry.IsZero() && !now.Before(expiry) {
+	if expiry := platform.PrototypeExpiry(j.Prototype); !expiry.IsZero() && !now.Before(expiry) {
 		j.Due = now
 		return expiredBatch
 	}
