@@ -133,6 +133,7 @@ func playRareEvents(t *testing.T) {
 	done := func(error) {}
 	for _, ev := range []Event{
 		Replan{},
+		&CountTraffic{},
 		&ImageChunk{Bytes: []byte{1}},
 		&DownloadAnswer{Message: []byte{0x60, 0x45, 0, 1}},
 		&DownloadAnswer{Client: DownloadClient{Side: wire.SecureSign(pathTo(c.peer).Peer)}},

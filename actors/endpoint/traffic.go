@@ -115,3 +115,13 @@ func (e *Endpoint) forgetTraffic() {
 func (e *Env) TrafficMonth(now time.Time) traffic.Month {
 	return traffic.MonthOf(e.ScheduleTime(e.RecordTime(now)))
 }
+
+// CountTraffic adds datagrams that have not passed through the endpoint to its counts. It writes nothing.
+type CountTraffic struct{ Counts traffic.Counts }
+
+func (ev *CountTraffic) handle(e *Endpoint, _ time.Time, _ *Effects) {
+	e.shard.meter.event.Add(&ev.Counts)
+	e.skipConclude = true
+}
+
+func (*CountTraffic) refuse(error) {}

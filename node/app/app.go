@@ -117,14 +117,15 @@ type Options struct {
 // App is one node. New opens the data and binds the CoAP sockets; Start serves;
 // Stop gives all back and may be called again.
 type App struct {
-	config  config.Config // as it was at the start
-	memory  config.Memory
-	logger  *slog.Logger
-	metrics *metrics.Registry
-	listen  metrics.Listener
-	counts  counts
-	refused refused
-	vitals  vitals.Recorder
+	config      config.Config // as it was at the start
+	memory      config.Memory
+	logger      *slog.Logger
+	metrics     *metrics.Registry
+	listen      metrics.Listener
+	counts      counts
+	refused     refused
+	lateTraffic fleet.LateTraffic
+	vitals      vitals.Recorder
 
 	store         *store.Store
 	formats       *formats.Formats

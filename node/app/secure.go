@@ -14,6 +14,7 @@ import (
 	"dormouse/internal/domain/traffic"
 	"dormouse/node/backend"
 	"dormouse/node/dtlsfront"
+	"dormouse/node/fleet"
 	"dormouse/node/refusals"
 	"dormouse/node/route"
 )
@@ -24,6 +25,7 @@ func (a *App) openFront(o Options) (err error) {
 		return nil
 	}
 	a.hellos = route.NewHellos()
+	a.lateTraffic = fleet.NewLateTraffic()
 	options := dtlsfront.Options{
 		Keys: a.keys, Send: a.answer, Commit: a.establish, Transient: isTransient, MaxHalfOpen: a.config.MaxHandshakes,
 		QueueBytes: helloQueueBytes(), Busy: a.slowsHandshakes,
@@ -124,7 +126,8 @@ func (a *App) postEstablish(name string, ev *endpoint.Establish) {
 // frontEvents count, and log at debug level: strangers make as many as they like.
 func (a *App) frontEvents() dtlsfront.Events {
 	return dtlsfront.Events{
-		Storm: a.logStorm,
+		Storm:       a.logStorm,
+		LateTraffic: a.lateTraffic.Add,
 		HandshakeDone: func(d dtlsfront.Done) {
 			a.counts.handshakes.Add(1)
 			a.counts.handshaking.Add(int64(d.Took))

@@ -5,6 +5,7 @@ import (
 
 	"dormouse/codec/dtlsrec"
 	"dormouse/codec/wire"
+	"dormouse/internal/domain/traffic"
 )
 
 // Events are the functions that are told what an operator should know. They
@@ -17,6 +18,8 @@ type Events struct {
 	Storm func(begins bool)
 	// Resumption is told what has become of a session ID that a client has offered.
 	Resumption func(ResumptionResult)
+	// LateTraffic is told of the datagrams that a full handshake has caused after Established.Traffic was counted.
+	LateTraffic func(endpoint string, counts traffic.Counts)
 }
 
 // Done says that the last flight has left.

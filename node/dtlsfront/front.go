@@ -144,7 +144,7 @@ func (f *Front) Receive(path wire.ReturnPath, datagram []byte) {
 	}
 	var send func()
 	if again {
-		send = f.lastFlightLocked(r)
+		send = f.repeatLastFlightLocked(r)
 	}
 	f.mu.Unlock()
 	if err != nil {

@@ -56,7 +56,8 @@ type running struct {
 	inherited bool        // it has the turn of the handshake before it
 	earlier   *hellos     // of that one, if our answer is to be the same; set before greet, which reads it
 
-	traffic traffic.Counts
+	traffic  traffic.Counts
+	endpoint string // set once the handshake is finished
 
 	next    uint64 // number of our next record in epoch 0
 	commits uint64 // how often Options.Commit has been called

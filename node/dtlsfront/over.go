@@ -3,11 +3,15 @@ package dtlsfront
 import (
 	"errors"
 	"time"
+
+	"dormouse/internal/domain/traffic"
 )
 
 // keep makes r one whose last flight is kept, and nothing else. mu is held.
 func (f *Front) keep(r *running, now time.Time) {
 	r.stage, r.since, r.heard = finished, now, now
+	r.endpoint = r.credential.Endpoint
+	r.traffic = traffic.Counts{}
 	r.identity, r.subject, r.credential, r.hellos, r.flight = nil, "", Credential{}, nil, nil
 	r.abbreviated = nil
 	f.finals = append(f.finals, r)

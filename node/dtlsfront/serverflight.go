@@ -156,6 +156,7 @@ func (f *Front) lastFlightLocked(r *running) (send func()) {
 	record := l.record
 	datagram := append(plain(dtlsrec.TypeChangeCipherSpec, r.next, []byte{1}), record...)
 	r.next++
+	r.traffic.AddSent(len(datagram))
 	return func() {
 		if fresh && f.o.Audit != nil {
 			f.o.Audit(l.keyBlock, 1, sequence, record)

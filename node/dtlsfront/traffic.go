@@ -33,3 +33,18 @@ func (r *running) trafficWithLastFlight() traffic.Counts {
 	counts.AddSent(changeCipherSpec + len(finished))
 	return counts
 }
+
+// repeatLastFlightLocked returns the function that responds to a repeated Finished, and reports the traffic since the
+// previous response. The caller must hold f.mu.
+func (f *Front) repeatLastFlightLocked(r *running) func() {
+	send := f.lastFlightLocked(r)
+	counts := r.traffic
+	counts[traffic.Retransmissions]++
+	r.traffic = traffic.Counts{}
+	return func() {
+		send()
+		if f.o.Events.LateTraffic != nil {
+			f.o.Events.LateTraffic(r.endpoint, counts)
+		}
+	}
+}
