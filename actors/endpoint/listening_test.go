@@ -74,3 +74,20 @@ func TestPeriodicUnitIsSilenced(t *testing.T) {
 		}
 	}
 }
+
+func TestUnitThatChangesWithoutNotificationIsReported(t *testing.T) {
+	c := newDTLSClient(t, format.Seventh, `{`+valueAlone+`}`, "lwm2m=1.1")
+	isReported := func() bool {
+		alarms := openAlarms(c.e, &Effects{})
+		return len(alarms) == 1 && alarms[0].Type == unitChangeMissed
+	}
+	c.play("wait 1s; register; wait 1s")
+	c.say(`CON 2.05 mid=# token=%s observe=900 ct=110 payload=[{"n":"/40000/0/5701","vs":"K"}]`, c.observers["40000/0/5701"])
+	if isReported() {
+		t.Fatal("an unchanged or notified unit is reported")
+	}
+	c.play("wait 1s; register") // the response has the unit Cel again
+	if !isReported() {
+		t.Fatalf("the change is not reported:\n%s", c.out.String())
+	}
+}

@@ -140,6 +140,7 @@ func (e *Endpoint) storeOne(arrival time.Time, n lwm2m.Node, from *origin, fx *E
 	if n.Path == firmwareVersionPath && strings.Contains(e.reg().Settings.Fragments, platform.FirmwareFragment) {
 		e.installed().FollowFirmwareVersion(n.Value)
 	}
+	reportMissedUnit(e, &n, from, fx)
 	e.campaigns().SawValue(arrival, &n)
 	e.observer().NoteValue(n.Path, n.Value)
 	if e.values == nil {
