@@ -7,6 +7,7 @@ import (
 
 	"dormouse/actors/access"
 	"dormouse/codec/ids"
+	"dormouse/codec/platform"
 	"dormouse/node/internal/configcheck"
 	"dormouse/node/internal/dataout/coverage"
 )
@@ -50,12 +51,19 @@ var (
 // reviewSelector returns warnings if a new selector takes devices away from an item, or selects less than it seems to. It must
 // be called before the item is saved. The selector is nil if it does not change.
 func (s *site) reviewSelector(r *http.Request, kind, name string, selector *string) []string {
-	if s.coverage == nil || selector == nil || !maySearch(r) {
+	if selector == nil {
+		return nil
+	}
+	return s.reviewPlan(r, configcheck.Plan{Items: []configcheck.Item{{Kind: kind, Name: name, Selector: *selector}}, SkipsExclusions: true})
+}
+
+// reviewPlan returns the warnings about a change that is about to be made.
+func (s *site) reviewPlan(r *http.Request, plan configcheck.Plan) []string {
+	if s.coverage == nil || !maySearch(r) {
 		return nil
 	}
 	ctx, cancel := context.WithTimeout(r.Context(), briefCheck)
 	defer cancel()
-	plan := configcheck.Plan{Items: []configcheck.Item{{Kind: kind, Name: name, Selector: *selector}}, SkipsExclusions: true}
 	effects, err := s.coverage.Preview(ctx, callerOf(r), plan)
 	if err != nil {
 		return []string{"The selected devices could not be counted in time."}
@@ -88,6 +96,30 @@ func (s *site) removeAndWarn(w http.ResponseWriter, r *http.Request, id ids.Obje
 	return err
 }
 
+// regroupAndWarn calls change, which carries out a plan for groups, and adds a Warning header for each item that loses devices.
+func (s *site) regroupAndWarn(w http.ResponseWriter, r *http.Request, plan configcheck.Plan, change func() error) error {
+	if r.Header.Get(configcheck.PreviewedHeader) != "" || !s.watchFor(r).MayLoseBy(plan) {
+		return change()
+	}
+	warnings := s.reviewPlan(r, plan)
+	err := change()
+	if err == nil {
+		addWarningHeaders(w, warnings)
+	}
+	return err
+}
+
+// linkPlan describes a change of an object's children.
+func linkPlan(parent ids.Object, relation platform.Relation, removes bool, children ...ids.Object) (plan configcheck.Plan) {
+	if relation != platform.ChildAssets {
+		return plan
+	}
+	for _, child := range children {
+		plan.Links = append(plan.Links, configcheck.Link{Group: parent, Member: child, Removed: removes})
+	}
+	return plan
+}
+
 // moveAndWarn moves a device to another tenant, and warns about the items that lose it and about a shorter retention.
 func (s *site) moveAndWarn(w http.ResponseWriter, r *http.Request, id ids.Object, to string) error {
 	move := func() error { return s.in(r).MoveDevice(r.Context(), id, to) }
@@ -100,6 +132,10 @@ func (s *site) moveAndWarn(w http.ResponseWriter, r *http.Request, id ids.Object
 }
 
 func addWarningHeaders(w http.ResponseWriter, warnings []string) {
+	const most = 25 // proxies limit the size of headers
+	if len(warnings) > most {
+		warnings = append(warnings[:most:most], "Further warnings have been omitted.")
+	}
 	for _, warning := range warnings {
 		w.Header().Add("Warning", "299 - "+strconv.Quote(warning))
 	}

@@ -7,6 +7,7 @@ import (
 	"dormouse/codec/ids"
 	"dormouse/codec/platform"
 	"dormouse/node/backend"
+	"dormouse/node/internal/configcheck"
 )
 
 // objectRoutes keep the managed objects.
@@ -161,5 +162,10 @@ func (s *site) deleteObject(w http.ResponseWriter, r *http.Request, id ids.Objec
 	if err := s.checkFileRemoval(r, id); err != nil {
 		return answer{}, err
 	}
-	return answer{}, s.removeAndWarn(w, r, id, func() error { return s.deleteAndWarn(w, r, id, c) })
+	remove := func() error { return s.deleteAndWarn(w, r, id, c) }
+	m, err := s.in(r).Object(r.Context(), id)
+	if err == nil && m.Has("c8y_IsDeviceGroup") {
+		return answer{}, s.regroupAndWarn(w, r, configcheck.Plan{Groups: []configcheck.GroupChange{{ID: id, Removed: true}}}, remove)
+	}
+	return answer{}, s.removeAndWarn(w, r, id, remove)
 }

@@ -80,7 +80,8 @@ func (s *site) addChildren(relation platform.Relation) handler {
 		if err != nil {
 			return answer{}, err
 		}
-		if err := s.addAllOrNone(r, id, relation, children); err != nil {
+		add := func() error { return s.addAllOrNone(r, id, relation, children) }
+		if err := s.regroupAndWarn(w, r, linkPlan(id, relation, false, children...), add); err != nil {
 			return answer{}, err
 		}
 		var shown []json.RawMessage
@@ -178,11 +179,12 @@ func (s *site) createChild(r *http.Request, parent ids.Object, relation platform
 }
 
 func (s *site) removeChild(relation platform.Relation) handler {
-	return onObject(func(_ http.ResponseWriter, r *http.Request, id ids.Object) (answer, error) {
+	return onObject(func(w http.ResponseWriter, r *http.Request, id ids.Object) (answer, error) {
 		child, err := ids.ParseObject(r.PathValue("child"))
 		if err != nil {
 			return answer{}, backend.Refuse(backend.ErrNotFound, "There is no managed object with ID %q.", r.PathValue("child"))
 		}
-		return answer{}, s.in(r).RemoveChild(r.Context(), id, relation, child)
+		remove := func() error { return s.in(r).RemoveChild(r.Context(), id, relation, child) }
+		return answer{}, s.regroupAndWarn(w, r, linkPlan(id, relation, true, child), remove)
 	})
 }

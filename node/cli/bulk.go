@@ -217,6 +217,9 @@ func describePace(made *platform.BulkOperation) string {
 		return pace
 	}
 	last := time.Unix(timing.Max(made.Start.Time, made.Created.Time).Unix()+int64(seconds), 0)
+	if expiry := made.ExpiresAt(); !expiry.IsZero() && last.After(expiry) {
+		return pace // the server's warning says that the last devices are not reached
+	}
 	return pace + " The last device is reached at about " + last.UTC().Format(time.RFC3339) + "."
 }
 

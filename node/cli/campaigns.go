@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
-	"slices"
 	"strconv"
 	"time"
 
@@ -27,7 +26,6 @@ type campaignsCommand struct {
 	wait, rerun              bool
 	waitLimit                time.Duration // 0 means no limit
 
-	warned []string // the warnings that were printed last
 }
 
 func init() { register(declareCampaigns) }
@@ -139,10 +137,7 @@ func (c *campaignsCommand) call(method, path string, body any) (got receivedCamp
 	if err := json.Unmarshal(got.raw, &got.Campaign); err != nil {
 		return got, fmt.Errorf("cannot read the server's response: %w", err)
 	}
-	if !slices.Equal(got.Warnings, c.warned) { // with --start, two responses have the same warnings
-		c.printWarnings(got.Warnings)
-		c.warned = got.Warnings
-	}
+	c.printWarnings(got.Warnings)
 	return got, nil
 }
 

@@ -10,8 +10,10 @@ import (
 	"net/url"
 	"strconv"
 
+	"dormouse/codec/platform"
 	"dormouse/codec/provision"
 	"dormouse/codec/words"
+	"dormouse/node/backend"
 	"dormouse/node/internal/front/devicelist"
 )
 
@@ -25,7 +27,7 @@ func (s *exportSelection) flags(f *flagSet) {
 
 func (s exportSelection) isSet() bool { return s != exportSelection{} }
 
-// search returns the filter that combines both flags.
+// search returns the filter that combines both flags, and warns about exclusions that match no device.
 func (s exportSelection) search(inv *invocation) (search words.Search, err error) {
 	if s.filter != "" {
 		search, err = words.ParseSelection(s.filter)
@@ -41,7 +43,14 @@ func (s exportSelection) search(inv *invocation) (search words.Search, err error
 		inGroup, _ := words.Parse("groupid:" + group.ID)
 		search.Words = append(search.Words, inGroup.Words...)
 	}
-	return search, nil
+	if s.filter == "" {
+		return search, nil
+	}
+	var found backend.Found
+	query := url.Values{"q": {s.filter}, "pageSize": {"1"}, "strict": {"true"}}
+	err = inv.ask(http.MethodGet, platform.DevicesPath+"?"+query.Encode(), nil, &found)
+	inv.printWarnings(found.Warnings)
+	return search, err
 }
 
 // devices returns the IDs and the endpoint names of the selected devices. It fails if there are none.
@@ -63,7 +72,7 @@ func (s exportSelection) devices(inv *invocation) (ids, endpoints []string, err 
 		endpoints = append(endpoints, d.Endpoint)
 	}
 	if len(ids) == 0 {
-		return nil, nil, errors.New("no device matches the selection")
+		return nil, nil, errors.New("no device matches the selection, among those that you may see")
 	}
 	return ids, endpoints, nil
 }

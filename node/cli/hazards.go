@@ -2,6 +2,7 @@ package cli
 
 import (
 	"fmt"
+	"slices"
 	"time"
 
 	"dormouse/node/internal/front/hazard"
@@ -35,9 +36,12 @@ func (inv *invocation) warnOfHazards(text string, forMany bool) {
 	}
 }
 
-// printWarnings prints the warnings of an API response to standard error.
+// printWarnings prints those warnings that the command has not printed yet.
 func (inv *invocation) printWarnings(warnings []string) {
 	for _, warning := range warnings {
-		_ = inv.say("dormouse: warning: %s", printable(warning))
+		if !slices.Contains(inv.warned, warning) {
+			inv.warned = append(inv.warned, warning)
+			_ = inv.say("dormouse: warning: %s", printable(warning))
+		}
 	}
 }

@@ -22,6 +22,8 @@ type people struct {
 	tenant        string // of the users: "" is one's own
 	generate      bool
 	yes           bool // the value of --yes
+
+	warned []string // see printWarnings
 }
 
 // generateFlag declares --generate. what names the secret that it makes.

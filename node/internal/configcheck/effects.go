@@ -120,3 +120,6 @@ func HeaderWarnings(header http.Header) (texts []string) {
 	}
 	return texts
 }
+
+// PreviewedHeader marks a request whose effects the client has already shown, so that the server does not repeat them.
+const PreviewedHeader = "Dormouse-Previewed"

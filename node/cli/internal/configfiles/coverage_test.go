@@ -15,6 +15,9 @@ import (
 	"dormouse/codec/platform"
 	"dormouse/internal/testkit/seedtest"
 	"dormouse/internal/testkit/suite"
+	"dormouse/node/app/apptest"
+	"dormouse/node/cli"
+	"dormouse/node/client"
 	"dormouse/node/internal/dataout/reports"
 	"dormouse/node/internal/dataout/subscriptions"
 	"dormouse/node/internal/devicedata/alarmrules"
@@ -245,4 +248,33 @@ func TestDevicesThatLeaveNameTheirEffects(t *testing.T) {
 	u.call("POST", "/tenant/tenants", `{"id":"other","company":"Other"}`)
 	u.run(0, "retention add EVENT 3650")
 	u.run(0, "devices move m03 other", "some events are kept for 400 instead of 3650 days")
+}
+
+func TestInventoryRoutesNameTheirEffects(t *testing.T) {
+	suite.Integration(t)
+	t.Parallel()
+	u := startSelecting(t)
+	u.write("rules/listed.yaml", "name: listed\nfilter: m00,m0l\n"+lowBattery)
+	u.write("rules/others.yaml", "name: others\nfilter: -group:North\n"+lowBattery)
+	u.run(0, "apply DIR", `rule listed lists "m0l", which matches no device`)
+	u.run(0, "devices export --filter=-type:watre", "excludes no device")
+
+	id := map[string]string{}
+	for _, m := range u.listOf(platform.ObjectsPath+"?pageSize=100", "managedObjects") {
+		id[fmt.Sprint(m["name"])] = fmt.Sprint(m["id"])
+	}
+	api, err := client.New(client.Config{URL: u.env[cli.APIVariable], User: u.env[cli.UserVariable], Password: apptest.AdminPassword})
+	u.check(err)
+	for _, c := range []struct{ method, path, body, want string }{
+		{"DELETE", id["North"] + "/childAssets/" + id["m03"], "", "rule by-group loses 1 device"},
+		{"POST", id["North"] + "/childAssets", `{"managedObject":{"id":"` + id["m03"] + `"}}`, "rule others loses 1 device"},
+		{"DELETE", id["South"], "", "report by-filter loses 2 of its 2 devices"},
+	} {
+		response, err := api.Send(t.Context(), c.method, platform.ObjectsPath+"/"+c.path, nil, strings.NewReader(c.body))
+		u.check(err)
+		u.check(response.Body.Close())
+		if got := fmt.Sprint(response.Header["Warning"]); !strings.Contains(got, c.want) {
+			t.Errorf("%s %s warns %s, want %q", c.method, c.path, got, c.want)
+		}
+	}
 }

@@ -174,7 +174,32 @@ func (p *preview) reviewSelector(it configcheck.Item, s selection) error {
 		p.warn(it, 0, " selects no device.")
 		return nil
 	}
+	err = p.reviewNames(it, s)
+	if err != nil {
+		return err
+	}
 	return p.reviewSuccessors(it, s)
+}
+
+// reviewNames warns about each entry in a list of names that matches no device.
+func (p *preview) reviewNames(it configcheck.Item, s selection) error {
+	for _, term := range s.terms {
+		if !isNameTerm(term) || len(term.Values) == 1 {
+			continue
+		}
+		for _, name := range term.Values {
+			single := term
+			single.Values = []words.Value{name}
+			n, err := p.count(selection{terms: []words.Word{single}})
+			if err != nil {
+				return err
+			}
+			if n == 0 {
+				p.warn(it, 0, " lists %q, which matches no device.", name.Text)
+			}
+		}
+	}
+	return nil
 }
 
 // reviewSuccessors warns if an item names a replaced device, but does not cover the device that has taken its place.

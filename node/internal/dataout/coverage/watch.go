@@ -12,6 +12,7 @@ import (
 	"dormouse/codec/ids"
 	"dormouse/codec/words"
 	"dormouse/node/backend"
+	"dormouse/node/internal/configcheck"
 	"dormouse/node/internal/groupnames"
 )
 
@@ -79,6 +80,20 @@ func (w *Watch) Remove(ctx context.Context, id ids.Object, change func() error) 
 		change = func() error { return w.Edit(ctx, member, inner) }
 	}
 	return w.Edit(ctx, id, change)
+}
+
+// MayLoseBy reports whether a plan for groups can take devices away from a stored item. Unlike a preview, it does not read
+// the groups.
+func (w *Watch) MayLoseBy(plan configcheck.Plan) bool {
+	if w == nil || len(plan.Links)+len(plan.Groups) == 0 {
+		return false
+	}
+	removes := len(plan.Groups) > 0 || slices.ContainsFunc(plan.Links, func(l configcheck.Link) bool { return l.Removed })
+	mayLose := func(term words.Word) bool { return term.Key == words.Group && (removes || term.Not) }
+	stored, err := w.service.storedItems(w.by)
+	return err != nil || slices.ContainsFunc(stored, func(it configcheck.Item) bool {
+		return slices.ContainsFunc(selectionOf(it, nil).terms, mayLose)
+	})
 }
 
 // Move calls move, which gives a device of any tenant to another one, and returns the warnings about that.

@@ -1,7 +1,10 @@
 package groupedit
 
 import (
+	"bytes"
 	"context"
+	"encoding/json"
+	"io"
 	"net/http"
 	"net/url"
 	"slices"
@@ -26,11 +29,7 @@ type Request struct {
 // a conflict, Send reverses the earlier requests that only prepared it.
 func Send(ctx context.Context, c *client.Client, requests ...Request) error {
 	for i, r := range requests {
-		var body any
-		if r.Body != nil {
-			body = r.Body
-		}
-		if err := c.Do(ctx, r.Method, r.Path, body, nil); err != nil {
+		if err := r.send(ctx, c); err != nil {
 			for _, done := range requests[:i] {
 				if done.undo != nil && client.StatusCode(err) == http.StatusConflict {
 					_ = Send(ctx, c, *done.undo) // the conflict is what the user needs to know
@@ -40,6 +39,24 @@ func Send(ctx context.Context, c *client.Client, requests ...Request) error {
 		}
 	}
 	return nil
+}
+
+func (r Request) send(ctx context.Context, c *client.Client) error {
+	var body io.Reader
+	if r.Body != nil {
+		text, err := json.Marshal(r.Body)
+		if err != nil {
+			return err
+		}
+		body = bytes.NewReader(text)
+	}
+	response, err := c.Send(ctx, r.Method, r.Path, http.Header{configcheck.PreviewedHeader: {"true"}}, body)
+	if err != nil {
+		return err
+	}
+	defer response.Body.Close()
+	_, err = io.Copy(io.Discard, response.Body) // so that the connection can be used again
+	return err
 }
 
 func objectPath(id string) string { return platform.ObjectsPath + "/" + id }
