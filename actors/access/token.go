@@ -54,6 +54,10 @@ type Token struct {
 	Session bool        `json:"session,omitempty"` // of a browser: it may do what a password may
 	Created time.Time   `json:"created"`
 	Expires time.Time   `json:"expires"`
+
+	// LatestExpiry is the time up to which using a session can postpone Expires. It is zero unless a login policy has
+	// shortened the session, which needs format level 7.
+	LatestExpiry time.Time `json:"-"`
 }
 
 // MarshalJSON is the token as lists and audit entries show it.
@@ -121,6 +125,7 @@ func (t *Token) Opens(p Presented, now time.Time) bool { return t.Is(p) && now.B
 
 // Append appends the stored form (docs/formats/access.md).
 func (t *Token) Append(dst []byte) []byte {
+	start := len(dst)
 	dst = append(dst, version)
 	for _, s := range []string{t.Tenant, t.User, t.Label, t.Last} {
 		dst = wire.AppendText(dst, s)
@@ -130,8 +135,16 @@ func (t *Token) Append(dst []byte) []byte {
 		scope |= SessionScope
 	}
 	dst = binary.AppendUvarint(append(dst, t.Sum[:]...), uint64(scope))
-	return wire.AppendTime(wire.AppendTime(dst, t.Created), t.Expires)
+	dst = wire.AppendTime(wire.AppendTime(dst, t.Created), t.Expires)
+	if t.LatestExpiry.IsZero() {
+		return dst
+	}
+	dst[start] = withLatestExpiry
+	return wire.AppendTime(dst, t.LatestExpiry)
 }
+
+// withLatestExpiry is the version of a token record that has that field.
+const withLatestExpiry = 2
 
 // ParseToken reads what Append wrote. ErrRecord is wrapped. A permission that this
 // release does not know is dropped.
@@ -143,6 +156,12 @@ func ParseToken(id TokenID, b []byte) (t Token, err error) {
 	scope := Permissions(f.Uvarint())
 	t.Scope, t.Session = (scope & AllPermissions).Whole(), scope&SessionScope != 0
 	t.Created, t.Expires = f.Time(), f.Time()
+	if v == withLatestExpiry {
+		t.LatestExpiry = f.Time()
+	}
+	if !t.LatestExpiry.IsZero() {
+		v = version
+	}
 	if err := ended(&f, v, "token"); err != nil {
 		return Token{}, err
 	}

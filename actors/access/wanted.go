@@ -12,7 +12,27 @@ type Request struct {
 	Authorization string     // the header
 	Tenant        string     // that is acted in, from a header of its own; "": as Authorization says
 	Source        netip.Addr // the peer
+
+	Code    Secret // of the second factor, if Authorization has a password
+	Purpose Purpose
+	// Run is a random text that a command repeats in all of its requests. See ForRescue.
+	Run string
 }
+
+// Purpose says what a request is for, as far as that affects its login.
+type Purpose uint8
+
+// The values of Purpose.
+const (
+	ForAnything Purpose = iota
+	// ForRefresh is a request that a page makes on its own. It does not keep a session from becoming idle.
+	ForRefresh
+	// ForEnrolment also admits a user who has yet to set up a required second factor.
+	ForEnrolment
+	// ForRescue diagnoses or recovers the cluster. If the system group has no majority, the node checks the code by itself,
+	// and accepts it for further requests of the same Run.
+	ForRescue
+)
 
 // NewTenant is what a tenant is made of.
 type NewTenant struct {

@@ -110,6 +110,8 @@ type Account struct {
 	Rewrite bool
 	URI     string // for Rewrite
 	ShortID uint16 // 0: none is written
+	// HasNewKey writes the pre-shared key even without Rewrite. The rest of the account then stays as the device has it.
+	HasNewKey bool
 }
 
 // Bounds of a Config.

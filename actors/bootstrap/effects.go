@@ -20,6 +20,8 @@ type Effects struct {
 	Notices []Notice
 	// Result is how a session, or a pack, ended; nil: none did.
 	Result *Result
+	// Disclosed names the keys of the current configuration that may reach the device from now on.
+	Disclosed Disclosure
 
 	// Wake is when the session wants a Tick while it is in memory, zero for never.
 	Wake time.Time
@@ -74,6 +76,9 @@ type Result struct {
 	Refused []Refusal
 	// Read is what was read back, in the order of its coming.
 	Read []lwm2m.Node
+
+	TookAccount bool // the device has accepted a write to its bootstrap account
+	IsAnswered  bool // the device has answered Bootstrap-Finish, so the result is not a guess; not stored
 }
 
 // Refusal is a request that the device refused.

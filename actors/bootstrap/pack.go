@@ -33,6 +33,7 @@ func (s *Session) packRequested(now time.Time, d *Datagram, fx *Effects) {
 		}
 		return
 	}
+	fx.Disclosed = ServerKeys
 	a = exchange.Slice(m, a, min(blockSize(d.Sealed), exchange.BlockSizeWithin(s.MaxMessage)))
 	s.answer(d, a, fx)
 	if !again && a.Code == coap.Content {
@@ -63,6 +64,9 @@ func (s *Session) pack(d *Datagram) (a exchange.Answer, n numbers, refused *refu
 	}
 	if c.NoPack {
 		return a, n, &refusal{coap.MethodNotAllowed, "Bootstrap-Pack is disabled for this endpoint"}
+	}
+	if c.Account.HasNewKey {
+		return a, n, &refusal{coap.MethodNotAllowed, "a Bootstrap-Pack cannot replace the bootstrap key"}
 	}
 	if c.keepsKeys() {
 		return a, n, &refusal{coap.MethodNotAllowed, "a Bootstrap-Pack would replace the device's factory-installed keys"}

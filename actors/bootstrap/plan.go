@@ -47,6 +47,9 @@ func newPlan(c *Config, f *found, known []uint16) *plan {
 		// Behind the servers: a device that takes it up at once has all else by then.
 		at := lwm2m.NewPath(objectSecurity, *n.account)
 		p.add(coap.PUT, at, securityInstance(at, a.URI, true, &a.Security, a.ShortID, f.version))
+	} else if a.HasNewKey && len(f.accounts) == 1 { // a guess could overwrite the key of another account
+		at := lwm2m.NewPath(objectSecurity, f.accounts[0], 5)
+		p.add(coap.PUT, at, []lwm2m.Node{{Path: at, Value: lwm2m.Opaque(a.Key.Reveal())}})
 	}
 	for i := range c.Servers {
 		at := lwm2m.NewPath(objectServer, uint16(i))

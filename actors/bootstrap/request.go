@@ -185,6 +185,7 @@ func (s *Session) requested(now time.Time, d *Datagram, fx *Effects) {
 		s.fail(now, "the device started the bootstrap again", fx)
 	}
 	s.begin(now, d, c, format)
+	fx.Disclosed = c.disclosure()
 	if q.format != lwm2m.FormatNone {
 		s.r.Found.version = lwm2m.V1_1 // pct came with 1.1; the Discover may tell more
 	}

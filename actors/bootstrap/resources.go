@@ -32,7 +32,7 @@ func securityNodes(at lwm2m.Path, uri string, bootstrap bool, s *Security, short
 // withoutKeys leaves the resources for keys out of an instance of /0 that has the mode NoSec.
 // Anjay Lite refuses them if it is built without security. Other nodes stay as they are.
 func withoutKeys(nodes []lwm2m.Node) []lwm2m.Node {
-	if len(nodes) == 0 || nodes[0].Path.Object() != objectSecurity || nodes[2].Value.Int() != int64(NoSec) {
+	if len(nodes) < 3 || nodes[0].Path.Object() != objectSecurity || nodes[2].Value.Int() != int64(NoSec) {
 		return nodes
 	}
 	return slices.DeleteFunc(slices.Clone(nodes), func(n lwm2m.Node) bool { return n.Value.Kind() == lwm2m.KindOpaque })

@@ -44,6 +44,7 @@ func (s *Session) ready(now time.Time, fx *Effects) bool {
 			return false
 		}
 		s.config = c
+		fx.Disclosed = c.disclosure()
 		s.notice(Resumed, "", fx)
 	}
 	if s.plan == nil {
@@ -353,6 +354,7 @@ func (s *Session) finished(now time.Time, r *exchange.Result, fx *Effects) {
 	default:
 		s.fail(now, "Finish: "+ending(r)+s.refusals(), fx)
 	}
+	fx.Result.IsAnswered = r.Outcome == exchange.Answered
 }
 
 // refusals are the likely cause.

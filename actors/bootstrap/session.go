@@ -187,6 +187,7 @@ func (s *Session) result() *Result {
 	for _, p := range s.r.Taken {
 		list := map[uint16]*[]uint16{objectSecurity: &r.Security, objectServer: &r.Servers, objectAccess: &r.Access}[p.Object()]
 		if account := r.Account; list == &r.Security && account != nil && *account == p.Instance() {
+			r.TookAccount = true
 			continue // the account that was written again
 		}
 		*list = append(*list, p.Instance())

@@ -157,6 +157,7 @@ func (a *account) hand(now time.Time, ev bootstrap.Event, fx *endpoint.Effects) 
 	a.own.Reset()
 	a.session.MaxMessage = a.live().Peer().MaxMessage
 	a.session.Handle(now, ev, &a.own)
+	a.followKeys(fx)
 	a.at = a.session.Path()
 	a.wake = a.own.Wake
 	if a.own.Record != nil {

@@ -80,6 +80,9 @@ func (c *Client) dispatch(now time.Time, ev endpoint.Event, fx *endpoint.Effects
 			break
 		}
 		c.toEndpoint(now, ev, fx)
+	case *endpoint.RetireKeys:
+		c.toEndpoint(now, ev, fx)
+		c.account().closeRetired(now, fx)
 	case *endpoint.Reseal:
 		c.account().reseal(now, fx)
 		c.toEndpoint(now, ev, fx)

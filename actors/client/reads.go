@@ -44,6 +44,9 @@ type eventConfigs struct{ client *Client }
 
 func (c eventConfigs) Config(name string) (*bootstrap.Config, error) {
 	config, err := c.client.env.Configs.Config(name)
+	if err == nil {
+		config, err = c.client.withNewKeys(config)
+	}
 	c.client.noteStoreError(err)
 	return config, err
 }

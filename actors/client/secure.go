@@ -12,6 +12,7 @@ import (
 	"dormouse/codec/coap"
 	"dormouse/codec/trace"
 	"dormouse/codec/wire"
+	"dormouse/internal/domain/keyring"
 )
 
 // A bootstrap has a DTLS session of its own: with another key than the LwM2M server's,
@@ -32,6 +33,7 @@ func (a *account) establish(now time.Time, ev *endpoint.Establish, fx *endpoint.
 		a.secure, a.r.Secret, a.r.State = conn.BeginSession(ev.Session, a.keys(), a.owner())
 		a.r.Heard, a.r.Serial, a.save = now, ev.Serial, true
 		a.at = ev.Path
+		a.endpoint.ChangeKeyRing(func(r *keyring.Ring) { r.UseBootstrapKey(ev.Serial) }, fx)
 		a.point(wire.SecureSign(ev.Path.Peer), fx)
 		fx.Notices = append(fx.Notices, endpoint.Notice{Kind: endpoint.SessionBegun, Endpoint: a.id, Detail: a.secure.CipherSuite()})
 		if a.endpoint.Recorded(now) {
@@ -54,7 +56,7 @@ func (a *account) mayBegin(ev *endpoint.Establish) error {
 	switch {
 	case err != nil:
 		return err
-	case !found || p.Serial != ev.Serial || p.Device.BootstrapIdentity() != ev.Session.Identity ||
+	case !found || !a.acceptsKey(&p, ev.Serial) || p.Device.BootstrapIdentity() != ev.Session.Identity ||
 		p.Device.BootstrapSecurity().UsesKeyPair() != (len(ev.Session.Proof) > 0):
 		return fmt.Errorf("%w: the device configuration was changed during the handshake", endpoint.ErrCredentials)
 	case a.shard.Env.Full() && a.r.State == nil:
@@ -116,7 +118,7 @@ func (a *account) content(now time.Time, d *endpoint.Datagram, c *session.Conten
 // current reports that the session was made with the registration that there is.
 func (a *account) current() bool {
 	p, found, err := a.provision()
-	return err != nil || found && p.Serial == a.r.Serial
+	return err != nil || found && a.acceptsKey(&p, a.r.Serial)
 }
 
 // closeSecure ends the DTLS session, and tells the device where it does not know.

@@ -11,6 +11,9 @@ import (
 // cluster's format level (data format version), because older nodes may be unable to parse it. It does not
 // reject malformed text; Parse reports such errors.
 func CheckLevel(text string, level format.Level) error {
+	if IsKeyDelivery(text) {
+		return format.Require(level, format.Seventh, "use the command "+deliverKeys)
+	}
 	if level >= format.Fifth || !strings.Contains(strings.ToUpper(text), lwm2m.FormatLwM2MCBOR.String()) {
 		return nil
 	}

@@ -118,7 +118,7 @@ func (s *scanner) line() (Line, error) {
 // the whole grammar of its verb.
 func (s *scanner) arguments(l *Line) error {
 	g := grammars[l.Verb]
-	if s.atEnd() {
+	if s.atEnd() && g.arguments != "" {
 		return s.fail(s.pos, "expected %s %s", g.name, g.arguments)
 	}
 	return g.parse(s, l)

@@ -50,7 +50,7 @@ func (l *Line) request(d *Device, second bool) (exchange.Request, error) {
 		return blank(coap.DELETE, d.uri(l.Paths[0])), nil
 	case WriteAttributes:
 		return AttributesRequest(d, l.Paths[0], l.Attributes), nil
-	case Execute, ExecuteLegacy:
+	case Execute, ExecuteLegacy, DeliverKeys:
 		return l.execute(d)
 	case Coap:
 		return l.Raw.request(), nil

@@ -25,6 +25,7 @@ const (
 	Coap
 	FirmwareUpdate
 	SoftwareUpdate
+	DeliverKeys
 	verbCount
 )
 
@@ -53,6 +54,7 @@ var grammars = [verbCount]grammar{
 	Coap:              {"coap", `{"method":"get","uri":"/3/0"}`, (*scanner).coap},
 	FirmwareUpdate:    {"fwupdate", "[-f] name;version;url", (*scanner).firmwareUpdate},
 	SoftwareUpdate:    {"swupdate", `[-only] [{"name":"modem","version":"2.0"}]`, (*scanner).softwareUpdate},
+	DeliverKeys:       {deliverKeys, "", (*scanner).keyDelivery},
 }
 
 // String is the verb's word.

@@ -8,6 +8,7 @@ import (
 	"dormouse/codec/provision"
 	"dormouse/codec/wire"
 	"dormouse/internal/domain/dropped"
+	"dormouse/internal/domain/keyring"
 )
 
 var (
@@ -112,6 +113,10 @@ func (e *Endpoint) announced(now time.Time, ev *Announce, fx *Effects) (before [
 	case !e.known || e.left(ev.Tenant):
 		err = e.room(ev.Tenant)
 	}
+	var changeRing func(*keyring.Ring)
+	if err == nil {
+		changeRing, err = e.planRingForEdit(said, d)
+	}
 	if err == nil {
 		err = e.announceAs(now, ev, fx)
 	}
@@ -120,6 +125,7 @@ func (e *Endpoint) announced(now time.Time, ev *Announce, fx *Effects) (before [
 	}
 	e.putProvision(now, ev.Serial, d, fx)
 	e.secureAs(now, ev, &old, secured, fx)
+	e.ChangeKeyRing(changeRing, fx)
 	e.observer().ReplanWithoutAlarms(now, fx) // its default periods may have changed
 	return before, nil
 }
@@ -159,7 +165,8 @@ func (e *Endpoint) secureAs(now time.Time, ev *Announce, old *Credentials, secur
 		e.withdraw(now, old, fx)
 	case set.Identity == "", secured && e.sameCredentials(old, set):
 	default:
-		e.prove(now, set, old, fx)
+		ring, _ := ringAfter(old, false) // a replacement cannot fail
+		e.prove(now, set, old, ring, fx)
 	}
 }
 

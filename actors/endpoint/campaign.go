@@ -112,7 +112,7 @@ func (q campaignOperations) End(now time.Time, op *operations.Operation, s opera
 
 func (q campaignOperations) CouldStart(now time.Time, op *operations.Operation) bool {
 	e := q.e
-	if e.wasTried(op.ID) || e.firmware().IsPushing(now) || e.firmware().AwaitsRestart(now) || e.untried(now) != nil {
+	if e.wasTried(op.ID) || e.keyDelivery().holds(op) || e.firmware().IsPushing(now) || e.firmware().AwaitsRestart(now) || e.untried(now) != nil {
 		return false
 	}
 	return !op.Attempt.Delivered || e.at.Redelivered < uint32(e.shard.Env.Settings().MaxPending)

@@ -5,10 +5,13 @@ import (
 	"encoding/binary"
 	"errors"
 	"fmt"
+	"slices"
 	"time"
 
+	"dormouse/codec/format"
 	"dormouse/codec/provision"
 	"dormouse/codec/wire"
+	"dormouse/internal/domain/keyring"
 )
 
 // ErrCredentials says that an endpoint has credentials already, or that those
@@ -41,6 +44,8 @@ type Credentials struct {
 	// Former are those that these replace and hold beside them until these are first
 	// used; nil: none.
 	Former *FormerCredentials
+
+	ring keyring.Ring // from format level 7 on; Former then repeats its oldest valid key. See Ring.
 }
 
 // FormerCredentials are an identity and a key that an endpoint has on notice.
@@ -52,7 +57,7 @@ type FormerCredentials struct {
 
 // Has reports that a client may prove itself with the PSK identity.
 func (c *Credentials) Has(identity string) bool {
-	return c.Mode == "" && (c.Identity == identity || c.Former != nil && c.Former.Identity == identity)
+	return c.Mode == "" && slices.Contains(c.Identities(), identity)
 }
 
 // Identities are those that the endpoint claims: what Has reports, or its raw public keys.
@@ -60,10 +65,13 @@ func (c *Credentials) Identities() []string {
 	if c.Mode == provision.X509 || c.Mode == provision.EST {
 		return nil // a certificate names its device
 	}
-	if c.Former == nil || c.Former.Identity == c.Identity {
-		return []string{c.Identity}
+	list := []string{c.Identity}
+	for _, k := range c.Ring().Server.Older {
+		if !slices.Contains(list, k.Identity) {
+			list = append(list, k.Identity)
+		}
 	}
-	return []string{c.Identity, c.Former.Identity}
+	return list
 }
 
 // Versions of the record. The second is written where there is something that the
@@ -72,6 +80,7 @@ const (
 	credentialsVersion1 = 1
 	credentialsVersion2 = 2
 	credentialsVersion3 = 3
+	credentialsVersion4 = 4 // a pre-shared key that has changed; from format level 7 on
 )
 
 // Append appends the stored form (docs/formats/credentials.md). Key is sealed.
@@ -79,11 +88,15 @@ func (c *Credentials) Append(dst []byte) []byte {
 	version := byte(credentialsVersion1)
 	if c.Mode != "" {
 		version = credentialsVersion3
+	} else if !c.ring.IsZero() {
+		version = credentialsVersion4
 	} else if c.Tenant != "" || c.Former != nil {
 		version = credentialsVersion2
 	}
 	dst = wire.AppendText(wire.AppendText(append(dst, version), c.Endpoint), c.Identity)
-	if version >= credentialsVersion2 {
+	if version == credentialsVersion4 {
+		dst = c.ring.Append(wire.AppendText(dst, c.Tenant))
+	} else if version >= credentialsVersion2 {
 		dst = wire.AppendText(wire.AppendText(dst, c.Tenant), string(c.Former.append(nil)))
 	}
 	if version == credentialsVersion3 {
@@ -117,7 +130,10 @@ func ParseCredentials(b []byte) (c Credentials, err error) {
 	version := f.Byte()
 	c.Endpoint, c.Identity = f.Text(), f.Text()
 	var former []byte
-	if version >= credentialsVersion2 {
+	if version == credentialsVersion4 {
+		c.Tenant = f.Text()
+		c.ring = keyring.Parse(&f)
+	} else if version >= credentialsVersion2 {
 		c.Tenant, former = f.Text(), f.Bytes()
 	}
 	if version == credentialsVersion3 {
@@ -129,8 +145,11 @@ func ParseCredentials(b []byte) (c Credentials, err error) {
 	c.Serial, c.Changed = f.Uvarint(), f.Time()
 	c.Key = f.Rest()
 	c.Former, err = parseFormer(former)
-	if err != nil || f.Err() != nil || version < credentialsVersion1 || version > credentialsVersion3 {
+	if err != nil || f.Err() != nil || version < credentialsVersion1 || version > credentialsVersion4 {
 		return Credentials{}, ErrRecord
+	}
+	if version == credentialsVersion4 {
+		c.setRing(c.ring, format.Seventh)
 	}
 	return c, nil
 }
@@ -175,7 +194,7 @@ type SetCredentials struct {
 	Identity string
 	Key      []byte
 	// Replace allows other credentials in place of those that there are; without
-	// it that is ErrCredentials. The same ones again change nothing.
+	// it that is ErrCredentials. It also ends all older keys.
 	Replace bool
 	// Beside lets those that there are hold beside the new ones, until these are first
 	// used. The session and the registration go on.

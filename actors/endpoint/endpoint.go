@@ -11,6 +11,7 @@ import (
 	"dormouse/actors/internal/work/gatewaywork"
 	"dormouse/actors/operations"
 	"dormouse/codec/exchange"
+	"dormouse/codec/format"
 	"dormouse/codec/ids"
 	"dormouse/codec/lwm2m"
 	"dormouse/codec/mapping"
@@ -225,6 +226,9 @@ func (e *Endpoint) conclude(now, heard time.Time, fx *Effects) {
 	noteServerRestart(e, now, heard, fx)
 	e.observer().RenewQuiet(now, fx)
 	e.summarize()
+	if e.shard.Env.level() >= format.Seventh {
+		e.keyDelivery().follow(now, fx)
+	}
 	if e.at.Campaigns {
 		e.campaigns().Follow(now, fx)
 	}

@@ -3,6 +3,7 @@ package endpoint
 import (
 	"errors"
 	"fmt"
+	"slices"
 	"time"
 
 	"dormouse/actors/firmware"
@@ -11,6 +12,7 @@ import (
 	"dormouse/actors/session"
 	"dormouse/codec/coap"
 	"dormouse/codec/wire"
+	"dormouse/internal/domain/keyring"
 	"dormouse/internal/domain/traffic"
 )
 
@@ -67,10 +69,11 @@ func (e *Endpoint) establish(now time.Time, ev *Establish, fx *Effects) {
 		replyError(ev.Reply, errAwaitsOldStream, fx)
 		return
 	}
-	e.proof = &c                                  // the Register that follows needs them
-	if c.Former != nil && ev.Serial == c.Serial { // the new ones have reached the device
-		c.Former = nil
-		e.putCredentials(&c, fx)
+	e.proof = &c // the Register that follows needs them
+	if ring := c.Ring(); !ring.IsZero() {
+		e.ChangeKeyRing(func(r *keyring.Ring) { r.UseServerKey(ev.Serial) }, fx)
+		hasEndedKeys := len(e.KeyRing().Server.Older) < len(ring.Server.Older)
+		isPulling = isPulling && !hasEndedKeys // no session of an ended key may stay beside this one
 	}
 	e.shard.meter.event.Add(&ev.Traffic.Counts)
 	e.shard.meter.count(traffic.Handshakes)
@@ -147,9 +150,8 @@ func (c *Credentials) made(s *session.Session, serial uint64) bool {
 	if c.Mode != "" || len(s.Proof) > 0 {
 		return c.Mode != "" && len(s.Proof) > 0 && (c.Serial == serial || c.Former != nil && c.Former.Serial == serial)
 	}
-	identity := s.Identity
-	return c.Identity == identity && c.Serial == serial ||
-		c.Former != nil && c.Former.Identity == identity && c.Former.Serial == serial
+	isUsed := func(k keyring.Key) bool { return k.Identity == s.Identity && k.Serial == serial }
+	return isUsed(c.newestKey()) || slices.ContainsFunc(c.Ring().Server.Older, isUsed)
 }
 
 // voidAttempts lets the redelivery rule take operations for such as the device

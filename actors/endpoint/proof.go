@@ -8,6 +8,7 @@ import (
 	"dormouse/codec/provision"
 	"dormouse/codec/wire"
 	"dormouse/internal/domain/changelog"
+	"dormouse/internal/domain/keyring"
 )
 
 // credentials are those of the endpoint, their key sealed: also those whose commit
@@ -51,8 +52,13 @@ func (e *Endpoint) setCredentials(now time.Time, ev *SetCredentials, fx *Effects
 	before, _ := e.identities()
 	err = errors.Join(err, unread, unsaid)
 	same := err == nil && found && e.sameCredentials(&old, ev)
+	ring, tooMany := ringAfter(&old, ev.Beside)
 	switch {
-	case err != nil, same:
+	case err != nil:
+	case same:
+		e.confirmKey(now, ev, fx)
+	case tooMany != nil:
+		err = tooMany
 	case old.Mode != "":
 		err = fmt.Errorf("%w with %s", ErrAnnounced, old.Mode)
 	case found && !ev.Replace && !ev.Beside:
@@ -65,7 +71,7 @@ func (e *Endpoint) setCredentials(now time.Time, ev *SetCredentials, fx *Effects
 		err = errors.Join(e.vacate(now, ev.Tenant, fx), e.agree(now, said, ev, fx))
 	}
 	if err == nil && !same {
-		e.prove(now, ev, &old, fx)
+		e.prove(now, ev, &old, ring, fx)
 	}
 	replyIdentities(ev.Reply, before, err, fx)
 }
@@ -98,18 +104,18 @@ func (e *Endpoint) sameCredentials(old *Credentials, ev *SetCredentials) bool {
 }
 
 // prove writes credentials in the place of old ones, zero for none.
-func (e *Endpoint) prove(now time.Time, ev *SetCredentials, old *Credentials, fx *Effects) {
+func (e *Endpoint) prove(now time.Time, ev *SetCredentials, old *Credentials, ring keyring.Ring, fx *Effects) {
 	key := wire.EndpointKey(e.id)
 	c := Credentials{
 		Endpoint: ev.Endpoint, Identity: ev.Identity, Tenant: ev.Tenant, Changed: now,
 		Key:    e.shard.Env.Seal.Seal(nil, ev.Key, SealPlace(wire.ClassCredentials, key)),
 		Serial: nextSerial(now, old.Serial),
 	}
-	if ev.Beside && old.Endpoint != "" {
-		c.Former = old.Former // which the device has, as the old ones were never used
-		if c.Former == nil {
-			c.Former = &FormerCredentials{Identity: old.Identity, Key: old.Key, Serial: old.Serial}
-		}
+	if !ring.IsZero() {
+		configuration, _ := e.provisioned() // the caller has read it
+		describeBootstrap(&ring, configuration)
+		c.ring = old.ring
+		c.setRing(ring, e.shard.Env.level())
 	}
 	e.installCredentials(now, &c, fx)
 }

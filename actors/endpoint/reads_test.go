@@ -134,6 +134,8 @@ func playRareEvents(t *testing.T) {
 	for _, ev := range []Event{
 		Replan{},
 		&CountTraffic{},
+		&RotateKeys{Key: []byte("a newer key"), Reply: func(Rotated, error) {}},
+		&RetireKeys{Reply: done},
 		&ImageChunk{Bytes: []byte{1}},
 		&DownloadAnswer{Message: []byte{0x60, 0x45, 0, 1}},
 		&DownloadAnswer{Client: DownloadClient{Side: wire.SecureSign(pathTo(c.peer).Peer)}},

@@ -46,8 +46,10 @@ func Sealed(class wire.Class, value []byte) (parts [][]byte, err error) {
 	default:
 		var c Credentials
 		c, err = ParseCredentials(value)
-		if parts = [][]byte{c.Key}; c.Former != nil {
-			parts = append(parts, c.Former.Key)
+		parts = [][]byte{c.Key}
+		ring := c.Ring()
+		for _, key := range ring.SealedKeys() {
+			parts = append(parts, *key)
 		}
 	}
 	return parts, err
@@ -58,17 +60,17 @@ func (e *Endpoint) resealCredentials(fx *Effects) error {
 	if err != nil || !found {
 		return err
 	}
-	changed, err := e.resealKey(&c.Key)
-	if err == nil && c.Former != nil {
-		former := *c.Former
-		var too bool
-		too, err = e.resealKey(&former.Key)
-		c.Former, changed = &former, changed || too
-	}
-	if err != nil {
-		return fmt.Errorf("endpoint %016x: cannot re-encrypt the credentials: %w", uint64(e.id), err)
+	ring := c.Ring()
+	changed := false
+	for _, key := range append(ring.SealedKeys(), &c.Key) {
+		isNew, err := e.resealKey(key)
+		if err != nil {
+			return fmt.Errorf("endpoint %016x: cannot re-encrypt the credentials: %w", uint64(e.id), err)
+		}
+		changed = changed || isNew
 	}
 	if changed {
+		c.setRing(ring, e.shard.Env.level())
 		e.putCredentials(&c, fx)
 	}
 	return nil

@@ -71,6 +71,9 @@ func (e operationWork) Next(now time.Time, fx *Effects) bool {
 		e.at.Redelivered++
 		e.saveContact = true
 	}
+	if line.Verb == command.DeliverKeys {
+		e.keyDelivery().prepare(&line, fx)
+	}
 	e.campaigns().LineStarts(now, op)
 	e.startLine(now, op, line, fx)
 	return true
@@ -81,7 +84,7 @@ func (e operationWork) Next(now time.Time, fx *Effects) bool {
 // and does not keep the younger ones from going out in this one.
 func (e *Endpoint) untried(now time.Time) *operations.Operation {
 	for _, op := range e.activeOperations() {
-		if !e.isBeforeExpiry(now, e.expiryOf(op)) {
+		if !e.isBeforeExpiry(now, e.expiryOf(op)) || e.keyDelivery().holds(op) {
 			continue
 		}
 		if !e.wasTried(op.ID) && !e.firmware().HoldsOperation(now, op) && !e.campaigns().HoldsOperation(now, op) {
@@ -198,6 +201,10 @@ func (t *lineTask) forgetIfUnwritten() {
 func (t *lineTask) settle(e *Endpoint, now time.Time, m *coap.Message, via agenda.Delivery, fx *Effects) {
 	if observework.IsObserve(&t.line) && t.request.Method == coap.PUT && m.Code.IsSuccess() {
 		e.wroteObserveAttributes(now, t, fx)
+		return
+	}
+	if t.line.Verb == command.DeliverKeys {
+		e.keyDelivery().answered(now, t, m, fx)
 		return
 	}
 	t.device.Accepted = t.request.Accept
@@ -335,6 +342,7 @@ func (e *Endpoint) endFor(log *changelog.Subject, now time.Time, op *operations.
 	operations.Log(&fx.Batch, log, before, op)
 	e.putOperation(op, fx)
 	e.unqueue(op.ID)
+	e.keyDelivery().left(op, fx)
 	e.campaigns().OperationEnded(now, op)
 	kind := OperationSuccessful
 	if s == operations.Failed {

@@ -54,6 +54,7 @@ func (e *Endpoint) newOperation(now time.Time, ev *Submit, fx *Effects) *operati
 	e.queue = append(e.queue, op)
 	e.at.Active = uint32(len(e.queue))
 	e.saveContact = true
+	e.keyDelivery().created(op, fx)
 	return op
 }
 
@@ -93,6 +94,9 @@ func (e *Endpoint) checkCommand(now time.Time, text string) error {
 	lines, err := command.Parse(text)
 	if err == nil && e.at.Gateway != 0 {
 		err = admitForEndDevice(lines)
+	}
+	if err == nil && command.IsKeyDelivery(text) {
+		err = e.keyDelivery().check()
 	}
 	if err == nil {
 		err = e.firmware().CheckLines(lines)
@@ -194,6 +198,7 @@ func (e *Endpoint) dropOperation(now time.Time, ev *DropOperation, fx *Effects) 
 		e.campaigns().OperationWithdrawn(op)
 		e.abandon(now, op)
 		e.unqueue(op.ID)
+		e.keyDelivery().left(op, fx)
 	} else if _, err := e.stored(ev.ID); err != nil {
 		replyError(ev.Reply, err, fx)
 		return

@@ -40,6 +40,7 @@ type Device struct {
 	Values []lwm2m.Node
 	// Attributes holds the texts that users have entered for the device, such as its address.
 	Attributes attributes.Set
+	KeyState   int // an index into KeyStates
 }
 
 // Groups resolves the group names in a search filter. For a term such as group:Harbour, it maps the name (see
@@ -125,6 +126,8 @@ func (v *Value) holds(w *Word, d *Device, groups Groups, now time.Time) bool {
 		return d.Refused != "" && (v.Open || d.Refused == AllCauses[v.Place])
 	case Desired:
 		return v.Open && d.Desired != 0 || !v.Open && d.Desired == v.Place
+	case PreSharedKey:
+		return hasKeyState(d, v)
 	case Alarm:
 		return d.Alarms&(1<<v.Place) != 0
 	}

@@ -115,7 +115,7 @@ func keyOf(t *token) (Key, *Unknown) {
 		return Attribute, checkAttributeKey(t)
 	}
 	name := strings.ToLower(t.key)
-	if i := slices.Index(names[1:], name); i >= 0 {
+	if i := slices.Index(names[1:], name); i >= 0 && (name != names[PreSharedKey] || isAboutKeys(t)) {
 		return Key(i + 1), nil
 	}
 	meant, known := keySuggestions[name]
@@ -166,7 +166,7 @@ func cutCondition(t *token) *Unknown {
 // examples holds a sample term for each key, for use in error messages.
 var examples = [keys]string{State: "state:late", Group: "group:Harbour", Type: "type:c8y_lwm2m", Cell: "cell:262-01-4711", Node: "node:n1",
 	Firmware: "fw:<4.2", Hardware: "hw:M200", Revision: "hwrev:C", Battery: "battery:<10", Seen: "seen:>2d", Waiting: "waiting:>0", Alarm: "alarm:major", Refused: "refused:wrong_key", Desired: "desired:drifted",
-	Attribute: "attr.customer:0047*", sorted: "sort:name"}
+	Attribute: "attr.customer:0047*", PreSharedKey: "key:old", sorted: "sort:name"}
 
 // read parses t as the value of a search term with the given key. For an invalid value, the result why is an
 // error message, and the result suggest may hold the value that was probably meant.
@@ -182,6 +182,8 @@ func read(key Key, t text) (v Value, suggest, why string) {
 	switch key {
 	case State:
 		v.Place, suggest, ok = choose(v.Text, States)
+	case PreSharedKey:
+		v.Place, suggest, ok = choose(v.Text, keyValues)
 	case Alarm:
 		v.Place, suggest, ok = choose(v.Text, Severities[:])
 	case Refused:

@@ -100,18 +100,19 @@ const (
 	Waiting
 	Alarm
 	Refused
-	Revision  // the hardware revision
-	Desired   // whether the device matches its desired state
-	LastValue // typed as a resource path; uses the highest bit of Needs
-	Attribute // typed as attr.NAME or attr; shares the bit of Free in Needs
-	sorted    // the sort: term, which is not a condition
+	Revision     // the hardware revision
+	Desired      // whether the device matches its desired state
+	LastValue    // typed as a resource path; uses the highest bit of Needs
+	Attribute    // typed as attr.NAME or attr; shares the bit of Free in Needs
+	PreSharedKey // the state of the device's keys; shares the bit of Desired in Needs
+	sorted       // the sort: term, which is not a condition
 	keys
 )
 
 // names holds the name of each key as it is typed in a search filter.
 var names = [keys]string{State: "state", Group: "group", Type: "type", Cell: "cell", Node: "node", Firmware: "fw", Hardware: "hw",
 	Battery: "battery", Seen: "seen", Waiting: "waiting", Alarm: "alarm", Refused: "refused", Revision: "hwrev", Desired: "desired",
-	Attribute: "attr", sorted: "sort"}
+	Attribute: "attr", PreSharedKey: "key", sorted: "sort"}
 
 // keyNames lists the names of all search keys that a user can type, such as "state" and "group".
 var keyNames = slices.Concat(names[State:LastValue], names[sorted:])
@@ -144,8 +145,8 @@ var Causes = [...]string{"wrong_key", "no_key", "plain_coap", "bootstrap_plain",
 var CertificateCauses = []string{"revoked", "expired", "unknown_ca"}
 
 // AllCauses lists all reasons for rejecting a device that the search key "refused:" accepts: [Causes]
-// followed by [CertificateCauses].
-var AllCauses = append(Causes[:], CertificateCauses...)
+// followed by [CertificateCauses] and the cause of format level 7.
+var AllCauses = slices.Concat(Causes[:], CertificateCauses, []string{endedKey})
 
 // DesiredStates lists the values that the search key "desired:" accepts. They describe whether a device
 // matches its desired state.
@@ -190,8 +191,11 @@ func (n Needs) Has(k Key) bool { return n&k.need() != 0 }
 
 // need returns the bit of a key in Needs. Free and Attribute both need the texts that belong to one device alone.
 func (k Key) need() Needs {
-	if k == Attribute {
+	switch k {
+	case Attribute:
 		k = Free
+	case PreSharedKey:
+		k = Desired
 	}
 	return 1 << k
 }

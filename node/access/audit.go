@@ -1,6 +1,9 @@
 package access
 
 import (
+	"cmp"
+	"slices"
+
 	"dormouse/actors/access"
 	"dormouse/codec/wire"
 )
@@ -11,13 +14,25 @@ func (s *Service) Audit(by *access.Principal, before access.AuditID, limit int) 
 	if err := by.Must(access.AuditRead); err != nil || limit <= 0 {
 		return nil, err
 	}
+	for log := range access.AuditLogs {
+		part, err := s.readAudit(log, by.Tenant, before, limit)
+		if err != nil {
+			return nil, err
+		}
+		list = append(list, part...)
+	}
+	slices.SortFunc(list, func(a, b access.Entry) int { return cmp.Compare(b.ID, a.ID) })
+	return list[:min(limit, len(list))], nil
+}
+
+func (s *Service) readAudit(log access.AuditLog, tenant string, before access.AuditID, limit int) (list []access.Entry, err error) {
 	var from []byte
 	if before != 0 {
-		from = access.AuditKey(by.Tenant, before)
+		from = access.AuditKey(log.Of(tenant), before)
 	}
-	err = s.group.Scan(wire.ClassAudit, access.AuditOf(by.Tenant), from, true, func(key, value []byte) (bool, error) {
+	err = s.group.Scan(wire.ClassAudit, access.AuditOf(log.Of(tenant)), from, true, func(key, value []byte) (bool, error) {
 		_, id, _ := access.AuditOfKey(key)
-		e, err := access.ParseEntry(by.Tenant, id, value)
+		e, err := access.ParseEntry(tenant, id, value)
 		list = append(list, e)
 		return len(list) < limit, err
 	})

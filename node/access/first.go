@@ -94,5 +94,9 @@ func (c *change) makeAdmin(h access.Secret) error {
 	u.Enabled, u.Hash, u.PasswordChanged = true, h, c.Now
 	u.Roles |= access.RolePlatformAdmin
 	u.Scope = access.DeviceScope{} // an administrator cannot be limited to device groups
-	return c.saveUser(&u, "user.created", nil)
+	if err := c.saveUser(&u, "user.created", nil); err != nil {
+		return err
+	}
+	_, err = c.dropFactor(&u, 0)
+	return err
 }

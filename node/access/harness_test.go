@@ -121,7 +121,7 @@ func (n *node) start(o options) {
 	if o.Log == nil {
 		o.Log = slog.New(slog.DiscardHandler)
 	}
-	door := owner.NewDoor(owner.Options{Cluster: n, Env: &endpoint.Env{}, Logger: o.Log})
+	door := owner.NewDoor(owner.Options{Cluster: n, Env: &endpoint.Env{Level: o.Level}, Logger: o.Log})
 	o.Group = system.New(system.Options{Store: n, Door: door, AuditMost: o.AuditMost, Now: o.Now})
 	n.Service = New(o.Options)
 	door.Open(nil, n.Service)

@@ -2,6 +2,7 @@ package access
 
 import (
 	"context"
+	"sync"
 	"time"
 
 	"dormouse/actors/access"
@@ -64,6 +65,9 @@ func (s *Service) writeAudit(ctx context.Context, at owner.Here, _ *access.Princ
 // Keep writes what Record was given, many at a time, until ctx is done and nothing is
 // left. What cannot be written is told by the log.
 func (s *Service) Keep(ctx context.Context) {
+	var background sync.WaitGroup
+	defer background.Wait()
+	background.Go(func() { s.keepLogins(ctx) })
 	for {
 		select {
 		case d := <-s.deeds:

@@ -26,6 +26,10 @@ func (s *Service) Login(ctx context.Context, r access.Request) (access.Principal
 		return access.Principal{}, err
 	}
 	u, t, err := s.prove(ctx, &login, r.Source)
+	if err == nil {
+		err = s.completeLogin(ctx, &r, &login, &u, &t)
+	}
+	s.noteFailure(&login, r.Source, err)
 	if err != nil {
 		return access.Principal{}, err
 	}

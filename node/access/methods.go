@@ -23,6 +23,16 @@ var (
 	revokeToken = system.NewVoidMethod("revokeToken", owner.Once, (*Service).revokeToken)
 	writeAudit  = system.NewVoidMethod("writeAudit", owner.Once, (*Service).writeAudit)
 
+	// These remote methods exist from format level 7 on.
+	beginEnrolment   = system.NewMethod("beginEnrolment", owner.Again, (*Service).beginEnrolment)
+	confirmEnrolment = system.NewMethod("confirmEnrolment", owner.Once, (*Service).confirmEnrolment)
+	removeFactor     = system.NewVoidMethod("removeFactor", owner.Once, (*Service).removeFactor)
+	resealFactors    = system.NewVoidMethod("resealFactors", owner.Again, (*Service).resealFactors)
+	spendCode        = system.NewMethod("spendCode", owner.Once, (*Service).spendCode)
+	setLoginPolicy   = system.NewVoidMethod("setLoginPolicy", owner.Again, (*Service).setLoginPolicy)
+	extendSessions   = system.NewVoidMethod("extendSessions", owner.Again, (*Service).extendSessions)
+	recordFailures   = system.NewVoidMethod("recordFailures", owner.Once, (*Service).recordFailures)
+
 	// These remote methods store the side effects of logins: upgraded password hashes and lockouts.
 	upgradePassword = system.NewVoidMethod("upgradePassword", owner.Again, (*Service).upgradePassword)
 	lockSubject     = system.NewVoidMethod("lockSubject", owner.Again, (*Service).lockSubject)

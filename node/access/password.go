@@ -71,7 +71,18 @@ func (a *attempt) verify(ctx context.Context) (bool, error) {
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), verifyWithin)
 	defer cancel()
 	ok, err := a.Service.verify(ctx, a.user.Hash, a.password)
-	now := a.o.Now()
+	if ok {
+		a.remember(a.verified, a.proof)
+	}
+	a.end(ctx, ok, err)
+	if ok {
+		a.upgrade(ctx)
+	}
+	return ok, err
+}
+
+// end corrects the count that begin has made, and tells the cluster. Nobody is kept out if that fails.
+func (a *attempt) end(ctx context.Context, ok bool, err error) {
 	a.mu.Lock()
 	count := a.limiter.Count(a.subject)
 	switch {
@@ -79,17 +90,20 @@ func (a *attempt) verify(ctx context.Context) (bool, error) {
 		a.limiter.Undo(a.subject)
 	case ok:
 		a.limiter.Forget(a.subject)
-		a.verified.Add(a.proof, now)
 	}
 	a.mu.Unlock()
 	switch {
 	case err != nil:
-	case ok:
-		a.succeeded(ctx)
-	case count.Until.After(a.shared.Until):
-		a.share(ctx, a.subject, count, now)
+	case ok && a.shared != (access.Count{}):
+		ctx, cancel := context.WithTimeout(ctx, leaderWithin)
+		defer cancel()
+		if err := unlockSubject.Do(ctx, a.Service, nil, lockShape{Subject: a.subject[:]}); err != nil {
+			a.o.Log.Debug("cannot clear the record of failed logins; it will expire automatically", "error", err)
+		}
+	case !ok && count.Until.After(a.shared.Until):
+		a.countFailure(a.user.Tenant, a.user.Name, func(f *failures) { f.Locks++ })
+		a.share(ctx, a.subject, count, a.o.Now())
 	}
-	return ok, err
 }
 
 // upgraded says that the one hash was replaced by a dearer one, of the same password.
@@ -97,16 +111,10 @@ func (s *Service) upgraded(before, after access.Secret) bool {
 	return access.Weaker(before, s.o.Cost) && !access.Weaker(after, s.o.Cost)
 }
 
-// succeeded ends what the cluster knows of failures, and makes a stronger hash where
-// the stored one is of a lower cost. Neither keeps anybody out when it fails.
-func (a *attempt) succeeded(ctx context.Context) {
+// upgrade makes a stronger hash where the stored one is of a lower cost. It keeps nobody out when it fails.
+func (a *attempt) upgrade(ctx context.Context) {
 	ctx, cancel := context.WithTimeout(ctx, leaderWithin)
 	defer cancel()
-	if a.shared != (access.Count{}) {
-		if err := unlockSubject.Do(ctx, a.Service, nil, lockShape{Subject: a.subject[:]}); err != nil {
-			a.o.Log.Debug("cannot clear the record of failed logins; it will expire automatically", "error", err)
-		}
-	}
 	if !access.Weaker(a.user.Hash, a.o.Cost) {
 		return
 	}

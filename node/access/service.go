@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"dormouse/actors/access"
+	"dormouse/actors/endpoint"
 	"dormouse/codec/format"
 	"dormouse/node/owner"
 	"dormouse/node/system"
@@ -31,6 +32,8 @@ type Options struct {
 	// ClearTenantName deletes what a removed tenant has left under an ID. It is called at the
 	// leader of the system group before a tenant gets that ID; it may be nil.
 	ClearTenantName func(ctx context.Context, id string) error
+	// Sealer returns what encrypts the secrets of second factors; without it, nobody can enrol.
+	Sealer func() endpoint.Sealer
 	// Now is the clock; time.Now.
 	Now func() time.Time
 }
@@ -65,11 +68,14 @@ type Service struct {
 
 	deeds chan access.Deed // of Record, for Keep
 
+	upkeep loginUpkeep
+
 	creating sync.Mutex // held from clearing the ID of a new tenant to its commit
 
 	mu       sync.Mutex       // guards what follows; held for a look only
 	verified *access.Verified // passwords
 	known    *access.Verified // who was let in from where
+	rescues  *access.Verified // the runs whose code this node has checked by itself
 	limiter  *access.Limiter
 	flights  map[access.Proof]*flight
 	buckets  map[string]*access.Bucket // by tenant, of which there are at most MaxTenants
@@ -99,6 +105,7 @@ func New(o Options) *Service {
 		verified: access.NewVerified(random[[32]byte](), access.VerifiedFor, access.MaxVerified),
 		known:    access.NewVerified(random[[32]byte](), access.KnownFor, access.MaxVerified), limiter: access.NewLimiter(access.MaxSubjects),
 		flights: map[access.Proof]*flight{}, buckets: map[string]*access.Bucket{},
+		rescues: access.NewVerified(random[[32]byte](), rescueTime, access.MaxVerified), upkeep: newLoginUpkeep(),
 		decoy: access.Decoy(random[[48]byte](), o.Cost),
 	}
 }

@@ -49,3 +49,11 @@ func (c *change) endSessions(u *access.User, but access.TokenID) error {
 	}
 	return err
 }
+
+// logOf returns the part of the audit log for the beginning and the end of a token.
+func logOf(t *access.Token) access.AuditLog {
+	if t.Session {
+		return access.SessionLog
+	}
+	return access.ChangeLog
+}

@@ -68,11 +68,17 @@ func (c *change) sweepTokens() error {
 func (c *change) sweepAudit() error {
 	oldest := access.FirstAudit(c.maintenanceTime().Add(-c.o.AuditFor))
 	return c.Scan(wire.ClassTenant, nil, nil, false, func(key, _ []byte) (bool, error) {
-		first, found, err := c.Edge(string(key), false)
-		if err == nil && found && first.ID < oldest {
-			c.Batch.DeleteRange(wire.ClassAudit, access.AuditOf(string(key)), access.AuditKey(string(key), oldest))
+		for log := range access.AuditLogs {
+			name := log.Of(string(key))
+			first, found, err := c.Edge(name, false)
+			if err != nil {
+				return false, err
+			}
+			if found && first.ID < oldest {
+				c.Batch.DeleteRange(wire.ClassAudit, access.AuditOf(name), access.AuditKey(name, oldest))
+			}
 		}
-		return true, err
+		return true, nil
 	})
 }
 

@@ -210,7 +210,10 @@ func (s *Service) removeTenant(ctx context.Context, at owner.Here, by *access.Pr
 		}
 		c.Batch.Delete(wire.ClassTenant, access.TenantKey(id))
 		c.Batch.DeleteRange(wire.ClassUser, access.UsersOf(id), wire.PrefixEnd(access.UsersOf(id)))
-		c.Batch.DeleteRange(wire.ClassAudit, access.AuditOf(id), wire.PrefixEnd(access.AuditOf(id)))
+		for log := range access.AuditLogs {
+			prefix := access.AuditOf(log.Of(id))
+			c.Batch.DeleteRange(wire.ClassAudit, prefix, wire.PrefixEnd(prefix))
+		}
 		if err := errors.Join(c.dropTokens(id, ""), c.DropDefinitions(id)); err != nil {
 			return err
 		}

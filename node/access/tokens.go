@@ -106,9 +106,16 @@ func (c *change) saveToken(t *access.Token) error {
 	if err := c.roomForToken(t); err != nil {
 		return err
 	}
-	c.Batch.Put(wire.ClassToken, access.TokenKey(t.ID), t.Append(nil))
+	if t.Session {
+		policy, err := c.LoginPolicy(t.Tenant)
+		if err != nil {
+			return err
+		}
+		*t = policy.Limit(*t, c.Now)
+	}
+	c.putToken(t)
 	c.Batch.Put(wire.ClassToken, access.TokenIndexKey(t), nil)
-	return c.Note(t.Tenant, "token.created", "user/"+t.User, nil, t)
+	return c.NoteIn(logOf(t), t.Tenant, "token.created", "user/"+t.User, nil, t)
 }
 
 func (c *change) roomForToken(t *access.Token) error {
@@ -155,8 +162,16 @@ func (s *Service) revokeToken(ctx context.Context, at owner.Here, by *access.Pri
 			}
 		}
 		c.dropToken(&t)
-		return c.Note(t.Tenant, "token.revoked", "user/"+t.User, t, nil)
+		log := access.ChangeLog
+		if own {
+			log = logOf(&t)
+		}
+		return c.NoteIn(log, t.Tenant, "token.revoked", "user/"+t.User, t, nil)
 	})
+}
+
+func (c *change) putToken(t *access.Token) {
+	c.Batch.Put(wire.ClassToken, access.TokenKey(t.ID), t.Append(nil))
 }
 
 func (c *change) dropToken(t *access.Token) {

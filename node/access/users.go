@@ -74,7 +74,7 @@ func (s *Service) createUser(ctx context.Context, at owner.Here, by *access.Prin
 	if err := s.keeps("customProperties", &n.Custom); err != nil {
 		return made, err
 	}
-	h, err := s.newHash(ctx, name, access.Secret(n.Clear))
+	h, err := s.newHashIn(ctx, by.Tenant, name, access.Secret(n.Clear))
 	if err != nil {
 		return made, err
 	}
@@ -155,7 +155,7 @@ func (s *Service) changeUser(ctx context.Context, at owner.Here, by *access.Prin
 	}
 	var h access.Secret
 	if n.Clear != nil {
-		if h, err = s.newHash(ctx, n.User, access.Secret(*n.Clear)); err != nil {
+		if h, err = s.newHashIn(ctx, by.Tenant, n.User, access.Secret(*n.Clear)); err != nil {
 			return changed, err
 		}
 	}
@@ -266,6 +266,7 @@ func (s *Service) removeUser(ctx context.Context, at owner.Here, by *access.Prin
 		if u.IsExternal() {
 			c.Batch.Delete(wire.ClassDefinition, access.IdentityKey(u.Tenant, u.Identity))
 		}
+		c.Batch.Delete(wire.ClassDefinition, factorKey(u.Tenant, u.Name))
 		c.Batch.Delete(wire.ClassUser, access.UserKey(u.Tenant, u.Name))
 		return c.Note(u.Tenant, "user.removed", "user/"+u.Name, u, nil)
 	})
@@ -290,13 +291,14 @@ func (s *Service) changePassword(ctx context.Context, at owner.Here, by *access.
 	}
 	l := access.Login{Tenant: by.Home, Home: by.Home, User: by.User, Password: old}
 	before, err := s.proveUser(ctx, &l, by.Source)
+	s.noteFailure(&l, by.Source, err)
 	if err == access.ErrUnauthorized {
 		return access.Forbid("the old password is wrong")
 	}
 	if err != nil {
 		return err
 	}
-	h, err := s.newHash(ctx, by.User, password)
+	h, err := s.newHashIn(ctx, by.Home, by.User, password)
 	if err != nil {
 		return err
 	}
@@ -336,8 +338,10 @@ func (s *Service) unlockUser(ctx context.Context, at owner.Here, by *access.Prin
 		return err
 	}
 	s.Forget(u.Tenant, u.Name)
-	if err := s.unlock(ctx, at, access.Name(u.Tenant, u.Name)); err != nil {
-		return fmt.Errorf("access: cannot unlock %s/%s: %w", u.Tenant, u.Name, err)
+	for _, subject := range []access.Subject{access.Name(u.Tenant, u.Name), codeSubject(u.Tenant, u.Name)} {
+		if err := s.unlock(ctx, at, subject); err != nil {
+			return fmt.Errorf("access: cannot unlock %s/%s: %w", u.Tenant, u.Name, err)
+		}
 	}
 	return s.turn(ctx, at, by, func(c *change) error { return c.Note(u.Tenant, "user.unlocked", "user/"+u.Name, nil, nil) })
 }
@@ -348,5 +352,6 @@ func (s *Service) Forget(tenant, name string) {
 		s.mu.Lock()
 		defer s.mu.Unlock()
 		s.limiter.Forget(access.Name(tenant, name))
+		s.limiter.Forget(codeSubject(tenant, name))
 	}
 }

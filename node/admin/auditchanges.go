@@ -38,6 +38,6 @@ func identifyingMembers(object json.RawMessage) json.RawMessage {
 	if err != nil || access.Shown(object)[0] == '{' { // the object fits into the audit entry
 		return object
 	}
-	names := []string{"id", "name", "type", "lwm2mEndpoint", "endpointId", "c8y_IsDevice", "c8y_IsDeviceGroup"}
+	names := []string{"id", "name", "type", "lwm2mEndpoint", "endpointId", "c8y_IsDevice", "c8y_IsDeviceGroup", "filter", "changed"}
 	return slices.DeleteFunc(members, func(m platform.Fragment) bool { return !slices.Contains(names, m.Name) }).Append(nil)
 }

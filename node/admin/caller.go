@@ -8,6 +8,7 @@ import (
 
 	"dormouse/actors/access"
 	"dormouse/node/backend"
+	"dormouse/node/internal/front/logins"
 )
 
 // Headers of a login: who acts for another tenant than his own may name it, and a client
@@ -35,9 +36,14 @@ func (s *site) login(r *http.Request, m *route) (*http.Request, error) {
 	if err != nil {
 		return r, err
 	}
-	p, err := s.access.Login(r.Context(), access.Request{
+	request := access.Request{
 		Authorization: authorization, Tenant: r.Header.Get(tenantHeader), Source: s.source(r),
-	})
+		Code: access.Secret(r.Header.Get(logins.CodeHeader)), Run: r.Header.Get(logins.RunHeader),
+	}
+	if m != nil {
+		request.Purpose = m.purpose
+	}
+	p, err := s.access.Login(r.Context(), request)
 	if err != nil {
 		return r, err
 	}
@@ -65,6 +71,7 @@ func challenge(w http.ResponseWriter, r *http.Request, err error) {
 	if !errors.Is(err, access.ErrUnauthorized) {
 		return
 	}
+	askForCode(w, err)
 	scheme := "Basic"
 	if r.Header.Get(xbasicHeader) == "true" {
 		scheme = "XBasic"

@@ -47,16 +47,16 @@ func credentialsEndpoint(r *http.Request) (string, error) {
 	return name, nil
 }
 
-func credentialsAnswer(status int, c *platform.Credentials) answer {
-	return answer{status: status, media: mediaCredentials, body: platform.AppendCredentials(nil, c)}
-}
-
 func (s *site) listCredentials(_ http.ResponseWriter, r *http.Request) (answer, error) {
 	q := parseQuery(r.URL.RawQuery)
 	g := q.paging(platform.DefaultPageSize)
 	q.refuse("endpointId", "lwm2mPskId")
 	if q.err != nil {
 		return answer{}, q.err
+	}
+	if d, ok := s.describedCredentials(r); ok {
+		list, err := d.DescribeAll(r.Context(), g.page())
+		return pageOf(r, platform.CredentialsList, mediaCredentialsList, g, list, appendDescribed, err)
 	}
 	list, err := s.in(r).Credentials().List(r.Context(), g.page())
 	item := func(dst []byte, c *platform.Credentials, _ string) []byte { return platform.AppendCredentials(dst, c) }
@@ -87,9 +87,9 @@ func (s *site) setCredentials(w http.ResponseWriter, r *http.Request, name strin
 		return answer{}, err
 	}
 	if !created {
-		return credentialsAnswer(http.StatusOK, &c), nil
+		return s.credentialsAnswer(r, http.StatusOK, c)
 	}
-	a := credentialsAnswer(http.StatusCreated, &c)
+	a := answer{status: http.StatusCreated, media: mediaCredentials, body: platform.AppendCredentials(nil, &c)}
 	a.location = baseOf(r) + platform.CredentialsAddress(c.Endpoint)
 	return a, nil
 }
@@ -99,7 +99,7 @@ func (s *site) getCredentials(_ http.ResponseWriter, r *http.Request, name strin
 	if err != nil {
 		return answer{}, err
 	}
-	return credentialsAnswer(http.StatusOK, &c), nil
+	return s.credentialsAnswer(r, http.StatusOK, c)
 }
 
 func (s *site) removeCredentials(_ http.ResponseWriter, r *http.Request, name string) (answer, error) {

@@ -23,7 +23,7 @@ func (s *site) doctorRoutes() []route {
 	return inArea("cluster", []route{
 		{id: "confirmBackup", method: "POST", path: backend.BackupSavedPath, serve: need(access.Backup, saved), scope: denied,
 			summary: "Confirm that a backup downloaded with confirm=true has been stored", audit: "backup.saved"},
-		{id: "diagnoseCluster", method: "GET", path: backend.DoctorPath, serve: operate(diagnose), scope: denied,
+		{id: "diagnoseCluster", method: "GET", path: backend.DoctorPath, serve: operate(diagnose), purpose: access.ForRescue, scope: denied,
 			summary: "Diagnose the cluster: list its problems with their remedies, and the checks that passed", answer: diagnosisSchema},
 	})
 }

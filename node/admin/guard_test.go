@@ -56,7 +56,7 @@ func TestEveryMethodIsGuarded(t *testing.T) {
 				t.Errorf("%s %s without %s: %d", r.Method, r.Pattern, lacks, got)
 			}
 		}
-		if r.Needs == 0 && !strings.Contains("/measurement /alarm /platform /service/lwm2m-agent/openapi.json /inventory /identity /devicecontrol /event /user /audit /user/currentUser /user/currentUser/password /tenant/currentTenant /user/{tenant}/users/{id}/password /service/lwm2m-agent/tokens /service/lwm2m-agent/tokens/{id} /tenant/options /tenant/system/options /tenant/system/options/{category}/{key} /application/applicationsByUser/{user} /application/currentApplication /user/logout /service/lwm2m-agent/preferences/views/{view} /service/lwm2m-agent/stream /notification/realtime/{messageType...} /notification/operations/{messageType...} /cep/realtime/{messageType...}", r.Pattern) {
+		if r.Needs == 0 && !strings.Contains("/measurement /alarm /platform /service/lwm2m-agent/openapi.json /inventory /identity /devicecontrol /event /user /audit /user/currentUser /user/currentUser/password /user/currentUser/secondFactor/confirm /user/currentUser/secondFactor/remove /tenant/currentTenant /user/{tenant}/users/{id}/password /service/lwm2m-agent/tokens /service/lwm2m-agent/tokens/{id} /tenant/options /tenant/system/options /tenant/system/options/{category}/{key} /application/applicationsByUser/{user} /application/currentApplication /user/logout /service/lwm2m-agent/preferences/views/{view} /service/lwm2m-agent/stream /notification/realtime/{messageType...} /notification/operations/{messageType...} /cep/realtime/{messageType...}", r.Pattern) {
 			t.Errorf("%s %s: whoever is logged in may ask for that", r.Method, r.Pattern)
 		}
 	}

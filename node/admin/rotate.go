@@ -8,6 +8,7 @@ import (
 	"dormouse/codec/jsontext"
 	"dormouse/codec/platform"
 	"dormouse/node/backend"
+	"dormouse/node/internal/pki/keyrotation"
 )
 
 // atOnce is how many devices of a selection get their new keys at the same time.
@@ -36,7 +37,7 @@ func (s *site) rotateCredentials(w http.ResponseWriter, r *http.Request) (answer
 	if err != nil {
 		return answer{}, err
 	}
-	return credentialsAnswer(http.StatusOK, &c), nil
+	return s.credentialsAnswer(r, http.StatusOK, c)
 }
 
 // rotation is a body in which the identity may be left out: it stays then.
@@ -102,7 +103,9 @@ func (s *site) appendRotated(dst []byte, d *rotated, _ string) []byte {
 	dst = jsontext.AppendString(jsontext.AppendMember(append(dst, '{'), "id"), d.object.ID.String())
 	dst = jsontext.AppendString(jsontext.AppendMember(dst, "name"), d.object.Name)
 	if d.err == nil {
-		return append(jsontext.AppendMember(dst, "rotated"), "true}"...)
+		dst = append(jsontext.AppendMember(dst, "rotated"), "true"...)
+		const note = "The old key stays valid until the device uses the new one. " + keyrotation.BootstrapRemark
+		return append(jsontext.AppendString(jsontext.AppendMember(dst, "note"), note), '}')
 	}
 	v, sentence := backend.Judge(d.err)
 	if v.Kind == nil {

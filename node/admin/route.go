@@ -49,6 +49,8 @@ type route struct {
 	anyAccept   bool   // the handler answers a client that accepts no JSON too
 	tables      bool   // the handler answers a client that accepts CSV or Excel too
 
+	purpose access.Purpose // of the login
+
 	// onlyItsMethod is for a POST whose path could also name an item. Other methods reach that item.
 	onlyItsMethod bool
 

@@ -17,14 +17,15 @@ const (
 // sessionRoutes returns the API routes that start and end a browser session.
 func (s *site) sessionRoutes() []route {
 	form := tree{"type": "object", "required": []string{"grant_type", "username", "password"}, "properties": tree{
-		"grant_type": tree{"const": "PASSWORD"}, "username": tree{"type": "string"}, "password": tree{"type": "string"}}}
+		"grant_type": tree{"const": "PASSWORD"}, "username": tree{"type": "string"}, "password": tree{"type": "string"},
+		"tfa_code": tree{"type": "string", "description": "The code of the second factor, or a recovery code."}}}
 	return inArea("tenant", []route{
 		{id: "signIn", method: "POST", path: oauthPath, serve: public(s.signIn), scope: neutral,
 			summary: "Start a browser session, which is stored in the cookie authorization. Each request that changes " +
 				"data must send the value of the cookie XSRF-TOKEN in the header X-XSRF-TOKEN",
 			query: "tenant_id", form: tree{"application/x-www-form-urlencoded": form}, status: http.StatusOK, quotaFree: true},
 		{id: "signOut", method: "POST", path: logoutPath, serve: authenticated(s.signOut), scope: neutral,
-			summary: "End a browser session", status: http.StatusOK, quotaFree: true, area: "user"},
+			summary: "End a browser session", status: http.StatusOK, quotaFree: true, area: "user", purpose: access.ForEnrolment},
 	})
 }
 
@@ -63,8 +64,10 @@ func (s *site) signIn(w http.ResponseWriter, r *http.Request) (answer, error) {
 	}
 	session, err := signin.Begin(r.Context(), s.access, signin.Person{
 		Name: name, Password: access.Secret(r.PostForm.Get("password")), Source: s.source(r), Browser: r.UserAgent(),
+		Code: access.Secret(r.PostForm.Get("tfa_code")),
 	})
 	if err != nil {
+		askForCode(w, err)
 		return answer{}, err
 	}
 	signin.Keep(w, session, Encrypted(r))

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	actors "dormouse/actors/access"
+	"dormouse/actors/endpoint"
 	"dormouse/cluster/shards"
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
@@ -32,6 +33,7 @@ func (a *App) openAccess(given Options) error {
 	}
 	a.protocols.CreateDecodersWith(a.decoders.PutDecoder)
 	o := access.Options{Group: group, Log: a.logger, Level: a.formats.Level, ClearTenantName: a.clearTenantName, Cost: given.PasswordCost}
+	o.Sealer = func() endpoint.Sealer { return a.env.Seal }
 	if err := a.config.SingleSignOn.Check(a.config.OIDCIssuer); err != nil {
 		return fmt.Errorf("app: %w", err)
 	}

@@ -72,6 +72,9 @@ var reregisteringResources = map[uint16][]uint16{3: {4, 5}, 1: {4, 9}}
 
 // registersAgain reports whether a command executes a resource that makes the device register again.
 func registersAgain(l *command.Line) bool {
+	if l.Verb == command.DeliverKeys {
+		return true
+	}
 	if l.Verb != command.Execute && l.Verb != command.ExecuteLegacy || len(l.Paths) == 0 || l.Paths[0].Len() != 3 {
 		return false
 	}

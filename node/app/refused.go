@@ -139,6 +139,9 @@ func causeOf(f *dtlsfront.Failed) (refusals.Cause, bool) {
 			}
 		}
 	}
+	if errors.Is(f.Err, dtlsfront.ErrEndedKey) {
+		return refusals.EndedKey, true
+	}
 	cause, is := handshakeCauses[f.Kind]
 	return cause, is
 }
@@ -221,7 +224,7 @@ func (a *App) canListCause(cause refusals.Cause) bool {
 	if slices.Contains(words.CertificateCauses, cause.String()) {
 		return a.formats.Level() >= format.Fourth
 	}
-	return slices.Contains(words.Causes[:], cause.String())
+	return slices.Contains(words.AllCauses, cause.String()) // ended keys exist only at the level of their cause
 }
 
 // markRefused notifies the leader of a device's shard of a rejection, so that device lists and the

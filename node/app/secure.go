@@ -50,13 +50,16 @@ func isTransient(err error) bool {
 
 // keys returns the pre-shared keys of an identity, at the server that the path leads to.
 func (a *App) keys(path wire.ReturnPath, identity []byte) (all []dtlsfront.Credential, err error) {
-	lookup := a.credentials.Keys
+	lookup := a.credentials.KnownKeys
 	if path.Bootstrap() {
-		lookup = a.credentials.BootstrapKeys
+		lookup = a.credentials.KnownBootstrapKeys
 	}
-	keys, err := lookup(identity)
+	keys, ended, err := lookup(identity)
 	for _, k := range keys {
 		all = append(all, dtlsfront.Credential{Key: k.Secret, Endpoint: k.Endpoint, Serial: k.Serial})
+	}
+	for _, k := range ended {
+		all = append(all, dtlsfront.Credential{Key: k.Secret, Endpoint: k.Endpoint, IsEnded: true})
 	}
 	return all, err
 }

@@ -11,6 +11,7 @@ import (
 	"dormouse/node/internal/devicedata/trafficrank"
 	"dormouse/node/internal/groupnames"
 	"dormouse/node/internal/grouptable"
+	"dormouse/node/internal/pki/keyrotation"
 	"dormouse/node/internal/services"
 	"dormouse/node/internal/transport/signposts"
 )
@@ -95,6 +96,7 @@ func (a *App) listServices() serviceList {
 		{Name: "failed handshakes", Run: a.recordHandshakeFailures},
 		{
 			Name: "keys", Methods: a.credentials, RemoveTenant: a.fleet.ReleaseAll,
+			Routes: admin.KeyRoutes(func(tenant string) keyrotation.Service { return a.fleet.In(actors.Stored(tenant)) }),
 			Records: records{
 				wire.ClassCredentials: {Moved: follows, Removed: deleted, CleanedUp: deleted, TenantRemoved: deleted},
 				wire.ClassClaim:       {Moved: follows, Removed: deleted, CleanedUp: deleted, TenantRemoved: deleted},
@@ -176,7 +178,7 @@ func (a *App) listServices() serviceList {
 			Caches:  caches{"last commits to logs": ofTenant},
 		},
 		{
-			Name: "logins", Methods: a.access, Run: a.access.Keep,
+			Name: "logins", Methods: a.access, Run: a.access.Keep, Routes: admin.LoginRoutes(a.access),
 			Records: records{
 				wire.ClassTenant: ofTenant, wire.ClassUser: ofTenant, wire.ClassToken: ofTenant,
 				wire.ClassAudit: {Moved: stays, Removed: stays, CleanedUp: stays, TenantRemoved: deleted},

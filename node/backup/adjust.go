@@ -273,10 +273,14 @@ func (r *restore) dropBootstrapSession(shard ids.Shard, key, value []byte) error
 	return err
 }
 
-func (r *restore) credentials(_ ids.Shard, _, value []byte) error {
+func (r *restore) credentials(shard ids.Shard, key, value []byte) error {
 	c, err := endpoint.ParseCredentials(value)
 	if err != nil {
 		return err
+	}
+	hasChanged := c.Restored()
+	if hasChanged && r.holds(shard) {
+		r.batch(shard).Put(wire.ClassCredentials, key, c.Append(nil))
 	}
 	return r.addMissingClaims(c.Endpoint, c.Identities())
 }

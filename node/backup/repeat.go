@@ -25,7 +25,7 @@ import (
 var repeatableVerbs = []command.Verb{
 	command.Read, command.ReadComposite, command.Discover, command.Serialization,
 	command.Observe, command.ObserveComposite, command.CancelObservation, command.WriteAttributes,
-	command.Write, command.WriteComposite,
+	command.Write, command.WriteComposite, command.DeliverKeys,
 }
 
 // binaryAppDataObject is the OMA object 19, whose values are messages to an application on the device.

@@ -51,6 +51,7 @@ type api struct {
 	user     string
 	password func() (string, error) // may ask a person, once
 	token    string                 // in place of both
+	second   *codeLogin
 	http     http.Client
 	media    string // of bodies; "": application/json
 	once     string // the Idempotency-Key of a request that may be repeated, "" for none
@@ -90,7 +91,7 @@ func (s System) newAPI(address, user string) (*api, error) {
 	}
 	a := &api{
 		base: strings.TrimRight(address, "/"), user: cmp.Or(user, getenv(UserVariable), DefaultUser),
-		token: getenv(TokenVariable), warnings: log.New(s.Err, "warning: ", 0),
+		token: getenv(TokenVariable), warnings: log.New(s.Err, "warning: ", 0), second: &codeLogin{askCode: s.askCode},
 		http: http.Client{
 			Timeout: timeout,
 			// A key goes to the address that was given, and nowhere else.
@@ -197,7 +198,9 @@ func (a *api) RoundTrip(request *http.Request) (*http.Response, error) {
 			request.Header.Set(name, value)
 		}
 	}
+	send := a.sendWithCode
 	if a.token != "" {
+		send = a.send
 		request.Header.Set("Authorization", "Bearer "+a.token)
 	} else {
 		password, err := a.password()
@@ -206,9 +209,9 @@ func (a *api) RoundTrip(request *http.Request) (*http.Response, error) {
 		}
 		request.SetBasicAuth(a.user, password)
 	}
-	response, err := a.http.Do(request)
+	response, err := send(request)
 	if err != nil {
-		return nil, apiError{0, a.unreachable(err)}
+		return nil, apiError{0, err}
 	}
 	for _, text := range configcheck.HeaderWarnings(response.Header) {
 		a.warnings.Print(printable(text))

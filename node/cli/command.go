@@ -50,6 +50,7 @@ func registerOffline(declare func(p *people) command) {
 		p := &people{System: System{s.In, escaper{s.Out}, escaper{s.Err}, s.Getenv}}
 		c := declare(p)
 		c.Prepare = p.prepare
+		c.Finish = func() { p.api.close() }
 		c.Once += " device file filter group state status" // who repeats one of these means both values
 		return c
 	}

@@ -3,6 +3,7 @@ package cli
 import (
 	"crypto/rand"
 	"encoding/hex"
+	"encoding/json"
 	"fmt"
 	"net/http"
 	"strconv"
@@ -11,6 +12,7 @@ import (
 
 	"dormouse/codec/platform"
 	"dormouse/node/internal/front/cmdtree"
+	"dormouse/node/internal/pki/keyrotation"
 )
 
 // generated is the length of a key that is made here, in bytes: AES-128's.
@@ -19,7 +21,7 @@ const generated = 16
 // credentialsCommand is what `dormouse credentials` was asked to do.
 type credentialsCommand struct {
 	*people
-	replace bool
+	replace, keepOld bool
 }
 
 func init() { register(declareCredentials) }
@@ -30,17 +32,18 @@ func declareCredentials(p *people) command {
 		Use: "credentials", Short: "manage the pre-shared keys of endpoints", Topic: cmdtree.Devices,
 		Long: "A device uses its pre-shared key (PSK) to authenticate in the DTLS handshake. These commands never display a key after " +
 			"it has been stored.",
-		Verbs: []command{
+		Verbs: append([]command{
 			{Use: "add ENDPOINT PSK_ID [KEY_HEX]", Short: "assign a PSK identity and a key to an endpoint", Run: c.add,
 				Long: "KEY_HEX is the key in hexadecimal. If you omit KEY_HEX, the key is read from standard input, which keeps it " +
 					"from appearing in the system's process list.",
 				Flags: func(f *flagSet) {
-					f.BoolVar(&c.replace, "replace", false, "replace the endpoint's existing credentials")
+					f.BoolVar(&c.replace, "replace", false, "replace the endpoint's existing credentials, and end all of its older keys at once")
+					f.BoolVar(&c.keepOld, "keep-old", false, "replace the existing credentials, but accept the old key until the device uses the new one")
 					p.generateFlag(f, "16-byte key")
 				}},
 			{Use: "list", Short: "list the endpoints and their PSK identities", Run: c.list},
 			{Use: "remove ENDPOINT", Short: "remove the credentials of an endpoint", Run: c.remove},
-		},
+		}, keyVerbs(p)...),
 	}
 }
 
@@ -54,16 +57,27 @@ func (c *credentialsCommand) add() error {
 		return err
 	}
 	method, path := http.MethodPost, platform.CredentialsPath
-	if c.replace {
+	switch {
+	case c.replace && c.keepOld:
+		return wrong("--replace cannot be combined with --keep-old")
+	case c.replace:
 		method, path = http.MethodPut, platform.CredentialsAddress(wanted.Endpoint)
+	case c.keepOld:
+		path += "/rotate"
 	}
-	if _, err := c.api.do(method, path, wanted.Append(nil)); err != nil {
+	response, err := c.api.do(method, path, wanted.Append(nil))
+	if err != nil {
 		return err
 	}
 	if c.generate {
 		fmt.Fprintln(c.Out, hex.EncodeToString(wanted.Key))
 	}
 	fmt.Fprintf(c.Err, "%s now has the PSK identity %s.\n", shown(wanted.Endpoint), shown(wanted.Identity))
+	var stored listedCredentials
+	_ = json.Unmarshal(response, &stored) // the key has been stored in any case
+	if stored.rotation.BootstrapKey != "" || stored.rotation.OlderKeys > 0 {
+		fmt.Fprintln(c.Err, stored.rotation.Text)
+	}
 	return nil
 }
 
@@ -110,11 +124,17 @@ func (c *credentialsCommand) list() error {
 }
 
 // listedCredentials is an item of the list of credentials.
-type listedCredentials struct{ platform.Credentials }
+type listedCredentials struct {
+	platform.Credentials
+	rotation keyrotation.Details
+}
 
 func (l *listedCredentials) UnmarshalJSON(text []byte) (err error) {
 	l.Credentials, err = platform.ParseCredentials(text)
-	return err
+	if err != nil {
+		return err
+	}
+	return json.Unmarshal(text, &struct{ Rotation *keyrotation.Details }{&l.rotation})
 }
 
 // shown is a name as a terminal may show it: quoted where it could move the

@@ -232,6 +232,7 @@ func (inv *invocation) showDevice() error {
 	if err := inv.showReplacement(t.id, &d); err != nil {
 		return err
 	}
+	inv.printKeyState(d.Endpoint)
 	if err := inv.showConnection(t.id); err != nil {
 		return err
 	}

@@ -39,7 +39,7 @@ var traitWords = map[string]string{"cell": "radio cell", "fw": "firmware", "hw":
 
 // causeWords maps the API's cause codes for rejected devices to display text.
 var causeWords = map[string]string{
-	"wrong_key": "wrong key", "no_key": "the key was removed", "plain_coap": "connected without DTLS",
+	"ended_key": "ended key", "wrong_key": "wrong key", "no_key": "the key was removed", "plain_coap": "connected without DTLS",
 	"bootstrap_plain": "bootstrap without DTLS", "bootstrap_secure": "bootstrap with DTLS",
 }
 

@@ -181,6 +181,7 @@ func declareAudit(p *people) command {
 		Use: "audit [NUMBER]", Short: "show the audit log of who changed what", Topic: cmdtree.Access, Run: p.audit,
 		Long: "The command lists the most recent changes to the tenant's users, tokens, devices and settings, newest first. NUMBER is " +
 			"the number of changes to list, and is 50 by default.",
+		Verbs: []command{auditExport(p)},
 	}
 }
 

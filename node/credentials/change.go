@@ -65,7 +65,7 @@ func (s *Store) add(ctx context.Context, at owner.Here, a *addArgs) (added added
 	if found {
 		same, err := s.same(&before, n)
 		switch {
-		case err != nil, same:
+		case err != nil, same && (!a.Replace || before.Former == nil):
 			return addedResult{show(&before), false}, err
 		case !a.Replace:
 			return added, translate(n, endpoint.ErrCredentials)

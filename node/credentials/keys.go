@@ -2,10 +2,11 @@ package credentials
 
 import (
 	"cmp"
-	"errors"
+	"slices"
 
 	"dormouse/actors/endpoint"
 	"dormouse/codec/wire"
+	"dormouse/internal/domain/keyring"
 )
 
 // Key is a pre-shared key with which a device may perform a DTLS handshake, together with the device's
@@ -17,40 +18,57 @@ type Key struct {
 }
 
 // Keys returns the pre-shared keys with which a PSK identity may connect to the LwM2M server, newest first.
-// There are two keys while a key is being rotated under the same identity. There are none if the identity is
-// unknown, or is only reserved and belongs to no device. Keys reads the store, so it may block, and returns
-// an error if a record cannot be read.
+// There are several keys during a rotation. There are none if the identity is unknown, or is only reserved and belongs to
+// no device. Keys reads the store, so it may block, and returns an error if a record cannot be read.
 func (s *Store) Keys(identity []byte) (keys []Key, err error) {
-	d := s.decoy()
-	name, claimed, claimErr := s.claimant(identity)
-	e := s.env.Key.Endpoint(name)
-	c, found, err := s.recordOf(s.state, e)
-	if !claimed || !found || c.Endpoint != name || !c.Has(string(identity)) {
-		c, _ = endpoint.ParseCredentials(d.credentials) // cannot fail, because this package encoded the decoy
-		_, openErr := c.Open(s.env.Seal, d.place)
-		return nil, s.warn(cmp.Or(claimErr, err, openErr))
-	}
-	add := func(open func(endpoint.Sealer, []byte) ([]byte, error), serial uint64) {
-		secret, openErr := open(s.env.Seal, wire.EndpointKey(e))
-		keys, err = append(keys, Key{secret, name, serial}), errors.Join(err, openErr)
-	}
-	if c.Identity == string(identity) {
-		add(c.Open, c.Serial)
-	}
-	if c.Former != nil && c.Former.Identity == string(identity) {
-		add(c.OpenFormer, c.Former.Serial)
-	}
-	if err != nil {
-		return nil, s.warn(err)
-	}
-	return keys, nil
+	keys, _, err = s.KnownKeys(identity)
+	return keys, err
 }
 
-// BootstrapKeys returns the pre-shared key with which a PSK identity may connect to the bootstrap server, or
-// no key if the identity is unknown. The result includes the serial number of the device's stored
-// configuration (endpoint.Provision). Like [Store.Keys], it may block, and returns an error if a record
-// cannot be read.
+// KnownKeys is like Keys, but also returns keys that have been ended, with which the cause of a rejection can be named.
+func (s *Store) KnownKeys(identity []byte) (valid, ended []Key, err error) {
+	d := s.decoy()
+	name, claimed, claimErr := s.claimant(identity)
+	c, found, err := s.recordOf(s.state, s.env.Key.Endpoint(name))
+	if !claimed || !found || c.Endpoint != name || c.Mode != "" {
+		c, _ = endpoint.ParseCredentials(d.credentials) // cannot fail, because this package encoded the decoy
+		_, openErr := c.Open(s.env.Seal, d.place)
+		return nil, nil, s.warn(cmp.Or(claimErr, err, openErr))
+	}
+	account := c.Ring().Server
+	newest := keyring.Key{Identity: c.Identity, Sealed: c.Key, Serial: c.Serial}
+	return s.openKeys(&c, string(identity), append([]keyring.Key{newest}, account.Older...), account.Ended)
+}
+
+// openKeys decrypts those keys of two lists that belong to an identity.
+func (s *Store) openKeys(c *endpoint.Credentials, identity string, validKeys, endedKeys []keyring.Key) (valid, ended []Key, err error) {
+	place := wire.EndpointKey(s.env.Key.Endpoint(c.Endpoint))
+	for i, k := range slices.Concat(validKeys, endedKeys) {
+		if k.Identity != identity {
+			continue
+		}
+		secret, err := c.OpenKey(s.env.Seal, place, k)
+		switch {
+		case err != nil:
+			return nil, nil, s.warn(err)
+		case i < len(validKeys):
+			valid = append(valid, Key{secret, c.Endpoint, k.Serial})
+		default:
+			ended = append(ended, Key{secret, c.Endpoint, k.Serial})
+		}
+	}
+	return valid, ended, nil
+}
+
+// BootstrapKeys is like [Store.Keys] for the bootstrap server. The newest key has the serial number of the device's
+// stored configuration (endpoint.Provision).
 func (s *Store) BootstrapKeys(identity []byte) ([]Key, error) {
+	keys, _, err := s.KnownBootstrapKeys(identity)
+	return keys, err
+}
+
+// KnownBootstrapKeys is like [Store.KnownKeys] for the bootstrap server.
+func (s *Store) KnownBootstrapKeys(identity []byte) (valid, ended []Key, err error) {
 	d := s.decoy()
 	name, claimed, claimErr := s.claimant(identity)
 	e := s.env.Key.Endpoint(name)
@@ -62,8 +80,15 @@ func (s *Store) BootstrapKeys(identity []byte) ([]Key, error) {
 		place = d.place
 	}
 	device, openErr := p.Open(s.env.Seal, place)
-	if err = cmp.Or(claimErr, err, openErr); err != nil || !known || device.BootstrapPSKKey.IsZero() {
-		return nil, s.warn(err)
+	c, _, ringErr := s.recordOf(s.state, e) // it is read second, so that a concurrent rotation hides no key
+	err = cmp.Or(claimErr, err, openErr, ringErr)
+	if err != nil || !known || device.BootstrapPSKKey.IsZero() {
+		return nil, nil, s.warn(err)
 	}
-	return []Key{{device.BootstrapPSKKey.Bytes(), name, p.Serial}}, nil
+	account := c.Ring().Bootstrap
+	older, ended, err := s.openKeys(&c, string(identity), account.Older, account.Ended)
+	if err != nil {
+		return nil, nil, err
+	}
+	return append([]Key{{device.BootstrapPSKKey.Bytes(), name, p.Serial}}, older...), ended, nil
 }

@@ -8,12 +8,22 @@ import (
 	"dormouse/codec/platform"
 	"dormouse/codec/wire"
 	"dormouse/node/backend"
+	"dormouse/node/internal/pki/keyrotation"
 	"dormouse/node/listing"
 )
 
 // List implements backend.Credentials. The cursor is the ID of an endpoint's
 // managed object, as in the list of those.
-func (s *Store) List(ctx context.Context, p backend.Page) (list backend.List[platform.Credentials], err error) {
+func (s *Store) List(ctx context.Context, p backend.Page) (backend.List[platform.Credentials], error) {
+	return listAs(ctx, s, p, show)
+}
+
+// DescribeAll implements keyrotation.Describer.
+func (s *Store) DescribeAll(ctx context.Context, p backend.Page) (backend.List[keyrotation.Credentials], error) {
+	return listAs(ctx, s, p, describe)
+}
+
+func listAs[T any](ctx context.Context, s *Store, p backend.Page, show func(*endpoint.Credentials) T) (list backend.List[T], err error) {
 	var behind ids.Object
 	if p.Cursor != "" {
 		if behind, err = ids.ParseObject(p.Cursor); err != nil {
@@ -24,7 +34,7 @@ func (s *Store) List(ctx context.Context, p backend.Page) (list backend.List[pla
 	if p.Total {
 		from = 0
 	}
-	pager := listing.Pager[platform.Credentials]{Page: p, List: &list}
+	pager := listing.Pager[T]{Page: p, List: &list}
 	state := listing.Request(s.state)
 	type entry struct {
 		id          ids.Endpoint

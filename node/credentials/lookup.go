@@ -6,8 +6,8 @@ import "dormouse/codec/ids"
 // also the identities whose records cannot be read.
 func (s *Store) Lookup(identity []byte) (key []byte, name string, serial uint64, ok bool) {
 	keys, _ := s.Keys(identity)
-	if len(keys) == 2 && s.notice.former(s.env.Key.Endpoint(keys[0].Endpoint), keys[0].Serial) {
-		keys = keys[1:]
+	if len(keys) > 1 && s.notice.former(s.env.Key.Endpoint(keys[0].Endpoint), keys[0].Serial) {
+		keys = keys[len(keys)-1:]
 	}
 	return firstKey(keys)
 }

@@ -11,6 +11,7 @@ import (
 	"dormouse/actors/claim"
 	"dormouse/actors/endpoint"
 	"dormouse/codec/ids"
+	"dormouse/internal/domain/keyring"
 	"dormouse/node/backend"
 	"dormouse/node/owner"
 )
@@ -66,7 +67,10 @@ func (s *Store) give(ctx context.Context, at owner.Here, name string, identities
 // decided reports an error that the endpoint answered with when it looked at the
 // change, rather than one that says that it did not.
 func decided(err error) bool {
-	for _, by := range []error{endpoint.ErrCredentials, endpoint.ErrTenant, endpoint.ErrAnnounced, endpoint.ErrQuota} {
+	for _, by := range []error{
+		endpoint.ErrCredentials, endpoint.ErrTenant, endpoint.ErrAnnounced, endpoint.ErrQuota,
+		endpoint.ErrRotating, endpoint.ErrSupersededKey, keyring.ErrTooMany,
+	} {
 		if errors.Is(err, by) {
 			return true
 		}

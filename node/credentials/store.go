@@ -16,6 +16,7 @@ import (
 	"dormouse/codec/platform"
 	"dormouse/codec/wire"
 	"dormouse/node/backend"
+	"dormouse/node/internal/pki/keyrotation"
 	"dormouse/node/owner"
 )
 
@@ -149,12 +150,22 @@ func (s *Store) has(c claim.Claim) (bool, error) {
 }
 
 // Get implements backend.Credentials.
-func (s *Store) Get(_ context.Context, name string) (platform.Credentials, error) {
+func (s *Store) Get(ctx context.Context, name string) (platform.Credentials, error) {
+	c, err := s.Describe(ctx, name)
+	return c.Credentials, err
+}
+
+// Describe implements keyrotation.Describer.
+func (s *Store) Describe(_ context.Context, name string) (keyrotation.Credentials, error) {
 	c, found, err := s.record(name)
 	if err == nil && !found {
 		err = none(name)
 	}
-	return show(&c), err
+	return describe(&c), err
+}
+
+func describe(c *endpoint.Credentials) keyrotation.Credentials {
+	return keyrotation.Credentials{Credentials: show(c), Rotation: keyrotation.Describe(c.Ring())}
 }
 
 func show(c *endpoint.Credentials) platform.Credentials {

@@ -13,7 +13,7 @@ import (
 const masterLen, verifyLen = 48, 12
 
 // candidate holds a premaster secret that the client may be using, and the keys derived from it. A
-// handshake has two candidates while the device's pre-shared key is being replaced.
+// handshake has several candidates while the device's pre-shared key is being replaced.
 type candidate struct {
 	premaster  []byte
 	credential Credential // set only with a pre-shared key

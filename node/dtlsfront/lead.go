@@ -215,6 +215,9 @@ func (f *Front) takeSealed(r *running) (records [][]byte) {
 // establish has the session of a client stored that has proven its key, if that key is welcome.
 func (f *Front) establish(r *running, check *finishedCheck) error {
 	c := check.chosen
+	if c.credential.IsEnded {
+		return ErrEndedKey
+	}
 	credential, err := c.credential, error(nil)
 	if c.client != nil {
 		credential, err = f.o.Authenticate(r.path, *c.client)

@@ -139,6 +139,9 @@ type Credential struct {
 	// Proof is what the session keeps of a certificate or raw key: at most session.MaxProof
 	// bytes, which mean nothing to the front.
 	Proof []byte
+
+	// IsEnded marks a key that is no longer valid. A handshake with it fails like one with a wrong key, but with ErrEndedKey.
+	IsEnded bool
 }
 
 // Established is a session as the handshake leaves it. Commit owns all of it.

@@ -20,6 +20,9 @@ var (
 	errOursRefused     = errors.New("dtlsfront: the client does not accept the server's certificate or key")
 )
 
+// ErrEndedKey is the error of a WrongKey failure whose client has used a Credential with IsEnded.
+var ErrEndedKey = errors.New("dtlsfront: the client uses a key that has been ended")
+
 // verdict maps a handshake error to the kind of failure that is reported and the alert that is sent to
 // the client.
 type verdict struct {
@@ -42,6 +45,7 @@ var refusedClients = []verdict{
 var verdicts = append([]verdict{
 	{errInternal, Internal, dtlsrec.InternalError},
 	{errTryAgain, Internal, 0}, // the client repeats its hello, which begins a new handshake
+	{ErrEndedKey, WrongKey, dtlsrec.DecryptError},
 	{errWrongKey, WrongKey, dtlsrec.DecryptError},
 	{errUnknownIdentity, UnknownIdentity, dtlsrec.DecryptError},
 	{errNoCertificate, NoCertificate, dtlsrec.HandshakeFailure},

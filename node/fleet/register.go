@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"dormouse/actors/endpoint"
+	"dormouse/codec/format"
 	"dormouse/codec/ids"
 	"dormouse/codec/platform"
 	"dormouse/codec/provision"
@@ -285,7 +286,7 @@ func (f *Fleet) RenewKey(ctx context.Context, id ids.Object, by string) error {
 	return renewKey.Do(ctx, f, objectArgs{ID: id, By: by})
 }
 
-func (f *Fleet) renewKey(ctx context.Context, _ owner.Here, a *objectArgs) error {
+func (f *Fleet) renewKey(ctx context.Context, at owner.Here, a *objectArgs) error {
 	id := a.ID
 	p, _, err := f.requireProvisioned(id)
 	switch {
@@ -295,6 +296,8 @@ func (f *Fleet) renewKey(ctx context.Context, _ owner.Here, a *objectArgs) error
 		return backend.Refuse(backend.ErrUnprocessable, "endpointId %q has no key to renew, because its securityMode is %s.", p.Device.Endpoint, p.Device.Mode)
 	case !p.Device.HasBootstrap():
 		return backend.Refuse(backend.ErrUnprocessable, "endpointId %q does not use bootstrap, so a new key cannot be delivered to it.", p.Device.Endpoint)
+	case f.env.FormatLevel() >= format.Seventh:
+		return f.rotateAndDeliver(ctx, at, a)
 	}
 	instance, err := f.ServerInstance(ctx, id)
 	if err != nil {

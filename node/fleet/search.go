@@ -123,7 +123,7 @@ func (f *Fleet) searchCluster(ctx context.Context, s words.Search, request searc
 	}
 	request.Tenant, request.Words, request.Wait = f.whose.tenant, s.String(), tableWait
 	request.Scope = f.scope.Groups()
-	if !isBasicOrder(s.Order) || request.After != nil || request.Traffic != nil || s.Loose || s.Needs().Has(words.LastValue) {
+	if !isBasicOrder(s.Order) || request.After != nil || request.Traffic != nil || request.Keys != nil || s.Loose || s.Needs().Has(words.LastValue) {
 		request.Wait = sortedWait
 	}
 	request.WithGroups = request.WithGroups || s.Order.Ascending() == words.ByGroup
@@ -305,6 +305,7 @@ func (p *searchResult) merge(other *searchResult, o roster.Ordering) {
 	}
 	p.ByGroup.Merge(other.ByGroup)
 	p.Traffic = append(p.Traffic, other.Traffic...)
+	p.Keys.add(other.Keys)
 	p.Total += other.Total
 	p.Census.merge(other.Census)
 	p.Devices = append(p.Devices, other.Devices...)

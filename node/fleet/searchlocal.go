@@ -50,6 +50,7 @@ type searchRequest struct {
 	Loose bool `json:"loose,omitempty"` // see words.Search.Loose; from format level 6 on
 
 	Traffic *trafficrank.Query `json:"traffic,omitempty"` // rank the devices by their traffic; from format level 7 on
+	Keys    *keyQuery          `json:"keys,omitempty"`    // from format level 7 on
 }
 
 // searchResult is one node's response to a searchRequest, or the merged responses of several nodes.
@@ -68,6 +69,7 @@ type searchResult struct {
 	ByGroup grouptable.Counts `json:"byGroup,omitempty"`
 
 	Traffic []trafficrank.Candidate `json:"traffic,omitempty"`
+	Keys    keyResult               `json:"keys,omitzero"`
 }
 
 // rankedDevice is a found device with its position in the sort order.
@@ -135,8 +137,11 @@ func (f *Fleet) searchLocal(ctx context.Context, a *searchRequest) (result searc
 	l.sortedBy = resource
 	waitCtx, cancel := context.WithTimeout(ctx, a.Wait)
 	defer cancel()
-	onlyTexts := l.needsOnlyTexts() && a.Traffic == nil
+	onlyTexts := l.needsOnlyTexts() && a.Traffic == nil && a.Keys == nil
 	loadTable := func(ctx context.Context, shard ids.Shard) (*roster.Table, error) {
+		if l.readsAllKeys() {
+			return &roster.Table{}, nil
+		}
 		if onlyTexts {
 			return f.roster.Texts(ctx, shard, columns&roster.Groups != 0)
 		}
@@ -188,7 +193,7 @@ func (f *Fleet) searchLocal(ctx context.Context, a *searchRequest) (result searc
 		if t := l.tables[shard]; t != nil {
 			l.scanTable(t, l.values[shard], cursors[shard])
 			l.countClasses()
-			if err := l.rankTraffic(shard); err != nil {
+			if err := l.readMatched(shard); err != nil {
 				return result, err
 			}
 		}
@@ -203,6 +208,15 @@ func (f *Fleet) searchLocal(ctx context.Context, a *searchRequest) (result searc
 		return result, l.finishSummary()
 	}
 	return result, l.fillPage()
+}
+
+// readMatched reads the records that the request needs of the devices that scanTable has matched in a shard.
+func (l *searcher) readMatched(shard ids.Shard) error {
+	defer func() { l.matched = l.matched[:0] }()
+	if l.args.Keys != nil {
+		return l.collectKeys(shard)
+	}
+	return l.rankTraffic(shard)
 }
 
 // awaitBarriers waits until the local store holds everything that was committed to the shards. It
@@ -254,7 +268,7 @@ type searcher struct {
 	classes roster.Classes // device classes of the current table, for a census
 
 	byGroup *grouptable.Counter // nil unless args.ByGroup is set
-	matched []ids.Object        // the devices of the current table, if args.Traffic is set
+	matched []ids.Object        // the devices of the current table, if args.Traffic or args.Keys is set
 
 	loose *loosesearch.Matcher // nil unless args.Loose is set; it has taken the plain terms out of search
 	rank  int                  // how well device matches these terms
@@ -294,7 +308,7 @@ func (l *searcher) scanTable(t *roster.Table, column *roster.ValueColumn, cursor
 			continue
 		}
 		l.result.Total++
-		if q := l.args.Traffic; q != nil && e.ID() > q.After {
+		if q := l.args.Traffic; q != nil && e.ID() > q.After || l.args.Keys != nil {
 			l.matched = append(l.matched, e.ID())
 		}
 		if l.result.Census != nil {

@@ -57,7 +57,6 @@ func (f *Fleet) searchAllShards(ctx context.Context, s words.Search, request sea
 // rankTraffic reads the contact records of the devices that scanTable has matched in a shard, and keeps the best.
 func (l *searcher) rankTraffic(shard ids.Shard) error {
 	q, matched, best := l.args.Traffic, l.matched, l.result.Traffic
-	l.matched = l.matched[:0]
 	if len(matched) == 0 {
 		return nil
 	}

@@ -53,6 +53,8 @@ const (
 	TooManyConnections
 	BadTLSHandshake
 	UpgradePending
+
+	EndedKey // the key has been retired or replaced
 	causes
 )
 
@@ -73,6 +75,8 @@ var causeTexts = [causes]struct{ name, sentence string }{
 	UnknownIdentity: {"unknown_identity", "No device has this PSK identity. Check it for typos, or add it with dormouse credentials add."},
 	WrongKey: {"wrong_key", "The device uses a different key than the one configured for its PSK identity. " +
 		"To change the configured key, use dormouse credentials add --replace."},
+	EndedKey: {"ended_key", "The client uses a key of this device that has been retired, replaced or superseded. " +
+		"Either the device lacks its new key, or somebody else has the old one."},
 	NoKey: {"no_key", "The key that the device authenticated with was removed or replaced. " +
 		"The device must start a new handshake with the current key."},
 	Silent: {"silent", "The device started a DTLS handshake and then stopped responding. " +

@@ -196,6 +196,7 @@ func (e *Entry) Device(needs words.Needs, d *words.Device) {
 	s := &e.row.status
 	d.State, d.Waiting, d.Battery, d.Alarms = int(s.state), int64(s.waiting), int64(s.battery), s.alarms
 	d.Desired = int(s.desired)
+	d.KeyState = int(s.keys)
 	if needs.Has(words.Seen) {
 		d.Heard = fromSeconds(s.heard)
 	}
@@ -204,7 +205,7 @@ func (e *Entry) Device(needs words.Needs, d *words.Device) {
 // ColumnsOf returns the optional table columns that are required to evaluate a search with the given
 // needs.
 func ColumnsOf(needs words.Needs) (c Columns) {
-	for key, column := range map[words.Key]Columns{words.Battery: Batteries, words.Alarm: Alarms, words.Group: Groups} {
+	for key, column := range map[words.Key]Columns{words.Battery: Batteries, words.Alarm: Alarms, words.Group: Groups, words.PreSharedKey: Keys} {
 		if needs.Has(key) {
 			c |= column
 		}

@@ -101,14 +101,14 @@ func (r *Roster) Wrote(batches []wire.ShardBatch) {
 	}
 }
 
-// note records which devices' registrations a committed batch changes, so that their table rows can be
+// note records which devices' registrations or keys a committed batch changes, so that their table rows can be
 // reloaded. It also counts the batch's writes to relations, such as group memberships.
 func (s *slot) note(b *wire.Batch) {
 	_ = b.Each(func(w wire.Write) error { // a committed batch is well-formed
 		if w.Class == wire.ClassRelation {
 			s.linkWrites.Add(1)
 		}
-		if w.Class != wire.ClassRegistration {
+		if w.Class != wire.ClassRegistration && w.Class != wire.ClassCredentials {
 			return nil
 		}
 		id, single := endpointOfKey(w.Key)
@@ -224,6 +224,7 @@ func (r *Roster) rebuilt(shard ids.Shard, old *Table) (*Table, error) {
 	t, err := build(r.State, shard)
 	if err == nil && old != nil && !old.AsOf.IsZero() {
 		err = t.adopt(old, r.account(shard, old.columns))
+		t.columns &^= Keys // the changes may have been those of keys
 	}
 	return t, err
 }

@@ -15,6 +15,7 @@ import (
 	"dormouse/codec/rhythm"
 	"dormouse/codec/series"
 	"dormouse/codec/wire"
+	"dormouse/internal/domain/keyring"
 )
 
 // status holds the frequently changing attributes of a device, such as its connection state. They are derived
@@ -32,7 +33,8 @@ type status struct {
 	battery            int8  // percent; negative if unknown
 	alarms             uint8 // one bit per severity of the open alarms; bit 0 is the most severe
 
-	fullHandshakePercent uint8 // see Entry.FullHandshakePercent
+	keys                 keyring.State // only with the column Keys
+	fullHandshakePercent uint8         // see Entry.FullHandshakePercent
 }
 
 // maxAlarmCount is the largest number that status.alarmCounts holds for one severity. It stands for any larger
@@ -60,6 +62,7 @@ const (
 	Batteries Columns = 1 << iota
 	Alarms            // every scan loads alarms, because lists and maps show them by default
 	Groups
+	Keys
 )
 
 // Pace is a function that computes a device's connection state and expected check-ins from the record of its
@@ -89,6 +92,9 @@ func (a *statusReader) statusOf(e *Entry, record []byte) (s status, err error) {
 	}
 	if err == nil {
 		s.fullHandshakePercent, err = a.readFullHandshakePercent(e.row.id)
+	}
+	if err == nil && a.columns&Keys != 0 {
+		s.keys, err = a.readKeyState(e.row.id)
 	}
 	return s, err
 }
@@ -233,6 +239,9 @@ func (t *Table) withFreshStatuses(a *statusReader) (*Table, error) {
 	}
 	if err == nil {
 		err = a.addSeverities(&next, withAlarms)
+	}
+	if err == nil && a.columns&Keys != 0 {
+		err = a.addKeyStates(&next)
 	}
 	if err == nil && a.columns&Groups != 0 {
 		return next.relinked(a.state, a.shard, a.linkWrites)

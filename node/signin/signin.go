@@ -34,14 +34,15 @@ type Person struct {
 	Name     string // user, tenant/user or tenant/management/user
 	Password access.Secret
 	Source   netip.Addr
-	Browser  string // the User-Agent header
+	Browser  string        // the User-Agent header
+	Code     access.Secret // of the second factor
 }
 
 // Begin checks a person's user name and password, creates a session, and returns the session's token.
 // It returns access.ErrUnauthorized if the name or password is wrong.
 func Begin(ctx context.Context, people backend.Access, p Person) (access.Secret, error) {
 	basic := "Basic " + base64.StdEncoding.EncodeToString([]byte(p.Name+":"+string(p.Password)))
-	by, err := people.Login(ctx, access.Request{Authorization: basic, Source: p.Source})
+	by, err := people.Login(ctx, access.Request{Authorization: basic, Source: p.Source, Code: p.Code, Purpose: access.ForEnrolment})
 	if err != nil {
 		return "", err
 	}
@@ -94,6 +95,16 @@ func Of(r *http.Request) access.Secret {
 		return ""
 	}
 	return access.Secret(c.Value)
+}
+
+// InResponse returns the session token that Keep has put into a response, or "".
+func InResponse(r *http.Response) access.Secret {
+	for _, c := range r.Cookies() {
+		if c.Name == sessionCookie {
+			return access.Secret(c.Value)
+		}
+	}
+	return ""
 }
 
 // With returns a copy of a request in which the session cookie holds the given session token.

@@ -18,12 +18,14 @@ type Mark map[string]access.AuditID
 // on another node to wait until that node has received the change.
 func (g *Group) Mark(by *access.Principal) (Mark, error) {
 	m := Mark{}
-	for _, tenant := range []string{by.Tenant, by.Home, access.Management} {
+	for _, tenant := range []string{by.Tenant, by.Home, access.Management, access.SessionLog.Of(by.Home)} {
 		last, _, err := g.Edge(tenant, true)
 		if err != nil {
 			return nil, err
 		}
-		m[tenant] = last.ID
+		if last.ID != 0 {
+			m[tenant] = last.ID
+		}
 	}
 	return m, nil
 }

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"dormouse/actors/access"
+	"dormouse/codec/format"
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
 	"dormouse/node/backend"
@@ -107,6 +108,15 @@ func Expect(have, want uint64) error {
 // action, and the argument what identifies the affected object. The last two arguments are the object's old
 // and new values.
 func (c *Change) Note(tenant, activity, what string, before, after any) error {
+	return c.NoteIn(access.ChangeLog, tenant, activity, what, before, after)
+}
+
+// NoteIn is Note for any part of the audit log. Below format level 7, there is only one part.
+func (c *Change) NoteIn(log access.AuditLog, tenant, activity, what string, before, after any) error {
+	if c.level() < format.Seventh {
+		log = access.ChangeLog
+	}
+	name := log.Of(tenant)
 	e := access.Entry{Tenant: tenant, Activity: activity, What: what, Before: access.Shown(before), After: access.Shown(after), Actor: "node"}
 	if c.By != nil {
 		e.Actor, e.Token = c.By.Actor(), c.By.Token
@@ -114,19 +124,19 @@ func (c *Change) Note(tenant, activity, what string, before, after any) error {
 			e.Source = c.By.Source.String()
 		}
 	}
-	last, again := c.tails[tenant]
+	last, again := c.tails[name]
 	if !again { // prune only once per transaction; the next transaction removes any excess
 		var err error
-		if last, err = c.makeRoom(tenant); err != nil {
+		if last, err = c.makeRoom(name); err != nil {
 			return err
 		}
 	}
-	e.ID, e.Number = access.NextAudit(c.idTime, last.ID), last.Number+1
+	e.ID, e.Number = log.NextID(c.idTime, last.ID), last.Number+1
 	if c.tails == nil {
 		c.tails = map[string]access.Entry{}
 	}
-	c.tails[tenant] = e
-	c.Batch.Put(wire.ClassAudit, access.AuditKey(tenant, e.ID), e.Append(nil))
+	c.tails[name] = e
+	c.Batch.Put(wire.ClassAudit, access.AuditKey(name, e.ID), e.Append(nil))
 	return nil
 }
 

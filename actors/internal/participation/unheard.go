@@ -75,6 +75,15 @@ func (p *Part) Requested(now time.Time) {
 // response.
 func (p *Part) LineEnded() { p.misses = 0 }
 
+// AwaitRestart records that the device has accepted a request after which it must reconnect. Even a queue-mode device then
+// counts as silent after Terms.SilentAfter.
+func (p *Part) AwaitRestart(now time.Time) {
+	p.misses = 0
+	p.back = false
+	p.toldAt = now
+	p.unheardAt = now
+}
+
 // IsBack reports whether the device has checked in since the last request of the campaign's command was
 // sent.
 func (p *Part) IsBack() bool { return p.back }

@@ -53,6 +53,13 @@ func (w Work) LineEnded(now time.Time, op *operations.Operation, line *command.L
 	return w.continueRollout(now, p, op, fx)
 }
 
+// AwaitRestart is called when the device has accepted a request, but the operation stays open until the device returns.
+func (w Work) AwaitRestart(now time.Time, op *operations.Operation) {
+	if p := w.partOf(op.ID); p != nil {
+		p.AwaitRestart(now)
+	}
+}
+
 // OperationEnded gives the part of an operation its outcome, unless a firmware job does that.
 func (w Work) OperationEnded(now time.Time, op *operations.Operation) {
 	switch p := w.partOf(op.ID); {

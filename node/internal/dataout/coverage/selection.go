@@ -36,6 +36,7 @@ type selection struct {
 
 var statusKeys = []words.Key{
 	words.State, words.Node, words.Battery, words.Seen, words.Waiting, words.Alarm, words.Refused, words.Desired, words.LastValue,
+	words.PreSharedKey,
 }
 
 // searchFilter returns the part of an item's selector that is a search filter.

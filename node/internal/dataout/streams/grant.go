@@ -10,6 +10,7 @@ import (
 
 	"dormouse/actors/access"
 	"dormouse/node/backend"
+	"dormouse/node/internal/front/logins"
 )
 
 // Users provides the user, tenant and token records that are needed to check a Grant. backend.Access
@@ -38,6 +39,7 @@ type Grant struct {
 	Token    uint64 `json:"token,omitempty"`    // ID of the API token or browser session used to log in
 	Password int64  `json:"password,omitempty"` // without a token, the time of the last password change
 	Expires  int64  `json:"expires,omitempty"`  // expiry time of an OpenID Connect token
+	Factor   int64  `json:"factor,omitempty"`   // without a token, the time at which the second factor was enrolled
 }
 
 // errLoginEnded reports that the login which a Grant records has become invalid.
@@ -61,7 +63,22 @@ func (h *Hub) NewGrant(by *access.Principal, authorization string) (Grant, error
 	if g.Token == 0 && !user.PasswordChanged.IsZero() {
 		g.Password = user.PasswordChanged.UnixMilli()
 	}
+	if err != nil || g.Token != 0 {
+		return g, err
+	}
+	factor, err := h.factorOf(&g.Identity)
+	if factor.Enrolled {
+		g.Factor = factor.Since.UnixMilli()
+	}
 	return g, err
+}
+
+func (h *Hub) factorOf(id *Identity) (logins.FactorStatus, error) {
+	service, hasFactors := h.o.Users.(logins.Service)
+	if !hasFactors {
+		return logins.FactorStatus{}, nil
+	}
+	return service.Factor(inspector(id), "")
 }
 
 // expiryOf returns the expiry time (the exp claim) of a JWT bearer token in Unix milliseconds, or 0 if
@@ -86,18 +103,25 @@ func (h *Hub) Check(g *Grant) (access.Principal, error) {
 	if err != nil {
 		return access.Principal{}, err
 	}
+	factor, err := h.factorOf(&g.Identity)
+	if err != nil {
+		return access.Principal{}, err
+	}
+	mustEnrol := factor.Required && !factor.Enrolled && !user.IsExternal()
 	now := time.Now()
 	valid := user.Enabled && user.Created.UnixMilli() == g.UserCreated && tenant.Created.UnixMilli() == g.TenantCreated &&
 		(g.Expires == 0 || now.UnixMilli() < g.Expires)
 	if g.Token == 0 {
 		valid = valid && (user.PasswordChanged.IsZero() || user.PasswordChanged.UnixMilli() == g.Password)
+		lacksFactor := mustEnrol || factor.Enrolled && factor.Since.UnixMilli() != g.Factor
+		valid = valid && (!lacksFactor || g.Expires != 0) // a provider vouches for its own tokens
 	} else {
 		tokens, err := h.o.Users.Tokens(inspector(&g.Identity), "")
 		if err != nil {
 			return access.Principal{}, err
 		}
 		valid = valid && slices.ContainsFunc(tokens, func(t access.Token) bool {
-			return uint64(t.ID) == g.Token && (t.Expires.IsZero() || now.Before(t.Expires))
+			return uint64(t.ID) == g.Token && (t.Expires.IsZero() || now.Before(t.Expires)) && (!t.Session || !mustEnrol)
 		})
 	}
 	if !valid {

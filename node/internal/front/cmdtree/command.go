@@ -44,11 +44,13 @@ type Command struct {
 
 	// Topic is the heading under which the help lists a command.
 	Topic Topic
-	// Verbs are the subcommands. A command has either Verbs or Run.
+	// Verbs are the subcommands. If the command also has Run, that handles a line without a verb.
 	Verbs []Command
 	// Prepare, if set, is called with the arguments and flags before the Run function of the command or
 	// of any of its verbs.
 	Prepare func(arguments []string, flags *FlagSet) error
+	// Finish, if set, is called after that Run function.
+	Finish func()
 	// Unparsed disables flag parsing, so that Prepare receives all words as they were typed. Flags is
 	// then used only for shell completion.
 	Unparsed bool
@@ -126,7 +128,7 @@ func newTree(system System) *cobra.Command {
 	}
 	for _, declare := range declarations {
 		c := declare(system)
-		cmd := c.build(c.Prepare)
+		cmd := c.build(&c)
 		cmd.GroupID = topicTitles[c.Topic]
 		if singular, plural := strings.CutSuffix(cmd.Name(), "s"); plural {
 			cmd.Aliases = []string{singular}
@@ -137,18 +139,20 @@ func newTree(system System) *cobra.Command {
 	return root
 }
 
-// build converts the declaration and its verbs to a cobra command. prepare, if not nil, is called
-// before the Run function of the command or of a verb.
-func (c Command) build(prepare func([]string, *FlagSet) error) *cobra.Command {
+// build converts the declaration and its verbs to a cobra command. The argument top is c itself, or the command of the verb c.
+func (c Command) build(top *Command) *cobra.Command {
 	cmd := &cobra.Command{
 		Use: c.Use, Short: c.Short, Long: c.Long, DisableFlagParsing: c.Unparsed,
 		Annotations: map[string]string{ignoresKey: c.Ignores, onceKey: c.Once},
 		Args:        cobra.MatchAll(checkArguments, checkPaths),
 		RunE: func(cmd *cobra.Command, arguments []string) error {
-			if prepare != nil {
-				if err := prepare(arguments, cmd.Flags()); err != nil {
+			if top.Prepare != nil {
+				if err := top.Prepare(arguments, cmd.Flags()); err != nil {
 					return err
 				}
+			}
+			if top.Finish != nil {
+				defer top.Finish()
 			}
 			return c.Run()
 		},
@@ -161,14 +165,17 @@ func (c Command) build(prepare func([]string, *FlagSet) error) *cobra.Command {
 	}
 	flags := cmd.Flags()
 	if len(c.Verbs) > 0 {
-		flags, cmd.Args = cmd.PersistentFlags(), explainMissingVerb
+		flags = cmd.PersistentFlags()
+	}
+	if c.Run == nil {
+		cmd.Args = explainMissingVerb
 	}
 	flags.SortFlags = false
 	if c.Flags != nil {
 		c.Flags(flags)
 	}
 	for _, verb := range c.Verbs {
-		cmd.AddCommand(verb.build(prepare))
+		cmd.AddCommand(verb.build(top))
 	}
 	return cmd
 }

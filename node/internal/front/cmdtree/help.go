@@ -93,8 +93,8 @@ func describeCommand(page Page, cmd *cobra.Command) {
 	for _, verb := range cmd.Commands() {
 		synopsis = append(synopsis, synopsisOf(verb))
 	}
-	if synopsis == nil {
-		synopsis = []string{synopsisOf(cmd)}
+	if synopsis == nil || cmd.Use != cmd.Name() { // a command with arguments runs without a verb
+		synopsis = append(synopsis, synopsisOf(cmd))
 	}
 	page.Code(synopsis)
 	writeDescription(page, cmd)

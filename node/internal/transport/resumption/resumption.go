@@ -88,7 +88,6 @@ func (f *Finder) readSession(id ids.SessionID) (ids.Endpoint, *session.Resumptio
 }
 
 // checkCredentials returns the name of the endpoint if a full handshake with the session's credentials would succeed now.
-// A former key that is still accepted does not count, so that a device which has its new key starts to use it.
 func (f *Finder) checkCredentials(now time.Time, owner ids.Endpoint, s *session.Resumption) (name string, err error) {
 	record, found, err := f.read(owner, wire.ClassCredentials)
 	if !found {
@@ -103,7 +102,7 @@ func (f *Finder) checkCredentials(now time.Time, owner ids.Endpoint, s *session.
 		return "", err
 	}
 	isSuspended := f.Env.Suspended != nil && f.Env.Suspended()[credentials.Tenant]
-	if credentials.Serial != s.Serial || why != "" || isSuspended {
+	if !credentials.Resumes(s.Serial) || why != "" || isSuspended {
 		return "", dtlsfront.ErrRefusedSession
 	}
 	return credentials.Endpoint, nil

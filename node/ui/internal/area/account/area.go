@@ -19,6 +19,11 @@ func Area() web.Area {
 				InScope: true,
 				Show:    showMe, Actions: map[string]web.FormAction{"password": changePassword, "taste": savePreferences},
 			},
+			web.SecondFactorPage: {
+				InScope: true,
+				Show:    showFactor,
+				Actions: map[string]web.FormAction{"enrol": enrolFactor, "confirm": confirmFactor, "remove": removeFactor},
+			},
 			"views": {
 				InScope: true,
 				Show:    showViews,
@@ -28,7 +33,7 @@ func Area() web.Area {
 		SearchItems: web.Menu{
 			{
 				Order: 170, Name: "Your password and sessions", Address: "me",
-				Keywords: "sign out logout theme time zone",
+				Keywords: "sign out logout theme time zone second factor totp 2fa",
 			},
 			{Order: 171, Name: "Your saved views", Address: "views", Keywords: "pinned bookmarks"},
 		},

@@ -55,6 +55,7 @@ var shellManual = map[string][3]string{
 		"updates software components and packages", `swupdate [{"name":"modem","version":"2.0"}]`,
 		`swupdate [{"name":"agent","action":"delete"}]`,
 	},
+	"deliverkeys": {"asks the device to fetch its new keys by bootstrap, and waits until it uses them", "deliverkeys"},
 	"coap": {
 		"sends a raw CoAP request", `coap {"method":"get","uri":"/3/0"}`,
 		`coap {"method":"get","uri":"/.well-known/core"}`,

@@ -21,7 +21,7 @@ func Area(vocabulary auditlog.Vocabulary) web.Area {
 		"save": forms.ChangeAction(saveUser), "password": forms.ChangeAction(setUserPassword),
 		"unlock": forms.ChangeAction(unlockUser),
 		"delete": forms.ChangeAction(deleteUser), "revoke": forms.ChangeAction(revokeToken),
-		"enable": forms.ChangeAction(enableUser),
+		"enable": forms.ChangeAction(enableUser), "reset": forms.ChangeAction(resetFactor),
 	}}
 	return web.Area{
 		Templates: templates,
@@ -37,6 +37,7 @@ func Area(vocabulary auditlog.Vocabulary) web.Area {
 				"save": forms.ChangeAction(saveTenant), "status": forms.ChangeAction(setTenantStatus),
 				"delete": forms.ChangeAction(deleteTenant),
 			}},
+			"people/policy": {Show: showPolicy, Actions: map[string]web.FormAction{"save": forms.ChangeAction(savePolicy)}},
 			"people/tokens": {
 				InScope: true,
 				Show:    showTokens,
@@ -62,6 +63,7 @@ func Area(vocabulary auditlog.Vocabulary) web.Area {
 		PeopleTabs: web.Menu{
 			{Order: 10, Name: "Users", Address: "people", Needs: access.UserRead},
 			{Order: 20, Name: "Tokens", Address: "people/tokens"},
+			{Order: 25, Name: "Login policy", Address: "people/policy", Needs: access.TenantAdmin},
 			{Order: 30, Name: "Tenants", Address: "tenants", Needs: access.PlatformAdmin},
 		},
 	}

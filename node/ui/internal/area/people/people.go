@@ -8,6 +8,7 @@ import (
 
 	"dormouse/actors/access"
 	"dormouse/codec/platform"
+	"dormouse/node/internal/front/logins"
 	"dormouse/node/ui/internal/kit/auditlog"
 	"dormouse/node/ui/internal/kit/forms"
 	"dormouse/node/ui/internal/kit/web"
@@ -136,6 +137,8 @@ type userPage struct {
 	Tokens                         []tokenRow
 	RecentChanges                  []auditlog.Line
 	Save, Password, Unlock, Delete *forms.ChangeForm
+	Factor                         logins.FactorStatus
+	ResetFactor                    *forms.ChangeForm
 	Saved                          bool
 }
 
@@ -143,6 +146,9 @@ type userPage struct {
 func showUser(v *web.Visit, vocabulary auditlog.Vocabulary) (_ web.View, err error) {
 	p := &userPage{Saved: v.JustSaved(), List: web.Link{Name: "Users of " + usersTenant(v)}}
 	if err := v.Get(userPath(v), nil, &p.user); err != nil {
+		return web.View{}, err
+	}
+	if err := v.Get(userPath(v)+"/secondFactor", nil, &p.Factor); err != nil {
 		return web.View{}, err
 	}
 	named := []user{p.user}
@@ -200,6 +206,9 @@ func (p *userPage) addForms(v *web.Visit, roles []forms.InputOption, self bool) 
 	}
 	p.Password = forms.NewChangeForm(v, "password", "Set the password", "",
 		forms.Input{Name: "password", Label: "New password", Type: "password", Required: true})
+	if p.Factor.Enrolled {
+		p.ResetFactor = forms.NewChangeForm(v, "reset", "Reset the second factor", "")
+	}
 	p.Unlock = forms.NewChangeForm(v, "unlock", "Unlock", "")
 	p.Delete = forms.NewChangeForm(v, "delete", "Delete "+p.UserName, "red")
 }
@@ -230,6 +239,10 @@ func setUserPassword(v *web.Visit) (forms.APIChange, error) {
 
 func unlockUser(v *web.Visit) (forms.APIChange, error) {
 	return forms.APIChange{Method: http.MethodDelete, Path: userPath(v) + "/lock"}, nil
+}
+
+func resetFactor(v *web.Visit) (forms.APIChange, error) {
+	return forms.APIChange{Method: http.MethodDelete, Path: userPath(v) + "/secondFactor"}, nil
 }
 
 func deleteUser(v *web.Visit) (forms.APIChange, error) {

@@ -35,7 +35,12 @@ func Area() web.Area {
 					"check": web.ShowFormAgain,
 				}},
 			"devices/import/{operation}": {Show: showImportResult},
-			"devices/refused":            {Show: showRefused},
+			"credentials":                {Show: showKeys},
+			"credentials/rotate": {Show: showRotation, FormTimeout: keyChangeTimeout,
+				Actions: map[string]web.FormAction{"confirm": forms.RequireTypedCount(rotateKeys)}},
+			"credentials/retire": {Show: showRetirement, FormTimeout: keyChangeTimeout,
+				Actions: map[string]web.FormAction{"confirm": forms.RequireTypedCount(retireKeys)}},
+			"devices/refused": {Show: showRefused},
 			"devices/new": {Show: showRegister, Actions: map[string]web.FormAction{
 				"register": registerDevice,
 				// The action "check" adds no device. The page then shows the errors in the input.
@@ -63,6 +68,7 @@ func Area() web.Area {
 				Order: 30, Name: "Refused devices", Address: "devices/refused", Needs: access.InventoryRead,
 				Keywords: "knocked refused rejected unknown wrong key",
 			},
+			{Order: 31, Name: "Keys of devices", Address: "credentials", Needs: access.CredentialsRead, Keywords: "rotate retire leaked psk"},
 			{Order: 140, Name: "Device defaults", Address: "settings", Needs: access.TenantRead},
 		},
 		DeviceTabs: web.Menu{

@@ -75,5 +75,5 @@ func IsGatewaySetting(name string) bool {
 
 // IsGatewayCommand reports whether the server rejects a command for end devices.
 func IsGatewayCommand(name string) bool {
-	return slices.Contains([]string{"cread", "cobserve", "cwrite", "coap", "fwupdate", "swupdate"}, name)
+	return slices.Contains([]string{"cread", "cobserve", "cwrite", "coap", "deliverkeys", "fwupdate", "swupdate"}, name)
 }

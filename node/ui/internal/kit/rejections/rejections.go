@@ -79,6 +79,10 @@ var Causes = map[string]struct{ Title, Text string }{
 		"The device's key does not match the key in its device configuration. " +
 			"Correct the key on the device or in its settings.",
 	},
+	"ended_key": {
+		"ended key",
+		"The client uses a key that has been retired or replaced. Either the device lacks its new key, or somebody else has the old one.",
+	},
 	"no_key": {
 		"key was removed", "The key was removed or replaced on the server. The device must use the current key.",
 	},

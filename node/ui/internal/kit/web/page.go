@@ -14,6 +14,7 @@ import (
 	"dormouse/actors/access"
 	"dormouse/codec/format"
 	"dormouse/node/backend"
+	"dormouse/node/internal/front/logins"
 	"dormouse/node/internal/front/preferences"
 	"dormouse/node/signin"
 	"dormouse/node/ui/words"
@@ -154,7 +155,7 @@ func (s *Site) authenticate(r *http.Request) (*Visit, error) {
 	}
 	s.awaitNewSession(r)
 	principal, err := s.Access.Login(r.Context(), access.Request{
-		Authorization: signin.Authorization(session), Source: s.Source(r),
+		Authorization: signin.Authorization(session), Source: s.Source(r), Purpose: purposeOf(r),
 	})
 	if err == nil {
 		err = s.Access.Admit(&principal)
@@ -251,6 +252,10 @@ func hasValidXSRFToken(v *Visit) bool {
 // posted form is preserved by keepForm, and an htmx request gets the status 401, so that session.js can open
 // its sign-in dialog. For any other error, handleLoginError shows an error page.
 func (s *Site) handleLoginError(w http.ResponseWriter, r *http.Request, err error) {
+	if errors.Is(err, logins.ErrMustEnrol) {
+		http.Redirect(w, r, Root+SecondFactorPage, http.StatusSeeOther)
+		return
+	}
 	if !errors.Is(err, access.ErrUnauthorized) {
 		s.Render(w, s.NewVisit(r, nil), errorView(AsError(err)))
 		return

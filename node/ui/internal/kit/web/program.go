@@ -7,6 +7,8 @@ import (
 	"path/filepath"
 	"regexp"
 	"strings"
+
+	"dormouse/actors/access"
 )
 
 // Program returns the command name or path that starts the given program, dormouse or dormouse-bench, in a
@@ -92,4 +94,9 @@ func HostOf(hostport string) string {
 		return host
 	}
 	return strings.Trim(hostport, "[]")
+}
+
+// ReadsKeys reports whether the user may open the page about the keys of devices.
+func (f *Frame) ReadsKeys() bool {
+	return f.visit != nil && f.visit.User != nil && f.visit.Can(access.CredentialsRead)
 }

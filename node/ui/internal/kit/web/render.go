@@ -171,7 +171,7 @@ func (s *Site) Render(w http.ResponseWriter, v *Visit, shown View) {
 // problem instead. A page that contains a new token or a password is never cached.
 func allowBack(h http.Header, v *Visit) {
 	if _, err := v.Cookie("dormouse-scripts"); err != nil && v.Method == http.MethodPost && v.Secret == "" &&
-		!v.uncached {
+		!v.uncached && !v.PostForm.Has("secret") {
 		h.Set("Cache-Control", "private, no-cache")
 	}
 }

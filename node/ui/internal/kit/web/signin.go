@@ -8,6 +8,8 @@ import (
 
 	"dormouse/actors/access"
 	"dormouse/internal/util/errortext"
+	"dormouse/node/backend"
+	"dormouse/node/internal/front/logins"
 	"dormouse/node/signin"
 	"dormouse/node/ui/internal/kit/prose"
 	"dormouse/node/ui/words"
@@ -15,9 +17,10 @@ import (
 
 // signInPage is the data of the sign-in page.
 type signInPage struct {
-	To    string // URL to open after signing in
-	Name  string
-	Wrong string // why signing in with a password failed
+	To       string // URL to open after signing in
+	Name     string
+	Wrong    string // why signing in with a password failed
+	AsksCode bool   // the user has a second factor
 
 	SingleSignOn string // the URL that starts a single sign-on, or "" if that is not configured
 	Refusal      string // why the single sign-on or the check of the session failed
@@ -67,7 +70,9 @@ func (s *Site) signInWithPassword(
 	p.Name = r.PostFormValue("name")
 	session, err := signin.Begin(r.Context(), s.Access, signin.Person{
 		Name: p.Name, Password: access.Secret(r.PostFormValue("password")), Source: s.Source(r), Browser: r.UserAgent(),
+		Code: access.Secret(r.PostFormValue("code")),
 	})
+	p.AsksCode = errors.Is(err, logins.ErrCodeRequired) || r.PostFormValue("code") != ""
 	if err != nil {
 		p.Wrong, status = signInFailure(err)
 		return "", status
@@ -111,6 +116,13 @@ func signInFailure(err error) (string, int) {
 	if t, is := errors.AsType[*access.Throttled](err); is {
 		return "Too many sign-in attempts. Try again in " + words.Duration(t.After) + ".", http.StatusTooManyRequests
 	}
+	if errors.Is(err, logins.ErrCodeRequired) {
+		return "You have a second factor. Enter your password together with its code.", http.StatusUnauthorized
+	}
+	if errors.Is(err, logins.ErrWrongCode) {
+		_, sentence := backend.Judge(err)
+		return sentence, http.StatusUnauthorized
+	}
 	if errors.Is(err, access.ErrUnauthorized) || errors.Is(err, access.ErrForbidden) {
 		return "The user name or password is incorrect.", http.StatusUnauthorized
 	}
@@ -144,4 +156,18 @@ func (s *Site) signOut(w http.ResponseWriter, r *http.Request) {
 	}
 	signin.Keep(w, "", isEncrypted(r))
 	http.Redirect(w, r, Root+"signin", http.StatusSeeOther)
+}
+
+// SecondFactorPage is the only page for a user who has yet to set up a required second factor.
+const SecondFactorPage = "me/second-factor"
+
+// purposeOf tells the login what a request for a page is for.
+func purposeOf(r *http.Request) access.Purpose {
+	switch {
+	case r.URL.Path == Root+SecondFactorPage, r.URL.Path == Root+"signout":
+		return access.ForEnrolment
+	case r.Header.Get("X-Refresh") != "":
+		return access.ForRefresh
+	}
+	return access.ForAnything
 }

@@ -185,7 +185,7 @@ func (p *Stream) refresh(ctx context.Context, r *http.Request, address string) e
 		return access.ErrUnauthorized
 	}
 	principal, err := p.site.Access.Login(ctx, access.Request{
-		Authorization: signin.Authorization(signin.Of(r)), Source: p.site.Source(r),
+		Authorization: signin.Authorization(signin.Of(r)), Source: p.site.Source(r), Purpose: access.ForRefresh,
 	})
 	if err != nil {
 		return err

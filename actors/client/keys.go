@@ -1,0 +1,60 @@
+package client
+
+import (
+	"errors"
+	"time"
+
+	"dormouse/actors/bootstrap"
+	"dormouse/actors/endpoint"
+	"dormouse/internal/domain/keyring"
+)
+
+var errKeysChanging = storeError{errors.New("client: a change of the device's keys is being committed")}
+
+// withNewKeys adapts a stored configuration to a rotation of the device's keys.
+func (c *Client) withNewKeys(stored *bootstrap.Config) (*bootstrap.Config, error) {
+	ring := c.endpoint.KeyRing()
+	if ring.IsZero() {
+		return stored, nil
+	}
+	if c.endpoint.IsConfigurationOutdated(stored.Serial) { // it may have a key that is no longer valid
+		return nil, errKeysChanging
+	}
+	config := *stored
+	config.Account.HasNewKey = ring.WritesBootstrapKey()
+	return &config, nil
+}
+
+// followKeys tells the key ring what the bootstrap has done in this event. That is committed before any key is sent.
+func (a *account) followKeys(fx *endpoint.Effects) {
+	disclosed, result := a.own.Disclosed, a.own.Result
+	if disclosed == bootstrap.NoKeys && result == nil {
+		return
+	}
+	a.endpoint.ChangeKeyRing(func(r *keyring.Ring) {
+		if disclosed != bootstrap.NoKeys {
+			r.Offer(disclosed == bootstrap.AllKeys)
+		}
+		switch {
+		case result == nil || !result.IsAnswered: // the device may have lost power before it stored the keys
+		case result.Reason == "":
+			r.Bootstrapped(result.TookAccount)
+		default:
+			r.Delivery.IsRefused = true
+		}
+	}, fx)
+}
+
+// acceptsKey reports whether the bootstrap key with the given serial number is valid. p is the stored configuration.
+func (a *account) acceptsKey(p *endpoint.Provision, serial uint64) bool {
+	ring := a.endpoint.KeyRing()
+	return p.Serial == serial && !a.endpoint.IsConfigurationOutdated(serial) || ring.Bootstrap.Accepts(serial)
+}
+
+// closeRetired ends the DTLS session if its key is no longer valid, even in the middle of a bootstrap.
+func (a *account) closeRetired(now time.Time, fx *endpoint.Effects) {
+	if fx.Failed == nil && a.r.State != nil && !a.current() {
+		a.closeSecure(fx)
+		a.keep(now, fx)
+	}
+}

@@ -1,0 +1,141 @@
+package client
+
+import (
+	"errors"
+	"fmt"
+	"math/rand/v2"
+	"testing"
+
+	"dormouse/actors/endpoint"
+	"dormouse/internal/domain/keyring"
+)
+
+// verify checks that the device is not locked out, and that the shown state agrees with the keys that work.
+func (d *keyedDevice) verify() {
+	d.t.Helper()
+	newest := d.noteKeys()
+	older := 0
+	for account, keys := range d.serials {
+		for key := range keys {
+			works := d.works(account, key)
+			if !works && (key == d.stored[account] || key == d.working[account] || key == newest[account]) {
+				d.t.Fatalf("%q does not work; the device has %q and %q", key, d.stored, d.working)
+			}
+			if works && key != newest[account] {
+				older++
+			}
+		}
+	}
+	r := d.credentials().Ring()
+	if older != len(r.Server.Older)+len(r.Bootstrap.Older) || r.State().HasOlderKey() != (older > 0) {
+		d.t.Fatalf("%d older keys work, but the ring is %+v", older, r)
+	}
+	for account, progress := range []keyring.Progress{r.Server.Progress, r.Bootstrap.Progress} {
+		if progress >= keyring.Delivered && d.stored[account] != newest[account] {
+			d.t.Fatalf("%q is shown as %s, but the device has %q", newest[account], progress, d.stored)
+		}
+	}
+}
+
+func (d *keyedDevice) wantState(want keyring.State) {
+	d.t.Helper()
+	if got := d.credentials().KeyState(); got != want {
+		d.t.Fatalf("got %q, want %q", got.Text(), want.Text())
+	}
+}
+
+func TestRotationSurvivesPowerLossAtEveryDatagram(t *testing.T) {
+	seeds := uint64(24)
+	if testing.Short() {
+		seeds = 3
+	}
+	for seed := range seeds {
+		for cut, wasCut := 1, true; wasCut && !t.Failed(); cut++ {
+			t.Run(fmt.Sprintf("seed %d, datagram %d", seed, cut), func(t *testing.T) { wasCut = rotateWithPowerLoss(t, seed, cut) })
+		}
+	}
+}
+
+// rotateWithPowerLoss reports whether the rotation had as many datagrams as cut. The first two seeds have no other fault.
+func rotateWithPowerLoss(t *testing.T, seed uint64, cut int) bool {
+	d := newKeyedDevice(t)
+	d.storesAtOnce = seed%2 == 0
+	d.powerOn()
+	d.rotate(true)
+	r := rand.New(rand.NewPCG(seed, uint64(cut)))
+	datagrams := 0
+	isDisturbed := seed > 1
+	d.survives = func() bool {
+		datagrams++
+		if isDisturbed {
+			d.disturb(r)
+		}
+		d.verify()
+		return datagrams != cut
+	}
+	d.powerOn()
+	wasCut := datagrams >= cut
+	d.powerOn()
+	isDisturbed = false
+	for range keyring.MaxRequests {
+		d.powerOn()
+	}
+	d.wantState(keyring.StateOldBootstrap)
+	d.check(d.retire(false))
+	d.verify()
+	d.wantState(keyring.StateInUse)
+	return wasCut
+}
+
+func TestUnfinishedRotationNamesItsCause(t *testing.T) {
+	for name, c := range map[string]struct {
+		refusedPath    string
+		ignoresTrigger bool
+		want           keyring.State
+		triggers       int
+	}{
+		"refused trigger":       {refusedPath: "1/0/9", want: keyring.StateRefused},
+		"refused finish":        {refusedPath: "bs", want: keyring.StateRefused, triggers: 1},
+		"refused bootstrap key": {refusedPath: "0/0/5", want: keyring.StateBootstrapRefused, triggers: 1},
+		"ignored trigger":       {ignoresTrigger: true, want: keyring.StateGivenUp, triggers: keyring.MaxRequests},
+	} {
+		t.Run(name, func(t *testing.T) {
+			d := newKeyedDevice(t)
+			d.refusedPath = c.refusedPath
+			d.ignoresTrigger = c.ignoresTrigger
+			first := d.stored
+			d.rotate(true)
+			for range 2 * keyring.MaxRequests {
+				d.powerOn()
+			}
+			d.wantState(c.want)
+			err := d.retire(false)
+			if d.triggers != c.triggers || !errors.Is(err, endpoint.ErrKeyNeeded) {
+				t.Errorf("%d triggers, and retiring gave %v", d.triggers, err)
+			}
+			d.verify()
+			d.check(d.retire(true))
+			for account, key := range first {
+				if d.works(account, key) {
+					t.Errorf("%q still works", key)
+				}
+			}
+		})
+	}
+}
+
+func TestLeakedListCannotUndoRotation(t *testing.T) {
+	d := newKeyedDevice(t)
+	leaked := d.configuration()
+	d.rotate(true)
+	for range 2 { // before and after the delivery
+		var failure error
+		serial := d.serials[bootstrapAccount][d.noteKeys()[bootstrapAccount]]
+		d.handle(&endpoint.Announce{Device: leaked, Before: serial, Serial: serial + 1, Reply: func(_ []string, err error) { failure = err }})
+		if !errors.Is(failure, endpoint.ErrSupersededKey) {
+			t.Errorf("got %v", failure)
+		}
+		d.powerOn()
+		d.check(d.retire(false))
+	}
+}

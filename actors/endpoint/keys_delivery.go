@@ -1,0 +1,144 @@
+package endpoint
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	"dormouse/actors/command"
+	"dormouse/actors/operations"
+	"dormouse/codec/coap"
+	"dormouse/codec/lwm2m"
+	"dormouse/codec/provision"
+	"dormouse/internal/domain/keyring"
+)
+
+// keyDelivery carries out the command deliverkeys. Its request is an ordinary Execute of the Bootstrap-Request Trigger, but
+// the operation then returns to the queue, and ends only when keyring.Ring.NextStep says so.
+type keyDelivery struct{ e *Endpoint }
+
+func deliversKeys(op *operations.Operation) bool { return command.IsKeyDelivery(op.Text) }
+
+// check returns an error if the command cannot work for the device.
+func (k keyDelivery) check() error {
+	r := k.e.KeyRing()
+	switch {
+	case k.e.at.SecurityMode() != provision.PSK:
+		return errors.New("the device has no pre-shared key")
+	case r.IsZero():
+		return errors.New("the device has no new key; use dormouse credentials rotate")
+	case r.LacksBootstrap:
+		return errors.New("the device does not use bootstrap, so no key can be delivered to it")
+	}
+	return nil
+}
+
+func (k keyDelivery) change(fx *Effects, change func(*keyring.Delivery)) {
+	k.e.ChangeKeyRing(func(r *keyring.Ring) { change(&r.Delivery) }, fx)
+}
+
+// created gives a new operation the full number of requests.
+func (k keyDelivery) created(op *operations.Operation, fx *Effects) {
+	if deliversKeys(op) {
+		k.change(fx, func(d *keyring.Delivery) { *d = keyring.Delivery{} })
+	}
+}
+
+func (k keyDelivery) nextStep() keyring.Step {
+	r := k.e.KeyRing()
+	return r.NextStep(k.e.at.LastContact, k.e.at.Count)
+}
+
+// holds reports whether an operation must let the others pass, because the device may be bootstrapping.
+func (k keyDelivery) holds(op *operations.Operation) bool {
+	return deliversKeys(op) && k.nextStep() != keyring.Ask
+}
+
+// prepare is called before the line is sent.
+func (k keyDelivery) prepare(line *command.Line, fx *Effects) {
+	line.Paths = []lwm2m.Path{command.BootstrapTrigger(k.serverInstance())}
+	k.change(fx, func(d *keyring.Delivery) { d.HasBegun = true })
+}
+
+// serverInstance returns the instance of object 1 with this server's short ID if that is known, and otherwise the first one.
+func (k keyDelivery) serverInstance() uint16 {
+	const serverObject, shortIDResource = 1, 0
+	var shortID uint16 = provision.DefaultShortServerID
+	configuration, _ := k.e.provisioned() // a failed read fails the event
+	if configuration != nil {
+		shortID = configuration.Device.ShortServerID.Or(shortID)
+	}
+	var instances []uint16
+	for _, o := range k.e.reg().Objects.Objects {
+		if o.Path.Object() != serverObject || !o.Path.IsInstance() {
+			continue
+		}
+		value, _ := k.e.lastValue(o.Path.Child(shortIDResource))
+		if value.Equal(lwm2m.Integer(int64(shortID))) {
+			return o.Path.Instance()
+		}
+		instances = append(instances, o.Path.Instance())
+	}
+	if len(instances) == 0 {
+		return 0
+	}
+	return instances[0]
+}
+
+// answered takes the device's response to the request.
+func (k keyDelivery) answered(now time.Time, t *lineTask, m *coap.Message, fx *Effects) {
+	if !m.Code.IsSuccess() {
+		k.change(fx, func(d *keyring.Delivery) { d.IsRefused = true })
+		k.e.answerLine(now, t, t.line.Result(t.device, m), fx)
+		return
+	}
+	k.change(fx, func(d *keyring.Delivery) { d.Accepted(now, k.e.at.Count) })
+	k.e.campaigns().AwaitRestart(now, t.op)
+	t.op.Attempt = operations.Attempt{}
+	k.e.setStatus(now, t.op, operations.Pending, fx)
+	k.e.putOperation(t.op, fx)
+}
+
+// follow ends the operations whose outcome is known. The device must have spoken in its current session.
+func (k keyDelivery) follow(now time.Time, fx *Effects) {
+	e := k.e
+	for e.at.Registered && !e.at.Asleep && e.at.hasWayBack() {
+		i := slices.IndexFunc(e.activeOperations(), deliversKeys)
+		if i < 0 {
+			return
+		}
+		step := k.nextStep()
+		if step != keyring.Succeed && step != keyring.Fail {
+			return
+		}
+		op := e.queue[i]
+		t := &lineTask{op: op, line: e.lines(op)[0]}
+		e.abandon(now, op)
+		e.answerLine(now, t, k.result(&t.line, step), fx)
+	}
+}
+
+func (k keyDelivery) result(line *command.Line, step keyring.Step) command.Result {
+	r := k.e.KeyRing()
+	switch {
+	case r.IsZero():
+		return line.Failed("the device no longer has a new pre-shared key")
+	case step == keyring.Succeed:
+		return command.Result{Line: line.Text, OK: true, Text: "the device uses its new key"}
+	case r.Delivery.IsRefused && r.Server.Progress == keyring.InUse:
+		return line.Failed("the device uses its new key, but has refused the new bootstrap key")
+	case r.Delivery.IsRefused:
+		return line.Failed("the device has refused its new key; its bootstrap events have the details")
+	}
+	return line.Failed(fmt.Sprintf("the device has agreed to bootstrap %d times, but still needs an older key", keyring.MaxRequests))
+}
+
+// left is called when an operation has left the queue, for whatever reason.
+func (k keyDelivery) left(op *operations.Operation, fx *Effects) {
+	if deliversKeys(op) && !slices.ContainsFunc(k.e.queue, deliversKeys) {
+		k.change(fx, func(d *keyring.Delivery) { d.IsOver = true })
+	}
+}
+
+func (e *Endpoint) keyDelivery() keyDelivery { return keyDelivery{e} }

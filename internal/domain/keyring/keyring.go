@@ -1,0 +1,158 @@
+// Package keyring decides which of a device's pre-shared keys are valid while they are being rotated. It is a pure state
+// machine, and treats the encrypted keys as opaque bytes.
+//
+// A device has one Account at the LwM2M server and one at the bootstrap server. The newest key of each account is stored
+// elsewhere, and makes this progress:
+//
+//	Waiting ── a bootstrap begins ──▶ Offered ── it succeeds ──▶ Delivered ── a handshake ──▶ InUse
+//
+// From Offered on, the device may be holding the key. Such a key stays valid until the device uses a newer one, or an
+// operator ends it. Only an operator ends a bootstrap key, because it is the device's last way back.
+package keyring
+
+import (
+	"fmt"
+	"slices"
+)
+
+const (
+	// MaxOlder limits the valid keys of an account beside the newest one. A handshake has to try each of them.
+	MaxOlder = 3
+	// maxEnded limits the ended keys that are remembered.
+	maxEnded = MaxOlder
+)
+
+// ErrTooMany rejects a rotation that would exceed MaxOlder.
+var ErrTooMany = fmt.Errorf("the device already has %d valid keys; wait until it uses the newest one, or retire the older ones", MaxOlder+1)
+
+// Progress says how far the newest key of an account has come. The numbers are stored.
+type Progress uint8
+
+// The values of Progress.
+const (
+	Unchanged Progress = iota // the account still has its first key
+	Waiting                   // the key has not left the server
+	Offered                   // a bootstrap may have written the key
+	Delivered                 // the device has accepted the key, or an operator has supplied it
+	InUse                     // a handshake was made with the key
+)
+
+// String returns the name that users see. An offered key counts as waiting, because the device has not confirmed it.
+func (p Progress) String() string {
+	return [...]string{"unchanged", "waiting", "waiting", "delivered", "inUse"}[p]
+}
+
+// IsPending reports whether a new key has yet to be delivered.
+func (p Progress) IsPending() bool { return p == Waiting || p == Offered }
+
+// Key is a key that is not the newest of its account.
+type Key struct {
+	Identity string
+	Sealed   []byte
+	Serial   uint64 // identifies the key in a handshake
+}
+
+// Account holds the keys for one of the two servers. Both lists begin with their newest key. Methods replace the lists
+// instead of changing them, so copies of an Account are independent.
+type Account struct {
+	Progress Progress
+	Older    []Key // still valid
+	Ended    []Key // kept only to name the cause of a rejection
+}
+
+// Rotate makes room for a new key. The argument is the key that has been the newest so far.
+func (a *Account) Rotate(previous Key) error {
+	if a.Progress == Waiting { // nobody has the previous key
+		return nil
+	}
+	if len(a.Older) == MaxOlder {
+		return ErrTooMany
+	}
+	a.Older = append([]Key{previous}, a.Older...)
+	a.Progress = Waiting
+	return nil
+}
+
+// Replace ends all keys, including the one that has been the newest, because an operator has supplied another.
+func (a *Account) Replace(previous Key) {
+	a.Older = append([]Key{previous}, a.Older...)
+	a.Retire()
+	a.Progress = Delivered
+}
+
+// Retire ends all keys but the newest.
+func (a *Account) Retire() { a.endFrom(0) }
+
+func (a *Account) endFrom(i int) {
+	ended := slices.Concat(a.Older[i:], a.Ended)
+	if excess := len(ended) - maxEnded; excess > 0 {
+		ended = slices.Delete(ended, maxEnded-1, maxEnded-1+excess) // the first key stays, because it is in the factory's lists
+	}
+	a.Older = a.Older[:i:i]
+	a.Ended = ended
+}
+
+// Accepts reports whether an older key with the given serial number is valid.
+func (a *Account) Accepts(serial uint64) bool { return a.indexOf(serial) >= 0 }
+
+func (a *Account) indexOf(serial uint64) int {
+	return slices.IndexFunc(a.Older, func(k Key) bool { return k.Serial == serial })
+}
+
+// advance changes the progress if it has the value from.
+func (a *Account) advance(from, to Progress) {
+	if a.Progress == from {
+		a.Progress = to
+	}
+}
+
+func (a *Account) use(serial uint64) {
+	if a.Progress != Unchanged && !a.Accepts(serial) {
+		a.Progress = InUse
+	}
+}
+
+// Ring holds everything about the rotation of one device's keys. The zero value means that no key has ever changed.
+type Ring struct {
+	Server, Bootstrap Account
+	Delivery          Delivery
+
+	LacksBootstrap    bool // the server has no way to deliver a key
+	KeepsBootstrapKey bool // the last change of the server key has left the device's bootstrap key as it was
+}
+
+// IsZero reports whether no key has ever changed.
+func (r *Ring) IsZero() bool {
+	return r.Server.Progress == Unchanged && r.Bootstrap.Progress == Unchanged
+}
+
+// UseServerKey records a handshake with a valid key at the LwM2M server, which ends all keys that are older than that one.
+func (r *Ring) UseServerKey(serial uint64) {
+	r.Server.use(serial)
+	r.Server.endFrom(r.Server.indexOf(serial) + 1)
+}
+
+// UseBootstrapKey records a handshake with a valid key at the bootstrap server.
+// An older key shows that the device may have lost a key that it had accepted.
+func (r *Ring) UseBootstrapKey(serial uint64) {
+	r.Bootstrap.use(serial)
+	r.Bootstrap.advance(Delivered, Offered)
+}
+
+// Restored accounts for the time after a backup, in which the waiting keys may have been delivered.
+func (r *Ring) Restored() { r.Offer(true) }
+
+// SealedKeys gives the ring its own copy of all lists, and returns pointers to the encrypted keys in them.
+func (r *Ring) SealedKeys() (all []*[]byte) {
+	for _, list := range r.lists() {
+		*list = slices.Clone(*list)
+		for i := range *list {
+			all = append(all, &(*list)[i].Sealed)
+		}
+	}
+	return all
+}
+
+func (r *Ring) lists() [4]*[]Key {
+	return [...]*[]Key{&r.Server.Older, &r.Server.Ended, &r.Bootstrap.Older, &r.Bootstrap.Ended}
+}

@@ -1,0 +1,58 @@
+package keyring
+
+import (
+	"encoding/binary"
+
+	"dormouse/codec/wire"
+)
+
+func (r *Ring) flags() [5]*bool {
+	return [...]*bool{&r.LacksBootstrap, &r.KeepsBootstrapKey, &r.Delivery.HasBegun, &r.Delivery.IsRefused, &r.Delivery.IsOver}
+}
+
+// Append appends the stored form (docs/formats/credentials.md).
+func (r *Ring) Append(dst []byte) []byte {
+	var flags byte
+	for i, isSet := range r.flags() {
+		if *isSet {
+			flags |= 1 << i
+		}
+	}
+	dst = append(dst, byte(r.Server.Progress), byte(r.Bootstrap.Progress), flags, r.Delivery.Requests)
+	dst = wire.AppendTime(dst, r.Delivery.AcceptedAt)
+	dst = binary.BigEndian.AppendUint16(dst, r.Delivery.Registration)
+	for _, list := range r.lists() {
+		dst = append(dst, byte(len(*list)))
+		for _, k := range *list {
+			dst = binary.AppendUvarint(dst, k.Serial)
+			dst = wire.AppendText(dst, k.Identity)
+			dst = wire.AppendText(dst, string(k.Sealed))
+		}
+	}
+	return dst
+}
+
+// Parse reads what Append wrote for a ring that is not zero. The keys alias the bytes of f. If the bytes are malformed,
+// Parse marks f as failed.
+func Parse(f *wire.Fields) (r Ring) {
+	r.Server.Progress = Progress(f.Byte())
+	r.Bootstrap.Progress = Progress(f.Byte())
+	flags := f.Byte()
+	for i, isSet := range r.flags() {
+		*isSet = flags&(1<<i) != 0
+	}
+	r.Delivery.Requests = f.Byte()
+	r.Delivery.AcceptedAt = f.Time()
+	r.Delivery.Registration = f.Uint16()
+	isValid := max(r.Server.Progress, r.Bootstrap.Progress) <= InUse && flags>>len(r.flags()) == 0 && !r.IsZero()
+	for _, list := range r.lists() {
+		for range f.Byte() {
+			*list = append(*list, Key{Serial: f.Uvarint(), Identity: f.Text(), Sealed: f.Bytes()})
+		}
+		isValid = isValid && len(*list) <= MaxOlder
+	}
+	if !isValid {
+		f.Fail()
+	}
+	return r
+}

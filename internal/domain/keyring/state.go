@@ -1,0 +1,76 @@
+package keyring
+
+// State summarizes a Ring for users. The numbers are indexes of words.KeyStates, which has their names.
+type State uint8
+
+// The values of State. From StateWaiting on, an older key is still valid.
+const (
+	StateNone State = iota // the device has no pre-shared key
+	StateUnchanged
+	StateInUse
+	StateUnused
+	StateWaiting
+	StateDelivered
+	StateNoBootstrap
+	StateRefused
+	StateGivenUp
+	StateBootstrapRefused
+	StateOldBootstrap
+	States // the number of states
+)
+
+// HasOlderKey reports whether an older key is still valid.
+func (s State) HasOlderKey() bool { return s >= StateWaiting }
+
+// Text describes the state in one or two sentences.
+func (s State) Text() string {
+	return [States]string{
+		StateNone:             "The device has no pre-shared key.",
+		StateUnchanged:        "No change of the key is recorded.",
+		StateInUse:            "The new key is in use, and no older key is valid.",
+		StateUnused:           "The older keys have been ended, and the device has not connected with its new key.",
+		StateWaiting:          "A new key is waiting for the device's next bootstrap.",
+		StateDelivered:        "The new key was delivered or supplied, but the device has not used it yet.",
+		StateNoBootstrap:      "The device does not use bootstrap, so you must install a new key on it yourself.",
+		StateRefused:          "The device has refused to bootstrap, or has refused the new key.",
+		StateGivenUp:          "The server has stopped asking the device to fetch its new key.",
+		StateBootstrapRefused: "The new key is in use, but the device has refused the new bootstrap key.",
+		StateOldBootstrap:     "The device has its new bootstrap key. The old one stays valid until you retire it.",
+	}[s]
+}
+
+// NeedsOlderKey reports whether ending the older keys may lock the device out of one of the servers.
+func (r *Ring) NeedsOlderKey() bool {
+	return len(r.Server.Older) > 0 || len(r.Bootstrap.Older) > 0 && r.Bootstrap.Progress.IsPending()
+}
+
+// State returns the summary for a device that has a pre-shared key.
+func (r *Ring) State() State {
+	switch {
+	case r.NeedsOlderKey():
+		return r.stateOfDelivery()
+	case len(r.Bootstrap.Older) > 0:
+		return StateOldBootstrap
+	case r.Server.Progress == Unchanged:
+		return StateUnchanged
+	case r.Server.Progress == InUse:
+		return StateInUse
+	}
+	return StateUnused
+}
+
+func (r *Ring) stateOfDelivery() State {
+	switch {
+	case r.LacksBootstrap:
+		return StateNoBootstrap
+	case r.Delivery.IsRefused && r.Server.Progress == InUse:
+		return StateBootstrapRefused
+	case r.Delivery.IsRefused:
+		return StateRefused
+	case r.Delivery.IsOver:
+		return StateGivenUp
+	case r.Server.Progress == Delivered:
+		return StateDelivered
+	}
+	return StateWaiting
+}

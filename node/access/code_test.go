@@ -1,0 +1,207 @@
+package access
+
+import (
+	"encoding/json"
+	"errors"
+	"fmt"
+	"net/netip"
+	"strings"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/pquerna/otp/totp"
+
+	"dormouse/actors/access"
+	"dormouse/actors/endpoint"
+	"dormouse/codec/format"
+	"dormouse/codec/wire"
+	"dormouse/internal/util/jsonobject"
+	"dormouse/node/internal/front/logins"
+)
+
+const annLogin = "acme/ann:" + annPassword
+
+type noSeal struct{}
+
+func (noSeal) Seal(dst, text, _ []byte) []byte            { return append(dst, text...) }
+func (noSeal) Open(dst, sealed, _ []byte) ([]byte, error) { return append(dst, sealed...), nil }
+func (noSeal) Current([]byte) bool                        { return true }
+
+func withFactors(o *options) {
+	o.Sealer = func() endpoint.Sealer { return noSeal{} }
+	o.Level = func() format.Level { return format.Seventh }
+}
+
+func (w *world) wantError(err, want error) {
+	w.Helper()
+	if !errors.Is(err, want) {
+		w.Fatalf("got %v, want %v", err, want)
+	}
+}
+
+// enrol gives ann a second factor. The function that it returns advances the clock, and yields an unused code.
+func (w *world) enrol(by access.Principal) (nextCode func() string, recovery []string) {
+	w.Helper()
+	enrolment, err := w.BeginEnrolment(w.Context(), &by)
+	w.wantError(err, nil)
+	nextCode = func() string {
+		w.pass(30 * time.Second)
+		code, err := totp.GenerateCode(enrolment.Secret, w.now())
+		w.wantError(err, nil)
+		return code
+	}
+	codes, err := w.ConfirmEnrolment(w.Context(), &by, logins.Confirmation{Password: annPassword, Code: nextCode()})
+	w.wantError(err, nil)
+	return nextCode, codes.Codes
+}
+
+func (w *world) tryCode(n *node, code string, r access.Request) error {
+	r.Authorization = basic(annLogin)
+	r.Source = home
+	r.Code = access.Secret(code)
+	_, err := n.Login(w.Context(), r)
+	return err
+}
+
+func (w *world) tokenOfAnn(isSession bool) string {
+	ann := w.login(annLogin)
+	_, text, err := w.MakeToken(w.Context(), &ann, access.NewToken{Scope: ann.Permissions, Expires: w.now().Add(12 * time.Hour), Session: isSession})
+	w.wantError(err, nil)
+	return string(text)
+}
+
+func (w *world) wantLogin(credentials string, want error) {
+	w.Helper()
+	_, err := w.try(w.node, credentials, home)
+	w.wantError(err, want)
+}
+
+func TestEnrolmentEndsOtherSessionsAndKeepsTokens(t *testing.T) {
+	w := newWorld(t, 1, withFactors)
+	own := w.tokenOfAnn(true)
+	other := w.tokenOfAnn(true)
+	token := w.tokenOfAnn(false)
+	w.enrol(w.login(own))
+	w.wantLogin(own, nil)
+	w.wantLogin(token, nil)
+	w.wantLogin(other, access.ErrUnauthorized)
+	w.wantLogin(annLogin, logins.ErrCodeRequired)
+
+	admin := w.login("acme/management/admin:" + adminPassword)
+	w.wantError(w.ResetFactor(t.Context(), &admin, "ann"), nil)
+	w.wantLogin(own, access.ErrUnauthorized)
+	w.wantLogin(annLogin, nil)
+}
+
+func TestCodeWorksOnceInTheCluster(t *testing.T) {
+	w := newWorld(t, 3, withFactors)
+	nextCode, recovery := w.enrol(w.login(annLogin))
+	for _, code := range []string{nextCode(), recovery[0]} {
+		results := make(chan error)
+		for _, n := range w.nodes {
+			go func() { results <- w.tryCode(n, code, access.Request{}) }()
+		}
+		counts := map[error]int{}
+		for range w.nodes {
+			counts[<-results]++
+		}
+		if counts[nil] != 1 || counts[logins.ErrWrongCode] != 2 {
+			t.Errorf("%s: %v", code, counts)
+		}
+	}
+}
+
+func TestWrongCodesLockDespiteTheRightPassword(t *testing.T) {
+	w := newWorld(t, 1, withFactors)
+	_, recovery := w.enrol(w.login(annLogin))
+	for range access.UserPolicy.Free + 1 {
+		w.wantError(w.tryCode(w.node, "12345", access.Request{}), logins.ErrWrongCode)
+	}
+	w.wantError(w.tryCode(w.node, recovery[0], access.Request{}), access.ErrThrottled)
+	w.pass(time.Minute)
+	w.wantError(w.tryCode(w.node, recovery[0], access.Request{}), nil)
+}
+
+func TestWithoutMajorityACodeAuthorizesOnlyOneRescue(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w := newWorld(t, 2, withFactors)
+		nextCode, _ := w.enrol(w.login(annLogin))
+		code := nextCode()
+		w.sys.lead(nil)
+		if err := w.tryCode(w.node, code, access.Request{}); !lacksLeader(err) {
+			t.Errorf("an ordinary request: %v", err)
+		}
+		for range 2 {
+			w.wantError(w.tryCode(w.node, code, access.Request{Purpose: access.ForRescue, Run: "a"}), nil)
+		}
+		w.wantError(w.tryCode(w.node, code, access.Request{Purpose: access.ForRescue, Run: "b"}), logins.ErrWrongCode)
+		w.sys.lead(w.nodes[1])
+		w.sendReports(t.Context(), time.Minute)
+		w.wantError(w.tryCode(w.nodes[1], code, access.Request{}), logins.ErrWrongCode)
+	})
+}
+
+func TestPolicyLimitsExistingSessions(t *testing.T) {
+	w := newWorld(t, 1, withFactors)
+	busy := w.tokenOfAnn(true)
+	idle := w.tokenOfAnn(true)
+	token := w.tokenOfAnn(false)
+	ann := w.login(annLogin)
+	policy := logins.Policy{SessionIdleTime: jsonobject.Duration(10 * time.Minute), SessionMaxAge: jsonobject.Duration(time.Hour)}
+	w.wantError(w.SetLoginPolicy(t.Context(), &ann, logins.PolicyChange{Policy: policy}), nil)
+	for range 6 {
+		w.pass(9 * time.Minute)
+		w.wantLogin(busy, nil)
+		w.wantError(extendSessions.Do(t.Context(), w.Service, nil, w.upkeep.takeUses()), nil)
+	}
+	w.wantLogin(idle, access.ErrUnauthorized)
+	w.pass(9 * time.Minute)
+	w.wantLogin(busy, access.ErrUnauthorized)
+
+	policy.RequireSecondFactor = true
+	w.wantError(w.SetLoginPolicy(t.Context(), &ann, logins.PolicyChange{Policy: policy, Confirm: true}), nil)
+	w.wantLogin(annLogin, logins.ErrMustEnrol)
+	w.wantLogin(token, nil)
+	w.wantLogin("management/admin:"+adminPassword, nil)
+}
+
+func (w *world) storedAudit(part access.AuditLog) (entries []string) {
+	err := w.group.Scan(wire.ClassAudit, []byte(part.Of("acme")+"\x00"), nil, false, func(_, value []byte) (bool, error) {
+		entries = append(entries, string(value))
+		return true, nil
+	})
+	w.wantError(err, nil)
+	return entries
+}
+
+func TestFailedLoginsPushOutNothingElse(t *testing.T) {
+	const quota = 100
+	w := newWorld(t, 1, func(o *options) {
+		withFactors(o)
+		o.AuditMost = quota
+	})
+	w.tokenOfAnn(true)
+	others := func() string { return fmt.Sprint(w.storedAudit(access.ChangeLog), w.storedAudit(access.SessionLog)) }
+	before := others()
+	for i := range 100_000 {
+		name := []string{"ann", "planted-name"}[i%2]
+		_, _ = w.try(w.node, "acme/"+name+":planted-guess", netip.MustParseAddr("198.51.100.1"))
+		if i%1000 == 999 {
+			w.pass(summaryPeriod)
+			w.sendReports(t.Context(), time.Minute)
+		}
+	}
+	summaries := w.storedAudit(access.FailureLog)
+	if others() != before || len(summaries) == 0 || len(summaries) > quota+2 {
+		t.Fatalf("%d summaries; the other entries were %q, and are %q", len(summaries), before, others())
+	}
+	if strings.Contains(fmt.Sprint(summaries, w.log), "planted") {
+		t.Error("a password or an unknown name was recorded")
+	}
+	var f failures
+	w.wantError(json.Unmarshal([]byte(summaries[0][strings.LastIndex(summaries[0], "{"):]), &f), nil)
+	if f.WrongPasswords+f.WhileLocked != 500 {
+		t.Errorf("the summary of 500 attempts is %+v", f)
+	}
+}

@@ -1,0 +1,110 @@
+package access
+
+import (
+	"context"
+	"errors"
+	"net/netip"
+	"slices"
+
+	"dormouse/actors/access"
+	"dormouse/codec/format"
+	"dormouse/node/internal/front/logins"
+	"dormouse/node/owner"
+)
+
+// maxFailureSources limits the addresses in one summary.
+const maxFailureSources = 5
+
+// account names an existing user. Without a user, it stands for all unknown names, which may be mistyped passwords.
+type account struct {
+	Tenant string `json:"tenant"`
+	User   string `json:"user,omitempty"`
+}
+
+// failures summarizes the failed logins of an account at one node.
+type failures struct {
+	WrongPasswords int64        `json:"wrongPasswords,omitempty"`
+	WrongCodes     int64        `json:"wrongCodes,omitempty"`
+	Locks          int64        `json:"locks,omitempty"`
+	WhileLocked    int64        `json:"attemptsWhileLocked,omitempty"`
+	Sources        []netip.Addr `json:"sources,omitempty"`
+}
+
+type failureSummary struct {
+	account
+	failures
+}
+
+// noteFailure counts the result of a login with a password, if that is a failure of the client.
+func (s *Service) noteFailure(login *access.Login, source netip.Addr, err error) {
+	isLocked := errors.Is(err, access.ErrThrottled)
+	if login.Bearer != "" || err == logins.ErrCodeRequired || !isLocked && !errors.Is(err, access.ErrUnauthorized) {
+		return
+	}
+	s.countFailure(login.Home, login.User, func(f *failures) {
+		switch {
+		case isLocked:
+			f.WhileLocked++
+		case err == logins.ErrWrongCode:
+			f.WrongCodes++
+		default:
+			f.WrongPasswords++
+		}
+		if len(f.Sources) < maxFailureSources && !slices.Contains(f.Sources, source) {
+			f.Sources = append(f.Sources, source)
+		}
+	})
+}
+
+func (s *Service) countFailure(tenant, user string, count func(*failures)) {
+	_, isTenant, _ := s.tenant(tenant) // what cannot be read counts as unknown
+	_, isUser, _ := s.user(tenant, user)
+	of := account{Tenant: access.Management}
+	if isTenant {
+		of.Tenant = tenant
+	}
+	if isUser {
+		of.User = user
+	}
+	s.upkeep.countFailure(of, count)
+}
+
+// reportFailures writes summaries to the node's log, and to the audit log if that has a part for them.
+func (s *Service) reportFailures(ctx context.Context, list []failureSummary) {
+	for _, f := range list {
+		s.o.Log.Warn("logins have failed", "tenant", f.Tenant, "user", f.User, "wrongPasswords", f.WrongPasswords,
+			"wrongCodes", f.WrongCodes, "locks", f.Locks, "attemptsWhileLocked", f.WhileLocked, "sources", f.Sources)
+	}
+	if s.level() < format.Seventh {
+		return
+	}
+	for chunk := range slices.Chunk(list, together) {
+		err := recordFailures.Do(ctx, s, nil, chunk)
+		if err != nil {
+			s.o.Log.Warn("the failed logins may be missing from the audit log", "error", err)
+			return
+		}
+	}
+}
+
+func (s *Service) recordFailures(ctx context.Context, at owner.Here, _ *access.Principal, list *[]failureSummary) error {
+	return s.turn(ctx, at, nil, func(c *change) error {
+		for _, f := range *list {
+			activity, subject := "login.failed", "user/"+f.User
+			if f.Locks+f.WhileLocked > 0 {
+				activity = "login.locked"
+			}
+			if f.User == "" {
+				subject = "login/unknown users"
+			}
+			_, exists, err := c.tenant(f.Tenant)
+			if exists {
+				err = c.NoteIn(access.FailureLog, f.Tenant, activity, subject, nil, f.failures)
+			}
+			if err != nil {
+				return err
+			}
+		}
+		return nil
+	})
+}

@@ -1,0 +1,140 @@
+package admin
+
+import (
+	"net/http"
+
+	"dormouse/actors/access"
+	"dormouse/codec/platform"
+	"dormouse/node/backend"
+	"dormouse/node/internal/pki/keyrotation"
+)
+
+const keySelectionExample = `{"filter":"*"}`
+
+// KeyRoutes returns the API routes that track, rotate and retire the pre-shared keys of a selection of devices.
+func KeyRoutes(of func(tenant string) keyrotation.Service) RouteSet {
+	const changes = access.CredentialsWrite | access.InventoryRead
+	return RouteSet{func(s *site) []route {
+		h := keyHandlers{s, of}
+		return inArea("lwm2m", []route{
+			{id: "getKeyStatus", method: "GET", path: keyrotation.StatusPath, serve: need(access.CredentialsRead|access.InventoryRead, h.status),
+				scope: denied, summary: "Count devices by the state of their pre-shared keys", query: "q", answer: keyStatusSchema,
+				parameters: []parameter{{name: "endpointId", schema: tree{"type": "string"}, description: "Counts only this device."}}},
+			{id: "rotateKeys", method: "POST", path: keyrotation.RotatePath, serve: need(changes|access.OperationCreate, h.rotate), scope: denied,
+				summary: "Generate new keys for up to 2000 devices; the command deliverkeys then brings them to the devices",
+				body:    keyRotationSchema, example: keySelectionExample, answer: keyOutcomeSchema, audit: "credentials.rotated", quotaFree: true},
+			{id: "retireKeys", method: "POST", path: keyrotation.RetirePath, serve: need(changes, h.retire), scope: denied,
+				summary: "End the older keys of up to 2000 devices, together with their sessions",
+				body:    keyRetirementSchema, example: keySelectionExample, answer: keyOutcomeSchema, audit: "credentials.retired", quotaFree: true},
+		})
+	}}
+}
+
+var (
+	keyStatusSchema = schemaOf[keyrotation.Status]("KeyStatus", notes{
+		"old":               "The number of devices for which an older key is still valid.",
+		"states":            "The number of devices for each value of the filter key:.",
+		"lockedOut":         "The devices that have not used their new key, and that a retirement would lock out.",
+		"losingBootstrap":   "The further devices that could no longer bootstrap after a retirement.",
+		"unprovenBootstrap": "The devices that have accepted their new bootstrap key, but have not used it.",
+	})
+	keyRotationSchema = schemaOf[keyrotation.Rotation]("KeyRotation", notes{
+		"bootstrapKey": "Also replaces the bootstrap key, which otherwise stays valid.",
+	})
+	keyRetirementSchema = schemaOf[keyrotation.Retirement]("KeyRetirement", notes{
+		"allowLockout": "Also ends the keys that a device still needs. Otherwise such a device is listed as rejected.",
+	})
+	keyOutcomeSchema = schemaOf[keyrotation.Outcome]("KeyChange", notes{
+		"next":           "If present, repeat the request with this value as its field after.",
+		"deliverable":    "The IDs of the changed devices that use bootstrap.",
+		"plainBootstrap": "The number of changed devices that bootstrap without DTLS.",
+	})
+)
+
+type keyHandlers struct {
+	site *site
+	of   func(tenant string) keyrotation.Service
+}
+
+func checkKeySelection(r *http.Request, s keyrotation.Selection) error {
+	if (s.Filter == "") == (s.Endpoint == "") {
+		return backend.Refuse(backend.ErrUnprocessable, "Select the devices with either a filter or an endpointId. The filter * selects all devices.")
+	}
+	return checkFilterPermission(r, s.Filter)
+}
+
+func (h keyHandlers) status(_ http.ResponseWriter, r *http.Request) (answer, error) {
+	q := parseQuery(r.URL.RawQuery)
+	selection := keyrotation.Selection{Filter: q.text("q"), Endpoint: q.text("endpointId")}
+	if q.err != nil {
+		return answer{}, q.err
+	}
+	if selection == (keyrotation.Selection{}) {
+		selection.Filter = platform.AllDevices
+	}
+	err := checkKeySelection(r, selection)
+	if err != nil {
+		return answer{}, err
+	}
+	status, err := h.of(callerOf(r).Tenant).KeyStatus(r.Context(), selection)
+	if err == nil {
+		status.Warnings, err = h.site.checkExclusions(r, selection.Filter)
+	}
+	return jsonAnswer("", status, err)
+}
+
+func (h keyHandlers) rotate(w http.ResponseWriter, r *http.Request) (answer, error) {
+	var request keyrotation.Rotation
+	err := h.readChange(w, r, &request, &request.Page)
+	if err != nil {
+		return answer{}, err
+	}
+	outcome, err := h.of(callerOf(r).Tenant).RotateKeys(r.Context(), request)
+	return jsonAnswer("", outcome, err)
+}
+
+func (h keyHandlers) retire(w http.ResponseWriter, r *http.Request) (answer, error) {
+	var request keyrotation.Retirement
+	err := h.readChange(w, r, &request, &request.Page)
+	if err != nil {
+		return answer{}, err
+	}
+	outcome, err := h.of(callerOf(r).Tenant).RetireKeys(r.Context(), request)
+	return jsonAnswer("", outcome, err)
+}
+
+// readChange decodes a request, and checks the page that is part of it.
+func (h keyHandlers) readChange(w http.ResponseWriter, r *http.Request, request any, page *keyrotation.Page) error {
+	err := readStrictJSON(w, r, keySelectionExample, request)
+	if err == nil {
+		err = checkKeySelection(r, page.Selection)
+	}
+	if err == nil && page.After == 0 {
+		_, err = h.site.checkExclusions(r, page.Filter) // the status has the warnings
+	}
+	return err
+}
+
+// describedCredentials returns the caller's credentials with their rotations, if the backend knows those.
+func (s *site) describedCredentials(r *http.Request) (keyrotation.Describer, bool) {
+	d, ok := s.in(r).Credentials().(keyrotation.Describer)
+	return d, ok
+}
+
+// credentialsAnswer responds with credentials that have just been read or changed.
+func (s *site) credentialsAnswer(r *http.Request, status int, c platform.Credentials) (answer, error) {
+	described := keyrotation.Credentials{Credentials: c}
+	var err error
+	if d, ok := s.describedCredentials(r); ok {
+		described, err = d.Describe(r.Context(), c.Endpoint)
+	}
+	return answer{status: status, media: mediaCredentials, body: appendDescribed(nil, &described, "")}, err
+}
+
+func appendDescribed(dst []byte, c *keyrotation.Credentials, _ string) []byte {
+	dst = platform.AppendCredentials(dst, &c.Credentials)
+	if c.Rotation == nil {
+		return dst
+	}
+	return appendField(dst, "rotation", c.Rotation)
+}

@@ -1,0 +1,129 @@
+package admin
+
+import (
+	"errors"
+	"net/http"
+
+	"dormouse/actors/access"
+	"dormouse/node/internal/front/logins"
+)
+
+const (
+	factorProofExample = `{"password":"the password of admin","code":"123456"}`
+	removalExample     = `{"password":"the password of admin"}`
+	policyExample      = `{"minPasswordLength":12,"rejectCommonPasswords":true,"sessionIdleTime":"30m"}`
+)
+
+// LoginRoutes returns the API routes for second factors and login policies.
+func LoginRoutes(service logins.Service) RouteSet {
+	const ofUser, ofTenant = "/user/{tenant}/users/{id}/secondFactor", "/user/{tenant}/loginPolicy"
+	h := loginHandlers{service}
+	return RouteSet{func(s *site) []route {
+		return inArea("user", []route{
+			{id: "getOwnSecondFactor", method: "GET", path: logins.FactorPath, serve: authenticated(h.showOwn), scope: neutral,
+				summary: "Show whether you have a second factor", answer: factorSchema, purpose: access.ForEnrolment},
+			{id: "enrolSecondFactor", method: "POST", path: logins.FactorPath, serve: authenticated(h.enrol), scope: neutral,
+				summary: "Generate a TOTP secret, which takes effect when you confirm it", answer: enrolmentSchema,
+				purpose: access.ForEnrolment, quotaFree: true},
+			{id: "confirmSecondFactor", method: "POST", path: logins.ConfirmPath, serve: authenticated(h.confirm), scope: neutral,
+				summary: "Confirm your new secret with a code, which ends your other sessions", body: factorProofSchema,
+				example: factorProofExample, answer: recoveryCodesSchema, purpose: access.ForEnrolment, quotaFree: true},
+			{id: "removeSecondFactor", method: "POST", path: logins.RemovePath, serve: authenticated(h.remove), scope: neutral,
+				summary: "Remove your own second factor", body: factorProofSchema, example: removalExample, quotaFree: true},
+			{id: "getSecondFactor", method: "GET", path: ofUser, serve: need(access.UserRead, withInput(s.actingFor, h.show)), scope: denied,
+				summary: "Show whether a user has a second factor", answer: factorSchema},
+			{id: "resetSecondFactor", method: "DELETE", path: ofUser, serve: need(access.UserAdmin, withInput(s.actingFor, h.reset)), scope: denied,
+				summary: "Remove the second factor of another user, and end that user's sessions"},
+			{id: "getLoginPolicy", method: "GET", path: ofTenant, serve: need(access.TenantRead, withInput(s.actingFor, h.showPolicy)), scope: denied,
+				summary: "Show the login policy of a tenant", answer: policySchema},
+			{id: "updateLoginPolicy", method: "PUT", path: ofTenant, serve: need(access.TenantAdmin, withInput(s.actingFor, h.changePolicy)), scope: denied,
+				summary: "Change the given fields of a tenant's login policy", body: policyChangeSchema, example: policyExample,
+				answer: policySchema, quotaFree: true},
+		})
+	}}
+}
+
+const policyProperties = `"requireSecondFactor": {"type": "boolean"}, "minPasswordLength": {"type": "integer"},
+	"rejectCommonPasswords": {"type": "boolean"}, "sessionIdleTime": {"type": "string"}, "sessionMaxAge": {"type": "string"}`
+
+var (
+	factorSchema        = schemaOf[logins.FactorStatus]("SecondFactor", notes{"required": "Whether the tenant's login policy requires it."})
+	enrolmentSchema     = schemaOf[logins.Enrolment]("SecondFactorSecret", notes{"uri": "The content of the QR code for an authenticator app."})
+	factorProofSchema   = schemaOf[logins.Confirmation]("SecondFactorConfirmation", nil)
+	recoveryCodesSchema = schemaOf[logins.RecoveryCodes]("RecoveryCodes", notes{"recoveryCodes": "Each works once. They are not shown again."})
+	policySchema        = schemaFromJSON("LoginPolicy", `{"type": "object", "description": "0 and 0s stand for the defaults.",
+		"properties": {`+policyProperties+`}}`)
+	policyChangeSchema = schemaFromJSON("LoginPolicyChange", `{"type": "object", "properties": {`+policyProperties+`,
+		"confirm": {"type": "boolean", "description": "Accepts that a required second factor stops programs that use passwords."}}}`)
+)
+
+type loginHandlers struct{ service logins.Service }
+
+func (h loginHandlers) showOwn(w http.ResponseWriter, r *http.Request) (answer, error) {
+	return h.show(w, r, callerOf(r))
+}
+
+func (h loginHandlers) show(_ http.ResponseWriter, r *http.Request, by *access.Principal) (answer, error) {
+	status, err := h.service.Factor(by, r.PathValue("id"))
+	return jsonAnswer("", status, err)
+}
+
+func (h loginHandlers) enrol(_ http.ResponseWriter, r *http.Request) (answer, error) {
+	enrolment, err := h.service.BeginEnrolment(r.Context(), callerOf(r))
+	return jsonAnswer("", enrolment, err)
+}
+
+func (h loginHandlers) confirm(w http.ResponseWriter, r *http.Request) (answer, error) {
+	var c logins.Confirmation
+	err := readStrictJSON(w, r, factorProofExample, &c)
+	if err != nil {
+		return answer{}, err
+	}
+	codes, err := h.service.ConfirmEnrolment(r.Context(), callerOf(r), c)
+	return jsonAnswer("", codes, err)
+}
+
+func (h loginHandlers) remove(w http.ResponseWriter, r *http.Request) (answer, error) {
+	var c logins.Confirmation
+	err := readStrictJSON(w, r, removalExample, &c)
+	if err != nil {
+		return answer{}, err
+	}
+	return answer{}, h.service.RemoveFactor(r.Context(), callerOf(r), c.Password)
+}
+
+func (h loginHandlers) reset(_ http.ResponseWriter, r *http.Request, by *access.Principal) (answer, error) {
+	return answer{}, h.service.ResetFactor(r.Context(), by, r.PathValue("id"))
+}
+
+func (h loginHandlers) showPolicy(_ http.ResponseWriter, _ *http.Request, by *access.Principal) (answer, error) {
+	policy, err := h.service.LoginPolicy(by.Tenant)
+	return jsonAnswer("", policy, err)
+}
+
+func (h loginHandlers) changePolicy(w http.ResponseWriter, r *http.Request, by *access.Principal) (answer, error) {
+	policy, err := h.service.LoginPolicy(by.Tenant)
+	if err != nil {
+		return answer{}, err
+	}
+	change := logins.PolicyChange{Policy: policy}
+	err = readStrictJSON(w, r, policyExample, &change)
+	if err == nil {
+		err = h.service.SetLoginPolicy(r.Context(), by, change)
+	}
+	return jsonAnswer("", change.Policy, err)
+}
+
+// askForCode tells a client whose password was right that its code was missing or wrong.
+func askForCode(w http.ResponseWriter, err error) {
+	if errors.Is(err, logins.ErrCodeRequired) || errors.Is(err, logins.ErrWrongCode) {
+		w.Header().Set(logins.CodeHeader, "required")
+	}
+}
+
+// warnOfPassword adds a Warning header if a weak password has been set. The argument err is the result of setting it.
+func warnOfPassword(w http.ResponseWriter, password string, err error) {
+	if err == nil {
+		addWarningHeaders(w, logins.PasswordWarnings(password))
+	}
+}

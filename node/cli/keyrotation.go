@@ -1,0 +1,229 @@
+package cli
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"net/http"
+	"slices"
+	"strconv"
+
+	"dormouse/codec/platform"
+	"dormouse/node/internal/campaigns/campaign"
+	"dormouse/node/internal/pki/keyrotation"
+)
+
+// keysCommand holds the flags of `dormouse credentials rotate`, `status` and `retire`.
+type keysCommand struct {
+	*invocation
+	selected                   exportSelection
+	plan                       planFlags
+	bootstrapKey, dryRun, json bool
+}
+
+func keyVerbs(inv *invocation) []command {
+	k := &keysCommand{invocation: inv, plan: planFlags{members: map[string]any{}}}
+	return []command{
+		{Use: "rotate [DEVICE...]", Short: "give devices new keys by bootstrap, and print the ID of the campaign that delivers them",
+			Long: "The campaign begins with a few devices, and pauses if they do not come back. A device's old key stays valid " +
+				"until the device uses the new one. See docs/leaked-keys.md.",
+			Run: k.rotate, Flags: k.rotateFlags, Once: "group filter"},
+		{Use: "status [DEVICE...]", Short: "count the devices for which an older key is still valid, by cause", Run: k.status, Once: "group filter",
+			Flags: func(f *flagSet) {
+				k.selectionFlags(f)
+				f.BoolVar(&k.json, "json", false, "print the counts as JSON")
+			}},
+		{Use: "retire [DEVICE...]", Short: "end the older keys of devices, including older bootstrap keys", Run: k.retire, Once: "group filter",
+			Long: "The command first says how many devices it will lock out. If there are any, it changes nothing without --yes.",
+			Flags: func(f *flagSet) {
+				k.selectionFlags(f)
+				f.BoolVar(&k.dryRun, "dry-run", false, "only say how many devices would be locked out")
+				f.BoolVar(&k.yes, "yes", false, "end the keys even if devices still need them")
+			}},
+	}
+}
+
+func (k *keysCommand) selectionFlags(f *flagSet) {
+	f.StringVar(&k.selected.group, "group", "", "select the devices"+groupFlagHelp)
+	f.StringVar(&k.selected.filter, "filter", "", "select the devices that match this search `FILTER`; '*' selects all devices")
+}
+
+func (k *keysCommand) rotateFlags(f *flagSet) {
+	k.selectionFlags(f)
+	f.BoolVar(&k.bootstrapKey, "bootstrap-key", false, "also replace the key of the bootstrap account, which otherwise stays valid")
+	k.plan.declare(f, "canary", "canary.devices", asCount, "start with `N` devices (default 1% of the devices, at least 3 and at most 50)")
+	k.plan.declare(f, "gate", "canary.gate", asText, "whether the other devices wait for your approval: `manual|auto` (default auto)")
+	k.plan.declare(f, "silent-after", "silentAfter", asText, "the `DURATION` within which a device must come back (default 30m)")
+}
+
+// selections converts the arguments and flags. Without any, the result selects all devices.
+func (k *keysCommand) selections() (list []keyrotation.Selection, err error) {
+	if len(k.arguments) == 0 {
+		search, err := k.selected.search(k.invocation)
+		return []keyrotation.Selection{{Filter: cmp.Or(search.String(), platform.AllDevices)}}, err
+	}
+	if k.selected.isSet() {
+		return nil, wrong("DEVICE cannot be combined with --group or --filter")
+	}
+	for _, argument := range k.arguments {
+		name, err := k.endpointOf(argument)
+		if err != nil {
+			return nil, err
+		}
+		s := keyrotation.Selection{Endpoint: name}
+		if !slices.Contains(list, s) {
+			list = append(list, s)
+		}
+	}
+	return list, nil
+}
+
+// endpointOf accepts the name of a key whose device has never registered, as well as anything that names a device.
+func (k *keysCommand) endpointOf(argument string) (string, error) {
+	err := k.ask(http.MethodGet, platform.CredentialsAddress(argument), nil, nil)
+	if statusOf(err) != http.StatusNotFound {
+		return argument, err
+	}
+	d, err := k.findDevice(argument)
+	if err != nil {
+		return "", err
+	}
+	var object struct{ Lwm2mEndpoint string }
+	err = k.ask(http.MethodGet, platform.ObjectsPath+"/"+d.id.String(), nil, &object)
+	return cmp.Or(object.Lwm2mEndpoint, argument), err
+}
+
+func (k *keysCommand) count() (keyrotation.Client, keyrotation.Status, error) {
+	selections, err := k.selections()
+	c := keyrotation.Client{API: k.api.client(), Selections: selections}
+	if err != nil {
+		return c, keyrotation.Status{}, err
+	}
+	status, err := c.Status(context.Background())
+	k.printWarnings(status.Warnings)
+	return c, status, k.api.explain(err)
+}
+
+// countForChange is count for a command that needs an explicit selection with at least one key.
+func (k *keysCommand) countForChange() (c keyrotation.Client, status keyrotation.Status, err error) {
+	if len(k.arguments) == 0 && !k.selected.isSet() {
+		return c, status, wrong("select devices by name, or with --group or --filter; --filter '*' selects all devices")
+	}
+	c, status, err = k.count()
+	if err == nil && status.Devices == 0 {
+		err = errors.New("no device with a pre-shared key matches the selection")
+	}
+	return c, status, err
+}
+
+func (k *keysCommand) status() error {
+	_, status, err := k.count()
+	if err != nil {
+		return err
+	}
+	if k.json {
+		return json.NewEncoder(k.Out).Encode(status)
+	}
+	fmt.Fprintln(k.Out, status.Headline()+".")
+	for _, remark := range status.Remarks() {
+		fmt.Fprintln(k.Out, remark)
+	}
+	rows := [][]string{{"DEVICES", "FILTER", "MEANING"}}
+	for _, row := range status.Rows() {
+		rows = append(rows, []string{strconv.FormatInt(row.Count, 10), row.Filter, row.Text})
+	}
+	return k.printRows(rows)
+}
+
+// checkedPlan rejects invalid flags before any key has changed.
+func (k *keysCommand) checkedPlan() (map[string]any, error) {
+	plan := mergeMembers(keyrotation.Plan(), k.plan.members)
+	plan["targets"] = map[string]any{"filter": platform.AllDevices} // the real targets are known after the rotation
+	body, err := json.Marshal(plan)
+	if err == nil {
+		_, err = campaign.ParsePlan(body)
+	}
+	return plan, err
+}
+
+func (k *keysCommand) rotate() error {
+	plan, err := k.checkedPlan()
+	if err != nil {
+		return wrong("%v", err)
+	}
+	c, _, err := k.countForChange()
+	if err != nil {
+		return err
+	}
+	outcome, err := c.Rotate(context.Background(), k.bootstrapKey)
+	if err != nil {
+		return k.interrupted(outcome, err)
+	}
+	_ = k.say("New keys are waiting for %s. The old keys are still valid.", countOf(outcome.Changed, "device"))
+	k.printWarnings(outcome.Remarks())
+	if outcome.BootstrapKeyStaysValid > 0 {
+		_ = k.say("If the bootstrap keys have leaked too, repeat the command with --bootstrap-key.")
+	}
+	rejected := k.reportRejected(outcome)
+	if len(outcome.Deliverable) == 0 {
+		return cmp.Or(rejected, errors.New("no campaign was started, because none of the devices uses bootstrap"))
+	}
+	id, err := c.Deliver(context.Background(), plan, outcome)
+	if err != nil {
+		return k.interrupted(outcome, err)
+	}
+	fmt.Fprintln(k.Out, id)
+	_ = k.say("Campaign %d delivers them. To see the progress, run: dormouse credentials status, or dormouse campaigns show %[1]d", id)
+	return rejected
+}
+
+func (k *keysCommand) retire() error {
+	c, status, err := k.countForChange()
+	if err != nil {
+		return err
+	}
+	for _, sentence := range status.Consequences() {
+		fmt.Fprintln(k.Out, sentence)
+	}
+	k.printWarnings(status.Remarks())
+	if k.dryRun {
+		return nil
+	}
+	if status.Harms() > 0 && !k.yes {
+		return errors.New("no key was ended; add --yes to accept that, or retire only the finished devices with --filter key:oldBootstrap")
+	}
+	outcome, err := c.Retire(context.Background(), k.yes)
+	if err != nil {
+		return k.interrupted(outcome, err)
+	}
+	_ = k.say("The older keys of %s have been ended.", countOf(outcome.Changed, "device"))
+	return k.reportRejected(outcome)
+}
+
+func (k *keysCommand) interrupted(done keyrotation.Outcome, err error) error {
+	if done.Changed > 0 {
+		_ = k.say("The command stopped after it had changed at least %s. Repeat it to finish.", countOf(done.Changed, "device"))
+	}
+	return k.api.explain(err)
+}
+
+func (k *keysCommand) reportRejected(outcome keyrotation.Outcome) error {
+	for _, r := range outcome.Rejected {
+		_ = k.say("%s: %s", shown(r.Endpoint), r.Reason)
+	}
+	if len(outcome.Rejected) > 0 {
+		return fmt.Errorf("the keys of %s were not changed", countOf(int64(len(outcome.Rejected)), "device"))
+	}
+	return nil
+}
+
+// printKeyState adds a line to `dormouse devices show` if a key has changed, and the user may know that.
+func (inv *invocation) printKeyState(endpoint string) {
+	var c listedCredentials
+	err := inv.ask(http.MethodGet, platform.CredentialsAddress(endpoint), nil, &c)
+	if err == nil && c.rotation.Text != "" {
+		fmt.Fprintf(inv.Out, "key: %q\n", c.rotation.Text)
+	}
+}

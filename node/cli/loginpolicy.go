@@ -1,0 +1,100 @@
+package cli
+
+import (
+	"errors"
+	"fmt"
+	"net/http"
+	"strconv"
+
+	"dormouse/actors/access"
+	"dormouse/node/internal/front/cmdtree"
+	"dormouse/node/internal/front/logins"
+)
+
+// policyCommand holds the flags of `dormouse login-policy`.
+type policyCommand struct {
+	*invocation
+	change planFlags
+}
+
+func init() { register(declareLoginPolicy) }
+
+func declareLoginPolicy(inv *invocation) command {
+	c := &policyCommand{invocation: inv, change: planFlags{members: map[string]any{}}}
+	return command{
+		Use: "login-policy", Short: "set a tenant's rules for second factors, passwords and sessions", Topic: cmdtree.Access,
+		Flags: func(f *flagSet) {
+			f.StringVar(&inv.tenant, "tenant", "", "the `ID` of the tenant; only a platform-admin may specify another tenant")
+		},
+		Verbs: []command{
+			{Use: "show", Short: "show the policy", Run: c.show},
+			{Use: "set", Short: "change the rules for which you give a flag", Run: c.set, Flags: c.setFlags},
+		},
+	}
+}
+
+func (c *policyCommand) setFlags(f *flagSet) {
+	declareSwitch := func(name, field, help string) {
+		f.BoolFunc(name, help+"; add =false to turn this off", func(text string) (err error) {
+			c.change.members[field], err = strconv.ParseBool(text)
+			return err
+		})
+	}
+	declareSwitch("require-second-factor", "requireSecondFactor", "let users without a second factor do nothing but set one up")
+	declareSwitch("reject-common-passwords", "rejectCommonPasswords", "reject very common passwords instead of warning about them")
+	c.change.declare(f, "min-password-length", "minPasswordLength", asCount, "require `N` characters in new passwords (default 8)")
+	c.change.declare(f, "session-idle-time", "sessionIdleTime", asText, "end a session that is not used for this `DURATION`; 0s means never")
+	c.change.declare(f, "session-max-age", "sessionMaxAge", asText, "end every session after this `DURATION`; 0s means the default of 7d")
+	f.BoolVar(&c.yes, "yes", false, "accept that a required second factor stops the programs that use passwords")
+}
+
+func (c *policyCommand) read() (p logins.Policy, err error) {
+	_, err = c.users() // it finds the tenant
+	if err == nil {
+		err = c.ask(http.MethodGet, logins.PolicyPath(c.tenant), nil, &p)
+	}
+	return p, err
+}
+
+func (c *policyCommand) show() error {
+	p, err := c.read()
+	if err == nil {
+		c.print(p)
+	}
+	return err
+}
+
+func (c *policyCommand) print(p logins.Policy) {
+	idle, age := "no limit", "default"
+	if p.SessionIdleTime != 0 {
+		idle = p.SessionIdleTime.String()
+	}
+	if p.SessionMaxAge != 0 {
+		age = p.SessionMaxAge.String()
+	}
+	fmt.Fprintf(c.Out, "require-second-factor: %t\nmin-password-length: %d\nreject-common-passwords: %t\nsession-idle-time: %s\nsession-max-age: %s\n",
+		p.RequireSecondFactor, max(p.MinPasswordLength, access.MinPassword), p.RejectCommonPasswords, idle, age)
+}
+
+func (c *policyCommand) set() error {
+	change := c.change.members
+	if len(change) == 0 {
+		return wrong("specify at least one rule to change")
+	}
+	p, err := c.read()
+	if err != nil {
+		return err
+	}
+	if change["requireSecondFactor"] == true && !p.RequireSecondFactor {
+		c.printWarnings([]string{logins.RequirementWarning})
+		if !c.yes {
+			return errors.New("nothing was changed; add --yes to accept that")
+		}
+		change["confirm"] = true
+	}
+	err = c.ask(http.MethodPut, logins.PolicyPath(c.tenant), change, &p)
+	if err == nil {
+		c.print(p)
+	}
+	return err
+}

@@ -1,0 +1,103 @@
+package cli
+
+import (
+	"fmt"
+	"io"
+	"net/http"
+	"strings"
+	"time"
+
+	"dormouse/node/internal/front/cmdtree"
+	"dormouse/node/internal/front/logins"
+)
+
+func init() { register(declareSecondFactor) }
+
+func declareSecondFactor(inv *invocation) command {
+	return command{
+		Use: "second-factor", Short: "protect your login with codes from an authenticator app", Topic: cmdtree.Access,
+		Long: "Once you have a second factor, each command asks for a code, or reads it from " + CodeVariable + ". A code works " +
+			"only once, so create a token for further commands: dormouse tokens add LABEL. See docs/second-factor.md.",
+		Verbs: []command{
+			{Use: "enrol", Short: "generate a secret for the app, and print it", Run: inv.enrolFactor},
+			{Use: "confirm CODE", Short: "put the secret into effect, and print your recovery codes", Run: inv.confirmFactor},
+			{Use: "show", Short: "show whether you have a second factor", Run: inv.showFactor},
+			{Use: "remove", Short: "remove your second factor", Run: inv.removeFactor},
+		},
+	}
+}
+
+func (inv *invocation) enrolFactor() error {
+	var e logins.Enrolment
+	err := inv.ask(http.MethodPost, logins.FactorPath, nil, &e)
+	if err != nil {
+		return err
+	}
+	rows, err := e.QRCode()
+	if _, typed := inv.terminal(); typed && err == nil {
+		printQRCode(inv.Err, rows)
+	}
+	fmt.Fprintln(inv.Out, e.Secret)
+	return inv.say("Add this secret to your authenticator app, and then run: dormouse second-factor confirm CODE\n" +
+		"From then on, programs that use your password will need a token.")
+}
+
+// printQRCode draws two rows in each line. It draws the light modules, as a terminal with a dark background needs it.
+func printQRCode(out io.Writer, rows [][]bool) {
+	shapes := map[[2]bool]string{{false, false}: "█", {false, true}: "▀", {true, false}: "▄", {true, true}: " "}
+	for y := 0; y+1 < len(rows); y += 2 {
+		var line strings.Builder
+		for x := range rows[y] {
+			line.WriteString(shapes[[2]bool{rows[y][x], rows[y+1][x]}])
+		}
+		fmt.Fprintln(out, line.String())
+	}
+}
+
+func (inv *invocation) confirmFactor() error {
+	password, err := inv.api.password()
+	if err != nil {
+		return err
+	}
+	var recovery logins.RecoveryCodes
+	err = inv.ask(http.MethodPost, logins.ConfirmPath, logins.Confirmation{Password: password, Code: inv.arguments[0]}, &recovery)
+	if err != nil {
+		return err
+	}
+	fmt.Fprintln(inv.Out, strings.Join(recovery.Codes, "\n"))
+	return inv.say("Your second factor is in effect. Save these recovery codes, because they will not be shown again. Each works once.\n" +
+		"Your browser sessions have ended, but your tokens stay valid.")
+}
+
+func (inv *invocation) showFactor() error {
+	var status logins.FactorStatus
+	err := inv.ask(http.MethodGet, logins.FactorPath, nil, &status)
+	switch {
+	case err != nil:
+	case status.Enrolled:
+		fmt.Fprintf(inv.Out, "You have had a second factor since %s, and have %s.\n",
+			status.Since.UTC().Format(time.DateOnly), countOf(int64(status.RecoveryCodes), "unused recovery code"))
+	default:
+		fmt.Fprintln(inv.Out, "You have no second factor.")
+	}
+	return err
+}
+
+func (inv *invocation) removeFactor() error {
+	password, err := inv.api.password()
+	if err == nil {
+		err = inv.ask(http.MethodPost, logins.RemovePath, logins.Confirmation{Password: password}, nil)
+	}
+	if err != nil {
+		return err
+	}
+	return inv.say("Your second factor was removed.")
+}
+
+func (inv *invocation) resetFactor() error {
+	path, err := inv.user()
+	if err != nil {
+		return err
+	}
+	return inv.deleteAndSay(path+"/secondFactor", "The second factor of %s was removed, and the user's sessions have ended.", shown(inv.arguments[0]))
+}

@@ -1,0 +1,142 @@
+package fleet
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"slices"
+
+	"dormouse/actors/endpoint"
+	"dormouse/codec/format"
+	"dormouse/codec/ids"
+	"dormouse/codec/wire"
+	"dormouse/codec/words"
+	"dormouse/node/backend"
+	"dormouse/node/internal/groupnames"
+	"dormouse/node/internal/pki/keyrotation"
+)
+
+// keyQuery makes a search read the credentials of the matching devices. Unlike the roster, these records are never stale.
+type keyQuery struct {
+	Terms string     `json:"terms,omitempty"` // the filter's terms about keys
+	After ids.Object `json:"after,omitempty"`
+	Limit int        `json:"limit,omitempty"` // how many devices to list; with 0, all are counted instead
+}
+
+// keyResult is the result of a keyQuery.
+type keyResult struct {
+	Status  keyrotation.Status `json:"status"`
+	Devices []keyHolder        `json:"devices,omitempty"`
+}
+
+type keyHolder struct {
+	ID       ids.Object `json:"id"`
+	Endpoint string     `json:"endpoint"`
+}
+
+func (r *keyResult) add(other keyResult) {
+	r.Status.Add(other.Status)
+	r.Devices = append(r.Devices, other.Devices...)
+}
+
+// keepFirst keeps the devices with the lowest IDs.
+func (r *keyResult) keepFirst(limit int) {
+	slices.SortFunc(r.Devices, func(a, b keyHolder) int { return cmp.Compare(a.ID, b.ID) })
+	r.Devices = r.Devices[:min(limit, len(r.Devices))]
+}
+
+// KeyStatus implements keyrotation.Service.
+func (f *Fleet) KeyStatus(ctx context.Context, s keyrotation.Selection) (keyrotation.Status, error) {
+	found, err := f.findKeys(ctx, s, keyQuery{})
+	return found.Status, err
+}
+
+// findKeys runs a query for a selection. It fails rather than leave out a shard.
+func (f *Fleet) findKeys(ctx context.Context, s keyrotation.Selection, q keyQuery) (keyResult, error) {
+	err := format.Require(f.env.FormatLevel(), format.Seventh, "track, rotate or retire the keys of a selection")
+	if err != nil {
+		return keyResult{}, err
+	}
+	if s.Endpoint != "" {
+		return f.findKeyOf(s.Endpoint, &q)
+	}
+	search, err := groupnames.ParseSelection("Correct the filter first: ", s.Filter)
+	if err != nil {
+		return keyResult{}, err
+	}
+	aboutKeys, others := keyrotation.SplitFilter(search)
+	q.Terms += " " + aboutKeys.String()
+	all, err := f.searchAllShards(ctx, others, searchRequest{Keys: &q})
+	all.Keys.keepFirst(q.Limit)
+	return all.Keys, err
+}
+
+func (f *Fleet) findKeyOf(name string, q *keyQuery) (keyResult, error) {
+	id := f.env.Key.Endpoint(name)
+	record, found, err := f.request().get(f.env.Shards.Of(id), wire.ClassCredentials, wire.EndpointKey(id))
+	var c endpoint.Credentials
+	if found {
+		c, err = endpoint.ParseCredentials(record)
+	}
+	if err != nil {
+		return keyResult{}, err
+	}
+	if c.Endpoint != name || !c.IsKeyOf(f.whose.tenant) {
+		return keyResult{}, backend.Refuse(backend.ErrNotFound, "endpointId %q has no pre-shared key.", name)
+	}
+	collector := q.newCollector()
+	collector.take(id.Object(), &c)
+	return collector.keyResult, nil
+}
+
+type keyCollector struct {
+	keyResult
+	terms words.Search
+	limit int
+}
+
+func (q *keyQuery) newCollector() *keyCollector {
+	terms, _ := words.Parse(q.Terms) // findKeys has written them
+	return &keyCollector{terms: terms, limit: q.Limit}
+}
+
+func (k *keyCollector) take(id ids.Object, c *endpoint.Credentials) {
+	switch {
+	case !k.terms.Match(&words.Device{KeyState: int(c.KeyState())}, nil, c.Changed):
+	case k.limit == 0:
+		k.Status.Count(c.Ring())
+	default:
+		k.Devices = append(k.Devices, keyHolder{id, c.Endpoint})
+	}
+}
+
+// readsAllKeys reports whether a keyQuery needs no roster. It then also finds the keys of devices that have never registered.
+func (l *searcher) readsAllKeys() bool {
+	return l.args.Keys != nil && len(l.search.Words) == 0 && l.scope == nil
+}
+
+// collectKeys runs the keyQuery for the devices that scanTable has matched in a shard.
+func (l *searcher) collectKeys(shard ids.Shard) error {
+	q, result := l.args.Keys, &l.result.Keys
+	if q.Limit > 0 && len(result.Devices) == q.Limit && l.env.Shards.OfObject(result.Devices[q.Limit-1].ID) < shard {
+		return nil // the page is full
+	}
+	collector := q.newCollector()
+	var malformed error
+	err := l.state.Scan(shard, wire.ClassCredentials, wire.EndpointKey(q.After.Endpoint()), nil, false, func(key, record []byte) bool {
+		id, _ := ids.ParseEndpoint(key) // every key of this class is an ID
+		_, isMatched := slices.BinarySearch(l.matched, id.Object())
+		if id.Object() == q.After || !isMatched && !l.readsAllKeys() {
+			return true
+		}
+		var c endpoint.Credentials
+		c, malformed = endpoint.ParseCredentials(record)
+		if c.IsKeyOf(l.whose.tenant) {
+			collector.take(id.Object(), &c)
+		}
+		return malformed == nil && (q.Limit == 0 || len(collector.Devices) < q.Limit)
+	})
+	result.add(collector.keyResult)
+	result.keepFirst(q.Limit)
+	return errors.Join(err, malformed)
+}

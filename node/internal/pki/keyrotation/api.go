@@ -1,0 +1,127 @@
+// Package keyrotation defines the API for rotating and retiring the pre-shared keys of many devices, and the sequences
+// of requests that the command line and the web interface share.
+//
+// A rotation has two steps. First each selected device gets new keys, which wait on the server. Then an ordinary campaign
+// sends the command deliverkeys. Package keyring has the rules for one device, and docs/leaked-keys.md is the guide.
+package keyrotation
+
+import (
+	"context"
+
+	"dormouse/codec/ids"
+	"dormouse/codec/platform"
+	"dormouse/codec/words"
+	"dormouse/internal/domain/keyring"
+	"dormouse/node/backend"
+)
+
+// The paths of the API.
+const (
+	StatusPath = "/service/lwm2m-agent/keys/status"
+	RotatePath = "/service/lwm2m-agent/keys/rotate"
+	RetirePath = "/service/lwm2m-agent/keys/retire"
+)
+
+// PageSize is the number of devices that one request changes.
+const PageSize = 2000
+
+// Selection names devices with exactly one of its fields.
+type Selection struct {
+	Filter   string `json:"filter,omitempty"`
+	Endpoint string `json:"endpointId,omitempty"`
+}
+
+// Page is the part of a selection that follows a device.
+type Page struct {
+	Selection
+	After ids.Object `json:"after,string,omitempty"`
+}
+
+// Rotation is the request for RotatePath.
+type Rotation struct {
+	Page
+	BootstrapKey bool `json:"bootstrapKey,omitempty"`
+}
+
+// Retirement is the request for RetirePath.
+type Retirement struct {
+	Page
+	AllowLockout bool `json:"allowLockout,omitempty"`
+}
+
+// Outcome is the response to a Rotation or a Retirement.
+type Outcome struct {
+	Selection
+	Changed  int64       `json:"changed"`
+	Rejected []Rejection `json:"rejected,omitempty"`
+	Next     ids.Object  `json:"next,string,omitempty"`
+
+	// The following fields are those of a rotation.
+	BootstrapKeyStaysValid int64    `json:"bootstrapKeyStaysValid,omitempty"`
+	PlainBootstrap         int64    `json:"plainBootstrap,omitempty"`
+	Deliverable            []string `json:"deliverable,omitempty"`
+}
+
+// Rejection names a device whose keys were not changed.
+type Rejection struct {
+	Endpoint string `json:"endpointId"`
+	Reason   string `json:"reason"`
+}
+
+// Add adds the counts and lists of another outcome.
+func (o *Outcome) Add(other Outcome) {
+	o.Changed += other.Changed
+	o.BootstrapKeyStaysValid += other.BootstrapKeyStaysValid
+	o.PlainBootstrap += other.PlainBootstrap
+	o.Rejected = append(o.Rejected, other.Rejected...)
+	o.Deliverable = append(o.Deliverable, other.Deliverable...)
+}
+
+// Service serves the API for one tenant. A request that fails may be repeated.
+type Service interface {
+	KeyStatus(context.Context, Selection) (Status, error)
+	RotateKeys(context.Context, Rotation) (Outcome, error)
+	RetireKeys(context.Context, Retirement) (Outcome, error)
+}
+
+// Details is the field "rotation" of a device's credentials.
+type Details struct {
+	State        string `json:"state"`
+	Key          string `json:"key"`
+	BootstrapKey string `json:"bootstrapKey,omitempty"`
+	OlderKeys    int    `json:"olderKeys"`
+	Text         string `json:"text"`
+}
+
+// BootstrapRemark is said whenever a key has changed without the device's bootstrap key.
+const BootstrapRemark = "The bootstrap key stays valid, and whoever has it can obtain the new key."
+
+// Describe returns nil for a device whose keys have never changed.
+func Describe(r keyring.Ring) *Details {
+	if r.IsZero() {
+		return nil
+	}
+	d := &Details{
+		State: words.KeyStates[r.State()], Text: r.State().Text(), Key: r.Server.Progress.String(),
+		OlderKeys: len(r.Server.Older) + len(r.Bootstrap.Older),
+	}
+	if r.KeepsBootstrapKey {
+		d.BootstrapKey = keyring.Unchanged.String()
+		d.Text += " " + BootstrapRemark
+	} else if r.Bootstrap.Progress != keyring.Unchanged {
+		d.BootstrapKey = r.Bootstrap.Progress.String()
+	}
+	return d
+}
+
+// Credentials are a device's credentials with the state of their rotation.
+type Credentials struct {
+	platform.Credentials
+	Rotation *Details
+}
+
+// Describer extends backend.Credentials.
+type Describer interface {
+	Describe(ctx context.Context, endpoint string) (Credentials, error)
+	DescribeAll(context.Context, backend.Page) (backend.List[Credentials], error)
+}

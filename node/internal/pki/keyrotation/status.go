@@ -1,0 +1,135 @@
+package keyrotation
+
+import (
+	"fmt"
+
+	"dormouse/codec/words"
+	"dormouse/internal/domain/keyring"
+)
+
+// Status counts the selected devices that have a pre-shared key.
+type Status struct {
+	Devices int64            `json:"devices"`
+	Old     int64            `json:"old"`
+	States  map[string]int64 `json:"states,omitempty"`
+
+	BootstrapKeyStaysValid int64 `json:"bootstrapKeyStaysValid"`
+
+	// These count the consequences of retiring the older keys now.
+	LockedOut         int64 `json:"lockedOut"`
+	LosingBootstrap   int64 `json:"losingBootstrap"`
+	UnprovenBootstrap int64 `json:"unprovenBootstrap"`
+
+	Warnings []string `json:"warnings,omitempty"`
+}
+
+// Count adds one device.
+func (s *Status) Count(r keyring.Ring) {
+	s.Devices++
+	s.addState(words.KeyStates[r.State()], 1)
+	if r.KeepsBootstrapKey {
+		s.BootstrapKeyStaysValid++
+	}
+	if !r.State().HasOlderKey() {
+		return
+	}
+	s.Old++
+	switch {
+	case len(r.Server.Older) > 0:
+		s.LockedOut++
+	case r.NeedsOlderKey():
+		s.LosingBootstrap++
+	case r.Bootstrap.Progress == keyring.Delivered:
+		s.UnprovenBootstrap++
+	}
+}
+
+// Add adds the counts of other devices.
+func (s *Status) Add(other Status) {
+	s.Devices += other.Devices
+	s.Old += other.Old
+	s.BootstrapKeyStaysValid += other.BootstrapKeyStaysValid
+	s.LockedOut += other.LockedOut
+	s.LosingBootstrap += other.LosingBootstrap
+	s.UnprovenBootstrap += other.UnprovenBootstrap
+	s.Warnings = append(s.Warnings, other.Warnings...)
+	for name, n := range other.States {
+		s.addState(name, n)
+	}
+}
+
+func (s *Status) addState(name string, n int64) {
+	if s.States == nil {
+		s.States = map[string]int64{}
+	}
+	s.States[name] += n
+}
+
+// Row is one line of a table of states.
+type Row struct {
+	Count        int64
+	Filter, Text string
+	IsOld        bool
+}
+
+// Rows returns the states that have devices.
+func (s Status) Rows() (rows []Row) {
+	for state := range keyring.States {
+		name := words.KeyStates[state]
+		if s.States[name] > 0 {
+			rows = append(rows, Row{s.States[name], "key:" + name, state.Text(), state.HasOlderKey()})
+		}
+	}
+	return rows
+}
+
+// Headline returns the most important count, without a full stop.
+func (s Status) Headline() string {
+	return fmt.Sprintf("An older key is still valid for %d of %s with a pre-shared key", s.Old, devices(s.Devices))
+}
+
+// Remarks returns sentences about the keys that stay valid although they do not count as older keys.
+func (s Status) Remarks() (list sentences) {
+	list.add(s.States[words.KeyStates[keyring.StateUnchanged]], "The key of %s has not been rotated, and stays valid.")
+	list.addKeptBootstrapKeys(s.BootstrapKeyStaysValid)
+	return list
+}
+
+// Harms returns the number of devices that need one of the keys that a retirement would end.
+func (s Status) Harms() int64 { return s.LockedOut + s.LosingBootstrap }
+
+// Consequences describes what a retirement would do.
+func (s Status) Consequences() sentences {
+	list := sentences{fmt.Sprintf("Retiring the older keys of %s will lock out %s.", devices(s.Old), devices(s.LockedOut))}
+	list.add(s.LosingBootstrap, "%s will stay connected, but will be unable to bootstrap.")
+	list.add(s.UnprovenBootstrap, "The new bootstrap key was accepted, but not yet used, by %s.")
+	return list
+}
+
+// Remarks returns sentences about what a rotation has not achieved.
+func (o Outcome) Remarks() (list sentences) {
+	list.add(o.Changed-int64(len(o.Deliverable)), "No key can be delivered to %s without bootstrap. The filter key:noBootstrap selects them.")
+	list.addKeptBootstrapKeys(o.BootstrapKeyStaysValid)
+	list.add(o.PlainBootstrap, "The bootstrap of %s is not encrypted, so anybody who knows the endpoint name can obtain the new key.")
+	return list
+}
+
+type sentences []string
+
+// add adds a sentence about a number of devices, unless there are none.
+func (s *sentences) add(n int64, format string) {
+	if n > 0 {
+		*s = append(*s, fmt.Sprintf(format, devices(n)))
+	}
+}
+
+func (s *sentences) addKeptBootstrapKeys(n int64) {
+	s.add(n, "The bootstrap key of %s was not replaced and stays valid. Whoever has it can obtain the new key.")
+}
+
+func devices(n int64) string {
+	if n == 1 {
+		return "1 device"
+	}
+	return fmt.Sprintf("%d devices", n)
+}

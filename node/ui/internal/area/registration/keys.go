@@ -1,0 +1,153 @@
+package registration
+
+import (
+	"cmp"
+	"fmt"
+	"net/http"
+	"net/url"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"dormouse/actors/access"
+	"dormouse/codec/format"
+	"dormouse/codec/platform"
+	"dormouse/node/internal/pki/keyrotation"
+	"dormouse/node/ui/internal/kit/forms"
+	"dormouse/node/ui/internal/kit/web"
+	"dormouse/node/ui/words"
+)
+
+// keyChangeTimeout is enough for about a million devices.
+const keyChangeTimeout = 10 * time.Minute
+
+// keysPage shows the keys of the devices that the query parameter q or endpoint selects.
+type keysPage struct {
+	keyrotation.Selection
+	Status          keyrotation.Status
+	Obstacle        string
+	CanChange, Done bool
+}
+
+func loadKeys(v *web.Visit) (p keysPage, err error) {
+	p.Endpoint = v.URL.Query().Get("endpoint")
+	if p.Endpoint == "" {
+		p.Filter = strings.TrimSpace(v.URL.Query().Get("q"))
+	}
+	p.CanChange = v.Can(access.CredentialsWrite)
+	p.Done = v.JustSaved()
+	p.Obstacle = v.FormatObstacle(format.Seventh, "track the rotation of keys")
+	if p.Obstacle == "" {
+		p.Status, err = p.client(v).Status(v.Context())
+	}
+	return p, err
+}
+
+func (p keysPage) client(v *web.Visit) keyrotation.Client {
+	s := p.Selection
+	if s == (keyrotation.Selection{}) {
+		s.Filter = platform.AllDevices
+	}
+	return keyrotation.Client{API: v.API(), Selections: []keyrotation.Selection{s}}
+}
+
+// Address returns the URL of one of the three pages for the same selection.
+func (p keysPage) Address(below string) string {
+	query := url.Values{"q": {p.Filter}}
+	if p.Endpoint != "" {
+		query = url.Values{"endpoint": {p.Endpoint}}
+	}
+	return web.Root + "credentials" + below + "?" + query.Encode()
+}
+
+func (p keysPage) confirm(v *web.Visit, command string, c forms.Confirmation) (web.View, error) {
+	selection := " --filter=" + web.ShellWord(cmp.Or(p.Filter, platform.AllDevices))
+	if p.Endpoint != "" {
+		selection = " -- " + web.ShellWord(p.Endpoint)
+	}
+	c.Command = v.CliCommand("credentials "+command) + selection
+	c.Back = web.Link{Name: "Keys", Address: p.Address("")}
+	c.Warnings = append(c.Warnings, p.Status.Warnings...)
+	if c.Count == 0 {
+		c.Obstacle = cmp.Or(p.Obstacle, "None of the selected devices has such a key.")
+	}
+	return forms.ConfirmationView(v, access.CredentialsWrite, "devices", c)
+}
+
+func showKeys(v *web.Visit) (web.View, error) {
+	p, err := loadKeys(v)
+	return web.View{Template: "device-keys", Title: "Keys", Section: "devices", Data: p}, err
+}
+
+func showRotation(v *web.Visit) (web.View, error) {
+	p, err := loadKeys(v)
+	if err != nil {
+		return web.View{}, err
+	}
+	c := forms.Confirmation{
+		Question: "Rotate the keys of " + words.Count(p.Status.Devices, "device") + "?", Count: p.Status.Devices, Button: "Rotate the keys",
+		Effect: "A campaign asks a few devices to fetch a new key by bootstrap, and continues if they come back. " +
+			"A device's old key stays valid until the device uses the new one.",
+	}
+	if v.URL.Query().Has("bootstrap") {
+		c.Effect += " The devices also get new bootstrap keys. The old ones stay valid until you retire them."
+		return p.confirm(v, "rotate --bootstrap-key", c)
+	}
+	c.Warnings = []string{keyrotation.BootstrapRemark}
+	return p.confirm(v, "rotate", c)
+}
+
+func rotateKeys(v *web.Visit) (string, error) {
+	p, err := loadKeys(v)
+	if err != nil {
+		return "", err
+	}
+	outcome, err := p.client(v).Rotate(v.Context(), v.URL.Query().Has("bootstrap"))
+	if err != nil {
+		return "", err
+	}
+	v.Warnings = slices.Concat(outcome.Remarks(), rejectionsOf(outcome))
+	if len(outcome.Deliverable) == 0 {
+		return p.Address(""), nil
+	}
+	id, err := p.client(v).Deliver(v.Context(), keyrotation.Plan(), outcome)
+	return fmt.Sprint(web.Root, "campaigns/", id), err
+}
+
+func showRetirement(v *web.Visit) (web.View, error) {
+	p, err := loadKeys(v)
+	if err != nil {
+		return web.View{}, err
+	}
+	return p.confirm(v, "retire", forms.Confirmation{
+		Question: "Retire the older keys of " + words.Count(p.Status.Old, "device") + "?", Count: p.Status.Old, Button: "Retire the keys",
+		Effect: strings.Join(p.Status.Consequences(), " "), Warnings: p.Status.Remarks(), Digest: strconv.FormatInt(p.Status.Harms(), 10),
+	})
+}
+
+func retireKeys(v *web.Visit) (string, error) {
+	p, err := loadKeys(v)
+	if err != nil {
+		return "", err
+	}
+	accepted, _ := strconv.ParseInt(v.PostFormValue("digest"), 10, 64) // without it, no lockout is accepted
+	if p.Status.Harms() > accepted {
+		return "", &web.Error{Status: http.StatusConflict, Message: "No key was ended, because more devices would be locked out than the page said."}
+	}
+	outcome, err := p.client(v).Retire(v.Context(), accepted > 0)
+	v.Warnings = rejectionsOf(outcome)
+	return p.Address("") + "&saved", err
+}
+
+func rejectionsOf(outcome keyrotation.Outcome) []string {
+	if len(outcome.Rejected) == 0 {
+		return nil
+	}
+	first := outcome.Rejected[0]
+	count := words.Count(int64(len(outcome.Rejected)), "device")
+	return []string{fmt.Sprintf("The keys of %s were not changed. For example, %s: %s.", count, first.Endpoint, first.Reason)}
+}
+
+// HasKey reports whether the device authenticates with a pre-shared key.
+func (p *deviceSettingsPage) HasKey() bool { return p.Top.Device.Registration.SecurityMode == "PSK" }
