@@ -25,7 +25,8 @@ func (o Own) MarshalJSON() ([]byte, error) {
 // UnmarshalJSON stores any JSON value in o without validating it; null makes o empty. Call Check before
 // the value is saved.
 func (o *Own) UnmarshalJSON(b []byte) error {
-	if *o = Own(b); string(b) == "null" {
+	*o = Own(b)
+	if string(b) == "null" {
 		*o = ""
 	}
 	return nil

@@ -36,7 +36,8 @@ var usages = []provision.CertificateUsage{provision.UsageCAConstraint, provision
 // cluster's own certificate is used.
 func (c *Configs) serverKeyPair(d *provision.Device, uri string) (s bootstrap.Security, err error) {
 	s = bootstrap.Security{Mode: keyPairModes[d.Mode], Key: bootstrap.NewSecret(d.PrivateKey.Bytes()), ServerKey: d.ServerPublicKey}
-	if s.Public = d.Certificate; d.Mode == provision.RPK {
+	s.Public = d.Certificate
+	if d.Mode == provision.RPK {
 		s.Public = d.RawPublicKey
 	}
 	if i := slices.Index(usages, d.CertificateUsage); i >= 0 {
@@ -58,7 +59,9 @@ func (c *Configs) addOurCertificate(s *bootstrap.Security, name, uri string, atB
 		return fmt.Errorf("%w: no server certificate is known for %q", bootstrap.ErrUnconfigured, uri)
 	}
 	ours, err := c.Certificates(name, address.Hostname(), atBootstrap)
-	s.ServerKey, s.ServerCA, s.ServerName = ours.Certificate, ours.CA, ours.ServerName
+	s.ServerKey = ours.Certificate
+	s.ServerCA = ours.CA
+	s.ServerName = ours.ServerName
 	if s.Mode == bootstrap.RPK {
 		s.ServerKey = ours.PublicKey
 	}

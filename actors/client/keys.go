@@ -27,7 +27,8 @@ func (c *Client) withNewKeys(stored *bootstrap.Config) (*bootstrap.Config, error
 
 // followKeys tells the key ring what the bootstrap has done in this event. That is committed before any key is sent.
 func (a *account) followKeys(fx *endpoint.Effects) {
-	disclosed, result := a.own.Disclosed, a.own.Result
+	disclosed := a.own.Disclosed
+	result := a.own.Result
 	if disclosed == bootstrap.NoKeys && result == nil {
 		return
 	}

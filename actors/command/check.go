@@ -84,7 +84,8 @@ const MaxFile = 16 << 20
 // copied.
 func (l *Line) WithFile(b []byte) Line {
 	line := *l
-	if line.Payload = b; b == nil {
+	line.Payload = b
+	if b == nil {
 		line.Payload = []byte{}
 	}
 	return line

@@ -33,7 +33,8 @@ func (d *Device) Decode(asked []lwm2m.Path, m *coap.Message) (nodes []lwm2m.Node
 	}
 	for _, f := range formats {
 		var failed error
-		if nodes, failed = content.Decode(f, base, m.Payload, d.options()); failed == nil {
+		nodes, failed = content.Decode(f, base, m.Payload, d.options())
+		if failed == nil {
 			absent, failed = match(asked, nodes)
 		}
 		if failed == nil {
@@ -60,7 +61,8 @@ func (d *Device) Tidy(nodes []lwm2m.Node) []lwm2m.Node {
 // payload in format f. String, CoRE link and opaque resources get a value of length zero. For all other
 // paths, and for formats that can carry several values, it returns the zero Value, meaning no value.
 func (d *Device) emptyValue(p lwm2m.Path, f lwm2m.Format) lwm2m.Value {
-	holds, f := d.payload(p), f.Canonical()
+	holds := d.payload(p)
+	f = f.Canonical()
 	switch unknown := holds.kind == lwm2m.KindNone; {
 	case holds.need != single, f != lwm2m.FormatNone && f != lwm2m.FormatText && f != lwm2m.FormatOpaque:
 	case holds.kind == lwm2m.KindString, unknown && f == lwm2m.FormatText:
@@ -134,7 +136,8 @@ func match(paths []lwm2m.Path, nodes []lwm2m.Node) (absent []lwm2m.Path, err err
 		for length := 0; length <= n.Path.Len(); length++ {
 			p := n.Path.Prefix(length)
 			if _, ok := wanted[p]; ok {
-				wanted[p], known = true, true
+				wanted[p] = true
+				known = true
 			}
 		}
 		if !known {

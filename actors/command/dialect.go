@@ -40,7 +40,8 @@ func (l *Line) spellings(d *Device, sent exchange.Request) (list []spelling, ind
 	find := func(r exchange.Request) int {
 		return slices.IndexFunc(list, func(s spelling) bool { return bytes.Equal(s.request.Payload, r.Payload) })
 	}
-	line, device := *l, *d
+	line := *l
+	device := *d
 	line.Format = sent.Format
 	for _, secondNotation := range [...]bool{false, true} {
 		for change := range allDialects + 1 {

@@ -44,7 +44,8 @@ func (s *scanner) firmwareUpdate(l *Line) (err error) {
 			*field, rest, ok = cutField(rest)
 		}
 	}
-	if u.URL = strings.TrimSpace(rest); !ok {
+	u.URL = strings.TrimSpace(rest)
+	if !ok {
 		return s.fail(at, "expected [-f] name;version;url")
 	}
 	if err := u.Check(); err != nil {
@@ -74,7 +75,8 @@ func (s *scanner) softwareUpdate(l *Line) (err error) {
 	if err := u.Check(); err != nil {
 		return s.fail(at, "%v", err)
 	}
-	l.Software, l.Firmware = u, new(platform.FirmwareUpdate)
+	l.Software = u
+	l.Firmware = new(platform.FirmwareUpdate)
 	if all := l.Packages(); len(all) > 0 {
 		l.Firmware = &all[0]
 	}
@@ -99,7 +101,8 @@ func (l *Line) Packages() (all []platform.FirmwareUpdate) {
 // that begins with a double quote is parsed as a JSON string and may contain semicolons. ok is false if
 // that string is malformed or is followed by anything other than a semicolon.
 func cutField(text string) (field, rest string, ok bool) {
-	if text = strings.TrimSpace(text); !strings.HasPrefix(text, `"`) {
+	text = strings.TrimSpace(text)
+	if !strings.HasPrefix(text, `"`) {
 		field, rest, _ = strings.Cut(text, ";")
 		return strings.TrimSpace(field), rest, true
 	}

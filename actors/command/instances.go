@@ -22,7 +22,8 @@ type InstanceChange struct {
 // InstanceChange returns the object instances that a command line created or deleted on the device. It infers
 // them from the request and from the device's response m.
 func (l *Line) InstanceChange(d *Device, sent exchange.Request, m *coap.Message) (c InstanceChange) {
-	verb, paths := l.Verb, l.Paths
+	verb := l.Verb
+	paths := l.Paths
 	if verb == Coap {
 		verb, paths = l.Raw.equivalentOperation(d)
 	}
@@ -48,7 +49,8 @@ func (l *Line) InstanceChange(d *Device, sent exchange.Request, m *coap.Message)
 func (l *Line) creation(d *Device, object lwm2m.Path, sent exchange.Request, m *coap.Message) (c InstanceChange) {
 	instance, known := l.namedInstance(d, sent)
 	if p, err := lwm2m.ParsePath(location(d, m)); err == nil && p.IsInstance() && object.Contains(p) {
-		instance, known = p, true
+		instance = p
+		known = true
 	}
 	switch {
 	case m.Code.IsSuccess() && known:
@@ -80,7 +82,9 @@ func (l *Line) namedInstance(d *Device, sent exchange.Request) (instance lwm2m.P
 func (l *Line) CreatedAnyway(r Result, instance lwm2m.Path) Result {
 	r.Values = append(appendString([]byte(`{"location":`), instance.String()), '}')
 	r.Text += ", but the device has created " + instance.String()
-	if r.OK, r.Error = len(l.Values) == 0, ""; !r.OK {
+	r.OK = len(l.Values) == 0
+	r.Error = ""
+	if !r.OK {
 		r.Text += "; it may lack some of the values"
 		r.Error = r.Text
 	}

@@ -39,7 +39,8 @@ func Blank(text string, registry *model.Registry) string {
 	done := 0
 	for _, s := range spans {
 		b.WriteString(plain[done:s.start])
-		if done = s.end; s.quoted {
+		done = s.end
+		if s.quoted {
 			b.WriteString(`"` + model.Blanked + `"`)
 		} else {
 			b.WriteString(model.Blanked)
@@ -107,10 +108,12 @@ func findSecrets(text string, registry *model.Registry) (spans []span) {
 			s.next()
 			continue
 		}
-		if lines++; lines > MaxLines { // a text this long is never sent
+		lines++
+		if lines > MaxLines { // a text this long is never sent
 			return append(spans, span{start: s.start, end: len(text)})
 		}
-		start, before := s.start, len(spans)
+		start := s.start
+		before := len(spans)
 		if line, err := s.line(); err == nil {
 			for _, found := range line.secrets(registry) {
 				spans = append(spans, span{start + found.start, start + found.end, found.quoted})
@@ -220,9 +223,11 @@ func (r *Raw) sendsSecret(registry *model.Registry) bool {
 // may contain a secret but cannot be decoded is redacted completely. The request's path may begin with
 // the device's root path.
 func (r *Raw) blankPayload(format lwm2m.Format, payload []byte, registry *model.Registry) []byte {
-	segments, root := strings.Split(r.Path, "/"), ""
+	segments := strings.Split(r.Path, "/")
+	root := ""
 	for len(segments) > 0 && strings.Trim(segments[0], "0123456789") != "" {
-		root, segments = root+"/"+segments[0], segments[1:]
+		root = root + "/" + segments[0]
+		segments = segments[1:]
 	}
 	base, err := lwm2m.ParsePath(strings.Join(segments, "/"))
 	composite := r.Path == "" || r.Method >= rawMethods["fetch"]

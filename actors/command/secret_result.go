@@ -157,7 +157,8 @@ func (b *blanker) values(values platform.Fragments) {
 				b.texts[": "+text] = ": " + model.Blanked
 			}
 		}
-		values[i].Raw, b.paths[m.Name] = blankedJSON, true
+		values[i].Raw = blankedJSON
+		b.paths[m.Name] = true
 		if cmp.Or(b.registry, model.Core()).Types(nil).KindOf(p) == lwm2m.KindOpaque {
 			values[i].Raw = blankedHex
 		}

@@ -145,7 +145,8 @@ func (l *Line) node(d *Device, v Value, how notation) (n lwm2m.Node, known bool,
 		return n, true, nil
 	}
 	kind := d.types().KindOf(v.Path)
-	if known = kind != lwm2m.KindNone; !known {
+	known = kind != lwm2m.KindNone
+	if !known {
 		n.Value = v.untyped(how)
 		return n, false, nil
 	}

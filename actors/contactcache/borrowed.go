@@ -59,7 +59,8 @@ func (c *Cache) ScanValues(id ids.Endpoint, f func(key, value []byte)) error {
 	}
 	var all wire.Batch
 	err := c.state.Scan(c.shard, wire.ClassValue, prefix, wire.PrefixEnd(prefix), false, func(key, value []byte) bool {
-		if f(key, value); len(all.Bytes()) <= maxSteps*step { // stop collecting once the values are too large to cache
+		f(key, value)
+		if len(all.Bytes()) <= maxSteps*step { // stop collecting once the values are too large to cache
 			all.Put(wire.ClassValue, key, value)
 		}
 		return true

@@ -61,12 +61,14 @@ func (c *Cache) Get(id ids.Endpoint) (contact []byte, found bool, err error) {
 // Borrow is like Get, but returns the cache's own memory. The result must not be changed, and is valid
 // only until the next call of a method that reads or writes records.
 func (c *Cache) Borrow(id ids.Endpoint) (contact []byte, found bool, err error) {
-	if contact, _, found = c.lookUp(id); found || c.ahead.scanned && !c.records.lost {
+	contact, _, found = c.lookUp(id)
+	if found || c.ahead.scanned && !c.records.lost {
 		return contact, found, nil
 	}
 	c.records.pool.misses.Add(1)
 	c.ahead.missed = true
-	if contact, found, err = c.state.Get(c.shard, wire.ClassContact, wire.EndpointKey(id), nil); found {
+	contact, found, err = c.state.Get(c.shard, wire.ClassContact, wire.EndpointKey(id), nil)
+	if found {
 		c.evictBorrowed()
 		c.put(id, contact, nil)
 	}
@@ -76,10 +78,12 @@ func (c *Cache) Borrow(id ids.Endpoint) (contact []byte, found bool, err error) 
 // BorrowSecret returns the endpoint's record of wire.ClassSecret, which holds the keys of its DTLS session.
 // The result is borrowed like that of Borrow.
 func (c *Cache) BorrowSecret(id ids.Endpoint) (secret []byte, found bool, err error) {
-	if _, secret, _ = c.lookUp(id); len(secret) > 0 {
+	_, secret, _ = c.lookUp(id)
+	if len(secret) > 0 {
 		return secret, true, nil
 	}
-	if secret, found, err = c.state.Get(c.shard, wire.ClassSecret, wire.EndpointKey(id), nil); found {
+	secret, found, err = c.state.Get(c.shard, wire.ClassSecret, wire.EndpointKey(id), nil)
+	if found {
 		c.setSecret(id, secret)
 	}
 	return secret, found, err

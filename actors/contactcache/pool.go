@@ -60,7 +60,8 @@ func (p *Pool) share() int { return len(p.memory) / pageSize / p.users }
 func (p *Pool) take() (page uint32, ok bool) {
 	switch last := len(p.free) - 1; {
 	case last >= 0:
-		page, p.free = p.free[last], p.free[:last]
+		page = p.free[last]
+		p.free = p.free[:last]
 	case int(p.fresh) < len(p.memory)/pageSize:
 		page = p.fresh
 		p.fresh++

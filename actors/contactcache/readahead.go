@@ -65,7 +65,8 @@ func (c *Cache) ReadAhead() {
 	for ; done < len(buffer.ids); done++ {
 		c.put(buffer.ids[done], buffer.record(done), nil)
 	}
-	c.ahead.next, c.ahead.scanned = next, next == nil
+	c.ahead.next = next
+	c.ahead.scanned = next == nil
 }
 
 // scannedRecords holds copies of the records that one scan has read, in key order.
@@ -76,12 +77,15 @@ type scannedRecords struct {
 }
 
 func (s *scannedRecords) reset() {
-	s.ids, s.ends, s.bytes = s.ids[:0], append(s.ends[:0], 0), s.bytes[:0]
+	s.ids = s.ids[:0]
+	s.ends = append(s.ends[:0], 0)
+	s.bytes = s.bytes[:0]
 }
 
 func (s *scannedRecords) add(id ids.Endpoint, record []byte) {
 	s.bytes = append(s.bytes, record...)
-	s.ids, s.ends = append(s.ids, id), append(s.ends, len(s.bytes))
+	s.ids = append(s.ids, id)
+	s.ends = append(s.ends, len(s.bytes))
 }
 
 func (s *scannedRecords) record(i int) []byte { return s.bytes[s.ends[i]:s.ends[i+1]] }

@@ -40,7 +40,8 @@ type place struct{ steps, index uint32 }
 func slotsInPage(steps uint32) uint32 { return pageSize / (steps * step) }
 
 func (r *records) slot(p place) []byte {
-	n, size := slotsInPage(p.steps), p.steps*step
+	n := slotsInPage(p.steps)
+	size := p.steps * step
 	page := r.pool.memory[int(r.lists[p.steps].pages[p.index/n])*pageSize:]
 	return page[p.index%n*size:][:size]
 }

@@ -64,12 +64,15 @@ func (x *heldIndex) adjust(p *Place, device ids.Object, record []byte, n int) {
 	default:
 		return
 	}
-	if x.devices[device] = list; len(list) == 0 {
+	x.devices[device] = list
+	if len(list) == 0 {
 		delete(x.devices, device)
 	}
 	l := x.tenants[p.Tenant]
-	l.jobs, l.bytes = l.jobs+n, l.bytes+n*len(record)
-	if x.tenants[p.Tenant] = l; l.jobs <= 0 {
+	l.jobs += n
+	l.bytes += n * len(record)
+	x.tenants[p.Tenant] = l
+	if l.jobs <= 0 {
 		delete(x.tenants, p.Tenant)
 	}
 }
@@ -92,7 +95,8 @@ func (r *Room) MayHoldLonger(now time.Time, tenant string, device ids.Object, n 
 	if err := r.count(); err != nil {
 		return false, err
 	}
-	own, l := r.held.devices[device], r.held.tenants[tenant]
+	own := r.held.devices[device]
+	l := r.held.tenants[tenant]
 	isOverdue := len(own) > 0 && now.Sub(own[0].place.Due) >= MaxHeldFor
 	return !isOverdue && len(own)+n <= MaxHeld && l.jobs+n <= r.maxJobs(true)/2 && l.bytes <= MaxBytes/2, nil
 }
@@ -109,7 +113,8 @@ func (r *Room) Hold(now time.Time, tenant string, decoders []string, j *Job, b *
 	}
 	record := j.Append(nil)
 	for ; ; lost++ {
-		own, l := r.held.devices[j.Device], r.held.tenants[tenant]
+		own := r.held.devices[j.Device]
+		l := r.held.tenants[tenant]
 		if len(own) < MaxHeld && l.jobs < r.maxJobs(true) && l.bytes+len(record) <= MaxBytes {
 			break
 		}
@@ -147,7 +152,8 @@ func (r *Room) forgetCommitted() error {
 func (r *Room) Release(device ids.Object, h Held, b *wire.Batch) (j Job, found bool, err error) {
 	var record []byte
 	if i := slices.IndexFunc(r.held.recent, func(p recentPayload) bool { return p.place.ID == h.place.ID }); i >= 0 {
-		record, found = r.held.recent[i].record, true
+		record = r.held.recent[i].record
+		found = true
 	} else if record, found, err = r.State.Get(r.Shard, wire.ClassDecoding, h.place.Key(), nil); err != nil {
 		return j, false, err
 	}

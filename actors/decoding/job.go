@@ -64,19 +64,25 @@ func (j *Job) Append(dst []byte) []byte {
 func ParseJob(b []byte) (j Job, err error) {
 	f := wire.NewFields(b)
 	version := f.Byte()
-	j.Device, j.Tried, j.Path = ids.Object(f.Uint64()), f.Byte(), f.Path()
-	j.At, j.Failure = time.UnixMilli(f.Varint()).UTC(), f.Text()
+	j.Device = ids.Object(f.Uint64())
+	j.Tried = f.Byte()
+	j.Path = f.Path()
+	j.At = time.UnixMilli(f.Varint()).UTC()
+	j.Failure = f.Text()
 	if f.CutOff() || version-1 >= versions {
 		return Job{}, ErrRecord
 	}
-	j.Old, j.Inside, j.Value = (version-1)&versionOld != 0, isInside(b), bytes.Clone(f.Rest())
+	j.Old = (version-1)&versionOld != 0
+	j.Inside = isInside(b)
+	j.Value = bytes.Clone(f.Rest())
 	return j, nil
 }
 
 // DeviceOf returns the device ID in a stored job without decoding the rest of the record.
 func DeviceOf(b []byte) (ids.Object, error) {
 	f := wire.NewFields(b)
-	version, device := f.Byte(), ids.Object(f.Uint64())
+	version := f.Byte()
+	device := ids.Object(f.Uint64())
 	if f.CutOff() || version-1 >= versions {
 		return 0, ErrRecord
 	}
@@ -146,7 +152,8 @@ func (p Place) Failed(now time.Time, j *Job, failure string, final bool) Place {
 	}
 	j.Failure = string(bytes.ToValidUTF8([]byte(failure), nil))
 	if final || int(j.Tried) >= len(Pauses) {
-		p.Dead, p.Due = true, now
+		p.Dead = true
+		p.Due = now
 	} else {
 		p.Due = now.Add(Pauses[j.Tried])
 	}

@@ -102,7 +102,9 @@ func (r *Room) count() error {
 	if r.read {
 		return nil
 	}
-	r.devices, r.tenants, r.dropped = map[account[ids.Object]]values{}, map[account[string]]load{}, map[Queue][]byte{}
+	r.devices = map[account[ids.Object]]values{}
+	r.tenants = map[account[string]]load{}
+	r.dropped = map[Queue][]byte{}
 	r.held = heldIndex{devices: map[ids.Object][]Held{}, tenants: map[string]load{}}
 	var failed error
 	err := r.State.Scan(r.Shard, wire.ClassDecoding, nil, nil, false, func(key, value []byte) bool {
@@ -111,7 +113,8 @@ func (r *Room) count() error {
 		if err == nil {
 			device, err = DeviceOf(value)
 		}
-		if failed = err; err == nil {
+		failed = err
+		if err == nil {
 			r.adjustCounts(&p, device, value, 1)
 			r.last = max(r.last, p.ID)
 		}
@@ -131,17 +134,25 @@ func (r *Room) adjustCounts(p *Place, id ids.Object, record []byte, n int) {
 		r.held.adjust(p, id, record, n)
 		return
 	}
-	tenant, device := account[string]{p.Tenant, isInside(record)}, account[ids.Object]{id, isInside(record)}
-	l, v := r.tenants[tenant], r.devices[device]
-	if l.jobs, l.bytes = l.jobs+n, l.bytes+n*len(record); p.Dead {
+	tenant := account[string]{p.Tenant, isInside(record)}
+	device := account[ids.Object]{id, isInside(record)}
+	l := r.tenants[tenant]
+	v := r.devices[device]
+	l.jobs += n
+	l.bytes += n * len(record)
+	if p.Dead {
 		v.dead += n
 	} else {
-		v.waiting, l.waiting, l.waitingBytes = v.waiting+n, l.waiting+n, l.waitingBytes+n*len(record)
+		v.waiting += n
+		l.waiting += n
+		l.waitingBytes += n * len(record)
 	}
-	if r.tenants[tenant] = l; l.jobs <= 0 {
+	r.tenants[tenant] = l
+	if l.jobs <= 0 {
 		delete(r.tenants, tenant)
 	}
-	if r.devices[device] = v; v.waiting <= 0 && v.dead <= 0 {
+	r.devices[device] = v
+	if v.waiting <= 0 && v.dead <= 0 {
 		delete(r.devices, device)
 	}
 }
@@ -155,7 +166,8 @@ func (r *Room) Add(now time.Time, q Queue, j *Job, b *wire.Batch) error {
 
 // AddDue is like Add for a job whose time of arrival differs from the time at which it is due.
 func (r *Room) AddDue(arrival, due time.Time, q Queue, j *Job, b *wire.Batch) error {
-	if r.evicted = 0; len(j.Value) > MaxValue {
+	r.evicted = 0
+	if len(j.Value) > MaxValue {
 		return ErrValue
 	}
 	if err := r.count(); err != nil {
@@ -204,14 +216,16 @@ func (r *Room) makeRoom(q Queue, inside bool, size int, b *wire.Batch) error {
 		return nil
 	}
 	const more = 100
-	gone, failed := 0, error(nil)
+	gone := 0
+	var failed error
 	dead := q.Part(true)
 	from, ok := r.dropped[q]
 	if !ok {
 		from = dead
 	}
 	err := r.State.Scan(r.Shard, wire.ClassDecoding, from, wire.PrefixEnd(dead), false, func(key, value []byte) bool {
-		if failed = r.drop(key, value, b); failed != nil {
+		failed = r.drop(key, value, b)
+		if failed != nil {
 			return false
 		}
 		gone++
@@ -246,7 +260,8 @@ func (r *Room) drop(key, value []byte, b *wire.Batch) error {
 // payloads, and the number of its dead letters.
 func (r *Room) Count(device ids.Object) (waiting, dead int, err error) {
 	err = r.count()
-	inside, outside := r.devices[account[ids.Object]{device, true}], r.devices[account[ids.Object]{device, false}]
+	inside := r.devices[account[ids.Object]{device, true}]
+	outside := r.devices[account[ids.Object]{device, false}]
 	return inside.waiting + outside.waiting + len(r.held.devices[device]), inside.dead + outside.dead, err
 }
 
@@ -305,7 +320,9 @@ func (r *Room) Retry(now time.Time, from *Place, j *Job, b *wire.Batch) error {
 		return err
 	}
 	to := *from
-	to.Dead, to.Due, j.Tried = false, now, 0
+	to.Dead = false
+	to.Due = now
+	j.Tried = 0
 	r.Put(&to, j, b)
 	return nil
 }

@@ -36,7 +36,9 @@ func (h ruleHost) Status() rulework.Status {
 }
 
 func (h ruleHost) SetFlags(f rulework.Flags) {
-	h.e.at.Rules, h.e.at.RulesSilence, h.e.saveContact = f.HasState, f.HasSilence, true
+	h.e.at.Rules = f.HasState
+	h.e.at.RulesSilence = f.HasSilence
+	h.e.saveContact = true
 }
 
 func (h ruleHost) ReadState() ([]byte, error) {

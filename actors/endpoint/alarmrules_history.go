@@ -36,9 +36,12 @@ func (d judgedDevice) ReadingsBefore(r *alarmrule.Rule, path lwm2m.Path, at read
 	// A measurement has the time of its arrival or the device's timestamp, or both. The measurement of the last
 	// known value shows which of its times the rule goes by.
 	const millisecond = int64(time.Millisecond)
-	newest, byDeviceTime := at.Order()/millisecond, false
-	from, to := newest-earlierPeriod.Milliseconds(), max(at.Arrival/millisecond, newest)+1
-	ownFrom, isCut := recorder.Mark().OwnFrom, false
+	newest := at.Order() / millisecond
+	byDeviceTime := false
+	from := newest - earlierPeriod.Milliseconds()
+	to := max(at.Arrival/millisecond, newest) + 1
+	ownFrom := recorder.Mark().OwnFrom
+	isCut := false
 	visit := func(p *series.Point, value series.Number) bool {
 		if ownFrom == 0 || p.Time < ownFrom { // another system may have supplied this measurement
 			isCut = true
@@ -54,7 +57,8 @@ func (d judgedDevice) ReadingsBefore(r *alarmrule.Rule, path lwm2m.Path, at read
 			ms = p.Device
 		}
 		if ms < newest && ms >= from {
-			earlier, newest = append(earlier, counter.Reading{At: ms * millisecond, Total: value.Float64()}), ms
+			earlier = append(earlier, counter.Reading{At: ms * millisecond, Total: value.Float64()})
+			newest = ms
 		}
 		return len(earlier) < earlierReadings
 	}
@@ -63,7 +67,8 @@ func (d judgedDevice) ReadingsBefore(r *alarmrule.Rule, path lwm2m.Path, at read
 	if r.Field != "" && at.Stamp != 0 { // only decoded readings with timestamps have gaps
 		all := append(earlier, counter.Reading{At: at.Order(), Total: last})
 		kept := decoded.SinceLastGap(all)
-		earlier, isCut = kept[:len(kept)-1], isCut || len(kept) < len(all)
+		earlier = kept[:len(kept)-1]
+		isCut = isCut || len(kept) < len(all)
 	}
 	if isCut && !slices.ContainsFunc(earlier, func(x counter.Reading) bool { return x.Total != last }) {
 		return nil, false // the remaining readings do not show how the meter has arrived at the last known value
@@ -97,7 +102,8 @@ func (d judgedDevice) columnOf(r *alarmrule.Rule, path lwm2m.Path) (c decoded.Co
 		var arrival int64
 		for _, f := range d.LastFields() {
 			if f.Path == path && r.ReadsField(f.Key) && f.Arrival > arrival { // several decoders may have had the field
-				c, arrival = f.Column, f.Arrival
+				c = f.Column
+				arrival = f.Arrival
 			}
 		}
 		return c
@@ -107,7 +113,8 @@ func (d judgedDevice) columnOf(r *alarmrule.Rule, path lwm2m.Path) (c decoded.Co
 
 // mappedColumn returns the series to which a mapping writes the resource at path, or the zero Column if there is none.
 func (d judgedDevice) mappedColumn(path lwm2m.Path) (c decoded.Column) {
-	types, reg := d.e.protocols(), d.e.reg()
+	types := d.e.protocols()
+	reg := d.e.reg()
 	resource := types.Resource(path, link.VersionOf(path.Object(), reg.Objects.Version(path.Object()), reg.Version))
 	if resource == nil || resource.Mapping == nil || resource.Mapping.Measurement == nil {
 		return c

@@ -126,7 +126,8 @@ func (e *Endpoint) storeNextPart(now time.Time, fx *Effects) {
 		from.unreadable = nil
 	}
 	e.storePart(b.received, b.nodes[:size], from, fx)
-	if b.nodes = b.nodes[size:]; len(b.nodes) > 0 {
+	b.nodes = b.nodes[size:]
+	if len(b.nodes) > 0 {
 		b.committing = true
 		fx.Replies = append(fx.Replies, func(error) { b.committing = false })
 		return
@@ -146,7 +147,9 @@ func partSize(nodes []lwm2m.Node) int {
 	}
 	size := 0
 	for i := maxPart; i > 0; i-- {
-		switch last, next := &nodes[i-1], &nodes[i]; {
+		last := &nodes[i-1]
+		next := &nodes[i]
+		switch {
 		case last.At != next.At:
 			return i
 		case size == 0 && instanceOf(last.Path) != instanceOf(next.Path):

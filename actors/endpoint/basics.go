@@ -36,7 +36,8 @@ func basicRead(i int) agenda.Read {
 	if firmware.IsSoftware(r.Path) {
 		r.Resources = firmware.StatusResources(r.Path)
 	} else {
-		r.Resources, r.Partial = basicResources[r.Path.Object()], true
+		r.Resources = basicResources[r.Path.Object()]
+		r.Partial = true
 	}
 	return r
 }
@@ -66,7 +67,8 @@ type unread struct {
 func (e basicsWork) planAll(now time.Time, relisted bool, fx *Effects) {
 	r := e.reg()
 	if !e.readsBasics() {
-		e.own.basics, e.at.Unread = unread{known: true}, false
+		e.own.basics = unread{known: true}
+		e.at.Unread = false
 		return
 	}
 	defer e.planDisturbed()
@@ -205,7 +207,8 @@ func (e basicsWork) Next(now time.Time, fx *Effects) bool {
 		}
 	}
 	if e.own.basics.known && e.own.basics.set == 0 {
-		e.at.Unread, e.saveContact = false, true
+		e.at.Unread = false
+		e.saveContact = true
 	}
 	return false
 }
@@ -238,7 +241,8 @@ func (e basicsWork) plan(i int, wanted bool) {
 	if wanted {
 		e.own.basics.set |= 1 << i
 	}
-	e.at.Unread, e.saveContact = e.own.basics.set != 0, true
+	e.at.Unread = e.own.basics.set != 0
+	e.saveContact = true
 }
 
 // haveRead removes p from the pending Reads, because other work has just read it.
@@ -298,6 +302,7 @@ func (e basicsWork) basicAnswered(now time.Time, t *basicTask, end agenda.End, f
 		e.refusedValue([]lwm2m.Path{t.Path}, end.Response.Code, fx)
 	}
 	if e.own.basics.set == 0 {
-		e.at.Unread, e.saveContact = false, true
+		e.at.Unread = false
+		e.saveContact = true
 	}
 }

@@ -44,7 +44,8 @@ func RestoreVersions(s State, shard ids.Shard, id ids.Endpoint, c *Contact, ende
 	})
 	switch {
 	case hasSoftware && level >= format.Fourth:
-		r.Looked, c.Unread = now, true
+		r.Looked = now
+		c.Unread = true
 		if level >= format.Fifth {
 			r.doubtPackages(endedUpdates)
 		}

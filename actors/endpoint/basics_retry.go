@@ -40,7 +40,8 @@ func (e basicsWork) nextAttempt(i int) uint8 {
 
 func (e basicsWork) setNextAttempt(i int, n uint8) {
 	if e.nextAttempt(i) != n {
-		e.reg().learn().attempts[i], e.saveRegistration = n, true
+		e.reg().learn().attempts[i] = n
+		e.saveRegistration = true
 	}
 }
 

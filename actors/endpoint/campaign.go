@@ -34,8 +34,11 @@ func (h campaignHost) AskPermit(now time.Time, r participant.PermitRequest, fx *
 	}
 }
 
-func (h campaignHost) HasParts() bool       { return h.e.at.Campaigns }
-func (h campaignHost) SetHasParts(has bool) { h.e.at.Campaigns, h.e.saveContact = has, true }
+func (h campaignHost) HasParts() bool { return h.e.at.Campaigns }
+func (h campaignHost) SetHasParts(has bool) {
+	h.e.at.Campaigns = has
+	h.e.saveContact = true
+}
 
 func (h campaignHost) ReadRecord(key []byte) ([]byte, bool, error) {
 	return h.e.shard.state().Get(h.e.shard.ID, wire.ClassCampaigns, key, nil)
@@ -94,7 +97,8 @@ func (q campaignOperations) Create(now time.Time, c participation.Command, fx *E
 func (q campaignOperations) AppendLines(now time.Time, op *operations.Operation, text string) error {
 	err := q.e.checkCommand(now, text)
 	if err == nil {
-		op.Text, q.e.script = op.Text+"\n"+text, nil
+		op.Text = op.Text + "\n" + text
+		q.e.script = nil
 	}
 	return err
 }

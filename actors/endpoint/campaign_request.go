@@ -18,7 +18,8 @@ func (h campaignHost) InProgress() campaignwork.Request {
 	case *lineTask:
 		r.IsLine = true
 	case *firmwareTask:
-		r.Job, r.Step = t.asked.Job, t.asked.Step
+		r.Job = t.asked.Job
+		r.Step = t.asked.Step
 	}
 	return r
 }

@@ -98,8 +98,11 @@ func (e *Endpoint) LogBootstrap(now time.Time, step changelog.Step, text string,
 // shownState copies the fields that the API shows, which excludes tokens, sessions and keys. The fragments and the
 // observations are included only if whole is true.
 func (e *Endpoint) shownState(now time.Time, whole bool) changelog.DeviceState {
-	r, c := e.reg(), new(e.at) // a copy, because e.at follows the registration only when it is saved
-	c.Registered, c.Lifetime, c.Queue = r.Registered, r.Lifetime, r.Queue
+	r := e.reg()
+	c := new(e.at) // a copy, because e.at follows the registration only when it is saved
+	c.Registered = r.Registered
+	c.Lifetime = r.Lifetime
+	c.Queue = r.Queue
 	c.Window, c.HasWindow = r.window(e.defaults())
 	reg := Registration{
 		Name: r.Name, Created: r.Created, Registered: r.Registered, Queue: r.Queue, Count: r.Count,
@@ -125,8 +128,10 @@ func (e *Endpoint) shownState(now time.Time, whole bool) changelog.DeviceState {
 		LastContact: c.LastContact, LastUpdate: c.LastUpdate, Path: c.Path, Lifetime: c.Lifetime,
 		Registered: c.Registered, Suspended: c.Suspended, Secured: c.Secured, Gateway: c.Gateway,
 	}
-	settings, outages := e.shard.Env.Settings(), e.shard.Served.Outages
-	late, expires := Unavailable(r, c, outages), Expiry(c, settings.LifetimeGrace)
+	settings := e.shard.Env.Settings()
+	outages := e.shard.Served.Outages
+	late := Unavailable(r, c, outages)
+	expires := Expiry(c, settings.LifetimeGrace)
 	if !expires.IsZero() {
 		expires = outages.Defer(c.LastUpdate, expires)
 	}

@@ -59,7 +59,8 @@ func (e *Endpoint) logValues(arrival time.Time, nodes []lwm2m.Node, from *origin
 		Source: from.source, Registration: e.reg().Location(e.id), Values: make([]changelog.Value, 0, len(nodes)),
 	}
 	for _, n := range nodes {
-		kind, at := e.judge(arrival, n.Path, n.At, from).Kind, arrival.Truncate(time.Millisecond)
+		kind := e.judge(arrival, n.Path, n.At, from).Kind
+		at := arrival.Truncate(time.Millisecond)
 		stamp := timeOf(arrival, n.At).Stamp
 		if stamp != 0 {
 			at = time.Unix(0, stamp)

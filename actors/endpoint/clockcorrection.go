@@ -75,7 +75,8 @@ func (ev *ClockCorrected) correctValues(e *Endpoint, fx *Effects) {
 		if err != nil || !ev.covers(v.Received) {
 			continue
 		}
-		if v.Received = v.Received.Add(-ev.Ahead); v.At.Sub(v.Received) > MaxClockLead {
+		v.Received = v.Received.Add(-ev.Ahead)
+		if v.At.Sub(v.Received) > MaxClockLead {
 			v.At = v.At.Add(-ev.Ahead)
 		}
 		e.values[p] = newKnownValue(&v)

@@ -37,7 +37,11 @@ func (c *Contact) Append(dst []byte) []byte {
 		flagIf(c.Queue, contactQueue) |
 		flagIf(c.Active|c.Redelivered|c.Values != 0, contactCounts) |
 		flagIf(len(c.Marks) > 0, contactMarks)
-	if more, last, fourth, fifth := c.more(), c.last(), c.fourth(), c.fifth(); fifth != 0 {
+	more := c.more()
+	last := c.last()
+	fourth := c.fourth()
+	fifth := c.fifth()
+	if fifth != 0 {
 		dst = append(dst, contactVersion5, flags, more, last, fourth, fifth)
 		dst = c.appendFifth(dst, fifth)
 	} else if fourth != 0 {
@@ -97,7 +101,10 @@ func (c *Contact) Append(dst []byte) []byte {
 func (c *Contact) Parse(b []byte) error {
 	*c = Contact{}
 	f := wire.NewFields(b)
-	version, flags, more, last := f.Byte(), f.Byte(), byte(0), byte(0)
+	version := f.Byte()
+	flags := f.Byte()
+	more := byte(0)
+	last := byte(0)
 	if version != contactVersion1 {
 		more = f.Byte()
 	}
@@ -110,15 +117,21 @@ func (c *Contact) Parse(b []byte) error {
 		if c.KeyPair != 0 && more&contactSecured == 0 {
 			return ErrRecord
 		}
-		c.Unread, c.Missing, c.SignedOff = last&contactUnread != 0, last&contactMissing != 0, last&contactSignedOff != 0
+		c.Unread = last&contactUnread != 0
+		c.Missing = last&contactMissing != 0
+		c.SignedOff = last&contactSignedOff != 0
 		c.Updating = last&contactUpdating != 0
 	}
 	if version >= contactVersion4 && !c.parseFourth(f.Byte()) || version == contactVersion5 && !c.parseFifth(&f) {
 		return ErrRecord
 	}
-	c.Bare, c.Secured, c.Unproven = more&contactBare != 0, more&contactSecured != 0, more&contactUnproven != 0
-	c.Suspended, c.Verbose = more&contactSuspended != 0, more&contactVerbose != 0
-	c.Asleep, c.Signposted = flags&contactAsleep != 0, flags&contactSignposted != 0
+	c.Bare = more&contactBare != 0
+	c.Secured = more&contactSecured != 0
+	c.Unproven = more&contactUnproven != 0
+	c.Suspended = more&contactSuspended != 0
+	c.Verbose = more&contactVerbose != 0
+	c.Asleep = flags&contactAsleep != 0
+	c.Signposted = flags&contactSignposted != 0
 	c.LastContact = f.Time()
 	c.LastUpdate = time.UnixMilli(c.LastContact.UnixMilli() - f.Varint())
 	if more&contactNowhere == 0 {
@@ -129,15 +142,21 @@ func (c *Contact) Parse(b []byte) error {
 		f.Cut(n)
 		c.Path = path
 	}
-	c.Registered, c.Restore = flags&contactRegistered != 0, flags&contactRestore != 0
-	c.Count, c.Lifetime = f.Uint16(), int64(f.Uvarint())
-	c.HasWindow, c.Queue = flags&contactWindow != 0, flags&contactQueue != 0
+	c.Registered = flags&contactRegistered != 0
+	c.Restore = flags&contactRestore != 0
+	c.Count = f.Uint16()
+	c.Lifetime = int64(f.Uvarint())
+	c.HasWindow = flags&contactWindow != 0
+	c.Queue = flags&contactQueue != 0
 	if c.HasWindow {
 		c.Window = time.Duration(f.Uvarint()) * time.Millisecond
 	}
-	c.MessageID, c.Timer = f.Uint16(), f.Varint()
+	c.MessageID = f.Uint16()
+	c.Timer = f.Varint()
 	if flags&contactCounts != 0 {
-		c.Active, c.Redelivered, c.Values = uint32(f.Uvarint()), uint32(f.Uvarint()), uint32(f.Uvarint())
+		c.Active = uint32(f.Uvarint())
+		c.Redelivered = uint32(f.Uvarint())
+		c.Values = uint32(f.Uvarint())
 	}
 	if flags&contactMarks != 0 {
 		tag, body, ok := f.Section()

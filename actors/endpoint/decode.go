@@ -34,7 +34,9 @@ func (e *Endpoint) decode(arrival, storedAt time.Time, out *mapping.Result, fx *
 	if len(out.Jobs) == 0 {
 		return
 	}
-	room, shard, backlog := e.shard.Decoding(), e.shard, e.shard.storing
+	room := e.shard.Decoding()
+	shard := e.shard
+	backlog := e.shard.storing
 	last := map[string]int{} // the index in out.Alarms of the last alarm of each decoder
 	for i := range out.Jobs {
 		one := &out.Jobs[i]
@@ -140,7 +142,8 @@ func (ev *Decoded) settle(e *Endpoint, now time.Time, fx *Effects) error {
 	if !isOurs {
 		return err
 	}
-	failure, refused := ev.Failure, false
+	failure := ev.Failure
+	refused := false
 	if answer := ev.Answer; answer != nil {
 		if j.Old { // an old value enters the history, but does not change the device's current state
 			answer = &decoder.Answer{Measurements: answer.Measurements, Events: answer.Events}
@@ -151,7 +154,8 @@ func (ev *Decoded) settle(e *Endpoint, now time.Time, fx *Effects) error {
 			e.decodingAlarm(now, now, j.Path, "", fx)
 			return nil
 		} else {
-			failure, refused = cmp.Or(ev.Answer.Message, "The decoder rejected the value."), true
+			failure = cmp.Or(ev.Answer.Message, "The decoder rejected the value.")
+			refused = true
 		}
 	}
 	e.failJob(now, &ev.At, &j, failure, refused, fx)
@@ -216,7 +220,8 @@ func (e *Endpoint) take(now time.Time, a *decoder.Answer, fx *Effects) error {
 	}
 	if settings != e.reg().Settings {
 		settings.Changed = now.Truncate(time.Millisecond)
-		e.reg().Settings, e.saveRegistration = settings, true
+		e.reg().Settings = settings
+		e.saveRegistration = true
 		e.objectChanged()
 		e.raiseHeldAlarms(now, fx) // the decoder may have ended the maintenance
 	}
@@ -257,7 +262,8 @@ func (e *Endpoint) storeDecodedReports(now time.Time, r *history.Recorder, a *de
 	for _, u := range a.AlarmUpdates {
 		_, err := r.Change(u.Type, func(a *series.Alarm) {
 			if a.Status != u.Status {
-				a.Status, a.Updated = u.Status, now
+				a.Status = u.Status
+				a.Updated = now
 			}
 		}, b)
 		if err != nil {
@@ -268,7 +274,10 @@ func (e *Endpoint) storeDecodedReports(now time.Time, r *history.Recorder, a *de
 		x := &a.Alarms[i]
 		var err error
 		if x.Status == series.Cleared {
-			_, err = r.Change(x.Type, func(a *series.Alarm) { a.Status, a.Updated = series.Cleared, now }, b)
+			_, err = r.Change(x.Type, func(a *series.Alarm) {
+				a.Status = series.Cleared
+				a.Updated = now
+			}, b)
 		} else if e.reg().Settings.Interval >= 0 { // not under maintenance
 			_, _, err = r.Raise(x.Time, false, &series.Alarm{
 				Report: reportOf(now, x.Type, x.Text, x.Other), Severity: x.Severity, Status: x.Status, Count: 1,

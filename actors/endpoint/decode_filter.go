@@ -111,7 +111,8 @@ func (c *decoderChoice) holdAll(arrival time.Time, jobs []mapping.Job) {
 		first := jobs[0]
 		var decoders []string
 		for len(jobs) > 0 && isSamePayload(&jobs[0], &first) && !slices.Contains(decoders, jobs[0].Decoder) {
-			decoders, jobs = append(decoders, jobs[0].Decoder), jobs[1:]
+			decoders = append(decoders, jobs[0].Decoder)
+			jobs = jobs[1:]
 		}
 		c.hold(arrival, decoders, &decoding.Job{
 			Device: c.e.id.Object(), Path: first.Path, At: first.At, Value: first.Bytes, Old: first.Old,
@@ -139,7 +140,8 @@ func (c *decoderChoice) failOn(err error) {
 // releaseHeld ends the wait of the device's held payloads as far as the filters can now be evaluated. It returns the
 // jobs of the decoders that select the device, oldest first, and the paths of all payloads that were held.
 func (c *decoderChoice) releaseHeld(arrival time.Time) (jobs []mapping.Job, paths []lwm2m.Path) {
-	room, device := c.e.shard.Decoding(), c.e.id.Object()
+	room := c.e.shard.Decoding()
+	device := c.e.id.Object()
 	held, err := room.Held(device)
 	c.failOn(err)
 	if len(held) > 0 {
@@ -150,7 +152,8 @@ func (c *decoderChoice) releaseHeld(arrival time.Time) (jobs []mapping.Job, path
 		if !slices.Contains(paths, h.Path) {
 			paths = append(paths, h.Path)
 		}
-		m, decoders := mappingAt(c.e, h.Path), h.Decoders()
+		m := mappingAt(c.e, h.Path)
+		decoders := h.Decoders()
 		var undecided, selected []string
 		for _, name := range decoders {
 			switch a := m.Decoder(name); {

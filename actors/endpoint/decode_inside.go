@@ -189,10 +189,13 @@ func (e *Endpoint) receiptsAround(k *decoded.Kept, withLater bool, fx *Effects) 
 			if i > 0 && !withLater {
 				return
 			}
-			count, size := 0, 0
+			count := 0
+			size := 0
 			visit := func(key, record []byte) bool {
 				other, _ := decoded.ParseKept(key, record) // a damaged record yields an empty receipt
-				goesOn, count, size = goesOn && yield(other.Receipt), count+1, size+len(record)
+				goesOn = goesOn && yield(other.Receipt)
+				count++
+				size += len(record)
 				return goesOn && count < maxNeighbours && size < maxNeighbourBytes
 			}
 			fx.Fail(e.shard.state().Scan(e.shard.ID, wire.ClassPayload, span[0], span[1], i == 0, visit))
@@ -248,10 +251,12 @@ func (e *Endpoint) followFixes(now time.Time, fixes []decoded.Fix, out *mapping.
 	for _, f := range fixes {
 		out.Events = append(out.Events, f.Event)
 		if f.Nodes != nil {
-			nodes, newest = append(nodes, f.Nodes...), f
+			nodes = append(nodes, f.Nodes...)
+			newest = f
 		}
 	}
-	e.at.Located, e.saveContact = true, true
+	e.at.Located = true
+	e.saveContact = true
 	from := &origin{source: changelog.Decoder, storedAt: now, readings: e.gatherReadings(now, nodes)}
 	if n := newest.Nodes[0]; e.judge(now, n.Path, n.At, from).Kind != reading.Old {
 		e.changeFragments([]mapping.Change{{Fragment: "c8y_Position", Raw: newest.Event.Position}})

@@ -54,6 +54,7 @@ func (c *decoderChoice) settleSkips(recovered []mapping.Job) {
 		return true
 	})
 	if len(kept) < before {
-		c.e.reg().learned.skips, c.e.saveRegistration = kept, true
+		c.e.reg().learned.skips = kept
+		c.e.saveRegistration = true
 	}
 }

@@ -109,7 +109,8 @@ func (e profileWork) setDesired(now time.Time, state desired.State, due bool, fx
 		e.recordAlarm(now, DriftAlarm, mapping.Alarm{Status: series.Cleared.String()}, fx)
 	}
 	e.saveContact = e.saveContact || e.at.Desired != state || e.at.DesiredDue != due
-	e.at.Desired, e.at.DesiredDue = state, due
+	e.at.Desired = state
+	e.at.DesiredDue = due
 }
 
 // maxAlarmPaths is the maximum number of paths that the alarm's text lists.
@@ -147,7 +148,10 @@ func (e profileWork) dropOnMove(now time.Time, fx *Effects) {
 		return
 	}
 	fx.Batch.Delete(wire.ClassDesired, wire.EndpointKey(e.id))
-	e.own.profile, e.at.Desired, e.at.DesiredDue, e.saveContact = nil, desired.None, true, true
+	e.own.profile = nil
+	e.at.Desired = desired.None
+	e.at.DesiredDue = true
+	e.saveContact = true
 	e.armFor(now, now, fx)
 }
 

@@ -107,7 +107,8 @@ func (e profileWork) cancelRepair(now time.Time, why string, fx *Effects) {
 
 // keptValues reads a device's stored last known values for the settings of a profile.
 func keptValues(state State, shard ids.Shard, id ids.Endpoint, k *desired.Kept) (map[lwm2m.Path]LastValue, error) {
-	values, prefix := map[lwm2m.Path]LastValue{}, wire.EndpointKey(id)
+	values := map[lwm2m.Path]LastValue{}
+	prefix := wire.EndpointKey(id)
 	err := state.Scan(shard, wire.ClassValue, prefix, wire.PrefixEnd(prefix), false, func(key, record []byte) bool {
 		p, _, err := lwm2m.ParseStoredPath(key[len(prefix):])
 		if err != nil {

@@ -63,7 +63,8 @@ func (e profileWork) recheckServerSettings(was, is outline) {
 // become exempt from the profile, so that repairs do not undo other operations. Any other settings that the line may
 // have changed are read again.
 func (e profileWork) followLine(now time.Time, t *lineTask, change command.InstanceChange, fx *Effects) {
-	changed, written := changedPaths(&t.line, change), writtenPaths(&t.line)
+	changed := changedPaths(&t.line, change)
+	written := writtenPaths(&t.line)
 	e.campaigns().SettingsChanged(changed, written, func(s *desired.Setting, p lwm2m.Path) {
 		overwrite(now, s, &t.line, p)
 	})

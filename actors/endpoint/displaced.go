@@ -46,7 +46,9 @@ func (ev *AddressTaken) handle(e *Endpoint, now time.Time, fx *Effects) {
 	}
 	e.interrupt(now, fx)
 	e.traceSessionEvent("another device has taken the address", fx)
-	e.at.Displaced, e.retrying, e.saveContact = true, false, true
+	e.at.Displaced = true
+	e.retrying = false
+	e.saveContact = true
 }
 
 // forgetWithheldAttempt handles a request that an earlier AddressTaken has stopped while the request was being checked.

@@ -73,5 +73,7 @@ func (e *Endpoint) randomToken() ids.Token {
 // askAgain begins a new wake-up of an end device, in which requests that got no response are sent again.
 func (e *Endpoint) askAgain() {
 	e.wakesUp()
-	e.at.Asleep, e.silent, e.saveContact = false, false, true
+	e.at.Asleep = false
+	e.silent = false
+	e.saveContact = true
 }

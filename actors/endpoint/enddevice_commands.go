@@ -34,7 +34,8 @@ func (ev *ForEndDevice) handle(e *Endpoint, now time.Time, fx *Effects) {
 		replyError(ev.refuse, ErrNotFound, fx)
 		return
 	}
-	device, inner := endpointOf(m.Device()), ev.Event
+	device := endpointOf(m.Device())
+	inner := ev.Event
 	if own, ok := inner.(*ForTenant); ok && device.BelongsTo(own.Tenant) {
 		inner = own.Event
 	}

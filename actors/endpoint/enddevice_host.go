@@ -37,7 +37,8 @@ func (h endDeviceHost) EndEvent(now, lastContact time.Time, fx *Effects) gateway
 		}
 		e.conclude(now, lastContact, fx)
 	}
-	e.objectChange, e.noAlarms = 0, false
+	e.objectChange = 0
+	e.noAlarms = false
 	if !e.known {
 		return gatewaywork.Outcome{Deleted: true}
 	}
@@ -79,17 +80,23 @@ func (h endDeviceHost) StoreNotification(
 ) {
 	o := &observe.Observation{Paths: []lwm2m.Path{waited.Path}, Format: waited.Accept}
 	from := originOf(o)
-	from.unprompted, from.via, from.heldSince = true, via, waited.Arrival
+	from.unprompted = true
+	from.via = via
+	from.heldSince = waited.Arrival
 	h.e.decodeNotification(now, o, m, from, fx)
 }
 
-func (h endDeviceHost) OwnsToken(token []byte) bool                   { return h.e.Owns(token) }
-func (h endDeviceHost) SetAsleep(asleep bool)                         { h.e.at.Asleep, h.e.saveContact = asleep, true }
+func (h endDeviceHost) OwnsToken(token []byte) bool { return h.e.Owns(token) }
+func (h endDeviceHost) SetAsleep(asleep bool) {
+	h.e.at.Asleep = asleep
+	h.e.saveContact = true
+}
 func (h endDeviceHost) WakeUp()                                       { h.e.askAgain() }
 func (h endDeviceHost) PostponeOperations(now time.Time, fx *Effects) { h.e.shelve(now, fx) }
 
 func (h endDeviceHost) TokenUse(token []byte) gatewaywork.TokenUse {
-	op, observations := h.e.attempted(token), h.e.reg().Observations
+	op := h.e.attempted(token)
+	observations := h.e.reg().Observations
 	i := observations.ByToken(token)
 	return gatewaywork.TokenUse{
 		Observation: i >= 0 && !observations[i].Pending,

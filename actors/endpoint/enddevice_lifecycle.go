@@ -26,9 +26,11 @@ func (h endDeviceHost) Membership() gatewaywork.Membership {
 }
 
 func (h endDeviceHost) Create(now time.Time, deviceID string, fx *Effects) {
-	e, g := h.e, gatewayOf(h.e)
+	e := h.e
+	g := gatewayOf(h.e)
 	e.create(now, g.reg().Name+"/"+deviceID, g.reg().Tenant, fx)
-	e.at.Gateway, e.at.Traced = g.id, 0
+	e.at.Gateway = g.id
+	e.at.Traced = 0
 	name := platform.Fragments{{Name: "name", Raw: jsontext.AppendString(nil, deviceID)}}
 	e.reg().Settings.Fragments = string(name.Append(nil))
 }
@@ -44,7 +46,8 @@ func inheritRegistration(g *Endpoint, objects []link.Object) (query.Registration
 }
 
 func (h endDeviceHost) Register(now time.Time, x *gateway.Instance, place uint16, joins bool, fx *Effects) {
-	e, g := h.e, gatewayOf(h.e)
+	e := h.e
+	g := gatewayOf(h.e)
 	parameters, list := inheritRegistration(g, x.Objects)
 	if e.at.LastContact.IsZero() { // the silence of a new end device counts from now
 		e.noteContact(now)
@@ -79,13 +82,15 @@ func (h endDeviceHost) Deregister(now time.Time, why string, fx *Effects) {
 	e.tell(now, lifecycle.DeRegistration, why, fx)
 	for i := range e.reg().Observations {
 		o := &e.reg().Observations[i]
-		o.Token, o.Pending = e.randomToken(), true
+		o.Token = e.randomToken()
+		o.Pending = true
 	}
 }
 
 func (h endDeviceHost) Release(now time.Time, fx *Effects) {
 	h.e.rules().KeepOnly(now, nil, fx)
-	h.e.reg().Released, h.e.saveRegistration = true, true
+	h.e.reg().Released = true
+	h.e.saveRegistration = true
 }
 
 func (h endDeviceHost) Delete(now time.Time, fx *Effects) {

@@ -47,6 +47,8 @@ func (e *Endpoint) serveEST(r ESTRequest, from conn.Peer, m *coap.Message, fx *E
 		return
 	}
 	r.Endpoint, r.Name, r.Tenant = e.id, e.reg().Name, e.reg().Tenant
-	r.Proof, r.MaxMessage, r.Message = from.Proof, from.MaxMessage, m.Clone()
+	r.Proof = from.Proof
+	r.MaxMessage = from.MaxMessage
+	r.Message = m.Clone()
 	effects.CallAfterCommit(serve, r, fx)
 }

@@ -18,7 +18,8 @@ func (e *Endpoint) Transact(ev Event, fx *Effects, handle func()) {
 	if e.failed && !e.reload(ev, fx) {
 		return
 	}
-	s, outer := e.shard, e.shard.effects
+	s := e.shard
+	outer := e.shard.effects
 	s.effects = fx
 	defer func() { s.effects = outer }() // also after a panic
 	if outer == fx {                     // the outermost call deals with a failure
@@ -39,10 +40,12 @@ func (e *Endpoint) Transact(ev Event, fx *Effects, handle func()) {
 // no acknowledgement and nothing about its message is stored, so a retransmission is not mistaken for a duplicate or
 // for an outdated notification.
 func (e *Endpoint) discardEffects(fx *Effects) {
-	failed, replies := fx.Failed, fx.Replies
+	failed := fx.Failed
+	replies := fx.Replies
 	fx.Replies = nil
 	fx.Reset()
-	fx.Failed, e.failed = failed, true
+	fx.Failed = failed
+	e.failed = true
 	for _, reply := range replies {
 		fx.Replies = append(fx.Replies, func(error) { reply(failed) })
 	}
@@ -70,7 +73,8 @@ const maxLostRests = 4096
 // device will not send the notification again. The shard therefore remembers the observation until the values are
 // stored, even if the endpoint fails in the meantime.
 func (e *Endpoint) storeRest(now time.Time, i int, end agenda.End, unprompted bool, fx *Effects) {
-	s, backlogs := e.shard, e.shard.backlogs
+	s := e.shard
+	backlogs := e.shard.backlogs
 	if s.lostRests == nil {
 		s.lostRests = map[ids.Endpoint]ids.Token{}
 	}
@@ -94,7 +98,8 @@ func (e *Endpoint) storeRest(now time.Time, i int, end agenda.End, unprompted bo
 
 // forgetLostRest takes the endpoint out of Shard.lostRests, and puts it back if the event fails after all.
 func (e *Endpoint) forgetLostRest(fx *Effects) {
-	lostRests, id := e.shard.lostRests, e.id
+	lostRests := e.shard.lostRests
+	id := e.id
 	token, lost := lostRests[id]
 	if !lost {
 		return

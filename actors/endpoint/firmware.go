@@ -35,15 +35,19 @@ func (h firmwareHost) Operations() firmwarework.Operations { return jobOperation
 func (h firmwareHost) Campaigns() firmwarework.Campaigns   { return jobCampaigns{h.e} }
 func (h firmwareHost) Installed() installed.Tracker        { return h.e.installed() }
 
-func (h firmwareHost) HasJob() bool       { return h.e.at.Updating }
-func (h firmwareHost) SetHasJob(has bool) { h.e.at.Updating, h.e.saveContact = has, true }
+func (h firmwareHost) HasJob() bool { return h.e.at.Updating }
+func (h firmwareHost) SetHasJob(has bool) {
+	h.e.at.Updating = has
+	h.e.saveContact = true
+}
 
 func (h firmwareHost) LoadJob() (*firmware.Job, error) {
 	return firmware.Load(h.e.shard.state(), h.e.shard.Env.Shards, h.e.id)
 }
 
 func (h firmwareHost) Facts() firmwarework.Facts {
-	r, env := h.e.reg(), h.e.shard.Env
+	r := h.e.reg()
+	env := h.e.shard.Env
 	gap, _ := h.e.at.Beats.Usual()
 	return firmwarework.Facts{
 		Tenant: r.Tenant, RegisteredAt: r.Since, Objects: r.Objects, UsualGap: gap,

@@ -70,7 +70,8 @@ func (t *firmwareTask) storeValues(e *Endpoint, now time.Time, end agenda.End, f
 		var err error
 		a.Nodes, err = t.decode(e, end)
 		if err != nil {
-			a.Nodes, a.Fault = nil, err.Error()
+			a.Nodes = nil
+			a.Fault = err.Error()
 		}
 	}
 	from := readOf()

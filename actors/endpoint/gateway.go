@@ -58,11 +58,13 @@ func (h gatewayHost) Role() gatewaywork.Role {
 }
 
 func (h gatewayHost) SetDue(due agenda.Due) {
-	h.e.at.AsGateway, h.e.saveContact = gatewayRole(due), true
+	h.e.at.AsGateway = gatewayRole(due)
+	h.e.saveContact = true
 }
 
 func (h gatewayHost) Facts() gatewaywork.Facts {
-	c, env := &h.e.at, h.e.shard.Env
+	c := &h.e.at
+	env := h.e.shard.Env
 	return gatewaywork.Facts{
 		CanBeGateway: c.Gateway == 0 && env.level() >= format.Fourth,
 		Registered:   c.Registered,

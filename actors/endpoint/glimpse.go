@@ -32,7 +32,8 @@ func (g *Glimpse) Parse(b []byte) error {
 		switch tag {
 		case tagIdentity:
 			g.Created = body.Time()
-			g.Name, g.Tenant = body.Bytes(), body.Bytes()
+			g.Name = body.Bytes()
+			g.Tenant = body.Bytes()
 			if body.Err() != nil {
 				return ErrRecord
 			}

@@ -35,11 +35,13 @@ func (h installedHost) Device() installed.Device {
 func (h installedHost) ChangeFragments(changes []mapping.Change) { h.e.changeFragments(changes) }
 
 func (h installedHost) MarkChanged(now time.Time) {
-	h.e.reg().Settings.Changed, h.e.saveRegistration = now.Truncate(time.Millisecond), true
+	h.e.reg().Settings.Changed = now.Truncate(time.Millisecond)
+	h.e.saveRegistration = true
 }
 
 func (h installedHost) SetDoubts(d installed.Doubts) {
-	h.e.reg().learn().doubted, h.e.saveRegistration = d, true
+	h.e.reg().learn().doubted = d
+	h.e.saveRegistration = true
 }
 
 func (h installedHost) RecordAlarm(now time.Time, alarmType string, a mapping.Alarm, fx *Effects) {

@@ -33,7 +33,8 @@ func (e *Endpoint) followInstances(
 	check.request, _ = discover.Request(t.device) // a Discover has no values that could be wrong
 	check.request.Token = e.newToken()
 	if !result.OK {
-		check.line, check.refusal = t, result
+		check.line = t
+		check.refusal = result
 	}
 	e.ask(now, check, fx)
 	return !result.OK

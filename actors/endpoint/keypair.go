@@ -79,10 +79,13 @@ func (e *Endpoint) installCredentials(now time.Time, c *Credentials, fx *Effects
 	case e.known && e.at.Registered:
 		e.unregister(now, changelog.Deregistered, "credentials were added for the device", fx)
 	}
-	e.at.Secured, e.at.Bare, e.saveContact = true, !e.known, true
+	e.at.Secured = true
+	e.at.Bare = !e.known
+	e.saveContact = true
 	e.at.KeyPair = KeyPairMode(slices.Index(keyPairModes, c.Mode))
 	if e.known && e.reg().Released {
-		e.reg().Released, e.saveRegistration = false, true
+		e.reg().Released = false
+		e.saveRegistration = true
 	}
 }
 

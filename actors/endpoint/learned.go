@@ -95,7 +95,8 @@ func (l *learned) parseSection(tag byte, f *wire.Fields) {
 		l.doubted = installed.ParseDoubts(f)
 	case tagReplacement:
 		record, err := replacement.Parse(f.Rest())
-		if l.replacement = &record; err != nil {
+		l.replacement = &record
+		if err != nil {
 			f.Fail()
 		}
 	}

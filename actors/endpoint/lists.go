@@ -41,7 +41,8 @@ type list struct {
 
 func (l *list) add(arrival time.Time, at lwm2m.Stamp) {
 	if at != l.at {
-		l.history, l.at = true, newerStamp(arrival, at, l.at)
+		l.history = true
+		l.at = newerStamp(arrival, at, l.at)
 	}
 }
 
@@ -108,7 +109,8 @@ func (l *lists) findSnapshots(nodes []lwm2m.Node) map[lwm2m.Path]bool {
 	if !l.whole.history {
 		return nil
 	}
-	seen, times := map[lwm2m.Node]bool{}, map[lwm2m.Path]int{}
+	seen := map[lwm2m.Node]bool{}
+	times := map[lwm2m.Path]int{}
 	for _, n := range nodes {
 		if resource := n.Path.Prefix(3); n.Path.Len() == 4 && l.resources[resource].history && l.covers(resource) {
 			for _, key := range [...]lwm2m.Node{{Path: n.Path, At: n.At}, {Path: resource, At: n.At}} {
@@ -119,7 +121,8 @@ func (l *lists) findSnapshots(nodes []lwm2m.Node) map[lwm2m.Path]bool {
 			}
 		}
 	}
-	snapshots, instances := map[lwm2m.Path]bool{}, map[lwm2m.Path]int{}
+	snapshots := map[lwm2m.Path]bool{}
+	instances := map[lwm2m.Path]int{}
 	for p := range times {
 		instances[p.Parent()]++
 	}

@@ -50,7 +50,8 @@ func holdDecoderAlarms(e *Endpoint, r *history.Recorder, a *decoder.Answer) erro
 		if held := heldAlarm(e, u.Type); held != nil && u.Status == series.Cleared {
 			e.saveRegistration = e.reg().learned.heldAlarms.Remove(u.Type)
 		} else if held != nil {
-			held.Status, e.saveRegistration = u.Status.String(), true
+			held.Status = u.Status.String()
+			e.saveRegistration = true
 		}
 	}
 	for i := range a.Alarms {
@@ -93,6 +94,8 @@ func (e *Endpoint) raiseHeldAlarms(now time.Time, fx *Effects) {
 	for i := range alarms {
 		alarms[i].At = now
 	}
-	r.learned.heldAlarms, r.Mapped, e.saveRegistration = nil, state, true
+	r.learned.heldAlarms = nil
+	r.Mapped = state
+	e.saveRegistration = true
 	fx.Fail(e.record(now, &mapping.Result{Alarms: alarms}, fx))
 }

@@ -99,6 +99,8 @@ func (e *Endpoint) clearUnavailability(now time.Time, fx *Effects) {
 		e.objectChanged()
 		e.recordAlarm(now, UnavailabilityAlarm, mapping.Alarm{Status: series.Cleared.String()}, fx)
 	}
-	e.at.Missing, e.at.Overdue, e.saveContact = false, false, true
+	e.at.Missing = false
+	e.at.Overdue = false
+	e.saveContact = true
 	e.arm(now, fx)
 }

@@ -104,7 +104,8 @@ func (e *Endpoint) move(now time.Time, ev *Move, fx *Effects) error {
 	e.owned(ev.Tenant, wire.ClassObject, uint64(e.id), true, fx)
 	e.countInQuota(ev.Tenant)
 	e.forgetTraffic()
-	e.reg().Tenant, e.saveRegistration = ev.Tenant, true
+	e.reg().Tenant = ev.Tenant
+	e.saveRegistration = true
 	if l := e.reg().learned; l != nil {
 		l.replacement = nil // it names devices and groups of the old tenant
 		l.skips = nil       // they name decoders of the old tenant
@@ -113,7 +114,8 @@ func (e *Endpoint) move(now time.Time, ev *Move, fx *Effects) error {
 		old, _ := history.ParseMark(e.at.Data) // a device without data has no mark
 		recorder.TrackOrigins(cmp.Or(old.OwnFrom, old.Last+1))
 	}
-	e.recording, e.at.Data = recorder, nil
+	e.recording = recorder
+	e.at.Data = nil
 	if recorder != nil {
 		e.recorded()
 		e.recording = nil // the recorder caches records that are being rewritten
@@ -158,7 +160,8 @@ func (e *Endpoint) writeAlso(
 func detachOperation(op *operations.Operation, oldModel *model.Registry) (changed bool) {
 	const bulk = "bulkOperationId"
 	if extra := storedFragments(op.Extra); extra.Get(bulk) != nil {
-		op.Extra, changed = string(extra.Without(bulk).Append(nil)), true
+		op.Extra = string(extra.Without(bulk).Append(nil))
+		changed = true
 	}
 	return blankOperation(op, oldModel) || changed
 }

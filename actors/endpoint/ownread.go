@@ -56,7 +56,8 @@ func (t *ownRead) take(
 	}
 	if t.Stores {
 		from := readOf(t.Path).askedByServer()
-		from.paths, from.via = t.covered(), end.Delivery
+		from.paths = t.covered()
+		from.via = end.Delivery
 		e.store(now, slices.Clone(values), from, fx)
 	}
 	return values, false
@@ -82,7 +83,8 @@ func (t *ownRead) covered() []lwm2m.Path {
 // decodeLeniently decodes the response to a Read. It omits the values that do not match their resource's type, and
 // returns the error that they cause.
 func (t *ownRead) decodeLeniently(e *Endpoint, p lwm2m.Path, m *coap.Message) (values []lwm2m.Node, fault error) {
-	reader, paths := e.reader(t.request.Accept), []lwm2m.Path{p}
+	reader := e.reader(t.request.Accept)
+	paths := []lwm2m.Path{p}
 	values, _, fault = reader.Decode(paths, m)
 	if fault != nil {
 		reader.Types = nodes.Lenient{Types: reader.Types}

@@ -59,7 +59,9 @@ func continueRead(e *Endpoint, now time.Time, of task, end agenda.End, fx *Effec
 		t.split.Add(agenda.Response(coap.NotAcceptable), nil)
 	}
 	whole = t.split.End()
-	whole.Waited, whole.Prompt, whole.Delivery = end.Waited, end.Prompt, end.Delivery
+	whole.Waited = end.Waited
+	whole.Prompt = end.Prompt
+	whole.Delivery = end.Delivery
 	whole.Delivery.Asked = t.split.began
 	return whole, false
 }

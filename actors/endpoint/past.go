@@ -58,8 +58,11 @@ func (e *Endpoint) mappedDevice(fx *Effects) *mapping.Device {
 	if e.shard.device == nil {
 		e.shard.device = newMappedDevice()
 	}
-	r, d := e.common(), e.shard.device
-	d.e, d.fx, d.from = e, fx, origin{}
+	r := e.common()
+	d := e.shard.device
+	d.e = e
+	d.fx = fx
+	d.from = origin{}
 	d.Device = mapping.Device{
 		Named: d.Named, Version: d.Version, Last: d.Last, Judged: d.Judged,
 		Protocols:  e.protocols(),
@@ -77,7 +80,10 @@ func (e *Endpoint) mappedDevice(fx *Effects) *mapping.Device {
 func (e *Endpoint) reportingDevice(arrival time.Time, from *origin, fx *Effects) *mapping.Device {
 	d := e.mappedDevice(fx)
 	e.shard.device.arrival, e.shard.device.from, e.shard.device.judged.path = arrival, *from, lwm2m.Path{}
-	d.Cause, d.Asked, d.Unreadable, d.Judge = from.cause, from.paths, from.unreadable, e.shard.device.judge
+	d.Cause = from.cause
+	d.Asked = from.paths
+	d.Unreadable = from.unreadable
+	d.Judge = e.shard.device.judge
 	if from.lists != nil {
 		d.Gone = from.lists.gone
 	}

@@ -27,7 +27,9 @@ func (e *Endpoint) gatherReadings(arrival time.Time, nodes []lwm2m.Node) reading
 	if !slices.ContainsFunc(nodes, isTimed) {
 		return nil
 	}
-	all, first, ran := readings{}, int64(0), false
+	all := readings{}
+	first := int64(0)
+	ran := false
 	var (
 		r     *resourceReadings
 		last  knownValue
@@ -122,7 +124,8 @@ func (j *resourceJudge) judge(e *Endpoint, arrival time.Time, p lwm2m.Path, s lw
 	if p != j.path || p.IsRoot() {
 		j.lookUp(e, arrival, p, from)
 	}
-	t, stamp := timeOfReading(arrival, s), int64(0)
+	t := timeOfReading(arrival, s)
+	stamp := int64(0)
 	if s == 0 {
 		stamp = j.instanceStamp
 	} else if s >= lwm2m.RelativeBelow {
@@ -132,7 +135,9 @@ func (j *resourceJudge) judge(e *Endpoint, arrival time.Time, p lwm2m.Path, s lw
 }
 
 func (j *resourceJudge) lookUp(e *Endpoint, arrival time.Time, p lwm2m.Path, from *origin) {
-	j.resourceReadings, j.path, j.message = resourceReadings{}, p, e.delivery(arrival, from)
+	j.resourceReadings = resourceReadings{}
+	j.path = p
+	j.message = e.delivery(arrival, from)
 	j.message.Overtaken = j.message.Overtaken || from.lists.restoresRemoved(p)
 	if gathered := from.readings[p]; gathered != nil {
 		j.resourceReadings = *gathered
@@ -142,5 +147,7 @@ func (j *resourceJudge) lookUp(e *Endpoint, arrival time.Time, p lwm2m.Path, fro
 		last, known = e.values[p.Parent()]
 	}
 	// The last value may come from an earlier part of the same backlog.
-	j.Last.Time, j.Last.Distrusted, j.Known = last.Time, last.Distrusted, known
+	j.Last.Time = last.Time
+	j.Last.Distrusted = last.Distrusted
+	j.Known = known
 }

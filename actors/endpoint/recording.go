@@ -131,7 +131,9 @@ func (e *Endpoint) recordAlarm(now time.Time, kind string, a mapping.Alarm, fx *
 // recordAlarmAt is recordAlarm for an alarm that is caused by a message that arrived at the time at.
 func (e *Endpoint) recordAlarmAt(now, at time.Time, kind string, a mapping.Alarm, fx *Effects) {
 	at = e.shard.Env.RecordTime(at)
-	a.Type, a.At, a.Count = kind, at, 1
+	a.Type = kind
+	a.At = at
+	a.Count = 1
 	err := e.recordAt(now, at, &mapping.Result{Alarms: []mapping.Alarm{a}}, nil, fx)
 	if err != nil {
 		fx.AddNotice(ReportFailed, e.name(), err.Error())
@@ -175,7 +177,8 @@ func (e *Endpoint) appendMeasurements(all []history.Measurement, mapped []mappin
 		}
 		if x.Signal {
 			if signal == nil || signal.Path != x.Path {
-				signal, other = x, e.signalMembers(x)
+				signal = x
+				other = e.signalMembers(x)
 			}
 			m.Shape.Other = other
 		}

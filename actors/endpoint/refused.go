@@ -29,7 +29,9 @@ func (e *Endpoint) Turned(path wire.ReturnPath, m *coap.Message, why string) *Re
 	if e.known && !e.reg().Released {
 		r.Name, r.Tenant, r.Known = e.reg().Name, e.reg().Tenant, true
 	} else if c, found, err := e.credentials(); err == nil && found {
-		r.Name, r.Tenant, r.Known = c.Endpoint, c.Tenant, true
+		r.Name = c.Endpoint
+		r.Tenant = c.Tenant
+		r.Known = true
 	}
 	if r.Name == "" {
 		r.Name = r.Asked
@@ -54,7 +56,8 @@ func (e *Endpoint) describeRefusal(d *Datagram, why string, fx *Effects) {
 	r := e.Turned(d.Path, &d.Message, why)
 	if d.received.Authenticated {
 		peer := e.conn().Peer()
-		r.Identity, r.Proof = peer.Identity, string(peer.Proof)
+		r.Identity = peer.Identity
+		r.Proof = string(peer.Proof)
 	}
 	fx.Notices[len(fx.Notices)-1].Refused = r
 }

@@ -68,7 +68,8 @@ type replacer struct {
 
 func (r *replacer) save() {
 	r.e.reg().setReplacement(r.record)
-	r.e.reg().Settings.Changed, r.e.saveRegistration = r.now.Truncate(time.Millisecond), true
+	r.e.reg().Settings.Changed = r.now.Truncate(time.Millisecond)
+	r.e.saveRegistration = true
 	r.e.objectChanged()
 }
 
@@ -103,7 +104,9 @@ func (r *replacer) apply(s *replacement.Step) error {
 
 // retire suspends the old device, and ends all its work and alarms, which the device can no longer end itself.
 func (r *replacer) retire(successor replacement.Link) error {
-	e, now, fx := r.e, r.now, r.fx
+	e := r.e
+	now := r.now
+	fx := r.fx
 	if !e.readQueue() {
 		return ErrBusy
 	}
@@ -152,7 +155,8 @@ func (r *replacer) takeOver(s *replacement.Step) error {
 	t := replacement.Takeover{Link: s.Other, Groups: s.Groups}
 	settings, err := r.settingsWith(t.Give(r.details(s.Details), s.Details))
 	keep, rejected := r.admitProfile(s.Profile)
-	if err = cmp.Or(err, rejected); err != nil || s.Action == replacement.Check {
+	err = cmp.Or(err, rejected)
+	if err != nil || s.Action == replacement.Check {
 		return err
 	}
 	if keep != nil {
@@ -165,7 +169,8 @@ func (r *replacer) takeOver(s *replacement.Step) error {
 
 // giveBack reverses takeOver, except for what has been changed since.
 func (r *replacer) giveBack(predecessor replacement.Link) error {
-	t, profile := r.record.Previous, r.e.profile()
+	t := r.record.Previous
+	profile := r.e.profile()
 	switch {
 	case t.Link != predecessor:
 		return nil
@@ -238,7 +243,8 @@ func (r *replacer) restoreProfile(encoded []byte) {
 		return
 	}
 	k, err := desired.Parse(encoded)
-	if r.fx.Fail(err); err == nil {
+	r.fx.Fail(err)
+	if err == nil {
 		r.e.profile().bind(r.now, k, k.LastBefore, r.fx)
 		k.Recheck(lwm2m.NewPath())
 	}

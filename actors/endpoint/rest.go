@@ -99,7 +99,8 @@ func (e restWork) Next(now time.Time, fx *Effects) bool {
 	if !e.reg().observeRecord().TakesObserveQuery() {
 		t.request.Queries = nil
 	}
-	t.request.Observe, t.request.Once = exchange.NoObserve, f.first != nil
+	t.request.Observe = exchange.NoObserve
+	t.request.Once = f.first != nil
 	t.request.Token = e.newToken()
 	e.ask(now, t, fx)
 	return true
@@ -121,7 +122,8 @@ func (t *restTask) answered(e *Endpoint, now time.Time, end agenda.End, fx *Effe
 		if t.first == nil {
 			e.rests().abandon(now, i)
 		} else if end.Lost() {
-			e.reg().Restless, e.saveRegistration = true, true
+			e.reg().Restless = true
+			e.saveRegistration = true
 		}
 	}
 }

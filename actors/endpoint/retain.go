@@ -58,7 +58,8 @@ func (e *Endpoint) discovered(line *command.Line, m *coap.Message, fx *Effects) 
 		return // the command line has failed
 	}
 	// Every ancestor of a listed path exists (listed), and the response lists its children (parts).
-	listed, parts := map[lwm2m.Path]bool{}, map[lwm2m.Path]bool{line.Paths[0]: line.Depth < 0}
+	listed := map[lwm2m.Path]bool{}
+	parts := map[lwm2m.Path]bool{line.Paths[0]: line.Depth < 0}
 	for _, f := range found {
 		for n := 1; n <= f.Path.Len(); n++ {
 			listed[f.Path.Prefix(n)] = true

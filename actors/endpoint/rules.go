@@ -16,7 +16,8 @@ func (e *Endpoint) versionOf(object uint16) lwm2m.Version {
 // obeysRules checks the values that the command lines write against the validation rules. It returns an error that
 // names the violated rule, or nil.
 func (e *Endpoint) obeysRules(lines []command.Line, d *command.Device) error {
-	set, budget := e.protocols(), new(rule.Budget)
+	set := e.protocols()
+	budget := new(rule.Budget)
 	return command.CheckValues(lines, d, func(nodes []lwm2m.Node) error {
 		return set.CheckWithin(budget, nodes, e.versionOf, e.lastValue)
 	})

@@ -37,7 +37,8 @@ func MendRecords(state State, shard ids.Shard, id ids.Endpoint, tenant string, l
 	// The flags for operations, a firmware job and values only make somebody look for these records.
 	c = Contact{Suspended: c.Suspended, Secured: c.Secured, KeyPair: c.KeyPair, Gateway: c.Gateway, Active: 1, Updating: true, Values: 1}
 	if credentialsErr == nil {
-		c.Secured, c.KeyPair = true, KeyPairMode(slices.Index(keyPairModes, credentials.Mode))
+		c.Secured = true
+		c.KeyPair = KeyPairMode(slices.Index(keyPairModes, credentials.Mode))
 	}
 	b.Delete(wire.ClassSecret, key)
 	if registrationErr != nil && configurationErr != nil { // the device is new when it returns
@@ -54,7 +55,8 @@ func MendRecords(state State, shard ids.Shard, id ids.Endpoint, tenant string, l
 		b.Delete(wire.ClassContact, key)
 		return nil
 	}
-	r.Registered, c.Count = false, r.Count
+	r.Registered = false
+	c.Count = r.Count
 	b.Put(wire.ClassRegistration, key, r.AppendAt(level, nil))
 	b.Put(wire.ClassContact, key, c.Append(nil))
 	return nil

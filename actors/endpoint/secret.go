@@ -22,7 +22,10 @@ func blankOperation(op *operations.Operation, registry *model.Registry) bool {
 	}
 	description := string(p.Fragments.Get("description"))
 	command.BlankOperation(&p, registry)
-	op.Text, op.Results, op.Output, op.Failure = p.Text, string(p.Results), p.Result, p.Failure
+	op.Text = p.Text
+	op.Results = string(p.Results)
+	op.Output = p.Result
+	op.Failure = p.Failure
 	if string(p.Fragments.Get("description")) != description {
 		op.Extra = string(p.Fragments.Append(nil))
 	}

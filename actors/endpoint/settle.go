@@ -18,10 +18,12 @@ func (e *Endpoint) settleAlarms(now time.Time, gone func(lwm2m.Path) bool, fx *E
 	if !e.hasMappedAlarms() {
 		return
 	}
-	d, out := e.mappedDevice(fx), &e.shard.mapped
+	d := e.mappedDevice(fx)
+	out := &e.shard.mapped
 	d.Gone = gone
 	if state := mapping.Settle(now, d, e.common().Mapped, out); out.Changed {
-		e.reg().Mapped, e.saveRegistration = state, true
+		e.reg().Mapped = state
+		e.saveRegistration = true
 	}
 	fx.Fail(e.record(now, out, fx))
 }
@@ -40,10 +42,12 @@ func (e *Endpoint) adoptKeptAlarms(tenant string, isEarlier func(created time.Ti
 	if err != nil || !slices.ContainsFunc(open, func(a *series.Alarm) bool { return isEarlier(a.Created) }) {
 		return err == nil && len(open) == 0
 	}
-	e.reg().Mapped.Lost, e.saveRegistration = true, true
+	e.reg().Mapped.Lost = true
+	e.saveRegistration = true
 	if len(e.at.Data) == 0 { // the managed object counts alarms only if the history mark says that there are some
 		mark := history.Mark{Alarms: uint16(len(open))}
-		e.at.Data, e.saveContact = mark.Append(nil), true
+		e.at.Data = mark.Append(nil)
+		e.saveContact = true
 	}
 	return false
 }

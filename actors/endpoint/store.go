@@ -89,10 +89,12 @@ func (e *Endpoint) newestValues(arrival time.Time, nodes []lwm2m.Node, from *ori
 	if areDistinctResources(nodes) {
 		return nodes
 	}
-	newest, places := []lwm2m.Node(nil), map[lwm2m.Path]int{}
+	var newest []lwm2m.Node
+	places := map[lwm2m.Path]int{}
 	var j resourceJudge
 	isOld := func(n *lwm2m.Node) bool { return j.judge(e, arrival, n.Path, n.At, from).Kind == reading.Old }
-	i, found := 0, false
+	i := 0
+	found := false
 	for _, n := range nodes {
 		if !found || newest[i].Path != n.Path {
 			i, found = places[n.Path]
@@ -100,7 +102,8 @@ func (e *Endpoint) newestValues(arrival time.Time, nodes []lwm2m.Node, from *ori
 		switch {
 		case n.Path.Len() < 3:
 		case !found:
-			places[n.Path], newest = len(newest), append(newest, n)
+			places[n.Path] = len(newest)
+			newest = append(newest, n)
 		case !isOld(&n) && (n.At.Order(arrival) >= newest[i].At.Order(arrival) || isOld(&newest[i])):
 			newest[i] = n
 		}

@@ -49,10 +49,12 @@ func (e *Endpoint) report(arrival time.Time, nodes []lwm2m.Node, from *origin, f
 	}
 	out := &e.shard.mapped
 	if b := e.shard.storing; b != nil {
-		d.Whole, d.Units = b.counts, b.units
+		d.Whole = b.counts
+		d.Units = b.units
 	}
 	if state := mapping.Map(arrival, d, nodes, e.common().Mapped, out); out.Changed {
-		e.reg().Mapped, e.saveRegistration = state, true
+		e.reg().Mapped = state
+		e.saveRegistration = true
 	}
 	if out.OwnersChanged {
 		e.saveOwners()
@@ -173,7 +175,10 @@ func (e *Endpoint) alarm(arrival time.Time, r *history.Recorder, x *mapping.Alar
 		return fmt.Errorf("endpoint: alarm %s has the invalid status %q", x.Type, x.Status)
 	}
 	if status == series.Cleared {
-		_, err := r.Change(x.Type, func(a *series.Alarm) { a.Status, a.Updated = series.Cleared, arrival }, &fx.Batch)
+		_, err := r.Change(x.Type, func(a *series.Alarm) {
+			a.Status = series.Cleared
+			a.Updated = arrival
+		}, &fx.Batch)
 		return err
 	}
 	if e.common().Settings.Interval < 0 || isReplaced(e) { // under maintenance, or out of service

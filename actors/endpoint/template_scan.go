@@ -133,7 +133,8 @@ func (s *Shard) ScanTemplates(from, to []byte, note func(ids.Endpoint, uint64)) 
 // in that list. The result complete is the number of leading devices whose resources were all read.
 func (s *Shard) scanResources(devices []scannedDevice) (all []resource, complete int, err error) {
 	all = make([]resource, 0, len(devices))
-	from, to := wire.EndpointKey(devices[0].id), wire.PrefixEnd(wire.EndpointKey(devices[len(devices)-1].id))
+	from := wire.EndpointKey(devices[0].id)
+	to := wire.PrefixEnd(wire.EndpointKey(devices[len(devices)-1].id))
 	left := maxScannedValues
 	err = s.Env.State.Scan(s.ID, wire.ClassValue, from, to, false, func(key, value []byte) bool {
 		id, err := ids.ParseEndpoint(key)
@@ -142,7 +143,8 @@ func (s *Shard) scanResources(devices []scannedDevice) (all []resource, complete
 		}
 		for devices[complete].id < id {
 			complete++
-			devices[complete].first, devices[complete].end = len(all), len(all)
+			devices[complete].first = len(all)
+			devices[complete].end = len(all)
 		}
 		p, _, malformed := lwm2m.ParseStoredPath(key[8:])
 		if v, err := ParseLastValue(value); err == nil && malformed == nil && devices[complete].id == id {

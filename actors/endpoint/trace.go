@@ -140,7 +140,10 @@ func (e *Endpoint) RecordBootstrap(now time.Time, path *wire.ReturnPath, m trace
 }
 
 func (e *Endpoint) note(path *wire.ReturnPath, m trace.Message, fx *Effects) {
-	m.Peer, m.Local, m.Secure, m.TCP = path.Peer, path.Local, path.Secure(), path.IsStream()
+	m.Peer = path.Peer
+	m.Local = path.Local
+	m.Secure = path.Secure()
+	m.TCP = path.IsStream()
 	if e.known && !m.Bootstrap {
 		m.Root = e.reg().Objects.Root
 	}
@@ -166,7 +169,8 @@ func (e *Endpoint) pathsOfToken(token []byte) []lwm2m.Path {
 // tellTracer passes the messages of the current event to the Tracer after the commit, because nothing is sent before
 // then. Messages from the device are passed on even if the commit fails.
 func (e *Endpoint) tellTracer(now time.Time, fx *Effects) {
-	said, env := fx.Traced, e.shard.Env
+	said := fx.Traced
+	env := e.shard.Env
 	fx.Traced = nil
 	if env.Tracer == nil {
 		return

@@ -18,7 +18,8 @@ import (
 func followObjectList(e *Endpoint, now time.Time, old *link.ObjectList, fx *Effects) {
 	stays := map[lwm2m.Path]bool{}
 	for _, o := range e.reg().Objects.Objects {
-		stays[o.Path], stays[o.Path.Prefix(1)] = true, true
+		stays[o.Path] = true
+		stays[o.Path.Prefix(1)] = true
 	}
 	// A device may send values of instances that it has never listed. These stay while it lists their object.
 	removed := map[lwm2m.Path]bool{}
@@ -42,7 +43,8 @@ func dropOmittedInstances(e *Endpoint, nodes []lwm2m.Node, from *origin, fx *Eff
 	if from.source != changelog.ReadResponse || len(nodes) == 0 {
 		return
 	}
-	read, shown := map[lwm2m.Path]bool{}, map[lwm2m.Path]bool{}
+	read := map[lwm2m.Path]bool{}
+	shown := map[lwm2m.Path]bool{}
 	for _, p := range from.paths {
 		if p.IsObject() || p.IsInstance() && len(from.paths) > 1 {
 			read[p] = true

@@ -48,11 +48,14 @@ func (u *uploads) slotOf(d *Datagram) uploadSlot {
 		return slot
 	}
 	// Only the first block may have had the ETag. The block then continues that body if there is no other candidate.
-	only, candidates := slot, 0
+	only := slot
+	candidates := 0
 	for _, one := range u.list {
 		other := one.slot
-		if other.etag = ""; other == slot {
-			only, candidates = one.slot, candidates+1
+		other.etag = ""
+		if other == slot {
+			only = one.slot
+			candidates++
 		}
 	}
 	if candidates == 1 {

@@ -52,7 +52,8 @@ func (j *Job) Summary() Summary {
 		s.NewVersion = j.versionNow
 	}
 	if l := j.list; l != nil && j.Stage != Probation {
-		s.NewVersion, s.UsualGap = l.newVersion, l.usualGap
+		s.NewVersion = l.newVersion
+		s.UsualGap = l.usualGap
 	} else if l != nil && l.hasMoreWork() {
 		s.Stage = Check // the list has further items, so its outcome is still open
 	}

@@ -18,7 +18,8 @@ import (
 // instance is treated as a software package instead, unless it is explicitly marked as a component.
 func (m machine) surveyComponents(all readings) {
 	l := m.list
-	l.recheck, l.strangers = false, l.strangers[:0]
+	l.recheck = false
+	l.strangers = l.strangers[:0]
 	for n := range l.items {
 		i := &l.items[n]
 		if r, _ := all.named(i.Name); i.kind == componentKind && i.progress == changed && !i.standsIn && r.version != i.Version {
@@ -31,7 +32,8 @@ func (m machine) surveyComponents(all readings) {
 		}
 		r, found := all.named(i.Name)
 		if i.standsIn && len(all) == 1 {
-			r, found = all[0], true
+			r = all[0]
+			found = true
 		}
 		switch {
 		case !found && i.kind == anyKind && (m.device.HasPackages || i.remove):
@@ -46,7 +48,9 @@ func (m machine) surveyComponents(all readings) {
 			m.failItem(i.Name, participant.Unfit, "The device has more than one component with this name.")
 			return
 		default:
-			if i.kind, i.instance = componentKind, r.instance; r.version == i.Version && r.version != "" && !i.force {
+			i.kind = componentKind
+			i.instance = r.instance
+			if r.version == i.Version && r.version != "" && !i.force {
 				i.progress = unchanged
 			}
 		}
@@ -96,8 +100,11 @@ func (j *Job) otherDownloadedComponents(r reading) (others readings, wanted []st
 	for n := 0; j.kind == componentKind && n < len(j.list.items); n++ {
 		if i := &j.list.items[n]; i.progress == held && n != j.list.at {
 			other, _ := r.all.of(i.instance)
-			other.instance, other.name, other.all = i.instance, i.Name, r.all
-			others, wanted = append(others, other), append(wanted, i.Version)
+			other.instance = i.instance
+			other.name = i.Name
+			other.all = r.all
+			others = append(others, other)
+			wanted = append(wanted, i.Version)
 		}
 	}
 	return others, wanted
@@ -113,7 +120,9 @@ func (m machine) gatherComponents(r reading) bool {
 	for n := range l.items {
 		i := &l.items[n]
 		if other, _ := r.all.of(i.instance); i.progress == held && other.state != stateDownloaded {
-			if i.progress, l.losses = open, l.losses+1; l.losses > maxRetries {
+			i.progress = open
+			l.losses++
+			if l.losses > maxRetries {
 				m.failItem(i.Name, participant.NotDelivered, msgcode.PackageLost.Text()+" This happened repeatedly.")
 				return false
 			}
@@ -155,7 +164,8 @@ func (m machine) linkComponents(r reading) bool {
 			}
 		}
 	}
-	if m.list.arguments = ""; len(links) > 0 {
+	m.list.arguments = ""
+	if len(links) > 0 {
 		m.list.arguments = "0='" + strings.Join(links, ",") + "'"
 	}
 	return true
@@ -230,7 +240,11 @@ func (m machine) clearNext() {
 	m.plan(None, 0)
 	for n := 0; m.kind == componentKind && n < len(m.list.items); n++ {
 		if i := &m.list.items[n]; i.progress == held {
-			i.progress, m.instance, m.transfer, m.resets, m.errors = open, i.instance, transfer{}, 0, 0
+			i.progress = open
+			m.instance = i.instance
+			m.transfer = transfer{}
+			m.resets = 0
+			m.errors = 0
 			m.read(0)
 			return
 		}

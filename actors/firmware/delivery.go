@@ -79,13 +79,16 @@ func (m machine) uriFor(d delivery, r reading) string {
 // prepareDelivery chooses the delivery method and reports whether the transfer can begin. If ready is
 // false, the job has either failed or is waiting for the node to fetch the package.
 func (m machine) prepareDelivery(r reading) (d delivery, uri string, ready bool) {
-	switch d, uri = m.chooseDelivery(r); {
+	d, uri = m.chooseDelivery(r)
+	switch {
 	case d == noDelivery:
 		m.fail("%s", cmp.Or(m.lastFailure.text, "The device does not support push delivery, "+
 			"and this server offers none of the device's download protocols. "+
 			"A device that connects over TCP can download only over HTTP or HTTPS."))
 	case d != byForeignURL && m.Image.IsZero():
-		m.Stage, m.resolved, m.fetch = Check, false, true
+		m.Stage = Check
+		m.resolved = false
+		m.fetch = true
 		m.read(0)
 	default:
 		ready = true
@@ -107,7 +110,12 @@ func (m machine) startAttempt(r reading, d delivery, uri string) {
 	m.accepted = false
 	m.transfer = transfer{delivery: d, uri: uri, rate: rate{at: m.now}}
 	m.attempts++
-	m.touched, m.resets, m.registers, m.executes, m.result, m.resultBefore = true, 0, 0, 0, 0, r.result
+	m.touched = true
+	m.resets = 0
+	m.registers = 0
+	m.executes = 0
+	m.result = 0
+	m.resultBefore = r.result
 	m.blockSize = cmp.Or(m.blockSize, m.device.blockSize)
 	m.progress()
 	m.enter(downloadPhase)

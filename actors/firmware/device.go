@@ -123,13 +123,15 @@ func byInstance(object uint16, nodes []lwm2m.Node) (groups [][]lwm2m.Node) {
 // include no state. A device that reports no delivery method is assumed to accept a push, and to
 // support a pull if it has a Package URI. Object 9 reports neither, so both methods are assumed for it.
 func parseReading(k kind, nodes []lwm2m.Node) (r reading, ok bool) {
-	l, method := &layouts[k], -1
+	l := &layouts[k]
+	method := -1
 	r.instance = nodes[0].Path.Instance()
 	for _, n := range nodes {
 		v, isNumber := number(n.Value)
 		switch id := n.Path.Resource(); {
 		case id == l.uri:
-			r.uri, r.hasURI = text(n.Value), true
+			r.uri = text(n.Value)
+			r.hasURI = true
 		case id == l.name:
 			r.name = text(n.Value)
 		case id == l.version:
@@ -142,7 +144,9 @@ func parseReading(k kind, nodes []lwm2m.Node) (r reading, ok bool) {
 			r.conflicts = appendLink(r.conflicts, n.Value)
 		case !isNumber:
 		case id == l.state:
-			r.state, r.installed, ok = k.stateOf(v), k == packageKind && v == packageInstalled, true
+			r.state = k.stateOf(v)
+			r.installed = k == packageKind && v == packageInstalled
+			ok = true
 		case id == l.result:
 			r.result = k.resultOf(v)
 		case id == l.method:

@@ -45,7 +45,8 @@ func (Created) apply(m machine) {
 type Start struct{}
 
 func (Start) apply(m machine) {
-	if m.Stage = Check; m.list != nil {
+	m.Stage = Check
+	if m.list != nil {
 		m.planFirstChecks()
 		m.proceed()
 		return
@@ -70,11 +71,14 @@ func (Cancel) apply(m machine) {
 		m.stopped = true
 		return
 	}
-	if m.cause = participant.Withdrawn; m.list != nil {
+	m.cause = participant.Withdrawn
+	if m.list != nil {
 		m.list.clearsOther = false
 	}
-	if m.conclude(Cancelled, "Cancelled."); m.touched {
-		m.resets, m.errors = 0, 0
+	m.conclude(Cancelled, "Cancelled.")
+	if m.touched {
+		m.resets = 0
+		m.errors = 0
 		m.read(0)
 	} else {
 		m.clearNext()
@@ -101,7 +105,8 @@ func (PushBrokeOff) apply(m machine) { m.leftover = true }
 type PushCompleted struct{}
 
 func (PushCompleted) apply(m machine) {
-	if m.leftover = false; m.kind == firmwareKind {
+	m.leftover = false
+	if m.kind == firmwareKind {
 		m.noteCleared()
 	}
 }
@@ -124,8 +129,11 @@ func (ev Resolved) apply(m machine) {
 	case ev.Image.Size == 0 && (ev.Fetch || !ev.Image.IsZero()):
 		m.failFor(participant.NoImage, "The package is empty.")
 	default:
-		m.Image, m.resolved = ev.Image, true
-		m.imageFailing, m.waiting, m.due = time.Time{}, "", time.Time{}
+		m.Image = ev.Image
+		m.resolved = true
+		m.imageFailing = time.Time{}
+		m.waiting = ""
+		m.due = time.Time{}
 		if ev.Probe {
 			m.sourceChecked()
 		}
@@ -170,7 +178,8 @@ type Sent struct {
 }
 
 func (ev Sent) apply(m machine) {
-	m.waiting, m.imageFailing = "", time.Time{}
+	m.waiting = ""
+	m.imageFailing = time.Time{}
 	switch {
 	case !m.step.writes():
 		return
@@ -182,7 +191,8 @@ func (ev Sent) apply(m machine) {
 		m.list.madeWay = true
 	}
 	if m.sent.Token == "" {
-		m.sent, m.sent.at = ev, m.now
+		m.sent = ev
+		m.sent.at = m.now
 	}
 }
 
@@ -262,7 +272,8 @@ func (ev Registered) apply(m machine) {
 	if m.Stage == Planned {
 		return
 	}
-	if m.registers++; m.Stage == Probation && ev.IsCheckIn(m.usualGap) {
+	m.registers++
+	if m.Stage == Probation && ev.IsCheckIn(m.usualGap) {
 		m.registers = 0
 	}
 	if m.sent.Token != "" {
@@ -303,7 +314,8 @@ func (ev Reported) apply(m machine) {
 	if m.surveys() {
 		return
 	}
-	pathState, pathResult := m.path(m.layout().state), m.path(m.layout().result)
+	pathState := m.path(m.layout().state)
+	pathResult := m.path(m.layout().result)
 	for _, n := range ev.Nodes {
 		if n.Path != pathState && n.Path != pathResult {
 			continue

@@ -35,7 +35,9 @@ func (m machine) execute(r reading) {
 	if m.kind == componentKind && m.Stage != Install && !m.gatherComponents(r) {
 		return
 	}
-	m.Stage, m.resultBefore, m.refusal = Ready, r.result, coap.Empty
+	m.Stage = Ready
+	m.resultBefore = r.result
+	m.refusal = coap.Empty
 	m.plan(Execute, 0)
 }
 
@@ -59,7 +61,9 @@ func (m machine) watchReady(r reading) {
 
 // becomeInstall moves the job to the Install stage and records when the installation began.
 func (m machine) becomeInstall() {
-	m.Stage, m.registers, m.bytes = Install, 0, m.Image.Size
+	m.Stage = Install
+	m.registers = 0
+	m.bytes = m.Image.Size
 	m.accepted = m.accepted && m.kind == packageKind // see executeAnswered
 	if m.MakesWay(Execute) {
 		m.list.madeWay = true
@@ -76,7 +80,8 @@ func (m machine) becomeInstall() {
 func (m machine) executeAnswered(a Answer) {
 	m.executes++
 	mayHaveBegun := m.kind == packageKind && (m.accepted || a.Repeated && !isBusy(a.Code))
-	switch m.accepted = a.Code.IsSuccess() || mayHaveBegun; {
+	m.accepted = a.Code.IsSuccess() || mayHaveBegun
+	switch {
 	case !a.Code.IsSuccess():
 		m.refusal = a.Code
 		m.read(pauseAfter(a.Code, m.executes))
@@ -240,7 +245,9 @@ func (m machine) handleDeferral(r reading) {
 		m.fail("%s The installation has been deferred for more than %s.", m.resultText(resultDeferred), formatRoughDuration(limit))
 		return
 	}
-	m.Stage, m.executes, m.resultBefore = Ready, 0, resultDeferred
+	m.Stage = Ready
+	m.executes = 0
+	m.resultBefore = resultDeferred
 	m.watchReady(r)
 }
 
@@ -322,6 +329,7 @@ func (m machine) endAfterSilence() {
 		return
 	}
 	m.failFor(participant.Silence, "%s at %s.", msgcode.DeviceSilent.TextAt(m.device.Level), formatTime(m.began[installPhase]))
-	m.overdue, m.errors = true, 0
+	m.overdue = true
+	m.errors = 0
 	m.read(0)
 }

@@ -23,8 +23,11 @@ func (m machine) beginActivation(n int, all readings) bool {
 		return false
 	}
 	m.switchToItem(n, target{packageKind, r.instance})
-	i.note, m.list.madeWay = activatedNote, false
-	m.versionBefore, m.versionNow, m.lastRead = r.version, r.version, m.now
+	i.note = activatedNote
+	m.list.madeWay = false
+	m.versionBefore = r.version
+	m.versionNow = r.version
+	m.lastRead = m.now
 	m.plan(Activate, 0)
 	return true
 }

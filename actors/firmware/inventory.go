@@ -54,7 +54,8 @@ func UpdateInventory(stored json.RawMessage, nodes []lwm2m.Node, isGone func(ins
 	now := map[lwm2m.Path]platform.InstalledSoftware{}
 	for _, s := range list {
 		if p, err := lwm2m.ParsePath(s.Path); err == nil && IsSoftware(p) {
-			if old[p] = s; !isGone(p) {
+			old[p] = s
+			if !isGone(p) {
 				now[p] = s
 			}
 		}
@@ -74,7 +75,9 @@ func UpdateInventory(stored json.RawMessage, nodes []lwm2m.Node, isGone func(ins
 					runs = state == packageInstalled
 				}
 			}
-			if s.Type, s.Path = name, p.String(); s.Name != "" && (runs || k == componentKind) {
+			s.Type = name
+			s.Path = p.String()
+			if s.Name != "" && (runs || k == componentKind) {
 				now[p] = s
 			} else {
 				delete(now, p)

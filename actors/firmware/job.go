@@ -188,7 +188,8 @@ func NewLeftover(h Holder) *Job { return &Job{Holder: h, Stage: Cancelled, lefto
 // NewClearing returns a job that only resets the device's firmware object after an interrupted push.
 func NewClearing(h Holder, now time.Time) *Job {
 	j := NewLeftover(h)
-	j.step, j.began[preparePhase] = ReadObject, now
+	j.step = ReadObject
+	j.began[preparePhase] = now
 	return j
 }
 

@@ -79,7 +79,8 @@ var kindsByType = map[string]kind{
 // package. It requires format level 4. The caller should set j.Package to the first item that has a URL, so
 // that the node can prepare that package while the job waits to start.
 func (j *Job) SetList(u *platform.SoftwareUpdate) {
-	j.list, j.resolved = &list{only: u.Only, at: -1}, j.Package.URL == ""
+	j.list = &list{only: u.Only, at: -1}
+	j.resolved = j.Package.URL == ""
 	for _, i := range u.Items {
 		k, named := kindsByType[i.Type]
 		if !named {
@@ -98,7 +99,8 @@ func (j *Job) SetList(u *platform.SoftwareUpdate) {
 // once.
 func (j *Job) InstalledFirmware() (done *Job) {
 	if j.list != nil {
-		done, j.list.firmware = j.list.firmware, nil
+		done = j.list.firmware
+		j.list.firmware = nil
 	} else if j.Succeeded() {
 		done = j
 	}
@@ -229,7 +231,9 @@ func (m machine) switchToItem(at int, t target) {
 		resolved: true, leftover: old.HasLeftover(), rebooted: old.rebooted, blockSize: old.blockSize,
 		touched: old.touched && old.target == t && old.attempts == 0, // inherited from the previous job
 	}
-	m.began[preparePhase], m.list.at, m.list.clearsOther = old.began[preparePhase], at, false
+	m.began[preparePhase] = old.began[preparePhase]
+	m.list.at = at
+	m.list.clearsOther = false
 	if old.attempts > 0 {
 		m.Token = m.device.NewToken() // the old URL must not serve another image
 	}
@@ -239,9 +243,14 @@ func (m machine) switchToItem(at int, t target) {
 // installed. It preserves the progress phases and the delivery method of the last updated item, because the
 // job's final status shows them if nothing more needs to be done.
 func (m machine) beginSurvey(k kind) {
-	began, delivery, uri := m.began, m.delivery, m.uri
-	if m.switchToItem(-1, target{k, absent}); m.list.hasChanged() {
-		m.began, m.delivery, m.uri = began, delivery, uri
+	began := m.began
+	delivery := m.delivery
+	uri := m.uri
+	m.switchToItem(-1, target{k, absent})
+	if m.list.hasChanged() {
+		m.began = began
+		m.delivery = delivery
+		m.uri = uri
 	}
 	m.read(0)
 }
@@ -252,7 +261,8 @@ func (m machine) begin(at int, t target) bool {
 	m.switchToItem(at, t)
 	i := m.current()
 	if i.Package != m.Package {
-		m.Package, m.Image = i.Package, Image{}
+		m.Package = i.Package
+		m.Image = Image{}
 	}
 	m.Force, m.VersionResource, m.resolved = i.force, i.versionResource, i.remove || !m.Image.IsZero()
 	if m.kind == firmwareKind && i.URL == "" {
@@ -270,7 +280,9 @@ func (m machine) beginAt(at int, k kind, r reading) {
 	if !m.begin(at, target{k, r.instance}) {
 		return
 	}
-	if m.versionBefore, m.versionNow = r.version, r.version; m.removes() {
+	m.versionBefore = r.version
+	m.versionNow = r.version
+	if m.removes() {
 		m.current().instance = r.instance
 	}
 	if needsBattery := m.device.minBattery > 0 && m.list.hasSuccessor(m.current()); m.removes() && !needsBattery {
@@ -284,7 +296,9 @@ func (m machine) beginAt(at int, k kind, r reading) {
 // survey decides the next step of a multi-item update, given the states of all firmware components or all
 // software packages on the device.
 func (m machine) survey(all readings) {
-	if m.errors, m.cutOffs = 0, 0; m.kind == componentKind {
+	m.errors = 0
+	m.cutOffs = 0
+	if m.kind == componentKind {
 		m.surveyComponents(all)
 	} else {
 		m.surveyPackages(all)
@@ -298,7 +312,8 @@ func (m machine) convertToComponentUpdate() {
 		m.list = &list{items: []item{{Package: m.Package, force: m.Force}}}
 	}
 	i := m.current()
-	i.kind, i.standsIn = componentKind, true
+	i.kind = componentKind
+	i.standsIn = true
 	m.beginSurvey(componentKind)
 }
 
@@ -315,11 +330,13 @@ func (m machine) endItem(s Stage, text string) {
 	}
 	i := m.current()
 	l.madeWay = l.hasSuccessor(i)
-	if i.progress = changed; s == Already {
+	i.progress = changed
+	if s == Already {
 		i.progress = unchanged
 	}
 	if m.kind == firmwareKind {
-		i.note, l.firmware = text, new(*m.Job)
+		i.note = text
+		l.firmware = new(*m.Job)
 	}
 	for n := range l.items {
 		if l.items[n].progress == held {
@@ -330,7 +347,9 @@ func (m machine) endItem(s Stage, text string) {
 		l.recheck = slices.ContainsFunc(l.items, func(i item) bool { return i.kind == componentKind && i.progress == changed })
 	}
 	if m.versionNow != m.versionBefore || m.kind != firmwareKind {
-		l.watched, l.newVersion, l.usualGap = m.VersionPath(), m.versionNow, m.usualGap
+		l.watched = m.VersionPath()
+		l.newVersion = m.versionNow
+		l.usualGap = m.usualGap
 	}
 	switch {
 	case l.hasMoreWork() && m.overdue:
@@ -357,7 +376,8 @@ func (m machine) failItem(name string, cause participant.Cause, text string) {
 // failList ends a multi-item update as Failed. The cause Unfit is replaced by NotReady if earlier items of
 // the update have already changed the device.
 func (m machine) failList(cause participant.Cause, text string) {
-	if m.cause = cause; cause == participant.Unfit && m.list.hasChanged() {
+	m.cause = cause
+	if cause == participant.Unfit && m.list.hasChanged() {
 		m.cause = participant.NotReady
 	}
 	m.conclude(Failed, text+m.listRemark())

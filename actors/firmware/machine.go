@@ -36,7 +36,10 @@ var installErrorPauses = [len(errorPauses)]time.Duration{10 * time.Second, time.
 
 // plan schedules step s as the job's next request, to be sent once the given delay has passed.
 func (m machine) plan(s Step, after time.Duration) {
-	m.step, m.sent, m.due, m.waiting = s, Sent{}, time.Time{}, ""
+	m.step = s
+	m.sent = Sent{}
+	m.due = time.Time{}
+	m.waiting = ""
 	if after > 0 {
 		m.due = m.now.Add(after)
 	}
@@ -72,7 +75,10 @@ func (m machine) readNow() {
 
 // progress records that the update has made progress, which restarts the time limit for the current
 // wait.
-func (m machine) progress() { m.idle, m.lastRead = 0, m.now }
+func (m machine) progress() {
+	m.idle = 0
+	m.lastRead = m.now
+}
 
 func (m machine) waitFor(format string, args ...any) { m.waiting = fmt.Sprintf(format, args...) }
 
@@ -98,7 +104,10 @@ func (m machine) end(s Stage, format string, args ...any) {
 
 func (m machine) conclude(s Stage, verdict string) {
 	m.plan(None, 0)
-	m.Stage, m.ended, m.overdue, m.Verdict = s, m.now, false, verdict
+	m.Stage = s
+	m.ended = m.now
+	m.overdue = false
+	m.Verdict = verdict
 }
 
 func (m machine) fail(format string, args ...any) { m.failFor(m.usualCause(), format, args...) }
@@ -129,12 +138,14 @@ func (m machine) versionRead(a Answer) {
 // [machine.survey] if the job is finding out what is installed, and otherwise to the handler of the job's
 // current stage.
 func (m machine) objectRead(a Answer) {
-	all, whole := parseReadings(m.kind, a.Nodes), a.Fault == "" && a.Code.IsSuccess() || a.Code == coap.NotFound && m.mayHaveNoInstances()
+	all := parseReadings(m.kind, a.Nodes)
+	whole := a.Fault == "" && a.Code.IsSuccess() || a.Code == coap.NotFound && m.mayHaveNoInstances()
 	if whole && (!m.provesAbsence(a, all) || !m.followInstances(all)) {
 		return
 	}
 	r, ok := all.of(m.instance)
-	switch r.all = all; {
+	r.all = all
+	switch {
 	case whole && m.surveys():
 		if m.showsStates(a.Nodes) {
 			m.survey(all)
@@ -154,9 +165,14 @@ func (m machine) decide(r reading) {
 	}
 	r.settled = r.state == m.last.state && r.result == m.last.result
 	if m.kind != firmwareKind {
-		m.versionNow, r.settled = r.version, true
+		m.versionNow = r.version
+		r.settled = true
 	}
-	m.last.state, m.last.result, m.lastRead, m.errors, m.cutOffs = r.state, r.result, m.now, 0, 0
+	m.last.state = r.state
+	m.last.result = r.result
+	m.lastRead = m.now
+	m.errors = 0
+	m.cutOffs = 0
 	if r.state != stateIdle && (m.Stage != Push || r.state != stateDownloading) {
 		m.noteCleared()
 	}
@@ -227,7 +243,8 @@ func (m machine) readCutOff() {
 // used up. After Execute, retries are limited by a deadline (see silenceLimit) instead, because a device may
 // take a long time to install.
 func (m machine) readFailed(why string) {
-	path, pauses := m.request().Path, errorPauses
+	path := m.request().Path
+	pauses := errorPauses
 	if !m.silenceLimit().IsZero() {
 		pauses = installErrorPauses
 	} else if m.errors >= len(pauses) {

@@ -52,7 +52,8 @@ func (m machine) packageStepAnswered(a Answer) {
 	case isRepetition && (m.step == MakeWay || m.step == Activate && a.Code.Class() == 4): // the device may reject a repeat because it has already begun
 		m.refusal = coap.Empty
 	case m.step == MakeWay: // it may still be carrying out the Uninstall of a cancelled update
-		m.refusal, pause = a.Code, max(pause, errorPauses[0])
+		m.refusal = a.Code
+		pause = max(pause, errorPauses[0])
 	default:
 		m.refusal = a.Code
 	}

@@ -61,7 +61,8 @@ func (m machine) check(r reading) {
 	case r.installed:
 		m.uninstallOldVersion(r)
 	case r.state == stateIdle && m.mayHoldPartialImage():
-		m.Stage, m.touched = Reset, true
+		m.Stage = Reset
+		m.touched = true
 		m.reset(r)
 	case r.state == stateIdle:
 		m.beginTransfer(r)
@@ -142,7 +143,8 @@ func (m machine) reboot() bool {
 	if m.rebooted || m.device.noReboot || m.Ended() {
 		return false
 	}
-	m.Stage, m.rebooted = Reset, true
+	m.Stage = Reset
+	m.rebooted = true
 	m.plan(Reboot, 0)
 	return true
 }

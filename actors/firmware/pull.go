@@ -55,7 +55,9 @@ func (m machine) watchPull(r reading) {
 		m.watchIdlePull(r)
 		return
 	}
-	m.started, m.uriTaken, m.refusal = true, true, coap.Empty
+	m.started = true
+	m.uriTaken = true
+	m.refusal = coap.Empty
 	switch foreign := m.delivery == byForeignURL; {
 	case foreign && m.idle >= foreignLimit:
 		m.preferPush(r, fmt.Sprintf("The device did not finish the download within %s.%s", formatRoughDuration(foreignLimit), m.uriRemark()))

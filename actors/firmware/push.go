@@ -36,7 +36,9 @@ func (m machine) nextBlock() {
 // because some clients identify a transfer by the token.
 func (m machine) blockSent(token string) {
 	_, to := m.blockRange()
-	m.token, m.repeated, m.offered = token, to <= m.offered, max(m.offered, to)
+	m.token = token
+	m.repeated = to <= m.offered
+	m.offered = max(m.offered, to)
 }
 
 // blockAnswered handles the device's response to one block of a firmware push. It continues with the next
@@ -47,7 +49,8 @@ func (m machine) blockSent(token string) {
 // Block1 option.) The job sends the next block to find out, since both clients reject a block that follows a
 // missing one.
 func (m machine) blockAnswered(a Answer) {
-	sent, repeated := m.block(), a.Repeated || m.repeated
+	sent := m.block()
+	repeated := a.Repeated || m.repeated
 	busy := a.Code == coap.ServiceUnavailable
 	early := sent.More && a.Code.IsSuccess() && a.Code != coap.Continue && a.Block == nil
 	switch {
@@ -73,7 +76,9 @@ func (m machine) blockTaken(a Answer, repeated bool) {
 	m.tookLate = m.bytes > 0 && (repeated || m.errors > 0)
 	_, to := m.blockRange()
 	m.rate.add(m.now, to-m.bytes)
-	m.bytes, m.ahead, m.errors = to, 0, 0
+	m.bytes = to
+	m.ahead = 0
+	m.errors = 0
 	m.progress()
 	if m.delivered() {
 		m.enter(checkPhase)
@@ -112,7 +117,8 @@ func (m machine) blockRefused(a Answer, repeated bool) {
 		m.blockSize = size
 		m.beginAgain(fmt.Sprintf("The device asked for blocks of %d bytes.", size), 0)
 	default:
-		m.refusal, m.errors = a.Code, 0
+		m.refusal = a.Code
+		m.errors = 0
 		m.read(0)
 	}
 }
@@ -147,7 +153,9 @@ func (m machine) watchPush(r reading) {
 	m.started = m.started || r.state == stateDownloading
 	switch {
 	case m.refusal != coap.Empty && r.state == stateDownloading && m.offered == m.Image.Size:
-		m.bytes, m.refusal = m.Image.Size, coap.Empty // the device rejected a retransmission and is verifying the image
+		// The device rejected a retransmission and is verifying the image.
+		m.bytes = m.Image.Size
+		m.refusal = coap.Empty
 		m.poll()
 	case m.refusal != coap.Empty:
 		m.pushRefused(r)

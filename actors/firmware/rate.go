@@ -26,9 +26,11 @@ func (r *rate) add(now time.Time, bytes int64) {
 	if gap > rateGap {
 		return
 	}
-	r.bytes, r.took = r.bytes+bytes, r.took+max(gap, 0)
+	r.bytes += bytes
+	r.took += max(gap, 0)
 	if r.took > rateWindow {
-		r.bytes, r.took = r.bytes/2, r.took/2
+		r.bytes = r.bytes / 2
+		r.took = r.took / 2
 	}
 }
 

@@ -65,7 +65,8 @@ func Parse(b []byte) (*Job, error) {
 	version := in.Byte()
 	j := new(Job)
 	if version == listVersion {
-		j.list, version = new(list), recordVersion
+		j.list = new(list)
+		version = recordVersion
 		j.codeList(&coder{in: &in})
 	}
 	j.code(&coder{in: &in})
@@ -148,7 +149,8 @@ func (j *Job) codeList(c *coder) {
 	at := l.at + 1
 	numbers(c, &at, &l.losses)
 	numbers(c, &l.usualGap)
-	if c.flags(&l.only, &l.madeWay, &l.cut, &l.recheck, &l.clearsOther); c.in != nil {
+	c.flags(&l.only, &l.madeWay, &l.cut, &l.recheck, &l.clearsOther)
+	if c.in != nil {
 		l.at = at - 1
 	}
 	c.texts(&l.arguments, &l.newVersion)
@@ -168,7 +170,8 @@ func (j *Job) codeList(c *coder) {
 // code. The argument most is the maximum length that decoding accepts.
 func each[T any](c *coder, list *[]T, most uint64, code func(*T)) {
 	n := uint64(len(*list))
-	if numbers(c, &n); c.in != nil && n > most {
+	numbers(c, &n)
+	if c.in != nil && n > most {
 		c.in.Fail()
 	} else if c.in != nil && n > 0 {
 		*list = make([]T, n)
@@ -184,7 +187,8 @@ func (c *coder) path(p *lwm2m.Path) {
 	if *p != (lwm2m.Path{}) {
 		text = p.String()
 	}
-	if c.texts(&text); c.in != nil && text != "" {
+	c.texts(&text)
+	if c.in != nil && text != "" {
 		var err error
 		if *p, err = lwm2m.ParsePath(text); err != nil {
 			c.in.Fail()
@@ -227,7 +231,8 @@ func (c *coder) flags(fields ...*bool) {
 			set |= 1 << i
 		}
 	}
-	if numbers(c, &set); c.in != nil {
+	numbers(c, &set)
+	if c.in != nil {
 		for i, f := range fields {
 			*f = set&(1<<i) != 0
 		}

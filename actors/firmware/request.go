@@ -114,7 +114,8 @@ func (j *Job) Next(now time.Time, d *Device) Request {
 	case j.sent.Token != "" && (now.Sub(j.sent.at) >= exchange.ExchangeLifetime || m.isOutOfTime()):
 		m.giveUpWrite()
 	case j.step == WriteBlock && d.MaxBlock > 0 && j.blockSize > d.MaxBlock:
-		j.blockSize, j.ahead = d.MaxBlock, 0
+		j.blockSize = d.MaxBlock
+		j.ahead = 0
 		m.nextBlock()
 	}
 	return j.request()
@@ -128,7 +129,8 @@ func (j *Job) Awaited() (r Request, ok bool) { return j.request(), j.sent.Token 
 // marked as a retransmission.
 func (j *Job) request() Request {
 	r := Request{Step: j.step}
-	switch r.Method, r.Path = j.address(); j.step {
+	r.Method, r.Path = j.address()
+	switch j.step {
 	case MakeWay:
 		r.Arguments = "1"
 	case Execute:
@@ -138,10 +140,13 @@ func (j *Job) request() Request {
 	case WriteURI:
 		r.URI = j.uri
 	case WriteBlock:
-		r.Block, r.Token = j.block(), j.token
+		r.Block = j.block()
+		r.Token = j.token
 	}
 	if j.sent.Token != "" {
-		r.Repeat, r.Token, r.MessageID = true, j.sent.Token, j.sent.MessageID
+		r.Repeat = true
+		r.Token = j.sent.Token
+		r.MessageID = j.sent.MessageID
 	}
 	return r
 }

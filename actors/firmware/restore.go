@@ -60,7 +60,8 @@ type MayHaveRun struct {
 
 func (ev MayHaveRun) apply(m machine) {
 	if m.isBeforeInstall() {
-		m.versionBefore, m.lastFailure = cmp.Or(m.versionBefore, ev.Version), failureOf(msgcode.MayHaveRun)
+		m.versionBefore = cmp.Or(m.versionBefore, ev.Version)
+		m.lastFailure = failureOf(msgcode.MayHaveRun)
 	}
 }
 

@@ -52,7 +52,10 @@ func (j *Job) mayHoldPartialImage() bool {
 
 // noteCleared records that the job no longer suspects a hidden partial image from an interrupted push. Either
 // the device holds no image data, or its update state reveals the data that it holds.
-func (j *Job) noteCleared() { j.leftover, j.cleared = j.leftover && j.kind != firmwareKind, true }
+func (j *Job) noteCleared() {
+	j.leftover = j.leftover && j.kind != firmwareKind
+	j.cleared = true
+}
 
 // resetAnswered handles the response to a request that resets the update object or prepares a software
 // package. It reads the state back, because Zephyr mistakes the single zero byte that a reset writes for an
@@ -64,7 +67,8 @@ func (m machine) resetAnswered(a Answer) {
 		m.noteCleared()
 	}
 	m.resets++
-	if m.progress(); m.kind == packageKind {
+	m.progress()
+	if m.kind == packageKind {
 		m.packageStepAnswered(a)
 	} else {
 		m.read(settleTime)
@@ -90,9 +94,11 @@ func (m machine) updateDoubt(repeated bool) (raised bool) {
 	switch {
 	case m.started:
 	case m.bytes == 0 && (repeated && m.afterGap() || m.errors > 0): // a busy device may have received a stray block
-		m.doubt, raised = needsState, true
+		m.doubt = needsState
+		raised = true
 	case m.bytes > 0 && m.afterGap(), m.maySkipBlock():
-		m.doubt, raised = max(m.doubt, needsTwoBlocks), true
+		m.doubt = max(m.doubt, needsTwoBlocks)
+		raised = true
 	case m.doubt == noDoubt, m.doubt == needsState:
 	case m.now.Sub(m.rate.at) < pushGap/2:
 		m.doubt--
@@ -106,7 +112,9 @@ func (m machine) updateDoubt(repeated bool) (raised bool) {
 // its position in the image. The job requires new evidence that the device still has its position. An earlier
 // report of state 1 (downloading) is disregarded, because the device may have forgotten the transfer since.
 func (m machine) doubtPosition() {
-	m.tookLate, m.started, m.doubt = false, false, needsTwoBlocks
+	m.tookLate = false
+	m.started = false
+	m.doubt = needsTwoBlocks
 	m.read(errorPauses[0])
 	m.waitFor("The device responded to a block with 5.03. It is either busy or has lost track of the transfer.")
 }

@@ -18,7 +18,10 @@ func (m machine) adoptSharedFile(r reading) bool {
 	case r.state == stateDownloading && m.idle < resultPatience: // the device is still unpacking
 		m.poll()
 	case r.state == stateDownloaded:
-		m.Stage, m.touched, m.attempts, m.bytes = Ready, true, 1, m.Image.Size
+		m.Stage = Ready
+		m.touched = true
+		m.attempts = 1
+		m.bytes = m.Image.Size
 		m.uri = r.uri // mayHoldPackage compares it
 		m.enter(downloadPhase)
 		m.enter(checkPhase)
@@ -59,8 +62,10 @@ func (m machine) clearObstacle(r reading) bool {
 	if found != l.clearsOther || found && l.free != other.instance {
 		m.resets = 0
 	}
-	if l.clearsOther = found; found {
-		m.Stage, l.free = Reset, other.instance
+	l.clearsOther = found
+	if found {
+		m.Stage = Reset
+		l.free = other.instance
 		m.reset(other)
 	}
 	return found

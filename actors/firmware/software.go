@@ -23,10 +23,13 @@ func (m machine) surveyPackages(all readings) {
 	n := l.next(packageKind)
 	for ; n >= 0 && l.items[n].isMetBy(all); n = l.next(packageKind) {
 		i := &l.items[n]
-		if i.note = ""; m.beginActivation(n, all) {
+		i.note = ""
+		if m.beginActivation(n, all) {
 			return
 		}
-		if i.progress, l.madeWay = unchanged, false; !i.remove && !slices.ContainsFunc(all, i.runsAt) {
+		i.progress = unchanged
+		l.madeWay = false
+		if !i.remove && !slices.ContainsFunc(all, i.runsAt) {
 			i.note = "The package is already installed, but it is not active. To install it again, specify its URL."
 		}
 	}
@@ -144,14 +147,16 @@ func (m machine) switchToEmptyInstance(r reading) bool {
 func (m machine) uninstallOldVersion(r reading) {
 	switch l := m.list; {
 	case l.madeWay && r.result == resultNotRemoved && r.result != m.resultBefore:
-		l.madeWay, m.result = false, r.result
+		l.madeWay = false
+		m.result = r.result
 		m.fail("%s The device still has %s.", m.resultText(r.result), cmp.Or(r.version, "the old version"))
 	case l.madeWay && m.mayBeWorking(stepPatience):
 		m.poll()
 		m.waitFor("The device is uninstalling the old version.")
 	case m.resets < m.maxTries(maxExecutes):
 		if _, _, ready := m.prepareDelivery(r); ready {
-			m.Stage, m.resultBefore = Reset, r.result
+			m.Stage = Reset
+			m.resultBefore = r.result
 			m.plan(MakeWay, 0)
 		}
 	case m.refusal != coap.Empty:
@@ -217,7 +222,9 @@ func (m machine) packageRuns(r reading) bool {
 		m.activate()
 	case !m.showsVersion():
 	case undone >= 0:
-		m.current().progress, m.list.items[undone].progress, m.list.madeWay = changed, open, false
+		m.current().progress = changed
+		m.list.items[undone].progress = open
+		m.list.madeWay = false
 		m.failItem(m.list.items[undone].Name, participant.Rollback, "The device installed the package, but no longer runs it.")
 	default:
 		if i := m.current(); r.name != i.Name {

@@ -30,7 +30,8 @@ func (m machine) planChecks(needsFile func(*item) bool) (planned bool) {
 		case i.Package == m.Package && !m.Image.IsZero(): // the node has its bytes already
 			m.noteChecked(i)
 		case needsFile(i) && (isUploaded || !m.device.skipSourceCheck):
-			i.toCheck, planned = true, true
+			i.toCheck = true
+			planned = true
 		}
 	}
 	return planned
@@ -56,7 +57,9 @@ func (m machine) checkNextSource() bool {
 		return false
 	}
 	m.beginSurvey(packageKind)
-	m.Package, m.Image, m.resolved = m.list.items[n].Package, Image{}, false
+	m.Package = m.list.items[n].Package
+	m.Image = Image{}
+	m.resolved = false
 	m.fetch = m.device.method == "PUSH" || len(m.Package.URL) > maxURI // the device cannot download an external file itself
 	return true
 }
@@ -73,7 +76,8 @@ func (m machine) sourceChecked() {
 }
 
 func (m machine) noteChecked(i *item) {
-	i.toCheck, i.checked = false, true
+	i.toCheck = false
+	i.checked = true
 	m.pinFile(i)
 }
 

@@ -43,7 +43,8 @@ func (j *Job) Status(now time.Time, away *platform.Waiting) platform.FirmwareSta
 	}
 	phases := j.began[:]
 	if j.surveys() && j.Stage != Done { // the later phases belong to the previous item
-		phases, s.Delivery = phases[:downloadPhase], ""
+		phases = phases[:downloadPhase]
+		s.Delivery = ""
 	}
 	for p, began := range phases {
 		if !began.IsZero() {
@@ -61,7 +62,8 @@ func (j *Job) Status(now time.Time, away *platform.Waiting) platform.FirmwareSta
 	}
 	if !j.Ended() {
 		why, until := j.whyWaits(now, away)
-		s.Waiting, s.WaitingUntil = why, shown(until)
+		s.Waiting = why
+		s.WaitingUntil = shown(until)
 		s.EstimatedEnd = shown(j.estimatedEnd(now, why != "", until))
 	}
 	return s
@@ -169,7 +171,8 @@ const quietAfter = 20 * time.Second
 // whyWaits returns a sentence that explains what the job is waiting for, and the expected end of the wait if
 // it is known. The sentence is "" if the job is not waiting.
 func (j *Job) whyWaits(now time.Time, away *platform.Waiting) (why string, until time.Time) {
-	paused, quiet := j.due.After(now), now.Sub(j.rate.at) >= quietAfter
+	paused := j.due.After(now)
+	quiet := now.Sub(j.rate.at) >= quietAfter
 	switch {
 	case j.waiting != "" && (paused || away == nil):
 		return j.waiting, j.due

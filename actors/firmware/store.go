@@ -49,7 +49,8 @@ type Download struct {
 // if the token is unknown or the job does not need the image any more.
 func FindDownload(s State, shards ids.Shards, t Token) (d Download, found bool, err error) {
 	err = scan(s, shards.OfHandle(t.Handle()), t[:4], func(_ ids.Endpoint, j *Job) bool {
-		if found = j.Grants(t); found {
+		found = j.Grants(t)
+		if found {
 			d = Download{j.Holder, j.Image}
 		}
 		return !found

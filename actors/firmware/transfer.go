@@ -37,7 +37,8 @@ func (m machine) watchTransfer(r reading) {
 		m.fail("The device reports that it is installing (state 3), although it has not received the whole package.")
 	case r.state == stateDownloaded && m.mayHoldPackage(r):
 		m.recordServedBytes(m.Image.Size) // the serving node's last progress report may still be on its way
-		m.Stage, m.bytes = Ready, m.Image.Size
+		m.Stage = Ready
+		m.bytes = m.Image.Size
 		m.enter(checkPhase)
 		m.execute(r)
 	case r.state == stateDownloaded && m.Stage == Push && m.offered == m.Image.Size:
@@ -162,7 +163,9 @@ func (m machine) retryLostPackage() {
 // beginAgain restarts the transfer after the given delay, without counting the restart against
 // maxRetries.
 func (m machine) beginAgain(why string, after time.Duration) {
-	m.Stage, m.lastFailure, m.deferred = Retry, failure{text: why}, time.Time{}
+	m.Stage = Retry
+	m.lastFailure = failure{text: why}
+	m.deferred = time.Time{}
 	m.errors = 0
 	clear(m.began[checkPhase:])
 	m.progress()

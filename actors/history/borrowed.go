@@ -166,7 +166,8 @@ func (p *Place) BorrowedShapes() (map[uint32]*series.Shape, error) {
 // come first, followed by those that the measurements use but that are still stored only under another
 // tenant.
 func (t *ShapeTable) All() ([]series.Shape, error) {
-	p, shapes := &t.place, slices.Clone(t.Own)
+	p := &t.place
+	shapes := slices.Clone(t.Own)
 	if adopted, err := ShapesAdopted(p.State, p.Shard); err != nil || adopted {
 		return shapes, err
 	}
@@ -194,7 +195,8 @@ func (r *Recorder) AdoptShapes(shapes map[uint32]*series.Shape, b *wire.Batch) e
 		return err
 	}
 	for number, s := range shapes {
-		if r.reserve(number); !hasShape(r.shapes, number) {
+		r.reserve(number)
+		if !hasShape(r.shapes, number) {
 			r.shapes[number-1] = *s
 			b.Put(wire.ClassShape, r.place.shapeKey(number), s.Append(nil))
 		}

@@ -48,7 +48,8 @@ func (p *Place) buckets(class wire.Class) iter.Seq2[series.Bucket, error] {
 			if key == nil || k.Device == p.Device && !yield(b, nil) {
 				return
 			}
-			if next = b.End(); k.Device < p.Device {
+			next = b.End()
+			if k.Device < p.Device {
 				next = b.Start() // the device may have records later in this bucket
 			}
 		}
@@ -64,7 +65,8 @@ func (p *Place) firstBucket(classes ...wire.Class) (first series.Bucket, found b
 				return 0, false, err
 			}
 			if !found || b < first {
-				first, found = b, true
+				first = b
+				found = true
 			}
 			break
 		}
@@ -92,7 +94,8 @@ func (p *Place) newestPoint() (newest series.Key, found bool, err error) {
 			if err != nil {
 				return newest, false, err
 			}
-			last, found = max(last, b), true
+			last = max(last, b)
+			found = true
 		}
 	}
 	if !found {

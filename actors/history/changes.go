@@ -19,7 +19,8 @@ func (r *Recorder) RemoveOne(k series.Key, b *wire.Batch) (found bool, err error
 	deleted := changelog.Deletion{ID: k.ID()}
 	_, err = r.Remove(k.Time, k.Time+1, func(p *series.Point, shape *series.Shape) bool {
 		if p.N == k.N {
-			found, deleted.Type = true, shape.Type
+			found = true
+			deleted.Type = shape.Type
 		}
 		return p.N == k.N
 	}, b)

@@ -31,7 +31,8 @@ func (r *Recorder) checkMark(b *wire.Batch) error {
 		if err != nil {
 			return err
 		}
-		r.mark.Last, r.mark.N = newest.Time, newest.N
+		r.mark.Last = newest.Time
+		r.mark.N = newest.N
 	}
 	valid := [maxKnownShapes]Known{}
 	kept := valid[:0]

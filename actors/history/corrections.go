@@ -33,7 +33,8 @@ type storedValue struct {
 
 // lastValues returns the value that was stored last for each series at each of the given times.
 func (r *Recorder) lastValues(times []int64) (map[seriesAt]storedValue, error) {
-	place, last := r.view(), map[seriesAt]storedValue{}
+	place := r.view()
+	last := map[seriesAt]storedValue{}
 	shapes, err := place.ShapeTable()
 	for slices.Sort(times); len(times) > 0 && err == nil; {
 		inBucket, _ := slices.BinarySearch(times, series.BucketOf(times[0]).End())
@@ -129,7 +130,8 @@ func (r *Recorder) storeLast(positions []position, b *wire.Batch) (err error) {
 		moved[at] = m
 		return true
 	}
-	from, to := positions[0].key(&r.place).Time, positions[len(positions)-1].key(&r.place).Time+1
+	from := positions[0].key(&r.place).Time
+	to := positions[len(positions)-1].key(&r.place).Time + 1
 	for goesOn := true; goesOn; goesOn = from != 0 {
 		if from, err = r.Remove(from, to, takes, b); err != nil {
 			return err

@@ -20,7 +20,8 @@ func (r *Recorder) noteSeverity(old, a *series.Alarm) {
 // alarm escalates when it is raised again or changed with a higher severity. Callers cannot learn this from
 // the stored alarms, because [Recorder.Raise] leaves an open alarm's stored severity unchanged.
 func (r *Recorder) TakeEscalations() (list []*series.Alarm) {
-	list, r.escalated = r.escalated, nil
+	list = r.escalated
+	r.escalated = nil
 	slices.SortStableFunc(list, func(a, b *series.Alarm) int { return cmp.Compare(a.Severity, b.Severity) })
 	return list
 }
@@ -39,6 +40,7 @@ func (r *Recorder) noteOpened(a series.Alarm) {
 // TakeOpened returns the alarms that have been opened since the last call. Some may already have been
 // cleared by the same message that opened them.
 func (r *Recorder) TakeOpened() (list []series.Alarm) {
-	list, r.opened = r.opened, nil
+	list = r.opened
+	r.opened = nil
 	return list
 }

@@ -47,7 +47,8 @@ func (r *Recorder) RecordEvent(m *Message, e *Event, b *wire.Batch) (k series.Ke
 	free := -1
 	if !e.Unproven && (e.Stamped || !e.Device.IsZero()) {
 		var at position
-		if at, repeated, free, err = r.matchEvent(m, e); err != nil || repeated {
+		at, repeated, free, err = r.matchEvent(m, e)
+		if err != nil || repeated {
 			return at.key(&r.place), repeated, err
 		}
 	}
@@ -75,7 +76,8 @@ func (r *Recorder) RecordEvent(m *Message, e *Event, b *wire.Batch) (k series.Ke
 // stored event's position. The result free is the first unused sequence number at the event's time, or -1 if
 // it was not determined.
 func (r *Recorder) matchEvent(m *Message, e *Event) (at position, repeated bool, free int, err error) {
-	ms, free := e.Time.UnixMilli(), -1
+	ms := e.Time.UnixMilli()
+	free = -1
 	if e.Stamped && m.needsLoading(wire.ClassReport, ms) {
 		free, err = r.loadEventCandidates(m, ms)
 	}

@@ -32,7 +32,9 @@ func (a *Everyone) Span(classes ...wire.Class) (first, last series.Bucket, found
 				}
 				b := series.BucketOf(k.Time)
 				if !found {
-					first, last, found = b, b, true
+					first = b
+					last = b
+					found = true
 				}
 				first, last = min(first, b), max(last, b)
 				return false
@@ -76,7 +78,8 @@ func (a *Everyone) ReportsIn(b series.Bucket, w *Window, visit func(Report) bool
 	s := bucketScan{Everyone: a, bucket: b, window: w, without: leaving}
 	return s.each(wire.ClassReport, nil, func(k series.Key, value []byte) (err error) {
 		r := Report{Key: k}
-		if r.Event, r.Alarm, r.Moved, err = series.ParseReport(k, value); err == nil {
+		r.Event, r.Alarm, r.Moved, err = series.ParseReport(k, value)
+		if err == nil {
 			s.stopped = !visit(r)
 		}
 		return err
@@ -124,7 +127,8 @@ func (a *Everyone) Alarms(visit func(*series.Alarm) bool) error {
 		failed = err
 		return err == nil && (leaving[device.Object()] || visit(alarm))
 	})
-	if failed = cmp.Or(failed, scan); failed != nil {
+	failed = cmp.Or(failed, scan)
+	if failed != nil {
 		return fmt.Errorf("history: cannot read the alarms of shard %d: %w", a.Shard, failed)
 	}
 	return nil

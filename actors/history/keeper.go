@@ -57,7 +57,8 @@ func TenantOf(s State, shard ids.Shard, name string) (t series.Tenant, found boo
 // Tenants returns the numbers of all tenants that have ever had data in the shard, keyed by their
 // stored names.
 func (k *Keeper) Tenants() (map[string]series.Tenant, error) {
-	all, from := map[string]series.Tenant{"": 0}, []byte(tenantPrefix)
+	all := map[string]series.Tenant{"": 0}
+	from := []byte(tenantPrefix)
 	err := k.State.Scan(k.Shard, wire.ClassMeta, from, wire.PrefixEnd(from), false, func(key, value []byte) bool {
 		if len(value) == 2 {
 			all[string(key[len(from):])] = series.Tenant(binary.BigEndian.Uint16(value))
@@ -170,7 +171,9 @@ func (k *Keeper) Recorder(tenant string, device ids.Object, m Mark, b *wire.Batc
 		return nil, err
 	}
 	r := &Recorder{place: Place{k.State, k.Shard, t, device}, mark: m, packer: p, cachedAlarm: k.CachedAlarm, scratch: k.scratch[:0]}
-	r.level, r.lists, r.pending.log = k.Level, &k.lists, r.firstWrites[:0]
+	r.level = k.Level
+	r.lists = &k.lists
+	r.pending.log = r.firstWrites[:0]
 	if !m.Checked {
 		if err := r.checkMark(b); err != nil {
 			return nil, fmt.Errorf("history: cannot verify the history metadata of device %s: %w", device, err)

@@ -46,7 +46,8 @@ func withLatest(other []byte, latest mapping.Reading) []byte {
 			before = value
 		} else {
 			dst = append(append(append(dst, '"'), name...), `":`...)
-			dst, members = append(append(dst, value...), ','), members+1
+			dst = append(append(dst, value...), ',')
+			members++
 		}
 		return true
 	})

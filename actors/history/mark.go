@@ -108,12 +108,15 @@ func ParseMark(b []byte) (m Mark, err error) {
 	case markVersionChecked:
 		m.Checked = true
 	case markVersionAllOwn:
-		m.Checked, m.OwnFrom = true, 1
+		m.Checked = true
+		m.OwnFrom = 1
 	default:
 		return Mark{}, series.ErrRecord
 	}
 	m.Late = flags&markLate != 0
-	m.Last, m.N, m.Rows = int64(f.Uvarint()), uint16(f.Uvarint()), uint16(f.Uvarint())
+	m.Last = int64(f.Uvarint())
+	m.N = uint16(f.Uvarint())
+	m.Rows = uint16(f.Uvarint())
 	if flags&markAlarms != 0 {
 		m.Alarms = uint16(f.Uvarint())
 	}

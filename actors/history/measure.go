@@ -49,8 +49,12 @@ func (r *Recorder) Measure(m *Measurement, b *wire.Batch) (k series.Key, repeate
 // error if any measurement is rejected; the caller must then discard b. It is meant for measurements
 // that other systems supply, so it moves [Mark.OwnFrom] past them.
 func (r *Recorder) MeasureEvery(all []Measurement, b *wire.Batch) ([]series.Key, error) {
-	keys, refused := make([]series.Key, len(all)), error(nil)
-	err := r.MeasureAll(&Message{}, all, b, func(i int, o Outcome) { keys[i], refused = o.Key, cmp.Or(refused, o.Refused) })
+	keys := make([]series.Key, len(all))
+	var refused error
+	err := r.MeasureAll(&Message{}, all, b, func(i int, o Outcome) {
+		keys[i] = o.Key
+		refused = cmp.Or(refused, o.Refused)
+	})
 	for _, k := range keys {
 		if r.mark.OwnFrom != 0 {
 			r.mark.OwnFrom = max(r.mark.OwnFrom, k.Time+1)
@@ -166,7 +170,8 @@ type lookup struct {
 func (r *Recorder) lookUp(m *Message, sorted []entry) error {
 	var times []lookup
 	for i := 0; i < len(sorted); {
-		first, stamped := &sorted[i], false
+		first := &sorted[i]
+		stamped := false
 		for ; i < len(sorted) && sorted[i].Time == first.Time; i++ {
 			stamped = stamped || sorted[i].stamped && sorted[i].telling
 		}
@@ -199,7 +204,8 @@ const maxSkipped = 256
 func (r *Recorder) scanLookups(m *Message, times []lookup) (done int, err error) {
 	from := times[0].first.Time
 	inBucket, _ := slices.BinarySearchFunc(times, series.BucketOf(from).End(), func(l lookup, end int64) int { return cmp.Compare(l.first.Time, end) })
-	skipped, crowded := 0, false
+	skipped := 0
+	crowded := false
 	for point, err := range r.view().Points(from, times[inBucket-1].first.Time+1, false, nil) {
 		if err != nil {
 			return 0, err
@@ -217,8 +223,10 @@ func (r *Recorder) scanLookups(m *Message, times []lookup) (done int, err error)
 				continue
 			}
 		}
-		if skipped++; skipped > maxSkipped {
-			if crowded = l.first.Time == point.Time; !crowded {
+		skipped++
+		if skipped > maxSkipped {
+			crowded = l.first.Time == point.Time
+			if !crowded {
 				return done, nil
 			}
 			break
@@ -241,7 +249,8 @@ func (r *Recorder) scanLookups(m *Message, times []lookup) (done int, err error)
 // assignKeys gives each new measurement a sequence number within its millisecond, and appends those to
 // write to points. Duplicates are left out. It reports the outcome of every entry to the callback done.
 func (r *Recorder) assignKeys(m *Message, sorted []entry, points []series.Point, done func(int, Outcome)) ([]series.Point, error) {
-	points, free := slices.Grow(points, len(sorted)), 0
+	points = slices.Grow(points, len(sorted))
+	free := 0
 	for i := range sorted {
 		e := &sorted[i]
 		if i == 0 || e.Time != sorted[i-1].Time {
@@ -258,8 +267,10 @@ func (r *Recorder) assignKeys(m *Message, sorted []entry, points []series.Point,
 			done(e.index, Outcome{Refused: ErrMany})
 			continue
 		}
-		e.N, at = uint16(free), positionOf(e.Time, uint16(free))
-		free, e.stored = free+1, true
+		e.N = uint16(free)
+		at = positionOf(e.Time, uint16(free))
+		free++
+		e.stored = true
 		r.noteDeviceTime(m, e)
 		points = append(points, e.Point)
 		done(e.index, Outcome{Key: at.key(&r.place)})
@@ -273,7 +284,8 @@ func (r *Recorder) matchRow(m *Message, e *entry) (at position, repeated bool, e
 	if !e.telling {
 		return 0, false, nil
 	}
-	if e.content = r.rowContent(&e.Point); e.Device != 0 || m.Mixed {
+	e.content = r.rowContent(&e.Point)
+	if e.Device != 0 || m.Mixed {
 		return r.matchByDeviceTime(m, e)
 	}
 	at, repeated = m.match(e.content)
@@ -335,7 +347,10 @@ func (r *Recorder) advance(p *series.Point) {
 		return
 	}
 	if series.BucketOf(p.Time) != series.BucketOf(r.mark.Last) {
-		r.mark.Rows, r.mark.Late = 0, false // earlier rows are packed when their bucket is closed
+		// Earlier rows are packed when their bucket is closed.
+		r.mark.Rows = 0
+		r.mark.Late = false
 	}
-	r.mark.Last, r.mark.N = p.Time, p.N
+	r.mark.Last = p.Time
+	r.mark.N = p.N
 }

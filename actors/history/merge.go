@@ -81,7 +81,8 @@ func (m *merger) insert(points []series.Point) error {
 
 // stretchAt reads the device's chunks that surround point within its time bucket.
 func (p *Place) stretchAt(point *series.Point) (s stretch, err error) {
-	bucket, behind := series.BucketOf(point.Time), append(p.key(point.Time, point.N), 0)
+	bucket := series.BucketOf(point.Time)
+	behind := append(p.key(point.Time, point.N), 0)
 	s.end = series.Key{Time: bucket.End()}
 	visit := func(from, to []byte, reverse bool, f func(k series.Key, value []byte, single bool) bool) {
 		scan := p.State.Scan(p.Shard, wire.ClassChunk, from, to, reverse, func(key, value []byte) bool {
@@ -102,7 +103,8 @@ func (p *Place) stretchAt(point *series.Point) (s stretch, err error) {
 		}
 		return single
 	})
-	if slices.Reverse(s.singles); err != nil {
+	slices.Reverse(s.singles)
+	if err != nil {
 		return s, err
 	}
 	visit(behind, p.end(bucket.End()), false, func(k series.Key, value []byte, single bool) bool {
@@ -171,9 +173,11 @@ func mergeSorted(a, b []series.Point) []series.Point {
 	all := make([]series.Point, 0, len(a)+len(b))
 	for len(a) > 0 && len(b) > 0 {
 		if compare(&a[0], &b[0]) <= 0 {
-			all, a = append(all, a[0]), a[1:]
+			all = append(all, a[0])
+			a = a[1:]
 		} else {
-			all, b = append(all, b[0]), b[1:]
+			all = append(all, b[0])
+			b = b[1:]
 		}
 	}
 	return append(append(all, a...), b...)
@@ -186,7 +190,8 @@ func (m *merger) putChunks(points []series.Point) {
 	count := (len(points) + series.MaxChunk - 1) / series.MaxChunk
 	length := (len(points) + count - 1) / count
 	for len(points) > 0 {
-		n, values := 1, len(points[0].Values)
+		n := 1
+		values := len(points[0].Values)
 		for ; n < min(length, len(points)) && values+len(points[n].Values) <= series.MaxChunkValues; n++ {
 			values += len(points[n].Values)
 		}

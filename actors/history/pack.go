@@ -41,7 +41,8 @@ func (p *Packer) Load() error {
 	if len(value) < 3 || value[0] != packerVersion {
 		return fmt.Errorf("history: %w: cannot read the progress of measurement compaction in shard %d", series.ErrRecord, p.Shard)
 	}
-	p.closed, p.at = series.Bucket(binary.BigEndian.Uint16(value[1:])), nil
+	p.closed = series.Bucket(binary.BigEndian.Uint16(value[1:]))
+	p.at = nil
 	if len(value) > 3 {
 		p.at = value[3:]
 	}
@@ -71,7 +72,8 @@ func (p *Packer) save(batch *wire.Batch) {
 // Ended tells the packer whether the batch of the last Step was committed. If err is not nil, the
 // packer returns to its stored position.
 func (p *Packer) Ended(err error) {
-	p.flying, p.step = false, nil
+	p.flying = false
+	p.step = nil
 	if err != nil {
 		closed := p.closed
 		if p.Load() != nil { // make the following steps fail until the state can be read
@@ -92,7 +94,10 @@ func (p *Packer) Step(budget int, batch *wire.Batch) (done bool, err error) {
 	}
 	end := wire.PrefixEnd(bucket.Append(nil, tenant))
 	var rows rowBuffer
-	place, size, count, whole := Place{p.State, p.Shard, tenant, 0}, len(batch.Bytes()), 0, true
+	place := Place{p.State, p.Shard, tenant, 0}
+	size := len(batch.Bytes())
+	count := 0
+	whole := true
 	scan := p.State.Scan(p.Shard, wire.ClassMeasurement, first, end, false, func(key, value []byte) bool {
 		var k series.Key
 		if k, _, err = series.ParseKey(key); err != nil {
@@ -104,16 +109,20 @@ func (p *Packer) Step(budget int, batch *wire.Batch) (done bool, err error) {
 		} else if n >= series.MaxChunk { // the next step continues with this device
 			whole = rows.bytes < budget/2 && count < maxStepRows
 		}
-		if whole = whole && rows.bytes < maxStepBytes; err != nil || !whole {
+		whole = whole && rows.bytes < maxStepBytes
+		if err != nil || !whole {
 			return false
 		}
 		n := series.CountRows(value)
 		k.N += uint16(n - 1)
-		place.Device, p.at, count = k.Device, k.Append(p.at[:0], tenant), count+n
+		place.Device = k.Device
+		p.at = k.Append(p.at[:0], tenant)
+		count += n
 		err = rows.add(key, value)
 		return err == nil
 	})
-	if p.rows += count; err == nil {
+	p.rows += count
+	if err == nil {
 		err = rows.packInto(place, batch)
 	}
 	if err = cmp.Or(err, scan); err != nil {
@@ -143,7 +152,8 @@ func (p *Packer) next() (t series.Tenant, b series.Bucket, first []byte, err err
 		if err != nil || series.BucketOf(k.Time) < p.closed {
 			return tenant, series.BucketOf(k.Time), key, err
 		}
-		if from = wire.PrefixEnd(tenantKey(tenant)); from == nil {
+		from = wire.PrefixEnd(tenantKey(tenant))
+		if from == nil {
 			return 0, 0, nil, nil
 		}
 	}
@@ -152,7 +162,8 @@ func (p *Packer) next() (t series.Tenant, b series.Bucket, first []byte, err err
 // Expire writes to batch the deletion of the tenant's records of the given classes in all time buckets
 // that end by ms (Unix milliseconds). It writes nothing for a class that has no such records.
 func (p *Packer) Expire(t series.Tenant, ms int64, batch *wire.Batch, classes ...wire.Class) error {
-	from, to := series.Bucket(0).Append(nil, t), series.BucketOf(ms).Append(nil, t)
+	from := series.Bucket(0).Append(nil, t)
+	to := series.BucketOf(ms).Append(nil, t)
 	for _, class := range classes {
 		err := p.State.Scan(p.Shard, class, from, to, false, func([]byte, []byte) bool {
 			batch.DeleteRange(class, from, to)

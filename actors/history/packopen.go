@@ -47,7 +47,9 @@ func (r *Recorder) PackOpen(b *wire.Batch) (int, error) {
 	if r.mark.Rows < minBusyRows || bucket < r.packer.closed {
 		return 0, nil
 	}
-	p, rows, failed := r.view(), rowBuffer{points: make([]series.Point, 0, min(r.mark.Rows, maxBusyRows))}, error(nil)
+	p := r.view()
+	rows := rowBuffer{points: make([]series.Point, 0, min(r.mark.Rows, maxBusyRows))}
+	var failed error
 	from, to := p.bucketRange(bucket)
 	isFull := false
 	err := p.State.Scan(p.Shard, wire.ClassMeasurement, from, to, false, func(key, value []byte) bool {
@@ -59,11 +61,14 @@ func (r *Recorder) PackOpen(b *wire.Batch) (int, error) {
 		return 0, fmt.Errorf("history: cannot compact the measurements of device %s: %w", p.Device, err)
 	}
 	n := len(rows.points)
-	if r.mark.Rows -= min(r.mark.Rows, uint16(n)); !isFull {
-		r.mark.Rows, r.mark.Late = 0, false
+	r.mark.Rows -= min(r.mark.Rows, uint16(n))
+	if !isFull {
+		r.mark.Rows = 0
+		r.mark.Late = false
 	}
 	delete(r.packer.busy, p.Device)
-	if r.noteIfBusy(); n == 0 {
+	r.noteIfBusy()
+	if n == 0 {
 		return 0, nil
 	}
 	first, last := &rows.points[0], &rows.points[n-1]

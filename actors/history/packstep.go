@@ -76,6 +76,7 @@ func (p *Packer) isStepping() bool { return p.flying || p.step != nil && !p.step
 // packInto merges the rows into the chunks of a device in a closed time bucket, and empties the buffer.
 func (b *rowBuffer) packInto(place Place, batch *wire.Batch) error {
 	points := b.points
-	b.points, b.values = b.points[:0], b.values[:0]
+	b.points = b.points[:0]
+	b.values = b.values[:0]
 	return (&merger{recorder: &Recorder{place: place, packer: &Packer{}}, batch: batch, isThorough: true}).insert(points)
 }

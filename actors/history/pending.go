@@ -79,7 +79,8 @@ func (p *pending) changesOf(class wire.Class) *changes {
 		if err != nil {
 			panic("history: " + err.Error()) // cannot happen: a wire.Batch produced the log
 		}
-		if p.indexed = len(p.log); p.classes == nil {
+		p.indexed = len(p.log)
+		if p.classes == nil {
 			p.classes = map[wire.Class]*changes{}
 		}
 		_ = writes.Each(func(w wire.Write) error { // the callback never returns an error
@@ -101,7 +102,8 @@ func (c *changes) apply(w wire.Write) {
 	switch at, found := c.search(w.Key); {
 	case w.Kind == wire.DeleteRange:
 		end, _ := c.search(w.Value)
-		c.records, c.ranges = slices.Delete(c.records, at, max(at, end)), append(c.ranges, w)
+		c.records = slices.Delete(c.records, at, max(at, end))
+		c.ranges = append(c.ranges, w)
 	case found:
 		c.records[at] = w
 	default:
@@ -140,9 +142,11 @@ func (p *pending) Scan(shard ids.Shard, class wire.Class, from, to []byte, rever
 	if len(to) > 0 {
 		end, _ = c.search(to)
 	}
-	next, step := start, 1
+	next := start
+	step := 1
 	if reverse {
-		next, step = end-1, -1
+		next = end - 1
+		step = -1
 	}
 	going := true
 	// catchUp visits the uncommitted records up to key, or all of them if key is nil. It reports
@@ -187,10 +191,14 @@ func (r *Recorder) Committed(position int) { r.pending.committed(position) }
 // Atomically calls write with a temporary batch, and appends that batch to b if write succeeds. If
 // write fails, b is unchanged and the recorder's state is rolled back.
 func (r *Recorder) Atomically(b *wire.Batch, write func(*wire.Batch) error) error {
-	mark, position := r.mark, r.pending.end()
+	mark := r.mark
+	position := r.pending.end()
 	var own wire.Batch
 	if err := write(&own); err != nil {
-		r.mark, r.shapes, r.alarms, r.cachedAlarm = mark, nil, nil, nil
+		r.mark = mark
+		r.shapes = nil
+		r.alarms = nil
+		r.cachedAlarm = nil
 		r.pending.undo(position)
 		return err
 	}

@@ -51,8 +51,10 @@ func (p *Place) bucket(from, to int64, reverse bool, wanted Wanted, yield func(*
 	defer func() { stop() }()
 	var next *series.Point
 	var err error
-	more, begun := false, false
-	row, failed := series.Point{}, error(nil)
+	more := false
+	begun := false
+	row := series.Point{}
+	var failed error
 	// before yields the packed points that precede row. It skips a packed point that has the row's key,
 	// because that is the row itself.
 	before := func(row *series.Point) bool {
@@ -81,7 +83,8 @@ func (p *Place) bucket(from, to int64, reverse bool, wanted Wanted, yield func(*
 	going := true
 	scan := p.State.Scan(p.Shard, wire.ClassMeasurement, p.key(from, 0), p.end(to), reverse, func(key, value []byte) bool {
 		k, _, bad := series.ParseKey(key)
-		if failed = bad; failed == nil {
+		failed = bad
+		if failed == nil {
 			failed = eachRow(k, value, reverse, &row, func() bool {
 				going = before(&row) && yield(&row, nil)
 				return going
@@ -92,7 +95,8 @@ func (p *Place) bucket(from, to int64, reverse bool, wanted Wanted, yield func(*
 	going = going && failed == nil && scan == nil
 	if going && !begun { // without rows there is nothing to merge, and pulling the packed points would be much slower
 		for next, err = range p.packed(from, to, reverse, wanted) {
-			if going = err == nil && yield(next, nil); !going {
+			going = err == nil && yield(next, nil)
+			if !going {
 				break
 			}
 		}
@@ -145,20 +149,23 @@ func (p *Place) packed(from, to int64, reverse bool, wanted Wanted) iter.Seq2[*s
 		}
 		scan := p.State.Scan(p.Shard, wire.ClassChunk, start, p.end(to), reverse, func(key, value []byte) bool {
 			var k series.Key
-			if k, _, failed = series.ParseKey(key); failed != nil || !reverse && !release(k) {
+			k, _, failed = series.ParseKey(key)
+			if failed != nil || !reverse && !release(k) {
 				return false
 			}
 			if k.Time < from && series.ChunkLen(value) == 1 {
 				return true
 			}
 			var points []series.Point
-			switch points, failed = series.ParseChunk(slices.Clone(value), k.Time, wanted); {
+			points, failed = series.ParseChunk(slices.Clone(value), k.Time, wanted)
+			switch {
 			case failed != nil:
 				return false
 			case reverse && len(points) == 1: // the enclosing multi-row chunk comes later in the scan
 				held = append(held, points[0])
 			case reverse:
-				if slices.Reverse(held); len(held) > 0 {
+				slices.Reverse(held)
+				if len(held) > 0 {
 					points = mergeSorted(points, held)
 				}
 				held = points
@@ -173,7 +180,8 @@ func (p *Place) packed(from, to int64, reverse bool, wanted Wanted) iter.Seq2[*s
 			}
 			return going
 		})
-		if failed = cmp.Or(failed, scan); failed != nil && going {
+		failed = cmp.Or(failed, scan)
+		if failed != nil && going {
 			yield(nil, failed)
 			return
 		}
@@ -204,13 +212,15 @@ func (p *Place) groupStart(bucket, from int64) (key []byte, err error) {
 // returns nil if there is no such measurement.
 func (p *Place) pointAt(at series.Key) (point *series.Point, err error) {
 	key := p.key(at.Time, at.N)
-	if point, err = p.rowAt(at); point != nil || err != nil {
+	point, err = p.rowAt(at)
+	if point != nil || err != nil {
 		return point, err
 	}
 	scan := p.State.Scan(p.Shard, wire.ClassChunk, p.key(series.BucketOf(at.Time).Start(), 0), append(key, 0), true, func(key, value []byte) bool {
 		var k series.Key
 		var points []series.Point
-		if k, _, err = series.ParseKey(key); err == nil {
+		k, _, err = series.ParseKey(key)
+		if err == nil {
 			points, err = series.ParseChunkBetween(slices.Clone(value), k.Time, at.Time, at.Time+1, nil)
 		}
 		if i := slices.IndexFunc(points, func(p series.Point) bool { return p.N == at.N }); i >= 0 {

@@ -52,7 +52,8 @@ func (r *Receipt) AddEvent(ms int64, e *series.Event) { r.add(eventEntry(ms, e))
 
 func (r *Receipt) add(x receipted) {
 	step := (x.ms - r.last) << 1
-	if r.last = x.ms; x.isEvent {
+	r.last = x.ms
+	if x.isEvent {
 		step |= 1
 	}
 	r.Bytes = binary.BigEndian.AppendUint32(binary.AppendVarint(r.Bytes, step), x.content)
@@ -63,8 +64,10 @@ func (r *Receipt) add(x receipted) {
 func entriesOf(receipt []byte) iter.Seq[receipted] {
 	return func(yield func(receipted) bool) {
 		for f, ms := wire.NewFields(receipt), int64(0); f.Len() > 0; {
-			step, content := f.Varint(), uint32(f.Uint16())<<16|uint32(f.Uint16())
-			if ms += step >> 1; f.CutOff() || ms < 0 || ms > series.MaxTime || !yield(receipted{ms, step&1 != 0, content}) {
+			step := f.Varint()
+			content := uint32(f.Uint16())<<16 | uint32(f.Uint16())
+			ms += step >> 1
+			if f.CutOff() || ms < 0 || ms > series.MaxTime || !yield(receipted{ms, step&1 != 0, content}) {
 				return
 			}
 		}
@@ -81,9 +84,11 @@ type Outdated map[receipted]int
 // item is therefore kept if the new receipt, or one of the other payloads' receipts in others, still lists
 // it. The argument untimed is the time that was assigned to items without their own timestamp.
 func OutdatedBy(old, newer []byte, untimed int64, others iter.Seq[[]byte]) Outdated {
-	all, timed := Outdated{}, 0
+	all := Outdated{}
+	timed := 0
 	for x := range entriesOf(old) {
-		if all[x]++; x.ms != untimed {
+		all[x]++
+		if x.ms != untimed {
 			timed++
 		}
 	}
@@ -115,7 +120,8 @@ func (o Outdated) removeOne(x receipted) bool {
 	if o[x] == 0 {
 		return false
 	}
-	if o[x]--; o[x] == 0 {
+	o[x]--
+	if o[x] == 0 {
 		delete(o, x)
 	}
 	return true

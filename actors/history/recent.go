@@ -23,7 +23,8 @@ func (r *Recorder) VisitRecent(kind, fragment, name string, from, to int64,
 	}
 	left := MaxRecent
 	for p, err := range place.Points(from, to, true, nil) {
-		if left--; err != nil || left < 0 {
+		left--
+		if err != nil || left < 0 {
 			return err
 		}
 		shape, err := shapes.Of(&p.Row)

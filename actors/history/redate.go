@@ -33,7 +33,8 @@ func (r *Recorder) Redate(from, began, to, by int64, b *wire.Batch) (more bool, 
 	if err != nil {
 		return false, err
 	}
-	r.mark.Last, r.mark.N = newest.Time, newest.N
+	r.mark.Last = newest.Time
+	r.mark.N = newest.N
 	r.mark.OwnFrom = min(r.mark.OwnFrom, max(newest.Time, to-by)+1)
 	return more || behind != 0, r.write(points, b)
 }

@@ -33,7 +33,8 @@ func (r *Recorder) Remove(from, to int64, which func(*series.Point, *series.Shap
 	}
 	all := Everyone{State: p.State, Shard: p.Shard, Tenant: p.Tenant}
 	first, last, found, err := all.Span(wire.ClassMeasurement, wire.ClassChunk)
-	if from, to = max(from, first.Start()), min(to, last.End()); err != nil || !found || from >= to {
+	from, to = max(from, first.Start()), min(to, last.End())
+	if err != nil || !found || from >= to {
 		return 0, err
 	}
 	goes := func(point *series.Point) bool {
@@ -72,7 +73,8 @@ func (p *Place) removeFrom(from, to int64, goes func(*series.Point) bool, read *
 		}
 		return err == nil
 	})
-	if err = cmp.Or(err, scan); err == nil {
+	err = cmp.Or(err, scan)
+	if err == nil {
 		start, err = p.groupStart(series.BucketOf(from).Start(), from)
 	}
 	if err != nil {
@@ -85,7 +87,8 @@ func (p *Place) removeFrom(from, to int64, goes func(*series.Point) bool, read *
 			return false
 		}
 		var points []series.Point
-		if err = bad; err == nil {
+		err = bad
+		if err == nil {
 			points, err = series.ParseChunk(append([]byte(nil), value...), k.Time, nil)
 		}
 		if err != nil {
@@ -105,7 +108,8 @@ func (p *Place) removeFrom(from, to int64, goes func(*series.Point) bool, read *
 // remaining returns the points that the predicate does not select, and adds the number of all values to *read.
 func remaining(points []series.Point, goes func(*series.Point) bool, read *int) (stay []series.Point) {
 	for i := range points {
-		if *read += max(1, len(points[i].Values)); !goes(&points[i]) {
+		*read += max(1, len(points[i].Values))
+		if !goes(&points[i]) {
 			stay = append(stay, points[i])
 		}
 	}

@@ -70,7 +70,8 @@ var seed = maphash.MakeSeed()
 // summary mark.
 func (m *Message) begin(mark *Mark) {
 	if !m.begun {
-		m.begun, m.newest = true, mark.Device
+		m.begun = true
+		m.newest = mark.Device
 	}
 }
 
@@ -93,7 +94,8 @@ func (m *Message) addStored(content uint64, at position) {
 		m.stored = map[uint64]candidate{}
 	}
 	c := m.stored[content]
-	if c.count++; c.count == 1 {
+	c.count++
+	if c.count == 1 {
 		c.at = at
 	}
 	m.stored[content] = c
@@ -107,7 +109,8 @@ func (m *Message) match(content uint64) (at position, repeated bool) {
 	if c.count == 0 {
 		return 0, false
 	}
-	if c.count--; c.count == 0 {
+	c.count--
+	if c.count == 0 {
 		delete(m.stored, content)
 	} else {
 		m.stored[content] = c
@@ -119,7 +122,8 @@ func (m *Message) match(content uint64) (at position, repeated bool) {
 // content and its device timestamp. The hash is the same whether the measurement is stored under the device's
 // timestamp, or under the server's time with the device's timestamp attached.
 func (r *Recorder) rowContent(p *series.Point) uint64 {
-	ms, row := cmp.Or(p.Device, p.Time), p.Row
+	ms := cmp.Or(p.Device, p.Time)
+	row := p.Row
 	row.Device = 0
 	r.scratch = row.Append(binary.AppendVarint(append(r.scratch[:0], byte(wire.ClassMeasurement)), ms))
 	return maphash.Bytes(seed, r.scratch)
@@ -186,7 +190,8 @@ func (r *Recorder) loadRowCandidates(m *Message, ms int64) error {
 // noteDeviceTime updates the newest device timestamp in the device's history summary ([Mark]). This speeds up
 // duplicate detection, because a future measurement with an even newer timestamp cannot be a duplicate.
 func (r *Recorder) noteDeviceTime(m *Message, e *entry) {
-	if r.mark.Device = max(r.mark.Device, e.Device); m.Mixed && e.stamped {
+	r.mark.Device = max(r.mark.Device, e.Device)
+	if m.Mixed && e.stamped {
 		r.mark.Device = max(r.mark.Device, e.Time)
 	}
 }
@@ -194,20 +199,23 @@ func (r *Recorder) noteDeviceTime(m *Message, e *entry) {
 // searchRows loads more of the device's newest measurements before the time now into m, so that duplicates in
 // the message can be detected.
 func (r *Recorder) searchRows(m *Message, now int64) error {
-	rows, values := 0, 0
+	rows := 0
+	values := 0
 	glancing := m.rowsSearched == 0 && m.Values == 0
 	for point, err := range r.view().Points(now-1<<30, now+1, true, nil) {
 		if err != nil {
 			return err
 		}
-		if rows++; rows > m.rowsSearched && point.Device != 0 {
+		rows++
+		if rows > m.rowsSearched && point.Device != 0 {
 			m.addStored(r.rowContent(point), positionOf(point.Time, point.N))
 		}
 		if glancing && rows == glance {
 			m.rowsSearched = rows
 			return nil
 		}
-		if values += max(1, len(point.Values)); rows >= window && values >= 2*max(m.Values, m.measured) {
+		values += max(1, len(point.Values))
+		if rows >= window && values >= 2*max(m.Values, m.measured) {
 			break
 		}
 	}
@@ -227,7 +235,8 @@ func (r *Recorder) searchEvents(m *Message, now int64) error {
 		if e := report.Event; e != nil && len(e.Other) > 0 {
 			m.addStored(r.eventContent(-1, e), positionOf(report.Key.Time, report.Key.N))
 		}
-		if left--; left <= 0 {
+		left--
+		if left <= 0 {
 			break
 		}
 	}

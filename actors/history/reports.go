@@ -72,7 +72,9 @@ func (r *Recorder) Alarm(kind string) (*series.Alarm, error) {
 				r.reserveID(a)
 			}
 		}
-		r.alarms, r.cachedAlarm, r.recounted = alarms, nil, nil
+		r.alarms = alarms
+		r.cachedAlarm = nil
+		r.recounted = nil
 	}
 	return r.alarms[kind], nil
 }
@@ -223,15 +225,18 @@ func (p *Place) Reports(from, to int64, reverse bool) iter.Seq2[Report, error] {
 			if reverse {
 				b = last - series.Bucket(i)
 			}
-			going, failed := true, error(nil)
+			going := true
+			var failed error
 			scan := p.State.Scan(p.Shard, wire.ClassReport, p.key(max(from, b.Start()), 0), p.end(min(to, b.End())), reverse, func(key, value []byte) bool {
 				r, err := parseReport(key, value)
-				if failed = err; err == nil {
+				failed = err
+				if err == nil {
 					going = yield(r, nil)
 				}
 				return err == nil && going
 			})
-			if failed = cmp.Or(failed, scan); failed != nil {
+			failed = cmp.Or(failed, scan)
+			if failed != nil {
 				yield(Report{}, fmt.Errorf("history: cannot read the events of device %s: %w", p.Device, failed))
 				return
 			}
@@ -243,7 +248,8 @@ func (p *Place) Reports(from, to int64, reverse bool) iter.Seq2[Report, error] {
 }
 
 func parseReport(key, value []byte) (r Report, err error) {
-	if r.Key, _, err = series.ParseKey(key); err == nil {
+	r.Key, _, err = series.ParseKey(key)
+	if err == nil {
 		r.Event, r.Alarm, r.Moved, err = series.ParseReport(r.Key, value)
 	}
 	return r, err
@@ -347,7 +353,8 @@ func (r *Recorder) ChangeAlarm(k series.Key, change func(*series.Alarm) (keep bo
 	if err != nil {
 		return nil, err
 	}
-	a, key := old.Alarm, old.Key.Append(nil, r.place.Tenant)
+	a := old.Alarm
+	key := old.Key.Append(nil, r.place.Tenant)
 	if keep && a.Status == series.Cleared {
 		r.pending.put(b, wire.ClassReport, key, a.Append(nil))
 		r.logAlarmUpdate(&before, a, b)

@@ -16,7 +16,8 @@ const maxGroupValues = 256
 // putRows writes sorted measurements to b as rows, and updates the device's history summary ([Mark]).
 func (r *Recorder) putRows(points []series.Point, b *wire.Batch) {
 	for len(points) > 0 {
-		n, first := r.groupLength(points), &points[0]
+		n := r.groupLength(points)
+		first := &points[0]
 		if n == 1 {
 			r.scratch = first.Row.Append(r.scratch[:0])
 		} else {
@@ -37,10 +38,12 @@ func (r *Recorder) groupLength(points []series.Point) int {
 	if len(points) == 1 || !r.writesLevel(format.Sixth) {
 		return 1
 	}
-	n, values := 0, 0
+	n := 0
+	values := 0
 	for ; n < min(len(points), series.MaxGroup); n++ {
 		p := &points[n]
-		if values += len(p.Values); p.Time != points[0].Time || int(p.N) != int(points[0].N)+n || values > maxGroupValues || p.Other != nil || p.Shape == 0 {
+		values += len(p.Values)
+		if p.Time != points[0].Time || int(p.N) != int(points[0].N)+n || values > maxGroupValues || p.Other != nil || p.Shape == 0 {
 			break
 		}
 	}
@@ -58,7 +61,8 @@ func eachRow(k series.Key, record []byte, reverse bool, point *series.Point, vis
 		if reverse {
 			i = len(rows) - 1 - i
 		}
-		point.Time, point.N = k.Time, k.N+uint16(i)
+		point.Time = k.Time
+		point.N = k.N + uint16(i)
 		if err := series.ParseRow(rows[i], &point.Row); err != nil || !visit() {
 			return err
 		}
@@ -77,13 +81,17 @@ type rowBuffer struct {
 // add decodes the rows of a stored record. The buffer shares no memory with the record.
 func (b *rowBuffer) add(key, record []byte) error {
 	k, _, err := series.ParseKey(key)
-	if b.bytes += len(record); err != nil {
+	b.bytes += len(record)
+	if err != nil {
 		return err
 	}
 	return eachRow(k, record, false, &b.next, func() bool {
-		p, start := b.next, len(b.values)
+		p := b.next
+		start := len(b.values)
 		b.values = append(b.values, p.Values...)
-		p.Values, p.Inline, p.Other = slices.Clip(b.values[start:]), slices.Clone(p.Inline), slices.Clone(p.Other)
+		p.Values = slices.Clip(b.values[start:])
+		p.Inline = slices.Clone(p.Inline)
+		p.Other = slices.Clone(p.Other)
 		b.points = append(b.points, p)
 		return true
 	})

@@ -28,7 +28,8 @@ func (r *Recorder) ApplyRule(now time.Time, c *alarmrule.Change, b *wire.Batch) 
 		return err
 	}
 	changed := *open
-	if c.Apply(now, &changed); c.Action != alarmrule.Raise && changed.Status == open.Status && changed.Severity == open.Severity {
+	c.Apply(now, &changed)
+	if c.Action != alarmrule.Raise && changed.Status == open.Status && changed.Severity == open.Severity {
 		if !open.Announced.HasSeverity(open.Severity) { // the state in which it was raised
 			r.log.RememberState(&changed, open.State())
 		}

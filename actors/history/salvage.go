@@ -96,14 +96,16 @@ func (k *Keeper) MendTenants(ownerOf func(ids.Object) (tenant string, found bool
 		return err
 	}
 	for _, number := range slices.Sorted(maps.Keys(orphans)) {
-		name, owners := "", map[string]bool{}
+		name := ""
+		owners := map[string]bool{}
 		for device := range orphans[number] {
 			owner, found, err := ownerOf(device)
 			if err != nil {
 				return err
 			}
 			if found {
-				name, owners[owner] = owner, true
+				name = owner
+				owners[owner] = true
 			}
 		}
 		if _, hasNumber := numbers[name]; hasNumber || len(owners) != 1 {

@@ -34,7 +34,8 @@ type listKey struct {
 
 // add caches the list of a device's shapes, and returns the entry of a Mark that names it.
 func (c *shapeLists) add(tenant series.Tenant, shapes []series.Shape) Known {
-	list, hash := make([]uint64, len(shapes)), sha256.New()
+	list := make([]uint64, len(shapes))
+	hash := sha256.New()
 	var stored []byte
 	for i := range shapes {
 		stored = shapes[i].Append(stored[:0])
@@ -46,7 +47,8 @@ func (c *shapeLists) add(tenant series.Tenant, shapes []series.Shape) Known {
 		if c.lists == nil || c.size+len(list) > maxListedShapes {
 			*c = shapeLists{lists: map[listKey][]uint64{}}
 		}
-		c.lists[key], c.size = list, c.size+len(list)
+		c.lists[key] = list
+		c.size += len(list)
 	}
 	return Known{listNumber, key.print}
 }

@@ -25,7 +25,8 @@ func (a *Everyone) Sources(b series.Bucket, after ids.Object, limit int, classes
 			if err = cmp.Or(err, bad); err != nil {
 				return nil, fmt.Errorf("history: cannot list the devices that have data in shard %d: %w", a.Shard, err)
 			}
-			sources, last.Device = append(sources, k.Device), k.Device
+			sources = append(sources, k.Device)
+			last.Device = k.Device
 		}
 	}
 	slices.Sort(sources)

@@ -119,20 +119,27 @@ func (s *bucketScan) scan(class wire.Class, from, to []byte, visit func(k series
 			return false
 		}
 		if k.Device != device {
-			device, passed, ended = k.Device, 0, false
+			device = k.Device
+			passed = 0
+			ended = false
 		}
 		early := k.Time < s.window.From
 		if early && class == wire.ClassChunk && !ended {
 			// A chunk's key holds only its first time, and single-row chunks may lie within another
 			// chunk.
-			early, ended = false, s.window.Reverse && series.ChunkLen(value) > 1
+			early = false
+			ended = s.window.Reverse && series.ChunkLen(value) > 1
 		}
 		if !early && k.Time < s.window.To {
-			if passed = 0; !s.without[device] {
+			passed = 0
+			if !s.without[device] {
 				err = visit(k, value)
 			}
-		} else if passed++; passed > maxPassed {
-			next = s.seek(device, early)
+		} else {
+			passed++
+			if passed > maxPassed {
+				next = s.seek(device, early)
+			}
 		}
 		return err == nil && next == nil && !s.stopped
 	})

@@ -46,7 +46,8 @@ func Transfers(s State, shard ids.Shard) ([]Transfer, error) {
 func scanTransfers(s State, shard ids.Shard, prefix []byte) (all []Transfer, err error) {
 	scan := s.Scan(shard, wire.ClassMeta, prefix, wire.PrefixEnd(prefix), false, func(key, value []byte) bool {
 		f := wire.NewFields(value)
-		version, t := f.Byte(), Transfer{From: f.Text(), To: f.Text(), Retention: f.Text()}
+		version := f.Byte()
+		t := Transfer{From: f.Text(), To: f.Text(), Retention: f.Text()}
 		if f.Err() != nil || version != transferVersion || len(key) != len(transferPrefix)+10 {
 			err = series.ErrRecord
 			return false
@@ -121,7 +122,8 @@ func (r *Recorder) ContinueTransfer(t Transfer, sieve Sieve, b *wire.Batch) (don
 func (r *Recorder) StartTransfer(t Transfer, sieve Sieve, b *wire.Batch) (done bool, err error) {
 	from := r.place
 	var found bool
-	if from.Tenant, found, err = TenantOf(from.State, from.Shard, t.From); err != nil || !found {
+	from.Tenant, found, err = TenantOf(from.State, from.Shard, t.From)
+	if err != nil || !found {
 		return err == nil, err
 	}
 	s := step{Recorder: r, from: &from, fromLog: r.log.In(t.From), sieve: sieve, batch: b, limit: len(b.Bytes()) + stepBytes, taken: map[series.Key]bool{}}

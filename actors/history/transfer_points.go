@@ -47,7 +47,8 @@ func (s *step) takePoints(bucket series.Bucket) (points []series.Point, whole bo
 		from, to := s.from.bucketRange(bucket)
 		whole = true
 		scan := s.from.State.Scan(s.from.Shard, class, from, to, false, func(key, value []byte) bool {
-			if whole = !s.full() && size < s.limit; !whole {
+			whole = !s.full() && size < s.limit
+			if !whole {
 				to = bytes.Clone(key)
 				return false
 			}
@@ -56,10 +57,12 @@ func (s *step) takePoints(bucket series.Bucket) (points []series.Point, whole bo
 			for i := range some {
 				s.movedValues += max(1, len(some[i].Values))
 			}
-			points, size = append(points, some...), size+len(value)
+			points = append(points, some...)
+			size += len(value)
 			return err == nil
 		})
-		if err = cmp.Or(err, scan); err == nil {
+		err = cmp.Or(err, scan)
+		if err == nil {
 			err = s.from.dropRange(class, from, to, s.batch)
 		}
 		if err != nil || !whole {
@@ -102,7 +105,8 @@ func (s *step) putPoints(points []series.Point, shapes *ShapeTable) error {
 		if p.Shape, err = s.shapeNumber(shape, s.batch); err != nil {
 			return err
 		}
-		if p.Inline = nil; p.Shape == 0 {
+		p.Inline = nil
+		if p.Shape == 0 {
 			p.Inline = shape.Append(nil)
 		}
 		kept = append(kept, p)

@@ -53,7 +53,8 @@ func (s *step) openAlarm(a *series.Alarm) (err error) {
 	if loser == nil {
 		return nil
 	}
-	if loser.Status = series.Cleared; loser.Updated.Before(a.Updated) {
+	loser.Status = series.Cleared
+	if loser.Updated.Before(a.Updated) {
 		loser.Updated = a.Updated
 	}
 	at := loser.First
@@ -104,17 +105,20 @@ func (s *step) reports() (done bool, err error) {
 		from, to := s.from.bucketRange(bucket)
 		whole := true
 		scan := s.from.State.Scan(s.from.Shard, wire.ClassReport, from, to, false, func(key, value []byte) bool {
-			if whole = !s.full(); !whole {
+			whole = !s.full()
+			if !whole {
 				to = bytes.Clone(key)
 				return false
 			}
 			var r Report
-			if r, err = parseReport(key, value); err == nil {
+			r, err = parseReport(key, value)
+			if err == nil {
 				err = s.report(&r)
 			}
 			return err == nil
 		})
-		if err = cmp.Or(err, scan); err == nil {
+		err = cmp.Or(err, scan)
+		if err == nil {
 			err = s.from.dropRange(wire.ClassReport, from, to, s.batch)
 		}
 		if err != nil || !whole {
@@ -128,7 +132,8 @@ func (s *step) reports() (done bool, err error) {
 // it. Forwarding records, which map an alarm's ID to its key, are skipped because they are recreated with
 // their alarm.
 func (s *step) report(r *Report) (err error) {
-	if s.movedReports++; r.Moved != nil {
+	s.movedReports++
+	if r.Moved != nil {
 		return nil
 	}
 	old := r.Key

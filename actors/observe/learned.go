@@ -35,7 +35,9 @@ func ParseLearnedMarks(f *wire.Fields, heard time.Time) (marks []Mark) {
 		if at := time.UnixMilli(heard.UnixMilli() - f.Varint()); !at.IsZero() {
 			m.At = at
 		}
-		m.Seen, m.Renewal, m.Incomplete = parseSeen(f), renewal.ParseLearned(f), BlockDigest(f.Uvarint())
+		m.Seen = parseSeen(f)
+		m.Renewal = renewal.ParseLearned(f)
+		m.Incomplete = BlockDigest(f.Uvarint())
 		marks = append(marks, m)
 	}
 	return marks

@@ -28,7 +28,8 @@ type Allowance struct {
 // tenant for a message with the given payload size in bytes.
 func (a *Allowance) Spend(now time.Time, tenant string, payload int) bool {
 	if a.spent == nil || a.second != now.Unix() {
-		a.second, a.spent = now.Unix(), map[string]int{}
+		a.second = now.Unix()
+		a.spent = map[string]int{}
 	}
 	if a.spent[tenant] >= allowancePerSecond {
 		return false
@@ -76,7 +77,8 @@ func (s *Shares[K, V]) Push(key K, v V) {
 // Pop removes and returns the oldest item of the next queue in round-robin order. found is false if all
 // queues are empty.
 func (s *Shares[K, V]) Pop() (v V, found bool) {
-	if v, found = s.queue.Pop(func(K, V) bool { return true }); found {
+	v, found = s.queue.Pop(func(K, V) bool { return true })
+	if found {
 		s.waiting--
 	}
 	return v, found

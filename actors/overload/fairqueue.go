@@ -33,7 +33,8 @@ func (q *FairQueue[K, V]) Pop(wanted func(key K, head V) bool) (v V, found bool)
 		q.turns = q.turns[1:]
 		v, line[0] = line[0], v
 		if len(line) > 1 {
-			q.lines[key], q.turns = line[1:], append(q.turns, key)
+			q.lines[key] = line[1:]
+			q.turns = append(q.turns, key)
 		} else {
 			delete(q.lines, key)
 		}

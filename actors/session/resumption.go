@@ -80,17 +80,21 @@ func (r *Resumption) Append(dst []byte) []byte {
 // ParseResumption reads what Append has written, or returns ErrRecord. The result keeps no part of b.
 func ParseResumption(b []byte) (*Resumption, error) {
 	f := wire.NewFields(b)
-	version, flags := f.Byte(), f.Byte()
+	version := f.Byte()
+	flags := f.Byte()
 	r := &Resumption{ExtendedMaster: flags&resumptionExtendedMaster != 0}
 	copy(r.ID[:], f.Cut(len(r.ID)))
 	copy(r.Master[:], f.Cut(len(r.Master)))
 	copy(r.ServerName[:], f.Cut(len(r.ServerName)))
-	r.Suite, r.RecordLimit = dtlsrec.Suite(f.Uint16()), int(f.Uint16())
+	r.Suite = dtlsrec.Suite(f.Uint16())
+	r.RecordLimit = int(f.Uint16())
 	r.Identity = f.Text()
 	if proof := f.Bytes(); len(proof) > 0 {
 		r.Proof = bytes.Clone(proof)
 	}
-	r.Serial, r.Created, r.Turn = f.Uvarint(), f.Time(), f.Uvarint()
+	r.Serial = f.Uvarint()
+	r.Created = f.Time()
+	r.Turn = f.Uvarint()
 
 	isKnown := version == resumptionVersion && flags&^resumptionExtendedMaster == 0 && r.Suite.Known()
 	isInRange := len(r.Proof) <= MaxProof && (r.RecordLimit == 0 || validLimit(r.RecordLimit))

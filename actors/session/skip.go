@@ -28,7 +28,9 @@ func (s *Session) SkipAhead(now time.Time) bool {
 	if elapsed <= 0 || next <= s.reserved || next > dtlsrec.MaxSequence {
 		return false
 	}
-	s.next, s.reserved, s.dirty = next, next, true
+	s.next = next
+	s.reserved = next
+	s.dirty = true
 	return true
 }
 

@@ -30,7 +30,8 @@ type handOver struct{ holdUntil, holdLimit int64 }
 func (h *handOver) holds() bool { return h.holdUntil != 0 }
 
 func (h *handOver) beginHold(now int64) {
-	h.holdUntil, h.holdLimit = now+int64(handOverPause), now+int64(maxHandOver)
+	h.holdUntil = now + int64(handOverPause)
+	h.holdLimit = now + int64(maxHandOver)
 }
 
 // holdsBack reports whether the datagram d must wait because the shard's previous leader may still be
@@ -47,7 +48,8 @@ func (h *handOver) holdsBack(d *endpoint.Datagram, now int64) bool {
 // loop has gained or lost shards, it also lists the devices whose queued datagrams must be forwarded to
 // another leader.
 func (l *loop) followLeaders() {
-	n, shards := &l.lines, l.options.Env.Shards
+	n := &l.lines
+	shards := l.options.Env.Shards
 	for _, s := range l.led {
 		if s.holds() && l.clock >= s.holdUntil {
 			s.handOver = handOver{}

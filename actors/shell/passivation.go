@@ -42,7 +42,8 @@ func (c *cell) bedtime() int64 { return c.last + int64(c.ages.idle) }
 // nextToSleep returns the cell (a device's in-memory state) that is due to be unloaded first, or nil if no
 // cell is loaded.
 func (l *loop) nextToSleep() *cell {
-	regular, visitor := l.regulars.oldest, l.visitors.oldest
+	regular := l.regulars.oldest
+	visitor := l.visitors.oldest
 	if visitor == nil || regular != nil && regular.bedtime() <= visitor.bedtime() {
 		return regular
 	}

@@ -27,7 +27,8 @@ func isRefusal(payload []byte) bool {
 	if len(payload) < 4 || payload[0]>>6 != 1 { // a DTLS record begins with a different byte
 		return false
 	}
-	messageType, code := coap.Type(payload[0]>>4&3), payload[1]
+	messageType := coap.Type(payload[0] >> 4 & 3)
+	code := payload[1]
 	return code>>5 == 4 || coap.Code(code) == relaysignal.CloseNow || code == 0 && messageType == coap.Reset
 }
 
@@ -53,7 +54,8 @@ func (l *loop) confirmRefusals(s *shard) {
 	s.refusals = refusals{confirming: true}
 	l.options.ConfirmLead(s.ID, func(err error) {
 		l.inbox.post(func() {
-			if s.refusals.confirming = false; err == nil && !s.gone {
+			s.refusals.confirming = false
+			if err == nil && !s.gone {
 				l.outs = append(l.outs, outs...)
 			}
 			l.confirmRefusals(s)

@@ -138,7 +138,8 @@ func (n *lines) next(now int64) int64 {
 func (l *loop) serveLine(line *[]message, most int) {
 	for ; most > 0 && len(*line) > 0 && l.mayCommit(); most-- {
 		m := (*line)[0]
-		(*line)[0], *line = message{}, (*line)[1:]
+		(*line)[0] = message{}
+		*line = (*line)[1:]
 		l.dispatch(&m)
 	}
 }
@@ -165,7 +166,8 @@ func (l *loop) enqueue(m *message) {
 			return
 		}
 	}
-	shard, id := l.shell.shardOf(m.to), ids.Endpoint(m.to.value) // a token begins with the same handle
+	shard := l.shell.shardOf(m.to)
+	id := ids.Endpoint(m.to.value) // a token begins with the same handle
 	s := l.shards[shard]
 	if s == nil {
 		l.elsewhere(shard, m)
@@ -175,18 +177,21 @@ func (l *loop) enqueue(m *message) {
 	entry := waitingroom.Entry{Handle: id.Handle(), Urgent: d.Late || c.awaitsDevice(), Held: s.holdsBack(d, l.clock)}
 	if !l.lines.room.Has(entry.Handle) {
 		var remembered bool // Options.Tenant takes a second or more to load a large fleet
-		if entry.Tenant, remembered = s.RememberedTenant(id); !remembered {
+		entry.Tenant, remembered = s.RememberedTenant(id)
+		if !remembered {
 			if c == nil && (m.to.hint || !m.to.signposted()) && !l.options.Known(entry.Handle) {
 				l.enqueueStranger(s, m)
 				return
 			}
-			entry.Tenant, entry.Cold = l.options.Tenant(entry.Handle), c == nil && s.queuesCold()
+			entry.Tenant = l.options.Tenant(entry.Handle)
+			entry.Cold = c == nil && s.queuesCold()
 		}
 	}
 	for one := d; one != nil; one = one.Next {
 		entry.Arrived = one.Arrived.Sub(l.epoch)
 		entry.Record = appendWaiting(l.lines.record[:0], m.to, one, entry.Arrived)
-		if l.lines.record = entry.Record; !l.lines.room.Add(entry) {
+		l.lines.record = entry.Record
+		if !l.lines.room.Add(entry) {
 			l.stats.shed.Add(1)
 			l.stats.dropped.Add(1)
 		}
@@ -235,18 +240,21 @@ func (l *loop) servePlace(records []byte) {
 	var m message
 	var last *endpoint.Datagram
 	for _, w := range waiters {
-		d, to := w.Datagram, w.to
+		d := w.Datagram
+		to := w.to
 		if l.shards[l.shell.shardOf(to)] == nil {
 			l.lines.nextForward = max(l.lines.nextForward, l.clock) + int64(forwardGap)
 		}
 		if last != nil && l.options.Chains && to == m.to && d.Path == last.Path && !d.Path.Bootstrap() {
-			last.Next, last = d, d
+			last.Next = d
+			last = d
 			continue
 		}
 		if last != nil {
 			l.dispatch(&m)
 		}
-		m, last = message{to: to, event: d}, d
+		m = message{to: to, event: d}
+		last = d
 	}
 	if last != nil {
 		l.dispatch(&m)
@@ -286,7 +294,8 @@ func (s *Shell) Waiting() Waiting {
 // publishLines copies the sizes of the overload queues to atomic counters that other goroutines can
 // read.
 func (l *loop) publishLines() {
-	n, c := &l.lines, &l.stats
+	n := &l.lines
+	c := &l.stats
 	if waiting := int64(n.len()); waiting > 0 || c.inLines.Load() > 0 {
 		c.inLines.Store(waiting)
 		c.roomDevices.Store(int64(n.room.Devices()))

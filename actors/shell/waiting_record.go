@@ -57,7 +57,8 @@ func appendField(dst, field []byte) []byte {
 func parseWaiting(records []byte, d *endpoint.Datagram, epoch time.Time) (to Destination, rest []byte) {
 	f := wire.NewFields(records)
 	flags := f.Byte()
-	to.value, to.hint = f.Uint64(), flags&waitingHint != 0
+	to.value = f.Uint64()
+	to.hint = flags&waitingHint != 0
 	arrived := epoch.Add(time.Duration(f.Varint()))
 	if flags&waitingToken != 0 {
 		to.kind = toHandle
@@ -77,9 +78,12 @@ func parseWaiting(records []byte, d *endpoint.Datagram, epoch time.Time) (to Des
 	} else {
 		_ = d.Parse(path, f.Bytes())
 	}
-	d.Hops, d.Arrived, d.Late = flags&waitingHops, arrived, flags&waitingLate != 0
+	d.Hops = flags & waitingHops
+	d.Arrived = arrived
+	d.Late = flags&waitingLate != 0
 	if flags&waitingSign != 0 || path.IsStream() {
-		d.Endpoint, d.Hinted = ids.Endpoint(to.value), to.hint
+		d.Endpoint = ids.Endpoint(to.value)
+		d.Hinted = to.hint
 	}
 	return to, f.Rest()
 }

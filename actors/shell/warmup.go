@@ -77,11 +77,14 @@ func (l *loop) warmUp() {
 	if l.closing || l.clock < l.nextWarmUp {
 		return
 	}
-	began, steps, share := time.Now(), 0, l.warmUpShare()
+	began := time.Now()
+	steps := 0
+	share := l.warmUpShare()
 	served := warmUpPause + time.Duration(l.clockOf(began)-l.nextWarmUp)
 	slice := min(time.Duration(float64(served)*share/(1-share)), maxWarmUpSlice)
 	for l.warming = l.warmUpStep(); l.warming; l.warming = l.warmUpStep() {
-		if steps++; steps == maxWarmUpSteps || time.Since(began) >= slice {
+		steps++
+		if steps == maxWarmUpSteps || time.Since(began) >= slice {
 			break
 		}
 	}
@@ -171,11 +174,13 @@ const signsAhead = 2048
 // readSignsAhead caches the next routing entries of a shard, while the cache has room.
 func (l *loop) readSignsAhead(s *shard) {
 	var next []byte
-	w, left := &s.warmUp, signsAhead
+	w := &s.warmUp
+	left := signsAhead
 	class := w.missedSigns[w.scannedSigns]
 	// If the scan fails, the remaining entries are read one by one when they are needed.
 	_ = l.options.Env.State.Scan(s.ID, class, w.nextSign, nil, false, func(key, value []byte) bool {
-		if left--; left < 0 {
+		left--
+		if left < 0 {
 			next = slices.Clone(key)
 			return false
 		}
@@ -188,7 +193,9 @@ func (l *loop) readSignsAhead(s *shard) {
 		}
 		return true
 	})
-	if w.nextSign = next; next == nil || s.hints.taken >= s.hints.limit*3/4 {
-		w.nextSign, w.scannedSigns = nil, w.scannedSigns+1
+	w.nextSign = next
+	if next == nil || s.hints.taken >= s.hints.limit*3/4 {
+		w.nextSign = nil
+		w.scannedSigns++
 	}
 }

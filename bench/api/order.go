@@ -69,7 +69,8 @@ func postOperation(ctx context.Context, base string, body []byte, await bool) er
 	answer, err := Call(ctx, http.MethodPost, url, body)
 	for await && err == nil {
 		var o struct{ ID, Status, FailureReason string }
-		switch err = json.Unmarshal(answer, &o); {
+		err = json.Unmarshal(answer, &o)
+		switch {
 		case err != nil:
 			return fmt.Errorf("api: cannot read an operation: %w", err)
 		case o.Status == "SUCCESSFUL":

@@ -53,7 +53,8 @@ func startWebhook(log *history.Log, endpoint func(int) string, devices int) (w *
 	}
 	for range 100 {
 		w.address = net.JoinHostPort(webhookHost, strconv.Itoa(9000+rand.N(1000)))
-		if err = w.listen(); err == nil {
+		err = w.listen()
+		if err == nil {
 			break
 		}
 	}

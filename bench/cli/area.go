@@ -15,7 +15,8 @@ const maxSpeed = 100_000
 func defineArea(flags *flag.FlagSet, a *objects.Area) {
 	flags.Func("around", "area in which the devices are located, as latitude,longitude,radius in km, "+
 		"such as 54.32,10.13,20 (default: in Düsseldorf)", func(s string) error {
-		wrong, parts := errors.New("must be a latitude, a longitude and a radius of up to 20000 km, such as 54.32,10.13,20"), split(s)
+		wrong := errors.New("must be a latitude, a longitude and a radius of up to 20000 km, such as 54.32,10.13,20")
+		parts := split(s)
 		if len(parts) != 3 {
 			return wrong
 		}

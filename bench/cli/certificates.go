@@ -56,7 +56,8 @@ func (f *certificateFlags) read() (c *secure.Certificates, name string, err erro
 		if err := pemfile.RequireP256(key.Public()); err != nil {
 			return nil, "", fmt.Errorf("%s: %w", f.key, err)
 		}
-		c.Given, name = &secure.KeyPair{Key: key}, chain[0].Subject.CommonName
+		c.Given = &secure.KeyPair{Key: key}
+		name = chain[0].Subject.CommonName
 		for _, link := range chain {
 			c.Given.Chain = append(c.Given.Chain, link.Raw)
 		}

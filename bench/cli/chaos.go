@@ -103,9 +103,12 @@ func (f *chaosFlags) run(ctx context.Context, stdout io.Writer) (err error) {
 		return errors.New("--spawn must specify the program to start")
 	}
 	o := f.options
-	o.Program, o.Flags, o.Faults = words[0], words[1:], split(f.faults)
+	o.Program = words[0]
+	o.Flags = words[1:]
+	o.Faults = split(f.faults)
 	if !f.quiet {
-		o.Progress, o.Log = os.Stderr, os.Stderr
+		o.Progress = os.Stderr
+		o.Log = os.Stderr
 	}
 	if chaos.NeedsLab(o.Faults) && !lab.Inside() {
 		status, err := lab.Enter(ctx, os.Args[1:], func(c *exec.Cmd) { c.Stdout = stdout })

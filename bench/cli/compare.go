@@ -85,7 +85,8 @@ func readReports(files []string) (reports []*results.Report, err error) {
 		if err != nil {
 			return nil, err
 		}
-		reports, labels[r.Label] = append(reports, r), true
+		reports = append(reports, r)
+		labels[r.Label] = true
 	}
 	if len(labels) < len(reports) {
 		for i, r := range reports {

@@ -129,7 +129,8 @@ func (f *deviceFlags) apply(o *device.FleetOptions) (err error) {
 			return err
 		}
 	}
-	if o.Lifetime = f.lifetime; o.Lifetime == 0 {
+	o.Lifetime = f.lifetime
+	if o.Lifetime == 0 {
 		o.Lifetime = -1
 	}
 	if err := parseNumbers("format", f.formats, func(n uint16) { o.Formats = append(o.Formats, lwm2m.Format(n)) }); err != nil {

@@ -128,7 +128,8 @@ func parseAnywhere(flags *flag.FlagSet, args []string) error {
 		if flags.NArg() == 0 {
 			return flags.Parse(operands)
 		}
-		operands, args = append(operands, flags.Arg(0)), flags.Args()[1:]
+		operands = append(operands, flags.Arg(0))
+		args = flags.Args()[1:]
 	}
 }
 

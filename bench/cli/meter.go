@@ -17,7 +17,8 @@ func defineMeter(flags *flag.FlagSet, m *device.Meter) {
 	})
 	flags.Func("meter-leaks", "`percentage` of the meters that have had a leak for three days, "+
 		"such as 20% (default: none)", func(s string) (err error) {
-		if m.Leaks, err = scenario.Share.Parse(s); err != nil || m.Leaks > 1 {
+		m.Leaks, err = scenario.Share.Parse(s)
+		if err != nil || m.Leaks > 1 {
 			return errors.New("must be a percentage of at most 100%, such as 20%")
 		}
 		return nil

@@ -66,7 +66,8 @@ func defineReport(flags *flag.FlagSet) func(context.Context, io.Writer) error {
 		if len(words) == 0 {
 			return fmt.Errorf("--spawn must specify the program to start")
 		}
-		o.Program, o.Flags = words[0], words[1:]
+		o.Program = words[0]
+		o.Flags = words[1:]
 		if !*quiet {
 			o.Progress = os.Stderr
 		}

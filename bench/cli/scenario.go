@@ -107,7 +107,8 @@ func (f *runFlags) addServers(list string) error {
 		if err != nil || byScheme[u.Scheme] == nil || u.Hostname() == "" || len(u.Path) > 1 {
 			return errors.New("must have the form coap://HOST:PORT, or the same with the scheme coaps, coap+tcp or coaps+tcp")
 		}
-		servers, port := byScheme[u.Scheme], "5683"
+		servers := byScheme[u.Scheme]
+		port := "5683"
 		if strings.HasPrefix(u.Scheme, "coaps") {
 			port = "5684"
 		}
@@ -122,7 +123,8 @@ func (f *runFlags) addServers(list string) error {
 
 func (f *runFlags) setDevices(text string) error {
 	n, err := scenario.Count.Parse(text)
-	if f.devices = int(n); err == nil && (n < 1 || n > scenario.MaxFleet || n != float64(f.devices)) {
+	f.devices = int(n)
+	if err == nil && (n < 1 || n > scenario.MaxFleet || n != float64(f.devices)) {
 		return fmt.Errorf("must be a whole number from 1 to %d", scenario.MaxFleet)
 	}
 	return err
@@ -200,7 +202,8 @@ func (f *runFlags) run(ctx context.Context, stdout io.Writer, s *scenario.Scenar
 		if err != nil {
 			return err
 		}
-		o.Process, o.Others = cluster.List()[0], cluster.List()[1:]
+		o.Process = cluster.List()[0]
+		o.Others = cluster.List()[1:]
 		if f.nodes == 1 { // its data may be kept
 			defer func() { err = errors.Join(err, o.Process.Stop()) }()
 		}
@@ -210,7 +213,8 @@ func (f *runFlags) run(ctx context.Context, stdout io.Writer, s *scenario.Scenar
 		if node.TCP {
 			o.TCP, o.TLS = o.CoAP, o.CoAPS
 		}
-		o.API, o.Meter = o.Process.API(), o.Process.Meter()
+		o.API = o.Process.API()
+		o.Meter = o.Process.Meter()
 		f.label = cmp.Or(f.label, filepath.Base(words[0]))
 	}
 	// The generator's own garbage collections show as the server's latency. A block that is

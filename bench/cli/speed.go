@@ -59,7 +59,8 @@ func defineSpeed(flags *flag.FlagSet) func(context.Context, io.Writer) error {
 	file := flags.String("json", "", "also write the results of all rounds to this `file`, as JSON")
 
 	return func(ctx context.Context, stdout io.Writer) error {
-		o.Program, o.Against = strings.Fields(*spawn), strings.Fields(*against)
+		o.Program = strings.Fields(*spawn)
+		o.Against = strings.Fields(*against)
 		if *rate < 0 || *rate > 0 && *sizes == "" {
 			return statusError{statusUsage, errors.New("--rate-per-node must be positive, and needs --cluster-sizes")}
 		}
@@ -109,7 +110,8 @@ func chooseGoals(only string) (goals []speed.Goal, err error) {
 		found := false
 		for _, name := range names {
 			if strings.HasPrefix(strings.ToLower(name), strings.ToLower(strings.TrimSpace(beginning))) {
-				chosen[name], found = true, true
+				chosen[name] = true
+				found = true
 			}
 		}
 		if !found {

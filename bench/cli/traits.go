@@ -31,8 +31,11 @@ func defineTraits(flags *flag.FlagSet, o *device.Options) {
 		"the value register reverts them at each Register", func(s string) (err error) {
 		if s == "register" {
 			o.Drift.AtRegister = true
-		} else if o.Drift.After, err = time.ParseDuration(s); err != nil || o.Drift.After <= 0 {
-			return errors.New("must be a positive duration such as 10m, or the word register")
+		} else {
+			o.Drift.After, err = time.ParseDuration(s)
+			if err != nil || o.Drift.After <= 0 {
+				return errors.New("must be a positive duration such as 10m, or the word register")
+			}
 		}
 		return nil
 	})
@@ -41,7 +44,8 @@ func defineTraits(flags *flag.FlagSet, o *device.Options) {
 
 func defineShare(flags *flag.FlagSet, name, usage string, share *float64) {
 	flags.Func(name, usage+", such as 2% (default: all)", func(s string) (err error) {
-		if *share, err = scenario.Share.Parse(s); err != nil || *share == 0 || *share > 1 {
+		*share, err = scenario.Share.Parse(s)
+		if err != nil || *share == 0 || *share > 1 {
 			return errors.New("must be a percentage greater than 0% and at most 100%, such as 2%")
 		}
 		return nil
@@ -51,7 +55,8 @@ func defineShare(flags *flag.FlagSet, name, usage string, share *float64) {
 // splitNames splits a list at commas alone, for a name may have spaces.
 func splitNames(list string) (names []string) {
 	for name := range strings.SplitSeq(list, ",") {
-		if name = strings.TrimSpace(name); name != "" {
+		name = strings.TrimSpace(name)
+		if name != "" {
 			names = append(names, name)
 		}
 	}

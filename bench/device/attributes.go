@@ -47,7 +47,8 @@ func (c *Client) parseAttributes(r request, ignoreUnknown bool) (set []query.Att
 
 // checkAttributes returns the client's refusal of what a Write-Attributes would leave at p, or coap.Empty.
 func (c *Client) checkAttributes(p lwm2m.Path, write []query.Attribute) coap.Code {
-	m, before := c.product.manner, c.attributes.At(p)
+	m := c.product.manner
+	before := c.attributes.At(p)
 	after := query.MergeAttributes(before, write)
 	paths, attributes := c.attributes.Count()
 	pmin, _ := period(after, "pmin")

@@ -75,6 +75,7 @@ func (c Contact) trust() (t secure.Trust, err error) {
 	if err != nil {
 		return t, err
 	}
-	t.ServerName, t.Pinned = cmp.Or(c.certified.serverName, u.Hostname()), c.certified.pinned
+	t.ServerName = cmp.Or(c.certified.serverName, u.Hostname())
+	t.Pinned = c.certified.pinned
 	return t, nil
 }

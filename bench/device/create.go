@@ -18,7 +18,8 @@ func (c *Client) create(r request) exchange.Answer {
 	var nodes []lwm2m.Node
 	if len(r.body) > 0 || r.ContentFormat() != lwm2m.FormatNone {
 		var code coap.Code
-		if nodes, code = c.decode(r); code != coap.Empty {
+		nodes, code = c.decode(r)
+		if code != coap.Empty {
 			return exchange.Answer{Code: code}
 		}
 	}
@@ -34,7 +35,8 @@ func (c *Client) create(r request) exchange.Answer {
 
 // createInstance makes the instance of nodes in the client's manner. named says that they have its ID.
 func (c *Client) createInstance(r request, nodes []lwm2m.Node, named bool) (id uint16, code coap.Code) {
-	m, inTLV := c.product.manner, r.ContentFormat().Canonical() == lwm2m.FormatTLV
+	m := c.product.manner
+	inTLV := r.ContentFormat().Canonical() == lwm2m.FormatTLV
 	empty := !slices.ContainsFunc(nodes, func(n lwm2m.Node) bool { return n.Path.Len() > 2 })
 	switch {
 	case empty && m.RefusesEmptyCreate:
@@ -50,7 +52,8 @@ func (c *Client) createInstance(r request, nodes []lwm2m.Node, named bool) (id u
 		if !inTLV {
 			return 0, coap.BadRequest
 		}
-		nodes, named = inInstanceZero(nodes), true
+		nodes = inInstanceZero(nodes)
+		named = true
 	}
 	ids, code := access.Create(c.tree, r.path, nodes, r.now)
 	switch {
@@ -61,7 +64,8 @@ func (c *Client) createInstance(r request, nodes []lwm2m.Node, named bool) (id u
 	case code != coap.BadRequest || !named || !c.tree.Exists(nodes[0].Path.Prefix(2)):
 		return 0, code
 	case m.CreateExisting == coap.Created:
-		if code = access.Write(c.tree, nodes[0].Path.Prefix(2), nodes, false, r.now); code != coap.Changed {
+		code = access.Write(c.tree, nodes[0].Path.Prefix(2), nodes, false, r.now)
+		if code != coap.Changed {
 			return 0, code
 		}
 	}

@@ -93,7 +93,8 @@ func (d *download) overCoAP(ctx context.Context) error {
 	fetch := fota.NewFetch(time.Now(), d.of, d.blockSize, uint16(rand.Uint32()))
 	for ctx.Err() == nil {
 		if p := s.step(fetch); p != nil {
-			if d.deliver(ctx, p); p.Last || p.Err != nil {
+			d.deliver(ctx, p)
+			if p.Last || p.Err != nil {
 				break
 			}
 		}
@@ -143,7 +144,8 @@ func (d *download) overHTTP(ctx context.Context) error {
 	for offset, heard := 0, time.Now(); ; {
 		n, err := d.get(ctx, offset)
 		if n > 0 {
-			offset, heard = offset+n, time.Now()
+			offset += n
+			heard = time.Now()
 		}
 		if err == nil || offset == 0 || errors.Is(err, fota.ErrNotFound) || time.Since(heard) > fota.FetchPatience {
 			return err
@@ -182,7 +184,8 @@ func (d *download) get(ctx context.Context, offset int) (delivered int, err erro
 		buffer := make([]byte, 8<<10)
 		n, err := response.Body.Read(buffer)
 		d.deliver(ctx, &fota.Piece{Of: d.of, Bytes: buffer[:n], Last: err == io.EOF})
-		if delivered += n; err == io.EOF {
+		delivered += n
+		if err == io.EOF {
 			return delivered, nil
 		} else if err != nil {
 			return delivered, err

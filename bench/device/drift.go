@@ -80,5 +80,6 @@ func (c *Client) drift(now time.Time) {
 		c.tree.Put(o.path.Object(), instance)
 		c.tell(now, Event{Kind: Drifted, Path: o.path.String()})
 	}
-	c.overwritten, c.driftAt = nil, time.Time{}
+	c.overwritten = nil
+	c.driftAt = time.Time{}
 }

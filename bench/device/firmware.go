@@ -75,7 +75,8 @@ func (c *Client) PowerCut(now time.Time) {
 // announceFirmware shows by which ways the device takes a package.
 func (c *Client) announceFirmware() {
 	o := &c.product.options.Firmware
-	if c.firmware = nil; len(o.Pull) == 0 || !c.tree.Exists(pathFirmware) {
+	c.firmware = nil
+	if len(o.Pull) == 0 || !c.tree.Exists(pathFirmware) {
 		return
 	}
 	c.tree.Set(pathMethod, lwm2m.Integer(o.Method()))
@@ -125,8 +126,11 @@ func (c *Client) serveBlock(now time.Time, m *coap.Message) (reply *coap.Message
 		reply.AddBlock(coap.OptBlock1, coap.Block{Num: b.Num, More: true, SZX: min(b.SZX, coap.SZXFor(o.BlockSize))})
 	}
 	if b.Num == 0 && o.Firmware.EraseTime > 0 {
-		reply.Type, reply.MessageID = coap.Confirmable, c.mids.Next()
-		c.firmware.held, c.firmware.heldUntil, c.firmware.heldSent = reply, now.Add(o.Firmware.EraseTime), 0
+		reply.Type = coap.Confirmable
+		reply.MessageID = c.mids.Next()
+		c.firmware.held = reply
+		c.firmware.heldUntil = now.Add(o.Firmware.EraseTime)
+		c.firmware.heldSent = 0
 		return exchange.Ack(m), code
 	}
 	return reply, code
@@ -176,12 +180,15 @@ func (c *Client) firmwareExecuted(r request) coap.Code {
 
 // runFirmware does what is due, and shows the object's state in the tree.
 func (c *Client) runFirmware(now time.Time) {
-	f, o := c.firmware, &c.product.options.Firmware
+	f := c.firmware
+	o := &c.product.options.Firmware
 	if f.held != nil && !now.Before(f.heldUntil) {
 		c.send(now, f.held) // it is Confirmable, so it is repeated (RFC 7252 section 4.2)
 		f.heldUntil = now.Add(exchange.DefaultAckTimeout << f.heldSent)
-		if f.heldSent++; f.heldSent > exchange.DefaultMaxRetransmit {
-			f.held, f.heldUntil = nil, time.Time{}
+		f.heldSent++
+		if f.heldSent > exchange.DefaultMaxRetransmit {
+			f.held = nil
+			f.heldUntil = time.Time{}
 		}
 	}
 	switch {
@@ -202,7 +209,8 @@ func (c *Client) runFirmware(now time.Time) {
 // settleHeld ends the repetition of the response that an ACK or a Reset names.
 func (c *Client) settleHeld(id uint16) {
 	if f := c.firmware; f != nil && f.held != nil && f.held.MessageID == id {
-		f.held, f.heldUntil = nil, time.Time{}
+		f.held = nil
+		f.heldUntil = time.Time{}
 	}
 }
 
@@ -214,7 +222,8 @@ func (c *Client) reportTransfer(now time.Time) {
 		c.tell(now, Event{Kind: TransferEnded})
 	}
 	if began {
-		f.transfers, f.receiving = f.Transfers, true
+		f.transfers = f.Transfers
+		f.receiving = true
 		c.tell(now, Event{Kind: TransferBegan})
 	}
 	if f.receiving && !f.Receiving() {
@@ -238,7 +247,8 @@ func (c *Client) rebootFirmware(now time.Time) (longer time.Duration) {
 	if f.Installing() {
 		longer = c.product.options.Firmware.InstallTime
 	}
-	f.held, f.heldUntil = nil, time.Time{}
+	f.held = nil
+	f.heldUntil = time.Time{}
 	f.Reboot(now)
 	return max(longer, f.MuteFor(now))
 }

@@ -58,7 +58,9 @@ func (c *Client) installEndDevices() {
 		sensors := *c.tree.Sensors()
 		sensors.Seed = c.random.Uint64()
 		e := &c.endDevices[i]
-		e.instance, e.prefix, e.tree = lwm2m.NewPath(objects.Gateway, uint16(i)), "dev"+strconv.Itoa(i), objects.NewTree(c.model.endDevice, sensors)
+		e.instance = lwm2m.NewPath(objects.Gateway, uint16(i))
+		e.prefix = "dev" + strconv.Itoa(i)
+		e.tree = objects.NewTree(c.model.endDevice, sensors)
 		c.tree.Put(objects.Gateway, &objects.Instance{ID: uint16(i)})
 		c.tree.Set(e.instance.Child(resourceDeviceID), lwm2m.String(fmt.Sprintf("urn:dev:%s:%d", c.endpoint, i)))
 		c.tree.Set(e.instance.Child(resourcePrefix), lwm2m.String(e.prefix))
@@ -116,7 +118,9 @@ func (c *Client) ownTree() *objects.Tree {
 // underPrefix adds the prefix to the options of a payload, within actAs.
 func (c *Client) underPrefix(o content.Options) content.Options {
 	if e := c.acting; e != nil {
-		o.Types, o.Root, o.Prefix = c.model.endDevice.Types(), o.Root+"/"+e.prefix, e.prefix
+		o.Types = c.model.endDevice.Types()
+		o.Root = o.Root + "/" + e.prefix
+		o.Prefix = e.prefix
 	}
 	return o
 }
@@ -152,7 +156,8 @@ func (c *Client) answerForEndDevice(now time.Time, m *coap.Message) exchange.Ans
 // of its end devices. It puts the report back while one of them is left.
 func (c *Client) nextPayload(now time.Time, r Report) (b []byte, f lwm2m.Format, ok bool) {
 	sender := r.sender
-	if r.sender++; sender < len(c.endDevices) {
+	r.sender++
+	if sender < len(c.endDevices) {
 		c.sends = slices.Insert(c.sends, 0, r)
 	}
 	if sender == 0 {

@@ -56,7 +56,8 @@ func exceeds(n, bound int) bool { return bound > 0 && n > bound }
 
 // checkTimeTags returns the client's refusal of the Times among nodes, the values of r, or coap.Empty.
 func (c *Client) checkTimeTags(r request, nodes []lwm2m.Node) coap.Code {
-	m, f := c.product.manner, r.ContentFormat()
+	m := c.product.manner
+	f := r.ContentFormat()
 	inSenML := f == lwm2m.FormatSenMLCBOR || f == lwm2m.FormatSenMLEtchCBOR
 	if !m.NeedsTimeTag && m.TaggedSenML == coap.Empty && m.UntaggedCBOR == coap.Empty ||
 		!inSenML && f != lwm2m.FormatCBOR && f != lwm2m.FormatLwM2MCBOR {

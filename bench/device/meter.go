@@ -52,7 +52,8 @@ type meter struct {
 
 // installMeter gives the device a meter that has recorded nothing yet.
 func (c *Client) installMeter(now time.Time) {
-	o, today := c.product.options.Meter, watermeter.Midnight(now.Unix())
+	o := c.product.options.Meter
+	today := watermeter.Midnight(now.Unix())
 	began := today - int64(o.Days)*watermeter.Day
 	c.meter = &meter{Household: watermeter.Household{Seed: c.seed}, began: began, recorded: began, notBefore: now}
 	if o.Leaks > 0 && lot.Leaks.Hits(c.seed, o.Leaks) {
@@ -98,7 +99,8 @@ func (c *Client) runMeter(now time.Time) {
 	if due := c.meterDeadline(); due.IsZero() || now.Before(due) {
 		return
 	}
-	m, o := c.meter, &c.product.options
+	m := c.meter
+	o := &c.product.options
 	m.notBefore = now.Add(o.Every)
 	if m.recorded+watermeter.Day <= now.Unix() {
 		m.recorded += watermeter.Day

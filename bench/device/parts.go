@@ -84,7 +84,8 @@ func (c *Client) addPart(at lwm2m.Path, name, version string) *part {
 	o := &c.product.options
 	options := *o.Firmware.For(c.seed, c.tree.Value(pathModel, time.Time{}).Text())
 	if o.Software.Failing != nil && !slices.Contains(o.Software.Failing, name) {
-		options.Fail, options.Fault = 0, ""
+		options.Fail = 0
+		options.Fault = ""
 	}
 	p := &part{Object: fota.New(&options, version), at: at, name: name}
 	c.parts = append(c.parts, p)
@@ -165,7 +166,10 @@ func (c *Client) executePart(now time.Time, p *part, resource uint16, arguments 
 	case !p.installed:
 		return coap.MethodNotAllowed
 	case resource == packageUninstall:
-		p.name, p.installed, p.active, p.Result = "", false, false, 0
+		p.name = ""
+		p.installed = false
+		p.active = false
+		p.Result = 0
 	default:
 		p.active = resource == packageActivate
 	}
@@ -214,7 +218,8 @@ func (c *Client) runParts(now time.Time) {
 
 func (p *part) reboot(now time.Time) {
 	if p.isPackage() && p.Installing() {
-		p.name, p.installed = cmp.Or(p.Header("name"), "unnamed"), true
+		p.name = cmp.Or(p.Header("name"), "unnamed")
+		p.installed = true
 	}
 	p.Reboot(now)
 }
@@ -245,9 +250,11 @@ func (c *Client) showPart(p *part) {
 		}
 	}
 	if p.isPackage() {
-		state, version := packageStates[p.State], ""
+		state := packageStates[p.State]
+		version := ""
 		if p.installed {
-			state, version = 4, p.Version
+			state = 4
+			version = p.Version
 		}
 		show(packageName, lwm2m.String(p.name))
 		show(packageVersion, lwm2m.String(version))

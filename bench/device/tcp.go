@@ -103,13 +103,15 @@ func (g *guard) disconnect(m *member, why string) {
 	} else {
 		g.tell(m, ConnectFailed, why)
 	}
-	m.tcp.conn, m.tcp.isConnected = nil, false
+	m.tcp.conn = nil
+	m.tcp.isConnected = false
 }
 
 // connectionLost ends the device's observations (RFC 8323 section 7), and schedules the Update with which a registered
 // device reconnects.
 func (c *Client) connectionLost(now time.Time) {
-	c.watches, c.notice = nil, nil
+	c.watches = nil
+	c.notice = nil
 	c.eachObserved(func() { c.watches = nil })
 	if c.phase == registered {
 		c.at = earlier(c.at, now.Add(reconnectDelay))

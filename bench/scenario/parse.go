@@ -236,7 +236,8 @@ func (s *Scenario) orRelative(absolute func(string) (float64, error), pattern *r
 		if parts == nil {
 			return absolute(text)
 		}
-		if *phase = parts[2]; !s.hasPhase(*phase) {
+		*phase = parts[2]
+		if !s.hasPhase(*phase) {
 			return 0, fmt.Errorf("there is no earlier phase %q", *phase)
 		}
 		return factor.between(0.001, 1000)(parts[1])

@@ -133,10 +133,12 @@ func (l *Load) actors() int {
 func (l Load) Resolve(rate func(phase string) float64) *Load {
 	if l.RateOf != "" {
 		l.Rate *= rate(l.RateOf)
-		l.EndRate, l.RateOf = l.Rate, ""
+		l.EndRate = l.Rate
+		l.RateOf = ""
 	}
 	if l.CountOf != "" {
-		l.Count, l.CountOf = max(1, math.Round(l.Count*rate(l.CountOf))), ""
+		l.Count = max(1, math.Round(l.Count*rate(l.CountOf)))
+		l.CountOf = ""
 	}
 	if all := float64(l.actors()); l.Count == 0 || l.Count > all {
 		l.Count = all

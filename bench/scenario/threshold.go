@@ -84,7 +84,9 @@ func ParseFigure(name string) (t Threshold, err error) {
 	}
 	metrics := PhaseMetrics
 	if names := strings.Split(name, "."); len(names) == 3 && names[0] != "" {
-		t.Group, t.Metric, metrics = names[0], strings.ToLower(names[2]), ActionMetrics
+		t.Group = names[0]
+		t.Metric = strings.ToLower(names[2])
+		metrics = ActionMetrics
 		if t.Action, err = oneOf(append(slices.Clone(actions), Handshake)...)(names[1]); err != nil {
 			return t, err
 		}
@@ -103,7 +105,8 @@ func (s *Scenario) parseThreshold(p *Phase, text string) (t Threshold, err error
 	if t, err = s.parseFigure(parts[1]); err != nil {
 		return t, err
 	}
-	t.Text, t.Operator = parts[0], parts[2]
+	t.Text = parts[0]
+	t.Operator = parts[2]
 	relative := timesPattern.FindStringSubmatch(parts[3])
 	if relative == nil {
 		t.Limit, err = t.Unit.Parse(parts[3])
@@ -113,13 +116,15 @@ func (s *Scenario) parseThreshold(p *Phase, text string) (t Threshold, err error
 		return t, err
 	}
 	if !strings.ContainsAny(relative[2], "./") {
-		if t.Baseline = relative[2]; !s.hasPhase(t.Baseline) {
+		t.Baseline = relative[2]
+		if !s.hasPhase(t.Baseline) {
 			return t, fmt.Errorf("there is no earlier phase %q", t.Baseline)
 		}
 		return t, nil
 	}
 	times, per, divides := strings.Cut(relative[2], "/")
-	if t.Times, err = s.parseReference(p, times); err == nil && divides {
+	t.Times, err = s.parseReference(p, times)
+	if err == nil && divides {
 		t.Per, err = s.parseReference(p, per)
 	}
 	return t, err

@@ -60,7 +60,8 @@ func (t *Traits) readFailure(s string) (_ string, err error) {
 }
 
 func (t *Traits) readDrift(s string) (_ string, err error) {
-	if t.DriftAtRegister = strings.EqualFold(s, "register"); !t.DriftAtRegister {
+	t.DriftAtRegister = strings.EqualFold(s, "register")
+	if !t.DriftAtRegister {
 		if t.DriftAfter, err = period(s); err != nil {
 			err = fmt.Errorf("%w, or the word register", err)
 		}

@@ -51,7 +51,8 @@ func document(text []byte) (root *yaml.Node, err error) {
 // explain adds the likely cause to a syntax error: what comes along with pasted text.
 func explain(text []byte, err error) error {
 	for i, line := range strings.Split(string(text), "\n") {
-		switch line = strings.TrimLeft(line, " "); {
+		line = strings.TrimLeft(line, " ")
+		switch {
 		case strings.HasPrefix(line, "\t"):
 			return fmt.Errorf("%w (line %d: indent with spaces, not tabs)", err, i+1)
 		case strings.HasPrefix(line, "```"):
@@ -85,7 +86,8 @@ func mapping(n *yaml.Node, fields []field) (given map[string]bool, err error) {
 	}
 	given = map[string]bool{}
 	for _, key := range slices.Sorted(maps.Keys(values)) {
-		if given[key] = true; !slices.Contains(keys, key) {
+		given[key] = true
+		if !slices.Contains(keys, key) {
 			return nil, lineError{values[key].Line, fmt.Errorf("unknown key %q: the valid keys are %s", key, strings.Join(keys, ", "))}
 		}
 	}

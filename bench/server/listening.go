@@ -22,8 +22,11 @@ func (p *Process) AwaitListening(ctx context.Context) error {
 	for accepted := 0; p.running(); {
 		if _, err := conn.Write(ping); err != nil {
 			accepted = 0
-		} else if accepted++; accepted == enough {
-			return nil
+		} else {
+			accepted++
+			if accepted == enough {
+				return nil
+			}
 		}
 		if !timing.Sleep(ctx, askEvery) {
 			return fmt.Errorf("server: waiting for the CoAP port to open: %w", context.Cause(ctx))

@@ -60,7 +60,8 @@ func CompareClusters(ctx context.Context, o Options, sizes []int) (costs Cluster
 
 // measureCluster ignores the first of several rounds, in which the devices' series are created.
 func (f *fleet) measureCluster(ctx context.Context, g Goal) (ClusterCost, error) {
-	o, mean := f.options, ClusterCost{Nodes: g.Nodes, Counts: map[string]float64{}}
+	o := f.options
+	mean := ClusterCost{Nodes: g.Nodes, Counts: map[string]float64{}}
 	if err := f.prepare(ctx, g); err != nil {
 		return mean, err
 	}
@@ -109,7 +110,8 @@ func (f *fleet) clusterRound(ctx context.Context, g Goal) (cost ClusterCost, err
 	if err != nil {
 		return cost, err
 	}
-	cost.CPU, cost.Idle = result.ServerCPU, time.Duration(idleCores*float64(time.Since(began))/float64(f.size))
+	cost.CPU = result.ServerCPU
+	cost.Idle = time.Duration(idleCores * float64(time.Since(began)) / float64(f.size))
 	return cost, nil
 }
 
@@ -152,7 +154,8 @@ func (costs ClusterCosts) WriteText(w io.Writer) error {
 		fmt.Fprint(out, "\t", c.heading)
 	}
 	for _, cost := range costs {
-		all, busy := micros(cost.CPU), micros(cost.CPU-cost.Idle)
+		all := micros(cost.CPU)
+		busy := micros(cost.CPU - cost.Idle)
 		fmt.Fprintf(out, "\n%d\t%.1f\t%.1f\t%.2f\t%.1f\t%.2f", cost.Nodes, micros(cost.Echo),
 			all, all/micros(costs[0].CPU), busy, busy/micros(costs[0].CPU-costs[0].Idle))
 		for _, c := range clusterCounters {

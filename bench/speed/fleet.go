@@ -112,7 +112,8 @@ func (f *fleet) join(ctx context.Context, count int) (err error) {
 	}
 	for from := 0; from < f.size && err == nil; from += joinBatch {
 		to := min(from+joinBatch, f.size)
-		if _, err = f.devices.Handshake(ctx, from, to, joinInFlight); err == nil {
+		_, err = f.devices.Handshake(ctx, from, to, joinInFlight)
+		if err == nil {
 			_, err = f.devices.Register(ctx, from, to, setupInFlight)
 		}
 	}

@@ -70,7 +70,8 @@ func (o *Options) measureAwake(ctx context.Context, rows Table) error {
 }
 
 func (o *Options) awakeRound(ctx context.Context, number int, rows Table) (err error) {
-	program, other := &subject{options: o, command: o.Program}, &subject{options: o, command: o.Against}
+	program := &subject{options: o, command: o.Program}
+	other := &subject{options: o, command: o.Against}
 	defer func() { err = errors.Join(err, program.close(), other.close()) }()
 	for i := range rows {
 		row := &rows[i]

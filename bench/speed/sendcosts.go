@@ -32,19 +32,23 @@ func (t Table) writeSendCosts(w io.Writer) error {
 		if row.Kind != load.Send || !row.Asleep || row.Nodes != 1 || len(row.Rounds) == 0 || row.Rounds[0].Program == nil {
 			continue
 		}
-		cost, multiple, written := row.sendCost(), "-", "-"
+		cost := row.sendCost()
+		multiple := "-"
+		written := "-"
 		if row.Case == "" {
 			single = cost
 		}
 		var goals []string
 		if single.micros > 0 {
 			times := rounded(cost.micros/single.micros, 2)
-			if multiple = fmt.Sprintf("%.2f", times); row.Sends > 0 {
+			multiple = fmt.Sprintf("%.2f", times)
+			if row.Sends > 0 {
 				goals = append(goals, outcome(fmt.Sprintf("%g × one value", row.Sends), times <= row.Sends))
 			}
 		}
 		if cost.bytes > 0 {
-			if written = fmt.Sprintf("%.0f", cost.bytes); row.Written > 0 {
+			written = fmt.Sprintf("%.0f", cost.bytes)
+			if row.Written > 0 {
 				goals = append(goals, outcome(fmt.Sprintf("%d bytes", row.Written), cost.bytes <= float64(row.Written)))
 			}
 		}

@@ -43,7 +43,8 @@ func (s *subject) measure(ctx context.Context, g Goal) (*load.Result, error) {
 func (s *subject) run(ctx context.Context, g Goal) (r load.Result, err error) {
 	o := s.options
 	if s.nodes == nil {
-		if r, err = s.start(ctx, g.Nodes); err != nil || g.Kind == load.Register {
+		r, err = s.start(ctx, g.Nodes)
+		if err != nil || g.Kind == load.Register {
 			return r, err
 		}
 	}

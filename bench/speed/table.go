@@ -46,7 +46,8 @@ func (r *Row) figures(of func(Round) *load.Result) figures {
 	for _, round := range r.Rounds {
 		echo = append(echo, micros(round.Echo))
 		if result := of(round); result != nil {
-			cpu, p50 = append(cpu, micros(result.ServerCPU)), append(p50, micros(result.Latency.Median))
+			cpu = append(cpu, micros(result.ServerCPU))
+			p50 = append(p50, micros(result.Latency.Median))
 		}
 	}
 	if len(cpu) == 0 {
@@ -106,9 +107,12 @@ func (t Table) WriteText(w io.Writer) error {
 	for _, row := range t {
 		program := row.figures(func(r Round) *load.Result { return r.Program })
 		against := row.figures(func(r Round) *load.Result { return r.Against })
-		echo, share, goals := "-", "-", "not measured"
+		echo := "-"
+		share := "-"
+		goals := "not measured"
 		if program.rounds > 0 {
-			echo, goals = fmt.Sprintf("%.1f", program.echo), cmp.Or(strings.Join(row.verdicts(program, against), "; "), "-")
+			echo = fmt.Sprintf("%.1f", program.echo)
+			goals = cmp.Or(strings.Join(row.verdicts(program, against), "; "), "-")
 			if against.rounds > 0 {
 				share = fmt.Sprintf("%.2f", quotient(program, against))
 			}

@@ -42,9 +42,12 @@ func (g *group) updateBehind() {
 			}
 		})
 	}
-	g.silentMembers, g.standstills = silent, standstills
+	g.silentMembers = silent
+	g.standstills = standstills
 	if !slices.Equal(behind, g.behind) || !slices.Equal(stalled, g.stalled) {
-		g.behind, g.stalled, g.told = behind, stalled, published{} // makes the next pass publish the status again
+		g.behind = behind
+		g.stalled = stalled
+		g.told = published{} // makes the next pass publish the status again
 	}
 }
 

@@ -62,7 +62,8 @@ func DigestState(m Moment, shard ids.Shard, step func(bytes int) error) (map[wir
 	sum := newSummer()
 	for _, class := range wire.StateClasses {
 		for next := []byte{}; next != nil; {
-			from, before := next, sum.read
+			from := next
+			before := sum.read
 			next = nil
 			err := m.Scan(shard, class, from, nil, false, func(key, value []byte) bool {
 				if sum.read-before >= scanStep {

@@ -52,7 +52,8 @@ func (e *Engine) markDiverged(g *group, why Divergence) error {
 	if err != nil {
 		return fmt.Errorf("shards: cannot mark the replica of shard %d as diverged: %w", g.shard, err)
 	}
-	g.log.diverged, g.told = why, published{}
+	g.log.diverged = why
+	g.told = published{}
 	g.yield()
 	g.touch()
 	return nil
@@ -87,7 +88,9 @@ func (g *group) abdicate() {
 	fewest := uint64(maxBehind)
 	for _, n := range nodes(g.log.conf.Voters) {
 		if lacks := g.lacks(n); n != g.engine.o.Self && lacks <= fewest {
-			g.heir, g.heirTicks, fewest = n, 0, lacks
+			g.heir = n
+			g.heirTicks = 0
+			fewest = lacks
 		}
 	}
 }

@@ -85,7 +85,8 @@ func (g *group) proposeEpoch() {
 	}
 	isAccepted := g.proposeOwn(h.append([]byte{entryEpoch}))
 	if isAccepted {
-		g.epochTerm, g.repeatsEpoch = g.term, false
+		g.epochTerm = g.term
+		g.repeatsEpoch = false
 	}
 }
 
@@ -139,7 +140,8 @@ func parseLineage(b []byte) (*lineage, error) {
 // conflictsWith reports whether the sender cannot have the entries that a replica has applied.
 func (l *lineage) conflictsWith(own history, applied mark) bool {
 	common := min(l.applied.index, applied.index)
-	theirs, ours := l.history.at(common), own.at(common)
+	theirs := l.history.at(common)
+	ours := own.at(common)
 	areKnown := theirs != epoch{} && ours != epoch{} && !own.awaits(theirs, applied) && !l.history.awaits(ours, l.applied)
 	switch {
 	case areKnown && theirs != ours:

@@ -94,7 +94,8 @@ func (e *Engine) limitRetainedLogs() {
 	for _, g := range e.list {
 		maps.DeleteFunc(g.holds, func(n ids.Node, _ hold) bool { return !g.leads || !g.isMember(n) })
 		if g.log.stored > 0 && !g.away {
-			retaining, total = append(retaining, g), total+int64(g.log.stored)
+			retaining = append(retaining, g)
+			total += int64(g.log.stored)
 		}
 	}
 	slices.SortStableFunc(retaining, func(a, b *group) int { return cmp.Compare(b.log.stored, a.log.stored) })
@@ -154,7 +155,8 @@ func (l *entryLog) retain(e *pb.Entry) {
 		l.segments = append(l.segments, segment{})
 	}
 	s := &l.segments[len(l.segments)-1]
-	s.last, s.bytes = mark{e.Index, e.Term}, s.bytes+size(e)
+	s.last = mark{e.Index, e.Term}
+	s.bytes += size(e)
 	l.stored += size(e)
 }
 

@@ -31,7 +31,8 @@ type batchLoader struct {
 }
 
 func (l *batchLoader) Add(w wire.Write) error {
-	if l.batch.Put(w.Class, w.Key, w.Value); len(l.batch.Bytes()) < loadedBatchBytes {
+	l.batch.Put(w.Class, w.Key, w.Value)
+	if len(l.batch.Bytes()) < loadedBatchBytes {
 		return nil
 	}
 	return l.Flush()

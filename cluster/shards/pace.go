@@ -118,7 +118,8 @@ func (s pacedScanner) Scan(shard ids.Shard, class wire.Class, from, to []byte, r
 		if !f(key, value) {
 			return false
 		}
-		if read += len(key) + len(value); read >= scanStep {
+		read += len(key) + len(value)
+		if read >= scanStep {
 			s.pause(read)
 			read = 0
 		}

@@ -47,7 +47,8 @@ func (q *question) append(dst []byte) []byte {
 	if q.version == wholeVersion {
 		return dst
 	}
-	switch dst = append(dst, q.asks); q.asks {
+	dst = append(dst, q.asks)
+	switch q.asks {
 	case askRanges:
 		dst = append(binary.AppendUvarint(dst, uint64(q.grain)), byte(q.from.class))
 		dst = append(dst, q.from.key...)
@@ -68,7 +69,8 @@ func parseQuestion(b []byte) (q question, err error) {
 	f := wire.NewFields(b)
 	q = question{version: f.Byte(), shard: ids.Shard(f.Uint16()), session: f.Uint64()}
 	if q.version == rangeVersion {
-		switch q.asks = f.Byte(); q.asks {
+		q.asks = f.Byte()
+		switch q.asks {
 		case askRanges:
 			q.grain = int(f.Uvarint() & (1<<31 - 1))
 			q.from = place{wire.Class(f.Byte()), f.Rest()}
@@ -157,12 +159,14 @@ func appendRecords(dst []byte, left []span, b *wire.Batch) []byte {
 // outstanding, and the encoded batch of records that the response carries.
 func parseRecords(body []byte, asked []span) (left []span, part []byte, err error) {
 	f := wire.NewFields(body)
-	n, from := f.Uvarint(), f.Bytes()
+	n := f.Uvarint()
+	from := f.Bytes()
 	part = f.Rest()
 	if f.Err() != nil || n > uint64(len(asked)) {
 		return nil, nil, fmt.Errorf("%w: invalid records in a shard snapshot", ErrFrame)
 	}
-	if left = asked[uint64(len(asked))-n:]; n > 0 {
+	left = asked[uint64(len(asked))-n:]
+	if n > 0 {
 		left[0].from = from
 	}
 	if _, err := wire.ParseBatch(part); err != nil {

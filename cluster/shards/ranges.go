@@ -190,10 +190,12 @@ func join(list []span, s span) []span {
 // bytes. It returns the ranges that did not fit, which the receiving node must request again.
 func collect(s scanner, shard ids.Shard, list []span, b *wire.Batch, most int) (left []span, err error) {
 	for len(list) > 0 {
-		one, full := list[0], false
+		one := list[0]
+		full := false
 		err := s.Scan(shard, one.class, one.from, one.to, false, func(key, value []byte) bool {
 			if len(b.Bytes()) >= most {
-				list[0].from, full = bytes.Clone(key), true
+				list[0].from = bytes.Clone(key)
+				full = true
 				return false
 			}
 			b.Put(one.class, key, value)

@@ -71,7 +71,8 @@ func (l windowedLog) Entries(from, to, maxSize uint64) ([]pb.Entry, error) {
 	}
 	sent := replayed{shard: l.shard, tick: l.engine.ticks.Load()}
 	for i := range list {
-		sent.last, sent.bytes = list[i].Index, sent.bytes+size(&list[i])
+		sent.last = list[i].Index
+		sent.bytes += size(&list[i])
 	}
 	w.messages = append(w.messages, sent)
 	return list, nil

@@ -61,7 +61,8 @@ func (e *Engine) startResyncs() error {
 // is opened again afterwards, as after a restart.
 func (e *Engine) installResync(r resync, base uint64, a arrival, err error) {
 	g := r.group
-	g.fetching, g.appliesUpTo = false, 0
+	g.fetching = false
+	g.appliesUpTo = 0
 	isTooOld := a.as.index < base && !g.isFrozen()
 	if err == nil && (g.leads || g.away || g.log.applied.index != base || isTooOld || g.log.diverged != r.diverged) {
 		err = fmt.Errorf("%w: shard %d: the replica has changed during the copy", ErrMove, g.shard)

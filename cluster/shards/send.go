@@ -73,7 +73,8 @@ func (e *Engine) sendFrame(to ids.Node) {
 	frame := e.frames[to]
 	e.sentBytes.Add(int64(len(frame)))
 	e.o.Send(to, bytes.Clone(frame))
-	if e.frames[to] = frame[:0]; cap(frame) > maxSpare {
+	e.frames[to] = frame[:0]
+	if cap(frame) > maxSpare {
 		delete(e.frames, to)
 	}
 }

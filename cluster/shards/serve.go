@@ -169,7 +169,8 @@ func (s *session) next(id uint64, most int) (answer []byte, end bool, err error)
 	}
 	more := byte(0)
 	if len(left) > 0 {
-		s.on, more = place{left[0].class, left[0].from}, 1
+		s.on = place{left[0].class, left[0].from}
+		more = 1
 	}
 	return append(s.head(wholeVersion, id, more), b.Bytes()...), more == 0, nil
 }
@@ -221,7 +222,8 @@ func (e *Engine) openSession(shard ids.Shard, from ids.Node) (id uint64, s *sess
 	}
 	s = &session{shard: shard, from: from, moment: m, as: g.log.applied, conf: g.log.conf, used: e.ticks.Load()}
 	s.progress = &transferProgress{shard: shard, peer: from}
-	if id, err = e.fetches.add(s); err == nil {
+	id, err = e.fetches.add(s)
+	if err == nil {
 		g.holdFor(from)
 		g.repeatsEpoch = true
 		g.touch()

@@ -231,7 +231,9 @@ const (
 // ask sends a request of protocol version 2, retrying it within an established session, and returns the
 // body of the response.
 func (t *transfer) ask(q *question) ([]byte, error) {
-	q.version, q.shard, q.session = rangeVersion, t.shard, t.id
+	q.version = rangeVersion
+	q.shard = t.shard
+	q.session = t.id
 	request := q.append(nil)
 	answer, err := t.call(request)
 	for try := 1; err != nil && t.id != 0 && try < tries && t.e.ctx.Err() == nil; try++ {

@@ -19,7 +19,8 @@ const (
 // still in the storage's memtable never have to be written to a table. However, the disk keeps all entries
 // that another member needs (see hold.go).
 func (e *Engine) trimLog(g *group) {
-	l, most := g.log, e.o.LogBytes
+	l := g.log
+	most := e.o.LogBytes
 	least := most / 16 // keep more on a follower or a new leader, which does not know who lags
 	if g.serving || g.single() {
 		least = most / 64
@@ -62,7 +63,8 @@ func (g *group) trimPoint(from mark, bytes int) mark {
 	}
 	for bytes > 0 && from.index < to {
 		e := &l.entries[from.index-l.head.index]
-		from, bytes = mark{e.Index, e.Term}, bytes-size(e)
+		from = mark{e.Index, e.Term}
+		bytes -= size(e)
 	}
 	return from
 }

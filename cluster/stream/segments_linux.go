@@ -20,7 +20,8 @@ func segmentsOf(conn net.Conn) (sent, repeated uint32) {
 	_ = raw.Control(func(fd uintptr) {
 		info, err := unix.GetsockoptTCPInfo(int(fd), unix.IPPROTO_TCP, unix.TCP_INFO)
 		if err == nil && info.Data_segs_out > 0 { // kernels before 4.6 lack this count
-			sent, repeated = info.Data_segs_out, info.Total_retrans
+			sent = info.Data_segs_out
+			repeated = info.Total_retrans
 		}
 	})
 	return sent, repeated

@@ -40,7 +40,8 @@ type Signal struct {
 // Signal reads the body of a frame whose code is a signal. An error wraps ErrFormat. RFC 8323 defines no critical option
 // for signals, so any critical option is an error, for which the connection must be aborted (section 5.2).
 func (f Frame) Signal() (s Signal, err error) {
-	body, number := f.Body, 0
+	body := f.Body
+	number := 0
 	for len(body) > 0 && body[0] != 0xff {
 		delta, rest, hasDelta := extend(int(body[0]>>4), body[1:])
 		length, rest, hasLength := extend(int(body[0]&15), rest)

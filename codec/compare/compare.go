@@ -110,7 +110,8 @@ type Side struct {
 // it also compares the resources that cannot be written.
 func Devices(device, reference Side, readOnly bool) Result {
 	known := definitions(slices.Concat(device.Objects, reference.Objects))
-	own, wanted := device.resources(), reference.resources()
+	own := device.resources()
+	wanted := reference.resources()
 	alignServer(wanted, device)
 	both := maps.Clone(own)
 	maps.Copy(both, wanted)
@@ -123,9 +124,11 @@ func Devices(device, reference Side, readOnly bool) Result {
 		p := Property{Path: path.String(), State: stateOf(own[path], wanted[path], device.has(path))}
 		p.Value, p.Time = own[path].shown()
 		p.Reference, p.ReferenceTime = wanted[path].shown()
-		p.Outdated, p.ReferenceOutdated = own[path].outdated(), wanted[path].outdated()
+		p.Outdated = own[path].outdated()
+		p.ReferenceOutdated = wanted[path].outdated()
 		if r != nil {
-			p.Name, p.Unit = r.Name, r.Units
+			p.Name = r.Name
+			p.Unit = r.Units
 		}
 		if writable(r) && (p.State == Different || p.State == Unknown) {
 			p.Command = wanted[path].command(path, r != nil)
@@ -146,9 +149,11 @@ func alignServer(wanted map[lwm2m.Path]resource, device Side) {
 		return
 	}
 	for _, from := range paths {
-		values, to := wanted[from], lwm2m.NewPath(server, device.Objects[at].Instances[0], from.Resource())
+		values := wanted[from]
+		to := lwm2m.NewPath(server, device.Objects[at].Instances[0], from.Resource())
 		for i, v := range values {
-			if values[i].Path = to; v.Path.IsResourceInstance() {
+			values[i].Path = to
+			if v.Path.IsResourceInstance() {
 				values[i].Path = to.Child(v.Path.ResourceInstance())
 			}
 		}

@@ -96,13 +96,15 @@ func ParseAnswer(body []byte, device ids.Object, at time.Time) (a Answer, err er
 	if n := len(a.AlarmUpdates) + len(s.Alarms) + len(s.Events) + len(s.Measurements) + len(s.DataFragments); n > MaxItems {
 		return a, fmt.Errorf("%w: the response has %d items, but the limit is %d", ErrAnswer, n, MaxItems)
 	}
-	a.Refused, a.Message = s.Success != nil && !*s.Success, s.Message
+	a.Refused = s.Success != nil && !*s.Success
+	a.Message = s.Message
 	if a.Measurements, err = each("measurements", s.Measurements, func(m measurementShape) (Measurement, error) { return m.read(device, at) }); err != nil {
 		return Answer{}, err
 	}
 	whose := func(raw json.RawMessage) ([]byte, error) { return withSourceAndTime(raw, device, at) }
 	a.Events, err = each("events", s.Events, func(raw json.RawMessage) (e platform.Event, err error) {
-		if raw, err = whose(raw); err == nil {
+		raw, err = whose(raw)
+		if err == nil {
 			e, err = platform.ParseNewEvent(raw)
 		}
 		return e, err
@@ -111,7 +113,8 @@ func ParseAnswer(body []byte, device ids.Object, at time.Time) (a Answer, err er
 		return Answer{}, err
 	}
 	a.Alarms, err = each("alarms", s.Alarms, func(raw json.RawMessage) (x platform.Alarm, err error) {
-		if raw, err = whose(raw); err == nil {
+		raw, err = whose(raw)
+		if err == nil {
 			x, err = platform.ParseAlarm(raw)
 		}
 		return x, err
@@ -173,8 +176,11 @@ func withSourceAndTime(raw json.RawMessage, device ids.Object, at time.Time) ([]
 // read validates a measurement in a decoder's response and converts it to a Measurement of the device. The
 // given time is used if the measurement has none.
 func (m *measurementShape) read(device ids.Object, at time.Time) (x Measurement, err error) {
-	x.Source, x.Type, x.Time = device, m.Type, at
-	x.Copied, x.Prefix = m.FragmentsToCopyFromSourceDevice, m.DeviceFragmentPrefix
+	x.Source = device
+	x.Type = m.Type
+	x.Time = at
+	x.Copied = m.FragmentsToCopyFromSourceDevice
+	x.Prefix = m.DeviceFragmentPrefix
 	if m.Time != "" {
 		if x.Time, err = platform.ParseTime(m.Time); err != nil {
 			return x, err

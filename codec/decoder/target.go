@@ -26,7 +26,8 @@ func ParseTargets(text string) (t Targets, err error) {
 		}
 		p, err := netip.ParsePrefix(one)
 		if addr, failed := netip.ParseAddr(one); failed == nil {
-			p, err = netip.PrefixFrom(addr, addr.BitLen()), nil
+			p = netip.PrefixFrom(addr, addr.BitLen())
+			err = nil
 		}
 		if err != nil {
 			return nil, fmt.Errorf("%q is not valid: it must be a network such as 10.0.0.0/8, an IP address, or %s", one, AnyTarget)
@@ -74,7 +75,8 @@ func Address(text string) (string, error) {
 	case u.User != nil:
 		return "", fmt.Errorf("the URL must not contain a user name: configure an Authorization header for the decoder instead")
 	}
-	u.Fragment, u.RawFragment = "", ""
+	u.Fragment = ""
+	u.RawFragment = ""
 	if !strings.HasSuffix(strings.TrimSuffix(u.Path, "/"), path) {
 		u = u.JoinPath(path)
 	}

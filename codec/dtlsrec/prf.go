@@ -21,7 +21,8 @@ func (p PRF) Expand(n int, label string, seed ...[]byte) []byte {
 	for _, part := range seed {
 		text = append(text, part...)
 	}
-	a, out := text[sha256.Size:], make([]byte, 0, n+sha256.Size)
+	a := text[sha256.Size:]
+	out := make([]byte, 0, n+sha256.Size)
 	for len(out) < n {
 		a = p.sum(text[:0], a)
 		out = p.sum(out, text)

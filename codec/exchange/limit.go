@@ -51,7 +51,9 @@ func ClipDiagnostic(encoded []byte, limit int) []byte {
 // begin prepares to send the request's payload. It reduces the block size if necessary to keep each
 // message within Request.MaxMessage.
 func (x *outstanding) begin() error {
-	total, szx, limit := len(x.req.Payload), x.params.szx(), x.req.MaxMessage
+	total := len(x.req.Payload)
+	szx := x.params.szx()
+	limit := x.req.MaxMessage
 	if limit == 0 || total == 0 || x.req.Part != nil {
 		return x.up.begin(total, szx)
 	}
@@ -62,7 +64,8 @@ func (x *outstanding) begin() error {
 	if total > room {
 		x.up.whole = true // never retry the payload without blocks
 	} else if total <= 16<<szx {
-		x.up.blocked, x.up.whole = false, true
+		x.up.blocked = false
+		x.up.whole = true
 	}
 	return err
 }

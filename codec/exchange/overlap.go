@@ -89,7 +89,8 @@ func (s *UploadSet) Handle(now time.Time, m *coap.Message, limit int) (body []by
 		return nil, false, &Answer{Code: coap.RequestEntityIncomplete}
 	}
 	p.hasPriority = p.hasPriority || p.isStrict || p != &s.bodies[len(s.bodies)-1]
-	p.szx, p.isAbandoned = b.SZX, false
+	p.szx = b.SZX
+	p.isAbandoned = false
 	return p.Handle(now, m, limit)
 }
 
@@ -110,7 +111,8 @@ func (s *UploadSet) begin(now time.Time, m *coap.Message, b coap.Block, limit in
 	if a.Code != coap.Continue {
 		return a
 	}
-	if s.bodies = append(s.bodies, p); szx != b.SZX {
+	s.bodies = append(s.bodies, p)
+	if szx != b.SZX {
 		var smaller coap.Message
 		smaller.AddBlock(coap.OptBlock1, coap.Block{More: true, SZX: szx})
 		a.Options = smaller.Options
@@ -154,7 +156,8 @@ func (s *UploadSet) continuedBy(m *coap.Message, b coap.Block) *partialBody {
 	// because new attempts could otherwise keep discarding each other.
 	hasHappenedBefore := slices.ContainsFunc(s.bodies, func(p partialBody) bool { return p.isStrict })
 	for _, p := range candidates {
-		p.isStrict, p.hasPriority = true, p.hasPriority || hasHappenedBefore
+		p.isStrict = true
+		p.hasPriority = p.hasPriority || hasHappenedBefore
 		if p.szx == b.SZX {
 			p.Upload = Upload{}
 		}

@@ -34,7 +34,8 @@ func judge(n node, o Partial) Verdict {
 	case all:
 		v := Yes
 		for _, c := range n {
-			if v = min(v, judge(c, o)); v == No {
+			v = min(v, judge(c, o))
+			if v == No {
 				break
 			}
 		}
@@ -42,7 +43,8 @@ func judge(n node, o Partial) Verdict {
 	case some:
 		v := No
 		for _, c := range n {
-			if v = max(v, judge(c, o)); v == Yes {
+			v = max(v, judge(c, o))
+			if v == Yes {
 				break
 			}
 		}

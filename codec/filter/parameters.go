@@ -13,7 +13,8 @@ import (
 func List(values url.Values, name string) (list []string) {
 	for _, said := range values[name] {
 		for s := range strings.SplitSeq(said, ",") {
-			if s = strings.TrimSpace(s); s != "" {
+			s = strings.TrimSpace(s)
+			if s != "" {
 				list = append(list, s)
 			}
 		}

@@ -24,7 +24,8 @@ func (l ObjectList) WithoutInstance(p lwm2m.Path) ObjectList {
 	}
 	object := Object{Path: p.Prefix(1), Version: l.Version(p.Object())}
 	l.Objects = slices.Delete(slices.Clone(l.Objects), i, i+1)
-	switch i, found = l.search(object.Path); {
+	i, found = l.search(object.Path)
+	switch {
 	case found:
 		l.Objects[i] = object
 	case !l.hasObject(p.Object()) || l.Version(p.Object()) != object.Version:

@@ -88,7 +88,8 @@ func (m *mapper) overruled(n *lwm2m.Node, a *protocol.Alarm) bool {
 // whichever resource raised it.
 func (m *mapper) raise(n *lwm2m.Node, when Time, a *protocol.Alarm) {
 	p := n.Path
-	type_, count := expand(a.Type, p), 0
+	type_ := expand(a.Type, p)
+	count := 0
 	if a.Status == protocol.Cleared {
 		m.forgetAll(type_)
 		m.clear(p, when, type_)

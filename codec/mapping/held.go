@@ -103,10 +103,12 @@ func (h Held) Recheck(s State, alarmAt func(lwm2m.Path) *protocol.Alarm, last ru
 		hasType := func(r Raised) bool { return r.Type == held.Type }
 		if i := slices.IndexFunc(after.Raised, hasType); i >= 0 {
 			if !slices.Contains(after.Raised, Raised{held.Type, held.Path}) { // another resource is the remaining cause
-				held.Path, held.Latest = after.Raised[i].Path, Reading{}
+				held.Path = after.Raised[i].Path
+				held.Latest = Reading{}
 			}
 			a := alarmAt(held.Path)
-			held.Severity, held.Status = a.Severity, a.Status
+			held.Severity = a.Severity
+			held.Status = a.Status
 			if v, found := last(held.Path); found {
 				held.Text = Text(a.Text, held.Path, v, a)
 			}
@@ -130,7 +132,8 @@ func (h Held) Append(dst []byte) []byte {
 		for _, text := range [...]string{a.Type, a.Severity, a.Status, a.Text, a.Fragments} {
 			dst = wire.AppendText(dst, text)
 		}
-		if dst = wire.AppendTime(lwm2m.AppendPath(dst, a.Path), a.Latest.At); !a.Latest.At.IsZero() {
+		dst = wire.AppendTime(lwm2m.AppendPath(dst, a.Path), a.Latest.At)
+		if !a.Latest.At.IsZero() {
 			dst = lwm2m.AppendValue(lwm2m.AppendPath(dst, a.Latest.Path), a.Latest.Value)
 		} else {
 			dst = wire.AppendTime(dst, a.At)
@@ -144,7 +147,8 @@ func (h Held) Append(dst []byte) []byte {
 func ParseHeld(f *wire.Fields) (held Held) {
 	for f.Len() > 0 && !f.CutOff() && len(held) < MaxHeld {
 		a := Alarm{Type: f.Text(), Severity: f.Text(), Status: f.Text(), Text: f.Text(), Fragments: f.Text(), Path: f.Path()}
-		if a.Latest.At = f.Time(); !a.Latest.At.IsZero() {
+		a.Latest.At = f.Time()
+		if !a.Latest.At.IsZero() {
 			a.Latest.Path = f.Path()
 			v, size, err := lwm2m.ParseValue(f.Peek())
 			if err != nil {

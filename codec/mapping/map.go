@@ -93,7 +93,8 @@ func Map(now time.Time, d *Device, nodes []lwm2m.Node, s State, out *Result) Sta
 		if i > 0 && nodes[i].At != nodes[i-1].At {
 			m.clearReleased()
 		}
-		if m.index = i; nodes[i].Path.Len() >= 3 { // shorter paths denote empty objects or instances
+		m.index = i
+		if nodes[i].Path.Len() >= 3 { // shorter paths denote empty objects or instances
 			m.node(&nodes[i])
 		}
 	}
@@ -109,19 +110,25 @@ func Map(now time.Time, d *Device, nodes []lwm2m.Node, s State, out *Result) Sta
 // node maps the single value n. It records n as a last known value, applies the built-in actions, and
 // then applies the resource's mapping.
 func (m *mapper) node(n *lwm2m.Node) {
-	when, r, verdict := m.chooseTime(n), m.resource(n.Path), m.judge(n)
-	when.Unproven, m.news = !verdict.Telling, m.newsOf(n, verdict.Kind, r)
-	if m.recordLastValue(n); r == nil {
+	when := m.chooseTime(n)
+	r := m.resource(n.Path)
+	verdict := m.judge(n)
+	when.Unproven = !verdict.Telling
+	m.news = m.newsOf(n, verdict.Kind, r)
+	m.recordLastValue(n)
+	if r == nil {
 		m.recordNoProblem(failed, n.Path)
 	}
 	if r == nil && !m.device.Protocols.InRegistry(n.Path, m.version(n.Path)) && !m.isJudged(n.Path) {
 		m.raiseProblem(unmapped, n, when, "")
 		return
 	}
-	if m.recordNoProblem(unmapped, n.Path); r == nil {
+	m.recordNoProblem(unmapped, n.Path)
+	if r == nil {
 		return
 	}
-	to, blank := r.Mapping, empty(n.Value)
+	to := r.Mapping
+	blank := empty(n.Value)
 	ignored := to != nil && to.IgnoreEmpty && blank
 	if !ignored {
 		m.recordNoProblem(failed, n.Path)
@@ -201,7 +208,8 @@ func (m *mapper) recordLastValue(n *lwm2m.Node) {
 		}
 	}
 	if r := m.repeat(n.Path); r != nil {
-		if r.left--; r.value >= 0 {
+		r.left--
+		if r.value >= 0 {
 			if !v.Order.Before(m.Values[r.value].Order) {
 				m.Values[r.value] = v
 			}

@@ -53,7 +53,9 @@ func (m *mapper) seriesOf(p lwm2m.Path, to *protocol.Measurement) (series.Series
 }
 
 func (x *Measurement) add(s series.Series, v series.Number, from lwm2m.Path) {
-	x.Shape.Series, x.Values, x.from = append(x.Shape.Series, s), append(x.Values, v), append(x.from, from)
+	x.Shape.Series = append(x.Shape.Series, s)
+	x.Values = append(x.Values, v)
+	x.from = append(x.from, from)
 }
 
 // newMeasurement appends an empty measurement to the result and returns it. It reuses the slices left
@@ -65,10 +67,17 @@ func (m *mapper) newMeasurement(p lwm2m.Path, when Time, type_ string) *Measurem
 	}
 	m.Measurements = slices.Grow(m.Measurements, 1)[:n+1]
 	x := &m.Measurements[n]
-	names, values, from := x.Shape.Series[:0], x.Values[:0], x.from[:0]
+	names := x.Shape.Series[:0]
+	values := x.Values[:0]
+	from := x.from[:0]
 	*x = Measurement{}
-	x.Time, x.Path, x.before = when, p, -1
-	x.Shape.Type, x.Shape.Series, x.Values, x.from = type_, names, values, from
+	x.Time = when
+	x.Path = p
+	x.before = -1
+	x.Shape.Type = type_
+	x.Shape.Series = names
+	x.Values = values
+	x.from = from
 	return x
 }
 
@@ -137,7 +146,8 @@ func (x *Measurement) takes(s *series.Series, from lwm2m.Path) bool {
 		return false
 	}
 	for i := range x.from {
-		t, other := &x.Shape.Series[i], x.from[i]
+		t := &x.Shape.Series[i]
+		other := x.from[i]
 		if t.Fragment == s.Fragment && t.Name == s.Name || other.Object() == from.Object() && (other.Instance() != from.Instance() || other.Resource() == from.Resource()) {
 			return false
 		}

@@ -24,7 +24,8 @@ func message(text string, n *lwm2m.Node, alarm *protocol.Alarm) string {
 	if !strings.Contains(text, "{") {
 		return text
 	}
-	value, limit := notation.Stored(n.Value), "none" // 22.6, not 22.600000381
+	value := notation.Stored(n.Value) // 22.6, not 22.600000381
+	limit := "none"
 	if alarm != nil && alarm.When != nil {
 		limit = alarm.When.Value
 	}

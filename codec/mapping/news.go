@@ -60,7 +60,8 @@ func (m *mapper) newsOf(n *lwm2m.Node, kind reading.Kind, r *protocol.Resource) 
 	}
 	known, same := m.device.Past.Compare(n.Path, n.Value)
 	if before := m.repeat(n.Path); before != nil && before.value >= 0 {
-		known, same = true, m.Values[before.value].Value == n.Value
+		known = true
+		same = m.Values[before.value].Value == n.Value
 	}
 	v.idle = m.shared && same || v.unasked && !known
 	return v

@@ -117,7 +117,8 @@ func KeepOwners(d *Device, removed []lwm2m.Path) bool {
 // name without a suffix. Once an instance other than 0 is involved, isFirst also marks the resource's entry
 // in [Owners] for storage.
 func (m *mapper) isFirst(p lwm2m.Path, to *protocol.Measurement) bool {
-	o, s := m.owner(p, to), sourceOf(p)
+	o := m.owner(p, to)
+	s := sourceOf(p)
 	if o.instance() != 0 || s.instance() != 0 {
 		m.storeOwner(o)
 	}
@@ -126,7 +127,8 @@ func (m *mapper) isFirst(p lwm2m.Path, to *protocol.Measurement) bool {
 
 func (m *mapper) storeOwner(o *owner) {
 	if !o.stored && o.instance() != noInstance && m.owners.stored < MaxOwners {
-		o.stored, m.OwnersChanged = true, true
+		o.stored = true
+		m.OwnersChanged = true
 		m.owners.stored++
 	}
 }

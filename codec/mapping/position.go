@@ -59,7 +59,8 @@ func degrees(v lwm2m.Value, i int) (float64, bool) {
 // current message. Unlike other invalid values, NaN raises no alarm, because some GPS receivers use it to
 // indicate that they have no fix.
 func (m *mapper) coordinate(n *lwm2m.Node, when Time) {
-	i, p := int(n.Path.Resource()), &m.place
+	i := int(n.Path.Resource())
+	p := &m.place
 	if p.said[i] || !p.when.At.Equal(when.At) || !p.when.Device.Equal(when.Device) {
 		m.publishPosition()
 	}
@@ -68,7 +69,9 @@ func (m *mapper) coordinate(n *lwm2m.Node, when Time) {
 		m.raiseProblem(failed, n, when, "is not a valid "+coordinates[i].name)
 	}
 	when.Unproven = when.Unproven || p.said != [3]bool{} && p.when.Unproven
-	p.said[i], p.when, p.at = true, when, n.At
+	p.said[i] = true
+	p.when = when
+	p.at = n.At
 	p.moved = p.moved || !m.news.idle || !m.hasLast(n.Path)
 }
 
@@ -115,7 +118,8 @@ func (m *mapper) publishPosition() {
 		return
 	}
 	p, old := m.completePosition(m.place)
-	m.place.said, m.place.moved = [3]bool{}, false
+	m.place.said = [3]bool{}
+	m.place.moved = false
 	if !p.isValidFix() {
 		return
 	}

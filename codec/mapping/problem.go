@@ -58,7 +58,8 @@ func (m *mapper) raiseProblem(kind bool, n *lwm2m.Node, when Time, what string) 
 	}
 	if i < 0 {
 		i = len(m.marks)
-		m.state.Problems, m.Changed = append(slices.Clip(m.state.Problems), p), true
+		m.state.Problems = append(slices.Clip(m.state.Problems), p)
+		m.Changed = true
 		m.marks = append(m.marks, problemEvidence{alarm: -1})
 	}
 	mark := &m.marks[i]
@@ -94,18 +95,21 @@ func (m *mapper) adviseOnUndefined(p lwm2m.Path) string {
 func (p Problem) alarm(n *lwm2m.Node, name string, when Time, what string) Alarm {
 	a := Alarm{Time: when, Path: p.Path, Type: p.alarmType(), Status: "ACTIVE", Count: 1}
 	if !p.Failed {
-		a.Severity, a.Text = "MINOR", "No device type defines the resource "+p.Path.String()+". Its values are stored, but not mapped. "+what
+		a.Severity = "MINOR"
+		a.Text = "No device type defines the resource " + p.Path.String() + ". Its values are stored, but not mapped. " + what
 		return a
 	}
 	if what == "" {
-		a.Severity, a.Text = "MAJOR", unreadableText(n.Path, name)
+		a.Severity = "MAJOR"
+		a.Text = unreadableText(n.Path, name)
 		return a
 	}
 	value := n.Value.String()
 	if len(value) > 60 {
 		value = strings.ToValidUTF8(value[:60], "") + "…"
 	}
-	a.Severity, a.Text = "MAJOR", fmt.Sprintf("The value %q of %s %s.", value, name, what)
+	a.Severity = "MAJOR"
+	a.Text = fmt.Sprintf("The value %q of %s %s.", value, name, what)
 	return a
 }
 
@@ -126,7 +130,8 @@ func (m *mapper) raiseSummaryAlarm(when Time) {
 	}
 	m.summary = len(m.Alarms)
 	if !m.state.More {
-		m.state.More, m.Changed = true, true
+		m.state.More = true
+		m.Changed = true
 	}
 	m.Alarms = append(m.Alarms, Alarm{
 		Time: when, Type: MappingProblems, Severity: "MAJOR", Status: "ACTIVE", Count: 1,
@@ -150,7 +155,8 @@ func (m *mapper) recordNoProblem(kind bool, p lwm2m.Path) {
 // message has several values or instances of a resource, all of them must be free of the problem.
 func (m *mapper) clearResolvedProblems() {
 	var few [MaxProblems]Problem
-	left, gone := few[:0], false
+	left := few[:0]
+	gone := false
 	for i, p := range m.state.Problems {
 		if m.marks[i].fine && !m.marks[i].bad {
 			m.clear(p.Path, Time{At: m.now}, p.alarmType())
@@ -160,11 +166,13 @@ func (m *mapper) clearResolvedProblems() {
 		left = append(left, p)
 	}
 	if gone {
-		m.state.Problems, m.Changed = append([]Problem(nil), left...), true
+		m.state.Problems = append([]Problem(nil), left...)
+		m.Changed = true
 	}
 	if m.state.More && m.summary < 0 && len(m.state.Problems) < MaxProblems { // the remaining resources get their own alarms with their next values
 		m.clear(lwm2m.Path{}, Time{At: m.now}, MappingProblems)
-		m.state.More, m.Changed = false, true
+		m.state.More = false
+		m.Changed = true
 	}
 }
 
@@ -193,7 +201,8 @@ func Settle(now time.Time, d *Device, s State, out *Result) State {
 // An undefined resource does not count as a problem if the server observes its object automatically. It
 // becomes a problem only when the device reports it outside that observation.
 func (m *mapper) persists(p Problem) bool {
-	r, set := m.resource(p.Path), m.device.Protocols
+	r := m.resource(p.Path)
+	set := m.device.Protocols
 	switch {
 	case !p.Failed:
 		return r == nil && !set.InRegistry(p.Path, m.version(p.Path)) && !set.Observes(p.Path.Object())

@@ -204,7 +204,12 @@ func (r *Result) reset() {
 		*r = Result{}
 		return
 	}
-	r.Measurements, r.Events, r.Alarms = r.Measurements[:0], r.Events[:0], r.Alarms[:0]
-	r.Changes, r.Jobs, r.Values = r.Changes[:0], r.Jobs[:0], r.Values[:0]
-	r.Changed, r.OwnersChanged = false, false
+	r.Measurements = r.Measurements[:0]
+	r.Events = r.Events[:0]
+	r.Alarms = r.Alarms[:0]
+	r.Changes = r.Changes[:0]
+	r.Jobs = r.Jobs[:0]
+	r.Values = r.Values[:0]
+	r.Changed = false
+	r.OwnersChanged = false
 }

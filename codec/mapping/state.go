@@ -87,11 +87,14 @@ func ParseState(b []byte) (s State, err error) {
 		return s, nil
 	}
 	f := wire.NewFields(b)
-	version, flags, problems := f.Byte(), f.Byte(), int(f.Byte())
+	version := f.Byte()
+	flags := f.Byte()
+	problems := int(f.Byte())
 	if version != stateVersion || problems > MaxProblems {
 		return s, ErrState
 	}
-	s.More, s.Lost = flags&stateMore != 0, flags&stateLost != 0
+	s.More = flags&stateMore != 0
+	s.Lost = flags&stateLost != 0
 	for range problems {
 		s.Problems = append(s.Problems, Problem{f.Byte() == 1, f.Path()})
 	}
@@ -119,9 +122,11 @@ func (m *mapper) rememberRaised(type_ string, p lwm2m.Path) {
 	switch {
 	case slices.Contains(m.state.Raised, r):
 	case len(m.state.Raised) < MaxRaised:
-		m.state.Raised, m.Changed = append(slices.Clip(m.state.Raised), r), true
+		m.state.Raised = append(slices.Clip(m.state.Raised), r)
+		m.Changed = true
 	case !m.state.Lost:
-		m.state.Lost, m.Changed = true, true
+		m.state.Lost = true
+		m.Changed = true
 	}
 }
 
@@ -131,7 +136,8 @@ func (m *mapper) rememberRaised(type_ string, p lwm2m.Path) {
 func (m *mapper) forgetRaised(type_ string, p lwm2m.Path) bool {
 	i := slices.Index(m.state.Raised, Raised{type_, p})
 	if i >= 0 {
-		m.state.Raised, m.Changed = slices.Delete(slices.Clone(m.state.Raised), i, i+1), true
+		m.state.Raised = slices.Delete(slices.Clone(m.state.Raised), i, i+1)
+		m.Changed = true
 	}
 	held := slices.ContainsFunc(m.state.Raised, func(r Raised) bool { return r.Type == type_ })
 	return !held && (i >= 0 || m.state.Lost)
@@ -141,6 +147,7 @@ func (m *mapper) forgetRaised(type_ string, p lwm2m.Path) bool {
 func (m *mapper) forgetAll(type_ string) {
 	other := func(r Raised) bool { return r.Type == type_ }
 	if slices.ContainsFunc(m.state.Raised, other) {
-		m.state.Raised, m.Changed = slices.DeleteFunc(slices.Clone(m.state.Raised), other), true
+		m.state.Raised = slices.DeleteFunc(slices.Clone(m.state.Raised), other)
+		m.Changed = true
 	}
 }

@@ -69,7 +69,8 @@ func ApplyTimestamps(now time.Time, nodes []lwm2m.Node, deviceTime bool) []lwm2m
 		return nodes
 	}
 	instances, counts := findReadings(nodes)
-	nodes, passed := slices.Clone(nodes), map[lwm2m.Path]int{}
+	nodes = slices.Clone(nodes)
+	passed := map[lwm2m.Path]int{}
 	for i := range nodes {
 		n := &nodes[i]
 		r := instances[n.Path.Prefix(2)]
@@ -87,7 +88,8 @@ func ApplyTimestamps(now time.Time, nodes []lwm2m.Node, deviceTime bool) []lwm2m
 // findReadings collects the timestamp resources of each object instance, and counts the values of each
 // path. It ignores values that already have a timestamp.
 func findReadings(nodes []lwm2m.Node) (instances map[lwm2m.Path]*readings, counts map[lwm2m.Path]int) {
-	instances, counts = map[lwm2m.Path]*readings{}, map[lwm2m.Path]int{}
+	instances = map[lwm2m.Path]*readings{}
+	counts = map[lwm2m.Path]int{}
 	for _, n := range nodes {
 		if n.At != 0 || n.Path.Len() < 3 {
 			continue

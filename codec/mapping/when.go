@@ -42,7 +42,8 @@ func (m *mapper) chooseTime(n *lwm2m.Node) Time {
 	own, stamped := n.At.Resolve(m.now)
 	if !stamped {
 		if i, ok := m.findStamp(n.Path); ok && !m.stamps[i].at.IsZero() {
-			own, stamped = m.stamps[i].at.Add(m.stamps[i].fraction), true
+			own = m.stamps[i].at.Add(m.stamps[i].fraction)
+			stamped = true
 		}
 	}
 	switch {

@@ -49,7 +49,8 @@ func (r *Resource) Secret() bool {
 		return false
 	}
 	words := strings.FieldsFunc(r.Name, func(c rune) bool { return !unicode.IsLetter(c) })
-	joined, spaced := strings.ToLower(strings.Join(words, "")), " "+strings.Join(words, " ")
+	joined := strings.ToLower(strings.Join(words, ""))
+	spaced := " " + strings.Join(words, " ")
 	if joined == "token" { // a read-only token is data, such as the credit of a prepayment meter
 		return r.Operations != Read
 	}

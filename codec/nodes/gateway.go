@@ -34,7 +34,9 @@ type EndDevice struct {
 func GatewayOf(types lwm2m.Types) *Gateway {
 	g, _ := types.(*Gateway)
 	if g != nil {
-		g.EndDevices, g.LeftOut, g.lists = g.EndDevices[:0], 0, nil
+		g.EndDevices = g.EndDevices[:0]
+		g.LeftOut = 0
+		g.lists = nil
 	}
 	return g
 }
@@ -45,7 +47,8 @@ func GatewayOf(types lwm2m.Types) *Gateway {
 func (g *Gateway) ListOf(prefix string) *List {
 	list, known := g.lists[prefix]
 	if len(g.EndDevices) == 1 && g.EndDevices[0].Prefix == prefix {
-		list, known = g.EndDevices[0].Values, true
+		list = g.EndDevices[0].Values
+		known = true
 	}
 	if !known && g.TypesOf != nil {
 		list = g.add(prefix)
@@ -65,7 +68,8 @@ func (g *Gateway) add(prefix string) (list *List) {
 	if len(g.EndDevices) == 1 {
 		g.lists = map[string]*List{g.EndDevices[0].Prefix: g.EndDevices[0].Values}
 	}
-	if g.EndDevices = append(g.EndDevices, EndDevice{prefix, list}); g.lists != nil {
+	g.EndDevices = append(g.EndDevices, EndDevice{prefix, list})
+	if g.lists != nil {
 		g.lists[prefix] = list
 	}
 	return list
@@ -78,11 +82,13 @@ func (n Names) CutPrefix(baseName, name string) (prefix string, p lwm2m.Path) {
 	if len(baseName) > MaxName || len(name) > MaxName {
 		return "", p
 	}
-	isAbsolute, joined := strings.HasPrefix(name, "/"), name
+	isAbsolute := strings.HasPrefix(name, "/")
+	joined := name
 	if strings.HasSuffix(baseName, "/") {
 		joined = strings.TrimPrefix(name, "/")
 	}
-	if prefix, p = n.cutPrefix(baseName + joined); prefix == "" && baseName != "" && isAbsolute {
+	prefix, p = n.cutPrefix(baseName + joined)
+	if prefix == "" && baseName != "" && isAbsolute {
 		return n.cutPrefix(name)
 	}
 	return prefix, p

@@ -46,8 +46,11 @@ var alarmMembers = []string{
 func ParseAlarm(body []byte) (a Alarm, err error) {
 	r := newReader(body)
 	a.Source = r.source()
-	a.Type, a.Text, a.Time = r.text("type"), r.text("text"), r.time("time")
-	a.Severity, a.Status = r.severity(), r.status()
+	a.Type = r.text("type")
+	a.Text = r.text("text")
+	a.Time = r.time("time")
+	a.Severity = r.severity()
+	a.Status = r.status()
 	r.require("type", a.Type != "")
 	r.require("text", a.Text != "")
 	r.require("severity", a.Severity != 0)
@@ -105,7 +108,9 @@ type AlarmChange struct {
 // in a field.
 func ParseAlarmChange(body []byte, known func(name string, value json.RawMessage) bool) (c AlarmChange, err error) {
 	r := newReader(body)
-	c.Text, c.Severity, c.Status = r.pointer("text"), r.severity(), r.status()
+	c.Text = r.pointer("text")
+	c.Severity = r.severity()
+	c.Status = r.status()
 	for _, g := range r.fragments {
 		if fixed := slices.Contains(alarmMembers, g.Name) && g.Name != "text" && g.Name != "severity" && g.Name != "status"; fixed && !known(g.Name, g.Raw) {
 			r.fault(fmt.Errorf("%w: the field %s of an alarm cannot be changed", ErrShape, g.Name))

@@ -110,7 +110,8 @@ func ParseBulkRequest(body []byte) (b BulkRequest, err error) {
 // selecting devices and, unless it retries failed devices, an operation prototype. The error wraps
 // ErrShape.
 func (b *BulkRequest) Complete() error {
-	s, named := &b.Selection, 0
+	s := &b.Selection
+	named := 0
 	for _, set := range []bool{s.Group != 0, s.FailedParent != 0, s.Filter != "", len(s.Devices) > 0} {
 		if set {
 			named++

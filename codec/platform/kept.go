@@ -108,7 +108,8 @@ func (f Fragments) KeptBy(m *ManagedObject) error {
 		servers = generatedFileFragments
 	}
 	for _, name := range servers {
-		raw, shown := f.Get(name), m.Fragments.Get(name)
+		raw := f.Get(name)
+		shown := m.Fragments.Get(name)
 		if raw == nil || isNull(raw) && shown == nil {
 			continue
 		}

@@ -49,7 +49,8 @@ func (n NewOperation) ForLwM2M() (NewOperation, error) {
 		case known && n.Text != "" && strings.TrimSpace(n.Text) != text:
 			return n, fmt.Errorf("%w: %s and %s request different actions: create a separate operation for each", ErrShape, asks, f.Name)
 		case known:
-			n.Text, asks = text, f.Name
+			n.Text = text
+			asks = f.Name
 		case strange == "" && f.Name != commandName && !slices.Contains(annotations, f.Name):
 			strange = f.Name
 		}

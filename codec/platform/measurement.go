@@ -104,8 +104,10 @@ func (m *Measurement) takeFragment(g Fragment) (rest json.RawMessage, err error)
 		if err != nil {
 			return nil, fmt.Errorf("%w: %s.%s.unit must be a string", ErrShape, g.Name, s.Name)
 		}
-		m.Series, m.Values = append(m.Series, series.Series{Fragment: g.Name, Name: s.Name, Unit: unit}), append(m.Values, n)
-		if parts = parts.Without("value", "unit"); len(parts) > 0 {
+		m.Series = append(m.Series, series.Series{Fragment: g.Name, Name: s.Name, Unit: unit})
+		m.Values = append(m.Values, n)
+		parts = parts.Without("value", "unit")
+		if len(parts) > 0 {
 			others = append(others, Fragment{s.Name, parts.Append(nil)})
 		}
 	}

@@ -138,7 +138,8 @@ func (i SoftwareItem) check() error {
 	case i.Deletes() && (i.Type == SoftwareOfFirmware || i.Type == SoftwareOfComponent):
 		return fmt.Errorf("expected a software package to delete, found an item of the type %s", i.Type)
 	case i.Deletes():
-		u.Version, u.URL = cmp.Or(u.Version, "any"), ""
+		u.Version = cmp.Or(u.Version, "any")
+		u.URL = ""
 	}
 	return u.Check()
 }
@@ -201,7 +202,9 @@ func softwareCommand(f Fragment, all Fragments) (string, error) {
 	if err == nil {
 		for n := range u.Items {
 			i := &u.Items[n]
-			i.Name, i.Version, i.URL = strings.TrimSpace(i.Name), strings.TrimSpace(i.Version), strings.TrimSpace(i.URL)
+			i.Name = strings.TrimSpace(i.Name)
+			i.Version = strings.TrimSpace(i.Version)
+			i.URL = strings.TrimSpace(i.URL)
 		}
 		err = u.Check()
 	}

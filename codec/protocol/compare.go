@@ -105,7 +105,8 @@ func (s *Set) Plan(objects []*model.Object) []Upload {
 			if p.Object.Version != o.Version {
 				continue
 			}
-			u.Stored, u.Changes = p, Compare(p.Object, o)
+			u.Stored = p
+			u.Changes = Compare(p.Object, o)
 			for _, r := range p.list {
 				if r.Mapping != nil && o.Resource(r.ID) == nil {
 					u.Unused = append(u.Unused, r.ID)

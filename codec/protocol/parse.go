@@ -53,7 +53,8 @@ func ParseMappings(raw []byte, o *model.Object) (Mappings, error) {
 		}
 		var r *model.Resource
 		if o != nil {
-			if r = o.Resource(uint16(id)); r == nil {
+			r = o.Resource(uint16(id))
+			if r == nil {
 				b.fault(member.Name, "object %d %q version %s does not define this resource", o.ID, o.Name, o.Version)
 				continue
 			}
@@ -91,7 +92,8 @@ func (b *body) mapping(r *model.Resource) (m Mapping) {
 		kind = r.Type
 	}
 	if o, ok := b.object("measurement"); ok {
-		m.Measurement, m.UnitFromDevice = o.measurement(), o.bool("unitFromDevice")
+		m.Measurement = o.measurement()
+		m.UnitFromDevice = o.bool("unitFromDevice")
 		o.close()
 	}
 	if o, ok := b.object("alarm"); ok {
@@ -171,7 +173,8 @@ func (b *body) measurement() *Measurement {
 	series := b.text("series", true)
 	fragment, name, ok := strings.Cut(series, ".")
 	if !ok { // without a dot, the measurement's type is used as the fragment name
-		fragment, name = m.Type, series
+		fragment = m.Type
+		name = series
 	}
 	switch {
 	case series == "" || m.Type == "" && !ok:
@@ -180,7 +183,8 @@ func (b *body) measurement() *Measurement {
 	case slices.Contains(reserved, fragment):
 		b.fault("series", "%q cannot be used as a fragment name, because it is a standard field of a measurement", fragment)
 	}
-	m.Fragment, m.Series = fragment, name
+	m.Fragment = fragment
+	m.Series = name
 	return m
 }
 
@@ -268,7 +272,8 @@ func (b *body) validation(kind lwm2m.Kind) (out rule.Groups) {
 // value may be a JSON string, number or Boolean. It records an error and returns nil if the rule cannot
 // be created.
 func (b *body) rule(kind lwm2m.Kind) *rule.Rule {
-	type_, comparison := b.text("type", true), b.text("rule", true)
+	type_ := b.text("type", true)
+	comparison := b.text("rule", true)
 	raw := b.raw("value")
 	var value string
 	switch {

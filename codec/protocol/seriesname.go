@@ -39,7 +39,8 @@ func (s *Set) indexSeries(p *Protocol) {
 // If another mapping could produce the same name, the object and resource IDs are appended, as in
 // T_1_of_3303_5700.
 func (s *Set) SeriesName(to *Measurement, p lwm2m.Path, first bool) (fragment, name string) {
-	fragment, name = Expand(to.Fragment, p.Instance()), Expand(to.Series, p.Instance())
+	fragment = Expand(to.Fragment, p.Instance())
+	name = Expand(to.Series, p.Instance())
 	if placeholders(to.Fragment)+placeholders(to.Series) == 0 {
 		if first {
 			return fragment, name

@@ -112,7 +112,8 @@ func NewSet(own, management *Uploads) *Set {
 		v.uploaded = append(v.uploaded, newProtocol(o, origin, mappings[o.ID]))
 		s.objects[o.ID] = v
 	}
-	s.series, s.alarms = make(map[string][]seriesSource), make(map[alarmKey][]AlarmSource)
+	s.series = make(map[string][]seriesSource)
+	s.alarms = make(map[alarmKey][]AlarmSource)
 	for _, p := range s.Protocols() {
 		s.indexSeries(p)
 		s.indexAlarms(p)
@@ -178,7 +179,8 @@ func newProtocol(o *model.Object, origin Origin, mappings []layer) *Protocol {
 		r := &o.Resources[i]
 		p.list[i].Resource = r
 		if l := layerOf(r.ID, o.Version, mappings); l != nil {
-			p.list[i].Mapping, p.list[i].From = l.list.Get(r.ID), Source{Management, l.version}
+			p.list[i].Mapping = l.list.Get(r.ID)
+			p.list[i].From = Source{Management, l.version}
 			if l.own {
 				p.list[i].From.Origin = Own
 			}

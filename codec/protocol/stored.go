@@ -113,8 +113,11 @@ func ParseDefinition(b []byte) (d Definition, err error) {
 	d = Definition{Created: f.Time(), Updated: f.Time()}
 	o := &model.Object{ID: f.Uint16(), Version: version(&f), LwM2MVersion: version(&f)}
 	bits := f.Byte()
-	o.Multiple, o.Mandatory = bits&flagMultiple != 0, bits&flagMandatory != 0
-	o.Name, o.URN, o.Description = f.Text(), f.Text(), f.Text()
+	o.Multiple = bits&flagMultiple != 0
+	o.Mandatory = bits&flagMandatory != 0
+	o.Name = f.Text()
+	o.URN = f.Text()
+	o.Description = f.Text()
 	count := f.Uvarint()
 	if count > model.MaxDDFResources {
 		return Definition{}, ErrRecord
@@ -122,10 +125,16 @@ func ParseDefinition(b []byte) (d Definition, err error) {
 	last := -1
 	for ; count > 0 && !f.CutOff(); count-- {
 		r := model.Resource{ID: f.Uint16()}
-		bits, kind := f.Byte(), f.Byte()
-		r.Operations, r.Multiple, r.Mandatory = model.Operations(bits&7), bits&flagMultiple != 0, bits&flagMandatory != 0
+		bits := f.Byte()
+		kind := f.Byte()
+		r.Operations = model.Operations(bits & 7)
+		r.Multiple = bits&flagMultiple != 0
+		r.Mandatory = bits&flagMandatory != 0
 		r.Type = lwm2m.Kind(kind)
-		r.Name, r.Range, r.Units, r.Description = f.Text(), f.Text(), f.Text(), f.Text()
+		r.Name = f.Text()
+		r.Range = f.Text()
+		r.Units = f.Text()
+		r.Description = f.Text()
 		if r.Type > lwm2m.KindCorelnk || int(r.ID) <= last {
 			return Definition{}, ErrRecord
 		}

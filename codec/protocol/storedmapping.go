@@ -54,7 +54,8 @@ func ParseStoredMapping(raw []byte) (Mapping, error) {
 	if !ok {
 		return Mapping{}, faults
 	}
-	version, groups := b.raw("version"), b.readGroups()
+	version := b.raw("version")
+	groups := b.readGroups()
 	m := b.mapping(nil)
 	m.Groups = groups
 	switch string(version) {

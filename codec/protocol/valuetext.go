@@ -22,7 +22,8 @@ func ExpandValue(text, value, limit string) string {
 	for {
 		before, _, found := strings.Cut(text, "{")
 		b.WriteString(before)
-		if text = text[len(before):]; !found {
+		text = text[len(before):]
+		if !found {
 			return b.String()
 		}
 		for _, pair := range [][2]string{

@@ -12,7 +12,9 @@ func (p *Protocol) WithoutDeviceFilters() *Protocol {
 			continue
 		}
 		m := *r.Mapping
-		m.Actions, m.Groups, m.filters = slices.Clone(m.Actions), nil, nil
+		m.Actions = slices.Clone(m.Actions)
+		m.Groups = nil
+		m.filters = nil
 		for k := range m.Actions {
 			m.Actions[k].Filter = ""
 		}

@@ -45,11 +45,13 @@ func (d Details) Difference(line Details) (c DetailsChange) {
 	merged := map[string]string{}
 	maps.Copy(merged, d.Attributes)
 	for _, name := range slices.Sorted(maps.Keys(line.Attributes)) {
-		stored, wanted := attributes.Normalize(d.Attributes[name]), line.Attributes[name]
+		stored := attributes.Normalize(d.Attributes[name])
+		wanted := line.Attributes[name]
 		if stored == wanted {
 			continue
 		}
-		merged[name], c.Columns = wanted, append(c.Columns, attributes.Prefix+name)
+		merged[name] = wanted
+		c.Columns = append(c.Columns, attributes.Prefix+name)
 		if hasLostLeadingZeros(stored, wanted) {
 			c.Faults = append(c.Faults, Fault{Column: attributes.Prefix + name,
 				Reason: "lacks the leading zeros of the stored value, which a spreadsheet has probably removed: " +

@@ -63,14 +63,16 @@ func marksSuspension(remarks string) bool {
 // AppendMarkedCSV is like AppendCSV, with further remarks.
 func (c *DetailColumns) AppendMarkedCSV(dst []byte, device Device, d Details, remarks ...string) []byte {
 	var cells []byte
-	guarded, written := false, 0
+	guarded := false
+	written := 0
 	for _, name := range c.names {
 		value, found := d.Attributes[name]
 		if found {
 			written++
 		}
 		safe := guardAttribute(value)
-		cells, guarded = AppendCell(append(cells, ';'), safe), guarded || safe != value
+		cells = AppendCell(append(cells, ';'), safe)
+		guarded = guarded || safe != value
 	}
 	if c.position && d.HasPosition() {
 		cells = append(cells, ";"+attributes.FormatDegrees(d.Latitude)+";"+attributes.FormatDegrees(d.Longitude)...)

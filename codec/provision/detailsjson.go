@@ -49,7 +49,8 @@ func parseAttributes(raw json.RawMessage) (values map[string]string, faults Faul
 	values = map[string]string{}
 	for _, f := range fields {
 		value, err := fields.Text(f.Name)
-		switch value = attributes.Normalize(value); {
+		value = attributes.Normalize(value)
+		switch {
 		case !attributes.IsName(f.Name):
 			reject(attributesField, "has the invalid name %.40q: a name must consist of %s", f.Name, attributes.NameRule)
 		case err != nil:

@@ -60,7 +60,8 @@ func (r *Reader) readDetails() (d Details, faults Faults) {
 	text := string(r.cells.text)
 	values := map[string]string{} // the nonempty cells, by column name
 	for _, c := range r.header.details {
-		value, reason := attributes.Normalize(r.cell(text, c.index)), ""
+		value := attributes.Normalize(r.cell(text, c.index))
+		reason := ""
 		name, isAttribute := attributes.CutPrefix(c.name)
 		switch earlier := values[c.name]; {
 		case value == "" || value == earlier:
@@ -77,7 +78,8 @@ func (r *Reader) readDetails() (d Details, faults Faults) {
 		case isAttribute:
 			d.Attributes[name] = value
 		}
-		if values[c.name] = value; reason != "" {
+		values[c.name] = value
+		if reason != "" {
 			faults = append(faults, Fault{Column: c.name, Reason: reason})
 		}
 	}

@@ -29,7 +29,8 @@ func (d *Device) Difference(line *Device) (columns []string, change []byte) {
 	var members platform.Fragments
 	for i := range devices.columns {
 		c := &devices.columns[i]
-		stored, wanted := d.cell(c), line.cell(c)
+		stored := d.cell(c)
+		wanted := line.cell(c)
 		switch {
 		case wanted == "" && stored != "" && (newMode[c.Group] || newMode[c.readIn] && c.Need != NeedNever):
 			members = append(members, platform.Fragment{Name: c.Name, Raw: json.RawMessage("null")})

@@ -32,7 +32,8 @@ func Guard(text string) string {
 	if strings.Contains(text, `\u`) {
 		text = escape.ReplaceAllString(text, `\u005cu$1`)
 	}
-	if text = jsontext.EscapeControls(text); !strings.ContainsAny(text, formulaSigns) {
+	text = jsontext.EscapeControls(text)
+	if !strings.ContainsAny(text, formulaSigns) {
 		return text
 	}
 	return formula.ReplaceAllString(text, "${2}'${1}${3}")

@@ -143,7 +143,8 @@ func serverKey() ops[Device] {
 	o := octets(func(d *Device) *[]byte { return &d.ServerPublicKey })
 	parseBytes := o.parse
 	o.parse = func(c check, d *Device, s string) string {
-		d.ServerPublicKey, d.ServerCertificate = nil, ""
+		d.ServerPublicKey = nil
+		d.ServerCertificate = ""
 		if block, _ := pem.Decode([]byte(s)); block != nil && (block.Type == "CERTIFICATE" || block.Type == "PUBLIC KEY") {
 			s = hex.EncodeToString(block.Bytes)
 		}
@@ -160,7 +161,10 @@ func serverKey() ops[Device] {
 		}
 		return hex.EncodeToString(d.ServerPublicKey), len(d.ServerPublicKey) > 0
 	}
-	o.clear = func(d *Device) { d.ServerPublicKey, d.ServerCertificate = nil, "" }
+	o.clear = func(d *Device) {
+		d.ServerPublicKey = nil
+		d.ServerCertificate = ""
+	}
 	return o
 }
 
@@ -204,11 +208,13 @@ func (b *builder) checkServerKey() {
 // unencrypted.
 func (b *builder) checkKeyPair() {
 	d := &b.device
-	public, field := d.RawPublicKey, "rawPublicKey"
+	public := d.RawPublicKey
+	field := "rawPublicKey"
 	if d.Mode == X509 {
 		field = "x509ClientCertificate"
 		if c, err := x509.ParseCertificate(d.Certificate); err == nil {
-			if public = c.RawSubjectPublicKeyInfo; d.Endpoint != "" && c.Subject.CommonName != d.Endpoint {
+			public = c.RawSubjectPublicKeyInfo
+			if d.Endpoint != "" && c.Subject.CommonName != d.Endpoint {
 				b.about(field, fmt.Sprintf("is issued to %.100q, but its common name (CN) must be the endpoint id", c.Subject.CommonName))
 			}
 		}

@@ -75,7 +75,9 @@ func (r *Reader) readSheetMark(head []byte) int {
 	if !bytes.HasPrefix(head, []byte(SheetMark)) {
 		return 0
 	}
-	r.isSheet, r.number = true, 0 // this line is not a row
+	// This line is not a row.
+	r.isSheet = true
+	r.number = 0
 	length := firstLine(head)
 	for warning := range strings.FieldsFuncSeq(string(head[len(SheetMark):length]), unicode.IsControl) {
 		if len(r.warnings) < maxSheetWarnings {
@@ -115,9 +117,11 @@ func (r *Reader) rejectFaultyCells(line *Line) bool {
 	text := string(r.cells.text)
 	valid := builder{rules: r.rules}
 	for i, field := range r.header.fields {
-		cell, fault := r.cell(text, i), Fault{Column: r.header.detailAt(i)}
+		cell := r.cell(text, i)
+		fault := Fault{Column: r.header.detailAt(i)}
 		if field >= 0 {
-			fault.Column, fault.Name = devices.columns[field].Column, devices.columns[field].Name
+			fault.Column = devices.columns[field].Column
+			fault.Name = devices.columns[field].Name
 		}
 		switch {
 		case fault.Column == "" || cell == "":

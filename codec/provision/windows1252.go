@@ -44,7 +44,9 @@ func (r *Reader) recodeWindows1252() {
 		text = append(text, cell...)
 		ends = append(ends, len(text))
 	}
-	c.text, c.ends, c.bad = text, ends, -1
+	c.text = text
+	c.ends = ends
+	c.bad = -1
 	r.warn(windows1252Warning)
 }
 
@@ -64,7 +66,8 @@ func decodeWindows1252(cell string) (text string, plausible bool) {
 	run := 0
 	for _, b := range []byte(cell) {
 		r := charmap.Windows1252.DecodeByte(b)
-		if run++; b < utf8.RuneSelf {
+		run++
+		if b < utf8.RuneSelf {
 			run = 0
 		} else if run > maxSpecialRun || r == utf8.RuneError || unicode.IsControl(r) {
 			return "", false

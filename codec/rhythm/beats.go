@@ -123,7 +123,8 @@ func gapOf(seconds int64) gap {
 }
 
 func (g gap) duration() time.Duration {
-	seconds, exponent := int64(g)&(1<<10-1), g>>10
+	seconds := int64(g) & (1<<10 - 1)
+	exponent := g >> 10
 	if exponent > 0 {
 		seconds = (seconds + 1<<10) << (exponent - 1)
 	}
@@ -148,7 +149,8 @@ func (b *Beats) Parse(raw []byte) (n int, err error) {
 	if len(raw) < 13 {
 		return 0, ErrBeats
 	}
-	low, high := binary.BigEndian.Uint64(raw), binary.BigEndian.Uint32(raw[8:])
+	low := binary.BigEndian.Uint64(raw)
+	high := binary.BigEndian.Uint32(raw[8:])
 	began, n := binary.Uvarint(raw[12:])
 	*b = Beats{began: uint16(began), hours: uint32(low>>56) | high>>gapBits<<8}
 	if n <= 0 || began > maxBegan || b.hours == 0 || b.hours > hoursMask {

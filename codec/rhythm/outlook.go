@@ -41,7 +41,8 @@ func (f *Facts) Outlook(v *View, now time.Time) (o Outlook) {
 	if v.Regular {
 		o.Missed = pastHours(missedHours(heard, v.Usual), present)
 	}
-	next, usual := v.Next, v.Usual
+	next := v.Next
+	usual := v.Usual
 	if v.State == Lost {
 		next = f.Last.Add(usual)
 	}
@@ -50,7 +51,8 @@ func (f *Facts) Outlook(v *View, now time.Time) (o Outlook) {
 		o.Missed |= repeated(next, usual, (present-OutlookHours+1)*3600, now.Unix()) &^ o.Came
 	case v.State == Awake, v.State == Asleep, v.State == AlwaysOn:
 		if !v.Regular && heard&0b1110 == 0b1110 { // no regular interval, but the device sends every hour
-			next, usual = now, time.Hour
+			next = now
+			usual = time.Hour
 		}
 		o.ToCome = repeated(next, usual, (present+1)*3600, (present+1+OutlookHours)*3600)
 	}
@@ -71,7 +73,8 @@ func pastHours(ago uint32, present int64) HourSet {
 // Whole hours are imprecise, so a pause that is only one hour longer than usual is not a miss. This tolerance
 // does not apply to a device that checks in more often than hourly.
 func missedHours(heard uint32, usual time.Duration) (missed uint32) {
-	step, slack := int((usual+time.Hour-1)/time.Hour), 1
+	step := int((usual + time.Hour - 1) / time.Hour)
+	slack := 1
 	if usual+tolerance(usual) < time.Hour {
 		slack = 0
 	}

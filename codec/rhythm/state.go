@@ -71,7 +71,8 @@ func At(f *Facts, now time.Time) View {
 		v.State = NeverSeen
 		return v
 	case f.SignedOff:
-		v.State, v.Since = SignedOff, f.Last
+		v.State = SignedOff
+		v.Since = f.Last
 		return v
 	}
 	f.estimate(&v)
@@ -84,15 +85,21 @@ func At(f *Facts, now time.Time) View {
 	}
 	switch listens := !f.Unreachable && (f.Window == 0 || !now.After(sleeps)); {
 	case !v.LostAt.IsZero() && now.After(v.LostAt):
-		v.State, v.Since, v.Next = Lost, v.LostAt, time.Time{}
+		v.State = Lost
+		v.Since = v.LostAt
+		v.Next = time.Time{}
 	case listens && f.Window > 0:
-		v.State, v.Since, v.AwakeUntil = Awake, f.checkedIn(), sleeps
+		v.State = Awake
+		v.Since = f.checkedIn()
+		v.AwakeUntil = sleeps
 	case !v.Next.IsZero() && now.After(f.put(v.Next.Add(tolerance(v.Usual)))):
-		v.State, v.Since = Late, v.Next
+		v.State = Late
+		v.Since = v.Next
 	case listens:
 		v.State = AlwaysOn
 	default:
-		v.State, v.Since = Asleep, sleeps
+		v.State = Asleep
+		v.Since = sleeps
 	}
 	return v
 }
@@ -108,7 +115,8 @@ func (f *Facts) MissedAt() (at time.Time) {
 		return at
 	}
 	var v View
-	if f.estimate(&v); v.Usual > 0 {
+	f.estimate(&v)
+	if v.Usual > 0 {
 		at = f.put(f.Last.Add(v.Usual + tolerance(v.Usual)))
 	}
 	if lost := f.put(f.Last.Add(f.Silence)); f.Silence > 0 && (at.IsZero() || lost.Before(at)) {
@@ -120,7 +128,8 @@ func (f *Facts) MissedAt() (at time.Time) {
 // estimate fills in the fields of v that predict the next check-in: Usual, Next, Regular and Irregular.
 func (f *Facts) estimate(v *View) {
 	median, steady := f.Beats.Usual()
-	v.Regular, v.Irregular = steady, median > 0 && !steady
+	v.Regular = steady
+	v.Irregular = median > 0 && !steady
 	switch {
 	case v.Irregular:
 		return
@@ -133,7 +142,8 @@ func (f *Facts) estimate(v *View) {
 		return
 	}
 	// If the device stayed awake for longer than its usual interval, measure from its last message.
-	if v.Next = f.checkedIn().Add(v.Usual); !v.Next.After(f.Last) {
+	v.Next = f.checkedIn().Add(v.Usual)
+	if !v.Next.After(f.Last) {
 		v.Next = f.Last.Add(v.Usual)
 	}
 }

@@ -156,8 +156,10 @@ func (g Groups) CheckWithin(b *Budget, v lwm2m.Value, last Last) error {
 		failed := false
 		for _, r := range group {
 			verdict := b.Test(r, v, last)
-			if failed = verdict != Holds; failed {
-				broken, tooCostly = append(broken, r), tooCostly || verdict == TooCostly
+			failed = verdict != Holds
+			if failed {
+				broken = append(broken, r)
+				tooCostly = tooCostly || verdict == TooCostly
 				break
 			}
 		}

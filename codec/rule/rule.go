@@ -91,10 +91,12 @@ func (f *Fault) Error() string { return "rule: " + f.Member + ": " + f.Text }
 // the rule applies to, or KindNone if unknown. Every error is a *Fault.
 func New(kind lwm2m.Kind, type_, comparison, value string) (*Rule, error) {
 	r := &Rule{Value: value}
-	if r.Type = find(types, type_); r.Type == "" {
+	r.Type = find(types, type_)
+	if r.Type == "" {
 		return nil, &Fault{"type", fmt.Sprintf("%q is not valid: it must be one of %s", type_, strings.Join(types, ", "))}
 	}
-	if r.Comparison = find(comparisons[r.Type], comparison); r.Comparison == "" {
+	r.Comparison = find(comparisons[r.Type], comparison)
+	if r.Comparison == "" {
 		return nil, &Fault{"rule", fmt.Sprintf("%q is not valid: it must be one of %s for a %s rule", comparison, strings.Join(comparisons[r.Type], ", "), r.Type)}
 	}
 	if !suits(r.Type, kind) {
@@ -170,7 +172,8 @@ func (r *Rule) prepare(kind lwm2m.Kind) string {
 		if err != nil {
 			return fmt.Sprintf("%q is not a date such as 2026-01-31 or 2026-01-31T12:00:00Z", r.Value)
 		}
-		r.at, r.day = at, len(trimmed) == len(time.DateOnly)
+		r.at = at
+		r.day = len(trimmed) == len(time.DateOnly)
 	case ObjectLink:
 		p, err := lwm2m.ParsePath(trimmed)
 		if err != nil || p.Len() < 3 {

@@ -92,7 +92,8 @@ type Aggregate struct {
 // Add updates the statistics with the value n.
 func (a *Aggregate) Add(n Number) {
 	if a.Count == 0 {
-		a.Min, a.Max = n, n
+		a.Min = n
+		a.Max = n
 	} else if n.Compare(a.Min) < 0 {
 		a.Min = n
 	} else if n.Compare(a.Max) > 0 {

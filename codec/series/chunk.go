@@ -66,11 +66,13 @@ func AppendChunk(dst []byte, points []Point) []byte {
 // appendTimes appends the times column of a chunk. It omits the first row's time, which is part of the
 // chunk's key.
 func appendTimes(dst []byte, points []Point) []byte {
-	last, delta := points[0].Time, int64(0)
+	last := points[0].Time
+	delta := int64(0)
 	for _, p := range points[1:] {
 		d := p.Time - last
 		dst = binary.AppendUvarint(dst, zigzag(d-delta))
-		last, delta = p.Time, d
+		last = p.Time
+		delta = d
 	}
 	return dst
 }
@@ -149,12 +151,14 @@ func appendOthers(dst []byte, points []Point) []byte {
 // appendDevice appends the device time column of a chunk, with an entry for each row that has a device
 // timestamp.
 func appendDevice(dst []byte, points []Point) []byte {
-	row, ahead := -1, int64(0)
+	row := -1
+	ahead := int64(0)
 	for i := range points {
 		if p := &points[i]; p.Device != 0 {
 			dst = binary.AppendUvarint(dst, uint64(i-row-1))
 			dst = binary.AppendVarint(dst, p.Device-p.Time-ahead)
-			row, ahead = i, p.Device-p.Time
+			row = i
+			ahead = p.Device - p.Time
 		}
 	}
 	return dst
@@ -196,7 +200,8 @@ func (n Number) scaled(places uint8) (m int64, ok bool) {
 		return 0, false
 	}
 	const room = math.MaxInt64 / 4 // leaves room for sums and differences
-	m, by := int64(n.bits), powers[places-n.kind]
+	m = int64(n.bits)
+	by := powers[places-n.kind]
 	if magnitude(m) > 1<<32 && (m > room/by || m < -room/by) { // the first test avoids slow divisions
 		return 0, false
 	}
@@ -224,7 +229,11 @@ func ParseChunkBetween(b []byte, first, from, to int64, wanted func(shape uint32
 		return nil, ErrRecord
 	}
 	c := columns{count: int(count)}
-	times, ns, kinds, others, device := f.Bytes(), f.Bytes(), f.Bytes(), f.Bytes(), f.Bytes()
+	times := f.Bytes()
+	ns := f.Bytes()
+	kinds := f.Bytes()
+	others := f.Bytes()
+	device := f.Bytes()
 	if f.CutOff() || !c.readTimes(times, first, from, to) {
 		return nil, ErrRecord
 	}
@@ -252,7 +261,8 @@ func ParseChunkBetween(b []byte, first, from, to int64, wanted func(shape uint32
 // chunk header.
 func ChunkLen(b []byte) int {
 	f := wire.NewFields(b)
-	version, count := f.Byte(), f.Uvarint()+1
+	version := f.Byte()
+	count := f.Uvarint() + 1
 	if f.CutOff() || version != chunkVersion || count > MaxChunk {
 		return 0
 	}

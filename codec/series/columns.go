@@ -30,7 +30,8 @@ type kind struct {
 // point returns the Point for the chunk's row with the given index, or nil if that row is outside the
 // decoded range.
 func (c *columns) point(row int) *Point {
-	if row -= c.skipped; row < 0 || row >= len(c.points) {
+	row -= c.skipped
+	if row < 0 || row >= len(c.points) {
 		return nil
 	}
 	return &c.points[row]
@@ -56,7 +57,9 @@ func shortDelta(first, second byte) (delta int64, length int) {
 // readTimes decodes the times column b, starting from the first row's time, and creates a Point for
 // each row in the range [from, to). It returns false if the column is malformed.
 func (c *columns) readTimes(b []byte, time, from, to int64) bool {
-	row, at, delta := 0, 0, int64(0)
+	row := 0
+	at := 0
+	delta := int64(0)
 	for ; time < to; time += delta {
 		if time < from && c.points == nil {
 			c.skipped++
@@ -66,19 +69,22 @@ func (c *columns) readTimes(b []byte, time, from, to int64) bool {
 			}
 			c.points = append(c.points, Point{Time: time})
 		}
-		if row++; row == c.count {
+		row++
+		if row == c.count {
 			return at == len(b)
 		}
 		if at+1 < len(b) && b[at]&b[at+1] < 0x80 {
 			change, length := shortDelta(b[at], b[at+1])
-			delta, at = delta+change, at+length
+			delta += change
+			at += length
 			continue
 		}
 		change, rest := cutDelta(b[at:])
 		if rest == nil {
 			return false
 		}
-		delta, at = delta+change, len(b)-len(rest)
+		delta += change
+		at = len(b) - len(rest)
 	}
 	return true
 }
@@ -91,7 +97,9 @@ func (c *columns) readNs(b []byte) bool {
 	}
 	f := wire.NewFields(b)
 	for row := range c.count {
-		if p, n := c.point(row), f.Uvarint(); p != nil {
+		p := c.point(row)
+		n := f.Uvarint()
+		if p != nil {
 			p.N = uint16(n)
 		}
 	}
@@ -103,7 +111,8 @@ func (c *columns) readNs(b []byte) bool {
 func (c *columns) readOthers(b []byte) bool {
 	f := wire.NewFields(b)
 	for f.Len() > 0 {
-		row, other := f.Uvarint(), f.Bytes()
+		row := f.Uvarint()
+		other := f.Bytes()
 		if f.CutOff() || row >= uint64(c.count) {
 			return false
 		}
@@ -164,7 +173,8 @@ func (c *columns) readKinds(b []byte) bool {
 	}
 	at := 0
 	for at < c.count {
-		k, run := f.Uvarint(), f.Uvarint()
+		k := f.Uvarint()
+		run := f.Uvarint()
 		if f.CutOff() || k >= n || run == 0 || run > uint64(c.count-at) || !c.assignShape(int(k), at, int(run)) {
 			return false
 		}
@@ -178,19 +188,24 @@ func (c *columns) readKinds(b []byte) bool {
 // of rows. It returns false if the chunk would exceed MaxChunkValues.
 func (c *columns) assignShape(k, at, run int) bool {
 	kind := &c.kinds[k]
-	if c.values += run * kind.values; c.values > MaxChunkValues {
+	c.values += run * kind.values
+	if c.values > MaxChunkValues {
 		return false
 	}
 	before := min(max(c.skipped-at, 0), run)
 	after := min(max(at+run-c.skipped-len(c.points), 0), run)
-	kind.before, kind.after = kind.before+before, kind.after+after
-	at, run = at+before-c.skipped, run-before-after
+	kind.before += before
+	kind.after += after
+	at = at + before - c.skipped
+	run = run - before - after
 	values := make([]Number, run*kind.values)
 	for i := at; i < at+run; i++ {
 		kind.rows = append(kind.rows, i)
 		r := &c.points[i].Row
-		r.Shape, r.Inline = kind.shape, kind.inline
-		r.Values, values = values[:kind.values:kind.values], values[kind.values:]
+		r.Shape = kind.shape
+		r.Inline = kind.inline
+		r.Values = values[:kind.values:kind.values]
+		values = values[kind.values:]
 	}
 	return true
 }
@@ -203,7 +218,8 @@ func (c *columns) read(k, column int, b []byte) bool {
 	if len(b) == 0 {
 		return len(kind.rows) == 0
 	}
-	places, b := b[0], b[1:]
+	places := b[0]
+	b = b[1:]
 	if places == float {
 		return c.readEach(kind, column, b)
 	}
@@ -227,14 +243,16 @@ func sumDeltas(b []byte, n int) (sum int64, rest []byte) {
 	for range n {
 		if at+1 < len(b) && b[at]&b[at+1] < 0x80 {
 			delta, length := shortDelta(b[at], b[at+1])
-			sum, at = sum+delta, at+length
+			sum += delta
+			at += length
 			continue
 		}
 		delta, rest := cutDelta(b[at:])
 		if rest == nil {
 			return 0, nil
 		}
-		sum, at = sum+delta, len(b)-len(rest)
+		sum += delta
+		at = len(b) - len(rest)
 	}
 	return sum, b[at:]
 }
@@ -247,7 +265,8 @@ func (c *columns) readEach(kind *kind, column int, b []byte) bool {
 		if err != nil {
 			return false
 		}
-		if b = rest; i >= 0 {
+		b = rest
+		if i >= 0 {
 			c.points[kind.rows[i]].Values[column] = v
 		}
 	}
@@ -258,7 +277,8 @@ func (c *columns) readEach(kind *kind, column int, b []byte) bool {
 // equal with ==.
 func reduced(m int64, places uint8) Number {
 	for places > 0 && m%10 == 0 {
-		m, places = m/10, places-1
+		m = m / 10
+		places--
 	}
 	return Number{uint64(m), places}
 }

@@ -102,8 +102,11 @@ func parseNumber(text string) (Number, error) {
 // too many digits.
 func parseDecimal(text string) (n Number, ok bool) {
 	rest, negative := strings.CutPrefix(text, "-")
-	mantissa, exponent, places := uint64(0), 0, 0
-	digits, point := 0, false
+	mantissa := uint64(0)
+	exponent := 0
+	places := 0
+	digits := 0
+	point := false
 	for i := 0; i < len(rest); i++ {
 		switch c := rest[i]; {
 		case c >= '0' && c <= '9':
@@ -123,7 +126,8 @@ func parseDecimal(text string) (n Number, ok bool) {
 			if err != nil || e < -400 || e > 400 {
 				return n, false
 			}
-			exponent, i = e, len(rest)
+			exponent = e
+			i = len(rest)
 		default:
 			return n, false
 		}
@@ -141,7 +145,8 @@ func decimal(mantissa uint64, places int, negative bool) (n Number, ok bool) {
 		return Number{}, true
 	}
 	for places > 0 && mantissa%10 == 0 {
-		mantissa, places = mantissa/10, places-1
+		mantissa = mantissa / 10
+		places--
 	}
 	for ; places < 0; places++ {
 		if mantissa > math.MaxUint64/10 {
@@ -185,7 +190,8 @@ func (n Number) Float64() float64 {
 // Compare returns -1, 0 or 1 if n is less than, equal to or greater than o. The comparison is exact.
 func (n Number) Compare(o Number) int {
 	if n.kind == o.kind && n.kind <= maxPlaces {
-		switch a, b := int64(n.bits), int64(o.bits); {
+		a, b := int64(n.bits), int64(o.bits)
+		switch {
 		case a < b:
 			return -1
 		case a > b:
@@ -288,7 +294,8 @@ func cutNumber(b []byte) (n Number, rest []byte, err error) {
 		if len(b) == 0 || b[0] > maxPlaces {
 			return n, nil, ErrRecord
 		}
-		kind, b = b[0], b[1:]
+		kind = b[0]
+		b = b[1:]
 	} else if u >= kinds {
 		return n, nil, ErrRecord
 	}

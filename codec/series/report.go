@@ -186,7 +186,8 @@ func ClassifyReport(b []byte) (event, alarm bool) {
 // Of the argument device, only the field Device is used. The results do not refer to b.
 func ParseReport(device Key, b []byte) (e *Event, a *Alarm, moved *Key, err error) {
 	f := wire.NewFields(b)
-	version, what := f.Byte(), f.Byte()
+	version := f.Byte()
+	what := f.Byte()
 	if version != reportVersion {
 		return nil, nil, nil, ErrRecord
 	}
@@ -200,7 +201,9 @@ func ParseReport(device Key, b []byte) (e *Event, a *Alarm, moved *Key, err erro
 		a = &Alarm{}
 		r = &a.Report
 		r.parse(&f)
-		a.Severity, a.Status, a.Count = Severity(f.Byte()), Status(f.Byte()), f.Uvarint()
+		a.Severity = Severity(f.Byte())
+		a.Status = Status(f.Byte())
+		a.Count = f.Uvarint()
 		a.First = Key{device.Device, int64(f.Uvarint()), uint16(f.Uvarint())}
 		a.Time = int64(f.Uvarint())
 	case isMoved:

@@ -81,7 +81,8 @@ func ParseRow(b []byte, r *Row) error {
 		if err != nil {
 			return err
 		}
-		r.Values, rest = append(r.Values, v), left
+		r.Values = append(r.Values, v)
+		rest = left
 	}
 	return nil
 }

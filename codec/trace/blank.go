@@ -72,7 +72,8 @@ func BlankPayload(format lwm2m.Format, base lwm2m.Path, payload []byte, options 
 	}
 	for i := range nodes {
 		if registry.Secret(nodes[i].Path) {
-			nodes[i].Value, blanked = blankValue(nodes[i].Value), true
+			nodes[i].Value = blankValue(nodes[i].Value)
+			blanked = true
 		}
 	}
 	if !blanked {

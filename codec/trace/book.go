@@ -125,7 +125,8 @@ func (b *Book) findExchange(r *record, d *Datagram, bootstrap bool) *place {
 func (b *Book) drop(of ids.Endpoint, r *record) {
 	b.bytes -= b.order.Remove(r.places[0]).(*place).bytes
 	r.places[0] = nil
-	if r.places = r.places[1:]; len(r.places) == 0 {
+	r.places = r.places[1:]
+	if len(r.places) == 0 {
 		delete(b.logs, of)
 		return
 	}

@@ -157,7 +157,8 @@ var unknown4, unknown6 = netip.MustParseAddr("192.0.2.1"), netip.MustParseAddr("
 // appendIP appends the datagram d to dst as an IPv4 or IPv6 packet with a UDP header, using the
 // addresses of the exchange x.
 func appendIP(dst []byte, x *Exchange, d *Datagram) []byte {
-	device, server := x.Peer.Addr().Unmap(), x.Local.Unmap()
+	device := x.Peer.Addr().Unmap()
+	server := x.Local.Unmap()
 	if !device.IsValid() {
 		device = netip.IPv4Unspecified()
 	}
@@ -168,11 +169,13 @@ func appendIP(dst []byte, x *Exchange, d *Datagram) []byte {
 	default:
 		server = unknown6
 	}
-	from, to := netip.AddrPortFrom(server, coapPort), netip.AddrPortFrom(device, devicePort(x.Peer.Port()))
+	from := netip.AddrPortFrom(server, coapPort)
+	to := netip.AddrPortFrom(device, devicePort(x.Peer.Port()))
 	if d.Device {
 		from, to = to, from
 	}
-	source, target := from.Addr().AsSlice(), to.Addr().AsSlice()
+	source := from.Addr().AsSlice()
+	target := to.Addr().AsSlice()
 	length := 8 + len(d.Raw)
 	start := len(dst)
 	const ttl, udp = 64, 17

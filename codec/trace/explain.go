@@ -79,15 +79,20 @@ func Explain(x *Exchange, registry *model.Registry) Explained {
 		e.Operation = x.Operation.String()
 	}
 	if len(x.Said) == 0 {
-		e.What, e.Detail = x.protocol(), x.Event
+		e.What = x.protocol()
+		e.Detail = x.Event
 		return e
 	}
 	var first, answer coap.Message
 	_ = coap.Parse(x.Said[0].Raw, &first) // on error, describe the part that could be parsed
-	e.From, e.Bytes, e.Sent = side(x.Said[0].Device), len(x.Said[0].Raw), x.repetitions()
-	e.What, e.Detail = operationName(&first, x.Said[0].Device), detail(&first)
+	e.From = side(x.Said[0].Device)
+	e.Bytes = len(x.Said[0].Raw)
+	e.Sent = x.repetitions()
+	e.What = operationName(&first, x.Said[0].Device)
+	e.Detail = detail(&first)
 	if x.Bootstrap && !x.Said[0].Device {
-		if e.What = "Bootstrap-" + e.What; first.Path() == "bs" {
+		e.What = "Bootstrap-" + e.What
+		if first.Path() == "bs" {
 			e.What = "Bootstrap-Finish"
 		}
 	}
@@ -95,8 +100,10 @@ func Explain(x *Exchange, registry *model.Registry) Explained {
 	if a := x.answer(); a != nil {
 		_ = coap.Parse(a.Raw, &answer)
 		took := a.At.Sub(x.At).Milliseconds()
-		e.Answered, e.Duration = len(a.Raw), &took
-		e.Code, e.Answer = answer.Code.String(), codeNames[answer.Code]
+		e.Answered = len(a.Raw)
+		e.Duration = &took
+		e.Code = answer.Code.String()
+		e.Answer = codeNames[answer.Code]
 		e.Cause = cause(&first, &answer, a.Device)
 		if e.What == "Bootstrap-Finish" && answer.Code == coap.NotAcceptable {
 			e.Cause = "The device rejected the configuration that it received during bootstrap as inconsistent."
@@ -106,7 +113,8 @@ func Explain(x *Exchange, registry *model.Registry) Explained {
 		}
 		e.Values = append(e.Values, values(x, &answer, registry)...)
 	} else if first.Code.IsResponse() {
-		e.Code, e.Answer = first.Code.String(), codeNames[first.Code]
+		e.Code = first.Code.String()
+		e.Answer = codeNames[first.Code]
 	}
 	for i := range x.Said {
 		e.Messages = append(e.Messages, explainDatagram(&x.Said[i]))
@@ -141,7 +149,8 @@ func values(x *Exchange, m *coap.Message, registry *model.Registry) (list []Name
 		}
 		v := Named{Path: n.Path.String(), Value: n.Value.String()}
 		if r := registry.Resource(n.Path.Object(), lwm2m.Version{}, n.Path.Resource()); r != nil {
-			v.Name, v.Unit = r.Name, r.Units
+			v.Name = r.Name
+			v.Unit = r.Units
 		}
 		list = append(list, v)
 	}
@@ -257,7 +266,8 @@ func explainDatagram(d *Datagram) Shown {
 			return s
 		}
 		s.Parts = append(s.Parts, Part{hex.EncodeToString(d.Raw[at : at+n]), optionText(coap.OptionID(id), value)})
-		number, at = id, at+n
+		number = id
+		at += n
 	}
 	if at < len(d.Raw) {
 		s.Parts = append(s.Parts, Part{hex.EncodeToString(d.Raw[at:]), payloadText(d.Raw[at+1:])})

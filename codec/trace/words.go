@@ -114,7 +114,8 @@ func optionValue(id coap.OptionID, value []byte) string {
 // of the previous option. It returns the option's number, its value and the number of bytes consumed. ok is
 // false if the option is malformed.
 func option(b []byte, before int) (id int, value []byte, n int, ok bool) {
-	delta, length := int(b[0]>>4), int(b[0]&15)
+	delta := int(b[0] >> 4)
+	length := int(b[0] & 15)
 	n = 1
 	for _, part := range []*int{&delta, &length} {
 		switch {

@@ -53,7 +53,8 @@ func (c *CheckIns) Hours(now time.Time) []Hour {
 	for i := range hours {
 		from := now.UTC().Truncate(time.Hour).Add(time.Duration(i+1-rhythm.OutlookHours) * time.Hour)
 		bit := rhythm.HourBit(from)
-		if hours[i] = (Hour{From: from, Expected: c.ToCome[bit]}); i < rhythm.OutlookHours {
+		hours[i] = (Hour{From: from, Expected: c.ToCome[bit]})
+		if i < rhythm.OutlookHours {
 			hours[i] = Hour{from, c.Came[bit], c.Came[bit] + c.Missed[bit]}
 		}
 	}
@@ -93,7 +94,8 @@ func (w *Waits) HalfBy(now time.Time) time.Time {
 		total += n
 	}
 	for i, n := range w[:len(w)-1] {
-		if over += n; total > 0 && 2*over >= total {
+		over += n
+		if total > 0 && 2*over >= total {
 			return now.Add(time.Duration(i*i)*waitUnit + time.Minute - 1).Truncate(time.Minute).UTC()
 		}
 	}

@@ -92,7 +92,8 @@ func Groups(cohorts []Cohort, fleet Fleet) (groups []Group) {
 		kind  Kind
 		cause string
 	}
-	by, notRefused := map[problem][]Cohort{}, ""
+	by := map[problem][]Cohort{}
+	notRefused := ""
 	for _, c := range cohorts {
 		p := problem{c.Kind, c.Cause}
 		by[p] = append(by[p], c)
@@ -150,12 +151,15 @@ func (f Fleet) split(left []Cohort, filter string) (groups []Group) {
 		}
 		has := func(c Cohort) bool { return slices.Contains(c.Traits, trait) }
 		g := groupOf(slices.DeleteFunc(slices.Clone(left), func(c Cohort) bool { return !has(c) }))
-		g.ID, g.Shared, g.Filter = g.ID+" "+trait.filter(), trait, filter+" "+trait.filter()
+		g.ID = g.ID + " " + trait.filter()
+		g.Shared = trait
+		g.Filter = filter + " " + trait.filter()
 		if f.By[trait.Word][""] == 0 {
 			g.Among = f.By[trait.Word][trait.Value]
 		}
 		groups = append(groups, g)
-		left, filter = slices.DeleteFunc(left, has), filter+" -"+trait.filter()
+		left = slices.DeleteFunc(left, has)
+		filter = filter + " -" + trait.filter()
 	}
 	if len(left) > 0 {
 		g := groupOf(left)
@@ -169,7 +173,8 @@ func (f Fleet) split(left []Cohort, filter string) (groups []Group) {
 // no trait is unusually common among them. It chooses the trait whose set of devices overlaps most with the
 // affected devices, by the Jaccard index. A failed radio cell is thus preferred to the town that contains it.
 func (f Fleet) best(cohorts []Cohort) (best Trait, found bool) {
-	counts, bad := map[Trait]int64{}, int64(0)
+	counts := map[Trait]int64{}
+	bad := int64(0)
 	for _, c := range cohorts {
 		bad += c.Count
 		for _, t := range c.Traits {
@@ -187,7 +192,9 @@ func (f Fleet) best(cohorts []Cohort) (best Trait, found bool) {
 			cmp.Compare(slices.Index(preferred, t.Word), slices.Index(preferred, best.Word)),
 			cmp.Compare(t.Value, best.Value))
 		if order < 0 {
-			best, most, found = t, overlap, true
+			best = t
+			most = overlap
+			found = true
 		}
 	}
 	return best, found

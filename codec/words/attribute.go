@@ -46,7 +46,8 @@ func checkAttributeKey(t *token) *Unknown {
 // does not name an attribute.
 func parseAttributeOrder(t text) (o Order, name string) {
 	typed, reversed := strings.CutPrefix(strings.TrimPrefix(t.typed(), "="), "-")
-	if name = attributeOfKey(typed); !attributes.IsName(name) {
+	name = attributeOfKey(typed)
+	if !attributes.IsName(name) {
 		return 0, ""
 	}
 	if reversed {
@@ -115,7 +116,8 @@ func (s Search) InAttributes() (_ Search, changed bool) {
 	s.Words = slices.Clone(s.Words)
 	for i := range s.Words {
 		if w := &s.Words[i]; w.Key == Free && !w.Not {
-			w.Key, changed = Attribute, true
+			w.Key = Attribute
+			changed = true
 		}
 	}
 	return s, changed

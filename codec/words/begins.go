@@ -29,7 +29,8 @@ func Begins(text, typed string) bool {
 func beginsRunes(text, typed string) bool {
 	inWord := false
 	for i := 0; i < len(text); {
-		r, n := rune(text[i]), 1
+		r := rune(text[i])
+		n := 1
 		if r >= utf8.RuneSelf {
 			r, n = utf8.DecodeRuneInString(text[i:])
 		}
@@ -75,7 +76,8 @@ func hasPrefixRunes(text, prefix string) bool {
 		if n == 0 || unicode.ToLower(a) != unicode.ToLower(b) {
 			return false
 		}
-		text, prefix = text[n:], prefix[m:]
+		text = text[n:]
+		prefix = prefix[m:]
 	}
 	return true
 }

@@ -41,7 +41,8 @@ func (w *Word) appendGroupIDs(dst []byte) []byte {
 	dst = append(dst, GroupIDKey...)
 	separator := byte(':')
 	for _, v := range w.Values {
-		dst, separator = append(append(dst, separator), v.GroupID().String()...), ','
+		dst = append(append(dst, separator), v.GroupID().String()...)
+		separator = ','
 	}
 	return dst
 }

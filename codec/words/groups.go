@@ -47,11 +47,13 @@ func EditTerms(typed string, key Key, edit func(values []Value) []Value) string 
 			continue
 		}
 		w := term.Words[0]
-		if w.Values = edit(slices.Clone(w.Values)); reflect.DeepEqual(w, term.Words[0]) {
+		w.Values = edit(slices.Clone(w.Values))
+		if reflect.DeepEqual(w, term.Words[0]) {
 			continue
 		}
 		end := len(typed) - len(rest)
-		edited, copied = w.append(append(edited, typed[copied:end-len(t.typed)]...)), end
+		edited = w.append(append(edited, typed[copied:end-len(t.typed)]...))
+		copied = end
 	}
 	result := string(edited) + typed[copied:]
 	if _, err := Parse(result); err != nil {

@@ -104,7 +104,8 @@ func (v *Value) fitsLastValue(path lwm2m.Path, d *Device) bool {
 		return v.IsAny() || like(last.String(), v)
 	}
 	if text := last.Text(); last.Kind() == lwm2m.KindString {
-		if last = parseBoolean(text); last.Kind() == lwm2m.KindNone {
+		last = parseBoolean(text)
+		if last.Kind() == lwm2m.KindNone {
 			return v.Op == Equal && like(text, v)
 		}
 	}

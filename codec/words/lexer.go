@@ -40,7 +40,8 @@ func cut(s string) (t token, rest string, ok bool) {
 	}
 	i := 0
 	if r, _ := utf8.DecodeRuneInString(s[1:]); s[0] == '-' && len(s) > 1 && !unicode.IsSpace(r) {
-		t.not, i = true, 1
+		t.not = true
+		i = 1
 	}
 	var value part
 	inside := false
@@ -56,18 +57,21 @@ func cut(s string) (t token, rest string, ok bool) {
 		case inside:
 			value.write(s[i:i+n], true)
 		case unicode.IsSpace(r):
-			t.typed, t.values = s[:i], append(t.values, value.text())
+			t.typed = s[:i]
+			t.values = append(t.values, value.text())
 			return t, s[i:], true
 		case r == ':' && t.key == "" && len(t.values) == 0 && !value.quoted && value.Len() > 0:
 			t.key, value = value.String(), part{}
 		case r == ',':
-			t.values, value = append(t.values, value.text()), part{}
+			t.values = append(t.values, value.text())
+			value = part{}
 		default:
 			value.write(s[i:i+n], false)
 		}
 		i += n
 	}
-	t.typed, t.values = s, append(t.values, value.text())
+	t.typed = s
+	t.values = append(t.values, value.text())
 	return t, "", true
 }
 

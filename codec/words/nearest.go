@@ -17,7 +17,8 @@ func Nearest(said string, list []string) (best string) {
 			continue
 		}
 		if d := distance(said, strings.ToLower(name)); d <= allowed && d < least {
-			best, least = name, d
+			best = name
+			least = d
 		}
 	}
 	return best
@@ -46,7 +47,8 @@ func distance(a, b string) int {
 				row[j] = min(row[j], before[j-2]+1)
 			}
 		}
-		before, last = last, row
+		before = last
+		last = row
 	}
 	return last[len(b)]
 }

@@ -84,13 +84,18 @@ func (s Search) SortedBy(o Order, resource lwm2m.Path) Search {
 	if o.Ascending() != ByAttribute {
 		s.Attribute = ""
 	}
-	s.Order, s.Resource, s.Sorted = o, resource, true
+	s.Order = o
+	s.Resource = resource
+	s.Sorted = true
 	return s
 }
 
 // Unsorted returns a copy of the search with its sort order reset to the default.
 func (s Search) Unsorted() Search {
-	s.Order, s.Resource, s.Attribute, s.Sorted = Next, lwm2m.Path{}, "", false
+	s.Order = Next
+	s.Resource = lwm2m.Path{}
+	s.Attribute = ""
+	s.Sorted = false
 	return s
 }
 
@@ -115,7 +120,8 @@ func parseOrder(t text) (o Order, resource lwm2m.Path, suggest, why string) {
 	case isAlias:
 		o = alias
 	case isResource:
-		o, resource = ByValue, path
+		o = ByValue
+		resource = path
 	case suggest != "" && !strings.HasPrefix(name, "-"):
 		if reversed {
 			suggest = "-" + suggest
@@ -148,7 +154,9 @@ func CompareTexts(a, b string) int {
 		} else {
 			x, m := utf8.DecodeRuneInString(a)
 			y, n := utf8.DecodeRuneInString(b)
-			a, b, order = a[m:], b[n:], cmp.Compare(unicode.ToLower(x), unicode.ToLower(y))
+			a = a[m:]
+			b = b[n:]
+			order = cmp.Compare(unicode.ToLower(x), unicode.ToLower(y))
 		}
 		if order != 0 {
 			return order

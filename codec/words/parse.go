@@ -14,17 +14,21 @@ func Parse(typed string) (s Search, err error) {
 	if len(typed) > MaxLength {
 		return s, fmt.Errorf("%w: it has %d bytes, but the limit is %d", ErrBounds, len(typed), MaxLength)
 	}
-	words, values := 0, 0
+	words := 0
+	values := 0
 	for {
 		t, rest, ok := cut(typed)
 		if !ok {
 			return s, nil
 		}
 		typed = rest
-		if words, values = words+1, values+len(t.values); words > MaxWords || values > MaxValues {
+		words++
+		values += len(t.values)
+		if words > MaxWords || values > MaxValues {
 			return Search{}, fmt.Errorf("%w: the limit is %d terms with a total of %d values", ErrBounds, MaxWords, MaxValues)
 		}
-		if s.addTerm(&t); len(s.Resources()) > MaxResources {
+		s.addTerm(&t)
+		if len(s.Resources()) > MaxResources {
 			return Search{}, fmt.Errorf("%w: it must not refer to more than %d resources", ErrBounds, MaxResources)
 		}
 	}
@@ -46,7 +50,8 @@ func (s *Search) addTerm(t *token) {
 		}
 		return
 	}
-	w, ordered := Word{Key: key, Not: t.not}, Search{}
+	w := Word{Key: key, Not: t.not}
+	ordered := Search{}
 	if key == Attribute {
 		w.Attribute = attributeOfKey(t.key)
 	}
@@ -146,13 +151,16 @@ func cutCondition(t *token) *Unknown {
 	if i < 0 {
 		return nil
 	}
-	name, negated := said[:i], false
+	name := said[:i]
+	negated := false
 	if said[i] == '=' {
 		name, negated = strings.CutSuffix(name, "!")
 	}
 	if _, other := keySuggestions[strings.ToLower(name)]; other || isGroupIDKey(name) || isAttributeKey(name) ||
 		likePath.MatchString(name) || slices.Contains(keyNames, strings.ToLower(name)) {
-		t.key, t.not, first.said = name, t.not != negated, strings.TrimPrefix(said[i:], "=")
+		t.key = name
+		t.not = t.not != negated
+		first.said = strings.TrimPrefix(said[i:], "=")
 		return nil
 	}
 	if said[i] == '=' {
@@ -171,7 +179,8 @@ var examples = [keys]string{State: "state:late", Group: "group:Harbour", Type: "
 // read parses t as the value of a search term with the given key. For an invalid value, the result why is an
 // error message, and the result suggest may hold the value that was probably meant.
 func read(key Key, t text) (v Value, suggest, why string) {
-	v.Text, v.Open = t.said, t.star
+	v.Text = t.said
+	v.Open = t.star
 	ok := true
 	if !t.quoted && key != Free {
 		v.Op, v.Text, ok = cutOperator(key, v.Text)
@@ -198,7 +207,8 @@ func read(key Key, t text) (v Value, suggest, why string) {
 		v.Place, suggest, ok = choose(v.Text, DesiredStates[:])
 	case Battery, Waiting:
 		n, err := strconv.ParseInt(strings.TrimSuffix(v.Text, "%"), 10, 32)
-		v.Count, ok = n, err == nil
+		v.Count = n
+		ok = err == nil
 	case Seen:
 		v.Age, ok = parseAge(v.Text)
 		ok = ok && v.Op != Equal

@@ -244,7 +244,8 @@ func (w *Word) append(dst []byte) []byte {
 		if i > 0 {
 			dst = append(dst, ',')
 		}
-		switch dst = append(dst, ops[v.Op]...); {
+		dst = append(dst, ops[v.Op]...)
+		switch {
 		case w.Key == Free && strings.ContainsAny(v.Text, "≤≥≠"): // without quotes, this would be parsed as a condition
 			dst = appendQuoted(dst, v.Text)
 		case v.Text != "" || !v.Open:

@@ -49,7 +49,8 @@ func ParseSelection(typed string) (Search, error) {
 	}
 	for t, rest, ok := cut(typed); ok; t, rest, ok = cut(rest) {
 		var term Search
-		if term.addTerm(&t); len(term.Words) == 0 {
+		term.addTerm(&t)
+		if len(term.Words) == 0 {
 			continue
 		}
 		key := term.Words[0].Key

@@ -16,7 +16,8 @@ func compareVersions(a, b string) int {
 		x, a = cutPiece(a)
 		y, b = cutPiece(b)
 		if first { // leading letters, as in B12, do not mark a prerelease
-			x.early, y.early = false, false
+			x.early = false
+			y.early = false
 		}
 		if order := x.compare(y); order != 0 {
 			return order
@@ -80,7 +81,8 @@ func cutPiece(s string) (p piece, rest string) {
 		p.early = s[i] == '-' || s[i] == '~'
 		i++
 	}
-	signs, s := s[:i], s[i:]
+	signs := s[:i]
+	s = s[i:]
 	of := isLetter
 	if s != "" && isDigit(s[0]) {
 		of = isDigit

@@ -24,7 +24,8 @@ func AppendSet(dst, fragment []byte) []byte {
 		withValue, ok := filter.AppendPlain(withName, raw)
 		if length := len(withValue) - len(withName); ok && length > 0 && length <= MaxValue {
 			withValue[len(withName)-1] = byte(length)
-			dst, count = withValue, count+1
+			dst = withValue
+			count++
 		}
 		return count < MaxCount
 	})

@@ -54,7 +54,8 @@ func (p *parser) readItem(r *cbor.Reader, depth int) item {
 	}
 	array := item{kind: cbor.KindArray, integer: -1}
 	for more := true; more && err == nil && p.expected == ""; {
-		if more, err = r.More(&head); more {
+		more, err = r.More(&head)
+		if more {
 			array.items = append(array.items, p.readItem(r, depth-1))
 		}
 	}

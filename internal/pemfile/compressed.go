@@ -38,7 +38,8 @@ func ParsePresented(der []byte) (*x509.Certificate, error) {
 		return nil, errors.New("x509: malformed certificate")
 	}
 	original := signed.Content.FullBytes
-	signed.Content.Bytes, signed.Content.FullBytes = nil, nil
+	signed.Content.Bytes = nil
+	signed.Content.FullBytes = nil
 	for _, field := range fields {
 		signed.Content.Bytes = append(signed.Content.Bytes, Uncompressed(field.FullBytes)...)
 	}
@@ -46,8 +47,10 @@ func ParsePresented(der []byte) (*x509.Certificate, error) {
 	if err != nil {
 		return nil, err
 	}
-	if c, err = x509.ParseCertificate(readable); err == nil {
-		c.Raw, c.RawTBSCertificate = der, original
+	c, err = x509.ParseCertificate(readable)
+	if err == nil {
+		c.Raw = der
+		c.RawTBSCertificate = original
 	}
 	return c, err
 }

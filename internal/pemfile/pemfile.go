@@ -48,7 +48,8 @@ func readCertificates(data []byte, parse func(der []byte) ([]*x509.Certificate, 
 		}
 		for _, c := range parsed {
 			if !seen[string(c.Raw)] {
-				seen[string(c.Raw)], all = true, append(all, c)
+				seen[string(c.Raw)] = true
+				all = append(all, c)
 			}
 		}
 	}
@@ -75,7 +76,8 @@ func Chain(data []byte) ([]*x509.Certificate, error) {
 	var chain []*x509.Certificate
 	for next >= 0 {
 		last := rest[next]
-		chain, rest = append(chain, last), slices.Delete(rest, next, next+1)
+		chain = append(chain, last)
+		rest = slices.Delete(rest, next, next+1)
 		next = slices.IndexFunc(rest, func(issuer *x509.Certificate) bool { return namesIssuer(last, issuer) })
 	}
 	if len(rest) > 0 {

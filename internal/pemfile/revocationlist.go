@@ -23,14 +23,16 @@ func parseRevocationList(der []byte) (*x509.RevocationList, error) {
 		return x509.ParseRevocationList(der)
 	}
 	original := signed.Content.FullBytes
-	signed.Content.Bytes, signed.Content.FullBytes = slices.Concat(version2, signed.Content.Bytes), nil
+	signed.Content.Bytes = slices.Concat(version2, signed.Content.Bytes)
+	signed.Content.FullBytes = nil
 	upgraded, err := asn1.Marshal(signed)
 	if err != nil {
 		return nil, err
 	}
 	list, err := x509.ParseRevocationList(upgraded)
 	if err == nil {
-		list.Raw, list.RawTBSRevocationList = der, original
+		list.Raw = der
+		list.RawTBSRevocationList = original
 	}
 	return list, err
 }

@@ -123,7 +123,9 @@ func without(nodes []ids.Node, excluded ...ids.Node) []ids.Node {
 func preferring[T any](list []T, criteria ...func(T) bool) []T {
 	return slices.SortedStableFunc(slices.Values(list), func(a, b T) int {
 		for _, meets := range criteria {
-			if first, second := meets(a), meets(b); first && !second {
+			first := meets(a)
+			second := meets(b)
+			if first && !second {
 				return -1
 			} else if second && !first {
 				return 1

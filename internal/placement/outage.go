@@ -52,7 +52,8 @@ func (o Outages) HasLost() bool {
 func (o Outages) Append(dst []byte) []byte {
 	dst = append(dst, outagesVersion)
 	for _, id := range slices.Sorted(maps.Keys(o)) {
-		outage, lost := o[id], byte(0)
+		outage := o[id]
+		lost := byte(0)
 		if outage.Lost {
 			lost = 1
 		}
@@ -65,7 +66,8 @@ func (o Outages) Append(dst []byte) []byte {
 
 // ParseOutages reads what Append writes. Its errors wrap wire.ErrFields.
 func ParseOutages(b []byte) (Outages, error) {
-	f, o := wire.NewFields(b), Outages{}
+	f := wire.NewFields(b)
+	o := Outages{}
 	version := f.Byte()
 	for f.Len() > 0 && !f.CutOff() {
 		id := ids.Node(f.Uint64())

@@ -48,7 +48,8 @@ func (p *Planner) Plan(f Facts) (ring.Topology, Outages, error) {
 	if isRepairing && f.Survey == nil {
 		return f.Topology, f.Outages, nil
 	}
-	next, nodes := f.Topology, p.topologyNodes(f)
+	next := f.Topology
+	nodes := p.topologyNodes(f)
 	if needsNewShares(next.Nodes, nodes) || hadLost && !isRepairing {
 		var err error
 		// Lost nodes get a share too, so that their zones count. Repair leaves that share where it is now.
@@ -96,7 +97,8 @@ func (p *Planner) countDowntime(f Facts) {
 			downFor[m.ID] = f.Outages[m.ID].DownFor
 		}
 	}
-	p.term, p.downFor = f.System.Term, downFor
+	p.term = f.System.Term
+	p.downFor = downFor
 }
 
 // nextOutages returns the outages to store. Their times advance in steps, so that few rounds cause a write.

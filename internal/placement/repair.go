@@ -166,7 +166,8 @@ func (r *repair) possibleTargets(s slot) ([]ids.Node, Obstacle) {
 		{func(id ids.Node) bool { return r.neighbours(s, id) < r.perZone }, NoZone},
 		{func(id ids.Node) bool { return r.hasSpace(s, id) }, NoSpace},
 	} {
-		if targets = filter(targets, rule.allows); len(targets) == 0 {
+		targets = filter(targets, rule.allows)
+		if len(targets) == 0 {
 			return nil, rule.otherwise
 		}
 	}
@@ -208,9 +209,12 @@ func (r *repair) progress(lost ids.Node, obstacles map[ids.Shard]Obstacle) (rema
 // a repair of shards with the given number of replicas, or 0.
 func (c Cluster) ForeseenObstacle(replicas int) Obstacle {
 	running := filter(c.staying(), func(m Member) bool { return m.Up })
-	inZone, usable, limit := map[string]int{}, 0, c.zoneLimit(replicas)
+	inZone := map[string]int{}
+	usable := 0
+	limit := c.zoneLimit(replicas)
 	for _, m := range running {
-		if inZone[m.Zone]++; inZone[m.Zone] <= limit {
+		inZone[m.Zone]++
+		if inZone[m.Zone] <= limit {
 			usable++
 		}
 	}

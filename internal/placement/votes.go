@@ -34,7 +34,8 @@ func (c Cluster) withAgreedZones() Cluster {
 // chooseVoters returns the voters of the system group, beginning with the one that should lead. Current voters are
 // preferred. A voter that is lost or is leaving keeps its vote only if the group cannot be formed without it.
 func (c Cluster) chooseVoters(s shards.Status) []ids.Node {
-	staying, votes := idsOf(c.staying()), in(s.Voters)
+	staying := idsOf(c.staying())
+	votes := in(s.Voters)
 	sizes := []int{5, 3}
 	if len(staying) < 3 {
 		sizes = []int{1}

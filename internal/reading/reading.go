@@ -85,12 +85,17 @@ func (r *Resource) Add(stamp int64, same bool) {
 	if stamp == 0 {
 		return
 	}
-	if r.stamped++; r.stamped == 1 {
+	r.stamped++
+	if r.stamped == 1 {
 		r.oldest = stamp
 	}
-	r.oldest, r.before, r.newest = min(r.oldest, stamp), max(r.before, min(r.newest, stamp)), max(r.newest, stamp)
+	r.oldest = min(r.oldest, stamp)
+	r.before = max(r.before, min(r.newest, stamp))
+	r.newest = max(r.newest, stamp)
 	if stamp == r.LastStamp {
-		r.ties, r.same, r.hasLast = r.ties+1, same, r.hasLast || same
+		r.ties++
+		r.same = same
+		r.hasLast = r.hasLast || same
 	}
 	r.dense = r.dense || stamp > r.LastStamp && stamp-r.LastStamp <= clockResolution(r.LastStamp)
 }

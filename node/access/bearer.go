@@ -29,7 +29,8 @@ func (l *refusalLog) allow(now time.Time) bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if now.Sub(l.since).Abs() >= time.Minute {
-		l.since, l.lines = now, 0
+		l.since = now
+		l.lines = 0
 	}
 	l.lines++
 	return l.lines <= maxRefusalsLogged

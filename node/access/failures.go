@@ -90,7 +90,8 @@ func (s *Service) reportFailures(ctx context.Context, list []failureSummary) {
 func (s *Service) recordFailures(ctx context.Context, at owner.Here, _ *access.Principal, list *[]failureSummary) error {
 	return s.turn(ctx, at, nil, func(c *change) error {
 		for _, f := range *list {
-			activity, subject := "login.failed", "user/"+f.User
+			activity := "login.failed"
+			subject := "user/" + f.User
 			if f.Locks+f.WhileLocked > 0 {
 				activity = "login.locked"
 			}

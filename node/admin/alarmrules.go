@@ -127,7 +127,8 @@ func (a alarmRules) create(w http.ResponseWriter, r *http.Request) (answer, erro
 	}
 	rule, err := service.Create(r.Context(), callerOf(r), members)
 	created, err := a.saved(r, rule, err)
-	created.status, created.location = http.StatusCreated, baseOf(r)+alarmrules.PathOf(rule.Name)
+	created.status = http.StatusCreated
+	created.location = baseOf(r) + alarmrules.PathOf(rule.Name)
 	return created, err
 }
 

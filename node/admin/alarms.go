@@ -88,7 +88,8 @@ func (p *parameters) reportFilter() backend.ReportFilter {
 // addDescendants adds all managed objects below the filter's source to f.Sources, if the parameter
 // withSourceAssets or withSourceDevices requests that. It records any error in q.
 func (s *site) addDescendants(r *http.Request, q *parameters, f *backend.ReportFilter) {
-	assets, devices := q.bool("withSourceAssets"), q.bool("withSourceDevices")
+	assets := q.bool("withSourceAssets")
+	devices := q.bool("withSourceDevices")
 	if !assets && !devices {
 		return
 	}
@@ -177,7 +178,8 @@ func (s *site) alarmFilter(r *http.Request, q *parameters) backend.AlarmFilter {
 func (s *site) listAlarms(w http.ResponseWriter, r *http.Request) (answer, error) {
 	q := parseQuery(r.URL.RawQuery)
 	q.zone() // the zone applies to the dates of the filter
-	f, g := s.alarmFilter(r, q), q.paging(platform.DefaultPageSize)
+	f := s.alarmFilter(r, q)
+	g := q.paging(platform.DefaultPageSize)
 	if q.text("format") != "" {
 		return s.alarmTable(w, r, q, f, g)
 	}
@@ -219,7 +221,8 @@ func (s *site) createAlarm(w http.ResponseWriter, r *http.Request) (answer, erro
 	}
 	made, err := s.telemetry(r).CreateAlarm(r.Context(), wanted)
 	a, err := itemOf(r, mediaAlarm, &made, platform.AppendAlarm, err)
-	a.status, a.location = http.StatusCreated, baseOf(r)+platform.AlarmsPath+"/"+made.ID
+	a.status = http.StatusCreated
+	a.location = baseOf(r) + platform.AlarmsPath + "/" + made.ID
 	return a, err
 }
 

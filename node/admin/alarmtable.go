@@ -16,14 +16,16 @@ import (
 func (s *site) alarmTable(
 	w http.ResponseWriter, r *http.Request, q *parameters, f backend.AlarmFilter, g paging,
 ) (_ answer, err error) {
-	form, zone := q.format(r), cmp.Or(q.local, time.UTC)
+	form := q.format(r)
+	zone := cmp.Or(q.local, time.UTC)
 	if q.err != nil {
 		return answer{}, q.err
 	}
 	var body bytes.Buffer
 	var t table.Writer
 	if form == mediaCSV {
-		t, form = table.Download(&body), mediaCSV+"; charset=utf-8"
+		t = table.Download(&body)
+		form = mediaCSV + "; charset=utf-8"
 	} else if t, err = table.Excel(&body, alarmlist.Sheet); err != nil {
 		return answer{}, err
 	}

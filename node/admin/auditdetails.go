@@ -45,7 +45,8 @@ func auditDetailsOf(e *access.Entry) platform.AuditDetails {
 		d.TokenID = e.Token.String()
 	}
 	if kind, name, _ := strings.Cut(e.What, "/"); kind != "" {
-		d.Kind, d.Name = kind, cmp.Or(name, kind)
+		d.Kind = kind
+		d.Name = cmp.Or(name, kind)
 		return d
 	}
 	d.Subject, d.Query, _ = strings.Cut(e.What, "?")

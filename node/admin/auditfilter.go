@@ -84,7 +84,8 @@ func (f *auditFilter) each(ctx context.Context, from backend.Access, by *access.
 			}
 			before = entry.ID
 		}
-		if err = cmp.Or(err, ctx.Err()); err != nil || len(list) < chunk {
+		err = cmp.Or(err, ctx.Err())
+		if err != nil || len(list) < chunk {
 			return err
 		}
 	}

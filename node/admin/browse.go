@@ -41,7 +41,8 @@ var checkedCommandsSchema = schemaOf[commandCheck]("CheckedCommands", notes{
 func (s *site) listDeviceObjects(_ http.ResponseWriter, r *http.Request) (answer, error) {
 	q := parseQuery(r.URL.RawQuery)
 	q.only("objectId", "withResources")
-	expandedID, expandAll := q.integer("objectId", -1, 0, 65535), q.bool("withResources")
+	expandedID := q.integer("objectId", -1, 0, 65535)
+	expandAll := q.bool("withResources")
 	if q.err != nil {
 		return answer{}, q.err
 	}
@@ -110,7 +111,8 @@ func (s *site) checkCommands(w http.ResponseWriter, r *http.Request) (answer, er
 	registry := s.definitionsOf(callerOf(r))
 	lines, err := command.Parse(*asked.Text)
 	if blankedErr := command.CheckNotBlanked(*asked.Text, registry); blankedErr != nil {
-		lines, err = nil, blankedErr
+		lines = nil
+		err = blankedErr
 	}
 	for _, l := range lines {
 		check.Lines = append(check.Lines, checkedLine{l.Number, l.Verb.String(), command.Blank(l.Text, registry)})

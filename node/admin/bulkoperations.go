@@ -147,7 +147,8 @@ func (b bulkOperations) create(s *site, w http.ResponseWriter, r *http.Request) 
 	made, err := b.of(r).Create(r.Context(), wanted, callerOf(r).Actor(), key)
 	made.Warnings = append(warnings, made.Warnings...)
 	a, err := itemOf(r, mediaBulkOperation, &made, appendBulkOperation, err)
-	a.status, a.location = http.StatusCreated, made.Self
+	a.status = http.StatusCreated
+	a.location = made.Self
 	return a, err
 }
 
@@ -173,7 +174,8 @@ func (b bulkOperations) cancel(_ http.ResponseWriter, r *http.Request, id int64)
 // by cursor, so a request for totals or for a page by number is rejected.
 func (b bulkOperations) devices(_ http.ResponseWriter, r *http.Request, id int64) (answer, error) {
 	q := parseQuery(r.URL.RawQuery)
-	g, statuses := q.paging(defaultDevicePageSize), q.list("status")
+	g := q.paging(defaultDevicePageSize)
+	statuses := q.list("status")
 	if p := g.page(); p.Total || p.Skip > 0 && p.Cursor == "" {
 		q.fault("this list does not support page numbers or totals: follow the next link to get " +
 			"more devices, and read the totals from the bulk operation")

@@ -52,7 +52,8 @@ func stateParameter(names []string) parameter {
 // arguments declared and shared; the latter is a space-separated list of names.
 func parseStrictQuery(w http.ResponseWriter, r *http.Request, declared []parameter, shared string) *parameters {
 	w.Header().Del(ignoredHeader)
-	q, known := parseQuery(r.URL.RawQuery), (&route{query: shared, parameters: declared}).parameterNames()
+	q := parseQuery(r.URL.RawQuery)
+	known := (&route{query: shared, parameters: declared}).parameterNames()
 	for _, name := range slices.Sorted(maps.Keys(q.values)) {
 		if !slices.Contains(known, name) {
 			q.fault("unknown query parameter %.64s: the supported parameters are %s", name, strings.Join(known, ", "))
@@ -113,7 +114,9 @@ func (h campaignHandlers) listDevices(w http.ResponseWriter, r *http.Request) er
 		return err
 	}
 	q := parseStrictQuery(w, r, campaignDeviceParameters, pagingParams+"format")
-	f, g, form := q.campaignDeviceFilter(), q.paging(defaultDevicePageSize), q.format(r)
+	f := q.campaignDeviceFilter()
+	g := q.paging(defaultDevicePageSize)
+	form := q.format(r)
 	if p := g.page(); p.Total || p.Skip > 0 {
 		q.fault("this list does not support page numbers or totals: follow the next link to " +
 			"get more devices, and read the totals from the campaign")
@@ -139,7 +142,8 @@ func (h campaignHandlers) listDevices(w http.ResponseWriter, r *http.Request) er
 	}
 	list, err := readPage(g.page())
 	a, err := pageOf(r, "devices", mediaFound, g, list, appendJSON, err)
-	if err = cmp.Or(err, a.refusal); err == nil {
+	err = cmp.Or(err, a.refusal)
+	if err == nil {
 		a.write(w, r)
 	}
 	return err
@@ -185,7 +189,8 @@ func writeCampaignDevices(t table.Writer, readPage func(backend.Page) (backend.L
 				return err
 			}
 		}
-		if p.Cursor = list.Cursor; p.Cursor == "" {
+		p.Cursor = list.Cursor
+		if p.Cursor == "" {
 			return t.Close()
 		}
 	}

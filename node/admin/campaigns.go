@@ -183,7 +183,8 @@ func (h campaignHandlers) preview(w http.ResponseWriter, r *http.Request) (answe
 	}
 	var draft int64
 	if text := r.URL.Query().Get("draft"); text != "" {
-		if draft, err = strconv.ParseInt(text, 10, 64); err != nil || draft < 1 {
+		draft, err = strconv.ParseInt(text, 10, 64)
+		if err != nil || draft < 1 {
 			return answer{}, backend.RefuseField(backend.ErrBadRequest, "draft", "%.40q is not the ID of a campaign.", text)
 		}
 	}
@@ -242,7 +243,8 @@ func (h campaignHandlers) retry(w http.ResponseWriter, r *http.Request) (answer,
 
 func (h campaignHandlers) created(r *http.Request, c *campaign.Campaign) answer {
 	a := h.audited(r, c, access.Record{Activity: "campaign.created", After: auditedPlan(c)})
-	a.status, a.location = http.StatusCreated, c.Self
+	a.status = http.StatusCreated
+	a.location = c.Self
 	return a
 }
 

@@ -90,7 +90,8 @@ func (c *canceller) run(ctx context.Context, search words.Search) (more bool, er
 			return true, err
 		}
 		more = more || !found.Count.Exact
-		if page.Cursor = found.Cursor; page.Cursor == "" {
+		page.Cursor = found.Cursor
+		if page.Cursor == "" {
 			return more, nil
 		}
 	}
@@ -118,7 +119,8 @@ func (c *canceller) cancelOfDevice(ctx context.Context, id string) error {
 				return err
 			}
 		}
-		if page.Cursor = list.Cursor; page.Cursor == "" {
+		page.Cursor = list.Cursor
+		if page.Cursor == "" {
 			break
 		}
 	}

@@ -57,7 +57,8 @@ var (
 func (s *site) compareDevice(_ http.ResponseWriter, r *http.Request) (answer, error) {
 	q := parseQuery(r.URL.RawQuery)
 	q.only("with", "withReadOnly")
-	with, readOnly := q.text("with"), q.bool("withReadOnly")
+	with := q.text("with")
+	readOnly := q.bool("withReadOnly")
 	if q.err == nil && with == "" {
 		q.fault("the query parameter \"with\" is required: specify the endpoint name or ID of the device to compare with, or profile:NAME")
 	}
@@ -73,7 +74,8 @@ func (s *site) compareDevice(_ http.ResponseWriter, r *http.Request) (answer, er
 		return answer{}, err
 	}
 	result := compare.Devices(device, reference, readOnly)
-	result.With.Name, result.With.Device = named.Name, named.Device
+	result.With.Name = named.Name
+	result.With.Device = named.Device
 	return jsonAnswer("", result, nil)
 }
 
@@ -104,10 +106,12 @@ func (s *site) deviceSide(r *http.Request, name string) (side compare.Side, name
 	if err != nil {
 		return side, named, err
 	}
-	side.Objects, named = found.Objects, compare.Reference{Name: m.Name, Device: id.String()}
+	side.Objects = found.Objects
+	named = compare.Reference{Name: m.Name, Device: id.String()}
 	for p := (backend.Page{Size: platform.MaxPageSize}); len(side.Values) < compare.MaxValues; {
 		list, err := b.Values(r.Context(), id, lwm2m.Path{}, p)
-		side.Values, p.Cursor = append(side.Values, list.Items...), list.Cursor
+		side.Values = append(side.Values, list.Items...)
+		p.Cursor = list.Cursor
 		if err != nil || p.Cursor == "" {
 			return side, named, err
 		}
@@ -165,7 +169,8 @@ func (s *site) readProfile(w http.ResponseWriter, r *http.Request) (n newProfile
 			return n, backend.Refuse(backend.ErrUnprocessable, "No settings of the device %q are known yet. Read its values from the device first.", named.Name)
 		}
 	}
-	n.Name, n.Time = strings.TrimSpace(n.Name), time.Now().UTC().Truncate(time.Millisecond)
+	n.Name = strings.TrimSpace(n.Name)
+	n.Time = time.Now().UTC().Truncate(time.Millisecond)
 	if err := n.Check(); err != nil {
 		return n, backend.Refuse(backend.ErrUnprocessable, "The profile was not saved: %v.", err)
 	}

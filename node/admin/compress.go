@@ -46,7 +46,8 @@ func compressBody(w http.ResponseWriter, r *http.Request, body []byte) []byte {
 func acceptsGzip(accepted []string) bool {
 	for item := range strings.SplitSeq(strings.Join(accepted, ","), ",") {
 		name, weight, _ := strings.Cut(strings.ToLower(item), ";")
-		if name = strings.TrimSpace(name); name != "gzip" && name != "x-gzip" && name != "*" {
+		name = strings.TrimSpace(name)
+		if name != "gzip" && name != "x-gzip" && name != "*" {
 			continue
 		}
 		_, value, weighted := strings.Cut(weight, "q=")

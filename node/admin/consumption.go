@@ -160,9 +160,11 @@ func (c consumptionRoutes) propose(_ http.ResponseWriter, r *http.Request) (answ
 // export streams the file. An error before the first byte gets an ordinary error response.
 func (c consumptionRoutes) export(w http.ResponseWriter, r *http.Request) {
 	p := parseQuery(r.URL.RawQuery)
-	format, media := consumption.CSV, mediaCSV+"; charset=utf-8"
+	format := consumption.CSV
+	media := mediaCSV + "; charset=utf-8"
 	if p.format(r) == mediaExcel {
-		format, media = consumption.Excel, mediaExcel
+		format = consumption.Excel
+		media = mediaExcel
 	}
 	service, query, err := readConsumptionRequest(c, r, p, consumption.ParseQuery)
 	file := &downloadStream{w: w, control: http.NewResponseController(w), media: media, name: query.FileName(format)}

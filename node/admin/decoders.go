@@ -152,7 +152,8 @@ func (s *site) createDecoder(w http.ResponseWriter, r *http.Request) (answer, er
 	}
 	d, err := s.decoders.PutDecoder(r.Context(), callerOf(r), name, c, true)
 	a, err := jsonAnswer(mediaDecoder, d, err)
-	a.status, a.location = http.StatusCreated, baseOf(r)+backend.DecodersPath+"/"+url.PathEscape(d.Name)
+	a.status = http.StatusCreated
+	a.location = baseOf(r) + backend.DecodersPath + "/" + url.PathEscape(d.Name)
 	return a, err
 }
 

@@ -80,8 +80,11 @@ func (s *site) tryDecoder(w http.ResponseWriter, r *http.Request) (answer, error
 		if err != nil {
 			return answer{}, err
 		}
-		t.Path, t.Time = last.Path.String(), timeOfValue(last).UTC()
-		v.Value, v.Path, v.Time = hex.EncodeToString(mapping.Payload(last.Value)), t.Path, cmp.Or(v.Time, t.Time)
+		t.Path = last.Path.String()
+		t.Time = timeOfValue(last).UTC()
+		v.Value = hex.EncodeToString(mapping.Payload(last.Value))
+		v.Path = t.Path
+		v.Time = cmp.Or(v.Time, t.Time)
 	case inNode: // an HTTP service is called with an empty payload instead
 		return answer{}, backend.RefuseField(backend.ErrUnprocessable, "value", "specify the payload in hexadecimal, or a device whose last known value should be decoded.")
 	}
@@ -99,7 +102,8 @@ func (s *site) findLastPayload(r *http.Request, decoder, device, path string) (n
 	}
 	var below lwm2m.Path
 	if path != "" {
-		if below, err = lwm2m.ParsePath(path); err != nil || below.Len() < 3 {
+		below, err = lwm2m.ParsePath(path)
+		if err != nil || below.Len() < 3 {
 			return none, backend.RefuseField(backend.ErrUnprocessable, "resourcePath", "%.40q is not a valid resource path. Use a path such as /3303/0/5700.", path)
 		}
 	}
@@ -138,7 +142,8 @@ func (s *site) readLastValues(r *http.Request, device string, below lwm2m.Path) 
 	for page := (backend.Page{Size: platform.MaxPageSize}); ; {
 		list, err := s.in(r).Values(r.Context(), id, below, page)
 		all = append(all, list.Items...)
-		if page.Cursor = list.Cursor; err != nil || page.Cursor == "" || len(list.Items) < page.Size {
+		page.Cursor = list.Cursor
+		if err != nil || page.Cursor == "" || len(list.Items) < page.Size {
 			return all, err
 		}
 	}

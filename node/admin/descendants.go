@@ -37,7 +37,8 @@ func (s *site) descendants(r *http.Request, of ids.Object, kinds []platform.Rela
 			if len(w.all) > maxDescendants {
 				return nil, backend.Refuse(backend.ErrUnprocessable, "Managed object %s has more than %d descendants, which is too many for one request. Query its children separately.", of, maxDescendants)
 			}
-			if page.Cursor = list.Cursor; page.Cursor == "" {
+			page.Cursor = list.Cursor
+			if page.Cursor == "" {
 				break
 			}
 		}
@@ -90,7 +91,8 @@ func (w *hierarchyWalk) add(m *platform.ManagedObject) {
 	if w.seen[m.ID] {
 		return
 	}
-	w.seen[m.ID], w.all = true, append(w.all, m.ID)
+	w.seen[m.ID] = true
+	w.all = append(w.all, m.ID)
 	for _, kind := range w.kinds {
 		if len(m.References[kind]) >= relations.MaxShown {
 			w.unlisted = append(w.unlisted, relations.Link{Object: m.ID, Relation: kind})

@@ -145,7 +145,8 @@ func readKeepRequest(w http.ResponseWriter, r *http.Request) (profile string, ke
 	} else if body.Profile != nil {
 		err = json.Unmarshal(body.Profile, &inner.Name)
 	}
-	switch profile = strings.TrimSpace(inner.Name + body.Name); {
+	profile = strings.TrimSpace(inner.Name + body.Name)
+	switch {
 	case err != nil:
 		return "", keep, backend.Refuse(backend.ErrUnprocessable, "The request body must specify a profile, as in %s: %s.", keepExample, explainJSONError(err))
 	case profile == "" || inner.Name != "" && body.Name != "" || inner.Keep != nil && body.Keep != nil:

@@ -131,7 +131,8 @@ func (of groupStore) list(_ http.ResponseWriter, r *http.Request) (answer, error
 	}
 	if cursor := q.text("cursor"); cursor != "" {
 		offset, err := strconv.ParseUint(cursor, 10, 31)
-		if query.Offset = int(offset); err != nil {
+		query.Offset = int(offset)
+		if err != nil {
 			q.fault("the query parameter \"cursor\" is not a valid paging cursor for this list: " +
 				"omit it to start at the first page")
 		}
@@ -176,6 +177,7 @@ func (of groupStore) create(w http.ResponseWriter, r *http.Request) (answer, err
 	}
 	made, err := of(callerOf(r).Tenant).EnsureGroupBelow(r.Context(), parent, wanted.Path)
 	a, err := jsonAnswer("", made, err)
-	a.status, a.location = http.StatusCreated, baseOf(r)+platform.ObjectsPath+"/"+made.ID
+	a.status = http.StatusCreated
+	a.location = baseOf(r) + platform.ObjectsPath + "/" + made.ID
 	return a, err
 }

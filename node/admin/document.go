@@ -140,7 +140,8 @@ func (r *route) describeParameters(sharedParameters tree) (list []tree) {
 func (r *route) responses(c components) tree {
 	all := tree{"4XX": refer("responses", "Refused"), "5XX": refer("responses", "Failed")}
 	add := func(status int, answer *schema, text string) {
-		response, content := tree{"description": http.StatusText(status)}, tree{}
+		response := tree{"description": http.StatusText(status)}
+		content := tree{}
 		if answer != nil {
 			content["application/json"] = tree{"schema": c.use(answer)}
 		}

@@ -37,7 +37,8 @@ type lineFault struct {
 // checkFile performs a dry run of a device import. It lists the errors in the first maxCheckedLines
 // lines of the file, and adds no devices. It does not check whether names are already in use.
 func (s *site) checkFile(r *http.Request, u backend.BulkFile, file io.Reader) (answer, error) {
-	form, rules := u.Form, s.in(r).Rules()
+	form := u.Form
+	rules := s.in(r).Rules()
 	var lines interface {
 		Next() (provision.Line, error)
 	}
@@ -45,7 +46,8 @@ func (s *site) checkFile(r *http.Request, u backend.BulkFile, file io.Reader) (a
 	var err error
 	if form == connector.CSV {
 		csv, err = provision.NewReader(file, provision.Options{Rules: rules, Partial: u.Update})
-		if lines = csv; err == nil {
+		lines = csv
+		if err == nil {
 			err = backend.CheckAttributeColumns(csv)
 		}
 	} else {
@@ -75,7 +77,9 @@ func (s *site) checkFile(r *http.Request, u backend.BulkFile, file io.Reader) (a
 		return answer{}, refuseFile(err)
 	}
 	if csv != nil {
-		c.Columns, c.Unknown, c.Warnings = csv.Columns(), csv.Unknown(), csv.Warnings()
+		c.Columns = csv.Columns()
+		c.Unknown = csv.Unknown()
+		c.Warnings = csv.Warnings()
 	}
 	body, err := json.Marshal(c)
 	return answer{status: http.StatusOK, media: mediaRegistration, body: body, signed: true}, err

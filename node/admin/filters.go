@@ -69,7 +69,8 @@ func (f filterNames) check(m *route, w http.ResponseWriter, r *http.Request) err
 	if r.URL.RawQuery == "" && (m.method == http.MethodGet || m.body != nil) {
 		return nil
 	}
-	q, declared := parseQuery(r.URL.RawQuery), m.parameterNames()
+	q := parseQuery(r.URL.RawQuery)
+	declared := m.parameterNames()
 	reads := m.method == http.MethodGet
 	choosesTargets := func(name string) bool { return f.has(name) && name != "dryRun" && name != "version" }
 	changesMany := !reads && (slices.ContainsFunc(declared, choosesTargets) || slices.Contains(actsOnMany, m.id))
@@ -80,7 +81,8 @@ func (f filterNames) check(m *route, w http.ResponseWriter, r *http.Request) err
 	selects := changesMany || m.method == http.MethodDelete || readsList
 	var ignored []string
 	for _, name := range slices.Sorted(maps.Keys(q.values)) {
-		values, known := q.values[name], slices.Contains(declared, name)
+		values := q.values[name]
+		known := slices.Contains(declared, name)
 		isFilter := f.has(name)
 		emptyFilter := reads && isFilter && allBlank(values) // a read may ignore an empty filter
 		misspelled := declaredSpelling(name, declared) != ""

@@ -97,7 +97,8 @@ func (f fleetSeries) listSeries(_ http.ResponseWriter, r *http.Request) (answer,
 
 func (f fleetSeries) chart(_ http.ResponseWriter, r *http.Request) (answer, error) {
 	q := parseQuery(r.URL.RawQuery)
-	query, form := q.chartQuery(), q.format(r)
+	query := q.chartQuery()
+	form := q.format(r)
 	if q.err != nil {
 		return answer{}, q.err
 	}
@@ -166,7 +167,8 @@ func chartRows(c *fleetseries.Chart, zone *time.Location) [][]table.Cell {
 	for name := range strings.FieldsSeq("kind time until source device_name fragment.series unit min mean max values sensors held") {
 		header = append(header, table.Text(name))
 	}
-	rows, empty := [][]table.Cell{header}, table.Text("")
+	rows := [][]table.Cell{header}
+	empty := table.Text("")
 	count := func(n int) table.Cell { return table.Number(strconv.Itoa(n)) }
 	at := func(t time.Time) table.Cell { return table.Text(t.In(zone).Format("2006-01-02T15:04:05.000Z07:00")) }
 	add := func(kind string, s fleetseries.Sensor, r fleetseries.Row) {

@@ -12,7 +12,9 @@ import (
 // given. Cumulocity's parameters "owner" and "onlyDevices" match no user, because dormouse users never have
 // an owner and are never devices.
 func (p *parameters) userFilter() func(*access.User) bool {
-	namePrefix, owner, onlyDevices := strings.ToLower(p.text("username")), p.text("owner"), p.bool("onlyDevices")
+	namePrefix := strings.ToLower(p.text("username"))
+	owner := p.text("owner")
+	onlyDevices := p.bool("onlyDevices")
 	var roles access.Roles
 	groups := p.list("groups")
 	for _, s := range groups {
@@ -34,7 +36,9 @@ func (p *parameters) userFilter() func(*access.User) bool {
 // tenantFilter returns a predicate that selects tenants according to the query parameters company,
 // domain and parent, or nil if none of them is given.
 func (p *parameters) tenantFilter() func(*platform.Tenant) bool {
-	company, domain, parent := p.text("company"), p.text("domain"), p.text("parent")
+	company := p.text("company")
+	domain := p.text("domain")
+	parent := p.text("parent")
 	if company == "" && domain == "" && parent == "" {
 		return nil
 	}

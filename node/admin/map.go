@@ -64,7 +64,8 @@ var mapSchema = schemaOf[geo.Map]("DeviceMap", notes{
 // zoom level.
 func (of mapSource) get(_ http.ResponseWriter, r *http.Request) (answer, error) {
 	q := parseQuery(r.URL.RawQuery)
-	search, box := q.permittedSearch(r), geo.World
+	search := q.permittedSearch(r)
+	box := geo.World
 	if len(search.Unknown) > 0 {
 		q.reject("q", "%s", search.Unknown[0].Text)
 	}

@@ -191,7 +191,9 @@ func (s *site) tryLastValues(r *http.Request, t *mappingTrial, device string) (o
 			first = v.Path
 		}
 		result := t.tryValue(lwm2m.Node{Path: v.Path, Value: value}, first, lastValue, id.String())
-		result.Source, result.Path, result.Time = device, v.Path.String(), &v.Time
+		result.Source = device
+		result.Path = v.Path.String()
+		result.Time = &v.Time
 		out = append(out, result)
 	}
 	return out, nil

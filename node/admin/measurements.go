@@ -87,7 +87,9 @@ func (p *parameters) measurementFilter() backend.MeasurementFilter {
 func (s *site) listMeasurements(w http.ResponseWriter, r *http.Request) (answer, error) {
 	q := parseQuery(r.URL.RawQuery)
 	zone := q.zone()
-	f, g, form := q.measurementFilter(), q.paging(platform.DefaultPageSize), q.format(r)
+	f := q.measurementFilter()
+	g := q.paging(platform.DefaultPageSize)
+	form := q.format(r)
 	if q.err != nil {
 		return answer{}, q.err
 	}
@@ -185,14 +187,16 @@ var aggregations = map[string]series.Interval{"DAILY": {Count: 1, Unit: 'd'}, "H
 // aggregated by interval.
 func (s *site) getSeries(_ http.ResponseWriter, r *http.Request) (answer, error) {
 	q := parseQuery(r.URL.RawQuery)
-	zone, form := q.zone(), q.format(r)
+	zone := q.zone()
+	form := q.format(r)
 	query := backend.SeriesQuery{Zone: zone, Source: q.source("source"), From: q.time("dateFrom"), To: q.time("dateTo"), Series: q.list("series"), Revert: q.bool("revert")}
 	if query.Source == 0 || query.From.IsZero() || query.To.IsZero() {
 		q.fault("the query parameters \"source\", \"dateFrom\" and \"dateTo\" are required")
 	}
 	if kind := q.text("aggregationType"); kind != "" {
 		var known bool
-		if query.Interval, known = aggregations[strings.ToUpper(kind)]; !known {
+		query.Interval, known = aggregations[strings.ToUpper(kind)]
+		if !known {
 			q.fault("aggregationType=%s is not valid: it must be one of DAILY, HOURLY, MINUTELY", kind)
 		}
 	}
@@ -238,7 +242,8 @@ func (s *site) listSupported(member string, name func(series.Series) string) han
 		if err != nil {
 			return answer{}, err
 		}
-		names, seen := []string{}, map[string]bool{}
+		names := []string{}
+		seen := map[string]bool{}
 		for _, one := range all {
 			if n := name(one); !seen[n] {
 				seen[n] = true

@@ -58,7 +58,8 @@ func (n notifications) routes() []route {
 		serve:    publicRaw(n.site.selfAnswering("notification2", n.consume)), scope: denied, parameters: []parameter{tokenParameter, consumerParameter},
 		summary: "Open a subscriber's WebSocket, authenticated by the notification token"}
 	withSlash := consumer
-	withSlash.id, withSlash.path = consumer.id+"WithSlash", consumer.path+"/{empty...}"
+	withSlash.id = consumer.id + "WithSlash"
+	withSlash.path = consumer.path + "/{empty...}"
 	return inArea("notification2", []route{
 		{id: "listNotificationSubscriptions", method: "GET", path: path, serve: need(access.TenantAdmin, n.list), scope: denied,
 			summary: "List the subscriptions of Notifications 2.0", query: pagingParams + "source", answer: pageSchema("subscriptions", notificationSchema),
@@ -86,7 +87,8 @@ func (n notifications) routes() []route {
 
 func appendNotification(dst []byte, sub *notification2.Subscription, base string) []byte {
 	shown := *sub
-	if shown.Self = base + notification2.SubscriptionsPath + "/" + sub.ID; sub.Source.ID != "" {
+	shown.Self = base + notification2.SubscriptionsPath + "/" + sub.ID
+	if sub.Source.ID != "" {
 		shown.Source.Self = base + platform.ObjectsPath + "/" + sub.Source.ID
 	}
 	return appendJSON(dst, &shown, base)
@@ -111,8 +113,11 @@ func parseNotificationSelection(q *parameters) notification2.Selection {
 
 func (n notifications) list(_ http.ResponseWriter, r *http.Request) (answer, error) {
 	q := parseQuery(r.URL.RawQuery)
-	g, want := q.paging(platform.DefaultPageSize), parseNotificationSelection(q)
-	if want.Name, want.Type = q.text("subscription"), q.text("typeFilter"); q.err != nil {
+	g := q.paging(platform.DefaultPageSize)
+	want := parseNotificationSelection(q)
+	want.Name = q.text("subscription")
+	want.Type = q.text("typeFilter")
+	if q.err != nil {
 		return answer{}, q.err
 	}
 	all, err := n.service.List(callerOf(r).Tenant, want)
@@ -165,7 +170,8 @@ func (n notifications) remove(_ http.ResponseWriter, r *http.Request) (answer, e
 func (n notifications) removeSelected(_ http.ResponseWriter, r *http.Request) (answer, error) {
 	q := parseQuery(r.URL.RawQuery)
 	want := parseNotificationSelection(q)
-	if want.Context = cmp.Or(want.Context, notification2.ContextObject); (want.Context == notification2.ContextObject) != (want.Source != "") {
+	want.Context = cmp.Or(want.Context, notification2.ContextObject)
+	if (want.Context == notification2.ContextObject) != (want.Source != "") {
 		q.fault("specify which subscriptions to delete with either source=ID or context=tenant")
 	}
 	if q.err != nil {

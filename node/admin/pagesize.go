@@ -35,7 +35,8 @@ func refusePage(bound, count, largest int) error {
 // truncated, or if several items together exceed maxPageBytes. A page with a single item is never
 // rejected for its size.
 func renderItems[T any](list backend.List[T], render func(*T) []byte) (items []json.RawMessage, err error) {
-	bytes, largest := 0, 0
+	bytes := 0
+	largest := 0
 	for i := range list.Items {
 		item := render(&list.Items[i])
 		items = append(items, item)

@@ -34,11 +34,14 @@ func (s *site) connectorChanges(r *http.Request, n platform.NewOperation) (chang
 		case connector.Help:
 			continue
 		case connector.Cleanup:
-			change.Activity, change.What = "device.released", device+"/release"
+			change.Activity = "device.released"
+			change.What = device + "/release"
 		case connector.Invalidate:
-			change.Activity, change.What = "device.invalidated", device+"/invalidate"
+			change.Activity = "device.invalidated"
+			change.What = device + "/invalidate"
 		case connector.InvalidateByID:
-			change.Activity, change.What = "device.invalidated", platform.DeviceAddress(c.Registration.Endpoint.Object().String(), "invalidate")
+			change.Activity = "device.invalidated"
+			change.What = platform.DeviceAddress(c.Registration.Endpoint.Object().String(), "invalidate")
 		}
 		changes = append(changes, change)
 	}

@@ -89,7 +89,8 @@ func pathID(r *http.Request, name, what string) (uint16, error) {
 // objectVersion reads the object ID from the path, and its version from the query.
 func objectVersion(r *http.Request) (object uint16, v lwm2m.Version, err error) {
 	q := parseQuery(r.URL.RawQuery)
-	if v = q.version(); q.err != nil {
+	v = q.version()
+	if q.err != nil {
 		return 0, v, q.err
 	}
 	object, err = pathID(r, "objectId", "an object")
@@ -136,7 +137,8 @@ func (s *site) getProtocol(_ http.ResponseWriter, r *http.Request) (answer, erro
 
 func (s *site) removeProtocol(_ http.ResponseWriter, r *http.Request) (answer, error) {
 	q := parseQuery(r.URL.RawQuery)
-	if q.only("version"); q.err != nil {
+	q.only("version")
+	if q.err != nil {
 		return answer{}, q.err
 	}
 	object, v, err := objectVersion(r)

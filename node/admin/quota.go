@@ -154,13 +154,15 @@ func sameJSON(a, b json.RawMessage) bool {
 // fits into the tenant's storage quota.
 func (s *site) uploadWithinQuota(m *route, w http.ResponseWriter, r *http.Request) (a answer, err error) {
 	body := &meteredBody{ReadCloser: r.Body, ctx: r.Context(), reserved: max(0, r.ContentLength)}
-	if body.room, err = s.storage.Reserve(r.Context(), callerOf(r).Tenant, 0); err == nil {
+	body.room, err = s.storage.Reserve(r.Context(), callerOf(r).Tenant, 0)
+	if err == nil {
 		defer func() { body.room.End(err) }()
 		err = body.room.Grow(r.Context(), body.reserved)
 	}
 	if err == nil {
 		r.Body = body
-		if a, err = s.do(m, w, r); err == nil || body.refusal == nil {
+		a, err = s.do(m, w, r)
+		if err == nil || body.refusal == nil {
 			return a, err
 		}
 		err = body.refusal
@@ -190,7 +192,8 @@ func (b *meteredBody) Read(p []byte) (int, error) {
 	n, err := b.ReadCloser.Read(p)
 	b.reserved -= int64(n)
 	if excess := -b.reserved; excess > 0 {
-		if b.refusal = b.room.Grow(b.ctx, excess); b.refusal != nil {
+		b.refusal = b.room.Grow(b.ctx, excess)
+		if b.refusal != nil {
 			return 0, b.refusal
 		}
 		b.reserved = 0

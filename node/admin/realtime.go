@@ -41,7 +41,8 @@ func (b bayeux) routes(path, name, purpose string) []route {
 		summary: "Exchange Bayeux messages for " + purpose + ", by long-polling", body: bayeuxSchema, answer: bayeuxSchema,
 		example: `[{"channel":"/meta/handshake","version":"1.0","supportedConnectionTypes":["long-polling"]}]`}
 	byType := post // CometD appends the message type, or just a slash, to the path
-	byType.id, byType.path = post.id+"ByType", path+"/{messageType...}"
+	byType.id = post.id + "ByType"
+	byType.path = path + "/{messageType...}"
 	return []route{post, byType, {id: "open" + name + "Socket", method: "GET", path: path, limit: unlimited, status: http.StatusSwitchingProtocols,
 		serve: publicRaw(b.site.selfAnswering("notification", b.openSocket)), scope: denied,
 		summary: "Open a WebSocket for " + purpose + "; the client authenticates in the Bayeux handshake"}}
@@ -118,7 +119,8 @@ func (b bayeux) login(ctx context.Context, r *http.Request, c realtime.Credentia
 // automatically are accepted only from the node's own web pages, to prevent cross-site requests. A session
 // cookie also needs its XSRF token.
 func socketAuthorization(r *http.Request, c realtime.Credentials) (string, error) {
-	header, session := r.Header.Get("Authorization"), signin.Of(r)
+	header := r.Header.Get("Authorization")
+	session := signin.Of(r)
 	switch plain, err := base64.StdEncoding.DecodeString(c.Token); {
 	case err == nil && strings.Contains(string(plain), ":"):
 		return "Basic " + c.Token, nil

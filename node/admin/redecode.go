@@ -43,7 +43,8 @@ func (s *site) redecode(w http.ResponseWriter, r *http.Request) (answer, error) 
 // intended.
 func readRedecode(w http.ResponseWriter, r *http.Request) (which backend.Redecode, err error) {
 	q := parseQuery(r.URL.RawQuery)
-	if q.only(); q.err != nil {
+	q.only()
+	if q.err != nil {
 		return which, q.err
 	}
 	body := bufio.NewReader(r.Body)
@@ -58,7 +59,8 @@ func readRedecode(w http.ResponseWriter, r *http.Request) (which backend.Redecod
 	err = jsonobject.Read(members, func(o *jsonobject.Reader) {
 		o.Time("dateFrom", &which.From)
 		o.Time("dateTo", &which.To)
-		if o.Text("device", &which.Device); members.Get("device") != nil && which.Device == "" {
+		o.Text("device", &which.Device)
+		if members.Get("device") != nil && which.Device == "" {
 			o.Fail("device", "must be the ID of a device; omit the field to select all devices")
 		}
 		if to, _ := members.Text("dateTo"); to != "" && !which.To.After(which.From) {

@@ -13,9 +13,11 @@ import (
 // has only the lifecycle events that it records for devices itself, so in that case only the routes for
 // reading are returned.
 func (s *site) eventRoutes() []route {
-	list, get := s.listReportedEvents, s.getReportedEvent
+	list := s.listReportedEvents
+	get := s.getReportedEvent
 	if s.reported == nil {
-		list, get = s.listEvents, s.getEvent
+		list = s.listEvents
+		get = s.getEvent
 	}
 	routes := inArea("event", []route{
 		{id: "listEvents", method: "GET", path: platform.EventsPath, serve: need(access.DataRead, list), scope: filtered,
@@ -54,7 +56,8 @@ func (s *site) eventFilter(r *http.Request, q *parameters) backend.ReportFilter 
 
 func (s *site) listReportedEvents(_ http.ResponseWriter, r *http.Request) (answer, error) {
 	q := parseQuery(r.URL.RawQuery)
-	f, g := s.eventFilter(r, q), q.paging(platform.DefaultPageSize)
+	f := s.eventFilter(r, q)
+	g := q.paging(platform.DefaultPageSize)
 	if q.err != nil {
 		return answer{}, q.err
 	}
@@ -74,7 +77,8 @@ func (s *site) createEvent(w http.ResponseWriter, r *http.Request) (answer, erro
 	}
 	made, err := s.telemetry(r).CreateEvent(r.Context(), wanted)
 	a, err := itemOf(r, platform.MediaEvent, &made, platform.AppendEvent, err)
-	a.status, a.location = http.StatusCreated, baseOf(r)+platform.EventsPath+"/"+made.ID
+	a.status = http.StatusCreated
+	a.location = baseOf(r) + platform.EventsPath + "/" + made.ID
 	return a, err
 }
 

@@ -16,7 +16,8 @@ const maxResourceName = 256
 func ResourceRoutes(of func(tenant string) backend.ResourceFinder) RouteSet {
 	find := func(_ http.ResponseWriter, r *http.Request) (answer, error) {
 		q := parseQuery(r.URL.RawQuery)
-		search, name := q.search(), q.text("resourceName")
+		search := q.search()
+		name := q.text("resourceName")
 		if len(name) > maxResourceName {
 			q.unprocessable("The parameter resourceName must not be longer than %d bytes.", maxResourceName)
 		}

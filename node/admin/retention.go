@@ -103,7 +103,8 @@ func (s *site) getRetentionDefaults(http.ResponseWriter, *http.Request) (answer,
 
 func (s *site) createRetention(w http.ResponseWriter, r *http.Request) (answer, error) {
 	a, id, err := s.putRetention(w, r, nil)
-	a.status, a.location = http.StatusCreated, baseOf(r)+platform.RetentionPath+"/"+id
+	a.status = http.StatusCreated
+	a.location = baseOf(r) + platform.RetentionPath + "/" + id
 	return a, err
 }
 

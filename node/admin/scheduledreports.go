@@ -104,7 +104,8 @@ func (h scheduledReportHandlers) create(w http.ResponseWriter, r *http.Request) 
 		made.Warnings = append(warnings, h.site.warnOfExclusions(r, c.Filter())...)
 	}
 	a, err := jsonAnswer("", made, err)
-	a.status, a.location = http.StatusCreated, baseOf(r)+reports.Path+"/"+url.PathEscape(c.Name)
+	a.status = http.StatusCreated
+	a.location = baseOf(r) + reports.Path + "/" + url.PathEscape(c.Name)
 	return a, err
 }
 

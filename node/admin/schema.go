@@ -94,7 +94,8 @@ func (s *schema) at(path string) tree {
 	t := s.tree
 	for name := range strings.FieldsFuncSeq(path, func(r rune) bool { return r == '.' }) {
 		members, _ := itemsOf(t)["properties"].(tree)
-		if t, _ = members[name].(tree); t == nil {
+		t, _ = members[name].(tree)
+		if t == nil {
 			panic("admin: the schema " + s.name + " has no field " + path)
 		}
 	}

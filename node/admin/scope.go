@@ -50,7 +50,8 @@ func (s *site) authorize(r *http.Request, m *route) (*http.Request, error) {
 	var restricted scopedRequest
 	if err == nil && m.scope == filtered {
 		whole := s.backend(by.Tenant)
-		if restricted.scope, err = scope.Resolve(r.Context(), whole, by.Scope); err == nil {
+		restricted.scope, err = scope.Resolve(r.Context(), whole, by.Scope)
+		if err == nil {
 			restricted.backend, err = scope.NewBackend(restricted.scope, whole)
 		}
 	}

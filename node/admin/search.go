@@ -87,9 +87,11 @@ func (s *site) findDevices(_ http.ResponseWriter, r *http.Request) (answer, erro
 	if q.bool("strict") && q.err == nil {
 		search, q.err = groupnames.ParseSelection("Correct the filter first: ", q.text("q"))
 	}
-	search.WithValues, search.WithGroups = q.resources("values"), q.bool("withGroups")
+	search.WithValues = q.resources("values")
+	search.WithGroups = q.bool("withGroups")
 	search.WithAttributes = q.bool("withAttributes")
-	if search.Loose = q.bool("loose"); search.Loose && q.bool("strict") {
+	search.Loose = q.bool("loose")
+	if search.Loose && q.bool("strict") {
 		q.fault("the query parameters \"loose\" and \"strict\" cannot be combined")
 	}
 	size := q.integer("pageSize", defaultDevicePageSize, 1, math.MaxInt64)

@@ -105,7 +105,8 @@ func (h serverCertificateHandlers) create(w http.ResponseWriter, r *http.Request
 		return answer{}, err
 	}
 	a, err := h.show(r, n.Name)
-	a.status, a.location = http.StatusCreated, baseOf(r)+servercerts.Path+"/"+url.PathEscape(n.Name)
+	a.status = http.StatusCreated
+	a.location = baseOf(r) + servercerts.Path + "/" + url.PathEscape(n.Name)
 	return a, err
 }
 

@@ -33,7 +33,8 @@ func (s *site) sessionRoutes() []route {
 // session cookie. If the cookie is used, a request that changes something must also carry the XSRF
 // token.
 func authorizationOf(r *http.Request) (string, error) {
-	header, session := r.Header.Get("Authorization"), signin.Of(r)
+	header := r.Header.Get("Authorization")
+	session := signin.Of(r)
 	if header != "" || session == "" {
 		return header, nil
 	}

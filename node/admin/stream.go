@@ -79,7 +79,8 @@ func (s *site) parseStreamRequest(r *http.Request) (want streams.Request, err er
 	} else if want.Kinds == 0 {
 		q.fault("the query parameter \"kinds\" must list one or more of these kinds of changes: %s", changelog.AllKinds)
 	}
-	if want.Filter, err = feed.ParseFilter(q.text("filter")); err == nil && want.Kinds != 0 {
+	want.Filter, err = feed.ParseFilter(q.text("filter"))
+	if err == nil && want.Kinds != 0 {
 		err = want.Filter.CheckFor(want.Kinds)
 	}
 	if err != nil {

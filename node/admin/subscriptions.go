@@ -143,7 +143,8 @@ func (h subscriptionHandlers) create(w http.ResponseWriter, r *http.Request) (an
 	made, err := h.service.Create(r.Context(), callerOf(r), c)
 	made.Warnings = warnings
 	a, err := jsonAnswer("", made, err)
-	a.status, a.location = http.StatusCreated, baseOf(r)+subscriptions.Path+"/"+url.PathEscape(c.Name)
+	a.status = http.StatusCreated
+	a.location = baseOf(r) + subscriptions.Path + "/" + url.PathEscape(c.Name)
 	return a, err
 }
 

@@ -36,7 +36,8 @@ func (s *site) suggestedRoutes() []route {
 	record := func(_ http.ResponseWriter, r *http.Request) (answer, error) {
 		q := parseQuery(r.URL.RawQuery)
 		dryRun := q.bool("dryRun")
-		if q.only("version", "dryRun"); q.err != nil {
+		q.only("version", "dryRun")
+		if q.err != nil {
 			return answer{}, q.err
 		}
 		object, v, err := objectVersion(r)

@@ -91,7 +91,8 @@ const maxTableMeasurements = 50000
 func (s *site) measurementTable(r *http.Request, form string, f backend.MeasurementFilter, g paging, zone *time.Location, whole bool) (answer, error) {
 	most := int(g.size)
 	if whole {
-		most, g.size = maxTableMeasurements, platform.MaxPageSize
+		most = maxTableMeasurements
+		g.size = platform.MaxPageSize
 	}
 	var body bytes.Buffer
 	t, err := newTableWriter(r, form, &body)

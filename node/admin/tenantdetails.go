@@ -46,7 +46,8 @@ func (d tenantDetails) withChange(c *platform.TenantChange) (tenantDetails, erro
 		return d, err
 	}
 	d.Custom = nil
-	if f = f.Without("quotas"); len(f) > 0 {
+	f = f.Without("quotas")
+	if len(f) > 0 {
 		d.Custom = f.Append(nil)
 	}
 	return d, nil
@@ -73,7 +74,10 @@ func (d tenantDetails) addTo(t *platform.Tenant) {
 	if d.Domain != "" {
 		t.Domain = d.Domain
 	}
-	t.AdminName, t.AdminEmail, t.ContactName, t.ContactPhone = d.AdminName, d.AdminEmail, d.ContactName, d.ContactPhone
+	t.AdminName = d.AdminName
+	t.AdminEmail = d.AdminEmail
+	t.ContactName = d.ContactName
+	t.ContactPhone = d.ContactPhone
 	if d.Custom == nil {
 		return
 	}

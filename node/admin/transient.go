@@ -77,6 +77,7 @@ func (t transient) CreateEvent(ctx context.Context, e platform.Event) (platform.
 
 // CreateAlarm implements backend.Telemetry.
 func (t transient) CreateAlarm(ctx context.Context, a platform.Alarm) (platform.Alarm, error) {
-	a.ID, a.Count = backend.NoAlarm, 0
+	a.ID = backend.NoAlarm
+	a.Count = 0
 	return a, t.checkSource(ctx, a.Source)
 }

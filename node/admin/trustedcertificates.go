@@ -145,14 +145,16 @@ func createdCertificate(create func(context.Context, *access.Principal) (trust.C
 	return func(_ http.ResponseWriter, r *http.Request) (answer, error) {
 		c, err := create(r.Context(), callerOf(r))
 		a, err := trustedCertificateAnswer(r, &c, err)
-		a.status, a.location = http.StatusCreated, c.Self
+		a.status = http.StatusCreated
+		a.location = c.Self
 		return a, err
 	}
 }
 
 func (h trustHandlers) list(_ http.ResponseWriter, r *http.Request, by *access.Principal) (answer, error) {
 	q := parseQuery(r.URL.RawQuery)
-	g, onlyOwn := q.paging(platform.DefaultPageSize), q.bool("certificateAuthority")
+	g := q.paging(platform.DefaultPageSize)
+	onlyOwn := q.bool("certificateAuthority")
 	if q.err != nil {
 		return answer{}, q.err
 	}
@@ -188,7 +190,8 @@ func (h trustHandlers) add(w http.ResponseWriter, r *http.Request, by *access.Pr
 		return answer{}, err
 	}
 	a, _ := trustedCertificateAnswer(r, &added[0], nil)
-	a.status, a.location = http.StatusCreated, added[0].Self
+	a.status = http.StatusCreated
+	a.location = added[0].Self
 	return a, nil
 }
 
@@ -241,7 +244,8 @@ func (h trustHandlers) prove(w http.ResponseWriter, r *http.Request, by *access.
 // if the client accepts it, as an X.509 revocation list.
 func (h trustHandlers) listRevocations(_ http.ResponseWriter, r *http.Request) (answer, error) {
 	q := parseQuery(r.URL.RawQuery)
-	g, tenant := q.paging(defaultRevocationPageSize), callerOf(r).Tenant
+	g := q.paging(defaultRevocationPageSize)
+	tenant := callerOf(r).Tenant
 	all, err := h.service.Revocations(tenant)
 	if err = errors.Join(q.err, err); err != nil {
 		return answer{}, err
@@ -255,7 +259,9 @@ func (h trustHandlers) listRevocations(_ http.ResponseWriter, r *http.Request) (
 	}
 	var list backend.List[trust.Revocation]
 	pager := listing.Pager[trust.Revocation]{Page: g.page(), List: &list}
-	pager.Page.Cursor, pager.Page.Skip = "", (g.number-1)*g.size // entries are only appended, so paging by number is exact
+	// Entries are only appended, so paging by number is exact.
+	pager.Page.Cursor = ""
+	pager.Page.Skip = (g.number - 1) * g.size
 	for i := 0; i < len(all) && pager.Add(all[i], func() string { return "more" }); i++ {
 	}
 	return pageOf(r, "crls", mediaFound, g, list, appendJSON, nil)

@@ -68,7 +68,8 @@ func listAllOptions(name string, list []option) handler {
 
 func getOneOption(list []option) handler {
 	return func(_ http.ResponseWriter, r *http.Request) (answer, error) {
-		category, key := r.PathValue("category"), r.PathValue("key")
+		category := r.PathValue("category")
+		key := r.PathValue("key")
 		for _, o := range list {
 			if o.Category == category && o.Key == key {
 				return jsonAnswer(platform.MediaPlatform, o, nil)

@@ -19,7 +19,8 @@ var converting = make(chan struct{}, 1)
 // workbook by its first bytes, and returns the contents of any other file unchanged.
 func convertWorkbook(ctx context.Context, file io.Reader, toDelete bool) (io.Reader, error) {
 	head, err := io.ReadAll(io.LimitReader(file, int64(len(provision.SheetMark))))
-	if file = io.MultiReader(bytes.NewReader(head), file); err != nil || !workbook.Is(head) {
+	file = io.MultiReader(bytes.NewReader(head), file)
+	if err != nil || !workbook.Is(head) {
 		return file, err
 	}
 	packed, err := io.ReadAll(file) // fileOf has limited its size
@@ -36,7 +37,8 @@ func convertWorkbook(ctx context.Context, file io.Reader, toDelete bool) (io.Rea
 	if err == nil || ctx.Err() != nil {
 		return bytes.NewReader(text), ctx.Err()
 	}
-	kind, message := backend.ErrUnprocessable, err.Error()
+	kind := backend.ErrUnprocessable
+	message := err.Error()
 	if errors.Is(err, workbook.ErrTooLarge) {
 		kind = backend.ErrTooLarge
 	}

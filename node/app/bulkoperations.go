@@ -25,7 +25,8 @@ func (a *App) newBulkOperations() (s *bulkops.Service, bulk, campaigns serviceEn
 			Profiles: a.revisions,
 		},
 	})
-	a.env.AskPermit, a.env.CampaignPaused = s.Campaigns().AskPermit, s.Campaigns().Paused
+	a.env.AskPermit = s.Campaigns().AskPermit
+	a.env.CampaignPaused = s.Campaigns().Paused
 	a.revisions.Needed = neededRevisions(s)
 	bulk = serviceEntry{
 		Name: "bulk operations", Methods: s, Run: s.Run, ChangeOwner: s.Campaigns().ChangeOwner,

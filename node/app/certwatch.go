@@ -31,7 +31,8 @@ func (e examiner) readDeviceCertificates(ctx context.Context) (facts doctor.DTLS
 	defer cancel()
 	tenants, err := e.a.allTenants()
 	servers, _ := e.a.serverCertificates.Stored() // Findings reports the error below
-	facts.Unread, facts.InUse = err != nil, len(servers) > 0
+	facts.Unread = err != nil
+	facts.InUse = len(servers) > 0
 	for _, stored := range tenants {
 		tenant := actors.Named(stored)
 		list, complete, err := e.a.certificateWatch.Findings(ctx, tenant)
@@ -52,7 +53,8 @@ func (e examiner) readDeviceCertificates(ctx context.Context) (facts doctor.DTLS
 // servers that have no certificate for this node's public host name.
 func (a *App) reportOwnCertificates(r *doctor.Report) {
 	set, _ := a.serverCertificates.Stored() // readDeviceCertificates reports the error
-	host, named := a.config.PublicHost, map[servercerts.Server]bool{}
+	host := a.config.PublicHost
+	named := map[servercerts.Server]bool{}
 	for _, c := range set {
 		named[c.Server] = named[c.Server] || c.IsFor(host)
 		if !c.HasKey() {

@@ -28,7 +28,8 @@ func neededRevisions(s *bulkops.Service) func(context.Context, string) (map[int6
 					needed[c.Profile.Revision] = true
 				}
 			}
-			if page.Cursor = list.Cursor; err != nil || page.Cursor == "" {
+			page.Cursor = list.Cursor
+			if err != nil || page.Cursor == "" {
 				return needed, err
 			}
 		}

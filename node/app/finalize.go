@@ -36,7 +36,8 @@ func (o alone) Finalize(ctx context.Context) (backend.Format, error) {
 	}
 	b := new(wire.Batch)
 	formats.Raise(b, format.Level(f.Next))
-	if err = o.a.commitSystem(ctx, b); err == nil {
+	err = o.a.commitSystem(ctx, b)
+	if err == nil {
 		_, err = o.a.formats.Refresh()
 	}
 	if err != nil {
@@ -147,7 +148,8 @@ func (a *App) watchUpgrades(ctx context.Context) {
 			continue
 		}
 		if err := a.advanceAutoFinalize(ctx, now); err != nil && ctx.Err() == nil {
-			if refused = now; err.Error() != reason {
+			refused = now
+			if err.Error() != reason {
 				reason = err.Error()
 				a.logger.Info("the cluster cannot finalize its upgrade automatically yet", "reason", err)
 			}

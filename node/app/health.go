@@ -58,7 +58,8 @@ func (a *App) probeDisk(ctx context.Context) {
 	for a.peers != nil && ctx.Err() == nil {
 		a.store.Probe()
 		if now := a.engine.Stats().Advances; now != advances {
-			advances, advancedAt = now, time.Now()
+			advances = now
+			advancedAt = time.Now()
 		}
 		a.healing.isCopying.Store(time.Since(advancedAt) < peers.StallAfter)
 		timing.Sleep(ctx, probeDiskEvery)
@@ -80,7 +81,8 @@ func (a *App) outOfService() []backend.Condition {
 
 func (a *App) measureFaults() {
 	a.metrics.GaugesBy("node_fault", "1 while this node has a kind of fault that dormouse doctor explains, otherwise 0.", "kind", func() map[string]float64 {
-		values, faults := map[string]float64{}, a.health().Faults(a.self.ID)
+		values := map[string]float64{}
+		faults := a.health().Faults(a.self.ID)
 		for _, kind := range health.Kinds {
 			values[kind] = float64(bit(slices.Contains(faults, kind)))
 		}

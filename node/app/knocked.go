@@ -40,7 +40,8 @@ func (a *App) knocked(ctx context.Context, tenant string) (all backend.Refusals,
 		if err != nil {
 			return all, err
 		}
-		told, missing := make([][]backend.Refusal, len(nodes)), make([]string, len(nodes))
+		told := make([][]backend.Refusal, len(nodes))
+		missing := make([]string, len(nodes))
 		var asked sync.WaitGroup
 		for i := range nodes {
 			if nodes[i].ID != a.self.ID {

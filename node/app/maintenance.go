@@ -11,7 +11,8 @@ import (
 
 // openClock loads the maintenance time, and stores it before anything else is written by the wall clock.
 func (a *App) openClock(Options) (err error) {
-	if a.clock, err = clockguard.Open(a.store, a.store.Shards()); err != nil || a.store.Space() == store.Full {
+	a.clock, err = clockguard.Open(a.store, a.store.Shards())
+	if err != nil || a.store.Space() == store.Full {
 		return err
 	}
 	return a.clock.Save()

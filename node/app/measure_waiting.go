@@ -24,7 +24,8 @@ func (a *App) sampleWaitingRoom(ctx context.Context) {
 	for {
 		select {
 		case <-next.C:
-			room, stats := a.shell.Waiting(), a.shell.Stats()
+			room := a.shell.Waiting()
+			stats := a.shell.Stats()
 			// A new leader reads its routing entries before it queues any datagram, so the backlog counts too.
 			a.store.GiveWay(room.Devices > 0 || a.shell.Backlog() >= overload.ShareTurns || a.shell.WaitsForDisk())
 			a.vitals.RecordWaiting(time.Now(), vitals.RoomSample{Devices: room.Devices, Longest: room.Longest, Shed: stats.Shed, Expired: stats.Expired})

@@ -56,7 +56,8 @@ func (a *App) probeDownloads() doctor.Downloads {
 		}
 	}
 	trying.Wait()
-	p.at, p.result = time.Now(), d
+	p.at = time.Now()
+	p.result = d
 	return d
 }
 
@@ -72,14 +73,17 @@ func (a *App) downloadAddresses() doctor.Downloads {
 		public := slices.IndexFunc(addresses.Public, func(base string) bool { return strings.HasPrefix(base, scheme+"://") })
 		switch {
 		case public >= 0:
-			o.Address, o.Setting = strings.TrimPrefix(addresses.Public[public], scheme+"://"), "firmware-url"
+			o.Address = strings.TrimPrefix(addresses.Public[public], scheme+"://")
+			o.Setting = "firmware-url"
 		case len(listeners) == 0 && o.ListenError == "":
 			continue
 		case len(listeners) == 0:
 		case strings.HasPrefix(scheme, "http") && !isRemote(listeners[0]) && !d.LocalDevices:
-			o.Address, o.Setting = listeners[0].String(), "firmware-"+scheme // a loopback listener cannot be reached under a public name
+			o.Address = listeners[0].String() // a loopback listener cannot be reached under a public name
+			o.Setting = "firmware-" + scheme
 		case addresses.PublicHost != "":
-			o.Address, o.Setting = net.JoinHostPort(addresses.PublicHost, strconv.Itoa(int(listeners[0].Port()))), "public-host"
+			o.Address = net.JoinHostPort(addresses.PublicHost, strconv.Itoa(int(listeners[0].Port())))
+			o.Setting = "public-host"
 		}
 		d.Offers = append(d.Offers, o)
 	}
@@ -109,8 +113,10 @@ func probe(scheme, address string) error {
 	if network == "tcp" {
 		return nil
 	}
-	if err = c.SetDeadline(time.Now().Add(udpProbeTimeout)); err == nil {
-		if _, err = c.Write(coapPing); err == nil {
+	err = c.SetDeadline(time.Now().Add(udpProbeTimeout))
+	if err == nil {
+		_, err = c.Write(coapPing)
+		if err == nil {
 			_, err = c.Read(make([]byte, 64))
 		}
 	}

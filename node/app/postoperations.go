@@ -53,7 +53,8 @@ func checkPostOperations(r *postOperationsRecord) error {
 func faultyLines(text string) (faults []backend.LineFault) {
 	number := 0
 	for line := range strings.SplitSeq(text, "\n") {
-		if number++; strings.TrimSpace(line) == "" {
+		number++
+		if strings.TrimSpace(line) == "" {
 			continue
 		}
 		parsed, err := command.ParseBlanked(line) // SetPostOperations checks redacted secrets

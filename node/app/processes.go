@@ -38,13 +38,16 @@ func (a *App) recordVitals(ctx context.Context) {
 	next := time.NewTicker(vitalsEvery)
 	defer next.Stop()
 	for {
-		r, disk := vitals.ReadProcess(), a.store.Metrics()
-		r.Data, r.Free = disk.DiskBytes, disk.Available
+		r := vitals.ReadProcess()
+		disk := a.store.Metrics()
+		r.Data = disk.DiskBytes
+		r.Free = disk.Available
 		if a.sockets != nil {
 			r.Datagrams = a.sockets.Stats().Received
 		}
 		var err error
-		if r.Nodes, err = a.cluster().Nodes(ctx); err == nil { // on failure, the web pages show the same error
+		r.Nodes, err = a.cluster().Nodes(ctx)
+		if err == nil { // on failure, the web pages show the same error
 			a.vitals.Record(r)
 		}
 		select {
@@ -227,7 +230,8 @@ func (p processes) answer(r processRequest) processAnswer {
 	status.Name, status.Version, status.Conditions = p.a.name(), p.a.version, p.a.ready()
 	status.Cluster, status.WaitingRoom = p.a.config.ClusterName, new(p.a.vitals.WaitingRoom())
 	if !r.Details {
-		status.Day, status.Warnings = nil, nil
+		status.Day = nil
+		status.Warnings = nil
 	}
 	answer := processAnswer{NodeStatus: status, SealKeys: new(p.a.sealKeys.state()), Stopping: p.a.isAskedToStop.Load()}
 	if r.Progress != nil && p.a.serves.Load() {

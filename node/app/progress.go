@@ -61,7 +61,8 @@ func (a *App) sampleTransfers(ctx context.Context) {
 
 // reportProgress returns this node's contribution to the cluster's progress. It omits sizes that it cannot estimate.
 func (a *App) reportProgress(request progressRequest) redundancy.Report {
-	sizes, running := map[string]int64{}, map[string]int64{}
+	sizes := map[string]int64{}
+	running := map[string]int64{}
 	for _, shard := range a.env.Shards.All() {
 		if name := backend.ShardName(shard); slices.Contains(request.Sizes, name) {
 			if size, err := a.estimateShardSize(shard); err == nil {
@@ -144,7 +145,8 @@ func (a *App) readProgress(ctx context.Context) (redundancy.Progress, error) {
 
 // readLayout returns the nodes, and the shards as their leaders describe them.
 func (a *App) readLayout(ctx context.Context) (layout backend.Layout, err error) {
-	if layout.Nodes, err = a.cluster().Nodes(ctx); err == nil {
+	layout.Nodes, err = a.cluster().Nodes(ctx)
+	if err == nil {
 		layout.Shards, err = a.cluster().Shards(ctx)
 	}
 	return layout, err

@@ -29,9 +29,11 @@ func (a *App) findQuietObservations() (found doctor.Observations) {
 			switch id, err := ids.ParseEndpoint(key); {
 			case err != nil || contact.Parse(record) != nil:
 			case contact.MissesNotifications():
-				found.Quiet, found.Example = found.Quiet+1, id.Object().String()
+				found.Quiet++
+				found.Example = id.Object().String()
 			case contact.AwaitsRenewal():
-				found.Postponed, found.PostponedExample = found.Postponed+1, id.Object().String()
+				found.Postponed++
+				found.PostponedExample = id.Object().String()
 			}
 			left--
 			return left > 0

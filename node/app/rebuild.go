@@ -38,7 +38,8 @@ func Rebuild(c config.Config, o Options, cause error) error {
 	if c.Cluster == "" || !errors.Is(cause, store.ErrDamaged) {
 		return cause
 	}
-	ctx, logger := cmp.Or(o.Context, context.Background()), cmp.Or(o.Logger, slog.New(slog.DiscardHandler))
+	ctx := cmp.Or(o.Context, context.Background())
+	logger := cmp.Or(o.Logger, slog.New(slog.DiscardHandler))
 	request := rebuild.Request{Cause: cause.Error()}
 	if damage, isDescribed := errors.AsType[*store.DamageError](cause); isDescribed {
 		request.Cause = damage.What
@@ -102,7 +103,8 @@ func (a *App) resumeRebuild(Options) (err error) {
 	a.healing.isOff.Store(a.config.RepairAfter == 0)
 	a.member, err = rebuild.Dir(a.config.Data).Prepare()
 	if a.member.Phase != "" {
-		a.config.Join, a.config.Replace = a.member.Addresses(a.config.Join), true
+		a.config.Join = a.member.Addresses(a.config.Join)
+		a.config.Replace = true
 	}
 	return err
 }
@@ -136,7 +138,8 @@ func (a *App) recordMember(ctx context.Context) {
 	for a.peers != nil && ctx.Err() == nil {
 		m, isKnown := a.describeMember()
 		if isKnown && (!reflect.DeepEqual(m, saved) || time.Since(savedAt) >= rewriteMemberEvery) {
-			saved, savedAt = m, time.Now()
+			saved = m
+			savedAt = time.Now()
 			err := rebuild.Dir(a.config.Data).Save(m)
 			if err != nil {
 				a.logger.Warn("cannot record the other nodes, which this node needs in order to rebuild itself", "error", err)

@@ -16,7 +16,8 @@ func (a *App) allowResumption(o *dtlsfront.Options) {
 		return
 	}
 	finder := &resumption.Finder{Env: a.env, State: a.allShards(), MaxAge: a.config.Resumption.MaxAge}
-	o.Resume, o.NewSessionID = finder.Find, a.newSessionID
+	o.Resume = finder.Find
+	o.NewSessionID = a.newSessionID
 	commit := o.Commit
 	o.Commit = func(e dtlsfront.Established, done func(error)) {
 		if e.Resumption != nil && (e.IsResumed || a.wantsToResume(e)) {

@@ -36,14 +36,16 @@ func (a *App) rotateSealKeys(ctx context.Context) {
 			step, err := a.takeRotationStep(ctx, own)
 			switch {
 			case err != nil && ctx.Err() == nil: // each leader encrypts its own shards again, and the other nodes wait for that
-				if pause = min(2*pause, resealLongestPause); pause == resealLongestPause || a.peers == nil {
+				pause = min(2*pause, resealLongestPause)
+				if pause == resealLongestPause || a.peers == nil {
 					a.logger.Warn("the old seal key is still needed", "reason", err)
 				}
 				again = time.After(pause)
 			case step == rotation.Wait:
 				again = time.After(rotationPause)
 			default:
-				pause, again = resealPause, time.After(0)
+				pause = resealPause
+				again = time.After(0)
 			}
 		}
 		select {

@@ -11,7 +11,8 @@ import (
 func (a *App) servingConditions() []backend.Condition {
 	disk := backend.Condition{Name: "disk", Ready: true}
 	if _, stuck := a.store.Stuck(); stuck && a.peers == nil {
-		disk.Ready, disk.Detail = false, "The disk does not respond."
+		disk.Ready = false
+		disk.Detail = "The disk does not respond."
 	}
 	if a.peers == nil {
 		return []backend.Condition{disk}

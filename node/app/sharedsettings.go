@@ -18,7 +18,8 @@ func (a *App) sharedSettings() map[string]string {
 	a.again.mu.Lock()
 	defer a.again.mu.Unlock()
 	values := a.again.inForce.Shared(a.digest)
-	values["cluster-key-file"], values["cluster-ca"] = a.again.clusterKeys, a.again.clusterCAs
+	values["cluster-key-file"] = a.again.clusterKeys
+	values["cluster-ca"] = a.again.clusterCAs
 	if values["exclusive-addresses"] == "tenants" && a.formats.Level() < format.Sixth {
 		values["exclusive-addresses"] = "off" // the default of earlier releases, which cannot be set to "tenants"
 	}

@@ -67,7 +67,8 @@ func (a *App) measureSubscriptions() {
 			return all
 		})
 	}
-	gauge, counter := a.metrics.GaugeSeries, a.metrics.CounterSeries
+	gauge := a.metrics.GaugeSeries
+	counter := a.metrics.CounterSeries
 	add(gauge, "subscription_lag_seconds", "Age of the oldest undelivered change in the shards that this node leads.", func(f figures) float64 { return f.Lag })
 	add(gauge, "subscription_paused", "1 while the subscription is paused or its tenant is suspended.", func(f figures) float64 { return float64(bit(f.Paused)) })
 	add(counter, "subscription_delivered_total", "Messages that the target has acknowledged.", func(f figures) float64 { return float64(f.Delivered) })

@@ -125,7 +125,8 @@ func (a *App) connectionFaulted(path wire.ReturnPath, f coaptcp.Fault) {
 	if f.Endpoint != 0 {
 		tenant, isKnown, err := a.fleet.TenantOf(f.Endpoint)
 		if err == nil && isKnown {
-			rejection.Tenant, rejection.Device = tenant, f.Endpoint.Object().String()
+			rejection.Tenant = tenant
+			rejection.Device = f.Endpoint.Object().String()
 		}
 	}
 	a.refused.Note(connectionCauses[f.Kind], func() refusals.Refused { return rejection })

@@ -115,7 +115,8 @@ func (a *App) certificateForBootstrap(name, host string, atBootstrap bool) (out 
 		return out, fmt.Errorf("%w: %w", bootstrap.ErrUnconfigured, err)
 	}
 	out.ServerName = sni
-	out.Certificate, out.PublicKey = c.Leaf().Raw, c.Leaf().RawSubjectPublicKeyInfo
+	out.Certificate = c.Leaf().Raw
+	out.PublicKey = c.Leaf().RawSubjectPublicKeyInfo
 	if authority := c.CA(); authority != nil {
 		out.CA = authority.Raw
 	}

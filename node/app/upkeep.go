@@ -81,7 +81,8 @@ func (u upkeep) Asides(by *actors.Principal) (func(id string) *backend.Aside, er
 }
 
 func (u upkeep) SetAside(ctx context.Context, by *actors.Principal, id string, aside *backend.Aside) error {
-	group, name := u.a.access.System(), asideName(id)
+	group := u.a.access.System()
+	name := asideName(id)
 	if aside == nil {
 		return asideKind.Remove(ctx, group, by, name, 0)
 	}

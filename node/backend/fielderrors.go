@@ -58,7 +58,8 @@ func FieldErrors(v Verdict, message string) (list []platform.FieldError) {
 	if v.Status >= http.StatusInternalServerError {
 		return nil
 	}
-	if list = msgcode.RecoverField(message); list != nil || v.Kind != ErrUnprocessable {
+	list = msgcode.RecoverField(message)
+	if list != nil || v.Kind != ErrUnprocessable {
 		return list
 	}
 	return msgcode.RecoverSettings(message, isConfigurationField)

@@ -178,7 +178,8 @@ func (l *Layout) AgainstRemove(name string) string {
 			return fmt.Sprintf("The replica of shard %s on node %s differs from the others, and may be the only copy of some writes. "+
 				"Run dormouse doctor to learn how to save or discard it. If the node's disk is lost, first start the node empty with --join and --replace.", s.Shard, name)
 		}
-		if s.Voters = s.KnownVoters(); len(s.Voters) == 0 { // the plan is no proof, because the shard may be moving
+		s.Voters = s.KnownVoters()
+		if len(s.Voters) == 0 { // the plan is no proof, because the shard may be moving
 			s.Voters = []string{name}
 		}
 		if left := l.running(&s, name); !slices.Contains(s.Voters, name) || 2*left > len(s.Voters) {

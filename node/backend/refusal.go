@@ -61,7 +61,8 @@ func Refuse(kind error, format string, args ...any) error {
 	r := &refusal{kind: kind, sentence: fmt.Sprintf(format, args...)}
 	if len(args) == 1 {
 		if cause, ok := args[0].(*msgcode.Rejection); ok {
-			r.details, r.released = cause.Details, strings.Replace(r.sentence, cause.Text, cause.Released, 1)
+			r.details = cause.Details
+			r.released = strings.Replace(r.sentence, cause.Text, cause.Released, 1)
 		}
 	}
 	return r

@@ -145,7 +145,8 @@ func Register(ctx context.Context, b Backend, d provision.Device, once Idempoten
 			return 0, err
 		}
 	}
-	if id, err = b.Register(ctx, d, once); err != nil || group == 0 {
+	id, err = b.Register(ctx, d, once)
+	if err != nil || group == 0 {
 		return id, err
 	}
 	return id, b.AddChild(ctx, group, platform.ChildAssets, id)

@@ -54,7 +54,8 @@ func (w *WaitingRoom) Dropped() Drops {
 // times and peaks, the higher value is kept, because the peaks of two nodes need not have occurred at
 // the same time.
 func (w *WaitingRoom) Merge(other *WaitingRoom) {
-	w.Devices, w.WaitSeconds = w.Devices+other.Devices, max(w.WaitSeconds, other.WaitSeconds)
+	w.Devices += other.Devices
+	w.WaitSeconds = max(w.WaitSeconds, other.WaitSeconds)
 	w.PeakDevices.raise(other.PeakDevices)
 	w.PeakWaitSeconds.raise(other.PeakWaitSeconds)
 	w.Shed.add(other.Shed)

@@ -151,7 +151,8 @@ func (r *restore) adjustContact(shard ids.Shard, key, value []byte) error {
 	// duplicates.
 	c.MessageID += 1<<14 + rand.N[uint16](1<<15)
 	if r.DropAddresses && c.Signposted {
-		c.Signposted, c.Displaced = false, true
+		c.Signposted = false
+		c.Displaced = true
 	}
 	if c.Path.IsStream() && !c.Secured { // the TCP connection is gone
 		c.Displaced = true
@@ -209,7 +210,11 @@ func (r *restore) adjustSession(shard ids.Shard, key []byte, c *endpoint.Contact
 		if c.SecretApart {
 			r.batch(shard).Delete(wire.ClassSecret, key)
 		}
-		c.Session, c.Secret, c.SecretApart, c.Unproven, c.Asleep = nil, nil, false, false, true
+		c.Session = nil
+		c.Secret = nil
+		c.SecretApart = false
+		c.Unproven = false
+		c.Asleep = true
 		r.counts.SessionsDropped++
 		return r.rememberProof(shard, key, s)
 	}
@@ -300,7 +305,8 @@ func (r *restore) provision(_ ids.Shard, _, value []byte) error {
 func (r *restore) addMissingClaims(name string, identities []string) error {
 	for _, identity := range identities {
 		hash := r.store.Key().Identity([]byte(identity))
-		shard, key := r.store.Shards().OfIdentity(hash), wire.ClaimKey(hash)
+		shard := r.store.Shards().OfIdentity(hash)
+		key := wire.ClaimKey(hash)
 		if !r.holds(shard) {
 			continue
 		}

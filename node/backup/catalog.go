@@ -69,7 +69,9 @@ func (c *catalog) learn(page []byte, changes journal.Changes) {
 		e.From = position{wire.Class(f.Byte()), append([]byte(nil), f.Bytes()...)}
 		e.next = append([]byte(nil), f.Bytes()...)
 		copy(e.ID[:], f.Cut(len(e.ID)))
-		e.Records, e.Bytes, e.Unread = int(f.Uvarint()), int(f.Uvarint()), true
+		e.Records = int(f.Uvarint())
+		e.Bytes = int(f.Uvarint())
+		e.Unread = true
 		if !f.CutOff() && !changes.Touch(e.From.Class, e.From.Key, e.next) {
 			c.known[e.From.mapKey()] = e
 		}

@@ -138,11 +138,13 @@ func describeRange(s *store.Store, r store.KeyRange, kind recordKind) (a Affecte
 	case noDevice:
 		return a, nil
 	case deviceFirst:
-		firstDevice, lastDevice = first[:8], last[:8]
+		firstDevice = first[:8]
+		lastDevice = last[:8]
 	case seriesKey:
 		a.From, a.To = seriesTimes(first, last, r.Class)
 		if bytes.HasPrefix(last, first[:seriesDevice]) {
-			firstDevice, lastDevice = first[seriesDevice:seriesOffset], last[seriesDevice:seriesOffset]
+			firstDevice = first[seriesDevice:seriesOffset]
+			lastDevice = last[seriesDevice:seriesOffset]
 		}
 	case operationKey:
 		if len(r.From) >= 8 && len(r.To) >= 8 {
@@ -161,7 +163,8 @@ func seriesTimes(first, last []byte, class wire.Class) (from, to time.Time) {
 		return from, to
 	}
 	length := series.Bucket(1).Start()
-	fromOffset, toOffset := int64(0), length
+	fromOffset := int64(0)
+	toOffset := length
 	if bytes.HasPrefix(last, first[:seriesOffset]) {
 		fromOffset = int64(binary.BigEndian.Uint32(first[seriesOffset:]))
 		if class != wire.ClassChunk { // a chunk has the key of its first measurement

@@ -18,7 +18,8 @@ const (
 
 // restAfter returns how long a backup rests after a step of work. It never stops, so it also finishes under overload.
 func restAfter(step time.Duration, backlog int) time.Duration {
-	switch step = min(step, maxStep); {
+	step = min(step, maxStep)
+	switch {
 	case backlog >= overload.PostponeReads:
 		return 3 * step
 	case backlog >= restFromBacklog:

@@ -65,7 +65,8 @@ func (r *restore) describePart(b *wire.Batch) (err error) {
 }
 
 func digestSystemGroup(s *store.Store) (string, error) {
-	hash, record := sha256.New(), new(wire.Batch)
+	hash := sha256.New()
+	record := new(wire.Batch)
 	for _, class := range wire.StateClasses {
 		err := s.Scan(ids.System, class, nil, nil, false, func(key, value []byte) bool {
 			record.Reset()

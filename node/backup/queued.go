@@ -49,7 +49,8 @@ func (r *restore) adjustOperation(shard ids.Shard, key, _ []byte) error {
 	if err != nil {
 		return err
 	}
-	op.Status, op.Updated = operations.Failed, r.Now
+	op.Status = operations.Failed
+	op.Updated = r.Now
 	op.SetFailure(r.mayHaveRunReason())
 	op.FailureCode = msgcode.AnswerUnknown.At(r.backup.Level)
 	if j != nil && j.Operation == op.ID && j.Aftermath() != "" {
@@ -107,7 +108,8 @@ func (r *restore) firmwareVersion(shard ids.Shard, j *firmware.Job) (string, err
 	if !slices.ContainsFunc(registration.Objects.Objects, func(o link.Object) bool { return o.Path.Object() == firmware.FirmwareObject }) {
 		return "", nil
 	}
-	if raw, found, err = r.store.Get(shard, wire.ClassValue, wire.ValueKey(j.Endpoint, j.VersionPath()), nil); err != nil || !found {
+	raw, found, err = r.store.Get(shard, wire.ClassValue, wire.ValueKey(j.Endpoint, j.VersionPath()), nil)
+	if err != nil || !found {
 		return "", err
 	}
 	last, err := endpoint.ParseLastValue(raw)
@@ -173,7 +175,8 @@ func (r *restore) adjustConnectorJob(shard ids.Shard, key, value []byte) error {
 		return nil
 	}
 	j.End(op, r.mayHaveRunReason())
-	op.Updated, op.FailureCode = r.Now, msgcode.AnswerUnknown.At(r.backup.Level)
+	op.Updated = r.Now
+	op.FailureCode = msgcode.AnswerUnknown.At(r.backup.Level)
 	b := r.batch(shard)
 	b.Put(wire.ClassJob, key, j.Append(nil))
 	operations.Save(b, op)

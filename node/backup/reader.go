@@ -42,7 +42,11 @@ func (r *shardReader) use(from scanner, shard ids.Shard, ring *seal.Ring) error 
 	}
 	c, err := readCatalog(from, shard, ring.First())
 	if err == nil {
-		r.from, r.shard, r.ring, r.catalog, r.listed = from, shard, ring, c, map[string]listedChunk{}
+		r.from = from
+		r.shard = shard
+		r.ring = ring
+		r.catalog = c
+		r.listed = map[string]listedChunk{}
 	}
 	return err
 }
@@ -53,7 +57,8 @@ func (r *shardReader) use(from scanner, shard ids.Shard, ring *seal.Ring) error 
 func (r *shardReader) list(from position, pause func()) (l listing, err error) {
 	clear(r.listed)
 	r.buffer = r.buffer[:0]
-	began, keys := time.Now(), keySet{}
+	began := time.Now()
+	keys := keySet{}
 	defer func() { l.ChunkKey, l.RecordKeys = r.ring.First(), keys.sorted() }()
 	for _, class := range stateClasses {
 		at := position{Class: class}

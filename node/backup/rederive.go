@@ -18,7 +18,8 @@ import (
 
 // rederive writes the lost records of a shard again without which intact records would be invisible or misread.
 func (s *salvage) rederive(shard archive.Shard, all []store.Loss) error {
-	losses, keeper := lossesIn(all, shard.ID), &history.Keeper{State: s.store, Shard: shard.ID}
+	losses := lossesIn(all, shard.ID)
+	keeper := &history.Keeper{State: s.store, Shard: shard.ID}
 	var steps []adjustment
 	if mayLack(losses, wire.ClassOwned, wire.ClassByDevice, wire.ClassActive) {
 		steps = append(steps, indexOwner(wire.ClassRegistration, wire.ClassObject), indexOwner(wire.ClassObject, wire.ClassObject),

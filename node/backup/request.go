@@ -115,7 +115,8 @@ func (r *parsedRequest) readField(d *json.Decoder, limited *io.LimitedReader) er
 	case "have":
 		var id archive.ID
 		return readElements(d, '[', func() error {
-			if r.listed++; r.listed > archive.MaxChunks || d.Decode(&id) != nil {
+			r.listed++
+			if r.listed > archive.MaxChunks || d.Decode(&id) != nil {
 				return errRequestSyntax
 			}
 			r.have.Add(id)

@@ -123,7 +123,8 @@ func eachChunk(ctx context.Context, b *archive.Backup, ring *seal.Ring, f func(i
 func (o RestoreOptions) progressCounter(total int64) func(*wire.Batch) {
 	var done int64
 	return func(records *wire.Batch) {
-		if done += int64(len(records.Bytes())); o.Progress != nil {
+		done += int64(len(records.Bytes()))
+		if o.Progress != nil {
 			o.Progress.Update(done, total)
 		}
 	}
@@ -312,7 +313,8 @@ func (r *restore) write(shard ids.Shard, b *wire.Batch) error {
 // batch returns the batch in which a restore collects its writes for a shard. Each call is counted as one
 // write, to decide when the batches are flushed to the store.
 func (r *restore) batch(shard ids.Shard) *wire.Batch {
-	if r.writes++; r.pending[shard] == nil {
+	r.writes++
+	if r.pending[shard] == nil {
 		r.pending[shard] = new(wire.Batch)
 	}
 	return r.pending[shard]
@@ -371,7 +373,8 @@ func restoredEntry(backupTime time.Time, counts Restored) access.Entry {
 func (r *restore) auditEntry() access.Entry {
 	e := restoredEntry(r.backup.Time, r.counts)
 	if r.isSalvage {
-		e.Activity, e.What = "data.salvaged", "cluster"
+		e.Activity = "data.salvaged"
+		e.What = "cluster"
 	}
 	return e
 }

@@ -92,7 +92,8 @@ func (s *salvage) Put(shard ids.Shard, w wire.Write) error {
 		if err != nil {
 			return err
 		}
-		s.loader, s.loading = s.store.NewLoader(shard, func([]wire.ShardBatch) {}), shard
+		s.loader = s.store.NewLoader(shard, func([]wire.ShardBatch) {})
+		s.loading = shard
 	}
 	if s.result.Records%flushEvery == 0 {
 		var sample wire.Batch

@@ -58,7 +58,8 @@ func (s *snapshots) take(from *store.Store, backup uint64, shard ids.Shard) erro
 		return err
 	}
 	old := h.shards[shard]
-	if h.shards[shard] = moment; old != nil {
+	h.shards[shard] = moment
+	if old != nil {
 		return old.Close()
 	}
 	return nil

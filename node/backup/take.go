@@ -241,7 +241,8 @@ func (r *run) copyOrRetry(ctx context.Context, shard ids.Shard) (archive.Shard, 
 	before := r.tally
 	copied, err := r.copyShard(ctx, shard)
 	for try := 1; try < shardTries && err != nil && ctx.Err() == nil && !errors.Is(err, errClient); try++ {
-		if err = r.openShard(ctx, shard); err == nil && shard != ids.System {
+		err = r.openShard(ctx, shard)
+		if err == nil && shard != ids.System {
 			err = r.openShard(ctx, ids.System) // the system group's snapshot must remain the newest
 		}
 		if err == nil {
@@ -328,9 +329,11 @@ const (
 
 // keepAlive writes a mark to the backup stream if one is due.
 func (r *run) keepAlive() error {
-	every, mark := keepAliveEvery, r.out.Mark
+	every := keepAliveEvery
+	mark := r.out.Mark
 	if r.wantsProgress {
-		every, mark = reportEvery, func() error { return r.out.Report(r.tally.progress()) }
+		every = reportEvery
+		mark = func() error { return r.out.Report(r.tally.progress()) }
 	}
 	if time.Since(r.marked) < every {
 		return nil

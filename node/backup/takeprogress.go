@@ -12,7 +12,10 @@ type tally struct {
 	read, reused  int64
 }
 
-func (t *tally) finishShard() { t.finished, t.finishedBytes = t.finished+1, t.read+t.reused }
+func (t *tally) finishShard() {
+	t.finished++
+	t.finishedBytes = t.read + t.reused
+}
 
 func (t *tally) progress() archive.Progress {
 	p := archive.Progress{Done: t.read + t.reused, Read: t.read, Reused: t.reused}

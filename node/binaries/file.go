@@ -35,7 +35,8 @@ func (f *File) Append(dst []byte) []byte {
 func ParseFile(b []byte) (f File, err error) {
 	r := wire.NewFields(b)
 	version := r.Byte()
-	f.Time, f.N = int64(r.Uvarint()), uint16(r.Uvarint())
+	f.Time = int64(r.Uvarint())
+	f.N = uint16(r.Uvarint())
 	if r.CutOff() || version != fileVersion || f.Time < 0 || f.Time > series.MaxTime {
 		return File{}, fmt.Errorf("%w: the record of an event's file has the unsupported version %d", ErrRecord, version)
 	}

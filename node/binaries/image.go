@@ -47,7 +47,8 @@ func (i *Image) Append(dst []byte) []byte {
 // record wraps ErrRecord.
 func ParseImage(o ids.Object, b []byte) (i Image, err error) {
 	f := wire.NewFields(b)
-	version, flags := f.Byte(), f.Byte()
+	version := f.Byte()
+	flags := f.Byte()
 	i = Image{Object: o, Detached: flags&imageDetached != 0, Held: f.Time()}
 	i.SHA256 = append(i.SHA256, f.Cut(sha256.Size)...)
 	if f.CutOff() || version != imageVersion {
@@ -109,7 +110,8 @@ func EachImage(s endpoint.State, shard ids.Shard, prefix []byte, visit func(Imag
 			return false
 		}
 		var i Image
-		if i, failed = ParseImage(ids.Object(binary.BigEndian.Uint64(key)), value); failed == nil {
+		i, failed = ParseImage(ids.Object(binary.BigEndian.Uint64(key)), value)
+		if failed == nil {
 			visit(i)
 		}
 		return failed == nil

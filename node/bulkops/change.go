@@ -152,7 +152,8 @@ func (s *Service) update(ctx context.Context, at owner.Here, a *jobs.RequestArgs
 			j.Creator = a.By
 			return []*jobs.Job{j}, nil
 		}
-		old.Stop, old.Deleted = jobs.Replaced, true
+		old.Stop = jobs.Replaced
+		old.Deleted = true
 		j = &jobs.Job{
 			Created: now, Creator: a.By, Selection: platform.BulkSelection{Replaces: old.ID},
 			Start: j.Start, Ramp: j.Ramp, Prototype: j.Prototype, Note: j.Note, Secrets: j.Secrets,
@@ -180,7 +181,8 @@ func (s *Service) Cancel(ctx context.Context, id int64) error {
 		return err
 	}
 	if j.Selection.Replaces != 0 && len(updatesOf(j)) > 0 { // the rollout began as the replaced job, so cancel that too
-		if err = s.Cancel(ctx, j.Selection.Replaces); errors.Is(err, backend.ErrNotFound) {
+		err = s.Cancel(ctx, j.Selection.Replaces)
+		if errors.Is(err, backend.ErrNotFound) {
 			err = nil
 		}
 	}
@@ -191,8 +193,10 @@ func (s *Service) Cancel(ctx context.Context, id int64) error {
 func (s *Service) cancel(ctx context.Context, at owner.Here, a *jobs.Address) (*jobs.Job, error) {
 	defer s.store.Wake(a.Job)
 	return s.store.ChangeJob(ctx, at, a.Job, func(_ time.Time, j *jobs.Job) {
-		if j.Deleted = true; j.Step() != jobs.Finished {
-			j.Stop, j.Stopped = jobs.Cancelled, false
+		j.Deleted = true
+		if j.Step() != jobs.Finished {
+			j.Stop = jobs.Cancelled
+			j.Stopped = false
 		}
 	})
 }

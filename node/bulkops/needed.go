@@ -55,7 +55,8 @@ func (s *Service) NeededOperations(at owner.Here) (func(*operations.Operation) (
 // needs reports whether the job needs an operation. A finished job has copied its results, so it needs only the
 // operations whose results can still be corrected, because a silent device may come back.
 func (j *needyJob) needs(op *operations.Operation) (bool, error) {
-	state, shard := j.store.Env.State, j.at.Shard()
+	state := j.store.Env.State
+	shard := j.at.Shard()
 	_, isOwn, err := state.Get(shard, wire.ClassBulk, op.ID.Append(wire.BulkKey(wire.BulkOperation, j.store.Tenant, j.job)), nil)
 	if err != nil || !isOwn || !j.isFinished {
 		return isOwn, err

@@ -104,7 +104,8 @@ func matches(j *jobs.Job, f *backend.BulkFilter) bool {
 func (s *Service) Devices(ctx context.Context, id int64, statuses []string, p backend.Page) (list backend.List[platform.BulkDevice], err error) {
 	wanted := make([]jobs.State, len(statuses))
 	for i, name := range statuses {
-		if wanted[i] = jobs.State(slices.Index(jobs.StateNames[:], strings.ToUpper(name))); wanted[i] < 0 {
+		wanted[i] = jobs.State(slices.Index(jobs.StateNames[:], strings.ToUpper(name)))
+		if wanted[i] < 0 {
 			return list, backend.Refuse(backend.ErrBadRequest, "status=%.40s is not valid: it must be one of %s.", name, strings.Join(jobs.StateNames[:], ", "))
 		}
 	}
@@ -123,7 +124,8 @@ func (s *Service) Devices(ctx context.Context, id int64, statuses []string, p ba
 	if len(targets) > p.Size {
 		targets, list.Cursor = targets[:p.Size], targets[p.Size-1].Device.String()
 	}
-	text, registry := j.CommandText(), s.store.ModelOf(j)
+	text := j.CommandText()
+	registry := s.store.ModelOf(j)
 	ctx, state := listing.ShareRequest(ctx, s.store.State)
 	list.Items, err = listing.Map(ctx, state, targets, func(t target) (platform.BulkDevice, error) {
 		t.Reason = command.BlankReason(t.Reason, text, registry)
@@ -156,7 +158,9 @@ func (s *Service) describe(ctx context.Context, t target) (platform.BulkDevice, 
 	d := platform.BulkDevice{ID: t.Device.String(), Status: jobs.StateNames[t.State], Failure: t.Reason}
 	if t.Operation != 0 {
 		if op, err := s.store.Fleet().Operation(ctx, t.Operation); !errors.Is(err, backend.ErrNotFound) {
-			d.Name, d.Operation, d.Result = op.DeviceName, op.ID.String(), jobs.Shorten(op.Result)
+			d.Name = op.DeviceName
+			d.Operation = op.ID.String()
+			d.Result = jobs.Shorten(op.Result)
 			if op.Waiting != nil {
 				d.Waiting = op.Waiting.Text
 			}
@@ -171,7 +175,9 @@ func (s *Service) describe(ctx context.Context, t target) (platform.BulkDevice, 
 // show returns the API representation of a bulk operation. Secrets from its command are redacted wherever
 // they can appear: in the operation template (the prototype), the note and the failure reasons.
 func (s *Service) show(j *jobs.Job) platform.BulkOperation {
-	b, registry, text := j.Show(), s.store.ModelOf(j), j.CommandText()
+	b := j.Show()
+	registry := s.store.ModelOf(j)
+	text := j.CommandText()
 	b.Prototype, b.Note = command.BlankJSON(j.Prototype, registry), command.BlankNote(j.Note, text, registry)
 	if j.Step() == jobs.Creating && !j.Begun() && j.Start.Before(time.Now()) && s.store.Env.DistrustsClock(time.Now()) {
 		b.Warnings = []string{endpoint.WaitsForClock}

@@ -38,6 +38,7 @@ func StopRestoredAt(
 	if err != nil || j.Stop != "" || j.Step() >= jobs.Watching || j.Start.After(now) || repeatable(j.Prototype) {
 		return nil, err
 	}
-	j.Stop, j.Failure = jobs.SelectionFailed, reason
+	j.Stop = jobs.SelectionFailed
+	j.Failure = reason
 	return j.Record()
 }

@@ -124,7 +124,8 @@ func (p part) start(ctx context.Context, t *target, n platform.NewOperation) err
 		return nil
 	}
 	if errors.Is(err, replacement.ErrReplaced) {
-		t.State, t.Reason = jobs.Skipped, campaign.ReplacedReason
+		t.State = jobs.Skipped
+		t.Reason = campaign.ReplacedReason
 		return nil
 	}
 	sentence, refused := jobs.IsRefusal(err)
@@ -134,7 +135,8 @@ func (p part) start(ctx context.Context, t *target, n platform.NewOperation) err
 	if _, err := p.store.Fleet().Object(ctx, t.Device); errors.Is(err, backend.ErrNotFound) {
 		t.State = jobs.Removed
 	} else {
-		t.State, t.Reason = jobs.Failed, jobs.Shorten(sentence)
+		t.State = jobs.Failed
+		t.Reason = jobs.Shorten(sentence)
 	}
 	return nil
 }
@@ -156,7 +158,8 @@ func (s *Service) countTargets(ctx context.Context, at owner.Here, a *jobs.Addre
 				return false, err
 			}
 			c.Flags |= t.Flags
-			switch c.Add(t.State, t.Reason); {
+			c.Add(t.State, t.Reason)
+			switch {
 			case t == stored:
 			case stored.State == jobs.Failed:
 				corrected = append(corrected, t)

@@ -39,7 +39,9 @@ func (t *target) overdue() bool {
 // setFailure copies the failure of the device's operation to t.
 func (t *target) setFailure(op *operations.Operation, level format.Level) {
 	reason, someSucceeded := present.WithLines(jobs.Shorten(op.Failure), op, level)
-	t.State, t.Reason, t.Flags = jobs.Failed, reason, 0
+	t.State = jobs.Failed
+	t.Reason = reason
+	t.Flags = 0
 	if op.FailureCode == msgcode.DeviceSilent {
 		t.Flags |= jobs.DeviceSilent
 	}
@@ -56,7 +58,8 @@ func (t *target) record() []byte {
 
 func parseTarget(device ids.Object, record []byte) (target, error) {
 	f := wire.NewFields(record)
-	version, state := f.Byte(), f.Byte()
+	version := f.Byte()
+	state := f.Byte()
 	flags := jobs.FailureFlags(state) & (jobs.DeviceSilent | jobs.LinesSucceeded)
 	t := target{Device: device, State: jobs.State(state &^ byte(flags)), Flags: flags, Operation: ids.Operation(f.Uint64()), Reason: string(f.Rest())}
 	if f.CutOff() || version != targetVersion || int(t.State) >= len(jobs.StateNames) {
@@ -126,7 +129,9 @@ func (p part) refresh(t *target) error {
 	case op != nil && op.Status == operations.Failed:
 		t.setFailure(op, p.store.Env.FormatLevel())
 	case op != nil:
-		t.State, t.Reason, t.Flags = jobs.State(op.Status), "", 0
+		t.State = jobs.State(op.Status)
+		t.Reason = ""
+		t.Flags = 0
 	case t.State.IsOpen():
 		t.State = jobs.Removed
 	}

@@ -82,7 +82,8 @@ func (w *worker) selectDevices(ctx context.Context, j *jobs.Job) error {
 	if sentence, refused := jobs.IsRefusal(err); refused {
 		_, err = w.store.ChangeJob(ctx, w.At, w.ID, func(_ time.Time, j *jobs.Job) {
 			if j.Step() == jobs.Selecting {
-				j.Stop, j.Failure = jobs.SelectionFailed, sentence
+				j.Stop = jobs.SelectionFailed
+				j.Failure = sentence
 			}
 		})
 		return err
@@ -111,7 +112,11 @@ func (w *worker) endStep(ctx context.Context, before *jobs.Job) error {
 	}
 	_, err = w.store.ChangeJob(ctx, w.At, w.ID, func(_ time.Time, j *jobs.Job) {
 		if j.Step() == before.Step() && j.Stop == before.Stop {
-			j.Selected, j.Stopped, j.Shards, j.Counts, j.Selection.Devices = true, j.Stop != "", shards, sum, nil
+			j.Selected = true
+			j.Stopped = j.Stop != ""
+			j.Shards = shards
+			j.Counts = sum
+			j.Selection.Devices = nil
 		}
 	})
 	return err
@@ -130,7 +135,8 @@ func (w *worker) createBatch(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	n.Creator, n.Fragments = j.Creator, n.Fragments.With("bulkOperationId", strconv.AppendInt(nil, j.ID, 10))
+	n.Creator = j.Creator
+	n.Fragments = n.Fragments.With("bulkOperationId", strconv.AppendInt(nil, j.ID, 10))
 	for _, shard := range w.shardsAfter(j, w.after) {
 		started, err := startTargets.Call(ctx, w.Service, startArgs{jobs.To(shard, w.ID), w.after, left, n})
 		if err != nil {
@@ -139,11 +145,13 @@ func (w *worker) createBatch(ctx context.Context) error {
 		if len(started) > 0 {
 			w.after = started[len(started)-1]
 		}
-		if left -= len(started); left == 0 {
+		left -= len(started)
+		if left == 0 {
 			return nil
 		}
 	}
-	w.after, w.countAt = 0, time.Time{} // the next count shows whether any device is still planned
+	w.after = 0
+	w.countAt = time.Time{} // the next count shows whether any device is still planned
 	return nil
 }
 
@@ -187,7 +195,8 @@ func (s *Service) countShards(ctx context.Context, j *jobs.Job) (sum jobs.Counts
 	shards := s.shardsOf(j)
 	parts, err := jobs.CallEach(ctx, s, countTargets, shards, j.In)
 	for i := range parts {
-		if sum.Merge(&parts[i]); parts[i].Total() > 0 {
+		sum.Merge(&parts[i])
+		if parts[i].Total() > 0 {
 			used = append(used, shards[i])
 		}
 	}

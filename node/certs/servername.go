@@ -11,7 +11,8 @@ import (
 func (w *Web) TLSForCluster(cluster string, node *Identity) *tls.Config {
 	config := w.TLS()
 	config.GetCertificate = func(hello *tls.ClientHelloInfo) (*tls.Certificate, error) {
-		web, shared := w.now.Load(), node.Credentials().Certificate
+		web := w.now.Load()
+		shared := node.Credentials().Certificate
 		if strings.EqualFold(hello.ServerName, cluster) && web.Leaf.VerifyHostname(cluster) != nil && shared.Leaf.VerifyHostname(cluster) == nil {
 			return shared, nil
 		}

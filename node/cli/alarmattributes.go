@@ -19,7 +19,9 @@ func (a *alarmsCommand) printWithAttributes(table dataList[listedReport], query 
 		return wrong("--with-attributes cannot be combined with --json")
 	}
 	var failure error
-	column, rowsOf, known := slices.Index(table.header, "DEVICE")+1, table.rows, map[string]string{}
+	column := slices.Index(table.header, "DEVICE") + 1
+	rowsOf := table.rows
+	known := map[string]string{}
 	table.header = slices.Insert(table.header, column, "ATTRIBUTES")
 	table.rows = func(r *listedReport) [][]string {
 		if known[r.Source.ID] == "" && failure == nil {

@@ -104,7 +104,8 @@ func (a *alarmsCommand) alarmQuery(allowed, usual []string) (q url.Values, err e
 	if q, err = a.query(); err != nil {
 		return nil, err
 	}
-	q["status"], q["severity"] = statuses, severities
+	q["status"] = statuses
+	q["severity"] = severities
 	if a.group != "" {
 		_, group, err := a.loadGroup(a.group)
 		if err != nil {
@@ -145,7 +146,8 @@ func (a *alarmsCommand) list() error {
 // with --all. A filter matches only alarms whose current status is listed in the argument from, so that it
 // never reopens a cleared alarm.
 func (a *alarmsCommand) change(to series.Status, from []string) error {
-	hasIDs, hasFilter := len(a.arguments) > 0, a.device+a.group+a.dataType+a.severity+a.status+a.since+a.until != ""
+	hasIDs := len(a.arguments) > 0
+	hasFilter := a.device+a.group+a.dataType+a.severity+a.status+a.since+a.until != ""
 	switch {
 	case !hasIDs && !hasFilter && !a.all:
 		return wrong("no alarms are selected: specify alarm IDs, a filter flag such as --device, or --all")
@@ -190,7 +192,8 @@ func (a *alarmsCommand) changeByID(to series.Status) (failed error) {
 		case alarm.Status == series.Cleared.String():
 			err = fmt.Errorf("alarm %s is already cleared, so its status was not changed", id)
 		default:
-			if err = a.ask(http.MethodPut, path, map[string]string{"status": to.String()}, nil); err == nil {
+			err = a.ask(http.MethodPut, path, map[string]string{"status": to.String()}, nil)
+			if err == nil {
 				changed++
 			}
 		}
@@ -219,7 +222,8 @@ func (a *alarmsCommand) changeMatching(to series.Status, query url.Values) (chan
 			return changed + left, nil
 		}
 		before := left
-		if left, err = count(); err != nil || left >= before {
+		left, err = count()
+		if err != nil || left >= before {
 			return changed, failed
 		}
 		changed += before - left

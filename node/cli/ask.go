@@ -70,7 +70,8 @@ The exit status is 0 if the device responded successfully to all commands, 1 if 
 const groupFlagHelp = " in this `GROUP` and its subgroups; specify the group's name, path or ID"
 
 func (a *askCommand) setTimeout(text string) (err error) {
-	if a.timeout, err = time.ParseDuration(text); err == nil && a.timeout <= 0 {
+	a.timeout, err = time.ParseDuration(text)
+	if err == nil && a.timeout <= 0 {
 		err = errors.New("the duration must be greater than 0")
 	}
 	return err

@@ -35,7 +35,8 @@ func (a *askCommand) askGroup(ctx context.Context) error {
 	done := make([]chan struct{}, len(devices))
 	for i, t := range devices {
 		q := &operations[i]
-		q.target, done[i] = t, make(chan struct{})
+		q.target = t
+		done[i] = make(chan struct{})
 		if i == 0 { // create the first operation on its own, so that an invalid command is rejected only once
 			a.createOperation(ctx, q)
 			if statusOf(q.err) == http.StatusUnprocessableEntity {

@@ -139,7 +139,8 @@ func (d *managedObject) describeAbsence(now time.Time) string {
 
 // formatLocalTime formats t in the local time zone. It omits the date if t is on the same day as now.
 func formatLocalTime(t, now time.Time) string {
-	t, now = t.Local(), now.Local()
+	t = t.Local()
+	now = now.Local()
 	if t.YearDay() == now.YearDay() && t.Year() == now.Year() {
 		return t.Format("15:04")
 	}

@@ -237,7 +237,8 @@ func describeBackup(m *archive.Manifest) string {
 }
 
 func formatSize(bytes int64) string {
-	size, unit := float64(bytes)/1000, 0
+	size := float64(bytes) / 1000
+	unit := 0
 	for ; size >= 1000; unit++ {
 		size /= 1000
 	}
@@ -298,7 +299,8 @@ func (r backupRun) source(ctx context.Context) archive.Source {
 				request.Have = append(request.Have, id)
 				continue
 			}
-			if from, err = r.node.fetchBackup(ctx, request, nil); err == nil {
+			from, err = r.node.fetchBackup(ctx, request, nil)
+			if err == nil {
 				r.progress.warn("The node or a proxy did not accept the whole list of stored chunks, so some unchanged data is " +
 					"downloaded again. Upgrade the node, or raise the proxy's limit on the size of requests.")
 			}

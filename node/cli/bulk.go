@@ -263,7 +263,8 @@ func (b *bulkCommand) print(op *platform.BulkOperation) error {
 	if b.json {
 		return json.NewEncoder(b.Out).Encode(op)
 	}
-	p, d := &op.Progress, &op.Details
+	p := &op.Progress
+	d := &op.Details
 	fmt.Fprintf(b.Out, "%s: %s\n", op.GeneralStatus, shown(op.Summary()))
 	fmt.Fprintf(b.Out, "%d in all: %d successful, %d failed, %d executing, %d pending\n", p.All, p.Successful, p.Failed, p.Executing, p.Pending)
 	if at := op.ExpiresAt(); !at.IsZero() {
@@ -291,7 +292,8 @@ func (b *bulkCommand) list() error {
 }
 
 func (b *bulkCommand) listDevices(id int64) error {
-	path, query := platform.BulkOperationAddress(id)+"/devices", url.Values{"status": b.arguments[1:]}
+	path := platform.BulkOperationAddress(id) + "/devices"
+	query := url.Values{"status": b.arguments[1:]}
 	return filteredTable(b.invocation, path, query, "devices", "DEVICE\tNAME\tSTATUS\tRESULT", all, func(d platform.BulkDevice) []string {
 		return []string{d.ID, shown(d.Name), d.Status, shown(cmp.Or(d.Failure, d.Waiting, d.Result))}
 	})

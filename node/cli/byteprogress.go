@@ -51,7 +51,8 @@ func (p *byteProgress) observer() archive.Observer {
 	return archive.Observer{Notice: p.warn, Progress: func(activity archive.Activity, done, total int64) {
 		p.mu.Lock()
 		if p.activity != string(activity) {
-			p.activity, p.interval = string(activity), 0
+			p.activity = string(activity)
+			p.interval = 0
 		}
 		p.mu.Unlock()
 		p.update(done, total)
@@ -64,13 +65,17 @@ func (p *byteProgress) update(done, total int64) {
 	defer p.mu.Unlock()
 	now := progressSample{time.Now(), done}
 	if p.interval == 0 {
-		if p.interval = firstLogInterval; p.terminal {
+		p.interval = firstLogInterval
+		if p.terminal {
 			p.interval = redrawInterval
 		}
-		p.older, p.newer, p.due = now, now, now.at.Add(p.interval)
+		p.older = now
+		p.newer = now
+		p.due = now.at.Add(p.interval)
 	}
 	if now.at.Sub(p.newer.at) >= rateWindow {
-		p.older, p.newer = p.newer, now
+		p.older = p.newer
+		p.newer = now
 	}
 	if now.at.Before(p.due) {
 		return

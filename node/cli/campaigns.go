@@ -34,7 +34,8 @@ func declareCampaigns(inv *invocation) command {
 	c := &campaignsCommand{invocation: inv, plan: planFlags{members: map[string]any{}}}
 	withID := func(do func() error) func() error {
 		return func() (err error) {
-			if c.id, err = strconv.ParseInt(c.arguments[0], 10, 64); err != nil || c.id < 0 {
+			c.id, err = strconv.ParseInt(c.arguments[0], 10, 64)
+			if err != nil || c.id < 0 {
 				return wrong("%q is not a valid campaign ID; to see the IDs, run: dormouse campaigns list", c.arguments[0])
 			}
 			return do()
@@ -187,7 +188,8 @@ func (c *campaignsCommand) reportDraft(made receivedCampaign, err error) error {
 	if err != nil {
 		return err
 	}
-	if c.id = made.ID; !c.json {
+	c.id = made.ID
+	if !c.json {
 		fmt.Fprintln(c.Out, made.ID)
 	}
 	switch {

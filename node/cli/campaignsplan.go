@@ -28,7 +28,8 @@ type flagParser func(text string) (any, error)
 // declare adds a flag that sets the plan field at a dotted path such as "limits.running".
 func (p *planFlags) declare(f *flagSet, name, path string, parse flagParser, help string) {
 	f.Func(name, help, func(text string) error {
-		if text = strings.TrimSpace(text); text == "" { // typically an unset variable in a script
+		text = strings.TrimSpace(text)
+		if text == "" { // typically an unset variable in a script
 			return errors.New("the value must not be empty")
 		}
 		value, err := parse(text)
@@ -43,7 +44,8 @@ func (p *planFlags) declare(f *flagSet, name, path string, parse flagParser, hel
 // set, rather than silently replacing the first value.
 func (p *planFlags) set(path string, value any) error {
 	if outer, inner, nested := strings.Cut(path, "."); nested {
-		path, value = outer, map[string]any{inner: value}
+		path = outer
+		value = map[string]any{inner: value}
 	}
 	had, taken := p.members[path]
 	if !taken {

@@ -43,7 +43,8 @@ func (c *campaignsCommand) limitWait(text string) error {
 	if err != nil || d == 0 {
 		return wrong("%q is not a valid duration: specify a value such as 10m or 2d", text)
 	}
-	c.wait, c.waitLimit = true, time.Duration(d)
+	c.wait = true
+	c.waitLimit = time.Duration(d)
 	return nil
 }
 
@@ -107,7 +108,9 @@ func waitStatus(c *campaign.Campaign) int {
 // limit expires. It prints a line whenever the state or the counts change, and returns the latest
 // campaign.
 func (c *campaignsCommand) follow(got receivedCampaign) (receivedCampaign, error) {
-	began, answered, said := time.Now(), time.Now(), ""
+	began := time.Now()
+	answered := time.Now()
+	said := ""
 	for waitStatus(&got.Campaign) == Waits {
 		if line := fmt.Sprintf("%s, %s", got.State, describeCounts(&got.Counts)); line != said {
 			said = line
@@ -120,7 +123,8 @@ func (c *campaignsCommand) follow(got receivedCampaign) (receivedCampaign, error
 		time.Sleep(min(time.Second, left))
 		switch next, err := c.get(); {
 		case err == nil:
-			got, answered = next, time.Now()
+			got = next
+			answered = time.Now()
 		case !isTransient(err) || time.Since(answered) > maxCampaignOutage:
 			return got, err
 		}

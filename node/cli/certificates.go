@@ -212,7 +212,8 @@ func (c *certificatesCommand) add() error {
 		if err != nil {
 			return err
 		}
-		if proven = slices.IndexFunc(certificates, func(ca *x509.Certificate) bool { return pemfile.Matches(key, ca.PublicKey) }); proven < 0 {
+		proven = slices.IndexFunc(certificates, func(ca *x509.Certificate) bool { return pemfile.Matches(key, ca.PublicKey) })
+		if proven < 0 {
 			return fmt.Errorf("the private key in %s does not match any certificate in %s", c.keyFile, c.arguments[0])
 		}
 	}
@@ -226,9 +227,12 @@ func (c *certificatesCommand) add() error {
 	}
 	for i, certificate := range certificates {
 		var ca trust.Certificate
-		method, body, fingerprint := http.MethodGet, any(nil), trust.Fingerprint(certificate)
+		method := http.MethodGet
+		var body any
+		fingerprint := trust.Fingerprint(certificate)
 		if known[fingerprint] && (c.autoRegister || c.name != "") {
-			method, body = http.MethodPut, change
+			method = http.MethodPut
+			body = change
 		}
 		if failed := c.ask(method, path+"/"+fingerprint, body, &ca); failed != nil {
 			err = cmp.Or(err, failed)
@@ -263,7 +267,8 @@ func (c *certificatesCommand) addMissing(certificates []*x509.Certificate, chang
 	var wanted []trust.Change
 	for _, ca := range certificates {
 		if !known[trust.Fingerprint(ca)] {
-			change.PEM, change.Status = new(pemfile.Encode(ca)), new(trust.Enabled)
+			change.PEM = new(pemfile.Encode(ca))
+			change.Status = new(trust.Enabled)
 			wanted = append(wanted, change)
 		}
 	}
@@ -304,9 +309,11 @@ func (c *certificatesCommand) prove(path string, ca *trust.Certificate) error {
 		return err
 	}
 	sum := sha256.Sum256([]byte(ca.Code))
-	message, hash := sum[:], crypto.SHA256
+	message := sum[:]
+	hash := crypto.SHA256
 	if _, signsMessages := key.(ed25519.PrivateKey); signsMessages {
-		message, hash = []byte(ca.Code), 0
+		message = []byte(ca.Code)
+		hash = 0
 	}
 	signature, err := key.Sign(rand.Reader, message, hash)
 	if err != nil {

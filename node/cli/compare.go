@@ -42,7 +42,8 @@ func (inv *invocation) compare(read, write bool) error {
 	if err != nil {
 		return err
 	}
-	id, with := device.id.String(), inv.arguments[1]
+	id := device.id.String()
+	with := inv.arguments[1]
 	if !strings.HasPrefix(with, "profile:") {
 		if with, err = inv.resolveEndDeviceName(with); err != nil {
 			return err

@@ -146,7 +146,8 @@ func (t throttledTransport) RoundTrip(request *http.Request) (*http.Response, er
 		}
 		response.Body.Close()
 		time.Sleep(time.Second)
-		if request = request.Clone(request.Context()); request.GetBody != nil {
+		request = request.Clone(request.Context())
+		if request.GetBody != nil {
 			if request.Body, err = request.GetBody(); err != nil {
 				return nil, err
 			}

@@ -121,11 +121,13 @@ func (c *consumptionCommand) timeRange(now time.Time) (url.Values, error) {
 	if err != nil {
 		return nil, wrong("--zone %q is not a valid time zone: specify a zone such as Europe/Berlin, UTC or +05:45", c.zone)
 	}
-	period, now := calendar.Unit(c.period), now.In(zone)
+	period := calendar.Unit(c.period)
+	now = now.In(zone)
 	if period != calendar.Day && period != calendar.Month {
 		return nil, wrong("--period %q is not valid: it must be day or month", c.period)
 	}
-	from, to := calendar.Month.Add(now, -1), calendar.Month.Start(now)
+	from := calendar.Month.Add(now, -1)
+	to := calendar.Month.Start(now)
 	switch {
 	case c.month != "" && c.since+c.until != "":
 		return nil, wrong("--month cannot be combined with --since or --until")
@@ -140,7 +142,8 @@ func (c *consumptionCommand) timeRange(now time.Time) (url.Values, error) {
 		if from, err = parseStartOfPeriod("--since", c.since, period, now); err != nil {
 			return nil, err
 		}
-		if to = period.Add(now, 1); c.until != "" {
+		to = period.Add(now, 1)
+		if c.until != "" {
 			if to, err = parseStartOfPeriod("--until", c.until, period, now); err != nil {
 				return nil, err
 			}
@@ -167,7 +170,8 @@ func parseStartOfPeriod(flag, text string, period calendar.Unit, now time.Time) 
 	if err != nil {
 		return t, err
 	}
-	start, isRelative := period.Start(t.In(now.Location())), !strings.Contains(text, "-")
+	start := period.Start(t.In(now.Location()))
+	isRelative := !strings.Contains(text, "-")
 	if !isRelative && !start.Equal(t) {
 		return t, wrong("%s %s is not the start of a %s: specify a date such as %s, or another --period",
 			flag, text, period, start.Format(time.DateOnly))
@@ -198,11 +202,13 @@ func (c *consumptionCommand) selectDevices(query url.Values) error {
 		if err != nil {
 			return err
 		}
-		if filter = words.GroupIDKey + ":" + group.ID + " " + filter; c.by == "group" {
+		filter = words.GroupIDKey + ":" + group.ID + " " + filter
+		if c.by == "group" {
 			query.Set("parent", group.ID)
 		}
 	}
-	if filter = strings.TrimSpace(filter); filter != "" {
+	filter = strings.TrimSpace(filter)
+	if filter != "" {
 		query.Set("q", filter)
 	}
 	if c.device != "" {
@@ -257,7 +263,8 @@ func (c *consumptionCommand) chooseSeries(query url.Values) error {
 		}
 		chosen := fmt.Sprintf("--series %s --unit %s --kind %s", shown(c.series), shown(c.unit), shown(c.kind))
 		if lacksInterval() {
-			if c.interval = p.Interval; c.interval == "" {
+			c.interval = p.Interval
+			if c.interval == "" {
 				return wrong("cannot infer the interval of %s: specify it with --interval, which must divide an hour or be 1d",
 					shown(c.series))
 			}

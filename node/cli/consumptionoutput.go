@@ -167,7 +167,8 @@ func (c *consumptionCommand) unallocated(a metering.Amount) string {
 // exportFormat returns the format of the export that the flags ask for, or "" if they ask for none.
 func (c *consumptionCommand) exportFormat() (string, error) {
 	if c.output == "-" {
-		c.output, c.csv = "", true
+		c.output = ""
+		c.csv = true
 	}
 	extension := strings.ToLower(strings.TrimPrefix(filepath.Ext(c.output), "."))
 	switch {

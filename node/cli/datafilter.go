@@ -130,7 +130,8 @@ type dataList[T any] struct {
 // print prints the newest items of the list as a table or as lines of JSON. If --last has cut the list
 // short, it prints a note about that.
 func (l dataList[T]) print(d *dataFilter, query url.Values) (err error) {
-	out, printed := columns{out: d.Out}, 0
+	out := columns{out: d.Out}
+	printed := 0
 	if !d.json {
 		err = out.row(l.header...)
 	}
@@ -151,7 +152,8 @@ func (l dataList[T]) print(d *dataFilter, query url.Values) (err error) {
 	if err == nil && printed == 0 {
 		return d.say("%s", l.empty)
 	}
-	if err = out.end(err); err == nil && wasCut() {
+	err = out.end(err)
+	if err == nil && wasCut() {
 		return d.say("The list of %s shows only the newest %d. To list all of them, use --last 0.", l.member, d.last)
 	}
 	return err

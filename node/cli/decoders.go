@@ -205,9 +205,11 @@ func (d *decodersCommand) add() error {
 		return wrong("--replace requires a new URL, or at least one flag for a setting to change")
 	}
 	change["name"] = d.arguments[0]
-	method, path := http.MethodPost, backend.DecodersPath
+	method := http.MethodPost
+	path := backend.DecodersPath
 	if d.replace {
-		method, path = http.MethodPut, d.decoderPath("")
+		method = http.MethodPut
+		path = d.decoderPath("")
 	}
 	if err := d.ask(method, path, change, nil); err != nil {
 		if statusOf(err) == http.StatusConflict && change["url"] == nil && !d.replace && d.ask(http.MethodGet, d.decoderPath(""), nil, nil) == nil {

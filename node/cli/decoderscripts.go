@@ -133,7 +133,8 @@ func (d *decodersCommand) trialRequest() (map[string]any, error) {
 		if _, err := hex.DecodeString(strings.Join(strings.Fields(hexSeparators.Replace(value)), "")); err != nil {
 			return nil, wrong("the payload must be in hexadecimal, with two digits for each byte")
 		}
-		request["value"], request["device"] = value, d.device
+		request["value"] = value
+		request["device"] = d.device
 		return request, nil
 	}
 	if d.device == "" {

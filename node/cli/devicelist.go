@@ -78,7 +78,8 @@ func (l *deviceList) list(inv *invocation) error {
 		}
 	}
 	query := url.Values{"query": {"$filter=(" + filter + ") $orderby=lwm2mEndpoint asc"}, "withChildren": {"false"}}
-	out, modes := columns{out: inv.Out}, securityModes{invocation: inv}
+	out := columns{out: inv.Out}
+	modes := securityModes{invocation: inv}
 	if !l.json {
 		err = out.row("ENDPOINT", "ID", "SECURITY", "STATE", "NAME", "LAST CONTACT")
 	}

@@ -117,7 +117,8 @@ func (t *trafficCommand) printLines(devices []trafficrank.Device) error {
 func (t *trafficCommand) printTable(devices []trafficrank.Device) error {
 	rows := [][]string{{"DEVICE", "BYTES UP", "BYTES DOWN", "DATAGRAMS UP", "DATAGRAMS DOWN", "HANDSHAKES", "REGISTERS", "RETRANSMISSIONS"}}
 	for _, d := range devices {
-		c, row := &d.Traffic, []string{shown(d.Endpoint)}
+		c := &d.Traffic
+		row := []string{shown(d.Endpoint)}
 		for _, n := range []int64{c.BytesFromDevice, c.BytesToDevice, c.DatagramsFromDevice, c.DatagramsToDevice, c.Handshakes, c.Registers, c.Retransmissions} {
 			row = append(row, strconv.FormatInt(n, 10))
 		}

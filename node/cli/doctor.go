@@ -87,7 +87,8 @@ func (c *clusterCommand) diagnose() backend.Diagnosis {
 	}
 	c.api.http.Timeout = diagnosisTimeout
 	var d backend.Diagnosis
-	if _, err = c.get(backend.DoctorPath, &d); statusOf(err) == http.StatusNotFound {
+	_, err = c.get(backend.DoctorPath, &d)
+	if statusOf(err) == http.StatusNotFound {
 		d, err = c.diagnoseEarlierRelease()
 	}
 	if err == nil && d.Status == "" {

@@ -37,7 +37,8 @@ func (inv *invocation) findEndDevice(deviceID string) (t target, err error) {
 		if t.id, err = ids.ParseObject(d.ID); err != nil {
 			return target{}, fmt.Errorf("cannot read the server's response: %w", err)
 		}
-		t.endpoint, endpoints = d.Endpoint, append(endpoints, shown(d.Endpoint))
+		t.endpoint = d.Endpoint
+		endpoints = append(endpoints, shown(d.Endpoint))
 	}
 	switch len(endpoints) {
 	case 0:
@@ -73,12 +74,14 @@ func (inv *invocation) deviceAddress(part string) (string, error) {
 // that has no end devices.
 func (inv *invocation) showEndDevices(gateway ids.Object) error {
 	path, query := client.EndDevicesRequest(gateway.String())
-	out, first := columns{out: inv.Out}, true
+	out := columns{out: inv.Out}
+	first := true
 	for r, err := range listed[struct{ ManagedObject managedObject }](inv.api, path, query, platform.ReferencesList, all) {
 		d := &r.ManagedObject
 		if err == nil && first {
 			fmt.Fprintln(inv.Out)
-			first, err = false, out.row("END DEVICE", "ID", "PREFIX", "STATUS", "LAST CONTACT")
+			first = false
+			err = out.row("END DEVICE", "ID", "PREFIX", "STATUS", "LAST CONTACT")
 		}
 		if err == nil && d.EndDevice != nil {
 			err = out.row(shown(d.EndDevice.DeviceID), d.ID, cmp.Or(d.EndDevice.Prefix, "(left)"), strings.ToLower(d.Availability.Status), d.lastContact())

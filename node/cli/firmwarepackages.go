@@ -65,11 +65,13 @@ func (f *firmwareCommand) list() error {
 			p.Versions = make([]backend.FirmwareVersion, 1)
 		}
 		for _, v := range p.Versions {
-			size, source := "", printable(v.URL)
+			size := ""
+			source := printable(v.URL)
 			if v.File != nil && v.File.Missing {
 				source = "its file was deleted"
 			} else if v.File != nil {
-				size, source = strconv.FormatInt(v.File.Size, 10), v.File.SHA256
+				size = strconv.FormatInt(v.File.Size, 10)
+				source = v.File.SHA256
 			}
 			rows = append(rows, []string{shown(p.Name), orNone(printable(v.Version)), orNone(printable(p.DeviceType)), orNone(size),
 				strconv.FormatInt(v.Updates, 10), orNone(source)})
@@ -99,9 +101,11 @@ func (f *firmwareCommand) remove() error {
 	if err != nil {
 		return err
 	}
-	id, versions := p.ID, p.Versions
+	id := p.ID
+	versions := p.Versions
 	if len(f.arguments) > 1 {
-		id, versions = "", versionsNamed(p, f.arguments[1])
+		id = ""
+		versions = versionsNamed(p, f.arguments[1])
 		if len(versions) > 0 {
 			id = versions[0].ID
 		}
@@ -185,7 +189,8 @@ func (f *firmwareCommand) addVersion(packageID string, u platform.FirmwareUpdate
 		if file, err = f.upload(f.arguments[2]); err != nil {
 			return nil, err
 		}
-		u.URL, made = file.Self, append(made, file.ID)
+		u.URL = file.Self
+		made = append(made, file.ID)
 	}
 	// create posts an object and returns its ID. It sets err, and posts nothing once err is set.
 	create := func(path string, object map[string]any) string {

@@ -48,7 +48,8 @@ North/Harbour, an ID, or a name that only one group has. DEVICE is the endpoint 
 
 // loadGroup reads all groups without their counts, and finds the one that a command-line argument names.
 func (inv *invocation) loadGroup(text string) (tree groupedit.Tree, group grouptable.Location, err error) {
-	if tree, err = groupedit.Load(context.Background(), inv.api.client()); err == nil {
+	tree, err = groupedit.Load(context.Background(), inv.api.client())
+	if err == nil {
 		group, err = tree.Find(text)
 	}
 	return tree, group, inv.api.explain(err)
@@ -102,7 +103,8 @@ func (inv *invocation) readGroupRows(parent string) (rows []grouptable.Row, err 
 		if page.Parent != nil && rows == nil {
 			rows = append(rows, *page.Parent)
 		}
-		if rows = append(rows, page.Groups...); page.Cursor == "" {
+		rows = append(rows, page.Groups...)
+		if page.Cursor == "" {
 			return rows, nil
 		}
 		query.Set("cursor", page.Cursor)
@@ -176,7 +178,8 @@ func (inv *invocation) moveGroup() error {
 	if err != nil {
 		return err
 	}
-	parent, destination := grouptable.Location{}, "the top level"
+	parent := grouptable.Location{}
+	destination := "the top level"
 	if inv.arguments[1] != "/" {
 		if parent, err = tree.Find(inv.arguments[1]); err != nil {
 			return inv.api.explain(err)
@@ -211,7 +214,8 @@ func (inv *invocation) findDevices(arguments []string) (devices []target, err er
 			return nil, err
 		}
 		if id := d.id.String(); !seen[id] {
-			devices, seen[id] = append(devices, d), true
+			devices = append(devices, d)
+			seen[id] = true
 		}
 	}
 	return devices, nil

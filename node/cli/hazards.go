@@ -23,9 +23,11 @@ func (inv *invocation) yesFlag(f *flagSet) {
 // hazardDelay if a command destroys data, unless --yes was given. It does not prompt for confirmation,
 // because scripts also run at terminals and would hang.
 func (inv *invocation) warnOfHazards(text string, forMany bool) {
-	least, whom := hazard.Destroys, "the device"
+	least := hazard.Destroys
+	whom := "the device"
 	if forMany {
-		least, whom = hazard.Interrupts, "all selected devices"
+		least = hazard.Interrupts
+		whom = "all selected devices"
 	}
 	for _, warning := range hazard.Warnings(text, least) {
 		_ = inv.say("dormouse: warning: %s", warning)

@@ -65,7 +65,8 @@ func (c *policyCommand) show() error {
 }
 
 func (c *policyCommand) print(p logins.Policy) {
-	idle, age := "no limit", "default"
+	idle := "no limit"
+	age := "default"
 	if p.SessionIdleTime != 0 {
 		idle = p.SessionIdleTime.String()
 	}

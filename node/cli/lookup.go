@@ -132,7 +132,8 @@ func listed[T any](a *api, path string, query url.Values, list string, limit int
 				return
 			}
 			for _, item := range page.Items {
-				if left--; !yield(item, nil) || left == 0 {
+				left--
+				if !yield(item, nil) || left == 0 {
 					return
 				}
 			}

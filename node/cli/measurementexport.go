@@ -133,7 +133,8 @@ func (m *measurementsCommand) exportPages(ctx context.Context, query url.Values,
 		if _, err := to.Write(text); err != nil {
 			return fmt.Errorf("cannot write the exported measurements: %w", err)
 		}
-		query, isFirst = next, false
+		query = next
+		isFirst = false
 	}
 	return nil
 }
@@ -210,7 +211,8 @@ func replaceFile(path string, write func(io.Writer) error) error {
 	if failure, ok := errors.AsType[*fs.PathError](err); ok {
 		return fmt.Errorf("%s cannot be written: %w", path, failure.Err)
 	}
-	if err = cmp.Or(write(file), file.Sync(), file.Close()); err == nil {
+	err = cmp.Or(write(file), file.Sync(), file.Close())
+	if err == nil {
 		err = os.Rename(file.Name(), path)
 	}
 	if err != nil {

@@ -102,7 +102,8 @@ func parseTimeOrAge(text string, now time.Time, zone *time.Location) (time.Time,
 		const mostDays = 100_000 // more would overflow
 		n, notNumber := strconv.ParseFloat(days, 64)
 		if notNumber == nil && n > 0 && n <= mostDays {
-			age, err = time.Duration(n*float64(24*time.Hour)), nil
+			age = time.Duration(n * float64(24*time.Hour))
+			err = nil
 		}
 	}
 	if err != nil || age <= 0 {
@@ -160,7 +161,8 @@ func (o *operationsCommand) list() error {
 		err = out.row(op.ID.String(), strings.ToLower(string(op.Status)), shown(op.DeviceName), op.Created.UTC().Format(time.RFC3339),
 			orNone(abbreviate(op.Text)), orNone(abbreviate(outcome)))
 	}
-	if err = out.end(err); err == nil && wasCut() {
+	err = out.end(err)
+	if err == nil && wasCut() {
 		return o.say("Only the newest %d operations are shown. To see more, increase --last.", o.last)
 	}
 	return err

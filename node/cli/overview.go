@@ -105,7 +105,8 @@ func describeOperationCounts(c *backend.OperationCounts) string {
 }
 
 func describeAlarmCounts(alarms *backend.AlarmGroups) string {
-	bySeverity, unlisted := map[string]int64{}, alarms.Total
+	bySeverity := map[string]int64{}
+	unlisted := alarms.Total
 	for _, g := range alarms.Groups {
 		bySeverity[g.Severity] += g.Count
 		unlisted -= g.Count
@@ -125,7 +126,9 @@ func describeAlarmCounts(alarms *backend.AlarmGroups) string {
 func (inv *invocation) printProblems(problems []backend.Problem) error {
 	rows := [][]string{{"DEVICES", "PROBLEM", "IN COMMON", "PUT ASIDE BY", "FILTER"}}
 	for _, g := range problems {
-		kind, common, asideBy := string(g.Kind), cmp.Or(causeWords[g.Cause], g.Cause), ""
+		kind := string(g.Kind)
+		common := cmp.Or(causeWords[g.Cause], g.Cause)
+		asideBy := ""
 		if g.Kind == triage.Unlisted {
 			kind = "rejected, never connected"
 		}

@@ -54,13 +54,15 @@ func replacementAddress(id ids.Object) string {
 
 // parseTime returns the values of --at and --zone. The time is zero if it is not specified.
 func (c *replaceCommand) parseTime() (at time.Time, zone *time.Location, err error) {
-	if zone = time.Local; c.zone != "" {
+	zone = time.Local
+	if c.zone != "" {
 		if zone, err = backend.LoadZone(c.zone); err != nil {
 			return at, nil, wrong("--zone %q is not a valid time zone: specify a zone such as Europe/Berlin, UTC or +05:45", c.zone)
 		}
 	}
 	if c.flags.Changed("at") {
-		if at, err = platform.ParseTimeIn(strings.Replace(c.at, " ", "T", 1), zone); err != nil || at.IsZero() {
+		at, err = platform.ParseTimeIn(strings.Replace(c.at, " ", "T", 1), zone)
+		if err != nil || at.IsZero() {
 			return at, nil, wrong("--at %q is not valid: specify a time such as 2026-10-14T10:30 or 2026-10-14T08:30:00Z", c.at)
 		}
 	}
@@ -105,7 +107,8 @@ func (c *replaceCommand) undo() error {
 		return err
 	}
 	var was replacement.View
-	address, name := replacementAddress(device.id), shown(device.endpoint)
+	address := replacementAddress(device.id)
+	name := shown(device.endpoint)
 	switch err := c.ask(http.MethodGet, address, nil, &was); {
 	case err != nil:
 		return err

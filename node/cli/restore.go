@@ -98,7 +98,8 @@ func (inv *invocation) restore(path string, settings config.Sources, o backup.Re
 			fits = "The seal key can decrypt the backup"
 		}
 		err = backup.DryRun(ctx, b, o)
-		if progress.end(); err == nil {
+		progress.end()
+		if err == nil {
 			fmt.Fprintf(inv.Out, "%s, and %s is intact. Nothing was written.\n", fits, describeBackup(b.Manifest))
 		}
 		return err
@@ -106,7 +107,8 @@ func (inv *invocation) restore(path string, settings config.Sources, o backup.Re
 	progress := inv.showProgress("Restoring")
 	o.Progress = restoreProgress{progress}
 	done, err := backup.Restore(ctx, b, o)
-	if progress.end(); err != nil {
+	progress.end()
+	if err != nil {
 		return fmt.Errorf("nothing was restored: %w", err)
 	}
 	inv.printRestoreSummary(b, o, done, loaded)

@@ -36,7 +36,8 @@ type commandResult struct {
 
 // print writes the values to standard output, and the failures to standard error.
 func (a resultPrinter) print(op *platform.Operation) {
-	a.names, a.units = parseResourceNames(op.Result), map[string]string{}
+	a.names = parseResourceNames(op.Result)
+	a.units = map[string]string{}
 	var list []commandResult
 	namesCommand := func(r commandResult) bool { return r.Line != "" }
 	if len(op.Results) == 0 || json.Unmarshal(op.Results, &list) != nil || !slices.ContainsFunc(list, namesCommand) {
@@ -111,7 +112,8 @@ func (a *resultPrinter) printValue(path string, raw json.RawMessage) {
 		Value json.RawMessage
 		Time  string
 	}
-	text, timeSuffix := formatJSONValue(raw), ""
+	text := formatJSONValue(raw)
+	timeSuffix := ""
 	if raw[0] == '{' && json.Unmarshal(raw, &stamped) == nil && stamped.Value != nil && stamped.Time != "" {
 		raw, text, timeSuffix = stamped.Value, formatJSONValue(stamped.Value), " at "+stamped.Time
 	}

@@ -35,7 +35,8 @@ must be OnDelete, and stops a dormouse node only while all other nodes are ready
 // runRoller performs rolling updates of a Kubernetes StatefulSet: it replaces outdated pods until the process
 // receives a signal. If the address listen is not empty, it serves its status at that address.
 func runRoller(system System, statefulSet, listen, account string) error {
-	host, port := system.Getenv("KUBERNETES_SERVICE_HOST"), system.Getenv("KUBERNETES_SERVICE_PORT")
+	host := system.Getenv("KUBERNETES_SERVICE_HOST")
+	port := system.Getenv("KUBERNETES_SERVICE_PORT")
 	if host == "" || port == "" {
 		return errors.New("this command must run in a Kubernetes pod, but KUBERNETES_SERVICE_HOST or KUBERNETES_SERVICE_PORT is not set")
 	}

@@ -142,13 +142,15 @@ func (c *rulesCommand) try() error {
 	rule, unread := c.readFile()
 	query, err := c.timeRange(time.Now())
 	var answer withJSON[alarmrules.Preview]
-	if err = cmp.Or(err, unread); err == nil {
+	err = cmp.Or(err, unread)
+	if err == nil {
 		err = c.ask(http.MethodPost, alarmrules.PreviewPath+"?"+query.Encode(), rule, &answer)
 	}
 	if err != nil || c.json {
 		return c.printJSON(answer.raw, err)
 	}
-	p, out := &answer.value, columns{out: c.Out}
+	p := &answer.value
+	out := columns{out: c.Out}
 	outcome := "The rule would have raised " + countOf(int64(p.Total), "alarm") + "."
 	switch atOnce := "Adding the rule would immediately raise " + countOf(int64(p.AtOnce), "alarm") + ", based on the last known values."; {
 	case p.Tested == 0:
@@ -168,7 +170,8 @@ func (c *rulesCommand) try() error {
 		}
 		err = errors.Join(err, out.row(shown(a.Name), orNone(a.Path), strings.ToLower(a.Worst), c.formatTime(a.Raised.Time), cleared))
 	}
-	if err = out.end(err); len(p.Alarms) < p.Total {
+	err = out.end(err)
+	if len(p.Alarms) < p.Total {
 		p.Warnings = append(p.Warnings, fmt.Sprintf("Only the newest %d alarms are shown.", len(p.Alarms)))
 	}
 	if p.Series == "" && p.WithoutHistory > 0 && rule["path"] != nil {
@@ -188,7 +191,8 @@ func (c *rulesCommand) save(method string) error {
 	name, _ := rule["name"].(string)
 	path := alarmrules.Path
 	if method == http.MethodPut {
-		if path = alarmrules.PathOf(strings.TrimSpace(name)); strings.TrimSpace(name) == "" {
+		path = alarmrules.PathOf(strings.TrimSpace(name))
+		if strings.TrimSpace(name) == "" {
 			err = cmp.Or(err, errors.New(`the file must have a "name" field that identifies the rule to change`))
 		}
 	}

@@ -70,7 +70,9 @@ func (c *clusterCommand) scrub(onlyFollows bool) error {
 // followScrub prints the progress until the scrub has ended. The result includes every fault that was reported
 // on the way, because its node may be down at the end.
 func (c *clusterCommand) followScrub() (last scrub.Status) {
-	printed, heardAt, ranAt := "", time.Now(), time.Now()
+	printed := ""
+	heardAt := time.Now()
+	ranAt := time.Now()
 	for {
 		var status scrub.Status
 		_, err := c.get(scrub.Path, &status)

@@ -264,8 +264,11 @@ func (s *subscriptionsCommand) test() error {
 	old, err := s.api.client().Subscription(context.Background(), s.name())
 	if err == nil {
 		saved = old.Target
-	} else if err = s.api.explain(err); statusOf(err) != http.StatusNotFound {
-		return err
+	} else {
+		err = s.api.explain(err)
+		if statusOf(err) != http.StatusNotFound {
+			return err
+		}
 	}
 	target, err := s.target.apply(s.invocation, saved, s.arguments[1:])
 	if err != nil {

@@ -56,7 +56,8 @@ func (t *targetFlags) apply(inv *invocation, saved map[string]any, address []str
 		if options["type"] != typeName {
 			clear(options)
 		}
-		options["type"], options["url"] = typeName, address[0]
+		options["type"] = typeName
+		options["url"] = address[0]
 	}
 	seen := map[string]bool{}
 	for _, source := range []struct {
@@ -168,7 +169,8 @@ func setTargetOption(options map[string]any, name, text string) error {
 		if !ok {
 			return wrong(`the option %s must be a list such as ["a","b"] or a,b`, name)
 		}
-		if options[name] = items; len(items) == 0 {
+		options[name] = items
+		if len(items) == 0 {
 			delete(options, name)
 		}
 	default:

@@ -77,7 +77,8 @@ func (inv *invocation) tail(o *tailFlags) error {
 // newStreamReporter returns a callback for StreamOptions.OnState that tells the user when the stream
 // connects, is interrupted and reconnects.
 func (inv *invocation) newStreamReporter() func(error) {
-	began, broken := false, false
+	began := false
+	broken := false
 	return func(err error) {
 		switch {
 		case err == nil && !began:
@@ -87,7 +88,8 @@ func (inv *invocation) newStreamReporter() func(error) {
 		case !broken:
 			_ = inv.say("dormouse: %s; reconnecting", strings.TrimPrefix(inv.api.explain(err).Error(), "client: "))
 		}
-		began, broken = true, err != nil
+		began = true
+		broken = err != nil
 	}
 }
 

@@ -84,7 +84,8 @@ func (d *testedDevice) Run(ctx context.Context, command string) (devicecheck.Ans
 	if q.err == nil && len(q.op.Results) > len("[]") {
 		q.err = json.Unmarshal(q.op.Results, &lines)
 	}
-	lines[0].Operation, lines[0].Ended = q.op.ID.String(), true
+	lines[0].Operation = q.op.ID.String()
+	lines[0].Ended = true
 	return lines[0], q.err
 }
 

@@ -109,7 +109,8 @@ func (taken definitions) add(f ddffiles.File, store func() error) error {
 		}
 		own[name] = definition{f.Name, o}
 	}
-	if err = store(); err == nil {
+	err = store()
+	if err == nil {
 		maps.Copy(taken, own)
 	}
 	return err

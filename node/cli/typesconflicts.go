@@ -59,8 +59,10 @@ func (o *uploadedType) applyEarlierFiles(u *protocol.Upload) {
 	if u.Stored == nil || u.Stored.Origin == protocol.BuiltIn {
 		return
 	}
-	o.Result, o.Changes = "UNCHANGED", nil
+	o.Result = "UNCHANGED"
+	o.Changes = nil
 	for _, c := range u.Changes {
-		o.Result, o.Changes = "CHANGED", append(o.Changes, definitionChange(c))
+		o.Result = "CHANGED"
+		o.Changes = append(o.Changes, definitionChange(c))
 	}
 }

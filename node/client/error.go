@@ -61,7 +61,8 @@ func readError(response *http.Response) *Error {
 	e.Body = string(text)
 	var fault struct{ Error, Message string }
 	if json.Unmarshal(text, &fault) == nil && fault.Message != "" {
-		e.Kind, e.Message = fault.Error, fault.Message
+		e.Kind = fault.Error
+		e.Message = fault.Message
 	} else {
 		e.Message = strings.TrimSpace(fmt.Sprintf("%s. %.200s", http.StatusText(e.Status), text))
 	}

@@ -126,7 +126,8 @@ func (s *stream) follow(ctx context.Context) error {
 		}
 		silence.Stop() // time spent in the caller does not count as silence
 		if first {
-			first, s.connected = false, true
+			first = false
+			s.connected = true
 			s.options.OnState(nil)
 		}
 		if more, err := s.dispatch(event); !more {
@@ -145,7 +146,8 @@ func (s *stream) follow(ctx context.Context) error {
 // event stream.
 func (s *stream) connect(ctx context.Context) (*http.Response, error) {
 	o := &s.options
-	query, header := url.Values{"kinds": {strings.Join(o.Kinds, ",")}, "device": o.Devices}, http.Header{"Accept": {"text/event-stream"}}
+	query := url.Values{"kinds": {strings.Join(o.Kinds, ",")}, "device": o.Devices}
+	header := http.Header{"Accept": {"text/event-stream"}}
 	if o.Filter != "" {
 		query.Set("filter", o.Filter)
 	}

@@ -61,7 +61,8 @@ func (c *Config) downloadListener(set, port string) string {
 
 func downloadListener(name, help string, field func(*Config) *string) setting {
 	set := func(c *Config, s string) error {
-		if *field(c) = unlessOff(s); s == off || s == auto {
+		*field(c) = unlessOff(s)
+		if s == off || s == auto {
 			return nil
 		}
 		if says := checkListeners([]string{s}, nil); says != "" {
@@ -99,7 +100,8 @@ func addDownloadURLs(c *Config, list string) error {
 func showDownloadURLs(c *Config) string { return cmp.Or(strings.Join(c.Downloads.URLs, ","), auto) }
 
 func setDownloadTargets(c *Config, s string) error {
-	if c.Downloads.Targets = unlessOff(s); c.Downloads.Targets == "" {
+	c.Downloads.Targets = unlessOff(s)
+	if c.Downloads.Targets == "" {
 		return nil
 	}
 	_, err := decoder.ParseTargets(s)

@@ -59,7 +59,8 @@ func Topics() []Topic {
 	for _, s := range settings {
 		i := slices.IndexFunc(topics, func(t Topic) bool { return t.Title == s.topic })
 		if i < 0 {
-			i, topics = len(topics), append(topics, Topic{Title: s.topic})
+			i = len(topics)
+			topics = append(topics, Topic{Title: s.topic})
 		}
 		topics[i].Settings = append(topics[i].Settings, Description{s.name, s.form, s.help, s.show(&defaults)})
 	}

@@ -57,7 +57,8 @@ var mailSettings = under(mailTopic,
 )
 
 func setMailServer(c *Config, s string) error {
-	if c.Mail.Server = unlessOff(s); c.Mail.Server == "" {
+	c.Mail.Server = unlessOff(s)
+	if c.Mail.Server == "" {
 		return nil
 	}
 	host, port, err := net.SplitHostPort(s)
@@ -68,14 +69,16 @@ func setMailServer(c *Config, s string) error {
 }
 
 func setMailTLS(c *Config, s string) error {
-	if c.Mail.TLS = s; !slices.Contains([]string{alarmmail.StartTLS, alarmmail.ImplicitTLS, alarmmail.NoTLS}, s) {
+	c.Mail.TLS = s
+	if !slices.Contains([]string{alarmmail.StartTLS, alarmmail.ImplicitTLS, alarmmail.NoTLS}, s) {
 		return errors.New("the value must be starttls, tls or off")
 	}
 	return nil
 }
 
 func setMailAuth(c *Config, s string) error {
-	if c.Mail.XOAUTH2 = s == "xoauth2"; s != showMailAuth(c) {
+	c.Mail.XOAUTH2 = s == "xoauth2"
+	if s != showMailAuth(c) {
 		return errors.New("the value must be password or xoauth2")
 	}
 	return nil

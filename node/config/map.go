@@ -12,7 +12,8 @@ var mapSettings = under(httpTopic,
 )
 
 func setMapTiles(c *Config, s string) error {
-	if c.MapTiles = unlessOff(s); c.MapTiles == "" {
+	c.MapTiles = unlessOff(s)
+	if c.MapTiles == "" {
 		return nil
 	}
 	_, err := geo.TileOrigin(s)

@@ -21,8 +21,11 @@ var oidcTenantSetting = setting{
 	name: "oidc-tenant", form: "ID",
 	help: "tenant that all OpenID Connect tokens log in to; alternatively, a VALUE=ID pair for each accepted value of the " +
 		"tenant claim (repeat the flag or separate the pairs with commas); auto uses the claim's value as the tenant ID",
-	set:   addOIDCTenants,
-	reset: func(c *Config) { c.OIDCNames.Tenant, c.OIDCNames.Tenants = "", nil },
+	set: addOIDCTenants,
+	reset: func(c *Config) {
+		c.OIDCNames.Tenant = ""
+		c.OIDCNames.Tenants = nil
+	},
 	show: func(c *Config) string {
 		if c.OIDCNames.Tenant != "" {
 			return c.OIDCNames.Tenant

@@ -26,7 +26,8 @@ func (c Config) Shared(digest func(text string) string) map[string]string {
 		if !slices.ContainsFunc(shared, s.isNamedBy) {
 			continue
 		}
-		if values[s.name] = s.show(&c); s.secret != nil && *s.secret(&c) != "" {
+		values[s.name] = s.show(&c)
+		if s.secret != nil && *s.secret(&c) != "" {
 			values[s.name] = digest(s.secret(&c).Reveal())
 		}
 	}

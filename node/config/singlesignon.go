@@ -96,7 +96,8 @@ func parseGroupGrant(tenant, role string) (g GroupGrant, err error) {
 	if g.Role, err = access.ParseRoles(role); err != nil {
 		return g, err
 	}
-	if g.DeviceGroup, err = ids.ParseObject(deviceGroup); limited && (err != nil || g.DeviceGroup == 0) {
+	g.DeviceGroup, err = ids.ParseObject(deviceGroup)
+	if limited && (err != nil || g.DeviceGroup == 0) {
 		return g, errors.New("@ must be followed by the numeric ID of a device group, which \"dormouse groups list\" shows")
 	}
 	if limited && g.Role&^access.ScopedRoles != 0 {

@@ -85,7 +85,8 @@ func setExclusiveAddresses(c *Config, text string) error {
 	if text != betweenTenants && parseSwitch(&isOn, text) != nil {
 		return fmt.Errorf("%q is not valid: it must be tenants, on or off", text)
 	}
-	c.ExclusiveAddresses, c.TenantsShareAddresses = isOn, !isOn && text != betweenTenants
+	c.ExclusiveAddresses = isOn
+	c.TenantsShareAddresses = !isOn && text != betweenTenants
 	return nil
 }
 

@@ -150,7 +150,8 @@ func setCache(c *Config, s string) (err error) {
 		c.Cache = 0
 		return nil
 	}
-	if c.Cache, err = ParseSize(s); err == nil && c.Cache == 0 {
+	c.Cache, err = ParseSize(s)
+	if err == nil && c.Cache == 0 {
 		return errors.New("the cache size must be auto or a size greater than 0")
 	}
 	return err

@@ -25,8 +25,11 @@ func (w *worker) importLine(ctx context.Context, line *provision.Line, update bo
 	var asNew connector.Outcome
 	if len(line.Incomplete) > 0 {
 		asNew = atFault(&provision.Line{Number: line.Number, Device: line.Device, Faults: line.Incomplete})
-	} else if asNew = w.register(ctx, line); asNew.Result != connector.Duplicate {
-		return asNew
+	} else {
+		asNew = w.register(ctx, line)
+		if asNew.Result != connector.Duplicate {
+			return asNew
+		}
 	}
 	var columns []string
 	var details provision.DetailsChange
@@ -50,7 +53,8 @@ func (w *worker) importLine(ctx context.Context, line *provision.Line, update bo
 		return w.update(ctx, line, columns, configurationDiffers)
 	}
 	o := w.outcome(ctx, line, connector.Duplicate, nil)
-	o.Column, o.Reason = provision.Fields()[0].Column, "is already registered"
+	o.Column = provision.Fields()[0].Column
+	o.Reason = "is already registered"
 	if len(columns) > 0 {
 		w.addRemark(&o, msgcode.Differs, strings.Join(columns, ", "))
 		o.Differs = w.o.Env.FormatLevel() >= format.Second // format level 1 cannot store this count

@@ -63,7 +63,8 @@ func (s *target) call(ctx context.Context, client *http.Client, id string, q *de
 		err = r.parse(q.Device, at)
 	}
 	if err != nil {
-		r.answer, r.failure = nil, s.explainFailure(err)
+		r.answer = nil
+		r.failure = s.explainFailure(err)
 	}
 	r.took = time.Since(began)
 	return r
@@ -121,7 +122,8 @@ func (s *target) post(ctx context.Context, client *http.Client, id string, q *de
 	}
 	switch {
 	case len(r.body) > MaxAnswer:
-		r.body, r.badValue = r.body[:MaxAnswer], r.status/100 == 2
+		r.body = r.body[:MaxAnswer]
+		r.badValue = r.status/100 == 2
 		return fmt.Errorf("the response of the decoder service is longer than %d bytes", MaxAnswer)
 	case r.status/100 == 3:
 		return fmt.Errorf("the decoder service responded with %s and redirects to %.200q; redirects are not followed, "+

@@ -90,7 +90,8 @@ func secretAssociatedData(tenant, name string) []byte {
 // defines the returned decoder.
 func (s *shared) findDefinition(tenant, name string) (d system.Defined[record], whose string, found bool, err error) {
 	for _, whose = range []string{access.Named(tenant), access.Management} {
-		if d, found, err = kind.Get(s.o.Group, whose, name); err != nil || found {
+		d, found, err = kind.Get(s.o.Group, whose, name)
+		if err != nil || found {
 			return d, whose, found, err
 		}
 	}
@@ -170,7 +171,9 @@ func (s *Service) Decoder(ctx context.Context, tenant, name string) (backend.Dec
 		return backend.Decoder{}, err
 	}
 	shown := presentWithScript(d, whose != tenant)
-	shown.Waiting, shown.Dead, shown.Redecoding = new(int), new(int), new(bool)
+	shown.Waiting = new(int)
+	shown.Dead = new(int)
+	shown.Redecoding = new(bool)
 	err = s.eachQueueState(ctx, tenant, name, func(_ ids.Shard, q queueState) {
 		*shown.Waiting += q.Waiting
 		*shown.Dead += q.Dead
@@ -227,7 +230,8 @@ func (s *Service) changeRecord(ctx context.Context, tenant string, d *system.Def
 	case !isSet(c.URL) && (c.Script != nil || isSet(c.Builtin) || d.Record.Inside != nil):
 		return s.In(access.Stored(tenant)).applyInside(ctx, &d.Record, c)
 	}
-	d.Record.Inside, d.Record.Timeout = nil, cmp.Or(d.Record.Timeout, defaultTimeout.Milliseconds())
+	d.Record.Inside = nil
+	d.Record.Timeout = cmp.Or(d.Record.Timeout, defaultTimeout.Milliseconds())
 	return cmp.Or(checkForService(c), s.applyChange(&d.Record, tenant, d.Name, c))
 }
 

@@ -21,16 +21,20 @@ const (
 // decoder's retention period (keepDays). Payloads of a removed decoder are kept for the default period,
 // because the decoder may be added again.
 func (s *Service) expirePayloads(ctx context.Context, at owner.Here) error {
-	batch, examined := new(wire.Batch), 0
+	batch := new(wire.Batch)
+	examined := 0
 	err := s.eachRecord(ctx, at.Shard(), wire.ClassPayload, nil, maintenance.Position(ctx), func(key, record []byte) ([]byte, error) {
 		stays, skipTo, err := s.shouldKeepRecord(key, record)
 		if err == nil && !stays {
 			batch.Delete(wire.ClassPayload, key)
 		}
-		if examined++; err != nil || examined%expireStep != 0 {
+		examined++
+		if err != nil || examined%expireStep != 0 {
 			return skipTo, err
 		}
-		if err, batch = at.Commit(ctx, batch), new(wire.Batch); err != nil {
+		err = at.Commit(ctx, batch)
+		batch = new(wire.Batch)
+		if err != nil {
 			return nil, err
 		}
 		return skipTo, maintenance.Checkpoint(ctx, key)

@@ -50,9 +50,11 @@ func (s *Service) changeInside(old *insideRecord, c *backend.DecoderChange) (*in
 	}
 	r := *cmp.Or(old, &insideRecord{FPort: defaultPort, KeepDays: defaultKeepDays})
 	if isSet(c.Builtin) {
-		r.Script, r.Builtin = nil, *c.Builtin
+		r.Script = nil
+		r.Builtin = *c.Builtin
 	} else if c.Script != nil {
-		r.Script, r.Builtin = []byte(*c.Script), ""
+		r.Script = []byte(*c.Script)
+		r.Builtin = ""
 	}
 	r.FPort, r.KeepDays = *cmp.Or(c.FPort, &r.FPort), *cmp.Or(c.KeepDays, &r.KeepDays)
 	if string(c.Output) == "null" {
@@ -102,7 +104,8 @@ func (s *Service) applyInside(ctx context.Context, r *record, c *backend.Decoder
 	if err != nil {
 		return err
 	}
-	if *r = (record{Inside: d.insideRecord}); !isSet(c.Script) {
+	*r = (record{Inside: d.insideRecord})
+	if !isSet(c.Script) {
 		return nil
 	}
 	problem, err := s.workers.Check(ctx, s.tenant, d.program)
@@ -131,8 +134,12 @@ func (s *Service) requireLevelOfScript(ctx context.Context, p *script.Program) e
 // present copies the settings of a script or built-in decoder into its API representation d. It does
 // not copy the script's source.
 func (r *insideRecord) present(d *backend.Decoder) {
-	if d.Kind, d.Builtin, d.KeepDays = backend.DecoderBuiltin, r.Builtin, &r.KeepDays; r.Builtin == "" {
-		d.Kind, d.FPort = backend.DecoderScript, &r.FPort
+	d.Kind = backend.DecoderBuiltin
+	d.Builtin = r.Builtin
+	d.KeepDays = &r.KeepDays
+	if r.Builtin == "" {
+		d.Kind = backend.DecoderScript
+		d.FPort = &r.FPort
 	}
 	if r.Output != nil {
 		d.Output = &r.Output
@@ -147,7 +154,8 @@ type insideDecoder struct {
 }
 
 func (r *insideRecord) prepare() (d *insideDecoder, err error) {
-	if d = (&insideDecoder{insideRecord: r}); r.Builtin == "" {
+	d = (&insideDecoder{insideRecord: r})
+	if r.Builtin == "" {
 		d.program = script.NewProgram(string(r.Script))
 	}
 	d.output, err = decoded.ParseOutput(r.Output)
@@ -166,7 +174,8 @@ type outcome struct {
 // is reported in o.Failure; the error result is only for other problems.
 func (s *Service) decodeInside(ctx context.Context, d *insideDecoder, p decoded.Payload, value []byte, queue string) (o outcome, err error) {
 	if d.program == nil {
-		if o.result, err = d.output.Meter(p, value); err == nil {
+		o.result, err = d.output.Meter(p, value)
+		if err == nil {
 			o.warnings = o.result.Warnings
 		}
 	} else {
@@ -178,7 +187,8 @@ func (s *Service) decodeInside(ctx context.Context, d *insideDecoder, p decoded.
 		if o.Result, err = s.workers.Run(ctx, &call); err != nil {
 			return o, err
 		}
-		if err = errors.New(o.Failure); o.Failure == "" {
+		err = errors.New(o.Failure)
+		if o.Failure == "" {
 			o.result, o.warnings, err = d.output.AtLevel(level).Script(p, o.JSON)
 		}
 	}

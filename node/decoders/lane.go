@@ -45,7 +45,8 @@ func (s *Service) startLane(ctx context.Context, l lane, work func() error) {
 	s.lanes.mu.Lock()
 	defer s.lanes.mu.Unlock()
 	_, isRunning := s.lanes.running[l]
-	if s.lanes.running[l] = run; !isRunning {
+	s.lanes.running[l] = run
+	if !isRunning {
 		s.calls.Go(func() {
 			for run := s.lanes.next(l); run != nil; run = s.lanes.next(l) {
 				run()
@@ -59,7 +60,9 @@ func (s *Service) startLane(ctx context.Context, l lane, work func() error) {
 func (all *lanes) next(l lane) (run func()) {
 	all.mu.Lock()
 	defer all.mu.Unlock()
-	if run, all.running[l] = all.running[l], nil; run == nil {
+	run = all.running[l]
+	all.running[l] = nil
+	if run == nil {
 		delete(all.running, l)
 	}
 	return run
@@ -82,15 +85,19 @@ const pageRecords, pageBytes = 64, 32 << 10
 func (s *Service) eachRecord(ctx context.Context, shard ids.Shard, class wire.Class, prefix, from []byte, visit func(key, record []byte) ([]byte, error)) error {
 	for end := wire.PrefixEnd(prefix); len(end) == 0 || bytes.Compare(from, end) < 0; {
 		var page [][2][]byte
-		size, hasMore := 0, false
+		size := 0
+		hasMore := false
 		err := s.o.Env.State.Scan(shard, class, from, end, false, func(key, record []byte) bool {
-			page, size = append(page, [2][]byte{bytes.Clone(key), bytes.Clone(record)}), size+len(record)
+			page = append(page, [2][]byte{bytes.Clone(key), bytes.Clone(record)})
+			size += len(record)
 			hasMore = len(page) == pageRecords || size >= pageBytes
 			return !hasMore
 		})
 		for _, r := range page {
-			if err = cmp.Or(err, ctx.Err()); err == nil && bytes.Compare(r[0], from) >= 0 {
-				if from, err = visit(r[0], r[1]); from == nil {
+			err = cmp.Or(err, ctx.Err())
+			if err == nil && bytes.Compare(r[0], from) >= 0 {
+				from, err = visit(r[0], r[1])
+				if from == nil {
 					from = append(r[0], 0)
 				}
 			}
@@ -118,12 +125,14 @@ func (s *Service) loadInside(name string) (*target, error) {
 // device's results cannot be stored, drain skips that device's remaining payloads, continues with the
 // other devices, and returns the error at the end.
 func (s *Service) drain(ctx context.Context, at owner.Here, q decoding.Queue) (failed error) {
-	stuck, waiting := map[ids.Object]bool{}, q.Part(false)
+	stuck := map[ids.Object]bool{}
+	waiting := q.Part(false)
 	err := s.eachRecord(ctx, at.Shard(), wire.ClassDecoding, waiting, waiting, func(key, record []byte) ([]byte, error) {
 		p, badKey := decoding.ParsePlace(key)
 		j, badRecord := decoding.ParseJob(record)
 		to, err := s.loadInside(q.Decoder)
-		if err = cmp.Or(badKey, badRecord, err); err != nil || stuck[j.Device] {
+		err = cmp.Or(badKey, badRecord, err)
+		if err != nil || stuck[j.Device] {
 			return nil, err
 		}
 		o, err := s.decodeInside(ctx, to.inside, decoded.Payload{ID: p.ID, Decoder: q.Decoder, Path: j.Path, At: j.At, Old: j.Old}, j.Value, q.Decoder)
@@ -131,7 +140,8 @@ func (s *Service) drain(ctx context.Context, at owner.Here, q decoding.Queue) (f
 			return nil, err
 		}
 		if err := s.storeOutcome(ctx, at, to, p, &j, &o); err != nil {
-			stuck[j.Device], failed = true, err
+			stuck[j.Device] = true
+			failed = err
 		}
 		return nil, nil
 	})

@@ -136,7 +136,8 @@ func (s *Service) DeadValues(ctx context.Context, tenant, name, after string, mo
 	if err := s.checkExists(tenant, name); err != nil {
 		return nil, err
 	}
-	tenantService, a := s.In(access.Stored(tenant)), queueArgs{Decoder: name}
+	tenantService := s.In(access.Stored(tenant))
+	a := queueArgs{Decoder: name}
 	a.setCursor(after)
 	for a.In < ids.Shard(s.o.Env.Shards) && len(list) < most {
 		a.Limit = min(most-len(list), deadLettersPerCall)
@@ -149,7 +150,8 @@ func (s *Service) DeadValues(ctx context.Context, tenant, name, after string, mo
 		}
 		list = append(list, page...)
 		if len(page) < a.Limit { // the shard has no more dead letters
-			a.In, a.After = a.In+1, nil
+			a.In++
+			a.After = nil
 		} else {
 			a.setCursor(page[len(page)-1].Cursor)
 		}
@@ -162,7 +164,8 @@ func (s *Service) DeadValues(ctx context.Context, tenant, name, after string, mo
 func (a *queueArgs) setCursor(cursor string) {
 	const shardBytes, timeBytes, idBytes = 2, 8, 8
 	if raw, err := hex.DecodeString(cursor); err == nil && len(raw) == shardBytes+timeBytes+idBytes {
-		a.In, a.After = ids.Shard(binary.BigEndian.Uint16(raw)), raw[shardBytes:]
+		a.In = ids.Shard(binary.BigEndian.Uint16(raw))
+		a.After = raw[shardBytes:]
 	}
 }
 
@@ -244,10 +247,12 @@ func (s *Service) RetryDecoder(ctx context.Context, tenant, name, id string) (co
 	if err := s.checkExists(tenant, name); err != nil {
 		return 0, err
 	}
-	tenantService, a := s.In(access.Stored(tenant)), retryArgs{Decoder: name, Before: time.Now().UnixMilli() + 1}
+	tenantService := s.In(access.Stored(tenant))
+	a := retryArgs{Decoder: name, Before: time.Now().UnixMilli() + 1}
 	last := ids.Shard(s.o.Env.Shards) - 1
 	if id != "" {
-		if a.ID, err = ids.ParseOperation(id); err != nil || a.ID == 0 || a.ID.Shard() > last {
+		a.ID, err = ids.ParseOperation(id)
+		if err != nil || a.ID == 0 || a.ID.Shard() > last {
 			return 0, backend.Refuse(backend.ErrNotFound, "There is no dead letter %.40q.", id)
 		}
 		a.In = a.ID.Shard()

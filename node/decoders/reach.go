@@ -76,7 +76,9 @@ func (s *Service) Reach(ctx context.Context, tenant string, object uint16, m *pr
 	for i := range all {
 		sum := &all[i]
 		for _, part := range parts {
-			sum.Devices, sum.Exact, sum.Selected = sum.Devices+part[i].Devices, sum.Exact && part[i].Exact, append(sum.Selected, part[i].Selected...)
+			sum.Devices += part[i].Devices
+			sum.Exact = sum.Exact && part[i].Exact
+			sum.Selected = append(sum.Selected, part[i].Selected...)
 			for model, n := range part[i].Models {
 				sum.Models[model] += n
 			}
@@ -120,7 +122,8 @@ func (s *Service) countReach(_ context.Context, at owner.Here, a *reachArgs) (co
 	}
 	left := maxCountedDevices / int(s.o.Env.Shards)
 	scanErr := s.o.Env.State.Scan(at.Shard(), wire.ClassRegistration, nil, nil, false, func(key, record []byte) bool {
-		if left--; left >= 0 {
+		left--
+		if left >= 0 {
 			visit(ids.Endpoint(binary.BigEndian.Uint64(key)).Object(), record, func(c *backend.DecoderReach, d *words.Device) {
 				c.Devices++
 				c.Models[d.Hardware]++

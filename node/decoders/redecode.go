@@ -44,7 +44,9 @@ func (p *progress) addTo(d *backend.Decoder) {
 	if all := d.LastRedecode; all == nil || all.Started.Before(p.Started) {
 		d.LastRedecode = &p.Redecoded
 	} else if all.Started.Equal(p.Started) {
-		all.Replaced, all.Failed, all.Failure = all.Replaced+p.Replaced, all.Failed+p.Failed, cmp.Or(all.Failure, p.Failure)
+		all.Replaced += p.Replaced
+		all.Failed += p.Failed
+		all.Failure = cmp.Or(all.Failure, p.Failure)
 	}
 }
 
@@ -168,7 +170,8 @@ func (s *Service) redecode(ctx context.Context, at owner.Here, name string) erro
 	saved := time.Now()
 	err = s.eachRecord(ctx, at.Shard(), wire.ClassPayload, p.prefix(s.tenant), p.Next, func(key, record []byte) ([]byte, error) {
 		k, err := decoded.ParseKept(key, record)
-		if p.Next = key; err == nil && time.Since(saved) > time.Second {
+		p.Next = key
+		if err == nil && time.Since(saved) > time.Second {
 			saved, err = time.Now(), s.saveProgress(ctx, at, name, p)
 		}
 		switch {
@@ -180,7 +183,8 @@ func (s *Service) redecode(ctx context.Context, at owner.Here, name string) erro
 		return nil, s.replaceResults(ctx, at, &k, p)
 	})
 	if errors.Is(err, errNotInside) {
-		p.Failed, p.Failure = p.Failed+1, sentence(err.Error())
+		p.Failed++
+		p.Failure = sentence(err.Error())
 	} else if err != nil {
 		return err
 	}
@@ -205,7 +209,8 @@ func (s *Service) replaceResults(ctx context.Context, at owner.Here, k *decoded.
 	}
 	o, err := s.decodeInside(ctx, to.inside, k.Payload, k.Bytes, k.Decoder+"/again")
 	if o.result == nil {
-		p.Failed, p.Failure = p.Failed+1, o.Failure
+		p.Failed++
+		p.Failure = o.Failure
 		return err
 	}
 	p.Replaced++

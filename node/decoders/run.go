@@ -56,7 +56,8 @@ func (s *Service) eachQueue(shard ids.Shard, visit func(decoding.Queue) error) e
 			first, parseErr = decoding.ParsePlace(key)
 			return false
 		})
-		if err = errors.Join(err, parseErr); err != nil || !found {
+		err = errors.Join(err, parseErr)
+		if err != nil || !found {
 			return err
 		}
 		if !first.IsHeld() {
@@ -95,7 +96,8 @@ func (s *Service) sendDue(ctx context.Context, at owner.Here, q decoding.Queue, 
 		return until, nil
 	}
 	var parseErr error
-	seen, size := 0, 0
+	seen := 0
+	size := 0
 	waitingPrefix := q.Part(false)
 	err = s.o.Env.State.Scan(at.Shard(), wire.ClassDecoding, waitingPrefix, wire.PrefixEnd(waitingPrefix), false, func(key, value []byte) bool {
 		p, err := decoding.ParsePlace(key)
@@ -116,14 +118,16 @@ func (s *Service) sendDue(ctx context.Context, at owner.Here, q decoding.Queue, 
 			return false
 		case admitted:
 			var job decoding.Job
-			if job, parseErr = decoding.ParseJob(value); parseErr != nil {
+			job, parseErr = decoding.ParseJob(value)
+			if parseErr != nil {
 				s.releaseSlot(q, p.ID, nil)
 				return false
 			}
 			job.At = correctedTime(s.o.Env.RecordTime(now), p.Due, job.At)
 			s.calls.Go(func() { s.send(ctx, at, to, p, &job) })
 		}
-		seen, size = seen+1, size+len(value)
+		seen++
+		size += len(value)
 		return seen < maxScanValues && size < maxScanBytes
 	})
 	return next, errors.Join(err, parseErr)

@@ -77,7 +77,8 @@ func New(o Options) *Service {
 	s.callTracker.reset()
 	service := &Service{shared: s}
 	s.runner = o.Door.NewRunner("cannot send queued values to decoders", service.sendDueInShard)
-	s.workers, s.lanes.running = script.NewPool(script.Options{}), map[lane]func(){}
+	s.workers = script.NewPool(script.Options{})
+	s.lanes.running = map[lane]func(){}
 	s.redecoder = o.Door.NewRunner("cannot resume decoding stored payloads again", service.resumeRedecoding)
 	// The delay is for a new node, which may not have received all definitions yet.
 	s.expiry = o.Door.NewMaintenance(maintenance.Task{Name: "payload-expiry", Every: expireEvery, Delay: abandonAfter}, service.expirePayloads)

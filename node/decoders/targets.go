@@ -23,7 +23,8 @@ func (s *shared) loadTarget(tenant, name string) (*target, bool, error) {
 	if err != nil {
 		return nil, false, err
 	}
-	all, q := s.targets.Load(), decoding.Queue{Tenant: tenant, Decoder: name}
+	all := s.targets.Load()
+	q := decoding.Queue{Tenant: tenant, Decoder: name}
 	if all == nil || all.mark != mark {
 		all = &targets{mark: mark}
 		s.targets.Store(all)
@@ -48,10 +49,14 @@ func (s *shared) readTarget(tenant, name string) (*target, bool, error) {
 	c := &target{name: name, revision: d.Revision, timeout: time.Duration(d.Record.Timeout) * time.Millisecond}
 	if d.Record.Inside != nil {
 		c.inside, err = d.Record.Inside.prepare()
-	} else if c.url, err = decoder.Address(d.Record.URL); err == nil && d.Record.Secret != nil {
-		var secret []byte
-		if secret, err = s.o.Env.Seal.Open(nil, d.Record.Secret, secretAssociatedData(whose, name)); err == nil {
-			c.key = decoder.KeyOf(string(secret))
+	} else {
+		c.url, err = decoder.Address(d.Record.URL)
+		if err == nil && d.Record.Secret != nil {
+			var secret []byte
+			secret, err = s.o.Env.Seal.Open(nil, d.Record.Secret, secretAssociatedData(whose, name))
+			if err == nil {
+				c.key = decoder.KeyOf(string(secret))
+			}
 		}
 	}
 	if err == nil && d.Record.Authorization != nil {

@@ -61,7 +61,8 @@ type queueCalls struct {
 }
 
 func (w *callTracker) reset() {
-	w.starved, w.queues = map[ids.Shard]bool{}, map[decoding.Queue]*queueCalls{}
+	w.starved = map[ids.Shard]bool{}
+	w.queues = map[decoding.Queue]*queueCalls{}
 }
 
 // callsOf returns the call state of a queue, creating it if necessary. The caller must hold w.mu.
@@ -159,7 +160,8 @@ func (c *queueCalls) remember(call backend.DecoderCall) {
 func (w *callTracker) countInside(q decoding.Queue, call backend.DecoderCall) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	if w.callsOf(q).remember(call); call.Failure == "" {
+	w.callsOf(q).remember(call)
+	if call.Failure == "" {
 		w.ended.Answered++
 	} else {
 		w.ended.Refused++
@@ -195,7 +197,8 @@ func (w *callTracker) resetBreaker(q decoding.Queue) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	if calls := w.queues[q]; calls != nil {
-		calls.breaker, calls.crashed = outbound.Breaker{}, nil
+		calls.breaker = outbound.Breaker{}
+		calls.crashed = nil
 	}
 }
 

@@ -28,10 +28,12 @@ func (s *Service) TryDecoder(ctx context.Context, tenant, name string, v backend
 		return t, err
 	}
 	request := decoder.Request{Service: to.name}
-	if request.Value, err = parseHex(v.Value); err != nil || len(request.Value) > decoding.MaxValue {
+	request.Value, err = parseHex(v.Value)
+	if err != nil || len(request.Value) > decoding.MaxValue {
 		return t, rejectField("value", "must consist of hex digits, two for each byte, for at most %d bytes.", decoding.MaxValue)
 	}
-	if request.Path, err = lwm2m.ParsePath(cmp.Or(v.Path, "/0/0/0")); err != nil || request.Path.Len() < 3 {
+	request.Path, err = lwm2m.ParsePath(cmp.Or(v.Path, "/0/0/0"))
+	if err != nil || request.Path.Len() < 3 {
 		return t, rejectField("resourcePath", "%.40q is not a valid resource path, such as /3303/0/5700.", v.Path)
 	}
 	if request.Device, err = ids.ParseObject(cmp.Or(v.Device, "0")); err != nil {
@@ -64,9 +66,11 @@ func parseHex(text string) (b []byte, err error) {
 // trialTarget builds the decoder with which a user's test value v is decoded. It starts from the stored
 // decoder if name is not empty, and applies the script, port and output settings that v overrides.
 func (s *Service) trialTarget(name string, v *backend.TryValue) (to *target, err error) {
-	to, found := &target{name: cmp.Or(v.Name, "decoder")}, true
+	to = &target{name: cmp.Or(v.Name, "decoder")}
+	found := true
 	if name != "" {
-		if to, found, err = s.loadTarget(s.tenant, name); !found {
+		to, found, err = s.loadTarget(s.tenant, name)
+		if !found {
 			return nil, cmp.Or(err, noDecoder(name))
 		}
 	}

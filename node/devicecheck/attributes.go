@@ -16,7 +16,8 @@ func (t *test) setAttributesForTest(p string, attributes ...string) {
 	var names, old []string
 	for _, a := range attributes {
 		name, _, _ := strings.Cut(a, "=")
-		if names = append(names, name); before[name] != "" {
+		names = append(names, name)
+		if before[name] != "" {
 			old = append(old, name+"="+before[name])
 		}
 	}
@@ -43,7 +44,8 @@ func (t *test) savedAttributes(p string) map[string]string {
 	}
 	saving := t.newTest(t.ctx)
 	found := saving.discover(p)
-	if t.abort(saving.err); !saving.running() {
+	t.abort(saving.err)
+	if !saving.running() {
 		t.skip("Discover of %s fails (%s), so its attributes cannot be saved", p, saving.result.Got)
 	}
 	return found[p]

@@ -70,7 +70,8 @@ func (t *test) expectFinish(session []trace.Explained) {
 		return
 	}
 	finishes := stepsOf(session, "Bootstrap-Finish")
-	if t.expect(len(finishes) > 0, "a response to every request up to the Bootstrap-Finish", "no response to "+session[len(session)-1].What); t.running() {
+	t.expect(len(finishes) > 0, "a response to every request up to the Bootstrap-Finish", "no response to "+session[len(session)-1].What)
+	if t.running() {
 		t.expectStep(finishes[len(finishes)-1], coap.Changed)
 	}
 }
@@ -148,7 +149,8 @@ func securedBootstrap(t *test) {
 // its Bootstrap-Discover response listed.
 func bootstrapDelete(t *test) {
 	session := t.recordedBootstrap()
-	discovers, deletes := stepsOf(session, "Bootstrap-Discover"), stepsOf(session, "Bootstrap-Delete")
+	discovers := stepsOf(session, "Bootstrap-Discover")
+	deletes := stepsOf(session, "Bootstrap-Delete")
 	if len(deletes) == 0 || len(discovers) == 0 || discovers[0].Code != coap.Content.String() {
 		t.skip("the device listed nothing to delete")
 	}

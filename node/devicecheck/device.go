@@ -49,7 +49,8 @@ func (d *device) survey(ctx context.Context) (err error) {
 	for _, instance := range slices.Backward(d.instances("/1")) { // the first readable instance is used
 		t := d.newTest(ctx)
 		if found := t.read(instance); t.running() {
-			d.account, d.known = instance, append(d.known, found...)
+			d.account = instance
+			d.known = append(d.known, found...)
 		} else if t.err != nil {
 			return t.err
 		}
@@ -60,7 +61,8 @@ func (d *device) survey(ctx context.Context) (err error) {
 // findFormats finds out which content formats the device supports, by reading /3/0 in each format. The last
 // format that works is used for the tests, so the most preferred format is tried last.
 func (d *device) findFormats(ctx context.Context) error {
-	d.format, d.senml = lwm2m.FormatTLV, lwm2m.FormatSenMLCBOR
+	d.format = lwm2m.FormatTLV
+	d.senml = lwm2m.FormatSenMLCBOR
 	formats := []lwm2m.Format{lwm2m.FormatLwM2MCBOR, lwm2m.FormatTLV, lwm2m.FormatSenMLJSON, lwm2m.FormatSenMLCBOR}
 	if d.version == lwm2m.V1_0 {
 		formats = []lwm2m.Format{lwm2m.FormatJSON, lwm2m.FormatTLV}
@@ -74,7 +76,9 @@ func (d *device) findFormats(ctx context.Context) error {
 		if !t.running() {
 			continue
 		}
-		if d.format, d.known = f, found; f == lwm2m.FormatSenMLJSON || f == lwm2m.FormatSenMLCBOR {
+		d.format = f
+		d.known = found
+		if f == lwm2m.FormatSenMLJSON || f == lwm2m.FormatSenMLCBOR {
 			d.senml = f
 		}
 	}

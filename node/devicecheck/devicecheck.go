@@ -96,7 +96,8 @@ func (o *Options) Select() ([]Case, error) {
 			if !o.allows(Cases[i].Effect) {
 				return nil, fmt.Errorf("case %d requires %s", id, Cases[i].Effect)
 			}
-			chosen[id], id = true, Cases[i].after
+			chosen[id] = true
+			id = Cases[i].after
 		}
 	}
 	return slices.DeleteFunc(slices.Clone(Cases), func(c Case) bool { return !chosen[c.ID] }), nil
@@ -118,11 +119,14 @@ func Run(ctx context.Context, s Server, o Options) (Report, error) {
 		return report, err
 	}
 	report.Version = d.registration.Version
-	report.Manufacturer, report.Model, report.Firmware = d.text("/3/0/0"), d.text("/3/0/1"), d.text("/3/0/3")
+	report.Manufacturer = d.text("/3/0/0")
+	report.Model = d.text("/3/0/1")
+	report.Firmware = d.text("/3/0/3")
 	outcomes := map[int]Outcome{}
 	for _, c := range cases {
 		result, err := d.runCase(ctx, c, outcomes)
-		outcomes[c.ID], report.Results = result.Outcome, append(report.Results, result)
+		outcomes[c.ID] = result.Outcome
+		report.Results = append(report.Results, result)
 		if o.Progress != nil {
 			o.Progress(result)
 		}
@@ -137,7 +141,8 @@ func Run(ctx context.Context, s Server, o Options) (Report, error) {
 // argument before holds the outcomes of the earlier cases, by case ID.
 func (d *device) runCase(ctx context.Context, c Case, before map[int]Outcome) (Result, error) {
 	t := d.newTest(ctx)
-	t.result.Case, t.result.Title = c.ID, c.Title
+	t.result.Case = c.ID
+	t.result.Title = c.Title
 	switch {
 	case d.version.Less(c.Since):
 		t.skip("needs LwM2M %v", c.Since)

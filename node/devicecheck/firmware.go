@@ -85,7 +85,9 @@ func (t *test) resetFirmware(d delivery) {
 // fails if the device reports an unexpected error result, or after the timeout given by patience. Unanswered
 // requests are tolerated, because a device may be busy downloading or installing.
 func (t *test) awaitFirmware(want firmwareStatus, patience time.Duration) {
-	step, got, end := t.step, "no response", time.Now().Add(patience)
+	step := t.step
+	got := "no response"
+	end := time.Now().Add(patience)
 	for pause := t.options.Tolerance / 4; t.running() && time.Now().Before(end); pause = min(2*pause, patience/16) {
 		a := t.try(step, t.coapCommand(request{Method: "GET", URI: "/5/0", Accept: &t.format}), time.Until(end))
 		if a.is(coap.Content) {
@@ -93,7 +95,8 @@ func (t *test) awaitFirmware(want firmwareStatus, patience time.Duration) {
 			if status == want {
 				return
 			}
-			if got = status.String(); status.result > resultInstalled && want != (firmwareStatus{}) {
+			got = status.String()
+			if status.result > resultInstalled && want != (firmwareStatus{}) {
 				break
 			}
 		}

@@ -43,7 +43,8 @@ func (t *test) watch(operation string, patience time.Duration, enough func([]tra
 	end := time.Now().Add(patience)
 	for pause := firstPoll; t.running(); pause = min(2*pause, lastPoll) {
 		over := !time.Now().Before(end)
-		if log = t.logFrom(operation); over || len(log) > 0 && enough(log) {
+		log = t.logFrom(operation)
+		if over || len(log) > 0 && enough(log) {
 			break
 		}
 		t.pause(pause)

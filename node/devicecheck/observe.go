@@ -139,7 +139,8 @@ func (t *test) expectNotifications(o *observation, n int) {
 func (t *test) expectNewer(previous, next message) {
 	old, _ := previous.Observe()
 	number, has := next.Observe()
-	expected, ahead := fmt.Sprintf("an Observe option above %d", old), (number-old)%(1<<24)
+	expected := fmt.Sprintf("an Observe option above %d", old)
+	ahead := (number - old) % (1 << 24)
 	t.expect(has, expected, "none")
 	t.expect(ahead > 0 && ahead < 1<<23, expected, fmt.Sprint(number))
 }
@@ -172,7 +173,8 @@ func (t *test) expectSilence(o *observation, since time.Time, after string) {
 // observeAndNotify tests pmax by observing a constant resource, and pmin by observing a resource whose
 // value changes.
 func observeAndNotify(t *test) {
-	constant, changing := t.pickResourcesToObserve(1), t.pickResourcesToObserve(1, "/3/0/13", "/3/0/7", "/3/0/9")
+	constant := t.pickResourcesToObserve(1)
+	changing := t.pickResourcesToObserve(1, "/3/0/13", "/3/0/7", "/3/0/9")
 	t.expectNotifications(t.observe(t.shortPeriods(), constant), 2)
 	if !slices.Equal(constant, changing) {
 		t.expectNotifications(t.observe(periods{2 * t.options.Tolerance, 3 * t.options.Tolerance}, changing), 1)
@@ -189,7 +191,8 @@ func cancelByReset(t *test) {
 		rejected = slices.DeleteFunc(o.notifications(log), func(m notification) bool { return !m.reset })
 		return len(rejected) > 0
 	})
-	if t.expect(len(rejected) > 0, "a notification to reject", "none"); t.running() {
+	t.expect(len(rejected) > 0, "a notification to reject", "none")
+	if t.running() {
 		t.expectSilence(o, rejected[0].at, "the Reset")
 	}
 }

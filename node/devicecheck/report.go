@@ -140,7 +140,8 @@ func (p *page) message(m trace.Shown) {
 	for _, part := range m.Parts {
 		for digits, text := part.Hex, part.Text; digits != ""; digits = digits[min(width, len(digits)):] {
 			p.line("    %-6s  %-*.*s  %s", from, width, width, digits, text)
-			from, text = "", ""
+			from = ""
+			text = ""
 		}
 	}
 }

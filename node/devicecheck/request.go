@@ -79,7 +79,8 @@ func (t *test) optionalOperation(a Answer, name string) {
 // its format.
 func (t *test) payload(a Answer, accept lwm2m.Format) ([]byte, lwm2m.Format) {
 	t.expectCode(a, coap.Content)
-	if t.expect(a.Values.ContentFormat != nil, "a Content-Format option", "none"); !t.running() {
+	t.expect(a.Values.ContentFormat != nil, "a Content-Format option", "none")
+	if !t.running() {
 		return nil, accept
 	}
 	f := *a.Values.ContentFormat
@@ -103,7 +104,8 @@ func (t *test) decodePayload(b []byte, f lwm2m.Format, base string) values {
 	found, err := content.Decode(f, path(base), b, t.content())
 	t.expect(err == nil, fmt.Sprintf("values of %s as %v", base, f), strings.TrimPrefix(fmt.Sprint(err), "content: "))
 	for _, n := range found {
-		want, got := t.content().Types.KindOf(n.Path), n.Value.Kind()
+		want := t.content().Types.KindOf(n.Path)
+		got := n.Value.Kind()
 		t.expect(want == got || want == lwm2m.KindNone || got == lwm2m.KindNone, fmt.Sprintf("%v of type %v", n.Path, want), got.String())
 	}
 	return found

@@ -49,13 +49,16 @@ func sendOperation(t *test) {
 		if t.options.Cases != nil {
 			patience = t.options.Timeout
 		}
-		if sends = t.awaitSends(1, patience); len(sends) == 0 {
+		sends = t.awaitSends(1, patience)
+		if len(sends) == 0 {
 			t.skip("no Send within %v; use --case 306 to wait for the full --timeout", patience)
 			return
 		}
 	}
 	x := sends[0]
-	t.step, t.first, t.result.Exchanges = "Send", "", sends[:1]
+	t.step = "Send"
+	t.first = ""
+	t.result.Exchanges = sends[:1]
 	m := parse(x.Messages[0])
 	formats := []lwm2m.Format{lwm2m.FormatSenMLJSON, lwm2m.FormatSenMLCBOR}
 	if !t.version.Less(v12) {
@@ -80,7 +83,8 @@ func sentValues(t *test) {
 		}
 		sent := t.decodePayload(m.Payload, m.ContentFormat(), "/")
 		if want := slices.DeleteFunc(slices.Clone(constants), func(n lwm2m.Node) bool { return !sent.has(n.Path.String()) }); len(want) > 0 {
-			t.step, t.result.Exchanges = "Send", []trace.Explained{x}
+			t.step = "Send"
+			t.result.Exchanges = []trace.Explained{x}
 			t.expectValues(sent, want)
 			return
 		}

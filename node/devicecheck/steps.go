@@ -45,13 +45,17 @@ func (t *test) running() bool { return t.result.Outcome == Passed }
 // of the expected and the actual behaviour.
 func (t *test) expect(holds bool, expected, got string) {
 	if !holds && t.running() {
-		t.result.Outcome, t.result.Step, t.result.Expected, t.result.Got = Failed, t.step, expected, got
+		t.result.Outcome = Failed
+		t.result.Step = t.step
+		t.result.Expected = expected
+		t.result.Got = got
 	}
 }
 
 func (t *test) skip(format string, args ...any) {
 	if t.running() {
-		t.result.Outcome, t.result.Reason = Skipped, fmt.Sprintf(format, args...)
+		t.result.Outcome = Skipped
+		t.result.Reason = fmt.Sprintf(format, args...)
 	}
 }
 
@@ -95,7 +99,8 @@ func (t *test) command(step, command string) Answer {
 // try executes a command on the device, and waits for the result until the timeout given by patience. Unlike
 // [test.command], it does not treat a missing response as a failure.
 func (t *test) try(step, command string, patience time.Duration) Answer {
-	if t.abort(t.ctx.Err()); !t.running() {
+	t.abort(t.ctx.Err())
+	if !t.running() {
 		return Answer{}
 	}
 	ctx, cancel := context.WithTimeout(t.ctx, patience)
@@ -104,7 +109,9 @@ func (t *test) try(step, command string, patience time.Duration) Answer {
 	a, err := t.server.Run(ctx, command)
 	t.abort(errors.Join(err, t.ctx.Err()))
 	if t.running() && a.Code != "" {
-		t.first, t.last, t.silences = cmp.Or(t.first, a.Operation), a.Operation, 0
+		t.first = cmp.Or(t.first, a.Operation)
+		t.last = a.Operation
+		t.silences = 0
 	}
 	return a
 }
@@ -120,7 +127,8 @@ func (t *test) handleNoResponse(a Answer) {
 	if a.Ended {
 		return
 	}
-	if t.silences++; !sent || t.silences >= maxSilences {
+	t.silences++
+	if !sent || t.silences >= maxSilences {
 		t.abort(fmt.Errorf("%w within %v; it may be asleep, busy with other operations, or offline", ErrAbsent, t.options.Timeout))
 	}
 	t.expect(false, "a response", fmt.Sprintf("none within %v", t.options.Timeout))
@@ -143,7 +151,8 @@ func (t *test) undoAll() {
 		if errors.Is(t.err, ErrAbsent) {
 			undoing.abort(t.err)
 		}
-		if u.run(undoing); !undoing.running() {
+		u.run(undoing)
+		if !undoing.running() {
 			t.result.NotUndone = append(t.result.NotUndone, u.what)
 		}
 		t.err = cmp.Or(t.err, undoing.err)

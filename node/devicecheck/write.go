@@ -128,7 +128,8 @@ func writeCompositeObjects(t *test) {
 func writeResourceInstance(t *test) {
 	instance := t.instanceOf("/16")
 	identities := t.read(instance).below(instance + "/0")
-	if t.skipUnless(len(identities) > 0 && identities[0].Path.IsResourceInstance(), "identity in "+instance); !t.running() {
+	t.skipUnless(len(identities) > 0 && identities[0].Path.IsResourceInstance(), "identity in "+instance)
+	if !t.running() {
 		return
 	}
 	identities[0].Value = lwm2m.String("test")

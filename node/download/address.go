@@ -43,9 +43,11 @@ func (a *Addresses) URL(scheme string, path wire.ReturnPath, serverURI string, t
 		return ""
 	}
 	at := a.reachableListener(scheme, path)
-	host, port := a.PublicHost, strconv.Itoa(int(at.Port()))
+	host := a.PublicHost
+	port := strconv.Itoa(int(at.Port()))
 	if server, err := url.Parse(serverURI); err == nil && server.Hostname() != "" {
-		if host = server.Hostname(); server.Scheme == scheme && server.Port() != "" {
+		host = server.Hostname()
+		if server.Scheme == scheme && server.Port() != "" {
 			port = server.Port()
 		}
 	}

@@ -40,14 +40,19 @@ type block struct {
 // parse fills b from a request for /f/{token}, and returns the download token. It sets b.code to 2.05
 // if the request is valid, and to an error code otherwise.
 func (b *block) parse(m *coap.Message) firmware.Token {
-	b.kind, b.messageID, b.tokenLen = m.Type, m.MessageID, uint8(copy(b.token[:], m.Token))
+	b.kind = m.Type
+	b.messageID = m.MessageID
+	b.tokenLen = uint8(copy(b.token[:], m.Token))
 	_, b.wantsSize = m.Option(coap.OptSize2)
 	wanted, named, err := m.Block(coap.OptBlock2)
-	if b.wanted = wanted; !named {
+	b.wanted = wanted
+	if !named {
 		b.wanted.SZX = defaultSZX
 	}
 	if most := coap.SZXFor(exchange.BlockSizeWithin(b.client.MaxMessage)); b.wanted.SZX > most {
-		b.wanted.Num, b.wanted.SZX = b.wanted.Num<<(b.wanted.SZX-most), most // RFC 7959 section 2.4
+		// RFC 7959 section 2.4.
+		b.wanted.Num = b.wanted.Num << (b.wanted.SZX - most)
+		b.wanted.SZX = most
 	}
 	_, segment, _ := m.Segments()
 	token, ok := firmware.ParseToken(string(segment))

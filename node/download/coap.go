@@ -40,7 +40,8 @@ func (s *Server) CoAP(client endpoint.DownloadClient, m *coap.Message) {
 	case !b.admit(t):
 		s.refuse(b)
 	default:
-		if b.fill(s.o.Images.Peek(t.Image, b.offset())); len(b.payload) == 0 {
+		b.fill(s.o.Images.Peek(t.Image, b.offset()))
+		if len(b.payload) == 0 {
 			s.completeInBackground(s.known, b, token, t)
 			return
 		}
@@ -77,7 +78,8 @@ func (s *Server) completeInBackground(places chan struct{}, b block, token firmw
 // complete checks the download token if t is nil, and loads the block's payload. Both steps may block.
 func (s *Server) complete(b *block, token firmware.Token, t *transfer) (err error) {
 	if t == nil {
-		if t, err = s.check(s.life, token, b.client.Path.Peer.Addr()); err != nil || !b.admit(t) {
+		t, err = s.check(s.life, token, b.client.Path.Peer.Addr())
+		if err != nil || !b.admit(t) {
 			return err
 		}
 	}
@@ -118,7 +120,8 @@ func (s *Server) sendBlocks() {
 		case b = <-s.queue:
 		}
 		n := min(1+len(s.queue), batchSize)
-		oldest, cost := b.arrived, 0
+		oldest := b.arrived
+		cost := 0
 		for i := range n {
 			if i > 0 {
 				b = <-s.queue

@@ -35,7 +35,8 @@ func (g *guesses) add(from netip.Addr, now time.Time) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	if g.wrong == nil || g.second != now.Unix() {
-		g.second, g.wrong = now.Unix(), map[netip.Addr]int{}
+		g.second = now.Unix()
+		g.wrong = map[netip.Addr]int{}
 	}
 	if len(g.wrong) < maxGuessers {
 		g.wrong[guessCountingKey(from)]++
@@ -45,7 +46,8 @@ func (g *guesses) add(from netip.Addr, now time.Time) {
 // guessCountingKey returns the key under which an address is counted: the address itself for IPv4, or its /64
 // prefix for IPv6, because one IPv6 host can choose any address in that prefix.
 func guessCountingKey(a netip.Addr) netip.Addr {
-	if a = a.Unmap(); a.Is6() {
+	a = a.Unmap()
+	if a.Is6() {
 		return netip.PrefixFrom(a, 64).Masked().Addr()
 	}
 	return a

@@ -110,7 +110,8 @@ func (r *response) ReadAt(p []byte, offset int64) (n int, err error) {
 // ReadFrom sends the response body at the configured byte rate. Implementing this method also avoids
 // the 32 KiB buffer of io.Copy.
 func (r *response) ReadFrom(body io.Reader) (sent int64, err error) {
-	chunk, control := make([]byte, chunkSize), http.NewResponseController(r.ResponseWriter)
+	chunk := make([]byte, chunkSize)
+	control := http.NewResponseController(r.ResponseWriter)
 	for {
 		n, err := body.Read(chunk)
 		if n > 0 {

@@ -67,7 +67,8 @@ func New(o Options) *Server {
 		o: o, blocks: pacer{rate: o.BlockRate}, bytes: pacer{rate: o.ByteRate}, queue: make(chan block, maxQueued),
 		known: make(chan struct{}, maxWaiting), unknown: make(chan struct{}, maxWaiting),
 	}
-	s.transfers.byToken, s.transfers.byJob = map[firmware.Token]*transfer{}, map[ids.Operation]*transfer{}
+	s.transfers.byToken = map[firmware.Token]*transfer{}
+	s.transfers.byJob = map[ids.Operation]*transfer{}
 	s.life, s.cancel = context.WithCancel(context.Background())
 	s.spawn(s.sendBlocks)
 	s.spawn(s.reportProgress)

@@ -82,7 +82,8 @@ func (all *transfers) confirm(token firmware.Token, d firmware.Download) *transf
 	if t == nil {
 		t = &transfer{token: token, Download: d}
 		if len(all.byToken) < maxTransfers {
-			all.byToken[token], all.byJob[d.Operation] = t, t
+			all.byToken[token] = t
+			all.byJob[d.Operation] = t
 		}
 	}
 	t.checked.Store(time.Now().UnixNano())

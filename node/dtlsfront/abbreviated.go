@@ -72,7 +72,12 @@ func (f *Front) resume(r *running, c *clientHello, found *resumable) {
 		f.mu.Unlock()
 		return
 	}
-	r.stage, r.hellos, r.cid, r.earlier, r.abbreviated, r.isAbbreviated = talking, h, h.cid, nil, a, true
+	r.stage = talking
+	r.hellos = h
+	r.cid = h.cid
+	r.earlier = nil
+	r.abbreviated = a
+	r.isAbbreviated = true
 	r.credential = Credential{Endpoint: found.endpoint, Serial: s.Serial}
 	if f.o.Audit != nil {
 		r.auditedKeys = a.secrets.KeyBlock
@@ -85,7 +90,8 @@ func (f *Front) resume(r *running, c *clientHello, found *resumable) {
 // newAbbreviated derives the new keys, and computes both Finished messages. Each covers the messages before it.
 func newAbbreviated(h *hellos, s *session.Resumption) (a *abbreviated, err error) {
 	a = &abbreviated{session: s}
-	master, transcript := dtlsrec.NewPRF(s.Master[:]), sha256.New()
+	master := dtlsrec.NewPRF(s.Master[:])
+	transcript := sha256.New()
 	keyBlock := master.Expand(s.Suite.KeyBlockLen(), "key expansion", h.random[:], h.client.random[:])
 	a.secrets = dtlsrec.Secrets{Suite: s.Suite, KeyBlock: keyBlock}
 	finished := func(label string, sequence uint16) []byte {
@@ -110,7 +116,8 @@ func (r *running) abbreviatedFlight() [][]byte {
 	datagram := plain(dtlsrec.TypeHandshake, r.next, r.hellos.ours[0])
 	datagram = append(datagram, plain(dtlsrec.TypeChangeCipherSpec, r.next+1, []byte{1})...)
 	datagram = a.cipher.Seal(datagram, dtlsrec.TypeHandshake, 1, uint64(r.sent), r.hellos.peerCID(), a.serverFinished)
-	r.next, r.sent = r.next+2, r.sent+1
+	r.next += 2
+	r.sent++
 	return [][]byte{datagram}
 }
 
@@ -187,7 +194,8 @@ func (a *abbreviated) checkFinished(content []byte) (isProven bool, err error) {
 
 // commitAbbreviatedLocked returns the function that has the session of a verified client stored.
 func (f *Front) commitAbbreviatedLocked(r *running) (commit func()) {
-	a, s := r.abbreviated, r.abbreviated.session
+	a := r.abbreviated
+	s := r.abbreviated.session
 	r.stage = committing
 	e := Established{
 		Path: r.path, Serial: s.Serial, Proof: s.Proof, Secrets: a.secrets, Resumption: s, IsResumed: true,

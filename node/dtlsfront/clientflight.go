@@ -64,7 +64,8 @@ func newClientFlight(h *hellos) *clientFlight {
 	if h.suite.ECDSA() {
 		c.expected = ecdsaMessages
 	}
-	c.messages, c.partials = make([][]byte, len(c.expected)), make([]partial, len(c.expected))
+	c.messages = make([][]byte, len(c.expected))
+	c.partials = make([]partial, len(c.expected))
 	return c
 }
 

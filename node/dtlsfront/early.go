@@ -32,7 +32,8 @@ func (f *Front) holdEarlyLocked(r *running, record []byte, now time.Time) (promp
 	if a.isProven || r.dropped || now.Sub(a.promptedAt) < minPromptPause {
 		return nil
 	}
-	a.promptedAt, r.held = now, false
+	a.promptedAt = now
+	r.held = false
 	datagrams := f.helloFlightLocked(r)
 	return func() { f.sendAll(r, datagrams) }
 }
@@ -42,7 +43,8 @@ func (f *Front) takeEarlyLocked(r *running) (records [][]byte) {
 	if r.abbreviated == nil {
 		return nil
 	}
-	records, r.abbreviated.early = r.abbreviated.early, nil
+	records = r.abbreviated.early
+	r.abbreviated.early = nil
 	for _, record := range records {
 		f.earlyBytes -= len(record)
 	}

@@ -95,7 +95,8 @@ func (h *hellos) serverKeyExchange(signer crypto.Signer) ([]byte, error) {
 		return nil, err
 	}
 	digest := sha256.Sum256(slices.Concat(h.client.random[:], h.random[:], parameters))
-	m.HashAlgorithm, m.SignatureAlgorithm = hash.SHA256, signature.ECDSA
+	m.HashAlgorithm = hash.SHA256
+	m.SignatureAlgorithm = signature.ECDSA
 	if m.Signature, err = signer.Sign(rand.Reader, digest[:], crypto.SHA256); err != nil {
 		return nil, err
 	}
@@ -110,7 +111,8 @@ func (f *Front) ecdsaCandidates(r *running, digest []byte) ([]candidate, error) 
 	client, key, err := parseCertificate(r.flight.body(dtlsrec.Certificate), r.hellos.client.ecdsa.client.value)
 	subject := client.subject()
 	f.mu.Lock()
-	r.subject, r.unopened = subject, errWrongFinished
+	r.subject = subject
+	r.unopened = errWrongFinished
 	f.mu.Unlock()
 	if err != nil {
 		return nil, fmt.Errorf("%w: %w", ErrBadCertificate, err)
@@ -129,17 +131,22 @@ func parseCertificate(body []byte, certificateType byte) (c Client, key *ecdsa.P
 	var public crypto.PublicKey
 	if certificateType == typeRawKey {
 		r := reader{rest: body}
-		if c.RawKey = pemfile.Uncompressed(r.vector(3)); r.bad || len(r.rest) != 0 {
+		c.RawKey = pemfile.Uncompressed(r.vector(3))
+		if r.bad || len(r.rest) != 0 {
 			return c, nil, errors.New("the Certificate message with the raw public key is malformed")
 		}
 		public, err = x509.ParsePKIXPublicKey(c.RawKey)
-	} else if c.Chain, err = parseChain(body); err == nil {
-		public = c.Chain[0].PublicKey
+	} else {
+		c.Chain, err = parseChain(body)
+		if err == nil {
+			public = c.Chain[0].PublicKey
+		}
 	}
 	if err != nil {
 		return c, nil, err // public may hold a nil pointer
 	}
-	if key = asP256(public); key == nil {
+	key = asP256(public)
+	if key == nil {
 		err = errors.New("the client's key is not an ECDSA P-256 key")
 	}
 	return c, key, err

@@ -61,7 +61,8 @@ func (o *ecdsaOffer) parseExtension(kind int, e reader) {
 	case extSignatures:
 		usable = containsUint16(e.vector(2), ecdsaSHA256)
 	case extPointFormats:
-		o.hasPoints, usable = true, bytes.IndexByte(e.vector(1), pointUncompressed) >= 0
+		o.hasPoints = true
+		usable = bytes.IndexByte(e.vector(1), pointUncompressed) >= 0
 	case extClientType:
 		o.client, usable = chooseType(e.vector(1))
 	case extServerType:

@@ -122,7 +122,8 @@ func (p *partial) addFinished(content []byte) (whole []byte, err error) {
 		if err != nil || m.Type != dtlsrec.Finished || m.Length != verifyLen {
 			return nil, errWrongFinished
 		}
-		whole, content = p.add(m, fragment), rest
+		whole = p.add(m, fragment)
+		content = rest
 	}
 	return whole, nil
 }

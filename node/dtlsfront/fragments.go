@@ -70,9 +70,11 @@ func (r *reassembly) add(now time.Time, path wire.ReturnPath, m dtlsrec.Handshak
 		p = r.insertLocked(path)
 	}
 	if now.Sub(p.since) > fragmentTimeout || !p.fits(m, fragment) {
-		p.since, p.partial = now, partial{}
+		p.since = now
+		p.partial = partial{}
 	}
-	if message = p.add(m, fragment); message != nil {
+	message = p.add(m, fragment)
+	if message != nil {
 		delete(r.byPath, path)
 	}
 	return message
@@ -88,7 +90,8 @@ func (r *reassembly) insertLocked(path wire.ReturnPath) *partialHello {
 		delete(r.byPath, old.path)
 	}
 	p := &partialHello{path: path}
-	r.byPath[path], r.ring[r.oldest] = p, p
+	r.byPath[path] = p
+	r.ring[r.oldest] = p
 	r.oldest = (r.oldest + 1) % len(r.ring)
 	return p
 }

@@ -159,7 +159,8 @@ func (f *Front) dequeue(now time.Time, busy bool) (do func(), empty bool) {
 		return nil, false
 	}
 	prefix := prefixOf(w.path.Peer.Addr())
-	refusal, admitted := Abandoned, false
+	refusal := Abandoned
+	admitted := false
 	// Some clients never retransmit a hello, so a hello that seems abandoned is still served while
 	// plenty of handshake slots are free.
 	if !w.abandoned(now) || f.admission.roomy(prefix) {

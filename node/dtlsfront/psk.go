@@ -46,7 +46,8 @@ func (f *Front) pskCandidates(r *running) (candidates []candidate, err error) {
 	}
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	r.credential, r.unopened = candidates[0].credential, errWrongKey
+	r.credential = candidates[0].credential
+	r.unopened = errWrongKey
 	if unknown {
 		r.unopened = errUnknownIdentity
 	}

@@ -61,12 +61,18 @@ func (q *queue) add(now time.Time, path wire.ReturnPath, c *clientHello) bool {
 				return false
 			}
 			q.bytes += more
-			w.message, w.record, w.since = bytes.Clone(c.message), c.record, now
+			w.message = bytes.Clone(c.message)
+			w.record = c.record
+			w.since = now
 		}
-		w.record, w.heard, w.suspect = max(w.record, c.record), now, false
+		w.record = max(w.record, c.record)
+		w.heard = now
+		w.suspect = false
 		return true
 	}
-	prefix, size, room := prefixOf(path.Peer.Addr()), queuedBytes+len(c.message), q.limit
+	prefix := prefixOf(path.Peer.Addr())
+	size := queuedBytes + len(c.message)
+	room := q.limit
 	if q.byPrefix.Len(prefix) > 0 {
 		room -= room / 8
 	}
@@ -91,7 +97,8 @@ func (q *queue) next(full func(netip.Prefix) bool) *queued {
 		return nil
 	}
 	delete(q.byPath, w.path)
-	if q.bytes -= queuedBytes + len(w.message); q.bytes == 0 {
+	q.bytes -= queuedBytes + len(w.message)
+	if q.bytes == 0 {
 		*q = queue{limit: q.limit} // free the maps, because Go maps never shrink
 	}
 	return w

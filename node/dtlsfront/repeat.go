@@ -78,7 +78,9 @@ func (f *Front) repeatLocked(r *running, record uint64, now time.Time) [][]byte 
 	if r.stage != talking || r.sent >= maxHelloFlights || r.isAbbreviated && r.abbreviated.isProven {
 		return nil
 	}
-	r.next, r.heard, r.held = max(r.next, record), now, false
+	r.next = max(r.next, record)
+	r.heard = now
+	r.held = false
 	return f.helloFlightLocked(r)
 }
 
@@ -88,9 +90,11 @@ func (f *Front) repeatLocked(r *running, record uint64, now time.Time) [][]byte 
 func (f *Front) repeatHello(path wire.ReturnPath, c *clientHello, now time.Time) (known bool) {
 	var datagrams [][]byte
 	f.mu.Lock()
-	r, w := f.handshakes[path], f.queue.byPath[path]
+	r := f.handshakes[path]
+	w := f.queue.byPath[path]
 	if r != nil && string(r.hello) == string(c.message) {
-		known, datagrams = true, f.repeatLocked(r, c.record, now)
+		known = true
+		datagrams = f.repeatLocked(r, c.record, now)
 	} else if w != nil && string(w.message) == string(c.message) {
 		known = f.queue.add(now, path, c)
 	}

@@ -117,7 +117,8 @@ func (r *running) helloFlight() (datagrams [][]byte) {
 		for first := true; first || m.Offset < m.Length; first, m.Offset = false, m.Offset+m.Fragment {
 			m.Fragment = min(longest, m.Length-m.Offset)
 			if len(datagram)+m.Fragment > longest {
-				datagrams, datagram = append(datagrams, datagram), make([]byte, 0, fragmentOverhead+longest)
+				datagrams = append(datagrams, datagram)
+				datagram = make([]byte, 0, fragmentOverhead+longest)
 			}
 			record := dtlsrec.Header{Type: dtlsrec.TypeHandshake, Sequence: r.next, Length: dtlsrec.HandshakeHeaderLen + m.Fragment}
 			datagram = append(m.Append(record.Append(datagram)), body[m.Offset:][:m.Fragment]...)
@@ -148,7 +149,8 @@ type lastFlight struct {
 // f.mu, and must release it before calling the returned function.
 func (f *Front) lastFlightLocked(r *running) (send func()) {
 	l := r.last
-	sequence, fresh := l.sealed, l.sealed < finishedRecords
+	sequence := l.sealed
+	fresh := l.sealed < finishedRecords
 	if fresh {
 		l.record = l.cipher.Seal(nil, dtlsrec.TypeHandshake, 1, sequence, l.peerCID, l.finished)
 		l.sealed++

@@ -36,13 +36,15 @@ func (v view) devicesOfAgent(ctx context.Context, filter backend.OperationFilter
 	case err != nil:
 		return nil, err
 	}
-	devices, seen := []ids.Object{filter.Agent}, map[ids.Object]bool{filter.Agent: true}
+	devices := []ids.Object{filter.Agent}
+	seen := map[ids.Object]bool{filter.Agent: true}
 	v.skipsAlarms = true
 	load := func(child ids.Object) (served []ids.Object, err error) {
 		if seen[child] {
 			return nil, nil
 		}
-		if seen[child] = true; len(seen) > 1+maxAgentDevices {
+		seen[child] = true
+		if len(seen) > 1+maxAgentDevices {
 			return nil, backend.Refuse(backend.ErrUnprocessable, "The agent %s has more than %d child devices. Use deviceId instead of agentId.", filter.Agent, maxAgentDevices)
 		}
 		m, _, err := v.other(child) // an LwM2M device is not found here, and is never an agent
@@ -81,7 +83,9 @@ func notAgentOf(filter backend.OperationFilter) error {
 // forDevice returns a copy of an operation filter in which the selection by agent is replaced by the single
 // given device.
 func forDevice(filter backend.OperationFilter, device ids.Object) backend.OperationFilter {
-	filter.Device, filter.Agent, filter.HasAgent = device, 0, false
+	filter.Device = device
+	filter.Agent = 0
+	filter.HasAgent = false
 	return filter
 }
 

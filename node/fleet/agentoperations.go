@@ -63,7 +63,8 @@ func (f *Fleet) checkAgentQueue(device ids.Object) error {
 	if f.env.Full() {
 		return backend.ErrFull
 	}
-	active, most := 0, f.env.Settings().MaxQueued
+	active := 0
+	most := f.env.Settings().MaxQueued
 	prefix := wire.EndpointKey(device.Endpoint())
 	err := f.state.Scan(f.env.Shards.OfObject(device), wire.ClassActive, prefix, wire.PrefixEnd(prefix), false, func([]byte, []byte) bool {
 		active++
@@ -85,7 +86,8 @@ func (f *Fleet) createAgentOperation(ctx context.Context, at owner.Here, n platf
 			op.Extra = string(n.Fragments.Append(nil))
 		}
 		return at.Write(ctx, func(now time.Time, s *endpoint.Shard, fx *endpoint.Effects) error {
-			op.ID, op.Updated = s.NextOperation(now), now
+			op.ID = s.NextOperation(now)
+			op.Updated = now
 			if receipt != nil {
 				if err := receipt.Check(); err != nil {
 					return err
@@ -182,7 +184,8 @@ func (f *Fleet) deleteAgentOperation(ctx context.Context, at owner.Here, op *ope
 // deleteAgentOperations deletes all operations of an inventory object that an external agent serves, when
 // that object is being removed. It deletes [deleteChunk] operations per batch.
 func (f *Fleet) deleteAgentOperations(ctx context.Context, at owner.Here, id ids.Object) error {
-	endpointID, shard := id.Endpoint(), f.env.Shards.OfObject(id)
+	endpointID := id.Endpoint()
+	shard := f.env.Shards.OfObject(id)
 	prefix := wire.EndpointKey(endpointID)
 	for {
 		var chunk []ids.Operation

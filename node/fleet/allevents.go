@@ -109,7 +109,8 @@ func (f *Fleet) listAllEvents(ctx context.Context, filter backend.EventFilter, p
 			if err != nil {
 				return backend.List[platform.Event]{}, err
 			}
-			name, names[e.device] = m.Name, m.Name
+			name = m.Name
+			names[e.device] = m.Name
 		}
 		list.Items = append(list.Items, shownEvent(e.device, name, &e.Event))
 	}
@@ -126,15 +127,18 @@ func (v view) scanEvents(ctx context.Context, shard ids.Shard, f backend.EventFi
 	err := v.state.Scan(shard, wire.ClassEvent, nil, nil, false, func(key, value []byte) bool {
 		e, err := lifecycle.Parse(value)
 		id, keyErr := ids.ParseEndpoint(key)
-		if failed = errors.Join(err, keyErr, ctx.Err()); failed != nil {
+		failed = errors.Join(err, keyErr, ctx.Err())
+		if failed != nil {
 			return false
 		}
 		if !matchesEventFilter(&e, f) {
 			return true
 		}
 		if !lookedUp || id != device {
-			device, lookedUp = id, true
-			if _, owned, failed = v.records(id); failed != nil {
+			device = id
+			lookedUp = true
+			_, owned, failed = v.records(id)
+			if failed != nil {
 				return false
 			}
 		}

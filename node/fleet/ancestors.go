@@ -20,10 +20,12 @@ func (t *turn) preloadAncestors(from ids.Object) {
 		return
 	}
 	var level []ids.Object
-	seen, scanned := map[ids.Object]bool{}, 0
+	seen := map[ids.Object]bool{}
+	scanned := 0
 	add := func(l relations.Link) {
 		if l.Relation.Parents() && down(l.Relation) && !seen[l.Other] && len(seen) < relationsPerPreload {
-			seen[l.Other], level = true, append(level, l.Other)
+			seen[l.Other] = true
+			level = append(level, l.Other)
 		}
 	}
 	err := t.state.Scan(t.q.Shard, wire.ClassRelation, wire.ObjectKey(from), nil, false, func(key, _ []byte) bool {

@@ -30,7 +30,8 @@ func (f *Fleet) JoinCampaign(ctx context.Context, at owner.Here, device ids.Obje
 		return err
 	}
 	prepared := *n
-	if prepared.Device = device; t.Kind != participant.Profile {
+	prepared.Device = device
+	if t.Kind != participant.Profile {
 		prepared, err = f.prepareForLwM2M(context.WithoutCancel(ctx), prepared)
 	}
 	if err == nil {
@@ -50,7 +51,8 @@ func (f *Fleet) JoinCampaign(ctx context.Context, at owner.Here, device ids.Obje
 	if err := at.Post(e, f.restrictToTenant(join)); err != nil {
 		return owner.Translate(err)
 	}
-	if err = <-answer; errors.Is(err, endpoint.ErrQueue) { // one device's limit must not hold up the other devices
+	err = <-answer
+	if errors.Is(err, endpoint.ErrQueue) { // one device's limit must not hold up the other devices
 		return backend.Refuse(backend.ErrConflict, "The device has reached its limit of unfinished operations.")
 	}
 	return owner.Answered(err)
@@ -85,7 +87,8 @@ func (f *Fleet) DismissFromCampaign(_ context.Context, at owner.Here, device ids
 	if err := at.Post(device.Endpoint(), f.restrictToTenant(dismiss)); err != nil {
 		return false, owner.Translate(err)
 	}
-	if err = <-answer; errors.Is(err, endpoint.ErrNotFound) {
+	err = <-answer
+	if errors.Is(err, endpoint.ErrNotFound) {
 		return false, nil
 	}
 	return takesPart, owner.Answered(err)

@@ -146,7 +146,8 @@ func (r *factsReader) addCheckIns(facts *campaign.Facts, records *records) {
 func (r *factsReader) addValues(facts *campaign.Facts) (err error) {
 	text := func(path lwm2m.Path) string {
 		last, found, fault := r.readLastValue(facts.ID.Endpoint(), path)
-		if err = cmp.Or(err, fault); !found || len(last.Value.Text()) > maxZoneBytes {
+		err = cmp.Or(err, fault)
+		if !found || len(last.Value.Text()) > maxZoneBytes {
 			return ""
 		}
 		return strings.Trim(last.Value.String(), " \x00")

@@ -20,7 +20,8 @@ import (
 // localView returns a view of all tenants' objects that reads only this node's store.
 func (f *Fleet) localView() view {
 	v := f.everybodys()
-	v.state, v.owners = f.env.State, nil
+	v.state = f.env.State
+	v.owners = nil
 	return v
 }
 
@@ -65,14 +66,16 @@ func (f *Fleet) logObject(b *wire.Batch, s *changelog.Subject, m platform.Manage
 	if !s.Wants(changelog.Devices) {
 		return
 	}
-	v, action := f.localView(), changelog.Created
+	v := f.localView()
+	action := changelog.Created
 	if stored, found, err := v.get(f.env.Shards.OfObject(m.ID), wire.ClassObject, wire.ObjectKey(m.ID)); found || err != nil {
 		if old, tenant, err := parseObject(m.ID, stored); err == nil && bytes.Equal(appendObject(nil, &old, tenant), record) {
 			return
 		}
 		action = changelog.Updated
 	}
-	if m.Fragments = m.Fragments.Without(activeAlarmsFragment); m.Has("c8y_IsDevice") {
+	m.Fragments = m.Fragments.Without(activeAlarmsFragment)
+	if m.Has("c8y_IsDevice") {
 		v.addAlarmCounts(&m, s.Tenant, nil, false)
 	}
 	m.References, _ = v.graph().References(m.ID) // on a read error, the change is logged without references

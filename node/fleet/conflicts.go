@@ -57,6 +57,8 @@ func (f *Fleet) describeConflict(field string, r *records) backend.Taken {
 		return t
 	}
 	m := f.managedObject(*r, time.Now())
-	t.Device, t.Name, t.Created = m.ID, m.Name, m.Created
+	t.Device = m.ID
+	t.Name = m.Name
+	t.Created = m.Created
 	return t
 }

@@ -76,7 +76,8 @@ func (s *overviewPart) addFullHandshakes(e *roster.Entry) {
 	if len(list.Devices) == maxNamedForHandshakes && compareByHandshakes(device, list.Devices[len(list.Devices)-1]) > 0 {
 		return
 	}
-	device.ID, device.Name = e.ID().String(), strings.Clone(device.Name) // the name must not keep the table in memory
+	device.ID = e.ID().String()
+	device.Name = strings.Clone(device.Name) // the name must not keep the table in memory
 	mergeFullHandshakes(list, backend.FullHandshakes{Devices: []backend.FullHandshakeDevice{device}})
 }
 

@@ -83,9 +83,11 @@ func (f *Fleet) DesiredState(_ context.Context, id ids.Object) (platform.Desired
 		}
 		v := platform.DesiredValue{Path: p.String(), State: s.Status.String(), Since: s.Since.UTC(), Wanted: s.Wanted.JSON(), Seen: s.Seen.JSON()}
 		if d := definitions.Resource(p.Object(), link.VersionOf(p.Object(), r.Objects.Version(p.Object()), r.Version), p.Resource()); d != nil {
-			v.Name, v.Unit = d.Name, d.Units
+			v.Name = d.Name
+			v.Unit = d.Units
 		}
-		if shown.Values = append(shown.Values, v); s.Status == desired.Exempt {
+		shown.Values = append(shown.Values, v)
+		if s.Status == desired.Exempt {
 			shown.Exempt = append(shown.Exempt, v.Path)
 		}
 	}
@@ -100,7 +102,8 @@ func (v view) keptProfile(id ids.Object) (*desired.Kept, *endpoint.Registration,
 		return nil, nil, missing(err, found, id)
 	}
 	var record []byte
-	if found = r.Contact.Desired != desired.None; found {
+	found = r.Contact.Desired != desired.None
+	if found {
 		record, found, err = v.get(v.env.Shards.OfObject(id), wire.ClassDesired, wire.EndpointKey(r.ID))
 	}
 	if err == nil && !found {

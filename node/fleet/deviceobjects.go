@@ -26,7 +26,8 @@ func (f *Fleet) DeviceObjects(_ context.Context, id ids.Object) (shown backend.D
 	reg := r.Record
 	registry := v.env.ModelOf(reg.Tenant)
 	for _, o := range reg.Objects.Objects { // in the order of their paths
-		object, last := o.Path.Object(), len(shown.Objects)-1
+		object := o.Path.Object()
+		last := len(shown.Objects) - 1
 		if last < 0 || shown.Objects[last].Object != object {
 			version := link.VersionOf(object, reg.Objects.Version(object), reg.Version)
 			shown.Objects = append(shown.Objects, protocol.Listing(registry, object, version))
@@ -81,7 +82,8 @@ func (v view) explainAutoObserved(r *records) (shown []backend.AutoObserved, mar
 
 // resourcesWithValues returns the set of the device's resources for which a last known value is stored.
 func (v view) resourcesWithValues(e ids.Endpoint) (map[lwm2m.Path]bool, error) {
-	hasValue, prefix := map[lwm2m.Path]bool{}, wire.EndpointKey(e)
+	hasValue := map[lwm2m.Path]bool{}
+	prefix := wire.EndpointKey(e)
 	err := v.state.Scan(v.env.Shards.Of(e), wire.ClassValue, prefix, wire.PrefixEnd(prefix), false, func(key, _ []byte) bool {
 		if p, _, err := lwm2m.ParseStoredPath(key[len(prefix):]); err == nil {
 			hasValue[p.Prefix(min(3, p.Len()))] = true // a resource instance counts for its resource

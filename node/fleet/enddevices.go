@@ -186,9 +186,11 @@ func (v view) explainWaitBehindGateway(older int, op *operations.Operation, r *r
 	state, err := v.gatewayRecords(g.ID).State()
 	switch {
 	case state.Outdated:
-		w.Reason, w.Text = platform.WaitsForDevice, "The gateway has reported a change to its end devices, and the server has not read the new list (/25) yet."
+		w.Reason = platform.WaitsForDevice
+		w.Text = "The gateway has reported a change to its end devices, and the server has not read the new list (/25) yet."
 	case r.Contact.Asleep:
-		w.Reason, w.Text = platform.WaitsForDevice, "The gateway is reachable, but the end device has not responded. The request will be retried later."
+		w.Reason = platform.WaitsForDevice
+		w.Text = "The gateway is reachable, but the end device has not responded. The request will be retried later."
 	case older == 0:
 		w.Text = "The gateway is awake, and requests are sent to its end devices one after another."
 	}

@@ -59,7 +59,8 @@ func (w *imageTasks) finish(op ids.Operation) {
 // SetFirmwareImages sets the source from which firmware jobs get their images, and installs the fleet
 // as the endpoint.FirmwareHost. It must be called before any endpoint runs.
 func (f *Fleet) SetFirmwareImages(images firmware.Images) {
-	f.updates.images, f.env.Firmware = images, f
+	f.updates.images = images
+	f.env.Firmware = f
 }
 
 // startImageTask runs the function work in the background for the firmware update h, and posts the resulting

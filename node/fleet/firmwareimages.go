@@ -128,7 +128,8 @@ func (f *Fleet) HoldCopy(ctx context.Context, at owner.Here, o ids.Object) (imag
 	defer unlock()
 	err = binaries.EachImage(f.request().state, at.Shard(), wire.ObjectKey(o), func(i binaries.Image) {
 		if f.whose.has(i.Tenant) {
-			image, found = i, true
+			image = i
+			found = true
 		}
 	})
 	if err == nil && found {

@@ -217,7 +217,8 @@ func (f *Fleet) resolveVersionURL(ctx context.Context, r repository, u *platform
 			if u.URL != "" && u.URL != v.URL {
 				return nil, backend.Refuse(backend.ErrUnprocessable, "The repository has several files for version %q of %q. Specify the field \"url\" to select one.", u.Version, u.Name)
 			}
-			u.URL, packages = v.URL, append(packages, p)
+			u.URL = v.URL
+			packages = append(packages, p)
 		}
 	}
 	if fault := u.Check(); fault != nil {
@@ -239,7 +240,8 @@ func (v view) addFirmwareStatus(p *platform.Operation, op *operations.Operation,
 	}
 	if job.Operation != op.ID {
 		if w := p.Waiting; w != nil && w.Reason == platform.WaitsForStart && !job.Ended() { // the running job's operation was deleted
-			w.Reason, w.Text = platform.WaitsForTurn, "The device is still installing an earlier firmware update."
+			w.Reason = platform.WaitsForTurn
+			w.Text = "The device is still installing an earlier firmware update."
 		}
 		return nil
 	}

@@ -56,14 +56,16 @@ func (f *Fleet) completeSoftware(ctx context.Context, device ids.Object, list *p
 		if item.Deletes() {
 			continue
 		}
-		u, r := item.Update(), softwareRepository
+		u := item.Update()
+		r := softwareRepository
 		if item.Type == platform.SoftwareOfFirmware {
 			r = firmwareRepository
 		}
 		if err := f.checkPackage(ctx, r, device, &u, pin); err != nil {
 			return err
 		}
-		list.Items[n].URL, list.Items[n].VersionResource = u.URL, u.VersionResource
+		list.Items[n].URL = u.URL
+		list.Items[n].VersionResource = u.VersionResource
 	}
 	if err := list.Check(); err != nil { // the added URLs may have made the list too long
 		return backend.Refuse(backend.ErrUnprocessable, "The software list is not valid after adding the URLs from the repository: %v.", err)

@@ -51,16 +51,19 @@ func (f *Fleet) changeGroup(ctx context.Context, a *groupArgs) (platform.Managed
 	}
 	switch name := *cmp.Or(a.Change.Name, &m.Name); {
 	case !isGroupAfter(m.Fragments, a.Change):
-		if err = f.checkGroupRemoval(ctx, a.ID, false); err == nil {
+		err = f.checkGroupRemoval(ctx, a.ID, false)
+		if err == nil {
 			err = f.keepPaths(ctx, a.ID, func(t groupnames.Tree) { delete(t, a.ID) })
 		}
 	case !m.Has(isGroup):
 		var x *groupIndex
-		if x, err = f.loadGroupIndex(ctx); err == nil {
+		x, err = f.loadGroupIndex(ctx)
+		if err == nil {
 			err = cmp.Or(checkGroupName(name), x.checkRoom(1), f.checkDepthAsGroup(x, a.ID))
 		}
 	case name != m.Name:
-		if err = checkGroupName(name); err == nil && f.rewriteFilters != nil {
+		err = checkGroupName(name)
+		if err == nil && f.rewriteFilters != nil {
 			return f.renameGroup(ctx, a.ID, m.Name, a.Change)
 		}
 	}
@@ -116,7 +119,8 @@ func (f *Fleet) changeParent(ctx context.Context, parent ids.Object, r platform.
 	}
 	err := f.keepPaths(ctx, child, func(t groupnames.Tree) {
 		g := t[child]
-		if g.Parents = slices.DeleteFunc(slices.Clone(g.Parents), func(id ids.Object) bool { return id == parent }); joins {
+		g.Parents = slices.DeleteFunc(slices.Clone(g.Parents), func(id ids.Object) bool { return id == parent })
+		if joins {
 			g.Parents = append(g.Parents, parent)
 		}
 		t[child] = g
@@ -167,7 +171,8 @@ func (f *Fleet) keepPaths(ctx context.Context, group ids.Object, change func(gro
 			return filter
 		}
 		if before == nil {
-			if before, loadErr = f.GroupTree(ctx); loadErr != nil {
+			before, loadErr = f.GroupTree(ctx)
+			if loadErr != nil {
 				return filter
 			}
 			after = maps.Clone(before)

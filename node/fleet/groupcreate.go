@@ -75,7 +75,8 @@ func (f *Fleet) createGroupPath(ctx context.Context, a *pathArgs) (ids.Object, e
 	for i, name := range a.Names {
 		id, err := f.findGroup(x, parent, name, a.AnyCase)
 		if err == nil && id == 0 {
-			if err = x.checkRoom(len(a.Names) - i); err == nil {
+			err = x.checkRoom(len(a.Names) - i)
+			if err == nil {
 				id, err = f.makeGroup(ctx, x, parent, name)
 			}
 		}

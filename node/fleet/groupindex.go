@@ -74,7 +74,8 @@ func (all *groupIndexes) set(tenant string, x *groupIndex) {
 	if all.byTenant == nil {
 		all.byTenant = map[string]*groupIndex{}
 	}
-	if all.byTenant[tenant] = x; x == nil {
+	all.byTenant[tenant] = x
+	if x == nil {
 		delete(all.byTenant, tenant)
 	}
 }
@@ -182,7 +183,8 @@ func (f *Fleet) reindexGroup(x *groupIndex, id ids.Object) error {
 		f.groupIndexes.set(f.whose.tenant, nil)
 		return err
 	}
-	if x.remove(id); found {
+	x.remove(id)
+	if found {
 		x.add(id, groupNode{Name: name, Parents: parents})
 	}
 	return nil

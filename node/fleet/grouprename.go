@@ -40,7 +40,8 @@ func (f *Fleet) renameGroup(ctx context.Context, id ids.Object, oldName string, 
 			return m, err
 		}
 		text := r.Prepare(filter.Text)
-		prepared[filter.Text], prepared[text] = text, text
+		prepared[filter.Text] = text
+		prepared[text] = text
 	}
 	err = f.rewriteFilters(ctx, f.whose.tenant, func(filter string) string {
 		text, isProtected := prepared[filter]
@@ -58,13 +59,16 @@ func (f *Fleet) renameGroup(ctx context.Context, id ids.Object, oldName string, 
 	lastStep := func(filter string) string { return cmp.Or(originals[filter], filter) }
 	if err != nil {
 		err = fmt.Errorf("%w (%v)", backend.Refuse(backend.ErrBusy, "The group was not renamed, because the filters that name it could not be updated. Try again."), err)
-	} else if m, err = updateObject.Call(ctx, f, objectArgs{ID: id, Change: c}); err == nil {
-		lastStep = r.Finish
-		if err := f.renameInLimitedViews(context.WithoutCancel(ctx), r); err != nil {
-			f.logger.Warn("some saved views of limited users still contain the old name of a renamed group", "group", id, "error", err)
+	} else {
+		m, err = updateObject.Call(ctx, f, objectArgs{ID: id, Change: c})
+		if err == nil {
+			lastStep = r.Finish
+			if err := f.renameInLimitedViews(context.WithoutCancel(ctx), r); err != nil {
+				f.logger.Warn("some saved views of limited users still contain the old name of a renamed group", "group", id, "error", err)
+			}
+		} else if verdict, _ := backend.Judge(err); verdict.Status >= http.StatusInternalServerError {
+			return m, err
 		}
-	} else if verdict, _ := backend.Judge(err); verdict.Status >= http.StatusInternalServerError {
-		return m, err
 	}
 	if err := f.rewriteFilters(context.WithoutCancel(ctx), f.whose.tenant, lastStep); err != nil {
 		f.logger.Warn("some search filters still contain both the old and the new name of a renamed group", "group", id, "error", err)

@@ -37,7 +37,8 @@ func (f *Fleet) GroupTable(ctx context.Context, q grouptable.Query) (grouptable.
 		return grouptable.Table{}, err
 	}
 	table := tree.Table(q, all.ByGroup)
-	table.Gaps, table.AsOf = gaps, apiTime(all.AsOf)
+	table.Gaps = gaps
+	table.AsOf = apiTime(all.AsOf)
 	return table, nil
 }
 
@@ -73,7 +74,8 @@ func (f *Fleet) EnsureGroupBelow(ctx context.Context, parent ids.Object, path st
 		if len(above) == 0 {
 			return none, grouptable.NoGroup(parent.String())
 		}
-		if made.Path = above[0] + "/" + made.Path; strings.Count(made.Path, "/") >= MaxGroupDepth {
+		made.Path = above[0] + "/" + made.Path
+		if strings.Count(made.Path, "/") >= MaxGroupDepth {
 			return none, backend.Refuse(backend.ErrUnprocessable, "The group was not created, because its path would have more than %d names.", MaxGroupDepth)
 		}
 	}

@@ -154,7 +154,8 @@ func (v view) listNonDeviceObjects(ctx context.Context, s filter.Selection) (all
 	for lastID := ids.Object(0); ; lastID = all[len(all)-1].ID {
 		w := walk{view: v, what: s, page: backend.Page{Size: platform.MaxPageSize}, things: true}
 		err := w.inOrderOfIDs(ctx, lastID)
-		if all = append(all, w.list.Items...); err != nil || w.list.Cursor == "" {
+		all = append(all, w.list.Items...)
+		if err != nil || w.list.Cursor == "" {
 			return all, err
 		}
 	}

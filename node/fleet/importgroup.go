@@ -58,7 +58,8 @@ func (v view) newGroupLocator() *groupLocator {
 
 // place returns the placement of a device whose stored configuration has the path imported.
 func (l *groupLocator) place(device ids.Object, imported string) (p placement, err error) {
-	if p.all, err = l.memberships(device); err != nil || len(p.all) == 0 {
+	p.all, err = l.memberships(device)
+	if err != nil || len(p.all) == 0 {
 		return p, err
 	}
 	spelled, err := l.spelling(p, imported)
@@ -71,7 +72,8 @@ func (l *groupLocator) place(device ids.Object, imported string) (p placement, e
 		created, err = l.createdAt(imported)
 		at = slices.IndexFunc(p.all, func(m membership) bool { return slices.Contains(created, m.group) })
 	}
-	p.shown, p.isImported = p.all[max(at, 0)], at >= 0
+	p.shown = p.all[max(at, 0)]
+	p.isImported = at >= 0
 	return p, err
 }
 

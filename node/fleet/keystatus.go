@@ -117,7 +117,8 @@ func (l *searcher) readsAllKeys() bool {
 
 // collectKeys runs the keyQuery for the devices that scanTable has matched in a shard.
 func (l *searcher) collectKeys(shard ids.Shard) error {
-	q, result := l.args.Keys, &l.result.Keys
+	q := l.args.Keys
+	result := &l.result.Keys
 	if q.Limit > 0 && len(result.Devices) == q.Limit && l.env.Shards.OfObject(result.Devices[q.Limit-1].ID) < shard {
 		return nil // the page is full
 	}

@@ -28,7 +28,8 @@ func (f *Fleet) Map(ctx context.Context, s words.Search, v geo.View, p backend.P
 		return geo.Map{}, err
 	}
 	m := all.Grid.Map(v)
-	m.Gaps, m.AsOf = gaps, apiTime(all.AsOf)
+	m.Gaps = gaps
+	m.AsOf = apiTime(all.AsOf)
 	for _, d := range all.Devices {
 		m.Devices = append(m.Devices, d.Device)
 	}

@@ -53,7 +53,8 @@ func (f *Fleet) countAtLeaders(ctx context.Context, filter backend.OperationFilt
 // indexedGroupOf returns the group of the index by status that includes all operations which pass the filter, or false
 // if there is no such group.
 func (v view) indexedGroupOf(filter backend.OperationFilter) (statusindex.Group, bool) {
-	group, wanted := statusindex.NotSuccessful, filter.Statuses()
+	group := statusindex.NotSuccessful
+	wanted := filter.Statuses()
 	if onlyActive(filter) {
 		group = statusindex.Unfinished
 	}
@@ -64,7 +65,9 @@ func (v view) indexedGroupOf(filter backend.OperationFilter) (statusindex.Group,
 // operation ID in the argument behind. It collects the matching IDs from all shards, and reads only the
 // records for the page.
 func (f *Fleet) listByStatus(ctx context.Context, filter backend.OperationFilter, behind ids.Operation, p backend.Page) (list backend.List[platform.Operation], err error) {
-	size, skip, bytes := p.Size, 0, 0
+	size := p.Size
+	skip := 0
+	bytes := 0
 	if p.Cursor == "" {
 		skip = int(p.Skip)
 	}
@@ -79,7 +82,8 @@ func (f *Fleet) listByStatus(ctx context.Context, filter backend.OperationFilter
 	if filter.Revert {
 		slices.Reverse(found)
 	}
-	if found = found[min(skip, len(found)):]; len(found) > size {
+	found = found[min(skip, len(found)):]
+	if len(found) > size {
 		found, list.Cursor = found[:size], found[size-1].String()
 	}
 	v := f.request()
@@ -99,8 +103,10 @@ func (f *Fleet) listByStatus(ctx context.Context, filter backend.OperationFilter
 			return true, nil
 		}
 		list.Items = append(list.Items, *shown)
-		if bytes += operationSize(shown); p.MaxBytes > 0 && bytes >= p.MaxBytes && shown.ID != found[len(found)-1] {
-			list.Cursor, list.Cut = shown.ID.String(), true
+		bytes += operationSize(shown)
+		if p.MaxBytes > 0 && bytes >= p.MaxBytes && shown.ID != found[len(found)-1] {
+			list.Cursor = shown.ID.String()
+			list.Cut = true
 		}
 		return !list.Cut, nil
 	})

@@ -24,7 +24,8 @@ func (v view) presentOperation(op *operations.Operation) (platform.Operation, er
 	if found {
 		command.BlankOperation(&p, v.env.ModelOf(r.Record.Tenant))
 		p.DeviceName = v.managedObject(r, now).Name
-		if p.Waiting, err = v.explainWait(op, &r, now); err == nil {
+		p.Waiting, err = v.explainWait(op, &r, now)
+		if err == nil {
 			err = v.addFirmwareStatus(&p, op, &r, now)
 		}
 		return p, err

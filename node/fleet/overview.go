@@ -37,7 +37,8 @@ func (f *Fleet) Overview(ctx context.Context) (backend.Overview, error) {
 	if err != nil {
 		return backend.Overview{}, err
 	}
-	summary, now := all.Summary, time.Now()
+	summary := all.Summary
+	now := time.Now()
 	o := backend.Overview{
 		Total: all.Total, States: map[string]int64{}, Problems: []backend.Problem{}, Approximate: summary.Cut,
 		CheckIns: summary.CheckIns.Hours(cmp.Or(all.AsOf, now)), HalfAwakeBy: summary.Sleeps.HalfBy(now),
@@ -159,7 +160,8 @@ func (s *overviewPart) trim() {
 	}
 	all := s.Cohorts
 	slices.SortFunc(all, func(a, b triage.Cohort) int { return cmp.Compare(b.Count, a.Count) })
-	s.Cohorts, s.Cut = slices.Clone(all[:maxCohorts]), true
+	s.Cohorts = slices.Clone(all[:maxCohorts])
+	s.Cut = true
 	clear(s.cohortIndex)
 	for _, c := range all[maxCohorts:] {
 		c.Traits = nil
@@ -169,7 +171,8 @@ func (s *overviewPart) trim() {
 
 // merge adds another node's part of the overview to s.
 func (s *overviewPart) merge(other *overviewPart) {
-	s.Cohorts, s.Cut = append(s.Cohorts, other.Cohorts...), s.Cut || other.Cut
+	s.Cohorts = append(s.Cohorts, other.Cohorts...)
+	s.Cut = s.Cut || other.Cut
 	s.CheckIns.Merge(&other.CheckIns)
 	s.Sleeps.Merge(&other.Sleeps)
 	s.Waits.Merge(&other.Waits)
@@ -199,17 +202,20 @@ func (l *searcher) finishSummary() error {
 // hours, for the fleet overview. It reads at most maxEndedScan divided by the number of shards, and marks the
 // counts as incomplete (the field More) if it stops at that limit.
 func (l *searcher) countEndedOperations(shard ids.Shard, t *roster.Table) error {
-	counts, devices := &l.result.Summary.Operations, roster.Cursor{Table: t}
+	counts := &l.result.Summary.Operations
+	devices := roster.Cursor{Table: t}
 	left := maxEndedScan / int(l.env.Shards)
 	from := wire.OperationKey(ids.NextOperation(shard, l.now.Add(-24*time.Hour), 0))
 	var malformed error
 	err := l.state.Scan(shard, wire.ClassOperation, from, nil, true, func(_, record []byte) bool {
-		if left--; left < 0 {
+		left--
+		if left < 0 {
 			counts.More = true
 			return false
 		}
 		var op *operations.Operation
-		if op, malformed = operations.Parse(record); malformed != nil {
+		op, malformed = operations.Parse(record)
+		if malformed != nil {
 			return false
 		}
 		switch e := devices.Find(op.Device); {

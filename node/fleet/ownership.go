@@ -134,11 +134,13 @@ const maxReferences = 10_000
 
 // readReferences returns an object's external IDs, and up to maxReferences of its relations.
 func (f *Fleet) readReferences(id ids.Object) (refs references, err error) {
-	v, key := f.request(), wire.ObjectKey(id)
+	v := f.request()
+	key := wire.ObjectKey(id)
 	refs.tenant = f.whose.tenant
 	err = v.state.Scan(f.env.Shards.OfObject(id), wire.ClassRelation, key, wire.PrefixEnd(key), true, func(key, value []byte) bool {
 		if link, ok := relations.ParseKey(key); ok {
-			refs.links, refs.stamps = append(refs.links, link), append(refs.stamps, relations.ParseStamp(value))
+			refs.links = append(refs.links, link)
+			refs.stamps = append(refs.stamps, relations.ParseStamp(value))
 		}
 		return len(refs.links) < maxReferences
 	})
@@ -242,7 +244,8 @@ func (f *Fleet) ReleaseAll(ctx context.Context, tenant string) error {
 				return err
 			}
 		}
-		if p.Cursor = list.Cursor; p.Cursor == "" {
+		p.Cursor = list.Cursor
+		if p.Cursor == "" {
 			return nil
 		}
 	}

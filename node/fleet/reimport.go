@@ -31,7 +31,8 @@ func (f *Fleet) Differences(line *provision.Device) (columns []string, err error
 		if err != nil {
 			return nil, err
 		}
-		if stored.Path = ""; p.isAt(path) {
+		stored.Path = ""
+		if p.isAt(path) {
 			stored.Path = line.Path
 		}
 	}

@@ -105,7 +105,8 @@ func (f *Fleet) exchange(ctx context.Context, p devicePair) (warnings []string, 
 	if err == nil {
 		err = f.applyStep(ctx, p.old, replacement.Retire, p.linkTo(p.successor))
 	}
-	if step.Action = replacement.TakeOver; err == nil {
+	step.Action = replacement.TakeOver
+	if err == nil {
 		err = replacementStep.Do(ctx, f, replacementStepArgs{id, step})
 	}
 	if err == nil {

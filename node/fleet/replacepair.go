@@ -82,10 +82,13 @@ func (v view) planReplacement(a *replaceArgs, now time.Time) (p devicePair, err 
 	if err != nil {
 		return p, err
 	}
-	ofOld, ofNew := old.Record.Replacement(), successor.Record.Replacement()
+	ofOld := old.Record.Replacement()
+	ofNew := successor.Record.Replacement()
 	p = devicePair{&old, &successor, cmp.Or(ofOld.Next.At, ofNew.Previous.At, cmp.Or(a.At, now).UnixMilli())}
-	oldName, newName := old.Record.Name, successor.Record.Name
-	invalid, conflict := backend.ErrUnprocessable, backend.ErrConflict
+	oldName := old.Record.Name
+	newName := successor.Record.Name
+	invalid := backend.ErrUnprocessable
+	conflict := backend.ErrConflict
 	stamp := func(at int64) string { return time.UnixMilli(at).UTC().Format(time.RFC3339Nano) }
 	switch {
 	case a.Old == a.New:
@@ -139,7 +142,8 @@ func (v view) planUndo(a *replaceArgs) (undo devicePair, err error) {
 
 // warnings names what a person should check after the replacement.
 func (p devicePair) warnings(ownGroups int) (list []string) {
-	name, t := p.successor.Record.Name, p.successor.Record.Replacement().Previous
+	name := p.successor.Record.Name
+	t := p.successor.Record.Replacement().Previous
 	for _, key := range slices.Sorted(maps.Keys(t.Before)) {
 		if attribute, is := strings.CutPrefix(key, attributes.Prefix); is {
 			list = append(list, fmt.Sprintf("The attribute %s of %s has changed from %q to %q.", attribute, name, t.Before[key], t.Given[key]))
@@ -173,7 +177,8 @@ func (f *Fleet) Replacement(_ context.Context, id ids.Object) (shown replacement
 	if err != nil || !found {
 		return shown, missing(err, found, id)
 	}
-	if shown.Replaces, err = v.showOther(&device, true); err == nil {
+	shown.Replaces, err = v.showOther(&device, true)
+	if err == nil {
 		shown.ReplacedBy, err = v.showOther(&device, false)
 	}
 	return shown, err
@@ -195,7 +200,8 @@ func (v view) showOther(device *records, isNew bool) (*replacement.Other, error)
 	}
 	shown := &replacement.Other{At: time.UnixMilli(p.at).UTC(), State: p.state()}
 	if visible {
-		shown.ID, shown.Endpoint = other.ID.Object().String(), other.Record.Name
+		shown.ID = other.ID.Object().String()
+		shown.Endpoint = other.Record.Name
 	}
 	return shown, err
 }

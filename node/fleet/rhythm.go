@@ -12,7 +12,8 @@ import (
 // Rhythm returns a device's check-in pattern, which shows when the device usually wakes up and whether it is
 // overdue. It implements backend.Devices.
 func (f *Fleet) Rhythm(_ context.Context, id ids.Object) (shown platform.Rhythm, err error) {
-	v, now := f.request(), time.Now()
+	v := f.request()
+	now := time.Now()
 	r, err := v.requireDevice(id)
 	if err != nil {
 		return shown, err

@@ -87,7 +87,9 @@ type cachedGroupTree struct {
 // recentGroupTree returns all groups of the tenant, whatever the scope of f. It reloads a cached tree that
 // has expired or lacks one of the needed groups. The caller must not modify the result.
 func (f *Fleet) recentGroupTree(ctx context.Context, needed []ids.Object) (groupTree, error) {
-	cache, tenant, now := &f.groupTrees, f.whose.tenant, time.Now()
+	cache := &f.groupTrees
+	tenant := f.whose.tenant
+	now := time.Now()
 	cache.mu.Lock()
 	cached := cache.trees[tenant]
 	cache.mu.Unlock()

@@ -51,7 +51,8 @@ func (f *Fleet) find(ctx context.Context, shards []ids.Shard, s words.Search, p 
 		return found, err
 	}
 	request := searchRequest{Shards: shards, Limit: p.Size, After: after, WithGroups: s.WithGroups, NamesOnly: s.NamesOnly}
-	request.WithAttributes, request.Loose = s.WithAttributes, s.Loose
+	request.WithAttributes = s.WithAttributes
+	request.Loose = s.Loose
 	for _, path := range shownResources(&s) {
 		request.Values = append(request.Values, path.String())
 		found.Resources = append(found.Resources, describeResource(f.env.ModelOf(f.whose.tenant), path))
@@ -60,7 +61,8 @@ func (f *Fleet) find(ctx context.Context, shards []ids.Shard, s words.Search, p 
 	if err != nil {
 		return found, err
 	}
-	found.Gaps, found.AsOf = gaps, apiTime(part.AsOf)
+	found.Gaps = gaps
+	found.AsOf = apiTime(part.AsOf)
 	found.Count = backend.FoundCount{Total: part.Total, Exact: gaps.None()}
 	if part.Upto != nil {
 		found.Cursor = encodeSearchCursor(*part.Upto, &s)
@@ -86,7 +88,9 @@ func (f *Fleet) Census(ctx context.Context, s words.Search) (backend.Census, err
 	if err != nil {
 		return all, err
 	}
-	all.Gaps, all.AsOf, all.Total = gaps, apiTime(part.AsOf), part.Total
+	all.Gaps = gaps
+	all.AsOf = apiTime(part.AsOf)
+	all.Total = part.Total
 	if f.env.FormatLevel() < format.Fifth { // nodes of earlier releases have not counted by ID
 		delete(part.Census, words.GroupIDKey)
 	}
@@ -137,7 +141,8 @@ func (f *Fleet) searchCluster(ctx context.Context, s words.Search, request searc
 	if err != nil {
 		return all, gaps, err
 	}
-	all.Census, all.Grid = census{}, geo.NewGrid()
+	all.Census = census{}
+	all.Grid = geo.NewGrid()
 	ordering := roster.NewOrdering(&s)
 	if request.Summary {
 		all.Summary = newOverviewPart()

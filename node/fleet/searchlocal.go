@@ -94,7 +94,8 @@ func (f *Fleet) searchLocal(ctx context.Context, a *searchRequest) (result searc
 	v := f.In(a.Tenant).view
 	v.state, v.scope = f.env.State, scopeOfRequest(a.Scope)
 	l := &searcher{view: v, args: a, search: s, needs: s.Needs(), now: time.Now(), result: &result, tables: map[ids.Shard]*roster.Table{}}
-	if s.Loose = a.Loose; s.Loose {
+	s.Loose = a.Loose
+	if s.Loose {
 		l.loose, l.search = loosesearch.Split(s)
 	}
 	for _, text := range a.Values {
@@ -108,11 +109,13 @@ func (f *Fleet) searchLocal(ctx context.Context, a *searchRequest) (result searc
 		return result, err
 	}
 	cursors := map[ids.Shard][]roster.ValueCursor{}
-	l.ordering, l.values = roster.NewOrdering(&s), map[ids.Shard]*roster.ValueColumn{}
+	l.ordering = roster.NewOrdering(&s)
+	l.values = map[ids.Shard]*roster.ValueColumn{}
 	result.Node = f.nodeName(0)
 	l.device.Node = result.Node
 	if a.ByGroup {
-		l.byGroup, l.needs = grouptable.NewCounter(a.Tree.arranged()), l.needs|1<<words.Group
+		l.byGroup = grouptable.NewCounter(a.Tree.arranged())
+		l.needs = l.needs | 1<<words.Group
 	}
 	columns := roster.ColumnsOf(l.needs)
 	if v.scope != nil {
@@ -289,7 +292,8 @@ func (l *searcher) scanTable(t *roster.Table, column *roster.ValueColumn, cursor
 	if l.args.Limit > 0 {
 		maxCandidates = l.args.Limit + spareCandidates
 	}
-	values, members := roster.ValueCursor{Column: column}, t.Memberships()
+	values := roster.ValueCursor{Column: column}
+	members := t.Memberships()
 	for e := range t.All() {
 		if !l.whose.has(e.Tenant()) {
 			continue
@@ -427,7 +431,8 @@ func (p *topPositions) insert(place roster.Place, limit int, o roster.Ordering) 
 		return true
 	}
 	at, _ := slices.BinarySearchFunc(list, place, o.Compare)
-	if dropped = len(list) == limit; dropped {
+	dropped = len(list) == limit
+	if dropped {
 		list = list[:limit-1]
 	}
 	*p = slices.Insert(list, at, place)

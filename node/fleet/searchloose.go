@@ -37,7 +37,8 @@ func (l *searcher) scanInParallel() {
 	for i := range parts {
 		running.Go(func() {
 			part := *l
-			part.result, part.loose = new(searchResult), l.loose.Clone()
+			part.result = new(searchResult)
+			part.loose = l.loose.Clone()
 			for t := range tables {
 				part.scanTable(t, nil, nil)
 				runtime.Gosched() // the messages of devices go first
@@ -47,7 +48,8 @@ func (l *searcher) scanInParallel() {
 	}
 	running.Wait()
 	for _, part := range parts {
-		l.result.Total, l.more = l.result.Total+part.result.Total, l.more || part.more
+		l.result.Total += part.result.Total
+		l.more = l.more || part.more
 		for _, place := range part.candidates {
 			l.more = l.candidates.insert(place, l.args.Limit+spareCandidates, l.ordering) || l.more
 		}

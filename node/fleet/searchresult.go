@@ -34,7 +34,8 @@ func (l *searcher) buildResult(r *records) (d backend.FoundDevice, fits bool, er
 		ReplacedAt: r.Record.Replacement().Next.Time(),
 	}
 	if contact.Values > 0 {
-		if d.Battery, err = l.lastReading(r.ID, batteryLevel); err == nil {
+		d.Battery, err = l.lastReading(r.ID, batteryLevel)
+		if err == nil {
 			d.Signal, err = l.lastReading(r.ID, signalStrength)
 		}
 		if err != nil {
@@ -51,8 +52,11 @@ func (l *searcher) buildResult(r *records) (d backend.FoundDevice, fits bool, er
 
 	// Override the table's values with the current values from the records.
 	l.device.State = slices.Index(rhythm.States, status.State)
-	l.device.Waiting, l.device.Heard = d.Waiting, contact.LastContact
-	l.device.Battery, l.device.Alarms = -1, 0 // battery unknown, no alarms
+	l.device.Waiting = d.Waiting
+	l.device.Heard = contact.LastContact
+	// Battery unknown, no alarms.
+	l.device.Battery = -1
+	l.device.Alarms = 0
 	if d.Battery != nil {
 		l.device.Battery = *d.Battery
 	}
@@ -64,9 +68,13 @@ func (l *searcher) buildResult(r *records) (d backend.FoundDevice, fits bool, er
 	if err := l.filteredBy.setFromRecords(l.view, r.ID, &l.device); err != nil {
 		return d, false, err
 	}
-	d.Name, d.Type, d.Serial = entry.Name(), l.device.Type, l.device.Serial
-	d.Firmware, d.Hardware = l.device.Firmware, l.device.Hardware
-	d.Position, d.Attributes = entry.Position().ForAPI(), l.foundAttributes(entry)
+	d.Name = entry.Name()
+	d.Type = l.device.Type
+	d.Serial = l.device.Serial
+	d.Firmware = l.device.Firmware
+	d.Hardware = l.device.Hardware
+	d.Position = entry.Position().ForAPI()
+	d.Attributes = l.foundAttributes(entry)
 	d.Cell, d.Refused = l.device.Cell, cmp.Or(l.certificateRejectionCause(r), l.device.Refused)
 	return d, l.matchDevice(), nil
 }

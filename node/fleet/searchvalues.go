@@ -68,7 +68,8 @@ func (v view) readFoundValue(id ids.Endpoint, path lwm2m.Path) (shown backend.Fo
 	if found && last.Value.Kind() != lwm2m.KindNone {
 		return newFoundValue(&last), last.Value, nil
 	}
-	prefix, size := roster.InstancePrefix(id, path), 0
+	prefix := roster.InstancePrefix(id, path)
+	size := 0
 	if err != nil || prefix == nil {
 		return shown, first, err
 	}
@@ -77,15 +78,18 @@ func (v view) readFoundValue(id ids.Endpoint, path lwm2m.Path) (shown backend.Fo
 		if malformed != nil || last.Value.Kind() == lwm2m.KindNone || len(key) != len(prefix)+2 {
 			return true
 		}
-		if shown.Cut = len(shown.Instances) == maxShownInstances || size >= maxShownBytes; shown.Cut {
+		shown.Cut = len(shown.Instances) == maxShownInstances || size >= maxShownBytes
+		if shown.Cut {
 			return false
 		}
 		one := newFoundValue(&last)
 		if shown.Instances == nil {
-			shown.Type, first = one.Type, last.Value
+			shown.Type = one.Type
+			first = last.Value
 		}
 		shown.Time = timing.Max(shown.Time, one.Time)
-		shown.Outdated, size = shown.Outdated || one.Outdated, size+len(one.Value)
+		shown.Outdated = shown.Outdated || one.Outdated
+		size += len(one.Value)
 		shown.Instances = append(shown.Instances, backend.FoundInstance{ID: binary.BigEndian.Uint16(key[len(prefix):]), Value: one.Value, Likely: one.Likely, Cut: one.Cut})
 		return true
 	})
@@ -101,7 +105,8 @@ func newFoundValue(last *endpoint.LastValue) backend.FoundValue {
 		shown.Likely = cmp.Or(text, number.String())
 		shown.Likely = strings.ToValidUTF8(shown.Likely[:min(len(shown.Likely), maxShownBytes)], "")
 	}
-	if shown.Cut = len(v.Text()) > maxShownBytes; shown.Cut && v.Kind() == lwm2m.KindOpaque {
+	shown.Cut = len(v.Text()) > maxShownBytes
+	if shown.Cut && v.Kind() == lwm2m.KindOpaque {
 		v = lwm2m.Opaque([]byte(v.Text()[:maxShownBytes]))
 	} else if shown.Cut {
 		v = lwm2m.String(strings.ToValidUTF8(v.Text()[:maxShownBytes], ""))
@@ -146,7 +151,8 @@ func describeResource(registry *model.Registry, path lwm2m.Path) backend.Resourc
 		described.Object = o.Name
 	}
 	if r := registry.Resource(path.Object(), lwm2m.Version{}, path.Resource()); r != nil {
-		if described.Name = r.Name; strings.Count(r.Units, " ") < 2 {
+		described.Name = r.Name
+		if strings.Count(r.Units, " ") < 2 {
 			described.Unit = r.Units
 		}
 	}
@@ -175,7 +181,8 @@ func (f *Fleet) Resources(ctx context.Context, s words.Search, name string) (bac
 	if err != nil {
 		return backend.Resources{}, err
 	}
-	v, registry := f.request(), f.env.ModelOf(f.whose.tenant)
+	v := f.request()
+	registry := f.env.ModelOf(f.whose.tenant)
 	devices := map[lwm2m.Path]int{} // number of sampled devices that have a value
 	err = listing.ReadAll(ctx, v.state, sample.Devices, func(d backend.FoundDevice) error {
 		id, err := ids.ParseObject(d.ID)
@@ -202,10 +209,12 @@ func (f *Fleet) Resources(ctx context.Context, s words.Search, name string) (bac
 	}
 	for _, path := range slices.SortedFunc(maps.Keys(devices), reportedFirst) {
 		r := describeResource(registry, path)
-		if r.Devices = devices[path]; registry.Secret(path) || !isNamed(&r, name) {
+		r.Devices = devices[path]
+		if registry.Secret(path) || !isNamed(&r, name) {
 			continue
 		}
-		if found.More = len(found.Resources) == backend.MaxResources; found.More {
+		found.More = len(found.Resources) == backend.MaxResources
+		if found.More {
 			break
 		}
 		found.Resources = append(found.Resources, r)

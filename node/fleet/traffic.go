@@ -56,14 +56,17 @@ func (f *Fleet) searchAllShards(ctx context.Context, s words.Search, request sea
 
 // rankTraffic reads the contact records of the devices that scanTable has matched in a shard, and keeps the best.
 func (l *searcher) rankTraffic(shard ids.Shard) error {
-	q, matched, best := l.args.Traffic, l.matched, l.result.Traffic
+	q := l.args.Traffic
+	matched := l.matched
+	best := l.result.Traffic
 	if len(matched) == 0 {
 		return nil
 	}
 	if q.By == trafficrank.ByID && len(best) == q.Limit && best[q.Limit-1].ID < matched[0] {
 		return nil // the page is full
 	}
-	scoreOf, added := q.Scorer(), 0
+	scoreOf := q.Scorer()
+	added := 0
 	var contact endpoint.Contact
 	var malformed error
 	err := l.state.Scan(shard, wire.ClassContact, wire.EndpointKey(matched[0].Endpoint()), nil, false, func(key, record []byte) bool {

@@ -55,16 +55,20 @@ func (v view) explainHold(w *platform.Waiting, op *operations.Operation, r *reco
 	}
 	switch listens := w.Reason == platform.WaitsForStart || w.Reason == platform.WaitsForTurn; {
 	case paused && listens:
-		w.Reason, w.Text = platform.WaitsForCampaign, participant.WhyPaused
+		w.Reason = platform.WaitsForCampaign
+		w.Text = participant.WhyPaused
 	case paused:
-		w.Reason, w.Text, w.Until = platform.WaitsForCampaign, participant.WhyPaused+" "+w.Text, time.Time{}
+		w.Reason = platform.WaitsForCampaign
+		w.Text = participant.WhyPaused + " " + w.Text
+		w.Until = time.Time{}
 	case listens:
 		why, err := endpoint.CampaignHold(v.state, v.env.Shards, r.ID, op.ID)
 		if known && why == participant.WhyPaused {
 			why = "The campaign is no longer paused, and the server is about to check whether the campaign allows this device to proceed."
 		}
 		if why != "" {
-			w.Reason, w.Text = platform.WaitsForCampaign, why
+			w.Reason = platform.WaitsForCampaign
+			w.Text = why
 		}
 		return err
 	}
@@ -133,7 +137,9 @@ func (v view) findWaitReason(older int, op *operations.Operation, r *records, no
 func (v view) explainSleep(r *records, now time.Time, why, queueNote string) *platform.Waiting {
 	w := &platform.Waiting{Reason: platform.WaitsForDevice, Text: why}
 	facts := v.rhythmFacts(r, now)
-	switch expected, expiry := rhythm.At(&facts, now), endpoint.Expiry(&r.Contact, 0); {
+	expected := rhythm.At(&facts, now)
+	expiry := endpoint.Expiry(&r.Contact, 0)
+	switch {
 	case expected.Regular && expected.Next.After(now):
 		w.Text += " The device is expected at about " + formatMinute(expected.Next) + "."
 		w.Until = expected.Next

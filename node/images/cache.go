@@ -80,7 +80,8 @@ func (c *Cache) Load(ctx context.Context, image firmware.Image, offset int64) ([
 // Concurrent readers of the same chunk share one read.
 func (c *Cache) readPage(image firmware.Image, number int64) ([]byte, error) {
 	page := make([]byte, min(pageSize, image.Size-number*pageSize))
-	part, pageInPart := piece{image.Ref, number / pagesPerPart}, number%pagesPerPart
+	part := piece{image.Ref, number / pagesPerPart}
+	pageInPart := number % pagesPerPart
 	if c.disk.read(part, pageInPart, page) {
 		return page, nil
 	}
@@ -107,7 +108,8 @@ func (c *Cache) ReadAt(ctx context.Context, _ string, image firmware.Image, p []
 			return err
 		}
 		n := copy(p, b)
-		p, offset = p[n:], offset+int64(n)
+		p = p[n:]
+		offset += int64(n)
 	}
 	return nil
 }

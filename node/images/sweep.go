@@ -105,7 +105,8 @@ func (s *Service) eachJob(ctx context.Context, visit func(*firmware.Job) bool) e
 			more = visit(job)
 			return more && ctx.Err() == nil
 		})
-		if err = errors.Join(err, maintenance.Pause(ctx)); err != nil || !more {
+		err = errors.Join(err, maintenance.Pause(ctx))
+		if err != nil || !more {
 			return err
 		}
 	}

@@ -54,7 +54,8 @@ func detach(conn *net.UDPConn) (*os.File, error) {
 	var own int
 	var failed error
 	err = raw.Control(func(fd uintptr) {
-		if failed = unix.SetNonblock(int(fd), false); failed == nil {
+		failed = unix.SetNonblock(int(fd), false)
+		if failed == nil {
 			own, failed = unix.FcntlInt(fd, unix.F_DUPFD_CLOEXEC, 0)
 		}
 	})

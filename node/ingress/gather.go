@@ -33,18 +33,24 @@ const (
 // more datagrams accumulate before the next read. The argument emptied tells whether the read drained the
 // socket; if it did not, the result is 0.
 func (g *gathering) after(now time.Time, n int, emptied bool) time.Duration {
-	if g.count += n; !emptied {
+	g.count += n
+	if !emptied {
 		return 0
 	}
-	count, took, waited := g.count, now.Sub(g.last), g.waited
-	g.count, g.last, g.waited = 0, now, false
+	count := g.count
+	took := now.Sub(g.last)
+	waited := g.waited
+	g.count = 0
+	g.last = now
+	g.waited = false
 	if count >= leastBatch {
 		g.futile = 0
 	} else if waited {
 		g.futile++
 	}
 	if g.futile == maxFutile {
-		g.futile, g.resume = 0, now.Add(restAfterFutile)
+		g.futile = 0
+		g.resume = now.Add(restAfterFutile)
 	}
 	gap := took / time.Duration(max(count, 1)) // average time between two datagrams
 	if gap > g.longest/leastBatch || now.Before(g.resume) {

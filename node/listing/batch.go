@@ -59,7 +59,8 @@ func Each[K, T any](ctx context.Context, state endpoint.State, expected int, key
 	}
 	for {
 		key, ok, err := keys()
-		if err = errors.Join(err, ctx.Err()); err != nil || !ok {
+		err = errors.Join(err, ctx.Err())
+		if err != nil || !ok {
 			return err
 		}
 		item, err := load(key)
@@ -75,8 +76,10 @@ func Each[K, T any](ctx context.Context, state endpoint.State, expected int, key
 // Keys returns a Source of the elements of a slice.
 func Keys[K any](list []K) Source[K] {
 	return func() (key K, ok bool, err error) {
-		if ok = len(list) > 0; ok {
-			key, list = list[0], list[1:]
+		ok = len(list) > 0
+		if ok {
+			key = list[0]
+			list = list[1:]
 		}
 		return key, ok, nil
 	}
@@ -175,7 +178,8 @@ func AskInOrder[T any](state endpoint.State, shards []ids.Shard, ask func(ids.Sh
 				return err
 			}
 		}
-		if shards = shards[n:]; isRemote {
+		shards = shards[n:]
+		if isRemote {
 			n = min(4*n, maxShardsAtOnce, len(shards))
 		}
 	}

@@ -42,7 +42,8 @@ func refuse(format string, args ...any) error {
 // tenantOf returns the ID of the tenant that a token's claims identify, or an error that wraps
 // access.ErrUnauthorized.
 func (v *Verifier) tenantOf(c claims) (string, error) {
-	names, claim := v.o.Names, v.o.TenantClaim
+	names := v.o.Names
+	claim := v.o.TenantClaim
 	value := c.text(claim)
 	switch {
 	case names.Tenant != "":

@@ -60,7 +60,8 @@ func (v *Verifier) currentKeys(now time.Time) (*keySet, error) {
 func (v *Verifier) refresh(now time.Time) (*keySet, error) {
 	v.mu.Lock()
 	defer v.mu.Unlock()
-	if v.refreshLocked(now); v.failure != nil {
+	v.refreshLocked(now)
+	if v.failure != nil {
 		return nil, fmt.Errorf("%w (oidc: fetching the signing keys of %s: %w)", unreachable(), v.o.Issuer, v.failure)
 	}
 	return v.keys.Load(), nil
@@ -71,7 +72,9 @@ func (v *Verifier) refreshLocked(now time.Time) {
 		return
 	}
 	set, err := v.fetch(now)
-	if v.tried, v.failure = now, err; err == nil {
+	v.tried = now
+	v.failure = err
+	if err == nil {
 		v.keys.Store(set)
 	}
 }

@@ -120,7 +120,8 @@ func parseAnswer(from ids.Node, answer []byte) ([]byte, error) {
 	case statusDone:
 		return f.Rest(), nil
 	case statusRefused:
-		kind, sentence := f.Text(), f.Text()
+		kind := f.Text()
+		sentence := f.Text()
 		var details msgcode.Details
 		if rest := f.Rest(); !f.CutOff() && (len(rest) == 0 || json.Unmarshal(rest, &details) == nil) {
 			return nil, backend.WithDetails(decodeError(from, kind, sentence), details)

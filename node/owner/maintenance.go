@@ -46,7 +46,8 @@ func (d *Door) RunPaced(ctx context.Context, work func(context.Context) error) e
 
 // newPass prepares a pass of the runner's maintenance task over a shard.
 func (r *Runner) newPass(at Here) (*maintenance.Pass, error) {
-	d, key := r.door, []byte(positionPrefix+r.task)
+	d := r.door
+	key := []byte(positionPrefix + r.task)
 	pass := &maintenance.Pass{Pacer: &d.pacer, Lag: r.lag, AreDevicesWaiting: d.areDevicesWaiting}
 	pass.Save = func(ctx context.Context, position []byte) error {
 		if d.Env.FormatLevel() < format.Sixth {

@@ -66,7 +66,9 @@ func (d *Door) NewRunner(name string, job Job) *Runner {
 
 // addRunner completes r, and registers it for changes of leadership.
 func (d *Door) addRunner(r *Runner) *Runner {
-	r.door, r.changed, r.leads = d, make(chan struct{}, 1), map[ids.Shard]*leadership{}
+	r.door = d
+	r.changed = make(chan struct{}, 1)
+	r.leads = map[ids.Shard]*leadership{}
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	d.runners = append(d.runners, r)
@@ -169,7 +171,8 @@ func (r *Runner) claimIfDue(ctx context.Context, shard ids.Shard) (l *leadership
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	now := time.Now()
-	if l = r.leads[shard]; l == nil {
+	l = r.leads[shard]
+	if l == nil {
 		l = &leadership{due: now.Add(r.Delay), dueSince: now.Add(r.Delay)}
 		l.ctx, l.cancel = context.WithCancel(ctx)
 		r.leads[shard] = l

@@ -45,7 +45,8 @@ func (h Here) Tell(ctx context.Context, id ids.Endpoint, event func(reply func(e
 // awaitReply calls post, which submits a change to a shard, and waits until the shard replies or ctx is
 // cancelled. In both cases, the locks attached to ctx stay held until the shard replies.
 func awaitReply(ctx context.Context, post func(reply func(error)) error) error {
-	done, release := make(chan error, 1), retainAll(ctx)
+	done := make(chan error, 1)
+	release := retainAll(ctx)
 	err := post(func(err error) {
 		release()
 		done <- err

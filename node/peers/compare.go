@@ -150,7 +150,10 @@ func (p *Peers) compareWith(ctx context.Context, m members.Member, records []Rec
 		}
 	}
 	if err != nil {
-		p.update(m.ID, func(n *node) { n.failedDials, n.dialError = n.failedDials+1, err })
+		p.update(m.ID, func(n *node) {
+			n.failedDials++
+			n.dialError = err
+		})
 		return err
 	}
 	answer, err := p.callCompare(ctx, c, m)
@@ -193,7 +196,8 @@ func (p *Peers) noteRun(m members.Member, now runID) {
 	p.update(m.ID, func(n *node) {
 		outdated := now.precedes(n.seen)
 		found = outdated && !n.outdated
-		n.outdated, n.failedDials = outdated, 0
+		n.outdated = outdated
+		n.failedDials = 0
 		if !outdated {
 			n.seen = now
 		}

@@ -89,7 +89,8 @@ func (p *Peers) countCopies(ctx context.Context) (done int) {
 // become voters too, because their promotion is part of adding the node.
 func (p *Peers) hasPlannedRole(v ShardView, want ring.Wanted) bool {
 	self := p.o.Self.ID
-	votes, learns := slices.Contains(want.Voters, self), slices.Contains(want.Learners, self)
+	votes := slices.Contains(want.Voters, self)
+	learns := slices.Contains(want.Learners, self)
 	if !votes && !learns {
 		return true
 	}

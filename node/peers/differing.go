@@ -40,7 +40,9 @@ func (p *Peers) storedDiffering() differing {
 
 // putDiffering adds the list to a batch if the reports have changed it.
 func (p *Peers) putDiffering(b *wire.Batch) {
-	stored, next, model := p.storedDiffering(), differing{}, p.Health()
+	stored := p.storedDiffering()
+	next := differing{}
+	model := p.Health()
 	for _, member := range p.Members() {
 		list := stored[member.ID.String()]
 		if r := model.Reports[member.ID]; r.Sequence > 0 {

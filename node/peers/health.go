@@ -65,7 +65,9 @@ func (p *Peers) followHealth(ctx context.Context) {
 	model := p.newModel(own)
 	model.Absent = p.absentWithDiffering(model)
 	p.health.model.Store(&model)
-	if was, is := before.Faults(own.Node), model.Faults(own.Node); !slices.Equal(was, is) {
+	was := before.Faults(own.Node)
+	is := model.Faults(own.Node)
+	if !slices.Equal(was, is) {
 		p.o.Log.Warn("the health of this node has changed; dormouse doctor has the details", "faults", is, "before", was)
 	}
 	p.warnEarlierReleases(model)
@@ -77,7 +79,9 @@ func (p *Peers) describeSelf() (r health.Report) {
 	if p.o.Health != nil {
 		r = p.o.Health()
 	}
-	r.Node, r.Name, r.Incarnation = p.o.Self.ID, p.o.Name, p.o.Self.Incarnation
+	r.Node = p.o.Self.ID
+	r.Name = p.o.Name
+	r.Incarnation = p.o.Self.Incarnation
 	r.Disk.IsFull = r.Disk.IsFull || p.o.Full()
 	if list := p.health.withoutRoom.Load(); list != nil {
 		r.WithoutRoom = *list
@@ -107,7 +111,8 @@ func (p *Peers) describeSelf() (r health.Report) {
 const StallAfter = 30 * time.Second
 
 func (p *Peers) newModel(own health.Report) health.Model {
-	reports, members := []health.Report{own}, 1
+	reports := []health.Report{own}
+	members := 1
 	leaders := map[ids.Node]bool{} // 0 stands for an unknown leader
 	for _, shard := range p.o.Shards.All() {
 		leaders[p.KnownLeader(shard)] = true
@@ -128,7 +133,8 @@ func (p *Peers) newModel(own health.Report) health.Model {
 			reports = append(reports, r)
 		default:
 			silent := health.Report{Node: n.ID, Name: n.Name}
-			silent.Disk.IsFull, silent.Leads = n.Full, leaders[n.ID] || leaders[0]
+			silent.Disk.IsFull = n.Full
+			silent.Leads = leaders[n.ID] || leaders[0]
 			reports = append(reports, silent)
 		}
 	}
@@ -165,20 +171,24 @@ func (p *Peers) noteReports(reports ...health.Report) {
 		if !n.hasReport() || !reflect.DeepEqual(r.Condition, n.report.Condition) {
 			wake(p.health.news)
 		}
-		n.report, n.reportedAt = r, time.Now()
+		n.report = r
+		n.reportedAt = time.Now()
 	}
 }
 
 // withHealth adds the health of a running member.
 func withHealth(m placement.Member, model health.Model) placement.Member {
 	r := model.Reports[m.ID]
-	m.Full, m.Room, m.CutOff = r.Disk.IsFull, r.Room, model.CutOff(m.ID)
+	m.Full = r.Disk.IsFull
+	m.Room = r.Room
+	m.CutOff = model.CutOff(m.ID)
 	m.Handicap = func(shard ids.Shard) int { return model.Handicap(r.Node, shard) }
 	for _, d := range r.Diverged {
 		m.Diverged = append(m.Diverged, d.Shard)
 	}
 	if model.CountsAsDown(m.ID) {
-		m.Up, m.Settled = false, false
+		m.Up = false
+		m.Settled = false
 	}
 	return m
 }

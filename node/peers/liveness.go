@@ -60,7 +60,10 @@ func (p *Peers) overruleGossip(m members.Member, responds bool) {
 
 // noteArrivalLocked forgets what was observed of a node before it started or returned.
 func (p *Peers) noteArrivalLocked(id ids.Node, n *node) {
-	n.since, n.compared, n.failedDials, n.probes = time.Now(), false, 0, probeState{}
+	n.since = time.Now()
+	n.compared = false
+	n.failedDials = 0
+	n.probes = probeState{}
 	p.upSince.Store(id, n.since)
 	p.detour.nodes.Delete(id)
 }
@@ -112,7 +115,8 @@ func (p *Peers) meet(found []introduction) {
 		n := cmp.Or(p.nodes[meta.ID], &node{})
 		isNew := (!n.alive || n.isLostToGossip) && meta.Incarnation > n.Incarnation
 		if isNew {
-			n.Member, n.isLostToGossip = members.Member{Name: i.Name, Addr: i.Address, Meta: meta}, true
+			n.Member = members.Member{Name: i.Name, Addr: i.Address, Meta: meta}
+			n.isLostToGossip = true
 			p.nodes[meta.ID] = n
 			p.noteArrivalLocked(meta.ID, n)
 		}

@@ -15,7 +15,9 @@ import (
 // missingMajority reports whether any shard has no leader because at least half of its voters are down.
 // If so, it returns a finding that names the missing nodes.
 func (p *Peers) missingMajority() (f backend.Finding, missing bool) {
-	all, lost, down := p.o.Shards.All(), 0, map[ids.Node]bool{}
+	all := p.o.Shards.All()
+	lost := 0
+	down := map[ids.Node]bool{}
 	for _, shard := range all {
 		if p.hasLeader(shard) {
 			continue

@@ -85,7 +85,8 @@ func (p *Peers) startProbes(ctx context.Context, hasNews bool) {
 		if n == nil || !answersProbes(n.Member) || n.Leaving || !p.fits(n) || !n.alive && !p.mesh.Connected(n.ID) {
 			continue
 		}
-		s, interval := &n.probes, usual
+		s := &n.probes
+		interval := usual
 		if slices.ContainsFunc(s.channels[:], health.ChannelState.IsSuspect) {
 			interval = probeSuspectEvery
 		}
@@ -108,7 +109,8 @@ func (p *Peers) startProbeLocked(ctx context.Context, n *node, c health.Channel,
 		return
 	}
 	n.probes.isRunning[c] = true
-	m, since := n.Member, n.since
+	m := n.Member
+	since := n.since
 	p.group.Go(func() {
 		ctx, cancel := context.WithTimeout(ctx, probeTimeout)
 		defer cancel()

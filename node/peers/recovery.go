@@ -19,7 +19,8 @@ func (p *Peers) NewerReplica(ctx context.Context, shard ids.Shard) (name string,
 		return "", fmt.Errorf("peers: cannot read the local replica of shard %d", shard)
 	}
 	if newest := newestReplica(reports, shard, p.o.Self.ID); newest != p.o.Self.ID {
-		if name, _ = p.nameOf(newest); name == "" {
+		name, _ = p.nameOf(newest)
+		if name == "" {
 			name = newest.String()
 		}
 	}
@@ -28,11 +29,13 @@ func (p *Peers) NewerReplica(ctx context.Context, shard ids.Shard) (name string,
 
 // newestReplica returns the node that has applied the most entries of a shard. In a tie, it prefers self.
 func newestReplica(reports map[ids.Node]placement.Report, shard ids.Shard, self ids.Node) ids.Node {
-	newest, most := self, uint64(0)
+	newest := self
+	most := uint64(0)
 	for _, n := range append([]ids.Node{self}, slices.Sorted(maps.Keys(reports))...) {
 		for _, r := range reports[n].Replicas {
 			if r.Group.Shard == shard && r.Applied > most {
-				newest, most = n, r.Applied
+				newest = n
+				most = r.Applied
 			}
 		}
 	}

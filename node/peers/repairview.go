@@ -85,7 +85,8 @@ func describeRepair(o placement.Outage, after time.Duration, level format.Level,
 	case !hasMajority:
 		r.Obstacle = repairObstacles[placement.NoMajority]
 	case !o.Lost:
-		r.State, r.StartsIn = backend.RepairWaiting, int(max(0, after-o.DownFor)/time.Second)
+		r.State = backend.RepairWaiting
+		r.StartsIn = int(max(0, after-o.DownFor) / time.Second)
 		r.Obstacle = repairObstacles[o.Obstacle]
 	case o.Obstacle != 0:
 		r.Obstacle = repairObstacles[o.Obstacle]
@@ -103,7 +104,8 @@ func (p *Peers) logRepairs(outages placement.Outages) {
 			continue
 		}
 		r := describeRepair(outage, p.repairAfter(), p.o.Formats.Level(), true)
-		if logged[id] = r.State + r.Obstacle.Code; logged[id] == p.repair.logged[id] {
+		logged[id] = r.State + r.Obstacle.Code
+		if logged[id] == p.repair.logged[id] {
 			continue
 		}
 		switch name, _ := p.nameOf(id); r.State {

@@ -41,7 +41,8 @@ func (p *Peers) ReportedShards() ([]ShardView, error) {
 	for _, shard := range p.o.Shards.All() {
 		if leader := p.KnownLeader(shard); leader == self || leader == 0 && isLowest {
 			s, _ := p.engine.Status(shard)
-			s.Shard, s.Leader = shard, leader
+			s.Shard = shard
+			s.Leader = leader
 			views = append(views, ShardView{Status: s, Wanted: topology.Of(shard)})
 		}
 	}

@@ -33,7 +33,8 @@ func (p *Peers) followSuccessors() {
 }
 
 func successorsOf(records []Record, isRunning func(ids.Node) bool) map[ids.Node]ids.Node {
-	members, successors := map[string]ids.Node{}, map[ids.Node]ids.Node{}
+	members := map[string]ids.Node{}
+	successors := map[ids.Node]ids.Node{}
 	for _, r := range records {
 		if !r.Removed {
 			members[r.Name] = r.ID

@@ -79,7 +79,8 @@ func complete(words []string) []string {
 func declareNodeFlags(f *cmdtree.FlagSet) {
 	for _, topic := range config.Topics() {
 		for _, s := range topic.Settings {
-			if f.String(s.Name, "", s.Help); s.Form == "" {
+			f.String(s.Name, "", s.Help)
+			if s.Form == "" {
 				f.Lookup(s.Name).NoOptDefVal = "true"
 			}
 		}

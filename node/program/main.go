@@ -46,9 +46,11 @@ func run(args []string, system cli.System) int {
 // unparsed arguments that follow the command's name.
 func register(c cmdtree.Command, run func(args []string, system cli.System) error) {
 	cmdtree.Register(func(s cmdtree.System) cmdtree.Command {
-		c, system := c, cli.System(s)
+		c := c
+		system := cli.System(s)
 		var args []string
-		c.Topic, c.Unparsed = cmdtree.Program, true
+		c.Topic = cmdtree.Program
+		c.Unparsed = true
 		c.Prepare = func(words []string, _ *cmdtree.FlagSet) error { args = words; return nil }
 		c.Run = func() error { return cmdtree.Exit(exitStatus(system, run(args, system))) }
 		return c

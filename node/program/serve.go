@@ -110,7 +110,8 @@ func serve(c config.Config, o app.Options) error {
 
 // runUntilStop starts the node once, and returns when it has stopped.
 func runUntilStop(c config.Config, o app.Options, hangups <-chan os.Signal) error {
-	logger, stopping := o.Logger, o.Context
+	logger := o.Logger
+	stopping := o.Context
 	node, err := app.New(c, o)
 	if err == nil {
 		if err = node.Start(); err != nil {

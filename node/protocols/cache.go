@@ -139,7 +139,8 @@ func (u *uploads) inForce() *protocol.Set {
 // those inherited from the management tenant. It rebuilds the set only if either has changed. The argument
 // mark is the current value of system.Group.DefinitionsMark.
 func (s *Service) buildSet(tenant, mark string) (*protocol.Set, error) {
-	management, own := s.held(access.Management), s.held(tenant)
+	management := s.held(access.Management)
+	own := s.held(tenant)
 	for _, u := range []struct {
 		*uploads
 		tenant string
@@ -159,7 +160,8 @@ func (s *Service) buildSet(tenant, mark string) (*protocol.Set, error) {
 		own.set = builtIn
 	default: // all tenants without uploads share one set
 		if s.shared == nil || s.sharedOf != management.all {
-			s.shared, s.sharedOf = protocol.NewSet(nil, management.all), management.all
+			s.shared = protocol.NewSet(nil, management.all)
+			s.sharedOf = management.all
 		}
 		own.set = s.shared
 	}
@@ -186,9 +188,12 @@ func (u *uploads) read(g *system.Group, tenant, mark string) error {
 		if err != nil {
 			return err
 		}
-		u.all, u.set = all, nil
+		u.all = all
+		u.set = nil
 	}
-	u.definitions, u.mappings, u.mark = d, m, mark
+	u.definitions = d
+	u.mappings = m
+	u.mark = mark
 	return nil
 }
 

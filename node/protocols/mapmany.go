@@ -35,7 +35,8 @@ func (s *Service) MapMany(ctx context.Context, by *access.Principal, changes []M
 	if len(changes) == 0 || len(changes) > MaxMappingChanges {
 		return backend.RefuseField(backend.ErrUnprocessable, "mappings", "must have 1 to %d entries.", MaxMappingChanges)
 	}
-	edits, seen := make([]system.Edit, len(changes)), map[string]bool{}
+	edits := make([]system.Edit, len(changes))
+	seen := map[string]bool{}
 	for i, c := range changes {
 		field := fmt.Sprintf("mappings[%d]", i)
 		v, err := lwm2m.ParseVersion(c.Version)
@@ -46,7 +47,8 @@ func (s *Service) MapMany(ctx context.Context, by *access.Principal, changes []M
 		if seen[name] {
 			return backend.RefuseField(backend.ErrUnprocessable, field, "the resource %s is listed twice.", name)
 		}
-		if seen[name] = true; string(c.Mapping) == "null" {
+		seen[name] = true
+		if string(c.Mapping) == "null" {
 			c.Mapping = nil
 		}
 		_, edits[i], err = s.planMapping(ctx, by.Tenant, c.Object, cmp.Or(v, protocol.VersionZero), *c.Resource, c.Mapping)

@@ -34,7 +34,8 @@ func (d definition) MarshalJSON() ([]byte, error) {
 // UnmarshalJSON implements json.Unmarshaler.
 func (d *definition) UnmarshalJSON(b []byte) (err error) {
 	var s storedShape
-	if err = json.Unmarshal(b, &s); err == nil {
+	err = json.Unmarshal(b, &s)
+	if err == nil {
 		d.Definition, err = protocol.ParseDefinition(s.Stored)
 	}
 	return err

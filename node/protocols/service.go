@@ -92,7 +92,8 @@ func (s *Service) withTimestamps(tenant string, p *protocol.Protocol) (d backend
 		tenant = access.Management
 	}
 	stored, _, err := definitions.Get(s.group, tenant, protocol.KeyOf(p.Object).String())
-	d.Created, d.Updated = stored.Record.Created, stored.Record.Updated
+	d.Created = stored.Record.Created
+	d.Updated = stored.Record.Updated
 	return d, err
 }
 

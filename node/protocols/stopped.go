@@ -102,7 +102,8 @@ func (s *Service) findStopped(before, after *protocol.Uploads) (stoppedResources
 	if err != nil || len(tenants) <= 1 { // management may be the only tenant
 		return nil, err
 	}
-	sharedBefore, sharedAfter := protocol.NewSet(nil, before), protocol.NewSet(nil, after)
+	sharedBefore := protocol.NewSet(nil, before)
+	sharedAfter := protocol.NewSet(nil, after)
 	if !losesResources(sharedBefore, sharedAfter) {
 		return nil, nil
 	}
@@ -111,9 +112,11 @@ func (s *Service) findStopped(before, after *protocol.Uploads) (stoppedResources
 		if access.Named(stored) == access.Management {
 			continue
 		}
-		old, current := sharedBefore, sharedAfter
+		old := sharedBefore
+		current := sharedAfter
 		if own := s.uploadsOf(access.Named(stored)); own != nil {
-			old, current = protocol.NewSet(own, before), protocol.NewSet(own, after)
+			old = protocol.NewSet(own, before)
+			current = protocol.NewSet(own, after)
 		}
 		eachResource(old, current, func(object uint16, was, is *protocol.Resource) {
 			if !recordsLess(was, is) {

@@ -39,7 +39,8 @@ func (s *Service) Record(ctx context.Context, by *access.Principal, object uint1
 		if err := s.ensureMeterDecoder(ctx, by, result); err != nil {
 			return result, err
 		}
-		if err = s.define(ctx, by, edits...); err == nil && s.afterRecord != nil {
+		err = s.define(ctx, by, edits...)
+		if err == nil && s.afterRecord != nil {
 			s.afterRecord(ctx, by.Tenant, object)
 		}
 		if retried || !errors.Is(err, backend.ErrConflict) {
@@ -63,7 +64,8 @@ func (s *Service) planRecording(tenant string, object uint16, v lwm2m.Version) (
 	for _, o := range objects {
 		key := protocol.KeyOf(o)
 		t := suggest.RecordedType{ObjectID: o.ID, Version: o.Version.String(), Name: o.Name, Resources: []suggest.RecordedResource{}}
-		if t.Created = set.Protocol(o.ID, o.Version) == nil; t.Created {
+		t.Created = set.Protocol(o.ID, o.Version) == nil
+		if t.Created {
 			edits = append(edits, definitions.Creating(key.String(), definition{protocol.Definition{Object: o, Created: now(), Updated: now()}}))
 		}
 		more, err := s.planMappings(&t, mapped.Protocol(o.ID, o.Version), seriesOfOthers(set, o))

@@ -141,7 +141,8 @@ func (s *Service) RemoveProtocol(ctx context.Context, by *access.Principal, obje
 		return s.notOwnedError(by.Tenant, object, v)
 	case 1:
 		for key, list := range edits {
-			if list[0], err = s.withInheritors(list[0], by.Tenant, key.Object, anyResource); err == nil {
+			list[0], err = s.withInheritors(list[0], by.Tenant, key.Object, anyResource)
+			if err == nil {
 				err = s.define(ctx, by, list...)
 			}
 		}
@@ -187,7 +188,8 @@ func (s *Service) planMapping(ctx context.Context, tenant string, object uint16,
 	if err != nil {
 		return m, e, err
 	}
-	r, name := p.Resource(resource), mappingName(protocol.KeyOf(p.Object), resource)
+	r := p.Resource(resource)
+	name := mappingName(protocol.KeyOf(p.Object), resource)
 	if raw == nil {
 		_, found, err := mappings.Get(s.group, tenant, name)
 		if err == nil && !found {

@@ -121,7 +121,8 @@ func (b *Book) dropOldestList() {
 	var at time.Time
 	for whose, list := range b.pages {
 		if at.IsZero() || list[0].Time.Before(at) {
-			oldest, at = whose, list[0].Time
+			oldest = whose
+			at = list[0].Time
 		}
 	}
 	delete(b.pages, oldest)
@@ -133,15 +134,18 @@ func (b *Book) dropOldestList() {
 // The list is limited to [Kept] entries, and the argument most limits the entries per IP address. When a
 // limit is exceeded, put drops the oldest entry that counts towards it.
 func put(list []*backend.Refusal, r *backend.Refusal, most int) []*backend.Refusal {
-	gone, from := len(list), 0
+	gone := len(list)
+	from := 0
 	for i, old := range list {
 		if same(old, r) {
 			joined := join(*old, *r)
-			gone, r = i, &joined
+			gone = i
+			r = &joined
 			break
 		}
 		if host(old) == host(r) {
-			if from++; from >= most {
+			from++
+			if from >= most {
 				gone = i // ends up as the oldest entry from this address
 			}
 		}

@@ -161,7 +161,8 @@ func (c Cause) sentence(why string, atBootstrap bool) string {
 	if c != Other {
 		return s
 	}
-	if why = clean(why, maxWhy); why != "" {
+	why = clean(why, maxWhy)
+	if why != "" {
 		s += ": " + why
 	}
 	return strings.TrimSuffix(s, ".") + "."

@@ -26,7 +26,8 @@ type causeLimiter struct {
 // are recorded in detail in the current second.
 func (t *causeLimiter) allowDetail(now time.Time) bool {
 	if second := now.Unix(); second != t.second {
-		t.second, t.looked = second, 0
+		t.second = second
+		t.looked = 0
 	}
 	t.looked++
 	return t.looked <= perSecond
@@ -51,7 +52,8 @@ func (b *Book) logOrDefer(now time.Time, t *causeLimiter, r *backend.Refusal) {
 func (b *Book) due(t *causeLimiter) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	if t.timer = nil; !b.closed {
+	t.timer = nil
+	if !b.closed {
 		b.writeLogLine(time.Now(), t, t.last)
 	}
 }
@@ -71,7 +73,9 @@ func (b *Book) writeLogLine(now time.Time, t *causeLimiter, r *backend.Refusal) 
 		more = append(more, "others", t.others)
 	}
 	b.log.Log(context.Background(), level, "a device was rejected", more...)
-	t.until, t.last, t.others = now.Add(minLogInterval), nil, 0
+	t.until = now.Add(minLogInterval)
+	t.last = nil
+	t.others = 0
 }
 
 // Close cancels the pending log lines. Rejections that are noted afterwards are neither recorded nor

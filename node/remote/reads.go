@@ -43,11 +43,13 @@ type taskRead struct {
 func (s State) sendReads(reads []*taskRead) {
 	ctx, cancel := s.r.bounded()
 	defer cancel()
-	byNode, local := map[ids.Node][]*taskRead{}, map[ids.Shard][]*taskRead{}
+	byNode := map[ids.Node][]*taskRead{}
+	local := map[ids.Shard][]*taskRead{}
 	for _, r := range reads {
 		switch node, self, known := s.r.Cluster.Owner(r.shard); {
 		case self:
-			r.status, local[r.shard] = readFailed, append(local[r.shard], r)
+			r.status = readFailed
+			local[r.shard] = append(local[r.shard], r)
 		case known:
 			byNode[node] = append(byNode[node], r)
 		default:
@@ -73,8 +75,10 @@ func (s State) sendReads(reads []*taskRead) {
 
 // finishRead stores a node's response to a read. An empty response means that the read has failed.
 func (s State) finishRead(r *taskRead, from ids.Node, answer []byte) {
-	if r.status = readFailed; len(answer) > 0 {
-		r.status, r.answer = readDone, answer
+	r.status = readFailed
+	if len(answer) > 0 {
+		r.status = readDone
+		r.answer = answer
 		s.pass(r.shard, from)
 	}
 }
@@ -98,14 +102,17 @@ func (s State) sendSeparately(ctx context.Context, to ids.Node, reads []*taskRea
 
 // sendCombined sends reads in one call. Equal reads are sent once.
 func (s State) sendCombined(ctx context.Context, to ids.Node, reads []*taskRead) {
-	request, known, positions := []byte{owner.Version}, map[string]int{}, make([]int, len(reads))
+	request := []byte{owner.Version}
+	known := map[string]int{}
+	positions := make([]int, len(reads))
 	for i, r := range reads {
 		entry := r.encode(s.behind(r.shard, to))
 		entry[0] = r.kind // in place of the version
 		at, isKnown := known[string(entry)]
 		if !isKnown {
 			at = len(known)
-			known[string(entry)], request = at, appendBytes(request, entry)
+			known[string(entry)] = at
+			request = appendBytes(request, entry)
 		}
 		positions[i] = at
 	}
@@ -143,12 +150,20 @@ func (r *Router) parseRead(entry []byte) (e receivedRead, ok bool) {
 	switch f.Byte() {
 	case owner.KindGet:
 		q, err := parseGet(f.Rest())
-		e.behind, q.behind = q.behind, true
-		e.shard, e.serve, e.request, ok = q.shard, r.serveGet, q.append(nil)[1:], err == nil
+		e.behind = q.behind
+		q.behind = true
+		e.shard = q.shard
+		e.serve = r.serveGet
+		e.request = q.append(nil)[1:]
+		ok = err == nil
 	case owner.KindScan:
 		q, err := parseScan(f.Rest())
-		e.behind, q.behind = q.behind, true
-		e.shard, e.serve, e.request, ok = q.shard, r.serveScan, q.append(nil)[1:], err == nil
+		e.behind = q.behind
+		q.behind = true
+		e.shard = q.shard
+		e.serve = r.serveScan
+		e.request = q.append(nil)[1:]
+		ok = err == nil
 	}
 	return e, ok && r.Exists(e.shard)
 }
@@ -156,9 +171,11 @@ func (r *Router) parseRead(entry []byte) (e receivedRead, ok bool) {
 // serveReads handles a request of owner.KindReads. It waits for the barriers of all shards together.
 func (r *Router) serveReads(ctx context.Context, request, dst []byte) (ids.Shard, []byte, error) {
 	entries, ok := splitEntries(request)
-	reads, needsBarrier := make([]receivedRead, len(entries)), map[ids.Shard]bool{}
+	reads := make([]receivedRead, len(entries))
+	needsBarrier := map[ids.Shard]bool{}
 	for i := 0; i < len(entries) && ok; i++ {
-		if reads[i], ok = r.parseRead(entries[i]); !reads[i].behind {
+		reads[i], ok = r.parseRead(entries[i])
+		if !reads[i].behind {
 			needsBarrier[reads[i].shard] = true
 		}
 	}

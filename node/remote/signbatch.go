@@ -123,7 +123,8 @@ func (r *Router) serveSigns(ctx context.Context, request, dst []byte) (ids.Shard
 	if err != nil {
 		return 0, nil, err
 	}
-	shell, done := r.parts.Load().shell, make(chan error, len(list))
+	shell := r.parts.Load().shell
+	done := make(chan error, len(list))
 	answer := func(err error) { done <- err }
 	for _, c := range list {
 		c.apply(shell, answer)

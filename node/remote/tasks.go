@@ -62,7 +62,8 @@ func (s State) RunTasks(expected int, next func() (listing.Task, bool)) error {
 				return first.err
 			}
 			c.queue[0] = nil
-			c.queue, c.bytes = c.queue[1:], c.bytes-first.bytes
+			c.queue = c.queue[1:]
+			c.bytes -= first.bytes
 			if more, err := first.Use(); err != nil || !more {
 				return err
 			}
@@ -92,7 +93,8 @@ func (c *scheduler) start(n int, next func() (listing.Task, bool)) bool {
 		}
 		t := &task{Task: work, worker: c.takeWorker()}
 		c.queue = append(c.queue, t)
-		if c.resume(t); t.err != nil {
+		c.resume(t)
+		if t.err != nil {
 			return false
 		}
 	}
@@ -101,7 +103,8 @@ func (c *scheduler) start(n int, next func() (listing.Task, bool)) bool {
 
 func (c *scheduler) takeWorker() (w *worker) {
 	if last := len(c.idle) - 1; last >= 0 {
-		w, c.idle = c.idle[last], c.idle[:last]
+		w = c.idle[last]
+		c.idle = c.idle[:last]
 		return w
 	}
 	w = &worker{}
@@ -110,7 +113,8 @@ func (c *scheduler) takeWorker() (w *worker) {
 		for resumed := true; resumed; resumed = suspend(struct{}{}) {
 			t := c.request.running
 			t.err = t.Load()
-			t.worker, c.idle = nil, append(c.idle, w)
+			t.worker = nil
+			c.idle = append(c.idle, w)
 		}
 	})
 	return w
@@ -119,7 +123,8 @@ func (c *scheduler) takeWorker() (w *worker) {
 // resume runs a task until it ends or waits for its next read.
 func (c *scheduler) resume(t *task) {
 	before := t.bytes
-	c.request.running, t.read = t, nil
+	c.request.running = t
+	t.read = nil
 	t.worker.resume()
 	c.request.running = nil
 	c.bytes += t.bytes - before
@@ -147,7 +152,8 @@ func (c *scheduler) advance() {
 		switch {
 		case t.read == nil || t.read.status == readWaiting:
 		case i == 0, t.read.status == readDone && c.bytes < maxLoadedBytes:
-			if c.resume(t); t.err != nil {
+			c.resume(t)
+			if t.err != nil {
 				c.abandon(i + 1)
 				return
 			}
@@ -164,7 +170,8 @@ func (c *scheduler) abandon(from int) {
 			t.worker.stop()
 		}
 	}
-	c.request.running, c.queue = nil, slices.Delete(c.queue, from, len(c.queue))
+	c.request.running = nil
+	c.queue = slices.Delete(c.queue, from, len(c.queue))
 }
 
 func (c *scheduler) stop() {
@@ -190,7 +197,8 @@ func (s State) readWithOthers(shard ids.Shard, kind byte, encode func(behind boo
 		return nil, nil
 	}
 	r := &taskRead{shard: shard, kind: kind, encode: encode}
-	if t.read = r; !t.worker.suspend(struct{}{}) {
+	t.read = r
+	if !t.worker.suspend(struct{}{}) {
 		return nil, listing.ErrAbandoned
 	}
 	return r.answer, nil

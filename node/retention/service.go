@@ -173,7 +173,8 @@ func cutoffsOf(rules []platform.RetentionRule, now time.Time) (k telemetry.Kept)
 		}
 		for i := range whole {
 			if rule.Data&(1<<i) != 0 {
-				whole[i], k.Since[i] = true, max(k.Since[i], since)
+				whole[i] = true
+				k.Since[i] = max(k.Since[i], since)
 			}
 		}
 	}

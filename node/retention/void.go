@@ -55,7 +55,8 @@ func shorterRule(r *platform.RetentionRule, kind telemetry.Data, all []platform.
 	for i, age := 0, r.MaximumAge; i < len(all); i++ {
 		o := &all[i]
 		if o.MaximumAge < age && dataOf(o.DataType)&kind != 0 && covers(o.Type, r.Type) && covers(o.Fragment, r.Fragment) && covers(o.Source, r.Source) {
-			shortest, age = o, o.MaximumAge
+			shortest = o
+			age = o.MaximumAge
 		}
 	}
 	return shortest

@@ -46,10 +46,12 @@ func (c *Classes) Add(e *Entry) {
 			c.places = map[classKey]int{}
 		}
 		at = len(c.List)
-		c.places[key], c.List = at, append(c.List, Class{Entry: *e})
+		c.places[key] = at
+		c.List = append(c.List, Class{Entry: *e})
 	}
 	class := &c.List[at]
-	if class.Count++; e.row.since < class.row.since {
+	class.Count++
+	if e.row.since < class.row.since {
 		class.Entry = *e
 	}
 }

@@ -108,7 +108,8 @@ func (t *Table) All() iter.Seq[*Entry] {
 	return func(yield func(*Entry) bool) {
 		e := Entry{table: t}
 		for i := range t.rows {
-			if e.row = &t.rows[i]; !yield(&e) {
+			e.row = &t.rows[i]
+			if !yield(&e) {
 				return
 			}
 		}
@@ -169,7 +170,9 @@ func (s *Stream) Take() ids.Object {
 // reuses the memory of d.Groups.
 func (e *Entry) Device(needs words.Needs, d *words.Device) {
 	if needs.Has(words.Free) {
-		d.Name, d.Endpoint, d.Serial = e.own(ownName), e.own(ownEndpoint), e.own(ownSerial)
+		d.Name = e.own(ownName)
+		d.Endpoint = e.own(ownEndpoint)
+		d.Serial = e.own(ownSerial)
 		d.Attributes = e.Attributes()
 	}
 	if needs.Has(words.Type) {
@@ -194,7 +197,10 @@ func (e *Entry) Device(needs words.Needs, d *words.Device) {
 		d.Refused = e.Refused()
 	}
 	s := &e.row.status
-	d.State, d.Waiting, d.Battery, d.Alarms = int(s.state), int64(s.waiting), int64(s.battery), s.alarms
+	d.State = int(s.state)
+	d.Waiting = int64(s.waiting)
+	d.Battery = int64(s.battery)
+	d.Alarms = s.alarms
 	d.Desired = int(s.desired)
 	d.KeyState = int(s.keys)
 	if needs.Has(words.Seen) {

@@ -60,11 +60,13 @@ func (f *facts) read(g *endpoint.Glimpse) {
 func (f *facts) shorten() {
 	for _, text := range []*[]byte{&f.Name, &f.endpoint, &f.Serial, &f.tenant, &f.Type, &f.Firmware, &f.Hardware, &f.Revision, &f.Cell} {
 		if len(*text) > maxText {
-			*text, f.cut = (*text)[:maxText], true
+			*text = (*text)[:maxText]
+			f.cut = true
 		}
 	}
 	if len(f.others) > maxOthers {
-		f.others, f.cut = f.others[:maxOthers], true
+		f.others = f.others[:maxOthers]
+		f.cut = true
 	}
 	for i, text := range f.others {
 		f.others[i] = text[:min(len(text), maxOther)]

@@ -43,7 +43,8 @@ func (r *Roster) Keep(ctx context.Context, dir string, log *slog.Logger) {
 	shards := make([]upkeep, len(r.slots))
 	for timing.Sleep(ctx, keepEvery) {
 		for shard := range ids.Shard(len(shards)) {
-			s, u := &r.slots[shard], &shards[shard]
+			s := &r.slots[shard]
+			u := &shards[shard]
 			if !r.Leads(shard) {
 				r.release(s)
 				*u = upkeep{}
@@ -53,7 +54,8 @@ func (r *Roster) Keep(ctx context.Context, dir string, log *slog.Logger) {
 				}
 				u.refreshed = time.Now()
 				err := r.refresh(ctx, shard)
-				if u.failed = err != nil; u.failed && ctx.Err() == nil {
+				u.failed = err != nil
+				if u.failed && ctx.Err() == nil {
 					log.Warn("cannot refresh the device search index; the next search will rebuild it", "shard", shard, "error", err)
 				}
 				timing.Sleep(ctx, time.Since(u.refreshed)) // leave half of the core for serving devices

@@ -65,7 +65,8 @@ func (r *Roster) Texts(ctx context.Context, shard ids.Shard, withGroups bool) (*
 	}
 	defer s.leave()
 	linked, err := t.relinked(r.State, shard, s.linkWrites.Load())
-	if linked.columns |= Groups; err == nil && s.table == t {
+	linked.columns |= Groups
+	if err == nil && s.table == t {
 		s.table = linked
 	}
 	return linked, err

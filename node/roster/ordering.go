@@ -191,7 +191,9 @@ func (o Ordering) PlaceOf(id ids.Object, key SortKey) Place {
 // all sort orders except those by battery, signal, group or resource value.
 func (o Ordering) Place(e *Entry) Place {
 	var key SortKey
-	switch by, s := o.order.Ascending(), &e.row.status; by {
+	by := o.order.Ascending()
+	s := &e.row.status
+	switch by {
 	case words.Next, words.Name, words.New:
 		p := e.Place(by)
 		if o.order.Descending() {
@@ -203,7 +205,8 @@ func (o Ordering) Place(e *Entry) Place {
 	case words.ByState:
 		key.number = ranks[s.state]
 	case words.BySeen:
-		if key = CountKey(int64(s.heard)*1000 + int64(s.heardMillis)); s.heard == 0 {
+		key = CountKey(int64(s.heard)*1000 + int64(s.heardMillis))
+		if s.heard == 0 {
 			key = NoKey
 		}
 	case words.ByWaiting:

@@ -64,7 +64,8 @@ const unknown = 5
 // device's connection state. The lower bits are the estimated time of the next check-in or, if there is no
 // estimate, the time at which the device entered its state.
 func (s *status) checkInSortKey() uint64 {
-	rank, at := ranks[s.state], s.next
+	rank := ranks[s.state]
+	at := s.next
 	switch {
 	case at == 0 && rank == ranks[asleep]:
 		rank = unknown

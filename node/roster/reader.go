@@ -24,7 +24,8 @@ func (r *Roster) NewReader(shard ids.Shard, needs words.Needs) *Reader {
 // Describe fills d as Entry.Device does, but from the device's stored registration and contact records.
 func (r *Reader) Describe(id ids.Endpoint, registration, contact []byte, d *words.Device) (err error) {
 	m := &r.maker
-	m.rows, m.cards = m.rows[:0], m.cards[:0]
+	m.rows = m.rows[:0]
+	m.cards = m.cards[:0]
 	clear(m.shared)
 	if err := m.add(id, registration); err != nil {
 		return err

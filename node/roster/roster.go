@@ -119,7 +119,8 @@ func (s *slot) note(b *wire.Batch) {
 		defer s.mu.Unlock()
 		s.writes++
 		if !single || len(s.changed) >= maxChanged {
-			s.all, s.changed = true, nil
+			s.all = true
+			s.changed = nil
 		}
 		if s.all {
 			return nil
@@ -141,7 +142,8 @@ func (s *slot) takeChanges() (changed []ids.Endpoint, all bool) {
 		changed = append(changed, id)
 	}
 	all = s.all
-	s.changed, s.all = nil, false
+	s.changed = nil
+	s.all = false
 	return changed, all
 }
 

@@ -36,14 +36,16 @@ type savedTable struct {
 // save serializes a table to an unlinked temporary file in dir. A table of at most maxUnwritten bytes
 // is serialized to memory instead.
 func save(t *Table, dir string) (*savedTable, error) {
-	b, order := make([]byte, 0, len(t.rows)*savedRowLen+len(t.cards)), binary.LittleEndian
+	b := make([]byte, 0, len(t.rows)*savedRowLen+len(t.cards))
+	order := binary.LittleEndian
 	for i := range t.rows {
 		r := &t.rows[i]
 		b = order.AppendUint64(b, uint64(r.id))
 		for _, field := range [...]uint32{r.created, r.own, r.shared, uint32(r.position.Lat), uint32(r.position.Lng)} {
 			b = order.AppendUint32(b, field)
 		}
-		if b = append(b, 0); r.cut {
+		b = append(b, 0)
+		if r.cut {
 			b[len(b)-1] = savedCut
 		}
 		if r.hasAttributes {
@@ -60,7 +62,8 @@ func save(t *Table, dir string) (*savedTable, error) {
 	if err != nil {
 		return nil, fmt.Errorf("roster: cannot save the device search index: %w", err)
 	}
-	if err = os.Remove(f.Name()); err == nil {
+	err = os.Remove(f.Name())
+	if err == nil {
 		_, err = f.Write(b)
 	}
 	if err != nil {
@@ -73,7 +76,8 @@ func save(t *Table, dir string) (*savedTable, error) {
 // load decodes the saved device table. It returns nil if the file is unreadable or damaged, in which case the
 // caller builds the table from the store.
 func (s *savedTable) load() *Table {
-	b, order := make([]byte, s.size), binary.LittleEndian
+	b := make([]byte, s.size)
+	order := binary.LittleEndian
 	if n, _ := s.data.ReadAt(b, 0); n < len(b) || crc32.ChecksumIEEE(b) != s.checksum {
 		return nil
 	}
@@ -106,7 +110,8 @@ func (r *Roster) Saved() (tables, bytes int) {
 		s := &r.slots[i]
 		s.work <- struct{}{}
 		if s.saved != nil {
-			tables, bytes = tables+1, bytes+s.saved.size
+			tables++
+			bytes += s.saved.size
 		}
 		s.leave()
 	}

@@ -87,7 +87,8 @@ type statusReader struct {
 // statusOf computes the status of device e from its stored contact record, and looks up the severities
 // of its open alarms and its handshakes.
 func (a *statusReader) statusOf(e *Entry, record []byte) (s status, err error) {
-	if s, err = a.statusWithoutSeverities(e, record); err == nil && s.openAlarms > 0 {
+	s, err = a.statusWithoutSeverities(e, record)
+	if err == nil && s.openAlarms > 0 {
 		err = a.severities(e, &s)
 	}
 	if err == nil {
@@ -195,7 +196,8 @@ func (a *statusReader) addSeverities(t *Table, tenants map[string]bool) error {
 	for tenant := range tenants {
 		place, err := a.placeOf(tenant)
 		if place != nil {
-			cursor, all := Cursor{Table: t}, history.Everyone{State: a.state, Shard: a.shard, Tenant: place.Tenant}
+			cursor := Cursor{Table: t}
+			all := history.Everyone{State: a.state, Shard: a.shard, Tenant: place.Tenant}
 			err = all.Alarms(func(alarm *series.Alarm) bool {
 				if e := cursor.Find(alarm.First.Device); e != nil && e.row.openAlarms > 0 && e.Tenant() == tenant {
 					e.row.addAlarm(alarm.Severity)
@@ -214,7 +216,9 @@ func (a *statusReader) addSeverities(t *Table, tenants map[string]bool) error {
 // records.
 func (t *Table) withFreshStatuses(a *statusReader) (*Table, error) {
 	next := *t
-	next.rows, next.AsOf, next.columns = slices.Clone(t.rows), a.now, a.columns
+	next.rows = slices.Clone(t.rows)
+	next.AsOf = a.now
+	next.columns = a.columns
 	cursor := Cursor{Table: &next}
 	var failed error
 	withAlarms := map[string]bool{} // tenants that have devices with open alarms
@@ -227,7 +231,8 @@ func (t *Table) withFreshStatuses(a *statusReader) (*Table, error) {
 			return true
 		}
 		if e := cursor.Find(ids.Object(binary.BigEndian.Uint64(key))); e != nil {
-			if e.row.status, failed = a.statusWithoutSeverities(e, value); e.row.openAlarms > 0 {
+			e.row.status, failed = a.statusWithoutSeverities(e, value)
+			if e.row.openAlarms > 0 {
 				withAlarms[e.Tenant()] = true
 			}
 			e.row.fullHandshakePercent = suspects.takePercent(e.row.id, &a.contact)
@@ -254,7 +259,10 @@ func (t *Table) withFreshStatuses(a *statusReader) (*Table, error) {
 // that case adopt marks all statuses as outdated by clearing t.AsOf, so that the next scan reads them
 // together.
 func (t *Table) adopt(other *Table, a *statusReader) error {
-	t.AsOf, t.columns, t.links, t.linkWrites = other.AsOf, other.columns, other.links, other.linkWrites
+	t.AsOf = other.AsOf
+	t.columns = other.columns
+	t.links = other.links
+	t.linkWrites = other.linkWrites
 	var strange []ids.Endpoint
 	at := 0
 	for i := range t.rows {
@@ -264,9 +272,12 @@ func (t *Table) adopt(other *Table, a *statusReader) error {
 		}
 		if at < len(other.rows) && other.rows[at].id == r.id {
 			r.status = other.rows[at].status
-		} else if strange = append(strange, r.id); len(strange) > maxChanged {
-			t.AsOf = time.Time{}
-			return nil
+		} else {
+			strange = append(strange, r.id)
+			if len(strange) > maxChanged {
+				t.AsOf = time.Time{}
+				return nil
+			}
 		}
 	}
 	return t.loadStatuses(a, strange)

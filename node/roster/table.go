@@ -114,7 +114,8 @@ var tableBuilders = sync.Pool{New: func() any { return &maker{shared: map[string
 func build(s State, shard ids.Shard) (*Table, error) {
 	m := tableBuilders.Get().(*maker)
 	defer tableBuilders.Put(m)
-	m.rows, m.cards = m.rows[:0], m.cards[:0]
+	m.rows = m.rows[:0]
+	m.cards = m.cards[:0]
 	clear(m.shared)
 	var failed error
 	err := s.Scan(shard, wire.ClassRegistration, nil, nil, false, func(key, value []byte) bool {
@@ -141,7 +142,8 @@ func (t *Table) renewed(a *statusReader, changed []ids.Endpoint) (*Table, error)
 	for _, id := range changed {
 		at, found := t.find(id)
 		next.rows = append(next.rows, t.rows[from:at]...)
-		if from = at; found {
+		from = at
+		if found {
 			next.waste += 2 * (len(t.cards) / len(t.rows)) // an estimate
 			from++
 		}

@@ -104,7 +104,8 @@ func (r *resourceRecords) keyOf(record []byte) (key SortKey, hasValue bool) {
 // readKey reads one device's value of the resource, or of its lowest instance, from the store and
 // returns its sort key. It returns NoKey if the device has no value.
 func (r *resourceRecords) readKey(s State, shard ids.Shard, id ids.Endpoint) (SortKey, error) {
-	key, hasValue := NoKey, false
+	key := NoKey
+	hasValue := false
 	record, found, err := s.Get(shard, wire.ClassValue, wire.ValueKey(id, r.Path), nil)
 	if found {
 		key, hasValue = r.keyOf(record)
@@ -138,7 +139,8 @@ func (c *ValueColumn) add(id ids.Endpoint, key SortKey) {
 	if key.text != "" {
 		c.texts = append(append(c.texts, make([]string, len(c.ids)-len(c.texts))...), key.text)
 	}
-	c.ids, c.numbers = append(c.ids, id), append(c.numbers, key.number)
+	c.ids = append(c.ids, id)
+	c.numbers = append(c.numbers, key.number)
 }
 
 func (c *ValueColumn) keyAt(i int) SortKey {
@@ -199,16 +201,22 @@ const scanPerLookup = 24
 func readColumn(s State, shard ids.Shard, t *Table, r *resourceRecords) (*ValueColumn, error) {
 	c := &ValueColumn{}
 	var current ids.Endpoint
-	budget, stopped, hasValue := 16*scanPerLookup, false, false
+	budget := 16 * scanPerLookup
+	stopped := false
+	hasValue := false
 	err := s.Scan(shard, wire.ClassValue, nil, nil, false, func(key, record []byte) bool {
 		id, ok := endpointOfKey(key)
 		if ok && id != current {
-			if current, stopped = id, budget < 0; stopped {
+			current = id
+			stopped = budget < 0
+			if stopped {
 				return false
 			}
-			budget, hasValue = budget+scanPerLookup, false
+			budget += scanPerLookup
+			hasValue = false
 		}
-		if budget--; ok && !hasValue && (r.isOwn(key) || r.isInstance(key)) { // instances sort after the resource, lowest first
+		budget--
+		if ok && !hasValue && (r.isOwn(key) || r.isInstance(key)) { // instances sort after the resource, lowest first
 			var sortKey SortKey
 			sortKey, hasValue = r.keyOf(record)
 			c.add(id, sortKey)

@@ -85,7 +85,8 @@ func (r *Roster) mergeChanges(shard ids.Shard, c *followedColumn) (_ *ValueColum
 	c.merging.Lock()
 	defer c.merging.Unlock()
 	v.mu.Lock()
-	changes, followed := c.changes, slices.Contains(v.list, c)
+	changes := c.changes
+	followed := slices.Contains(v.list, c)
 	c.changes = nil
 	v.mu.Unlock()
 	if !followed {
@@ -149,7 +150,8 @@ func (r *Roster) fillColumn(shard ids.Shard, c *followedColumn) {
 	if err == nil {
 		c.column, err = readColumn(r.State, shard, t, &c.resourceRecords)
 	}
-	if c.err = err; err != nil {
+	c.err = err
+	if err != nil {
 		r.dropColumn(v, c)
 	}
 }

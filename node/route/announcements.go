@@ -71,7 +71,8 @@ func (a *Announcements) add(path wire.ReturnPath, m *coap.Message, endpoint ids.
 	part := a.lock(address)
 	defer part.Unlock()
 	if part.byAddress == nil {
-		part.byAddress, part.started = map[wire.Sign]announcement{}, time.Now()
+		part.byAddress = map[wire.Sign]announcement{}
+		part.started = time.Now()
 	}
 	now := part.now()
 	delete(part.byAddress, address)
@@ -85,7 +86,8 @@ func (p *announcementPart) makeRoom(now uint32) {
 		p.sweptAt = now
 		maps.DeleteFunc(p.byAddress, func(_ wire.Sign, a announcement) bool { return a.isExpired(now) })
 		if p.hasGrown && len(p.byAddress) == 0 { // a map never shrinks
-			p.byAddress, p.hasGrown = map[wire.Sign]announcement{}, false
+			p.byAddress = map[wire.Sign]announcement{}
+			p.hasGrown = false
 		}
 	}
 	p.hasGrown = p.hasGrown || len(p.byAddress) > announcementsPerPart/32

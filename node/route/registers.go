@@ -125,7 +125,8 @@ func (q *RegisterQueue) Run(ctx context.Context) {
 			q.sort(r)
 		case <-step.C:
 		}
-		if q.release(time.Now()); q.Len() > 0 {
+		q.release(time.Now())
+		if q.Len() > 0 {
 			step.Reset(registerStep)
 		}
 	}
@@ -152,7 +153,8 @@ func (q *RegisterQueue) release(now time.Time) {
 		case !room:
 			q.refuse(r.datagram)
 		default:
-			if q.held.Add(-1); !q.o.Shell.Deliver(shell.ToEndpoint(r.id), r.datagram) {
+			q.held.Add(-1)
+			if !q.o.Shell.Deliver(shell.ToEndpoint(r.id), r.datagram) {
 				q.o.Count(intake.Overload)
 			}
 		}

@@ -79,7 +79,8 @@ func (c *TenantCache) cached(r idRange) *owners {
 // the whole range could be read.
 func (c *TenantCache) read(r idRange) *owners {
 	o := &owners{read: time.Now()}
-	from, to := wire.EndpointKey(r.first), wire.PrefixEnd(wire.EndpointKey(r.first|rangeMask))
+	from := wire.EndpointKey(r.first)
+	to := wire.PrefixEnd(wire.EndpointKey(r.first | rangeMask))
 	if err := c.State.Scan(r.shard, wire.ClassRegistration, from, to, false, o.add); err != nil {
 		return o
 	}

@@ -16,7 +16,8 @@ var known = struct{ browsers, systems [][2]string }{
 // BrowserName returns a short description of a User-Agent header for the list of sessions, such as
 // "Firefox on Linux".
 func BrowserName(agent string) string {
-	browser, system := find(known.browsers, agent), find(known.systems, agent)
+	browser := find(known.browsers, agent)
+	system := find(known.systems, agent)
 	browser = cmp.Or(browser, "A browser")
 	if system != "" {
 		return browser + " on " + system

@@ -83,7 +83,10 @@ func Keep(w http.ResponseWriter, text access.Secret, secure bool) {
 		proof = Proof(text)
 	}
 	for _, c := range []http.Cookie{{Name: sessionCookie, Value: string(text), HttpOnly: true}, {Name: proofCookie, Value: proof}} {
-		c.Path, c.MaxAge, c.Secure, c.SameSite = "/", age, secure, http.SameSiteLaxMode
+		c.Path = "/"
+		c.MaxAge = age
+		c.Secure = secure
+		c.SameSite = http.SameSiteLaxMode
 		http.SetCookie(w, &c)
 	}
 }

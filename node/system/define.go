@@ -115,8 +115,11 @@ func (g *Group) Define(ctx context.Context, by *access.Principal, edits ...Edit)
 		if e.err != nil {
 			return 0, e.err
 		}
-		if want[i] = e.request; g.level() < format.Fifth {
-			want[i].Inheritors, want[i].Reminder, want[i].Details = nil, nil, nil
+		want[i] = e.request
+		if g.level() < format.Fifth {
+			want[i].Inheritors = nil
+			want[i].Reminder = nil
+			want[i].Details = nil
 		}
 	}
 	return defineMethod.Call(ctx, g, by, want)
@@ -179,7 +182,8 @@ func (g *Group) applyEdits(ctx context.Context, at owner.Here, by *access.Princi
 // applyEdit adds one edit of a definition, and its audit entry, to the transaction's batch. The argument
 // counts caches how many definitions of each kind the tenant has, for enforcing the limit on that number.
 func (c *Change) applyEdit(d *editRequest, revision uint64, counts map[*kindRules]int) error {
-	k, tenant := kinds[d.Kind], c.By.Tenant
+	k := kinds[d.Kind]
+	tenant := c.By.Tenant
 	key := append(definitionPrefix(tenant, k.name), d.Name...)
 	value, found, err := c.Get(wire.ClassDefinition, key)
 	if err != nil {

@@ -103,7 +103,8 @@ const definitionVersion = 1
 func (k *Kind[T]) parse(name string, value []byte) (d Defined[T], err error) {
 	f := wire.NewFields(value)
 	version := f.Byte()
-	d.Name, d.Revision = name, f.Uvarint()
+	d.Name = name
+	d.Revision = f.Uvarint()
 	if f.CutOff() || version != definitionVersion {
 		return d, fmt.Errorf("system: cannot decode the stored %s %q: %w", k.name, name, wire.ErrFields)
 	}

@@ -81,7 +81,8 @@ type Method[S Service[S], W, R any] struct {
 func NewMethod[S Service[S], W, R any](name string, tries owner.Tries, run func(s S, ctx context.Context, at owner.Here, by *access.Principal, w *W) (R, error)) *Method[S, W, R] {
 	return &Method[S, W, R]{owner.New(name, tries, func(s S, ctx context.Context, at owner.Here, a *Args[W]) (got Result[R], err error) {
 		by := a.By.Principal()
-		if got.Result, err = run(s, ctx, at, by, &a.Want); err == nil && by != nil {
+		got.Result, err = run(s, ctx, at, by, &a.Want)
+		if err == nil && by != nil {
 			got.Mark, err = s.System().Mark(by)
 		}
 		return got, err

@@ -119,7 +119,8 @@ func (c *Change) NoteIn(log access.AuditLog, tenant, activity, what string, befo
 	name := log.Of(tenant)
 	e := access.Entry{Tenant: tenant, Activity: activity, What: what, Before: access.Shown(before), After: access.Shown(after), Actor: "node"}
 	if c.By != nil {
-		e.Actor, e.Token = c.By.Actor(), c.By.Token
+		e.Actor = c.By.Actor()
+		e.Token = c.By.Token
 		if c.By.Source.IsValid() {
 			e.Source = c.By.Source.String()
 		}
@@ -131,7 +132,8 @@ func (c *Change) NoteIn(log access.AuditLog, tenant, activity, what string, befo
 			return err
 		}
 	}
-	e.ID, e.Number = log.NextID(c.idTime, last.ID), last.Number+1
+	e.ID = log.NextID(c.idTime, last.ID)
+	e.Number = last.Number + 1
 	if c.tails == nil {
 		c.tails = map[string]access.Entry{}
 	}

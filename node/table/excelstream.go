@@ -83,7 +83,8 @@ func (s *workbookStream) write(texts ...string) {
 }
 
 func (s *workbookStream) Row(cells ...Cell) error {
-	if s.rows++; s.rows > MaxRows {
+	s.rows++
+	if s.rows > MaxRows {
 		return fmt.Errorf("table: an Excel workbook can hold at most %d rows", MaxRows)
 	}
 	if s.err == nil {

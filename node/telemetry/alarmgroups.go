@@ -102,8 +102,10 @@ func (s *Service) groupAlarms(ctx context.Context, _ owner.Here, args *groupAlar
 	if err != nil || !found {
 		return shardAlarms{}, err
 	}
-	tally, everyone := newAlarmTally(), history.Everyone{State: s.Env.State, Shard: args.In, Tenant: tenant}
-	members, skipped := newGroupMembers(s.Env.State, args.In, args.Groups), int64(0)
+	tally := newAlarmTally()
+	everyone := history.Everyone{State: s.Env.State, Shard: args.In, Tenant: tenant}
+	members := newGroupMembers(s.Env.State, args.In, args.Groups)
+	skipped := int64(0)
 	err = everyone.Alarms(func(a *series.Alarm) bool {
 		if !members.contains(a.First.Device) {
 			skipped++
@@ -148,7 +150,8 @@ func (t *alarmTally) add(g backend.AlarmGroup) {
 	if !found {
 		if t.bySeverity[g.Severity] < maxAlarmGroups {
 			t.bySeverity[g.Severity]++
-			t.places[key], t.Groups = len(t.Groups), append(t.Groups, g)
+			t.places[key] = len(t.Groups)
+			t.Groups = append(t.Groups, g)
 		}
 		return
 	}
@@ -158,6 +161,7 @@ func (t *alarmTally) add(g backend.AlarmGroup) {
 	sum.TextsDiffer = sum.TextsDiffer || g.TextsDiffer || sum.Text != g.Text
 	sum.First = timing.Min(sum.First, g.First)
 	if g.Last.After(sum.Last) {
-		sum.Last, sum.Text = g.Last, g.Text
+		sum.Last = g.Last
+		sum.Text = g.Text
 	}
 }

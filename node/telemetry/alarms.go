@@ -78,7 +78,8 @@ func (s *Service) CreateAlarm(ctx context.Context, a platform.Alarm) (platform.A
 		return a, tooOld(a.Time)
 	}
 	if quiet, err := s.Sources.Maintained(s.tenant, a.Source); err != nil || quiet {
-		a.ID, a.Count = backend.NoAlarm, 0
+		a.ID = backend.NoAlarm
+		a.Count = 0
 		return a, err
 	}
 	made, err := createAlarm.Call(ctx, s, newArgs{Device: a.Source, New: raws(platform.AppendAlarm(nil, &a, ""))})
@@ -102,7 +103,8 @@ func (s *Service) createAlarm(ctx context.Context, at owner.Here, args *newArgs)
 	}
 	return owner.Result(func(made *report) error {
 		return s.write(ctx, at, args.Device, asNew, func(now time.Time, r *history.Recorder, b *wire.Batch) error {
-			stored.Created, stored.Updated = now, now
+			stored.Created = now
+			stored.Updated = now
 			raised, _, err := r.Raise(a.Time, false, &stored, b)
 			if err == nil {
 				*made = alarmReport(raised)
@@ -180,7 +182,8 @@ func (s *Service) changeAlarmAt(ctx context.Context, at owner.Here, k series.Key
 				if a.Status != 0 {
 					old.Status = a.Status
 				}
-				if old.Other, err = merged(old.Other, a.Other); string(old.Append(nil)) != string(before.Append(nil)) {
+				old.Other, err = merged(old.Other, a.Other)
+				if string(old.Append(nil)) != string(before.Append(nil)) {
 					old.Updated = now
 				}
 				return true, err
@@ -237,7 +240,8 @@ func changeAll(ctx context.Context, all []string, atOnce int, do func(id string)
 	var refused atomic.Pointer[error]
 	for _, id := range all {
 		work.Go(func() (err error) {
-			if err = going.Err(); err == nil {
+			err = going.Err()
+			if err == nil {
 				err = do(id)
 			}
 			if errors.Is(err, backend.ErrUnprocessable) {

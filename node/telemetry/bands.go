@@ -93,7 +93,8 @@ func (s *Service) isShared(shard ids.Shard) (bool, error) {
 // includes the shapes that the device's measurements use but that are stored under another tenant.
 func loadShapes(ctx context.Context, p *history.Place, shared bool) (*history.ShapeTable, []series.Shape, error) {
 	table, err := p.ShapeTable()
-	if err = cmp.Or(err, ctx.Err()); err != nil || !shared {
+	err = cmp.Or(err, ctx.Err())
+	if err != nil || !shared {
 		return table, table.Own, err
 	}
 	all, err := table.All()
@@ -165,7 +166,8 @@ func (b *bandReader) read(ctx context.Context, shared bool) error {
 	if err != nil {
 		return err
 	}
-	b.shapes, b.index = table, map[[2]string]*fleetseries.Track{}
+	b.shapes = table
+	b.index = map[[2]string]*fleetseries.Track{}
 	for i := range shapes {
 		b.columns = append(b.columns, b.columnsOf(&shapes[i]))
 	}
@@ -256,7 +258,8 @@ func (b *bandReader) recall(recent []earlierValue, start int64) error {
 		for _, c := range columns {
 			c.track.Recall(p.Time, p.Values[c.at])
 		}
-		if read++; allRecalled() || read == maxRecalled {
+		read++
+		if allRecalled() || read == maxRecalled {
 			break
 		}
 	}
@@ -267,18 +270,22 @@ func (b *bandReader) recall(recent []earlierValue, start int64) error {
 // If the chart also needs the last values before the range, reading starts slightly earlier. That is cheap,
 // because those values are usually in a stored chunk that has to be parsed anyway.
 func (b *bandReader) readRange(ctx context.Context) error {
-	from, to, recalled := b.request.Edges.From(), b.request.Edges.To(), b.request.HoldUntil == 0
+	from := b.request.Edges.From()
+	to := b.request.Edges.To()
+	recalled := b.request.HoldUntil == 0
 	start := from
 	if !recalled {
 		start -= min(time.Hour.Milliseconds(), (to-from)/24)
 	}
 	var recent []earlierValue
 	for p, err := range b.place.Points(max(start, b.oldest), min(to, b.end), false, nil) {
-		if err = cmp.Or(err, b.part.CountRead(1)); err == nil && b.part.Read%4096 == 0 {
+		err = cmp.Or(err, b.part.CountRead(1))
+		if err == nil && b.part.Read%4096 == 0 {
 			err = ctx.Err()
 		}
 		if err == nil && !recalled && p.Time >= from {
-			recalled, err = true, b.recall(recent, start)
+			recalled = true
+			err = b.recall(recent, start)
 		}
 		if err != nil {
 			return err

@@ -40,12 +40,14 @@ func (s *Service) measurementsIn(ctx context.Context, shard ids.Shard) (m shardM
 	m = shardMeasurements{place: history.Place{State: s.local(), Shard: shard}, kept: s.kept()}
 	var found bool
 	var first, last series.Bucket
-	if m.place.Tenant, found, err = history.TenantOf(s.local(), shard, s.tenant); found && err == nil {
+	m.place.Tenant, found, err = history.TenantOf(s.local(), shard, s.tenant)
+	if found && err == nil {
 		all := history.Everyone{State: s.local(), Shard: shard, Tenant: m.place.Tenant}
 		first, last, found, err = all.Span(wire.ClassMeasurement, wire.ClassChunk)
 	}
 	if found && err == nil {
-		m.oldest, m.end = max(m.kept.Oldest(Measurements), first.Start()), last.End()
+		m.oldest = max(m.kept.Oldest(Measurements), first.Start())
+		m.end = last.End()
 		m.shared, err = s.isShared(shard)
 	}
 	if err != nil {
@@ -80,7 +82,8 @@ func (s *Service) readConsumption(ctx context.Context, _ owner.Here, r *consumpt
 		if results.Endpoint, err = reader.readRegistration(); err != nil {
 			return part, err
 		}
-		if results.Periods, err = reader.results(ctx); err == nil && r.WithGroups {
+		results.Periods, err = reader.results(ctx)
+		if err == nil && r.WithGroups {
 			results.Groups, err = s.directGroups(r.In, id)
 		}
 		if err != nil || part.Read > r.MaxRead {

@@ -110,7 +110,8 @@ func (s *Service) DeleteMeasurement(ctx context.Context, id string) error {
 }
 
 func (s *Service) deleteMeasurement(ctx context.Context, at owner.Here, a *keyArgs) error {
-	k, found := a.key(), false
+	k := a.key()
+	found := false
 	err := s.write(ctx, at, k.Device, asRewrite, func(_ time.Time, r *history.Recorder, b *wire.Batch) (err error) {
 		found, err = r.RemoveOne(k, b)
 		return err
@@ -186,7 +187,9 @@ func (s *Service) measuringDevices(ctx context.Context, _ owner.Here, a *spanArg
 	}
 	e := history.Everyone{State: s.Env.State, Shard: a.In, Tenant: tenant}
 	first, last, found, err := e.Span(wire.ClassMeasurement, wire.ClassChunk)
-	if a.From, a.To = max(a.From, first.Start()), min(a.To, last.End()); err != nil || !found || a.From >= a.To {
+	a.From = max(a.From, first.Start())
+	a.To = min(a.To, last.End())
+	if err != nil || !found || a.From >= a.To {
 		return nil, err
 	}
 	seen := map[ids.Object]bool{}

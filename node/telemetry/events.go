@@ -24,8 +24,11 @@ import (
 // another page follows.
 func (s *Service) list(ctx context.Context, f *backend.ReportFilter, p backend.Page, a reportArgs) (all []report, total int64, err error) {
 	a.Types, a.Fragment, a.Value, a.Created, a.Updated, a.Revert = f.Types, f.Fragment, f.Value, f.Created, f.Updated, !f.Revert
-	a.From, a.To = unix(f.At.From, 0), unix(f.At.To, series.MaxTime+1)
-	a.Limit, a.Count, a.Groups = p.Size+1, p.Total, f.Groups
+	a.From = unix(f.At.From, 0)
+	a.To = unix(f.At.To, series.MaxTime+1)
+	a.Limit = p.Size + 1
+	a.Count = p.Total
+	a.Groups = f.Groups
 	if err := s.checkGroupFilter(f.Groups); err != nil || selectsNothing(f.Groups) {
 		return nil, 0, err
 	}
@@ -52,7 +55,9 @@ func (s *Service) list(ctx context.Context, f *backend.ReportFilter, p backend.P
 	}
 	parts, err := owner.AskLeaders(s.Options.Door, func(shard ids.Shard) (reports, error) {
 		a := a
-		if a.In, a.Devices = shard, in[shard]; len(f.Sources) > 0 && a.Devices == nil {
+		a.In = shard
+		a.Devices = in[shard]
+		if len(f.Sources) > 0 && a.Devices == nil {
 			return reports{}, nil
 		}
 		return findReports.Call(ctx, s, a)
@@ -61,7 +66,8 @@ func (s *Service) list(ctx context.Context, f *backend.ReportFilter, p backend.P
 		return nil, 0, err
 	}
 	for _, part := range parts {
-		all, total = append(all, part.Items...), total+part.Total
+		all = append(all, part.Items...)
+		total += part.Total
 	}
 	slices.SortFunc(all, func(x, y report) int { return compare(x.position(), y.position(), a.Revert) })
 	return all[min(skip, len(all)):], total, nil
@@ -210,7 +216,8 @@ func (s *Service) createEvent(ctx context.Context, at owner.Here, a *newArgs) (m
 	}
 	return owner.Result(func(made *report) error {
 		return s.write(ctx, at, a.Device, asNew, func(now time.Time, r *history.Recorder, b *wire.Batch) error {
-			stored.Created, stored.Updated = now, now
+			stored.Created = now
+			stored.Updated = now
 			k, _, err := r.Happened(e.Time, false, &stored, b)
 			*made = report{At: k.ID(), ID: k.ID(), Stored: stored.Append(nil)}
 			return err
@@ -265,7 +272,8 @@ func merged(stored []byte, change platform.Fragments) ([]byte, error) {
 			return nil, err
 		}
 	}
-	if members = members.Merge(change); len(members) == 0 {
+	members = members.Merge(change)
+	if len(members) == 0 {
 		return nil, nil
 	}
 	all := members.Append(nil)

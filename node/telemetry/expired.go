@@ -68,7 +68,8 @@ func (s *Service) thinBucket(ctx context.Context, at owner.Here, all *history.Ev
 			p := &history.Place{State: all.State, Shard: all.Shard, Tenant: all.Tenant, Device: source}
 			return cmp.Or(s.expireMeasurements(ctx, at, p, bucket), s.expireReports(ctx, at, p, bucket))
 		})
-		if after = sources[len(sources)-1]; err == nil {
+		after = sources[len(sources)-1]
+		if err == nil {
 			err = stepped(after)
 		}
 		if err != nil {
@@ -80,7 +81,8 @@ func (s *Service) thinBucket(ctx context.Context, at owner.Here, all *history.Ev
 // expireMeasurements deletes the expired measurements of one source in one time bucket.
 func (s *Service) expireMeasurements(ctx context.Context, at owner.Here, p *history.Place, bucket series.Bucket) error {
 	kept := s.kept()
-	from, to := bucket.Start(), min(bucket.End(), hiddenBefore(&kept, Measurements))
+	from := bucket.Start()
+	to := min(bucket.End(), hiddenBefore(&kept, Measurements))
 	more, err := hasExpiredMeasurements(p, &kept, from, to)
 	for more && err == nil {
 		var behind int64 // stays 0 if the source is skipped
@@ -91,7 +93,8 @@ func (s *Service) expireMeasurements(ctx context.Context, at owner.Here, p *hist
 			}, b)
 			return err
 		})
-		from, more = behind, behind != 0
+		from = behind
+		more = behind != 0
 	}
 	return err
 }
@@ -153,7 +156,8 @@ func (s *Service) deleteReports(ctx context.Context, at owner.Here, list []expir
 				}, b)
 			} else {
 				_, err = r.ChangeEvent(k, func(e *series.Event) (stays bool, _ error) {
-					if stays = !kept.hides(history.Report{Key: k, Event: e}); !stays {
+					stays = !kept.hides(history.Report{Key: k, Event: e})
+					if !stays {
 						dropFile(b, k.Device, e)
 					}
 					return stays, nil

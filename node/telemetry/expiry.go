@@ -19,7 +19,8 @@ import (
 func (s *Service) expireShard(ctx context.Context, at owner.Here) error {
 	tenants, failed := s.tenantsOf(at)
 	for name, number := range tenants {
-		if failed = cmp.Or(failed, s.In(name).expireBuckets(ctx, at, number)); maintenance.Pause(ctx) != nil {
+		failed = cmp.Or(failed, s.In(name).expireBuckets(ctx, at, number))
+		if maintenance.Pause(ctx) != nil {
 			return ctx.Err()
 		}
 	}

@@ -45,7 +45,8 @@ func (s *Service) stored(ctx context.Context, id string) (k series.Key, e *serie
 	if err != nil {
 		return k, nil, err
 	}
-	if e, _, _, err = series.ParseReport(k, r.Stored); err == nil && e == nil {
+	e, _, _, err = series.ParseReport(k, r.Stored)
+	if err == nil && e == nil {
 		err = series.ErrRecord
 	}
 	return k, e, err
@@ -113,7 +114,8 @@ func (f *eventFile) Finish(ctx context.Context, name, media string) (made platfo
 // setFile attaches an uploaded file to an event or removes the event's file, at the leader of the
 // event's shard.
 func (s *Service) setFile(ctx context.Context, at owner.Here, a *fileArgs) error {
-	k, found := a.key(), false
+	k := a.key()
+	found := false
 	err := s.write(ctx, at, k.Device, asChange, func(now time.Time, r *history.Recorder, b *wire.Batch) error {
 		_, err := r.ChangeEvent(k, func(e *series.Event) (keep bool, err error) {
 			found = true
@@ -150,7 +152,8 @@ func (s *Service) setFile(ctx context.Context, at owner.Here, a *fileArgs) error
 // backend.ErrNotFound. It implements backend.Telemetry.
 func (s *Service) EventFile(ctx context.Context, id string) (f backend.Binary, err error) {
 	if _, ok := series.ParseID(id); !ok { // the ID may be that of a lifecycle event
-		if _, err = s.Lives(s.tenant).Event(ctx, id); err == nil {
+		_, err = s.Lives(s.tenant).Event(ctx, id)
+		if err == nil {
 			err = noFile(id)
 		}
 		return f, err

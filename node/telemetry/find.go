@@ -89,7 +89,8 @@ func (s *Service) newFinder(ctx context.Context, a *findArgs, tenant series.Tena
 		all: history.Everyone{State: s.local(), Shard: a.In, Tenant: tenant}, places: map[string]int{}, shapes: map[shapeUse]*kind{},
 	}
 	f.window = history.Window{From: max(a.From, f.kept.Oldest(Measurements)), To: a.To, Reverse: a.Revert}
-	if f.after.Key, f.behind = series.ParseID(a.After); f.behind && !a.Count {
+	f.after.Key, f.behind = series.ParseID(a.After)
+	if f.behind && !a.Count {
 		f.window.BeginAt(f.after.Time)
 	}
 	f.list.worst.Key, f.list.whole = series.ParseID(a.Until)
@@ -153,7 +154,8 @@ func (f *finder) run() error {
 	if err != nil || !found {
 		return err
 	}
-	from, to := max(f.window.From, first.Start()), min(f.window.To, last.End())
+	from := max(f.window.From, first.Start())
+	to := min(f.window.To, last.End())
 	if from >= to {
 		return nil
 	}
@@ -206,7 +208,8 @@ func (f *finder) bucket(b series.Bucket) error {
 // add counts a measurement if it matches the filter and has not expired, and adds the measurement to
 // the list if it may belong on the page.
 func (f *finder) add(device ids.Object, p *series.Point) error {
-	if f.seen++; f.seen%1024 == 0 && f.ctx.Err() != nil {
+	f.seen++
+	if f.seen%1024 == 0 && f.ctx.Err() != nil {
 		return f.ctx.Err()
 	}
 	key := position{Key: series.Key{Device: device, Time: p.Time, N: p.N}}
@@ -223,7 +226,9 @@ func (f *finder) add(device ids.Object, p *series.Point) error {
 		return nil
 	}
 	row := p.Row
-	row.Shape, row.Inline = 1, nil // the shape is sent separately
+	// The shape is sent separately.
+	row.Shape = 1
+	row.Inline = nil
 	stored := row.Append(nil)
 	if f.args.Inline > 0 && (len(stored) > f.args.Inline || k.place < 0 && f.shapeBytes+len(k.stored) > inlineBytes/4) {
 		f.list.add(key, item{ID: key.ID(), Size: len(stored) + len(k.stored)})
@@ -234,7 +239,8 @@ func (f *finder) add(device ids.Object, p *series.Point) error {
 		if !known {
 			place = len(f.part.Shapes)
 			f.places[string(k.stored)] = place
-			f.part.Shapes, f.shapeBytes = append(f.part.Shapes, k.stored), f.shapeBytes+len(k.stored)
+			f.part.Shapes = append(f.part.Shapes, k.stored)
+			f.shapeBytes += len(k.stored)
 		}
 		k.place = place
 	}

@@ -47,7 +47,8 @@ func (m *groupMembers) contains(source ids.Object) bool {
 	if member, known := m.isMember[source]; known || m.complete || m.err != nil {
 		return member
 	}
-	if m.complete = len(m.isMember) >= maxMemberLookups; m.complete {
+	m.complete = len(m.isMember) >= maxMemberLookups
+	if m.complete {
 		m.readMemberships(nil, nil)
 	} else {
 		prefix := relations.Prefix(source, platform.AssetParents)

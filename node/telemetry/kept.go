@@ -85,11 +85,13 @@ func (k *Kept) Oldest(kinds Data) int64 {
 // kind is the item's type, and the function has reports whether the item contains a given fragment (JSON
 // field). The matching rule with the shortest retention period applies, or the default if no rule matches.
 func (k *Kept) Of(d Data, source ids.Object, kind string, has func(fragment string) bool) int64 {
-	since, ruled := k.All(d), k.Default&d == 0
+	since := k.All(d)
+	ruled := k.Default&d == 0
 	for i := range k.Rules {
 		r := &k.Rules[i]
 		if (!ruled || r.Since > since) && r.Data&d != 0 && (r.Type == "" || r.Type == kind) && (r.Source == 0 || r.Source == source) && (r.Fragment == "" || has(r.Fragment)) {
-			since, ruled = r.Since, true
+			since = r.Since
+			ruled = true
 		}
 	}
 	return since

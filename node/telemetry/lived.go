@@ -90,7 +90,8 @@ func (f *lifecycleFinder) scan(prefix []byte) error {
 	var failed error
 	err := f.all.State.Scan(f.all.Shard, wire.ClassEvent, prefix, wire.PrefixEnd(prefix), false, func(key, record []byte) bool {
 		var id ids.Endpoint
-		if id, failed = ids.ParseEndpoint(key[:min(8, len(key))]); failed == nil {
+		id, failed = ids.ParseEndpoint(key[:min(8, len(key))])
+		if failed == nil {
 			failed = f.addRecord(id.Object(), record)
 		}
 		f.seen++
@@ -101,7 +102,8 @@ func (f *lifecycleFinder) scan(prefix []byte) error {
 
 // matches reports whether an event passes the filters for types and times, and has not expired.
 func (f *lifecycleFinder) matches(device ids.Object, t lifecycle.Type, at time.Time) bool {
-	r, ms := series.Report{Type: t.String(), Created: at, Updated: at}, at.UnixMilli()
+	r := series.Report{Type: t.String(), Created: at, Updated: at}
+	ms := at.UnixMilli()
 	return ms >= max(f.args.From, f.kept.reportCutoff(Events, device, &r)) && ms < f.args.To && f.matchesTypeAndTimes(&r)
 }
 

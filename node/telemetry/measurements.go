@@ -32,7 +32,8 @@ func (s *Service) Measurements(ctx context.Context, f backend.MeasurementFilter,
 			return list, backend.Refuse(backend.ErrBadRequest, "The cursor %q is not valid for this list.", p.Cursor)
 		}
 	}
-	first, end := ids.Shard(0), ids.Shard(s.Env.Shards)
+	first := ids.Shard(0)
+	end := ids.Shard(s.Env.Shards)
 	if f.HasSource {
 		if err := s.checkSource(f.Source); err != nil {
 			return list, err
@@ -45,7 +46,9 @@ func (s *Service) Measurements(ctx context.Context, f backend.MeasurementFilter,
 	}
 	for a.In = first; skip > maxSkip; skip -= maxSkip { // for a single source, skip in steps of maxSkip
 		step := a
-		step.Limit, step.Count, step.Inline = maxSkip, false, 1
+		step.Limit = maxSkip
+		step.Count = false
+		step.Inline = 1
 		part, err := findMeasurements.Call(ctx, s, step)
 		if err != nil {
 			return list, err
@@ -61,12 +64,14 @@ func (s *Service) Measurements(ctx context.Context, f backend.MeasurementFilter,
 	a.Limit += skip
 	a.Inline = inlineSize(a.Limit)
 	all, total, err := s.gatherPage(ctx, a, first, end)
-	if list.Total = total; err != nil {
+	list.Total = total
+	if err != nil {
 		return list, err
 	}
 	all = all[min(skip, len(all)):]
 	n, cut := pageLength(all, p, func(m *listed) int { return m.Size + len(m.Row) + len(m.shape) })
-	if list.Cut = cut; n < len(all) {
+	list.Cut = cut
+	if n < len(all) {
 		all, list.Cursor = all[:n], all[n-1].ID
 	}
 	if err := s.loadMeasurements(ctx, all, f.Source); err != nil {
@@ -86,8 +91,10 @@ func (s *Service) gatherPage(ctx context.Context, a findArgs, first, end ids.Sha
 	if a.readsAhead() || a.usesIndex() && !a.isFiltered() {
 		guess := a
 		guess.Peek = true
-		if all, _, err = s.gather(ctx, guess, first, end); err == nil && len(all) == a.Limit {
-			guess.Peek, guess.Until = false, all[a.Limit-1].ID
+		all, _, err = s.gather(ctx, guess, first, end)
+		if err == nil && len(all) == a.Limit {
+			guess.Peek = false
+			guess.Until = all[a.Limit-1].ID
 			all, total, err = s.gather(ctx, guess, first, end)
 		}
 		if err != nil || len(all) == a.Limit {
@@ -133,7 +140,8 @@ func (s *Service) loadMeasurements(ctx context.Context, all []listed, source ids
 		a := findArgs{In: b.shard, Device: source, From: b.from, To: b.to, Limit: len(b.items)}
 		wanted := map[string]*listed{}
 		for _, m := range b.items {
-			wanted[m.ID], a.Only = m, append(a.Only, m.ID)
+			wanted[m.ID] = m
+			a.Only = append(a.Only, m.ID)
 		}
 		part, err := findMeasurements.Call(ctx, s, a)
 		if err != nil {

@@ -82,7 +82,9 @@ func (r *meterReader) readRegistration() (name string, err error) {
 
 func (r *meterReader) begin(plan *metering.Plan) {
 	r.meter.Begin(plan)
-	r.meter.Unit, r.meter.Service, r.meter.WithDials = r.request.Unit, r.service, r.request.WithReadings
+	r.meter.Unit = r.request.Unit
+	r.meter.Service = r.service
+	r.meter.WithDials = r.request.WithReadings
 }
 
 // results returns the device's result for each period. They are incomplete if the call has read more than it may.
@@ -128,7 +130,8 @@ func (r *meterReader) firstReading(ctx context.Context, from int64) (first meter
 
 // applyPlan computes the device's results from its readings since lookBack before the plan's range.
 func (r *meterReader) applyPlan(ctx context.Context, plan *metering.Plan, lookBack time.Duration) ([]metering.Result, error) {
-	readBefore, count := *r.read, len(plan.Periods)
+	readBefore := *r.read
+	count := len(plan.Periods)
 	if err := r.loadReadings(ctx, plan, lookBack); err == nil {
 		return r.meter.Results(), nil
 	} else if count == 1 || !errors.Is(err, errTooManyReadings) {
@@ -146,9 +149,13 @@ func (r *meterReader) applyPlan(ctx context.Context, plan *metering.Plan, lookBa
 // loadReadings gives the meter the readings in and around the plan's range. Those around it show the meter's pattern,
 // and those that are stored after it may have been measured within it.
 func (r *meterReader) loadReadings(ctx context.Context, plan *metering.Plan, lookBack time.Duration) error {
-	m, start, end := r.meter, plan.Start.At, plan.End()
+	m := r.meter
+	start := plan.Start.At
+	end := plan.End()
 	r.begin(plan)
-	limit, after, hasDeviceTimes := maxReadingsAtOnce, 0, false
+	limit := maxReadingsAtOnce
+	after := 0
+	hasDeviceTimes := false
 	if len(plan.Periods) == 1 {
 		limit = maxReadingsPerPeriod
 	}
@@ -161,7 +168,8 @@ func (r *meterReader) loadReadings(ctx context.Context, plan *metering.Plan, loo
 		case c.otherUnit:
 			m.SkipOtherUnit(at)
 		case at <= end || after < maxReadingsAround:
-			m.Readings, hasDeviceTimes = append(m.Readings, reading), hasDeviceTimes || at != p.Time
+			m.Readings = append(m.Readings, reading)
+			hasDeviceTimes = hasDeviceTimes || at != p.Time
 			if at > end {
 				after++
 			}
@@ -176,7 +184,8 @@ func (r *meterReader) loadReadings(ctx context.Context, plan *metering.Plan, loo
 	}
 	slices.Reverse(m.Readings)
 	err = r.scan(ctx, start+1, end+1+metering.Reach.Milliseconds(), false, func(p *series.Point, c meterColumn) bool {
-		if add(p, c); p.Time <= end {
+		add(p, c)
+		if p.Time <= end {
 			*r.read++
 		}
 		return *r.read <= r.request.MaxRead && len(m.Readings) <= limit
@@ -240,7 +249,8 @@ func (r *meterReader) needsColumn(shape uint32, column int) bool {
 func (r *meterReader) scan(ctx context.Context, from, to int64, reverse bool, visit func(*series.Point, meterColumn) bool) error {
 	count := 0
 	for p, err := range r.place.Points(max(from, r.oldest), min(to, r.end), reverse, r.needsColumn) {
-		if count++; err == nil && count%4096 == 1 {
+		count++
+		if err == nil && count%4096 == 1 {
 			err = ctx.Err()
 		}
 		if err != nil {

@@ -37,8 +37,10 @@ func (s *Service) findAhead(ctx context.Context, at owner.Here, a *findArgs, ten
 	if !f.behind || f.after.Time < f.window.From || f.after.Time >= f.window.To {
 		return p, false, nil
 	}
-	w, period := f.window, f.after.Time-f.after.Time%aheadPeriod
-	w.From, w.To = max(w.From, period), min(w.To, period+aheadPeriod)
+	w := f.window
+	period := f.after.Time - f.after.Time%aheadPeriod
+	w.From = max(w.From, period)
+	w.To = min(w.To, period+aheadPeriod)
 	q := readahead.Query{
 		List:  readahead.List{Tenant: tenant, Type: a.Type, Fragment: a.Fragment, Series: a.Series, Reverse: a.Revert},
 		After: f.after.Key, Before: endOf(w), Need: a.Limit,
@@ -75,7 +77,8 @@ func (f *finder) scanKeys(w history.Window, add func(series.Key) (lastTime int64
 	var failed error
 	err := f.all.OutlinesIn(series.BucketOf(w.From), &w, func(device ids.Object, p *series.Point) bool {
 		fits := true
-		if failed = f.ctx.Err(); failed == nil && f.args.isFiltered() {
+		failed = f.ctx.Err()
+		if failed == nil && f.args.isFiltered() {
 			var k *kind
 			k, failed = f.kind(device, p)
 			fits = k.fits
@@ -101,7 +104,8 @@ func (f *finder) onPage(keys []series.Key) []series.Key {
 
 // lookUpAhead fills the list from keys that were read ahead, and reports whether they were sufficient.
 func (f *finder) lookUpAhead(ahead *readahead.Keys) (complete bool, err error) {
-	keys, most := f.onPage(ahead.List), freeMisses+maxLookUpsPerItem*f.args.Limit
+	keys := f.onPage(ahead.List)
+	most := freeMisses + maxLookUpsPerItem*f.args.Limit
 	if err := f.addAt(keys[:min(len(keys), most)]); err != nil || f.list.full() {
 		return true, err
 	}

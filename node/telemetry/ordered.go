@@ -19,7 +19,8 @@ type ordered[T any] struct {
 const slack = 1000
 
 func (o *ordered[T]) add(k position, item T) {
-	o.keys, o.items = append(o.keys, k), append(o.items, item)
+	o.keys = append(o.keys, k)
+	o.items = append(o.items, item)
 	if len(o.items) > o.done+2*o.limit+slack {
 		o.cut()
 	}
@@ -46,7 +47,8 @@ func (o *ordered[T]) cut() {
 		order[i] = o.done + i
 	}
 	slices.SortFunc(order, func(a, b int) int { return compare(o.keys[a], o.keys[b], o.revert) })
-	keys, items := make([]position, 0, len(order)), make([]T, 0, len(order))
+	keys := make([]position, 0, len(order))
+	items := make([]T, 0, len(order))
 	for _, i := range order {
 		if len(keys) > 0 && keys[len(keys)-1] == o.keys[i] {
 			continue
@@ -54,10 +56,13 @@ func (o *ordered[T]) cut() {
 		if o.done+len(items) >= o.limit {
 			break
 		}
-		keys, items = append(keys, o.keys[i]), append(items, o.items[i])
+		keys = append(keys, o.keys[i])
+		items = append(items, o.items[i])
 	}
-	o.keys, o.items = append(o.keys[:o.done], keys...), append(o.items[:o.done], items...)
+	o.keys = append(o.keys[:o.done], keys...)
+	o.items = append(o.items[:o.done], items...)
 	if len(o.keys) > 0 && len(o.keys) >= o.limit {
-		o.whole, o.worst = true, o.keys[len(o.keys)-1]
+		o.whole = true
+		o.worst = o.keys[len(o.keys)-1]
 	}
 }

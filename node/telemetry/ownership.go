@@ -148,7 +148,8 @@ func (s *Service) adoptShapes(ctx context.Context, at owner.Here) error {
 	if err != nil {
 		return err
 	}
-	if state.adoptedIn = era; s.Env.FormatLevel() < format.Third {
+	state.adoptedIn = era
+	if s.Env.FormatLevel() < format.Third {
 		return nil
 	}
 	var b wire.Batch

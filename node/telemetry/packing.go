@@ -60,7 +60,8 @@ func (s *Service) packStep(ctx context.Context, at owner.Here) (done bool, err e
 		fx.Replies = append(fx.Replies, p.Ended)
 		return p.Finish(step, &fx.Batch)
 	}
-	if err = writeWithPacker(ctx, at, finish); err == nil {
+	err = writeWithPacker(ctx, at, finish)
+	if err == nil {
 		s.upkeep.packed.Add(int64(step.Rows()))
 	}
 	step.Release()
@@ -94,7 +95,8 @@ func (s *Service) packBusySources(ctx context.Context, at owner.Here) error {
 	for name, number := range tenants {
 		for sources := range slices.Chunk(busy[number], sourcesPerStep) {
 			err := writeTogether(sources, func(source ids.Object) error { return s.In(name).packSource(ctx, at, source) })
-			if failed = cmp.Or(failed, err); maintenance.Pause(ctx) != nil {
+			failed = cmp.Or(failed, err)
+			if maintenance.Pause(ctx) != nil {
 				return ctx.Err()
 			}
 		}

@@ -77,7 +77,9 @@ func (s *Service) redateStep(ctx context.Context, at owner.Here, a *redateArgs) 
 				return nil, err
 			}
 			if len(sources) > 0 {
-				next.Tenant, next.Bucket, next.After = all.Tenant, series.Bucket(b), sources[len(sources)-1]
+				next.Tenant = all.Tenant
+				next.Bucket = series.Bucket(b)
+				next.After = sources[len(sources)-1]
 				return &next, writeTogether(sources, func(source ids.Object) error { return s.In(name).redateSource(ctx, at, source, a) })
 			}
 			next.After = 0

@@ -18,14 +18,17 @@ func readPage[T any](ctx context.Context, s *Service, f *backend.ReportFilter, p
 		return list, err
 	}
 	n, cut := pageLength(all, p, func(r *report) int { return r.Size + len(r.Stored) })
-	if list.Total, list.Cut = total, cut; n < len(all) {
+	list.Total = total
+	list.Cut = cut
+	if n < len(all) {
 		all, list.Cursor = all[:n], cursorBetween(&all[n-1], &all[n])
 	}
 	if err := s.loadReports(ctx, all, a.Alarms); err != nil {
 		return list, err
 	}
 	// Items without content were deleted or raised again in the meantime.
-	if all = slices.DeleteFunc(all, func(r report) bool { return r.Stored == nil }); len(all) == 0 {
+	all = slices.DeleteFunc(all, func(r report) bool { return r.Stored == nil })
+	if len(all) == 0 {
 		return list, nil
 	}
 	view := s.request()

@@ -200,12 +200,15 @@ func (f *reportFinder) bucket(b series.Bucket, from, to int64) error {
 
 func (f *reportFinder) add(r history.Report) {
 	var stored func([]byte) []byte
-	id, at := r.Key, position{r.Key, tieOf(r.Key)}
+	id := r.Key
+	at := position{r.Key, tieOf(r.Key)}
 	switch {
 	case f.kept.hides(r):
 		return
 	case f.args.Alarms && r.Alarm != nil && f.alarm(r.Alarm):
-		stored, id, at = r.Alarm.Append, r.Alarm.First, alarmPosition(r.Alarm)
+		stored = r.Alarm.Append
+		id = r.Alarm.First
+		at = alarmPosition(r.Alarm)
 	case !f.args.Alarms && r.Event != nil && f.event(r.Event):
 		stored = r.Event.Append
 	default:
@@ -226,7 +229,8 @@ func (f *reportFinder) take(at position, id func() string, stored func([]byte) [
 	}
 	r := report{At: at.ID(), ID: id(), Stored: stored(nil)}
 	if f.args.Inline > 0 && len(r.Stored) > f.args.Inline {
-		r.Size, r.Stored = len(r.Stored), nil
+		r.Size = len(r.Stored)
+		r.Stored = nil
 	}
 	f.list.add(at, r)
 }

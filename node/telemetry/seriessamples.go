@@ -51,7 +51,8 @@ func (m *shardMeasurements) sampleDevice(ctx context.Context, part *consumption.
 	if err != nil {
 		return err
 	}
-	counted, size := map[series.Series]bool{}, shortSample
+	counted := map[series.Series]bool{}
+	size := shortSample
 	for i := range shapes {
 		for _, one := range shapes[i].Series {
 			if sample := part.Sample(one.Fragment+"."+one.Name, one.Unit); sample != nil && !counted[one] {
@@ -82,9 +83,11 @@ func (m *shardMeasurements) sampleDevice(ctx context.Context, part *consumption.
 
 // newestReadings returns the values of the device's newest count measurements by series, newest first.
 func (m *shardMeasurements) newestReadings(shapes *history.ShapeTable, count int) (map[series.Series][]metering.Reading, error) {
-	readings, read := map[series.Series][]metering.Reading{}, 0
+	readings := map[series.Series][]metering.Reading{}
+	read := 0
 	for p, err := range m.place.Points(m.oldest, m.end, true, nil) {
-		if read++; err != nil || read > count {
+		read++
+		if err != nil || read > count {
 			return readings, err
 		}
 		shape, err := shapes.Of(&p.Row)

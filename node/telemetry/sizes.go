@@ -54,9 +54,11 @@ func batchesOf[T any](all []T, shards ids.Shards, missing func(*T) (position, in
 		b := open[shard]
 		if b == nil || b.bytes+size > batchBytes {
 			b = &batch[T]{shard: shard, from: at.Time}
-			open[shard], batches = b, append(batches, b)
+			open[shard] = b
+			batches = append(batches, b)
 		}
-		b.items, b.bytes = append(b.items, &all[i]), b.bytes+size
+		b.items = append(b.items, &all[i])
+		b.bytes += size
 		b.from, b.to = min(b.from, at.Time), max(b.to, at.Time+1)
 	}
 	return batches

@@ -16,9 +16,11 @@ func (s *Service) request() *Service {
 	if _, isRemote := s.State.(listing.Batcher); !isRemote || !canShare {
 		return s
 	}
-	view, options := *s, *s.Options
+	view := *s
+	options := *s.Options
 	options.State = listing.Request(s.State)
-	options.Sources, view.Options = sources.SourcesIn(options.State), &options
+	options.Sources = sources.SourcesIn(options.State)
+	view.Options = &options
 	return &view
 }
 
@@ -28,7 +30,8 @@ func (s *Service) addSourceNames(ctx context.Context, all []platform.Measurement
 	var unnamed []*platform.Measurement
 	for i := range all {
 		if m := &all[i]; first[m.Source] == nil {
-			first[m.Source], unnamed = m, append(unnamed, m)
+			first[m.Source] = m
+			unnamed = append(unnamed, m)
 		}
 	}
 	view := s.request()

@@ -140,7 +140,8 @@ func appendPart(t *platform.SeriesTable, all *columns, part *platform.SeriesTabl
 		}
 		t.Rows = append(t.Rows, joined)
 	}
-	t.Series, t.Truncated = all.list, part.Truncated || len(t.Rows) > maxRows(len(all.list))
+	t.Series = all.list
+	t.Truncated = part.Truncated || len(t.Rows) > maxRows(len(all.list))
 	t.Rows = t.Rows[:min(len(t.Rows), maxRows(len(all.list)))]
 	return nil
 }
@@ -175,7 +176,8 @@ func (s *Service) seriesTable(ctx context.Context, _ owner.Here, a *tableArgs) (
 		return m.part, err
 	}
 	empty := m
-	if err = m.fill(ctx, &p); errors.Is(err, errColumnSkipped) {
+	err = m.fill(ctx, &p)
+	if errors.Is(err, errColumnSkipped) {
 		m = empty
 		m.readsAll = true
 		err = m.fill(ctx, &p)
@@ -229,7 +231,8 @@ func (m *matrix) fill(ctx context.Context, p *history.Place) error {
 	}
 	seen := 0
 	for point, err := range p.Points(max(m.args.From, m.kept.Oldest(Measurements), first.Start()), min(m.args.To, last.End()), m.args.Revert, wanted) {
-		if seen++; err == nil && seen%4096 == 0 {
+		seen++
+		if err == nil && seen%4096 == 0 {
 			err = ctx.Err()
 		}
 		if err != nil {
@@ -279,12 +282,14 @@ func (m *matrix) add(p *series.Point) (more bool, err error) {
 			continue
 		}
 		if row == nil {
-			if row = m.rowOf(p.Time); row == nil {
+			row = m.rowOf(p.Time)
+			if row == nil {
 				return false, nil
 			}
 		}
 		cell := cellOf(row, column)
-		if cell.Add(p.Values[i]); cell.Count == 1 {
+		cell.Add(p.Values[i])
+		if cell.Count == 1 {
 			m.values++
 		}
 	}

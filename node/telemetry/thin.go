@@ -67,7 +67,8 @@ func (s *Service) thin(ctx context.Context, at owner.Here, tenant series.Tenant,
 			continue
 		}
 		// The position of the pass is this prefix, followed by the last source that has been thinned.
-		prefix, after := binary.BigEndian.AppendUint64(b.Append(nil, tenant), kept.fingerprint(b)), ids.Object(0)
+		prefix := binary.BigEndian.AppendUint64(b.Append(nil, tenant), kept.fingerprint(b))
+		after := ids.Object(0)
 		if rest, ok := bytes.CutPrefix(maintenance.Position(ctx), prefix); ok && len(rest) == 8 {
 			after = ids.Object(binary.BigEndian.Uint64(rest))
 		}

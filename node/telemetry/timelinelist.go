@@ -37,11 +37,14 @@ func (f *reportFinder) addReports() error {
 
 // addIndexedReports fills the list from the time index. It returns false if the filter is too selective for that.
 func (f *reportFinder) addIndexedReports() (isFilled bool, err error) {
-	list, data := timeline.List{Kind: timeline.Event, Number: uint16(f.all.Tenant)}, Events
+	list := timeline.List{Kind: timeline.Event, Number: uint16(f.all.Tenant)}
+	data := Events
 	if f.args.Alarms {
-		list.Kind, data = timeline.ClearedAlarm, Alarms
+		list.Kind = timeline.ClearedAlarm
+		data = Alarms
 	}
-	lookups, isFilled := 0, true
+	lookups := 0
+	isFilled = true
 	leaving, err := f.all.LeavingDevices()
 	if err != nil {
 		return false, err
@@ -53,7 +56,8 @@ func (f *reportFinder) addIndexedReports() (isFilled bool, err error) {
 		record, err := e.ReadRecord(f.all.State, f.all.Shard)
 		if record != nil {
 			r := history.Report{Key: e.Key}
-			if r.Event, r.Alarm, _, err = series.ParseReport(e.Key, record); err == nil {
+			r.Event, r.Alarm, _, err = series.ParseReport(e.Key, record)
+			if err == nil {
 				f.add(r)
 			}
 		}
@@ -89,7 +93,8 @@ func (f *reportFinder) walkTimeline(list timeline.List, oldest int64, visit func
 		if f.list.whole && compareWith(e, f.list.worst) > 0 {
 			return false
 		}
-		if more, failed = visit(e); len(f.list.items) >= enough {
+		more, failed = visit(e)
+		if len(f.list.items) >= enough {
 			f.list.cut() // determines the last item of the page
 			enough = len(f.list.items) + f.list.limit
 		}

@@ -81,7 +81,8 @@ func (s *Service) sweepTimeline(ctx context.Context, at owner.Here) error {
 			}
 			return next == nil
 		})
-		if err = cmp.Or(err, s.deleteStaleEntries(ctx, at, entries)); err != nil || next == nil {
+		err = cmp.Or(err, s.deleteStaleEntries(ctx, at, entries))
+		if err != nil || next == nil {
 			return err
 		}
 		if err := maintenance.Checkpoint(ctx, next); err != nil {
@@ -102,7 +103,8 @@ func (s *Service) deleteStaleEntries(ctx context.Context, at owner.Here, entries
 				stale = append(stale, e)
 			}
 		}
-		if entries = stale; len(stale) == 0 {
+		entries = stale
+		if len(stale) == 0 {
 			return nil
 		}
 		err := at.Write(ctx, func(_ time.Time, shard *endpoint.Shard, fx *endpoint.Effects) error {

@@ -45,12 +45,14 @@ func (s *Service) transfer(ctx context.Context, at owner.Here, t history.Transfe
 		return err
 	}
 	t.Retention = string(retention)
-	release, done := s.holdPacker(at.Shard()), false
+	release := s.holdPacker(at.Shard())
+	done := false
 	err = commit(func(_ time.Time, r *history.Recorder, b *wire.Batch) (err error) {
 		done, err = r.StartTransfer(t, s.sieve(&kept, t), b)
 		return err
 	})
-	if release(); err != nil || done {
+	release()
+	if err != nil || done {
 		return err
 	}
 	ctx, cancel := context.WithTimeout(ctx, transferWait)
@@ -175,7 +177,9 @@ func (s *Service) moveFile(source ids.Object, r *history.Report, tenant string, 
 	}
 	key := binaries.UploadKey(source, binaries.Upload(r.Event.File.Upload))
 	return binaries.EachFileOf(s.Env.State, s.Env.Shards.OfObject(source), key, func(_ ids.Object, f *binaries.File) bool {
-		f.Time, f.N, f.Tenant = r.Key.Time, r.Key.N, tenant
+		f.Time = r.Key.Time
+		f.N = r.Key.N
+		f.Tenant = tenant
 		f.Keep(b, source)
 		return false
 	})

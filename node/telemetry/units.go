@@ -36,20 +36,24 @@ type columns struct {
 // the unit of the most recent call. add returns an error if a new column would exceed the limits.
 func (c *columns) add(one series.Series) (int, error) {
 	if c.index == nil {
-		c.index, c.uncertain = map[seriesName]int{}, map[int]bool{}
+		c.index = map[seriesName]int{}
+		c.uncertain = map[int]bool{}
 	}
 	at, known := c.index[seriesName{one.Fragment, one.Name}]
 	if known {
 		if c.list[at].Unit != one.Unit {
-			c.list[at].Unit, c.uncertain[at] = one.Unit, true
+			c.list[at].Unit = one.Unit
+			c.uncertain[at] = true
 		}
 		return at, nil
 	}
-	if c.bytes += len(one.Fragment) + len(one.Name) + len(one.Unit); len(c.list) == maxSeriesNames || c.bytes > maxSeriesNameBytes {
+	c.bytes += len(one.Fragment) + len(one.Name) + len(one.Unit)
+	if len(c.list) == maxSeriesNames || c.bytes > maxSeriesNameBytes {
 		return 0, backend.Refuse(backend.ErrUnprocessable, "The source has more than %d series, or their names exceed %d KiB. "+
 			"Select fewer series with the parameter \"series\" of /measurement/measurements/series.", maxSeriesNames, maxSeriesNameBytes>>10)
 	}
-	c.index[seriesName{one.Fragment, one.Name}], c.list = len(c.list), append(c.list, one)
+	c.index[seriesName{one.Fragment, one.Name}] = len(c.list)
+	c.list = append(c.list, one)
 	return len(c.list) - 1, nil
 }
 
@@ -67,9 +71,11 @@ func (c *columns) settleUnits(ctx context.Context, p *history.Place, shapes *his
 	if err != nil || !found {
 		return err
 	}
-	seen, met := 0, map[uint32]bool{}
+	seen := 0
+	met := map[uint32]bool{}
 	for point, err := range p.Points(max(from, first.Start()), min(to, last.End()), true, noValues) {
-		if seen++; err != nil || len(c.uncertain) == 0 || seen > maxUnitSearch || ctx.Err() != nil {
+		seen++
+		if err != nil || len(c.uncertain) == 0 || seen > maxUnitSearch || ctx.Err() != nil {
 			return cmp.Or(err, ctx.Err())
 		}
 		if met[point.Shape] {

@@ -32,7 +32,8 @@ type roomStep struct {
 func (r *Recorder) RecordWaiting(now time.Time, sample RoomSample) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	h, at := &r.room, now.UTC()
+	h := &r.room
+	at := now.UTC()
 	if len(h.day) == 0 || now.Sub(h.day[len(h.day)-1].start) >= dayStep {
 		h.day = slices.DeleteFunc(h.day, func(s roomStep) bool { return now.Sub(s.start) > 24*time.Hour })
 		h.day = append(h.day, roomStep{start: now})

@@ -53,7 +53,8 @@ func Open(path string) (*Backup, error) {
 	if err != nil {
 		return nil, err
 	}
-	b, path := new(Backup), list[len(list)-1]
+	b := new(Backup)
+	path = list[len(list)-1]
 	if isManifest(filepath.Base(path)) {
 		err = b.openManifest(path)
 	} else {
@@ -169,7 +170,8 @@ func (b *Backup) Each(ctx context.Context, ring *seal.Ring, shards []Shard, f fu
 	}
 	for shard, id := range (&Manifest{Shards: shards}).Chunks() {
 		records, err := b.Records(ring, id)
-		if err = cmp.Or(err, context.Cause(ctx)); err == nil {
+		err = cmp.Or(err, context.Cause(ctx))
+		if err == nil {
 			err = f(shard, records)
 		}
 		if err != nil {

@@ -112,7 +112,8 @@ func (c *catalog) packsOf(m *Manifest) (packs []*pack, err error) {
 	seen := map[*pack]bool{}
 	for _, id := range m.Chunks() {
 		if at, found := c.find(id); found && !seen[at.pack] {
-			seen[at.pack], packs = true, append(packs, at.pack)
+			seen[at.pack] = true
+			packs = append(packs, at.pack)
 		} else if !found && err == nil {
 			err = missingPack(id)
 		}

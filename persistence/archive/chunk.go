@@ -102,7 +102,8 @@ func unpack(ring *seal.Ring, id ID, sealed []byte) (records *wire.Batch, err err
 	if err != nil {
 		return nil, err
 	}
-	if text, err = decompressor().DecodeAll(text, nil); err == nil {
+	text, err = decompressor().DecodeAll(text, nil)
+	if err == nil {
 		records, err = wire.ParseBatch(text)
 	}
 	if err != nil {

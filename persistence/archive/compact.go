@@ -28,7 +28,8 @@ type usage struct {
 func choosePacks(all []usage) (chosen []*pack) {
 	var used, unused int64
 	for _, u := range all {
-		used, unused = used+u.used, unused+u.unused
+		used += u.used
+		unused += u.unused
 	}
 	worth := func(u usage) float64 {
 		if u.used == 0 || !u.reliable() {
@@ -40,7 +41,8 @@ func choosePacks(all []usage) (chosen []*pack) {
 	var small []*pack
 	for _, u := range all {
 		if worth(u) == 0 || unused*usedPerUnused > used {
-			chosen, unused = append(chosen, u.pack), unused-u.unused
+			chosen = append(chosen, u.pack)
+			unused -= u.unused
 		} else if u.size < smallPack && u.table.len() < maxPackChunks/2 && len(small) < maxMerged {
 			small = append(small, u.pack)
 		}
@@ -55,7 +57,8 @@ func choosePacks(all []usage) (chosen []*pack) {
 // returns their packs, which stay in use.
 func (p *pruning) copyUsedChunks(ctx context.Context, packs []*pack) (damaged map[*pack]bool, err error) {
 	packs = selectPacks(packs, func(pack *pack) bool { return p.usageOf(pack).used > 0 })
-	packer, total := p.newPacker(ctx), sizeOf(packs)
+	packer := p.newPacker(ctx)
+	total := sizeOf(packs)
 	var done int64
 	var copied IDSet
 	var mu sync.Mutex
@@ -73,7 +76,9 @@ func (p *pruning) copyUsedChunks(ctx context.Context, packs []*pack) (damaged ma
 		})
 		for pack, data := range contents {
 			for i := 0; i < pack.table.len() && err == nil; i++ {
-				switch id, packed := pack.table.id(i), pack.cut(i, data, 0); {
+				id := pack.table.id(i)
+				packed := pack.cut(i, data, 0)
+				switch {
 				case !p.inUse(place{pack, i}) || copied.Has(id):
 				case packed == nil:
 					damaged[pack] = true

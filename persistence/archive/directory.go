@@ -61,9 +61,11 @@ func initialize(path string) error {
 // lockMarker opens and locks the marker file of a backup directory. A writer takes an exclusive lock,
 // because it may delete chunks that a reader or another writer needs. Readers take a shared lock.
 func lockMarker(dir string, write bool) (*os.File, error) {
-	mode, lock := os.O_RDONLY, syscall.LOCK_SH
+	mode := os.O_RDONLY
+	lock := syscall.LOCK_SH
 	if write {
-		mode, lock = os.O_RDWR, syscall.LOCK_EX
+		mode = os.O_RDWR
+		lock = syscall.LOCK_EX
 	}
 	f, err := os.OpenFile(filepath.Join(dir, markerName), mode, 0)
 	if err != nil {

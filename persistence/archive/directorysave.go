@@ -35,7 +35,8 @@ func (d *Directory) Add(ctx context.Context, source Source) (r Received, err err
 	changed := map[string]bool{d.path: true} // directories that must be synced
 	touch := func(id ID) (path string) {
 		path = filepath.Join(d.path, id.path())
-		changed[filepath.Dir(path)], changed[filepath.Join(d.path, chunksName)] = true, true
+		changed[filepath.Dir(path)] = true
+		changed[filepath.Join(d.path, chunksName)] = true
 		return path
 	}
 	leftovers, err := d.leftovers()
@@ -111,9 +112,11 @@ func (d *Directory) leftovers() (chunks []ID, err error) {
 // intact returns those chunks of backup m, and those leftovers, that exist and have a valid checksum. The next backup
 // fetches all other chunks again, so it does not inherit any damage.
 func (d *Directory) intact(ctx context.Context, m *Manifest, leftovers []ID) (*sharedSet, error) {
-	batches, total := slices.Collect(slices.Chunk(leftovers, 1000)), len(leftovers)
+	batches := slices.Collect(slices.Chunk(leftovers, 1000))
+	total := len(leftovers)
 	for _, shard := range m.Shards {
-		batches, total = append(batches, shard.Chunks), total+len(shard.Chunks)
+		batches = append(batches, shard.Chunks)
+		total += len(shard.Chunks)
 	}
 	have := new(sharedSet)
 	var mu sync.Mutex
@@ -128,7 +131,8 @@ func (d *Directory) intact(ctx context.Context, m *Manifest, leftovers []ID) (*s
 				have.add(batch[i])
 			}
 			mu.Lock()
-			count, size = count+1, size+int64(len(packed))
+			count++
+			size += int64(len(packed))
 			d.observer.progress(Checking, size, size+size/count*(int64(total)-count))
 			mu.Unlock()
 		}

@@ -89,7 +89,8 @@ func (h *heldLease) renew(ctx context.Context) error {
 // narrow limits the protection to the given packs.
 func (h *heldLease) narrow(ctx context.Context, packs []*pack) error {
 	h.mu.Lock()
-	h.content.All, h.content.Packs = false, namesOf(packs)
+	h.content.All = false
+	h.content.Packs = namesOf(packs)
 	h.mu.Unlock()
 	return h.renew(ctx)
 }

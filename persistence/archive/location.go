@@ -73,9 +73,11 @@ func IsManifestName(name string) bool { return isManifest(name) }
 // Local returns the location of a tar file, a backup directory, or a manifest in such a directory. The directory may
 // be a copy of the objects in a Store.
 func Local(path string, o Observer) Location {
-	dir, selected := path, ""
+	dir := path
+	selected := ""
 	if isManifest(filepath.Base(path)) {
-		dir, selected = filepath.Dir(path), filepath.Base(path)
+		dir = filepath.Dir(path)
+		selected = filepath.Base(path)
 	}
 	if marker, _ := os.ReadFile(filepath.Join(dir, markerName)); string(marker) == packedMarkerText {
 		return packedLocation{store: fileStore(dir), selected: selected, observer: o, checkCycle: 1}

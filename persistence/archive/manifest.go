@@ -65,7 +65,8 @@ func (m *Manifest) DeviceShards() ids.Shards { return ids.Shards(len(m.Shards) -
 // shards.
 func (m *Manifest) Totals() (devices, bytes int64) {
 	for _, s := range m.Shards {
-		devices, bytes = devices+s.Devices, bytes+s.Bytes
+		devices += s.Devices
+		bytes += s.Bytes
 	}
 	return devices, bytes
 }

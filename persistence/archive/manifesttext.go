@@ -55,17 +55,20 @@ func (e *envelope) expand(to io.Writer, outline []byte) (written int64, err erro
 	var text []byte
 	flush := func() error {
 		n, err := to.Write(text)
-		written, text = written+int64(n), text[:0]
+		written += int64(n)
+		text = text[:0]
 		return err
 	}
 	for _, list := range e.lists {
 		before, after, _ := bytes.Cut(outline, []byte(listStart))
-		text, outline = append(append(text, before...), listStart...), after
+		text = append(append(text, before...), listStart...)
+		outline = after
 		for i := range list {
 			if i > 0 {
 				text = append(text, ',')
 			}
-			if text = appendQuoted(text, list[i]); len(text) >= flushFrom {
+			text = appendQuoted(text, list[i])
+			if len(text) >= flushFrom {
 				if err := flush(); err != nil {
 					return written, err
 				}
@@ -121,11 +124,13 @@ func (m *Manifest) WriteTo(w io.Writer) (int64, error) { return m.stored.expand(
 // encode creates the manifest's stored form.
 func (m *Manifest) encode(ring *seal.Ring, s Secrets) (err error) {
 	var e envelope
-	outline, chunks := *m, 0
+	outline := *m
+	chunks := 0
 	outline.Shards = slices.Clone(m.Shards)
 	for i, shard := range m.Shards {
 		if shard.Chunks != nil {
-			e.lists, outline.Shards[i].Chunks = append(e.lists, shard.Chunks), []ID{}
+			e.lists = append(e.lists, shard.Chunks)
+			outline.Shards[i].Chunks = []ID{}
 			chunks += len(shard.Chunks)
 		}
 	}
@@ -171,7 +176,8 @@ func (m *Manifest) attach(lists [][]ID) bool {
 		if len(lists) == 0 {
 			return false
 		}
-		m.Shards[i].Chunks, lists = lists[0], lists[1:]
+		m.Shards[i].Chunks = lists[0]
+		lists = lists[1:]
 	}
 	return len(lists) == 0
 }
@@ -183,7 +189,8 @@ func (e *envelope) readLists(from *bufio.Reader) (outline []byte, err error) {
 	var list []ID
 	for room := MaxChunks; len(outline) <= maxOutline; {
 		text, err := from.ReadSlice('[')
-		switch outline = append(outline, text...); {
+		outline = append(outline, text...)
+		switch {
 		case err == io.EOF:
 			return outline, nil
 		case err != nil && !errors.Is(err, bufio.ErrBufferFull):
@@ -192,7 +199,9 @@ func (e *envelope) readLists(from *bufio.Reader) (outline []byte, err error) {
 			if list, err = readList(from, list[:0], room); err != nil {
 				return nil, err
 			}
-			e.lists, outline, room = append(e.lists, append([]ID{}, list...)), append(outline, ']'), room-len(list)
+			e.lists = append(e.lists, append([]ID{}, list...))
+			outline = append(outline, ']')
+			room -= len(list)
 		}
 	}
 	return nil, errMalformed

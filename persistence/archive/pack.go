@@ -76,7 +76,8 @@ func parseHeader(data []byte) table {
 // contentName returns the MD5 and the size of an object, for use in its name. A listing then reveals a truncated
 // object and, through the ETag, often a modified one. The authenticity of the records does not depend on MD5.
 func contentName(parts ...[]byte) string {
-	sum, size := md5.New(), 0
+	sum := md5.New()
+	size := 0
 	for _, part := range parts {
 		sum.Write(part)
 		size += len(part)
@@ -178,7 +179,8 @@ func (s *session) newPacker(ctx context.Context) *packer {
 }
 
 func (p *packer) add(id ID, packed []byte) error {
-	p.table, p.chunks = p.table.with(id, int64(len(packed))), append(p.chunks, packed)
+	p.table = p.table.with(id, int64(len(packed)))
+	p.chunks = append(p.chunks, packed)
 	if n := p.table.len(); n < maxPackChunks && p.table.start(n) < p.target {
 		return nil
 	}
@@ -188,8 +190,11 @@ func (p *packer) add(id ID, packed []byte) error {
 func (p *packer) flush() error {
 	var salt [saltSize]byte
 	rand.Read(salt[:])
-	t, parts := slices.Clone(p.table), append([][]byte{p.table.header(salt)}, p.chunks...)
-	p.table, p.chunks, p.target = nil, nil, min(p.target+p.target/8, maxPackSize)
+	t := slices.Clone(p.table)
+	parts := append([][]byte{p.table.header(salt)}, p.chunks...)
+	p.table = nil
+	p.chunks = nil
+	p.target = min(p.target+p.target/8, maxPackSize)
 	began := time.Now()
 	err := p.uploads.start(func(ctx context.Context) error {
 		name := packsName + "/" + contentName(parts...)

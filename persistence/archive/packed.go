@@ -86,7 +86,8 @@ func (s *session) list(ctx context.Context) (l listing, err error) {
 		case isManifest(o.Name):
 			manifests = append(manifests, o.Name)
 		case suffix == pendingSuffix && isManifest(base):
-			l.flags, pending[base] = append(l.flags, o), o.Size == 0
+			l.flags = append(l.flags, o)
+			pending[base] = o.Size == 0
 		case suffix == noteSuffix && isHexName(base):
 			l.notes = append(l.notes, o)
 		case suffix == leaseSuffix && isHexName(base):
@@ -120,7 +121,8 @@ func (s *session) readMarker(ctx context.Context) (packed bool, err error) {
 	if err != nil || packed || truncated {
 		return packed, err
 	}
-	if err = checkMarker(text); errors.Is(err, ErrDamaged) || strings.HasPrefix(string(text), packedMarkerText[:len(markerText)]) {
+	err = checkMarker(text)
+	if errors.Is(err, ErrDamaged) || strings.HasPrefix(string(text), packedMarkerText[:len(markerText)]) {
 		err = fmt.Errorf("%w: the object %s cannot be read; it holds no data, so replace it with an empty object", ErrDamaged, markerName)
 	}
 	return false, err
@@ -211,7 +213,8 @@ func (s *session) look(ctx context.Context) (v view, err error) {
 		}
 		for _, o := range objects {
 			if p := packOf(o); p != nil {
-				p.retired, packs = retired[p.name], append(packs, p)
+				p.retired = retired[p.name]
+				packs = append(packs, p)
 			}
 		}
 	}

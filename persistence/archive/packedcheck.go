@@ -195,7 +195,8 @@ func (s *session) recordDamage(ctx context.Context, packs []*pack) error {
 		return nil
 	}
 	found := fmt.Sprintf("damaged objects found: %d, such as %s", len(names), slices.Min(names))
-	if packs = selectPacks(packs, (*pack).reliable); len(packs) > 0 {
+	packs = selectPacks(packs, (*pack).reliable)
+	if len(packs) > 0 {
 		if _, err := s.retire(ctx, packs); err != nil {
 			return fmt.Errorf("%s; to make the next backup replace them, verify again with permission to write: %w", found, err)
 		}

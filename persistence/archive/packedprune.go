@@ -36,7 +36,8 @@ func (s *session) Retain(ctx context.Context, keep int) (removed int, err error)
 	untidy := s.leftovers || len(p.notes) > 0 || slices.ContainsFunc(p.packs, func(p *pack) bool { return !p.reliable() })
 	remaining := p.packs
 	if keep > 0 && len(p.backups) > keep || (keep > 0 || untidy) && !s.appendOnly {
-		if removed, remaining, err = p.run(ctx, keep); errors.Is(err, errOtherPruning) {
+		removed, remaining, err = p.run(ctx, keep)
+		if errors.Is(err, errOtherPruning) {
 			return removed, nil
 		} else if err != nil {
 			return removed, err
@@ -75,7 +76,8 @@ func (p *pruning) run(ctx context.Context, keep int) (removed int, remaining []*
 	if err := p.deleteAll(ctx, old); err != nil {
 		return 0, nil, err
 	}
-	if remaining, err = p.sweep(ctx, others); err == nil {
+	remaining, err = p.sweep(ctx, others)
+	if err == nil {
 		err = p.deleteAll(ctx, p.debris(remaining))
 	}
 	return removed, remaining, err

@@ -264,7 +264,8 @@ func (r *packReader) readAhead(requests *workers, shards []Shard, windows chan<-
 		if !found {
 			return missingPack(id)
 		}
-		w.chunks, w.size = append(w.chunks, &wantedChunk{shard: shard, id: id, at: at}), w.size+at.size()
+		w.chunks = append(w.chunks, &wantedChunk{shard: shard, id: id, at: at})
+		w.size += at.size()
 		if w.size >= windowSize || len(w.chunks) == windowChunks {
 			if err := send(); err != nil {
 				return err
@@ -280,11 +281,14 @@ func (r *packReader) load(requests *workers, w *window) error {
 		return cmp.Or(strings.Compare(a.at.pack.name, b.at.pack.name), a.at.entry-b.at.entry)
 	})
 	for len(rest) > 0 {
-		p, n, skipped := rest[0].at.pack, 1, int64(0)
+		p := rest[0].at.pack
+		n := 1
+		skipped := int64(0)
 		from, to := rest[0].at.extent()
 		for ; n < len(rest) && rest[n].at.pack == p; n++ {
 			begin, end := rest[n].at.extent()
-			if skipped += max(begin-to, 0); skipped > maxSkipped {
+			skipped += max(begin-to, 0)
+			if skipped > maxSkipped {
 				break
 			}
 			to = end
@@ -296,7 +300,8 @@ func (r *packReader) load(requests *workers, w *window) error {
 			defer w.loading.Done()
 			data, err := r.store.Get(ctx, p.name, from, to-from)
 			for _, c := range chunks {
-				if c.packed = p.cut(c.at.entry, data, from); skipped > 0 {
+				c.packed = p.cut(c.at.entry, data, from)
+				if skipped > 0 {
 					c.packed = bytes.Clone(c.packed) // do not keep the unwanted bytes in memory
 				}
 			}

@@ -58,7 +58,8 @@ func (s *session) Add(ctx context.Context, source Source) (r Received, err error
 		s.observer.notice(damageNotice)
 	}
 	before = before.identity()
-	if r, err = s.receive(ctx, source, before, v.catalog); err == nil {
+	r, err = s.receive(ctx, source, before, v.catalog)
+	if err == nil {
 		err = mayFollow(before, r.Manifest)
 	}
 	if err != nil {

@@ -36,7 +36,8 @@ func appendIndexEntry(index []byte, p *pack) []byte {
 }
 
 func (c *tableCache) addIndex(name string, data []byte) {
-	want, got := strings.TrimSuffix(name, indexSuffix), contentName(data)
+	want := strings.TrimSuffix(name, indexSuffix)
+	got := contentName(data)
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.indexes[name] = nil
@@ -47,11 +48,13 @@ func (c *tableCache) addIndex(name string, data []byte) {
 		return
 	}
 	for fields := wire.NewFields(data); ; {
-		pack, t := fields.Text(), table(fields.Bytes())
+		pack := fields.Text()
+		t := table(fields.Bytes())
 		if t.len() == 0 || !t.valid() {
 			return
 		}
-		c.byPack[pack], c.indexes[name] = t, append(c.indexes[name], pack)
+		c.byPack[pack] = t
+		c.indexes[name] = append(c.indexes[name], pack)
 	}
 }
 

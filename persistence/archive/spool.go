@@ -13,7 +13,8 @@ import (
 func OpenStream(r io.Reader, dir string) (*Backup, error) {
 	file, err := os.CreateTemp(dir, ".backup")
 	if err == nil {
-		if err = os.Remove(file.Name()); err == nil {
+		err = os.Remove(file.Name())
+		if err == nil {
 			_, err = io.Copy(file, r)
 		}
 		if err == nil {

@@ -64,7 +64,9 @@ func (r *objectReader) Read(p []byte) (int, error) {
 		if err != nil {
 			return 0, err
 		}
-		r.piece, r.offset, r.ended = piece, r.offset+maxPackSize, len(piece) != maxPackSize
+		r.piece = piece
+		r.offset += maxPackSize
+		r.ended = len(piece) != maxPackSize
 	}
 	if len(r.piece) == 0 {
 		return 0, io.EOF
@@ -86,7 +88,8 @@ func (s fileStore) List(_ context.Context, folder string) (objects []Object, err
 		}
 		if err == nil && !entry.IsDir() {
 			var info fs.FileInfo
-			if info, err = os.Stat(s.Locate(name)); err == nil {
+			info, err = os.Stat(s.Locate(name))
+			if err == nil {
 				objects = append(objects, Object{Name: name, Size: info.Size(), Modified: info.ModTime()})
 			}
 		}

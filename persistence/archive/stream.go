@@ -192,7 +192,8 @@ func (to Receiver) Receive(from io.Reader) (r Received, err error) {
 		return r, err
 	}
 	s.progress = func(p Progress) {
-		if r.Progress = p; to.Progress != nil {
+		r.Progress = p
+		if to.Progress != nil {
 			to.Progress(p)
 		}
 	}

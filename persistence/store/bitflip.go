@@ -12,7 +12,8 @@ const maxCorrected = 128 << 10
 
 // correctBit makes data match its stored checksum by flipping one bit in either, and reports whether it could.
 func correctBit(data, stored []byte) bool {
-	have, want := checksum(data), binary.LittleEndian.Uint32(stored)
+	have := checksum(data)
+	want := binary.LittleEndian.Uint32(stored)
 	if bits.OnesCount32(have^want) == 1 {
 		binary.LittleEndian.PutUint32(stored, have)
 		return true

@@ -80,7 +80,8 @@ func (s *Store) updateFindings() {
 	if len(numbers) > 0 {
 		s.inspectSuspectsLocked(numbers)
 	}
-	known, names := slices.Clone(f.recordFile), ""
+	known := slices.Clone(f.recordFile)
+	names := ""
 	for _, number := range slices.Sorted(maps.Keys(f.tables)) {
 		known = append(known, f.tables[number].damage...)
 		names += tableName(number) + "\n"

@@ -118,9 +118,11 @@ func (s *Store) Probe() {
 		s.rewriteRecord(pebble.Sync)
 	}
 	latency := time.Duration(m.logTime.Swap(0) / max(m.logSyncs.Swap(0), 1))
-	name, offset := syncedFile, int64(0)
+	name := syncedFile
+	offset := int64(0)
 	if t := s.sample.Load(); t != nil {
-		name, offset = tableName(uint64(t.BackingSSTNum)), rand.Int64N(int64(t.Size)+1)
+		name = tableName(uint64(t.BackingSSTNum))
+		offset = rand.Int64N(int64(t.Size) + 1)
 	}
 	latency = max(latency, s.timeRead(s.options.path(name), offset, pageSize))
 	m.latency.Store(int64(latency))

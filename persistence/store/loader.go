@@ -92,7 +92,8 @@ func (l *Loader) beginTable() error {
 }
 
 func (l *Loader) addToTable(w wire.Write) error {
-	if l.key = appendKey(l.key[:0], l.shard, w.Class, w.Key); w.Kind == wire.Put {
+	l.key = appendKey(l.key[:0], l.shard, w.Class, w.Key)
+	if w.Kind == wire.Put {
 		return l.table.Set(l.key, w.Value)
 	}
 	return l.table.Delete(l.key)

@@ -45,7 +45,8 @@ func (p paced) Create(name string, c vfs.DiskWriteCategory) (vfs.File, error) {
 	}
 	file := &pacedFile{f, p.hurry, func() bool { return false }, flushRest, time.Now().Add(workSlice), time.Sleep}
 	if c == "pebble-compaction" {
-		file.giveWay, file.rest = p.giveWay, compactionRest
+		file.giveWay = p.giveWay
+		file.rest = compactionRest
 	} else {
 		file.hurry = func() bool { return p.hurry() || p.bulk() }
 	}
@@ -87,7 +88,8 @@ func (s *Store) hurries() bool {
 	case <-s.quit:
 		return true
 	default:
-		m, limit := s.measured.Load(), hurryFrom
+		m := s.measured.Load()
+		limit := hurryFrom
 		if s.givesWay.Load() {
 			limit = hurryFromAtPeak
 		}

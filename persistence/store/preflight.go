@@ -117,7 +117,9 @@ func (s *Store) lostWrites(why string) error {
 // openReadOnly opens the database read-only. It returns ErrDamaged if the database is older than its stamp file shows.
 func (s *Store) openReadOnly(o Options) (*pebble.DB, error) {
 	p := o.pebble(readingAhead{o.FS, &s.ahead}, pebbleLogger{o.Logger, s.fail}, s.listener())
-	p.Lock, p.ReadOnly, p.DisableTableStats = s.lock, true, true
+	p.Lock = s.lock
+	p.ReadOnly = true
+	p.DisableTableStats = true
 	p.DisableConsistencyCheck = s.toleratesLostTables
 	db, err := pebble.Open(o.Dir, p)
 	if err != nil {

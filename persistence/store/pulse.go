@@ -42,7 +42,8 @@ func (p *pulse) begin() (place int) {
 	now := int64(time.Since(p.zero))
 	from := int(p.next.Add(1))
 	for i := range len(p.begun) {
-		if place = (from + i) % len(p.begun); p.begun[place].CompareAndSwap(0, now) {
+		place = (from + i) % len(p.begun)
+		if p.begun[place].CompareAndSwap(0, now) {
 			return place
 		}
 	}

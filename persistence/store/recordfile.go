@@ -116,7 +116,8 @@ func (f recordFile) readRecords(offset int, visit func(record []byte)) int {
 			break
 		}
 		if c.isFirst {
-			record, hasBegun = record[:0], true
+			record = record[:0]
+			hasBegun = true
 		}
 		record = append(record, c.payload...)
 		if c.isLast && hasBegun {

@@ -222,7 +222,9 @@ func (s *salvage) readManifest(names []string) (tables map[uint64][]pebble.SSTab
 		}
 	}
 	p := s.o.pebble(alone, pebbleLogger{log: s.o.Logger}, nil)
-	p.ReadOnly, p.DisableTableStats, p.DisableConsistencyCheck = true, true, true
+	p.ReadOnly = true
+	p.DisableTableStats = true
+	p.DisableConsistencyCheck = true
 	db, err := pebble.Open("", p)
 	if err != nil {
 		return nil, 0, err

@@ -85,7 +85,8 @@ func (s *salvage) merge() error {
 	var m merger
 	defer m.stop()
 	m.add(slices.Values(s.logged))
-	sweep, tables := deletionSweep{waiting: s.deletions}, s.tables
+	sweep := deletionSweep{waiting: s.deletions}
+	tables := s.tables
 	var previous []byte
 	for c := m.first(); c != nil || len(tables) > 0; c = m.first() {
 		if len(tables) > 0 && (c == nil || bytes.Compare(tables[0].start, c.key) <= 0) {

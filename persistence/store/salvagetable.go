@@ -45,7 +45,8 @@ func (f *correctingFile) ReadAt(p []byte, offset int64) (int, error) {
 	if err != nil || n < block.TrailerLen || offset+int64(n) == f.size {
 		return n, err
 	}
-	data, stored := p[:n-4], p[n-4:]
+	data := p[:n-4]
+	stored := p[n-4:]
 	if checksum(data) == binary.LittleEndian.Uint32(stored) {
 		return n, nil
 	}

@@ -86,6 +86,7 @@ func (s *sorter) drain(f func(wire.Write) error) error {
 		}
 	}
 	clear(s.writes)
-	s.writes, s.order = s.writes[:0], s.order[:0]
+	s.writes = s.writes[:0]
+	s.order = s.order[:0]
 	return nil
 }

@@ -104,7 +104,8 @@ func (s *Store) closeDB() error {
 	p := stampRecord{stamp: s.stamps.last}
 	if desc, err := pebble.Peek(s.stamps.fs.PathDir(s.stamps.path), s.stamps.fs); err == nil {
 		if info, err := s.stamps.fs.Stat(desc.ManifestFilename); err == nil {
-			p.manifest, p.size = s.stamps.fs.PathBase(desc.ManifestFilename), info.Size()
+			p.manifest = s.stamps.fs.PathBase(desc.ManifestFilename)
+			p.size = info.Size()
 		}
 	}
 	s.saveStamp(p)
@@ -125,7 +126,8 @@ type stampRecord struct {
 // saveStamp writes the stamp file, with which the next start checks the database for lost writes. It does not
 // sync and only logs errors, because an outdated or missing file merely makes that check weaker.
 func (s *Store) saveStamp(p stampRecord) {
-	fs, next := s.stamps.fs, s.stamps.path+".new"
+	fs := s.stamps.fs
+	next := s.stamps.path + ".new"
 	f, err := fs.Create(next, vfs.WriteCategoryUnspecified)
 	if err == nil {
 		text := fmt.Appendf(nil, "stamp %d\n", p.stamp)

@@ -73,7 +73,8 @@ func (s *Split) divide(instance lwm2m.Path) {
 	for i, id := range s.read.Resources {
 		parts[i] = instance.Child(id)
 	}
-	s.pending, s.divided = append(parts, s.pending...), append(s.divided, instance)
+	s.pending = append(parts, s.pending...)
+	s.divided = append(s.divided, instance)
 }
 
 // Next returns the path of the next part to read. found is false if the Split has finished.
@@ -94,7 +95,8 @@ func (s *Split) Add(end End, values []lwm2m.Node) {
 	}
 	switch {
 	case s.bytes > MaxSplitBytes:
-		s.pending, s.Values = nil, nil
+		s.pending = nil
+		s.Values = nil
 	case end.Succeeded() && len(values) > 0, end.Is(coap.NotFound):
 		s.Covered = append(s.Covered, part)
 		for _, n := range values {
@@ -109,7 +111,8 @@ func (s *Split) Add(end End, values []lwm2m.Node) {
 	case s.read.Partial && len(s.Values) > 0 && end.Answered() && !end.Busy():
 		// Skip the failed part. A device that fails on its very first value gets no further requests.
 	default:
-		s.pending, s.failure = nil, &end
+		s.pending = nil
+		s.failure = &end
 	}
 }
 

@@ -74,7 +74,8 @@ func period(list []query.Attribute, name string) (seconds uint64) {
 // period is set equal to the stronger list's period. Dropping it would activate the Server object's default,
 // which may cause the same conflict.
 func Combine(weaker, stronger []query.Attribute) []query.Attribute {
-	list, resource := query.MergeAttributes(weaker, stronger), lwm2m.NewPath(0, 0, 0)
+	list := query.MergeAttributes(weaker, stronger)
+	resource := lwm2m.NewPath(0, 0, 0)
 	if len(weaker) > 0 && len(stronger) > 0 && query.CheckAttributes(resource, list) != nil {
 		list = query.MergeAttributes(Periods(weaker), stronger)
 	}
@@ -82,7 +83,9 @@ func Combine(weaker, stronger []query.Attribute) []query.Attribute {
 		return list
 	}
 	least, most := index(list, "pmin"), index(list, "pmax")
-	switch strongLeast, strongMost := index(stronger, "pmin") >= 0, index(stronger, "pmax") >= 0; {
+	strongLeast := index(stronger, "pmin") >= 0
+	strongMost := index(stronger, "pmax") >= 0
+	switch {
 	case strongLeast == strongMost:
 		return slices.Delete(list, most, most+1)
 	case strongMost:
@@ -121,7 +124,8 @@ func commonAttributes(resources []protocol.MarkedResource) (common []query.Attri
 			continue
 		}
 		if first {
-			pmin, first = period(r.Attributes, "pmin"), false
+			pmin = period(r.Attributes, "pmin")
+			first = false
 			common = Except(r.Attributes, only(r.Attributes, slices.Concat(periodNames, resourceNames)))
 		}
 		common = Except(common, Except(common, r.Attributes))

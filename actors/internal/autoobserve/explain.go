@@ -48,7 +48,8 @@ type Status struct {
 // callback attributesAt returns a path's notification attributes: those that the device has, and those that
 // users have set manually.
 func Explain(w *Wanted, h *History, steps []Step, set observe.Set, attributesAt func(lwm2m.Path) (held, byHand []query.Attribute)) (all []Status) {
-	planned, observed := map[lwm2m.Path]*Step{}, map[lwm2m.Path]*observe.Observation{}
+	planned := map[lwm2m.Path]*Step{}
+	observed := map[lwm2m.Path]*observe.Observation{}
 	for i := range steps {
 		planned[steps[i].Path] = &steps[i]
 	}
@@ -67,7 +68,9 @@ func Explain(w *Wanted, h *History, steps []Step, set observe.Set, attributesAt 
 				}
 				s := Status{Path: lwm2m.NewPath(m.Object, instance, r.ID)}
 				if via, o := nearest(observed, s.Path); o != nil {
-					s.State, s.Via, s.byHand = StateObserved, via, !o.Auto
+					s.State = StateObserved
+					s.Via = via
+					s.byHand = !o.Auto
 					held, byHand := attributesAt(via)
 					s.explainAttributes(h, planned[via], r.Attributes, held, byHand)
 				} else {
@@ -95,7 +98,8 @@ func MarkQuiet(all []Status, set observe.Set, quiet []bool) {
 	}
 	for i := range all {
 		if s := &all[i]; (s.State == StateObserved || s.State == StateWaiting || s.unanswered) && isQuiet[s.Via] {
-			s.State, s.Next = StateQuiet, time.Time{}
+			s.State = StateQuiet
+			s.Next = time.Time{}
 		}
 	}
 }
@@ -124,7 +128,8 @@ func (s *Status) explainAttributes(h *History, step *Step, own, held, byHand []q
 		s.lasting = r.isPersistent()
 	}
 	if r := h.Refused(AttributesKey(s.Via, offer)); r != nil && r.isPersistent() {
-		offer, s.Next = nil, r.Next
+		offer = nil
+		s.Next = r.Next
 	}
 	s.Attributes, s.Refused, s.changing = Text(held), Text(Except(want, offer)), !Same(held, offer)
 	if s.Via != s.Path {
@@ -136,22 +141,33 @@ func (s *Status) explainAttributes(h *History, step *Step, own, held, byHand []q
 // step is the planned observation that would cover the resource.
 func (s *Status) explainGap(h *History, step *Step) {
 	s.Via = step.Path
-	switch r, room := h.Refused(Key{Path: step.Path}), h.limitRefusal(); {
+	r := h.Refused(Key{Path: step.Path})
+	room := h.limitRefusal()
+	switch {
 	case step.NoRoom && room != nil:
-		s.State, s.Next, s.lasting = StateNoRoom, room.Next, true
+		s.State = StateNoRoom
+		s.Next = room.Next
+		s.lasting = true
 		s.Cause = fmt.Sprintf("the device accepts no more than %d observations", room.Held)
 		if room.Held == 1 {
 			s.Cause = "the device accepts only one observation"
 		}
 	case step.NoRoom:
-		s.State, s.lasting = StateNoRoom, true
+		s.State = StateNoRoom
+		s.lasting = true
 		s.Cause = fmt.Sprintf("the server keeps at most %d observations per device", observe.MaxObservations)
 	case r == nil:
-		s.State, s.Cause = StateWaiting, "the server will request the observation when the device next checks in"
+		s.State = StateWaiting
+		s.Cause = "the server will request the observation when the device next checks in"
 	case r.Reason == Canceled:
-		s.State, s.Next, s.Cause = StateCanceled, r.Next, "a command has canceled the observation"
+		s.State = StateCanceled
+		s.Next = r.Next
+		s.Cause = "a command has canceled the observation"
 	default:
-		s.State, s.Next, s.Cause, s.lasting = StateRefused, r.Next, r.cause(), r.isPersistent()
+		s.State = StateRefused
+		s.Next = r.Next
+		s.Cause = r.cause()
+		s.lasting = r.isPersistent()
 		s.unanswered = r.Reason == Silent && !s.lasting
 	}
 }
@@ -219,13 +235,15 @@ func AlarmTexts(all []Status) [2]string {
 // format string that takes the affected paths and the cause. Temporary problems are left out.
 func alarmText(all []Status, sentence string, causeOf func(*Status) string) string {
 	var causes, said []string
-	paths, count := map[string][]string{}, 0
+	paths := map[string][]string{}
+	count := 0
 	for i := range all {
 		cause := causeOf(&all[i])
 		if cause == "" || !all[i].lasting {
 			continue
 		}
-		if count++; count > maxNamed {
+		count++
+		if count > maxNamed {
 			continue
 		}
 		if !slices.Contains(causes, cause) {

@@ -236,7 +236,9 @@ func (h *History) Accepted(now time.Time, k Key, held int) {
 			r.Resolved = true
 		case k.Kind == Attributes || held <= r.Held:
 		case r.Kind == Room: // the device has more capacity than assumed, and perhaps even more than this
-			r.Held, r.Tries, r.Next = held, 0, now
+			r.Held = held
+			r.Tries = 0
+			r.Next = now
 		case r.Reason == Full:
 			r.Reason = Rejected // the failure was not caused by a lack of capacity
 		}
@@ -294,7 +296,8 @@ func (h *History) Tidy(now time.Time, set observe.Set) {
 func (h *History) refusesAllBelow(p lwm2m.Path, set observe.Set) (all bool) {
 	for i := range set {
 		if o := &set[i]; o.Paths[0] != p && p.Contains(o.Paths[0]) {
-			if all = h.Refused(KeyOf(o)) != nil; !all {
+			all = h.Refused(KeyOf(o)) != nil
+			if !all {
 				break
 			}
 		}

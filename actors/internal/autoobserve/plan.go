@@ -85,7 +85,8 @@ func newPlanner(w *Wanted, h *History) planner {
 	if h.IsEmpty() {
 		return p
 	}
-	p.refused, p.noInstances = map[lwm2m.Path]*Refusal{}, map[uint16]bool{}
+	p.refused = map[lwm2m.Path]*Refusal{}
+	p.noInstances = map[uint16]bool{}
 	for i := range h.Refusals {
 		if r := &h.Refusals[i]; r.Kind == Observation && !r.Resolved {
 			p.refused[r.Path] = r
@@ -200,7 +201,8 @@ func (p planner) countObject(l *layout) (taken, saved int) {
 	}
 	for i := range l.Instances {
 		t, s := p.count(l, i)
-		taken, saved = taken+t, saved+s
+		taken += t
+		saved += s
 	}
 	return taken, saved
 }
@@ -218,11 +220,14 @@ func (p planner) one(path lwm2m.Path) int {
 // the highest paths are merged first, because the device has already accepted the observations of the lowest
 // paths.
 func (p planner) merge(objects []layout) {
-	excess, savable := -p.limit(), 0
+	excess := -p.limit()
+	savable := 0
 	var order []*layout
 	for i := range slices.Backward(objects) {
 		taken, saved := p.countObject(&objects[i])
-		excess, savable, order = excess+taken, savable+saved, append(order, &objects[i])
+		excess += taken
+		savable += saved
+		order = append(order, &objects[i])
 	}
 	if excess <= 0 {
 		return
@@ -230,13 +235,16 @@ func (p planner) merge(objects []layout) {
 	slices.SortStableFunc(order, func(a, b *layout) int { return cmp.Compare(thresholds(a.Resources), thresholds(b.Resources)) })
 	for _, l := range order {
 		if taken, saved := p.countObject(l); excess > savable && taken-saved > 1 && p.canShare(l.path()) {
-			l.whole, excess, savable = true, excess-(taken-1), savable-saved
+			l.whole = true
+			excess -= (taken - 1)
+			savable -= saved
 		}
 	}
 	for _, l := range order {
 		for i := len(l.shared) - 1; i >= 0 && excess > 0 && !l.whole; i-- {
 			if _, saved := p.count(l, i); saved > 0 {
-				l.shared[i], excess = true, excess-saved
+				l.shared[i] = true
+				excess -= saved
 			}
 		}
 	}
@@ -248,7 +256,8 @@ const maxSteps = 2 * observe.MaxObservations
 
 // appendSteps appends one Step for each observation in the layout l.
 func (p planner) appendSteps(steps []Step, l *layout) []Step {
-	common, all := commonAttributes(l.Resources), 0
+	common := commonAttributes(l.Resources)
+	all := 0
 	for _, r := range l.Resources {
 		all += weight(r)
 	}
@@ -266,7 +275,8 @@ func (p planner) appendSteps(steps []Step, l *layout) []Step {
 		}
 		first := len(steps)
 		for _, r := range l.Resources {
-			at, resources := len(steps), weight(r)
+			at := len(steps)
+			resources := weight(r)
 			if r.ID == protocol.SensorUnits { // the unit comes first even if it is itself marked for observation
 				at = first
 			}
@@ -321,20 +331,25 @@ func (p planner) markExcessSteps(steps []Step) {
 	slices.SortStableFunc(order, func(a, b *Step) int {
 		return cmp.Or(cmp.Compare(b.resources, a.resources), cmp.Compare(tries(a), tries(b)))
 	})
-	room, places, probed := p.history.limitRefusal(), p.limit(), false
+	room := p.history.limitRefusal()
+	places := p.limit()
+	probed := false
 	for i, s := range order {
 		switch {
 		case i >= observe.MaxObservations-len(p.ByHand):
 			s.NoRoom = true
 		case !p.takesRoom(s.Path):
 		case places > 0:
-			if places--; room != nil && tries(s) > 0 && tries(s) <= quickTries {
+			places--
+			if room != nil && tries(s) > 0 && tries(s) <= quickTries {
 				s.NotBefore = time.Time{} // it failed for lack of capacity, which is available at this point
 			}
 		default:
 			s.NoRoom = true
-			if s.Probe = room != nil && !probed && s.resources > 0; s.Probe {
-				probed, s.NotBefore = true, room.Next
+			s.Probe = room != nil && !probed && s.resources > 0
+			if s.Probe {
+				probed = true
+				s.NotBefore = room.Next
 			}
 		}
 	}

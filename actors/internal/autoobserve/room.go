@@ -29,9 +29,11 @@ func (h *History) HasRoom(held int) bool {
 // failures. It may also set or discard the device's assumed limit of observations.
 func (h *History) judgeFailure(r *Refusal, wait time.Duration) {
 	if old := h.Refused(r.Key); old != nil && old.Read {
-		r.Read, r.Reason = true, old.Reason
+		r.Read = true
+		r.Reason = old.Reason
 	}
-	room, witness := h.limitRefusal(), h.fullAt(r.Held)
+	room := h.limitRefusal()
+	witness := h.fullAt(r.Held)
 	switch {
 	case room != nil && r.Held >= room.Held:
 		r.Reason = Full
@@ -62,7 +64,8 @@ func (h *History) setObservationLimit(r Refusal) {
 	h.forget(func(old Refusal) bool {
 		return old.Kind == Observation && old.Reason == Failed && old.Path.Len() < 3 && old.Held >= r.Held
 	})
-	r.Kind, r.Tries = Room, 1
+	r.Kind = Room
+	r.Tries = 1
 	h.Refusals = append(h.Refusals, r)
 }
 
@@ -77,7 +80,9 @@ func (h *History) NeedsRead(k Key) bool {
 // returned the value. The Read counts as one more attempt.
 func (h *History) ReadEnded(k Key, readable bool) {
 	if r := h.Refused(k); r != nil {
-		if r.Read, r.Tries = true, r.Tries+1; readable {
+		r.Read = true
+		r.Tries++
+		if readable {
 			r.Reason = Full
 		}
 	}

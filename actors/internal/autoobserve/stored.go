@@ -52,10 +52,14 @@ func Parse(f *wire.Fields) History {
 	for range n {
 		r := Refusal{Key: Key{Kind: Kind(f.Byte())}, Reason: Reason(f.Byte()), Code: coap.Code(f.Byte())}
 		flags := f.Byte()
-		r.Resolved, r.Read = flags&flagResolved != 0, flags&flagRead != 0
-		r.Tries, r.Held = int(f.Byte()), int(min(f.Uvarint(), observe.MaxObservations))
-		r.At, r.Next = f.Time(), f.Time()
-		r.Path, r.Text = f.Path(), f.Text()
+		r.Resolved = flags&flagResolved != 0
+		r.Read = flags&flagRead != 0
+		r.Tries = int(f.Byte())
+		r.Held = int(min(f.Uvarint(), observe.MaxObservations))
+		r.At = f.Time()
+		r.Next = f.Time()
+		r.Path = f.Path()
+		r.Text = f.Text()
 		h.Refusals = append(h.Refusals, r)
 	}
 	h.Cancels = observe.Parse(f)

@@ -38,7 +38,8 @@ type Counts []Count
 func (list Counts) Of(now time.Time, request string) (c Count) {
 	key := crc32.ChecksumIEEE([]byte(request))
 	if i := slices.IndexFunc(list, func(c Count) bool { return c.Request == key }); i >= 0 {
-		if c = list[i]; c.expired(now) {
+		c = list[i]
+		if c.expired(now) {
 			c.N = 0
 		}
 	}

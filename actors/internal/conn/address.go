@@ -55,8 +55,11 @@ func (c Conn) followAddress(from wire.ReturnPath, length int, records []session.
 	if isNewest {
 		fx.AddNotice(effects.AddressMoved, c.Host.Name(), from.Peer.String())
 		move := c.addressMove()
-		move.previous, move.received, move.sent = r.Path.Peer, int32(length), 0
-		*r.Path, *r.Unproven = from, true
+		move.previous = r.Path.Peer
+		move.received = int32(length)
+		move.sent = 0
+		*r.Path = from
+		*r.Unproven = true
 	}
 	return false
 }
@@ -84,7 +87,8 @@ func (c Conn) SendRequest(m *coap.Message, fx *effects.Effects) {
 	move := c.addressMove()
 	move.hasWithheldRequest = true
 	if !move.isPinging {
-		move.pingID, move.isPinging = c.State.exchanges.ids.Next(), true
+		move.pingID = c.State.exchanges.ids.Next()
+		move.isPinging = true
 		*c.Record.Changed = true
 	}
 	fx.AddNotice(effects.Probed, c.Host.Name(), path.Peer.String())
@@ -106,7 +110,8 @@ func (c Conn) sendWithheldRequest(now time.Time, fx *effects.Effects) {
 		return
 	}
 	hasWithheldRequest := move.hasWithheldRequest
-	move.hasWithheldRequest, move.isPinging = false, false
+	move.hasWithheldRequest = false
+	move.isPinging = false
 	if hasWithheldRequest {
 		c.Host.RepeatRequest(now, fx)
 	}

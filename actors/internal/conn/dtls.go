@@ -18,7 +18,8 @@ type dtlsChannel struct{}
 // before anything leaves that the records have caused.
 func (dtlsChannel) receive(c Conn, now time.Time, d Datagram, fx *effects.Effects) Outcome {
 	main := c.mainSession()
-	records, err := []session.Content(nil), ErrNoSession
+	var records []session.Content
+	err := ErrNoSession
 	if main.Exists() && !c.isFromSideSession(d.Path.Peer) {
 		*d.Plaintext = slices.Grow((*d.Plaintext)[:0], len(d.Bytes))[:len(d.Bytes)]
 		records, err = main.live.OpenInto(*d.Plaintext, d.Bytes)

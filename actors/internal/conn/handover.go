@@ -125,7 +125,8 @@ func (h *handover) enqueue(now time.Time, path wire.ReturnPath) (isNext, isInUse
 		return false, false
 	}
 	if i < 0 {
-		i, h.successors = len(h.successors), append(h.successors, successor{})
+		i = len(h.successors)
+		h.successors = append(h.successors, successor{})
 	}
 	isInUse = h.successors[i].isOpen || path.Secure()
 	h.successors[i] = successor{path: path, asked: now}
@@ -184,7 +185,8 @@ func (c Conn) AwaitsOldStream(now time.Time, path wire.ReturnPath, fx *effects.E
 // finishStream asks the node of the current TCP connection to deliver its messages and to close it.
 func (c Conn) finishStream(now time.Time, fx *effects.Effects) {
 	if h := c.pendingHandover(); h.begun.IsZero() {
-		h.begun, h.heard = now, now
+		h.begun = now
+		h.heard = now
 	}
 	finish := coap.Message{Type: coap.NonConfirmable, Code: relaysignal.Drain, Payload: []byte(WhyConnectedAgain)}
 	fx.SendBytes(*c.Record.Path, c.encode(&finish))

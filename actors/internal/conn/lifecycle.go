@@ -89,7 +89,9 @@ func (c Conn) replaceMainSession(
 	main, secret, state := BeginSession(live, c.Host.Keys(), c.secretOwner())
 	c.State.main = main
 	c.setSecret(secret)
-	*c.Record.Session, *c.Record.Path, *c.Record.Unproven = state, path, false
+	*c.Record.Session = state
+	*c.Record.Path = path
+	*c.Record.Unproven = false
 
 	if main.isRouted() {
 		fx.Signposts = append(fx.Signposts, effects.Signpost{Sign: main.sign(path.Peer)})
@@ -158,7 +160,9 @@ func (c Conn) removeMainSession(fx *effects.Effects) {
 	if main.isRouted() {
 		fx.Signposts = append(fx.Signposts, effects.Signpost{Sign: main.sign(c.Record.Path.Peer), Clear: true})
 	}
-	c.State.main, c.State.move = Session{}, nil
-	*c.Record.Session, *c.Record.Unproven = nil, false
+	c.State.main = Session{}
+	c.State.move = nil
+	*c.Record.Session = nil
+	*c.Record.Unproven = false
 	c.deleteSecret(fx)
 }

@@ -50,7 +50,8 @@ func (c Conn) Flush() {
 	}
 	state, hasChanged := c.State.main.AppendChangedState(c.State.stateBuffer[:0])
 	if hasChanged {
-		*c.Record.Session, *c.Record.Changed = state, true
+		*c.Record.Session = state
+		*c.Record.Changed = true
 	}
 }
 
@@ -118,7 +119,9 @@ func (c Conn) loadMainSession() (main Session, err error) {
 
 // setSecret replaces the encrypted secret. Clearing SecretApart makes the next write store the new secret.
 func (c Conn) setSecret(secret []byte) {
-	*c.Record.Secret, *c.Record.SecretApart, *c.Record.Changed = secret, false, true
+	*c.Record.Secret = secret
+	*c.Record.SecretApart = false
+	*c.Record.Changed = true
 }
 
 // deleteSecret forgets the secret and deletes its record.

@@ -60,13 +60,16 @@ func IdentifyRequest(client *exchange.Client, r *exchange.Request) agenda.Reques
 // NoteAttempt stores the ID of that request in an operation's attempt, for RepeatAttempt.
 func NoteAttempt(a *operations.Attempt, client *exchange.Client, r *exchange.Request) {
 	id := IdentifyRequest(client, r)
-	a.MessageID, a.Token = id.MessageID, id.Token
+	a.MessageID = id.MessageID
+	a.Token = id.Token
 }
 
 // RepeatAttempt gives a request the identity of an earlier attempt. If the device has received that attempt, it
 // recognises the request as a duplicate and does not execute it again.
 func RepeatAttempt(r *exchange.Request, a *operations.Attempt) {
-	r.Token, r.MessageID, r.UseMessageID = []byte(a.Token), a.MessageID, true
+	r.Token = []byte(a.Token)
+	r.MessageID = a.MessageID
+	r.UseMessageID = true
 }
 
 // IsRepeatedAttempt reports whether RepeatAttempt was applied to a request.

@@ -92,7 +92,8 @@ func parseSideSessions(b []byte, keys Keys) ([]*sideSession, error) {
 	}
 	var sides []*sideSession
 	for f.Len() > 0 {
-		flags, serial := f.Byte(), f.Uvarint()
+		flags := f.Byte()
+		serial := f.Uvarint()
 		path, _, err := wire.ParseReturnPath(f.Bytes())
 		if err != nil {
 			return nil, errSideRecord

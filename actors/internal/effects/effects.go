@@ -65,7 +65,10 @@ func (e *Effects) Reset() {
 	e.expiries = nil
 	clear(e.Notices)
 	e.Notices = e.Notices[:0]
-	e.Wake, e.Failed, e.Traced, e.recorder = time.Time{}, nil, nil, nil
+	e.Wake = time.Time{}
+	e.Failed = nil
+	e.Traced = nil
+	e.recorder = nil
 	if cap(e.arena) > maxArena {
 		e.arena = nil
 	}
@@ -82,7 +85,10 @@ func CallAfterCommit[T any](f func(T), arg T, fx *Effects) {
 }
 
 // IncludeRecords notes that Batch contains everything that the recorder has written so far.
-func (e *Effects) IncludeRecords(r *history.Recorder) { e.recorder, e.recorded = r, r.Written() }
+func (e *Effects) IncludeRecords(r *history.Recorder) {
+	e.recorder = r
+	e.recorded = r.Written()
+}
 
 // Committed must be called when Batch is in the store. It frees the recorder's copies of the records in Batch.
 func (e *Effects) Committed() {

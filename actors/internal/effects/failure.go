@@ -47,7 +47,8 @@ func Run(fx *Effects, handle func()) (isAborted bool) {
 	defer func() {
 		r := recover()
 		var a aborted
-		if a, isAborted = r.(aborted); isAborted {
+		a, isAborted = r.(aborted)
+		if isAborted {
 			fx.Fail(a)
 			for _, undo := range fx.undos {
 				undo()

@@ -54,7 +54,8 @@ func (m *Message) covers(instance lwm2m.Path) bool {
 // is removed from the list, unless the response has no values of that object at all and the device's registration
 // contradicts it. A package that is in doubt after a restore needs stronger evidence; see unclearInstances.
 func (t Tracker) FollowMessage(now time.Time, m *Message, fx *effects.Effects) {
-	unclear, usable := t.unclearInstances(m), m.News
+	unclear := t.unclearInstances(m)
+	usable := m.News
 	if len(unclear) > 0 {
 		isUnclear := func(n lwm2m.Node) bool { return slices.Contains(unclear, n.Path.Prefix(2)) }
 		usable = slices.DeleteFunc(slices.Clone(m.News), isUnclear)

@@ -80,14 +80,16 @@ func (p *Part) advanceOperation(now time.Time, d *Device) {
 	case !d.Listens && !d.Asked: // a block transfer may keep a queue-mode device busy beyond its awake time
 		p.slot = false
 	}
-	if p.Progress.Cell = ""; p.slot {
+	p.Progress.Cell = ""
+	if p.slot {
 		p.Progress.Cell = cmp.Or(d.Cell, p.cell) // count a moving transfer in its new cell; pausing would abort it on many clients
 	}
 	p.setFlag(participant.Transferring, p.slot)
 	// A queue-mode device stays Asleep until its operation begins, so that a wake-up without a permit
 	// costs neither a progress report nor a timer.
 	wakesInVain := p.phase == waiting && !d.SleepsAt.IsZero()
-	if p.set(participant.Asleep, "", ""); d.Listens && !wakesInVain || p.slot {
+	p.set(participant.Asleep, "", "")
+	if d.Listens && !wakesInVain || p.slot {
 		p.Progress.State = participant.Running
 	}
 	away := d.Suspended || reached(now, d.MissedAt) || !d.Registered && d.MissedAt.IsZero()
@@ -126,9 +128,11 @@ func (p *Part) judgeSilence(now time.Time, d *Device) {
 	}
 	reason := "The device has not reconnected since it was told to install."
 	if !p.Progress.Has(participant.Unheard) {
-		p.silentAt, reason = silent, "The device responded after the change, but then missed its check-in."
+		p.silentAt = silent
+		reason = "The device responded after the change, but then missed its check-in."
 	}
-	if p.set(participant.Silent, participant.Silence, reason); reached(now, fails) {
+	p.set(participant.Silent, participant.Silence, reason)
+	if reached(now, fails) {
 		p.Progress.State = participant.Failed
 	}
 }

@@ -82,7 +82,8 @@ func New(t participant.Terms) *Part { return &Part{Terms: t} }
 // Attempt starts a new attempt to apply the campaign's change to the device. The caller has just created the
 // operation op from the command c. The command is saved if a retry is still possible.
 func (p *Part) Attempt(op ids.Operation, c Command) {
-	p.phase, p.permits = waiting, permits{}
+	p.phase = waiting
+	p.permits = permits{}
 	p.Progress.Operation = op
 	p.Progress.Attempt++
 	p.Progress.Flags &= participant.Begun
@@ -123,7 +124,8 @@ func (p *Part) Restored(firmwareVersion string) bool {
 	if p.phase != retrying || p.Subjects != nil {
 		return false
 	}
-	p.Terms.AfterRestore, p.Terms.FirmwareAtBackup = true, firmwareVersion
+	p.Terms.AfterRestore = true
+	p.Terms.FirmwareAtBackup = firmwareVersion
 	return true
 }
 
@@ -142,25 +144,35 @@ func (p *Part) Fail(cause participant.Cause, reason string) {
 // campaign's limit on unconfirmed installations.
 func (p *Part) conclude(d participant.Dismissal) {
 	unheard := p.awaitsSignOfLife()
-	if p.end(d.State, d.Cause, d.Reason); unheard {
-		p.phase, p.dismissal = returning, &participant.Dismissal{State: d.State, Cause: d.Cause, Reason: p.Progress.Reason}
+	p.end(d.State, d.Cause, d.Reason)
+	if unheard {
+		p.phase = returning
+		p.dismissal = &participant.Dismissal{State: d.State, Cause: d.Cause, Reason: p.Progress.Reason}
 		p.Progress.Flags |= participant.Unheard
 	}
 }
 
 func (p *Part) end(s participant.State, cause participant.Cause, reason string) {
-	p.phase, p.permits, p.Command, p.Rollout, p.check, p.Why = ended, permits{}, Command{}, nil, nil, ""
+	p.phase = ended
+	p.permits = permits{}
+	p.Command = Command{}
+	p.Rollout = nil
+	p.check = nil
+	p.Why = ""
 	p.Progress.Flags &= participant.Begun | participant.Told
 	p.Progress.Cell = ""
 	p.set(s, cause, reason)
 }
 
 func (p *Part) set(s participant.State, cause participant.Cause, reason string) {
-	p.Progress.State, p.Progress.Cause, p.Progress.Reason = s, cause, participant.ClipReason(reason)
+	p.Progress.State = s
+	p.Progress.Cause = cause
+	p.Progress.Reason = participant.ClipReason(reason)
 }
 
 func (p *Part) setFlag(f participant.Flags, on bool) {
-	if p.Progress.Flags &^= f; on {
+	p.Progress.Flags &^= f
+	if on {
 		p.Progress.Flags |= f
 	}
 }

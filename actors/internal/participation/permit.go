@@ -47,16 +47,20 @@ const maxBackoff = 3
 func (p *Part) needs(s Step) (r participant.PermitRequest) {
 	switch s {
 	case Begin:
-		r.Start, r.Slot = true, true
+		r.Start = true
+		r.Slot = true
 	case Transfer:
 		r.Slot = !p.slot
 	case MakeWay:
-		r.Slot, r.Install = !p.slot, true
+		r.Slot = !p.slot
+		r.Install = true
 	case Install:
-		r.Start, r.Slot = p.phase == waiting, p.phase == waiting
+		r.Start = p.phase == waiting
+		r.Slot = p.phase == waiting
 		// The device counts as an unconfirmed installation until a progress report clears the Unheard
 		// flag, so until then it needs no new place.
-		r.Install, r.Place = true, !p.Progress.Has(participant.Unheard) && !p.reported.Has(participant.Unheard)
+		r.Install = true
+		r.Place = !p.Progress.Has(participant.Unheard) && !p.reported.Has(participant.Unheard)
 	}
 	return r
 }
@@ -64,7 +68,8 @@ func (p *Part) needs(s Step) (r participant.PermitRequest) {
 // Allows reports whether the campaign allows step s on the device now. That is the case if the step needs no
 // permission, or if the campaign has granted permission that has not expired.
 func (p *Part) Allows(now time.Time, s Step) bool {
-	need, has := p.needs(s), p.granted
+	need := p.needs(s)
+	has := p.granted
 	if need == (participant.PermitRequest{}) {
 		return true
 	}
@@ -84,7 +89,8 @@ func (p *Part) AwaitsPermit() bool {
 // operation's current command line. The caller must store the Part before it sends the request.
 func (p *Part) Take(now time.Time, s Step, line int) (allowed bool) {
 	need := p.needs(s)
-	if allowed = p.Allows(now, s); !allowed || need == (participant.PermitRequest{}) {
+	allowed = p.Allows(now, s)
+	if !allowed || need == (participant.PermitRequest{}) {
 		return allowed
 	}
 	p.phase = underWay
@@ -93,7 +99,9 @@ func (p *Part) Take(now time.Time, s Step, line int) (allowed bool) {
 		p.Progress.Permit = p.permit.Number
 	}
 	if need.Slot {
-		p.slot, p.cell, p.movedAt = true, p.permit.Cell, now
+		p.slot = true
+		p.cell = p.permit.Cell
+		p.movedAt = now
 	}
 	if s == MakeWay {
 		p.noteTold(now)
@@ -149,9 +157,11 @@ func (p *Part) Ask(now time.Time, s Step) (r participant.PermitRequest, due bool
 		return r, false, p.remindAt()
 	}
 	if !p.asked.IsZero() {
-		p.unanswered, p.Why = min(p.unanswered+1, maxBackoff), "The campaign has not yet responded to the request for permission to continue."
+		p.unanswered = min(p.unanswered+1, maxBackoff)
+		p.Why = "The campaign has not yet responded to the request for permission to continue."
 	}
-	p.asked, p.askAt = now, now.Add(participant.PermitLifetime<<p.unanswered)
+	p.asked = now
+	p.askAt = now.Add(participant.PermitLifetime << p.unanswered)
 	r = p.needs(s)
 	r.Campaign = p.Terms.Campaign
 	return r, true, p.remindAt()
@@ -182,13 +192,19 @@ func (p *Part) Answered(now, asked time.Time, r participant.PermitRequest, permi
 	if p.asked.IsZero() || asked.UnixMilli() != p.asked.UnixMilli() {
 		return false
 	}
-	p.asked, p.unanswered = time.Time{}, 0
+	p.asked = time.Time{}
+	p.unanswered = 0
 	if !permit.Granted {
 		p.lastWait = max(permit.Wait, time.Second)
-		p.askAt, p.Why = now.Add(p.lastWait), participant.ClipReason(permit.Why)
+		p.askAt = now.Add(p.lastWait)
+		p.Why = participant.ClipReason(permit.Why)
 		return false
 	}
-	p.askAt, p.lastWait, p.Why = time.Time{}, 0, ""
-	p.granted, p.permit, p.validAt = r, permit, asked
+	p.askAt = time.Time{}
+	p.lastWait = 0
+	p.Why = ""
+	p.granted = r
+	p.permit = permit
+	p.validAt = asked
 	return true
 }

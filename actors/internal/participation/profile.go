@@ -39,8 +39,10 @@ func (p *Part) ProfileReadAnswered(now time.Time, path lwm2m.Path, notFound bool
 		return
 	}
 	v, reason := p.check.ReadAnswered(now, path, notFound, values)
-	if p.failProfile(v, reason); v == desired.Later {
-		p.watchEnd, p.checkedIn = now.Add(min(p.Terms.Watch, checkPause)), false
+	p.failProfile(v, reason)
+	if v == desired.Later {
+		p.watchEnd = now.Add(min(p.Terms.Watch, checkPause))
+		p.checkedIn = false
 	}
 }
 

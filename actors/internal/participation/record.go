@@ -46,7 +46,8 @@ func Append(dst []byte, parts []*Part) []byte {
 	}
 	dst = append(dst, version)
 	for _, p := range parts {
-		if dst = p.append(dst); version >= alarmsVersion {
+		dst = p.append(dst)
+		if version >= alarmsVersion {
 			dst = wire.AppendText(dst, string(p.Terms.WatchAlarms))
 		}
 		if version >= subjectsVersion {
@@ -78,7 +79,8 @@ func Parse(b []byte) (parts []*Part, err error) {
 	}
 	for f.Len() > 0 && len(parts) < MaxParts {
 		p := parsePart(&f)
-		if parts = append(parts, p); version >= alarmsVersion {
+		parts = append(parts, p)
+		if version >= alarmsVersion {
 			p.Terms.WatchAlarms = participant.AlarmChoice(f.Text())
 		}
 		if version >= subjectsVersion {
@@ -87,7 +89,8 @@ func Parse(b []byte) (parts []*Part, err error) {
 			}
 		}
 		if version >= restoredVersion && f.Byte() != 0 {
-			p.Terms.AfterRestore, p.Terms.FirmwareAtBackup = true, f.Text()
+			p.Terms.AfterRestore = true
+			p.Terms.FirmwareAtBackup = f.Text()
 		}
 	}
 	if f.Err() != nil {
@@ -124,7 +127,8 @@ func (p *Part) append(dst []byte) []byte {
 	} else if p.check != nil {
 		o.profile = string(p.check.Append(nil))
 	}
-	if o.dismissed = p.Dismissed(); o.dismissed {
+	o.dismissed = p.Dismissed()
+	if o.dismissed {
 		o.dismissal = *p.dismissal
 	}
 	if p.versionPath != (lwm2m.Path{}) {
@@ -158,13 +162,16 @@ func (p *Part) append(dst []byte) []byte {
 func parsePart(f *wire.Fields) *Part {
 	progress, rest, err := participant.ParseProgress(f.Peek())
 	f.Cut(f.Len() - len(rest))
-	p, o := &Part{Progress: progress, reported: progress, phase: phase(f.Byte())}, optional{}
+	p := &Part{Progress: progress, reported: progress, phase: phase(f.Byte())}
+	o := optional{}
 	bits := f.Byte()
-	p.unanswered, o.dismissal.State = f.Byte(), participant.State(f.Byte())
+	p.unanswered = f.Byte()
+	o.dismissal.State = participant.State(f.Byte())
 	for range f.Byte() {
 		p.Terms.RetryAfter = append(p.Terms.RetryAfter, time.Duration(f.Uvarint()))
 	}
-	p.reports, p.toldLine = uint32(f.Uvarint()), int(f.Uvarint())
+	p.reports = uint32(f.Uvarint())
+	p.toldLine = int(f.Uvarint())
 	flags, numbers, times, texts := p.fields(&o)
 	for i, on := range flags {
 		*on = bits&(1<<i) != 0
@@ -224,7 +231,8 @@ func (c Claim) Append(dst []byte) []byte {
 // ParseClaim decodes a Claim that Claim.Append encoded.
 func ParseClaim(b []byte) (Claim, error) {
 	f := wire.NewFields(b)
-	version, c := f.Byte(), Claim{f.Varint(), f.Varint()}
+	version := f.Byte()
+	c := Claim{f.Varint(), f.Varint()}
 	if version != recordVersion || f.Err() != nil {
 		return Claim{}, errRecord
 	}

@@ -67,7 +67,8 @@ func (p *Part) CheckedIn() {
 // device.
 func (p *Part) Requested(now time.Time) {
 	if p.back { // no response was outstanding until this request
-		p.back, p.unheardAt = false, now
+		p.back = false
+		p.unheardAt = now
 	}
 }
 

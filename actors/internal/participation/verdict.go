@@ -22,7 +22,9 @@ func (p *Part) FollowJob(now time.Time, s *firmware.Summary, versionPath lwm2m.P
 		if p.Open() {
 			p.markToldToInstall(now) // the device may have installed on its own between two reads of its state
 			p.Succeed(now)
-			p.versionPath, p.newVersion, p.usualGap = versionPath, s.NewVersion, s.UsualGap
+			p.versionPath = versionPath
+			p.newVersion = s.NewVersion
+			p.usualGap = s.UsualGap
 		}
 	case s.Stage == firmware.Failed, s.Stage == firmware.Cancelled:
 		p.jobFailed(now, s.Cause, s.Verdict)
@@ -43,9 +45,12 @@ func (p *Part) jobFailed(now time.Time, cause participant.Cause, verdict string)
 	case mayRetry && p.superseded:
 		p.Dismiss(Taken)
 	case mayRetry:
-		p.phase, p.permits, p.Why = retrying, permits{}, ""
+		p.phase = retrying
+		p.permits = permits{}
+		p.Why = ""
 		p.retryAt = now.Add(p.Terms.RetryAfter[p.Progress.Attempt-1])
-		p.Progress.Flags, p.Progress.Cell = participant.Begun|participant.Retrying, ""
+		p.Progress.Flags = participant.Begun | participant.Retrying
+		p.Progress.Cell = ""
 		p.set(participant.Planned, cause, verdict)
 	default:
 		p.Fail(cause, verdict)
@@ -60,7 +65,8 @@ func (p *Part) EndRollout(now time.Time, v desired.Verdict, reason string) {
 		p.endAsUpToDate()
 	case desired.Changed:
 		check := p.Rollout.Check()
-		if p.Succeed(now); p.Watching() {
+		p.Succeed(now)
+		if p.Watching() {
 			p.check = check
 		}
 		p.AwaitReturn(now)
@@ -113,7 +119,8 @@ func (p *Part) Succeed(now time.Time) {
 	if p.toldAt.IsZero() { // the command sent no request to the device
 		p.toldAt = now
 	}
-	p.phase, p.watchEnd = watching, now.Add(p.Terms.Watch)
+	p.phase = watching
+	p.watchEnd = now.Add(p.Terms.Watch)
 	p.Progress.Flags |= participant.Watched
 }
 

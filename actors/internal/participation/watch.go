@@ -22,13 +22,16 @@ func (p *Part) Registered(now time.Time, ev firmware.Registered) {
 	}
 	p.reread = p.Watching() && p.newVersion != ""
 	if !p.Watching() || ev.IsCheckIn(p.usualGap) || ev.Slept > 0 && p.Terms.Kind != participant.Firmware {
-		p.registered, p.registers = time.Time{}, 0
+		p.registered = time.Time{}
+		p.registers = 0
 		return
 	}
 	if now.Sub(p.registered) > bootLoopTime {
-		p.registered, p.registers = now, 0
+		p.registered = now
+		p.registers = 0
 	}
-	if p.registers++; p.registers >= bootLoopRegisters {
+	p.registers++
+	if p.registers >= bootLoopRegisters {
 		p.Fail(participant.BootLoop, fmt.Sprintf("The device keeps restarting: it registered %d times within %.0f min.", p.registers, bootLoopTime.Minutes()))
 	}
 }
@@ -83,12 +86,14 @@ func (p *Part) ReadAnswered(now time.Time, version string) {
 	case version != "":
 		p.SawVersion(now, version)
 	case uint64(p.misses) < uint64(len(versionPauses)):
-		p.reread, p.retryAt = true, now.Add(versionPauses[p.misses])
+		p.reread = true
+		p.retryAt = now.Add(versionPauses[p.misses])
 		p.misses++
 	case p.WatchIsOver(now):
 		p.Fail(participant.Unverified, fmt.Sprintf("The device installed %s, but its version (%s) can no longer be read.", p.newVersion, p.versionPath))
 	default: // try again at the end of the monitoring period
-		p.reread, p.misses = false, 0
+		p.reread = false
+		p.misses = 0
 	}
 }
 

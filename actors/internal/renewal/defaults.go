@@ -40,7 +40,8 @@ func (d *Defaults) Set(p lwm2m.Path, seconds int64) (changed bool) {
 		if seconds <= 0 || len(*d) == maxAccounts {
 			return false
 		}
-		i, *d = len(*d), append(*d, account{instance: p.Instance()})
+		i = len(*d)
+		*d = append(*d, account{instance: p.Instance()})
 	}
 	before := (*d)[i]
 	if value := uint32(min(max(seconds, 0), math.MaxUint32)); p.Resource() == minPeriodResource {
@@ -83,7 +84,8 @@ func (d Defaults) Periods(list *link.ObjectList) (pmin, pmax time.Duration) {
 		listed = d
 	}
 	for _, a := range listed {
-		pmin, pmax = max(pmin, time.Duration(a.pmin)*time.Second), max(pmax, time.Duration(a.pmax)*time.Second)
+		pmin = max(pmin, time.Duration(a.pmin)*time.Second)
+		pmax = max(pmax, time.Duration(a.pmax)*time.Second)
 	}
 	if slices.ContainsFunc(listed, func(a account) bool { return a.pmax == 0 }) {
 		return pmin, 0
@@ -105,7 +107,9 @@ func (d Defaults) Append(dst []byte) []byte {
 // it marks f as failed.
 func ParseDefaults(f *wire.Fields) (d Defaults) {
 	for f.Len() > 0 && !f.CutOff() && len(d) < maxAccounts {
-		instance, pmin, pmax := f.Uint16(), f.Uvarint(), f.Uvarint()
+		instance := f.Uint16()
+		pmin := f.Uvarint()
+		pmax := f.Uvarint()
 		if max(pmin, pmax) > math.MaxUint32 {
 			f.Fail()
 		}

@@ -78,7 +78,8 @@ func (s *State) IsPostponed(heard time.Time, wakeUp time.Duration) bool {
 func IsDueWithoutState(h Hint, period time.Duration, since time.Time, f *Facts) bool {
 	s := State{period: seconds(period), renewed: instantOf(since), spent: allowance}
 	if f.Confirmed.After(since) {
-		s.flags, s.spent = notified, hintAllowance
+		s.flags = notified
+		s.spent = hintAllowance
 	}
 	if h != NoHint {
 		s.NoteHint(h, f)

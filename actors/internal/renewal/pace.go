@@ -33,7 +33,8 @@ func (p pace) interval() time.Duration {
 	if p < oneSecond {
 		return 0
 	}
-	steps, milliseconds := p-oneSecond, [stepsPerDoubling]time.Duration{1000, 1189, 1414, 1682}
+	steps := p - oneSecond
+	milliseconds := [stepsPerDoubling]time.Duration{1000, 1189, 1414, 1682}
 	return milliseconds[steps%stepsPerDoubling] * time.Millisecond << (steps / stepsPerDoubling)
 }
 
@@ -43,7 +44,9 @@ func (p pace) after(previous, now time.Time) pace {
 	if p == notLearning {
 		return p
 	}
-	switch seen, step := paceOf(now.Sub(previous)), intervalsPerStep*p.interval().Milliseconds(); {
+	seen := paceOf(now.Sub(previous))
+	step := intervalsPerStep * p.interval().Milliseconds()
+	switch {
 	case p == unknownPace:
 		return seen
 	case seen >= p:

@@ -49,7 +49,8 @@ func Parse(f *wire.Fields) (s State) {
 		*n = uint32(value)
 	}
 	if s.renewed != 0 {
-		s.spent, s.repetitions = f.Byte(), f.Byte()
+		s.spent = f.Byte()
+		s.repetitions = f.Byte()
 	}
 	return s
 }

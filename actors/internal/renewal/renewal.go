@@ -116,7 +116,8 @@ func (s *State) Notified(f *Facts) (forOthers Hint) {
 		if s.has(onTrial) {
 			forOthers = s.noteReturn(gap)
 		}
-		if s.flags &^= steady; s.pace.matches(gap) {
+		s.flags &^= steady
+		if s.pace.matches(gap) {
 			s.flags |= steady
 		}
 		s.pace = s.pace.after(f.Confirmed, f.Now)
@@ -148,7 +149,8 @@ func (s *State) Confirm() {
 	if !s.isFruitless() {
 		s.flags &^= onTrial
 	}
-	s.hintWait, s.silenceWait = 0, 0
+	s.hintWait = 0
+	s.silenceWait = 0
 	s.flags &^= renewing | notified | afterOutage
 }
 

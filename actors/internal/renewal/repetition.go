@@ -41,7 +41,8 @@ func (s *State) Repeat(now time.Time) bool {
 	if at := s.RepeatAt(); at.IsZero() || now.Before(at) {
 		return false
 	}
-	s.hintWait, s.repetitions = 0, min(s.repetitions, maxRepetitions-1)+1
+	s.hintWait = 0
+	s.repetitions = min(s.repetitions, maxRepetitions-1) + 1
 	return true
 }
 

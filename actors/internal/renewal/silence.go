@@ -32,7 +32,8 @@ func (s *State) SetPeriod(period time.Duration, f *Facts) {
 	if s.period == seconds(period) {
 		return
 	}
-	s.period, s.silenceWait = seconds(period), 0
+	s.period = seconds(period)
+	s.silenceWait = 0
 	if at := s.PeriodMissedAt(f); !at.IsZero() && at.Before(f.Now.Add(period)) {
 		s.silenceWait = instantOf(f.Now.Add(quietPeriods * s.maxPeriod()))
 	}
@@ -119,7 +120,8 @@ func (s *State) noteSilence(f *Facts) {
 // deadlineByPace returns the time by which a notification must arrive, given the device's last message. It returns the
 // zero time if that message came too early to raise a suspicion.
 func (s *State) deadlineByPace(f *Facts) time.Time {
-	usual, overdue := s.pace.interval(), f.Confirmed.Add(s.toleratedSilence())
+	usual := s.pace.interval()
+	overdue := f.Confirmed.Add(s.toleratedSilence())
 	// The message may be the first after a sleep or an outage, so the device gets the time to notify.
 	wait := s.expectedGap() + s.extraWait()
 	switch {

@@ -66,11 +66,13 @@ func (c *cells) next(n uint32) uint32 { return binary.LittleEndian.Uint32(c.cell
 func (c *cells) link(n, next uint32) { binary.LittleEndian.PutUint32(c.cell(n), next) }
 
 func (c *cells) allocate() (n uint32) {
-	if c.used++; c.used > int(c.fresh) {
+	c.used++
+	if c.used > int(c.fresh) {
 		c.fresh++
 		return c.fresh - 1
 	}
-	n, c.spare = c.spare, c.next(c.spare)
+	n = c.spare
+	c.spare = c.next(c.spare)
 	return n
 }
 
@@ -88,7 +90,8 @@ func (c *cells) append(to *chain, b []byte) {
 			to.last = n
 		}
 		copied := copy(c.cell(to.last)[4+offset:], b)
-		b, to.size = b[copied:], to.size+uint32(copied)
+		b = b[copied:]
+		to.size += uint32(copied)
 	}
 }
 

@@ -33,7 +33,8 @@ func mergeTickets(a, b []ticket) []ticket {
 		if int32(b[0].serial-a[0].serial) < 0 { // serial numbers wrap around
 			a, b = b, a
 		}
-		merged, a = append(merged, a[0]), a[1:]
+		merged = append(merged, a[0])
+		a = a[1:]
 	}
 	return append(append(merged, a...), b...)
 }

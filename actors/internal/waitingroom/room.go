@@ -156,12 +156,14 @@ func (r *Room) putInLine(handle uint32, p place, line uint8) {
 // tenantIndex returns the index of the named tenant in r.byIndex, adding the tenant if necessary.
 func (r *Room) tenantIndex(name string) uint32 {
 	if r.places == nil {
-		r.places, r.tenants = map[uint32]place{}, map[string]*tenant{}
+		r.places = map[uint32]place{}
+		r.tenants = map[string]*tenant{}
 	}
 	t := r.tenants[name]
 	if t == nil {
 		t = &tenant{index: uint32(len(r.byIndex))}
-		r.tenants[name], r.byIndex = t, append(r.byIndex, t)
+		r.tenants[name] = t
+		r.byIndex = append(r.byIndex, t)
 	}
 	return t.index
 }
@@ -204,7 +206,8 @@ func (r *Room) Next(dst []byte) []byte {
 		// A slot that is held may still have a ticket in the line in which it waited before. Advance gives it
 		// a new ticket.
 		if p, valid := r.placeOf(head); valid && p.line != held {
-			t.owed, l.owed = int(p.datagrams)-1, int(p.datagrams)-1
+			t.owed = int(p.datagrams) - 1
+			l.owed = int(p.datagrams) - 1
 			return r.Take(dst, head.handle)
 		}
 	}
@@ -253,7 +256,8 @@ func (r *Room) remove(handle uint32, p place) {
 	delete(r.places, handle)
 	r.cells.free(p.chain)
 	r.byIndex[p.tenant].bytes -= cellsFor(int(p.size)) * cellSize
-	if r.datagrams -= int(p.datagrams); len(r.places) == 0 {
+	r.datagrams -= int(p.datagrams)
+	if len(r.places) == 0 {
 		r.cells.reset()
 		*r = Room{cells: r.cells}
 	}

@@ -23,20 +23,23 @@ func (t *turn) state() *turn { return t }
 // enlist adds q to the round-robin order, unless it is already scheduled.
 func (t *turns[Q]) enlist(q Q) {
 	if s := q.state(); !s.listed {
-		s.listed, t.order = true, append(t.order, q)
+		s.listed = true
+		t.order = append(t.order, q)
 	}
 }
 
 // next returns the queue to serve next. found is false if all queues are empty.
 func (t *turns[Q]) next() (q Q, found bool) {
 	for len(t.order) > 0 {
-		q, t.order = t.order[0], t.order[1:]
+		q = t.order[0]
+		t.order = t.order[1:]
 		s := q.state()
 		if q.empty() {
 			s.listed = false
 			continue
 		}
-		if t.order = append(t.order, q); s.owed == 0 {
+		t.order = append(t.order, q)
+		if s.owed == 0 {
 			return q, true
 		}
 		s.owed--
@@ -89,6 +92,7 @@ type ticket struct{ handle, serial uint32 }
 func (l *line) empty() bool { return len(l.tickets) == 0 }
 
 func (l *line) pop() (t ticket) {
-	t, l.tickets = l.tickets[0], l.tickets[1:]
+	t = l.tickets[0]
+	l.tickets = l.tickets[1:]
 	return t
 }

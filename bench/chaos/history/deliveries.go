@@ -37,7 +37,8 @@ type deviceProgress struct {
 
 // checkDeliveries judges what the target has got. Deliveries count in the order of the history.
 func (v *Verdict) checkDeliveries(events []Event) {
-	figures, fates := &v.Figures.DataOut, map[valueKey]valueFate{}
+	figures := &v.Figures.DataOut
+	fates := map[valueKey]valueFate{}
 	for _, e := range events {
 		key := valueKey{e.Device, e.Value}
 		switch e.Kind {
@@ -53,22 +54,26 @@ func (v *Verdict) checkDeliveries(events []Event) {
 			v.broken(Gap, "the webhook was told of lost messages at %v: %s", since(e.At), e.Text)
 		}
 	}
-	bodies, progress := map[string]uint64{}, map[uint32]deviceProgress{}
+	bodies := map[string]uint64{}
+	progress := map[uint32]deviceProgress{}
 	for _, e := range events {
 		if e.Kind != Delivered {
 			continue
 		}
 		if body, known := bodies[e.Text]; known {
-			if figures.Duplicates++; body != e.ID {
+			figures.Duplicates++
+			if body != e.ID {
 				v.broken(Rewritten, "device %d: message %s was delivered again with a different body at %v", e.Device, e.Text, since(e.At))
 			}
 			continue
 		}
 		key := valueKey{e.Device, e.Value}
-		fate, before := fates[key], progress[e.Device]
+		fate := fates[key]
+		before := progress[e.Device]
 		v.checkFirstDelivery(&e, fate, before)
 		fate.ids++
-		bodies[e.Text], fates[key] = e.ID, fate
+		bodies[e.Text] = e.ID
+		fates[key] = fate
 		progress[e.Device] = deviceProgress{max(before.id, e.Text), max(before.value, e.Value)}
 	}
 	figures.Messages = len(bodies)
@@ -76,7 +81,8 @@ func (v *Verdict) checkDeliveries(events []Event) {
 		if e.Kind != ValueAcknowledged {
 			continue
 		}
-		if figures.Acknowledged++; fates[valueKey{e.Device, e.Value}].ids == 0 {
+		figures.Acknowledged++
+		if fates[valueKey{e.Device, e.Value}].ids == 0 {
 			v.broken(Undelivered, "device %d: value %d was acknowledged by node %d at %v, "+
 				"but never delivered", e.Device, e.Value, e.Node, since(e.At))
 		}
@@ -118,11 +124,13 @@ func (d *DataOut) measureKills(events []Event) {
 	if d.Messages == 0 {
 		return
 	}
-	away, wellAt := false, time.Duration(0)
+	away := false
+	wellAt := time.Duration(0)
 	for i, e := range events {
 		switch {
 		case e.Kind == TargetAway || e.Kind == TargetBack:
-			away, wellAt = e.Kind == TargetAway, e.At+targetRecovery
+			away = e.Kind == TargetAway
+			wellAt = e.At + targetRecovery
 		case e.Kind == Killed && !away && e.At >= wellAt:
 			end := len(events)
 			if next := slices.IndexFunc(events[i+1:], beginsFault); next >= 0 {
@@ -140,7 +148,9 @@ func beginsFault(e Event) bool {
 // measureKill counts a shard as stalled until its first new message, or else until the events end.
 func (d *DataOut) measureKill(events []Event, kill time.Duration) {
 	d.Kills++
-	first, flows := map[string]time.Duration{}, map[string]bool{} // by ID, and by shard
+	// By ID, and by shard.
+	first := map[string]time.Duration{}
+	flows := map[string]bool{}
 	for _, e := range events {
 		if e.Kind != Delivered {
 			continue
@@ -153,7 +163,8 @@ func (d *DataOut) measureKill(events []Event, kill time.Duration) {
 		}
 		first[e.Text] = e.At
 		if shard, _, _ := strings.Cut(e.Text, "-"); !flows[shard] {
-			if flows[shard] = e.At > kill+lastWords; flows[shard] {
+			flows[shard] = e.At > kill+lastWords
+			if flows[shard] {
 				d.Stalled = max(d.Stalled, e.At-kill)
 			}
 		}

@@ -68,7 +68,11 @@ func (f *Fetch) Handle(now time.Time, datagram []byte) *Piece {
 	case b.Offset() != f.block.Offset() || b.Num > 0 && string(etag) != f.etag:
 		err = errors.New("fota: the received block does not continue the previous block")
 	}
-	f.block, f.etag = coap.Block{Num: b.Num + 1, SZX: b.SZX}, string(etag)
-	f.id, f.timeout, f.deadline, f.heard = f.id+1, 0, now, now
+	f.block = coap.Block{Num: b.Num + 1, SZX: b.SZX}
+	f.etag = string(etag)
+	f.id++
+	f.timeout = 0
+	f.deadline = now
+	f.heard = now
 	return &Piece{Of: f.of, Bytes: m.Payload, Last: !b.More, Err: err}
 }

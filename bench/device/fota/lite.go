@@ -23,9 +23,12 @@ func (o *Object) appendBlock(now time.Time, b coap.Block, data []byte) coap.Code
 		return coap.MethodNotAllowed
 	case !o.appending:
 		o.begin()
-		o.State, o.appending = stateIdle, true
+		o.State = stateIdle
+		o.appending = true
 	}
-	if o.nextBlock, o.lastBlock = o.nextBlock+1, now; !b.More {
+	o.nextBlock++
+	o.lastBlock = now
+	if !b.More {
 		o.nextBlock = 0
 	}
 	return o.take(now, data, !b.More)

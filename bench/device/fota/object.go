@@ -88,7 +88,10 @@ func (o *Object) zephyr() bool { return o.options.Dialect == Zephyr || o.options
 
 // idle drops the package.
 func (o *Object) idle(result int) {
-	o.State, o.Result, o.download, o.appending = stateIdle, result, nil, false
+	o.State = stateIdle
+	o.Result = result
+	o.download = nil
+	o.appending = false
 	if o.options.Dialect != OldZephyr || result != resultNone {
 		o.nextBlock = 0
 	}
@@ -107,11 +110,14 @@ func (o *Object) Execute(now time.Time) coap.Code {
 	case o.has(Hangs):
 		o.State = stateUpdating
 	case o.strikesNow(o.options.Fail == resultNotInstalled):
-		if o.Result = resultNotInstalled; o.zephyr() {
+		o.Result = resultNotInstalled
+		if o.zephyr() {
 			o.State = stateIdle
 		}
 	default:
-		o.State, o.Result, o.rebootAt = stateUpdating, resultNone, now.Add(rebootDelay)
+		o.State = stateUpdating
+		o.Result = resultNone
+		o.rebootAt = now.Add(rebootDelay)
 	}
 	return coap.Changed
 }
@@ -136,7 +142,10 @@ func (o *Object) MuteFor(now time.Time) time.Duration { return max(o.muteUntil.S
 
 // Reboot loses a download under way, and installs what was executed.
 func (o *Object) Reboot(now time.Time) {
-	o.rebootAt, o.nextBlock, o.appending, o.body = time.Time{}, 0, false, nil
+	o.rebootAt = time.Time{}
+	o.nextBlock = 0
+	o.appending = false
+	o.body = nil
 	switch {
 	case o.Installing():
 		o.install()
@@ -145,9 +154,11 @@ func (o *Object) Reboot(now time.Time) {
 			o.muteUntil = now.Add(cmp.Or(o.options.MuteFor, forever))
 		}
 	case o.fallsMute:
-		o.fallsMute, o.muteUntil = false, now.Add(cmp.Or(o.options.MuteFor, forever))
+		o.fallsMute = false
+		o.muteUntil = now.Add(cmp.Or(o.options.MuteFor, forever))
 	case o.rollBackTo != "":
-		o.Version, o.rollBackTo = o.rollBackTo, ""
+		o.Version = o.rollBackTo
+		o.rollBackTo = ""
 	case o.State == stateDownloading:
 		o.idle(resultNone)
 	}
@@ -170,7 +181,8 @@ func (o *Object) install() {
 	case o.has(RollsBack):
 		o.rollBackTo = o.Version
 	}
-	o.loops, o.fallsMute = o.has(BootLoop), o.has(MuteLater)
+	o.loops = o.has(BootLoop)
+	o.fallsMute = o.has(MuteLater)
 	line, _, _ := strings.Cut(o.head, "\n")
 	if version, named := strings.CutPrefix(line, "version="); named {
 		o.Version = strings.TrimSpace(version)

@@ -119,7 +119,8 @@ func (o *Options) For(seed uint64, model string) *Options {
 		return o
 	}
 	spared := *o
-	spared.Fail, spared.Fault = 0, ""
+	spared.Fail = 0
+	spared.Fault = ""
 	return &spared
 }
 

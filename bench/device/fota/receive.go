@@ -68,7 +68,9 @@ func (o *Object) WriteBlock(now time.Time, b coap.Block, data []byte) coap.Code 
 		}
 		o.begin()
 	}
-	if o.nextBlock, o.lastBlock = b.Offset()+len(data), now; !b.More {
+	o.nextBlock = b.Offset() + len(data)
+	o.lastBlock = now
+	if !b.More {
 		o.nextBlock = 0
 	}
 	if o.Busy() {
@@ -97,7 +99,11 @@ func (o *Object) outOfOrder(offset int) coap.Code {
 }
 
 func (o *Object) begin() {
-	o.State, o.Result, o.size, o.head, o.download = stateDownloading, resultNone, 0, "", nil
+	o.State = stateDownloading
+	o.Result = resultNone
+	o.size = 0
+	o.head = ""
+	o.download = nil
 	o.image.Reset()
 	o.Transfers++
 }
@@ -130,7 +136,8 @@ func (o *Object) take(now time.Time, data []byte, last bool) coap.Code {
 }
 
 func (o *Object) complete(now time.Time) {
-	o.State, o.download = stateDownloaded, nil
+	o.State = stateDownloaded
+	o.download = nil
 	switch {
 	case o.failsWith(resultDamaged, resultBadType):
 	case o.has(Stalls):

@@ -12,7 +12,8 @@ import (
 func (o *Object) collectBlock(now time.Time, b coap.Block, data []byte) coap.Code {
 	switch {
 	case b.Num == 0:
-		o.body, o.bodyBlock = append([]byte{}, data...), 0
+		o.body = append([]byte{}, data...)
+		o.bodyBlock = 0
 	case o.body == nil:
 		return coap.RequestEntityIncomplete
 	case b.Num <= o.bodyBlock && !b.More:
@@ -20,7 +21,8 @@ func (o *Object) collectBlock(now time.Time, b coap.Block, data []byte) coap.Cod
 	case b.Num == o.bodyBlock+1 && b.Offset() != len(o.body):
 		return coap.RequestEntityIncomplete
 	case b.Num == o.bodyBlock+1:
-		o.body, o.bodyBlock = append(o.body, data...), b.Num
+		o.body = append(o.body, data...)
+		o.bodyBlock = b.Num
 	}
 	if b.More {
 		return coap.Continue

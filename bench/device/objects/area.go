@@ -45,7 +45,9 @@ func (s *Sensors) position(now time.Time) (lat, lng float64) {
 	distance := a.Radius * unit(s.Seed, 2)
 	if a.Speed > 0 && a.Radius > 0 {
 		legs := float64(s.SampledAt(s.Sample(now)).UnixMilli()) / 3.6e6 * a.Speed / a.Radius
-		north, east, distance = 2*s.drift(s.Seed+1, legs)-1, 2*s.drift(s.Seed+2, legs+0.5)-1, a.Radius/math.Sqrt2
+		north = 2*s.drift(s.Seed+1, legs) - 1
+		east = 2*s.drift(s.Seed+2, legs+0.5) - 1
+		distance = a.Radius / math.Sqrt2
 	}
 	lat = min(max(a.Lat+north*distance/kmPerDegree, -90), 90)
 	lng = math.Remainder(a.Lng+east*distance/kmPerDegree/math.Cos(lat*math.Pi/180), 360)

@@ -40,7 +40,8 @@ func (i *Initiator) takeECDHEMessage(t dtlsrec.HandshakeType, body []byte) (err 
 	switch handshake.Type(t) {
 	case handshake.TypeCertificate:
 		var m handshake.MessageCertificate
-		if err = m.Unmarshal(body); err == nil {
+		err = m.Unmarshal(body)
+		if err == nil {
 			i.server, err = i.options.Trust.check(m.Certificate)
 		}
 	case handshake.TypeServerKeyExchange:

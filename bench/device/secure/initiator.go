@@ -132,7 +132,9 @@ func (i *Initiator) takeFragment(h dtlsrec.Handshake, fragment []byte) error {
 		return nil
 	}
 	body := i.partial
-	i.partial, h.Offset, h.Fragment = nil, 0, h.Length
+	i.partial = nil
+	h.Offset = 0
+	h.Fragment = h.Length
 	i.expected++
 	i.transcript = append(h.Append(i.transcript), body...)
 	return i.takeMessage(h.Type, body)
@@ -196,7 +198,8 @@ func (i *Initiator) takeHello(body []byte) error {
 	if suite := dtlsrec.Suite(*m.CipherSuiteID); !slices.Contains(i.options.Suites, suite) {
 		return fmt.Errorf("secure: the server chose %v, which was not offered", suite)
 	}
-	i.state.RemoteRandom, i.state.CipherSuiteID = m.Random.MarshalFixed(), *m.CipherSuiteID
+	i.state.RemoteRandom = m.Random.MarshalFixed()
+	i.state.CipherSuiteID = *m.CipherSuiteID
 	for _, e := range m.Extensions {
 		switch e := e.(type) {
 		case *extension.UseExtendedMasterSecret:

@@ -33,6 +33,7 @@ func (p *Packed) Link() *Link {
 	b := bytes.NewBuffer(bytes.Clone(p.bytes[:]))
 	l := &Link{next: p.next, window: p.window, audit: audit{most: 1}}
 	l.secrets = dtlsrec.Secrets{Suite: p.suite, KeyBlock: b.Next(p.suite.KeyBlockLen())}
-	l.own, l.peer = b.Next(int(p.ownLen)), b.Next(int(p.peerLen))
+	l.own = b.Next(int(p.ownLen))
+	l.peer = b.Next(int(p.peerLen))
 	return l
 }

@@ -55,7 +55,8 @@ func (i *Initiator) takeSessionID(id []byte) (err error) {
 	if dtlsrec.Suite(i.state.CipherSuiteID) != offered.suite {
 		return errors.New("secure: the server resumed the session with a different cipher suite")
 	}
-	i.resumed, i.state.MasterSecret = true, bytes.Clone(offered.master[:])
+	i.resumed = true
+	i.state.MasterSecret = bytes.Clone(offered.master[:])
 	i.link, err = newLink(i.state, nil, i.options.Memory)
 	return err
 }

@@ -224,7 +224,8 @@ func readFrame(stream io.Reader) (coap.Frame, error) {
 // takeFrame handles one frame of the server. On a stalled connection, it blocks until the connection ends.
 func (c *Conn) takeFrame(frame coap.Frame) error {
 	c.mu.Lock()
-	isStalled, datagram := c.isStalled, c.translator.toDevice(frame)
+	isStalled := c.isStalled
+	datagram := c.translator.toDevice(frame)
 	c.mu.Unlock()
 	switch {
 	case isStalled:
@@ -262,8 +263,12 @@ func (c *Conn) queueLocked(frames []byte) {
 func (c *Conn) write() {
 	for {
 		c.mu.Lock()
-		frames, acknowledgements, isStalled := c.unwritten, c.acknowledgements, c.isStalled
-		c.unwritten, c.acknowledgements, c.isWriting = nil, nil, len(frames) > 0
+		frames := c.unwritten
+		acknowledgements := c.acknowledgements
+		isStalled := c.isStalled
+		c.unwritten = nil
+		c.acknowledgements = nil
+		c.isWriting = len(frames) > 0
 		c.mu.Unlock()
 		if len(frames) == 0 {
 			return

@@ -33,7 +33,9 @@ func (t *translator) fromDevice(datagram []byte) (frame, acknowledgement []byte)
 	case t.hasRequest && m.MessageID == t.requestID: // a retransmission
 		return nil, nil
 	default:
-		t.hasRequest, t.requestID, t.requestToken = true, m.MessageID, bytes.Clone(m.Token)
+		t.hasRequest = true
+		t.requestID = m.MessageID
+		t.requestToken = bytes.Clone(m.Token)
 	}
 	return encodeFrame(&m), acknowledgement
 }

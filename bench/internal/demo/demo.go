@@ -31,7 +31,8 @@ func Run(ctx context.Context, program string, out io.Writer) error {
 	if err != nil && os.Getenv("TMPDIR") == "" {
 		// On many systems, /tmp is a small file system in memory.
 		if other, failed := makeFolder("/var/tmp", neededSpace); failed == nil {
-			folder, err = other, nil
+			folder = other
+			err = nil
 		}
 	}
 	if err != nil {
@@ -41,7 +42,8 @@ func Run(ctx context.Context, program string, out io.Writer) error {
 	if ctx.Err() != nil {
 		err = nil // the user has interrupted whichever step was running
 	}
-	if err = errors.Join(err, os.RemoveAll(folder)); err == nil {
+	err = errors.Join(err, os.RemoveAll(folder))
+	if err == nil {
 		fmt.Fprintln(out, "\nThe demo has stopped, and its data is deleted.") // the terminal may be gone
 	}
 	return err

@@ -68,7 +68,8 @@ func (n *node) command(ctx context.Context, user, line string) (string, error) {
 	c := exec.CommandContext(ctx, n.program, strings.Fields(line)...)
 	n.isolate(c, "DORMOUSE_API="+n.API(), "DORMOUSE_USER="+user, "DORMOUSE_PASSWORD="+n.password)
 	var complaint bytes.Buffer
-	c.Stdin, c.Stderr = strings.NewReader(n.password+"\n"), &complaint // "users add" reads a password
+	c.Stdin = strings.NewReader(n.password + "\n") // "users add" reads a password
+	c.Stderr = &complaint
 	output, err := c.Output()
 	if err != nil {
 		return "", fmt.Errorf("the command \"dormouse %s\" failed (%w): %s%s", line, err, output, bytes.TrimSpace(complaint.Bytes()))

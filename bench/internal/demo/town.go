@@ -51,7 +51,9 @@ func newTown(start time.Time) (t town) {
 		for row, street := range d.streets {
 			for house := range housesPerStreet {
 				m := newMeter(len(t), start)
-				m.district, m.address, m.cell = d.name, fmt.Sprint(street, " ", house+1), int64(4101+cell)
+				m.district = d.name
+				m.address = fmt.Sprint(street, " ", house+1)
+				m.cell = int64(4101 + cell)
 				m.latitude, m.longitude = d.position(row, house)
 				t = append(t, m)
 			}
@@ -65,7 +67,8 @@ func (d district) position(street, house int) (latitude, longitude float64) {
 	along := float64(house-housesPerStreet/2) * 60
 	across := float64(street-len(d.streets)/2)*130 + float64(house%2)*35
 	sin, cos := math.Sincos(d.bearing)
-	north, east := d.north+along*sin+across*cos, d.east+along*cos-across*sin
+	north := d.north + along*sin + across*cos
+	east := d.east + along*cos - across*sin
 	return centreLatitude + north/metresPerDegree, centreLongitude + east/metresPerDegree/math.Cos(centreLatitude*math.Pi/180)
 }
 

@@ -48,7 +48,8 @@ func (c *chart) layOut(phases []Phase) bool {
 	c.low = math.Inf(1)
 	for _, l := range c.Lines {
 		for _, p := range l.points {
-			if c.end = max(c.end, p.at); p.value > 0 {
+			c.end = max(c.end, p.at)
+			if p.value > 0 {
 				c.low, c.high = min(c.low, p.value), max(c.high, p.value)
 			}
 		}
@@ -86,9 +87,11 @@ func (c *chart) valueAxis() {
 }
 
 func (c *chart) timeAxis(phases []Phase) {
-	unit, name := 1.0, "s"
+	unit := 1.0
+	name := "s"
 	if c.end > 600 {
-		unit, name = 60, "min"
+		unit = 60
+		name = "min"
 	}
 	for at, step := 0.0, max(1, roundStep(c.end/unit/8)); at*unit <= c.end; at += step {
 		c.XTicks = append(c.XTicks, tick{c.x(at * unit), fmt.Sprintf("%g %s", at, name)})

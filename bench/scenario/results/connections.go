@@ -32,7 +32,8 @@ func (r *Recorder) addConnectionFigures(p *phaseRecord, f Figures) {
 	if !r.scenario.UsesTCP() {
 		return
 	}
-	f["connections"], f["disconnects"] = float64(c.open), float64(c.disconnects)
+	f["connections"] = float64(c.open)
+	f["disconnects"] = float64(c.disconnects)
 	first := slices.IndexFunc(r.phases, func(p *phaseRecord) bool { return p.connections.open > 0 })
 	if first >= 0 && r.phases[first].start.Memory > 0 {
 		f.setKnown("server.memory-per-connection", float64(p.end.Memory-r.phases[first].start.Memory), float64(c.open))

@@ -52,7 +52,8 @@ type Counter struct {
 
 // Succeed counts an action that ended well, at a time since the start of the run.
 func (c *Counter) Succeed(at, latency time.Duration) {
-	if at = max(at-c.start, 0); c.latency.TotalCount() == 0 {
+	at = max(at-c.start, 0)
+	if c.latency.TotalCount() == 0 {
 		c.first = at
 	}
 	second := int(at / time.Second)

@@ -73,7 +73,8 @@ func (l *Live) Clear() {
 }
 
 func (l *Live) sparkline(name string) string {
-	bars, peak := []rune("▁▂▃▄▅▆▇█"), 1.0
+	bars := []rune("▁▂▃▄▅▆▇█")
+	peak := 1.0
 	for _, s := range l.recent {
 		peak = max(peak, s.Actions[name].Rate)
 	}

@@ -56,7 +56,8 @@ type totals struct{ ok, offered int }
 func (r *Recorder) totals() (t totals) {
 	for k, s := range r.series {
 		if k.action != scenario.Handshake {
-			t.ok, t.offered = t.ok+s.allOK, t.offered+s.allOffered
+			t.ok += s.allOK
+			t.offered += s.allOffered
 		}
 	}
 	return t
@@ -78,7 +79,9 @@ func (r *Recorder) BeginPhase(name string, u Usage) {
 
 // EndPhase ends the current phase. Its actions may still end later.
 func (r *Recorder) EndPhase(u Usage, timedOut bool) {
-	r.current.end, r.current.timedOut, r.current.after = u, timedOut, r.totals()
+	r.current.end = u
+	r.current.timedOut = timedOut
+	r.current.after = r.totals()
 	for _, c := range r.current.counters {
 		c.inTime = c.ok
 	}
@@ -136,7 +139,8 @@ func (p *phaseRecord) perSecond(n int) float64 {
 
 // Campaign records where a campaign stands at the end of the phase. counts is nil for none.
 func (r *Recorder) Campaign(counts map[string]float64, text string) {
-	r.current.campaignCounts, r.current.campaignText = counts, text
+	r.current.campaignCounts = counts
+	r.current.campaignText = text
 }
 
 // Sample adds what happened since the last sample to the timeline.
@@ -149,12 +153,14 @@ func (r *Recorder) Sample(u Usage, pending int) Sample {
 	for k, c := range r.series {
 		if c.ok+c.failed > 0 || r.current.counters[k] != nil {
 			s.Actions[actionName(k.group, k.action)] = Point{float64(c.ok) / seconds, c.failed, c.latency.seconds(50), c.latency.seconds(99)}
-			c.ok, c.failed = 0, 0
+			c.ok = 0
+			c.failed = 0
 			c.latency.Reset()
 		}
 	}
 	r.current.peakMemory = max(r.current.peakMemory, u.Memory)
-	r.timeline, r.sampled = append(r.timeline, s), u
+	r.timeline = append(r.timeline, s)
+	r.sampled = u
 	return s
 }
 
@@ -179,7 +185,8 @@ func (p *phaseRecord) sum(devices int) Phase {
 		f["campaign."+name] = n
 	}
 	maps.Copy(f, p.others)
-	f["rate"], f["offered"] = p.perSecond(p.after.ok-p.before.ok), p.perSecond(p.after.offered-p.before.offered)
+	f["rate"] = p.perSecond(p.after.ok - p.before.ok)
+	f["offered"] = p.perSecond(p.after.offered - p.before.offered)
 	f["datagrams"] = p.perSecond(p.datagrams)
 	var inTime float64
 	for k, c := range p.counters {

@@ -57,7 +57,8 @@ func (r *Recovery) Figures(idle []time.Time) Figures {
 	f[scenario.RecoveryTime] = r.Recovered.Sub(r.Killed).Seconds()
 	var rates []float64
 	for i := windowSeconds; i < len(r.progress); i++ {
-		if from, to := r.progress[i-windowSeconds], r.progress[i]; r.hadWork(from.at, to.at, idle) {
+		from, to := r.progress[i-windowSeconds], r.progress[i]
+		if r.hadWork(from.at, to.at, idle) {
 			rates = append(rates, float64(to.succeeded-from.succeeded)/to.at.Sub(from.at).Seconds())
 		}
 	}

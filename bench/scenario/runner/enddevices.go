@@ -33,7 +33,8 @@ func (r *run) judgeEndDevices(ctx context.Context, report *results.Report) error
 				return
 			}
 			own := len(slices.DeleteFunc(values, func(v float64) bool { return int64(math.Floor(v)) != e.Mark }))
-			if astray += len(values) - own; own >= e.Acknowledged { // a Send whose answer was lost may be stored too
+			astray += len(values) - own
+			if own >= e.Acknowledged { // a Send whose answer was lost may be stored too
 				whole++
 			}
 		})

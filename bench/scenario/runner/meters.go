@@ -47,7 +47,8 @@ func (r *run) watchDecoder(ctx context.Context, p *scenario.Phase) (decoded func
 				r.abort(err)
 				return
 			}
-			if empty.Store(waiting == 0); waiting == 0 || !timing.Sleep(ctx, queuePoll) {
+			empty.Store(waiting == 0)
+			if waiting == 0 || !timing.Sleep(ctx, queuePoll) {
 				return
 			}
 		}
@@ -65,7 +66,8 @@ func (r *run) judgeMeters(ctx context.Context, report *results.Report) error {
 	if upload == nil {
 		return nil
 	}
-	ctx, judge := api.InTenant(ctx, upload.Group.Tenant), r.verdictsOf(report)
+	ctx = api.InTenant(ctx, upload.Group.Tenant)
+	judge := r.verdictsOf(report)
 	waiting, dead, err := api.MeterQueue(ctx, r.API)
 	if err != nil {
 		return err

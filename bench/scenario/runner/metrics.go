@@ -92,7 +92,8 @@ func (m *metrics) watch(ctx context.Context) {
 			if drops, known := f[dropsMetric]; known {
 				f["server.drops"] = drops
 			}
-			m.phases[request.endOf], f = f, results.Figures{}
+			m.phases[request.endOf] = f
+			f = results.Figures{}
 		}
 	}
 }
@@ -102,7 +103,8 @@ func (m *metrics) watch(ctx context.Context) {
 func (m *metrics) read(ctx context.Context, f results.Figures) {
 	m.counting.Lock()
 	defer m.counting.Unlock()
-	gauges, complete := results.Figures{}, true
+	gauges := results.Figures{}
+	complete := true
 	apis := m.apis
 	if m.firstDown.Load() {
 		apis = apis[1:]
@@ -119,7 +121,8 @@ func (m *metrics) read(ctx context.Context, f results.Figures) {
 			if v < m.counted[key] { // the node has restarted
 				m.counted[key] = 0
 			}
-			f[name], m.counted[key] = f[name]+v-m.counted[key], v
+			f[name] = f[name] + v - m.counted[key]
+			m.counted[key] = v
 		}
 	}
 	if waiting, known := gauges[waitingMetric]; known && complete && waiting == 0 {

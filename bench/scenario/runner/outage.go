@@ -86,7 +86,8 @@ func (r *run) adoptProcess(pid int) {
 // startKill starts the goroutine that kills the node. If that fails, it aborts the run.
 func (r *run) startKill(ctx context.Context, o *outage) {
 	r.usage.read(0) // The CPU time of the process cannot be read after its end.
-	r.nodeDown, o.recovery.Killed = true, time.Now()
+	r.nodeDown = true
+	o.recovery.Killed = time.Now()
 	if o.phase.StayDown {
 		r.fleet.AvoidFirstServer()
 		r.metrics.firstDown.Store(true)

@@ -74,7 +74,8 @@ func (r *run) servers() []netip.AddrPort { return slices.Concat(r.CoAP, r.CoAPS)
 
 // connect opens one socket for all devices if the servers are on IPv4 loopback.
 func (r *run) connect() (err error) {
-	servers, shared := r.servers(), !r.OwnPorts
+	servers := r.servers()
+	shared := !r.OwnPorts
 	if n := max(len(servers), len(r.TCP)+len(r.TLS)); n >= int(crowd.Stranger) {
 		return fmt.Errorf("%d servers are specified, but at most %d are allowed", n, crowd.Stranger-1)
 	}
@@ -87,7 +88,8 @@ func (r *run) connect() (err error) {
 		places = append(places, crowd.Server(i))
 		shared = shared && s.Addr().Is4() && s.Addr().IsLoopback()
 	}
-	r.naming.Plain, r.naming.Secure = places[:len(r.CoAP)], places[len(r.CoAP):]
+	r.naming.Plain = places[:len(r.CoAP)]
+	r.naming.Secure = places[len(r.CoAP):]
 	if shared {
 		r.network, err = crowd.Open(servers)
 	} else {
@@ -160,7 +162,8 @@ func (o *orders) end(took time.Duration) {
 // order has a dormouse begin the observations, reads and updates that a phase waits for.
 // With another server that is left to the user.
 func (r *run) order(ctx context.Context, p *scenario.Phase) *orders {
-	o, start := new(orders), time.Now()
+	o := new(orders)
+	start := time.Now()
 	await := slices.ContainsFunc(p.Thresholds, func(t scenario.Threshold) bool { return t.Metric == scenario.OperationsMax })
 	for _, l := range p.Loads {
 		switch {

@@ -113,7 +113,8 @@ func Run(ctx context.Context, s *scenario.Scenario, o Options) (*results.Report,
 	if err == nil {
 		err = errors.Join(r.judgeMeasurements(ctx, report, storedBefore), r.judgeMeters(ctx, report), r.judgeEndDevices(ctx, report))
 	}
-	report.Started, report.Seed = r.began, o.Seed
+	report.Started = r.began
+	report.Seed = o.Seed
 	report.Machine = fmt.Sprintf("%s/%s, %d cores", runtime.GOOS, runtime.GOARCH, runtime.NumCPU())
 	if err != nil {
 		report.Aborted = err.Error()
@@ -126,7 +127,8 @@ func (r *run) runPhases(ctx context.Context) error {
 	defer r.profiler.running.Wait()
 	defer r.background.Wait()
 	defer r.abort(nil)
-	r.usage.meter, r.usage.others = r.Meter, r.Others
+	r.usage.meter = r.Meter
+	r.usage.others = r.Others
 	defer r.watchMetrics(ctx)()
 	r.usage.readDisk()
 	r.background.Go(func() { r.usage.watchDisk(ctx) })
@@ -178,10 +180,12 @@ func (r *run) runPhase(ctx context.Context, p *scenario.Phase) error {
 	if !p.KillServer {
 		r.startProfile(ctx, p)
 	}
-	timedOut, figures := false, results.Figures{}
+	timedOut := false
+	figures := results.Figures{}
 	dropsBefore, _ := r.drops()
 	if err == nil {
-		orders, decoded := r.order(ctx, p), r.watchDecoder(ctx, p)
+		orders := r.order(ctx, p)
+		decoded := r.watchDecoder(ctx, p)
 		steered, finish := r.steerCampaign(ctx, p.Campaign)
 		r.fleet.Begin(start, p)
 		done := func() bool {
@@ -248,11 +252,13 @@ func (r *run) receive(wait time.Duration) error {
 		var arrival time.Time // one for a batch
 		err := r.network.Receive(wait, func(_ crowd.Server, to crowd.Source, payload []byte) {
 			if arrival.IsZero() {
-				arrival, r.heard = time.Now(), true
+				arrival = time.Now()
+				r.heard = true
 			}
 			r.fleet.Receive(arrival, to, payload)
 		})
-		if err = errors.Join(err, r.send()); err != nil || arrival.IsZero() {
+		err = errors.Join(err, r.send())
+		if err != nil || arrival.IsZero() {
 			return err
 		}
 		wait = 0

@@ -45,14 +45,22 @@ type deviceEvent struct {
 
 // checkServers returns an error if the run has no server for the transport and security of a group.
 func (r *run) checkServers(g *scenario.Group) error {
-	servers, protocol, scheme := r.CoAPS, "DTLS", "coaps"
+	servers := r.CoAPS
+	protocol := "DTLS"
+	scheme := "coaps"
 	switch isPlain := g.Security == scenario.Plain; {
 	case g.TCP && isPlain:
-		servers, protocol, scheme = r.TCP, "TCP", "coap+tcp"
+		servers = r.TCP
+		protocol = "TCP"
+		scheme = "coap+tcp"
 	case g.TCP:
-		servers, protocol, scheme = r.TLS, "TLS", "coaps+tcp"
+		servers = r.TLS
+		protocol = "TLS"
+		scheme = "coaps+tcp"
 	case isPlain:
-		servers, protocol, scheme = r.CoAP, "plain CoAP", "coap"
+		servers = r.CoAP
+		protocol = "plain CoAP"
+		scheme = "coap"
 	}
 	if len(servers) == 0 {
 		return fmt.Errorf("group %q uses %s, so you must specify --server %s://HOST:PORT", g.Name, protocol, scheme)
@@ -90,8 +98,10 @@ func (r *run) prepareTCP(ctx context.Context) (closeAll func()) {
 	for i := range places {
 		places[i] = crowd.Server(i)
 	}
-	r.connections, r.naming.Connections = c, c
-	r.naming.TCP, r.naming.TLS = places[:c.firstTLS], places[c.firstTLS:]
+	r.connections = c
+	r.naming.Connections = c
+	r.naming.TCP = places[:c.firstTLS]
+	r.naming.TLS = places[c.firstTLS:]
 	return func() {
 		cancel()
 		c.goroutines.Wait()

@@ -30,14 +30,18 @@ func (u *usage) read(at time.Duration) results.Usage {
 	for _, p := range u.others {
 		cpu, _ := p.Meter().CPU()
 		memory, _ := p.Meter().Memory()
-		now.CPU, now.Memory = now.CPU+cpu, now.Memory+memory
+		now.CPU += cpu
+		now.Memory += memory
 	}
 	now.OwnCPU, _ = own.CPU()
 	now.OwnMemory, _ = own.Memory()
 	return now
 }
 
-func (u *usage) restarted(pid int) { u.meter.PID, u.earlier = pid, u.cpu }
+func (u *usage) restarted(pid int) {
+	u.meter.PID = pid
+	u.earlier = u.cpu
+}
 
 // watchDisk runs beside the devices: a walk through a directory would delay them.
 func (u *usage) watchDisk(ctx context.Context) {

@@ -34,7 +34,8 @@ func newGateways(g *scenario.Group) gateways {
 // writeLinks gives a Register one block of the object list.
 func (g *gateways) writeLinks(m *coap.Message, block uint16) {
 	rest := g.links[min(int(block)*blockSize, len(g.links)):]
-	if m.Payload = rest[:min(blockSize, len(rest))]; len(g.links) > blockSize {
+	m.Payload = rest[:min(blockSize, len(rest))]
+	if len(g.links) > blockSize {
 		m.AddBlock(coap.OptBlock1, coap.Block{Num: uint32(block), More: len(rest) > blockSize, SZX: coap.SZXFor(blockSize)})
 	}
 }

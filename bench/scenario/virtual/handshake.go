@@ -22,7 +22,8 @@ func (f *Fleet) beginHandshake(d *device) {
 		f.failHandshake(d, err)
 		return
 	}
-	d.job.handshake, d.job.shakeFrom = handshake, f.now
+	d.job.handshake = handshake
+	d.job.shakeFrom = f.now
 	f.sendFlight(d)
 }
 
@@ -36,7 +37,8 @@ func (f *Fleet) newInitiator(d *device) (_ *secure.Initiator, err error) {
 		}
 	} else {
 		c := f.options.Credentials.Of(f.endpoint(d))
-		o.Identity, o.Key = c.Identity, c.Key
+		o.Identity = c.Identity
+		o.Key = c.Key
 	}
 	var random [32]byte
 	rand.Read(random[:])
@@ -44,7 +46,9 @@ func (f *Fleet) newInitiator(d *device) (_ *secure.Initiator, err error) {
 }
 
 func (f *Fleet) sendFlight(d *device) {
-	d.job.state, d.job.timeout, d.job.retransmits = shaking, flightTimeout, flightRetransmits
+	d.job.state = shaking
+	d.job.timeout = flightTimeout
+	d.job.retransmits = flightRetransmits
 	f.transmit(d)
 }
 

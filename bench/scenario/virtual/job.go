@@ -84,7 +84,8 @@ func (f *Fleet) submit(d *device, j *job) {
 		f.await(d, j)
 		return
 	}
-	last, queued := &d.job, 0
+	last := &d.job
+	queued := 0
 	for ; *last != nil; last = &(*last).next {
 		queued++
 	}
@@ -92,7 +93,8 @@ func (f *Fleet) submit(d *device, j *job) {
 		f.record(j, overrun)
 		return
 	}
-	if *last = j; queued == 0 {
+	*last = j
+	if queued == 0 {
 		f.attempt(d)
 	}
 }
@@ -102,7 +104,8 @@ func (f *Fleet) attempt(d *device) {
 	j := d.job
 	f.rebind(d)
 	j.block = 0
-	if j.attempts++; j.attempts == 1 && j.action == scenario.Register {
+	j.attempts++
+	if j.attempts == 1 && j.action == scenario.Register {
 		d.powerOff()
 		f.forgetResumable(d)
 	}
@@ -129,7 +132,8 @@ func (f *Fleet) attempt(d *device) {
 // powerOff forgets what a device keeps in RAM. It keeps its answers: it is back at
 // once, and must not reboot again for a repeated Execute.
 func (d *device) powerOff() {
-	d.location, d.session = "", nil
+	d.location = ""
+	d.session = nil
 	if d.managed != nil {
 		d.managed.observations = nil
 		if d.group.DriftAtRegister {
@@ -151,7 +155,8 @@ func (f *Fleet) retry(d *device, pause time.Duration, failure string) {
 // finish ends the device's first job and starts the next.
 func (f *Fleet) finish(d *device, failure string) {
 	f.record(d.job, failure)
-	if d.job = d.job.next; d.job != nil {
+	d.job = d.job.next
+	if d.job != nil {
 		f.attempt(d)
 	}
 	f.rest(d)
@@ -201,7 +206,8 @@ func (f *Fleet) ring(d *device) {
 		f.attempt(d)
 	case j.retransmits > 0:
 		j.retransmits--
-		j.timeout, j.repeated = 2*j.timeout, true
+		j.timeout = 2 * j.timeout
+		j.repeated = true
 		j.counter.Retransmit()
 		f.transmit(d)
 	default:
@@ -223,7 +229,8 @@ func (f *Fleet) giveUp(d *device) {
 	if d.job.state == shaking {
 		f.recorder.Counter(d.group.Name, scenario.Handshake).Fail(noAnswer)
 	}
-	if f.hangUp(d); d.job.action == scenario.Register {
+	f.hangUp(d)
+	if d.job.action == scenario.Register {
 		f.retry(d, f.spread(retryPause), noAnswer)
 	} else {
 		f.failAndRegister(d, noAnswer)

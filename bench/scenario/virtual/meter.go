@@ -19,7 +19,8 @@ func (g *group) sensor() lwm2m.Path {
 func (f *Fleet) meterPayload(d *device) lwm2m.Node {
 	node := lwm2m.Node{Path: watermeter.Delivery.Child(0), Value: watermeter.NoNews}
 	if d.manage().notified {
-		house, today := watermeter.Household{Seed: uint64(d.index - d.group.devices[0].index)}, watermeter.Midnight(f.epoch.Unix())
+		house := watermeter.Household{Seed: uint64(d.index - d.group.devices[0].index)}
+		today := watermeter.Midnight(f.epoch.Unix())
 		node.Value = house.Payload(today-watermeter.Day, today)
 	}
 	return node
@@ -27,7 +28,8 @@ func (f *Fleet) meterPayload(d *device) lwm2m.Node {
 
 // MeterReadings returns what meter n of a group uploads, by Unix times.
 func (f *Fleet) MeterReadings(n int) map[int64]float64 {
-	readings, today := map[int64]float64{}, watermeter.Midnight(f.epoch.Unix())
+	readings := map[int64]float64{}
+	today := watermeter.Midnight(f.epoch.Unix())
 	for end := today; end > today-watermeter.Day; end -= watermeter.Period {
 		readings[end] = float64(watermeter.Household{Seed: uint64(n)}.Litres(end))
 	}

@@ -19,7 +19,8 @@ const (
 // Outgoing returns what is to be sent. It is valid until the fleet's next call.
 func (f *Fleet) Outgoing() []crowd.Datagram {
 	out := f.out
-	f.out, f.arena = f.out[:0], f.arena[:0]
+	f.out = f.out[:0]
+	f.arena = f.arena[:0]
 	return out
 }
 
@@ -74,7 +75,8 @@ func (f *Fleet) rebind(d *device) {
 	if d.location == "" || !f.silentFor(d, d.group.NATTimeout) {
 		return
 	}
-	if d.source += crowd.Source(len(f.devices)); d.source > lastSource {
+	d.source += crowd.Source(len(f.devices))
+	if d.source > lastSource {
 		d.source = firstSource + crowd.Source(d.index)
 	}
 	if d.group.TCP || d.session != nil && len(f.sessionOf(d).CID()) == 0 {
@@ -125,7 +127,8 @@ func (f *Fleet) receiveRecords(d *device, datagram []byte) {
 		f.receiveMessage(d, m)
 	}
 	if _, ended := session.Ended(); ended && d.session == session {
-		if d.session = nil; d.job != nil && d.job.state != pausing {
+		d.session = nil
+		if d.job != nil && d.job.state != pausing {
 			f.retry(d, 0, sessionEnded)
 		}
 	}

@@ -31,10 +31,12 @@ func (f *Fleet) observe(d *device, p lwm2m.Path, request, reply *coap.Message) {
 	state := d.manage()
 	i := slices.IndexFunc(state.observations, func(o *observation) bool { return o.path == p })
 	if i < 0 {
-		i, state.observations = len(state.observations), append(state.observations, &observation{path: p})
+		i = len(state.observations)
+		state.observations = append(state.observations, &observation{path: p})
 	}
 	o := state.observations[i]
-	o.format, o.token = reply.ContentFormat(), bytes.Clone(request.Token)
+	o.format = reply.ContentFormat()
+	o.token = bytes.Clone(request.Token)
 	reply.AddUint(coap.OptObserve, o.nextSequence())
 	if p.Contains(d.group.sensor()) {
 		f.settle(d, scenario.Observe, succeeded)

@@ -50,17 +50,20 @@ func (f *Fleet) ask(d *device) {
 			return
 		}
 		d.managed.notified = true
-		if m = f.notification(d, o); d.group.NonConfirm {
+		m = f.notification(d, o)
+		if d.group.NonConfirm {
 			f.send(d, encode(m))
 			f.finish(d, succeeded)
 			return
 		}
 		m.Type = coap.Confirmable
 	}
-	j.request, j.id = encode(m), m.MessageID
+	j.request = encode(m)
+	j.id = m.MessageID
 	j.state, j.timeout, j.retransmits = asking, f.spread(exchange.DefaultAckTimeout), exchange.DefaultMaxRetransmit
 	if d.group.TCP {
-		j.timeout, j.retransmits = exchange.MaxTransmitWait, 0
+		j.timeout = exchange.MaxTransmitWait
+		j.retransmits = 0
 	}
 	f.transmit(d)
 }
@@ -76,7 +79,8 @@ func (f *Fleet) writeRegister(d *device, m *coap.Message) {
 	if g.Awake > 0 && g.Version != lwm2m.V1_0 {
 		m.AddString(coap.OptUriQuery, "Q")
 	}
-	if m.Payload = objectLinks; g.Cells > 0 {
+	m.Payload = objectLinks
+	if g.Cells > 0 {
 		m.Payload = cellularLinks
 	} else if g.Meter {
 		m.Payload = meterLinks
@@ -107,7 +111,8 @@ func (f *Fleet) receiveEmpty(d *device, m *coap.Message) {
 	case j.action == scenario.Notify:
 		f.finish(d, succeeded)
 	default:
-		j.state, j.retransmits = acknowledged, 0
+		j.state = acknowledged
+		j.retransmits = 0
 		f.arm(d, exchange.MaxTransmitWait)
 	}
 }
@@ -141,7 +146,9 @@ func (f *Fleet) receiveResponse(d *device, m *coap.Message) {
 func (f *Fleet) accept(d *device, m *coap.Message) (failure string) {
 	switch d.job.action {
 	case scenario.Register:
-		if d.location, d.refreshed = m.LocationPath(), f.now; d.location == "" {
+		d.location = m.LocationPath()
+		d.refreshed = f.now
+		if d.location == "" {
 			return noLocation
 		}
 		if d.managed != nil && d.managed.installed {

@@ -33,7 +33,8 @@ func (f *Fleet) completeHandshake(d *device, session *secure.Link) {
 	if handshake.Resumed() {
 		f.emit(d, append(f.arena, session.LastFlight()...))
 	}
-	d.session, d.job.handshake = session, nil
+	d.session = session
+	d.job.handshake = nil
 	f.ask(d)
 }
 

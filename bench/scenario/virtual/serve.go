@@ -86,7 +86,8 @@ func (f *Fleet) serveChange(d *device, p lwm2m.Path, m *coap.Message) {
 
 // change returns the code of the response, and what the device does after it.
 func (f *Fleet) change(d *device, p lwm2m.Path, m *coap.Message) (code coap.Code, then scenario.Action) {
-	write, execute := m.Code == coap.PUT, m.Code == coap.POST
+	write := m.Code == coap.PUT
+	execute := m.Code == coap.POST
 	switch block, inBlocks, _ := m.Block(coap.OptBlock1); {
 	case write && len(m.Queries()) > 0: // attributes: the scenario sets the pace of notifications
 		return coap.Changed, ""
@@ -99,7 +100,8 @@ func (f *Fleet) change(d *device, p lwm2m.Path, m *coap.Message) (code coap.Code
 	case write && p == pathZone && d.group.Zone != "":
 		return f.writeZone(d, m), ""
 	case execute && p == pathInstall:
-		if code = f.firmwareOf(d).Execute(f.clock()); code.IsSuccess() {
+		code = f.firmwareOf(d).Execute(f.clock())
+		if code.IsSuccess() {
 			f.updating[d] = true
 		}
 		return code, ""

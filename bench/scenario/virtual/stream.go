@@ -76,7 +76,8 @@ func (f *Fleet) feed(s *stream) time.Duration {
 		}
 		d := s.nextDevice()
 		j := f.newJob(d, s.Action)
-		j.due, j.stream = due, s
+		j.due = due
+		j.stream = s
 		s.begun++
 		if s.Random {
 			s.position += f.random.ExpFloat64()

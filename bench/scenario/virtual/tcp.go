@@ -30,7 +30,8 @@ func (f *Fleet) Connections() int { return f.connections }
 // connect begins the connection for the device's first job. Connections reports a timeout, so the job needs no alarm.
 func (f *Fleet) connect(d *device) {
 	d.alarm++
-	d.job.state, d.job.shakeFrom = connecting, f.now
+	d.job.state = connecting
+	d.job.shakeFrom = f.now
 	f.options.Connections.Open(int(d.index), f.serverOf(d), f.endpoint(d))
 }
 
@@ -57,7 +58,8 @@ func (f *Fleet) deviceAt(now time.Time, device int) *device {
 // Connected continues the job for which a device has opened its connection.
 func (f *Fleet) Connected(now time.Time, device int) {
 	d := f.deviceAt(now, device)
-	d.isConnected, d.active = true, f.now
+	d.isConnected = true
+	d.active = f.now
 	f.connections++
 	j := d.job
 	switch {
@@ -98,7 +100,9 @@ func (f *Fleet) Disconnected(now time.Time, device int, why string) {
 		f.recorder.Disconnect()
 	}
 	f.hangUp(d)
-	switch j, failure := d.job, "TCP: "+why; {
+	j := d.job
+	failure := "TCP: " + why
+	switch {
 	case j == nil || j.state == pausing:
 	case j.action == scenario.Stall:
 		f.finish(d, failure)

@@ -36,7 +36,9 @@ func (f *Fleet) isMute(d *device) bool {
 
 // zoneOf is the zone that the server wrote, unless the device has drifted since.
 func (f *Fleet) zoneOf(d *device) string {
-	if m, g := d.managed, d.group; m != nil && (g.DriftAfter == 0 || f.now < m.zoneWritten+g.DriftAfter) {
+	m := d.managed
+	g := d.group
+	if m != nil && (g.DriftAfter == 0 || f.now < m.zoneWritten+g.DriftAfter) {
 		return cmp.Or(m.zone, g.Zone)
 	}
 	return d.group.Zone
@@ -47,7 +49,8 @@ func (f *Fleet) writeZone(d *device, m *coap.Message) coap.Code {
 	if err != nil || len(nodes) != 1 || nodes[0].Value.Text() == "" {
 		return coap.BadRequest
 	}
-	d.manage().zone, d.managed.zoneWritten = nodes[0].Value.Text(), f.now
+	d.manage().zone = nodes[0].Value.Text()
+	d.managed.zoneWritten = f.now
 	return coap.Changed
 }
 

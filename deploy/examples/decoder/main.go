@@ -107,7 +107,8 @@ func handler(key []byte, now func() time.Time) http.Handler {
 		}
 		var q request
 		var bytes []byte
-		if err = json.Unmarshal(body, &q); err == nil {
+		err = json.Unmarshal(body, &q)
+		if err == nil {
 			bytes, err = hex.DecodeString(q.Value)
 		}
 		if err != nil {

@@ -42,7 +42,8 @@ func identify(text string) (licenses []string) {
 	mayNameGNU := false
 	for _, l := range knownLicenses {
 		if l.pattern.MatchString(text) {
-			licenses, mayNameGNU = append(licenses, l.spdx), mayNameGNU || l.copyleft
+			licenses = append(licenses, l.spdx)
+			mayNameGNU = mayNameGNU || l.copyleft
 		}
 	}
 	if restriction.MatchString(text) || !mayNameGNU && gnuLicense.MatchString(text) {

@@ -70,7 +70,8 @@ func linkedModules(root string) ([]module, error) {
 	var failures error
 	for _, listed := range slices.SortedFunc(maps.Keys(packageDirs), func(a, b listedModule) int { return cmp.Compare(a.Path, b.Path) }) {
 		m, err := readModule(listed.Path, listed.Version, os.DirFS(listed.Dir), packageDirs[listed])
-		modules, failures = append(modules, m), errors.Join(failures, err)
+		modules = append(modules, m)
+		failures = errors.Join(failures, err)
 	}
 	std, err := readStandardLibrary(root, modules)
 	return append([]module{std}, modules...), errors.Join(failures, err)

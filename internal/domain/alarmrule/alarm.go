@@ -78,7 +78,8 @@ type Change struct {
 func (c *Change) Apply(now time.Time, a *series.Alarm) {
 	switch c.Action {
 	case Raise:
-		a.Status, a.Severity = series.Active, c.Severity
+		a.Status = series.Active
+		a.Severity = c.Severity
 	case Lower:
 		a.Severity = c.Severity
 	case Acknowledge:
@@ -117,7 +118,8 @@ func (t *track) change(action Action, at int64) Change {
 		f.Path = t.path.String()
 	}
 	if !t.isSilence {
-		f.Value, f.Limit = new(t.value), new(t.limit)
+		f.Value = new(t.value)
+		f.Limit = new(t.limit)
 	}
 	if action == Clear {
 		f.Cleared = timestamp(max(at, t.raised))
@@ -133,8 +135,10 @@ func timestamp(nanos int64) platform.Timestamp {
 // evaluation state p. The argument at is the time of the change, in Unix nanoseconds.
 func (f *follower) updateAlarm(p *progress, at int64) {
 	level, severity := p.mostSevere(f.r)
-	if f.carried = f.carried && severity == 0 && !p.isCalm(); f.carried {
-		level, severity = slices.IndexFunc(p.runs[:], func(x run) bool { return x.count > 0 }), f.severity
+	f.carried = f.carried && severity == 0 && !p.isCalm()
+	if f.carried {
+		level = slices.IndexFunc(p.runs[:], func(x run) bool { return x.count > 0 })
+		severity = f.severity
 	}
 	if severity == 0 && f.severity == 0 {
 		return
@@ -143,7 +147,8 @@ func (f *follower) updateAlarm(p *progress, at int64) {
 		at = max(at, min(p.runs[level].since+int64(f.r.Levels[level].For), f.Now.UnixNano()))
 	}
 	before := f.shown
-	if f.value = p.value; severity != 0 && !(f.muted && isMoreSevere(severity, f.severity)) {
+	f.value = p.value
+	if severity != 0 && !(f.muted && isMoreSevere(severity, f.severity)) {
 		f.limit = f.limits[level].nearest(p.value)
 	}
 	f.setSeverity(severity, at, before != f.shown, func() string { return f.alarmText(p, level) })
@@ -157,18 +162,24 @@ func (f *follower) setSeverity(s series.Severity, at int64, hasNews bool, text f
 	switch {
 	case isMoreSevere(s, f.severity) && !f.muted:
 		if f.severity == 0 || f.dismissed {
-			f.raised, f.worst, f.dismissed = at, 0, false
+			f.raised = at
+			f.worst = 0
+			f.dismissed = false
 		}
-		action, f.severity, f.worst = Raise, s, graver(s, f.worst)
+		action = Raise
+		f.severity = s
+		f.worst = graver(s, f.worst)
 	case f.severity == 0:
 		f.shown = shown{}
 		return
 	case s == 0:
 		f.Changes = append(f.Changes, f.change(Clear, at))
-		f.shown, f.dismissed = shown{}, false
+		f.shown = shown{}
+		f.dismissed = false
 		return
 	case isMoreSevere(f.severity, s):
-		action, f.severity = Lower, s
+		action = Lower
+		f.severity = s
 	case !hasNews:
 		return
 	}

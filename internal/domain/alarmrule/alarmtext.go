@@ -40,7 +40,8 @@ func (f *follower) label() (l Label) {
 			}
 		}
 	}
-	l.Name, l.Unit = cmp.Or(l.Name, f.r.source(f.path.String())), series.UnitSymbol(l.Unit)
+	l.Name = cmp.Or(l.Name, f.r.source(f.path.String()))
+	l.Unit = series.UnitSymbol(l.Unit)
 	return l
 }
 
@@ -88,7 +89,8 @@ func (f *follower) alarmText(p *progress, level int) string {
 // information.
 func (f *follower) describeValue(value float64) (state, limit string) {
 	if f.r.Measure == OfDistance {
-		if state = "The device is " + withUnit(value, "m") + " outside the area"; value < 0 {
+		state = "The device is " + withUnit(value, "m") + " outside the area"
+		if value < 0 {
 			state = "The device is " + withUnit(-value, "m") + " inside the area"
 		}
 		if f.limit != 0 {

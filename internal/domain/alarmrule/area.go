@@ -35,7 +35,8 @@ func (a *Area) Distance(p Point) float64 {
 
 // metresTo returns the great-circle distance from p to q in metres, using the haversine formula.
 func (p Point) metresTo(q Point) float64 {
-	north, east := math.Sin((q.Lat-p.Lat)*radian/2), math.Sin((q.Lng-p.Lng)*radian/2)
+	north := math.Sin((q.Lat - p.Lat) * radian / 2)
+	east := math.Sin((q.Lng - p.Lng) * radian / 2)
 	return 2 * earthRadius * math.Asin(min(1, math.Sqrt(north*north+math.Cos(p.Lat*radian)*math.Cos(q.Lat*radian)*east*east)))
 }
 
@@ -49,10 +50,15 @@ func (a *Area) unwrap(p Point) Point {
 // is negative if p is inside, which is the case if an odd number of edges lie east of p.
 func (a *Area) polygonDistance(p Point) float64 {
 	p = a.unwrap(p)
-	nearest, sign, squeeze := math.Inf(1), 1.0, math.Pow(math.Cos(p.Lat*radian), 2)
+	nearest := math.Inf(1)
+	sign := 1.0
+	squeeze := math.Pow(math.Cos(p.Lat*radian), 2)
 	for i := range a.Polygon {
-		from, to := a.unwrap(a.Polygon[i]), a.unwrap(a.Polygon[(i+1)%len(a.Polygon)])
-		north, east, along := to.Lat-from.Lat, to.Lng-from.Lng, 0.0
+		from := a.unwrap(a.Polygon[i])
+		to := a.unwrap(a.Polygon[(i+1)%len(a.Polygon)])
+		north := to.Lat - from.Lat
+		east := to.Lng - from.Lng
+		along := 0.0
 		if length := north*north + east*east*squeeze; length > 0 {
 			along = min(max(((p.Lat-from.Lat)*north+(p.Lng-from.Lng)*east*squeeze)/length, 0), 1)
 		}
@@ -69,7 +75,9 @@ func (a *Area) polygonDistance(p Point) float64 {
 func (a *Area) hasCrossingEdges() bool {
 	corner := func(i int) Point { return a.unwrap(a.Polygon[i%len(a.Polygon)]) }
 	side := func(edge, i int) float64 {
-		from, to, p := corner(edge), corner(edge+1), corner(i)
+		from := corner(edge)
+		to := corner(edge + 1)
+		p := corner(i)
 		return float64((to.Lng-from.Lng)*(p.Lat-from.Lat)) - float64((to.Lat-from.Lat)*(p.Lng-from.Lng)) // the conversions prevent fused multiply-add, so an endpoint of the edge gives exactly 0
 	}
 	for i := range a.Polygon {

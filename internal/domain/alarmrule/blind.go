@@ -33,7 +33,8 @@ const staleGaps = 3
 // the reason and the path concerned. Otherwise the reason is empty. A reason is returned even if only one of
 // several instances cannot be evaluated.
 func (r *Rule) BlindFor(d Device, now time.Time, isObserved func(lwm2m.Path) bool) (Blindness, lwm2m.Path) {
-	facts, source := d.Rhythm(), r.Source()
+	facts := d.Rhythm()
+	source := r.Source()
 	switch _, lacking := r.limitsFor(d); {
 	case facts.Last.IsZero():
 		return NeverSeen, source.path

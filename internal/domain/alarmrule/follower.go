@@ -75,10 +75,13 @@ func (f *follower) applyThresholdChanges() {
 	f.limits.setUncertainty(f.last.uncertainty)
 	p := &f.current
 	if terms := f.limits.fingerprint(f.r.terms); terms != f.terms {
-		f.terms, f.timed.runs, f.carried = terms, [MaxLevels]run{}, f.severity != 0
+		f.terms = terms
+		f.timed.runs = [MaxLevels]run{}
+		f.carried = f.severity != 0
 		if !math.IsNaN(f.last.number) {
 			isFirst := p.at == 0
-			if p.step(f.r, &f.limits, f.last.Order(), f.last.number); isFirst {
+			p.step(f.r, &f.limits, f.last.Order(), f.last.number)
+			if isFirst {
 				f.resumeCounter()
 			}
 		}
@@ -149,11 +152,13 @@ func (f *follower) takeSamples(all []sample) {
 // takeSample evaluates one new reading and updates the alarm.
 func (f *follower) takeSample(s sample) {
 	f.passTime(s.Order())
-	wasCalm, value := f.current.isCalm(), f.current.value
+	wasCalm := f.current.isCalm()
+	value := f.current.value
 	if s.afterGap {
 		// A counter's jump must be recognized, or the next change would start from it.
 		counterFalls := f.r.Counter && (s.number < f.current.reading || f.current.isSuspect() && s.number == f.current.reading)
-		if f.current.breakRuns(); f.r.Measure == OfChange && !counterFalls {
+		f.current.breakRuns()
+		if f.r.Measure == OfChange && !counterFalls {
 			f.current.at = 0 // reset to the state before the first reading
 		}
 	}
@@ -166,12 +171,15 @@ func (f *follower) takeSample(s sample) {
 	if passed := f.current; f.dismissed && !isUnclear { // only a reading beyond a limit reopens an alarm that a user cleared
 		passed.keepExceededLevels(&f.limits)
 		if _, severity := passed.mostSevere(f.r); severity != 0 {
-			f.current, f.shown, f.dismissed = passed, shown{}, false
+			f.current = passed
+			f.shown = shown{}
+			f.dismissed = false
 		}
 	}
 	switch {
 	case s.isTimed():
-		f.timed, f.calm = f.current, progress{}
+		f.timed = f.current
+		f.calm = progress{}
 	case wasCalm && !f.current.isCalm() && !f.last.isTimed() && !math.IsNaN(f.last.number):
 		f.calm = progress{at: f.last.Order(), reading: f.last.number}
 	}
@@ -187,7 +195,8 @@ func (f *follower) skipKnown(all []sample) []sample {
 	all = slices.DeleteFunc(all, func(s sample) bool { return s.isTimed() && s.Order() < f.timed.at })
 	ties := countLeading(all, func(s sample) bool { return s.isTimed() && s.Order() == f.timed.at })
 	wasRepeated := f.repeated
-	if f.repeated = ties > 0 && all[ties-1].number == f.timed.reading; f.repeated {
+	f.repeated = ties > 0 && all[ties-1].number == f.timed.reading
+	if f.repeated {
 		if s := all[0]; s.Kind == reading.Old || s.Telling || ties == 1 && !wasRepeated {
 			all = all[ties:]
 			f.repeated = len(all) == 0
@@ -203,7 +212,8 @@ func (f *follower) skipKnown(all []sample) []sample {
 // If the alarm is already open, the intermediate steps of the replay can only increase its severity. The
 // final result is always applied.
 func (f *follower) replayLateSamples(late []sample) {
-	p, wasOpen := f.timed, f.severity != 0
+	p := f.timed
+	wasOpen := f.severity != 0
 	_, inherited := p.mostSevere(f.r) // an alarm has already been raised for this severity
 	show := func(at int64) {
 		_, s := p.mostSevere(f.r)

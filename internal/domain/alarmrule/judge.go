@@ -105,7 +105,8 @@ func (j *Judge) Review(r *Rule) {
 			}
 			f.passTime(j.Now.UnixNano())
 			if isNew && f.severity == 0 && f.current.nextDeadline(r) == 0 { // the state can be rebuilt from the last value
-				f.current, f.timed = progress{}, progress{}
+				f.current = progress{}
+				f.timed = progress{}
 			}
 		})
 	}

@@ -99,7 +99,8 @@ func (r *Rule) limitsFor(d Subject) (all limits, lacking string) {
 		return l.byDefault()
 	}
 	for i := range all {
-		if all[i] = (band{above: none, below: none}); i < len(r.Levels) {
+		all[i] = (band{above: none, below: none})
+		if i < len(r.Levels) {
 			all[i] = band{above: resolve(r.Levels[i].Above), below: resolve(r.Levels[i].Below)}
 		}
 	}

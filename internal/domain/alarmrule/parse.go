@@ -32,7 +32,8 @@ func (d *Definition) read(r *jsonobject.Reader) {
 	var path, measure string
 	r.Text("name", &d.Name)
 	r.Text("filter", &d.Filter)
-	if r.Text("path", &path); path != "" {
+	r.Text("path", &path)
+	if path != "" {
 		if err := d.Path.UnmarshalText([]byte(path)); err != nil {
 			r.Fail("path", "%v", err)
 		}
@@ -69,7 +70,8 @@ func (d *Definition) read(r *jsonobject.Reader) {
 // ReadDuration reads the named field of r into the given duration. It records an error in r unless the
 // value is 0 or between 1 s and MaxDuration.
 func ReadDuration(r *jsonobject.Reader, name string, into *Duration) {
-	if jsonobject.Value(r, name, into, 0); *into != 0 && (*into < Duration(time.Second) || *into > MaxDuration) {
+	jsonobject.Value(r, name, into, 0)
+	if *into != 0 && (*into < Duration(time.Second) || *into > MaxDuration) {
 		r.Fail(name, "%s is out of range: it must be between 1s and %s", *into, MaxDuration)
 	}
 }
@@ -78,7 +80,8 @@ func ReadDuration(r *jsonobject.Reader, name string, into *Duration) {
 // argument most is the maximum length of the array.
 func readList[T any](r *jsonobject.Reader, name string, most int, read func(*T, *jsonobject.Reader)) (list []T) {
 	var items []json.RawMessage
-	if jsonobject.Value(r, name, &items, nil); len(items) > most {
+	jsonobject.Value(r, name, &items, nil)
+	if len(items) > most {
 		r.Fail(name, "has %d items, but the limit is %d", len(items), most)
 		return nil
 	}
@@ -95,7 +98,8 @@ func (l *Level) read(r *jsonobject.Reader) {
 	l.Severity = strings.ToUpper(l.Severity)
 	l.Above, l.Below = readLimit(r, "above"), readLimit(r, "below")
 	ReadDuration(r, "for", &l.For)
-	if jsonobject.Value(r, "times", &l.Times, 0); r.Gives("times") && (l.Times < 1 || l.Times > MaxTimes) {
+	jsonobject.Value(r, "times", &l.Times, 0)
+	if r.Gives("times") && (l.Times < 1 || l.Times > MaxTimes) {
 		r.Fail("times", "%d is out of range: it must be between 1 and %d", l.Times, MaxTimes)
 	}
 }
@@ -110,7 +114,8 @@ func readLimit(r *jsonobject.Reader, name string) (l *Limit) {
 		return l
 	}
 	jsonobject.Replace(r, name, &l, func(l *Limit, r *jsonobject.Reader) {
-		if r.Text("field", &l.Field); !fieldForm.MatchString(l.Field) {
+		r.Text("field", &l.Field)
+		if !fieldForm.MatchString(l.Field) {
 			r.Fail("field", "%.40q is not a valid path to a field of the managed object; use, for example, limits.warm", l.Field)
 		}
 		jsonobject.Value(r, "default", &l.Default, nil)
@@ -119,7 +124,8 @@ func readLimit(r *jsonobject.Reader, name string) (l *Limit) {
 }
 
 func (a *Area) read(r *jsonobject.Reader) {
-	if a.Polygon = readList(r, "polygon", MaxCorners, (*Point).read); r.Gives("polygon") {
+	a.Polygon = readList(r, "polygon", MaxCorners, (*Point).read)
+	if r.Gives("polygon") {
 		corners := map[Point]bool{}
 		for _, p := range a.Polygon {
 			corners[p] = true
@@ -131,14 +137,16 @@ func (a *Area) read(r *jsonobject.Reader) {
 	}
 	a.Point = new(Point)
 	a.Point.read(r)
-	if jsonobject.Value(r, "radius", &a.Radius, 0); a.Radius <= 0 || a.Radius > math.Pi*earthRadius {
+	jsonobject.Value(r, "radius", &a.Radius, 0)
+	if a.Radius <= 0 || a.Radius > math.Pi*earthRadius {
 		r.Fail("radius", "must be a distance in metres that is greater than 0 and less than half the circumference of the earth")
 	}
 }
 
 func (p *Point) read(r *jsonobject.Reader) {
 	degrees := func(name string, into *float64, most float64) {
-		if jsonobject.Value(r, name, into, 0); !r.Gives(name) || math.Abs(*into) > most {
+		jsonobject.Value(r, name, into, 0)
+		if !r.Gives(name) || math.Abs(*into) > most {
 			r.Fail(name, "must be a number of degrees from -%g to %[1]g", most)
 		}
 	}
@@ -169,7 +177,9 @@ func firstBroken(all []requirement) error {
 // check validates the definition. It rejects fields that do not apply to the rule or conflict with each
 // other, so that no field is silently ignored.
 func (d *Definition) check() error {
-	isSilence, isDistance, isChange := d.Measure == OfSilence, d.Measure == OfDistance, d.Measure == OfChange
+	isSilence := d.Measure == OfSilence
+	isDistance := d.Measure == OfDistance
+	isChange := d.Measure == OfChange
 	_, badFilter := parseFilter(d.Filter)
 	_, badAttributes := protocol.ParseAttributes(d.Observe.Attributes)
 	const notForSilence = "must not be set for a silence rule, because any message clears its alarm"
@@ -209,8 +219,10 @@ func (d *Definition) check() error {
 }
 
 func (d *Definition) checkLevel(i int) error {
-	l, member := &d.Levels[i], fmt.Sprintf("levels[%d]", i)
-	isSilence, hasLimit := d.Measure == OfSilence, l.Above != nil || l.Below != nil
+	l := &d.Levels[i]
+	member := fmt.Sprintf("levels[%d]", i)
+	isSilence := d.Measure == OfSilence
+	hasLimit := l.Above != nil || l.Below != nil
 	room := difference(l.Above.byDefault(), l.Below.byDefault())
 	return firstBroken([]requirement{
 		{member + ".severity", l.severity() == 0, "must be WARNING, MINOR, MAJOR or CRITICAL"},
@@ -231,7 +243,8 @@ var scopeKeys = []words.Key{words.Free, words.Group, words.Type, words.Hardware,
 // parseFilter parses the search filter that selects a rule's devices. It rejects sort orders and keys
 // that are not in scopeKeys.
 func parseFilter(text string) (s words.Search, err error) {
-	switch s, err = words.Parse(text); {
+	s, err = words.Parse(text)
+	switch {
 	case err != nil:
 		return s, err
 	case len(s.Unknown) > 0:

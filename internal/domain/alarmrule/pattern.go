@@ -21,9 +21,11 @@ type Pattern struct {
 func ParsePattern(text string) (p Pattern, err error) {
 	parts := strings.Split(strings.Trim(strings.TrimSpace(text), "/"), "/")
 	if i := slices.Index(parts, "*"); i%2 == 1 {
-		p.star, parts[i] = i, "0"
+		p.star = i
+		parts[i] = "0"
 	}
-	if p.path, err = lwm2m.ParsePath("/" + strings.Join(parts, "/")); err != nil || p.path.Len() < 3 {
+	p.path, err = lwm2m.ParsePath("/" + strings.Join(parts, "/"))
+	if err != nil || p.path.Len() < 3 {
 		return Pattern{}, fmt.Errorf("%.40q is not a resource path; use, for example, /3/0/9 or /3303/*/5700; at most one * is allowed, "+
 			"in place of an instance ID", text)
 	}

@@ -38,14 +38,19 @@ func (r *Rule) distances(coordinates []sample, last []Value) (list []sample) {
 	}
 	for i := 0; i < len(coordinates); i++ {
 		s := coordinates[i]
-		place[s.path.Resource()], s.half = s.number, s.path
+		place[s.path.Resource()] = s.number
+		s.half = s.path
 		hasFix := place[0] != 0 && place[1] != 0 && s.Kind != reading.Old
 		if i+1 < len(coordinates) && coordinates[i+1].path != s.path && coordinates[i+1].Time == s.Time {
 			i++
 			place[coordinates[i].path.Resource()] = coordinates[i].number
-			hasFix, s.Kind, s.half = place != [2]float64{}, min(s.Kind, coordinates[i].Kind), lwm2m.Path{}
+			hasFix = place != [2]float64{}
+			s.Kind = min(s.Kind, coordinates[i].Kind)
+			s.half = lwm2m.Path{}
 		}
-		if s.path, s.number = location, none; hasFix && !math.IsNaN(place[0]+place[1]) {
+		s.path = location
+		s.number = none
+		if hasFix && !math.IsNaN(place[0]+place[1]) {
 			s.number = r.Area.Distance(Point{place[0], place[1]})
 		}
 		list = append(list, s)
@@ -95,13 +100,16 @@ func (f *follower) holdBackLoneCoordinate(all []sample) []sample {
 	if all[0].half == f.half && !f.half.IsRoot() { // the same coordinate arrived again, so the other one has not changed
 		f.evaluateLoneCoordinate()
 	}
-	s, completes := all[len(all)-1], len(all) == 1 && (!f.half.IsRoot() || math.IsNaN(f.last.number))
+	s := all[len(all)-1]
+	completes := len(all) == 1 && (!f.half.IsRoot() || math.IsNaN(f.last.number))
 	switch {
 	case s.Kind == reading.Old:
 	case s.half.IsRoot() || completes:
-		f.half, f.halfUntil = lwm2m.Path{}, 0
+		f.half = lwm2m.Path{}
+		f.halfUntil = 0
 	default:
-		f.half, f.halfUntil = s.half, f.Now.UnixNano()+pairWait
+		f.half = s.half
+		f.halfUntil = f.Now.UnixNano() + pairWait
 		return all[:len(all)-1]
 	}
 	return all
@@ -110,7 +118,9 @@ func (f *follower) holdBackLoneCoordinate(all []sample) []sample {
 // evaluateLoneCoordinate ends the wait for the missing coordinate after a latitude or longitude has arrived alone. It
 // evaluates the geofence rule for the position given by the last known values.
 func (f *follower) evaluateLoneCoordinate() {
-	if f.half, f.halfUntil = (lwm2m.Path{}), 0; !math.IsNaN(f.last.number) {
+	f.half = (lwm2m.Path{})
+	f.halfUntil = 0
+	if !math.IsNaN(f.last.number) {
 		f.takeSample(f.last)
 	}
 }

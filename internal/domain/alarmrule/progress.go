@@ -51,18 +51,25 @@ func (p *progress) step(r *Rule, l *limits, at int64, number float64) {
 	}
 	switch {
 	case r.Measure != OfChange:
-		p.at, p.reading, p.value, p.hasValue = at, number, number, true
+		p.at = at
+		p.reading = number
+		p.value = number
+		p.hasValue = true
 		p.extendRuns(r, l, at)
 	case at == before.at: // no time has passed, so the difference is evaluated with the next reading
 	case at < before.at || at-before.at > clockJump:
-		p.at, p.reading, p.memory = at, number, counter.Memory{}
+		p.at = at
+		p.reading = number
+		p.memory = counter.Memory{}
 		if before.reading > 0 {
 			p.doubtReading(r)
 		}
 	case r.Counter:
 		p.stepCounter(r, l, counter.Reading{At: at, Total: number})
 	default:
-		p.at, p.reading, p.memory = at, number, counter.Memory{}
+		p.at = at
+		p.reading = number
+		p.memory = counter.Memory{}
 		p.evaluateChange(r, l, before.at, difference(number, before.reading))
 	}
 }
@@ -86,7 +93,9 @@ func (p *progress) stepCounter(r *Rule, l *limits, next counter.Reading) {
 	} else {
 		step = total.Add(next, r.Rollover)
 	}
-	p.at, p.reading, p.memory = next.At, next.Total, total.Memory
+	p.at = next.At
+	p.reading = next.Total
+	p.memory = total.Memory
 	if !step.Counts {
 		return
 	}
@@ -106,7 +115,9 @@ func (p *progress) stepCounter(r *Rule, l *limits, next counter.Reading) {
 
 // evaluateBurst evaluates the rise that the counter's last reading has confirmed.
 func (p *progress) evaluateBurst(r *Rule, l *limits, step *counter.Step) {
-	begin, end, now := step.Burst.At, step.From.At, p.at
+	begin := step.Burst.At
+	end := step.From.At
+	now := p.at
 	rate := ratePer(r, difference(step.BurstTo, step.Burst.Total), end-begin)
 	if step.IsBurstMinimum {
 		// The true rate may be higher, so a low rate must not end an alarm. The duration is unknown too.
@@ -115,7 +126,9 @@ func (p *progress) evaluateBurst(r *Rule, l *limits, step *counter.Step) {
 		}
 		begin = end
 	}
-	p.at, p.value, p.hasValue = end, rate, true
+	p.at = end
+	p.value = rate
+	p.hasValue = true
 	p.extendRuns(r, l, begin)
 	p.at = now
 }
@@ -124,7 +137,8 @@ func (p *progress) evaluateBurst(r *Rule, l *limits, step *counter.Step) {
 // the period from the argument begin to p.at. The change is converted to a rate per r.Per, and compared with
 // the rule's thresholds.
 func (p *progress) evaluateChange(r *Rule, l *limits, begin int64, change float64) {
-	p.value, p.hasValue = ratePer(r, change, p.at-begin), true
+	p.value = ratePer(r, change, p.at-begin)
+	p.hasValue = true
 	p.extendRuns(r, l, begin)
 }
 
@@ -154,7 +168,9 @@ func (p *progress) extendRuns(r *Rule, l *limits, begin int64) {
 		case !x.holds && r.isGap(p.at-begin): // an average over a gap does not show that the change was continuous
 			*x = run{}
 		case l[i].isExceededBy(p.value):
-			x.since, x.count, x.back = min(cmp.Or(x.since, begin), begin), min(x.count+1, MaxTimes), 0
+			x.since = min(cmp.Or(x.since, begin), begin)
+			x.count = min(x.count+1, MaxTimes)
+			x.back = 0
 			x.holds = x.holds || x.count >= level.Times && p.at-x.since >= int64(level.For)
 		case l[i].mayBeExceededBy(p.value): // the reading is too uncertain to decide the level
 		case !x.holds:
@@ -162,7 +178,8 @@ func (p *progress) extendRuns(r *Rule, l *limits, begin int64) {
 		case !l[i].hasInside(p.value, r.Hysteresis):
 			x.back = 0
 		default:
-			if x.back = min(cmp.Or(x.back, begin), begin); p.at-x.back >= int64(r.ClearAfter) {
+			x.back = min(cmp.Or(x.back, begin), begin)
+			if p.at-x.back >= int64(r.ClearAfter) {
 				*x = run{}
 			}
 		}
@@ -200,7 +217,8 @@ func (p *progress) passTime(r *Rule, until int64, reached func(at int64)) {
 	for at := p.nextDeadline(r); at != 0 && at <= until; at = p.nextDeadline(r) {
 		for i := range r.Levels {
 			if x := &p.runs[i]; p.deadline(r, i) == at {
-				if x.holds = !x.holds; !x.holds {
+				x.holds = !x.holds
+				if !x.holds {
 					*x = run{}
 				}
 			}
@@ -214,7 +232,8 @@ func (p *progress) passTime(r *Rule, until int64, reached func(at int64)) {
 func (p *progress) mostSevere(r *Rule) (level int, s series.Severity) {
 	for i := range r.Levels {
 		if p.runs[i].holds && isMoreSevere(r.Levels[i].severity(), s) {
-			level, s = i, r.Levels[i].severity()
+			level = i
+			s = r.Levels[i].severity()
 		}
 	}
 	return level, s
@@ -225,7 +244,8 @@ func (p *progress) mostSevere(r *Rule) (level int, s series.Severity) {
 // severity become active at once if the value exceeds their thresholds, so that the open alarm need not wait
 // out their minimum durations again.
 func (p *progress) restart(r *Rule, l *limits, open series.Severity) {
-	if p.runs = ([MaxLevels]run{}); p.hasValue {
+	p.runs = ([MaxLevels]run{})
+	if p.hasValue {
 		p.extendRuns(r, l, p.at)
 	}
 	for i := range r.Levels {

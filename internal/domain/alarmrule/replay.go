@@ -35,7 +35,8 @@ func (r *Rule) Replay(d Device, history []Value, end time.Time) (alarms []Fragme
 // active at that time.
 func (d *Definition) LeadIn() (length time.Duration, readings int) {
 	for _, l := range d.Levels {
-		length, readings = max(length, time.Duration(l.For)), max(readings, l.Times-1)
+		length = max(length, time.Duration(l.For))
+		readings = max(readings, l.Times-1)
 	}
 	if d.Measure == OfChange || length > 0 {
 		readings++
@@ -83,9 +84,11 @@ func alarmsOf(changes []Change) (alarms []Fragment) {
 	open := map[string]int{}
 	for _, c := range changes {
 		if _, found := open[c.Type]; !found {
-			open[c.Type], alarms = len(alarms), append(alarms, Fragment{})
+			open[c.Type] = len(alarms)
+			alarms = append(alarms, Fragment{})
 		}
-		if alarms[open[c.Type]] = c.Fragment; c.Action == Clear {
+		alarms[open[c.Type]] = c.Fragment
+		if c.Action == Clear {
 			delete(open, c.Type)
 		}
 	}

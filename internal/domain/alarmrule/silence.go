@@ -139,7 +139,8 @@ func (j *Judge) reviewSilence(r *Rule) {
 func (f *follower) followSilence(facts *rhythm.Facts, since time.Time) {
 	o := f.r.overdueAt(f.Now, facts, f.r.afterFloods(f.Device, since, f.Now))
 	text := func() string { return f.silenceText(since, o.limit) }
-	switch f.muted = f.muted || facts.Suspended; {
+	f.muted = f.muted || facts.Suspended
+	switch {
 	case f.severity != 0 && f.terms != f.r.terms:
 		o = f.r.overdueAt(f.Now, facts, since)
 		f.setSeverity(o.severity, f.Now.UnixNano(), true, text)
@@ -149,7 +150,8 @@ func (f *follower) followSilence(facts *rhythm.Facts, since time.Time) {
 	case f.Waiting.IsZero() || o.at.Before(f.Waiting):
 		f.Waiting = o.at
 	}
-	f.terms, f.current.at = f.r.terms, since.UnixNano()
+	f.terms = f.r.terms
+	f.current.at = since.UnixNano()
 }
 
 // Flood describes the current flood of a silence rule: a mass outage of devices that is reported as a
@@ -169,14 +171,16 @@ func (f Flood) Change(now time.Time, name string, open *series.Alarm) (c Change,
 		_ = json.Unmarshal(FieldAt(open.Other, FragmentName), &c.Fragment) // a user may have removed the fragment
 	}
 	if f.Rule == nil {
-		c.Action, c.Fragment.Cleared = Clear, timestamp(now.UnixNano())
+		c.Action = Clear
+		c.Fragment.Cleared = timestamp(now.UnixNano())
 		return c, open != nil
 	}
 	c.Severity = f.Rule.Gravest()
 	switch isShelved := !f.Rule.shelvedUntil(nil, now).IsZero(); {
 	case !isShelved && (open == nil || f.Spreads || isMoreSevere(c.Severity, open.Severity)):
 		worst, _ := series.ParseSeverity(c.Fragment.Worst)
-		c.Action, c.Fragment.Worst = Raise, graver(c.Severity, worst).String()
+		c.Action = Raise
+		c.Fragment.Worst = graver(c.Severity, worst).String()
 	case open == nil:
 		return c, false
 	case isShelved && open.Status == series.Active:

@@ -124,7 +124,8 @@ func (s *State) Append(dst []byte) []byte {
 			dst = binary.AppendVarint(dst, t.shelved)
 		}
 		dst = t.calm.append(binary.AppendVarint(dst, t.halfUntil))
-		if dst = t.current.append(dst); t.timed != t.current {
+		dst = t.current.append(dst)
+		if t.timed != t.current {
 			dst = t.timed.append(dst)
 		}
 	}
@@ -139,7 +140,8 @@ func appendWords(dst []byte, words ...uint64) []byte {
 }
 
 func (p *progress) append(dst []byte) []byte {
-	if dst = binary.AppendVarint(dst, p.at); p.at == 0 {
+	dst = binary.AppendVarint(dst, p.at)
+	if p.at == 0 {
 		return dst
 	}
 	hasMemory := p.memory != counter.Memory{}
@@ -147,13 +149,15 @@ func (p *progress) append(dst []byte) []byte {
 	if hasMemory {
 		dst = binary.AppendVarint(append(dst, p.memory.Rises, p.memory.Suspects), p.memory.Trusted)
 		for _, l := range p.memory.Levels {
-			if dst = binary.AppendVarint(dst, l.At); l.At != 0 {
+			dst = binary.AppendVarint(dst, l.At)
+			if l.At != 0 {
 				dst = appendWords(dst, math.Float64bits(l.Total))
 			}
 		}
 	}
 	for _, x := range p.runs {
-		if dst = binary.AppendUvarint(dst, uint64(x.count)); x.count > 0 {
+		dst = binary.AppendUvarint(dst, uint64(x.count))
+		if x.count > 0 {
 			dst = append(binary.AppendVarint(binary.AppendVarint(dst, x.since), x.back), flags(x.holds))
 		}
 	}
@@ -176,15 +180,25 @@ func ParseState(b []byte) (s State, err error) {
 		f.Cut(n)
 		t.star = int(f.Byte())
 		bits := f.Byte()
-		t.isSilence, t.repeated, t.carried = bits&1 != 0, bits&2 != 0, bits&8 != 0
-		if t.severity = series.Severity(f.Byte()); t.severity != 0 {
-			t.worst, t.raised, t.value, t.limit, t.shelved = series.Severity(f.Byte()), int64(f.Uint64()), parseFloat(&f), parseFloat(&f), f.Varint()
+		t.isSilence = bits&1 != 0
+		t.repeated = bits&2 != 0
+		t.carried = bits&8 != 0
+		t.severity = series.Severity(f.Byte())
+		if t.severity != 0 {
+			t.worst = series.Severity(f.Byte())
+			t.raised = int64(f.Uint64())
+			t.value = parseFloat(&f)
+			t.limit = parseFloat(&f)
+			t.shelved = f.Varint()
 		}
-		if t.halfUntil = f.Varint(); t.halfUntil != 0 {
+		t.halfUntil = f.Varint()
+		if t.halfUntil != 0 {
 			t.half = location.Child(uint16(bits >> 4 & 1))
 		}
-		t.calm, t.current = parseProgress(&f), parseProgress(&f)
-		if t.timed = t.current; bits&4 != 0 {
+		t.calm = parseProgress(&f)
+		t.current = parseProgress(&f)
+		t.timed = t.current
+		if bits&4 != 0 {
 			t.timed = parseProgress(&f)
 		}
 		if max(t.severity, t.worst) > series.Warning || t.star >= max(1, t.path.Len()) {
@@ -207,13 +221,18 @@ func parseFloat(f *wire.Fields) float64 {
 }
 
 func parseProgress(f *wire.Fields) (p progress) {
-	if p.at = f.Varint(); p.at == 0 {
+	p.at = f.Varint()
+	if p.at == 0 {
 		return p
 	}
-	p.reading, p.value = parseFloat(f), parseFloat(f)
+	p.reading = parseFloat(f)
+	p.value = parseFloat(f)
 	bits := f.Byte()
-	if p.hasValue = bits&1 != 0; bits&2 != 0 {
-		p.memory.Rises, p.memory.Suspects, p.memory.Trusted = f.Byte(), f.Byte(), f.Varint()
+	p.hasValue = bits&1 != 0
+	if bits&2 != 0 {
+		p.memory.Rises = f.Byte()
+		p.memory.Suspects = f.Byte()
+		p.memory.Trusted = f.Varint()
 		for i := range p.memory.Levels {
 			if at := f.Varint(); at != 0 {
 				p.memory.Levels[i] = counter.Reading{At: at, Total: parseFloat(f)}

@@ -37,7 +37,8 @@ func (d *Definition) Sentence(resource string) string {
 	}
 	var clauses []string
 	for _, l := range d.Levels {
-		clauses, subject = append(clauses, l.Severity+" when "+subject+" is "+l.condition()), "it"
+		clauses = append(clauses, l.Severity+" when "+subject+" is "+l.condition())
+		subject = "it"
 	}
 	if d.MaxGap != 0 {
 		clauses = append(clauses, "the readings must be at most "+d.MaxGap.String()+" apart")

@@ -46,7 +46,8 @@ func (s *Subject) RememberState(a *series.Alarm, before series.AlarmState) {
 // the state exceeds maxAnnouncedState bytes, only its severity and count are stored.
 func (s *Subject) RememberAnnounced(a *series.Alarm, state series.AlarmState) {
 	if len(state.Text)+len(state.Other) > maxAnnouncedState {
-		state.Text, state.Other = "", nil
+		state.Text = ""
+		state.Other = nil
 	}
 	states := a.Announced.States
 	isKnown := slices.ContainsFunc(states, func(old series.AlarmState) bool { return isAlike(old, state) })
@@ -96,10 +97,12 @@ func (s *Subject) LogAlarm(b *wire.Batch, action Action, a *series.Alarm) {
 			s.Append(b, Alarms, Deleted, body)
 			return
 		}
-		shown.Status, shown.Updated = series.Cleared, s.Time
+		shown.Status = series.Cleared
+		shown.Updated = s.Time
 	}
 	shown.Text, shown.Other = s.blankAlarm(a.Type, a.State())
-	if shown.Announced = (series.Announced{}); shown.Status == series.Cleared {
+	shown.Announced = (series.Announced{})
+	if shown.Status == series.Cleared {
 		parents = union(parents, a.Announced.Parents)
 		for _, state := range a.Announced.States {
 			state.Text, state.Other = s.blankAlarm(a.Type, state)
@@ -120,12 +123,14 @@ func (s *Subject) blankAlarm(alarmType string, state series.AlarmState) (text st
 func ParseAlarm(c *Change) (name string, a *series.Alarm, err error) {
 	f := wire.NewFields(c.Body)
 	if c.Action == Deleted {
-		if readDeletion(&f); f.Len() == 0 {
+		readDeletion(&f)
+		if f.Len() == 0 {
 			return "", nil, f.Err()
 		}
 	}
 	name = f.Text()
-	if _, a, _, err = series.ParseReport(series.Key{Device: c.Device}, f.Rest()); err == nil && a == nil {
+	_, a, _, err = series.ParseReport(series.Key{Device: c.Device}, f.Rest())
+	if err == nil && a == nil {
 		err = series.ErrRecord
 	}
 	return name, a, cmp.Or(err, f.Err())

@@ -98,7 +98,8 @@ func (c *Change) append(dst []byte) []byte {
 	dst = append(binary.AppendUvarint(dst, uint64(c.Kind)), byte(c.Action))
 	dst = binary.BigEndian.AppendUint64(dst, uint64(c.Device))
 	dst = wire.AppendTime(wire.AppendText(dst, c.Endpoint), c.Time)
-	if dst = appendBytes(dst, c.Body); c.Kind&withParents != 0 {
+	dst = appendBytes(dst, c.Body)
+	if c.Kind&withParents != 0 {
 		dst = binary.AppendUvarint(dst, uint64(len(c.Parents)))
 		for _, parent := range c.Parents {
 			dst = parent.Append(dst)

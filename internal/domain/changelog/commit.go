@@ -21,7 +21,8 @@ func (w *Writer) MakeRows(b *wire.Batch, now time.Time, full func() bool) {
 }
 
 func (w *Writer) makeRows(b *wire.Batch, now time.Time, full bool) {
-	appended, puts := false, false
+	appended := false
+	puts := false
 	_ = b.Each(func(write wire.Write) error { // a locally built batch is never malformed
 		appended = appended || isAppended(write)
 		puts = puts || write.Kind == wire.Put && !isAppended(write)
@@ -52,7 +53,8 @@ func (w *Writer) makeRows(b *wire.Batch, now time.Time, full bool) {
 	}
 	w.filling = w.filling[:0]
 	*b, *out = *out, *b
-	if out.Reset(); cap(out.Bytes()) > maxSpare {
+	out.Reset()
+	if cap(out.Bytes()) > maxSpare {
 		*out = wire.Batch{}
 	}
 }
@@ -84,7 +86,8 @@ func (w *Writer) addChange(out *wire.Batch, now time.Time, change wire.Write, dr
 
 func (w *Writer) finishRow(b *wire.Batch, now time.Time, l *openLog) {
 	w.putRow(b, now, l, &l.row)
-	if l.row = (Row{changes: l.row.changes[:0]}); cap(l.row.changes) > MaxRow/4 { // free large buffers, as each tenant has one in each shard
+	l.row = (Row{changes: l.row.changes[:0]})
+	if cap(l.row.changes) > MaxRow/4 { // free large buffers, as each tenant has one in each shard
 		l.row.changes = nil
 	}
 }
@@ -92,17 +95,22 @@ func (w *Writer) finishRow(b *wire.Batch, now time.Time, l *openLog) {
 // putRow adds a write of the change log row r to the batch, after filling in the row's number and the log's
 // cumulative size in bytes.
 func (w *Writer) putRow(b *wire.Batch, now time.Time, l *openLog, r *Row) {
-	w.last, l.total = max(w.last+1, NumberAt(now)), l.total+r.size()
-	r.Number, r.Total = w.last, l.total
+	w.last = max(w.last+1, NumberAt(now))
+	l.total += r.size()
+	r.Number = w.last
+	r.Total = l.total
 	w.scratch = r.append(w.scratch[:0])
 	b.Put(wire.ClassChange, recordKey(l.tenant, r.Number), w.scratch)
 }
 
 func (w *Writer) noteLoss(l *openLog, g Gap) {
 	if l.lost.Kinds != 0 {
-		g.Kinds, g.Since = g.Kinds|l.lost.Kinds, min(g.Since, l.lost.Since)
+		g.Kinds = g.Kinds | l.lost.Kinds
+		g.Since = min(g.Since, l.lost.Since)
 	}
-	l.lost, l.announced, w.owes = g, 0, true
+	l.lost = g
+	l.announced = 0
+	w.owes = true
 }
 
 // AnnounceLosses tells readers of the change log about changes that were not logged because the store was
@@ -150,7 +158,8 @@ func (w *Writer) Settle(b *wire.Batch, failed error, committed func(tenant strin
 			}
 		default:
 			if row.Number == l.announced {
-				l.lost, l.announced = Gap{}, 0
+				l.lost = Gap{}
+				l.announced = 0
 			}
 			committed(l.tenant, int(row.size()))
 		}

@@ -77,7 +77,10 @@ func (s *Subject) LogStep(b *wire.Batch, step Step, text string, d *DeviceState)
 // ParseStep decodes the body of a change that LogStep logged. The returned DeviceState aliases body.
 func ParseStep(body []byte) (step Step, text string, d DeviceState, err error) {
 	f := wire.NewFields(body)
-	if step, text, d = Step(f.Byte()), f.Text(), readDeviceState(&f); step < Registered || step > BootstrapFailed {
+	step = Step(f.Byte())
+	text = f.Text()
+	d = readDeviceState(&f)
+	if step < Registered || step > BootstrapFailed {
 		f.Fail()
 	}
 	return step, text, d, f.Err()
@@ -125,7 +128,8 @@ type Object struct {
 // LogObject adds the state of a managed object after the given action to the change log. The caller must
 // first check with [Subject.Wants] that the tenant has a reader for such changes.
 func (s *Subject) LogObject(b *wire.Batch, action Action, o *Object) {
-	body, m := []byte{byte(o.Form)}, &o.Shown
+	body := []byte{byte(o.Form)}
+	m := &o.Shown
 	switch o.Form {
 	case OfDevice:
 		body = o.Device.append(appendReferences(body, &m.References))
@@ -145,21 +149,31 @@ func (s *Subject) LogObject(b *wire.Batch, action Action, o *Object) {
 // ParseObject decodes the body of a change that LogObject logged. The Device field of the result
 // aliases c.Body.
 func ParseObject(c *Change) (o Object, err error) {
-	f, m := wire.NewFields(c.Body), &o.Shown
-	switch o.Form, m.ID = Form(f.Byte()), c.Device; o.Form {
+	f := wire.NewFields(c.Body)
+	m := &o.Shown
+	o.Form = Form(f.Byte())
+	m.ID = c.Device
+	switch o.Form {
 	case OfDevice:
-		m.References, o.Device = readReferences(&f), readDeviceState(&f)
+		m.References = readReferences(&f)
+		o.Device = readDeviceState(&f)
 		for i := range o.Alarms {
 			o.Alarms[i] = int(f.Uvarint())
 		}
 	case OfObject:
-		m.References, m.Created, m.Updated = readReferences(&f), f.Time(), f.Time()
-		m.Type, m.Name, m.Owner = f.Text(), f.Text(), f.Text()
+		m.References = readReferences(&f)
+		m.Created = f.Time()
+		m.Updated = f.Time()
+		m.Type = f.Text()
+		m.Name = f.Text()
+		m.Owner = f.Text()
 		if m.Fragments, err = platform.ParseFragments(f.Rest()); err != nil {
 			return o, err
 		}
 	case RelationAdded, RelationRemoved:
-		if o.Relation, o.Parent = platform.Relation(f.Byte()), ids.Object(f.Uint64()); o.Relation.Parents() {
+		o.Relation = platform.Relation(f.Byte())
+		o.Parent = ids.Object(f.Uint64())
+		if o.Relation.Parents() {
 			f.Fail()
 		}
 	default:

@@ -33,7 +33,8 @@ func (l Log) scan(from, to uint64, reverse bool, f func(*Row) bool) (err error) 
 // row is returned without its changes, and its Number is 0 if the range is empty.
 func (l Log) find(from, to uint64, reverse bool) (row Row, err error) {
 	err = l.scan(from, to, reverse, func(r *Row) bool {
-		row, row.changes = *r, nil
+		row = *r
+		row.changes = nil
 		return false
 	})
 	return row, err
@@ -71,7 +72,8 @@ func Tenants(s State, shard ids.Shard) (tenants []string, err error) {
 		found = false
 		err = s.Scan(shard, wire.ClassChange, from, nil, false, func(key, _ []byte) bool {
 			tenant, _, _ := bytes.Cut(key, []byte{0})
-			tenants, found = append(tenants, string(tenant)), true
+			tenants = append(tenants, string(tenant))
+			found = true
 			return false
 		})
 		if found {

@@ -132,7 +132,8 @@ func (r *reading) addChanges(row *Row) bool {
 		}
 		c.Body = bytes.Clone(c.Body)
 		r.bytes += len(c.Body) + 8*len(c.Parents)
-		r.page.Entries, r.page.Next = append(r.page.Entries, Entry{Cursor: at, Change: c}), at
+		r.page.Entries = append(r.page.Entries, Entry{Cursor: at, Change: c})
+		r.page.Next = at
 	}
 	return true
 }
@@ -160,7 +161,8 @@ func (p *Page) Append(dst []byte) []byte {
 	dst = append(p.Next.Append(dst), more)
 	for i := range p.Entries {
 		e := &p.Entries[i]
-		if dst = e.Gap.append(e.Cursor.Append(dst)); e.Gap.Kinds == 0 {
+		dst = e.Gap.append(e.Cursor.Append(dst))
+		if e.Gap.Kinds == 0 {
 			dst = e.Change.append(dst)
 		}
 	}

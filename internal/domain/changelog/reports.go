@@ -29,7 +29,8 @@ func (s *Subject) LogMeasurement(b *wire.Batch, shape *series.Shape, p *series.P
 func ParseMeasurement(c *Change) (k series.Key, shape series.Shape, row series.Row, err error) {
 	f := wire.NewFields(c.Body)
 	k = readKey(c, &f)
-	if err = cmp.Or(series.ParseRow(f.Rest(), &row), f.Err()); err == nil {
+	err = cmp.Or(series.ParseRow(f.Rest(), &row), f.Err())
+	if err == nil {
 		shape, err = series.ParseShape(row.Inline)
 	}
 	return k, shape, row, err
@@ -53,8 +54,10 @@ func (s *Subject) LogEvent(b *wire.Batch, action Action, k series.Key, e *series
 // the name of the event's managed object.
 func ParseEvent(c *Change) (k series.Key, name string, e *series.Event, err error) {
 	f := wire.NewFields(c.Body)
-	k, name = readKey(c, &f), f.Text()
-	if e, _, _, err = series.ParseReport(k, f.Rest()); err == nil && e == nil {
+	k = readKey(c, &f)
+	name = f.Text()
+	e, _, _, err = series.ParseReport(k, f.Rest())
+	if err == nil && e == nil {
 		err = series.ErrRecord
 	}
 	return k, name, e, cmp.Or(err, f.Err())

@@ -53,7 +53,8 @@ type Gap struct {
 }
 
 func (g Gap) append(dst []byte) []byte {
-	if dst = binary.AppendUvarint(dst, uint64(g.Kinds)); g.Kinds == 0 {
+	dst = binary.AppendUvarint(dst, uint64(g.Kinds))
+	if g.Kinds == 0 {
 		return dst
 	}
 	return binary.AppendUvarint(append(dst, byte(g.Cause)), g.Since)

@@ -67,7 +67,8 @@ func (l Log) TrimToSize(e Extent, bytes uint64) (Extent, error) {
 		case row.Number == 0 || row.Number >= high:
 			high = middle
 		case (Extent{row, e.Last}).Bytes() <= bytes:
-			e.Floor, high = row, middle
+			e.Floor = row
+			high = middle
 		default:
 			low = row.Number
 		}

@@ -39,11 +39,13 @@ func BlankURLs(text string) string {
 		}
 		start := at + i
 		rest := text[start:]
-		if at = start + 1; !strings.HasPrefix(rest, "://") && !strings.HasPrefix(rest, `:\/\/`) {
+		at = start + 1
+		if !strings.HasPrefix(rest, "://") && !strings.HasPrefix(rest, `:\/\/`) {
 			continue
 		}
 		url := rest[:urlLength(rest)]
-		if at = start + len(url); strings.ContainsAny(url, "@=") {
+		at = start + len(url)
+		if strings.ContainsAny(url, "@=") {
 			out.WriteString(text[done:start])
 			out.WriteString(urlKey.ReplaceAllString(urlUser.ReplaceAllStringFunc(url, blankUser), "${1}"+model.Blanked))
 			done = at

@@ -62,7 +62,9 @@ func (s *Subject) LogValues(b *wire.Batch, set *ValueSet) {
 		return
 	}
 	body := append(make([]byte, 0, 256), byte(set.Source), set.Registration.Count)
-	head, size, start := len(body), headJSON, s.Time.UnixMilli()*int64(time.Millisecond)
+	head := len(body)
+	size := headJSON
+	start := s.Time.UnixMilli() * int64(time.Millisecond)
 	last := start
 	for _, v := range set.Values {
 		if v.Path.Len() < 3 || v.Value.Kind() == lwm2m.KindNone || slices.Contains(keyObjects, v.Path.Object()) || s.Model.Secret(v.Path) {
@@ -72,9 +74,12 @@ func (s *Subject) LogValues(b *wire.Batch, set *ValueSet) {
 			v.Value = lwm2m.String(BlankURLs(v.Value.Text()))
 		}
 		n := valueJSON + textJSON(v.Value)
-		if size += n; size > MaxValuesJSON && len(body) > head {
+		size += n
+		if size > MaxValuesJSON && len(body) > head {
 			s.Append(b, Values, Created, body)
-			body, size, last = body[:head], headJSON+n, start
+			body = body[:head]
+			size = headJSON + n
+			last = start
 		}
 		at := v.Time.UnixNano()
 		body = lwm2m.AppendValue(binary.AppendVarint(lwm2m.AppendPath(body, v.Path), at-last), v.Value)
@@ -107,12 +112,14 @@ func textJSON(v lwm2m.Value) (n int) {
 // ParseValues decodes the body of a change that LogValues logged.
 func ParseValues(c *Change) (set ValueSet, err error) {
 	f := wire.NewFields(c.Body)
-	set.Source, set.Registration = Source(f.Byte()), ids.Location{Endpoint: c.Device.Endpoint(), Count: f.Byte()}
+	set.Source = Source(f.Byte())
+	set.Registration = ids.Location{Endpoint: c.Device.Endpoint(), Count: f.Byte()}
 	for at := c.Time.UnixMilli() * int64(time.Millisecond); f.Len() > 0; {
 		path := f.Path()
 		at += f.Varint()
 		value, n, err := lwm2m.ParseValue(f.Peek())
-		if f.Cut(n); err != nil || path.Len() < 3 || value.Kind() == lwm2m.KindNone {
+		f.Cut(n)
+		if err != nil || path.Len() < 3 || value.Kind() == lwm2m.KindNone {
 			return ValueSet{}, wire.ErrFields
 		}
 		set.Values = append(set.Values, Value{path, value, time.Unix(0, at)})

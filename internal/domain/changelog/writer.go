@@ -65,7 +65,9 @@ func (w *Writer) loadLog(log Log, kinds Kinds) error {
 	last, lastErr := log.Last()
 	_, vouched, err := log.State.Get(log.Shard, wire.ClassChange, prefix(log.Tenant), nil)
 	l := w.open(log.Tenant)
-	l.wanted, l.total, w.last = kinds, last.Total, max(w.last, last.Number)
+	l.wanted = kinds
+	l.total = last.Total
+	w.last = max(w.last, last.Number)
 	if !vouched {
 		w.noteLoss(l, Gap{AllKinds, DiskFull, 0})
 	}
@@ -88,7 +90,8 @@ func (w *Writer) Want(tenant string, kinds Kinds) {
 	if kinds == 0 {
 		delete(w.logs, tenant)
 	} else {
-		w.open(tenant).wanted, w.ever = kinds, w.ever|kinds
+		w.open(tenant).wanted = kinds
+		w.ever = w.ever | kinds
 	}
 }
 
@@ -127,13 +130,17 @@ func (w *Writer) Admit(b *wire.Batch, now time.Time, log Log, readers []Place, k
 	if err = cmp.Or(lastErr, err); err != nil {
 		return Cursor{}, err
 	}
-	l, logged := w.open(log.Tenant), KindsOf(readers)
-	l.wanted, w.last = logged|kinds, max(w.last, last.Number)
+	l := w.open(log.Tenant)
+	logged := KindsOf(readers)
+	l.wanted = logged | kinds
+	w.last = max(w.last, last.Number)
 	w.ever |= l.wanted
 	if logged == 0 { // rows left by earlier readers lack the changes made since, so discard them
 		log.Delete(b)
 		b.Put(wire.ClassChange, prefix(log.Tenant), nil)
-		l.lost, l.announced, floor = Gap{}, 0, Row{}
+		l.lost = Gap{}
+		l.announced = 0
+		floor = Row{}
 	}
 	if l.lost.Kinds != 0 { // the new reader must start after this gap
 		w.announceLoss(b, now, l)
@@ -150,9 +157,11 @@ func (w *Writer) Admit(b *wire.Batch, now time.Time, log Log, readers []Place, k
 // before and after MakeRows.
 func EachAppended(b *wire.Batch, f func(tenant string, c Change)) error {
 	return b.Each(func(w wire.Write) error {
-		tenant, changes := w.Key, w.Value
+		tenant := w.Key
+		changes := w.Value
 		if name, row, ok := rowOf(w); ok {
-			tenant, changes = name, row.changes
+			tenant = name
+			changes = row.changes
 		} else if !isAppended(w) {
 			return nil
 		}
@@ -177,7 +186,8 @@ func rowOf(w wire.Write) (tenant []byte, row Row, ok bool) {
 	if w.Class != wire.ClassChange || w.Kind != wire.Put {
 		return nil, Row{}, false
 	}
-	if tenant, _, ok = cutKey(w.Key); !ok {
+	tenant, _, ok = cutKey(w.Key)
+	if !ok {
 		return nil, Row{}, false
 	}
 	row, err := parseRow(w.Key, w.Value)

@@ -180,14 +180,18 @@ func (s *State) explain(total, rollover float64) Step {
 		if !RollsOver(trusted.Total, total, rollover) {
 			return Step{}
 		}
-		step.From, step.To, step.Fall = trusted, total+rollover, Rollover
+		step.From = trusted
+		step.To = total + rollover
+		step.Fall = Rollover
 	}
 	switch confirmed := step.From.Total; {
 	case !s.IsSuspect():
 	case step.From == trusted:
 		step.Previous = Discarded
 	case RollsOver(trusted.Total, confirmed, rollover):
-		step.Previous, step.Burst, step.BurstTo = Rollover, trusted, confirmed+rollover
+		step.Previous = Rollover
+		step.Burst = trusted
+		step.BurstTo = confirmed + rollover
 	case trusted.At == 0 || confirmed < trusted.Total:
 		step.Previous = Reset
 	default:
@@ -202,12 +206,16 @@ func (s *State) explainBurst(step *Step, trusted Reading) {
 	confirmed := step.From.Total
 	switch level := s.regainedLevel(trusted.Total, confirmed, trusted.At); {
 	case level.At == 0:
-		step.Burst, step.BurstTo = trusted, confirmed
+		step.Burst = trusted
+		step.BurstTo = confirmed
 		if step.From != s.Last {
 			step.Previous = Discarded
 		}
 	case level.Total < confirmed:
-		step.Previous, step.Burst, step.BurstTo, step.IsBurstMinimum = Reset, level, confirmed, true
+		step.Previous = Reset
+		step.Burst = level
+		step.BurstTo = confirmed
+		step.IsBurstMinimum = true
 	default:
 		step.Previous = Reset
 	}
@@ -215,7 +223,8 @@ func (s *State) explainBurst(step *Step, trusted Reading) {
 
 // needsConfirmation reports whether the total, to which the given Step leads, could also be a glitch.
 func (s *State) needsConfirmation(step *Step, total, rollover float64) bool {
-	from, trusted := step.From, s.trusted()
+	from := step.From
+	trusted := s.trusted()
 	switch {
 	case IsMarker(total):
 		return true
@@ -247,7 +256,9 @@ func (s *State) accept(r Reading, step *Step) {
 	if s.Levels[0].At == 0 || s.Rises >= maxRises {
 		s.Memory = Memory{}
 	}
-	s.Last, s.Suspects, s.Trusted = r, 0, 0
+	s.Last = r
+	s.Suspects = 0
+	s.Trusted = 0
 }
 
 // trusted returns the last reading that was not suspect, or the zero Reading if there is none.

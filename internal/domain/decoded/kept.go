@@ -61,9 +61,14 @@ func ParseKept(key, record []byte) (k Kept, err error) {
 	if len(rest) <= 2*idBytes || f.Byte() != keptVersion {
 		return k, ErrRecord
 	}
-	k.Tenant, k.Device, k.Decoder = string(tenant), ids.Object(binary.BigEndian.Uint64(rest)), string(rest[idBytes:len(rest)-idBytes-1])
+	k.Tenant = string(tenant)
+	k.Device = ids.Object(binary.BigEndian.Uint64(rest))
+	k.Decoder = string(rest[idBytes : len(rest)-idBytes-1])
 	k.ID = ids.Operation(binary.BigEndian.Uint64(rest[len(rest)-idBytes:]))
-	if k.Path, k.At, k.Receipt = f.Path(), time.UnixMilli(f.Varint()).UTC(), f.Bytes(); f.CutOff() {
+	k.Path = f.Path()
+	k.At = time.UnixMilli(f.Varint()).UTC()
+	k.Receipt = f.Bytes()
+	if f.CutOff() {
 		return Kept{}, ErrRecord
 	}
 	k.Bytes = f.Rest()

@@ -24,7 +24,8 @@ func (o *Output) Meter(p Payload, raw []byte) (*Result, error) {
 		return nil, err
 	}
 	b := o.newBuilder(p)
-	b.source, b.instance = lwm2m.Path{}, lwm2m.Path{}
+	b.source = lwm2m.Path{}
+	b.instance = lwm2m.Path{}
 	if len(said.Blocks) > 0 {
 		b.source = lwm2m.NewPath(said.Object, said.Instance, omameter.LatestIntervals)
 	}
@@ -54,7 +55,8 @@ func (b *builder) addIntervals(field string, block *omameter.Block, seen map[int
 		}
 		seen[at] = block.Values[i]
 		it := b.newItem(b.ownTime(field, time.Unix(at, 0)))
-		if it.period = time.Duration(block.Period) * time.Second; it.when.Stamped {
+		it.period = time.Duration(block.Period) * time.Second
+		if it.when.Stamped {
 			b.intervals.extend(at, block.Period)
 		}
 		for n, number := range block.Values[i][:min(len(block.Values[i]), MaxItems+1)] {
@@ -73,11 +75,13 @@ var isSet, _ = rule.New(lwm2m.KindInteger, rule.Number, rule.EqualsNot, "0")
 // for the event, it is stored as an event by default. It then also raises or clears an alarm according to its
 // state, unless it comes from the meter's event log.
 func (b *builder) addState(said *omameter.Payload, e *omameter.Entry) {
-	name, state := "meter_"+strconv.Itoa(said.Code), series.Int(e.State)
+	name := "meter_" + strconv.Itoa(said.Code)
+	state := series.Int(e.State)
 	f := b.field(name, state.String)
 	if f.byDefault && !f.to.Maps() {
 		text := fmt.Sprintf("The meter reports code %d with the state %s.", said.Code, protocol.ValuePlaceholder)
-		if f.to.Event = (&protocol.Event{Type: name, Text: text}); said.Kind != omameter.EventLog {
+		f.to.Event = (&protocol.Event{Type: name, Text: text})
+		if said.Kind != omameter.EventLog {
 			f.to.Alarm = &protocol.Alarm{Type: name, Text: text, Severity: series.Major.String(), Status: series.Active.String(), When: isSet}
 		}
 	}
@@ -91,8 +95,10 @@ func (b *builder) addState(said *omameter.Payload, e *omameter.Entry) {
 type span struct{ first, last, period int64 }
 
 func (s *span) extend(at, period int64) {
-	if s.last = max(s.last, at); s.first == 0 || at < s.first {
-		s.first, s.period = at, period
+	s.last = max(s.last, at)
+	if s.first == 0 || at < s.first {
+		s.first = at
+		s.period = period
 	}
 }
 
@@ -125,7 +131,8 @@ func (s *State) Refill(now time.Time, r *Result, write func(lwm2m.Path, time.Tim
 		return
 	}
 	if i < 0 {
-		i, s.meters = len(s.meters), append(s.meters, meter{path: r.source, newest: got.first})
+		i = len(s.meters)
+		s.meters = append(s.meters, meter{path: r.source, newest: got.first})
 	}
 	m := &s.meters[i]
 	if isGap(got.first-m.newest, got.period) {
@@ -138,6 +145,8 @@ func (s *State) Refill(now time.Time, r *Result, write func(lwm2m.Path, time.Tim
 	case !isGap(m.to-m.from, got.period):
 		m.from, m.to = 0, 0
 	case now.Sub(time.Unix(m.asked, 0)) >= refillEvery && write(m.path.Parent().Child(omameter.LastDelivered), time.Unix(m.from, 0)):
-		m.from, m.to, m.asked = 0, 0, now.Unix()
+		m.from = 0
+		m.to = 0
+		m.asked = now.Unix()
 	}
 }

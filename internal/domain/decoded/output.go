@@ -90,7 +90,8 @@ func readObject(r *jsonobject.Reader, name string, read func(*jsonobject.Reader)
 }
 
 func (o *Output) read(r *jsonobject.Reader) {
-	if r.Text("type", &o.kind); len(o.kind) > platform.MaxName || plainName(o.kind) != o.kind {
+	r.Text("type", &o.kind)
+	if len(o.kind) > platform.MaxName || plainName(o.kind) != o.kind {
 		r.Fail("type", "must have at most %d bytes and no spaces, dots, commas or braces, because it is also used as a fragment name", platform.MaxName)
 	}
 	o.times[""] = readField(r, "time", "")
@@ -103,8 +104,10 @@ func (o *Output) read(r *jsonobject.Reader) {
 // name, or "" if the setting is absent. The field must lie in the given scope: an array such as "log[]", or
 // "" for the top level. Otherwise readField records an error in r.
 func readField(r *jsonobject.Reader, member, scope string) (name string) {
-	if r.Text(member, &name); name != "" {
-		if name = join(scope, strings.TrimPrefix(name, scope+".")); scopeOf(name) != scope {
+	r.Text(member, &name)
+	if name != "" {
+		name = join(scope, strings.TrimPrefix(name, scope+"."))
+		if scopeOf(name) != scope {
 			r.Fail(member, `%q is inside an array: set %q in that array's entry in "lists" instead`, name, member)
 		}
 	}
@@ -160,7 +163,8 @@ func (o *Output) readFields(r *jsonobject.Reader) {
 			member.Raw = r.Members.Without("unit", "numbers").Append(nil)
 		})
 		m, err := protocol.ParseMapping(member.Raw, nil)
-		switch o.checkScope(r, member.Name, name); {
+		o.checkScope(r, member.Name, name)
+		switch {
 		case err != nil:
 			faults, _ := errors.AsType[protocol.Faults](err)
 			r.FailWithin(member.Name, faults.Members(), errortext.Plain(err.Error()))
@@ -184,7 +188,8 @@ var coordinates = [...]string{"lat", "lng", "alt"}
 func (o *Output) readPosition(r *jsonobject.Reader) {
 	for i, member := range coordinates {
 		name := &o.position[i]
-		switch r.Text(member, name); {
+		r.Text(member, name)
+		switch {
 		case *name == "" && member != "alt":
 			r.Fail(member, `must be the name of a decoded field, as in {"lat": "gps.lat", "lng": "gps.lon"}`)
 		case *name != "" && scopeOf(*name) != scopeOf(o.position[0]):

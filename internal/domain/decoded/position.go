@@ -20,7 +20,8 @@ type Fix struct {
 // locate adds a Fix for the decoded latitude, longitude and altitude. It ignores missing coordinates
 // and 0, 0, which is what a receiver without a fix reports, and warns about invalid coordinates.
 func (b *builder) locate(when mapping.Time, said [3]value) {
-	lat, lng := said[0].number.Float64(), said[1].number.Float64()
+	lat := said[0].number.Float64()
+	lng := said[1].number.Float64()
 	switch hasBoth := said[0].isNumber && said[1].isNumber; {
 	case said[0].Kind() == lwm2m.KindNone && said[1].Kind() == lwm2m.KindNone, hasBoth && lat == 0 && lng == 0:
 		return

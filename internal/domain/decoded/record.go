@@ -62,9 +62,13 @@ func ParseState(b []byte) (s State, err error) {
 		for _, text := range v.texts() {
 			*text = f.Text()
 		}
-		v.Path, v.Stamp, v.Arrival = f.Path(), f.Varint(), f.Varint()
+		v.Path = f.Path()
+		v.Stamp = f.Varint()
+		v.Arrival = f.Varint()
 		v.own.Stamp, v.own.Arrival, v.peak = v.Stamp+f.Varint(), v.Arrival+f.Varint(), v.Stamp+f.Varint()
-		v.step, v.payload, v.print = f.Varint(), ids.Operation(f.Uint64()), f.Uint64()
+		v.step = f.Varint()
+		v.payload = ids.Operation(f.Uint64())
+		v.print = f.Uint64()
 		var n int
 		if v.Value, n, err = lwm2m.ParseValue(f.Peek()); err != nil {
 			return State{}, ErrRecord

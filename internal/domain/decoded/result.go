@@ -144,9 +144,11 @@ func (b *builder) field(name string, example func() string) *Field {
 	if f == nil {
 		f = &Field{Name: name, Example: shorten(example(), maxText), byDefault: true}
 		if m := b.output.fields[name]; m != nil {
-			f.to, f.byDefault = *m, false
+			f.to = *m
+			f.byDefault = false
 		}
-		b.fields[name], b.Fields = f, append(b.Fields, f)
+		b.fields[name] = f
+		b.Fields = append(b.Fields, f)
 	}
 	f.Count++
 	return f
@@ -156,7 +158,8 @@ func (b *builder) field(name string, example func() string) *Field {
 // implausible, ownTime adds a warning and returns the time of the payload instead. Where possible, the
 // rejected timestamp is still recorded as the device's time.
 func (b *builder) ownTime(field string, at time.Time) mapping.Time {
-	if at = at.UTC().Truncate(time.Millisecond); reading.Trusted(at, b.Arrival()) {
+	at = at.UTC().Truncate(time.Millisecond)
+	if reading.Trusted(at, b.Arrival()) {
 		return mapping.Time{At: at, Stamped: true}
 	}
 	b.warn("%s contains a time before 2001 or more than a day in the future, so the data is stored with the time of the payload.", field)
@@ -203,7 +206,8 @@ func (b *builder) add(it *item, f *Field, v value) {
 			Time: it.when, Path: b.instance, Value: v.Value, Members: v.members,
 			Type: protocol.Expand(e.Type, b.instance.Instance()), Text: mapping.Text(e.Text, b.instance, v.Value, f.to.Alarm),
 		}
-		b.Events, b.bytes = append(b.Events, event), b.bytes+len(event.Type)+len(event.Text)
+		b.Events = append(b.Events, event)
+		b.bytes = b.bytes + len(event.Type) + len(event.Text)
 	}
 	if f.to.Maps() {
 		x := Reading{Time: b.timeOf(it.when), said: v.Value, when: it.when, period: it.period}
@@ -250,8 +254,10 @@ var noMappings = new(protocol.Set)
 // uses the measurement type that the field f maps to, and starts a new measurement if no existing one can
 // take the field's series.
 func (b *builder) measure(it *item, f *Field, v value) {
-	to, p := f.to.Measurement, b.instance
-	if f.unit = cmp.Or(to.Unit, v.unit); f.column == (Column{}) {
+	to := f.to.Measurement
+	p := b.instance
+	f.unit = cmp.Or(to.Unit, v.unit)
+	if f.column == (Column{}) {
 		f.column.Type = protocol.Expand(to.Type, p.Instance())
 		f.column.Fragment, f.column.Series = noMappings.SeriesName(to, p, p.Instance() == 0 && p.ResourceInstance() == 0)
 	}
@@ -265,7 +271,8 @@ func (b *builder) measure(it *item, f *Field, v value) {
 		b.bytes += len(f.column.Type)
 	}
 	m := &b.Measurements[i]
-	m.Shape.Series, m.Values = append(m.Shape.Series, one), append(m.Values, v.number)
+	m.Shape.Series = append(m.Shape.Series, one)
+	m.Values = append(m.Values, v.number)
 	b.bytes += len(one.Fragment) + len(one.Name) + len(one.Unit)
 }
 
@@ -291,7 +298,8 @@ func (b *builder) finish() (*Result, error) {
 	for _, f := range b.Fields {
 		slices.SortStableFunc(f.readings, func(a, b Reading) int { return compareTimes(a.when, b.when) })
 		for i := 1; i < len(f.readings) && f.column != (Column{}); i++ {
-			if x, y := &f.readings[i-1], &f.readings[i]; compareTimes(x.when, y.when) == 0 && !x.when.Unproven && scopeOf(f.Name) != "" {
+			x, y := &f.readings[i-1], &f.readings[i]
+			if compareTimes(x.when, y.when) == 0 && !x.when.Unproven && scopeOf(f.Name) != "" {
 				b.warn(`%s has several values with the same timestamp. If they belong to different series, `+
 					`set "name" for the array in output.lists.`, f.Name)
 				break

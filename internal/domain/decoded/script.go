@@ -27,7 +27,8 @@ func (o *Output) Script(p Payload, returned []byte) (r *Result, warnings []strin
 	if json.Unmarshal(returned, &top) != nil {
 		return nil, nil, fmt.Errorf("the script returned %s, but it must return {data: …}", cmp.Or(shorten(string(returned), 40), "nothing"))
 	}
-	b, data := o.newBuilder(p), top["data"]
+	b := o.newBuilder(p)
+	data := top["data"]
 	theirs := messages(top["warnings"])
 	for _, text := range theirs[:min(len(theirs), maxWarnings/2)] {
 		b.warn("%s", text)
@@ -81,7 +82,8 @@ type leaf struct {
 // item of an array. It then converts the arrays nested in that part. The argument when is the time of the
 // values, unless the output settings name a time field for this part.
 func (b *builder) addScope(scope string, raw []byte, when mapping.Time, depth int) {
-	leaves, timeField := b.flatten(nil, leaf{name: scope, raw: raw, depth: depth}), b.output.times[scope]
+	leaves := b.flatten(nil, leaf{name: scope, raw: raw, depth: depth})
+	timeField := b.output.times[scope]
 	find := func(name string) (v value) {
 		if i := slices.IndexFunc(leaves, func(l leaf) bool { return l.name == name }); i >= 0 && name != "" {
 			v = b.readValue(name, &leaves[i])
@@ -97,7 +99,8 @@ func (b *builder) addScope(scope string, raw []byte, when mapping.Time, depth in
 	if p := b.output.position; p[0] != "" && scopeOf(p[0]) == scope {
 		b.locate(when, [3]value{find(p[0]), find(p[1]), find(p[2])})
 	}
-	it, lists := b.newItem(when), []leaf(nil)
+	it := b.newItem(when)
+	var lists []leaf
 	for _, l := range leaves {
 		if _, listed := b.output.times[l.name+itemSuffix]; listed && l.raw[0] == '[' && !b.drops(l.name) {
 			lists = append(lists, l)
@@ -156,12 +159,14 @@ func (b *builder) flatten(leaves []leaf, l leaf) []leaf {
 	number := slices.IndexFunc(members, func(m leaf) bool { return m.name == "value" && m.raw[0] != '{' && m.raw[0] != '[' })
 	unit := slices.IndexFunc(members, func(m leaf) bool { return m.name == "unit" && m.raw[0] == '"' })
 	for i, m := range members {
-		switch m.name = join(l.name, strings.TrimSpace(m.name)); {
+		m.name = join(l.name, strings.TrimSpace(m.name))
+		switch {
 		case number < 0 || unit < 0:
 		case i == unit:
 			continue
 		case i == number:
-			if m.unit = shorten(strings.TrimSpace(unquote(members[unit].raw)), maxLabel); l.name != scopeOf(l.name) && !b.output.mentionsField(m.name) {
+			m.unit = shorten(strings.TrimSpace(unquote(members[unit].raw)), maxLabel)
+			if l.name != scopeOf(l.name) && !b.output.mentionsField(m.name) {
 				m.name = l.name
 			}
 		}
@@ -179,12 +184,15 @@ func (o *Output) mentionsField(field string) bool {
 // addLeaf adds one decoded value to the item. If the value will not be stored, addLeaf records why.
 func (b *builder) addLeaf(it *item, l *leaf, timeField string) {
 	f := b.field(cmp.Or(l.name, "value"), func() string { return string(l.raw) })
-	v, hasTextRule := b.readValue(f.Name, l), b.output.texts[f.Name] != nil
+	v := b.readValue(f.Name, l)
+	hasTextRule := b.output.texts[f.Name] != nil
 	switch {
 	case f.Name == timeField:
-		f.role, f.byDefault = "the time", false
+		f.role = "the time"
+		f.byDefault = false
 	case slices.Contains(b.output.position[:], f.Name):
-		f.role, f.byDefault = "the position", false
+		f.role = "the position"
+		f.byDefault = false
 	}
 	switch isUsed := f.to.Maps() || hasTextRule; {
 	case v.isNumber:
@@ -203,22 +211,28 @@ var decimalText = regexp.MustCompile(`^(?:\+|(-))?0*(\d+(?:\.\d+(?:[eE][-+]?\d+)
 // parseValue converts the JSON of a leaf into a value. Booleans and numeric strings also count as
 // numbers. For null, an array or an object, the result has no value.
 func parseValue(l *leaf) value {
-	v, digits := value{unit: l.unit}, string(l.raw)
+	v := value{unit: l.unit}
+	digits := string(l.raw)
 	switch l.raw[0] {
 	case 'n', '[', '{':
 		return v
 	case 't':
-		v.Value, digits = lwm2m.Boolean(true), "1"
+		v.Value = lwm2m.Boolean(true)
+		digits = "1"
 	case 'f':
-		v.Value, digits = lwm2m.Boolean(false), "0"
+		v.Value = lwm2m.Boolean(false)
+		digits = "0"
 	case '"':
-		v.Value, digits = lwm2m.String(unquote(l.raw)), ""
+		v.Value = lwm2m.String(unquote(l.raw))
+		digits = ""
 		if parts := decimalText.FindStringSubmatch(strings.TrimSpace(v.Text())); parts != nil {
 			digits = parts[1] + parts[2]
 		}
 	}
 	n, err := series.ParseNumber(digits)
-	if v.number, v.isNumber = n, err == nil; v.isNumber && v.Kind() == lwm2m.KindNone {
+	v.number = n
+	v.isNumber = err == nil
+	if v.isNumber && v.Kind() == lwm2m.KindNone {
 		v.Value = numberValue(n)
 	}
 	return v

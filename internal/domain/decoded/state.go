@@ -80,11 +80,15 @@ func (s *State) Advance(now time.Time, r *Result) (news []News, alarms []mapping
 		}
 		newest := &fresh[len(fresh)-1]
 		decided.judge(&last, newest, f.to.Alarm, known)
-		last.Value, last.Time, last.Column = newest.Value, newest.Time, cmp.Or(f.column, last.Column)
-		if last.payload, last.print = r.ID, hash(newest.said.String()); newest.when.Stamped {
+		last.Value = newest.Value
+		last.Time = newest.Time
+		last.Column = cmp.Or(f.column, last.Column)
+		last.payload, last.print = r.ID, hash(newest.said.String())
+		if newest.when.Stamped {
 			last.own, last.peak = newest.Time, max(last.peak, newest.Stamp)
 		}
-		if news = append(news, News{last.Key, fresh}); known {
+		news = append(news, News{last.Key, fresh})
+		if known {
 			s.Fields[i] = last
 		} else {
 			s.Fields = append(s.Fields, last)
@@ -118,8 +122,11 @@ func (last *LastValue) freshOf(now time.Time, all []Reading, isOldPayload bool) 
 		// been corrected.
 		all = slices.DeleteFunc(timed, func(x Reading) bool { return x.Stamp > x.Arrival+int64(time.Minute) && x.Stamp <= last.peak })
 	}
-	before, usual, m := last.own.Stamp, usualStep(all), reading.Message{Now: now.UnixNano()}
-	if last.step, usual = usual, cmp.Or(usual, last.step); len(all) > 2 { // fewer readings do not reveal their own interval
+	before := last.own.Stamp
+	usual := usualStep(all)
+	m := reading.Message{Now: now.UnixNano()}
+	last.step, usual = usual, cmp.Or(usual, last.step)
+	if len(all) > 2 { // fewer readings do not reveal their own interval
 		usual = last.step
 	}
 	for i, x := range all {
@@ -136,7 +143,8 @@ func (last *LastValue) freshOf(now time.Time, all []Reading, isOldPayload bool) 
 		}
 		if !isOld {
 			x.AfterGap = before != 0 && isGap(x.Stamp-before, cmp.Or(int64(x.period), usual))
-			fresh, before = append(fresh, x), x.Stamp
+			fresh = append(fresh, x)
+			before = x.Stamp
 		}
 	}
 	return fresh
@@ -148,7 +156,8 @@ func usualStep(all []Reading) int64 {
 	counts := map[int64]int{}
 	for i := 1; i < len(all); i++ {
 		step := all[i].Stamp - all[i-1].Stamp
-		if counts[step]++; counts[step] > max(1, (len(all)-1)/2) {
+		counts[step]++
+		if counts[step] > max(1, (len(all)-1)/2) {
 			return step
 		}
 	}
@@ -170,9 +179,11 @@ type alarmChanges struct {
 // the alarm was open, so a reading that does not meet the alarm's condition is then treated as ending the
 // alarm.
 func (c *alarmChanges) judge(last *LastValue, x *Reading, a *protocol.Alarm, known bool) {
-	held, holds := last.holds, ""
+	held := last.holds
+	holds := ""
 	if a != nil {
-		kind, verdict := protocol.Expand(a.Type, last.Path.Instance()), rule.Holds
+		kind := protocol.Expand(a.Type, last.Path.Instance())
+		verdict := rule.Holds
 		if a.When != nil && a.When.Type == rule.Number {
 			verdict = c.budget.Test(a.When, x.Value, nil)
 		} else if a.When != nil {
@@ -180,7 +191,8 @@ func (c *alarmChanges) judge(last *LastValue, x *Reading, a *protocol.Alarm, kno
 		}
 		switch follows := a.When != nil && a.Status != protocol.Cleared; {
 		case verdict == rule.Holds:
-			if c.raise(last.Path, x, a, kind, follows); follows {
+			c.raise(last.Path, x, a, kind, follows)
+			if follows {
 				holds = kind
 			}
 		case verdict != rule.Fails:
@@ -189,7 +201,8 @@ func (c *alarmChanges) judge(last *LastValue, x *Reading, a *protocol.Alarm, kno
 			held = kind
 		}
 	}
-	if last.holds = holds; held != "" {
+	last.holds = holds
+	if held != "" {
 		c.released = append(c.released, mapping.Alarm{Time: x.when, Type: held, Status: protocol.Cleared})
 	}
 }
@@ -224,7 +237,8 @@ func (s *State) Revise(r *Result) {
 			continue
 		}
 		f := cmp.Or(fields[last.Key], new(Field))
-		if last.Column = cmp.Or(f.column, last.Column); !slices.ContainsFunc(f.readings, func(x Reading) bool { return x.Value == last.Value }) {
+		last.Column = cmp.Or(f.column, last.Column)
+		if !slices.ContainsFunc(f.readings, func(x Reading) bool { return x.Value == last.Value }) {
 			last.Value = lwm2m.Value{}
 		}
 	}

@@ -27,7 +27,8 @@ func foldText(text string) string { return strings.ToLower(strings.TrimSpace(tex
 // the entry has neither.
 func readTextRule(r *jsonobject.Reader) *textRule {
 	t := &textRule{numbers: map[string]*series.Number{}}
-	if r.Text("unit", &t.unit); t.unit != "" && !unitText.MatchString(t.unit) {
+	r.Text("unit", &t.unit)
+	if t.unit != "" && !unitText.MatchString(t.unit) {
 		r.Fail("unit", `%.40q is not a unit. Write only what follows the number, such as "m" for "1.6 m"`, t.unit)
 	}
 	readObject(r, "numbers", t.readNumbers)
@@ -48,7 +49,8 @@ func (t *textRule) readNumbers(r *jsonobject.Reader) {
 		t.numbers[foldText(m.Name)] = nil
 		if raw, _ := r.Get(m.Name); raw != nil {
 			v := parseValue(&leaf{raw: raw})
-			if t.numbers[foldText(m.Name)] = &v.number; !v.isNumber {
+			t.numbers[foldText(m.Name)] = &v.number
+			if !v.isNumber {
 				r.Fail(m.Name, `expected a number such as 1 or 0.5, or null for "no value", found %.40s`, raw)
 			}
 		}
@@ -94,14 +96,17 @@ func likelyUnit(text string) string {
 // warning, because a series must not mix units.
 func (b *builder) readValue(field string, l *leaf) value {
 	v := parseValue(l)
-	t, to := cmp.Or(b.output.texts[field], noTextRule), b.output.fields[field]
-	if v.unit = cmp.Or(v.unit, t.unit); v.Kind() != lwm2m.KindString {
+	t := cmp.Or(b.output.texts[field], noTextRule)
+	to := b.output.fields[field]
+	v.unit = cmp.Or(v.unit, t.unit)
+	if v.Kind() != lwm2m.KindString {
 		return v
 	}
 	if n, isListed := t.numbers[foldText(v.Text())]; isListed && n == nil {
 		return value{}
 	} else if isListed {
-		v.number, v.isNumber = *n, true
+		v.number = *n
+		v.isNumber = true
 	}
 	isMeasured := to != nil && to.Measurement != nil
 	isCompared := to != nil && to.Alarm != nil && to.Alarm.When != nil && to.Alarm.When.Type == rule.Number
@@ -120,7 +125,9 @@ func (b *builder) readValue(field string, l *leaf) value {
 			`If these are the same unit, add "unit": %q to its entry in output.fields.`, field, unit, expected, unit)
 		v.isExplained = true
 	default:
-		v.number, v.isNumber, v.unit = n, true, cmp.Or(t.unit, unit)
+		v.number = n
+		v.isNumber = true
+		v.unit = cmp.Or(t.unit, unit)
 	}
 	return v
 }

@@ -25,7 +25,8 @@ func (f *Field) Becomes() string {
 		uses = append(uses, "event "+e.Type)
 	}
 	if a := f.to.Alarm; a != nil && len(f.readings) > 0 {
-		if uses = append(uses, "alarm "+a.Type); a.When != nil {
+		uses = append(uses, "alarm "+a.Type)
+		if a.When != nil {
 			uses[len(uses)-1] += " if " + a.When.String()
 		}
 	}
@@ -60,7 +61,8 @@ func (o *Output) Absent(r *Result) []string {
 type object = map[string]any
 
 func timed(when mapping.Time, o object) object {
-	if o["time"] = (platform.Timestamp{Time: when.At}); !when.Device.IsZero() {
+	o["time"] = (platform.Timestamp{Time: when.At})
+	if !when.Device.IsZero() {
 		o["deviceTime"] = platform.Timestamp{Time: when.Device}
 	}
 	return o
@@ -75,7 +77,8 @@ func (r *Result) Answer() json.RawMessage {
 		values := map[string][]object{}
 		for i, s := range m.Shape.Series {
 			v := object{"seriesName": s.Name, "value": m.Values[i]}
-			if values[s.Fragment] = append(values[s.Fragment], v); s.Unit != "" {
+			values[s.Fragment] = append(values[s.Fragment], v)
+			if s.Unit != "" {
 				v["unit"] = s.Unit
 			}
 		}
@@ -98,7 +101,8 @@ func (r *Result) Answer() json.RawMessage {
 		}
 	}
 	_, alarms := new(State).Advance(r.Arrival(), r)
-	answer, cleared := object{}, []string(nil)
+	answer := object{}
+	var cleared []string
 	for _, a := range alarms {
 		if a.Severity == "" {
 			cleared = append(cleared, a.Type)

@@ -51,12 +51,14 @@ func listKey(array string) string {
 func (b *builder) noteUnstored(f *Field, l *leaf, v value) {
 	switch u := &f.unstored; {
 	case l.raw[0] == '[':
-		if u.listKey = listKey(l.name); len(u.arrays) < maxSamples && holdsReading(l.raw) {
+		u.listKey = listKey(l.name)
+		if len(u.arrays) < maxSamples && holdsReading(l.raw) {
 			u.arrays = append(u.arrays, l.raw)
 		}
 	case v.Kind() == lwm2m.KindString:
 		if u.unit == "" && u.numbers == "" {
-			u.unit, u.numbers = likelyUnit(v.Text()), stateNumbers[foldText(v.Text())]
+			u.unit = likelyUnit(v.Text())
+			u.numbers = stateNumbers[foldText(v.Text())]
 		}
 		u.isGarbled = u.isGarbled || garbledText.MatchString(strings.TrimSpace(v.Text()))
 	case l.raw[0] == '-' || '0' <= l.raw[0] && l.raw[0] <= '9':
@@ -150,7 +152,8 @@ func (f *Field) hasNumber() bool {
 func (s *State) Withdraw(r *Result, decoderChanged time.Time) (warning string) {
 	var stopped []string
 	var fields map[string]*Field
-	arrival, changed := r.Arrival().UnixNano(), decoderChanged.UnixNano()
+	arrival := r.Arrival().UnixNano()
+	changed := decoderChanged.UnixNano()
 	for i := range s.Fields {
 		last := &s.Fields[i]
 		if r.Old || last.Decoder != r.Decoder || last.Path != r.source || last.payload == r.ID || last.Arrival > arrival {
@@ -159,14 +162,16 @@ func (s *State) Withdraw(r *Result, decoderChanged time.Time) (warning string) {
 		if fields == nil {
 			fields = r.fieldsByName()
 		}
-		f, hadNumber := fields[last.Name], last.Value.Kind() != lwm2m.KindNone
+		f := fields[last.Name]
+		hadNumber := last.Value.Kind() != lwm2m.KindNone
 		switch {
 		case f == nil && hadNumber && last.Arrival < changed && changed <= arrival:
 		case f != nil && !f.hasNumber() && (hadNumber || f.byDefault && f.Example != "null" && last.Column != (Column{})):
 		default:
 			continue
 		}
-		last.Value, stopped = lwm2m.Value{}, append(stopped, last.Name)
+		last.Value = lwm2m.Value{}
+		stopped = append(stopped, last.Name)
 	}
 	return listing("These fields had a number in earlier payloads, but not in this payload", stopped)
 }

@@ -53,7 +53,8 @@ func (c *Check) Registered() (v Verdict, reason string) {
 	if k.find(func(s *Setting) bool { return s.reading == noReading }) != nil {
 		k.restarts++
 	}
-	if k.Recheck(lwm2m.NewPath()); reads && k.restarts >= maxSilences {
+	k.Recheck(lwm2m.NewPath())
+	if reads && k.restarts >= maxSilences {
 		return evades(p)
 	}
 	return GoesOn, ""
@@ -87,10 +88,12 @@ func (c *Check) CheckedIn() (v Verdict, reason string) {
 //   - NotKept or Unreadable, together with a reason, if the verification has failed.
 func (c *Check) ReadAnswered(now time.Time, p lwm2m.Path, notFound bool, values []lwm2m.Node) (v Verdict, reason string) {
 	k := c.kept
-	k.unanswered, k.evasions = false, 0
+	k.unanswered = false
+	k.evasions = 0
 	k.seeAnswer(p, values)
 	for s := range k.At(p) {
-		switch s.judge(now); {
+		s.judge(now)
+		switch {
 		case s.Status == Differs, s.Status == Unseen && notFound && !p.IsInstance():
 			return NotKept, s.difference()
 		case s.Status == Unseen:
@@ -101,7 +104,8 @@ func (c *Check) ReadAnswered(now time.Time, p lwm2m.Path, notFound bool, values 
 		k.strikes = 0
 		return GoesOn, ""
 	}
-	if k.strikes++; k.strikes < MaxStrikes {
+	k.strikes++
+	if k.strikes < MaxStrikes {
 		return Later, ""
 	}
 	return Unreadable, fmt.Sprintf("%s can no longer be read from the device.", p)

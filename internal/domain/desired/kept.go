@@ -107,7 +107,8 @@ func (k *Kept) all() iter.Seq[*Setting] { return k.At(lwm2m.NewPath()) }
 // then unnecessary, and is dropped.
 func (k *Kept) See(p lwm2m.Path, v lwm2m.Value, isAnswer bool) {
 	for s := range k.At(p) {
-		if s.see(p, v); isAnswer {
+		s.see(p, v)
+		if isAnswer {
 			s.reading = noReading
 		}
 	}
@@ -170,7 +171,8 @@ func instancesOf(objects []link.Object, object uint16) (list []lwm2m.Path) {
 // and the profile each have exactly one Server instance.
 func (k *Kept) alignServer(objects []link.Object) {
 	const server = 1
-	own, kept := instancesOf(objects, server), slices.Collect(k.At(lwm2m.NewPath(server)))
+	own := instancesOf(objects, server)
+	kept := slices.Collect(k.At(lwm2m.NewPath(server)))
 	if len(own) != 1 || len(kept) == 0 {
 		return
 	}

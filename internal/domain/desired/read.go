@@ -34,8 +34,10 @@ func (k *Kept) Recheck(p lwm2m.Path) {
 // A Read that crashes the device would cause an endless cycle of Reads and Registers. After several such
 // cycles, a Register that follows a Read therefore schedules no further Reads.
 func (k *Kept) Registered(now time.Time, isCheckIn bool) {
-	evades, restarts := k.evadesReads(), k.restartsAfterReads(now, isCheckIn)
-	if k.Recheck(lwm2m.NewPath()); evades || restarts {
+	evades := k.evadesReads()
+	restarts := k.restartsAfterReads(now, isCheckIn)
+	k.Recheck(lwm2m.NewPath())
+	if evades || restarts {
 		k.endRead(lwm2m.NewPath(), false)
 	}
 }
@@ -63,7 +65,8 @@ func (k *Kept) evadesReads() bool {
 	if !k.unanswered {
 		return false
 	}
-	k.unanswered, k.evasions = false, min(k.evasions+1, maxSilences)
+	k.unanswered = false
+	k.evasions = min(k.evasions+1, maxSilences)
 	return k.evasions == maxSilences
 }
 
@@ -77,7 +80,8 @@ func (k *Kept) recheckAfterWrites(now time.Time) {
 		if !s.isEnforced() || s == first && !several {
 			continue
 		}
-		if s.reading = withInstance; s.Seen.Equal(s.Wanted) {
+		s.reading = withInstance
+		if s.Seen.Equal(s.Wanted) {
 			s.Seen = nil
 			s.become(now, Unseen)
 		}
@@ -123,7 +127,8 @@ func (k *Kept) seeAnswer(p lwm2m.Path, values []lwm2m.Node) {
 // response gets an unknown value.
 func (k *Kept) ReadAnswered(now time.Time, p lwm2m.Path, notFound bool) {
 	k.endRead(p, p.IsInstance() && !notFound)
-	k.unanswered, k.answered = false, now
+	k.unanswered = false
+	k.answered = now
 	if _, more := k.NextRead(); !more {
 		k.evasions = 0
 	}
@@ -140,7 +145,8 @@ func (k *Kept) endRead(p lwm2m.Path, readsAlone bool) {
 		case readsAlone:
 			s.reading = alone
 		default:
-			s.Seen, s.reading = nil, noReading
+			s.Seen = nil
+			s.reading = noReading
 		}
 	}
 }
@@ -148,7 +154,8 @@ func (k *Kept) endRead(p lwm2m.Path, readsAlone bool) {
 // ReadLost records that a Read got no response. After maxSilences consecutive losses, all scheduled
 // Reads are dropped.
 func (k *Kept) ReadLost() {
-	if k.silences++; k.silences >= maxSilences {
+	k.silences++
+	if k.silences >= maxSilences {
 		k.endRead(lwm2m.NewPath(), false)
 	}
 }
@@ -166,7 +173,8 @@ func (k *Kept) PostponeRead(now time.Time) bool {
 	if int(k.silences) >= len(busyPauses) || k.evasions >= maxSilences-1 {
 		return false
 	}
-	k.silences, k.answered = k.silences+1, now
+	k.silences++
+	k.answered = now
 	return true
 }
 

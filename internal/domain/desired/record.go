@@ -47,7 +47,8 @@ func appendValues(dst []byte, values compare.Values) []byte {
 // Parse decodes a record that Kept.Append encoded. The result does not reference b.
 func Parse(b []byte) (*Kept, error) {
 	f := wire.NewFields(b)
-	version, flags := f.Byte(), f.Byte()
+	version := f.Byte()
+	flags := f.Byte()
 	k := &Kept{
 		ReportOnly: flags&1 != 0, asked: flags&2 != 0, onTrial: flags&4 != 0, unanswered: flags&8 != 0,
 		evasions: flags >> 4 & 3, misses: flags >> 6, strikes: f.Byte(), silences: f.Byte(), restarts: f.Byte(),

@@ -36,7 +36,10 @@ func (k *Kept) Asked() bool { return k.asked }
 // Wrote records that the profile's values have been written to the device, to repair drift or for a campaign.
 // If a value drifts again within a week, the write counts as a failed repair attempt (a strike).
 func (k *Kept) Wrote(now time.Time) {
-	k.Written, k.peace, k.onTrial, k.restarts = now, now, true, 0
+	k.Written = now
+	k.peace = now
+	k.onTrial = true
+	k.restarts = 0
 }
 
 // Judge compares the values that the device has reported with its profile, and updates the status of each
@@ -52,12 +55,14 @@ func (k *Kept) Judge(now time.Time, pace Pace) {
 	switch {
 	case k.has(Differs):
 		if k.strikesExpired(now, pace) {
-			k.strikes, k.onTrial = 0, false
+			k.strikes = 0
+			k.onTrial = false
 		}
 		if k.onTrial {
 			k.strikes++
 		}
-		k.peace, k.onTrial = time.Time{}, false
+		k.peace = time.Time{}
+		k.onTrial = false
 	case k.peace.IsZero():
 		k.peace = now
 	}
@@ -123,7 +128,9 @@ func (k *Kept) BeginRepair(op ids.Operation) {
 	for s := range k.all() {
 		s.writing = k.isToBeWritten(s)
 	}
-	k.Repair, k.asked, k.misses = op, false, 0
+	k.Repair = op
+	k.asked = false
+	k.misses = 0
 }
 
 // LineMissed records that the device has woken up without responding to the current command of the operation

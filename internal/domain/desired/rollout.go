@@ -104,7 +104,8 @@ func (r *Rollout) ReadAnswered(now time.Time, p lwm2m.Path, code string, values 
 // needed to apply the profile, it returns GoesOn and the text of those commands. Otherwise it returns the
 // final outcome and, for a failure, a sentence that explains it.
 func (r *Rollout) Next(now time.Time, objects []link.Object) (v Verdict, text string) {
-	k, first := r.kept, !r.HasWritten()
+	k := r.kept
+	first := !r.HasWritten()
 	if first && !k.has(Missing) {
 		k.List(now, objects)
 	}
@@ -146,10 +147,15 @@ func (r *Rollout) Next(now time.Time, objects []link.Object) (v Verdict, text st
 
 // beginWrites starts a round that writes the settings selected by isDue, and returns its command text.
 func (r *Rollout) beginWrites(isDue func(*Setting) bool) (command string) {
-	command, r.writes, r.unanswered = r.kept.command(isDue), true, false
+	command = r.kept.command(isDue)
+	r.writes = true
+	r.unanswered = false
 	for s := range r.kept.all() {
 		if isDue(s) {
-			s.writing, s.Seen, s.Status, s.reading = true, nil, Unseen, noReading
+			s.writing = true
+			s.Seen = nil
+			s.Status = Unseen
+			s.reading = noReading
 		}
 	}
 	return command
@@ -173,7 +179,9 @@ func (s *Setting) readBack() (Verdict, string) {
 func (r *Rollout) Keep(now time.Time) *Kept {
 	k := new(*r.kept)
 	k.Settings = slices.Clone(k.Settings) // copy, because a Check needs the original's writing flags
-	if k.Since, k.peace = now, now; r.HasWritten() {
+	k.Since = now
+	k.peace = now
+	if r.HasWritten() {
 		k.Wrote(now)
 	}
 	k.endWrites()

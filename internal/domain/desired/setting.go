@@ -61,7 +61,8 @@ func (s *Setting) Path() lwm2m.Path { return s.Wanted.Path() }
 
 func (s *Setting) become(now time.Time, status Status) {
 	if s.Status != status {
-		s.Status, s.Since = status, now
+		s.Status = status
+		s.Since = now
 	}
 }
 
@@ -128,9 +129,11 @@ func shorten(v lwm2m.Value, bytes int) lwm2m.Value {
 func (s *Setting) moveTo(instance lwm2m.Path) {
 	to := instance.Child(s.Path().Resource())
 	for i, v := range s.Wanted {
-		if s.Wanted[i].Path = to; v.Path.IsResourceInstance() {
+		s.Wanted[i].Path = to
+		if v.Path.IsResourceInstance() {
 			s.Wanted[i].Path = to.Child(v.Path.ResourceInstance())
 		}
 	}
-	s.Seen, s.reading = nil, withInstance
+	s.Seen = nil
+	s.reading = withInstance
 }

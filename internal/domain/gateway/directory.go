@@ -73,7 +73,8 @@ func parseRecord(value []byte, parse func(*wire.Fields)) error {
 	if f.Byte() != recordVersion {
 		return ErrRecord
 	}
-	if parse(&f); f.Err() != nil {
+	parse(&f)
+	if f.Err() != nil {
 		return ErrRecord
 	}
 	return nil
@@ -99,7 +100,8 @@ func (x *Entry) append(dst []byte) []byte {
 }
 
 func (x *Entry) parse(f *wire.Fields) {
-	if *x = (Entry{ids.Endpoint(f.Uint64()), f.Uint16(), f.Uint16(), f.Text()}); x.Place >= MaxEndDevices {
+	*x = (Entry{ids.Endpoint(f.Uint64()), f.Uint16(), f.Uint16(), f.Text()})
+	if x.Place >= MaxEndDevices {
 		*x = Entry{}
 		f.Fail()
 	}
@@ -204,11 +206,13 @@ func (d *Directory) Set(x Entry, b *wire.Batch) {
 	if old.Prefix != "" && d.owners[old.Prefix] == old {
 		d.dropPrefix(old.Prefix, b)
 	}
-	if d.place(x); x.ID == 0 {
+	d.place(x)
+	if x.ID == 0 {
 		b.Delete(wire.ClassGateway, d.records.entryKey(x.Place))
 		return
 	}
-	if b.Put(wire.ClassGateway, d.records.entryKey(x.Place), x.append(nil)); x.Prefix != "" {
+	b.Put(wire.ClassGateway, d.records.entryKey(x.Place), x.append(nil))
+	if x.Prefix != "" {
 		d.setPrefix(x, b)
 	}
 }

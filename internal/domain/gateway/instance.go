@@ -91,7 +91,8 @@ func (r Refusal) String() string {
 // If several instances have the same Device ID, only one is accepted. Sort prefers the instance whose path
 // prefix the end device already had, as reported by the callback hasPrefix, and otherwise takes the first.
 func Sort(all []Instance, hasPrefix func(Instance) bool) (usable []Instance, refused []Refusal) {
-	prefixes, chosen := map[string]int{}, map[string]uint16{}
+	prefixes := map[string]int{}
+	chosen := map[string]uint16{}
 	for _, x := range all {
 		prefixes[x.Prefix]++
 		if _, taken := chosen[x.DeviceID]; nodes.IsPrefix(x.Prefix) && (!taken || hasPrefix(x)) {

@@ -39,7 +39,8 @@ func (s *State) end(instance uint16) {
 		instance = anyInstance
 	}
 	end, known := s.Ends[instance]
-	if end.Last = s.Last; !known {
+	end.Last = s.Last
+	if !known {
 		end.First = s.Last
 	}
 	s.setEnd(instance, end)
@@ -92,7 +93,8 @@ type Change struct {
 func (s *State) OwnerOf(m *Message, prefix string, c *Change) (owner Entry, later bool) {
 	before, wasTaken := c.Before[prefix]
 	after, isTaken := c.After[prefix]
-	wasThere, isThere := wasTaken && !s.endedBefore(before.Instance, m), isTaken && !s.endedAfter(after.Instance, m)
+	wasThere := wasTaken && !s.endedBefore(before.Instance, m)
+	isThere := isTaken && !s.endedAfter(after.Instance, m)
 	switch {
 	case s.IsProven(m, prefix, c), wasThere && isThere && before.ID == after.ID:
 		owner = after

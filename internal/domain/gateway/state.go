@@ -35,11 +35,17 @@ func (r Records) State() (s State, err error) {
 	_, err = r.read(r.key(kindState), func(f *wire.Fields) {
 		flags := f.Byte()
 		s = State{Unread: flags&1 != 0, Outdated: flags&2 != 0, Restarted: flags&4 != 0}
-		s.Refusals, s.NotBefore, s.Back, s.Salt, s.Last, s.Doubted = f.Byte(), f.Time(), f.Time(), f.Uint16(), f.Uvarint(), f.Uvarint()
+		s.Refusals = f.Byte()
+		s.NotBefore = f.Time()
+		s.Back = f.Time()
+		s.Salt = f.Uint16()
+		s.Last = f.Uvarint()
+		s.Doubted = f.Uvarint()
 		for n := f.Uvarint(); n > 0 && !f.CutOff(); n-- {
 			s.setEnd(f.Uint16(), End{f.Uvarint(), f.Uvarint()})
 		}
-		if s.Due = bytes.Clone(f.Bytes()); len(s.Due) > MaxEndDevices {
+		s.Due = bytes.Clone(f.Bytes())
+		if len(s.Due) > MaxEndDevices {
 			f.Fail()
 		}
 	})
@@ -89,7 +95,8 @@ const (
 // Refused records that the gateway rejected a Read of the Gateway object, and delays the next Read with
 // exponential backoff.
 func (s *State) Refused(now time.Time) {
-	s.NotBefore, s.Refusals = now.Add(firstPause<<s.Refusals), min(s.Refusals+1, maxDoublings)
+	s.NotBefore = now.Add(firstPause << s.Refusals)
+	s.Refusals = min(s.Refusals+1, maxDoublings)
 }
 
 // TokenFor returns the random half of the CoAP token for a request to an end device, with the device's index

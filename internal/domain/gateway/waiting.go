@@ -48,7 +48,9 @@ func (r Records) Waiting() (list []Message, err error) {
 	err = r.each(kindWaiting, func(key []byte, f *wire.Fields) {
 		number := wire.NewFields(key)
 		m := Message{Number: number.Uint64(), Arrival: time.Unix(0, f.Varint()), Format: lwm2m.Format(f.Uint16())}
-		m.Observed, m.Path, m.Accept = ids.Endpoint(f.Uint64()), f.Path(), lwm2m.Format(f.Uint16())
+		m.Observed = ids.Endpoint(f.Uint64())
+		m.Path = f.Path()
+		m.Accept = lwm2m.Format(f.Uint16())
 		for m.Payload = bytes.Clone(f.Bytes()); f.Len() > 0 && !f.CutOff(); {
 			m.Prefixes = append(m.Prefixes, f.Text())
 		}

@@ -76,7 +76,8 @@ func (h *History) Add(handshake Handshake, before Activity, awakeTime time.Durat
 		count = &h.wakeUps[0].resumed
 	}
 	*count = min(*count+1, maxPerWakeUp)
-	h.hasConnectionID, h.newestBegun = handshake.HasConnectionID, cmp.Or(handshake.Begun, handshake.At)
+	h.hasConnectionID = handshake.HasConnectionID
+	h.newestBegun = cmp.Or(handshake.Begun, handshake.At)
 	h.proof = string(handshake.Proof)
 }
 
@@ -86,7 +87,8 @@ func (h *History) Proof() []byte { return []byte(h.proof) }
 
 // SetProof replaces the proof without counting a handshake, and reports whether the proof has changed.
 func (h *History) SetProof(proof []byte) (hasChanged bool) {
-	hasChanged, h.proof = h.proof != string(proof), string(proof)
+	hasChanged = h.proof != string(proof)
+	h.proof = string(proof)
 	return hasChanged
 }
 

@@ -41,7 +41,8 @@ func (h *History) Append(dst []byte) []byte {
 	}
 	var began, newest int64
 	if h.HasHandshakes() {
-		began, newest = h.began.UnixMilli(), h.newestBegun.UnixMilli()
+		began = h.began.UnixMilli()
+		newest = h.newestBegun.UnixMilli()
 	}
 	dst = binary.AppendUvarint(append(dst, recordVersion, flags), uint64(began))
 	dst = append(binary.AppendVarint(dst, newest-began), h.length)
@@ -57,11 +58,14 @@ func (h *History) Append(dst []byte) []byte {
 // Parse decodes what Append wrote. With ErrRecord, it returns an empty History.
 func Parse(record []byte) (History, error) {
 	f := wire.NewFields(record)
-	version, flags := f.Byte(), f.Byte()
-	began, newest := int64(f.Uvarint()), f.Varint()
+	version := f.Byte()
+	flags := f.Byte()
+	began := int64(f.Uvarint())
+	newest := f.Varint()
 	h := History{length: f.Byte(), hasConnectionID: flags&flagConnectionID != 0}
 	if h.HasHandshakes() {
-		h.began, h.newestBegun = time.UnixMilli(began), time.UnixMilli(began+newest)
+		h.began = time.UnixMilli(began)
+		h.newestBegun = time.UnixMilli(began + newest)
 	}
 	counts := f.Cut(int(h.length))
 	if flags&flagProof != 0 {

@@ -114,7 +114,8 @@ func (a Amount) String() string {
 	if len(digits) <= places {
 		digits = strings.Repeat("0", places+1-len(digits)) + digits
 	}
-	whole, fraction := digits[:len(digits)-places], strings.TrimRight(digits[len(digits)-places:], "0")
+	whole := digits[:len(digits)-places]
+	fraction := strings.TrimRight(digits[len(digits)-places:], "0")
 	if fraction == "" {
 		return whole
 	}
@@ -145,7 +146,8 @@ func (a *Amount) UnmarshalJSON(text []byte) error {
 	if len(fraction) > places && fraction[places] >= '5' {
 		sum = sum.Plus(Amount{low: 1})
 	}
-	if *a = sum; negative {
+	*a = sum
+	if negative {
 		*a = sum.negated()
 	}
 	return nil

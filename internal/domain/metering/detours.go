@@ -48,14 +48,17 @@ func (m *Meter) invalidateDetours(longest int, limits map[int64]float64) (found 
 		if back == math.MaxInt {
 			continue
 		}
-		mayBeReal, isRise := m.mayBeReal(away, back, limits[m.steps[away].day()]), !m.steps[away].isFall()
+		mayBeReal := m.mayBeReal(away, back, limits[m.steps[away].day()])
+		isRise := !m.steps[away].isFall()
 		for ; away < back; away++ {
 			r := &m.Readings[away+1]
 			if mayBeReal && isRise {
 				r.disputed = true
 				continue
 			}
-			if r.valid, found = false, true; mayBeReal {
+			r.valid = false
+			found = true
+			if mayBeReal {
 				m.flag(r.at, Gap)
 			}
 		}
@@ -82,7 +85,10 @@ func (m *Meter) countsBetween(away, back int) bool {
 // isDetour reports whether the step with the index back undoes the step with the index away. Steps up to the size
 // limit are usual.
 func (m *Meter) isDetour(away, back int, limit float64) bool {
-	before, first, last, after := &m.Readings[away], &m.Readings[away+1], &m.Readings[back], &m.Readings[back+1]
+	before := &m.Readings[away]
+	first := &m.Readings[away+1]
+	last := &m.Readings[back]
+	after := &m.Readings[back+1]
 	rollover := m.plan.Rollover.Float64()
 	direct := stepBetween(before, after, rollover)
 	isOnCourse := func(r *Reading) bool {
@@ -98,7 +104,8 @@ func (m *Meter) isDetour(away, back int, limit float64) bool {
 	}
 	// Readings that keep counting may come from a new meter, so they must stay far from the course until they return.
 	distance := func(r *Reading) float64 { return math.Abs(r.approximate - before.approximate) }
-	dial, share := math.Abs(before.approximate), 0.5
+	dial := math.Abs(before.approximate)
+	share := 0.5
 	if limit == 0 { // without a pattern, every step is a jump
 		share = 0.9
 	}

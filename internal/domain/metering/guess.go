@@ -71,7 +71,8 @@ func fallsOnlyToZero(samples []Sample) bool {
 	const enough = 5
 	var steps, adjacentSteps int // from one reading other than 0 to the next one, and those with no 0 between them
 	var previous float64
-	hasRisen, hasRestarted := false, false
+	hasRisen := false
+	hasRestarted := false
 	for i, s := range samples {
 		if s.Value == 0 {
 			continue
@@ -81,10 +82,12 @@ func fallsOnlyToZero(samples []Sample) bool {
 			if s.Value < previous && isAdjacent {
 				return false
 			}
-			if steps++; isAdjacent {
+			steps++
+			if isAdjacent {
 				adjacentSteps++
 			}
-			hasRisen, hasRestarted = hasRisen || s.Value > previous, hasRestarted || s.Value < previous
+			hasRisen = hasRisen || s.Value > previous
+			hasRestarted = hasRestarted || s.Value < previous
 		}
 		previous = s.Value
 	}
@@ -94,7 +97,8 @@ func fallsOnlyToZero(samples []Sample) bool {
 // countRestarts counts the falls to less than half, from which the readings rise without regaining the previous level.
 func countRestarts(samples []Sample) (restarts int) {
 	for i := 1; i+1 < len(samples); i++ {
-		before, low := samples[i-1].Value, samples[i].Value
+		before := samples[i-1].Value
+		low := samples[i].Value
 		if low >= before/2 {
 			continue
 		}

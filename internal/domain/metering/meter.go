@@ -42,7 +42,8 @@ func (m *Meter) SkipOtherUnit(at int64) { m.flag(at, OtherUnit) }
 // resultAt returns the result of the period to which a reading at the given time belongs, or nil if there is none.
 func (m *Meter) resultAt(at int64) *Result {
 	var found bool
-	if m.current, found = m.plan.periodAt(at, m.current); !found {
+	m.current, found = m.plan.periodAt(at, m.current)
+	if !found {
 		return nil
 	}
 	return &m.results[m.current]
@@ -70,8 +71,10 @@ func (m *Meter) bookIntervals() {
 	for i := range m.Readings {
 		r := &m.Readings[i]
 		if result := m.resultAt(r.at); result != nil {
-			result.Value, result.Flags = result.Value.Plus(r.amount), result.Flags&^Missing|m.steps[i].flags
-			if result.Readings++; r.disputed {
+			result.Value = result.Value.Plus(r.amount)
+			result.Flags = result.Flags&^Missing | m.steps[i].flags
+			result.Readings++
+			if r.disputed {
 				result.Flags |= Implausible
 			}
 		}
@@ -86,7 +89,8 @@ func (m *Meter) bookTotals() {
 		r := &m.Readings[i]
 		m.checkBoundariesBefore(r.at, previous)
 		if result := m.resultAt(r.at); result != nil {
-			if result.Readings++; previous != nil {
+			result.Readings++
+			if previous != nil {
 				m.bookDifference(result, previous, r, m.steps[i-1].flags)
 			}
 		}
@@ -121,7 +125,8 @@ func (m *Meter) bookDifference(result *Result, from, to *Reading, flags Flags) {
 // reading, which may be nil, does not cover. The end of an open period cannot be covered yet, and is not a gap.
 func (m *Meter) checkBoundariesBefore(at int64, previous *Reading) {
 	for ; m.unchecked <= len(m.results); m.unchecked++ {
-		after, before := m.unchecked, m.unchecked-1
+		after := m.unchecked
+		before := m.unchecked - 1
 		boundary := m.plan.startOf(after)
 		if boundary.At >= at {
 			return
@@ -166,7 +171,8 @@ func (m *Meter) Results() []Result {
 		m.bookIntervals()
 	}
 	for i := range m.results {
-		r, period := &m.results[i], &m.plan.Periods[i]
+		r := &m.results[i]
+		period := &m.plan.Periods[i]
 		allowed := m.limitToService(i)
 		if r.OutOfService {
 			continue

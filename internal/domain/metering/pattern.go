@@ -37,7 +37,8 @@ type pattern struct {
 
 func (p *pattern) add(day int64, figure float64) {
 	if figure > 0 {
-		p.days, p.figures = append(p.days, day), append(p.figures, figure)
+		p.days = append(p.days, day)
+		p.figures = append(p.figures, figure)
 	} else {
 		p.idle = append(p.idle, day)
 	}
@@ -170,12 +171,14 @@ func lengthInDays(steps []step) float64 {
 // usualDay returns the usual movement per day with which a day is compared, or 0 if the meter has moved on no other
 // day. It prefers the preceding days, so that a fault does not become plausible by lasting.
 func (p *pattern) usualDay(day int64) float64 {
-	before, after := p.between(day-patternDays, day-1), p.between(day+1, day+patternDays)
+	before := p.between(day-patternDays, day-1)
+	after := p.between(day+1, day+patternDays)
 	switch {
 	case len(before) >= many, len(before) >= few && len(after) < many:
 		after = nil
 	case len(before)+len(after) < few:
-		before, after = p.between(0, day-1), p.between(day+1, math.MaxInt32)
+		before = p.between(0, day-1)
+		after = p.between(day+1, math.MaxInt32)
 	}
 	around := p.between(day-patternDays, day+patternDays)
 	usualOf := func(figures ...[]float64) float64 {

@@ -101,7 +101,8 @@ func (r Rules) boundary(at time.Time) Boundary {
 func (r Rules) countIntervals(p calendar.Period, now time.Time) (expected, allowed int) {
 	if r.Interval == Day {
 		for day := range calendar.Day.Periods(p.Start, p.End) {
-			if allowed++; !day.End.After(now) {
+			allowed++
+			if !day.End.After(now) {
 				expected++
 			}
 		}

@@ -50,7 +50,8 @@ func (r *Reading) isMoved() bool { return r.at != r.stored }
 
 // isErrorCode reports whether a value is a limit of the 32-bit integers, which may be scaled by up to four decimal places.
 func isErrorCode(value float64) bool {
-	if value = math.Abs(value); value < math.MaxInt32/10_000 {
+	value = math.Abs(value)
+	if value < math.MaxInt32/10_000 {
 		return false
 	}
 	for value < math.MaxInt32/2 {
@@ -66,12 +67,14 @@ func inTimeOrder(readings []Reading, ownFrom int64) []Reading {
 		distrustStoppedClock(readings)
 		for i := 1; i < len(readings); i++ {
 			if r := &readings[i]; !r.isMoved() && r.stored == readings[i-1].stored { // a correction of the stored measurement
-				r.at, r.corrects = readings[i-1].at, true
+				r.at = readings[i-1].at
+				r.corrects = true
 			}
 		}
 		slices.SortStableFunc(readings, func(a, b Reading) int { return cmp.Compare(a.at, b.at) })
 	}
-	kept, followsPack := readings[:0], false
+	kept := readings[:0]
+	followsPack := false
 	for same := firstInstant(readings); len(same) > 0; {
 		readings = readings[len(same):]
 		next := firstInstant(readings)
@@ -80,7 +83,8 @@ func inTimeOrder(readings []Reading, ownFrom int64) []Reading {
 			newest = newestOf(same, ownFrom, followsPack || looksPacked(next))
 		}
 		followsPack = looksPacked(same)
-		kept, same = append(kept, newest), next
+		kept = append(kept, newest)
+		same = next
 	}
 	return kept
 }
@@ -89,7 +93,8 @@ func inTimeOrder(readings []Reading, ownFrom int64) []Reading {
 // does not.
 func distrustStoppedClock(readings []Reading) {
 	for len(readings) > 0 {
-		count, changes := 1, false
+		count := 1
+		changes := false
 		for ; count < len(readings) && readings[0].isMoved() && readings[count].at == readings[0].at; count++ {
 			changes = changes || readings[count].amount != readings[0].amount
 		}
@@ -124,7 +129,8 @@ func newestOf(same []Reading, ownFrom int64, isNextToPack bool) Reading {
 		if r.isMoved() {
 			moved = r
 		} else {
-			dated, datedCount = r, datedCount+1
+			dated = r
+			datedCount++
 		}
 	}
 	differ := dated.valid && dated.amount != moved.amount

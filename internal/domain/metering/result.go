@@ -71,7 +71,8 @@ func (p *Plan) Sum(results []Result) (sum Result) {
 		sum.Readings += r.Readings
 		sum.Flags |= r.Flags &^ Missing
 		sum.Excused += r.Excused
-		sum.OutOfService, sum.Dials = sum.OutOfService && r.OutOfService, sum.Dials.followedBy(r.Dials)
+		sum.OutOfService = sum.OutOfService && r.OutOfService
+		sum.Dials = sum.Dials.followedBy(r.Dials)
 		switch {
 		case r.OutOfService:
 		case r.HasValue():

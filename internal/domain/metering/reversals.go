@@ -13,25 +13,32 @@ type reversal struct {
 // findReversals returns the reversals, the number of other days on which the meter has moved, and the number of all
 // days with backflow. It ignores the steps that are already in doubt.
 func findReversals(steps []step) (reversals []reversal, forwardDays, backflowDays int) {
-	end, continues := 0, false
+	end := 0
+	continues := false
 	for _, ofDay := range byDay(steps) {
 		var forwards, backwards float64
 		for i := range ofDay {
 			if s := &ofDay[i]; !s.isDoubtful() {
-				forwards, backwards = forwards+max(s.size, 0), backwards-min(s.size, 0)
+				forwards += max(s.size, 0)
+				backwards -= min(s.size, 0)
 			}
 		}
-		if end += len(ofDay); backwards > 0 {
+		end += len(ofDay)
+		if backwards > 0 {
 			backflowDays++
 		}
 		if backwards > dayFactor*forwards {
 			if !continues {
-				reversals, continues = append(reversals, reversal{first: end - len(ofDay)}), true
+				reversals = append(reversals, reversal{first: end - len(ofDay)})
+				continues = true
 			}
 			r := &reversals[len(reversals)-1]
-			r.end, r.days, r.sum = end, r.days+1, r.sum+backwards
+			r.end = end
+			r.days++
+			r.sum += backwards
 		} else if forwards > 0 {
-			forwardDays, continues = forwardDays+1, false
+			forwardDays++
+			continues = false
 		}
 	}
 	return reversals, forwardDays, backflowDays

@@ -29,7 +29,8 @@ func (m *Meter) countUpTo(at int64) int {
 // dropOutOfService removes the readings outside the time in service. A total keeps the reading that covers the start,
 // unless the meter was set back afterwards.
 func (m *Meter) dropOutOfService() {
-	s, near := m.Service, max(m.Service.Tolerance, dayMillis)
+	s := m.Service
+	near := max(m.Service.Tolerance, dayMillis)
 	if s.Until != 0 {
 		m.flagExcluded(s.Until, s.Until, s.Until+near)
 		m.Readings = m.Readings[:m.countUpTo(s.Until)]
@@ -53,7 +54,8 @@ func (m *Meter) dropOutOfService() {
 // outside the service, shows consumption. The time of the exchange may be wrong then.
 func (m *Meter) flagExcluded(end, from, to int64) {
 	for i, last := m.countUpTo(from), m.countUpTo(to); i < last; i++ {
-		r, previous := &m.Readings[i], &m.Readings[max(i-1, 0)]
+		r := &m.Readings[i]
+		previous := &m.Readings[max(i-1, 0)]
 		counts := r.approximate > 0
 		if m.plan.Kind == Total {
 			counts = previous.valid && r.amount != previous.amount && !m.isSetBack(previous, r)
@@ -91,18 +93,24 @@ func (m *Meter) isOpen(i int) bool {
 // limitToService adjusts the result of the period with index i if the meter was not in service for all of it. It returns
 // the highest number of interval readings that the meter can have in the period.
 func (m *Meter) limitToService(i int) (allowed int) {
-	s, r, period := m.Service, &m.results[i], &m.plan.Periods[i]
+	s := m.Service
+	r := &m.results[i]
+	period := &m.plan.Periods[i]
 	start, end := m.plan.startOf(i).At, period.End.At
 	if s.beginsAtOrAfter(end) || s.endsBefore(start+1) {
 		*r = Result{OutOfService: true, Excused: period.Expected}
 		return 0
 	}
-	from, to, allowed := start, end, period.Allowed
+	from := start
+	to := end
+	allowed = period.Allowed
 	if s.beginsAtOrAfter(start) {
-		from, r.Flags = s.From, r.Flags|Installed
+		from = s.From
+		r.Flags = r.Flags | Installed
 	}
 	if s.endsBefore(end + 1) {
-		to, r.Flags = s.Until, r.Flags|Replaced
+		to = s.Until
+		r.Flags = r.Flags | Replaced
 	}
 	if m.plan.Kind == Total && m.awaitsFirstTotal(start) {
 		r.Flags |= Installed
@@ -155,7 +163,8 @@ func (m *Meter) doubtsAtExchange(r *Result) (flags Flags) {
 // can be at most. That part seldom consists of whole intervals, so the numbers depend on the meter's schedule, which its
 // closest readings show.
 func (m *Meter) countIntervals(p *Period, start, from, to int64) (expected, allowed int) {
-	before, upToEnd := m.countUpTo(from), m.countUpTo(to)
+	before := m.countUpTo(from)
+	upToEnd := m.countUpTo(to)
 	length := max((p.End.At-start)/int64(max(p.Allowed, 1)), 1)
 	if length > dayMillis/2 { // a change of the clocks distorts the average
 		length = dayMillis
@@ -164,7 +173,9 @@ func (m *Meter) countIntervals(p *Period, start, from, to int64) (expected, allo
 	// A reading at the time of the removal closes the last interval early, and says nothing about the schedule.
 	closing := 0
 	if before < upToEnd && m.Readings[upToEnd-1].at == m.Service.Until {
-		closing, upToEnd, to = 1, upToEnd-1, to-leeway-1
+		closing = 1
+		upToEnd--
+		to = to - leeway - 1
 	}
 	if p.Open {
 		to = min(to, start+int64(p.Expected)*length)
@@ -172,8 +183,10 @@ func (m *Meter) countIntervals(p *Period, start, from, to int64) (expected, allo
 	var due, fitting int64
 	switch {
 	case before < upToEnd:
-		first, last := m.Readings[before].at, m.Readings[upToEnd-1].at
-		earlier, later := (first-from-leeway-1)/length, max(to-last, 0)/length
+		first := m.Readings[before].at
+		last := m.Readings[upToEnd-1].at
+		earlier := (first - from - leeway - 1) / length
+		later := max(to-last, 0) / length
 		if before > 0 && first-m.Readings[before-1].at > length*3/2 { // the first reading follows a loss, and is not late
 			earlier = (first - from - 1) / length
 		}

@@ -42,7 +42,8 @@ func doubtShifted(steps []step, p *pattern) {
 	var places, usual float64 // the shift that is in effect, and the median day before it
 	var until int64
 	for i := nextBreak(steps, 0); i < len(steps); {
-		s, end := &steps[i], nextBreak(steps, i+1)
+		s := &steps[i]
+		end := nextBreak(steps, i+1)
 		before := medianOf(p.between(s.day()-s.length/dayMillis-2*patternDays, s.day()-1))
 		after := medianOf(p.between(s.day()+1, steps[end-1].day()))
 		if s.shiftsDecimalPoint() {

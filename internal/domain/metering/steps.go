@@ -47,7 +47,8 @@ func stepBetween(from, to *Reading, rollover float64) step {
 	a, b := from.approximate, to.approximate
 	s := step{at: to.at, length: to.at - from.at, size: b - a, dial: a, drastic: a != b && min(a, b) < max(a, b)/2}
 	if b < a && counter.RollsOver(a, b, rollover) {
-		s.size, s.flags = s.size+rollover, Rollover
+		s.size += rollover
+		s.flags = Rollover
 	}
 	return s
 }
@@ -62,7 +63,9 @@ func (m *Meter) findSteps() {
 		}
 		return
 	}
-	rollover, small, stepsBelowZero := m.plan.Rollover.Float64(), m.smallAmount(), 0
+	rollover := m.plan.Rollover.Float64()
+	small := m.smallAmount()
+	stepsBelowZero := 0
 	for i := 1; i < len(m.Readings); i++ {
 		s := stepBetween(&m.Readings[i-1], &m.Readings[i], rollover)
 		s.wide = math.Abs(s.size) > max(small, s.dial/10)
@@ -72,7 +75,8 @@ func (m *Meter) findSteps() {
 		m.steps = append(m.steps, s)
 	}
 	for i := 0; i < len(m.steps) && stepsBelowZero > 1; i++ { // 0 is an ordinary value for a net total that counts below it
-		m.steps[i].drastic, m.steps[i].wide = false, false
+		m.steps[i].drastic = false
+		m.steps[i].wide = false
 	}
 }
 
@@ -119,7 +123,8 @@ func (m *Meter) yardstick(p *pattern, day int64, ofDay []step) float64 {
 	if m.arePlausible(ofDay, least/dayFactor) { // most days need no pattern, which is expensive to evaluate
 		return least / dayFactor
 	}
-	usual, small := p.usualDay(day), m.smallAmount()
+	usual := p.usualDay(day)
+	small := m.smallAmount()
 	if usual == 0 {
 		usual = m.usualOfOnlyDay(ofDay)
 	}
@@ -134,7 +139,8 @@ func (m *Meter) yardstick(p *pattern, day int64, ofDay []step) float64 {
 
 // judgeSteps flags the steps that are far outside the meter's pattern. Their jumps must have been marked.
 func (m *Meter) judgeSteps() {
-	steps, kind := m.steps, m.plan.Kind
+	steps := m.steps
+	kind := m.plan.Kind
 	p := dailyPattern(steps)
 	var current surge
 	var lastMoved int64
@@ -143,14 +149,17 @@ func (m *Meter) judgeSteps() {
 		usual := m.yardstick(&p, day, ofDay)
 		for range ofDay {
 			s := &steps[next]
-			if next++; s.size == 0 {
+			next++
+			if s.size == 0 {
 				continue
 			}
 			// A meter with a coarse resolution shows a steady flow only in some of its steps.
-			size, allowed := math.Abs(s.size), m.allowedDays(max(s.length, min(s.at-lastMoved, dayMillis)))
+			size := math.Abs(s.size)
+			allowed := m.allowedDays(max(s.length, min(s.at-lastMoved, dayMillis)))
 			lastMoved = s.at
 			if s.size < 0 && s.jump {
-				s.flags, current = Implausible, surge{}
+				s.flags = Implausible
+				current = surge{}
 				if kind == Total && (s.isRestart() || size > dayFactor*usual) {
 					s.flags = Reset
 				}
@@ -161,9 +170,12 @@ func (m *Meter) judgeSteps() {
 			}
 			if size <= allowed*current.usual || size <= m.allowedInGap(s.length) {
 				current = surge{}
-			} else if current.sum += size; current.sum > dayFactor*current.usual {
-				for ; current.unflagged < next; current.unflagged++ {
-					steps[current.unflagged].flags |= Implausible
+			} else {
+				current.sum += size
+				if current.sum > dayFactor*current.usual {
+					for ; current.unflagged < next; current.unflagged++ {
+						steps[current.unflagged].flags |= Implausible
+					}
 				}
 			}
 		}
@@ -180,7 +192,8 @@ func (m *Meter) judgeSteps() {
 // doubtUnconfirmed flags the repetitions of a doubtful total, unless the meter later counts on from them.
 func doubtUnconfirmed(steps []step) {
 	for i := 0; i < len(steps); {
-		s, end := &steps[i], i+1
+		s := &steps[i]
+		end := i + 1
 		for end < len(steps) && steps[end].size == 0 {
 			end++
 		}

@@ -44,7 +44,8 @@ func Mark(parts []platform.TextPart, pattern *regexp.Regexp, setValue func(*plat
 			addText(part.Text[done:at[0]])
 			match := platform.TextPart{Text: part.Text[at[0]:at[1]]}
 			setValue(&match)
-			marked, done = append(marked, match), at[1]
+			marked = append(marked, match)
+			done = at[1]
 		}
 		addText(part.Text[done:])
 	}

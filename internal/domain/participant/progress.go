@@ -130,7 +130,8 @@ func ParseProgress(b []byte) (p Progress, rest []byte, err error) {
 		State: State(f.Byte()), Attempt: f.Byte(), Flags: Flags(f.Uvarint()), Operation: ids.Operation(f.Uvarint()),
 		Permit: f.Uvarint(), Since: f.Time(), Cell: f.Text(), Cause: Cause(f.Text()), Reason: f.Text(),
 	}
-	if rest = f.Rest(); f.CutOff() || version != progressVersion || p.State >= States {
+	rest = f.Rest()
+	if f.CutOff() || version != progressVersion || p.State >= States {
 		return Progress{}, nil, fmt.Errorf("participant: cannot decode the stored progress of a device in a campaign: %w", wire.ErrFields)
 	}
 	return p, rest, nil

@@ -72,10 +72,12 @@ func fill(own, other []byte, path []string) []byte {
 // Give notes which of the offered details differ from the device's current ones, and returns the change of fragments
 // that sets them.
 func (t *Takeover) Give(current, offered Details) platform.Fragments {
-	t.Given, t.Before = Details{}, Details{}
+	t.Given = Details{}
+	t.Before = Details{}
 	for key, value := range offered {
 		if before := current[key]; before != value {
-			if t.Given[key] = value; before != "" {
+			t.Given[key] = value
+			if before != "" {
 				t.Before[key] = before
 			}
 		}
@@ -110,7 +112,8 @@ func (d Details) fragmentsFor(changes Details) (change platform.Fragments) {
 	if !changesAttributes {
 		return change
 	}
-	merged, all := maps.Clone(d), map[string]string{}
+	merged := maps.Clone(d)
+	all := map[string]string{}
 	maps.Copy(merged, changes)
 	for key, value := range merged {
 		if name, isAttribute := strings.CutPrefix(key, attributes.Prefix); isAttribute && value != "" {

@@ -81,7 +81,8 @@ func (r Record) IsReplacement() bool { return r.Previous.At != 0 }
 
 // OnlyTimes returns a record that says nothing about other devices.
 func (r Record) OnlyTimes() (times Record) {
-	times.Previous.At, times.Next.At = r.Previous.At, r.Next.At
+	times.Previous.At = r.Previous.At
+	times.Next.At = r.Next.At
 	return times
 }
 

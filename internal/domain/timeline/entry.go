@@ -58,7 +58,8 @@ func ParseEntry(key []byte) (Entry, bool) {
 		return Entry{}, false
 	}
 	f := wire.NewFields(key)
-	kind, numberAndTime := Kind(f.Byte()), f.Uint64()
+	kind := Kind(f.Byte())
+	numberAndTime := f.Uint64()
 	return Entry{
 		List{kind, uint16(numberAndTime >> 48)},
 		series.Key{Time: int64(numberAndTime & (1<<48 - 1)), Device: ids.Object(f.Uint64()), N: f.Uint16()},
@@ -83,17 +84,23 @@ func entryOf(class wire.Class, key, record []byte) (Entry, bool) {
 // parseLifecycleEvent decodes the beginning of a lifecycle event (docs/formats/lifecycle.md). The result hasWrapped
 // reports whether the event's ring is full, so that the event takes the slot of an older one.
 func parseLifecycleEvent(key, record []byte) (e Entry, hasWrapped, ok bool) {
-	k, f := wire.NewFields(key), wire.NewFields(record)
-	_, eventType, number, at := f.Byte(), f.Byte(), f.Uvarint(), f.Time()
+	k := wire.NewFields(key)
+	f := wire.NewFields(record)
+	_ = f.Byte()
+	eventType := f.Byte()
+	number := f.Uvarint()
+	at := f.Time()
 	e = Entry{List{LifecycleEvent, uint16(eventType)}, series.Key{Device: ids.Object(k.Uint64()), Time: at.UnixMilli(), N: k.Uint16()}}
 	return e, number != uint64(byte(e.N)), k.Err() == nil && !f.CutOff() && e.Time >= 0 && e.Time <= series.MaxTime
 }
 
 // ReadRecord returns the record to which the entry refers, or nil if the record has been deleted or replaced.
 func (e Entry) ReadRecord(state State, shard ids.Shard) ([]byte, error) {
-	class, key := wire.ClassReport, e.Append(nil, series.Tenant(e.Number))
+	class := wire.ClassReport
+	key := e.Append(nil, series.Tenant(e.Number))
 	if e.Kind == LifecycleEvent {
-		class, key = wire.ClassEvent, binary.BigEndian.AppendUint16(e.Device.Append(key[:0]), e.N)
+		class = wire.ClassEvent
+		key = binary.BigEndian.AppendUint16(e.Device.Append(key[:0]), e.N)
 	}
 	record, _, err := state.Get(shard, class, key, nil)
 	if current, ok := entryOf(class, key, record); err != nil || !ok || current != e {

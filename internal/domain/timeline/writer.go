@@ -44,7 +44,8 @@ func (w *Writer) Index(b *wire.Batch, level format.Level) {
 func (w *Writer) isEnabled(level format.Level) bool {
 	if level < format.Sixth && !w.hasLooked {
 		_, found, err := w.State.Get(w.Shard, wire.ClassTimeline, startedKey, nil)
-		w.hasLooked, w.isStarted = err == nil, found
+		w.hasLooked = err == nil
+		w.isStarted = found
 	}
 	return level >= format.Sixth || w.isStarted
 }
@@ -100,7 +101,8 @@ func deleteBuckets(b *wire.Batch, write *wire.Write) bool {
 	if write.Class != wire.ClassReport || copy(from[:], write.Key) < len(write.Key) || copy(to[:], write.Value) < len(write.Value) {
 		return false
 	}
-	first, last := binary.BigEndian.Uint32(from[:]), binary.BigEndian.Uint32(to[:])-1
+	first := binary.BigEndian.Uint32(from[:])
+	last := binary.BigEndian.Uint32(to[:]) - 1
 	if first>>16 != last>>16 || first > last {
 		return false
 	}

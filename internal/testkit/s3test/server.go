@@ -107,7 +107,10 @@ func (s *Server) Restart() {
 	s.Kill()
 	var log strings.Builder
 	c := exec.Command(s.command[0], s.command[1:]...)
-	c.Dir, c.Env, c.Stdout, c.Stderr = s.dir, []string{"HOME=" + s.dir, "TMPDIR=" + s.dir}, &log, &log
+	c.Dir = s.dir
+	c.Env = []string{"HOME=" + s.dir, "TMPDIR=" + s.dir}
+	c.Stdout = &log
+	c.Stderr = &log
 	c.SysProcAttr = &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL}
 	s.check(c.Start())
 	s.process = c

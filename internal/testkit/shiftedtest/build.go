@@ -47,14 +47,16 @@ func buildFrom(t testing.TB, source, pkg string) (program string) {
 // writeOverlay writes the file for go build -overlay into dir, and returns its path.
 func writeOverlay(t testing.TB, dir, source string) string {
 	t.Helper()
-	timeDir, module := filepath.Join(runGo(t, "env", "GOROOT"), "src", "time"), filepath.Dir(runGo(t, "env", "GOMOD"))
+	timeDir := filepath.Join(runGo(t, "env", "GOROOT"), "src", "time")
+	module := filepath.Dir(runGo(t, "env", "GOMOD"))
 	original, err := os.ReadFile(filepath.Join(timeDir, "time.go"))
 	check(t, err)
 	call := []byte(":= runtimeNow()")
 	if bytes.Count(original, call) != 1 {
 		t.Fatalf("cannot shift the clock: time.Now of this Go release does not contain %q exactly once", call)
 	}
-	patched, added := filepath.Join(dir, "time.go"), filepath.Join(module, "internal/testkit/shiftedtest/testdata")
+	patched := filepath.Join(dir, "time.go")
+	added := filepath.Join(module, "internal/testkit/shiftedtest/testdata")
 	check(t, os.WriteFile(patched, bytes.Replace(original, call, []byte(":= shiftedNow()"), 1), 0o600))
 	overlay, err := json.Marshal(map[string]map[string]string{"Replace": {
 		filepath.Join(timeDir, "time.go"):                          patched,
@@ -72,7 +74,8 @@ func runGo(t testing.TB, args ...string) string {
 	t.Helper()
 	var errors strings.Builder
 	command := exec.Command("go", args...)
-	command.Env, command.Stderr = append(os.Environ(), "CGO_ENABLED=0"), &errors
+	command.Env = append(os.Environ(), "CGO_ENABLED=0")
+	command.Stderr = &errors
 	output, err := command.Output()
 	if err != nil {
 		t.Fatalf("%v: %v\n%s", command, err, &errors)
@@ -81,7 +84,8 @@ func runGo(t testing.TB, args ...string) string {
 }
 
 func check(t testing.TB, err error) {
-	if t.Helper(); err != nil {
+	t.Helper()
+	if err != nil {
 		t.Fatal(err)
 	}
 }

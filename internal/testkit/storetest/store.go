@@ -44,7 +44,8 @@ func search(records []Record, key []byte) (at int, found bool) {
 // extends to the end of the table.
 func span(records []Record, from, to []byte) (start, end int) {
 	start, _ = search(records, from)
-	if end = len(records); len(to) > 0 {
+	end = len(records)
+	if len(to) > 0 {
 		end, _ = search(records, to)
 	}
 	return start, max(start, end)
@@ -67,7 +68,8 @@ func (s *Store) Get(shard ids.Shard, class wire.Class, key, dst []byte) (value [
 // As with the real store, the key and the value passed to f are overwritten by the next record.
 func (s *Store) Scan(shard ids.Shard, class wire.Class, from, to []byte, reverse bool, f func(key, value []byte) bool) error {
 	s.mu.Lock()
-	records, err := s.tables[table{shard, class}], s.readErr
+	records := s.tables[table{shard, class}]
+	err := s.readErr
 	s.scans++
 	s.mu.Unlock()
 	defer func() {
@@ -85,7 +87,8 @@ func (s *Store) Scan(shard ids.Shard, class wire.Class, from, to []byte, reverse
 	}
 	var key, value []byte
 	for _, r := range order(records[start:end]) {
-		if key, value = append(key[:0], r.Key...), append(value[:0], r.Value...); !f(key, value) {
+		key, value = append(key[:0], r.Key...), append(value[:0], r.Value...)
+		if !f(key, value) {
 			break
 		}
 	}

@@ -57,7 +57,8 @@ func Plain(text string) string {
 		if !quoted && beginsClause(text[:i]) {
 			if found := prefix.FindString(text[i:]); found != "" {
 				replacement, isSentinel := rewordings[found]
-				if i += len(found) - 1; !isSentinel && strings.HasPrefix(text[i+1:], `"`) {
+				i += len(found) - 1
+				if !isSentinel && strings.HasPrefix(text[i+1:], `"`) {
 					replacement = "the value " // earlier releases recognize a secret by the preceding word
 				}
 				plain.WriteString(replacement)

@@ -26,7 +26,8 @@ type Changes struct {
 
 // ChangesSince reads what has been written since an epoch began. The scanner must be a snapshot that has this epoch.
 func ChangesSince(s Scanner, shard ids.Shard, e Epoch) (Changes, error) {
-	spans, first := map[wire.Class][]span{}, e.key(nil, kindNote)
+	spans := map[wire.Class][]span{}
+	first := e.key(nil, kindNote)
 	var malformed error
 	err := s.Scan(shard, wire.ClassJournal, first, []byte{kindNote + 1}, false, func(key, _ []byte) bool {
 		f := wire.NewFields(key)
@@ -74,7 +75,8 @@ func merge(list []span) (merged []span) {
 // Touch reports whether a key from first up to and including last may have been written. An empty last is the end of
 // the class. The result is always true for a class that is not tracked.
 func (c Changes) Touch(class wire.Class, first, last []byte) bool {
-	list, from := c.spans[class], string(first)
+	list := c.spans[class]
+	from := string(first)
 	i := sort.Search(len(list), func(i int) bool { return list[i].endsAfter(from) })
 	return !Tracks(class) || i < len(list) && (len(last) == 0 || list[i].from <= string(last))
 }

@@ -47,8 +47,11 @@ func Trim(b *wire.Batch, before Epoch) { b.Delete(wire.ClassJournal, before.key(
 func EachEpoch(s Scanner, shard ids.Shard, f func(e Epoch, began time.Time)) error {
 	var malformed error
 	err := s.Scan(shard, wire.ClassJournal, []byte{kindEpoch}, []byte{kindEpoch + 1}, false, func(key, value []byte) bool {
-		k, v := wire.NewFields(key[1:]), wire.NewFields(value)
-		e, version, began := Epoch(k.Uint64()), v.Byte(), v.Varint()
+		k := wire.NewFields(key[1:])
+		v := wire.NewFields(value)
+		e := Epoch(k.Uint64())
+		version := v.Byte()
+		began := v.Varint()
 		if k.CutOff() || v.CutOff() || version != epochVersion {
 			malformed = errRecord
 			return false

@@ -92,7 +92,8 @@ func (r *Recorder) note(w wire.Write, out *wire.Batch) {
 	}
 	if last := r.last[w.Class]; !bytes.Equal(last, r.key) {
 		out.Put(wire.ClassJournal, r.key, nil)
-		r.last[w.Class], r.key = r.key, last
+		r.last[w.Class] = r.key
+		r.key = last
 	}
 }
 

@@ -149,10 +149,12 @@ func (r *Reader) Text(name string, into *string) {
 // absent, *into is unchanged. If it is null or empty, *into is set to the zero time.
 func (r *Reader) Time(name string, into *time.Time) {
 	var text string
-	if r.Text(name, &text); r.Members.Get(name) == nil {
+	r.Text(name, &text)
+	if r.Members.Get(name) == nil {
 		return
 	}
-	if *into = (time.Time{}); text != "" {
+	*into = (time.Time{})
+	if text != "" {
 		var err error
 		if *into, err = platform.ParseTime(text); err != nil {
 			r.Fail(name, "%s", errortext.Plain(err.Error()))

@@ -70,12 +70,14 @@ func RejectSettings(faults []platform.FieldError, isField func(string) bool) *Re
 		if f.Field != "" {
 			part = newRejection(invalidSetting, f.Field, f.Reason)
 		}
-		current, released = append(current, part.Text), append(released, part.Released)
+		current = append(current, part.Text)
+		released = append(released, part.Released)
 		if isField(f.Field) {
 			r.addField(f.Field, f.Reason)
 		}
 	}
-	r.Text, r.Released = strings.Join(current, "; ")+".", strings.Join(released, "; ")+"."
+	r.Text = strings.Join(current, "; ") + "."
+	r.Released = strings.Join(released, "; ") + "."
 	return &r
 }
 

@@ -38,7 +38,8 @@ type Block struct {
 // reserved until Release is called or the process exits.
 func Reserve(host netip.Addr) (b *Block, err error) {
 	for range attempts {
-		if b, err = reserveAt(netip.AddrPortFrom(host, uint16(from+stride*rand.N((to-from)/stride)))); err == nil {
+		b, err = reserveAt(netip.AddrPortFrom(host, uint16(from+stride*rand.N((to-from)/stride))))
+		if err == nil {
 			return b, nil
 		}
 	}

@@ -45,8 +45,10 @@ func (d *Decoders) Decoder(_ context.Context, _, name string) (backend.Decoder, 
 	if !found {
 		return one, backend.Refuse(backend.ErrNotFound, "There is no decoder %q.", name)
 	}
-	waiting, dead := 0, 1
-	one.Waiting, one.Dead = &waiting, &dead
+	waiting := 0
+	dead := 1
+	one.Waiting = &waiting
+	one.Dead = &dead
 	return one, nil
 }
 
@@ -61,14 +63,20 @@ func (d *Decoders) PutDecoder(_ context.Context, _ *access.Principal, name strin
 	one.Name = name
 	switch {
 	case c.Script != nil:
-		one.Kind, one.Script, one.FPort = backend.DecoderScript, *c.Script, cmp.Or(one.FPort, new(1))
+		one.Kind = backend.DecoderScript
+		one.Script = *c.Script
+		one.FPort = cmp.Or(one.FPort, new(1))
 	case c.Builtin != nil:
-		one.Kind, one.Builtin = backend.DecoderBuiltin, *c.Builtin
+		one.Kind = backend.DecoderBuiltin
+		one.Builtin = *c.Builtin
 	case c.URL != nil:
-		one.Kind, one.URL, one.Timeout = backend.DecoderURL, *c.URL, 10
+		one.Kind = backend.DecoderURL
+		one.URL = *c.URL
+		one.Timeout = 10
 	}
 	if one.Kind != backend.DecoderURL {
-		one.FPort, one.KeepDays = cmp.Or(c.FPort, one.FPort), cmp.Or(c.KeepDays, one.KeepDays, new(7))
+		one.FPort = cmp.Or(c.FPort, one.FPort)
+		one.KeepDays = cmp.Or(c.KeepDays, one.KeepDays, new(7))
 	}
 	if c.Output != nil {
 		one.Output = &c.Output
@@ -151,9 +159,11 @@ func (d *Decoders) Redecode(ctx context.Context, _, name string, r backend.Redec
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	one := d.all[name]
-	one.Redecoding, one.LastRedecode = new(false), &backend.Redecoded{Redecode: r, Started: decodedAt, Replaced: 2}
+	one.Redecoding = new(false)
+	one.LastRedecode = &backend.Redecoded{Redecode: r, Started: decodedAt, Replaced: 2}
 	if r.Device == "" {
-		one.LastRedecode.Failed, one.LastRedecode.Failure = 1, "The payload is too short."
+		one.LastRedecode.Failed = 1
+		one.LastRedecode.Failure = "The payload is too short."
 	}
 	d.all[name] = one
 	return nil

@@ -81,7 +81,8 @@ func (b *Backend) show(g *backend.Registration) {
 	}
 	raw, _ := json.Marshal(map[string]any{"registered": false, "suspended": g.Suspended, "securityMode": mode})
 	m := &b.objects[b.object(g.ID)]
-	if m.Fragments = m.Fragments.With("c8y_LwM2MRegistration", raw); g.Device.Name != "" {
+	m.Fragments = m.Fragments.With("c8y_LwM2MRegistration", raw)
+	if g.Device.Name != "" {
 		m.Name = g.Device.Name
 	}
 }
@@ -136,7 +137,8 @@ func (b *Backend) Suspend(ctx context.Context, id ids.Object, suspended bool) er
 // Rhythm implements backend.Devices. It reports that the device has never contacted the server.
 func (b *Backend) Rhythm(ctx context.Context, id ids.Object) (r platform.Rhythm, err error) {
 	m, err := b.Object(ctx, id)
-	r.State, r.Since = rhythm.NeverSeen, m.Created
+	r.State = rhythm.NeverSeen
+	r.Since = m.Created
 	return r, err
 }
 

@@ -140,7 +140,8 @@ func (n *Node) Do(shard ids.Shard, turn func(time.Time, *endpoint.Shard, *endpoi
 		fault = n.fault()
 	}
 	return n.records.Do(shard, func(now time.Time, s *endpoint.Shard, fx *endpoint.Effects) {
-		if turn(now, s, fx); fault == NoFault {
+		turn(now, s, fx)
+		if fault == NoFault {
 			return
 		}
 		if fault == LoseWrite {

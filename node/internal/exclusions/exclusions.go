@@ -55,7 +55,8 @@ func Check(ctx context.Context, find Finder, filters ...string) Result {
 
 // CheckSpared is like Check for a filter that selects the devices to leave alone.
 func CheckSpared(ctx context.Context, find Finder, filter string) Result {
-	c, terms := checker{ctx: ctx, find: find}, validTerms(filter)
+	c := checker{ctx: ctx, find: find}
+	terms := validTerms(filter)
 	for _, w := range singleValues(terms) {
 		if !w.Not {
 			c.checkValue(w)
@@ -122,7 +123,8 @@ func (c *checker) check(name string, terms ...words.Word) (sparesNone bool) {
 // checkValue checks a term with one value, whose matching devices are to be spared.
 func (c *checker) checkValue(w words.Word) {
 	name := textOf(w)
-	if w.Not = false; !c.check(name, w) {
+	w.Not = false
+	if !c.check(name, w) {
 		return
 	}
 	warning := &c.Warnings[len(c.Warnings)-1]
@@ -132,7 +134,8 @@ func (c *checker) checkValue(w words.Word) {
 		}
 	}
 	if reason := c.explain(w); reason != "" {
-		if *warning += " " + reason; c.Mistake == nil {
+		*warning += " " + reason
+		if c.Mistake == nil {
 			c.Mistake = backend.Refuse(backend.ErrUnprocessable, "Correct the filter first: %s", *warning)
 		}
 	}

@@ -80,7 +80,8 @@ func (r *Rename) prepare(filter string, replacesPatterns bool) string {
 	return words.EditGroups(filter, func(values []words.Value) (kept []words.Value) {
 		meant := r.before.all(values...)
 		for _, v := range values {
-			own, gains := r.before.all(v), len(without(r.after.all(v), meant)) > 0
+			own := r.before.all(v)
+			gains := len(without(r.after.all(v), meant)) > 0
 			if gains && len(own) > 0 && (!v.Open || replacesPatterns) && r.level >= format.Fifth {
 				kept = append(kept, byID(own)...)
 			} else {
@@ -148,7 +149,8 @@ func (r *Rename) Check(f Stored) error {
 	}
 	selection := func(m matcher, w words.Word) (groups []ids.Object) {
 		for _, v := range w.Values {
-			if groups = append(groups, f.Pinned[v.Name()]...); v.Open || len(f.Pinned[v.Name()]) == 0 {
+			groups = append(groups, f.Pinned[v.Name()]...)
+			if v.Open || len(f.Pinned[v.Name()]) == 0 {
 				groups = append(groups, m.all(v)...)
 			}
 		}

@@ -47,7 +47,8 @@ func (t Tree) CheckRemoval(removed []ids.Object, f Stored) error {
 			continue
 		}
 		for _, v := range w.Values {
-			named, left := t.matchPinned(&v, f.Pinned), after.matchPinned(&v, f.Pinned)
+			named := t.matchPinned(&v, f.Pinned)
+			left := after.matchPinned(&v, f.Pinned)
 			isNoticed := touches(f.Pinned[v.Name()]) || !v.Open && len(left) == 0 && len(without(named, removed)) == 0
 			losesPath := v.Open && len(without(named, left)) > 0 // KeepPaths follows the paths that are not patterns
 			if (touches(t.WithSubgroups(named)) || losesPath) && !(f.Stops && isNoticed) {

@@ -96,7 +96,8 @@ func (t Tree) atPath(parts []string, isPrefix bool) (found []ids.Object) {
 		group ids.Object
 		used  int // the number of parts that lead to the group
 	}
-	children, seen := t.children(), map[position]bool{}
+	children := t.children()
+	seen := map[position]bool{}
 	for queue := []position{{}}; len(queue) > 0; queue = queue[1:] {
 		at := queue[0]
 		for _, id := range children[at.group] {
@@ -111,7 +112,8 @@ func (t Tree) atPath(parts []string, isPrefix bool) (found []ids.Object) {
 			if !pattern(strings.Join(parts[at.used:next.used], "/"), isPrefix && isLast).Like(provision.GroupName(t[id].Name)) {
 				continue
 			}
-			if seen[next] = true; isLast {
+			seen[next] = true
+			if isLast {
 				found = append(found, id)
 			} else {
 				queue = append(queue, next)
@@ -138,10 +140,12 @@ func (t Tree) children() map[ids.Object][]ids.Object {
 
 // WithSubgroups returns the sorted IDs of the given groups and of all groups below them.
 func (t Tree) WithSubgroups(groups []ids.Object) []ids.Object {
-	children, seen := t.children(), map[ids.Object]bool{}
+	children := t.children()
+	seen := map[ids.Object]bool{}
 	for queue := slices.Clone(groups); len(queue) > 0; queue = queue[1:] {
 		if id := queue[0]; !seen[id] {
-			seen[id], queue = true, append(queue, children[id]...)
+			seen[id] = true
+			queue = append(queue, children[id]...)
 		}
 	}
 	return slices.Sorted(maps.Keys(seen))

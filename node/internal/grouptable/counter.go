@@ -13,7 +13,8 @@ type Count struct {
 
 // copyTo fills in the counts of a row.
 func (c Count) copyTo(r *Row) {
-	r.States, r.Alarms = map[string]int64{}, map[string]int64{}
+	r.States = map[string]int64{}
+	r.Alarms = map[string]int64{}
 	for i, name := range words.States {
 		r.States[name] = c.States[i]
 		r.Devices += c.States[i]

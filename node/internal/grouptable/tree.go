@@ -69,11 +69,13 @@ func (t *Tree) withAncestors(id ids.Object) []ids.Object {
 
 // reachable returns the start, and each group that can be reached from it by calling next repeatedly.
 func reachable(start ids.Object, next func(ids.Object) []ids.Object) []ids.Object {
-	all, seen := []ids.Object{start}, map[ids.Object]bool{start: true}
+	all := []ids.Object{start}
+	seen := map[ids.Object]bool{start: true}
 	for i := 0; i < len(all); i++ {
 		for _, id := range next(all[i]) {
 			if !seen[id] {
-				all, seen[id] = append(all, id), true
+				all = append(all, id)
+				seen[id] = true
 			}
 		}
 	}
@@ -89,13 +91,15 @@ type place struct {
 
 // placeOf returns the occurrence of a group that is reached through the first parent of each group.
 func (t *Tree) placeOf(id ids.Object) *place {
-	p, seen := &place{id: id}, map[ids.Object]bool{id: true}
+	p := &place{id: id}
+	seen := map[ids.Object]bool{id: true}
 	for top := p; ; top = top.above {
 		parents := t.groups[top.id].Parents
 		if len(parents) == 0 || seen[parents[0]] { // two concurrent changes can form a cycle for a moment
 			return p
 		}
-		top.above, seen[parents[0]] = &place{id: parents[0]}, true
+		top.above = &place{id: parents[0]}
+		seen[parents[0]] = true
 	}
 }
 
@@ -167,8 +171,10 @@ func (t *Tree) Table(q Query, counts Counts) Table {
 		slices.Reverse(table.Ancestors)
 	}
 	places := t.selectPlaces(top, q)
-	if places = places[min(q.Offset, len(places)):]; len(places) > q.Size {
-		places, table.Cursor = places[:q.Size], strconv.Itoa(q.Offset+q.Size)
+	places = places[min(q.Offset, len(places)):]
+	if len(places) > q.Size {
+		places = places[:q.Size]
+		table.Cursor = strconv.Itoa(q.Offset + q.Size)
 	}
 	for _, p := range places {
 		table.Groups = append(table.Groups, row(p))

@@ -53,7 +53,8 @@ func (s *Set[K]) free(key K, e *entry) {
 	<-e.taken
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if e.users--; e.users == 0 {
+	e.users--
+	if e.users == 0 {
 		delete(s.entries, key)
 	}
 }
@@ -88,7 +89,8 @@ func (h *hold) Retain() (release func()) {
 func (h *hold) release() {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	if h.references--; h.references == 0 {
+	h.references--
+	if h.references == 0 {
 		h.free()
 	}
 }

@@ -51,7 +51,9 @@ type passKey struct{}
 // After an error, the next pass starts from the beginning, so that one unreadable record cannot keep the task
 // away from the records before it.
 func (p *Pass) Run(ctx context.Context, work func(context.Context) error) error {
-	p.stepBegan, p.savedAt, p.isStored = time.Now(), time.Now(), p.From != nil
+	p.stepBegan = time.Now()
+	p.savedAt = time.Now()
+	p.isStored = p.From != nil
 	ctx = context.WithValue(ctx, passKey{}, p)
 	err := work(ctx)
 	if p.isStored && ctx.Err() == nil {
@@ -84,7 +86,8 @@ func Pause(ctx context.Context) error {
 // stored only every few seconds, so a resumed pass may repeat some steps.
 func Checkpoint(ctx context.Context, position []byte) error {
 	if p, ok := ctx.Value(passKey{}).(*Pass); ok && len(position) > 0 && time.Since(p.savedAt) >= saveEvery {
-		p.savedAt, p.isStored = time.Now(), true
+		p.savedAt = time.Now()
+		p.isStored = true
 		_ = p.Save(ctx, bytes.Clone(position)) // a full disk rejects this write, and needs the pass's deletions all the more
 	}
 	return Pause(ctx)

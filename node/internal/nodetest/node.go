@@ -62,7 +62,8 @@ func (n *Node) Pause() (resume func()) {
 // enqueueLocked runs f on a new goroutine once all previously queued functions have finished. The
 // caller must hold n.mu.
 func (n *Node) enqueueLocked(f func()) {
-	previous, end := n.queueEnd, make(chan struct{})
+	previous := n.queueEnd
+	end := make(chan struct{})
 	n.queueEnd = end
 	go func() {
 		defer close(end)

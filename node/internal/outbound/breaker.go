@@ -24,7 +24,8 @@ func (b *Breaker) PausedUntil() time.Time { return b.pausedUntil }
 // the breaker pauses for pauses[0], and each further failure uses the next duration in pauses. The last
 // duration repeats.
 func (b *Breaker) RecordFailure(now time.Time, pauses []time.Duration) {
-	if b.failures++; b.IsOpen() {
+	b.failures++
+	if b.IsOpen() {
 		b.pausedUntil = now.Add(pauses[min(b.failures-BreakerThreshold, len(pauses)-1)])
 	}
 }

@@ -67,7 +67,8 @@ func AcceptAnyName(config *tls.Config) {
 	roots := config.RootCAs
 	config.InsecureSkipVerify = true // crypto/tls has no other way to skip the host name check
 	config.VerifyConnection = func(state tls.ConnectionState) error {
-		chain, options := state.PeerCertificates, x509.VerifyOptions{Roots: roots, Intermediates: x509.NewCertPool()}
+		chain := state.PeerCertificates
+		options := x509.VerifyOptions{Roots: roots, Intermediates: x509.NewCertPool()}
 		for _, intermediate := range chain[1:] { // a TLS client always receives at least one certificate
 			options.Intermediates.AddCert(intermediate)
 		}

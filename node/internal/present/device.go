@@ -114,7 +114,8 @@ type EndDevice struct {
 // derived from the state that the server has recorded for the device. If that state is lost, the device is
 // not shown as online.
 func (d *Device) Status() (availability, connection string) {
-	availability, connection = "UNAVAILABLE", "DISCONNECTED"
+	availability = "UNAVAILABLE"
+	connection = "DISCONNECTED"
 	switch {
 	case d.Record.RequiredMinutes() < 0:
 		availability = "MAINTENANCE"
@@ -180,7 +181,8 @@ type observationView struct {
 // Registration returns the JSON value of the device's RegistrationFragment, which describes its LwM2M
 // registration, objects and observations.
 func (d *Device) Registration() json.RawMessage {
-	reg, c := d.Record, &d.Contact
+	reg := d.Record
+	c := &d.Contact
 	v := registrationView{
 		Registered: reg.Registered, Lifetime: reg.Lifetime,
 		Binding: reg.Binding, QueueMode: reg.Queue, SMS: reg.SMS, Profile: reg.Profile,
@@ -215,7 +217,8 @@ func (d *Device) Registration() json.RawMessage {
 	for i, o := range reg.Observations {
 		view := observationView{Composite: o.Composite, Since: Stamp(o.Since), Pending: o.Pending}
 		if i < len(d.Quiet) && d.Quiet[i] {
-			view.Pending, view.Quiet = true, true
+			view.Pending = true
+			view.Quiet = true
 		}
 		for _, p := range o.Paths {
 			view.Paths = append(view.Paths, p.String())

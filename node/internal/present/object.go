@@ -25,8 +25,11 @@ func Object(id ids.Object, value []byte) (m platform.ManagedObject, tenant strin
 		tenant = f.Text()
 	}
 	m.ID = id
-	m.Created, m.Updated = f.Time(), f.Time()
-	m.Type, m.Name, m.Owner = f.Text(), f.Text(), f.Text()
+	m.Created = f.Time()
+	m.Updated = f.Time()
+	m.Type = f.Text()
+	m.Name = f.Text()
+	m.Owner = f.Text()
 	fragments := f.Rest()
 	if err := f.Err(); err != nil || version != ObjectVersion1 && version != ObjectVersion2 {
 		return m, tenant, fmt.Errorf("cannot decode the stored record of managed object %s: %w", id, wire.ErrFields)

@@ -103,7 +103,8 @@ func Narrow[T any](s *Scope, service T) (narrowed T, err error) {
 	if err != nil {
 		return narrowed, err
 	}
-	if narrowed, supported = result.(T); !supported {
+	narrowed, supported = result.(T)
+	if !supported {
 		return narrowed, ErrDenied
 	}
 	return narrowed, nil

@@ -46,7 +46,8 @@ func (l List[R]) Check(classes []wire.Class) error {
 	owners := map[wire.Class]int{}
 	for i := range l {
 		for class, fates := range l[i].Records {
-			if owners[class]++; !fates.stated() {
+			owners[class]++
+			if !fates.stated() {
 				faults = append(faults, fmt.Errorf("the service %s must declare what happens to records of class %c "+
 					"when a device is moved, removed or cleaned up, and when a tenant is removed", l[i].Name, class))
 			}

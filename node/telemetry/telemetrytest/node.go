@@ -60,7 +60,8 @@ func NewSharded(shards ids.Shards, sources telemetry.Sources, lives func(tenant 
 	n.Service = telemetry.New(telemetry.Options{
 		Door: door, Env: n.Env, Sources: sources, Files: files{n}, Lives: lives, Kept: func(tenant string, now time.Time) telemetry.Kept {
 			k := telemetry.KeptSince(now.AddDate(-1, 0, 0))
-			k.Rules, k.Default = n.Rules, telemetry.AllData
+			k.Rules = n.Rules
+			k.Default = telemetry.AllData
 			return k
 		},
 	})

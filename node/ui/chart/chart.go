@@ -46,7 +46,8 @@ func Lines(points []Point) (lines [][]Point) {
 	start := 0
 	for i, pause := range pauses {
 		if pause > limit {
-			lines, start = append(lines, points[start:i+1]), i+1
+			lines = append(lines, points[start:i+1])
+			start = i + 1
 		}
 	}
 	return append(lines, points[start:])

@@ -15,18 +15,22 @@ func Join(points []Point, w Window, limit int) []Point {
 	}
 	partLength := w.To.Sub(w.From)/time.Duration(limit) + 1
 	var out []Point
-	lastPart, count := time.Duration(-1), 0
+	lastPart := time.Duration(-1)
+	count := 0
 	for _, p := range points {
 		part := p.At.Sub(w.From) / partLength
 		if part != lastPart {
 			p.At = w.From.Add(part * partLength)
-			out, lastPart, count = append(out, p), part, 1
+			out = append(out, p)
+			lastPart = part
+			count = 1
 			continue
 		}
 		last := &out[len(out)-1]
 		count++
 		last.Value += (p.Value - last.Value) / float64(count) // the running mean
-		last.Low, last.High = min(last.Low, p.Low), max(last.High, p.High)
+		last.Low = min(last.Low, p.Low)
+		last.High = max(last.High, p.High)
 	}
 	return out
 }
@@ -70,11 +74,17 @@ func (w Window) Data(lines [][]Point) string {
 func (d *data) add(t time.Time, p *Point) {
 	d.Times = append(d.Times, seconds(t))
 	if p == nil {
-		d.Mean, d.Least, d.Most = append(d.Mean, nil), append(d.Least, nil), append(d.Most, nil)
+		d.Mean = append(d.Mean, nil)
+		d.Least = append(d.Least, nil)
+		d.Most = append(d.Most, nil)
 		return
 	}
-	value, low, high := d.round(p.Value), d.round(p.Low), d.round(p.High)
-	d.Mean, d.Least, d.Most = append(d.Mean, &value), append(d.Least, &low), append(d.Most, &high)
+	value := d.round(p.Value)
+	low := d.round(p.Low)
+	high := d.round(p.High)
+	d.Mean = append(d.Mean, &value)
+	d.Least = append(d.Least, &low)
+	d.Most = append(d.Most, &high)
 }
 
 // round rounds v to eight significant digits, to keep the JSON small, unless the axis is so narrow

@@ -40,14 +40,22 @@ func MapOf(places []Place, accuracy float64) (m Map, ok bool) {
 	}
 	last := places[len(places)-1]
 	longitudeFactor := math.Cos(last.Lat * math.Pi / 180) // how much shorter a degree of longitude is
-	xs, ys := make([]float64, len(places)), make([]float64, len(places))
-	left, right, low, high := -accuracy, accuracy, -accuracy, accuracy
+	xs := make([]float64, len(places))
+	ys := make([]float64, len(places))
+	left := -accuracy
+	right := accuracy
+	low := -accuracy
+	high := accuracy
 	for i, p := range places { // metres from the last one
 		xs[i] = math.Remainder(p.Lng-last.Lng, 360) * degree * longitudeFactor
 		ys[i] = (p.Lat - last.Lat) * degree
-		left, right, low, high = min(left, xs[i]), max(right, xs[i]), min(low, ys[i]), max(high, ys[i])
+		left = min(left, xs[i])
+		right = max(right, xs[i])
+		low = min(low, ys[i])
+		high = max(high, ys[i])
 	}
-	widthMetres, heightMetres := max(right-left, minMapMetres), max(high-low, minMapMetres*MapHeight/MapWidth)
+	widthMetres := max(right-left, minMapMetres)
+	heightMetres := max(high-low, minMapMetres*MapHeight/MapWidth)
 	scale := min((MapWidth-2*mapMargin)/widthMetres, (MapHeight-2*mapMargin)/heightMetres) // units of the drawing per metre
 	x := func(metres float64) float64 { return MapWidth/2 + (metres-(left+right)/2)*scale }
 	y := func(metres float64) float64 { return MapHeight/2 - (metres-(low+high)/2)*scale }
@@ -60,7 +68,8 @@ func MapOf(places []Place, accuracy float64) (m Map, ok bool) {
 	}
 	m = Map{Way: string(way), Dots: string(dots), X: math.Round(x(0)), Y: math.Round(y(0)), Radius: math.Round(accuracy * scale)}
 	metres := roundDownToStep(MapWidth / 5 / scale)
-	m.Bar, m.BarText = math.Round(metres*scale), Metres(metres)
+	m.Bar = math.Round(metres * scale)
+	m.BarText = Metres(metres)
 	m.Grid = grid(m.X, m.Y, metres*scale)
 	return m, true
 }

@@ -38,7 +38,8 @@ func (c Clock) Moment(t time.Time) Moment {
 // At formats a time as the time of day if it is today, adds the day if that is near, and gives
 // the date otherwise.
 func (c Clock) At(t time.Time) string {
-	now, t := c.Now.In(c.zone()), t.In(c.zone())
+	now := c.Now.In(c.zone())
+	t = t.In(c.zone())
 	days := int(date(t).Sub(date(now)) / (24 * time.Hour))
 	switch {
 	case days == 0:

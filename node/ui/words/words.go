@@ -48,9 +48,11 @@ func Bytes(n int64) string {
 	if n < 1000 {
 		return strconv.FormatInt(n, 10) + " B"
 	}
-	v, unit := float64(n), -1
+	v := float64(n)
+	unit := -1
 	for v >= 999.5 && unit < 3 {
-		v, unit = v/1000, unit+1
+		v = v / 1000
+		unit++
 	}
 	digits := 0
 	if v < 9.95 {

@@ -154,7 +154,8 @@ func (w Work) deviceOf(now time.Time, p *participation.Part) participation.Devic
 
 // isAskingFor reports whether a request of a part's operation or firmware job has been sent, and has not ended.
 func (w Work) isAskingFor(p *participation.Part) bool {
-	r, op := w.host.InProgress(), p.Progress.Operation
+	r := w.host.InProgress()
+	op := p.Progress.Operation
 	isOfPart := r.Job != nil && r.Job.Operation == op || r.IsLine && r.Operation.ID == op
 	return isOfPart && !w.isWithheld(p)
 }
@@ -193,7 +194,8 @@ func (w Work) storeParts(fx *effects.Effects) {
 		if run.stored != nil {
 			fx.Batch.Delete(wire.ClassCampaigns, wire.EndpointKey(w.host.ID()))
 		}
-		run.parts, run.stored = nil, nil
+		run.parts = nil
+		run.stored = nil
 		w.host.SetHasParts(false)
 		return
 	}

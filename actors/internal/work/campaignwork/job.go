@@ -47,7 +47,8 @@ func (w Work) JobChanged(now time.Time, j *firmware.Job, before firmware.Stage) 
 	installs := before < firmware.Install && j.Stage >= firmware.Install && j.Stage <= firmware.Done
 	for _, p := range w.Parts() {
 		if p.Progress.Operation == j.Operation {
-			s, path := j.Summary(), j.WatchedPath()
+			s := j.Summary()
+			path := j.WatchedPath()
 			if firmware.IsSoftware(path) && p.Subjects != nil {
 				path = w.firstSoftwareObject(p)
 				s.NewVersion = w.softwareVersions(p, path)

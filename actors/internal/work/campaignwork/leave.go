@@ -39,7 +39,8 @@ func (w Work) dismiss(now time.Time, p *participation.Part, d participant.Dismis
 // stopOperation cancels the operation of a dismissed part, unless the device may be installing. If the first request of
 // a command is still open and the part stays, the operation is left to followOperation.
 func (w Work) stopOperation(now time.Time, p *participation.Part, d participant.Dismissal, fx *effects.Effects) {
-	op, j := w.host.Operations().Find(p.Progress.Operation), w.jobOf(p)
+	op := w.host.Operations().Find(p.Progress.Operation)
+	j := w.jobOf(p)
 	stops := !p.Open() || d.Forget && op != nil && p.Installs(op.Line)
 	if j != nil {
 		w.host.Firmware().Tell(now, firmware.Withdrawn{}, fx)
@@ -55,7 +56,8 @@ func (w Work) cancelOperation(now time.Time, op *operations.Operation, reason st
 	if !op.Attempt.Sent.IsZero() {
 		level := w.host.Level()
 		failure = msgcode.AnswerUnknown.TextAt(level) + "; " + failure
-		op.Failure, op.FailureCode = failure, msgcode.AnswerUnknown.At(level)
+		op.Failure = failure
+		op.FailureCode = msgcode.AnswerUnknown.At(level)
 	}
 	w.host.Operations().End(now, op, operations.Failed, failure, fx)
 }

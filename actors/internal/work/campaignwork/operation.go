@@ -121,7 +121,8 @@ func (w Work) followOperation(now time.Time, p *participation.Part, fx *effects.
 		return
 	}
 	request := w.host.InProgress()
-	isUnheard, isAsking := p.Progress.Has(participant.Unheard), request.Operation == op
+	isUnheard := p.Progress.Has(participant.Unheard)
+	isAsking := request.Operation == op
 	mayRespond := isAsking && request.IsAcknowledged
 	hasRestarted := op.Attempt.Count != w.host.Registration().Count
 	switch {

@@ -74,7 +74,8 @@ func (w Work) prepareRead(now time.Time, r monitorRead) (send func(*effects.Effe
 }
 
 func (w Work) readEnded(now time.Time, r monitorRead, result ReadResult, fx *effects.Effects) {
-	readsSoftware, isNotFound := !r.firstObject.IsRoot(), result.Is(coap.NotFound)
+	readsSoftware := !r.firstObject.IsRoot()
+	isNotFound := result.Is(coap.NotFound)
 	// A device that has just checked in is not silent. If it does not acknowledge the Read of a version, it ignores it.
 	isIgnored := result.Prompt && (readsSoftware || r.part.WatchesVersion(r.path))
 	switch {

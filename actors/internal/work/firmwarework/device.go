@@ -26,7 +26,9 @@ func (w Work) device() *firmware.Device {
 		}
 	}
 	d.HasObject, _ = findObject(facts.Objects.Objects, firmware.FirmwareObject)
-	d.Probation, d.AtFifthLevel, d.Level = facts.Probation, level >= format.Fifth, level
+	d.Probation = facts.Probation
+	d.AtFifthLevel = level >= format.Fifth
+	d.Level = level
 	if level >= format.Fourth {
 		d.HasComponents, d.ListedComponents = findObject(facts.Objects.Objects, firmware.ComponentObject)
 		d.HasPackages, d.ListedPackages = findObject(facts.Objects.Objects, firmware.PackageObject)
@@ -34,9 +36,11 @@ func (w Work) device() *firmware.Device {
 	if level >= format.Third { // the job stores the gap
 		d.UsualGap = facts.UsualGap
 	}
-	d.InCampaign, d.InstallWithin = false, 0
+	d.InCampaign = false
+	d.InstallWithin = 0
 	if terms := w.host.Campaigns().Terms(run.job.Operation); terms != nil {
-		d.InCampaign, d.InstallWithin = true, terms.FailAfter
+		d.InCampaign = true
+		d.InstallWithin = terms.FailAfter
 	}
 	return d
 }

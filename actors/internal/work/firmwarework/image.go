@@ -60,7 +60,8 @@ func (w Work) isJobOf(op ids.Operation) bool {
 
 // blockBytes returns the bytes of a block of the image. If they are not in memory, it asks the node and returns nil.
 func (w Work) blockBytes(now time.Time, b coap.Block, fx *effects.Effects) []byte {
-	j, within := w.Job(), b.Offset()%chunkSize
+	j := w.Job()
+	within := b.Offset() % chunkSize
 	start := int64(b.Offset() - within)
 	if c := w.state.run.chunk; c != nil && c.Image == j.Image && c.Offset == start {
 		return c.Bytes[within:min(within+b.Size(), len(c.Bytes))]
@@ -89,7 +90,9 @@ func (w Work) imagesResponded(now time.Time) {
 
 func (w Work) releaseImage(j *firmware.Job, fx *effects.Effects) {
 	w.state.run.chunk = nil
-	if holder, image := j.Holder, j.Image; !image.IsZero() {
+	holder := j.Holder
+	image := j.Image
+	if !image.IsZero() {
 		effects.CallAfterCommit(func(images Images) { images.Release(holder, image) }, w.host.Images(), fx)
 	}
 }

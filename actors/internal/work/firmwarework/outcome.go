@@ -48,7 +48,10 @@ func (w Work) correctOutcome(now time.Time, j *firmware.Job, fx *effects.Effects
 	w.attachStatus(now, op, j)
 	if lines := queue.Lines(op); len(lines) == 1 {
 		result := w.resultOf(lines[0].Text, j)
-		op.Line, op.Results, op.Output, op.Faults = 0, "", "", false
+		op.Line = 0
+		op.Results = ""
+		op.Output = ""
+		op.Faults = false
 		op.SetFailure("")
 		op.AddResult(&result)
 		if result.OK {

@@ -63,13 +63,16 @@ func (w Work) send(now time.Time, r Request, fx *effects.Effects) bool {
 		return true
 	}
 	if r.Step == firmware.WriteBlock {
-		message.Format, message.Payload = lwm2m.FormatOpaque, w.blockBytes(now, r.Block, fx)
+		message.Format = lwm2m.FormatOpaque
+		message.Payload = w.blockBytes(now, r.Block, fx)
 		if message.Payload == nil {
 			return false
 		}
 		message.Part = &exchange.Part{Block: r.Block, Total: uint32(r.Job.Image.Size)}
 	}
-	message.Token, message.MessageID, message.UseMessageID = []byte(r.Token), r.MessageID, r.Repeat
+	message.Token = []byte(r.Token)
+	message.MessageID = r.MessageID
+	message.UseMessageID = r.Repeat
 	sent := w.host.Send(now, r, message, fx)
 	w.Tell(now, firmware.Sent{MessageID: sent.MessageID, Token: sent.Token}, fx)
 	return true
@@ -90,11 +93,16 @@ func lineOf(r firmware.Request) command.Line {
 	line := command.Line{Paths: []lwm2m.Path{r.Path}, Format: lwm2m.FormatNone, Depth: -1}
 	switch {
 	case r.Step == firmware.WriteBlock, r.Step == firmware.ResetByPackage:
-		line.Verb, line.Payload, line.Format = command.WriteBinary, []byte{0}, lwm2m.FormatOpaque
+		line.Verb = command.WriteBinary
+		line.Payload = []byte{0}
+		line.Format = lwm2m.FormatOpaque
 	case r.Method == coap.PUT:
-		line.Verb, line.Values = command.Write, []command.Value{{Path: r.Path, Text: r.URI, Kind: lwm2m.KindString}}
+		line.Verb = command.Write
+		line.Values = []command.Value{{Path: r.Path, Text: r.URI, Kind: lwm2m.KindString}}
 	case r.Step == firmware.Create:
-		line.Verb, line.Paths[0], line.Instance = command.Create, r.Path.Prefix(1), r.Path
+		line.Verb = command.Create
+		line.Paths[0] = r.Path.Prefix(1)
+		line.Instance = r.Path
 	case r.Method == coap.POST:
 		line.Verb = command.Execute
 		line.Arguments, _ = query.ParseArguments(r.Arguments) // the job has made them

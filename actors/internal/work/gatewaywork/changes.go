@@ -19,11 +19,14 @@ func (w Work) isOutdated() bool { return w.urgency() != agenda.Nothing && w.stat
 // outdate marks the directory as outdated. It stops a request to an end device, because the request's next datagram
 // could reach a different end device. It also drops an incomplete Send, which may hold values of a prefix's former owner.
 func (w Work) outdate(now time.Time) {
-	s, mem := w.state(), w.memory()
+	s := w.state()
+	mem := w.memory()
 	s.Doubt()
 	w.host.DropUpload()
-	s.Unread, s.Outdated = true, true
-	s.Refusals, s.NotBefore = 0, time.Time{}
+	s.Unread = true
+	s.Outdated = true
+	s.Refusals = 0
+	s.NotBefore = time.Time{}
 	mem.lastChange = now
 	w.saveState()
 	for _, m := range mem.members {

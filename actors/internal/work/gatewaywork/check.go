@@ -33,7 +33,8 @@ func (w Work) sendCheck(now time.Time, m *Member, op *operations.Operation, fx *
 
 // ended is the ReadHandler of a check.
 func (c check) ended(now time.Time, end agenda.End, response Response, fx *effects.Effects) {
-	w, m := c.work, c.member
+	w := c.work
+	m := c.member
 	if !m.device.Status().Known || end.Unheard() {
 		return
 	}

@@ -16,7 +16,8 @@ import (
 func (w Work) applyDirectory(
 	now time.Time, instances []gateway.Instance, asked time.Time, via agenda.Delivery, fx *effects.Effects,
 ) {
-	directory, s := w.directory(), w.state()
+	directory := w.directory()
+	s := w.state()
 	change := gateway.Change{Before: directory.Owners(), Asked: asked}
 	usable, rejected := gateway.Sort(instances, func(x gateway.Instance) bool {
 		return change.Before[x.Prefix].ID == w.host.EndDeviceID(x.DeviceID)
@@ -34,8 +35,11 @@ func (w Work) applyDirectory(
 	w.assignWaiting(now, &change, via, fx)
 
 	s.Unread = len(w.memory().waiting) > 0
-	s.Outdated, s.Restarted = false, false
-	s.Refusals, s.NotBefore, s.Ends = 0, time.Time{}, nil
+	s.Outdated = false
+	s.Restarted = false
+	s.Refusals = 0
+	s.NotBefore = time.Time{}
+	s.Ends = nil
 	w.saveState()
 	w.clearAlarm(now, alarmUnreadable, fx)
 	w.reportRejected(now, rejected, fx)
@@ -44,7 +48,8 @@ func (w Work) applyDirectory(
 // removeUnlisted lets the end devices leave that the gateway no longer lists. It returns the places of all end devices
 // in the directory, including those that have left.
 func (w Work) removeUnlisted(now time.Time, listed []gateway.Instance, fx *effects.Effects) map[ids.Endpoint]uint16 {
-	places, stays := map[ids.Endpoint]uint16{}, map[ids.Endpoint]bool{}
+	places := map[ids.Endpoint]uint16{}
+	stays := map[ids.Endpoint]bool{}
 	for _, x := range listed {
 		stays[w.host.EndDeviceID(x.DeviceID)] = true
 	}

@@ -83,7 +83,9 @@ func (w Work) Delete(now time.Time, fx *effects.Effects) error {
 func Restore(records gateway.Records, b *wire.Batch) (agenda.Due, error) {
 	s, err := records.State()
 	s.Doubt()
-	s.Unread, s.Outdated, s.Restarted = true, true, true
+	s.Unread = true
+	s.Outdated = true
+	s.Restarted = true
 	records.PutState(&s, b)
 	return agenda.Awaited, err
 }

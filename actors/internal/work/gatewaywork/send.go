@@ -87,7 +87,8 @@ func (s *Send) Admit(now time.Time, own []lwm2m.Node, size int) (code coap.Code,
 			continue
 		}
 		if s.owners[i] == nil || w.isOutdated() {
-			s.owners[i], s.waiting = nil, append(s.waiting, x.Prefix)
+			s.owners[i] = nil
+			s.waiting = append(s.waiting, x.Prefix)
 			continue
 		}
 		code, reason = s.owners[i].device.AdmitValues(x.Values.Nodes())

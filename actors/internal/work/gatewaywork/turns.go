@@ -91,7 +91,8 @@ func (w Work) offerTurns(now time.Time, silent bool, fx *effects.Effects) bool {
 // giveTurn lets an end device send its next request, and reports whether a request is in progress afterwards.
 func (w Work) giveTurn(now time.Time, m *Member, fx *effects.Effects) bool {
 	t := &w.memory().turns
-	t.holder, t.last = m, m.place
+	t.holder = m
+	t.last = m.place
 	w.Visit(now, m, fx, func() { // the end device sends its request at the end of this event
 		if m.wakeUp != t.wakeUps {
 			m.wakeUp = t.wakeUps

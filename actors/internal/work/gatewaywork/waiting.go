@@ -33,9 +33,12 @@ func (w Work) hasRoomToWait(size int) bool { return gateway.HasRoom(w.waitingMes
 
 // addWaiting completes waiting with its number and with the payload of m, stores it, and schedules a Read of /25.
 func (w Work) addWaiting(waiting gateway.Message, m *coap.Message, fx *effects.Effects) {
-	s, mem := w.state(), w.memory()
+	s := w.state()
+	mem := w.memory()
 	s.Last++
-	waiting.Number, waiting.Format, waiting.Payload = s.Last, m.ContentFormat(), slices.Clone(m.Payload)
+	waiting.Number = s.Last
+	waiting.Format = m.ContentFormat()
+	waiting.Payload = slices.Clone(m.Payload)
 	mem.waiting = append(mem.waiting, waiting)
 	w.host.Records().PutWaiting(&waiting, &fx.Batch)
 	w.scheduleRead()
@@ -45,7 +48,8 @@ func (w Work) addWaiting(waiting gateway.Message, m *coap.Message, fx *effects.E
 // continue to wait if only a later Read of /25 can show their owner.
 func (w Work) assignWaiting(now time.Time, change *gateway.Change, via agenda.Delivery, fx *effects.Effects) {
 	const whyLost = "the gateway's list of end devices (/25) does not show which end device they belong to"
-	s, mem := w.state(), w.memory()
+	s := w.state()
+	mem := w.memory()
 	assumed := map[string]bool{} // the Device IDs of the owners that are not proven
 	for i := range mem.waiting {
 		message := &mem.waiting[i]

@@ -49,10 +49,13 @@ func (w Work) updateAlarms(now time.Time, wanted *autoobserve.Wanted, steps []au
 		}
 		w.editHistory().Alarms[i] = sum
 		alarm := alarmKinds[i]
-		alarm.At, alarm.Count, alarm.Status = now, 1, series.Cleared.String()
+		alarm.At = now
+		alarm.Count = 1
+		alarm.Status = series.Cleared.String()
 		alarms = append(alarms, alarm)
 		if text != "" {
-			alarm.Text, alarm.Status = text, series.Active.String()
+			alarm.Text = text
+			alarm.Status = series.Active.String()
 			alarms = append(alarms, alarm)
 		}
 	}

@@ -46,7 +46,9 @@ func (a *Attributes) manualList() []query.Attribute {
 
 // set replaces the request, and the list of the attributes that users have set.
 func (a *Attributes) set(request, manual []query.Attribute) {
-	a.Text, a.Auto, a.manual = autoobserve.Text(request), len(manual) == 0, autoobserve.Text(manual)
+	a.Text = autoobserve.Text(request)
+	a.Auto = len(manual) == 0
+	a.manual = autoobserve.Text(manual)
 	if autoobserve.Same(request, manual) {
 		a.manual = ""
 	}

@@ -64,7 +64,9 @@ func (r Record) isAutoObserved(p lwm2m.Path) bool {
 // wantAttributes combines the planned attributes with those of users in the entry a. It makes the entry Pending if the
 // device needs a request, unless that request is paused after a refusal.
 func (w Work) wantAttributes(now time.Time, a *Attributes, planned []query.Attribute, fx *effects.Effects) {
-	r, manual, current := w.record(), a.manualList(), a.list()
+	r := w.record()
+	manual := a.manualList()
+	current := a.list()
 	want := r.History.Offer(a.Path, autoobserve.Combine(planned, r.overrides(a.Path)))
 	if write := r.History.Replace(a.Path, current, want); !autoobserve.Same(write, current) {
 		a.onDevice = !a.Pending && len(current) > 0 && !r.hasRejected(a.Path, current)

@@ -52,7 +52,8 @@ func AppendManualAttributes(b []byte, entries []Attributes) []byte {
 // ParseManualAttributes decodes the second section into the entries of the first. Errors are recorded in f.
 func ParseManualAttributes(f *wire.Fields, entries []Attributes) {
 	for f.Len() > 0 {
-		a, text := findAttributes(entries, f.Path()), f.Text()
+		a := findAttributes(entries, f.Path())
+		text := f.Text()
 		if a == nil {
 			f.Fail()
 			return

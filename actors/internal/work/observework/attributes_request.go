@@ -24,12 +24,14 @@ type attributesTask struct {
 // sendAttributes sends the next request for the entry with the index i.
 func (w Work) sendAttributes(now time.Time, i int, fx *effects.Effects) {
 	a := &(*w.record().Attributes)[i]
-	t, write := &attributesTask{}, a.removals()
+	t := &attributesTask{}
+	write := a.removals()
 	switch {
 	case len(write) == 0:
 		write = a.list()
 	case !a.onDevice:
-		t.isPreparation, write = true, []query.Attribute{{Name: "pmin", Value: "0"}}
+		t.isPreparation = true
+		write = []query.Attribute{{Name: "pmin", Value: "0"}}
 		a.set(autoobserve.WithRemoval(a.list(), "pmin"), a.manualList())
 		w.host.RecordChanged()
 	}
@@ -46,7 +48,8 @@ func (t *attributesTask) Answered(w Work, now time.Time, end agenda.End, fx *eff
 		return // the entry stays Pending
 	}
 	a, values := &(*r.Attributes)[i], parseQuery(t.sent.Values())
-	key, removals := autoobserve.AttributesKey(a.Path, values), a.removals()
+	key := autoobserve.AttributesKey(a.Path, values)
+	removals := a.removals()
 	w.host.RecordChanged()
 	switch periods := autoobserve.Periods(removals); {
 	case t.isPreparation && end.Succeeded():

@@ -86,7 +86,8 @@ func (c Commands) Observed(
 	now time.Time, line *command.Line, request *exchange.Request, token ids.Token, response *coap.Message,
 	fx *effects.Effects,
 ) {
-	w, i := c.w, c.find(line)
+	w := c.w
+	i := c.find(line)
 	sequence, isObserved := response.Observe()
 	if !isObserved {
 		if i >= 0 {
@@ -99,8 +100,12 @@ func (c Commands) Observed(
 		i = c.add(now, line, fx)
 	}
 	o := w.observation(i)
-	o.Token, o.Format, o.Query = token, request.Accept, autoobserve.Text(line.Attributes)
-	o.Since, o.Pending, o.Auto = now, false, false
+	o.Token = token
+	o.Format = request.Accept
+	o.Query = autoobserve.Text(line.Attributes)
+	o.Since = now
+	o.Pending = false
+	o.Auto = false
 	w.host.RecordChanged()
 	w.markAccepted(now, i, sequence, response)
 	w.record().noteAccepted(now, o)

@@ -82,7 +82,8 @@ func (c Commands) recordWrite(line *command.Line) {
 
 // setManualAttributes records the attributes that a user has asked for on the path p, and those that were written.
 func (c Commands) setManualAttributes(p lwm2m.Path, asked, written []query.Attribute) {
-	r, a := c.w.record(), c.w.editAttributes(p)
+	r := c.w.record()
+	a := c.w.editAttributes(p)
 	if a == nil {
 		return
 	}

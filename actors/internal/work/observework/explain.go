@@ -14,7 +14,8 @@ import (
 
 // Explain says for each marked resource how it is observed, or why it is not.
 func (r Record) Explain(marked []protocol.Marked, periods Periods) []autoobserve.Status {
-	wanted, set := r.wanted(marked, periods), *r.Observations
+	wanted := r.wanted(marked, periods)
+	set := *r.Observations
 	if !r.Registered {
 		set = nil
 	}
@@ -34,7 +35,8 @@ func (r Record) LacksPlanned(marked []protocol.Marked) bool {
 func (r Record) Quiet(marks []observe.Mark, now, heard time.Time, isAwake, neverSleeps bool) []bool {
 	quiet := make([]bool, len(*r.Observations))
 	for i := range min(len(quiet), len(marks)) {
-		o, m := &(*r.Observations)[i], &marks[i]
+		o := &(*r.Observations)[i]
+		m := &marks[i]
 		if o.Pending {
 			quiet[i] = m.Renewal.IsRenewing()
 			continue

@@ -20,7 +20,8 @@ func (w Work) NoteHint(now time.Time, hint renewal.Hint, before time.Time) {
 		w.renewWithoutState(now, hint, before)
 		return
 	}
-	facts, marks := w.renewalFacts(now), w.marks()
+	facts := w.renewalFacts(now)
+	marks := w.marks()
 	for i := range marks {
 		if m := &marks[i]; (!m.At.IsZero() || m.Renewal.IsRenewing()) && m.At.Before(before) {
 			facts.Confirmed = m.At

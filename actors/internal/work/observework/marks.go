@@ -57,7 +57,8 @@ func (w Work) setMark(i int, m observe.Mark) {
 	for len(*marks) <= i {
 		*marks = append(*marks, observe.Mark{})
 	}
-	m.Renewal, m.Incomplete = (*marks)[i].Renewal, (*marks)[i].Incomplete
+	m.Renewal = (*marks)[i].Renewal
+	m.Incomplete = (*marks)[i].Incomplete
 	(*marks)[i] = m
 	w.host.MarksChanged()
 }

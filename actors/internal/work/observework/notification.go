@@ -47,12 +47,14 @@ func (w Work) OrderOf(now time.Time, i int, m *coap.Message) Order {
 // the caller must pass on the hint to the observations that were last confirmed before lostBefore.
 func (w Work) NoteNewest(now time.Time, i int, m *coap.Message) (needsPlan bool, hint renewal.Hint, lostBefore time.Time) {
 	w.host.DropBlocks(now, i)
-	last, facts := w.mark(i), w.renewalFacts(now)
+	last := w.mark(i)
+	facts := w.renewalFacts(now)
 	switch o := w.observation(i); {
 	case !o.Pending:
 		facts.Confirmed = last.At
 	case last.At.After(now), last.Renewal.IsRenewing(), last.Sequence == requested: // it has kept its token
-		o.Pending, needsPlan = false, true
+		o.Pending = false
+		needsPlan = true
 		if last.Sequence == requested {
 			o.Since = now
 		}
@@ -78,7 +80,8 @@ func (w Work) NoteOvertaken(i int, m *coap.Message) {
 // has made is over, unless the cause is temporary or an end device may have left its gateway. Any other observation is
 // requested again after a pause.
 func (w Work) EndedByDevice(now time.Time, i int, m *coap.Message, fx *effects.Effects) {
-	o, retryAt := w.observation(i), retryTimeOfResponse(now, m)
+	o := w.observation(i)
+	retryAt := retryTimeOfResponse(now, m)
 	mayHaveLeft := w.host.Status().IsEndDevice && m.Code == coap.NotFound
 	switch {
 	case retryAt.Equal(nextRegister) && !o.Auto && !mayHaveLeft:

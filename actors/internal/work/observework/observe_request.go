@@ -40,7 +40,8 @@ type observeTask struct {
 // notifications carry that token. Over TCP, where a rejected notification is never repeated, every request keeps the
 // token. That does not apply to an end device, because its token names a slot of its gateway that it may no longer have.
 func (w Work) keepsToken(i int) bool {
-	m, status := w.mark(i), w.host.Status()
+	m := w.mark(i)
+	status := w.host.Status()
 	return m.Renewal.IsRenewing() || m.Sequence == requested || status.IsOnStream && !status.IsEndDevice
 }
 
@@ -74,7 +75,8 @@ func (t *observeTask) Answered(w Work, now time.Time, end agenda.End, fx *effect
 	if i < 0 || !w.isConclusive(end) {
 		return // the observation stays Pending, and is requested again when the device is next heard
 	}
-	o, response := w.observation(i), &end.Response
+	o := w.observation(i)
+	response := &end.Response
 	if end.Answered() && w.mark(i).Sequence == requested {
 		w.setMark(i, observe.Mark{})
 	}
@@ -87,7 +89,9 @@ func (t *observeTask) Answered(w Work, now time.Time, end agenda.End, fx *effect
 		return
 	}
 	key := autoobserve.KeyOf(o)
-	o.Pending, o.Since, o.Format = false, now, t.format
+	o.Pending = false
+	o.Since = now
+	o.Format = t.format
 	w.host.RecordChanged()
 	w.markAccepted(now, i, sequence, response)
 	w.host.StoreResponse(now, i, response, end.Delivery, fx)
@@ -138,10 +142,12 @@ func (w Work) observeFailed(now time.Time, i int, end agenda.End, fx *effects.Ef
 		w.setMark(i, observe.Mark{At: retryTime(now, end)})
 		return
 	}
-	refusal, pause := refusalOf(now, end), firstPause(end)
+	refusal := refusalOf(now, end)
+	pause := firstPause(end)
 	if m := w.mark(i); m.Renewal.IsRenewing() && end.Lost() {
 		// The device has accepted this request before, so an empty ACK does not mean that it needs a pause.
-		refusal.Reason, pause = autoobserve.Silent, 0
+		refusal.Reason = autoobserve.Silent
+		pause = 0
 	}
 	if refusal.Code == coap.NotAcceptable || refusal.Code == coap.UnsupportedContentFormat {
 		refusal.Tries = len(w.record().RejectedFormats) // the request was tried in each of these formats

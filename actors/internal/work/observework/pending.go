@@ -16,7 +16,8 @@ func (w Work) NextRequestAt() time.Time {
 	if w.record().hasCancellations() {
 		return time.Time{}
 	}
-	r, first := w.record(), nextRegister
+	r := w.record()
+	first := nextRegister
 	for i := range *r.Attributes {
 		if w.awaitsWrite(&(*r.Attributes)[i]) {
 			first = time.Unix(0, w.state.attributesPause)
@@ -51,7 +52,8 @@ func (w Work) dueObservation(now time.Time) int {
 // dueAttributes returns the index of the entry of attributes to write now, or -1 if there is none. Removals go first,
 // because a device has room for the attributes of only a few paths.
 func (w Work) dueAttributes(now time.Time) int {
-	due, entries := -1, *w.record().Attributes
+	due := -1
+	entries := *w.record().Attributes
 	for i := range entries {
 		a := &entries[i]
 		if !w.awaitsWrite(a) || now.UnixNano() < w.state.attributesPause {

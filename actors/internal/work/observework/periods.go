@@ -75,7 +75,8 @@ func (r Record) maxPeriod(o *observe.Observation) (shortest time.Duration) {
 			inEffect = append(inEffect, r.confirmedAttributes(p.Prefix(n))...)
 		}
 		// A device ignores a pmax that is 0 or below pmin (OMA Core 5.1.2).
-		pmin, pmax := findPeriod(inEffect, "pmin", defaultMin), findPeriod(inEffect, "pmax", defaultMax)
+		pmin := findPeriod(inEffect, "pmin", defaultMin)
+		pmax := findPeriod(inEffect, "pmax", defaultMax)
 		if pmax > 0 && pmax >= pmin && (shortest == 0 || pmax < shortest) {
 			shortest = pmax
 		}

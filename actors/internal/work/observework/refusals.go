@@ -47,7 +47,8 @@ func refusalOf(now time.Time, end agenda.End) autoobserve.Refusal {
 	refusal := autoobserve.Refusal{At: now, Reason: autoobserve.Rejected}
 	switch end.Outcome {
 	case exchange.Answered:
-		refusal.Code, refusal.Reason = end.Response.Code, autoobserve.ReasonOf(end.Response.Code)
+		refusal.Code = end.Response.Code
+		refusal.Reason = autoobserve.ReasonOf(end.Response.Code)
 	case exchange.NotAnswered:
 		refusal.Reason = autoobserve.Busy
 	case exchange.NotAcknowledged:
@@ -65,7 +66,8 @@ func (w Work) noteRefused(now time.Time, i int, refusal autoobserve.Refusal, pau
 	o := w.observation(i)
 	w.host.DropBlocks(now, i)
 	o.Pending = true
-	refusal.Key, refusal.Held = autoobserve.KeyOf(o), w.record().countEstablished()
+	refusal.Key = autoobserve.KeyOf(o)
+	refusal.Held = w.record().countEstablished()
 	return w.editHistory().Add(refusal, pause)
 }
 

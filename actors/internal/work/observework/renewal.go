@@ -189,7 +189,9 @@ func (w Work) Commit(now time.Time, fx *effects.Effects) {
 
 // copyPeriodsToMarks copies the pmax of each observation from the registration record into its mark.
 func (w Work) copyPeriodsToMarks(now time.Time) {
-	r, marks, facts := w.record(), w.marks(), w.renewalFacts(now)
+	r := w.record()
+	marks := w.marks()
+	facts := w.renewalFacts(now)
 	for i := range min(len(*r.Observations), len(marks)) {
 		m := &marks[i]
 		before := m.Renewal
@@ -211,7 +213,8 @@ func (w Work) renewWithoutState(now time.Time, hint renewal.Hint, before time.Ti
 	if len(w.marks()) == 0 || w.host.Suspended() {
 		return
 	}
-	r, facts := w.record(), w.renewalFacts(now)
+	r := w.record()
+	facts := w.renewalFacts(now)
 	for i := range *r.Observations {
 		o := &(*r.Observations)[i]
 		facts.Confirmed = w.mark(i).At

@@ -82,7 +82,8 @@ func (w Work) Restart(now time.Time, fx *effects.Effects) {
 	}
 	for i := range *r.Attributes {
 		a := &(*r.Attributes)[i]
-		a.Pending, a.onDevice = a.Text != "", false
+		a.Pending = a.Text != ""
+		a.onDevice = false
 	}
 	w.resetMarks()
 	w.state.attributesPause = 0

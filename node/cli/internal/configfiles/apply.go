@@ -74,7 +74,8 @@ func (p *Plan) Apply(out io.Writer, allowLoss bool) error {
 		for _, c := range step {
 			fmt.Fprintf(out, "%sd %s\n", c.verb(), c.item())
 		}
-		if done += len(step); mustReplan {
+		done += len(step)
+		if mustReplan {
 			if err := p.replan(done, allowLoss); err != nil { // not as Problems, which imply that nothing has changed
 				return fmt.Errorf("%d changes are complete, but the others cannot be made: %v", done, err)
 			}
@@ -94,14 +95,17 @@ func (p *Plan) replan(done int, allowLoss bool) error {
 	if err != nil {
 		return err
 	}
-	p.s, p.changes, p.Unchanged = rest.s, append(p.changes[:done], rest.changes...), max(rest.Unchanged-done, 0)
+	p.s = rest.s
+	p.changes = append(p.changes[:done], rest.changes...)
+	p.Unchanged = max(rest.Unchanged-done, 0)
 	p.replans++
 	return p.s.failure(rest.checkAllowed(allowLoss))
 }
 
 // nextStep returns the first change, and those that are made together with it.
 func nextStep(changes []*change) []*change {
-	k, n := changes[0].item().kind, 0
+	k := changes[0].item().kind
+	n := 0
 	for k.saveMany != nil && n < len(changes) && changes[n].wanted != nil && changes[n].wanted.kind == k {
 		n++
 	}
@@ -131,7 +135,9 @@ func (p *Plan) checkAllowed(allowLoss bool) error {
 }
 
 func (s *session) makeStep(step []*change, allowLoss bool) error {
-	k, wanted, stored := step[0].item().kind, step[0].wanted, step[0].stored
+	k := step[0].item().kind
+	wanted := step[0].wanted
+	stored := step[0].stored
 	if wanted == nil {
 		return s.remove(stored, allowLoss)
 	}

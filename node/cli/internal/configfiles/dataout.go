@@ -60,7 +60,8 @@ func prepareSubscription(s *session, wanted, stored *item) (err error) {
 		setDefault(to, field, nil)
 	}
 	if to["secret"] == nil {
-		if delete(to, "secret"); to["type"] == "webhook" && objectOf(stored.get("target"))["secret"] == nil {
+		delete(to, "secret")
+		if to["type"] == "webhook" && objectOf(stored.get("target"))["secret"] == nil {
 			s.notef("The %s gets a random signing secret. If its receiver verifies signatures, set target.secret.", wanted)
 		}
 	}

@@ -21,7 +21,9 @@ import (
 // Export writes the tenant's configuration to the folder, and returns the number of items. It replaces and removes
 // the files of an earlier export. Unless overwrite is true, it changes nothing if the folder has other items.
 func Export(ctx context.Context, o Options, overwrite bool) (items int, err error) {
-	s, files, variables := newSession(ctx, o), map[string][]byte{}, []string{}
+	s := newSession(ctx, o)
+	files := map[string][]byte{}
+	variables := []string{}
 	for _, k := range kinds {
 		if err := s.load(k); err != nil {
 			return 0, err
@@ -35,7 +37,8 @@ func Export(ctx context.Context, o Options, overwrite bool) (items int, err erro
 					it, s.pathOf(base+".yaml"))
 			}
 			text, attached := it.render(base)
-			if files[base+".yaml"] = append(exportMark(base+".yaml"), text...); attached != nil {
+			files[base+".yaml"] = append(exportMark(base+".yaml"), text...)
+			if attached != nil {
 				files[base+k.attachment.extension] = attached
 			}
 			if k.hide != nil {
@@ -71,7 +74,8 @@ func (it *item) render(base string) (text, attached []byte) {
 	}
 	k, body := it.kind, toObject(it.body)
 	if content := textOf(body[k.attachment.field]); content != "" {
-		attached, body[k.attachment.field] = []byte(content), path.Base(base)+k.attachment.extension
+		attached = []byte(content)
+		body[k.attachment.field] = path.Base(base) + k.attachment.extension
 	}
 	if k.hide != nil {
 		k.hide(body)
@@ -90,7 +94,8 @@ func (k *kind) fileNames(names []string) []string {
 	if k.single {
 		return slices.Repeat([]string{k.name}, len(names))
 	}
-	bases, uses := make([]string, len(names)), map[string]int{}
+	bases := make([]string, len(names))
+	uses := map[string]int{}
 	fold := func(base string) string {
 		return norm.NFD.String(cases.Fold().String(strings.ToUpper(norm.NFD.String(base))))
 	}
@@ -140,7 +145,8 @@ func (s *session) writeFolder(files map[string][]byte, overwrite bool) error {
 			continue
 		}
 		temporary := path.Join(path.Dir(file), ".export")
-		if err = root.MkdirAll(path.Dir(file), 0o777); err == nil {
+		err = root.MkdirAll(path.Dir(file), 0o777)
+		if err == nil {
 			err = root.WriteFile(temporary, files[file], 0o666)
 		}
 		if err == nil {

@@ -22,7 +22,8 @@ func listFiles(root fs.FS, dir string) (files []string, err error) {
 		}
 		found := []string{path.Join(dir, entries[i].Name())}
 		var info fs.FileInfo
-		if info, err = fs.Stat(root, found[0]); err == nil && info.IsDir() {
+		info, err = fs.Stat(root, found[0])
+		if err == nil && info.IsDir() {
 			found, err = listFiles(root, found[0])
 		} else if err != nil && entries[i].Type()&fs.ModeSymlink != 0 {
 			err = fmt.Errorf("the symbolic link %s must have a relative path to something within the folder", found[0])
@@ -56,7 +57,9 @@ func kindOf(file string) *kind {
 // read counts as a problem, because pruning would remove that item.
 func (s *session) readFolder(root fs.FS) (map[*kind][]*item, error) {
 	files, err := listFiles(root, ".")
-	items, first, isAttached := map[*kind][]*item{}, map[string]*item{}, map[string]bool{}
+	items := map[*kind][]*item{}
+	first := map[string]*item{}
+	isAttached := map[string]bool{}
 	for _, file := range files {
 		switch k := kindOf(file); {
 		case k == nil && isItemFile(file):
@@ -73,7 +76,9 @@ func (s *session) readFolder(root fs.FS) (map[*kind][]*item, error) {
 				s.report(it, fieldError{strings.Fields(k.fields)[0], fmt.Errorf("%s also defines the %s", s.pathOf(other.file), it)})
 				continue
 			}
-			first[it.String()], items[k], isAttached[it.attached] = it, append(items[k], it), true
+			first[it.String()] = it
+			items[k] = append(items[k], it)
+			isAttached[it.attached] = true
 		}
 	}
 	for _, file := range files {
@@ -87,7 +92,8 @@ func (s *session) readFolder(root fs.FS) (map[*kind][]*item, error) {
 func explainPlace(file string) string {
 	var places []string
 	for _, k := range kinds {
-		if places = append(places, k.name); k.single {
+		places = append(places, k.name)
+		if k.single {
 			places[len(places)-1] += ".yaml"
 		}
 	}
@@ -104,7 +110,8 @@ func (s *session) readItem(root fs.FS, k *kind, file string) *item {
 		return nil
 	}
 	delete(it.body, "status") // as printed by `dormouse rules show`
-	if err = checkKeys(it.body, "", strings.Fields(k.fields)); err == nil {
+	err = checkKeys(it.body, "", strings.Fields(k.fields))
+	if err == nil {
 		maps.DeleteFunc(it.body, func(_ string, value any) bool { return value == nil })
 		err = it.identify()
 	}

@@ -22,7 +22,8 @@ func removeGroup(s *session, stored *item) error {
 	at := x.placeOf(stored)
 	id := x.places[at]
 	g := x.tree[id]
-	if g.Parents = slices.DeleteFunc(g.Parents, func(p ids.Object) bool { return p == at.parent }); len(g.Parents) > 0 {
+	g.Parents = slices.DeleteFunc(g.Parents, func(p ids.Object) bool { return p == at.parent })
+	if len(g.Parents) > 0 {
 		x.tree[id] = g
 		return s.explain(groupedit.Send(s.ctx, s.Client, groupedit.Unassign(at.parent.String(), id.String())))
 	}

@@ -55,7 +55,8 @@ func joinPath(parent, name string) string {
 // find returns the group at a path, or 0.
 func (x *groupIndex) find(names []string) (id ids.Object) {
 	for _, name := range names {
-		if id = x.places[place{id, name}]; id == 0 {
+		id = x.places[place{id, name}]
+		if id == 0 {
 			break
 		}
 	}
@@ -70,7 +71,8 @@ func (x *groupIndex) placeOf(it *item) place {
 // link records a parent of a group in the tree.
 func (x *groupIndex) link(at place, id ids.Object) {
 	g := x.tree[id]
-	if g.Name = at.name; at.parent != 0 {
+	g.Name = at.name
+	if at.parent != 0 {
 		g.Parents = append(g.Parents, at.parent)
 	}
 	x.tree[id] = g
@@ -131,11 +133,15 @@ func loadGroups(s *session, _ *kind) (bodies []object, err error) {
 // arrangeGroups returns an item for each place on the paths of the files, with parents before their subgroups.
 func arrangeGroups(s *session, files []*item) (wanted []*item) {
 	sortGroupFiles(files)
-	x, seen, declared := &s.groups, map[place]bool{}, map[ids.Object]*item{}
+	x := &s.groups
+	seen := map[place]bool{}
+	declared := map[ids.Object]*item{}
 	for _, file := range files {
-		names, parent := splitPath(file.name), ids.Object(0)
+		names := splitPath(file.name)
+		parent := ids.Object(0)
 		for i, name := range names {
-			at, it := place{parent, name}, *file
+			at := place{parent, name}
+			it := *file
 			id := cmp.Or(x.places[at], ids.Object(math.MaxInt64-len(x.tree)))
 			if sameAs := file.body["sameAs"]; sameAs != nil && i == len(names)-1 {
 				id = x.find(splitPath(textOf(sameAs)))
@@ -144,10 +150,12 @@ func arrangeGroups(s *session, files []*item) (wanted []*item) {
 				s.report(file, err)
 				break
 			}
-			if parent = id; seen[at] {
+			parent = id
+			if seen[at] {
 				continue
 			}
-			seen[at], it.name = true, joinPath(x.paths[at.parent], name)
+			seen[at] = true
+			it.name = joinPath(x.paths[at.parent], name)
 			if stored := s.stored[it.kind.name][it.name]; stored != nil {
 				it.body = stored.body
 			} else {
@@ -169,14 +177,16 @@ func arrangeGroups(s *session, files []*item) (wanted []*item) {
 // sortGroupFiles sorts files by their paths. Those with sameAs, and those below them, follow all others, which define
 // the groups that sameAs names.
 func sortGroupFiles(files []*item) {
-	isLink, links := map[string]bool{}, map[*item]int{}
+	isLink := map[string]bool{}
+	links := map[*item]int{}
 	for _, file := range files {
 		isLink[file.name] = file.body["sameAs"] != nil
 	}
 	for _, file := range files {
 		path := ""
 		for _, name := range splitPath(file.name) {
-			if path = joinPath(path, name); isLink[path] {
+			path = joinPath(path, name)
+			if isLink[path] {
 				links[file]++
 			}
 		}
@@ -225,19 +235,23 @@ func saveGroup(s *session, wanted, _ *item) (err error) {
 	x := &s.groups
 	at := x.placeOf(wanted)
 	made := grouptable.Location{}
-	path, body := grouptable.Path, object{"path": at.name}
+	path := grouptable.Path
+	body := object{"path": at.name}
 	switch hasSlash := strings.Contains(at.name, "/"); { // only the inventory's routes accept a slash in a name
 	case wanted.body["sameAs"] != nil:
 		x.places[at] = x.find(splitPath(textOf(wanted.body["sameAs"])))
 		return s.explain(groupedit.Send(s.ctx, s.Client, groupedit.Assign(at.parent.String(), x.places[at].String())))
 	case hasSlash && at.parent == 0:
-		path, body = platform.ObjectsPath, object{"name": at.name, "type": grouptable.TopType, "c8y_IsDeviceGroup": object{}}
+		path = platform.ObjectsPath
+		body = object{"name": at.name, "type": grouptable.TopType, "c8y_IsDeviceGroup": object{}}
 	case hasSlash:
-		path, body = objectPath(at.parent)+"/childAssets", object{"name": at.name, "type": grouptable.SubgroupType, "c8y_IsDeviceGroup": object{}}
+		path = objectPath(at.parent) + "/childAssets"
+		body = object{"name": at.name, "type": grouptable.SubgroupType, "c8y_IsDeviceGroup": object{}}
 	case at.parent != 0:
 		body["parent"] = at.parent.String()
 	}
-	if err = s.Client.Do(s.ctx, http.MethodPost, path, body, &made); err == nil {
+	err = s.Client.Do(s.ctx, http.MethodPost, path, body, &made)
+	if err == nil {
 		x.places[at], err = ids.ParseObject(made.ID)
 	}
 	if err == nil && x.tree.Has(x.places[at]) {

@@ -51,7 +51,8 @@ func (it *item) identify() (err error) {
 	case it.kind.identify != nil:
 		it.name, err = it.kind.identify(it.body)
 	case !it.kind.single:
-		if it.name = strings.TrimSpace(textOf(it.body["name"])); it.name == "" {
+		it.name = strings.TrimSpace(textOf(it.body["name"]))
+		if it.name == "" {
 			return invalid("name", "is required")
 		}
 		it.body["name"] = it.name

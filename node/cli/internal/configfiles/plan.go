@@ -110,7 +110,8 @@ func (p *Plan) planSaves(k *kind, wanted []*item) error {
 
 // compare validates the item of a file, and reports whether it differs from the stored item, which may be nil.
 func (s *session) compare(it, stored *item) (differs bool, err error) {
-	k, ignoresPause := it.kind, it.get("paused") == nil // a pause is status, unless the file specifies it
+	k := it.kind
+	ignoresPause := it.get("paused") == nil // a pause is status, unless the file specifies it
 	if ignoresPause && stored.get("paused") == true {
 		delete(stored.body, "paused")
 		s.notef("The %s stays paused. To resume it, write \"paused: false\" in %s.", it, s.pathOf(it.file))
@@ -120,7 +121,8 @@ func (s *session) compare(it, stored *item) (differs bool, err error) {
 		it.refs = stored.refs
 		return false, nil
 	}
-	if it.refs, err = s.translate(k, it.body, toIDs); err == nil && k.prepare != nil {
+	it.refs, err = s.translate(k, it.body, toIDs)
+	if err == nil && k.prepare != nil {
 		err = k.prepare(s, it, stored)
 	}
 	if err != nil {

@@ -40,7 +40,8 @@ func parseSetting(prefix string, o object) (setting compare.Setting, err error) 
 	if err := checkKeys(o, prefix, []string{"path", "type", "value"}); err != nil {
 		return setting, err
 	}
-	if err = json.Unmarshal(encode(o), &setting); err == nil {
+	err = json.Unmarshal(encode(o), &setting)
+	if err == nil {
 		return setting, checkScalar(prefix+"value", o["value"])
 	}
 	field := "value"

@@ -67,7 +67,8 @@ func (t *translator) convert(field, text string) string {
 	var found struct{ ManagedObject struct{ ID string } }
 	err := t.s.get(platform.ExternalIDAddress(platform.Serial, text), &found)
 	if statusOf(err) == http.StatusNotFound {
-		if err = invalid(field, "the server has no device with the endpoint name %q; add the device first", text); isPath {
+		err = invalid(field, "the server has no device with the endpoint name %q; add the device first", text)
+		if isPath {
 			err = invalid(field, "the group %s is neither in the folder nor on the server", text)
 		}
 	}
@@ -143,7 +144,8 @@ func (s *session) checkReferences(it *item) error {
 
 // resolve finds the groups of a filter as the server will when it stores the filter.
 func (s *session) resolve(filter string) (search words.Search, resolved words.Groups, err error) {
-	if search, err = words.ParseSelection(filter); err == nil {
+	search, err = words.ParseSelection(filter)
+	if err == nil {
 		search.Purpose = words.ToStore
 		resolved, err = s.groups.tree.Resolve(&search, format.Sixth)
 	}
@@ -180,7 +182,8 @@ func translateQuery(body object, t *translator) {
 	for i, pair := range pairs {
 		name, escaped, _ := strings.Cut(pair, "=")
 		value, _ := url.QueryUnescape(escaped) // the server rejects an invalid escape
-		converted, trimmed := value, strings.TrimSpace(value)
+		converted := value
+		trimmed := strings.TrimSpace(value)
 		switch isGroup := name == "group" || name == "parent"; {
 		case trimmed == "":
 		case name == "q":
@@ -209,13 +212,17 @@ func translateCondition(body object, t *translator) {
 	}
 	body["filter"] = idComparison.ReplaceAllStringFunc(filter, func(match string) string {
 		parts := idComparison.FindStringSubmatch(match)
-		switch start, id, name := parts[1], parts[2]+parts[3], parts[4]; {
+		start := parts[1]
+		id := parts[2] + parts[3]
+		name := parts[4]
+		switch {
 		case name != "" && t.to == toIDs:
 			return start + "'" + t.convert("filter", strings.ReplaceAll(name, "''", "'")) + "'"
 		case id != "" && t.to == toIDs:
 			t.unnamed = append(t.unnamed, fieldText{"filter", id})
 		case id != "":
-			if name = t.findName("filter", id); name != unnamedPrefix+id {
+			name = t.findName("filter", id)
+			if name != unnamedPrefix+id {
 				return start + "'name:" + strings.ReplaceAll(name, "'", "''") + "'"
 			}
 		}

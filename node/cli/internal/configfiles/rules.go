@@ -54,7 +54,8 @@ func reviewRules(s *session, changes []*change) error {
 		if c.wanted == nil {
 			continue
 		}
-		rule, types := parseRule(c.wanted), s.typeSet()
+		rule := parseRule(c.wanted)
+		types := s.typeSet()
 		if err := cmp.Or(alarmrules.CheckPath(&rule, types.Registry(), types), alarmrules.CheckLimits(&rule, rules)); err != nil {
 			s.report(c.wanted, fieldError{"path", err})
 		}

@@ -26,7 +26,8 @@ func saveTypes(s *session, changes []*change) error {
 			mapping := encode(objectOf(c.wanted.request["mappings"])[resource])
 			return protocols.MappingChange{Object: key.Object, Version: key.Version.String(), Resource: new(uint16(id)), Mapping: mapping}
 		}
-		before, after := objectOf(c.stored.get("mappings")), objectOf(c.wanted.get("mappings"))
+		before := objectOf(c.stored.get("mappings"))
+		after := objectOf(c.wanted.get("mappings"))
 		for _, resource := range sortedKeys(before) {
 			if after[resource] == nil {
 				removed = append(removed, changeOf(resource))
@@ -58,7 +59,8 @@ func (s *session) changeMappings(changes []protocols.MappingChange) error {
 
 func (s *session) uploadDefinitions(definitions []*model.Object) error {
 	for batch := range batches(definitions) {
-		header, file := http.Header{"Content-Type": {"application/xml"}}, strings.NewReader(formatDefinitions(batch...))
+		header := http.Header{"Content-Type": {"application/xml"}}
+		file := strings.NewReader(formatDefinitions(batch...))
 		response, err := s.Client.Send(s.ctx, http.MethodPost, backend.ProtocolsPath+"?replace=true", header, file)
 		if err != nil {
 			return s.explain(err)

@@ -93,7 +93,8 @@ func (s *session) expand(it *item, text string) (expanded string, unset []string
 			unset = append(unset, name)
 			return unsetMark
 		}
-		if it.variables[name] = value; strings.Contains(text, `"`+match+`"`) { // a string in a command
+		it.variables[name] = value
+		if strings.Contains(text, `"`+match+`"`) { // a string in a command
 			return strings.NewReplacer(`\`, `\\`, `"`, `\"`, "\n", `\n`).Replace(value)
 		}
 		return value
@@ -151,7 +152,8 @@ func (s *session) expandSecrets(it *item, o, stored object, path string, secrets
 			continue
 		}
 		var unset []string
-		if o[field], unset, err = s.expandSecret(it, path+field, o[field]); err == nil && len(unset) > 0 {
+		o[field], unset, err = s.expandSecret(it, path+field, o[field])
+		if err == nil && len(unset) > 0 {
 			delete(o, field)
 			err = s.keepStored(it, path+field, unset, stored[field] != nil && stored["type"] == o["type"] && stored["url"] == o["url"])
 		}
@@ -169,7 +171,8 @@ func (s *session) expandSecret(it *item, field string, value any) (expanded any,
 	expand := func(field string, value any, isSecret bool) string {
 		text := fmt.Sprint(cmp.Or(value, any("")))
 		variables := len(variablesIn(text))
-		switch err = cmp.Or(err, checkScalar(field, value)); {
+		err = cmp.Or(err, checkScalar(field, value))
+		switch {
 		case err != nil:
 		case strings.ContainsRune(text, '\u00a0'): // nobody could see it in the stored secret
 			err = invalid(field, "contains a non-breaking space; replace it with a normal space")
@@ -177,7 +180,8 @@ func (s *session) expandSecret(it *item, field string, value any) (expanded any,
 			err = invalid(field, "a secret must be a reference to an environment variable, such as ${MY_SECRET}")
 		}
 		text, missing := s.expand(it, text)
-		parts, unset = parts+max(variables, 1), append(unset, missing...)
+		parts += max(variables, 1)
+		unset = append(unset, missing...)
 		return text
 	}
 	if headers, isObject := value.(object); isObject {

@@ -107,7 +107,8 @@ func (s *session) load(k *kind) (err error) {
 	s.stored[k.name] = map[string]*item{}
 	for i := 0; i < len(bodies) && err == nil; i++ {
 		it := &item{kind: k, id: textOf(bodies[i]["id"])}
-		if it.body, err = k.canonical(bodies[i]); err == nil {
+		it.body, err = k.canonical(bodies[i])
+		if err == nil {
 			it.refs, err = s.translate(k, it.body, toNames)
 		}
 		if err == nil {
@@ -153,7 +154,9 @@ func (s *session) check(r configcheck.Request) (result configcheck.Result, err e
 // checkSave lets the server validate an item's request, and takes the canonical body from the result.
 func (s *session) checkSave(it *item) error {
 	result, err := s.check(configcheck.Request{Kind: it.kind.name, Name: it.name, Item: encode(it.request)})
-	if it.secretsDiffer, it.loss = result.SecretsDiffer, result.DataLoss; result.Item != nil {
+	it.secretsDiffer = result.SecretsDiffer
+	it.loss = result.DataLoss
+	if result.Item != nil {
 		it.body, err = it.kind.canonical(toObject(result.Item))
 	}
 	return err

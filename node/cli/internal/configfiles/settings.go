@@ -36,7 +36,8 @@ func prepareDefaults(_ *session, wanted, _ *item) error {
 			body[name] = value
 		}
 	}
-	wanted.body, wanted.isEmpty = toObject(body), len(body) == 0
+	wanted.body = toObject(body)
+	wanted.isEmpty = len(body) == 0
 	return nil
 }
 
@@ -65,7 +66,8 @@ func loadCommands(s *session, k *kind) ([]object, error) {
 // hideInCommands names each variable after the visible text of its command. If variables were numbered by their
 // position, inserting a command would give it the secret of another one.
 func hideInCommands(body object) {
-	lines, numbering := listOf(body["commands"]), map[string]func() string{}
+	lines := listOf(body["commands"])
+	numbering := map[string]func() string{}
 	for i, line := range lines {
 		name := commandVariable(hideInCommand(textOf(line), func() string { return "" }))
 		if numbering[name] == nil {
@@ -120,7 +122,8 @@ func prepareCommands(s *session, wanted, stored *item) error {
 		if at := slices.Index(unused, line); at >= 0 {
 			unused = slices.Delete(unused, at, at+1)
 		}
-		lines, redacted = append(lines, line), append(redacted, command.Blank(line, registry))
+		lines = append(lines, line)
+		redacted = append(redacted, command.Blank(line, registry))
 	}
 	if err := s.checkUnambiguous(wanted, stored, redacted); err != nil {
 		return err
@@ -130,7 +133,8 @@ func prepareCommands(s *session, wanted, stored *item) error {
 	err := s.checkSave(wanted)
 	// The server has compared the whole text, so a difference is due to a secret only if no other one is visible.
 	isSame := !wanted.secretsDiffer
-	if wanted.isEmpty = isSame; isSame && stored != nil {
+	wanted.isEmpty = isSame
+	if isSame && stored != nil {
 		wanted.body = stored.body
 	}
 	wanted.secretsDiffer = !isSame && equal(wanted.get("commands"), stored.get("commands"))
@@ -142,7 +146,8 @@ func prepareCommands(s *session, wanted, stored *item) error {
 // as an export writes them, and none of their variables may be set. The argument redacted holds the file's commands as
 // the server would show them.
 func (s *session) checkUnambiguous(wanted, stored *item, redacted []string) error {
-	commands, shown := listOf(wanted.body["commands"]), listOf(stored.get("commands"))
+	commands := listOf(wanted.body["commands"])
+	shown := listOf(stored.get("commands"))
 	exported := slices.Clone(shown)
 	hideInCommands(object{"commands": exported})
 	isSet := func(name string) bool { return wanted.variables[name] != "" }

@@ -104,7 +104,8 @@ func loadTypes(s *session, k *kind) (bodies []object, err error) {
 		if err := s.get(typePath(summary), t); err != nil {
 			return nil, err
 		}
-		if shown[key] = t; t.Origin == protocol.BuiltIn.String() {
+		shown[key] = t
+		if t.Origin == protocol.BuiltIn.String() {
 			s.builtIn[key] = t.definition(key)
 		} else {
 			s.definitions[key] = t.definition(key)
@@ -172,7 +173,8 @@ func prepareType(s *session, wanted, stored *item) error {
 	case err != nil:
 		return err
 	case own != nil:
-		if old = cmp.Or(old, model.Core().Object(key.Object, key.Version)); old != nil && !strings.EqualFold(old.Name, own.Name) {
+		old = cmp.Or(old, model.Core().Object(key.Object, key.Version))
+		if old != nil && !strings.EqualFold(old.Name, own.Name) {
 			s.notef("%s redefines object %d, which is called %q on the server, as %q.", s.pathOf(wanted.file), key.Object, old.Name, own.Name)
 		}
 		s.definitions[key] = own
@@ -211,7 +213,8 @@ func decoderActions(body object) iter.Seq2[string, object] {
 
 // reviewTypes checks the tenant's limit on mappings, and the rules that read redefined objects.
 func reviewTypes(s *session, changes []*change) error {
-	added, redefined := 0, map[uint16]bool{}
+	added := 0
+	redefined := map[uint16]bool{}
 	for _, c := range changes {
 		if c.wanted != nil { // types are removed only afterwards
 			added += len(objectOf(c.wanted.get("mappings"))) - len(objectOf(c.stored.get("mappings")))

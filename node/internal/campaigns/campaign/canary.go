@@ -29,7 +29,8 @@ type Picker struct {
 // Add offers a device as a candidate for the campaign's canary, the group that receives the change first. The
 // device must be eligible under the campaign's plan, and must not have the change yet.
 func (p *Picker) Add(f Facts) {
-	if p.best = append(p.best, f); len(p.best) >= 2*MaxCanary {
+	p.best = append(p.best, f)
+	if len(p.best) >= 2*MaxCanary {
 		// A device that ranks behind MaxCanary others can never overtake them, so it can be dropped.
 		p.best = p.Candidates(MaxCanary)
 	}
@@ -55,7 +56,8 @@ func (p *Picker) Candidates(n int) []Facts {
 	turns := map[model]int{}
 	for i, c := range list {
 		m := model{c.Hardware, c.Revision, c.Type, c.Absent}
-		if list[i].turn = turns[m]; c.Absent {
+		list[i].turn = turns[m]
+		if c.Absent {
 			list[i].turn += len(list)
 		}
 		turns[m]++

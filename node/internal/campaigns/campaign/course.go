@@ -105,7 +105,8 @@ func (c *Course) runIfDue(now time.Time) {
 	if c.State != Scheduled || now.Before(c.Plan.Start) {
 		return
 	}
-	c.State, c.Started = Running, now
+	c.State = Running
+	c.Started = now
 	c.Revision++
 	c.SetPlan(c.Plan)
 }
@@ -113,7 +114,8 @@ func (c *Course) runIfDue(now time.Time) {
 // SetPlan replaces the campaign's plan with p, which Plan.Changed must have validated. If the campaign
 // has started and p has no end time, the end is set to DefaultLifetime after the start.
 func (c *Course) SetPlan(p Plan) {
-	if c.Plan = p; p.End.IsZero() && !c.Started.IsZero() {
+	c.Plan = p
+	if p.End.IsZero() && !c.Started.IsZero() {
 		c.Plan.End = c.Started.Add(DefaultLifetime)
 	}
 	c.Revision++
@@ -125,7 +127,8 @@ func (c *Course) SetPaused(p Pause) error {
 	switch c.State {
 	case Paused:
 	case Scheduled, Running:
-		c.State, c.Pause = Paused, &p
+		c.State = Paused
+		c.Pause = &p
 	default:
 		return c.conflict("be paused")
 	}
@@ -142,10 +145,12 @@ func (c *Course) Resume(now time.Time) error {
 	case c.State != Paused:
 		return c.conflict("be resumed")
 	case c.Started.IsZero():
-		c.State, c.Pause = Scheduled, nil
+		c.State = Scheduled
+		c.Pause = nil
 		c.runIfDue(now)
 	default:
-		c.State, c.Pause = Running, nil
+		c.State = Running
+		c.Pause = nil
 		c.queueDeviceLookup()
 		c.addSweep(Sweep{Kind: SweepSetAside})
 	}
@@ -160,7 +165,9 @@ func (c *Course) Stop(why Outcome) error {
 		return c.conflict("be stopped. Remove the draft instead")
 	}
 	if !c.IsOver() {
-		c.State, c.Outcome, c.Pause = Stopping, why, nil
+		c.State = Stopping
+		c.Outcome = why
+		c.Pause = nil
 		c.addSweep(Sweep{Kind: SweepStop})
 	}
 	return nil
@@ -209,7 +216,8 @@ func (c *Course) Next(now time.Time, wave int) error {
 }
 
 func (c *Course) openWave(now time.Time) {
-	if c.Opened = append(c.Opened, now); len(c.Opened) > 1 {
+	c.Opened = append(c.Opened, now)
+	if len(c.Opened) > 1 {
 		c.queueDeviceLookup()
 	}
 }
@@ -249,7 +257,8 @@ func (c *Course) Remove() error {
 	if c.State != Draft && c.State != Ended {
 		return c.conflict("be removed. Stop the campaign first, and wait until it has ended")
 	}
-	c.State, c.Removed = Ended, true
+	c.State = Ended
+	c.Removed = true
 	c.addSweep(Sweep{Kind: SweepRemove})
 	return nil
 }
@@ -276,7 +285,8 @@ func (c *Course) EndSweep(s Sweep) {
 // EndSelection records that the initial selection of the campaign's devices is complete. It drops the list of
 // device IDs from the plan, because the list is no longer needed.
 func (c *Course) EndSelection() {
-	c.Selected, c.Plan.Targets.Devices = true, nil
+	c.Selected = true
+	c.Plan.Targets.Devices = nil
 	c.Revision++
 }
 
@@ -316,11 +326,14 @@ func (c *Course) JudgeBy(clock Clock, revision int64, t Tally) {
 	c.Counted = true
 	switch all := t.All(); {
 	case c.State == Stopping && all.Open() == 0:
-		c.State, c.Ended = Ended, now
+		c.State = Ended
+		c.Ended = now
 	case c.State != Running:
 	case c.pauseByRule(now):
 	case all.undecided() == 0 && !c.Plan.Targets.Dynamic:
-		c.State, c.Outcome, c.Ended = Ended, Completed, now
+		c.State = Ended
+		c.Outcome = Completed
+		c.Ended = now
 	default:
 		for len(c.Opened) == 0 || !clock.IsDistrusted && c.IsCurrent(revision) && c.NextWave() > 0 && c.gateOf(len(c.Opened)-1, now).waits == "" {
 			c.openWave(now)
@@ -339,7 +352,8 @@ func (c *Course) pauseByRule(now time.Time) bool {
 	p := c.findPause()
 	if p != nil {
 		p.Time, p.Reason = now, p.Reason+c.commonestCauses()
-		c.State, c.Pause = Paused, p
+		c.State = Paused
+		c.Pause = p
 	}
 	return p != nil
 }

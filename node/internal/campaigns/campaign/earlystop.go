@@ -27,7 +27,8 @@ const leastSuccessSample = 16
 // that the level supports that option. Call it before storing a plan that was read from a request.
 func (p *Plan) ResolveDefaults(level format.Level) {
 	if p.Stop.isDefault {
-		p.Stop.Early, p.Stop.isDefault = level >= format.Fifth, false
+		p.Stop.Early = level >= format.Fifth
+		p.Stop.isDefault = false
 	}
 }
 
@@ -45,7 +46,8 @@ func (r StopRule) CheckLevel(level format.Level) error {
 // stored counts in a way that could change the result. It always returns false unless the plan sets
 // [StopRule.Early].
 func (c *Course) NeedsHardwareSample(next *Tally) bool {
-	before, now := c.Tally.All(), next.All()
+	before := c.Tally.All()
+	now := next.All()
 	firstSuccesses := now.installed() != before.installed() && before.installed() < 4*leastSuccessSample
 	return c.Plan.Stop.Early && (now.Bad != before.Bad || now.Bad >= leastSharing && firstSuccesses)
 }
@@ -61,8 +63,10 @@ func FailingHardware(t *Tally, bad, succeeded []Traits) *Shared {
 		return nil
 	}
 	for _, suspect := range commonestHardware(bad) {
-		failures, successes := suspect.countIn(bad), suspect.countIn(succeeded)
-		failureShare, successShare := float64(failures)/float64(len(bad)), float64(successes)/float64(len(succeeded))
+		failures := suspect.countIn(bad)
+		successes := suspect.countIn(succeeded)
+		failureShare := float64(failures) / float64(len(bad))
+		successShare := float64(successes) / float64(len(succeeded))
 		// The two samples cover different fractions of their populations, so each share is scaled to
 		// its own total before the comparison.
 		hardlyAny := failuresPerSuccess*successShare*float64(all.installed()) <= failureShare*float64(all.Bad)
@@ -112,7 +116,8 @@ func (h hardware) countIn(devices []Traits) (n int64) {
 // hardware. The last argument is the size of a sample of devices, and count is how many of them have the
 // hardware.
 func (h hardware) asSharedTrait(count, of int64) *Shared {
-	model, revision := "hw:"+words.Quote(h.model), "hwrev:"+words.Quote(h.revision)
+	model := "hw:" + words.Quote(h.model)
+	revision := "hwrev:" + words.Quote(h.revision)
 	switch {
 	case h.revision == "":
 		return &Shared{Word: "hw", Value: h.model, Filter: model, Count: count, Of: of}
@@ -126,7 +131,8 @@ func (h hardware) asSharedTrait(count, of int64) *Shared {
 // of hardware or if all waves together have too many failures. It returns the required pause, or nil if the
 // campaign may continue. It also returns nil if no device is left that a pause could protect.
 func (c *Course) findEarlyPause() *Pause {
-	all, rule := c.Tally.All(), c.Plan.Stop
+	all := c.Tally.All()
+	rule := c.Plan.Stop
 	if !rule.Early || len(c.Opened) == 0 || all.Open() == 0 && !c.Plan.Targets.Dynamic {
 		return nil
 	}
@@ -149,8 +155,10 @@ func (c *Course) findEarlyPause() *Pause {
 // the wave has too few devices left to reach that number. If [StopRule.Early] is set, the failure limit also
 // applies to all waves together, so failures in other waves lower the result.
 func (c *Course) pausesAt(w WaveTally) int64 {
-	rule, all := c.Plan.Stop, c.Tally.All()
-	alone, limit := rule.pausesWaveAt(w), rule.PausesAt(all.installed())
+	rule := c.Plan.Stop
+	all := c.Tally.All()
+	alone := rule.pausesWaveAt(w)
+	limit := rule.PausesAt(all.installed())
 	together := max(limit-(all.Bad-w.Bad), 1)
 	if !rule.Early || limit == 0 || together > w.Bad+w.Watched+w.Open() || alone > 0 && alone < together {
 		return alone

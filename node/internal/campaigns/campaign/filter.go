@@ -16,7 +16,8 @@ func ParseFilter(text string) (search words.Search, err error) {
 	if text == platform.AllDevices {
 		return search, nil
 	}
-	switch search, err = words.Parse(text); {
+	search, err = words.Parse(text)
+	switch {
 	case err != nil:
 	case len(search.Unknown) > 0:
 		err = backend.RefuseField(backend.ErrUnprocessable, "filter", "%s", search.Unknown[0].Text)

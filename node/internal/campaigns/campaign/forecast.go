@@ -52,15 +52,19 @@ const (
 // waves in order. It returns nil if no device that needs the change is expected to check in.
 func (p *Plan) Forecast(o *Outlook) *Forecast {
 	f := newForecaster(p, o)
-	waves, have, expected := make([][]*standIn, len(o.Waves)), 0.0, 0.0
+	waves := make([][]*standIn, len(o.Waves))
+	have := 0.0
+	expected := 0.0
 	for i, w := range o.Waves {
 		waves[i] = f.simulatedDevicesOf(&w)
-		have, expected = have+float64(w.Succeeded), expected+weightOf(waves[i])
+		have += float64(w.Succeeded)
+		expected += weightOf(waves[i])
 	}
 	if expected == 0 {
 		return nil
 	}
-	opens, before := timing.Max(o.Now, p.Start), delays{}
+	opens := timing.Max(o.Now, p.Start)
+	before := delays{}
 	before[forStart] = opens.Sub(o.Now)
 	for i, standIns := range waves {
 		f.runWave(standIns, opens, before)
@@ -152,7 +156,8 @@ func (f *forecaster) simulatedDevicesOf(w *WaveOutlook) (standIns []*standIn) {
 // the wave opened.
 func (f *forecaster) runWave(standIns []*standIn, opens time.Time, before delays) {
 	for _, s := range standIns {
-		s.at, s.delays = opens, before
+		s.at = opens
+		s.delays = before
 	}
 	limit, distance := f.startInterval(standIns)
 	starts := queue{limit: limit, end: f.end, distance: func(time.Time) time.Duration { return distance }}
@@ -172,7 +177,8 @@ func (f *forecaster) runWave(standIns []*standIn, opens time.Time, before delays
 // most restrictive of the campaign's limits, and the interval that this limit enforces between two device
 // starts.
 func (f *forecaster) startInterval(standIns []*standIn) (limit delay, distance time.Duration) {
-	l, slot := f.plan.Limits, cmp.Or(f.transfer, assumedAnswer)
+	l := f.plan.Limits
+	slot := cmp.Or(f.transfer, assumedAnswer)
 	distances := delays{
 		forStarts:  startDistance(l),
 		forRunning: slot / time.Duration(l.Running),
@@ -189,7 +195,8 @@ func (f *forecaster) startInterval(standIns []*standIn) (limit delay, distance t
 // radio cell. It leaves one device of that cell out of the count. Otherwise, a small sample in which every
 // device has its own cell would suggest a large fraction.
 func shareOfFullestCell(standIns []*standIn) float64 {
-	cells, most := map[string]int{}, 1
+	cells := map[string]int{}
+	most := 1
 	for _, s := range standIns {
 		if s.Cell != "" {
 			cells[s.Cell]++
@@ -216,7 +223,8 @@ func (f *forecaster) installInterval(at time.Time) time.Duration {
 // opening the next wave. It returns the time at which the next wave opens, and the delays that have
 // accumulated until then.
 func (f *forecaster) passGate(wave int, standIns []*standIn, opens time.Time, waited delays) (time.Time, delays) {
-	w, watch := &f.Waves[wave], time.Duration(f.plan.Watch)
+	w := &f.Waves[wave]
+	watch := time.Duration(f.plan.Watch)
 	if len(standIns) == 0 && w.Watched == 0 && (wave >= len(f.Opened) || w.Succeeded == 0) {
 		return opens, waited
 	}
@@ -227,7 +235,8 @@ func (f *forecaster) passGate(wave int, standIns []*standIn, opens time.Time, wa
 	next := opens
 	watchEnd := func(s *standIn) time.Time { return cmp.Or(s.watchedUntil, f.end) }
 	if last := deviceReachingMostPercent(standIns, float64(w.Succeeded-w.Watched), watchEnd); last != nil {
-		next, waited = watchEnd(last), last.delays
+		next = watchEnd(last)
+		waited = last.delays
 		if !last.changed.IsZero() {
 			waited[forWatch] += watch
 			waited[forCheckIn] += next.Sub(last.changed) - watch
@@ -249,7 +258,8 @@ func deviceReachingMostPercent(standIns []*standIn, done float64, timeOf func(*s
 	const rounding = 1e-6
 	most := (done+weightOf(standIns))*MostPercent/100 - rounding
 	for i := 0; i < len(standIns) && done < most; i++ {
-		last, done = standIns[i], done+standIns[i].weight
+		last = standIns[i]
+		done += standIns[i].weight
 	}
 	return last
 }
@@ -258,21 +268,25 @@ func deviceReachingMostPercent(standIns []*standIn, done float64, timeOf func(*s
 // already have the campaign's change, such as its firmware version.
 func (f *forecaster) describe(standIns []*standIn, have float64) *Forecast {
 	last := deviceReachingMostPercent(standIns, have, func(s *standIn) time.Time { return cmp.Or(s.changed, f.end) })
-	forecast, all := &Forecast{Points: []ForecastPoint{{f.Now.UTC(), int64(have)}}}, have+weightOf(standIns)
+	forecast := &Forecast{Points: []ForecastPoint{{f.Now.UTC(), int64(have)}}}
+	all := have + weightOf(standIns)
 	changed := slices.DeleteFunc(slices.Clone(standIns), func(s *standIn) bool { return s.changed.IsZero() })
 	for i, s := range changed {
-		if have += s.weight; (i+1)*maxPoints/len(changed) > i*maxPoints/len(changed) {
+		have += s.weight
+		if (i+1)*maxPoints/len(changed) > i*maxPoints/len(changed) {
 			forecast.Points = append(forecast.Points, ForecastPoint{ceilSecond(s.changed), int64(math.Round(have))})
 		}
 	}
 	switch {
 	case last == nil:
-		forecast.Most, forecast.Text = f.Now.UTC(), fmt.Sprintf("%d %% of the devices already have the change.", MostPercent)
+		forecast.Most = f.Now.UTC()
+		forecast.Text = fmt.Sprintf("%d %% of the devices already have the change.", MostPercent)
 	case last.changed.IsZero():
 		forecast.LimitedBy = f.describeLongestDelay(last)
 		forecast.Text = fmt.Sprintf("Only %.0f %% of the devices are expected to have the change when the campaign ends on %s, limited by %s.", math.Floor(100*have/all), f.dateOf(f.end), forecast.LimitedBy)
 	default:
-		forecast.Most, forecast.LimitedBy = ceilSecond(last.changed), f.describeLongestDelay(last)
+		forecast.Most = ceilSecond(last.changed)
+		forecast.LimitedBy = f.describeLongestDelay(last)
 		forecast.Text = fmt.Sprintf("%d %% of the devices are expected to have the change by %s, limited by %s.", MostPercent, f.dateOf(forecast.Most), forecast.LimitedBy)
 	}
 	return forecast

@@ -139,7 +139,8 @@ func (c *Course) PauseForGroup(now time.Time, reason string) {
 		code = c.Pause.Code
 		reason += " Earlier pause: " + c.Pause.Sentence()
 	}
-	c.State, c.Pause = Paused, &Pause{Kind: ByGroup, Time: now, Wave: max(len(c.Opened)-1, 0), Reason: reason, Code: code}
+	c.State = Paused
+	c.Pause = &Pause{Kind: ByGroup, Time: now, Wave: max(len(c.Opened)-1, 0), Reason: reason, Code: code}
 }
 
 type pinning struct {
@@ -154,7 +155,8 @@ const maxNamedDeletedGroups = 5
 // target still exists. It stores the results in c.Pins and c.GroupNames. It replaces these maps instead of
 // modifying them, because copies of a Course share them.
 func (c *Course) pin(all groupnames.Tree, filters []string, target ids.Object, how pinning) error {
-	pins, names := Pins{}, GroupNames{}
+	pins := Pins{}
+	names := GroupNames{}
 	maps.Copy(pins, c.Pins)
 	maps.Copy(names, c.GroupNames)
 	var losses []string
@@ -175,7 +177,8 @@ func (c *Course) pin(all groupnames.Tree, filters []string, target ids.Object, h
 			if len(old) == 0 || v.Open || how.byName {
 				pinned = append(pinned, all.Match(&v)...)
 			}
-			if losses = append(losses, lost...); len(old)+len(pinned) == 0 {
+			losses = append(losses, lost...)
+			if len(old)+len(pinned) == 0 {
 				return backend.Refuse(backend.ErrUnprocessable, "The group %.100q does not exist.", v.Text)
 			}
 			for _, id := range pinned {
@@ -185,10 +188,12 @@ func (c *Course) pin(all groupnames.Tree, filters []string, target ids.Object, h
 			pins[filter] = groups
 		}
 	}
-	if losses = slices.Compact(slices.Sorted(slices.Values(losses))); len(losses) > 0 {
+	losses = slices.Compact(slices.Sorted(slices.Values(losses)))
+	if len(losses) > 0 {
 		return backend.Refuse(backend.ErrUnprocessable, "%s", strings.Join(losses[:min(len(losses), maxNamedDeletedGroups)], " "))
 	}
-	if c.GroupNames = names; len(pins) > 0 {
+	c.GroupNames = names
+	if len(pins) > 0 {
 		c.Pins = pins
 	}
 	return nil
@@ -205,7 +210,8 @@ func (c *Course) existingPinnedGroups(all groupnames.Tree, pinned []ids.Object, 
 		}
 		last := c.GroupNames[id]
 		heirs := namesakes(all, last)
-		switch heirs = slices.DeleteFunc(heirs, func(heir ids.Object) bool { return slices.Contains(pinned, heir) }); {
+		heirs = slices.DeleteFunc(heirs, func(heir ids.Object) bool { return slices.Contains(pinned, heir) })
+		switch {
 		case len(heirs) == 0:
 			lost = append(lost, fmt.Sprintf("The group %.100q no longer exists.", last))
 		case replace:

@@ -86,7 +86,9 @@ func (l *Ledger) Grants() []Grant { return slices.Collect(maps.Values(l.grants))
 // Observe forgets the granted permits that the count makes redundant: those that the count found to be used
 // (the argument used), and those that were at least SettleTime old when counting began.
 func (l *Ledger) Observe(began time.Time, revision int64, t Tally, used []Grant) {
-	l.tally, l.revision, l.counted = t, revision, began
+	l.tally = t
+	l.revision = revision
+	l.counted = began
 	for _, g := range used {
 		if l.grants[g.Device].Number == g.Number {
 			delete(l.grants, g.Device)
@@ -121,7 +123,8 @@ func (u *usage) add(g Grant, n int64) {
 func (l *Ledger) Decide(now time.Time, c *Course, requests []Request, others []*Ledger) []participant.Permit {
 	u := usage{cells: map[string]int64{}}
 	for _, ledger := range append(slices.Clip(others), l) { // l comes last, so slots and places end up counting only its grants
-		u.slots, u.places = 0, 0
+		u.slots = 0
+		u.places = 0
 		for cell, n := range ledger.tally.Cells {
 			u.cells[cell] += n
 		}
@@ -130,7 +133,8 @@ func (l *Ledger) Decide(now time.Time, c *Course, requests []Request, others []*
 		}
 	}
 	places, taken := l.tally.Places(c.Plan.Limits)
-	u.slots, u.places = u.slots+l.tally.All().Slots, u.places+taken
+	u.slots += l.tally.All().Slots
+	u.places += taken
 
 	permits := make([]participant.Permit, len(requests))
 	for i := range requests {

@@ -59,7 +59,8 @@ func (p *startLimiter) refusal(now time.Time, l Limits, bytes int64) string {
 }
 
 func (p *startLimiter) charge(now time.Time, l Limits, bytes int64) {
-	p.inherited, p.starts = time.Time{}, append(p.starts, now)
+	p.inherited = time.Time{}
+	p.starts = append(p.starts, now)
 	p.startFree = timing.Max(p.startFree, now).Add(startDistance(l))
 	p.bytesFree = timing.Max(p.bytesFree, now).Add(transferTime(l, bytes))
 }

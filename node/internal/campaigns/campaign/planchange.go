@@ -57,7 +57,8 @@ func (p *Plan) SoftwareUpdate() *platform.SoftwareUpdate {
 // the operation and the command lines that an LwM2M device would receive. Redacted secrets are accepted,
 // because a client may send back a template exactly as the API displayed it.
 func parsePrototype(raw json.RawMessage) (n platform.NewOperation, lines []command.Line, err error) {
-	if n, err = platform.ParsePrototype(raw); err == nil {
+	n, err = platform.ParsePrototype(raw)
+	if err == nil {
 		n, err = n.ForLwM2M()
 	}
 	if err == nil {
@@ -119,7 +120,9 @@ func (p *Plan) Terms(id int64, started time.Time) participant.Terms {
 		t.RetryAfter = append(t.RetryAfter, time.Duration(p.RetryAfter[min(i, len(p.RetryAfter)-1)]))
 	}
 	if k := p.Profile; k != nil {
-		t.Revision, t.Keep, t.ReportOnly = k.Revision, k.Keep != WriteOnce, k.Keep == KeepReported
+		t.Revision = k.Revision
+		t.Keep = k.Keep != WriteOnce
+		t.ReportOnly = k.Keep == KeepReported
 	}
 	return t
 }

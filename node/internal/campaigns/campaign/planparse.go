@@ -71,7 +71,8 @@ func (p Plan) withRulesOf(next *Plan) (Plan, error) {
 	if p.Profile != nil && next.Profile != nil && next.Profile.Revision == 0 {
 		next.Profile.Revision = p.Profile.Revision
 	}
-	is, wanted := membersOf(&p), membersOf(next)
+	is := membersOf(&p)
+	wanted := membersOf(next)
 	for _, m := range slices.Concat(wanted, is) {
 		if !SameJSON(is.Get(m.Name), wanted.Get(m.Name)) {
 			return p, backend.Refuse(backend.ErrConflict, "%s cannot be changed after the campaign has started. Only the fields \"name\", \"note\", \"stop\", \"limits\", \"window\" and \"end\" can still be changed.", m.Name)
@@ -107,7 +108,8 @@ func SameJSON(a, b []byte) bool {
 	var values [2]any
 	for i, text := range [][]byte{a, b} {
 		d := json.NewDecoder(bytes.NewReader(text))
-		if d.UseNumber(); len(text) > 0 && d.Decode(&values[i]) != nil {
+		d.UseNumber()
+		if len(text) > 0 && d.Decode(&values[i]) != nil {
 			return false
 		}
 	}
@@ -154,7 +156,9 @@ func (p *Plan) readChange(r *jsonobject.Reader) {
 		}
 	}
 	if r.Gives("firmware", "profile", "operationPrototype") {
-		p.Firmware, p.Profile, p.Prototype = nil, nil, nil
+		p.Firmware = nil
+		p.Profile = nil
+		p.Prototype = nil
 	}
 	jsonobject.Replace(r, "firmware", &p.Firmware, (*Firmware).read)
 	jsonobject.Replace(r, "profile", &p.Profile, (*Profile).read)
@@ -180,21 +184,24 @@ func (t *Targets) read(r *jsonobject.Reader) {
 	t.Devices = readDeviceIDs(r, "deviceIds")
 	hasEmptyList := t.Devices == nil && r.Gives("deviceIds")
 	var parent ObjectID
-	if jsonobject.Value(r, "failedParentId", &parent, 0); parent > math.MaxInt64 {
+	jsonobject.Value(r, "failedParentId", &parent, 0)
+	if parent > math.MaxInt64 {
 		r.Fail("failedParentId", "%s is not a valid ID of a campaign or bulk operation", parent)
 	}
 	t.FailedParent = int64(parent)
 	if hasEmptyList && (t.Filter != "" || t.Group != 0 || parent != 0) {
 		r.Fail("deviceIds", "is empty, and so selects no device; omit it to select the devices in another way")
 	}
-	if jsonobject.Value(r, "dynamic", &t.Dynamic, false); t.Dynamic {
+	jsonobject.Value(r, "dynamic", &t.Dynamic, false)
+	if t.Dynamic {
 		t.Every = defaultLookupInterval
 	}
 	jsonobject.Value(r, "every", &t.Every, t.Every)
 }
 
 func readDeviceIDs(r *jsonobject.Reader, name string) (list []ObjectID) {
-	if jsonobject.Value(r, name, &list, nil); len(list) > platform.MaxBulkDevices {
+	jsonobject.Value(r, name, &list, nil)
+	if len(list) > platform.MaxBulkDevices {
 		r.Fail(name, "must not have more than %d IDs; use a filter to select more devices", platform.MaxBulkDevices)
 	}
 	if len(list) == 0 {
@@ -212,7 +219,8 @@ func (c *Canary) read(r *jsonobject.Reader) {
 // devices, it appends such a wave. A JSON null selects the waves in the argument byDefault.
 func (p *Plan) readWaves(r *jsonobject.Reader, byDefault []Wave) {
 	var list []json.RawMessage
-	if jsonobject.Value(r, "waves", &list, nil); !r.Gives("waves") {
+	jsonobject.Value(r, "waves", &list, nil)
+	if !r.Gives("waves") {
 		if r.Members.Get("waves") != nil {
 			p.Waves = byDefault
 		}
@@ -239,7 +247,8 @@ func (w *Wave) read(r *jsonobject.Reader) {
 func (s *StopRule) read(r *jsonobject.Reader) {
 	defaults := DefaultPlan().Stop
 	if r.Gives("percent", "least") || r.Members.Get("early") != nil {
-		s.Early, s.isDefault = false, false
+		s.Early = false
+		s.isDefault = false
 	}
 	jsonobject.Value(r, "early", &s.Early, false)
 	jsonobject.Value(r, "percent", &s.Percent, defaults.Percent)

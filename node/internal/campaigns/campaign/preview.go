@@ -87,9 +87,12 @@ func (e *classifiedSample) count() Preview {
 		parts = append(parts, e.unfit[reason])
 	}
 	counts := apportion(e.Total, parts)
-	v.Fit, v.Already, v.Total = counts[0], counts[1], counts[0]+counts[1]
+	v.Fit = counts[0]
+	v.Already = counts[1]
+	v.Total = counts[0] + counts[1]
 	for i, n := range counts[2:] {
-		v.Unfit, v.Total = append(v.Unfit, UnfitCount{reasons[i], n}), v.Total+n
+		v.Unfit = append(v.Unfit, UnfitCount{reasons[i], n})
+		v.Total += n
 	}
 	isFirmware := e.plan.Kind() == participant.Firmware
 	v.Absent = e.countFit(&v, func(f *Facts) bool { return f.Absent })
@@ -113,7 +116,8 @@ func (e *classifiedSample) countFit(v *Preview, meets func(*Facts) bool) int64 {
 // missesWindow reports whether a queue-mode device will never be awake during the maintenance window
 // within the next DefaultLifetime.
 func (e *classifiedSample) missesWindow(f *Facts) bool {
-	s, end := newSimulatedDevice(f, 1, e.plan.Window, e.Now), e.Now.Add(DefaultLifetime)
+	s := newSimulatedDevice(f, 1, e.plan.Window, e.Now)
+	end := e.Now.Add(DefaultLifetime)
 	s.at = s.nextListening(e.Now)
 	s.awaitWindow(end)
 	return e.plan.Window != nil && !f.Absent && !s.at.Before(end)
@@ -130,7 +134,8 @@ func (e *classifiedSample) splitIntoWaves(fit, already int64) []WaveOutlook {
 	waves := make([]WaveOutlook, 1+len(e.plan.Waves))
 	e.canary = picker.Candidates(e.plan.Canary.Size(fit))
 	waves[0] = WaveOutlook{ToChange: int64(e.plan.Canary.Size(fit)), Sample: e.canary}
-	toChange, succeeded := make([]int, len(waves)), make([]int, len(waves))
+	toChange := make([]int, len(waves))
+	succeeded := make([]int, len(waves))
 	for _, f := range e.fit {
 		// The real canary is picked from all targets. If the sample covers only some of them, the
 		// canary's devices therefore also stay in the samples of the later waves.
@@ -164,7 +169,8 @@ func (w *warnings) add(applies bool, format string, args ...any) {
 // warnOfDevices returns the preview's warnings about the target devices, such as devices that are never
 // awake during the maintenance window.
 func (e *classifiedSample) warnOfDevices(v *Preview) warnings {
-	p, w := e.plan, warnings{}
+	p := e.plan
+	w := warnings{}
 	w.add(v.Total == 0, "No device matches the campaign's targets.")
 	w.add(v.Total > 0 && v.Fit+v.Already == 0, "None of the selected devices is eligible for this change.")
 	w.add(v.Fit == 0 && v.Already > 0, "All eligible devices already have the change.")

@@ -45,7 +45,8 @@ func (c *Course) PauseForRestore(now time.Time, repeatable bool, level format.Le
 	const reason = "The server was restored from a backup, so devices may have progressed further than the counts show."
 	changed = c.State == Scheduled || c.State == Running
 	if changed {
-		c.State, c.Pause = Paused, &Pause{Kind: ByRestore, Time: now, Wave: max(len(c.Opened)-1, 0), Reason: reason}
+		c.State = Paused
+		c.Pause = &Pause{Kind: ByRestore, Time: now, Wave: max(len(c.Opened)-1, 0), Reason: reason}
 	}
 	code := msgcode.MayRepeat
 	if c.Plan.Firmware != nil {
@@ -57,7 +58,8 @@ func (c *Course) PauseForRestore(now time.Time, repeatable bool, level format.Le
 		return changed
 	}
 	if c.Pause.code() == code { // an earlier restore has paused it, perhaps without storing the code
-		changed, c.Pause.Code = c.Pause.Code != code.At(level), code.At(level)
+		changed = c.Pause.Code != code.At(level)
+		c.Pause.Code = code.At(level)
 		return changed
 	}
 	if c.Pause.Kind != ByRestore {

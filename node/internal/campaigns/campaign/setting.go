@@ -28,7 +28,8 @@ func DescribeSettings(values []compare.Setting, definitions *model.Registry) (li
 		}
 		s := Setting{Path: p.String(), Value: resource.JSON()}
 		if r := definitions.Resource(p.Object(), lwm2m.Version{}, p.Resource()); r != nil {
-			s.Name, s.Unit = r.Name, r.Units
+			s.Name = r.Name
+			s.Unit = r.Units
 		}
 		list = append(list, s)
 	}

@@ -57,7 +57,8 @@ func (c *Course) showWave(wave int, now time.Time) WaveProgress {
 		return p
 	}
 	g := c.gateOf(wave, now)
-	p.State, p.Opened = WaveOpen, c.Opened[wave]
+	p.State = WaveOpen
+	p.Opened = c.Opened[wave]
 	pausedHere := c.Plan.Stop.Early && c.Pause != nil && c.Pause.Kind == ByStopRule && c.Pause.Wave == wave
 	if g.passed && pausedHere {
 		g = gate{waits: "The stop rule has paused the campaign in this wave, so the next wave cannot open."}
@@ -66,7 +67,8 @@ func (c *Course) showWave(wave int, now time.Time) WaveProgress {
 		p.State = WavePassed
 	}
 	if wave+1 == c.NextWave() {
-		p.Waits, p.SoakUntil = g.waits, g.until
+		p.Waits = g.waits
+		p.SoakUntil = g.until
 	}
 	return p
 }
@@ -78,7 +80,8 @@ func (c *Course) causes(counts map[participant.Cause]int64, bad bool) []CauseCou
 	list := []CauseCount{}
 	for _, cause := range slices.Sorted(maps.Keys(counts)) {
 		entry := CauseCount{Cause: cause, Count: counts[cause], Bad: bad}
-		if entry.Text, entry.Advice = cause.Text(); bad {
+		entry.Text, entry.Advice = cause.Text()
+		if bad {
 			entry.Shared = c.Shared[cause]
 		}
 		list = append(list, entry)

@@ -116,7 +116,8 @@ type queue struct {
 func (q *queue) admit(standIns []*standIn, admitted func(*standIn)) {
 	var waiting byTime
 	enqueue := func(s *standIn, from time.Time, why delay) {
-		if s.waitUntil(s.nextListening(from), why); q.inWindow {
+		s.waitUntil(s.nextListening(from), why)
+		if q.inWindow {
 			s.awaitWindow(q.end)
 		}
 		if s.at.Before(q.end) {

@@ -26,7 +26,8 @@ func (r StopRule) PausesAt(installed int64) int64 {
 // most the number of those devices. The result is 0 if too few devices are left to reach the rule's
 // threshold.
 func (r StopRule) pausesWaveAt(w WaveTally) int64 {
-	limit, all := r.PausesAt(w.installed()), w.Bad+w.Watched+w.Open()-w.Absent
+	limit := r.PausesAt(w.installed())
+	all := w.Bad + w.Watched + w.Open() - w.Absent
 	if all > 0 && w.installed() <= w.Watched && (limit == 0 || all < limit) {
 		return all
 	}
@@ -46,7 +47,8 @@ func (r StopRule) trips(bad, others int64) bool {
 func (c *Course) findPause() *Pause {
 	rule := c.Plan.Stop
 	for wave := range c.Opened {
-		w, name := c.Tally.Wave(wave), waveInSentence(wave)
+		w := c.Tally.Wave(wave)
+		name := waveInSentence(wave)
 		judged := w.Bad + w.installed()
 		switch {
 		case rule.trips(w.Bad, w.installed()):

@@ -46,8 +46,11 @@ func (t *Tally) Add(target *Target, n int64) {
 	for len(t.Waves) <= target.Wave {
 		t.Waves = append(t.Waves, WaveTally{})
 	}
-	w, bad, counted := &t.Waves[target.Wave], target.IsBad(), !target.isAside()
-	unheard, network := target.Has(participant.Unheard), target.Cause == participant.Network
+	w := &t.Waves[target.Wave]
+	bad := target.IsBad()
+	counted := !target.isAside()
+	unheard := target.Has(participant.Unheard)
+	network := target.Cause == participant.Network
 	overdue := target.Cause == participant.Silence || target.Cause == participant.Stuck
 	count := func(sum *int64, applies bool) {
 		if applies {
@@ -86,7 +89,8 @@ func addTo[K comparable](sums *map[K]int64, key K, n int64) {
 	if *sums == nil {
 		*sums = map[K]int64{}
 	}
-	if (*sums)[key] += n; (*sums)[key] == 0 {
+	(*sums)[key] += n
+	if (*sums)[key] == 0 {
 		delete(*sums, key)
 	}
 }

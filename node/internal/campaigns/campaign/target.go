@@ -144,12 +144,15 @@ func (t *Target) Record() []byte {
 // that wraps wire.ErrFields if the record is malformed.
 func ParseTarget(device ids.Object, record []byte) (t Target, err error) {
 	f := wire.NewFields(record)
-	version, wave, flags := f.Byte(), f.Byte(), f.Byte()
+	version := f.Byte()
+	wave := f.Byte()
+	flags := f.Byte()
 	t = Target{
 		Device: device, Wave: int(wave), SetAside: flags&flagSetAside != 0, Excluded: flags&flagExcluded != 0,
 		Traits: Traits{Hardware: f.Text(), Revision: f.Text(), Firmware: f.Text(), Type: f.Text(), Cell: f.Text()},
 	}
-	if t.Progress, _, err = participant.ParseProgress(f.Rest()); err != nil || f.CutOff() || version != targetVersion {
+	t.Progress, _, err = participant.ParseProgress(f.Rest())
+	if err != nil || f.CutOff() || version != targetVersion {
 		return Target{}, fmt.Errorf("campaign: cannot decode the stored record of device %s: %w", device, wire.ErrFields)
 	}
 	return t, nil

@@ -59,7 +59,8 @@ func SharedTrait(bad, others []Traits) *Shared {
 			continue
 		}
 		best = &Shared{Word: trait.word, Value: value, Filter: trait.word + ":" + words.Quote(value), Count: count, Of: int64(len(bad))}
-		bestLead, bestIsHardware = share-otherShare, trait.hardware
+		bestLead = share - otherShare
+		bestIsHardware = trait.hardware
 	}
 	if best != nil && best.Word == "hwrev" { // other models may have a revision with the same name
 		having := slices.DeleteFunc(slices.Clone(bad), func(t Traits) bool { return t.Revision != best.Value })
@@ -85,7 +86,8 @@ func commonest(devices []Traits, of func(*Traits) string) (value string, count i
 	counts := countValues(devices, of)
 	for _, v := range slices.Sorted(maps.Keys(counts)) {
 		if counts[v] > count {
-			value, count = v, counts[v]
+			value = v
+			count = counts[v]
 		}
 	}
 	return value, count

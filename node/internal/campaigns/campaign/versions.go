@@ -27,7 +27,8 @@ func UnclearVersions(filter string) iter.Seq2[string, string] {
 					unclear.Values = append(unclear.Values, words.Value{Op: words.Unclear, Text: v.Text})
 				}
 			}
-			comparison, leftOut := words.Search{Words: []words.Word{w}}, words.Search{Words: append(slices.Clone(search.Words), unclear)}
+			comparison := words.Search{Words: []words.Word{w}}
+			leftOut := words.Search{Words: append(slices.Clone(search.Words), unclear)}
 			leftOut.Words[i].Not = !w.Not
 			_, tooLong := words.Parse(leftOut.String())
 			if len(unclear.Values) > 0 && tooLong == nil && !yield(comparison.String(), leftOut.String()) {
@@ -51,7 +52,8 @@ func WarnOfVersions(comparison, leftOut string, facts []Facts, total int64) stri
 		}
 	}
 	slices.Sort(versions)
-	if versions = slices.Compact(versions); len(versions) > maxNamedVersions {
+	versions = slices.Compact(versions)
+	if len(versions) > maxNamedVersions {
 		versions = append(versions[:maxNamedVersions], "and more")
 	}
 	return fmt.Sprintf("The condition %s leaves out %s running a firmware version that cannot be compared reliably: %s. To list these devices, search for %s",

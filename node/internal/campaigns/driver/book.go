@@ -177,11 +177,13 @@ func (p campaignShard) edit(ctx context.Context, devices []ids.Object, change fu
 func (p campaignShard) put(b *wire.Batch, tally *campaign.Tally, old, t *campaign.Target) {
 	moves := old == nil || old.Bin() != t.Bin() || old.Wave != t.Wave
 	if old != nil {
-		if tally.Add(old, -1); moves {
+		tally.Add(old, -1)
+		if moves {
 			b.Delete(wire.ClassBulk, p.indexKey(old))
 		}
 	}
-	if tally.Add(t, 1); moves {
+	tally.Add(t, 1)
+	if moves {
 		b.Put(wire.ClassBulk, p.indexKey(t), nil)
 	}
 	b.Put(wire.ClassBulk, t.Device.Append(p.prefix(wire.BulkParticipant)), t.Record())

@@ -78,7 +78,8 @@ func (a *courseChange) apply(now time.Time, j *jobs.Job, level format.Level) err
 		return errChanged
 	}
 	if c.State == campaign.Draft && (a.Action == setPlan || a.Action == startCampaign) {
-		j.Prototype, j.Creator = a.Prototype, a.By
+		j.Prototype = a.Prototype
+		j.Creator = a.By
 	}
 	switch a.Action {
 	case setPlan:
@@ -106,7 +107,9 @@ func (a *courseChange) apply(now time.Time, j *jobs.Job, level format.Level) err
 		}
 		// The record may be kept to reserve its ID, so the command and any secrets in it must be
 		// erased.
-		c.Plan, j.Prototype, j.Key = campaign.DefaultPlan(), nil, backend.IdempotencyKey{}
+		c.Plan = campaign.DefaultPlan()
+		j.Prototype = nil
+		j.Key = backend.IdempotencyKey{}
 	default:
 		return owner.RequestError("the request specifies an unknown campaign action")
 	}
@@ -143,7 +146,8 @@ func (s *Service) changeCourse(ctx context.Context, at owner.Here, a *courseChan
 		return nil, err
 	}
 	err = s.WriteJobs(ctx, at, func(now time.Time) (_ []*jobs.Job, err error) {
-		if j, err = s.Campaigns().read(s.Env.State, a.Job); err == nil {
+		j, err = s.Campaigns().read(s.Env.State, a.Job)
+		if err == nil {
 			err = cmp.Or(s.followParents(j, a.Action), a.pinGroups(j.Campaign, groups), a.apply(now, j, s.Env.FormatLevel()))
 		}
 		if err == nil && a.Action == setPlan {
@@ -174,7 +178,8 @@ func (s *Service) followParents(j *jobs.Job, a action) error {
 				"Start or remove that campaign first.", other.ID)
 		case a != startCampaign || other.ID != j.Selection.FailedParent:
 		case sameChange(other, j):
-			j.Campaign.Rank, j.Campaign.Origin = cmp.Or(c.Rank, c.Started), cmp.Or(c.Origin, other.ID)
+			j.Campaign.Rank = cmp.Or(c.Rank, c.Started)
+			j.Campaign.Origin = cmp.Or(c.Origin, other.ID)
 		default:
 			j.Campaign.Origin = other.ID
 		}
@@ -218,7 +223,8 @@ func (c Campaigns) prepare(ctx context.Context, by *access.Principal, p *campaig
 	}
 	what := p.Selection()
 	if what.FailedParent != 0 {
-		if _, err = c.s.ReadJob(c.s.State, what.FailedParent); errors.Is(err, backend.ErrNotFound) {
+		_, err = c.s.ReadJob(c.s.State, what.FailedParent)
+		if errors.Is(err, backend.ErrNotFound) {
 			err = backend.Refuse(backend.ErrUnprocessable, "targets.failedParentId %d is not the ID of an existing campaign or bulk operation.", what.FailedParent)
 		}
 	}
@@ -238,7 +244,8 @@ func (c Campaigns) prepare(ctx context.Context, by *access.Principal, p *campaig
 	}
 	p.Profile = &profile
 	enough := errors.New("the selection can be looked up")
-	if err = c.s.NewSelector(1, func([]ids.Object) error { return enough }).Run(ctx, &what); errors.Is(err, enough) {
+	err = c.s.NewSelector(1, func([]ids.Object) error { return enough }).Run(ctx, &what)
+	if errors.Is(err, enough) {
 		err = nil
 	}
 	return nil, err
@@ -280,14 +287,17 @@ func (c Campaigns) Retry(ctx context.Context, by *access.Principal, id int64, on
 	if err != nil {
 		return campaign.Campaign{}, err
 	}
-	if j = c.s.WithFreshCounts(ctx, j); j.Counts.Of[jobs.Failed] == 0 {
+	j = c.s.WithFreshCounts(ctx, j)
+	if j.Counts.Of[jobs.Failed] == 0 {
 		return campaign.Campaign{}, backend.Refuse(backend.ErrConflict, "There is nothing to retry because no device in campaign %d has failed.", id)
 	}
 	p, err := c.planWithCurrentNames(ctx, j.Campaign)
 	if err != nil {
 		return campaign.Campaign{}, err
 	}
-	p.Targets, p.Start, p.End = campaign.Targets{FailedParent: id}, time.Time{}, time.Time{}
+	p.Targets = campaign.Targets{FailedParent: id}
+	p.Start = time.Time{}
+	p.End = time.Time{}
 	if !strings.HasSuffix(p.Name, retrySuffix) && utf8.RuneCountInString(p.Name+retrySuffix) <= campaign.MaxName {
 		p.Name += retrySuffix
 	}
@@ -301,7 +311,8 @@ const retrySuffix = " (retry)"
 func (c Campaigns) Update(ctx context.Context, by *access.Principal, id int64, body []byte) (v campaign.Campaign, err error) {
 	for range 3 {
 		var a courseChange
-		if a, err = c.changedPlan(ctx, by, id, body); err == nil {
+		a, err = c.changedPlan(ctx, by, id, body)
+		if err == nil {
 			v, err = c.change(ctx, id, a)
 		}
 		if !isChanged(err) {
@@ -373,7 +384,8 @@ func (c Campaigns) Start(ctx context.Context, by *access.Principal, id int64) (c
 	if err != nil {
 		return campaign.Campaign{}, err
 	}
-	a.Prototype, a.Revision = j.Prototype, j.Campaign.Revision
+	a.Prototype = j.Prototype
+	a.Revision = j.Campaign.Revision
 	return c.change(ctx, id, a)
 }
 

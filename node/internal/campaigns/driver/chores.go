@@ -35,7 +35,8 @@ func (s *Service) Drive(ctx context.Context, shared *jobs.Worker, j *jobs.Job) t
 	defer running.Wait()
 	defer cancel()
 
-	name, c := jobName{w.Tenant, w.ID}, &chores{worker: w, due: make(chan struct{}, 1)}
+	name := jobName{w.Tenant, w.ID}
+	c := &chores{worker: w, due: make(chan struct{}, 1)}
 	jd := &judge{worker: w, chores: c.due, done: ctx.Done(), ledger: campaign.NewLedger(time.Now(), j.Campaign), judged: make(chan struct{})}
 	w.mu.Lock()
 	w.judges[name] = jd
@@ -72,7 +73,8 @@ const stopSweepInterval = time.Minute
 func (w *chores) step(ctx context.Context, j *jobs.Job) (rest time.Duration, err error) {
 	rest, err = w.advance(ctx, j)
 	if errors.Is(err, errGroupGone) {
-		rest, err = time.Hour, nil
+		rest = time.Hour
+		err = nil
 	}
 	var held string
 	if errors.Is(err, backend.ErrLimit) || errors.Is(err, backend.ErrFull) {
@@ -163,7 +165,8 @@ func (w *chores) lookUp(ctx context.Context, j *jobs.Job) error {
 	case refused && !j.Campaign.Selected:
 		return w.commit(ctx, func(c *campaign.Course) {
 			if !c.IsOver() {
-				c.Failure, _ = sentence, c.Stop(campaign.Broken)
+				c.Failure = sentence
+				_ = c.Stop(campaign.Broken)
 			}
 		})
 	case refused:
@@ -171,7 +174,8 @@ func (w *chores) lookUp(ctx context.Context, j *jobs.Job) error {
 	case err != nil:
 		return err
 	}
-	w.lookedUp, w.waves = time.Now(), 0
+	w.lookedUp = time.Now()
+	w.waves = 0
 	return nil
 }
 
@@ -180,7 +184,8 @@ func (w *chores) lookUp(ctx context.Context, j *jobs.Job) error {
 // messages from devices.
 func (w *chores) join(ctx context.Context, j *jobs.Job) error {
 	if w.waves != len(j.Campaign.Opened) { // restart, because a lookup may have added devices anywhere
-		w.waves, w.joining = len(j.Campaign.Opened), nil
+		w.waves = len(j.Campaign.Opened)
+		w.joining = nil
 		for _, shard := range j.Shards {
 			w.joining = append(w.joining, joinArgs{Address: jobs.To(shard, w.ID)})
 		}

@@ -36,7 +36,8 @@ type forecastCache struct {
 // forecast returns the cached or newly computed forecast of a campaign in progress. It returns nil if
 // the campaign has no forecast, or if the forecast is not ready within awaitForecastFor.
 func (c Campaigns) forecast(ctx context.Context, j *jobs.Job) *campaign.Forecast {
-	course, cache := j.Campaign, &c.s.forecasts
+	course := j.Campaign
+	cache := &c.s.forecasts
 	if !course.Selected || course.IsOver() {
 		return nil
 	}

@@ -98,7 +98,8 @@ func (w *worker) pauseForGroups(ctx context.Context, j *jobs.Job) (gone bool, er
 			_, sentence := backend.Judge(refusal)
 			course.PauseForGroup(now, sentence)
 		default:
-			course.Pins, course.GroupNames = c.Pins, c.GroupNames
+			course.Pins = c.Pins
+			course.GroupNames = c.GroupNames
 		}
 	})
 	return gone, err

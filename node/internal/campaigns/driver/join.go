@@ -54,7 +54,8 @@ func (s *Service) joinParticipants(ctx context.Context, at owner.Here, a *joinAr
 			if err != nil {
 				return err
 			}
-			if devices = append(devices, more...); len(devices) == endpointsAtOnce {
+			devices = append(devices, more...)
+			if len(devices) == endpointsAtOnce {
 				next.After = devices[len(devices)-1]
 				break
 			}
@@ -74,7 +75,8 @@ func (p campaignShard) join(ctx context.Context, j *jobs.Job, devices []ids.Obje
 			return err
 		}
 	}
-	n.Creator, n.Fragments = j.Creator, n.Fragments.With("bulkOperationId", strconv.AppendInt(nil, j.ID, 10))
+	n.Creator = j.Creator
+	n.Fragments = n.Fragments.With("bulkOperationId", strconv.AppendInt(nil, j.ID, 10))
 	terms := j.Campaign.Plan.Terms(j.ID, cmp.Or(j.Campaign.Rank, j.Campaign.Started))
 
 	var mu sync.Mutex // guards refused and verdicts
@@ -90,7 +92,8 @@ func (p campaignShard) join(ctx context.Context, j *jobs.Job, devices []ids.Obje
 		if verdict.Joined() && !errors.Is(check(), errJoined) { // an existing report, such as that of a move, takes precedence
 			mu.Lock()
 			defer mu.Unlock()
-			refused, verdicts[device] = append(refused, device), verdict
+			refused = append(refused, device)
+			verdicts[device] = verdict
 		}
 		return err
 	})
@@ -111,7 +114,8 @@ func (p campaignShard) termsFor(c *campaign.Course, terms participant.Terms, dev
 	}
 	t, err := p.readParticipant(device)
 	if t != nil {
-		terms.AfterRestore, terms.FirmwareAtBackup = true, t.Traits.Firmware
+		terms.AfterRestore = true
+		terms.FirmwareAtBackup = t.Traits.Firmware
 	}
 	return terms, err
 }

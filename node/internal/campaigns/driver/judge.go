@@ -101,7 +101,8 @@ func withoutSleep(c *campaign.Course) campaign.Course {
 	same.Tally.Waves = slices.Clone(c.Tally.Waves)
 	for i := range same.Tally.Waves {
 		n := &same.Tally.Waves[i].Of
-		n[participant.Asleep], n[participant.Running] = n[participant.Asleep]+n[participant.Running], 0
+		n[participant.Asleep] += n[participant.Running]
+		n[participant.Running] = 0
 	}
 	return same
 }
@@ -112,7 +113,8 @@ func withoutSleep(c *campaign.Course) campaign.Course {
 func (w *judge) awaitCount(ctx context.Context, since time.Time) {
 	for {
 		w.mu.Lock()
-		counted, judged := w.ledger.Counted(), w.judged
+		counted := w.ledger.Counted()
+		judged := w.judged
 		w.mu.Unlock()
 		if !counted.Before(since) {
 			return
@@ -143,23 +145,28 @@ func (c Campaigns) countAndJudge(ctx context.Context, at owner.Here, j *jobs.Job
 	if err != nil {
 		return nil, nil, err
 	}
-	shared, hardware := j.Campaign.Shared, j.Campaign.FailingHardware
+	shared := j.Campaign.Shared
+	hardware := j.Campaign.FailingHardware
 	if needsSample(&j.Campaign.Tally, &sum.Tally) || j.Campaign.NeedsHardwareSample(&sum.Tally) {
 		sample, err := c.sampleAllShards(ctx, j)
 		if err != nil {
 			return nil, nil, err
 		}
-		if shared, hardware = sample.sharedTraits(sum.Tally.Bad, shared), nil; j.Campaign.Plan.Stop.Early {
+		shared = sample.sharedTraits(sum.Tally.Bad, shared)
+		hardware = nil
+		if j.Campaign.Plan.Stop.Early {
 			hardware = sample.failingHardware(&sum.Tally)
 		}
 	}
 	decide := func(now time.Time, course *campaign.Course) {
-		course.Shared, course.FailingHardware = shared, hardware
+		course.Shared = shared
+		course.FailingHardware = hardware
 		clock := campaign.Clock{Now: now, LatestPast: c.s.Env.LatestPast(time.Now()), IsDistrusted: c.s.Env.DistrustsClock(time.Now())}
 		course.JudgeBy(clock, j.Campaign.Revision, sum.Tally)
 	}
 	tried := *j.Campaign
-	tried.Opened, tried.Sweeps = slices.Clone(tried.Opened), slices.Clone(tried.Sweeps)
+	tried.Opened = slices.Clone(tried.Opened)
+	tried.Sweeps = slices.Clone(tried.Sweeps)
 	decide(c.s.Env.ScheduleTime(time.Now()), &tried)
 	if reflect.DeepEqual(&tried, j.Campaign) {
 		return j, sum.Used, nil
@@ -221,7 +228,9 @@ func (w *judge) updatePauseAlarm(ctx context.Context, j *jobs.Job) error {
 	if paused.Equal(j.Alarmed) {
 		return nil
 	}
-	alarms, source, kind := w.o.Alarms(w.Tenant), w.Env.Key.Connector(w.Tenant), campaign.AlarmType+strconv.FormatInt(j.ID, 10)
+	alarms := w.o.Alarms(w.Tenant)
+	source := w.Env.Key.Connector(w.Tenant)
+	kind := campaign.AlarmType + strconv.FormatInt(j.ID, 10)
 	open := backend.AlarmFilter{
 		ReportFilter: backend.ReportFilter{Sources: []ids.Object{source}, Types: []string{kind}},
 		Statuses:     []series.Status{series.Active, series.Acknowledged},
@@ -234,7 +243,8 @@ func (w *judge) updatePauseAlarm(ctx context.Context, j *jobs.Job) error {
 	if err == nil && !paused.IsZero() && !raised {
 		a := platform.Alarm{Source: source, Type: kind, Severity: series.Major, Status: series.Active, Time: paused}
 		name := command.BlankNote(j.Campaign.Plan.Name, j.CommandText(), w.ModelOf(j))
-		if a.Text = fmt.Sprintf("Campaign %d, %s: %s", j.ID, name, j.Campaign.Pause.Sentence()); j.Campaign.Pause.Kind == campaign.ByPerson {
+		a.Text = fmt.Sprintf("Campaign %d, %s: %s", j.ID, name, j.Campaign.Pause.Sentence())
+		if j.Campaign.Pause.Kind == campaign.ByPerson {
 			a.Severity = series.Warning
 		}
 		_, err = alarms.CreateAlarm(ctx, a)

@@ -126,8 +126,10 @@ func (s *Service) answerAsks(ctx context.Context, id int64, asks []endpoint.Perm
 	if err != nil {
 		return err
 	}
-	plan, now := &j.Campaign.Plan, time.Now()
-	a, forwarded := permitArgs{Address: jobs.To(s.Home(), id)}, asks[:0]
+	plan := &j.Campaign.Plan
+	now := time.Now()
+	a := permitArgs{Address: jobs.To(s.Home(), id)}
+	forwarded := asks[:0]
 	for _, ask := range asks {
 		f := facts[ask.Device]
 		if f == nil {
@@ -145,7 +147,8 @@ func (s *Service) answerAsks(ctx context.Context, id int64, asks []endpoint.Perm
 				r.Closed = time.Minute
 			}
 		}
-		a.Requests, forwarded = append(a.Requests, r), append(forwarded, ask)
+		a.Requests = append(a.Requests, r)
+		forwarded = append(forwarded, ask)
 	}
 	permits, err := givePermits.Call(ctx, s, a)
 	for i := range min(len(permits), len(forwarded)) {

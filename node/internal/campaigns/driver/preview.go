@@ -139,7 +139,8 @@ func (c Campaigns) sampleTargets(ctx context.Context, what platform.BulkSelectio
 // child links, which avoids reading the LwM2M devices themselves, except for query-based (smart) groups.
 // While a link is being changed, the result may differ from that of lookUp, which does read the devices.
 func (c Campaigns) linkedDevices(ctx context.Context, group ids.Object) (all []ids.Object, err error) {
-	s, visited := c.s.NewSelector(platform.MaxPageSize, collectInto(&all, ctx.Err)), map[ids.Object]bool{}
+	s := c.s.NewSelector(platform.MaxPageSize, collectInto(&all, ctx.Err))
+	visited := map[ids.Object]bool{}
 	top, err := s.ReadGroup(ctx, group)
 	if err != nil {
 		return nil, err
@@ -153,7 +154,10 @@ func (c Campaigns) linkedDevices(ctx context.Context, group ids.Object) (all []i
 			err = s.Members(ctx, m, visited)
 		case jobs.IsGroup(m):
 			devices, others, failure := c.s.campaignFleet().GroupMembers(ctx, m.ID)
-			visited[m.ID], all, waiting, err = true, append(all, devices...), append(waiting, others...), failure
+			visited[m.ID] = true
+			all = append(all, devices...)
+			waiting = append(waiting, others...)
+			err = failure
 		}
 	}
 	slices.Sort(all)
@@ -171,7 +175,8 @@ func (c Campaigns) sampleFilter(ctx context.Context, text string) (sample []ids.
 	if err != nil {
 		return nil, 0, err
 	}
-	if sample, err = jobs.IDsOf(found.Devices); found.Cursor == "" {
+	sample, err = jobs.IDsOf(found.Devices)
+	if found.Cursor == "" {
 		return sample, int64(len(sample)), err
 	}
 	return sample, found.Count.Total, err

@@ -53,7 +53,9 @@ func (c Campaigns) show(j *jobs.Job) campaign.Campaign {
 		v.Text += " " + endpoint.WaitsForClock
 	}
 	registry := c.s.ModelOf(j)
-	v.ID, v.Creator, v.Created = j.ID, j.Creator, j.Created
+	v.ID = j.ID
+	v.Creator = j.Creator
+	v.Created = j.Created
 	v.Name, v.Note = command.BlankNote(v.Name, j.CommandText(), registry), command.BlankNote(v.Note, j.CommandText(), registry)
 	if v.Prototype != nil {
 		v.Prototype = command.BlankJSON(v.Prototype, registry)
@@ -182,9 +184,11 @@ func (c Campaigns) Devices(ctx context.Context, id int64, f campaign.DeviceFilte
 	}
 	if len(found) > p.Size {
 		last := found[p.Size-1]
-		found, list.Cursor = found[:p.Size], fmt.Sprintf("%d.%x", c.s.Env.Shards.OfObject(last.Device), last.Place)
+		found = found[:p.Size]
+		list.Cursor = fmt.Sprintf("%d.%x", c.s.Env.Shards.OfObject(last.Device), last.Place)
 	}
-	text, registry := j.CommandText(), c.s.ModelOf(j)
+	text := j.CommandText()
+	registry := c.s.ModelOf(j)
 	ctx, state := listing.ShareRequest(ctx, c.s.State)
 	list.Items, err = listing.Map(ctx, state, found, func(t listedTarget) (campaign.Device, error) {
 		t.Reason = command.BlankReason(t.Reason, text, registry)
@@ -199,7 +203,8 @@ func parseDeviceCursor(cursor string) (shard ids.Shard, place []byte, err error)
 	}
 	number, digits, _ := strings.Cut(cursor, ".")
 	n, badNumber := strconv.ParseUint(number, 10, 16)
-	if place, err = hex.DecodeString(digits); err != nil || badNumber != nil || len(place) == 0 {
+	place, err = hex.DecodeString(digits)
+	if err != nil || badNumber != nil || len(place) == 0 {
 		return 0, nil, backend.Refuse(backend.ErrBadRequest, "The cursor %q is not valid for this list.", cursor)
 	}
 	return ids.Shard(n), place, nil
@@ -212,14 +217,18 @@ func (c Campaigns) describe(ctx context.Context, t *campaign.Target) (campaign.D
 	if t.IsOpen() && t.Operation != 0 && !t.IsBad() {
 		if op, err := c.s.Fleet().Operation(ctx, t.Operation); !errors.Is(err, backend.ErrNotFound) {
 			status, _ := op.Fragments.FirmwareStatus()
-			if d.Name, d.Phase, d.Waiting = op.DeviceName, status.Text, status.Waiting; op.Waiting != nil {
+			d.Name = op.DeviceName
+			d.Phase = status.Text
+			d.Waiting = status.Waiting
+			if op.Waiting != nil {
 				d.Waiting = op.Waiting.Text
 			}
 			return d, err
 		}
 	}
 	m, err := c.s.Fleet().Object(ctx, t.Device)
-	if d.Name = m.Name; errors.Is(err, backend.ErrNotFound) {
+	d.Name = m.Name
+	if errors.Is(err, backend.ErrNotFound) {
 		err = nil
 	}
 	return d, err
@@ -239,7 +248,8 @@ func (s *Service) listParticipants(ctx context.Context, at owner.Here, a *partic
 	if err := s.CatchUp(ctx, at); err != nil {
 		return nil, err
 	}
-	from, f := append(a.After, 0), &a.Filter
+	from := append(a.After, 0)
+	f := &a.Filter
 	if len(f.States) == 0 && f.Wave == nil && f.Cause == "" {
 		err = p.scan(wire.BulkParticipant, nil, from, func(rest, record []byte) (bool, error) {
 			t, err := campaign.ParseTarget(deviceAt(rest), record)

@@ -98,7 +98,8 @@ func (w *chores) selectDevices(ctx context.Context, j *jobs.Job) error {
 	err = jobs.InParallel(shards, shardsAtOnce, func(_ int, shard ids.Shard) error {
 		for after, rest := ids.Object(0), byShard[shard]; after != math.MaxUint64; {
 			a := selectArgs{jobs.To(shard, w.ID), after, math.MaxUint64, rest[:min(len(rest), jobs.Chunk)]}
-			if rest = rest[len(a.Devices):]; len(rest) > 0 {
+			rest = rest[len(a.Devices):]
+			if len(rest) > 0 {
 				a.UpTo = a.Devices[jobs.Chunk-1]
 			}
 			found, err := selectParticipants.Call(ctx, w.Service, a)
@@ -109,7 +110,8 @@ func (w *chores) selectDevices(ctx context.Context, j *jobs.Job) error {
 			for _, f := range found.Candidates {
 				picker.Add(f)
 			}
-			fit, after = fit+found.Fit, a.UpTo
+			fit += found.Fit
+			after = a.UpTo
 			mu.Unlock()
 		}
 		return wanted()
@@ -152,10 +154,13 @@ func (s *Service) selectParticipants(ctx context.Context, at owner.Here, a *sele
 	if err != nil {
 		return found, err
 	}
-	c, p, fresh := j.Campaign, campaignShard{s, at, a.Job}, a.Devices
+	c := j.Campaign
+	p := campaignShard{s, at, a.Job}
+	fresh := a.Devices
 	var left []ids.Object
 	if c.Selected {
-		if fresh, left, err = p.compareSelection(a); err != nil || len(fresh)+len(left) == 0 {
+		fresh, left, err = p.compareSelection(a)
+		if err != nil || len(fresh)+len(left) == 0 {
 			return found, err
 		}
 	}
@@ -222,7 +227,8 @@ func (p campaignShard) markRetried(j *jobs.Job, facts map[ids.Object]*campaign.F
 // devices. That is the case if the other campaign has begun its selection before j and has not finished, or
 // is about to begin. If both selected at once, neither would see which devices the other has taken.
 func looksUpFirst(other, j *jobs.Job) bool {
-	o, started := other.Campaign, j.Campaign.Started
+	o := other.Campaign
+	started := j.Campaign.Started
 	if o.State == campaign.Scheduled {
 		return !o.Plan.Start.After(started)
 	}
@@ -260,17 +266,24 @@ func (p campaignShard) factsOf(ctx context.Context, c *campaign.Course, devices 
 // the device's properties, and is nil if the device no longer exists. The record is marked as removed in that
 // case, and as skipped if the device does not meet the plan's requirements.
 func newParticipant(now time.Time, j *jobs.Job, device ids.Object, f *campaign.Facts) campaign.Target {
-	c, t := j.Campaign, campaign.Target{Device: device}
+	c := j.Campaign
+	t := campaign.Target{Device: device}
 	t.Since = now
 	if f == nil {
-		t.Wave, t.State, t.Cause = len(c.Plan.Waves), participant.Removed, participant.Deleted
+		t.Wave = len(c.Plan.Waves)
+		t.State = participant.Removed
+		t.Cause = participant.Deleted
 		return t
 	}
-	if t.Wave, t.Traits = c.Plan.WaveOf(j.ID, f), f.Traits; c.Selected {
+	t.Wave = c.Plan.WaveOf(j.ID, f)
+	t.Traits = f.Traits
+	if c.Selected {
 		t.Wave = c.WaveOfNewcomer(j.ID, f)
 	}
 	if d := c.Plan.Dismissal(f, c.Exclusions); d != nil {
-		t.State, t.Cause, t.Reason = d.State, d.Cause, d.Reason
+		t.State = d.State
+		t.Cause = d.Cause
+		t.Reason = d.Reason
 	}
 	return t
 }
@@ -293,7 +306,8 @@ func (s *Service) setCanary(ctx context.Context, at owner.Here, a *jobs.DeviceAr
 			return err
 		}
 		return p.edit(ctx, append(earlier, a.Devices...), func(now time.Time, t *campaign.Target, exists bool) bool {
-			if t.Wave = 0; slices.Contains(earlier, t.Device) {
+			t.Wave = 0
+			if slices.Contains(earlier, t.Device) {
 				*t = newParticipant(now, j, t.Device, facts[t.Device])
 			}
 			return exists

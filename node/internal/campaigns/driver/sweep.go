@@ -36,7 +36,8 @@ var stopDismissal = participant.Dismissal{State: participant.Cancelled, Cause: p
 func (w *chores) sweep(ctx context.Context, j *jobs.Job, sweep campaign.Sweep) error {
 	return jobs.InParallel(j.Shards, shardsAtOnce, func(_ int, shard ids.Shard) (err error) {
 		for a := (sweepArgs{Address: jobs.To(shard, w.ID), Sweep: sweep}); ; {
-			if a.After, err = sweepParticipants.Call(ctx, w.Service, a); err != nil || a.After == 0 {
+			a.After, err = sweepParticipants.Call(ctx, w.Service, a)
+			if err != nil || a.After == 0 {
 				return err
 			}
 		}
@@ -169,7 +170,11 @@ func (p campaignShard) dismiss(ctx context.Context, devices []ids.Object, d part
 	}
 	return p.edit(ctx, unknown, func(now time.Time, t *campaign.Target, _ bool) bool {
 		open := t.IsOpen()
-		t.State, t.Flags, t.Since, t.Cause, t.Reason = d.State, 0, now, d.Cause, d.Reason
+		t.State = d.State
+		t.Flags = 0
+		t.Since = now
+		t.Cause = d.Cause
+		t.Reason = d.Reason
 		return open
 	}, nil)
 }
@@ -181,7 +186,8 @@ func (c Campaigns) ChangeOwner(_ context.Context, at owner.Here, change services
 	if c.s.Env.FormatLevel() < format.Third {
 		return commit(nil)
 	}
-	s, gone := c.s.In(change.From), participant.Progress{State: participant.Removed, Cause: participant.Deleted}
+	s := c.s.In(change.From)
+	gone := participant.Progress{State: participant.Removed, Cause: participant.Deleted}
 	if change.Kind == services.Move {
 		gone.Cause = participant.Moved
 	}

@@ -46,7 +46,9 @@ func needsSample(before, now *campaign.Tally) bool {
 func (c Campaigns) sampleAllShards(ctx context.Context, j *jobs.Job) (all traitSample, err error) {
 	parts, err := jobs.CallEach(ctx, c.s, sampleTraits, j.Shards, j.In)
 	for _, p := range parts {
-		all.Bad, all.Succeeded, all.Untried = append(all.Bad, p.Bad...), append(all.Succeeded, p.Succeeded...), append(all.Untried, p.Untried...)
+		all.Bad = append(all.Bad, p.Bad...)
+		all.Succeeded = append(all.Succeeded, p.Succeeded...)
+		all.Untried = append(all.Untried, p.Untried...)
 	}
 	return all, err
 }
@@ -103,7 +105,8 @@ func (p campaignShard) completeTraits(ctx context.Context, targets []campaign.Ta
 	unknown := map[ids.Object]*campaign.Traits{}
 	for i := range targets {
 		if t := &targets[i]; t.Traits.Hardware == "" {
-			devices, unknown[t.Device] = append(devices, t.Device), &t.Traits
+			devices = append(devices, t.Device)
+			unknown[t.Device] = &t.Traits
 		}
 	}
 	facts, err := p.campaignFleet().CampaignFacts(ctx, p.at, devices, nil)
@@ -119,7 +122,8 @@ func (p campaignShard) completeTraits(ctx context.Context, targets []campaign.Ta
 // the untried devices instead. If the sample has no device for a cause, because those failures are now
 // ignored, the cause keeps its previous result from the argument before.
 func (s *traitSample) sharedTraits(causes map[participant.Cause]int64, before map[participant.Cause]*campaign.Shared) (found map[participant.Cause]*campaign.Shared) {
-	others, byCause := s.Succeeded, map[participant.Cause][]campaign.Traits{}
+	others := s.Succeeded
+	byCause := map[participant.Cause][]campaign.Traits{}
 	if len(others) == 0 {
 		others = s.Untried
 	}

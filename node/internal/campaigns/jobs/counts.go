@@ -77,7 +77,8 @@ func (c *Counts) Total() (n int64) {
 func (c *Counts) HasOverdue() bool {
 	unexplained := c.Of[Failed]
 	for reason, n := range c.Reasons {
-		if unexplained -= n; msgcode.OfFailure("", reason) == msgcode.DeviceSilent {
+		unexplained -= n
+		if msgcode.OfFailure("", reason) == msgcode.DeviceSilent {
 			return true
 		}
 	}
@@ -95,7 +96,8 @@ func (c *Counts) OlderThan(other *Counts) bool {
 
 // Add counts one device in state s. The reason is recorded only if s is Failed.
 func (c *Counts) Add(s State, reason string) {
-	if c.Of[s]++; s == Failed {
+	c.Of[s]++
+	if s == Failed {
 		c.addReason(reason, 1)
 	}
 }
@@ -115,7 +117,8 @@ func (c *Counts) addReason(reason string, n int64) {
 	if c.Reasons == nil {
 		c.Reasons = map[string]int64{}
 	}
-	if c.Reasons[reason] += n; len(c.Reasons) > 50*maxReasons {
+	c.Reasons[reason] += n
+	if len(c.Reasons) > 50*maxReasons {
 		c.Trim()
 	}
 }

@@ -172,7 +172,8 @@ func (j *Job) status() string {
 // GeneralStatus returns the job's generalStatus for the API, which summarizes its progress and whether
 // any operation has failed.
 func (j *Job) GeneralStatus() string {
-	over, failures := j.Step() == Finished, j.Counts.Of[Failed] > 0
+	over := j.Step() == Finished
+	failures := j.Counts.Of[Failed] > 0
 	switch {
 	case j.Stop == Cancelled, j.Stop == Replaced:
 		return platform.BulkCanceled
@@ -292,11 +293,14 @@ func (j *Job) campaignStep() step {
 // also be shown as a bulk operation. It is called before each write.
 func (j *Job) mirrorCampaign() {
 	c := j.Campaign
-	j.Selection, j.Note = c.Plan.Selection(), c.Plan.Name
+	j.Selection = c.Plan.Selection()
+	j.Note = c.Plan.Name
 	j.Selection.Devices = nil
 	j.Start, j.Due = cmp.Or(c.Started, c.Plan.Start, j.Created), cmp.Or(c.Ended, c.Started)
 	j.Ramp = 60 / float64(c.Plan.Limits.StartsPerMinute)
-	j.Selected, j.Deleted, j.Failure = c.Selected, c.Removed, c.Failure
+	j.Selected = c.Selected
+	j.Deleted = c.Removed
+	j.Failure = c.Failure
 	j.Stop = map[campaign.Outcome]stopReason{campaign.Stopped: Cancelled, campaign.OutOfTime: Cancelled, campaign.Broken: SelectionFailed}[c.Outcome]
 	j.Counts = Counts{}
 	for s, n := range c.Tally.All().Of {

@@ -48,7 +48,8 @@ func (s *Store) scanJobs(ctx context.Context, at owner.Here) (next time.Time, er
 		tenant   string
 		campaign bool
 	}
-	kept, seen := map[kind]int{}, map[string]bool{}
+	kept := map[kind]int{}
+	seen := map[string]bool{}
 	prefix := []byte{byte(wire.BulkJob)}
 	err = s.Env.State.Scan(at.Shard(), wire.ClassBulk, prefix, wire.PrefixEnd(prefix), true, func(key, record []byte) bool {
 		tenant, id, ok := ParseKey(key)
@@ -84,13 +85,15 @@ type Worker struct {
 }
 
 func (s *Store) startWorker(ctx context.Context, at owner.Here, id int64) {
-	w, key := &Worker{s, at, id, make(chan struct{}, 1)}, string(s.key(id))
+	w := &Worker{s, at, id, make(chan struct{}, 1)}
+	key := string(s.key(id))
 	if _, runs := s.workers.LoadOrStore(key, w.Changed); runs {
 		return
 	}
 	s.working.Go(func() {
 		s.o.Drive(ctx, w)
-		if s.workers.Delete(key); ctx.Err() != nil {
+		s.workers.Delete(key)
+		if ctx.Err() != nil {
 			s.runner.Wake(at.Shard()) // this node may already be the leader again
 		}
 	})
@@ -118,8 +121,12 @@ func (w *Worker) Repeat(ctx context.Context, woken <-chan struct{}, step func(co
 		}
 		if err == nil {
 			retry = firstRetry
-		} else if wait, retry = retry, min(2*retry, lastRetry); wait == lastRetry {
-			s.Logger.Warn("a bulk operation cannot proceed because of repeated errors; retrying", "tenant", s.Tenant, "id", w.ID, "error", err)
+		} else {
+			wait = retry
+			retry = min(2*retry, lastRetry)
+			if wait == lastRetry {
+				s.Logger.Warn("a bulk operation cannot proceed because of repeated errors; retrying", "tenant", s.Tenant, "id", w.ID, "error", err)
+			}
 		}
 		if !timing.SleepOrWake(ctx, wait, woken) {
 			return

@@ -67,7 +67,8 @@ func (s Selector) filter(ctx context.Context, text string) error {
 		return err
 	}
 	search.Order = words.New // the only sort order in which devices do not move between pages
-	search.NamesOnly, search.Purpose = true, words.ToAct
+	search.NamesOnly = true
+	search.Purpose = words.ToAct
 	if search.Pinned, err = s.pinGroups(ctx, &search); err != nil {
 		return err
 	}
@@ -272,10 +273,12 @@ func (s *Store) CheckOperation(ctx context.Context, prototype []byte, find func(
 	if err != nil {
 		return nil, err
 	}
-	complete, taken := n, errors.New("a device takes it")
+	complete := n
+	taken := errors.New("a device takes it")
 	err = find(Selector{s, sampleSize, func(devices []ids.Object) (refusal error) {
 		for _, n.Device = range devices {
-			if complete, refusal = s.Fleet().CheckOperation(ctx, n); refusal == nil {
+			complete, refusal = s.Fleet().CheckOperation(ctx, n)
+			if refusal == nil {
 				return taken
 			}
 		}

@@ -79,7 +79,8 @@ type shared struct {
 func New(o Options) *Store {
 	s := &Store{shared: &shared{o: o, Env: o.Door.Env, State: o.State, Logger: o.Logger}}
 	for range s.Env.Shards {
-		s.jobLocks, s.targetLocks = append(s.jobLocks, make(lock, 1)), append(s.targetLocks, make(lock, 1))
+		s.jobLocks = append(s.jobLocks, make(lock, 1))
+		s.targetLocks = append(s.targetLocks, make(lock, 1))
 	}
 	s.runner = o.Door.NewRunner("cannot check for bulk operations to run", s.scanJobs)
 	return s

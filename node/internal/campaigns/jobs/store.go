@@ -63,7 +63,8 @@ func Each(from endpoint.State, shard ids.Shard, prefix []byte, wanted func(recor
 	scanned := from.Scan(shard, wire.ClassBulk, prefix, wire.PrefixEnd(prefix), false, func(key, record []byte) bool {
 		if tenant, _, ok := ParseKey(key); ok && wanted(record) {
 			var j *Job
-			if j, err = Parse(record); err == nil {
+			j, err = Parse(record)
+			if err == nil {
 				visit(tenant, j)
 			}
 		}
@@ -97,7 +98,8 @@ func (s *Store) WriteJobs(ctx context.Context, at owner.Here, decide func(now ti
 // job.
 func (s *Store) ChangeJob(ctx context.Context, at owner.Here, id int64, change func(now time.Time, j *Job)) (j *Job, err error) {
 	err = s.WriteJobs(ctx, at, func(now time.Time) (_ []*Job, err error) {
-		if j, err = s.ReadJob(s.Env.State, id); err == nil {
+		j, err = s.ReadJob(s.Env.State, id)
+		if err == nil {
 			change(now, j)
 		}
 		return []*Job{j}, err
@@ -150,7 +152,8 @@ func (s *Store) create(ctx context.Context, at owner.Here, a *RequestArgs) (j *J
 			return nil, err
 		}
 		if i := slices.IndexFunc(all, func(j *Job) bool { return a.HasKey() && j.Key.Name == a.Key.Name }); i >= 0 {
-			if j = all[i]; j.Key != a.Key || (j.Campaign == nil) != (a.Plan == nil) {
+			j = all[i]
+			if j.Key != a.Key || (j.Campaign == nil) != (a.Plan == nil) {
 				return nil, backend.ErrKeyReused
 			}
 			return nil, nil
@@ -163,7 +166,8 @@ func (s *Store) create(ctx context.Context, at owner.Here, a *RequestArgs) (j *J
 		if i := slices.IndexFunc(all, func(parent *Job) bool { return parent.ID == j.Selection.FailedParent }); i >= 0 {
 			j.Secrets = all[i].Secrets
 			if parent := all[i].Campaign; parent != nil && j.Campaign != nil {
-				j.Campaign.Pins, j.Campaign.GroupNames = parent.Pins.Of(a.Plan.Filters(nil)), parent.GroupNames
+				j.Campaign.Pins = parent.Pins.Of(a.Plan.Filters(nil))
+				j.Campaign.GroupNames = parent.GroupNames
 			}
 		}
 		s.RememberSecrets(j)
@@ -179,7 +183,8 @@ func (s *Store) create(ctx context.Context, at owner.Here, a *RequestArgs) (j *J
 func (s *Store) NextID(all []*Job) (id int64, err error) {
 	unfinished := 0
 	for _, j := range all {
-		if id = j.ID; j.Step() != Finished {
+		id = j.ID
+		if j.Step() != Finished {
 			unfinished++
 		}
 	}

@@ -111,7 +111,8 @@ func (s *Store) numberOf(ctx context.Context, by *access.Principal, tenant strin
 	}
 	newest := map[string]*desired.Revision{}
 	for i := range all {
-		newest[all[i].Record.Profile], r.Number = &all[i].Record, all[i].Record.Number
+		newest[all[i].Record.Profile] = &all[i].Record
+		r.Number = all[i].Record.Number
 	}
 	same := func(a, b compare.Setting) bool { return a.Path == b.Path && a.Value.Equal(b.Value) }
 	if last := newest[r.Profile]; last != nil && slices.EqualFunc(last.Values, r.Values, same) {
@@ -150,7 +151,8 @@ func (s *Store) makeRoom(ctx context.Context, by *access.Principal, tenant strin
 	if len(edits) == 0 {
 		return backend.Refuse(backend.ErrLimit, "The tenant has reached its limit of %d profile revisions, and campaigns still use them. Delete some campaigns that have ended.", maxRevisions)
 	}
-	if _, err = s.Group.Define(ctx, by, edits...); errors.Is(err, backend.ErrNotFound) {
+	_, err = s.Group.Define(ctx, by, edits...)
+	if errors.Is(err, backend.ErrNotFound) {
 		return nil // another caller has already deleted them
 	}
 	return err

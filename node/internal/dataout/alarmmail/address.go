@@ -51,7 +51,8 @@ type Domains []string
 // ParseDomains parses a comma-separated list of allowed email domains.
 func ParseDomains(list string) (d Domains, err error) {
 	for domain := range strings.SplitSeq(list, ",") {
-		if domain = strings.TrimSpace(domain); !domainSyntax.MatchString(domain) {
+		domain = strings.TrimSpace(domain)
+		if !domainSyntax.MatchString(domain) {
 			return nil, fmt.Errorf("%+.80q is not a valid domain; use a form such as example.com or *.example.com", domain)
 		}
 		d = append(d, strings.ToLower(domain))

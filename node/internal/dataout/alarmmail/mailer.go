@@ -120,7 +120,8 @@ func (m *Mailer) Run(ctx context.Context) {
 	if m.send == nil {
 		m.send = m.Server.send
 	}
-	m.shards, m.stored = make([]progress, m.Log.Shards()), m.State
+	m.shards = make([]progress, m.Log.Shards())
+	m.stored = m.State
 	// Wait at most one period, because the previous leader's clock may have been ahead.
 	m.due = time.Now().Add(min(time.Until(m.State.LastMail.Add(m.Server.Period)), m.Server.Period))
 	woken := make(chan struct{}, 1)
@@ -177,7 +178,8 @@ func (m *Mailer) readShards(ctx context.Context, wake func(ids.Shard)) {
 	for i := range m.gaps {
 		m.ReportGap(reporting, &m.gaps[i])
 	}
-	if m.gaps = nil; m.summary.messages() == 0 {
+	m.gaps = nil
+	if m.summary.messages() == 0 {
 		m.markMailed()
 	}
 }
@@ -191,7 +193,9 @@ func (m *Mailer) readShard(ctx context.Context, shard ids.Shard) error {
 		if err != nil {
 			return err
 		}
-		p.place, p.mailed, p.read = place, place.Cursor, place.Cursor
+		p.place = place
+		p.mailed = place.Cursor
+		p.read = place.Cursor
 	}
 	for {
 		page, err := m.Log.Read(ctx, m.Reader.Tenant, shard, p.read, changelog.Alarms, feed.Limits{Since: p.place.Since})
@@ -201,7 +205,8 @@ func (m *Mailer) readShard(ctx context.Context, shard ids.Shard) error {
 			return err
 		}
 		m.addMessages(page.Messages)
-		if p.read = page.Next; !page.More {
+		p.read = page.Next
+		if !page.More {
 			return nil
 		}
 	}
@@ -213,7 +218,8 @@ func (m *Mailer) addMessages(messages []feed.Message) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	for i := range messages {
-		one, before := &messages[i], m.summary.messages()
+		one := &messages[i]
+		before := m.summary.messages()
 		if m.Filter.Passes(one) {
 			m.summary.add(one)
 		}
@@ -263,14 +269,18 @@ func (m *Mailer) sendSummary(ctx context.Context) {
 	now := time.Now()
 	if err != nil {
 		m.due = now.Add(min(passPause<<min(m.failures, 6), maxBackoff))
-		if m.failures++; ctx.Err() == nil {
+		m.failures++
+		if ctx.Err() == nil {
 			m.Report(Outcome{Problem: err.Error(), Failing: true})
 		}
 		return
 	}
 	m.Report(Outcome{Problem: r.String(), Delivered: m.summary.messages(), Last: m.last})
 	m.State = State{now, m.State.Delivered + uint64(m.summary.messages())}
-	m.summary, m.last, m.due, m.failures = summary{}, nil, now.Add(m.Server.Period), 0
+	m.summary = summary{}
+	m.last = nil
+	m.due = now.Add(m.Server.Period)
+	m.failures = 0
 	m.markMailed()
 	if len(r.deferred) > 0 {
 		m.dropDeferred(ctx, 0, max(0, len(m.deferred)+1-maxDeferred))
@@ -294,7 +304,8 @@ func (m *Mailer) retryDeferred(ctx context.Context) {
 	} else {
 		problem = err.Error()
 	}
-	if d.retry = time.Now().Add(min(deferredPause, m.Server.Period)); len(d.to) == 0 || d.retry.After(d.end) {
+	d.retry = time.Now().Add(min(deferredPause, m.Server.Period))
+	if len(d.to) == 0 || d.retry.After(d.end) {
 		m.dropDeferred(ctx, i, i+1)
 	}
 	if problem != "" && ctx.Err() == nil {
@@ -324,7 +335,8 @@ func (m *Mailer) saveCursors(ctx context.Context) error {
 	defer cancel()
 	var homeErr error
 	if state := m.State; state != m.stored {
-		if homeErr = m.saveCursor(ctx, m.Home, func(b *wire.Batch) { m.Store(b, state) }); homeErr == nil {
+		homeErr = m.saveCursor(ctx, m.Home, func(b *wire.Batch) { m.Store(b, state) })
+		if homeErr == nil {
 			m.stored = state
 		}
 	}

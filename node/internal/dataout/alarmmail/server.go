@@ -147,7 +147,8 @@ func (s *Server) submit(ctx context.Context, to []string, m *Message) (r receipt
 	var allowed []string
 	for _, address := range to {
 		if err := s.Domains.check(address); err != nil {
-			r.problems, r.rejected = append(r.problems, err.Error()), append(r.rejected, err.Error())
+			r.problems = append(r.problems, err.Error())
+			r.rejected = append(r.rejected, err.Error())
 		} else {
 			allowed = append(allowed, address)
 		}
@@ -286,7 +287,8 @@ func (c *session) addRecipients(to []string, r *receipt) error {
 func (c *session) sendData(msg *mail.Msg) error {
 	var w io.WriteCloser
 	err := c.step(dataTimeout, func() (err error) {
-		if w, err = c.Data(); err == nil {
+		w, err = c.Data()
+		if err == nil {
 			_, err = msg.WriteTo(w)
 		}
 		return err

@@ -88,7 +88,8 @@ func (s *summary) add(m *feed.Message) {
 		if !parseAlarm(m.Data, &a) || a.Status != "CLEARED" { // only the deletion of an open alarm contains the alarm, with status CLEARED
 			return
 		}
-		a.event, a.isDeleted = cleared, true
+		a.event = cleared
+		a.isDeleted = true
 	case m.Kind != changelog.Alarms || m.Type == feed.TypeUnreadable || !parseAlarm(m.Data, &a):
 		s.addGap(m)
 		return
@@ -101,7 +102,9 @@ func (s *summary) add(m *feed.Message) {
 	default:
 		a.event = repeated
 	}
-	a.device, a.endpoint, a.time = m.Device, m.Endpoint, m.Time
+	a.device = m.Device
+	a.endpoint = m.Endpoint
+	a.time = m.Time
 	a.Type = oneLine(a.Type, maxNameLength)
 	s.count(&a)
 	s.listAlarm(a)
@@ -151,7 +154,8 @@ func widen(from, to *time.Time, t time.Time) {
 // range.
 func (s *summary) count(a *alarm) {
 	if s.byType == nil {
-		s.byType, s.bySeverity = map[string]counts{}, map[string]counts{}
+		s.byType = map[string]counts{}
+		s.bySeverity = map[string]counts{}
 	}
 	increment := func(in map[string]counts, key string) {
 		c := in[key]
@@ -173,7 +177,8 @@ func (s *summary) listAlarm(a alarm) {
 	if i := slices.IndexFunc(s.named, func(b alarm) bool { return b.ID == a.ID }); i >= 0 {
 		old := s.named[i]
 		if old.event == raised || old.event == a.event {
-			a.event, a.time = old.event, old.time
+			a.event = old.event
+			a.time = old.time
 		}
 		s.named = slices.Delete(s.named, i, i+1)
 	}
@@ -181,7 +186,9 @@ func (s *summary) listAlarm(a alarm) {
 		return cmp.Or(cmp.Compare(b.event, a.event), b.time.Compare(a.time), -1)
 	})
 	if i < maxNamed {
-		a.Text, a.Source.Name, a.endpoint = oneLine(a.Text, maxTextLength), oneLine(a.Source.Name, maxNameLength), oneLine(a.endpoint, maxNameLength)
+		a.Text = oneLine(a.Text, maxTextLength)
+		a.Source.Name = oneLine(a.Source.Name, maxNameLength)
+		a.endpoint = oneLine(a.endpoint, maxNameLength)
 		s.named = slices.Insert(s.named, i, a)
 		s.named = s.named[:min(len(s.named), maxNamed)]
 	}
@@ -193,7 +200,8 @@ func (s *summary) listAlarm(a alarm) {
 func oneLine(text string, length int) string {
 	var line strings.Builder
 	for _, r := range text {
-		switch length--; {
+		length--
+		switch {
 		case length < 0:
 			return line.String() + "…"
 		case unicode.IsSpace(r):

@@ -110,8 +110,10 @@ func (s *Submitter) Submit(ctx context.Context, c target.Command) (*feed.Message
 		if err != nil {
 			return nil, err
 		}
-		if err = invalid; err == nil {
-			if err = s.API.Admit(&p); err == nil {
+		err = invalid
+		if err == nil {
+			err = s.API.Admit(&p)
+			if err == nil {
 				err = s.API.createOperation(backend.As(ctx, &p), c, body, requestID)
 			}
 		}

@@ -165,7 +165,10 @@ func withSuccessor(it configcheck.Item, old, successor *Device) configcheck.Item
 
 func extendComparison(match string, old, successor *Device) string {
 	parts := comparison.FindStringSubmatch(match)
-	start, field, operator, value := parts[1], parts[2], strings.ToLower(parts[3]), parts[4]
+	start := parts[1]
+	field := parts[2]
+	operator := strings.ToLower(parts[3])
+	value := parts[4]
 	if field == "" || strings.Contains(value, "*") {
 		return match
 	}

@@ -30,9 +30,11 @@ func NewCertificates(t testing.TB) *Certificates {
 		key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
 		must(t, err)
 		template.Subject = pkix.Name{CommonName: name}
-		template.NotBefore, template.NotAfter = time.Now().Add(-time.Hour), time.Now().Add(24*time.Hour)
+		template.NotBefore = time.Now().Add(-time.Hour)
+		template.NotAfter = time.Now().Add(24 * time.Hour)
 		if ca == nil {
-			ca, caKey = template, key
+			ca = template
+			caKey = key
 		}
 		der, err := x509.CreateCertificate(rand.Reader, template, ca, &key.PublicKey, caKey)
 		must(t, err)
@@ -59,7 +61,10 @@ func certificatesFor(t testing.TB, o Options) *Certificates {
 
 func (c *Certificates) addTo(config target.Config) target.Config {
 	if c != nil {
-		config.TLS, config.CA, config.Certificate, config.Key = config.Type != "webhook", c.CA, c.Client, c.ClientKey
+		config.TLS = config.Type != "webhook"
+		config.CA = c.CA
+		config.Certificate = c.Client
+		config.Key = c.ClientKey
 	}
 	return config
 }
@@ -80,7 +85,8 @@ func (c *Certificates) serverTLS(t testing.TB) *tls.Config {
 	}
 	config, err := outbound.NewTLS(c.CA, c.Server, c.ServerKey)
 	must(t, err)
-	config.ClientCAs, config.ClientAuth = config.RootCAs, tls.RequireAndVerifyClientCert
+	config.ClientCAs = config.RootCAs
+	config.ClientAuth = tls.RequireAndVerifyClientCert
 	return config
 }
 

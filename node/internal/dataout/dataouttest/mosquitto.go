@@ -26,7 +26,8 @@ type Mosquitto struct {
 
 // StartMosquitto starts a mosquitto broker that runs until the test ends.
 func StartMosquitto(t testing.TB, o Options) *Mosquitto {
-	program, passwd := findProgram(t, "mosquitto", "mosquitto"), findProgram(t, "mosquitto_passwd", "mosquitto")
+	program := findProgram(t, "mosquitto", "mosquitto")
+	passwd := findProgram(t, "mosquitto_passwd", "mosquitto")
 	me, err := user.Current()
 	must(t, err)
 	m := &Mosquitto{process: newProcess(t, nil), certificates: certificatesFor(t, o)}

@@ -32,7 +32,8 @@ func StartNATS(t testing.TB, o Options) *NATS {
 	if o.TLS {
 		settings += fmt.Sprintf("tls {ca_file: %q, cert_file: %q, key_file: %q, verify: true, timeout: 10}\n", n.certificates.writeFiles(n.process)...)
 	}
-	n.arguments, n.stopSignal = []string{program, "-c", n.writeFile("nats.conf", settings)}, syscall.SIGINT
+	n.arguments = []string{program, "-c", n.writeFile("nats.conf", settings)}
+	n.stopSignal = syscall.SIGINT
 	n.Start()
 	n.ConfigureStream(jetstream.StreamConfig{})
 	return n
@@ -60,7 +61,8 @@ func (n *NATS) Start() {
 // ConfigureStream creates or updates the server's stream with the given limits. It ignores the name and
 // the subjects in limits, which are fixed.
 func (n *NATS) ConfigureStream(limits jetstream.StreamConfig) {
-	limits.Name, limits.Subjects = "dormouse", []string{"dormouse.>"}
+	limits.Name = "dormouse"
+	limits.Subjects = []string{"dormouse.>"}
 	_, err := n.js.CreateOrUpdateStream(patient(n.t), limits)
 	must(n.t, err)
 }

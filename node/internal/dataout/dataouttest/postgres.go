@@ -24,7 +24,8 @@ type Postgres struct {
 // StartPostgres initializes and starts a PostgreSQL server that runs until the test ends. PostgreSQL
 // does not run as root, so a test that runs as root starts the server as the user "nobody".
 func StartPostgres(t testing.TB, o Options) *Postgres {
-	program, initdb := findProgram(t, "postgres", "postgresql"), findProgram(t, "initdb", "postgresql")
+	program := findProgram(t, "postgres", "postgresql")
+	initdb := findProgram(t, "initdb", "postgresql")
 	var owner *syscall.Credential
 	if os.Getuid() == 0 {
 		nobody, err := user.Lookup("nobody")
@@ -43,7 +44,8 @@ func StartPostgres(t testing.TB, o Options) *Postgres {
 	}
 	p.writeFile("data/postgresql.conf", settings)
 	p.writeFile("data/pg_hba.conf", access)
-	p.arguments, p.stopSignal = []string{program, "-D", "data"}, syscall.SIGINT
+	p.arguments = []string{program, "-D", "data"}
+	p.stopSignal = syscall.SIGINT
 	p.Start()
 	return p
 }

@@ -77,7 +77,8 @@ func (p *process) writeFile(name, text string) string {
 
 func (p *process) command(arguments ...string) *exec.Cmd {
 	cmd := exec.Command(arguments[0], arguments[1:]...)
-	cmd.Dir, cmd.SysProcAttr = p.dir, &syscall.SysProcAttr{Credential: p.owner}
+	cmd.Dir = p.dir
+	cmd.SysProcAttr = &syscall.SysProcAttr{Credential: p.owner}
 	return cmd
 }
 
@@ -93,10 +94,13 @@ func (p *process) start() {
 	log, err := os.OpenFile(filepath.Join(p.dir, "log"), os.O_WRONLY|os.O_CREATE|os.O_APPEND, 0o600)
 	must(p.t, err)
 	defer log.Close()
-	cmd, exited := p.command(p.arguments...), make(chan struct{})
-	cmd.Stdout, cmd.Stderr = log, log
+	cmd := p.command(p.arguments...)
+	exited := make(chan struct{})
+	cmd.Stdout = log
+	cmd.Stderr = log
 	must(p.t, cmd.Start())
-	p.cmd, p.exited = cmd, exited
+	p.cmd = cmd
+	p.exited = exited
 	go func() {
 		cmd.Wait()
 		close(exited)

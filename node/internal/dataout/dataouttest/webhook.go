@@ -76,7 +76,8 @@ func (w *Webhook) receive(response http.ResponseWriter, request *http.Request) {
 	}
 	payloads := []json.RawMessage{body}
 	if len(body) > 0 && body[0] == '[' {
-		if payloads = nil; json.Unmarshal(body, &payloads) != nil {
+		payloads = nil
+		if json.Unmarshal(body, &payloads) != nil {
 			response.WriteHeader(http.StatusBadRequest)
 			return
 		}

@@ -125,7 +125,8 @@ func (l *Log) seek(ctx context.Context, at owner.Here, a *seekArgs) error {
 			return err
 		}
 		p.Cursor, err = l.local(l.tenant, s.ID).Seek(max(a.Number, 1))
-		p.Generation, p.Since = p.Generation+1, 0
+		p.Generation++
+		p.Since = 0
 		p.Put(b)
 		return err
 	})

@@ -115,7 +115,8 @@ func (m *Message) isSteady(p filter.Path) bool {
 	}
 	at := func(data []byte) []byte {
 		for _, name := range p {
-			if data = rawMember(data, name); !bytes.HasPrefix(data, []byte("{")) {
+			data = rawMember(data, name)
+			if !bytes.HasPrefix(data, []byte("{")) {
 				break
 			}
 		}
@@ -143,7 +144,8 @@ func (m filtered) Value(name string) (v filter.Value) {
 		v = filter.JSONValue([]byte(`["` + id + `",` + id + `]`))
 	case "source": // likewise, source.id matches with or without quotes
 		var source struct{ Source json.RawMessage }
-		if v = filter.JSONValue(rawMember(m.Data, name)); m.Kind&(changelog.Measurements|changelog.Events|changelog.Alarms) != 0 &&
+		v = filter.JSONValue(rawMember(m.Data, name))
+		if m.Kind&(changelog.Measurements|changelog.Events|changelog.Alarms) != 0 &&
 			json.Unmarshal(m.Data, &source) == nil && source.Source != nil {
 			v = filter.JSONValue(fmt.Appendf(nil, `[%s,{"id":%s}]`, source.Source, m.Device))
 		}

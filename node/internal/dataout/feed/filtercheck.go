@@ -104,7 +104,8 @@ func (s sample) Value(name string) (v filter.Value) {
 func (f Filter) checkSpelling(kinds changelog.Kinds) error {
 	var knownSeverities, statuses []string
 	if kinds&changelog.Alarms != 0 {
-		knownSeverities, statuses = severities, alarmStatuses
+		knownSeverities = severities
+		statuses = alarmStatuses
 	}
 	if kinds&changelog.Operations != 0 {
 		statuses = slices.Concat(statuses, operationStatuses)

@@ -18,7 +18,9 @@ import (
 func (f Filter) CheckLevel(kinds changelog.Kinds, inForce format.Level) error {
 	text := f.query.String()
 	for _, c := range comparisons.FindAllStringSubmatch(text, -1) {
-		path, operator, literal := c[1], c[2], c[3]
+		path := c[1]
+		operator := c[2]
+		literal := c[3]
 		action := fmt.Sprintf("use the condition %.100s in a filter", c[0])
 		switch {
 		case !strings.ContainsAny(literal[:1], "+-.0123456789"):

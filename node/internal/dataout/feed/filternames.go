@@ -46,7 +46,9 @@ func (f Filter) checkNames(kinds changelog.Kinds) error {
 	}
 	text := f.query.String()
 	for _, c := range comparisons.FindAllStringSubmatch(text, -1) {
-		path, operator, literal := c[1], c[2], c[3]
+		path := c[1]
+		operator := c[2]
+		literal := c[3]
 		if path == "severity" && kinds&changelog.Alarms != 0 && operator != "eq" && operator != "ne" && slices.Contains(severities, strings.Trim(literal, "'")) {
 			return fmt.Errorf("the operator %s would compare severities alphabetically; list each severity instead, "+
 				"as in severity eq 'CRITICAL' or severity eq 'MAJOR'", operator)

@@ -74,7 +74,9 @@ type shardFigures struct {
 // called before the shards process their first event.
 func New(o Options) *Log {
 	r := &o.Retention
-	r.Read, r.Unread, r.Bytes = cmp.Or(r.Read, time.Hour), cmp.Or(r.Unread, 72*time.Hour), cmp.Or(r.Bytes, 10<<30)
+	r.Read = cmp.Or(r.Read, time.Hour)
+	r.Unread = cmp.Or(r.Unread, 72*time.Hour)
+	r.Bytes = cmp.Or(r.Bytes, 10<<30)
 	l := &Log{core: &core{Options: o, env: o.Door.Env, shards: make([]shardFigures, o.Door.Env.Shards), seed: maphash.MakeSeed()}}
 	l.commits.init(l.env.Shards)
 	l.watches.init()

@@ -30,10 +30,12 @@ func (p Position) Text(tenant string) string {
 	if len(p) > MaxTextShards {
 		return ""
 	}
-	b, previous := []byte{positionVersion}, uint64(0)
+	b := []byte{positionVersion}
+	previous := uint64(0)
 	for _, c := range p {
 		b = binary.AppendVarint(b, int64(c.Number-previous))
-		b, previous = binary.AppendUvarint(b, uint64(c.Place+1)), c.Number // the Place that marks the end of a row wraps to 0
+		b = binary.AppendUvarint(b, uint64(c.Place+1)) // the Place that marks the end of a row wraps to 0
+		previous = c.Number
 	}
 	return base64.RawURLEncoding.EncodeToString(binary.BigEndian.AppendUint32(b, positionSum(tenant, b)))
 }
@@ -54,7 +56,8 @@ func ParsePosition(text, tenant string, shards ids.Shards) (Position, error) {
 	b, err := base64.RawURLEncoding.DecodeString(text)
 	f := wire.NewFields(b)
 	f.Byte() // skip the version
-	p, previous := make(Position, shards), uint64(0)
+	p := make(Position, shards)
+	previous := uint64(0)
 	for i := range p {
 		previous += uint64(f.Varint())
 		p[i] = changelog.Cursor{Number: previous, Place: uint16(f.Uvarint()) - 1}

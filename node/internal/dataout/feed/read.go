@@ -111,11 +111,14 @@ func (l *Log) readBehindBarrier(ctx context.Context, tenant string, shard ids.Sh
 // that this node leads.
 func (l *Log) serveRead(ctx context.Context, request, dst []byte) (ids.Shard, []byte, error) {
 	f := wire.NewFields(request)
-	shard, tenant, q := ids.Shard(f.Uint16()), f.Text(), changelog.ReadQuery(&f)
+	shard := ids.Shard(f.Uint16())
+	tenant := f.Text()
+	q := changelog.ReadQuery(&f)
 	if f.Err() != nil || !l.Options.Door.Exists(shard) {
 		return 0, nil, owner.RequestError("malformed request to read the change log")
 	}
-	q.Entries, q.Bytes = limitOrMax(q.Entries, MaxMessages), limitOrMax(q.Bytes, MaxBytes)
+	q.Entries = limitOrMax(q.Entries, MaxMessages)
+	q.Bytes = limitOrMax(q.Bytes, MaxBytes)
 	page, err := l.readBehindBarrier(ctx, tenant, shard, q)
 	return shard, page.Append(dst), err
 }
@@ -132,8 +135,10 @@ func (l *Log) renderPage(tenant string, shard ids.Shard, raw changelog.Page, max
 		} else {
 			l.renderGap(&m, tenant, e.Gap)
 		}
-		if maxBytes -= len(m.Data); maxBytes < 0 && i > 0 {
-			page.Next, page.More = raw.Entries[i-1].Cursor, true
+		maxBytes -= len(m.Data)
+		if maxBytes < 0 && i > 0 {
+			page.Next = raw.Entries[i-1].Cursor
+			page.More = true
 			break
 		}
 		page.Messages = append(page.Messages, m)
@@ -143,7 +148,10 @@ func (l *Log) renderPage(tenant string, shard ids.Shard, raw changelog.Page, max
 
 // renderGap fills in m as the TypeGap message that reports a gap in a tenant's change log.
 func (l *Log) renderGap(m *Message, tenant string, gap changelog.Gap) {
-	m.Source, m.Tenant, m.Type, m.Time = l.Renderer.Source(tenant), access.Named(tenant), TypeGap, changelog.TimeOf(m.Cursor.Number)
+	m.Source = l.Renderer.Source(tenant)
+	m.Tenant = access.Named(tenant)
+	m.Type = TypeGap
+	m.Time = changelog.TimeOf(m.Cursor.Number)
 	data := GapData{Shard: m.Shard, To: m.Time.UTC(), Kinds: gap.Kinds.Names(), Reason: gap.Cause.String()}
 	if gap.Since != 0 {
 		data.From = changelog.TimeOf(min(gap.Since, m.Cursor.Number)).UTC()

@@ -95,9 +95,12 @@ func (l *Log) register(ctx context.Context, at owner.Here, a *registerArgs) (sta
 			p.Cursor, err = log.Seek(from)
 			p.Since = 0
 		}
-		p.Kinds, p.Lease, start = a.Kinds, time.Time{}, p.Cursor
+		p.Kinds = a.Kinds
+		p.Lease = time.Time{}
+		start = p.Cursor
 		if a.Lease > 0 {
-			p.Lease, start = now.Add(a.Lease), end
+			p.Lease = now.Add(a.Lease)
+			start = end
 		}
 		if i < 0 || p != readers[i] || b.Len() > 0 {
 			p.Put(b)
@@ -173,10 +176,12 @@ func (l *Log) changeReaders(ctx context.Context, at owner.Here, change readersEd
 	if err := ctx.Err(); err != nil {
 		return err
 	}
-	wrote, first := false, false
+	wrote := false
+	first := false
 	err := l.writeWithReaders(ctx, at, func(now time.Time, s *endpoint.Shard, b *wire.Batch, readers []Place) error {
 		err := change(now, s, b, readers)
-		wrote, first = b.Len() > 0, len(readers) == 0
+		wrote = b.Len() > 0
+		first = len(readers) == 0
 		return err
 	})
 	// If this second step fails, the shard merely logs too much, and tend later deletes the rows that

@@ -39,20 +39,30 @@ func (r *Renderer) Source(tenant string) string {
 // tenant must be in its stored form (see access.Stored). m shares no memory with c.Body. Render never
 // fails: a change that cannot be decoded becomes a message of TypeUnreadable.
 func (r *Renderer) Render(m *Message, tenant string, c *changelog.Change) {
-	m.Source, m.Tenant = r.Source(tenant), access.Named(tenant)
-	m.Kind, m.Action, m.Device, m.Endpoint, m.Time, m.Parents = c.Kind, c.Action, c.Device, c.Endpoint, c.Time, c.Parents
+	m.Source = r.Source(tenant)
+	m.Tenant = access.Named(tenant)
+	m.Kind = c.Kind
+	m.Action = c.Action
+	m.Device = c.Device
+	m.Endpoint = c.Endpoint
+	m.Time = c.Time
+	m.Parents = c.Parents
 	var err error
-	m.Measurement, m.Earlier = nil, nil
+	m.Measurement = nil
+	m.Earlier = nil
 	m.Type, m.Data, err = r.render(m, tenant, c)
 	if err == nil && !utf8.Valid(m.Data) {
-		m.Data, m.Measurement = bytes.ToValidUTF8(m.Data, []byte("\uFFFD")), nil
+		m.Data = bytes.ToValidUTF8(m.Data, []byte("\uFFFD"))
+		m.Measurement = nil
 	}
 	if err == nil && (!json.Valid(m.Data) || bytes.ContainsAny(m.Data, "\r\n")) {
 		err = errors.New("the change cannot be encoded as a single line of valid JSON")
 	}
 	if err != nil {
 		o := object(nil).text("deviceId", c.Device.String()).text("kind", c.Kind.String())
-		m.Type, m.Data, m.Measurement = TypeUnreadable, o.text("error", err.Error()).close(), nil
+		m.Type = TypeUnreadable
+		m.Data = o.text("error", err.Error()).close()
+		m.Measurement = nil
 	}
 }
 
@@ -93,8 +103,10 @@ func typeOf(c *changelog.Change) string {
 // render returns the CloudEvent type and the JSON data for the change c. It also sets m.Measurement and
 // m.Earlier.
 func (r *Renderer) render(m *Message, tenant string, c *changelog.Change) (typ string, data []byte, err error) {
-	data, base := make([]byte, 0, 320+len(c.Body)), strings.TrimSuffix(r.BaseURL, "/")
-	switch typ = typeOf(c); {
+	data = make([]byte, 0, 320+len(c.Body))
+	base := strings.TrimSuffix(r.BaseURL, "/")
+	typ = typeOf(c)
+	switch {
 	case c.Kind == changelog.Registrations:
 		return renderStep(data, c)
 	case typ == "":
@@ -160,7 +172,9 @@ func appendAlarm(dst []byte, c *changelog.Change, base string) (data []byte, ear
 	data = platform.AppendAlarm(dst, &a, base)
 	for _, state := range slices.Concat(stored.Announced.States, inferEarlierStates(stored)) {
 		was := a
-		if was.Severity, was.Count = state.Severity, state.Count; state.Text != "" { // a large state is stored without its text and fragments
+		was.Severity = state.Severity
+		was.Count = state.Count
+		if state.Text != "" { // a large state is stored without its text and fragments
 			was.Text = state.Text
 			was.Other, _ = platform.ParseFragments(state.Other) // nil if that state had no fragments
 		}

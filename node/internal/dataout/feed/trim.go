@@ -31,7 +31,8 @@ func (l *Log) budget() uint64 { return uint64(7 * l.headroom()) }
 // readers, deletes logs that have no readers, trims the logs, and writes gap markers for changes that could
 // not be logged.
 func (l *Log) maintainLogs(ctx context.Context, at owner.Here) (next time.Time, err error) {
-	now, figures := time.Now(), &l.shards[at.Shard()]
+	now := time.Now()
+	figures := &l.shards[at.Shard()]
 	next = now.Add(trimEvery)
 	tenants, err := changelog.Tenants(l.env.State, at.Shard())
 	if err != nil {
@@ -43,7 +44,8 @@ func (l *Log) maintainLogs(ctx context.Context, at owner.Here) (next time.Time, 
 			l.noteCommit(at.Shard(), tenant, 0)
 		}
 	}
-	if figures.written.Store(0); len(tenants) == 0 {
+	figures.written.Store(0)
+	if len(tenants) == 0 {
 		figures.kept.Store(0)
 		return now.Add(idle), nil
 	}
@@ -73,7 +75,9 @@ func (l *Log) endLeases(ctx context.Context, at owner.Here, now time.Time) error
 // No lock is needed. A reader that is concurrently rewound to deleted rows is told about the gap. A log that
 // is concurrently recreated uses higher row numbers than those being deleted.
 func (l *Log) trim(ctx context.Context, at owner.Here, now time.Time, tenants []string) error {
-	floors, extents, sizes := make([]uint64, len(tenants)), make([]changelog.Extent, len(tenants)), make([]uint64, len(tenants))
+	floors := make([]uint64, len(tenants))
+	extents := make([]changelog.Extent, len(tenants))
+	sizes := make([]uint64, len(tenants))
 	for i, tenant := range tenants {
 		log := l.local(tenant, at.Shard())
 		e, extentErr := log.Extent()
@@ -84,10 +88,12 @@ func (l *Log) trim(ctx context.Context, at owner.Here, now time.Time, tenants []
 		if extents[i], err = log.TrimByAge(e, now, changelog.Keep{Read: l.Retention.Read, Unread: l.Retention.Unread}, readers); err != nil {
 			return err
 		}
-		floors[i], sizes[i] = e.Floor.Number, extents[i].Bytes()
+		floors[i] = e.Floor.Number
+		sizes[i] = extents[i].Bytes()
 	}
 	var deletes wire.Batch
-	share, kept := changelog.Share(sizes, l.budget()), uint64(0)
+	share := changelog.Share(sizes, l.budget())
+	kept := uint64(0)
 	for i, tenant := range tenants {
 		log := l.local(tenant, at.Shard())
 		e, err := log.TrimToSize(extents[i], share)

@@ -31,7 +31,8 @@ func (l *Log) Usage(ctx context.Context, tenant string) (Usage, error) {
 		return usageMethod.Call(ctx, l.In(tenant), inShard{shard})
 	})
 	for _, u := range all {
-		sum.Bytes, sum.Reach = sum.Bytes+u.Bytes, min(sum.Reach, u.Reach)
+		sum.Bytes += u.Bytes
+		sum.Reach = min(sum.Reach, u.Reach)
 		if sum.Oldest.IsZero() || !u.Oldest.IsZero() && u.Oldest.Before(sum.Oldest) {
 			sum.Oldest = u.Oldest
 		}
@@ -45,18 +46,21 @@ const rateWindow = 15 * time.Minute
 
 // usage runs at a shard's leader, and returns the usage of the tenant's change log in that shard.
 func (l *Log) usage(_ context.Context, at owner.Here, _ *inShard) (Usage, error) {
-	now, log := time.Now(), l.local(l.tenant, at.Shard())
+	now := time.Now()
+	log := l.local(l.tenant, at.Shard())
 	e, extentErr := log.Extent()
 	oldest, oldestErr := log.After(e.Floor.Number)
 	before, err := log.Before(changelog.NumberAt(now.Add(-rateWindow)))
 	u := Usage{Bytes: int64(e.Bytes()), Reach: l.Retention.Unread}
-	if err = cmp.Or(extentErr, oldestErr, err); err != nil || oldest.Number == 0 {
+	err = cmp.Or(extentErr, oldestErr, err)
+	if err != nil || oldest.Number == 0 {
 		return u, err
 	}
 	u.Oldest = changelog.TimeOf(oldest.Number)
 	window := rateWindow
 	if before.Number == 0 {
-		before, window = e.Floor, now.Sub(changelog.TimeOf(e.Floor.Number))
+		before = e.Floor
+		window = now.Sub(changelog.TimeOf(e.Floor.Number))
 		if e.Floor.Gap.Kinds != 0 { // the log is short because it is new, not because it was trimmed
 			window = max(window, trimEvery)
 		}

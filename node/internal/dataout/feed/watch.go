@@ -23,7 +23,9 @@ type watches struct {
 }
 
 func (w *watches) init() {
-	w.byTenant, w.remote, w.changed = map[string][]*watcher{}, map[string]int{}, make(chan struct{})
+	w.byTenant = map[string][]*watcher{}
+	w.remote = map[string]int{}
+	w.changed = make(chan struct{})
 }
 
 // Watch registers the callback wake, which is called whenever a shard on any node appends to the tenant's
@@ -52,7 +54,8 @@ func (w *watches) add(tenant string, one *watcher) (stop func()) {
 	return sync.OnceFunc(func() {
 		w.mu.Lock()
 		defer w.mu.Unlock()
-		if w.byTenant[tenant] = slices.DeleteFunc(w.byTenant[tenant], func(o *watcher) bool { return o == one }); len(w.byTenant[tenant]) == 0 {
+		w.byTenant[tenant] = slices.DeleteFunc(w.byTenant[tenant], func(o *watcher) bool { return o == one })
+		if len(w.byTenant[tenant]) == 0 {
 			delete(w.byTenant, tenant)
 		}
 		w.countLocked(tenant, one, -1)
@@ -67,7 +70,8 @@ func (w *watches) countLocked(tenant string, one *watcher, by int) {
 		return
 	}
 	before := len(w.remote)
-	if w.remote[tenant] += by; w.remote[tenant] == 0 {
+	w.remote[tenant] += by
+	if w.remote[tenant] == 0 {
 		delete(w.remote, tenant)
 	}
 	if len(w.remote) != before {

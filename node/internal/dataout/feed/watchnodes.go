@@ -186,7 +186,8 @@ func (l *Log) watchNode(ctx context.Context, node ids.Node) {
 	for ctx.Err() == nil {
 		tenants, changed := l.watches.remoteTenants()
 		if changed != asked { // the known count does not apply to a newly added tenant
-			known, asked = count{}, changed
+			known = count{}
+			asked = changed
 		}
 		pause := callPause
 		if now, err := l.callWatch(ctx, node, known, tenants, changed); err == nil {
@@ -222,7 +223,8 @@ func (l *Log) callWatch(ctx context.Context, node ids.Node, known count, tenants
 	f := wire.NewFields(answer)
 	now := readCount(&f)
 	for f.Len() > 0 {
-		i, shard := f.Uvarint(), f.Uvarint()
+		i := f.Uvarint()
+		shard := f.Uvarint()
 		if f.CutOff() || i >= uint64(len(tenants)) || shard >= uint64(l.env.Shards) {
 			return known, owner.ErrAnswer
 		}

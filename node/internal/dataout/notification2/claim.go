@@ -66,7 +66,8 @@ func (t *claimTable) decide(c *claim, now time.Time) error {
 	if t.held == nil {
 		t.held = map[string]holding{}
 	}
-	if t.held[c.Subscriber] = (holding{c.Holder, now.Add(claimLife)}); c.Release {
+	t.held[c.Subscriber] = (holding{c.Holder, now.Add(claimLife)})
+	if c.Release {
 		delete(t.held, c.Subscriber)
 	}
 	return nil

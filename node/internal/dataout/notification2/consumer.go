@@ -96,7 +96,8 @@ func (s *Service) ServeConsumer(w http.ResponseWriter, r *http.Request, token st
 		return err
 	}
 	var accepted bool
-	if c.conn, accepted = streams.Accept(ctx, w, r, maxLine); !accepted {
+	c.conn, accepted = streams.Accept(ctx, w, r, maxLine)
+	if !accepted {
 		f.Close()
 		return nil
 	}
@@ -168,7 +169,8 @@ func (c *consumer) openFollower(ctx context.Context) (*streams.Follower, changel
 func (c *consumer) deliver(ctx context.Context, f *streams.Follower, kinds changelog.Kinds) error {
 	for {
 		err := c.deliverKinds(ctx, f, kinds)
-		if f.Close(); err != nil {
+		f.Close()
+		if err != nil {
 			return err
 		}
 		if f, kinds, err = c.openFollower(ctx); err != nil {
@@ -184,7 +186,8 @@ func (c *consumer) deliverKinds(ctx context.Context, f *streams.Follower, kinds 
 	for {
 		quiet, cancel := context.WithTimeout(context.Background(), saveInterval)
 		b, ok, err := f.Next(ctx, quiet.Done())
-		if cancel(); err != nil {
+		cancel()
+		if err != nil {
 			return err
 		}
 		t, err := c.topicOf(c.grant.Tenant, c.subscription) // read after the batch, so it includes every subscription created before these changes
@@ -287,11 +290,13 @@ func (c *consumer) save(ctx context.Context) error {
 	}
 	_, acknowledged := p.positions()
 	_, err := owner.AskShards(c.o.Log.Shards(), func(shard ids.Shard) (_ owner.Nothing, err error) {
-		place, to := &p.saved[shard], acknowledged[shard]
+		place := &p.saved[shard]
+		to := acknowledged[shard]
 		if place.Cursor == to {
 			return
 		}
-		if err = c.o.Log.SaveCursor(ctx, place.Reader, shard, place.Generation, to, nil); err == nil {
+		err = c.o.Log.SaveCursor(ctx, place.Reader, shard, place.Generation, to, nil)
+		if err == nil {
 			place.Cursor = to
 		} else if !errors.Is(err, backend.ErrNotFound) {
 			err = nil

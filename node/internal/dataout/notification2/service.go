@@ -109,8 +109,10 @@ func (s *Service) viewOf(tenant string) (*view, error) {
 	if err != nil {
 		return nil, err
 	}
-	if v.mark = mark; changed {
-		v.byID, v.topics = all, map[string]topic{}
+	v.mark = mark
+	if changed {
+		v.byID = all
+		v.topics = map[string]topic{}
 		for _, d := range all {
 			if r, err := d.Record.compile(); err == nil { // the subscription was validated before it was stored
 				t := v.topics[d.Record.Name]
@@ -158,7 +160,9 @@ func (s *Service) Create(ctx context.Context, by *access.Principal, sub *Subscri
 	if err := s.requireLevel(); err != nil {
 		return err
 	}
-	sub.ID, sub.Self, sub.Source = sub.deriveID(), "", Source{ID: sub.Source.ID}
+	sub.ID = sub.deriveID()
+	sub.Self = ""
+	sub.Source = Source{ID: sub.Source.ID}
 	_, err := s.o.Group.Define(ctx, by, subscriptionKind.Creating(sub.ID, *sub))
 	if errors.Is(err, backend.ErrConflict) { // still update the readers, because this may be the retry of a request that failed there
 		err = backend.Refuse(backend.ErrConflict, "The subscription %s already exists for this context and source. Its ID is %s.", sub.Name, sub.ID)
@@ -214,7 +218,8 @@ func (s *Service) Remove(ctx context.Context, by *access.Principal, list ...Subs
 	for some := range slices.Chunk(list, removedAtOnce) {
 		var edits []system.Edit
 		for _, sub := range some {
-			edits, names[sub.Name] = append(edits, subscriptionKind.Removing(sub.ID, 0)), true
+			edits = append(edits, subscriptionKind.Removing(sub.ID, 0))
+			names[sub.Name] = true
 		}
 		if _, err := s.o.Group.Define(ctx, by, edits...); err != nil {
 			return err

@@ -46,7 +46,8 @@ func (s *Service) openSubscriber(ctx context.Context, t *ticket) (subscriber, er
 		return subscriber{}, err
 	}
 	b := subscriber{Reader: rand.Uint64() | 1<<63} // the high bit avoids the small IDs that leased readers use
-	if _, err = s.o.Group.Define(ctx, &by, subscriberKind.Creating(t.name(), b)); errors.Is(err, backend.ErrConflict) {
+	_, err = s.o.Group.Define(ctx, &by, subscriberKind.Creating(t.name(), b))
+	if errors.Is(err, backend.ErrConflict) {
 		err = backend.Refuse(backend.ErrBusy, "Another node created this subscriber at the same time. Try again.")
 	}
 	return b, err
@@ -68,7 +69,8 @@ func (s *Service) updateReaders(ctx context.Context, tenant, subscription string
 	all, err := subscriberKind.List(s.o.Group, tenant, "", maxSubscribers)
 	for _, d := range all {
 		if err == nil && strings.HasPrefix(d.Name, subscription+"/") {
-			if _, err = s.updateReader(ctx, tenant, d.Name, d.Record); errors.Is(err, errUnsubscribed) {
+			_, err = s.updateReader(ctx, tenant, d.Name, d.Record)
+			if errors.Is(err, errUnsubscribed) {
 				err = nil
 			}
 		}
@@ -97,7 +99,8 @@ func (s *Service) updateReader(ctx context.Context, tenant, name string, b subsc
 		default:
 			_, err = s.o.Log.Register(ctx, b.readerIn(tenant), t.kinds, 0)
 		}
-		if done = t.kinds; err != nil {
+		done = t.kinds
+		if err != nil {
 			return 0, err
 		}
 	}

@@ -90,7 +90,8 @@ func (s *Subscription) compile() (r rule, err error) {
 	}
 	switch s.Context {
 	case ContextObject:
-		if r.source, err = ids.ParseObject(s.Source.ID); err != nil || r.source == 0 || r.source.String() != s.Source.ID {
+		r.source, err = ids.ParseObject(s.Source.ID)
+		if err != nil || r.source == 0 || r.source.String() != s.Source.ID {
 			return r, errors.New("source.id must be the ID of a managed object when context is \"mo\"")
 		}
 	case ContextTenant:
@@ -146,7 +147,8 @@ func parseAPIs(names []string, wholeTenant bool) (list []streams.API, err error)
 			if wholeTenant && (api.WithChildren || api.Name == "measurements") {
 				continue
 			}
-			if offered = append(offered, api.Name); name == api.Name || name == "*" && !api.WithChildren {
+			offered = append(offered, api.Name)
+			if name == api.Name || name == "*" && !api.WithChildren {
 				list = append(list, api)
 			}
 		}
@@ -165,7 +167,8 @@ var (
 // parseTypeFilter returns the types that a typeFilter names. The filter is either a single unquoted
 // type, or quoted types joined by "or", as in 'a' or 'b'. An empty filter yields nil.
 func parseTypeFilter(text string) (types []string, err error) {
-	switch text = strings.TrimSpace(text); {
+	text = strings.TrimSpace(text)
+	switch {
 	case text == "":
 		return nil, nil
 	case !strings.ContainsAny(text, "'\" \t\r\n"):

@@ -86,7 +86,8 @@ func (s *Service) MakeToken(g streams.Grant, q *TokenRequest) (string, error) {
 		return "", backend.Refuse(backend.ErrUnprocessable, "%v.", err)
 	}
 	g.Expires = 0 // the token must outlive the short-lived OpenID Connect token that requested it
-	now, minutes := time.Now().Unix(), *cmp.Or(q.ExpiresInMinutes, new(int64(defaultMinutes)))
+	now := time.Now().Unix()
+	minutes := *cmp.Or(q.ExpiresInMinutes, new(int64(defaultMinutes)))
 	payload, _ := json.Marshal(claims{q.Subscriber, g.Tenant + "/relnotif/" + q.Subscription, rand.Text(), now, now + 60*minutes})
 	grant, _ := json.Marshal(g) // neither call can fail, because both values contain only numbers and strings
 	signed := base64URL.EncodeToString([]byte(tokenHeader)) + "." + base64URL.EncodeToString(payload)
@@ -114,6 +115,7 @@ func (s *Service) openToken(token string) (t ticket, err error) {
 	if time.Now().Unix() >= c.Expires {
 		return ticket{}, backend.Refuse(access.ErrUnauthorized, "The token has expired.")
 	}
-	t.subscriber, t.subscription = c.Subscriber, c.Topic[strings.LastIndexByte(c.Topic, '/')+1:]
+	t.subscriber = c.Subscriber
+	t.subscription = c.Topic[strings.LastIndexByte(c.Topic, '/')+1:]
 	return t, nil
 }

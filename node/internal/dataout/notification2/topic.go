@@ -27,7 +27,8 @@ func (t *topic) add(r rule) {
 	}
 	t.rules[r.source] = append(t.rules[r.source], r)
 	for _, api := range r.apis {
-		if t.kinds |= api.Kind; api.WithChildren {
+		t.kinds |= api.Kind
+		if api.WithChildren {
 			t.withChildren |= api.Kind
 		}
 	}
@@ -54,7 +55,8 @@ func (t *topic) frameFor(m *feed.Message, above *streams.Ancestry) (frame []byte
 	for _, source := range append([]ids.Object{0}, sources...) {
 		for _, r := range t.rules[source] {
 			if r.wants(m) {
-				fragments, whole = append(fragments, r.fragments...), whole || r.fragments == nil
+				fragments = append(fragments, r.fragments...)
+				whole = whole || r.fragments == nil
 			}
 		}
 	}

@@ -57,7 +57,8 @@ func parseRequests(text []byte) (list []request, err error) {
 	if len(text) > maxRequest {
 		return nil, backend.Refuse(backend.ErrTooLarge, "The Bayeux messages in one request must not exceed %d bytes in total.", maxRequest)
 	}
-	if text = bytes.TrimSpace(text); bytes.HasPrefix(text, []byte("{")) {
+	text = bytes.TrimSpace(text)
+	if bytes.HasPrefix(text, []byte("{")) {
 		text = append(append([]byte("["), text...), ']')
 	}
 	decoder := json.NewDecoder(bytes.NewReader(text))
@@ -124,7 +125,9 @@ var errUnknownClient = backend.Refuse(backend.ErrNotFound, "Unknown client")
 func (q *request) answer(err error) []byte {
 	r := reply{ID: q.ID, Channel: q.Channel, Successful: err == nil, ClientID: q.ClientID, Subscription: q.Subscription}
 	if q.Channel == metaHandshake {
-		r.Version, r.MinimumVersion, r.ConnectionTypes = "1.0", "1.0", []string{"long-polling", "websocket"}
+		r.Version = "1.0"
+		r.MinimumVersion = "1.0"
+		r.ConnectionTypes = []string{"long-polling", "websocket"}
 	}
 	connects := q.Channel == metaHandshake || q.Channel == metaConnect
 	verdict, sentence := backend.Judge(err)
@@ -134,9 +137,11 @@ func (q *request) answer(err error) []byte {
 		r.Advice = &advice{"retry", 0, defaultHold.Milliseconds()}
 	case err == nil:
 	case errors.Is(err, backend.ErrNotFound):
-		r.Error, r.Advice = "402::Unknown client", &advice{Reconnect: "handshake"}
+		r.Error = "402::Unknown client"
+		r.Advice = &advice{Reconnect: "handshake"}
 	case q.Channel == metaHandshake && errors.Is(err, access.ErrUnauthorized):
-		r.Error, r.Advice = "403::Handshake denied", &advice{Reconnect: "none"}
+		r.Error = "403::Handshake denied"
+		r.Advice = &advice{Reconnect: "none"}
 	default:
 		r.Error = fmt.Sprintf("%d::%s", verdict.Status, sentence)
 		if connects {

@@ -121,7 +121,8 @@ func (s *Service) Answer(ctx context.Context, g streams.Grant, agent bool, readB
 		if q := &requests[i]; q.Channel != metaConnect || connected {
 			replies = append(replies, q.answer(s.handle(ctx, c, q)))
 		} else { // respond to the connect immediately, so that it does not delay the other responses
-			replies, connected = append(replies, s.connect(ctx, c, q, 0)...), true
+			replies = append(replies, s.connect(ctx, c, q, 0)...)
+			connected = true
 		}
 	}
 	return joinMessages(replies...), nil
@@ -144,7 +145,8 @@ func (s *Service) handle(ctx context.Context, c *client, q *request) error {
 	if q.Channel == metaHandshake {
 		id := newClientID(&c.grant.Identity)
 		err := s.edit(ctx, id, edit{Create: &session{Grant: c.grant, Agent: c.agent, Socket: c.socket}})
-		if q.ClientID = ""; err == nil {
+		q.ClientID = ""
+		if err == nil {
 			q.ClientID = id.String()
 		}
 		return err
@@ -208,7 +210,8 @@ func (s *Service) subscribe(ctx context.Context, c *client, id clientID, q *requ
 			return err
 		}
 		if ch.Kind != 0 {
-			e.Subscribe, kinds = append(e.Subscribe, name), kinds|ch.Kind
+			e.Subscribe = append(e.Subscribe, name)
+			kinds = kinds | ch.Kind
 		}
 	}
 	if len(names) > maxChannels {
@@ -222,7 +225,8 @@ func (s *Service) subscribe(ctx context.Context, c *client, id clientID, q *requ
 		if err != nil {
 			return err
 		}
-		c.end, c.endKinds = packPosition(end), c.endKinds|kinds
+		c.end = packPosition(end)
+		c.endKinds = c.endKinds | kinds
 	}
 	e.Position = c.end
 	return s.edit(ctx, id, e)

@@ -156,7 +156,9 @@ func RestoreSession(value []byte, backup, now time.Time) []byte {
 	if err != nil || s.idle(backup) > sessionLife {
 		return nil
 	}
-	s.Starts, s.Former = nil, nil                 // these are positions in the old cluster's log
+	// These are positions in the old cluster's log.
+	s.Starts = nil
+	s.Former = nil
 	s.Seen = now.Add(-streams.Linger).UnixMilli() // makes the first poll renew the leases
 	return s.marshal()
 }
@@ -176,11 +178,13 @@ func (s *session) subscriptions() (list []subscription, kinds changelog.Kinds) {
 	}
 	for _, name := range s.Channels {
 		if c, err := parseChannel(name, s.Agent); err == nil { // skip channels that only a newer release supports
-			list, kinds = append(list, subscription{channel: c, start: starts[name]}), kinds|c.Kind
+			list = append(list, subscription{channel: c, start: starts[name]})
+			kinds = kinds | c.Kind
 		}
 	}
 	for _, f := range s.Former {
-		from, until := f.Position.unpack(), f.Until.unpack()
+		from := f.Position.unpack()
+		until := f.Until.unpack()
 		for _, name := range f.Channels {
 			if c, err := parseChannel(name, s.Agent); err == nil {
 				list = append(list, subscription{c, from, until})
@@ -233,15 +237,18 @@ func (s *session) apply(e *edit, now time.Time) error {
 			s.rememberFormer(name)
 		}
 	}
-	if s.Channels = slices.DeleteFunc(s.Channels, leaves); len(s.Channels) == 0 {
-		s.Position, s.Former = nil, nil
+	s.Channels = slices.DeleteFunc(s.Channels, leaves)
+	if len(s.Channels) == 0 {
+		s.Position = nil
+		s.Former = nil
 	}
 	for i := range s.Starts {
 		s.Starts[i].Channels = slices.DeleteFunc(s.Starts[i].Channels, leaves)
 	}
 	s.Starts = slices.DeleteFunc(s.Starts, func(st start) bool { return len(st.Channels) == 0 || s.Position.reaches(st.Position) })
 	s.Former = slices.DeleteFunc(s.Former, func(f former) bool { return s.Position.reaches(f.Until) })
-	s.Revision, s.Seen = e.Revision, now.UnixMilli()
+	s.Revision = e.Revision
+	s.Seen = now.UnixMilli()
 	return nil
 }
 
@@ -251,7 +258,8 @@ func (s *session) subscribe(name string, from cursors) {
 	if slices.Contains(s.Channels, name) {
 		return
 	}
-	if s.Channels = append(s.Channels, name); s.Position == nil {
+	s.Channels = append(s.Channels, name)
+	if s.Position == nil {
 		s.Position = from
 	}
 	if n := len(s.Starts); n == 0 || n < maxStarts && !slices.Equal(s.Starts[n-1].Position, from) {
@@ -283,7 +291,8 @@ func (s *session) rememberFormer(name string) {
 	case n < maxStarts:
 		s.Former = append(s.Former, f)
 	default: // the list is full, so extend its last entry; this may deliver a change from before its subscription
-		s.Former[n-1].Position, s.Former[n-1].Until = nil, f.Until
+		s.Former[n-1].Position = nil
+		s.Former[n-1].Until = f.Until
 	}
 	last := &s.Former[len(s.Former)-1]
 	last.Channels = append(last.Channels, name)

@@ -53,7 +53,8 @@ func (s *unauthenticatedSockets) admit(source netip.Addr) (leave func(), err err
 		s.mu.Lock()
 		defer s.mu.Unlock()
 		s.total--
-		if s.bySource[source]--; s.bySource[source] == 0 {
+		s.bySource[source]--
+		if s.bySource[source] == 0 {
 			delete(s.bySource, source)
 		}
 	}), nil
@@ -183,7 +184,8 @@ func (k *socket) handleFrame(frame []byte) {
 		if err := k.login(ctx, q); err != nil {
 			// Close the socket after a failed login, so that each connection allows only one guess. A
 			// client that is told to repeat its handshake may keep using this socket.
-			if k.send(q.answer(err)); !errors.Is(err, errUnknownClient) {
+			k.send(q.answer(err))
+			if !errors.Is(err, errUnknownClient) {
 				k.end(err)
 			}
 			continue
@@ -264,7 +266,8 @@ func (k *socket) startPush(clientID string) {
 	k.stopPush()
 	id, _ := parseClientID(clientID) // cannot fail, because the session has just been loaded
 	ctx, cancel := context.WithCancel(k.ctx)
-	done, c := make(chan struct{}), *k.client
+	done := make(chan struct{})
+	c := *k.client
 	k.clientID, k.stopPush = clientID, func() {
 		cancel()
 		<-done
@@ -310,7 +313,9 @@ func (k *socket) takeHeld(next *request) (q *request) {
 	if k.expiry != nil {
 		k.expiry.Stop()
 	}
-	if q, k.held = k.held, next; next != nil {
+	q = k.held
+	k.held = next
+	if next != nil {
 		k.expiry = time.AfterFunc(next.hold(), func() { k.answerHeld(nil, nil) })
 	}
 	return q

@@ -81,7 +81,8 @@ func (s *Service) edit(ctx context.Context, id clientID, e edit) error {
 // editHere runs at the leader of a session's shard, and creates, changes or deletes the session.
 func (s *Service) editHere(ctx context.Context, at owner.Here, a *editArgs) error {
 	return s.write(ctx, at, func(b *wire.Batch) error {
-		e, now := &a.Edit, time.Now()
+		e := &a.Edit
+		now := time.Now()
 		if e.Delete {
 			b.Delete(wire.ClassRealtime, a.Key)
 			return nil
@@ -138,10 +139,13 @@ func (s *Service) scan(shard ids.Shard, prefix []byte, f func(key []byte, idle t
 // maxSessions. user is the key prefix of the user's sessions.
 func (s *Service) makeRoom(b *wire.Batch, shard ids.Shard, user []byte) error {
 	var oldest []byte
-	count, longest := 0, time.Duration(0)
+	count := 0
+	longest := time.Duration(0)
 	err := s.scan(shard, user, func(key []byte, idle time.Duration) {
-		if count++; oldest == nil || idle > longest {
-			oldest, longest = bytes.Clone(key), idle
+		count++
+		if oldest == nil || idle > longest {
+			oldest = bytes.Clone(key)
+			longest = idle
 		}
 	})
 	if count >= maxSessions {

@@ -67,10 +67,12 @@ func (r *record) check() error {
 
 // schedule parses the fields that say when the report is sent.
 func (d *Definition) schedule() (s schedule, err error) {
-	if s.monthly = d.Every == Month; !s.monthly && d.Every != Day {
+	s.monthly = d.Every == Month
+	if !s.monthly && d.Every != Day {
 		return s, fmt.Errorf("every: must be %s or %s, not %.40q", Day, Month, d.Every)
 	}
-	if s.after, err = parseDelay(d.After); err != nil || s.after < 0 || s.after > maxAfter {
+	s.after, err = parseDelay(d.After)
+	if err != nil || s.after < 0 || s.after > maxAfter {
 		return s, fmt.Errorf("after: must be a duration from 0s to 28d, such as 90m, 30h or 2d, not %.40q", d.After)
 	}
 	if s.zone, err = backend.LoadZone(d.TimeZone); err != nil {

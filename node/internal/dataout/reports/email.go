@@ -57,7 +57,8 @@ type limitedBuffer struct {
 }
 
 func (b *limitedBuffer) Write(data []byte) (int, error) {
-	if b.exceeded = b.exceeded || len(b.content)+len(data) > maxAttachment; b.exceeded {
+	b.exceeded = b.exceeded || len(b.content)+len(data) > maxAttachment
+	if b.exceeded {
 		if b.discards {
 			return len(data), nil
 		}
@@ -73,12 +74,14 @@ func (s *Service) prepare(ctx context.Context, d *definition, when schedule, p p
 	if err := s.checkGroups(ctx, d); err != nil {
 		return nil, err
 	}
-	r, exporter := &d.Record, s.o.Exporters[d.Record.Type]
+	r := &d.Record
+	exporter := s.o.Exporters[d.Record.Type]
 	export := Export{Tenant: d.tenant, Query: r.Query, Every: r.Every, From: p.from, To: p.to, Zone: when.zone, Format: r.Format}
 	e := &email{report: d, period: p, link: strings.TrimSuffix(s.o.BaseURL, "/") + exporter.Link(export)}
 	file := limitedBuffer{discards: r.Type == TypeConsumption}
 	var err error
-	switch e.summary, err = exporter.Write(ctx, &file, export); {
+	e.summary, err = exporter.Write(ctx, &file, export)
+	switch {
 	case file.exceeded:
 		e.whyNoFile = fmt.Sprintf("it is larger than %d MiB", maxAttachment>>20)
 	case err != nil:
@@ -98,7 +101,8 @@ func (s *Service) deliver(ctx context.Context, e *email, to []string) (alarmmail
 		return receipt, err
 	}
 	warning := err.Error() + ", so the email was sent with a link instead of the file"
-	e.file, e.whyNoFile = nil, "the mail server has rejected it"
+	e.file = nil
+	e.whyNoFile = "the mail server has rejected it"
 	receipt, err = s.o.Mail.Send(ctx, to, e.compose())
 	receipt.Problem = strings.TrimSuffix(warning+"; "+receipt.Problem, "; ")
 	return receipt, err
@@ -106,7 +110,8 @@ func (s *Service) deliver(ctx context.Context, e *email, to []string) (alarmmail
 
 // compose writes the email. Its headers contain only validated names and fixed words.
 func (e *email) compose() *alarmmail.Message {
-	d, r := e.report, &e.report.Record
+	d := e.report
+	r := &e.report.Record
 	title := "Consumption"
 	if r.Type == TypeAlarms {
 		title = "Alarms"

@@ -77,7 +77,8 @@ func (s *Service) applyChange(ctx context.Context, by *access.Principal, d *defi
 	if err := by.Must(readsContent); err != nil {
 		return err
 	}
-	r, before := &d.Record, d.Record
+	r := &d.Record
+	before := d.Record
 	r.apply(c, by.Actor())
 	if err := r.check(); err != nil {
 		return invalid("%v", err)
@@ -170,9 +171,11 @@ func (s *Service) present(d *definition) (Report, error) {
 	case s.isSuspended(d):
 		r.State = Suspended
 	case p.isClaimed(now):
-		r.State, r.NextPeriod = Sending, p.Period
+		r.State = Sending
+		r.NextPeriod = p.Period
 	default:
-		r.NextPeriod, r.NextTime = next.period.label, next.due.UTC()
+		r.NextPeriod = next.period.label
+		r.NextTime = next.due.UTC()
 		if p.isFailing() {
 			r.State = Failing
 		} else if s.door.Env.DistrustsClock(wall) {

@@ -88,10 +88,13 @@ func (p progress) isClaimed(now time.Time) bool { return p.Claim != 0 && p.NotBe
 // begin returns the progress after an attempt has claimed a period.
 func (p progress) begin(claim uint64, label string, revision uint64, now time.Time) progress {
 	if p.Period != label || p.Revision != revision {
-		p.Period, p.Revision, p.Attempts = label, revision, 0
+		p.Period = label
+		p.Revision = revision
+		p.Attempts = 0
 	}
 	p.Attempts++
-	p.Claim, p.NotBefore = claim, now.Add(claimLife)
+	p.Claim = claim
+	p.NotBefore = now.Add(claimLife)
 	return p
 }
 
@@ -109,25 +112,33 @@ type outcome struct {
 func (p progress) end(claim uint64, o outcome, now time.Time) progress {
 	if p.Claim != claim { // the claim has expired, or this outcome has been recorded already
 		if o.Accepted && o.Period == p.Period && o.Period != p.LastPeriod {
-			p.LastPeriod, p.LastSent, p.LastError, p.Deferred = o.Period, now, newProblem(now, o.Problem), o.Deferred
+			p.LastPeriod = o.Period
+			p.LastSent = now
+			p.LastError = newProblem(now, o.Problem)
+			p.Deferred = o.Deferred
 			p.Rejected = o.Rejected
 		}
 		return p
 	}
-	p.Claim, p.NotBefore = 0, time.Time{}
+	p.Claim = 0
+	p.NotBefore = time.Time{}
 	if !o.Accepted && o.Problem == "" {
 		p.Attempts--
 		return p
 	}
 	if o.Period == p.LastPeriod { // only deferred recipients were tried
-		o.Problem, o.Rejected = joinProblems(p.Rejected, o.Problem), joinProblems(p.Rejected, o.Rejected)
+		o.Problem = joinProblems(p.Rejected, o.Problem)
+		o.Rejected = joinProblems(p.Rejected, o.Rejected)
 	}
 	p.LastError = newProblem(now, o.Problem)
 	if o.Accepted {
 		if o.Period != p.LastPeriod {
 			p.Attempts = 1 // deferred recipients get all their attempts, however long the first acceptance took
 		}
-		p.LastPeriod, p.LastSent, p.Deferred, p.Rejected = o.Period, now, o.Deferred, o.Rejected
+		p.LastPeriod = o.Period
+		p.LastSent = now
+		p.Deferred = o.Deferred
+		p.Rejected = o.Rejected
 	}
 	if p.LastPeriod == o.Period && (len(p.Deferred) == 0 || p.Attempts >= maxDeferredAttempts) {
 		return progress{ID: p.ID, LastPeriod: p.LastPeriod, LastSent: p.LastSent, LastError: p.LastError}

@@ -43,7 +43,8 @@ func (s *Service) watchDefinitions(ctx context.Context) {
 	for loaded := ""; ctx.Err() == nil; timing.Sleep(ctx, watchEvery) {
 		mark, err := s.o.Group.DefinitionsMark()
 		if err == nil && mark != loaded {
-			if err = s.loadDefinitions(); err == nil {
+			err = s.loadDefinitions()
+			if err == nil {
 				loaded = mark
 				s.runner.WakeAll()
 			}
@@ -90,7 +91,8 @@ func (s *Service) sendDue(_ context.Context, at owner.Here) (next time.Time, fai
 		if err = errors.Join(scheduleErr, err); err != nil {
 			failed = err
 		} else if t := p.nextTask(&d, when, now); t.due.Before(next) {
-			next, first = t.due, &d
+			next = t.due
+			first = &d
 		}
 	}
 	if next.After(now) {
@@ -117,7 +119,8 @@ func (s *Service) attempt(ctx context.Context, d *definition) (claimed bool, err
 		s.logger.Warn("a report did not reach all its recipients", "tenant", d.tenant, "report", d.Name,
 			"period", o.Period, "problem", o.Problem)
 	}
-	a.Revision, a.Outcome = 0, &o
+	a.Revision = 0
+	a.Outcome = &o
 	s.commitOutcome(ctx, a)
 	return true, nil
 }

@@ -48,7 +48,8 @@ type Service struct {
 func New(o Options) *Service {
 	s := &Service{o: o}
 	s.door, _ = o.Group.Door()
-	if s.logger = s.door.Logger; s.logger == nil {
+	s.logger = s.door.Logger
+	if s.logger == nil {
 		s.logger = slog.New(slog.DiscardHandler)
 	}
 	s.defined.Store(new([]definition))

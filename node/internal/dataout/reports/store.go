@@ -117,7 +117,8 @@ func (s *Service) claimAtLeader(ctx context.Context, at owner.Here, _ *access.Pr
 		if t.due.After(now) {
 			return false
 		}
-		*p, g = p.begin(a.Claim, t.period.label, d.Revision, now), grant{t.period.label, t.to}
+		*p = p.begin(a.Claim, t.period.label, d.Revision, now)
+		g = grant{t.period.label, t.to}
 		return true
 	})
 	return g, err
@@ -126,7 +127,8 @@ func (s *Service) claimAtLeader(ctx context.Context, at owner.Here, _ *access.Pr
 // renewAtLeader extends a claim, and reports whether the attempt still holds it.
 func (s *Service) renewAtLeader(ctx context.Context, at owner.Here, _ *access.Principal, a *attemptArgs) (held bool, err error) {
 	err = s.editProgress(ctx, at, a, func(now time.Time, _ *definition, p *progress) bool {
-		held, p.NotBefore = p.Claim == a.Claim, now.Add(claimLife)
+		held = p.Claim == a.Claim
+		p.NotBefore = now.Add(claimLife)
 		return held
 	})
 	return held, err

@@ -45,7 +45,8 @@ type Batch struct {
 func (h *Hub) Follow(id Identity, kinds changelog.Kinds, places []feed.Place) *Follower {
 	f := h.newFollower(id, kinds, false)
 	for shard, p := range places {
-		f.position[shard], f.since[shard] = p.Cursor, p.Since
+		f.position[shard] = p.Cursor
+		f.since[shard] = p.Since
 	}
 	return f
 }

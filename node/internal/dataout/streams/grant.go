@@ -59,7 +59,8 @@ func (h *Hub) NewGrant(by *access.Principal, authorization string) (Grant, error
 		Scope:    uint64(by.Permissions), Token: uint64(max(by.Token, by.Session)), Expires: expiryOf(authorization),
 	}
 	user, tenant, err := h.readIdentity(&g.Identity)
-	g.UserCreated, g.TenantCreated = user.Created.UnixMilli(), tenant.Created.UnixMilli()
+	g.UserCreated = user.Created.UnixMilli()
+	g.TenantCreated = tenant.Created.UnixMilli()
 	if g.Token == 0 && !user.PasswordChanged.IsZero() {
 		g.Password = user.PasswordChanged.UnixMilli()
 	}
@@ -138,7 +139,8 @@ func (h *Hub) Check(g *Grant) (access.Principal, error) {
 func (h *Hub) readIdentity(id *Identity) (user access.User, tenant access.Tenant, err error) {
 	var home access.Tenant
 	by := inspector(id)
-	if user, err = h.o.Users.Self(by); err == nil {
+	user, err = h.o.Users.Self(by)
+	if err == nil {
 		home, err = h.o.Users.Tenant(by, id.Home)
 	}
 	if err == nil {

@@ -176,7 +176,8 @@ func (h *Hub) freePlace(tenant string) {
 	defer h.mu.Unlock()
 	h.total--
 	h.working.Done()
-	if h.open[tenant]--; h.open[tenant] == 0 {
+	h.open[tenant]--
+	if h.open[tenant] == 0 {
 		delete(h.open, tenant)
 	}
 }

@@ -87,7 +87,9 @@ func (c *pageCache) read(ctx context.Context, log *feed.Log, p *page) {
 	got, err := log.Read(ctx, p.key.tenant.stored, p.key.shard, p.key.after, p.key.kinds, feed.Limits{Messages: pageMessages, Bytes: pageBytes, Since: p.key.since})
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if p.Page, p.err = got, err; err != nil {
+	p.Page = got
+	p.err = err
+	if err != nil {
 		delete(c.pages, p.key)
 		return
 	}
@@ -98,7 +100,8 @@ func (c *pageCache) read(ctx context.Context, log *feed.Log, p *page) {
 			p.bytes += len(data)
 		}
 	}
-	c.order, c.bytes = append(c.order, p), c.bytes+p.bytes
+	c.order = append(c.order, p)
+	c.bytes += p.bytes
 	for c.bytes > maxCachedBytes {
 		c.dropFirstLocked()
 	}
@@ -117,7 +120,8 @@ func (c *pageCache) dropOld() {
 func (c *pageCache) dropFirstLocked() {
 	p := c.order[0]
 	c.order[0] = nil
-	c.order, c.bytes = c.order[1:], c.bytes-p.bytes
+	c.order = c.order[1:]
+	c.bytes -= p.bytes
 	if c.pages[p.key] == p {
 		delete(c.pages, p.key)
 	}

@@ -86,7 +86,8 @@ func (s *Socket) close(cause error) {
 	status := websocket.StatusPolicyViolation
 	switch {
 	case errors.Is(cause, context.Canceled):
-		status, reason = websocket.StatusNormalClosure, ""
+		status = websocket.StatusNormalClosure
+		reason = ""
 	case errors.Is(cause, ErrStopping):
 		status = websocket.StatusGoingAway
 	case verdict.Retry != "" || verdict.Kind == nil:

@@ -132,7 +132,8 @@ func (s *eventStream) run(ctx context.Context, f *Follower) error {
 				s.addBatch(b, f.Position()[b.Shard])
 			}
 		}
-		if cancel(); len(s.text) == 0 {
+		cancel()
+		if len(s.text) == 0 {
 			s.text = append(s.text, ": still here\n"...)
 			s.endEvent(true) // the id moves the client past the changes that were filtered out
 		}
@@ -149,10 +150,12 @@ func (s *eventStream) addBatch(b Batch, end changelog.Cursor) {
 				s.endEvent(len(s.position) <= maxShardsForEachID)
 			}
 			s.text = append(m.AppendCloudEvent(append(s.text, "data: "...)), '\n')
-			s.position[b.Shard], open = m.Cursor, true
+			s.position[b.Shard] = m.Cursor
+			open = true
 		}
 	}
-	if s.position[b.Shard] = end; open {
+	s.position[b.Shard] = end
+	if open {
 		s.endEvent(true)
 	}
 }
@@ -172,7 +175,8 @@ func (s *eventStream) flush(ctx context.Context) error {
 		return context.Cause(ctx)
 	}
 	_, err := s.w.Write(s.text)
-	if s.text = s.text[:0]; err != nil {
+	s.text = s.text[:0]
+	if err != nil {
 		return err
 	}
 	return s.control.Flush()

@@ -140,7 +140,8 @@ func (t *tenantLog) lease(ctx context.Context, log *feed.Log, kinds changelog.Ki
 		return ctx.Err()
 	}
 	for due := t.due(kinds); due != 0; due &= due - 1 {
-		kind, began := due&-due, time.Now()
+		kind := due & -due
+		began := time.Now()
 		if _, err := log.Register(ctx, feed.Reader{Tenant: t.stored, ID: uint64(kind), Service: changelog.Streams}, kind, leaseLength); err != nil {
 			return err
 		}
@@ -175,7 +176,8 @@ func (t *tenantLog) forgetLeases() {
 func (t *tenantLog) takeWanted() (kinds changelog.Kinds, followed bool) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	kinds, t.wanted = t.wanted, 0
+	kinds = t.wanted
+	t.wanted = 0
 	for f := range t.followers {
 		if f.live {
 			kinds |= f.kinds

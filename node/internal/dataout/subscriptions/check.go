@@ -29,7 +29,8 @@ func (s *Service) CheckSave(ctx context.Context, by *access.Principal, name stri
 		return r, err
 	}
 	d := old
-	d.Name, d.Record.RateLimit = name, 0
+	d.Name = name
+	d.Record.RateLimit = 0
 	if c.Filter == nil {
 		c.Filter = new("")
 	}

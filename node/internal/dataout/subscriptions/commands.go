@@ -65,7 +65,8 @@ func (s *shared) receiveCommands(ctx context.Context, d *definition, h *health) 
 		Connected:  func(resumed bool, expiry time.Duration) { s.noteSession(ctx, d, h, resumed, expiry) },
 		Subscribed: func() { report("", false) },
 		Handle: func(ctx context.Context, c target.Command) (refusal *feed.Message, err error) {
-			if refusal, err = submitter.Submit(ctx, c); err == nil {
+			refusal, err = submitter.Submit(ctx, c)
+			if err == nil {
 				report("", false)
 			}
 			return refusal, err
@@ -84,7 +85,8 @@ func (s *shared) receiveCommands(ctx context.Context, d *definition, h *health) 
 		if ctx.Err() != nil {
 			return
 		}
-		if report(err.Error(), true); time.Since(start) > maxBackoff {
+		report(err.Error(), true)
+		if time.Since(start) > maxBackoff {
 			pause = firstBackoff
 		}
 		if !timing.Sleep(ctx, pause) {

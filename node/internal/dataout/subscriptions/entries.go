@@ -29,7 +29,8 @@ func (s *shared) refresh() error {
 	defer s.mu.Unlock()
 	mark, err := s.o.Group.DefinitionsMark()
 	if err == nil && (s.entries == nil || mark != s.mark) {
-		if err = s.loadEntriesLocked(); err == nil {
+		err = s.loadEntriesLocked()
+		if err == nil {
 			s.mark = mark
 		}
 	}
@@ -51,7 +52,8 @@ func (s *shared) loadEntriesLocked() error {
 	if err != nil {
 		return err
 	}
-	old, changed := s.entries, false
+	old := s.entries
+	changed := false
 	s.entries = make(map[feed.Reader]*entry, len(all))
 	for _, d := range all {
 		e := old[d.reader()]
@@ -60,7 +62,8 @@ func (s *shared) loadEntriesLocked() error {
 		}
 		if e.definition.Revision != d.Revision {
 			e.stopDelivery()
-			e.definition, changed = d, true
+			e.definition = d
+			changed = true
 		}
 		s.entries[d.reader()] = e
 		delete(old, d.reader())
@@ -86,8 +89,11 @@ func (e *entry) stopDelivery() {
 // sender whenever the current one exits. The caller must hold s.mu.
 func (s *shared) startDeliveryLocked(e *entry) {
 	ctx, stop := context.WithCancel(s.running)
-	d, before, stopped := e.definition, e.stopped, make(chan struct{})
-	e.stop, e.stopped = stop, stopped
+	d := e.definition
+	before := e.stopped
+	stopped := make(chan struct{})
+	e.stop = stop
+	e.stopped = stopped
 	s.senders.Go(func() {
 		defer close(stopped)
 		if before != nil {

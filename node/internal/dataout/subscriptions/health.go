@@ -90,7 +90,8 @@ func (h *health) addLag(seconds float64) {
 func (h *health) describe(status *shardStatus) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	status.LastError, status.Failing = h.lastError, status.Failing || h.homeFailing
+	status.LastError = h.lastError
+	status.Failing = status.Failing || h.homeFailing
 	if len(h.lags) > 0 {
 		status.EarlierLag = new(h.lags[0])
 	}
@@ -138,9 +139,12 @@ func (s *Service) Figures() (all []Figures) {
 	suspended := s.o.Suspended()
 	for _, e := range s.listEntries() {
 		e.health.mu.Lock()
-		f, d := e.health.figures, &e.definition
+		f := e.health.figures
+		d := &e.definition
 		e.health.mu.Unlock()
-		f.Tenant, f.Name, f.Paused = access.Named(d.tenant), d.Name, d.Record.PauseReason != "" || suspended[d.tenant]
+		f.Tenant = access.Named(d.tenant)
+		f.Name = d.Name
+		f.Paused = d.Record.PauseReason != "" || suspended[d.tenant]
 		all = append(all, f)
 	}
 	return all

@@ -49,7 +49,8 @@ func (h *health) setHomeState(now time.Time, problem string, failing bool) (chan
 		h.lastError = &Problem{now.UTC().Truncate(time.Millisecond), problem}
 		h.figures.Failures++
 	}
-	changed, h.homeFailing = failing != h.homeFailing, failing
+	changed = failing != h.homeFailing
+	h.homeFailing = failing
 	return changed
 }
 

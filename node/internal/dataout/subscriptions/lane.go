@@ -87,16 +87,21 @@ func (l *lane) acknowledge(messages []feed.Message) {
 	}
 	l.cursor = messages[len(messages)-1].Cursor
 	l.tally.delivered += uint64(len(messages))
-	l.failed, l.stalls, l.goBack = false, 0, false
+	l.failed = false
+	l.stalls = 0
+	l.goBack = false
 }
 
 // makeDeadLetter gives up on m, the next message to deliver from this shard. It turns m into a dead letter and
 // advances the subscription's cursor past it.
 func (l *lane) makeDeadLetter(now time.Time, m *feed.Message, reason string) {
 	dead := newLetter(now, m, reason)
-	l.edits, l.editedBytes = append(l.edits, letterEdit{m.Cursor, dead}), l.editedBytes+dead.size()
+	l.edits = append(l.edits, letterEdit{m.Cursor, dead})
+	l.editedBytes += dead.size()
 	l.cursor, l.narrowUntil = m.Cursor, m.Cursor
-	l.failed, l.stalls, l.strikes = false, 0, 0
+	l.failed = false
+	l.stalls = 0
+	l.strikes = 0
 }
 
 // markRefusalProvisional marks the target's rejection of this shard's next message, at the given log position, as
@@ -104,7 +109,8 @@ func (l *lane) makeDeadLetter(now time.Time, m *feed.Message, reason string) {
 // markRefusalProvisional must be called before setAside turns the message into a dead letter.
 func (l *lane) markRefusalProvisional(now time.Time, at changelog.Cursor) {
 	if l.doubtSince.IsZero() {
-		l.doubtSince, l.beforeDoubt = now, l.cursor
+		l.doubtSince = now
+		l.beforeDoubt = l.cursor
 	}
 	l.resendable[at] = true
 }

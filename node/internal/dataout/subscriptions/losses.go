@@ -80,7 +80,9 @@ func lossesKey(r feed.Reader) []byte { return append(r.Key(), 0) }
 // which increases with each rewind.
 func (l *losses) add(generation uint64, gap span) {
 	if generation != l.generation || !gap.isSameGap(l.last) {
-		l.gaps, l.generation, l.last = l.gaps+1, generation, span{}
+		l.gaps++
+		l.generation = generation
+		l.last = span{}
 	}
 	if grown := l.last.join(gap); grown != l.last {
 		l.last, l.unraised = grown, l.unraised.join(gap)
@@ -122,11 +124,13 @@ func (s *shared) changeLosses(ctx context.Context, at owner.Here, r feed.Reader,
 	defer s.repairs[at.Shard()].Unlock()
 	p, found, placeErr := s.findPlace(at.Shard(), r)
 	old, err := s.loadLosses(at.Shard(), r)
-	if err = cmp.Or(placeErr, err); err != nil || !found {
+	err = cmp.Or(placeErr, err)
+	if err != nil || !found {
 		return err
 	}
 	changed := old
-	if change(&changed, p); changed == old {
+	change(&changed, p)
+	if changed == old {
 		return nil
 	}
 	// The lock must be held until the outcome of the write is known, even if ctx ends.

@@ -40,7 +40,8 @@ func (s *shared) mailAlarms(ctx context.Context, d *definition, h *health) {
 		<-ctx.Done()
 		return
 	}
-	home, r := s.homeOf(d), d.reader()
+	home := s.homeOf(d)
+	r := d.reader()
 	if _, err := s.o.Log.Place(ctx, r, home); err != nil { // after this call, the store has everything that the previous leader saved
 		return
 	}

@@ -73,7 +73,8 @@ func (s *Service) Update(ctx context.Context, by *access.Principal, name string,
 	}
 	var newSecret string
 	d, err := s.edit(ctx, by, name, func(d *definition) (err error) {
-		if err = by.Must(feed.ReadPermissions(d.Record.Kinds)); err == nil {
+		err = by.Must(feed.ReadPermissions(d.Record.Kinds))
+		if err == nil {
 			newSecret, err = s.applyChange(by, d, &c)
 		}
 		return err
@@ -94,7 +95,8 @@ func (s *Service) Update(ctx context.Context, by *access.Principal, name string,
 // applyChange validates the fields that are set in c, and writes them to the subscription's record in
 // d. If it generates a signing secret for a webhook, it returns that secret.
 func (s *shared) applyChange(by *access.Principal, d *definition, c *Change) (newSecret string, err error) {
-	r, before := &d.Record, d.Record
+	r := &d.Record
+	before := d.Record
 	if c.Kinds != nil {
 		kinds, err := changelog.ParseKinds(c.Kinds...)
 		if err != nil {
@@ -114,10 +116,12 @@ func (s *shared) applyChange(by *access.Principal, d *definition, c *Change) (ne
 	switch {
 	case c.Paused == nil:
 	case !*c.Paused:
-		r.PauseReason, r.PauseCode = "", ""
+		r.PauseReason = ""
+		r.PauseCode = ""
 	case r.PauseReason == "":
 		level := s.env.FormatLevel()
-		r.PauseReason, r.PauseCode = by.Actor()+" "+msgcode.PausedByUser.TextAt(level), msgcode.PausedByUser.At(level)
+		r.PauseReason = by.Actor() + " " + msgcode.PausedByUser.TextAt(level)
+		r.PauseCode = msgcode.PausedByUser.At(level)
 	}
 	if err := r.check(); err != nil {
 		return "", backend.Refuse(backend.ErrUnprocessable, "%v.", err)
@@ -155,7 +159,8 @@ func (s *shared) applyChange(by *access.Principal, d *definition, c *Change) (ne
 func (s *Service) edit(ctx context.Context, by *access.Principal, name string, change func(*definition) error) (d definition, err error) {
 	tenant := access.Stored(by.Tenant)
 	for range maxEditTries {
-		if d, err = s.find(tenant, name); err == nil {
+		d, err = s.find(tenant, name)
+		if err == nil {
 			err = change(&d)
 		}
 		if err != nil {
@@ -197,7 +202,8 @@ func (s *Service) Rewind(ctx context.Context, by *access.Principal, name string,
 	// Continue even if Seek fails: the shards that did move must restart their delivery, whether or not
 	// the others moved.
 	seekErr := s.o.Log.Seek(ctx, d.reader(), to)
-	if d, err = s.edit(ctx, by, name, func(d *definition) error { d.Record.RewoundTo = to.UTC(); return nil }); err == nil {
+	d, err = s.edit(ctx, by, name, func(d *definition) error { d.Record.RewoundTo = to.UTC(); return nil })
+	if err == nil {
 		s.notifyShards(ctx, d.tenant, d.Revision)
 	}
 	return d.present(), errors.Join(seekErr, err)
@@ -206,7 +212,8 @@ func (s *Service) Rewind(ctx context.Context, by *access.Principal, name string,
 // pauseForTarget pauses a subscription because its target has reported that it accepts no more
 // messages. It does nothing if the subscription has been changed since d was read.
 func (s *shared) pauseForTarget(ctx context.Context, d definition, reason string) {
-	d.Record.PauseReason, d.Record.PauseCode = reason, ""
+	d.Record.PauseReason = reason
+	d.Record.PauseCode = ""
 	_, err := kind.Put(ctx, s.o.Group, system.NodeIn(d.tenant), d.Name, d.Record, d.Revision)
 	if err != nil && ctx.Err() == nil && !errors.Is(err, backend.ErrConflict) && !errors.Is(err, backend.ErrNotFound) {
 		s.logger.Warn("a subscription cannot be paused", "tenant", access.Named(d.tenant), "subscription", d.Name, "error", err)

@@ -85,7 +85,9 @@ type letter struct {
 // message's data, so that the letter does not keep the whole batch in memory.
 func newLetter(now time.Time, m *feed.Message, reason string) *letter {
 	l := &letter{now, reason, *m}
-	if l.message.Data, l.message.Measurement = nil, nil; len(m.Data) <= maxKeptData {
+	l.message.Data = nil
+	l.message.Measurement = nil
+	if len(m.Data) <= maxKeptData {
 		l.message.Data = bytes.Clone(m.Data)
 	}
 	return l
@@ -117,8 +119,15 @@ func parseLetter(value []byte) (*letter, error) {
 	}
 	l := new(letter)
 	m := &l.message
-	l.answered, m.Time, m.Kind, m.Device = f.Time(), f.Time(), changelog.Kinds(f.Uvarint()), ids.Object(f.Uint64())
-	l.reason, m.ID, m.Source, m.Type, m.Endpoint = f.Text(), f.Text(), f.Text(), f.Text(), f.Text()
+	l.answered = f.Time()
+	m.Time = f.Time()
+	m.Kind = changelog.Kinds(f.Uvarint())
+	m.Device = ids.Object(f.Uint64())
+	l.reason = f.Text()
+	m.ID = f.Text()
+	m.Source = f.Text()
+	m.Type = f.Text()
+	m.Endpoint = f.Text()
 	m.Data = bytes.Clone(f.Rest())
 	if err := f.Err(); err != nil {
 		return nil, fmt.Errorf("subscriptions: cannot read a dead letter: %w", err)

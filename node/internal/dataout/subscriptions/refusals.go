@@ -16,24 +16,29 @@ import (
 func (s *schedule) handleRefusal(now time.Time, a *attempt, rest []feed.Message, refused *target.RefusedError) attemptOutcome {
 	l := a.lane
 	if among := min(refused.Among, len(rest)); among > 1 {
-		l.limit, l.narrowUntil = among/2, rest[among-1].Cursor
+		l.limit = among / 2
+		l.narrowUntil = rest[among-1].Cursor
 		return attemptOutcome{}
 	}
 	again := l.resendable[rest[0].Cursor]
-	if l.lastTry = l.lastTry && again; l.lastTry {
+	l.lastTry = l.lastTry && again
+	if l.lastTry {
 		delete(l.resendable, rest[0].Cursor)
 		l.makeDeadLetter(now, &rest[0], refused.Reason)
 		return attemptOutcome{}
 	}
 	s.heldUntil = time.Time{}
-	if s.refusals = min(s.refusals+1, maxRefusals); s.refusals == maxRefusals {
+	s.refusals = min(s.refusals+1, maxRefusals)
+	if s.refusals == maxRefusals {
 		s.retryRefused()
 		l.limit = 1
 		s.backOff(now, a)
 		return attemptOutcome{problem: fmt.Sprintf("the target rejected %d messages in a row, so they are retried instead of becoming dead letters: %s", maxRefusals, refused.Reason)}
 	}
 	if !s.halted {
-		s.failures, s.retryAt = 0, time.Time{} // the target has responded, so it is reachable
+		// The target has responded, so it is reachable.
+		s.failures = 0
+		s.retryAt = time.Time{}
 	}
 	// The messages after a rejected message are read again and may be sent again, so use shorter
 	// batches.
@@ -55,9 +60,12 @@ func (s *schedule) haltIfAllWasRefused(now time.Time, a *attempt) {
 	switch {
 	case s.refusals == 0 || s.isHolding() || slices.ContainsFunc(s.lanes, busy):
 	case s.refusals == 1:
-		s.heldUntil, s.holds, s.halted = now.Add(min(firstBackoff<<min(s.holds, 6), maxBackoff)), s.holds+1, true
+		s.heldUntil = now.Add(min(firstBackoff<<min(s.holds, 6), maxBackoff))
+		s.holds++
+		s.halted = true
 	case s.retryRefused():
-		s.refusals, s.halted = 0, true
+		s.refusals = 0
+		s.halted = true
 		s.backOff(now, a)
 	}
 }
@@ -67,7 +75,9 @@ func (s *schedule) isHolding() bool { return !s.heldUntil.IsZero() }
 // retryHeld makes a subscription resend its single rejected message now, instead of waiting for the end of
 // the pause that haltIfAllWasRefused has set.
 func (s *schedule) retryHeld() {
-	if s.heldUntil, s.refusals = (time.Time{}), 0; !s.retryRefused() {
+	s.heldUntil = (time.Time{})
+	s.refusals = 0
+	if !s.retryRefused() {
 		s.holds = 0 // another node has become the leader of the message's shard
 	}
 }
@@ -76,8 +86,11 @@ func (s *schedule) retryHeld() {
 // may have been at fault. It reports whether there were any such messages.
 func (s *schedule) retryRefused() (found bool) {
 	for _, l := range s.lanes {
-		if l.lastTry = false; !l.doubtSince.IsZero() {
-			l.goBack, l.unread, found = true, true, true
+		l.lastTry = false
+		if !l.doubtSince.IsZero() {
+			l.goBack = true
+			l.unread = true
+			found = true
 		}
 	}
 	return found

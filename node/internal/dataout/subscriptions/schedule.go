@@ -143,9 +143,12 @@ func (s *schedule) begin(now time.Time) (a *attempt, again time.Time) {
 // size against the subscription's rate limit.
 func (s *schedule) beginIn(now time.Time, l *lane) *attempt {
 	if l.goBack {
-		l.cursor, l.goBack, l.doubtSince = l.beforeDoubt, false, time.Time{}
+		l.cursor = l.beforeDoubt
+		l.goBack = false
+		l.doubtSince = time.Time{}
 	}
-	l.unread, l.inFlight = false, true
+	l.unread = false
+	l.inFlight = true
 	a := &attempt{lane: l, after: l.cursor, limit: min(l.limit, s.maxBatchSize(l)), began: now, probe: s.isFailing(), outage: s.outage}
 	s.probing = s.probing || a.probe
 	if s.rate > 0 {
@@ -200,16 +203,21 @@ func (s *schedule) timeFor(messages int) time.Duration {
 func (s *schedule) load(a *attempt, messages []feed.Message, next changelog.Cursor, more bool) (endsWithGap bool) {
 	if len(messages) > 0 && s.isHolding() && !a.lane.doubtSince.IsZero() { // resend the held message first, to preserve the order
 		s.retryHeld()
-		messages, next, more = nil, a.after, true
+		messages = nil
+		next = a.after
+		more = true
 	}
 	keep := s.countInTime(a.lane, messages[:min(len(messages), a.limit)])
 	if i := slices.IndexFunc(messages[:keep], func(m feed.Message) bool { return m.Type == feed.TypeGap }); i >= 0 {
-		keep, endsWithGap = i+1, true
+		keep = i + 1
+		endsWithGap = true
 	}
 	if keep < len(messages) {
 		messages, next, more = messages[:keep], messages[keep-1].Cursor, true
 	}
-	a.messages, a.next, a.more = messages, next, more
+	a.messages = messages
+	a.next = next
+	a.more = more
 	if !endsWithGap {
 		a.lane.sendingTo = next
 	}
@@ -222,13 +230,15 @@ func (s *schedule) load(a *attempt, messages []feed.Message, next changelog.Curs
 // target had acknowledged by then.
 func (s *schedule) abandon(now time.Time, a *attempt, n int) {
 	s.release(a, n)
-	a.lane.unread, a.lane.retryAt = true, now.Add(firstBackoff)
+	a.lane.unread = true
+	a.lane.retryAt = now.Add(firstBackoff)
 }
 
 // release marks an attempt as ended, and records that the target has accepted its first n messages. If
 // n is positive, the schedule's failure and rejection counters are reset.
 func (s *schedule) release(a *attempt, n int) {
-	a.lane.inFlight, a.lane.sendingTo = false, changelog.Cursor{}
+	a.lane.inFlight = false
+	a.lane.sendingTo = changelog.Cursor{}
 	s.probing = s.probing && !a.probe
 	if n == 0 {
 		return
@@ -238,7 +248,12 @@ func (s *schedule) release(a *attempt, n int) {
 	}
 	recovered := a.lane.failed
 	a.lane.acknowledge(a.messages[:n])
-	s.accepted, s.refusals, s.halted, s.holds, s.failures, s.retryAt = s.accepted+1, 0, false, 0, 0, time.Time{}
+	s.accepted++
+	s.refusals = 0
+	s.halted = false
+	s.holds = 0
+	s.failures = 0
+	s.retryAt = time.Time{}
 	for _, l := range s.lanes {
 		l.lastTry = l.lastTry || l.goBack
 		l.confirmRefusals()
@@ -259,7 +274,8 @@ func (s *schedule) finish(now time.Time, a *attempt, n int, err error) attemptOu
 		l.pace = int(min((time.Duration(n)*batchTime+took-1)/took, maxBatch))
 	}
 	if n == len(a.messages) {
-		l.cursor, l.unread = a.next, l.unread || a.more
+		l.cursor = a.next
+		l.unread = l.unread || a.more
 		if n > 0 && !a.more {
 			l.retryAt = a.began.Add(gatherTime)
 		}
@@ -294,14 +310,20 @@ func (s *schedule) finish(now time.Time, a *attempt, n int, err error) attemptOu
 // letter only if it repeatedly makes the target crash, because other failures may be due to the network or to
 // a part of the target.
 func (s *schedule) handleFailure(now time.Time, a *attempt, rest []feed.Message, err error) attemptOutcome {
-	l, reason := a.lane, fmt.Sprint(err)
+	l := a.lane
+	reason := fmt.Sprint(err)
 	_, crashed := errors.AsType[*target.CrashError](err)
 	alone := l.failed && s.accepted > l.acceptedAt && !s.isFailing()
-	l.failed, l.acceptedAt = true, s.accepted
+	l.failed = true
+	l.acceptedAt = s.accepted
 	if !alone {
 		s.backOff(now, a)
-	} else if l.limit, l.stalls = 1, min(l.stalls+1, maxStrikes); crashed && len(rest) == 1 {
-		l.strikes++
+	} else {
+		l.limit = 1
+		l.stalls = min(l.stalls+1, maxStrikes)
+		if crashed && len(rest) == 1 {
+			l.strikes++
+		}
 	}
 	if l.strikes == maxStrikes {
 		reason = fmt.Sprintf("delivery of this message failed %d times while other messages were delivered: %s", 1+maxStrikes, reason)
@@ -319,7 +341,8 @@ func (s *schedule) backOff(now time.Time, a *attempt) {
 		return
 	}
 	wait := min(firstBackoff<<min(s.failures, 6), maxBackoff)
-	s.failures, s.outage = s.failures+1, s.outage+1
+	s.failures++
+	s.outage++
 	for _, l := range s.lanes {
 		l.pace = 1 // the target may be slower after it recovers
 	}

@@ -55,14 +55,16 @@ func (s *shared) completeTarget(d *definition, c target.Config, removed []string
 	if err != nil && c.Type == old.Type && slices.ContainsFunc(d.Record.SecretNames, omitted) {
 		return target.Config{}, "", err
 	}
-	if c, err = c.KeepSecrets(old); err == nil {
+	c, err = c.KeepSecrets(old)
+	if err == nil {
 		if c.Type == "webhook" && c.Secret == "" && c.PreviousSecret == "" {
 			key := make([]byte, 32)
 			rand.Read(key) // crypto/rand.Read never fails
 			newSecret = "whsec_" + base64.StdEncoding.EncodeToString(key)
 			c.Secret = newSecret
 		}
-		if err = c.Check(s.o.Guard); err == nil {
+		err = c.Check(s.o.Guard)
+		if err == nil {
 			err = s.checkAtNode(d, &c)
 		}
 	}

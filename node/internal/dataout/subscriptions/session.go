@@ -96,7 +96,8 @@ func (s *shared) noteSession(ctx context.Context, d *definition, h *health, resu
 	old, err := s.loadSession(d, h)
 	b := &brokerSession{name: d.Record.CommandSession, expiry: expiry}
 	if old != nil {
-		if b.lostAt = old.lostAt; !resumed {
+		b.lostAt = old.lostAt
+		if !resumed {
 			b.lostAt = time.Now()
 			logger.Warn("the MQTT broker has lost the session for receiving commands; commands may have been lost")
 		}
@@ -105,7 +106,8 @@ func (s *shared) noteSession(ctx context.Context, d *definition, h *health, resu
 	if s.env.FormatLevel() < format.Fourth {
 		return
 	}
-	if err = cmp.Or(behind, err); err == nil {
+	err = cmp.Or(behind, err)
+	if err == nil {
 		err = s.saveSession(ctx, d, b)
 	}
 	if err == nil {

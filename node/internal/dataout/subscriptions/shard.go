@@ -167,7 +167,8 @@ func (s *sender) saveLane(ctx context.Context, led *ledShard) {
 	}
 	s.mu.Lock()
 	c, changed := led.lane.takeCheckpoint(time.Now())
-	gaps, again := led.gaps, !led.lane.doubtSince.IsZero()
+	gaps := led.gaps
+	again := !led.lane.doubtSince.IsZero()
 	led.gaps = nil
 	s.mu.Unlock()
 
@@ -225,7 +226,8 @@ func (s *shared) planDeadLetterWrites(shard ids.Shard, r feed.Reader, edits []le
 	if len(edits) == 0 {
 		return nil, span{}, nil
 	}
-	writes, sizes := map[changelog.Cursor][]byte{}, map[changelog.Cursor]int{}
+	writes = map[changelog.Cursor][]byte{}
+	sizes := map[changelog.Cursor]int{}
 	err = scanLetters(s.env.State, shard, r, func(at changelog.Cursor, value []byte) { sizes[at] = len(value) })
 	for _, e := range edits {
 		if e.letter == nil {
@@ -238,7 +240,8 @@ func (s *shared) planDeadLetterWrites(shard ids.Shard, r feed.Reader, edits []le
 	}
 	bytes := 0
 	for newer, at := range slices.SortedFunc(maps.Keys(sizes), func(a, b changelog.Cursor) int { return b.Compare(a) }) {
-		if bytes += sizes[at]; newer >= maxLetters || bytes > maxLettersBytes {
+		bytes += sizes[at]
+		if newer >= maxLetters || bytes > maxLettersBytes {
 			writes[at] = nil
 			discarded = discarded.join(span{at.Number, at.Number, "too many dead letters"})
 		}

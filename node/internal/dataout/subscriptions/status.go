@@ -41,8 +41,12 @@ type shardStatus struct {
 
 // add merges the status of the same subscription in another shard into s.
 func (s *shardStatus) add(other shardStatus) {
-	s.Lag, s.Failing, s.Dropped = max(s.Lag, other.Lag), s.Failing || other.Failing, s.Dropped || other.Dropped
-	s.Delivered, s.DeadLetters, s.Gaps = s.Delivered+other.Delivered, s.DeadLetters+other.DeadLetters, s.Gaps+other.Gaps
+	s.Lag = max(s.Lag, other.Lag)
+	s.Failing = s.Failing || other.Failing
+	s.Dropped = s.Dropped || other.Dropped
+	s.Delivered += other.Delivered
+	s.DeadLetters += other.DeadLetters
+	s.Gaps += other.Gaps
 	s.Warning = cmp.Or(s.Warning, other.Warning)
 	if e := other.LastError; e != nil && (s.LastError == nil || e.Time.After(s.LastError.Time)) {
 		s.LastError = e
@@ -111,7 +115,9 @@ func (s *shared) measureProgress(at owner.Here, p feed.Place) (status shardStatu
 			lost.add(p.Generation, gap) // include the gap before it is stored, because a full disk can prevent storing it
 		}
 	}
-	status.Delivered, status.Gaps, status.Dropped = c.tally.delivered, lost.gaps, gap.Reason == changelog.Trimmed.String()
+	status.Delivered = c.tally.delivered
+	status.Gaps = lost.gaps
+	status.Dropped = gap.Reason == changelog.Trimmed.String()
 	oldest, err := s.o.Log.OldestUnread(at, p.Reader.Tenant, c.cursor, p.Kinds)
 	if oldest.IsZero() {
 		status.Failing = false // the failed messages may be in a shard that another node has taken over
@@ -130,8 +136,12 @@ func currentProgress(e *entry, shard ids.Shard, p feed.Place) (c checkpoint, sen
 	if sender := e.sender; sender != nil {
 		sender.mu.Lock()
 		if led := sender.shards[shard]; led != nil && led.place.Generation == p.Generation {
-			c.cursor, c.tally, sendingTo, running = led.lane.cursor, led.lane.tally, led.lane.sendingTo, true
-			if failing = led.lane.stalls > 0; led.lane.goBack || sender.schedule.holds > 0 && !led.lane.doubtSince.IsZero() {
+			c.cursor = led.lane.cursor
+			c.tally = led.lane.tally
+			sendingTo = led.lane.sendingTo
+			running = true
+			failing = led.lane.stalls > 0
+			if led.lane.goBack || sender.schedule.holds > 0 && !led.lane.doubtSince.IsZero() {
 				c.cursor = led.lane.beforeDoubt
 			}
 		}

@@ -211,7 +211,8 @@ func (h *CommandHandler) handlePublish(ctx context.Context, p *paho.Publish, pre
 	// following commands.
 	refusals.topic = template{p.Topic + "/error"}
 	for range 2 {
-		if _, err = refusals.Send(ctx, []feed.Message{*refusal}); err == nil {
+		_, err = refusals.Send(ctx, []feed.Message{*refusal})
+		if err == nil {
 			return nil
 		}
 	}

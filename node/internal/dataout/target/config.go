@@ -279,7 +279,8 @@ func (c *Config) tlsConfig() *tls.Config {
 		return nil
 	}
 	config, _ := outbound.NewTLS(c.CA, c.Certificate, c.Key)
-	if config.ServerName = u.Hostname(); c.Verify == verifyCA {
+	config.ServerName = u.Hostname()
+	if c.Verify == verifyCA {
 		outbound.AcceptAnyName(config)
 	}
 	return config

@@ -107,7 +107,8 @@ func (c *Config) excerpt(text string) string {
 // withExcerpt appends a colon and an excerpt of the server's response (the argument words) to an error
 // message (the argument sentence). If the excerpt is empty, it returns the message unchanged.
 func (c *Config) withExcerpt(sentence, words string) string {
-	if words = c.excerpt(words); words != "" {
+	words = c.excerpt(words)
+	if words != "" {
 		return sentence + ": " + words
 	}
 	return sentence

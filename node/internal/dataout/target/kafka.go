@@ -147,7 +147,8 @@ func (t *kafkaTarget) connectKafka(l *link) (*kafkaClient, error) {
 	}
 	context.AfterFunc(l.life, client.Close)
 	if err := client.Ping(l.life); err != nil {
-		if err = t.explainKafka(err); err == errHungUp {
+		err = t.explainKafka(err)
+		if err == errHungUp {
 			err = errors.New("the broker closed the connection: check the credentials, and whether the broker requires TLS or SASL")
 		}
 		return nil, err

@@ -101,7 +101,8 @@ func (r *laneRun) record(i int, err error) {
 	case err == nil:
 		r.acknowledged[i] = true
 	case refused && i < r.end:
-		r.end, r.refusal = i, err
+		r.end = i
+		r.refusal = err
 	case !refused && r.failure == nil:
 		r.failure = err
 	}

@@ -143,11 +143,14 @@ func (r *redialer[C]) connectLocked(ctx context.Context, failuresBefore int64) (
 	l.life, l.end = context.WithCancelCause(r.life)
 	defer l.startResponseTimer().Stop()
 	defer context.AfterFunc(ctx, func() { l.end(errHungUp) })()
-	if client, err = r.connect(l); err == nil {
-		r.link, r.client = l, client
+	client, err = r.connect(l)
+	if err == nil {
+		r.link = l
+		r.client = client
 		return l, client, nil
 	}
-	if r.failure = l.fail(err); ctx.Err() != nil {
+	r.failure = l.fail(err)
+	if ctx.Err() != nil {
 		return nil, client, explainEnd(ctx)
 	}
 	r.failures.Add(1)

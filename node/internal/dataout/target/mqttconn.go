@@ -37,12 +37,15 @@ func (c *Config) connectMQTT(l *link, guard *outbound.Guard, options paho.Client
 		l.end(errors.New(mqttReason("the broker closed the connection", d.ReasonCode)))
 	}
 	connect.KeepAlive = mqttKeepAlive
-	connect.Username, connect.UsernameFlag = c.User, c.User != ""
-	connect.Password, connect.PasswordFlag = []byte(c.Password), c.Password != ""
+	connect.Username = c.User
+	connect.UsernameFlag = c.User != ""
+	connect.Password = []byte(c.Password)
+	connect.PasswordFlag = c.Password != ""
 
 	client := &mqttClient{Client: paho.NewClient(options), maxPacket: 1 << 28}
 	ack, err := client.Connect(l.life, &connect)
-	switch client.connack = ack; {
+	client.connack = ack
+	switch {
 	case ack != nil && (ack.ReasonCode == packets.ConnackBadUsernameOrPassword || ack.ReasonCode == packets.ConnackNotAuthorized):
 		return nil, errors.New("the broker rejected the credentials")
 	case ack != nil && ack.ReasonCode >= 0x80:

@@ -124,7 +124,8 @@ func (t *postgresTarget) Send(ctx context.Context, batch []feed.Message) (int, e
 		defer l.startResponseTimer().Stop()
 		err := execute(l.life, conn, columns, conn.insert)
 		if sqlState(err) == "42P01" { // undefined_table
-			if err = execute(l.life, conn, nil, strings.Split(fmt.Sprintf(createTables, t.prefix), ";")...); sqlState(err) != "" {
+			err = execute(l.life, conn, nil, strings.Split(fmt.Sprintf(createTables, t.prefix), ";")...)
+			if sqlState(err) != "" {
 				return 0, l.fail(fmt.Errorf("the database tables do not exist and cannot be created: %w", t.explainPostgres(err)))
 			}
 			if err == nil {

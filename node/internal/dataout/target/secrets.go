@@ -51,7 +51,8 @@ func (s Secrets) Without(names []string) Secrets {
 // Split returns a copy of the Config without its secrets, and the secrets separately. To recombine
 // them, set Config.Secrets.
 func (c Config) Split() (public Config, secrets Secrets) {
-	secrets, c.Secrets = c.Secrets, Secrets{}
+	secrets = c.Secrets
+	c.Secrets = Secrets{}
 	return c, secrets
 }
 
@@ -78,7 +79,8 @@ func (c Config) KeepSecrets(old Config) (Config, error) {
 	var kept Secrets
 	keep := func(wanted bool, field, note *string, value string) {
 		if wanted && *field == "" {
-			*field, *note = value, value
+			*field = value
+			*note = value
 		}
 	}
 	keep(c.Secret == "", &c.PreviousSecret, &kept.PreviousSecret, old.PreviousSecret)
@@ -92,7 +94,8 @@ func (c Config) KeepSecrets(old Config) (Config, error) {
 		return Config{}, fieldError("commandToken", "must be entered again because the command topic has changed")
 	}
 	if c.Headers == nil {
-		c.Headers, kept.Headers = old.Headers, old.Headers
+		c.Headers = old.Headers
+		kept.Headers = old.Headers
 	}
 	if names := kept.Names(); len(names) > 0 && !c.SameServer(old) {
 		return Config{}, fieldError(names[0], "must be entered again because the server has changed, and stored secrets are never sent to a different server")

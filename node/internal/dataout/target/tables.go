@@ -55,7 +55,8 @@ func encodeRows(batch []feed.Message) (parameters [][]byte, count int, refusal e
 	for i := range parameters {
 		parameters[i] = []byte{'{'}
 	}
-	messages, measurements := arrays(parameters[:messageColumns]), arrays(parameters[messageColumns:])
+	messages := arrays(parameters[:messageColumns])
+	measurements := arrays(parameters[messageColumns:])
 	for ; count < len(batch); count++ {
 		m := &batch[count]
 		var measured platform.Measurement

@@ -49,11 +49,13 @@ func (s topicSyntax) parse(text string) (t template, err error) {
 		case end < 0:
 			end = len(text)
 		case end == 0:
-			if end = strings.IndexByte(text, '}') + 1; !slices.Contains(placeholders, text[:end]) {
+			end = strings.IndexByte(text, '}') + 1
+			if !slices.Contains(placeholders, text[:end]) {
 				return nil, fieldError("topic", "%.40q is not a valid placeholder: it must be one of %s", cmp.Or(text[:end], text), strings.Join(placeholders, ", "))
 			}
 		}
-		t, text = append(t, text[:end]), text[end:]
+		t = append(t, text[:end])
+		text = text[end:]
 	}
 	return t, nil
 }

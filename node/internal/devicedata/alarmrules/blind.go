@@ -36,7 +36,8 @@ func (s *Service) Blind(ctx context.Context, name string, p backend.Page) (list 
 	if err != nil || b.set.Rule(name) == nil {
 		return list, err
 	}
-	a, skip := blindArgs{Rule: stored.Record}, int(min(p.Skip, math.MaxInt32/2))
+	a := blindArgs{Rule: stored.Record}
+	skip := int(min(p.Skip, math.MaxInt32/2))
 	if p.Cursor != "" {
 		if _, err := fmt.Sscanf(p.Cursor, "%d.%d", &a.In, &a.From); err != nil {
 			return list, backend.Refuse(backend.ErrBadRequest, "The cursor is not valid for this list.")
@@ -57,13 +58,15 @@ func (s *Service) Blind(ctx context.Context, name string, p backend.Page) (list 
 		if err != nil {
 			return list, err
 		}
-		list.Items, skip = append(list.Items, found[min(skip, len(found)):]...), max(0, skip-len(found))
+		list.Items = append(list.Items, found[min(skip, len(found)):]...)
+		skip = max(0, skip-len(found))
 		if len(list.Items) > p.Size {
 			list.Items, list.Cursor = list.Items[:p.Size], fmt.Sprintf("%d.%s", a.In, list.Items[p.Size].ID)
 			break
 		}
 		if len(found) < a.Limit {
-			a.In, a.From = a.In+1, 0
+			a.In++
+			a.From = 0
 		} else {
 			last, _ := ids.ParseObject(found[len(found)-1].ID) // findBlind formatted this ID, so it is valid
 			a.From = last.Endpoint() + 1
@@ -75,7 +78,9 @@ func (s *Service) Blind(ctx context.Context, name string, p backend.Page) (list 
 // findBlind returns up to a.Limit devices in one shard, starting at a.From, for which the rule cannot
 // be evaluated.
 func (s *Service) findBlind(ctx context.Context, at owner.Here, a *blindArgs) (found []BlindDevice, err error) {
-	r, now, last := a.Rule.prepare(), time.Now(), s.shards[at.Shard()].last()
+	r := a.Rule.prepare()
+	now := time.Now()
+	last := s.shards[at.Shard()].last()
 	if t := last.tallies[s.tenant][r.Name]; t != nil && t.Blind == 0 && !last.isSmall { // trust the last count, so the list may be as old as that count
 		return nil, nil
 	}

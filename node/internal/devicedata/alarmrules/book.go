@@ -87,12 +87,14 @@ func (s *Service) rulesInForce(now time.Time, tenant string) *alarmrule.Set {
 func (s *Service) readRuleSnapshot() (*book, error) {
 	s.reading.Lock()
 	defer s.reading.Unlock()
-	old, changed := &book{}, s.env.ProtocolsChanged(time.Now())
+	old := &book{}
+	changed := s.env.ProtocolsChanged(time.Now())
 	if cached, found := s.books.Load(s.tenant); found {
 		old = cached.(*cachedBook).book
 	}
 	var failed [3]error
-	b, tenant := &book{}, access.Named(s.tenant)
+	b := &book{}
+	tenant := access.Named(s.tenant)
 	b.rules, _, failed[0] = ruleKind.All(s.Group, tenant, old.rules)
 	b.shelves, _, failed[1] = shelfKind.All(s.Group, tenant, old.shelves)
 	b.floods, _, failed[2] = floodKind.All(s.Group, tenant, old.floods)
@@ -103,7 +105,10 @@ func (s *Service) readRuleSnapshot() (*book, error) {
 	for _, name := range names {
 		b.version = alarmrule.Hash(b.version, name, b.rules[name].Revision, b.shelves[name].Revision, b.floods[name].Revision)
 	}
-	if b.set, b.onSilence, b.observed = old.set, old.onSilence, old.observed; b.version != old.version {
+	b.set = old.set
+	b.onSilence = old.onSilence
+	b.observed = old.observed
+	if b.version != old.version {
 		b.prepare(names, s.labeller)
 	}
 	s.books.Store(s.tenant, &cachedBook{b, changed})
@@ -123,8 +128,10 @@ func (b *book) prepare(names []string, labeller func(*alarmrule.Definition) func
 	for _, name := range names {
 		r := new(b.rules[name].Record).prepare()
 		r.LabelOf = labeller(&r.Definition)
-		r.Shelves, r.Flooded = b.shelves[name].Record.Shelves, b.floods[name].Record.Ends
-		if rules = append(rules, r); r.Observes() {
+		r.Shelves = b.shelves[name].Record.Shelves
+		r.Flooded = b.floods[name].Record.Ends
+		rules = append(rules, r)
+		if r.Observes() {
 			b.observed = alarmrule.Hash(b.observed, r.Source(), r.Observe, r.Filter, r.Groups)
 		}
 	}
@@ -165,7 +172,8 @@ func (s *Service) readAllTenantsRules() (*library, error) {
 	tenants, err := s.Tenants()
 	for i := 0; i < len(tenants) && err == nil; i++ {
 		var b *book
-		if b, err = s.In(tenants[i]).readRuleSnapshot(); b.set != nil {
+		b, err = s.In(tenants[i]).readRuleSnapshot()
+		if b.set != nil {
 			l.books[tenants[i]] = b
 		}
 	}

@@ -35,7 +35,8 @@ func (s *Service) parse(ctx context.Context, members platform.Fragments, name st
 	if given, err := members.Text("name"); err == nil && given == "" {
 		members = members.With("name", jsontext.AppendString(nil, name))
 	}
-	if record.Rule, err = alarmrule.Parse(members.Without("status")); err == nil {
+	record.Rule, err = alarmrule.Parse(members.Without("status"))
+	if err == nil {
 		err = CheckPath(&record.Rule, s.env.ModelOf(s.tenant), s.env.ProtocolsOf(s.tenant))
 	}
 	if err != nil {
@@ -83,7 +84,8 @@ func resourceIn(registry *model.Registry, d *alarmrule.Definition) *model.Resour
 // CheckPath returns an error if the rule's resource is secret, or if the rule could never get a usable
 // reading from that resource.
 func CheckPath(d *alarmrule.Definition, registry *model.Registry, types *protocol.Set) error {
-	p, why := d.Path.First(), ""
+	p := d.Path.First()
+	why := ""
 	switch r := resourceIn(registry, d); {
 	case registry.Secret(d.Source().First()):
 		return jsonobject.Invalid("path", "%s cannot be used because it holds a secret, which an alarm could reveal", d.Source())
@@ -116,7 +118,8 @@ func (s *Service) Create(ctx context.Context, by *access.Principal, members plat
 	if name := record.Rule.Name; err == nil && b.rules[name].Revision != 0 {
 		err = backend.Refuse(backend.ErrConflict, "An alarm rule named %q already exists. Choose another name, or edit the existing rule.", name)
 	}
-	if err = cmp.Or(err, b.checkRuleLimits(&record.Rule)); err == nil {
+	err = cmp.Or(err, b.checkRuleLimits(&record.Rule))
+	if err == nil {
 		err = s.commitAndResetRule(ctx, by, b, record.Rule.Name, ruleKind.Creating(record.Rule.Name, record))
 	}
 	return s.showChanged(ctx, record.Rule.Name, err)
@@ -127,10 +130,12 @@ func (s *Service) Create(ctx context.Context, by *access.Principal, members plat
 func (s *Service) Replace(ctx context.Context, by *access.Principal, name string, members platform.Fragments) (Rule, error) {
 	b, stored, missing := s.find(name)
 	record, err := s.parse(ctx, members, name)
-	if err = cmp.Or(missing, err); err == nil && record.Rule.Name != name {
+	err = cmp.Or(missing, err)
+	if err == nil && record.Rule.Name != name {
 		err = backend.RefuseField(backend.ErrUnprocessable, "name", "the rule %q cannot be renamed, because its alarms are identified by its name. Create a new rule instead.", name)
 	}
-	if err = cmp.Or(err, b.checkRuleLimits(&record.Rule)); err == nil {
+	err = cmp.Or(err, b.checkRuleLimits(&record.Rule))
+	if err == nil {
 		record.Created = stored.Record.Created
 		_, err = ruleKind.Put(ctx, s.Group, by, name, record, 0)
 	}
@@ -149,10 +154,13 @@ func (b *book) checkRuleLimits(d *alarmrule.Definition) error {
 
 // CheckLimits returns backend.ErrLimit if a tenant that has the given rules, by name, has no room for the rule d.
 func CheckLimits(d *alarmrule.Definition, others map[string]alarmrule.Definition) error {
-	all, onResource, p := 1, 1, d.Source().First()
+	all := 1
+	onResource := 1
+	p := d.Source().First()
 	for name, other := range others {
 		if q := other.Source().First(); name != d.Name {
-			if all++; !p.IsRoot() && q.Object() == p.Object() && q.Resource() == p.Resource() && other.Field == d.Field {
+			all++
+			if !p.IsRoot() && q.Object() == p.Object() && q.Resource() == p.Resource() && other.Field == d.Field {
 				onResource++
 			}
 		}
@@ -224,7 +232,8 @@ func (s *Service) shelve(ctx context.Context, _ owner.Here, by *access.Principal
 	s.shelving.Lock()
 	defer s.shelving.Unlock()
 	b, _, err := s.find(a.Rule)
-	now, stored := time.Now().UTC().Truncate(time.Millisecond), b.shelves[a.Rule]
+	now := time.Now().UTC().Truncate(time.Millisecond)
+	stored := b.shelves[a.Rule]
 	before := currentShelves(stored.Record.Shelves, now)
 	shelves := slices.DeleteFunc(slices.Clone(before), func(one alarmrule.Shelf) bool { return one.Device == a.Device })
 	switch {
@@ -253,10 +262,12 @@ func ParseShelving(body []byte) (s Shelving, err error) {
 		return s, err
 	}
 	err = jsonobject.Read(members, func(r *jsonobject.Reader) {
-		if alarmrule.ReadDuration(r, "for", &s.For); !r.Gives("for") {
+		alarmrule.ReadDuration(r, "for", &s.For)
+		if !r.Gives("for") {
 			r.Fail("for", `must be a duration such as "8h", or "0s" to end the shelving period`)
 		}
-		if r.Text("deviceId", &s.Device); members.Get("deviceId") != nil && strings.Trim(s.Device, "0") == "" {
+		r.Text("deviceId", &s.Device)
+		if members.Get("deviceId") != nil && strings.Trim(s.Device, "0") == "" {
 			r.Fail("deviceId", "must be the ID of a device; omit the field to shelve the rule for all devices")
 		}
 	})

@@ -54,8 +54,10 @@ func (d *device) fail(err error) { d.err = cmp.Or(d.err, err) }
 func (d *device) registration() *endpoint.Registration {
 	if d.whole == nil {
 		r, err := endpoint.ParseRegistration(d.record)
-		if d.whole = r; err != nil {
-			d.whole, d.err = new(endpoint.Registration), err
+		d.whole = r
+		if err != nil {
+			d.whole = new(endpoint.Registration)
+			d.err = err
 		}
 	}
 	return d.whole
@@ -196,10 +198,13 @@ func (s *Service) newScan(shard ids.Shard, from ids.Endpoint) (*scan, error) {
 // chunk calls visit for each of the next scanChunk devices. If visit returns false, the whole scan
 // ends. The *device is reused, and is valid only during the call.
 func (s *scan) chunk(visit func(*device) bool) error {
-	from, read := s.next, 0
-	s.next, s.contacts = nil, s.contacts[:0]
+	from := s.next
+	read := 0
+	s.next = nil
+	s.contacts = s.contacts[:0]
 	err := s.env.State.Scan(s.shard, wire.ClassContact, from, nil, false, func(key, record []byte) bool {
-		if read++; read > scanChunk {
+		read++
+		if read > scanChunk {
 			s.next = slices.Clone(key)
 		} else {
 			s.contacts = append(binary.AppendUvarint(append(s.contacts, key...), uint64(len(record))), record...)
@@ -212,7 +217,8 @@ func (s *scan) chunk(visit func(*device) bool) error {
 	contacts := wire.NewFields(s.contacts)
 	err = s.env.State.Scan(s.shard, wire.ClassRegistration, from, s.next, false, func(key, record []byte) bool {
 		for contacts.Len() > 0 && bytes.Compare(contacts.Peek()[:8], key) <= 0 {
-			id, contact := contacts.Uint64(), contacts.Bytes()
+			id := contacts.Uint64()
+			contact := contacts.Bytes()
 			if id == binary.BigEndian.Uint64(key) && s.load(ids.Endpoint(id), contact, record) && (!visit(&s.device) || s.err != nil) {
 				s.next = nil
 				return false
@@ -227,7 +233,9 @@ func (s *scan) chunk(visit func(*device) bool) error {
 // records. It returns false if a record is damaged. Such a device can be skipped, because the server cannot
 // serve it either.
 func (d *device) load(id ids.Endpoint, contact, registration []byte) bool {
-	d.id, d.record, d.lazily = id, registration, lazily{}
+	d.id = id
+	d.record = registration
+	d.lazily = lazily{}
 	if d.contact.Parse(contact) != nil || d.glimpse.Parse(registration) != nil {
 		return false
 	}

@@ -42,9 +42,11 @@ func floodedCells(ends map[string]time.Time) []string {
 // The shards hold back the alarms of individual silent devices until this decision is made. Once the stored
 // floods are up to date, decideFloods tells the shards to proceed with the devices that it has counted.
 func (s *Service) decideFloods(ctx context.Context, at owner.Here, b *book, rules []*alarmrule.Rule, h *tenantTaskState) error {
-	parts, now := s.gatherCells(ctx, b, rules), time.Now().UTC().Truncate(time.Millisecond)
+	parts := s.gatherCells(ctx, b, rules)
+	now := time.Now().UTC().Truncate(time.Millisecond)
 	var edits []system.Edit
-	known, floods := now, map[string]alarmrule.Flood{}
+	known := now
+	floods := map[string]alarmrule.Flood{}
 	for _, r := range rules {
 		total, lacking := sum(parts, r.Name, b.rules[r.Name].Revision)
 		if lacking > 0 && now.Sub(h.complete) < longestSilencePause { // wait only this long, so that a lost shard does not block all others
@@ -141,7 +143,8 @@ func floodText(r *alarmrule.Rule, cells []string, total *tally) string {
 // outage of devices. It clears the mass outage alarms of all other rules. The alarms are on the tenant's
 // connector device, the inventory entry that represents the server.
 func (s *Service) setFloodAlarms(ctx context.Context, at owner.Here, floods map[string]alarmrule.Flood) error {
-	connector, now := s.env.Key.Connector(s.tenant), time.Now()
+	connector := s.env.Key.Connector(s.tenant)
+	now := time.Now()
 	open, err := openAlarms(s.env, s.tenant, connector)
 	byRule := map[string]*series.Alarm{}
 	for name := range floods {
@@ -186,7 +189,9 @@ var raiseMethod = owner.NewVoid("raiseSilence", owner.Again, func(s *Service, _ 
 func (s *shardState) raiseDeferredAlarms(ctx context.Context, at owner.Here) error {
 	for key, value := range s.decided.Range {
 		s.decided.Delete(key)
-		tenant, a, next := key.(string), value.(*raiseArgs), *s.last()
+		tenant := key.(string)
+		a := value.(*raiseArgs)
+		next := *s.last()
 		var ready []ids.Endpoint
 		var waiting []dueDevice
 		for _, d := range next.due[tenant] {

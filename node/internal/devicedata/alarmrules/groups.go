@@ -49,7 +49,8 @@ func (s *Service) refreshRuleGroups(ctx context.Context, b *book) error {
 // followRenames looks for a rename of each group name in a filter that selects fewer groups than before. If the
 // name still selects other groups, only the groups that this node has seen with that name are examined.
 func (s *Service) followRenames(ctx context.Context, filter *words.Search, before, now words.Groups) (err error) {
-	history, selected := s.groupHistories[s.tenant], selectedGroups(now)
+	history := s.groupHistories[s.tenant]
+	selected := selectedGroups(now)
 	for _, v := range filter.GroupValues() {
 		name := v.Name()
 		if len(before[name]) > 0 && len(now[name]) == 0 {
@@ -115,7 +116,8 @@ func (s *Service) watchOlderNodes(ctx context.Context, tenants []string, rulesOf
 	next := make(map[string]*book, len(tenants))
 	for _, tenant := range tenants {
 		before, now := seen[tenant], rulesOf(tenant)
-		if next[tenant] = now; before == nil || before.version == now.version {
+		next[tenant] = now
+		if before == nil || before.version == now.version {
 			continue
 		}
 		for _, r := range now.set.Rules() {

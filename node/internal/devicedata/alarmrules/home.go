@@ -50,7 +50,8 @@ func (s *Service) runTenantTasks(ctx context.Context) {
 				led[tenant] = h
 			}
 		}
-		homes, seen = led, s.watchOlderNodes(ctx, tenants, l.of, seen)
+		homes = led
+		seen = s.watchOlderNodes(ctx, tenants, l.of, seen)
 	}
 }
 
@@ -67,7 +68,8 @@ func (s *Service) runDueTenantTasks(ctx context.Context, at owner.Here, b *book,
 	}
 	if (len(rules) > 0 || !h.isQuiet) && !now.Before(h.nextFloods) {
 		failed := s.decideFloods(ctx, at, b, rules, h)
-		h.isQuiet, h.nextFloods = len(rules) == 0 && failed == nil, now.Add(min(wholeRest*time.Since(now), groupsEvery))
+		h.isQuiet = len(rules) == 0 && failed == nil
+		h.nextFloods = now.Add(min(wholeRest*time.Since(now), groupsEvery))
 		err = cmp.Or(err, failed)
 	}
 	return err

@@ -37,7 +37,8 @@ func (s *Service) labeller(d *alarmrule.Definition) func(lwm2m.Path) alarmrule.L
 		cache.mu.Lock()
 		defer cache.mu.Unlock()
 		if cache.byPath == nil || cache.changed != changed {
-			cache.changed, cache.byPath = changed, map[lwm2m.Path]alarmrule.Label{}
+			cache.changed = changed
+			cache.byPath = map[lwm2m.Path]alarmrule.Label{}
 		}
 		label, found := cache.byPath[p]
 		if !found {
@@ -54,7 +55,8 @@ func (s *Service) labeller(d *alarmrule.Definition) func(lwm2m.Path) alarmrule.L
 // path p. The unit is that of the measurement series to which the value is mapped or, failing that, the
 // unit in the resource's definition.
 func (s *Service) labelOf(d *alarmrule.Definition, p lwm2m.Path) (l alarmrule.Label) {
-	models, instance := s.env.ModelOf(s.tenant), ""
+	models := s.env.ModelOf(s.tenant)
+	instance := ""
 	if p.Instance() > 0 {
 		instance = strconv.Itoa(int(p.Instance()))
 	}
@@ -67,7 +69,8 @@ func (s *Service) labelOf(d *alarmrule.Definition, p lwm2m.Path) (l alarmrule.La
 		to = r.Mapping
 	}
 	if d.Field != "" {
-		if l = s.fieldLabel(d.Field, objectName, to); d.Path.HasStar() {
+		l = s.fieldLabel(d.Field, objectName, to)
+		if d.Path.HasStar() {
 			l.Name = strings.TrimSpace(l.Name + " " + instance)
 		}
 		return l

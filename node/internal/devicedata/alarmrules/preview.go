@@ -81,8 +81,12 @@ func (p *Preview) warn(format string, args ...any) {
 }
 
 func (p *Preview) add(part *Preview) {
-	p.Devices, p.Blind, p.Tested = p.Devices+part.Devices, p.Blind+part.Blind, p.Tested+part.Tested
-	p.WithoutHistory, p.Total, p.Series = p.WithoutHistory+part.WithoutHistory, p.Total+part.Total, cmp.Or(p.Series, part.Series)
+	p.Devices += part.Devices
+	p.Blind += part.Blind
+	p.Tested += part.Tested
+	p.WithoutHistory += part.WithoutHistory
+	p.Total += part.Total
+	p.Series = cmp.Or(p.Series, part.Series)
 	p.AtOnce += part.AtOnce
 	p.BlindDevices = append(p.BlindDevices, part.BlindDevices[:min(len(part.BlindDevices), MaxListedBlind-len(p.BlindDevices))]...)
 	for _, text := range part.Warnings {
@@ -100,13 +104,15 @@ func (p *Preview) addAlarms(list []PreviewAlarm) {
 // previewShard computes one shard's part of a preview, from the devices in that shard that the rule
 // applies to.
 func (s *Service) previewShard(ctx context.Context, at owner.Here, a *previewArgs) (part Preview, err error) {
-	r, now := a.Rule.prepare(), time.Now()
+	r := a.Rule.prepare()
+	now := time.Now()
 	err = s.Data.In(s.tenant).Replay(ctx, at, func(stored *telemetry.Replay) error {
 		t := previewRun{s, a, r, stored, &part}
 		return s.eachInScope(ctx, at.Shard(), 0, r, func(d *device) bool {
 			part.Devices++
 			if why, p := r.BlindFor(d, now, d.isObserved); why != "" {
-				if part.Blind++; part.Blind <= MaxListedBlind {
+				part.Blind++
+				if part.Blind <= MaxListedBlind {
 					part.BlindDevices = append(part.BlindDevices, s.explainBlind(r, d, why, p))
 				}
 			}
@@ -138,7 +144,8 @@ type previewRun struct {
 func (t *previewRun) replayHistory(now time.Time, d *device) []alarmrule.Fragment {
 	var values []alarmrule.Value
 	if t.rule.Measure != alarmrule.OfSilence {
-		if values = t.readHistory(d); len(values) == 0 {
+		values = t.readHistory(d)
+		if len(values) == 0 {
 			t.part.WithoutHistory++
 			return nil
 		}
@@ -168,12 +175,15 @@ func (t *previewRun) testLastValues(now time.Time, d *device, replayed []alarmru
 }
 
 func (t *previewRun) listAlarms(d *device, alarms []alarmrule.Fragment, byLastValue bool) {
-	if t.part.Total += len(alarms); len(alarms) > 0 {
-		list, name := make([]PreviewAlarm, len(alarms)), d.name()
+	t.part.Total += len(alarms)
+	if len(alarms) > 0 {
+		list := make([]PreviewAlarm, len(alarms))
+		name := d.name()
 		for i, f := range alarms {
 			list[i] = PreviewAlarm{d.ID().String(), name, f.Path, f.Raised, f.Worst, f.Cleared, byLastValue}
 		}
-		if t.part.Alarms = append(t.part.Alarms, list...); len(t.part.Alarms) > 2*MaxListed {
+		t.part.Alarms = append(t.part.Alarms, list...)
+		if len(t.part.Alarms) > 2*MaxListed {
 			t.part.addAlarms(nil) // sort in batches; sorting per device would be slow if a whole fleet raises alarms
 		}
 	}
@@ -194,13 +204,15 @@ func (t *previewRun) readHistory(d *device) (values []alarmrule.Value) {
 		return reading.TimeOf(stamp, time.UnixMilli(stored))
 	}
 	hasRoom := func() bool {
-		if read++; read == MaxReadings {
+		read++
+		if read == MaxReadings {
 			t.part.warn("For some devices, only the newest %d measurements or events were read.", MaxReadings)
 		}
 		return read < MaxReadings
 	}
 	leadTime, leadReadings := t.rule.LeadIn()
-	from, recent := t.args.From.Add(-maxRange), 0
+	from := t.args.From.Add(-maxRange)
+	recent := 0
 	// isNeeded is called before each record is used, newest first. One reading has valuesEach values.
 	isNeeded := func(at int64, valuesEach int) bool {
 		if at >= t.args.From.UnixMilli() {
@@ -261,7 +273,8 @@ func (t *previewRun) recordedPaths(d *device) map[[3]string]lwm2m.Path {
 	if t.rule.Field != "" {
 		for _, f := range d.LastFields() {
 			if c := f.Column; t.rule.ReadsField(f.Key) && c.Series != "" {
-				paths[[3]string{c.Type, c.Fragment, c.Series}], t.part.Series = f.Path, cmp.Or(t.part.Series, c.Fragment+"."+c.Series)
+				paths[[3]string{c.Type, c.Fragment, c.Series}] = f.Path
+				t.part.Series = cmp.Or(t.part.Series, c.Fragment+"."+c.Series)
 			}
 		}
 		return paths
@@ -271,7 +284,8 @@ func (t *previewRun) recordedPaths(d *device) map[[3]string]lwm2m.Path {
 			continue
 		}
 		if column, found := t.columnOf(v.Path, d.registration()); found {
-			if paths[column.key] = v.Path; !t.rule.Path.HasStar() {
+			paths[column.key] = v.Path
+			if !t.rule.Path.HasStar() {
 				column.plain = column.key[1] + "." + column.key[2]
 			}
 			t.part.Series = cmp.Or(t.part.Series, column.plain)
@@ -296,7 +310,8 @@ func (s *Service) columnOf(p lwm2m.Path, r *endpoint.Registration) (c column, fo
 	}
 	to := resource.Mapping.Measurement
 	fragment, name := types.SeriesName(to, p, true)
-	c.key[0], c.plain = protocol.Expand(to.Type, p.Instance()), fragment+"."+name
+	c.key[0] = protocol.Expand(to.Type, p.Instance())
+	c.plain = fragment + "." + name
 	c.key[1], c.key[2] = types.SeriesName(to, p, r.IsFirstInstance(p))
 	return c, true
 }

@@ -80,7 +80,9 @@ func (s *Service) describe(b *book, name string, parts []tallies) Rule {
 	}
 	if b.set.Rule(name) != nil {
 		total, lacking := sum(parts, name, b.rules[name].Revision)
-		status.Counts, status.AsOf, status.Counting = total.Counts, total.AsOf.UTC().Truncate(time.Millisecond), lacking
+		status.Counts = total.Counts
+		status.AsOf = total.AsOf.UTC().Truncate(time.Millisecond)
+		status.Counting = lacking
 	}
 	return Rule{record.Rule, status}
 }
@@ -130,7 +132,8 @@ type tallies map[string]*tally
 // sum adds up the device and alarm counts of the named alarm rule over all shards. The result lacking is the
 // number of shards that have no counts for this revision of the rule.
 func sum(parts []tallies, name string, revision uint64) (total tally, lacking int) {
-	total.Expected, total.Missing = map[string]int{}, map[string]int{}
+	total.Expected = map[string]int{}
+	total.Missing = map[string]int{}
 	for _, part := range parts {
 		t := part[name]
 		if t == nil || t.Revision != revision {
@@ -182,11 +185,13 @@ func (s *Service) count(ctx context.Context, at owner.Here, a *countArgs) (talli
 	if a.Wait > 0 {
 		s.awaitSweep(ctx, at.Shard(), a)
 	}
-	part, last := tallies{}, s.shards[at.Shard()].last()
+	part := tallies{}
+	last := s.shards[at.Shard()].last()
 	for name, t := range last.tallies[s.tenant] {
 		part[name] = &tally{Counts: t.Counts, Revision: t.Revision, AsOf: t.AsOf, Due: len(last.due[s.tenant]), Expected: map[string]int{}}
 		for _, cell := range a.Cells {
-			part[name].Missing, part[name].Expected[cell] = t.Missing, t.Expected[cell]
+			part[name].Missing = t.Missing
+			part[name].Expected[cell] = t.Expected[cell]
 		}
 	}
 	return part, nil
@@ -198,7 +203,8 @@ func (s *Service) count(ctx context.Context, at owner.Here, a *countArgs) (talli
 func (s *Service) awaitSweep(ctx context.Context, shard ids.Shard, a *countArgs) {
 	ctx, cancel := context.WithTimeout(ctx, a.Wait)
 	defer cancel()
-	state, asked := &s.shards[shard], time.Now()
+	state := &s.shards[shard]
+	asked := time.Now()
 	if state.last().isSmall {
 		state.recount.Store(true)
 	}
@@ -206,7 +212,8 @@ func (s *Service) awaitSweep(ctx context.Context, shard ids.Shard, a *countArgs)
 		if last := state.last(); last.library.of(s.tenant).version == a.Version && (!last.isSmall || !last.lastWhole.Before(asked)) {
 			return
 		}
-		if s.sweeper.Wake(shard); !timing.Sleep(ctx, pause) {
+		s.sweeper.Wake(shard)
+		if !timing.Sleep(ctx, pause) {
 			return
 		}
 	}

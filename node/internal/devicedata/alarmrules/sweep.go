@@ -79,14 +79,18 @@ func (s *Service) sweep(ctx context.Context, at owner.Here) (next time.Time, err
 		return time.Now().Add(wholeEvery), err
 	}
 	recount := state.recount.Swap(false)
-	now, last := time.Now(), state.last()
+	now := time.Now()
+	last := state.last()
 	l, err := s.readAllTenantsRules()
-	if next = now.Add(lookEvery); err != nil || s.requireLevel() != nil {
+	next = now.Add(lookEvery)
+	if err != nil || s.requireLevel() != nil {
 		return next, err
 	}
 	isFirstRule := len(last.library.books) == 0 && len(l.books) > 0
 	p := sweepRun{Service: s, at: at, before: last, swept: *last, isWhole: recount || isFirstRule || !now.Before(last.nextWhole)}
-	p.lead, p.library, p.began = ctx, l, now
+	p.lead = ctx
+	p.library = l
+	p.began = now
 	if !p.plan() {
 		return next, nil
 	}
@@ -127,16 +131,20 @@ type scope struct {
 // it chooses only the rules that detect silent devices, if their scan is due.
 func (p *sweepRun) plan() bool {
 	isSilenceDue := !p.began.Before(p.nextSilence)
-	p.scopes, p.tallies, p.due = map[string]*scope{}, map[string]tallies{}, map[string][]dueDevice{}
+	p.scopes = map[string]*scope{}
+	p.tallies = map[string]tallies{}
+	p.due = map[string][]dueDevice{}
 	for _, books := range []map[string]*book{p.before.library.books, p.library.books} {
 		for tenant := range books {
 			if p.tallies[tenant] != nil {
 				continue
 			}
-			b, old := p.library.of(tenant), p.before.library.of(tenant)
+			b := p.library.of(tenant)
+			old := p.before.library.of(tenant)
 			sc := &scope{book: b, judged: b.set.Rules(), reobserves: p.before.lead != nil && b.observed != old.observed}
 			sc.isWhole = p.isWhole || b.version != old.version || hasShelfEnded(b.set, p.before.began, p.began)
-			if p.tallies[tenant] = (tallies{}); !sc.isWhole {
+			p.tallies[tenant] = (tallies{})
+			if !sc.isWhole {
 				sc.judged = b.onSilence
 				maps.Copy(p.tallies[tenant], p.before.tallies[tenant])
 			}
@@ -197,7 +205,8 @@ func (p *sweepRun) schedule(worked time.Duration) {
 		}
 	}
 	p.isSmall = p.size*led <= smallFleet && len(p.scopes) > 0
-	if worked *= time.Duration(led); p.isSmall { // for a small fleet, a long time only means that the machine stalled
+	worked *= time.Duration(led)
+	if p.isSmall { // for a small fleet, a long time only means that the machine stalled
 		worked = 0
 	}
 	hadOnlySilence := true
@@ -239,7 +248,8 @@ func (p *sweepRun) visit(d *device) bool {
 	p.judge.KeepOnly(sc.set)
 	sc.hasOrphans = sc.hasOrphans || hasChanged()
 	for _, r := range sc.judged {
-		if p.judge.Review(r); r.InScope(d) {
+		p.judge.Review(r)
+		if r.InScope(d) {
 			p.count(r, d)
 		}
 	}
@@ -267,7 +277,8 @@ func (p *sweepRun) count(r *alarmrule.Rule, d *device) {
 	isMissing := r.IsMissing(&d.facts, p.began)
 	for _, cell := range [...]string{alarmrule.WholeScope, radiocell.Of(d.glimpse.Fragments)} {
 		if cell != "" {
-			if t.Expected[cell]++; isMissing {
+			t.Expected[cell]++
+			if isMissing {
 				t.Missing[cell]++
 			}
 		}
@@ -296,7 +307,8 @@ func (s *Service) reviewStaleDevices(ctx context.Context, at owner.Here, sc *sco
 		review.Complete = err == nil && version == sc.version // otherwise a later sweep clears the state of unknown rules
 	}
 	stale := sc.stale
-	sc.stale, sc.hasOrphans = nil, false
+	sc.stale = nil
+	sc.hasOrphans = false
 	return reviewAll(ctx, at, stale, review)
 }
 
@@ -304,7 +316,8 @@ func (s *Service) reviewStaleDevices(ctx context.Context, at owner.Here, sc *sco
 // devices at a time and waits for each batch. It stops after the first batch that has an error.
 func reviewAll(ctx context.Context, at owner.Here, devices []ids.Endpoint, review endpoint.ReviewRules) (err error) {
 	for some := range slices.Chunk(devices, reviewBatchSize) {
-		done, ev := make(chan error, len(some)), review
+		done := make(chan error, len(some))
+		ev := review
 		ev.Reply = func(err error) { done <- err }
 		for _, id := range some {
 			if err := at.Post(id, &ev); err != nil {

@@ -64,8 +64,10 @@ func (s *Service) prepare(ctx context.Context, q Query, l *limits) (*computation
 		c.expected = append(c.expected, c.plan.Periods[i].Expected)
 		allExpected += c.plan.Periods[i].Expected
 	}
-	if c.rowNames = c.periodNames; q.SumPeriods {
-		c.rowNames, c.expected = []string{q.RangeName()}, []int{allExpected}
+	c.rowNames = c.periodNames
+	if q.SumPeriods {
+		c.rowNames = []string{q.RangeName()}
+		c.expected = []int{allExpected}
 	}
 	// In the order words.New, no device moves between the pages of the search.
 	search := words.Search{Words: q.Search.Words, Order: words.New, NamesOnly: true, WithAttributes: q.Search.WithAttributes}
@@ -244,7 +246,8 @@ func (c *computation) sumPeriods(ctx context.Context, block []device, all []Devi
 	for i := range all {
 		sum := c.plan.Sum(all[i].Periods)
 		if c.plan.Kind == metering.Total && len(c.plan.Periods) > 1 && sum.Flags&metering.Gap != 0 {
-			withGaps, indexes = append(withGaps, block[i]), append(indexes, i)
+			withGaps = append(withGaps, block[i])
+			indexes = append(indexes, i)
 		}
 		all[i].Periods = []metering.Result{sum}
 	}
@@ -264,7 +267,8 @@ func (c *computation) readBlock(ctx context.Context, block []device, plan *meter
 	index := make(map[ids.Object]int, len(block))
 	list := make([]ids.Object, len(block))
 	for i := range block {
-		index[block[i].id], list[i] = i, block[i].id
+		index[block[i].id] = i
+		list[i] = block[i].id
 	}
 	results := make([]DeviceResults, len(block))
 	perCall := min(MaxDevicesPerCall, MaxResultsPerCall/len(c.tallies))

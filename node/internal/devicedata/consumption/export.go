@@ -65,7 +65,8 @@ func (s *Service) export(ctx context.Context, w io.Writer, q Query, format strin
 	}
 	if q.ByGroup {
 		f.header = groupColumns
-		if err = c.groupRows(ctx, f.addGroupRow); err == nil {
+		err = c.groupRows(ctx, f.addGroupRow)
+		if err == nil {
 			err = c.summaryRows(f.addGroupRow)
 		}
 	} else {
@@ -105,7 +106,8 @@ type exportFile struct {
 }
 
 func (f *exportFile) setAttributeColumns(names []string) {
-	f.attributeNames, f.header = names, slices.Clone(deviceColumns)
+	f.attributeNames = names
+	f.header = slices.Clone(deviceColumns)
 	if f.withReadings {
 		f.header = append(f.header, readingColumns...)
 	}

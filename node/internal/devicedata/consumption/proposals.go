@@ -96,7 +96,8 @@ func (s *Service) Propose(ctx context.Context, selected Devices) (Proposals, err
 	if err != nil {
 		return result, err
 	}
-	result.Devices, result.Sampled = total, len(devices)
+	result.Devices = total
+	result.Sampled = len(devices)
 	all, err := s.sample(ctx, devices)
 	for i := range all.Series {
 		result.Series = append(result.Series, all.Series[i].proposal())
@@ -146,7 +147,8 @@ func (s *Service) sample(ctx context.Context, devices []ids.Object) (all SampleP
 // proposal names a kind only if the readings of some device show it, and those of no device contradict it, because the
 // wrong kind can give absurd values without a flag. Without a valid interval, only the kind "total" is possible.
 func (s *SeriesSample) proposal() Proposal {
-	kinds, intervals := map[metering.Kind]int{}, map[time.Duration]int{}
+	kinds := map[metering.Kind]int{}
+	intervals := map[time.Duration]int{}
 	levels := map[metering.Kind]float64{}
 	for _, guess := range s.Guesses {
 		kinds[guess.Kind]++
@@ -160,7 +162,9 @@ func (s *SeriesSample) proposal() Proposal {
 		byVotes := func(a, b time.Duration) int { return cmp.Compare(intervals[a], intervals[b]) }
 		p.Interval = FormatDuration(slices.MaxFunc(slices.Sorted(maps.Keys(intervals)), byVotes))
 	}
-	switch looksTotal, looksInterval := kinds[metering.Total] > 0, kinds[metering.Interval] > 0; {
+	looksTotal := kinds[metering.Total] > 0
+	looksInterval := kinds[metering.Interval] > 0
+	switch {
 	case IsMomentary(s.Unit):
 		p.Doubt = fmt.Sprintf("Readings in %s describe a momentary state, so they do not add up to a consumption.",
 			series.UnitSymbol(s.Unit))

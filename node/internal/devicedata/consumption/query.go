@@ -112,7 +112,8 @@ func (p *parser) withoutRange() Query {
 		Parent:     p.id("parent", "group"),
 		SumPeriods: p.either("sumPeriods", "true", "false") == "true",
 	}
-	if q.WithReadings = p.either("withReadings", "true", "false") == "true"; q.WithReadings {
+	q.WithReadings = p.either("withReadings", "true", "false") == "true"
+	if q.WithReadings {
 		q.SumPeriods = p.text("sumPeriods") != "false"
 		if q.Kind != metering.Total || q.ByGroup {
 			p.fail("The parameter withReadings applies only to kind=total with by=device, because interval readings " +
@@ -153,7 +154,8 @@ func ParseDevices(get func(name string) string) (Devices, error) {
 // unknown term of the search filter, so such a term is an error.
 func (p *parser) devices() Devices {
 	search, err := words.Parse(p.text("q"))
-	if p.err = cmp.Or(p.err, err); len(search.Unknown) > 0 {
+	p.err = cmp.Or(p.err, err)
+	if len(search.Unknown) > 0 {
 		p.fail("The search filter is not valid. %s", search.Unknown[0].Text)
 	}
 	return Devices{search, p.id("source", "device")}
@@ -161,11 +163,14 @@ func (p *parser) devices() Devices {
 
 func (p *parser) rules() metering.Rules {
 	r := metering.Rules{Kind: metering.Kind(p.either("kind", string(metering.Interval), string(metering.Total)))}
-	interval, tolerance, rollover := p.text("interval"), p.text("tolerance"), p.text("rollover")
+	interval := p.text("interval")
+	tolerance := p.text("tolerance")
+	rollover := p.text("rollover")
 	switch r.Kind {
 	case metering.Interval:
 		var valid bool
-		if r.Interval, valid = parseDuration(interval); interval == "" {
+		r.Interval, valid = parseDuration(interval)
+		if interval == "" {
 			p.fail("kind=interval requires the time between two readings, such as interval=30m.")
 		} else if !valid || !metering.IsValidInterval(r.Interval) {
 			p.fail("interval=%.40s is not valid: it must divide an hour, such as 15m or 1h, or be 1d.", interval)
@@ -174,7 +179,8 @@ func (p *parser) rules() metering.Rules {
 			p.fail("The parameters tolerance and rollover apply only to kind=total.")
 		}
 	case metering.Total:
-		r.Tolerance, r.Rollover = p.tolerance(tolerance), p.rollover(rollover)
+		r.Tolerance = p.tolerance(tolerance)
+		r.Rollover = p.rollover(rollover)
 		if interval != "" {
 			p.fail("The parameter interval applies only to kind=interval.")
 		}
@@ -235,14 +241,18 @@ func parseDuration(text string) (d time.Duration, valid bool) {
 
 // FormatDuration formats a whole number of seconds as the parameters interval and tolerance accept it, such as 30m.
 func FormatDuration(d time.Duration) string {
-	unit, symbol := time.Second, "s"
+	unit := time.Second
+	symbol := "s"
 	switch {
 	case d%metering.Day == 0:
-		unit, symbol = metering.Day, "d"
+		unit = metering.Day
+		symbol = "d"
 	case d%time.Hour == 0:
-		unit, symbol = time.Hour, "h"
+		unit = time.Hour
+		symbol = "h"
 	case d%time.Minute == 0:
-		unit, symbol = time.Minute, "m"
+		unit = time.Minute
+		symbol = "m"
 	}
 	return strconv.FormatInt(int64(d/unit), 10) + symbol
 }
@@ -267,7 +277,8 @@ func (q *Query) periods() (list []calendar.Period, err error) {
 		}
 	}
 	for period := range q.Period.Periods(q.From, q.To) {
-		if list = append(list, period); len(list) > MaxPeriods {
+		list = append(list, period)
+		if len(list) > MaxPeriods {
 			return nil, unprocessable("The range must not have more than %d %ss.", MaxPeriods, q.Period)
 		}
 	}
@@ -277,7 +288,8 @@ func (q *Query) periods() (list []calendar.Period, err error) {
 // RangeName names the whole range of the query by its first and its last period, such as 2026-10-01/2026-10-15. A
 // range of one period has the name of that period.
 func (q *Query) RangeName() string {
-	first, last := q.Period.Name(q.From), q.Period.Name(q.To.Add(-time.Millisecond))
+	first := q.Period.Name(q.From)
+	last := q.Period.Name(q.To.Add(-time.Millisecond))
 	if first == last {
 		return first
 	}

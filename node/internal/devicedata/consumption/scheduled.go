@@ -85,10 +85,12 @@ func (s *Service) WriteReport(
 
 // summarize states the total of a report, and how many of its meters need a check.
 func summarize(whole metering.Tally, unit string) string {
-	if unit = " " + strings.Join(strings.Fields(unit), " "); unit == " "+NoUnit {
+	unit = " " + strings.Join(strings.Fields(unit), " ")
+	if unit == " "+NoUnit {
 		unit = ""
 	}
-	sum, total := newTotal("", whole), "no usable readings"
+	sum := newTotal("", whole)
+	total := "no usable readings"
 	if sum.Value != nil {
 		total = sum.Value.String() + unit
 	} else if sum.Devices == 0 {

@@ -99,7 +99,8 @@ func (s *Service) selectDevices(ctx context.Context, search words.Search, checkC
 
 // selectDevice returns a selection of one device, or backend.ErrNotFound if that device does not match the search.
 func (s *Service) selectDevice(ctx context.Context, search words.Search, id ids.Object) (*selection, error) {
-	one, text := &selection{attributeNames: map[string]string{}}, id.String()
+	one := &selection{attributeNames: map[string]string{}}
+	text := id.String()
 	err := one.addPages(ctx, func(p backend.Page) (backend.Found, error) {
 		found, err := s.Finder.FindInShard(ctx, s.Shards.OfObject(id), search, p)
 		found.Devices = slices.DeleteFunc(found.Devices, func(d backend.FoundDevice) bool { return d.ID != text })
@@ -117,7 +118,8 @@ func (s *selection) addPages(ctx context.Context, find findFunc) error {
 		for i := 0; i < len(found.Devices) && err == nil; i++ {
 			err = s.add(&found.Devices[i])
 		}
-		if page.Cursor = found.Cursor; err != nil || page.Cursor == "" {
+		page.Cursor = found.Cursor
+		if err != nil || page.Cursor == "" {
 			return err
 		}
 	}

@@ -100,7 +100,8 @@ func collect[Row any](
 			result.Rows = append(result.Rows, row)
 			return nil
 		})
-		if result.Totals = c.totals(); q.SumPeriods {
+		result.Totals = c.totals()
+		if q.SumPeriods {
 			result.Range = new(newTotal(q.RangeName(), c.whole))
 		}
 		return err

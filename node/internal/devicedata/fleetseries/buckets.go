@@ -36,7 +36,8 @@ var chosenIntervals = []string{"1s", "5s", "15s", "30s", "1m", "2m", "5m", "10m"
 // the query specifies no interval, it picks the shortest of chosenIntervals that does not need too many
 // buckets. It returns an error if the range is empty or needs too many buckets.
 func cutRange(q *Query) (Edges, series.Interval, error) {
-	from, to := max(q.From.UnixMilli(), 0), min(q.To.UnixMilli(), series.MaxTime+1)
+	from := max(q.From.UnixMilli(), 0)
+	to := min(q.To.UnixMilli(), series.MaxTime+1)
 	if from >= to {
 		return nil, q.Interval, backend.Refuse(backend.ErrBadRequest, "dateFrom must be before dateTo, and the range must lie between the years 1970 and 4199.")
 	}

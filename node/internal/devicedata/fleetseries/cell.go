@@ -39,7 +39,9 @@ func (c *Cell) merge(o *Cell) {
 		return
 	}
 	c.widen(o.Min, o.Max)
-	c.Sensors, c.Held, c.Values = c.Sensors+o.Sensors, c.Held+o.Held, c.Values+o.Values
+	c.Sensors += o.Sensors
+	c.Held += o.Held
+	c.Values += o.Values
 	c.Mean = weightedMean(c.Mean, o.Mean, float64(o.Sensors)/float64(c.Sensors))
 }
 

@@ -59,14 +59,17 @@ func findOutliers(profiles []Profile, periods int) (all []farSensor, compared in
 	// While all sensors rise or fall, sensors that report early or late in a period differ by up to the
 	// change between periods.
 	for i := 1; i < periods; i++ {
-		if a, b := &norms[i-1], &norms[i]; a.known && b.known {
+		a, b := &norms[i-1], &norms[i]
+		if a.known && b.known {
 			b.step = halfDistance(a.median, b.median)
 			a.step = max(a.step, b.step)
 		}
 	}
 	noiseLimit := OutlierFactor * distancePerNoise * typicalNoise(profiles)
 	for i := range profiles {
-		p, farthest, wasCompared := &profiles[i], farSensor{}, false
+		p := &profiles[i]
+		farthest := farSensor{}
+		wasCompared := false
 		for period, n := range norms {
 			if !n.known || !p.has(period) {
 				continue
@@ -120,7 +123,8 @@ func normOf(profiles []Profile, period, periods int) norm {
 	addPeriod := func(period int) {
 		for i := range profiles {
 			if !taken[i] && profiles[i].has(period) {
-				taken[i], means = true, append(means, profiles[i].Means[period])
+				taken[i] = true
+				means = append(means, profiles[i].Means[period])
 			}
 		}
 	}
@@ -135,7 +139,8 @@ func normOf(profiles []Profile, period, periods int) norm {
 	}
 	wide := normOfMeans(means)
 	if own.known {
-		wide.median, wide.limit = own.median, max(own.limit, wide.limit)
+		wide.median = own.median
+		wide.limit = max(own.limit, wide.limit)
 	}
 	return wide
 }
@@ -152,7 +157,8 @@ func normOfMeans(means []float64) norm {
 		distances[i] = halfDistance(mean, n.median)
 	}
 	const rounding = 1e-14 // means of the same values, summed in another order, differ by less than this
-	if n.limit = OutlierFactor * median(distances); n.limit <= rounding*math.Abs(n.median) {
+	n.limit = OutlierFactor * median(distances)
+	if n.limit <= rounding*math.Abs(n.median) {
 		n.limit = zeroDeviationThreshold * halfDistance(n.median, 0)
 	}
 	return n

@@ -146,7 +146,8 @@ func (p *Part) merge(o *Part, r *Request) error {
 // CountRead adds n to the number of measurements that the query has read. It returns an error once that
 // number exceeds MaxMeasurements.
 func (p *Part) CountRead(n int64) error {
-	if p.Read += n; p.Read > MaxMeasurements {
+	p.Read += n
+	if p.Read > MaxMeasurements {
 		return backend.Refuse(backend.ErrUnprocessable, "The devices have more than %d million measurements in this time range. Choose a shorter range or fewer devices.", MaxMeasurements/1_000_000)
 	}
 	return nil

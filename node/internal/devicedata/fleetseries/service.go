@@ -94,7 +94,8 @@ func (s *Service) selectDevices(ctx context.Context, search words.Search) (selec
 			}
 			all.names[id] = found.Devices[i].Name
 		}
-		if page.Cursor = found.Cursor; page.Cursor == "" {
+		page.Cursor = found.Cursor
+		if page.Cursor == "" {
 			return all, nil
 		}
 	}
@@ -124,7 +125,8 @@ func callEach[A, R any](ctx context.Context, items []A, call func(context.Contex
 	group.SetLimit(callsAtOnce)
 	for i := range items {
 		group.Go(func() (err error) {
-			if err = ctx.Err(); err == nil {
+			err = ctx.Err()
+			if err == nil {
 				results[i], err = call(ctx, items[i])
 			}
 			return err
@@ -211,7 +213,8 @@ type chartBuilder struct {
 // build reads the measurements of the selected devices and fills in the chart: the minimum, mean and maximum
 // per time bucket, the outliers and the lines of individual sensors.
 func (b *chartBuilder) build(ctx context.Context) error {
-	b.chart.Devices, b.chart.Gaps = len(b.devices.names), b.devices.gaps
+	b.chart.Devices = len(b.devices.names)
+	b.chart.Gaps = b.devices.gaps
 	all, err := b.readAll(ctx)
 	if err != nil {
 		return err
@@ -268,7 +271,8 @@ func (b *chartBuilder) chooseUnit(bands map[string]*Band) *Band {
 	slices.SortFunc(units, func(x, y UnitCount) int {
 		return cmp.Or(cmp.Compare(y.Sensors, x.Sensors), cmp.Compare(x.Unit, y.Unit))
 	})
-	if b.chart.Unit = b.request.Unit; b.chart.Unit == "" && len(units) > 0 {
+	b.chart.Unit = b.request.Unit
+	if b.chart.Unit == "" && len(units) > 0 {
 		b.chart.Unit = units[0].Unit
 	}
 	symbol := series.UnitSymbol(b.chart.Unit)
@@ -279,15 +283,18 @@ func (b *chartBuilder) chooseUnit(bands map[string]*Band) *Band {
 // addBand fills in the chart's rows, counts and extreme values from band, which aggregates all sensors with
 // the chart's unit.
 func (b *chartBuilder) addBand(band *Band) {
-	c, edges := &b.chart, b.request.Edges
+	c := &b.chart
+	edges := b.request.Edges
 	devices := map[ids.Object]bool{}
 	for i := range band.Profiles {
 		devices[band.Profiles[i].Device] = true
 	}
-	c.Contributing, c.Sensors = len(devices), len(band.Profiles)
+	c.Contributing = len(devices)
+	c.Sensors = len(band.Profiles)
 	for i, cell := range band.Cells {
 		if cell.Sensors > 0 {
-			c.Rows, c.Values = append(c.Rows, Row{cell.point(edges, i), cell.Sensors, cell.Held}), c.Values+cell.Values
+			c.Rows = append(c.Rows, Row{cell.point(edges, i), cell.Sensors, cell.Held})
+			c.Values += cell.Values
 		}
 	}
 	c.Lowest = &Extreme{b.sensor(band.Lowest.SensorID), band.Lowest.Value, edges.time(band.Lowest.Bucket)}
@@ -299,7 +306,8 @@ func (b *chartBuilder) addBand(band *Band) {
 func (b *chartBuilder) addOutliers(band *Band) (drawn []SensorID) {
 	edges := b.request.Edges
 	all, compared := findOutliers(band.Profiles, edges.periods())
-	b.chart.OutlierCount, b.chart.Compared = len(all), compared
+	b.chart.OutlierCount = len(all)
+	b.chart.Compared = compared
 	for i, far := range all[:min(len(all), MaxOutliers)] {
 		b.chart.Outliers = append(b.chart.Outliers, Outlier{
 			Sensor: b.sensor(far.SensorID), Time: edges.time(edges.periodStart(far.period)), Until: edges.time(edges.periodStart(far.period + 1)),

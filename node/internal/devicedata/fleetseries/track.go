@@ -74,7 +74,9 @@ func NewTrack(r *Request, p *Part, id SensorID, unit string) *Track {
 func (t *Track) Recall(at int64, v series.Number) {
 	switch {
 	case !t.hasLast:
-		t.hasLast, t.last, t.lastAt = true, v, at
+		t.hasLast = true
+		t.last = v
+		t.lastAt = at
 	case t.pause == 0:
 		t.pause = t.lastAt - at
 	}
@@ -93,8 +95,12 @@ func (t *Track) Add(at int64, v series.Number) error {
 	}
 	t.addToNoise(v.Float64())
 	c := &t.cell
-	if c.Values++; c.Values == 1 {
-		c.Min, c.Mean, c.Max, c.Sensors = v, v.Float64(), v, 1
+	c.Values++
+	if c.Values == 1 {
+		c.Min = v
+		c.Mean = v.Float64()
+		c.Max = v
+		c.Sensors = 1
 	} else {
 		c.widen(v, v)
 		c.Mean = weightedMean(c.Mean, v.Float64(), 1/float64(c.Values))
@@ -102,12 +108,15 @@ func (t *Track) Add(at int64, v series.Number) error {
 	if t.hasLast && at > t.lastAt {
 		t.pause = at - t.lastAt
 	}
-	t.hasLast, t.last, t.lastAt = true, v, at
+	t.hasLast = true
+	t.last = v
+	t.lastAt = at
 	return nil
 }
 
 func (t *Track) addToNoise(v float64) {
-	if t.added++; t.added >= valuesForNoise {
+	t.added++
+	if t.added >= valuesForNoise {
 		bend := min(math.Abs(t.recent[0]/4-t.recent[1]/2+v/4), math.MaxFloat64)
 		t.profile.Noise += (bend - t.profile.Noise) / float64(t.added-valuesForNoise+1)
 	}
@@ -147,8 +156,10 @@ func (t *Track) holdsAt(start int64) bool {
 // advances to the next bucket. If the bucket is empty, it adds the sensor's last value instead, provided that
 // the value is recent enough to be carried forward.
 func (t *Track) closeBucket() (err error) {
-	bucket, cell := t.bucket, t.cell
-	t.bucket, t.cell = bucket+1, Cell{}
+	bucket := t.bucket
+	cell := t.cell
+	t.bucket = bucket + 1
+	t.cell = Cell{}
 	if cell.Values == 0 {
 		if !t.holdsAt(t.request.Edges[bucket]) {
 			return nil
@@ -156,7 +167,8 @@ func (t *Track) closeBucket() (err error) {
 		cell = Cell{Min: t.last, Max: t.last, Mean: t.last.Float64(), Sensors: 1, Held: 1}
 	}
 	if t.band == nil {
-		if t.part.Sensors++; t.part.Sensors > maxSensorsPerCall {
+		t.part.Sensors++
+		if t.part.Sensors > maxSensorsPerCall {
 			return backend.Refuse(backend.ErrUnprocessable, "The query exceeds the limit of %d sensors per %d devices. Choose fewer devices, or a single object instance.", maxSensorsPerCall, devicesPerCall)
 		}
 		if t.band, err = t.part.band(t.unit, t.request); err != nil {

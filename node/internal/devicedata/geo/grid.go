@@ -128,7 +128,8 @@ func (g *Grid) Add(v *View, d Device) bool {
 		return false
 	}
 	x, y := v.project(p)
-	key, spot := cellKey(int(x/cellPixels), int(y/cellPixels)), Box{p.Lng, p.Lat, p.Lng, p.Lat}
+	key := cellKey(int(x/cellPixels), int(y/cellPixels))
+	spot := Box{p.Lng, p.Lat, p.Lng, p.Lat}
 	c := g.Cells[key]
 	if c == nil {
 		c = &Cell{Box: spot, ID: d.ID(), Name: d.Name()}
@@ -181,7 +182,8 @@ func (g *Grid) clusters(v View) []Cluster {
 	keys := slices.SortedFunc(maps.Keys(g.Cells), func(a, b uint64) int {
 		return cmp.Or(cmp.Compare(g.Cells[b].Count, g.Cells[a].Count), cmp.Compare(a, b))
 	})
-	list, used := []Cluster{}, map[uint64]bool{}
+	list := []Cluster{}
+	used := map[uint64]bool{}
 	for _, key := range keys {
 		if used[key] {
 			continue
@@ -202,7 +204,8 @@ func (g *Grid) clusters(v View) []Cluster {
 				used[neighbour] = true
 				sum.add(c)
 				shift := int64(turns) * 2 * halfTurn
-				west, east = min(west, int64(c.Box.West)+shift), max(east, int64(c.Box.East)+shift)
+				west = min(west, int64(c.Box.West)+shift)
+				east = max(east, int64(c.Box.East)+shift)
 			}
 		}
 		sum.Box.West, sum.Box.East = wrapLongitudes(west, east)
@@ -217,7 +220,9 @@ func (g *Grid) clusters(v View) []Cluster {
 // edges in the same three rows. At the right edge it takes two columns, because the last column may be
 // narrower than minDistance.
 func (v View) neighbours(key uint64) (keys []uint64) {
-	column, row, last := int(uint32(key)), int(key>>32), int(v.worldPixels()/cellPixels)
+	column := int(uint32(key))
+	row := int(key >> 32)
+	last := int(v.worldPixels() / cellPixels)
 	for _, c := range []int{column - 1, column, column + 1, 0, last - 1, last} {
 		keys = append(keys, cellKey(c, row-1), cellKey(c, row), cellKey(c, row+1))
 	}
@@ -250,10 +255,13 @@ func (g *Grid) bounds() Box {
 	for _, b := range boxes {
 		all = all.union(b)
 	}
-	widestGap, reached := 2*halfTurn-(int64(all.East)-int64(all.West)), boxes[0].East
+	widestGap := 2*halfTurn - (int64(all.East) - int64(all.West))
+	reached := boxes[0].East
 	for _, b := range boxes[1:] {
 		if gap := int64(b.West) - int64(reached); gap > widestGap {
-			widestGap, all.West, all.East = gap, b.West, reached
+			widestGap = gap
+			all.West = b.West
+			all.East = reached
 		}
 		reached = max(reached, b.East)
 	}

@@ -67,7 +67,8 @@ func newCluster(c *Cell, centre Point) Cluster {
 		}
 	}
 	if c.Count == 1 {
-		cluster.ID, cluster.Name = c.ID.String(), c.Name
+		cluster.ID = c.ID.String()
+		cluster.Name = c.Name
 	}
 	return cluster
 }
@@ -101,7 +102,8 @@ func (g *Grid) Map(v View) Map {
 	for _, c := range g.Cells {
 		all.add(c)
 	}
-	if m.Alarms = bySeverity(all.Alarms); m.Count > 0 {
+	m.Alarms = bySeverity(all.Alarms)
+	if m.Count > 0 {
 		m.Bounds = new(g.bounds().Degrees())
 	}
 	return m

@@ -85,7 +85,8 @@ func ParseBox(text string) (Box, error) {
 	var edges [4]int32
 	for i, limit := range []float64{180, 90, 180, 90} {
 		var ok bool
-		if edges[i], ok = parseDegrees(parts[i], limit); !ok {
+		edges[i], ok = parseDegrees(parts[i], limit)
+		if !ok {
 			return Box{}, errors.New("west and east must be numbers from -180 to 180, and south and north must be numbers from -90 to 90")
 		}
 	}

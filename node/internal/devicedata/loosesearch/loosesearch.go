@@ -46,7 +46,8 @@ type Matcher struct {
 // Split returns a Matcher for the terms of s that have no key and are not negated, and a search with the other terms.
 // The Matcher is nil if there are no such terms.
 func Split(s words.Search) (*Matcher, words.Search) {
-	m, rest := &Matcher{}, s
+	m := &Matcher{}
+	rest := s
 	rest.Words = nil
 	for _, w := range s.Words {
 		if w.Key != words.Free || w.Not {
@@ -102,12 +103,14 @@ func (m *Matcher) setTexts(values attributes.Set, texts ...string) {
 	for _, value := range values.All() {
 		joined = append(append(joined, value...), separator)
 	}
-	m.joined, m.texts = joined, appendFolded(m.texts[:0], joined)
+	m.joined = joined
+	m.texts = appendFolded(m.texts[:0], joined)
 }
 
 // rankTerm returns the rank of the best occurrence of any of the alternatives in m.texts.
 func (m *Matcher) rankTerm(alternatives [][]byte) int {
-	best, end := absent, len(m.texts)-1
+	best := absent
+	end := len(m.texts) - 1
 	for _, typed := range alternatives {
 		for at := 1; at < end; at++ {
 			skipped := bytes.Index(m.texts[at:end], typed)
@@ -152,13 +155,17 @@ func appendFolded(dst, text []byte) []byte {
 		if len(text) >= 8 && text[0] < utf8.RuneSelf {
 			chunk := binary.LittleEndian.Uint64(text)
 			ascii := bits.TrailingZeros64(chunk&highBits) / 8
-			fromA, afterZ := chunk+(0x80-'A')*ones, chunk+(0x7f-'Z')*ones // each sets the high bit of such bytes
+			// Each sets the high bit of such bytes.
+			fromA := chunk + (0x80-'A')*ones
+			afterZ := chunk + (0x7f-'Z')*ones
 			lower := chunk | (fromA&^afterZ&highBits)>>2
-			dst, text = binary.LittleEndian.AppendUint64(dst, lower)[:len(dst)+ascii], text[ascii:]
+			dst = binary.LittleEndian.AppendUint64(dst, lower)[:len(dst)+ascii]
+			text = text[ascii:]
 			continue
 		}
 		r, size := utf8.DecodeRune(text)
-		if text = text[size:]; r == 'ß' || r == 'ẞ' {
+		text = text[size:]
+		if r == 'ß' || r == 'ẞ' {
 			dst = append(dst, "ss"...)
 		} else if unicode.IsLower(r) { // this test is much faster than ToLower
 			dst = utf8.AppendRune(dst, r)

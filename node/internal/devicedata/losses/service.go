@@ -104,7 +104,8 @@ func (s *Service) reportShard(ctx context.Context, at owner.Here) (next time.Tim
 	for end := wire.PrefixEnd(from); ctx.Err() == nil; {
 		var keys, records [][]byte
 		err := s.o.Door.Env.State.Scan(at.Shard(), wire.ClassMeta, from, end, false, func(key, record []byte) bool {
-			keys, records = append(keys, slices.Clone(key)), append(records, slices.Clone(record))
+			keys = append(keys, slices.Clone(key))
+			records = append(records, slices.Clone(record))
 			return len(keys) < notesPerPage
 		})
 		if err != nil || len(keys) == 0 {

@@ -42,7 +42,8 @@ func (h *head) add(k series.Key) {
 	if compare(k, h.floor) >= 0 {
 		return
 	}
-	if h.noted = append(h.noted, k); len(h.noted) == maxBufferedKeys {
+	h.noted = append(h.noted, k)
+	if len(h.noted) == maxBufferedKeys {
 		h.trim()
 	}
 }
@@ -63,14 +64,17 @@ func (h *head) trim() {
 		return
 	}
 	slices.SortFunc(h.noted, compare)
-	old, noted := h.sorted, h.noted
+	old := h.sorted
+	noted := h.noted
 	merged := slices.Grow(h.spare[:0], min(len(old)+len(noted), headKeys))
 	for len(old)+len(noted) > 0 {
 		var k series.Key
 		if len(old) == 0 || len(noted) > 0 && compare(noted[0], old[0]) < 0 {
-			k, noted = noted[0], noted[1:]
+			k = noted[0]
+			noted = noted[1:]
 		} else {
-			k, old = old[0], old[1:]
+			k = old[0]
+			old = old[1:]
 		}
 		if len(merged) > 0 && merged[len(merged)-1] == k { // a duplicate, from a row that was later packed into a chunk
 			continue
@@ -81,10 +85,13 @@ func (h *head) trim() {
 		}
 		merged = append(merged, k)
 	}
-	if h.spare = h.sorted; h.shared {
+	h.spare = h.sorted
+	if h.shared {
 		h.spare = nil
 	}
-	h.sorted, h.noted, h.shared = merged, h.noted[:0], false
+	h.sorted = merged
+	h.noted = h.noted[:0]
+	h.shared = false
 	h.edits++
 }
 

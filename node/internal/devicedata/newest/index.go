@@ -140,10 +140,13 @@ func (x *Index) Keys(ctx context.Context, shard ids.Shard, tenant series.Tenant)
 func (s *shardHeads) getOrCreateHead(tenant series.Tenant) (h *head, created bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if h = s.findLocked(tenant); h == nil {
-		h, created = &head{tenant: tenant, filled: make(chan struct{})}, true
+	h = s.findLocked(tenant)
+	if h == nil {
+		h = &head{tenant: tenant, filled: make(chan struct{})}
+		created = true
 	}
-	if s.dropLocked(h); len(s.heads) == maxHeads {
+	s.dropLocked(h)
+	if len(s.heads) == maxHeads {
 		s.dropLocked(s.heads[0])
 	}
 	s.heads = append(s.heads, h)
@@ -169,7 +172,8 @@ func (s *shardHeads) keysOf(h *head) *Keys {
 // fails, h is removed from the index.
 func (x *Index) fill(ctx context.Context, shard ids.Shard, h *head) error {
 	defer close(h.filled)
-	s, all := &x.shards[shard], history.Everyone{State: x.state, Shard: shard, Tenant: h.tenant}
+	s := &x.shards[shard]
+	all := history.Everyone{State: x.state, Shard: shard, Tenant: h.tenant}
 	err := all.NewestKeys(func(k series.Key) (from int64) {
 		if ctx.Err() != nil {
 			return series.MaxTime + 1
@@ -212,7 +216,8 @@ func (k *Keys) Forget(gone []series.Key) {
 	if k.head.edits != k.edits { // one of the keys may have been written again since the snapshot
 		return
 	}
-	if k.head.remove(gone); k.head.isDrained() {
+	k.head.remove(gone)
+	if k.head.isDrained() {
 		k.shard.dropLocked(k.head)
 	}
 }

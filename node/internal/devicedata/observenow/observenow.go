@@ -146,7 +146,8 @@ func (s *Service) takeReady(shard ids.Shard) (ready []request, waiting bool) {
 // observations. It returns the time of its next run.
 func (s *Service) startObservations(ctx context.Context, at owner.Here) (next time.Time, err error) {
 	ready, waiting := s.takeReady(at.Shard())
-	if next = time.Now().Add(24 * time.Hour); waiting {
+	next = time.Now().Add(24 * time.Hour)
+	if waiting {
 		next = time.Now().Add(lagPoll)
 	}
 	for from := []byte{}; len(ready) > 0 && from != nil && err == nil && ctx.Err() == nil; {
@@ -164,10 +165,13 @@ func (s *Service) startObservations(ctx context.Context, at owner.Here) (next ti
 // the requests. The argument from is the key at which the scan starts. The result next is the key at which to
 // continue, or nil at the end of the shard.
 func (s *Service) findListening(shard ids.Shard, from []byte, requests []request) (devices []ids.Endpoint, next []byte, err error) {
-	env, now, read := s.door.Env, time.Now(), 0
+	env := s.door.Env
+	now := time.Now()
+	read := 0
 	var failed error
 	err = env.State.Scan(shard, wire.ClassContact, from, nil, false, func(key, value []byte) bool {
-		if read++; read > scanChunk {
+		read++
+		if read > scanChunk {
 			next = slices.Clone(key)
 			return false
 		}
@@ -177,7 +181,8 @@ func (s *Service) findListening(shard ids.Shard, from []byte, requests []request
 			return true
 		}
 		var raw []byte
-		if raw, _, failed = env.State.Get(shard, wire.ClassRegistration, key, nil); failed != nil {
+		raw, _, failed = env.State.Get(shard, wire.ClassRegistration, key, nil)
+		if failed != nil {
 			return false
 		}
 		if r, bad := endpoint.ParseRegistration(raw); bad == nil && slices.ContainsFunc(requests, func(q request) bool { return q.selectsDevice(r) }) {

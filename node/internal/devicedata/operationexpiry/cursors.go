@@ -57,7 +57,8 @@ func (s *Service) loadCursors(shard ids.Shard, now time.Time) (c cursors, err er
 	slices.Sort(c.periods)
 	c.periods = slices.Compact(c.periods)
 	fmt.Fprintln(hash, c.periods)
-	c.fingerprint, c.next = hash.Sum64(), make([]ids.Operation, len(c.periods))
+	c.fingerprint = hash.Sum64()
+	c.next = make([]ids.Operation, len(c.periods))
 	record, _, err := s.Door.Env.State.Get(shard, wire.ClassOperationIndex, cursorsKey, nil)
 	if f := wire.NewFields(record); f.Byte() == cursorsVersion && f.Uint64() == c.fingerprint {
 		for i := range c.next {

@@ -61,7 +61,8 @@ func (p *pass) cutoff(days int64) time.Time { return p.now.AddDate(0, 0, -int(da
 
 // examineDeferred examines the operations that earlier passes could not delete yet.
 func (p *pass) examineDeferred(ctx context.Context) error {
-	state, shard := p.Door.Env.State, p.at.Shard()
+	state := p.Door.Env.State
+	shard := p.at.Shard()
 	return maintenance.SweepPrefix(ctx, state, shard, wire.ClassOperationIndex, deferredPrefix, func(entries []maintenance.Record) error {
 		var b wire.Batch
 		p.policies = map[string]Policy{}

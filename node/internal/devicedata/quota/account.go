@@ -205,13 +205,15 @@ func (r *reservation) add(ctx context.Context, bytes, need int64) error {
 	need = min(need, r.quota+1) // prevent overflow, because a client may announce any length
 	if a.needsCount(r.quota, need) {
 		fresh := a.isTight(r.quota, need) || a.ended.IsZero()
-		if r.service.recount(a, fresh); !fresh && a.isTight(r.quota, need) { // the tenant was full and has free space again
+		r.service.recount(a, fresh)
+		if !fresh && a.isTight(r.quota, need) { // the tenant was full and has free space again
 			r.service.recount(a, true)
 		}
 	}
 	if used := a.estimate(); used+need > r.quota {
 		state := "is used up"
-		if used -= r.bytes; used < r.quota {
+		used -= r.bytes
+		if used < r.quota {
 			state = "has too little space left for the file"
 		}
 		return backend.Refuse(backend.ErrLimit, "%s", describe(state, used, r.quota)+" "+advice)

@@ -106,7 +106,8 @@ func (m *Meter) Wrote(batches []wire.ShardBatch) {
 		var written, deleted partSet
 		_ = b.Batch.Each(func(w wire.Write) error { // the store accepted the batch, so it is well formed
 			set := partsOfWrite(&w)
-			if written |= set; w.Kind != wire.Put && !isRoutine(w.Class) {
+			written |= set
+			if w.Kind != wire.Put && !isRoutine(w.Class) {
 				deleted |= set
 			}
 			return nil
@@ -162,7 +163,8 @@ func (m *Meter) plan(at place, fresh bool) (counts *tenantCounts, small []*partC
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	m.watching.Store(true)
-	if counts = m.tenants[at]; counts == nil {
+	counts = m.tenants[at]
+	if counts == nil {
 		counts = &tenantCounts{}
 		for i := range counts.parts {
 			counts.parts[i] = partCount{place: at, part: i}
@@ -186,7 +188,8 @@ func (m *Meter) plan(at place, fresh bool) (counts *tenantCounts, small []*partC
 // completed, or if its records have changed and a delay that depends on their number has passed. If the
 // argument fresh is true, the delay is skipped unless records were deleted.
 func (m *Meter) isDue(c *partCount, fresh bool) bool {
-	age, work := time.Since(c.begun), time.Duration(c.work)
+	age := time.Since(c.begun)
+	work := time.Duration(c.work)
 	switch {
 	case c.begun.IsZero():
 		return true
@@ -206,7 +209,8 @@ func (m *Meter) enqueueLocked(c *partCount) {
 	if c.queued {
 		return
 	}
-	c.queued, m.queue = true, append(m.queue, c)
+	c.queued = true
+	m.queue = append(m.queue, c)
 	timing.Wake(m.wake)
 }
 
@@ -214,19 +218,26 @@ func (m *Meter) enqueueLocked(c *partCount) {
 // more than reading maxWork records, it stops and queues c to be counted in the background.
 func (m *Meter) read(ctx context.Context, c *partCount, maxWork int64) error {
 	changes := &m.changesOf(c.shard)[c.part]
-	begun, deletes, writes := time.Now(), changes.deletes.Load(), changes.writes.Load()
+	begun := time.Now()
+	deletes := changes.deletes.Load()
+	writes := changes.writes.Load()
 	r := reader{ctx: ctx, state: m.state, shard: c.shard, maxWork: maxWork}
 	parts[c.part].count(&r, c.tenant, parts[c.part].classes)
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	switch {
 	case errors.Is(r.err, errLarge):
-		c.bytes, c.work = max(c.bytes, r.bytes), max(c.work, r.work)
+		c.bytes = max(c.bytes, r.bytes)
+		c.work = max(c.work, r.work)
 		m.enqueueLocked(c)
 	case r.err != nil:
 		return fmt.Errorf("quota: cannot count the %s of tenant %q in shard %d: %w", parts[c.part].kind, c.tenant, c.shard, r.err)
 	case !begun.Before(c.begun): // otherwise a later count has already stored its result
-		c.bytes, c.work, c.begun, c.writes, c.deletes = r.bytes, r.work, begun, writes, deletes
+		c.bytes = r.bytes
+		c.work = r.work
+		c.begun = begun
+		c.writes = writes
+		c.deletes = deletes
 	}
 	return nil
 }

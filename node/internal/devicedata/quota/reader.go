@@ -67,14 +67,17 @@ func (r *reader) scan(class wire.Class, from, to []byte, reverse bool, f func(ke
 			r.pausedAt = r.work
 			r.fail(maintenance.Pause(r.ctx))
 		}
-		r.work, hasMore = r.work+recordsPerSeek, false
+		r.work += recordsPerSeek
+		hasMore = false
 		r.fail(r.state.Scan(r.shard, class, from, to, reverse, func(key, value []byte) bool {
 			if !reverse && isPauseDue() {
-				from, hasMore = bytes.Clone(key), true
+				from = bytes.Clone(key)
+				hasMore = true
 				return false
 			}
 			more := f(key, value)
-			if r.work += 1 + int64(len(value)/bytesPerRecord); r.work > r.maxWork {
+			r.work += 1 + int64(len(value)/bytesPerRecord)
+			if r.work > r.maxWork {
 				r.fail(errLarge)
 			}
 			return more && r.err == nil
@@ -133,7 +136,8 @@ func (r *reader) addListed(class wire.Class, listed []uint64) {
 		passed := 0
 		r.scan(class, binary.BigEndian.AppendUint64(nil, listed[0]), nil, false, func(key, value []byte) bool {
 			var found bool
-			if listed, found = advance(listed, key); found {
+			listed, found = advance(listed, key)
+			if found {
 				passed = 0
 				return r.add(key, value)
 			}

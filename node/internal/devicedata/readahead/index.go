@@ -107,7 +107,8 @@ func (x *Index) Next(in ids.Shard, q Query, scan Scan) (*Keys, error) {
 		s.dropLocked(r)
 		return nil, err
 	}
-	r.filled, r.used = true, time.Now()
+	r.filled = true
+	r.used = time.Now()
 	return s.keysLocked(r, q), nil // if r has been evicted meanwhile, it lacks only commits from after the query
 }
 
@@ -122,7 +123,8 @@ func (s *shard) findOrCreate(q Query, maxKeys int) (*Keys, *stretch) {
 		}
 		if keys := s.keysLocked(r, q); len(keys.List) >= q.Need || keys.End == q.Before {
 			s.dropLocked(r)
-			s.stretches, r.used = append(s.stretches, r), time.Now()
+			s.stretches = append(s.stretches, r)
+			r.used = time.Now()
 			return keys, nil
 		}
 		exhausted = r
@@ -142,7 +144,8 @@ func (s *shard) findOrCreate(q Query, maxKeys int) (*Keys, *stretch) {
 // remaining ones can hold at most the given number of keys.
 func (s *shard) makeRoomLocked(keys int) {
 	for i, r := range slices.Backward(s.stretches) {
-		if keys -= r.capacity; keys < 0 || len(s.stretches)-i == maxStretches {
+		keys -= r.capacity
+		if keys < 0 || len(s.stretches)-i == maxStretches {
 			s.stretches = slices.Delete(s.stretches, 0, i+1)
 			return
 		}

@@ -50,7 +50,8 @@ func (r *stretch) add(k series.Key) {
 	if r.Compare(k, r.After) <= 0 || r.Compare(k, r.Before) >= 0 {
 		return
 	}
-	if r.added = append(r.added, k); len(r.added) >= r.capacity/4 {
+	r.added = append(r.added, k)
+	if len(r.added) >= r.capacity/4 {
 		r.merge()
 	}
 }
@@ -58,7 +59,8 @@ func (r *stretch) add(k series.Key) {
 // addRecord adds the measurements of a row or a chunk.
 func (r *stretch) addRecord(w *wire.Write) error {
 	key, tenant, err := series.ParseKey(w.Key)
-	from, last := min(r.After.Time, r.Before.Time), max(r.After.Time, r.Before.Time)
+	from := min(r.After.Time, r.Before.Time)
+	last := max(r.After.Time, r.Before.Time)
 	if err != nil || tenant != r.Tenant || key.Time > last || series.BucketOf(key.Time).End() <= from {
 		return err
 	}
@@ -82,21 +84,26 @@ func (r *stretch) merge() {
 		return
 	}
 	slices.SortFunc(r.added, r.Compare)
-	merged, rest := make([]series.Key, 0, len(r.sorted)+len(r.added)), r.sorted
+	merged := make([]series.Key, 0, len(r.sorted)+len(r.added))
+	rest := r.sorted
 	for _, k := range r.added {
 		n, _ := slices.BinarySearchFunc(rest, k, r.Compare)
-		merged, rest = append(append(merged, rest[:n]...), k), rest[n:]
+		merged = append(append(merged, rest[:n]...), k)
+		rest = rest[n:]
 	}
 	merged = slices.Compact(append(merged, rest...)) // packing writes a measurement a second time
 	if len(merged) > r.capacity {
-		r.Before, merged = merged[r.capacity], merged[:r.capacity]
+		r.Before = merged[r.capacity]
+		merged = merged[:r.capacity]
 	}
-	r.sorted, r.added = merged, r.added[:0]
+	r.sorted = merged
+	r.added = r.added[:0]
 }
 
 // between returns the keys between two positions, and the position up to which they are complete.
 func (r *stretch) between(after, before series.Key) (keys []series.Key, end series.Key) {
-	if r.merge(); r.Compare(r.Before, before) < 0 {
+	r.merge()
+	if r.Compare(r.Before, before) < 0 {
 		before = r.Before
 	}
 	first, found := slices.BinarySearchFunc(r.sorted, after, r.Compare)

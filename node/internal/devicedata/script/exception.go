@@ -55,7 +55,8 @@ func explainSyntaxError(err error, source string) error {
 	if !ok || thrown.Name != "SyntaxError" {
 		return err
 	}
-	n, lines := faultyLine(thrown), strings.Split(source, "\n")
+	n := faultyLine(thrown)
+	lines := strings.Split(source, "\n")
 	if n == 0 || n > len(lines) {
 		return err
 	}

@@ -117,7 +117,8 @@ func (w *process) startAndWait(started chan<- error) {
 func (w *process) call(q request, source string, cancelled func() error) (reply, error) {
 	r, err := w.exchange(&q, killFactor*q.CPU, cancelled)
 	if r.NeedsSource {
-		q.HasSource, q.Source = true, source
+		q.HasSource = true
+		q.Source = source
 		r, err = w.exchange(&q, killFactor*q.CPU, cancelled)
 	}
 	switch {
@@ -130,7 +131,8 @@ func (w *process) call(q request, source string, cancelled func() error) (reply,
 	case errors.Is(err, errOverrun):
 		r = timedOut(q.CPU)
 	default:
-		r.Failure, r.died = fmt.Sprintf("the worker process that ran the script ended unexpectedly (%v)", err), true
+		r.Failure = fmt.Sprintf("the worker process that ran the script ended unexpectedly (%v)", err)
+		r.died = true
 	}
 	r.Last = true
 	return r, nil
@@ -145,7 +147,8 @@ func (w *process) exchange(q *request, limit time.Duration, cancelled func() err
 	seen := progress{limit: limit}
 	var verdict error
 	watch(pollPeriod, func() {
-		if verdict = cmp.Or(verdict, cancelled(), seen.checkCPUTime(clock.read()-began)); verdict != nil {
+		verdict = cmp.Or(verdict, cancelled(), seen.checkCPUTime(clock.read()-began))
+		if verdict != nil {
 			w.kill()
 		}
 	}, func() {
@@ -185,8 +188,10 @@ type progress struct {
 // checkCPUTime records the CPU time that the worker has used as of one poll. It returns errOverrun or
 // errStalled if the worker must be killed, and nil otherwise.
 func (p *progress) checkCPUTime(used time.Duration) error {
-	if p.stalls++; used != p.used {
-		p.used, p.stalls = used, 0
+	p.stalls++
+	if used != p.used {
+		p.used = used
+		p.stalls = 0
 	}
 	switch {
 	case used > p.limit:

@@ -99,7 +99,8 @@ func (w *worker) answer(q *request) (r reply) {
 		return reply{NeedsSource: true}
 	}
 	var log logBuffer
-	began, interrupted := w.clock.read(), false
+	began := w.clock.read()
+	interrupted := false
 	complete := func(r reply, last bool) reply {
 		r.Log, r.Took, r.Last = log.String(), w.clock.read()-began, last
 		return r
@@ -136,7 +137,8 @@ func (w *worker) abandon(r reply) {
 // overflow if the Go stack has reached its limit, and otherwise an exceeded memory limit.
 func memoryFailureReply() reply {
 	var stats runtime.MemStats
-	if runtime.ReadMemStats(&stats); stats.StackInuse >= maxGoStack {
+	runtime.ReadMemStats(&stats)
+	if stats.StackInuse >= maxGoStack {
 		return reply{Result: Result{Failure: stackFailure}}
 	}
 	return reply{Result: Result{Failure: memoryFailure}}

@@ -31,7 +31,8 @@ func (c Candidates) Scan(shard ids.Shard, class wire.Class, from, to []byte, rev
 	if len(to) == len(from) {
 		high = idOf(to)
 	}
-	split, more := min(max(last+1, low), high), true
+	split := min(max(last+1, low), high)
+	more := true
 	visitAndNote := func(key, value []byte) bool { more = visit(key, value); return more }
 	for _, isIndexed := range [...]bool{!reverse, reverse} {
 		switch {
@@ -98,7 +99,8 @@ func (c Candidates) scanIndexed(shard ids.Shard, class wire.Class, rest span, vi
 			}
 			if len(ahead) > 0 && ahead[0] == id {
 				rest.skipPast(id)
-				ahead, passed = ahead[1:], 0
+				ahead = ahead[1:]
+				passed = 0
 				return visit(key, value)
 			}
 			passed++

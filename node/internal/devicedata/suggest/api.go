@@ -43,7 +43,9 @@ func Registry() (list []RegistryObject) {
 			list = append(list, RegistryObject{ObjectID: o.ID})
 		}
 		last := &list[len(list)-1]
-		last.Name, last.Versions, last.Records = o.Name, append(last.Versions, o.Version.String()), []string{}
+		last.Name = o.Name
+		last.Versions = append(last.Versions, o.Version.String())
+		last.Records = []string{}
 		resources := Payloads(o)
 		if resources == nil {
 			resources = Resources(o)

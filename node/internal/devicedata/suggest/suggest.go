@@ -51,7 +51,8 @@ var notMeasured = regexp.MustCompile(`(?i:^m(in|ax)(imum)?\b|threshold|\brange\b
 func Resources(o *model.Object) []*model.Resource {
 	ids, fixed := handPickedResources[o.ID]
 	if !fixed && IsNumber(o.Resource(sensorValue)) {
-		ids, fixed = []uint16{sensorValue}, true
+		ids = []uint16{sensorValue}
+		fixed = true
 	}
 	var list []*model.Resource
 	for i := range o.Resources {
@@ -129,9 +130,11 @@ func camelCase(name, kind string, id uint16) string {
 			continue
 		}
 		if start {
-			r, start = unicode.ToUpper(r), false
+			r = unicode.ToUpper(r)
+			start = false
 		}
-		if b.WriteRune(r); b.Len() >= maxName {
+		b.WriteRune(r)
+		if b.Len() >= maxName {
 			break
 		}
 	}

@@ -59,7 +59,8 @@ func splitLine(cmd *cobra.Command, words []string) (line commandLine, err error)
 		case len(words) == 0:
 			return line, Usagef("--%s needs a value", name)
 		default:
-			value, words = words[0], words[1:]
+			value = words[0]
+			words = words[1:]
 		}
 		line.flags = append(line.flags, givenFlag{flag, value})
 	}

@@ -42,7 +42,8 @@ func (t *Text) writeBlock(text string) {
 // Heading implements Page.
 func (t *Text) Heading(_ int, title string) {
 	t.writeBlock(title + ":\n")
-	t.indent, t.gap = "  ", ""
+	t.indent = "  "
+	t.gap = ""
 }
 
 // Paragraph implements Page.

@@ -79,7 +79,8 @@ func execute(cmd *cobra.Command, words []string) error {
 	once := strings.Fields(cmd.Annotations[onceKey])
 	if len(line.arguments) > 0 {
 		if verb := findChild(cmd, line.arguments[0]); verb != nil {
-			cmd, line.arguments = verb, line.arguments[1:]
+			cmd = verb
+			line.arguments = line.arguments[1:]
 		}
 	}
 	if err := refuseRepeats(cmd, line.flags, once); err != nil {

@@ -132,7 +132,8 @@ func (c *Collection) read(name string, open func() (io.ReadCloser, error)) error
 	if err != nil {
 		return fmt.Errorf("%q cannot be read: %w", name, err)
 	}
-	if c.bytes += len(text); c.bytes > MaxBytes {
+	c.bytes += len(text)
+	if c.bytes > MaxBytes {
 		return fmt.Errorf("the files are larger than %d MiB in total; add them in smaller batches", MaxBytes>>20)
 	}
 	c.Files = append(c.Files, File{name, text})

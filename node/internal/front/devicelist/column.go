@@ -58,7 +58,8 @@ type Columns []Column
 func ParseColumns(text string) (list Columns, err error) {
 	resources := 0
 	for name := range strings.SplitSeq(text, ",") {
-		if name = strings.TrimSpace(name); name == "" {
+		name = strings.TrimSpace(name)
+		if name == "" {
 			continue
 		}
 		s, err := words.Parse("sort:" + words.Quote(name))
@@ -72,7 +73,8 @@ func ParseColumns(text string) (list Columns, err error) {
 		if slices.Contains(list, c) {
 			continue
 		}
-		if list = append(list, c); c.Order == words.ByValue {
+		list = append(list, c)
+		if c.Order == words.ByValue {
 			resources++
 		}
 		if list.countAttributes() > attributes.MaxCount {
@@ -149,12 +151,14 @@ func (list Columns) Fields(d *backend.FoundDevice) []Field {
 	fields := []Field{{Header: "name", Text: d.Name}, {Header: "endpoint", Text: d.Endpoint}, {Header: "id", Text: d.ID}}
 	text := func(header, text string) { fields = append(fields, Field{Header: header, Text: text}) }
 	moment := func(header string, t time.Time) {
-		if text(header, ""); !t.IsZero() {
+		text(header, "")
+		if !t.IsZero() {
 			fields[len(fields)-1].Text = t.UTC().Format(time.RFC3339)
 		}
 	}
 	number := func(header string, n *int64) {
-		if text(header, ""); n != nil {
+		text(header, "")
+		if n != nil {
 			fields[len(fields)-1] = Field{header, strconv.FormatInt(*n, 10), true}
 		}
 	}

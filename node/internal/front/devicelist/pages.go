@@ -66,20 +66,23 @@ func (list Columns) All(ctx context.Context, get Getter, s words.Search) iter.Se
 	return func(yield func(*backend.FoundDevice, error) bool) {
 		yielded := map[string]struct{}{}
 		for _, search := range []words.Search{s, s.SortedBy(words.New, lwm2m.Path{})} {
-			pages, total := 0, int64(0)
+			pages := 0
+			total := int64(0)
 			for cursor := ""; pages == 0 || cursor != ""; pages++ {
 				page, err := readWholePage(ctx, get, list.Query(search.String(), cursor, pageSize))
 				if err != nil {
 					yield(nil, err)
 					return
 				}
-				cursor, total = page.Cursor, page.Count.Total
+				cursor = page.Cursor
+				total = page.Count.Total
 				for i := range page.Devices {
 					d := &page.Devices[i]
 					if _, repeated := yielded[d.ID]; repeated {
 						continue
 					}
-					if yielded[d.ID] = struct{}{}; !yield(d, nil) {
+					yielded[d.ID] = struct{}{}
+					if !yield(d, nil) {
 						return
 					}
 				}
@@ -101,7 +104,8 @@ func readWholePage(ctx context.Context, get Getter, query url.Values) (backend.F
 		}
 		reason := "The devices are still being counted."
 		if len(page.Missing) > 0 {
-			missed, reason = missed+1, page.Missing[0].Reason
+			missed++
+			reason = page.Missing[0].Reason
 		}
 		if try == maxCountingTries || missed == maxMissingTries {
 			return page, &client.Error{Status: http.StatusServiceUnavailable, Message: "The device list would be incomplete. " + reason}

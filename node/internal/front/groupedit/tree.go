@@ -64,7 +64,8 @@ func (t Tree) Find(text string) (grouptable.Location, error) {
 		seen := map[string]bool{}
 		for _, row := range t {
 			if wanted != "" && !seen[row.ID] && matches(normalizePath(row.Path), row.ID) {
-				found, seen[row.ID] = append(found, row.Location), true
+				found = append(found, row.Location)
+				seen[row.ID] = true
 			}
 		}
 		if len(found) == 1 {

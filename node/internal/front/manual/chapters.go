@@ -42,7 +42,8 @@ var chapters = sync.OnceValue(func() (all []Chapter) {
 // ChapterOf returns the title of the chapter that lists the named page, or the index of the page's
 // folder. It returns "" for the manual's own index.
 func ChapterOf(name string) string {
-	page, folder := Address(name), Address(path.Join(path.Dir(name), Index))
+	page := Address(name)
+	folder := Address(path.Join(path.Dir(name), Index))
 	for _, chapter := range chapters() {
 		if slices.ContainsFunc(chapter.Pages, func(l Link) bool { return l.Address == page || l.Address == folder }) {
 			return chapter.Title

@@ -212,7 +212,8 @@ var notInAnchor = regexp.MustCompile(`[^\pL\pN_ -]`)
 // Generate implements parser.IDs.
 func (used anchors) Generate(heading []byte, _ ast.NodeKind) []byte {
 	id := strings.ReplaceAll(notInAnchor.ReplaceAllString(strings.ToLower(string(heading)), ""), " ", "-")
-	if used[id]++; used[id] > 1 {
+	used[id]++
+	if used[id] > 1 {
 		id += "-" + strconv.Itoa(used[id]-1)
 	}
 	return []byte(id)

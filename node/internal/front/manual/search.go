@@ -45,16 +45,19 @@ var (
 // sections returns the searchable sections of all manual pages. The first call renders all pages.
 var sections = sync.OnceValue(func() (all []section) {
 	for _, name := range slices.Sorted(maps.Keys(pages())) {
-		page, forUsers := Find(name), ChapterOf(name) != development
+		page := Find(name)
+		forUsers := ChapterOf(name) != development
 		for i, part := range headingStart.Split(page.HTML, -1)[1:] {
 			anchor, part, _ := strings.Cut(part, `">`)
 			heading, body, _ := strings.Cut(part, "</h")
 			s := section{Hit: Hit{Title: page.Title, Address: Address(name)}, forUsers: forUsers}
 			if i > 0 {
-				s.Heading, s.Address = withoutTags(heading), s.Address+"#"+anchor
+				s.Heading = withoutTags(heading)
+				s.Address = s.Address + "#" + anchor
 			}
 			text := withoutTags(lineEnds.Replace("</h" + body))
-			s.lines, s.lower = strings.Split(text, "\n"), strings.ToLower(text)
+			s.lines = strings.Split(text, "\n")
+			s.lower = strings.ToLower(text)
 			all = append(all, s)
 		}
 	}
@@ -76,7 +79,8 @@ func Search(query string, withDevelopment bool) (hits []Hit) {
 		if !s.forUsers && !withDevelopment {
 			continue
 		}
-		if s.score = s.rate(words); s.score > 0 {
+		s.score = s.rate(words)
+		if s.score > 0 {
 			s.Excerpt = s.excerpt(words)
 			hits = append(hits, s.Hit)
 		}
@@ -87,7 +91,8 @@ func Search(query string, withDevelopment bool) (hits []Hit) {
 
 // rate returns the section's relevance score for the search words, or 0 if any word does not occur.
 func (s *section) rate(words []string) (score int) {
-	heading, title := strings.ToLower(cmp.Or(s.Heading, s.Title)), strings.ToLower(s.Title)
+	heading := strings.ToLower(cmp.Or(s.Heading, s.Title))
+	title := strings.ToLower(s.Title)
 	for _, word := range words {
 		n := 10*min(strings.Count(heading, word), 1) + 3*min(strings.Count(title, word), 1) + min(strings.Count(s.lower, word), 5)
 		if n == 0 {
@@ -101,11 +106,13 @@ func (s *section) rate(words []string) (score int) {
 // excerpt returns the first of the section's lines that contain the most search words. A long line is
 // shortened to the part around the first matching word.
 func (s *section) excerpt(words []string) string {
-	best, most := "", -1
+	best := ""
+	most := -1
 	for _, line := range s.lines {
 		lower := strings.ToLower(line)
 		if n := len(slices.DeleteFunc(slices.Clone(words), func(w string) bool { return !strings.Contains(lower, w) })); n > most && strings.TrimSpace(line) != "" {
-			best, most = line, n
+			best = line
+			most = n
 		}
 	}
 	parts := strings.Fields(best)

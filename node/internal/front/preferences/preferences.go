@@ -159,7 +159,8 @@ func (p *Preferences) SaveView(n *NewView, id uint64) (View, error) {
 	}
 	i := slices.IndexFunc(p.Views, func(v View) bool { return v.Page == n.Page && v.Name == name })
 	if i < 0 {
-		if i = len(p.Views); i >= MaxViews {
+		i = len(p.Views)
+		if i >= MaxViews {
 			return View{}, backend.Refuse(backend.ErrLimit, "You have reached the limit of %d saved views. Delete a view first.", i)
 		}
 		p.Views = append(p.Views, View{ID: id, Name: name, Page: n.Page})

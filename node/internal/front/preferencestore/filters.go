@@ -53,7 +53,8 @@ func (s *Store) eachUser(tenant string, visit func(*access.Principal, access.Dev
 	})
 	for i := 0; i < len(users) && err == nil; i++ {
 		var assigned access.DeviceScope
-		if assigned, err = s.scopeOf(tenant, users[i]); err == nil {
+		assigned, err = s.scopeOf(tenant, users[i])
+		if err == nil {
 			err = visit(&access.Principal{Tenant: tenant, Home: tenant, User: users[i]}, assigned)
 		}
 	}

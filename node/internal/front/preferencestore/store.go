@@ -63,7 +63,8 @@ func (s *Store) read(by *access.Principal) (p preferences.Preferences, revision 
 		return p, 0, nil
 	}
 	f := wire.NewFields(value)
-	version, revision := f.Byte(), f.Uvarint()
+	version := f.Byte()
+	revision = f.Uvarint()
 	if f.CutOff() || version != recordVersion || json.Unmarshal(f.Rest(), &p) != nil {
 		return p, 0, fmt.Errorf("preferences: cannot decode the stored preferences of %s: %w", by.Actor(), wire.ErrFields)
 	}

@@ -29,7 +29,8 @@ func (l *refusalLog) allow() bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if time.Since(l.since) >= time.Minute {
-		l.since, l.lines = time.Now(), 0
+		l.since = time.Now()
+		l.lines = 0
 	}
 	l.lines++
 	return l.lines <= maxLogLines
@@ -82,7 +83,8 @@ var providerErrors = map[string]string{
 // error code. The message explains the code and quotes the provider's description.
 func (s *Service) refuseForProvider(code, description string) error {
 	sentence := cmp.Or(providerErrors[code], "The identity provider rejected the sign-in."+tellOperator)
-	if description = cleanText(description); description != "" {
+	description = cleanText(description)
+	if description != "" {
 		sentence += " The provider's message: “" + description + "”"
 	}
 	return s.refuse(backend.ErrForbidden, sentence, "the error is "+code)

@@ -21,12 +21,14 @@ type rights struct {
 // grants count, and their roles add up. Otherwise the person gets all of the device groups with the lowest
 // of the roles. Either way, no role applies to devices for which it was not granted.
 func combine(grants []Grant) rights {
-	whole, limited := rights{tenant: grants[0].Tenant}, rights{tenant: grants[0].Tenant, roles: access.AllRoles}
+	whole := rights{tenant: grants[0].Tenant}
+	limited := rights{tenant: grants[0].Tenant, roles: access.AllRoles}
 	for _, g := range grants {
 		if g.DeviceGroup == 0 {
 			whole.roles |= g.Roles
 		} else {
-			limited.roles, limited.deviceGroups = min(limited.roles, g.Roles), append(limited.deviceGroups, g.DeviceGroup)
+			limited.roles = min(limited.roles, g.Roles)
+			limited.deviceGroups = append(limited.deviceGroups, g.DeviceGroup)
 		}
 	}
 	if len(limited.deviceGroups) == len(grants) {

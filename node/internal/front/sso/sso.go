@@ -161,14 +161,17 @@ func (s *Service) Finish(ctx context.Context, a Attempt, answer url.Values, sour
 		return "", err
 	}
 	in := p.signIn()
-	in.Source, in.Browser, in.Life = source, browser, s.o.SessionLife
+	in.Source = source
+	in.Browser = browser
+	in.Life = s.o.SessionLife
 	in.PreviousIssuers = strings.Join(s.o.PreviousIssuers, " ")
 	granted, refusal := s.grantFor(p)
 	if refusal == nil {
 		in.Scope, refusal = s.scopeFor(ctx, granted)
 	}
 	if refusal == nil {
-		in.Tenant, in.Roles = granted.tenant, granted.roles
+		in.Tenant = granted.tenant
+		in.Roles = granted.roles
 	}
 	session, err := s.o.SignIn(ctx, in) // also called for a rejected user, to revoke earlier grants
 	if refusal != nil {

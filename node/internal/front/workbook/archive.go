@@ -56,7 +56,8 @@ func partKey(name string) string {
 
 // charge counts bytes towards maxUnpacked.
 func (a *archive) charge(bytes int) error {
-	if a.unpacked += bytes; a.unpacked > maxUnpacked {
+	a.unpacked += bytes
+	if a.unpacked > maxUnpacked {
 		return tooLarge("unpacked bytes", maxUnpacked)
 	}
 	return nil

@@ -101,7 +101,8 @@ func (b *book) readStrings(part string) error {
 	return b.walk(part, maxUnpacked, func(t token) error {
 		if t.kind == endTag && t.name == "si" {
 			all.WriteString(text.flush())
-			b.strings, b.stringEnds = all.String(), append(b.stringEnds, uint32(all.Len()))
+			b.strings = all.String()
+			b.stringEnds = append(b.stringEnds, uint32(all.Len()))
 		}
 		if all.Len()+4*len(b.stringEnds) > maxStrings {
 			return tooLarge("unpacked bytes of text", maxStrings)
@@ -125,7 +126,8 @@ func (b *book) sharedString(index string) (string, error) {
 
 // readStyles reads the number format of each cell style.
 func (b *book) readStyles(part string) error {
-	byID, list := map[int]*numberFormat{}, ""
+	byID := map[int]*numberFormat{}
+	list := ""
 	return b.walkElements(part, maxStrings, func(e token) error {
 		id, _ := strconv.Atoi(e.attribute("numFmtId")) // the default, 0, is the format General
 		switch name := e.name; {
@@ -159,7 +161,8 @@ func (c *textCollector) add(t token) error {
 		c.inText = t.name == "t" || t.name == "v"
 		c.inPhonetic = c.inPhonetic || t.name == "rPh"
 	case endTag:
-		c.inText, c.inPhonetic = false, c.inPhonetic && t.name != "rPh"
+		c.inText = false
+		c.inPhonetic = c.inPhonetic && t.name != "rPh"
 	case characters:
 		if c.inText && !c.inPhonetic {
 			c.text = append(c.text, t.text...)
@@ -177,7 +180,8 @@ var escapedCharacters = regexp.MustCompile(`(_x[0-9A-Fa-f]{4}_)+`)
 // flush returns the collected text, and begins a new one.
 func (c *textCollector) flush() string {
 	text := string(c.text)
-	if c.text = c.text[:0]; !strings.Contains(text, "_x") {
+	c.text = c.text[:0]
+	if !strings.Contains(text, "_x") {
 		return text
 	}
 	return escapedCharacters.ReplaceAllStringFunc(text, func(escaped string) string {

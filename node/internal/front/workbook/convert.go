@@ -83,7 +83,8 @@ func (b *book) findLists() (lists []list, _ error) {
 				return errEnough
 			}
 			if roles := rolesOfHeader(r); len(roles) > len(l.roles) {
-				l.headerRow, l.roles = r.number, roles
+				l.headerRow = r.number
+				l.roles = roles
 			}
 			return nil
 		}}
@@ -99,10 +100,12 @@ func (b *book) findLists() (lists []list, _ error) {
 
 // rolesOfHeader returns the roles of the columns that a row names, or nil if it names no column of endpoint names.
 func rolesOfHeader(r *row) map[int]role {
-	roles, hasEndpoint := map[int]role{}, false
+	roles := map[int]role{}
+	hasEndpoint := false
 	for _, c := range r.cells[:min(len(r.cells), provision.MaxColumns)] {
 		if f, found := provision.FieldOfColumn(c.value); found {
-			roles[c.column], hasEndpoint = roleOf(f), hasEndpoint || f.Name == endpointField
+			roles[c.column] = roleOf(f)
+			hasEndpoint = hasEndpoint || f.Name == endpointField
 		}
 	}
 	if !hasEndpoint {
@@ -143,7 +146,8 @@ func (c *converter) addRow(r *row) error {
 		}
 		c.addCell(&r.cells[i], r.number)
 	}
-	c.text, c.lines = append(c.text, '\n'), r.number
+	c.text = append(c.text, '\n')
+	c.lines = r.number
 	return c.checkSize()
 }
 

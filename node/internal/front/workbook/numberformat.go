@@ -74,7 +74,8 @@ func parseFormat(code string) *numberFormat {
 	if end := slices.Index(tokens, ";"); end >= 0 {
 		tokens = tokens[:end]
 	}
-	f, inFraction := &numberFormat{kind: kindOfFormat(tokens), beforeText: before, afterText: after}, false
+	f := &numberFormat{kind: kindOfFormat(tokens), beforeText: before, afterText: after}
+	inFraction := false
 	for _, token := range tokens {
 		isOptional := token == "#" || token == "?" || token == "@" || strings.EqualFold(token, "general")
 		switch {
@@ -85,9 +86,11 @@ func parseFormat(code string) *numberFormat {
 		case token == "0" && inFraction:
 			f.decimals++
 		case token == "0":
-			f.pattern, f.suffix = f.pattern+f.suffix+string(digitOrZero), ""
+			f.pattern = f.pattern + f.suffix + string(digitOrZero)
+			f.suffix = ""
 		case isOptional && !inFraction:
-			f.pattern, f.suffix = f.pattern+f.suffix+string(digitOrNothing), ""
+			f.pattern = f.pattern + f.suffix + string(digitOrNothing)
+			f.suffix = ""
 		case !isOptional:
 			f.suffix += fixedText(token)
 			f.isPercent = f.isPercent || token == "%"
@@ -174,7 +177,8 @@ func (f *numberFormat) apply(number string) string {
 		case c > digitOrNothing:
 			filled = append(filled, c)
 		case whole != "":
-			filled, whole = append(filled, whole[len(whole)-1]), whole[:len(whole)-1]
+			filled = append(filled, whole[len(whole)-1])
+			whole = whole[:len(whole)-1]
 		case c == digitOrZero:
 			filled = append(filled, '0')
 		}

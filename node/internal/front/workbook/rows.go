@@ -84,9 +84,12 @@ func (r *rowReader) startElement(e token) error {
 // addColumnStyle records the style of a range of columns. The ranges are in ascending order.
 func (r *rowReader) addColumnStyle(e token) {
 	number := func(name string) int { n, _ := strconv.Atoi(e.attribute(name)); return n } // an invalid range is empty
-	first, last, style := number("min"), min(number("max"), maxColumns), number("style")
+	first := number("min")
+	last := min(number("max"), maxColumns)
+	style := number("style")
 	for column := len(r.columnStyles); column <= last; column++ {
-		if r.columnStyles = append(r.columnStyles, 0); column >= first {
+		r.columnStyles = append(r.columnStyles, 0)
+		if column >= first {
 			r.columnStyles[column] = style
 		}
 	}
@@ -101,7 +104,8 @@ func (r *rowReader) startRow(e token) error {
 		return errDamaged
 	}
 	clear(r.row.cells)
-	r.row, r.cell = row{number: number, isHidden: isTrue(e.attribute("hidden")), cells: r.row.cells[:0]}, cell{}
+	r.row = row{number: number, isHidden: isTrue(e.attribute("hidden")), cells: r.row.cells[:0]}
+	r.cell = cell{}
 	return nil
 }
 
@@ -148,13 +152,15 @@ func (r *rowReader) endCell() (err error) {
 	if c.kind == "s" && c.value != "" {
 		c.value, err = r.sharedString(c.value)
 	}
-	if r.row.size += len(c.value) + len(c.kind); r.row.size > maxText {
+	r.row.size += len(c.value) + len(c.kind)
+	if r.row.size > maxText {
 		return tooLarge("unpacked bytes in one row", maxText)
 	}
 	if len(r.row.cells) == maxColumns {
 		return errDamaged
 	}
-	if c.value = strings.TrimSpace(c.value); c.value != "" || c.isFormula {
+	c.value = strings.TrimSpace(c.value)
+	if c.value != "" || c.isFormula {
 		r.row.cells = append(r.row.cells, c)
 	}
 	return err

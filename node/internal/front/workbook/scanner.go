@@ -110,10 +110,12 @@ func localName(name string) string {
 func (t token) attribute(name string) string {
 	for rest := t.text; ; {
 		key, value, _ := strings.Cut(rest, "=")
-		if value = strings.TrimSpace(value); value == "" {
+		value = strings.TrimSpace(value)
+		if value == "" {
 			return ""
 		}
-		if value, rest, _ = strings.Cut(value[1:], value[:1]); localName(key) == name && !strings.Contains(key, "xmlns:") {
+		value, rest, _ = strings.Cut(value[1:], value[:1])
+		if localName(key) == name && !strings.Contains(key, "xmlns:") {
 			return html.UnescapeString(value)
 		}
 	}

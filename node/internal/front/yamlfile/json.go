@@ -123,7 +123,9 @@ func decodeValue(d *json.Decoder) (any, error) {
 	if _, opens := first.(json.Delim); !opens {
 		return first, err
 	}
-	isObject, members, items := first == json.Delim('{'), map[string]any{}, []any{}
+	isObject := first == json.Delim('{')
+	members := map[string]any{}
+	items := []any{}
 	for d.More() {
 		var key string
 		if isObject {
@@ -137,9 +139,11 @@ func decodeValue(d *json.Decoder) (any, error) {
 		if err != nil {
 			return nil, err
 		}
-		members[key], items = value, append(items, value)
+		members[key] = value
+		items = append(items, value)
 	}
-	if _, err = d.Token(); isObject {
+	_, err = d.Token()
+	if isObject {
 		return members, err
 	}
 	return items, err

@@ -48,7 +48,8 @@ func newNode(value any, first []string) *yaml.Node {
 			n.Content = append(n.Content, newNode(item, first))
 		}
 	case string:
-		n.Tag, n.Value = "!!str", strings.ToValidUTF8(value, "\ufffd")
+		n.Tag = "!!str"
+		n.Value = strings.ToValidUTF8(value, "\ufffd")
 		if strings.ContainsAny(value, "\n\u0085\u2028\u2029“”„‘’") && !plainLines.MatchString(value) {
 			n.Style = yaml.DoubleQuotedStyle
 		}

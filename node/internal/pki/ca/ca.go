@@ -107,8 +107,11 @@ func (a *Authority) Renewed(end time.Time) (*Authority, error) {
 // selfSigned returns a copy of the authority with a new self-signed CA certificate, built from template
 // and valid until end.
 func (a Authority) selfSigned(template *x509.Certificate, key crypto.Signer, end time.Time) (_ *Authority, err error) {
-	template.NotAfter, template.KeyUsage = end, x509.KeyUsageCertSign|x509.KeyUsageCRLSign
-	template.BasicConstraintsValid, template.IsCA, template.MaxPathLenZero = true, true, true
+	template.NotAfter = end
+	template.KeyUsage = x509.KeyUsageCertSign | x509.KeyUsageCRLSign
+	template.BasicConstraintsValid = true
+	template.IsCA = true
+	template.MaxPathLenZero = true
 	if a.Certificate, err = sign(template, template, key.Public(), key); err != nil {
 		return nil, err
 	}
@@ -141,7 +144,9 @@ func (a *Authority) Issue(template x509.Certificate, public crypto.PublicKey, no
 		return nil, err
 	}
 	template.NotAfter = timing.Min(template.NotAfter, a.Certificate.NotAfter)
-	template.NotBefore, template.KeyUsage, template.BasicConstraintsValid = now.Add(-backdate), x509.KeyUsageDigitalSignature, true
+	template.NotBefore = now.Add(-backdate)
+	template.KeyUsage = x509.KeyUsageDigitalSignature
+	template.BasicConstraintsValid = true
 	return sign(&template, a.Certificate, public, deterministic{key})
 }
 
@@ -167,7 +172,8 @@ func sign(template, issuer *x509.Certificate, public crypto.PublicKey, key crypt
 func (s Store) Reseal(ctx context.Context, tenants []string) (count int, err error) {
 	for _, tenant := range tenants {
 		n, err := Reseal(ctx, s, kind, access.Named(tenant), func(p *KeyPair) *KeyPair { return p })
-		if count += n; err != nil {
+		count += n
+		if err != nil {
 			return count, err
 		}
 	}

@@ -97,7 +97,9 @@ func (s *Service) countShard(_ context.Context, at owner.Here, a *countArgs) (sh
 		if err != nil {
 			return shardCount{}, fmt.Errorf("certwatch: cannot count the sessions of shard %d: %w", at.Shard(), err)
 		}
-		c.at, c.records, c.tenants = time.Now(), records, tenants
+		c.at = time.Now()
+		c.records = records
+		c.tenants = tenants
 	}
 	return c.tenants[a.Tenant], nil
 }
@@ -111,9 +113,11 @@ func (s *Service) scanSessions(shard ids.Shard) (tenants map[string]shardCount, 
 	}
 	s.scans <- struct{}{}
 	defer func() { <-s.scans }()
-	tenants, now := map[string]shardCount{}, time.Now()
+	tenants = map[string]shardCount{}
+	now := time.Now()
 	err = s.o.Local.Scan(shard, wire.ClassContact, nil, nil, false, func(key, value []byte) bool {
-		if records++; records%recordsPerTurn == 0 {
+		records++
+		if records%recordsPerTurn == 0 {
 			runtime.Gosched()
 		}
 		p, found, _ := trust.ReadLastProof(s.o.Local, shard, s.o.Door.Env.Seal, key, value)
@@ -124,14 +128,16 @@ func (s *Service) scanSessions(shard ids.Shard) (tenants map[string]shardCount, 
 		if !inUse {
 			return true
 		}
-		c, ca := tenants[tenant], caKey(p.CA)
+		c := tenants[tenant]
+		ca := caKey(p.CA)
 		if c.Devices == nil {
 			c.Devices = map[string]int64{}
 		}
 		c.Devices[ca]++
 		if s.endsSoon(&p, now) {
 			c.Ending++
-			if c.First = append(c.First, endingSession{ids.Object(binary.BigEndian.Uint64(key)), ca, p.NotAfter}); len(c.First) >= 2*MaxListed {
+			c.First = append(c.First, endingSession{ids.Object(binary.BigEndian.Uint64(key)), ca, p.NotAfter})
+			if len(c.First) >= 2*MaxListed {
 				c.First = keepEarliestExpiring(c.First)
 			}
 		}

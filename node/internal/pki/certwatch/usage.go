@@ -105,7 +105,8 @@ func (s *Service) count(ctx context.Context, tenant string, authorities map[stri
 		for ca, n := range c.Devices {
 			sum.Devices[ca] += n
 		}
-		sum.Ending, sum.First = sum.Ending+c.Ending, keepEarliestExpiring(append(sum.First, c.First...))
+		sum.Ending += c.Ending
+		sum.First = keepEarliestExpiring(append(sum.First, c.First...))
 	}
 	return sum, missing
 }
@@ -121,7 +122,8 @@ func (s *Service) Usage(ctx context.Context, tenant string) (Usage, error) {
 	sum, missing := s.count(ctx, tenant, authorities, false)
 	u := Usage{Certificates: make([]CertificateUsage, len(all)), Ending: sum.Ending, EndingDevices: []EndingDevice{}, MissingShards: missing}
 	for i, c := range all {
-		if u.Certificates[i].Fingerprint = c.Fingerprint; authorities[caKey(c.CA)].Fingerprint == c.Fingerprint {
+		u.Certificates[i].Fingerprint = c.Fingerprint
+		if authorities[caKey(c.CA)].Fingerprint == c.Fingerprint {
 			u.Certificates[i].Devices = sum.Devices[caKey(c.CA)]
 		}
 	}
@@ -168,7 +170,8 @@ func (s *Service) Session(tenant string, device ids.Object) (Session, error) {
 	value, found, err := s.readRecord(wire.ClassContact, device)
 	var p trust.Proof
 	if found && err == nil {
-		env, id := s.o.Door.Env, device.Endpoint()
+		env := s.o.Door.Env
+		id := device.Endpoint()
 		p, found, err = trust.ReadProof(s.o.State, env.Shards.Of(id), env.Seal, wire.EndpointKey(id), value)
 	}
 	if err != nil || !found {
@@ -182,7 +185,8 @@ func (s *Service) Session(tenant string, device ids.Object) (Session, error) {
 	session := Session{Kind: Certificate, NotAfter: p.NotAfter, EndsSoon: s.endsSoon(&p, now)}
 	if of, inUse := s.o.Trust.TenantOf(&p); inUse && of == tenant {
 		ca := effectiveCertificates(all, now)[caKey(p.CA)]
-		session.CA, session.Fingerprint = ca.Name, ca.Fingerprint
+		session.CA = ca.Name
+		session.Fingerprint = ca.Fingerprint
 	}
 	return session, err
 }

@@ -94,13 +94,15 @@ func blockSize(r *endpoint.ESTRequest) int {
 // answer handles an EST request that is not a duplicate, and returns the block of the response that the
 // request asks for.
 func (t *transfer) answer(ctx context.Context, now time.Time, issuer Issuer, r *endpoint.ESTRequest) (a exchange.Answer, err error) {
-	m, size := r.Message, blockSize(r)
+	m := r.Message
+	size := blockSize(r)
 	switch path := m.Path(); {
 	case path == discoveryPath && m.Code == coap.GET:
 		a = discover(m.Queries())
 	case path == root+"crts" && m.Code == coap.GET:
 		var servers []*x509.Certificate
-		if servers, err = issuer.ServerCAs(); err == nil {
+		servers, err = issuer.ServerCAs()
+		if err == nil {
 			a, err = encode(coap.Content, m.Accept(), func() (*x509.Certificate, error) { return issuer.Authority(ctx, r) }, servers...)
 		}
 	case (path == root+"sen" || path == root+"sren") && m.Code == coap.POST:
@@ -111,7 +113,8 @@ func (t *transfer) answer(ctx context.Context, now time.Time, issuer Issuer, r *
 		a = refusal(coap.NotFound, "unknown EST resource: use crts, sen or sren")
 	}
 	if refused, is := errors.AsType[*Refusal](err); is {
-		a, err = refusal(coap.Forbidden, "%s", refused.Why), nil
+		a = refusal(coap.Forbidden, "%s", refused.Why)
+		err = nil
 	}
 	if !a.Code.IsSuccess() {
 		a.Payload = []byte(strings.ToValidUTF8(string(a.Payload[:min(len(a.Payload), size)]), ""))
@@ -188,7 +191,8 @@ func encode(code coap.Code, accept lwm2m.Format, get func() (*x509.Certificate, 
 func discover(queries []string) exchange.Answer {
 	var links []string
 	for _, name := range []string{"crts", "sen", "sren"} {
-		resourceType, matches := "ace.est."+name, true
+		resourceType := "ace.est." + name
+		matches := true
 		for _, query := range queries {
 			if wanted, filters := strings.CutPrefix(query, "rt="); filters {
 				prefix, isPrefix := strings.CutSuffix(wanted, "*")

@@ -63,7 +63,8 @@ func (s Set) View(c *Certificate, now time.Time) View {
 		Warnings: s.warnings(c, now),
 	}
 	if issuer := c.CA(); issuer != nil {
-		v.CA, v.Object0.CA = pemfile.Encode(issuer), hex.EncodeToString(issuer.Raw)
+		v.CA = pemfile.Encode(issuer)
+		v.Object0.CA = hex.EncodeToString(issuer.Raw)
 	}
 	return v
 }

@@ -166,7 +166,8 @@ func (s Set) ForDevice(server Server, name, host string, now time.Time) (c *Cert
 	if !isAddress(host) {
 		byHost = s.Choose(server, host, now)
 	}
-	if c = byHost; name != "" {
+	c = byHost
+	if name != "" {
 		c = s.Find(name)
 	}
 	switch {

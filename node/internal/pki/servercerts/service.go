@@ -44,7 +44,8 @@ var kind = system.NewKind("server certificate", access.PlatformAdmin, maxCertifi
 	return err
 }).Showing(func(r *record) any {
 	view := r.AuditView()
-	view["server"], view["default"] = r.Server, r.Default
+	view["server"] = r.Server
+	view["default"] = r.Default
 	return view
 })
 
@@ -101,7 +102,8 @@ func (s *Service) open(d system.Defined[record]) (*Certificate, error) {
 	}
 	c := &Certificate{Name: d.Name, Server: d.Record.Server, Default: d.Record.Default, Chain: chain, revision: d.Revision, record: d.Record}
 	key, err := d.Record.OpenKey(s.store.Env.Seal)
-	if c.keyErr = err; err == nil {
+	c.keyErr = err
+	if err == nil {
 		c.tls = &tls.Certificate{Certificate: sentChain(chain), PrivateKey: key, Leaf: chain[0]}
 	}
 	return c, nil
@@ -141,7 +143,8 @@ func (s *Service) change(ctx context.Context, f func(Set) error) error {
 // generateInitialCertificates generates the cluster's CA and a default certificate for each server, stores them
 // atomically, and returns the resulting set.
 func (s *Service) generateInitialCertificates(ctx context.Context) (Set, error) {
-	now, by := time.Now(), system.NodeIn(access.Management)
+	now := time.Now()
+	by := system.NodeIn(access.Management)
 	authority, err := s.store.New(ca.Servers, "dormouse servers", now, now.AddDate(validityYears, 0, 0))
 	if err != nil {
 		return nil, err

@@ -20,7 +20,8 @@ type account struct {
 // serialFor reports whether the device may authenticate with the given public key. If so, it also returns the
 // version number (serial) of the stored credentials that allow that key.
 func (a *account) serialFor(publicKey []byte) (serial uint64, accepted bool) {
-	if serial, accepted = a.serials[provision.KeyIdentity(publicKey)]; !accepted && a.mode != provision.RPK {
+	serial, accepted = a.serials[provision.KeyIdentity(publicKey)]
+	if !accepted && a.mode != provision.RPK {
 		serial, accepted = a.serials[""]
 	}
 	return serial, accepted

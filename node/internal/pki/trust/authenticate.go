@@ -34,9 +34,11 @@ func (s *Service) Authenticate(bootstrap bool, c dtlsfront.Client) (dtlsfront.Cr
 	h := &attempt{Service: s, bootstrap: bootstrap, sent: c.Chain, name: c.Chain[0].Subject.CommonName, now: time.Now()}
 	credential, err := h.authenticate()
 	if r, isRefusal := errors.AsType[*Refusal](err); isRefusal {
-		r.Subject, r.Endpoint = c.Chain[0].Subject.String(), h.name
+		r.Subject = c.Chain[0].Subject.String()
+		r.Endpoint = h.name
 		if h.account != nil {
-			r.Known, r.Tenant = true, h.account.tenant
+			r.Known = true
+			r.Tenant = h.account.tenant
 		}
 	}
 	return credential, err
@@ -67,7 +69,9 @@ func (s *Service) authenticateKey(bootstrap bool, publicKey []byte) (none dtlsfr
 	} else {
 		r.Cause = refusals.OtherKey
 	}
-	r.Endpoint, r.Known, r.Tenant = name, true, a.tenant
+	r.Endpoint = name
+	r.Known = true
+	r.Tenant = a.tenant
 	return none, r
 }
 
@@ -162,7 +166,8 @@ func (h *attempt) register() error {
 	if err != nil {
 		return err
 	}
-	if h.account, err = h.readAccount(h.name, h.bootstrap); err == nil && h.account == nil {
+	h.account, err = h.readAccount(h.name, h.bootstrap)
+	if err == nil && h.account == nil {
 		err = errors.New("trust: the device was removed while it was being registered automatically")
 	}
 	return err
@@ -175,7 +180,8 @@ func (h *attempt) registerFor(t *tenantTrust) error {
 	if _, _, r := t.verify(h.sent, h.now); r != nil {
 		return r
 	}
-	tenant, d := access.Stored(t.name), newDevice(h.name)
+	tenant := access.Stored(t.name)
+	d := newDevice(h.name)
 	if faults := d.Check(provision.Rules{}); len(faults) > 0 {
 		return refuse(refusals.OtherName, "The certificate's common name is not a valid device name: it %s.", faults[0].Reason)
 	}
@@ -203,7 +209,8 @@ func (h *attempt) refuseUnknownDevice() *Refusal {
 	candidates := h.trusted.candidates(h.sent)
 	for _, t := range candidates[:min(len(candidates), maxCandidates)] {
 		var chain []*x509.Certificate
-		if _, chain, r = t.verify(h.sent, h.now); r == nil {
+		_, chain, r = t.verify(h.sent, h.now)
+		if r == nil {
 			if t.find(identityOf(chain[len(chain)-1]), func(a *authority) bool { return a.AutoRegistration && !a.proven() }) != nil {
 				return refuse(refusals.UnprovenCA, "The certificate's issuer is %.100q.", h.sent[0].Issuer)
 			}

@@ -10,7 +10,8 @@ import (
 func (t *tenantTrust) findParents() {
 	for _, a := range t.authorities {
 		issuer := findIssuer(a.cert, t.certificates)
-		if a.link = certificateIDOf(a.cert, issuer); issuer != nil && !isSelfIssued(a.cert) {
+		a.link = certificateIDOf(a.cert, issuer)
+		if issuer != nil && !isSelfIssued(a.cert) {
 			a.parents = t.certificatesOf(identityOf(issuer))
 		}
 	}
@@ -41,7 +42,8 @@ func (t *tenantTrust) markRevoked() {
 // have signed each other.
 func (t *tenantTrust) inheritFromParents() {
 	for _, a := range t.authorities {
-		if a.until = a.cert.NotAfter; a.Disabled {
+		a.until = a.cert.NotAfter
+		if a.Disabled {
 			a.disabledBy = a
 		}
 	}
@@ -51,16 +53,19 @@ func (t *tenantTrust) inheritFromParents() {
 			var last *authority
 			for _, parent := range a.parents {
 				if parent.revoked && !a.revoked {
-					a.revoked, changed = true, true
+					a.revoked = true
+					changed = true
 				}
 				if parent.disabledBy == nil && (last == nil || parent.until.After(last.until)) {
 					last = parent
 				}
 			}
 			if last != nil && last.until.Before(a.until) {
-				a.until, changed = last.until, true
+				a.until = last.until
+				changed = true
 			} else if last == nil && len(a.parents) > 0 && a.disabledBy == nil {
-				a.disabledBy, changed = a.parents[0].disabledBy, true
+				a.disabledBy = a.parents[0].disabledBy
+				changed = true
 			}
 		}
 	}

@@ -55,7 +55,8 @@ func (s *Service) catchUp() error {
 	case <-ctx.Done():
 	}
 	for !s.caughtUp.Load() {
-		wanted, err := []byte(nil), ctx.Err()
+		var wanted []byte
+		err := ctx.Err()
 		if err == nil {
 			wanted, err = readDefinitionsMark.Call(ctx, s, leaderArgs{})
 		}

@@ -79,9 +79,11 @@ func (s *Service) storeOwnCA(ctx context.Context, by *access.Principal, a *ca.Au
 // trusted is false if the CA is disabled, revoked or expired, in which case the certificates that it issues
 // would be rejected.
 func (s *Service) EnsureOwnCA(ctx context.Context, tenant string) (own *ca.Authority, trusted bool, err error) {
-	if own, err = s.authorities().Get(tenant, ca.Devices); own == nil && err == nil {
+	own, err = s.authorities().Get(tenant, ca.Devices)
+	if own == nil && err == nil {
 		_, failed := s.CreateOwnCA(ctx, system.NodeIn(tenant))
-		if own, err = s.authorities().Get(tenant, ca.Devices); own == nil && err == nil { // creation may fail because another request created the CA first
+		own, err = s.authorities().Get(tenant, ca.Devices)
+		if own == nil && err == nil { // creation may fail because another request created the CA first
 			err = errors.Join(errors.New("trust: the tenant's own CA cannot be created at the moment"), failed)
 		}
 	}

@@ -49,7 +49,8 @@ func (list periods) within(from, until time.Time) (cut periods) {
 func (list periods) lastBegun(now time.Time) (last period, found bool) {
 	for _, p := range list {
 		if !now.Before(p.from) {
-			last, found = p, true
+			last = p
+			found = true
 		}
 	}
 	return last, found
@@ -82,7 +83,8 @@ func (t *tenantTrust) findPeriods() {
 			}
 			left := above.within(a.cert.NotBefore, a.cert.NotAfter)
 			if !slices.EqualFunc(left, a.valid, func(p, q period) bool { return p.from.Equal(q.from) && p.until.Equal(q.until) }) {
-				a.valid, changed = left, true
+				a.valid = left
+				changed = true
 			}
 		}
 	}

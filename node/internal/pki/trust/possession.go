@@ -22,11 +22,14 @@ var proofAlgorithms = map[x509.PublicKeyAlgorithm]x509.SignatureAlgorithm{
 }
 
 func (r *record) renewCode(now time.Time) {
-	r.Code, r.CodeUntil = rand.Text(), now.Add(codeLifetime).Truncate(time.Millisecond)
+	r.Code = rand.Text()
+	r.CodeUntil = now.Add(codeLifetime).Truncate(time.Millisecond)
 }
 
 func (r *record) markProven(now time.Time) {
-	if r.Code, r.CodeUntil = "", (time.Time{}); !r.proven() {
+	r.Code = ""
+	r.CodeUntil = (time.Time{})
+	if !r.proven() {
 		r.Proven = now
 	}
 }

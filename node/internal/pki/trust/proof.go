@@ -60,7 +60,8 @@ func (p *Proof) IsOf(c *x509.Certificate) bool {
 
 // Append appends the binary encoding of the proof, at most 78 bytes, to dst.
 func (p *Proof) Append(dst []byte) []byte {
-	if dst = append(dst, byte(p.Kind)); p.Kind == RawKey {
+	dst = append(dst, byte(p.Kind))
+	if p.Kind == RawKey {
 		return dst
 	}
 	end := p.NotAfter.Unix()
@@ -75,7 +76,8 @@ func (p *Proof) Append(dst []byte) []byte {
 // ParseProof decodes a Proof that Proof.Append encoded. It returns ErrProof if the bytes are malformed.
 func ParseProof(b []byte) (p Proof, err error) {
 	f := wire.NewFields(b)
-	if p.Kind = ProofKind(f.Byte()); p.Kind == ByTrustedCA || p.Kind == ByTenantsOwnCA {
+	p.Kind = ProofKind(f.Byte())
+	if p.Kind == ByTrustedCA || p.Kind == ByTenantsOwnCA {
 		copy(p.tenant[:], f.Cut(len(p.tenant)))
 		copy(p.CA[:], f.Cut(len(p.CA)))
 		var end int64
@@ -130,7 +132,8 @@ func (s *snapshot) judge(now time.Time, p *Proof) (why string) {
 // judge returns the reason why this tenant does not accept a certificate-based proof at the time now,
 // or "" if the proof is valid.
 func (t *tenantTrust) judge(now time.Time, p *Proof) (why string) {
-	if why = t.judgeWithoutTime(p); why != "" {
+	why = t.judgeWithoutTime(p)
+	if why != "" {
 		return why
 	}
 	switch {

@@ -124,7 +124,8 @@ func newEntry(serial *big.Int, date time.Time) entry {
 // certificate identifier l. The argument issuer is that issuer's name, which is stored for display.
 func (e entry) restrictedToIssuer(l certificateID, issuer pkix.Name) entry {
 	name := issuer.String()
-	e.Issuer, e.IssuerName = slices.Concat(l.issuer[:], l.issuerKey[:]), strings.ToValidUTF8(name[:min(len(name), maxIssuerName)], "")
+	e.Issuer = slices.Concat(l.issuer[:], l.issuerKey[:])
+	e.IssuerName = strings.ToValidUTF8(name[:min(len(name), maxIssuerName)], "")
 	return e
 }
 
@@ -198,7 +199,8 @@ func (s *Service) addRevocations(ctx context.Context, by *access.Principal, entr
 	seen := map[certificateID]bool{}
 	entries = slices.DeleteFunc(entries, func(e entry) (repeated bool) {
 		l := e.link()
-		repeated, seen[l] = seen[l], true
+		repeated = seen[l]
+		seen[l] = true
 		return repeated
 	})
 	for conflicts := 0; ; {
@@ -206,8 +208,10 @@ func (s *Service) addRevocations(ctx context.Context, by *access.Principal, entr
 		if err != nil {
 			return count, err
 		}
-		t, had := current.tenant(by.Tenant), 0
-		if entries = slices.DeleteFunc(entries, func(e entry) bool { return t.revoked.has(e.link()) }); len(entries) == 0 {
+		t := current.tenant(by.Tenant)
+		had := 0
+		entries = slices.DeleteFunc(entries, func(e entry) bool { return t.revoked.has(e.link()) })
+		if len(entries) == 0 {
 			count.Already = len(seen) - count.Newly
 			return count, nil
 		}
@@ -220,7 +224,8 @@ func (s *Service) addRevocations(ctx context.Context, by *access.Principal, entr
 		edit, stored := t.fillLastChunk(entries)
 		switch err := s.define(ctx, by, edit); {
 		case err == nil:
-			entries, count.Newly = entries[stored:], count.Newly+stored
+			entries = entries[stored:]
+			count.Newly += stored
 		case errors.Is(err, backend.ErrConflict) && conflicts < maxConflicts:
 			conflicts++
 			time.Sleep(time.Duration(conflicts) * 20 * time.Millisecond) // wait for the conflicting change to reach this node

@@ -56,7 +56,8 @@ func (s *Service) RevokeAndCount(ctx context.Context, by *access.Principal, file
 func (t *tenantTrust) entriesOfFile(file []byte) ([]entry, error) {
 	lists, notLists := pemfile.RevocationLists(file)
 	certificates, notCertificates := pemfile.PresentedCertificates(file)
-	text, isDER := pemfile.Text(file), len(file) > 1 && file[0] == 0x30 && file[1] > 0x80
+	text := pemfile.Text(file)
+	isDER := len(file) > 1 && file[0] == 0x30 && file[1] > 0x80
 	switch isNeither := notLists != nil && notCertificates != nil; {
 	case isNeither && !isDER && !strings.Contains(text, "-----"):
 		list, _, err := parseSerialFile(file)
@@ -114,7 +115,8 @@ func checkRestOfPEM(text string) error {
 // entriesOfSigned returns the revocation entries for the CRLs and certificates in an uploaded file. A
 // certificate that signed another item in the file serves only as an issuer, and is not revoked.
 func (t *tenantTrust) entriesOfSigned(lists []*x509.RevocationList, certificates []*x509.Certificate) (entries []entry, err error) {
-	signers, isIssuer := t.signersWith(certificates), map[caIdentity]bool{}
+	signers := t.signersWith(certificates)
+	isIssuer := map[caIdentity]bool{}
 	for _, list := range lists {
 		signer, err := signerOf(list, signers)
 		if err != nil {
@@ -142,7 +144,8 @@ func (t *tenantTrust) entriesOfSigned(lists []*x509.RevocationList, certificates
 			"Send only the certificate to revoke.")
 	}
 	for _, c := range certificates {
-		issuer, isTrusted := findIssuer(c, signers), slices.ContainsFunc(t.certificates, c.Equal)
+		issuer := findIssuer(c, signers)
+		isTrusted := slices.ContainsFunc(t.certificates, c.Equal)
 		switch {
 		case (c.IsCA || isTrusted) && len(lists)+len(certificates) > 1:
 			return nil, unprocessable("The file contains the CA %.200q, which has not signed anything else in the file. To revoke that CA, send it in a separate file.", c.Subject)

@@ -168,7 +168,8 @@ func (s *Service) Add(ctx context.Context, by *access.Principal, wanted ...Chang
 		if err := current.claimRegistration(t, a, &a.record); err != nil {
 			return nil, err
 		}
-		all, edits = append(all, c), append(edits, certificateKind.Creating(Fingerprint(c), a.record))
+		all = append(all, c)
+		edits = append(edits, certificateKind.Creating(Fingerprint(c), a.record))
 	}
 	if err := s.define(ctx, by, edits...); err != nil {
 		return nil, err
@@ -243,7 +244,8 @@ func (r *record) apply(w Change) error {
 		r.Disabled = *w.Status == Disabled
 	}
 	if w.Name != nil && *w.Name != "" {
-		if r.Name = *w.Name; len(r.Name) > maxName {
+		r.Name = *w.Name
+		if len(r.Name) > maxName {
 			return unprocessable("The field name has %d bytes, but the limit is %d bytes.", len(r.Name), maxName)
 		}
 	}

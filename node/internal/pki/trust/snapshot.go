@@ -86,7 +86,8 @@ func (s *Service) current() (*snapshot, error) {
 	s.reading.Lock()
 	defer s.reading.Unlock()
 	last := s.last.Load()
-	if mark, err = s.o.Group.DefinitionsMark(); err != nil || last.read && last.mark == mark {
+	mark, err = s.o.Group.DefinitionsMark()
+	if err != nil || last.read && last.mark == mark {
 		return last, err
 	}
 	next := &snapshot{true, mark, map[string]*tenantTrust{}, map[tenantID]*tenantTrust{}, map[string][]*tenantTrust{}}
@@ -206,7 +207,8 @@ func (s *snapshot) registrarOf(of *authority) (registrar *tenantTrust) {
 	for _, t := range s.byIssuer[string(of.cert.RawSubject)] {
 		a := t.find(of.identity, (*authority).registers)
 		if a != nil && (first == nil || cmp.Or(a.RegistersSince.Compare(first.RegistersSince), cmp.Compare(t.name, registrar.name)) < 0) {
-			first, registrar = a, t
+			first = a
+			registrar = t
 		}
 	}
 	return registrar

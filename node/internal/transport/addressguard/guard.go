@@ -63,7 +63,8 @@ func (g *Guard) HoldExpiringRequest(id ids.Endpoint, path wire.ReturnPath, datag
 	if !g.Node.HasSeveralTenants() {
 		return false
 	}
-	held, since := bytes.Clone(datagram), time.Now()
+	held := bytes.Clone(datagram)
+	since := time.Now()
 	g.start(maxChecks, func() { g.checkRequest(id, path, held, since, expiry) })
 	return true
 }
@@ -109,7 +110,8 @@ func (g *Guard) Rejected(path wire.ReturnPath, id ids.Endpoint, tenant string) {
 	if g.Node == nil || !path.Peer.IsValid() || path.Secure() || path.IsStream() || !g.Node.HasSeveralTenants() {
 		return
 	}
-	sign, arrived := wire.AddressSign(path.Peer), time.Now()
+	sign := wire.AddressSign(path.Peer)
+	arrived := time.Now()
 	g.start(maxEarlyChecks, func() {
 		holder, err := g.Node.Holder(sign)
 		if err != nil || holder == 0 {

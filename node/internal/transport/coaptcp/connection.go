@@ -196,7 +196,8 @@ func (c *connection) finish() {
 	for c.isWriting {
 		c.changed.Wait()
 	}
-	shouldLinger, fault := c.relay != nil && !c.isBroken, c.fault
+	shouldLinger := c.relay != nil && !c.isBroken
+	fault := c.fault
 	c.isBroken = true
 	c.mu.Unlock()
 	if fault != nil {

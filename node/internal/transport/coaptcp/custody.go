@@ -27,6 +27,7 @@ func (r *relay) confirmCustody(out *output) {
 		if !r.isClosed {
 			out.write(&pong)
 		}
-		q.pings, q.hasRejected = withoutFirst(q.pings), false
+		q.pings = withoutFirst(q.pings)
+		q.hasRejected = false
 	}
 }

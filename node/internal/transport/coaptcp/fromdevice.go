@@ -24,7 +24,9 @@ func (r *relay) fromDevice(now time.Time, data []byte, out *output) {
 	if r.isClosed {
 		return
 	}
-	r.heard, r.isPinging, r.isProbing = now, false, false
+	r.heard = now
+	r.isPinging = false
+	r.isProbing = false
 	frame, err := coap.ParseFrame(data)
 	switch {
 	case err != nil:
@@ -73,7 +75,8 @@ func (r *relay) takeSignal(now time.Time, frame coap.Frame, out *output) error {
 // takeMessage puts a request or a response into the inbox.
 func (r *relay) takeMessage(now time.Time, frame coap.Frame, out *output) error {
 	in := inbound{messageID: r.inbox.nextID()}
-	in.number, in.datagram = r.inbox.received, frame.AppendDatagram(nil, coap.Confirmable, in.messageID)
+	in.number = r.inbox.received
+	in.datagram = frame.AppendDatagram(nil, coap.Confirmable, in.messageID)
 	var m coap.Message
 	err := coap.Parse(in.datagram, &m)
 	if err != nil {

@@ -28,7 +28,8 @@ func (r *relay) fromEndpoint(now time.Time, sender ids.Endpoint, datagram []byte
 		}
 	case m.Code == relaysignal.RepeatSoon:
 		if waiting != nil && waiting.messageID == m.MessageID {
-			r.inbox.nextSend, r.inbox.isAskedFor = now.Add(quickRepeatPause), true
+			r.inbox.nextSend = now.Add(quickRepeatPause)
+			r.inbox.isAskedFor = true
 		}
 	case m.Type == coap.Acknowledgement || m.Type == coap.Reset:
 		if waiting != nil && waiting.messageID == m.MessageID {
@@ -102,7 +103,10 @@ func (r *relay) bind(request *inbound, out *output) {
 	if r.endpoint != 0 {
 		out.reportClosed(r.endpoint, nil)
 	}
-	r.endpoint, r.name, r.written, r.observations.requests = request.to, request.name, writtenMessages{}, nil
+	r.endpoint = request.to
+	r.name = request.name
+	r.written = writtenMessages{}
+	r.observations.requests = nil
 	r.request = openRequest{}
 }
 
@@ -154,7 +158,8 @@ func (r *relay) writeResponse(m *coap.Message, out *output) {
 	start := len(out.frames)
 	out.write(m)
 	if len(out.frames)-start > r.deviceMaxFrame && !m.Code.IsSuccess() {
-		out.frames, m.Payload = out.frames[:start], nil
+		out.frames = out.frames[:start]
+		m.Payload = nil
 		out.write(m)
 	}
 }

@@ -107,7 +107,10 @@ func (q *inbox) waiting() *inbound {
 	return &q.messages[0]
 }
 
-func (q *inbox) pop() { q.messages, q.firstSent = withoutFirst(q.messages), time.Time{} }
+func (q *inbox) pop() {
+	q.messages = withoutFirst(q.messages)
+	q.firstSent = time.Time{}
+}
 
 // withoutFirst returns nil instead of an empty list, so that an idle connection keeps no memory for its inbox.
 func withoutFirst[T any](list []T) []T {
@@ -119,7 +122,9 @@ func withoutFirst[T any](list []T) []T {
 
 func (q *inbox) clear(out *output) {
 	q.noteDropped(q.len(), out)
-	q.messages, q.postponed, q.firstSent = nil, nil, time.Time{}
+	q.messages = nil
+	q.postponed = nil
+	q.firstSent = time.Time{}
 }
 
 func (q *inbox) noteDropped(count int, out *output) {
@@ -158,7 +163,10 @@ func (r *relay) advance(now time.Time, out *output) {
 			q.pop()
 			continue
 		}
-		q.firstSent, q.timeout, q.nextSend, q.isAskedFor = now, q.firstTimeout, now.Add(q.firstTimeout), false
+		q.firstSent = now
+		q.timeout = q.firstTimeout
+		q.nextSend = now.Add(q.firstTimeout)
+		q.isAskedFor = false
 		r.forwardWaiting(now, out)
 	}
 	r.confirmCustody(out)
@@ -166,7 +174,8 @@ func (r *relay) advance(now time.Time, out *output) {
 		q.noteHeldBack(now)
 	}
 	if r.isCatchingUp() && q.len() == 0 && !now.Before(r.lastReadTime()) {
-		r.hasStoppedReceiving, out.stopsReceiving = true, true
+		r.hasStoppedReceiving = true
+		out.stopsReceiving = true
 	}
 	if r.isEnding() && !r.isDone && q.len() == 0 {
 		r.stopWriting(out)
@@ -200,7 +209,8 @@ func (r *relay) hurry(now time.Time, out *output) {
 
 // retransmit repeats the waiting message with the back-off of CoAP, and gives up when a device on UDP would.
 func (r *relay) retransmit(now time.Time, out *output) {
-	q, m := &r.inbox, r.inbox.waiting()
+	q := &r.inbox
+	m := r.inbox.waiting()
 	switch {
 	case !now.Before(q.giveUpTime()):
 		q.clear(out)
@@ -212,7 +222,8 @@ func (r *relay) retransmit(now time.Time, out *output) {
 		if !r.isEnding() {
 			out.forward(m.to, &coap.Message{Type: coap.NonConfirmable, Code: relaysignal.StillOpen})
 		}
-		q.nextSend, q.isAskedFor = now.Add(q.timeout), false
+		q.nextSend = now.Add(q.timeout)
+		q.isAskedFor = false
 		r.forwardWaiting(now, out)
 	case r.isEnding() && m.target.IsAnnouncement():
 		// The connection is of no further use, and the device may have registered over a new connection since.

@@ -81,5 +81,6 @@ func (h *lastFlightHolder) flush() {
 		_, _ = h.Conn.Write(h.held) // if the connection is broken, its reader notices that too
 		_ = h.SetWriteDeadline(time.Time{})
 	}
-	h.isHolding, h.held = false, nil
+	h.isHolding = false
+	h.held = nil
 }

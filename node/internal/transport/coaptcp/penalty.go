@@ -39,7 +39,9 @@ func (p *penalties) noteRejection(now time.Time, certificate certificateHash) ti
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if elapsed := now.Sub(p.periodStart); elapsed >= penaltyPeriod {
-		p.periodStart, p.previous, p.current = now, p.current, map[certificateHash]uint8{}
+		p.periodStart = now
+		p.previous = p.current
+		p.current = map[certificateHash]uint8{}
 		if elapsed >= 2*penaltyPeriod {
 			p.previous = nil
 		}

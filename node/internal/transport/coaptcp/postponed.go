@@ -31,7 +31,8 @@ func (q *inbox) postponeFirst(now time.Time, out *output) {
 	case now.Sub(timing.Max(m.postponedAt, q.lastRelief)) >= exchange.MaxTransmitWait:
 		q.noteDropped(1, out)
 	default:
-		q.postponed, q.nextOffer = slices.Insert(q.postponed, 0, m), now.Add(postponePause)
+		q.postponed = slices.Insert(q.postponed, 0, m)
+		q.nextOffer = now.Add(postponePause)
 	}
 }
 

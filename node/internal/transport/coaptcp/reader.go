@@ -60,7 +60,8 @@ func (c *connection) takeFrame(frame []byte) {
 		}
 		var wait time.Duration
 		if !r.isDraining() {
-			wait, c.isWaitingTurn = c.server.turns.reserve(now), true
+			wait = c.server.turns.reserve(now)
+			c.isWaitingTurn = true
 			time.AfterFunc(wait, c.beginTurn)
 		}
 		if r.endpoint != 0 {

@@ -94,7 +94,10 @@ func newRelay(now time.Time, key ids.Key, pingAfter time.Duration, random uint32
 
 // authenticate fixes the endpoint of a TLS connection.
 func (r *relay) authenticate(endpoint ids.Endpoint, name string) {
-	r.endpoint, r.name, r.isAuthenticated, r.unregisteredSince = endpoint, name, true, time.Time{}
+	r.endpoint = endpoint
+	r.name = name
+	r.isAuthenticated = true
+	r.unregisteredSince = time.Time{}
 }
 
 // write adds one of the server's own messages, or a parsed one. Both can always be encoded.
@@ -226,7 +229,8 @@ func (r *relay) tick(now time.Time, out *output) {
 	case r.isPinging:
 		r.abort(now, "the device has not answered a Ping", out)
 	default:
-		r.isPinging, r.heard = true, timing.Max(r.heard, now.Add(-r.pingAfter))
+		r.isPinging = true
+		r.heard = timing.Max(r.heard, now.Add(-r.pingAfter))
 		out.write(&coap.Message{Code: coap.Ping})
 	}
 }

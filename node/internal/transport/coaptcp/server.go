@@ -122,7 +122,8 @@ func (s *Server) accept(l listener) {
 			continue
 		}
 		// Without a limit, the kernel lets the buffers of one socket grow to several megabytes.
-		_, _ = socket.SetReadBuffer(maxUnwritten), socket.SetWriteBuffer(maxUnwritten)
+		_ = socket.SetReadBuffer(maxUnwritten)
+		_ = socket.SetWriteBuffer(maxUnwritten)
 		s.admit(socket, wire.ReturnPath{
 			Node: s.o.Node, Peer: addressOf(socket.RemoteAddr()), Local: addressOf(socket.LocalAddr()).Addr(), Listener: l.id,
 		})

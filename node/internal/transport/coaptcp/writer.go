@@ -25,7 +25,8 @@ func (c *connection) queueLocked(now time.Time, out *output) {
 	case len(out.frames) == 0 || c.isBroken:
 	case len(c.unwritten)+len(out.frames) > maxUnwritten:
 		c.relay.reject(now, Stalled, whyNotReading, out)
-		c.unwritten, c.isBroken = nil, true
+		c.unwritten = nil
+		c.isBroken = true
 		_ = c.socket.SetWriteDeadline(now) // wakes the writer
 	default:
 		c.unwritten = append(c.unwritten, out.frames...)
@@ -44,7 +45,8 @@ func (c *connection) write() {
 			continue
 		}
 		c.apply(func(r *relay, now time.Time, out *output) {
-			c.unwritten, c.isBroken = nil, true
+			c.unwritten = nil
+			c.isBroken = true
 			if errors.Is(err, os.ErrDeadlineExceeded) {
 				r.reject(now, Stalled, whyNotReading, out)
 			}
@@ -57,7 +59,8 @@ func (c *connection) write() {
 func (c *connection) takeUnwritten() (frames []byte) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	frames, c.unwritten = c.unwritten, nil
+	frames = c.unwritten
+	c.unwritten = nil
 	if frames == nil {
 		if !c.isBroken { // TLS also writes while it reads, for example to answer a KeyUpdate
 			_ = c.socket.SetWriteDeadline(time.Time{})

@@ -51,7 +51,8 @@ func (w *writtenMessages) add(now time.Time, m *coap.Message) {
 		i := max(0, slices.IndexFunc(w.list, func(old writtenMessage) bool { return !old.isPOST }))
 		w.list = slices.Delete(w.list, i, i+1)
 	}
-	w.list, w.response = append(w.list, writtenMessage{keyOf(m), m.Code == coap.POST, now}), inbound{}
+	w.list = append(w.list, writtenMessage{keyOf(m), m.Code == coap.POST, now})
+	w.response = inbound{}
 }
 
 func (w *writtenMessages) newest() (key messageKey, exists bool) {

@@ -99,7 +99,8 @@ func (s *Sweeper) Sweep(ctx context.Context, at owner.Here, class wire.Class) er
 
 // findUnused asks the shards of the entries' devices which of the entries are unused.
 func (s *Sweeper) findUnused(ctx context.Context, entries []entry, settle bool) ([]entry, error) {
-	shards, byShard := s.door.Env.Shards, map[ids.Shard][]entry{}
+	shards := s.door.Env.Shards
+	byShard := map[ids.Shard][]entry{}
 	for _, e := range entries {
 		shard := shards.Of(e.Endpoint)
 		byShard[shard] = append(byShard[shard], e)

@@ -94,7 +94,9 @@ func (g *Guard) update() (a announcement, err error) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	_, err = readRecord(g.store, wire.ClassMeta, &a)
-	last, wall, running := g.current.Load(), g.wall().UTC(), time.Since(g.started)
+	last := g.current.Load()
+	wall := g.wall().UTC()
+	running := time.Since(g.started)
 	g.current.Store(&sample{last.advance(wall, running-last.running).adopt(a).advance(wall, 0), wall, running})
 	return a, err
 }
@@ -141,7 +143,8 @@ func (g *Guard) EstimatedTime() time.Time {
 // Difference returns how far the wall clock is ahead of the time that the node trusts. It is negative if the wall
 // clock is behind.
 func (g *Guard) Difference() time.Duration {
-	s, wall := g.current.Load(), g.wall().UTC()
+	s := g.current.Load()
+	wall := g.wall().UTC()
 	return s.advance(wall, time.Since(g.started)-s.running).difference(wall)
 }
 

@@ -69,7 +69,8 @@ func (s *Service) System() *system.Group { return s.Group }
 
 // Status returns the state of this node's clock.
 func (s *Service) Status() Status {
-	now, difference := s.Guard.wall().UTC(), s.Guard.Difference()
+	now := s.Guard.wall().UTC()
+	difference := s.Guard.Difference()
 	return Status{
 		Time: now.Truncate(time.Second), MaintenanceTime: s.Guard.MaintenanceTime(now).Truncate(time.Second),
 		DifferenceSeconds: int64(difference / time.Second), Trusted: difference.Abs() <= Tolerance,
@@ -101,10 +102,12 @@ func (s *Service) Confirm(ctx context.Context, c Confirmation) error {
 // check returns an error unless the stated time agrees with the wall clock.
 func (c Confirmation) check(now time.Time) error {
 	stated, err := time.Parse(time.RFC3339, c.Time)
-	earliest, latest := stated.Add(-Tolerance), stated.Add(Tolerance)
+	earliest := stated.Add(-Tolerance)
+	latest := stated.Add(Tolerance)
 	if err != nil { // a date begins 14 hours before UTC in the first time zone, and ends 12 hours after it in the last
 		stated, err = time.Parse(time.DateOnly, c.Time)
-		earliest, latest = stated.Add(-14*time.Hour), stated.Add(36*time.Hour)
+		earliest = stated.Add(-14 * time.Hour)
+		latest = stated.Add(36 * time.Hour)
 	}
 	switch {
 	case err != nil:
@@ -186,7 +189,8 @@ func (s *Service) newSampler() func(context.Context) error {
 			door.Logger.Warn("the clock differs from the maintenance time, so either the clock is wrong or the node was switched off; "+
 				"correct the clock, or confirm it with: dormouse clock confirm DATE",
 				"clock", now.wall.Format(time.RFC3339), "expected", now.wall.Add(-difference).Format(time.RFC3339))
-			reported, reportedAt = difference, time.Now()
+			reported = difference
+			reportedAt = time.Now()
 		}
 		if door.Env.Full() {
 			return nil

@@ -75,7 +75,8 @@ func (s state) advance(wall time.Time, elapsed time.Duration) state {
 
 // withJump returns the jumps after noting that the wall clock, which is far ahead, shows wall.
 func (s state) withJump(wall time.Time) []Jump {
-	jumps, ahead := slices.Clone(s.Jumps), wall.Sub(s.Estimate)
+	jumps := slices.Clone(s.Jumps)
+	ahead := wall.Sub(s.Estimate)
 	if n := len(jumps); n > 0 && (jumps[n-1].Ahead-ahead).Abs() < jumpMargin {
 		jumps[n-1].To = wall.Add(jumpMargin)
 		return jumps
@@ -88,7 +89,9 @@ func (s state) withJump(wall time.Time) []Jump {
 func (s state) adopt(a announcement) state {
 	switch {
 	case a.Generation > s.Generation:
-		s.Generation, s.Limit, s.Estimate = a.Generation, a.Time, a.Time
+		s.Generation = a.Generation
+		s.Limit = a.Time
+		s.Estimate = a.Time
 		s.Jumps = slices.Clone(s.Jumps)
 		for i := range s.Jumps {
 			s.Jumps[i].Refuted = a.Generation > 1 && s.Jumps[i].isAhead(a.Time)

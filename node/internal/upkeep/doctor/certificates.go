@@ -37,7 +37,8 @@ func (e *exam) checkCertificates() string {
 	}
 	var first time.Time
 	var kinds []kind
-	ends, nodes := map[kind]time.Time{}, map[kind][]string{}
+	ends := map[kind]time.Time{}
+	nodes := map[kind][]string{}
 	for _, n := range e.reported {
 		for _, c := range n.Report.Certificates {
 			if first.IsZero() || c.Until.Before(first) {

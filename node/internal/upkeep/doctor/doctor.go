@@ -161,7 +161,8 @@ func newExam(f Facts) *exam {
 		if n.State == "joining" || n.State == "foreign" || e.isRetired(n) {
 			continue
 		}
-		if e.members = append(e.members, n); n.Report != nil {
+		e.members = append(e.members, n)
+		if n.Report != nil {
 			e.reported = append(e.reported, n)
 		}
 	}
@@ -176,7 +177,8 @@ func (e *exam) add(severity backend.Severity, code, sentence, cure string, nodes
 	finding := backend.Finding{Code: code, Sentence: sentence, Cure: cure}
 	at := slices.IndexFunc(e.findings, func(f backend.RatedFinding) bool { return f.Finding == finding })
 	if at < 0 {
-		at, e.findings = len(e.findings), append(e.findings, backend.RatedFinding{Severity: severity, Topic: e.topic, Finding: finding})
+		at = len(e.findings)
+		e.findings = append(e.findings, backend.RatedFinding{Severity: severity, Topic: e.topic, Finding: finding})
 	}
 	f := &e.findings[at]
 	f.Nodes = slices.Compact(slices.Sorted(slices.Values(append(f.Nodes, nodes...))))
@@ -190,7 +192,8 @@ func (e *exam) has(code string) bool {
 func (e *exam) findingsWithNodeNames() []backend.RatedFinding {
 	for i := range e.findings {
 		f := &e.findings[i]
-		f.Sentence, f.Cure = fillIn(f.Sentence, f.Nodes), fillIn(f.Cure, f.Nodes)
+		f.Sentence = fillIn(f.Sentence, f.Nodes)
+		f.Cure = fillIn(f.Cure, f.Nodes)
 	}
 	return e.findings
 }

@@ -61,7 +61,8 @@ func (e *exam) checkDownloads() string {
 		}
 		for _, o := range d.Offers {
 			e.checkOffer(n.Name, d, o)
-			if tried = tried && o.Address != ""; !slices.Contains(offered, o.Scheme) {
+			tried = tried && o.Address != ""
+			if !slices.Contains(offered, o.Scheme) {
 				offered = append(offered, o.Scheme)
 			}
 		}

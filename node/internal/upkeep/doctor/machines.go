@@ -16,7 +16,8 @@ const CureOfDisk = "Make the disk larger, or remove other files from it; the nod
 func (e *exam) checkDisks() string {
 	e.checkMaintenanceLag()
 	e.checkDiskHealth()
-	told, least := 0, int64(-1)
+	told := 0
+	least := int64(-1)
 	for _, n := range e.members {
 		for _, c := range n.Status.Conditions {
 			if c.Name == "disk" {
@@ -70,9 +71,12 @@ func (e *exam) checkClocks() string {
 	var ahead, behind string
 	for _, a := range e.reported {
 		for _, b := range e.reported {
-			leastOfA, mostOfB := a.Report.Sent.Sub(a.Answered), b.Report.Received.Sub(b.Asked)
+			leastOfA := a.Report.Sent.Sub(a.Answered)
+			mostOfB := b.Report.Received.Sub(b.Asked)
 			if leastOfA-mostOfB > skew && a.Name != b.Name {
-				skew, ahead, behind = leastOfA-mostOfB, a.Name, b.Name
+				skew = leastOfA - mostOfB
+				ahead = a.Name
+				behind = b.Name
 			}
 		}
 	}

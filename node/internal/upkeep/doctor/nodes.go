@@ -187,7 +187,8 @@ func (e *exam) checkCondition(node string, c backend.Condition) {
 // DiagnoseReadiness diagnoses the node at address using only the conditions from its /readyz endpoint,
 // which needs no login. failure is the finding that explains why no further information is available.
 func DiagnoseReadiness(address string, conditions []backend.Condition, failure backend.Finding) backend.Diagnosis {
-	e, node := &exam{}, "at "+address
+	e := &exam{}
+	node := "at " + address
 	for _, c := range conditions {
 		switch {
 		case c.Name == "disk":

@@ -25,8 +25,11 @@ func (e *exam) checkObservations() string {
 	var all Observations
 	for _, n := range e.reported {
 		found := n.Report.Observations
-		all.Quiet, all.Example, all.Partial = all.Quiet+found.Quiet, max(all.Example, found.Example), all.Partial || found.Partial
-		all.Postponed, all.PostponedExample = all.Postponed+found.Postponed, max(all.PostponedExample, found.PostponedExample)
+		all.Quiet += found.Quiet
+		all.Example = max(all.Example, found.Example)
+		all.Partial = all.Partial || found.Partial
+		all.Postponed += found.Postponed
+		all.PostponedExample = max(all.PostponedExample, found.PostponedExample)
 	}
 	if all.Quiet > 0 {
 		e.add(warning, "observations_quiet", all.describeDevices(all.Quiet)+" an observation that has stopped sending notifications, so values may be missing.",

@@ -19,7 +19,8 @@ type shardCount struct {
 }
 
 func (c *shardCount) count(shard string, nodes []string) {
-	if c.nodes = append(c.nodes, nodes...); shard == "system" {
+	c.nodes = append(c.nodes, nodes...)
+	if shard == "system" {
 		c.system = true
 	} else {
 		c.shards++
@@ -70,7 +71,8 @@ func (e *exam) checkShards() string {
 	e.checkProgress()
 	var lost, unreached, ledElsewhere, leaderless, short, behind shardCount
 	for _, s := range e.Shards {
-		if s.Voters = s.KnownVoters(); len(s.Voters) == 0 {
+		s.Voters = s.KnownVoters()
+		if len(s.Voters) == 0 {
 			s.Voters = s.Wanted
 		}
 		down := slices.DeleteFunc(slices.Concat(s.Holders(), s.Wanted), func(name string) bool {

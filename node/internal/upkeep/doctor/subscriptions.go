@@ -52,7 +52,8 @@ func (e *exam) checkSubscriptions() string {
 		severity, code, sentence, cure := s.describeProblem()
 		e.add(severity, code, sentence, cure)
 	}
-	named, more := min(len(troubled), maxSubscriptionFindings), max(len(troubled)-maxSubscriptionFindings, 0)
+	named := min(len(troubled), maxSubscriptionFindings)
+	more := max(len(troubled)-maxSubscriptionFindings, 0)
 	for _, s := range e.Subscriptions {
 		switch {
 		case s.Warning == "":
@@ -87,16 +88,19 @@ func (s *Subscription) describeProblem() (severity backend.Severity, code, sente
 	}
 	switch s.State {
 	case "failing":
-		code, sentence = "subscription_failing", sentence+fmt.Sprintf("is failing: %.300q.", s.Reason)
+		code = "subscription_failing"
+		sentence += fmt.Sprintf("is failing: %.300q.", s.Reason)
 		cure = "Fix the target or the subscription; the node retries automatically. To test the target " + command("test") + "."
 	case "paused":
-		code, sentence = "subscription_paused", sentence+fmt.Sprintf("is paused: %.300q.", s.Reason)
+		code = "subscription_paused"
+		sentence += fmt.Sprintf("is paused: %.300q.", s.Reason)
 		cure = "Remove the subscription if it is no longer needed. Otherwise, " + command("resume") + "."
 	case "suspended":
 		sentence += "is not delivering messages because its tenant is suspended."
 		cure = "End the tenant's suspension if these changes should be delivered."
 	default:
-		code, sentence = "subscription_lagging", sentence+"is lagging behind."
+		code = "subscription_lagging"
+		sentence += "is lagging behind."
 		cure = "Speed up the target, raise the subscription's rateLimit, or narrow what the subscription sends. To see the trend " +
 			command("show") + "."
 	}

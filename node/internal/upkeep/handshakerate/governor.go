@@ -62,7 +62,8 @@ func (g *Governor) Run(ctx context.Context) {
 func (g *Governor) decide(now time.Time) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	waiting, from := g.Front.Waiting(), g.last
+	waiting := g.Front.Waiting()
+	from := g.last
 	if g.fixed != 0 || waiting == 0 && from.At.IsZero() {
 		return
 	}

@@ -77,7 +77,9 @@ func (m Meter) quota(unified bool, group string) (cores float64, limited bool) {
 	if len(words) != 2 {
 		return 0, false
 	}
-	quota, period := number(words[0]), number(words[1]) // "max" and -1 mean no limit
+	// "max" and -1 mean no limit.
+	quota := number(words[0])
+	period := number(words[1])
 	return float64(quota) / float64(max(period, 1)), quota > 0 && period > 0
 }
 

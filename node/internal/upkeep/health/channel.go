@@ -83,7 +83,8 @@ func (p *DatagramProbe) Next(counted uint64, state *ChannelState) int {
 	if p.sent > 0 && counted >= p.counted {
 		state.Observe(3*(counted-p.counted) >= 2*p.sent)
 	}
-	p.sent, p.counted = 1, counted
+	p.sent = 1
+	p.counted = counted
 	if state.IsSuspect() {
 		p.sent = suspectBurst
 	}
@@ -111,7 +112,8 @@ func (m *LossMeter) IsLossy(sent, repeated uint32) bool {
 		m.sent += float64(sent - m.lastSent)
 		m.repeated += float64(repeated - m.lastRepeated)
 	}
-	m.lastSent, m.lastRepeated = sent, repeated
+	m.lastSent = sent
+	m.lastRepeated = repeated
 	if m.sent > lossWindow {
 		m.sent, m.repeated = lossWindow, m.repeated*lossWindow/m.sent
 	}

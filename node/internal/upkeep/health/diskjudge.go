@@ -39,6 +39,7 @@ func (j *DiskJudge) Judge(own Report, m Model, elapsed time.Duration) Disk {
 	if hanging := m.count(func(r Report) bool { return r.Node != own.Node && r.Disk.Hangs }); 2*hanging > len(m.Reports)-1 {
 		j.sharedFor = hangSkew
 	}
-	own.Disk.IsSlow, own.Disk.SharesHang = j.isSlow, own.Disk.Hangs && j.sharedFor > 0
+	own.Disk.IsSlow = j.isSlow
+	own.Disk.SharesHang = own.Disk.Hangs && j.sharedFor > 0
 	return own.Disk
 }

@@ -117,7 +117,8 @@ func (c *Condition) AddDamage(d Damage) {
 		return
 	}
 	if i < 0 {
-		i, d.What = maxDamage-1, "further files are damaged"
+		i = maxDamage - 1
+		d.What = "further files are damaged"
 	}
 	shards := slices.Concat(c.Damage[i].Shards, d.Shards)
 	slices.Sort(shards)

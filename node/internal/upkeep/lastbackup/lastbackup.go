@@ -89,7 +89,8 @@ func (s *Service) Time() (time.Time, error) {
 		return last.time, err
 	}
 	f := wire.NewFields(value)
-	v, saved := f.Byte(), f.Time()
+	v := f.Byte()
+	saved := f.Time()
 	if f.Err() != nil || v != version {
 		return time.Time{}, fmt.Errorf("lastbackup: the stored time of the last backup (%x) cannot be decoded", value)
 	}

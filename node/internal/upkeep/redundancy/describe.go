@@ -67,7 +67,8 @@ func formatCount(n int, noun string) string {
 
 // formatBytes formats a size in decimal units, with up to three significant digits.
 func formatBytes(bytes int64) string {
-	size, unit := float64(bytes), 0
+	size := float64(bytes)
+	unit := 0
 	for ; size >= 999.5; unit++ {
 		size /= 1000
 	}

@@ -58,8 +58,10 @@ func SumProgress(l *backend.Layout, reports map[string]Report) (p Progress) {
 		if !l.Runs(n.Name) || n.State == "full" {
 			p.WaitsFor = append(p.WaitsFor, n.Name)
 		}
-		bytesLeft, mostLeft = bytesLeft+bytes, max(mostLeft, bytes)
-		totalRate, bestRate = totalRate+report.Rate, max(bestRate, report.Rate)
+		bytesLeft += bytes
+		mostLeft = max(mostLeft, bytes)
+		totalRate += report.Rate
+		bestRate = max(bestRate, report.Rate)
 	}
 	if p.ReplicasLeft == 0 {
 		return Progress{}

@@ -46,7 +46,8 @@ func CountHeld(l *backend.Layout, name string) (held int) {
 // moved is not missing while its old node still has it. The system group is not counted.
 func CountMissing(l *backend.Layout) (missing int) {
 	for i := range l.Shards {
-		s, available := &l.Shards[i], 0
+		s := &l.Shards[i]
+		available := 0
 		for _, name := range slices.Compact(slices.Sorted(slices.Values(append(s.Holders(), s.Wanted...)))) {
 			isIncomplete := slices.Contains(s.Learners, name) && slices.Contains(s.Behind, name)
 			if l.Runs(name) && holds(l, s, name) && !isIncomplete && s.IsIntact(name) {

@@ -65,7 +65,8 @@ type answer struct {
 // Open reads whether the store holds a restored part.
 func Open(store Store) (a *Assembly, err error) {
 	a = &Assembly{store: store, obstacles: "The node is looking for the other parts."}
-	if a.record, err = load[Record](store, recordKey); err == nil {
+	a.record, err = load[Record](store, recordKey)
+	if err == nil {
 		a.founding, err = load[founding](store, foundingKey)
 	}
 	return a, err
@@ -177,7 +178,8 @@ func (a *Assembly) advance(o Options, response answer) (isComplete bool, err err
 	defer a.mu.Unlock()
 	if a.rollCall != nil {
 		var all []report
-		if all, response.Obstacles = a.rollCall.decide(time.Now()); all != nil {
+		all, response.Obstacles = a.rollCall.decide(time.Now())
+		if all != nil {
 			if response.Founding, err = o.planFounding(all, a.store.Shards()); err != nil {
 				return false, err
 			}
@@ -207,7 +209,9 @@ func (o Options) planFounding(all []report, count ids.Shards) (*founding, error)
 		system  wire.Batch
 	)
 	for _, r := range all {
-		f.Members, members, parts = append(f.Members, r.ID), append(members, r.member()), append(parts, r.Record)
+		f.Members = append(f.Members, r.ID)
+		members = append(members, r.member())
+		parts = append(parts, r.Record)
 		nodes = append(nodes, ring.Node{ID: r.ID, Zone: r.Zone})
 	}
 	topology, err := firstTopology(nodes, count)

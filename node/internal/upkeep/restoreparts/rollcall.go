@@ -115,7 +115,8 @@ func (c *rollCall) decide(now time.Time) (all []report, obstacles string) {
 }
 
 func (c *rollCall) obstacles(all []report) (sentences []string) {
-	holders, addresses := map[int]string{}, map[string]netip.AddrPort{}
+	holders := map[int]string{}
+	addresses := map[string]netip.AddrPort{}
 	for _, r := range all {
 		if other, isTaken := addresses[r.Name]; isTaken {
 			sentences = append(sentences, fmt.Sprintf("The nodes at %s and %s both have the name %s.", other, r.Address, r.Name))

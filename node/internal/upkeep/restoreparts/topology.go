@@ -22,7 +22,8 @@ func firstTopology(nodes []ring.Node, shards ids.Shards) (ring.Topology, error) 
 	}
 	// To fill the last places, Replan may have moved a shard away from its node. Balance and zones do not depend on
 	// which shard has which list of holders, so the lists are matched with the shards again, along augmenting paths.
-	lists, shardOf := slices.Clone(t.Shards), map[int]int{}
+	lists := slices.Clone(t.Shards)
+	shardOf := map[int]int{}
 	var match func(shard int, tried []bool) bool
 	match = func(shard int, tried []bool) bool {
 		for offset := range lists {

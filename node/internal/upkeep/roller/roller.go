@@ -56,7 +56,8 @@ func (r *Roller) Run(ctx context.Context, log *slog.Logger) {
 		r.done.Store(done)
 		level := slog.LevelInfo
 		if err != nil {
-			state, level = err.Error(), slog.LevelWarn
+			state = err.Error()
+			level = slog.LevelWarn
 		}
 		if state != last {
 			log.Log(ctx, level, state)
@@ -94,7 +95,8 @@ func (r *Roller) advance(ctx context.Context) (state string, done bool, err erro
 		// pods are down.
 		err = r.api.deletePod(ctx, *next.pod)
 	default:
-		if err = r.probeOthers(ctx, pods, *next.pod); err == nil {
+		err = r.probeOthers(ctx, pods, *next.pod)
+		if err == nil {
 			err = r.api.evictPod(ctx, *next.pod)
 		}
 	}

@@ -31,7 +31,8 @@ func IsAddress(location string) bool { return strings.HasPrefix(strings.ToLower(
 func ParseAddress(location string) (a Address, err error) {
 	a.Bucket, a.Prefix, _ = strings.Cut(location[len(scheme):], "/")
 	if last := a.Prefix[strings.LastIndex(a.Prefix, "/")+1:]; archive.IsManifestName(last) {
-		a.Manifest, a.Prefix = last, strings.TrimSuffix(a.Prefix, last)
+		a.Manifest = last
+		a.Prefix = strings.TrimSuffix(a.Prefix, last)
 	}
 	a.Prefix = strings.TrimRight(a.Prefix, "/")
 	switch {

@@ -54,22 +54,27 @@ var (
 // that key and a dot as their prefix.
 func parseSections(text string) map[string]map[string]string {
 	sections := map[string]map[string]string{}
-	section, parent, depth := "", "", 0
+	section := ""
+	parent := ""
+	depth := 0
 	for line := range strings.FieldsFuncSeq(text, func(r rune) bool { return r == '\n' || r == '\r' }) {
 		line = comment.ReplaceAllString(strings.ReplaceAll(line, "\u00a0", " "), "")
 		if m := heading.FindStringSubmatch(line); m != nil {
-			section, parent = strings.Join(strings.Fields(strings.ReplaceAll(m[1], `"`, "")), " "), ""
+			section = strings.Join(strings.Fields(strings.ReplaceAll(m[1], `"`, "")), " ")
+			parent = ""
 		}
 		m := assignment.FindStringSubmatch(line)
 		if m == nil {
 			continue
 		}
-		key, value := strings.ToLower(m[2]), unquote(strings.TrimSpace(m[3]))
+		key := strings.ToLower(m[2])
+		value := unquote(strings.TrimSpace(m[3]))
 		if len(m[1]) <= depth {
 			parent = ""
 		}
 		if value == "" && parent == "" {
-			parent, depth = key+".", len(m[1])
+			parent = key + "."
+			depth = len(m[1])
 			continue
 		}
 		if sections[section] == nil {

@@ -80,7 +80,8 @@ func (w *watchdog) supervise(ctx context.Context, limit time.Duration, attempt f
 				return
 			}
 			if moved := w.moved.Load(); moved != seen {
-				seen, silence = moved, 0
+				seen = moved
+				silence = 0
 			}
 		}
 		cancel(errSilent)

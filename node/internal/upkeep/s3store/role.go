@@ -28,7 +28,8 @@ type role struct {
 func roleCredentials(transport *http.Transport, region string, getenv func(string) string) *credentials.Credentials {
 	transport = transport.Clone()
 	r := new(role)
-	r.Client, r.Region = &http.Client{Transport: transport, Timeout: roleTimeout}, region
+	r.Client = &http.Client{Transport: transport, Timeout: roleTimeout}
+	r.Region = region
 	r.EKSIdentity.TokenFile, r.EKSIdentity.RoleARN = getenv("AWS_WEB_IDENTITY_TOKEN_FILE"), getenv("AWS_ROLE_ARN")
 	r.Container.CredentialsFullURI = getenv("AWS_CONTAINER_CREDENTIALS_FULL_URI")
 	r.Container.CredentialsRelativeURI = getenv("AWS_CONTAINER_CREDENTIALS_RELATIVE_URI")
@@ -36,9 +37,11 @@ func roleCredentials(transport *http.Transport, region string, getenv func(strin
 	case r.EKSIdentity.TokenFile != "":
 		r.service, r.Endpoint = "the token service (STS)", cmp.Or(getenv("AWS_ENDPOINT_URL_STS"), getenv("AWS_ENDPOINT_URL"))
 	case r.Container.CredentialsFullURI != "" || r.Container.CredentialsRelativeURI != "":
-		r.service, transport.Proxy = "the container's credential service", nil
+		r.service = "the container's credential service"
+		transport.Proxy = nil
 	default:
-		r.service, transport.Proxy = "the instance metadata service", nil
+		r.service = "the instance metadata service"
+		transport.Proxy = nil
 		r.Endpoint = strings.TrimRight(getenv("AWS_EC2_METADATA_SERVICE_ENDPOINT"), "/")
 	}
 	return credentials.New(r)

@@ -92,12 +92,16 @@ func trust(file string) (*tls.Config, error) {
 
 // staticCredentials returns the keys from the environment, or else those of the profile.
 func staticCredentials(getenv func(string) string, p profile) (*credentials.Credentials, error) {
-	id, secret, token := getenv("AWS_ACCESS_KEY_ID"), getenv("AWS_SECRET_ACCESS_KEY"), getenv("AWS_SESSION_TOKEN")
+	id := getenv("AWS_ACCESS_KEY_ID")
+	secret := getenv("AWS_SECRET_ACCESS_KEY")
+	token := getenv("AWS_SESSION_TOKEN")
 	if (id == "") != (secret == "") {
 		return nil, errors.New("the S3 credentials are incomplete: set both AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY")
 	}
 	if id == "" {
-		id, secret, token = p.values["aws_access_key_id"], p.values["aws_secret_access_key"], p.values["aws_session_token"]
+		id = p.values["aws_access_key_id"]
+		secret = p.values["aws_secret_access_key"]
+		token = p.values["aws_session_token"]
 	}
 	if id == "" || secret == "" {
 		return nil, errors.Join(fmt.Errorf("no S3 credentials were found: set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, "+

@@ -55,7 +55,9 @@ func openThrough(transport *http.Transport, at Address, o Options) (*Store, erro
 	if err != nil {
 		return nil, err
 	}
-	transport.MaxIdleConnsPerHost, transport.DisableCompression, transport.TLSClientConfig = 32, true, set.tls
+	transport.MaxIdleConnsPerHost = 32
+	transport.DisableCompression = true
+	transport.TLSClientConfig = set.tls
 	// With HTTP/2, all requests would share one connection, and a retry would use the connection that has stalled.
 	transport.Protocols = new(http.Protocols)
 	transport.Protocols.SetHTTP1(true)
@@ -79,11 +81,13 @@ func openThrough(transport *http.Transport, at Address, o Options) (*Store, erro
 func (s *Store) List(ctx context.Context, folder string) (objects []archive.Object, err error) {
 	options := minio.ListObjectsOptions{Prefix: s.Prefix, FetchOwner: new(false)}
 	if folder != "" {
-		options.Prefix, options.Recursive = s.Prefix+folder+"/", true
+		options.Prefix = s.Prefix + folder + "/"
+		options.Recursive = true
 	}
 	attempts := 0
 	err = s.request(ctx, "list the objects", func(ctx context.Context) error {
-		if attempts++; attempts > 1 && folder != "" {
+		attempts++
+		if attempts > 1 && folder != "" {
 			go s.probe(ctx)
 		}
 		objects = nil
@@ -162,7 +166,8 @@ func (s *Store) isUnlisted(ctx context.Context, name string) bool {
 // multipart upload behind.
 func (s *Store) Put(ctx context.Context, name string, write func(io.Writer) error) error {
 	var size counter
-	checksum, signed := md5.New(), sha256.New()
+	checksum := md5.New()
+	signed := sha256.New()
 	if err := write(io.MultiWriter(&size, checksum, signed)); err != nil {
 		return err
 	}

@@ -72,7 +72,8 @@ func New(o Options) *Service {
 	if err != nil {
 		state = State{Since: time.Now(), Shards: map[ids.Shard]Result{}}
 	}
-	s.state, s.isUnsaved = state, err != nil
+	s.state = state
+	s.isUnsaved = err != nil
 	return s
 }
 
@@ -166,10 +167,14 @@ func (s *Service) verifyFiles(ctx context.Context) {
 	if state.Running != nil && state.Running.Request == state.Request {
 		pass = *state.Running
 	}
-	foundBefore, savedAt := pass.Found, time.Now()
+	foundBefore := pass.Found
+	savedAt := time.Now()
 	err := s.o.Paced(ctx, func(ctx context.Context) error {
 		return s.o.Store.VerifyFiles(pass.Position, func(p store.ScrubProgress) error {
-			pass.Position, pass.Done, pass.Total, pass.Found = p.Position, p.Done, p.Total, slices.Concat(foundBefore, p.Found)
+			pass.Position = p.Position
+			pass.Done = p.Done
+			pass.Total = p.Total
+			pass.Found = slices.Concat(foundBefore, p.Found)
 			s.update(func(state *State) { state.Running = new(pass) })
 			if time.Since(savedAt) >= checkEvery {
 				s.save()
@@ -188,5 +193,8 @@ func (s *Service) verifyFiles(ctx context.Context) {
 		pass.Failure = err.Error()
 	}
 	s.o.Log.Info("verified the files of the store", "bytes", pass.Total, "damaged", len(pass.Found), "error", err)
-	s.update(func(state *State) { state.Files, state.Running = pass, nil })
+	s.update(func(state *State) {
+		state.Files = pass
+		state.Running = nil
+	})
 }

@@ -86,7 +86,8 @@ func (s *Service) gather(ctx context.Context, m Message) (facts, error) {
 		}
 	}
 	if len(nodes) > 1 {
-		f.shards, f.cannotCompare = s.o.Store.Shards().All(), s.o.Compares()
+		f.shards = s.o.Store.Shards().All()
+		f.cannotCompare = s.o.Compares()
 	}
 	return f, err
 }
@@ -125,7 +126,8 @@ func (f facts) status() Status {
 		case !found && f.leaders[shard] != "" && f.request() > 0:
 			s.IsRunning = true
 		case !found, len(r.Missing) > 0:
-			incomplete, missing = append(incomplete, backend.ShardName(shard)), append(missing, r.Missing...)
+			incomplete = append(incomplete, backend.ShardName(shard))
+			missing = append(missing, r.Missing...)
 		default:
 			s.ComparedShards++
 		}
@@ -183,7 +185,8 @@ func (f facts) result(shard ids.Shard) (latest Result, found bool) {
 			continue
 		}
 		if r := state.Shards[shard]; r.Request >= request && r.Began.After(latest.Began) {
-			latest, found = r, true
+			latest = r
+			found = true
 		}
 	}
 	return latest, found

@@ -45,7 +45,8 @@ func Start(t *testing.T, store *storetest.Store, group *system.Group, committed 
 		t.Fatal(err)
 	}
 	n := &Node{Node: nodetest.New(store, func(shard ids.Shard, b *wire.Batch) error {
-		if store.Apply(shard, b); committed != nil && b.Len() > 0 {
+		store.Apply(shard, b)
+		if committed != nil && b.Len() > 0 {
 			committed(b)
 		}
 		return nil

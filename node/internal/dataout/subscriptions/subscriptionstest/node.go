@@ -138,7 +138,8 @@ func (n *Node) Crash() {
 // Lead makes the node gain or lose the leadership of a shard. No other node takes over a shard that the
 // node loses.
 func (n *Node) Lead(shard ids.Shard, leads bool) {
-	if n.away[shard].Store(!leads); leads {
+	n.away[shard].Store(!leads)
+	if leads {
 		n.Door.LeadGained(shard)
 	} else {
 		n.Door.LeadLost(shard)
@@ -183,7 +184,8 @@ func (n alarms) Raise(_ context.Context, _ string, a platform.Alarm) (platform.A
 	defer n.mu.Unlock()
 	i := slices.IndexFunc(n.alarms, func(open platform.Alarm) bool { return open.ID == a.Type })
 	if i < 0 {
-		a.ID, i = a.Type, len(n.alarms)
+		a.ID = a.Type
+		i = len(n.alarms)
 		n.alarms = append(n.alarms, a)
 	}
 	n.alarms[i].Count++
@@ -194,7 +196,8 @@ func (n alarms) Update(_ context.Context, _, id string, c platform.AlarmChange) 
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	a := &n.alarms[slices.IndexFunc(n.alarms, func(open platform.Alarm) bool { return open.ID == id })]
-	a.Text, a.Other = *c.Text, c.Other
+	a.Text = *c.Text
+	a.Other = c.Other
 	return nil
 }
 

@@ -43,9 +43,12 @@ func showMe(v *web.Visit) (web.View, error) {
 		NoShortcuts: prefs.NoShortcuts, Can: v.User.InScope().Permissions.Names(), Changed: v.URL.Query().Has("changed"),
 	}
 	p.SingleSignOn = v.UsesSingleSignOn()
-	p.BrowserZone, p.Stored = web.LoadZone(web.ReadBrowserSettings(v.Request).Zone).String(), v.Site.StoresPreferences()
+	p.BrowserZone = web.LoadZone(web.ReadBrowserSettings(v.Request).Zone).String()
+	p.Stored = v.Site.StoresPreferences()
 	if v.PostForm.Get("do") == "taste" {
-		p.Zone, p.Theme, p.NoShortcuts = v.PostForm.Get("zone"), v.PostForm.Get("theme"), v.PostForm.Get("keys") != "on"
+		p.Zone = v.PostForm.Get("zone")
+		p.Theme = v.PostForm.Get("theme")
+		p.NoShortcuts = v.PostForm.Get("keys") != "on"
 	}
 	for _, token := range list {
 		if token.Session && token.Expires.After(v.Clock.Now.Add(-time.Second)) {
@@ -76,7 +79,9 @@ func changePassword(v *web.Visit) (string, error) {
 // savePreferences stores the user's preferences in the cluster. If the cluster's format level does not support that
 // yet, it stores them in a cookie.
 func savePreferences(v *web.Visit) (string, error) {
-	zone, theme, noShortcuts := v.FormText("zone"), v.PostFormValue("theme"), v.PostFormValue("keys") != "on"
+	zone := v.FormText("zone")
+	theme := v.PostFormValue("theme")
+	noShortcuts := v.PostFormValue("keys") != "on"
 	change := preferences.Change{TimeZone: &zone, Theme: &theme, NoShortcuts: &noShortcuts}
 	if err := change.Check(); err != nil {
 		return "", err

@@ -12,7 +12,9 @@ import (
 func showViews(v *web.Visit) (web.View, error) {
 	list := v.ListViews("")
 	if v.PostForm.Get("do") == "save" {
-		list.Page, list.Query, list.Name = v.PostForm.Get("page"), v.PostForm.Get("query"), v.PostForm.Get("name")
+		list.Page = v.PostForm.Get("page")
+		list.Query = v.PostForm.Get("query")
+		list.Name = v.PostForm.Get("name")
 	}
 	return web.View{Template: "views", Title: "Saved views", Section: "me", Data: list}, nil
 }

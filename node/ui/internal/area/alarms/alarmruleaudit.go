@@ -40,7 +40,9 @@ func rewordShelf(r *auditlog.Record, verb string, line *auditlog.Line) {
 	var before, after []alarmrule.Shelf
 	for _, c := range r.Changes {
 		if c.Attribute == "shelves" {
-			_, _ = json.Unmarshal(c.PreviousValue, &before), json.Unmarshal(c.NewValue, &after) // either may be absent
+			// Either may be absent.
+			_ = json.Unmarshal(c.PreviousValue, &before)
+			_ = json.Unmarshal(c.NewValue, &after)
 		}
 	}
 	line.Detail = ""
@@ -53,7 +55,8 @@ func rewordShelf(r *auditlog.Record, verb string, line *auditlog.Line) {
 			line.Did = "shelved the alarm rule"
 			line.Detail = words.Duration(s.Until.Sub(r.Time).Round(time.Second)) + " " + whom
 		} else if !slices.Contains(after, s) && s.Until.After(r.Time) {
-			line.Did, line.Detail = "ended a shelving period of the alarm rule", whom
+			line.Did = "ended a shelving period of the alarm rule"
+			line.Detail = whom
 		}
 	}
 }

@@ -162,7 +162,8 @@ func packLevels(form url.Values) (used int) {
 		}
 		used++
 	}
-	used, left := max(used, 1), slices.Clone(statelook.SeverityOrder)
+	used = max(used, 1)
+	left := slices.Clone(statelook.SeverityOrder)
 	for i := range alarmrule.MaxLevels {
 		name := levelPrefix(i) + "severity"
 		if i >= used {
@@ -206,7 +207,8 @@ func (r *ruleFormReader) members(prefix string, names ...string) map[string]any 
 			members[name] = r.corners(text)
 		case kind == forms.NumberValue:
 			var ok bool
-			if members[name], ok = parseDecimal(text); !ok {
+			members[name], ok = parseDecimal(text)
+			if !ok {
 				r.fail(prefix+name,
 					"“%s” is not a valid number. Enter a number such as 1200 or -2.5, without a comma or a unit",
 					prose.ClipForSentence(text))

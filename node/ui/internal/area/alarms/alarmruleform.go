@@ -64,7 +64,8 @@ func saveRule(v *web.Visit) (forms.APIChange, error) {
 			Message: "Someone else has changed the rule since you opened it. Save again to overwrite their change.",
 		}
 	}
-	change.Method, change.Path = http.MethodPut, alarmrules.PathOf(stored.Name)
+	change.Method = http.MethodPut
+	change.Path = alarmrules.PathOf(stored.Name)
 	return change, err
 }
 
@@ -76,7 +77,9 @@ func showRuleForm(v *web.Visit) (web.View, error) {
 	if alarmRuleObstacle(v) != "" {
 		return web.View{Redirect: alarmRulesAddress}, nil
 	}
-	p, title, isNew := &ruleFormPage{}, "New alarm rule", v.PathValue("rule") == ""
+	p := &ruleFormPage{}
+	title := "New alarm rule"
+	isNew := v.PathValue("rule") == ""
 	err := p.prefill(v)
 	// A posted form keeps the user's input, even if the rule or the alarm no longer exists.
 	if v.PostForm.Has("measure") {
@@ -90,7 +93,8 @@ func showRuleForm(v *web.Visit) (web.View, error) {
 		return web.View{}, err
 	}
 	rejected := web.FirstFieldError(v.FormError)
-	p.wrong, p.problem = rejected.Field, rejected.Reason
+	p.wrong = rejected.Field
+	p.problem = rejected.Reason
 	if p.Preview != nil && p.Preview.Series == "" && !p.Preview.IsSilence {
 		p.Record = loadRuleRecordOffer(v)
 	}
@@ -101,7 +105,8 @@ func showRuleForm(v *web.Visit) (web.View, error) {
 	}
 	p.Hidden = forms.HiddenFields(p.typed, "measure")
 	if !isNew {
-		title, p.Hidden = "Change "+v.PathValue("rule"), forms.HiddenFields(p.typed, "measure", "name", "shown")
+		title = "Change " + v.PathValue("rule")
+		p.Hidden = forms.HiddenFields(p.typed, "measure", "name", "shown")
 	}
 	p.addFields(isNew)
 	if p.problem != "" && p.wrong == "" {
@@ -118,7 +123,8 @@ func (p *ruleFormPage) prefill(v *web.Visit) (err error) {
 	case v.PathValue("rule") != "":
 		var r *alarmrules.Rule
 		r, err = alarmRule(v)
-		p.typed, p.About = ruleToForm(prose.EncodeJSON(r.Definition)), "Current rule: "+r.Status.Sentence
+		p.typed = ruleToForm(prose.EncodeJSON(r.Definition))
+		p.About = "Current rule: " + r.Status.Sentence
 		p.typed.Set("shown", ruleDigest(r))
 	case q.Has("alarm"):
 		p.About = "Unlike a mapping, a rule can wait before it raises an alarm, increase the severity, and list the " +
@@ -127,7 +133,8 @@ func (p *ruleFormPage) prefill(v *web.Visit) (err error) {
 	default:
 		index := slices.IndexFunc(rulePresets, func(r rulePreset) bool { return r.ID == q.Get("preset") })
 		chosen := rulePresets[max(0, index)]
-		p.typed, p.About = chosen.form(), chosen.About
+		p.typed = chosen.form()
+		p.About = chosen.About
 		if chosen.ID == leakPresetID {
 			p.Notes = append(p.Notes, adaptLeakPreset(v, p.typed))
 		}
@@ -170,7 +177,8 @@ func (p *ruleFormPage) addFields(isNew bool) {
 	case alarmrule.OfSilence:
 		rows := levels("severity for times")
 		for _, row := range rows {
-			row.Fields[1].Label, row.Fields[2].Label = "Silent for", "Check-in intervals"
+			row.Fields[1].Label = "Silent for"
+			row.Fields[2].Label = "Check-in intervals"
 		}
 		add("", "", column("filter"))
 		add("",
@@ -216,7 +224,8 @@ func (p *ruleFormPage) row(legend, prefix, names string) fieldRow {
 		}
 		if f.Name == p.wrong || strings.HasPrefix(p.wrong, f.Name+"[") ||
 			strings.HasPrefix(f.Name, p.wrong+".") && f.Options == nil {
-			f.Problem, p.wrong = prose.FailureSentence(p.problem), ""
+			f.Problem = prose.FailureSentence(p.problem)
+			p.wrong = ""
 		}
 		row.Fields = append(row.Fields, f)
 	}

@@ -102,7 +102,8 @@ func (p *rulePreview) describe() {
 // preview gets a warning instead.
 func (p *rulePreview) addChart(v *web.Visit, path alarmrule.Pattern) {
 	search, _ := filter.Parse(v.FormText("filter")) // the API has already validated the filter
-	q, span := url.Values{"series": {p.Series}}, timerange.UntilNow(timerange.Index("7d"), v.Clock.Now)
+	q := url.Values{"series": {p.Series}}
+	span := timerange.UntilNow(timerange.Index("7d"), v.Clock.Now)
 	if path.HasStar() {
 		q.Set("instances", "all")
 	}

@@ -142,7 +142,8 @@ func newAlarmRulesPage(v *web.Visit, maxShelves int, rules ...alarmrules.Rule) (
 		for _, s := range r.Status.Shelves[:min(len(r.Status.Shelves), maxShelves)] {
 			shelf := shelfRow{For: "all devices", By: s.By, Until: v.Clock.Moment(s.Until)}
 			if s.Device != 0 {
-				shelf.DeviceID, shelf.For = s.Device.String(), nameOrID(v, s.Device.String())
+				shelf.DeviceID = s.Device.String()
+				shelf.For = nameOrID(v, s.Device.String())
 			}
 			row.Shelves = append(row.Shelves, shelf)
 		}
@@ -238,7 +239,8 @@ func shelveRule(v *web.Visit) (forms.APIChange, error) {
 		return forms.APIChange{}, web.InvalidInput("“%s” is not a valid duration. "+
 			"Enter a duration such as 30m, 8h or 7d.", prose.ClipForSentence(v.FormText("for")))
 	}
-	name, body := v.PathValue("rule"), map[string]any{"for": length}
+	name := v.PathValue("rule")
+	body := map[string]any{"for": length}
 	if id := v.FormText("deviceId"); id != "" {
 		body["deviceId"] = id
 	}

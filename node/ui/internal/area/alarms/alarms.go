@@ -122,17 +122,20 @@ func newAlarmRow(v *web.Visit, a *fleetsummary.Alarm, shelves *shelfFinder) alar
 		ID: a.ID, Text: withInstance(a.Text, a.ResourcePath), Type: a.Type, Severity: statelook.Severities[a.Severity],
 		Status: a.Status, Count: a.Count, Last: c.Moment(a.Time),
 	}
-	r.First, r.ShelvedUntil = r.Last, c.Moment(shelves.shelvedUntil(v, a))
+	r.First = r.Last
+	r.ShelvedUntil = c.Moment(shelves.shelvedUntil(v, a))
 	if !a.FirstOccurrenceTime.IsZero() {
 		r.First = c.Moment(a.FirstOccurrenceTime)
 	}
 	if at, err := time.Parse(time.RFC3339, a.Latest.Time); err == nil && a.Status != "CLEARED" {
-		r.Latest, r.LatestAt = prose.ClipForSentence(prose.ResourceText(a.Latest.Value)), c.Moment(at)
+		r.Latest = prose.ClipForSentence(prose.ResourceText(a.Latest.Value))
+		r.LatestAt = c.Moment(at)
 		if a.ResourcePath != "" && a.Latest.Path != a.ResourcePath {
 			r.Latest = withInstance(r.Latest, a.Latest.Path)
 		}
 	}
-	r.Campaign, r.RuleLinks = campaignview.PausedLink(v, a.Type), ruleLinks(v, a)
+	r.Campaign = campaignview.PausedLink(v, a.Type)
+	r.RuleLinks = ruleLinks(v, a)
 	return r
 }
 
@@ -142,7 +145,8 @@ func ruleLinks(v *web.Visit, a *fleetsummary.Alarm) (links []web.Link) {
 	rule, _ := ruleOfAlarm(a.Type)
 	shelve := "/shelve?device=" + a.Source.ID
 	if name, isFlood := strings.CutPrefix(a.Type, alarmrule.FloodPrefix); isFlood {
-		rule, shelve = name, "/shelve"
+		rule = name
+		shelve = "/shelve"
 	}
 	if rule != "" && v.Can(pageurl.DataPermissions) {
 		links = append(links, web.Link{Name: "Open the rule", Address: alarmRuleAddress(rule)})
@@ -173,7 +177,8 @@ func withInstance(text, path string) string {
 // mappingAlarmPath returns the resource path in the type of an alarm about a missing or failed
 // mapping. For other alarms the second result is false.
 func mappingAlarmPath(alarmType string) (path string, is bool) {
-	if path, is = strings.CutPrefix(alarmType, mapping.NoMappingFound); is {
+	path, is = strings.CutPrefix(alarmType, mapping.NoMappingFound)
+	if is {
 		return path, true
 	}
 	return strings.CutPrefix(alarmType, mapping.MappingFailed)
@@ -183,7 +188,8 @@ func mappingAlarmPath(alarmType string) (path string, is bool) {
 // links to the upload of types.
 func mappingLink(v *web.Visit, path string, d *devicepage.Device) (address, label string) {
 	part := strings.Split(path+"///", "/") // padded, so that indexing a short path cannot panic
-	object, resource := part[1], part[3]
+	object := part[1]
+	resource := part[3]
 	t, err := typeOfObject(v, object, d)
 	if err != nil {
 		return web.Root + "types", "Upload the device type for object " + object

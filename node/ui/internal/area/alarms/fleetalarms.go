@@ -96,7 +96,8 @@ func showFleetAlarms(v *web.Visit) (web.View, error) {
 	v.SetRefreshPause(2*time.Second + time.Duration(all.Total)*time.Millisecond) // each refresh reads all open alarms
 	p := newFleetAlarmsPage(choice, &all, v.Clock)
 	p.addDeviceGroups(v)
-	p.CanChange, p.CanSeeRules = v.CanInScope(access.DataWrite), v.Can(pageurl.DataPermissions)
+	p.CanChange = v.CanInScope(access.DataWrite)
+	p.CanSeeRules = v.Can(pageurl.DataPermissions)
 	p.AckRequest = forms.CurlCommand(v, http.MethodPut, choice.ChangePath("ACKNOWLEDGED"),
 		map[string]any{"status": "ACKNOWLEDGED"})
 	// Cleared alarms are stored among the events, so that list is too costly to refresh.

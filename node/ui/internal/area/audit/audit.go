@@ -59,7 +59,8 @@ func showAudit(v *web.Visit, vocabulary auditlog.Vocabulary) (web.View, error) {
 		query.Set("dateTo", day.AddDate(0, 0, 1).Format(time.RFC3339))
 	}
 	for _, topic := range auditTopics {
-		params, here := v.URL.Query(), topic.id == p.Params.Get("topic")
+		params := v.URL.Query()
+		here := topic.id == p.Params.Get("topic")
 		params.Del("after")
 		params.Set("topic", topic.id)
 		p.Tabs = append(p.Tabs, web.Tab{Name: topic.name, Address: "?" + params.Encode(), Here: here})

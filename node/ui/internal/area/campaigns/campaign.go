@@ -144,7 +144,8 @@ func readUnderWay(v *web.Visit, c *campaign.Campaign) *underWayList {
 		}
 		query := url.Values{"state": {campaignview.UnderWayGroup.States[i]}, "pageSize": {strconv.FormatInt(wanted, 10)}}
 		devices, _, err := web.GetListPage[campaign.Device](v, campaignPath(v)+"/devices", "devices", query)
-		list.Devices, list.Late = append(list.Devices, campaignDeviceRows(c, devices, v.Clock)...), list.Late ||
+		list.Devices = append(list.Devices, campaignDeviceRows(c, devices, v.Clock)...)
+		list.Late = list.Late ||
 			err != nil
 	}
 	return list

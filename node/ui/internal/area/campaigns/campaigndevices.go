@@ -68,7 +68,8 @@ func campaignDeviceRows(c *campaign.Campaign, devices []campaign.Device, clock w
 			row.State.Means = "The device is waiting for its turn or for a retry."
 		}
 		cause, _ := d.Cause.Text()
-		row.State.Word, row.Says = cmp.Or(row.State.Word, campaignview.SuccessWord(c.Kind)), cmp.Or(d.Waiting, d.Reason,
+		row.State.Word = cmp.Or(row.State.Word, campaignview.SuccessWord(c.Kind))
+		row.Says = cmp.Or(d.Waiting, d.Reason,
 			cause, row.State.Means)
 		switch {
 		case d.Already:
@@ -108,7 +109,8 @@ func showCampaignDevices(v *web.Visit) (web.View, error) {
 	devices, pager, err := web.LoadPagedList[campaign.Device](v, campaignPath(v)+"/devices", f.Query(), "devices")
 	v.PaceByDevices(c.Counts.Total)
 	p := newCampaignDevicesPage(c, f)
-	p.Devices, p.Pager = campaignDeviceRows(c, devices, v.Clock), pager
+	p.Devices = campaignDeviceRows(c, devices, v.Clock)
+	p.Pager = pager
 	file := f.Query()
 	file.Set("format", "csv")
 	p.File = campaignPath(v) + "/devices?" + file.Encode()
@@ -122,7 +124,8 @@ func newCampaignDevicesPage(c *campaign.Campaign, f client.CampaignDeviceFilter)
 	}
 	counts := &c.Counts
 	if f.Wave != nil {
-		counts, p.Sentence = &c.Progress[*f.Wave].Counts, "Devices in "+campaignview.WaveName(*f.Wave)+" of "+c.Name
+		counts = &c.Progress[*f.Wave].Counts
+		p.Sentence = "Devices in " + campaignview.WaveName(*f.Wave) + " of " + c.Name
 	}
 	addTab := func(name string, count int64, states []string) {
 		here := slices.Equal(states, f.States) && f.Cause == ""

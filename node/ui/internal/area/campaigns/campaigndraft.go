@@ -68,16 +68,19 @@ type campaignDraft struct {
 func readCampaignDraft(v *web.Visit) (d *campaignDraft, err error) {
 	d = &campaignDraft{zone: web.ZoneOf(v.Clock)}
 	d.shown, _ = url.ParseQuery(v.PostFormValue("shown")) // if it is missing, each field counts as changed
-	plan, params := defaultCampaignPlan(v), v.URL.Query()
+	plan := defaultCampaignPlan(v)
+	params := v.URL.Query()
 	d.canStopEarly = plan.Stop.Early
 	if v.PathValue("campaign") == "" {
-		d.ticked, err = params["device"], v.User.Must(campaignview.CreatePermissions)
+		d.ticked = params["device"]
+		err = v.User.Must(campaignview.CreatePermissions)
 	} else {
 		d.stored, err = campaignToChange(v)
 		if err == nil {
 			// A form that was loaded before the campaign started keeps all its fields, so that the API
 			// rejects changes to the fields that can no longer be changed.
-			plan, d.rulesOnly = d.stored.Plan, d.stored.State != campaign.Draft && !d.shown.Has("waves")
+			plan = d.stored.Plan
+			d.rulesOnly = d.stored.State != campaign.Draft && !d.shown.Has("waves")
 		}
 	}
 	if err != nil {
@@ -174,7 +177,8 @@ func (d *campaignDraft) targets() any {
 	} else if t.Filter == "" {
 		t.Filter = platform.AllDevices
 	}
-	t.Dynamic, t.Every = d.typed.Get("targets.dynamic") != "", 0
+	t.Dynamic = d.typed.Get("targets.dynamic") != ""
+	t.Every = 0
 	if t.Dynamic && d.stored != nil {
 		t.Every = d.stored.Targets.Every
 	}

@@ -349,13 +349,15 @@ var waveFieldPattern = regexp.MustCompile(`^waves\[(\d+)\]`)
 // field is "" if the form does not have it.
 func locatePlanError(names []string, e *web.Error) (field, problem string) {
 	rejected := web.FirstFieldError(e)
-	member, problem := rejected.Field, rejected.Reason
+	member := rejected.Field
+	problem = rejected.Reason
 	if member == "" {
 		return "", ""
 	}
 	if wave := waveFieldPattern.FindStringSubmatch(member); wave != nil {
 		index, _ := strconv.Atoi(wave[1])
-		member, problem = "waves", fmt.Sprintf("wave %d: %s", index+1, problem)
+		member = "waves"
+		problem = fmt.Sprintf("wave %d: %s", index+1, problem)
 	}
 	at := slices.IndexFunc(names, func(name string) bool {
 		return name == member || strings.HasPrefix(name, member+".") || strings.HasPrefix(member, name+".")

@@ -63,7 +63,8 @@ func newForecastChart(f *campaign.Forecast, devices int64, clock words.Clock) *f
 			ch.Rows = append(ch.Rows, row)
 		}
 	}
-	ch.Line, ch.Hours = fmt.Sprint(ch.Line, "H", chart.Width), timerange.NewAxis(span, clock)
+	ch.Line = fmt.Sprint(ch.Line, "H", chart.Width)
+	ch.Hours = timerange.NewAxis(span, clock)
 	return ch
 }
 

@@ -54,7 +54,8 @@ func saveCampaign(v *web.Visit) (string, error) {
 		Method: http.MethodPut, Path: campaignPath(v), Body: body, OnAnswer: createdCampaignAddress,
 	}
 	if d.stored == nil {
-		change.Method, change.Path = http.MethodPost, campaign.Path
+		change.Method = http.MethodPost
+		change.Path = campaign.Path
 		// The idempotency key includes the plan and the fingerprint of its package or profile. If the
 		// user goes back in the browser and submits the form after either has changed, a new campaign
 		// is created.
@@ -152,7 +153,9 @@ func showCampaignForm(v *web.Visit) (web.View, error) {
 	}
 	plan := new(defaultCampaignPlan(v))
 	if d.stored != nil {
-		plan, p.Heading, p.Back = &d.stored.Plan, "Change "+d.stored.Name, &web.Link{
+		plan = &d.stored.Plan
+		p.Heading = "Change " + d.stored.Name
+		p.Back = &web.Link{
 			Name: d.stored.Name, Address: campaignview.Address(d.stored.ID),
 		}
 		p.Effect = "The campaign sends " + campaignview.DescribePlanChange(plan) +

@@ -39,7 +39,8 @@ type countCell struct {
 }
 
 func newWaveTable(c *campaign.Campaign, clock words.Clock) (t waveTable) {
-	t.Totals, t.Judged = countCells(c, &c.Counts, nil), c.State == campaign.Running || c.State == campaign.Paused
+	t.Totals = countCells(c, &c.Counts, nil)
+	t.Judged = c.State == campaign.Running || c.State == campaign.Paused
 	var counted int64 // the devices that the stop rule counts
 	for i := range c.Progress {
 		w := &c.Progress[i]
@@ -61,7 +62,8 @@ func newWaveTable(c *campaign.Campaign, clock words.Clock) (t waveTable) {
 		if w.State != campaign.WaveClosed {
 			row.Bad = words.Number(w.Bad)
 			if w.PausesAt > 0 {
-				row.Limit, row.OverLimit = words.Number(w.PausesAt), w.Bad >= w.PausesAt
+				row.Limit = words.Number(w.PausesAt)
+				row.OverLimit = w.Bad >= w.PausesAt
 			}
 		}
 		t.Rows = append(t.Rows, row)

@@ -55,10 +55,13 @@ func rewordTrustedCA(r *auditlog.Record, verb string, line *auditlog.Line) {
 	switch {
 	case verb != "changed":
 	case r.Value("proofOfPossessionValid") == "true":
-		line.Did, line.Detail = "proved possession of, or approved, the CA", ""
+		line.Did = "proved possession of, or approved, the CA"
+		line.Detail = ""
 	case len(r.Changes) == 1 && r.Value("enabled") == "true":
-		line.Did, line.Detail = "enabled the CA", ""
+		line.Did = "enabled the CA"
+		line.Detail = ""
 	case len(r.Changes) == 1 && r.Value("enabled") == "false":
-		line.Did, line.Detail = "disabled the CA", ""
+		line.Did = "disabled the CA"
+		line.Detail = ""
 	}
 }

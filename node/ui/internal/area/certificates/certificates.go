@@ -94,12 +94,14 @@ func newTrustedCA(v *web.Visit, c *trust.Certificate, usage *certwatch.Usage) tr
 	} else if c.HasEndedAbove(v.Clock.Now) {
 		row.State = statelook.Look{Icon: "s-failed", Kind: "bad", Word: "Parent CA has expired"}
 	} else if v.Clock.Now.After(c.NotAfter.Time) {
-		row.State.Icon, row.State.Kind = "s-held", "idle"
+		row.State.Icon = "s-held"
+		row.State.Kind = "idle"
 	}
 	if v.Clock.Now.Before(c.NotBefore.Time) {
 		row.ValidFrom = new(v.Clock.Moment(c.NotBefore.Time))
 		if row.State.Kind == "ok" {
-			row.State.Icon, row.State.Kind = "s-late", "late"
+			row.State.Icon = "s-late"
+			row.State.Kind = "late"
 		}
 	}
 	return row

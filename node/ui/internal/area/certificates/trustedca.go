@@ -26,7 +26,8 @@ func trustedCAAddress(v *web.Visit, flags ...string) string {
 }
 
 func loadTrustedCA(v *web.Visit) (c trust.Certificate, usage certwatch.Usage, err error) {
-	if err = v.Get(trustedCAPath(v), nil, &c); err == nil {
+	err = v.Get(trustedCAPath(v), nil, &c)
+	if err == nil {
 		err = v.Get(certwatch.UsagePath(trustTenant(v)), nil, &usage)
 	}
 	return c, usage, err
@@ -55,7 +56,8 @@ func showTrustedCA(v *web.Visit) (web.View, error) {
 		p.OtherTenant = trustTenant(v)
 	}
 	if v.Can(access.TenantAdmin) {
-		p.Remove, p.Save = inTrustTenant(v, "/trusted/"+c.Fingerprint+"/remove"), trustedCAForm(v, &c)
+		p.Remove = inTrustTenant(v, "/trusted/"+c.Fingerprint+"/remove")
+		p.Save = trustedCAForm(v, &c)
 		if c.Code != "" && v.Clock.Now.Before(c.CodeUntil.Time) {
 			p.SignCommand = signCommand(&c)
 			p.Prove = forms.NewChangeForm(v, "prove", "Prove", "main", forms.Input{

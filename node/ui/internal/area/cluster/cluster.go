@@ -68,7 +68,8 @@ func showCluster(v *web.Visit) (web.View, error) {
 
 // newClusterPage builds the page. If there are more than maxUnfoldedNodes nodes, those with problems come first.
 func newClusterPage(c *clusterview.State, clock words.Clock) *clusterPage {
-	shards, moves := len(c.DataShards()), c.Moves()
+	shards := len(c.DataShards())
+	moves := c.Moves()
 	p := &clusterPage{
 		Sentence: c.Headline(), Detail: c.Advice(), LastShard: shards - 1, Width: 4 * shards,
 		Moves: moves[:min(len(moves), maxShownMoves)], MoreMoves: max(0, len(moves)-maxShownMoves),
@@ -119,7 +120,8 @@ func newNodeRow(c *clusterview.State, n *backend.Node) nodeRow {
 	if load := status.Load; !load.Time.IsZero() {
 		r.Messages = words.Number(int64(math.Round(load.Messages))) + "/s"
 		r.Processor = fmt.Sprintf("%.0f %%", load.Processor)
-		r.Memory, r.Data = words.Bytes(load.Memory), words.Bytes(load.Data)
+		r.Memory = words.Bytes(load.Memory)
+		r.Data = words.Bytes(load.Data)
 		if load.Free >= 0 {
 			r.Free = words.Bytes(load.Free)
 		}
@@ -186,7 +188,8 @@ func showAddNode(v *web.Visit) (web.View, error) {
 	var join []string
 	for _, n := range c.Nodes {
 		if at, err := netip.ParseAddrPort(n.Address); err == nil && c.Runs(n.Name) && len(join) < 3 {
-			join, p.Loopback = append(join, n.Address), at.Addr().IsLoopback()
+			join = append(join, n.Address)
+			p.Loopback = at.Addr().IsLoopback()
 		}
 	}
 	p.Join = web.ShellWord(cmp.Or(strings.Join(join, ","), "FIRST_ADDRESS:7946"))

@@ -74,7 +74,8 @@ func showNode(v *web.Visit) (web.View, error) {
 		WaitingRoom: clusterview.NewWaitingRoomView(v.Clock, status),
 		Warnings:    noteLines(status.Warnings, v.Clock), Charts: loadCharts(status.Day, v.Clock),
 	}
-	p.Sentence, p.AlsoStop = "Node "+n.Name+" is "+strings.ToLower(p.State.Word), p.Step.Name == "Drain"
+	p.Sentence = "Node " + n.Name + " is " + strings.ToLower(p.State.Word)
+	p.AlsoStop = p.Step.Name == "Drain"
 	if n.State == "draining" {
 		p.CancelDrain = v.CliCommand("members keep " + web.ShellWord(n.Name))
 	}
@@ -95,7 +96,8 @@ func loadCharts(day []backend.NodeLoad, c words.Clock) []loadChart {
 		return nil
 	}
 	draw := func(name string, value func(backend.NodeLoad) float64) loadChart {
-		points, highest := make([]chart.Point, len(day)), 0.0
+		points := make([]chart.Point, len(day))
+		highest := 0.0
 		for i, load := range day {
 			points[i], highest = chart.Point{At: load.Time, Value: value(load)}, max(highest, value(load))
 		}
@@ -129,8 +131,10 @@ func confirmNodeAction(
 		if err != nil {
 			return web.View{}, err
 		}
-		q, capital := question(c, n.Name), strings.ToUpper(verb[:1])+verb[1:]
-		q.Question, q.Button = capital+" node "+n.Name+"?", capital+" the node"
+		q := question(c, n.Name)
+		capital := strings.ToUpper(verb[:1]) + verb[1:]
+		q.Question = capital + " node " + n.Name + "?"
+		q.Button = capital + " the node"
 		q.Back = web.Link{Name: "Node " + n.Name, Address: nodeAddress(n.Name)}
 		q.Command = v.CliCommand("members " + verb + " " + web.ShellWord(n.Name))
 		return forms.ConfirmationView(v, access.PlatformAdmin, "cluster", q)

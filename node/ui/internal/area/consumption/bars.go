@@ -44,7 +44,8 @@ func newBars(s settings, totals []api.Total) *bars {
 	if len(points) == 0 {
 		return nil
 	}
-	scale, b := chart.ScaleFromZero(points), &bars{LabelsEach: len(totals) <= maxLabelledBars}
+	scale := chart.ScaleFromZero(points)
+	b := &bars{LabelsEach: len(totals) <= maxLabelledBars}
 	for _, value := range scale.Labels() {
 		b.ValueLabels = append(b.ValueLabels, axisLabel(value, scale))
 	}
@@ -62,13 +63,15 @@ func newBars(s settings, totals []api.Total) *bars {
 			continue
 		}
 		const leastHeight = 0.8 // distinguishes a consumption of 0 from a missing value
-		top, bottom := y(max(t.Value.Float64(), 0)), y(min(t.Value.Float64(), 0))
+		top := y(max(t.Value.Float64(), 0))
+		bottom := y(min(t.Value.Float64(), 0))
 		top = min(top, bottom-leastHeight)
 		one := bar{
 			X: format((float64(i)+0.5)*slot - width/2), Y: format(top), Width: format(width), Height: format(bottom - top),
 			Incomplete: t.Incomplete > 0 || t.Missing > fewestMissing, Title: label + ": " + quantity(s, t.Value),
 		}
-		b.Bars, b.HasIncomplete = append(b.Bars, one), b.HasIncomplete || one.Incomplete
+		b.Bars = append(b.Bars, one)
+		b.HasIncomplete = b.HasIncomplete || one.Incomplete
 	}
 	return b
 }

@@ -22,7 +22,9 @@ func sendExport(format string) func(*web.Visit, http.ResponseWriter) error {
 		query := s.apiQuery()
 		query.Set("format", format)
 		r := v.Clone(v.Context())
-		r.URL.Path, r.URL.RawPath, r.URL.RawQuery = api.ExportPath, "", query.Encode()
+		r.URL.Path = api.ExportPath
+		r.URL.RawPath = ""
+		r.URL.RawQuery = query.Encode()
 		r.Header.Del("Accept-Encoding") // a rejection must be readable
 		response := &exportResponse{browser: w, header: http.Header{}}
 		v.Site.API.ServeHTTP(response, r)
@@ -45,13 +47,15 @@ func (e *exportResponse) WriteHeader(status int) {
 	if e.status != 0 {
 		return
 	}
-	if e.status = status; status == http.StatusOK {
+	e.status = status
+	if status == http.StatusOK {
 		maps.Copy(e.browser.Header(), e.header)
 	}
 }
 
 func (e *exportResponse) Write(b []byte) (int, error) {
-	if e.WriteHeader(http.StatusOK); e.status != http.StatusOK {
+	e.WriteHeader(http.StatusOK)
+	if e.status != http.StatusOK {
 		return e.fault.Write(b)
 	}
 	return e.browser.Write(b)
@@ -62,7 +66,8 @@ func (e *exportResponse) Unwrap() http.ResponseWriter { return e.browser }
 
 // finish returns the API's rejection, or nil if the export has succeeded.
 func (e *exportResponse) finish() error {
-	if e.WriteHeader(http.StatusOK); e.status == http.StatusOK {
+	e.WriteHeader(http.StatusOK)
+	if e.status == http.StatusOK {
 		return nil
 	}
 	fault, err := platform.ParseFault(e.fault.Bytes())

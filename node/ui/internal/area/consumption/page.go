@@ -56,7 +56,8 @@ func showConsumption(v *web.Visit) (web.View, error) {
 		err = p.load(v)
 	}
 	if err != nil {
-		if v.FormError = web.AsError(err); v.FormError.Status == http.StatusForbidden {
+		v.FormError = web.AsError(err)
+		if v.FormError.Status == http.StatusForbidden {
 			return web.View{}, err
 		}
 		p.ShowsFields = true
@@ -64,7 +65,8 @@ func showConsumption(v *web.Visit) (web.View, error) {
 	if p.Series == nil && p.Settings.Series != "" {
 		p.addChoices(&api.Proposals{})
 	}
-	p.Ranges, p.Readings = p.Settings.rangeLinks(v.Clock.Now), describeReadings(p.Settings)
+	p.Ranges = p.Settings.rangeLinks(v.Clock.Now)
+	p.Readings = describeReadings(p.Settings)
 	return web.View{Template: "consumption", Title: "Consumption", Section: "consumption", Data: p}, nil
 }
 
@@ -124,7 +126,8 @@ const schedulePage = "reports/_new"
 
 func (p *page) addDownloads(v *web.Visit) {
 	query := p.Settings.pageQuery()
-	p.CSV, p.Excel = web.WithQuery(pagePath+"."+api.CSV, query), web.WithQuery(pagePath+"."+api.Excel, query)
+	p.CSV = web.WithQuery(pagePath+"."+api.CSV, query)
+	p.Excel = web.WithQuery(pagePath+"."+api.Excel, query)
 	if v.Can(access.TenantAdmin) {
 		p.Schedule = web.WithQuery(web.Root+schedulePage, url.Values{
 			"type": {"consumption"}, "query": {p.Settings.proposedReport().Encode()}, "timeZone": {p.Settings.Zone()},
@@ -165,7 +168,8 @@ func (p *page) loadResult(v *web.Visit) (inService int64, err error) {
 	totals := append(devices.Totals, groups.Totals...)
 	p.Bars, p.Periods = newBars(s, totals), newPeriodRows(s, totals)
 	whole := cmp.Or(devices.Range, groups.Range, new(api.Total))
-	p.Detail, p.Legend = describeSum(s, whole), legendOf(devices.Rows)
+	p.Detail = describeSum(s, whole)
+	p.Legend = legendOf(devices.Rows)
 	if slices.Contains(p.Legend, flagViews["excluded"]) {
 		p.Detail += " Some consumption is excluded, because it lies outside a meter's time in service."
 	}
@@ -190,7 +194,8 @@ func (p *page) loadPeriodsOfDevice(v *web.Visit, totals []api.Total) error {
 	for i, rows := 0, devices.Rows; i < len(totals); i++ {
 		p.Periods[i].row = row{Flags: []flagView{{Name: "not in service"}}}
 		if len(rows) > 0 && rows[0].Period == totals[i].Period {
-			p.Periods[i].row, rows = newDeviceRow(s, &rows[0]), rows[1:]
+			p.Periods[i].row = newDeviceRow(s, &rows[0])
+			rows = rows[1:]
 		}
 	}
 	p.Device = pageurl.Device(s.Source, "measurements")
@@ -221,7 +226,8 @@ func describeReadings(s settings) string {
 
 // describeSum returns the sentences that give the consumption in the whole range, and say whether it is complete.
 func describeSum(s settings, whole *api.Total) string {
-	first, last := periodLabel(s.Period, s.From), periodLabel(s.Period, s.To.Add(-time.Millisecond))
+	first := periodLabel(s.Period, s.From)
+	last := periodLabel(s.Period, s.To.Add(-time.Millisecond))
 	when := " from " + first + " to " + last
 	if first == last && s.Period == calendar.Day {
 		when = " on " + first
@@ -248,6 +254,7 @@ func describeDials(s settings, rows []api.DeviceRow) string {
 		return ""
 	}
 	r := &rows[0]
-	first, last := newDialView(s, r.FirstReading, r.FirstReadingTime), newDialView(s, r.LastReading, r.LastReadingTime)
+	first := newDialView(s, r.FirstReading, r.FirstReadingTime)
+	last := newDialView(s, r.LastReading, r.LastReadingTime)
 	return " The first reading is " + first.Value + " (" + first.Time + "), and the last reading is " + last.Value + " (" + last.Time + ")."
 }

@@ -51,7 +51,9 @@ func parseSettings(q url.Values, clock words.Clock) (settings, error) {
 		s.Interval, s.Tolerance, s.Rollover = get("interval"), get("tolerance"), get("rollover")
 	}
 	now := clock.Now.In(web.ZoneOf(clock))
-	s.Period, s.From, s.To = calendar.Day, calendar.Day.Add(now, -defaultDays), calendar.Day.Start(now)
+	s.Period = calendar.Day
+	s.From = calendar.Day.Add(now, -defaultDays)
+	s.To = calendar.Day.Start(now)
 	if name := get("timeZone"); name != "" {
 		zone, err := backend.LoadZone(name)
 		if err != nil {
@@ -66,7 +68,8 @@ func parseSettings(q url.Values, clock words.Clock) (settings, error) {
 // parseRange sets the range and its periods. It extends the range to whole periods, except that meter readings keep
 // their due date and get days as their periods.
 func (s *settings) parseRange(get func(name string) string, now time.Time) (err error) {
-	from, to := calendar.Day.Add(now, -defaultDays), calendar.Day.Start(now)
+	from := calendar.Day.Add(now, -defaultDays)
+	to := calendar.Day.Start(now)
 	parse := func(text string, daysLater int) time.Time {
 		if len(text) == len("2006-01") {
 			text += "-01"
@@ -94,7 +97,8 @@ func (s *settings) parseRange(get func(name string) string, now time.Time) (err 
 	if get("period") == string(calendar.Month) && (calendar.Month.Divides(from, to) || !s.WithReadings) {
 		s.Period = calendar.Month
 	}
-	s.From, s.To = s.Period.Start(from), s.Period.Add(to.Add(-time.Millisecond), 1)
+	s.From = s.Period.Start(from)
+	s.To = s.Period.Add(to.Add(-time.Millisecond), 1)
 	return nil
 }
 
@@ -106,8 +110,10 @@ func (s *settings) complete(list *api.Proposals) (proposed bool) {
 		p, found = list.Find(s.Series, "")
 	}
 	proposed = found && s.Kind == ""
-	s.Series, s.Unit = cmp.Or(s.Series, p.Series), cmp.Or(s.Unit, p.Unit)
-	s.Kind, s.Interval = cmp.Or(s.Kind, string(p.Kind)), cmp.Or(s.Interval, p.Interval)
+	s.Series = cmp.Or(s.Series, p.Series)
+	s.Unit = cmp.Or(s.Unit, p.Unit)
+	s.Kind = cmp.Or(s.Kind, string(p.Kind))
+	s.Interval = cmp.Or(s.Interval, p.Interval)
 	s.Doubt = p.Doubt
 	return proposed
 }
@@ -192,7 +198,9 @@ func (s settings) pageQuery() url.Values {
 func (s settings) address() string { return web.WithQuery(pagePath, s.pageQuery()) }
 
 func (s settings) withRange(period calendar.Unit, from, to time.Time) settings {
-	s.Period, s.From, s.To = period, from, to
+	s.Period = period
+	s.From = from
+	s.To = to
 	return s
 }
 
@@ -209,14 +217,16 @@ func (s settings) inGroup(id string) settings {
 		search = devicesearch.WithoutKey(search, filter.Group)
 	}
 	s.Filter = strings.TrimSpace(pageurl.GroupFilter(id) + " " + search.String())
-	s.ByGroup, s.Parent = false, ""
+	s.ByGroup = false
+	s.Parent = ""
 	return s
 }
 
 // rangeLinks returns the links to the usual ranges.
 func (s settings) rangeLinks(now time.Time) (links []web.Tab) {
 	now = now.In(s.From.Location())
-	day, month := calendar.Day, calendar.Month
+	day := calendar.Day
+	month := calendar.Month
 	add := func(name string, period calendar.Unit, from, to time.Time) {
 		here := s.Period == period && s.From.Equal(from) && s.To.Equal(to)
 		links = append(links, web.Tab{Name: name, Address: s.withRange(period, from, to).address(), Here: here})

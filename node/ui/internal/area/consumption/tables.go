@@ -126,7 +126,8 @@ func newRow(s settings, value *metering.Amount, unallocated metering.Amount) row
 
 func newDeviceRow(s settings, d *api.DeviceRow) row {
 	r := newRow(s, d.Value, d.Unallocated)
-	if r.Readings = words.Number(int64(d.Readings)); d.Expected != nil {
+	r.Readings = words.Number(int64(d.Readings))
+	if d.Expected != nil {
 		r.Readings += " of " + words.Number(int64(*d.Expected))
 	}
 	for _, name := range d.Flags {
@@ -143,7 +144,8 @@ func newSumRow(s settings, t *api.Total) row {
 		}
 	}
 	r := newRow(s, t.Value, t.Unallocated)
-	if r.Devices = strings.Join(counts, ", "); t.Devices == 0 {
+	r.Devices = strings.Join(counts, ", ")
+	if t.Devices == 0 {
 		r.Devices = "none"
 	}
 	return r
@@ -164,8 +166,11 @@ func newPeriodRows(s settings, totals []api.Total) (rows []periodRow) {
 // newTable returns the page of the table that the URL asks for. One of the two lists of rows is empty. The rows with the
 // highest consumption come first, unless the URL asks for the API's order, which is by name.
 func newTable(v *web.Visit, s settings, devices []api.DeviceRow, groups []api.GroupRow) *table {
-	byDevice, byGroup := s, s
-	byDevice.ByGroup, byDevice.WithReadings, byGroup.ByGroup = false, false, true
+	byDevice := s
+	byGroup := s
+	byDevice.ByGroup = false
+	byDevice.WithReadings = false
+	byGroup.ByGroup = true
 	t := &table{
 		Tabs: []web.Tab{
 			{Name: "By device", Address: byDevice.address(), Here: !s.ByGroup && !s.ShowsReadings()},
@@ -174,7 +179,8 @@ func newTable(v *web.Visit, s settings, devices []api.DeviceRow, groups []api.Gr
 		ByName:     v.URL.Query().Get("sort") == "name",
 		SortByName: v.AddressWith("sort", "name", "skip", ""), SortByValue: v.AddressWith("sort", "", "skip", ""),
 	}
-	if byDevice.WithReadings = true; s.IsTotal() {
+	byDevice.WithReadings = true
+	if s.IsTotal() {
 		t.Tabs = append(t.Tabs, web.Tab{Name: "Meter readings", Address: byDevice.address(), Here: s.ShowsReadings()})
 	}
 	if !t.ByName {
@@ -208,7 +214,8 @@ func highestFirst(a, b *metering.Amount) int {
 
 // paginate returns the indexes of the rows to show out of count rows, and sets the links to the adjacent pages.
 func (t *table) paginate(v *web.Visit, count int) (first, end int) {
-	if first = web.AtoiOrZero(v.URL.Query().Get("skip")); first < 0 || first >= count {
+	first = web.AtoiOrZero(v.URL.Query().Get("skip"))
+	if first < 0 || first >= count {
 		first = 0
 	}
 	end = min(first+rowsPerPage, count)

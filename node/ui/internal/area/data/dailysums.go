@@ -75,7 +75,8 @@ func (p *measurementsPage) selectSums(v *web.Visit, wanted []string) (drawn []st
 	var proposals consumption.Proposals
 	// Without proposals, each series gets a warning.
 	_ = v.Get(consumption.SeriesPath, url.Values{"source": {p.Top.Device.ID}}, &proposals)
-	if drawn, p.SumNotes = summableSeries(p.Top.Device.ID, wanted, &proposals); len(drawn) > 0 {
+	drawn, p.SumNotes = summableSeries(p.Top.Device.ID, wanted, &proposals)
+	if len(drawn) > 0 {
 		return drawn
 	}
 	query := v.URL.Query()
@@ -94,7 +95,8 @@ func loadDailySums(v *web.Visit, q url.Values, s timerange.Range) (*seriesTable,
 		return time.Date(year, month, day, hour, 0, 0, 0, v.Clock.Zone)
 	}
 	// The query must cover exactly the days that are drawn, because the download links reuse it.
-	from, until := hourOf(s.From, 0), hourOf(s.To, 0)
+	from := hourOf(s.From, 0)
+	until := hourOf(s.To, 0)
 	if hourOf(s.From, 12).Before(s.From) {
 		from = hourOf(s.From, 24)
 	}
@@ -115,7 +117,9 @@ func loadDailySums(v *web.Visit, q url.Values, s timerange.Range) (*seriesTable,
 		t.rows[i].at = hourOf(row.at, 12)
 		for _, c := range row.cells {
 			if c != nil {
-				c.Min, c.Avg, c.Max = c.Sum, c.Sum, c.Sum
+				c.Min = c.Sum
+				c.Avg = c.Sum
+				c.Max = c.Sum
 			}
 		}
 	}

@@ -148,7 +148,8 @@ func (p *dataPage) load(v *web.Visit, search filter.Search, q url.Values) error 
 	}
 	p.Series = seriesOptions(list.Series, q.Get("series"))
 	if len(list.Series) == 0 {
-		p.Empty, p.Notes = noSeries(v, search, list.Devices, q), fleetchart.GapNotes(list.Gaps)
+		p.Empty = noSeries(v, search, list.Devices, q)
+		p.Notes = fleetchart.GapNotes(list.Gaps)
 		return nil
 	}
 	q.Set("series", p.Series[slices.IndexFunc(p.Series, func(o forms.Choice) bool { return o.Chosen })].Value)
@@ -176,10 +177,13 @@ func (p *dataPage) load(v *web.Visit, search filter.Search, q url.Values) error 
 func (p *dataPage) addTimeControls(q, apiQuery url.Values, c words.Clock) {
 	p.Ranges = timerange.LinksWithFit(q, p.Span, p.Span.Range == timerange.Fit && !q.Has("from"))
 	p.Kept = forms.HiddenFields(q, append([]string{"range"}, pageurl.DataParameters...)...)
-	p.From, p.To = p.Span.FormValue(p.Span.From, web.ZoneOf(c)), p.Span.FormValue(p.Span.To, web.ZoneOf(c))
-	p.Earlier, p.Later = p.Span.ShiftedQuery(-1, q), p.Span.ShiftedQuery(1, q)
+	p.From = p.Span.FormValue(p.Span.From, web.ZoneOf(c))
+	p.To = p.Span.FormValue(p.Span.To, web.ZoneOf(c))
+	p.Earlier = p.Span.ShiftedQuery(-1, q)
+	p.Later = p.Span.ShiftedQuery(1, q)
 	file := fleetseries.ChartPath + "?" + apiQuery.Encode()
-	p.CSV, p.Excel = file+"&format=csv", file+"&format=xlsx"
+	p.CSV = file + "&format=csv"
+	p.Excel = file + "&format=xlsx"
 }
 
 // seriesOptions returns the options for a list of series, and selects the chosen series, or else the first. The

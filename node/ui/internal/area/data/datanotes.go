@@ -116,7 +116,8 @@ func instanceNotes(list []fleetseries.SeriesCount, q url.Values) []fleetchart.Li
 	if n == 0 {
 		return nil
 	}
-	text, them := strings.Join(names[:min(n, maxNamedInstances)], ", "), prose.OneOrMany(n, "it", "them")
+	text := strings.Join(names[:min(n, maxNamedInstances)], ", ")
+	them := prose.OneOrMany(n, "it", "them")
 	if n > maxNamedInstances {
 		text += " and " + words.Number(n-maxNamedInstances) + " more"
 	}

@@ -73,7 +73,8 @@ func showMeasurements(v *web.Visit, top *devicepage.Header) (web.View, error) {
 		return web.View{}, err
 	}
 	shown := web.View{Template: "measurements", Title: "Measurements, " + top.Device.Name, Section: "devices", Data: p}
-	p.Offers, p.CanRecord = origins.RecordOffers(), v.Can(access.ProtocolWrite)
+	p.Offers = origins.RecordOffers()
+	p.CanRecord = v.Can(access.ProtocolWrite)
 	p.SensorsOffered = len(p.Offers) > 0 && p.Offers[0].Object >= recording.FirstApplicationObject
 	if err := p.loadAwaited(v, origins.WithoutValues(known.Series)); err != nil {
 		return web.View{}, err
@@ -153,11 +154,14 @@ func (p *measurementsPage) loadValues(v *web.Visit, wanted []string) (*seriesTab
 	}
 	p.Span = span
 	if v.URL.Query().Get("range") == timerange.Fit || !given { // a double click on a chart returns to this range
-		span.Range, p.Span.Range = timerange.Fit, timerange.Fit
+		span.Range = timerange.Fit
+		p.Span.Range = timerange.Fit
 	}
 	p.Ranges = timerange.LinksWithFit(v.URL.Query(), span, fit)
-	p.Sums, p.Daily = sumLinks(v.URL.Query(), span), showsDailySums(v.URL.Query())
-	p.From, p.To = span.FormValue(span.From, v.Clock.Zone), span.FormValue(span.To, v.Clock.Zone)
+	p.Sums = sumLinks(v.URL.Query(), span)
+	p.Daily = showsDailySums(v.URL.Query())
+	p.From = span.FormValue(span.From, v.Clock.Zone)
+	p.To = span.FormValue(span.To, v.Clock.Zone)
 	p.Earlier = span.ShiftedQuery(-1, v.URL.Query())
 	p.Later = span.ShiftedQuery(1, v.URL.Query())
 	p.After = v.URL.Query().Get("after")
@@ -170,7 +174,8 @@ func (p *measurementsPage) loadValues(v *web.Visit, wanted []string) (*seriesTab
 	}
 	p.CSV, p.Excel = downloadAddresses(platform.MeasurementsPath, singleValues)
 	if table.interval != 0 {
-		p.SingleCSV, p.SingleExcel = p.CSV, p.Excel
+		p.SingleCSV = p.CSV
+		p.SingleExcel = p.Excel
 		p.CSV, p.Excel = downloadAddresses(platform.MeasurementsPath+"/series", table.query)
 	}
 	return table, nil
@@ -188,7 +193,8 @@ func fitToValues(
 	v *web.Visit, device string, wanted []string, table *seriesTable, span timerange.Range,
 ) (_ *seriesTable, _ timerange.Range, err error) {
 	if len(table.rows) == 0 {
-		if span, err = rangeOfLastValue(v, device); err == nil {
+		span, err = rangeOfLastValue(v, device)
+		if err == nil {
 			table, err = loadSeries(v, device, wanted, span)
 		}
 	}
@@ -205,7 +211,8 @@ func fitToValues(
 		if table.interval == 0 {
 			break
 		}
-		if table, err = loadSeries(v, device, wanted, span); err != nil || len(table.rows) == 0 {
+		table, err = loadSeries(v, device, wanted, span)
+		if err != nil || len(table.rows) == 0 {
 			break
 		}
 	}

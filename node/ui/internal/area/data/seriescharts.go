@@ -59,9 +59,11 @@ type tableRow struct {
 func groupSeries(origins *recording.SeriesSources, wanted []string, table *seriesTable) (rows []seriesRow) {
 	for _, name := range wanted {
 		from := origins.SourceOf(name)
-		line, unit := chartLine{Name: from.Name, Path: from.Path, series: name}, ""
+		line := chartLine{Name: from.Name, Path: from.Path, series: name}
+		unit := ""
 		if column := slices.Index(table.names, name); column >= 0 {
-			unit, line.points = words.Unit(table.Series[column].Unit), table.points(column)
+			unit = words.Unit(table.Series[column].Unit)
+			line.points = table.points(column)
 		}
 		title := origins.TitleOf(from)
 		i := slices.IndexFunc(rows, func(r seriesRow) bool {
@@ -78,7 +80,8 @@ func groupSeries(origins *recording.SeriesSources, wanted []string, table *serie
 		if !rows[i].hasPoints() {
 			rows[i].Unit = unit
 		}
-		rows[i].Name, rows[i].Lines = title, append(rows[i].Lines, line)
+		rows[i].Name = title
+		rows[i].Lines = append(rows[i].Lines, line)
 	}
 	return rows
 }
@@ -97,7 +100,8 @@ func (r *seriesRow) draw(s timerange.Range, sleepStart time.Time, c words.Clock)
 	w := chart.Window{From: s.From, To: s.To, Scale: chart.ScaleOf(all)}
 	tableRows := fleetchart.MaxSeriesRows
 	if r.AsBars {
-		w.Scale, tableRows = chart.ScaleFromZero(all), maxDailyRows
+		w.Scale = chart.ScaleFromZero(all)
+		tableRows = maxDailyRows
 	}
 	if !sleepStart.IsZero() {
 		r.SleepShade = w.Rest(sleepStart)
@@ -122,13 +126,16 @@ func (r *seriesRow) draw(s timerange.Range, sleepStart time.Time, c words.Clock)
 			parts = [][]chart.Point{l.points}
 		}
 		if r.AsBars {
-			l.Bars, l.BarOpacity = w.Bars(l.points, sumInterval, i, len(r.Lines)), barOpacities[i]
+			l.Bars = w.Bars(l.points, sumInterval, i, len(r.Lines))
+			l.BarOpacity = barOpacities[i]
 		} else {
 			l.Line, l.Band = w.Line(parts), w.Band(parts)
 		}
-		data, captions = append(data, w.Data(parts)), append(captions, l.describe(r.Unit, w, tableRows, c))
+		data = append(data, w.Data(parts))
+		captions = append(captions, l.describe(r.Unit, w, tableRows, c))
 	}
-	r.Data, r.Caption = "["+strings.Join(data, ",")+"]", strings.Join(captions, ". ")
+	r.Data = "[" + strings.Join(data, ",") + "]"
+	r.Caption = strings.Join(captions, ". ")
 }
 
 // describe sets the last value, the range and the table of a line. It returns the line's caption.
@@ -142,7 +149,8 @@ func (l *chartLine) describe(unit string, w chart.Window, tableRows int, c words
 	for _, p := range l.points {
 		low, high = min(low, p.Low), max(high, p.High)
 	}
-	l.Last, l.Range = words.Decimal(last.Value), "steady"
+	l.Last = words.Decimal(last.Value)
+	l.Range = "steady"
 	if low != high {
 		l.Range = strings.TrimSpace(words.Decimal(low) + " to " + words.Decimal(high) + " " + unit)
 	}

@@ -103,7 +103,9 @@ func changeAttributes(v *web.Visit) (c forms.APIChange, err error) {
 		}
 		values[name] = attributes.Normalize(v.PostForm.Get(field))
 	}
-	if typed, value := v.FormText("newName"), attributes.Normalize(v.FormText("newValue")); typed != "" || value != "" {
+	typed := v.FormText("newName")
+	value := attributes.Normalize(v.FormText("newValue"))
+	if typed != "" || value != "" {
 		name := strings.TrimPrefix(nameSeparators.Replace(strings.ToLower(typed)), attributes.Prefix)
 		switch {
 		case !attributes.IsName(name):
@@ -138,7 +140,8 @@ func positionInputs(d *devicepage.Device) []forms.Input {
 	longitude := forms.Input{Name: "longitude", Label: "Longitude", Hint: "Degrees east, such as 9.9661. West is negative."}
 	if d.Position.Known() {
 		lat, lng := d.Position.Point.Degrees()
-		latitude.Value, longitude.Value = attributes.FormatDegrees(lat), attributes.FormatDegrees(lng)
+		latitude.Value = attributes.FormatDegrees(lat)
+		longitude.Value = attributes.FormatDegrees(lng)
 	}
 	return []forms.Input{latitude, longitude}
 }

@@ -96,14 +96,16 @@ var highestFirst = []filter.Order{filter.ByAlarms, filter.ByWaiting, filter.BySe
 func newColumnHead(v *web.Visit, c devicelist.Column, s filter.Search, resources []backend.Resource) columnHead {
 	h := columnHead{Title: c.Title, Class: columnClass(c)}
 	if i := slices.IndexFunc(resources, func(r backend.Resource) bool { return r.Path == c.Name }); i >= 0 {
-		h.Title, h.Path = resourceTitle(&resources[i]), c.Name
+		h.Title = resourceTitle(&resources[i])
+		h.Path = c.Name
 	}
 	next := c.Order
 	switch {
 	case c.Sorts(&s) && s.Order.Descending():
 		h.Sort = "descending"
 	case c.Sorts(&s):
-		h.Sort, next = "ascending", next.Reversed()
+		h.Sort = "ascending"
+		next = next.Reversed()
 	case slices.Contains(highestFirst, next):
 		next = next.Reversed()
 	}
@@ -211,19 +213,24 @@ func (p *devicesPage) fillTable(
 	}
 	p.NameHead = newColumnHead(v, devicelist.Column{Title: "Device", Order: filter.Name}, s, nil)
 	for _, c := range columns {
-		head, cells, filled := newColumnHead(v, c, s, found.Resources), make([]devicerow.Cell, len(p.Rows)), false
+		head := newColumnHead(v, c, s, found.Resources)
+		cells := make([]devicerow.Cell, len(p.Rows))
+		filled := false
 		for i := range cells {
 			cell, empty := newDeviceCell(c, &found.Devices[i], &p.Rows[i], v.Clock)
 			if c.Sorts(&s) && cell.Template == "plain-cell" {
 				cell.ID = ""
 			}
-			cell.Class, cell.Label = head.Class, head.Title
-			cells[i], filled = cell, filled || !empty
+			cell.Class = head.Class
+			cell.Label = head.Title
+			cells[i] = cell
+			filled = filled || !empty
 		}
 		if !filled && !p.Chosen && !c.Sorts(&s) {
 			continue
 		}
-		p.Heads, shown = append(p.Heads, head), append(shown, c)
+		p.Heads = append(p.Heads, head)
+		shown = append(shown, c)
 		for i := range cells {
 			p.Rows[i].Cells = append(p.Rows[i].Cells, cells[i])
 		}

@@ -41,7 +41,8 @@ func showColumnsForm(v *web.Visit) (web.View, error) {
 	if err != nil {
 		return web.View{}, err
 	}
-	chosen, typed := columns.Names(), v.URL.Query().Get("q")
+	chosen := columns.Names()
+	typed := v.URL.Query().Get("q")
 	if v.PostForm.Has("do") {
 		chosen = v.PostForm["column"]
 	}
@@ -88,13 +89,15 @@ func (f *columnsForm) offerResources(v *web.Visit, typed string, chosen []string
 		list = append(list, described...) // empty for a resource that holds a secret
 	}
 	_, isPath := filter.ParseResource(f.Find)
-	f.More, f.NoneFound = offered.More, len(offered.Resources) == 0 && f.Find != "" && !isPath
+	f.More = offered.More
+	f.NoneFound = len(offered.Resources) == 0 && f.Find != "" && !isPath
 	for _, r := range list {
 		object, _, _ := strings.Cut(r.Path[1:], "/")
 		title := strings.TrimSpace(r.Object + " /" + object)
 		i := slices.IndexFunc(f.Objects, func(o objectChoices) bool { return o.Title == title })
 		if i < 0 {
-			i, f.Objects = len(f.Objects), append(f.Objects, objectChoices{Title: title})
+			i = len(f.Objects)
+			f.Objects = append(f.Objects, objectChoices{Title: title})
 		}
 		f.Objects[i].Choices = append(f.Objects[i].Choices, forms.Choice{
 			Value: r.Path, Name: r.Name, Chosen: slices.Contains(chosen, r.Path),

@@ -19,7 +19,8 @@ import (
 // deviceListHeadline returns the heading of the device list: how many devices match, in which
 // group, and how many are late or lost.
 func deviceListHeadline(s filter.Search, count backend.FoundCount, by map[string]map[string]int64) string {
-	byState, alarmed := by[filter.State.String()], devicerow.DescribeAlarmedDevices(by[backend.WorstAlarm], " of them")
+	byState := by[filter.State.String()]
+	alarmed := devicerow.DescribeAlarmedDevices(by[backend.WorstAlarm], " of them")
 	devices := words.Count(count.Total, "device")
 	if !count.Exact {
 		devices = "More than " + devices
@@ -34,7 +35,8 @@ func deviceListHeadline(s filter.Search, count backend.FoundCount, by map[string
 	if i := slices.IndexFunc(s.Words, func(w filter.Word) bool { return w.Key == filter.State }); i >= 0 {
 		return describeStateFilter(&s.Words[i], devices) + where
 	}
-	late, lost := byState["late"], byState["lost"]
+	late := byState["late"]
+	lost := byState["lost"]
 	problem := "late"
 	if late == 0 {
 		problem = "lost"
@@ -107,7 +109,8 @@ func explainEmptyResult(v *web.Visit, s filter.Search) (list []wordMatches, err 
 		return words.Count(found.Count.Total, "device"), found.Count.Total > 0
 	}
 	for i, w := range explained {
-		one, rest := filter.Search{Words: []filter.Word{w}}, s
+		one := filter.Search{Words: []filter.Word{w}}
+		rest := s
 		rest.Words = slices.Delete(slices.Clone(s.Words), i, i+1)
 		matches := wordMatches{
 			Word: one.String(), Count: words.Count(0, "device"), Address: pageurl.Devices(one.String()),
@@ -115,7 +118,8 @@ func explainEmptyResult(v *web.Visit, s filter.Search) (list []wordMatches, err 
 		if len(s.Words) > 1 {
 			matches.Count, _ = count(one)
 			if text, hasMatches := count(rest); hasMatches {
-				matches.Rest, matches.RestAddress = text, pageurl.Devices(rest.String())
+				matches.Rest = text
+				matches.RestAddress = pageurl.Devices(rest.String())
 			}
 		}
 		list = append(list, matches)
@@ -178,7 +182,8 @@ func findCommonTrait(s filter.Search, state string, bad, all backend.Census) *co
 		var n int64      // how many of them have it
 		for v, count := range bad.By[k.key.String()] {
 			if c := cmp.Compare(count, n); c > 0 || c == 0 && v < value {
-				value, n = v, count
+				value = v
+				n = count
 			}
 		}
 		amongAll := all.By[k.key.String()][value]

@@ -68,7 +68,8 @@ type newDevicesNote struct {
 // showDevices lists one page of the devices that match the filter. If none matches, it shows what
 // each filter word finds alone. If many are late or lost, it shows what they have in common.
 func showDevices(v *web.Visit) (web.View, error) {
-	typed, after := v.URL.Query().Get("q"), v.URL.Query().Get("after")
+	typed := v.URL.Query().Get("q")
+	after := v.URL.Query().Get("after")
 	search, err := filter.Parse(typed)
 	if err != nil {
 		return web.View{}, &web.Error{Status: 400, Message: devicesearch.FilterLimitsMessage}

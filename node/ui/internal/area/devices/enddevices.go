@@ -113,7 +113,8 @@ func newestReading(values []objectmodel.LastValue) (newest objectmodel.LastValue
 		replacesEqual := v.Time.Equal(newest.Time) && hasResource(v, sensorValueResource) &&
 			!hasResource(newest, sensorValueResource)
 		if !exists || v.Time.After(newest.Time) || replacesEqual {
-			newest, exists = v, true
+			newest = v
+			exists = true
 		}
 	}
 	return newest, exists

@@ -95,7 +95,9 @@ func showEvents(v *web.Visit, top *devicepage.Header) (web.View, error) {
 func newEventRow(e *event, c words.Clock) eventRow {
 	r := eventRow{At: c.Moment(e.Time), What: prose.WithResource(e.Text, e.ResourcePath), Type: e.Type}
 	if label := lifecycleLabel(e.Type); label != "" {
-		r.What, r.More, r.Type = label, e.Text, ""
+		r.What = label
+		r.More = e.Text
+		r.Type = ""
 	}
 	if e.Position.Known() {
 		r.More = e.Position.Text()

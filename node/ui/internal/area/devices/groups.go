@@ -26,7 +26,8 @@ const maxUnfoldedGroups = 8
 // group or several, as a name does that two groups share.
 func findSelectedGroup(v *web.Visit, s filter.Search) (id string, err error) {
 	name := devicesearch.SelectedGroup(s)
-	if id = devicesearch.SelectedGroupID(s); id != "" || name == "" {
+	id = devicesearch.SelectedGroupID(s)
+	if id != "" || name == "" {
 		return id, nil
 	}
 	list, err := devicesearch.QueryGroups(v,
@@ -46,9 +47,11 @@ func loadGroupNavigation(
 	if err != nil || selected == "" && len(s.Words) > 0 {
 		return g, err
 	}
-	childQuery, byID := "type eq 'c8y_DeviceGroup'", devicesearch.CanSelectGroupsByID(v)
+	childQuery := "type eq 'c8y_DeviceGroup'"
+	byID := devicesearch.CanSelectGroupsByID(v)
 	if selected != "" {
-		if g.Above, err = groupsAbove(v, selected); web.IsNotFound(err) { // the filter names a removed group
+		g.Above, err = groupsAbove(v, selected)
+		if web.IsNotFound(err) { // the filter names a removed group
 			return g, nil
 		} else if err != nil {
 			return g, err
@@ -60,7 +63,8 @@ func loadGroupNavigation(
 	}
 	list, err := devicesearch.QueryGroups(v, childQuery)
 	for _, o := range list {
-		link, n := devicesearch.LinkToGroup(v, o.ID, o.Name), counts[filter.Group.String()][o.Name]
+		link := devicesearch.LinkToGroup(v, o.ID, o.Name)
+		n := counts[filter.Group.String()][o.Name]
 		if byID {
 			n = counts[filter.GroupIDKey][o.ID]
 		}
@@ -101,7 +105,8 @@ func groupsAbove(v *web.Visit, id string) (list []devicesearch.GroupLink, err er
 			break
 		}
 		above := o.Parents.References[0].Object
-		list, id = slices.Insert(list, 0, devicesearch.LinkToGroup(v, above.ID, above.Name)), above.ID
+		list = slices.Insert(list, 0, devicesearch.LinkToGroup(v, above.ID, above.Name))
+		id = above.ID
 	}
 	return list, nil
 }

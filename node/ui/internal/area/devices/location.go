@@ -127,8 +127,10 @@ func (p *locationPage) loadTrack(v *web.Visit) error {
 	if err != nil {
 		return err
 	}
-	p.Custom, p.Zone = q.Get("from") != "", v.Clock.Zone.String()
-	p.From, p.To = span.FormValue(span.From, v.Clock.Zone), span.FormValue(span.To, v.Clock.Zone)
+	p.Custom = q.Get("from") != ""
+	p.Zone = v.Clock.Zone.String()
+	p.From = span.FormValue(span.From, v.Clock.Zone)
+	p.To = span.FormValue(span.To, v.Clock.Zone)
 	p.Ranges = []timerange.Link{{Name: "Latest", Query: v.URL.Path, Here: !limited}}
 	for _, link := range timerange.Links(q, span) {
 		link.Here = link.Here && limited

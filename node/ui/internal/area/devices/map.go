@@ -62,7 +62,10 @@ type mapDeviceRow struct {
 // it shows all devices.
 func showMap(v *web.Visit) (web.View, error) {
 	q := v.URL.Query()
-	typed, box, zoom, after := q.Get("q"), q.Get("bbox"), q.Get("zoom"), q.Get("after")
+	typed := q.Get("q")
+	box := q.Get("bbox")
+	zoom := q.Get("zoom")
+	after := q.Get("after")
 	search, err := filter.Parse(typed)
 	if err != nil {
 		return web.View{}, web.InvalidInput("%s", devicesearch.FilterLimitsMessage)
@@ -143,7 +146,8 @@ func completeMapFilter(v *web.Visit, f *devicesearch.FilterField, search filter.
 // mapHeadline says how many matching devices are on the map, how many in view have open alarms, and how
 // many have no position.
 func mapHeadline(m *geo.Map, filtered bool) string {
-	placed, where := m.Count+m.Outside, " of them"
+	placed := m.Count + m.Outside
+	where := " of them"
 	if m.Outside > 0 {
 		where = " in view"
 	}
@@ -188,10 +192,12 @@ func newClusterRow(c *geo.Cluster, typed string) clusterRow {
 		Alarmed: devicerow.CountAlarmedDevices(c.Alarms, nil),
 	}
 	if c.Count == 1 {
-		r.Name, r.Address = c.Name, pageurl.Device(c.ID, "location")
+		r.Name = c.Name
+		r.Address = pageurl.Device(c.ID, "location")
 		return r
 	}
 	r.Bounds = c.Bounds.String()
-	r.Name, r.Address = words.Count(c.Count, "device"), pageurl.Map("q", typed, "bbox", r.Bounds)
+	r.Name = words.Count(c.Count, "device")
+	r.Address = pageurl.Map("q", typed, "bbox", r.Bounds)
 	return r
 }

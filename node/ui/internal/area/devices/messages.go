@@ -77,7 +77,9 @@ func (p *messagesPage) addRows(v *web.Visit) error {
 	if err != nil {
 		return err
 	}
-	p.Recording, p.Since, p.Until = log.Recording, v.Clock.Moment(log.Since), v.Clock.Moment(log.Until)
+	p.Recording = log.Recording
+	p.Since = v.Clock.Moment(log.Since)
+	p.Until = v.Clock.Moment(log.Until)
 	if !log.Since.IsZero() && v.Can(access.MessageExport) {
 		p.Export = platform.DeviceAddress(p.Top.Device.ID, "messages.pcapng")
 	}
@@ -91,7 +93,8 @@ func (p *messagesPage) addRows(v *web.Visit) error {
 	}
 	for i := range p.Rows {
 		if r := &p.Rows[i]; r.ID != "" {
-			r.Address, r.Open = v.AddressWith("open", r.ID), r.ID == v.URL.Query().Get("open")
+			r.Address = v.AddressWith("open", r.ID)
+			r.Open = r.ID == v.URL.Query().Get("open")
 		}
 	}
 	return nil

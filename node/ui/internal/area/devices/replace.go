@@ -50,7 +50,8 @@ func showReplace(v *web.Visit) (web.View, error) {
 	if p.By == nil {
 		p.Replace = newReplaceForm(v)
 	} else {
-		p.When, p.Undo = v.Clock.Stamp(p.By.At), forms.NewChangeForm(v, "undo", "Undo the replacement", "danger")
+		p.When = v.Clock.Stamp(p.By.At)
+		p.Undo = forms.NewChangeForm(v, "undo", "Undo the replacement", "danger")
 		if p.By.ID != "" {
 			p.Successor = web.Link{Name: p.By.Endpoint, Address: pageurl.Device(p.By.ID, "")}
 			successor, _ := ids.ParseObject(p.By.ID)

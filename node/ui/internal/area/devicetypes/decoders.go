@@ -209,7 +209,8 @@ func loadDecoder(v *web.Visit) (decoderPage, error) {
 	if err := v.Get(decoderPath(name), nil, &p.mappedDecoder); err != nil {
 		return p, err
 	}
-	p.Unused, p.Seconds = len(p.Mappings) == 0, strconv.FormatFloat(p.Timeout, 'f', -1, 64)
+	p.Unused = len(p.Mappings) == 0
+	p.Seconds = strconv.FormatFloat(p.Timeout, 'f', -1, 64)
 	p.Sentence = describeDecoderQueue(p.Waiting, p.Decoder.Dead)
 	if !p.CanSeeData {
 		return p, nil

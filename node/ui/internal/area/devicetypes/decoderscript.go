@@ -112,7 +112,8 @@ func scriptView(v *web.Visit, stored decoderPage) web.View {
 		Saved:       v.JustSaved(),
 		Progress:    describeRedecode(&stored.Decoder, v.Clock),
 	}
-	p.CanEdit, p.CanReplace = p.CanChange && !p.Inherited, p.CanChange && v.Can(access.DataWrite)
+	p.CanEdit = p.CanChange && !p.Inherited
+	p.CanReplace = p.CanChange && v.Can(access.DataWrite)
 	p.CanPickDevice = p.CanChange && v.Can(access.DataRead|access.InventoryRead)
 	p.Typed = scriptToForm(&p.Decoder)
 	// The Save button and the button of an undecoded value put these test inputs into the URL.
@@ -148,7 +149,8 @@ func (p *scriptPage) markRejectedField(v *web.Visit) {
 	if problem == "" || scriptFields[field].Label == "" || !v.PostForm.Has(field) {
 		return
 	}
-	p.invalidField, p.problem = field, problem
+	p.invalidField = field
+	p.problem = problem
 	switch isQuestion := strings.HasSuffix(problem, "?"); {
 	case isInner && isQuestion:
 		p.problem = inner + ": " + problem
@@ -222,9 +224,11 @@ func saveScript(v *web.Visit) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	method, path := http.MethodPost, backend.DecodersPath
+	method := http.MethodPost
+	path := backend.DecodersPath
 	if name := v.PathValue("name"); name != "" {
-		method, path = http.MethodPut, decoderPath(name)
+		method = http.MethodPut
+		path = decoderPath(name)
 	} else if body["name"] == "" {
 		return "", web.InvalidField("name", "enter a name for the decoder")
 	}

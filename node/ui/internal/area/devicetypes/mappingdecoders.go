@@ -90,7 +90,8 @@ func describeReach(r *backend.DecoderReach) reachLine {
 		named = append(named, words.Number(int64(r.Models[model]))+" × "+label)
 		rest -= r.Models[model]
 	}
-	devices, kinds := words.Count(int64(r.Devices), "device"), words.Count(int64(len(models)), "model")
+	devices := words.Count(int64(r.Devices), "device")
+	kinds := words.Count(int64(len(models)), "model")
 	if rest > 0 {
 		named = append(named, words.Count(int64(rest), "other device"))
 		kinds = "more than " + words.Count(maxNamedModels, "model")

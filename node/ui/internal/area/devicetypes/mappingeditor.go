@@ -62,10 +62,12 @@ func newMappingEditor(v *web.Visit, t *typeinfo.DeviceType, r *typeinfo.TypeReso
 		Origin:    describeMappingOrigin(t, r),
 	}
 	if v.Method == http.MethodPost && v.PostFormValue("r") == strconv.Itoa(r.ID) {
-		editor.Fields, editor.Saved = v.PostForm, false
+		editor.Fields = v.PostForm
+		editor.Saved = false
 	}
 	kind, _ := lwm2m.ParseKind(r.Type) // an unknown type allows all rules
-	choices, typed := rule.Choices(kind), formToMapping(editor.Fields)
+	choices := rule.Choices(kind)
+	typed := formToMapping(editor.Fields)
 	editor.Severities = forms.NewChoices(editor.Fields["a.severity"],
 		"CRITICAL", "Critical", "MAJOR", "Major", "MINOR", "Minor", "WARNING", "Warning")
 	editor.Statuses = forms.NewChoices(editor.Fields["a.status"],
@@ -124,9 +126,12 @@ func describeMappingOrigin(t *typeinfo.DeviceType, r *typeinfo.TypeResource) str
 // argument placeholders is true if the cluster can store placeholders such as {instance}.
 func suggestedFields(t *typeinfo.DeviceType, r *typeinfo.TypeResource, placeholders bool) url.Values {
 	object, resource := suggest.Names(uint16(t.ObjectID), t.Name, uint16(r.ID), r.Name)
-	alarmType, instance, limit := object+resource, "", ""
+	alarmType := object + resource
+	instance := ""
+	limit := ""
 	if placeholders && t.MultipleInstances {
-		alarmType, instance = alarmType+"_"+protocol.Placeholder, protocol.Placeholder
+		alarmType = alarmType + "_" + protocol.Placeholder
+		instance = protocol.Placeholder
 	}
 	event := suggest.ResourceLabel(t.Name, instance, uint16(r.ID), r.Name)
 	if placeholders {
@@ -167,19 +172,25 @@ func mappingToForm(m *typeinfo.ResourceMapping, f url.Values) url.Values {
 		tickIf("measurement", true)
 		f.Del("m.deviceUnit")
 		tickIf("m.deviceUnit", s.UnitFromDevice)
-		f["m.type"], f["m.series"], f["m.unit"] = []string{s.Type}, []string{s.Series}, []string{s.Unit}
+		f["m.type"] = []string{s.Type}
+		f["m.series"] = []string{s.Series}
+		f["m.unit"] = []string{s.Unit}
 	}
 	if a := m.Alarm; a != nil {
 		tickIf("alarm", true)
-		f["a.severity"], f["a.status"] = []string{a.Severity}, []string{a.Status}
-		f["a.type"], f["a.text"] = []string{a.Type}, []string{a.Text}
+		f["a.severity"] = []string{a.Severity}
+		f["a.status"] = []string{a.Status}
+		f["a.type"] = []string{a.Type}
+		f["a.text"] = []string{a.Text}
 		if a.When != nil {
-			f["a.rule"], f["a.value"] = []string{a.When.Key()}, []string{a.When.Value}
+			f["a.rule"] = []string{a.When.Key()}
+			f["a.value"] = []string{a.When.Value}
 		}
 	}
 	if e := m.Event; e != nil {
 		tickIf("event", true)
-		f["e.type"], f["e.text"] = []string{e.Type}, []string{e.Text}
+		f["e.type"] = []string{e.Type}
+		f["e.text"] = []string{e.Text}
 	}
 	actions, decoders := m.SplitActions()
 	f["action"] = actions

@@ -62,7 +62,9 @@ func parseRule(key, value string) *typeinfo.MappedRule {
 // parseRuleGroups reads the validation rules from the form. Each rule has one value in each of
 // v.group, v.rule and v.value.
 func parseRuleGroups(f url.Values) (groups [][]typeinfo.MappedRule) {
-	keys, values, lastGroup := f["v.rule"], f["v.value"], ""
+	keys := f["v.rule"]
+	values := f["v.value"]
+	lastGroup := ""
 	for i, group := range f["v.group"] {
 		if i >= len(keys) || i >= len(values) {
 			break
@@ -72,7 +74,8 @@ func parseRuleGroups(f url.Values) (groups [][]typeinfo.MappedRule) {
 			continue
 		}
 		if group != lastGroup || groups == nil {
-			groups, lastGroup = append(groups, nil), group
+			groups = append(groups, nil)
+			lastGroup = group
 		}
 		groups[len(groups)-1] = append(groups[len(groups)-1], *r)
 	}

@@ -106,7 +106,8 @@ func previewMapping(
 			preview.Typed = &row
 			continue
 		}
-		row.Device, row.Address = names[answer.Values[i].Source], pageurl.Device(answer.Values[i].Source, "")
+		row.Device = names[answer.Values[i].Source]
+		row.Address = pageurl.Device(answer.Values[i].Source, "")
 		preview.Rows = append(preview.Rows, row)
 	}
 	return preview, nil

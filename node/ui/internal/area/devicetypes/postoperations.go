@@ -70,7 +70,9 @@ func showPostOperations(v *web.Visit) (web.View, error) {
 			" after each registration"
 	}
 	if v.Method == http.MethodPost {
-		p.Text, p.Device, p.Saved = v.PostFormValue("text"), v.PostFormValue("device"), false
+		p.Text = v.PostFormValue("text")
+		p.Device = v.PostFormValue("device")
+		p.Saved = false
 		var checked struct{ Faults []lineFault }
 		body := map[string]string{"text": p.Text}
 		if err := v.Do(http.MethodPut, platform.PostOperationsPath+"?dryRun=true", body, &checked); err != nil {

@@ -52,7 +52,8 @@ func previewTypeFiles(v *web.Visit) (string, error) {
 	var packed, names []string
 	size := 0
 	for _, f := range found.Files {
-		packed, names = append(packed, packFile(f.Text)), append(names, f.Name)
+		packed = append(packed, packFile(f.Text))
+		names = append(names, f.Name)
 		size += len(packed[len(packed)-1]) + len(f.Name) + confirmFieldBytes
 		if size > maxTypeUpload {
 			return "", web.InvalidInput(
@@ -60,6 +61,7 @@ func previewTypeFiles(v *web.Visit) (string, error) {
 				words.Bytes(maxTypeUpload))
 		}
 	}
-	v.PostForm["packed"], v.PostForm["name"] = packed, names
+	v.PostForm["packed"] = packed
+	v.PostForm["name"] = names
 	return "", web.ErrShowFormAgain
 }

@@ -66,7 +66,8 @@ type plannedChange struct{ Resource, Member, Old, New string }
 
 // postedFiles returns the files in the hidden fields of the form, with only their names and bytes.
 func postedFiles(v *web.Visit) (files []filePreview) {
-	packed, names := v.PostForm["packed"], v.PostForm["name"]
+	packed := v.PostForm["packed"]
+	names := v.PostForm["name"]
 	for i := range min(len(packed), len(names), maxUploadFiles) {
 		files = append(files, filePreview{Name: names[i], Packed: packed[i]})
 	}
@@ -120,7 +121,8 @@ func previewUpload(v *web.Visit) (*uploadPreview, error) {
 	preview := &uploadPreview{Files: postedFiles(v)}
 	definedIn := map[string]string{} // name of the file that defines each object version
 	var faulty []string
-	created, changed := 0, 0
+	created := 0
+	changed := 0
 	for i := range preview.Files {
 		f := &preview.Files[i]
 		answer, err := sendFile(v, f, "?dryRun=true")
@@ -149,7 +151,8 @@ func previewUpload(v *web.Visit) (*uploadPreview, error) {
 			definedIn[pageurl.DeviceType(o.ObjectID, o.Version)] = f.Name
 			preview.Other = preview.Other || f.Objects[i].Other != ""
 		}
-		created, changed = created+f.created, changed+f.changed
+		created += f.created
+		changed += f.changed
 	}
 	if created+changed > 0 {
 		preview.Button = uploadButtonLabel(created, changed)
@@ -163,7 +166,8 @@ func previewUpload(v *web.Visit) (*uploadPreview, error) {
 
 // describe fills in the faults, objects and heading of a file from the result of its dry run.
 func (f *filePreview) describe(answer *uploadResponse) {
-	f.Faults, f.Remarks = answer.Faults, answer.Remarks
+	f.Faults = answer.Faults
+	f.Remarks = answer.Remarks
 	if len(f.Faults) > 0 {
 		f.Sentence = words.Count(int64(len(f.Faults)), "error") + " in " + f.Name + ", so the file cannot be stored"
 		return

@@ -133,7 +133,10 @@ func loadPackageDeletion(v *web.Visit) (d packageDeletion, err error) {
 		if len(p.Versions) == 0 {
 			return d, &web.Error{Status: http.StatusNotFound, Message: p.Name + " no longer has this version."}
 		}
-		d.Name, d.What, d.object, d.next = p.Name+" "+p.Versions[0].Version, "version", id, d.Package.Address
+		d.Name = p.Name + " " + p.Versions[0].Version
+		d.What = "version"
+		d.object = id
+		d.next = d.Package.Address
 	}
 	var updates int64
 	for _, version := range p.Versions {

@@ -77,14 +77,17 @@ func showPackages(v *web.Visit) (web.View, error) {
 		}
 		p.Running = newRunningVersions(census, "")
 	}
-	p.CanSeeCampaigns, p.Campaigns = v.Can(access.OperationRead), campaignview.LoadActiveWithin(v, web.SidebarTimeout)
+	p.CanSeeCampaigns = v.Can(access.OperationRead)
+	p.Campaigns = campaignview.LoadActiveWithin(v, web.SidebarTimeout)
 	var versions int64
 	for _, one := range all.Packages {
 		row := packageRow{FirmwarePackage: one, Address: r.PackageAddress(one.ID)}
 		if len(one.Versions) > 0 {
-			row.Latest, row.Added = one.Versions[0].Version, v.Clock.Moment(one.Versions[0].Created)
+			row.Latest = one.Versions[0].Version
+			row.Added = v.Clock.Moment(one.Versions[0].Created)
 		}
-		p.Rows, versions = append(p.Rows, row), versions+int64(len(one.Versions))
+		p.Rows = append(p.Rows, row)
+		versions += int64(len(one.Versions))
 	}
 	if len(p.Rows) > 0 {
 		p.Sentence = words.Count(int64(len(p.Rows)), r.Noun+" package") + " with " + words.Count(versions, "version")

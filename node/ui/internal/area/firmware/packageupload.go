@@ -95,7 +95,8 @@ func checkVersion(u platform.FirmwareUpdate, hasFile bool, deviceType string, p 
 func addVersion(v *web.Visit, all []platform.FirmwarePackage, file *multipart.Part) (id string, err error) {
 	field := func(name string) string { return strings.TrimSpace(v.PostForm.Get(name)) }
 	update := platform.FirmwareUpdate{Name: field("name"), Version: field("version"), URL: field("url")}
-	pkg, r := packageNamed(all, update.Name), packagerepo.Requested(v)
+	pkg := packageNamed(all, update.Name)
+	r := packagerepo.Requested(v)
 	if problem := checkVersion(update, file != nil, field("type"), pkg); problem != "" {
 		return "", &web.Error{Status: http.StatusUnprocessableEntity, Message: problem}
 	}

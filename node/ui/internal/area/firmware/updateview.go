@@ -106,7 +106,8 @@ func (o *updateOperation) state() statelook.Look {
 
 // view describes an update's state, phases and transfer for the page. runs is the version that the device runs now.
 func (o *updateOperation) view(runs string, clock words.Clock) updateView {
-	s, outdated := o.progress(), o.isOutdated(runs)
+	s := o.progress()
+	outdated := o.isOutdated(runs)
 	u := updateView{
 		ID: o.ID,
 		Name: cmp.Or(strings.TrimSpace(o.Firmware.Name+" "+o.Firmware.Version),
@@ -119,7 +120,8 @@ func (o *updateOperation) view(runs string, clock words.Clock) updateView {
 		Waits: o.waitReason(clock),
 	}
 	if list := o.software(); list != nil {
-		u.Name, u.IsList = list.String(), true
+		u.Name = list.String()
+		u.IsList = true
 	}
 	switch s.Delivery {
 	case "":
@@ -129,7 +131,8 @@ func (o *updateOperation) view(runs string, clock words.Clock) updateView {
 		u.Delivery = "downloaded by the device over " + s.Delivery
 	}
 	if s.Size > 0 && s.State != "ALREADY" {
-		u.Width, u.Bytes = meterWidth(s.Bytes, s.Size), words.Bytes(s.Bytes)+" of "+words.Bytes(s.Size)
+		u.Width = meterWidth(s.Bytes, s.Size)
+		u.Bytes = words.Bytes(s.Bytes) + " of " + words.Bytes(s.Size)
 	}
 	if s.BytesPerSecond >= 1 {
 		u.Rate = words.Bytes(int64(s.BytesPerSecond)) + "/s"
@@ -162,7 +165,8 @@ func (o *updateOperation) waitReason(clock words.Clock) string {
 // phases returns all five phases with their states and durations. A phase that the update skipped
 // is shown as not needed.
 func (o *updateOperation) phases(clock words.Clock) []phaseView {
-	begun, list := o.progress().Phases, make([]phaseView, len(updatePhases))
+	begun := o.progress().Phases
+	list := make([]phaseView, len(updatePhases))
 	current := max(0,
 		slices.IndexFunc(updatePhases, func(name string) bool { return strings.EqualFold(name, o.progress().Phase) }))
 	for i, name := range updatePhases {
@@ -175,7 +179,8 @@ func (o *updateOperation) phases(clock words.Clock) []phaseView {
 			if i < current && inBegun+1 < len(begun) {
 				end = begun[inBegun+1].Began
 			}
-			p.State, p.Began = statelook.Operations["SUCCESSFUL"], clock.Moment(begun[inBegun].Began)
+			p.State = statelook.Operations["SUCCESSFUL"]
+			p.Began = clock.Moment(begun[inBegun].Began)
 			if end.After(begun[inBegun].Began) {
 				p.Took = words.Duration(end.Sub(begun[inBegun].Began))
 			}

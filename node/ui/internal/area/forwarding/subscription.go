@@ -79,7 +79,8 @@ func showSubscription(v *web.Visit) (web.View, error) {
 		return web.View{}, err
 	}
 	p := newSubscriptionPage(&s, v.Clock)
-	p.Test, p.Saved = postedTest(v), v.JustSaved()
+	p.Test = postedTest(v)
+	p.Saved = v.JustSaved()
 	p.Rewind = forms.NewChangeForm(v, "rewind", "Go back", "", forms.Input{
 		Name: "time", Label: "Time", Type: "datetime-local", Required: true,
 		Hint: "In the time zone " + v.Clock.Zone.String() +
@@ -96,7 +97,8 @@ func showSubscription(v *web.Visit) (web.View, error) {
 		})
 	}
 	if client.StatusCode(err) == http.StatusForbidden {
-		p.Refusal, err = web.AsError(err).Message, nil
+		p.Refusal = web.AsError(err).Message
+		err = nil
 	}
 	return web.View{Template: "subscription", Title: s.Name, Section: "out", Data: p}, err
 }
@@ -173,7 +175,8 @@ func rewindSubscription(v *web.Visit) (forms.APIChange, error) {
 			"The time must not be in the future. The current time in %s is %s.", v.Clock.Zone,
 			v.Clock.Stamp(v.Clock.Now))
 	}
-	name, exact := v.PathValue("name"), to.UTC().Format(time.RFC3339)
+	name := v.PathValue("name")
+	exact := to.UTC().Format(time.RFC3339)
 	return forms.APIChange{
 		Method: http.MethodPost, Path: subscriptionPath(name) + "/rewind", Body: map[string]any{"time": exact},
 		Next: subscriptionAddress(name) + "?rewound=" + url.QueryEscape(exact),

@@ -47,16 +47,20 @@ func rewordSubscription(r *auditlog.Record, verb string, line *auditlog.Line) {
 			if c.Attribute == "pauseCode" {
 				code = msgcode.Code(prose.FormatJSON(c.NewValue))
 			} else if !slices.Contains(auditlog.NoisyFields, c.Attribute) {
-				members, now = append(members, c.Attribute), prose.FormatJSON(c.NewValue)
+				members = append(members, c.Attribute)
+				now = prose.FormatJSON(c.NewValue)
 			}
 		}
 		switch {
 		case slices.Equal(members, []string{"rewoundTo"}):
-			line.Did, line.Detail = "rewound the subscription", "to "+now
+			line.Did = "rewound the subscription"
+			line.Detail = "to " + now
 		case slices.Equal(members, []string{"paused"}) && now == "":
-			line.Did, line.Detail = "resumed the subscription", ""
+			line.Did = "resumed the subscription"
+			line.Detail = ""
 		case slices.Equal(members, []string{"paused"}):
-			line.Did, line.Detail = "paused the subscription", ""
+			line.Did = "paused the subscription"
+			line.Detail = ""
 			if msgcode.OfSubscriptionPause(code, now) != msgcode.PausedByUser {
 				line.Detail = prose.ClipForSentence(now)
 			}

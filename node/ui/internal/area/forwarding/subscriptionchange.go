@@ -54,7 +54,8 @@ func (d *subscriptionDraft) target() (map[string]any, error) {
 		maps.Copy(target, d.stored.Target)
 	}
 	for _, name := range d.form.fieldNames() {
-		field, text := d.form.field(name), forms.NormalizeText(d.typed.Get(name))
+		field := d.form.field(name)
+		text := forms.NormalizeText(d.typed.Get(name))
 		if name == "password" {
 			text = d.typed.Get(name) // spaces may be part of it
 		}
@@ -155,9 +156,13 @@ func saveSubscription(v *web.Visit) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	method, path, next := http.MethodPost, subscriptionsPath, subscriptionAddress(d.name())
+	method := http.MethodPost
+	path := subscriptionsPath
+	next := subscriptionAddress(d.name())
 	if d.stored != nil {
-		method, path, next = http.MethodPut, subscriptionPath(d.name()), next+"?saved"
+		method = http.MethodPut
+		path = subscriptionPath(d.name())
+		next += "?saved"
 	}
 	if forms.WantsCommand(v) {
 		hideSecrets(body["target"].(map[string]any))

@@ -30,7 +30,8 @@ func readSubscriptionDraft(v *web.Visit) (*subscriptionDraft, error) {
 		if err != nil {
 			return nil, err
 		}
-		d.stored, d.form = &s, targetFormOf(&s)
+		d.stored = &s
+		d.form = targetFormOf(&s)
 	} else {
 		var known bool
 		d.form, known = findTargetForm(cmp.Or(v.URL.Query().Get("type"), "webhook"))
@@ -90,7 +91,8 @@ func showSubscriptionForm(v *web.Visit) (web.View, error) {
 		}
 	}
 	p := d.page(invalidField, problem)
-	p.Obstacle, p.Test = subscriptionObstacle(v), postedTest(v)
+	p.Obstacle = subscriptionObstacle(v)
+	p.Test = postedTest(v)
 	return web.View{Template: "subscription-form", Title: p.Heading, Section: "out", Data: p}, nil
 }
 
@@ -153,11 +155,14 @@ func (d *subscriptionDraft) page(invalidField, problem string) subscriptionFormP
 		}
 	}
 	if d.stored != nil {
-		p.Heading, p.Button = "Change "+d.stored.Name, "Save"
+		p.Heading = "Change " + d.stored.Name
+		p.Button = "Save"
 		p.Back = web.Link{Name: d.stored.Name, Address: subscriptionAddress(d.stored.Name)}
 		return p
 	}
-	p.Heading, p.Button, p.Back = d.form.Add, "Add", web.Link{Name: "Data forwarding", Address: web.Root + "out"}
+	p.Heading = d.form.Add
+	p.Button = "Add"
+	p.Back = web.Link{Name: "Data forwarding", Address: web.Root + "out"}
 	p.Unsigned = d.form.Type == "webhook" && d.typed.Get("secret") == ""
 	for _, f := range targetForms {
 		p.Types = append(p.Types, web.Tab{
@@ -178,7 +183,8 @@ func (d *subscriptionDraft) fieldView(name string) forms.FieldView {
 	isCurrent := func(o forms.InputOption) bool { return o.Value == f.Value }
 	switch {
 	case name == "kinds":
-		f.Options, f.Chosen = kindOptions, map[string]bool{}
+		f.Options = kindOptions
+		f.Chosen = map[string]bool{}
 		for _, kind := range d.typed[name] {
 			f.Chosen[kind] = true
 		}
@@ -193,8 +199,10 @@ func (d *subscriptionDraft) fieldView(name string) forms.FieldView {
 		f.Options = append(slices.Clip(f.Options), forms.InputOption{Value: f.Value, Label: f.Value})
 	}
 	if d.hasSecret(name) {
-		f.Placeholder, f.Hint = "", strings.TrimSpace("A value is stored. Leave this field empty to keep it. "+f.Hint)
-		f.Removable, f.Remove = f.Kind == forms.HeadersValue, d.typed.Has("remove-"+name)
+		f.Placeholder = ""
+		f.Hint = strings.TrimSpace("A value is stored. Leave this field empty to keep it. " + f.Hint)
+		f.Removable = f.Kind == forms.HeadersValue
+		f.Remove = d.typed.Has("remove-" + name)
 	} else if name == "secret" {
 		f.Hint = "If you leave this empty, a secret is generated and shown once."
 	}

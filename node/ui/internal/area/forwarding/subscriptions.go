@@ -110,7 +110,8 @@ func newSubscriptionRow(s *client.Subscription, clock words.Clock) subscriptionR
 		row.Losses = append(row.Losses, words.Count(int64(status.Gaps), "gap"))
 	}
 	if e := status.LastError; e != nil {
-		row.Error, row.ErrorAt = e.Message, clock.Moment(e.Time)
+		row.Error = e.Message
+		row.ErrorAt = clock.Moment(e.Time)
 	}
 	return row
 }

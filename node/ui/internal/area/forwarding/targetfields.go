@@ -221,7 +221,8 @@ func (f *targetForm) field(name string) forms.FieldSpec {
 	field := subscriptionFields[name]
 	switch name {
 	case "url":
-		field.Placeholder, field.Hint = f.example, f.urlHint
+		field.Placeholder = f.example
+		field.Hint = f.urlHint
 	case "topic":
 		field.Placeholder = f.topic
 		switch f.Type {

@@ -51,7 +51,8 @@ func showGroup(v *web.Visit) (web.View, error) {
 	if err != nil {
 		return web.View{}, err
 	}
-	g, inGroup := table.Parent, pageurl.GroupFilter(id)
+	g := table.Parent
+	inGroup := pageurl.GroupFilter(id)
 	p := groupPage{
 		Group: newRow(g, v.CanInScope(access.DataRead)), Sentence: g.Name, Detail: describeGroup(g),
 		Tree: newTree(v, &table), Saved: v.JustSaved(), Map: pageurl.Map("q", inGroup),
@@ -66,7 +67,8 @@ func showGroup(v *web.Visit) (web.View, error) {
 		p.Consumption = web.WithQuery(web.Root+"consumption", url.Values{"q": {inGroup}})
 	}
 	if canChangeGroups(v) {
-		p.Forms, p.CanRemove = groupForms(v, g.Name), v.Can(removesGroups)
+		p.Forms = groupForms(v, g.Name)
+		p.CanRemove = v.Can(removesGroups)
 	}
 	return web.View{Template: "group", Title: g.Path, Section: "groups", Data: p}, nil
 }

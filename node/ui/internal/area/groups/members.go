@@ -21,7 +21,8 @@ type namedDevice struct{ id, typed string }
 func readDevices(v *web.Visit) (devices []namedDevice, err error) {
 	var lines []string
 	for line := range strings.Lines(v.PostFormValue("devices")) {
-		if line = strings.TrimSpace(line); line != "" {
+		line = strings.TrimSpace(line)
+		if line != "" {
 			lines = append(lines, line)
 		}
 	}

@@ -108,7 +108,8 @@ func newRow(g *grouptable.Row, canReadAlarms bool) groupRow {
 		if g.Alarms[name] == 0 {
 			continue
 		}
-		severity, address := strings.ToUpper(name), pageurl.Devices(inGroup+" alarm:"+name)
+		severity := strings.ToUpper(name)
+		address := pageurl.Devices(inGroup + " alarm:" + name)
 		if canReadAlarms {
 			address = fleetsummary.AlarmFilter{Group: g.ID, Severity: severity}.Address("")
 		}

@@ -88,7 +88,8 @@ func showOpenAPI(v *web.Visit) (web.View, error) {
 	}
 	v.SetRefreshPause(web.MaxRefreshPause)
 	p := openAPIPage{About: d.Info.Description, Document: openAPIPath, Tag: v.PathValue("tag")}
-	byTag, schemas := map[string][]operationDoc{}, &schemaWriter{used: map[string]bool{}}
+	byTag := map[string][]operationDoc{}
+	schemas := &schemaWriter{used: map[string]bool{}}
 	for _, address := range slices.Sorted(maps.Keys(d.Paths)) {
 		for _, method := range []string{"get", "head", "post", "put", "patch", "delete"} {
 			o, found := d.Paths[address][method]

@@ -142,7 +142,8 @@ func (w *schemaWriter) members(prefix string, s *jsonSchema) (list []fieldDoc) {
 		return nil
 	}
 	for _, name := range slices.Sorted(maps.Keys(s.Properties)) {
-		member, full := s.Properties[name], strings.TrimPrefix(prefix+"."+name, ".")
+		member := s.Properties[name]
+		full := strings.TrimPrefix(prefix+"."+name, ".")
 		if member == nil {
 			continue
 		}

@@ -81,7 +81,8 @@ func newInstanceView(f *instanceData) *instanceView {
 		return o
 	}
 	if whole := f.observationOf(f.at); whole != nil {
-		o.Observed, o.Unconfirmed = true, f.whyUnconfirmed(whole)
+		o.Observed = true
+		o.Unconfirmed = f.whyUnconfirmed(whole)
 	}
 	o.Composites = f.compositeObservations()
 	newest := time.Time{}
@@ -147,7 +148,9 @@ func (f *instanceData) newRow(r *objectmodel.ResourceDefinition, newest time.Tim
 		return a.Failed() && a.Path == row.Path
 	})
 	if o := f.observationOf(path); o != nil && !autoObserveFailed {
-		row.Observed, row.Since, row.Unconfirmed = true, f.clock.Moment(o.Since), f.whyUnconfirmed(o)
+		row.Observed = true
+		row.Since = f.clock.Moment(o.Since)
+		row.Unconfirmed = f.whyUnconfirmed(o)
 	}
 	for _, v := range f.values {
 		p, err := lwm2m.ParsePath(v.Path)
@@ -158,7 +161,8 @@ func (f *instanceData) newRow(r *objectmodel.ResourceDefinition, newest time.Tim
 		if p.IsResourceInstance() {
 			shown.Of = strconv.Itoa(int(p.ResourceInstance()))
 		}
-		row.Values, row.Outdated = append(row.Values, shown), row.Outdated || v.Outdated
+		row.Values = append(row.Values, shown)
+		row.Outdated = row.Outdated || v.Outdated
 		if newest.Sub(v.Time) > staleValueAge {
 			row.Age = f.clock.Moment(v.Time)
 		}

@@ -115,7 +115,8 @@ func writeCommand(path lwm2m.Path, kind string, typed map[string]string, c words
 		}
 		return "write " + path.String() + " " + text, nil
 	}
-	verb, members := "write ", map[string]json.RawMessage{}
+	verb := "write "
+	members := map[string]json.RawMessage{}
 	var last int // the form's spare field, for a new instance
 	for instance := range typed {
 		n, _ := strconv.Atoi(instance)
@@ -214,7 +215,9 @@ func setNotificationAttributes(v *web.Visit) (string, error) {
 	path := v.PostFormValue("path")
 	var attributes []string
 	for _, c := range notificationAttributes {
-		switch now, was := strings.TrimSpace(v.PostFormValue(c.name)), v.PostFormValue("was."+c.name); {
+		now := strings.TrimSpace(v.PostFormValue(c.name))
+		was := v.PostFormValue("was." + c.name)
+		switch {
 		case now != "":
 			attributes = append(attributes, c.name+"="+now)
 		case was != "":

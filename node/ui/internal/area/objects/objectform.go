@@ -110,21 +110,28 @@ func newValueInput(r *objectmodel.ResourceDefinition, name, label, value string,
 	f := formInput{Name: name, Label: label, Value: value, Kind: "text", Size: 24}
 	switch r.Type {
 	case "Integer", "Unsigned Integer", "Unsigned", "Float":
-		f.Kind, f.Step, f.Size = "number", "1", 12
+		f.Kind = "number"
+		f.Step = "1"
+		f.Size = 12
 		if r.Type == "Float" {
 			f.Step = "any"
 		}
 		if m := objectmodel.NumberRange.FindStringSubmatch(r.Range); m != nil {
-			f.Min, f.Max = m[1], m[2]
+			f.Min = m[1]
+			f.Max = m[2]
 		}
 	case "Boolean":
 		f.Options = []web.Link{{Name: "true", Address: "Yes"}, {Name: "false", Address: "No"}}
 	case "Time":
-		f.Kind, f.Step, f.Value = "datetime-local", "1", localTime(value, c)
+		f.Kind = "datetime-local"
+		f.Step = "1"
+		f.Value = localTime(value, c)
 	case "Objlnk":
-		f.Pattern, f.Size = `\d+:\d+`, 10
+		f.Pattern = `\d+:\d+`
+		f.Size = 10
 	case "Opaque":
-		f.Pattern, f.Size = `([0-9a-fA-F]{2})*`, 40
+		f.Pattern = `([0-9a-fA-F]{2})*`
+		f.Size = 40
 	}
 	return f
 }

@@ -99,7 +99,8 @@ func newShellEntry(o *operationview.Operation, opView operationview.View) shellE
 	e.LinesShowOutcome = o.StateKey() == "SUCCESSFUL"
 	for i := range e.Lines {
 		l := &e.Lines[i]
-		l.Text, l.Result = prose.Clip(l.Text, shellResult), prose.Clip(l.Result, shellResult)
+		l.Text = prose.Clip(l.Text, shellResult)
+		l.Result = prose.Clip(l.Result, shellResult)
 		e.LinesShowOutcome = e.LinesShowOutcome || l.Failed && o.StateKey() == "FAILED" && !o.HasExpired()
 	}
 	return e

@@ -30,7 +30,8 @@ type completion struct {
 func sendCompletions(v *web.Visit, w http.ResponseWriter) error {
 	v, cancel := web.WithTimeout(v, web.PageTimeout)
 	defer cancel()
-	id, line := url.PathEscape(v.PathValue("id")), v.URL.Query().Get("line")
+	id := url.PathEscape(v.PathValue("id"))
+	line := v.URL.Query().Get("line")
 	var found objectmodel.DeviceObjects
 	if err := v.Get(platform.DeviceAddress(id, "objects"), url.Values{"withResources": {"true"}}, &found); err != nil {
 		return err
@@ -66,7 +67,8 @@ func (c shellCompleter) complete(line string) []completion {
 	if len(before) == 0 || len(before) == 1 && before[0] == "help" {
 		return filterByPrefix(commandCompletions(), word)
 	}
-	verb, arguments := before[0], len(before)-1
+	verb := before[0]
+	arguments := len(before) - 1
 	startsWithPath := verb != "coap" && verb != "fwupdate"
 	takesSeveralPaths := slices.Contains([]string{"cread", "cobserve", "cwrite", "cancelobservation"}, verb)
 	switch {
@@ -131,7 +133,8 @@ func (c shellCompleter) pathCompletions(verb, word string) []completion {
 	}
 	for i := range c.objects {
 		o := &c.objects[i]
-		object, name := lwm2m.NewPath(uint16(o.ObjectID)), objectmodel.ObjectName(o)
+		object := lwm2m.NewPath(uint16(o.ObjectID))
+		name := objectmodel.ObjectName(o)
 		if verb == "create" || len(o.Instances) == 0 && !resourcesOnly {
 			offer(&instances, object, name, name)
 			continue

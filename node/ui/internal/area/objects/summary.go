@@ -70,8 +70,10 @@ func loadSummary(v *web.Visit, top *devicepage.Header) *deviceSummary {
 // addAlarms adds the most severe open alarms, and counts the others.
 func (s *deviceSummary) addAlarms(v *web.Visit, d *devicepage.Device) error {
 	for _, severity := range statelook.SeverityOrder {
-		open, room := d.Alarms[strings.ToLower(severity)], maxSummaryAlarms-len(s.Alarms)
-		if s.MoreAlarms += max(open-int64(room), 0); open == 0 || room == 0 {
+		open := d.Alarms[strings.ToLower(severity)]
+		room := maxSummaryAlarms - len(s.Alarms)
+		s.MoreAlarms += max(open-int64(room), 0)
+		if open == 0 || room == 0 {
 			continue
 		}
 		alarms, _, err := web.GetListPage[fleetsummary.Alarm](v, platform.AlarmsPath, platform.AlarmsList, url.Values{

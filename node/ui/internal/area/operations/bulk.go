@@ -43,7 +43,8 @@ func newBulkRow(v *web.Visit, b *platform.BulkOperation) bulkRow {
 		BulkOperation: b, Address: pageurl.Bulk(b.ID), Sentence: bulkSentence(b, v.Clock),
 		Who: v.ShortActor(b.Creator), Began: v.Clock.Moment(b.Start.Time),
 	}
-	p, before := &b.Progress, int64(0)
+	p := &b.Progress
+	before := int64(0)
 	share := func(n int64) string { return statelook.BarPercent(100 * float64(n) / float64(p.All+b.Details.Skipped)) }
 	kinds := []string{"ok", "bad", "sleep"}
 	waiting := p.Executing + p.Pending - b.Details.Planned
@@ -149,7 +150,8 @@ func bulkState(status string) statelook.Look {
 
 // showBulk shows a bulk operation, its commonest failure reasons, and one page of its devices.
 func showBulk(v *web.Visit) (web.View, error) {
-	b, status := new(platform.BulkOperation), v.URL.Query().Get("status")
+	b := new(platform.BulkOperation)
+	status := v.URL.Query().Get("status")
 	if err := v.Get(bulkPath(v), nil, b); err != nil {
 		return web.View{}, err
 	}
@@ -201,7 +203,8 @@ func showBulk(v *web.Visit) (web.View, error) {
 
 // bulkTabs returns a tab for each status that has devices, and for the chosen one.
 func bulkTabs(b *platform.BulkOperation, chosen string) []web.Tab {
-	p, d := &b.Progress, &b.Details
+	p := &b.Progress
+	d := &b.Details
 	list := []web.Tab{
 		{
 			Name:    "All",

@@ -61,7 +61,8 @@ func showBulkForm(v *web.Visit) (web.View, error) {
 	if err := p.read(v, deviceselection.MaxNamed); err != nil {
 		return web.View{}, err
 	}
-	firmware, devices := params.Get("kind") == "firmware", words.Count(p.Count, "device")
+	firmware := params.Get("kind") == "firmware"
+	devices := words.Count(p.Count, "device")
 	p.Tabs = selectionTabs(v, cmp.Or(params.Get("kind"), "command"))
 	mainInput := forms.Input{
 		Name:     "text",
@@ -93,7 +94,8 @@ func showBulkForm(v *web.Visit) (web.View, error) {
 			Value:    params.Get("package"),
 			Options:  append([]forms.InputOption{{Label: "Choose one"}}, packages...),
 		}
-		p.Sentence, p.NoPackages = "Update the firmware of "+devices, len(packages) == 0
+		p.Sentence = "Update the firmware of " + devices
+		p.NoPackages = len(packages) == 0
 	}
 	if p.Count > 0 && len(p.Missing) == 0 && !p.NoPackages {
 		p.Form = forms.NewChangeForm(v, "start", "Send to "+devices, "main", bulkInputs(v, mainInput, p.Count)...)

@@ -27,7 +27,8 @@ type deviceOperationsPage struct {
 // showDeviceOperations lists a device's queue and one page of its history, and marks the shown
 // results as seen.
 func showDeviceOperations(v *web.Visit, top *devicepage.Header) (web.View, error) {
-	id, params := top.Device.ID, v.URL.Query()
+	id := top.Device.ID
+	params := v.URL.Query()
 	p := &deviceOperationsPage{Top: top, CanAsk: v.CanInScope(access.OperationCreate), Failed: params.Has("failed")}
 	q := url.Values{"deviceId": {id}, "status": {"PENDING,EXECUTING"}, "pageSize": {strconv.Itoa(web.RowsPerList)}}
 	queue, more, err := operationview.LoadPage(v, q)
@@ -92,7 +93,8 @@ func showOperation(v *web.Visit) (web.View, error) {
 		p.Device = web.Link{Name: d.Name, Address: pageurl.Device(d.ID, "")}
 	}
 	if o.Ended() {
-		p.Ended, p.Took = v.Clock.Moment(o.Updated), words.Duration(o.Updated.Sub(o.Created))
+		p.Ended = v.Clock.Moment(o.Updated)
+		p.Took = words.Duration(o.Updated.Sub(o.Created))
 		if len(p.Lines) > 0 {
 			p.RetryCommand = o.TextToRepeat()
 		}

@@ -123,7 +123,8 @@ func showFleetOperations(v *web.Visit) (web.View, error) {
 	v.PaceByDevices(o.Total)
 	show := v.URL.Query().Get("show")
 	p := newFleetOperationsPage(&o, show, v.Clock)
-	p.CanAsk, p.CanSweep = v.Can(access.OperationCreate), v.Can(access.DeviceAdmin)
+	p.CanAsk = v.Can(access.OperationCreate)
+	p.CanSweep = v.Can(access.DeviceAdmin)
 	if err := v.Get(backend.SweepPath, nil, &p.Sweep); err != nil {
 		return web.View{}, err
 	}
@@ -167,7 +168,8 @@ func newFleetOperationsPage(o *backend.Overview, show string, c words.Clock) *fl
 	}
 	p.Tabs = []web.Tab{{Name: "Newest", Address: fleetsummary.OperationsAddress(""), Here: show == ""}}
 	for _, r := range waitReasons {
-		n, address := r.Count(o.Operations), fleetsummary.OperationsAddress(r.States)
+		n := r.Count(o.Operations)
+		address := fleetsummary.OperationsAddress(r.States)
 		if n > 0 || r.States == show {
 			p.Tabs = append(p.Tabs, web.Tab{Name: r.Tab, Address: address, Here: r.States == show})
 		}

@@ -130,7 +130,8 @@ func showSelectionChange(v *web.Visit) (web.View, error) {
 // changeSelection applies the change to each device of the form. It stops at the first failure, and
 // the form can safely be sent again.
 func changeSelection(v *web.Visit) (next string, err error) {
-	c, devices := chosenChange(v), strings.Fields(v.FormText("devices"))
+	c := chosenChange(v)
+	devices := strings.Fields(v.FormText("devices"))
 	isInvalidID := func(id string) bool { _, err := ids.ParseObject(id); return err != nil }
 	if len(devices) > deviceselection.MaxSelectedDevices || slices.ContainsFunc(devices, isInvalidID) {
 		return "", web.InvalidInput(
@@ -140,7 +141,8 @@ func changeSelection(v *web.Visit) (next string, err error) {
 	if err := forms.CheckTypedCount(v); err != nil {
 		return "", err
 	}
-	group, next := "", pageurl.Devices(v.URL.Query().Get("q"))
+	group := ""
+	next = pageurl.Devices(v.URL.Query().Get("q"))
 	if c.kind == "group" || c.kind == "ungroup" {
 		if group, next, err = findGroupOfForm(v, c.kind); err != nil {
 			return "", err

@@ -70,7 +70,8 @@ func showGroupChange(v *web.Visit) (view web.View, isDone bool) {
 	view = web.View{Template: "added-to-group", Title: "Added to a group", Section: "devices"}
 	name := q.Get("added")
 	if q.Has("removed") {
-		name, view.Title = q.Get("removed"), "Removed from a group"
+		name = q.Get("removed")
+		view.Title = "Removed from a group"
 	}
 	change := groupChange{devicesearch.NewGroupLink(name), q.Has("removed")}
 	if q.Has("id") {
@@ -83,7 +84,8 @@ func showGroupChange(v *web.Visit) (view web.View, isDone bool) {
 // findGroupOfForm returns the ID of the group that the posted form names, and the URL of the page that confirms the
 // change. If devices are being added, it creates a missing group.
 func findGroupOfForm(v *web.Visit, kind string) (id, confirmation string, err error) {
-	name, adds := v.FormText("group"), kind == "group"
+	name := v.FormText("group")
+	adds := kind == "group"
 	if name == "" || adds && strings.Contains(name, "*") {
 		return "", "", web.InvalidInput("Enter a group name. The name must not contain an asterisk (*).")
 	}
@@ -92,8 +94,10 @@ func findGroupOfForm(v *web.Visit, kind string) (id, confirmation string, err er
 		id, err = findGroupByName(v, name, adds) // the upgrade is not finalized
 	} else if err == nil {
 		var group grouptable.Location
-		if group, err = tree.Find(name); err == nil {
-			id, name = group.ID, group.Path
+		group, err = tree.Find(name)
+		if err == nil {
+			id = group.ID
+			name = group.Path
 		} else if adds && web.IsNotFound(err) {
 			id, err = createGroup(v, grouptable.Path, map[string]any{"path": name})
 		}

@@ -35,7 +35,8 @@ func newCheckInChart(hours []triage.Hour, c words.Clock) (ch checkInChart) {
 	ch.Y = []string{words.Number(2 * step), words.Number(step), "0"}
 	var worst triage.Hour
 	for i, h := range hours {
-		row, x := checkInRow{Hour: c.TimeOfDay(h.From), Expected: words.Number(h.Expected)}, 20*i+2
+		row := checkInRow{Hour: c.TimeOfDay(h.From), Expected: words.Number(h.Expected)}
+		x := 20*i + 2
 		past := i < len(hours)/2
 		if past {
 			row.Came = words.Number(h.Came)

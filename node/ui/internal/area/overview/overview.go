@@ -89,11 +89,15 @@ func showOverview(v *web.Visit, vocabulary auditlog.Vocabulary) (web.View, error
 	}
 	v.PaceByDevices(o.Total)
 	p := newOverviewPage(&o, v.Clock)
-	p.Reload, p.CanAdd, p.CanPutAside = wasEmpty, v.Can(access.DeviceAdmin), v.Can(access.InventoryWrite)
-	p.CanAudit, p.CanOperateCluster = v.Can(access.AuditRead), v.Can(access.PlatformAdmin)
+	p.Reload = wasEmpty
+	p.CanAdd = v.Can(access.DeviceAdmin)
+	p.CanPutAside = v.Can(access.InventoryWrite)
+	p.CanAudit = v.Can(access.AuditRead)
+	p.CanOperateCluster = v.Can(access.PlatformAdmin)
 	p.Pinned = newPinnedList(v)
 	p.readSidebars(v, vocabulary, o.Total == 1 && o.Gaps.None())
-	title, urgent := "Overview", cmp.Or(p.severeAlarms, p.Campaigns.DescribeWaiting())
+	title := "Overview"
+	urgent := cmp.Or(p.severeAlarms, p.Campaigns.DescribeWaiting())
 	if n := countProblemDevices(&o); n > 0 {
 		title = words.Count(n, "device") + prose.OneOrMany(n, " needs", " need") + " attention"
 	} else if urgent != "" {

@@ -86,7 +86,8 @@ func describeSevereAlarms(all *backend.AlarmGroups) string {
 	for _, severity := range []string{"CRITICAL", "MAJOR"} {
 		filter := fleetsummary.AlarmFilter{Severity: severity}
 		if n, _ := filter.Count(all); n > 0 {
-			parts, total = append(parts, words.Number(n)+" "+strings.ToLower(severity)), total+n
+			parts = append(parts, words.Number(n)+" "+strings.ToLower(severity))
+			total += n
 		}
 	}
 	if total == 0 {
@@ -109,7 +110,8 @@ func describeFailedOperations(counts *backend.OperationCounts) string {
 
 // overviewSentence summarises the state of the devices in one sentence.
 func overviewSentence(o *backend.Overview) string {
-	bad, all := countProblemDevices(o), words.Count(o.Total, "device")
+	bad := countProblemDevices(o)
+	all := words.Count(o.Total, "device")
 	inTime := o.States["awake"] + o.States["asleep"] + o.States["alwaysOn"]
 	switch {
 	case o.Counting > 0:
@@ -140,7 +142,8 @@ func overviewDetail(o *backend.Overview, c words.Clock) string {
 	var grouped, groups int64
 	for _, p := range o.Problems {
 		if p.Aside == nil && (p.Kind == triage.Refused || p.Shared.Word != "") {
-			grouped, groups = grouped+p.Count, groups+1
+			grouped += p.Count
+			groups++
 		}
 	}
 	if grouped > 1 {
@@ -167,17 +170,23 @@ func newProblemRow(o *backend.Overview, p *backend.Problem, c words.Clock) fleet
 	switch {
 	case p.Cause != "":
 		says := rejections.Causes[p.Cause]
-		r.State, r.Title, r.Text = statelook.Operations["FAILED"], "rejected: "+cmp.Or(says.Title, p.Cause), says.Text
+		r.State = statelook.Operations["FAILED"]
+		r.Title = "rejected: " + cmp.Or(says.Title, p.Cause)
+		r.Text = says.Text
 	case p.Shared.Word != "":
-		r.Title, r.Text = string(p.Kind)+" "+devicesearch.TraitLabels[p.Shared.Word].Title, describeTrait(p, c)
+		r.Title = string(p.Kind) + " " + devicesearch.TraitLabels[p.Shared.Word].Title
+		r.Text = describeTrait(p, c)
 	default:
 		r.Title, r.Text = describeUngrouped(o, p, c)
 	}
 	if p.Kind == triage.Unlisted {
-		r.Title, r.Address, r.Button = r.Title+", never connected", web.Root+"devices/refused", "Refused devices"
+		r.Title += ", never connected"
+		r.Address = web.Root + "devices/refused"
+		r.Button = "Refused devices"
 	}
 	if o.Approximate && p.Cause == "" {
-		r.Text, r.Button = r.Text+" The count is approximate.", "See them"
+		r.Text += " The count is approximate."
+		r.Button = "See them"
 	}
 	if a := p.Aside; a != nil {
 		r.Aside = a.By + " dismissed this permanently."

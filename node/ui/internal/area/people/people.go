@@ -156,7 +156,8 @@ func showUser(v *web.Visit, vocabulary auditlog.Vocabulary) (_ web.View, err err
 	p.user = named[0]
 	p.List.Address, _ = usersAddresses(v)
 	p.PasswordSet = v.Clock.Moment(p.LastPasswordChange.Time)
-	roles, ownTenant := grantableRoles(v, usersTenant(v)), usersTenant(v) == v.User.Tenant
+	roles := grantableRoles(v, usersTenant(v))
+	ownTenant := usersTenant(v) == v.User.Tenant
 	if v.Can(access.UserAdmin) && (p.Role().Value == "" || slices.Contains(roles, p.Role())) {
 		p.addForms(v, roles, ownTenant && p.UserName == v.User.User)
 		if ownTenant {

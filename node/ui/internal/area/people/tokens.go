@@ -115,7 +115,8 @@ func addToken(v *web.Visit) (c forms.APIChange, err error) {
 		OnAnswer: func(answer []byte) (string, error) { // no redirect: the secret must not get into a URL
 			var made struct{ Token string }
 			err := json.Unmarshal(answer, &made)
-			v.Secret, v.PostForm = made.Token, url.Values{}
+			v.Secret = made.Token
+			v.PostForm = url.Values{}
 			return "", cmp.Or(err, web.ErrShowFormAgain)
 		},
 	}, nil

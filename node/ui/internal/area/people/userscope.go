@@ -89,11 +89,13 @@ func scopeInputs(v *web.Visit, u *user) []forms.Input {
 func addScope(v *web.Visit, body map[string]any) error {
 	var typed []string
 	for line := range strings.Lines(v.PostFormValue("deviceGroups")) {
-		if line = strings.TrimSpace(line); line != "" {
+		line = strings.TrimSpace(line)
+		if line != "" {
 			typed = append(typed, line)
 		}
 	}
-	devices, before := v.FormText("devices"), v.FormText("devicesBefore")
+	devices := v.FormText("devices")
+	before := v.FormText("devicesBefore")
 	switch {
 	case strings.TrimSpace(devices+" "+strings.Join(typed, " ")) == before:
 		return nil

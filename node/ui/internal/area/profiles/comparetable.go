@@ -83,8 +83,11 @@ func newCompareTable(
 	if r.With.Device != "" {
 		t.Reference.Address = pageurl.Device(r.With.Device, "")
 	}
-	params, writes := v.URL.Query(), lastWrites(recent)
-	openInstance, shownRows, checksum := params.Get("path"), 0, crc32.NewIEEE()
+	params := v.URL.Query()
+	writes := lastWrites(recent)
+	openInstance := params.Get("path")
+	shownRows := 0
+	checksum := crc32.NewIEEE()
 	var oldest time.Time
 	for _, instance := range r.Instances {
 		for _, p := range instance.Properties {
@@ -124,7 +127,8 @@ func newCompareTable(
 	// Instances with rows come first.
 	slices.SortStableFunc(t.Parts, func(a, b comparePart) int { return min(len(b.Rows), 1) - min(len(a.Rows), 1) })
 	atLoad := v.ValueAtLoad("rows", int64(checksum.Sum32()))
-	t.Changed, t.WasEmpty = atLoad != int64(checksum.Sum32()), atLoad == 0
+	t.Changed = atLoad != int64(checksum.Sum32())
+	t.WasEmpty = atLoad == 0
 	return t
 }
 
@@ -169,11 +173,14 @@ func newCompareRow(p *compare.Property, write *operationview.Operation, kept str
 	switch {
 	case write == nil:
 	case !write.Ended():
-		row.Outcome, row.Waiting, row.Command = operationview.NewRowStatus(write, 0, c), write.ID, ""
+		row.Outcome = operationview.NewRowStatus(write, 0, c)
+		row.Waiting = write.ID
+		row.Command = ""
 	case write.Command.Text == p.Command, p.State == compare.Same && c.Now.Sub(write.Updated) < syncShownFor:
 		row.Outcome = operationview.NewRowStatus(write, 0, c)
 		if row.Outcome != nil && row.Differs && !p.Outdated && write.Status == "SUCCESSFUL" {
-			row.Outcome.Icon, row.Outcome.Kind = "s-late", "late"
+			row.Outcome.Icon = "s-late"
+			row.Outcome.Kind = "late"
 			row.Outcome.Says.After = ", but the device reports a different value"
 		}
 	}
@@ -210,6 +217,8 @@ func compareSentence(c compare.Counts) string {
 	case c.Different == 0:
 		text = "No differences in " + compared
 	}
-	c.Same, c.Different = 0, 0 // text already includes these two counts
+	// Text already includes these two counts.
+	c.Same = 0
+	c.Different = 0
 	return strings.TrimSuffix(text+"; "+compareCounts(c), "; ")
 }

@@ -157,7 +157,8 @@ func (f *desiredForm) droppedSettings(
 		if err != nil {
 			return nil, nil, 0, err
 		}
-		devices, unchecked = idsOfFound(&found), found.Count.Total-int64(len(found.Devices))
+		devices = idsOfFound(&found)
+		unchecked = found.Count.Total - int64(len(found.Devices))
 	}
 	var chosen []lwm2m.Path
 	for _, row := range f.Editor.Rows {

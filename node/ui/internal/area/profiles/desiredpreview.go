@@ -99,7 +99,8 @@ func (f *desiredForm) addPreview(v *web.Visit) error {
 		Warnings: append(found.Warnings, f.Editor.warnings(plan.profile.Values)...),
 		Profile:  "The settings will be saved as the new profile “" + plan.profile.Name + "”.",
 	}
-	devices, settings := words.Count(f.Selection.Count, "device"), words.Count(int64(len(p.Settings)), "setting")
+	devices := words.Count(f.Selection.Count, "device")
+	settings := words.Count(int64(len(p.Settings)), "setting")
 	p.Sentence = devices + " would keep " + settings
 	if f.reportOnly {
 		p.Sentence = devices + " would be checked for " + settings

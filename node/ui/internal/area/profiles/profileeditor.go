@@ -74,7 +74,8 @@ func newProfileEditor(v *web.Visit, devices []string) *profileEditor {
 				has.paths = append(has.paths, p)
 			}
 		}
-		instances, e.devices = append(instances, has.paths...), append(e.devices, has)
+		instances = append(instances, has.paths...)
+		e.devices = append(e.devices, has)
 	}
 	slices.SortFunc(instances, lwm2m.Path.Compare)
 	for _, instance := range slices.Compact(instances) {
@@ -130,7 +131,8 @@ func (e *profileEditor) set(p lwm2m.Path, dataType, text string) *profileRow {
 		Hint: "No device type defines this resource.",
 	}
 	if r := e.definitions.Resource(p.Object(), lwm2m.Version{}, p.Resource()); r != nil {
-		row.Name, row.Hint = r.Name, objectmodel.DescribeDataType(&objectmodel.ResourceDefinition{
+		row.Name = r.Name
+		row.Hint = objectmodel.DescribeDataType(&objectmodel.ResourceDefinition{
 			Type: r.Type.String(), Range: r.Range, Units: r.Units,
 		})
 		row.Range = r.Range
@@ -139,7 +141,8 @@ func (e *profileEditor) set(p lwm2m.Path, dataType, text string) *profileRow {
 		}
 	}
 	if strings.ContainsFunc(text, unicode.IsControl) {
-		row.Type, row.Text = quotedType, prose.EncodeJSON(text)
+		row.Type = quotedType
+		row.Text = prose.EncodeJSON(text)
 	}
 	row.Hint = cmp.Or(map[string]string{
 		quotedType: "Text in quotes, as in JSON.", "Time": "A time such as 2027-01-02T03:04:05Z, or seconds since 1970.",
@@ -191,13 +194,16 @@ func (e *profileEditor) readForm(form url.Values) {
 			e.set(p, form.Get("type"+path), form.Get("value"+path)).Chosen = slices.Contains(form["chosen"], path)
 		}
 	}
-	resource, value := strings.TrimSpace(form.Get("resource")), form.Get("value")
+	resource := strings.TrimSpace(form.Get("resource"))
+	value := form.Get("value")
 	if resource+value == "" {
 		return
 	}
 	p, problem := e.findResource(resource)
 	if problem != "" {
-		e.Resource, e.Value, e.Problem = resource, value, problem
+		e.Resource = resource
+		e.Value = value
+		e.Problem = problem
 		return
 	}
 	if r := e.definitions.Resource(p.Object(), lwm2m.Version{}, p.Resource()); r != nil && r.Multiple && p.IsResource() {

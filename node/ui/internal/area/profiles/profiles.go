@@ -91,20 +91,23 @@ func editorForFleet(v *web.Visit) *profileEditor {
 func showProfile(v *web.Visit) (_ web.View, err error) {
 	v.SetRefreshPause(web.MaxRefreshPause) // the page has no content that updates live
 	p := &profilePage{Typed: v.FormText("name"), JustSaved: v.JustSaved()}
-	stored, title := &compare.Profile{}, "New profile"
+	stored := &compare.Profile{}
+	title := "New profile"
 	if name := v.URL.Query().Get("name"); name == "" {
 		err = v.User.Must(access.InventoryWrite | access.DataRead)
 	} else {
 		stored, err = desiredstate.LoadProfile(v, name)
 		if err == nil {
-			p.profileView, title = newProfileView(v, stored, compare.MaxValues), "Profile "+name
+			p.profileView = newProfileView(v, stored, compare.MaxValues)
+			title = "Profile " + name
 		}
 	}
 	if err != nil {
 		return web.View{}, err
 	}
 	if v.Can(access.InventoryWrite) && len(stored.Values) <= maxEditedValues {
-		p.Editor, p.Version = editorForFleet(v), versionOfProfile(stored)
+		p.Editor = editorForFleet(v)
+		p.Version = versionOfProfile(stored)
 		if v.Method == http.MethodPost {
 			p.Version = v.FormText("version")
 			p.Editor.readForm(v.PostForm)
@@ -125,7 +128,8 @@ func saveProfile(v *web.Visit) (c forms.APIChange, err error) {
 	if err != nil {
 		return c, err
 	}
-	name, exists := v.FormText("name"), v.URL.Query().Get("name") != ""
+	name := v.FormText("name")
+	exists := v.URL.Query().Get("name") != ""
 	if exists {
 		name = v.URL.Query().Get("name")
 		stored, err := desiredstate.LoadProfile(v, name)

@@ -95,7 +95,9 @@ func (p *defaultPage) input() forms.Input {
 		Hint: "In " + p.Unit + ". Leave empty to use the server's default.",
 	}
 	if p.Choices != nil {
-		in.Type, in.Hint, in.Options = "select", "", []forms.InputOption{{Label: "None: use the server's default"}}
+		in.Type = "select"
+		in.Hint = ""
+		in.Options = []forms.InputOption{{Label: "None: use the server's default"}}
 		for _, c := range p.Choices[1:] {
 			in.Options = append(in.Options, forms.InputOption{Value: c.Value, Label: c.Name})
 		}

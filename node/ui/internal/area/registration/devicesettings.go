@@ -156,7 +156,8 @@ func showDeviceSettings(v *web.Visit, top *devicepage.Header) (web.View, error) 
 	if err != nil {
 		return web.View{}, err
 	}
-	params, refused := v.URL.Query(), v.FormError != nil && v.PostFormValue("do") == "save"
+	params := v.URL.Query()
+	refused := v.FormError != nil && v.PostFormValue("do") == "save"
 	p := &deviceSettingsPage{Top: top, CanChange: v.Can(access.DeviceAdmin), Groups: []settingGroup{
 		{
 			ID: "identity", Name: "Identity",
@@ -210,11 +211,14 @@ func newSettingRow(f *provision.Field, own map[string]string, usual settingDefau
 	row.Shown = cmp.Or(value, usual.Value)
 	switch {
 	case f.Name == web.PrivateKeyField:
-		row.Shown, row.Default = "never shown", "stays as it is"
+		row.Shown = "never shown"
+		row.Default = "stays as it is"
 	case f.Kind == provision.KindPEM && value != "":
 		row.Shown = describePEM(value)
 	case f.Kind == provision.KindKey && hasKey(f.Name, own):
-		row.Own, row.Shown, row.Default = true, "set, never shown", "stays as it is"
+		row.Own = true
+		row.Shown = "set, never shown"
+		row.Default = "stays as it is"
 	case f.Name == "lwm2mPskId" && own["securityMode"] == "PSK_GENERATED":
 		row.Shown = own["endpointId"]
 	case row.Shown == "":

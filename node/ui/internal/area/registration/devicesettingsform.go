@@ -39,7 +39,8 @@ func changedSettings(form url.Values, fields []provision.Field) map[string]strin
 		hadKey := form.Get("was."+identity) != ""
 		leavesPSK := newMode != oldMode && newMode != "PSK"
 		if hadKey && (form.Get(identity) == "" || leavesPSK) {
-			changed[identity], changed[connection+"PskKey"] = "", ""
+			changed[identity] = ""
+			changed[connection+"PskKey"] = ""
 		}
 	}
 	clearKeyPairSettings(form, fields, changed)
@@ -127,7 +128,8 @@ func saveDeviceSettings(v *web.Visit) (string, error) {
 // restoreInput puts the user's input back into a row after the API rejected the form. If the row's
 // field is among the rejected fields, the reason becomes the row's error.
 func (r *settingRow) restoreInput(form url.Values, rejected []platform.FieldError) {
-	r.Value, r.Was = form.Get(r.Name), form.Get("was."+r.Name)
+	r.Value = form.Get(r.Name)
+	r.Was = form.Get("was." + r.Name)
 	for i := range r.Choices {
 		r.Choices[i].Chosen = r.Choices[i].Value == r.Value
 	}

@@ -31,7 +31,8 @@ func pairSilenceSettings(form url.Values, changed map[string]string) error {
 	case !switchChanged && hasLimit:
 		changed[silenceSwitchField] = "false"
 	case !switchChanged:
-		changed[silenceSwitchField], changed[silenceLimitField] = "", ""
+		changed[silenceSwitchField] = ""
+		changed[silenceLimitField] = ""
 	case follows == "false" && !hasLimit:
 		return web.InvalidField(silenceLimitField,
 			"a value is required unless “Lost when the lifetime is over” is turned on.")

@@ -56,7 +56,8 @@ func showImport(v *web.Visit) (web.View, error) {
 	if v.PostFormValue("do") == "check" && v.FormError == nil {
 		p.Preview = &importPreview{}
 		if err := sendImportFile(v, "dryRun=true&", p.Preview); err != nil {
-			p.Preview, p.Wrong = nil, web.AsError(err).Message
+			p.Preview = nil
+			p.Wrong = web.AsError(err).Message
 		}
 	}
 	return web.View{Template: "import", Title: "Register a file of devices", Section: "devices", Data: p}, nil

@@ -123,7 +123,8 @@ func newImportResultPage(
 		p.Differing = words.Count(done.Differing, "registered device")
 	}
 	p.Bar = importBar(done.Created+done.Updated, done.Duplicate, done.Error, done.Progress)
-	p.Reasons, p.Lines = groupFailures(failed), failed
+	p.Reasons = groupFailures(failed)
+	p.Lines = failed
 	if n := int64(len(failed)); n < done.Error {
 		p.More = "The first " + words.Number(n) + " of " + words.Number(done.Error)
 	}
@@ -133,7 +134,8 @@ func newImportResultPage(
 // importBar draws the progress bar. The number of remaining lines is unknown, so the three outcomes
 // share a width that equals the percentage of bytes read.
 func importBar(created, duplicate, wrong, progress int64) (bar []statelook.BarSegment) {
-	all, at := created+duplicate+wrong, 0.0
+	all := created + duplicate + wrong
+	at := 0.0
 	if all == 0 {
 		return nil
 	}

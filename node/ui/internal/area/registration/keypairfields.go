@@ -40,7 +40,8 @@ func isForOtherModes(f *provision.Field, d *provision.Device) bool {
 // device's public key or security mode changes. Values that the user entered are kept.
 func clearKeyPairSettings(form url.Values, fields []provision.Field, changed map[string]string) {
 	former := func(name string) string { return form.Get("was." + name) }
-	was, now := modesOf(former), modesOf(form.Get)
+	was := modesOf(former)
+	now := modesOf(form.Get)
 	clearUnlessTyped := func(name string) {
 		if _, typed := changed[name]; !typed {
 			changed[name] = ""

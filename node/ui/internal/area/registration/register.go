@@ -180,7 +180,8 @@ func checkRegistration(v *web.Visit, body map[string]any, fields map[string]*for
 			continue
 		}
 		invalid++
-		field.Problem, field.Free = describeFieldError(f.Reason, strings.TrimPrefix(f.Field, name), field), false
+		field.Problem = describeFieldError(f.Reason, strings.TrimPrefix(f.Field, name), field)
+		field.Free = false
 		if d := f.Device; d != nil {
 			field.Taken = &conflictingDevice{
 				Name: d.Name, Address: web.Root + "devices/" + d.ID, Since: v.Clock.Moment(d.CreationTime),
@@ -218,7 +219,8 @@ func deviceSummary(
 	formValue func(string) string, fields map[string]*formField, addresses web.Addresses,
 ) (list []summaryLine) {
 	mode, bootstrapMode := chosenSecurityModes(formValue)
-	identity, key := fields["lwm2mPskId"], fields["lwm2mPskKey"]
+	identity := fields["lwm2mPskId"]
+	key := fields["lwm2mPskKey"]
 	server := addresses.CoAP
 	if mode == "PSK" || devicepage.KeyPairProofs[mode] != "" {
 		server = addresses.CoAPS
@@ -226,7 +228,9 @@ func deviceSummary(
 	bootstrap := mode == "PSK_GENERATED" || mode == "EST" || formValue("lwm2mServerUri") != "" ||
 		formValue(web.ServersField) != ""
 	if bootstrap {
-		identity, key, server = fields["bootstrapPskId"], fields["bootstrapPskKey"], addresses.Bootstrap
+		identity = fields["bootstrapPskId"]
+		key = fields["bootstrapPskKey"]
+		server = addresses.Bootstrap
 		mode = bootstrapMode
 		if mode == "PSK" || devicepage.KeyPairProofs[mode] != "" {
 			server = addresses.BootstrapS

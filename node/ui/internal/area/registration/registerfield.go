@@ -88,13 +88,15 @@ func newFormField(f *provision.Field, value string) formField {
 		r.Kind = "code"
 	case provision.KindKey:
 		r.Hint = keyHint
-		r.Kind, r.KeyAction = "code", map[string]string{
+		r.Kind = "code"
+		r.KeyAction = map[string]string{
 			"lwm2mPskKey": "makeKey", "bootstrapPskKey": "makeBootstrapKey",
 		}[f.Name]
 	case provision.KindInteger:
 		r.Kind = "number"
 	case provision.KindBoolean:
-		r.Kind, r.Choices = "choice", choicesWithDefault([]forms.Choice{
+		r.Kind = "choice"
+		r.Choices = choicesWithDefault([]forms.Choice{
 			{Value: "true", Name: "Yes"}, {Value: "false", Name: "No"},
 		}, f.Default, value)
 	case provision.KindChoice:
@@ -102,13 +104,15 @@ func newFormField(f *provision.Field, value string) formField {
 		for _, v := range f.Values {
 			list = append(list, forms.Choice{Value: v, Name: v})
 		}
-		r.Kind, r.Choices = "choice", choicesWithDefault(list, f.Default, value)
+		r.Kind = "choice"
+		r.Choices = choicesWithDefault(list, f.Default, value)
 	}
 	if f.Name == "endpointId" || r.Needs != "" {
 		r.Kind = "code"
 	}
 	if needs := keyPairNeeds[f.Need]; needs != "" {
-		r.Needs, r.Optional = needs, f.Need != provision.NeedRPK
+		r.Needs = needs
+		r.Optional = f.Need != provision.NeedRPK
 	}
 	if f.Kind == provision.KindPEM || f.Name == web.PrivateKeyField {
 		r.Kind = "list"
@@ -135,7 +139,8 @@ func choicesWithDefault(list []forms.Choice, defaultValue, chosen string) []form
 // If the user chose no mode for the bootstrap server, that connection uses a key or certificate
 // whenever the connection to the LwM2M server does.
 func chosenSecurityModes(formValue func(name string) string) (mode, bootstrapMode string) {
-	mode, bootstrapMode = formValue("securityMode"), formValue("bootstrapSecurityMode")
+	mode = formValue("securityMode")
+	bootstrapMode = formValue("bootstrapSecurityMode")
 	if inherited := modesOf(formValue).BootstrapSecurity(); inherited == provision.PSK || inherited.UsesKeyPair() {
 		bootstrapMode = string(inherited)
 	}

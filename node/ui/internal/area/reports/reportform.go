@@ -130,7 +130,8 @@ func showNewReport(v *web.Visit) (web.View, error) {
 	d := api.Definition{Type: api.TypeConsumption, Query: wanted.Get("query"), After: "1h", TimeZone: wanted.Get("timeZone")}
 	p := newReportPage{Title: "Add a consumption report", Obstacle: v.FormatObstacle(format.Fifth, "send reports by email")}
 	if cmp.Or(v.PostForm.Get("type"), wanted.Get("type")) == api.TypeAlarms {
-		d.Type, p.Title = api.TypeAlarms, "Add an alarm report"
+		d.Type = api.TypeAlarms
+		p.Title = "Add an alarm report"
 	}
 	if zone := v.Clock.Zone; d.TimeZone == "" && zone != nil && strings.Contains(zone.String(), "/") {
 		d.TimeZone = zone.String()

@@ -52,14 +52,16 @@ func (p *searchPage) addLooseMatches(v *web.Visit, m *loosesearch.Matcher, size 
 		}
 		p.Rows = append(p.Rows, row)
 	}
-	p.Missing, p.Counting = devicesearch.DescribeGaps(found.Gaps), found.Counting > 0
+	p.Missing = devicesearch.DescribeGaps(found.Gaps)
+	p.Counting = found.Counting > 0
 	return found, err
 }
 
 // preferInService moves a device before the replaced ones that have its name and directly precede it.
 func preferInService(devices []backend.FoundDevice) {
 	for i := len(devices) - 1; i > 0; i-- {
-		if a, b := &devices[i-1], &devices[i]; a.Name == b.Name && !a.ReplacedAt.IsZero() && b.ReplacedAt.IsZero() {
+		a, b := &devices[i-1], &devices[i]
+		if a.Name == b.Name && !a.ReplacedAt.IsZero() && b.ReplacedAt.IsZero() {
 			*a, *b = *b, *a
 		}
 	}

@@ -133,7 +133,8 @@ func saveRetention(v *web.Visit) (forms.APIChange, error) {
 		c.Body[name] = cmp.Or(v.FormText(name), "*")
 	}
 	if id := v.FormText("rule"); id != "" {
-		c.Method, c.Path = http.MethodPut, c.Path+"/"+url.PathEscape(id)
+		c.Method = http.MethodPut
+		c.Path = c.Path + "/" + url.PathEscape(id)
 	}
 	return c, err
 }

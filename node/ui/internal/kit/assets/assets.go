@@ -39,7 +39,8 @@ var assets, assetsByAddress = loadAssets()
 
 // loadAssets reads the embedded files and gives each its URL.
 func loadAssets() (assets, byAddress map[string]*staticFile) {
-	assets, byAddress = map[string]*staticFile{}, map[string]*staticFile{}
+	assets = map[string]*staticFile{}
+	byAddress = map[string]*staticFile{}
 	entries, err := staticFiles.ReadDir("static")
 	if err != nil {
 		panic(err) // the files are embedded
@@ -63,7 +64,8 @@ func loadAssets() (assets, byAddress map[string]*staticFile) {
 			w.Close()
 			return z.Bytes()
 		})
-		assets[name], byAddress[f.address] = f, f
+		assets[name] = f
+		byAddress[f.address] = f
 	}
 	return assets, byAddress
 }

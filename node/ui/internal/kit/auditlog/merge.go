@@ -24,7 +24,8 @@ func mergeRelatedLines(records []Record, lines []Line) (merged []Line) {
 		if n == 0 {
 			line, n = mergeTypeChange(records[i:], lines[i:])
 		}
-		merged, i = append(merged, line), i+n
+		merged = append(merged, line)
+		i += n
 	}
 	return merged
 }
@@ -60,9 +61,11 @@ func mergePackageUpload(r packagerepo.Repository, records []Record, lines []Line
 	// If the entry lacks the fragment, the line does not name the version.
 	_ = json.Unmarshal([]byte(records[n-1].Value(r.PackageType)), &added)
 	line = lines[0]
-	line.Did, line.Detail = "added a version to the "+r.Noun+" package", added.Version
+	line.Did = "added a version to the " + r.Noun + " package"
+	line.Detail = added.Version
 	if consume("object.created", r.PackageType) {
-		line.Did, line.What = "created the "+r.Noun+" package", lines[n-1].What
+		line.Did = "created the " + r.Noun + " package"
+		line.What = lines[n-1].What
 	}
 	if hasFile && consume("binary.created", "") {
 		line.Detail += ", from the file " + lines[n-1].What
@@ -77,7 +80,8 @@ func mergeTypeChange(records []Record, lines []Line) (line Line, n int) {
 	verb := "stored "
 	activities := []string{"deviceProtocol.created", "deviceProtocol.changed", "resourceMapping.created"}
 	if strings.HasSuffix(records[0].Activity, ".removed") {
-		verb, activities = "deleted ", []string{"deviceProtocol.removed", "resourceMapping.removed"}
+		verb = "deleted "
+		activities = []string{"deviceProtocol.removed", "resourceMapping.removed"}
 	}
 	var types, resources []string
 	for ; n < len(records) && slices.Contains(activities, records[n].Activity) &&
@@ -101,6 +105,8 @@ func mergeTypeChange(records []Record, lines []Line) (line Line, n int) {
 		counts = append(counts, words.Count(int64(len(resources)), "mapping"))
 	}
 	line.Did = verb + strings.Join(counts, " and ")
-	line.What, line.Address, line.Detail = "", "", strings.Join(slices.Concat(types, resources), ", ")
+	line.What = ""
+	line.Address = ""
+	line.Detail = strings.Join(slices.Concat(types, resources), ", ")
 	return line, n
 }

@@ -251,8 +251,8 @@ func (r *Record) detail(all Vocabulary, kind, verb string) string {
 func (r *Record) describeChanges() string {
 	var list []string
 	for _, c := range r.Changes {
-		before, after := prose.ClipForSentence(prose.FormatJSON(c.PreviousValue)),
-			prose.ClipForSentence(prose.FormatJSON(c.NewValue))
+		before := prose.ClipForSentence(prose.FormatJSON(c.PreviousValue))
+		after := prose.ClipForSentence(prose.FormatJSON(c.NewValue))
 		switch {
 		case slices.Contains(NoisyFields, c.Attribute):
 		case c.Attribute == "passwordChanged":

@@ -78,7 +78,9 @@ func LoadActive(v *web.Visit) (Active, error) {
 		return nil, nil
 	}
 	var list []campaign.Campaign
-	api, ctx, read := v.API(), v.Context(), make(chan error, 1)
+	api := v.API()
+	ctx := v.Context()
+	read := make(chan error, 1)
 	go func() {
 		states := fmt.Sprintf("%s,%s,%s,%s", campaign.Scheduled, campaign.Running, campaign.Paused, campaign.Stopping)
 		page, err := client.GetPage[campaign.Campaign](ctx, api, campaign.Path, campaign.ListName, url.Values{

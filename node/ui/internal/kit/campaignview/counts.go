@@ -59,7 +59,8 @@ const minBarShare = 0.6
 
 // ProgressBar draws the counts as a bar.
 func ProgressBar(n *campaign.Counts) (bar []statelook.BarSegment) {
-	widths, sum := make([]float64, len(CountGroups)), 0.0
+	widths := make([]float64, len(CountGroups))
+	sum := 0.0
 	for i, g := range CountGroups {
 		if count := g.Count(n); count > 0 {
 			widths[i] = max(minBarShare, 100*float64(count)/float64(max(n.Total, count)))

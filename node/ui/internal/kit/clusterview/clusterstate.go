@@ -77,7 +77,8 @@ func (c *State) Changes() []backend.Note {
 
 // NodeState returns the state to show for a node. The first condition that applies decides.
 func (c *State) NodeState(n *backend.Node) statelook.Look {
-	status, copies := c.Statuses[n.Name], c.CountCopies(n.Name)
+	status := c.Statuses[n.Name]
+	copies := c.CountCopies(n.Name)
 	switch {
 	case n.State == "foreign":
 		return statelook.Look{Icon: "s-failed", Kind: "bad", Word: "Not a member", Means: n.Finding.Error()}
@@ -156,7 +157,8 @@ func (c *State) NodeState(n *backend.Node) statelook.Look {
 
 // Summary describes the cluster in one line, for the overview.
 func (c *State) Summary() string {
-	healthy, messages := 0, 0.0
+	healthy := 0
+	messages := 0.0
 	for i, n := range c.Nodes {
 		if c.NodeState(&c.Nodes[i]).Kind == "ok" {
 			healthy++
@@ -174,7 +176,8 @@ func (c *State) Summary() string {
 // Headline says whether all shards are served.
 func (c *State) Headline() string {
 	all := int64(len(c.DataShards()))
-	unserved, lacking := all-c.countShards(c.Served), c.countShards(c.LacksCopy)
+	unserved := all - c.countShards(c.Served)
+	lacking := c.countShards(c.LacksCopy)
 	switch {
 	case unserved > 0:
 		return fmt.Sprintf("%d of %d shards %s not served", unserved, all, prose.OneOrMany(unserved, "is", "are"))
@@ -219,7 +222,9 @@ func (c *State) Advice() string {
 func (c *State) Moves() (list []string) {
 	for _, s := range c.DataShards() {
 		leaving := slices.DeleteFunc(s.Holders(), func(name string) bool { return slices.Contains(s.Wanted, name) })
-		switch to, from := strings.Join(s.Arriving(), ", "), strings.Join(leaving, ", "); {
+		to := strings.Join(s.Arriving(), ", ")
+		from := strings.Join(leaving, ", ")
+		switch {
 		case len(s.Wanted) == 0 || len(s.Voters) == 0:
 		case to != "" && from != "":
 			list = append(list, "Shard "+s.Shard+" is moving from "+from+" to "+to)

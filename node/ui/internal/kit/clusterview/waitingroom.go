@@ -43,12 +43,15 @@ func NewWaitingRoomView(c words.Clock, nodes ...backend.NodeStatus) *WaitingRoom
 			State: statelook.Look{Icon: "s-wait", Kind: "sleep", Word: name}, Count: value, Note: note,
 		}
 		if late {
-			row.State.Icon, row.State.Kind, view.Late = "s-late", "late", true
+			row.State.Icon = "s-late"
+			row.State.Kind = "late"
+			view.Late = true
 		}
 		view.Rows = append(view.Rows, row)
 	}
 	if peak := room.PeakDevices; peak.Value > 0 {
-		wait, where := "", ""
+		wait := ""
+		where := ""
 		if room.Devices > 0 {
 			wait = "for up to " + words.Duration(room.Wait())
 		}

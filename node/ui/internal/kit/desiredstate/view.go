@@ -110,7 +110,8 @@ func Load(v *web.Visit, device string) (*View, error) {
 	if d.State == "same" && len(d.Exempt) > 0 {
 		d.Standing = desiredStates["exempt"]
 	}
-	d.Headline, d.Says = d.headline(), d.describeNextAction(v.Clock)
+	d.Headline = d.headline()
+	d.Says = d.describeNextAction(v.Clock)
 	return d, nil
 }
 
@@ -240,7 +241,8 @@ func (d *View) AddReceivedTimes(v *web.Visit, device string) error {
 func (d *View) CompareWithProfile(v *web.Visit) error {
 	p, err := LoadProfile(v, d.Profile)
 	if web.IsNotFound(err) {
-		d.Deleted, d.Anew = true, ""
+		d.Deleted = true
+		d.Anew = ""
 		return nil
 	}
 	if err != nil {
@@ -252,10 +254,12 @@ func (d *View) CompareWithProfile(v *web.Visit) error {
 	for _, r := range resources {
 		paths = append(paths, r.Path())
 	}
-	kept, stored := map[string]any{}, map[string]any{}
+	kept := map[string]any{}
+	stored := map[string]any{}
 	for _, value := range d.Values {
 		path, _ := lwm2m.ParsePath(value.Path) // the server generated the path, so it is valid
-		keptPaths, kept[value.Path] = append(keptPaths, path), value.Wanted
+		keptPaths = append(keptPaths, path)
+		kept[value.Path] = value.Wanted
 	}
 	AlignServerInstance(paths, keptPaths)
 	for i, r := range resources {

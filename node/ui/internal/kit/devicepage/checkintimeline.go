@@ -42,7 +42,8 @@ func newCheckInTimeline(r *Rhythm, c words.Clock) *checkInTimeline {
 			continue
 		}
 		hoursHeard++
-		from, to := max(x(h.From), 0)+2, min(x(h.From.Add(time.Hour)), x(c.Now))-2
+		from := max(x(h.From), 0) + 2
+		to := min(x(h.From.Add(time.Hour)), x(c.Now)) - 2
 		fmt.Fprintf(&heard, "M%.1f 3H%.1fV22H%.1fz", from, max(to, from+3), from)
 	}
 	if step := timelineStep(r.Usual); !r.Next.IsZero() && step > 0 && r.State != "lost" {
@@ -57,7 +58,9 @@ func newCheckInTimeline(r *Rhythm, c words.Clock) *checkInTimeline {
 			fmt.Fprintf(path, "M%.1f 3h6v19h-6z", max(x(t)-3, 0))
 		}
 	}
-	timeline.Heard, timeline.Ahead, timeline.Missed = heard.String(), ahead.String(), missed.String()
+	timeline.Heard = heard.String()
+	timeline.Ahead = ahead.String()
+	timeline.Missed = missed.String()
 	timeline.Means = fmt.Sprintf("The device sent messages in %d of the last 24 hours", hoursHeard)
 	for at := begin; !at.After(c.Now.Add(timelineFuture)); at = at.Add(6 * time.Hour) {
 		if at.Equal(c.Now) {

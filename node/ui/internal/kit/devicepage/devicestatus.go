@@ -110,7 +110,8 @@ func (s *deviceStatus) showRejection(r *Rhythm, certificate *sessionCertificate,
 	default:
 		return
 	}
-	s.State, s.Below = statelook.Refused, web.Phrase{
+	s.State = statelook.Refused
+	s.Below = web.Phrase{
 		Before: "Last heard ", At: c.Moment(r.LastContact), As: web.AsSince,
 		After: "." + describeWaitingCount(r.Waiting),
 	}

@@ -37,7 +37,10 @@ func (top *Header) showAsEndDevice(v *web.Visit, tab string, r *Rhythm) error {
 		}
 	}
 	unreachable := func(name string, s statelook.Look, why string) {
-		top.Status.Rhythm, top.Status.State, top.Status.Says, top.Next = name, s, web.Phrase{Before: why}, time.Time{}
+		top.Status.Rhythm = name
+		top.Status.State = s
+		top.Status.Says = web.Phrase{Before: why}
+		top.Next = time.Time{}
 		top.Status.Below = web.Phrase{
 			Before: "Last heard ", At: v.Clock.Moment(r.LastContact), As: web.AsSince,
 			After: "." + describeWaitingCount(r.Waiting),

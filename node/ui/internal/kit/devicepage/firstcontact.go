@@ -60,7 +60,8 @@ func LoadFirstContact(v *web.Visit, d *Device) (*FirstContact, error) {
 		}
 		switch {
 		case r.Device == d.ID || r.Endpoint == d.Endpoint || r.Identity != "" && r.Identity == f.Identity:
-			f.Refusals, f.Attempts = append(f.Refusals, rejections.NewRow(v, &r)), append(f.Attempts, r)
+			f.Refusals = append(f.Refusals, rejections.NewRow(v, &r))
+			f.Attempts = append(f.Attempts, r)
 		case r.Device != "" || r.Time.Before(d.Availability.LastMessage.Time):
 			// The attempt came from another known device, or is older than this device's last message.
 		case rejections.IsNearMiss(r.Identity, f.Identity):
@@ -77,12 +78,15 @@ func LoadFirstContact(v *web.Visit, d *Device) (*FirstContact, error) {
 func newFirstContact(registration *registrationSecurity, addresses web.Addresses) *FirstContact {
 	bootstrap := registration.LwM2MServerURI != "" || len(registration.Servers) > 0 ||
 		registration.ServerSecurity.SecurityMode == "EST"
-	mode, identity := registration.ServerSecurity.SecurityMode, registration.ServerSecurity.PskID
+	mode := registration.ServerSecurity.SecurityMode
+	identity := registration.ServerSecurity.PskID
 	f := &FirstContact{What: "LwM2M server", Server: addresses.CoAP}
 	if bootstrap {
-		f.What, f.Server = "Bootstrap server", addresses.Bootstrap
+		f.What = "Bootstrap server"
+		f.Server = addresses.Bootstrap
 		if security := registration.BootstrapSecurity; security.SecurityMode != "" {
-			mode, identity = security.SecurityMode, security.PskID
+			mode = security.SecurityMode
+			identity = security.PskID
 		} else if mode == "PSK_GENERATED" {
 			mode = "NO_SEC"
 		}
@@ -90,7 +94,9 @@ func newFirstContact(registration *registrationSecurity, addresses web.Addresses
 	if mode != "PSK" && KeyPairProofs[mode] == "" {
 		return f
 	}
-	f.Identity, f.Proof, f.Server = identity, KeyPairProofs[mode], addresses.CoAPS
+	f.Identity = identity
+	f.Proof = KeyPairProofs[mode]
+	f.Server = addresses.CoAPS
 	if bootstrap {
 		f.Server = addresses.BootstrapS
 	}

@@ -50,8 +50,10 @@ func (top *Header) showReplacement(v *web.Visit) error {
 	}
 	if o := links.ReplacedBy; o != nil {
 		add(o, top.Device.ID)
-		top.CanOperate, top.Next = false, time.Time{}
-		top.Status.State, top.Status.Says = statelook.Replaced, web.Phrase{Before: "Replaced, and no longer in service"}
+		top.CanOperate = false
+		top.Next = time.Time{}
+		top.Status.State = statelook.Replaced
+		top.Status.Says = web.Phrase{Before: "Replaced, and no longer in service"}
 	}
 	return err
 }

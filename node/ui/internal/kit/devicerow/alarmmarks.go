@@ -32,7 +32,8 @@ type AlarmMark struct {
 // NewAlarmMarks returns the alarm mark of each device. It reads only a few alarms for each device, so the cost of a page
 // depends on its number of rows, and not on the size of the fleet.
 func NewAlarmMarks(v *web.Visit, devices []backend.FoundDevice) []AlarmMark {
-	marks, bySeverity := make([]AlarmMark, len(devices)), map[string][]string{}
+	marks := make([]AlarmMark, len(devices))
+	bySeverity := map[string][]string{}
 	for i, d := range devices {
 		worst := slices.IndexFunc(filter.Severities[:], func(name string) bool { return d.Alarms[name] > 0 })
 		if worst < 0 {

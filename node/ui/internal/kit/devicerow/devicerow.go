@@ -57,7 +57,8 @@ func New(d *backend.FoundDevice, c words.Clock) Row {
 		r.Signal = words.Number(*d.Signal) + " dBm"
 	}
 	if d.Battery != nil {
-		r.Battery, r.BatteryLow = words.Number(*d.Battery)+" %", *d.Battery < lowBattery
+		r.Battery = words.Number(*d.Battery) + " %"
+		r.BatteryLow = *d.Battery < lowBattery
 	}
 	return r
 }
@@ -67,7 +68,9 @@ func NewStateCell(d *backend.FoundDevice, c words.Clock) StateCell {
 	if !d.ReplacedAt.IsZero() {
 		return StateCell{State: statelook.Replaced, Says: []web.Phrase{{Before: "since ", At: c.Moment(d.ReplacedAt), As: web.AsTime}}}
 	}
-	since, heard, next := c.Moment(d.Since), c.Moment(d.LastContact), c.Moment(d.Next)
+	since := c.Moment(d.Since)
+	heard := c.Moment(d.LastContact)
+	next := c.Moment(d.Next)
 	var says []web.Phrase
 	switch d.State {
 	case "late":
@@ -100,7 +103,8 @@ func NewStateCell(d *backend.FoundDevice, c words.Clock) StateCell {
 		r.Says = []web.Phrase{{Before: "refused: " + rejections.Causes[d.Refused].Title}}
 	}
 	if d.Refused != "" && d.State == "asleep" || d.Refused == "revoked" && statelook.IsInTime(d.State) {
-		r.State, r.Says = statelook.Refused, []web.Phrase{{Before: rejections.Causes[d.Refused].Title}}
+		r.State = statelook.Refused
+		r.Says = []web.Phrase{{Before: rejections.Causes[d.Refused].Title}}
 	}
 	return r
 }
@@ -116,7 +120,8 @@ const (
 // check-in.
 func newCheckInStrip(d *backend.FoundDevice, now time.Time) checkInStrip {
 	var heard, silent strings.Builder
-	count, missed := 0, -1 // missed is the index of the hour in which the device became late
+	count := 0
+	missed := -1 // missed is the index of the hour in which the device became late
 	if d.State == "late" {
 		missed = len(d.Hours) - 1 - hoursBetween(d.Since, now)
 	}

@@ -58,7 +58,8 @@ func NewFilterField(typed string, unknown []filter.Unknown) FilterField {
 		if w.Instead != "" {
 			w.Address = pageurl.Devices(strings.Replace(typed, u.Word, w.Instead, 1))
 		}
-		f.Wrong, rest = append(f.Wrong, w), after
+		f.Wrong = append(f.Wrong, w)
+		rest = after
 	}
 	if len(f.Wrong) > 0 {
 		f.Parts = append(f.Parts, markedText{rest, false})

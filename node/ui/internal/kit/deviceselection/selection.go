@@ -118,7 +118,8 @@ func (p *Selection) readFiltered(v *web.Visit, limit int) (err error) {
 	var found backend.Found
 	query := url.Values{"q": {v.URL.Query().Get("q")}, "pageSize": {strconv.Itoa(limit)}, "strict": {"true"}}
 	err = v.Get(platform.DevicesPath, query, &found)
-	p.Count, p.Missing = found.Count.Total, devicesearch.DescribeGaps(found.Gaps)
+	p.Count = found.Count.Total
+	p.Missing = devicesearch.DescribeGaps(found.Gaps)
 	for _, d := range found.Devices {
 		p.add(d.ID, d.Name)
 	}
@@ -126,7 +127,8 @@ func (p *Selection) readFiltered(v *web.Visit, limit int) (err error) {
 }
 
 func (p *Selection) add(id, name string) {
-	p.IDs, p.Devices = append(p.IDs, id), append(p.Devices, web.Link{Name: name, Address: pageurl.Device(id, "")})
+	p.IDs = append(p.IDs, id)
+	p.Devices = append(p.Devices, web.Link{Name: name, Address: pageurl.Device(id, "")})
 }
 
 // FilterField describes the field in which a form asks for a search filter.

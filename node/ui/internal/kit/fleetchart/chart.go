@@ -216,7 +216,8 @@ func (f *Chart) draw(span timerange.Range, clock words.Clock) {
 	}
 	w := chart.Window{From: span.From, To: span.To, Scale: chart.ScaleOf(all)}
 	for i, l := range f.Limits {
-		f.Limits[i].Y, f.Limits[i].Text = w.Y(l.Value), f.withUnit(l.Value)
+		f.Limits[i].Y = w.Y(l.Value)
+		f.Limits[i].Text = f.withUnit(l.Value)
 	}
 	var data []string
 	for i := range f.Lines {
@@ -268,7 +269,8 @@ func (f *Chart) describe(c *fleetseries.Chart, span timerange.Range, clock words
 	f.Lowest, f.Highest = extreme(c.Lowest), extreme(c.Highest)
 	f.Caption = f.Title + " of " + words.Count(int64(c.Sensors), "sensor") + ", from " + f.Lowest.Value + " to " +
 		f.Highest.Value
-	count, unit := c.Interval[:len(c.Interval)-1], c.Interval[len(c.Interval)-1]
+	count := c.Interval[:len(c.Interval)-1]
+	unit := c.Interval[len(c.Interval)-1]
 	bucket := words.Count(int64(web.AtoiOrZero(count)), intervalWords[unit])
 	f.Meaning = "Each point is the mean of one sensor over " + bucket + "."
 	if f.Banded {
@@ -320,11 +322,14 @@ func (f *Chart) addOutliers(c *fleetseries.Chart, span timerange.Range, clock wo
 // addTable summarizes the buckets in at most MaxSeriesRows rows, with the newest row first.
 func (f *Chart) addTable(c *fleetseries.Chart, clock words.Clock) {
 	for rows := range slices.Chunk(c.Rows, (len(c.Rows)+MaxSeriesRows-1)/MaxSeriesRows) {
-		from, until := rows[0].Time, rows[len(rows)-1].Until
-		sum, sensors := chartPoint(rows[0].Point), 0
+		from := rows[0].Time
+		until := rows[len(rows)-1].Until
+		sum := chartPoint(rows[0].Point)
+		sensors := 0
 		for i, r := range rows {
 			sum.Value += r.Mean/float64(i+1) - sum.Value/float64(i+1)
-			sum.Low, sum.High = min(sum.Low, r.Min.Float64()), max(sum.High, r.Max.Float64())
+			sum.Low = min(sum.Low, r.Min.Float64())
+			sum.High = max(sum.High, r.Max.Float64())
 			sensors = max(sensors, r.Sensors)
 		}
 		row := fleetTableRow{

@@ -30,7 +30,8 @@ func GapNotes(g backend.Gaps) (notes []LinkedNote) {
 func Notes(c *fleetseries.Chart, q url.Values) []LinkedNote {
 	notes := GapNotes(c.Gaps)
 	for _, other := range c.OtherUnits {
-		n, unit := int64(other.Sensors), "in "+words.Unit(other.Unit)
+		n := int64(other.Sensors)
+		unit := "in " + words.Unit(other.Unit)
 		if other.Unit == fleetseries.NoUnit {
 			unit = "without a unit"
 		}

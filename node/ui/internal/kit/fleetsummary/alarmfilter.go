@@ -40,7 +40,8 @@ func (c AlarmFilter) Matches(g *backend.AlarmGroup) bool {
 func (c AlarmFilter) Count(all *backend.AlarmGroups) (found, active int64) {
 	for i := range all.Groups {
 		if g := &all.Groups[i]; c.Matches(g) {
-			found, active = found+g.Count, active+g.Active
+			found += g.Count
+			active += g.Active
 		}
 	}
 	switch {

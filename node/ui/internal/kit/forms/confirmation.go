@@ -35,7 +35,8 @@ func ConfirmationView(v *web.Visit, needs access.Permissions, section string, c 
 	if err := v.User.InScope().Must(needs); err != nil {
 		return web.View{}, err
 	}
-	c.Typed, c.Before = c.Count >= MinCountToConfirm, v.Clock.Now.UTC().Format(time.RFC3339Nano)
+	c.Typed = c.Count >= MinCountToConfirm
+	c.Before = v.Clock.Now.UTC().Format(time.RFC3339Nano)
 	return web.View{Template: "confirmation", Title: c.Question, Section: section, Data: c}, nil
 }
 

@@ -63,7 +63,8 @@ const maxRejectionDelay = 500 * time.Millisecond
 
 // messageTime formats a time to the millisecond, with the date unless that is today.
 func messageTime(t time.Time, c words.Clock) words.Moment {
-	m, layout := c.Moment(t), "15:04:05.000"
+	m := c.Moment(t)
+	layout := "15:04:05.000"
 	if m.Text != c.TimeOfDay(t) {
 		layout = "2 Jan " + layout
 	}
@@ -84,7 +85,8 @@ func newMessageRow(e *trace.Explained, c words.Clock) Row {
 	case e.Code >= "4": // 4.xx and 5.xx are errors
 		r.State = statelook.Operations["FAILED"]
 	case e.Code == "" && e.Sent > 0 && e.What != "Ping":
-		r.State, r.Answer = statelook.Operations["PENDING"], "no response"
+		r.State = statelook.Operations["PENDING"]
+		r.Answer = "no response"
 	}
 	if e.Sent > 1 {
 		r.Answer = strings.TrimPrefix(r.Answer+", sent "+howOften(e.Sent), ", ")

@@ -40,7 +40,8 @@ func AutoObserveStatus(all []AutoObserved, p lwm2m.Path, c words.Clock) *operati
 	}
 	line := &operationview.RowStatus{Icon: "watch", Says: all[i].describe(c)}
 	if all[i].Failed() || all[i].State == "QUIET" {
-		line.Icon, line.Kind = "s-late", "late"
+		line.Icon = "s-late"
+		line.Kind = "late"
 	}
 	return line
 }

@@ -48,21 +48,25 @@ func NewValueView(v *LastValue, unit, device string, c words.Clock) ValueView {
 		}
 	case "Objlnk":
 		if object, instance, ok := strings.Cut(text, ":"); ok && object != "65535" {
-			s.Text, s.Link = "/"+object+"/"+instance, pageurl.Device(device, "o/"+object+"/"+instance)
+			s.Text = "/" + object + "/" + instance
+			s.Link = pageurl.Device(device, "o/"+object+"/"+instance)
 		} else {
 			s.Text = "nothing"
 		}
 	case "Opaque":
 		s.Code = true
 		if len(text) > maxHexDigits {
-			s.Title, s.Text = text, text[:maxHexDigits]+"… "+words.Bytes(int64(len(text)/2))
+			s.Title = text
+			s.Text = text[:maxHexDigits] + "… " + words.Bytes(int64(len(text)/2))
 		}
 		if v.Text != "" {
-			s.Title, s.Text = text, "“"+v.Text+"”"
+			s.Title = text
+			s.Text = "“" + v.Text + "”"
 		}
 	}
 	if r := []rune(s.Text); len(r) > prose.MaxTextLength {
-		s.Title, s.Text = s.Text, string(r[:prose.MaxTextLength])+"…"
+		s.Title = s.Text
+		s.Text = string(r[:prose.MaxTextLength]) + "…"
 	}
 	return s
 }

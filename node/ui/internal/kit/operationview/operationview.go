@@ -66,7 +66,8 @@ func New(o *Operation, c words.Clock) View {
 	switch o.StateKey() {
 	case "PENDING":
 		view.Cancellable = true
-		view.Says, view.More = describeWaiting(o, c), describeQueuePosition(o.Waiting)
+		view.Says = describeWaiting(o, c)
+		view.More = describeQueuePosition(o.Waiting)
 	case "EXECUTING":
 		view.Cancellable = true
 		view.Says = web.Phrase{Before: "Sent ", At: c.Moment(o.Updated), As: web.AsSince, After: ". No response yet."}
@@ -79,7 +80,9 @@ func New(o *Operation, c words.Clock) View {
 	case "FAILED":
 		view.Says.Before = describeFailure(o)
 		if o.Cancelled() {
-			view.State.Icon, view.State.Kind, view.State.Word = "s-left", "idle", "Cancelled"
+			view.State.Icon = "s-left"
+			view.State.Kind = "idle"
+			view.State.Word = "Cancelled"
 		}
 	}
 	if at := o.ExpiresAt(); !at.IsZero() && !o.Ended() {
@@ -90,7 +93,8 @@ func New(o *Operation, c words.Clock) View {
 		style := TextStyle{Clock: c}
 		progress := style.Format(update.Text, o.TextDetails.FirmwareText)
 		waiting := style.Format(update.Waiting, o.TextDetails.FirmwareWaiting)
-		view.Says, view.More = web.Phrase{Before: strings.TrimSpace(progress + " " + waiting)}, ""
+		view.Says = web.Phrase{Before: strings.TrimSpace(progress + " " + waiting)}
+		view.More = ""
 		view.Cancellable = view.Cancellable && update.Cancellable
 	}
 	return view
@@ -182,7 +186,8 @@ func describeQueuePosition(w *platform.Waiting) string {
 // than two minutes.
 func describeSuccess(o *Operation) string {
 	text := "Done"
-	count, value := 0, ""
+	count := 0
+	value := ""
 	for i := range o.Results {
 		for _, raw := range resultValues(&o.Results[i]) {
 			count++
@@ -248,7 +253,8 @@ func newLineViews(o *Operation) (list []LineView) {
 	for i := range lines {
 		line := LineView{Text: describeLine(&lines[i])}
 		if r := o.result(i); r != nil {
-			line.Code, line.Failed = r.Code, r.Error != ""
+			line.Code = r.Code
+			line.Failed = r.Error != ""
 			switch {
 			case line.Failed:
 				line.Result = describeLineFailure(r, o.lineDetails(i), &lines[i])

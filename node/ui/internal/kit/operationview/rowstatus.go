@@ -37,7 +37,8 @@ func RowStatusAt(operations []Operation, at lwm2m.Path, c words.Clock) *RowStatu
 		}
 		for k, l := range o.Lines() {
 			if concernsPath(&l, at) {
-				newest, line = o, k
+				newest = o
+				line = k
 				break
 			}
 		}
@@ -73,17 +74,20 @@ func NewRowStatus(o *Operation, line int, c words.Clock) *RowStatus {
 	l := &o.Lines()[line]
 	state := statelook.Operations[o.StateKey()]
 	status := &RowStatus{Icon: state.Icon, Kind: state.Kind}
-	whileWaiting, afterSuccess := verbPhrases[l.Verb][0], verbPhrases[l.Verb][1]
+	whileWaiting := verbPhrases[l.Verb][0]
+	afterSuccess := verbPhrases[l.Verb][1]
 	if r := o.result(line); r != nil { // this line has ended, even if later ones have not
 		switch {
 		case c.Now.Sub(o.Updated) > rowStatusLifetime:
 			return nil
 		case r.Error != "" && o.StateKey() != "unknown":
-			status.Icon, status.Kind = statelook.Operations["FAILED"].Icon, statelook.Operations["FAILED"].Kind
+			status.Icon = statelook.Operations["FAILED"].Icon
+			status.Kind = statelook.Operations["FAILED"].Kind
 			status.Says.Before = shortFailure(r, l)
 			return status
 		case r.Error == "" && afterSuccess != "":
-			status.Icon, status.Kind = statelook.Operations["SUCCESSFUL"].Icon, statelook.Operations["SUCCESSFUL"].Kind
+			status.Icon = statelook.Operations["SUCCESSFUL"].Icon
+			status.Kind = statelook.Operations["SUCCESSFUL"].Kind
 			status.Says = web.Phrase{Before: afterSuccess + " ", At: c.Moment(o.Updated), As: web.AsTime}
 			return status
 		case r.Error == "":

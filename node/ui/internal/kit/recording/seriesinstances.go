@@ -27,7 +27,8 @@ func (s *SeriesSources) sourceOfInstance(series string) (SeriesSource, bool) {
 				resourceOrder(t.Object, r.ID),
 			}
 			if resourceInstance != "" {
-				source.Name, source.Path = source.Name+"/"+resourceInstance, source.Path+"/"+resourceInstance
+				source.Name = source.Name + "/" + resourceInstance
+				source.Path = source.Path + "/" + resourceInstance
 			}
 			return source, true
 		}

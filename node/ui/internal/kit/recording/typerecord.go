@@ -121,7 +121,8 @@ func RecordFromRegistry(v *web.Visit) (string, error) {
 // mappings for the version of the object that the device has. It redirects to the device's charts, or to the
 // device type if the mappings produce no measurements or the user may not read them.
 func RecordOfDevice(v *web.Visit) (string, error) {
-	device, object := v.PathValue("id"), web.AtoiOrZero(v.PostFormValue("object"))
+	device := v.PathValue("id")
+	object := web.AtoiOrZero(v.PostFormValue("object"))
 	found, err := objectmodel.LoadObjects(v, device, object)
 	if err != nil {
 		return "", err

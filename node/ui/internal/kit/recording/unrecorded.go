@@ -23,11 +23,14 @@ func (s *SeriesSources) UnrecordedReading(path string, values []objectmodel.Last
 		return "", ""
 	}
 	t := &s.types[i]
-	r, instance := mainReading(t), p.Prefix(2).String()
+	r := mainReading(t)
+	instance := p.Prefix(2).String()
 	if r == nil || path != instance+"/"+strconv.Itoa(r.ID) {
 		return "", ""
 	}
-	if name, unit = t.Title(r), r.Units; len(t.Instances) > 1 {
+	name = t.Title(r)
+	unit = r.Units
+	if len(t.Instances) > 1 {
 		name += " " + instance
 	}
 	if i := slices.IndexFunc(values, func(v objectmodel.LastValue) bool { return v.Path == instance+sensorUnits }); i >= 0 {

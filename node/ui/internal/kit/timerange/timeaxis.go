@@ -37,9 +37,11 @@ var tickIntervals = strings.Fields("1s 2s 5s 10s 15s 30s 1m 2m 5m 10m 15m 30m 1h
 func NewAxis(span Range, c words.Clock) Axis {
 	axis := Axis{EndsNow: span.Open}
 	// A label beyond these positions, in percent of the width, would overlap "Now" or the edge of the chart.
-	lastOfWide, lastOfNarrow := 97.0, 93.0
+	lastOfWide := 97.0
+	lastOfNarrow := 93.0
 	if span.Open {
-		lastOfWide, lastOfNarrow = 91, 80
+		lastOfWide = 91
+		lastOfNarrow = 80
 	}
 	times, interval := tickTimes(span, web.ZoneOf(c))
 	for i, t := range times {

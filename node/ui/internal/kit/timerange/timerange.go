@@ -67,7 +67,8 @@ func Parse(q url.Values, c words.Clock) (s Range, given bool, err error) {
 		zone = named
 	}
 	from, fromValid := ParseFormTime(q.Get("from"), zone)
-	to, toValid := c.Now, true
+	to := c.Now
+	toValid := true
 	if q.Get("to") != "" {
 		to, toValid = ParseFormTime(q.Get("to"), zone)
 	}
@@ -82,7 +83,9 @@ func Parse(q url.Values, c words.Clock) (s Range, given bool, err error) {
 			Status: http.StatusBadRequest, Message: "The start of the time range must be before its end.",
 		}
 	}
-	s.From, s.To, s.Open = from, to, q.Get("to") == ""
+	s.From = from
+	s.To = to
+	s.Open = q.Get("to") == ""
 	return s, true, nil
 }
 

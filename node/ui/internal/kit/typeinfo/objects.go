@@ -60,7 +60,8 @@ func ParseRegisteredObjects(registered []string) (types []ObjectType) {
 			break
 		}
 		if i < 0 {
-			i, types = len(types), append(types, ObjectType{Object: id})
+			i = len(types)
+			types = append(types, ObjectType{Object: id})
 		}
 		if version != "" {
 			types[i].Version = version

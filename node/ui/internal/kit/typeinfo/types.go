@@ -78,7 +78,8 @@ func TypeRows(list []ListedType, c words.Clock) (rows []TypeRow) {
 		if n := len(rows); n > 0 && rows[n-1].Object == t.ObjectID && rows[n-1].Origin == originLabel(t.Origin) &&
 			rows[n-1].Name == t.Name {
 			last := rows[n-1]
-			older, rows = append(last.Older, web.Link{Name: last.Version, Address: last.Address}), rows[:n-1]
+			older = append(last.Older, web.Link{Name: last.Version, Address: last.Address})
+			rows = rows[:n-1]
 		}
 		used := words.Number(int64(t.MappedCount)) + " of " + words.Number(int64(t.ResourceCount))
 		if t.MappedCount == 0 && BuiltInMappings[t.ObjectID] != "" {

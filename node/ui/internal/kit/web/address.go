@@ -28,7 +28,9 @@ func NonEmptyQuery(pairs ...string) url.Values {
 func (v *Visit) AddressWith(pairs ...string) string {
 	q := v.URL.Query()
 	for pair := range slices.Chunk(pairs, 2) {
-		if name, value := pair[0], pair[1]; value == "" {
+		name := pair[0]
+		value := pair[1]
+		if value == "" {
 			q.Del(name)
 		} else {
 			q.Set(name, value)

@@ -106,7 +106,9 @@ type inProcessTransport struct {
 func (t inProcessTransport) RoundTrip(sent *http.Request) (*http.Response, error) {
 	r := sent.Clone(sent.Context())
 	r.URL.Scheme, r.URL.Host, r.RequestURI = "", "", r.URL.RequestURI()
-	r.Host, r.RemoteAddr, r.TLS = t.browser.Host, t.browser.RemoteAddr, t.browser.TLS
+	r.Host = t.browser.Host
+	r.RemoteAddr = t.browser.RemoteAddr
+	r.TLS = t.browser.TLS
 	w := &responseBuffer{header: http.Header{}, status: http.StatusOK}
 	t.api.ServeHTTP(w, r)
 	if r.Method != http.MethodDelete { // the page that confirms a deletion has described its effects

@@ -21,7 +21,8 @@ func (page Page) load(v *Visit) (View, error) {
 	var mu sync.Mutex
 	p := &apiRequestsPage{Of: Link{Address: v.AddressWith("as", "")}}
 	// Load the page with copies of the visit and the site, in which the API handler records each GET request.
-	recording, site := *v, *v.Site
+	recording := *v
+	site := *v.Site
 	recording.Site = &site
 	site.API = http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		v.Site.API.ServeHTTP(w, r)

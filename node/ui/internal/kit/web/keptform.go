@@ -69,7 +69,8 @@ func readFormToKeep(w http.ResponseWriter, r *http.Request) url.Values {
 	if err != nil {
 		return nil
 	}
-	fields, room := url.Values{}, int64(MaxFormBytes)
+	fields := url.Values{}
+	room := int64(MaxFormBytes)
 	for range maxKeptFields {
 		part, err := parts.NextPart()
 		switch {
@@ -185,7 +186,8 @@ func (s *Site) signInAgain(w http.ResponseWriter, r *http.Request, k *keptForm) 
 	}
 	if !errors.Is(err, access.ErrUnauthorized) {
 		refusal := AsError(err)
-		k.Refusal, status = refusal.Message, refusal.Status
+		k.Refusal = refusal.Message
+		status = refusal.Status
 	} else if signin.Of(r) != "" {
 		// Delete the invalid session cookie, because each further use of it would count as a failed login.
 		signin.Keep(w, "", isEncrypted(r))

@@ -179,7 +179,8 @@ const uploadTimeout = 2 * time.Minute
 // handleForm parses a posted form, checks its XSRF token and runs its action. It reports whether it has
 // sent the response. If it has not, the caller must show the page, with v.FormError if that is set.
 func (s *Site) handleForm(w http.ResponseWriter, v *Visit, p Page) bool {
-	limit, inMemory := cmp.Or(p.MaxUpload, MaxFormBytes), int64(maxFormMemory)
+	limit := cmp.Or(p.MaxUpload, MaxFormBytes)
+	inMemory := int64(maxFormMemory)
 	if p.UploadsKeys {
 		if !v.Can(access.DeviceAdmin) {
 			limit = MaxFormBytes

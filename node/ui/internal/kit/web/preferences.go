@@ -35,7 +35,9 @@ func ReadBrowserSettings(r *http.Request) (b BrowserSettings) {
 	if err != nil {
 		return b
 	}
-	b.Zone, b.ZoneChosen, b.NoShortcuts = query.Get("zone"), query.Has("chosen"), query.Get("keys") == "off"
+	b.Zone = query.Get("zone")
+	b.ZoneChosen = query.Has("chosen")
+	b.NoShortcuts = query.Get("keys") == "off"
 	if theme := query.Get("theme"); theme == "light" || theme == "dark" {
 		b.Theme = theme
 	}
@@ -80,8 +82,10 @@ func (s *Site) NewVisit(r *http.Request, user *access.Principal) *Visit {
 				"err", err)
 		}
 	}
-	p, browser := &v.Preferences, ReadBrowserSettings(r)
-	p.Theme, p.NoShortcuts = cmp.Or(p.Theme, browser.Theme), p.NoShortcuts || browser.NoShortcuts
+	p := &v.Preferences
+	browser := ReadBrowserSettings(r)
+	p.Theme = cmp.Or(p.Theme, browser.Theme)
+	p.NoShortcuts = p.NoShortcuts || browser.NoShortcuts
 	if p.TimeZone == "" && browser.ZoneChosen {
 		p.TimeZone = browser.Zone
 	}

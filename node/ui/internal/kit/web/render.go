@@ -125,9 +125,15 @@ type partData struct {
 func (s *Site) Render(w http.ResponseWriter, v *Visit, shown View) {
 	f := NewFrame(s.Catalog.templates, shown.Data)
 	f.visit, f.forStream = v, StreamOf(v.Request) != nil
-	f.Title, f.Node, f.Address = shown.Title, s.Node, v.URL.RequestURI()
-	f.Theme, f.Keys = v.Preferences.Theme, !v.Preferences.NoShortcuts
-	f.Proof, f.Posted, f.Fault, f.Command = v.proof, v.Method == http.MethodPost, labelledFormError(v), v.Command
+	f.Title = shown.Title
+	f.Node = s.Node
+	f.Address = v.URL.RequestURI()
+	f.Theme = v.Preferences.Theme
+	f.Keys = !v.Preferences.NoShortcuts
+	f.Proof = v.proof
+	f.Posted = v.Method == http.MethodPost
+	f.Fault = labelledFormError(v)
+	f.Command = v.Command
 	if v.User != nil {
 		f.Help = v.helpAddress()
 		f.Tenant, f.Person, f.Actor, f.Menu = v.User.Tenant, v.User.User, v.User.Actor(), menuLinks(v, shown.Section)

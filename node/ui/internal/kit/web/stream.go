@@ -168,7 +168,8 @@ func (s *Site) serveStream(w http.ResponseWriter, r *http.Request) {
 			lastEvent = time.Now()
 		}
 		if p.unavailable != sentUnavailable {
-			if sentUnavailable = p.unavailable; sendEvent(w, out, "unavailable", sentUnavailable) != nil {
+			sentUnavailable = p.unavailable
+			if sendEvent(w, out, "unavailable", sentUnavailable) != nil {
 				return
 			}
 		}
@@ -197,7 +198,9 @@ func (p *Stream) refresh(ctx context.Context, r *http.Request, address string) e
 	if err != nil {
 		return fmt.Errorf("ui: cannot create the page request for live updates: %w", err)
 	}
-	pageRequest.Host, pageRequest.RemoteAddr, pageRequest.Header = r.Host, r.RemoteAddr, r.Header
+	pageRequest.Host = r.Host
+	pageRequest.RemoteAddr = r.RemoteAddr
+	pageRequest.Header = r.Header
 	pageRequest.URL, err = url.ParseRequestURI(address)
 	if err != nil {
 		return fmt.Errorf("ui: cannot parse the page address for live updates: %w", err)

@@ -26,7 +26,8 @@ const (
 // XSRF token, and calls handleFile while the file arrives. The file is nil if the user chose none.
 func (v *Visit) StreamForm(w http.ResponseWriter, handleFile func(file *multipart.Part) error) error {
 	body := &deadlineExtender{v.Body, http.NewResponseController(w)}
-	v.Body, v.PostForm = body, url.Values{}
+	v.Body = body
+	v.PostForm = url.Values{}
 	file, err := v.readFields()
 	switch {
 	case err != nil:
