@@ -53,7 +53,10 @@ func (c *Cache) ReadAhead() {
 	// A secret that this scan fails to read is read when it is needed.
 	_ = c.state.Scan(c.shard, wire.ClassSecret, c.ahead.next, next, false, func(key, secret []byte) bool {
 		id, err := ids.ParseEndpoint(key)
-		for ; err == nil && done < len(buffer.ids) && buffer.ids[done] <= id; done++ {
+		if err != nil {
+			return true
+		}
+		for ; done < len(buffer.ids) && buffer.ids[done] <= id; done++ {
 			if buffer.ids[done] == id {
 				c.put(id, buffer.record(done), secret)
 			} else {

@@ -270,11 +270,17 @@ func (r *Room) Count(device ids.Object) (waiting, dead int, err error) {
 func (r *Room) Drop(device ids.Object, b *wire.Batch) (some bool, err error) {
 	has := func(inside bool) bool { return r.devices[account[ids.Object]{device, inside}] != values{} }
 	held, err := r.Held(device)
-	for i := 0; i < len(held) && err == nil; i++ {
-		_, _, err = r.Release(device, held[i], b)
+	if err != nil {
+		return false, err
 	}
-	if err != nil || !has(false) && !has(true) {
-		return err == nil && len(held) > 0, err
+	for i := range held {
+		_, _, err = r.Release(device, held[i], b)
+		if err != nil {
+			return false, err
+		}
+	}
+	if !has(false) && !has(true) {
+		return len(held) > 0, nil
 	}
 	var failed error
 	err = r.State.Scan(r.Shard, wire.ClassDecoding, nil, nil, false, func(key, value []byte) bool {

@@ -36,7 +36,11 @@ func (r *Recorder) lastValues(times []int64) (map[seriesAt]storedValue, error) {
 	place := r.view()
 	last := map[seriesAt]storedValue{}
 	shapes, err := place.ShapeTable()
-	for slices.Sort(times); len(times) > 0 && err == nil; {
+	if err != nil {
+		return last, err
+	}
+	slices.Sort(times)
+	for len(times) > 0 {
 		inBucket, _ := slices.BinarySearch(times, series.BucketOf(times[0]).End())
 		for p, err := range place.Points(times[0], times[inBucket-1]+1, false, nil) {
 			if err != nil {
@@ -56,7 +60,7 @@ func (r *Recorder) lastValues(times []int64) (map[seriesAt]storedValue, error) {
 		}
 		times = times[inBucket:]
 	}
-	return last, err
+	return last, nil
 }
 
 // FindCorrections returns the values that count at the times of a payload's new results, except those from the payload

@@ -63,7 +63,10 @@ func (p *Place) bucket(from, to int64, reverse bool, wanted Wanted, yield func(*
 			next, err, more = packed()
 			begun = true
 		}
-		for ; more && err == nil; next, err, more = packed() {
+		for ; more; next, err, more = packed() {
+			if err != nil {
+				return false
+			}
 			c := 1
 			if row != nil {
 				c = compare(next, row)

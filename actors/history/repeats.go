@@ -154,7 +154,7 @@ const maxSought = 256
 // and device timestamps. It is used when a lookup by key is not enough, because either measurement may be
 // keyed by the server's time. It starts with a narrow search and widens it step by step.
 func (r *Recorder) matchByDeviceTime(m *Message, e *entry) (at position, repeated bool, err error) {
-	for err == nil {
+	for {
 		at, repeated = m.match(e.content)
 		switch {
 		case repeated || cmp.Or(e.Device, e.Time) > m.newest:
@@ -168,8 +168,10 @@ func (r *Recorder) matchByDeviceTime(m *Message, e *entry) (at position, repeate
 		default:
 			err = r.searchRows(m, e.Time)
 		}
+		if err != nil {
+			return 0, false, err
+		}
 	}
-	return 0, false, err
 }
 
 // loadRowCandidates adds the measurements that are stored under the device timestamp ms to m's candidates for

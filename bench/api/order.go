@@ -67,7 +67,10 @@ const askEvery = 50 * time.Millisecond
 func postOperation(ctx context.Context, base string, body []byte, await bool) error {
 	url := base + "/devicecontrol/operations"
 	answer, err := Call(ctx, http.MethodPost, url, body)
-	for await && err == nil {
+	if err != nil || !await {
+		return err
+	}
+	for {
 		var o struct{ ID, Status, FailureReason string }
 		err = json.Unmarshal(answer, &o)
 		switch {
@@ -80,8 +83,10 @@ func postOperation(ctx context.Context, base string, body []byte, await bool) er
 		}
 		time.Sleep(askEvery)
 		answer, err = Call(ctx, http.MethodGet, url+"/"+o.ID, nil)
+		if err != nil {
+			return err
+		}
 	}
-	return err
 }
 
 // Upload stores a file at the server and returns its URL.

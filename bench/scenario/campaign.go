@@ -1,7 +1,6 @@
 package scenario
 
 import (
-	"cmp"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -66,7 +65,9 @@ func (s *Scenario) readCampaign(p *Phase, n *yaml.Node) error {
 	}
 	p.Campaign = c
 	for _, g := range s.Groups {
-		err = cmp.Or(err, s.checkAction(&Load{Group: g, Action: Firmware}))
+		if err == nil {
+			err = s.checkAction(&Load{Group: g, Action: Firmware})
+		}
 	}
 	return err
 }

@@ -104,7 +104,10 @@ func (s *Scenario) readGroup(n *yaml.Node, firstSize int) error {
 	}
 	s.Groups = append(s.Groups, g)
 	g.NonConfirm = g.NonConfirm || g.TCP // TCP has no acknowledgements of CoAP
-	return cmp.Or(g.checkTransport(given), g.Traits.checkKeys(given))
+	if err := g.checkTransport(given); err != nil {
+		return err
+	}
+	return g.Traits.checkKeys(given)
 }
 
 // groupSize reads a number of devices, or a share of the first group's.
@@ -226,7 +229,16 @@ func (s *Scenario) readLoad(p *Phase, n *yaml.Node) error {
 	}
 	l.setPace(given, round)
 	p.Loads = append(p.Loads, l)
-	return cmp.Or(l.checkKeys(given), l.checkRamp(p, given), s.checkAction(l), l.checkTransport())
+	if err := l.checkKeys(given); err != nil {
+		return err
+	}
+	if err := l.checkRamp(p, given); err != nil {
+		return err
+	}
+	if err := s.checkAction(l); err != nil {
+		return err
+	}
+	return l.checkTransport()
 }
 
 // orRelative reads an absolute value, or a factor and the earlier phase whose rate it multiplies.

@@ -110,11 +110,14 @@ func (f *fleet) join(ctx context.Context, count int) (err error) {
 	if err := provision.Post(ctx, f.base(), f.size, f.devices.Credential); err != nil {
 		return err
 	}
-	for from := 0; from < f.size && err == nil; from += joinBatch {
+	for from := 0; from < f.size; from += joinBatch {
 		to := min(from+joinBatch, f.size)
 		_, err = f.devices.Handshake(ctx, from, to, joinInFlight)
 		if err == nil {
 			_, err = f.devices.Register(ctx, from, to, setupInFlight)
+		}
+		if err != nil {
+			break
 		}
 	}
 	f.lastMessage = time.Now()
@@ -231,5 +234,6 @@ func (f *fleet) checkWork(ctx context.Context) error {
 	if err == nil && stored != f.values {
 		return fmt.Errorf("the devices reported %d values, but the nodes stored %d measurements", f.values, stored)
 	}
-	return cmp.Or(err, f.checkAlarms(ctx))
+	alarmErr := f.checkAlarms(ctx)
+	return cmp.Or(err, alarmErr)
 }

@@ -119,7 +119,9 @@ func (t Table) WriteText(w io.Writer) error {
 		}
 		fmt.Fprintf(out, "%s\t%s\t%s\t%s\t%s\t%s\n", row.Name, echo, program, against, share, goals)
 	}
-	return cmp.Or(out.Flush(), t.writeSendCosts(w))
+	flushErr := out.Flush()
+	writeErr := t.writeSendCosts(w)
+	return cmp.Or(flushErr, writeErr)
 }
 
 // WriteJSON writes all rounds; times are in nanoseconds.

@@ -148,7 +148,8 @@ func CheckUserBody(body []byte, u *User) error {
 		more, err = ParseFragments(AppendCurrentUser(nil, u, ""))
 		shown = more.Merge(shown)
 	}
-	return cmp.Or(r.err, err, f.checkUnchangedExcept(acceptedUserFields, shown))
+	changeErr := f.checkUnchangedExcept(acceptedUserFields, shown)
+	return cmp.Or(r.err, err, changeErr)
 }
 
 // CheckTenantBody rejects a request body for the tenant t if part of it would be silently lost. A field that
@@ -159,7 +160,10 @@ func CheckTenantBody(body []byte, t *Tenant) error {
 		return err
 	}
 	shown, err := ParseFragments(AppendTenant(nil, t, ""))
-	return cmp.Or(err, f.checkUnchangedExcept(acceptedTenantFields, shown))
+	if err != nil {
+		return err
+	}
+	return f.checkUnchangedExcept(acceptedTenantFields, shown)
 }
 
 // checkUnchangedExcept returns an error for the first field of f that a request is not allowed to change. The argument

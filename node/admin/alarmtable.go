@@ -35,7 +35,8 @@ func (s *site) alarmTable(
 	} else {
 		next, err = s.writeAlarmPage(r, t, f, g, zone)
 	}
-	if err = cmp.Or(err, t.Close()); err != nil {
+	closeErr := t.Close()
+	if err = cmp.Or(err, closeErr); err != nil {
 		return answer{}, err
 	}
 	w.Header().Set("Content-Disposition", `attachment; filename="alarms.`+q.text("format")+`"`)
@@ -54,5 +55,7 @@ func (s *site) writeAlarmPage(
 	if list.Cursor != "" {
 		next = linkTo(r, g.number+1, g.size, list.Cursor)
 	}
-	return next, cmp.Or(alarmlist.WriteHeader(t), alarmlist.WriteRows(t, list.Items, zone))
+	headerErr := alarmlist.WriteHeader(t)
+	rowsErr := alarmlist.WriteRows(t, list.Items, zone)
+	return next, cmp.Or(headerErr, rowsErr)
 }

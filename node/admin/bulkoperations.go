@@ -1,7 +1,6 @@
 package admin
 
 import (
-	"cmp"
 	"net/http"
 	"slices"
 	"strconv"
@@ -132,7 +131,10 @@ func (b bulkOperations) create(s *site, w http.ResponseWriter, r *http.Request) 
 	}
 	wanted, err := platform.ParseBulkRequest(body)
 	if err == nil {
-		err = cmp.Or(wanted.Complete(), checkFilterPermission(r, wanted.Selection.Filter))
+		err = wanted.Complete()
+		if err == nil {
+			err = checkFilterPermission(r, wanted.Selection.Filter)
+		}
 	}
 	if err != nil {
 		return answer{}, err

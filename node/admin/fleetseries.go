@@ -147,7 +147,8 @@ func chartTable(r *http.Request, form string, c *fleetseries.Chart, zone *time.L
 		return answer{}, err
 	}
 	for _, row := range chartRows(c, zone) {
-		err = cmp.Or(err, t.Row(row...))
+		writeErr := t.Row(row...)
+		err = cmp.Or(err, writeErr)
 	}
 	if form == mediaCSV {
 		form += "; charset=utf-8"

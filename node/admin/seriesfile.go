@@ -55,7 +55,8 @@ func writeSeriesRows(t table.Writer, q *backend.SeriesQuery, found *platform.Ser
 				}
 				cells = append(cells, cell)
 			}
-			err = cmp.Or(err, t.Row(append(cells, table.Text(one.Unit))...))
+			writeErr := t.Row(append(cells, table.Text(one.Unit))...)
+			err = cmp.Or(err, writeErr)
 		}
 	}
 	return err

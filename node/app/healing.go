@@ -51,7 +51,8 @@ func (a *App) heal(ctx context.Context) {
 				err = a.stopForRebuild(ctx, own)
 			}
 		}
-		err = cmp.Or(err, a.healer().FillHoles(ctx))
+		fillErr := a.healer().FillHoles(ctx)
+		err = cmp.Or(err, fillErr)
 		obstacle := ""
 		if err != nil && (len(own.Damage) > 0 || own.NeedsRebuild()) {
 			obstacle = err.Error()

@@ -50,7 +50,8 @@ func (a *App) clearTenantName(ctx context.Context, id string) error {
 	err = a.services.RemoveTenant(ctx, actors.Stored(id))
 	a.services.ForgetTenant(actors.Stored(id)) // this node may get the next request before it refreshes its tenants
 	if errors.Is(err, owner.ErrNotUnderstood) {
-		return cmp.Or(format.Require(a.formats.Level(), format.Third, "use the name of a removed tenant again"), err)
+		levelErr := format.Require(a.formats.Level(), format.Third, "use the name of a removed tenant again")
+		return cmp.Or(levelErr, err)
 	}
 	return err
 }

@@ -71,5 +71,6 @@ func writeAlarmTable(ctx context.Context, w io.Writer, s reports.AlarmSource, f 
 		return err
 	}
 	err = alarmlist.Write(ctx, t, s, f, e.Zone)
-	return cmp.Or(err, t.Close())
+	closeErr := t.Close()
+	return cmp.Or(err, closeErr)
 }

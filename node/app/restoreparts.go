@@ -48,7 +48,8 @@ func (a *App) awaitOtherParts(Options) error {
 			return backup.AuditParts(a.store, b, time.Now(), parts)
 		},
 	})
-	return cmp.Or(a.interrupted(), err)
+	interruptErr := a.interrupted()
+	return cmp.Or(interruptErr, err)
 }
 
 func (a *App) restoreCondition() backend.Condition {

@@ -98,7 +98,8 @@ func (s *salvage) Put(shard ids.Shard, w wire.Write) error {
 	if s.result.Records%flushEvery == 0 {
 		var sample wire.Batch
 		sample.Put(w.Class, w.Key, nil)
-		err := cmp.Or(context.Cause(s.ctx), s.checkSpace(shard, &sample))
+		spaceErr := s.checkSpace(shard, &sample)
+		err := cmp.Or(context.Cause(s.ctx), spaceErr)
 		if err != nil {
 			return err
 		}

@@ -45,10 +45,13 @@ func (s *Service) NeededOperations(at owner.Here) (func(*operations.Operation) (
 		from = wire.PrefixEnd(prefix)
 	}
 	return func(op *operations.Operation) (isNeeded bool, err error) {
-		for i := 0; i < len(needy) && !isNeeded && err == nil; i++ {
+		for i := range needy {
 			isNeeded, err = needy[i].needs(op)
+			if isNeeded || err != nil {
+				return isNeeded, err
+			}
 		}
-		return isNeeded, err
+		return false, nil
 	}, nil
 }
 

@@ -216,7 +216,10 @@ func (a *alarmsCommand) changeMatching(to series.Status, query url.Values) (chan
 		return n, err
 	}
 	left, err := count()
-	for err == nil && left > 0 {
+	if err != nil {
+		return changed, err
+	}
+	for left > 0 {
 		failed := a.ask(http.MethodPut, platform.AlarmsPath+"?"+query.Encode(), map[string]string{"status": to.String()}, nil)
 		if failed == nil {
 			return changed + left, nil
@@ -228,7 +231,7 @@ func (a *alarmsCommand) changeMatching(to series.Status, query url.Values) (chan
 		}
 		changed += before - left
 	}
-	return changed, err
+	return changed, nil
 }
 
 // countOf formats a number with its noun, such as "1 alarm" or "2 alarms".

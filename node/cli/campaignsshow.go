@@ -246,7 +246,10 @@ func (c *campaignsCommand) printCampaign(got *campaign.Campaign) error {
 		}
 		causes = append(causes, []string{string(cause.Cause), fmt.Sprint(cause.Count), strings.TrimSpace(why + " " + cause.Advice)})
 	}
-	return cmp.Or(c.printFacts(append(facts, describeForecast(got.Forecast))), c.printSection(waves), c.printSection(causes))
+	factsErr := c.printFacts(append(facts, describeForecast(got.Forecast)))
+	wavesErr := c.printSection(waves)
+	causesErr := c.printSection(causes)
+	return cmp.Or(factsErr, wavesErr, causesErr)
 }
 
 // preview asks the node what a campaign plan would do, and prints the device counts, waves, forecast

@@ -239,15 +239,18 @@ func (c *certificatesCommand) add() error {
 			continue
 		}
 		if known[fingerprint] {
-			err = cmp.Or(err, c.say("%s is already in the list of trusted certificates.", shown(ca.Name)))
+			printErr := c.say("%s is already in the list of trusted certificates.", shown(ca.Name))
+			err = cmp.Or(err, printErr)
 		}
 		if i == proven {
 			if failed := c.prove(path, &ca); failed != nil {
-				err = cmp.Or(err, failed, c.say("The CA %s remains in the list of trusted certificates, but the attempt to prove possession of its "+
-					"private key failed.", shown(ca.Name)))
+				printErr := c.say("The CA %s remains in the list of trusted certificates, but the attempt to prove possession of its "+
+					"private key failed.", shown(ca.Name))
+				err = cmp.Or(err, failed, printErr)
 			}
 		} else {
-			err = cmp.Or(err, c.report(&ca))
+			reportErr := c.report(&ca)
+			err = cmp.Or(err, reportErr)
 		}
 	}
 	return err
@@ -357,11 +360,13 @@ func (c *certificatesCommand) remove(path string, ca *trust.Certificate) error {
 	if slices.ContainsFunc(left, func(other trust.Certificate) bool { return other.Subject == ca.Subject }) {
 		return c.say("%s was removed. Another certificate with the same subject remains in the list of trusted certificates.", ca.Fingerprint)
 	}
-	err = cmp.Or(c.say("%s is no longer trusted.", shown(ca.Name)), err)
+	printErr := c.say("%s is no longer trusted.", shown(ca.Name))
+	err = cmp.Or(printErr, err)
 	for _, below := range left {
 		if below.Issuer == ca.Subject {
-			err = cmp.Or(err, c.say("%s, which was issued by the removed CA, remains in the "+
-				"list and is %s.", shown(below.Name), certificateStatus(&below)))
+			printErr := c.say("%s, which was issued by the removed CA, remains in the "+
+				"list and is %s.", shown(below.Name), certificateStatus(&below))
+			err = cmp.Or(err, printErr)
 		}
 	}
 	return err

@@ -240,15 +240,21 @@ func (f *firmwareCommand) history(t target) error {
 	if err == nil && !f.json {
 		err = out.row("ID", "STATUS", "CREATED", "PACKAGE", "RESULT")
 	}
-	for i := 0; i < len(list) && err == nil; i++ {
+	if err != nil {
+		return out.end(err)
+	}
+	for i := range list {
 		if op := list[i]; f.json {
 			err = f.printUpdate(op)
 		} else {
 			err = out.row(op.ID.String(), strings.ToLower(string(op.Status)), op.Created.UTC().Format(time.RFC3339),
 				packageLabel(op), printable(updateStatus(op).Text))
 		}
+		if err != nil {
+			return out.end(err)
+		}
 	}
-	return out.end(err)
+	return out.end(nil)
 }
 
 func (f *firmwareCommand) cancel(t target) error {

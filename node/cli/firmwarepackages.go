@@ -39,10 +39,16 @@ func (f *firmwareCommand) fetchPackages(name string) ([]backend.FirmwarePackage,
 		_ = f.say("The result is incomplete, because the repository contains more than the %d packages that the server returned.", len(all.Packages))
 	}
 	list := slices.DeleteFunc(all.Packages, func(p backend.FirmwarePackage) bool { return name != "" && p.Name != name })
-	for i := 0; i < len(list) && err == nil; i++ {
-		err = f.ask(http.MethodGet, f.repository.path+"/"+list[i].ID, nil, &list[i])
+	if err != nil {
+		return list, err
 	}
-	return list, err
+	for i := range list {
+		err = f.ask(http.MethodGet, f.repository.path+"/"+list[i].ID, nil, &list[i])
+		if err != nil {
+			return list, err
+		}
+	}
+	return list, nil
 }
 
 func (f *firmwareCommand) noPackageError(name string) error {
@@ -152,7 +158,10 @@ func (f *firmwareCommand) add() error {
 	err := u.Check()
 	if source := f.arguments[2]; err == nil && strings.Contains(source, "://") {
 		u.URL = source
-		err = cmp.Or(checkDownloadScheme(source), u.Check())
+		err = checkDownloadScheme(source)
+		if err == nil {
+			err = u.Check()
+		}
 	}
 	if err != nil {
 		return wrong("%v", err)

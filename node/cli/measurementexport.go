@@ -211,7 +211,10 @@ func replaceFile(path string, write func(io.Writer) error) error {
 	if failure, ok := errors.AsType[*fs.PathError](err); ok {
 		return fmt.Errorf("%s cannot be written: %w", path, failure.Err)
 	}
-	err = cmp.Or(write(file), file.Sync(), file.Close())
+	writeErr := write(file)
+	syncErr := file.Sync()
+	closeErr := file.Close()
+	err = cmp.Or(writeErr, syncErr, closeErr)
 	if err == nil {
 		err = os.Rename(file.Name(), path)
 	}

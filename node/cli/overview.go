@@ -66,7 +66,10 @@ func (inv *invocation) overview(asJSON bool) error {
 		unread = fmt.Errorf("the alarms cannot be read: %w", unread)
 	}
 	_, err = fmt.Fprint(inv.Out, summary)
-	return cmp.Or(err, inv.printProblems(o.Problems), inv.printAlarmGroups(&alarms), inv.printFullHandshakes(o.FullHandshakes), unread)
+	problemsErr := inv.printProblems(o.Problems)
+	alarmsErr := inv.printAlarmGroups(&alarms)
+	handshakesErr := inv.printFullHandshakes(o.FullHandshakes)
+	return cmp.Or(err, problemsErr, alarmsErr, handshakesErr, unread)
 }
 
 // summaryLine formats a total with its parts, such as "Devices: 5 (3 asleep, 2 late)".

@@ -232,7 +232,9 @@ func (s *Service) changeRecord(ctx context.Context, tenant string, d *system.Def
 	}
 	d.Record.Inside = nil
 	d.Record.Timeout = cmp.Or(d.Record.Timeout, defaultTimeout.Milliseconds())
-	return cmp.Or(checkForService(c), s.applyChange(&d.Record, tenant, d.Name, c))
+	checkErr := checkForService(c)
+	applyErr := s.applyChange(&d.Record, tenant, d.Name, c)
+	return cmp.Or(checkErr, applyErr)
 }
 
 // checkForService returns an error if a change sets fields that do not apply to an HTTP decoder

@@ -39,7 +39,8 @@ func (s *Service) expirePayloads(ctx context.Context, at owner.Here) error {
 		}
 		return skipTo, maintenance.Checkpoint(ctx, key)
 	})
-	return cmp.Or(err, at.Commit(ctx, batch))
+	commitErr := at.Commit(ctx, batch)
+	return cmp.Or(err, commitErr)
 }
 
 // shouldKeepRecord reports whether the scan for expired payloads must keep a record of wire.ClassPayload. A non-nil

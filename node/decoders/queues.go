@@ -62,10 +62,13 @@ func (s *Service) eachQueueState(ctx context.Context, tenant, name string, visit
 	states, err := owner.AskLeaders(s.o.Door, func(shard ids.Shard) (queueState, error) {
 		return decoderState.Call(ctx, tenantService, queueArgs{In: shard, Decoder: name})
 	})
-	for i := 0; i < len(states) && err == nil; i++ {
+	if err != nil {
+		return err
+	}
+	for i := range states {
 		visit(ids.Shard(i), states[i])
 	}
-	return err
+	return nil
 }
 
 // checkExists returns backend.ErrNotFound if the tenant has no such decoder.

@@ -97,12 +97,15 @@ func (s *Service) Redecode(ctx context.Context, tenant, name string, r backend.R
 	}
 	p := progress{Redecoded: backend.Redecoded{Redecode: r, Started: time.Now().UTC()}, Revision: to.revision}
 	p.Next = p.prefix(s.tenant)
-	for shard := ids.Shard(0); shard < ids.Shard(s.o.Env.Shards) && err == nil; shard++ {
+	for shard := range ids.Shard(s.o.Env.Shards) {
 		if r.Device == "" || shard == s.o.Env.Shards.OfObject(device) {
 			_, err = startRedecode.Call(context.WithoutCancel(ctx), s, redecodeArgs{queueArgs{In: shard, Decoder: name}, p})
+			if err != nil {
+				return err
+			}
 		}
 	}
-	return err
+	return nil
 }
 
 type redecodeArgs struct {

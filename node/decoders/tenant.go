@@ -33,7 +33,8 @@ func (s *Service) DropAll(ctx context.Context, state endpoint.State) error {
 	_, err := owner.AskShards(s.o.Env.Shards, func(shard ids.Shard) (none owner.Nothing, err error) {
 		hasValues := false
 		for _, class := range s.tenantClasses() {
-			err = cmp.Or(err, state.Scan(shard, class, prefix, wire.PrefixEnd(prefix), false, func(_, _ []byte) bool { hasValues = true; return false }))
+			scanErr := state.Scan(shard, class, prefix, wire.PrefixEnd(prefix), false, func(_, _ []byte) bool { hasValues = true; return false })
+			err = cmp.Or(err, scanErr)
 		}
 		if err != nil || !hasValues {
 			return none, err

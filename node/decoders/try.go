@@ -104,7 +104,8 @@ func (s *Service) tryInside(ctx context.Context, d, saved *insideDecoder, p deco
 		t.Result = o.JSON
 	}
 	if o.result == nil {
-		return t, cmp.Or(err, s.explainFailureByLevel(ctx, d))
+		levelErr := s.explainFailureByLevel(ctx, d)
+		return t, cmp.Or(err, levelErr)
 	}
 	t.Answer = o.result.Answer()
 	for _, f := range o.result.Fields {

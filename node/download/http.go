@@ -93,7 +93,7 @@ func (r *response) WriteHeader(status int) {
 // ReadAt reads a range that lies within the firmware image, and retries after temporary errors. It
 // fails once the download token is no longer valid.
 func (r *response) ReadAt(p []byte, offset int64) (n int, err error) {
-	for n < len(p) && err == nil {
+	for n < len(p) {
 		err = retry(r.ctx, func() error {
 			if r.transfer.ended.Load() {
 				return errNoToken
@@ -102,6 +102,9 @@ func (r *response) ReadAt(p []byte, offset int64) (n int, err error) {
 			n += copy(p[n:], from)
 			return err
 		})
+		if err != nil {
+			break
+		}
 	}
 	r.end = offset + int64(n)
 	return n, err

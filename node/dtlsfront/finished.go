@@ -73,10 +73,16 @@ func (f *Front) newFinishedCheck(r *running) (check *finishedCheck, err error) {
 	} else {
 		check.candidates, err = f.pskCandidates(r)
 	}
-	for i := 0; i < len(check.candidates) && err == nil; i++ {
-		err = check.candidates[i].derive(r.hellos, digest)
+	if err != nil {
+		return check, err
 	}
-	return check, err
+	for i := range check.candidates {
+		err = check.candidates[i].derive(r.hellos, digest)
+		if err != nil {
+			return check, err
+		}
+	}
+	return check, nil
 }
 
 // open decrypts a DTLS record of epoch 1 and returns the handshake messages in it. It tries each candidate

@@ -128,8 +128,14 @@ func (v view) visitMatching(ctx context.Context, filter backend.OperationFilter,
 // to the agent.
 func (f *Fleet) deleteOperationsOfAgent(ctx context.Context, filter backend.OperationFilter) error {
 	devices, err := f.request().devicesOfAgent(ctx, filter)
-	for i := 0; err == nil && i < len(devices); i++ {
-		err = f.DeleteOperations(ctx, forDevice(filter, devices[i]))
+	if err != nil {
+		return err
 	}
-	return err
+	for i := range devices {
+		err = f.DeleteOperations(ctx, forDevice(filter, devices[i]))
+		if err != nil {
+			return err
+		}
+	}
+	return nil
 }

@@ -36,7 +36,10 @@ func (t *turn) preloadAncestors(from ids.Object) {
 		scanned++
 		return scanned < relationsPerPreload
 	})
-	for err == nil && len(level) > 0 {
+	if err != nil {
+		return
+	}
+	for len(level) > 0 {
 		objects := level
 		level = nil
 		err = listing.ReadAll(context.Background(), t.climb.State, objects, func(id ids.Object) error {
@@ -46,5 +49,8 @@ func (t *turn) preloadAncestors(from ids.Object) {
 			}
 			return err
 		})
+		if err != nil {
+			return
+		}
 	}
 }

@@ -59,7 +59,13 @@ func (f *Fleet) changeGroup(ctx context.Context, a *groupArgs) (platform.Managed
 		var x *groupIndex
 		x, err = f.loadGroupIndex(ctx)
 		if err == nil {
-			err = cmp.Or(checkGroupName(name), x.checkRoom(1), f.checkDepthAsGroup(x, a.ID))
+			err = checkGroupName(name)
+			if err == nil {
+				err = x.checkRoom(1)
+			}
+			if err == nil {
+				err = f.checkDepthAsGroup(x, a.ID)
+			}
 		}
 	case name != m.Name:
 		err = checkGroupName(name)
@@ -93,10 +99,16 @@ func (f *Fleet) checkGroupRemoval(ctx context.Context, id ids.Object, cascades b
 	if cascades {
 		removed = tree.WithSubgroups(removed)
 	}
-	for i := 0; i < len(filters) && err == nil; i++ {
-		err = tree.CheckRemoval(removed, filters[i])
+	if err != nil {
+		return err
 	}
-	return err
+	for i := range filters {
+		err = tree.CheckRemoval(removed, filters[i])
+		if err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // changeParent calls commit, which adds a child to a parent if joins is true, and otherwise takes the child out of
@@ -114,7 +126,8 @@ func (f *Fleet) changeParent(ctx context.Context, parent ids.Object, r platform.
 	}
 	if joins {
 		if _, err := checkGroupDepth(ctx, f, depthArgs{f.coordinator(), child, parent}); err != nil {
-			return cmp.Or(f.noCircle(parent, child), err)
+			cycleErr := f.noCircle(parent, child)
+			return cmp.Or(cycleErr, err)
 		}
 	}
 	err := f.keepPaths(ctx, child, func(t groupnames.Tree) {

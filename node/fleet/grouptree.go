@@ -82,10 +82,16 @@ func (f *Fleet) treeFor(ctx context.Context, searches ...words.Search) (groupTre
 func (f *Fleet) ResolveGroups(ctx context.Context, searches ...words.Search) ([]words.Groups, error) {
 	t, err := f.treeFor(ctx, searches...)
 	all := make([]words.Groups, len(searches))
-	for i := 0; i < len(all) && err == nil; i++ {
-		all[i], err = groupnames.Tree(t).Resolve(&searches[i], f.env.FormatLevel())
+	if err != nil {
+		return all, err
 	}
-	return all, err
+	for i := range all {
+		all[i], err = groupnames.Tree(t).Resolve(&searches[i], f.env.FormatLevel())
+		if err != nil {
+			return all, err
+		}
+	}
+	return all, nil
 }
 
 // GroupTree returns the names and parents of all groups of the tenant.

@@ -97,11 +97,17 @@ func (l *groupLocator) spelling(p placement, path string) (string, error) {
 // memberships returns the groups directly above an object, sorted by path.
 func (l *groupLocator) memberships(child ids.Object) (all []membership, err error) {
 	parents, err := l.v.graph().Related(child, platform.AssetParents)
-	for i := 0; i < len(parents) && err == nil; i++ {
+	if err != nil {
+		return nil, err
+	}
+	for i := range parents {
 		var paths []string
 		paths, err = l.pathsOf(parents[i])
 		for _, path := range paths {
 			all = append(all, membership{parents[i], path})
+		}
+		if err != nil {
+			break
 		}
 	}
 	slices.SortFunc(all, func(a, b membership) int {

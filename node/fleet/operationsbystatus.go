@@ -168,7 +168,8 @@ func (f *Fleet) visitLocalOperations(ctx context.Context, a *findOperationsArgs,
 	} else {
 		err = v.scanOperations(ctx, stream, a.Filter, visit)
 	}
-	return cmp.Or(err, f.door.Leads(a.In)) // the records of a shard that has moved may already be deleted
+	leaderErr := f.door.Leads(a.In)
+	return cmp.Or(err, leaderErr) // the records of a shard that has moved may already be deleted
 }
 
 // scanOperations calls visit for each matching operation in the ID range of s. Unlike view.visit, it

@@ -189,7 +189,9 @@ func (s *overviewPart) merge(other *overviewPart) {
 // tables cannot supply: rejected devices that have never registered, and operations that have ended.
 func (l *searcher) finishSummary() error {
 	for shard, t := range l.tables {
-		if err := cmp.Or(l.countRejectedUnregistered(shard, t), l.countEndedOperations(shard, t)); err != nil {
+		rejectedErr := l.countRejectedUnregistered(shard, t)
+		operationsErr := l.countEndedOperations(shard, t)
+		if err := cmp.Or(rejectedErr, operationsErr); err != nil {
 			return err
 		}
 	}

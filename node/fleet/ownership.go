@@ -82,10 +82,16 @@ func (f *Fleet) moveDevice(ctx context.Context, at owner.Here, a *moveArgs) erro
 		return backend.Refuse(backend.ErrUnprocessable, "There is no tenant %q.", a.Tenant)
 	}
 	all, err := f.withEndDevices(a.ID)
-	for i := 0; err == nil && i < len(all); i++ {
-		err = f.moveOne(ctx, at, all[i], access.Stored(a.Tenant))
+	if err != nil {
+		return err
 	}
-	return err
+	for i := range all {
+		err = f.moveOne(ctx, at, all[i], access.Stored(a.Tenant))
+		if err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // moveOne moves one device to the given tenant. It then deletes the records that other shards hold for the

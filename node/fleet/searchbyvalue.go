@@ -39,10 +39,13 @@ func (v view) resourcesOfWords(s *words.Search) (list filterResources, err error
 // roster.ErrCounting if ctx ends before a column has been loaded.
 func (list filterResources) openCursors(ctx context.Context, r *roster.Roster, shard ids.Shard) (cursors []roster.ValueCursor, err error) {
 	cursors = make([]roster.ValueCursor, len(list))
-	for i := 0; i < len(list) && err == nil; i++ {
+	for i := range list {
 		cursors[i].Column, err = r.Values(ctx, shard, list[i])
+		if err != nil {
+			return cursors, err
+		}
 	}
-	return cursors, err
+	return cursors, nil
 }
 
 // setFromColumns sets d.Values to the device's values of the listed resources, using the cursors that

@@ -67,14 +67,17 @@ func (s *Service) sweep(ctx context.Context, at owner.Here, now time.Time) error
 // keepBulkOperationImages deletes from the map unused, which holds the firmware images that are about to be released,
 // every image that a bulk operation still needs.
 func (s *Service) keepBulkOperationImages(unused map[string]binaries.Image, now time.Time) (err error) {
-	for shard := ids.Shard(0); shard < ids.Shard(s.env.Shards) && len(unused) > 0 && err == nil; shard++ {
+	for shard := ids.Shard(0); shard < ids.Shard(s.env.Shards) && len(unused) > 0; shard++ {
 		err = bulkops.EachRollout(s.o.State, shard, now, func(r bulkops.Rollout) {
 			copyID := s.copyID(r.Tenant, r.Package.Name, r.Package.Version, r.Package.URL)
 			maps.DeleteFunc(unused, isPinnedBy(r.Package.URL))
 			maps.DeleteFunc(unused, func(_ string, i binaries.Image) bool { return i.Object == copyID })
 		})
+		if err != nil {
+			return err
+		}
 	}
-	return err
+	return nil
 }
 
 // isPinnedBy returns a predicate that reports whether a firmware image is the one that the given URL refers

@@ -130,7 +130,8 @@ func (r *Router) serveSigns(ctx context.Context, request, dst []byte) (ids.Shard
 		c.apply(shell, answer)
 	}
 	for range list {
-		err = cmp.Or(err, settled(ctx, done))
+		commitErr := settled(ctx, done)
+		err = cmp.Or(err, commitErr)
 	}
 	return 0, dst, err
 }

@@ -122,7 +122,8 @@ func (s *Service) groupAlarms(ctx context.Context, _ owner.Here, args *groupAlar
 		tally.add(g)
 		return ctx.Err() == nil
 	})
-	return shardAlarms{tally.AlarmGroups, skipped}, cmp.Or(err, members.failure(), ctx.Err())
+	memberErr := members.failure()
+	return shardAlarms{tally.AlarmGroups, skipped}, cmp.Or(err, memberErr, ctx.Err())
 }
 
 // alarmTally accumulates alarm groups, and merges the groups that have the same severity and type.

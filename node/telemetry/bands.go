@@ -279,7 +279,8 @@ func (b *bandReader) readRange(ctx context.Context) error {
 	}
 	var recent []earlierValue
 	for p, err := range b.place.Points(max(start, b.oldest), min(to, b.end), false, nil) {
-		err = cmp.Or(err, b.part.CountRead(1))
+		limitErr := b.part.CountRead(1)
+		err = cmp.Or(err, limitErr)
 		if err == nil && b.part.Read%4096 == 0 {
 			err = ctx.Err()
 		}

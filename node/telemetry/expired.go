@@ -26,15 +26,23 @@ func (s *Service) DeleteExpired(ctx context.Context, at owner.Here) error {
 	if err != nil || !found {
 		return err
 	}
-	if err := cmp.Or(s.expireBuckets(ctx, at, number), s.expireFiles(ctx, at)); err != nil {
+	bucketErr := s.expireBuckets(ctx, at, number)
+	fileErr := s.expireFiles(ctx, at)
+	if err := cmp.Or(bucketErr, fileErr); err != nil {
 		return err
 	}
 	all, kept := history.Everyone{State: s.Env.State, Shard: at.Shard(), Tenant: number}, s.kept()
 	first, last, found, err := all.Span(timeClasses...)
-	for b := first; found && err == nil && b <= last && b.Start() < hiddenBefore(&kept, AllData); b++ {
-		err = s.thinBucket(ctx, at, &all, b, 0, func(ids.Object) error { return ctx.Err() })
+	if err != nil {
+		return err
 	}
-	return err
+	for b := first; found && b <= last && b.Start() < hiddenBefore(&kept, AllData); b++ {
+		err = s.thinBucket(ctx, at, &all, b, 0, func(ids.Object) error { return ctx.Err() })
+		if err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // timeClasses are the classes of records that are stored by time bucket.
@@ -66,7 +74,9 @@ func (s *Service) thinBucket(ctx context.Context, at owner.Here, all *history.Ev
 		}
 		err = writeTogether(sources, func(source ids.Object) error {
 			p := &history.Place{State: all.State, Shard: all.Shard, Tenant: all.Tenant, Device: source}
-			return cmp.Or(s.expireMeasurements(ctx, at, p, bucket), s.expireReports(ctx, at, p, bucket))
+			measurementErr := s.expireMeasurements(ctx, at, p, bucket)
+			reportErr := s.expireReports(ctx, at, p, bucket)
+			return cmp.Or(measurementErr, reportErr)
 		})
 		after = sources[len(sources)-1]
 		if err == nil {
@@ -84,7 +94,10 @@ func (s *Service) expireMeasurements(ctx context.Context, at owner.Here, p *hist
 	from := bucket.Start()
 	to := min(bucket.End(), hiddenBefore(&kept, Measurements))
 	more, err := hasExpiredMeasurements(p, &kept, from, to)
-	for more && err == nil {
+	if err != nil {
+		return err
+	}
+	for more {
 		var behind int64 // stays 0 if the source is skipped
 		err = s.rewriteQuietly(ctx, at, p.Device, func(r *history.Recorder, b *wire.Batch) (err error) {
 			kept := s.kept() // a rule with a longer period may have been added in the meantime
@@ -93,10 +106,13 @@ func (s *Service) expireMeasurements(ctx context.Context, at owner.Here, p *hist
 			}, b)
 			return err
 		})
+		if err != nil {
+			return err
+		}
 		from = behind
 		more = behind != 0
 	}
-	return err
+	return nil
 }
 
 // hasExpiredMeasurements reports whether a source may have expired measurements in the time range [from, to).
@@ -129,7 +145,9 @@ func (s *Service) expireReports(ctx context.Context, at owner.Here, p *history.P
 	kept := s.kept()
 	for r, err := range p.Reports(bucket.Start(), min(bucket.End(), hiddenBefore(&kept, Events|Alarms)), false) {
 		if err == nil && len(list) == maxExpiredReports {
-			list, err = nil, cmp.Or(s.deleteReports(ctx, at, list), ctx.Err())
+			deleteErr := s.deleteReports(ctx, at, list)
+			err = cmp.Or(deleteErr, ctx.Err())
+			list = nil
 		}
 		if err != nil {
 			return err
@@ -149,7 +167,7 @@ func (s *Service) deleteReports(ctx context.Context, at owner.Here, list []expir
 	}
 	return s.rewriteQuietly(ctx, at, list[0].id.Device, func(r *history.Recorder, b *wire.Batch) (err error) {
 		kept := s.kept()
-		for i := 0; i < len(list) && err == nil; i++ {
+		for i := range list {
 			if k := list[i].id; list[i].isAlarm {
 				_, err = r.ChangeAlarm(k, func(a *series.Alarm) (bool, error) {
 					return !kept.hides(history.Report{Key: alarmPosition(a).Key, Alarm: a}), nil
@@ -163,8 +181,11 @@ func (s *Service) deleteReports(ctx context.Context, at owner.Here, list []expir
 					return stays, nil
 				}, b)
 			}
+			if err != nil {
+				return err
+			}
 		}
-		return err
+		return nil
 	})
 }
 

@@ -19,12 +19,14 @@ import (
 func (s *Service) expireShard(ctx context.Context, at owner.Here) error {
 	tenants, failed := s.tenantsOf(at)
 	for name, number := range tenants {
-		failed = cmp.Or(failed, s.In(name).expireBuckets(ctx, at, number))
+		bucketErr := s.In(name).expireBuckets(ctx, at, number)
+		failed = cmp.Or(failed, bucketErr)
 		if maintenance.Pause(ctx) != nil {
 			return ctx.Err()
 		}
 	}
-	return cmp.Or(failed, s.expireFiles(ctx, at))
+	fileErr := s.expireFiles(ctx, at)
+	return cmp.Or(failed, fileErr)
 }
 
 // expireBuckets deletes the time buckets of a shard in which all of the tenant's data has expired.
@@ -34,10 +36,9 @@ func (s *Service) expireBuckets(ctx context.Context, at owner.Here, number serie
 			return nil
 		}
 		p, kept := history.Packer{State: s.Env.State, Shard: at.Shard()}, s.kept()
-		return cmp.Or(
-			p.Expire(number, kept.Oldest(Measurements), b, wire.ClassMeasurement, wire.ClassChunk),
-			p.Expire(number, kept.Oldest(Events|Alarms), b, wire.ClassReport), // events and alarms share a class
-		)
+		measurementErr := p.Expire(number, kept.Oldest(Measurements), b, wire.ClassMeasurement, wire.ClassChunk)
+		reportErr := p.Expire(number, kept.Oldest(Events|Alarms), b, wire.ClassReport) // events and alarms share a class
+		return cmp.Or(measurementErr, reportErr)
 	})
 	if deleted {
 		s.upkeep.expired.Add(1)
@@ -58,12 +59,13 @@ func (s *Service) expireFiles(ctx context.Context, at owner.Here) error {
 		})
 		_, err := s.deleteIfExpired(ctx, at, func(giving map[string]bool, b *wire.Batch) (err error) {
 			for _, r := range records { // each is read again, because it may have moved to another tenant
-				err = cmp.Or(err, binaries.EachFileOf(s.Env.State, at.Shard(), r.Key, func(source ids.Object, f *binaries.File) bool {
+				scanErr := binaries.EachFileOf(s.Env.State, at.Shard(), r.Key, func(source ids.Object, f *binaries.File) bool {
 					if hasExpired(f) && !giving[f.Tenant] {
 						binaries.DropFile(b, source, f.Upload)
 					}
 					return true
-				}))
+				})
+				err = cmp.Or(err, scanErr)
 			}
 			return err
 		})

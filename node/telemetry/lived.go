@@ -52,13 +52,19 @@ func (f *lifecycleFinder) find() error {
 	if err == nil && !ownsAll && len(objects) <= fewDevices {
 		return f.scanDevices(objects)
 	}
-	for i := 0; i < len(types) && err == nil; i++ {
+	if err != nil {
+		return err
+	}
+	for i := range types {
 		err = f.addIndexed(types[i], func(device ids.Object) bool {
 			_, found := slices.BinarySearch(objects, device)
 			return ownsAll || found
 		})
+		if err != nil {
+			return err
+		}
 	}
-	return err
+	return nil
 }
 
 // addIndexed adds the events of one type from the time index. It reads only the events that pass the filter.

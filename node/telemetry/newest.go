@@ -42,7 +42,8 @@ func (s *Service) prepareNewest(ctx context.Context, at owner.Here) (next time.T
 	}
 	tenants, err := (&history.Keeper{State: s.Env.State, Shard: at.Shard()}).Tenants()
 	for _, tenant := range tenants {
-		err = cmp.Or(err, s.newest.Prepare(ctx, at.Shard(), tenant))
+		prepareErr := s.newest.Prepare(ctx, at.Shard(), tenant)
+		err = cmp.Or(err, prepareErr)
 	}
 	return time.Now().Add(prepareEvery), err
 }

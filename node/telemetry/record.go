@@ -1,7 +1,6 @@
 package telemetry
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"sync"
@@ -79,7 +78,10 @@ func (s *Service) writeOther(ctx context.Context, at owner.Here, source ids.Obje
 		return backend.Refuse(backend.ErrUnprocessable, "source.id %s is not the ID of a managed object.", source)
 	case !owned:
 		if kept, err := s.leftBehind(source); err != nil || !kept {
-			return cmp.Or(err, noSource(source))
+			if err != nil {
+				return err
+			}
+			return noSource(source)
 		}
 	}
 	return at.Write(ctx, func(now time.Time, shard *endpoint.Shard, fx *endpoint.Effects) error {

@@ -51,9 +51,13 @@ func (s *Service) Redate(ctx context.Context, from, to time.Time, ahead time.Dur
 	}
 	for shard := range ids.Shard(s.Env.Shards) {
 		next := &redateArgs{shardArgs: shardArgs{shard}, From: min(unix(from, 0), series.MaxTime), Began: began, To: unix(to, 0), By: ahead.Milliseconds()}
-		for err := error(nil); next != nil && err == nil && s.Options.Door.YieldToDevices(ctx, 100*time.Millisecond); {
+		for next != nil && s.Options.Door.YieldToDevices(ctx, 100*time.Millisecond) {
+			var err error
 			next, err = redateMeasurements.Call(ctx, s, *next)
-			failed = cmp.Or(failed, err)
+			if err != nil {
+				failed = cmp.Or(failed, err)
+				break
+			}
 		}
 	}
 	return cmp.Or(failed, ctx.Err())
@@ -92,12 +96,18 @@ func (s *Service) redateStep(ctx context.Context, at owner.Here, a *redateArgs) 
 // redateSource corrects the measurements of a device. Those of other managed objects were dated by their senders.
 func (s *Service) redateSource(ctx context.Context, at owner.Here, source ids.Object, a *redateArgs) error {
 	_, isDevice, _, err := s.Sources.Source(s.tenant, source)
-	for more := isDevice; more && err == nil; {
+	if err != nil {
+		return err
+	}
+	for more := isDevice; more; {
 		more = false
 		err = s.rewriteQuietly(ctx, at, source, func(r *history.Recorder, b *wire.Batch) (err error) {
 			more, err = r.Redate(a.From, a.Began, a.To, a.By, b)
 			return err
 		})
+		if err != nil {
+			return err
+		}
 	}
-	return err
+	return nil
 }

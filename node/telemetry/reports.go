@@ -88,7 +88,8 @@ func (s *Service) findReports(ctx context.Context, _ owner.Here, a *reportArgs) 
 		err = f.addOpen()
 	}
 	f.list.end()
-	return reports{f.list.items, f.total}, cmp.Or(err, f.members.failure())
+	memberErr := f.members.failure()
+	return reports{f.list.items, f.total}, cmp.Or(err, memberErr)
 }
 
 type reportFinder struct {
@@ -121,7 +122,8 @@ func (f *reportFinder) addOpen() error {
 		return f.ctx.Err() == nil
 	}
 	if len(f.args.Devices) == 0 {
-		return cmp.Or(f.all.Alarms(visit), f.ctx.Err())
+		scanErr := f.all.Alarms(visit)
+		return cmp.Or(scanErr, f.ctx.Err())
 	}
 	for _, device := range f.args.Devices {
 		p := history.Place{State: f.all.State, Shard: f.all.Shard, Tenant: f.all.Tenant, Device: device}

@@ -38,11 +38,14 @@ func (s *Service) sampleSeries(ctx context.Context, _ owner.Here, d *fleetseries
 		return part, err
 	}
 	defer done()
-	for i := 0; i < len(d.IDs) && err == nil && !stored.isEmpty(); i++ {
+	for i := 0; i < len(d.IDs) && !stored.isEmpty(); i++ {
 		stored.place.Device = d.IDs[i]
 		err = stored.sampleDevice(ctx, &part)
+		if err != nil {
+			return part, err
+		}
 	}
-	return part, err
+	return part, nil
 }
 
 // sampleDevice adds the series of the device in m.place to the part.

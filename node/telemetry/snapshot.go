@@ -29,7 +29,8 @@ func onSnapshot[A, R any](read func(*Service, context.Context, owner.Here, *A) (
 			return result, err
 		}
 		result, err = read(&in, ctx, at, a)
-		return result, cmp.Or(err, in.frozen.Close())
+		closeErr := in.frozen.Close()
+		return result, cmp.Or(err, closeErr)
 	}
 }
 

@@ -186,7 +186,9 @@ func (s *Service) seriesTable(ctx context.Context, _ owner.Here, a *tableArgs) (
 		return m.part, err
 	}
 	m.part.Series = m.columns.list
-	return m.part, cmp.Or(m.columns.settleUnits(ctx, &p, m.shapes, a.From, a.To), m.columns.settleUnits(ctx, &p, m.shapes, 0, series.MaxTime+1))
+	rangeErr := m.columns.settleUnits(ctx, &p, m.shapes, a.From, a.To)
+	historyErr := m.columns.settleUnits(ctx, &p, m.shapes, 0, series.MaxTime+1)
+	return m.part, cmp.Or(rangeErr, historyErr)
 }
 
 // matrix builds one part of a series table from a device's measurements.

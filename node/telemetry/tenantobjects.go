@@ -37,7 +37,8 @@ func objectsOfTenant(state history.State, shard ids.Shard, tenant string) (objec
 		if other == "" {
 			break
 		}
-		if err = cmp.Or(err, appendIDs(&foreign, wire.ClassOwned, wire.OwnedPrefix(other, wire.ClassObject))); err != nil {
+		scanErr := appendIDs(&foreign, wire.ClassOwned, wire.OwnedPrefix(other, wire.ClassObject))
+		if err = cmp.Or(err, scanErr); err != nil {
 			break
 		}
 	}

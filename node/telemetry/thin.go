@@ -30,7 +30,8 @@ func (s *Service) thinShard(ctx context.Context, at owner.Here) error {
 	for _, name := range slices.Sorted(maps.Keys(tenants)) {
 		in := s.In(name)
 		kept := in.kept()
-		failed = cmp.Or(failed, in.thin(ctx, at, tenants[name], &kept))
+		thinErr := in.thin(ctx, at, tenants[name], &kept)
+		failed = cmp.Or(failed, thinErr)
 		for _, r := range kept.Rules {
 			if r.Source == 0 || r.Data&Measurements == 0 || s.Env.Shards.OfObject(r.Source) != at.Shard() {
 				continue
@@ -61,8 +62,11 @@ func (s *Service) thin(ctx context.Context, at owner.Here, tenant series.Tenant,
 		return err
 	}
 	done, err := s.loadThinned(at.Shard(), tenant)
+	if err != nil {
+		return err
+	}
 	maps.DeleteFunc(done, func(b series.Bucket, _ uint64) bool { return b < first })
-	for b := first; err == nil && b <= last && b.Start() < hiddenBefore(kept, AllData); b++ {
+	for b := first; b <= last && b.Start() < hiddenBefore(kept, AllData); b++ {
 		if !kept.needsThinning(b) || done[b] == kept.fingerprint(b) {
 			continue
 		}
@@ -75,12 +79,16 @@ func (s *Service) thin(ctx context.Context, at owner.Here, tenant series.Tenant,
 		err = s.thinBucket(ctx, at, &all, b, after, func(last ids.Object) error {
 			return maintenance.Checkpoint(ctx, binary.BigEndian.AppendUint64(prefix, uint64(last)))
 		})
-		if err == nil {
-			done[b] = kept.fingerprint(b)
-			err = s.saveThinned(ctx, at, tenant, done)
+		if err != nil {
+			return err
+		}
+		done[b] = kept.fingerprint(b)
+		err = s.saveThinned(ctx, at, tenant, done)
+		if err != nil {
+			return err
 		}
 	}
-	return err
+	return nil
 }
 
 // needsThinning reports whether a time bucket has passed a general cutoff, and stays only because of a specific rule.

@@ -81,7 +81,8 @@ func (s *Service) sweepTimeline(ctx context.Context, at owner.Here) error {
 			}
 			return next == nil
 		})
-		err = cmp.Or(err, s.deleteStaleEntries(ctx, at, entries))
+		deleteErr := s.deleteStaleEntries(ctx, at, entries)
+		err = cmp.Or(err, deleteErr)
 		if err != nil || next == nil {
 			return err
 		}

@@ -76,7 +76,8 @@ func (d *Directory) Add(ctx context.Context, source Source) (r Received, err err
 		}
 		return writes.start(func(context.Context) error { return writeBytes(path, packed) })
 	}}.Receive(from)
-	if err = cmp.Or(err, writes.wait()); err != nil {
+	writeErr := writes.wait()
+	if err = cmp.Or(err, writeErr); err != nil {
 		return r, err
 	}
 	if err := mayFollow(before, r.Manifest); err != nil {

@@ -113,16 +113,22 @@ func (s *session) suspect(ctx context.Context, packs []*pack) {
 func (c *checker) checkFirst(ctx context.Context, packs []*pack, share int64) (n int, err error) {
 	// An intact pack with a wrong ETag shows that this store's ETags are not MD5 sums, as with some kinds of encryption.
 	suspects := selectPacks(packs, func(p *pack) bool { return p.wrongETag })
-	for ok := false; !ok && err == nil && len(suspects) > 0; suspects = suspects[1:] {
+	for ok := false; !ok && len(suspects) > 0; suspects = suspects[1:] {
 		ok, err = c.check(ctx, suspects[:1])
+		if err != nil {
+			return 0, err
+		}
 	}
-	for ok := false; !ok && err == nil && n < len(packs); {
+	for ok := false; !ok && n < len(packs); {
 		for size := int64(0); size < share && n < len(packs); n++ {
 			size += packs[n].size
 		}
 		ok, err = c.check(ctx, packs[:n])
+		if err != nil {
+			return n, err
+		}
 	}
-	return n, err
+	return n, nil
 }
 
 func (l packedLocation) Inspect(ctx context.Context, verify bool, report Report) error {

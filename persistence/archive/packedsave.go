@@ -140,7 +140,8 @@ func (s *session) receive(ctx context.Context, source Source, before *Manifest, 
 		added.Add(id)
 		return packer.add(id, packed)
 	}}.Receive(from)
-	return r, cmp.Or(err, packer.finish())
+	finishErr := packer.finish()
+	return r, cmp.Or(err, finishErr)
 }
 
 var errOvertaken = errors.New("stored data that the backup needs was deleted, archived or found damaged while the backup was running; " +

@@ -166,7 +166,8 @@ func readStartRecords(db *pebble.DB, hasReplicas bool) error {
 			read += len(key) + len(value)
 			return read < maxStartBytes
 		})
-		err = cmp.Or(err, it.Close())
+		closeErr := it.Close()
+		err = cmp.Or(err, closeErr)
 		if err != nil {
 			return err
 		}

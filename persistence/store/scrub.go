@@ -64,7 +64,8 @@ func (s *Store) VerifyFiles(position uint64, step func(ScrubProgress) error) err
 		progress.Found = append(progress.Found, d.String())
 	}
 	s.updateFindings()
-	return cmp.Or(firstErr, err, step(progress))
+	stepErr := step(progress)
+	return cmp.Or(firstErr, err, stepErr)
 }
 
 // verifyRecordFiles checks the manifest and the logs of the open store. They change while they are read, so a

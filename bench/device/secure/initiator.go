@@ -80,7 +80,7 @@ func (i *Initiator) appendRecord(dst []byte, t dtlsrec.ContentType, content []by
 // If the session was resumed, the caller must send its LastFlight.
 func (i *Initiator) Handle(datagram []byte) (session *Link, newFlight bool, err error) {
 	before := i.sent
-	for len(datagram) > 0 && session == nil && err == nil {
+	for len(datagram) > 0 && session == nil {
 		h, fragment, rest, malformed := dtlsrec.ParseHeader(datagram, 0)
 		if malformed != nil {
 			break
@@ -94,6 +94,9 @@ func (i *Initiator) Handle(datagram []byte) (session *Link, newFlight bool, err 
 			err = i.takeMessages(fragment)
 		}
 		datagram = rest
+		if err != nil {
+			break
+		}
 	}
 	return session, i.sent != before, err
 }
@@ -107,7 +110,7 @@ func refusal(alert []byte) error {
 
 // takeMessages handles the handshake messages of one record of epoch 0.
 func (i *Initiator) takeMessages(record []byte) (err error) {
-	for len(record) > 0 && i.link == nil && err == nil {
+	for len(record) > 0 && i.link == nil {
 		h, body, rest, malformed := dtlsrec.ParseHandshake(record)
 		if malformed != nil {
 			return nil
@@ -119,8 +122,11 @@ func (i *Initiator) takeMessages(record []byte) (err error) {
 			err = i.takeFragment(h, body)
 		}
 		record = rest
+		if err != nil {
+			return err
+		}
 	}
-	return err
+	return nil
 }
 
 // takeFragment adds what a fragment has beyond those before it, and handles the message once it is whole.

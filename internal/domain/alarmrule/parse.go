@@ -213,7 +213,9 @@ func (d *Definition) check() error {
 		{"text", placeholder.MatchString(fillText(d.Text, "", "", "")), "must not contain placeholders other than {value}, {limit} and {path}"},
 	})
 	for i := range d.Levels {
-		err = cmp.Or(err, d.checkLevel(i))
+		if err == nil {
+			err = d.checkLevel(i)
+		}
 	}
 	return err
 }

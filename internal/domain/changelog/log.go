@@ -68,7 +68,7 @@ func (l Log) Delete(b *wire.Batch) { deleteTenant(b, wire.ClassChange, l.Tenant)
 // Tenants returns the tenants that have a change log in the given shard.
 func Tenants(s State, shard ids.Shard) (tenants []string, err error) {
 	var from []byte
-	for found := true; found && err == nil; {
+	for found := true; found; {
 		found = false
 		err = s.Scan(shard, wire.ClassChange, from, nil, false, func(key, _ []byte) bool {
 			tenant, _, _ := bytes.Cut(key, []byte{0})
@@ -79,6 +79,9 @@ func Tenants(s State, shard ids.Shard) (tenants []string, err error) {
 		if found {
 			from = wire.PrefixEnd(prefix(tenants[len(tenants)-1]))
 		}
+		if err != nil {
+			return tenants, err
+		}
 	}
-	return tenants, err
+	return tenants, nil
 }

@@ -29,7 +29,8 @@ func (s *Subject) LogMeasurement(b *wire.Batch, shape *series.Shape, p *series.P
 func ParseMeasurement(c *Change) (k series.Key, shape series.Shape, row series.Row, err error) {
 	f := wire.NewFields(c.Body)
 	k = readKey(c, &f)
-	err = cmp.Or(series.ParseRow(f.Rest(), &row), f.Err())
+	parseErr := series.ParseRow(f.Rest(), &row)
+	err = cmp.Or(parseErr, f.Err())
 	if err == nil {
 		shape, err = series.ParseShape(row.Inline)
 	}

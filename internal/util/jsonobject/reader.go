@@ -67,7 +67,9 @@ func (r *Reader) finish() error {
 
 // Fail records an error for the named field, unless an earlier error has been recorded.
 func (r *Reader) Fail(name, format string, args ...any) {
-	r.err = cmp.Or(r.err, Invalid(r.path+name, format, args...))
+	if r.err == nil {
+		r.err = Invalid(r.path+name, format, args...)
+	}
 }
 
 // FailWithin is like Fail for a field that another parser has read. The paths of its faults are relative to the field.
@@ -178,7 +180,8 @@ func (r *Reader) Object(name string, raw json.RawMessage, read func(*Reader)) {
 	}
 	inner := Reader{path: r.path + name + ".", Members: members}
 	read(&inner)
-	r.err = cmp.Or(r.err, inner.finish())
+	innerErr := inner.finish()
+	r.err = cmp.Or(r.err, innerErr)
 }
 
 // Merge reads the named nested object into the existing value *into, so that only the fields present in

@@ -57,9 +57,11 @@ func (p *Pass) Run(ctx context.Context, work func(context.Context) error) error 
 	ctx = context.WithValue(ctx, passKey{}, p)
 	err := work(ctx)
 	if p.isStored && ctx.Err() == nil {
-		err = cmp.Or(err, p.Save(ctx, nil))
+		saveErr := p.Save(ctx, nil)
+		err = cmp.Or(err, saveErr)
 	}
-	return cmp.Or(err, Pause(ctx))
+	pauseErr := Pause(ctx)
+	return cmp.Or(err, pauseErr)
 }
 
 // Position returns the position at which an earlier pass was interrupted, or nil if the pass in ctx starts from

@@ -118,7 +118,8 @@ func reviewReports(s *session, changes []*change) error {
 		}
 		for _, f := range c.wanted.refs.filters {
 			search, resolved, err := s.resolve(f.text)
-			if err = cmp.Or(err, reports.CheckResolved(&search, resolved)); err != nil {
+			groupErr := reports.CheckResolved(&search, resolved)
+			if err = cmp.Or(err, groupErr); err != nil {
 				s.report(c.wanted, invalid(f.field, "%v", err))
 			}
 		}

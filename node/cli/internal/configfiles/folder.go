@@ -16,7 +16,10 @@ import (
 // listFiles returns the paths of all files below a folder, except for hidden ones. It follows symbolic links.
 func listFiles(root fs.FS, dir string) (files []string, err error) {
 	entries, err := fs.ReadDir(root, dir)
-	for i := 0; i < len(entries) && err == nil; i++ {
+	if err != nil {
+		return files, err
+	}
+	for i := range entries {
 		if strings.HasPrefix(entries[i].Name(), ".") {
 			continue
 		}
@@ -29,8 +32,11 @@ func listFiles(root fs.FS, dir string) (files []string, err error) {
 			err = fmt.Errorf("the symbolic link %s must have a relative path to something within the folder", found[0])
 		}
 		files = append(files, found...)
+		if err != nil {
+			return files, err
+		}
 	}
-	return files, err
+	return files, nil
 }
 
 func hasExtension(file string, extensions ...string) bool {

@@ -32,7 +32,10 @@ func prepareProfile(s *session, wanted, _ *item) error {
 	}
 	body, err := wanted.kind.canonical(toObject(profile))
 	wanted.body = body
-	return cmp.Or(checkProfile(profile), err)
+	if err := checkProfile(profile); err != nil {
+		return err
+	}
+	return err
 }
 
 // parseSetting parses one value of a profile. The paths of its fields begin with prefix.

@@ -56,7 +56,9 @@ func reviewRules(s *session, changes []*change) error {
 		}
 		rule := parseRule(c.wanted)
 		types := s.typeSet()
-		if err := cmp.Or(alarmrules.CheckPath(&rule, types.Registry(), types), alarmrules.CheckLimits(&rule, rules)); err != nil {
+		pathErr := alarmrules.CheckPath(&rule, types.Registry(), types)
+		limitErr := alarmrules.CheckLimits(&rule, rules)
+		if err := cmp.Or(pathErr, limitErr); err != nil {
 			s.report(c.wanted, fieldError{"path", err})
 		}
 		rules[rule.Name] = rule

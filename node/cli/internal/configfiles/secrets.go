@@ -146,7 +146,10 @@ func (s *session) expandSecrets(it *item, o, stored object, path string, secrets
 	if address := textOf(o["url"]); address != "" {
 		o["url"], err = s.expandVisible(it, path+"url", address, []string{textOf(stored["url"])})
 	}
-	for i := 0; i < len(secrets) && err == nil; i++ {
+	if err != nil {
+		return err
+	}
+	for i := range secrets {
 		field := secrets[i]
 		if o[field] == nil {
 			continue
@@ -157,8 +160,11 @@ func (s *session) expandSecrets(it *item, o, stored object, path string, secrets
 			delete(o, field)
 			err = s.keepStored(it, path+field, unset, stored[field] != nil && stored["type"] == o["type"] && stored["url"] == o["url"])
 		}
+		if err != nil {
+			return err
+		}
 	}
-	return err
+	return nil
 }
 
 // secretHeader matches the names of headers that usually carry credentials.
@@ -171,7 +177,9 @@ func (s *session) expandSecret(it *item, field string, value any) (expanded any,
 	expand := func(field string, value any, isSecret bool) string {
 		text := fmt.Sprint(cmp.Or(value, any("")))
 		variables := len(variablesIn(text))
-		err = cmp.Or(err, checkScalar(field, value))
+		if err == nil {
+			err = checkScalar(field, value)
+		}
 		switch {
 		case err != nil:
 		case strings.ContainsRune(text, '\u00a0'): // nobody could see it in the stored secret

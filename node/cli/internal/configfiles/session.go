@@ -88,12 +88,18 @@ func (k *kind) pathOf(name string) string { return k.path + "/" + url.PathEscape
 // loadDetails reads the items of a kind whose list has only summaries.
 func loadDetails(s *session, k *kind) ([]object, error) {
 	all, err := s.list(k.path, k.list, nil)
-	for i := 0; i < len(all) && err == nil; i++ {
+	if err != nil {
+		return all, err
+	}
+	for i := range all {
 		var text json.RawMessage
 		err = s.get(k.pathOf(textOf(all[i]["name"])), &text)
 		all[i] = toObject(text)
+		if err != nil {
+			return all, err
+		}
 	}
-	return all, err
+	return all, nil
 }
 
 // load reads the server's items of a kind into s.stored.

@@ -43,7 +43,8 @@ func checkFilter(member, text string) error {
 		return backend.RefuseField(backend.ErrUnprocessable, member, "%s", sentence)
 	}
 	_, err = words.ParseSelection(text)
-	if err := cmp.Or(search.CheckFreeWords(text), err); err != nil {
+	wordErr := search.CheckFreeWords(text)
+	if err := cmp.Or(wordErr, err); err != nil {
 		return invalid(member, "%v", err)
 	}
 	return nil

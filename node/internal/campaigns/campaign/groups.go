@@ -45,10 +45,13 @@ func (p Pins) Search(filter string) (search words.Search, err error) {
 // first error.
 func (p Pins) Searches(filters []string) (searches []words.Search, err error) {
 	searches = make([]words.Search, len(filters))
-	for i := 0; i < len(filters) && err == nil; i++ {
+	for i := range filters {
 		searches[i], err = p.Search(filters[i])
+		if err != nil {
+			return searches, err
+		}
 	}
-	return searches, err
+	return searches, nil
 }
 
 // CurrentFilter updates the group names in a campaign's search filter after groups have been renamed. It

@@ -18,7 +18,31 @@ import (
 
 // check validates the whole plan and returns the first error that it finds.
 func (p *Plan) check() error {
-	return cmp.Or(p.checkTexts(), p.checkChange(), p.Targets.check(), checkFilter("requires", p.Requires), p.Canary.check(), p.checkWaves(), p.checkWaits(), p.checkAlarms(), p.checkRules())
+	if err := p.checkTexts(); err != nil {
+		return err
+	}
+	if err := p.checkChange(); err != nil {
+		return err
+	}
+	if err := p.Targets.check(); err != nil {
+		return err
+	}
+	if err := checkFilter("requires", p.Requires); err != nil {
+		return err
+	}
+	if err := p.Canary.check(); err != nil {
+		return err
+	}
+	if err := p.checkWaves(); err != nil {
+		return err
+	}
+	if err := p.checkWaits(); err != nil {
+		return err
+	}
+	if err := p.checkAlarms(); err != nil {
+		return err
+	}
+	return p.checkRules()
 }
 
 func checkRange[T int | int64 | float64 | Duration](member string, value, least, most T) error {
@@ -132,7 +156,9 @@ func (p *Plan) checkWaves() error {
 			return invalid(member+".percent", "%v must be greater than the preceding %v, because percentages are cumulative, as in 10, 50, 100", w.Percent, share)
 		}
 		share = max(share, w.Percent)
-		if err := cmp.Or(checkFilter(member+".filter", w.Filter), checkChoice(member+".gate", cmp.Or(w.Gate, Auto), Manual, Auto)); err != nil {
+		filterErr := checkFilter(member+".filter", w.Filter)
+		gateErr := checkChoice(member+".gate", cmp.Or(w.Gate, Auto), Manual, Auto)
+		if err := cmp.Or(filterErr, gateErr); err != nil {
 			return err
 		}
 	}
@@ -176,16 +202,28 @@ func (p *Plan) checkRules() error {
 	if !p.End.IsZero() && !p.End.After(p.Start) {
 		return invalid("end", "must be later than the start time")
 	}
-	return cmp.Or(
-		checkRange("stop.percent", p.Stop.Percent, 0, 100),
-		checkRange("stop.least", p.Stop.Least, 1, MaxLimit),
-		checkRange("limits.startsPerMinute", p.Limits.StartsPerMinute, 1, MaxLimit),
-		checkRange("limits.running", p.Limits.Running, 1, MaxLimit),
-		checkRange("limits.perCell", p.Limits.PerCell, 0, MaxLimit),
-		checkRange("limits.bytesPerSecond", p.Limits.BytesPerSecond, 0, MaxBytesPerSecond),
-		checkRange("limits.unheard", p.Limits.Unheard, 1, MaxLimit),
-		p.Window.check(),
-	)
+	if err := checkRange("stop.percent", p.Stop.Percent, 0, 100); err != nil {
+		return err
+	}
+	if err := checkRange("stop.least", p.Stop.Least, 1, MaxLimit); err != nil {
+		return err
+	}
+	if err := checkRange("limits.startsPerMinute", p.Limits.StartsPerMinute, 1, MaxLimit); err != nil {
+		return err
+	}
+	if err := checkRange("limits.running", p.Limits.Running, 1, MaxLimit); err != nil {
+		return err
+	}
+	if err := checkRange("limits.perCell", p.Limits.PerCell, 0, MaxLimit); err != nil {
+		return err
+	}
+	if err := checkRange("limits.bytesPerSecond", p.Limits.BytesPerSecond, 0, MaxBytesPerSecond); err != nil {
+		return err
+	}
+	if err := checkRange("limits.unheard", p.Limits.Unheard, 1, MaxLimit); err != nil {
+		return err
+	}
+	return p.Window.check()
 }
 
 // CheckLevel returns an error if the plan uses a feature that is not available at the given format

@@ -51,7 +51,12 @@ func (p Plan) Changed(body []byte, started bool) (Plan, error) {
 	case err != nil:
 	case started:
 		next, err = p.withRulesOf(&next)
-		err = cmp.Or(err, next.checkTexts(), next.checkRules())
+		if err == nil {
+			err = next.checkTexts()
+		}
+		if err == nil {
+			err = next.checkRules()
+		}
 	default:
 		err = next.check()
 	}

@@ -148,7 +148,10 @@ func (s *Service) changeCourse(ctx context.Context, at owner.Here, a *courseChan
 	err = s.WriteJobs(ctx, at, func(now time.Time) (_ []*jobs.Job, err error) {
 		j, err = s.Campaigns().read(s.Env.State, a.Job)
 		if err == nil {
-			err = cmp.Or(s.followParents(j, a.Action), a.pinGroups(j.Campaign, groups), a.apply(now, j, s.Env.FormatLevel()))
+			parentErr := s.followParents(j, a.Action)
+			groupErr := a.pinGroups(j.Campaign, groups)
+			applyErr := a.apply(now, j, s.Env.FormatLevel())
+			err = cmp.Or(parentErr, groupErr, applyErr)
 		}
 		if err == nil && a.Action == setPlan {
 			s.RememberSecrets(j)
@@ -218,7 +221,9 @@ func (c Campaigns) change(ctx context.Context, id int64, a courseChange) (campai
 // (by) is nil, prepare is a dry run and stores nothing.
 func (c Campaigns) prepare(ctx context.Context, by *access.Principal, p *campaign.Plan, draft *campaign.Course) (prototype json.RawMessage, err error) {
 	p.ResolveDefaults(c.s.Env.FormatLevel())
-	if err := cmp.Or(p.CheckLevel(c.s.Env.FormatLevel()), c.s.checkFilters(append(p.Filters(nil), p.Targets.Filter)...)); err != nil {
+	levelErr := p.CheckLevel(c.s.Env.FormatLevel())
+	filterErr := c.s.checkFilters(append(p.Filters(nil), p.Targets.Filter)...)
+	if err := cmp.Or(levelErr, filterErr); err != nil {
 		return nil, err
 	}
 	what := p.Selection()
@@ -230,7 +235,8 @@ func (c Campaigns) prepare(ctx context.Context, by *access.Principal, p *campaig
 	}
 	if err == nil {
 		_, err = c.s.tryGroups(ctx, &campaign.Course{Pins: draft.Pins, GroupNames: draft.GroupNames}, p)
-		err = cmp.Or(c.s.CheckIDs(ctx, what.Devices), err)
+		idErr := c.s.CheckIDs(ctx, what.Devices)
+		err = cmp.Or(idErr, err)
 	}
 	if err != nil {
 		return nil, err

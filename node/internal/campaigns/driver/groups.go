@@ -28,14 +28,20 @@ func (s *Service) groupsFor(ctx context.Context, c *campaign.Course, more ...str
 	if err == nil && slices.ContainsFunc(searches, func(s words.Search) bool { return s.Needs().Has(words.Group) }) {
 		all, err = jobs.LoadGroups(ctx, s.campaignFleet())
 	}
-	for i := 0; i < len(searches) && err == nil; i++ {
+	if err != nil {
+		return all, err
+	}
+	for i := range searches {
 		if searches[i].Pinned == nil {
 			err = all.CheckLevel(&searches[i], s.Env.FormatLevel())
 		}
+		if err != nil {
+			return all, err
+		}
 	}
 	id := c.TargetGroup()
-	if err != nil || id == 0 {
-		return all, err
+	if id == 0 {
+		return all, nil
 	}
 	group, err := s.ReadGroup(ctx, id)
 	if err == nil {

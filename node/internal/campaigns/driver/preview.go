@@ -145,7 +145,7 @@ func (c Campaigns) linkedDevices(ctx context.Context, group ids.Object) (all []i
 	if err != nil {
 		return nil, err
 	}
-	for waiting := []platform.ManagedObject{top}; len(waiting) > 0 && err == nil; waiting = waiting[1:] {
+	for waiting := []platform.ManagedObject{top}; len(waiting) > 0; waiting = waiting[1:] {
 		switch m := &waiting[0]; {
 		case visited[m.ID], m.ID == c.s.Env.Key.Connector(c.s.Tenant):
 		case m.ID != group && m.Has("c8y_IsDevice"):
@@ -158,6 +158,9 @@ func (c Campaigns) linkedDevices(ctx context.Context, group ids.Object) (all []i
 			all = append(all, devices...)
 			waiting = append(waiting, others...)
 			err = failure
+		}
+		if err != nil {
+			break
 		}
 	}
 	slices.Sort(all)
@@ -223,12 +226,18 @@ func (s *Service) factsForPlan(ctx context.Context, at owner.Here, c *campaign.C
 		return facts, err
 	}
 	r, err := s.o.Profiles.Values(s.Tenant, *p.Profile)
-	for i := 0; i < len(facts) && err == nil; i++ {
+	if err != nil {
+		return facts, err
+	}
+	for i := range facts {
 		if facts[i].LwM2M {
 			facts[i].Lacks, err = s.missingInstance(at, facts[i].ID, &r)
 		}
+		if err != nil {
+			return facts, err
+		}
 	}
-	return facts, err
+	return facts, nil
 }
 
 // missingInstance returns the path of the first object instance that the profile revision needs but the

@@ -53,13 +53,19 @@ func collectInto(all *[]ids.Object, wanted func() error) func([]ids.Object) erro
 // devices of the shards that it covers.
 func (c Campaigns) filterByShard(ctx context.Context, s jobs.Selector, text string, pinned words.Groups) error {
 	search, err := searchByID(text)
+	if err != nil {
+		return err
+	}
 	search.Pinned = pinned
-	for shard := ids.Shard(0); err == nil && shard < ids.Shard(c.s.Env.Shards); shard++ {
+	for shard := range ids.Shard(c.s.Env.Shards) {
 		err = s.Search(ctx, func(ctx context.Context, search words.Search, p backend.Page) (backend.Found, error) {
 			return c.s.campaignFleet().FindInShard(ctx, shard, search, p)
 		}, search)
+		if err != nil {
+			return err
+		}
 	}
-	return err
+	return nil
 }
 
 // searchByID parses a search filter into a search that is sorted by device ID and returns no device
@@ -321,8 +327,17 @@ func (s *Service) setCanary(ctx context.Context, at owner.Here, a *jobs.DeviceAr
 func (s *Service) checkFilters(filters ...string) error {
 	level := s.Env.FormatLevel()
 	searches, err := campaign.Pins{}.Searches(filters)
-	for i := 0; i < len(searches) && err == nil; i++ {
-		err = cmp.Or(words.CheckLevel(filters[i], level), backend.CheckValueWords(&searches[i], level, s.Env.ModelOf(s.Tenant)))
+	if err != nil {
+		return err
 	}
-	return err
+	for i := range searches {
+		err = words.CheckLevel(filters[i], level)
+		if err == nil {
+			err = backend.CheckValueWords(&searches[i], level, s.Env.ModelOf(s.Tenant))
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return nil
 }

@@ -229,13 +229,17 @@ func (s Selector) Members(ctx context.Context, group *platform.ManagedObject, vi
 // being stopped, EarlierJob first waits for the stop to finish.
 func (s Selector) EarlierJob(ctx context.Context, id int64, in State) error {
 	parent, err := s.ReadJob(s.State, id)
-	for ; err == nil && parent.Step() == Stopping; parent, err = s.ReadJob(s.State, id) {
+	if err != nil {
+		return err
+	}
+	for parent.Step() == Stopping {
 		if !timing.Sleep(ctx, pageRetryDelay) {
 			return ctx.Err()
 		}
-	}
-	if err != nil {
-		return err
+		parent, err = s.ReadJob(s.State, id)
+		if err != nil {
+			return err
+		}
 	}
 	states := []State{in}
 	if in == Failed && parent.Stop == SelectionFailed { // a restore from a backup has stopped the parent

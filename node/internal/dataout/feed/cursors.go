@@ -35,7 +35,8 @@ func (l *Log) place(ctx context.Context, at owner.Here, a *readerArgs) (Place, e
 		return Place{}, err
 	}
 	p, err := l.loadPlace(at.Shard(), a.ID)
-	return p, cmp.Or(l.Options.Door.Leads(at.Shard()), err)
+	leaderErr := l.Options.Door.Leads(at.Shard())
+	return p, cmp.Or(leaderErr, err)
 }
 
 func (l *Log) loadPlace(shard ids.Shard, id uint64) (Place, error) {
@@ -151,5 +152,6 @@ func (l *Log) end(ctx context.Context, at owner.Here, _ *inShard) (changelog.Cur
 	if err == nil && last.Number == 0 {
 		err = errNoReader
 	}
-	return changelog.Behind(last.Number), cmp.Or(l.Options.Door.Leads(at.Shard()), err)
+	leaderErr := l.Options.Door.Leads(at.Shard())
+	return changelog.Behind(last.Number), cmp.Or(leaderErr, err)
 }

@@ -49,7 +49,9 @@ var outlines = map[changelog.Kinds][]outline{
 // if no such message can match it, if it has a mistaken field name, or if it compares a severity or a
 // status with a value that never occurs.
 func (f Filter) CheckFor(kinds changelog.Kinds) error {
-	if err := cmp.Or(f.checkNames(kinds), f.checkSpelling(kinds)); err != nil {
+	nameErr := f.checkNames(kinds)
+	spellingErr := f.checkSpelling(kinds)
+	if err := cmp.Or(nameErr, spellingErr); err != nil {
 		return err
 	}
 	for _, name := range kinds.Names() {
@@ -118,5 +120,8 @@ func (f Filter) checkSpelling(kinds changelog.Kinds) error {
 		}
 		return fmt.Errorf("%s cannot be %.80s: it must be one of %s", name, unknown, strings.Join(values, ", "))
 	}
-	return cmp.Or(check("severity", knownSeverities), check("status", statuses))
+	if err := check("severity", knownSeverities); err != nil {
+		return err
+	}
+	return check("status", statuses)
 }

@@ -97,7 +97,8 @@ func (l *Log) readLocal(tenant string, shard ids.Shard, q changelog.Query) (chan
 	if errors.Is(err, changelog.ErrNoLog) {
 		err = errNoReader
 	}
-	return page, cmp.Or(l.Options.Door.Leads(shard), err) // if the leadership was lost, the shard's records may be partly deleted
+	leaderErr := l.Options.Door.Leads(shard)
+	return page, cmp.Or(leaderErr, err) // if the leadership was lost, the shard's records may be partly deleted
 }
 
 func (l *Log) readBehindBarrier(ctx context.Context, tenant string, shard ids.Shard, q changelog.Query) (changelog.Page, error) {

@@ -59,7 +59,8 @@ func deviceMembers(dst []byte, c *changelog.Change) object {
 func parseDevice(c *changelog.Change, state *changelog.DeviceState) (*present.Device, error) {
 	registration, err := endpoint.ParseRegistration(state.Registration)
 	d := &present.Device{ID: c.Device.Endpoint(), Record: registration, Presence: state.Presence}
-	return d, cmp.Or(err, d.Contact.Parse(state.Contact))
+	parseErr := d.Contact.Parse(state.Contact)
+	return d, cmp.Or(err, parseErr)
 }
 
 // renderObject returns the CloudEvent type and the JSON data for an inventory change (changelog.Devices)

@@ -48,7 +48,10 @@ func (q *TokenRequest) check() error {
 	case q.ExpiresInMinutes != nil && (*q.ExpiresInMinutes < 1 || *q.ExpiresInMinutes > maxMinutes):
 		return errors.New("expiresInMinutes must specify a duration from 1 minute to 366 days")
 	}
-	return cmp.Or(checkName("subscriber", q.Subscriber), checkName("subscription", q.Subscription))
+	if err := checkName("subscriber", q.Subscriber); err != nil {
+		return err
+	}
+	return checkName("subscription", q.Subscription)
 }
 
 // tokenHeader is the JWT header of every Notifications 2.0 token. A token has the form of a JWT because

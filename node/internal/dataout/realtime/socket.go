@@ -287,12 +287,17 @@ func (k *socket) startPush(clientID string) {
 func (k *socket) push(ctx context.Context, c *client, id clientID) error {
 	holder := rand.Uint64() | 1
 	err := k.edit(ctx, id, edit{Holder: holder})
-	for err == nil {
+	if err != nil {
+		return err
+	}
+	for {
 		var messages [][]byte
 		messages, err = k.poll(ctx, c, id, holder, defaultHold)
 		k.send(messages...)
+		if err != nil {
+			return err
+		}
 	}
-	return err
 }
 
 // answerHeld responds to the /meta/connect request that the socket is holding open, if there is one. The

@@ -59,14 +59,20 @@ func CheckResolved(search *words.Search, resolved words.Groups) error {
 // renamed group. The method is a services.FilterRewriter.
 func (s *Service) RewriteFilters(ctx context.Context, tenant string, rewrite func(filter string) string) error {
 	list, err := listDefinitions(s.o.Group, access.Named(tenant))
-	for i := 0; i < len(list) && err == nil; i++ {
+	if err != nil {
+		return err
+	}
+	for i := range list {
 		d := &list[i]
 		if query := RewriteQuery(d.Record.Query, rewrite); query != d.Record.Query {
 			d.Record.Query = query
 			_, err = kind.Put(ctx, s.o.Group, system.NodeIn(tenant), d.Name, d.Record, d.Revision)
+			if err != nil {
+				return err
+			}
 		}
 	}
-	return err
+	return nil
 }
 
 // Selectors returns the queries of a tenant's reports. It implements coverage.Store.

@@ -143,10 +143,16 @@ func (s *Service) Get(tenant, name string) (Report, error) {
 func (s *Service) List(tenant string) ([]Report, error) {
 	defined, err := listDefinitions(s.o.Group, tenant)
 	list := make([]Report, len(defined))
-	for i := 0; i < len(list) && err == nil; i++ {
-		list[i], err = s.present(&defined[i])
+	if err != nil {
+		return list, err
 	}
-	return list, err
+	for i := range list {
+		list[i], err = s.present(&defined[i])
+		if err != nil {
+			return list, err
+		}
+	}
+	return list, nil
 }
 
 func (s *Service) present(d *definition) (Report, error) {

@@ -58,16 +58,19 @@ func (s *Service) watchDefinitions(ctx context.Context) {
 
 func (s *Service) loadDefinitions() error {
 	tenants, err := s.o.Tenants()
+	if err != nil {
+		return err
+	}
 	var all []definition
-	for i := 0; i < len(tenants) && err == nil; i++ {
-		var list []definition
-		list, err = listDefinitions(s.o.Group, access.Named(tenants[i]))
+	for _, tenant := range tenants {
+		list, err := listDefinitions(s.o.Group, access.Named(tenant))
+		if err != nil {
+			return err
+		}
 		all = append(all, list...)
 	}
-	if err == nil {
-		s.defined.Store(&all)
-	}
-	return err
+	s.defined.Store(&all)
+	return nil
 }
 
 // homeOf returns the shard whose leader sends a report. This spreads the exports over the nodes of a cluster.

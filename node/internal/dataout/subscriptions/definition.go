@@ -155,12 +155,17 @@ func (s *shared) definitionsOf(tenant string) ([]definition, error) {
 // allDefinitions returns the subscriptions of all tenants.
 func (s *shared) allDefinitions() (all []definition, err error) {
 	tenants, err := s.o.Tenants()
-	for i := 0; i < len(tenants) && err == nil; i++ {
-		var list []definition
-		list, err = s.definitionsOf(tenants[i])
-		all = append(all, list...)
+	if err != nil {
+		return all, err
 	}
-	return all, err
+	for _, tenant := range tenants {
+		list, err := s.definitionsOf(tenant)
+		all = append(all, list...)
+		if err != nil {
+			return all, err
+		}
+	}
+	return all, nil
 }
 
 // PauseRestored takes a wire.ClassDefinition record from a backup, and returns its value with the

@@ -170,17 +170,20 @@ func (s *Service) readAllTenantsRules() (*library, error) {
 	}
 	l := &library{mark, map[string]*book{}}
 	tenants, err := s.Tenants()
-	for i := 0; i < len(tenants) && err == nil; i++ {
-		var b *book
-		b, err = s.In(tenants[i]).readRuleSnapshot()
+	if err != nil {
+		return l, err
+	}
+	for i := range tenants {
+		b, err := s.In(tenants[i]).readRuleSnapshot()
 		if b.set != nil {
 			l.books[tenants[i]] = b
 		}
+		if err != nil {
+			return l, err
+		}
 	}
-	if err == nil {
-		s.all.Store(l)
-	}
-	return l, err
+	s.all.Store(l)
+	return l, nil
 }
 
 // newestVersion is the remote call that gets the latest version of a tenant's alarm rules from the leader of

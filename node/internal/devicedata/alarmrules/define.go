@@ -118,7 +118,9 @@ func (s *Service) Create(ctx context.Context, by *access.Principal, members plat
 	if name := record.Rule.Name; err == nil && b.rules[name].Revision != 0 {
 		err = backend.Refuse(backend.ErrConflict, "An alarm rule named %q already exists. Choose another name, or edit the existing rule.", name)
 	}
-	err = cmp.Or(err, b.checkRuleLimits(&record.Rule))
+	if err == nil {
+		err = b.checkRuleLimits(&record.Rule)
+	}
 	if err == nil {
 		err = s.commitAndResetRule(ctx, by, b, record.Rule.Name, ruleKind.Creating(record.Rule.Name, record))
 	}
@@ -134,7 +136,9 @@ func (s *Service) Replace(ctx context.Context, by *access.Principal, name string
 	if err == nil && record.Rule.Name != name {
 		err = backend.RefuseField(backend.ErrUnprocessable, "name", "the rule %q cannot be renamed, because its alarms are identified by its name. Create a new rule instead.", name)
 	}
-	err = cmp.Or(err, b.checkRuleLimits(&record.Rule))
+	if err == nil {
+		err = b.checkRuleLimits(&record.Rule)
+	}
 	if err == nil {
 		record.Created = stored.Record.Created
 		_, err = ruleKind.Put(ctx, s.Group, by, name, record, 0)

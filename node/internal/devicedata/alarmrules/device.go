@@ -254,8 +254,15 @@ func (d *device) load(id ids.Endpoint, contact, registration []byte) bool {
 // The argument from is the device ID at which to start. The iteration stops when visit returns false.
 func (s *Service) eachInScope(ctx context.Context, shard ids.Shard, from ids.Endpoint, r *alarmrule.Rule, visit func(*device) bool) error {
 	all, err := s.newScan(shard, from)
-	for err == nil && all.next != nil {
-		err = cmp.Or(all.chunk(func(d *device) bool { return d.tenant != s.tenant || d.isExempt() || !r.InScope(d) || visit(d) }), ctx.Err())
+	if err != nil {
+		return err
 	}
-	return err
+	for all.next != nil {
+		scanErr := all.chunk(func(d *device) bool { return d.tenant != s.tenant || d.isExempt() || !r.InScope(d) || visit(d) })
+		err = cmp.Or(scanErr, ctx.Err())
+		if err != nil {
+			return err
+		}
+	}
+	return nil
 }

@@ -71,7 +71,8 @@ func (s *Service) decideFloods(ctx context.Context, at owner.Here, b *book, rule
 	}
 	for shard, part := range parts {
 		if len(edits) == 0 && slices.ContainsFunc(rules, func(r *alarmrule.Rule) bool { return part[r.Name] != nil && part[r.Name].Due > 0 }) {
-			err = cmp.Or(err, raiseMethod.Do(ctx, s, raiseArgs{inShard{ids.Shard(shard)}, b.version, known.Add(-floodGrace)}))
+			raiseErr := raiseMethod.Do(ctx, s, raiseArgs{inShard{ids.Shard(shard)}, b.version, known.Add(-floodGrace)})
+			err = cmp.Or(err, raiseErr)
 		}
 	}
 	return err

@@ -37,7 +37,8 @@ func (s *Service) runTenantTasks(ctx context.Context) {
 	for timing.Sleep(ctx, lookEvery) {
 		l, unread := s.readAllTenantsRules()
 		tenants, err := s.Tenants()
-		if cmp.Or(unread, err, s.requireLevel()) != nil { // the sweep logs any failure
+		levelErr := s.requireLevel()
+		if cmp.Or(unread, err, levelErr) != nil { // the sweep logs any failure
 			continue
 		}
 		led := map[string]tenantTaskState{}

@@ -184,7 +184,8 @@ func (p *sweepRun) run(ctx context.Context) error {
 		err = all.chunk(p.visit)
 		worked += time.Since(began)
 		for tenant, sc := range p.scopes {
-			err = cmp.Or(err, p.In(tenant).reviewStaleDevices(ctx, p.at, sc), ctx.Err())
+			reviewErr := p.In(tenant).reviewStaleDevices(ctx, p.at, sc)
+			err = cmp.Or(err, reviewErr, ctx.Err())
 		}
 		if all.next != nil {
 			timing.Sleep(ctx, min(time.Since(began), lookEvery)) // leave half of the core to the devices
@@ -325,7 +326,8 @@ func reviewAll(ctx context.Context, at owner.Here, devices []ids.Endpoint, revie
 			}
 		}
 		for range some {
-			err = cmp.Or(err, owner.Settled(ctx, done, nil))
+			commitErr := owner.Settled(ctx, done, nil)
+			err = cmp.Or(err, commitErr)
 		}
 		if err != nil {
 			return err

@@ -162,11 +162,17 @@ func (c *computation) groupRows(ctx context.Context, emit func(GroupRow, []attri
 		c.sums.add(results.Groups, results.Periods)
 		return nil
 	})
-	for i := 0; i < len(c.rowGroups) && err == nil; i++ {
+	if err != nil {
+		return err
+	}
+	for i := range c.rowGroups {
 		id := c.rowGroups[i]
 		err = c.emitTallies(id.String(), c.groups[id].Name, c.sums.tallies[id], emit)
+		if err != nil {
+			return err
+		}
 	}
-	return err
+	return nil
 }
 
 // summaryRows passes the rows that follow those of groupRows in a file, and that have no ID: the devices that are in
@@ -218,12 +224,15 @@ func (c *computation) eachDevice(ctx context.Context, visit func(*device, *Devic
 		if c.query.SumPeriods {
 			err = c.sumPeriods(ctx, block, all)
 		}
-		for i := 0; i < len(block) && err == nil; i++ {
-			c.addToWhole(all[i].Periods)
-			err = visit(&block[i], &all[i])
-		}
 		if err != nil {
 			return err
+		}
+		for i := range block {
+			c.addToWhole(all[i].Periods)
+			err = visit(&block[i], &all[i])
+			if err != nil {
+				return err
+			}
 		}
 	}
 	return nil
@@ -274,10 +283,13 @@ func (c *computation) readBlock(ctx context.Context, block []device, plan *meter
 	perCall := min(MaxDevicesPerCall, MaxResultsPerCall/len(c.tallies))
 	err := c.callShards(ctx, list, perCall, c.limits.callsAtOnce, func(ctx context.Context, d fleetseries.Devices) error {
 		part, err := c.readPart(ctx, d, plan, read)
-		for i := 0; i < len(d.IDs) && err == nil; i++ {
+		if err != nil {
+			return err
+		}
+		for i := range d.IDs {
 			results[index[d.IDs[i]]] = part.Devices[i]
 		}
-		return err
+		return nil
 	})
 	for i := range results {
 		c.flagUnpaired(&results[i])

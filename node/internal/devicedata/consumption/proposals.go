@@ -120,10 +120,16 @@ func (s *Service) sampleDevices(ctx context.Context, selected Devices) (sample [
 	find := func(p backend.Page) (backend.Found, error) { return s.Finder.Find(ctx, search, p) }
 	found, err := findCompletely(ctx, find, backend.Page{Size: SampledDevices})
 	sample = make([]ids.Object, len(found.Devices))
-	for i := 0; i < len(sample) && err == nil; i++ {
-		sample[i], err = ids.ParseObject(found.Devices[i].ID)
+	if err != nil {
+		return sample, found.Count.Total, err
 	}
-	return sample, found.Count.Total, err
+	for i := range sample {
+		sample[i], err = ids.ParseObject(found.Devices[i].ID)
+		if err != nil {
+			return sample, found.Count.Total, err
+		}
+	}
+	return sample, found.Count.Total, nil
 }
 
 // sample asks the leaders of the devices' shards for samples, and merges them.

@@ -115,12 +115,18 @@ func (s *Service) selectDevice(ctx context.Context, search words.Search, id ids.
 func (s *selection) addPages(ctx context.Context, find findFunc) error {
 	for page := (backend.Page{Size: platform.MaxPageSize}); ; {
 		found, err := findCompletely(ctx, find, page)
-		for i := 0; i < len(found.Devices) && err == nil; i++ {
+		if err != nil {
+			return err
+		}
+		for i := range found.Devices {
 			err = s.add(&found.Devices[i])
+			if err != nil {
+				return err
+			}
 		}
 		page.Cursor = found.Cursor
-		if err != nil || page.Cursor == "" {
-			return err
+		if page.Cursor == "" {
+			return nil
 		}
 	}
 }

@@ -254,10 +254,16 @@ func (b *chartBuilder) readAll(ctx context.Context) (all Part, err error) {
 		defer mu.Unlock()
 		return part, all.CountRead(part.Read)
 	})
-	for i := 0; i < len(parts) && err == nil; i++ {
-		err = all.merge(&parts[i], &b.request)
+	if err != nil {
+		return all, err
 	}
-	return all, err
+	for i := range parts {
+		err = all.merge(&parts[i], &b.request)
+		if err != nil {
+			return all, err
+		}
+	}
+	return all, nil
 }
 
 // chooseUnit picks the unit that the chart shows, and returns the aggregated values (Band) for that unit, or

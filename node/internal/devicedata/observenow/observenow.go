@@ -150,15 +150,18 @@ func (s *Service) startObservations(ctx context.Context, at owner.Here) (next ti
 	if waiting {
 		next = time.Now().Add(lagPoll)
 	}
-	for from := []byte{}; len(ready) > 0 && from != nil && err == nil && ctx.Err() == nil; {
+	for from := []byte{}; len(ready) > 0 && from != nil && ctx.Err() == nil; {
 		var devices []ids.Endpoint
 		devices, from, err = s.findListening(at.Shard(), from, ready)
 		for _, id := range devices {
 			_ = at.Post(id, endpoint.Replan{}) // if the node is busy, the device's next check-in does this
 		}
 		timing.Sleep(ctx, time.Duration(len(devices))*pausePerDevice)
+		if err != nil {
+			return next, err
+		}
 	}
-	return next, err
+	return next, nil
 }
 
 // findListening scans up to scanChunk devices of a shard, and returns those that are awake and match one of

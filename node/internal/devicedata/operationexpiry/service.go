@@ -42,10 +42,16 @@ func (s *Service) Expire(ctx context.Context, at owner.Here) error {
 	if err == nil {
 		err = p.examineDeferred(ctx)
 	}
-	for i := 0; i < len(c.periods) && err == nil; i++ {
-		err = p.advance(ctx, &c, i)
+	if err != nil {
+		return err
 	}
-	return err
+	for i := range c.periods {
+		err = p.advance(ctx, &c, i)
+		if err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // pass is the state of one call of Expire.
@@ -101,7 +107,9 @@ func (p *pass) advance(ctx context.Context, c *cursors, i int) error {
 			c.next[i] = id + 1
 		}
 		c.put(&b)
-		if err := cmp.Or(p.at.Commit(ctx, &b), maintenance.Pause(ctx)); err != nil {
+		commitErr := p.at.Commit(ctx, &b)
+		pauseErr := maintenance.Pause(ctx)
+		if err := cmp.Or(commitErr, pauseErr); err != nil {
 			return err
 		}
 	}

@@ -147,7 +147,9 @@ func (w *process) exchange(q *request, limit time.Duration, cancelled func() err
 	seen := progress{limit: limit}
 	var verdict error
 	watch(pollPeriod, func() {
-		verdict = cmp.Or(verdict, cancelled(), seen.checkCPUTime(clock.read()-began))
+		cancelErr := cancelled()
+		cpuErr := seen.checkCPUTime(clock.read() - began)
+		verdict = cmp.Or(verdict, cancelErr, cpuErr)
 		if verdict != nil {
 			w.kill()
 		}

@@ -79,7 +79,7 @@ const readAhead = 128
 // whichever has fewer IDs.
 func (c Candidates) scanIndexed(shard ids.Shard, class wire.Class, rest span, visit func(key, value []byte) bool) (err error) {
 	var ahead []ids.Operation
-	for mustSeek := true; mustSeek && err == nil && rest.low < rest.high; {
+	for mustSeek := true; mustSeek && rest.low < rest.high; {
 		if len(ahead) == 0 {
 			err = c.State.Scan(shard, wire.ClassOperationIndex, c.Group.key(rest.low), c.Group.key(rest.high), rest.reverse, func(key, _ []byte) bool {
 				ahead = append(ahead, idOf(key))
@@ -107,6 +107,9 @@ func (c Candidates) scanIndexed(shard ids.Shard, class wire.Class, rest span, vi
 			mustSeek = len(ahead) == 0 || passed >= maxPassed
 			return !mustSeek
 		})
+		if err != nil {
+			return err
+		}
 	}
-	return err
+	return nil
 }

@@ -92,7 +92,9 @@ func extend(ctx context.Context, env *endpoint.Env, at owner.Here) error {
 			return err
 		}
 		operations.MarkIndexed(&b, last)
-		if err := cmp.Or(at.Commit(ctx, &b), maintenance.Pause(ctx)); err != nil {
+		commitErr := at.Commit(ctx, &b)
+		pauseErr := maintenance.Pause(ctx)
+		if err := cmp.Or(commitErr, pauseErr); err != nil {
 			return err
 		}
 	}

@@ -51,14 +51,20 @@ func (s *Store) eachUser(tenant string, visit func(*access.Principal, access.Dev
 		users = append(users, string(key[len(prefix):]))
 		return true, nil
 	})
-	for i := 0; i < len(users) && err == nil; i++ {
-		var assigned access.DeviceScope
-		assigned, err = s.scopeOf(tenant, users[i])
-		if err == nil {
-			err = visit(&access.Principal{Tenant: tenant, Home: tenant, User: users[i]}, assigned)
+	if err != nil {
+		return err
+	}
+	for _, user := range users {
+		assigned, err := s.scopeOf(tenant, user)
+		if err != nil {
+			return err
+		}
+		err = visit(&access.Principal{Tenant: tenant, Home: tenant, User: user}, assigned)
+		if err != nil {
+			return err
 		}
 	}
-	return err
+	return nil
 }
 
 // scopeOf returns the device groups to which a user is limited. A user without a stored record has no limit.

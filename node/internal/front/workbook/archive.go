@@ -119,7 +119,8 @@ func (r partReader) Read(b []byte) (int, error) {
 	if err != nil && err != io.EOF {
 		return 0, errDamaged
 	}
-	if stopped := cmp.Or(r.charge(n), r.ctx.Err()); stopped != nil {
+	limitErr := r.charge(n)
+	if stopped := cmp.Or(limitErr, r.ctx.Err()); stopped != nil {
 		return 0, stopped
 	}
 	return n, err

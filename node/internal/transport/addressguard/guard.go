@@ -76,12 +76,17 @@ func (g *Guard) checkRequest(id ids.Endpoint, path wire.ReturnPath, datagram []b
 		return
 	}
 	user, err := g.classify(id, holder)
-	for err == nil && user == unknown && holder != 0 && time.Since(since) < creationWait {
+	if err != nil {
+		return
+	}
+	for user == unknown && holder != 0 && time.Since(since) < creationWait {
 		time.Sleep(creationPoll)
 		user, err = g.classify(id, holder)
+		if err != nil {
+			return
+		}
 	}
 	switch {
-	case err != nil:
 	case user != sameTenant:
 		var request coap.Message
 		_ = coap.Parse(datagram, &request) // the server has encoded it

@@ -23,12 +23,13 @@ func (e frameError) Error() string { return string(e) }
 // read passes frames to the relay, and returns when the relay has closed the connection.
 func (c *connection) read() {
 	var err error
-	for isFirst := true; err == nil && c.awaitRoom(); isFirst = false {
+	for isFirst := true; c.awaitRoom(); isFirst = false {
 		var frame []byte
 		frame, err = c.readFrame(isFirst)
-		if err == nil {
-			c.takeFrame(frame)
+		if err != nil {
+			break
 		}
+		c.takeFrame(frame)
 	}
 	c.apply(func(r *relay, now time.Time, out *output) {
 		why, isBadFrame := errors.AsType[frameError](err)

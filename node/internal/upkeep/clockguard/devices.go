@@ -38,9 +38,13 @@ func (s *Service) correctDevices(ctx context.Context, j Jump) (failed error) {
 	door, _ := s.Door()
 	for shard := range ids.Shard(door.Env.Shards) {
 		next := &correctArgs{In: shard, Jump: j}
-		for err := error(nil); next != nil && err == nil && door.YieldToDevices(ctx, 100*time.Millisecond); {
+		for next != nil && door.YieldToDevices(ctx, 100*time.Millisecond) {
+			var err error
 			next, err = correctDeadlines.Call(ctx, s, *next)
-			failed = cmp.Or(failed, err)
+			if err != nil {
+				failed = cmp.Or(failed, err)
+				break
+			}
 		}
 	}
 	return cmp.Or(failed, ctx.Err())

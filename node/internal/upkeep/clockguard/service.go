@@ -90,13 +90,19 @@ func (s *Service) Confirm(ctx context.Context, c Confirmation) error {
 		return err
 	}
 	generation, err := confirmTime.Call(ctx, s, nil, now)
-	for err == nil && s.Guard.current.Load().Generation < generation { // this node's replica may be behind
+	if err != nil {
+		return err
+	}
+	for s.Guard.current.Load().Generation < generation { // this node's replica may be behind
 		if !timing.Sleep(ctx, 10*time.Millisecond) {
 			return ctx.Err()
 		}
 		_, err = s.update()
+		if err != nil {
+			return err
+		}
 	}
-	return err
+	return nil
 }
 
 // check returns an error unless the stated time agrees with the wall clock.
@@ -220,10 +226,12 @@ func (s *Service) redate(ctx context.Context) error {
 	jumps := now.undoneJumps(now.wall)
 	var failed error
 	for _, j := range slices.Backward(jumps) { // each corrects all times from its beginning on
-		failed = cmp.Or(failed, s.correctDevices(ctx, j))
+		correctErr := s.correctDevices(ctx, j)
+		failed = cmp.Or(failed, correctErr)
 	}
 	for _, j := range jumps {
-		if err := cmp.Or(s.Redate(ctx, j), failed); err != nil {
+		redateErr := s.Redate(ctx, j)
+		if err := cmp.Or(redateErr, failed); err != nil {
 			return err
 		}
 		s.Guard.forget(j)

@@ -211,7 +211,8 @@ func describeFlood(cells []string) string {
 // parameter "device", the form also offers to shelve the rule for that device only.
 func showShelveForm(v *web.Visit) (web.View, error) {
 	r, err := alarmRule(v)
-	if err = cmp.Or(v.User.Must(shelveNeeds), err); err != nil {
+	permissionErr := v.User.Must(shelveNeeds)
+	if err = cmp.Or(permissionErr, err); err != nil {
 		return web.View{}, err
 	}
 	scope := forms.Input{Name: "deviceId", Label: "Devices", Type: "radio", Value: v.URL.Query().Get("device")}

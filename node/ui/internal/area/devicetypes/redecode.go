@@ -35,7 +35,8 @@ func redecode(v *web.Visit) (string, error) {
 	from, fromErr := formDay(v, "dateFrom")
 	to, toErr := formDay(v, "dateTo")
 	device, deviceErr := formDevice(v, "onlyDevice")
-	if err := cmp.Or(requireSavedScript(v), fromErr, toErr, deviceErr); err != nil {
+	scriptErr := requireSavedScript(v)
+	if err := cmp.Or(scriptErr, fromErr, toErr, deviceErr); err != nil {
 		return "", err
 	}
 	if !to.IsZero() {

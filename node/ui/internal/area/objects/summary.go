@@ -61,7 +61,9 @@ func loadSummary(v *web.Visit, top *devicepage.Header) *deviceSummary {
 		return nil
 	}
 	s := &deviceSummary{Address: top.Address}
-	if err := cmp.Or(s.addAlarms(v, top.Device), s.addReadings(v, top.Device)); err != nil {
+	alarmsErr := s.addAlarms(v, top.Device)
+	readingsErr := s.addReadings(v, top.Device)
+	if err := cmp.Or(alarmsErr, readingsErr); err != nil {
 		s.Problem = web.AsError(err).Message
 	}
 	return s

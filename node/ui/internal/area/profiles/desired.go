@@ -19,7 +19,9 @@ type desiredPage struct {
 
 func showDesiredState(v *web.Visit, top *devicepage.Header) (web.View, error) {
 	if d := top.Desired; d != nil {
-		if err := cmp.Or(d.AddReceivedTimes(v, top.Device.ID), d.CompareWithProfile(v)); err != nil {
+		timesErr := d.AddReceivedTimes(v, top.Device.ID)
+		compareErr := d.CompareWithProfile(v)
+		if err := cmp.Or(timesErr, compareErr); err != nil {
 			return web.View{}, err
 		}
 	}

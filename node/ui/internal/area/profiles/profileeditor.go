@@ -248,7 +248,8 @@ func (e *profileEditor) values() (list []compare.Setting, err error) {
 			continue
 		}
 		value, wrong := row.parse()
-		wrong = cmp.Or(wrong, row.checkRange(value))
+		rangeErr := row.checkRange(value)
+		wrong = cmp.Or(wrong, rangeErr)
 		if wrong != nil {
 			row.Problem = strings.TrimPrefix(wrong.Error(), "command: ") + "."
 			err = cmp.Or(err,

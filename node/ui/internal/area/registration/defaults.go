@@ -122,11 +122,17 @@ func (p *defaultPage) countDevices(v *web.Visit) {
 	if err == nil {
 		err = v.Get(platform.ObjectsPath+"/count", url.Values{"query": {query}}, &withOwnValue)
 	}
-	// This is not a busy loop, because the API delays each response while it is counting.
-	for err == nil && all.Counting > 0 && v.Context().Err() == nil {
-		all, err = devicesearch.Find(v, "", "", 1)
+	if err != nil {
+		return
 	}
-	if err == nil && all.Count.Exact {
+	// This is not a busy loop, because the API delays each response while it is counting.
+	for all.Counting > 0 && v.Context().Err() == nil {
+		all, err = devicesearch.Find(v, "", "", 1)
+		if err != nil {
+			return
+		}
+	}
+	if all.Count.Exact {
 		p.Affected = words.Count(max(all.Count.Total-withOwnValue, 0), "device")
 		p.Unaffected = words.Number(withOwnValue)
 	}

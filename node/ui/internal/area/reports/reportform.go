@@ -194,8 +194,14 @@ func checkConflicts(v *web.Visit, d *api.Definition, current []forms.Input) erro
 	}
 	query := current[:len(splitQuery(d.Type, d.Query))]
 	err := forms.CheckConflict(v, query...)
-	for i := 0; i < len(current) && err == nil; i++ {
-		err = forms.CheckConflict(v, current[i])
+	if err != nil {
+		return err
 	}
-	return err
+	for i := range current {
+		err = forms.CheckConflict(v, current[i])
+		if err != nil {
+			return err
+		}
+	}
+	return nil
 }

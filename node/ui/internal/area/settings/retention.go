@@ -40,7 +40,8 @@ func showRetention(v *web.Visit) (web.View, error) {
 	var list struct{ RetentionRules []platform.RetentionRule }
 	err := v.Get(platform.RetentionPath, url.Values{"pageSize": {"2000"}}, &list)
 	var defaults platform.RetentionDefaults
-	err = cmp.Or(err, v.Get(platform.RetentionDefaultsPath, nil, &defaults))
+	defaultsErr := v.Get(platform.RetentionDefaultsPath, nil, &defaults)
+	err = cmp.Or(err, defaultsErr)
 	p := retentionPage{
 		Operations: operationsSentence(list.RetentionRules, defaults),
 		Sentence:   retentionSentence(list.RetentionRules), Usual: retention.Days,

@@ -66,10 +66,13 @@ func KeptValues(v *web.Visit, device string) (paths []lwm2m.Path, values []platf
 		return nil, nil, err
 	}
 	paths = make([]lwm2m.Path, len(s.Values))
-	for i := 0; i < len(paths) && err == nil; i++ {
+	for i := range paths {
 		paths[i], err = lwm2m.ParsePath(s.Values[i].Path)
+		if err != nil {
+			return paths, s.Values, err
+		}
 	}
-	return paths, s.Values, err
+	return paths, s.Values, nil
 }
 
 // ReadKeptCommands returns one read command, each on its own line, for every object instance in which any of
