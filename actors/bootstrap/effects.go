@@ -77,6 +77,7 @@ type Result struct {
 	// Read is what was read back, in the order of its coming.
 	Read []lwm2m.Node
 
+	KeptAccount bool // the device has rejected a write to its bootstrap account
 	TookAccount bool // the device has accepted a write to its bootstrap account
 	IsAnswered  bool // the device has answered Bootstrap-Finish, so the result is not a guess; not stored
 }

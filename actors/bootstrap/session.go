@@ -4,9 +4,11 @@ import (
 	"cmp"
 	"fmt"
 	"hash/fnv"
+	"slices"
 	"time"
 
 	"dormouse/actors/internal/conn"
+	"dormouse/codec/coap"
 	"dormouse/codec/exchange"
 	"dormouse/codec/ids"
 	"dormouse/codec/lwm2m"
@@ -192,6 +194,9 @@ func (s *Session) result() *Result {
 		}
 		*list = append(*list, p.Instance())
 	}
+	r.KeptAccount = r.Account != nil && slices.ContainsFunc(r.Refused, func(f Refusal) bool {
+		return f.Method == coap.PUT && f.Path.Object() == objectSecurity && f.Path.Instance() == *r.Account
+	})
 	return r
 }
 

@@ -40,6 +40,7 @@ func (a *account) followKeys(fx *endpoint.Effects) {
 		case result == nil || !result.IsAnswered: // the device may have lost power before it stored the keys
 		case result.Reason == "":
 			r.Bootstrapped(result.TookAccount)
+			r.Delivery.IsRefused = result.KeptAccount && r.Bootstrap.Progress == keyring.Offered
 		default:
 			r.Delivery.IsRefused = true
 		}

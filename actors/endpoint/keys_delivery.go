@@ -41,7 +41,7 @@ func (k keyDelivery) change(fx *Effects, change func(*keyring.Delivery)) {
 // created gives a new operation the full number of requests.
 func (k keyDelivery) created(op *operations.Operation, fx *Effects) {
 	if deliversKeys(op) {
-		k.change(fx, func(d *keyring.Delivery) { *d = keyring.Delivery{} })
+		k.change(fx, func(d *keyring.Delivery) { *d = keyring.Delivery{HasBegun: d.HasBegun} })
 	}
 }
 

@@ -49,7 +49,6 @@ func (r *Ring) Bootstrapped(tookBootstrapKey bool) {
 	if tookBootstrapKey {
 		r.Bootstrap.advance(Offered, Delivered)
 	}
-	r.Delivery.IsRefused = r.Delivery.HasBegun && r.Bootstrap.Progress == Offered
 }
 
 // Step is what the server does next for a delivery.
