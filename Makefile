@@ -209,7 +209,8 @@ upgrade:
 	UPGRADE=yes RELEASES="$(RELEASES)" $(GOTEST) -count=1 -parallel 2 -run '^TestUpgrade(FromRelease|ThroughReleases)$$|^TestStatesBetweenReleases$$|^TestFiltersBetweenReleases$$' -timeout 30m ./node/app
 
 ## lint: Runs `go vet` and gofmt, checks the types in the scripts of the web pages, and
-##   runs staticcheck on the files that are newer than the first release.
+##   runs staticcheck on the files that are newer than the first release. In their source,
+##   it also rejects side effects in the head of an if statement.
 lint: vet
 	@unformatted=$$(gofmt -l $$(git ls-files '*.go')); \
 	if [ -n "$$unformatted" ]; then echo "not gofmt'ed:"; echo "$$unformatted"; exit 1; fi

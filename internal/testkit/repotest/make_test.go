@@ -10,7 +10,7 @@ import (
 func TestHelpListsEveryTarget(t *testing.T) {
 	t.Chdir(root)
 	help := mustRun(t, ".", "make", "help")
-	rules := regexp.MustCompile(`(?m)^([a-z][a-z -]*):`).FindAllStringSubmatch(prose(t, "Makefile")+prose(t, "bench/benchmarks.mk"), -1)
+	rules := regexp.MustCompile(`(?m)^([a-z][a-z0-9 -]*):`).FindAllStringSubmatch(prose(t, "Makefile")+prose(t, "bench/benchmarks.mk"), -1)
 	if len(rules) == 0 {
 		t.Fatal("no target was found")
 	}
