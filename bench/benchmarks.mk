@@ -94,6 +94,8 @@ scenario: build
 ##   the store.
 ## bench-scrub: Scrubs three nodes with an aged store beside 500 Sends per second (15 minutes).
 ##   It takes MB and STORE as bench-transfer does.
+## bench-together: Runs packing, a transfer, a backup and a scrub at once beside 500 Sends per
+##   second. It takes MB and STORE as bench-transfer does.
 ## bench-cold: Restarts and kills nodes on a modelled cloud disk (45 minutes). STORE=folder keeps
 ##   or reuses the store, and ONLY="reads|restart|failover|million" selects parts.
 AGED = $(GO) test ./node/internal/devicedata/agedtest -vet=off -run '^$$' -benchtime 1x -timeout 3h \
@@ -112,6 +114,9 @@ bench-cold:
 		$(AGED) -bench 'Cold/($(ONLY))' -store="$(abspath $(STORE))" -against="$$(realpath "$$against/src")"
 bench-scrub:
 	$(AGED) -bench Scrub -store="$(abspath $(STORE))" $(if $(MB),-megabytes $(MB))
+.PHONY: bench-together
+bench-together:
+	$(AGED) -bench Together -store="$(abspath $(STORE))" $(if $(MB),-megabytes $(MB))
 bench-restore:
 	$(AGED) -bench Restore -store="$(abspath $(STORE))" $(if $(MB),-megabytes $(MB))
 bench-in-step:

@@ -302,7 +302,8 @@ func (a *App) openShell(o Options) (err error) {
 		door.Cluster = others{a}
 	}
 	a.door = owner.NewDoor(door)
-	a.door.WaitsForDisk = func() bool { return a.shell.WaitsForDisk() }
+	a.door.Pacer.Pressure = a.pressure
+	a.door.Pacer.IsTransferring = func() bool { return len(a.engine.Transfers()) > 0 }
 	a.door.Handle(owner.KindProcess, processes{a}.serve)
 	a.door.Handle(owner.KindRefusals, a.serveKnocked)
 	if a.peers != nil {

@@ -12,7 +12,7 @@ import (
 func (a *App) openBackups(Options) error {
 	a.backups = backup.New(backup.Options{
 		Door: a.door, Store: a.store, Ring: a.ring, Level: a.formats.Level, SealChecks: a.readSealCheck, ClusterKeys: a.requiredSealKeys,
-		Propose: a.engine.Propose, Backlog: a.shell.Backlog,
+		Propose: a.engine.Propose,
 	})
 	a.backups.UseHistory(backupHistory{a})
 	a.metrics.Counter("backup_read_bytes_total", "Uncompressed bytes of records that the backups requested from this node have read.",

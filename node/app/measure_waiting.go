@@ -4,8 +4,8 @@ import (
 	"context"
 	"time"
 
-	"dormouse/actors/overload"
 	"dormouse/actors/shell"
+	"dormouse/node/internal/maintenance"
 	"dormouse/node/vitals"
 )
 
@@ -26,13 +26,20 @@ func (a *App) sampleWaitingRoom(ctx context.Context) {
 		case <-next.C:
 			room := a.shell.Waiting()
 			stats := a.shell.Stats()
-			// A new leader reads its routing entries before it queues any datagram, so the backlog counts too.
-			a.store.GiveWay(room.Devices > 0 || a.shell.Backlog() >= overload.ShareTurns || a.shell.WaitsForDisk())
+			a.store.GiveWay(a.pressure() == maintenance.Overloaded)
 			a.vitals.RecordWaiting(time.Now(), vitals.RoomSample{Devices: room.Devices, Longest: room.Longest, Shed: stats.Shed, Expired: stats.Expired})
 		case <-ctx.Done():
 			return
 		}
 	}
+}
+
+// pressure is the signal to which all background work yields.
+func (a *App) pressure() maintenance.Pressure {
+	if a.shell.Waiting().Devices > 0 || a.shell.WaitsForDisk() {
+		return maintenance.Overloaded
+	}
+	return maintenance.PressureOf(a.shell.Backlog())
 }
 
 func (a *App) measureWaitingRoom() {

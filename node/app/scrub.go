@@ -6,13 +6,17 @@ import (
 
 	"dormouse/codec/format"
 	"dormouse/node/backend"
+	"dormouse/node/internal/maintenance"
 	"dormouse/node/internal/upkeep/scrub"
 )
 
 // openScrub creates the service that verifies files and compares replicas.
 func (a *App) openScrub(Options) error {
 	a.scrub = scrub.New(scrub.Options{
-		Dir: a.config.Data, Name: a.name(), Store: a.store, Engine: a.engine, Health: a.health, Log: a.logger, Paced: a.door.RunPaced,
+		Dir: a.config.Data, Name: a.name(), Store: a.store, Engine: a.engine, Health: a.health, Log: a.logger,
+		Paced: func(ctx context.Context, work func(context.Context) error) error {
+			return a.door.Pacer.Run(ctx, maintenance.Scrub, work)
+		},
 		Compares: func() error { return format.Require(a.formats.Level(), format.Seventh, "compare its replicas") },
 		Members: func(ctx context.Context) ([]backend.Node, error) {
 			nodes, err := a.cluster().Nodes(ctx)

@@ -16,7 +16,6 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs"
 
 	"dormouse/actors/client"
-	"dormouse/actors/overload"
 	"dormouse/cluster/shards"
 	"dormouse/codec/format"
 	"dormouse/codec/ids"
@@ -343,14 +342,6 @@ func TestEstimatedTotal(t *testing.T) {
 	} {
 		if got := counted.progress().Total; got != want {
 			t.Errorf("%+v: got %d, want %d", counted, got, want)
-		}
-	}
-}
-
-func TestBackupRestsOnlyWhileDevicesWait(t *testing.T) {
-	for backlog, want := range map[int]time.Duration{restFromBacklog - 1: 0, restFromBacklog: maxStep, overload.PostponeReads: 3 * maxStep} {
-		if got := restAfter(time.Minute, backlog); got != want {
-			t.Errorf("with a backlog of %d: got %v, want %v", backlog, got, want)
 		}
 	}
 }

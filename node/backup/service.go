@@ -12,6 +12,7 @@ import (
 	"dormouse/codec/ids"
 	"dormouse/codec/wire"
 	"dormouse/node/backend"
+	"dormouse/node/internal/maintenance"
 	"dormouse/node/owner"
 	"dormouse/persistence/seal"
 	"dormouse/persistence/store"
@@ -32,7 +33,7 @@ type Options struct {
 	// Propose commits a batch to a shard that this node leads, as shards.Engine does. Without it, every backup reads
 	// all records.
 	Propose func(shard ids.Shard, b *wire.Batch, done func(error))
-	// Backlog returns how many events of devices are waiting. Backups slow down while there are many.
+	// Backlog is not used. Backups yield to devices through the Pacer of the Door.
 	Backlog func() int
 }
 
@@ -169,7 +170,11 @@ func (s *Service) serve(ctx context.Context, c call) (answer []byte, err error) 
 
 // list returns the response to a list step. At the end of the shard, it stores the catalog for the next backup.
 func (s *Service) list(ctx context.Context, r *shardReader, from position) ([]byte, error) {
-	l, err := r.list(from, s.newPause(ctx))
+	var l listing
+	err := s.o.Door.Pacer.Run(ctx, maintenance.Backup, func(ctx context.Context) (err error) {
+		l, err = r.list(from, func() { _ = maintenance.Pause(ctx) }) // Run reports the end of the context
+		return err
+	})
 	if err != nil {
 		return nil, err
 	}
@@ -188,8 +193,11 @@ func (s *Service) list(ctx context.Context, r *shardReader, from position) ([]by
 // pack returns the response to a read step. If the records contradict the catalog, it deletes the catalog, so that
 // the backup's next attempt reads the whole shard.
 func (s *Service) pack(ctx context.Context, r *shardReader, at position) ([]byte, error) {
-	defer s.newPause(ctx)()
-	packed, err := r.pack(at)
+	var packed []byte
+	err := s.o.Door.Pacer.Run(ctx, maintenance.Backup, func(context.Context) (err error) {
+		packed, err = r.pack(at)
+		return err
+	})
 	if errors.Is(err, errStaleCatalog) {
 		s.o.Door.Logger.Error("a backup has found changes that earlier incremental backups may have missed, and will read the whole shard",
 			"shard", int(r.shard), "class", string(at.Class))

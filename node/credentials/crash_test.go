@@ -131,8 +131,8 @@ func TestSweepPausesBetweenClaims(t *testing.T) {
 		}
 		n.env.State = slowScans{n.env.State}
 		pauses := 0
-		p := maintenance.Pass{Pacer: new(maintenance.Pacer), Lag: func() time.Duration { return 0 }, AreDevicesWaiting: func() bool { pauses++; return false }}
-		if err := p.Run(background, func(ctx context.Context) error { return n.Sweep(ctx, n.at(0)) }); err != nil || pauses != 3 {
+		p := maintenance.Pacer{Pressure: func() maintenance.Pressure { pauses++; return maintenance.Calm }}
+		if err := p.Run(background, maintenance.Upkeep, func(ctx context.Context) error { return n.Sweep(ctx, n.at(0)) }); err != nil || pauses != 3 {
 			t.Errorf("it paused %d times: %v", pauses, err)
 		}
 	})

@@ -61,14 +61,11 @@ type Options struct {
 // concurrently.
 type Door struct {
 	Options
-	// WaitsForDisk reports whether devices are waiting for reads of the store. It may be nil, and must be set before the
-	// Door is used.
-	WaitsForDisk func() bool
+	// Pacer paces the node's background work. Its functions may be replaced before the Door is used.
+	Pacer maintenance.Pacer
 
 	targets atomic.Pointer[targets]
 	servers [16]Server // request handlers, indexed by request kind (except KindMethod)
-
-	pacer maintenance.Pacer
 
 	mu      sync.Mutex // guards runners
 	runners []*Runner
@@ -87,7 +84,9 @@ func NewDoor(o Options) *Door {
 	if o.Cluster == nil {
 		o.Cluster = singleNode{}
 	}
-	return &Door{Options: o}
+	d := &Door{Options: o}
+	d.Pacer.Pressure = d.pressureOfBacklog
+	return d
 }
 
 // Open lets the Door run remote procedures ([Method] values) on this node. From then on, other nodes can call

@@ -37,18 +37,14 @@ func (d *Door) NewMaintenance(task maintenance.Task, work func(ctx context.Conte
 // RunPaced calls work with a context in which maintenance.Pause takes its share of the node's time for maintenance. It is
 // for work that has no schedule and stores no position.
 func (d *Door) RunPaced(ctx context.Context, work func(context.Context) error) error {
-	pass := maintenance.Pass{
-		Pacer: &d.pacer, AreDevicesWaiting: d.areDevicesWaiting, Lag: func() time.Duration { return 0 },
-		Save: func(context.Context, []byte) error { return nil },
-	}
-	return pass.Run(ctx, work)
+	return d.Pacer.Run(ctx, maintenance.Upkeep, work)
 }
 
 // newPass prepares a pass of the runner's maintenance task over a shard.
 func (r *Runner) newPass(at Here) (*maintenance.Pass, error) {
 	d := r.door
 	key := []byte(positionPrefix + r.task)
-	pass := &maintenance.Pass{Pacer: &d.pacer, Lag: r.lag, AreDevicesWaiting: d.areDevicesWaiting}
+	pass := &maintenance.Pass{Pacer: &d.Pacer, Lag: r.lag}
 	pass.Save = func(ctx context.Context, position []byte) error {
 		if d.Env.FormatLevel() < format.Sixth {
 			return nil

@@ -4,8 +4,8 @@ import (
 	"context"
 	"time"
 
-	"dormouse/actors/overload"
 	"dormouse/internal/util/timing"
+	"dormouse/node/internal/maintenance"
 )
 
 // yieldStep is the interval at which YieldToDevices checks whether messages are still waiting.
@@ -15,7 +15,7 @@ const yieldStep = 100 * time.Millisecond
 // at most for the given duration, so work that yields between its steps still finishes under lasting load.
 // It returns false if ctx has ended.
 func (d *Door) YieldToDevices(ctx context.Context, atMost time.Duration) bool {
-	for ; atMost > 0 && d.areDevicesWaiting(); atMost -= yieldStep {
+	for ; atMost > 0 && d.Pacer.Pressure() >= maintenance.Waiting; atMost -= yieldStep {
 		if !timing.Sleep(ctx, yieldStep) {
 			return false
 		}
@@ -23,9 +23,10 @@ func (d *Door) YieldToDevices(ctx context.Context, atMost time.Duration) bool {
 	return ctx.Err() == nil
 }
 
-func (d *Door) areDevicesWaiting() bool {
-	if d.WaitsForDisk != nil && d.WaitsForDisk() {
-		return true
+// pressureOfBacklog is the default for the Pressure of the Pacer.
+func (d *Door) pressureOfBacklog() maintenance.Pressure {
+	if d.Env.Backlog == nil {
+		return maintenance.Calm
 	}
-	return d.Env.Backlog != nil && d.Env.Backlog() >= overload.PostponeReads
+	return maintenance.PressureOf(d.Env.Backlog())
 }

@@ -3,18 +3,59 @@ package maintenance
 import (
 	"sync"
 	"time"
+
+	"dormouse/actors/overload"
 )
 
-// After each step, maintenance rests for a multiple of the step's duration.
+// Pressure says how much devices need the node. It is the only signal to which background work yields.
+type Pressure int
+
+// The values of Pressure.
 const (
-	usualRest   = 4
-	busyRest    = 9 // while messages from devices are waiting
-	overdueRest = 1 // for an overdue pass, whether or not devices are waiting
+	Calm       Pressure = iota
+	Busy                // messages of devices are queueing, but are served promptly
+	Waiting             // they are delayed noticeably
+	Overloaded          // they wait in the overload queue or for the disk, so even the store's compactions pause
 )
 
+// busyBacklog is the number of waiting events from which a node counts as Busy.
+const busyBacklog = 32
+
+// PressureOf returns the pressure for the number of events that are waiting in the busiest loop.
+func PressureOf(backlog int) Pressure {
+	switch {
+	case backlog >= overload.ShareTurns:
+		return Overloaded
+	case backlog >= overload.PostponeReads:
+		return Waiting
+	case backlog >= busyBacklog:
+		return Busy
+	}
+	return Calm
+}
+
+// Class is a kind of background work. Transfers between nodes have no class, because they restore lost replicas, and
+// therefore keep their configured rate at any pressure.
+type Class int
+
+// The values of Class.
 const (
-	// OverdueAfter is how long after its due time a pass stops giving way to devices. This makes maintenance
-	// finish under lasting load.
+	Upkeep Class = iota // packing, expiry, thinning and sweeps
+	Backup
+	Scrub
+	classes
+)
+
+// rests says for how many times the duration of a step each class rests after it. No class ever stops completely.
+var rests = [classes][Overloaded + 1]time.Duration{
+	Backup: {Calm: 0, Busy: 1, Waiting: 3, Overloaded: 3},
+	Upkeep: {Calm: 4, Busy: 4, Waiting: 9, Overloaded: 9},
+	Scrub:  {Calm: 4, Busy: 4, Waiting: 19, Overloaded: 19},
+}
+
+const (
+	// OverdueAfter is how long after its due time a pass stops giving way to devices. It then rests only as long as it has
+	// worked, so that it keeps up under lasting load.
 	OverdueAfter = 6 * time.Hour
 	// minStep is how long a pass works before it rests. Shorter steps are added up, so that a pass with nothing to do
 	// does not wait behind the rests of other passes.
@@ -24,25 +65,41 @@ const (
 	maxStep = 100 * time.Millisecond
 )
 
-// Pacer divides a node's time between maintenance and everything else. Its zero value is ready for use, and it
-// is safe for concurrent use.
+// Pacer divides a node's time between devices and the classes of background work. It is safe for concurrent use.
 type Pacer struct {
+	// Pressure returns the current pressure. It must not block.
+	Pressure func() Pressure
+	// IsTransferring reports whether the node is sending or receiving a shard. It may be nil.
+	IsTransferring func() bool
+
 	mu        sync.Mutex
-	restUntil time.Time // the end of the rests of all steps so far
+	restUntil [classes]time.Time // the end of the rests of all steps so far
 }
 
-// charge accounts for a step that has just ended, and returns how long its pass must rest. The rests of
-// concurrent passes follow each other, so more passes do not get more time.
-func (p *Pacer) charge(now time.Time, step, lag time.Duration, areDevicesWaiting bool) time.Duration {
-	factor := time.Duration(usualRest)
+// charge accounts for a step that has just ended, and returns how long its pass must rest. The rests of one class
+// follow each other, so more passes do not get more time, and no class uses up the time of another.
+func (p *Pacer) charge(class Class, now time.Time, step, lag time.Duration) time.Duration {
+	pressure := p.Pressure()
+	if class == Scrub && p.hasOtherWork(now) {
+		pressure = Waiting
+	}
+	factor := rests[class][pressure]
 	if lag >= OverdueAfter {
-		factor = overdueRest
-	} else if areDevicesWaiting {
-		factor = busyRest
+		factor = 1
 	}
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	rest := max(0, p.restUntil.Sub(now)) + factor*min(step, maxStep)
-	p.restUntil = now.Add(rest)
+	rest := max(0, p.restUntil[class].Sub(now)) + factor*min(step, maxStep)
+	p.restUntil[class] = now.Add(rest)
 	return rest
+}
+
+// hasOtherWork reports whether anything is running that comes before the scrub.
+func (p *Pacer) hasOtherWork(now time.Time) bool {
+	if p.IsTransferring != nil && p.IsTransferring() {
+		return true
+	}
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	return now.Sub(p.restUntil[Upkeep]) < maxStep || now.Sub(p.restUntil[Backup]) < maxStep
 }

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"cmp"
 	"context"
+	"runtime"
 	"time"
 
 	"dormouse/internal/util/timing"
@@ -32,14 +33,13 @@ const saveEvery = 5 * time.Second
 // Pass is one run of a task over one shard. It is used by one goroutine at a time.
 type Pass struct {
 	Pacer *Pacer
+	Class Class
 	// From is the stored position of an interrupted pass, or nil.
 	From []byte
 	// Save commits a position. With nil, it deletes the stored position.
 	Save func(ctx context.Context, position []byte) error
 	// Lag returns how far the task is behind its schedule.
 	Lag func() time.Duration
-	// AreDevicesWaiting reports whether messages from devices are waiting to be served.
-	AreDevicesWaiting func() bool
 
 	stepBegan, savedAt time.Time
 	isStored           bool // the shard has a stored position
@@ -64,6 +64,15 @@ func (p *Pass) Run(ctx context.Context, work func(context.Context) error) error 
 	return cmp.Or(err, pauseErr)
 }
 
+// Run calls work as a pass that has no schedule and stores no position.
+func (p *Pacer) Run(ctx context.Context, class Class, work func(context.Context) error) error {
+	pass := Pass{
+		Pacer: p, Class: class, Lag: func() time.Duration { return 0 },
+		Save: func(context.Context, []byte) error { return nil },
+	}
+	return pass.Run(ctx, work)
+}
+
 // Position returns the position at which an earlier pass was interrupted, or nil if the pass in ctx starts from
 // the beginning.
 func Position(ctx context.Context) []byte {
@@ -78,7 +87,8 @@ func Position(ctx context.Context) []byte {
 func Pause(ctx context.Context) error {
 	if p, ok := ctx.Value(passKey{}).(*Pass); ok && time.Since(p.stepBegan) >= minStep {
 		now := time.Now()
-		timing.Sleep(ctx, p.Pacer.charge(now, now.Sub(p.stepBegan), p.Lag(), p.AreDevicesWaiting()))
+		timing.Sleep(ctx, p.Pacer.charge(p.Class, now, now.Sub(p.stepBegan), p.Lag()))
+		runtime.Gosched() // also without a rest, a device need not wait for the end of the time slice
 		p.stepBegan = time.Now()
 	}
 	return ctx.Err()

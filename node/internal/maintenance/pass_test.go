@@ -9,38 +9,48 @@ import (
 	"time"
 )
 
-func TestPassesShareOneBudget(t *testing.T) {
+func TestSharesOfTime(t *testing.T) {
 	for name, tc := range map[string]struct {
-		passes      int
-		isBusy      bool
-		lag         time.Duration
-		least, most int32 // percent of the time
+		passes         []Class // the share of the first one's class is measured
+		pressure       Pressure
+		isTransferring bool
+		lag            time.Duration
+		least, most    int32 // percent of the time
 	}{
-		"alone": {1, false, 0, 19, 21}, "five tasks": {5, false, 0, 20, 26},
-		"devices wait": {1, true, 0, 9, 11}, "overdue under load": {1, true, OverdueAfter, 49, 51},
+		"alone":                   {passes: []Class{Upkeep}, least: 19, most: 21},
+		"five tasks":              {passes: make([]Class, 5), least: 20, most: 26},
+		"devices wait":            {passes: []Class{Upkeep}, pressure: Waiting, least: 9, most: 11},
+		"overdue under load":      {passes: []Class{Upkeep}, pressure: Overloaded, lag: OverdueAfter, least: 49, most: 51},
+		"packing beside the rest": {passes: []Class{Upkeep, Scrub, Backup}, isTransferring: true, least: 19, most: 21},
+		"backup":                  {passes: []Class{Backup}, pressure: PressureOf(busyBacklog - 1), least: 99, most: 100},
+		"backup on a busy node":   {passes: []Class{Backup}, pressure: PressureOf(busyBacklog), least: 49, most: 51},
+		"backup, devices wait":    {passes: []Class{Backup}, pressure: Waiting, least: 24, most: 26},
+		"scrub":                   {passes: []Class{Scrub}, least: 19, most: 21},
+		"scrub beside packing":    {passes: []Class{Scrub, Upkeep}, least: 4, most: 6},
+		"scrub beside a backup":   {passes: []Class{Scrub, Backup}, least: 4, most: 6},
+		"scrub beside a transfer": {passes: []Class{Scrub}, isTransferring: true, least: 4, most: 6},
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			ctx, cancel := context.WithTimeout(t.Context(), 10*time.Second)
 			defer cancel()
-			var (
-				pacer Pacer
-				steps atomic.Int32
-				all   sync.WaitGroup
-			)
-			for range tc.passes {
-				p := &Pass{Pacer: &pacer, Lag: func() time.Duration { return tc.lag }, AreDevicesWaiting: func() bool { return tc.isBusy }}
+			pacer := Pacer{Pressure: func() Pressure { return tc.pressure }, IsTransferring: func() bool { return tc.isTransferring }}
+			var steps [classes]atomic.Int32
+			var all sync.WaitGroup
+			for _, class := range tc.passes {
+				p := &Pass{Pacer: &pacer, Class: class, Lag: func() time.Duration { return tc.lag }}
 				all.Go(func() {
-					_ = p.Run(ctx, func(ctx context.Context) (err error) { // it ends with the context
-						for ; err == nil; err = Pause(ctx) {
+					_ = p.Run(ctx, func(ctx context.Context) error { // it ends with the context
+						for Pause(ctx) == nil {
 							<-time.After(10 * time.Millisecond)
-							steps.Add(1)
+							steps[class].Add(1)
 						}
-						return err
+						return nil
 					})
 				})
 			}
-			if all.Wait(); steps.Load()/10 < tc.least || steps.Load()/10 > tc.most {
-				t.Errorf("%s: maintenance took %d %% of the time", name, steps.Load()/10)
+			all.Wait()
+			if share := steps[tc.passes[0]].Load() / 10; share < tc.least || share > tc.most {
+				t.Errorf("%s: it took %d %% of the time", name, share)
 			}
 		})
 	}
