@@ -5,7 +5,6 @@ import (
 	"encoding/binary"
 	"errors"
 	"fmt"
-	"strings"
 	"time"
 
 	"dormouse/codec/format"
@@ -30,9 +29,6 @@ type transfer struct {
 	asked    time.Time // when the last request ended
 }
 
-// unknownVersionText is part of the error with which the first release rejects protocol version 2. It must never change.
-const unknownVersionText = "shards: malformed frame: a request for a state"
-
 // fetch copies the state of a shard from another node into the staging area. base is the index of the
 // last log entry in the local copy of the state, or 0 if there is no local copy.
 func (e *Engine) fetch(shard ids.Shard, from ids.Node, base uint64) (arrival, error) {
@@ -47,7 +43,7 @@ func (e *Engine) fetch(shard ids.Shard, from ids.Node, base uint64) (arrival, er
 	}
 	t := begin()
 	err := t.ranges(base)
-	if err != nil && strings.Contains(err.Error(), unknownVersionText) {
+	if err != nil && t.id == 0 && e.o.Level() == format.First { // the sender may be the first release, which has no ranges
 		t = begin()
 		err = t.fetchWholeState()
 	}

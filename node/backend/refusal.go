@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
+	"slices"
 	"strings"
 
 	"dormouse/actors/access"
@@ -142,11 +143,15 @@ func Judge(err error) (Verdict, string) {
 	return internalErrorVerdict, internalErrorVerdict.sentence
 }
 
+// accessErrors are the kinds of errors whose text is a whole sentence, but lacks the capital letter and the full stop.
+var accessErrors = []error{access.ErrUnauthorized, access.ErrForbidden, access.ErrThrottled, access.ErrInvalid, access.ErrRecord}
+
 // SentenceOf returns the text of an error for display to a client, without prefixes that name Go packages,
 // such as "access: ".
 func SentenceOf(err error) string {
 	text := errortext.Plain(err.Error())
-	if strings.HasPrefix(err.Error(), "access: ") && text != "" {
+	isAboutAccess := slices.ContainsFunc(accessErrors, func(kind error) bool { return errors.Is(err, kind) })
+	if isAboutAccess && text != "" {
 		return strings.ToUpper(text[:1]) + text[1:] + "."
 	}
 	return text
