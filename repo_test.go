@@ -232,9 +232,9 @@ var homes = []home{
 	{module: "github.com/minio/minio-go/v7", home: []string{"node/internal/upkeep/s3store"}},
 	{module: "github.com/wneessen/go-mail", home: []string{"node/internal/dataout/alarmmail"}},
 	{module: "github.com/tdewolff/minify/v2", home: []string{"node/ui/internal/kit/assets"}},
-	{module: "github.com/pquerna/otp", home: []string{"node/internal/front/logins"}},
-	{module: "github.com/boombuler/barcode", home: []string{"node/internal/front/logins"}},
-	{module: "github.com/ccojocar/zxcvbn-go", home: []string{"node/internal/front/logins"}},
+	{module: "github.com/pquerna/otp", home: []string{"node/internal/logins"}, tests: []string{"node/access", "node/app"}},
+	{module: "github.com/boombuler/barcode", home: []string{"node/internal/logins"}},
+	{module: "github.com/ccojocar/zxcvbn-go", home: []string{"node/internal/logins"}},
 	{module: "github.com/yuin/goldmark", home: []string{"node/internal/front/manual"}},
 	{module: "golang.org/x/term", home: []string{"node/cli", "bench/cli"}},
 	{module: "golang.org/x/crypto", home: []string{"actors/access"}},
@@ -288,7 +288,7 @@ func TestRoomsOfNode(t *testing.T) {
 func TestGroupsOfNodeStayApart(t *testing.T) {
 	const root = "node/internal/"
 	groups := []string{"campaigns", "dataout", "devicedata", "front", "pki", "transport", "upkeep"}
-	ungrouped := []string{"configcheck", "costtest", "exclusions", "groupnames", "grouptable", "keylock", "maintenance", "nodetest", "outbound", "present", "scope", "services"}
+	ungrouped := []string{"configcheck", "costtest", "exclusions", "groupnames", "grouptable", "keylock", "logins", "maintenance", "nodetest", "outbound", "present", "scope", "services"}
 	each(t, func(s source) {
 		dir, within := strings.CutPrefix(s.dir(), root)
 		if !within || s.test {

@@ -17,6 +17,9 @@ type packMark struct {
 	set  bool
 }
 
+// needsWrites makes a device fall back to a Bootstrap-Request during a rotation, which is no failure.
+var needsWrites = &refusal{coap.MethodNotAllowed, "a Bootstrap-Pack cannot replace the bootstrap key"}
+
 // packRequested handles GET /bspack (OMA Core 6.1.7.2): all in one answer, in blocks
 // where it is long. Each block is cut from the same configuration, so nothing is kept
 // between them, and no answer with keys is remembered.
@@ -28,7 +31,7 @@ func (s *Session) packRequested(now time.Time, d *Datagram, fx *Effects) {
 	a, n, refused := s.pack(d)
 	if refused != nil {
 		s.answer(d, exchange.Answer{Code: refused.code, Format: lwm2m.FormatNone, Payload: []byte(clip(refused.reason))}, fx)
-		if !again {
+		if !again && refused != needsWrites {
 			s.notice(Failure, refused.code.String()+" "+refused.reason, fx)
 		}
 		return
@@ -66,7 +69,7 @@ func (s *Session) pack(d *Datagram) (a exchange.Answer, n numbers, refused *refu
 		return a, n, &refusal{coap.MethodNotAllowed, "Bootstrap-Pack is disabled for this endpoint"}
 	}
 	if c.Account.HasNewKey {
-		return a, n, &refusal{coap.MethodNotAllowed, "a Bootstrap-Pack cannot replace the bootstrap key"}
+		return a, n, needsWrites
 	}
 	if c.keepsKeys() {
 		return a, n, &refusal{coap.MethodNotAllowed, "a Bootstrap-Pack would replace the device's factory-installed keys"}

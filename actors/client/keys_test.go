@@ -124,18 +124,52 @@ func TestUnfinishedRotationNamesItsCause(t *testing.T) {
 	}
 }
 
-func TestLeakedListCannotUndoRotation(t *testing.T) {
-	d := newKeyedDevice(t)
-	leaked := d.configuration()
-	d.rotate(true)
-	for range 2 { // before and after the delivery
-		var failure error
-		serial := d.serials[bootstrapAccount][d.noteKeys()[bootstrapAccount]]
-		d.handle(&endpoint.Announce{Device: leaked, Before: serial, Serial: serial + 1, Reply: func(_ []string, err error) { failure = err }})
-		if !errors.Is(failure, endpoint.ErrSupersededKey) {
-			t.Errorf("got %v", failure)
-		}
-		d.powerOn()
-		d.check(d.retire(false))
+func TestLeakedListCannotBringKeysBack(t *testing.T) {
+	replace := func(d *keyedDevice, key string) {
+		d.handle(&endpoint.SetCredentials{
+			Endpoint: testName, Identity: accountIdentities[serverAccount], Key: []byte(key), Replace: true,
+			Reply: func(_ []string, err error) { d.check(err) },
+		})
 	}
+	for name, change := range map[string]func(*keyedDevice){
+		"waiting":  func(d *keyedDevice) { d.rotate(true) },
+		"replaced": func(d *keyedDevice) { replace(d, "a key from the operator") },
+		"retired": func(d *keyedDevice) {
+			d.rotate(true)
+			d.powerOn()
+			d.check(d.retire(false))
+		},
+	} {
+		d := newKeyedDevice(t)
+		leaked := d.configuration()
+		importList := func() (failure error) {
+			serial := d.serials[bootstrapAccount][d.noteKeys()[bootstrapAccount]]
+			d.handle(&endpoint.Announce{Device: leaked, Before: serial, Serial: serial + 1, Reply: func(_ []string, err error) { failure = err }})
+			return failure
+		}
+		change(d)
+		err := importList()
+		if !errors.Is(err, endpoint.ErrSupersededKey) {
+			t.Errorf("%s: got %v", name, err)
+		}
+		replace(d, string(leaked.PSKKey.Bytes()))
+		d.check(importList())
+	}
+}
+
+func TestDeviceThatLosesItsKeysIsNotRetiredSilently(t *testing.T) {
+	d := newKeyedDevice(t)
+	fromFactory := d.stored
+	d.rotate(true)
+	d.powerOn()
+	d.working = fromFactory
+	d.visit(bootstrapAccount)
+	d.visit(bootstrapAccount) // with the new key, which it has fetched again
+	d.wantState(keyring.StateReverted)
+	err := d.retire(false)
+	if !errors.Is(err, endpoint.ErrKeyNeeded) {
+		t.Errorf("got %v", err)
+	}
+	d.check(d.retire(true))
+	d.wantState(keyring.StateCutOff)
 }

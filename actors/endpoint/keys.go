@@ -28,7 +28,7 @@ func (c *Credentials) Ring() keyring.Ring {
 		return c.ring
 	}
 	// Such a record does not say whether the new key has left the server.
-	former := keyring.Key{Identity: c.Former.Identity, Sealed: c.Former.Key, Serial: c.Former.Serial}
+	former := keyring.Key{Identity: c.Former.Identity, Encrypted: c.Former.Key, Serial: c.Former.Serial}
 	return keyring.Ring{Server: keyring.Account{Progress: keyring.Offered, Older: []keyring.Key{former}}}
 }
 
@@ -37,7 +37,7 @@ func (c *Credentials) setRing(r keyring.Ring, level format.Level) {
 	c.Former = nil
 	if older := r.Server.Older; len(older) > 0 {
 		oldest := older[len(older)-1]
-		c.Former = &FormerCredentials{Identity: oldest.Identity, Key: oldest.Sealed, Serial: oldest.Serial}
+		c.Former = &FormerCredentials{Identity: oldest.Identity, Key: oldest.Encrypted, Serial: oldest.Serial}
 	}
 	if c.Mode == "" && (level >= format.Seventh || !c.ring.IsZero()) { // a new leader may not know the level yet
 		c.ring = r
@@ -60,7 +60,7 @@ func (c *Credentials) KeyState() keyring.State {
 
 // OpenKey decrypts a key of the ring. The argument place is the key of the record.
 func (c *Credentials) OpenKey(s Sealer, place []byte, k keyring.Key) ([]byte, error) {
-	return c.open(s, place, k.Sealed)
+	return c.open(s, place, k.Encrypted)
 }
 
 // Resumes reports whether a session that was made with the given key may be resumed. Once the device may have a newer
@@ -76,7 +76,7 @@ func (c *Credentials) Restored() bool {
 }
 
 func (c *Credentials) newestKey() keyring.Key {
-	return keyring.Key{Identity: c.Identity, Sealed: c.Key, Serial: c.Serial}
+	return keyring.Key{Identity: c.Identity, Encrypted: c.Key, Serial: c.Serial}
 }
 
 // KeyRing returns the ring of the device, including changes that are not committed yet. It must be called inside Transact.
@@ -105,6 +105,10 @@ func (e *Endpoint) ChangeKeyRing(change func(*keyring.Ring), fx *Effects) {
 	change(&r)
 	if r.IsZero() || bytes.Equal(before, r.Append(make([]byte, 0, 256))) {
 		return
+	}
+	if c.ring.IsZero() { // the rotation has begun below format level 7
+		configuration, _ := e.provisioned() // a failed read fails the event
+		describeBootstrap(&r, configuration)
 	}
 	c.setRing(r, e.shard.Env.level())
 	e.putCredentials(&c, fx)
@@ -135,7 +139,8 @@ func ringAfter(old *Credentials, keepsOld bool) (r keyring.Ring, err error) {
 // describeBootstrap sets the facts about the device's bootstrap after a change of its server key.
 func describeBootstrap(r *keyring.Ring, configuration *Provision) {
 	r.LacksBootstrap = configuration == nil || !getsKeyByBootstrap(&configuration.Device)
-	r.KeepsBootstrapKey = configuration != nil && configuration.Device.BootstrapIdentity() != "" && len(r.Bootstrap.Older) == 0
+	hasBootstrapKey := configuration != nil && configuration.Device.BootstrapIdentity() != ""
+	r.KeepsBootstrapKey = hasBootstrapKey && (r.KeepsBootstrapKey || r.Bootstrap.Progress == keyring.Unchanged)
 }
 
 func getsKeyByBootstrap(d *provision.Device) bool {
@@ -148,7 +153,7 @@ func getsKeyByBootstrap(d *provision.Device) bool {
 // bootstrapKeyOf returns the bootstrap key of a decrypted device configuration as a key of the ring.
 func (e *Endpoint) bootstrapKeyOf(d *provision.Device, serial uint64) keyring.Key {
 	sealed := e.shard.Env.Seal.Seal(nil, d.BootstrapPSKKey.Bytes(), SealPlace(wire.ClassCredentials, wire.EndpointKey(e.id)))
-	return keyring.Key{Identity: d.BootstrapIdentity(), Sealed: sealed, Serial: serial}
+	return keyring.Key{Identity: d.BootstrapIdentity(), Encrypted: sealed, Serial: serial}
 }
 
 // planRingForEdit returns what an operator's edit of the device configuration does to the ring. The argument old is nil for a
@@ -169,24 +174,25 @@ func (e *Endpoint) planRingForEdit(old *Provision, edited *provision.Device) (ch
 	return func(r *keyring.Ring) {
 		r.LacksBootstrap = !getsKeyByBootstrap(edited)
 		if !isSame && previous.BootstrapIdentity() != "" {
-			r.Bootstrap.Replace(e.bootstrapKeyOf(&previous, old.Serial))
-			r.KeepsBootstrapKey = false
+			r.ReplaceBootstrapKey(e.bootstrapKeyOf(&previous, old.Serial))
 		}
 	}, err
 }
 
-// undoesRotation reports whether an edit goes back to a key that the server has replaced with a generated one.
+// undoesRotation reports whether an edit goes back to a key that an operator has rotated or replaced.
 func (e *Endpoint) undoesRotation(current, edited provision.Key) bool {
 	if current.IsZero() || bytes.Equal(current.Bytes(), edited.Bytes()) {
 		return false
 	}
 	c := e.mustReadCredentials()
-	if c.ring.Delivery == (keyring.Delivery{}) && !c.ring.Server.Progress.IsPending() { // an operator has supplied the newest key
-		return false
-	}
+	return c.ring.IsGuarded && e.isSuperseded(c, edited.Bytes())
+}
+
+// isSuperseded reports whether a key is one of the older or ended keys of the credentials.
+func (e *Endpoint) isSuperseded(c Credentials, key []byte) bool {
 	return slices.ContainsFunc(c.ring.SealedKeys(), func(sealed *[]byte) bool {
-		key, err := c.open(e.shard.Env.Seal, wire.EndpointKey(e.id), *sealed)
-		return err == nil && bytes.Equal(key, edited.Bytes())
+		known, err := c.open(e.shard.Env.Seal, wire.EndpointKey(e.id), *sealed)
+		return err == nil && bytes.Equal(known, key)
 	})
 }
 

@@ -28,7 +28,7 @@ func (k keyDelivery) check() error {
 		return errors.New("the device has no pre-shared key")
 	case r.IsZero():
 		return errors.New("the device has no new key; use dormouse credentials rotate")
-	case r.LacksBootstrap:
+	case !r.CanDeliver():
 		return errors.New("the device does not use bootstrap, so no key can be delivered to it")
 	}
 	return nil

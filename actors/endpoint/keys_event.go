@@ -42,6 +42,8 @@ func (ev *RotateKeys) apply(e *Endpoint, now time.Time, fx *Effects) (result Rot
 	}
 	r := old.Ring()
 	r.Delivery = keyring.Delivery{}
+	r.IsGuarded = true
+	r.KeepsBootstrapKey = ev.BootstrapKey == nil && len(r.Bootstrap.Older) == 0 && !r.IsCutOff
 	err = r.Server.Rotate(old.newestKey())
 	if err != nil {
 		return result, err
@@ -100,7 +102,7 @@ func (ev *RetireKeys) handle(e *Endpoint, now time.Time, fx *Effects) {
 		err = ErrKeyNeeded
 	default:
 		e.retireServerKeys(now, fx)
-		e.ChangeKeyRing(func(r *keyring.Ring) { r.Bootstrap.Retire() }, fx)
+		e.ChangeKeyRing((*keyring.Ring).RetireBootstrapKeys, fx)
 	}
 	replyError(ev.Reply, err, fx)
 }

@@ -71,6 +71,7 @@ func (e *Endpoint) setCredentials(now time.Time, ev *SetCredentials, fx *Effects
 		err = errors.Join(e.vacate(now, ev.Tenant, fx), e.agree(now, said, ev, fx))
 	}
 	if err == nil && !same {
+		ring.IsGuarded = !e.isSuperseded(old, ev.Key) // going back with this event is deliberate
 		e.prove(now, ev, &old, ring, fx)
 	}
 	replyIdentities(ev.Reply, before, err, fx)

@@ -5,8 +5,8 @@ import "slices"
 // KeyStates lists the states of a device's pre-shared keys. The search key "key:" accepts each of them, and also "old",
 // which stands for "waiting" and all states after it.
 var KeyStates = [...]string{
-	"none", "unchanged", "inUse", "unused",
-	"waiting", "delivered", "noBootstrap", "refused", "givenUp", "bootstrapRefused", "oldBootstrap",
+	"none", "unchanged", "inUse", "unused", "cutOff",
+	"waiting", "delivered", "noBootstrap", "refused", "givenUp", "bootstrapRefused", "reverted", "oldBootstrap",
 }
 
 var (

@@ -3,11 +3,12 @@ package access
 import (
 	"context"
 	"errors"
+	"net/netip"
 	"time"
 
 	"dormouse/actors/access"
 	"dormouse/node/backend"
-	"dormouse/node/internal/front/logins"
+	"dormouse/node/internal/logins"
 	"dormouse/node/owner"
 )
 
@@ -38,10 +39,29 @@ func (s *Service) completeLogin(ctx context.Context, r *access.Request, login *a
 	case hasPassword && f.IsEnrolled():
 		return s.proveCode(ctx, r, u, f)
 	case policy.RequireSecondFactor && !f.IsEnrolled() && !u.IsExternal() && r.Purpose != access.ForEnrolment:
-		return logins.ErrMustEnrol
+		return s.admitToRescue(ctx, r, u)
 	case t.Session && r.Purpose != access.ForRefresh && policy.IsWorthExtending(*t, s.o.Now()):
 		s.upkeep.noteUse(t.ID)
 	}
+	return nil
+}
+
+// admitToRescue returns ErrMustEnrol, unless the request serves to recover a cluster in which nobody can enrol.
+func (s *Service) admitToRescue(ctx context.Context, r *access.Request, u *access.User) error {
+	if r.Purpose != access.ForRescue {
+		return logins.ErrMustEnrol
+	}
+	proof := s.rescues.Proof(u, "", r.Source)
+	if s.remembers(s.rescues, proof) { // the system group is recovered before the other shards
+		return nil
+	}
+	ctx, cancel := context.WithTimeout(ctx, spendWithin)
+	defer cancel()
+	err := extendSessions.Do(ctx, s, nil, nil) // without sessions, this only finds the leader
+	if !lacksLeader(err) {
+		return logins.ErrMustEnrol
+	}
+	s.remember(s.rescues, proof)
 	return nil
 }
 
@@ -71,6 +91,9 @@ func (s *Service) proveCode(ctx context.Context, r *access.Request, u *access.Us
 		s.failed(ctx, access.Source(r.Source))
 		return logins.ErrWrongCode
 	}
+	if isValid {
+		s.upkeep.forgetMissingCode(account{u.Tenant, u.Name})
+	}
 	return err
 }
 
@@ -80,9 +103,10 @@ func (s *Service) rescueOf(r *access.Request, u *access.User) access.Proof {
 
 // codeUse is the argument of spendCode.
 type codeUse struct {
-	Tenant   string `json:"tenant"`
-	User     string `json:"user"`
-	Enrolled int64  `json:"enrolled"` // identifies the factor against which the code was checked
+	Tenant   string     `json:"tenant"`
+	User     string     `json:"user"`
+	Enrolled int64      `json:"enrolled"` // identifies the factor against which the code was checked
+	Source   netip.Addr `json:"source,omitzero"`
 	logins.Use
 }
 
@@ -92,14 +116,16 @@ func (s *Service) useCode(ctx context.Context, r *access.Request, u *access.User
 	if err != nil {
 		return false, err
 	}
-	use := codeUse{u.Tenant, u.Name, f.Enrolled.UnixMilli(), logins.Identify(secret, string(r.Code), s.o.Now())}
+	use := codeUse{Tenant: u.Tenant, User: u.Name, Enrolled: f.Enrolled.UnixMilli(), Use: logins.Identify(secret, string(r.Code), s.o.Now())}
 	isValid = f.Spend(use.Use)
 	if !isValid || s.upkeep.hasCode(use) {
 		return false, nil
 	}
 	ctx, cancel := context.WithTimeout(ctx, spendWithin)
 	defer cancel()
-	isValid, err = spendCode.Call(ctx, s, nil, use)
+	audited := use
+	audited.Source = r.Source
+	isValid, err = spendCode.Call(ctx, s, nil, audited)
 	if r.Purpose != access.ForRescue || !lacksLeader(err) {
 		return isValid, err
 	}
@@ -116,7 +142,7 @@ func lacksLeader(err error) bool {
 }
 
 func (s *Service) spendCode(ctx context.Context, at owner.Here, _ *access.Principal, use *codeUse) (isValid bool, err error) {
-	err = s.turn(ctx, at, &access.Principal{Tenant: use.Tenant, Home: use.Tenant, User: use.User}, func(c *change) error {
+	err = s.turn(ctx, at, &access.Principal{Tenant: use.Tenant, Home: use.Tenant, User: use.User, Source: use.Source}, func(c *change) error {
 		f, err := c.factor(use.Tenant, use.User)
 		if err != nil || f.Enrolled.UnixMilli() != use.Enrolled {
 			return err

@@ -17,7 +17,7 @@ import (
 	"dormouse/codec/format"
 	"dormouse/codec/wire"
 	"dormouse/internal/util/jsonobject"
-	"dormouse/node/internal/front/logins"
+	"dormouse/node/internal/logins"
 )
 
 const annLogin = "acme/ann:" + annPassword
@@ -203,5 +203,33 @@ func TestFailedLoginsPushOutNothingElse(t *testing.T) {
 	w.wantError(json.Unmarshal([]byte(summaries[0][strings.LastIndex(summaries[0], "{"):]), &f), nil)
 	if f.WrongPasswords+f.WhileLocked != 500 {
 		t.Errorf("the summary of 500 attempts is %+v", f)
+	}
+}
+
+func TestRequiredFactorDoesNotPreventARescue(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w := newWorld(t, 1, withFactors)
+		ann := w.login(annLogin)
+		w.wantError(w.SetLoginPolicy(t.Context(), &ann, logins.PolicyChange{Policy: logins.Policy{RequireSecondFactor: true}, Confirm: true}), nil)
+		rescue := access.Request{Purpose: access.ForRescue}
+		w.wantError(w.tryCode(w.node, "", rescue), logins.ErrMustEnrol)
+		for _, leader := range []*node{nil, w.node} {
+			w.sys.lead(leader)
+			w.wantError(w.tryCode(w.node, "", rescue), nil)
+			w.wantLogin(annLogin, logins.ErrMustEnrol)
+		}
+	})
+}
+
+func TestPasswordThatNoCodeFollowsIsCounted(t *testing.T) {
+	w := newWorld(t, 1, withFactors)
+	nextCode, _ := w.enrol(w.login(annLogin))
+	for range 3 {
+		w.wantLogin(annLogin, logins.ErrCodeRequired)
+	}
+	w.wantError(w.tryCode(w.node, nextCode(), access.Request{}), nil)
+	list, _ := w.upkeep.takeReports()
+	if len(list) != 1 || list[0].MissingCodes != 2 {
+		t.Errorf("got %+v", list)
 	}
 }

@@ -9,7 +9,7 @@ import (
 	"dormouse/codec/format"
 	"dormouse/codec/wire"
 	"dormouse/node/backend"
-	"dormouse/node/internal/front/logins"
+	"dormouse/node/internal/logins"
 	"dormouse/node/owner"
 )
 

@@ -8,7 +8,7 @@ import (
 
 	"dormouse/actors/access"
 	"dormouse/codec/format"
-	"dormouse/node/internal/front/logins"
+	"dormouse/node/internal/logins"
 	"dormouse/node/owner"
 )
 
@@ -25,6 +25,7 @@ type account struct {
 type failures struct {
 	WrongPasswords int64        `json:"wrongPasswords,omitempty"`
 	WrongCodes     int64        `json:"wrongCodes,omitempty"`
+	MissingCodes   int64        `json:"missingCodes,omitempty"` // the password was right
 	Locks          int64        `json:"locks,omitempty"`
 	WhileLocked    int64        `json:"attemptsWhileLocked,omitempty"`
 	Sources        []netip.Addr `json:"sources,omitempty"`
@@ -38,13 +39,15 @@ type failureSummary struct {
 // noteFailure counts the result of a login with a password, if that is a failure of the client.
 func (s *Service) noteFailure(login *access.Login, source netip.Addr, err error) {
 	isLocked := errors.Is(err, access.ErrThrottled)
-	if login.Bearer != "" || err == logins.ErrCodeRequired || !isLocked && !errors.Is(err, access.ErrUnauthorized) {
+	if login.Bearer != "" || !isLocked && !errors.Is(err, access.ErrUnauthorized) {
 		return
 	}
 	s.countFailure(login.Home, login.User, func(f *failures) {
 		switch {
 		case isLocked:
 			f.WhileLocked++
+		case err == logins.ErrCodeRequired:
+			f.MissingCodes++
 		case err == logins.ErrWrongCode:
 			f.WrongCodes++
 		default:
@@ -73,7 +76,7 @@ func (s *Service) countFailure(tenant, user string, count func(*failures)) {
 func (s *Service) reportFailures(ctx context.Context, list []failureSummary) {
 	for _, f := range list {
 		s.o.Log.Warn("logins have failed", "tenant", f.Tenant, "user", f.User, "wrongPasswords", f.WrongPasswords,
-			"wrongCodes", f.WrongCodes, "locks", f.Locks, "attemptsWhileLocked", f.WhileLocked, "sources", f.Sources)
+			"wrongCodes", f.WrongCodes, "missingCodes", f.MissingCodes, "locks", f.Locks, "attemptsWhileLocked", f.WhileLocked, "sources", f.Sources)
 	}
 	if s.level() < format.Seventh {
 		return
@@ -95,7 +98,8 @@ func (s *Service) recordFailures(ctx context.Context, at owner.Here, _ *access.P
 			if f.Locks+f.WhileLocked > 0 {
 				activity = "login.locked"
 			}
-			if f.User == "" {
+			_, isUser, _ := c.user(f.Tenant, f.User) // it may just have been deleted, even with its tenant
+			if !isUser {
 				subject = "login/unknown users"
 			}
 			_, exists, err := c.tenant(f.Tenant)

@@ -6,7 +6,7 @@ import (
 	"dormouse/actors/access"
 	"dormouse/codec/format"
 	"dormouse/node/backend"
-	"dormouse/node/internal/front/logins"
+	"dormouse/node/internal/logins"
 	"dormouse/node/owner"
 )
 

@@ -56,6 +56,18 @@ func (u *loginUpkeep) countFailure(of account, count func(*failures)) {
 	timing.Wake(u.hasReports)
 }
 
+// forgetMissingCode takes back the request with which a client has found out that it needs a code.
+func (u *loginUpkeep) forgetMissingCode(of account) {
+	u.mu.Lock()
+	defer u.mu.Unlock()
+	f := u.failures[of]
+	f.MissingCodes = max(0, f.MissingCodes-1)
+	u.failures[of] = f
+	if f.MissingCodes+f.WrongCodes+f.WrongPasswords+f.Locks+f.WhileLocked == 0 {
+		delete(u.failures, of)
+	}
+}
+
 // takeReports keeps the codes, which forgetCode removes one by one.
 func (u *loginUpkeep) takeReports() (list []failureSummary, codes []codeUse) {
 	u.mu.Lock()

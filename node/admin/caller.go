@@ -8,7 +8,7 @@ import (
 
 	"dormouse/actors/access"
 	"dormouse/node/backend"
-	"dormouse/node/internal/front/logins"
+	"dormouse/node/internal/logins"
 )
 
 // Headers of a login: who acts for another tenant than his own may name it, and a client

@@ -6,7 +6,7 @@ import (
 	"dormouse/actors/access"
 	"dormouse/codec/platform"
 	"dormouse/node/backend"
-	"dormouse/node/internal/pki/keyrotation"
+	"dormouse/node/internal/campaigns/keyrotation"
 )
 
 const keySelectionExample = `{"filter":"*"}`
@@ -34,6 +34,8 @@ var (
 	keyStatusSchema = schemaOf[keyrotation.Status]("KeyStatus", notes{
 		"old":               "The number of devices for which an older key is still valid.",
 		"states":            "The number of devices for each value of the filter key:.",
+		"plainBootstrap":    "The devices that bootstrap without DTLS. A selection by key: or endpointId does not count them.",
+		"onlyBootstrapKey":  "Likewise, the further devices whose only pre-shared key is their bootstrap key.",
 		"lockedOut":         "The devices that have not used their new key, and that a retirement would lock out.",
 		"losingBootstrap":   "The further devices that could no longer bootstrap after a retirement.",
 		"unprovenBootstrap": "The devices that have accepted their new bootstrap key, but have not used it.",

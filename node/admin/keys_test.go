@@ -5,7 +5,7 @@ import (
 	"testing"
 
 	"dormouse/node/admin"
-	"dormouse/node/internal/pki/keyrotation"
+	"dormouse/node/internal/campaigns/keyrotation"
 	"dormouse/node/system"
 )
 

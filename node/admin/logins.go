@@ -5,7 +5,7 @@ import (
 	"net/http"
 
 	"dormouse/actors/access"
-	"dormouse/node/internal/front/logins"
+	"dormouse/node/internal/logins"
 )
 
 const (

@@ -6,7 +6,7 @@ import (
 
 	"dormouse/actors/access"
 	"dormouse/node/admin"
-	"dormouse/node/internal/front/logins"
+	"dormouse/node/internal/logins"
 	"dormouse/node/system"
 )
 
@@ -38,7 +38,7 @@ func init() {
 		declared: routes,
 		serve:    func(*testing.T, *system.Group) admin.RouteSet { return routes },
 		populate: func(*world, string) map[string]string {
-			return map[string]string{"tenant": "management", "id": "admin"}
+			return map[string]string{"/user/{tenant}/users/{id}/secondFactor": "ann"}
 		},
 	}
 }

@@ -41,6 +41,7 @@ var openWhenFull = []string{
 	"POST " + backend.CancelOperationsPath, "PUT /cancelFirmwareUpdate", "PUT /credentials/{endpointId...}", "POST /rotate",
 	"PUT /suspension", "POST /invalidate", "POST /release", "POST /move", "PUT /messages", "POST " + platform.CommandsPath,
 	"POST /try", "POST /dead", "POST /trial",
+	"POST /retire", "POST /secondFactor", "POST /secondFactor/confirm", "POST /secondFactor/remove", "PUT /loginPolicy",
 }
 
 // A new route is refused to a full tenant, unless somebody decides that it stores nothing.

@@ -141,7 +141,7 @@ func TestRotation(t *testing.T) {
 	w.want(201, "POST", registrationsPath, `{"endpointId":"g","securityMode":"PSK_GENERATED","lwm2mServerUri":"coaps://h"}`)
 	w.want(201, "POST", registrationsPath, `{"endpointId":"n","securityMode":"NO_SEC"}`)
 	r := w.want(200, "POST", rotate+"?fragmentType=lwm2mEndpoint", "")
-	if !strings.Contains(r.body, `"name":"g","rotated":true}`) || !strings.Contains(r.body, `"name":"n","rotated":false,"reason":"endpointId`) {
+	if !strings.Contains(r.body, `"name":"g","rotated":true,"note":"The old key stays valid`) || !strings.Contains(r.body, `"name":"n","rotated":false,"reason":"endpointId`) {
 		t.Error(r.body)
 	}
 	w.want(400, "POST", rotate+"?typo=x", "") // would be all

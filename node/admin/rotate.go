@@ -8,7 +8,7 @@ import (
 	"dormouse/codec/jsontext"
 	"dormouse/codec/platform"
 	"dormouse/node/backend"
-	"dormouse/node/internal/pki/keyrotation"
+	"dormouse/node/internal/campaigns/keyrotation"
 )
 
 // atOnce is how many devices of a selection get their new keys at the same time.

@@ -199,6 +199,7 @@ func queueRuleTimer(s *pendingScene, w *pendingWork) {
 // withoutRow gives the reason for each kind that needs no row.
 var withoutRow = map[string]string{
 	"agenda restWork":                               "is stored or raises dormouse_PayloadLost, as endpoint.TestALongNotificationIsStoredOrItsLossIsReported shows",
+	"command deliverkeys":                           "is queued like a write, and may be repeated; see client.TestRotationSurvivesPowerLossAtEveryDatagram",
 	"agenda observeWork":                            "follows from the definitions at each Register, and has no side effect",
 	"agenda basicsWork":                             "only reads, and is planned again at each Register",
 	"agenda profileWork, class z":                   "compares the device with its profile again; a repair is an operation with the verb write",

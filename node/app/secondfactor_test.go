@@ -17,7 +17,7 @@ import (
 	"dormouse/node/app"
 	"dormouse/node/app/apptest"
 	"dormouse/node/cli"
-	"dormouse/node/internal/front/logins"
+	"dormouse/node/internal/logins"
 )
 
 // enrolAdmin returns the recovery codes.

@@ -7,11 +7,11 @@ import (
 	"dormouse/codec/wire"
 	"dormouse/node/admin"
 	"dormouse/node/backend"
+	"dormouse/node/internal/campaigns/keyrotation"
 	"dormouse/node/internal/devicedata/geo"
 	"dormouse/node/internal/devicedata/trafficrank"
 	"dormouse/node/internal/groupnames"
 	"dormouse/node/internal/grouptable"
-	"dormouse/node/internal/pki/keyrotation"
 	"dormouse/node/internal/services"
 	"dormouse/node/internal/transport/signposts"
 )

@@ -52,6 +52,7 @@ type api struct {
 	password func() (string, error) // may ask a person, once
 	token    string                 // in place of both
 	second   *codeLogin
+	tenant   string // in which a platform-admin acts, "" for the user's own
 	http     http.Client
 	media    string // of bodies; "": application/json
 	once     string // the Idempotency-Key of a request that may be repeated, "" for none
@@ -193,7 +194,7 @@ func (a *api) client() *client.Client {
 func (a *api) RoundTrip(request *http.Request) (*http.Response, error) {
 	request = request.Clone(request.Context())
 	request.Header.Del("Accept") // not every answer is JSON
-	for name, value := range map[string]string{"Content-Type": a.media, "Idempotency-Key": a.once} {
+	for name, value := range map[string]string{"Content-Type": a.media, "Idempotency-Key": a.once, "X-Dormouse-Tenant": a.tenant} {
 		if value != "" {
 			request.Header.Set(name, value)
 		}

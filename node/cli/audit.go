@@ -19,10 +19,11 @@ type auditCommand struct {
 func auditExport(inv *invocation) command {
 	a := &auditCommand{invocation: inv}
 	return command{
-		Use: "export", Short: "print your tenant's audit entries, newest first", Run: a.export, Once: "from to format",
+		Use: "export", Short: "print a tenant's audit entries, newest first", Run: a.export, Once: "from to format",
 		Flags: func(f *flagSet) {
 			f.StringVar(&a.from, "from", "", "begin at this `TIME`: a date in UTC, a timestamp, or an age such as 7d")
 			f.StringVar(&a.to, "to", "", "end before this `TIME`; a date stands for the beginning of that day")
+			f.StringVar(&a.tenant, "tenant", "", "the `ID` of the tenant; only a platform-admin may specify another tenant")
 			f.StringVar(&a.format, "format", "csv", "write CSV or JSON Lines: `csv|jsonl`")
 		},
 	}
@@ -53,6 +54,7 @@ func (a *auditCommand) export() error {
 	if err != nil {
 		return err
 	}
+	a.api.tenant = a.tenant
 	switch a.format {
 	case "csv":
 		return a.exportTable(query)

@@ -13,7 +13,7 @@ import (
 
 	"dormouse/codec/platform"
 	"dormouse/node/backend"
-	"dormouse/node/internal/front/logins"
+	"dormouse/node/internal/logins"
 	"dormouse/node/signin"
 )
 

@@ -50,6 +50,9 @@ func (a *api) unauthorized() error {
 	if a.token != "" {
 		return fmt.Errorf("the node rejected the token in %s: the token is wrong, has expired or was revoked", TokenVariable)
 	}
+	if a.second.session != "" {
+		return fmt.Errorf("the session of %s has ended; give a command that runs for long a token in %s", shown(a.user), TokenVariable)
+	}
 	cause := "the user name or password is wrong, or the user is disabled"
 	if password, _ := a.password(); password == "" {
 		cause = fmt.Sprintf("neither a password (%s) nor a token (%s) is set", PasswordVariable, TokenVariable)

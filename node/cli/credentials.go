@@ -11,8 +11,8 @@ import (
 	"unicode/utf8"
 
 	"dormouse/codec/platform"
+	"dormouse/node/internal/campaigns/keyrotation"
 	"dormouse/node/internal/front/cmdtree"
-	"dormouse/node/internal/pki/keyrotation"
 )
 
 // generated is the length of a key that is made here, in bytes: AES-128's.

@@ -7,12 +7,16 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
+	"net/url"
 	"slices"
 	"strconv"
 
+	verbs "dormouse/actors/command"
 	"dormouse/codec/platform"
+	"dormouse/codec/words"
+	"dormouse/internal/domain/keyring"
 	"dormouse/node/internal/campaigns/campaign"
-	"dormouse/node/internal/pki/keyrotation"
+	"dormouse/node/internal/campaigns/keyrotation"
 )
 
 // keysCommand holds the flags of `dormouse credentials rotate`, `status` and `retire`.
@@ -134,7 +138,28 @@ func (k *keysCommand) status() error {
 	for _, row := range status.Rows() {
 		rows = append(rows, []string{strconv.FormatInt(row.Count, 10), row.Filter, row.Text})
 	}
+	if status.States[words.KeyStates[keyring.StateWaiting]] > 0 {
+		defer k.printCampaigns()
+	}
 	return k.printRows(rows)
+}
+
+// printCampaigns names the campaigns that are delivering keys, because one of them may be waiting for the user.
+func (k *keysCommand) printCampaigns() {
+	for c, err := range listed[campaign.Campaign](k.api, campaign.Path, url.Values{}, campaign.ListName, all) {
+		if err != nil { // the user need not have the permission
+			return
+		}
+		if !verbs.IsKeyDelivery(c.Commands()) {
+			continue
+		}
+		switch c.State {
+		case campaign.Paused:
+			_ = k.say("Campaign %d has paused. Find the cause with dormouse campaigns show %[1]d, and continue with dormouse campaigns resume %[1]d", c.ID)
+		case campaign.Running:
+			_ = k.say("Campaign %d is running. If dormouse campaigns show %[1]d says that a wave waits for you, run dormouse campaigns next %[1]d", c.ID)
+		}
+	}
 }
 
 // checkedPlan rejects invalid flags before any key has changed.

@@ -5,10 +5,11 @@ import (
 	"fmt"
 	"net/http"
 	"strconv"
+	"strings"
 
 	"dormouse/actors/access"
 	"dormouse/node/internal/front/cmdtree"
-	"dormouse/node/internal/front/logins"
+	"dormouse/node/internal/logins"
 )
 
 // policyCommand holds the flags of `dormouse login-policy`.
@@ -98,4 +99,14 @@ func (c *policyCommand) set() error {
 		c.print(p)
 	}
 	return err
+}
+
+// minPasswordLength returns what the tenant's policy demands, or 0 if that cannot be read.
+func (inv *invocation) minPasswordLength() int {
+	var policy logins.Policy
+	path, err := inv.users()
+	if err == nil {
+		_ = inv.ask(http.MethodGet, strings.TrimSuffix(path, "users")+"loginPolicy", nil, &policy) // earlier releases have none
+	}
+	return policy.MinPasswordLength
 }

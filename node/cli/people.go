@@ -83,8 +83,8 @@ const all = 1 << 30
 // would stand in the list of processes.
 func (p *people) password() (string, error) {
 	if p.generate {
-		raw := make([]byte, 15)
-		rand.Read(raw) // never fails (crypto/rand)
+		raw := make([]byte, max(15, (p.minPasswordLength()+7)/8*5)) // five bytes make eight characters
+		rand.Read(raw)                                              // never fails (crypto/rand)
 		return base32.StdEncoding.EncodeToString(raw), nil
 	}
 	return p.newPassword()

@@ -4,11 +4,13 @@ import (
 	"fmt"
 	"io"
 	"net/http"
+	"net/url"
 	"strings"
 	"time"
 
+	"dormouse/codec/platform"
 	"dormouse/node/internal/front/cmdtree"
-	"dormouse/node/internal/front/logins"
+	"dormouse/node/internal/logins"
 )
 
 func init() { register(declareSecondFactor) }
@@ -22,6 +24,7 @@ func declareSecondFactor(inv *invocation) command {
 			{Use: "enrol", Short: "generate a secret for the app, and print it", Run: inv.enrolFactor},
 			{Use: "confirm CODE", Short: "put the secret into effect, and print your recovery codes", Run: inv.confirmFactor},
 			{Use: "show", Short: "show whether you have a second factor", Run: inv.showFactor},
+			{Use: "list", Short: "show which users of your tenant have one", Run: inv.listFactors},
 			{Use: "remove", Short: "remove your second factor", Run: inv.removeFactor},
 		},
 	}
@@ -81,6 +84,29 @@ func (inv *invocation) showFactor() error {
 		fmt.Fprintln(inv.Out, "You have no second factor.")
 	}
 	return err
+}
+
+func (inv *invocation) listFactors() error {
+	path, err := inv.users()
+	if err != nil {
+		return err
+	}
+	rows := [][]string{{"USER", "SECOND FACTOR"}}
+	for u, err := range listed[listedUser](inv.api, path, url.Values{}, platform.UsersList, all) {
+		var status logins.FactorStatus
+		if err == nil {
+			err = inv.ask(http.MethodGet, path+"/"+url.PathEscape(u.UserName)+"/secondFactor", nil, &status)
+		}
+		if err != nil {
+			return err
+		}
+		since := "none"
+		if status.Enrolled {
+			since = "since " + status.Since.UTC().Format(time.DateOnly)
+		}
+		rows = append(rows, []string{shown(u.UserName), since})
+	}
+	return inv.printRows(rows)
 }
 
 func (inv *invocation) removeFactor() error {

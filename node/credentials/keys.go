@@ -30,13 +30,14 @@ func (s *Store) KnownKeys(identity []byte) (valid, ended []Key, err error) {
 	d := s.decoy()
 	name, claimed, claimErr := s.claimant(identity)
 	c, found, err := s.recordOf(s.state, s.env.Key.Endpoint(name))
-	if !claimed || !found || c.Endpoint != name || c.Mode != "" {
+	account := c.Ring().Server
+	wasUsed := slices.ContainsFunc(account.Ended, func(k keyring.Key) bool { return k.Identity == string(identity) })
+	if !claimed || !found || c.Endpoint != name || !c.Has(string(identity)) && !wasUsed {
 		c, _ = endpoint.ParseCredentials(d.credentials) // cannot fail, because this package encoded the decoy
 		_, openErr := c.Open(s.env.Seal, d.place)
 		return nil, nil, s.warn(cmp.Or(claimErr, err, openErr))
 	}
-	account := c.Ring().Server
-	newest := keyring.Key{Identity: c.Identity, Sealed: c.Key, Serial: c.Serial}
+	newest := keyring.Key{Identity: c.Identity, Encrypted: c.Key, Serial: c.Serial}
 	return s.openKeys(&c, string(identity), append([]keyring.Key{newest}, account.Older...), account.Ended)
 }
 

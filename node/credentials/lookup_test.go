@@ -152,7 +152,7 @@ func TestBootstrapAccounts(t *testing.T) {
 		for _, identity := range []string{"account", "server", "unknown", "", "a", "b"} {
 			n.disk.reads, seal.opened = 0, 0
 			key, name, serial, ok := n.LookupBootstrap([]byte(identity))
-			if n.disk.reads != 2 || seal.opened != 1 {
+			if n.disk.reads != 3 || seal.opened != 1 { // the claim, the configuration and the key ring
 				t.Errorf("%q: %d reads, %d openings", identity, n.disk.reads, seal.opened)
 			}
 			switch {

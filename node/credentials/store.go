@@ -16,7 +16,7 @@ import (
 	"dormouse/codec/platform"
 	"dormouse/codec/wire"
 	"dormouse/node/backend"
-	"dormouse/node/internal/pki/keyrotation"
+	"dormouse/node/internal/campaigns/keyrotation"
 	"dormouse/node/owner"
 )
 

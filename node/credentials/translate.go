@@ -23,7 +23,7 @@ var everybodys = translator{
 	{keyring.ErrTooMany, backend.ErrConflict, "The key was not rotated, because " + keyring.ErrTooMany.Error() + "."},
 	{endpoint.ErrRotating, backend.ErrConflict, "securityMode cannot be changed while an older bootstrap key is valid. " +
 		"Finish the rotation with dormouse credentials retire first."},
-	{endpoint.ErrSupersededKey, backend.ErrConflict, "A rotation has replaced this key, so it is not accepted again. " +
+	{endpoint.ErrSupersededKey, backend.ErrConflict, "This key has been rotated or replaced, so it is not accepted again. " +
 		"Leave out the keys, or go back deliberately with dormouse credentials add --replace."},
 	{endpoint.ErrFull, backend.ErrFull, "The disk is full. New data is rejected until there is free space."},
 	{endpoint.ErrBusy, backend.ErrBusy, "The node is overloaded, or cannot use its data directory. Try again, and run dormouse doctor if the error persists."},

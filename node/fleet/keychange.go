@@ -15,7 +15,7 @@ import (
 	"dormouse/internal/domain/keyring"
 	"dormouse/node/backend"
 	"dormouse/node/credentials"
-	"dormouse/node/internal/pki/keyrotation"
+	"dormouse/node/internal/campaigns/keyrotation"
 	"dormouse/node/owner"
 )
 
@@ -122,7 +122,7 @@ func (f *Fleet) rotateKeysOf(ctx context.Context, at owner.Here, id ids.Endpoint
 		})
 	})
 	outcome := keyrotation.Outcome{Changed: 1}
-	if !rotated.Ring.LacksBootstrap {
+	if rotated.Ring.CanDeliver() {
 		outcome.Deliverable = []string{id.Object().String()}
 	}
 	if rotated.Ring.KeepsBootstrapKey {

@@ -12,8 +12,8 @@ import (
 	"dormouse/codec/wire"
 	"dormouse/codec/words"
 	"dormouse/node/backend"
+	"dormouse/node/internal/campaigns/keyrotation"
 	"dormouse/node/internal/groupnames"
-	"dormouse/node/internal/pki/keyrotation"
 )
 
 // keyQuery makes a search read the credentials of the matching devices. Unlike the roster, these records are never stale.
@@ -127,17 +127,45 @@ func (l *searcher) collectKeys(shard ids.Shard) error {
 	err := l.state.Scan(shard, wire.ClassCredentials, wire.EndpointKey(q.After.Endpoint()), nil, false, func(key, record []byte) bool {
 		id, _ := ids.ParseEndpoint(key) // every key of this class is an ID
 		_, isMatched := slices.BinarySearch(l.matched, id.Object())
-		if id.Object() == q.After || !isMatched && !l.readsAllKeys() {
+		if id.Object() == q.After {
 			return true
 		}
 		var c endpoint.Credentials
 		c, malformed = endpoint.ParseCredentials(record)
-		if c.IsKeyOf(l.whose.tenant) {
+		if c.IsKeyOf(l.whose.tenant) && (isMatched || l.readsAllKeys() || l.matchesUnlisted(id, c.Endpoint)) {
 			collector.take(id.Object(), &c)
 		}
 		return malformed == nil && (q.Limit == 0 || len(collector.Devices) < q.Limit)
 	})
 	result.add(collector.keyResult)
 	result.keepFirst(q.Limit)
+	if err == nil && q.Limit == 0 && len(collector.terms.Words) == 0 {
+		err = l.countBootstraps(shard)
+	}
 	return errors.Join(err, malformed)
+}
+
+// countBootstraps adds the configurations of the matched devices to the status.
+func (l *searcher) countBootstraps(shard ids.Shard) error {
+	var malformed error
+	err := l.state.Scan(shard, wire.ClassProvision, nil, nil, false, func(key, record []byte) bool {
+		id, _ := ids.ParseEndpoint(key) // every key of this class is an ID
+		if _, isMatched := slices.BinarySearch(l.matched, id.Object()); isMatched {
+			var p endpoint.Provision
+			p, malformed = endpoint.ParseProvision(record)
+			l.result.Keys.Status.CountBootstrap(&p.Device)
+		}
+		return malformed == nil
+	})
+	return errors.Join(err, malformed)
+}
+
+// matchesUnlisted reports whether a search for text matches an endpoint that has a key, but is not in the inventory yet.
+func (l *searcher) matchesUnlisted(id ids.Endpoint, name string) bool {
+	needsMore := slices.ContainsFunc(l.search.Words, func(w words.Word) bool { return w.Key != words.Free })
+	if needsMore || l.scope != nil || !l.search.Match(&words.Device{Name: name, Endpoint: name}, nil, l.now) {
+		return false
+	}
+	_, isListed, err := l.state.Get(l.env.Shards.Of(id), wire.ClassRegistration, wire.EndpointKey(id), nil)
+	return err == nil && !isListed
 }

@@ -35,7 +35,7 @@ func Account(t *objects.Tree, instance uint16) bool {
 // were there (OMA Core 6.1.7.6): 2.04, 4.00, 4.04 or 4.05.
 func Provide(t *objects.Tree, p lwm2m.Path, nodes []lwm2m.Node) coap.Code {
 	switch {
-	case p.Len() == 0 || p.Len() > 2 || !writable(p.Object()):
+	case p.Len() == 0 || p.Len() > 3 || !writable(p.Object()):
 		return coap.MethodNotAllowed
 	case t.Object(p.Object()) == nil:
 		return coap.NotFound
@@ -45,6 +45,9 @@ func Provide(t *objects.Tree, p lwm2m.Path, nodes []lwm2m.Node) coap.Code {
 	var made []*objects.Instance
 	for _, id := range ids {
 		instance := &objects.Instance{ID: id}
+		if existing := o.Instance(id); existing != nil && p.Len() == 3 { // its other resources stay
+			instance = existing
+		}
 		for _, n := range groups[id] {
 			d := t.Definition(n.Path)
 			if d == nil || !p.Contains(n.Path) || checkValue(d, n) != coap.Empty {

@@ -47,9 +47,9 @@ func (p Progress) IsPending() bool { return p == Waiting || p == Offered }
 
 // Key is a key that is not the newest of its account.
 type Key struct {
-	Identity string
-	Sealed   []byte
-	Serial   uint64 // identifies the key in a handshake
+	Identity  string
+	Encrypted []byte
+	Serial    uint64 // identifies the key in a handshake
 }
 
 // Account holds the keys for one of the two servers. Both lists begin with their newest key. Methods replace the lists
@@ -117,6 +117,9 @@ type Ring struct {
 	Server, Bootstrap Account
 	Delivery          Delivery
 
+	IsGuarded         bool // an edit of the device configuration must not bring back an older or ended key
+	HasReverted       bool // an older bootstrap key was used after the device had accepted the newest one
+	IsCutOff          bool // the bootstrap key that the device holds was retired
 	LacksBootstrap    bool // the server has no way to deliver a key
 	KeepsBootstrapKey bool // the last change of the server key has left the device's bootstrap key as it was
 }
@@ -135,9 +138,31 @@ func (r *Ring) UseServerKey(serial uint64) {
 // UseBootstrapKey records a handshake with a valid key at the bootstrap server.
 // An older key shows that the device may have lost a key that it had accepted.
 func (r *Ring) UseBootstrapKey(serial uint64) {
+	r.IsCutOff = false
 	r.Bootstrap.use(serial)
-	r.Bootstrap.advance(Delivered, Offered)
+	if r.Bootstrap.Accepts(serial) && r.Bootstrap.Progress >= Delivered {
+		r.Bootstrap.Progress = Offered
+		r.HasReverted = true
+	}
 }
+
+// RetireBootstrapKeys ends all bootstrap keys but the newest.
+func (r *Ring) RetireBootstrapKeys() {
+	r.IsCutOff = r.IsCutOff || r.needsOlderBootstrapKey()
+	r.HasReverted = false
+	r.Bootstrap.Retire()
+}
+
+// ReplaceBootstrapKey ends all bootstrap keys, because an operator has supplied another.
+func (r *Ring) ReplaceBootstrapKey(previous Key) {
+	r.Bootstrap.Replace(previous)
+	r.IsCutOff = false
+	r.HasReverted = false
+	r.KeepsBootstrapKey = false
+}
+
+// CanDeliver reports whether the device can fetch a key by bootstrap.
+func (r *Ring) CanDeliver() bool { return !r.LacksBootstrap && !r.IsCutOff }
 
 // Restored accounts for the time after a backup, in which the waiting keys may have been delivered.
 func (r *Ring) Restored() { r.Offer(true) }
@@ -147,7 +172,7 @@ func (r *Ring) SealedKeys() (all []*[]byte) {
 	for _, list := range r.lists() {
 		*list = slices.Clone(*list)
 		for i := range *list {
-			all = append(all, &(*list)[i].Sealed)
+			all = append(all, &(*list)[i].Encrypted)
 		}
 	}
 	return all

@@ -6,8 +6,11 @@ import (
 	"dormouse/codec/wire"
 )
 
-func (r *Ring) flags() [5]*bool {
-	return [...]*bool{&r.LacksBootstrap, &r.KeepsBootstrapKey, &r.Delivery.HasBegun, &r.Delivery.IsRefused, &r.Delivery.IsOver}
+func (r *Ring) flags() [8]*bool {
+	return [...]*bool{
+		&r.LacksBootstrap, &r.KeepsBootstrapKey, &r.Delivery.HasBegun, &r.Delivery.IsRefused, &r.Delivery.IsOver,
+		&r.IsGuarded, &r.HasReverted, &r.IsCutOff,
+	}
 }
 
 // Append appends the stored form (docs/formats/credentials.md).
@@ -26,7 +29,7 @@ func (r *Ring) Append(dst []byte) []byte {
 		for _, k := range *list {
 			dst = binary.AppendUvarint(dst, k.Serial)
 			dst = wire.AppendText(dst, k.Identity)
-			dst = wire.AppendText(dst, string(k.Sealed))
+			dst = wire.AppendText(dst, string(k.Encrypted))
 		}
 	}
 	return dst
@@ -44,10 +47,10 @@ func Parse(f *wire.Fields) (r Ring) {
 	r.Delivery.Requests = f.Byte()
 	r.Delivery.AcceptedAt = f.Time()
 	r.Delivery.Registration = f.Uint16()
-	isValid := max(r.Server.Progress, r.Bootstrap.Progress) <= InUse && flags>>len(r.flags()) == 0 && !r.IsZero()
+	isValid := max(r.Server.Progress, r.Bootstrap.Progress) <= InUse && !r.IsZero()
 	for _, list := range r.lists() {
 		for range f.Byte() {
-			*list = append(*list, Key{Serial: f.Uvarint(), Identity: f.Text(), Sealed: f.Bytes()})
+			*list = append(*list, Key{Serial: f.Uvarint(), Identity: f.Text(), Encrypted: f.Bytes()})
 		}
 		isValid = isValid && len(*list) <= MaxOlder
 	}

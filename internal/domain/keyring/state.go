@@ -9,12 +9,14 @@ const (
 	StateUnchanged
 	StateInUse
 	StateUnused
+	StateCutOff
 	StateWaiting
 	StateDelivered
 	StateNoBootstrap
 	StateRefused
 	StateGivenUp
 	StateBootstrapRefused
+	StateReverted
 	StateOldBootstrap
 	States // the number of states
 )
@@ -29,9 +31,11 @@ func (s State) Text() string {
 		StateUnchanged:        "No change of the key is recorded.",
 		StateInUse:            "The new key is in use, and no older key is valid.",
 		StateUnused:           "The older keys have been ended, and the device has not connected with its new key.",
+		StateCutOff:           "No older key is valid, but the device may lack its new bootstrap key, and would then be unable to bootstrap.",
+		StateReverted:         "The old bootstrap key was used again. Either the device does not store its keys, or somebody else has the new ones.",
 		StateWaiting:          "A new key is waiting for the device's next bootstrap.",
 		StateDelivered:        "The new key was delivered or supplied, but the device has not used it yet.",
-		StateNoBootstrap:      "The device does not use bootstrap, so you must install a new key on it yourself.",
+		StateNoBootstrap:      "The device does not use bootstrap or has lost access to it, so you must install a new key on it yourself.",
 		StateRefused:          "The device has refused to bootstrap, or has refused the new key.",
 		StateGivenUp:          "The server has stopped asking the device to fetch its new key.",
 		StateBootstrapRefused: "The new key is in use, but the device has refused the new bootstrap key.",
@@ -41,7 +45,11 @@ func (s State) Text() string {
 
 // NeedsOlderKey reports whether ending the older keys may lock the device out of one of the servers.
 func (r *Ring) NeedsOlderKey() bool {
-	return len(r.Server.Older) > 0 || len(r.Bootstrap.Older) > 0 && r.Bootstrap.Progress.IsPending()
+	return len(r.Server.Older) > 0 || r.needsOlderBootstrapKey()
+}
+
+func (r *Ring) needsOlderBootstrapKey() bool {
+	return len(r.Bootstrap.Older) > 0 && (r.Bootstrap.Progress.IsPending() || r.HasReverted)
 }
 
 // State returns the summary for a device that has a pre-shared key.
@@ -53,6 +61,8 @@ func (r *Ring) State() State {
 		return StateOldBootstrap
 	case r.Server.Progress == Unchanged:
 		return StateUnchanged
+	case r.Server.Progress == InUse && r.IsCutOff:
+		return StateCutOff
 	case r.Server.Progress == InUse:
 		return StateInUse
 	}
@@ -61,7 +71,9 @@ func (r *Ring) State() State {
 
 func (r *Ring) stateOfDelivery() State {
 	switch {
-	case r.LacksBootstrap:
+	case r.HasReverted:
+		return StateReverted
+	case !r.CanDeliver():
 		return StateNoBootstrap
 	case r.Delivery.IsRefused && r.Server.Progress == InUse:
 		return StateBootstrapRefused

@@ -10,7 +10,7 @@ import (
 
 	"dormouse/actors/access"
 	"dormouse/node/backend"
-	"dormouse/node/internal/front/logins"
+	"dormouse/node/internal/logins"
 )
 
 // Users provides the user, tenant and token records that are needed to check a Grant. backend.Access

@@ -5,8 +5,8 @@ import (
 	"time"
 
 	"dormouse/actors/access"
-	"dormouse/node/internal/front/logins"
 	"dormouse/node/internal/front/preferences"
+	"dormouse/node/internal/logins"
 	"dormouse/node/ui/internal/kit/web"
 	"dormouse/node/ui/words"
 )

@@ -5,7 +5,7 @@ import (
 	"net/http"
 	"strings"
 
-	"dormouse/node/internal/front/logins"
+	"dormouse/node/internal/logins"
 	"dormouse/node/ui/internal/kit/web"
 )
 

@@ -8,7 +8,7 @@ import (
 
 	"dormouse/actors/access"
 	"dormouse/codec/platform"
-	"dormouse/node/internal/front/logins"
+	"dormouse/node/internal/logins"
 	"dormouse/node/ui/internal/kit/auditlog"
 	"dormouse/node/ui/internal/kit/forms"
 	"dormouse/node/ui/internal/kit/web"

@@ -7,7 +7,7 @@ import (
 
 	"dormouse/actors/access"
 	"dormouse/internal/util/jsonobject"
-	"dormouse/node/internal/front/logins"
+	"dormouse/node/internal/logins"
 	"dormouse/node/ui/internal/kit/forms"
 	"dormouse/node/ui/internal/kit/web"
 )

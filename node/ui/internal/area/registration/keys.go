@@ -13,7 +13,7 @@ import (
 	"dormouse/actors/access"
 	"dormouse/codec/format"
 	"dormouse/codec/platform"
-	"dormouse/node/internal/pki/keyrotation"
+	"dormouse/node/internal/campaigns/keyrotation"
 	"dormouse/node/ui/internal/kit/forms"
 	"dormouse/node/ui/internal/kit/web"
 	"dormouse/node/ui/words"

@@ -14,8 +14,8 @@ import (
 	"dormouse/actors/access"
 	"dormouse/codec/format"
 	"dormouse/node/backend"
-	"dormouse/node/internal/front/logins"
 	"dormouse/node/internal/front/preferences"
+	"dormouse/node/internal/logins"
 	"dormouse/node/signin"
 	"dormouse/node/ui/words"
 )

@@ -9,7 +9,7 @@ import (
 	"dormouse/actors/access"
 	"dormouse/internal/util/errortext"
 	"dormouse/node/backend"
-	"dormouse/node/internal/front/logins"
+	"dormouse/node/internal/logins"
 	"dormouse/node/signin"
 	"dormouse/node/ui/internal/kit/prose"
 	"dormouse/node/ui/words"

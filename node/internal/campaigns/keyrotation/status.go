@@ -3,6 +3,7 @@ package keyrotation
 import (
 	"fmt"
 
+	"dormouse/codec/provision"
 	"dormouse/codec/words"
 	"dormouse/internal/domain/keyring"
 )
@@ -14,6 +15,9 @@ type Status struct {
 	States  map[string]int64 `json:"states,omitempty"`
 
 	BootstrapKeyStaysValid int64 `json:"bootstrapKeyStaysValid"`
+
+	PlainBootstrap   int64 `json:"plainBootstrap"`
+	OnlyBootstrapKey int64 `json:"onlyBootstrapKey"` // not included in Devices
 
 	// These count the consequences of retiring the older keys now.
 	LockedOut         int64 `json:"lockedOut"`
@@ -35,7 +39,7 @@ func (s *Status) Count(r keyring.Ring) {
 	}
 	s.Old++
 	switch {
-	case len(r.Server.Older) > 0:
+	case len(r.Server.Older) > 0, r.HasReverted:
 		s.LockedOut++
 	case r.NeedsOlderKey():
 		s.LosingBootstrap++
@@ -44,11 +48,23 @@ func (s *Status) Count(r keyring.Ring) {
 	}
 }
 
+// CountBootstrap counts a device if its bootstrap has a weakness that no rotation removes.
+func (s *Status) CountBootstrap(d *provision.Device) {
+	switch {
+	case d.Identity() == "" && d.BootstrapIdentity() != "":
+		s.OnlyBootstrapKey++
+	case d.Identity() != "" && d.BootstrapSecurity() == provision.NoSec:
+		s.PlainBootstrap++
+	}
+}
+
 // Add adds the counts of other devices.
 func (s *Status) Add(other Status) {
 	s.Devices += other.Devices
 	s.Old += other.Old
 	s.BootstrapKeyStaysValid += other.BootstrapKeyStaysValid
+	s.PlainBootstrap += other.PlainBootstrap
+	s.OnlyBootstrapKey += other.OnlyBootstrapKey
 	s.LockedOut += other.LockedOut
 	s.LosingBootstrap += other.LosingBootstrap
 	s.UnprovenBootstrap += other.UnprovenBootstrap
@@ -92,6 +108,9 @@ func (s Status) Headline() string {
 func (s Status) Remarks() (list sentences) {
 	list.add(s.States[words.KeyStates[keyring.StateUnchanged]], "The key of %s has not been rotated, and stays valid.")
 	list.addKeptBootstrapKeys(s.BootstrapKeyStaysValid)
+	list.add(s.PlainBootstrap, plainBootstrapRemark)
+	list.add(s.OnlyBootstrapKey, "The counts omit %s with a pre-shared key only for bootstrap. "+
+		"No rotation changes such a key, so replace it by setting bootstrapPskKey.")
 	return list
 }
 
@@ -110,9 +129,11 @@ func (s Status) Consequences() sentences {
 func (o Outcome) Remarks() (list sentences) {
 	list.add(o.Changed-int64(len(o.Deliverable)), "No key can be delivered to %s without bootstrap. The filter key:noBootstrap selects them.")
 	list.addKeptBootstrapKeys(o.BootstrapKeyStaysValid)
-	list.add(o.PlainBootstrap, "The bootstrap of %s is not encrypted, so anybody who knows the endpoint name can obtain the new key.")
+	list.add(o.PlainBootstrap, plainBootstrapRemark)
 	return list
 }
+
+const plainBootstrapRemark = "The bootstrap of %s is not encrypted, so anybody who knows the endpoint name can obtain the new key."
 
 type sentences []string
 
