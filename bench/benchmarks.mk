@@ -27,10 +27,10 @@ bench-nodes: build
 		--rounds $(or $(ROUNDS),3) --sleepers $(or $(SLEEPERS),20000) --json bin/speed-nodes.json $(ARGS)
 
 ## bench-stages: Prints each stage's share of the CPU time on three nodes with the settings of 16
-##   cores (3 minutes).
+##   cores (3 minutes). RATE=3000 sets the Sends per second of each node.
 bench-stages: build
 	rm -rf bin/stages
-	GOMAXPROCS=16 bin/dormouse-bench speed --spawn bin/dormouse --cluster-sizes 3 --rate-per-node $(or $(RATE),1100) \
+	GOMAXPROCS=16 bin/dormouse-bench speed --spawn bin/dormouse --cluster-sizes 3 --rate-per-node $(or $(RATE),3000) \
 		--duration 20s --rounds 3 --sleepers $(or $(SLEEPERS),20000) --profiles bin/stages $(ARGS)
 	$(GO) tool pprof -tags bin/stages/*program*
 
