@@ -80,8 +80,10 @@ func isAfter(op *operations.Operation) bool {
 	return op.Creator == "" && strings.Contains(op.Extra, afterMark) && storedFragments(op.Extra).Get(afterMark) != nil
 }
 
-// countRefusal counts a failed request of a post-registration operation as a rejection. If the request can still be
-// tried in another content format, retryFormats counts it instead.
+// countRefusal records that the device has rejected a command line of a post-registration operation, so that the server
+// stops sending the line if that happens too often. It does nothing for other operations, or if the request has
+// succeeded or got no response. If the request can still be tried in another content format, retryFormats counts the
+// rejection instead.
 func (e postOperationWork) countRefusal(now time.Time, t *lineTask, end agenda.End) {
 	code := end.Response.Code
 	if !isAfter(t.op) || end.Unheard() || end.Succeeded() {

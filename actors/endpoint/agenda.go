@@ -43,8 +43,11 @@ type ownWork struct {
 	basics   unread
 }
 
-// adapter connects a small kind of work to its endpoint. Idle comes first, because an empty last field would be padded,
-// and an adapter that is larger than a pointer would allocate when it is converted to an agenda.Work.
+// adapter is embedded by the kinds of work that this package implements itself, such as basicsWork. It gives them
+// access to the endpoint, and default implementations of the agenda.Work methods.
+//
+// Idle must be the first field. Go pads an empty last field, which would make the struct larger than a pointer, so that
+// converting it to an agenda.Work would allocate.
 type adapter struct {
 	agenda.Idle
 	*Endpoint
@@ -94,7 +97,9 @@ func (e *Endpoint) mayAsk(now time.Time) bool {
 	return (e.awake(now) || e.retrying) && !e.isInReconnectPause(now) && !e.Suspended()
 }
 
-// isFree reports whether the connection has no request in flight and could carry one for the device.
+// isFree reports whether the device's connection is available for a new request, which means that no other request is
+// in flight. For an end device, it checks the gateway's connection, and also requires the gateway's list of end devices
+// to be up to date.
 func (e *Endpoint) isFree() bool {
 	c := e.connOwner()
 	return c.task == nil && (c == e || !e.uplink().IsOutdated())

@@ -18,9 +18,11 @@ type Ages interface {
 // shortestAge is the shortest retention period that a tenant can configure.
 const shortestAge = 24 * time.Hour
 
-// restampOld assigns the server's time to each result whose device timestamp is older than the retention period for
-// its kind of data. The mapping has only dealt with timestamps that are older than the longest retention period.
-// Timestamps at or after taken, in Unix milliseconds, are never changed.
+// restampOld replaces timestamps that are too old to be stored. Each measurement, event or alarm in out whose device
+// timestamp lies before the retention period for its kind of data gets the arrival time instead. Timestamps at or after
+// taken, in Unix milliseconds, are never changed.
+//
+// This step is needed because package mapping checks timestamps only against the tenant's longest retention period.
 func (e *Endpoint) restampOld(arrival time.Time, taken int64, out *mapping.Result) {
 	if e.shard.Env.Ages == nil {
 		return

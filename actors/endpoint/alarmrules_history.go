@@ -21,7 +21,9 @@ const (
 	earlierPeriod   = 90 * 24 * time.Hour
 )
 
-// ReadingsBefore implements alarmrule.History.
+// ReadingsBefore returns the stored readings of a counter that precede its last known value, oldest first. The
+// arguments at and last are the time and the number of that value. The result isStored reports whether the stored
+// measurements include that value and are usable as the counter's history. It implements alarmrule.History.
 func (d judgedDevice) ReadingsBefore(r *alarmrule.Rule, path lwm2m.Path, at reading.Time, last float64,
 ) (earlier []counter.Reading, isStored bool) {
 	column := d.columnOf(r, path)

@@ -13,12 +13,12 @@ import (
 // Under overload, a datagram can wait for up to a minute before it is handled. Its values are dated by its arrival.
 // Everything else is timed from the moment of handling, because the device waits for the response until then.
 
-// delivery describes how the datagram has reached the endpoint.
+// delivery returns the datagram's arrival time and its Late flag as an agenda.Delivery.
 func (d *Datagram) delivery() agenda.Delivery {
 	return agenda.Delivery{Arrived: d.Arrived, Late: d.Late}
 }
 
-// arrival returns when the cluster has received the datagram, which is being handled at the time now.
+// arrival returns the time at which the cluster received the datagram, or now if that time was not recorded.
 func (d *Datagram) arrival(now time.Time) time.Time { return cmp.Or(d.Arrived, now) }
 
 // retransmitted reports whether d is identical to the previous message of the same event. A single response then
@@ -31,10 +31,12 @@ func (d *Datagram) retransmitted() bool {
 	return same
 }
 
-// superseded reports whether d is a late request that must be dropped. A device that is still waiting for the response
-// will retransmit the request. A late Register, Update or De-register is dropped if another of these requests has been
-// handled since it arrived, because it would undo that request. A late confirmable Send is dropped if it may be a
-// retransmission of a Send whose response the server no longer remembers.
+// superseded reports whether d is a request that has been delayed inside the server and is no longer safe to handle.
+// The caller drops such a request, and a device that still wants a response retransmits it.
+//
+// A delayed Register, Update or De-register is unsafe if another of these requests has been handled since it arrived,
+// because it would undo the newer request. A delayed confirmable Send is unsafe if it may be a duplicate that the
+// server can no longer recognize. See mayConfuseAddressUsers for further cases without encryption.
 func (e *Endpoint) superseded(now time.Time, d *Datagram, target intake.Target) bool {
 	if !d.Late {
 		return false
@@ -55,10 +57,13 @@ func (e *Endpoint) superseded(now time.Time, d *Datagram, target intake.Target) 
 	return d.Arrived.Before(last) && !last.After(now)
 }
 
-// mayConfuseAddressUsers reports whether a late unencrypted request could mix up two devices that have used its source
-// address one after the other. A Send from before the registration may be from the address's previous user. A
-// Register, or an Update from a new address, could take the address away from its next user. A Send that
-// followed such a request is dropped with it, because a 4.04 would make the device register again.
+// mayConfuseAddressUsers reports whether handling a delayed, unencrypted request could mix up two devices that have
+// used the same source address one after the other, as happens behind a NAT.
+//
+// A Register, or an Update from a new address, could take the address away from the device that uses it now. A Send
+// that arrived before the current registration may come from the device that used the address before. The result is
+// also true for a Send from an unregistered device or a new address: the Register or Update before it may have been
+// dropped, and responding with 4.04 would make the device register again.
 func mayConfuseAddressUsers(e *Endpoint, now time.Time, d *Datagram, target intake.Target) bool {
 	isNewAddress := !d.Path.SamePeer(e.at.Path)
 	if target == intake.Send {

@@ -18,7 +18,8 @@ import (
 const (
 	// maxPart is the maximum number of a message's values that the endpoint stores in one turn.
 	maxPart = 1024
-	// smallBody is the largest payload, in bytes, that cannot be a backlog, because a value takes at least two bytes.
+	// smallBody is the payload size in bytes up to which a message never has to be stored in parts. A value takes at
+	// least two bytes, so such a payload has at most maxPart values.
 	smallBody = 2 * maxPart
 	// maxBacklogs is the number of backlogs in a shard at which further large Sends and notifications must wait.
 	maxBacklogs = 4
@@ -49,7 +50,8 @@ type backlog struct {
 
 func isBacklog(nodes []lwm2m.Node) bool { return len(nodes) > maxPart }
 
-// addBacklog queues the values of a message for the next ticks.
+// addBacklog queues the values of a message that is too large to be stored at once. storeNextPart later stores them in
+// parts, oldest first.
 func (e *Endpoint) addBacklog(arrival time.Time, nodes []lwm2m.Node, from origin) {
 	if e.at.Gateway == 0 { // only an end device stores the parts in the event of the datagram
 		from.via.Late = false
@@ -87,7 +89,8 @@ func (e *Endpoint) dropBacklog() {
 	e.shard.mapped = mapping.Result{}
 }
 
-// takesBacklog reports whether there is capacity for a backlog that the device sends on its own initiative.
+// takesBacklog reports whether the endpoint can accept a Send or notification that is so large that it must be stored
+// in parts. The endpoint must not be storing such a message already, and the shard must have fewer than maxBacklogs.
 func (e *Endpoint) takesBacklog() bool { return e.backlog == nil && e.shard.backlogs < maxBacklogs }
 
 // mustWait reports whether the server leaves a Send without a response until the device retransmits it. This applies

@@ -62,8 +62,9 @@ type unread struct {
 	known   bool  // set is valid; otherwise it must be rebuilt if Contact.Unread is true
 }
 
-// planAll plans the Reads of basic information after a Register. relisted is true if the device's object list has
-// changed.
+// planAll schedules the Reads of the device's basic information (see basics) after a Register. It keeps the previous
+// schedule if that is younger than basicsFor, unless the device's object list has changed (relisted is true) or the
+// device may just have been updated.
 func (e basicsWork) planAll(now time.Time, relisted bool, fx *Effects) {
 	r := e.reg()
 	if !e.readsBasics() {
@@ -90,7 +91,8 @@ func (e basicsWork) planAll(now time.Time, relisted bool, fx *Effects) {
 	e.at.Unread = e.own.basics.set != 0
 }
 
-// readsBasics reports whether the settings of the node and of the device allow these Reads.
+// readsBasics reports whether the server should read the device's basic information after a Register. The node's
+// settings and the device's settings can each turn that off, and it requires format level 2.
 func (e basicsWork) readsBasics() bool {
 	return e.shard.Env.Settings().ReadAfterRegister && e.shard.Env.level() >= format.Second && !e.flag(builtInOffSetting)
 }
@@ -139,9 +141,10 @@ func (e basicsWork) unreadBasics() uint8 {
 	return e.own.basics.set
 }
 
-// isAlreadyRead reports whether the last known values show that the Read of p, an element of basics, is no longer
-// needed. Some value must have arrived since the Read was planned, and no version may be older, because a notification
-// of another resource does not replace the Read. A restore repeats only the Reads that return versions.
+// isAlreadyRead reports whether the scheduled Read of p, an element of basics, can be skipped because its values have
+// already arrived. That is the case if a value below p has arrived since the Read was scheduled, and no firmware or
+// software version below p is older than that. After a restore from a backup, only versions must be read again, so a
+// value of any age suffices for the paths that contain no version.
 func (e basicsWork) isAlreadyRead(p lwm2m.Path) (came bool) {
 	since := e.reg().Looked.UnixNano()
 	anyValueWillDo := e.isPlannedByRestore() && !firmware.IsSoftware(p) && !p.Contains(firmwareVersionPath)
@@ -165,7 +168,8 @@ const (
 	spareEvery = time.Second
 )
 
-// spare reports whether the rate limit allows a background request now. If so, it counts the request.
+// spare reports whether the shard may start a background request now, and if so, counts the request against the shard's
+// rate limit. It returns false if the limit is reached or the node is overloaded.
 func (s *Shard) spare(now time.Time) bool {
 	if s.Env.behind(overload.PostponeReads) {
 		return false
@@ -259,7 +263,8 @@ func (t *basicTask) stopped(e *Endpoint, now time.Time, end agenda.End) {
 	}
 }
 
-// planAgain plans a Read again that was abandoned in favour of an operation. It does so only once for each Read.
+// planAgain reschedules the Read of basics[i] after it was cancelled to let an operation go first, and reports whether
+// it has done so. Each Read is rescheduled in this way only once.
 func (e basicsWork) planAgain(i int) (planned bool) {
 	planned = e.own.basics.yielded&(1<<i) == 0
 	if planned {
@@ -274,6 +279,9 @@ func (t *basicTask) answered(e *Endpoint, now time.Time, end agenda.End, fx *Eff
 	e.basics().endWaitForPackages(now, t.index, fx)
 }
 
+// basicAnswered handles the outcome of a Read of basic information, and stores the values that it has returned. It
+// reschedules the Read after a temporary failure or a rejected content format. Other failures count as rejections, so
+// that the server pauses a Read that keeps failing.
 func (e basicsWork) basicAnswered(now time.Time, t *basicTask, end agenda.End, fx *Effects) {
 	if (end.Lost() || end.Busy() || t.split != nil && t.split.WasDisturbed()) && e.planRetry(now, t.index) {
 		if end.Succeeded() { // the earlier parts of a split Read have brought values

@@ -19,8 +19,8 @@ const (
 	basicRetryPause = 5 * time.Second
 )
 
-// basicAttempts holds a number for each element of basics. The number is 0 unless the last Read was disturbed, in
-// which case it is the number of the next attempt.
+// basicAttempts tracks the retries of the Reads of basic information. Element i is the number of the next attempt to
+// read basics[i], or 0 if that Read needs no retry.
 type basicAttempts [len(basics)]uint8
 
 func (a *basicAttempts) append(dst []byte) []byte {
@@ -30,7 +30,7 @@ func (a *basicAttempts) append(dst []byte) []byte {
 	return append(dst, a[:]...)
 }
 
-// nextAttempt returns the entry of basicAttempts for basics[i].
+// nextAttempt returns the number of the next attempt to read basics[i], or 0 if that Read needs no retry.
 func (e basicsWork) nextAttempt(i int) uint8 {
 	if e.reg().learned == nil {
 		return 0
@@ -45,19 +45,21 @@ func (e basicsWork) setNextAttempt(i int, n uint8) {
 	}
 }
 
-// isRetryLeft reports whether the Read of basics[i] was disturbed, and may be repeated before the next Register.
+// isRetryLeft reports whether the Read of basics[i] has failed temporarily and has not yet used up the maxBasicAttempts
+// that it gets between two Registers.
 func (e basicsWork) isRetryLeft(i int) bool {
 	return e.nextAttempt(i) > 0 && e.nextAttempt(i) <= maxBasicAttempts
 }
 
-// isRetryDue reports whether the device has sent a message that justifies repeating a disturbed Read.
+// isRetryDue reports whether the failed Read of basics[i] may be retried now. The first attempt after a Register is due
+// at once. Later attempts wait until the device sends a message at least basicRetryPause after the failure.
 func (e basicsWork) isRetryDue(now time.Time, i int) bool {
 	disturbed := e.refusalsOf(now, readText(basics[i])).Last
 	return e.nextAttempt(i) == 1 || e.at.LastContact.Sub(disturbed) >= basicRetryPause
 }
 
-// planRetry takes note of a disturbed Read, and plans its repetition if an attempt is left. It returns false
-// below format level 5, where it does nothing.
+// planRetry records that the Read of basics[i] has failed temporarily, and schedules a retry if attempts remain. It
+// reports whether it has recorded the failure. Below format level 5, it does nothing and returns false.
 func (e basicsWork) planRetry(now time.Time, i int) (noted bool) {
 	if e.shard.Env.level() < format.Fifth {
 		return false
@@ -68,7 +70,8 @@ func (e basicsWork) planRetry(now time.Time, i int) (noted bool) {
 	return true
 }
 
-// planDisturbed plans the disturbed Reads again after a Register, each with the full number of attempts.
+// planDisturbed reschedules the Reads of basic information that have failed temporarily, and resets their attempt
+// counts. It is called after a Register, and drops the Reads of paths that the device no longer lists.
 func (e basicsWork) planDisturbed() {
 	for i, p := range basics {
 		switch {
@@ -84,8 +87,8 @@ func (e basicsWork) planDisturbed() {
 	}
 }
 
-// planPackages plans a Read of the packages, because the alarm for a doubted package waits for that Read. The number
-// of the attempt is stored, so the plan outlasts a restart.
+// planPackages schedules a Read of the device's software packages, to check whether a package is really missing before
+// an alarm is raised for it. The attempt number is stored, so the Read stays scheduled after a server restart.
 func (e basicsWork) planPackages() {
 	e.unreadBasics()
 	if !e.isRetryLeft(packagesIndex) {

@@ -10,8 +10,8 @@ import (
 	"dormouse/internal/domain/replacement"
 )
 
-// JoinCampaign makes the device a participant of a campaign. If it succeeds, it writes a report for the campaign. A
-// device that is already a participant does not get a second operation.
+// JoinCampaign is the event that adds the device to a campaign. If it succeeds, the endpoint writes a progress report
+// for the campaign. The event may be repeated: a device that already takes part does not get a second operation.
 type JoinCampaign struct {
 	Terms participant.Terms
 	// Operation holds the command and its fragments. In a campaign for a profile, the endpoint builds the command.

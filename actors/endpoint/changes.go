@@ -35,7 +35,8 @@ func (e *Endpoint) subject(now time.Time) *changelog.Subject {
 // objectName is the name of the device's managed object.
 func (r *Registration) objectName() string { return r.nameIn(storedFragments(r.Settings.Fragments)) }
 
-// nameIn is objectName for a caller that has parsed the fragments.
+// nameIn returns the name of the device's managed object, given its parsed fragments. The result is the fragment
+// "name", or the endpoint name if that fragment is missing or empty.
 func (r *Registration) nameIn(fragments platform.Fragments) string {
 	if name, _ := fragments.Text("name"); name != "" {
 		return name

@@ -13,7 +13,8 @@ import (
 	"dormouse/internal/domain/changelog"
 )
 
-// objectChanged notes that the managed object has changed. save logs the change, once for each event.
+// objectChanged marks the device's managed object as changed. However often it is called during an event, the method
+// save writes only one entry to the change log.
 func (e *Endpoint) objectChanged() {
 	if e.objectChange == 0 {
 		e.objectChange = changelog.Updated
@@ -95,8 +96,8 @@ func (e *Endpoint) LogBootstrap(now time.Time, step changelog.Step, text string,
 	e.logStep(now, step, text, fx)
 }
 
-// shownState copies the fields that the API shows, which excludes tokens, sessions and keys. The fragments and the
-// observations are included only if whole is true.
+// shownState returns a copy of the device's state for the change log. The copy has only the fields that the API shows,
+// so it contains no tokens, sessions or keys. Fragments and observations are included only if whole is true.
 func (e *Endpoint) shownState(now time.Time, whole bool) changelog.DeviceState {
 	r := e.reg()
 	c := new(e.at) // a copy, because e.at follows the registration only when it is saved

@@ -18,8 +18,9 @@ type stampedPath struct {
 	at   int64
 }
 
-// note records whether the history already had an item, such as a measurement, that was mapped from the value at p. A
-// value counts as recognized only if the history had all of its items.
+// note records whether a measurement or event that was derived from the value at p was already stored (repeated is
+// true). A value counts as a duplicate only if everything derived from it was already stored. Values without a device
+// timestamp are ignored.
 func (r recognized) note(p lwm2m.Path, when mapping.Time, repeated bool) {
 	at := when.Device
 	if when.Stamped {
@@ -34,7 +35,8 @@ func (r recognized) note(p lwm2m.Path, when mapping.Time, repeated bool) {
 	}
 }
 
-// noteEvent is like note, for an event. A position event stands for all three of its coordinates.
+// noteEvent records whether the event x was already stored (repeated is true). For a position event, it records the
+// same for the latitude, longitude and altitude from which the event was derived.
 func (r recognized) noteEvent(x *mapping.Event, repeated bool) {
 	r.note(x.Path, x.Time, repeated)
 	if x.Position != nil {

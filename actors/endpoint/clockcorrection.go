@@ -9,8 +9,9 @@ import (
 	"dormouse/codec/wire"
 )
 
-// ClockCorrected says that all times from From on have come from a wall clock that was ahead by Ahead. The endpoint
-// corrects the times from which its deadlines count, and sets its timer again. The event may be repeated.
+// ClockCorrected is the event that tells an endpoint that the server's wall clock was wrong: all stored times at or
+// after From are too late by Ahead. The endpoint corrects the times from which it computes deadlines, and resets its
+// timer. The event may be delivered more than once.
 type ClockCorrected struct {
 	From  time.Time
 	Ahead time.Duration
@@ -47,10 +48,11 @@ func (ev *ClockCorrected) handle(e *Endpoint, now time.Time, fx *Effects) {
 	e.armFor(now, now, fx)
 }
 
-// covers reports whether t has come from the wrong clock. It must not compare monotonic readings.
+// covers reports whether t is at or after ev.From, and was therefore taken while the clock was wrong. It compares Unix
+// times, because time.Time.Before may use the monotonic clock, which does not reflect jumps of the wall clock.
 func (ev *ClockCorrected) covers(t time.Time) bool { return t.UnixMilli() >= ev.From.UnixMilli() }
 
-// correct moves those of the times back that have come from the wrong clock.
+// correct subtracts ev.Ahead from each of the given times that was taken while the clock was wrong.
 func (ev *ClockCorrected) correct(times ...*time.Time) {
 	for _, t := range times {
 		if ev.covers(*t) {
@@ -59,7 +61,8 @@ func (ev *ClockCorrected) correct(times ...*time.Time) {
 	}
 }
 
-// correctValues moves the times of the last known values back.
+// correctValues rewrites the last known values that arrived while the clock was wrong, subtracting ev.Ahead from their
+// arrival times. If a value's own timestamp then lies more than MaxClockLead ahead, it is corrected too.
 func (ev *ClockCorrected) correctValues(e *Endpoint, fx *Effects) {
 	if !e.readValues() {
 		fx.Fail(errValues)
@@ -84,7 +87,8 @@ func (ev *ClockCorrected) correctValues(e *Endpoint, fx *Effects) {
 	}
 }
 
-// forgetFuture drops the outages that a clock that was ahead has left. They would keep registrations alive until then.
+// forgetFuture removes the recorded outages that end more than MaxClockLead after now. They were recorded while the
+// wall clock was ahead. Outages extend the lifetime of registrations, so these would keep registrations from expiring.
 func (s *Served) forgetFuture(now time.Time) {
 	for n := len(s.Outages); n > 0 && s.Outages[n-1].End.Sub(now) > MaxClockLead; n-- {
 		s.Outages = s.Outages[: n-1 : n-1]

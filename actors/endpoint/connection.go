@@ -25,8 +25,8 @@ func (e *Endpoint) conn() conn.Conn {
 	}
 }
 
-// datagram passes a datagram to the connection, which calls Endpoint.message for each CoAP message in it. It reports
-// whether the datagram counts as the device's.
+// datagram passes a received datagram to the connection, which decrypts it if necessary and calls Endpoint.message for
+// each CoAP message in it. It reports whether the connection has accepted the datagram as coming from the device.
 func (e *Endpoint) datagram(now time.Time, d *Datagram, fx *Effects) bool {
 	outcome := e.conn().Receive(now, conn.Datagram{
 		Bytes: d.Buffer, IsDTLS: d.Sealed, Path: &d.Path, Message: &d.Message, Plaintext: &d.decrypted, Event: d,
@@ -60,8 +60,8 @@ func (e *Endpoint) transmit(path wire.ReturnPath, m *coap.Message, fx *Effects) 
 	e.connOwner().conn().Send(path, m, fx)
 }
 
-// Knows reports whether datagrams with the given sign belong to the endpoint, as far as the endpoint can tell. They do
-// if the sign is the Connection ID of one of its sessions, or the address of its device.
+// Knows reports whether sign, the routing key of a datagram, belongs to this endpoint. That is the case if sign is the
+// DTLS Connection ID of one of the endpoint's sessions, or the network address of its device.
 func (e *Endpoint) Knows(sign wire.Sign) bool { return e.conn().Knows(sign) }
 
 // connHost implements conn.Host. The methods that concern the beginning and end of a session are in establish.go.

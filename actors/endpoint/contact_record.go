@@ -26,8 +26,8 @@ func flagIf(set bool, flag byte) byte {
 	return 0
 }
 
-// Append appends the stored form (docs/formats/endpoint.md). Times are whole
-// milliseconds; LastUpdate is kept as its distance from LastContact.
+// Append encodes the contact record and appends it to dst, in the format that docs/formats/endpoint.md describes. Times
+// are truncated to milliseconds.
 func (c *Contact) Append(dst []byte) []byte {
 	flags := flagIf(c.Asleep, contactAsleep) |
 		flagIf(c.Signposted, contactSignposted) |
@@ -97,7 +97,8 @@ func (c *Contact) Append(dst []byte) []byte {
 	return append(dst, c.Answers...)
 }
 
-// Parse reads what Append wrote into c. Answers, Data, Session and Secret alias b.
+// Parse decodes a contact record that Append has encoded, and overwrites c with it. It returns ErrRecord if b is
+// malformed. The fields Answers, Data, Session and Secret point into b, so b must not change while they are in use.
 func (c *Contact) Parse(b []byte) error {
 	*c = Contact{}
 	f := wire.NewFields(b)

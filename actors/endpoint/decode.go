@@ -137,6 +137,8 @@ func (e *Endpoint) removeJob(at *decoding.Place, fx *Effects) (j decoding.Job, i
 	return j, err == nil && found && e.known && e.reg().Tenant == at.Tenant, err
 }
 
+// settle removes the decoded value from its queue and stores the decoder's response. If the decoder has failed or its
+// response cannot be stored, the value is queued again for a retry or kept as a dead letter.
 func (ev *Decoded) settle(e *Endpoint, now time.Time, fx *Effects) error {
 	j, isOurs, err := e.removeJob(&ev.At, fx)
 	if !isOurs {
@@ -194,7 +196,8 @@ func (e *Endpoint) decodingAlarm(now, at time.Time, p lwm2m.Path, text string, f
 	}
 }
 
-// take stores a decoder's response atomically.
+// take stores the measurements, events, alarms, fragments and resource values in a decoder's response. If it returns an
+// error, it has stored none of them.
 func (e *Endpoint) take(now time.Time, a *decoder.Answer, fx *Effects) error {
 	settings, err := e.reg().Settings.withNestedFields(a.Fragments)
 	if err == nil && e.shard.Env.level() >= format.Fifth {

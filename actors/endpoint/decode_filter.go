@@ -34,8 +34,11 @@ type decoderChoice struct {
 	holdsLonger bool // payloads are held even if the server is not trying to read the model
 }
 
-// chooseDecoders removes the jobs that their decoders do not want, and adds those for payloads that have waited for the
-// device's model. fragmentsBefore are the device's fragments before the message, and from is the message's origin.
+// chooseDecoders applies the decoders' device filters to the decoding jobs in out. It removes the jobs whose decoder
+// does not select this device, and sets aside the payloads whose filter needs the device's model while that is still
+// unknown. Once the model is known, it adds jobs for the payloads that were set aside earlier.
+//
+// fragmentsBefore holds the device's fragments from before the current message.
 func chooseDecoders(
 	e *Endpoint, arrival time.Time, out *mapping.Result, fragmentsBefore string, from *origin, fx *Effects,
 ) {
@@ -93,8 +96,9 @@ func chooseDecoders(
 	}
 }
 
-// isUndecided reports whether a decoder's filter needs the device's model, and the payload is to wait for it.
-// A filter that matches without a model, such as -hw:A, waits only while the server may still read the model.
+// isUndecided reports whether a payload must wait because the filter of the decoder action a depends on the device's
+// model, which is still unknown. If the filter also matches a device without a model, as the negation -hw:A does, the
+// payload waits only while the server is still trying to read the model.
 func (c *decoderChoice) isUndecided(m *protocol.Mapping, a *protocol.Action) bool {
 	return a.Filter != "" && lacksModel(m.FilterOf(a), c.describe(m)) &&
 		(c.e.at.Unread || c.holdsLonger && !c.selects(m, a))
@@ -104,7 +108,8 @@ func (c *decoderChoice) selects(m *protocol.Mapping, a *protocol.Action) bool {
 	return a.Filter == "" || m.Selects(a, c.describe(m))
 }
 
-// holdAll holds the payloads of the jobs. The jobs of one payload are adjacent, and their payload is held once.
+// holdAll stores the payloads of the jobs until the device's model is known. A payload that goes to several decoders is
+// stored only once, which requires its jobs to be adjacent in the slice.
 func (c *decoderChoice) holdAll(arrival time.Time, jobs []mapping.Job) {
 	c.fx.Replies = append(c.fx.Replies, c.e.shard.ForgetLost)
 	for len(jobs) > 0 {
@@ -137,8 +142,10 @@ func (c *decoderChoice) failOn(err error) {
 	c.e.shard.ForgetLost(err)
 }
 
-// releaseHeld ends the wait of the device's held payloads as far as the filters can now be evaluated. It returns the
-// jobs of the decoders that select the device, oldest first, and the paths of all payloads that were held.
+// releaseHeld evaluates the decoders' filters again for the payloads that are waiting for the device's model. It
+// returns a job for each payload and decoder whose filter now selects the device, oldest first. A payload keeps waiting
+// for the filters that still cannot be evaluated. paths lists the resources of all payloads that were waiting before
+// the call.
 func (c *decoderChoice) releaseHeld(arrival time.Time) (jobs []mapping.Job, paths []lwm2m.Path) {
 	room := c.e.shard.Decoding()
 	device := c.e.id.Object()
@@ -191,7 +198,8 @@ func (c *decoderChoice) releaseHeld(arrival time.Time) (jobs []mapping.Job, path
 	return jobs, paths
 }
 
-// lacksModel reports whether a filter asks for a device's hardware or firmware, and none of what it asks for is known.
+// lacksModel reports whether the filter s tests the hardware model, hardware revision or firmware version, and none of
+// the tested properties is known for the device d.
 func lacksModel(s *words.Search, d *words.Device) (lacks bool) {
 	model := map[words.Key]string{words.Hardware: d.Hardware, words.Revision: d.Revision, words.Firmware: d.Firmware}
 	for key, text := range model {
@@ -214,7 +222,8 @@ func mappingAt(e *Endpoint, p lwm2m.Path) *protocol.Mapping {
 	return noMapping
 }
 
-// describe returns the device as the filters of a mapping see it.
+// describe returns the properties of the device against which the decoder filters of m are evaluated. The result is
+// cached, and the device's groups are loaded only if m refers to groups.
 func (c *decoderChoice) describe(m *protocol.Mapping) *words.Device {
 	subject := judgedDevice{e: c.e, fx: c.fx}
 	if c.device == nil {
@@ -226,9 +235,9 @@ func (c *decoderChoice) describe(m *protocol.Mapping) *words.Device {
 	return c.device
 }
 
-// jobsOfLastValues returns jobs for the last known values that a decoder did not get only because the device's model
-// was unknown. This covers payloads that were skipped, or that arrived before the filter existed. It ignores
-// heldPaths, whose last values were held.
+// jobsOfLastValues returns decoding jobs for the last known values that were not decoded only because the device's
+// model was unknown. The argument before describes the device before the current message. Resources in heldPaths are
+// skipped, because their payloads were stored and releaseHeld creates their jobs.
 func (c *decoderChoice) jobsOfLastValues(before *words.Device, heldPaths []lwm2m.Path) (jobs []mapping.Job) {
 	if !c.e.readValues() {
 		c.fx.Fail(errValues)

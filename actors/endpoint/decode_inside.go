@@ -55,8 +55,9 @@ type DecodedInside struct {
 	Keep    bool            // the payload is kept, so that it can be decoded again
 	Reply   func(error)
 
-	// Warn gets a warning about the fields that a script has stopped giving, after the commit. ScriptChanged is when
-	// the script's decoder was last changed. With a nil Warn, all fields keep their last numbers.
+	// Warn is called after the commit with a warning if the script no longer produces some fields, whose last values
+	// are then removed. If Warn is nil, all fields keep their last values. ScriptChanged is when the decoder was last
+	// edited.
 	Warn          func(string)
 	ScriptChanged time.Time
 }
@@ -95,7 +96,8 @@ func (ev *DecodedInside) handle(e *Endpoint, now time.Time, fx *Effects) {
 	}
 }
 
-// withdrawStopped removes the last numbers of the fields that the script has stopped giving.
+// withdrawStopped removes from s the last values of the fields that the decoder script no longer produces, and passes a
+// warning to ev.Warn after the commit. It does nothing if ev.Warn is nil.
 func (ev *DecodedInside) withdrawStopped(s *decoded.State, fx *Effects) {
 	if ev.Warn == nil {
 		return
@@ -181,7 +183,9 @@ func (ev *DecodedAgain) replace(e *Endpoint, now time.Time, fx *Effects) error {
 // These constants limit the number and total size of the payloads that receiptsAround reads in each direction.
 const maxNeighbours, maxNeighbourBytes = 2048, 1 << 20
 
-// receiptsAround returns the receipts of the device's stored payloads before k and, if withLater is true, after k.
+// receiptsAround iterates over the receipts of the stored payloads that precede k and, if withLater is true, of those
+// that follow k. A receipt lists the measurements and events that were decoded from a payload. Each direction starts
+// with the nearest payload, and is limited by maxNeighbours and maxNeighbourBytes.
 func (e *Endpoint) receiptsAround(k *decoded.Kept, withLater bool, fx *Effects) iter.Seq[[]byte] {
 	return func(yield func([]byte) bool) {
 		goesOn := true

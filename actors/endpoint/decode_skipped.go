@@ -12,7 +12,8 @@ import (
 // The server stops holding the payloads of a device that seems to have no model. It only counts them from then
 // on, and reports them as lost if the device turns out to have a model that a decoder's filter selects.
 
-// skips returns the device's counts of skipped payloads.
+// skips returns the numbers of payloads, by decoder and resource, that were not decoded because the device's model was
+// unknown.
 func (c *decoderChoice) skips() decoding.Skips {
 	if l := c.e.reg().learned; l != nil {
 		return l.skips
@@ -20,8 +21,9 @@ func (c *decoderChoice) skips() decoding.Skips {
 	return nil
 }
 
-// selectsOrSkips reports whether a decoder gets a payload from the path p. It is called for payloads that will not be
-// held any longer. It counts the payload as skipped if the decoder's filter needs the model, which is still unknown.
+// selectsOrSkips reports whether the filter of the decoder action a selects the device. If it does not, and the filter
+// depends on the device's model while that is still unknown, the payload from p is counted as skipped. It must be
+// called only for payloads that will not wait for the model any longer.
 func (c *decoderChoice) selectsOrSkips(m *protocol.Mapping, a *protocol.Action, p lwm2m.Path) bool {
 	if c.selects(m, a) {
 		return true
@@ -32,8 +34,9 @@ func (c *decoderChoice) selectsOrSkips(m *protocol.Mapping, a *protocol.Action, 
 	return false
 }
 
-// settleSkips removes the counts whose filters can now be evaluated, and adds the payloads that a decoder would
-// have got to c.lost. The jobs in recovered are those of the last values, which are therefore not lost.
+// settleSkips accounts for the payloads that were skipped while the device's model was unknown. It removes the count of
+// each decoder whose filter can now be evaluated, and adds that count to c.lost if the filter selects the device. The
+// payloads in recovered will be decoded after all, so they do not count as lost.
 func (c *decoderChoice) settleSkips(recovered []mapping.Job) {
 	before := len(c.skips())
 	kept := slices.DeleteFunc(c.skips(), func(s decoding.Skip) bool {

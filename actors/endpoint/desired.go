@@ -16,29 +16,33 @@ import (
 	"dormouse/internal/domain/desired"
 )
 
-// A device may have a profile as its desired state, which the code calls the kept profile. Package desired makes the
-// decisions, and the files desired*.go connect that package to the endpoint. The contact record says whether there is
-// a profile and whether it has pending work, so the profile's own record is read only when values arrive or work is
-// due.
+// A device may have a profile, which is a named set of settings, as its desired state. The code calls it the kept
+// profile. A repair is an operation that writes the settings whose values differ from the profile.
+//
+// Package desired makes the decisions, and the files desired*.go connect that package to the endpoint. The contact
+// record says whether there is a profile and whether it has pending work, so the profile's own record is read only when
+// values arrive or work is due.
 
 // DriftAlarm is the type of the alarm that is raised when the server gives up correcting a device's settings.
 const DriftAlarm = "dormouse_DesiredStateAlarm"
 
-// profileWork reads the settings of the kept profile from the device, and repairs those that differ.
+// profileWork keeps a device in its desired state. It reads the settings of the assigned profile from the device, and
+// writes those that differ.
 type profileWork struct{ adapter }
 
 func (e *Endpoint) profile() profileWork { return profileWork{adapter{Endpoint: e}} }
 
 func (e profileWork) Due(time.Time) agenda.Due { return agenda.WhenAwake.If(e.isConcerned()) }
 
-// keeping is the in-memory state of an endpoint's kept profile.
+// keeping is the in-memory state of the profile that is assigned to a device as its desired state.
 type keeping struct {
 	*desired.Kept
 	stored   []byte // the record as it was last read or written
 	admitted bool   // the requests that are due have passed the rate limit of Shard.spare
 }
 
-// kept returns the device's kept profile, or nil if it has none. It aborts the event if the record cannot be read.
+// kept returns the profile that is assigned to the device as its desired state, or nil if there is none. It loads the
+// record on first use, and aborts the event if the record cannot be read.
 func (e profileWork) kept() *keeping {
 	if e.own.profile != nil || e.at.Desired == desired.None {
 		return e.own.profile
@@ -55,7 +59,9 @@ func (e profileWork) kept() *keeping {
 	return e.own.profile
 }
 
-// isConcerned reports whether the device has a kept profile whose state the current event may change.
+// isConcerned reports whether the current event must evaluate the device's desired state. That is the case if the
+// device has a profile assigned, and either the profile is loaded, it has pending work, or the registration has
+// changed.
 func (e profileWork) isConcerned() bool {
 	return e.own.profile != nil || e.at.Desired != desired.None && (e.at.DesiredDue || e.saveRegistration)
 }
@@ -65,9 +71,11 @@ func (c *Config) RepairPace() desired.Pace {
 	return cmp.Or(desired.Pace(c.RepairEvery), desired.DefaultPace)
 }
 
-// judgeValues updates the profile's state for a changed object list and for a repair that has ended, and then compares
-// the device's values with the profile. While a write is in progress, it only updates the object list and returns
-// false, because the device may notify the new value before it responds to the write.
+// judgeValues compares the device's known values with its desired state k, and reports whether it has done so. Before
+// comparing, it tells k about a changed object list and about a repair operation that has ended.
+//
+// While a write is in progress, it only updates the object list and returns false. The device may notify the new value
+// before it responds to the write, and that value must not be mistaken for drift.
 func (e profileWork) judgeValues(now time.Time, k *keeping) (judged bool) {
 	if e.saveRegistration {
 		k.List(now, e.reg().Objects.Objects)
@@ -131,7 +139,7 @@ func givenUpText(k *desired.Kept) string {
 		strings.Join(paths, ", "), k.Profile, desired.MaxStrikes)
 }
 
-// drop deletes the kept profile, if there is one, and clears its alarm.
+// drop deletes the device's desired state, if it has one, and clears its DriftAlarm.
 func (e profileWork) drop(now time.Time, fx *Effects) {
 	if e.at.Desired != desired.None {
 		fx.Batch.Delete(wire.ClassDesired, wire.EndpointKey(e.id))

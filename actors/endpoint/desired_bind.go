@@ -35,7 +35,8 @@ func (ev *KeepProfile) handle(e *Endpoint, now time.Time, fx *Effects) {
 	replyError(ev.Reply, err, fx)
 }
 
-// bind assigns the revision, which must have passed admitRevision.
+// bind makes ev.Revision the device's desired state, and schedules the Reads that check its settings. The caller must
+// have validated the revision with admitRevision.
 func (ev *KeepProfile) bind(e *Endpoint, now time.Time, fx *Effects) {
 	k := desired.New(now, &ev.Revision, ev.ReportOnly)
 	e.campaigns().ClaimForDesiredState(now, fx)
@@ -54,7 +55,9 @@ func (ev *StopKeeping) handle(e *Endpoint, now time.Time, fx *Effects) {
 	replyError(ev.Reply, nil, fx)
 }
 
-// admitRevision rejects a profile that no repair could write, such as one that violates a validation rule.
+// admitRevision returns an error if the profile in ev cannot become the device's desired state. The device must exist
+// and must not have been replaced. Unless ev.ReportOnly is set, the server must also accept a command that writes all
+// of the profile's settings, so the settings must pass the validation rules.
 func (e profileWork) admitRevision(now time.Time, ev *KeepProfile) error {
 	switch {
 	case !e.known:
@@ -67,7 +70,9 @@ func (e profileWork) admitRevision(now time.Time, ev *KeepProfile) error {
 	return e.admit(now, &Submit{Text: desired.New(now, &ev.Revision, false).FullCommand()})
 }
 
-// bind makes k the device's kept profile. Operations with IDs up to lastBefore do not exempt any setting from it.
+// bind makes k the device's desired state, and cancels any repair operation for the previous one. A setting that a
+// later operation writes becomes exempt from the profile. Operations with IDs up to lastBefore predate the profile and
+// do not have that effect.
 func (e profileWork) bind(now time.Time, k *desired.Kept, lastBefore ids.Operation, fx *Effects) {
 	e.cancelRepair(now, "a new profile was assigned to the device as its desired state", fx)
 	k.LastBefore = lastBefore
@@ -95,7 +100,8 @@ func (e profileWork) seedFromLastValues(k *desired.Kept, fx *Effects) {
 	}
 }
 
-// cancelRepair ends the open repair, if there is one.
+// cancelRepair cancels the unfinished operation that is correcting the device's settings, if there is one. The
+// operation fails with the reason why.
 func (e profileWork) cancelRepair(now time.Time, why string, fx *Effects) {
 	if k := e.kept(); k != nil && k.Repair != 0 {
 		if op := e.active(k.Repair); op != nil {

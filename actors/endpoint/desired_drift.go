@@ -13,8 +13,9 @@ import (
 	"dormouse/internal/domain/desired"
 )
 
-// saw compares a received value with the kept profile. It ignores a value that the device recorded before the last
-// write. The time of that write is rounded down, because devices use timestamps in whole seconds.
+// saw compares the value v, received for the path p, with the device's desired state. Unless v is the response to a
+// request, it is ignored if it dates from before the server last wrote the settings. The time of that write is rounded
+// down, because devices use timestamps in whole seconds.
 func (e profileWork) saw(p lwm2m.Path, v *LastValue, from *origin) {
 	isAnswer := from.current && !from.unprompted
 	if k := e.kept(); k != nil && (isAnswer || !v.Time().Before(k.Written.Truncate(time.Second))) {
@@ -59,9 +60,9 @@ func (e profileWork) recheckServerSettings(was, is outline) {
 	}
 }
 
-// followLine handles a successful line of an operation that is not a repair. Settings that the line writes or deletes
-// become exempt from the profile, so that repairs do not undo other operations. Any other settings that the line may
-// have changed are read again.
+// followLine updates the device's desired state after a command line of an operation has succeeded. Settings that the
+// line writes or deletes become exempt from the profile, so that the server does not undo a deliberate change. Other
+// settings that the line may have changed are read again. The profile's own repair operations have neither effect.
 func (e profileWork) followLine(now time.Time, t *lineTask, change command.InstanceChange, fx *Effects) {
 	changed := changedPaths(&t.line, change)
 	written := writtenPaths(&t.line)
@@ -89,8 +90,8 @@ func (e profileWork) followLine(now time.Time, t *lineTask, change command.Insta
 	}
 }
 
-// followUnansweredLine handles a line that was sent but has ended without a response. The device may still have
-// executed it.
+// followUnansweredLine updates the device's desired state after a command line was sent but got no response. The device
+// may have executed the line, so it is treated like a successful one, and the settings that it writes are read again.
 func (e profileWork) followUnansweredLine(now time.Time, t *lineTask, fx *Effects) {
 	e.followLine(now, t, command.InstanceChange{}, fx)
 	for _, p := range writtenPaths(&t.line) {
@@ -112,8 +113,9 @@ func (e *Endpoint) awaitsWrite() bool {
 	})
 }
 
-// overwrite tells the setting s what a line has written at p. It reports whether the line agrees with the setting in
-// part (see agreesInPart). Such a line does not make the setting exempt.
+// overwrite records in the profile setting s that a command line has written to p, which can make the setting exempt
+// from the profile. It returns true if the line has only changed individual resource instances in agreement with the
+// profile (see agreesInPart). Such a line does not make the setting exempt.
 func overwrite(now time.Time, s *desired.Setting, line *command.Line, p lwm2m.Path) (inPart bool) {
 	values := writtenValues(line, s)
 	inPart = agreesInPart(line, p, values, s.Wanted)

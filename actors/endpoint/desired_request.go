@@ -61,7 +61,7 @@ func (e profileWork) remindOfDesired(now time.Time, k *keeping, fx *Effects) {
 	}
 }
 
-// desiredTask is a Read for the kept profile.
+// desiredTask is a Read request that checks a device's settings against its desired state.
 type desiredTask struct{ ownRead }
 
 func (e profileWork) readDesired(now time.Time, path lwm2m.Path, fx *Effects) {
@@ -113,8 +113,9 @@ func (e profileWork) repair(now time.Time, k *desired.Kept, fx *Effects) bool {
 	return true
 }
 
-// Updated counts a line of the repair that the device has ignored, and fails the repair if that happens too often.
-// Otherwise a queue-mode device would receive the line at every check-in forever.
+// Updated is called when the device sends an Update. If a request of the repair operation has gone unanswered, Updated
+// counts the miss, and fails the operation after too many misses. Otherwise a queue-mode device that ignores the
+// request would receive it at every check-in forever.
 func (e profileWork) Updated(now time.Time, fx *Effects) {
 	if !e.isConcerned() || e.kept().Repair == 0 {
 		return

@@ -9,18 +9,21 @@ import (
 	"dormouse/codec/wire"
 )
 
-// AddressTaken tells an unencrypted device's endpoint that another device has announced itself from the same address.
-// A request does not name its device, so the other device would carry it out. The endpoint therefore sends no
-// requests until its own device's next Register or Update. It does so from format level 5 on.
+// AddressTaken is the event that tells the endpoint of an unencrypted device that another device has sent a Register or
+// an Update from the same network address. A CoAP request does not name the device that it is meant for, so the other
+// device would execute it. The endpoint therefore sends no requests until its own device's next Register or Update. The
+// event has this effect from format level 5 on.
 type AddressTaken struct {
 	Sign wire.Sign // identifies the address
 	At   time.Time // when the other device's request arrived
 	// Reply gets nil when the endpoint can no longer send requests to the address.
 	Reply func(error)
 
-	// The remaining fields do not travel between nodes. ByOtherTenant means that the other device belongs to another tenant.
+	// ByOtherTenant is true if the other device belongs to another tenant. This field and Withheld are not included
+	// when the event is sent to another node.
 	ByOtherTenant bool
-	// Withheld is the token of a request of which one transmission has not been sent for that reason, or nil.
+	// Withheld is the token of a request of which one transmission was blocked because another tenant's device may have
+	// the address. It is nil if no request was blocked.
 	Withheld []byte
 }
 
@@ -51,8 +54,9 @@ func (ev *AddressTaken) handle(e *Endpoint, now time.Time, fx *Effects) {
 	e.saveContact = true
 }
 
-// forgetWithheldAttempt handles a request that an earlier AddressTaken has stopped while the request was being checked.
-// If the withheld transmission was its only one, even an Execute may be sent again.
+// forgetWithheldAttempt marks an operation's request as never sent if its only transmission was blocked because another
+// device has taken the address. The request may then be sent again even if it is not idempotent, such as an Execute.
+// token identifies the request, which an earlier AddressTaken event has already stopped.
 func (e *Endpoint) forgetWithheldAttempt(token []byte, fx *Effects) {
 	op := e.attempted(token)
 	if op == nil {

@@ -37,7 +37,8 @@ func (ev *DownloadAnswer) handle(e *Endpoint, _ time.Time, fx *Effects) {
 
 func (*DownloadAnswer) refuse(error) {}
 
-// download hands a request for firmware to Env.Download.
+// download passes a copy of a device's request for a firmware block to Env.Download, once the current event has been
+// committed.
 func (e *Endpoint) download(client DownloadClient, request *coap.Message, fx *Effects) {
 	serve := e.shard.Env.Download
 	if serve == nil {

@@ -8,9 +8,9 @@ import (
 	"dormouse/internal/domain/dropped"
 )
 
-// NoteDropped records that a batch drops queued work, so that the tenant is told. Every place that
-// drops unfinished operations or acknowledged data calls it with that batch. It writes nothing if
-// the note counts no work, or below format level 5.
+// NoteDropped adds a record to b that tells a tenant which of its queued work was discarded, and why. All code that
+// discards unfinished operations or acknowledged data must call it with the batch that discards them. It writes nothing
+// if n.Work is empty, or below format level 5.
 func (s *Shard) NoteDropped(now time.Time, n dropped.Note, b *wire.Batch) {
 	if n.Work != (dropped.Work{}) && s.Env.level() >= format.Fifth {
 		n.Time = now.UTC()
@@ -18,7 +18,8 @@ func (s *Shard) NoteDropped(now time.Time, n dropped.Note, b *wire.Batch) {
 	}
 }
 
-// noteDropped is NoteDropped for work that a tenant had queued for a device.
+// noteDropped adds a record to b that tells the tenant that the work w, which was queued for the device e, was
+// discarded. See Shard.NoteDropped.
 func noteDropped(e *Endpoint, now time.Time, tenant string, cause dropped.Cause, w dropped.Work, b *wire.Batch) {
 	n := dropped.Note{Tenant: tenant, Cause: cause, Device: e.id.Object().String(), Work: w}
 	n.Name = n.Device
@@ -28,9 +29,9 @@ func noteDropped(e *Endpoint, now time.Time, tenant string, cause dropped.Cause,
 	e.shard.NoteDropped(now, n, b)
 }
 
-// noteLeaving counts the work that a device loses when it leaves its tenant, and notes it. The
-// caller drops that work in the same commit. Incomplete notifications, and messages that wait at
-// a gateway, are not lost when the device moves to another tenant.
+// noteLeaving counts the operations, payloads and other queued work that are lost when a device leaves its tenant, and
+// adds a record of the loss to b. The caller must discard that work in the same commit. If the device only moves to
+// another tenant, incomplete notifications and messages that wait at a gateway survive, and are not counted.
 func noteLeaving(e *Endpoint, now time.Time, cause dropped.Cause, b *wire.Batch) (err error) {
 	if e.shard.Env.level() < format.Fifth {
 		return nil

@@ -36,7 +36,8 @@ func (d *EndDevice) append(b []byte) []byte {
 	return binary.BigEndian.AppendUint16(wire.AppendText(wire.AppendText(b, d.DeviceID), d.Prefix), d.place)
 }
 
-// root is the path below which the device has its objects.
+// root returns the URI path under which the device exposes its LwM2M objects. For an end device, the path includes the
+// prefix that its gateway has assigned to it.
 func (r *Registration) root() string {
 	if prefix := r.EndDevice().Prefix; prefix != "" {
 		return r.Objects.Root + "/" + prefix
@@ -44,10 +45,12 @@ func (r *Registration) root() string {
 	return r.Objects.Root
 }
 
-// gatewayOf returns the gateway that has loaded an end device.
+// gatewayOf returns the endpoint of the gateway that the end device e is behind. It must be called only for an end
+// device that its gateway has loaded.
 func gatewayOf(e *Endpoint) *Endpoint { return gatewayHost{hostBase{e}}.loadedBy() }
 
-// uplink returns what an end device may ask of its gateway. It must not be called for any other device.
+// uplink returns the handle through which an end device calls its gateway, for example to learn whether it may send a
+// request. It must be called only for an end device.
 func (e *Endpoint) uplink() gatewaywork.Uplink {
 	return gatewayOf(e).gateway().Uplink(e.id, endDeviceHost{e})
 }
@@ -70,7 +73,7 @@ func (e *Endpoint) randomToken() ids.Token {
 	return ids.NewToken(e.connOwner().id, random)
 }
 
-// askAgain begins a new wake-up of an end device, in which requests that got no response are sent again.
+// askAgain marks an end device as awake, so that the requests to which it has not responded are sent again.
 func (e *Endpoint) askAgain() {
 	e.wakesUp()
 	e.at.Asleep = false

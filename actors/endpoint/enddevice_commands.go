@@ -16,8 +16,8 @@ type ForEndDevice struct {
 	Event
 }
 
-// GatewayOf returns the gateway that runs an endpoint, or 0 if it has none. Whoever runs the shard must give
-// each event of such an endpoint to that gateway, as a ForEndDevice.
+// GatewayOf returns the ID of the gateway that the endpoint id is behind, or 0 if the endpoint is not an end device.
+// Events for an end device must be wrapped in a ForEndDevice and delivered to its gateway.
 func (s *Shard) GatewayOf(id ids.Endpoint) (gateway ids.Endpoint, err error) {
 	record, found, err := s.Contact(id)
 	if err != nil || !found || len(record) == 0 || record[0] != contactVersion5 {

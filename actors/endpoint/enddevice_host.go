@@ -17,7 +17,7 @@ import (
 // methods that change the registration are in enddevice_lifecycle.go.
 type endDeviceHost struct{ e *Endpoint }
 
-// endpointOf returns the endpoint behind an end device that gatewayHost has loaded.
+// endpointOf returns the Endpoint that d wraps. d must have been returned by gatewayHost.LoadEndDevice.
 func endpointOf(d gatewaywork.EndDevice) *Endpoint { return d.(endDeviceHost).e }
 
 func (h endDeviceHost) Status() gatewaywork.Status {
@@ -46,7 +46,8 @@ func (h endDeviceHost) EndEvent(now, lastContact time.Time, fx *Effects) gateway
 	return gatewaywork.Outcome{Due: h.due(now), Recorder: e.recording}
 }
 
-// due returns how urgently the end device wants a turn.
+// due returns the highest urgency among the end device's pending work. The gateway uses it to decide whether the end
+// device needs the shared connection.
 func (h endDeviceHost) due(now time.Time) (due agenda.Due) {
 	if h.e.at.Registered {
 		for _, w := range h.e.agenda() {

@@ -71,8 +71,8 @@ func (h endDeviceHost) Update(now time.Time, objects []link.Object, fx *Effects)
 	h.e.setObjects(now, list, fx)
 }
 
-// Deregister also gives the observations new tokens, because the next notification with an old token may carry the
-// values of a different end device.
+// Deregister ends the end device's registration, if it has one. It also gives the observations new tokens, because a
+// later notification with an old token may carry the values of a different end device.
 func (h endDeviceHost) Deregister(now time.Time, why string, fx *Effects) {
 	e := h.e
 	if !e.reg().Registered {

@@ -10,13 +10,16 @@ import (
 )
 
 const (
-	// lateResponseTime is how long an expired operation still waits for the response to a request that left in time.
+	// lateResponseTime is how long an expired operation still waits for the response to a request that was sent before
+	// the expiry.
 	lateResponseTime = 30 * time.Second
-	// clockCheckInterval is how often an operation that waits for a distrusted clock looks at that clock again.
+	// clockCheckInterval is how often the expiry of an operation is checked again while the wall clock cannot be
+	// trusted.
 	clockCheckInterval = 45 * time.Second
 )
 
-// CanJudgeExpiry reports whether the wall clock, which shows now, is trusted to tell whether an operation has expired.
+// CanJudgeExpiry reports whether the wall clock time now is reliable enough to decide that an operation has expired. It
+// returns false if the clock has jumped far forward or back.
 func (e *Env) CanJudgeExpiry(now time.Time) bool {
 	return !e.DistrustsClock(now) && !e.RecordTime(now).After(now)
 }

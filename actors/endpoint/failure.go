@@ -66,7 +66,8 @@ func (e *Endpoint) reload(ev Event, fx *Effects) bool {
 	return true
 }
 
-// maxLostRests is the maximum number of entries in Shard.lostRests.
+// maxLostRests limits how many block-wise notifications a shard remembers as received but not yet stored
+// (Shard.lostRests).
 const maxLostRests = 4096
 
 // storeRest stores a notification that was transferred block-wise. Its first block has been acknowledged, so the
@@ -96,7 +97,8 @@ func (e *Endpoint) storeRest(now time.Time, i int, end agenda.End, unprompted bo
 	stored(now, fx)
 }
 
-// forgetLostRest takes the endpoint out of Shard.lostRests, and puts it back if the event fails after all.
+// forgetLostRest removes the endpoint from Shard.lostRests, the set of block-wise notifications that were received but
+// not stored. The removal is undone if the current event fails.
 func (e *Endpoint) forgetLostRest(fx *Effects) {
 	lostRests := e.shard.lostRests
 	id := e.id

@@ -51,7 +51,8 @@ func (ev *File) handle(e *Endpoint, now time.Time, fx *Effects) {
 	ev.offer(e, now, fx)
 }
 
-// offer starts the endpoint's next request while the file's contents are available.
+// offer starts the endpoint's next request, and makes the file's contents available to it for the duration of the call.
+// The contents are not cached afterwards.
 func (ev *File) offer(e *Endpoint, now time.Time, fx *Effects) {
 	e.shard.file = ev
 	defer func() { e.shard.file = nil }()

@@ -24,7 +24,8 @@ func (h firmwareHost) work() firmwarework.Work { return firmwarework.New(h, &h.e
 
 func (e *Endpoint) firmware() firmwarework.Work { return firmwareHost{hostBase{e}}.work() }
 
-// resumedJobHost provides the firmware job's second entry in the agenda, firmwarework.Resumption.
+// resumedJobHost connects firmwarework.Resumption to an endpoint. That agenda entry lets a firmware job continue right
+// after a Register, with a higher priority than the job normally has.
 type resumedJobHost struct{ e *Endpoint }
 
 func (h resumedJobHost) work() firmwarework.Resumption {
@@ -95,8 +96,9 @@ func (q jobOperations) AnswerLine(
 	q.e.answerLine(now, &lineTask{op: op, line: l}, r, fx)
 }
 
-// slept returns firmware.Registered.Slept. It must be called before a Register changes the contact record. A device that
-// is otherwise always online counts as sleeping while it is signed off.
+// slept returns how long the device has slept before the Register that is being handled, for firmware.Registered.Slept.
+// For an always-on device the result is 0, unless the device had de-registered. It must be called before the Register
+// changes the contact record.
 func (e *Endpoint) slept(now time.Time) time.Duration {
 	switch {
 	case e.at.awakeFor(e.shard.Env.Settings()) > 0:

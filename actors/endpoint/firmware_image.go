@@ -9,16 +9,16 @@ import (
 	"dormouse/codec/wire"
 )
 
-// FirmwareHost is what the node does for firmware jobs. Its methods are called concurrently and must not block. The node
-// may drop a request, because the endpoint repeats it.
+// FirmwareHost gives firmware jobs access to the node's firmware images. Its methods are called concurrently and must
+// not block. An implementation may drop a request, because the endpoint repeats it.
 type FirmwareHost interface {
-	// ResolveImage posts an *ImageResolved to the endpoint.
+	// ResolveImage looks up the requested image, and posts the result to the endpoint as an *ImageResolved.
 	ResolveImage(firmware.ImageRequest)
 	// ReadImage posts the chunk to the endpoint, with its Bytes filled or with an error.
 	ReadImage(*ImageChunk)
 	// ReleaseImage says that a job no longer needs its image.
 	ReleaseImage(firmware.Holder, firmware.Image)
-	// DownloadURL is firmware.Images.URL.
+	// DownloadURL returns the URL from which a device can download its image with the token t. See firmware.Images.URL.
 	DownloadURL(scheme string, path wire.ReturnPath, serverURI string, t firmware.Token) string
 }
 

@@ -84,7 +84,9 @@ func (t *firmwareTask) storeValues(e *Endpoint, now time.Time, end agenda.End, f
 	return a
 }
 
-// cutsOffJobRead returns firmware.Registered.CutOffRead for a Register that is about to stop the request in progress.
+// cutsOffJobRead reports whether the Register that is being handled has arrived instead of the response to a Read of
+// the firmware job, which suggests that the Read made the device restart. It must be called before the request in
+// progress is stopped. The result is used for firmware.Registered.CutOffRead.
 func cutsOffJobRead(e *Endpoint) bool {
 	t, isOfJob := e.task.(*firmwareTask)
 	return isOfJob && e.firmware().CountsAsCutOff(t.asked, t.prompt)

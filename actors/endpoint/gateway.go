@@ -18,11 +18,13 @@ import (
 // Package gatewaywork runs the end devices of a gateway. This file connects it to the gateway's endpoint, and
 // enddevice_host.go connects it to the endpoints of the end devices.
 
-// GatewayRole says whether a device is a gateway, and how urgently it wants to send a request as one. It is part of the
-// contact record, so other devices need not read a gateway's records. The numbers are stored.
+// GatewayRole says whether a device is a gateway and, if so, how urgent its pending gateway work is. It is part of the
+// contact record, so that the server need not look for gateway records when it loads an ordinary device. The numeric
+// values are stored and must not change.
 type GatewayRole uint8
 
-// NoGateway is the role of most devices. The role of a gateway is its agenda.Due plus 1.
+// NoGateway is the role of a device that is not a gateway. The role of a gateway is the urgency of its pending work, an
+// agenda.Due, plus 1.
 const NoGateway GatewayRole = 0
 
 func gatewayRole(due agenda.Due) GatewayRole { return GatewayRole(due) + 1 }
@@ -37,12 +39,13 @@ func hasBusyEndDevice(e *Endpoint) (isBusy bool) {
 	return isBusy
 }
 
-// directoryHost is the host for the row of the agenda that reads the Gateway object /25.
+// directoryHost connects gatewaywork.DirectoryWork to an endpoint. That agenda entry reads object /25, in which a
+// gateway lists its end devices.
 type directoryHost struct{ e *Endpoint }
 
 func (h directoryHost) work() gatewaywork.DirectoryWork { return h.e.gateway().Directory() }
 
-// gatewayHost is an endpoint as a gatewaywork.Host, which describes the methods.
+// gatewayHost implements gatewaywork.Host for an endpoint. The methods are documented on that interface.
 type gatewayHost struct{ hostBase }
 
 func (h gatewayHost) work() gatewaywork.Work { return gatewaywork.New(h, &h.e.own.gateway) }
@@ -140,8 +143,9 @@ func (h gatewayHost) ReportLoss(now time.Time, alarmType, text string, fx *Effec
 	return h.e.raiseBoundAlarm(now, now, alarmType, 1, text, fx)
 }
 
-// showValuesToGateway lets a gateway compare its own values with its directory. It reports whether the values must not
-// be stored, because the server observes /25 only to maintain that directory.
+// showValuesToGateway passes values received from a gateway to the code that maintains its list of end devices. It
+// reports whether the caller must discard the values instead of storing them. That is the case for the automatic
+// observation of object /25, unless a device type or an alarm rule also needs that object.
 func showValuesToGateway(e *Endpoint, now time.Time, values []lwm2m.Node, from *origin, fx *Effects) bool {
 	isSend := from.source == (origin{}).source // its values were compared when it was admitted
 	if !isSend && !from.overtaken {

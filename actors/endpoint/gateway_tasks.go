@@ -9,7 +9,8 @@ import (
 	"dormouse/internal/domain/gateway"
 )
 
-// relayTask is the request of an end device, as its gateway sends it.
+// relayTask wraps a request for an end device, so that the gateway's endpoint can send it over the gateway's connection
+// and pass the outcome back to the end device.
 type relayTask struct {
 	task
 	of *gatewaywork.Member

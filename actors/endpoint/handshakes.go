@@ -33,8 +33,9 @@ func (e *Endpoint) countHandshake(now time.Time, origin conn.Origin, fx *Effects
 	history.Write(&fx.Batch, wire.EndpointKey(e.id))
 }
 
-// rememberProof makes sure that the history holds the proof of a session that ends, so that the expiry of the device's
-// certificate is still watched. The history lacks the proof if the handshake was made below format level 5.
+// rememberProof saves the proof of identity of a DTLS session that is ending in the device's handshake history, so that
+// the server keeps monitoring the expiry of the device's certificate. The history already has the proof unless the
+// handshake took place below format level 5.
 func (e *Endpoint) rememberProof(proof []byte, fx *Effects) {
 	if len(proof) == 0 || e.shard.Env.level() < format.Fifth {
 		return
@@ -44,9 +45,9 @@ func (e *Endpoint) rememberProof(proof []byte, fx *Effects) {
 	}
 }
 
-// forgetProof removes the proof from the history, so that the device no longer counts as a user of its certificate. It
-// must be called after the session has ended. It also writes if the committed history has no proof, because a write
-// that adds one may not be committed yet.
+// forgetProof removes the device's proof of identity from its handshake history, so that the device is no longer listed
+// as using its certificate. It must be called after the session has ended. It writes the record even if the committed
+// history has no proof, because an uncommitted write may have added one.
 func (e *Endpoint) forgetProof(fx *Effects) {
 	if e.shard.Env.level() < format.Fifth {
 		return
@@ -56,7 +57,8 @@ func (e *Endpoint) forgetProof(fx *Effects) {
 	history.Write(&fx.Batch, wire.EndpointKey(e.id))
 }
 
-// handshakeHistory reads the committed history. A missing or malformed record gives an empty one.
+// handshakeHistory reads the device's committed history of handshakes. It returns an empty history if the record is
+// missing or malformed, and aborts the event if the store cannot be read.
 func (e *Endpoint) handshakeHistory() handshakes.History {
 	record, _, err := e.shard.state().Get(e.shard.ID, wire.ClassHandshakes, wire.EndpointKey(e.id), nil)
 	if err != nil {
@@ -66,9 +68,9 @@ func (e *Endpoint) handshakeHistory() handshakes.History {
 	return history
 }
 
-// isAbandoned reports whether a full DTLS handshake began clearly before that of the device's newest session. The
-// device has then given it up, and its last flight was delayed. For a resumed handshake, session.Resumption.Turn
-// decides that instead.
+// isAbandoned reports whether ev completes a full DTLS handshake that the device has already given up. It assumes so if
+// the handshake began more than handshakes.MinPatience before that of the device's newest session, which happens when
+// its final messages are delayed. Resumed handshakes are checked with session.Resumption.Turn instead.
 func (e *Endpoint) isAbandoned(now time.Time, ev *Establish) bool {
 	if ev.Age < handshakes.MinPatience || ev.IsResumed || ev.Path.IsStream() || e.shard.Env.level() < format.Fifth {
 		return false

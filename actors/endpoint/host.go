@@ -11,15 +11,15 @@ import (
 // needs of the endpoint, and a small type in this package implements that interface. The kind's state is a field of
 // ownWork, whose contents only the kind's package can access.
 
-// host is such an implementation. It must consist of nothing but the pointer to its endpoint, so that converting it
-// to an interface does not allocate.
+// host connects a kind of work W, which lives in another package, to an endpoint. An implementation must contain only
+// the pointer to its endpoint, so that converting it to an interface does not allocate.
 type host[W agenda.Work] interface {
 	// work returns the kind of work, bound to this host and to the kind's state.
 	work() W
 }
 
-// hosted returns a row of the agenda for the host's kind of work. The row binds the work again for each call, because
-// storing the bound work in an interface would allocate at every event.
+// hosted returns an agenda.Work that forwards each method call to h.work(). It calls h.work() every time, because
+// storing the result in an interface would cost an allocation for every event.
 func hosted[W agenda.Work, H host[W]](h H) agenda.Work { return hostedWork[W, H]{h} }
 
 type hostedWork[W agenda.Work, H host[W]] struct{ host H }

@@ -18,7 +18,7 @@ const firmwareObject = firmware.FirmwareObject
 
 var firmwareVersionPath = installed.FirmwareVersionPath
 
-// installedHost is an endpoint as an installed.Host, which describes the methods.
+// installedHost implements installed.Host for an endpoint. The methods are documented on that interface.
 type installedHost struct{ hostBase }
 
 func (e *Endpoint) installed() installed.Tracker {
@@ -85,7 +85,8 @@ func (h installedHost) HasJobUninstalled(instance lwm2m.Path) bool {
 	return j != nil && j.HasUninstalled(instance)
 }
 
-// noteSoftware passes a message to the software list if it concerns the device's components or packages.
+// noteSoftware updates the device's list of installed software from the values of a message. It does nothing if the
+// message says nothing new about components or packages, or if a newer notification has already arrived.
 func noteSoftware(e *Endpoint, arrival time.Time, nodes []lwm2m.Node, from *origin, fx *Effects) {
 	m := installed.Message{Values: nodes, Requested: from.paths}
 	for i := range nodes {
@@ -102,7 +103,8 @@ func noteSoftware(e *Endpoint, arrival time.Time, nodes []lwm2m.Node, from *orig
 	}
 }
 
-// installedMessageHost is installedHost for a tracker that is given the arrival of a message as its time.
+// installedMessageHost is the installed.Host that is used while the values of a message are stored. The tracker works
+// with the message's arrival time, so this host also carries the current time, which it needs to record alarms.
 type installedMessageHost struct {
 	installedHost
 	now time.Time // the time of the event
@@ -119,7 +121,8 @@ func (r *Registration) doubts() installed.Doubts {
 	return r.learned.doubted
 }
 
-// doubtPackages records the installed packages that the given update commands would have replaced.
+// doubtPackages marks the installed packages that the given update commands would replace as possibly missing. It is
+// used after a restore from a backup, when the server does not know how far those updates got.
 func (r *Registration) doubtPackages(updates []string) {
 	if d := r.doubts().With(r.Settings.Fragments, updates); len(d) > 0 {
 		r.learn().doubted = d

@@ -21,13 +21,16 @@ const (
 	// maxQuickInterruptions is the limit for interruptions that follow each other within quickInterruptionGap.
 	maxQuickInterruptions = 4
 	quickInterruptionGap  = 10 * time.Minute
-	// maxInterruptions is the limit at any pace. It is higher, because a device may listen at only some of its check-ins.
+	// maxInterruptions limits the interruptions of a request regardless of the time between them. It is higher than
+	// maxQuickInterruptions, because a healthy device may accept requests at only some of its check-ins.
 	maxInterruptions = 25
-	// maxInterruptedRequests limits the counts of one shard. A further request replaces an arbitrary one.
+	// maxInterruptedRequests is the maximum number of requests for which a shard keeps a count. At the limit, a new
+	// entry evicts an arbitrary one.
 	maxInterruptedRequests = 1024
 )
 
-// requestKey is the same for all attempts of a request.
+// requestKey identifies a request to a device by its content, so that all attempts to send the request have the same
+// key.
 type requestKey struct {
 	device    ids.Endpoint
 	kind      reflect.Type  // of the task, because several kinds of work may send the same Read
@@ -56,12 +59,15 @@ type interruptionCount struct {
 	isGivenUp  bool // an attempt has been given up since the last interruption
 }
 
-// interruptions holds the counts of a shard. The zero value is ready for use.
+// interruptions counts how often each request in a shard was interrupted because its device registered again,
+// de-registered or disconnected. The zero value is ready for use.
 type interruptions struct {
 	counts map[requestKey]interruptionCount
 }
 
-// noteEnd counts the end of a task's request if it is an interruption, and forgets a request that has been answered.
+// noteEnd updates the interruption count of t's request when the request ends. It increments the count if the request
+// was transmitted and the device then registered, de-registered or disconnected. It deletes the count if the device has
+// responded.
 func (in *interruptions) noteEnd(now time.Time, device ids.Endpoint, t task, end agenda.End) {
 	isByDevice := end.Stop == agenda.Registered || end.Stop == agenda.SignedOff || end.Stop == agenda.Disconnected
 	switch {
@@ -89,8 +95,8 @@ func (in *interruptions) add(now time.Time, key requestKey) {
 	in.counts[key] = interruptionCount{all: count.all + 1, quick: count.quick + 1, last: now}
 }
 
-// giveUp reports whether the task's request must fail instead of being sent. If its kind of work asks again after that
-// failure, the request is sent, because the cause may have passed.
+// giveUp reports whether t's request has been interrupted so often that it must fail without being sent. It returns
+// true only once until the next interruption, so a later attempt is sent again, in case the cause has gone away.
 func (in *interruptions) giveUp(device ids.Endpoint, t task) bool {
 	if len(in.counts) == 0 {
 		return false

@@ -89,8 +89,9 @@ func (e *Endpoint) installCredentials(now time.Time, c *Credentials, fx *Effects
 	}
 }
 
-// JudgeProof calls CheckProof for the proof of a session, and returns why the session must end, or "" if it is still
-// valid. A session with a pre-shared key has no proof and always passes.
+// JudgeProof checks whether the certificate or public key that authenticated a session, as described by proof, is still
+// valid. It returns the reason why the session must end, or "" if it may continue. A session with a pre-shared key has
+// an empty proof and always passes.
 func (e *Env) JudgeProof(now time.Time, proof []byte) (why string, err error) {
 	switch {
 	case len(proof) == 0:

@@ -44,7 +44,8 @@ func (r *Registration) IsFirstInstance(p lwm2m.Path) bool {
 	return cmp.Or(r.owners(), new(mapping.Owners)).IsFirst(p)
 }
 
-// owners returns the instances that keep the plain series names, or nil if there are none.
+// owners returns the record of which object instances use series names without an instance suffix, or nil if there is
+// no such record.
 func (r *Registration) owners() *mapping.Owners {
 	if r.learned == nil {
 		return nil
@@ -52,7 +53,8 @@ func (r *Registration) owners() *mapping.Owners {
 	return r.learned.owners
 }
 
-// appendSections appends the stored form.
+// appendSections encodes the fields of l as tagged sections of the registration record, and appends them to dst. It
+// appends nothing if l is nil.
 func (l *learned) appendSections(dst []byte) []byte {
 	if l == nil {
 		return dst

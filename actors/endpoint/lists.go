@@ -54,8 +54,9 @@ func newerStamp(arrival time.Time, a, b lwm2m.Stamp) lwm2m.Stamp {
 	return a
 }
 
-// readLists analyzes a message. It returns nil if the message cannot show that an instance has been removed, which
-// is true of most messages.
+// readLists determines which resource instances a message contains, so that the caller can delete the last known values
+// of instances that no longer exist. It returns nil if the message cannot show that an instance was removed, which is
+// true of most messages.
 func (e *Endpoint) readLists(arrival time.Time, nodes []lwm2m.Node, from *origin) *lists {
 	if len(nodes) == 0 || from.overtaken || !e.mayEndInstances(nodes, from.paths) {
 		return nil
@@ -134,6 +135,8 @@ func (l *lists) findSnapshots(nodes []lwm2m.Node) map[lwm2m.Path]bool {
 	return snapshots
 }
 
+// mayEndInstances reports whether a message with the given values could show that an instance no longer exists. paths
+// are the paths that were read or observed. This cheap check lets most messages skip the analysis in readLists.
 func (e *Endpoint) mayEndInstances(nodes []lwm2m.Node, paths []lwm2m.Path) bool {
 	for i := range nodes {
 		n := &nodes[i]
@@ -174,7 +177,9 @@ func (l *lists) ended(p lwm2m.Path) bool {
 	return (p.Len() == 4 || l.empty[p.Prefix(1)] || l.empty[p.Prefix(2)]) && l.omits(p)
 }
 
-// omits reports whether the resource of p is missing from a message that has all resources.
+// omits reports whether the absence of p's resource from the message shows that the resource is gone. That requires a
+// complete report with a single timestamp, for a path that includes the resource, and no newer known value of p. The
+// caller must have checked that the resource is absent.
 func (l *lists) omits(p lwm2m.Path) bool {
 	return !l.whole.history && !l.partial && l.covers(p.Prefix(3)) && !l.isNewer(p, l.whole.at)
 }

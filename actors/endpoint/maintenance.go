@@ -14,9 +14,9 @@ import (
 	"dormouse/codec/series"
 )
 
-// followMaintenance remembers an alarm that maintenance suppresses, and forgets it when it is cleared. Only an
-// alarm for a state that a later value would clear is remembered. An alarm for a single occurrence is dropped,
-// because suppressing such alarms is the purpose of maintenance.
+// followMaintenance tracks the alarms that are suppressed while a device is under maintenance, so that they can be
+// raised when the maintenance ends. It remembers x if x reports an ongoing condition, and forgets the alarm if x clears
+// it. Alarms for one-time occurrences are not remembered, because suppressing them is the purpose of maintenance.
 func (e *Endpoint) followMaintenance(r *history.Recorder, x *mapping.Alarm) error {
 	if e.common().Settings.Interval >= 0 {
 		return nil
@@ -43,8 +43,9 @@ func (e *Endpoint) followMaintenance(r *history.Recorder, x *mapping.Alarm) erro
 	return nil
 }
 
-// holdDecoderAlarms does what followMaintenance does for the alarms in the response of an HTTP decoder. The
-// server cannot tell which of them are single occurrences, so it remembers each until the decoder clears it.
+// holdDecoderAlarms remembers the alarms in an HTTP decoder's response while the device is under maintenance, so that
+// they can be raised when the maintenance ends. The server cannot tell which of them report ongoing conditions, so it
+// remembers each alarm until the decoder clears it.
 func holdDecoderAlarms(e *Endpoint, r *history.Recorder, a *decoder.Answer) error {
 	for _, u := range a.AlarmUpdates {
 		if held := heldAlarm(e, u.Type); held != nil && u.Status == series.Cleared {
@@ -82,7 +83,8 @@ func heldAlarm(e *Endpoint, alarmType string) *mapping.Alarm {
 	return e.reg().learned.heldAlarms.Get(alarmType)
 }
 
-// raiseHeldAlarms raises the suppressed alarms whose cause has outlasted the maintenance.
+// raiseHeldAlarms raises the alarms that were suppressed during the device's maintenance and whose conditions still
+// hold. It does nothing while the device is still under maintenance.
 func (e *Endpoint) raiseHeldAlarms(now time.Time, fx *Effects) {
 	r := e.reg()
 	if r.Settings.Interval < 0 || r.learned == nil || len(r.learned.heldAlarms) == 0 {

@@ -6,8 +6,8 @@ import (
 	"dormouse/internal/util/timing"
 )
 
-// Clock limits what a wrong wall clock can do to stored data. Its methods take the wall clock's time. They are called
-// concurrently, and must not block.
+// Clock protects stored data from being deleted too early when the wall clock jumps. Each method takes the wall clock's
+// time and returns a time that is safe to use instead. The methods are called concurrently and must not block.
 type Clock interface {
 	// MaintenanceTime returns now, or an earlier time if the wall clock has jumped forward.
 	MaintenanceTime(now time.Time) time.Time
@@ -33,11 +33,13 @@ func (e *Env) RecordTime(now time.Time) time.Time {
 	return e.Clock.RecordTime(now)
 }
 
-// maxIDJump is the largest unconfirmed jump of the wall clock that IDs follow.
+// maxIDJump is the largest forward jump of the wall clock that is accepted for time-based IDs and scheduled work
+// without an operator's confirmation.
 const maxIDJump = 35 * 24 * time.Hour
 
-// IDTime returns the time for an ID that must be greater than all earlier IDs, such as that of an operation or an
-// audit entry. One such ID from a clock that is years ahead would give all later IDs that date too.
+// IDTime returns the time from which to derive an ascending ID, such as that of an operation or an audit entry. It
+// ignores an unconfirmed forward jump of the wall clock by more than maxIDJump. IDs never decrease, so a single ID from
+// a clock that is years ahead would force that date on all later IDs.
 func (e *Env) IDTime(now time.Time) time.Time {
 	if trusted := e.MaintenanceTime(now); now.Sub(trusted) > maxIDJump {
 		return trusted
@@ -45,10 +47,12 @@ func (e *Env) IDTime(now time.Time) time.Time {
 	return e.RecordTime(now)
 }
 
-// MaxClockLead is how far in the future a stored time may lie before it is put down to a wall clock that was ahead.
+// MaxClockLead is how far in the future a stored time may lie. A later time is assumed to come from a wall clock that
+// was wrong.
 const MaxClockLead = 24 * time.Hour
 
-// estimator is a Clock that also knows the last trusted time plus the node's running time since then.
+// estimator is an optional interface of a Clock. It estimates the current time without the wall clock, as the last
+// trusted time plus the time for which the node has run since.
 type estimator interface{ EstimatedTime() time.Time }
 
 func (e *Env) estimatedTime(now time.Time) time.Time {
@@ -66,8 +70,9 @@ func (e *Env) DistrustsClock(now time.Time) bool { return now.Sub(e.estimatedTim
 const WaitsForClock = "The node's clock has jumped ahead by more than 35 days, so the work that this has made due is waiting. " +
 	"An operator must correct the clock, or confirm it with dormouse clock confirm."
 
-// ScheduleTime returns the time by which work that cannot be undone becomes due. It is now, or the estimated time if the
-// clock is distrusted, so that the work which would be due without the jump still runs.
+// ScheduleTime returns the time to use when deciding whether irreversible scheduled work is due. It normally returns
+// now. If the wall clock has jumped far ahead (see DistrustsClock), it returns an estimate of the true time, so that
+// only the work that is really due runs.
 func (e *Env) ScheduleTime(now time.Time) time.Time {
 	if e.DistrustsClock(now) {
 		return e.estimatedTime(now)
@@ -75,8 +80,8 @@ func (e *Env) ScheduleTime(now time.Time) time.Time {
 	return now
 }
 
-// LatestPast returns the latest time at which something can already have happened. A stored time of an event that
-// is later comes from a clock that was ahead. The result allows for a clock that is behind, and for the clocks of other nodes.
+// LatestPast returns the latest plausible timestamp of a past event. A later timestamp must come from a clock that was
+// ahead. The result is the later of now and the estimated true time, plus one minute for clock skew between nodes.
 func (e *Env) LatestPast(now time.Time) time.Time {
 	return timing.Max(now, e.estimatedTime(now)).Add(time.Minute)
 }

@@ -34,8 +34,9 @@ func (ev *Move) refuse(err error) { ev.Reply(err) }
 // whyMoved is the failure reason of the operations that a move ends.
 const whyMoved = "the device was moved to another tenant"
 
-// move first performs all steps that can fail, in a separate batch. It rewrites the index of operations, which takes 50
-// bytes for each stored operation of the device.
+// move transfers the device to the tenant ev.Tenant. It runs the steps that can return an error first and collects
+// their writes in a separate batch, so that an error leaves the device unchanged. The batch grows by 50 bytes for each
+// of the device's stored operations, because their index entries are rewritten.
 func (e *Endpoint) move(now time.Time, ev *Move, fx *Effects) error {
 	from, err := e.tenant()
 	switch {

@@ -20,7 +20,7 @@ import (
 	"dormouse/internal/util/timing"
 )
 
-// observeHost is an endpoint as an observework.Host, which describes the methods.
+// observeHost implements observework.Host for an endpoint. The methods are documented on that interface.
 type observeHost struct{ hostBase }
 
 func (h observeHost) work() observework.Work { return observework.New(h, &h.e.own.observe) }
@@ -121,7 +121,8 @@ func (h observeHost) ValueRefused(paths []lwm2m.Path, code coap.Code, fx *Effect
 func (h observeHost) DropBlocks(now time.Time, i int) { h.e.rests().abandon(now, i) }
 func (h observeHost) Removed(i int)                   { h.e.rests().shiftIndexes(i) }
 
-// observeRequest is the endpoint's task for observeHost.Send.
+// observeRequest is a request that package observework has sent through observeHost.Send, such as an Observe. It passes
+// the request's outcome to that package's task.
 type observeRequest struct {
 	outgoing
 	task observework.Task
@@ -148,7 +149,8 @@ func (t *observeRequest) reportLostResponse(e *Endpoint, now time.Time, end agen
 	}
 }
 
-// observeRead is the endpoint's task for observeHost.Read.
+// observeRead is a Read that package observework has sent through observeHost.Read. It passes the Read's outcome to
+// that package's task.
 type observeRead struct {
 	ownRead
 	task observework.Task
@@ -162,8 +164,9 @@ func (t *observeRead) stopped(e *Endpoint, now time.Time, end agenda.End) {
 	t.task.Stopped(e.observer(), now, end)
 }
 
-// noteHint tells the observations of a device and of its end devices that they may have been lost, if they were last
-// confirmed before the given time.
+// noteHint records that the device and its end devices may have lost their observations, so that the server can renew
+// them. hint is the reason for the suspicion. Only observations that were last confirmed before the given time are
+// affected.
 func noteHint(e *Endpoint, now time.Time, hint renewal.Hint, before time.Time, fx *Effects) {
 	if !e.known || !e.at.Registered {
 		return
@@ -172,15 +175,18 @@ func noteHint(e *Endpoint, now time.Time, hint renewal.Hint, before time.Time, f
 	e.observer().NoteHint(now, hint, before)
 }
 
-// noteFullHandshake gives the hint renewal.Handshake to all observations, including those confirmed at this instant.
+// noteFullHandshake marks all of the device's observations as possibly lost, because a full handshake can mean that the
+// device has restarted. This includes observations that were confirmed at exactly the time now.
 func noteFullHandshake(e *Endpoint, now time.Time, fx *Effects) {
 	noteHint(e, now, renewal.Handshake, now.Add(time.Nanosecond), fx)
 }
 
-// noteServerRestart gives the hint renewal.Restart if the current event is the device's first contact since this node
-// began to serve it, or since the node to which it sends has come up. That concerns only a device that has resumed its
-// session or has a Connection ID, because any other device reconnects with a full handshake or a Register. heard is the
-// last contact before the event.
+// noteServerRestart marks the device's observations as possibly lost if this is its first contact after a server
+// restart. A restart here means that this node has begun to serve the shard, or that the node to which the device sends
+// has started. heard is the device's last contact before the current event.
+//
+// This applies only to a device that has resumed its session or has a Connection ID. Any other device reconnects with a
+// full handshake or a Register, which are handled elsewhere.
 func noteServerRestart(e *Endpoint, now, heard time.Time, fx *Effects) {
 	if len(e.at.Marks) == 0 || !e.at.Secured || !e.at.LastContact.After(heard) {
 		return

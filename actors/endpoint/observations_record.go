@@ -11,7 +11,7 @@ import (
 	"dormouse/codec/protocol"
 )
 
-// The types of the alarms about marked resources.
+// These are the types of the alarms about problems with resources that the server should observe automatically.
 const (
 	NotObservedAlarm       = observework.NotObservedAlarm
 	AttributesRefusedAlarm = observework.AttributesRefusedAlarm
@@ -49,8 +49,8 @@ func configuredPeriods(configuration *Provision) observework.Periods {
 // AutoObserved describes how a resource that is marked for automatic observation is observed, or why it is not.
 type AutoObserved = autoobserve.Status
 
-// AutoObserved explains each resource of the device that the protocols mark with autoObserve. configuration is what an
-// operator has entered for the device, or nil.
+// AutoObserved returns the observation status of each resource that the device types in protocols mark for automatic
+// observation. configuration is the device's configuration, or nil if it has none.
 func (r *Registration) AutoObserved(protocols *protocol.Set, configuration *Provision) []AutoObserved {
 	return r.ExplainMarked(protocols.Marked(r.Objects, r.Version), configuration)
 }
@@ -75,7 +75,9 @@ func (r *Registration) usesDeviceTime(env *Env) bool {
 	return d != nil && d.on[deviceTimeSetting]
 }
 
-// ExplainMarked is AutoObserved for any marked resources, which may include those of alarm rules.
+// ExplainMarked returns, for each resource in marked, how the resource is observed or why it is not. Unlike with
+// AutoObserved, the caller chooses the resources, so they may include those that alarm rules need. configuration may be
+// nil.
 func (r *Registration) ExplainMarked(marked []protocol.Marked, configuration *Provision) []AutoObserved {
 	return r.observeRecord().Explain(marked, configuredPeriods(configuration))
 }
@@ -90,8 +92,8 @@ func (r *Registration) ExplainCurrent(marked []protocol.Marked, configuration *P
 	return all
 }
 
-// LacksPlanned reports whether the plan for the marked resources contains an observation that is
-// neither established nor pending.
+// LacksPlanned reports whether the resources in marked need an observation that is neither established nor waiting to
+// be requested.
 func (r *Registration) LacksPlanned(marked []protocol.Marked) bool {
 	return r.observeRecord().LacksPlanned(marked)
 }
@@ -111,13 +113,15 @@ func (c *Contact) DoubtObservations(now time.Time) {
 	}
 }
 
-// isListening reports whether the device never sleeps, and uses a session or a connection.
+// isListening reports whether the device is always online, is not in queue mode, and uses either a secure session or a
+// TCP connection.
 func (c *Contact) isListening(s *Config) bool {
 	return c.online(s) && !c.Queue && (c.Secured || c.Path.IsStream())
 }
 
-// LacksSilenceTimer reports whether nothing would notice in time that an observation of a listening device has gone quiet.
-// Releases before 0.6.0 set no such timer. The event Replan sets it.
+// LacksSilenceTimer reports whether an always-on device has no timer that would fire in time to detect that its
+// notifications have stopped. Releases before 0.6.0 did not set such a timer. Sending the endpoint a Replan event sets
+// it.
 func (c *Contact) LacksSilenceTimer(now time.Time, s *Config) bool {
 	var timer time.Time
 	if c.Timer != 0 {
@@ -138,9 +142,9 @@ func (c *Contact) MissesNotifications() bool {
 // longestWakeUp is how long after a DTLS handshake the messages of a queue-mode device count as the same wake-up.
 const longestWakeUp = 2 * time.Minute
 
-// AwaitsRenewal reports whether the device may have lost an observation at a DTLS handshake, and a pause delays
-// the renewal although the device has since sent messages without another handshake. This information is
-// available from format level 5 on.
+// AwaitsRenewal reports whether the renewal of an observation that the device may have lost at a DTLS handshake is
+// being delayed by a backoff, although the device has since sent messages without another handshake. This information
+// is available from format level 5 on.
 func (c *Contact) AwaitsRenewal() bool {
 	var wakeUp time.Duration
 	if c.Queue {

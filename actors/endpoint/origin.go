@@ -33,7 +33,8 @@ type origin struct {
 
 	// storedAt is the time of the event that stores the values, which may be later than their arrival. store sets it.
 	storedAt time.Time
-	// recognized collects what the history already has. storePart sets it if the values are logged.
+	// recognized records which of the values are duplicates of stored data. storePart sets it only if the values are
+	// written to the change log.
 	recognized recognized
 
 	lists    *lists   // set by store; nil if the message cannot remove an instance
@@ -49,7 +50,7 @@ func readOf(paths ...lwm2m.Path) origin {
 	return from
 }
 
-// originOf is the origin of the values of an observation.
+// originOf returns the origin for values that arrive in a notification of the observation o.
 func originOf(o *observe.Observation) origin {
 	from := origin{source: changelog.Notification, cause: mapping.Observed, paths: o.Paths, current: true}
 	if o.Auto && o.Paths[0].Len() < 3 {
@@ -69,7 +70,8 @@ func (from origin) askedByServer() origin {
 	return from
 }
 
-// hasDeviceTimes reports whether some of the values have a time of the device that the server takes into account.
+// hasDeviceTimes reports whether any of the values has a timestamp from the device or is itself a timestamp resource.
+// It always returns false below format level 2.
 func (e *Endpoint) hasDeviceTimes(nodes []lwm2m.Node) bool {
 	return e.shard.Env.level() >= format.Second && slices.ContainsFunc(nodes, isTimed)
 }

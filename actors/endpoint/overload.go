@@ -8,7 +8,8 @@ import (
 	"dormouse/codec/lwm2m"
 )
 
-// behind reports whether the node's backlog has reached the given step, as defined in package overload.
+// behind reports whether the node is overloaded at least to the given level, which is a constant of package overload
+// such as overload.PostponeReads.
 func (e *Env) behind(step int) bool { return e.Backlog != nil && e.Backlog() >= step }
 
 // returnGap is the interval between the retry times that a shard assigns to the devices that it turns away.

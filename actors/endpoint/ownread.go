@@ -25,13 +25,16 @@ func (e *Endpoint) readRequest(now time.Time, p lwm2m.Path) (exchange.Request, e
 	return line.Request(e.device(now))
 }
 
-// prepare builds the request. It reports whether a content format remains in which the values can be requested.
+// prepare initializes t for the Read r and builds its request. It returns false if the Read cannot be sent because no
+// usable content format is left.
 func (t *ownRead) prepare(e *Endpoint, now time.Time, r agenda.Read) bool {
 	*t = ownRead{outgoing: outgoing{idle: r.Idle}, Read: r}
 	return t.prepareRequest(e, now, r.Path)
 }
 
-// prepareRequest is prepare for the whole Read or for one of its parts.
+// prepareRequest sets t.request to a Read of p with a new token. p is the path of the whole Read or of one of its
+// parts. It returns false if the request cannot be built, or if a low-priority Read would have to use a content format
+// that the device has rejected.
 func (t *ownRead) prepareRequest(e *Endpoint, now time.Time, p lwm2m.Path) bool {
 	request, err := e.readRequest(now, p)
 	if err != nil || t.Idle && slices.Contains(e.reg().Refused, request.Accept) {
@@ -42,8 +45,9 @@ func (t *ownRead) prepareRequest(e *Endpoint, now time.Time, p lwm2m.Path) bool 
 	return true
 }
 
-// take returns the values of the response, except for those that do not match their resource's type. otherFormat is
-// true if the device has rejected the content format, so that the Read should be retried in another one.
+// take decodes the response to the Read and returns its values, omitting those that do not match their resource's type.
+// It also stores the values if t.Stores is set. otherFormat is true if the device has rejected the content format, so
+// that the Read should be retried in another one.
 func (t *ownRead) take(
 	e *Endpoint, now time.Time, end agenda.End, fx *Effects,
 ) (values []lwm2m.Node, otherFormat bool) {
@@ -100,7 +104,8 @@ const giveWayAfter = exchange.DefaultAckTimeout
 // idlePatience is how long the server waits for the response to an idle Read that the device has acknowledged.
 const idlePatience = 10 * time.Second
 
-// giveWay cancels an idle Read in favor of an operation, or of fetching the remaining blocks of a notification.
+// giveWay cancels the low-priority Read in flight if it has had no response for giveWayAfter and more urgent work is
+// waiting, such as an operation or the remaining blocks of a notification.
 func (e *Endpoint) giveWay(now time.Time) {
 	switch at := e.givesWay(); {
 	case at.IsZero() || now.Before(at):
@@ -111,7 +116,8 @@ func (e *Endpoint) giveWay(now time.Time) {
 	}
 }
 
-// givesWay returns the time at which giveWay is due, or the zero time for never.
+// givesWay returns the time at which the low-priority Read in flight should be cancelled in favor of more urgent work.
+// It returns the zero time if there is no such Read or no such work.
 func (e *Endpoint) givesWay() (at time.Time) {
 	if e.task != nil && e.task.out().idle && !e.task.out().stays &&
 		(e.at.Active > 0 || e.rests().any() || e.at.AsGateway == gatewayRole(agenda.Awaited)) {

@@ -36,7 +36,8 @@ func newMappedDevice() *mappedDevice {
 	return d
 }
 
-// currentOwners returns, for modification, the record of which object instances own the plain series names.
+// currentOwners returns the record of which object instances use series names without an instance suffix. The caller
+// may modify the record, and must then call saveOwners.
 func (e *Endpoint) currentOwners() *mapping.Owners {
 	r := e.common()
 	if e.whole != nil {
@@ -76,7 +77,9 @@ func (e *Endpoint) mappedDevice(fx *Effects) *mapping.Device {
 	return &d.Device
 }
 
-// reportingDevice is mappedDevice for the values of a message.
+// reportingDevice returns the description of the device that package mapping needs to map the values of a message. It
+// adds to the result of mappedDevice when and how the values arrived. The result is valid until the next call of either
+// method in the same shard.
 func (e *Endpoint) reportingDevice(arrival time.Time, from *origin, fx *Effects) *mapping.Device {
 	d := e.mappedDevice(fx)
 	e.shard.device.arrival, e.shard.device.from, e.shard.device.judged.path = arrival, *from, lwm2m.Path{}
@@ -90,7 +93,8 @@ func (e *Endpoint) reportingDevice(arrival time.Time, from *origin, fx *Effects)
 	return d
 }
 
-// AppendPaths implements mapping.Past.
+// AppendPaths appends to dst the path of each resource that has a non-empty last known value. It implements
+// mapping.Past.
 func (d *mappedDevice) AppendPaths(dst []lwm2m.Path) []lwm2m.Path {
 	for p, empty := range d.e.resources() {
 		if !empty {
@@ -100,7 +104,7 @@ func (d *mappedDevice) AppendPaths(dst []lwm2m.Path) []lwm2m.Path {
 	return dst
 }
 
-// Compare implements mapping.Past.
+// Compare reports whether p has a last known value, and whether that value equals v. It implements mapping.Past.
 func (d *mappedDevice) Compare(p lwm2m.Path, v lwm2m.Value) (known, same bool) {
 	if !d.e.readValues() {
 		d.fx.Fail(errValues)
@@ -109,7 +113,8 @@ func (d *mappedDevice) Compare(p lwm2m.Path, v lwm2m.Value) (known, same bool) {
 	return known, known && last.has(v)
 }
 
-// Shapes implements mapping.Past.
+// Shapes returns the shapes (type and series) of the device's stored measurements. A read error fails the current
+// event. It implements mapping.Past.
 func (d *mappedDevice) Shapes() []series.Shape {
 	r, err := d.e.openRecorder(d.fx)
 	d.fx.Fail(err)
@@ -128,7 +133,8 @@ func (e *Endpoint) saveOwners() {
 	e.saveRegistration = e.saveRegistration || e.shard.Env.level() >= format.Third
 }
 
-// keepOwners records which instances own the series of last values that are about to be removed.
+// keepOwners records which object instances use series names without an instance suffix, so that the names stay the
+// same after the last known values at the paths in removed are deleted. It must be called before the deletion.
 func (e *Endpoint) keepOwners(removed []lwm2m.Path, fx *Effects) {
 	if len(removed) > 0 && e.shard.Env.level() >= format.Third && mapping.KeepOwners(e.mappedDevice(fx), removed) {
 		e.saveOwners()

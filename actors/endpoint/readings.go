@@ -22,7 +22,9 @@ type resourceReadings struct {
 	instanceStamp int64
 }
 
-// gatherReadings must be called after the last values have been loaded, and before the message changes any of them.
+// gatherReadings summarizes the timestamps of a message for each resource, so that each reading can later be classified
+// as new, repeated or old. It returns nil if the message has no timestamps. It must be called after the last known
+// values have been loaded, and before the message changes any of them.
 func (e *Endpoint) gatherReadings(arrival time.Time, nodes []lwm2m.Node) readings {
 	if !slices.ContainsFunc(nodes, isTimed) {
 		return nil
@@ -112,8 +114,9 @@ func (e *Endpoint) judge(arrival time.Time, p lwm2m.Path, s lwm2m.Stamp, from *o
 	return new(resourceJudge).judge(e, arrival, p, s, from)
 }
 
-// resourceJudge is like Endpoint.judge, but looks a resource up only once for consecutive readings. It serves one
-// message, and only until a last value changes.
+// resourceJudge classifies readings as new, repeated or old, like Endpoint.judge. It caches the state of the most
+// recent resource, which speeds up consecutive readings of that resource. It may be used for only one message, and only
+// until a last known value changes.
 type resourceJudge struct {
 	resourceReadings
 	path    lwm2m.Path

@@ -9,10 +9,11 @@ import (
 // through Shard.state, which fails the event automatically. The code that gets the error only has to return, because
 // Endpoint.Transact discards whatever the event has done.
 
-// state returns the store as events read it.
+// state returns the view of the store that event handlers must read through. Any read error in this view automatically
+// fails the current event.
 func (s *Shard) state() State { return eventState{s} }
 
-// eventState is Env.State, but an error also fails the event that the shard is handling.
+// eventState wraps Env.State so that a read error, besides being returned, fails the event that the shard is handling.
 type eventState struct{ shard *Shard }
 
 func (s eventState) Get(shard ids.Shard, class wire.Class, key, dst []byte) ([]byte, bool, error) {

@@ -16,7 +16,8 @@ import (
 // that arrived before it. Others, such as Anjay, keep their registration and send nothing.
 const reconnectPause = 2 * time.Second
 
-// errAwaitsOldStream makes the node of a handshake try again; see conn.Conn.AwaitsOldStream.
+// errAwaitsOldStream rejects a new session while the device's previous TCP connection still has messages to deliver. It
+// wraps ErrBusy, so the node that performed the handshake tries again. See conn.Conn.AwaitsOldStream.
 var errAwaitsOldStream = fmt.Errorf("%w: the device's previous TCP connection still has messages to deliver", ErrBusy)
 
 // reconnected counts a handshake as a contact of a registered device, and pauses the server's requests until the
@@ -32,17 +33,18 @@ func (e *Endpoint) isInReconnectPause(now time.Time) bool {
 	return e.isSilentSinceHandshake && now.Before(e.reconnectPauseEnd())
 }
 
-// noteRequestsInPause keeps the endpoint in memory until the end of the pause if a request is waiting for it.
+// noteRequestsInPause records whether a request is waiting for the end of the reconnectPause that follows a handshake.
+// If so, the endpoint stays in memory until the pause ends.
 func (e *Endpoint) noteRequestsInPause(now time.Time) {
 	e.awaitsEndOfPause = e.isInReconnectPause(now) && e.isDue(now, agenda.WhenAwake)
 }
 
-// awaitsOldStream reports whether a valid Register or Update must be left to be repeated, because the device's previous
-// TCP connection must first deliver its messages. That closes the previous connection, so the caller must already have
-// rejected an invalid or incomplete request.
+// awaitsOldStream reports whether a Register or Update must be ignored for now, because the device's previous TCP
+// connection still has messages to deliver. The request is then handled when it is retransmitted. The call closes the
+// previous connection, so the caller must first have checked that the request is valid and complete.
 //
-// The argument before is the result of unfinishedUpload from before the request was read. If the request is the last
-// block of a body, the earlier blocks are put back, so that its repetition can complete the body again.
+// The argument before is what unfinishedUpload returned before the request was read. If the request is the last block
+// of a block-wise body, the earlier blocks are restored from it, so that the retransmission can complete the body.
 func (e *Endpoint) awaitsOldStream(now time.Time, d *Datagram, before exchange.UploadSet, fx *Effects) bool {
 	isDeferred := e.conn().DefersRequest(now, d.Path, &d.Message, fx)
 	if isDeferred && isBlock(&d.Message) {
@@ -51,9 +53,9 @@ func (e *Endpoint) awaitsOldStream(now time.Time, d *Datagram, before exchange.U
 	return isDeferred
 }
 
-// pathReplaced is called when a device has begun to use another path than old. If either path is a TCP connection, the
-// device's observations have ended (RFC 8323, section 7), and the server makes them again. The result reports
-// whether that is the case.
+// pathReplaced handles a change of the device's return path from old to the current one, and reports whether the device
+// has switched to, from or between TCP connections. In that case it aborts the old connection, drops unfinished
+// uploads, and schedules the observations again, because they end with their connection (RFC 8323, section 7).
 func (e *Endpoint) pathReplaced(now time.Time, old wire.ReturnPath, fx *Effects) (isNewConnection bool) {
 	if old.SamePeer(e.at.Path) || !old.IsStream() && !e.at.Path.IsStream() {
 		return false
@@ -78,7 +80,8 @@ func (h connHost) StreamClosed(now time.Time, fx *Effects) {
 	h.e.gateway().ReachabilityChanged(now, fx)
 }
 
-// observeAgain makes the observations of a device and of its end devices pending.
+// observeAgain schedules new Observe requests for all observations of a device and of its end devices, after the
+// device's connection has been replaced. Incomplete block-wise notifications are abandoned.
 func observeAgain(e *Endpoint, now time.Time, fx *Effects) {
 	if !e.known || !e.at.Registered {
 		return

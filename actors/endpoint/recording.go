@@ -24,7 +24,8 @@ func (e *Endpoint) recorder(now time.Time, fx *Effects) (*history.Recorder, erro
 	return r, err
 }
 
-// openRecorder is recorder for a caller that only reads.
+// openRecorder returns the recorder for the device's measurements, events and alarms, and creates it on first use. It
+// does not set up the change log, so a caller that writes must use the method recorder instead.
 func (e *Endpoint) openRecorder(fx *Effects) (*history.Recorder, error) {
 	if e.recording != nil {
 		return e.recording, nil
@@ -62,8 +63,8 @@ func (e *Endpoint) record(now time.Time, out *mapping.Result, fx *Effects) error
 	return e.recordAt(now, now, out, nil, fx)
 }
 
-// recordAt is record for the Result of a message that arrived at the time at. It notes in seen, which may be nil, which
-// items the history already has.
+// recordAt stores the measurements, events and alarms in out, which were mapped from a message that arrived at the time
+// at. If seen is not nil, it records there which items were already stored. See record for limits and errors.
 func (e *Endpoint) recordAt(now, at time.Time, out *mapping.Result, seen recognized, fx *Effects) error {
 	if len(out.Measurements)+len(out.Events)+len(out.Alarms) == 0 {
 		return nil
@@ -128,7 +129,8 @@ func (e *Endpoint) recordAlarm(now time.Time, kind string, a mapping.Alarm, fx *
 	e.recordAlarmAt(now, now, kind, a, fx)
 }
 
-// recordAlarmAt is recordAlarm for an alarm that is caused by a message that arrived at the time at.
+// recordAlarmAt raises or clears a server-generated alarm of the type kind. The alarm gets the time at, which is the
+// arrival of the message that caused it. An error is reported as a notice.
 func (e *Endpoint) recordAlarmAt(now, at time.Time, kind string, a mapping.Alarm, fx *Effects) {
 	at = e.shard.Env.RecordTime(at)
 	a.Type = kind
@@ -192,7 +194,8 @@ func (e *Endpoint) appendMeasurements(all []history.Measurement, mapped []mappin
 type Record struct {
 	Do    func(now time.Time, r *history.Recorder, b *wire.Batch) error
 	Reply func(error)
-	// Exclusive says that Do rewrites stored records: see IsExclusive.
+	// Exclusive must be set if Do rewrites stored records. The event then does not overlap with other uncommitted
+	// writes of the endpoint. See IsExclusive.
 	Exclusive bool
 }
 
@@ -216,7 +219,9 @@ func (ev *Record) handle(e *Endpoint, now time.Time, fx *Effects) {
 	replyError(ev.Reply, err, fx)
 }
 
-// eventCause computes series.Event.Cause (docs/formats/series.md). It returns 0 if the device gave no timestamp.
+// eventCause returns a hash of the reading that produced the event x, by which a duplicate of the event can be
+// recognized. It returns 0 if the device gave no timestamp. The hash is stored as series.Event.Cause
+// (docs/formats/series.md).
 func eventCause(x *mapping.Event) uint64 {
 	at := x.Device
 	if x.Stamped {

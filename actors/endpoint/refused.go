@@ -22,8 +22,9 @@ const (
 	WhyNoSpace       = "no space for a new registration"
 )
 
-// Turned describes the sender of a rejected message. It is exported for code that rejects messages
-// on the endpoint's behalf.
+// Turned returns a description of the device whose message m was rejected for the reason why, for operators to
+// investigate. It includes the device's name and tenant if they are known. It is exported for code that rejects
+// messages on the endpoint's behalf.
 func (e *Endpoint) Turned(path wire.ReturnPath, m *coap.Message, why string) *Refused {
 	r := &Refused{Path: path, Name: e.name(), Why: why, Asked: Named(m)}
 	if e.known && !e.reg().Released {

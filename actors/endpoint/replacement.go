@@ -23,12 +23,14 @@ type ReplacementStep struct {
 	Reply func(error)
 }
 
-// whyReplaced must not name the new device, which a reader of the old device's operations may not be allowed to see.
+// whyReplaced is the reason given for operations that are cancelled because their device was replaced. It does not name
+// the new device, which a user who can read these operations may not be allowed to see.
 const whyReplaced = "the device was replaced"
 
 var errOtherReplacement = fmt.Errorf("%w: Another request has changed the replacement of this device. Try again", ErrStatus)
 
-// Replacement returns the device's links to the devices before and after it.
+// Replacement returns the record of which device this device has replaced, and which device has replaced it. It returns
+// the zero Record if there is neither.
 func (r *Registration) Replacement() replacement.Record {
 	if r.learned == nil || r.learned.replacement == nil {
 		return replacement.Record{}
@@ -102,7 +104,8 @@ func (r *replacer) apply(s *replacement.Step) error {
 	return nil
 }
 
-// retire suspends the old device, and ends all its work and alarms, which the device can no longer end itself.
+// retire takes a device out of service because successor replaces it. It suspends the device, cancels its operations,
+// removes it from its campaigns, drops its desired state and clears its open alarms.
 func (r *replacer) retire(successor replacement.Link) error {
 	e := r.e
 	now := r.now
@@ -133,7 +136,8 @@ func (r *replacer) retire(successor replacement.Link) error {
 	return nil
 }
 
-// reinstate returns the old device to service.
+// reinstate returns a replaced device to service when the replacement is undone. It restores the suspension status and
+// the desired state that the device had before, and applies the alarm rules again.
 func (r *replacer) reinstate() {
 	was := r.record.Next
 	r.record.Next = replacement.Retirement{}
@@ -144,7 +148,9 @@ func (r *replacer) reinstate() {
 	r.e.arm(r.now, r.fx)
 }
 
-// takeOver gives the new device the details and the profile of the old one.
+// takeOver copies the details, such as the name and attributes, and the desired state of a replaced device to its
+// successor. It remembers the successor's previous values, so that giveBack can restore them. For the action
+// replacement.Check, it only validates the step.
 func (r *replacer) takeOver(s *replacement.Step) error {
 	switch {
 	case r.record.Previous.Link == s.Other:
@@ -167,7 +173,8 @@ func (r *replacer) takeOver(s *replacement.Step) error {
 	return nil
 }
 
-// giveBack reverses takeOver, except for what has been changed since.
+// giveBack restores the details and the desired state that the device had before it replaced predecessor. Anything that
+// has been changed since the replacement keeps its current value.
 func (r *replacer) giveBack(predecessor replacement.Link) error {
 	t := r.record.Previous
 	profile := r.e.profile()
@@ -216,8 +223,8 @@ func (r *replacer) encodedProfile() []byte {
 	return nil
 }
 
-// admitProfile returns the event that gives the device the same revision as in another device's encodedProfile. The
-// result is nil if that device has no profile.
+// admitProfile checks that this device can take over another device's desired state, given as the result of
+// encodedProfile. It returns the event that assigns the same profile revision, or nil if encoded is empty.
 func (r *replacer) admitProfile(encoded []byte) (*KeepProfile, error) {
 	if len(encoded) == 0 {
 		return nil, nil
@@ -236,8 +243,8 @@ func (r *replacer) admitProfile(encoded []byte) (*KeepProfile, error) {
 	return keep, nil
 }
 
-// restoreProfile makes an earlier encodedProfile the kept profile again, with its exemptions. The device's values may
-// have changed since, so they are read again.
+// restoreProfile restores the device's desired state, including the exempt settings, from an earlier result of
+// encodedProfile. The device's values may have changed since, so all settings are read again.
 func (r *replacer) restoreProfile(encoded []byte) {
 	if len(encoded) == 0 {
 		return

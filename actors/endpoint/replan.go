@@ -13,7 +13,8 @@ func (Replan) handle(e *Endpoint, now time.Time, fx *Effects) {
 
 func (Replan) refuse(error) {}
 
-// replan brings the observations, the attributes and the alarms about them up to date.
+// replan recomputes which observations and notification attributes the device should have, schedules the necessary
+// requests, and updates the alarms about resources that cannot be observed.
 func (e *Endpoint) replan(now time.Time, fx *Effects) { e.observer().Replan(now, fx) }
 
 // followProtocols applies the tenant's device types at the device's first check-in after they have changed. heard is

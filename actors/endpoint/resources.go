@@ -32,7 +32,9 @@ const (
 	maxRecent = 32  // values
 )
 
-// listing substitutes for the last values of an endpoint until they have been loaded from the store.
+// listing is a summary of a device's last known values that lets the endpoint handle most messages without loading the
+// values from the store. It lists the resources that have a value, and holds the values written since the endpoint was
+// loaded.
 type listing struct {
 	resources []resource    // sorted by path, or nil if unknown; shared with the template until one changes
 	recent    []recentValue // written since the endpoint was loaded, and possibly not committed yet
@@ -51,7 +53,8 @@ func (l *listing) findRecent(p lwm2m.Path) int {
 	return slices.IndexFunc(l.recent, func(r recentValue) bool { return r.path == p })
 }
 
-// put notes a new last value.
+// put records v as the last known value of p. If the list of resources must change, put copies it, because the list may
+// be shared with other devices.
 func (l *listing) put(p lwm2m.Path, v *LastValue) {
 	if i := l.findRecent(p); i >= 0 {
 		l.recent[i].LastValue = *v
@@ -70,7 +73,8 @@ func (l *listing) put(p lwm2m.Path, v *LastValue) {
 	l.resources = slices.Concat(l.resources[:i], []resource{r}, rest)
 }
 
-// lastValue returns the value of a resource. certain is false if only the store has it.
+// lastValue looks up the last known value of p in memory. found reports whether p has a value. If certain is false, the
+// listing does not have the answer, and the caller must read the store.
 func (l *listing) lastValue(p lwm2m.Path) (v lwm2m.Value, found, certain bool) {
 	if i := l.findRecent(p); i >= 0 {
 		return l.recent[i].Value, true, true
@@ -108,7 +112,8 @@ func (e *Endpoint) resources() iter.Seq2[lwm2m.Path, bool] {
 	}
 }
 
-// resourceList returns the resources for a template, nil if they are not known or too many.
+// resourceList returns the resources that have a last known value, sorted by path, for use in a template. It returns
+// nil if they are unknown, or if more than maxListed values are loaded.
 func (e *Endpoint) resourceList() []resource {
 	if e.values == nil && e.at.Values > 0 || len(e.values) > maxListed {
 		return e.listed.resources

@@ -50,15 +50,17 @@ func (e restWork) isInFlight(i int) bool {
 	return ok && t.token == e.reg().Observations[i].Token
 }
 
-// recall schedules a read of the whole value if the mark of observation i names an incomplete notification on which
-// nothing is working. That is the case after a restart or a change of the shard's leader.
+// recall resumes an interrupted block-wise notification of observation i by scheduling a Read of the whole value. It
+// does so if the contact record marks the notification as incomplete, but no fetch is queued or in flight. That happens
+// after a restart or a change of the shard's leader.
 func (e restWork) recall(i int) {
 	if i < len(e.at.Marks) && e.at.Marks[i].Incomplete != 0 && e.backlog == nil && !e.isWaiting(i) && !e.isInFlight(i) {
 		e.add(fetch{observation: i, digest: e.at.Marks[i].Incomplete})
 	}
 }
 
-// recallAll calls recall for each observation if the device is awake.
+// recallAll schedules a Read for each block-wise notification that was left incomplete by a restart or a change of
+// leader. It does nothing while the device is asleep.
 func (e restWork) recallAll(now time.Time) {
 	for i := range e.at.Marks {
 		if e.at.Marks[i].Incomplete != 0 && e.awake(now) {
@@ -128,14 +130,16 @@ func (t *restTask) answered(e *Endpoint, now time.Time, end agenda.End, fx *Effe
 	}
 }
 
-// stopped puts the fetch back, so that it is either completed later or abandoned.
+// stopped handles an interrupted request for the remaining blocks of a notification. If the observation still exists,
+// it puts a Read of the whole value at the front of the queue of fetches.
 func (t *restTask) stopped(e *Endpoint, _ time.Time, _ agenda.End) {
 	if i := e.reg().Observations.ByToken(t.token[:]); i >= 0 {
 		e.rests().addFirst(fetch{observation: i, digest: t.digest})
 	}
 }
 
-// noteStored records that the long notification of an observation is stored, unless a newer one has begun meanwhile.
+// noteStored marks the block-wise notification of the observation with the given token as complete, after its values
+// have been stored. It does nothing if a newer notification of that observation is waiting to be fetched.
 func (e restWork) noteStored(token ids.Token) {
 	if i := e.reg().Observations.ByToken(token[:]); i >= 0 && !e.isWaiting(i) {
 		e.observer().SetIncomplete(i, 0)
@@ -172,7 +176,8 @@ func (e restWork) abandon(now time.Time, i int) {
 	e.reportLostPayload(now, e.reg().Observations[i].Paths, e.shard.effects)
 }
 
-// abandonAll is called when the device's observations have ended with its registration or its connection.
+// abandonAll gives up all incomplete block-wise notifications of the device, and reports them as lost. It is called
+// when the observations end because the registration or the connection has ended.
 func (e restWork) abandonAll(now time.Time) {
 	for i := range e.reg().Observations {
 		e.abandon(now, i)

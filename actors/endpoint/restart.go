@@ -20,8 +20,9 @@ func (e *Endpoint) countRestart(op *operations.Operation, fx *Effects) (silences
 	return op.Attempt.Silences
 }
 
-// isSpent reports whether a command line of a campaign or a profile repair must not be sent again as a new message. A
-// write for a profile is never sent again: it is one of three attempts, and the Read that follows it shows its effect.
+// isSpent reports whether a command line of a campaign or a profile repair has used up its attempts, and must not be
+// sent again as a new message. A write of a profile repair is sent only once. The Read that follows it shows whether it
+// took effect, and the repair as a whole is tried up to three times.
 func (e *Endpoint) isSpent(op *operations.Operation, line *command.Line) bool {
 	if op.Attempt.Sent.IsZero() {
 		return false

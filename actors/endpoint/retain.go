@@ -12,11 +12,12 @@ import (
 // By default, a last value is retained when the device rejects a read or write of it, or when a Discover omits it. An
 // operator can turn this off. The values of an instance that no longer exists are never retained (unlisted.go).
 
-// retainOldValues is the name of the fragment that controls this behavior.
+// retainOldValues is the name of the setting that controls whether a last known value is kept when the device rejects a
+// request for the resource, or omits it from a Discover response.
 const retainOldValues = "c8y_GenericUI_retainOldValuesIfError"
 
-// retains reports whether old values are retained, which is the default. It is needed only
-// after a rejection or a Discover.
+// retains reports whether a last known value is kept when the device rejects a request for the resource, or omits it
+// from a Discover response. The default is true.
 func (s *Settings) retains() bool { return !s.says(retainOldValues, "false") }
 
 // meansValueUnavailable reports whether a response code means that the value does not exist or is not
@@ -37,7 +38,8 @@ func (e *Endpoint) refusedValue(paths []lwm2m.Path, code coap.Code, fx *Effects)
 	}
 }
 
-// refusedLine is refusedValue for the lines that read or write.
+// refusedLine handles the device's rejection of a command line that reads, observes or writes. Depending on the
+// response code and the device's settings, it removes the last known values at the line's path. See refusedValue.
 func (e *Endpoint) refusedLine(line *command.Line, code coap.Code, fx *Effects) {
 	switch line.Verb {
 	case command.Read, command.ReadComposite, command.Observe, command.ObserveComposite,

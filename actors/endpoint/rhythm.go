@@ -19,9 +19,10 @@ func (e *Endpoint) noteRhythm(now time.Time) {
 	e.at.Beats.Heard(e.at.LastContact, now, e.at.awakeFor(e.shard.Env.Settings()), lost)
 }
 
-// Rhythm returns the input for rhythm.At from a contact record. A required interval that is configured for the
-// device is stored in the registration record instead, so the caller must set Silence in that case. outages are the
-// outages of the device's shard.
+// Rhythm returns the facts from which rhythm.At determines whether the device is asleep, late or lost. outages are the
+// outages of the device's shard. The field Silence is derived from the registration lifetime. If the device has a
+// required interval configured, the caller must overwrite Silence, because the contact record does not have that
+// setting.
 func (c *Contact) Rhythm(node *Config, outages Outages) rhythm.Facts {
 	return rhythm.Facts{
 		Beats: c.Beats, Last: c.LastContact,

@@ -14,9 +14,12 @@ import (
 // because a device's other Sends say nothing about the rejected one.
 const SendRejectedAlarm = "c8y_LWM2MSendRejected"
 
-// repeatRejectedAfter keeps a device that repeats a rejected Send from causing a flood of changes.
+// repeatRejectedAfter is the minimum time between two updates of an open SendRejectedAlarm. It keeps a device that
+// repeats a rejected Send from causing a flood of alarm changes.
 const repeatRejectedAfter = time.Hour
 
+// reportRejectedSend raises SendRejectedAlarm if the server has rejected a Send because of its content. While the alarm
+// is open, it is repeated at most once per repeatRejectedAfter.
 func reportRejectedSend(e *Endpoint, now time.Time, code coap.Code, reason string, fx *Effects) {
 	// A gateway has alarms of its own for the end devices that it does not know.
 	isOfContent := code == coap.BadRequest || code == coap.UnsupportedContentFormat || code == coap.NotFound && !e.isGateway()

@@ -19,8 +19,9 @@ func (c *Contact) LoadSecret(state State, shard ids.Shard, key []byte) (err erro
 	return err
 }
 
-// OpenProof returns the proof of the session in the contact record of an endpoint. It is nil
-// without a session, and with a pre-shared key. The caller must have called LoadSecret.
+// OpenProof decrypts the session secret in the contact record, and returns the proof of identity with which the device
+// authenticated. place is the key of the contact record. The result is nil if there is no session, or if the device
+// uses a pre-shared key. The caller must have called LoadSecret.
 func (c *Contact) OpenProof(s Sealer, place []byte) ([]byte, error) {
 	if c.KeyPair == 0 || c.Secret == nil {
 		return nil, nil
@@ -33,7 +34,8 @@ func OpenResumption(s Sealer, id ids.Endpoint, record []byte) (*session.Resumpti
 	return conn.OpenResumption(s, id, record)
 }
 
-// sealedPartsOfContact implements Sealed for a contact record.
+// sealedPartsOfContact returns the encrypted parts of a stored contact record, which is the DTLS session secret if the
+// record contains one. See Sealed.
 func sealedPartsOfContact(record []byte) (parts [][]byte, err error) {
 	var c Contact
 	err = c.Parse(record)

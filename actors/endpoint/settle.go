@@ -28,10 +28,11 @@ func (e *Endpoint) settleAlarms(now time.Time, gone func(lwm2m.Path) bool, fx *E
 	fx.Fail(e.record(now, out, fx))
 }
 
-// adoptKeptAlarms looks for open alarms that the tenant has kept from an earlier device with the same name. The mapping
-// does not know which values raised them, so from then on any value that does not meet an alarm's condition clears that
-// alarm. If the store cannot be read, the alarms stay open. The result is true if the tenant is known to have no open
-// alarm for the device at all.
+// adoptKeptAlarms takes over the open alarms that an earlier device with the same name has left in the tenant, so that
+// this device's values can clear them. isEarlier identifies these alarms by their creation time. It is unknown which
+// values raised them, so any value that does not meet an alarm's condition will clear it.
+//
+// The result is true only if the store could be read and has no open alarm for the device.
 func (e *Endpoint) adoptKeptAlarms(tenant string, isEarlier func(created time.Time) bool) (none bool) {
 	number, found, err := history.TenantOf(e.shard.state(), e.shard.ID, tenant)
 	if err != nil || !found {

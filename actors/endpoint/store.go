@@ -51,7 +51,8 @@ func (e *Endpoint) store(now time.Time, nodes []lwm2m.Node, from origin, fx *Eff
 	e.storePart(arrival, nodes, from, fx)
 }
 
-// storePart stores a message, or a part of a backlog.
+// storePart processes the values of a message, or of one part of a large message. It applies the mappings and alarm
+// rules, logs the values for data forwarding, passes them to a running firmware job, and updates the last known values.
 func (e *Endpoint) storePart(arrival time.Time, nodes []lwm2m.Node, from origin, fx *Effects) {
 	if fx.Failed != nil {
 		return
@@ -84,7 +85,8 @@ func (e *Endpoint) storePart(arrival time.Time, nodes []lwm2m.Node, from origin,
 	}
 }
 
-// newestValues returns the value of each resource that its alarm rule has seen last, in the order of paths.
+// newestValues returns one value for each resource in nodes, sorted by path. If a resource has several values, it picks
+// the newest, which is also the one that the resource's alarm rule has evaluated last.
 func (e *Endpoint) newestValues(arrival time.Time, nodes []lwm2m.Node, from *origin) []lwm2m.Node {
 	if areDistinctResources(nodes) {
 		return nodes
@@ -112,7 +114,8 @@ func (e *Endpoint) newestValues(arrival time.Time, nodes []lwm2m.Node, from *ori
 	return newest
 }
 
-// areDistinctResources reports whether nodes are values of resources in the order of their paths, one of each.
+// areDistinctResources reports whether nodes is sorted by path, has no path twice, and contains only resources and
+// resource instances.
 func areDistinctResources(nodes []lwm2m.Node) bool {
 	for i := range nodes {
 		if nodes[i].Path.Len() < 3 || i > 0 && nodes[i-1].Path.Compare(nodes[i].Path) >= 0 {

@@ -18,13 +18,14 @@ import (
 	"dormouse/codec/wire"
 )
 
-// builtIn holds the protocols of a tenant that has not uploaded any.
+// builtIn holds the built-in device types, which apply to a tenant that has not uploaded any.
 var builtIn = protocol.NewSet(nil, nil)
 
-// protocols returns the protocols in force for the device's tenant.
+// protocols returns the device types (object definitions and their mappings) of the device's tenant.
 func (e *Endpoint) protocols() *protocol.Set { return e.shard.Env.ProtocolsOf(e.common().Tenant) }
 
-// ProtocolsOf returns the protocols in force for a tenant.
+// ProtocolsOf returns the device types (object definitions and their mappings) of a tenant. It returns the built-in
+// ones if e.Protocols is nil.
 func (e *Env) ProtocolsOf(tenant string) *protocol.Set {
 	if e.Protocols == nil {
 		return builtIn
@@ -144,7 +145,8 @@ func (e *Endpoint) signalMembers(x *mapping.Measurement) string {
 	return string(x.AppendOther(nil, e.reg().nameIn(fragments), fragments.Get("c8y_Mobile")))
 }
 
-// hasSiblings reports whether the device may have the resource of p more than once.
+// hasSiblings reports whether the device may have other instances of the resource at p, either because p is a resource
+// instance or because the object has an instance other than 0.
 func (e *Endpoint) hasSiblings(p lwm2m.Path) bool {
 	other := func(o link.Object) bool { return o.Path.Object() == p.Object() && o.Path.Instance() != 0 }
 	return p.Len() == 4 || p.Len() == 3 && (p.Instance() != 0 || slices.ContainsFunc(e.common().Objects.Objects, other))
@@ -169,6 +171,8 @@ func (e *Endpoint) extraFields(t mapping.Time, p lwm2m.Path, position []byte, me
 	return f.Append(nil)
 }
 
+// alarm raises or clears the alarm x, depending on its status. It raises nothing for a device that is under maintenance
+// or has been replaced.
 func (e *Endpoint) alarm(arrival time.Time, r *history.Recorder, x *mapping.Alarm, fx *Effects) error {
 	status, ok := series.ParseStatus(x.Status)
 	if !ok {

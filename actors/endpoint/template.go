@@ -22,9 +22,12 @@ type template struct {
 	observed     bool          // the registration has observations or attributes, or a history of them
 }
 
-// common returns the registration if it is loaded, and otherwise the partial one from the template. The partial one has
-// only the tenant, version, objects, mapping state, owners, awake times, mappingFragments, and the interval -1 under
-// maintenance. The caller must not modify the result.
+// common returns the registration for callers that need only the fields that similar devices share. It avoids reading
+// the store by returning the partial registration of the endpoint's template, unless the full one is loaded or there is
+// no template. The caller must not modify the result.
+//
+// The partial registration has only the tenant, version, objects, mapping state, owners, awake times and
+// mappingFragments. Its Settings.Interval is -1 under maintenance, and 0 otherwise.
 func (e *Endpoint) common() *Registration {
 	switch {
 	case e.whole != nil:
@@ -45,8 +48,8 @@ const (
 
 const positionFragment = "c8y_Position"
 
-// mappingFragments returns the fragments that affect mapping: the two settings above, and an empty position if
-// the device has a position.
+// mappingFragments returns, as a JSON object, the fragments that affect how values are mapped: deviceTimeSetting,
+// builtInOffSetting, and an empty placeholder for the device's position. It returns "" if the device has none of them.
 func (s *Settings) mappingFragments() string {
 	var kept platform.Fragments
 	for _, name := range [...]string{deviceTimeSetting, builtInOffSetting} {
@@ -63,9 +66,12 @@ func (s *Settings) mappingFragments() string {
 	return string(kept.Append(nil))
 }
 
-// Template returns the ID of a template for the endpoint's current state. The code that runs the shard calls it when
-// everything is committed and the endpoint is evicted from memory, and later supplies the ID through Shard.Template. A
-// result of 0 means that the endpoint has nothing to add to what was known when it was loaded.
+// Template returns the ID of a cached template that matches the endpoint's current state, so that the endpoint can
+// later be loaded with fewer disk reads. It returns 0 if it has no template to offer, for example because the
+// registration was never loaded.
+//
+// The shell calls it when it evicts the endpoint from memory, after all writes are committed, and supplies the ID
+// through Shard.Template at the next load.
 func (e *Endpoint) Template() uint64 {
 	switch {
 	case !e.known || e.failed || e.whole == nil && e.template == nil:
@@ -87,8 +93,9 @@ func (r *Registration) observed() bool {
 	return len(r.Observations)+len(r.Attributes) > 0 || r.history() != nil
 }
 
-// templateFollowsProtocols reports whether the template alone shows that the registration and contact records agree
-// with the tenant's protocols and defaults: there is nothing to observe, and the awake time is unchanged.
+// templateFollowsProtocols reports whether a change of the tenant's device types or defaults certainly requires no
+// action for this device: it has nothing to observe, and its awake time is unchanged. It decides from the cached
+// template, so that the caller can avoid loading the registration. A false result means that the full check is needed.
 func (e *Endpoint) templateFollowsProtocols(now time.Time, fx *Effects) bool {
 	r := e.common()
 	if e.whole != nil || e.template.observed || e.at.Updating || e.at.Restore {

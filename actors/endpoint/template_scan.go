@@ -16,23 +16,23 @@ const (
 	maxScannedValues  = 4096
 )
 
-// scannedDevice is an endpoint whose template is made from the store.
+// scannedDevice holds what ScanTemplates has read from the store about one endpoint, in order to build its template.
 type scannedDevice struct {
 	id         ids.Endpoint
 	kind       *scannedKind
 	first, end int // the range of its resources in the list of all scanned resources
 }
 
-// scannedKind holds what a template takes from a registration. Parsing a registration costs several times more
-// than reading it, so a scan parses only one registration of each kind.
+// scannedKind holds the registration data that a group of similar devices shares, and that goes into their templates.
+// Parsing a registration costs several times more than reading it, so ScanTemplates parses only one for each group.
 type scannedKind struct {
 	common   []byte // see Shard.appendCommon
 	observed bool
 }
 
-// appendKindKey appends a key that is equal for two stored registrations only if their scannedKind is equal. The
-// key leaves out the data that usually differs between devices and that no template has. All other sections are
-// part of it, so a new section cannot make two different kinds look equal.
+// appendKindKey appends to dst a cache key for a stored registration record. Records with equal keys have the same
+// scannedKind. The key omits per-device data that templates do not use, such as the name. It includes all other
+// sections, so that adding a section cannot make different kinds look equal. ok is false if the record is malformed.
 func appendKindKey(dst, record []byte) (key []byte, ok bool) {
 	f := wire.NewFields(record)
 	if !isRegistration(&f, format.Program()) {
@@ -64,13 +64,15 @@ func appendKindKey(dst, record []byte) (key []byte, ok bool) {
 	return dst, f.Err() == nil
 }
 
-// scannedKinds finds the kinds of the registrations in one scan.
+// scannedKinds caches the parsed registration data during one call of ScanTemplates, so that similar registrations are
+// parsed only once.
 type scannedKinds struct {
 	byKey map[string]*scannedKind
 	key   []byte // buffer that kindOf reuses
 }
 
-// kindOf returns the kind of a stored registration, or nil if the record cannot be parsed.
+// kindOf returns the part of a stored registration record that goes into a template, or nil if the record is malformed.
+// It parses the record only if the scan has not yet seen a similar one.
 func (all *scannedKinds) kindOf(s *Shard, record []byte) *scannedKind {
 	var ok bool
 	all.key, ok = appendKindKey(all.key[:0], record)

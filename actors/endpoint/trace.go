@@ -72,7 +72,8 @@ func (c *Contact) TracedUntil(now time.Time) (until time.Time, waits bool) {
 	return until, false
 }
 
-// traceFromFirst asks for the recording of an unknown device that the server has just accepted.
+// traceFromFirst arranges for the messages of a newly accepted device to be recorded, starting with its first message.
+// It does nothing if the device has been in contact before.
 func traceFromFirst(e *Endpoint) {
 	if e.at.LastContact.IsZero() && e.shard.Env.Tracer != nil && e.shard.Env.level() >= format.Second {
 		e.at.Traced = traceFirst

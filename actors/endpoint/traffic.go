@@ -21,10 +21,12 @@ type trafficMeter struct {
 	unsaved map[ids.Endpoint]traffic.Counts // of earlier events
 }
 
-// maxUnsaved limits the devices of a shard whose counts wait for a write. The counts of further devices are lost.
+// maxUnsaved is the maximum number of devices for which a shard keeps unsaved traffic counts in memory. At the limit,
+// the unsaved counts of other devices are dropped.
 const maxUnsaved = 4096
 
-// begin starts the counts of an event.
+// begin resets the meter at the start of an event. Datagrams that are already in fx.Sends are not counted for this
+// event.
 func (m *trafficMeter) begin(fx *Effects) {
 	m.event = traffic.Counts{}
 	m.sends = len(fx.Sends)
@@ -32,7 +34,8 @@ func (m *trafficMeter) begin(fx *Effects) {
 
 func (m *trafficMeter) count(c traffic.Counter) { m.event[c]++ }
 
-// lengthOnWire returns how many bytes a datagram takes between the device and the server, or 0 if it stays in the cluster.
+// lengthOnWire returns the size in bytes of a message as it is transmitted between the device and the server. Over TCP,
+// that is the size of its frame plus any TLS overhead, or 0 for an internal message that never crosses the connection.
 func (e *Endpoint) lengthOnWire(path *wire.ReturnPath, datagram []byte) int {
 	if !path.IsStream() {
 		return len(datagram)
@@ -51,7 +54,8 @@ func (e *Endpoint) recordOverhead(stream *wire.ReturnPath) int {
 	return int(e.at.Traffic.RecordOverhead)
 }
 
-// countReceived counts a datagram from the device.
+// countReceived adds a datagram from the device to the traffic counts of the current event. For a CoAP ping that was
+// answered before it reached the endpoint, it also counts the response.
 func (e *Endpoint) countReceived(d *Datagram) {
 	counts := &e.shard.meter.event
 	length := e.lengthOnWire(&d.Path, d.Buffer)
@@ -68,7 +72,9 @@ func (e *Endpoint) countReceived(d *Datagram) {
 	}
 }
 
-// bookTraffic ends the counts of an event. isWriting says whether the caller is about to write the contact record.
+// bookTraffic adds the traffic of the current event, including the datagrams in fx.Sends, to the device's counts. If
+// isWriting is true, the caller is about to write the contact record, and the counts go into that record. Otherwise the
+// shard keeps them in memory until the next write, so that counting never causes a write of its own.
 func (e *Endpoint) bookTraffic(now time.Time, isWriting bool, fx *Effects) {
 	hasRecord := e.known || e.at.Secured
 	if !hasRecord || e.at.Gateway != 0 || e.shard.Env.level() < format.Seventh {
@@ -111,12 +117,14 @@ func (e *Endpoint) forgetTraffic() {
 	e.at.Traffic.Last = traffic.Counts{}
 }
 
-// TrafficMonth returns the month in which traffic is counted. It does not follow a wall clock that is distrusted.
+// TrafficMonth returns the month to which current traffic is attributed. If the wall clock has jumped far forward or
+// back, it uses an estimate of the true time instead of now.
 func (e *Env) TrafficMonth(now time.Time) traffic.Month {
 	return traffic.MonthOf(e.ScheduleTime(e.RecordTime(now)))
 }
 
-// CountTraffic adds datagrams that have not passed through the endpoint to its counts. It writes nothing.
+// CountTraffic is the event that adds datagrams that were handled outside the endpoint to the device's traffic counts.
+// It causes no write: the counts are saved with the next write of the contact record.
 type CountTraffic struct{ Counts traffic.Counts }
 
 func (ev *CountTraffic) handle(e *Endpoint, _ time.Time, _ *Effects) {

@@ -27,8 +27,8 @@ func (e *Endpoint) setRetryTimer(now time.Time, fx *Effects) {
 	e.armFor(now, now.Add(agenda.RetryPause(now.Sub(since))), fx)
 }
 
-// retryUnreachable starts a retry for an always-on device with pending work. It begins a new wake-up, and allows a
-// request although the device did not respond to the previous one.
+// retryUnreachable lets the endpoint try again to reach an always-on device that did not respond to the previous
+// request. It does nothing if a request is in flight or no work is waiting for the device.
 func (e *Endpoint) retryUnreachable(now time.Time) {
 	if e.task == nil && e.isDue(now, agenda.Awaited) && e.connOwner().at.online(e.shard.Env.Settings()) {
 		e.wakesUp()

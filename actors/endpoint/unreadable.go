@@ -25,7 +25,9 @@ func (e *Endpoint) storeNotification(
 	return e.decodeNotification(now, o, m, from, fx)
 }
 
-// decodeNotification does the work of storeNotification once it is certain that the values belong to this device.
+// decodeNotification decodes a notification of the observation o and stores its values, dropping those of the wrong
+// type. It reports whether the payload could be decoded. For an end device, the caller must first make sure that the
+// notification really comes from this device.
 func (e *Endpoint) decodeNotification(
 	now time.Time, o *observe.Observation, m *coap.Message, from origin, fx *Effects,
 ) bool {

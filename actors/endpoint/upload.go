@@ -10,10 +10,11 @@ import (
 )
 
 const (
-	// maxUploads bounds the incomplete bodies of a shard, in bytes: strangers could begin one for each name that they
-	// invent.
+	// maxUploads limits the total size, in bytes, of a shard's incomplete block-wise request bodies. Without it, an
+	// unauthenticated sender could exhaust the memory by starting uploads under invented endpoint names.
 	maxUploads = 4 << 20
-	// maxUploadsOfEndpoint bounds the slots of one endpoint; see uploadSlot.
+	// maxUploadsOfEndpoint is the maximum number of distinct uploadSlot keys for which one endpoint holds incomplete
+	// request bodies.
 	maxUploadsOfEndpoint = 4
 )
 
@@ -25,8 +26,9 @@ type upload struct {
 	slot uploadSlot
 }
 
-// uploadSlot says which bodies a block can belong to. Each TCP connection has one slot for each kind of request and each
-// Request-Tag or ETag. All datagrams count as one connection, because a NAT can change the address between two blocks.
+// uploadSlot is the key by which the blocks of a block-wise request are matched to their incomplete body. It consists
+// of the TCP connection, the kind of request, and the Request-Tag and ETag options. The source address of a UDP
+// datagram is not part of the key, because a NAT can change it between two blocks.
 type uploadSlot struct {
 	stream uint32 // wire.ReturnPath.Stream
 	target intake.Target
@@ -35,7 +37,8 @@ type uploadSlot struct {
 	etag   string // of a Send; Zephyr puts a hash of the whole body into each block
 }
 
-// slotOf returns the slot of the block in d. u may be nil.
+// slotOf returns the key of the request body to which the block in d belongs. A later block without an ETag is matched
+// to a body that began with an ETag, provided that only one body fits. u may be nil.
 func (u *uploads) slotOf(d *Datagram) uploadSlot {
 	target, _ := intake.Sort(&d.Message)
 	tag, hasTag := d.Message.Option(coap.OptRequestTag)
@@ -64,7 +67,7 @@ func (u *uploads) slotOf(d *Datagram) uploadSlot {
 	return slot
 }
 
-// indexOf returns the position of the slot's body, or -1.
+// indexOf returns the index in u.list of the upload with the given key, or -1 if there is none.
 func (u *uploads) indexOf(slot uploadSlot) int {
 	return slices.IndexFunc(u.list, func(one upload) bool { return one.slot == slot })
 }
@@ -76,7 +79,7 @@ func (u *uploads) bytes() (n int) {
 	return n
 }
 
-// deadline returns when the next body expires.
+// deadline returns the earliest time at which one of the incomplete request bodies expires. u.list must not be empty.
 func (u *uploads) deadline() time.Time {
 	next := slices.MinFunc(u.list, func(a, b upload) int { return a.Deadline().Compare(b.Deadline()) })
 	return next.Deadline()
@@ -87,7 +90,8 @@ func isBlock(m *coap.Message) bool {
 	return found
 }
 
-// uploaded returns the body of a request once it is complete. Until then, it answers the blocks itself.
+// uploaded reassembles the body of a request that may use block-wise transfer. If d completes the body, it returns the
+// body and true. Otherwise it responds to the block itself and returns false.
 func (e *Endpoint) uploaded(now time.Time, d *Datagram, fx *Effects) (body []byte, done bool) {
 	if !isBlock(&d.Message) && len(d.Message.Payload) <= maxBody {
 		return d.Message.Payload, true
@@ -108,7 +112,8 @@ func (e *Endpoint) uploaded(now time.Time, d *Datagram, fx *Effects) (body []byt
 	return body, done
 }
 
-// unfinishedUpload returns a copy of the blocks that have arrived before d.
+// unfinishedUpload returns a copy of the reassembly state of the block-wise request to which d belongs. The result is
+// empty if no earlier block has arrived.
 func (e *Endpoint) unfinishedUpload(d *Datagram) exchange.UploadSet {
 	if e.uploads == nil {
 		return exchange.UploadSet{}
@@ -119,8 +124,8 @@ func (e *Endpoint) unfinishedUpload(d *Datagram) exchange.UploadSet {
 	return exchange.UploadSet{}
 }
 
-// setUpload replaces the blocks of the body to which d belongs. If there is no room, it drops the oldest body, but
-// spares those of the device's current connection if it can.
+// setUpload saves blocks as the reassembly state of the block-wise request to which d belongs. If that would exceed
+// maxUploadsOfEndpoint, it evicts the oldest upload, preferring those that are not on the device's current connection.
 func (e *Endpoint) setUpload(d *Datagram, blocks exchange.UploadSet) {
 	slot := e.uploads.slotOf(d)
 	e.changeUploads(func(u *uploads) {
@@ -137,7 +142,8 @@ func (e *Endpoint) setUpload(d *Datagram, blocks exchange.UploadSet) {
 	})
 }
 
-// changeUploads calls change, forgets the bodies that have ended, and updates the shard's count of bytes.
+// changeUploads calls change to modify the endpoint's incomplete request bodies. Afterwards it updates the shard's
+// total of buffered bytes, and removes the uploads that have completed or expired.
 func (e *Endpoint) changeUploads(change func(*uploads)) {
 	if e.uploads == nil {
 		e.uploads = new(uploads)
@@ -163,7 +169,8 @@ func (e *Endpoint) expireUploads(now time.Time) {
 	})
 }
 
-// abandonUploads is called when the device has probably given up its incomplete bodies.
+// abandonUploads marks all incomplete block-wise request bodies as probably given up by the device. The device can
+// still continue them, but a new body now replaces them.
 func (e *Endpoint) abandonUploads() {
 	for i := 0; e.uploads != nil && i < len(e.uploads.list); i++ {
 		e.uploads.list[i].Abandon()

@@ -11,7 +11,8 @@ import (
 	"dormouse/codec/lwm2m"
 )
 
-// hostBase has the methods that many hosts need. A host embeds it.
+// hostBase implements the methods that the Host interfaces of several work packages have in common. Types such as
+// ruleHost and firmwareHost embed it.
 type hostBase struct{ e *Endpoint }
 
 func (h hostBase) ID() ids.Endpoint                        { return h.e.id }
@@ -29,7 +30,8 @@ func (h hostBase) AskAgain(now time.Time) {
 	}
 }
 
-// queueView is an endpoint as an agenda.Queue, which describes the methods.
+// queueView implements agenda.Queue for an endpoint's queue of operations. The methods are documented on that
+// interface.
 type queueView struct{ e *Endpoint }
 
 func (q queueView) Len() int                                               { return int(q.e.at.Active) }
