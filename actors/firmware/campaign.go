@@ -69,7 +69,8 @@ func (j *Job) WatchedPath() lwm2m.Path {
 	return j.VersionPath()
 }
 
-// DueStep returns the request that the job is ready to send at time now, or None if the job is pausing.
+// DueStep returns the kind of request that the update job wants to send to the device at the time now. It returns None
+// if no request is scheduled, or if the scheduled one is not due yet. Unlike Next, it does not change the job.
 func (j *Job) DueStep(now time.Time) Step {
 	if now.Before(j.due) {
 		return None

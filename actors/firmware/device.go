@@ -29,7 +29,8 @@ type Device struct {
 	// AtFifthLevel is true if the cluster is at format level 5 or higher, so the job may store that
 	// level's flags.
 	AtFifthLevel bool
-	// Level is the format level in force. It selects the wording of outcomes that earlier releases recognize.
+	// Level is the cluster's current format level. At lower levels, the job keeps the old wording of some outcome
+	// messages, because nodes of earlier releases recognize these outcomes by their text.
 	Level format.Level
 	// NewToken returns a new download token for the next package in a list.
 	NewToken func() Token

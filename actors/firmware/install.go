@@ -301,7 +301,8 @@ func (j *Job) silenceLimit() time.Time {
 	return time.Time{}
 }
 
-// FailureCode returns the code of the job's Verdict, or the empty code if the verdict has none.
+// FailureCode returns a machine-readable code for the job's failure. It returns msgcode.DeviceSilent if the job has
+// failed because the device went silent during the installation, and "" in all other cases.
 func (j *Job) FailureCode() msgcode.Code {
 	if j.Stage == Failed && j.overdue {
 		return msgcode.DeviceSilent

@@ -75,8 +75,8 @@ func (m machine) expectedPackages() int {
 	return m.device.ListedPackages - removed
 }
 
-// HasUninstalled reports whether the job has told the device to uninstall the package in the given instance
-// of object 9, and has not sent another package to that instance since.
+// HasUninstalled reports whether the job has told the device to uninstall the software package in the given instance of
+// object 9 (Software Management), and has not sent another package to that instance since.
 func (j *Job) HasUninstalled(instance lwm2m.Path) bool {
 	return j.kind == packageKind && instance == lwm2m.NewPath(PackageObject, j.instance) &&
 		(j.removes() && !j.isBeforeInstall() || j.MadeWay() && j.attempts == 0)
@@ -124,8 +124,8 @@ func (m machine) provesAbsence(a Answer, all readings) bool {
 	return true
 }
 
-// namelessIn describes an installed package whose name the device does not show. It returns "" if every
-// installed package has a name.
+// namelessIn returns an error message if one of the given instances of object 9 holds an installed package but lacks
+// the name resource. Otherwise it returns "".
 func namelessIn(instances [][]lwm2m.Node) string {
 	name := layouts[packageKind].name
 	for _, values := range instances {
@@ -136,8 +136,8 @@ func namelessIn(instances [][]lwm2m.Node) string {
 	return ""
 }
 
-// versionlessIn describes an installed package that has the item's name, but whose version the device does
-// not show. It returns "" if there is no such package.
+// versionlessIn returns an error message if one of the given instances of object 9 holds an installed package with the
+// item's name but lacks the version resource. Otherwise it returns "".
 func (i *item) versionlessIn(instances [][]lwm2m.Node) string {
 	version := layouts[packageKind].version
 	for _, values := range instances {

@@ -5,7 +5,7 @@ import (
 	"time"
 )
 
-// This file deals with the update of a package that has ended halfway.
+// This file handles software package updates that were interrupted after they had begun to change the device.
 
 // activatedNote is the outcome text (item.note) for a software package that was already installed and only
 // needed an Activate request. On an unfinished item, it also marks that the job skips the download and the

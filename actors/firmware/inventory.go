@@ -30,9 +30,10 @@ func FollowsSoftware(p lwm2m.Path) bool {
 	})
 }
 
-// HidesPackage reports whether the values of one instance of object 9 leave it open which package is installed
-// there, because they lack a usable name or state without showing that the instance is free. values must not be
-// empty. isWhole is true if they are the response to a Read of the whole instance, so that no resource may be absent.
+// HidesPackage reports whether the values of one instance of object 9 (Software Management) are too incomplete to tell
+// which package is installed there. That is the case if the name or the state is unusable, unless the state shows that
+// nothing is installed. An absent resource counts as unusable only if isWhole is true, which means that the whole
+// instance was read. values must not be empty.
 func HidesPackage(values []lwm2m.Node, isWhole bool) bool {
 	l := &layouts[packageKind]
 	r, hasState := parseReading(packageKind, values)

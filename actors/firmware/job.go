@@ -53,9 +53,9 @@ type Job struct {
 	Verdict string // describes the outcome once the job has ended
 
 	cause participant.Cause // cause of the outcome; not stored
-	// tookLate is true if the device accepted the previous block only after it was sent again. It need
-	// not be stored, because the next block follows immediately, and a device that has lost its
-	// position shows the same behaviour after each pause.
+	// tookLate is true if the device accepted the previous block only after it was sent again. A 5.03 response to the
+	// next block then suggests that the device has lost its position in the image. The field is not stored, because the
+	// next block follows immediately, and such a device behaves the same way after every pause.
 	tookLate bool
 
 	step    Step      // the next request
@@ -129,9 +129,9 @@ func (j *Job) Ended() bool { return j.Stage >= Done }
 // Succeeded reports whether the job has ended with the device running the requested package.
 func (j *Job) Succeeded() bool { return j.Stage == Done || j.Stage == Already }
 
-// Over reports whether the job's record may be deleted. A job that has ended is kept while it must
-// clear a cancelled package from the device, wait for a silent device, or tell the next job about an
-// interrupted push.
+// Over reports whether the update job is completely finished, so that its record may be deleted. A job can have a final
+// outcome and still not be over: it may have to clear a cancelled package from the device, wait for a silent device to
+// return, or remember an interrupted push for the next job.
 func (j *Job) Over() bool { return j.Dormant() && !j.HasLeftover() }
 
 // Dormant reports whether the job has ended and will send no more requests.
@@ -209,7 +209,8 @@ func (j *Job) Wake(now time.Time) time.Time {
 	return limit
 }
 
-// failure is the reason why a job had to start again. It has a code if the job bases a decision on it.
+// failure describes why a job had to restart a step. text is shown to users. code is set only for the reasons that the
+// job itself needs to recognize later.
 type failure struct {
 	code msgcode.Code
 	text string
@@ -217,7 +218,8 @@ type failure struct {
 
 func failureOf(code msgcode.Code) failure { return failure{code, code.Text()} }
 
-// CorrectClock passes the job's times to a function that corrects those of a clock that was ahead.
+// CorrectClock adjusts the job's timestamps after the server's wall clock was found to be ahead. It passes pointers to
+// the timestamps to correct, which changes the affected ones in place.
 func (j *Job) CorrectClock(correct func(...*time.Time)) {
 	correct(&j.due, &j.ended, &j.imageFailing, &j.lastRead, &j.deferred)
 	for i := range j.began {

@@ -173,8 +173,9 @@ func (j *Job) MakesWay(s Step) bool {
 	return s == MakeWay || s == Execute && j.removes() && j.list.hasSuccessor(j.current())
 }
 
-// Surveyed reports whether the job is running and reads all instances of the given LwM2M object, the one for
-// firmware components or for software packages, to learn the device's state.
+// Surveyed reports whether the job has started and learns the device's state by reading the given LwM2M object as a
+// whole. The caller then need not read that object itself. object is the path of the object for firmware components or
+// for software packages.
 func (j *Job) Surveyed(object lwm2m.Path) bool { return j.Stage != Planned && j.readPath() == object }
 
 func (j *Job) removes() bool { i := j.current(); return i != nil && i.remove }
@@ -239,8 +240,8 @@ func (m machine) switchToItem(at int, t target) {
 	}
 }
 
-// beginSurvey starts a Read of all instances of the update object of kind k, to find out what the device has
-// installed. It preserves the progress phases and the delivery method of the last updated item, because the
+// beginSurvey schedules a Read of all firmware components or all software packages, depending on k, to find out what
+// the device has installed. It keeps the phase times and the delivery method of the last updated item, because the
 // job's final status shows them if nothing more needs to be done.
 func (m machine) beginSurvey(k kind) {
 	began := m.began

@@ -80,8 +80,11 @@ func (m machine) progress() {
 	m.lastRead = m.now
 }
 
+// waitFor sets the message that tells users why the job is pausing. It must be called after the next request has been
+// scheduled, because plan clears the message.
 func (m machine) waitFor(format string, args ...any) { m.waiting = fmt.Sprintf(format, args...) }
 
+// enter records the current time as the start of phase p, unless that phase has already begun.
 func (m machine) enter(p phase) {
 	if m.began[p].IsZero() {
 		m.began[p] = m.now
@@ -102,6 +105,8 @@ func (m machine) end(s Stage, format string, args ...any) {
 	}
 }
 
+// conclude ends the whole job in the final stage s, with verdict as the message for users. Unlike end, it never
+// continues with the next item of a list.
 func (m machine) conclude(s Stage, verdict string) {
 	m.plan(None, 0)
 	m.Stage = s

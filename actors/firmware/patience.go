@@ -22,8 +22,9 @@ func isBusy(code coap.Code) bool {
 	return code == coap.ServiceUnavailable || code == coap.TooManyRequests
 }
 
-// maxTries returns how many times a request may be sent. It returns its argument, or a higher number if the
-// device's last response said that it is busy.
+// maxTries returns how many times the current request may be sent. The result is usual, unless the device's last
+// response said that it is busy. The limit is then raised, if necessary, to allow one retry for each delay in
+// errorPauses.
 func (m machine) maxTries(usual int) int {
 	if isBusy(m.refusal) {
 		return max(usual, len(errorPauses)+1)

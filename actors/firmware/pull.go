@@ -93,6 +93,8 @@ func (m machine) watchIdlePull(r reading) {
 	}
 }
 
+// neverFetched handles a device that has accepted the download URI but has not started the download. It switches to
+// another delivery method, preferably a push, or fails the job if none is left.
 func (m machine) neverFetched(r reading) {
 	m.preferPush(r, fmt.Sprintf("The device accepted the %s download URI, but did not start the download.%s", m.deliveryName(), m.uriRemark()))
 }

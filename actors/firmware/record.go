@@ -23,11 +23,12 @@ const (
 	listVersion = 2
 )
 
-// Append appends the job's stored form (docs/formats/firmware-job.md) to dst and returns the extended
-// slice. It writes the form that needs no message codes.
+// Append encodes the job as it is stored at format level 5, without the code of its last failure, and appends it to
+// dst. See docs/formats/firmware-job.md for the format, and AppendAt for other levels.
 func (j *Job) Append(dst []byte) []byte { return j.AppendAt(dst, format.Fifth) }
 
-// AppendAt is like Append, but stores the code of the last failure if the format level allows that.
+// AppendAt encodes the job for the given format level, appends it to dst and returns the extended slice. The code of
+// the job's last failure is included only if that level supports it.
 func (j *Job) AppendAt(dst []byte, level format.Level) []byte {
 	if code := j.lastFailure.code; code != "" {
 		stored := *j
@@ -131,6 +132,8 @@ func (j *Job) code(c *coder) {
 	c.texts(&j.waiting, &j.lastFailure.text, &j.Verdict)
 }
 
+// validList reports whether the decoded list of items is consistent with the job's target and stage. For a job without
+// a list, it checks that the current step does not need one.
 func (j *Job) validList() bool {
 	l := j.list
 	if l == nil {

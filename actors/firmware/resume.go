@@ -35,10 +35,12 @@ const (
 	needsState           // the device may have stored block 0 twice, which later blocks cannot reveal
 )
 
-// HasLeftover reports whether object 5 may hold part of an interrupted push even though its state does
-// not show it.
+// HasLeftover reports whether the device's Firmware Update object (5) may hold part of an image from an interrupted
+// push, although its State resource does not show that. The next update must then reset the object first.
 func (j *Job) HasLeftover() bool { return j.leftover || j.kind == firmwareKind && j.pushBrokeOff() }
 
+// pushBrokeOff reports whether the current attempt has pushed blocks that the device may hold without showing that in
+// its update state.
 func (j *Job) pushBrokeOff() bool {
 	return j.delivery == byPush && j.offered > 0 && !j.started && !j.cleared
 }
@@ -75,8 +77,8 @@ func (m machine) resetAnswered(a Answer) {
 	}
 }
 
-// HasGap reports whether the device has confirmed no block for so long that it may have forgotten the
-// push.
+// HasGap reports whether at least pushGap has passed since the device last confirmed a block of the pushed image. After
+// such a pause, the device may have forgotten its position in the image.
 func (j *Job) HasGap(now time.Time) bool { return now.Sub(j.rate.at) >= pushGap }
 
 func (m machine) afterGap() bool { return m.HasGap(m.now) }

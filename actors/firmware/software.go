@@ -124,10 +124,12 @@ func (l *list) findInstance(i *item, all readings, mayClear bool) (reading, bool
 	return all.find(reading.isFree)
 }
 
-// isFree reports whether an instance of object 9 belongs to no named or installed package.
+// isFree reports whether this instance of object 9 (Software Management) is available for a new package, because it has
+// no package name and nothing is installed in it. It may still hold a download.
 func (r reading) isFree() bool { return r.name == "" && !r.installed }
 
-// isEmpty reports whether an instance of object 9 is free and holds no download.
+// isEmpty reports whether this instance of object 9 (Software Management) has no package name, no installed package and
+// no download.
 func (r reading) isEmpty() bool { return r.isFree() && r.state == stateIdle }
 
 // switchToEmptyInstance restarts the current package in an empty instance of object 9, because the download

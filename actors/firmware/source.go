@@ -7,9 +7,9 @@ import (
 	"dormouse/codec/platform"
 )
 
-// From format level 5 on, a job with a list checks that its files are available before it changes the
-// device. Each check is an ImageRequest for an item's URL, which the node handles outside the shard's
-// loop. Meanwhile the job has a survey planned, but sends nothing because its image is not resolved.
+// From format level 5 on, a job with several items checks that their files are available before it changes the device.
+// Each check is an ImageRequest for an item's URL, which the node handles outside the shard's loop. Meanwhile the job
+// has a Read of the device's packages scheduled, which it does not send until the image is resolved.
 
 // checksSource reports whether the job is waiting for the node to check that an item's file is
 // available. Job.Package is then the item being checked.

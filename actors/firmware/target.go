@@ -17,7 +17,7 @@ const (
 	anyKind // an item whose kind is unknown until the device's components have been read
 )
 
-// The objects that jobs use.
+// These are the IDs of the LwM2M objects through which firmware, software packages and firmware components are updated.
 const (
 	FirmwareObject  = 5
 	PackageObject   = 9
@@ -54,6 +54,8 @@ type target struct {
 
 func (t target) layout() *layout { return &layouts[t.kind] }
 
+// surveys reports whether no instance has been chosen yet, because the job is reading the whole object to find out what
+// the device has installed.
 func (t target) surveys() bool { return t.instance == absent }
 
 func (t target) path(resource uint16) lwm2m.Path {
@@ -99,15 +101,15 @@ func (j *Job) Uses(object uint16) bool {
 	return object == FirmwareObject || j.list != nil && (object == PackageObject || object == ComponentObject)
 }
 
-// packageInstalled is the value of /9/x/7 for INSTALLED.
+// packageInstalled is the value INSTALLED of the Update State resource of a software package (/9/x/7).
 const packageInstalled = 4
 
-// packageStates maps the values of /9/x/7 to the states of object 5. In state 2 the device is still
-// verifying the package, which counts as downloading.
+// packageStates maps the Update State of a software package (/9/x/7) to the equivalent State of the Firmware Update
+// object (/5/0/3). In package state 2 the device is still verifying the package, which counts as downloading.
 var packageStates = [...]int{stateIdle, stateDownloading, stateDownloading, stateDownloaded, stateIdle}
 
-// packageResults maps the failure codes of /9/x/9 to the result codes of object 5. Codes below 50
-// report progress rather than failure.
+// packageResults maps the failure codes in the Update Result of a software package (/9/x/9) to the equivalent codes of
+// the Firmware Update object (/5/0/5). Codes below 50 are omitted, because they do not report a failure.
 var packageResults = map[int]int{
 	50: resultNoRoom, 51: resultNoMemory, 52: resultConnectionLost, 53: resultDamaged, 54: resultBadType, 56: resultBadURI, 58: resultNotInstalled,
 }

@@ -20,9 +20,9 @@ var (
 	settingName = regexp.MustCompile(`\bfw[A-Z]\w+`)
 )
 
-// SplitText recovers the values in a text that this package has written about a job, such as its stored outcome.
-// The values are times, names of settings, and the verbs that say which version the device runs. Names of Go
-// packages, which the errors in a stored text may contain, are left out.
+// SplitText splits a job's status or outcome message into parts, so that a user interface can format them individually.
+// Times, names of settings, and the verb that says which version the device runs each become a part of their own; the
+// verb comes with its past tense. Go package prefixes in embedded error messages are removed.
 func SplitText(text string) []platform.TextPart {
 	text = errortext.Plain(text)
 	opening := outcomeOpening.FindString(text)

@@ -62,8 +62,8 @@ func (m machine) mayHoldPackage(r reading) bool {
 	return strings.HasPrefix(m.uri, r.uri)
 }
 
-// installsByItself reports whether the reading shows that the device has begun or finished installing
-// without waiting for Execute (see /5/0/14).
+// installsByItself reports whether the device's update state r shows that it has begun or finished installing the
+// package without an Execute from the server. Devices may install automatically after a download (see /5/0/14).
 func (m machine) installsByItself(r reading) bool {
 	return r.state == stateUpdating || r.installed || r.state == stateIdle && m.ChangedVersion()
 }
@@ -195,6 +195,8 @@ func (m machine) preferPush(r reading, why string) {
 	m.otherDelivery(r, why)
 }
 
+// excludePulls rules out all download protocols for later attempts, provided that the package can be pushed to the
+// device instead.
 func (m machine) excludePulls(r reading) {
 	if pushes, _ := m.methods(r); pushes {
 		m.excluded |= byPush.bit() - 1

@@ -36,8 +36,10 @@ func (j *Job) isOtherPackage(d *Device) bool {
 	return named && j.VersionPath() == pathVersion && d.firmwareName != j.Package.Name
 }
 
-// mustShowVersion reports whether an unchanged version means that the update has failed, regardless of
-// the result code.
+// mustShowVersion reports whether the device must report a new version for the update to count as successful,
+// regardless of its result code. That is always required if the job reads the version from a resource other than
+// /3/0/3. For /3/0/3, it is required if fwUpdateVerifyVersion is true, or by default in a campaign, unless that
+// resource shows the version of another package.
 func (m machine) mustShowVersion() bool {
 	follows := m.device.verifyVersion || m.device.InCampaign && !m.device.fixedVersion
 	return m.VersionPath() != pathVersion || follows && !m.isOtherPackage(m.device)
