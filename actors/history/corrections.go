@@ -12,10 +12,12 @@ import (
 	"dormouse/internal/domain/changelog"
 )
 
-// Of several values of one series with the same time, the one that was stored last counts. The results of decoding a
-// payload again are stored last, although they are only as new as the payload, so they would undo later corrections.
+// If a series has several values with the same time, the value that was stored last takes effect, which is how a value
+// is corrected. Decoding an old payload again stores its results last, and would thereby undo later corrections. This
+// file finds these corrections beforehand and restores them afterwards.
 
-// Corrections holds values that must still count after a payload has been decoded again.
+// Corrections holds, by series and time, the measurement values that override the results of a decoded payload. They
+// must stay in effect when the payload is decoded again. See [Recorder.FindCorrections] and [Recorder.Uphold].
 type Corrections map[seriesAt]storedValue
 
 // seriesAt identifies a series at one time.
@@ -63,9 +65,13 @@ func (r *Recorder) lastValues(times []int64) (map[seriesAt]storedValue, error) {
 	return last, nil
 }
 
-// FindCorrections returns the values that count at the times of a payload's new results, except those from the payload
-// itself and from earlier payloads. The arguments are encoded Receipts, as for [OutdatedBy]. It writes nothing, and
-// returns ErrPacking if [Recorder.Uphold] could not proceed.
+// FindCorrections returns the stored measurement values that must stay in effect when a payload is decoded again. These
+// are the values currently in effect at the times of the new results, unless they came from this payload or an earlier
+// one. After storing the new results, the caller passes them to [Recorder.Uphold].
+//
+// The arguments are encoded Receipts: old and newer list the payload's previous and new results, and earlier yields
+// those of earlier payloads. FindCorrections writes nothing. It returns ErrPacking if a running compaction would make
+// Uphold fail.
 func (r *Recorder) FindCorrections(old, newer []byte, earlier iter.Seq[[]byte]) (Corrections, error) {
 	var times []int64
 	for x := range entriesOf(newer) {
@@ -94,8 +100,9 @@ func (r *Recorder) FindCorrections(old, newer []byte, earlier iter.Seq[[]byte]) 
 	return last, err
 }
 
-// Uphold moves each correction that another value has since displaced behind that value, which gives the correcting
-// measurement a new ID. After an error, b must not be committed.
+// Uphold puts the values from [Recorder.FindCorrections] back into effect after a payload has been decoded again. Among
+// values of a series with the same time, the one stored last wins, so Uphold deletes each overridden measurement and
+// stores it again. This gives the measurement a new ID. After an error, b must not be committed.
 func (r *Recorder) Uphold(corrections Corrections, b *wire.Batch) error {
 	if len(corrections) == 0 {
 		return nil
@@ -117,7 +124,8 @@ func (r *Recorder) Uphold(corrections Corrections, b *wire.Batch) error {
 	return r.storeLast(slices.Sorted(maps.Keys(displaced)), b)
 }
 
-// storeLast moves each of the measurements at the sorted positions behind all others with the same time.
+// storeLast deletes the measurements at the given positions and stores them again, so that they come after the other
+// measurements with the same time. positions must be sorted and must not be empty.
 func (r *Recorder) storeLast(positions []position, b *wire.Batch) (err error) {
 	moved := map[position]Measurement{}
 	takes := func(p *series.Point, shape *series.Shape) bool {

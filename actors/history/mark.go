@@ -18,13 +18,15 @@ type Mark struct {
 	Alarms uint16 // number of uncleared alarms
 	Device int64  // newest device timestamp stored next to a server time or in a Mixed message, Unix ms; 0 if none
 	Shapes [maxKnownShapes]Known
-	// OwnFrom is the time, in Unix ms, from which on all measurements were made from the device's own messages, by
-	// mappings or decoder scripts. It is 0 if that is unknown. It is stored from format level 5 on.
+	// OwnFrom is a time in Unix milliseconds. All measurements at or after it were derived from the device's own
+	// messages, by mappings or decoder scripts, rather than supplied by another system. It is 0 if no such time is
+	// known. It is stored from format level 5 on.
 	OwnFrom int64
 	// Checked is true once a recorder has verified the mark against the data in the device's current
 	// tenant. It is stored from format level 3 on.
 	Checked bool
-	// Counted tells a new recorder that its caller has just counted the alarms. It is not stored.
+	// Counted is true if the caller has just verified Alarms against the store, so that a new Recorder need not count
+	// the alarms again. It is not stored.
 	Counted bool
 }
 

@@ -28,7 +28,7 @@ type entry struct {
 	free    int    // in the first entry of each time: the first unused sequence number
 }
 
-// workspace is the memory in which MeasureAll processes a message of the usual size.
+// workspace holds reusable buffers with which MeasureAll processes up to 128 measurements without allocating new ones.
 type workspace struct {
 	entries [128]entry
 	points  [128]series.Point
@@ -296,10 +296,13 @@ func (r *Recorder) matchRow(m *Message, e *entry) (at position, repeated bool, e
 // (rows). Larger sets are written directly as chunks, which hold many measurements each.
 const maxRows = 256
 
-// minRun is how many measurements of one shape a message must have for a chunk to be smaller than their rows.
+// minRun is the average number of measurements per shape (type and series names) from which one compacted chunk takes
+// less space than individual rows.
 const minRun = 16
 
-// fillsChunk reports whether the measurements of a message in one time bucket are written directly as a chunk.
+// fillsChunk reports whether the given measurements, which lie in one time bucket, should be written directly as
+// compacted chunks instead of individual rows. That is the case if there are more than maxRows, or at least minMerge
+// with an average of at least minRun per shape.
 func fillsChunk(points []series.Point) bool {
 	if len(points) < minMerge || len(points) > maxRows {
 		return len(points) > maxRows

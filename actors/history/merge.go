@@ -27,7 +27,8 @@ type merger struct {
 	recorder *Recorder
 	batch    *wire.Batch
 	spent    int
-	// isThorough is set for packing in the background, which merges all measurements whatever that costs.
+	// isThorough makes the merger ignore minMerge and mergeBudget, and merge all measurements regardless of the cost.
+	// Background compaction sets it.
 	isThorough bool
 }
 

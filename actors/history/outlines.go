@@ -5,7 +5,8 @@ import (
 	"dormouse/codec/series"
 )
 
-// OutlinesIn is like PointsIn, but is meant for building an index. It does not decode the values of packed
+// OutlinesIn calls visit for each of the tenant's measurements in the time bucket b and the window w, until visit
+// returns false. It is meant for building an index. Unlike PointsIn, it does not decode the values of compacted
 // measurements, and it includes devices whose data is being transferred to another tenant.
 func (a *Everyone) OutlinesIn(b series.Bucket, w *Window, visit func(ids.Object, *series.Point) bool) error {
 	return (&bucketScan{Everyone: a, bucket: b, window: w}).points(noColumns, visit)

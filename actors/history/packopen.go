@@ -10,15 +10,18 @@ import (
 )
 
 const (
-	// A device is busy once it has between minBusyRows and maxBusyRows rows in its newest time bucket. The number differs
-	// between devices, so that a fleet that reports in step does not become busy at once. A device that reports one
-	// measurement every 15 minutes never becomes busy.
+	// minBusyRows and maxBusyRows bound the number of uncompacted measurements (rows) in its newest time bucket at
+	// which a device counts as busy, and has its rows compacted early. The exact threshold depends on the device's ID,
+	// so that devices with the same reporting schedule do not all reach it at once. A device that reports one
+	// measurement every 15 minutes never reaches it.
 	minBusyRows, maxBusyRows = 1200, 2 * series.MaxChunk
-	// maxBusy limits the busy devices that a shard remembers. Further devices are noted at a later measurement.
+	// maxBusy is the maximum number of devices that a shard queues for early compaction. A device that finds the queue
+	// full tries again with its next measurement.
 	maxBusy = 4096
 )
 
-// noteIfBusy asks for the device's rows to be packed in the background, if there are enough of them.
+// noteIfBusy queues the device for early compaction in the background if its newest time bucket has accumulated enough
+// uncompacted measurements. See minBusyRows and [Packer.TakeBusy].
 func (r *Recorder) noteIfBusy() {
 	p := r.packer
 	if uint64(r.mark.Rows) < minBusyRows+uint64(r.place.Device)%(maxBusyRows-minBusyRows) || len(p.busy) >= maxBusy {
@@ -30,7 +33,8 @@ func (r *Recorder) noteIfBusy() {
 	p.busy[r.place.Device] = r.place.Tenant
 }
 
-// TakeBusy returns and forgets the devices for which [Recorder.PackOpen] should be called, by tenant.
+// TakeBusy returns, grouped by tenant, the devices that have accumulated so many measurements that they should be
+// compacted early, and clears that list. The caller should call [Recorder.PackOpen] for each of them.
 func (p *Packer) TakeBusy() map[series.Tenant][]ids.Object {
 	busy := map[series.Tenant][]ids.Object{}
 	for device, tenant := range p.busy {
@@ -40,8 +44,9 @@ func (p *Packer) TakeBusy() map[series.Tenant][]ids.Object {
 	return busy
 }
 
-// PackOpen packs the rows of a busy device in its newest time bucket, before that bucket is closed. It returns the
-// number of rows packed, which is at most about two chunks' worth.
+// PackOpen compacts the device's individually stored measurements (rows) in its newest time bucket into chunks, without
+// waiting for that bucket to close. It returns the number of rows compacted, which is at most about maxBusyRows. It
+// does nothing if the bucket has fewer than minBusyRows rows or is already closed.
 func (r *Recorder) PackOpen(b *wire.Batch) (int, error) {
 	bucket := series.BucketOf(r.mark.Last)
 	if r.mark.Rows < minBusyRows || bucket < r.packer.closed {

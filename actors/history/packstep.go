@@ -14,10 +14,12 @@ import (
 // PackDelay is how long a time bucket stays open for late measurements after its end.
 const PackDelay = 48 * time.Hour
 
-// One step of packing reads about maxStepRows rows, or rows with maxStepBytes bytes.
+// maxStepRows and maxStepBytes are the approximate limits on the number and the total size of the measurements that one
+// step of compaction reads.
 const maxStepRows, maxStepBytes = 48 * series.MaxChunk, 1 << 20
 
-// IsPackingDue reports whether a shard has time buckets before firstOpen that are not yet closed or not yet packed.
+// IsPackingDue reports whether the shard has measurement compaction to do, because a time bucket before firstOpen has
+// not been closed yet, or a closed bucket still has uncompacted measurements.
 func IsPackingDue(state State, shard ids.Shard, firstOpen series.Bucket) (bool, error) {
 	p := Packer{State: state, Shard: shard}
 	if err := p.Load(); err != nil || p.closed < firstOpen {
@@ -27,12 +29,12 @@ func IsPackingDue(state State, shard ids.Shard, firstOpen series.Bucket) (bool, 
 	return first != nil, err
 }
 
-// PackStep is a step of packing whose work is done outside the goroutine that owns the shard. The caller runs
-// [Packer.Begin] and commits its batch, then [PackStep.Prepare], and then [Packer.Finish] and commits its batch.
-// It calls [PackStep.Release] in any case.
+// PackStep is one step of measurement compaction whose expensive part runs outside the goroutine that owns the shard.
+// The caller first calls [Packer.Begin] and commits its batch. It then calls [PackStep.Prepare] on any goroutine, and
+// finally calls [Packer.Finish] and commits that batch. It must call [PackStep.Release] even after a failure.
 //
-// In the meantime, recorders only add single-measurement chunks to the data that is being packed, and
-// [Recorder.Remove] fails.
+// While the step runs, the data that it reads is not rewritten: recorders only add single-measurement chunks to it, and
+// [Recorder.Remove] fails with ErrPacking.
 type PackStep struct {
 	packer     Packer // a private copy
 	batch      wire.Batch
@@ -40,8 +42,9 @@ type PackStep struct {
 	isReleased atomic.Bool
 }
 
-// Begin closes the time buckets before firstOpen, and begins a step. It always writes to batch, so the commit of batch
-// shows that all earlier writes to the shard are committed too.
+// Begin starts a step of measurement compaction, and closes the time buckets before firstOpen to new rows. The caller
+// must commit batch before it calls [PackStep.Prepare]. Begin always writes to batch, so this commit guarantees that
+// all earlier writes to the shard are visible to the step.
 func (p *Packer) Begin(firstOpen series.Bucket, batch *wire.Batch) *PackStep {
 	p.closed = max(p.closed, firstOpen)
 	p.save(batch)
@@ -49,16 +52,20 @@ func (p *Packer) Begin(firstOpen series.Bucket, batch *wire.Batch) *PackStep {
 	return p.step
 }
 
-// Prepare reads rows and encodes about budget bytes of chunks. It may be called on any goroutine.
+// Prepare reads uncompacted measurements and encodes them into about budget bytes of chunks. It may be called on any
+// goroutine. The resulting writes, or an error, are kept for [Packer.Finish].
 func (s *PackStep) Prepare(budget int) { _, s.err = s.packer.Step(budget, &s.batch) }
 
-// Rows returns the number of rows that Prepare has packed.
+// Rows returns the number of measurements that Prepare has compacted.
 func (s *PackStep) Rows() int { return s.packer.rows }
 
-// Release ends the step, whether or not it has been committed. It may be called on any goroutine.
+// Release marks the compaction step as over, so that measurements can be removed again. It must be called whether or
+// not the step was committed, and may be called on any goroutine.
 func (s *PackStep) Release() { s.isReleased.Store(true) }
 
-// Finish adds the writes of a prepared step to batch. [Packer.Ended] must be called with the outcome of the commit.
+// Finish adds the writes that [PackStep.Prepare] has computed to batch. It returns an error if Prepare has failed, or
+// if the shard's leader has changed since the step began. The caller must pass the outcome of committing batch to
+// [Packer.Ended].
 func (p *Packer) Finish(s *PackStep, batch *wire.Batch) error {
 	if p.step != s {
 		return errors.New("history: the shard has had another leader during a step of packing")
@@ -70,10 +77,11 @@ func (p *Packer) Finish(s *PackStep, batch *wire.Batch) error {
 	return s.err
 }
 
-// isStepping reports whether a step has begun whose writes may still be committed.
+// isStepping reports whether a step of compaction is in progress, so that its writes may still be committed.
 func (p *Packer) isStepping() bool { return p.flying || p.step != nil && !p.step.isReleased.Load() }
 
-// packInto merges the rows into the chunks of a device in a closed time bucket, and empties the buffer.
+// packInto writes the buffered measurements to batch as compacted chunks, merging them with the device's existing
+// chunks, and empties the buffer. All measurements must lie in one closed time bucket.
 func (b *rowBuffer) packInto(place Place, batch *wire.Batch) error {
 	points := b.points
 	b.points = b.points[:0]

@@ -118,7 +118,7 @@ func (c *changes) hides(key []byte) bool {
 	})
 }
 
-// Get implements State.
+// Get returns the value of a key as it will be once the recorder's pending writes are committed. It implements State.
 func (p *pending) Get(shard ids.Shard, class wire.Class, key, dst []byte) (value []byte, found bool, err error) {
 	if c := p.changesOf(class); c != nil {
 		if at, found := c.search(key); found {
@@ -131,7 +131,8 @@ func (p *pending) Get(shard ids.Shard, class wire.Class, key, dst []byte) (value
 	return p.base.Get(shard, class, key, dst)
 }
 
-// Scan implements State. f must not write.
+// Scan calls f for each record in the key range [from, to), as the range will be once the recorder's pending writes are
+// committed, until f returns false. f must not write through the recorder. It implements State.
 func (p *pending) Scan(shard ids.Shard, class wire.Class, from, to []byte, reverse bool, f func(key, value []byte) bool) error {
 	c := p.changesOf(class)
 	if c == nil {

@@ -127,9 +127,9 @@ func (o Outdated) removeOne(x receipted) bool {
 	return true
 }
 
-// TakeBack deletes the stored measurements and events that the argument left lists, and adds the deletions to
-// the change log. Each deleted item is also removed from that argument. Like [Recorder.Remove], it may fail
-// with ErrPacking.
+// TakeBack deletes the stored measurements and events that are listed in left, and adds the deletions to the change
+// log. It removes each deleted item from left, so that only the items that were not found remain. It may fail with
+// ErrPacking while measurements are being compacted.
 func (r *Recorder) TakeBack(left Outdated, b *wire.Batch) error {
 	spans := map[series.Bucket][2]int64{}
 	for x := range left {

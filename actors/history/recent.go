@@ -42,9 +42,9 @@ func (r *Recorder) VisitRecent(kind, fragment, name string, from, to int64,
 	return nil
 }
 
-// TrackOrigins makes the recorder maintain [Mark.OwnFrom], which needs format level 5. If it has not been maintained
-// so far, the origin of all stored measurements counts as unknown. So does the origin of any measurement before the
-// time notBefore, in Unix milliseconds.
+// TrackOrigins makes the recorder track the time from which all measurements come from the device itself rather than
+// from another system ([Mark.OwnFrom]). If tracking was off so far, it starts after the newest stored measurement. In
+// any case, that time is raised to at least notBefore, in Unix milliseconds. TrackOrigins requires format level 5.
 func (r *Recorder) TrackOrigins(notBefore int64) {
 	r.mark.OwnFrom = max(cmp.Or(r.mark.OwnFrom, r.mark.Last+1), notBefore)
 }

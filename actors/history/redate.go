@@ -5,11 +5,13 @@ import (
 	"dormouse/codec/wire"
 )
 
-// Redate moves the measurements in the time range [from, to) back by the given number of milliseconds. Before the
-// time began, at which the wrong clock took effect, it moves only the device's own readings (see Mark.OwnFrom).
+// Redate corrects measurements that were stored while the server's clock was ahead: it subtracts by from the times of
+// the measurements in the range [from, to). All arguments are in milliseconds. began is the time at which the wrong
+// clock took effect. Measurements before it are moved only if they are known to come from the device itself (see
+// Mark.OwnFrom).
 //
-// One call does a limited amount of work. If more is true, the caller must commit b and call Redate again.
-// All earlier writes of the recorder must be committed.
+// One call does a limited amount of work. If more is true, the caller must commit b and call Redate again. All earlier
+// writes of the recorder must be committed before each call.
 func (r *Recorder) Redate(from, began, to, by int64, b *wire.Batch) (more bool, err error) {
 	if by <= 0 {
 		return false, nil

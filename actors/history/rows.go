@@ -10,7 +10,8 @@ import (
 	"dormouse/codec/wire"
 )
 
-// maxGroupValues limits the values in a row group, which is read as a whole.
+// maxGroupValues is the maximum number of values in a row group, a record that holds several measurements with the same
+// time. The limit exists because reading one of them loads the whole record.
 const maxGroupValues = 256
 
 // putRows writes sorted measurements to b as rows, and updates the device's history summary ([Mark]).
@@ -33,7 +34,9 @@ func (r *Recorder) putRows(points []series.Point, b *wire.Batch) {
 	r.noteIfBusy()
 }
 
-// groupLength returns how many of the first points can share one record.
+// groupLength returns how many measurements at the start of points can be stored together in one record, called a row
+// group. They must have the same time, consecutive sequence numbers, numbered shapes and no additional fields. The
+// result is at least 1, and always 1 below format level 6.
 func (r *Recorder) groupLength(points []series.Point) int {
 	if len(points) == 1 || !r.writesLevel(format.Sixth) {
 		return 1
@@ -52,8 +55,8 @@ func (r *Recorder) groupLength(points []series.Point) int {
 
 func (r *Recorder) writesLevel(l format.Level) bool { return r.level != nil && r.level() >= l }
 
-// eachRow decodes the rows of the record with the key k into point, one after another, until visit returns false.
-// The point refers to the memory of the record.
+// eachRow decodes each measurement of the uncompacted record with the key k into *point and calls visit, until visit
+// returns false. The point is overwritten each time, and refers to the memory of record.
 func eachRow(k series.Key, record []byte, reverse bool, point *series.Point, visit func() bool) error {
 	var few [8][]byte
 	rows := series.SplitRows(few[:0], record)
@@ -70,7 +73,8 @@ func eachRow(k series.Key, record []byte, reverse bool, point *series.Point, vis
 	return nil
 }
 
-// rowBuffer collects decoded rows, with few allocations.
+// rowBuffer collects measurements that are decoded from uncompacted records (rows). Their values share one slice, which
+// avoids an allocation for each measurement.
 type rowBuffer struct {
 	points []series.Point
 	bytes  int // the stored size of all rows that were ever added
@@ -104,7 +108,8 @@ func parseRows(key, record []byte) ([]series.Point, error) {
 	return b.points, err
 }
 
-// rowAt returns the row with the given key, or nil if there is no such row.
+// rowAt returns the uncompacted measurement with the given key, or nil if there is none. Unlike pointAt, it does not
+// search compacted chunks.
 func (p *Place) rowAt(at series.Key) (*series.Point, error) {
 	var rows []series.Point
 	key := p.key(at.Time, at.N)

@@ -17,13 +17,16 @@ import (
 // salvagedType is the type and the fragment of the measurements whose shape was lost.
 const salvagedType = "salvaged"
 
-// ShapeMender writes placeholders for the lost shapes of a shard.
+// ShapeMender repairs a shard whose measurements refer to shapes (type and series names) that were lost from a damaged
+// store. It writes placeholder shapes, which make the measurements readable again and keep their shape numbers from
+// being reused.
 type ShapeMender struct {
 	Keeper *Keeper
 	table  *ShapeTable // of the device of the last record
 }
 
-// Mend adds the shapes that a record of wire.ClassMeasurement or wire.ClassChunk lacks.
+// Mend writes to b a placeholder for each missing shape (type and series names) that the measurements in w refer to. w
+// must be a record of wire.ClassMeasurement or wire.ClassChunk.
 func (m *ShapeMender) Mend(w wire.Write, b *wire.Batch) error {
 	key, tenant, err := series.ParseKey(w.Key)
 	if err != nil {
@@ -84,8 +87,10 @@ func ForgetShapes(mark []byte) ([]byte, error) {
 	return m.Append(nil), err
 }
 
-// MendTenants writes the lost numbers of tenants again. A number goes to the tenant that owns all known devices with
-// data under that number. If there is no such tenant, the number is only reserved.
+// MendTenants recreates the lost records that map tenant names to the numbers used in the shard's keys. For each number
+// that has data but no name, it asks ownerOf for the tenants of the devices with that data. If all known devices belong
+// to one tenant, and that tenant has no number yet, it gets this number. Otherwise the number is reserved under a
+// placeholder name, so that it is never reused.
 func (k *Keeper) MendTenants(ownerOf func(ids.Object) (tenant string, found bool, err error), b *wire.Batch) error {
 	numbers, err := k.Tenants()
 	if err != nil {
@@ -117,6 +122,8 @@ func (k *Keeper) MendTenants(ownerOf func(ids.Object) (tenant string, found bool
 	return nil
 }
 
+// devicesOfOtherTenants returns, for each tenant number that is not in known, the devices that have shapes, alarms or
+// events stored under that number.
 func (k *Keeper) devicesOfOtherTenants(known []series.Tenant) (map[series.Tenant]map[ids.Object]bool, error) {
 	devices := map[series.Tenant]map[ids.Object]bool{}
 	for class, offset := range map[wire.Class]int{wire.ClassShape: 2, wire.ClassAlarm: 2, wire.ClassReport: 4} {

@@ -9,19 +9,24 @@ import (
 	"dormouse/codec/series"
 )
 
-// A device with more shapes than its Mark can name would have to read them for each message. Its Mark instead names
-// the list of all its shapes, in an entry with the number listNumber. Devices of one kind have the same list, so a
-// shard can keep the lists in memory. A list stays correct when the device gets further shapes, because the number
-// of a shape never changes.
+// listNumber is the special shape number of a [Mark] entry that refers to a cached list of all of a device's shapes
+// (measurement types with their series names), instead of a single shape.
+//
+// Without the list, a device with more than maxKnownShapes shapes would have to read them from the store for each
+// message. Similar devices have the same list, so a shard can keep the lists in memory. A list stays correct when the
+// device gains shapes, because the number of a shape never changes.
 const listNumber = MaxShapes + 1
 
-// maxListLength is the largest number of shapes for which a device gets a list.
+// maxListLength is the maximum number of measurement shapes that a device may have for them to be cached in shapeLists.
 const maxListLength = 128
 
-// maxListedShapes limits the shapes in all lists of a shard. When it is reached, the cache is emptied.
+// maxListedShapes limits the total number of measurement shapes in a shard's shapeLists cache. The cache is emptied
+// when a new list would exceed the limit.
 const maxListedShapes = 8192
 
-// shapeLists caches the fingerprints of devices' shapes, in the order of their numbers.
+// shapeLists is a per-shard cache for finding the number of a measurement shape (type and series names) without reading
+// the store. Each list holds the fingerprints of all shapes of a device, with shape n at index n-1. Devices of a tenant
+// that have the same shapes share one list.
 type shapeLists struct {
 	lists map[listKey][]uint64
 	size  int
@@ -32,7 +37,8 @@ type listKey struct {
 	print  uint64
 }
 
-// add caches the list of a device's shapes, and returns the entry of a Mark that names it.
+// add caches the fingerprints of all of a device's measurement shapes. It returns a reference to the cached list, which
+// the caller stores in the device's [Mark].
 func (c *shapeLists) add(tenant series.Tenant, shapes []series.Shape) Known {
 	list := make([]uint64, len(shapes))
 	hash := sha256.New()
@@ -53,7 +59,8 @@ func (c *shapeLists) add(tenant series.Tenant, shapes []series.Shape) Known {
 	return Known{listNumber, key.print}
 }
 
-// knownNumber returns the number of the shape with the given fingerprint, or 0 if only the store can tell it.
+// knownNumber returns the number of the measurement shape with the given fingerprint, using only the device's [Mark]
+// and the shard's cache. It returns 0 on a cache miss, and the caller must then read the shapes from the store.
 func (r *Recorder) knownNumber(fingerprint uint64) uint32 {
 	for _, k := range r.mark.Shapes {
 		if k.Number == listNumber && r.lists != nil {
@@ -68,7 +75,9 @@ func (r *Recorder) knownNumber(fingerprint uint64) uint32 {
 	return 0
 }
 
-// remember notes a shape in the Mark, after the device's shapes have been read.
+// remember records the measurement shape k in the device's [Mark], so that the next message can find its number without
+// reading the store. If the device has more shapes than a Mark can hold, it also records a reference to a cached list
+// of them where possible (see listNumber). r.shapes must have been loaded.
 func (r *Recorder) remember(k Known) {
 	if n := len(r.shapes); n <= maxKnownShapes || n > maxListLength || r.lists == nil || !r.writesLevel(format.Sixth) {
 		r.mark.touch(k)

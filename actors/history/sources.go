@@ -10,8 +10,9 @@ import (
 	"dormouse/codec/wire"
 )
 
-// Sources returns up to limit managed objects that have records of any of the classes in the time bucket b. They are
-// those with the lowest IDs that are greater than after, in ascending order. Each costs one seek for each class.
+// Sources returns the IDs of the devices and other managed objects that have records of any of the classes in the time
+// bucket b. It returns the first limit IDs that are greater than after, in ascending order, so that callers can page
+// through them. Each ID costs one seek per class.
 func (a *Everyone) Sources(b series.Bucket, after ids.Object, limit int, classes ...wire.Class) (sources []ids.Object, err error) {
 	end := wire.PrefixEnd(b.Append(nil, a.Tenant))
 	for _, class := range classes {
