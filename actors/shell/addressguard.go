@@ -8,12 +8,15 @@ import (
 	"dormouse/codec/wire"
 )
 
-// AddressGuard keeps requests from an unencrypted address that no longer leads to their device. Loops call its methods
-// concurrently, and the methods must not block.
+// AddressGuard prevents an unencrypted request from reaching the wrong device when the address of its recipient has
+// been reassigned, for example by a NAT. The shell's event loops call its methods concurrently, and the methods must
+// not block.
 type AddressGuard interface {
-	// HoldRequest reports whether the guard takes over the sending of an endpoint's request. It must copy what it keeps.
+	// HoldRequest offers the guard a request from the endpoint id before it is sent. If it returns true, the guard is
+	// responsible for sending the request, and the caller must not send it. The guard must copy datagram to retain it.
 	HoldRequest(id ids.Endpoint, path wire.ReturnPath, datagram []byte) bool
-	// AddressChanged says that holder claims the address of previous, with a request that arrived at the given time.
+	// AddressChanged tells the guard that the address identified by sign has passed from the endpoint previous to the
+	// endpoint holder, because of a request that arrived at the given time.
 	AddressChanged(sign wire.Sign, previous, holder ids.Endpoint, arrived time.Time)
 }
 
@@ -38,8 +41,9 @@ type expiringGuard interface {
 	HoldExpiringRequest(id ids.Endpoint, path wire.ReturnPath, datagram []byte, expiry time.Time) bool
 }
 
-// reportTakeover tells the AddressGuard that an address changes hands. It leaves out an address that has already done so
-// within the last second, because each Update of a fleet on one socket would otherwise cause a check.
+// reportTakeover tells the AddressGuard that an address has passed from the endpoint previous to the endpoint holder.
+// It skips an address whose owner has already changed within the last second. Many clients may share one socket, and
+// each of their Updates would otherwise trigger a check.
 func (l *loop) reportTakeover(s *shard, sign wire.Sign, previous, holder ids.Endpoint, arrived time.Time) {
 	last, hasChanged := s.takeovers.since[sign]
 	isShared := hasChanged && (l.claimTimeOf(time.Now())-last).duration() < time.Second

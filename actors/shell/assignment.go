@@ -7,8 +7,9 @@ import (
 	"dormouse/codec/ids"
 )
 
-// assignment decides which loop runs a shard. A shard goes to the loop with the fewest shards when its leadership
-// begins, and stays there. A message that reaches its former loop is treated like one that reaches a former leader.
+// assignment maps each shard to the event loop that runs it. When this node becomes a shard's leader, the shard is
+// assigned to the loop with the fewest shards, and stays there until the leadership ends. A message that reaches a
+// shard's former loop is handled like one that reaches a former leader.
 type assignment struct {
 	loops []atomic.Int32 // by shard
 
@@ -26,7 +27,8 @@ func newAssignment(shards, loops int) *assignment {
 	return a
 }
 
-// lead chooses the loop for a new leadership. While the previous one is being closed, that is the same loop.
+// lead assigns a shard that this node has begun to lead to the event loop with the fewest shards. If the shard's
+// previous loop is still cleaning up after an earlier leadership, the shard stays with that loop.
 func (a *assignment) lead(id ids.Shard) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
@@ -44,7 +46,8 @@ func (a *assignment) lead(id ids.Shard) {
 	a.loops[id].Store(int32(best))
 }
 
-// yield ends a leadership. The loop must call closed when it has dropped the shard.
+// yield records that this node no longer leads the shard, so that it no longer counts towards the load of its event
+// loop. That loop must call closed once it has released the shard's state.
 func (a *assignment) yield(id ids.Shard) {
 	a.mu.Lock()
 	defer a.mu.Unlock()

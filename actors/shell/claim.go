@@ -11,18 +11,19 @@ import (
 	"dormouse/codec/wire"
 )
 
-// Each unencrypted Register or Update claims its source address for its device. Claims can reach the signpost out of
-// order, because they wait in different overload queues, for different leaders, or in a call that is repeated. The
-// address belongs to the device whose request arrived at the cluster last, so the signpost's leader remembers the
-// arrival time of the newest claim, and ignores older claims. The times are kept only in memory, beside the cached
-// signposts. A claim wins if no time is known.
+// Each unencrypted Register or Update claims its source address for its device, by updating the address's routing entry
+// (signpost). Claims can be processed out of order, because they wait in different overload queues, wait for different
+// leaders, or are retried. The address belongs to the device whose request reached the cluster last. The leader of the
+// entry's shard therefore remembers the arrival time of the newest claim, and ignores older claims. These times are
+// kept only in memory, with the cached entries. If no time is known, a claim always succeeds.
 //
-// Sends that arrived before an address changed hands are dropped, so that they are not stored for the new user. With
-// Options.ExclusiveAddresses, the previous user's endpoint is also told, so that its requests do not reach the new user.
-// That is not the default, because several clients may share one socket on purpose. Options.AddressGuard keeps tenants
-// apart in either case.
+// Sends that arrived before an address changed its owner are dropped, so that they are not stored for the new owner.
+// With Options.ExclusiveAddresses, the previous owner's endpoint is also notified, so that its requests do not reach
+// the new owner. That is not the default, because several clients may share one socket on purpose. In either case,
+// Options.AddressGuard keeps requests from reaching a device of another tenant.
 
-// claimTime is a time on a loop's clock, in milliseconds modulo 2^32 (49 days). 0 means that the time is unknown.
+// claimTime is a compact timestamp for the arrival of a request that claims a source address for its device. It counts
+// milliseconds on an event loop's clock, and wraps around after 49 days. 0 means that the time is unknown.
 type claimTime uint32
 
 func (l *loop) claimTimeOf(t time.Time) claimTime {
@@ -31,11 +32,14 @@ func (l *loop) claimTimeOf(t time.Time) claimTime {
 
 func (t claimTime) duration() time.Duration { return time.Duration(t) * time.Millisecond }
 
-// isAfter reports whether t is later than other. Neither may be later than now.
+// isAfter reports whether t is known and later than other. It compares their ages at the time now, which stays correct
+// when the counter wraps around. Neither time may be later than now.
 func (t claimTime) isAfter(other, now claimTime) bool { return t != 0 && now-t < now-other }
 
-// claim decides about a claim of the endpoint to an address of the shard s. It returns the time that the signpost must
-// get, and false if the signpost need not be written, because it is right or because the claim is outdated.
+// claim decides whether the routing entry of the address sign must be rewritten to point to the endpoint id, whose
+// request arrived at the given time. needsWrite is false if the entry already points to id, or if another device has
+// claimed the address more recently. at is the claim time to remember with the entry. If the address changes its owner,
+// claim also records that in s.takeovers and calls reportTakeover.
 func (l *loop) claim(s *shard, sign wire.Sign, id ids.Endpoint, arrived time.Time) (at claimTime, needsWrite bool) {
 	at = l.claimTimeOf(arrived)
 	holder, found, err := l.signpost(s, sign)
@@ -60,7 +64,9 @@ func (l *loop) claim(s *shard, sign wire.Sign, id ids.Endpoint, arrived time.Tim
 	return at, false
 }
 
-// loserOf returns the endpoint from which a claim would take an address, or 0 if there is none to be told.
+// loserOf returns the endpoint that must be notified before the address sign is reassigned to the endpoint id. It
+// returns 0 if Options.ExclusiveAddresses is off, if no other endpoint has the address, or if the address has been
+// claimed again since id's request arrived.
 func (l *loop) loserOf(s *shard, sign wire.Sign, id ids.Endpoint, arrived time.Time) ids.Endpoint {
 	if !l.options.ExclusiveAddresses {
 		return 0
@@ -73,12 +79,13 @@ func (l *loop) loserOf(s *shard, sign wire.Sign, id ids.Endpoint, arrived time.T
 	return holder
 }
 
-// displaceTimeout is how long a claim waits for the endpoint that loses the address. The claim then fails, and the
-// device retransmits its request.
+// displaceTimeout is how long the reassignment of an address waits for the previous owner's endpoint to confirm that it
+// has stopped using the address. After that, the reassignment fails, and the new device retransmits its request.
 const displaceTimeout = 5 * time.Second
 
-// displace tells an endpoint that it has lost its address, and calls done on this loop when that has been committed. The
-// signpost may change only afterwards, because it is the only record of who must be told.
+// displace notifies the endpoint loser that another device has taken its address. It calls done on this event loop once
+// the endpoint has committed that, or with an error after a failure or displaceTimeout. The address's routing entry
+// must not change before then, because it is the only record of which endpoint must be notified.
 func (l *loop) displace(loser ids.Endpoint, sign wire.Sign, arrived time.Time, done func(error)) {
 	var once sync.Once
 	finish := func(err error) { once.Do(func() { l.inbox.post(func() { done(err) }) }) }
@@ -94,13 +101,15 @@ func (l *loop) displace(loser ids.Endpoint, sign wire.Sign, arrived time.Time, d
 	}
 }
 
-// takeovers holds the addresses of a shard that have recently changed hands, with the arrival times of the claims.
+// takeovers records which source addresses have recently passed from one device to another, and when. It is used to
+// drop delayed datagrams from an address's previous owner.
 type takeovers struct {
 	since   map[wire.Sign]claimTime
 	sweptAt claimTime
 }
 
-// maxTakeovers limits the takeovers of one shard. Further takeovers are not remembered.
+// maxTakeovers is the maximum number of recently reassigned addresses that a shard remembers. While the limit is
+// reached, further reassignments are not recorded.
 const maxTakeovers = 4096
 
 func (t *takeovers) add(sign wire.Sign, at, now claimTime) {
@@ -116,13 +125,16 @@ func (t *takeovers) add(sign wire.Sign, at, now claimTime) {
 	}
 }
 
-// precedesTakeover reports whether m is a datagram that arrived before its address changed hands.
+// precedesTakeover reports whether m is a datagram that arrived before its source address was reassigned to another
+// device. Such a datagram must not be attributed to the new device.
 func (l *loop) precedesTakeover(s *shard, m *message) bool {
 	since, found := s.takeovers.since[m.to.sign]
 	d, isDatagram := m.event.(*endpoint.Datagram)
 	return found && isDatagram && since.isAfter(l.claimTimeOf(d.Arrived), l.claimTimeOf(time.Now()))
 }
 
+// newestClaim returns the arrival time of the newest request that has claimed the address sign, or 0 if that time is
+// not in memory.
 func (s *shard) newestClaim(sign wire.Sign) claimTime {
 	if p, found := s.posts[sign]; found {
 		return p.at
@@ -133,7 +145,7 @@ func (s *shard) newestClaim(sign wire.Sign) claimTime {
 	return 0
 }
 
-// isChanging reports whether a change of the signpost has not been committed yet.
+// isChanging reports whether the routing entry for sign has a write or a deletion that is not committed yet.
 func (s *shard) isChanging(sign wire.Sign) bool {
 	wipes := func(p *proposal) bool { return p != nil && slices.Contains(p.wiped, sign) }
 	_, isBeingSet := s.posts[sign]

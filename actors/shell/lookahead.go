@@ -10,10 +10,11 @@ import (
 	"dormouse/internal/util/stage"
 )
 
-// While reads are slow, another goroutine reads the records of each step of the warm-up before the loop runs that step.
-// All shards do so at the same time, and the store turns their sequential reads into large ones.
+// A new shard leader fills its caches in steps (see warmup.go). While the disk is slow, a separate goroutine prefetches
+// the records of each step, so that the event loop does not block when it runs the step. All shards prefetch
+// concurrently, and the store combines each shard's sequential reads into large ones.
 
-// lookahead is the state of the read before a shard's next step.
+// lookahead says whether the records for a shard's next cache warm-up step have been prefetched from disk.
 type lookahead byte
 
 const (
@@ -22,8 +23,8 @@ const (
 	wasRead
 )
 
-// stepRecords describes what a step of the warm-up reads: some records of one class, and the records of a second class
-// that have the same keys.
+// stepRecords describes the records to prefetch for one cache warm-up step: count records of class, starting at the key
+// from, and the records of the class second in the same key range. second is 0 if there is no such class.
 type stepRecords struct {
 	class, second wire.Class
 	from          []byte
@@ -42,7 +43,8 @@ func (s *shard) nextStepRecords() stepRecords {
 	return stepRecords{wire.ClassContact, wire.ClassSecret, contact, contactcache.RecordsAhead}
 }
 
-// startLookaheads begins to read for each shard that has a step to make.
+// startLookaheads starts a goroutine to prefetch the records of the next cache warm-up step, for each shard that needs
+// such a step and has not prefetched it yet. It does nothing unless disk reads are slow.
 func (l *loop) startLookaheads() {
 	if !l.options.ReadsAreSlow() {
 		return
@@ -67,8 +69,9 @@ func (l *loop) startLookaheads() {
 	}
 }
 
-// Prepare brings the records that devices' messages need into the caches of the store and of the operating system, for
-// a shard that this node is about to lead. It returns early if reads turn out to be fast, or when ctx ends.
+// Prepare prefetches a shard's routing entries and device records into the caches of the store and the operating
+// system. It is called before this node becomes the shard's leader, so that the first messages need not wait for the
+// disk. Once reads turn out to be fast or ctx is done, it reads only the first batch of each remaining record class.
 func (s *Shell) Prepare(ctx context.Context, id ids.Shard) {
 	for _, class := range []wire.Class{
 		wire.ClassCID, wire.ClassSecure, wire.ClassAddress, wire.ClassContact, wire.ClassSecret, wire.ClassRegistration, wire.ClassValue,

@@ -9,20 +9,23 @@ import (
 	"dormouse/internal/util/stage"
 )
 
-// While reads are slow, a loop does not wait for the records of a device. It parks the message, and another goroutine
-// reads the records and discards them, which leaves them in the store's cache. The loop then handles the message as
-// usual, so nothing that it reads can be stale. Later messages for the same device or routing entry are parked behind
-// the first.
+// While disk reads are slow, an event loop does not block to read a device's records. It sets the message aside
+// ("parks" it) while another goroutine prefetches the records into the store's cache. The loop then handles the message
+// as usual and reads the records itself, so it never sees stale data. Later messages for the same device or routing
+// entry are parked behind the first, which preserves their order.
 const (
-	// maxReaders is the number of devices and routing entries that a node reads at once.
+	// maxReaders is the maximum number of devices and routing entries that a node prefetches concurrently.
 	maxReaders = 32
-	// enoughParked messages keep the readers busy, so further cold devices stay in the overload queue.
+	// enoughParked is the number of parked messages at which an event loop leaves further uncached devices in the
+	// overload queue. That many messages are enough to keep all prefetching goroutines busy.
 	enoughParked = 1024
-	// maxRecordsAhead limits what a reader reads of one class for one device.
+	// maxRecordsAhead is the maximum number of records of one class that are prefetched for one device, or as the
+	// second class of a warm-up step.
 	maxRecordsAhead = 4096
 )
 
-// WaitsForDisk reports whether devices keep all readers busy, so that any other use of the disk delays them.
+// WaitsForDisk reports whether at least maxReaders messages are waiting for their records to be read from disk. Any
+// other use of the disk would then delay devices.
 func (s *Shell) WaitsForDisk() bool {
 	var parked int64
 	for _, l := range s.loops {
@@ -31,13 +34,15 @@ func (s *Shell) WaitsForDisk() bool {
 	return parked >= maxReaders
 }
 
-// parkingKey is what parked messages wait for: a routing entry, or else the devices with a handle.
+// parkingKey identifies the records that a delayed message needs from disk. It is either the key of a routing entry
+// (sign), or a device's handle, which is the first 32 bits of its endpoint ID.
 type parkingKey struct {
 	sign   wire.Sign
 	handle uint32
 }
 
-// parkForSign parks a datagram whose routing entry is not in memory, and reports whether it has done so.
+// parkForSign sets the datagram m aside while its routing entry is prefetched from a slow disk, so that the event loop
+// does not block. It returns true if it has taken over m, and false if the caller should handle m now.
 func (l *loop) parkForSign(s *shard, m *message) bool {
 	if len(s.parked) == 0 && !l.options.ReadsAreSlow() {
 		return false
@@ -47,8 +52,10 @@ func (l *loop) parkForSign(s *shard, m *message) bool {
 	return l.park(s, parkingKey{sign: m.to.sign}, m, !isPosted && !isCached && !m.isSignRead)
 }
 
-// parkForDevice parks a message whose device is not in memory, and reports whether it has done so. A cached template is
-// enough to handle a datagram, whereas all other messages need the device's stored records.
+// parkForDevice sets the message m aside while the records of the device id are prefetched from a slow disk, so that
+// the event loop does not block. It returns true if it has taken over m, and false if the caller should handle m now.
+// No prefetch is started for a device that is in memory, or for a datagram addressed to a device whose template is
+// cached.
 func (l *loop) parkForDevice(s *shard, id ids.Endpoint, m *message) bool {
 	if len(s.parked) == 0 && !l.options.ReadsAreSlow() {
 		return false
@@ -58,6 +65,9 @@ func (l *loop) parkForDevice(s *shard, id ids.Endpoint, m *message) bool {
 	return l.park(s, parkingKey{handle: id.Handle()}, m, !isWarm && !m.isDeviceRead)
 }
 
+// park queues m until the records for key have been prefetched, and reports whether it has taken over m. It does so if
+// earlier messages are waiting for the same key, or if the records are not cached (isCold) and the disk is slow. The
+// first message for a key starts the prefetch. If too many messages are waiting, m is discarded with ErrBusy.
 func (l *loop) park(s *shard, key parkingKey, m *message, isCold bool) bool {
 	earlier := s.parked[key]
 	if earlier == nil && (!isCold || !l.options.ReadsAreSlow()) {
@@ -82,7 +92,8 @@ func (l *loop) park(s *shard, key parkingKey, m *message, isCold bool) bool {
 	return true
 }
 
-// readAhead reads the records that a message will need, and discards them. The loop will meet any error again.
+// readAhead prefetches the records that a message for the destination to will need, by reading them into the store's
+// cache. It ignores errors, because the event loop reads the records again and handles any error then.
 func readAhead(state endpoint.State, shard ids.Shard, to Destination) {
 	key := wire.EndpointKey(ids.Endpoint(to.value))
 	switch to.kind {
@@ -117,7 +128,8 @@ func readAhead(state endpoint.State, shard ids.Shard, to Destination) {
 	}
 }
 
-// skim reads up to n records and discards them. It returns the next key, or nil at the end of the range or after an error.
+// skim loads up to n records of the key range [from, to) into the store's cache, by reading and discarding them. It
+// returns the key at which to continue, or nil at the end of the range or after an error.
 func skim(state endpoint.State, shard ids.Shard, class wire.Class, from, to []byte, n int) (next []byte) {
 	_ = state.Scan(shard, class, from, to, false, func(key, _ []byte) bool {
 		if n == 0 {
@@ -130,7 +142,8 @@ func skim(state endpoint.State, shard ids.Shard, class wire.Class, from, to []by
 	return next
 }
 
-// handleUnparked handles some of the messages whose records have been read.
+// handleUnparked resumes the messages whose records have been prefetched from disk. It limits its work to one pass of
+// the event loop, and leaves the remaining messages for the next call.
 func (l *loop) handleUnparked() {
 	n := min(len(l.unparked), maxTurn/l.messageWeight())
 	for _, handle := range l.unparked[:n] {
@@ -139,7 +152,8 @@ func (l *loop) handleUnparked() {
 	l.unparked = slices.Delete(l.unparked, 0, n)
 }
 
-// unpark handles the messages that have waited for a key.
+// unpark resumes, in their original order, the messages that were waiting for the records of key to be prefetched. If
+// the event loop is overloaded, messages that waited only for a routing entry go to the overload queue first.
 func (l *loop) unpark(s *shard, key parkingKey) {
 	messages := s.parked[key]
 	delete(s.parked, key)

@@ -5,10 +5,11 @@ import (
 	"dormouse/codec/wire"
 )
 
-// WatchSigns begins the removal of signposts that seem to be stale. signs maps each of the shard's signs to the endpoint
-// that its signpost names, and belongs to the shell afterwards. From the call of done on, the shard notices every request
-// to set one of these signs. A shard has only one such set, which it forgets when it changes its leader. The errors are
-// those of SetSign.
+// WatchSigns is the first step of deleting a shard's stale routing entries, and ClearWatchedSigns is the second. Once
+// done has been called, the shard tracks which of the entries are set again, so that the second step can spare them.
+//
+// signs maps the key of each entry to the endpoint that it points to. The shell takes ownership of the map. It replaces
+// that of an earlier call, and is discarded if the shard's leader changes. The errors are the same as for SetSign.
 func (s *Shell) WatchSigns(id ids.Shard, signs map[wire.Sign]ids.Endpoint, done func(error)) error {
 	return s.send(id, &errand{func(_ *loop, to *shard) {
 		to.watchedSigns = signs
@@ -16,7 +17,8 @@ func (s *Shell) WatchSigns(id ids.Shard, signs map[wire.Sign]ids.Endpoint, done 
 	}, done})
 }
 
-// ClearWatchedSigns removes those of the signposts that nobody has asked to set since WatchSigns. Nobody waits for the commit.
+// ClearWatchedSigns deletes the routing entries with the given keys, provided that they were passed to WatchSigns and
+// have not been set again since. It then ends the watch. It does not wait for the deletions to be committed.
 func (s *Shell) ClearWatchedSigns(id ids.Shard, signs []wire.Sign) error {
 	return s.send(id, &errand{func(l *loop, to *shard) {
 		for _, sign := range signs {

@@ -8,23 +8,25 @@ import (
 	"dormouse/codec/wire"
 )
 
-// A new leader of a shard has empty caches, so each message needs several random reads of the store, which
-// together cost more than the message itself. Reading the same records in key order is many times cheaper. After
-// the first miss, the loop therefore fills the caches in short steps between its turns, one shard after another,
-// and limits the share of its time that these steps take.
+// A shard's new leader has empty caches, so each message needs several random reads of the store, which cost more than
+// handling the message. Reading the same records in key order is many times cheaper. After the first cache miss, the
+// event loop therefore fills the caches sequentially, one shard after another. This warm-up runs in short steps between
+// passes of the loop, and gets a limited share of its time.
 //
-// A device whose shard is not warm yet is called cold. An idle loop serves a cold device at once. An overloaded
-// loop serves a tenant's warm devices first, because the cold ones will soon be cheaper to serve.
+// A device is called cold while its records are not cached and its shard is still warming up, and warm otherwise. An
+// idle loop serves a cold device at once. An overloaded loop serves a tenant's warm devices first, because the cold
+// ones will soon be cheaper to serve.
 
 const (
 	warmUpPause    = 5 * time.Millisecond // the minimum time between two slices of the warm-up
 	maxWarmUpSlice = 50 * time.Millisecond
-	// headStart is how long a new leader favours the warm-up even if warm devices are queued. A small fleet is
-	// completely warm after that time, and a large fleet has a reserve of warm devices.
+	// headStart is how long a new leader gives filling its caches priority over serving queued devices. That is enough
+	// to cache all devices of a small fleet, and an initial supply of those of a large fleet.
 	headStart = 3 * time.Second
 )
 
-// maxWarmUpSteps ends a slice on a simulated clock, which stands still while the loop works.
+// maxWarmUpSteps is the maximum number of cache warm-up steps in one time slice. It matters with a simulated clock,
+// which does not advance while the loop works and so would never end the slice.
 const maxWarmUpSteps = 256
 
 // warmUp records which of a shard's caches need filling. The cache of contact records keeps its own state.
@@ -55,7 +57,8 @@ func (s *shard) needsTemplates() bool {
 // needsDevices reports whether the warm-up still has to read contact records or templates of the shard.
 func (s *shard) needsDevices() bool { return s.contacts.ShouldReadAhead() || s.needsTemplates() }
 
-// warmUpShare returns the share of the loop's time that the warm-up may take now.
+// warmUpShare returns the fraction of the event loop's time that may currently be spent on filling the caches. It is
+// lowest while devices that are already cached are waiting to be served.
 func (l *loop) warmUpShare() float64 {
 	switch {
 	case l.parked > 0 && l.clock < l.headStartEnd:
@@ -68,11 +71,13 @@ func (l *loop) warmUpShare() float64 {
 	return 1. / 5
 }
 
-// favoursWarmUp reports whether the warm-up matters more than the next devices. That is the case while no warm
-// device is queued, because warming and then serving the cold devices takes less time than serving them cold.
+// favoursWarmUp reports whether filling the caches has priority over serving queued devices. That is the case during
+// headStart, and whenever no queued device is cached, because filling the caches first is then faster than reading each
+// device's records individually.
 func (l *loop) favoursWarmUp() bool { return !l.lines.room.HasWarm() || l.clock < l.headStartEnd }
 
-// warmUp runs one slice of the warm-up, if there is work to do and the devices have had their share of the time.
+// warmUp fills the caches of newly led shards for one time slice, unless the previous slice ended less than warmUpPause
+// ago. The slice is sized so that the warm-up gets the fraction warmUpShare of the loop's time, up to maxWarmUpSlice.
 func (l *loop) warmUp() {
 	if l.closing || l.clock < l.nextWarmUp {
 		return
@@ -92,8 +97,9 @@ func (l *loop) warmUp() {
 	l.releaseWarmed()
 }
 
-// messageWeight returns how many of a turn's messages the next message counts for. A cold device takes several
-// times longer than a warm one, and a turn full of cold devices would delay the warm-up and all responses.
+// messageWeight returns how much one message counts towards maxTurn, the limit on the work in one pass of the event
+// loop. The weight is higher while the cache warm-up has priority. Uncached devices take several times longer to serve,
+// so a full pass of them would delay both the warm-up and all responses.
 func (l *loop) messageWeight() int {
 	if l.warming && l.favoursWarmUp() {
 		return 16
@@ -101,10 +107,11 @@ func (l *loop) messageWeight() int {
 	return 1
 }
 
-// finishSigns caches the remaining routing entries of a shard at once. The overload queue calls it before it
-// looks up an entry, because it must take in datagrams much faster than the store can look up single entries. The
-// size of the cache limits the delay to about a second for all shards together, and once per leadership. On a
-// slow disk, the datagrams are parked instead, as long as there is room for them.
+// finishSigns completes the warm-up of a shard's cache of routing entries in one go. It is called before an entry is
+// looked up under overload, when datagrams must be queued much faster than the store can look up single entries. The
+// cache's size limits the delay to about a second for all shards together, once per leadership.
+//
+// On a slow disk it does nothing as long as there is room to park datagrams while their entries are prefetched.
 func (l *loop) finishSigns(s *shard) {
 	if l.options.ReadsAreSlow() && l.parked < 2*l.options.Inbox {
 		return
@@ -113,8 +120,9 @@ func (l *loop) finishSigns(s *shard) {
 	}
 }
 
-// warmUpStep runs the most valuable step that is due. It returns false if no step is due, or if the step panics.
-// The routing entries of all shards come first, because every datagram needs one, even if it is only queued.
+// warmUpStep loads the next batch of records into the caches of one shard. It returns false if no shard has a step
+// ready, or if the step panics. The routing entries of all shards are loaded before any device records, because a
+// datagram needs its routing entry even to be queued.
 func (l *loop) warmUpStep() bool {
 	l.startLookaheads()
 	if s := l.firstReady((*shard).needsSigns); s != nil {
@@ -128,7 +136,8 @@ func (l *loop) warmUpStep() bool {
 	return false
 }
 
-// firstReady returns the first shard that needs a step and is not waiting for the disk, or nil.
+// firstReady returns the first of the loop's shards for which needs returns true and that has no prefetch in progress.
+// It returns nil if there is no such shard.
 func (l *loop) firstReady(needs func(*shard) bool) *shard {
 	for _, s := range l.led {
 		if s.warmUp.lookahead != beingRead && needs(s) {
@@ -148,8 +157,9 @@ func (s *shard) readDevicesAhead() {
 	}
 }
 
-// queuesCold reports whether a device without a cached template should enter the overload queue as cold. The call
-// counts as a miss, because thousands of devices may be queued before the first one is served.
+// queuesCold reports whether the shard's caches are still being filled, so that an uncached device should wait behind
+// cached devices in the overload queue. It also records a cache miss, which starts the warm-up at once. Waiting for a
+// real miss would take too long, because thousands of devices may be queued before the first is served.
 func (s *shard) queuesCold() bool {
 	s.contacts.ExpectMiss()
 	s.warmUp.templatesMissed = true
@@ -158,7 +168,8 @@ func (s *shard) queuesCold() bool {
 	return isCold
 }
 
-// releaseWarmed gives the queued cold devices their usual positions, in each shard that has become warm.
+// releaseWarmed restores the normal priority of devices in the overload queue that were held back because their records
+// were not cached. It does so for each shard whose cache warm-up has finished.
 func (l *loop) releaseWarmed() {
 	for _, s := range l.led {
 		if w := &s.warmUp; w.hasCold && !s.needsDevices() {
@@ -168,10 +179,11 @@ func (l *loop) releaseWarmed() {
 	}
 }
 
-// signsAhead is the number of routing entries that one step reads.
+// signsAhead is the number of routing entries that one step of the cache warm-up reads.
 const signsAhead = 2048
 
-// readSignsAhead caches the next routing entries of a shard, while the cache has room.
+// readSignsAhead loads the shard's next signsAhead routing entries into the cache. A class of entries counts as
+// finished when all have been read, or when the cache is three quarters full.
 func (l *loop) readSignsAhead(s *shard) {
 	var next []byte
 	w := &s.warmUp
