@@ -13,8 +13,9 @@ import (
 // 0 if that is unknown.
 type frameReader func(b []byte) (n int, age time.Duration, err error)
 
-// newFrameReader returns a reader that takes the age of each frame from the kernel's timestamp, if s is a real
-// socket. A frame waits for long if the process was stopped, and its datagrams must then not pass for new ones.
+// newFrameReader returns a frameReader for s. If s is a real UDP socket, the reader computes each frame's age from the
+// kernel's receive timestamp; otherwise the age is 0. Frames can stay in the socket's buffer for a long time while the
+// process is paused, and their datagrams must not be mistaken for new ones.
 func newFrameReader(s Socket) frameReader {
 	conn, isReal := s.(*net.UDPConn)
 	if !isReal || !enableTimestamps(conn) {

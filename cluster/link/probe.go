@@ -2,11 +2,13 @@ package link
 
 import "dormouse/codec/ids"
 
-// probeMark begins the text of a probe. No envelope begins like that, because it would give a waiting time of zero.
+// probeMark is the prefix of the plaintext of a probe frame. It cannot be confused with a forwarded datagram, in whose
+// envelope these bytes would encode a waiting time of zero, which is never sent.
 var probeMark = []byte{0, 0}
 
-// Probe sends a frame of the full size without datagrams, which the other node only counts (see ProbesFrom). A path
-// with a wrong MTU would let a small frame through. Releases before 0.6.0 count a probe as malformed.
+// Probe sends a test frame to the node to, which only counts it (see ProbesFrom). The frame is padded to the full frame
+// size, so that it also reveals a network path whose MTU is too small. Releases before 0.6.0 count a probe as a
+// malformed frame.
 func (l *Link) Probe(to ids.Node) {
 	p := (*l.peers.Load())[to]
 	if p == nil {
