@@ -9,18 +9,22 @@ import (
 	"dormouse/codec/ids"
 )
 
-// Gossip works around a blocked port as well as it can, and does not tell. These probes make such a fault visible.
-// A probe is a user message of memberlist, which earlier releases ignore.
+// The gossip protocol silently works around a blocked port as far as it can. The probes in this file test the UDP and
+// TCP ports directly, so that such a fault can be reported. A probe is a memberlist user message, which earlier
+// releases ignore.
 
-// ProbeUDP sends a datagram with this node's ID, which the other member counts (see ProbesFrom).
+// ProbeUDP sends a test datagram to the UDP gossip port of the member to. There is no response: the receiver counts the
+// probes from each node (see ProbesFrom), and a count that stops growing reveals a blocked port.
 func (m *Members) ProbeUDP(to Member) {
 	_ = m.list.SendBestEffort(nodeOf(to), binary.BigEndian.AppendUint64(nil, uint64(m.id))) // the count shows a failure
 }
 
-// ProbeTCP opens a connection to the gossip port of a member. It waits for a few seconds at most.
+// ProbeTCP tests the TCP gossip port of the member to by sending it an empty message, and returns an error if that
+// fails. It blocks for a few seconds at most.
 func (m *Members) ProbeTCP(to Member) error { return m.list.SendReliable(nodeOf(to), nil) }
 
-// ProbesFrom returns the number of UDP probes that have arrived from a node since the first call for that node.
+// ProbesFrom returns the number of UDP probes (see ProbeUDP) received from the given node. Counting starts with the
+// first call of ProbesFrom for that node.
 func (m *Members) ProbesFrom(from ids.Node) uint64 {
 	count, _ := m.announcer.probes.LoadOrStore(from, new(atomic.Uint64))
 	return count.(*atomic.Uint64).Load()
@@ -30,7 +34,8 @@ func nodeOf(m Member) *memberlist.Node {
 	return &memberlist.Node{Name: m.Name, Addr: m.Addr.Addr().AsSlice(), Port: m.Addr.Port()}
 }
 
-// NotifyMsg implements memberlist.Delegate.
+// NotifyMsg counts a received UDP probe, which consists of the sender's 8-byte node ID. It ignores other messages, and
+// probes from nodes for which ProbesFrom has never been called. It implements memberlist.Delegate.
 func (a *announcer) NotifyMsg(b []byte) {
 	if len(b) != 8 {
 		return
