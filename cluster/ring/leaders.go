@@ -2,8 +2,9 @@ package ring
 
 import "slices"
 
-// BalanceLeaders returns t with its preferred leaders chosen as Replan chooses them, but without moving any
-// replica. The version stays the same. Every holder must be one of t.Nodes.
+// BalanceLeaders returns a copy of t in which the shards' preferred leaders are balanced across the nodes, by the same
+// rules as in Replan. It moves no replica and does not change the version. Every node that holds a replica must be
+// listed in t.Nodes.
 func BalanceLeaders(t Topology) Topology {
 	nodes := slices.Clone(t.Nodes)
 	for i := range nodes {
