@@ -10,8 +10,8 @@ import (
 	"dormouse/codec/wire"
 )
 
-// appends collects what all groups add to their logs. One write is in progress at a time, and everything that arrives
-// meanwhile shares the next one.
+// appends batches the log writes of all Raft groups on this node, so that they share one fsync. Only one write is in
+// progress at a time, and all entries that arrive meanwhile go into the next write.
 type appends struct {
 	running  *write // the write that is in progress, or nil
 	next     *write // the write that collects new entries, or nil
@@ -20,14 +20,16 @@ type appends struct {
 	scratch  []byte
 }
 
-// responses are messages that may be delivered only when a group's log is synced up to some point.
+// responses holds Raft messages of one group, such as acknowledgements and votes, that must not be delivered until the
+// log write on which they depend has been synced to disk.
 type responses struct {
 	group    *group
 	node     *raft.RawNode // that has produced them
 	messages []pb.Message
 }
 
-// queueAppend adds the entries and the hard state of a Ready to the log in memory, and to the next write.
+// queueAppend applies the new entries and the hard state in rd to the group's in-memory Raft log, and queues them for
+// the next synced write. A change of only the commit index causes no write.
 func (e *Engine) queueAppend(g *group, rd *raft.Ready) {
 	before := g.log.hard
 	if !raft.IsEmptyHardState(rd.HardState) {
@@ -59,7 +61,8 @@ func (e *Engine) queueAppend(g *group, rd *raft.Ready) {
 
 func isMembershipChange(e pb.Entry) bool { return e.Type != pb.EntryNormal }
 
-// deliverAfterSync delivers messages as soon as everything that the group has queued for its log is synced.
+// deliverAfterSync delivers Raft messages once all log writes that the group has queued so far are synced to disk. If
+// no such write is pending, it delivers them immediately.
 func (e *Engine) deliverAfterSync(g *group, messages []pb.Message) error {
 	w := g.lastAppend
 	if w == nil {
@@ -69,7 +72,8 @@ func (e *Engine) deliverAfterSync(g *group, messages []pb.Message) error {
 	return nil
 }
 
-// deliver passes messages to the group itself or to other nodes.
+// deliver passes each Raft message to its recipient. Messages addressed to this node are stepped into the group's local
+// Raft instance, and all others are queued for the network.
 func (e *Engine) deliver(g *group, messages []pb.Message) error {
 	for i := range messages {
 		m := &messages[i]
@@ -86,8 +90,9 @@ func (e *Engine) deliver(g *group, messages []pb.Message) error {
 	return nil
 }
 
-// startDueAppend starts the next write to the logs, unless it has to wait. A node that is far behind with its states
-// acknowledges no further entries, which limits its memory.
+// startDueAppend starts writing the queued Raft log entries to disk, unless another log write is running or the entries
+// are being held back to form a larger batch. It also holds off while at least maxUnstored bytes of applied changes
+// wait to be stored. The node then acknowledges no further entries, which limits its memory use.
 func (e *Engine) startDueAppend() {
 	a := &e.appends
 	isDue := !a.isHeld || a.isUrgent || e.writes.inPlace
@@ -104,7 +109,8 @@ func (e *Engine) startAppend(isAsync bool) {
 	e.start(a.running, isAsync, e.writes.toAppender)
 }
 
-// awaitAppends returns when all logs are synced.
+// awaitAppends blocks until the running and the queued log writes of all Raft groups are synced to disk. It returns an
+// error if any write has failed.
 func (e *Engine) awaitAppends() error {
 	a := &e.appends
 	if a.running != nil {
@@ -116,8 +122,8 @@ func (e *Engine) awaitAppends() error {
 	return e.firstFailure()
 }
 
-// finishAppends delivers the responses that have waited for a write. It discards those of a replica that has been
-// removed or reopened since.
+// finishAppends delivers the Raft messages that were waiting for the completed write w to be synced. It discards the
+// messages of a replica that has been removed or reopened in the meantime.
 func (e *Engine) finishAppends(w *write) error {
 	if e.appends.running == w {
 		e.appends.running = nil

@@ -5,15 +5,19 @@ import (
 	"time"
 )
 
-// An entry costs the same frames and syncs however little it holds, so a busy node makes fewer and larger ones:
+// Replicating a Raft entry costs the same number of network frames and disk syncs regardless of its size. A busy node
+// therefore delays proposals, to combine them into fewer and larger entries. It follows three rules.
 //
-//   - After a turn that made entries, all proposals wait for a short time (Options.Linger).
-//   - While routine proposals overlap, they wait for the next multiple of Options.Period on the wall clock. A single
-//     client never overlaps with itself, and therefore never waits for that.
-//   - Such a node also delays each sync by an eighth of the period. If the clocks agree, all leaders propose at the same
-//     moment, and their entries share one sync on each node. Clocks that differ only cause more syncs.
+// First, after a pass of the engine has created entries, all proposals wait for a short time (Options.Linger).
+//
+// Second, while several routine proposals are outstanding at once, new ones wait until the wall clock reaches the next
+// multiple of Options.Period. A single client has only one proposal at a time, so it never incurs this wait.
+//
+// Third, a node in that state also delays each log sync by an eighth of the period. If the nodes' clocks agree, all
+// leaders propose at the same moment, and their entries share one sync on each node. Clock skew only causes more syncs.
 
-// intake summarizes the proposals that one turn takes.
+// intake counts the proposals for one pass of the engine, and their total size. Routine proposals, which may be delayed
+// longer to form larger batches, are counted separately from the others.
 type intake struct {
 	routine, others int
 	bytes           int
@@ -28,7 +32,8 @@ func (in *intake) add(p *proposal) {
 	}
 }
 
-// admission says which proposals need not wait. If one of them is taken, all others go with it.
+// admission is the batching policy that currently applies to waiting proposals: all of them may be passed to Raft, only
+// urgent ones, or none. As soon as one proposal is admitted, all other waiting proposals are taken along.
 type admission byte
 
 const (
@@ -37,18 +42,22 @@ const (
 	admitNone
 )
 
-// enoughBytes of routine proposals gain little from a longer wait.
+// enoughBytes is the total size at which waiting routine proposals stop waiting for the end of Options.Period, because
+// an even larger batch would save little.
 const enoughBytes = 48 << 10
 
+// takes reports whether the policy a allows the waiting proposals, summarized by in, to be passed to Raft now.
 func (a admission) takes(in intake) bool {
 	return a == admitAll || a == admitUrgent && (in.others > 0 || in.bytes >= enoughBytes)
 }
 
-// graceLingers bounds the wait for entries in flight, in lingers. Where a round takes longer than
-// the linger, the nodes are busy as a rule, and more rounds would only add to their work.
+// graceLingers limits how much longer new proposals wait while earlier entries are still being replicated, as a
+// multiple of the normal batching delay (Options.Linger). Slow replication usually means that the nodes are busy, so
+// starting more rounds would only add to their load.
 const graceLingers = 2
 
-// batcher applies the rules above. It has no clock of its own.
+// batcher decides how long proposals and log syncs are delayed, so that a busy node writes fewer and larger Raft
+// entries. It never reads the clock; callers pass in the current time.
 type batcher struct {
 	o *Options
 
@@ -59,7 +68,8 @@ type batcher struct {
 	syncAt    time.Time // when the delayed sync is due; zero if none is waiting
 }
 
-// admission returns which proposals may go now, and when that changes. The time is zero if all may go.
+// admission returns which waiting proposals may be passed to Raft at the time now, and when that restriction ends. The
+// time is zero if there is no restriction. inFlight says whether earlier entries are still being replicated.
 func (b *batcher) admission(now time.Time, inFlight bool) (admission, time.Time) {
 	switch {
 	case now.Before(b.lingerEnd):
@@ -72,7 +82,8 @@ func (b *batcher) admission(now time.Time, inFlight bool) (admission, time.Time)
 	return admitAll, time.Time{}
 }
 
-// noteEntries records that a turn has made entries. wasInFlight says whether earlier entries were still unanswered.
+// noteEntries updates the batching deadlines after a pass of the engine has turned the proposals summarized by in into
+// the given number of Raft entries. wasInFlight says whether earlier entries were still being replicated.
 func (b *batcher) noteEntries(now time.Time, entries int, in intake, wasInFlight bool) {
 	linger := min(b.o.Linger, time.Duration(entries)*cmp.Or(b.o.LingerPerEntry, b.o.Linger))
 	b.lingerEnd = now.Add(linger)
@@ -84,12 +95,14 @@ func (b *batcher) noteEntries(now time.Time, entries int, in intake, wasInFlight
 	}
 }
 
-// holdsSync reports whether entries for the log should wait for more.
+// holdsSync reports whether the next sync of the Raft logs should be delayed, so that more entries can share it. Syncs
+// are delayed only while the node is busy, and for at most an eighth of Options.Period.
 func (b *batcher) holdsSync(now time.Time) bool {
 	return now.Before(b.busyEnd) && (b.syncAt.IsZero() || now.Before(b.syncAt))
 }
 
-// noteUnsynced records whether entries are waiting for the next sync after a turn.
+// noteUnsynced maintains the deadline for a delayed log sync after each pass of the engine. It sets the deadline when
+// entries begin to wait for a sync, and clears it when none are waiting.
 func (b *batcher) noteUnsynced(now time.Time, areWaiting bool) {
 	if !areWaiting {
 		b.syncAt = time.Time{}
@@ -101,8 +114,9 @@ func (b *batcher) noteUnsynced(now time.Time, areWaiting bool) {
 // untilMultiple returns the time until the wall clock shows the next multiple of d.
 func untilMultiple(now time.Time, d time.Duration) time.Duration { return d - now.Sub(now.Truncate(d)) }
 
-// IntakeDelay returns how long new requests may accumulate without missing the next entries, which is 0 unless routine
-// proposals are waiting for Options.Period. It is at most half a period, because some requests will be urgent.
+// IntakeDelay returns how long the caller may buffer incoming requests so that their writes still make it into the
+// engine's next batch of Raft entries. It returns 0 unless the engine is busy enough to batch proposals by
+// Options.Period. The result is at most half a period, because some of the requests may be urgent.
 func (e *Engine) IntakeDelay(now time.Time) time.Duration {
 	if !e.isBatching.Load() {
 		return 0

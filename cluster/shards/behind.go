@@ -53,7 +53,8 @@ func (g *group) updateBehind() {
 
 const stalledTicks = 300
 
-// standstill counts the ticks for which a member has stayed at one entry.
+// standstill tracks for how many ticks a lagging Raft member has made no progress. match is the index of the last log
+// entry that the member has acknowledged.
 type standstill struct {
 	match uint64
 	ticks int

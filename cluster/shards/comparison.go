@@ -12,8 +12,10 @@ import (
 	"dormouse/codec/wire"
 )
 
-// Compare makes every replica of a shard pass a snapshot of its state to Events.Compare, all at the same position
-// in the log. It needs format level 7. The callback gets ErrNotLeader, or nil once the entry has been proposed.
+// Compare starts a consistency check of a shard's replicas. It proposes a special Raft entry, and each replica that
+// applies the entry passes id and a snapshot of its state to Events.Compare. All snapshots are thus taken at the same
+// log position. done is called with nil once the entry has been proposed, or with an error such as ErrNotLeader.
+// Compare requires format level 7.
 func (e *Engine) Compare(shard ids.Shard, id uint64, done func(error)) {
 	err := format.Require(e.o.Level(), format.Seventh, "compare its replicas")
 	if err != nil {
@@ -35,7 +37,8 @@ func (e *Engine) Compare(shard ids.Shard, id uint64, done func(error)) {
 	})
 }
 
-// applyCompare stores all writes before the entry, and takes the snapshot.
+// applyCompare applies a log entry that Engine.Compare has proposed. It waits until the writes of all earlier entries
+// are stored, takes a snapshot of the storage, and passes it to Events.Compare.
 func (g *group) applyCompare(entry *pb.Entry) error {
 	e := g.engine
 	if e.o.Events.Compare == nil {
@@ -55,8 +58,9 @@ func (g *group) applyCompare(entry *pb.Entry) error {
 	return nil
 }
 
-// DigestState returns a digest for each class of which a shard's state has records. It reads in short steps, and
-// calls step with the bytes of each. That function may pause, or end the work with an error.
+// DigestState hashes a shard's replicated records in the snapshot m, so that replicas can be compared. It returns a
+// hexadecimal digest for each record class that is not empty. After each portion of about scanStep bytes, it calls step
+// with the number of bytes read. step may sleep to limit the rate, or return an error to abort.
 func DigestState(m Moment, shard ids.Shard, step func(bytes int) error) (map[wire.Class]string, error) {
 	digests := map[wire.Class]string{}
 	sum := newSummer()

@@ -26,8 +26,9 @@ func (g *group) defers() bool {
 	return !g.leads && !g.fetching && g.shard != ids.System && len(g.deferred.Bytes()) < g.engine.o.LogBytes/deferShare
 }
 
-// release queues the group's deferred writes. With other members, it adds the applied index too,
-// because a conflict of histories can be detected only among entries that are known to be applied.
+// release queues for storage the writes of committed entries that the group has collected in memory. If the group has
+// other members, the applied index is stored with them, because a conflict with another replica's log can be detected
+// only for entries that are known to be applied.
 func (g *group) release() {
 	g.state.released = g.log.applied
 	if g.deferred.Len() == 0 {
@@ -43,8 +44,9 @@ func (g *group) release() {
 	}
 }
 
-// releaseDue queues the deferred writes of each Raft group whose time to do so came within the
-// given number of past ticks. Different groups are due on different ticks, so that no single write takes long.
+// releaseDue queues for storage the writes that Raft followers have collected in memory. Each group is flushed once
+// every deferTicks ticks, and the groups are staggered so that no single write takes long. ticks is the number of ticks
+// that have passed since the previous call.
 func (e *Engine) releaseDue(ticks int) {
 	for _, g := range e.list {
 		if (e.ticks.Load()+int64(g.shard))%deferTicks < int64(ticks) {

@@ -11,10 +11,12 @@ import (
 	"dormouse/codec/wire"
 )
 
-// Dissolve turns a replica that no engine has open into a plain state, from which a new group can be founded. It
-// applies the rest of the log, which may hold acknowledged writes after a crash, and deletes the replica's own records.
+// Dissolve strips the Raft log and metadata from a stored replica, leaving only the shard's data, from which a new Raft
+// group can be created. It first applies the remaining log entries, which may hold acknowledged writes after a crash.
+// No Engine may have the replica open.
 //
-// Some of those records may be missing. Entries before a gap are not applied, because they would undo later writes.
+// The log and metadata may be incomplete. If the log has a gap, the entries before the gap are not applied, because
+// they could undo later writes.
 func Dissolve(s Storage, shard ids.Shard) error {
 	err := resumeInstall(s, shard)
 	if err != nil {

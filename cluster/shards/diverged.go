@@ -7,26 +7,32 @@ import (
 	"dormouse/codec/wire"
 )
 
-// Divergence says why a replica is not trusted. Such a replica serves nothing and supplies no copies. It may be the
-// only copy of something, so nothing but Resync or Recover changes that, and it is never deleted. The values are stored.
+// Divergence is the reason why a replica is known to disagree with the rest of its Raft group. A diverged replica
+// serves no requests and sends no snapshots. It may hold the only copy of some writes, so it is never deleted, and
+// stays diverged until Resync or Recover is called. The values are stored and must not change.
 type Divergence byte
 
 const (
-	// DifferentState means that the replica has the group's log, but other records. It still votes and stores entries.
+	// DifferentState means that the replica has the same log as the other replicas, but its records differ from theirs.
+	// It still votes and stores log entries.
 	DifferentState Divergence = 1 + iota
-	// ConflictingHistory means that the replica has applied entries that the group lacks. It ignores the group.
+	// ConflictingHistory means that the replica has applied log entries that the rest of its group does not have. It
+	// ignores the group's messages.
 	ConflictingHistory
 )
 
 func (g *group) isDiverged() bool { return g.log.diverged != 0 }
 func (g *group) isFrozen() bool   { return g.log.diverged == ConflictingHistory }
 
-// MarkDifferent gives the local replica the divergence DifferentState, and calls done when that is durable.
+// MarkDifferent marks the shard's local replica as having different records than the other replicas (DifferentState),
+// so that it stops serving requests. It calls done once the mark is durable, or with an error.
 func (e *Engine) MarkDifferent(shard ids.Shard, done func(error)) {
 	e.withReplica(shard, done, func(g *group) { done(e.markDiverged(g, DifferentState)) })
 }
 
-// withReplica runs f on the engine's goroutine. If the replica is missing or is being copied, it calls fail instead.
+// withReplica schedules f to run on the engine's goroutine with the shard's local Raft group. It calls fail instead if
+// there is no local replica (ErrNoReplica), if the replica is still receiving its state (ErrMove), or if the engine has
+// stopped (ErrClosed).
 func (e *Engine) withReplica(shard ids.Shard, fail func(error), f func(*group)) {
 	isAccepted := e.inbox.call(func() {
 		switch g := e.groups[shard]; {
@@ -43,6 +49,8 @@ func (e *Engine) withReplica(shard ids.Shard, fail func(error), f func(*group)) 
 	}
 }
 
+// markDiverged durably marks the replica g as diverged, and makes it stop serving. It never replaces ConflictingHistory
+// with the less severe DifferentState.
 func (e *Engine) markDiverged(g *group, why Divergence) error {
 	why = max(why, g.log.diverged)
 	b := new(wire.Batch)
@@ -66,8 +74,9 @@ func parseDivergence(b []byte) (Divergence, error) {
 	return Divergence(b[0]), nil
 }
 
-// rejectConflict handles a message from a replica with another history. Neither may vote for the other. If the
-// sender speaks for a group that has gone on, this replica is the one that stands aside.
+// rejectConflict handles a Raft message from a replica whose applied log conflicts with this replica's. Neither replica
+// may vote for the other. If the message shows that the group has continued without this replica, it marks this replica
+// with ConflictingHistory, unless this replica leads the group or is following another active leader.
 func (e *Engine) rejectConflict(g *group, r *received) error {
 	hasGoneOn := r.lineage.leader != epoch{} || r.gone != mark{}
 	hasOtherLeader := g.leads || g.leader != 0 && g.leader != r.from && g.silent <= electionTicks
@@ -79,8 +88,9 @@ func (e *Engine) rejectConflict(g *group, r *received) error {
 	return e.markDiverged(g, ConflictingHistory)
 }
 
-// abdicate makes a diverged leader hand over to the voter that has most of its log. Such a replica may win an
-// election, because it may be the only running member with the last entries.
+// abdicate starts transferring the leadership away from a diverged replica, to the voter whose log is most up to date.
+// It does nothing if a transfer is under way or all voters lag too far. A diverged replica is allowed to win an
+// election at all because it may be the only running member with the latest entries.
 func (g *group) abdicate() {
 	if !g.leads || g.heir != 0 {
 		return

@@ -18,19 +18,22 @@ import (
 // at positions that an absent member has already applied, possibly even in the same term. To detect that, each leader
 // begins with an entry that starts an epoch, and replicas compare their epochs before they follow or elect each other.
 
-// epoch is the part of a log that one leadership has written.
+// epoch identifies the run of Raft log entries that one leader wrote in one term. Unlike the term alone, it stays
+// unique if reverted disks cause a term to be used twice.
 type epoch struct {
 	first uint64 // the index of the empty entry with which Raft began the term
 	term  uint64
 	run   uint64 // Options.Run of the leader
 }
 
-// history lists the latest epochs, oldest first. It is empty if they are not known.
+// history lists the most recent leaderships (epochs) of a Raft group, oldest first. Replicas compare their histories to
+// detect conflicting logs. It is empty if the epochs are not known.
 type history []epoch
 
 const maxEpochs = 64
 
-// at returns the epoch of an applied entry, or the zero epoch if it is not known.
+// at returns the leadership (epoch) during which the applied log entry with the given index was written, or the zero
+// epoch if h does not reach back that far.
 func (h history) at(index uint64) epoch {
 	for _, e := range slices.Backward(h) {
 		if e.first <= index {
@@ -42,7 +45,8 @@ func (h history) at(index uint64) epoch {
 
 func (h history) last() epoch { return h.at(math.MaxUint64) }
 
-// awaits reports whether a replica has applied the first entries of an epoch, but not yet the one that records it.
+// awaits reports whether the epoch e is missing from h only because the replica has not yet applied the log entry that
+// records it. That is the case if the replica's last applied entry has e's term, while h ends in an earlier term.
 func (h history) awaits(e epoch, applied mark) bool {
 	return applied.term == e.term && h.last().term < e.term
 }
@@ -69,8 +73,9 @@ func parseHistory(b []byte) (h history, err error) {
 
 func (e *Engine) tracksHistory() bool { return e.o.Run != 0 && e.o.Level() >= format.Seventh }
 
-// proposeEpoch lets a leader begin its epoch. The entry carries the whole history, so the leader repeats it for
-// members that copy the state.
+// proposeEpoch makes a leader propose the log entry that adds its leadership (epoch) to the group's history. It does so
+// once per term. The entry contains the whole history, and is proposed again when a member begins to copy the state,
+// because the copy does not include the history.
 func (g *group) proposeEpoch() {
 	isProposed := g.epochTerm == g.term
 	if isProposed && !g.repeatsEpoch || !g.serving || g.single() || !g.engine.tracksHistory() {
@@ -90,7 +95,8 @@ func (g *group) proposeEpoch() {
 	}
 }
 
-// proposeOwn gives Raft an entry for which nobody waits, and reports whether Raft has accepted it.
+// proposeOwn proposes an internal log entry, for which no caller awaits a result, and reports whether Raft has accepted
+// it. It returns false during a leadership transfer or if the term has changed.
 func (g *group) proposeOwn(data []byte) bool {
 	if g.heir != 0 || g.node.BasicStatus().Term != g.term {
 		return false
@@ -103,7 +109,8 @@ func (g *group) proposeOwn(data []byte) bool {
 	return true
 }
 
-// applyEpoch takes over the history in an entry.
+// applyEpoch replaces the replica's history of leaderships with the one in the committed entry e, and queues it for
+// storage.
 func (g *group) applyEpoch(e *pb.Entry) error {
 	h, err := parseHistory(e.Data[1:])
 	if err != nil {
@@ -114,7 +121,8 @@ func (g *group) applyEpoch(e *pb.Entry) error {
 	return nil
 }
 
-// lineage accompanies a message, and says what its sender has applied.
+// lineage describes which log entries a replica has applied, and which leaders wrote them. It is sent ahead of certain
+// Raft messages, so that the receiver can detect that its own log conflicts with the sender's.
 type lineage struct {
 	applied mark
 	leader  epoch // the sender's leadership, from its very first entry; zero if it does not lead
@@ -137,7 +145,10 @@ func parseLineage(b []byte) (*lineage, error) {
 	return &lineage{applied, h[0], h[1:]}, nil
 }
 
-// conflictsWith reports whether the sender cannot have the entries that a replica has applied.
+// conflictsWith reports whether the log of the replica that sent l is incompatible with the local replica's, which has
+// the history own and has applied the entries up to applied. The logs conflict if different leaders wrote the last
+// entry that both have applied. If the sender is a leader, they also conflict if its term had another leader here, or
+// if its first entry would replace an entry that is already applied here.
 func (l *lineage) conflictsWith(own history, applied mark) bool {
 	common := min(l.applied.index, applied.index)
 	theirs := l.history.at(common)
@@ -155,7 +166,9 @@ func (l *lineage) conflictsWith(own history, applied mark) bool {
 	return applied.term < l.leader.term && applied.index >= l.leader.first
 }
 
-// needsLineage reports whether the receiver of a message may not have compared its history with this replica's yet.
+// needsLineage reports whether the outgoing Raft message m must be preceded by this replica's lineage, with which the
+// receiver checks for conflicting logs. Vote requests and snapshots always need it. Appends and heartbeats need it
+// until the receiver follows this leader in the current term, and while the receiver lags.
 func (g *group) needsLineage(m *pb.Message) bool {
 	switch m.Type {
 	case pb.MsgPreVote, pb.MsgVote, pb.MsgSnap:
@@ -166,7 +179,8 @@ func (g *group) needsLineage(m *pb.Message) bool {
 	return false
 }
 
-// sendLineage adds this replica's lineage to the frame for a node. It applies to the next message.
+// sendLineage appends this replica's lineage, its applied position and history of leaderships, to the outgoing frame
+// for the node to. The receiver checks it for a conflict before it processes the next message in the frame.
 func (g *group) sendLineage(to ids.Node) {
 	e := g.engine
 	if !e.tracksHistory() {
@@ -180,7 +194,8 @@ func (g *group) sendLineage(to ids.Node) {
 	e.frames[to] = append(frameHead(e.frames[to], kindLineage, g.shard, len(body)), body...)
 }
 
-// forgetHistory adds the writes that match entryLog.restore.
+// forgetHistory adds to b the deletion of the replica's stored history of leaderships and of its divergence mark. It is
+// the on-disk counterpart of entryLog.restore, and is used when a snapshot is installed or the group is recovered.
 func forgetHistory(b *wire.Batch) {
 	b.Delete(wire.ClassRaft, keyHistory)
 	b.Delete(wire.ClassRaft, keyDiverged)

@@ -21,21 +21,23 @@ import (
 // Retention is limited by size, not by time. It never affects correctness: a member whose entries are gone copies
 // the state instead.
 
-// hold is the position from which a leader expects a member to continue, as long as the member has not
-// acknowledged a later entry.
+// hold makes a Raft leader retain the log entries after index for a member that is expected to need them. It applies
+// until the member acknowledges a later entry.
 type hold struct {
 	index   uint64
 	copying bool // the member is copying the state as of that entry
 }
 
-// holdFor makes a leader retain its log from now on for the member n, which is about to copy the state.
+// holdFor makes the leader retain the log entries after the current applied index for the member n, which is about to
+// copy a snapshot and will need these entries to catch up. It does nothing on a follower.
 func (g *group) holdFor(n ids.Node) {
 	if g.leads {
 		g.holds[n] = hold{index: g.log.applied.index, copying: true}
 	}
 }
 
-// holdForAll makes a new leader retain its whole log for each member, until it knows what the member has.
+// holdForAll makes a newly elected leader retain its whole Raft log until it has learned how far each member's log
+// reaches.
 func (g *group) holdForAll() {
 	clear(g.holds)
 	for _, id := range slices.Concat(g.log.conf.Voters, g.log.conf.Learners) {
@@ -43,15 +45,17 @@ func (g *group) holdForAll() {
 	}
 }
 
-// noteCopyProgress records that the member n is still copying the state, so that the leader does not offer it again.
+// noteCopyProgress restarts the timeout of the snapshot that the leader has offered to the member n. It is called
+// whenever n requests more data, so that the offer is not repeated during a long transfer.
 func (g *group) noteCopyProgress(n ids.Node) {
 	if _, asked := g.asked[n]; asked {
 		g.asked[n] = 0
 	}
 }
 
-// updateNeeded determines, on the leader, the position after which some member needs the log. It ignores members
-// whose next entry is no longer on disk.
+// updateNeeded sets g.needed to the log position of the slowest member, so that all later entries are retained. It
+// ignores members whose next entry is no longer on disk, because they need a snapshot anyway. It must be called on the
+// leader.
 func (g *group) updateNeeded() {
 	g.needed = g.log.last()
 	if g.single() {
@@ -67,27 +71,30 @@ func (g *group) updateNeeded() {
 	})
 }
 
-// carriesNeeded reports whether m is an append or a heartbeat. Raft does not use their field RejectHint, so it
-// carries the number of committed entries that some member still needs. The field is always encoded, which makes
-// the announcement free while no member lags.
+// carriesNeeded reports whether m is an append or a heartbeat, the messages with which a leader tells its followers how
+// many committed entries to retain for lagging members. The number is carried in the field RejectHint, which Raft does
+// not use in these messages. That field is always encoded, so it costs no extra bytes while no member lags.
 func carriesNeeded(m *pb.Message) bool { return m.Type == pb.MsgApp || m.Type == pb.MsgHeartbeat }
 
-// announceNeeded adds the position after which the log is needed to a leader's outgoing message.
+// announceNeeded stores in an outgoing append or heartbeat how many committed entries a lagging member still needs, so
+// that the followers retain them too. It does nothing for other messages, or below format level 6.
 func (g *group) announceNeeded(m *pb.Message) {
 	if carriesNeeded(m) && g.needed < m.Commit && g.engine.o.Level() >= format.Sixth {
 		m.RejectHint = m.Commit - g.needed
 	}
 }
 
-// learnNeeded takes the position after which the log is needed from a leader's incoming message.
+// learnNeeded updates g.needed, the index after which this follower must retain its log for lagging members, from an
+// append or heartbeat of the leader. It ignores messages from earlier terms.
 func (g *group) learnNeeded(m *pb.Message) {
 	if carriesNeeded(m) && m.Term >= g.log.hard.Term {
 		g.needed = m.Commit - min(m.RejectHint, m.Commit)
 	}
 }
 
-// limitRetainedLogs runs once per tick. It discards each retained log that exceeds Options.HoldBytes, and then the
-// largest ones until the rest fits into Options.SpareBytes.
+// limitRetainedLogs limits the disk space of the Raft log entries that are retained for lagging members. It discards a
+// group's retained entries if they exceed the group's retentionLimit, which is lower while the total exceeds
+// Options.SpareBytes. The largest logs are checked first. It runs once per tick.
 func (e *Engine) limitRetainedLogs() {
 	var retaining []*group
 	var total int64
@@ -115,9 +122,10 @@ func (e *Engine) limitRetainedLogs() {
 	e.retained.Store(total)
 }
 
-// retentionLimit returns how many bytes of the log this replica may retain. A leader that is short of space still
-// bridges brief outages. It also retains the log for a running copy until its disk is full, because copying may be
-// the only way to move data off this node.
+// retentionLimit returns how many bytes of Raft log this replica may retain for lagging members, which is normally
+// Options.HoldBytes. When disk space is short, a follower retains nothing, and a leader retains Options.LogBytes to
+// cover brief outages. During a snapshot transfer the normal limit applies until the disk is full, because the transfer
+// may be the only way to move data off this node.
 func (g *group) retentionLimit(shortOfSpace bool) int {
 	o := &g.engine.o
 	copying := false
@@ -149,7 +157,8 @@ type segment struct {
 
 const segmentBytes = 1 << 20
 
-// retain accounts for an entry that leaves memory but stays on disk.
+// retain records that the log entry e is evicted from memory but stays on disk. It adds the entry's size to the last
+// segment, or to a new one if that segment is full.
 func (l *entryLog) retain(e *pb.Entry) {
 	if n := len(l.segments); n == 0 || l.segments[n-1].bytes >= segmentBytes {
 		l.segments = append(l.segments, segment{})
@@ -160,7 +169,8 @@ func (l *entryLog) retain(e *pb.Entry) {
 	l.stored += size(e)
 }
 
-// erasableUpTo returns the last position, not after the entry with the given index, at which the log on disk can be cut.
+// erasableUpTo returns the highest position at or before index up to which the Raft log on disk can be deleted. Entries
+// that are no longer in memory are deleted only in whole segments, so for these it rounds down to the end of a segment.
 func (l *entryLog) erasableUpTo(index uint64) mark {
 	if index > l.head.index {
 		return mark{index, l.entries[index-l.head.index-1].Term}

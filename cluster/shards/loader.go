@@ -5,7 +5,8 @@ import (
 	"dormouse/codec/wire"
 )
 
-// Loader stores the records of a new replica, which arrive in key order. A crash may keep any of them.
+// Loader bulk-loads the records of a new replica into the storage. The records must be added in key order. Loading is
+// not atomic: any subset of them may survive a crash.
 type Loader interface {
 	Add(wire.Write) error
 	// Flush stores the records that have been added. The next synced Commit makes them durable.

@@ -8,19 +8,21 @@ import (
 	"dormouse/codec/ids"
 )
 
-// maxIncoming limits the states that a node fetches or installs at a time. More would not be faster, because they
-// share the transfer rate, but each would keep a snapshot and a log on its sender for longer. The system group does
-// not wait for its turn, because a node cannot work without it.
+// maxIncoming is the maximum number of shard snapshots that a node fetches or installs at the same time. More transfers
+// would not be faster, because they share one rate limit, but each sender would have to keep its snapshot and log for
+// longer. The system group is exempt from the limit, because a node cannot work without it.
 const maxIncoming = 2
 
-// stateOffer is a leader's MsgSnap that is waiting for its turn.
+// stateOffer is a leader's offer of a shard snapshot (a Raft MsgSnap), which is queued until this node has the capacity
+// for another transfer.
 type stateOffer struct {
 	group *group
 	msg   pb.Message
 }
 
-// queueOffer adds an offer to the queue, or replaces the group's earlier offer. The offer to a voter goes to the
-// front, because a majority may depend on it.
+// queueOffer queues a leader's offer of a snapshot for the group g, replacing any earlier offer for that group. If this
+// node is a voter in the group, a new offer goes to the front of the queue, because the group's majority may depend on
+// this replica.
 func (e *Engine) queueOffer(g *group, msg pb.Message) {
 	switch i := slices.IndexFunc(e.offers, func(o stateOffer) bool { return o.group == g }); {
 	case i >= 0:
@@ -32,7 +34,8 @@ func (e *Engine) queueOffer(g *group, msg pb.Message) {
 	}
 }
 
-// acceptOffers starts as many of the waiting transfers as maxIncoming allows, and forgets outdated offers.
+// acceptOffers starts fetching the snapshots that leaders have offered, until maxIncoming transfers are running. It
+// discards offers that are outdated or that the replica cannot use, and leaves the others queued.
 func (e *Engine) acceptOffers() error {
 	if len(e.offers) == 0 {
 		return nil

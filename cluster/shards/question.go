@@ -109,6 +109,8 @@ func appendRanges(dst []byte, list []digested, next place) []byte {
 	return dst
 }
 
+// parseRanges decodes a response that appendRanges has encoded, where from is the position that was requested. It
+// returns ErrFrame if the ranges are malformed or include a class that is not replicated.
 func parseRanges(b []byte, from place) (list []digested, next place, err error) {
 	f := wire.NewFields(b)
 	if on := f.Bytes(); len(on) > 0 {

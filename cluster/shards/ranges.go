@@ -156,7 +156,9 @@ func compare(s scanner, shard ids.Shard, list []digested) (c comparison, err err
 	return c, nil
 }
 
-// compareReadable is like compare, but a range that cannot be read counts as different.
+// compareReadable sorts the key ranges in list into those whose local digest matches and those that differ, like
+// compare. A range that cannot be read locally counts as different, so that damaged data is fetched again. After a read
+// error, it bisects the list to find the affected ranges.
 func compareReadable(s scanner, shard ids.Shard, list []digested) comparison {
 	c, err := compare(s, shard, list)
 	switch {

@@ -9,17 +9,20 @@ import (
 	"dormouse/codec/ids"
 )
 
-// Raft would send a returning member 8 MiB of every group's retained log at once. That would occupy the engine's
-// goroutine on both nodes for seconds, and crowd heartbeats out of the queue between them. All groups of a node
-// therefore share one small window for entries that come from disk. The transfer rate does not apply, because a
-// member must be able to catch up faster than the devices write, and a majority may depend on it.
+// These constants limit how fast a leader sends log entries from disk to members that are catching up. By itself, Raft
+// would send a returning member 8 MiB of every group's log at once. That would block the engines on both nodes for
+// seconds, and crowd out heartbeats. All groups of a node therefore share one small flow-control window.
+//
+// The rate limit for snapshots does not apply here, because a member must be able to catch up faster than the devices
+// write, and a majority may depend on it.
 const (
 	replayWindowBytes  = 512 << 10
 	replayMessageBytes = 128 << 10
 	replayTicks        = 5 // after which an unacknowledged message no longer occupies the window
 )
 
-// replayWindow tracks the messages with entries from disk that have not been acknowledged yet.
+// replayWindow is the flow-control window for log entries that are read from disk and sent to lagging members. It
+// tracks the unacknowledged messages of all Raft groups on this node.
 type replayWindow struct{ messages []replayed }
 
 type replayed struct {
@@ -37,7 +40,8 @@ func (w *replayWindow) isFull() bool {
 	return bytes >= replayWindowBytes
 }
 
-// acknowledge frees the room of the message to which m responds, if there is one.
+// acknowledge removes from the window the append message that m acknowledges, so that more entries can be sent. It does
+// nothing if m is not the response to such a message.
 func (w *replayWindow) acknowledge(shard ids.Shard, m *pb.Message) {
 	if m.Type == pb.MsgAppResp {
 		w.messages = slices.DeleteFunc(w.messages, func(r replayed) bool { return r.shard == shard && r.last == m.Index })
@@ -48,15 +52,18 @@ func (w *replayWindow) expire(now int64) {
 	w.messages = slices.DeleteFunc(w.messages, func(r replayed) bool { return now-r.tick > replayTicks })
 }
 
-// windowedLog is the log as Raft sees it.
+// windowedLog is the raft.Storage of a group. It wraps the group's entryLog, and throttles reads of old entries from
+// disk with the engine's replayWindow.
 type windowedLog struct {
 	*entryLog
 	engine *Engine
 }
 
-// Entries implements raft.Storage. While the window is full, it returns no entries from disk. Those have all been
-// applied, so Raft reads them only to send them. It treats an empty result like a full window of its own, and tries
-// again after the member's next response.
+// Entries returns the log entries in [from, to), up to maxSize bytes. It implements raft.Storage.
+//
+// If the entries are only on disk and the replayWindow is full, it returns none. That is safe because such entries have
+// all been applied, so Raft reads them only to send them to a lagging member. Raft treats the empty result as
+// backpressure, and tries again after the member's next response.
 func (l windowedLog) Entries(from, to, maxSize uint64) ([]pb.Entry, error) {
 	if from <= l.cut.index || from > l.head.index {
 		return l.entryLog.Entries(from, to, maxSize)
@@ -78,7 +85,8 @@ func (l windowedLog) Entries(from, to, maxSize uint64) ([]pb.Entry, error) {
 	return list, nil
 }
 
-// Term implements raft.Storage.
+// Term returns the term of the log entry with the given index. If an old entry cannot be read from disk, it returns
+// raft.ErrCompacted, so that Raft sends a snapshot instead. It implements raft.Storage.
 func (l windowedLog) Term(index uint64) (uint64, error) {
 	term, err := l.entryLog.Term(index)
 	if err != nil && index > l.cut.index && index < l.head.index {
@@ -87,7 +95,9 @@ func (l windowedLog) Term(index uint64) (uint64, error) {
 	return term, err
 }
 
-// asCompacted hides a failed read of applied entries from Raft, which would panic. Raft then offers the state instead.
+// asCompacted logs a failure to read already applied log entries, and returns raft.ErrCompacted in its place. Raft
+// would panic on the original error, whereas ErrCompacted makes it send a snapshot to the member that needs the
+// entries.
 func (l windowedLog) asCompacted(err error) error {
 	l.engine.o.Log.Debug("cannot read retained log entries", "shard", int(l.shard), "error", err)
 	return raft.ErrCompacted

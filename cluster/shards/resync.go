@@ -11,12 +11,13 @@ import (
 	"dormouse/codec/ids"
 )
 
-// Resync replaces the records of the local replica that differ from another node's, or that cannot be read. It also
-// ends a Divergence. Meanwhile the replica keeps voting and storing entries, so the group keeps its majority, but it
-// applies none.
+// Resync repairs the shard's local replica by copying, from the node from, all records that differ or cannot be read
+// locally. It also clears the replica's Divergence. During the copy, the replica applies no log entries, but keeps
+// voting and storing them, so that the group keeps its majority.
 //
-// The function written runs beside the engine when the new records are durable, and before any of them is read.
-// The callback done gets ErrNoReplica, ErrMove if the replica is busy, or the error of the transfer.
+// written is called outside the engine's goroutine once the new records are durable, and before any of them is read.
+// done is called with nil on success, and otherwise with ErrNoReplica, ErrMove if the replica is busy, or the error of
+// the transfer.
 func (e *Engine) Resync(shard ids.Shard, from ids.Node, written func() error, done func(error)) {
 	e.withReplica(shard, done, func(g *group) {
 		g.fetching = true
@@ -32,7 +33,8 @@ type resync struct {
 	done     func(error)
 }
 
-// startResyncs begins to fetch for each replica that has applied all that it knows to be committed.
+// startResyncs starts the transfers that Resync has requested. Each replica must first apply the log entries that were
+// committed when its request was first examined; until then, the request stays queued.
 func (e *Engine) startResyncs() error {
 	var waiting []resync
 	for _, r := range e.resyncs {
@@ -57,8 +59,10 @@ func (e *Engine) startResyncs() error {
 	return nil
 }
 
-// installResync installs the fetched state. Raft would reject a state that is no newer than its log, so the replica
-// is opened again afterwards, as after a restart.
+// installResync completes a Resync by installing the fetched snapshot a, and reports the outcome to r.done. It fails if
+// the fetch has returned err, or if the replica has changed since the fetch began at the applied index base. Raft would
+// reject a snapshot that is no newer than its log, so the snapshot is installed directly, and the replica is then
+// reopened as after a restart.
 func (e *Engine) installResync(r resync, base uint64, a arrival, err error) {
 	g := r.group
 	g.fetching = false
@@ -89,8 +93,9 @@ func (e *Engine) installResync(r resync, base uint64, a arrival, err error) {
 	})
 }
 
-// resumeForMembership lets a replica apply entries again if one of them changes the membership, which makes its Resync
-// fail. Otherwise it would take part in elections with an outdated list of voters.
+// resumeForMembership lets a replica that is paused for a Resync resume applying log entries if one of the unapplied
+// entries changes the group's membership. This makes the Resync fail, but the replica would otherwise take part in
+// elections with an outdated list of voters.
 func (g *group) resumeForMembership(unapplied []pb.Entry) {
 	if g.appliesUpTo != 0 && slices.ContainsFunc(unapplied, isMembershipChange) {
 		g.appliesUpTo = 0

@@ -9,8 +9,9 @@ import (
 	"dormouse/codec/ids"
 )
 
-// route passes on the messages of a Ready whose writes have been queued. With hidesCommit, it drops the appends that
-// only announce the commit index.
+// route dispatches the messages of a raft.Ready, whose writes must already have been queued. Vote requests and messages
+// that depend on the log write are held until that write is synced, and the others are passed on at once. If
+// hidesCommit is true, it drops empty appends, which would only announce the new commit index.
 func (e *Engine) route(g *group, messages []pb.Message, hidesCommit bool) (err error) {
 	for i := range messages {
 		switch m := &messages[i]; {
@@ -53,10 +54,10 @@ func (e *Engine) send(g *group, m *pb.Message) error {
 	return nil
 }
 
-// mayHideCommit reports whether the commit index has advanced beyond the given one, and needs no message of its own.
-// Nobody reads a follower's copy of a device shard, so the follower can wait for the next entry or heartbeat
-// to learn the index. It returns false for commits that must be announced immediately: those in the system
-// group (cluster-wide data), a new leader's first entry, and membership changes.
+// mayHideCommit reports whether the commit index has advanced past before, and the leader can skip the message that
+// would only announce this. Nobody reads a follower's copy of a device shard, so the follower can learn the index from
+// the next entry or heartbeat. It returns false for commits that must be announced at once: those of the system group,
+// a new leader's first entry, and membership changes.
 func (g *group) mayHideCommit(before uint64) bool {
 	l := g.log
 	if g.shard == ids.System || l.hard.Commit <= before || before < l.head.index {

@@ -179,15 +179,17 @@ func (s *session) next(id uint64, most int) (answer []byte, end bool, err error)
 // one request for records returns. It can be large because only the small digests cross the network.
 const readParts = 16
 
-// records builds the response to a request for records.
+// records builds the response to an askRecords request. It contains about most bytes of the snapshot's records in the
+// requested key ranges, and says which ranges remain to be fetched.
 func (s *session) records(q *question, most int) ([]byte, error) {
 	s.part.Reset()
 	left, err := collect(s.moment, s.shard, q.spans, &s.part, most)
 	return appendRecords(s.head(rangeVersion, q.session), left, &s.part), err
 }
 
-// answer builds the response to any other request of protocol version 2. It calls pause with the bytes that it has
-// read for digests.
+// answer builds the response to an askSize, askRanges or askEnd request of the state transfer protocol. While it
+// computes the digests for askRanges, it calls pause with the number of bytes read, so that the caller can limit the
+// rate.
 func (s *session) answer(q *question, most int, pause func(read int)) ([]byte, error) {
 	answer := s.head(rangeVersion, q.session)
 	switch {
@@ -283,7 +285,8 @@ func (f *fetches) find(id uint64, shard ids.Shard, from ids.Node, now int64) (*s
 	return s, nil
 }
 
-// touch restarts a session's idle time, which must not include the time that a response has waited here.
+// touch restarts the idle timeout of the transfer session s. It is called when a response is ready, so that time spent
+// waiting for this node's rate limit does not count as inactivity of the other node.
 func (f *fetches) touch(s *session, now int64) {
 	f.mu.Lock()
 	defer f.mu.Unlock()

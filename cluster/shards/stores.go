@@ -11,8 +11,9 @@ import (
 //	group.deferred ─ release ─▶ stateQueue.batch ─ startStores ─▶ write ─ finishStores ─▶ visible
 //	(up to log.applied)         (up to released)                                          (up to stored)
 
-// stateQueue holds the writes to a group's state that are waiting for a worker. They include the applied index and the
-// trimming of the log, so that neither can get ahead of the state.
+// stateQueue tracks the writes of a Raft group's applied entries until a worker goroutine has stored them. Updates of
+// the applied index and deletions of log entries go through the same queue, so that they never reach the disk before
+// the data that they depend on.
 type stateQueue struct {
 	batch    *wire.Batch // the changes that wait for a worker, or nil
 	sync     bool        // whether the batch must be synced, because it changes the membership
@@ -21,22 +22,25 @@ type stateQueue struct {
 	stored   mark        // the last entry whose writes can be read from the storage
 }
 
-// stored says that a write brings a group's state up to an entry.
+// stored records that, once a write has completed, the storage reflects a group's log entries up to and including upTo.
 type stored struct {
 	group *group
 	upTo  mark
 }
 
-// maxUnstored is how many bytes may wait for the workers before the logs stop growing.
+// maxUnstored is the number of bytes of applied changes that may wait to be stored. At this limit, the node stops
+// writing new Raft log entries until the storage has caught up.
 const maxUnstored = 32 << 20
 
-// resetState notes that the storage has exactly the applied entries. The group must have been drained.
+// resetState resets the group's write queue to record that the storage reflects exactly the applied log entries. The
+// group must have no queued or running writes (see Engine.drain).
 func (g *group) resetState() {
 	g.state = stateQueue{released: g.log.applied, stored: g.log.applied}
 	g.kept = g.log.applied.index
 }
 
-// pending returns the batch that the group's next write to its state will store. The caller must add to it.
+// pending returns the batch that collects the group's next write to the storage. If there is none, it creates one and
+// queues the group for a worker, so the caller must add at least one change.
 func (g *group) pending() *wire.Batch {
 	if g.state.batch == nil {
 		g.state.batch = g.engine.newBatch()
@@ -52,7 +56,8 @@ func (e *Engine) unstoredBytes() (n int) {
 	return n
 }
 
-// startStores divides the waiting groups among the idle workers.
+// startStores starts storing the applied changes of the Raft groups, dividing the groups evenly among the idle workers.
+// It skips groups that already have a write in progress, so that each group's writes stay in order.
 func (e *Engine) startStores() {
 	for idle := max(e.o.Workers, 1) - e.storing; idle > 0; idle-- {
 		ready := 0
@@ -69,7 +74,8 @@ func (e *Engine) startStores() {
 	}
 }
 
-// startStore starts one write for the first n waiting groups that the function selects.
+// startStore combines the queued changes of the first n groups for which selects returns true into one storage write,
+// and starts it. Unless isAsync is true, it blocks until the write is done.
 func (e *Engine) startStore(n int, isAsync bool, selects func(*group) bool) {
 	w := &write{batches: make([]wire.ShardBatch, 0, n), stores: make([]stored, 0, n)}
 	for _, g := range e.unstored {
@@ -87,7 +93,8 @@ func (e *Engine) startStore(n int, isAsync bool, selects func(*group) bool) {
 	e.start(w, isAsync, e.writes.toWorkers)
 }
 
-// catchUp returns when the storage has all applied entries of a group.
+// catchUp blocks until the changes of all log entries that the group has applied can be read from the storage. It
+// returns an error if any write has failed.
 func (e *Engine) catchUp(g *group) error {
 	g.release()
 	if g.state.running != nil {
@@ -99,7 +106,8 @@ func (e *Engine) catchUp(g *group) error {
 	return e.firstFailure()
 }
 
-// finishStores makes the entries that a write has stored visible.
+// finishStores handles the completion of the write w. For each group whose changes w has stored, it advances the stored
+// log position and completes the proposals that were waiting for it.
 func (e *Engine) finishStores(w *write) {
 	if len(w.stores) > 0 {
 		e.storing--
@@ -116,7 +124,8 @@ func (e *Engine) finishStores(w *write) {
 	}
 }
 
-// settle answers the proposals whose entries are stored.
+// settle reports the outcome of each proposal whose log position the storage has reached. The outcome is nil if the
+// proposal's entry was committed, and ErrLeadershipLost otherwise.
 func (g *group) settle() {
 	q := &g.state
 	if q.batch == nil && q.running == nil { // some entries have no writes

@@ -32,11 +32,12 @@ func (w *writing) setStart(since time.Time) {
 	w.since = since
 }
 
-// hungTicks is how long the groups carry on beside a write. Without this limit, a node with a dead disk would keep its
-// leaderships by sending heartbeats.
+// hungTicks is the number of ticks after which the engine stops running its Raft groups and blocks on an unfinished
+// storage write. Without this limit, a node with a dead disk would keep sending heartbeats and remain the leader.
 const hungTicks = 15
 
-// awaitOlderThan waits for the writes that were started at least so many ticks ago.
+// awaitOlderThan blocks until all storage writes that were started at least the given number of ticks ago have
+// completed.
 func (e *Engine) awaitOlderThan(ticks int64) {
 	for _, w := range e.writes.started {
 		if e.ticks.Load()-w.tick >= ticks && !w.isDone() {
@@ -63,6 +64,8 @@ func (e *Engine) watch() {
 	}
 }
 
+// look is one check of the watchdog. If the engine is blocked on a storage write that began at least Options.Stuck ago,
+// it makes this node stop acting as a leader, and rejects the waiting proposals with ErrNotLeader.
 func (e *Engine) look(now time.Time) {
 	w := &e.writing
 	w.mu.Lock()

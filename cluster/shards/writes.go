@@ -19,7 +19,8 @@ import (
 // The two kinds need no order between them. Raft hands out an entry for applying only after it is synced here, and
 // never replaces such an entry. Rare changes that touch both, such as the installation of a state, first call drain.
 
-// write is one call of Storage.Commit.
+// write is a set of batches that are stored with one call of Storage.Commit, possibly on another goroutine. It also
+// holds the result, and the work that the engine must do once the call has returned.
 type write struct {
 	batches []wire.ShardBatch
 	sync    bool
@@ -44,7 +45,8 @@ type writes struct {
 	toAppender, toWorkers chan *write
 }
 
-// perform stores w, unless another goroutine has already begun to do so.
+// perform commits the batches of w to the storage, sets w.err and closes w.done. If another goroutine has already begun
+// to do so, perform returns at once without waiting for it.
 func (e *Engine) perform(w *write) {
 	isFirst := w.isTaken.CompareAndSwap(false, true)
 	if !isFirst {
@@ -79,7 +81,9 @@ func (e *Engine) startWriters(n int, name string) chan *write {
 	return queue
 }
 
-// start begins a write. With isAsync, it passes the write to the queue. Otherwise it returns when the write is done.
+// start registers the storage write w and begins it. If isAsync is true, it normally hands w to the goroutines that
+// read queue, and returns at once. It performs the write itself if isAsync is false, if queue is full, or while the
+// engine is starting or closing.
 func (e *Engine) start(w *write, isAsync bool, queue chan *write) {
 	w.done = make(chan struct{})
 	w.tick = e.ticks.Load()
@@ -99,7 +103,8 @@ func (e *Engine) start(w *write, isAsync bool, queue chan *write) {
 	}
 }
 
-// await blocks the engine's goroutine until a started write is done. The next pass handles its completion.
+// await blocks the engine's goroutine until the started write w is done, and performs the write itself if no worker has
+// begun it. The watchdog monitors this wait. The work that depends on w is left to finishWrites.
 func (e *Engine) await(w *write) {
 	e.writing.setStart(w.began)
 	e.perform(w)
@@ -117,8 +122,8 @@ func (e *Engine) firstFailure() error {
 	return nil
 }
 
-// drain returns when the storage has the whole log and all applied entries of a group. It leaves the state of Raft
-// unchanged.
+// drain blocks until all of a group's queued writes have reached the storage, both its log entries and the changes of
+// its applied entries. It delivers no messages, so the group's Raft state does not change.
 func (e *Engine) drain(g *group) error {
 	if g.lastAppend != nil {
 		err := e.awaitAppends()
@@ -129,7 +134,8 @@ func (e *Engine) drain(g *group) error {
 	return e.catchUp(g)
 }
 
-// commit drains a group, and then stores and syncs one more batch for it.
+// commit writes b to the group's shard and syncs it, after all of the group's queued writes have been stored. It blocks
+// until that is done. The batch is local to this replica and does not go through Raft.
 func (e *Engine) commit(g *group, b *wire.Batch) error {
 	err := e.drain(g)
 	if err != nil {
@@ -139,7 +145,9 @@ func (e *Engine) commit(g *group, b *wire.Batch) error {
 	return e.firstFailure()
 }
 
-// finishWrites does everything that has waited for the writes that are done, and reports whether there were any.
+// finishWrites handles all storage writes that have completed: it reports the outcomes of their proposals, delivers the
+// Raft messages that waited for them, and recycles their batches. found reports whether any write had completed. It
+// stops with an error at the first write that has failed.
 func (e *Engine) finishWrites() (found bool, err error) {
 	for {
 		i := slices.IndexFunc(e.writes.started, (*write).isDone)
@@ -166,7 +174,8 @@ func (e *Engine) finishWrites() (found bool, err error) {
 	}
 }
 
-// maxSpare is the capacity of the largest buffer that is kept for the next use.
+// maxSpare is the largest capacity, in bytes, of a buffer that is kept for reuse. Larger buffers are left to the
+// garbage collector.
 const maxSpare = 1 << 20
 
 func (e *Engine) newBatch() *wire.Batch {
