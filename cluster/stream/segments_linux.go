@@ -7,7 +7,8 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// segmentsOf returns zeros if the connection is closed or is no TCP socket.
+// segmentsOf returns the kernel's counts of the TCP data segments sent on conn, and of the segments retransmitted. It
+// returns zeros if conn is closed or is not a TCP socket, or if the kernel does not provide the counts.
 func segmentsOf(conn net.Conn) (sent, repeated uint32) {
 	socket, isSocket := conn.(syscall.Conn)
 	if !isSocket {
