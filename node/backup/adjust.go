@@ -27,8 +27,8 @@ type adjustment struct {
 }
 
 // adjustments lists the fix-ups that are applied, in this order, to each shard after it has been copied into the new
-// store. The system group comes first. Its fix-ups must depend on neither the time nor chance, because every node of a
-// restore in parts applies them.
+// store. The system group is restored first. Its fix-ups must be deterministic and independent of the time, because in
+// a restore onto several nodes, each node applies them and all must get the same result.
 var adjustments = []adjustment{
 	{wire.ClassMeta, (*restore).forgetNodes},
 	{wire.ClassDefinition, (*restore).noteActionResources},
@@ -47,14 +47,15 @@ var adjustments = []adjustment{
 	{wire.ClassReader, (*restore).announceGap},
 }
 
-// finalAdjustments need the records of other shards, so they run when all shards have been copied. They also
-// cover the shards that other nodes restore.
+// finalAdjustments lists the fix-ups that access the records of other shards, and therefore run only after all shards
+// have been copied. In a restore onto several nodes, they are also applied to the shards that other nodes restore.
 var finalAdjustments = []adjustment{
 	{wire.ClassCredentials, (*restore).credentials},
 	{wire.ClassProvision, (*restore).provision},
 }
 
-// rebuiltClass is not copied from the backup. continueSession writes its records instead.
+// rebuiltClass is the class of the records that map DTLS Connection IDs to devices. A restore does not copy them from
+// the backup. continueSession recreates them for the sessions that remain usable.
 const rebuiltClass = wire.ClassCID
 
 // drop returns an adjustment that deletes all restored records of a class.
@@ -76,8 +77,9 @@ func (r *restore) announceGap(shard ids.Shard, key, value []byte) error {
 	return err
 }
 
-// forgetNodes deletes a restored metadata record if it describes the old cluster's members or topology. A restore
-// in parts keeps the members as removed, so that new nodes with their names can take over their return paths.
+// forgetNodes deletes a restored metadata record if it describes the old cluster's members or topology. A restore onto
+// several nodes keeps each member's record but marks it as removed, so that a new node with the same name can take over
+// sending to the old node's devices.
 func (r *restore) forgetNodes(shard ids.Shard, key, value []byte) error {
 	if shard != ids.System || !peers.IsMembership(key) {
 		return nil
@@ -223,9 +225,10 @@ func (r *restore) adjustSession(shard ids.Shard, key []byte, c *endpoint.Contact
 	return nil
 }
 
-// continueSession returns a device's DTLS session, and reports whether it can continue. If so, it skips the
-// sequence numbers, and writes the entry that maps the session's Connection ID to the device. The backup may lack
-// that entry, because it is stored in a shard that may have been copied earlier.
+// continueSession decodes the DTLS session in the contact record c, and reports whether it can still be used after the
+// restore. If so, it advances the session past the sequence numbers that the old cluster may have used. It also writes
+// the routing entry for the session's Connection ID if that entry's shard is restored here. The backup may lack the
+// entry, because its shard may have been copied earlier.
 func (r *restore) continueSession(key []byte, c *endpoint.Contact) (s *session.Session, continues bool) {
 	s, err := r.openSession(key, c)
 	if err != nil || r.DropSessions || s.IsTLS() || !s.SkipAhead(r.Now) {
@@ -237,8 +240,9 @@ func (r *restore) continueSession(key []byte, c *endpoint.Contact) (s *session.S
 	return s, true
 }
 
-// rememberProof makes sure that a device's handshake history holds the proof of a dropped session, so that the expiry
-// of the device's certificate is still watched. s is nil if the session could not be read.
+// rememberProof saves the proof of identity of the discarded DTLS session s in the device's handshake history, so that
+// the server keeps monitoring the expiry of the device's certificate. It does nothing if s is nil or has no proof, or
+// below format level 5.
 func (r *restore) rememberProof(shard ids.Shard, key []byte, s *session.Session) error {
 	if s == nil || len(s.Proof) == 0 || r.backup.Level < format.Fifth {
 		return nil

@@ -16,11 +16,14 @@ const (
 	pageBytes   = 128 << 10
 )
 
-// catalog remembers the chunks of a shard from one backup to the next, in the pages of the shard's journal. Each entry
-// states which chunk began at a position when the page's epoch began. A chunk depends only on the seal key and on the
-// records from its position up to and including the first record of the next chunk. While those are unchanged, the
-// entry therefore equals what reading them would yield. Entries do not depend on each other, or on the success of the
-// backup that made them.
+// catalog caches the descriptions of a shard's chunks from one backup to the next, so that an incremental backup can
+// skip reading unchanged records. It is stored as pages in the shard's journal, which tracks the key ranges that change
+// in each epoch (the period from one backup to the next).
+//
+// Each entry describes the chunk that started at a position when the page's epoch began. A chunk depends only on the
+// encryption key and on the records from its position up to and including the first record of the next chunk, so the
+// entry is valid as long as those are unchanged. Entries do not depend on each other, or on the success of the backup
+// that wrote them.
 type catalog struct {
 	sealKey string                  // the fingerprint of the key for the chunks' IDs
 	known   map[string]catalogEntry // the stored entries that are true for the snapshot, by position
@@ -37,7 +40,9 @@ type catalogEntry struct {
 
 func (p position) mapKey() string { return string([]byte{byte(p.Class)}) + string(p.Key) }
 
-// readCatalog returns the catalog for a snapshot.
+// readCatalog loads the chunk descriptions that earlier backups have cached for a shard, from the snapshot s. It keeps
+// only those whose records have not changed since, and that were computed with the encryption key whose fingerprint is
+// sealKey.
 func readCatalog(s scanner, shard ids.Shard, sealKey string) (c *catalog, err error) {
 	c = &catalog{sealKey: sealKey, known: map[string]catalogEntry{}}
 	var epochs []journal.Epoch
@@ -61,7 +66,8 @@ func readCatalog(s scanner, shard ids.Shard, sealKey string) (c *catalog, err er
 
 func (c *catalog) pageHeader() []byte { return wire.AppendText([]byte{pageVersion}, c.sealKey) }
 
-// learn takes the entries of a page that the changes have not touched. It ignores a page of another version or key.
+// learn decodes a stored catalog page, and adds to c.known each chunk whose key range does not overlap changes. It
+// ignores a page that has another format version or was written for another encryption key.
 func (c *catalog) learn(page []byte, changes journal.Changes) {
 	entries, isUsable := bytes.CutPrefix(page, c.pageHeader())
 	for f := wire.NewFields(entries); isUsable && f.Len() > 0; {
@@ -78,7 +84,8 @@ func (c *catalog) learn(page []byte, changes journal.Changes) {
 	}
 }
 
-// add puts a chunk of the snapshot into the new pages, unless it may have changed since their epoch began.
+// add records the description of a chunk, so that the next backup can reuse it after save has stored it. It skips a
+// chunk whose records may have changed between the start of the journal's current epoch and the snapshot.
 func (c *catalog) add(e catalogEntry) {
 	if c.epoch == 0 || c.recent.Touch(e.From.Class, e.From.Key, e.next) {
 		return
@@ -91,7 +98,9 @@ func (c *catalog) add(e catalogEntry) {
 	c.pages[len(c.pages)-1] = binary.AppendUvarint(binary.AppendUvarint(page, uint64(e.Records)), uint64(e.Bytes))
 }
 
-// save stores the new pages, and deletes the earlier epochs together with the last page.
+// save writes the collected chunk descriptions to the shard's journal, calling commit once for each page. The last
+// commit also deletes the journal's earlier epochs, which the new pages supersede. It does nothing if the shard has no
+// journal.
 func (c *catalog) save(commit func(*wire.Batch) error) error {
 	if c.epoch == 0 {
 		return nil

@@ -84,10 +84,10 @@ func readChunk(s scanner, shard ids.Shard, at position, records *wire.Batch) (ne
 	return next, err
 }
 
-// stateClasses lists the record classes that a backup contains. They are in ascending order, so that a
-// position has the same meaning in every release. The change log is excluded because it can hold
-// gigabytes, all of which would be new in each backup. The journal is excluded because a restore changes
-// records without noting that.
+// stateClasses lists the record classes that a backup contains. They are in ascending order, so that a position has the
+// same meaning in every release. The change log is excluded because it can hold gigabytes, all of which would be new in
+// each backup. The journal of changed key ranges is excluded because it would not reflect the changes that a restore
+// makes.
 var stateClasses = slices.DeleteFunc(slices.Sorted(slices.Values(wire.StateClasses)), func(c wire.Class) bool {
 	return c == wire.ClassChange || c == wire.ClassJournal
 })

@@ -11,11 +11,13 @@ import (
 	"dormouse/internal/util/timing"
 )
 
-// epochLifetime ends the journal of a shard that is no longer backed up. A wrong clock can only make the next backup
-// read more.
+// epochLifetime is how long a shard keeps tracking changed key ranges after a backup. It removes the journal of a shard
+// that is no longer backed up. Expiring too early, for example because of a wrong clock, is safe: the next backup only
+// has to read more.
 const epochLifetime = 100 * 24 * time.Hour
 
-// commit writes to the journal of a shard that this node leads. It does nothing if the cluster keeps no journals.
+// commit proposes the journal writes in b to a shard that this node leads, and waits until they are committed or ctx is
+// done. It does nothing if journals are not in use, which is the case below format level 6 or without Options.Propose.
 func (s *Service) commit(ctx context.Context, shard ids.Shard, b *wire.Batch) error {
 	if s.o.Propose == nil || s.o.Level() < format.Sixth {
 		return nil
@@ -30,7 +32,9 @@ func (s *Service) commit(ctx context.Context, shard ids.Shard, b *wire.Batch) er
 	}
 }
 
-// beginEpoch lets the next backup find out what has changed since now. It also stores the backup's mark, unless that is 0.
+// beginEpoch starts a new period (epoch) in the shard's journal of changed key ranges, so that the next backup can tell
+// what has changed since this one. It also stores mark, the number that identifies this backup, unless it is 0. Errors
+// are ignored, because the backup works without a new epoch.
 func (s *Service) beginEpoch(ctx context.Context, shard ids.Shard, mark int64) {
 	b := new(wire.Batch)
 	if mark != 0 {
@@ -40,15 +44,16 @@ func (s *Service) beginEpoch(ctx context.Context, shard ids.Shard, mark int64) {
 	_ = s.commit(ctx, shard, b) // the backup then continues the previous epoch, if there is one
 }
 
-// dropEpochs deletes a shard's epochs up to and including the given one.
+// dropEpochs deletes the oldest periods (epochs) of a shard's journal of changed key ranges, up to and including last.
+// The next backup must read the chunks that were cached in them again.
 func (s *Service) dropEpochs(ctx context.Context, shard ids.Shard, last journal.Epoch) error {
 	b := new(wire.Batch)
 	journal.Trim(b, last+1)
 	return s.commit(ctx, shard, b)
 }
 
-// Run deletes the expired parts of the journals in which shards note their changes for the next backup. It returns
-// when ctx is done.
+// Run deletes, once an hour, the expired parts of the journals in which the shards led by this node track their changes
+// for incremental backups. It returns when ctx is done.
 func (s *Service) Run(ctx context.Context) {
 	for timing.Sleep(ctx, time.Hour) {
 		for _, shard := range s.o.Store.Shards().All() {

@@ -20,16 +20,17 @@ type Loss struct {
 	What string `json:"what"`
 	// IsCorrected is true if a flipped bit was corrected, so that nothing is lost.
 	IsCorrected bool `json:"corrected,omitempty"`
-	// Affected lists what that part may have held. If it is empty, that is not known.
+	// Affected lists the records that the damaged part may have held. It is empty if they are unknown.
 	Affected []Affected `json:"affected,omitempty"`
 	// Until is the time up to which a damaged log was written.
 	Until time.Time `json:"until,omitzero"`
-	// MayReviveAccess is true if a key, a user, a token or a trusted certificate may be valid again that had been
-	// deleted, changed or revoked.
+	// MayReviveAccess is true if the loss may have undone the deletion, change or revocation of a key, a user, a token
+	// or a trusted certificate, so that it is valid again.
 	MayReviveAccess bool `json:"mayReviveAccess,omitempty"`
 }
 
-// Affected describes records of one kind in one shard. The other fields are set as far as they are known.
+// Affected describes records of one kind in one shard that may have been lost from a damaged store. Devices, From and
+// To narrow down whose records they were and which period they covered, and are empty if that is unknown.
 type Affected struct {
 	Kind    string           `json:"kind"`
 	Shard   string           `json:"shard"`
@@ -38,13 +39,15 @@ type Affected struct {
 	To      time.Time        `json:"to,omitzero"`
 }
 
-// AffectedDevice identifies a device. Its endpoint name is empty if that is lost.
+// AffectedDevice identifies a device whose records may have been lost from a damaged store. Name is its endpoint name,
+// or empty if the name was lost too.
 type AffectedDevice struct {
 	ID   string `json:"id"`
 	Name string `json:"name,omitempty"`
 }
 
-// keyForm says what the keys of a class reveal.
+// keyForm describes the key layout of a record class. It determines whether the affected devices and times can be
+// derived from a lost range of keys.
 type keyForm int
 
 const (
@@ -55,7 +58,8 @@ const (
 	operationKey
 )
 
-// recordKind is a user's name for some classes.
+// recordKind groups record classes under the name by which the salvage report describes them to users. controlsAccess
+// is true if losing such records could make revoked access valid again.
 type recordKind struct {
 	name           string
 	form           keyForm
@@ -101,7 +105,8 @@ func kindOf(class wire.Class) (recordKind, bool) {
 	return recordKind{}, false
 }
 
-// describeLosses translates ranges of keys into devices, kinds of data and times. It takes the devices from s.
+// describeLosses converts the key ranges that were lost from a damaged store into a report for users, which names the
+// affected kinds of data, devices and times. It looks up the devices in s, the salvaged store.
 func describeLosses(s *store.Store, losses []store.Loss) ([]Loss, error) {
 	described := []Loss{}
 	for _, l := range losses {
@@ -125,9 +130,12 @@ func describeLosses(s *store.Store, losses []store.Loss) ([]Loss, error) {
 	return described, nil
 }
 
-// A series key is tenant(2) bucket(2) device(8) offset(4) n(2).
+// These constants are the byte offsets of the fields in the key of a measurement or event. The layout, with sizes in
+// bytes, is tenant(2) bucket(2) device(8) offset(4) n(2).
 const seriesBucket, seriesDevice, seriesOffset, seriesEnd = 2, 4, 12, 16
 
+// describeRange derives from the lost key range r which devices and times may be affected, as far as the key layout of
+// its kind of records allows.
 func describeRange(s *store.Store, r store.KeyRange, kind recordKind) (a Affected, err error) {
 	a = Affected{Kind: kind.name, Shard: backend.ShardName(r.Shard)}
 	// The ends of the range may be shortened keys.
@@ -156,7 +164,8 @@ func describeRange(s *store.Store, r store.KeyRange, kind recordKind) (a Affecte
 	return a, err
 }
 
-// seriesTimes returns the times between which all records lie that have keys from first to last.
+// seriesTimes returns a time range that includes all measurements or events with keys from first to last. It returns
+// zero times if the key range is open-ended or spans several tenants.
 func seriesTimes(first, last []byte, class wire.Class) (from, to time.Time) {
 	isOpenEnded := binary.BigEndian.Uint16(first[seriesBucket:]) == 0 || last[seriesBucket] == 0xff
 	if isOpenEnded || !bytes.HasPrefix(last, first[:seriesBucket]) { // or it covers several tenants
@@ -175,7 +184,8 @@ func seriesTimes(first, last []byte, class wire.Class) (from, to time.Time) {
 	return time.UnixMilli(start(first) + fromOffset).UTC(), time.UnixMilli(start(last) + toOffset).UTC()
 }
 
-// devicesBetween names the devices of a shard whose IDs lie between two keys, or all if these are nil.
+// devicesBetween returns the shard's devices whose IDs lie between first and last inclusive, sorted by name. If both
+// are nil, it returns all of the shard's devices.
 func devicesBetween(s *store.Store, shard ids.Shard, first, last []byte) (devices []AffectedDevice, err error) {
 	names := map[uint64]string{}
 	for _, class := range []wire.Class{wire.ClassContact, wire.ClassProvision, wire.ClassRegistration} { // any of them may be lost

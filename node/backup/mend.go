@@ -12,7 +12,9 @@ import (
 	"dormouse/persistence/store"
 )
 
-// mendShard removes the contradictions that lost records have left, and that would keep a device from being served.
+// mendShard repairs the inconsistencies that lost records have left in a salvaged shard, so that its devices can be
+// served again. It makes each device's records agree with each other, removes references to lost operations, and
+// rebuilds indexes and other derived records.
 func (s *salvage) mendShard(shard archive.Shard, losses []store.Loss) error {
 	tenants := map[ids.Endpoint]string{}
 	noteTenant := func(_ *restore, _ ids.Shard, key, _ []byte) error {
@@ -39,8 +41,9 @@ func (s *salvage) mendShard(shard archive.Shard, losses []store.Loss) error {
 	return s.rederive(shard, losses)
 }
 
-// dropLostOperations deletes the entries of a list of operations whose operation is lost. The list of active
-// operations also loses those that have ended, so that an entry which has come back cannot repeat a command.
+// dropLostOperations returns an adjustment that removes from the index class list the entries whose operation record
+// was lost. From the index of active operations, it also removes operations that have ended. Damage can bring such a
+// deleted entry back, and its command must not run again.
 func dropLostOperations(list wire.Class) adjustment {
 	return adjustment{list, func(r *restore, shard ids.Shard, key, _ []byte) error {
 		op, err := r.readOperation(shard, key[8:])

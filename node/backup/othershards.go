@@ -14,13 +14,14 @@ import (
 	"dormouse/persistence/archive"
 )
 
-// A shard holds the Connection IDs and the PSK identities of devices in all other shards. To rebuild these indexes,
-// the restore of a part reads the sessions and keys of the other parts from the backup, without storing them.
+// In a restore onto several nodes, each node stores only some of the shards. However, each shard indexes the Connection
+// IDs and PSK identities of devices in all other shards. To rebuild these indexes, a node reads the sessions and keys
+// of the other shards from the backup, without storing them.
 
 var errScanEnded = errors.New("the scan was ended early")
 
-// scan calls f for the records of one class in key order, until f returns false. It reads them from the store if the
-// shard is being restored here, and otherwise from the backup.
+// scan calls f for a shard's records of one class in key order, until f returns false. It reads them from the store if
+// this node restores the shard, and otherwise directly from the backup.
 func (r *restore) scan(ctx context.Context, shard archive.Shard, class wire.Class, f func(key, value []byte) bool) error {
 	if r.holds(shard.ID) {
 		return r.store.Scan(shard.ID, class, nil, nil, false, f)
@@ -49,8 +50,9 @@ func (r *restore) scan(ctx context.Context, shard archive.Shard, class wire.Clas
 	return err
 }
 
-// firstChunk returns the index of a shard's first chunk with the given class or a higher one. A manifest does not name
-// the classes, but lists the chunks in their order, so a binary search needs to read only a few of them.
+// firstChunk returns the index of the first of a shard's chunks whose record class is at least class, or len(chunks) if
+// there is none. A chunk must be read to learn its class, but the chunks are sorted by class, so a binary search reads
+// only a few of them.
 func (r *restore) firstChunk(chunks []archive.ID, class wire.Class) (index int, err error) {
 	index = sort.Search(len(chunks), func(i int) bool {
 		if _, isKnown := r.chunkClasses[chunks[i]]; !isKnown && err == nil {
@@ -69,7 +71,8 @@ func (r *restore) readClass(id archive.ID) (class wire.Class, err error) {
 	return class, err
 }
 
-// routeSessionsOf writes the routing entries for the DTLS sessions that continue in a shard of another part.
+// routeSessionsOf reads the DTLS sessions of a shard that another node restores. For each session that remains usable,
+// it writes the Connection ID's routing entry if that entry belongs to a shard that this node restores.
 func (r *restore) routeSessionsOf(ctx context.Context, shard archive.Shard) error {
 	var secretsErr error
 	nextSecret, stop := iter.Pull2(func(yield func(key, value []byte) bool) {

@@ -50,8 +50,9 @@ func (o RestoreOptions) flags() string {
 	return strings.Join(flags, " ")
 }
 
-// describePart adds the records with which the node later finds the other parts. The node gets a new ID, so that
-// a cluster never mistakes it for an earlier copy of the part. It is no founder, so it never creates an empty shard.
+// describePart adds to b the records with which this node, in a restore onto several nodes, later finds the nodes that
+// have restored the other shards. The node gets a new random ID, so that it is never mistaken for an earlier restore of
+// the same shards. It is not marked as the cluster's founder, so it never creates an empty shard.
 func (r *restore) describePart(b *wire.Batch) (err error) {
 	record := restoreparts.Record{Part: r.Part, Cluster: r.backup.Cluster, Backup: r.backup.Time, Flags: r.flags(), MissingKey: r.counts.MissingKey}
 	if record.SystemDigest, err = digestSystemGroup(r.store); err != nil {
@@ -64,6 +65,8 @@ func (r *restore) describePart(b *wire.Batch) (err error) {
 	return record.Put(b)
 }
 
+// digestSystemGroup returns a SHA-256 hash of the system group's replicated records, with which the nodes of a restore
+// can verify that their copies are identical.
 func digestSystemGroup(s *store.Store) (string, error) {
 	hash := sha256.New()
 	record := new(wire.Batch)
@@ -81,8 +84,8 @@ func digestSystemGroup(s *store.Store) (string, error) {
 	return hex.EncodeToString(hash.Sum(nil)), nil
 }
 
-// AuditParts adds the audit entry of a restore onto several nodes to a batch for the system group. The entry has the
-// same figures as after a restore onto one node.
+// AuditParts records the completion of a restore onto several nodes in b, a batch for the system group. It writes the
+// time of the restore, and one audit log entry with the combined counts of all parts. parts must not be empty.
 func AuditParts(s *store.Store, b *wire.Batch, now time.Time, parts []restoreparts.Record) error {
 	var sum Restored
 	for _, part := range parts {
@@ -96,7 +99,9 @@ func AuditParts(s *store.Store, b *wire.Batch, now time.Time, parts []restorepar
 	return audit(s, b, now, restoredEntry(parts[0].Backup, sum))
 }
 
-// withPart adds the figures of another part. Those of the system group are the same in every part, and count once.
+// withPart returns the combined counts of sum and part, the result of one more node in a restore onto several nodes.
+// Counts that concern the system group are taken from part instead of being added, because every node restores that
+// group.
 func (sum Restored) withPart(part Restored) Restored {
 	part.Sessions += sum.Sessions
 	part.SessionsDropped += sum.SessionsDropped

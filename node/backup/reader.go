@@ -10,15 +10,16 @@ import (
 	"dormouse/persistence/seal"
 )
 
-// A listing ends when it reaches one of these limits.
+// These constants limit the work for one response to a backup's "list" step. The response ends as soon as one limit is
+// reached, and says where the next request should continue.
 const (
 	listBytes  = 4 << 20 // that were read
 	listChunks = 1024
 	listTime   = 5 * time.Second
 )
 
-// shardReader divides the snapshot of a shard into chunks, and packs them. It keeps the records of its last listing
-// in memory, so that nothing is read twice.
+// shardReader splits the snapshot of a shard into chunks for a backup, and encodes the chunks for the archive. It keeps
+// the records from the last call of list in memory, so that pack need not read them again.
 type shardReader struct {
 	from    scanner
 	shard   ids.Shard
@@ -35,7 +36,8 @@ type listedChunk struct {
 	start, end int // in the buffer
 }
 
-// use prepares the reader for a snapshot and a seal key, unless it already works with them.
+// use points the reader at a shard's snapshot and an encryption key ring, and loads the shard's catalog of unchanged
+// chunks. It does nothing if the snapshot and the active key are the same as before.
 func (r *shardReader) use(from scanner, shard ids.Shard, ring *seal.Ring) error {
 	if r.from == from && r.ring.First() == ring.First() {
 		return nil
@@ -51,9 +53,9 @@ func (r *shardReader) use(from scanner, shard ids.Shard, ring *seal.Ring) error 
 	return err
 }
 
-// list describes the next chunks from a position on, and calls pause after each chunk that it has read. A chunk never
-// mixes record classes, so that records that change with every message do not share a chunk with records that never
-// change.
+// list returns descriptions of the snapshot's chunks, starting at from, until the shard ends or listBytes, listChunks
+// or listTime is reached. It takes unchanged chunks from the catalog, and calls pause after each chunk that it has to
+// read. A chunk never mixes record classes, which keeps frequently changing records apart from those that never change.
 func (r *shardReader) list(from position, pause func()) (l listing, err error) {
 	clear(r.listed)
 	r.buffer = r.buffer[:0]
@@ -90,7 +92,8 @@ func (r *shardReader) list(from position, pause func()) (l listing, err error) {
 	return l, nil
 }
 
-// read fills r.scratch with the chunk at a position.
+// read loads the records of the chunk that starts at the given position into r.scratch, and returns the chunk's
+// description.
 func (r *shardReader) read(at position) (catalogEntry, error) {
 	next, err := readChunk(r.from, r.shard, at, &r.scratch)
 	return catalogEntry{chunkInfo{ID: archive.IDOf(r.ring, &r.scratch), From: at, Records: r.scratch.Len(), Bytes: len(r.scratch.Bytes())}, next}, err
@@ -98,7 +101,8 @@ func (r *shardReader) read(at position) (catalogEntry, error) {
 
 var errStaleCatalog = errors.New("records have changed although the shard's journal has no note of it")
 
-// pack returns the stored form of the chunk at a position.
+// pack returns the chunk that starts at the given position, compressed and encrypted for the archive. It returns
+// errStaleCatalog if the records do not match the description that an earlier backup has cached for the chunk.
 func (r *shardReader) pack(at position) ([]byte, error) {
 	if c, isListed := r.listed[at.mapKey()]; isListed {
 		records, err := wire.ParseBatch(r.buffer[c.start:c.end])

@@ -16,7 +16,8 @@ import (
 	"dormouse/persistence/store"
 )
 
-// rederive writes the lost records of a shard again without which intact records would be invisible or misread.
+// rederive rebuilds a salvaged shard's indexes, measurement shapes and tenant records from the surviving data, as far
+// as they may have been lost. Without them, intact records would be invisible or misinterpreted.
 func (s *salvage) rederive(shard archive.Shard, all []store.Loss) error {
 	losses := lossesIn(all, shard.ID)
 	keeper := &history.Keeper{State: s.store, Shard: shard.ID}
@@ -90,6 +91,8 @@ func tenantIn(class wire.Class, id ids.Object, value []byte) (string, error) {
 	return r.Tenant, nil
 }
 
+// indexOwner returns an adjustment that adds each record of class to the index of its tenant's records
+// (wire.ClassOwned), under the class listedAs. Records of the management tenant get no entry.
 func indexOwner(class, listedAs wire.Class) adjustment {
 	return adjustment{class, func(r *restore, shard ids.Shard, key, _ []byte) error {
 		id := ids.Object(binary.BigEndian.Uint64(key))
@@ -101,7 +104,8 @@ func indexOwner(class, listedAs wire.Class) adjustment {
 	}}
 }
 
-// indexOperation may queue an operation again. The later adjustments end it unless it is safe to repeat.
+// indexOperation recreates the index entries of a salvaged operation. This may put an unfinished operation back into
+// its device's queue; adjustOperation later fails it unless it is safe to repeat.
 func (r *restore) indexOperation(shard ids.Shard, _, value []byte) error {
 	op, err := operations.Parse(value)
 	if err != nil {
@@ -143,7 +147,8 @@ func (r *restore) forgetShapesOfObject(shard ids.Shard, key, value []byte) error
 	return err
 }
 
-// recreateTenant creates the tenant with whose name a key begins, unless it exists.
+// recreateTenant recreates a tenant whose record was lost but whose users or devices have survived. It takes the
+// tenant's name from key, up to the first zero byte, and does nothing if that tenant exists.
 func (r *restore) recreateTenant(_ ids.Shard, key, _ []byte) error {
 	name, _, _ := bytes.Cut(key, []byte{0})
 	t := access.Tenant{ID: string(name), Status: access.Active, Created: r.Now, Revision: 1}

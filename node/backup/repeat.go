@@ -38,7 +38,8 @@ var actionObjects = []uint16{firmware.FirmwareObject, firmware.PackageObject, fi
 // holds an object ID and a resource ID.
 type actionResources map[[2]uint16]bool
 
-// builtInActionResources returns the action resources of the object definitions that every server knows.
+// builtInActionResources returns the resources of the built-in LwM2M objects to which a Write must not be repeated
+// after a restore, because it has a side effect.
 func builtInActionResources() actionResources {
 	all := actionResources{{3, 13}: true} // Current Time: a second Write would set the clock back
 	for _, o := range model.Core().Objects() {
@@ -47,8 +48,9 @@ func builtInActionResources() actionResources {
 	return all
 }
 
-// add adds the resources that an object definition shows to be inputs rather than settings. These are the
-// resources that take a package or its URI, and all that cannot be read back, except for secrets.
+// add adds the resources of the object definition o for which a Write probably triggers an action instead of changing a
+// setting. These are the resources whose name ends in "package", "package URI" or "package URL", and all write-only
+// resources that are not secrets.
 func (all actionResources) add(o *model.Object) {
 	for i := range o.Resources {
 		r := &o.Resources[i]
@@ -69,8 +71,9 @@ func (all actionResources) startsAction(p lwm2m.Path) bool {
 	return slices.Contains(actionObjects, p.Object()) || isResource && all[[2]uint16{p.Object(), p.Resource()}]
 }
 
-// noteActionResources adds the action resources of an uploaded object definition to those of the restore. It
-// changes no record. The definitions of all tenants count, because wrongly failing a write is the smaller harm.
+// noteActionResources examines an uploaded object definition, and adds to r.actions the resources to which a Write must
+// not be repeated. It changes no record. A definition affects the operations of all tenants, because failing a harmless
+// Write does less damage than repeating a harmful one.
 func (r *restore) noteActionResources(_ ids.Shard, key, value []byte) error {
 	o, err := protocols.ParseStoredDefinition(key, value)
 	if o != nil {

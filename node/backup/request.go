@@ -24,8 +24,9 @@ type Request struct {
 // MaxHave is the maximum length of Request.Have that releases before 0.5.0 accept.
 const MaxHave = 1 << 20
 
-// Body returns the request's JSON, which is produced while it is read. It lists the chunks of r.Have and those of
-// have, which may be nil. The caller must close the result.
+// Body returns a reader of the request's JSON encoding. The JSON is generated as it is read, so a long list of chunks
+// need not fit in memory. It lists the chunk IDs in r.Have followed by those from have, which may be nil. The caller
+// must close the reader.
 func (r Request) Body(have iter.Seq[archive.ID]) io.ReadCloser {
 	body, to := io.Pipe()
 	written := make(chan struct{})
@@ -41,7 +42,8 @@ type requestBody struct {
 	written chan struct{}
 }
 
-// Close waits until the sequence of IDs is no longer in use.
+// Close closes the body and waits for the goroutine that generates it to exit. Afterwards the iterator that was passed
+// to Request.Body is no longer in use.
 func (b requestBody) Close() error {
 	err := b.ReadCloser.Close()
 	<-b.written
@@ -127,7 +129,8 @@ func (r *parsedRequest) readField(d *json.Decoder, limited *io.LimitedReader) er
 	return d.Decode(new(json.RawMessage))
 }
 
-// readElements calls read for each element of the next object or array, which may also be null.
+// readElements consumes the next JSON object or array from d, which must begin with the delimiter opening. It calls
+// read to consume each field or element. A JSON null counts as empty.
 func readElements(d *json.Decoder, opening json.Delim, read func() error) error {
 	if token, err := d.Token(); err != nil || token == nil {
 		return err

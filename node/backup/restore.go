@@ -89,8 +89,8 @@ func checkRestorable(b *archive.Backup, o RestoreOptions) (archive.Secrets, erro
 	return secrets, err
 }
 
-// DryRun verifies a backup by reading and decrypting all of it, whatever o.Part is, without writing
-// anything.
+// DryRun verifies that a backup can be restored, by reading and decrypting it without writing anything. It checks the
+// whole backup even if o.Part selects only some shards.
 func DryRun(ctx context.Context, b *archive.Backup, o RestoreOptions) error {
 	if _, err := checkRestorable(b, o); err != nil {
 		return err
@@ -119,7 +119,8 @@ func eachChunk(ctx context.Context, b *archive.Backup, ring *seal.Ring, f func(i
 	})
 }
 
-// progressCounter returns a function that reports each chunk to o.Progress.
+// progressCounter returns a function to call with the records of each chunk that has been read. That function adds up
+// their sizes, and reports the sum and total to o.Progress, if that is set.
 func (o RestoreOptions) progressCounter(total int64) func(*wire.Batch) {
 	var done int64
 	return func(records *wire.Batch) {
@@ -216,7 +217,8 @@ func (r *restore) fill(ctx context.Context) error {
 	return r.finish()
 }
 
-// restoreShard copies and adjusts a shard. From a shard of another part, it takes only the routing entries.
+// restoreShard copies a shard from the backup into the store, and applies the adjustments to it. If another node
+// restores the shard, it only writes the routing entries that this node needs for the shard's DTLS sessions.
 func (r *restore) restoreShard(ctx context.Context, shard archive.Shard) error {
 	if !r.holds(shard.ID) {
 		return r.routeSessionsOf(ctx, shard)
@@ -237,7 +239,8 @@ func (r *restore) adjustShard(ctx context.Context, shard archive.Shard) error {
 	return nil
 }
 
-// adjustAcrossShards runs when all shards have been copied and adjusted.
+// adjustAcrossShards applies finalAdjustments, the fix-ups that access more than one shard, to each of the shards. It
+// must be called after all shards have been copied and adjusted individually.
 func (r *restore) adjustAcrossShards(ctx context.Context, shards []archive.Shard) error {
 	for _, a := range finalAdjustments {
 		for _, shard := range shards {
@@ -272,7 +275,9 @@ func (r *restore) copyShard(ctx context.Context, shard archive.Shard) error {
 	return loader.Flush()
 }
 
-// finish writes the records about the restore itself, and syncs the store.
+// finish checks that all required encryption keys are available, writes the final records and syncs the store. These
+// records are the check value for the keys, and either the audit log entry or, in a restore onto several nodes, the
+// description of this node's part.
 func (r *restore) finish() (err error) {
 	var sealCheck []byte
 	if sealCheck, r.counts.MissingKey, err = r.checkKeys(r.neededKeys); err != nil {

@@ -20,13 +20,15 @@ import (
 	"dormouse/persistence/store"
 )
 
-// Salvaged summarizes a salvage.
+// Salvaged is the result of [Salvage]. It says how many records were copied from the damaged store, what was lost, and
+// how sessions and queued work were adjusted.
 type Salvaged struct {
 	Restored
 	Shards  ids.Shards `json:"shards"`
 	Records int64      `json:"records"`
 	Losses  []Loss     `json:"losses"`
-	// AbsentShards are those of which a cluster member had no replica.
+	// AbsentShards lists the shards of which the damaged store has no data, as happens if its node was a cluster member
+	// without a replica of them.
 	AbsentShards []ids.Shard `json:"absentShards,omitempty"`
 }
 
@@ -116,6 +118,8 @@ func (s *salvage) flushLoader() error {
 	return s.loader.Flush()
 }
 
+// fill copies the readable records of the damaged store in the directory from into the new store. It then removes the
+// Raft logs, repairs the inconsistencies that the losses have caused, and applies the same adjustments as a restore.
 func (s *salvage) fill(from string) error {
 	losses, err := store.Salvage(from, s)
 	if err != nil {
@@ -172,7 +176,9 @@ func mayLack(losses []store.Loss, classes ...wire.Class) bool {
 	})
 }
 
-// dissolveReplica leaves only the state of a shard, as a backup has it.
+// dissolveReplica converts a salvaged replica into plain shard data, like that in a backup. It applies the usable
+// remainder of the Raft log, and deletes the log, the Raft metadata and the routing entries for Connection IDs. It also
+// deletes the change log if that may be incomplete.
 func (s *salvage) dissolveReplica(shard ids.Shard, losses []store.Loss) error {
 	var before, after wire.Batch
 	for _, l := range losses {
@@ -202,8 +208,9 @@ type replicaStorage struct{ *store.Store }
 
 func (r replicaStorage) Moment() (shards.Moment, error) { return r.Store.Moment() }
 
-// readLevel finds the format level. It takes the newest level, which is right for all data, if the record may be
-// lost or if the level does not allow addresses to be dropped.
+// readLevel sets s.backup.Level to the format level of the salvaged data. It also turns on DropAddresses if routing
+// entries for addresses may have been lost. If the level's own record may have been lost, or the level is too old for
+// DropAddresses, it upgrades the data to the newest level, at which all older data is readable.
 func (s *salvage) readLevel(losses []store.Loss) error {
 	f, err := formats.Open(format.Program(), s.store, 0)
 	if err != nil {
@@ -230,7 +237,8 @@ func lastModified(dir string) (last time.Time, err error) {
 	return last, err
 }
 
-// copyKeyFiles copies the keys and certificates in a directory and in its folders, unless the target has them.
+// copyKeyFiles copies the .key and .crt files in the directory from and its immediate subdirectories to the target
+// directory. It skips the files that the target already had.
 func copyKeyFiles(from string, to *target) error {
 	top, _ := fs.Glob(os.DirFS(from), "*") // the patterns are valid
 	below, _ := fs.Glob(os.DirFS(from), "*/*")

@@ -84,7 +84,8 @@ func (s *Service) LastSuccess() int64 { return s.succeeded.Load() }
 // ReadBytes returns the size of the records that were read, on any node, for the backups requested from this node.
 func (s *Service) ReadBytes() int64 { return s.read.Load() }
 
-// ReusedBytes returns the size of the records that those backups did not have to read.
+// ReusedBytes returns the total size of the records that backups requested from this node did not have to read, because
+// the records were unchanged and the client already had them.
 func (s *Service) ReusedBytes() int64 { return s.reused.Load() }
 
 // call is a request between nodes for one step of a backup, such as taking a shard's snapshot or reading a
@@ -168,7 +169,8 @@ func (s *Service) serve(ctx context.Context, c call) (answer []byte, err error) 
 	return answer, err
 }
 
-// list returns the response to a list step. At the end of the shard, it stores the catalog for the next backup.
+// list handles the "list" step of a backup: it returns a JSON listing of the shard's chunks, starting at from. When it
+// reaches the end of the shard, it saves the chunks' descriptions, so that the next backup can skip unchanged chunks.
 func (s *Service) list(ctx context.Context, r *shardReader, from position) ([]byte, error) {
 	var l listing
 	err := s.o.Door.Pacer.Run(ctx, maintenance.Backup, func(ctx context.Context) (err error) {
@@ -190,8 +192,9 @@ func (s *Service) list(ctx context.Context, r *shardReader, from position) ([]by
 	return json.Marshal(l)
 }
 
-// pack returns the response to a read step. If the records contradict the catalog, it deletes the catalog, so that
-// the backup's next attempt reads the whole shard.
+// pack handles the "read" step of a backup: it returns the encoded chunk that starts at the given position. If the
+// records do not match their cached description, it returns an error and deletes the shard's catalog, so that the next
+// attempt reads the whole shard.
 func (s *Service) pack(ctx context.Context, r *shardReader, at position) ([]byte, error) {
 	var packed []byte
 	err := s.o.Door.Pacer.Run(ctx, maintenance.Backup, func(context.Context) (err error) {

@@ -183,10 +183,12 @@ func (r *run) newManifest() (*archive.Manifest, archive.Secrets, error) {
 	return m, secrets, err
 }
 
-// concurrentOpens is the number of shards whose snapshots are requested at the same time. Each waits for a commit.
+// concurrentOpens is the maximum number of shards whose snapshots are requested at the same time. The requests run
+// concurrently because each has to wait for a Raft commit.
 const concurrentOpens = 16
 
-// openShards has the snapshots of all shards taken, that of the system group last.
+// openShards asks the leader of each shard to take a snapshot for this backup. The device shards are handled
+// concurrently. The system group comes last, so that its snapshot contains the tenant of every device in the others.
 func (r *run) openShards(ctx context.Context) error {
 	opening, untilFailure := errgroup.WithContext(ctx)
 	opening.SetLimit(concurrentOpens)
@@ -320,14 +322,16 @@ func (r *run) copyChunk(ctx context.Context, shard ids.Shard, chunk chunkInfo, l
 	return r.keepAlive()
 }
 
-// The intervals between the marks in a backup stream, without and with progress reports. The stream would otherwise be
-// silent while the client already has the chunks being processed.
+// keepAliveEvery is the interval between keep-alive messages in a backup stream, and reportEvery is the interval if the
+// client has asked for progress reports instead. Without these messages, the stream would be silent while the backup
+// skips chunks that the client already has.
 const (
 	keepAliveEvery = 10 * time.Second
 	reportEvery    = time.Second
 )
 
-// keepAlive writes a mark to the backup stream if one is due.
+// keepAlive writes a keep-alive message to the backup stream, or a progress report if the client has asked for those.
+// It does nothing if the previous one was written too recently.
 func (r *run) keepAlive() error {
 	every := keepAliveEvery
 	mark := r.out.Mark

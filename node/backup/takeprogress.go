@@ -2,8 +2,8 @@ package backup
 
 import "dormouse/persistence/archive"
 
-// tally counts the bytes of a running backup, and estimates its total. A hash assigns devices to shards, so all device
-// shards have about the same size.
+// tally tracks the progress of a running backup in bytes. It estimates the total size from the shards that are already
+// finished, which works because devices are assigned by hash and all device shards have about the same size.
 type tally struct {
 	shards        int64 // the number of device shards
 	firstEstimate int64 // of the first shard's size, by its store

@@ -63,8 +63,9 @@ func Claim(dir string) (release func() error, err error) {
 	return t.undo, nil
 }
 
-// finish marks the restore as complete by renaming the marker file, which allows a node to start with
-// the restored data. A part of a backup needs no marker, because its store says how the node must start.
+// finish marks the restore as complete, which allows a node to start with the restored data. It renames the RESTORING
+// marker file to RESTORED. After a partial restore it deletes the marker instead, because a record in the store then
+// tells the node how to start.
 func (t *target) finish(isPartial bool) (err error) {
 	if marker := filepath.Join(t.dir, restoringFile); isPartial {
 		err = os.Remove(marker)
