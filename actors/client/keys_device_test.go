@@ -48,7 +48,7 @@ func newKeyedDevice(t *testing.T) *keyedDevice {
 		stored: [2]string{"first server key", "first bootstrap key"},
 	}
 	d.env.Level = func() format.Level { return format.Seventh }
-	d.env.MaxQueued = 10
+	d.env.Config.MaxQueued = 10
 	d.intercept = func(ev endpoint.Event, fx *endpoint.Effects) bool {
 		d.c.Handle(d.now, ev, fx)
 		d.inbox = append(d.inbox, fx.Sends...)

@@ -13,8 +13,8 @@ type shellHelp struct {
 	Examples []string
 }
 
-// shellManual has, for each command, what it does and two examples.
-var shellManual = map[string][3]string{
+// shellManual has, for each command, what it does and its examples.
+var shellManual = map[string][]string{
 	"read":  {"reads an object, an instance or a resource", "read /3/0", "read /3/0/9"},
 	"cread": {"reads several paths in one request (LwM2M 1.1)", "cread /3/0/9 /4/0/2", "cread /1/0 /3/0"},
 	"observe": {

@@ -68,7 +68,7 @@ func Area() web.Area {
 				Order: 30, Name: "Refused devices", Address: "devices/refused", Needs: access.InventoryRead,
 				Keywords: "knocked refused rejected unknown wrong key",
 			},
-			{Order: 31, Name: "Keys of devices", Address: "credentials", Needs: access.CredentialsRead, Keywords: "rotate retire leaked psk"},
+			{Order: 38, Name: "Keys of devices", Address: "credentials", Needs: access.CredentialsRead, Keywords: "rotate retire leaked psk"},
 			{Order: 140, Name: "Device defaults", Address: "settings", Needs: access.TenantRead},
 		},
 		DeviceTabs: web.Menu{
