@@ -92,6 +92,18 @@ func TestEnrolmentEndsOtherSessionsAndKeepsTokens(t *testing.T) {
 	w.wantError(w.ResetFactor(t.Context(), &admin, "ann"), nil)
 	w.wantLogin(own, access.ErrUnauthorized)
 	w.wantLogin(annLogin, nil)
+	w.wantAudited("acme/ann", "user.secondFactorEnrolled")
+	w.wantAudited("management/admin", "user.secondFactorRemoved")
+}
+
+func (w *world) wantAudited(actor, activity string) {
+	w.Helper()
+	for _, entry := range w.storedAudit(access.ChangeLog) {
+		if strings.Contains(entry, actor) && strings.Contains(entry, activity) {
+			return
+		}
+	}
+	w.Errorf("no audit entry has %s by %s", activity, actor)
 }
 
 func TestCodeWorksOnceInTheCluster(t *testing.T) {
@@ -164,6 +176,7 @@ func TestPolicyLimitsExistingSessions(t *testing.T) {
 	w.wantLogin(annLogin, logins.ErrMustEnrol)
 	w.wantLogin(token, nil)
 	w.wantLogin("management/admin:"+adminPassword, nil)
+	w.wantAudited("acme/ann", "loginPolicy.changed")
 }
 
 func (w *world) storedAudit(part access.AuditLog) (entries []string) {

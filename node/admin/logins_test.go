@@ -33,6 +33,12 @@ func (anyCode) SetLoginPolicy(context.Context, *access.Principal, logins.PolicyC
 }
 
 func init() {
+	signed["POST "+logins.FactorPath] = "the secret has no effect until it is confirmed"
+	for _, route := range []string{
+		"POST " + logins.ConfirmPath, "POST " + logins.RemovePath, "PUT /user/{tenant}/loginPolicy", "DELETE /user/{tenant}/users/{id}/secondFactor",
+	} {
+		signed[route] = "node/access writes the entry together with the record; here a stand-in replaces it"
+	}
 	routes := admin.LoginRoutes(anyCode{})
 	features["LoginRoutes"] = feature{
 		declared: routes,

@@ -71,6 +71,8 @@ func TestRotatingAndRetiringKeys(t *testing.T) {
 	w.see("The bootstrap key stays valid")
 	w.inspect("keys-rotate")
 	w.press("Rotate the keys")
+	w.see("is not encrypted")
+	w.press("Continue")
 	w.see("Key rotation")
 	w.visit("/ui/credentials")
 	w.see("An older key is still valid for 1 of 1 device")

@@ -32,8 +32,8 @@ func prepareProfile(s *session, wanted, _ *item) error {
 	}
 	body, err := wanted.kind.canonical(toObject(profile))
 	wanted.body = body
-	if err := checkProfile(profile); err != nil {
-		return err
+	if checkErr := checkProfile(profile); checkErr != nil {
+		return checkErr
 	}
 	return err
 }
