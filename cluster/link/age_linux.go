@@ -13,9 +13,9 @@ import (
 // 0 if that is unknown.
 type frameReader func(b []byte) (n int, age time.Duration, err error)
 
-// newFrameReader returns a frameReader for s. If s is a real UDP socket, the reader computes each frame's age from the
-// kernel's receive timestamp; otherwise the age is 0. Frames can stay in the socket's buffer for a long time while the
-// process is paused, and their datagrams must not be mistaken for new ones.
+// newFrameReader returns a function that reads a frame from s and reports how long it waited in the socket's buffer.
+// The time comes from the kernel's receive timestamp, and is 0 if s provides none. It keeps old frames from being
+// mistaken for new ones after the process has been paused.
 func newFrameReader(s Socket) frameReader {
 	conn, isReal := s.(*net.UDPConn)
 	if !isReal || !enableTimestamps(conn) {

@@ -8,8 +8,8 @@ import (
 	"dormouse/codec/ids"
 )
 
-// doubleFor is how long [Members.Doubles] keeps listing a node with a duplicate name after that node was last
-// heard from. A running node stays listed, because it tries to join again every contestRetry.
+// doubleFor is how long a node with a duplicate name is still reported after its last attempt to join the cluster. It
+// spans several retry intervals, so the node is reported for as long as it keeps trying.
 const doubleFor = 4 * contestRetry
 
 // double is a node that the gossip protocol rejects because an existing member has the same name.
@@ -29,9 +29,8 @@ func (d double) hear(m Member, now time.Time) double {
 	return double{m, d.first, now}
 }
 
-// Doubles returns the nodes that are trying to join the cluster under the name of an existing member, sorted
-// by name. This node learns of such a node only if that node uses this node as a join address. Doubles also
-// returns any two nodes that have the same ID, whatever their names.
+// Doubles returns the nodes whose name or ID is already used by another cluster member, sorted by name. A duplicate
+// name is detected only if the new node tries to join the cluster through this node.
 func (m *Members) Doubles() (list []Member) {
 	t := m.tracker
 	t.mu.Lock()

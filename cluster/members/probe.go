@@ -13,14 +13,14 @@ import (
 // TCP ports directly, so that such a fault can be reported. A probe is a memberlist user message, which earlier
 // releases ignore.
 
-// ProbeUDP sends a test datagram to the UDP gossip port of the member to. There is no response: the receiver counts the
-// probes from each node (see ProbesFrom), and a count that stops growing reveals a blocked port.
+// ProbeUDP sends a test datagram to the given member's UDP gossip port. The receiver does not respond, but counts the
+// datagram (see ProbesFrom). A count that stops growing reveals a blocked port.
 func (m *Members) ProbeUDP(to Member) {
 	_ = m.list.SendBestEffort(nodeOf(to), binary.BigEndian.AppendUint64(nil, uint64(m.id))) // the count shows a failure
 }
 
-// ProbeTCP tests the TCP gossip port of the member to by sending it an empty message, and returns an error if that
-// fails. It blocks for a few seconds at most.
+// ProbeTCP sends an empty message to the given member's TCP gossip port, and returns an error if that fails. It blocks
+// for a few seconds at most.
 func (m *Members) ProbeTCP(to Member) error { return m.list.SendReliable(nodeOf(to), nil) }
 
 // ProbesFrom returns the number of UDP probes (see ProbeUDP) received from the given node. Counting starts with the

@@ -2,9 +2,8 @@ package ring
 
 import "slices"
 
-// BalanceLeaders returns a copy of t in which the shards' preferred leaders are balanced across the nodes, by the same
-// rules as in Replan. It moves no replica and does not change the version. Every node that holds a replica must be
-// listed in t.Nodes.
+// BalanceLeaders returns a copy of t in which the shards' preferred leaders are balanced across the nodes. The
+// placement of replicas and the version stay the same. Every node that holds a replica must be listed in t.Nodes.
 func BalanceLeaders(t Topology) Topology {
 	nodes := slices.Clone(t.Nodes)
 	for i := range nodes {
@@ -16,6 +15,7 @@ func BalanceLeaders(t Topology) Topology {
 			p.held[shard] = append(p.held[shard], p.at(id))
 		}
 	}
+	// The leaders are chosen by the same rules as in Replan.
 	t.Shards = p.holders(p.leaders())
 	return t
 }

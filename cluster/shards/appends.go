@@ -28,8 +28,8 @@ type responses struct {
 	messages []pb.Message
 }
 
-// queueAppend applies the new entries and the hard state in rd to the group's in-memory Raft log, and queues them for
-// the next synced write. A change of only the commit index causes no write.
+// queueAppend queues the new Raft log entries, term and vote in rd for the next synced disk write. It updates the
+// group's in-memory log immediately. If only the commit index has changed, nothing is written.
 func (e *Engine) queueAppend(g *group, rd *raft.Ready) {
 	before := g.log.hard
 	if !raft.IsEmptyHardState(rd.HardState) {
@@ -90,12 +90,12 @@ func (e *Engine) deliver(g *group, messages []pb.Message) error {
 	return nil
 }
 
-// startDueAppend starts writing the queued Raft log entries to disk, unless another log write is running or the entries
-// are being held back to form a larger batch. It also holds off while at least maxUnstored bytes of applied changes
-// wait to be stored. The node then acknowledges no further entries, which limits its memory use.
+// startDueAppend starts writing the queued Raft log entries to disk. It does nothing while another log write is
+// running, while a larger batch is being collected, or while the storage has too large a backlog.
 func (e *Engine) startDueAppend() {
 	a := &e.appends
 	isDue := !a.isHeld || a.isUrgent || e.writes.inPlace
+	// While too many applied changes wait to be stored, the node acknowledges no entries. This limits its memory use.
 	if a.next != nil && a.running == nil && isDue && e.unstoredBytes() < maxUnstored {
 		e.startAppend(e.o.AsyncLog)
 	}

@@ -16,8 +16,8 @@ import (
 // Third, a node in that state also delays each log sync by an eighth of the period. If the nodes' clocks agree, all
 // leaders propose at the same moment, and their entries share one sync on each node. Clock skew only causes more syncs.
 
-// intake counts the proposals for one pass of the engine, and their total size. Routine proposals, which may be delayed
-// longer to form larger batches, are counted separately from the others.
+// intake counts the proposals that are waiting to be passed to Raft, and their total size. It counts low-priority
+// (routine) proposals separately, because they may be delayed longer to form larger batches.
 type intake struct {
 	routine, others int
 	bytes           int
@@ -32,8 +32,8 @@ func (in *intake) add(p *proposal) {
 	}
 }
 
-// admission is the batching policy that currently applies to waiting proposals: all of them may be passed to Raft, only
-// urgent ones, or none. As soon as one proposal is admitted, all other waiting proposals are taken along.
+// admission says which waiting proposals may start a new batch of Raft entries: any, only urgent ones, or none. Once a
+// batch starts, it includes all waiting proposals.
 type admission byte
 
 const (
@@ -42,18 +42,17 @@ const (
 	admitNone
 )
 
-// enoughBytes is the total size at which waiting routine proposals stop waiting for the end of Options.Period, because
-// an even larger batch would save little.
+// enoughBytes is the total size at which low-priority proposals are passed to Raft without waiting for the end of the
+// batching period. A larger batch would save little.
 const enoughBytes = 48 << 10
 
-// takes reports whether the policy a allows the waiting proposals, summarized by in, to be passed to Raft now.
+// takes reports whether this batching policy allows the waiting proposals to be passed to Raft now.
 func (a admission) takes(in intake) bool {
 	return a == admitAll || a == admitUrgent && (in.others > 0 || in.bytes >= enoughBytes)
 }
 
-// graceLingers limits how much longer new proposals wait while earlier entries are still being replicated, as a
-// multiple of the normal batching delay (Options.Linger). Slow replication usually means that the nodes are busy, so
-// starting more rounds would only add to their load.
+// graceLingers limits the extra delay of new proposals while earlier Raft entries are still being replicated. It is a
+// multiple of the normal batching delay. The extra delay avoids adding load to nodes that are already slow.
 const graceLingers = 2
 
 // batcher decides how long proposals and log syncs are delayed, so that a busy node writes fewer and larger Raft
@@ -68,8 +67,8 @@ type batcher struct {
 	syncAt    time.Time // when the delayed sync is due; zero if none is waiting
 }
 
-// admission returns which waiting proposals may be passed to Raft at the time now, and when that restriction ends. The
-// time is zero if there is no restriction. inFlight says whether earlier entries are still being replicated.
+// admission returns which proposals may currently be passed to Raft, and when that restriction ends. The returned time
+// is zero if there is no restriction. The argument inFlight says whether earlier entries are still being replicated.
 func (b *batcher) admission(now time.Time, inFlight bool) (admission, time.Time) {
 	switch {
 	case now.Before(b.lingerEnd):
@@ -82,8 +81,8 @@ func (b *batcher) admission(now time.Time, inFlight bool) (admission, time.Time)
 	return admitAll, time.Time{}
 }
 
-// noteEntries updates the batching deadlines after a pass of the engine has turned the proposals summarized by in into
-// the given number of Raft entries. wasInFlight says whether earlier entries were still being replicated.
+// noteEntries records that Raft entries have just been created, and sets how long the next proposals must wait to be
+// batched. The argument wasInFlight says whether earlier entries were still being replicated.
 func (b *batcher) noteEntries(now time.Time, entries int, in intake, wasInFlight bool) {
 	linger := min(b.o.Linger, time.Duration(entries)*cmp.Or(b.o.LingerPerEntry, b.o.Linger))
 	b.lingerEnd = now.Add(linger)
@@ -101,8 +100,8 @@ func (b *batcher) holdsSync(now time.Time) bool {
 	return now.Before(b.busyEnd) && (b.syncAt.IsZero() || now.Before(b.syncAt))
 }
 
-// noteUnsynced maintains the deadline for a delayed log sync after each pass of the engine. It sets the deadline when
-// entries begin to wait for a sync, and clears it when none are waiting.
+// noteUnsynced updates the deadline for the next fsync of the Raft logs. It sets the deadline when entries begin to
+// wait for an fsync, and clears it when none are waiting.
 func (b *batcher) noteUnsynced(now time.Time, areWaiting bool) {
 	if !areWaiting {
 		b.syncAt = time.Time{}
@@ -114,13 +113,13 @@ func (b *batcher) noteUnsynced(now time.Time, areWaiting bool) {
 // untilMultiple returns the time until the wall clock shows the next multiple of d.
 func untilMultiple(now time.Time, d time.Duration) time.Duration { return d - now.Sub(now.Truncate(d)) }
 
-// IntakeDelay returns how long the caller may buffer incoming requests so that their writes still make it into the
-// engine's next batch of Raft entries. It returns 0 unless the engine is busy enough to batch proposals by
-// Options.Period. The result is at most half a period, because some of the requests may be urgent.
+// IntakeDelay returns how long the caller may buffer incoming requests without missing the next batch of Raft entries.
+// It returns 0 unless the engine is busy enough to create batches at fixed intervals (Options.Period).
 func (e *Engine) IntakeDelay(now time.Time) time.Duration {
 	if !e.isBatching.Load() {
 		return 0
 	}
 	handling := e.o.Period / 8 // for forwarding the requests, and for turning them into proposals
+	// The delay is at most half a period, because some of the requests may be urgent.
 	return untilMultiple(now.Add(handling), e.o.Period/2)
 }

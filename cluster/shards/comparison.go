@@ -12,10 +12,11 @@ import (
 	"dormouse/codec/wire"
 )
 
-// Compare starts a consistency check of a shard's replicas. It proposes a special Raft entry, and each replica that
-// applies the entry passes id and a snapshot of its state to Events.Compare. All snapshots are thus taken at the same
-// log position. done is called with nil once the entry has been proposed, or with an error such as ErrNotLeader.
-// Compare requires format level 7.
+// Compare starts a check that all replicas of a shard hold the same data. Each replica takes a snapshot at the same
+// Raft log position, and passes it with id to the callback Events.Compare.
+//
+// Compare calls done with nil once the check has been proposed to Raft. It fails if this node is not the shard's
+// leader, or if the cluster's data format level is below 7.
 func (e *Engine) Compare(shard ids.Shard, id uint64, done func(error)) {
 	err := format.Require(e.o.Level(), format.Seventh, "compare its replicas")
 	if err != nil {
@@ -37,8 +38,8 @@ func (e *Engine) Compare(shard ids.Shard, id uint64, done func(error)) {
 	})
 }
 
-// applyCompare applies a log entry that Engine.Compare has proposed. It waits until the writes of all earlier entries
-// are stored, takes a snapshot of the storage, and passes it to Events.Compare.
+// applyCompare handles a Raft log entry that requests a consistency check of the replicas. It waits until all earlier
+// entries are stored, and then passes a storage snapshot to the callback Events.Compare.
 func (g *group) applyCompare(entry *pb.Entry) error {
 	e := g.engine
 	if e.o.Events.Compare == nil {
@@ -58,9 +59,11 @@ func (g *group) applyCompare(entry *pb.Entry) error {
 	return nil
 }
 
-// DigestState hashes a shard's replicated records in the snapshot m, so that replicas can be compared. It returns a
-// hexadecimal digest for each record class that is not empty. After each portion of about scanStep bytes, it calls step
-// with the number of bytes read. step may sleep to limit the rate, or return an error to abort.
+// DigestState hashes a shard's replicated records in the snapshot m, so that replicas can be compared. It returns one
+// hexadecimal hash for each non-empty class of records.
+//
+// The callback step is called periodically with the number of bytes just read. It may sleep to limit the rate, or
+// return an error to abort.
 func DigestState(m Moment, shard ids.Shard, step func(bytes int) error) (map[wire.Class]string, error) {
 	digests := map[wire.Class]string{}
 	sum := newSummer()

@@ -11,12 +11,9 @@ import (
 	"dormouse/codec/wire"
 )
 
-// Dissolve strips the Raft log and metadata from a stored replica, leaving only the shard's data, from which a new Raft
-// group can be created. It first applies the remaining log entries, which may hold acknowledged writes after a crash.
-// No Engine may have the replica open.
-//
-// The log and metadata may be incomplete. If the log has a gap, the entries before the gap are not applied, because
-// they could undo later writes.
+// Dissolve deletes the Raft log and metadata of a stored replica, so that a new Raft group can be created from its
+// data. It first applies the remaining log entries, which may hold acknowledged writes. The log and metadata may be
+// incomplete. No Engine may have the replica open.
 func Dissolve(s Storage, shard ids.Shard) error {
 	err := resumeInstall(s, shard)
 	if err != nil {
@@ -31,6 +28,7 @@ func Dissolve(s Storage, shard ids.Shard) error {
 	err = s.Scan(shard, wire.ClassLog, logKey(applied.index+1), nil, true, func(key, value []byte) bool {
 		f := wire.NewFields(key)
 		e, err := parseEntry(f.Uint64(), value)
+		// Stop at a gap in the log. The entries before the gap could undo later writes.
 		if err != nil || len(rest) > 0 && e.Index != rest[len(rest)-1].Index-1 {
 			return false
 		}

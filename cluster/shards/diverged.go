@@ -7,9 +7,10 @@ import (
 	"dormouse/codec/wire"
 )
 
-// Divergence is the reason why a replica is known to disagree with the rest of its Raft group. A diverged replica
-// serves no requests and sends no snapshots. It may hold the only copy of some writes, so it is never deleted, and
-// stays diverged until Resync or Recover is called. The values are stored and must not change.
+// Divergence says how a replica disagrees with the rest of its Raft group. The values are stored and must not change.
+//
+// A diverged replica serves no requests and sends no snapshots until Resync or Recover repairs it. It is never deleted,
+// because it may hold the only copy of some writes.
 type Divergence byte
 
 const (
@@ -24,8 +25,8 @@ const (
 func (g *group) isDiverged() bool { return g.log.diverged != 0 }
 func (g *group) isFrozen() bool   { return g.log.diverged == ConflictingHistory }
 
-// MarkDifferent marks the shard's local replica as having different records than the other replicas (DifferentState),
-// so that it stops serving requests. It calls done once the mark is durable, or with an error.
+// MarkDifferent takes the shard's local replica out of service because its data differs from that of the other
+// replicas. It calls done with nil once this is recorded on disk, or with an error.
 func (e *Engine) MarkDifferent(shard ids.Shard, done func(error)) {
 	e.withReplica(shard, done, func(g *group) { done(e.markDiverged(g, DifferentState)) })
 }
@@ -49,8 +50,8 @@ func (e *Engine) withReplica(shard ids.Shard, fail func(error), f func(*group)) 
 	}
 }
 
-// markDiverged durably marks the replica g as diverged, and makes it stop serving. It never replaces ConflictingHistory
-// with the less severe DifferentState.
+// markDiverged records on disk that the replica g disagrees with the rest of its Raft group, and stops it from serving
+// requests. If the replica is already marked, the more severe reason is kept.
 func (e *Engine) markDiverged(g *group, why Divergence) error {
 	why = max(why, g.log.diverged)
 	b := new(wire.Batch)
@@ -74,11 +75,12 @@ func parseDivergence(b []byte) (Divergence, error) {
 	return Divergence(b[0]), nil
 }
 
-// rejectConflict handles a Raft message from a replica whose applied log conflicts with this replica's. Neither replica
-// may vote for the other. If the message shows that the group has continued without this replica, it marks this replica
-// with ConflictingHistory, unless this replica leads the group or is following another active leader.
+// rejectConflict handles a message from a replica whose Raft log conflicts with the local one. If the message shows
+// that the group has continued without the local replica, that replica is taken out of service. Otherwise the message
+// is ignored, so that neither replica votes for the other.
 func (e *Engine) rejectConflict(g *group, r *received) error {
 	hasGoneOn := r.lineage.leader != epoch{} || r.gone != mark{}
+	// A replica that leads the group, or follows another active leader, stays in service.
 	hasOtherLeader := g.leads || g.leader != 0 && g.leader != r.from && g.silent <= electionTicks
 	if !hasGoneOn || hasOtherLeader {
 		return nil
@@ -88,10 +90,11 @@ func (e *Engine) rejectConflict(g *group, r *received) error {
 	return e.markDiverged(g, ConflictingHistory)
 }
 
-// abdicate starts transferring the leadership away from a diverged replica, to the voter whose log is most up to date.
-// It does nothing if a transfer is under way or all voters lag too far. A diverged replica is allowed to win an
-// election at all because it may be the only running member with the latest entries.
+// abdicate starts handing the Raft leadership to the voter whose log is most up to date. It is used when this replica's
+// data disagrees with the group's. It does nothing if a handover is under way or all other voters lag too far.
 func (g *group) abdicate() {
+	// A diverged replica is allowed to win an election, because it may be the only running member with the latest
+	// entries.
 	if !g.leads || g.heir != 0 {
 		return
 	}

@@ -8,9 +8,9 @@ import (
 	"dormouse/codec/ids"
 )
 
-// FollowerLags returns how many committed log entries each other node has not acknowledged, summed over the
-// groups that this node leads. For a member that has not responded since this node became the leader, only the
-// entries since then are counted. It returns ErrClosed or the context's error, and must not be called from a callback.
+// FollowerLags returns, for each other node, the number of committed Raft entries that it has not yet acknowledged. The
+// numbers are summed over all shards that this node leads. It fails if the engine is closed or ctx ends, and must not
+// be called from an engine callback.
 func (e *Engine) FollowerLags(ctx context.Context) (map[ids.Node]uint64, error) {
 	result := make(chan map[ids.Node]uint64, 1)
 	if !e.inbox.call(func() { result <- e.sumFollowerLags() }) {
@@ -32,6 +32,7 @@ func (e *Engine) sumFollowerLags() map[ids.Node]uint64 {
 		}
 		committed := g.node.BasicStatus().Commit
 		g.node.WithProgress(func(id uint64, _ raft.ProgressType, p progress) {
+			// If a member has not responded since this node became the leader, only the entries since then are counted.
 			acknowledged := p.Match
 			if acknowledged == 0 { // unknown so far, and Next is the entry with which the leader probes
 				acknowledged = p.Next - 1

@@ -18,8 +18,8 @@ import (
 // at positions that an absent member has already applied, possibly even in the same term. To detect that, each leader
 // begins with an entry that starts an epoch, and replicas compare their epochs before they follow or elect each other.
 
-// epoch identifies the run of Raft log entries that one leader wrote in one term. Unlike the term alone, it stays
-// unique if reverted disks cause a term to be used twice.
+// epoch identifies one period of leadership in a Raft group. Unlike a term number, it stays unique even if disks are
+// rolled back and the same term is used twice.
 type epoch struct {
 	first uint64 // the index of the empty entry with which Raft began the term
 	term  uint64
@@ -32,8 +32,8 @@ type history []epoch
 
 const maxEpochs = 64
 
-// at returns the leadership (epoch) during which the applied log entry with the given index was written, or the zero
-// epoch if h does not reach back that far.
+// at returns the period of leadership in which the applied Raft log entry with the given index was written. It returns
+// the zero value if the history does not reach back that far.
 func (h history) at(index uint64) epoch {
 	for _, e := range slices.Backward(h) {
 		if e.first <= index {
@@ -45,8 +45,8 @@ func (h history) at(index uint64) epoch {
 
 func (h history) last() epoch { return h.at(math.MaxUint64) }
 
-// awaits reports whether the epoch e is missing from h only because the replica has not yet applied the log entry that
-// records it. That is the case if the replica's last applied entry has e's term, while h ends in an earlier term.
+// awaits reports whether the leadership period e is too new to appear in this history. That is the case if the replica
+// has applied an entry of e's Raft term, but its history still ends in an earlier term.
 func (h history) awaits(e epoch, applied mark) bool {
 	return applied.term == e.term && h.last().term < e.term
 }
@@ -73,11 +73,12 @@ func parseHistory(b []byte) (h history, err error) {
 
 func (e *Engine) tracksHistory() bool { return e.o.Run != 0 && e.o.Level() >= format.Seventh }
 
-// proposeEpoch makes a leader propose the log entry that adds its leadership (epoch) to the group's history. It does so
-// once per term. The entry contains the whole history, and is proposed again when a member begins to copy the state,
-// because the copy does not include the history.
+// proposeEpoch proposes a Raft entry that adds the current leader to the group's history of leaders. Replicas compare
+// these histories to detect conflicting logs. The entry is normally proposed once per term.
 func (g *group) proposeEpoch() {
 	isProposed := g.epochTerm == g.term
+	// The entry contains the whole history. It is proposed again when a member begins to copy a snapshot, because
+	// snapshots do not include the history.
 	if isProposed && !g.repeatsEpoch || !g.serving || g.single() || !g.engine.tracksHistory() {
 		return
 	}
@@ -109,8 +110,8 @@ func (g *group) proposeOwn(data []byte) bool {
 	return true
 }
 
-// applyEpoch replaces the replica's history of leaderships with the one in the committed entry e, and queues it for
-// storage.
+// applyEpoch replaces this replica's list of recent Raft leaders with the list in the committed entry e. It also queues
+// the new list to be stored.
 func (g *group) applyEpoch(e *pb.Entry) error {
 	h, err := parseHistory(e.Data[1:])
 	if err != nil {
@@ -145,10 +146,9 @@ func parseLineage(b []byte) (*lineage, error) {
 	return &lineage{applied, h[0], h[1:]}, nil
 }
 
-// conflictsWith reports whether the log of the replica that sent l is incompatible with the local replica's, which has
-// the history own and has applied the entries up to applied. The logs conflict if different leaders wrote the last
-// entry that both have applied. If the sender is a leader, they also conflict if its term had another leader here, or
-// if its first entry would replace an entry that is already applied here.
+// conflictsWith reports whether the remote Raft log that l describes contradicts the local log. For example, two logs
+// conflict if different leaders wrote the last entry that both replicas have applied. The arguments are the local
+// replica's history of leaders and its last applied position.
 func (l *lineage) conflictsWith(own history, applied mark) bool {
 	common := min(l.applied.index, applied.index)
 	theirs := l.history.at(common)
@@ -166,21 +166,21 @@ func (l *lineage) conflictsWith(own history, applied mark) bool {
 	return applied.term < l.leader.term && applied.index >= l.leader.first
 }
 
-// needsLineage reports whether the outgoing Raft message m must be preceded by this replica's lineage, with which the
-// receiver checks for conflicting logs. Vote requests and snapshots always need it. Appends and heartbeats need it
-// until the receiver follows this leader in the current term, and while the receiver lags.
+// needsLineage reports whether this replica must send its history of leaders ahead of the Raft message m. The receiver
+// uses the history to detect conflicting logs.
 func (g *group) needsLineage(m *pb.Message) bool {
 	switch m.Type {
 	case pb.MsgPreVote, pb.MsgVote, pb.MsgSnap:
 		return true
 	case pb.MsgApp, pb.MsgHeartbeat:
+		// It is needed until the receiver follows this leader in the current term, and while the receiver lags.
 		return g.followedIn[ids.Node(m.To)] != m.Term || slices.Contains(g.behind, ids.Node(m.To))
 	}
 	return false
 }
 
-// sendLineage appends this replica's lineage, its applied position and history of leaderships, to the outgoing frame
-// for the node to. The receiver checks it for a conflict before it processes the next message in the frame.
+// sendLineage queues a message for the given node with this replica's applied log position and history of leaders. The
+// receiver uses it to check for conflicting logs before it handles the next Raft message.
 func (g *group) sendLineage(to ids.Node) {
 	e := g.engine
 	if !e.tracksHistory() {
@@ -194,9 +194,10 @@ func (g *group) sendLineage(to ids.Node) {
 	e.frames[to] = append(frameHead(e.frames[to], kindLineage, g.shard, len(body)), body...)
 }
 
-// forgetHistory adds to b the deletion of the replica's stored history of leaderships and of its divergence mark. It is
-// the on-disk counterpart of entryLog.restore, and is used when a snapshot is installed or the group is recovered.
+// forgetHistory adds deletions to b for two stored records: the replica's list of past Raft leaders, and the flag that
+// marks it as inconsistent with its group. Both become obsolete when a snapshot is installed or the group is recovered.
 func forgetHistory(b *wire.Batch) {
+	// entryLog.restore makes the same change in memory.
 	b.Delete(wire.ClassRaft, keyHistory)
 	b.Delete(wire.ClassRaft, keyDiverged)
 }

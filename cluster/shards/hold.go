@@ -21,15 +21,15 @@ import (
 // Retention is limited by size, not by time. It never affects correctness: a member whose entries are gone copies
 // the state instead.
 
-// hold makes a Raft leader retain the log entries after index for a member that is expected to need them. It applies
-// until the member acknowledges a later entry.
+// hold is a position after which a Raft leader retains its log, because a member is expected to need those entries. It
+// applies until that member acknowledges a later entry.
 type hold struct {
 	index   uint64
 	copying bool // the member is copying the state as of that entry
 }
 
-// holdFor makes the leader retain the log entries after the current applied index for the member n, which is about to
-// copy a snapshot and will need these entries to catch up. It does nothing on a follower.
+// holdFor makes the Raft leader retain all log entries after the last applied one for node n. That node is about to
+// copy a snapshot, and will need the entries to catch up afterwards. On a follower, holdFor does nothing.
 func (g *group) holdFor(n ids.Node) {
 	if g.leads {
 		g.holds[n] = hold{index: g.log.applied.index, copying: true}
@@ -53,9 +53,8 @@ func (g *group) noteCopyProgress(n ids.Node) {
 	}
 }
 
-// updateNeeded sets g.needed to the log position of the slowest member, so that all later entries are retained. It
-// ignores members whose next entry is no longer on disk, because they need a snapshot anyway. It must be called on the
-// leader.
+// updateNeeded sets g.needed to the Raft log position of the slowest member, so that all later entries are retained. It
+// must be called on the leader.
 func (g *group) updateNeeded() {
 	g.needed = g.log.last()
 	if g.single() {
@@ -65,36 +64,37 @@ func (g *group) updateNeeded() {
 		if p.Match >= g.log.head.index && p.State == stateReplicate {
 			delete(g.holds, ids.Node(id)) // the member has caught up
 		}
+		// Ignore a member whose next entry is no longer on disk, because it needs a snapshot anyway.
 		if has := max(p.Match, g.holds[ids.Node(id)].index); has >= g.log.erased.index {
 			g.needed = min(g.needed, has)
 		}
 	})
 }
 
-// carriesNeeded reports whether m is an append or a heartbeat, the messages with which a leader tells its followers how
-// many committed entries to retain for lagging members. The number is carried in the field RejectHint, which Raft does
-// not use in these messages. That field is always encoded, so it costs no extra bytes while no member lags.
+// carriesNeeded reports whether m is a Raft append or heartbeat. A leader uses these messages to tell its followers how
+// many log entries to retain for lagging members.
 func carriesNeeded(m *pb.Message) bool { return m.Type == pb.MsgApp || m.Type == pb.MsgHeartbeat }
 
-// announceNeeded stores in an outgoing append or heartbeat how many committed entries a lagging member still needs, so
-// that the followers retain them too. It does nothing for other messages, or below format level 6.
+// announceNeeded adds to an outgoing Raft append or heartbeat the number of committed entries that lagging members
+// still need. The receiving follower then retains those entries too. Other messages are left unchanged.
 func (g *group) announceNeeded(m *pb.Message) {
 	if carriesNeeded(m) && g.needed < m.Commit && g.engine.o.Level() >= format.Sixth {
+		// From format level 6 on, the number travels in RejectHint, which Raft does not use in these messages. That field
+		// is always encoded, so it costs no extra bytes while no member lags.
 		m.RejectHint = m.Commit - g.needed
 	}
 }
 
-// learnNeeded updates g.needed, the index after which this follower must retain its log for lagging members, from an
-// append or heartbeat of the leader. It ignores messages from earlier terms.
+// learnNeeded records how much of its Raft log this follower must retain for lagging members. It reads the amount from
+// the leader's append or heartbeat m. Messages from earlier terms are ignored.
 func (g *group) learnNeeded(m *pb.Message) {
 	if carriesNeeded(m) && m.Term >= g.log.hard.Term {
 		g.needed = m.Commit - min(m.RejectHint, m.Commit)
 	}
 }
 
-// limitRetainedLogs limits the disk space of the Raft log entries that are retained for lagging members. It discards a
-// group's retained entries if they exceed the group's retentionLimit, which is lower while the total exceeds
-// Options.SpareBytes. The largest logs are checked first. It runs once per tick.
+// limitRetainedLogs discards Raft log entries that are kept for lagging members if they take too much disk space. The
+// affected members must then catch up from a snapshot. It runs once per tick.
 func (e *Engine) limitRetainedLogs() {
 	var retaining []*group
 	var total int64
@@ -107,6 +107,7 @@ func (e *Engine) limitRetainedLogs() {
 	}
 	slices.SortStableFunc(retaining, func(a, b *group) int { return cmp.Compare(b.log.stored, a.log.stored) })
 	for _, g := range retaining {
+		// The largest logs are checked first. The limit is lower while the total exceeds the spare disk space.
 		limit := g.retentionLimit(total > e.o.SpareBytes())
 		if g.log.stored <= limit {
 			continue
@@ -122,16 +123,17 @@ func (e *Engine) limitRetainedLogs() {
 	e.retained.Store(total)
 }
 
-// retentionLimit returns how many bytes of Raft log this replica may retain for lagging members, which is normally
-// Options.HoldBytes. When disk space is short, a follower retains nothing, and a leader retains Options.LogBytes to
-// cover brief outages. During a snapshot transfer the normal limit applies until the disk is full, because the transfer
-// may be the only way to move data off this node.
+// retentionLimit returns how many bytes of Raft log this replica may retain for lagging members. The normal limit is
+// Options.HoldBytes. When disk space is short, a leader keeps only enough for brief outages, and a follower keeps
+// nothing.
 func (g *group) retentionLimit(shortOfSpace bool) int {
 	o := &g.engine.o
 	copying := false
 	for _, h := range g.holds {
 		copying = copying || h.copying
 	}
+	// During a snapshot transfer the normal limit applies until the disk is full, because the transfer may be the only
+	// way to move data off this node.
 	switch {
 	case (copying || !shortOfSpace) && o.Storage.Refuses(g.shard, someWrite) == nil:
 		return o.HoldBytes
@@ -157,8 +159,7 @@ type segment struct {
 
 const segmentBytes = 1 << 20
 
-// retain records that the log entry e is evicted from memory but stays on disk. It adds the entry's size to the last
-// segment, or to a new one if that segment is full.
+// retain records the position and size of a Raft log entry that is evicted from memory but stays on disk.
 func (l *entryLog) retain(e *pb.Entry) {
 	if n := len(l.segments); n == 0 || l.segments[n-1].bytes >= segmentBytes {
 		l.segments = append(l.segments, segment{})
@@ -169,8 +170,8 @@ func (l *entryLog) retain(e *pb.Entry) {
 	l.stored += size(e)
 }
 
-// erasableUpTo returns the highest position at or before index up to which the Raft log on disk can be deleted. Entries
-// that are no longer in memory are deleted only in whole segments, so for these it rounds down to the end of a segment.
+// erasableUpTo rounds the given Raft log index down to a position up to which the log on disk can be deleted. Rounding
+// is needed because entries that have been evicted from memory are deleted only in whole segments.
 func (l *entryLog) erasableUpTo(index uint64) mark {
 	if index > l.head.index {
 		return mark{index, l.entries[index-l.head.index-1].Term}

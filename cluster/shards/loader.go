@@ -24,7 +24,8 @@ func (e *Engine) newLoader(shard ids.Shard) Loader {
 
 const loadedBatchBytes = 64 << 10
 
-// batchLoader writes the records with Storage.Commit. The engine uses it if Options.NewLoader is nil.
+// batchLoader is the default Loader. It collects the records of a new replica in batches, and commits each batch to the
+// storage without syncing.
 type batchLoader struct {
 	storage Storage
 	shard   ids.Shard

@@ -8,9 +8,8 @@ import (
 	"dormouse/codec/ids"
 )
 
-// maxIncoming is the maximum number of shard snapshots that a node fetches or installs at the same time. More transfers
-// would not be faster, because they share one rate limit, but each sender would have to keep its snapshot and log for
-// longer. The system group is exempt from the limit, because a node cannot work without it.
+// maxIncoming is the maximum number of shard snapshots that a node fetches or installs at the same time. More would
+// only tie up the senders' snapshots and logs for longer, because all transfers share one rate limit.
 const maxIncoming = 2
 
 // stateOffer is a leader's offer of a shard snapshot (a Raft MsgSnap), which is queued until this node has the capacity
@@ -20,22 +19,22 @@ type stateOffer struct {
 	msg   pb.Message
 }
 
-// queueOffer queues a leader's offer of a snapshot for the group g, replacing any earlier offer for that group. If this
-// node is a voter in the group, a new offer goes to the front of the queue, because the group's majority may depend on
-// this replica.
+// queueOffer queues a Raft leader's offer of a snapshot until this node can fetch it. It replaces any earlier offer for
+// the same group.
 func (e *Engine) queueOffer(g *group, msg pb.Message) {
 	switch i := slices.IndexFunc(e.offers, func(o stateOffer) bool { return o.group == g }); {
 	case i >= 0:
 		e.offers[i].msg = msg
 	case slices.Contains(g.log.conf.Voters, uint64(e.o.Self)):
+		// A voter goes to the front of the queue, because the group's majority may depend on it.
 		e.offers = slices.Insert(e.offers, 0, stateOffer{g, msg})
 	default:
 		e.offers = append(e.offers, stateOffer{g, msg})
 	}
 }
 
-// acceptOffers starts fetching the snapshots that leaders have offered, until maxIncoming transfers are running. It
-// discards offers that are outdated or that the replica cannot use, and leaves the others queued.
+// acceptOffers starts fetching the snapshots that Raft leaders have offered to this node. Offers beyond the limit on
+// concurrent transfers stay queued. Outdated or unusable offers are discarded.
 func (e *Engine) acceptOffers() error {
 	if len(e.offers) == 0 {
 		return nil
@@ -51,6 +50,7 @@ func (e *Engine) acceptOffers() error {
 		switch g := o.group; {
 		case e.groups[g.shard] != g, g.fetching, g.away, g.isDiverged(), o.msg.Term < g.log.hard.Term, o.msg.Snapshot.Metadata.Index <= g.log.applied.index:
 		case running >= maxIncoming && g.shard != ids.System:
+			// The system group never waits, because a node cannot work without it.
 			waiting = append(waiting, o)
 		default:
 			if err := e.catchUp(g); err != nil { // a transfer compares the stored state

@@ -9,32 +9,34 @@ import (
 	"dormouse/internal/util/timing"
 )
 
-// All transfers of a node share two budgets, each of which grows at the transfer rate. Engine.network pays for
-// the bytes that are sent and received. Engine.local pays for comparing and installing, which may be faster by
-// the following factors.
+// These factors say how much faster than the network rate limit a snapshot transfer may compare and install data
+// locally. All transfers of a node share one token bucket for this work (Engine.local), and another for the bytes sent
+// and received (Engine.network).
 const (
 	compareFaster = 4
 	installFaster = 2
 )
 
 const (
-	// maxCredit is the time for which an unused budget accumulates. It lets the work on a part, and the wait at
-	// the other node, count towards the pause after the part.
+	// maxCredit is the longest time for which an idle token bucket accumulates tokens. This lets the time spent
+	// processing or waiting for a snapshot chunk count towards the pause after that chunk.
 	maxCredit = 250 * time.Millisecond
-	// partsPerSecond sets the size of a state's parts, so that the work on one occupies a processor only briefly.
+	// partsPerSecond is the number of chunks into which one second's worth of snapshot data is split. Small chunks keep
+	// each burst of CPU work short.
 	partsPerSecond = 64
-	// maxPause is the time after which a waiting transfer notices a new rate.
+	// maxPause is the longest time that a throttled transfer sleeps before it checks for a changed rate limit.
 	maxPause = time.Second
 )
 
-// budget is a token bucket that serves its users in the order of their arrival.
+// budget is a token bucket that limits the byte rate of snapshot transfers. It serves callers in order of arrival.
 type budget struct {
 	mu            sync.Mutex
 	spent, earned float64 // bytes since the start
 	updated       time.Time
 }
 
-// spend takes n bytes from the budget, and returns the amount that must be earned before the caller continues.
+// spend reserves n bytes from the token bucket without blocking. It returns the total reserved so far, which the caller
+// passes to timeUntil to learn how long to wait. The rate is in bytes per second.
 func (b *budget) spend(n int, rate float64) (due float64) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -43,7 +45,8 @@ func (b *budget) spend(n int, rate float64) (due float64) {
 	return b.spent
 }
 
-// timeUntil returns how long it takes until the given amount has been earned.
+// timeUntil returns how long the token bucket needs to refill enough to cover a reservation, or 0 if it already has.
+// The argument due is the value that spend returned, and the rate is in bytes per second.
 func (b *budget) timeUntil(due, rate float64) time.Duration {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -57,7 +60,8 @@ func (b *budget) earn(rate float64) {
 	b.updated = now
 }
 
-// SetTransferRate replaces Options.FetchBytes, also for the transfers that are running.
+// SetTransferRate sets the combined rate limit for this node's snapshot transfers, including those already running.
+// Zero selects the default, and a negative value removes the limit. The initial limit is Options.FetchBytes.
 func (e *Engine) SetTransferRate(bytesPerSecond int64) {
 	if bytesPerSecond == 0 {
 		bytesPerSecond = defaultTransferRate
@@ -65,12 +69,12 @@ func (e *Engine) SetTransferRate(bytesPerSecond int64) {
 	e.rate.Store(bytesPerSecond)
 }
 
-// TransferRate returns the limit on the sum of this node's transfers, in bytes per second. It is negative if there
-// is no limit.
+// TransferRate returns the combined rate limit for this node's snapshot transfers, in bytes per second. It is negative
+// if there is no limit.
 func (e *Engine) TransferRate() int64 { return e.rate.Load() }
 
-// pace charges n bytes to a budget, and waits until they are paid for or the engine ends. It calls
-// keepAlive, unless that is nil, after each pause.
+// pace blocks until the rate limiter b allows n more bytes, or until the engine stops. While it waits, it periodically
+// calls keepAlive, which may be nil.
 func (e *Engine) pace(b *budget, n int, keepAlive func()) {
 	rate := e.rate.Load()
 	if rate < 0 || n == 0 {
@@ -87,7 +91,8 @@ func (e *Engine) pace(b *budget, n int, keepAlive func()) {
 	}
 }
 
-// partBytes returns the size of the parts in which this node sends a state.
+// partBytes returns the size of the chunks in which this node sends a snapshot. A low rate limit makes the chunks
+// smaller than the configured size.
 func (e *Engine) partBytes() int {
 	if rate := e.rate.Load(); rate > 0 {
 		return int(min(int64(e.o.PartBytes), rate/partsPerSecond+1))
@@ -95,15 +100,16 @@ func (e *Engine) partBytes() int {
 	return e.o.PartBytes
 }
 
-// takeTurn runs the work on a part when no other transfer of this node is working. Goroutines have no priorities, so
-// several transfers could otherwise occupy all processors of a small node, and delay each step of a device's request.
+// takeTurn calls work while holding a lock that all snapshot transfers of this node share. This keeps concurrent
+// transfers from occupying every CPU and delaying the requests of devices.
 func (e *Engine) takeTurn(work func()) {
 	e.working <- struct{}{}
 	defer func() { <-e.working }()
 	work()
 }
 
-// pacedScanner reports the bytes that it reads to a function that may pause.
+// pacedScanner wraps a scanner to limit its read rate. It periodically passes the number of bytes read to a callback,
+// which may sleep.
 type pacedScanner struct {
 	scanner
 	pause func(bytes int)
@@ -129,10 +135,12 @@ func (s pacedScanner) Scan(shard ids.Shard, class wire.Class, from, to []byte, r
 	return err
 }
 
-// admissionPause is the interval at which a transfer asks a congested storage again.
+// admissionPause is how long a snapshot transfer waits before it checks again whether an overloaded storage accepts
+// writes.
 const admissionPause = 10 * time.Millisecond
 
-// awaitStorage waits until the storage can take another part, or the engine ends. It calls keepAlive as pace does.
+// awaitStorage blocks until the storage accepts bulk writes, or until the engine stops. While it waits, it periodically
+// calls keepAlive, which may be nil.
 func (e *Engine) awaitStorage(keepAlive func()) {
 	for e.o.AdmitsBulk != nil && !e.o.AdmitsBulk() && timing.Sleep(e.ctx, admissionPause) {
 		if keepAlive != nil {

@@ -30,7 +30,8 @@ const (
 	askSize    = 4 // the estimated size of the state; from format level 6 on
 )
 
-// question is a request for one part of a shard's state during a state transfer.
+// question is a request that a node sends while it copies a shard's snapshot from another node. For example, it asks
+// for the hashes or the records of some key ranges.
 type question struct {
 	version byte
 	shard   ids.Shard
@@ -93,24 +94,26 @@ func appendText(dst, text []byte) []byte {
 	return append(binary.AppendUvarint(dst, uint64(len(text))), text...)
 }
 
-// appendRanges appends the body of the response to askRanges. The body starts with the position at
-// which to continue, as a length-prefixed class(1) and key, which is empty after the last range. Each
-// range follows as class(1) to(text) digest(16). A range starts where the previous range ends, or at
-// the beginning of its class.
+// appendRanges encodes a list of key ranges and their hashes for a snapshot transfer, and appends it to dst. The
+// argument next is the position at which the receiver should continue, or zero after the last range.
 func appendRanges(dst []byte, list []digested, next place) []byte {
+	// The body starts with the position at which to continue, as a length-prefixed class(1) and key. It is empty after
+	// the last range.
 	var on []byte
 	if next.class != 0 {
 		on = append([]byte{byte(next.class)}, next.key...)
 	}
 	dst = appendText(dst, on)
+	// Each range is class(1) to(text) digest(16). It starts where the previous one ends, or at the start of its class.
 	for i := range list {
 		dst = append(appendText(append(dst, byte(list[i].class)), list[i].to), list[i].sum[:]...)
 	}
 	return dst
 }
 
-// parseRanges decodes a response that appendRanges has encoded, where from is the position that was requested. It
-// returns ErrFrame if the ranges are malformed or include a class that is not replicated.
+// parseRanges decodes the key ranges and hashes in a snapshot transfer response, and the position at which to continue.
+// The first range starts at the given position. It returns ErrFrame if the ranges are malformed or cover records that
+// are not replicated.
 func parseRanges(b []byte, from place) (list []digested, next place, err error) {
 	f := wire.NewFields(b)
 	if on := f.Bytes(); len(on) > 0 {
@@ -146,19 +149,20 @@ func isReplicatedClass(c wire.Class) bool {
 	return c != 0
 }
 
-// appendRecords appends the body of the response to askRecords: the number of spans that remain to be
-// sent (varint), the key at which the first of them continues (text), and a batch of writes.
+// appendRecords encodes the records in b for a snapshot transfer response, and appends them to dst. The argument left
+// lists the requested key ranges that did not fit, so that the receiver can ask for them again.
 func appendRecords(dst []byte, left []span, b *wire.Batch) []byte {
 	var from []byte
 	if len(left) > 0 {
 		from = left[0].from
 	}
+	// The body is the number of remaining spans (varint), the key at which the first continues (text), and the batch.
 	dst = appendText(binary.AppendUvarint(dst, uint64(len(left))), from)
 	return append(dst, b.Bytes()...)
 }
 
-// parseRecords decodes the response to askRecords. It returns the requested spans that are still
-// outstanding, and the encoded batch of records that the response carries.
+// parseRecords decodes a snapshot transfer response that carries records. It returns the requested key ranges that have
+// yet to be fetched, and the received records as an encoded batch.
 func parseRecords(body []byte, asked []span) (left []span, part []byte, err error) {
 	f := wire.NewFields(body)
 	n := f.Uvarint()

@@ -29,12 +29,11 @@ type span struct {
 	from, to []byte
 }
 
-// digest identifies the contents of a span. It is the first half of a SHA-256 hash over the
-// length-prefixed key and value of each record. A simple checksum would be too weak, because devices
-// control the contents of records.
+// digest is a SHA-256 hash of the records in a key range, truncated to 16 bytes. A simple checksum would be too weak,
+// because devices control the contents of records.
 type digest [16]byte
 
-// digested is a span together with the digest of its records.
+// digested is a key range together with the hash of its records.
 type digested struct {
 	span
 	sum digest
@@ -45,7 +44,8 @@ type scanner interface {
 	Scan(shard ids.Shard, class wire.Class, from, to []byte, reverse bool, f func(key, value []byte) bool) error
 }
 
-// spanHasher computes the digests of consecutive spans, reusing one hash and one buffer.
+// spanHasher hashes the records of one key range after another, reusing its buffer. The hash covers the length-prefixed
+// key and value of each record.
 type spanHasher struct {
 	hash hash.Hash
 	buf  []byte
@@ -71,13 +71,12 @@ func (s *spanHasher) sum() (d digest) {
 	return d
 }
 
-// maxRanges is the maximum number of ranges that one call of divide returns.
+// maxRanges limits the number of key ranges whose hashes are sent in one response of a snapshot transfer.
 const maxRanges = 4096
 
-// divide splits a shard's state into key ranges and computes a digest of each, so that another node can find
-// the ranges in which its copy differs. The argument grain is the approximate size of a range in bytes. One
-// call starts at the given position, and reads about as many bytes as the argument most. The result next is
-// the position at which to continue; its class is 0 at the end of the state.
+// divide splits a shard's records into key ranges and hashes each, so that another node can find where its copy
+// differs. The argument grain is the approximate size of a range, and the argument most limits the bytes read in one
+// call. It also returns the position at which to continue, which is zero at the end of the shard.
 func divide(m scanner, shard ids.Shard, from place, grain, most int) (list []digested, next place, err error) {
 	first := slices.Index(wire.StateClasses, from.class)
 	if first < 0 {
@@ -111,15 +110,15 @@ func divide(m scanner, shard ids.Shard, from place, grain, most int) (list []dig
 	return list, place{}, nil
 }
 
-// comparison is the result of comparing another node's ranges with the local state. Adjacent ranges
-// with the same result are merged into one span.
+// comparison lists the key ranges in which the local copy of a shard equals another node's copy, and those in which it
+// differs. Adjacent ranges with the same result are merged.
 type comparison struct {
 	same, other []span
 	kept        int // local bytes in the equal ranges
 }
 
-// compare computes the local digest of each range in list, and sorts the ranges into those that equal
-// the other node's and those that differ.
+// compare checks another node's hashes of key ranges against the local records. It returns which ranges are equal and
+// which differ.
 func compare(s scanner, shard ids.Shard, list []digested) (c comparison, err error) {
 	sum := newSummer()
 	end := func(d *digested) {
@@ -156,9 +155,8 @@ func compare(s scanner, shard ids.Shard, list []digested) (c comparison, err err
 	return c, nil
 }
 
-// compareReadable sorts the key ranges in list into those whose local digest matches and those that differ, like
-// compare. A range that cannot be read locally counts as different, so that damaged data is fetched again. After a read
-// error, it bisects the list to find the affected ranges.
+// compareReadable checks another node's hashes of key ranges against the local records, and returns which ranges are
+// equal and which differ. An unreadable range counts as different, so that damaged data is fetched again.
 func compareReadable(s scanner, shard ids.Shard, list []digested) comparison {
 	c, err := compare(s, shard, list)
 	switch {
@@ -167,6 +165,7 @@ func compareReadable(s scanner, shard ids.Shard, list []digested) comparison {
 	case len(list) == 1:
 		return comparison{other: []span{list[0].span}}
 	}
+	// Bisect the list to find the ranges that cannot be read.
 	c = compareReadable(s, shard, list[:len(list)/2])
 	rest := compareReadable(s, shard, list[len(list)/2:])
 	for _, same := range rest.same {
@@ -188,8 +187,8 @@ func join(list []span, s span) []span {
 	return append(list, s)
 }
 
-// collect adds the records of the given key ranges to the batch b, until b reaches the size limit most, in
-// bytes. It returns the ranges that did not fit, which the receiving node must request again.
+// collect copies the records of the given key ranges into b, until b reaches the given size in bytes. It returns the
+// ranges that remain to be copied.
 func collect(s scanner, shard ids.Shard, list []span, b *wire.Batch, most int) (left []span, err error) {
 	for len(list) > 0 {
 		one := list[0]

@@ -9,12 +9,11 @@ import (
 	"dormouse/codec/ids"
 )
 
-// These constants limit how fast a leader sends log entries from disk to members that are catching up. By itself, Raft
-// would send a returning member 8 MiB of every group's log at once. That would block the engines on both nodes for
-// seconds, and crowd out heartbeats. All groups of a node therefore share one small flow-control window.
+// These constants limit how much Raft log a node sends from disk to lagging members before it awaits acknowledgements.
+// Without them, Raft would send 8 MiB per group at once, which would block both nodes for seconds and delay heartbeats.
 //
-// The rate limit for snapshots does not apply here, because a member must be able to catch up faster than the devices
-// write, and a majority may depend on it.
+// The rate limit for snapshots does not apply here. A member must catch up faster than the devices write, and a
+// majority may depend on it.
 const (
 	replayWindowBytes  = 512 << 10
 	replayMessageBytes = 128 << 10
@@ -40,8 +39,8 @@ func (w *replayWindow) isFull() bool {
 	return bytes >= replayWindowBytes
 }
 
-// acknowledge removes from the window the append message that m acknowledges, so that more entries can be sent. It does
-// nothing if m is not the response to such a message.
+// acknowledge frees the space in the flow-control window that is taken by the Raft append that m acknowledges. It
+// ignores all other messages.
 func (w *replayWindow) acknowledge(shard ids.Shard, m *pb.Message) {
 	if m.Type == pb.MsgAppResp {
 		w.messages = slices.DeleteFunc(w.messages, func(r replayed) bool { return r.shard == shard && r.last == m.Index })
@@ -52,24 +51,23 @@ func (w *replayWindow) expire(now int64) {
 	w.messages = slices.DeleteFunc(w.messages, func(r replayed) bool { return now-r.tick > replayTicks })
 }
 
-// windowedLog is the raft.Storage of a group. It wraps the group's entryLog, and throttles reads of old entries from
-// disk with the engine's replayWindow.
+// windowedLog implements raft.Storage for one Raft group. It throttles reads of old log entries from disk, so that a
+// member that is catching up cannot overload the node.
 type windowedLog struct {
 	*entryLog
 	engine *Engine
 }
 
-// Entries returns the log entries in [from, to), up to maxSize bytes. It implements raft.Storage.
-//
-// If the entries are only on disk and the replayWindow is full, it returns none. That is safe because such entries have
-// all been applied, so Raft reads them only to send them to a lagging member. Raft treats the empty result as
-// backpressure, and tries again after the member's next response.
+// Entries returns the log entries in [from, to), up to maxSize bytes. It implements raft.Storage. As backpressure, it
+// returns no entries if they must be read from disk while too many such entries are still unacknowledged.
 func (l windowedLog) Entries(from, to, maxSize uint64) ([]pb.Entry, error) {
 	if from <= l.cut.index || from > l.head.index {
 		return l.entryLog.Entries(from, to, maxSize)
 	}
 	w := &l.engine.replay
 	if w.isFull() {
+		// This is safe because the entries have all been applied, so Raft reads them only to send them to a lagging member.
+		// Raft tries again after the member's next response.
 		return nil, nil
 	}
 	list, err := l.entryLog.Entries(from, to, min(maxSize, replayMessageBytes))

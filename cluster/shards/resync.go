@@ -11,15 +11,15 @@ import (
 	"dormouse/codec/ids"
 )
 
-// Resync repairs the shard's local replica by copying, from the node from, all records that differ or cannot be read
-// locally. It also clears the replica's Divergence. During the copy, the replica applies no log entries, but keeps
-// voting and storing them, so that the group keeps its majority.
+// Resync repairs the shard's local replica by copying all differing or unreadable records from the given node. On
+// success, the replica no longer counts as diverged.
 //
-// written is called outside the engine's goroutine once the new records are durable, and before any of them is read.
-// done is called with nil on success, and otherwise with ErrNoReplica, ErrMove if the replica is busy, or the error of
-// the transfer.
+// The callback written runs outside the engine's goroutine, once the new records are durable and before any is read.
+// The callback done receives the result: nil, ErrNoReplica, ErrMove if the replica is busy, or the transfer's error.
 func (e *Engine) Resync(shard ids.Shard, from ids.Node, written func() error, done func(error)) {
 	e.withReplica(shard, done, func(g *group) {
+		// During the copy, the replica applies no log entries. It keeps voting and storing them, so that the group keeps
+		// its majority.
 		g.fetching = true
 		e.resyncs = append(e.resyncs, resync{g, g.log.diverged, from, written, done})
 	})
@@ -33,12 +33,13 @@ type resync struct {
 	done     func(error)
 }
 
-// startResyncs starts the transfers that Resync has requested. Each replica must first apply the log entries that were
-// committed when its request was first examined; until then, the request stays queued.
+// startResyncs starts fetching snapshots for the replicas that are queued for repair. A replica stays queued until it
+// has applied its backlog of committed Raft entries.
 func (e *Engine) startResyncs() error {
 	var waiting []resync
 	for _, r := range e.resyncs {
 		g := r.group
+		// The backlog ends at the commit index as of the first time that the request is examined.
 		g.appliesUpTo = cmp.Or(g.appliesUpTo, g.node.BasicStatus().Commit)
 		if g.log.applied.index < g.appliesUpTo { // the remaining entries are not synced yet
 			waiting = append(waiting, r)
@@ -59,10 +60,9 @@ func (e *Engine) startResyncs() error {
 	return nil
 }
 
-// installResync completes a Resync by installing the fetched snapshot a, and reports the outcome to r.done. It fails if
-// the fetch has returned err, or if the replica has changed since the fetch began at the applied index base. Raft would
-// reject a snapshot that is no newer than its log, so the snapshot is installed directly, and the replica is then
-// reopened as after a restart.
+// installResync finishes the repair of a replica by installing a fetched snapshot, and reports the result to r.done.
+// The repair fails if err is not nil, or if the replica has changed during the fetch. The argument base is the
+// replica's applied log index from when the fetch began.
 func (e *Engine) installResync(r resync, base uint64, a arrival, err error) {
 	g := r.group
 	g.fetching = false
@@ -75,6 +75,8 @@ func (e *Engine) installResync(r resync, base uint64, a arrival, err error) {
 		r.done(err)
 		return
 	}
+	// Raft would reject a snapshot that is no newer than its log. The snapshot is therefore installed directly, and the
+	// replica is then reopened as after a restart.
 	rd := raft.Ready{HardState: g.log.hard}
 	rd.Snapshot.Metadata = pb.SnapshotMetadata{ConfState: a.conf, Index: a.as.index, Term: a.as.term}
 	if rd.Term < a.as.term {
@@ -93,9 +95,8 @@ func (e *Engine) installResync(r resync, base uint64, a arrival, err error) {
 	})
 }
 
-// resumeForMembership lets a replica that is paused for a Resync resume applying log entries if one of the unapplied
-// entries changes the group's membership. This makes the Resync fail, but the replica would otherwise take part in
-// elections with an outdated list of voters.
+// resumeForMembership unpauses a replica that is being repaired if one of the given Raft entries changes the group's
+// membership. The repair then fails, but the replica avoids taking part in elections with an outdated list of voters.
 func (g *group) resumeForMembership(unapplied []pb.Entry) {
 	if g.appliesUpTo != 0 && slices.ContainsFunc(unapplied, isMembershipChange) {
 		g.appliesUpTo = 0

@@ -9,9 +9,9 @@ import (
 	"dormouse/codec/ids"
 )
 
-// route dispatches the messages of a raft.Ready, whose writes must already have been queued. Vote requests and messages
-// that depend on the log write are held until that write is synced, and the others are passed on at once. If
-// hidesCommit is true, it drops empty appends, which would only announce the new commit index.
+// route dispatches the messages of a raft.Ready, whose writes must already be queued. Messages that depend on those
+// writes, such as vote requests, wait until the log is synced. If hidesCommit is true, messages that only announce a
+// new commit index are dropped.
 func (e *Engine) route(g *group, messages []pb.Message, hidesCommit bool) (err error) {
 	for i := range messages {
 		switch m := &messages[i]; {
@@ -32,7 +32,7 @@ func (e *Engine) route(g *group, messages []pb.Message, hidesCommit bool) (err e
 	return nil
 }
 
-// send appends a message to the frame for its receiver, and sends the frame if it is full.
+// send adds a Raft message to the outgoing buffer for its destination node, and flushes the buffer if it is full.
 func (e *Engine) send(g *group, m *pb.Message) error {
 	to := ids.Node(m.To)
 	if m.Type == pb.MsgSnap {
@@ -54,15 +54,16 @@ func (e *Engine) send(g *group, m *pb.Message) error {
 	return nil
 }
 
-// mayHideCommit reports whether the commit index has advanced past before, and the leader can skip the message that
-// would only announce this. Nobody reads a follower's copy of a device shard, so the follower can learn the index from
-// the next entry or heartbeat. It returns false for commits that must be announced at once: those of the system group,
-// a new leader's first entry, and membership changes.
+// mayHideCommit reports whether the Raft leader can skip the message that announces a new commit index. Followers then
+// learn the index from the next entry or heartbeat. The argument is the previous commit index; if the index has not
+// advanced, the result is false.
 func (g *group) mayHideCommit(before uint64) bool {
 	l := g.log
+	// Nobody reads a follower's copy of a device shard, but commits of the system group must be announced at once.
 	if g.shard == ids.System || l.hard.Commit <= before || before < l.head.index {
 		return false
 	}
+	// Membership changes and a new leader's first entry must also be announced at once.
 	isUrgent := func(e pb.Entry) bool { return isMembershipChange(e) || len(e.Data) == 0 }
 	return !slices.ContainsFunc(l.entries[before-l.head.index:l.hard.Commit-l.head.index], isUrgent)
 }

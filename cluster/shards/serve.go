@@ -13,7 +13,7 @@ import (
 	"dormouse/codec/wire"
 )
 
-// fetches holds the sessions in which other nodes are copying shard states from this node.
+// fetches tracks the snapshot transfers that this node is sending to other nodes, by session ID.
 type fetches struct {
 	mu   sync.Mutex // guards the map; each session has its own lock for its fields
 	open map[uint64]*session
@@ -48,8 +48,8 @@ const fetchIdle = 300
 
 var errSession = errors.New("shards: the snapshot transfer is unknown or has timed out")
 
-// Serve handles a state transfer request that another node sent through its Options.Fetch, and returns
-// the response. It blocks only on the storage, on the engine's goroutine and to keep to the transfer rate.
+// Serve returns the response to a request from a node that is copying a shard's snapshot. It is the server side of
+// Options.Fetch. It may wait for the storage, the engine's goroutine and the transfer rate limit.
 func (e *Engine) Serve(ctx context.Context, from ids.Node, request []byte) ([]byte, error) {
 	type answer struct {
 		read func() ([]byte, error)
@@ -72,12 +72,12 @@ func (e *Engine) Serve(ctx context.Context, from ids.Node, request []byte) ([]by
 	}
 }
 
-// ServeLater is the non-blocking form of [Engine.Serve], for callers that drive the engine themselves (see
-// [Engine.Turn]). It calls the callback ready with a function, read, that produces the response. The caller
-// must call that function once, and not on the engine's goroutine, because it can be slow.
+// ServeLater handles a snapshot transfer request without blocking, for callers that run the engine's loop themselves.
+// The callback receives either an error or a function that builds the response. That function can be slow, and must be
+// called exactly once, outside the engine's goroutine.
 //
-// For the first request of a state transfer, the callback runs later on the engine's goroutine, or never if
-// the engine stops first. For other requests, it runs before ServeLater returns.
+// For a transfer's first request, the callback runs later on the engine's goroutine, or never if the engine stops
+// first. Otherwise it runs before ServeLater returns.
 func (e *Engine) ServeLater(from ids.Node, request []byte, ready func(read func() ([]byte, error), err error)) {
 	q, err := parseQuestion(request)
 	if err != nil {
@@ -98,8 +98,8 @@ func (e *Engine) ServeLater(from ids.Node, request []byte, ready func(read func(
 	}
 }
 
-// answerFrom builds the response to q from the session's snapshot. It closes the session after the last
-// part or an error.
+// answerFrom returns the response to the snapshot transfer request q, waiting as the rate limit requires. It closes the
+// session s when the transfer ends or fails.
 func (e *Engine) answerFrom(s *session, q *question) (answer []byte, err error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -151,8 +151,8 @@ func (s *session) head(version byte, id uint64, more ...byte) []byte {
 	return appendText(answer, appendConf(nil, s.conf))
 }
 
-// next returns the next part of the complete state, for protocol version 1. end reports whether it is
-// the last part.
+// next returns a response with the next chunk of the snapshot, and reports whether that chunk is the last. The argument
+// most is the approximate chunk size in bytes. Only version 1 of the transfer protocol uses it.
 func (s *session) next(id uint64, most int) (answer []byte, end bool, err error) {
 	var all []span
 	for _, class := range wire.StateClasses {
@@ -175,21 +175,20 @@ func (s *session) next(id uint64, most int) (answer []byte, end bool, err error)
 	return append(s.head(wholeVersion, id, more), b.Bytes()...), more == 0, nil
 }
 
-// readParts sets how much of a shard's state one request for digests covers, as a multiple of the data that
-// one request for records returns. It can be large because only the small digests cross the network.
+// readParts is the number of snapshot chunks' worth of data that is hashed to answer one request for hashes. It can be
+// large, because only the hashes cross the network.
 const readParts = 16
 
-// records builds the response to an askRecords request. It contains about most bytes of the snapshot's records in the
-// requested key ranges, and says which ranges remain to be fetched.
+// records returns a response with the snapshot's records in the key ranges that q requests. It stops at about the given
+// size in bytes. The response tells the receiver which ranges remain to be fetched.
 func (s *session) records(q *question, most int) ([]byte, error) {
 	s.part.Reset()
 	left, err := collect(s.moment, s.shard, q.spans, &s.part, most)
 	return appendRecords(s.head(rangeVersion, q.session), left, &s.part), err
 }
 
-// answer builds the response to an askSize, askRanges or askEnd request of the state transfer protocol. While it
-// computes the digests for askRanges, it calls pause with the number of bytes read, so that the caller can limit the
-// rate.
+// answer returns the response to a request for a snapshot's size, for the hashes of its key ranges, or to end the
+// transfer. While hashing, it calls pause with the number of bytes read, so that the caller can limit the rate.
 func (s *session) answer(q *question, most int, pause func(read int)) ([]byte, error) {
 	answer := s.head(rangeVersion, q.session)
 	switch {
@@ -208,8 +207,8 @@ func (s *session) answer(q *question, most int, pause func(read int)) ([]byte, e
 	return answer, nil
 }
 
-// openSession starts sending a shard's state to the requesting node. It must run on the engine's goroutine,
-// between two passes of its loop, so that the storage snapshot corresponds to a known Raft log entry.
+// openSession takes a snapshot of a shard for another node to copy, and returns the new transfer session and its ID. It
+// must run on the engine's goroutine between loop iterations, so that the snapshot matches a known Raft log position.
 func (e *Engine) openSession(shard ids.Shard, from ids.Node) (id uint64, s *session, err error) {
 	g := e.groups[shard]
 	if g == nil || g.away || g.isDiverged() || g.log.applied.index == 0 {

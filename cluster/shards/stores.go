@@ -22,7 +22,7 @@ type stateQueue struct {
 	stored   mark        // the last entry whose writes can be read from the storage
 }
 
-// stored records that, once a write has completed, the storage reflects a group's log entries up to and including upTo.
+// stored is the Raft log position up to which a group's changes will be in the storage once a pending write completes.
 type stored struct {
 	group *group
 	upTo  mark
@@ -32,15 +32,15 @@ type stored struct {
 // writing new Raft log entries until the storage has caught up.
 const maxUnstored = 32 << 20
 
-// resetState resets the group's write queue to record that the storage reflects exactly the applied log entries. The
-// group must have no queued or running writes (see Engine.drain).
+// resetState empties the group's write queue and marks all applied Raft entries as stored. The caller must first wait
+// for the group's pending writes (see Engine.drain).
 func (g *group) resetState() {
 	g.state = stateQueue{released: g.log.applied, stored: g.log.applied}
 	g.kept = g.log.applied.index
 }
 
-// pending returns the batch that collects the group's next write to the storage. If there is none, it creates one and
-// queues the group for a worker, so the caller must add at least one change.
+// pending returns the batch for the group's next storage write, creating and queueing one if necessary. The caller must
+// add at least one change to it.
 func (g *group) pending() *wire.Batch {
 	if g.state.batch == nil {
 		g.state.batch = g.engine.newBatch()
@@ -74,8 +74,8 @@ func (e *Engine) startStores() {
 	}
 }
 
-// startStore combines the queued changes of the first n groups for which selects returns true into one storage write,
-// and starts it. Unless isAsync is true, it blocks until the write is done.
+// startStore starts one storage write with the queued changes of up to n Raft groups that match the predicate. Unless
+// isAsync is true, it blocks until the write is done.
 func (e *Engine) startStore(n int, isAsync bool, selects func(*group) bool) {
 	w := &write{batches: make([]wire.ShardBatch, 0, n), stores: make([]stored, 0, n)}
 	for _, g := range e.unstored {
@@ -106,8 +106,8 @@ func (e *Engine) catchUp(g *group) error {
 	return e.firstFailure()
 }
 
-// finishStores handles the completion of the write w. For each group whose changes w has stored, it advances the stored
-// log position and completes the proposals that were waiting for it.
+// finishStores marks the Raft entries whose changes were in the completed write w as stored. It then reports the
+// results of the proposals that were waiting for those entries.
 func (e *Engine) finishStores(w *write) {
 	if len(w.stores) > 0 {
 		e.storing--
@@ -124,8 +124,8 @@ func (e *Engine) finishStores(w *write) {
 	}
 }
 
-// settle reports the outcome of each proposal whose log position the storage has reached. The outcome is nil if the
-// proposal's entry was committed, and ErrLeadershipLost otherwise.
+// settle reports the results of the group's proposals up to the last Raft entry whose changes are stored. A committed
+// proposal succeeds, and any other fails with ErrLeadershipLost.
 func (g *group) settle() {
 	q := &g.state
 	if q.batch == nil && q.running == nil { // some entries have no writes

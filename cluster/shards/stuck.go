@@ -46,8 +46,8 @@ func (e *Engine) awaitOlderThan(ticks int64) {
 	}
 }
 
-// stuckChecksPerPeriod is the number of times that the watchdog checks the current write within one Options.Stuck
-// period.
+// stuckChecksPerPeriod is how many times the watchdog checks for a hanging storage write within the write timeout
+// (Options.Stuck).
 const stuckChecksPerPeriod = 10
 
 // watch is the watchdog goroutine for hanging storage writes. It runs until the engine stops.
@@ -64,8 +64,8 @@ func (e *Engine) watch() {
 	}
 }
 
-// look is one check of the watchdog. If the engine is blocked on a storage write that began at least Options.Stuck ago,
-// it makes this node stop acting as a leader, and rejects the waiting proposals with ErrNotLeader.
+// look checks whether the engine is blocked on a storage write that has exceeded its timeout (Options.Stuck). If so,
+// this node stops acting as a Raft leader, and the waiting proposals fail with ErrNotLeader.
 func (e *Engine) look(now time.Time) {
 	w := &e.writing
 	w.mu.Lock()
@@ -101,10 +101,8 @@ func (e *Engine) standDown() {
 	e.tellAll()
 }
 
-// resign completes a step-down after a hanging storage write has returned. While the write hung,
-// [Engine.standDown] only stopped this node from acting as leader; resign also gives up those leaderships in
-// Raft. The node can then be elected again in a new term, after it has applied everything that it had
-// written.
+// resign gives up the Raft leaderships that this node suspended while a storage write was hanging. It is called after
+// the write has returned. The node can then be elected again in a new term.
 func (e *Engine) resign() error {
 	if e.o.Stuck == 0 {
 		return nil
@@ -116,6 +114,8 @@ func (e *Engine) resign() error {
 	if !stood {
 		return nil
 	}
+	// While the write hung, standDown only stopped this node from acting as the leader, without telling Raft. The new
+	// term makes the node apply everything that it had written before it leads again.
 	for _, g := range e.list {
 		if !g.resigns || g.away {
 			continue

@@ -12,8 +12,8 @@ import (
 	"dormouse/codec/wire"
 )
 
-// transfer is the receiving side of a state transfer. It fetches a shard's records from another node
-// and stages them until they can be installed.
+// transfer is the receiving side of a snapshot transfer. It downloads a shard's records from another node, and keeps
+// them on disk until the complete snapshot can be installed.
 type transfer struct {
 	e      *Engine
 	shard  ids.Shard
@@ -29,8 +29,8 @@ type transfer struct {
 	asked    time.Time // when the last request ended
 }
 
-// fetch copies the state of a shard from another node into the staging area. base is the index of the
-// last log entry in the local copy of the state, or 0 if there is no local copy.
+// fetch downloads a shard's snapshot from another node, and returns the metadata needed to install it. The argument
+// base is the last Raft log index applied to the local copy, or 0 if there is no local copy.
 func (e *Engine) fetch(shard ids.Shard, from ids.Node, base uint64) (arrival, error) {
 	progress := &transferProgress{shard: shard, peer: from}
 	e.incoming.Store(shard, progress)
@@ -59,18 +59,20 @@ func (e *Engine) fetch(shard ids.Shard, from ids.Node, base uint64) (arrival, er
 	return t.a, nil
 }
 
-// rangesOfPart sets the size of the key ranges that a state transfer compares by digest: each is about
-// Options.PartBytes/rangesOfPart bytes. Small ranges reduce the data to copy when recent writes are scattered
-// over many keys. At the default size, a digest is about 1/400 of the size of its range.
+// rangesOfPart is the number of separately hashed key ranges per chunk of a snapshot transfer. Only ranges whose hashes
+// differ are copied, so smaller ranges save traffic when changes are scattered over many keys.
 const rangesOfPart = 64
 
-// ranges fetches and stages the key ranges that differ from the local state, using protocol version 2.
+// ranges downloads the key ranges in which the sender's snapshot differs from the local copy of the shard. The argument
+// base is the local copy's applied Raft index; if it is 0, everything is downloaded. The sender must support version 2
+// of the transfer protocol.
 func (t *transfer) ranges(base uint64) error {
 	if err := t.clear(); err != nil {
 		return err
 	}
 	q := question{asks: askRanges, from: place{class: wire.StateClasses[0]}}
 	if base > 0 {
+		// At the default size, a digest is about 1/400 of the size of its range.
 		q.grain = max(t.e.o.PartBytes/rangesOfPart, 1)
 		t.a.partial = t.e.o.Level() >= format.Second
 	}
@@ -109,8 +111,8 @@ func (t *transfer) ranges(base uint64) error {
 	return t.stage(nil)
 }
 
-// fetchDifferingRanges fetches and stages those ranges in list that differ from the local state. If the transfer must
-// stage a complete state, fetchDifferingRanges also stages the local records of the equal ranges.
+// fetchDifferingRanges downloads those of the listed key ranges whose hashes differ from the local data, and stores
+// them for later installation. If base is 0, there is no local data, and all ranges are downloaded.
 func (t *transfer) fetchDifferingRanges(list []digested, base uint64) error {
 	var c comparison
 	if base == 0 {
@@ -126,6 +128,7 @@ func (t *transfer) fetchDifferingRanges(list []digested, base uint64) error {
 		t.a.base = base
 		t.a.kept += c.kept
 	}
+	// If the staged state must be complete, the equal ranges are filled in from the local records.
 	if t.a.partial {
 		for _, s := range c.other {
 			t.before.DeleteRange(s.class, s.from, s.to)
@@ -151,9 +154,8 @@ func (t *transfer) fetchDifferingRanges(list []digested, base uint64) error {
 	return nil
 }
 
-// stageLocalRecords copies the local records of the given key ranges, which equal the sender's, into the staging area, so
-// that the staged state is complete. This is needed at format level 1, because an older release might install
-// the staged data, and that release can install only complete states.
+// stageLocalRecords fills in the unchanged key ranges of a downloaded snapshot from the local records. This is needed
+// while an old release (format level 1) might install the snapshot, because it can install only complete ones.
 func (t *transfer) stageLocalRecords(same []span) error {
 	for len(same) > 0 {
 		b := new(wire.Batch)
@@ -170,7 +172,7 @@ func (t *transfer) stageLocalRecords(same []span) error {
 	return nil
 }
 
-// advance accounts for bytes that have been copied or found equal.
+// advance adds to the transfer's progress the given number of bytes, which were downloaded or already matched locally.
 func (t *transfer) advance(bytes int) {
 	done := t.progress.done.Add(int64(bytes))
 	before, _ := t.e.furthest.LoadOrStore(t.shard, int64(0))
@@ -187,18 +189,19 @@ func (t *transfer) copied(n int) {
 	t.e.pace(&t.e.network, n, t.keepAlive)
 }
 
-// keepAlive asks for no records if the session has been idle for a while. Otherwise, a sender would end the session
-// of a receiver whose rate is much lower than its own.
+// keepAlive sends an empty request if the transfer has been idle for a while. This keeps the sender from timing out the
+// session while the receiver waits for its own rate limit.
 func (t *transfer) keepAlive() {
 	if time.Since(t.asked) >= fetchTicks/2*t.e.o.Tick {
 		t.notify(askRecords)
 	}
 }
 
-// endSession lets the sender release its snapshot.
+// endSession tells the sending node that the transfer is over, so that it can release its snapshot.
 func (t *transfer) endSession() { t.notify(askEnd) }
 
-// notify sends a request whose response does not matter. At worst, the session expires.
+// notify sends a request of the given kind to the snapshot's sender, and ignores the response and any error. If the
+// request is lost, the session at worst times out. It does nothing if no session is open yet.
 func (t *transfer) notify(asks byte) {
 	if t.id != 0 {
 		q := question{version: rangeVersion, shard: t.shard, session: t.id, asks: asks}
@@ -206,7 +209,8 @@ func (t *transfer) notify(asks byte) {
 	}
 }
 
-// requestTimeout keeps a sender whose disk hangs from occupying one of the receiver's few transfers for ever.
+// requestTimeout is the time limit for one request of a snapshot transfer. It keeps a sender with a hanging disk from
+// blocking one of the receiver's few transfer slots forever.
 const requestTimeout = 2 * time.Minute
 
 func (t *transfer) call(request []byte) ([]byte, error) {
@@ -224,8 +228,8 @@ const (
 	tryAfter = 500 * time.Millisecond
 )
 
-// ask sends a request of protocol version 2, retrying it within an established session, and returns the
-// body of the response.
+// ask sends q to the node that provides the snapshot, and returns the body of the response. Failed requests are
+// retried, except for the first one, which opens the session. It uses version 2 of the transfer protocol.
 func (t *transfer) ask(q *question) ([]byte, error) {
 	q.version = rangeVersion
 	q.shard = t.shard
@@ -245,9 +249,9 @@ func (t *transfer) ask(q *question) ([]byte, error) {
 	return t.head(&f, version == rangeVersion)
 }
 
-// head decodes the header of a state transfer response, which holds the Raft log position and membership, and
-// returns the remaining bytes. The argument known tells whether the response had the expected protocol
-// version.
+// head reads the snapshot's Raft log position and membership from a response header into t, and returns the response
+// body. It returns an error if the header is malformed, or if the argument known is false, which means an unexpected
+// protocol version.
 func (t *transfer) head(f *wire.Fields, known bool) (rest []byte, err error) {
 	t.a.as = mark{f.Uvarint(), f.Uvarint()}
 	members := f.Bytes()
@@ -259,7 +263,8 @@ func (t *transfer) head(f *wire.Fields, known bool) (rest []byte, err error) {
 	return rest, err
 }
 
-// fetchWholeState fetches and stages the complete state of the shard, using protocol version 1.
+// fetchWholeState downloads all records of the shard and stores them for later installation. It is the fallback for
+// senders that support only version 1 of the transfer protocol.
 func (t *transfer) fetchWholeState() error {
 	if err := t.clear(); err != nil {
 		return err
@@ -289,24 +294,25 @@ func (t *transfer) fetchWholeState() error {
 	return nil
 }
 
-// clear deletes whatever an earlier transfer has left behind. If the records are to be written in place, it also
-// stages the empty part that marks them as incomplete. That mark is synced, because a Loader can make
-// records durable before earlier writes.
+// clear prepares for a snapshot download by deleting any data left by an earlier attempt. If the download will write
+// directly into the replica, clear also marks the replica as incomplete on disk.
 func (t *transfer) clear() error {
 	b := discardFetched(t.e.o.Storage, t.shard, t.inPlace)
 	if t.inPlace {
+		// An empty staged part is the mark. It is synced, because a Loader can make records durable before earlier writes.
 		b.Put(wire.ClassStaged, binary.BigEndian.AppendUint64(nil, 0), nil)
 	}
 	t.loader.Close()
 	return t.e.o.Storage.Commit([]wire.ShardBatch{{Shard: t.shard, Batch: b}}, t.inPlace)
 }
 
-// discardFetched returns the writes that delete an incomplete copy of a state. It leaves out the classes that
-// are known to be empty, because the storage would write a table file for each deletion.
+// discardFetched returns a batch that deletes a partly downloaded snapshot. If inPlace is true, the download went
+// directly into the replica, so the batch deletes the shard's records too.
 func discardFetched(s Storage, shard ids.Shard, inPlace bool) *wire.Batch {
 	b := new(wire.Batch)
 	if inPlace {
 		for _, class := range wire.StateClasses {
+			// Skip the classes that are known to be empty, because the storage writes a table file for each deletion.
 			empty := true
 			if err := s.Scan(shard, class, nil, nil, false, func(_, _ []byte) bool { empty = false; return false }); err != nil || !empty {
 				b.DeleteRange(class, nil, nil)
@@ -317,7 +323,8 @@ func discardFetched(s Storage, shard ids.Shard, inPlace bool) *wire.Batch {
 	return b
 }
 
-// writeInPlace adds a fetched part to the state of a new replica, unless the disk is full.
+// writeInPlace writes a downloaded snapshot chunk directly into a new replica, bypassing the staging area. It returns
+// an error if the chunk is malformed or the disk is full.
 func (t *transfer) writeInPlace(part []byte) error {
 	b, err := wire.ParseBatch(part)
 	if err != nil {
@@ -330,12 +337,14 @@ func (t *transfer) writeInPlace(part []byte) error {
 	return err
 }
 
-// stage stores a fetched part, preceded by the writes in t.before, until the state is installed.
+// stage stores a downloaded snapshot chunk until the whole snapshot can be installed. It blocks while the storage is
+// overloaded.
 func (t *transfer) stage(part []byte) error {
 	t.e.awaitStorage(t.keepAlive)
 	if t.inPlace {
 		return t.writeInPlace(part)
 	}
+	// The pending writes, such as range deletions, must be installed before this part.
 	part = append(t.before.Bytes(), part...)
 	t.before = wire.Batch{}
 	if len(part) == 0 {

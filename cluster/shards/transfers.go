@@ -8,7 +8,7 @@ import (
 	"dormouse/codec/ids"
 )
 
-// TransferStatus describes a copy of a shard's state that this node is sending or receiving.
+// TransferStatus describes the progress of a shard snapshot that this node is sending or receiving.
 type TransferStatus struct {
 	Shard    ids.Shard
 	Peer     ids.Node // the node at the other end
@@ -18,7 +18,8 @@ type TransferStatus struct {
 	Done, Total int64
 }
 
-// transferProgress holds the counters behind a TransferStatus.
+// transferProgress counts the completed and the total bytes of a running snapshot transfer. It is safe for concurrent
+// use.
 type transferProgress struct {
 	shard       ids.Shard
 	peer        ids.Node
@@ -33,8 +34,8 @@ func (p *transferProgress) status(incoming bool) TransferStatus {
 	return s
 }
 
-// Transfers lists the running transfers, ordered by shard and peer. Transfers that are waiting for their turn are
-// not included. It may be called at any time, and does not wait for the engine's goroutine.
+// Transfers returns the progress of the snapshots that this node is sending or receiving, sorted by shard and peer.
+// Queued transfers are not included. It may be called at any time, and does not wait for the engine's goroutine.
 func (e *Engine) Transfers() (list []TransferStatus) {
 	for _, p := range e.incoming.Range {
 		list = append(list, p.(*transferProgress).status(true))

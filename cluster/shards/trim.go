@@ -7,17 +7,15 @@ import (
 	"dormouse/codec/wire"
 )
 
-// When the log on disk reaches Options.LogBytes/eraseShare, it is trimmed to
-// Options.LogBytes/tailShare.
+// These divisors control the trimming of the Raft log on disk. When the log reaches Options.LogBytes/eraseShare bytes,
+// it is trimmed to Options.LogBytes/tailShare bytes.
 const (
 	eraseShare = 128
 	tailShare  = 512
 )
 
-// trimLog discards the Raft log entries that are no longer needed. The in-memory log retains some
-// entries for lagging members. The log on disk retains fewer, because entries that are deleted while
-// still in the storage's memtable never have to be written to a table. However, the disk keeps all entries
-// that another member needs (see hold.go).
+// trimLog discards a group's old Raft log entries from memory and from disk. Some recent entries stay in memory for
+// lagging members. Entries that another member still needs stay on disk.
 func (e *Engine) trimLog(g *group) {
 	l := g.log
 	most := e.o.LogBytes
@@ -29,6 +27,8 @@ func (e *Engine) trimLog(g *group) {
 	if l.bytes >= 2*least {
 		cut = g.trimPoint(l.head, l.bytes-least)
 	}
+	// The disk normally retains fewer entries than memory, because entries that are deleted while still in the storage's
+	// memtable never have to be written to a table. For the entries that other members need, see hold.go.
 	erase := cut
 	if onDisk := l.bytes - l.erasedBytes; onDisk >= most/eraseShare && g.deferred.Len() == 0 && g.needed > later(l.head, l.erased).index {
 		erase = later(cut, g.trimPoint(later(l.head, l.erased), onDisk-most/tailShare))
@@ -47,12 +47,12 @@ func later(a, b mark) mark {
 	return a
 }
 
-// trimPoint returns the position up to which the Raft log may be trimmed. It lies the given number of bytes
-// after the starting position, but no later than the last applied entry. A leader also keeps the entries that
-// a responding member can still get from memory, as long as the log is smaller than Options.LogBytes.
+// trimPoint returns the position up to which the Raft log can be trimmed to free the given number of bytes, counting
+// from the given position. It stops early at entries that must be kept, such as those not yet applied.
 func (g *group) trimPoint(from mark, bytes int) mark {
 	l := g.log
 	to := l.applied.index
+	// While its log is small enough, a leader keeps the entries that a responding member can still get from memory.
 	if g.leads && l.bytes < g.engine.o.LogBytes {
 		g.node.WithProgress(func(id uint64, _ raft.ProgressType, pr progress) {
 			unknown := pr.Match == 0 && pr.State == tracker.StateProbe

@@ -36,7 +36,7 @@ type write struct {
 	err     error
 }
 
-// writes holds the engine's writes, from their start until their completion has been handled.
+// writes tracks the storage writes that the engine has started and whose results it has not yet handled.
 type writes struct {
 	started []*write // in the order of their starts
 	inPlace bool     // the engine is starting or closing, and its goroutine performs all writes itself
@@ -81,8 +81,8 @@ func (e *Engine) startWriters(n int, name string) chan *write {
 	return queue
 }
 
-// start registers the storage write w and begins it. If isAsync is true, it normally hands w to the goroutines that
-// read queue, and returns at once. It performs the write itself if isAsync is false, if queue is full, or while the
+// start begins the storage write w. If isAsync is true, it normally passes w to a worker goroutine through the queue
+// and returns at once. Otherwise it blocks until the write is done. It also blocks if the queue is full, or while the
 // engine is starting or closing.
 func (e *Engine) start(w *write, isAsync bool, queue chan *write) {
 	w.done = make(chan struct{})
@@ -103,16 +103,18 @@ func (e *Engine) start(w *write, isAsync bool, queue chan *write) {
 	}
 }
 
-// await blocks the engine's goroutine until the started write w is done, and performs the write itself if no worker has
-// begun it. The watchdog monitors this wait. The work that depends on w is left to finishWrites.
+// await blocks until the storage write w is done. If no worker has picked up the write yet, await performs it itself.
+// It must be called on the engine's goroutine.
 func (e *Engine) await(w *write) {
+	// The watchdog monitors this wait. The work that depends on w is left to finishWrites.
 	e.writing.setStart(w.began)
 	e.perform(w)
 	<-w.done
 	e.writing.setStart(time.Time{})
 }
 
-// firstFailure returns the error of the first write that has failed, which must stop the engine.
+// firstFailure returns the error of the first storage write that has failed, or nil if none has. The engine must stop
+// after such an error.
 func (e *Engine) firstFailure() error {
 	for _, w := range e.writes.started {
 		if w.isDone() && w.err != nil {
@@ -134,8 +136,8 @@ func (e *Engine) drain(g *group) error {
 	return e.catchUp(g)
 }
 
-// commit writes b to the group's shard and syncs it, after all of the group's queued writes have been stored. It blocks
-// until that is done. The batch is local to this replica and does not go through Raft.
+// commit writes b to the local replica only, bypassing Raft, and blocks until it is synced to disk. The group's queued
+// writes are stored first.
 func (e *Engine) commit(g *group, b *wire.Batch) error {
 	err := e.drain(g)
 	if err != nil {
@@ -145,9 +147,8 @@ func (e *Engine) commit(g *group, b *wire.Batch) error {
 	return e.firstFailure()
 }
 
-// finishWrites handles all storage writes that have completed: it reports the outcomes of their proposals, delivers the
-// Raft messages that waited for them, and recycles their batches. found reports whether any write had completed. It
-// stops with an error at the first write that has failed.
+// finishWrites handles the storage writes that have completed, and reports whether there were any. It completes the
+// proposals and delivers the Raft messages that were waiting for them. It returns an error at the first failed write.
 func (e *Engine) finishWrites() (found bool, err error) {
 	for {
 		i := slices.IndexFunc(e.writes.started, (*write).isDone)
